@@ -155,6 +155,29 @@ asked_body() {
 }
 asked_cleanup() { cleanup; }
 
+# Nobody can switch gamma off, and it is back: the first version would try for ever.
+atf_test_case spared cleanup
+spared_head() { head; }
+spared_body() {
+	old
+	up c-spared -n 3 --no-fs --no-start
+	printf '#!/bin/sh\nexit 1\n' >$D/fence_lab
+	version alpha old
+	for n in alpha beta gamma; do
+		lab boot $n
+	done
+	quorate
+	eventually 30 all_in beta || atf_fail "not all are there"
+	atf_check -s not-exit:0 -o ignore -e ignore $L sh beta -- $CS --yes -c 'fence gamma'
+	for n in alpha beta gamma; do
+		says $n 'nobody could switch it off, and a newer incarnation is back'
+		cs $n fence --json >table
+		atf_check -o ignore jq -e '[.. | .state? // empty] |
+		    any(. == "done") and all(. != "pending")' table
+	done
+}
+spared_cleanup() { cleanup; }
+
 # heir LAB DEAD HEIR: of three nodes the one that dies is of one version, and
 # the only other that has the volume, which replays its journal, of another.
 heir() {
@@ -193,6 +216,7 @@ atf_init_test_cases() {
 	atf_add_test_case slot
 	atf_add_test_case upgrade
 	atf_add_test_case asked
+	atf_add_test_case spared
 	atf_add_test_case old_dies
 	atf_add_test_case new_dies
 }

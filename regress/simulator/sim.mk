@@ -100,7 +100,7 @@ mutants: $(O)/regress/unit/heirs_test $(O)/regress/unit/node_conf_test \
 mutants: $(O)/regress/sim $(addprefix $(O)/regress/unit/,vote_model_test qdevice_test member_test order_test \
 	    levels_test libclusterd_state_test \
 	    lease_test link_mtu_test link_policy_test link_relay_test ballot_test \
-	    evidence_test reset_test feed_test unfence_test pill_test past_test keys_test mail_test link_keys_test link_clock_test link_due_test link_test beat_test dlm_recover_test dlm_join_test dlm_grant_test link_burst_test pace_test install_test kdlm_walk_test kdlm_plock_test plock_walk_test bound_test lend_test) \
+	    evidence_test spare_test reset_test feed_test unfence_test pill_test past_test keys_test mail_test link_keys_test link_clock_test link_due_test link_test beat_test dlm_recover_test dlm_join_test dlm_grant_test link_burst_test pace_test install_test kdlm_walk_test kdlm_plock_test plock_walk_test bound_test lend_test) \
 	    $(COHERENCE_OBJS) $(FAULT_OBJS) $(JOURNALS_OBJS)
 	@JOBS='$(JOBS)' CC_CORE='$(CC) $(ALL_CPPFLAGS) $(ALL_CFLAGS)' \
 	    LD_SIM='$(CC) $(ALL_CFLAGS) -pie $(ALL_LDFLAGS)' \
@@ -123,6 +123,7 @@ mutants: $(O)/regress/sim $(addprefix $(O)/regress/unit/,vote_model_test qdevice
 	    evidence_OBJS='$(O)/regress/unit/evidence_test.o $(O)/regress/unit/evidence_rig.o $(O)/clusterd/base/log.o $(MUTANT_LIBS) -latf-c' \
 	    pill_OBJS='$(O)/regress/unit/pill_test.o $(O)/clusterd/base/log.o $(MUTANT_LIBS) -latf-c' \
 	    past_OBJS='$(O)/regress/unit/past_test.o $(FIXTURE_OBJS) $(MUTANT_LIBS) -latf-c' \
+	    spare_OBJS='$(O)/regress/unit/spare_test.o $(O)/regress/unit/evidence_rig.o $(O)/clusterd/base/log.o $(MUTANT_LIBS) -latf-c' \
 	    reset_OBJS='$(O)/regress/unit/reset_test.o $(O)/regress/unit/evidence_rig.o $(O)/clusterd/base/log.o $(MUTANT_LIBS) -latf-c' \
 	    feed_OBJS='$(O)/regress/unit/feed_test.o $(O)/clusterd/base/log.o $(MUTANT_LIBS) -latf-c' \
 	    keys_OBJS='$(O)/regress/unit/keys_test.o $(FIXTURE_OBJS) $(MUTANT_LIBS) -latf-c' \

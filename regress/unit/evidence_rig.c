@@ -253,6 +253,15 @@ answer(struct rig *r, bool ok, enum fence_proof proof)
 	deliver(r);
 }
 
+void
+command(struct rig *r, uint16_t at, enum command_type type, uint16_t node)
+{
+	struct command c = { .type = type, .node = node };
+	struct note n = { .type = NOTE_REQUEST, .client = 7, .ref = &c };
+
+	tell(r, at, &n);
+}
+
 /* The last entry of the table of a node. */
 struct fencing_info
 last(const struct rig *r, uint16_t at)

@@ -12,6 +12,7 @@
 #include "base/proto.h"
 #include "core/common/version.h"
 #include "core/fencing/fencing.h"
+#include "core/view/command.h"
 
 #define NODES  4
 #define SECOND UINT64_C(1000000)
@@ -59,6 +60,8 @@ void	 later(struct rig *, uint64_t us);
 void	 hears(struct rig *, uint16_t who, uint16_t whom, bool);
 /* The device that was asked last. */
 void	 answer(struct rig *, bool ok, enum fence_proof);
+/* What an operator types on that node. */
+void	 command(struct rig *, uint16_t at, enum command_type, uint16_t node);
 /* The last entry of the table of a node. */
 struct fencing_info last(const struct rig *, uint16_t at);
 

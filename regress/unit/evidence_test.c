@@ -13,6 +13,16 @@
 #include "core/view/command.h"
 #include "evidence_rig.h"
 
+static struct rig *
+lost_one(uint64_t features)
+{
+	struct rig *r = rig_new(features);
+
+	r->conf->heartbeat_us = SECOND / 10;
+	r->conf->failure_timeout_us = SECOND / 2;
+	return r;
+}
+
 /* Each kind has its class, where all know it; the others see an old one. */
 ATF_TC_WITHOUT_HEAD(classes);
 ATF_TC_BODY(classes, tc)
@@ -96,8 +106,28 @@ ATF_TC_BODY(told_to_devices, tc)
 	act = r->asked[0].act;
 	ATF_CHECK_EQ(FENCE_OFF, act->code);
 	ATF_CHECK_EQ(14, act->life);
-	/* It was heard last 0.4 s before that was noticed. */
-	ATF_CHECK_EQ(WALL + 10, act->fail_time);
+	/* It was heard last 0.4 s before that was noticed, and a second before. */
+	ATF_CHECK_EQ(WALL + 9, act->fail_time);
+	rig_free(r);
+}
+
+/* That second is not taken from before its life. */
+ATF_TC_WITHOUT_HEAD(short_life);
+ATF_TC_BODY(short_life, tc)
+{
+	struct rig *r = lost_one(FEATURES);
+	struct note n = { .type = NOTE_PEER_HEARD, .node = 4, .ok = true };
+	struct note up = { .type = NOTE_PEER_UP, .node = 4, .inc = 14 };
+
+	r->now = 10 * SECOND;
+	tell_members(r, &n);
+	tell_members(r, &up);
+	r->now += SECOND;
+	n.ok = false;
+	tell_members(r, &n);
+	view(r, 0x0e, 0, FEATURES);
+	ATF_REQUIRE_EQ(1, r->nasked);
+	ATF_CHECK_EQ(WALL + 10, r->asked[0].act->fail_time);
 	rig_free(r);
 }
 
@@ -144,16 +174,6 @@ ATF_TC_BODY(not_before_its_life, tc)
 		ATF_CHECK_EQ(WALL + 21, r->asked[0].act->fail_time);
 		rig_free(r);
 	}
-}
-
-static struct rig *
-lost_one(uint64_t features)
-{
-	struct rig *r = rig_new(features);
-
-	r->conf->heartbeat_us = SECOND / 10;
-	r->conf->failure_timeout_us = SECOND / 2;
-	return r;
 }
 
 /* Silence and two failure timeouts. */
@@ -700,15 +720,6 @@ ATF_TC_BODY(held_over_a_view, tc)
 }
 
 /* A command of an operator on a node about another one. */
-static void
-command(struct rig *r, uint16_t at, enum command_type type, uint16_t node)
-{
-	struct command c = { .type = type, .node = node };
-	struct note n = { .type = NOTE_REQUEST, .client = 7, .ref = &c };
-
-	tell(r, at, &n);
-}
-
 /* Without a device the node would end its engine for nothing. */
 ATF_TC_WITHOUT_HEAD(no_device_no_fence);
 ATF_TC_BODY(no_device_no_fence, tc)
@@ -729,40 +740,7 @@ ATF_TC_BODY(no_device_no_fence, tc)
 	rig_free(r);
 }
 
-/* Its devices fail, and it is back: nobody is asked to switch it off. */
-ATF_TC_WITHOUT_HEAD(who_is_back_is_left_alone);
-ATF_TC_BODY(who_is_back_is_left_alone, tc)
-{
-	struct rig *r = lost_one(FEATURES);
-	struct note n = { .type = NOTE_VIEW, .ref = &r->view };
-
-	command(r, 1, CMD_FENCE, 4);
-	deliver(r);
-	view(r, 0x0e, 0, FEATURES);
-	ATF_REQUIRE_EQ(1, r->nasked);
-	r->view.epoch++;
-	r->view.n = 4;
-	r->view.nlost = 0;
-	r->view.members[3].node = 4;
-	r->view.members[3].inc = 99;
-	r->view.members[3].fresh = true;
-	tell(r, 1, &n);
-	tell(r, 2, &n);
-	tell(r, 3, &n);
-	r->view.n = 3; /* the newcomer is not told */
-	n = (struct note){ .type = NOTE_SYNCED, .seq = r->view.epoch };
-	tell_members(r, &n);
-	ATF_CHECK_EQ(FS_PENDING, last(r, 1).state);
-	answer(r, false, FENCE_UNPROVEN);
-	ATF_REQUIRE_EQ(2, r->nasked);
-	answer(r, false, FENCE_UNPROVEN);
-	ATF_CHECK_EQ(FS_DONE, last(r, 1).state);
-	ATF_CHECK_EQ(EVID_REJOIN, last(r, 2).evidence);
-	ATF_CHECK_EQ(5, r->result);
-	rig_free(r);
-}
-
-/* The same, but the device works: who is back goes off, and it is done at once. */
+/* An operator wants it off, and the device works: who is back goes off, at once. */
 ATF_TC_WITHOUT_HEAD(who_is_back_goes_off_once);
 ATF_TC_BODY(who_is_back_goes_off_once, tc)
 {
@@ -908,6 +886,7 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, classes);
 	ATF_TP_ADD_TC(tp, unknown_class);
 	ATF_TP_ADD_TC(tp, told_to_devices);
+	ATF_TP_ADD_TC(tp, short_life);
 	ATF_TP_ADD_TC(tp, not_before_its_life);
 	ATF_TP_ADD_TC(tp, silent_is_off_at_once);
 	ATF_TP_ADD_TC(tp, heard_is_not_off);
@@ -928,7 +907,6 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, sleep_does_not_count);
 	ATF_TP_ADD_TC(tp, held_over_a_view);
 	ATF_TP_ADD_TC(tp, no_device_no_fence);
-	ATF_TP_ADD_TC(tp, who_is_back_is_left_alone);
 	ATF_TP_ADD_TC(tp, who_is_back_goes_off_once);
 	ATF_TP_ADD_TC(tp, confirm_is_of_its_view);
 	ATF_TP_ADD_TC(tp, confirm_waits_for_all);

@@ -5,6 +5,7 @@ $(call test,regress/unit/keys_test,regress/unit/keys_test.c $(FIXTURE) clusterd/
 $(call test,regress/unit/hold_test,regress/unit/hold_test.c $(FIXTURE) clusterd/base/log.c,$(O)/clusterd/libcore.a -lsodium)
 $(call test,regress/unit/order_test,regress/unit/order_test.c $(FIXTURE) clusterd/base/log.c,$(O)/clusterd/libcore.a -lsodium)
 $(call test,regress/unit/group_test,regress/unit/group_test.c $(FIXTURE) clusterd/base/log.c,$(O)/clusterd/libcore.a -lsodium)
+$(call test,regress/unit/spare_test,regress/unit/spare_test.c regress/unit/evidence_rig.c clusterd/base/log.c,$(O)/clusterd/libcore.a -lsodium)
 $(call test,regress/unit/evidence_test,regress/unit/evidence_test.c regress/unit/evidence_rig.c clusterd/base/log.c,$(O)/clusterd/libcore.a -lsodium)
 $(call test,regress/unit/fencing_test,regress/unit/fencing_test.c $(FIXTURE) clusterd/base/log.c,$(O)/clusterd/libcore.a -lsodium)
 $(call test,regress/unit/node_conf_test,regress/unit/node_conf_test.c $(FIXTURE) clusterd/base/log.c,$(O)/clusterd/libcore.a -lsodium)

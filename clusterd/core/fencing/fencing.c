@@ -21,10 +21,11 @@
  *   DONE -FM_LIVES-> DONE, and an alarm on every member (fencing_lives.c)
  *
  * What an operator wants fenced is not spared for a newer incarnation, unless every
- * level has failed by then.
+ * level has failed by then (fencing_spare.c).
  *
  * Invariants:
- *   F1  the table is the same on all members with state, but for times;
+ *   F1  the table is the same on all members with state, but for times, and for
+ *	 the class that the first version gives to a node that is spared;
  *   F2  a device is started only by the executor of the attempt, in a synced
  *       primary view that the victim's incarnation is not in, and right after
  *       every member of that view has acknowledged the claim to start it;
@@ -295,12 +296,12 @@ fencing_assign(struct fencing *f, struct victim *v, struct bus *bus)
 	}
 }
 
-static bool
-newer_in_view(const struct view *view, uint16_t node, uint64_t inc)
+bool
+fencing_is_back(const struct fencing *f, const struct victim *v)
 {
-	const struct view_member *vm = view_find(view, node);
+	const struct view_member *vm = view_find(&f->view, v->node);
 
-	return vm != NULL && vm->inc > inc;
+	return vm != NULL && vm->inc > v->inc;
 }
 
 /*
@@ -311,7 +312,7 @@ static void
 open_entry(struct fencing *f, struct victim *v, const char *why,
     struct bus *bus)
 {
-	if (!v->requested && newer_in_view(&f->view, v->node, v->inc)) {
+	if (!v->requested && fencing_is_back(f, v)) {
 		fencing_finish(f, v, EVID_REJOIN, "a newer incarnation is back",
 		    bus);
 		return;
@@ -395,44 +396,6 @@ view_lost(struct fencing *f, const struct view *view, bool back,
 	}
 }
 
-static const char back_anyway[] =
-    "nobody could switch it off, and a newer incarnation is back";
-
-/*
- * An operator wanted it off, and it was, or nobody could do it: whoever came back
- * since is not to be fenced for that, and nobody is to be told to switch it off.
- * The first version goes on: it must not be alone with that.
- */
-static bool
-is_back(const struct fencing *f, const struct victim *v)
-{
-	return (f->view.features & FEATURE_EVIDENCE) != 0 &&
-	    newer_in_view(&f->view, v->node, v->inc);
-}
-
-/*
- * Every level had its tries, or there is none; or nobody is left who could try:
- * an order must not wait for one, and strike long after it was given.
- */
-static bool
-tried_all(const struct fencing *f, const struct victim *v)
-{
-	return v->state == FS_MANUAL || v->attempt >= fencing_rounds(f, v) ||
-	    fencing_turn(f, v->node, fencing_number(v)) == NULL;
-}
-
-bool
-fencing_seeks(const struct fencing *f, uint16_t node)
-{
-	const struct victim *v;
-
-	for (v = f->v; v < f->v + f->n; v++) {
-		if (v->node == node && v->state != FS_DONE && !tried_all(f, v))
-			return true;
-	}
-	return false;
-}
-
 /* Entries from before: who came back, and whose executor has gone. */
 static void
 review(struct fencing *f, bool back, struct bus *bus)
@@ -444,14 +407,11 @@ review(struct fencing *f, bool back, struct bus *bus)
 		v = &f->v[i];
 		if (v->state == FS_DONE)
 			continue;
-		if (newer_in_view(&f->view, v->node, v->inc)) {
+		if (fencing_is_back(f, v)) {
 			if (!v->requested)
 				fencing_finish(f, v, EVID_REJOIN,
 				    "a newer incarnation is back", bus);
-			else if (is_back(f, v) && tried_all(f, v))
-				fencing_finish(f, v, EVID_REJOIN, back_anyway,
-				    bus);
-			else
+			else if (!spare_now(f, v, bus))
 				tell_fenced(v, EVID_REJOIN, bus);
 		}
 		if (v->state == FS_PENDING &&
@@ -574,9 +534,9 @@ tell_operator(struct fencing *f, const struct victim *v, struct bus *bus)
 
 	snprintf(said, sizeof(said), "node %s is not fenced, because %s; %s",
 	    fencing_name(f, v->node, name), v->text,
-	    is_back(f, v) ? "it is back, and is left alone" :
-			    "its devices are tried again until it is off or "
-			    "back: \"fence\" shows what is done");
+	    spare_due(f, v) ? "it is back, and is left alone" :
+			      "its devices are tried again until it is off or "
+			      "back: \"fence\" shows what is done");
 	cmd_answer(f, v->node, FM_REQUEST, EIO, said, bus);
 }
 
@@ -593,6 +553,10 @@ got_result(struct fencing *f, struct victim *v, struct rbuf *r, struct bus *bus)
 	rbuf_str(r, text, sizeof(text));
 	if (!rbuf_done(r) || v == NULL || v->state == FS_DONE)
 		return;
+	if (flag == EVID_REJOIN) {
+		spare_told(f, v, attempt, bus);
+		return;
+	}
 	/* Others may be at it still, and take a success (fencing_conf.c). */
 	late = v->state != FS_PENDING || attempt != fencing_number(v);
 	if (late && (!ok || (f->view.features & FEATURE_REVISE) == 0))
@@ -618,11 +582,8 @@ got_result(struct fencing *f, struct victim *v, struct rbuf *r, struct bus *bus)
 		v->nag_at = bus->now;
 		tell_operator(f, v, bus);
 	}
-	if ((rounds == 0 || v->attempt % rounds == 0) && is_back(f, v)) {
-		fencing_finish(f, v, EVID_REJOIN, back_anyway, bus);
-		return;
-	}
-	fencing_assign(f, v, bus);
+	if (!spare_now(f, v, bus))
+		fencing_assign(f, v, bus);
 }
 
 /*
@@ -748,7 +709,7 @@ session(struct fencing *f, const struct note *note, struct bus *bus)
 	}
 	if (note->type == NOTE_PEER_UP) {
 		f->session[i] = note->inc;
-		lives_heard(f, note->node, note->inc);
+		lives_heard(f, note->node, note->inc, bus);
 	} else if (f->session[i] == note->inc)
 		f->session[i] = 0;
 	if (note->type == NOTE_PEER_DOWN && note->code == 1)
@@ -803,6 +764,7 @@ fencing_note(struct fencing *f, const struct note *note, struct bus *bus)
 	doubt_repeat(f, bus);
 	hears_tell(f, bus);
 	reset_tell(f, bus);
+	spare_tell(f, bus);
 	run_start_due(f, bus);
 }
 

@@ -80,6 +80,7 @@ fencing_move(struct fencing *f, const struct places *p)
 	places_move(p, f->hears, sizeof(f->hears[0]));
 	places_move(p, f->last_heard, sizeof(f->last_heard[0]));
 	places_move(p, f->newest, sizeof(f->newest[0]));
+	places_move(p, f->met, sizeof(f->met[0]));
 	places_move(p, f->restarts, sizeof(f->restarts[0]));
 	places_move(p, f->armed, sizeof(f->armed[0]));
 	for (v = f->v; v < f->v + f->n; v++) {

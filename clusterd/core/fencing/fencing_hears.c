@@ -55,6 +55,19 @@ hears_peer(struct fencing *f, int node, bool hears, const struct bus *bus)
 }
 
 /*
+ * Others keep their fences by whole seconds, and one that silences a machine often ends
+ * in the second in which that was last heard.  So this is a moment of the second before,
+ * as far as the life ran then.
+ */
+static uint64_t
+second_before(const struct fencing *f, int node)
+{
+	uint64_t last = f->last_heard[node];
+
+	return MIN(last, MAX(f->met[node], last - MIN(last, 1000000)));
+}
+
+/*
  * A fence from before this life began is not of it.  When that was only its own clock
  * could tell, which may have been wrong.  So who has never heard this life takes the
  * moment when it learned of the loss: at worst there is one fence too many.
@@ -70,7 +83,7 @@ hears_last(const struct fencing *f, const struct victim *v,
 	if (i >= 0 && f->hears[i])
 		last = bus->wall;
 	else if (i >= 0 && f->last_heard[i] != 0 && f->newest[i] >= v->inc)
-		last = f->last_heard[i];
+		last = second_before(f, i);
 	/* Our own clock may have been set back since. */
 	return MIN(last, bus->wall) / 1000000;
 }

@@ -82,6 +82,8 @@ struct victim {
 	const char	*why;		/* ... or why it must be; NULL: not known */
 	uint8_t		 said;		/* 1 + our last word in this view; 0: none */
 	bool		 heard;		/* it lives, by us: the others are to be told */
+	uint64_t	 spared_in;	/* the view in which we said that it is spared, */
+	unsigned	 spared_at;	/* and the attempt */
 	uint64_t	 since, done;
 	uint64_t	 out_since;	/* ... that, or later */
 	uint64_t	 start_at;	/* if we are the executor */
@@ -147,7 +149,8 @@ struct fencing {
 	uint64_t		 session[CONF_NODES_MAX]; /* by conf index */
 	bool			 hears[CONF_NODES_MAX];	/* its machine; the same */
 	uint64_t		 last_heard[CONF_NODES_MAX]; /* wall clock, us */
-	uint64_t		 newest[CONF_NODES_MAX]; /* life that was reached */
+	uint64_t		 newest[CONF_NODES_MAX]; /* life that was reached, */
+	uint64_t		 met[CONF_NODES_MAX];	/* and when: wall clock, us */
 	/* Its engine has ended, and its daemon starts another; also by index. */
 	uint64_t		 restarts[CONF_NODES_MAX];
 
@@ -187,6 +190,8 @@ struct victim *fencing_find(struct fencing *, uint16_t node, uint64_t inc);
 void	 fencing_finish(struct fencing *, struct victim *, enum evidence,
 	    const char *text, struct bus *);
 void	 fencing_order(struct bus *, const struct wbuf *);
+/* A later life of its node is in the view. */
+bool	 fencing_is_back(const struct fencing *, const struct victim *);
 /* Who runs the devices for this attempt: the members but the victim's node, in
    turn.  NULL: there is no other. */
 const struct view_member *fencing_turn(const struct fencing *,
@@ -221,6 +226,16 @@ void	 numbers_get(struct fencing *, struct rbuf *);
 void	 fencing_over(const struct fencing *, const struct victim *,
 	    struct bus *);
 
+/* fencing_spare.c: an order to fence that nobody could carry out */
+/* Its node is back, and no device is asked any more. */
+bool	 spare_due(const struct fencing *, const struct victim *);
+/* At a place of the order where that may have come about.  True: it is done. */
+bool	 spare_now(struct fencing *, struct victim *, struct bus *);
+void	 spare_tell(struct fencing *, struct bus *);
+/* FM_RESULT with the class REJOIN */
+void	 spare_told(struct fencing *, struct victim *, unsigned attempt,
+	    struct bus *);
+
 /* fencing_table.c */
 void	 fencing_give_snapshot(const struct fencing *, struct bus *);
 void	 fencing_load_snapshot(struct fencing *, const struct note *,
@@ -228,7 +243,8 @@ void	 fencing_load_snapshot(struct fencing *, const struct note *,
 
 /* fencing_lives.c: who is heard after its fence */
 void	 lives_ask(const struct victim *, struct bus *);
-void	 lives_heard(struct fencing *, uint16_t node, uint64_t inc);
+void	 lives_heard(struct fencing *, uint16_t node, uint64_t inc,
+	    const struct bus *);
 void	 lives_tell(struct fencing *, struct bus *);
 void	 lives_told(const struct fencing *, struct victim *, uint16_t by,
 	    struct bus *);
@@ -273,7 +289,7 @@ void	 reset_get(struct fencing *, struct rbuf *, uint64_t now);
 
 /* fencing_hears.c: whose machine is not off */
 void	 hears_peer(struct fencing *, int node, bool, const struct bus *);
-/* When this node heard something of the machine last; s since 1970, 0: never. */
+/* A fence that ended in a later second has hit this life; s since 1970. */
 uint64_t hears_last(const struct fencing *, const struct victim *,
 	    const struct bus *);
 void	 hears_new_view(struct fencing *, const struct bus *);
@@ -294,6 +310,9 @@ uint64_t hears_patience(const struct fencing *);
 
 /* fencing_run.c: the executor */
 void	 run_claimed(struct fencing *, struct victim *, unsigned attempt,
+	    struct bus *);
+/* Orders the result of its attempt; flag: the evidence, as it travels. */
+void	 run_result(const struct victim *, bool ok, uint8_t flag, const char *text,
 	    struct bus *);
 void	 run_start_due(struct fencing *, struct bus *);
 /* That node is not heard any more, and may be lost soon. */

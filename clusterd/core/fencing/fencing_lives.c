@@ -43,13 +43,16 @@ lives_ask(const struct victim *v, struct bus *bus)
 }
 
 void
-lives_heard(struct fencing *f, uint16_t node, uint64_t inc)
+lives_heard(struct fencing *f, uint16_t node, uint64_t inc,
+    const struct bus *bus)
 {
 	struct victim *v = fencing_find(f, node, inc);
 	int i = conf_node_index(f->conf, node);
 
-	if (i >= 0)
-		f->newest[i] = MAX(f->newest[i], inc);
+	if (i >= 0 && inc > f->newest[i]) {
+		f->newest[i] = inc;
+		f->met[i] = bus->wall;
+	}
 	if (v != NULL && believed(v) && !v->lives)
 		v->heard = true;
 }

@@ -72,8 +72,9 @@ evidence_flag(const struct fencing *f, enum evidence e)
 	return evidence_old(e) == EVID_POWER;
 }
 
-static void
-send_result(const struct fencing *f, struct victim *v, bool ok, struct bus *bus)
+void
+run_result(const struct victim *v, bool ok, uint8_t flag, const char *text,
+    struct bus *bus)
 {
 	struct wbuf w;
 
@@ -83,10 +84,16 @@ send_result(const struct fencing *f, struct victim *v, bool ok, struct bus *bus)
 	wbuf_u64(&w, v->inc);
 	wbuf_u32(&w, fencing_number(v));
 	wbuf_u8(&w, ok);
-	wbuf_u8(&w, evidence_flag(f, v->run.evidence));
-	wbuf_str(&w, v->run.text);
+	wbuf_u8(&w, flag);
+	wbuf_str(&w, text);
 	fencing_order(bus, &w);
 	wbuf_free(&w);
+}
+
+static void
+send_result(const struct fencing *f, struct victim *v, bool ok, struct bus *bus)
+{
+	run_result(v, ok, evidence_flag(f, v->run.evidence), v->run.text, bus);
 }
 
 /* Nobody is asked: reset_look() answers. */
@@ -258,7 +265,7 @@ ours(const struct fencing *f, const struct victim *v)
 {
 	return v->state == FS_PENDING && !v->run.on && v->executor == f->self &&
 	    v->exec_inc == f->inc && f->primary && f->synced && f->leased &&
-	    !in_view(f, v) && fencing_rounds(f, v) > 0;
+	    !in_view(f, v) && fencing_rounds(f, v) > 0 && !spare_due(f, v);
 }
 
 /*
@@ -442,7 +449,7 @@ fencing_deadline(const struct fencing *f)
 				v->run.seen_at + f->conf->heartbeat_us));
 		if (f->synced && f->leased && !v->run.on &&
 		    v->state == FS_PENDING && v->executor == f->self &&
-		    v->exec_inc == f->inc && !in_view(f, v))
+		    v->exec_inc == f->inc && !in_view(f, v) && !spare_due(f, v))
 			d = MIN(d, v->start_at);
 	}
 	return d;

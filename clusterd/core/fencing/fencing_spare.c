@@ -1,0 +1,94 @@
+/* SPDX-License-Identifier: ISC */
+/* Copyright (c) 2026 The clusterd authors */
+
+/*
+ * An operator wanted a node off, nobody could do it, and the node is back.  The order
+ * must not wait for a device that works, and strike a member long after it was given.
+ *
+ * Where all members know this rule, each ends the entry at the same place of the order.
+ * The first version goes on with it until it reads of a success.  So beside that version
+ * every member that knows the rule orders one, with the class REJOIN.
+ *
+ * Invariants:
+ *   S1  no device is started for an entry that is to be spared;
+ *   S2  the node that is back asks for no key before the entry is done (unfence.c, N1):
+ *	 a member of the first version may still take it.
+ *
+ * clusterd-protocol(7), section 8.2.
+ */
+
+#include "core/common/version.h"
+#include "fencing_internal.h"
+
+static const char back_anyway[] =
+    "nobody could switch it off, and a newer incarnation is back";
+
+static bool
+all_know(const struct fencing *f)
+{
+	return (f->view.features & FEATURE_EVIDENCE) != 0;
+}
+
+/* Every level had its tries, or there is none; or nobody is left who could try. */
+static bool
+tried_all(const struct fencing *f, const struct victim *v)
+{
+	return v->state == FS_MANUAL || v->attempt >= fencing_rounds(f, v) ||
+	    fencing_turn(f, v->node, fencing_number(v)) == NULL;
+}
+
+bool
+spare_due(const struct fencing *f, const struct victim *v)
+{
+	return v->state != FS_DONE && fencing_is_back(f, v) && tried_all(f, v);
+}
+
+bool
+spare_now(struct fencing *f, struct victim *v, struct bus *bus)
+{
+	if (!all_know(f) || !spare_due(f, v))
+		return false;
+	fencing_finish(f, v, EVID_REJOIN, back_anyway, bus);
+	return true;
+}
+
+/* A failure that is ordered first makes it void, so it is said for each attempt. */
+void
+spare_tell(struct fencing *f, struct bus *bus)
+{
+	struct victim *v;
+
+	if (!f->primary || !f->synced || all_know(f))
+		return;
+	for (v = f->v; v < f->v + f->n; v++) {
+		if (v->state != FS_PENDING || !spare_due(f, v) ||
+		    (v->spared_in == f->view.epoch &&
+			v->spared_at == v->attempt))
+			continue;
+		v->spared_in = f->view.epoch;
+		v->spared_at = v->attempt;
+		run_result(v, true, EVID_REJOIN, back_anyway, bus);
+	}
+}
+
+/* It counts just when the first version takes it for a success. */
+void
+spare_told(struct fencing *f, struct victim *v, unsigned attempt,
+    struct bus *bus)
+{
+	if (!all_know(f) && v->state == FS_PENDING &&
+	    attempt == fencing_number(v))
+		fencing_finish(f, v, EVID_REJOIN, back_anyway, bus);
+}
+
+bool
+fencing_seeks(const struct fencing *f, uint16_t node)
+{
+	const struct victim *v;
+
+	for (v = f->v; v < f->v + f->n; v++) {
+		if (v->node == node && v->state == FS_PENDING) /* S2 */
+			return true;
+	}
+	return false;
+}
