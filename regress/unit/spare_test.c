@@ -83,6 +83,25 @@ ATF_TC_BODY(back_after_the_last_try, tc)
 	}
 }
 
+/* The first version would wait for that executor for ever. */
+ATF_TC_WITHOUT_HEAD(executor_has_gone);
+ATF_TC_BODY(executor_has_gone, tc)
+{
+	struct rig *r = ordered_off(OLD);
+	uint16_t i;
+
+	ATF_REQUIRE_EQ(2, last(r, 1).executor);
+	comes_back(r, OLD);
+	view(r, 0x1a, 0, OLD);
+	ATF_CHECK(!fencing_seeks(r->f[4], 4));
+	for (i = 0; i < r->nasked; i++)
+		ATF_CHECK(i < 2 || r->asked[i].act->node != 4);
+	/* He is not told that the machine is off. */
+	ATF_CHECK_EQ(1, r->results);
+	ATF_CHECK_EQ(EIO, r->result);
+	rig_free(r);
+}
+
 /* The order stands still until long after the next attempt is due. */
 ATF_TC_WITHOUT_HEAD(until_all_are_told);
 ATF_TC_BODY(until_all_are_told, tc)
@@ -120,6 +139,7 @@ ATF_TP_ADD_TCS(tp)
 {
 	ATF_TP_ADD_TC(tp, back_before_the_last_try);
 	ATF_TP_ADD_TC(tp, back_after_the_last_try);
+	ATF_TP_ADD_TC(tp, executor_has_gone);
 	ATF_TP_ADD_TC(tp, until_all_are_told);
 	return atf_no_error();
 }

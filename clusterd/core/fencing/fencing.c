@@ -414,7 +414,7 @@ review(struct fencing *f, bool back, struct bus *bus)
 			else if (!spare_now(f, v, bus))
 				tell_fenced(v, EVID_REJOIN, bus);
 		}
-		if (v->state == FS_PENDING &&
+		if (v->state == FS_PENDING && !spare_due(f, v) &&
 		    !view_has(&f->view, v->executor, v->exec_inc)) {
 			run_cancel(f, v, bus);
 			fencing_assign(f, v, bus);

@@ -17,6 +17,9 @@
  * clusterd-protocol(7), section 8.2.
  */
 
+#include <errno.h>
+#include <stdio.h>
+
 #include "core/common/version.h"
 #include "fencing_internal.h"
 
@@ -29,12 +32,16 @@ all_know(const struct fencing *f)
 	return (f->view.features & FEATURE_EVIDENCE) != 0;
 }
 
-/* Every level had its tries, or there is none; or nobody is left who could try. */
+/*
+ * Every level had its tries, or there is none; or nobody is left who could try.  The
+ * first version appoints no other executor against a node that is back.
+ */
 static bool
 tried_all(const struct fencing *f, const struct victim *v)
 {
 	return v->state == FS_MANUAL || v->attempt >= fencing_rounds(f, v) ||
-	    fencing_turn(f, v->node, fencing_number(v)) == NULL;
+	    fencing_turn(f, v->node, fencing_number(v)) == NULL ||
+	    (!all_know(f) && !view_has(&f->view, v->executor, v->exec_inc));
 }
 
 bool
@@ -43,12 +50,26 @@ spare_due(const struct fencing *f, const struct victim *v)
 	return v->state != FS_DONE && fencing_is_back(f, v) && tried_all(f, v);
 }
 
+/* An operator who still waits must not take the machine for off. */
+static void
+spare(struct fencing *f, struct victim *v, struct bus *bus)
+{
+	char said[256], name[FENCING_NAME];
+
+	(void)snprintf(said, sizeof(said),
+	    "node %s is not fenced, because nobody could switch it off; it is "
+	    "back, and is left alone",
+	    fencing_name(f, v->node, name));
+	cmd_answer(f, v->node, FM_REQUEST, EIO, said, bus);
+	fencing_finish(f, v, EVID_REJOIN, back_anyway, bus);
+}
+
 bool
 spare_now(struct fencing *f, struct victim *v, struct bus *bus)
 {
 	if (!all_know(f) || !spare_due(f, v))
 		return false;
-	fencing_finish(f, v, EVID_REJOIN, back_anyway, bus);
+	spare(f, v, bus);
 	return true;
 }
 
@@ -78,7 +99,7 @@ spare_told(struct fencing *f, struct victim *v, unsigned attempt,
 {
 	if (!all_know(f) && v->state == FS_PENDING &&
 	    attempt == fencing_number(v))
-		fencing_finish(f, v, EVID_REJOIN, back_anyway, bus);
+		spare(f, v, bus);
 }
 
 bool
