@@ -5,7 +5,8 @@
 # distribution came with them.  Read it after labs.sh and devices.sh.  Each node has a
 # BMC, with which pacemaker fences, and which starts the node again.
 
-# stack NODE...: writes what all of them need.  QUORUM is more for corosync.conf.
+# stack NODE...: writes what all of them need.  QUORUM is more for corosync.conf, and
+# LATER a node that pacemaker fences with a delay.
 stack() {
 	mkdir -p $D/pcmk
 	i=0
@@ -78,6 +79,7 @@ cib() {
 		option cipher 3
 		option power_wait 0
 		option pcmk_host_list $n
+		[ "$n" != "${LATER:-}" ] || option pcmk_delay_base 3s
 		echo "</instance_attributes></primitive>"
 	done
 	echo "</resources><constraints/></configuration><status/></cib>"

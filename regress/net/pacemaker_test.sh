@@ -82,6 +82,8 @@ split_body() {
 	QUORUM=$(ask_qnetd $QNETD)
 	# Here ours decides otherwise: without beta, alpha is not quorate.
 	OURS="quorum: {tie_breaker: [beta, alpha]}"
+	# Else beta is off before it could ask for anything, or say why it does not.
+	LATER=beta
 	beside pcmk-split
 	holds alpha
 	split
