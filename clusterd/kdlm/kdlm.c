@@ -45,11 +45,10 @@
 #include "plock.h"
 #include "reset.h"
 #include "tool.h"
+#include "word.h"
 
-#define GROUP	  "kdlm"
 #define AGAIN_MS  1000
 #define FENCE_MS  600000
-#define WORD_LEN  (1 + 4 + 8 + 8 + 4 + KD_NAME_MAX)
 #define EXIT_UNIT 69 /* EX_UNAVAILABLE */
 #define LOOK_MS	  1000
 
@@ -403,11 +402,7 @@ queue_word(const struct kd_word *word)
 	if (w == NULL)
 		fatal("word");
 	wbuf_init(&b, WORD_LEN);
-	wbuf_u8(&b, (uint8_t)word->say);
-	wbuf_u32(&b, word->generation);
-	wbuf_u64(&b, word->inc);
-	wbuf_u64(&b, word->join);
-	wbuf_str(&b, word->name);
+	word_put(word, &b);
 	ASSERT(b.len <= sizeof(w->data));
 	memcpy(w->data, b.data, b.len);
 	w->len = b.len;
@@ -607,16 +602,9 @@ static void
 group_message(void *arg, const struct cl_group_member *from, const void *data,
     size_t len)
 {
-	struct kd_word w = { 0 };
-	struct rbuf r;
+	struct kd_word w;
 
-	rbuf_init(&r, data, len);
-	w.say = (enum kd_say)rbuf_u8(&r);
-	w.generation = rbuf_u32(&r);
-	w.inc = rbuf_u64(&r);
-	w.join = rbuf_u64(&r);
-	rbuf_str(&r, w.name, sizeof(w.name));
-	if (!rbuf_done(&r) || w.say < KD_STOPPED || w.say > KD_HELPLESS)
+	if (!word_get(&w, data, len))
 		log_warnx("node %u says something that this version does not "
 			  "know",
 		    from->node);
@@ -628,7 +616,7 @@ static void
 group_failed(void *arg, int error, const char *why)
 {
 	reset_bound("it may not speak to the other nodes");
-	fatalx("group %s: %s", GROUP, why);
+	fatalx("group %s: %s", WORD_GROUP, why);
 }
 
 static const struct cl_group_ops group_ops = { .view = group_view,
@@ -734,8 +722,8 @@ begin(const char *socket)
 	drop_rights();
 	error = cl_watch_views(me.cl, view, NULL);
 	if (error == 0)
-		error =
-		    cl_group_join(me.cl, GROUP, &group_ops, NULL, &me.group);
+		error = cl_group_join(me.cl, WORD_GROUP, &group_ops, NULL,
+		    &me.group);
 	if (error != 0)
 		fatalx("clusterd: %s", strerror(error));
 }

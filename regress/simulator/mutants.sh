@@ -99,6 +99,7 @@ one() {
 	duel/*)		options='-W diskfence -r -T 20' ;;
 	ports/*)	options='-W fabric -r -T 20' ;;
 	reserve/*)	options='-W reserve -p split -n 3 -T 20' ;;
+	kernel/*)	options='-W kernel' ;;
 	files/*)	options='-W files' ;;
 	revise/*)	options='-W revise' ;;
 	dog/*)		options='-W watchdog,long -p split -n 3 -T 40' ;;

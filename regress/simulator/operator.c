@@ -93,6 +93,7 @@ operator_acts(struct sim *s)
 			/* He has seen to it: programs outlive an engine. */
 			clients_dead(s, target);
 			own_off(s, target);
+			kernels_power_off(s, target);
 			/* Who was only cut off from the disks waits for no word. */
 			if (s->phase != PH_FAULTS && s->now / SEC % 4 == 0) {
 				s->op_fenced[target] = true;

@@ -1,6 +1,6 @@
 # The simulator, its soak and the planted bugs.
 SIM_SRCS := $(addprefix regress/simulator/,chk_group.c chk_keys.c chk_life.c chk_live.c chk_lock.c chk_options.c \
-	    chk_quorum.c chk_view.c client.c disk.c dog.c fault.c fence.c files.c heap.c locks.c mount.c net.c node.c operator.c pill.c reserve.c build.c edit.c voice.c generate.c \
+	    chk_quorum.c chk_view.c client.c disk.c dog.c fault.c fence.c files.c heap.c kdlm.c kernel.c locks.c mount.c net.c node.c operator.c pill.c reserve.c build.c edit.c voice.c generate.c \
 	    service.c service_dgram.c service_look.c service_event.c service_kv.c service_own.c service_level.c \
 	    service_state.c service_view.c chk_log.c main.c reload.c revise.c shrink.c sim.c stranger.c world.c)
 SIM_OBJS := $(patsubst %.c,$(O)/%.o,$(SIM_SRCS))
@@ -30,7 +30,7 @@ $(NEXT_DAEMON): $(NEXT_OBJS) $(patsubst %.c,$(O)/regress/next/%.o,\
 	$(Q)$(CC) $(ALL_CFLAGS) -pie $(ALL_LDFLAGS) -o $@ $(sort $^) \
 	    $(LOOP_LIBS) -lseccomp -lsodium -lyaml -lblkid -lexpat -lbsd
 
-$(call prog,regress/sim,$(SIM_SRCS),$(NEXT_LIB) $(O)/clusterd/libcore.a -lsodium)
+$(call prog,regress/sim,$(SIM_SRCS),$(NEXT_LIB) $(O)/clusterd/kdlm/libspace.a $(O)/clusterd/libcore.a -lsodium)
 $(call shtest,regress/simulator/sim_test)
 
 # sim-soak: SEEDS of them, from FIRST on; JOBS at a time.  Each draws its worlds.
@@ -104,7 +104,7 @@ mutants: $(O)/regress/sim $(addprefix $(O)/regress/unit/,vote_model_test qdevice
 	    $(COHERENCE_OBJS) $(FAULT_OBJS) $(JOURNALS_OBJS)
 	@JOBS='$(JOBS)' CC_CORE='$(CC) $(ALL_CPPFLAGS) $(ALL_CFLAGS)' \
 	    LD_SIM='$(CC) $(ALL_CFLAGS) -pie $(ALL_LDFLAGS)' \
-	    SIM_OBJS='$(SIM_OBJS) $(NEXT_LIB) $(MUTANT_LIBS)' \
+	    SIM_OBJS='$(SIM_OBJS) $(NEXT_LIB) $(O)/clusterd/kdlm/libspace.a $(MUTANT_LIBS)' \
 	    lent_OBJS='$(O)/regress/unit/lent_test.o -latf-c' \
 	    ask_OBJS='$(addprefix $(O)/,regress/unit/ask_test.o regress/fuzz/rig.o clusterd/base/log.o) $(MUTANT_LIBS) -latf-c' \
 	    revise_OBJS='$(O)/regress/unit/revise_test.o $(O)/clusterd/base/log.o $(MUTANT_LIBS) -latf-c' \

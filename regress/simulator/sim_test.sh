@@ -88,6 +88,15 @@ disk_keys_body() {
 	    $SIM -g -w -W reserve -s 1 -c 10 -j 2
 }
 
+# Machines have a DLM of their own, which goes on when processes end.
+atf_test_case kernels
+kernels_body() {
+	atf_check -o match:'10 seeds passed, 0 failed' \
+	    $SIM -W kernel -s 1 -c 10 -j 2
+	atf_check -o match:'10 seeds passed, 0 failed' \
+	    $SIM -g -w -W kernel,hot -s 1 -c 10 -j 2
+}
+
 # All members change over to another cluster.yaml, together or not at all.
 atf_test_case change_over
 change_over_body() {
@@ -194,6 +203,7 @@ atf_init_test_cases() {
 	atf_add_test_case ports
 	atf_add_test_case disk_fence
 	atf_add_test_case disk_keys
+	atf_add_test_case kernels
 	atf_add_test_case change_over
 	atf_add_test_case watchdogs
 	atf_add_test_case two_disks

@@ -78,6 +78,8 @@ static const struct {
 	[WORLD_REVISE] = { "revise", false },
 	/* Programs ask what other nodes show (service_look.c). */
 	[WORLD_ASK] = { "ask", true },
+	/* Machines have a DLM of their own, which clusterd-kdlm drives (kdlm.c). */
+	[WORLD_KERNEL] = { "kernel", true },
 };
 
 const char *

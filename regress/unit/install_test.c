@@ -3,12 +3,12 @@
 
 /*
  * Which views a member takes from a coordinator, and which it refuses (E4); and that a
- * coordinator learns from the quorum device that it was left out (M5).
+ * node learns that it was left out (M5).
  */
 
 #include <atf-c.h>
 
-#include "core/view/member_internal.h"
+#include "core/view/member_out.h"
 
 /* Nodes 1 and 2 have a vote each, and the device three of them. */
 static void
@@ -94,6 +94,19 @@ ATF_TC_BODY(the_leader_is_a_member, tc)
 	ATF_CHECK(!taken(&in));
 }
 
+static bool
+dies(struct bus *bus)
+{
+	bool found = false;
+	struct note *n;
+
+	while ((n = bus_take(bus)) != NULL) {
+		found |= n->type == NOTE_DIE;
+		free(n);
+	}
+	return found;
+}
+
 /* The device remembers view 7, of the other node; this one was last in view 5. */
 ATF_TC_WITHOUT_HEAD(left_out);
 ATF_TC_BODY(left_out, tc)
@@ -102,10 +115,8 @@ ATF_TC_BODY(left_out, tc)
 	struct device_memory dm = { .base = { 7, 2 } };
 	struct conf *conf = conf_new();
 	struct rng rng = { 0 };
-	struct note *n;
 	struct bus bus;
 	struct wbuf w;
-	bool dies = false;
 
 	ATF_REQUIRE(m != NULL && conf != NULL);
 	bus_init(&bus);
@@ -131,13 +142,89 @@ ATF_TC_BODY(left_out, tc)
 	m->device.memory.len = w.len;
 	memcpy(m->device.memory.memory, w.data, w.len);
 	round_flushed(m, &bus);
-	while ((n = bus_take(&bus)) != NULL) {
-		dies |= n->type == NOTE_DIE;
-		free(n);
-	}
-	ATF_CHECK(dies);
+	ATF_CHECK(dies(&bus));
 	ATF_CHECK_EQ(ROUND_NONE, m->round.state);
 	wbuf_free(&w);
+	conf_free(conf);
+	free(m);
+}
+
+/* It is in view 5, and was READY for 8; node 2 has been in 7, without it. */
+static struct member *
+ready_in_vain(struct conf *conf, struct install *in)
+{
+	struct member *m = calloc(1, sizeof(*m));
+	struct peer *p;
+
+	ATF_REQUIRE(m != NULL && conf != NULL);
+	m->conf = m->device.conf = conf;
+	m->self = 1;
+	m->inc = 100;
+	m->prim = (struct prim_id){ 5, 1 };
+	m->promised = 8;
+	make_view(in, 2);
+	in->view.epoch = 8;
+	STAILQ_INIT(&m->chain);
+	STAILQ_INSERT_TAIL(&m->chain, in, entry);
+	m->npeers = 2;
+	p = &m->peers[0];
+	p->node = 2;
+	p->up = p->known = true;
+	p->st.base = (struct prim_id){ 7, 2 };
+	set_add(&p->st.members, 2, 200);
+	return m;
+}
+
+ATF_TC_WITHOUT_HEAD(coordinator_was_ready_in_vain);
+ATF_TC_BODY(coordinator_was_ready_in_vain, tc)
+{
+	struct conf *conf = conf_new();
+	struct rng rng = { 0 };
+	struct install in;
+	struct member *m = ready_in_vain(conf, &in);
+	struct round *rd = &m->round;
+	struct bus bus;
+
+	bus_init(&bus);
+	bus.rng = &rng;
+	rd->state = ROUND_FLUSH;
+	rd->epoch = 9;
+	set_add(&rd->members, 1, 100);
+	set_add(&rd->members, 2, 201);
+	rd->flush[0].prim = rd->flush[0].base = m->prim;
+	part_pends(m, &rd->flush[0].pends);
+	rd->flush[1].base = m->peers[0].st.base;
+	rd->flush[1].basemembers = m->peers[0].st.members;
+	round_flushed(m, &bus);
+	ATF_CHECK(dies(&bus));
+	conf_free(conf);
+	free(m);
+}
+
+ATF_TC_WITHOUT_HEAD(member_was_ready_in_vain);
+ATF_TC_BODY(member_was_ready_in_vain, tc)
+{
+	struct conf *conf = conf_new();
+	struct install in;
+	struct member *m = ready_in_vain(conf, &in);
+	struct peer *p = &m->peers[0], *other = &m->peers[1];
+	struct bus bus;
+
+	bus_init(&bus);
+	p->st.epoch = 10;
+	member_see_status(m, p, &bus);
+	ATF_CHECK_MSG(!dies(&bus), "the COMMIT of 8 may be on its way");
+	m->promised = 11;
+	member_see_status(m, p, &bus);
+	ATF_CHECK_MSG(!dies(&bus), "11 may take it along");
+	p->st.epoch = 12;
+	other->up = other->known = true;
+	other->st.base = (struct prim_id){ 8, 1 };
+	member_see_status(m, p, &bus);
+	ATF_CHECK_MSG(!dies(&bus), "somebody has entered 8");
+	other->up = false;
+	member_see_status(m, p, &bus);
+	ATF_CHECK(dies(&bus));
 	conf_free(conf);
 	free(m);
 }
@@ -148,5 +235,7 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, others_must_win);
 	ATF_TP_ADD_TC(tp, the_leader_is_a_member);
 	ATF_TP_ADD_TC(tp, left_out);
+	ATF_TP_ADD_TC(tp, coordinator_was_ready_in_vain);
+	ATF_TP_ADD_TC(tp, member_was_ready_in_vain);
 	return atf_no_error();
 }

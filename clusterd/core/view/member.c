@@ -42,7 +42,7 @@
 #include <stdarg.h>
 #include <stdio.h>
 
-#include "member_internal.h"
+#include "member_out.h"
 
 /* Joins are gathered for so long, losses for so long. */
 #define JOIN_DELAY_US UINT64_C(200000)
@@ -493,47 +493,6 @@ peer_gone(struct member *m, struct peer *p, const struct note *note,
 	    bus);
 }
 
-/*
- * A later primary view without us exists, or existed before those who were
- * in it restarted: our state is worth nothing.  What we were READY for counts
- * like what we installed, since the others may have, and have lost us with
- * it.
- */
-void
-member_see_base(const struct member *m, const struct prim_id *base,
-    const struct node_set *members, struct bus *bus)
-{
-	struct prim_list pends;
-	struct prim_id ours = m->prim;
-	char why[160];
-	unsigned i;
-
-	part_pends(m, &pends);
-	for (i = 0; i < pends.n; i++) {
-		if (prim_cmp(&pends.v[i], &ours) > 0)
-			ours = pends.v[i];
-	}
-	if (ours.epoch == 0 || prim_cmp(base, &ours) <= 0 ||
-	    set_has(members, m->self, m->inc))
-		return;
-	snprintf(why, sizeof(why),
-	    "the others formed primary view %llu without this incarnation",
-	    (unsigned long long)base->epoch);
-	bus_note(bus, NOTE_DIE, why, strlen(why) + 1);
-}
-
-/* A status may have come before the view that it shows to be over. */
-static void
-see_exclusions(struct member *m, struct bus *bus)
-{
-	const struct peer *p;
-
-	for (p = m->peers; p < m->peers + m->npeers; p++) {
-		if (p->up && p->known)
-			member_see_base(m, &p->st.base, &p->st.members, bus);
-	}
-}
-
 static void
 got_status(struct member *m, const struct note *note, struct rbuf *r,
     struct bus *bus)
@@ -555,7 +514,7 @@ got_status(struct member *m, const struct note *note, struct rbuf *r,
 		member_set_cause(m, "node %u leaves", p->node);
 		vote_status(m, p->node, p->inc, &st);
 	}
-	member_see_base(m, &p->st.base, &p->st.members, bus);
+	member_see_status(m, p, bus);
 }
 
 static void
@@ -700,7 +659,7 @@ take_note(struct member *m, const struct note *note, struct bus *bus)
 	case NOTE_QUORUM:
 		part_quorum(m, note, bus);
 		if (m->phase == PH_STEADY)
-			see_exclusions(m, bus);
+			member_see_all(m, bus);
 		break;
 	case NOTE_SYNCED:
 		m->synced = true;

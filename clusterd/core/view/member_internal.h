@@ -386,9 +386,6 @@ void	 round_commit(struct member *, struct bus *);
 void	 round_timer(struct member *, struct bus *);
 
 /* member.c */
-/* Somebody remembers that primary view, which had an effect: were we in it? (M5) */
-void	 member_see_base(const struct member *, const struct prim_id *,
-	    const struct node_set *members, struct bus *);
 struct peer *member_peer(struct member *, uint16_t node);
 void	 member_send(struct bus *, uint16_t node, const struct wbuf *);
 void	 member_use_epoch(struct member *, uint64_t epoch, struct bus *);

@@ -22,7 +22,7 @@
 
 #include <stdio.h>
 
-#include "member_internal.h"
+#include "member_out.h"
 
 /* Positions of a cluster that starts from nothing, by its first epoch. */
 #define SCRATCH_SHIFT 32
@@ -442,7 +442,7 @@ superseded(const struct round *rd, unsigned i)
 
 /*
  * A member with the state of an older primary view than the newest cannot
- * come along.  It will see that itself; until then it is left out.
+ * come along.  It will see that itself (member_out.c); until then it is left out.
  */
 static bool
 drop_stale(struct member *m, struct bus *bus)
@@ -458,9 +458,11 @@ drop_stale(struct member *m, struct bus *bus)
 		    (follows(&rd->flush[i], &prim) && !superseded(rd, i)))
 			continue;
 		p = member_peer(m, rd->members.v[i].node);
-		/* If it is us, the statuses of the others will tell us. */
 		if (p != NULL)
 			p->avoid_until = bus->now + step_limit(m);
+		else
+			member_out(&rd->flush[best_memory(rd, false)].base,
+			    bus);
 		found = true;
 	}
 	return found;

@@ -1,0 +1,103 @@
+/* SPDX-License-Identifier: ISC */
+/* Copyright (c) 2026 The clusterd authors */
+
+/*
+ * How a node learns that it is excluded (M5): a later primary view without it exists, or
+ * existed before those who were in it restarted.  Its state is worth nothing then.
+ *
+ * What it was READY for counts like what it has installed, since the others may have,
+ * and have lost it with that.  But such a view may never have been entered, and then no
+ * coordinator takes the node along (member_round.c).  So it does not wait for ever:
+ *
+ *   X1  a coordinator that cannot take itself along is excluded;
+ *   X2  so is a node that has answered a later proposal, after which the peer who knows
+ *	 most has entered a view without it.
+ *
+ * clusterd-protocol(7), section 6.2.
+ */
+
+#include <stdio.h>
+
+#include "member_out.h"
+
+void
+member_out(const struct prim_id *base, struct bus *bus)
+{
+	char why[160];
+
+	(void)snprintf(why, sizeof(why),
+	    "the others formed primary view %llu without this incarnation",
+	    (unsigned long long)base->epoch);
+	bus_note(bus, NOTE_DIE, why, strlen(why) + 1);
+}
+
+/* The latest primary view that we are in, or were READY for. */
+static struct prim_id
+latest(const struct member *m)
+{
+	struct prim_id ours = m->prim;
+	struct prim_list pends;
+	unsigned i;
+
+	part_pends(m, &pends);
+	for (i = 0; i < pends.n; i++) {
+		if (prim_cmp(&pends.v[i], &ours) > 0)
+			ours = pends.v[i];
+	}
+	return ours;
+}
+
+static bool
+leaves_out(const struct member *m, const struct prim_id *ours,
+    const struct prim_id *base, const struct node_set *members)
+{
+	return ours->epoch != 0 && prim_cmp(base, ours) > 0 &&
+	    !set_has(members, m->self, m->inc);
+}
+
+void
+member_see_base(const struct member *m, const struct prim_id *base,
+    const struct node_set *members, struct bus *bus)
+{
+	struct prim_id ours = latest(m);
+
+	if (leaves_out(m, &ours, base, members))
+		member_out(base, bus);
+}
+
+/* X2 */
+static bool
+is_given_up(const struct member *m, const struct status *st)
+{
+	const struct peer *p;
+
+	if (!leaves_out(m, &m->prim, &st->base, &st->members) ||
+	    m->promised <= latest(m).epoch || st->epoch <= m->promised)
+		return false;
+	for (p = m->peers; p < m->peers + m->npeers; p++) {
+		if (p->up && p->known && prim_cmp(&p->st.base, &st->base) > 0)
+			return false;
+	}
+	return true;
+}
+
+void
+member_see_status(const struct member *m, const struct peer *p, struct bus *bus)
+{
+	if (is_given_up(m, &p->st))
+		member_out(&p->st.base, bus);
+	else
+		member_see_base(m, &p->st.base, &p->st.members, bus);
+}
+
+/* A status may have come before the view that it shows to be over. */
+void
+member_see_all(const struct member *m, struct bus *bus)
+{
+	const struct peer *p;
+
+	for (p = m->peers; p < m->peers + m->npeers; p++) {
+		if (p->up && p->known)
+			member_see_base(m, &p->st.base, &p->st.members, bus);
+	}
+}

@@ -1,0 +1,250 @@
+/* SPDX-License-Identifier: ISC */
+/* Copyright (c) 2026 The clusterd authors */
+
+/*
+ * The DLM of a machine's own kernel, in the world "kernel", as Linux has it: it grants
+ * from a start to the next stop, and takes a member that is removed for a failed one,
+ * whose journal is replayed, only if that member's comms are others than when it was added.
+ *
+ * INV_KERNEL_RUNS  a kernel starts only if each other one that runs has the same
+ *	generation, and both mean the same join of each other; whatever has become of the
+ *	processes there.  Nothing runs off the record, and each question has one answer.
+ * INV_KERNEL_REPLAY  who failed is taken for that, and no member that lives loses its
+ *	comms.
+ * INV_LIVE_LOCKS  calm: every kernel has its answers, and runs its lockspaces.
+ */
+
+#include "kernel.h"
+
+bool
+kernel_bound(const struct sim *s, unsigned node)
+{
+	unsigned i;
+
+	for (i = 0; s->kernels != NULL && i < SIM_SPACES; i++)
+		if (s->kernels->k[node].spaces[i].bound)
+			return true;
+	return false;
+}
+
+void
+kernel_use(struct sim *s, unsigned node, unsigned space, bool withdraws)
+{
+	struct kernel_space *sp = &s->kernels->k[node].spaces[space];
+	struct kd *kd = s->kernels->h[node].kd;
+	bool taken;
+
+	if (sp->asks || (!sp->in && s->kernels->joins + 1 == SIM_JOINS))
+		return;
+	sp->asks = true;
+	sp->withdraws = sp->in && withdraws;
+	sim_trace(s, "n%u: its kernel %s lockspace %s", s->nodes[node].id,
+	    !sp->in	  ? "wants" :
+		withdraws ? "withdraws from" :
+			    "gives up",
+	    space_name(space));
+	if (sp->in) {
+		taken = kd_offline(kd, space_name(space), withdraws);
+	} else {
+		sp->join = ++s->kernels->joins;
+		s->kernels->k[node].inc = s->nodes[node].inc;
+		taken = kd_online(kd, space_name(space), sp->join);
+	}
+	if (!taken)
+		sim_fail(s, INV_KERNEL_RUNS,
+		    "n%u: its kernel is not listened to", s->nodes[node].id);
+}
+
+/* Who died with its goodbye on the way may be taken either way. */
+static void
+chk_gone(struct sim *s, unsigned node, unsigned who, const struct known *old)
+{
+	bool failed = s->kernels->k[node].comm[who] != old->comm;
+	enum fate fate = s->kernels->fates[old->join];
+
+	if (fate == FATE_LIVES || (fate == FATE_FAILED && !failed))
+		sim_fail(s,
+		    fate == FATE_LIVES ? INV_KERNEL_RUNS : INV_KERNEL_REPLAY,
+		    "the kernel of n%u goes on without n%u, which %s",
+		    s->nodes[node].id, s->nodes[who].id,
+		    fate == FATE_LIVES ? "has its locks yet" :
+					 "has failed, and replays no journal");
+}
+
+static void
+chk_together(struct sim *s, unsigned node, unsigned space)
+{
+	const struct kernel_space *sp = &s->kernels->k[node].spaces[space], *o;
+	unsigned i;
+
+	for (i = 0; i < s->n; i++) {
+		o = &s->kernels->k[i].spaces[space];
+		if (o->runs &&
+		    (o->generation != sp->generation ||
+			sp->members[i].join != o->join ||
+			o->members[node].join != sp->join))
+			sim_fail(s, INV_KERNEL_RUNS,
+			    "lockspace %s: the kernel of n%u starts generation "
+			    "%u, and that of n%u runs %u with other members",
+			    space_name(space), s->nodes[node].id,
+			    sp->generation, s->nodes[i].id, o->generation);
+	}
+}
+
+static void
+start(struct sim *s, unsigned node, unsigned space)
+{
+	struct kernel_space *sp = &s->kernels->k[node].spaces[space];
+	unsigned i;
+
+	sim_trace(s, "n%u: its kernel starts generation %u of lockspace %s",
+	    s->nodes[node].id, sp->generation, space_name(space));
+	if (!sp->bound || sp->runs)
+		sim_fail(s, INV_KERNEL_RUNS, "n%u: started %s",
+		    s->nodes[node].id, sp->runs ? "twice" : "off the record");
+	for (i = 0; i < s->n; i++) {
+		if (sp->members[i].join != 0 &&
+		    (sp->config[i].join == 0 || sp->config[i].added))
+			chk_gone(s, node, i, &sp->members[i]);
+		sp->config[i].added = false;
+		sp->members[i] = sp->config[i];
+	}
+	sp->runs = true;
+	chk_together(s, node, space);
+}
+
+static void
+answer(struct sim *s, unsigned node, struct kernel_space *sp, int value)
+{
+	if (!sp->asks || value > 0)
+		sim_fail(s, INV_KERNEL_RUNS, "n%u: answer %d to no question",
+		    s->nodes[node].id, value);
+	sp->asks = false;
+	sp->in = !sp->in && value == 0;
+	if (sp->in)
+		return;
+	s->kernels->fates[sp->join] = sp->withdraws ? FATE_FAILED : FATE_CLEAN;
+	sp->join = 0;
+}
+
+static void
+uncomm(struct sim *s, unsigned node, unsigned who)
+{
+	struct kernel *k = &s->kernels->k[node];
+	const struct kernel *o = &s->kernels->k[who];
+	unsigned i;
+
+	for (i = 0; i < SIM_SPACES; i++)
+		if (o->spaces[i].runs && o->inc == k->comm_inc[who])
+			sim_fail(s, INV_KERNEL_REPLAY,
+			    "n%u removes the comms of n%u, whose kernel runs",
+			    s->nodes[node].id, s->nodes[who].id);
+	k->comm[who] = 0;
+}
+
+static void
+said(struct sim *s, struct kernel_space *sp, const struct kd_word *w)
+{
+	if (w->say == KD_STOPPED)
+		sp->generation = w->generation;
+	else if (w->say == KD_LEAVES)
+		s->kernels->fates[w->join] = FATE_SAID;
+	else if (w->say == KD_WITHDRAWS)
+		s->kernels->fates[w->join] = FATE_FAILED;
+}
+
+void
+kernel_do(struct sim *s, unsigned node, const struct kd_act *a)
+{
+	struct kernel *k = &s->kernels->k[node];
+	unsigned space = a->name == NULL ? 0 : space_number(a->name);
+	struct kernel_space *sp = &k->spaces[space];
+	unsigned who = a->node == 0 ? 0 : a->node - 1;
+
+	switch (a->type) {
+	case KD_DO_SAY:
+		said(s, sp, a->word);
+		break;
+	case KD_DO_BIND:
+		sp->bound = true;
+		break;
+	case KD_DO_FREE:
+		if (sp->join != 0)
+			sim_fail(s, INV_KERNEL_RUNS,
+			    "n%u: off the record too early", s->nodes[node].id);
+		memset(sp, 0, sizeof(*sp));
+		break;
+	case KD_DO_STOP:
+		sp->runs = false;
+		break;
+	case KD_DO_COMM:
+		k->comm[who] = ++s->kernels->comms;
+		k->comm_inc[who] = a->inc;
+		break;
+	case KD_DO_UNCOMM:
+		uncomm(s, node, who);
+		break;
+	case KD_DO_ADD:
+		sp->config[who] = (struct known){ a->join, k->comm[who], true };
+		break;
+	case KD_DO_DEL:
+		sp->config[who].join = 0;
+		break;
+	case KD_DO_START:
+		start(s, node, space);
+		break;
+	case KD_DO_ANSWER:
+		answer(s, node, sp, a->value);
+		break;
+	default:
+		break;
+	}
+}
+
+/* It had no lock, or has given all back. */
+void
+kernel_forget(struct sim *s, unsigned node)
+{
+	struct kernel *k = &s->kernels->k[node];
+	unsigned i;
+
+	for (i = 0; i < SIM_SPACES; i++)
+		if (k->spaces[i].join != 0)
+			s->kernels->fates[k->spaces[i].join] = FATE_CLEAN;
+	memset(k, 0, sizeof(*k));
+}
+
+void
+kernel_reset(struct sim *s, unsigned node)
+{
+	struct kernel *k = &s->kernels->k[node];
+	uint8_t *fate;
+	unsigned i;
+
+	for (i = 0; i < SIM_SPACES; i++) {
+		fate = &s->kernels->fates[k->spaces[i].join];
+		if (k->spaces[i].join != 0 && *fate == FATE_LIVES)
+			*fate = k->spaces[i].bound ? FATE_FAILED : FATE_CLEAN;
+	}
+	memset(k, 0, sizeof(*k));
+}
+
+bool
+kernel_done(struct sim *s, unsigned node, bool over)
+{
+	const struct kernel_space *sp;
+	unsigned i;
+
+	for (i = 0; i < SIM_SPACES; i++) {
+		sp = &s->kernels->k[node].spaces[i];
+		if (!sp->asks && sp->in == sp->runs)
+			continue;
+		if (over)
+			sim_fail(s, INV_LIVE_LOCKS,
+			    "n%u: lockspace %s of its kernel %s",
+			    s->nodes[node].id, space_name(i),
+			    sp->asks ? "has no answer" : "is stopped");
+		return false;
+	}
+	return true;
+}
