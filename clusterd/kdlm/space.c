@@ -26,6 +26,8 @@
  *	replays no journal.
  *   K6	The kernel gets one answer to each question, and no start before it is on record
  *	that this node is bound to the lockspace.
+ *   K9	Who has gone, and is in no lockspace here, has no comms.  A kernel that gives up
+ *	its last lockspace waits three minutes for a goodbye of each node that has some.
  *
  * A mount of gfs2 hangs when a node dies while it reads the volume: the kernel gives it no
  * lock before the journals are replayed, and wants to replay them itself, which waits for
@@ -89,6 +91,7 @@ struct space {
 struct comm {
 	uint32_t node; /* 0: free */
 	uint64_t inc;
+	bool mute; /* K9 */
 };
 
 struct kd {
@@ -259,17 +262,36 @@ reach(struct kd *kd, uint32_t node, uint64_t inc)
 {
 	struct comm *c = comm(kd, node);
 
-	if (c != NULL && c->inc == inc)
+	if (c != NULL && c->inc == inc) {
+		c->mute = false;
 		return;
+	}
 	if (c != NULL)
 		uncomm(kd, node, c->inc);
 	c = comm(kd, 0);
 	ASSERT(c != NULL);
-	c->node = node;
-	c->inc = inc;
+	*c = (struct comm){ .node = node, .inc = inc };
 	act_node(kd, NULL, KD_DO_COMM, node, inc);
 	if (kd->error != 0)
 		c->node = 0;
+}
+
+/* K9 */
+static void
+uncomm_mute(struct kd *kd)
+{
+	struct space *sp;
+	struct comm *c;
+
+	for (c = kd->comms; c < kd->comms + NITEMS(kd->comms); c++) {
+		if (c->node == 0 || !c->mute)
+			continue;
+		LIST_FOREACH(sp, &kd->spaces, entry)
+			if (member(sp, c->node) != NULL)
+				break;
+		if (sp == NULL)
+			uncomm(kd, c->node, c->inc);
+	}
 }
 
 /* --- stop and start -------------------------------------------------------- */
@@ -574,6 +596,7 @@ kd_left(struct kd *kd, const char *name)
 	if (sp->bound)
 		act(kd, sp, KD_DO_FREE, 0);
 	drop(sp);
+	uncomm_mute(kd);
 }
 
 /* --- the members, in one order ------------------------------------------------ */
@@ -640,6 +663,7 @@ kd_word(struct kd *kd, uint32_t from, const struct kd_word *w)
 void
 kd_mute(struct kd *kd, uint32_t node)
 {
+	struct comm *c = node == kd->self ? NULL : comm(kd, node);
 	struct space *sp;
 	struct peer *p;
 
@@ -648,6 +672,9 @@ kd_mute(struct kd *kd, uint32_t node)
 		if (p != NULL)
 			p->said = false;
 	}
+	if (c != NULL)
+		c->mute = true;
+	uncomm_mute(kd);
 }
 
 void

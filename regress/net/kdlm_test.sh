@@ -61,6 +61,14 @@ in_guests faults "mounts in a loop, a gfs2 that withdraws, and a link that is cu
     kdlm_faults "remounted withdrawn fenced kept clean"
 in_guests three_share "three kernels share a volume, and lvmlockd a volume group; one dies" \
     kdlm_three ""
+in_guests sixteen "sixteen kernels share a volume; two die at once" \
+    kdlm_many "mounted shared killed recovered kept clean"
+in_guests software "programs that lock their files work on two kernels at once" \
+    kdlm_software "worked clean"
+for process in helper engine parent; do
+	in_guests ${process}_at_each_step "the $process dies after each thing that a kernel is told" \
+	    kdlm_steps "write mkdir rmdir clean" $process
+done
 in_guests typed "what clusterd-kdlm(8) shows as typed works as it stands there" \
     kdlm_typed "mounted typed shown programs"
 

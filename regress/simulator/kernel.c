@@ -135,7 +135,8 @@ uncomm(struct sim *s, unsigned node, unsigned who)
 	unsigned i;
 
 	for (i = 0; i < SIM_SPACES; i++)
-		if (o->spaces[i].runs && o->inc == k->comm_inc[who])
+		if (o->spaces[i].runs && o->inc == k->comm_inc[who] &&
+		    k->spaces[i].config[who].join != 0)
 			sim_fail(s, INV_KERNEL_REPLAY,
 			    "n%u removes the comms of n%u, whose kernel runs",
 			    s->nodes[node].id, s->nodes[who].id);

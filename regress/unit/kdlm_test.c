@@ -537,6 +537,22 @@ ATF_TC_BODY(replayed_before_we_start, tc)
 	kd_free(kd);
 }
 
+/* K9: one dies while we leave, and the other one when we have left. */
+ATF_TC_WITHOUT_HEAD(no_goodbye_of_the_dead);
+ATF_TC_BODY(no_goodbye_of_the_dead, tc)
+{
+	three();
+	ATF_CHECK(kd_offline(kd, "a", false));
+	word(1, KD_LEAVES, "a", 0, LIFE, JOIN);
+	kd_mute(kd, 2);
+	DID("stop leaves:0 leave");
+	kd_left(kd, "a");
+	DID("del:1/10 del:2/10 del:3/10 unspace answer:0 free uncomm:2/10");
+	kd_mute(kd, 3);
+	DID("uncomm:3/10");
+	kd_free(kd);
+}
+
 ATF_TP_ADD_TCS(tp)
 {
 	ATF_TP_ADD_TC(tp, alone);
@@ -558,5 +574,6 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, lost_while_mounting);
 	ATF_TP_ADD_TC(tp, nobody_can_replay);
 	ATF_TP_ADD_TC(tp, replayed_before_we_start);
+	ATF_TP_ADD_TC(tp, no_goodbye_of_the_dead);
 	return atf_no_error();
 }

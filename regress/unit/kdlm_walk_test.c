@@ -14,7 +14,7 @@
  *   W2	A member's journal is replayed if that member failed, and not if it left.
  *   W3	Two kernels that run together mean the same join of each other.
  *   W4	Each question of a kernel has one answer, and nothing runs off the record.
- *   W5	Nobody who lives loses its comms.
+ *   W5	No member that lives loses its comms.
  *   W6	When all faults are over, everybody who wants the lockspace has it.
  */
 
@@ -319,6 +319,7 @@ static void
 act_comm(unsigned me, const struct kd_act *a)
 {
 	struct machine *x = &m[me];
+	unsigned space;
 
 	if (a->type == KD_DO_COMM) {
 		MUST(x->comm[a->node] == 0, "comms twice\n");
@@ -328,8 +329,10 @@ act_comm(unsigned me, const struct kd_act *a)
 	}
 	MUST(x->comm[a->node] != 0 && x->comm_of[a->node] == a->inc,
 	    "no such comms\n");
-	MUST(!m[a->node].on || m[a->node].inc != a->inc, "W5: node %u at %u\n",
-	    a->node, me);
+	for (space = 0; space < SPACES; space++)
+		MUST(!m[a->node].on || m[a->node].inc != a->inc ||
+			!x->k[space].config[a->node].there,
+		    "W5: node %u at %u\n", a->node, me);
 	x->comm[a->node] = 0;
 }
 
