@@ -165,9 +165,9 @@ with_cargo() {
 	at alpha "$run" >cargo.alpha 2>&1 &
 	a=$!
 	began compile cargo.alpha
-	at beta "$run" >cargo.beta 2>&1 &
+	at beta "$run >$T/cargo.beta 2>&1" &
 	b=$!
-	eventually 300 grep -q 'Blocking waiting for file lock' cargo.beta ||
+	eventually 300 grep -qs 'Blocking waiting for file lock' cargo.beta ||
 	    fail "cargo: $(cat cargo.alpha cargo.beta)"
 	touch compile.go
 	wait $a || fail "cargo: $(cat cargo.alpha)"
