@@ -103,6 +103,7 @@ struct gfs {
 	bool			 withdrawn;
 	char			 withdraw_why[256];
 	bool			 noatime, nodiratime, strictatime;
+	bool			 sync, dirsync;	/* every change, or of names, at once */
 	bool			 discard;	/* what is freed; trim.c */
 
 	/* derived from the block size (derive() of sb.c) */

@@ -559,6 +559,13 @@ cluster_withdraw(struct lm *lm)
 	lm->withdrawn = true;
 }
 
+static void
+cluster_stuck(struct lm *lm, const char *why)
+{
+	if (lm->cl != NULL && !lm->dead)
+		(void)cl_mount_stuck(lm->cl, why);
+}
+
 static bool
 find_features(void *arg, const struct cl_field *f, unsigned n)
 {
@@ -659,4 +666,5 @@ const struct lm_ops lm_cluster = {
 	.plock = cluster_plock,
 	.plock_cancel = cluster_plock_cancel,
 	.all_look = cluster_all_look,
+	.stuck = cluster_stuck,
 };

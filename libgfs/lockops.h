@@ -148,6 +148,8 @@ struct lm_ops {
 	 * before it takes one for clean?  NULL: all do.  May wait a moment.
 	 */
 	bool	(*all_look)(struct lm *);
+	/* After withdraw: its process cannot end.  NULL: there are no others. */
+	void	(*stuck)(struct lm *, const char *why);
 };
 
 extern const struct lm_ops lm_none, lm_cluster;

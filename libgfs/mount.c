@@ -312,8 +312,8 @@ replay_one(struct mounting *m, unsigned jid)
 	m->replayed |= replayed;
 	if (error == EROFS)
 		snprintf(m->why, m->whylen,
-		    "journal %u is dirty and the "
-		    "mount is read-only: mount once read-write to replay it",
+		    "journal %u is dirty and the mount is read-only: mount once "
+		    "without spectator, and with a device that can be written, to replay it",
 		    jid);
 	else if (error != 0 && m->why[0] == '\0')
 		snprintf(m->why, m->whylen,
@@ -475,6 +475,8 @@ gfs_mount(struct env *env, const struct gfs_mount *opts, struct gfs **out,
 	fs->nodiratime = opts->nodiratime;
 	fs->strictatime = opts->strictatime;
 	fs->discard = opts->discard;
+	fs->sync = opts->sync;
+	fs->dirsync = opts->dirsync;
 	fs->lmops = opts->lm;
 	fs->logfn = opts->log;
 	fs->logarg = opts->log_arg;

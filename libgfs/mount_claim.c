@@ -23,6 +23,7 @@
 #include <unistd.h>
 
 #include "mount_claim.h"
+#include "mount_users.h"
 
 #define ENDING_MS 10000 /* a mount that ends writes what it has */
 #define ANSWER_MS 3000	/* one that cannot go on answers nobody */
@@ -162,6 +163,22 @@ doing(enum hold_state state)
 	}
 }
 
+/* The mount before is on no folder here, and goes on.  False: nobody was found. */
+static bool
+tell_user(const char *device, dev_t mount)
+{
+	bool elsewhere;
+	int pid = users_any(mount, &elsewhere);
+
+	if (pid != 0)
+		warnx("%s: waiting for process %d, which %s: end that process",
+		    device, pid,
+		    elsewhere ? "has it mounted in another namespace, a "
+				"container for example" :
+				"still uses it after umount -l");
+	return pid != 0;
+}
+
 /*
  * The mount before may have much to write, and says so to nobody but us.  0, -1
  * or MOUNT_THERE.
@@ -173,7 +190,7 @@ await_hold(struct hold *hold, const struct stat *st, const struct mount_opts *o,
 	const char *device = o->device;
 	struct hold_word w;
 	char dir[4096];
-	bool known;
+	bool known, told = false;
 
 	for (int waited = 0;; waited += PAUSE_MS) {
 		if (waited % LOOK_MS == 0 && mounted_on(st, dir, sizeof(dir))) {
@@ -197,7 +214,10 @@ await_hold(struct hold *hold, const struct stat *st, const struct mount_opts *o,
 			hold_close(hold, false);
 			return -1;
 		}
-		if (waited == TELL_MS && known)
+		if (!told && waited % LOOK_MS == 0 && known &&
+		    w.state == HOLD_SERVES)
+			told = tell_user(device, w.dev);
+		if (!told && waited == TELL_MS && known)
 			warnx("%s: still waiting for process %d, which %s",
 			    device, w.pid, doing(w.state));
 		hold_close(hold, false);

@@ -76,16 +76,16 @@ hold_free(const struct hold *h)
 }
 
 static void
-say(const struct hold *h, enum hold_state state, bool again, int pid)
+say(const struct hold *h, enum hold_state state, bool again, int pid, dev_t dev)
 {
-	char line[32];
+	char line[64];
 	int n;
 
 	if (h->fd == -1)
 		return;
 	/* Of one length, so that each replaces the one before. */
-	n = snprintf(line, sizeof(line), "%d %d %-10d\n", (int)state, again,
-	    pid);
+	n = snprintf(line, sizeof(line), "%d %d %-10d %-20llu\n", (int)state,
+	    again, pid, (unsigned long long)dev);
 	if (pwrite(h->fd, line, (size_t)n, 0) != n)
 		return; /* a full /run: whoever waits knows less */
 }
@@ -93,19 +93,26 @@ say(const struct hold *h, enum hold_state state, bool again, int pid)
 void
 hold_say(const struct hold *h, enum hold_state state, bool again)
 {
-	say(h, state, again, (int)getpid());
+	say(h, state, again, (int)getpid(), 0);
+}
+
+void
+hold_serves(const struct hold *h, bool again, dev_t dev)
+{
+	say(h, HOLD_SERVES, again, (int)getpid(), dev);
 }
 
 void
 hold_name(const struct hold *h, int pid)
 {
-	say(h, HOLD_LOCKED, false, pid);
+	say(h, HOLD_LOCKED, false, pid, 0);
 }
 
 bool
 hold_read(const struct hold *h, struct hold_word *w)
 {
-	char line[32];
+	unsigned long long dev = 0;
+	char line[64];
 	int state, again;
 	ssize_t n;
 
@@ -115,8 +122,9 @@ hold_read(const struct hold *h, struct hold_word *w)
 	if (n <= 0)
 		return false;
 	line[n] = '\0';
-	if (sscanf(line, "%d %d %d", &state, &again, &w->pid) != 3)
+	if (sscanf(line, "%d %d %d %llu", &state, &again, &w->pid, &dev) < 3)
 		return false;
+	w->dev = (dev_t)dev;
 	w->state = (enum hold_state)state;
 	w->again = again != 0;
 	return true;

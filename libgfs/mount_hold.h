@@ -33,6 +33,7 @@ struct hold_word {
 	enum hold_state	 state;
 	int		 pid;
 	bool		 again;	/* mounted again by clusterd(8) */
+	dev_t		 dev;	/* HOLD_SERVES: of the mount; 0: unknown */
 };
 
 /*
@@ -46,6 +47,7 @@ void	 hold_find(struct hold *, const struct stat *volume);
 /* Has that mount ended? */
 bool	 hold_free(const struct hold *);
 void	 hold_say(const struct hold *, enum hold_state, bool again);
+void	 hold_serves(const struct hold *, bool again, dev_t mount);
 /* HOLD_LOCKED: by this process. */
 void	 hold_name(const struct hold *, int pid);
 /* False: nothing was said yet. */

@@ -12,9 +12,9 @@
 
 /* Options that mount(8) and fstab(5) use and that need nothing from us. */
 static const char *const ignored[] = { "rw", "defaults", "auto", "noauto",
-	"nouser", "nousers", "_netdev", "nofail", "async", "lazytime",
-	"nolazytime", "nomand", "noiversion", "silent", "loud", "data=ordered",
-	"acl", "noacl", "localcaching", "errors=withdraw" };
+	"nouser", "nousers", "_netdev", "nofail", "lazytime", "nolazytime",
+	"nomand", "noiversion", "silent", "loud", "data=ordered", "acl",
+	"noacl", "localcaching", "errors=withdraw" };
 
 /* Options of the kernel's gfs2.  Those without a sentence change nothing here. */
 static const struct {
@@ -49,7 +49,7 @@ static const struct {
 
 /* ... and those that the kernel enforces. */
 static const char *const kernel[] = { "exec", "noexec", "suid", "nosuid", "dev",
-	"nodev" };
+	"nodev", "sync", "async", "dirsync" };
 
 static bool
 listed(const char *word, const char *const *list, size_t n)
@@ -71,10 +71,21 @@ store(char *dst, size_t size, const char *key, const char *value)
 }
 
 static bool
-one_value(struct mount_opts *o, const char *key, const char *value)
+seconds(uint64_t *us, const char *key, const char *value, int least)
 {
 	const char *error;
 
+	*us = (uint64_t)strtonum(value, least, 3600, &error) * 1000000;
+	if (error != NULL)
+		warnx(
+		    "option %s: \"%s\" is not a number of seconds from %d to 3600",
+		    key, value, least);
+	return error == NULL;
+}
+
+static bool
+one_value(struct mount_opts *o, const char *key, const char *value)
+{
 	if (strcmp(key, "lockproto") == 0) {
 		if (strcmp(value, "lock_nolock") == 0 ||
 		    strcmp(value, "lock_dlm") == 0)
@@ -91,16 +102,10 @@ one_value(struct mount_opts *o, const char *key, const char *value)
 		return store(o->socket, sizeof(o->socket), key, value);
 	if (strcmp(key, "user") == 0)
 		return store(o->user, sizeof(o->user), key, value);
-	if (strcmp(key, "commit") == 0) {
-		o->commit_us =
-		    (uint64_t)strtonum(value, 1, 3600, &error) * 1000000;
-		if (error == NULL)
-			return true;
-		warnx("option commit: \"%s\" is not a number of seconds from "
-		      "1 to 3600",
-		    value);
-		return false;
-	}
+	if (strcmp(key, "commit") == 0)
+		return seconds(&o->commit_us, key, value, 1);
+	if (strcmp(key, "disk_timeout") == 0)
+		return seconds(&o->disk_us, key, value, 5);
 	if (strncmp(key, "x-", 2) == 0 || strcmp(key, "comment") == 0)
 		return true;
 	warnx("option %s is not known; see mount.gfs(8)", key);
@@ -168,8 +173,13 @@ one_option(struct mount_opts *o, char *word)
 	char *eq;
 
 	note_for_umount(o, word);
-	if (strcmp(word, "ro") == 0 || strcmp(word, "spectator") == 0)
+	if (strcmp(word, "sync") == 0 || strcmp(word, "async") == 0)
+		o->sync = word[0] == 's';
+	o->dirsync |= strcmp(word, "dirsync") == 0;
+	if (strcmp(word, "ro") == 0)
 		o->readonly = true;
+	else if (strcmp(word, "spectator") == 0)
+		o->readonly = o->spectator = true;
 	else if (strcmp(word, "localflocks") == 0)
 		o->localflocks = true;
 	else if (strcmp(word, "discard") == 0)

@@ -20,6 +20,9 @@ struct mount_opts {
 	bool		 fake;		/* -f: check, mount nothing */
 	bool		 verbose;
 	bool		 readonly;
+	bool		 spectator;	/* ... and no journal is replayed for it */
+	bool		 replay;	/* only that is done, nothing is mounted */
+	bool		 sync, dirsync;
 	bool		 noatime, nodiratime, strictatime;
 	bool		 discard;
 	bool		 quota, noquota;	/* neither: as it was before */
@@ -29,6 +32,7 @@ struct mount_opts {
 	char		 socket[108];
 	char		 user[33];
 	uint64_t	 commit_us;	/* 0: default */
+	uint64_t	 disk_us;	/* disk_timeout; 0: none */
 	char		 fuse[512];	/* options handed to the kernel */
 	char		 tab[512];	/* ",x-y,_netdev": umount(8) wants them */
 };

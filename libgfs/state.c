@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 /* Copyright (c) 2026 The clusterd authors */
 
+#include <stdio.h>
 #include <string.h>
 
 #include "fs.h"
@@ -113,4 +114,19 @@ gfs_tell(struct gfs *fs, const char *device, unsigned waiting,
 	fs->state.told = s;
 	if (fs->lm != NULL && fs->lmops->state != NULL)
 		fs->lmops->state(fs->lm, &s);
+}
+
+void
+gfs_give_up(struct gfs *fs, const char *device, uint64_t disk_us)
+{
+	char why[200];
+
+	if (fs->withdrawn)
+		return;
+	snprintf(why, sizeof(why),
+	    "disk %.120s has not answered for %u s, which is the disk_timeout of its mount",
+	    device, (unsigned)(disk_us / 1000000));
+	gfs_abort(fs, why);
+	if (fs->lm != NULL && fs->lmops->stuck != NULL)
+		fs->lmops->stuck(fs->lm, why);
 }

@@ -31,6 +31,7 @@
 #define RETRY_US    20000
 #define PATIENCE_US 1000000
 #define GIVE_UP	    40 /* tries, growing apart: some seconds */
+#define HOPE	    6  /* after so many it is open on another node */
 
 struct orphan {
 	TAILQ_ENTRY(orphan) entry;
@@ -47,7 +48,7 @@ struct unlinked {
 	bool scan;	   /* a walk over the rgrps is wanted */
 	unsigned rgrp;	   /* where it is */
 	bool busy;	   /* the fiber is at one now */
-	uint64_t round;	   /* grows when nothing was due */
+	unsigned deleting; /* inodes, by any fiber */
 	struct waitq wq;   /* the fiber waits here */
 	struct waitq idle; /* others wait for the fiber here */
 };
@@ -109,6 +110,7 @@ check_orphan(struct ginode *ip)
 int
 unlinked_delete(struct ginode *ip)
 {
+	struct unlinked *ul = ip->fs->unlinked;
 	struct gholder gh, iopen;
 	bool halfway;
 	int error;
@@ -119,6 +121,8 @@ unlinked_delete(struct ginode *ip)
 	halfway = env_halfway(false);
 	ip->deleting = true;
 	ip->wanted = false;
+	if (ul != NULL)
+		ul->deleting++;
 	gholder_init(&gh);
 	gholder_init(&iopen);
 	error = glock_acquire(ip->gl, GLS_EX, GLF_SKIP, &gh);
@@ -146,6 +150,10 @@ unlinked_delete(struct ginode *ip)
 	env_halfway(halfway);
 	if (error == EAGAIN || error == EINTR)
 		unlinked_queue(ip->fs, ip->addr, RETRY_US);
+	if (ul != NULL && ul == ip->fs->unlinked) {
+		ul->deleting--;
+		env_wake_all(ip->fs->env, &ul->idle);
+	}
 	return error;
 }
 
@@ -273,7 +281,6 @@ unlinked_main(void *arg)
 			continue;
 		}
 		if (o == NULL) {
-			ul->round++;
 			env_wake_all(fs->env, &ul->idle);
 			env_wait(fs->env, &ul->wq, next);
 			continue;
@@ -301,18 +308,33 @@ unlinked_main(void *arg)
 	env_wake_all(fs->env, &ul->idle);
 }
 
+/* Is something about to be freed? */
+static bool
+hopeful(const struct unlinked *ul)
+{
+	const struct orphan *o;
+
+	TAILQ_FOREACH(o, &ul->queue, entry)
+		if (o->tries < HOPE)
+			return true;
+	return ul->busy || ul->deleting > 0;
+}
+
 void
 unlinked_drain(struct gfs *fs)
 {
 	struct unlinked *ul = fs->unlinked;
-	uint64_t next, round, deadline = env_now(fs->env) + 10000000;
+	uint64_t now = env_now(fs->env), deadline = now + 10000000;
+	struct orphan *o;
 
-	if (ul == NULL || !ul->running)
+	if (ul == NULL)
 		return;
-	if (!ul->busy && due(ul, env_now(fs->env), &next) == NULL)
-		return;
-	round = ul->round;
-	while (ul->running && ul->round == round)
+	/* Also what another node is freeing: trying it waits for that. */
+	TAILQ_FOREACH(o, &ul->queue, entry)
+		if (o->tries == 0)
+			o->at = MIN(o->at, now);
+	env_wake_all(fs->env, &ul->wq);
+	while (ul->running && hopeful(ul) && !env_stopped())
 		if (env_wait(fs->env, &ul->idle, deadline) == ETIMEDOUT)
 			return;
 }

@@ -226,6 +226,8 @@ enum msg_type {
 				   disk has not answered; u8 n; n x { u64 inode that
 				   other nodes want, too; u32 hand-overs a second };
 				   no answer                      [root] */
+	M_MOUNT_STUCK,		/* str why: this client's mount cannot end, and may
+				   still write; no answer         [root] */
 
 	/* engine -> client */
 	M_WELCOME = 2000,	/* u32 version; u16 node; str cluster; u8 rights;

@@ -34,8 +34,8 @@ cl_mount_register(struct cl *cl, const char *fsname, int pid, const char *dir)
 	return r.err ? EPROTO : error;
 }
 
-int
-cl_mount_say(struct cl *cl, const char *line)
+static int
+send_line(struct cl *cl, uint32_t type, const char *line)
 {
 	char text[200];
 	struct wbuf w;
@@ -43,7 +43,19 @@ cl_mount_say(struct cl *cl, const char *line)
 	strlcpy(text, line, sizeof(text));
 	wbuf_init(&w, 256);
 	wbuf_str(&w, text);
-	return cl_send(cl, M_MOUNT_SAYS, cl_new_id(cl), &w);
+	return cl_send(cl, type, cl_new_id(cl), &w);
+}
+
+int
+cl_mount_say(struct cl *cl, const char *line)
+{
+	return send_line(cl, M_MOUNT_SAYS, line);
+}
+
+int
+cl_mount_stuck(struct cl *cl, const char *why)
+{
+	return send_line(cl, M_MOUNT_STUCK, why);
 }
 
 /* A daemon of before does not know it, which changes nothing. */

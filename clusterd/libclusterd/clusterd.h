@@ -281,6 +281,8 @@ int	 cl_mount_register(struct cl *, const char *fsname, int pid,
 
 /* A line about the registered mount, for the events of this node. */
 int	 cl_mount_say(struct cl *, const char *line);
+/* It cannot end, and may still write: this node goes out of service, to be fenced. */
+int	 cl_mount_stuck(struct cl *, const char *why);
 
 /* What the daemon shows of the registered mount. */
 struct cl_mount_state {

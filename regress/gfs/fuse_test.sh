@@ -477,7 +477,7 @@ read_only_dirty_body() {
 	kill -KILL "$(worker)"
 	wait_unlocked
 	umount -l mnt
-	refused 'journal 0 is dirty and the mount is read-only' image mnt -o ro
+	refused 'journal 0 is dirty and the mount is read-only' image mnt -o spectator
 	do_mount
 	atf_check -o inline:'x\n' cat mnt/x
 	do_umount

@@ -17,6 +17,7 @@ $(call test,regress/gfs/xattr_test,regress/gfs/xattr_test.c $(GFSB_VOL) clusterd
 $(call shtest,regress/gfs/attrs_test)
 $(call shtest,regress/gfs/falloc_test)
 $(call shtest,regress/gfs/flags_test)
+$(call shtest,regress/gfs/options_test)
 $(call shtest,regress/gfs/usage_test)
 $(call shtest,regress/gfs/atime_test)
 $(call shtest,regress/gfs/growing_test)

@@ -6,7 +6,8 @@
  * not fight for resource groups: on a volume where the files of all nodes are
  * mixed, on one that is nearly full, and on one whose free space is in a
  * single group, which they must share.  A file costs each of them few messages
- * to the lock manager, as it does a node alone.
+ * to the lock manager, as it does a node alone.  And when the volume is full: every node
+ * says so, and what one removes is there for all at once.
  */
 
 #include <errno.h>
@@ -237,10 +238,67 @@ ATF_TC_BODY(one_group, tc)
 	on_volume(256, 256, on_one_group);
 }
 
+static void
+fill(struct node *nd, const char *name)
+{
+	ATF_REQUIRE_EQ(ENOSPC, write_file(nd->old, name, SIZE_MAX));
+}
+
+static void
+on_full(void *arg)
+{
+	struct statvfs st;
+
+	up();
+	ATF_REQUIRE_EQ(0, write_file(nodes[0].old, "some", 40 << 20));
+	fill(&nodes[1], "rest");
+	env_sleep(vol_env(), 200000);
+	for (unsigned i = 0; i < NODES; i++) {
+		ATF_REQUIRE_EQ(0, gfs_statfs(nodes[i].fs, &st));
+		ATF_CHECK_MSG(st.f_bfree < st.f_blocks / 100,
+		    "node %u: %llu of %llu blocks are free", i,
+		    (unsigned long long)st.f_bfree,
+		    (unsigned long long)st.f_blocks);
+	}
+	down();
+}
+
+ATF_TC_WITHOUT_HEAD(full);
+ATF_TC_BODY(full, tc)
+{
+	on_volume(100, 32, on_full);
+}
+
+/* The writer knows the file still, as its kernel would. */
+static void
+on_freed(void *arg)
+{
+	struct ginode *ip;
+
+	up();
+	for (unsigned i = 0; i < NODES; i++) {
+		fill(&nodes[0], "all");
+		ATF_REQUIRE_EQ(0, gfs_lookup(nodes[0].old, "all", &ip));
+		ATF_REQUIRE_EQ(0, gfs_unlink(nodes[1].old, "all"));
+		ATF_CHECK_EQ_MSG(0, write_file(nodes[i].dir, "new", 8 << 20),
+		    "node %u finds no room", i);
+		gfs_iput(ip);
+	}
+	down();
+}
+
+ATF_TC_WITHOUT_HEAD(freed);
+ATF_TC_BODY(freed, tc)
+{
+	on_volume(100, 32, on_freed);
+}
+
 ATF_TP_ADD_TCS(tp)
 {
 	ATF_TP_ADD_TC(tp, aged);
 	ATF_TP_ADD_TC(tp, nearly_full);
 	ATF_TP_ADD_TC(tp, one_group);
+	ATF_TP_ADD_TC(tp, full);
+	ATF_TP_ADD_TC(tp, freed);
 	return atf_no_error();
 }

@@ -4,7 +4,7 @@
 #
 # Proves that `fs' says what a mounted volume waits for: the file that two nodes take
 # from each other, with the programs that have it open, and a disk that does not answer,
-# which `status' and `health' name, too.
+# which `status' and `health' name, too; with disk_timeout the other nodes go on then.
 
 SRC=@SRC@
 O=@O@
@@ -47,22 +47,31 @@ file"; while [ ! -e "$1" ]; do echo x >&3; done' sh $PWD/over &
 }
 turns_cleanup() { cleanup; }
 
-# A volume on a file of another one, whose process is stopped: so its disk is silent.
-atf_test_case silent cleanup
-silent_head() { head; }
-silent_body() {
+# A volume on a file of another one, whose process can be stopped: so its disk is silent.
+nested() {
 	truncate -s 200M outer.img
 	atf_check -o ignore mkfs.gfs2 -O -q -p lock_nolock -j 1 -J 8 outer.img
 	mkdir outer
 	atf_check $O/sbin/mount.gfs outer.img $PWD/outer
 	truncate -s 100M outer/inner.img
-	atf_check -o ignore mkfs.gfs2 -O -q -p lock_dlm -t demo:inner -j 1 -J 8 outer/inner.img
+	atf_check -o ignore mkfs.gfs2 -O -q -p lock_dlm -t demo:inner -j 2 -J 8 outer/inner.img
 	losetup --find --show outer/inner.img >loop
+}
+
+# inner NODE [OPTION]
+inner() {
+	lab sh $1 -- mkdir -p /srv/inner
+	atf_check -e ignore $L sh $1 -- $O/sbin/mount.gfs $(cat loop) /srv/inner \
+	    -o socket=/run/clusterd/control.sock,$2
+}
+
+atf_test_case silent cleanup
+silent_head() { head; }
+silent_body() {
+	nested
 	up fs-silent -n 1
 	quorate
-	lab sh alpha -- mkdir -p /srv/inner
-	atf_check $L sh alpha -- $O/sbin/mount.gfs $(cat loop) /srv/inner \
-	    -o socket=/run/clusterd/control.sock
+	inner alpha
 	atf_check $L sh alpha -- sh -c 'echo synced >/srv/inner/f; sync /srv/inner/f'
 	says alpha health '[.data[] | select(.code == "FS_SILENT")] == []'
 	pgrep -f "mount.gfs outer.img" >stopped
@@ -88,7 +97,29 @@ silent_cleanup() {
 	true
 }
 
+atf_test_case given_up cleanup
+given_up_head() { head; }
+given_up_body() {
+	nested
+	up fs-given-up -n 3
+	quorate
+	inner alpha
+	inner gamma disk_timeout=5
+	atf_check $L sh gamma -- sh -c 'echo synced >/srv/inner/f; sync /srv/inner/f'
+	pgrep -f "mount.gfs outer.img" >stopped
+	kill -STOP $(cat stopped)
+	lab sh gamma -- sh -c 'echo more >>/srv/inner/f; sync /srv/inner/f' 2>/dev/null &
+	eventually 30 grep -q 'out of service, because disk .* has not answered for 5 s' \
+	    $D/gamma/log || atf_fail "gamma goes on: $(tail $D/gamma/log)"
+	kill -CONT $(cat stopped)
+	atf_check -o match:'^synced$' $L sh alpha -- timeout 60 cat /srv/inner/f
+	atf_check -o match:'fence: gamma is fenced' cat $D/alpha/log
+	atf_check $L sh alpha -- umount /srv/inner
+}
+given_up_cleanup() { silent_cleanup; }
+
 atf_init_test_cases() {
+	atf_add_test_case given_up
 	atf_add_test_case turns
 	atf_add_test_case silent
 }
