@@ -7,13 +7,12 @@
  * says what we have.
  */
 
-#include <sys/resource.h>
-
 #include <fcntl.h>
 #include <stdio.h>
 #include <unistd.h>
 
 #include "base/log.h"
+#include "base/room.h"
 #include "heap.h"
 #include "memory.h"
 
@@ -45,64 +44,18 @@ static struct memory {
 	enum scarce scarce;
 } memory = { .statm = -1 };
 
-static void
-limit(unsigned field, uint64_t bytes)
-{
-	memory.limits[field] = MIN(memory.limits[field], bytes);
-}
-
-static void
-limit_file(const char *path)
-{
-	unsigned long long bytes;
-	FILE *f = fopen(path, "re");
-
-	if (f == NULL)
-		return;
-	if (fscanf(f, "%llu", &bytes) == 1) /* or "max" */
-		limit(RESIDENT, bytes);
-	(void)fclose(f);
-}
-
-/* Each group above ours has a limit, too. */
-static void
-limit_groups(void)
-{
-	char line[1024], path[1200], *group, *slash;
-	FILE *f = fopen("/proc/self/cgroup", "re");
-
-	if (f == NULL)
-		return;
-	while (fgets(line, sizeof(line), f) != NULL) {
-		if (strncmp(line, "0::/", 4) != 0)
-			continue;
-		group = line + 3;
-		group[strcspn(group, "\n")] = '\0';
-		while ((slash = strrchr(group, '/')) != NULL) {
-			snprintf(path, sizeof(path),
-			    "/sys/fs/cgroup%s/memory.max", group);
-			limit_file(path);
-			*slash = '\0';
-		}
-	}
-	(void)fclose(f);
-}
-
 void
 memory_open(void)
 {
-	struct rlimit rl;
+	struct room room = room_get();
 	unsigned i;
 
 	for (i = 0; i < FIELDS; i++)
 		memory.limits[i] = UINT64_MAX;
 	memory.page = (uint64_t)sysconf(_SC_PAGESIZE);
-	limit(RESIDENT, (uint64_t)sysconf(_SC_PHYS_PAGES) * memory.page);
-	if (getrlimit(RLIMIT_AS, &rl) == 0 && rl.rlim_cur != RLIM_INFINITY)
-		limit(SIZE, rl.rlim_cur);
-	if (getrlimit(RLIMIT_DATA, &rl) == 0 && rl.rlim_cur != RLIM_INFINITY)
-		limit(DATA, rl.rlim_cur);
-	limit_groups();
+	memory.limits[SIZE] = room.size;
+	memory.limits[DATA] = room.data;
+	memory.limits[RESIDENT] = room.resident;
 	memory.statm = open("/proc/self/statm", O_RDONLY | O_CLOEXEC);
 	if (memory.statm == -1)
 		log_warn("/proc/self/statm: the memory for programs has no "

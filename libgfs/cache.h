@@ -16,6 +16,7 @@
 
 #include "glock.h"
 
+struct slab;	/* cache.c */
 struct bd;	/* a buffer's membership in the log, log.c */
 
 #define BH_UPTODATE	0x0001
@@ -39,6 +40,7 @@ struct bh {
 	struct glock	*gl;
 	uint64_t	 blkno;		/* file-system block */
 	uint8_t		*data;		/* one block, aligned to its size */
+	struct slab	*slab;		/* that has it */
 	unsigned	 flags;
 	unsigned	 refs;
 	struct bd	*bd;		/* NULL: not in the log */

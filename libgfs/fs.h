@@ -62,7 +62,6 @@ struct ginode {
 	struct gholder		 iopen_gh;	/* SH while in core */
 	unsigned		 refs;		/* in-core references */
 	unsigned		 opens;		/* open files of users */
-	uint64_t		 nlookup;	/* held by FUSE */
 	bool			 valid;		/* the fields below are current */
 	bool			 deleting;	/* being freed by this node */
 	bool			 gone;		/* freed: ESTALE, not in the table */
@@ -72,13 +71,8 @@ struct ginode {
 	bool			 iopen_busy;	/* iopen is being taken again */
 	struct waitq		 iopen_wq;
 	struct rgrp_hold	*res;		/* bmap_map() allocates from here */
-	struct perms		 told;		/* what gfs_getattr() said first */
-	bool			 told_any;
-	bool			 told_other;	/* it said something else since */
-	bool			 told_setid;	/* it spoke of set-id bits */
+	struct gfs_told		 told;
 	bool			 ended_setid;	/* by a write: gfs_setid_ended() */
-	bool			 told_acl;	/* the kernel asked for the list */
-	uint32_t		 told_sum;	/* ... and got this one first */
 
 	uint32_t		 mode, uid, gid, nlink;
 	uint32_t		 major, minor;
@@ -116,6 +110,7 @@ struct gfs {
 	RB_HEAD(glock_tree, glock)	 glocks;
 	TAILQ_HEAD(, glock)	 glock_lru;
 	unsigned		 nglocks;
+	unsigned		 glocks_max;	/* unused ones go beyond it */
 	struct glockd		*glockd;
 	RB_HEAD(inode_tree, ginode)	 inodes;
 	const struct lm_ops	*lmops;
@@ -139,6 +134,7 @@ struct gfs {
 	struct recover		*recover;
 	void			(*logfn)(void *, const char *);	/* or NULL */
 	void			*logarg;
+	size_t			 cache_bytes;	/* 0: GFS_CACHE */
 	uint64_t		 commit_us;	/* period of the log flush */
 	const struct gfs_loss	*loss;		/* gfs_on_loss(), or NULL */
 	void			*loss_arg;
@@ -174,6 +170,8 @@ void	 gfs_log(struct gfs *, const char *fmt, ...) PRINTF_LIKE(2, 3);
  */
 int	 inode_get(struct gfs *, uint64_t addr, uint64_t formal,
 	    struct ginode **);		/* formal 0: any */
+/* The same for a block that may be anything: inode_lock() finds out. */
+int	 inode_guess(struct gfs *, uint64_t addr, struct ginode **);
 void	 inode_hold(struct ginode *);
 void	 inode_put(struct ginode *);	/* may evict, may block */
 /* Reads the dinode under the held inode glock into the fields above. */

@@ -10,7 +10,7 @@
  *
  *  A1  Only what was in the last answer is read, and each once.
  *  A2  Where names are removed nothing is read: that needs other locks.
- *  A3  A reader counts like a request that waits for a lock (F6 of fuse_host.c), so the
+ *  A3  A reader counts like a request that waits for a lock (F2 of fuse_host.c), so the
  *      mount ends after it.
  */
 

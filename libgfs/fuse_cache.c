@@ -74,12 +74,12 @@ fuse_cache_attr(const struct fuse_host *h, struct fnode *n,
 {
 	if (gfs_withdrawn(h->fs, NULL))
 		return 0;
-	/* F5 of fuse_host.c: who takes what he was offered shall ask about it. */
+	/* N4 of fuse_node.c: who takes what he was offered shall ask about it. */
 	if (n->task != 0)
 		answer = LENT_BLIND;
 	if (!h->alone && !lent_give(&n->lent, answer, gfs_steady(n->ip)))
 		return 0;
-	if (n == &h->rootnode)
+	if (n == h->nodes.root)
 		return LIFE_ROOT_S;
 	return h->alone ? LIFE_ALONE_S : LIFE_SHARED_S;
 }
@@ -124,22 +124,16 @@ inval_of(uint64_t node, int64_t off)
 	return t;
 }
 
-static uint64_t
-id_of(const struct fuse_host *h, const struct fnode *n)
-{
-	return n == &h->rootnode ? FUSE_ROOT_ID : (uintptr_t)n;
-}
-
 /* A directory can have several nodes. */
 static struct fnode *
-owed(struct fuse_host *h, struct ginode *ip)
+owed(struct fuse_host *h, uint64_t key)
 {
-	struct fnode key = { .ip = ip }, *n;
+	struct fnode *n = NULL;
 
-	n = RB_NFIND(fnode_tree, &h->nodes, &key);
-	while (n != NULL && n->ip == ip && !lent_owed(&n->lent))
-		n = RB_NEXT(fnode_tree, &h->nodes, n);
-	return n != NULL && n->ip == ip ? n : NULL;
+	do
+		n = fnode_like(h, key, n);
+	while (n != NULL && !lent_owed(&n->lent));
+	return n;
 }
 
 /*
@@ -147,15 +141,15 @@ owed(struct fuse_host *h, struct ginode *ip)
  * and the inode can go.
  */
 static void
-take_attributes(struct fuse_host *h, struct ginode *ip)
+take_attributes(struct fuse_host *h, uint64_t key)
 {
 	struct fnode *n;
 	bool again = false;
 	int rc;
 
-	while (!h->ended && (n = owed(h, ip)) != NULL) {
-		rc =
-		    fuse_lowlevel_notify_inval_inode(h->se, id_of(h, n), -1, 0);
+	while (!h->ended && (n = owed(h, key)) != NULL) {
+		rc = fuse_lowlevel_notify_inval_inode(h->se, fnode_id(h, n), -1,
+		    0);
 		if (lent_taken(&n->lent, rc == -ENOENT))
 			continue;
 		if (!again)
@@ -165,18 +159,15 @@ take_attributes(struct fuse_host *h, struct ginode *ip)
 	}
 	if (again)
 		fuse_host_telling(h, false);
+	n = NULL;
+	while ((n = fnode_like(h, key, n)) != NULL)
+		lent_end(&n->lent);
 }
 
 static void
 lost(void *arg, struct ginode *ip)
 {
-	struct fuse_host *h = arg;
-	struct fnode key = { .ip = ip }, *n;
-
-	take_attributes(h, ip);
-	n = RB_NFIND(fnode_tree, &h->nodes, &key);
-	for (; n != NULL && n->ip == ip; n = RB_NEXT(fnode_tree, &h->nodes, n))
-		lent_end(&n->lent);
+	take_attributes(arg, fnode_key(ip));
 }
 
 static void
@@ -195,7 +186,7 @@ tell_all(struct fuse_host *h)
 
 	while (!h->ended && (n = TAILQ_FIRST(&h->untold)) != NULL) {
 		if (lent_owed(&n->lent)) {
-			lost(h, n->ip);
+			take_attributes(h, n->key);
 			continue;
 		}
 		TAILQ_REMOVE(&h->untold, n, tell);
@@ -207,7 +198,7 @@ static void
 named(void *arg, struct ginode *ip)
 {
 	struct fuse_host *h = arg;
-	struct fnode *n = owed(h, ip);
+	struct fnode *n = owed(h, fnode_key(ip));
 
 	if (n != NULL)
 		to_tell(h, n);
@@ -242,10 +233,10 @@ fuse_cache_changed(struct fuse_host *h, struct fnode *n)
 {
 	/* Alone: if it does not know the node it will ask. */
 	if (h->alone)
-		(void)fuse_lowlevel_notify_inval_inode(h->se, id_of(h, n), -1,
-		    0);
+		(void)fuse_lowlevel_notify_inval_inode(h->se, fnode_id(h, n),
+		    -1, 0);
 	else
-		lost(h, n->ip);
+		take_attributes(h, n->key);
 }
 
 /*
@@ -278,7 +269,7 @@ fuse_cache_collect(struct fuse_host *h, struct fnode *n)
 		return;
 	/* They are requests that are still to be read. */
 	fuse_host_park(h, true);
-	take_pages(h, id_of(h, n));
+	take_pages(h, fnode_id(h, n));
 	fuse_host_park(h, false);
 }
 
@@ -286,18 +277,19 @@ fuse_cache_collect(struct fuse_host *h, struct fnode *n)
 static void
 take_all(struct fuse_host *h, bool writers, uint64_t deadline)
 {
-	uint64_t *ids;
+	struct fuse_nodes *ns = &h->nodes;
+	uint64_t *ids = calloc(ns->nawake + ns->nasleep, sizeof(*ids));
 	struct fnode *n;
-	size_t count = 0, i = 0;
+	size_t count = 0, i;
 
-	RB_FOREACH(n, fnode_tree, &h->nodes)
-		count += !writers || n->writers > 0;
-	ids = calloc(MAX(count, (size_t)1), sizeof(*ids));
 	if (ids == NULL)
 		return;
-	RB_FOREACH(n, fnode_tree, &h->nodes)
+	TAILQ_FOREACH(n, &ns->awake, lru)
 		if (!writers || n->writers > 0)
-			ids[i++] = id_of(h, n);
+			ids[count++] = fnode_id(h, n);
+	TAILQ_FOREACH(n, &ns->asleep, lru)
+		if (!writers)
+			ids[count++] = n->key;
 	/* One that is forgotten meanwhile is not known to the kernel. */
 	for (i = 0; i < count && env_now(h->env) < deadline; i++)
 		take_pages(h, ids[i]);

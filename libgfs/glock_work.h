@@ -15,7 +15,9 @@
 #define GLOCK_EXPIRE_US	3000000
 #define GLOCK_RETRY_US	20000	/* a request that was not to be had */
 #define GLOCK_WORKERS	16	/* fibers that demote at the same time */
-#define GLOCK_CACHED	100000	/* glocks kept; unused ones go beyond it */
+#define GLOCK_BYTES	1024	/* of the block cache for each glock that is kept */
+#define GLOCK_LEAST	4096
+#define GLOCK_MOST	900000	/* clusterd gives a million */
 
 struct glockd {
 	TAILQ_HEAD(, glock)	 work;		/* demoting, no fiber yet */
@@ -30,6 +32,7 @@ struct glockd {
 	unsigned		 burst;		/* locks cleaned since */
 	bool			 settling;
 	struct waitq		 settled;
+	uint64_t		 quiet_until;	/* us: about refused requests */
 	bool			 paused;	/* demotions wait */
 	bool			 inline_work;	/* the timer fiber demotes */
 	bool			 stop;
@@ -45,7 +48,7 @@ void	 glock_run(struct glock *);
 void	 glock_free(struct glock *);
 /* Ends an expiry: somebody here or elsewhere wants it. */
 void	 glock_keep(struct glock *);
-/* Unused glocks beyond GLOCK_CACHED are asked to go. */
+/* Unused glocks beyond gfs.glocks_max are asked to go. */
 void	 glock_trim(struct gfs *);
 /* log_clean_glock(), and of the whole log when many locks are wanted. */
 int	 log_clean_lock(struct glock *, uint32_t lhflags);

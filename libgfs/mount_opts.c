@@ -84,6 +84,21 @@ seconds(uint64_t *us, const char *key, const char *value, int least)
 }
 
 static bool
+megabytes(size_t *bytes, const char *key, const char *value)
+{
+	const char *error;
+
+	*bytes =
+	    (size_t)strtonum(value, MOUNT_CACHE_MIN, MOUNT_CACHE_MAX, &error)
+	    << 20;
+	if (error != NULL)
+		warnx(
+		    "option %s: \"%s\" is not a number of megabytes from %d to %d",
+		    key, value, MOUNT_CACHE_MIN, MOUNT_CACHE_MAX);
+	return error == NULL;
+}
+
+static bool
 one_value(struct mount_opts *o, const char *key, const char *value)
 {
 	if (strcmp(key, "lockproto") == 0) {
@@ -104,6 +119,8 @@ one_value(struct mount_opts *o, const char *key, const char *value)
 		return store(o->user, sizeof(o->user), key, value);
 	if (strcmp(key, "commit") == 0)
 		return seconds(&o->commit_us, key, value, 1);
+	if (strcmp(key, "cache") == 0)
+		return megabytes(&o->cache, key, value);
 	if (strcmp(key, "disk_timeout") == 0)
 		return seconds(&o->disk_us, key, value, 5);
 	if (strncmp(key, "x-", 2) == 0 || strcmp(key, "comment") == 0)

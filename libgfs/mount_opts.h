@@ -11,6 +11,8 @@
 #include "base/compat.h"
 
 #define MOUNT_USER	"_gfs"	/* who serves a volume */
+#define MOUNT_CACHE_MIN	4	/* MB */
+#define MOUNT_CACHE_MAX	(SIZE_MAX > UINT32_MAX ? 1000000 : 2000)
 
 struct mount_opts {
 	char		*device;	/* absolute; lives as long as we do */
@@ -32,6 +34,7 @@ struct mount_opts {
 	char		 socket[108];
 	char		 user[33];
 	uint64_t	 commit_us;	/* 0: default */
+	size_t		 cache;		/* bytes; 0: by the memory that there is */
 	uint64_t	 disk_us;	/* disk_timeout; 0: none */
 	char		 fuse[512];	/* options handed to the kernel */
 	char		 tab[512];	/* ",x-y,_netdev": umount(8) wants them */

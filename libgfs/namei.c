@@ -80,32 +80,40 @@ gfs_iget(struct gfs *fs, uint64_t ino, uint64_t gen, struct ginode **out)
 {
 	struct gholder gh;
 	struct ginode *ip;
-	unsigned state;
+	bool old;
 	int error;
 
 	/* A handle is input: any number, for any block, from long ago. */
-	if (!rgrp_block_ok(fs, ino))
+	if (!rgrp_block_ok(fs, ino) ||
+	    (ino != fs->root->addr && mount_has(fs, ino)))
 		return ESTALE;
-	error = rgrp_read_state(fs, ino, &state);
-	if (error == 0 && state != GFS2_BLKST_DINODE &&
-	    (state != GFS2_BLKST_UNLINKED || inode_find(fs, ino) == NULL))
-		error = ESTALE;
-	if (error == 0)
-		error = inode_get(fs, ino, gen, &ip);
-	if (error != 0)
-		return error;
-	error = inode_lock(ip, GLS_SH, 0, &gh);
-	if (error == 0) {
-		if (ip->nlink == 0 && ip->opens == 0)
+	do {
+		error = inode_guess(fs, ino, &ip);
+		if (error != 0)
+			return error;
+		old = ip->formal != 0;
+		error = inode_lock(ip, GLS_SH, 0, &gh);
+		if (error == 0 &&
+		    ((ip->nlink == 0 && ip->opens == 0) ||
+			(gen != 0 && ip->formal != gen) ||
+			(ip->diskflags & GFS2_DIF_SYSTEM) != 0))
 			error = ESTALE;
 		glock_release(&gh);
-	}
-	if (error != 0) {
-		inode_put(ip);
-		return error;
-	}
-	*out = ip;
-	return 0;
+		/* The one in the table was an earlier inode of that block. */
+		old = old && ip->gone;
+		if (error != 0)
+			inode_put(ip);
+	} while (error == ESTALE && old);
+	if (error == 0)
+		*out = ip;
+	return error;
+}
+
+struct ginode *
+gfs_ihold(struct ginode *ip)
+{
+	inode_hold(ip);
+	return ip;
 }
 
 void

@@ -11,13 +11,13 @@ needs() {
 	atf_set timeout 300
 }
 
-# start [SIZE]
+# start [SIZE [OPTIONS]]
 start() {
 	[ -c /dev/fuse ] || atf_skip "there is no /dev/fuse"
 	truncate -s "${1:-100M}" image
 	atf_check -o ignore mkfs.gfs2 -O -q -p lock_nolock -j 1 -J 8 image
 	mkdir -p mnt
-	atf_check "$O/sbin/mount.gfs" image mnt
+	atf_check "$O/sbin/mount.gfs" -o "${2:-defaults}" image mnt
 }
 
 check_clean() {

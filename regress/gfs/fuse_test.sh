@@ -444,7 +444,7 @@ once_body() {
 	# One that is ending is waited for, however busy it is.
 	sleep 1 <mnt &
 	atf_check umount -l mnt
-	atf_check "$MOUNT" image mnt
+	atf_check -e ignore "$MOUNT" image mnt
 	atf_check umount mnt
 	wait_unlocked
 	# Whoever else has it is named, as far as that is known.

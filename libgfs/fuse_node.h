@@ -1,0 +1,89 @@
+/* SPDX-License-Identifier: ISC */
+/* Copyright (c) 2026 The clusterd authors */
+
+/* What the kernel knows inodes by.  The rules are in fuse_node.c. */
+
+#ifndef GFS_FUSE_NODE_H
+#define GFS_FUSE_NODE_H
+
+#include "gfs.h"
+#include "lent.h"
+
+struct fuse_caller;
+struct fuse_host;
+
+struct fnode {
+	RB_ENTRY(fnode)	 entry;		/* by key */
+	TAILQ_ENTRY(fnode) lru;		/* awake or asleep, by last use */
+	uint64_t	 key;		/* its id, unless it is the root */
+	uint64_t	 gen;
+	struct ginode	*ip;		/* one reference; NULL: it sleeps */
+	struct gfs_told	 told;		/* while it sleeps */
+	uint64_t	 nlookup;	/* FORGET counts down */
+	uint64_t	 place;		/* N3: key of the parent; 0: unknown */
+	uint64_t	 offered;	/* N4: as what is found there */
+	TAILQ_ENTRY(fnode) offer;	/* in fuse_nodes.offers while task is set */
+	uint32_t	 task;		/* ... by this one; 0: it did not take it */
+	unsigned	 pins;		/* requests that are about it */
+	unsigned	 opens;		/* open files, directories */
+	unsigned	 writers;	/* ... those that are open for writing */
+	uint32_t	 changer;	/* who has changed the size since, or 0 */
+	bool		 failed;	/* a direct write did: fuse_file.c */
+	bool		 untold;
+	struct lent	 lent;		/* shared volumes: fuse_cache.c */
+	TAILQ_ENTRY(fnode) tell;	/* in fuse_host.untold */
+	SLIST_HEAD(, locker) lockers;	/* fuse_locks.c */
+	uint32_t	*again;		/* tasks that look again: fuse_ops.c */
+	size_t		 nagain;
+};
+
+TAILQ_HEAD(fnode_list, fnode);
+
+struct fuse_nodes {
+	RB_HEAD(fnode_tree, fnode) tree;
+	struct fnode		*root;
+	struct fnode		*last;		/* that was looked for */
+	struct fnode_list	 awake, asleep, offers;
+	size_t			 nawake, nasleep;
+	size_t			 freed;		/* since memory was given back */
+	struct waitq		 wq;		/* of the fiber that tidies up */
+	bool			 tidying;	/* ... which runs */
+	bool			 prunes;	/* the kernel can be asked to forget */
+};
+
+/* 0 or ENOMEM.  Stop: in a fiber, after the last request; gives up every inode. */
+int	 fnodes_start(struct fuse_host *);
+void	 fnodes_stop(struct fuse_host *);
+
+/* NULL: the kernel does not know it.  Never so for the nodes of the running request. */
+struct fnode *fnode_of(struct fuse_host *, uint64_t id);
+uint64_t fnode_id(const struct fuse_host *, const struct fnode *);
+/* For fnode_like(); it stays good when the inode has gone. */
+uint64_t fnode_key(const struct ginode *);
+/* The nodes that the inode may have, one after the other; NULL: before and after them. */
+struct fnode *fnode_like(struct fuse_host *, uint64_t key, struct fnode *);
+
+/* In a fiber: it is awake, and stays until it is unpinned.  0 or an errno. */
+int	 fnode_pin(struct fuse_host *, uint64_t id, struct fnode **);
+void	 fnode_unpin(struct fuse_host *, struct fnode *);	/* NULL is fine */
+
+/*
+ * The node of this inode, one more lookup; takes over the reference.  in: the
+ * directory that it was found in, if it is one itself, else NULL; by a task.
+ * NULL: no memory.
+ */
+struct fnode *fnode_get(struct fuse_host *, struct ginode *,
+	    const struct fnode *in, uint32_t task);
+/* In a fiber: the inode that this id was given to, at any time; or ESTALE. */
+int	 fnode_recall(struct fuse_host *, uint64_t id, struct ginode **);
+/* fnode_get() for it, with just that id; NULL: that cannot be. */
+struct fnode *fnode_get_as(struct fuse_host *, struct ginode *, uint64_t id);
+void	 fnode_forget(struct fuse_host *, struct fnode *, uint64_t n);
+
+/* The kernel has renamed this directory itself. */
+void	 fnode_moved(struct fuse_host *, struct ginode *,
+	    const struct fnode *from, const struct fnode *to);
+/* N4: a request has come. */
+void	 fnode_asked(struct fuse_host *, const struct fuse_caller *);
+
+#endif /* GFS_FUSE_NODE_H */
