@@ -211,19 +211,19 @@ ATF_TC_BODY(member_was_ready_in_vain, tc)
 	struct bus bus;
 
 	bus_init(&bus);
-	p->st.epoch = 10;
-	member_see_status(m, p, &bus);
-	ATF_CHECK_MSG(!dies(&bus), "the COMMIT of 8 may be on its way");
-	m->promised = 11;
-	member_see_status(m, p, &bus);
-	ATF_CHECK_MSG(!dies(&bus), "11 may take it along");
 	p->st.epoch = 12;
+	m->promised = 9;
+	member_see_all(m, &bus);
+	ATF_CHECK_MSG(!dies(&bus), "who has entered 8 may be heard next");
 	other->up = other->known = true;
 	other->st.base = (struct prim_id){ 8, 1 };
-	member_see_status(m, p, &bus);
+	set_add(&other->st.members, 1, 100);
+	member_in_vain(m, &bus);
 	ATF_CHECK_MSG(!dies(&bus), "somebody has entered 8");
 	other->up = false;
-	member_see_status(m, p, &bus);
+	/* That peer has proposed nothing since: it does not take this node along. */
+	p->st.epoch = 8;
+	member_in_vain(m, &bus);
 	ATF_CHECK(dies(&bus));
 	conf_free(conf);
 	free(m);

@@ -378,6 +378,7 @@ pass_over(struct member *m, struct bus *bus)
 		m->need_since += m->conf->heartbeat_us;
 		return;
 	}
+	member_in_vain(m, bus);
 	bus_event(bus, EVK_VIEW, EVL_WARN,
 	    "node %u: passed over as coordinator, because it formed no view "
 	    "for %llu ms",
@@ -514,7 +515,7 @@ got_status(struct member *m, const struct note *note, struct rbuf *r,
 		member_set_cause(m, "node %u leaves", p->node);
 		vote_status(m, p->node, p->inc, &st);
 	}
-	member_see_status(m, p, bus);
+	member_see_base(m, &p->st.base, &p->st.members, bus);
 }
 
 static void

@@ -10,8 +10,8 @@
  * coordinator takes the node along (member_round.c).  So it does not wait for ever:
  *
  *   X1  a coordinator that cannot take itself along is excluded;
- *   X2  so is a node that has answered a later proposal, after which the peer who knows
- *	 most has entered a view without it.
+ *   X2  so is a node that has waited too long for its coordinator, if the peer who knows
+ *	 most remembers a view without it.
  *
  * clusterd-protocol(7), section 6.2.
  */
@@ -65,29 +65,20 @@ member_see_base(const struct member *m, const struct prim_id *base,
 		member_out(base, bus);
 }
 
-/* X2 */
-static bool
-is_given_up(const struct member *m, const struct status *st)
+void
+member_in_vain(const struct member *m, struct bus *bus)
 {
+	const struct status *most = NULL;
 	const struct peer *p;
 
-	if (!leaves_out(m, &m->prim, &st->base, &st->members) ||
-	    m->promised <= latest(m).epoch || st->epoch <= m->promised)
-		return false;
 	for (p = m->peers; p < m->peers + m->npeers; p++) {
-		if (p->up && p->known && prim_cmp(&p->st.base, &st->base) > 0)
-			return false;
+		if (p->up && p->known &&
+		    (most == NULL || prim_cmp(&p->st.base, &most->base) > 0))
+			most = &p->st;
 	}
-	return true;
-}
-
-void
-member_see_status(const struct member *m, const struct peer *p, struct bus *bus)
-{
-	if (is_given_up(m, &p->st))
-		member_out(&p->st.base, bus);
-	else
-		member_see_base(m, &p->st.base, &p->st.members, bus);
+	if (most != NULL &&
+	    leaves_out(m, &m->prim, &most->base, &most->members))
+		member_out(&most->base, bus); /* X2 */
 }
 
 /* A status may have come before the view that it shows to be over. */

@@ -13,9 +13,9 @@ void	 member_out(const struct prim_id *base, struct bus *);
 /* Somebody remembers that primary view, which had an effect: were we in it? */
 void	 member_see_base(const struct member *, const struct prim_id *,
 	    const struct node_set *members, struct bus *);
-/* The same by the status of a peer, which has just come; and by those of all. */
-void	 member_see_status(const struct member *, const struct peer *,
-	    struct bus *);
+/* The same by the status of each peer. */
 void	 member_see_all(const struct member *, struct bus *);
+/* Its coordinator has formed no view for too long. */
+void	 member_in_vain(const struct member *, struct bus *);
 
 #endif /* CORE_MEMBER_OUT_H */
