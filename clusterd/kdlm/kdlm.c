@@ -327,6 +327,14 @@ fence(uint32_t order)
 	return NULL;
 }
 
+static void
+is_off(struct fence *f)
+{
+	LIST_REMOVE(f, entry);
+	kd_off(me.kd, f->node, f->inc);
+	free(f);
+}
+
 /* When it is off, or cannot be switched off. */
 static void
 fence_ended(void *arg, int error, const char *why)
@@ -342,9 +350,7 @@ fence_ended(void *arg, int error, const char *why)
 		f->again = now_ms() + AGAIN_MS;
 		return;
 	}
-	LIST_REMOVE(f, entry);
-	kd_off(me.kd, f->node, f->inc);
-	free(f);
+	is_off(f);
 }
 
 /* An order that has no answer, as after a change of view, is given again. */
@@ -353,10 +359,14 @@ tend_fences(void)
 {
 	uint64_t now = now_ms();
 	char node[16];
-	struct fence *f;
+	struct fence *f, *next;
 	struct wbuf w;
 
-	LIST_FOREACH(f, &me.fences, entry) {
+	LIST_FOREACH_SAFE(f, &me.fences, entry, next) {
+		if (kd_outlived(me.kd, f->node, f->inc)) {
+			is_off(f);
+			continue;
+		}
 		if (now < f->again)
 			continue;
 		snprintf(node, sizeof(node), "%u", f->node);
@@ -630,9 +640,13 @@ view(void *arg, const struct cl_view *v)
 	unsigned i;
 
 	tool_view(v);
-	for (i = 0; i < v->nmembers; i++)
+	for (i = 0; i < v->nmembers; i++) {
 		if (v->members[i].node == cl_node(me.cl))
 			me.inc = v->members[i].incarnation;
+		if (v->quorate && me.kd != NULL)
+			kd_life(me.kd, v->members[i].node,
+			    v->members[i].incarnation);
+	}
 }
 
 /* --- start and end ------------------------------------------------------------------------------- */

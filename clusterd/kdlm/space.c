@@ -28,6 +28,8 @@
  *	that this node is bound to the lockspace.
  *   K9	Who has gone, and is in no lockspace here, has no comms.  A kernel that gives up
  *	its last lockspace waits three minutes for a goodbye of each node that has some.
+ *   K10	A later life of a node is let in only when its kernel has no lockspace any more.
+ *	That is as good as the fence of K3, which would hit a healthy machine then.
  *
  * A mount of gfs2 hangs when a node dies while it reads the volume: the kernel gives it no
  * lock before the journals are replayed, and wants to replay them itself, which waits for
@@ -103,6 +105,10 @@ struct kd {
 	LIST_HEAD(, space) spaces;
 	struct comm
 	    comms[KD_NODES_MAX]; /* nodes are configured: no more come */
+	struct life {
+		uint32_t node; /* 0: free */
+		uint64_t inc;
+	} lives[KD_NODES_MAX]; /* K10 */
 };
 
 static void reach(struct kd *, uint32_t, uint64_t);
@@ -691,6 +697,26 @@ kd_off(struct kd *kd, uint32_t node, uint64_t inc)
 		uncomm(kd, node, inc);
 		go_on(kd, sp);
 	}
+}
+
+void
+kd_life(struct kd *kd, uint32_t node, uint64_t inc)
+{
+	struct life *l = kd->lives;
+
+	while (
+	    l < kd->lives + KD_NODES_MAX - 1 && l->node != 0 && l->node != node)
+		l++;
+	*l = (struct life){ node, inc };
+}
+
+bool
+kd_outlived(const struct kd *kd, uint32_t node, uint64_t inc)
+{
+	for (unsigned i = 0; i < KD_NODES_MAX; i++)
+		if (kd->lives[i].node == node)
+			return kd->lives[i].inc > inc;
+	return false;
 }
 
 /* Whoever waits for a join must not wait for ever. */

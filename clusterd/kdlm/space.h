@@ -115,6 +115,9 @@ void	 kd_word(struct kd *, uint32_t from, const struct kd_word *);
 void	 kd_mute(struct kd *, uint32_t node);
 /* KD_DO_FENCE has come to its end. */
 void	 kd_off(struct kd *, uint32_t node, uint64_t inc);
+/* That life is in a view with quorum.  And: a later one is, so this one needs no fence. */
+void	 kd_life(struct kd *, uint32_t node, uint64_t inc);
+bool	 kd_outlived(const struct kd *, uint32_t node, uint64_t inc);
 /* clusterd has gone. */
 void	 kd_alone(struct kd *);
 

@@ -11,6 +11,8 @@
  * and the lockspace that keeps mount.gfs away.
  */
 
+#include <errno.h>
+
 #include "base/hello.h"
 #include "base/proto.h"
 #include "kdlm/word.h"
@@ -199,13 +201,28 @@ act(void *arg, const struct kd_act *a)
 }
 
 static void
+is_off(struct helper *h, unsigned i)
+{
+	uint64_t inc = h->fences[i].inc;
+
+	h->fences[i].inc = 0;
+	kd_off(h->kd, i + 1, inc);
+}
+
+static void
 order_fences(struct helper *h)
 {
 	struct sim *s = h->sim;
+	const struct node_view *v = &s->nodes[h->node].view;
 	struct wbuf w;
 	unsigned i;
 
+	for (i = 0; v->primary && i < v->n; i++)
+		kd_life(h->kd, v->members[i], v->incs[i]);
 	for (i = 0; i < s->n; i++) {
+		if (h->fences[i].inc != 0 &&
+		    kd_outlived(h->kd, i + 1, h->fences[i].inc))
+			is_off(h, i);
 		if (h->fences[i].inc == 0 || s->now < h->fences[i].again)
 			continue;
 		sim_trace(s, "n%u: clusterd-kdlm wants n%u fenced",
@@ -234,10 +251,11 @@ got_result(struct helper *h, uint32_t id, struct rbuf *r)
 		if (inc == 0 || h->fences[i].order != id)
 			continue;
 		h->fences[i].again = h->sim->now + SEC;
-		if (error != 0)
-			return;
-		h->fences[i].inc = 0;
-		kd_off(h->kd, i + 1, inc);
+		if (error == 0)
+			is_off(h, i);
+		/* It has no device, and the operator does as he is told. */
+		else if (error == ENODEV && h->sim->nodes[i].inc == inc)
+			h->sim->kernels->h[i].stops = true;
 	}
 }
 
