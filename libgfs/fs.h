@@ -48,6 +48,14 @@ struct ea_memo {
 	uint32_t	 sum;		/* of the bytes of access */
 };
 
+/* Of a directory; names.c. */
+struct names {
+	uint64_t	 shy_until;	/* us */
+	uint32_t	 epoch;
+	uint8_t		 asked;		/* under this lock */
+	bool		 waited;	/* another node has */
+};
+
 /*
  * The in-core inode.  Fields from the dinode are valid while the inode glock
  * is held in SH or better; refreshed by the glock's instantiate.
@@ -72,6 +80,8 @@ struct ginode {
 	struct waitq		 iopen_wq;
 	struct rgrp_hold	*res;		/* bmap_map() allocates from here */
 	struct gfs_told		 told;
+	struct names		 names;
+	struct gfs_sized	 sized;
 	bool			 ended_setid;	/* by a write: gfs_setid_ended() */
 
 	uint32_t		 mode, uid, gid, nlink;
@@ -138,6 +148,7 @@ struct gfs {
 	uint64_t		 commit_us;	/* period of the log flush */
 	const struct gfs_loss	*loss;		/* gfs_on_loss(), or NULL */
 	void			*loss_arg;
+	uint64_t		 names_shy_until; /* names.c */
 
 	struct ginode		*master, *root, *jindex, *rindex, *per_node;
 	struct ginode		*statfs_master, *statfs_local;
@@ -195,6 +206,14 @@ int	 inode_instantiate(struct glock *);
 void	 inode_inval(struct glock *);		/* the fields are stale */
 /* A peer wants iopen in EX: let go unless open here. Any context. */
 void	 inode_iopen_callback(struct glock *, enum lm_mode wanted);
+
+/* names.c: in a transaction, one of the directory changes; its lock goes. */
+void	 names_changed(struct ginode *);
+void	 names_lost(struct ginode *);
+/* One is renamed from here to there. */
+void	 names_moved(struct ginode *from, struct ginode *to);
+/* What glops.c calls: another node asks for the lock. */
+void	 names_wanted(struct glock *, enum lm_mode);
 
 /* unlinked.c: the fiber that frees inodes whose last user has died. */
 int	 unlinked_start(struct gfs *);	/* after log_start() and rgrp_init() */

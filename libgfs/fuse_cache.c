@@ -22,7 +22,10 @@
  * On shared volumes other nodes change everything:
  *
  *  K6  the attributes of an inode are known as long as this node has its lock, by the
- *      rules of lent.c; names and pages are not kept at all.
+ *      rules of lent.c; names by those of names.c; and pages, for mappings only, by
+ *      those of pages.c;
+ *  K7  a directory with several nodes lends no names: the kernel knows of a change in
+ *      one of them only.
  */
 
 #include <errno.h>
@@ -37,17 +40,19 @@
 
 enum {
 	AGAIN_US = 200,
-	FINISH_US = 10000000 /* programs that store all the time */
+	DIRECT_IO_ALLOW_MMAP = 1 << 4 /* of flags2; Linux 6.6 */
 };
 
 void
-fuse_cache_init(const struct fuse_host *h, struct fuse_conn_info *conn)
+fuse_cache_init(struct fuse_host *h, struct fuse_conn_info *conn)
 {
 	const unsigned all = FUSE_CAP_READDIRPLUS | FUSE_CAP_READDIRPLUS_AUTO |
 	    FUSE_CAP_CACHE_SYMLINKS | FUSE_CAP_EXPLICIT_INVAL_DATA;
 
 	if (h->alone)
 		conn->want |= conn->capable & all;
+	else
+		fuse_pages_init(h, conn);
 }
 
 /*
@@ -59,12 +64,16 @@ fuse_cache_answer(const struct fuse_host *h, struct iovec *iov, int count)
 {
 	struct fuse_init_out out;
 
-	if (!h->alone || count != 2 ||
-	    iov[1].iov_len < FUSE_COMPAT_22_INIT_OUT_SIZE)
+	if (count != 2 || iov[1].iov_len < FUSE_COMPAT_22_INIT_OUT_SIZE)
 		return;
 	memset(&out, 0, sizeof(out));
 	memcpy(&out, iov[1].iov_base, MIN(iov[1].iov_len, sizeof(out)));
-	out.flags |= FUSE_HANDLE_KILLPRIV_V2;
+	if (h->alone)
+		out.flags |= FUSE_HANDLE_KILLPRIV_V2;
+	else {
+		out.flags |= FUSE_INIT_EXT;
+		out.flags2 |= DIRECT_IO_ALLOW_MMAP;
+	}
 	memcpy(iov[1].iov_base, &out, MIN(iov[1].iov_len, sizeof(out)));
 }
 
@@ -84,10 +93,33 @@ fuse_cache_attr(const struct fuse_host *h, struct fnode *n,
 	return h->alone ? LIFE_ALONE_S : LIFE_SHARED_S;
 }
 
-double
-fuse_cache_name(const struct fuse_host *h)
+static bool
+has_twin(struct fuse_host *h, const struct fnode *n)
 {
-	return h->alone && !gfs_withdrawn(h->fs, NULL) ? LIFE_ALONE_S : 0;
+	return fnode_like(h, n->key, fnode_like(h, n->key, NULL)) != NULL;
+}
+
+double
+fuse_cache_name(struct fuse_host *h, struct fnode *dir, uint32_t epoch)
+{
+	if (gfs_withdrawn(h->fs, NULL))
+		return 0;
+	if (h->alone)
+		return LIFE_ALONE_S;
+	if (h->no_names || has_twin(h, dir))
+		return 0; /* K7 */
+	return (double)gfs_name_life(dir->ip, epoch) / 1e6;
+}
+
+bool
+fuse_cache_twin(struct fuse_host *h, struct fnode *n)
+{
+	uint64_t end = gfs_names_end(n->ip);
+
+	if (env_now(h->env) >= end || !has_twin(h, n))
+		return false;
+	env_wait(h->env, NULL, end); /* K7 */
+	return true;
 }
 
 void
@@ -107,21 +139,6 @@ fuse_cache_opendir(const struct fuse_host *h, const struct fnode *n,
 	fi->direct_io = 0;
 	fi->cache_readdir = h->alone;
 	fi->keep_cache = h->alone && !gfs_atime_due(n->ip); /* K3 */
-}
-
-struct tell {
-	struct fuse_out_header h;
-	struct fuse_notify_inval_inode_out o;
-};
-
-static struct tell
-inval_of(uint64_t node, int64_t off)
-{
-	struct tell t = { { .len = sizeof(t),
-			      .error = FUSE_NOTIFY_INVAL_INODE },
-		{ .ino = node, .off = off } };
-
-	return t;
 }
 
 /* A directory can have several nodes. */
@@ -204,7 +221,7 @@ named(void *arg, struct ginode *ip)
 		to_tell(h, n);
 }
 
-const struct gfs_loss fuse_cache_loss = { lost, named };
+const struct gfs_loss fuse_cache_loss = { lost, named, fuse_pages_recall };
 
 void
 fuse_cache_renamed(struct fuse_host *h)
@@ -237,94 +254,4 @@ fuse_cache_changed(struct fuse_host *h, struct fnode *n)
 		    -1, 0);
 	else
 		take_attributes(h, n->key);
-}
-
-/*
- * The kernel writes the pages that were changed, which are requests to us, and
- * throws all of them away; so a helper thread waits, and one at most: requests
- * need helpers, too.
- */
-static void
-take_pages(struct fuse_host *h, uint64_t node)
-{
-	struct tell t = inval_of(node, 0);
-	struct iobatch batch;
-
-	while (h->taking)
-		env_wait(h->env, &h->wq, UINT64_MAX);
-	h->taking = true;
-	iobatch_init(&batch);
-	env_submit(h->env, fuse_session_fd(h->se), IO_TELL, 0, &t, sizeof(t),
-	    &batch);
-	(void)env_io_wait(h->env, &batch);
-	h->taking = false;
-	env_wake_all(h->env, &h->wq);
-}
-
-void
-fuse_cache_collect(struct fuse_host *h, struct fnode *n)
-{
-	/* A mapping keeps the file open, and closing it brings the pages. */
-	if (!h->alone || n->writers == 0)
-		return;
-	/* They are requests that are still to be read. */
-	fuse_host_park(h, true);
-	take_pages(h, fnode_id(h, n));
-	fuse_host_park(h, false);
-}
-
-/* Those of all nodes, or of all that are open for writing. */
-static void
-take_all(struct fuse_host *h, bool writers, uint64_t deadline)
-{
-	struct fuse_nodes *ns = &h->nodes;
-	uint64_t *ids = calloc(ns->nawake + ns->nasleep, sizeof(*ids));
-	struct fnode *n;
-	size_t count = 0, i;
-
-	if (ids == NULL)
-		return;
-	TAILQ_FOREACH(n, &ns->awake, lru)
-		if (!writers || n->writers > 0)
-			ids[count++] = fnode_id(h, n);
-	TAILQ_FOREACH(n, &ns->asleep, lru)
-		if (!writers)
-			ids[count++] = n->key;
-	/* One that is forgotten meanwhile is not known to the kernel. */
-	for (i = 0; i < count && env_now(h->env) < deadline; i++)
-		take_pages(h, ids[i]);
-	free(ids);
-}
-
-static void
-finish(void *arg)
-{
-	struct fuse_host *h = arg;
-
-	take_all(h, true, env_now(h->env) + FINISH_US);
-	fuse_host_end(h);
-}
-
-void
-fuse_cache_finish(struct fuse_host *h)
-{
-	if (h->finishing)
-		return;
-	h->finishing = true;
-	if (!h->alone || !h->live || h->ended ||
-	    env_spawn(h->env, finish, h, "finish") == NULL)
-		fuse_host_end(h);
-}
-
-static void
-forget_all(void *arg)
-{
-	take_all(arg, false, UINT64_MAX);
-}
-
-void
-fuse_cache_withdrawn(struct fuse_host *h)
-{
-	if (h->alone && h->live && !h->ended)
-		(void)env_spawn(h->env, forget_all, h, "forget");
 }

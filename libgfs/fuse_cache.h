@@ -14,16 +14,22 @@ struct fuse_conn_info;
 struct fuse_file_info;
 
 /* Of INIT: what is wanted of the kernel's caches. */
-void	 fuse_cache_init(const struct fuse_host *, struct fuse_conn_info *);
+void	 fuse_cache_init(struct fuse_host *, struct fuse_conn_info *);
 /*
  * Its answer, as libfuse has made it, is about to be written: more is wanted of
  * the kernel than Debian 12's libfuse knows.
  */
 void	 fuse_cache_answer(const struct fuse_host *, struct iovec *, int count);
-/* Seconds that the attributes of this node, or a name, stay known. */
+/* Seconds that the attributes of this node stay known. */
 double	 fuse_cache_attr(const struct fuse_host *, struct fnode *,
 	    enum lent_answer);
-double	 fuse_cache_name(const struct fuse_host *);
+/* ... and a name in this one, that was read at this gfs_names_epoch(). */
+double	 fuse_cache_name(struct fuse_host *, struct fnode *dir, uint32_t epoch);
+/*
+ * In a fiber, before the kernel hears of this node, or of a name that was moved there.
+ * True: that has taken time.
+ */
+bool	 fuse_cache_twin(struct fuse_host *, struct fnode *);
 /* How open(2), or opendir(3), is answered. */
 void	 fuse_cache_open(const struct fuse_host *, struct fnode *,
 	    struct fuse_file_info *);
@@ -41,14 +47,5 @@ void	 fuse_cache_renamed(struct fuse_host *);
  * attributes of the node any more.
  */
 void	 fuse_cache_changed(struct fuse_host *, struct fnode *);
-/*
- * In the fiber of a request: what programs have stored through mappings of the
- * file is here then.
- */
-void	 fuse_cache_collect(struct fuse_host *, struct fnode *);
-/* The same for all files; then fuse_host_end(). */
-void	 fuse_cache_finish(struct fuse_host *);
-/* The volume is withdrawn: the kernel answers nothing from memory any more. */
-void	 fuse_cache_withdrawn(struct fuse_host *);
 
 #endif /* GFS_FUSE_CACHE_H */

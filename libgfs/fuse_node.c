@@ -221,7 +221,8 @@ fall_asleep(struct fuse_host *h, struct fnode *n)
 		fuse_cache_changed(h, n);
 		n->pins--;
 	}
-	if (!may_sleep(h, n) || n->nlookup == 0 || lent_owed(&n->lent)) {
+	if (!may_sleep(h, n) || n->nlookup == 0 || lent_owed(&n->lent) ||
+	    n->pages != NULL) {
 		fnode_forget(h, n, 0);
 		return;
 	}
@@ -503,7 +504,11 @@ fnode_forget(struct fuse_host *h, struct fnode *n, uint64_t count)
 		lent_end(&n->lent);
 	else if (count > 0)
 		fuse_cache_crossed(h, n);
-	if (n->nlookup == 0 && n->opens == 0 && n->pins == 0)
+	if (n->opens > 0 || n->pins > 0)
+		return;
+	pages_free(n->pages);
+	n->pages = NULL;
+	if (n->nlookup == 0)
 		fnode_free(h, n);
 }
 
@@ -535,6 +540,7 @@ fnodes_stop(struct fuse_host *h)
 	while (ns->tidying)
 		env_wait(h->env, &h->wq, UINT64_MAX);
 	while ((n = RB_ROOT(&ns->tree)) != NULL) {
+		pages_free(n->pages);
 		for (; n->opens > 0; n->opens--)
 			gfs_closed(n->ip);
 		fnode_free(h, n);

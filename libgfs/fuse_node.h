@@ -6,8 +6,8 @@
 #ifndef GFS_FUSE_NODE_H
 #define GFS_FUSE_NODE_H
 
-#include "gfs.h"
 #include "lent.h"
+#include "pages.h"
 
 struct fuse_caller;
 struct fuse_host;
@@ -31,6 +31,7 @@ struct fnode {
 	bool		 failed;	/* a direct write did: fuse_file.c */
 	bool		 untold;
 	struct lent	 lent;		/* shared volumes: fuse_cache.c */
+	struct pages	*pages;		/* ... while a file is open */
 	TAILQ_ENTRY(fnode) tell;	/* in fuse_host.untold */
 	SLIST_HEAD(, locker) lockers;	/* fuse_locks.c */
 	uint32_t	*again;		/* tasks that look again: fuse_ops.c */

@@ -11,6 +11,7 @@
 #include <fuse_lowlevel.h>
 
 #include "fuse_cache.h"
+#include "fuse_pages.h"
 
 enum {
 	READ_MAX = 1 << 20 /* bytes that one request reads */

@@ -19,6 +19,9 @@
  *  S6  A lock that was granted while a dead node's journals await replay
  *      (parked) serves recovery alone until the end of it; it is given up
  *      when another node asks, and not asked for again before the end.
+ *  S7  A lock does not go below what the kernel has of it (lent, keep_until).
+ *      Until that is back, whoever can be served under it is served, as if
+ *      nobody wanted it; and who fills pages waits for no other lock.
  *
  * Transitions of state: UN -> SH, DF, EX by GLA_REQUEST; EX -> SH, DF, UN
  * and SH, DF -> UN by GLA_DEMOTE; SH -> EX by GLA_REQUEST, or by way of UN
@@ -115,9 +118,40 @@ fits_holders(const struct glock *gl, const struct gholder *gh)
 	return first->state == gh->state;
 }
 
+/* S7: whatever else is asked for meanwhile, the lock is here in SH. */
+static bool
+passes(const struct glock *gl, const struct gholder *gh)
+{
+	return gl->lent == GLS_SH && (gh->flags & GLF_LENT) != 0 &&
+	    gh->state == GLS_SH && (gl->state == GLS_SH || gl->busy);
+}
+
+struct gholder *
+glock_first(const struct glock *gl)
+{
+	struct gholder *gh;
+
+	if (gl->lent == GLS_SH)
+		TAILQ_FOREACH(gh, &gl->waiters, entry)
+			if (passes(gl, gh))
+				return gh;
+	return TAILQ_FIRST(&gl->waiters);
+}
+
+/* S7 */
+static bool
+kept(const struct glock *gl, enum glock_state target, uint64_t now)
+{
+	if (target == GLS_SH)
+		return gl->lent == GLS_EX;
+	return gl->lent != GLS_UN || now < gl->keep_until;
+}
+
 bool
 glock_may_grant(const struct glock *gl, const struct gholder *gh)
 {
+	if (passes(gl, gh))
+		return fits_holders(gl, gh);
 	if (gl->busy || gl->demoting || gl->unwind)
 		return false;
 	if (gl->parked && (gh->flags & GLF_NOEXP) == 0)
@@ -136,16 +170,24 @@ glock_may_grant(const struct glock *gl, const struct gholder *gh)
 enum glock_action
 glock_next(const struct glock *gl, uint64_t now)
 {
-	const struct gholder *gh;
+	const struct gholder *gh = glock_first(gl);
+	bool idle = TAILQ_EMPTY(&gl->holders);
 
+	if (gh != NULL && passes(gl, gh) && glock_may_grant(gl, gh))
+		return GLA_GRANT;
 	if (gl->busy || gl->demoting)
 		return GLA_NONE;
+	if (gl->unwind && kept(gl, GLS_UN, now))
+		return GLA_RECALL;
 	if (gl->unwind)
-		return GLA_UNWIND;
+		return idle ? GLA_UNWIND : GLA_NONE;
 	if (gl->demand && !glock_demand_met(gl) &&
-	    (!gl->delayed || now >= gl->hold_until))
-		return TAILQ_EMPTY(&gl->holders) ? GLA_DEMOTE : GLA_NONE;
-	gh = TAILQ_FIRST(&gl->waiters);
+	    (!gl->delayed || now >= gl->hold_until)) {
+		if (!kept(gl, gl->demote, now))
+			return idle ? GLA_DEMOTE : GLA_NONE;
+		return gh != NULL && glock_may_grant(gl, gh) ? GLA_GRANT :
+							       GLA_RECALL;
+	}
 	if (gh != NULL) {
 		if (glock_may_grant(gl, gh))
 			return GLA_GRANT;

@@ -22,29 +22,29 @@
 
 /* NULL: there is none, and the process stays root. */
 static const struct passwd *
-user_of(const struct mount_opts *o)
+user_of(const struct mount_opts *o, bool warn)
 {
 	const struct passwd *pw = getpwnam(o->user);
 
 	if (pw == NULL && strcmp(o->user, MOUNT_USER) == 0) {
 		pw = getpwnam(ENGINE_USER);
-		if (pw != NULL)
+		if (pw != NULL && warn)
 			log_warnx("%s: user " MOUNT_USER " does not exist, so "
 				  "the mount runs as " ENGINE_USER
 				  ", like the engine: useradd --system "
 				  "--user-group --no-create-home " MOUNT_USER,
 			    o->dir);
 	}
-	if (pw == NULL)
+	if (pw == NULL && warn)
 		log_warnx("user %s does not exist: the mount of %s stays root",
 		    o->user, o->dir);
 	return pw;
 }
 
 bool
-mount_guard(const struct mount_opts *o, int proc)
+mount_guard(const struct mount_opts *o, int proc, bool warn)
 {
-	const struct passwd *pw = geteuid() == 0 ? user_of(o) : NULL;
+	const struct passwd *pw = geteuid() == 0 ? user_of(o, warn) : NULL;
 
 	if (prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) == -1) {
 		log_warn("%s: giving up privileges", o->dir);

@@ -199,6 +199,9 @@ one_option(struct mount_opts *o, char *word)
 		o->readonly = o->spectator = true;
 	else if (strcmp(word, "localflocks") == 0)
 		o->localflocks = true;
+	else if (strcmp(word, "lookupcache=none") == 0 ||
+	    strcmp(word, "lookupcache=all") == 0)
+		o->no_names = strstr(word, "none") != NULL;
 	else if (strcmp(word, "discard") == 0)
 		o->discard = true;
 	else if (strcmp(word, "quota=account") == 0) {

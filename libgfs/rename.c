@@ -285,6 +285,9 @@ finish(struct rename *r)
 
 	inode_touch(r->ip, false);
 	inode_named(r->ip);
+	names_moved(r->odir, r->ndir);
+	if (r->exchange)
+		names_moved(r->ndir, r->odir);
 	error = inode_update(r->ip);
 	if (error == 0)
 		error = inode_update(r->odir);

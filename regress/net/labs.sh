@@ -22,6 +22,11 @@ needs() {
 	atf_set require.progs "ip nsenter unshare jq $*"
 }
 
+# Shared mappings of shared volumes.
+needs_mappings() {
+	printf '6.6\n%s\n' "$(uname -r)" | sort -C -V || atf_skip "needs Linux 6.6"
+}
+
 # named LAB: the lab of this test.
 named() {
 	LAB=$1

@@ -2,9 +2,9 @@
 /* Copyright (c) 2026 The clusterd authors */
 
 /*
- * stale BOARD FOLDER SECONDS PAUSE: changes files in FOLDER, and looks at them, as the same
- * program does on other nodes at the same time.  Every file has one attribute that
- * counts its changes.  BOARD, memory that all of them share, says which change has begun
+ * stale BOARD FOLDER SECONDS PAUSE [data]: changes files in FOLDER, and looks at them, as the
+ * same program does on other nodes at the same time.  Every file has one attribute, or some
+ * bytes (stale_data.c), that count its changes.  BOARD, memory that all of them share, says which change has begun
  * and which has returned: what is seen must lie between the last that had returned
  * before the call and the last that had begun after it.  It rests for PAUSE microseconds
  * between calls, and prints how often it has looked.
@@ -23,10 +23,11 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "clusterd/base/compat.h"
+#include "stale.h"
 
 enum {
-	EACH = 2,    /* files of each kind */
+	EACH = 2, /* files of each kind */
+	FILES_MAX = 64,
 	USER = 1000, /* who may read a file, or may not */
 	PATH = 512
 };
@@ -38,14 +39,6 @@ struct file {
 };
 
 static const char *folder;
-
-struct view {
-	const char *path;
-	int fd; /* open since the start */
-};
-
-typedef bool change_fn(const struct view *, uint32_t n);
-typedef int64_t look_fn(const struct view *);
 
 static bool
 set_time(const struct view *v, uint32_t n)
@@ -222,13 +215,7 @@ see_reader(const struct view *v)
 	return fd != -1 ? 1 : error == EACCES ? 0 : -1;
 }
 
-/* What is counted comes back after so many changes; 0: never. */
-static const struct kind {
-	const char *name;
-	change_fn *change;
-	look_fn *look[2];
-	uint32_t round;
-} kinds[] = {
+static const struct kind kinds[] = {
 	{ "utimensat", set_time, { see_time, see_open_time }, 0 },
 	{ "chmod", set_mode, { see_mode, see_mode }, 64 },
 	{ "chown", set_owner, { see_owner, see_owner }, 65536 },
@@ -240,8 +227,6 @@ static const struct kind {
 	{ "setxattr", set_attribute, { see_attribute, see_attribute }, 0 },
 	{ "open", set_reader, { see_reader, see_reader }, 2 },
 };
-
-#define FILES (NITEMS(kinds) * EACH)
 
 static bool
 between(const struct kind *k, int64_t seen, uint32_t from, uint32_t to)
@@ -288,32 +273,39 @@ look(struct file *f, const struct kind *k, const struct view *v, unsigned how)
 int
 main(int argc, char **argv)
 {
-	static char paths[FILES][PATH];
-	struct view views[FILES];
+	static char paths[FILES_MAX][PATH];
+	static struct view views[FILES_MAX];
+	bool data = argc == 6;
+	const struct kind *all = data ? data_kinds : kinds;
+	unsigned files = EACH * (data ? data_count : (unsigned)NITEMS(kinds));
 	unsigned long looks = 0, seed = (unsigned long)getpid();
 	struct timespec pause = { 0 };
 	struct file *board;
 	time_t end;
 	int fd;
 
-	if (argc != 5) {
-		fprintf(stderr, "usage: stale BOARD FOLDER SECONDS PAUSE\n");
+	if (argc != 5 && !data) {
+		fprintf(stderr,
+		    "usage: stale BOARD FOLDER SECONDS PAUSE [data]\n");
 		return 64;
 	}
 	fd = open(argv[1], O_RDWR | O_CREAT, 0600);
-	if (fd == -1 || ftruncate(fd, FILES * sizeof(*board)) == -1)
+	if (fd == -1 || ftruncate(fd, FILES_MAX * sizeof(*board)) == -1)
 		err(1, "%s", argv[1]);
-	board = mmap(NULL, FILES * sizeof(*board), PROT_READ | PROT_WRITE,
+	board = mmap(NULL, FILES_MAX * sizeof(*board), PROT_READ | PROT_WRITE,
 	    MAP_SHARED, fd, 0);
 	if (board == MAP_FAILED)
 		err(1, "%s", argv[1]);
 	folder = argv[2];
-	for (unsigned i = 0; i < FILES; i++) {
-		snprintf(paths[i], PATH, "%s/%u", folder, i);
+	for (unsigned i = 0; i < files; i++) {
+		snprintf(paths[i], PATH, "%s/%u", folder,
+		    data ? data_file(i / EACH, i % EACH) : i);
 		views[i].path = paths[i];
 		views[i].fd = open(paths[i], O_RDWR | O_CREAT, 0600);
 		if (views[i].fd == -1)
 			err(1, "%s", paths[i]);
+		if (data)
+			data_open(&views[i], i / EACH);
 	}
 	end = time(NULL) + strtol(argv[3], NULL, 10);
 	pause.tv_nsec = strtol(argv[4], NULL, 10) * 1000;
@@ -324,13 +316,13 @@ main(int argc, char **argv)
 			nanosleep(&pause, NULL);
 
 		seed = seed * 6364136223846793005UL + 1442695040888963407UL;
-		i = (unsigned)(seed >> 33) % FILES;
+		i = (unsigned)(seed >> 33) % files;
 		what = (unsigned)(seed >> 50) % 8;
 		if (what == 0) {
-			change(&board[i], &kinds[i / EACH], &views[i]);
+			change(&board[i], &all[i / EACH], &views[i]);
 			continue;
 		}
-		look(&board[i], &kinds[i / EACH], &views[i], what & 1);
+		look(&board[i], &all[i / EACH], &views[i], what & 1);
 		looks++;
 	}
 	printf("%lu\n", looks);

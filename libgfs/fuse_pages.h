@@ -1,0 +1,29 @@
+/* SPDX-License-Identifier: ISC */
+/* Copyright (c) 2026 The clusterd authors */
+
+/* The kernel's pages, for volumes of either kind. */
+
+#ifndef GFS_FUSE_PAGES_H
+#define GFS_FUSE_PAGES_H
+
+#include "fuse_host.h"
+
+struct fuse_conn_info;
+
+/* Of INIT, on a shared volume. */
+void	 fuse_pages_init(struct fuse_host *, struct fuse_conn_info *);
+/* In a fiber: it is open once more.  0 or an errno. */
+int	 fuse_pages_open(struct fuse_host *, struct fnode *, bool writer);
+/* For gfs_loss, with the host. */
+bool	 fuse_pages_recall(void *, struct ginode *);
+/*
+ * In the fiber of a request: what programs have stored through mappings of the
+ * file is here then.
+ */
+void	 fuse_pages_collect(struct fuse_host *, struct fnode *);
+/* The same for all files; then fuse_host_end(). */
+void	 fuse_pages_finish(struct fuse_host *);
+/* The volume is withdrawn: the kernel answers nothing from memory any more. */
+void	 fuse_pages_withdrawn(struct fuse_host *);
+
+#endif /* GFS_FUSE_PAGES_H */

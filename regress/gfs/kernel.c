@@ -1,0 +1,484 @@
+/* SPDX-License-Identifier: ISC */
+/* Copyright (c) 2026 The clusterd authors */
+
+/*
+ * The habits of Linux with the pages of a file that is open with FOPEN_DIRECT_IO:
+ *
+ *  - a fault locks its page and the missing ones around it, and they stay locked until the
+ *    mount has answered; the task runs a moment later, and starts again if the page is gone;
+ *  - beyond the size that it remembers there are no pages, and nothing is written;
+ *  - pages are dropped in order: each is locked, written if it was changed, and waited for;
+ *  - before 6.16 what is written is a copy, and only the page's own is waited for;
+ *  - read(2) and write(2) write their pages first, and write(2) drops them, before they ask;
+ *  - open(2) drops all of them;
+ *  - the size in an answer to SETATTR counts whenever its task runs, and cuts the pages.
+ */
+
+#include <errno.h>
+#include <stdio.h>
+
+#include "kernel.h"
+
+enum {
+	AHEAD = 4,	/* pages around a fault */
+	WAY_US = 300,	/* to the mount, or back */
+	TASK_US = 1500, /* until a task runs again; sometimes ten times that */
+	SLOW_US = 100000
+};
+
+struct request {
+	struct kfile *f;
+	unsigned first, n;
+	size_t len;
+	uint8_t bytes[2 * AHEAD * KERNEL_PAGE];
+};
+
+static void
+lag(struct kernel *k, unsigned us)
+{
+	env_sleep(k->env,
+	    rnd_below(k->rnd, rnd_below(k->rnd, 50) == 0 ? 10 * us : us));
+}
+
+static void
+await(struct kernel *k)
+{
+	env_wait(k->env, &k->wq, UINT64_MAX);
+}
+
+static void
+lock(struct kernel *k, bool *locked)
+{
+	while (*locked)
+		await(k);
+	*locked = true;
+}
+
+static void
+unlock(struct kernel *k, bool *locked)
+{
+	*locked = false;
+	env_wake_all(k->env, &k->wq);
+}
+
+static void
+unpin(struct kfile *f)
+{
+	if (--f->pins == 0 && f->opens == 0) {
+		pages_free(f->pages);
+		f->pages = NULL;
+	}
+	env_wake_all(f->k->env, &f->k->wq);
+}
+
+/* A request keeps the file open. */
+static struct request *
+send(struct kfile *f, void (*fn)(void *), unsigned first, unsigned n)
+{
+	struct request *r = calloc(1, sizeof(*r));
+
+	ATF_REQUIRE(
+	    r != NULL && env_spawn(f->k->env, fn, r, "request") != NULL);
+	r->f = f;
+	r->first = first;
+	r->n = n;
+	f->pins++;
+	f->k->requests++;
+	return r;
+}
+
+static void
+answered(struct request *r)
+{
+	r->f->k->requests--;
+	unpin(r->f);
+	free(r);
+}
+
+/* --- writing and dropping --------------------------------------------------------------- */
+
+static void
+write_back(void *arg)
+{
+	struct request *r = arg;
+	struct kfile *f = r->f;
+
+	lag(f->k, WAY_US);
+	f->k->unread--;
+	env_wake_all(f->k->env, &f->k->wq);
+	ATF_REQUIRE_EQ(0,
+	    pages_write_back(f->pages, r->bytes, r->len,
+		(uint64_t)r->first * KERNEL_PAGE));
+	f->page[r->first].writing--;
+	answered(r);
+}
+
+static void
+await_written(struct kfile *f, unsigned i)
+{
+	while (f->page[i].writing > 0)
+		await(f->k);
+}
+
+/* It is locked. */
+static void
+write_page(struct kfile *f, unsigned i)
+{
+	struct kpage *p = &f->page[i];
+	uint64_t off = (uint64_t)i * KERNEL_PAGE;
+	struct request *r;
+
+	await_written(f, i);
+	p->dirty = false;
+	if (off >= f->size)
+		return;
+	r = send(f, write_back, i, 1);
+	r->len = (size_t)MIN(f->size - off, (uint64_t)KERNEL_PAGE);
+	memcpy(r->bytes, p->bytes, r->len);
+	p->writing++;
+	f->k->unread++;
+}
+
+static void
+flush_range(struct kfile *f, unsigned first, unsigned end, bool wait)
+{
+	for (unsigned i = first; i < end; i++) {
+		if (f->page[i].dirty) {
+			lock(f->k, &f->page[i].locked);
+			if (f->page[i].dirty)
+				write_page(f, i);
+			unlock(f->k, &f->page[i].locked);
+		}
+		if (wait)
+			await_written(f, i);
+	}
+}
+
+static void
+drop_range(struct kfile *f, unsigned first, unsigned end)
+{
+	for (unsigned i = first; i < end; i++) {
+		struct kpage *p = &f->page[i];
+
+		if (!p->there)
+			continue;
+		lock(f->k, &p->locked);
+		p->mapped = false;
+		if (p->dirty) {
+			write_page(f, i);
+			await_written(f, i);
+		} else if (!f->k->copies)
+			await_written(f, i);
+		p->there = p->filled = false;
+		unlock(f->k, &p->locked);
+		lag(f->k, 20);
+	}
+}
+
+static unsigned
+page_end(uint64_t end)
+{
+	return end >= (uint64_t)KERNEL_PAGES * KERNEL_PAGE ?
+	    KERNEL_PAGES :
+	    (unsigned)((end + KERNEL_PAGE - 1) / KERNEL_PAGE);
+}
+
+/* --- what it is told -------------------------------------------------------------------- */
+
+static int
+drop(void *arg, uint64_t id, uint64_t off, uint64_t end)
+{
+	struct kernel *k = arg;
+
+	lock(k, &k->told);
+	lag(k, WAY_US);
+	drop_range(&k->file[id], page_end(off), page_end(end));
+	lag(k, WAY_US);
+	unlock(k, &k->told);
+	return 0;
+}
+
+static void
+grow(void *arg, uint64_t id, uint64_t size, uint64_t *begun)
+{
+	struct kernel *k = arg;
+	struct kfile *f = &k->file[id];
+
+	lock(k, &k->told);
+	lag(k, WAY_US);
+	*begun = env_now(k->env);
+	lag(k, 100);
+	f->size = MAX(f->size, size);
+	lock(k, &f->page[page_end(size) - 1].locked);
+	unlock(k, &f->page[page_end(size) - 1].locked);
+	lag(k, WAY_US);
+	unlock(k, &k->told);
+}
+
+static void
+settle(void *arg)
+{
+	struct kernel *k = arg;
+
+	while (k->unread > 0)
+		await(k);
+}
+
+static void
+works(void *arg, uint64_t id, bool begins)
+{
+	struct kernel *k = arg;
+
+	if (begins)
+		k->file[id].pins++;
+	else
+		unpin(&k->file[id]);
+}
+
+static void
+ignore(void *arg, struct ginode *ip)
+{
+}
+
+static bool
+recall(void *arg, struct ginode *ip)
+{
+	struct kernel *k = arg;
+	struct kfile *f = k->file;
+
+	while (f->ip != ip)
+		f++;
+	return pages_recall(f->pages);
+}
+
+/* --- mappings --------------------------------------------------------------------------- */
+
+static void
+fill(void *arg)
+{
+	struct request *r = arg;
+	struct kfile *f = r->f;
+	struct span span;
+	size_t got;
+
+	lag(f->k, WAY_US);
+	ATF_REQUIRE_EQ(0,
+	    pages_fill(f->pages, &span, r->bytes, (size_t)r->n * KERNEL_PAGE,
+		(uint64_t)r->first * KERNEL_PAGE, &got));
+	for (unsigned i = 0; i < r->n; i++) {
+		struct kpage *p = &f->page[r->first + i];
+
+		memcpy(p->bytes, r->bytes + (size_t)i * KERNEL_PAGE,
+		    KERNEL_PAGE);
+		p->filled = true;
+		unlock(f->k, &p->locked);
+	}
+	pages_filled(f->pages, &span);
+	answered(r);
+}
+
+static bool
+missing(const struct kfile *f, unsigned i)
+{
+	return i < page_end(f->size) && !f->page[i].there &&
+	    !f->page[i].locked && f->page[i].writing == 0;
+}
+
+static void
+read_around(struct kfile *f, unsigned i)
+{
+	unsigned first = i, end = i + 1, ahead = rnd_below(f->k->rnd, AHEAD);
+
+	while (first > 0 && i - first < ahead && missing(f, first - 1))
+		first--;
+	while (end - i <= ahead && missing(f, end))
+		end++;
+	for (i = first; i < end; i++)
+		f->page[i].there = f->page[i].locked = true;
+	(void)send(f, fill, first, end - first);
+}
+
+/* NULL: SIGBUS. */
+static struct kpage *
+fault(struct kfile *f, uint64_t off, bool store)
+{
+	unsigned i = (unsigned)(off / KERNEL_PAGE), fills = 0;
+	struct kpage *p = &f->page[i];
+
+	while (!p->mapped || (store && !p->dirty)) {
+		if (i >= page_end(f->size))
+			return NULL;
+		if (missing(f, i)) {
+			read_around(f, i);
+			f->k->refilled = MAX(f->k->refilled, fills + 1);
+			fills++;
+		}
+		if (p->locked || (p->writing > 0 && (!p->there || store))) {
+			while (p->locked ||
+			    (p->writing > 0 && (!p->there || store)))
+				await(f->k);
+			lag(f->k, TASK_US);
+		} else if (p->filled) {
+			p->mapped = true;
+			p->dirty |= store;
+		}
+	}
+	return p;
+}
+
+bool
+kernel_load(struct kfile *f, uint64_t off, uint32_t *v)
+{
+	const struct kpage *p = fault(f, off, false);
+
+	if (p != NULL)
+		memcpy(v, p->bytes + off % KERNEL_PAGE, sizeof(*v));
+	return p != NULL;
+}
+
+bool
+kernel_store(struct kfile *f, uint64_t off, uint32_t v)
+{
+	struct kpage *p = fault(f, off, true);
+
+	if (p != NULL)
+		memcpy(p->bytes + off % KERNEL_PAGE, &v, sizeof(v));
+	return p != NULL;
+}
+
+/* --- calls ------------------------------------------------------------------------------ */
+
+uint32_t
+kernel_read(struct kfile *f, uint64_t off)
+{
+	uint32_t v = 0;
+	size_t got;
+
+	flush_range(f, (unsigned)(off / KERNEL_PAGE), page_end(off + sizeof(v)),
+	    true);
+	lag(f->k, WAY_US);
+	ATF_REQUIRE_EQ(0, gfs_read(f->ip, &v, sizeof(v), off, &got));
+	return v;
+}
+
+void
+kernel_write(struct kfile *f, uint64_t off, const void *bytes, size_t len,
+    bool append)
+{
+	size_t put;
+
+	lock(f->k, &f->busy);
+	if (append)
+		off = f->size;
+	flush_range(f, (unsigned)(off / KERNEL_PAGE), page_end(off + len),
+	    true);
+	drop_range(f, (unsigned)(off / KERNEL_PAGE), page_end(off + len));
+	lag(f->k, TASK_US);
+	ATF_REQUIRE_EQ(0, pages_write(f->pages, bytes, len, off, append, &put));
+	lag(f->k, WAY_US);
+	f->size = MAX(f->size, off + len);
+	unlock(f->k, &f->busy);
+}
+
+void
+kernel_flush(struct kfile *f)
+{
+	flush_range(f, rnd_below(f->k->rnd, 4), KERNEL_PAGES, false);
+}
+
+void
+kernel_touch(struct kfile *f)
+{
+	struct stat st = { 0 };
+
+	lock(f->k, &f->busy);
+	ATF_REQUIRE_EQ(0, gfs_setattr(f->ip, &st, GFS_SET_MTIME_NOW));
+	ATF_REQUIRE_EQ(0, gfs_getattr(f->ip, &st));
+	pages_believed(f->k->env, f->ip);
+	env_sleep(f->k->env, rnd_below(f->k->rnd, SLOW_US));
+	for (uint64_t off = (uint64_t)st.st_size; off < f->size; off++)
+		f->page[off / KERNEL_PAGE].bytes[off % KERNEL_PAGE] = 0;
+	f->size = (uint64_t)st.st_size;
+	unlock(f->k, &f->busy);
+}
+
+uint64_t
+kernel_end(struct kfile *f)
+{
+	struct stat st;
+	uint64_t size;
+
+	lock(f->k, &f->busy);
+	ATF_REQUIRE_EQ(0, gfs_getattr(f->ip, &st));
+	(void)pages_size(f->pages);
+	size = f->size;
+	unlock(f->k, &f->busy);
+	return size;
+}
+
+void
+kernel_open(struct kfile *f, bool writer)
+{
+	struct kernel *k = f->k;
+
+	ATF_REQUIRE_EQ(0, gfs_opened(f->ip));
+	f->opens++;
+	if (f->pages == NULL)
+		f->pages = pages_new(k->env, f->ip, &k->ops, k,
+		    (uint64_t)(f - k->file));
+	ATF_REQUIRE(f->pages != NULL);
+	if (writer)
+		ATF_REQUIRE_EQ(0, pages_open_writer(f->pages));
+	lag(k, TASK_US);
+	drop_range(f, 0, KERNEL_PAGES);
+}
+
+/* The mapping ends with it. */
+void
+kernel_close(struct kfile *f, bool writer)
+{
+	if (writer) {
+		flush_range(f, 0, KERNEL_PAGES, true);
+		pages_close_writer(f->pages);
+	}
+	gfs_closed(f->ip);
+	f->opens--;
+	f->pins++;
+	unpin(f);
+}
+
+void
+kernel_start(struct kernel *k, struct gfs *fs, struct rnd *rnd, bool copies)
+{
+	static const struct gfs_loss loss = { ignore, ignore, recall };
+	struct ginode *root = gfs_root(fs);
+	struct stat st;
+	char name[8];
+
+	*k = (struct kernel){ .env = vol_env(),
+		.rnd = rnd,
+		.copies = copies,
+		.ops = { drop, grow, copies ? settle : NULL, works,
+		    KERNEL_PAGE } };
+	waitq_init(&k->wq);
+	gfs_on_loss(fs, &loss, k);
+	for (unsigned i = 0; i < KERNEL_FILES; i++) {
+		(void)snprintf(name, sizeof(name), "%u", i);
+		k->file[i].k = k;
+		ATF_REQUIRE_EQ(0, gfs_lookup(root, name, &k->file[i].ip));
+		ATF_REQUIRE_EQ(0, gfs_getattr(k->file[i].ip, &st));
+		k->file[i].size = (uint64_t)st.st_size;
+	}
+	gfs_iput(root);
+}
+
+void
+kernel_stop(struct kernel *k, struct gfs *fs)
+{
+	for (unsigned i = 0; i < KERNEL_FILES; i++) {
+		while (k->file[i].pins > 0)
+			await(k);
+		gfs_iput(k->file[i].ip);
+	}
+	gfs_on_loss(fs, NULL, NULL);
+}

@@ -1,0 +1,553 @@
+/* SPDX-License-Identifier: ISC */
+/* Copyright (c) 2026 The clusterd authors */
+
+/*
+ * Proves the rules of libgfs/pages.c and libgfs/names.c with three simulated mounts.
+ *
+ * Programs on all of them map two files, each behind the kernel of kernel.c, and count in
+ * places that share pages.  What one sees lies between the last change that had returned
+ * before it looked and the last that had begun after that; every call returns; and at the
+ * end the volume has every count.  SEED and ROUNDS say which runs.
+ */
+
+#include <errno.h>
+#include <stdio.h>
+
+#include "kernel.h"
+#include "lock_sim.h"
+#include "sh.h"
+
+#define IMG "vol.img"
+
+enum {
+	NODES = 3,
+	PROGRAMS = 3 * NODES,
+	COUNTS = 12, /* of a file; the first one counts its records */
+	APART = 100, /* bytes between them */
+	HEAD = COUNTS * APART,
+	RECORD = 72,
+	RECORDS = (KERNEL_PAGES * KERNEL_PAGE - HEAD) / RECORD,
+	OPENS = 6,
+	CALLS = 40, /* at most, for each of these */
+	STUCK_US = 20000000
+};
+
+struct count {
+	uint32_t begun, done;
+};
+
+static struct world {
+	uint64_t seed;
+	struct rnd rnd;
+	struct simlm *lm;
+	struct simlm_opts opts[NODES];
+	struct gfs *fs[NODES];
+	struct kernel kernel[NODES];
+	struct count counts[KERNEL_FILES][COUNTS];
+	unsigned started, running;
+	uint64_t calls;
+} w;
+
+static unsigned
+draw(unsigned n)
+{
+	return rnd_below(&w.rnd, n);
+}
+
+/* Pages that come after their lock are the only thing that a mount has to say here. */
+static void
+said(void *arg, const char *line)
+{
+	ATF_REQUIRE_MSG(strstr(line, "mapping") == NULL, "seed %llu: %s",
+	    (unsigned long long)w.seed, line);
+}
+
+static void
+up(uint64_t seed)
+{
+	struct gfs_mount gm = { .device = IMG,
+		.fd = -1,
+		.lm = &lm_sim,
+		.log = said };
+	char why[256];
+
+	w = (struct world){ .seed = seed,
+		.rnd = { seed },
+		.lm = simlm_new(vol_env(), seed, 200) };
+	for (unsigned i = 0; i < NODES; i++) {
+		w.opts[i] = (struct simlm_opts){ w.lm, i + 1 };
+		gm.lm_opts = &w.opts[i];
+		ATF_REQUIRE_EQ_MSG(0,
+		    gfs_mount(vol_env(), &gm, &w.fs[i], why, sizeof(why)),
+		    "mount: %s", why);
+	}
+}
+
+static void
+down(void)
+{
+	for (unsigned i = 0; i < NODES; i++)
+		vol_unmount(w.fs[i]);
+	simlm_free(w.lm);
+}
+
+static struct ginode *
+make(struct gfs *fs, unsigned number, uint32_t type)
+{
+	struct ginode *root = gfs_root(fs), *ip;
+	char name[16];
+
+	(void)snprintf(name, sizeof(name), "%u", number);
+	if (gfs_lookup(root, name, &ip) != 0)
+		ATF_REQUIRE_EQ(0,
+		    gfs_create(root, name, type | 0700, 0, 0, NULL, NULL, true,
+			&ip));
+	gfs_iput(root);
+	return ip;
+}
+
+static void
+on_volume(void (*fn)(void *), void *arg)
+{
+	need_program("mkfs.gfs2");
+	sh("truncate -s 64M " IMG
+	   " && mkfs.gfs2 -O -q -p lock_dlm -t a:b -j %u -J 8 " IMG,
+	    NODES);
+	vol_run(fn, arg);
+	vol_fsck(IMG);
+}
+
+static void
+run_all(void (*program)(void *))
+{
+	uint64_t calls = UINT64_MAX;
+
+	for (w.running = 0; w.running < PROGRAMS; w.running++)
+		ATF_REQUIRE(
+		    env_spawn(vol_env(), program, NULL, "program") != NULL);
+	while (w.running > 0) {
+		ATF_REQUIRE_MSG(w.calls != calls,
+		    "seed %llu: programs are stuck",
+		    (unsigned long long)w.seed);
+		calls = w.calls;
+		for (unsigned us = 0; us < STUCK_US && w.running > 0;
+		     us += STUCK_US / 20)
+			env_sleep(vol_env(), STUCK_US / 20);
+	}
+}
+
+/* --- pages ------------------------------------------------------------------------------ */
+
+static uint64_t
+record_at(uint32_t n)
+{
+	return HEAD + (uint64_t)n * RECORD - sizeof(uint32_t);
+}
+
+static uint32_t
+see(struct kfile *f, uint64_t off, bool mapped)
+{
+	uint32_t v = 0;
+
+	if (!mapped)
+		return kernel_read(f, off);
+	ATF_REQUIRE_MSG(kernel_load(f, off, &v), "seed %llu: SIGBUS",
+	    (unsigned long long)w.seed);
+	return v;
+}
+
+static void
+look(struct kfile *f, struct count *counts, unsigned i)
+{
+	uint32_t from = counts[i].done, v;
+	bool mapped = draw(4) != 0;
+
+	v = see(f, (uint64_t)i * APART, mapped);
+	ATF_REQUIRE_MSG(v >= from && v <= counts[i].begun,
+	    "seed %llu: count %u is %u, after change %u",
+	    (unsigned long long)w.seed, i, v, from);
+	/* Nobody asks for the size. */
+	if (i == 0 && v > 0)
+		ATF_REQUIRE_EQ_MSG(v, see(f, record_at(v), mapped),
+		    "seed %llu: record %u is lost", (unsigned long long)w.seed,
+		    v);
+}
+
+static void
+put(struct kfile *f, uint64_t off, uint32_t v, bool mapped)
+{
+	if (mapped)
+		ATF_REQUIRE_MSG(kernel_store(f, off, v), "seed %llu: SIGBUS",
+		    (unsigned long long)w.seed);
+	else
+		kernel_write(f, off, &v, sizeof(v), false);
+}
+
+/* A record is appended whole, or is filled in through the mapping. */
+static void
+add_record(struct kfile *f, uint32_t n)
+{
+	uint8_t record[RECORD] = { 0 };
+	bool later = draw(2) == 0;
+
+	if (!later)
+		memcpy(record + RECORD - sizeof(n), &n, sizeof(n));
+	kernel_write(f, 0, record, RECORD, true);
+	if (later) {
+		(void)see(f, 0, true);
+		put(f, record_at(n), n, true);
+	}
+}
+
+static void
+change(struct kfile *f, struct count *counts, unsigned i)
+{
+	struct count *c = &counts[i];
+
+	if (c->begun != c->done || (i == 0 && c->done == RECORDS))
+		return;
+	c->begun++;
+	if (i == 0)
+		add_record(f, c->begun);
+	put(f, (uint64_t)i * APART, c->begun, draw(3) != 0);
+	c->done++;
+}
+
+static void
+call(struct kfile *f, struct count *counts, bool writer)
+{
+	unsigned what = draw(100), i = draw(3) == 0 ? 0 : draw(COUNTS);
+	uint64_t end = record_at(counts[0].done) + sizeof(uint32_t);
+
+	/* P10 may leave an old size for a moment. */
+	if (what < 2 && w.seed % 2 == 0)
+		kernel_touch(f);
+	else if (what < 5 && w.seed % 2 == 1)
+		ATF_REQUIRE_MSG(kernel_end(f) >= end, "seed %llu: an old size",
+		    (unsigned long long)w.seed);
+	else if (what < 15)
+		kernel_flush(f);
+	else if (what < 50 && writer)
+		change(f, counts, i);
+	else
+		look(f, counts, i);
+	w.calls++;
+	env_sleep(vol_env(), draw(2) == 0 ? 0 : draw(2000));
+}
+
+static void
+maps(void *arg)
+{
+	struct kernel *k = &w.kernel[w.started++ % NODES];
+
+	for (unsigned i = 0; i < OPENS; i++) {
+		unsigned file = draw(KERNEL_FILES);
+		bool writer = draw(4) <= w.seed % 3;
+
+		kernel_open(&k->file[file], writer);
+		for (unsigned n = draw(CALLS); n > 0; n--)
+			call(&k->file[file], w.counts[file], writer);
+		kernel_close(&k->file[file], writer);
+	}
+	w.running--;
+}
+
+static void
+resize(unsigned file, off_t size)
+{
+	struct ginode *ip = make(w.fs[0], file, S_IFREG);
+	struct stat st = { .st_size = size };
+
+	ATF_REQUIRE_EQ(0, gfs_setattr(ip, &st, GFS_SET_SIZE));
+	gfs_iput(ip);
+}
+
+static void
+is_kept(unsigned file, uint64_t off, uint32_t want)
+{
+	struct ginode *ip = make(w.fs[0], file, S_IFREG);
+	uint32_t v = 0;
+	size_t got;
+
+	ATF_REQUIRE_EQ(0, gfs_read(ip, &v, sizeof(v), off, &got));
+	ATF_REQUIRE_EQ_MSG(want, v, "seed %llu: %u at %llu, not %u",
+	    (unsigned long long)w.seed, v, (unsigned long long)off, want);
+	gfs_iput(ip);
+}
+
+static void
+one_run(bool copies)
+{
+	memset(w.counts, 0, sizeof(w.counts));
+	w.rnd.s = w.seed;
+	for (unsigned i = 0; i < KERNEL_FILES; i++) {
+		resize(i, 0);
+		resize(i, HEAD);
+	}
+	for (unsigned i = 0; i < NODES; i++)
+		kernel_start(&w.kernel[i], w.fs[i], &w.rnd, copies);
+	run_all(maps);
+	for (unsigned i = 0; i < NODES; i++)
+		kernel_stop(&w.kernel[i], w.fs[i]);
+	for (unsigned file = 0; file < KERNEL_FILES; file++) {
+		for (unsigned i = 0; i < COUNTS; i++)
+			is_kept(file, (uint64_t)i * APART,
+			    w.counts[file][i].done);
+		for (uint32_t n = 1; n <= w.counts[file][0].done; n++)
+			is_kept(file, record_at(n), n);
+	}
+}
+
+static void
+mapped(void *copies)
+{
+	unsigned rounds = vol_rounds(40);
+
+	up(vol_seed(1));
+	env_sim_latency(vol_env(), 300, w.seed);
+	for (; rounds > 0; rounds--, w.seed++)
+		one_run(copies != NULL);
+	down();
+}
+
+ATF_TC_WITHOUT_HEAD(mappings);
+ATF_TC_BODY(mappings, tc)
+{
+	on_volume(mapped, NULL);
+}
+
+ATF_TC_WITHOUT_HEAD(with_copies);
+ATF_TC_BODY(with_copies, tc)
+{
+	on_volume(mapped, &w);
+}
+
+static void
+stores(void *arg)
+{
+	unsigned me = w.started++;
+	struct kfile *f = &w.kernel[me % NODES].file[0];
+
+	if (me < NODES) {
+		kernel_open(f, true);
+		for (uint32_t n = 0; n < 300; n++, w.calls++) {
+			put(f, 0, n, true);
+			env_sleep(vol_env(), 1000);
+		}
+		kernel_close(f, true);
+	}
+	w.running--;
+}
+
+/* P9, P8 */
+static void
+fought(void *arg)
+{
+	struct kfile *f = &w.kernel[1].file[0];
+	struct stat st;
+
+	up(1);
+	for (unsigned i = 0; i < KERNEL_FILES; i++)
+		resize(i, HEAD);
+	for (unsigned i = 0; i < NODES; i++)
+		kernel_start(&w.kernel[i], w.fs[i], &w.rnd, false);
+	run_all(stores);
+	for (unsigned i = 0; i < NODES; i++)
+		ATF_CHECK_MSG(w.kernel[i].refilled <= 2,
+		    "a page came %u times for one store", w.kernel[i].refilled);
+	resize(0, APART);
+	kernel_open(f, true);
+	put(f, 0, 1, true);
+	kernel_close(f, true);
+	ATF_REQUIRE_EQ(0, gfs_getattr(f->ip, &st));
+	ATF_CHECK_EQ(APART, st.st_size);
+	for (unsigned i = 0; i < NODES; i++)
+		kernel_stop(&w.kernel[i], w.fs[i]);
+	down();
+}
+
+ATF_TC_WITHOUT_HEAD(one_page);
+ATF_TC_BODY(one_page, tc)
+{
+	on_volume(fought, NULL);
+}
+
+/* --- names ------------------------------------------------------------------------------ */
+
+enum {
+	DIRS = 8,
+	LATE_US = 390000, /* a task sees its answer */
+	WAIT_US = 100000  /* longer than a change takes by itself */
+};
+
+static struct {
+	struct ginode *dir[NODES][DIRS];
+	/* The kernel has one name of each pair of directories, in the one or the other. */
+	struct known {
+		unsigned in;
+		uint64_t until;
+	} known[NODES][DIRS / 2];
+	unsigned place[DIRS / 2];
+	bool moving[DIRS / 2];
+	unsigned lent, waited;
+} n;
+
+/* Its answer is held up by the inode, and its life begins late. */
+static void
+ask(unsigned node, unsigned pair)
+{
+	unsigned in = n.place[pair];
+	struct ginode *dir = n.dir[node][2 * pair + in], *ip;
+	struct known *k = &n.known[node][pair];
+	uint32_t epoch;
+	uint64_t life;
+
+	if (gfs_lookup(dir, "name", &ip) != 0)
+		return;
+	epoch = gfs_names_epoch(dir);
+	gfs_iput(ip);
+	k->in = in;
+	env_sleep(vol_env(), draw(4) == 0 ? draw(30000) : 0);
+	life = gfs_name_life(dir, epoch);
+	n.lent += life > 0;
+	if (life > 0)
+		k->until = env_now(vol_env()) + LATE_US + life;
+}
+
+/* Unless it goes away it gets another name and its own again. */
+static void
+move(unsigned node, unsigned pair, bool away)
+{
+	unsigned from = n.place[pair];
+	struct ginode *here = n.dir[node][2 * pair + from];
+	uint64_t began = env_now(vol_env());
+
+	if (n.moving[pair])
+		return;
+	n.moving[pair] = true;
+	ATF_REQUIRE_EQ(0,
+	    gfs_rename(here, "name",
+		away ? n.dir[node][2 * pair + !from] : here,
+		away ? "name" : "other", 0));
+	for (unsigned i = 0; i < NODES; i++)
+		ATF_REQUIRE_MSG(i == node ||
+			n.known[i][pair].until <= env_now(vol_env()),
+		    "seed %llu: node %u remembers a name that has gone",
+		    (unsigned long long)w.seed, i);
+	n.waited += env_now(vol_env()) - began > WAIT_US;
+	if (!away)
+		ATF_REQUIRE_EQ(0, gfs_rename(here, "other", here, "name", 0));
+	n.place[pair] = away ? !from : from;
+	n.moving[pair] = false;
+}
+
+/* All of them work on a pair for a moment, and then rest until nobody is shy any more. */
+static void
+uses_names(void *arg)
+{
+	unsigned node = w.started++ % NODES,
+		 pair = (unsigned)(w.seed % (DIRS / 2));
+	bool at_home = node == w.seed % NODES;
+
+	for (unsigned i = 0; i < 150; i++, w.calls++) {
+		if (i > 40 && draw(at_home ? 15 : 200) == 0)
+			move(node, pair, draw(2) == 0);
+		else if (at_home || w.seed % 2 == 0)
+			ask(node, pair);
+		env_sleep(vol_env(), draw(8000));
+	}
+	w.running--;
+}
+
+static void
+dirs_up(void)
+{
+	struct ginode *ip;
+
+	memset(&n, 0, sizeof(n));
+	up(vol_seed(1));
+	for (unsigned i = 0; i < NODES * DIRS; i++)
+		n.dir[i / DIRS][i % DIRS] =
+		    make(w.fs[i / DIRS], i % DIRS, S_IFDIR);
+	for (unsigned i = 0; i < DIRS; i += 2) {
+		ATF_REQUIRE_EQ(0,
+		    gfs_create(n.dir[0][i], "name", S_IFREG | 0600, 0, 0, NULL,
+			NULL, true, &ip));
+		gfs_iput(ip);
+	}
+}
+
+static void
+dirs_down(void)
+{
+	for (unsigned i = 0; i < NODES * DIRS; i++)
+		gfs_iput(n.dir[i / DIRS][i % DIRS]);
+	down();
+}
+
+static void
+named(void *arg)
+{
+	dirs_up();
+	for (unsigned rounds = vol_rounds(100); rounds > 0;
+	     rounds--, w.seed++) {
+		env_sleep(vol_env(), 40000000);
+		run_all(uses_names);
+	}
+	ATF_CHECK(n.lent > 0 && n.waited > 0);
+	dirs_down();
+}
+
+ATF_TC_WITHOUT_HEAD(names);
+ATF_TC_BODY(names, tc)
+{
+	on_volume(named, NULL);
+}
+
+/* Node 1 asks for the names of all directories, so often; node 0 changes all.  Waits. */
+static unsigned
+waits_after(unsigned asks)
+{
+	n.waited = 0;
+	for (unsigned pair = 0; pair < DIRS / 2; pair++) {
+		for (unsigned i = 0; i < asks * DIRS / 2; i++)
+			ask(1, i % (DIRS / 2));
+		move(0, pair, false);
+	}
+	return n.waited;
+}
+
+/* M4, M5 */
+static void
+polite(void *arg)
+{
+	dirs_up();
+	env_sleep(vol_env(), 10000000);
+	ATF_CHECK_EQ_MSG(0, waits_after(3), "for names that were hardly used");
+	ATF_CHECK_EQ_MSG(0, waits_after(20),
+	    "for directories that it has changed just now");
+	env_sleep(vol_env(), 10000000);
+	ATF_CHECK_EQ_MSG(1, waits_after(20), "once for all");
+	env_sleep(vol_env(), 10000000);
+	n.lent = 0;
+	for (unsigned i = 0; i < 40; i++)
+		ask(1, 0);
+	ATF_CHECK_EQ_MSG(0, n.lent, "where it has waited before");
+	dirs_down();
+}
+
+ATF_TC_WITHOUT_HEAD(few_waits);
+ATF_TC_BODY(few_waits, tc)
+{
+	on_volume(polite, NULL);
+}
+
+ATF_TP_ADD_TCS(tp)
+{
+	ATF_TP_ADD_TC(tp, one_page);
+	ATF_TP_ADD_TC(tp, few_waits);
+	ATF_TP_ADD_TC(tp, names);
+	ATF_TP_ADD_TC(tp, mappings);
+	ATF_TP_ADD_TC(tp, with_copies);
+	return atf_no_error();
+}
