@@ -101,6 +101,9 @@ gfs_iget(struct gfs *fs, uint64_t ino, uint64_t gen, struct ginode **out)
 		glock_release(&gh);
 		/* The one in the table was an earlier inode of that block. */
 		old = old && ip->gone;
+		/* An orphan is left to whoever has it open. */
+		if (error != 0 && ip->refs == 1)
+			ip->known = false;
 		if (error != 0)
 			inode_put(ip);
 	} while (error == ESTALE && old);

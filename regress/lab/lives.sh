@@ -8,3 +8,20 @@ lives() {
 	{ read -r _ _ state _ <"/proc/$1/stat"; } 2>/dev/null &&
 	    [ "$state" != Z ]
 }
+
+# switch_off PROCESS: the first one of a node; returns when nothing of the node is left.  A
+# teller that is killed together with its mount may wait in the kernel, which all nodes share.
+switch_off() {
+	mounts=$(awk '$5 ~ "^/srv/" && / - fuse\.gfs / { sub(/.*:/, "", $3); print $3 }' \
+	    "/proc/$1/mountinfo" 2>/dev/null)
+	kill -9 "$1" 2>/dev/null
+	looks=0
+	while lives "$1"; do
+		looks=$((looks + 1))
+		# shellcheck disable=SC2016,SC2086 # for that shell; they are words
+		[ $((looks % 50)) != 0 ] || unshare -m sh -c 'cd /sys/fs/fuse &&
+		    { mountpoint -q connections || mount -t fusectl none connections; } &&
+		    for n; do echo 1 >connections/$n/abort; done' sh $mounts 2>/dev/null
+		sleep 0.01
+	done
+}

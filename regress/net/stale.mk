@@ -1,3 +1,4 @@
 # What the kernels of several nodes remember of a file.
 $(call prog,regress/net/stale,regress/net/stale.c regress/net/stale_data.c,)
 $(call shtest,regress/net/stale_test)
+$(call shtest,regress/net/maps_test)
