@@ -13,20 +13,26 @@
 #   peers   fuse2fs, and a file system in memory, which shows what FUSE allows
 #   raw     the device itself
 #
-#   FILES   (3000)  LARGE_MB (200)
+# Then what nodes do together, and each aim with what was reached.
+#
+#   FILES   (10000)  LARGE_MB (200)
+#   TREE    files of a tree, a hundred in each folder (20000)
+#   MANY    files of the large directory (1000000)
 #   REPS    the best of so many counts (1)
 #   MEMFS   a program that mounts a FUSE file system in memory: MEMFS "FOLDER" is called
-#   ROWS    some of "alone shared fuse2fs memory raw"
+#   ROWS    some of "alone shared fuse2fs memory raw together many"
 
 set -u
 
 O=$(cd "$1" && pwd) || exit 1
 top=$(cd "$(dirname "$0")/../.." && pwd)
-FILES=${FILES:-3000}
+FILES=${FILES:-10000}
+TREE=${TREE:-20000}
+MANY=${MANY:-1000000}
 LARGE_MB=${LARGE_MB:-200}
 REPS=${REPS:-1}
 MEMFS=${MEMFS:-}
-ROWS=${ROWS:-alone shared fuse2fs memory raw}
+ROWS=${ROWS:-alone shared fuse2fs memory raw together many}
 files=$O/regress/bench/files
 export O LAB="${LAB:-fs$$}"
 lab=$top/regress/lab/lab
@@ -73,7 +79,7 @@ unmount() {
 # What has no disk forgets at least what the kernel knows.
 again() {
 	if [ "$1" = memory ]; then
-		echo 3 >/proc/sys/vm/drop_caches
+		echo 2 >/proc/sys/vm/drop_caches
 	elif [ "$1" = shared ]; then
 		"$lab" umount alpha >/dev/null && "$lab" mount alpha >/dev/null
 	else
@@ -83,8 +89,41 @@ again() {
 
 # count WHO WHAT WORK FOLDER COUNT: one cell.
 count() {
-	n=$(run "$files" "$3" "$4" "$5") || fail "$1: $2"
-	echo "$1|$2|$n" >>"$W/cells"
+	cell "$1" "$2" "$(run "$files" "$3" "$4" "$5")"
+}
+
+# took COUNT COMMAND...: so many a second.
+took() {
+	n=$1 began=$(date +%s%N)
+	shift
+	"$@" >/dev/null && echo $((n * 1000000000 / ($(date +%s%N) - began)))
+}
+
+cell() {
+	[ -n "$3" ] || fail "$1: $2"
+	echo "$1|$2|$3" >>"$W/cells"
+}
+
+# The tree is a clone already, so only git status itself is tried here.
+make_tree() {
+	for i in $(seq $((TREE / 100))); do
+		mkdir -p "$W/tree/$i" && "$files" create "$W/tree/$i" 100 >/dev/null || exit 1
+	done
+	(cd "$W/tree" && git init -q && git add . &&
+		git -c user.name=bench -c user.email=bench@localhost commit -qm tree) &&
+		tar -C "$W" -cf "$W/tree.tar" tree && rm -rf "$W/tree"
+}
+
+trees() {
+	[ -e "$W/tree.tar" ] || make_tree || fail "no tree"
+	cell "$1" untar "$(took "$TREE" run tar -C "$2" -xf "$W/tree.tar")"
+	for i in 1 2; do
+		run git -C "$2/tree" status >/dev/null
+	done
+	cell "$1" "git status, third" "$(took "$TREE" run git -C "$2/tree" status)"
+	run grep -rl x "$2/tree" >/dev/null
+	cell "$1" "grep -r, again" "$(took "$TREE" run grep -rl x "$2/tree")"
+	cell "$1" "rm -r" "$(took "$TREE" run rm -r "$2/tree")"
 }
 
 works() {
@@ -106,6 +145,7 @@ works() {
 	count "$who" "4 KiB direct read" direct-read "$dir" "$LARGE_MB"
 	count "$who" "4 KiB direct write" direct-write "$dir" "$LARGE_MB"
 	run rm -r "$dir/d" "$dir/large0"
+	trees "$who" "$dir"
 }
 
 local_fs() {
@@ -116,17 +156,102 @@ local_fs() {
 	unmount
 }
 
-shared() {
-	run() { "$lab" sh alpha -- "$@"; }
-	if ! "$lab" up -n 3 >"$W/up" 2>&1 || ! "$lab" wait quorate 60 >>"$W/up" 2>&1; then
+on() {
+	node=$1
+	shift
+	"$lab" sh "$node" -- "$@"
+}
+
+lab_up() {
+	run() { on alpha "$@"; }
+	if ! "$lab" up -n 3 --disk "$loop" >"$W/up" 2>&1 || ! "$lab" wait quorate 60 >>"$W/up" 2>&1; then
 		fail "$(cat "$W/up")"
 	fi
+	mkfs.gfs2 -O -q -p lock_dlm -t demo:data -j 3 -J 32 "$loop" >/dev/null
 	for n in alpha beta gamma; do
 		"$lab" mount $n >>"$W/up" 2>&1 || fail "$(cat "$W/up")"
 	done
-	works shared /srv/data
+}
+
+lab_down() {
 	"$lab" down >/dev/null
 	run() { "$@"; }
+}
+
+shared() {
+	lab_up
+	works shared /srv/data
+	lab_down
+}
+
+# each "NODE..." COMMAND: at once, in the volume, with $node.
+each() {
+	pids=
+	for node in $1; do
+		on "$node" env node="$node" files="$files" sh -c "cd /srv/data && $2" &
+		pids="$pids $!"
+	done
+	for pid in $pids; do
+		wait "$pid" || return
+	done
+}
+
+take_turns() {
+	on alpha sh -c "$files turns /srv/data $1 3<>$W/ping 4<>$W/pong" &
+	on beta sh -c "exec 3<>$W/pong 4<>$W/ping; echo >&4; $files turns /srv/data $1"
+	wait $!
+}
+
+# Of the process of alpha's mount, without its cache of blocks, which is made of large pages.
+heap_kb() {
+	on alpha sh -c 'awk "/\[heap]/ { h = 1 } h && /^Rss/ { print \$2; exit }" /proc/$(pgrep -nx mount.gfs)/smaps'
+}
+
+# shellcheck disable=SC2016 # for the nodes
+together() {
+	lab_up
+	each "alpha beta gamma" 'mkdir $node' && each alpha 'mkdir one same listed left old'
+	cell shared "one creates" "$(took "$FILES" each alpha '$files create one '"$FILES")"
+	cell shared "two create, apart" "$(took $((2 * FILES)) each "alpha beta" '$files create $node '"$FILES")"
+	cell shared "two create, together" "$(took $((2 * FILES)) each "alpha beta" \
+	    'FIRST=${#node}0000000 $files create same '"$FILES")"
+	mkfifo "$W/ping" "$W/pong"
+	cell shared "hand-overs of a file" "$(took 2000 take_turns 1000)"
+	rm "$W/ping" "$W/pong"
+	each beta '$files create listed 24000' >/dev/null
+	each beta 'n=1; until [ -e '"$W/listed"' ]; do FIRST=${n}00000 $files create listed 200; n=$((n + 1)); done' >/dev/null &
+	cell shared "ls -l of 24,000, busy" "$(took 24000 each gamma 'ls -l listed')"
+	: >"$W/listed"
+	wait
+	rm "$W/listed"
+	each beta '$files create left 10000' >/dev/null
+	again shared
+	before=$(heap_kb)
+	cell shared "ls -l of another's" "$(took 10000 each alpha 'ls -l left')"
+	cell shared "bytes for an inode" $((($(heap_kb) - before) * 1024 / 10000))
+	each beta 'rm -r left; mkdir left; $files create left 10000' >/dev/null
+	cell shared "rm -r of another's" "$(took 10000 each alpha 'rm -r left')"
+	# Files of all nodes everywhere, and holes between them.
+	each "alpha beta gamma" 'for i in $(seq 300); do head -c $((i * 3000)) /dev/zero >old/$node$i; done'
+	each gamma 'rm old/*[13579]'
+	cell shared "MiB written by three, aged" "$(took $((3 * LARGE_MB)) each "alpha beta gamma" \
+	    '$files write-all $node '"$LARGE_MB")"
+	lab_down
+}
+
+# The same works in a small directory and in a large one, which is not in memory.
+many() {
+	new_alone && mount_alone && mkdir "$W/m/d" || fail "no volume"
+	for size in 10000 "$MANY"; do
+		[ "$size" = 10000 ] && which=few || which=many
+		FIRST=${size}00 "$files" create "$W/m/d" "$size" >/dev/null
+		again alone
+		for work in create stat rename unlink; do
+			[ $work != stat ] || again alone
+			count alone "$work, among $which" $work "$W/m/d" 10000
+		done
+	done
+	unmount
 }
 
 raw() {
@@ -137,7 +262,7 @@ raw() {
 	count raw "4 KiB direct write" direct-write "$loop" "$LARGE_MB"
 }
 
-truncate -s 2G "$W/image"
+truncate -s 6G "$W/image"
 loop=$(losetup -f --show "$W/image") || fail "there is no loop device"
 rep=0
 while [ $rep -lt "$REPS" ]; do
@@ -147,6 +272,8 @@ while [ $rep -lt "$REPS" ]; do
 		alone) local_fs alone ;;
 		shared) shared ;;
 		raw) raw ;;
+		together) together ;;
+		many) many ;;
 		fuse2fs)
 			if command -v fuse2fs >/dev/null; then
 				local_fs fuse2fs
@@ -166,19 +293,4 @@ while [ $rep -lt "$REPS" ]; do
 	done
 done
 
-awk -F'|' '
-{
-	if (!($1 in seen)) { seen[$1] = 1; who[++nwho] = $1 }
-	if (!($2 in known)) { known[$2] = 1; what[++nwhat] = $2 }
-	if (!(($1, $2) in best) || $3 + 0 > best[$1, $2] + 0) best[$1, $2] = $3
-}
-END {
-	printf "%-22s", "a second"
-	for (i = 1; i <= nwho; i++) printf " %9s", who[i]
-	print ""
-	for (j = 1; j <= nwhat; j++) {
-		printf "%-22s", what[j]
-		for (i = 1; i <= nwho; i++) printf " %9s", (who[i], what[j]) in best ? best[who[i], what[j]] : "-"
-		print ""
-	}
-}' "$W/cells" | tee "$out/fs.txt"
+awk -F'|' -f "$top/regress/bench/fs.awk" "$W/cells" | tee "$out/fs.txt"

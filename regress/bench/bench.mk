@@ -11,7 +11,7 @@ $(call prog,regress/bench/creates,regress/bench/creates.c,)
 $(call prog,regress/bench/files,regress/bench/files.c,)
 
 .PHONY: bench-cluster bench-stops bench-fence bench-locks bench-capture bench-reload bench-kernel bench-fs
-# FILES=3000, REPS=1, MEMFS=PROGRAM.
+# FILES=10000, REPS=1, MEMFS=PROGRAM.
 bench-fs: all
 	@sh regress/bench/bench-fs.sh $(O)
 # RATE=50000, SECONDS_EACH=10.

@@ -4,7 +4,7 @@
 /*
  * files WORK FOLDER COUNT: does one kind of work there and says how many a second, or
  * MiB a second.  WORK is one of the table below; files are f0 and so on, of 1 KiB, in
- * FOLDER.  For the works on a large file COUNT is its size in MiB.
+ * FOLDER; FIRST in the environment is the number of the first.  For the works on a large file COUNT is its size in MiB.
  */
 
 #include <sys/stat.h>
@@ -29,7 +29,7 @@ enum {
 };
 
 static const char *folder;
-static unsigned long count;
+static unsigned long first, count;
 static char *buf;
 
 static double
@@ -48,7 +48,8 @@ path(const char *prefix, unsigned long i)
 	static unsigned at;
 
 	at = !at;
-	snprintf(names[at], sizeof(names[at]), "%s/%s%lu", folder, prefix, i);
+	snprintf(names[at], sizeof(names[at]), "%s/%s%lu", folder, prefix,
+	    first + i);
 	return names[at];
 }
 
@@ -105,6 +106,20 @@ move(unsigned long i)
 static void delete (unsigned long i)
 {
 	must(unlink(path("g", i)) == 0, "unlink");
+}
+
+/* Two of these take turns: whose turn it is has a byte on descriptor 3, and puts it on 4. */
+static void
+turn(unsigned long i)
+{
+	static int fd = -1;
+	char token;
+
+	if (fd == -1)
+		fd = open(path("turns", 0), O_WRONLY | O_CREAT, 0644);
+	must(read(3, &token, 1) == 1 && pwrite(fd, buf, SMALL, 0) == SMALL &&
+		write(4, &token, 1) == 1,
+	    "turn");
 }
 
 /* As ls -l does. */
@@ -201,6 +216,7 @@ static const struct work {
 	{ "rename", move, NULL, 0 },
 	{ "unlink", delete, NULL, 0 },
 	{ "fsync", synced, NULL, 0 },
+	{ "turns", turn, NULL, 0 },
 	{ "write-all", NULL, put_all, 0 },
 	{ "read-all", NULL, get_all, 0 },
 	{ "direct-read", NULL, direct_read, DIRECT },
@@ -211,6 +227,7 @@ int
 main(int argc, char **argv)
 {
 	const struct work *w = works;
+	const char *from = getenv("FIRST");
 	double t;
 
 	if (argc != 4) {
@@ -222,6 +239,7 @@ main(int argc, char **argv)
 	if (w == works + NITEMS(works))
 		errx(64, "%s: no such work", argv[1]);
 	folder = argv[2];
+	first = from != NULL ? strtoul(from, NULL, 10) : 0;
 	count = strtoul(argv[3], NULL, 10);
 	if (posix_memalign((void **)&buf, BLOCK, LARGE) != 0)
 		errx(1, "out of memory");
