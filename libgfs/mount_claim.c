@@ -55,9 +55,12 @@ mount_dir_error(const char *dir)
 	if (pid == -1)
 		return errno;
 	if (pid == 0) {
-		/* The kernel may know its attributes, but asks about its use. */
+		/*
+		 * The kernel may know its attributes, but asks about its use.
+		 * ECONNABORTED: it died while that question waited.
+		 */
 		if (stat(dir, &st) == -1 || statfs(dir, &fs) == -1)
-			_exit(errno);
+			_exit(errno == ECONNABORTED ? ENOTCONN : errno);
 		_exit(S_ISDIR(st.st_mode) ? 0 : ENOTDIR);
 	}
 	for (waited = 0; waitpid(pid, &status, WNOHANG) == 0; waited++) {
