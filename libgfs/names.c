@@ -20,6 +20,8 @@
  *  M5  One that another node has wanted to change lends none for a while, and for much
  *      longer once that node had to wait.  Then no directory does for a moment: it may want
  *      all of them, one after the other.
+ *  M6  That holds too when M3 keeps a lock that is wanted already, or a program that moves
+ *      file after file there would keep it for ever.
  */
 
 #include "ops.h"
@@ -80,8 +82,13 @@ names_lost(struct ginode *dir)
 void
 names_moved(struct ginode *from, struct ginode *to)
 {
-	to->gl->keep_until =
-	    MAX(to->gl->keep_until, from->gl->keep_until); /* M3 */
+	struct glock *gl = to->gl;
+
+	if (from->gl->keep_until <= gl->keep_until)
+		return;
+	gl->keep_until = from->gl->keep_until; /* M3 */
+	if (gl->demand)
+		names_wanted(gl, gl->demote == GLS_SH ? LM_PR : LM_EX); /* M6 */
 }
 
 void

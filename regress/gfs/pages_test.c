@@ -542,8 +542,54 @@ ATF_TC_BODY(few_waits, tc)
 	on_volume(polite, NULL);
 }
 
+/* Node 1 makes files in a directory of its own, and moves them to where the others make files. */
+static void
+delivers(void *arg)
+{
+	unsigned node = w.started++;
+	struct ginode **dir = n.dir[node % NODES], *ip;
+	uint64_t began;
+	char name[32];
+
+	for (unsigned i = 0; node < NODES && i < 1000; i++, w.calls++) {
+		snprintf(name, sizeof(name), "%u.%u", node, i);
+		began = env_now(vol_env());
+		ATF_REQUIRE_EQ(0,
+		    gfs_create(dir[node != 1], name, S_IFREG | 0600, 0, 0, NULL,
+			NULL, true, &ip));
+		gfs_iput(ip);
+		ATF_REQUIRE_MSG(env_now(vol_env()) - began < 1000000,
+		    "node %u is kept out", node);
+		if (node == 1) {
+			ask(1, 0);
+			ATF_REQUIRE_EQ(0,
+			    gfs_rename(dir[0], name, dir[1], name, 0));
+		}
+		env_sleep(vol_env(), draw(4000));
+	}
+	w.running--;
+}
+
+/* M6 */
+static void
+spool(void *arg)
+{
+	dirs_up();
+	env_sleep(vol_env(), 10000000);
+	run_all(delivers);
+	ATF_CHECK(n.lent > 0);
+	dirs_down();
+}
+
+ATF_TC_WITHOUT_HEAD(nobody_starves);
+ATF_TC_BODY(nobody_starves, tc)
+{
+	on_volume(spool, NULL);
+}
+
 ATF_TP_ADD_TCS(tp)
 {
+	ATF_TP_ADD_TC(tp, nobody_starves);
 	ATF_TP_ADD_TC(tp, one_page);
 	ATF_TP_ADD_TC(tp, few_waits);
 	ATF_TP_ADD_TC(tp, names);

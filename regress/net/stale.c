@@ -284,7 +284,7 @@ main(int argc, char **argv)
 	time_t end;
 	int fd;
 
-	if (argc != 5 && !data) {
+	if ((argc != 5 && !data) || files == 0) {
 		fprintf(stderr,
 		    "usage: stale BOARD FOLDER SECONDS PAUSE [data]\n");
 		return 64;

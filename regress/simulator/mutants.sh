@@ -16,9 +16,12 @@ set -u
 
 here=$(dirname "$0")
 
+# A bug may make its catcher run for ever; that is no catch.
+limit='timeout -s KILL 200'
+
 # simulate ARGUMENT...: prints "invariant seed" if a run fails.
 simulate() {
-	"$dir/sim-$number" $options "$@" >"$dir/$number.log" 2>&1
+	$limit "$dir/sim-$number" $options "$@" >"$dir/$number.log" 2>&1
 	sed -n 's/^seed \([0-9]*\) nodes.*invariant [0-9]* (\([a-z-]*\)) broken.*/\2 \1/p' \
 	    "$dir/$number.log" | grep "^$oracle " | head -n 1
 }
@@ -42,7 +45,7 @@ by_model() {
 	$LD_SIM -Wl,-s -o "$dir/$1-$number" $objects $objs || exit 1
 	mkdir -p "$dir/$number.run" || exit 1
 	for tc in $("$dir/$1-$number" -l | sed -n 's/^ident: //p'); do
-		(cd "$dir/$number.run" && "../$1-$number" \
+		(cd "$dir/$number.run" && $limit "../$1-$number" \
 		    -r "../$number.result" "$tc") >"$dir/$number.log" 2>&1
 		grep -q '^failed: ' "$dir/$number.result" &&
 		    echo "model $1" && break

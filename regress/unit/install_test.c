@@ -94,14 +94,16 @@ ATF_TC_BODY(the_leader_is_a_member, tc)
 	ATF_CHECK(!taken(&in));
 }
 
+/* For this reason. */
 static bool
-dies(struct bus *bus)
+dies(struct bus *bus, const char *why)
 {
 	bool found = false;
 	struct note *n;
 
 	while ((n = bus_take(bus)) != NULL) {
-		found |= n->type == NOTE_DIE;
+		found |= n->type == NOTE_DIE &&
+		    strstr((const char *)n->data, why) != NULL;
 		free(n);
 	}
 	return found;
@@ -142,7 +144,7 @@ ATF_TC_BODY(left_out, tc)
 	m->device.memory.len = w.len;
 	memcpy(m->device.memory.memory, w.data, w.len);
 	round_flushed(m, &bus);
-	ATF_CHECK(dies(&bus));
+	ATF_CHECK(dies(&bus, "view 7 "));
 	ATF_CHECK_EQ(ROUND_NONE, m->round.state);
 	wbuf_free(&w);
 	conf_free(conf);
@@ -196,7 +198,7 @@ ATF_TC_BODY(coordinator_was_ready_in_vain, tc)
 	rd->flush[1].base = m->peers[0].st.base;
 	rd->flush[1].basemembers = m->peers[0].st.members;
 	round_flushed(m, &bus);
-	ATF_CHECK(dies(&bus));
+	ATF_CHECK(dies(&bus, ""));
 	conf_free(conf);
 	free(m);
 }
@@ -214,17 +216,17 @@ ATF_TC_BODY(member_was_ready_in_vain, tc)
 	p->st.epoch = 12;
 	m->promised = 9;
 	member_see_all(m, &bus);
-	ATF_CHECK_MSG(!dies(&bus), "who has entered 8 may be heard next");
+	ATF_CHECK_MSG(!dies(&bus, ""), "who has entered 8 may be heard next");
 	other->up = other->known = true;
 	other->st.base = (struct prim_id){ 8, 1 };
 	set_add(&other->st.members, 1, 100);
 	member_in_vain(m, &bus);
-	ATF_CHECK_MSG(!dies(&bus), "somebody has entered 8");
+	ATF_CHECK_MSG(!dies(&bus, ""), "somebody has entered 8");
 	other->up = false;
 	/* That peer has proposed nothing since: it does not take this node along. */
 	p->st.epoch = 8;
 	member_in_vain(m, &bus);
-	ATF_CHECK(dies(&bus));
+	ATF_CHECK(dies(&bus, ""));
 	conf_free(conf);
 	free(m);
 }

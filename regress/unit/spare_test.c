@@ -88,7 +88,7 @@ ATF_TC_WITHOUT_HEAD(executor_has_gone);
 ATF_TC_BODY(executor_has_gone, tc)
 {
 	struct rig *r = ordered_off(OLD);
-	uint16_t i;
+	unsigned i;
 
 	ATF_REQUIRE_EQ(2, last(r, 1).executor);
 	comes_back(r, OLD);
