@@ -18,6 +18,7 @@
 
 struct dirbuf {
 	fuse_req_t req;
+	struct ginode *dir;
 	char *buf;
 	size_t size, used;
 };
@@ -37,8 +38,7 @@ add_entry(void *arg, const struct gfs_dirent *de)
 	if (len > b->size - b->used)
 		return false;
 	b->used += len;
-	if (strcmp(de->name, ".") != 0 && strcmp(de->name, "..") != 0)
-		fuse_ahead_add(host(b->req), de->ino, de->gen);
+	ahead_add(&host(b->req)->ahead, b->dir, de);
 	return true;
 }
 
@@ -46,7 +46,8 @@ void
 fuse_op_readdir(fuse_req_t req, fuse_ino_t ino, size_t size, off_t off,
     struct fuse_file_info *fi)
 {
-	struct dirbuf b = { req, NULL, MIN(size, (size_t)READ_MAX), 0 };
+	struct dirbuf b = { req, inode(req, ino), NULL,
+		MIN(size, (size_t)READ_MAX), 0 };
 	int error = 0;
 
 	if (fi->fh != 0)
@@ -60,7 +61,8 @@ fuse_op_readdir(fuse_req_t req, fuse_ino_t ino, size_t size, off_t off,
 		fuse_reply_err(req, ENOMEM);
 		return;
 	}
-	fuse_ahead_begin(host(req), gfs_ino(inode(req, ino)));
+	if (!host(req)->alone)
+		ahead_list(&host(req)->ahead, b.dir, off == 0);
 	error = gfs_readdir(inode(req, ino), (uint64_t)off, add_entry, &b);
 	if (error != 0 && b.used == 0)
 		fuse_reply_err(req, error);

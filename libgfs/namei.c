@@ -50,6 +50,10 @@ namei_find(struct ginode *dir, const struct dname *name, struct ginode **out,
 		    "directory: a name leads to inode %llu, which is no file",
 		    (unsigned long long)de.num.addr);
 	*type = de.type;
+	/* Both of its locks are on their way at the same time. */
+	if ((dir->diskflags & GFS2_DIF_SYSTEM) == 0 &&
+	    inode_find(dir->fs, de.num.addr) == NULL)
+		glock_ask(dir->fs, GL_INODE, de.num.addr, GLS_SH, 0);
 	return inode_get(dir->fs, de.num.addr, de.num.formal, out);
 }
 
@@ -267,6 +271,18 @@ pick(struct ginode *dir, struct rgrp_hold *h, struct gholder *gh,
 	return error == ENOSPC && i > 1 ? EAGAIN : error;
 }
 
+/* Small files take one block after the other: the locks of the next come meanwhile. */
+static void
+ask_next(struct gfs *fs, struct rgrp_hold *h, uint64_t last)
+{
+	uint64_t next;
+
+	if (rgrp_pick_dinode(h, last + 1, last, &next) != 0)
+		return;
+	glock_ask(fs, GL_INODE, next, GLS_EX, GLF_TRY_1CB);
+	glock_ask(fs, GL_IOPEN, next, GLS_SH, GLF_TRY_1CB);
+}
+
 static int
 create_new(struct ginode *dir, const struct newinode *ni, struct ginode **out)
 {
@@ -288,6 +304,8 @@ create_new(struct ginode *dir, const struct newinode *ni, struct ginode **out)
 	}
 	error = pick(dir, &h, &gh, &ip);
 	if (error == 0) {
+		if (ip->addr == dir->goal + 1)
+			ask_next(dir->fs, &h, ip->addr);
 		error = make(ip, dir, ni, &x, &h);
 		glock_release(&gh);
 		if (error != 0) {

@@ -64,7 +64,7 @@ END {
 	rate("ls -l of 24,000, busy", 12000)
 	rate("ls -l of another's", 10000)
 	rate("rm -r of another's", 2000)
-	if (("shared", "bytes for an inode") in best)
+	if (best["shared", "bytes for an inode"] > 0)
 		say("shared", "inodes in 1024 bytes", 1024 / best["shared", "bytes for an inode"], "", 1)
 	split("create stat rename unlink", works, " ")
 	for (i = 1; i <= 4; i++)

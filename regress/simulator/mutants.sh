@@ -72,15 +72,15 @@ compile() {
 # The shrinker proves itself on one that was caught, and so does the status of
 # many runs of which some fail.
 shrink() {
-	"$dir/sim-$number" $options -s "$1" -S >"$dir/shrunk" || exit 1
+	$limit "$dir/sim-$number" $options -s "$1" -S >"$dir/shrunk" || exit 1
 	sed 's/^/	/' "$dir/shrunk"
 	small=$(sed -n 's/^sim //p' "$dir/shrunk")
-	if "$dir/sim-$number" $small >/dev/null 2>&1; then
+	if $limit "$dir/sim-$number" $small >/dev/null 2>&1; then
 		echo "sim $small: does not fail" >&2
 		exit 1
 	fi
 	for keep in '' -k; do
-		"$dir/sim-$number" $options -s "$1" -c 2 -j 2 $keep >/dev/null 2>&1 || continue
+		$limit "$dir/sim-$number" $options -s "$1" -c 2 -j 2 $keep >/dev/null 2>&1 || continue
 		echo "sim -c 2 $keep: seed $1 fails, its status does not tell" >&2
 		exit 1
 	done

@@ -1,0 +1,180 @@
+/* SPDX-License-Identifier: ISC */
+/* Copyright (c) 2026 The clusterd authors */
+
+/*
+ * ls -l, find, cp -r, rm -r and their like read a directory and then go through its names,
+ * one after the other.  On a shared volume each needs two locks from the lock manager and a
+ * block from the disk, and would wait for all three.  So fibers get these for the other names
+ * of the directory that was listed last.  Nothing else is done with them: who asks finds all
+ * of it here.
+ *
+ *  A1  Each name is read once, and no more than LEAD for each that a program has used.
+ *  A2  Locks are taken in EX only where most names that are looked up are removed.
+ *  A3  A reader takes no lock from another node but those of the inodes.  So it reads a block
+ *      only if the directory's lock is here: without that the name may be gone.
+ */
+
+#include "ahead.h"
+#include "ops.h"
+
+enum {
+	PROOF = 2, /* names that a program has to use */
+	LEAD = 8
+};
+
+/* Its name follows, with a NUL. */
+struct listed {
+	uint64_t ino;
+};
+
+static void
+forget(struct ahead *a)
+{
+	free(a->list);
+	a->list = NULL;
+	a->dir = a->len = a->size = a->next = 0;
+	a->nlisted = a->nread = a->found = a->removed = 0;
+}
+
+void
+ahead_list(struct ahead *a, const struct ginode *dir, bool first)
+{
+	if (first || a->dir != dir->addr)
+		forget(a);
+	a->dir = dir->addr;
+}
+
+static bool
+here(struct gfs *fs, uint64_t ino, enum glock_state state)
+{
+	const struct ginode *ip = inode_find(fs, ino);
+
+	return ip != NULL && ip->valid &&
+	    (ip->gl->state == GLS_EX || ip->gl->state == state);
+}
+
+void
+ahead_add(struct ahead *a, const struct ginode *dir,
+    const struct gfs_dirent *de)
+{
+	struct listed l = { de->ino };
+	size_t len = strlen(de->name) + 1, size = 2 * a->size + 4096;
+	char *more;
+
+	if (a->dir != dir->addr || here(dir->fs, de->ino, GLS_EX) ||
+	    strcmp(de->name, ".") == 0 || strcmp(de->name, "..") == 0)
+		return;
+	if (a->next == a->len)
+		a->next = a->len = a->nlisted = 0;
+	/* The locks of more would not stay until they are used. */
+	if (a->nlisted >= gfs_inodes_max(dir->fs) / 2)
+		return;
+	if (a->len + sizeof(l) + len > a->size) {
+		more = realloc(a->list, size);
+		if (more == NULL)
+			return;
+		a->list = more;
+		a->size = size;
+	}
+	memcpy(a->list + a->len, &l, sizeof(l));
+	memcpy(a->list + a->len + sizeof(l), de->name, len);
+	a->len += sizeof(l) + len;
+	a->nlisted++;
+}
+
+static bool
+got(struct gfs *fs, enum glock_type type, uint64_t ino, enum glock_state state)
+{
+	struct gholder gh;
+
+	gholder_init(&gh);
+	if (glock_lock(fs, type, ino, state, GLF_SKIP, &gh) != 0)
+		return false;
+	glock_release(&gh);
+	return true;
+}
+
+static void
+fetch(struct ginode *dir, const char *name, uint64_t ino,
+    enum glock_state state)
+{
+	struct gfs *fs = dir->fs;
+	struct ginode *ip;
+	struct stat st;
+
+	if (here(fs, ino, state) || !rgrp_block_ok(fs, ino) ||
+	    mount_has(fs, ino))
+		return;
+	glock_ask(fs, GL_IOPEN, ino, GLS_SH, 0);
+	if (!got(fs, GL_INODE, ino, state) || !got(fs, GL_IOPEN, ino, GLS_SH))
+		return;
+	if (!gfs_steady(dir) || gfs_lookup(dir, name, &ip) != 0) /* A3 */
+		return;
+	(void)gfs_getattr(ip, &st);
+	gfs_iput(ip);
+}
+
+/* A1 */
+static bool
+due(const struct ahead *a, const struct ginode *dir)
+{
+	size_t used = MAX(a->found, a->removed);
+
+	return a->dir == dir->addr && a->next < a->len && used >= PROOF &&
+	    a->nread < LEAD * used;
+}
+
+static void
+reader(void *arg)
+{
+	struct ahead_reader *r = arg;
+	struct ahead *a = r->ahead;
+	char name[GFS2_FNAMESIZE + 1];
+	struct listed l;
+	bool removes;
+
+	while (due(a, r->dir) && !env_stopped()) {
+		memcpy(&l, a->list + a->next, sizeof(l));
+		a->next += sizeof(l);
+		a->next += strlcpy(name, a->list + a->next, sizeof(name)) + 1;
+		a->nread++;
+		removes = a->removed > 0 && 2 * a->removed >= a->found; /* A2 */
+		fetch(r->dir, name, l.ino, removes ? GLS_EX : GLS_SH);
+	}
+	gfs_iput(r->dir);
+	r->fiber = NULL;
+	a->running--;
+	env_wake_all(env_self(), a->ended);
+}
+
+void
+ahead_used(struct ahead *a, struct ginode *dir, bool removed)
+{
+	unsigned more = LEAD;
+
+	if (a->dir != dir->addr)
+		return;
+	*(removed ? &a->removed : &a->found) += 1;
+	for (size_t i = 0; i < AHEAD_READERS && more > 0 && due(a, dir); i++) {
+		struct ahead_reader *r = &a->readers[i];
+
+		if (r->fiber != NULL)
+			continue;
+		r->fiber = env_spawn(dir->fs->env, reader, r, "ahead");
+		if (r->fiber == NULL)
+			return;
+		r->ahead = a;
+		r->dir = gfs_ihold(dir);
+		a->running++;
+		more--;
+	}
+}
+
+void
+ahead_stop(struct ahead *a, struct env *env)
+{
+	forget(a);
+	for (size_t i = 0; i < AHEAD_READERS; i++)
+		if (a->readers[i].fiber != NULL)
+			env_stop(env, a->readers[i].fiber);
+}

@@ -1,0 +1,42 @@
+/* SPDX-License-Identifier: ISC */
+/* Copyright (c) 2026 The clusterd authors */
+
+/* Inodes of a shared volume that a program will ask for soon. */
+
+#ifndef GFS_AHEAD_H
+#define GFS_AHEAD_H
+
+#include "env.h"
+#include "gfs.h"
+
+enum {
+	AHEAD_READERS = 32
+};
+
+/* All zero, but for ended: nothing was listed. */
+struct ahead {
+	uint64_t	 dir;		/* its number */
+	char		*list;		/* of struct listed, ahead.c */
+	size_t		 len, size;	/* bytes */
+	size_t		 next;		/* from here on nobody has read them */
+	size_t		 nlisted, nread;
+	size_t		 found, removed;	/* by programs, since it was listed */
+	struct ahead_reader {
+		struct ahead	*ahead;
+		struct ginode	*dir;
+		struct fiber	*fiber;		/* NULL: it has ended */
+	} readers[AHEAD_READERS];
+	unsigned	 running;
+	struct waitq	*ended;		/* is woken when one has */
+};
+
+/* A part of this directory is listed, perhaps the first, and has this name in it. */
+void	 ahead_list(struct ahead *, const struct ginode *dir, bool first);
+void	 ahead_add(struct ahead *, const struct ginode *dir,
+	    const struct gfs_dirent *);
+/* A program has looked up a name there, or removed one. */
+void	 ahead_used(struct ahead *, struct ginode *dir, bool removed);
+/* Forgets the list; who waits for a lock waits no longer. */
+void	 ahead_stop(struct ahead *, struct env *);
+
+#endif /* GFS_AHEAD_H */
