@@ -2,7 +2,7 @@
 /* Copyright (c) 2026 The clusterd authors */
 
 /*
- * What a mount that shares its disk asks of env_host.c.
+ * What a real mount asks of env_host.c.
  */
 
 #ifndef GFS_ENV_HOST_H
@@ -19,6 +19,8 @@
  */
 int	 env_host_note(struct env *, const char *socket, bool cached,
 	    struct writes **);
+/* Runs its event base until that is broken.  poll_us: so long after work it may stay awake. */
+void	 env_host_loop(struct env *, uint64_t poll_us);
 /* us: for so long the disk has owed an answer; 0: it owes none. */
 uint64_t env_host_owed(struct env *);
 /*

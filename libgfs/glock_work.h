@@ -12,7 +12,7 @@
 
 #define GLOCK_HOLD_US	50000	/* a grant that is in use is kept so long */
 #define GLOCK_LINGER_US	2000	/* between two uses */
-#define GLOCK_HASTY	64	/* demands, after it was kept in vain */
+#define GLOCK_HASTY	64	/* demands at most, after it was kept in vain */
 /* Long enough for the commit, after which it costs nothing to let go. */
 #define GLOCK_EXPIRE_US	3000000
 #define GLOCK_RETRY_US	20000	/* a request that was not to be had */

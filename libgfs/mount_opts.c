@@ -202,6 +202,8 @@ one_option(struct mount_opts *o, char *word)
 	else if (strcmp(word, "lookupcache=none") == 0 ||
 	    strcmp(word, "lookupcache=all") == 0)
 		o->no_names = strstr(word, "none") != NULL;
+	else if (strcmp(word, "poll") == 0 || strcmp(word, "nopoll") == 0)
+		o->no_poll = word[0] == 'n';
 	else if (strcmp(word, "discard") == 0)
 		o->discard = true;
 	else if (strcmp(word, "quota=account") == 0) {

@@ -28,6 +28,7 @@ struct mount_opts {
 	bool		 noatime, nodiratime, strictatime;
 	bool		 discard;
 	bool		 quota, noquota;	/* neither: as it was before */
+	bool		 no_poll;
 	bool		 no_names;	/* lookupcache=none */
 	bool		 localflocks;	/* locks of programs hold on this node */
 	char		 lockproto[64];	/* "": from the superblock */

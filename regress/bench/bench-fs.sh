@@ -204,7 +204,7 @@ take_turns() {
 
 # Of the process of alpha's mount, without its cache of blocks, which is made of large pages.
 heap_kb() {
-	on alpha sh -c 'awk "/\[heap]/ { h = 1 } h && /^Rss/ { print \$2; exit }" /proc/$(pgrep -x mount.gfs | tail -n 1)/smaps'
+	on alpha sh -c 'awk "/\[heap]/ { h = 1 } h && /^Rss/ { n += \$2; h = 0 } END { print n }" /proc/$(pgrep -x mount.gfs | tail -n 1)/smaps'
 }
 
 # shellcheck disable=SC2016 # for the nodes
