@@ -94,6 +94,14 @@ got(struct gfs *fs, enum glock_type type, uint64_t ino, enum glock_state state)
 	return true;
 }
 
+/* A3 */
+static bool
+at_hand(const struct glock *gl)
+{
+	return gl->state != GLS_UN && !gl->busy && !gl->demoting &&
+	    (!gl->demand || gl->delayed);
+}
+
 static void
 fetch(struct ginode *dir, const char *name, uint64_t ino,
     enum glock_state state)
@@ -108,7 +116,7 @@ fetch(struct ginode *dir, const char *name, uint64_t ino,
 	glock_ask(fs, GL_IOPEN, ino, GLS_SH, 0);
 	if (!got(fs, GL_INODE, ino, state) || !got(fs, GL_IOPEN, ino, GLS_SH))
 		return;
-	if (!gfs_steady(dir) || gfs_lookup(dir, name, &ip) != 0) /* A3 */
+	if (!at_hand(dir->gl) || gfs_lookup(dir, name, &ip) != 0)
 		return;
 	(void)gfs_getattr(ip, &st);
 	gfs_iput(ip);
