@@ -14,11 +14,8 @@ guest_head() {
 	atf_set timeout 400
 }
 guest_body() {
-	for try in 1 2 3; do
-		"$SRC/regress/interop/watchdog" "$O" >out 2>err
-		rc=$?
-		[ $rc = 125 ] || break
-	done
+	"$SRC/regress/interop/watchdog" "$O" >out 2>err
+	rc=$?
 	[ $rc != 77 ] || atf_skip "$(cat err)"
 	cat err
 	printf '%s\n' armed fed off hangs reset >want
