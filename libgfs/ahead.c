@@ -10,8 +10,10 @@
  *
  *  A1  Each name is read once, and no more than LEAD for each that a program has used.
  *  A2  Locks are taken in EX only where most names that are looked up are removed.
- *  A3  A reader takes no lock from another node but those of the inodes.  So it reads a block
- *      only if the directory's lock is here: without that the name may be gone.
+ *  A3  A reader takes no lock from another node but those of the inodes.  So it works only
+ *      while the directory's lock is here, and looks what the name leads to by now.
+ *  A4  Nothing is asked for while the cluster stands: a lock that is being converted serves
+ *      nobody.
  */
 
 #include "ahead.h"
@@ -20,11 +22,6 @@
 enum {
 	PROOF = 2, /* names that a program has to use */
 	LEAD = 8
-};
-
-/* Its name follows, with a NUL. */
-struct listed {
-	uint64_t ino;
 };
 
 static void
@@ -57,7 +54,6 @@ void
 ahead_add(struct ahead *a, const struct ginode *dir,
     const struct gfs_dirent *de)
 {
-	struct listed l = { de->ino };
 	size_t len = strlen(de->name) + 1, size = 2 * a->size + 4096;
 	char *more;
 
@@ -69,16 +65,15 @@ ahead_add(struct ahead *a, const struct ginode *dir,
 	/* The locks of more would not stay until they are used. */
 	if (a->nlisted >= gfs_inodes_max(dir->fs) / 2)
 		return;
-	if (a->len + sizeof(l) + len > a->size) {
+	if (a->len + len > a->size) {
 		more = realloc(a->list, size);
 		if (more == NULL)
 			return;
 		a->list = more;
 		a->size = size;
 	}
-	memcpy(a->list + a->len, &l, sizeof(l));
-	memcpy(a->list + a->len + sizeof(l), de->name, len);
-	a->len += sizeof(l) + len;
+	memcpy(a->list + a->len, de->name, len);
+	a->len += len;
 	a->nlisted++;
 }
 
@@ -102,16 +97,32 @@ at_hand(const struct glock *gl)
 	    (!gl->demand || gl->delayed);
 }
 
-static void
-fetch(struct ginode *dir, const char *name, uint64_t ino,
-    enum glock_state state)
+/* A3; 0: nowhere. */
+static uint64_t
+leads_to(struct ginode *dir, const char *name)
 {
+	struct dir_entry de;
+	struct gholder gh;
+	struct dname n;
+	int error;
+
+	if (dname_init(&n, name) != 0 || inode_lock(dir, GLS_SH, 0, &gh) != 0)
+		return 0;
+	error = dir_search(dir, &n, &de);
+	glock_release(&gh);
+	return error == 0 ? de.num.addr : 0;
+}
+
+static void
+fetch(struct ginode *dir, const char *name, enum glock_state state)
+{
+	uint64_t ino = leads_to(dir, name);
 	struct gfs *fs = dir->fs;
 	struct ginode *ip;
 	struct stat st;
 
-	if (here(fs, ino, state) || !rgrp_block_ok(fs, ino) ||
-	    mount_has(fs, ino))
+	if (ino == 0 || here(fs, ino, state) || mount_has(fs, ino) ||
+	    gfs_stands(fs))
 		return;
 	glock_ask(fs, GL_IOPEN, ino, GLS_SH, 0);
 	if (!got(fs, GL_INODE, ino, state) || !got(fs, GL_IOPEN, ino, GLS_SH))
@@ -122,14 +133,14 @@ fetch(struct ginode *dir, const char *name, uint64_t ino,
 	gfs_iput(ip);
 }
 
-/* A1 */
+/* A1, A3, A4 */
 static bool
 due(const struct ahead *a, const struct ginode *dir)
 {
 	size_t used = MAX(a->found, a->removed);
 
 	return a->dir == dir->addr && a->next < a->len && used >= PROOF &&
-	    a->nread < LEAD * used;
+	    a->nread < LEAD * used && at_hand(dir->gl) && !gfs_stands(dir->fs);
 }
 
 static void
@@ -138,16 +149,13 @@ reader(void *arg)
 	struct ahead_reader *r = arg;
 	struct ahead *a = r->ahead;
 	char name[GFS2_FNAMESIZE + 1];
-	struct listed l;
 	bool removes;
 
 	while (due(a, r->dir) && !env_stopped()) {
-		memcpy(&l, a->list + a->next, sizeof(l));
-		a->next += sizeof(l);
 		a->next += strlcpy(name, a->list + a->next, sizeof(name)) + 1;
 		a->nread++;
 		removes = a->removed > 0 && 2 * a->removed >= a->found; /* A2 */
-		fetch(r->dir, name, l.ino, removes ? GLS_EX : GLS_SH);
+		fetch(r->dir, name, removes ? GLS_EX : GLS_SH);
 	}
 	gfs_iput(r->dir);
 	r->fiber = NULL;

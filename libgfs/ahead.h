@@ -16,7 +16,7 @@ enum {
 /* All zero, but for ended: nothing was listed. */
 struct ahead {
 	uint64_t	 dir;		/* its number */
-	char		*list;		/* of struct listed, ahead.c */
+	char		*list;		/* names, each with its NUL */
 	size_t		 len, size;	/* bytes */
 	size_t		 next;		/* from here on nobody has read them */
 	size_t		 nlisted, nread;

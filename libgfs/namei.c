@@ -386,10 +386,13 @@ create(struct ginode *dir, const struct newinode *ni, struct ginode **out)
 	unsigned tries;
 	int error = EAGAIN;
 
-	for (tries = 0; tries < CREATE_TRIES; tries++) {
+	/* While the cluster stands, locks that were asked for ahead cannot be tried. */
+	for (tries = 0; tries < CREATE_TRIES; tries += !gfs_stands(dir->fs)) {
 		error = create_once(dir, ni, out);
 		if (error != EAGAIN)
 			break;
+		if (env_stopped())
+			return EINTR;
 		/* Somebody gives a former inode's lock back meanwhile. */
 		env_sleep(dir->fs->env, 1000);
 	}

@@ -208,6 +208,8 @@ CASE(few)
 static void
 replaced_body(void)
 {
+	struct stat st;
+
 	list();
 	for (unsigned i = 0; i < FILES; i++)
 		ATF_REQUIRE_EQ(0, gfs_unlink(w.dir[0], w.listed[i].name));
@@ -217,11 +219,45 @@ replaced_body(void)
 	for (unsigned i = 0; i < FILES; i++)
 		ahead_used(&w.ahead, w.dir[1], false);
 	env_sleep(vol_env(), 1000000);
-	ATF_CHECK_EQ(FILES, w.ahead.nread);
 	ATF_CHECK_EQ(GLS_EX, w.dir[0]->gl->state);
-	make(0, FILES, 8192);
+	ATF_REQUIRE_EQ(0, gfs_getattr(w.dir[1], &st));
+	ahead_used(&w.ahead, w.dir[1], false);
+	env_sleep(vol_env(), 1000000);
+	ATF_CHECK_EQ(FILES, w.ahead.nread);
+	ATF_CHECK_MSG(count(1, GLS_SH) < FILES / 2, "locks of blocks of data");
 }
 CASE(replaced)
+
+static void
+thaws(void *arg)
+{
+	env_sleep(vol_env(), 1000000);
+	w.fs[1]->recovering = false;
+	glock_thaw(w.fs[1]);
+}
+
+/* A4; and who makes a file waits for the locks that were granted meanwhile. */
+static void
+recovery_body(void)
+{
+	uint64_t last;
+
+	list();
+	last = make(1, FILES, 0);
+	w.fs[1]->recovering = true;
+	for (unsigned i = 0; i < FILES; i++)
+		ahead_used(&w.ahead, w.dir[1], true);
+	env_sleep(vol_env(), 1000000);
+	ATF_CHECK_EQ(FILES, count(0, GLS_EX));
+	w.fs[1]->recovering = false;
+	for (unsigned i = 1; i < 20; i++)
+		glock_ask(w.fs[1], GL_INODE, last + i, GLS_EX, GLF_TRY_1CB);
+	w.fs[1]->recovering = true;
+	env_sleep(vol_env(), 10000);
+	ATF_REQUIRE(env_spawn(vol_env(), thaws, NULL, "") != NULL);
+	make(1, FILES + 1, 0);
+}
+CASE(recovery)
 
 static void
 next_file_body(void)
@@ -284,6 +320,7 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, removed);
 	ATF_TP_ADD_TC(tp, few);
 	ATF_TP_ADD_TC(tp, replaced);
+	ATF_TP_ADD_TC(tp, recovery);
 	ATF_TP_ADD_TC(tp, next_file);
 	ATF_TP_ADD_TC(tp, side_by_side);
 	ATF_TP_ADD_TC(tp, in_turns);
