@@ -562,6 +562,9 @@ delivers(void *arg)
 		    "node %u is kept out", node);
 		if (node == 1) {
 			ask(1, 0);
+			/* The others want the lock before the name comes. */
+			ATF_REQUIRE_EQ(ENOENT, gfs_unlink(dir[1], name));
+			env_sleep(vol_env(), 1500);
 			ATF_REQUIRE_EQ(0,
 			    gfs_rename(dir[0], name, dir[1], name, 0));
 		}
@@ -576,6 +579,9 @@ spool(void *arg)
 {
 	dirs_up();
 	env_sleep(vol_env(), 10000000);
+	/* Its names live already when the others first want the directory. */
+	for (unsigned i = 0; i < 20; i++)
+		ask(1, 0);
 	run_all(delivers);
 	ATF_CHECK(n.lent > 0);
 	dirs_down();
