@@ -113,9 +113,10 @@ counted() {
 # turn SIDE
 turn() {
 	side=$1
+	echo "turn of $side" >&2
 	rm -f "$dir/disk"
 	truncate -s 1G "$dir/disk"
-	mkfs.gfs2 -q -O -p lock_dlm -t demo:data -j 2 -J 32 "$dir/disk" >&2
+	mkfs.gfs2 -q -O -p lock_dlm -t demo:data -j 2 -J 32 "$dir/disk" >/dev/null
 	boot 1 2
 	on_each "1 2" "cp /share/clock.so /run && echo /run/clock.so >/etc/ld.so.preload"
 	"start_$side"

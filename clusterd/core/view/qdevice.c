@@ -380,7 +380,8 @@ answer(struct device *d, const struct look *l, bool wrote, uint64_t epoch,
 	if (elsewhere(d, l)) {
 		snprintf(why, sizeof(why),
 		    "view %llu is not %s this device: the other nodes use "
-		    "another quorum device",
+		    "another one, or it is an old copy; give all nodes the same "
+		    "device, or make it anew",
 		    (unsigned long long)MAX(d->recorded, d->promised),
 		    d->recorded < d->promised ? "promised by" : "recorded on");
 		no_vote(d, why, bus);
