@@ -24,6 +24,7 @@ REPS=${REPS:-3}
 SAMPLES=${SAMPLES:-5}
 SECONDS_EACH=${SECONDS_EACH:-1}
 DETECT=${DETECT:-normal}
+UML_MEM=${UML_MEM:-512M} # corosync locks 160 MB of it
 guests_need mkfs.gfs2 -- fs/dlm/dlm fs/gfs2/gfs2
 if [ -z "${GUESTS_INSIDE:-}" ]; then
 	# It needs no guests, and has networks of its own.
