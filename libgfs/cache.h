@@ -16,7 +16,7 @@
 
 #include "glock.h"
 
-struct slab;	/* cache.c */
+struct slab;	/* slab.c */
 struct bd;	/* a buffer's membership in the log, log.c */
 
 #define BH_UPTODATE	0x0001
@@ -30,6 +30,7 @@ struct bd;	/* a buffer's membership in the log, log.c */
 #define BH_LRU		0x0080	/* on the list of clean, unreferenced ones */
 #define BH_GONE		0x0100	/* forgotten; freed by the last cache_put() */
 #define BH_ORDERED	0x0200	/* on the list of dirty file data */
+#define BH_BEHIND	0x0400	/* file data that goes when it is home */
 
 struct bh {
 	RB_ENTRY(bh)	 node;		/* in the cache, by blkno */
@@ -62,16 +63,19 @@ int	 cache_new(struct glock *, uint64_t blkno, unsigned type_flags,
 /* Starts reading n consecutive blocks, without waiting. */
 void	 cache_readahead(struct glock *, uint64_t blkno, unsigned n,
 	    unsigned type_flags);
-/* A sequential reader of one file; until the next call of anything here. */
+/* Nobody will want these n blocks soon: they go, dirty ones by way of the disk. */
+void	 cache_behind(struct glock *, uint64_t blkno, uint64_t n);
+/* A sequential reader or writer of one file; until the next call of anything here. */
 struct stream {
 	uint64_t	 file;		/* number of its lock */
 	uint64_t	 next;		/* byte where it goes on */
-	uint64_t	 len;		/* read in order so far */
+	uint64_t	 len;		/* in order so far */
 	uint64_t	 ahead;		/* read ahead up to here */
+	uint64_t	 behind;	/* left behind up to here */
 };
 /*
- * Somebody has read len bytes of this lock's file from off on.  Returns the
- * reader that went on there, or NULL: he may never go on.
+ * Somebody has read or written len bytes of this lock's file from off on.  Returns the
+ * stream that went on there, or NULL: he may never go on.
  */
 struct stream *cache_stream(struct glock *, uint64_t off, uint64_t len);
 void	 cache_hold(struct bh *);

@@ -218,10 +218,15 @@ logd_main(void *arg)
 	uint64_t next = env_now(fs->env) + period;
 
 	while (!ls->stopping && !fs->withdrawn) {
-		if (!ls->kicked)
+		if (!ls->kicked && !fs->cache->behind)
 			env_wait(fs->env, &ls->wq_logd, next);
 		if (ls->stopping || fs->withdrawn)
 			break;
+		if (!ls->kicked && fs->cache->behind &&
+		    env_now(fs->env) < next) {
+			cache_write_behind(fs);
+			continue;
+		}
 		ls->kicked = false;
 		next = env_now(fs->env) + period;
 		if (fs->cache->nordered > 0)

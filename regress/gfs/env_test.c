@@ -15,6 +15,7 @@
 #include <errno.h>
 #include <event2/event.h>
 #include <fcntl.h>
+#include <sched.h>
 #include <stdio.h>
 #include <unistd.h>
 
@@ -593,6 +594,42 @@ ATF_TC_BODY(host_early_timers, tc)
 	event_base_free(s.base);
 }
 
+static unsigned yields;
+
+/* Instead of the C library's: the loop gives way each time that it polls. */
+int
+sched_yield(void)
+{
+	yields++;
+	return 0;
+}
+
+static unsigned
+polls(uint64_t poll_us)
+{
+	struct sleeper s = { .left = 50 };
+
+	s.base = event_base_new();
+	ATF_REQUIRE(s.base != NULL);
+	s.env = env_host_new(s.base, 1);
+	ATF_REQUIRE(s.env != NULL);
+	ATF_REQUIRE(env_spawn(s.env, sleep_often, &s, "sleeper") != NULL);
+	yields = 0;
+	env_host_loop(s.env, poll_us);
+	ATF_CHECK_EQ(0, s.left);
+	env_free(s.env);
+	event_base_free(s.base);
+	return yields;
+}
+
+/* Only where work follows on work within that time. */
+ATF_TC_WITHOUT_HEAD(host_polls);
+ATF_TC_BODY(host_polls, tc)
+{
+	ATF_CHECK(polls(60000000) > 0);
+	ATF_CHECK_EQ(0, polls(0));
+}
+
 ATF_TC_WITHOUT_HEAD(seeded_order);
 ATF_TC_BODY(seeded_order, tc)
 {
@@ -620,6 +657,7 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, host_notes);
 	ATF_TP_ADD_TC(tp, host_settles);
 	ATF_TP_ADD_TC(tp, host_early_timers);
+	ATF_TP_ADD_TC(tp, host_polls);
 	ATF_TP_ADD_TC(tp, seeded_order);
 	return atf_no_error();
 }

@@ -122,10 +122,26 @@ still_used_body() {
 }
 still_used_cleanup() { leave "$PWD"; }
 
+atf_test_case nopoll cleanup
+nopoll_head() { needs strace; }
+nopoll_body() {
+	start
+	stop
+	strace -f --seccomp-bpf -qq -e trace=sched_yield -e signal=none -o calls \
+	    "$O/sbin/mount.gfs" -o nopoll image mnt &
+	eventually 20 mountpoint -q mnt
+	atf_check -o ignore "$O/regress/bench/files" create mnt 1000
+	stop
+	wait
+	atf_check -s exit:1 grep sched_yield calls
+}
+nopoll_cleanup() { leave "$PWD"; }
+
 atf_init_test_cases() {
 	atf_add_test_case comma
 	atf_add_test_case ro_replays
 	atf_add_test_case protected
 	atf_add_test_case synchronous
 	atf_add_test_case still_used
+	atf_add_test_case nopoll
 }

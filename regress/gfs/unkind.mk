@@ -9,6 +9,7 @@ COHERENCE_OBJS := $(addprefix $(O)/regress/gfs/,coherence_test.o coherence.a)
 JOURNALS_OBJS := $(addprefix $(O)/regress/gfs/,journals_test.o lock_sim.o volume.o model.o model_xattr.o model_space.o sh.o)
 PAGES_OBJS := $(addprefix $(O)/regress/gfs/,pages_test.o kernel.o lock_sim.o volume.o model.o model_xattr.o model_space.o sh.o)
 AHEAD_OBJS := $(addprefix $(O)/regress/gfs/,ahead_test.o lock_sim.o volume.o model.o model_xattr.o model_space.o sh.o)
+INORDER_OBJS := $(addprefix $(O)/regress/gfs/,inorder_test.o volume.o model.o model_xattr.o model_space.o sh.o)
 FAULT_OBJS := $(addprefix $(O)/regress/gfs/,fault_test.o lock_sim.o volume.o model.o model_xattr.o model_space.o sh.o)
 FAULT_LD := -Xlinker --wrap=malloc -Xlinker --wrap=calloc -Xlinker --wrap=aligned_alloc
 

@@ -150,6 +150,7 @@ mutants: $(O)/regress/sim $(addprefix $(O)/regress/unit/,vote_model_test qdevice
 	    fault_OBJS='$(FAULT_OBJS) $(GFS_MUTANT_LIBS) $(FAULT_LD)' \
 	    journals_OBJS='$(JOURNALS_OBJS) $(GFS_MUTANT_LIBS)' \
 	    ahead_OBJS='$(AHEAD_OBJS) $(GFS_MUTANT_LIBS)' \
+	    inorder_OBJS='$(INORDER_OBJS) $(GFS_MUTANT_LIBS)' \
 	    pages_OBJS='$(PAGES_OBJS) $(GFS_MUTANT_LIBS)' \
 	    qdevice_OBJS='$(QDEVICE_MODEL_OBJS) $(MUTANT_LIBS) -latf-c' \
 	    vote_OBJS='$(VOTE_MODEL_OBJS) $(MUTANT_LIBS) -latf-c' \
