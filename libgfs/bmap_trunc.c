@@ -299,7 +299,7 @@ shrink(struct ginode *ip, uint64_t size)
 	}
 	error = trans_close(fs, error);
 	if (error == 0 && ip->height > 0)
-		error = bmap_resume_truncate(ip);
+		error = fs_halfway(fs, bmap_resume_truncate(ip));
 	return error;
 }
 

@@ -216,7 +216,7 @@ punch(struct request *r)
 	if (error == 0)
 		error = bmap_free_range(ip, first >> fs->bshift,
 		    last >> fs->bshift);
-	return error;
+	return fs_halfway(fs, error);
 }
 
 static int
@@ -261,7 +261,8 @@ gfs_fallocate(struct ginode *ip, int mode, uint64_t off, uint64_t len)
 	}
 	if (len == 0)
 		return EINVAL;
-	if (off > INT64_MAX - len || (r.end - 1) >> fs->bshift >= max)
+	if (len > INT64_MAX || off > INT64_MAX - len ||
+	    (r.end - 1) >> fs->bshift >= max)
 		return EFBIG;
 	error = fs_writable(fs);
 	while (error == 0 && !r.done) {

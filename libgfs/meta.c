@@ -27,6 +27,15 @@ fs_corrupt(struct gfs *fs, uint64_t blkno, const char *fmt, ...)
 }
 
 int
+fs_halfway(struct gfs *fs, int error)
+{
+	if (error != ENOMEM)
+		return error;
+	gfs_withdraw(fs, "out of memory");
+	return EIO;
+}
+
+int
 fs_writable(const struct gfs *fs)
 {
 	if (fs->withdrawn)

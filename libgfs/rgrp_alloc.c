@@ -430,17 +430,18 @@ committed(struct bh *bh, const uint8_t *image)
 	}
 }
 
-static void
+static bool
 make_clone(struct rgrp_bits *bi)
 {
 	size_t len = (bi->nblocks + 3) / 4;
 
 	if (bi->clone != NULL)
-		return;
+		return true;
 	bi->clone = malloc(len);
-	/* Without a clone A4 cannot be kept. */
-	ASSERT(bi->clone != NULL);
+	if (bi->clone == NULL)
+		return false;
 	memcpy(bi->clone, real_bits(bi), len);
+	return true;
 }
 
 /* One block goes to state free; from: what it may be now. */
@@ -455,7 +456,11 @@ free_one(struct rgrp *rg, uint64_t blkno, unsigned from)
 		return fs_corrupt(rg->fs, blkno,
 		    "block to be freed is in state %u, not %u", state, from);
 	trans_add_meta(bi->bh);
-	make_clone(bi);
+	if (!make_clone(bi)) {
+		/* A4 cannot be kept, nor the transaction be taken back. */
+		gfs_withdraw(rg->fs, "out of memory");
+		return EIO;
+	}
 	bm_set(real_bits(bi), i - bi->start, GFS2_BLKST_FREE);
 	bi->pending++;
 	rg->pending++;

@@ -4,7 +4,7 @@
 /*
  * Proves that an operation is done or not done, whatever fails in its middle:
  * each kind of operation is run again and again on the same volume, and its
- * first, second, third ... read, write or flush fails (on request, allocation),
+ * first, second, third ... read, write, flush or allocation fails,
  * once or from then on.  One that reports an error has changed nothing, one that
  * reports success has done all, a mount that withdraws leaves one or the
  * other, and fsck.gfs2 finds nothing.
@@ -12,6 +12,7 @@
 
 #include <errno.h>
 #include <linux/falloc.h>
+#include <linux/fs.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -161,6 +162,7 @@ print_inode(struct ginode *ip)
 	struct print p = { ip, 0 };
 	struct stat st;
 	uint64_t h, off = 0;
+	uint32_t flags;
 	size_t n;
 
 	ATF_REQUIRE_EQ(0, gfs_getattr(ip, &st));
@@ -171,6 +173,8 @@ print_inode(struct ginode *ip)
 		ATF_REQUIRE_EQ(0, gfs_readdir(ip, 0, print_entry, &p));
 		return mix(h, &p.sum, sizeof(p.sum));
 	}
+	ATF_REQUIRE_EQ(0, gfs_getflags(ip, &flags));
+	h = mix(h, &flags, sizeof(flags));
 	h = mix(h, &st.st_size, sizeof(st.st_size));
 	while (S_ISREG(st.st_mode)) {
 		ATF_REQUIRE_EQ(0, gfs_read(ip, buf, sizeof(buf), off, &n));
@@ -250,7 +254,7 @@ cut(struct ginode *ip, const char *unused)
 {
 	struct stat st = { .st_size = 5 * BSIZE };
 
-	return gfs_setattr(ip, &st, GFS_SET_SIZE);
+	return gfs_setattr(ip, &st, GFS_SET_SIZE | GFS_SET_MTIME_NOW);
 }
 
 static int
@@ -513,6 +517,18 @@ op_punch(struct ginode *root)
 }
 
 static int
+journal_data(struct ginode *ip, const char *unused)
+{
+	return gfs_setflags(ip, FS_JOURNAL_DATA_FL);
+}
+
+static int
+op_chattr(struct ginode *root)
+{
+	return on_file(root, "big", journal_data, NULL);
+}
+
+static int
 op_whiteout(struct ginode *root)
 {
 	return gfs_rename(root, "tail", root, "small", GFS_RENAME_WHITEOUT);
@@ -565,6 +581,7 @@ static const struct {
 	{ "punch a hole", op_punch },
 	{ "rename with a whiteout", op_whiteout },
 	{ "name a file that had none", op_name_it },
+	{ "chattr +j", op_chattr },
 };
 
 /* ---- the test -------------------------------------------------------- */
@@ -922,8 +939,6 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, reads);
 	ATF_TP_ADD_TC(tp, writes);
 	ATF_TP_ADD_TC(tp, flushes);
-	/* Not in the suite: make_clone() of rgrp_alloc.c ends the process. */
-	if (getenv("FAULT_ALL") != NULL)
-		ATF_TP_ADD_TC(tp, allocations);
+	ATF_TP_ADD_TC(tp, allocations);
 	return atf_no_error();
 }

@@ -22,5 +22,5 @@ gfs-soak: $(O)/regress/gfs/coherence_test $(O)/regress/gfs/fault_test
 	@mkdir -p $(O)/regress/gfs/soak
 	@cd $(O)/regress/gfs/soak && \
 	    COH_SEEDS=$(FIRST)-$$(($(FIRST) + $(SEEDS) - 1)) ../coherence_test soak
-	@cd $(O)/regress/gfs/soak && for tc in reads writes flushes; do \
+	@cd $(O)/regress/gfs/soak && for tc in reads writes flushes allocations; do \
 		FAULT_ALL=1 ../fault_test $$tc || exit 1; done
