@@ -669,7 +669,7 @@ model_step(struct model *m, struct gfs *fs, struct rnd *r)
 		op_remove, op_remove, op_rename, op_rename, op_write, op_write,
 		op_write, op_truncate, model_op_fallocate, model_op_fallocate,
 		model_op_nameless, op_read, op_list, model_op_xattr,
-		model_op_xattr };
+		model_op_xattr, model_op_journal };
 
 	ops[rnd_below(r, NITEMS(ops))](m, fs, r);
 }

@@ -2,12 +2,13 @@
 /* Copyright (c) 2026 The clusterd authors */
 
 /*
- * In the model: room that is reserved, holes, and files that begin without a
- * name.
+ * In the model: room that is reserved, holes, data that goes through the journal, and
+ * files that begin without a name.
  */
 
 #include <errno.h>
 #include <linux/falloc.h>
+#include <linux/fs.h>
 
 #include "volume.h"
 
@@ -70,6 +71,24 @@ model_op_fallocate(struct model *m, struct gfs *fs, struct rnd *r)
 		memset(n->data + off, 0, MIN(end, n->size) - off);
 	if ((mode & FALLOC_FL_KEEP_SIZE) == 0 && end > n->size)
 		model_resize(n, end);
+}
+
+/* chattr +j, or -j: no byte changes, also not by a crash. */
+void
+model_op_journal(struct model *m, struct gfs *fs, struct rnd *r)
+{
+	uint32_t want = rnd_below(r, 2) == 0 ? FS_JOURNAL_DATA_FL : 0, have;
+	struct ginode *ip;
+
+	if (m->nfiles == 0)
+		return;
+	ip = model_walk(m, fs, m->files[rnd_below(r, m->nfiles)]);
+	if (ip == NULL)
+		return;
+	model_expect(m, "chattr", "", 0, gfs_setflags(ip, want));
+	if (!m->dead && gfs_getflags(ip, &have) == 0)
+		ATF_REQUIRE_EQ(want, have);
+	gfs_iput(ip);
 }
 
 void

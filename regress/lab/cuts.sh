@@ -19,6 +19,11 @@ here=$(cd "$(dirname "$0")" && pwd)
 LAB=${LAB:-cuts-$driver}
 slower=1 disk='' quorum='' answers=1s more='' guests='' levels='[first], [power]'
 membership='detect: fast'
+case $driver:$here in
+scsi:/tmp/* | watchdog:/tmp/*)
+	echo "cuts.sh: guests have a /tmp of their own: move the sources out of it" >&2
+	exit 1 ;;
+esac
 if [ "$driver" = scsi ]; then
 	O=$(cd "$O" && pwd) || exit 1
 	# The nodes are in a guest, where a disk knows reservations, and all takes longer.

@@ -338,8 +338,23 @@ ATF_TC_BODY(never_stale, tc)
 	    hits > 10000 && dropped > 10000 && unknown > 100 && lone > 1000);
 }
 
+/* T5: the kernel of the model is too new for that. */
+ATF_TC_WITHOUT_HEAD(revived);
+ATF_TC_BODY(revived, tc)
+{
+	struct lent l = { 0 };
+
+	ATF_REQUIRE(lent_give(&l, LENT_NEW, true));
+	ATF_REQUIRE(lent_taken(&l, false));
+	lent_end(&l);
+	ATF_REQUIRE(!lent_owed(&l));
+	lent_crossed(&l);
+	ATF_CHECK(lent_owed(&l));
+}
+
 ATF_TP_ADD_TCS(tp)
 {
+	ATF_TP_ADD_TC(tp, revived);
 	ATF_TP_ADD_TC(tp, never_stale);
 	return atf_no_error();
 }
