@@ -108,6 +108,28 @@ ea_find(struct ginode *ip, const struct ea_name *name, struct bh **bh,
 	return s.bh != NULL ? 0 : error != 0 ? error : ENODATA;
 }
 
+int
+ea_check_piece(struct ginode *ip, const struct bh *bh, uint64_t blkno)
+{
+	struct bh *vbh;
+	int error = follow(ip, bh->blkno, blkno, GFS2_METATYPE_ED, &vbh);
+
+	if (error == 0)
+		cache_put(vbh);
+	return error;
+}
+
+int
+ea_check_value(struct ginode *ip, const struct bh *bh, const struct ea_rec *r)
+{
+	const uint8_t *ptrs = bh->data + ea_value_off(r);
+	int error = 0;
+
+	for (size_t i = 0; i < r->num_ptrs && error == 0; i++)
+		error = ea_check_piece(ip, bh, od_get64(ptrs + i * 8));
+	return error;
+}
+
 /* A value in blocks of its own. */
 static int
 read_blocks(struct ginode *ip, struct bh *bh, const struct ea_rec *r,

@@ -78,6 +78,13 @@ int	 ea_get(struct ginode *, const struct ea_name *, void *, size_t size,
 	    size_t *len);
 /* Block i of those with records; ENOENT: there are fewer. */
 int	 ea_block(struct ginode *, unsigned i, struct bh **);
+/*
+ * Does a pointer in this block lead to a piece of a value; do all of a record?
+ * The bitmap cannot tell such a block from the data of another file.
+ */
+int	 ea_check_piece(struct ginode *, const struct bh *, uint64_t blkno);
+int	 ea_check_value(struct ginode *, const struct bh *,
+	    const struct ea_rec *);
 /* What permissions depend on, into ip->ea. */
 void	 ea_learn(struct ginode *);
 void	 ea_unlearn(struct ginode *);

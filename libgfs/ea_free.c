@@ -67,7 +67,7 @@ free_values(struct ginode *ip, struct bh *bh, const struct ea_rec *r)
 		ptr = od_get64(bh->data + p.off);
 		if (ptr == 0)
 			continue;
-		error = bmap_check_ptr(ip, bh->blkno, ptr);
+		error = ea_check_piece(ip, bh, ptr);
 		if (error == 0)
 			error = bmap_free_one(ip, ptr, 1, clear_value, &p);
 		if (error != 0)

@@ -92,6 +92,8 @@ plan(struct change *c)
 
 	error = ea_find(ip, &c->it->name, &c->old.bh, &r);
 	if (error == 0)
+		error = ea_check_value(ip, c->old.bh, &r);
+	if (error == 0)
 		error = draft(&c->old, c->old.bh);
 	else if (error == ENODATA && c->it->value != NULL)
 		error = 0;
@@ -231,21 +233,34 @@ carry_out(struct change *c)
 	return 0;
 }
 
-/* Has the indirect block a pointer left? */
+/*
+ * Has the indirect block a pointer left?  One with a gap is not ours to write:
+ * it may be that of a file with holes, which has the same type.
+ */
 static int
 check_full(const struct change *c)
 {
 	struct ginode *ip = c->ip;
 	struct bh *bh;
+	bool room = false;
 	int error;
 
 	if (c->at != NULL || c->it->value == NULL ||
 	    (ip->diskflags & GFS2_DIF_EA_INDIRECT) == 0)
 		return 0;
-	error = ea_block(ip, ip->fs->inptrs - 1, &bh);
-	if (error == 0)
-		cache_put(bh);
-	return error == ENOENT ? 0 : error == 0 ? ENOSPC : error;
+	error = cache_read_meta(ip->gl, ip->eattr, GFS2_METATYPE_IN, &bh);
+	if (error != 0)
+		return error;
+	for (unsigned i = 0; i < ip->fs->inptrs && error == 0; i++) {
+		if (od_get64(bh->data + bmap_ptr_off(1, i)) == 0)
+			room = true;
+		else if (room)
+			error = fs_corrupt(ip->fs, bh->blkno,
+			    "extended attributes of inode %llu have a gap",
+			    (unsigned long long)ip->addr);
+	}
+	cache_put(bh);
+	return error == 0 && !room ? ENOSPC : error;
 }
 
 static int
@@ -296,9 +311,13 @@ ea_set(struct ginode *ip, const struct ea_item *it,
 		error = commit(&c, also, arg);
 	if (error == 0) {
 		ea_unlearn(ip);
-		/* It is done, whatever becomes of these. */
-		if (c.dropped)
-			(void)ea_free_dropped(ip, c.old.bh);
+		/*
+		 * It is done, whatever becomes of these, unless the volume
+		 * withdraws over them: then the journal is not written.
+		 */
+		if (c.dropped && ea_free_dropped(ip, c.old.bh) != 0 &&
+		    gfs_withdrawn(ip->fs, NULL))
+			error = EIO;
 		ea_learn(ip);
 	}
 	cache_put(c.old.bh);

@@ -32,3 +32,4 @@ $(call test,regress/gfs/ahead_test,regress/gfs/ahead_test.c regress/gfs/lock_sim
 $(call test,regress/gfs/inorder_test,regress/gfs/inorder_test.c $(GFSB_VOL) clusterd/base/buf.c clusterd/base/log.c,$(O)/libgfs/libgfs.a -levent_core -lpthread)
 $(call shtest,regress/gfs/attrs_kernel_test)
 $(call shtest,regress/gfs/attrs_foreign_test)
+$(call test,regress/gfs/xattr_damage_test,regress/gfs/xattr_damage_test.c $(GFSB_VOL) clusterd/base/buf.c clusterd/base/log.c,$(O)/libgfs/libgfs.a -levent_core -lpthread)
