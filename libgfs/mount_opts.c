@@ -28,6 +28,9 @@ static const struct {
 	{ "loccookie", NULL },
 	{ "noloccookie", NULL },
 	{ "data=writeback", NULL },
+	{ "debug", NULL },
+	{ "nodebug", NULL },
+	{ "nosuiddir", NULL },
 	{ "upgrade", NULL },
 	{ "ignore_local_fs", NULL },
 	{ "hostdata=", NULL },
@@ -40,6 +43,7 @@ static const struct {
 	{ "quota=",
 	    "limits hold nobody up here; quota=account keeps right what "
 	    "users have" },
+	{ "data=", "it is ordered or writeback" },
 	{ "errors=",
 	    "after an error this mount stops, and the machine goes on" },
 	{ "suiddir", "owners of new files come from their programs" },
@@ -108,6 +112,14 @@ one_value(struct mount_opts *o, const char *key, const char *value)
 			    value);
 		warnx("option lockproto: \"%s\" is neither lock_nolock nor "
 		      "lock_dlm",
+		    value);
+		return false;
+	}
+	if (strcmp(key, "lookupcache") == 0) {
+		o->no_names = strcmp(value, "none") == 0;
+		if (o->no_names || strcmp(value, "all") == 0)
+			return true;
+		warnx("option lookupcache: \"%s\" is neither all nor none",
 		    value);
 		return false;
 	}
@@ -195,13 +207,11 @@ one_option(struct mount_opts *o, char *word)
 	o->dirsync |= strcmp(word, "dirsync") == 0;
 	if (strcmp(word, "ro") == 0)
 		o->readonly = true;
-	else if (strcmp(word, "spectator") == 0)
+	else if (strcmp(word, "spectator") == 0 ||
+	    strcmp(word, "norecovery") == 0)
 		o->readonly = o->spectator = true;
 	else if (strcmp(word, "localflocks") == 0)
 		o->localflocks = true;
-	else if (strcmp(word, "lookupcache=none") == 0 ||
-	    strcmp(word, "lookupcache=all") == 0)
-		o->no_names = strstr(word, "none") != NULL;
 	else if (strcmp(word, "poll") == 0 || strcmp(word, "nopoll") == 0)
 		o->no_poll = word[0] == 'n';
 	else if (strcmp(word, "discard") == 0)

@@ -20,6 +20,90 @@ crash() {
 	umount -l mnt
 }
 
+# Each option of the kernel's gfs2 is in one of the next two cases, or in "acl".
+atf_test_case accepted cleanup
+accepted_head() { needs; }
+accepted_body() {
+	start
+	echo there >mnt/f
+	stop
+	all=rw
+	for option in lockproto=lock_nolock locktable=demo:data hostdata=jid=0 \
+	    ignore_local_fs localflocks localcaching debug nodebug upgrade nosuiddir \
+	    data=writeback data=ordered discard nodiscard commit=30 errors=withdraw \
+	    statfs_quantum=0 statfs_percent=10 quota_quantum=60 barrier nobarrier \
+	    rgrplvb norgrplvb loccookie noloccookie quota=account quota=off noquota; do
+		atf_check "$O/sbin/mount.gfs" -f -o $option image mnt
+		all=$all,$option
+	done
+	atf_check "$O/sbin/mount.gfs" -o $all image mnt
+	atf_check sh -c 'echo more >>mnt/f'
+	stop
+	sum=$(cksum image)
+	for option in spectator norecovery; do
+		# mount(8) puts rw before what it does not know.
+		atf_check "$O/sbin/mount.gfs" -o rw,$option image mnt
+		atf_check -o inline:'there\nmore\n' cat mnt/f
+		atf_check -s exit:1 -e match:'Read-only' touch mnt/g
+		stop
+	done
+	atf_check_equal "$sum" "$(cksum image)"
+}
+accepted_cleanup() { leave "$PWD"; }
+
+# refuses OPTION SENTENCE
+refuses() {
+	atf_check -s exit:1 -e match:"^mount.gfs: option ${1%%=*}.*$2" \
+	    "$O/sbin/mount.gfs" -o "noatime,$1,acl" image mnt
+	atf_check -s not-exit:0 mountpoint -q mnt
+}
+
+atf_test_case refused cleanup
+refused_head() { needs; }
+refused_body() {
+	start
+	stop
+	for option in quota quota=on quota=quiet; do
+		refuses $option 'limits hold nobody up here; quota=account'
+	done
+	for option in errors=panic errors=deactivate; do
+		refuses $option 'this mount stops, and the machine goes on'
+	done
+	refuses suiddir 'owners of new files come from their programs'
+	refuses meta 'gfs2_edit shows them'
+	refuses data=journal 'ordered or writeback'
+	refuses commit=0 'not a number of seconds from 1 to 3600'
+	refuses lockproto=lock_gulm 'neither lock_nolock nor lock_dlm'
+	refuses locktable= 'its value is missing'
+	refuses lookupcache=positive 'neither all nor none'
+	refuses nonsense 'is not known; see mount.gfs'
+}
+refused_cleanup() { leave "$PWD"; }
+
+# The user's way to the volume may be closed, so it begins inside.
+reads_as() {
+	(cd mnt && setpriv --reuid "$1" --regid "$1" --clear-groups cat f)
+}
+
+# A list that shuts somebody out must not lose its force by an option.
+atf_test_case acl cleanup
+acl_head() { needs setfacl setpriv; }
+acl_body() {
+	start 100M acl
+	echo there >mnt/f
+	chmod 644 mnt/f
+	atf_check setfacl -m u:4711:- mnt/f
+	for option in acl noacl; do
+		stop
+		atf_check "$O/sbin/mount.gfs" -o $option image mnt
+		atf_check_equal there "$(reads_as 4712)"
+		reads_as 4711 2>said && atf_fail "with $option the list does not count"
+		atf_check grep -q 'Permission denied' said
+	done
+	stop
+}
+acl_cleanup() { leave "$PWD"; }
+
 atf_test_case comma cleanup
 comma_head() { needs findmnt; }
 comma_body() {
@@ -41,8 +125,10 @@ ro_replays_body() {
 	sync mnt/f
 	crash
 	sum=$(cksum image)
-	atf_check -s exit:32 -e match:'journal 0 is dirty' \
-	    "$O/sbin/mount.gfs" -o spectator image mnt
+	for option in spectator norecovery; do
+		atf_check -s exit:32 -e match:'journal 0 is dirty' \
+		    "$O/sbin/mount.gfs" -o $option image mnt
+	done
 	atf_check_equal "$sum" "$(cksum image)"
 	atf_check "$O/sbin/mount.gfs" -o ro image mnt
 	atf_check -o inline:'synced\n' cat mnt/f
@@ -138,6 +224,9 @@ nopoll_body() {
 nopoll_cleanup() { leave "$PWD"; }
 
 atf_init_test_cases() {
+	atf_add_test_case accepted
+	atf_add_test_case refused
+	atf_add_test_case acl
 	atf_add_test_case comma
 	atf_add_test_case ro_replays
 	atf_add_test_case protected
