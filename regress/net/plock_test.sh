@@ -187,6 +187,54 @@ deaths_body() {
 }
 deaths_cleanup() { cleanup; }
 
+# waiters NODE COUNT: so many wait there.
+waiters() {
+	[ "$(cs "$1" plocks --json | jq '[.data[] | select(.waits)] | length')" = "$2" ]
+}
+
+# More wait than a mount serves calls at once: it must still hear of the unlock.
+atf_test_case crowd cleanup
+crowd_head() { needs 300 mkfs.gfs2 python3; }
+crowd_body() {
+	up plock-crowd -n 2
+	mounted
+	holds c alpha f crowd 0 200
+	eventually 30 waiters alpha 200 || atf_fail "not all 200 requests are read"
+	gives "EAGAIN" locks beta f try 0 1
+	gives "held" locks alpha f try 1 1
+	gives "" at alpha "touch f.go"
+	eventually 60 grep -qx '200 granted' c || atf_fail "they get: $(cat c)"
+	gives "held" locks beta f try 0 1
+}
+crowd_cleanup() { cleanup; }
+
+# A program takes all the locks that a file can have.
+atf_test_case storm cleanup
+storm_head() { needs 300 mkfs.gfs2 python3; }
+storm_body() {
+	up plock-storm -n 2
+	mounted
+	"$L" sh alpha -- pgrep 'clusterd|mount.gfs' >before
+	locks alpha f storm >s 2>&1 &
+	eventually 120 grep -q held s || atf_fail "the storm: $(cat s)"
+	atf_check -o inline:'4096 ENOLCK\nENOLCK\nheld\n' cat s
+	gives "write 0 3 0" locks beta f test 1 1
+	for n in alpha beta; do
+		gives "ENOLCK" locks $n f try 100000 1
+		gives "held" locks $n other try 0 1
+	done
+	gives "" at beta "echo written >f && sync f"
+	gives "written" at alpha "cat f"
+	quorate
+
+	# Its end frees all of them, and no process of the node was started anew.
+	gives "" at alpha "pkill -9 -f 'f [s]torm'"
+	eventually 60 free beta f || atf_fail "the file stays locked"
+	gives "free" locks beta f test 0 0
+	atf_check -o file:before "$L" sh alpha -- pgrep 'clusterd|mount.gfs'
+}
+storm_cleanup() { cleanup; }
+
 none_gets_one() {
 	for n in $(lab nodes); do
 		gives "ENOTSUP" locks "$n" f hold 5 1
@@ -271,4 +319,6 @@ atf_init_test_cases() {
 	atf_add_test_case mixed
 	atf_add_test_case deaths
 	atf_add_test_case script
+	atf_add_test_case crowd
+	atf_add_test_case storm
 }

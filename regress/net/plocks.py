@@ -16,8 +16,13 @@ plocks.py FILE ACTION [START [LEN]]
     count   adds 1 to the number in the file, 300 times, under a lock
     open    opens and closes the file 2000 times
     fast    locks and unlocks for a second, says how often
+    crowd   locks byte 0 and has LEN threads wait for it, says "held", gives it back when
+            FILE.go exists, and says how many got it and how many an error
+    storm   locks ranges until that fails, says how many and why no more, then why the
+            first one cannot be cut in two, then "held", and sleeps
 """
 
+import collections
 import errno
 import fcntl
 import os
@@ -28,6 +33,7 @@ import threading
 import time
 
 FLOCK = "hhqqi4x"
+F_OFD_SETLK = 37
 F_OFD_SETLKW = 38
 
 
@@ -107,6 +113,49 @@ def cross(fd: int, first: int, path: str) -> None:
     say("both")
 
 
+def attempt(fd: int, command: int, sort: int, start: int, length: int) -> str:
+    """As set_lock(), with the result in a word."""
+    try:
+        set_lock(fd, command, sort, start, length)
+    except OSError as e:
+        return errno.errorcode[e.errno or 0]
+    return "granted"
+
+
+def crowd(fd: int, path: str, size: int) -> None:
+    """Each thread has an open file of its own, and so is an owner of locks."""
+    results: list[str] = []
+
+    def one(own: int) -> None:
+        results.append(attempt(own, F_OFD_SETLKW, fcntl.F_WRLCK, 0, 1))
+        os.close(own)
+
+    set_lock(fd, F_OFD_SETLK, fcntl.F_WRLCK, 0, 1)
+    threads = [
+        threading.Thread(target=one, args=(os.open(path, os.O_RDWR),))
+        for _ in range(size)
+    ]
+    for thread in threads:
+        thread.start()
+    say("held")
+    wait_for(path + ".go")
+    set_lock(fd, F_OFD_SETLK, fcntl.F_UNLCK, 0, 1)
+    for thread in threads:
+        thread.join()
+    say(", ".join(f"{n} {r}" for r, n in sorted(collections.Counter(results).items())))
+
+
+def storm(fd: int) -> None:
+    """The ranges do not touch, or they would become one."""
+    n = 0
+    while (why := attempt(fd, fcntl.F_SETLK, fcntl.F_WRLCK, 4 * n, 3)) == "granted":
+        n += 1
+    say(f"{n} {why}")
+    say(attempt(fd, fcntl.F_SETLK, fcntl.F_UNLCK, 1, 1))
+    say("held")
+    time.sleep(600)
+
+
 def act(path: str, action: str, start: int, length: int) -> None:
     """What the command line says."""
     fd = os.open(path, os.O_RDWR | os.O_CREAT, 0o644)
@@ -131,6 +180,10 @@ def act(path: str, action: str, start: int, length: int) -> None:
         count(fd)
     elif action == "fast":
         fast(fd)
+    elif action == "crowd":
+        crowd(fd, path, length)
+    elif action == "storm":
+        storm(fd)
     elif action == "open":
         for _ in range(2000):
             os.close(os.open(path, os.O_RDONLY))
