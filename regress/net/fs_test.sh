@@ -47,6 +47,43 @@ file"; while [ ! -e "$1" ]; do echo x >&3; done' sh $PWD/over &
 }
 turns_cleanup() { cleanup; }
 
+# What no program keeps open has a path if it is near to where one works.
+atf_test_case paths cleanup
+paths_head() { head; }
+paths_body() {
+	up fs-paths -n 2
+	quorate
+	for n in alpha beta; do
+		lab mount $n || atf_fail "$n cannot mount"
+	done
+	atf_check $L sh alpha -- sh -c 'cd /srv/data && mkdir -p a/b/work a/spool far/away &&
+	    touch a/b/brief far/away/log'
+	for n in alpha beta; do
+		lab sh $n -- sh -c 'cd /srv/data/a/b/work && while [ ! -e "$1" ]; do
+		    mkdir $2 ../../spool/$2 && rmdir $2 ../../spool/$2
+		    chmod 644 ../brief /srv/data/far/away/log
+		    done' sh $PWD/over $n &
+	done
+	far=$(lab sh alpha -- stat -c %i /srv/data/far/away/log)
+	says alpha fs '[.files[] | {key: (.path // "\(.inode)"), value: (.programs != null)}] |
+	    from_entries | .["/srv/data/a/b/work"] == true and .["/srv/data/a/spool"] == false and
+	    .["/srv/data/a/b/brief"] == false and .["'$far'"] == false'
+	eventually 20 sh -c "$L sh alpha -- $CS -c fs |
+	    grep 'nodes take /srv/data/a/b/brief from each other [0-9]* times a second$'" ||
+		atf_fail "it says: $(cs alpha fs)"
+
+	# The search gets no answer, and the command does.
+	atf_check $L sh alpha -- pkill -STOP -x mount.gfs
+	atf_check -o match:"nodes take inode $far " -o not-match:'/brief' \
+	    sh -c "$L sh alpha -- timeout 60 $CS -c fs | cat"
+	atf_check $L sh alpha -- pkill -CONT -x mount.gfs
+	touch over
+	wait
+	atf_check -o inline:'/srv/data/far/away/log\n' \
+	    $L sh alpha -- find /srv/data -xdev -inum $far -print -quit
+}
+paths_cleanup() { cleanup; }
+
 # A volume on a file of another one, whose process can be stopped: so its disk is silent.
 nested() {
 	truncate -s 200M outer.img
@@ -121,5 +158,6 @@ given_up_cleanup() { silent_cleanup; }
 atf_init_test_cases() {
 	atf_add_test_case given_up
 	atf_add_test_case turns
+	atf_add_test_case paths
 	atf_add_test_case silent
 }
