@@ -17,6 +17,7 @@
 #   make soak            three nodes under load, one fault after another (MINUTES=10)
 #   make soak-fence      ... while links are cut (CUTS=50); DRIVER=agent, disk, scsi, watchdog
 #   make deps            install the Debian packages that build and tests need
+#   make deps-scsi       ... and those of check-scsi, and of soak-fence DRIVER=scsi
 #   make lint            tree rules, purity, sizes, manuals, formatting
 #   make format-check    clang-format over every .c file
 #   make format          rewrite every .c file with clang-format

@@ -1,6 +1,6 @@
 #!/bin/sh
-# deps.sh [check]: installs the Debian packages that building and testing need, and
-# makes the system users of the engine and of mounts.  Does nothing, quietly, when all
+# deps.sh [check | scsi]: installs the Debian packages that building and testing need,
+# and makes the system users of the engine and of mounts.  Does nothing, quietly, when all
 # is there.
 set -eu
 
@@ -19,8 +19,12 @@ if [ "${1:-}" = check ]; then
 	pacemaker-cli-utils resource-agents psmisc corosync-qdevice corosync-qnetd sqlite3
 	tdb-tools logrotate dlm-controld lvm2-lockd dmsetup ctdb tcpdump acl attr rsync
 	libcap2-bin debhelper strace rrdtool gdbmtool liblmdb0"
-	packages="$packages $beside"
 fi
+# Only for who asks: these bring udev and the tools that make an initramfs along.
+if [ "${1:-}" = scsi ]; then
+	beside="fence-agents sg3-utils open-iscsi multipath-tools dmsetup"
+fi
+packages="$packages $beside"
 
 if [ "$(id -u)" -ne 0 ]; then
 	echo "deps: not root: nothing is installed, assuming all is there" >&2
@@ -52,8 +56,10 @@ for p in $beside; do
 	case $p in
 	dlm-controld) p=dlm ;;
 	lvm2-lockd) p="lvmlockd lvmlocks" ;;
+	open-iscsi) p="iscsid.socket iscsid open-iscsi" ;;
+	multipath-tools) p="multipathd.socket multipathd" ;;
 	esac
-	# shellcheck disable=SC2086 # they may be two
+	# shellcheck disable=SC2086 # they may be several
 	systemctl disable --now $p >/dev/null 2>&1 || :
 done
 
