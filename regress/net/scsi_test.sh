@@ -3,21 +3,17 @@
 # Copyright (c) 2026 The clusterd authors
 #
 # Proves the fence by reservations with a real disk, in a guest: two nodes, the real
-# fence_scsi, and a volume.  Who is cut off cannot write, the other one goes on, and
-# both do when the network is back.  Wants open-iscsi, which `make deps` leaves out.
+# fence_scsi or fence_mpath, and a volume.  Who is cut off cannot write, the other one goes
+# on, and both do when the network is back.  `make deps-scsi` installs what it needs.
 
 SRC=@SRC@
 O=@O@
 
-atf_test_case reservations
-reservations_head() {
-	atf_set descr "a node is cut off from a real SCSI disk, and comes back"
-	atf_set timeout 600
-}
-reservations_body() {
+# nodes AGENT PATHS
+nodes() {
 	[ -n "${SCSI:-}" ] || atf_skip "a slow guest: make check-scsi has it"
-	UML_TIMEOUT=560 "$SRC/regress/interop/scsi" \
-	    "sh $SRC/regress/interop/scsi_nodes $SRC $O" >out 2>err
+	UML_TIMEOUT=860 UML_PATHS=$2 "$SRC/regress/interop/scsi" \
+	    "sh $SRC/regress/interop/scsi_nodes $SRC $O $1" >out 2>err
 	rc=$?
 	[ $rc != 77 ] || atf_skip "$(cat err)"
 	cat out err
@@ -25,6 +21,26 @@ reservations_body() {
 	grep -q ' done$' out || atf_fail "it did not come to its end"
 }
 
+atf_test_case reservations
+reservations_head() {
+	atf_set descr "a node is cut off from a real SCSI disk, and comes back"
+	atf_set timeout 900
+}
+reservations_body() {
+	nodes fence_scsi "a b"
+}
+
+atf_test_case multipath
+multipath_head() {
+	atf_set descr "the same with two paths for each node, and fence_mpath"
+	atf_set require.progs "fence_mpath multipathd mpathpersist dmsetup"
+	atf_set timeout 900
+}
+multipath_body() {
+	nodes fence_mpath "a b c d"
+}
+
 atf_init_test_cases() {
 	atf_add_test_case reservations
+	atf_add_test_case multipath
 }
