@@ -15,7 +15,7 @@ procps jq socat spin git clang-tidy shellcheck"
 # needs none of these: 33 MB are fetched, 175 MB installed.
 beside=
 if [ "${1:-}" = check ]; then
-	beside="fence-agents ipmitool openipmi snmp snmpsim sbd corosync pacemaker
+	beside="fence-agents fence-virt ipmitool openipmi snmp snmpsim sbd corosync pacemaker
 	pacemaker-cli-utils resource-agents psmisc corosync-qdevice corosync-qnetd sqlite3
 	tdb-tools logrotate dlm-controld lvm2-lockd dmsetup ctdb tcpdump acl attr rsync
 	libcap2-bin debhelper strace rrdtool gdbmtool liblmdb0"

@@ -191,6 +191,63 @@ ATF_TC_BODY(values, tc)
 	ATF_CHECK(strstr(input(), "password=\"quoted\"\n") != NULL);
 }
 
+/*
+ * The agent reads all of its input before it looks at the action, so the question for
+ * its metadata tries our lines, and nothing is sent to any host.
+ */
+static void
+takes_one_name(const char *program)
+{
+	static char out[16384];
+	FILE *f;
+
+	need_program(program);
+	ATF_REQUIRE_EQ(0,
+	    sh_status(out, sizeof(out), "echo action=metadata | %s", program));
+	agent.md = metadata_parse(out, strlen(out), why, sizeof(why));
+	ATF_REQUIRE_MSG(agent.md != NULL, "%s", why);
+	ATF_CHECK_STREQ(program, agent.md->name);
+	ATF_CHECK((agent.md->actions & ACTION_OFF) != 0 &&
+	    (agent.md->actions & ACTION_STATUS) != 0);
+	ATF_CHECK(!metadata_fabric(agent.md));
+	ask.action = "metadata";
+	/* The machine's name comes from the target, or is an option by either name. */
+	for (int i = 0; i < 3; i++) {
+		make_device();
+		if (i == 0)
+			strlcpy(device.targets[0].port, "guest2",
+			    sizeof(device.targets[0].port));
+		else
+			add_option(i == 1 ? "plug" : "port", "guest2", false);
+		f = fopen("input", "w");
+		ATF_REQUIRE(f != NULL);
+		fputs(input(), f);
+		ATF_REQUIRE_EQ(0, fclose(f));
+		sh("[ \"$(grep -E '^(plug|port)=' input | cut -d= -f2)\" = guest2 ]");
+		ATF_CHECK_EQ_MSG(0,
+		    sh_status(out, sizeof(out), "%s <input", program), "%s",
+		    out);
+		ATF_CHECK_MSG(strstr(out, "unknown option") == NULL, "%s", out);
+	}
+	/* It would have told: it refuses both names. */
+	ATF_CHECK_EQ(1,
+	    sh_status(out, sizeof(out), "(cat input; echo plug=guest2) | %s",
+		program));
+	ATF_CHECK_MSG(strstr(out, "more than once") != NULL, "%s", out);
+}
+
+ATF_TC_WITHOUT_HEAD(virt);
+ATF_TC_BODY(virt, tc)
+{
+	takes_one_name("fence_virt");
+}
+
+ATF_TC_WITHOUT_HEAD(xvm);
+ATF_TC_BODY(xvm, tc)
+{
+	takes_one_name("fence_xvm");
+}
+
 ATF_TC_WITHOUT_HEAD(file);
 ATF_TC_BODY(file, tc)
 {
@@ -372,6 +429,8 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, names);
 	ATF_TP_ADD_TC(tp, ours_to_say);
 	ATF_TP_ADD_TC(tp, values);
+	ATF_TP_ADD_TC(tp, virt);
+	ATF_TP_ADD_TC(tp, xvm);
 	ATF_TP_ADD_TC(tp, file);
 	ATF_TP_ADD_TC(tp, refused);
 	ATF_TP_ADD_TC(tp, hidden);
