@@ -340,6 +340,9 @@ metadata_name(const struct metadata *md, const char *written)
 bool
 metadata_fabric(const struct metadata *md)
 {
-	return md->automatic && (md->actions & ACTION_OFF) != 0 &&
-	    (md->actions & ACTION_REBOOT) == 0;
+	if ((md->actions & ACTION_OFF) == 0)
+		return false;
+	/* A victim that has to run the "on" itself has not lost its power. */
+	return md->on_target ||
+	    (md->automatic && (md->actions & ACTION_REBOOT) == 0);
 }

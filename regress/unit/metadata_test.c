@@ -98,6 +98,39 @@ ATF_TC_BODY(names, tc)
 	metadata_free(md);
 }
 
+/* Of an agent whose name we do not know, as one for NVMe, only its actions tell. */
+ATF_TC_WITHOUT_HEAD(fabric);
+ATF_TC_BODY(fabric, tc)
+{
+	static const struct {
+		const char *on, *more;
+		bool fabric;
+	} agents[] = { { "on_target='1' automatic='1'", "", true },
+		{ "automatic='1'", "", true },
+		/* No machine that is off can run an agent. */
+		{ "on_target='1'", "", true },
+		{ "on_target='1' automatic='1'", "<action name='reboot'/>",
+		    true },
+		{ "automatic='1'", "<action name='reboot'/>", false },
+		{ "on_target='0' automatic='0'", "", false },
+		{ "", "<action name='reboot'/>", false } };
+	struct metadata *md;
+	char text[512];
+
+	for (size_t i = 0; i < NITEMS(agents); i++) {
+		snprintf(text, sizeof(text),
+		    "<resource-agent name='fence_flash'><actions>"
+		    "<action name='on' %s/><action name='off'/>"
+		    "<action name='status'/>%s</actions></resource-agent>",
+		    agents[i].on, agents[i].more);
+		md = parse(text);
+		ATF_REQUIRE_MSG(md != NULL, "%s", why);
+		ATF_CHECK_EQ_MSG(agents[i].fabric, metadata_fabric(md), "%s",
+		    text);
+		metadata_free(md);
+	}
+}
+
 ATF_TC_WITHOUT_HEAD(refused);
 ATF_TC_BODY(refused, tc)
 {
@@ -184,7 +217,7 @@ ATF_TC_HEAD(installed, tc)
 ATF_TC_BODY(installed, tc)
 {
 	static const char *const names[] = { "ipmilan", "scsi", "sbd",
-		"apc_snmp", "virt", "kdump", "aws", "legacy" };
+		"apc_snmp", "mpath", "kdump", "aws", "legacy" };
 	struct metadata *md;
 	char path[64];
 
@@ -195,7 +228,8 @@ ATF_TC_BODY(installed, tc)
 		md = metadata_ask(path, "", 60 * SECOND, why, sizeof(why));
 		ATF_REQUIRE_MSG(md != NULL, "%s: %s", path, why);
 		ATF_CHECK((md->actions & ACTION_OFF) != 0 && md->nparams > 2);
-		ATF_CHECK_EQ_MSG(strcmp(names[i], "scsi") == 0,
+		ATF_CHECK_EQ_MSG(strcmp(names[i], "scsi") == 0 ||
+			strcmp(names[i], "mpath") == 0,
 		    metadata_fabric(md), "%s", path);
 		metadata_free(md);
 	}
@@ -205,6 +239,7 @@ ATF_TP_ADD_TCS(tp)
 {
 	ATF_TP_ADD_TC(tp, all);
 	ATF_TP_ADD_TC(tp, names);
+	ATF_TP_ADD_TC(tp, fabric);
 	ATF_TP_ADD_TC(tp, refused);
 	ATF_TP_ADD_TC(tp, asked);
 	ATF_TP_ADD_TC(tp, installed);
