@@ -96,6 +96,24 @@ quoted_line(struct wbuf *w, const char *name, const char *value)
 	explicit_bzero(text, sizeof(text));
 }
 
+/* Two agents end a value at its first blank: for "web 2" they would switch off "web". */
+static bool
+read_whole(const struct device_ask *a, const char *name, const char *value,
+    char *why, size_t whysize)
+{
+	const struct metadata *md = a->agent->md;
+
+	if (md == NULL || strpbrk(value, " \t") == NULL ||
+	    (strcmp(md->name, "fence_virt") != 0 &&
+		strcmp(md->name, "fence_xvm") != 0))
+		return true;
+	snprintf(why, whysize,
+	    "option %s: %s reads a value only up to its first blank: choose a "
+	    "name without",
+	    name, md->name);
+	return false;
+}
+
 /* The first line of a small file that nobody but its owner can read. */
 static bool
 read_secret(const char *path, char *value, size_t size, char *why,
@@ -170,6 +188,7 @@ option(const struct device_ask *a, const struct conf_option *o, struct wbuf *w,
 		    o->name);
 		ok = false;
 	}
+	ok = ok && read_whole(a, o->name, value, why, whysize);
 	if (ok && a->agent->python)
 		quoted_line(w, name, value);
 	else if (ok)
@@ -261,6 +280,9 @@ device_input(const struct device_ask *a, struct wbuf *w, struct secrets *s,
 		    a->victim->name, d->name);
 		return false;
 	}
+	if (!read_whole(a, "port", conf_device_plug(d, a->victim), why,
+		whysize))
+		return false;
 	line(w, "action", a->action);
 	line(w, "nodename", a->victim->name);
 	plug_lines(a, w);

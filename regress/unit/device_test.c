@@ -234,6 +234,17 @@ takes_one_name(const char *program)
 	    sh_status(out, sizeof(out), "(cat input; echo plug=guest2) | %s",
 		program));
 	ATF_CHECK_MSG(strstr(out, "more than once") != NULL, "%s", out);
+	/* It would take this for another machine. */
+	sh("printf 'debug=3\\nplug=web 2\\naction=metadata\\n' | %s 2>&1 | "
+	   "grep -q 'domain = web$'",
+	    program);
+	make_device();
+	strlcpy(device.targets[0].port, "web 2",
+	    sizeof(device.targets[0].port));
+	ATF_CHECK(input() == NULL && strstr(why, "first blank") != NULL);
+	make_device();
+	add_option("plug", "web 2", false);
+	ATF_CHECK(input() == NULL && strstr(why, "first blank") != NULL);
 }
 
 ATF_TC_WITHOUT_HEAD(virt);
