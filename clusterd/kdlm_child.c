@@ -278,12 +278,9 @@ kdlm_child_tend(struct kdlm_child *k, char *text, size_t size)
 }
 
 void
-kdlm_child_lost(struct kdlm_child *k, struct writes_page *page)
+kdlm_child_lost(struct kdlm_child *k)
 {
 	end_one(k);
-	/* Nobody notes what gfs2 writes. */
-	if (bound_count() > 0)
-		atomic_fetch_or(&page->doubt, WRITES_UNSEEN);
 	restart(k, "the engine has ended");
 }
 

@@ -11,7 +11,6 @@
 
 #include "base/loop.h"
 #include "config/conf.h"
-#include "base/writes.h"
 #include "parent.h"
 #include "remount.h"
 
@@ -39,9 +38,9 @@ bool	 kdlm_child_busy(const struct kdlm_child *);
 void	 kdlm_child_tend(struct kdlm_child *, char *text, size_t size);
 /*
  * The engine has ended: restarts this machine if its kernel uses lockspaces (B4 of
- * base/bound.h), and has the page say that something may still be written.
+ * base/bound.h).
  */
-void	 kdlm_child_lost(struct kdlm_child *, struct writes_page *);
+void	 kdlm_child_lost(struct kdlm_child *);
 /* After SIGCHLD. */
 void	 kdlm_child_reap(struct kdlm_child *);
 /*

@@ -537,7 +537,7 @@ engine_end(void)
 	rundir_tend();
 	links_end(parent.links);
 	remount_end(parent.remount);
-	kdlm_child_lost(parent.kdlm, parent.writes);
+	kdlm_child_lost(parent.kdlm);
 	conf_file_end(parent.file);
 	proc_ended(e->status, how, sizeof(how));
 	parent.engine_wait = 0;

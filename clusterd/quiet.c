@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 /* Copyright (c) 2026 The clusterd authors */
 
+#include "base/bound.h"
 #include "base/log.h"
 #include "base/proto.h"
 #include "qdevice/pill.h"
@@ -104,9 +105,12 @@ log_answer(uint8_t word)
 		    head);
 		break;
 	default:
-		log_warnx("%sthere is none, since a mount has not noted what "
-			  "it writes, or is still there: restart this machine",
-		    head);
+		log_warnx("%sthere is none, since %s: restart this machine",
+		    head,
+		    bound_count() > 0 ?
+			"the kernel uses lockspaces, and writes by itself" :
+			"a mount has not noted what it writes, or is still "
+			"there");
 		break;
 	}
 }
@@ -131,6 +135,12 @@ judge(const struct writes_page *page)
 {
 	unsigned doubt = writes_doubt(page);
 
+	/*
+	 * B6.  The record is asked each time: the parent that saw the engine end may
+	 * be dead, and clusterd-kdlm may have added to it after that end.
+	 */
+	if (bound_count() > 0)
+		doubt |= WRITES_UNSEEN;
 	if (doubt & WRITES_CACHED)
 		return PILL_CACHED;
 	if (doubt & (WRITES_CUT | WRITES_FAILED))

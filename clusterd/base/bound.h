@@ -17,6 +17,9 @@
  *		does when it has lost clusterd.  When neither is left, the others fence
  *		the node, and wait for that.
  *	B5	Who is asked to stop waits until none is on record.
+ *	B6	While one is, no life of this machine counts as one that can write no
+ *		more: it is not said to be quiet, and without an engine its watchdog
+ *		is neither fed, opened again, nor disarmed.
  */
 
 #ifndef BOUND_H

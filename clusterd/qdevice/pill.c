@@ -402,7 +402,7 @@ refusal(uint8_t word)
 	case PILL_CACHED:
 		return "it wrote through its page cache: restart that machine";
 	case PILL_UNSEEN:
-		return "not all mounts were watched: restart that machine";
+		return "its kernel or a mount may write: restart that machine";
 	default:
 		return "a later version of clusterd knows why";
 	}

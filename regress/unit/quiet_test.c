@@ -13,6 +13,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/bound.h"
 #include "base/loop.h"
 #include "base/proto.h"
 #include "qdevice/pill.h"
@@ -189,6 +190,33 @@ ATF_TC_BODY(left, tc)
 	expect(PILL_UNSEEN);
 }
 
+static void
+kernel_joins(void)
+{
+	ATF_REQUIRE(bound_open("./control.sock"));
+	ATF_REQUIRE_EQ(0, bound_add("data", 1));
+}
+
+/* B6 of bound.h: gfs2 notes nothing, and does not end with our processes. */
+ATF_TC_WITHOUT_HEAD(kernel);
+ATF_TC_BODY(kernel, tc)
+{
+	begin();
+	ATF_CHECK(quiet_clean(t.page));
+	kernel_joins();
+	ATF_CHECK_MSG(!quiet_clean(t.page), "its watchdog would be fed");
+	expect(PILL_UNSEEN);
+}
+
+ATF_TC_WITHOUT_HEAD(kernel_has_left);
+ATF_TC_BODY(kernel_has_left, tc)
+{
+	begin();
+	kernel_joins();
+	bound_drop("data");
+	expect(PILL_QUIET);
+}
+
 /* Somebody has cleaned /run. */
 ATF_TC_WITHOUT_HEAD(no_notes);
 ATF_TC_BODY(no_notes, tc)
@@ -253,6 +281,15 @@ ATF_TC_BODY(restarted, tc)
 	(void)mounts(7);
 	ends(7);
 	restart(3, PILL_QUIET);
+}
+
+/* No parent has seen the engine end, so the notes of writes say nothing of it. */
+ATF_TC_WITHOUT_HEAD(restarted_kernel);
+ATF_TC_BODY(restarted_kernel, tc)
+{
+	begin();
+	kernel_joins();
+	restart(3, PILL_UNSEEN);
 }
 
 /* Its parent was killed first, and nobody has seen the end of the mount. */
@@ -334,8 +371,11 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, page_cache);
 	ATF_TP_ADD_TC(tp, unseen);
 	ATF_TP_ADD_TC(tp, left);
+	ATF_TP_ADD_TC(tp, kernel);
+	ATF_TP_ADD_TC(tp, kernel_has_left);
 	ATF_TP_ADD_TC(tp, no_notes);
 	ATF_TP_ADD_TC(tp, restarted);
+	ATF_TP_ADD_TC(tp, restarted_kernel);
 	ATF_TP_ADD_TC(tp, restarted_alone);
 	ATF_TP_ADD_TC(tp, restarted_cut);
 	ATF_TP_ADD_TC(tp, restarted_unseen);
