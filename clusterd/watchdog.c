@@ -378,11 +378,11 @@ watchdog_close(int fd, bool clean)
 /* --- for people ------------------------------------------------------------------ */
 
 void
-watchdog_here(const struct conf *c, const struct conf_device *d,
+watchdog_here(const struct watchdog_system *s, const struct conf *c,
+    const struct conf_device *d,
     void (*report)(void *, const struct conf_finding *), void *arg)
 {
 	struct check k = { .c = c, .report = report, .arg = arg };
-	const struct watchdog_system *s = watchdog_system();
 	const char *path = watchdog_path(d);
 	struct watchdog_fault f;
 

@@ -43,8 +43,9 @@ void	 watchdog_feed(const struct watchdog_system *, int fd);
 /* Closes it; clean: nothing can write any more, so it is disarmed. */
 void	 watchdog_close(int fd, bool clean);
 
-/* For `clusterd -n` and the start: what this machine's watchdog lacks. */
-void	 watchdog_here(const struct conf *, const struct conf_device *,
+/* For `clusterd -n`: what this machine's watchdog lacks.  Opens nothing. */
+void	 watchdog_here(const struct watchdog_system *, const struct conf *,
+	    const struct conf_device *,
 	    void (*report)(void *, const struct conf_finding *), void *);
 
 #endif /* WATCHDOG_H */

@@ -102,6 +102,44 @@ virtual_body() {
 	atf_check -e not-match:W103 unshare -m sh on guest
 }
 
+atf_test_case watchdog
+watchdog_head() {
+	atf_set descr "the times of a watchdog are told, and what this machine's lacks"
+}
+watchdog_body() {
+	. $SRC/regress/net/machine.sh
+	machine
+	cat >cluster.yaml <<-EOF
+	cluster: demo
+	nodes:
+	  alpha: {id: 1, links: [127.0.0.1]}
+	  beta:  {id: 2, links: [127.0.0.2]}
+	  gamma: {id: 3, links: [127.0.0.3]}
+	fencing:
+	  devices:
+	    dog: {driver: watchdog, targets: {alpha: {}}}
+	    slow: {driver: watchdog, path: /dev/watchdog1, timeout: 30s,
+	      targets: {beta: {}, gamma: {}}}
+	  levels: {alpha: [[dog]], beta: [[slow]], gamma: [[slow]]}
+	EOF
+	set -- $O/regress/net/clusterd_mock -n -f cluster.yaml
+	atf_check -e not-match:'E058|W083' \
+	    -e match:'^device dog: .* mounts after 5 s, .* reset after 10 s; .* go on after 34 s$' \
+	    -e match:'^device slow: .* mounts after 15 s, .* reset after 30 s; .* go on after 100 s$' \
+	    "$@"
+	echo 1 >$DOG/nowayout
+	atf_check -e not-match:E058 -e match:nowayout=0 \
+	    -e match:':8:[0-9]+: warning W083: /dev/watchdog cannot be disarmed: .* reset 10 s after' \
+	    "$@"
+	echo 'flags : fpu hypervisor' >machine/proc/cpuinfo
+	atf_check -s not-exit:0 -e not-match:W083 -e match:fence_virsh \
+	    -e match:':8:[0-9]+: error E058: this is a virtual machine' "$@"
+	# The file may be checked on a machine that is no node.
+	sed -i 's/127\.0\.0\./203.0.113./' cluster.yaml
+	atf_check -e not-match:'E058|W083' -e match:'^device dog: ' "$@"
+	atf_check_equal 0 "$(calls open)"
+}
+
 # example PAGE: the configuration below EXAMPLES there.
 example() {
 	sed -n '/^\.Sh EXAMPLES/,/^\.Ed/p' "$SRC/man/$1" |
@@ -126,5 +164,6 @@ atf_init_test_cases() {
 	atf_add_test_case machine
 	atf_add_test_case witness
 	atf_add_test_case virtual
+	atf_add_test_case watchdog
 	atf_add_test_case manuals
 }

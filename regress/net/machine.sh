@@ -1,0 +1,24 @@
+# SPDX-License-Identifier: ISC
+# Copyright (c) 2026 The clusterd authors
+#
+# For tests of clusterd_mock, whose machine is a folder: see as_machine.c.
+# shellcheck shell=sh
+
+DOG=machine/sys/class/watchdog/watchdog0
+
+# machine: a server with a watchdog that can be relied on.
+machine() {
+	export MACHINE="$PWD/machine"
+	mkdir -p machine/proc machine/sys/class/dmi/id $DOG
+	echo 'flags : fpu' >machine/proc/cpuinfo
+	echo Supermicro >machine/sys/class/dmi/id/sys_vendor
+	echo iTCO_wdt >$DOG/identity
+	echo 0 >$DOG/nowayout
+	echo 0x8180 >$DOG/options
+	: >machine/calls
+}
+
+# calls NAME: how often it was made.
+calls() {
+	grep -cx "$1" machine/calls
+}
