@@ -7,6 +7,8 @@
  *	write, and outlives this process.
  * FD2	An engine that has said nothing yet, also nothing that waits to be read, uses
  *	nothing: its parent gives it the word that it is clean.
+ * FD3	A machine that is to be restarted is never fed again, nor disarmed, whatever
+ *	its engine says.
  */
 
 #include <poll.h>
@@ -28,6 +30,7 @@ struct feeder {
 	struct loop_timer *timer;
 	struct feed feed;
 	const struct ipc *engine; /* that has said nothing; else NULL */
+	bool starves;		  /* FD3 */
 	bool told;		  /* that it is not fed */
 };
 
@@ -60,7 +63,8 @@ feeder_new(struct loop *loop, const struct watchdog_system *system,
 void
 feeder_free(struct feeder *f, struct writes_page *page)
 {
-	bool clean = f->feed.clean && !f->feed.lives && !f->feed.ends;
+	bool clean =
+	    f->feed.clean && !f->feed.lives && !f->feed.ends && !f->starves;
 
 	if (f->fd != -1) {
 		if (clean)
@@ -148,6 +152,8 @@ tell(struct feeder *f, bool fed)
 	f->told = !fed;
 	if (fed)
 		log_info("watchdog: fed again");
+	else if (f->starves)
+		log_warnx("watchdog: not fed: this machine is to be restarted");
 	else
 		log_warnx("watchdog: not fed: %s",
 		    f->feed.lives ? "this node has no quorum" :
@@ -163,6 +169,8 @@ look(void *arg)
 
 	speak_for_new(f);
 	what = feed_look(&f->feed, clock_boot_us());
+	if (what == FEED_NOW && f->starves)
+		what = FEED_NOT;
 	if (what == FEED_NOW)
 		watchdog_feed(f->system, f->fd);
 	tell(f, what == FEED_NOW);
@@ -203,4 +211,10 @@ void
 feeder_over(struct feeder *f, bool clean)
 {
 	feed_over(&f->feed, clean);
+}
+
+void
+feeder_starve(struct feeder *f)
+{
+	f->starves = true;
 }

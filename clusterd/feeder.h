@@ -35,5 +35,7 @@ bool	 feeder_message(struct feeder *, const struct msg *);
 /* The engine has ended; then all of it, and clean as above. */
 void	 feeder_ended(struct feeder *);
 void	 feeder_over(struct feeder *, bool clean);
+/* The machine must be reset: it is fed no more, and stays armed. */
+void	 feeder_starve(struct feeder *);
 
 #endif /* FEEDER_H */

@@ -14,6 +14,7 @@
  * restarted without waiting for its end.
  */
 
+#include <sys/reboot.h>
 #include <sys/wait.h>
 
 #include <errno.h>
@@ -40,6 +41,7 @@ struct kdlm_child {
 	struct loop *loop;
 	const struct parent_setup *set;
 	struct remount *remount;
+	struct feeder *feeder;
 	void (*ended)(void *);
 	void *arg;
 	struct loop_timer *again, *look;
@@ -59,7 +61,8 @@ static void look(void *);
 
 struct kdlm_child *
 kdlm_child_new(struct loop *loop, const struct parent_setup *set,
-    struct remount *remount, void (*ended)(void *), void *arg)
+    struct remount *remount, struct feeder *feeder, void (*ended)(void *),
+    void *arg)
 {
 	struct kdlm_child *k = calloc(1, sizeof(*k));
 
@@ -68,6 +71,7 @@ kdlm_child_new(struct loop *loop, const struct parent_setup *set,
 	k->loop = loop;
 	k->set = set;
 	k->remount = remount;
+	k->feeder = feeder;
 	k->trigger = -1;
 	if (!bound_open(set->opts.empty))
 		fatal("the notes of the kernel's lockspaces");
@@ -143,9 +147,21 @@ restart(struct kdlm_child *k, const char *why)
 	log_warnx("kernel: this machine is restarted, because %s while the "
 		  "kernel uses the lockspaces %s",
 	    why, names);
-	if (k->trigger == -1 || write(k->trigger, "b", 1) != 1)
-		log_warnx("kernel: this machine cannot restart itself: restart "
-			  "it, or have it fenced");
+	/* An engine that does not see the end of the process has good words still. */
+	feeder_starve(k->feeder);
+	if (k->trigger != -1) {
+		if (write(k->trigger, "b", 1) == 1)
+			return;
+		log_warn("kernel: /proc/sysrq-trigger");
+	}
+	/*
+	 * The second choice, since it waits for the drivers of devices.  Not for what
+	 * an earlier daemon has left: who starts this one is told, and decides.
+	 */
+	if (k->started != 0 && reboot(RB_AUTOBOOT) == -1)
+		log_warn("kernel: reboot");
+	log_warnx("kernel: this machine cannot restart itself: restart it, or "
+		  "have it fenced");
 }
 
 /* From the moment when it can drive the kernel. */
@@ -302,6 +318,8 @@ kdlm_child_reap(struct kdlm_child *k)
 	/* Its last word may not have been read. */
 	ipc_free(k->ipc);
 	k->ipc = NULL;
+	/* It may have put a lockspace on record when its engine was gone already. */
+	restart(k, KDLM_PROGRAM " has ended");
 	if (!k->wanted) {
 		k->ended(k->arg);
 		return;

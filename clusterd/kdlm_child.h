@@ -11,6 +11,7 @@
 
 #include "base/loop.h"
 #include "config/conf.h"
+#include "feeder.h"
 #include "parent.h"
 #include "remount.h"
 
@@ -20,10 +21,11 @@ struct kdlm_child;
 
 /*
  * ended is called when one that was to end has done so.  The kernel's file systems are
- * mounted by the remount, which is borrowed.  Never NULL.
+ * mounted by the remount; that and the feeder are borrowed.  Never NULL.
  */
 struct kdlm_child *kdlm_child_new(struct loop *, const struct parent_setup *,
-	    struct remount *, void (*ended)(void *arg), void *arg);
+	    struct remount *, struct feeder *, void (*ended)(void *arg),
+	    void *arg);
 void	 kdlm_child_free(struct kdlm_child *);
 /* The engine is in service. */
 void	 kdlm_child_begin(struct kdlm_child *);

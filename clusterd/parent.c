@@ -924,8 +924,8 @@ init(struct parent_setup *set)
 	    programs_new(parent.loop, set->opts.empty, &programs_ops, NULL);
 	parent.remount =
 	    remount_new(parent.loop, set->rundir, mount_again, NULL);
-	parent.kdlm =
-	    kdlm_child_new(parent.loop, set, parent.remount, lead_on, NULL);
+	parent.kdlm = kdlm_child_new(parent.loop, set, parent.remount,
+	    parent.feeder, lead_on, NULL);
 	parent.metrics = metrics_child_new(parent.loop, set);
 	parent.file = conf_file_new(parent.loop, set, &conf_file_ops);
 	parent.engine_again = loop_timer_new(parent.loop, engine_start, NULL);
@@ -975,7 +975,8 @@ parent_run(struct parent_setup *set)
 	metrics_child_conf(parent.metrics);
 	if (!earlier_users())
 		engine_start(NULL);
-	loop_run(parent.loop, NULL, NULL);
+	if (parent.status == 0) /* a loop forgets a stop from before it ran */
+		loop_run(parent.loop, NULL, NULL);
 	/* Whoever did not end in time does now. */
 	if (parent.engine.state != CHILD_OFF && !parent.engine.reaped)
 		kill(parent.engine.pid, SIGKILL);

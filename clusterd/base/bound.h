@@ -13,9 +13,10 @@
  *		engine ends without a word as soon as that connection is closed.
  *	B3	While one is, no engine begins.  So no later life of the node speaks for
  *		this one before the machine was restarted.
- *	B4	The parent restarts the machine when the engine ends, and clusterd-kdlm
- *		does when it has lost clusterd.  When neither is left, the others fence
- *		the node, and wait for that.
+ *	B4	The parent restarts the machine when the engine or clusterd-kdlm ends,
+ *		and feeds no watchdog from then on; clusterd-kdlm restarts it when it
+ *		has lost clusterd.  When neither is left, the others fence the node,
+ *		and wait for that.
  *	B5	Who is asked to stop waits until none is on record.
  *	B6	While one is, no life of this machine counts as one that can write no
  *		more: it is not said to be quiet, and without an engine its watchdog

@@ -8,6 +8,10 @@
  *	refused	made when mount.gfs has a volume of that name
  *	reset	what clusterd's parent writes to restart the machine
  *	pid	our process
+ *	late	"joined" is made in the place of the record, which is our last deed:
+ *		when clusterd has gone, and this file is removed
+ *	held	the connection to clusterd stays open after our end, as that of a
+ *		process which the kernel holds, while the file is there
  */
 
 #include <err.h>
@@ -29,7 +33,7 @@ static struct msgchan parent;
 static struct cl *cl;
 static struct cl_lockspace *ls, *members;
 static char name[64];
-static bool joined;
+static bool joined, late;
 
 static void
 on_term(int sig)
@@ -55,7 +59,9 @@ done(void *arg, uint32_t slot, uint32_t generation, const struct cl_slot *slots,
 	if (members == NULL &&
 	    cl_lockspace_join(cl, twin, 0, &members_ops, NULL, &members) != 0)
 		errx(1, "join");
-	if (!joined && bound_add(name, cl_client(cl)) != 0)
+	if (late)
+		close(open("joined", O_WRONLY | O_CREAT, 0600));
+	else if (!joined && bound_add(name, cl_client(cl)) != 0)
 		errx(1, "no room");
 	joined = true;
 }
@@ -102,6 +108,24 @@ answer(void)
 			err(1, "parent");
 }
 
+static void
+hold_connection(void)
+{
+	if (access("held", F_OK) == -1 || fork() != 0)
+		return;
+	while (access("held", F_OK) == 0)
+		(void)poll(NULL, 0, 20);
+	_exit(0);
+}
+
+static int
+bind_late(void)
+{
+	while (access("late", F_OK) == 0)
+		(void)poll(NULL, 0, 20);
+	return bound_add(name, cl_client(cl));
+}
+
 int
 main(int argc, char **argv)
 {
@@ -120,6 +144,8 @@ main(int argc, char **argv)
 	if (f == NULL || fprintf(f, "%d\n", (int)getpid()) < 0 ||
 	    fclose(f) != 0)
 		err(1, "pid");
+	hold_connection();
+	late = access("late", F_OK) == 0;
 	msgchan_init(&parent, PROC_FD, MSG_MAX);
 	if (msg_send(&parent, M_KERNEL_READY, 0, NULL, 0,
 		open("reset", O_WRONLY | O_CREAT | O_APPEND, 0600)) == -1)
@@ -131,7 +157,7 @@ main(int argc, char **argv)
 		look();
 		answer();
 		if (poll(&p, 1, 20) > 0 && cl_dispatch(cl) != 0)
-			return 1;
+			return late ? bind_late() : 1;
 	}
-	return 0;
+	return late ? bind_late() : 0;
 }

@@ -4,11 +4,13 @@
 #
 # Proves that clusterd's parent starts and keeps the process that drives the kernel's
 # lockspaces, where the configuration wants them.  The daemons are real; another program
-# stands in for that process, so no kernel is touched.
+# stands in for that process, so no kernel is touched.  A clusterd that finds a lockspace
+# on record restarts its machine: beside as_kdlm it must be clusterd_mock, which cannot.
 
 SRC=@SRC@
 O=@O@
 . $SRC/regress/net/daemons.sh
+. $SRC/regress/net/machine.sh
 
 # beside PROGRAM: what clusterd finds beside its own file.
 beside() {
@@ -105,19 +107,43 @@ checked_body() {
 	atf_check -e match:'W098: there is no program .*/bin/clusterd-kdlm' $C -n -f c.yaml
 }
 
-# uses: three nodes, and the kernel of the second one "uses" a lockspace.
-uses() {
-	mkdir bin
-	cp $O/sbin/clusterd bin/clusterd
+# three [DRIVER]: three nodes, and the second one joins a lockspace.  It is fenced by that
+# driver, or by hand.
+three() {
+	mkdir -p bin
+	machine
+	cp $O/regress/net/clusterd_mock bin/clusterd
 	cp $O/regress/net/as_kdlm bin/clusterd-kdlm
 	echo data >bin/space
 	{ conf 3; echo "lockspaces: kernel"; } >c.yaml
+	[ $# = 0 ] || fenced_by $1
 	(umask 077; command head -c 32 /dev/urandom >key)
 	start 1
 	start 3
 	C=$PWD/bin/clusterd
 	start 2
 	members 1 3
+}
+
+# The other nodes have a real clusterd, and so must have no watchdog.
+fenced_by() {
+	sed -i '/^fencing:/d' c.yaml
+	cat >>c.yaml <<-END
+	fencing:
+	  devices:
+	    it: {driver: $1, targets: {n2: {}}}
+	    none: {agent: /bin/false, targets: {n1: {}, n3: {}}}
+	  levels: {n1: [[none]], n2: [[it]], n3: [[none]]}
+	END
+	[ $1 = disk ] || return 0
+	echo "quorum: {device: {path: $PWD/disk, timeout: 1s}}" >>c.yaml
+	truncate -s 2M disk
+	atf_check -o ignore -e ignore $C -q init -f c.yaml
+}
+
+# uses [DRIVER]: the same, and its kernel "uses" the lockspace.
+uses() {
+	three "$@"
 	# Nobody else has one, and no kernel is there.
 	eventually 30 sh -c "strings r2/kernel | grep -qx data" || {
 		cat log*
@@ -138,12 +164,17 @@ is_lost() {
 	}
 }
 
-# stays_out: no new life, before the machine has been restarted.
-stays_out() {
+# again: clusterd is started once more on node 2, and ends by itself.
+again() {
 	gone $(cat pid2)
 	$C -d -f c.yaml -k key -N n2 -S s2 -R r2 >>log2 2>&1 &
 	echo $! >pid2
 	gone $(cat pid2)
+}
+
+# stays_out: no new life, before the machine has been restarted.
+stays_out() {
+	again
 	seen 2 "uses the lockspaces data of an earlier clusterd.*restart this machine"
 	atf_check_equal "$inc" "$(lost 1 n2)"
 	# The name that the kernel gives to a start of the machine is another one then.
@@ -162,9 +193,10 @@ helper_ends_body() {
 	uses
 	kill -9 $(cat bin/pid)
 	is_lost
-	seen 2 "this machine is restarted, because the engine has ended while the kernel uses the lockspaces data"
-	atf_check_equal b "$(cat bin/reset)"
+	seen 2 "this machine is restarted, because .* has ended while the kernel uses the lockspaces data"
 	stays_out
+	atf_check_equal b "$(cat bin/reset)"
+	atf_check_equal 0 "$(calls reboot)"
 }
 helper_ends_cleanup() { stop_all; }
 
@@ -222,6 +254,120 @@ helper_and_parent_end_body() {
 	stays_out
 }
 helper_and_parent_end_cleanup() { stop_all; }
+
+# kill_all: no process of node 2 sees the end of another one.
+kill_all() {
+	set -- $(cat pid2) $(pgrep -P $(cat pid2))
+	kill -STOP "$@"
+	kill -9 "$@"
+	gone $1
+}
+
+# not_quiet: the others have the answer of node 2, which is no, and go on waiting.
+not_quiet() {
+	eventually 30 grep -Eq "n2 is fenced|its kernel or a mount may write" log1 log3 || {
+		cat log*
+		atf_fail "node 2 gives no answer on the disk"
+	}
+	atf_check -s exit:1 grep "n2 is fenced" log1 log3
+	atf_check_equal pending \
+	    "$(ask 1 fence '.data[] | select(.node == "n2") | .state')"
+}
+
+atf_test_case ordered cleanup
+ordered_head() {
+	atf_set descr "B6: a node that is fenced through the disk restarts its machine, and is not quiet"
+	head
+}
+ordered_body() {
+	uses disk
+	timeout 60 $O/bin/clustershell -s r1/control.sock --yes -c "fence n2" >said 2>&1 &
+	not_quiet
+	kill $! 2>/dev/null
+	atf_check_equal b "$(cat bin/reset)"
+}
+ordered_cleanup() { stop_all; }
+
+atf_test_case next_not_quiet cleanup
+next_not_quiet_head() {
+	atf_set descr "B6: the next clusterd does not say that the life before it is quiet"
+	head
+}
+next_not_quiet_body() {
+	uses disk
+	kill_all
+	seen 1 "device it is asked"
+	again
+	not_quiet
+	atf_check_equal 0 "$(calls reboot)"
+}
+next_not_quiet_cleanup() { stop_all; }
+
+atf_test_case next_not_fed cleanup
+next_not_fed_head() {
+	atf_set descr "B6: the next clusterd does not put off the reset that the others count on"
+	head
+}
+next_not_fed_body() {
+	uses watchdog
+	kill_all
+	fed=$(calls feed)
+	again
+	atf_check_equal 1 "$(calls open)"
+	atf_check_equal $fed "$(calls feed)"
+	atf_check test ! -s machine/watchdog
+	seen 2 "watchdog: it resets this machine in a moment"
+}
+next_not_fed_cleanup() { stop_all; }
+
+atf_test_case bound_late cleanup
+bound_late_head() {
+	atf_set descr "B4, B6: a lockspace that comes on record after the end of the engine counts"
+	head
+}
+bound_late_body() {
+	mkdir bin
+	touch bin/late
+	three watchdog
+	eventually 30 test -e bin/joined || atf_fail "no lockspace is joined"
+	kill -9 $(engine 2)
+	seen 2 "engine: out of service"
+	rm bin/late
+	gone $(cat pid2)
+	atf_check_equal b "$(cat bin/reset)"
+	atf_check test ! -s machine/watchdog
+}
+bound_late_cleanup() {
+	rm -f bin/late
+	stop_all
+}
+
+atf_test_case trigger_fails cleanup
+trigger_fails_head() {
+	atf_set descr "B4: without sysrq reboot(2) is tried, and the watchdog starves beside an engine with quorum"
+	head
+}
+trigger_fails_body() {
+	mkdir bin
+	ln -s /dev/full bin/reset
+	touch bin/held
+	uses watchdog
+	# No other one takes its place.
+	rm bin/clusterd-kdlm
+	kill -9 $(cat bin/pid)
+	seen 2 "this machine cannot restart itself"
+	seen 2 "watchdog: not fed: this machine is to be restarted"
+	members 2 3
+	rm bin/held
+	gone $(cat pid2)
+	atf_check_equal 1 "$(calls reboot)"
+	atf_check_equal reboot "$(tail -n 1 machine/calls)"
+	atf_check test ! -s machine/watchdog
+}
+trigger_fails_cleanup() {
+	rm -f bin/held
+	stop_all
+}
 
 atf_test_case shown cleanup
 shown_head() {
@@ -298,6 +444,11 @@ atf_init_test_cases() {
 	atf_add_test_case helper_hangs
 	atf_add_test_case all_end
 	atf_add_test_case helper_and_parent_end
+	atf_add_test_case ordered
+	atf_add_test_case next_not_quiet
+	atf_add_test_case next_not_fed
+	atf_add_test_case bound_late
+	atf_add_test_case trigger_fails
 	atf_add_test_case shown
 	atf_add_test_case stop_waits
 	atf_add_test_case one_way

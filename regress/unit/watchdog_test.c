@@ -372,6 +372,31 @@ ATF_TC_BODY(not_disarmed, tc)
 	feeder_free(f, &t.page);
 }
 
+/* FD3 */
+ATF_TC_WITHOUT_HEAD(starved);
+ATF_TC_BODY(starved, tc)
+{
+	uint64_t far = clock_boot_us() + UINT64_C(3600000000);
+	struct feeder *f;
+
+	good_machine();
+	f = begin(6);
+	ATF_REQUIRE(feeder_ready(f, &t.page, true));
+	ATF_CHECK_EQ(1, t.fed);
+	feeder_begin(f, NULL);
+	feeder_starve(f);
+	word(f, far, far);
+	turn(500000);
+	ATF_CHECK_EQ(1, t.fed);
+	feeder_ended(f);
+	feeder_over(f, true);
+	turn(500000);
+	ATF_CHECK_EQ(1, t.fed);
+	feeder_free(f, &t.page);
+	ATF_CHECK_EQ(0, written());
+	ATF_CHECK_EQ(1, atomic_load(&t.page.armed));
+}
+
 ATF_TP_ADD_TCS(tp)
 {
 	ATF_TP_ADD_TC(tp, proves_nothing);
@@ -379,5 +404,6 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, refused_when_open);
 	ATF_TP_ADD_TC(tp, fed_on_words);
 	ATF_TP_ADD_TC(tp, not_disarmed);
+	ATF_TP_ADD_TC(tp, starved);
 	return atf_no_error();
 }
