@@ -125,6 +125,8 @@ narrow_cleanup() { stop_all; }
 # tints FILE: the escape sequences in it that tint.
 tints() { grep -c "$(printf '\033')\[[0-9;]*[1-9]m" "$1"; }
 
+links_down() { [ "$(ask 1 status '.data[0].links_up')" = 2 ]; }
+
 atf_test_case colours cleanup
 colours_head() {
 	atf_set descr "what is wrong is tinted, where a terminal can show it and is wanted to"
@@ -134,6 +136,8 @@ colours_body() {
 	setup 3
 	kill -9 $(engine 3) $(fence 3) $(beat 3) $(cat pid3)
 	members 1 2
+	# The node is lost before its links are.
+	eventually 30 links_down || atf_fail "the links to n3 stay up"
 	look='enter nodes
 	see n3
 	see Q> 
