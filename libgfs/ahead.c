@@ -3,8 +3,8 @@
 
 /*
  * ls -l, find, cp -r, rm -r and their like read a directory and then go through its names,
- * one after the other.  On a shared volume each needs two locks from the lock manager and a
- * block from the disk, and would wait for all three.  So fibers get these for the other names
+ * one after the other.  On a shared volume each needs a lock from the lock manager and a
+ * block from the disk, and would wait for both.  So fibers get these for the other names
  * of the directory that was listed last.  Nothing else is done with them: who asks finds all
  * of it here.
  *
@@ -15,6 +15,8 @@
  *  A4  Nothing is asked for while the cluster stands: a lock that is being converted serves
  *      nobody.
  */
+
+#include <dirent.h>
 
 #include "ahead.h"
 #include "ops.h"
@@ -99,24 +101,24 @@ at_hand(const struct glock *gl)
 
 /* A3; 0: nowhere. */
 static uint64_t
-leads_to(struct ginode *dir, const char *name)
+leads_to(struct ginode *dir, const char *name, struct dir_entry *de)
 {
-	struct dir_entry de;
 	struct gholder gh;
 	struct dname n;
 	int error;
 
 	if (dname_init(&n, name) != 0 || inode_lock(dir, GLS_SH, 0, &gh) != 0)
 		return 0;
-	error = dir_search(dir, &n, &de);
+	error = dir_search(dir, &n, de);
 	glock_release(&gh);
-	return error == 0 ? de.num.addr : 0;
+	return error == 0 ? de->num.addr : 0;
 }
 
 static void
 fetch(struct ginode *dir, const char *name, enum glock_state state)
 {
-	uint64_t ino = leads_to(dir, name);
+	struct dir_entry de = { 0 };
+	uint64_t ino = leads_to(dir, name, &de);
 	struct gfs *fs = dir->fs;
 	struct ginode *ip;
 	struct stat st;
@@ -124,8 +126,10 @@ fetch(struct ginode *dir, const char *name, enum glock_state state)
 	if (ino == 0 || here(fs, ino, state) || mount_has(fs, ino) ||
 	    gfs_stands(fs))
 		return;
-	glock_ask(fs, GL_IOPEN, ino, GLS_SH, 0);
-	if (!got(fs, GL_INODE, ino, state) || !got(fs, GL_IOPEN, ino, GLS_SH))
+	if (de.type == DT_DIR)
+		glock_ask(fs, GL_IOPEN, ino, GLS_SH, 0);
+	if (!got(fs, GL_INODE, ino, state) ||
+	    (de.type == DT_DIR && !got(fs, GL_IOPEN, ino, GLS_SH)))
 		return;
 	if (!at_hand(dir->gl) || gfs_lookup(dir, name, &ip) != 0)
 		return;

@@ -51,6 +51,7 @@ struct ea_memo {
 /* Of a directory; names.c. */
 struct names {
 	uint64_t	 shy_until;	/* us */
+	uint64_t	 tenure;	/* of the lock, unlike all others; or 0 */
 	uint32_t	 epoch;
 	uint8_t		 asked;		/* under this lock */
 	bool		 waited;	/* another node has */
@@ -66,8 +67,9 @@ struct ginode {
 	uint64_t		 addr;		/* block of the dinode = st_ino */
 	uint64_t		 formal;	/* formal number = generation */
 	struct glock		*gl;		/* GL_INODE */
-	struct glock		*iopen;		/* GL_IOPEN */
-	struct gholder		 iopen_gh;	/* SH while in core */
+	struct gholder		*iopen;		/* GL_IOPEN in SH, or NULL */
+	uint64_t		 found_in;	/* iopen.c: a directory, */
+	uint64_t		 found_at;	/* its names.tenure then; or 0 */
 	unsigned		 refs;		/* in-core references */
 	unsigned		 opens;		/* open files of users */
 	bool			 valid;		/* the fields below are current */
@@ -76,8 +78,7 @@ struct ginode {
 	bool			 wanted;	/* a peer waits to delete it */
 	bool			 nameless;	/* never had a name, may get one */
 	bool			 known;		/* the fields were read at least once */
-	bool			 iopen_busy;	/* iopen is being taken again */
-	struct waitq		 iopen_wq;
+	struct waitq		 verdict;	/* deleting has ended */
 	struct rgrp_hold	*res;		/* bmap_map() allocates from here */
 	struct gfs_told		 told;
 	struct names		 names;
@@ -149,6 +150,7 @@ struct gfs {
 	const struct gfs_loss	*loss;		/* gfs_on_loss(), or NULL */
 	void			*loss_arg;
 	uint64_t		 names_shy_until; /* names.c */
+	uint64_t		 tenures;	/* iopen.c */
 
 	struct ginode		*master, *root, *jindex, *rindex, *per_node;
 	struct ginode		*statfs_master, *statfs_local;
@@ -175,10 +177,7 @@ bool	 gfs_inquorate(const struct gfs *);
 /* One line for the operator, through gfs_mount.log. */
 void	 gfs_log(struct gfs *, const char *fmt, ...) PRINTF_LIKE(2, 3);
 
-/*
- * inode.c: the in-core inode table.  An inode needs not hold its iopen lock
- * unless it is open; gfs_opened() takes it again.
- */
+/* inode.c: the in-core inode table. */
 int	 inode_get(struct gfs *, uint64_t addr, uint64_t formal,
 	    struct ginode **);		/* formal 0: any */
 /* The same for a block that may be anything: inode_lock() finds out. */
@@ -204,8 +203,11 @@ int	 inode_lock_soon(struct ginode *, enum glock_state, unsigned flags,
 /* What glops.c calls; gl->object is the inode, or NULL. */
 int	 inode_instantiate(struct glock *);
 void	 inode_inval(struct glock *);		/* the fields are stale */
-/* A peer wants iopen in EX: let go unless open here. Any context. */
-void	 inode_iopen_callback(struct glock *, enum lm_mode wanted);
+
+/* iopen.c, for glops.c.  A peer wants iopen: let go unless open here. Any context. */
+void	 iopen_wanted(struct glock *, enum lm_mode);
+/* This lock of an inode goes; returns when it may, or the mount is withdrawn. */
+void	 iopen_instead(struct glock *);
 
 /* names.c: in a transaction, one of the directory changes; its lock goes. */
 void	 names_changed(struct ginode *);

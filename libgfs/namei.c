@@ -50,11 +50,7 @@ namei_find(struct ginode *dir, const struct dname *name, struct ginode **out,
 		    "directory: a name leads to inode %llu, which is no file",
 		    (unsigned long long)de.num.addr);
 	*type = de.type;
-	/* Both of its locks are on their way at the same time. */
-	if ((dir->diskflags & GFS2_DIF_SYSTEM) == 0 &&
-	    inode_find(dir->fs, de.num.addr) == NULL)
-		glock_ask(dir->fs, GL_INODE, de.num.addr, GLS_SH, 0);
-	return inode_get(dir->fs, de.num.addr, de.num.formal, out);
+	return inode_found(dir, &de, out);
 }
 
 int
@@ -248,13 +244,15 @@ make(struct ginode *ip, struct ginode *dir, const struct newinode *ni,
 		if (S_ISDIR(ni->mode))
 			dir->nlink++;
 		error = dir_add(dir, ni->name, &num, ni->mode);
+		if (!S_ISDIR(ni->mode))
+			iopen_found(ip, dir);
 	}
 	return trans_close(fs, error);
 }
 
 /* A block with its inode's locks, for which nobody has to be waited. */
 static int
-pick(struct ginode *dir, struct rgrp_hold *h, struct gholder *gh,
+pick(struct ginode *dir, bool is_dir, struct rgrp_hold *h, struct gholder *gh,
     struct ginode **out)
 {
 	uint64_t blkno = 0, goal = dir->goal;
@@ -264,23 +262,21 @@ pick(struct ginode *dir, struct rgrp_hold *h, struct gholder *gh,
 	for (i = 0; i < PICKS && error == EAGAIN; i++) {
 		error = rgrp_pick_dinode(h, goal, blkno, &blkno);
 		if (error == 0)
-			error = inode_new(dir->fs, blkno, gh, out);
+			error = inode_new(dir, blkno, is_dir, gh, out);
 		goal = blkno + 1;
 	}
 	/* Space there is, but all of it is still spoken for. */
 	return error == ENOSPC && i > 1 ? EAGAIN : error;
 }
 
-/* Small files take one block after the other: the locks of the next come meanwhile. */
+/* Small files take one block after the other: the lock of the next comes meanwhile. */
 static void
 ask_next(struct gfs *fs, struct rgrp_hold *h, uint64_t last)
 {
 	uint64_t next;
 
-	if (rgrp_pick_dinode(h, last + 1, last, &next) != 0)
-		return;
-	glock_ask(fs, GL_INODE, next, GLS_EX, GLF_TRY_1CB);
-	glock_ask(fs, GL_IOPEN, next, GLS_SH, GLF_TRY_1CB);
+	if (rgrp_pick_dinode(h, last + 1, last, &next) == 0)
+		glock_ask(fs, GL_INODE, next, GLS_EX, GLF_TRY_1CB);
 }
 
 static int
@@ -302,7 +298,7 @@ create_new(struct ginode *dir, const struct newinode *ni, struct ginode **out)
 		xattr_new_free(&x);
 		return error;
 	}
-	error = pick(dir, &h, &gh, &ip);
+	error = pick(dir, S_ISDIR(ni->mode), &h, &gh, &ip);
 	if (error == 0) {
 		if (ip->addr == dir->goal + 1)
 			ask_next(dir->fs, &h, ip->addr);
@@ -330,7 +326,7 @@ create_found(struct ginode *dir, const struct newinode *ni,
 		return EEXIST;
 	if (de->type == DT_DIR)
 		return EISDIR;
-	return inode_get(dir->fs, de->num.addr, de->num.formal, out);
+	return inode_found(dir, de, out);
 }
 
 static int

@@ -77,6 +77,7 @@ names_lost(struct ginode *dir)
 {
 	dir->names.epoch++;
 	dir->names.asked = 0;
+	dir->names.tenure = 0;
 }
 
 void

@@ -34,6 +34,7 @@ struct rename {
 	struct ginode *target; /* that is in its way, or NULL */
 	struct ginode *white;  /* that gets the old name, or NULL */
 	bool noreplace, exchange, whiteout;
+	bool again; /* not the first try */
 };
 
 static int
@@ -368,8 +369,10 @@ lock_and_change(struct rename *r)
 
 	for (i = 0; i < NITEMS(ips); i++) {
 		gholder_init(&gh[i]);
-		if (ips[i] != NULL && error == 0)
-			error = inode_hold_iopen(ips[i]);
+		/* The directories' locks may go, and each time, before all are here. */
+		if (ips[i] != NULL && error == 0 &&
+		    (r->again || !iopen_safe(ips[i])))
+			error = iopen_hold(ips[i]);
 	}
 	if (error != 0)
 		return error;
@@ -450,6 +453,7 @@ try_often(struct rename *r)
 		if (error != EAGAIN)
 			break;
 		error = 0;
+		r->again = true;
 		env_yield(r->fs->env);
 	}
 	glock_release(&gh);

@@ -130,8 +130,8 @@ unlinked_delete(struct ginode *ip)
 		error = check_orphan(ip);
 	if (error == 0) {
 		/* U1: our own share first, then all of it. */
-		glock_release(&ip->iopen_gh);
-		error = glock_acquire(ip->iopen, GLS_EX,
+		iopen_put(&ip->iopen);
+		error = glock_lock(ip->fs, GL_IOPEN, ip->addr, GLS_EX,
 		    GLF_TRY_1CB | GLF_NOCACHE, &iopen);
 	}
 	if (error == 0 && ip->opens == 0)
@@ -147,7 +147,7 @@ unlinked_delete(struct ginode *ip)
 	if (error == 0)
 		glock_expire(ip->gl);
 	ip->deleting = false;
-	env_wake_all(ip->fs->env, &ip->iopen_wq);
+	env_wake_all(ip->fs->env, &ip->verdict);
 	env_halfway(halfway);
 	if (error == EAGAIN || error == EINTR)
 		unlinked_queue(ip->fs, ip->addr, RETRY_US);
