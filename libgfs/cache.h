@@ -31,6 +31,7 @@ struct bd;	/* a buffer's membership in the log, log.c */
 #define BH_GONE		0x0100	/* forgotten; freed by the last cache_put() */
 #define BH_ORDERED	0x0200	/* on the list of dirty file data */
 #define BH_BEHIND	0x0400	/* file data that goes when it is home */
+#define BH_UNLOGGED	0x0800	/* a dinode that is BH_DATA until it is logged */
 
 struct bh {
 	RB_ENTRY(bh)	 node;		/* in the cache, by blkno */
@@ -85,6 +86,8 @@ void	 cache_put(struct bh *);	/* NULL is fine */
  * just allocated: before the trans_end() of the transaction that did it.
  */
 void	 cache_dirty_data(struct bh *);
+/* The same for a dinode that is not in the log: F5 of file.c. */
+void	 cache_dirty_unlogged(struct bh *);
 /* Writes the dirty file data of this glock home, and waits. */
 int	 cache_write_data(struct glock *);
 /* The device's own cache, whoever has written.  An error withdraws the mount. */
