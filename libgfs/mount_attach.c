@@ -28,6 +28,8 @@ static const struct {
 	{ "nodev", MOUNT_ATTR_NODEV, 0 },
 	{ "exec", 0, MOUNT_ATTR_NOEXEC },
 	{ "noexec", MOUNT_ATTR_NOEXEC, 0 },
+	{ "symfollow", 0, MOUNT_ATTR_NOSYMFOLLOW },
+	{ "nosymfollow", MOUNT_ATTR_NOSYMFOLLOW, 0 },
 	{ "nodiratime", MOUNT_ATTR_NODIRATIME, 0 },
 };
 

@@ -12,9 +12,10 @@
 
 /* Options that mount(8) and fstab(5) use and that need nothing from us. */
 static const char *const ignored[] = { "rw", "defaults", "auto", "noauto",
-	"nouser", "nousers", "_netdev", "nofail", "lazytime", "nolazytime",
-	"nomand", "noiversion", "silent", "loud", "data=ordered", "acl",
-	"noacl", "localcaching", "errors=withdraw" };
+	"nouser", "nousers", "noowner", "nogroup", "_netdev", "nofail",
+	"lazytime", "nolazytime", "mand", "nomand", "iversion", "noiversion",
+	"silent", "loud", "seclabel", "data=ordered", "acl", "noacl",
+	"localcaching", "errors=withdraw" };
 
 /* Options of the kernel's gfs2.  Those without a sentence change nothing here. */
 static const struct {
@@ -53,7 +54,17 @@ static const struct {
 
 /* ... and those that the kernel enforces. */
 static const char *const kernel[] = { "exec", "noexec", "suid", "nosuid", "dev",
-	"nodev", "sync", "async", "dirsync" };
+	"nodev", "symfollow", "nosymfollow", "sync", "async", "dirsync" };
+
+/* Those that let users mount, and what they imply for mount(8). */
+static const struct {
+	const char *word, *implies;
+} for_users[] = {
+	{ "user", "noexec,nosuid,nodev" },
+	{ "users", "noexec,nosuid,nodev" },
+	{ "owner", "nosuid,nodev" },
+	{ "group", "nosuid,nodev" },
+};
 
 static bool
 listed(const char *word, const char *const *list, size_t n)
@@ -135,7 +146,8 @@ one_value(struct mount_opts *o, const char *key, const char *value)
 		return megabytes(&o->cache, key, value);
 	if (strcmp(key, "disk_timeout") == 0)
 		return seconds(&o->disk_us, key, value, 5);
-	if (strncmp(key, "x-", 2) == 0 || strcmp(key, "comment") == 0)
+	if (strncasecmp(key, "x-", 2) == 0 || strcmp(key, "comment") == 0 ||
+	    strcmp(key, "uhelper") == 0)
 		return true;
 	warnx("option %s is not known; see mount.gfs(8)", key);
 	return false;
@@ -196,6 +208,31 @@ gfs2_option(const char *word, bool *ok)
 }
 
 static bool
+to_kernel(struct mount_opts *o, const char *words)
+{
+	if (strlcat(o->fuse, ",", sizeof(o->fuse)) < sizeof(o->fuse) &&
+	    strlcat(o->fuse, words, sizeof(o->fuse)) < sizeof(o->fuse))
+		return true;
+	warnx("too many options");
+	return false;
+}
+
+/* Whether it is one of for_users; *ok: and the caller is root all the same. */
+static bool
+users_option(struct mount_opts *o, const char *word, bool *ok)
+{
+	for (size_t i = 0; i < NITEMS(for_users); i++) {
+		if (strcmp(word, for_users[i].word) != 0)
+			continue;
+		if (geteuid() != 0)
+			warnx("option %s: only root can mount a volume", word);
+		*ok = geteuid() == 0 && to_kernel(o, for_users[i].implies);
+		return true;
+	}
+	return false;
+}
+
+static bool
 one_option(struct mount_opts *o, char *word)
 {
 	bool ok = true;
@@ -229,15 +266,10 @@ one_option(struct mount_opts *o, char *word)
 		o->foreground = true;
 	else if (time_option(o, word))
 		return true;
-	else if (listed(word, kernel, NITEMS(kernel))) {
-		if (strlcat(o->fuse, ",", sizeof(o->fuse)) >= sizeof(o->fuse) ||
-		    strlcat(o->fuse, word, sizeof(o->fuse)) >=
-			sizeof(o->fuse)) {
-			warnx("too many options");
-			return false;
-		}
-	} else if (!listed(word, ignored, NITEMS(ignored)) &&
-	    !gfs2_option(word, &ok)) {
+	else if (listed(word, kernel, NITEMS(kernel)))
+		return to_kernel(o, word);
+	else if (!listed(word, ignored, NITEMS(ignored)) &&
+	    !users_option(o, word, &ok) && !gfs2_option(word, &ok)) {
 		eq = strchr(word, '=');
 		if (eq != NULL)
 			*eq++ = '\0';

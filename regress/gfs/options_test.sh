@@ -80,6 +80,34 @@ refused_body() {
 }
 refused_cleanup() { leave "$PWD"; }
 
+# enforced OPTIONS FLAGS: the kernel has these for the mount.
+enforced() {
+	atf_check "$O/sbin/mount.gfs" -o "$1" image mnt
+	atf_check -o inline:"$2\n" findmnt -no VFS-OPTIONS mnt
+	stop
+}
+
+# The options that mount(8) describes for all file systems.
+atf_test_case generic cleanup
+generic_head() { needs findmnt setpriv; }
+generic_body() {
+	start
+	stop
+	enforced iversion,mand,seclabel,noowner,nogroup,X-mount.mkdir,uhelper=udisks2 rw,relatime
+	enforced user rw,nosuid,nodev,noexec,relatime
+	enforced users rw,nosuid,nodev,noexec,relatime
+	enforced users,exec,dev rw,nosuid,relatime
+	enforced owner rw,nosuid,nodev,relatime
+	enforced group rw,nosuid,nodev,relatime
+	enforced nosymfollow rw,relatime,nosymfollow
+	enforced nosymfollow,symfollow rw,relatime
+
+	# The user's way to the program may be closed.
+	atf_check -s exit:1 -e match:'option users: only root can mount a volume' \
+	    setpriv --reuid 4711 /proc/self/fd/3 -o users image mnt 3<"$O/sbin/mount.gfs"
+}
+generic_cleanup() { leave "$PWD"; }
+
 # The user's way to the volume may be closed, so it begins inside.
 reads_as() {
 	(cd mnt && setpriv --reuid "$1" --regid "$1" --clear-groups cat f)
@@ -226,6 +254,7 @@ nopoll_cleanup() { leave "$PWD"; }
 atf_init_test_cases() {
 	atf_add_test_case accepted
 	atf_add_test_case refused
+	atf_add_test_case generic
 	atf_add_test_case acl
 	atf_add_test_case comma
 	atf_add_test_case ro_replays
