@@ -17,6 +17,11 @@
 #define MOVE_MOUNT_BENEATH 0x200 /* Linux 6.5 */
 #endif
 
+static const char no_defcontext[] =
+    "SELinux reads no labels from files of FUSE; context= gives one to all";
+static const char no_label[] =
+    "SELinux is off, or its policy has no such label";
+
 /* Those that belong to the place; all others are the file system's. */
 static const struct {
 	const char *name;
@@ -76,6 +81,23 @@ configure(int fs, const struct mount_opts *o, int fuse, unsigned *attr)
 	return fsconfig(fs, FSCONFIG_CMD_CREATE, NULL, NULL, 0) == 0;
 }
 
+static bool
+set_labels(int fs, const struct mount_opts *o, char *why, size_t len)
+{
+	const char *invalid;
+
+	for (size_t i = 0; i < MOUNT_LABELS; i++) {
+		if (o->label[i][0] == '\0' ||
+		    set(fs, mount_label_keys[i], o->label[i]))
+			continue;
+		invalid = i == MOUNT_DEFCONTEXT ? no_defcontext : no_label;
+		snprintf(why, len, "option %s: %s", mount_label_keys[i],
+		    errno == EINVAL ? invalid : strerror(errno));
+		return false;
+	}
+	return true;
+}
+
 int
 mount_channel(char *why, size_t len)
 {
@@ -94,9 +116,16 @@ mount_make(const struct mount_opts *o, int fuse, char *why, size_t len)
 	int fs, mount = -1;
 
 	fs = fsopen("fuse", FSOPEN_CLOEXEC);
+	if (fs != -1 && !set_labels(fs, o, why, len)) {
+		close(fs);
+		return -1;
+	}
 	if (fs != -1 && configure(fs, o, fuse, &attr))
 		mount = fsmount(fs, FSMOUNT_CLOEXEC, attr);
-	if (mount == -1)
+	if (mount == -1 && errno == EINVAL &&
+	    o->label[MOUNT_DEFCONTEXT][0] != '\0')
+		snprintf(why, len, "option defcontext: %s", no_defcontext);
+	else if (mount == -1)
 		snprintf(why, len, "making a FUSE file system: %s",
 		    strerror(errno));
 	if (fs != -1)

@@ -66,6 +66,13 @@ static const struct {
 	{ "group", "nosuid,nodev" },
 };
 
+const char *const mount_label_keys[MOUNT_LABELS] = {
+	[MOUNT_CONTEXT] = "context",
+	[MOUNT_FSCONTEXT] = "fscontext",
+	[MOUNT_DEFCONTEXT] = "defcontext",
+	[MOUNT_ROOTCONTEXT] = "rootcontext",
+};
+
 static bool
 listed(const char *word, const char *const *list, size_t n)
 {
@@ -116,6 +123,10 @@ megabytes(size_t *bytes, const char *key, const char *value)
 static bool
 one_value(struct mount_opts *o, const char *key, const char *value)
 {
+	for (size_t i = 0; i < MOUNT_LABELS; i++)
+		if (strcmp(key, mount_label_keys[i]) == 0)
+			return store(o->label[i], sizeof(o->label[i]), key,
+			    value);
 	if (strcmp(key, "lockproto") == 0) {
 		if (strcmp(value, "lock_nolock") == 0 ||
 		    strcmp(value, "lock_dlm") == 0)
@@ -160,6 +171,7 @@ note_for_umount(struct mount_opts *o, const char *word)
 	size_t len = strlen(o->tab);
 
 	if ((strcmp(word, "_netdev") == 0 || strncmp(word, "x-", 2) == 0) &&
+	    strchr(word, ',') == NULL &&
 	    len + strlen(word) + 2 <= sizeof(o->tab))
 		snprintf(o->tab + len, sizeof(o->tab) - len, ",%s", word);
 }
@@ -278,6 +290,29 @@ one_option(struct mount_opts *o, char *word)
 	return ok;
 }
 
+/*
+ * As strsep(3) with commas, but those between double quotes belong to the word, which
+ * loses the quotes.  NULL and a sentence: one is missing.
+ */
+static char *
+next_word(char **list)
+{
+	char *word = *list, *from = word, *to = word;
+	bool quoted = false;
+
+	for (; *from != '\0' && (quoted || *from != ','); from++)
+		if (*from == '"')
+			quoted = !quoted;
+		else
+			*to++ = *from;
+	*list = *from == '\0' ? NULL : from + 1;
+	*to = '\0';
+	if (!quoted)
+		return word;
+	warnx("option %s: the closing quote is missing", word);
+	return NULL;
+}
+
 static bool
 option_list(struct mount_opts *o, const char *text)
 {
@@ -290,8 +325,10 @@ option_list(struct mount_opts *o, const char *text)
 		warnx("out of memory");
 		return false;
 	}
-	while (ok && (word = strsep(&list, ",")) != NULL)
-		ok = *word == '\0' || one_option(o, word);
+	while (ok && list != NULL) {
+		word = next_word(&list);
+		ok = word != NULL && (*word == '\0' || one_option(o, word));
+	}
 	free(copy);
 	return ok;
 }

@@ -14,6 +14,14 @@
 #define MOUNT_CACHE_MIN	4	/* MB */
 #define MOUNT_CACHE_MAX	(SIZE_MAX > UINT32_MAX ? 1000000 : 2000)
 
+/* The options that name a label of SELinux. */
+enum mount_label {
+	MOUNT_CONTEXT, MOUNT_FSCONTEXT, MOUNT_DEFCONTEXT, MOUNT_ROOTCONTEXT,
+	MOUNT_LABELS
+};
+
+extern const char *const mount_label_keys[MOUNT_LABELS];
+
 struct mount_opts {
 	char		*device;	/* absolute; lives as long as we do */
 	char		 dir[4096];	/* absolute */
@@ -39,6 +47,7 @@ struct mount_opts {
 	size_t		 cache;		/* bytes; 0: by the memory that there is */
 	uint64_t	 disk_us;	/* disk_timeout; 0: none */
 	char		 fuse[512];	/* options handed to the kernel */
+	char		 label[MOUNT_LABELS][256]; /* fsconfig(2) takes no more */
 	char		 tab[512];	/* ",x-y,_netdev": umount(8) wants them */
 };
 

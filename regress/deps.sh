@@ -18,7 +18,7 @@ if [ "${1:-}" = check ]; then
 	beside="fence-agents fence-virt ipmitool openipmi snmp snmpsim sbd corosync pacemaker
 	pacemaker-cli-utils resource-agents psmisc corosync-qdevice corosync-qnetd sqlite3
 	tdb-tools logrotate dlm-controld lvm2-lockd dmsetup ctdb tcpdump acl attr rsync
-	libcap2-bin debhelper strace rrdtool gdbmtool liblmdb0"
+	libcap2-bin debhelper strace rrdtool gdbmtool liblmdb0 checkpolicy"
 fi
 # Only for who asks: these bring udev and the tools that make an initramfs along.
 if [ "${1:-}" = scsi ]; then
