@@ -4,8 +4,8 @@
 /*
  * Proves what becomes of locks of programs (plock.h) when their client leaves while
  * something is under way: nothing stays that nobody can give back, and nothing goes
- * that somebody still relies on.  Several nodes apply one list of ordered messages; the
- * lockspace is in the stage that the test says.
+ * that somebody still relies on.  And that their limits hold.  Several nodes apply one
+ * list of ordered messages; the lockspace is in the stage that the test says.
  */
 
 #include <atf-c.h>
@@ -44,7 +44,8 @@ struct inst {
 static struct inst node[NODES + 1];
 static struct note *order[MESSAGES];
 static unsigned nordered, ndone;
-static bool unchecked; /* to look at each pair of ranges takes too long */
+static uint64_t file = 1; /* that is asked for */
+static bool unchecked;	  /* to look at each pair of ranges takes too long */
 
 enum ls_stage
 lspace_stage(const struct lspace *l, uint32_t lsid, uint64_t epoch)
@@ -181,7 +182,7 @@ end(void)
 		plock_free(node[i].p);
 }
 
-/* Bytes of file 1; the client waits if it has to. */
+/* Bytes of the file; the client waits if it has to. */
 static void
 ask_bytes(unsigned who, uint64_t client, uint32_t lsid, enum what what,
     uint32_t id, uint64_t start, uint64_t last)
@@ -195,7 +196,7 @@ ask_bytes(unsigned who, uint64_t client, uint32_t lsid, enum what what,
 	wbuf_u8(&w, (uint8_t)what);
 	wbuf_u8(&w, 1);
 	wbuf_u8(&w, 3);
-	wbuf_u64(&w, 1);
+	wbuf_u64(&w, file);
 	wbuf_u64(&w, 7);
 	wbuf_u32(&w, 1);
 	wbuf_u64(&w, start);
@@ -364,6 +365,129 @@ ATF_TC_BODY(full, tc)
 	end();
 }
 
+/* Locks one byte, that touches no other; the answer. */
+static int
+lock_one(unsigned who, uint64_t n)
+{
+	node[who].answer[1] = NONE;
+	ask_bytes(who, 10, 1, LOCK, 1, 2 * n, 2 * n);
+	settle();
+	return node[who].answer[1];
+}
+
+/* Node 1 has the file for itself, with so many locks. */
+static void
+fill(uint64_t count)
+{
+	uint64_t i;
+
+	unchecked = true;
+	for (i = 0; i < count; i++)
+		ATF_REQUIRE_EQ(0, lock_one(1, i));
+}
+
+/* Who asks learns only afterwards what the file holds. */
+ATF_TC_WITHOUT_HEAD(full_elsewhere);
+ATF_TC_BODY(full_elsewhere, tc)
+{
+	begin();
+	fill(4096);
+	ATF_CHECK_EQ(ENOLCK, lock_one(2, 5000));
+	ATF_CHECK_EQ(ENOLCK, lock_one(1, 5000));
+	ask_bytes(1, 10, 1, UNLOCK, 2, 0, 0);
+	settle();
+	ATF_CHECK_EQ(0, lock_one(2, 5000));
+	ATF_CHECK_EQ(ENOLCK, lock_one(1, 5001));
+	end();
+}
+
+/* Ten requests at once, in a file with room for three; then one makes room. */
+static void
+ask_ten(unsigned who)
+{
+	uint64_t id;
+
+	for (id = 10; id < 20; id++)
+		ask_bytes(who, 10, 1, LOCK, (uint32_t)id, 1000 * id, 1000 * id);
+	ask_bytes(who, 10, 1, UNLOCK, 20, 10000, 10000);
+	ask_bytes(who, 10, 1, LOCK, 21, 21000, 21000);
+}
+
+static void
+three_granted(unsigned who)
+{
+	unsigned id;
+
+	for (id = 10; id <= 21; id++)
+		ATF_CHECK_EQ_MSG(id < 13 || id >= 20 ? 0 : ENOLCK,
+		    node[who].answer[id], "request %u", id);
+}
+
+ATF_TC_WITHOUT_HEAD(full_at_once);
+ATF_TC_BODY(full_at_once, tc)
+{
+	begin();
+	fill(4093);
+	ask_ten(2);
+	settle();
+	three_granted(2);
+	end();
+}
+
+/* The same where nobody is asked: they have gathered while there was no quorum. */
+ATF_TC_WITHOUT_HEAD(full_at_once_alone);
+ATF_TC_BODY(full_at_once_alone, tc)
+{
+	begin();
+	fill(4093);
+	node[1].l.frozen = true;
+	ask_ten(1);
+	node[1].l.frozen = false;
+	tell(1, LSE_THAW, 0, 0);
+	three_granted(1);
+	end();
+}
+
+/* A node counts the locks of all files that it knows. */
+ATF_TC_WITHOUT_HEAD(full_lockspace);
+ATF_TC_BODY(full_lockspace, tc)
+{
+	begin();
+	for (file = 1; file <= 128; file++)
+		fill(512);
+	ATF_CHECK_EQ(ENOLCK, lock_one(1, 0));
+	ATF_CHECK_EQ(0, lock_one(2, 0));
+	file = 1;
+	ATF_CHECK_EQ(ENOLCK, lock_one(1, 512));
+	ask_bytes(1, 10, 1, UNLOCK, 2, 0, 0);
+	ATF_CHECK_EQ(0, node[1].answer[2]);
+	ATF_CHECK_EQ(0, lock_one(1, 512));
+	ATF_CHECK_EQ(ENOLCK, lock_one(1, 513));
+	end();
+}
+
+/* So many of a node wait; what they wait for can still be given back. */
+ATF_TC_WITHOUT_HEAD(full_of_waiters);
+ATF_TC_BODY(full_of_waiters, tc)
+{
+	unsigned i;
+
+	begin();
+	fill(1);
+	ask_bytes(1, 11, 1, LOCK, 2, 0, 0);
+	for (i = 1; i < 8192; i++)
+		ask_bytes(1, 12, 1, LOCK, 3, 0, 0);
+	settle();
+	ATF_CHECK_EQ(NONE, node[1].answer[3]);
+	ATF_CHECK_EQ(ENOLCK, lock_one(1, 1));
+	ATF_CHECK_EQ(0, lock_one(2, 1));
+	ask_bytes(1, 10, 1, UNLOCK, 4, 0, 0);
+	settle();
+	ATF_CHECK_EQ(0, node[1].answer[2]);
+	ATF_CHECK_EQ(0, lock_one(1, 2));
+	end();
+}
+
 /* All are shown once, who waits behind what is held; thousands take no longer each. */
 ATF_TC_WITHOUT_HEAD(listed);
 ATF_TC_BODY(listed, tc)
@@ -432,5 +556,10 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, joined_twice);
 	ATF_TP_ADD_TC(tp, killed_under_way);
 	ATF_TP_ADD_TC(tp, full);
+	ATF_TP_ADD_TC(tp, full_elsewhere);
+	ATF_TP_ADD_TC(tp, full_at_once);
+	ATF_TP_ADD_TC(tp, full_at_once_alone);
+	ATF_TP_ADD_TC(tp, full_lockspace);
+	ATF_TP_ADD_TC(tp, full_of_waiters);
 	return atf_no_error();
 }

@@ -198,6 +198,32 @@ pl_granted(struct plock *p, struct pl_space *ps, struct pl_file *pf)
 
 /* --- what this node can do alone -------------------------------------------------- */
 
+/* Who gives back may make two ranges of one, too. */
+static bool
+may_add(const struct pl_file *pf, const struct pl_op *op)
+{
+	return op->type == PL_LOCK ||
+	    (op->type == PL_UNLOCK && range_splits(&pf->f, &op->want));
+}
+
+/*
+ * The next request that the file has room for; none is under way.  When a request came,
+ * the file may have been another node's, or those before it were not done yet.
+ */
+static struct pl_op *
+next_op(struct plock *p, struct pl_space *ps, struct pl_file *pf)
+{
+	struct pl_op *op, *next;
+
+	TAILQ_FOREACH_SAFE(op, &pf->ops, entry, next) {
+		if (pf->f.n < PL_FILE_MAX || !may_add(pf, op))
+			return op;
+		TAILQ_REMOVE(&pf->ops, op, entry);
+		pl_answer(p, ps, op, ENOLCK, NULL);
+	}
+	return NULL;
+}
+
 /* False: the first request has to wait for somebody (P4). */
 static bool
 do_alone(struct plock *p, struct pl_space *ps, struct pl_file *pf)
@@ -206,7 +232,7 @@ do_alone(struct plock *p, struct pl_space *ps, struct pl_file *pf)
 	enum range_result rr;
 	struct pl_op *op;
 
-	while ((op = TAILQ_FIRST(&pf->ops)) != NULL) {
+	while ((op = next_op(p, ps, pf)) != NULL) {
 		c = range_conflict(&pf->f, &op->want);
 		if (op->type == PL_LOCK && op->wait && c != NULL)
 			return false;
@@ -291,7 +317,8 @@ pl_go_on(struct plock *p, struct pl_space *ps, struct pl_file *pf)
 			return;
 		pl_give(p, ps, pf);
 	}
-	pl_send_ops(p, ps, pf);
+	if (next_op(p, ps, pf) != NULL)
+		pl_send_ops(p, ps, pf);
 }
 
 static void
@@ -474,7 +501,6 @@ user(struct plock *p, struct pl_space *ps, uint64_t client, uint32_t lsid)
 	return u;
 }
 
-/* Who gives back may make two ranges of one, too. */
 static bool
 is_full(const struct pl_space *ps, const struct pl_user *u,
     const struct pl_file *pf, const struct pl_op *op)
@@ -482,10 +508,8 @@ is_full(const struct pl_space *ps, const struct pl_user *u,
 	if (u->nops > PL_USER_MAX ||
 	    (op->type == PL_LOCK && ps->nops > PL_OPS_MAX))
 		return true;
-	if (op->type == PL_TEST ||
-	    (op->type == PL_UNLOCK && !range_splits(&pf->f, &op->want)))
-		return false;
-	return ps->table.nheld >= PL_HELD_MAX || pf->f.n >= PL_FILE_MAX;
+	return may_add(pf, op) &&
+	    (ps->table.nheld >= PL_HELD_MAX || pf->f.n >= PL_FILE_MAX);
 }
 
 static void

@@ -77,7 +77,8 @@ pl_send_ops(struct plock *p, struct pl_space *ps, struct pl_file *pf)
 	count = w.len;
 	wbuf_u8(&w, 0);
 	TAILQ_FOREACH(op, &pf->ops, entry) {
-		if (n == PL_BATCH_MAX)
+		/* No more than the file has room for: they are not refused later. */
+		if (n == PL_BATCH_MAX || (n > 0 && pf->f.n + n >= PL_FILE_MAX))
 			break;
 		wbuf_u64(&w, op->id);
 		wbuf_u8(&w, (uint8_t)op->type);
