@@ -192,18 +192,20 @@ waiters() {
 	[ "$(cs "$1" plocks --json | jq '[.data[] | select(.waits)] | length')" = "$2" ]
 }
 
-# More wait than a mount serves calls at once: it must still hear of the unlock.
+# As many wait as may, far more than a mount serves calls at once: it must still hear
+# of the unlock.
 atf_test_case crowd cleanup
 crowd_head() { needs 300 mkfs.gfs2 python3; }
 crowd_body() {
 	up plock-crowd -n 2
 	mounted
-	holds c alpha f crowd 0 200
-	eventually 30 waiters alpha 200 || atf_fail "not all 200 requests are read"
+	holds c alpha f crowd 0 4096
+	eventually 120 waiters alpha 4096 || atf_fail "not all 4096 requests are read"
+	gives "ENOLCK" at alpha "timeout 20 $python $SRC/regress/net/plocks.py f hold 0 1"
 	gives "EAGAIN" locks beta f try 0 1
 	gives "held" locks alpha f try 1 1
 	gives "" at alpha "touch f.go"
-	eventually 60 grep -qx '200 granted' c || atf_fail "they get: $(cat c)"
+	eventually 120 grep -qx '4096 granted' c || atf_fail "they get: $(cat c)"
 	gives "held" locks beta f try 0 1
 }
 crowd_cleanup() { cleanup; }
@@ -218,11 +220,11 @@ storm_body() {
 	locks alpha f storm >s 2>&1 &
 	eventually 120 grep -q held s || atf_fail "the storm: $(cat s)"
 	atf_check -o inline:'4096 ENOLCK\nENOLCK\nheld\n' cat s
-	gives "write 0 3 0" locks beta f test 1 1
-	for n in alpha beta; do
+	for n in beta alpha; do
 		gives "ENOLCK" locks $n f try 100000 1
 		gives "held" locks $n other try 0 1
 	done
+	gives "write 0 3 0" locks beta f test 1 1
 	gives "" at beta "echo written >f && sync f"
 	gives "written" at alpha "cat f"
 	quorate

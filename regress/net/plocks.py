@@ -26,6 +26,7 @@ import collections
 import errno
 import fcntl
 import os
+import resource
 import signal
 import struct
 import sys
@@ -130,14 +131,16 @@ def crowd(fd: int, path: str, size: int) -> None:
         results.append(attempt(own, F_OFD_SETLKW, fcntl.F_WRLCK, 0, 1))
         os.close(own)
 
+    resource.setrlimit(resource.RLIMIT_NOFILE, (size + 64, size + 64))
+    threading.stack_size(256 * 1024)
     set_lock(fd, F_OFD_SETLK, fcntl.F_WRLCK, 0, 1)
     threads = [
         threading.Thread(target=one, args=(os.open(path, os.O_RDWR),))
         for _ in range(size)
     ]
+    say("held")
     for thread in threads:
         thread.start()
-    say("held")
     wait_for(path + ".go")
     set_lock(fd, F_OFD_SETLK, fcntl.F_UNLCK, 0, 1)
     for thread in threads:
