@@ -14,6 +14,10 @@
  *      while the directory's lock is here, and looks what the name leads to by now.
  *  A4  Nothing is asked for while the cluster stands: a lock that is being converted serves
  *      nobody.
+ *  A5  git, make and their like know the names without reading them.  A directory counts as
+ *      listed when they have waited for a SHARE of its inodes, and for MISSES at least.
+ *  A6  Readers start in waves: the lock manager, and the nodes that it asks, are woken once
+ *      for many locks.
  */
 
 #include <dirent.h>
@@ -23,7 +27,9 @@
 
 enum {
 	PROOF = 2, /* names that a program has to use */
-	LEAD = 8
+	LEAD = 8,
+	MISSES = 16,
+	SHARE = 64 /* one in so many */
 };
 
 static void
@@ -52,6 +58,13 @@ here(struct gfs *fs, uint64_t ino, enum glock_state state)
 	    (ip->gl->state == GLS_EX || ip->gl->state == state);
 }
 
+/* The locks of more would not stay until they are used. */
+static bool
+full(const struct ahead *a, const struct ginode *dir)
+{
+	return a->nlisted >= gfs_inodes_max(dir->fs) / 2;
+}
+
 void
 ahead_add(struct ahead *a, const struct ginode *dir,
     const struct gfs_dirent *de)
@@ -64,8 +77,7 @@ ahead_add(struct ahead *a, const struct ginode *dir,
 		return;
 	if (a->next == a->len)
 		a->next = a->len = a->nlisted = 0;
-	/* The locks of more would not stay until they are used. */
-	if (a->nlisted >= gfs_inodes_max(dir->fs) / 2)
+	if (full(a, dir))
 		return;
 	if (a->len + len > a->size) {
 		more = realloc(a->list, size);
@@ -167,6 +179,61 @@ reader(void *arg)
 	env_wake_all(env_self(), a->ended);
 }
 
+static bool
+listed(void *arg, const struct gfs_dirent *de)
+{
+	struct ahead_reader *r = arg;
+
+	ahead_add(r->ahead, r->dir, de);
+	return r->ahead->dir == r->dir->addr && !full(r->ahead, r->dir);
+}
+
+/* A5; from the second place on, since the first counts as an access. */
+static void
+lister(void *arg)
+{
+	struct ahead_reader *r = arg;
+
+	if (at_hand(r->dir->gl))
+		(void)gfs_readdir(r->dir, 1, listed, r);
+	reader(r);
+}
+
+static bool
+start(struct ahead *a, struct ginode *dir, void (*fn)(void *))
+{
+	struct ahead_reader *r = a->readers;
+
+	if (a->running == AHEAD_READERS)
+		return false;
+	while (r->fiber != NULL)
+		r++;
+	r->fiber = env_spawn(dir->fs->env, fn, r, "ahead");
+	if (r->fiber == NULL)
+		return false;
+	r->ahead = a;
+	r->dir = gfs_ihold(dir);
+	a->running++;
+	return true;
+}
+
+void
+ahead_found(struct ahead *a, struct ginode *dir, const struct ginode *ip)
+{
+	if (a->dir != dir->addr && !ip->valid &&
+	    dir->entries <= gfs_inodes_max(dir->fs) / 2) {
+		a->misses = a->missed == dir->addr ? a->misses + 1 : 1;
+		a->missed = dir->addr;
+		if (a->misses < MAX((uint32_t)MISSES, dir->entries / SHARE))
+			return;
+		ahead_list(a, dir, true);
+		a->found = a->misses;
+		a->misses = 0;
+		(void)start(a, dir, lister);
+	}
+	ahead_used(a, dir, false);
+}
+
 void
 ahead_used(struct ahead *a, struct ginode *dir, bool removed)
 {
@@ -175,19 +242,8 @@ ahead_used(struct ahead *a, struct ginode *dir, bool removed)
 	if (a->dir != dir->addr)
 		return;
 	*(removed ? &a->removed : &a->found) += 1;
-	for (size_t i = 0; i < AHEAD_READERS && more > 0 && due(a, dir); i++) {
-		struct ahead_reader *r = &a->readers[i];
-
-		if (r->fiber != NULL)
-			continue;
-		r->fiber = env_spawn(dir->fs->env, reader, r, "ahead");
-		if (r->fiber == NULL)
-			return;
-		r->ahead = a;
-		r->dir = gfs_ihold(dir);
-		a->running++;
+	while (more > 0 && due(a, dir) && start(a, dir, reader))
 		more--;
-	}
 }
 
 void

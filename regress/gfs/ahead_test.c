@@ -153,7 +153,7 @@ go_through(unsigned n, enum glock_state wanted)
 	for (unsigned i = 0; i < n; i++) {
 		had += state(1, w.listed[i].ino) == wanted;
 		ATF_REQUIRE_EQ(0, gfs_lookup(w.dir[1], w.listed[i].name, &ip));
-		ahead_used(&w.ahead, w.dir[1], false);
+		ahead_found(&w.ahead, w.dir[1], ip);
 		ATF_REQUIRE_EQ(0, gfs_getattr(ip, &st));
 		if (wanted == GLS_EX) {
 			ATF_REQUIRE_EQ(0,
@@ -203,6 +203,35 @@ few_body(void)
 	ATF_CHECK(count(0, GLS_EX) > FILES * 8 / 10);
 }
 CASE(few)
+
+/* A5: node 1 knows the names, and lists nothing. */
+static void
+know(void)
+{
+	for (unsigned i = 0; i < FILES; i++) {
+		w.listed[i].ino = make(0, i, 0);
+		(void)snprintf(w.listed[i].name, sizeof(w.listed[0].name), "%u",
+		    i);
+	}
+	env_sleep(vol_env(), 10000000);
+}
+
+static void
+known_body(void)
+{
+	know();
+	ATF_CHECK(go_through(FILES, GLS_SH) > FILES * 8 / 10);
+}
+CASE(known)
+
+static void
+few_known_body(void)
+{
+	know();
+	go_through(10, GLS_SH);
+	ATF_CHECK_EQ(FILES - 10, count(0, GLS_EX));
+}
+CASE(few_known)
 
 /* A3: the blocks of the list are the data of other files by now. */
 static void
@@ -319,6 +348,8 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, looked_at);
 	ATF_TP_ADD_TC(tp, removed);
 	ATF_TP_ADD_TC(tp, few);
+	ATF_TP_ADD_TC(tp, known);
+	ATF_TP_ADD_TC(tp, few_known);
 	ATF_TP_ADD_TC(tp, replaced);
 	ATF_TP_ADD_TC(tp, recovery);
 	ATF_TP_ADD_TC(tp, next_file);
