@@ -36,8 +36,7 @@ struct bd;	/* a buffer's membership in the log, log.c */
 struct bh {
 	RB_ENTRY(bh)	 node;		/* in the cache, by blkno */
 	LIST_ENTRY(bh)	 gl_entry;	/* in gl->bufs */
-	TAILQ_ENTRY(bh)	 lru;		/* clean and unreferenced */
-	TAILQ_ENTRY(bh)	 ordered;	/* dirty file data, log.c */
+	TAILQ_ENTRY(bh)	 queue;		/* BH_LRU or BH_ORDERED, never both */
 	struct gfs	*fs;
 	struct glock	*gl;
 	uint64_t	 blkno;		/* file-system block */

@@ -43,9 +43,9 @@ struct ea_memo {
 	bool		 caps;		/* the program has capabilities */
 	int		 error;		/* why access is NULL, or 0 */
 	int		 inherit_error;
+	uint32_t	 sum;		/* of the bytes of access */
 	struct acl	*access;	/* the lists; NULL: there is none */
 	struct acl	*inherit;
-	uint32_t	 sum;		/* of the bytes of access */
 };
 
 /* Of a directory; names.c. */
@@ -62,7 +62,6 @@ struct names {
  * is held in SH or better; refreshed by the glock's instantiate.
  */
 struct ginode {
-	RB_ENTRY(ginode)	 node;		/* in gfs.inodes by addr */
 	struct gfs		*fs;
 	uint64_t		 addr;		/* block of the dinode = st_ino */
 	uint64_t		 formal;	/* formal number = generation */
@@ -78,20 +77,19 @@ struct ginode {
 	bool			 wanted;	/* a peer waits to delete it */
 	bool			 nameless;	/* never had a name, may get one */
 	bool			 known;		/* the fields were read at least once */
-	struct waitq		 verdict;	/* deleting has ended */
+	bool			 ended_setid;	/* by a write: gfs_setid_ended() */
 	struct rgrp_hold	*res;		/* bmap_map() allocates from here */
-	struct gfs_told		 told;
 	struct names		 names;
 	struct gfs_sized	 sized;
-	bool			 ended_setid;	/* by a write: gfs_setid_ended() */
+	struct gfs_told		 told;
 
 	uint32_t		 mode, uid, gid, nlink;
 	uint32_t		 major, minor;
+	uint32_t		 diskflags;
 	uint64_t		 size, blocks;
 	struct timespec		 atime, mtime, ctime;
 	uint64_t		 goal;
 	uint64_t		 generation;
-	uint32_t		 diskflags;
 	uint32_t		 payload_format;
 	uint16_t		 height, depth;
 	uint32_t		 entries;
@@ -123,7 +121,7 @@ struct gfs {
 	unsigned		 nglocks;
 	unsigned		 glocks_max;	/* unused ones go beyond it */
 	struct glockd		*glockd;
-	RB_HEAD(inode_tree, ginode)	 inodes;
+	struct waitq		 verdicts;	/* a ginode.deleting has ended */
 	const struct lm_ops	*lmops;
 	struct lm		*lm;
 	bool			 recovering;	/* ordinary grants held back */

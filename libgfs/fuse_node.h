@@ -19,6 +19,7 @@ struct fnode {
 	uint64_t	 gen;
 	struct ginode	*ip;		/* one reference; NULL: it sleeps */
 	struct gfs_told	 told;		/* while it sleeps */
+	uint32_t	 nagain;	/* of again */
 	uint64_t	 nlookup;	/* FORGET counts down */
 	uint64_t	 place;		/* N3: key of the parent; 0: unknown */
 	uint64_t	 offered;	/* N4: as what is found there */
@@ -35,7 +36,6 @@ struct fnode {
 	TAILQ_ENTRY(fnode) tell;	/* in fuse_host.untold */
 	SLIST_HEAD(, locker) lockers;	/* fuse_locks.c */
 	uint32_t	*again;		/* tasks that look again: fuse_ops.c */
-	size_t		 nagain;
 };
 
 TAILQ_HEAD(fnode_list, fnode);

@@ -22,7 +22,7 @@
 #define GLOCK_MOST	900000	/* clusterd gives a million */
 
 struct glockd {
-	TAILQ_HEAD(, glock)	 work;		/* demoting, no fiber yet */
+	STAILQ_HEAD(, glock)	 work;		/* demoting, no fiber yet */
 	TAILQ_HEAD(glock_timers, glock) timers;	/* by hold_until */
 	struct waitq		 wq;		/* the timer fiber */
 	struct waitq		 idle;		/* glock_drop_all, glock_exit */

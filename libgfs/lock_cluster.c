@@ -32,7 +32,7 @@
 /* One lock, on both sides. */
 struct entry {
 	LIST_ENTRY(entry) all;
-	TAILQ_ENTRY(entry) late;
+	STAILQ_ENTRY(entry) late;
 	struct lm *lm;
 	struct lm_lock *lock;
 	struct cl_lock *cl;
@@ -50,7 +50,7 @@ struct lm {
 	void *arg;
 	struct waitq wq;
 	LIST_HEAD(, entry) entries;
-	TAILQ_HEAD(, entry) late;
+	STAILQ_HEAD(, entry) late;
 	LIST_HEAD(, asked) asked;
 	uint64_t slots;	   /* taken, by bit (slot - 1) */
 	uint64_t reported; /* slots told since prep */
@@ -76,7 +76,7 @@ static void
 entry_free(struct entry *e)
 {
 	if (e->on_late)
-		TAILQ_REMOVE(&e->lm->late, e, late);
+		STAILQ_REMOVE(&e->lm->late, e, entry, late);
 	LIST_REMOVE(e, all);
 	e->lock->backend = NULL;
 	e->lock->exists = false;
@@ -261,11 +261,11 @@ readable(evutil_socket_t fd, short what, void *arg)
 	int error;
 
 	cl_dispatch(lm->cl);
-	while (!lm->dead && (e = TAILQ_FIRST(&lm->late)) != NULL) {
+	while (!lm->dead && (e = STAILQ_FIRST(&lm->late)) != NULL) {
 		error = send_unlock(e);
 		if (error == EAGAIN)
 			break;
-		TAILQ_REMOVE(&lm->late, e, late);
+		STAILQ_REMOVE_HEAD(&lm->late, late);
 		e->on_late = false;
 	}
 }
@@ -387,7 +387,7 @@ cluster_mount(struct lm **out, const char *table, const struct lm_up *up,
 	lm->arg = arg;
 	waitq_init(&lm->wq);
 	LIST_INIT(&lm->entries);
-	TAILQ_INIT(&lm->late);
+	STAILQ_INIT(&lm->late);
 	LIST_INIT(&lm->asked);
 	error = cl_open(path, &lm->cl);
 	if (error != 0) {
@@ -500,7 +500,7 @@ cluster_unlock(struct lm *lm, struct lm_lock *l, unsigned flags)
 	error = send_unlock(e);
 	if (error == EAGAIN) {
 		e->on_late = true;
-		TAILQ_INSERT_TAIL(&lm->late, e, late);
+		STAILQ_INSERT_TAIL(&lm->late, e, late);
 		error = 0;
 	}
 	if (error == 0)

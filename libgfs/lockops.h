@@ -36,10 +36,10 @@ struct lm;
 /* One lock as the backend sees it; embedded in struct glock. */
 struct lm_lock {
 	char		 name[LM_NAME_LEN];
+	uint8_t		 lvb[LM_LVB_LEN];
 	enum lm_mode	 mode;		/* granted (LM_NL also: none yet) */
 	bool		 exists;	/* a lock exists in the lock manager */
-	uint8_t		 lvb[LM_LVB_LEN];
-	unsigned	 sbflags;	/* LM_ALTMODE, LM_VALNOTVALID */
+	uint8_t		 sbflags;	/* LM_ALTMODE, LM_VALNOTVALID */
 	void		*backend;	/* the backend's own */
 };
 

@@ -482,7 +482,7 @@ gfs_mount(struct env *env, const struct gfs_mount *opts, struct gfs **out,
 	fs->logfn = opts->log;
 	fs->logarg = opts->log_arg;
 	fs->commit_us = opts->commit_us != 0 ? opts->commit_us : 1000000;
-	RB_INIT(&fs->inodes);
+	waitq_init(&fs->verdicts);
 	init_holders(fs);
 	error = open_device(&m);
 	if (error == 0)

@@ -147,7 +147,7 @@ unlinked_delete(struct ginode *ip)
 	if (error == 0)
 		glock_expire(ip->gl);
 	ip->deleting = false;
-	env_wake_all(ip->fs->env, &ip->verdict);
+	env_wake_all(ip->fs->env, &ip->fs->verdicts);
 	env_halfway(halfway);
 	if (error == EAGAIN || error == EINTR)
 		unlinked_queue(ip->fs, ip->addr, RETRY_US);

@@ -207,6 +207,20 @@ heap_kb() {
 	on alpha sh -c 'awk "/\[heap]/ { h = 1 } h && /^Rss/ { n += \$2; h = 0 } END { print n }" /proc/$(pgrep -x mount.gfs | tail -n 1)/smaps'
 }
 
+# With a cache of blocks that is full already, so that only the inodes come on top.
+# shellcheck disable=SC2016 # for the node
+inode_bytes() {
+	each beta 'for i in 1 2 3; do head -c 15M /dev/zero >fill$i; done'
+	"$lab" umount alpha >/dev/null
+	on alpha "$O/sbin/mount.gfs" "$loop" /srv/data -o socket=/run/clusterd/control.sock,cache=32 \
+	    >"$W/up" 2>&1 || fail "$(cat "$W/up")"
+	each alpha 'cat fill?' >/dev/null
+	before=$(heap_kb)
+	each alpha 'ls -l left' >/dev/null
+	cell shared "bytes for an inode" $((($(heap_kb) - before) * 1024 / 10000))
+	again shared
+}
+
 # shellcheck disable=SC2016 # for the nodes
 together() {
 	lab_up
@@ -226,9 +240,8 @@ together() {
 	rm "$W/listed"
 	each beta '$files create left 10000' >/dev/null
 	again shared
-	before=$(heap_kb)
 	cell shared "ls -l of another's" "$(took 10000 each alpha 'ls -l left')"
-	cell shared "bytes for an inode" $((($(heap_kb) - before) * 1024 / 10000))
+	inode_bytes
 	each beta 'rm -r left; mkdir left; $files create left 10000' >/dev/null
 	cell shared "rm -r of another's" "$(took 10000 each alpha 'rm -r left')"
 	# Files of all nodes everywhere, and holes between them.
