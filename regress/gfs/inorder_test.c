@@ -182,6 +182,36 @@ written_behind_body(void)
 }
 CASE(written_behind)
 
+/* Leaves 12 MiB behind, and the log's fiber has not had its turn. */
+static void
+put_at_once(void)
+{
+	struct rnd r = { 1 };
+
+	put(0, PIECE, &r);
+	put(PIECE, 14 * MIB, &r);
+	ATF_REQUIRE_EQ(0, w.written);
+}
+
+/* That fiber looks between two passes whether a commit is due. */
+static void
+pass_is_short_body(void)
+{
+	put_at_once();
+	ATF_REQUIRE_EQ(0, cache_write_behind(w.fs));
+	ATF_CHECK_EQ(4 * MIB, w.written);
+}
+CASE(pass_is_short)
+
+static void
+passes_follow_body(void)
+{
+	put_at_once();
+	env_sleep(vol_env(), 100000);
+	ATF_CHECK(w.written >= 12 * MIB);
+}
+CASE(passes_follow)
+
 static void
 large_file_passes_body(void)
 {
@@ -245,6 +275,8 @@ ATF_TP_ADD_TCS(tp)
 {
 	ATF_TP_ADD_TC(tp, short_file_waits);
 	ATF_TP_ADD_TC(tp, written_behind);
+	ATF_TP_ADD_TC(tp, pass_is_short);
+	ATF_TP_ADD_TC(tp, passes_follow);
 	ATF_TP_ADD_TC(tp, large_file_passes);
 	ATF_TP_ADD_TC(tp, small_file_stays);
 	ATF_TP_ADD_TC(tp, far_ahead);
