@@ -4,7 +4,7 @@
 #
 # Proves what mount.gfs(8) says of attributes on volumes that others have made: the
 # older format has no trusted.*, and a list of an unknown version lets nobody in but
-# the owner, until it is removed.
+# the owner, until it is removed, wherever a list counts.
 
 SRC=@SRC@
 O=@O@
@@ -53,6 +53,12 @@ other_version() {
 	done <places
 }
 
+by_the_mode() {
+	atf_check -o inline:'text\n' ./as1234 cat mnt/others
+	atf_check -s not-exit:0 -e match:denied ./as1235 sh -c 'echo more >>mnt/others'
+	atf_check -s not-exit:0 -e match:denied ./as1235 cat mnt/nobody
+}
+
 atf_test_case other_version_of_lists cleanup
 other_version_of_lists_head() { case_head; }
 other_version_of_lists_body() {
@@ -72,11 +78,22 @@ other_version_of_lists_body() {
 	atf_check setfacl -m u:1234:- mnt/f
 	atf_check setfacl -m d:u:1234:- mnt/d
 	atf_check -s not-exit:0 -e match:denied ./as1234 cat mnt/f
+	# Linux looks at no list, of whatever version, if the group's bits are zero.
+	for f in others nobody; do
+		echo text >mnt/$f
+		chown 1233 mnt/$f
+		atf_check setfacl -m u:1234:-,u:1235:rw mnt/$f
+	done
+	chmod 604 mnt/others
+	chmod 600 mnt/nobody
+	by_the_mode
 	stop
 	other_version posix_acl_access
 	other_version posix_acl_default
 	atf_check "$O/sbin/mount.gfs" image mnt
 
+	by_the_mode
+	unsupported ./as1233 chmod 644 mnt/others
 	unsupported ./as1234 cat mnt/f
 	unsupported ./as1235 cat mnt/f
 	unsupported cat mnt/f
