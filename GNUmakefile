@@ -28,6 +28,7 @@
 #   make sim-soak-small  a core with tiny limits, which is built for it
 #   make sim-detect      how soon a loss is noticed, with 2 to 64 nodes
 #   make mutants         every planted bug must be caught by its oracle
+#   make mutants-mounted ... and those that need real mounts, as root
 #   make model           the protocol's models under spin, and their bugs
 #   make fuzz            each decoder under libFuzzer (FUZZ_SECONDS=60)
 #   make install         honours DESTDIR and the usual directory variables
@@ -137,7 +138,7 @@ shtest = $(eval $(call shtest_,$(strip $(1))))
 
 .PHONY: all check check-fast demo transcript deps lint format format-check clean help \
 	sim-soak sim-soak-any sim-soak-pairs sim-soak-64 sim-soak-small \
-	sim-detect mutants
+	sim-detect mutants mutants-mounted
 .DEFAULT_GOAL := all
 
 include clusterd/clusterd.mk

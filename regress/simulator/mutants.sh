@@ -9,7 +9,8 @@
 # that compiles a source of the core, LD_SIM, the one that links, what is
 # linked: SIM_OBJS, and MODEL_OBJS for each model; and JOBS, how many bugs are
 # tried at a time.  With REMEMBER=1 the seeds that caught them are written into
-# MUTANTS, to be the first that are tried.
+# MUTANTS, to be the first that are tried.  Without numbers, those that real mounts
+# catch are left out, or with MOUNTED=1 all others.
 #
 # mutants.sh -1 BUILD LINE: the bug of that line of MUTANTS.
 set -u
@@ -51,6 +52,45 @@ by_model() {
 		    echo "model $1" && break
 	done
 	rm -rf "$dir/$1-$number" "$dir/$number.result" "$dir/$number.run"
+}
+
+# in_build FOLDER/NAME:CASE: runs that case with the programs of $shadow.
+in_build() {
+	rm -f "$shadow/db"
+	sed -e "s|@SRC@|$PWD|g" -e "s|@O@|$shadow|g" "regress/${1%:*}_test.sh" >"$shadow/test"
+	chmod +x "$shadow/test"
+	printf '%s\n' 'syntax(2)' 'test_suite("clusterd")' \
+	    'atf_test_program{name="test"}' >"$shadow/Kyuafile"
+	kyua test -k "$shadow/Kyuafile" -r "$shadow/db" "test:${1#*:}" >"$shadow/said" 2>&1
+	kyua report --verbose -r "$shadow/db" |
+	    sed -n '/^===> test:/,$p' >"$dir/$number.log"
+}
+
+# A mount can fail for reasons of the machine: the case must pass without the bug.
+sound() {
+	! grep -qxF "$1" "$dir/sound" || return 0
+	in_build "$1"
+	if ! grep -q -- '->  passed' "$shadow/said"; then
+		echo "$number: without the bug: $(head -n 1 "$shadow/said")" >&2
+		return 1
+	fi
+	echo "$1" >>"$dir/sound"
+}
+
+# by_mount FOLDER/NAME:CASE: the same, in a build of links with another mount.gfs.
+by_mount() {
+	real=$(cd "$build" && pwd)
+	shadow=$real/regress/mutants/$number.build
+	rm -rf "$shadow"
+	mkdir "$shadow" && cp -Rs "$real/sbin" "$shadow" &&
+	    ln -s "$real/bin" "$real/lib" "$real/regress" "$shadow" || exit 1
+	if sound "$1"; then
+		rm "$shadow/sbin/mount.gfs"
+		$LD_SIM -Wl,-s -o "$shadow/sbin/mount.gfs" $objects $MOUNT_OBJS || exit 1
+		in_build "$1"
+		! grep -q -- '->  failed' "$shadow/said" || echo "$1"
+	fi
+	rm -rf "$shadow"
 }
 
 # Copies of the sources, with the bug in them.  One object replaces its namesake
@@ -111,6 +151,7 @@ one() {
 	compile
 	case ${catcher#*/} in
 	[0-9]*) caught=$(by_simulator "${catcher#*/}") || exit 1 ;;
+	*:*)	caught=$(by_mount "$catcher") || exit 1 ;;
 	*)	caught=$(by_model "$catcher") || exit 1 ;;
 	esac
 	printf '%-6s %-20s %s\n' "$number" "${caught:-NOT-CAUGHT}" "$what"
@@ -136,11 +177,16 @@ shift
 mkdir -p "$build/regress/mutants" || exit 1
 list=$build/regress/mutants/list
 grep '^[0-9]' "$here/MUTANTS" | while read -r number rest; do
+	case ${rest%% *} in *:*) mounted=1 ;; *) mounted= ;; esac
+	[ $# -gt 0 ] || [ "$mounted" = "${MOUNTED:-}" ] || continue
 	case " $* " in '  ' | *" $number "*) echo "$number $rest" ;; esac
 done >"$list"
 SHRINK=$(awk '$2 ~ /^([a-z]+\/)?[0-9]/ { print $1; exit }' "$list")
 export SHRINK
 : >"$build/regress/mutants/caught"
+: >"$build/regress/mutants/sound"
+# Two runs of a test would want the same lab.
+! grep -q '^[0-9]* [^ ]*:' "$list" || JOBS=1
 printf '%-6s %s\n' number 'caught by, and seed'
 status=0
 xargs -d '\n' -P "${JOBS:-2}" -I '{}' sh "$0" -1 "$build" '{}' <"$list" ||

@@ -96,13 +96,20 @@ mutants: $(O)/regress/unit/heirs_test $(O)/regress/unit/node_conf_test \
 	    $(O)/regress/unit/conf_trial_test \
 	    $(O)/regress/unit/ask_test $(O)/regress/unit/lent_test
 
-# mutants: all of MUTANTS, or those named in ONLY.
+# mutants-mounted: those that real mounts catch.  An object with a bug goes before the archive.
+$(call archive,regress/mutants/mount.a,$(MOUNT_GFS_SRCS))
+mutants: $(O)/regress/mutants/mount.a
+mutants-mounted: all
+	@+MOUNTED=1 $(MAKE) --no-print-directory mutants
+
+# mutants: all others of MUTANTS, or those named in ONLY.
 mutants: $(O)/regress/sim $(addprefix $(O)/regress/unit/,vote_model_test qdevice_test member_test order_test \
 	    levels_test libclusterd_state_test \
 	    lease_test link_mtu_test link_policy_test link_relay_test ballot_test \
 	    evidence_test spare_test reset_test feed_test unfence_test pill_test past_test keys_test mail_test link_keys_test link_clock_test link_due_test link_test beat_test dlm_recover_test dlm_join_test dlm_grant_test link_burst_test pace_test install_test kdlm_walk_test kdlm_plock_test plock_walk_test bound_test lend_test) \
 	    $(COHERENCE_OBJS) $(FAULT_OBJS) $(JOURNALS_OBJS) $(PAGES_OBJS) $(AHEAD_OBJS)
-	@JOBS='$(JOBS)' CC_CORE='$(CC) $(ALL_CPPFLAGS) $(ALL_CFLAGS)' \
+	@JOBS='$(JOBS)' CC_CORE='$(CC) $(ALL_CPPFLAGS) $(ALL_CFLAGS) $(FUSE_CFLAGS)' \
+	    MOUNT_OBJS='$(O)/regress/mutants/mount.a $(MOUNT_GFS_LIBS) -lbsd' \
 	    LD_SIM='$(CC) $(ALL_CFLAGS) -pie $(ALL_LDFLAGS)' \
 	    SIM_OBJS='$(SIM_OBJS) $(NEXT_LIB) $(O)/clusterd/kdlm/libspace.a $(MUTANT_LIBS)' \
 	    lent_OBJS='$(O)/regress/unit/lent_test.o -latf-c' \
