@@ -11,6 +11,8 @@ SRC=@SRC@
 O=@O@
 # shellcheck source=regress/gfs/alone.sh
 . "$SRC/regress/gfs/alone.sh"
+# shellcheck source=regress/net/common.sh
+. "$SRC/regress/net/common.sh"
 
 # The process that serves the volume: neither the command nor the keeper has it open.
 worker() {
@@ -284,6 +286,24 @@ remembered_body() {
 }
 remembered_cleanup() { leave "$PWD"; }
 
+atf_test_case no_keeper cleanup
+no_keeper_head() {
+	needs
+	atf_set descr "a mount that dies with its keeper refuses every path, soon"
+}
+no_keeper_body() {
+	start 40M
+	echo x >mnt/f
+	atf_check -o ignore stat mnt mnt/f
+	pid=$(worker)
+	keeper=$(status_of "$pid" PPid)
+	atf_check -o inline:'mount.gfs\n' cat "/proc/$keeper/comm"
+	kill -KILL "$keeper" "$pid"
+	eventually 10 sh -c '! stat mnt/f' || atf_fail "it is still known"
+	atf_check -s not-exit:0 -e match:'not connected' stat mnt/f
+}
+no_keeper_cleanup() { leave "$PWD"; }
+
 atf_test_case withdrawn cleanup
 withdrawn_head() {
 	needs dd
@@ -326,5 +346,6 @@ atf_init_test_cases() {
 	atf_add_test_case sqlite
 	atf_add_test_case lmdb
 	atf_add_test_case remembered
+	atf_add_test_case no_keeper
 	atf_add_test_case withdrawn
 }

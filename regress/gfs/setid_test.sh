@@ -3,9 +3,14 @@
 # Copyright (c) 2026 The clusterd authors
 #
 # Proves that a user who may still write to a program that root has just made
-# set-user-id does not become root by it (setidrace.c).
+# set-user-id does not become root by it (setidrace.c), and that the kernel knows
+# of the end of set-id bits when the write returns.
 
-MOUNT=@O@/sbin/mount.gfs
+SRC=@SRC@
+O=@O@
+MOUNT=$O/sbin/mount.gfs
+# shellcheck source=regress/gfs/alone.sh
+. "$SRC/regress/gfs/alone.sh"
 
 atf_test_case written cleanup
 written_head() {
@@ -29,6 +34,22 @@ written_cleanup() {
 	:
 }
 
+# stat(1) asks for the mode alone, which the kernel believes to outlast a write.
+atf_test_case told cleanup
+told_head() { needs setpriv; }
+told_body() {
+	start 40M
+	chmod 755 . mnt
+	echo text >mnt/f
+	chmod 6777 mnt/f
+	atf_check -o inline:'6777\n' stat -c %a mnt/f
+	atf_check setpriv --reuid=65534 --regid=65534 --clear-groups sh -c 'echo more >>mnt/f'
+	atf_check -o inline:'777\n' stat -c %a mnt/f
+	stop
+}
+told_cleanup() { leave "$PWD"; }
+
 atf_init_test_cases() {
+	atf_add_test_case told
 	atf_add_test_case written
 }
