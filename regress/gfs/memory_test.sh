@@ -4,7 +4,8 @@
 #
 # Proves that a mount needs no more memory, and no more locks, than its cache allows,
 # however many files the kernel remembers; that these files work all the same, and are
-# never old; and that memory goes back when files go.
+# never old; that the kernel is asked to forget them; and that memory goes back when
+# files go.
 
 SRC=@SRC@
 O=@O@
@@ -53,6 +54,48 @@ goes_back_body() {
 	stop
 }
 goes_back_cleanup() { leave "$PWD"; }
+
+# The cache is for 1638 inodes; the kernel may know five times as many, and a few.
+atf_test_case pruned cleanup
+pruned_head() { needs python3; }
+pruned_body() {
+	printf '6.18\n%s\n' "$(uname -r)" | sort -C -V ||
+	    atf_skip "kernels before Linux 6.18 cannot be asked to forget"
+	start 200M cache=4
+	cat >known.py <<-'EOF'
+	import ctypes
+	import os
+	import struct
+	import sys
+
+	AT_FDCWD: int = -100
+	OPENAT2: int = 437
+	RESOLVE_CACHED: int = 0x20
+	libc: ctypes.CDLL = ctypes.CDLL(None)
+	how: bytes = struct.pack("QQQ", os.O_PATH, 0, RESOLVE_CACHED)
+
+	def known(name: str) -> bool:
+	    fd: int = libc.syscall(OPENAT2, AT_FDCWD, name.encode(), how, ctypes.c_size_t(len(how)))
+	    if fd != -1:
+	        os.close(fd)
+	    return fd != -1
+
+	os.chdir(sys.argv[1])
+	count: int = sum(known(str(i)) for i in range(1, 16001))
+	print(count, known("held"))
+	sys.exit(count > 9000 or not known("held"))
+	EOF
+	mkdir mnt/d
+	echo text >mnt/d/held
+	exec 3<mnt/d/held
+	atf_check sh -c 'cd mnt/d && seq 16000 | xargs touch'
+	eventually 10 python3 known.py mnt/d || atf_fail "known: $(python3 known.py mnt/d 2>&1)"
+	atf_check -o inline:'text\n' cat <&3
+	exec 3<&-
+	atf_check -o inline:'16000\n' sh -c 'find mnt/d -type f -empty | wc -l'
+	stop
+}
+pruned_cleanup() { leave "$PWD"; }
 
 locks_of() {
 	cs "$1" lockspaces --json | jq '.data[0].locks'
@@ -108,5 +151,6 @@ asleep_cleanup() { cleanup; }
 atf_init_test_cases() {
 	atf_add_test_case limited
 	atf_add_test_case goes_back
+	atf_add_test_case pruned
 	atf_add_test_case asleep
 }
