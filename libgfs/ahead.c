@@ -16,8 +16,8 @@
  *      nobody.
  *  A5  git, make and their like know the names without reading them.  A directory counts as
  *      listed when they have waited for a SHARE of its inodes, and for MISSES at least.
- *  A6  Readers start in waves: the lock manager, and the nodes that it asks, are woken once
- *      for many locks.
+ *  A6  A reader asks for a WAVE of locks at a time: the lock manager, and the nodes that it
+ *      asks, are woken once for all of them.
  */
 
 #include <dirent.h>
@@ -28,6 +28,7 @@
 enum {
 	PROOF = 2, /* names that a program has to use */
 	LEAD = 8,
+	WAVE = 32,
 	MISSES = 16,
 	SHARE = 64 /* one in so many */
 };
@@ -126,24 +127,40 @@ leads_to(struct ginode *dir, const char *name, struct dir_entry *de)
 	return error == 0 ? de->num.addr : 0;
 }
 
+struct wanted {
+	char name[GFS2_FNAMESIZE + 1];
+	struct dir_entry de; /* at block 0: nothing is to be done */
+};
+
+/* A6 */
 static void
-fetch(struct ginode *dir, const char *name, enum glock_state state)
+ask(struct ginode *dir, struct wanted *w, enum glock_state state)
 {
-	struct dir_entry de = { 0 };
-	uint64_t ino = leads_to(dir, name, &de);
+	struct gfs *fs = dir->fs;
+	uint64_t ino = at_hand(dir->gl) ? leads_to(dir, w->name, &w->de) : 0;
+
+	if (ino == 0 || here(fs, ino, state) || mount_has(fs, ino) ||
+	    gfs_stands(fs)) {
+		w->de.num.addr = 0;
+		return;
+	}
+	glock_ask(fs, GL_INODE, ino, state, 0);
+	if (w->de.type == DT_DIR)
+		glock_ask(fs, GL_IOPEN, ino, GLS_SH, 0);
+}
+
+static void
+fetch(struct ginode *dir, const struct wanted *w, enum glock_state state)
+{
+	uint64_t ino = w->de.num.addr;
 	struct gfs *fs = dir->fs;
 	struct ginode *ip;
 	struct stat st;
 
-	if (ino == 0 || here(fs, ino, state) || mount_has(fs, ino) ||
-	    gfs_stands(fs))
+	if (ino == 0 || gfs_stands(fs) || !got(fs, GL_INODE, ino, state) ||
+	    (w->de.type == DT_DIR && !got(fs, GL_IOPEN, ino, GLS_SH)))
 		return;
-	if (de.type == DT_DIR)
-		glock_ask(fs, GL_IOPEN, ino, GLS_SH, 0);
-	if (!got(fs, GL_INODE, ino, state) ||
-	    (de.type == DT_DIR && !got(fs, GL_IOPEN, ino, GLS_SH)))
-		return;
-	if (!at_hand(dir->gl) || gfs_lookup(dir, name, &ip) != 0)
+	if (!at_hand(dir->gl) || gfs_lookup(dir, w->name, &ip) != 0)
 		return;
 	(void)gfs_getattr(ip, &st);
 	gfs_iput(ip);
@@ -164,14 +181,22 @@ reader(void *arg)
 {
 	struct ahead_reader *r = arg;
 	struct ahead *a = r->ahead;
-	char name[GFS2_FNAMESIZE + 1];
-	bool removes;
+	struct wanted wave[WAVE];
+	enum glock_state state;
+	size_t n;
 
 	while (due(a, r->dir) && !env_stopped()) {
-		a->next += strlcpy(name, a->list + a->next, sizeof(name)) + 1;
-		a->nread++;
-		removes = a->removed > 0 && 2 * a->removed >= a->found; /* A2 */
-		fetch(r->dir, name, removes ? GLS_EX : GLS_SH);
+		for (n = 0; n < WAVE && due(a, r->dir); n++, a->nread++)
+			a->next += strlcpy(wave[n].name, a->list + a->next,
+				       sizeof(wave[n].name)) +
+			    1;
+		/* A2 */
+		state = a->removed > 0 && 2 * a->removed >= a->found ? GLS_EX :
+								       GLS_SH;
+		for (size_t i = 0; i < n; i++)
+			ask(r->dir, &wave[i], state);
+		for (size_t i = 0; i < n && !env_stopped(); i++)
+			fetch(r->dir, &wave[i], state);
 	}
 	gfs_iput(r->dir);
 	r->fiber = NULL;
@@ -237,13 +262,11 @@ ahead_found(struct ahead *a, struct ginode *dir, const struct ginode *ip)
 void
 ahead_used(struct ahead *a, struct ginode *dir, bool removed)
 {
-	unsigned more = LEAD;
-
 	if (a->dir != dir->addr)
 		return;
 	*(removed ? &a->removed : &a->found) += 1;
-	while (more > 0 && due(a, dir) && start(a, dir, reader))
-		more--;
+	if (due(a, dir))
+		(void)start(a, dir, reader);
 }
 
 void

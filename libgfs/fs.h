@@ -77,6 +77,7 @@ struct ginode {
 	bool			 wanted;	/* a peer waits to delete it */
 	bool			 nameless;	/* never had a name, may get one */
 	bool			 known;		/* the fields were read at least once */
+	bool			 unhurried;	/* gfs_unhurried() */
 	bool			 ended_setid;	/* by a write: gfs_setid_ended() */
 	struct rgrp_hold	*res;		/* bmap_map() allocates from here */
 	struct names		 names;
@@ -148,6 +149,7 @@ struct gfs {
 	const struct gfs_loss	*loss;		/* gfs_on_loss(), or NULL */
 	void			*loss_arg;
 	uint64_t		 names_shy_until; /* names.c */
+	unsigned		 in_a_row;	/* new inodes; namei.c */
 	uint64_t		 tenures;	/* iopen.c */
 
 	struct ginode		*master, *root, *jindex, *rindex, *per_node;

@@ -50,7 +50,7 @@ fuse_op_readdir(fuse_req_t req, fuse_ino_t ino, size_t size, off_t off,
 		MIN(size, (size_t)READ_MAX), 0 };
 	int error = 0;
 
-	if (fi->fh != 0)
+	if (fi->fh & FH_UNJUDGED)
 		error = gfs_access(inode(req, ino), MAY_READ);
 	if (error != 0) {
 		fuse_reply_err(req, error);
@@ -63,7 +63,8 @@ fuse_op_readdir(fuse_req_t req, fuse_ino_t ino, size_t size, off_t off,
 	}
 	if (!host(req)->alone)
 		ahead_list(&host(req)->ahead, b.dir, off == 0);
-	error = gfs_readdir(inode(req, ino), (uint64_t)off, add_entry, &b);
+	error = listing_read(&host(req)->listings, fi->fh, b.dir, (uint64_t)off,
+	    add_entry, &b);
 	if (error != 0 && b.used == 0)
 		fuse_reply_err(req, error);
 	else
@@ -205,7 +206,7 @@ fuse_op_readdirplus(fuse_req_t req, fuse_ino_t ino, size_t size, off_t off,
 	struct plusbuf b = { .req = req, .size = MIN(size, (size_t)READ_MAX) };
 	int error = 0;
 
-	if (fi->fh != 0)
+	if (fi->fh & FH_UNJUDGED)
 		error = gfs_access(inode(req, ino), MAY_READ);
 	if (error == 0)
 		error =

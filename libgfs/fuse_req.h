@@ -17,6 +17,8 @@ enum {
 	READ_MAX = 1 << 20 /* bytes that one request reads */
 };
 
+#define FH_UNJUDGED (UINT64_C(1) << 63) /* who has opened this directory */
+
 static inline struct fuse_host *
 host(fuse_req_t req)
 {

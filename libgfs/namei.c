@@ -22,6 +22,7 @@
 
 enum {
 	PICKS = 4,
+	ASKS_MAX = 64,
 	CREATE_TRIES = 100
 };
 
@@ -269,14 +270,26 @@ pick(struct ginode *dir, bool is_dir, struct rgrp_hold *h, struct gholder *gh,
 	return error == ENOSPC && i > 1 ? EAGAIN : error;
 }
 
-/* Small files take one block after the other: the lock of the next comes meanwhile. */
+/*
+ * Small files take one block after the other: the locks of the next come meanwhile.  Many at
+ * a time, which wakes the lock manager once; but no more than have come in a row.
+ */
 static void
-ask_next(struct gfs *fs, struct rgrp_hold *h, uint64_t last)
+ask_next(struct ginode *dir, struct rgrp_hold *h, uint64_t last)
 {
+	struct gfs *fs = dir->fs;
 	uint64_t next;
 
-	if (rgrp_pick_dinode(h, last + 1, last, &next) == 0)
+	fs->in_a_row =
+	    last == dir->goal + 1 ? MIN(fs->in_a_row + 1, ASKS_MAX) : 0;
+	if (glock_find(fs, GL_INODE, last + 1 + fs->in_a_row / 4) != NULL)
+		return;
+	for (unsigned i = 0; i < fs->in_a_row; i++, last = next) {
+		if (rgrp_pick_dinode(h, last + 1, last, &next) != 0 ||
+		    next < last)
+			return;
 		glock_ask(fs, GL_INODE, next, GLS_EX, GLF_TRY_1CB);
+	}
 }
 
 static int
@@ -300,8 +313,7 @@ create_new(struct ginode *dir, const struct newinode *ni, struct ginode **out)
 	}
 	error = pick(dir, S_ISDIR(ni->mode), &h, &gh, &ip);
 	if (error == 0) {
-		if (ip->addr == dir->goal + 1)
-			ask_next(dir->fs, &h, ip->addr);
+		ask_next(dir, &h, ip->addr);
 		error = make(ip, dir, ni, &x, &h);
 		glock_release(&gh);
 		if (error != 0) {

@@ -16,7 +16,9 @@
  * U3  whoever frees notes the formal number in the inode's value block, so
  *     that peers do not take the block for the old inode;
  * U4  what a crash leaves over is found by the allocator, and by a walk over
- *     all rgrps after a journal was replayed.
+ *     all rgrps after a journal was replayed;
+ * U5  inodes that go in quick succession, and for which no program waits, ask
+ *     for their locks in waves: that wakes the lock managers once for many.
  *
  * One fiber tries what could not be done at once; its queue is bounded, and
  * what does not fit is left to U4.
@@ -29,6 +31,7 @@
 
 #define QUEUE_MAX   1024
 #define RETRY_US    20000
+#define WAVE_US	    4000
 #define PATIENCE_US 1000000
 #define GIVE_UP	    40 /* tries, growing apart: some seconds */
 #define HOPE	    6  /* after so many it is open on another node */
@@ -48,6 +51,7 @@ struct unlinked {
 	bool scan;	   /* a walk over the rgrps is wanted */
 	unsigned rgrp;	   /* where it is */
 	bool busy;	   /* the fiber is at one now */
+	uint64_t last;	   /* us: one has begun to go */
 	unsigned deleting; /* inodes, by any fiber */
 	struct waitq wq;   /* the fiber waits here */
 	struct waitq idle; /* others wait for the fiber here */
@@ -107,6 +111,25 @@ check_orphan(struct ginode *ip)
 	return error;
 }
 
+/* U5 */
+static void
+join_wave(struct ginode *ip, struct unlinked *ul)
+{
+	struct gfs *fs = ip->fs;
+	uint64_t now = env_now(fs->env), last = ul->last;
+
+	ul->last = now;
+	if (ip->unhurried && now - last < WAVE_US &&
+	    fs->lmops->clustered(fs->lm))
+		env_sleep(fs->env, WAVE_US - now % WAVE_US);
+}
+
+void
+gfs_unhurried(struct ginode *ip)
+{
+	ip->unhurried = ip->known && ip->nlink == 0;
+}
+
 int
 unlinked_delete(struct ginode *ip)
 {
@@ -121,8 +144,10 @@ unlinked_delete(struct ginode *ip)
 	halfway = env_halfway(false);
 	ip->deleting = true;
 	ip->wanted = false;
-	if (ul != NULL)
+	if (ul != NULL) {
 		ul->deleting++;
+		join_wave(ip, ul);
+	}
 	gholder_init(&gh);
 	gholder_init(&iopen);
 	error = glock_acquire(ip->gl, GLS_EX, GLF_SKIP, &gh);
