@@ -84,7 +84,8 @@ ptr_ok(const struct ginode *ip, uint64_t ptr, uint64_t n)
 	if (ip == fs->rindex)
 		return ptr > (uint64_t)OD_SB_OFFSET >> fs->bshift &&
 		    dev_has(fs->dev, ptr, n, fs->bshift);
-	return rgrp_range_ok(fs, ptr, n);
+	/* Its own dinode may be written like data (F5 of file.c), and is none. */
+	return ip->addr - ptr >= n && rgrp_range_ok(fs, ptr, n);
 }
 
 int
