@@ -428,7 +428,7 @@ rename_once(struct rename *r)
 			error = lock_and_change(r);
 	}
 	/* An end of it was freed meanwhile: find() says what holds now. */
-	if (error == ESTALE && r->ip != NULL)
+	if (error == ESTALE && r->ip != NULL && !r->ndir->gone)
 		error = EAGAIN;
 	if (r->target != NULL)
 		inode_put(r->target);
