@@ -119,7 +119,8 @@ iopen_hold(struct ginode *ip)
 		    env_now(ip->fs->env) + LOOK_US, &gh);
 		if (error == 0 && !iopen_safe(ip))
 			error = check_state(ip);
-		if (error == 0 && ip->iopen == NULL && !ip->deleting)
+		if (error == 0 && ip->iopen == NULL && !ip->deleting &&
+		    !ip->gone)
 			ip->iopen = gh;
 		else
 			iopen_put(&gh);
