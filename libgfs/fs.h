@@ -151,6 +151,7 @@ struct gfs {
 	uint64_t		 names_shy_until; /* names.c */
 	unsigned		 in_a_row;	/* new inodes; namei.c */
 	uint64_t		 tenures;	/* iopen.c */
+	uint64_t		 sought[61];	/* O4 there: inodes, by a hash */
 
 	struct ginode		*master, *root, *jindex, *rindex, *per_node;
 	struct ginode		*statfs_master, *statfs_local;

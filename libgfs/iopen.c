@@ -14,6 +14,9 @@
  *     then, since nobody else has the inode's lock.
  * O3  Directories and the volume's own files hold iopen from the start: their locks change
  *     hands often, they are used without a name, and a recovery cannot look at bitmaps.
+ * O4  The files that were looked up last hold iopen before their directory's lock goes, if
+ *     that is to be had soon.  A program may be about to open one, and another node to
+ *     replace it: that node's first try to free it fails, which saves the program an ESTALE.
  */
 
 #include <errno.h>
@@ -139,15 +142,55 @@ open_without(const struct glock *gl)
 	return ip != NULL && ip->opens > 0 && ip->iopen == NULL ? ip : NULL;
 }
 
+/* O4: is it still kept by nothing but locks that may go? */
+static struct ginode *
+sought_in(const struct glock *dir, uint64_t addr)
+{
+	struct ginode *ip = inode_find(dir->fs, addr);
+
+	if (ip == NULL || ip->found_at == 0 || ip->found_in != dir->number)
+		return NULL;
+	return ip->iopen == NULL && !ip->deleting && iopen_safe(ip) ? ip : NULL;
+}
+
+/* O4; the requests travel together. */
+static void
+keep_sought(const struct glock *dir)
+{
+	struct gfs *fs = dir->fs;
+	uint64_t deadline = env_now(fs->env) + LOOK_US;
+	struct gholder *gh;
+	struct ginode *ip;
+
+	for (size_t i = 0; i < NITEMS(fs->sought); i++)
+		if (sought_in(dir, fs->sought[i]) != NULL)
+			glock_ask(fs, GL_IOPEN, fs->sought[i], GLS_SH,
+			    GLF_NOEXP);
+	for (size_t i = 0; i < NITEMS(fs->sought); i++) {
+		uint64_t addr = fs->sought[i];
+
+		if (sought_in(dir, addr) == NULL ||
+		    iopen_get(fs, addr, 0, deadline, &gh) != 0)
+			continue;
+		ip = sought_in(dir, addr);
+		if (ip != NULL)
+			ip->iopen = gh;
+		else
+			iopen_put(&gh);
+	}
+}
+
 /* O2.  The inode may be closed, and go, while this waits. */
 void
 iopen_instead(struct glock *gl)
 {
 	struct gfs *fs = gl->fs;
 	struct gholder *gh;
-	struct ginode *ip;
+	struct ginode *ip = gl->object;
 	int error;
 
+	if (ip != NULL && ip->names.tenure != 0)
+		keep_sought(gl);
 	while (open_without(gl) != NULL && !fs->withdrawn) {
 		error = iopen_get(fs, gl->number, 0, env_now(fs->env) + LOOK_US,
 		    &gh);
