@@ -9,6 +9,8 @@ $(call test,regress/gfs/concurrent_test,regress/gfs/concurrent_test.c $(GFSB_VOL
 $(call test,regress/gfs/corrupt_test,regress/gfs/corrupt_test.c $(GFSB_VOL) clusterd/base/buf.c clusterd/base/log.c,$(O)/libgfs/libgfs.a -levent_core -lpthread)
 $(call test,regress/gfs/exchange_test,regress/gfs/exchange_test.c $(GFSB_VOL) clusterd/base/buf.c clusterd/base/log.c,$(O)/libgfs/libgfs.a -levent_core -lpthread)
 $(call test,regress/gfs/orphans_test,regress/gfs/orphans_test.c regress/gfs/lock_sim.c $(GFSB_VOL) clusterd/base/buf.c clusterd/base/log.c,$(O)/libgfs/libgfs.a -levent_core -lpthread)
+$(call test,regress/gfs/iopen_test,regress/gfs/iopen_test.c regress/gfs/pair.c regress/gfs/lock_sim.c $(GFSB_VOL) clusterd/base/buf.c clusterd/base/log.c,$(O)/libgfs/libgfs.a -levent_core -lpthread)
+$(call test,regress/gfs/unlogged_test,regress/gfs/unlogged_test.c regress/gfs/pair.c regress/gfs/powercut.c regress/gfs/lock_sim.c $(GFSB_VOL) clusterd/base/buf.c clusterd/base/log.c,$(O)/libgfs/libgfs.a -levent_core -lpthread)
 $(call test,regress/gfs/journals_test,regress/gfs/journals_test.c regress/gfs/lock_sim.c $(GFSB_VOL) clusterd/base/buf.c clusterd/base/log.c,$(O)/libgfs/libgfs.a -levent_core -lpthread)
 $(call test,regress/gfs/grow_test,regress/gfs/grow_test.c regress/gfs/powercut.c regress/gfs/lock_sim.c $(GFSB_VOL) clusterd/base/buf.c clusterd/base/log.c,$(O)/libgfs/libgfs.a -levent_core -lpthread)
 $(call test,regress/gfs/quota_test,regress/gfs/quota_test.c regress/gfs/powercut.c regress/gfs/lock_sim.c $(GFSB_VOL) clusterd/base/buf.c clusterd/base/log.c,$(O)/libgfs/libgfs.a -levent_core -lpthread)

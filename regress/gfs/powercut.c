@@ -66,10 +66,12 @@ tracer(void *arg, uint64_t id, bool ended, enum io_op op, uint64_t off,
     const void *data, size_t len)
 {
 	struct plug *p = arg;
+	size_t piece = p->torn ? 512 : len;
 	unsigned i;
 
 	if (op == IO_WRITE && !ended)
-		write_starts(p, id, off, len);
+		for (size_t at = 0; at < len; at += piece)
+			write_starts(p, id, off + at, piece);
 	for (i = 0; i < p->n; i++) {
 		if (op == IO_WRITE && ended && p->v[i].id == id)
 			p->v[i].ended = true;

@@ -18,6 +18,7 @@ struct plug {
 	int		 fd;		/* of the image */
 	unsigned	 countdown;	/* writes until the power goes */
 	bool		 dead;
+	bool		 torn;		/* each sector is lost or not, by itself */
 	struct pending	*v;
 	unsigned	 n;
 };

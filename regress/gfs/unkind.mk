@@ -10,6 +10,8 @@ JOURNALS_OBJS := $(addprefix $(O)/regress/gfs/,journals_test.o lock_sim.o volume
 PAGES_OBJS := $(addprefix $(O)/regress/gfs/,pages_test.o kernel.o lock_sim.o volume.o model.o model_xattr.o model_space.o sh.o)
 AHEAD_OBJS := $(addprefix $(O)/regress/gfs/,ahead_test.o lock_sim.o volume.o model.o model_xattr.o model_space.o sh.o)
 INORDER_OBJS := $(addprefix $(O)/regress/gfs/,inorder_test.o volume.o model.o model_xattr.o model_space.o sh.o)
+IOPEN_OBJS := $(addprefix $(O)/regress/gfs/,iopen_test.o pair.o lock_sim.o volume.o model.o model_xattr.o model_space.o sh.o)
+UNLOGGED_OBJS := $(addprefix $(O)/regress/gfs/,unlogged_test.o powercut.o pair.o lock_sim.o volume.o model.o model_xattr.o model_space.o sh.o)
 FAULT_OBJS := $(addprefix $(O)/regress/gfs/,fault_test.o lock_sim.o volume.o model.o model_xattr.o model_space.o sh.o)
 FAULT_LD := -Xlinker --wrap=malloc -Xlinker --wrap=calloc -Xlinker --wrap=aligned_alloc
 

@@ -107,7 +107,8 @@ mutants: $(O)/regress/sim $(addprefix $(O)/regress/unit/,vote_model_test qdevice
 	    levels_test libclusterd_state_test \
 	    lease_test link_mtu_test link_policy_test link_relay_test ballot_test \
 	    evidence_test spare_test reset_test feed_test unfence_test pill_test past_test keys_test mail_test link_keys_test link_clock_test link_due_test link_test beat_test dlm_recover_test dlm_join_test dlm_grant_test link_burst_test pace_test install_test kdlm_walk_test kdlm_plock_test plock_walk_test bound_test lend_test) \
-	    $(COHERENCE_OBJS) $(FAULT_OBJS) $(JOURNALS_OBJS) $(PAGES_OBJS) $(AHEAD_OBJS)
+	    $(COHERENCE_OBJS) $(FAULT_OBJS) $(JOURNALS_OBJS) $(PAGES_OBJS) $(AHEAD_OBJS) \
+	    $(IOPEN_OBJS) $(UNLOGGED_OBJS)
 	@JOBS='$(JOBS)' CC_CORE='$(CC) $(ALL_CPPFLAGS) $(ALL_CFLAGS) $(FUSE_CFLAGS)' \
 	    MOUNT_OBJS='$(O)/regress/mutants/mount.a $(MOUNT_GFS_LIBS) -lbsd' \
 	    LD_SIM='$(CC) $(ALL_CFLAGS) -pie $(ALL_LDFLAGS)' \
@@ -158,6 +159,8 @@ mutants: $(O)/regress/sim $(addprefix $(O)/regress/unit/,vote_model_test qdevice
 	    journals_OBJS='$(JOURNALS_OBJS) $(GFS_MUTANT_LIBS)' \
 	    ahead_OBJS='$(AHEAD_OBJS) $(GFS_MUTANT_LIBS)' \
 	    inorder_OBJS='$(INORDER_OBJS) $(GFS_MUTANT_LIBS)' \
+	    iopen_OBJS='$(IOPEN_OBJS) $(GFS_MUTANT_LIBS)' \
+	    unlogged_OBJS='$(UNLOGGED_OBJS) $(GFS_MUTANT_LIBS)' \
 	    pages_OBJS='$(PAGES_OBJS) $(GFS_MUTANT_LIBS)' \
 	    qdevice_OBJS='$(QDEVICE_MODEL_OBJS) $(MUTANT_LIBS) -latf-c' \
 	    vote_OBJS='$(VOTE_MODEL_OBJS) $(MUTANT_LIBS) -latf-c' \
