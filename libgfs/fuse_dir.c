@@ -81,7 +81,7 @@ struct found {
 };
 
 enum {
-	READERS = 8 /* inodes that are read at the same time */
+	READERS = 32 /* inodes that are read at the same time */
 };
 
 struct plusbuf {

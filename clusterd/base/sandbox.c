@@ -54,7 +54,8 @@ static const int network[] = { SCMP_SYS(bind), SCMP_SYS(connect),
 static const int volume[] = { SCMP_SYS(pread64), SCMP_SYS(preadv),
 	SCMP_SYS(preadv2), SCMP_SYS(pwrite64), SCMP_SYS(pwritev),
 	SCMP_SYS(pwritev2), SCMP_SYS(fdatasync), SCMP_SYS(newfstatat),
-	SCMP_SYS(fallocate), SCMP_SYS(sched_yield) };
+	SCMP_SYS(fallocate), SCMP_SYS(sched_yield), SCMP_SYS(io_submit),
+	SCMP_SYS(io_getevents), SCMP_SYS(io_destroy) };
 
 /* Of configfs, in the ways in which C libraries ask for that. */
 static const int folders[] = { SCMP_SYS(mkdir), SCMP_SYS(mkdirat),
