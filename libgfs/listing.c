@@ -110,7 +110,8 @@ had(const struct listing *l, uint64_t cookie)
 {
 	uint64_t alone = cookie + 1;
 
-	return bsearch(&cookie, l->cookies, l->n, sizeof(cookie), by_value) != NULL ||
+	return bsearch(&cookie, l->cookies, l->n, sizeof(cookie), by_value) !=
+	    NULL ||
 	    bsearch(&alone, l->cookies, l->n, sizeof(alone), by_value) != NULL;
 }
 

@@ -207,14 +207,14 @@ heap_kb() {
 	on alpha sh -c 'awk "/\[heap]/ { h = 1 } h && /^Rss/ { n += \$2; h = 0 } END { print n }" /proc/$(pgrep -x mount.gfs | tail -n 1)/smaps'
 }
 
-# With a cache of blocks that is full already, so that only the inodes come on top.
+# The cache of blocks is full already, and other inodes have used up what was free in the heap.
 # shellcheck disable=SC2016 # for the node
 inode_bytes() {
-	each beta 'for i in 1 2 3; do head -c 15M /dev/zero >fill$i; done'
+	each beta 'for i in 1 2 3; do head -c 30M /dev/zero >fill$i; done'
 	"$lab" umount alpha >/dev/null
-	on alpha "$O/sbin/mount.gfs" "$loop" /srv/data -o socket=/run/clusterd/control.sock,cache=32 \
+	on alpha "$O/sbin/mount.gfs" "$loop" /srv/data -o socket=/run/clusterd/control.sock,cache=64 \
 	    >"$W/up" 2>&1 || fail "$(cat "$W/up")"
-	each alpha 'cat fill?' >/dev/null
+	each alpha 'cat fill?; ls -l one' >/dev/null
 	before=$(heap_kb)
 	each alpha 'ls -l left' >/dev/null
 	cell shared "bytes for an inode" $((($(heap_kb) - before) * 1024 / 10000))

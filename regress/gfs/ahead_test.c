@@ -4,7 +4,8 @@
 /*
  * Proves with two simulated mounts that locks are where they will be used: those of a
  * directory that is gone through (libgfs/ahead.c), of the next new file, and of what is in
- * use between two calls (W6 of libgfs/glock_work.c).  And that no more are taken than that.
+ * use between two calls (W6 of libgfs/glock_work.c).  And that no more are taken than that,
+ * also by a listing of a directory that grows meanwhile (libgfs/listing.c).
  */
 
 #include <errno.h>
@@ -12,6 +13,7 @@
 
 #include "libgfs/ahead.h"
 #include "libgfs/fs.h"
+#include "libgfs/listing.h"
 #include "lock_sim.h"
 #include "sh.h"
 #include "volume.h"
@@ -343,8 +345,90 @@ in_turns_body(void)
 }
 CASE(in_turns)
 
+/* G1 to G3 of libgfs/listing.c: node 1 lists, a part at a time. */
+enum {
+	MANY = 1500,
+	PART = 100
+};
+
+struct lister {
+	uint64_t handle, cookie;
+	unsigned room;
+	uint8_t seen[2 * MANY];
+};
+
+static struct listings listings;
+
+static bool
+take(void *arg, const struct gfs_dirent *de)
+{
+	struct lister *l = arg;
+
+	if (l->room == 0)
+		return false;
+	l->room--;
+	l->cookie = de->next;
+	if (de->name[0] != '.')
+		l->seen[strtoul(de->name, NULL, 10)]++;
+	return true;
+}
+
+static void
+part(struct lister *l, unsigned room)
+{
+	l->room = room;
+	ATF_REQUIRE_EQ(0,
+	    listing_read(&listings, l->handle, w.dir[1], l->cookie, take, l));
+}
+
+static unsigned
+seen_once(const struct lister *l, unsigned from, unsigned to)
+{
+	unsigned n = 0;
+
+	for (unsigned i = from; i < to; i++)
+		n += l->seen[i] == 1;
+	return n;
+}
+
+static void
+filled_meanwhile_body(void)
+{
+	static struct lister l[LISTINGS + 1], again = { .handle = 1 };
+	unsigned gone = 0;
+	char name[16];
+
+	for (unsigned i = 0; i < MANY - 1; i++)
+		make(0, i, 0);
+	for (unsigned i = 0; i < NITEMS(l); i++) {
+		l[i].handle = i + 1;
+		part(&l[i], PART);
+	}
+	make(0, MANY - 1, 0);
+	for (unsigned i = 0; i < NITEMS(l); i++)
+		part(&l[i], PART);
+	for (unsigned i = MANY; i < 2 * MANY; i++)
+		make(0, i, 0);
+	while (l[0].seen[gone] != 0)
+		gone++;
+	(void)snprintf(name, sizeof(name), "%u", gone);
+	ATF_REQUIRE_EQ(0, gfs_unlink(w.dir[0], name));
+	for (unsigned i = 0; i < NITEMS(l); i++) {
+		part(&l[i], 4 * MANY);
+		ATF_CHECK_EQ(0, l[i].seen[gone]);
+		ATF_CHECK_EQ(MANY - 2, seen_once(&l[i], 0, MANY - 1));
+		ATF_CHECK_EQ(i < LISTINGS,
+		    seen_once(&l[i], MANY, 2 * MANY) == 0);
+	}
+	part(&again, 4 * MANY);
+	ATF_CHECK_EQ(2 * MANY - 1, seen_once(&again, 0, 2 * MANY));
+	listings_free(&listings);
+}
+CASE(filled_meanwhile)
+
 ATF_TP_ADD_TCS(tp)
 {
+	ATF_TP_ADD_TC(tp, filled_meanwhile);
 	ATF_TP_ADD_TC(tp, looked_at);
 	ATF_TP_ADD_TC(tp, removed);
 	ATF_TP_ADD_TC(tp, few);
