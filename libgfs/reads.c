@@ -5,16 +5,22 @@
  * Reads by io_submit(2).  To hand a block to a helper thread and back takes longer than a
  * fast device does, and a slow one wants more requests at a time than there are helpers.
  *
- *  Y1  The caller never waits for the device: what the kernel cannot begin at once
- *      (RWF_NOWAIT) comes back with EAGAIN, as does all that it does not do this way.
+ *  Y1  The caller shall not wait for the device: what the kernel cannot begin at once
+ *      (RWF_NOWAIT) comes back with EAGAIN, as does all that it does not do this way.  File
+ *      systems and nbd take that flag and may wait all the same, so this is for the
+ *      drivers that are named here.
  *  Y2  Writes are not for this: a fence has to know of each (H4 of env_host.c).
  */
 
+#include <sys/stat.h>
 #include <sys/syscall.h>
+#include <sys/sysmacros.h>
 #include <sys/uio.h>
 
 #include <errno.h>
+#include <limits.h>
 #include <linux/aio_abi.h>
+#include <stdio.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -40,6 +46,29 @@ struct reads {
 	struct iocb *added[SLOTS];
 	unsigned nadded;
 };
+
+/* Y1 */
+bool
+reads_suit(int fd)
+{
+	static const char *const names[] = { "loop", "nvme", "sd", "vd" };
+	char link[64], path[PATH_MAX];
+	const char *name;
+	struct stat st;
+	ssize_t n;
+
+	if (fstat(fd, &st) == -1 || !S_ISBLK(st.st_mode))
+		return false;
+	(void)snprintf(link, sizeof(link), "/sys/dev/block/%u:%u",
+	    major(st.st_rdev), minor(st.st_rdev));
+	n = readlink(link, path, sizeof(path) - 1);
+	path[MAX(n, (ssize_t)0)] = '\0';
+	name = strrchr(path, '/');
+	for (size_t i = 0; name != NULL && i < NITEMS(names); i++)
+		if (strncmp(name + 1, names[i], strlen(names[i])) == 0)
+			return true;
+	return false;
+}
 
 struct reads *
 reads_new(int efd, reads_fn fn, void *arg)

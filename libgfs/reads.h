@@ -13,6 +13,8 @@ struct reads;
 /* error: 0, an errno of the device, or EAGAIN: it has to be read otherwise. */
 typedef void (*reads_fn)(void *arg, void *tag, int error);
 
+/* Is this a device for it?  Needs /sys. */
+bool	 reads_suit(int fd);
 /* efd, an eventfd, is written when one has ended.  NULL: not on this machine. */
 struct reads *reads_new(int efd, reads_fn, void *arg);
 /* Waits for those under way, and reports none of them. */

@@ -3,7 +3,7 @@
 # Copyright (c) 2026 The clusterd authors
 #
 # Proves that a mount reads single blocks of a device without its helper threads
-# (libgfs/reads.c), and with them where the kernel does not do that.
+# (libgfs/reads.c), and those of a plain file with them.
 
 SRC=@SRC@
 O=@O@
@@ -53,23 +53,16 @@ device_cleanup() {
 	[ ! -s loop ] || losetup -d "$(cat loop)"
 }
 
-# ramfs knows no RWF_NOWAIT.
-atf_test_case otherwise cleanup
-otherwise_head() { needs; }
-otherwise_body() {
+atf_test_case file cleanup
+file_head() { needs; }
+file_body() {
 	fill
-	mkdir memory
-	mount -t ramfs none memory || atf_skip "there is no ramfs"
-	cp image memory
-	helpers_read "$PWD/memory/image"
+	helpers_read "$PWD/image"
 	[ "$n" -ge $FILES ] || atf_fail "the helpers have read $n times"
 }
-otherwise_cleanup() {
-	leave "$PWD"
-	umount -l memory 2>/dev/null || :
-}
+file_cleanup() { leave "$PWD"; }
 
 atf_init_test_cases() {
 	atf_add_test_case device
-	atf_add_test_case otherwise
+	atf_add_test_case file
 }
