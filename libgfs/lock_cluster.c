@@ -284,6 +284,9 @@ lm_free(struct lm *lm)
 		plock_done(a, EIO, NULL);
 		free(a);
 	}
+	/* From the head: entry_free() would search for each. */
+	while ((e = STAILQ_FIRST(&lm->late)) != NULL)
+		entry_free(e);
 	while ((e = LIST_FIRST(&lm->entries)) != NULL)
 		entry_free(e);
 	free(lm);
