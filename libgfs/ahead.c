@@ -15,7 +15,8 @@
  *  A4  Nothing is asked for while the cluster stands: a lock that is being converted serves
  *      nobody.
  *  A5  git, make and their like know the names without reading them.  A directory counts as
- *      listed when they have waited for a SHARE of its inodes, and for MISSES at least.
+ *      listed when they have waited for a SHARE of its inodes, one after the other, and
+ *      under MISSES names at least: who polls one file wants no other.
  *  A6  A reader asks for a WAVE of locks at a time: the lock manager, and the nodes that it
  *      asks, are woken once for all of them.
  */
@@ -30,6 +31,7 @@ enum {
 	LEAD = 8,
 	WAVE = 32,
 	MISSES = 16,
+	PAUSE_US = 1000000,
 	SHARE = 64 /* one in so many */
 };
 
@@ -242,18 +244,30 @@ start(struct ahead *a, struct ginode *dir, void (*fn)(void *))
 	return true;
 }
 
+/* A5: is it enough now? */
+static bool
+missed(struct ahead_misses *m, const struct ginode *dir, const char *name)
+{
+	uint64_t now = env_now(dir->fs->env);
+
+	if (m->dir != dir->addr || now - m->at > PAUSE_US)
+		*m = (struct ahead_misses){ .dir = dir->addr };
+	m->at = now;
+	m->names |= UINT64_C(1) << od_crc32(name, strlen(name)) % 64;
+	return ++m->n >= dir->entries / SHARE &&
+	    __builtin_popcountll(m->names) >= MISSES;
+}
+
 void
-ahead_found(struct ahead *a, struct ginode *dir, const struct ginode *ip)
+ahead_found(struct ahead *a, struct ginode *dir, const char *name,
+    const struct ginode *ip)
 {
 	if (a->dir != dir->addr && !ip->valid &&
-	    dir->entries <= gfs_inodes_max(dir->fs) / 2) {
-		a->misses = a->missed == dir->addr ? a->misses + 1 : 1;
-		a->missed = dir->addr;
-		if (a->misses < MAX((uint32_t)MISSES, dir->entries / SHARE))
-			return;
+	    dir->entries <= gfs_inodes_max(dir->fs) / 2 &&
+	    missed(&a->misses, dir, name)) {
 		ahead_list(a, dir, true);
-		a->found = a->misses;
-		a->misses = 0;
+		a->found = a->misses.n;
+		a->misses.dir = 0;
 		(void)start(a, dir, lister);
 	}
 	ahead_used(a, dir, false);

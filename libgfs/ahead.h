@@ -21,8 +21,12 @@ struct ahead {
 	size_t		 next;		/* from here on nobody has read them */
 	size_t		 nlisted, nread;
 	size_t		 found, removed;	/* by programs, since it was listed */
-	uint64_t	 missed;	/* another directory, */
-	uint32_t	 misses;	/* ... inodes of it that were not here */
+	struct ahead_misses {		/* inodes of another one that were not here */
+		uint64_t	 dir;
+		uint64_t	 names;		/* a bit for each, by a hash */
+		uint64_t	 at;		/* us: the last */
+		uint32_t	 n;
+	} misses;
 	struct ahead_reader {
 		struct ahead	*ahead;
 		struct ginode	*dir;
@@ -39,7 +43,8 @@ void	 ahead_add(struct ahead *, const struct ginode *dir,
 /* A program has looked up a name there, or removed one. */
 void	 ahead_used(struct ahead *, struct ginode *dir, bool removed);
 /* The same for a lookup, which may show that nobody will list it. */
-void	 ahead_found(struct ahead *, struct ginode *dir, const struct ginode *);
+void	 ahead_found(struct ahead *, struct ginode *dir, const char *name,
+	    const struct ginode *);
 /* Forgets the list; who waits for a lock waits no longer. */
 void	 ahead_stop(struct ahead *, struct env *);
 

@@ -10,6 +10,7 @@
  *      names that were not there at some moment since its beginning are left out.
  *  G2  One that begins again forgets that moment.
  *  G3  There are few of them, and without one all names count.
+ *  G4  Only who has read from the beginning gets one: nfsd opens a directory for each part.
  */
 
 #include "listing.h"
@@ -73,27 +74,45 @@ note(void *arg, const struct gfs_dirent *de)
 	return !p->more;
 }
 
-/* All of it, for who goes back with seekdir(3). */
 static void
-begin(struct listings *ls, uint64_t handle, struct ginode *dir)
+begin(struct listings *ls, uint64_t handle, const struct ginode *dir)
 {
-	struct env *env = dir->fs->env;
+	drop(find(ls, handle)); /* G2 */
+	if (dir->entries >= LARGE)
+		ls->begun[ls->nbegun++ % NITEMS(ls->begun)] = handle;
+}
+
+/* G4 */
+static bool
+has_begun(const struct listings *ls, uint64_t handle)
+{
+	for (size_t i = 0; i < NITEMS(ls->begun); i++)
+		if (ls->begun[i] == handle)
+			return true;
+	return false;
+}
+
+/* All of it, for who goes back with seekdir(3).  Reading waits: the place is taken before. */
+static void
+fix(struct listings *ls, uint64_t handle, struct ginode *dir)
+{
+	uint64_t now = env_now(dir->fs->env);
+	struct listing *l = place(ls, now);
 	/* It may have grown when its lock is back. */
 	struct pass p = { .max = 2 * (size_t)dir->entries };
-	struct listing *l;
 
+	if (l == NULL)
+		return;
+	drop(l);
+	*l = (struct listing){ .handle = handle, .used_at = now };
 	p.cookies = calloc(p.max, sizeof(*p.cookies));
-	if (p.cookies == NULL || gfs_readdir(dir, 0, note, &p) != 0 || p.more) {
-		free(p.cookies);
-		p.cookies = NULL;
-	}
-	l = place(ls, env_now(env));
-	if (l == NULL) {
+	if (p.cookies == NULL || gfs_readdir(dir, 0, note, &p) != 0 || p.more ||
+	    l->handle != handle || l->cookies != NULL) {
 		free(p.cookies);
 		return;
 	}
-	drop(l);
-	*l = (struct listing){ handle, env_now(env), p.cookies, p.n };
+	l->cookies = p.cookies;
+	l->n = p.n;
 }
 
 static int
@@ -136,12 +155,12 @@ listing_read(struct listings *ls, uint64_t handle, struct ginode *dir,
 	uint64_t now = env_now(dir->fs->env);
 
 	/* Not at once: many want the first names only. */
-	if (cookie == 0)
-		drop(l); /* G2 */
-	else if (l != NULL)
+	if (cookie != 0 && l != NULL)
 		l->used_at = now;
-	else if (dir->entries >= LARGE && dir->entries <= NAMES_MAX &&
-	    now < dir->names.shy_until && place(ls, now) != NULL)
+	else if (cookie != 0 && dir->entries <= NAMES_MAX &&
+	    now < dir->names.shy_until && has_begun(ls, handle))
+		fix(ls, handle, dir);
+	else if (cookie == 0)
 		begin(ls, handle, dir);
 	return gfs_readdir(dir, cookie, sift, &f);
 }

@@ -20,6 +20,8 @@ struct listings {
 		uint64_t	*cookies;	/* ascending; NULL: all names count */
 		size_t		 n;
 	} v[LISTINGS];
+	uint64_t	 begun[4 * LISTINGS];	/* handles, the last ones */
+	unsigned	 nbegun;
 };
 
 /* gfs_readdir() for an open directory; handle: not 0, and unlike all others. */

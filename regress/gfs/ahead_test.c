@@ -155,7 +155,7 @@ go_through(unsigned n, enum glock_state wanted)
 	for (unsigned i = 0; i < n; i++) {
 		had += state(1, w.listed[i].ino) == wanted;
 		ATF_REQUIRE_EQ(0, gfs_lookup(w.dir[1], w.listed[i].name, &ip));
-		ahead_found(&w.ahead, w.dir[1], ip);
+		ahead_found(&w.ahead, w.dir[1], w.listed[i].name, ip);
 		ATF_REQUIRE_EQ(0, gfs_getattr(ip, &st));
 		if (wanted == GLS_EX) {
 			ATF_REQUIRE_EQ(0,
@@ -234,6 +234,30 @@ few_known_body(void)
 	ATF_CHECK_EQ(FILES - 10, count(0, GLS_EX));
 }
 CASE(few_known)
+
+static void
+polled_body(void)
+{
+	struct ginode *ip;
+	size_t put;
+
+	know();
+	ATF_REQUIRE_EQ(0, gfs_lookup(w.dir[0], "0", &ip));
+	for (unsigned i = 0; i < 50; i++) {
+		struct ginode *seen;
+		struct stat st;
+
+		ATF_REQUIRE_EQ(0, gfs_write(ip, "x", 1, 0, false, &put));
+		ATF_REQUIRE_EQ(0, gfs_lookup(w.dir[1], "0", &seen));
+		ahead_found(&w.ahead, w.dir[1], "0", seen);
+		ATF_REQUIRE_EQ(0, gfs_getattr(seen, &st));
+		gfs_iput(seen);
+		env_sleep(vol_env(), 100000);
+	}
+	gfs_iput(ip);
+	ATF_CHECK_EQ(FILES - 1, count(0, GLS_EX));
+}
+CASE(polled)
 
 /* A3: the blocks of the list are the data of other files by now. */
 static void
@@ -345,7 +369,7 @@ in_turns_body(void)
 }
 CASE(in_turns)
 
-/* G1 to G3 of libgfs/listing.c: node 1 lists, a part at a time. */
+/* G1 to G4 of libgfs/listing.c: node 1 lists, a part at a time. */
 enum {
 	MANY = 1500,
 	PART = 100
@@ -400,11 +424,15 @@ filled_meanwhile_body(void)
 
 	for (unsigned i = 0; i < MANY - 1; i++)
 		make(0, i, 0);
+	ATF_REQUIRE_EQ(0, gfs_getattr(w.dir[1], &(struct stat){ 0 }));
 	for (unsigned i = 0; i < NITEMS(l); i++) {
 		l[i].handle = i + 1;
 		part(&l[i], PART);
 	}
 	make(0, MANY - 1, 0);
+	/* G4: as nfsd reads. */
+	part(&(struct lister){ .handle = 99, .cookie = l[0].cookie }, PART);
+	ATF_CHECK_EQ(0, listings.v[0].handle);
 	for (unsigned i = 0; i < NITEMS(l); i++)
 		part(&l[i], PART);
 	for (unsigned i = MANY; i < 2 * MANY; i++)
@@ -434,6 +462,7 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, few);
 	ATF_TP_ADD_TC(tp, known);
 	ATF_TP_ADD_TC(tp, few_known);
+	ATF_TP_ADD_TC(tp, polled);
 	ATF_TP_ADD_TC(tp, replaced);
 	ATF_TP_ADD_TC(tp, recovery);
 	ATF_TP_ADD_TC(tp, next_file);
