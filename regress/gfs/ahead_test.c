@@ -298,19 +298,22 @@ recovery_body(void)
 	uint64_t last;
 
 	list();
-	last = make(1, FILES, 0);
+	/* With blocks of data, so that the next one's lock is not here yet. */
+	last = make(1, FILES, 8192);
 	w.fs[1]->recovering = true;
 	for (unsigned i = 0; i < FILES; i++)
 		ahead_used(&w.ahead, w.dir[1], true);
 	env_sleep(vol_env(), 1000000);
 	ATF_CHECK_EQ(FILES, count(0, GLS_EX));
 	w.fs[1]->recovering = false;
+	/* Not by a try: node 0 has asked for some of them, too. */
 	for (unsigned i = 1; i < 20; i++)
-		glock_ask(w.fs[1], GL_INODE, last + i, GLS_EX, GLF_TRY_1CB);
+		glock_ask(w.fs[1], GL_INODE, last + i, GLS_EX, 0);
 	w.fs[1]->recovering = true;
 	env_sleep(vol_env(), 10000);
 	ATF_REQUIRE(env_spawn(vol_env(), thaws, NULL, "") != NULL);
 	make(1, FILES + 1, 0);
+	ATF_CHECK_MSG(!w.fs[1]->recovering, "it has not waited");
 }
 CASE(recovery)
 
