@@ -205,8 +205,9 @@ killed_body() {
 	[ -n "$pid" ] || atf_fail "no process has the image open"
 	kill -KILL "$pid"
 	wait_unlocked
-	# The dead mount refuses, so nothing is written to the folder below.
-	atf_check -s not-exit:0 -e match:'not connected' ls mnt
+	# The dead mount refuses, so nothing is written to the folder below.  The kernel
+	# closes the descriptors of a process after /proc has stopped to show them.
+	atf_check -s not-exit:0 -e match:'not connected|connection abort' ls mnt
 	# The next mount clears it away and replays the journal.
 	do_mount
 	for n in $(seq 1 50); do
@@ -226,7 +227,7 @@ signals_body() {
 	kill -TERM "$(worker)"
 	wait_unlocked
 	# Whoever goes on writing must not do so in the folder below.
-	atf_check -s not-exit:0 -e match:'not connected' touch mnt/two
+	atf_check -s not-exit:0 -e match:'not connected|connection abort' touch mnt/two
 	check_clean
 	do_mount
 	atf_check -o inline:'one\n' cat mnt/one
@@ -246,7 +247,7 @@ signals_body() {
 	kill -TERM "$(ps -o ppid= "$(worker)")"
 	wait_unlocked
 	kill $pid
-	atf_check -s not-exit:0 -e match:'not connected' touch mnt/two
+	atf_check -s not-exit:0 -e match:'not connected|connection abort' touch mnt/two
 	atf_check umount mnt
 	atf_check -o empty ls -A mnt
 	check_clean

@@ -279,8 +279,8 @@ remembered_body() {
 	# The mount dies, and every path with it.
 	kill -KILL "$(worker)"
 	wait_free
-	atf_check -s not-exit:0 -e match:'not connected' stat mnt/h
-	atf_check -s not-exit:0 -e match:'not connected' stat mnt
+	atf_check -s not-exit:0 -e match:'not connected|connection abort' stat mnt/h
+	atf_check -s not-exit:0 -e match:'not connected|connection abort' stat mnt
 	atf_check "$O/sbin/mount.gfs" image mnt
 	stop
 }
@@ -300,7 +300,7 @@ no_keeper_body() {
 	atf_check -o inline:'mount.gfs\n' cat "/proc/$keeper/comm"
 	kill -KILL "$keeper" "$pid"
 	eventually 10 sh -c '! stat mnt/f' || atf_fail "it is still known"
-	atf_check -s not-exit:0 -e match:'not connected' stat mnt/f
+	atf_check -s not-exit:0 -e match:'not connected|connection abort' stat mnt/f
 }
 no_keeper_cleanup() { leave "$PWD"; }
 

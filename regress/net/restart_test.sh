@@ -27,7 +27,7 @@ stop_daemon() {
 	lab sh $1 -- kill -TERM $p
 	eventually 60 sh -c "! $L sh $1 -- kill -0 $p" ||
 	    atf_fail "the daemon does not stop"
-	atf_check -s not-exit:0 -e match:'not connected' $L sh $1 -- ls /srv/data
+	atf_check -s not-exit:0 -e match:'not connected|connection abort' $L sh $1 -- ls /srv/data
 }
 
 # works NODE FILE: the volume is there, by nobody's hand.
@@ -84,7 +84,7 @@ refused_body() {
 	atf_check $L sh alpha -- mount --bind /dev/null $(cat $D/loop)
 	lab boot alpha
 	says alpha 'fs data: not mounted on /srv/data yet'
-	atf_check -s not-exit:0 -e match:'not connected' $L sh alpha -- ls /srv/data
+	atf_check -s not-exit:0 -e match:'not connected|connection abort' $L sh alpha -- ls /srv/data
 	atf_check -o match:'0 mounted here; data is not mounted on /srv/data yet: ' $L sh alpha -- $CS -c status
 	atf_check -o match:'not mounted on /srv/data yet, and tried again' $L sh alpha -- $CS -c events
 	atf_check $L sh alpha -- umount $(cat $D/loop)

@@ -183,7 +183,8 @@ volume_body() {
 	} >page
 	types alpha
 	atf_check -o match:'^old$' cat said.alpha
-	[ $(grep -c . lines) -eq 6 ] || atf_fail "other lines: $(cat lines)"
+	# Two of them need a policy: gfs/selinux_test has one.
+	[ $(grep -c . lines) -eq 8 ] || atf_fail "other lines: $(cat lines)"
 }
 volume_cleanup() { cleanup; }
 
