@@ -141,7 +141,7 @@ look_at_mounts(const struct conf *old, const struct conf *now,
 		if (!remount_mounted(fs->mount, fs->driver == SIDE_KERNEL))
 			continue;
 		snprintf(w->why, sizeof(w->why),
-		    "filesystems.%s is mounted: first type  umount %s",
+		    "filesystems.%.64s is mounted: first type  umount %.256s",
 		    fs->name, fs->mount);
 		w->ok = false;
 	}

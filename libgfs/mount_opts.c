@@ -342,6 +342,7 @@ usage(void)
 bool
 mount_opts_parse(struct mount_opts *o, int argc, char **argv)
 {
+	static char device[PATH_MAX];
 	int ch;
 
 	memset(o, 0, sizeof(*o));
@@ -386,7 +387,7 @@ mount_opts_parse(struct mount_opts *o, int argc, char **argv)
 		o->foreground = false;
 	/* What begins with / stays: /dev/mapper has better names than /dev. */
 	o->device =
-	    argv[optind][0] == '/' ? NULL : realpath(argv[optind], NULL);
+	    argv[optind][0] == '/' ? NULL : realpath(argv[optind], device);
 	if (o->device == NULL)
 		o->device = argv[optind];
 	if (realpath(argv[optind + 1], o->dir) == NULL &&
