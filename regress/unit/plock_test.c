@@ -18,7 +18,7 @@
 
 #define NODES	 2
 #define LSID	 1
-#define MESSAGES 256
+#define MESSAGES 1024
 #define ASKS	 128
 #define NONE	 (-1)
 
@@ -448,7 +448,7 @@ ATF_TC_BODY(full_at_once_alone, tc)
 	end();
 }
 
-/* A node counts the locks of all files that it knows. */
+/* A node counts its own locks, in all files. */
 ATF_TC_WITHOUT_HEAD(full_lockspace);
 ATF_TC_BODY(full_lockspace, tc)
 {
@@ -463,6 +463,31 @@ ATF_TC_BODY(full_lockspace, tc)
 	ATF_CHECK_EQ(0, node[1].answer[2]);
 	ATF_CHECK_EQ(0, lock_one(1, 512));
 	ATF_CHECK_EQ(ENOLCK, lock_one(1, 513));
+	end();
+}
+
+/* A recovery tells every node of all locks, and changes no answer. */
+ATF_TC_WITHOUT_HEAD(full_after_recovery);
+ATF_TC_BODY(full_after_recovery, tc)
+{
+	begin();
+	for (file = 1; file <= 128; file++)
+		fill(512);
+	recover();
+	ATF_CHECK_EQ(ENOLCK, lock_one(1, 0));
+	ATF_CHECK_EQ(0, lock_one(2, 0));
+	/* In a file that both nodes lock, each lock counts for its own node. */
+	file = 1;
+	ATF_CHECK_EQ(0, lock_one(2, 512));
+	ask_bytes(1, 10, 1, UNLOCK, 2, 0, 0);
+	settle();
+	recover();
+	ATF_CHECK_EQ(0, lock_one(1, 513));
+	ATF_CHECK_EQ(ENOLCK, lock_one(1, 514));
+	/* The locks of a client that has left count no more. */
+	tell(1, LSE_DROP, 10, 1);
+	settle();
+	ATF_CHECK_EQ(0, lock_one(1, 514));
 	end();
 }
 
@@ -560,6 +585,7 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, full_at_once);
 	ATF_TP_ADD_TC(tp, full_at_once_alone);
 	ATF_TP_ADD_TC(tp, full_lockspace);
+	ATF_TP_ADD_TC(tp, full_after_recovery);
 	ATF_TP_ADD_TC(tp, full_of_waiters);
 	return atf_no_error();
 }

@@ -509,7 +509,14 @@ is_full(const struct pl_space *ps, const struct pl_user *u,
 	    (op->type == PL_LOCK && ps->nops > PL_OPS_MAX))
 		return true;
 	return may_add(pf, op) &&
-	    (ps->table.nheld >= PL_HELD_MAX || pf->f.n >= PL_FILE_MAX);
+	    (ps->table.nown >= PL_HELD_MAX || pf->f.n >= PL_FILE_MAX);
+}
+
+/* Locks in lent files are not counted, and could exceed the limit. */
+static bool
+is_nearly_full(const struct pl_space *ps)
+{
+	return ps->table.nown + LEND_PLACES * LEND_RANGES >= PL_HELD_MAX;
 }
 
 static void
@@ -534,6 +541,8 @@ request(struct plock *p, struct pl_space *ps, const struct note *n)
 		return;
 	}
 	sweep(p, ps);
+	if (is_nearly_full(ps))
+		pl_take_all_back(p);
 	pf = pl_file(p, ps, kind, file);
 	if (is_full(ps, u, pf, op)) {
 		pl_answer(p, ps, op, ENOLCK, NULL);
@@ -543,7 +552,8 @@ request(struct plock *p, struct pl_space *ps, const struct note *n)
 	pf->last = u->number;
 	TAILQ_INSERT_TAIL(&pf->ops, op, entry);
 	pl_go_on(p, ps, pf);
-	pl_lend(p, ps, pf);
+	if (!is_nearly_full(ps))
+		pl_lend(p, ps, pf);
 }
 
 void
@@ -628,6 +638,7 @@ restart(struct plock *p, const struct ls_event *ev)
 		ps->lsid = ev->lsid;
 		ps->sweep = PL_FILES_MAX;
 		range_init(&ps->table, sizeof(struct pl_file));
+		ps->table.self = p->self;
 		STAILQ_INIT(&ps->users);
 		STAILQ_INIT(&ps->gone);
 		TAILQ_INSERT_TAIL(&p->spaces, ps, entry);

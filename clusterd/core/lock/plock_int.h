@@ -19,7 +19,9 @@
 #include "plock.h"
 #include "range.h"
 
-#define PL_HELD_MAX	65536	/* ranges of one lockspace */
+/* Ranges of one node in one lockspace.  Those of other nodes do not count: how many of
+   them this node knows changes with every recovery. */
+#define PL_HELD_MAX	65536
 /* Of one file: each change moves those behind it. */
 #define PL_FILE_MAX	4096
 #define PL_OPS_MAX	8192	/* requests of one node, in one lockspace */

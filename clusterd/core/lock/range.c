@@ -34,7 +34,8 @@ range_init(struct range_table *t, size_t size)
 	ASSERT(size >= sizeof(struct range_file));
 	t->size = size;
 	RB_INIT(&t->files);
-	t->nfiles = t->nheld = 0;
+	t->self = 0;
+	t->nfiles = t->nown = 0;
 	RB_INIT(&t->owns);
 	TAILQ_INIT(&t->granted);
 	t->next_age = t->searches = 0;
@@ -51,7 +52,6 @@ range_free(struct range_table *t)
 	while ((w = TAILQ_FIRST(&t->granted)) != NULL)
 		range_wait_free(t, w);
 	while ((f = RB_ROOT(&t->files)) != NULL) {
-		t->nheld -= f->n;
 		f->n = 0;
 		range_file_drop(t, f);
 	}
@@ -205,7 +205,13 @@ close_gap(struct range_file *f, unsigned i, unsigned j)
 	memmove(&f->held[i], &f->held[j], (f->n - j) * sizeof(*f->held));
 	memmove(&f->reach[i], &f->reach[j], (f->n - j) * sizeof(*f->reach));
 	f->n -= j - i;
-	f->table->nheld -= j - i;
+}
+
+/* How much this range adds to range_table.nown. */
+static unsigned
+own(const struct range_file *f, const struct range *r)
+{
+	return r->who.node == f->table->self;
 }
 
 static void
@@ -243,7 +249,7 @@ insert(struct range_file *f, const struct range *r)
 	    (f->n - lo) * sizeof(*f->reach));
 	f->held[lo] = *r;
 	f->n++;
-	f->table->nheld++;
+	f->table->nown += own(f, r);
 	measure(f, lo, lo);
 }
 
@@ -271,6 +277,8 @@ cut(struct range_file *f, const struct range *r)
 			f->held[to] = old;
 			f->held[to++].end = r->start - 1;
 			old.start = r->start;
+		} else {
+			f->table->nown -= own(f, &old);
 		}
 		note_change(f, &old, false);
 	}
@@ -295,6 +303,7 @@ join(struct range_file *f, struct range *r)
 			(r->end < o->start && r->end + 1 == o->start))) {
 			r->start = MIN(r->start, o->start);
 			r->end = MAX(r->end, o->end);
+			f->table->nown -= own(f, o);
 			close_gap(f, i, i + 1);
 			measure(f, i, i);
 		} else {
@@ -311,10 +320,12 @@ filter(struct range_file *f, uint16_t node, uint64_t client, bool keep)
 	for (i = 0; i < f->n; i++)
 		if ((f->held[i].who.node == node &&
 			(client == 0 || f->held[i].who.client == client)) ==
-		    keep)
+		    keep) {
 			f->held[to++] = f->held[i];
-		else
+		} else {
+			f->table->nown -= own(f, &f->held[i]);
 			note_change(f, &f->held[i], false);
+		}
 	close_gap(f, to, f->n);
 	measure(f, 0, f->n);
 }
@@ -421,14 +432,15 @@ range_check(const struct range_table *t)
 	struct range_file *f;
 
 	RB_FOREACH(f, range_files, &files) {
-		n += f->n;
-		for (i = 0; i < f->n; i++)
+		for (i = 0; i < f->n; i++) {
+			n += own(f, &f->held[i]);
 			for (j = i + 1; j < f->n; j++)
 				check_pair(&f->held[i], &f->held[j]);
+		}
 		TAILQ_FOREACH(w, &f->waits, entry) {
 			ASSERT(w->file == f);
 			range_wait_check(w);
 		}
 	}
-	ASSERT(n == t->nheld);
+	ASSERT(n == t->nown);
 }

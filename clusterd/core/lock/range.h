@@ -81,7 +81,8 @@ struct range_table {
 	size_t		 size;		/* of what begins with a range_file */
 	struct range_files files;
 	unsigned	 nfiles;
-	unsigned	 nheld;		/* ranges in all of them */
+	uint16_t	 self;		/* set while the table is empty */
+	unsigned	 nown;		/* ranges of that node in all files */
 	struct range_owns owns;		/* all who wait */
 	struct range_waits granted;	/* nobody has been told yet */
 	uint64_t	 next_age, searches;
