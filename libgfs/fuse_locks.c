@@ -5,10 +5,13 @@
  * fcntl(2) and flock(2) on a volume that other nodes use, too.
  *
  * The kernel names owners by a number: of a process, for fcntl(2), or of an open
- * file, for flock(2) and for open file description locks.  It says when a process
- * closes a file (FLUSH), and when an open file is no more (RELEASE), whatever was
- * locked.  So each file remembers who may have locks in it, and through which open
- * file: most are closed without a word to the lock manager.
+ * file, for open file description locks; for flock(2) the owner is our file handle,
+ * which is never reused.  The kernel says when a process closes a file (FLUSH), and
+ * when an open file is no more (RELEASE), whatever was locked.  So each file remembers
+ * who may have locks in it, and through which open file: most are closed without a word
+ * to the lock manager.
+ *
+ * close(2) does not wait for RELEASE; closing.c orders requests behind it.
  */
 
 #include <sys/file.h>
@@ -16,6 +19,7 @@
 #include <errno.h>
 #include <fcntl.h>
 
+#include "closing.h"
 #include "fuse_req.h"
 #include "mount_locked.h"
 
@@ -23,12 +27,16 @@ enum {
 	PARKED_MAX = 4096 /* requests for locks that wait */
 };
 
+/* A RELEASE follows its FLUSH within this time, unless the caller gets no CPU. */
+#define RELEASE_US 500000
+
 /* Who may have a lock. */
 struct locker {
 	SLIST_ENTRY(locker) entry;
 	uint64_t owner;
 	uint64_t fh;
 	bool whole;
+	bool released; /* its unlock is under way */
 };
 
 static bool
@@ -75,6 +83,24 @@ ask(fuse_req_t req, struct fnode *n, enum lm_plock what, struct gfs_plock *pl)
 	return error;
 }
 
+/* A lock that is in the way may be one that a close(2) has ended already. */
+static int
+ask_behind_closes(fuse_req_t req, struct fnode *n, enum lm_plock what,
+    struct gfs_plock *pl)
+{
+	const struct lm_range range = pl->range;
+	bool none = what == LM_PLOCK_WAIT || closing_none(n->ip);
+	int error = ask(req, n, what, pl);
+
+	if (none || (what == LM_PLOCK_TEST ? !pl->found : error != EAGAIN))
+		return error;
+	fuse_host_park(host(req), true);
+	closing_await(n->ip);
+	fuse_host_park(host(req), false);
+	pl->range = range;
+	return ask(req, n, what, pl);
+}
+
 static void
 unlock_all(fuse_req_t req, struct fnode *n, uint64_t owner, bool whole)
 {
@@ -88,49 +114,108 @@ unlock_all(fuse_req_t req, struct fnode *n, uint64_t owner, bool whole)
 		env_sleep(host(req)->env, 10000);
 }
 
-/*
- * Forgets one of those that match, and says which; fh 0: any open file, of those whose
- * owner and sort it has.
- */
-static bool
-forget(const struct fuse_host *h, struct fnode *n, uint64_t fh,
-    struct locker *who)
+static void
+drop(const struct fuse_host *h, struct fnode *n, struct locker *l)
 {
-	struct locker *l;
-
-	SLIST_FOREACH(l, &n->lockers, entry)
-		if (fh != 0 ? l->fh == fh :
-			      l->whole == who->whole && l->owner == who->owner)
-			break;
-	if (l == NULL)
-		return false;
-	*who = *l;
 	SLIST_REMOVE(&n->lockers, l, locker, entry);
 	if (SLIST_EMPTY(&n->lockers))
 		locked_remove(h->locked, gfs_ino(n->ip));
 	free(l);
-	return true;
+}
+
+/* Forgets this owner and sort in every open file.  False: there was none. */
+static bool
+forget(const struct fuse_host *h, struct fnode *n, const struct locker *who)
+{
+	struct locker *l, *next;
+	bool any = false;
+
+	SLIST_FOREACH_SAFE(l, &n->lockers, entry, next)
+	if (!l->released && l->whole == who->whole && l->owner == who->owner) {
+		drop(h, n, l);
+		any = true;
+	}
+	return any;
+}
+
+/*
+ * Those of fcntl(2) first: the kernel gives the number of an open file that has ended to
+ * the next one, whose lock must not overtake the unlock.
+ */
+static struct locker *
+locker_of(const struct fnode *n, uint64_t fh)
+{
+	struct locker *l, *found = NULL;
+
+	SLIST_FOREACH(l, &n->lockers, entry)
+		if (l->fh == fh && (found == NULL || found->whole))
+			found = l;
+	return found;
+}
+
+static bool
+any_released(const struct fnode *n)
+{
+	const struct locker *l;
+
+	SLIST_FOREACH(l, &n->lockers, entry)
+		if (l->released)
+			return true;
+	return false;
+}
+
+/* C1 of closing.c.  No RELEASE comes if the open file has another descriptor. */
+static void
+await_release(struct fuse_host *h, struct fnode *n, struct closing *c)
+{
+	uint64_t deadline = env_now(h->env) + RELEASE_US;
+
+	while (!SLIST_EMPTY(&n->lockers) && !closing_replaced(c) &&
+	    !closing_wanted(c) && closing_wait(c, deadline))
+		continue;
+	if (SLIST_EMPTY(&n->lockers) || closing_replaced(c))
+		return;
+	fuse_host_settle(h);
+	deadline = env_now(h->env) + RELEASE_US;
+	while (any_released(n) && closing_wait(c, deadline))
+		continue;
 }
 
 void
-fuse_locks_flush(fuse_req_t req, struct fnode *n, uint64_t owner)
+fuse_locks_flush(fuse_req_t req, struct fnode *n,
+    const struct fuse_file_info *fi, int error)
 {
-	struct locker who = { .owner = owner };
-	bool any = false;
+	const struct locker who = { .owner = fi->lock_owner };
+	struct fuse_host *h = host(req);
+	struct closing *c;
 
-	while (forget(host(req), n, 0, &who))
-		any = true;
-	if (any)
-		unlock_all(req, n, owner, false);
+	if (forget(h, n, &who))
+		unlock_all(req, n, who.owner, false);
+	if (locker_of(n, fi->fh) == NULL) {
+		fuse_reply_err(req, gfs_withdrawn(h->fs, NULL) ? EIO : error);
+		return;
+	}
+	fuse_host_park(h, true);
+	c = closing_begin(n->ip);
+	fuse_reply_err(req, gfs_withdrawn(h->fs, NULL) ? EIO : error);
+	if (c != NULL) {
+		await_release(h, n, c);
+		closing_end(c);
+	}
+	fuse_host_park(h, false);
 }
 
 void
 fuse_locks_release(fuse_req_t req, struct fnode *n, uint64_t fh)
 {
-	struct locker who;
+	struct locker *l;
 
-	while (fh != 0 && forget(host(req), n, fh, &who))
-		unlock_all(req, n, who.owner, who.whole);
+	while ((l = locker_of(n, fh)) != NULL) {
+		l->released = true;
+		unlock_all(req, n, l->owner, l->whole);
+		drop(host(req), n, l);
+		closing_wake(n->ip);
+	}
 }
 
 void
@@ -150,11 +235,10 @@ unlock(fuse_req_t req, struct fnode *n, struct gfs_plock *pl,
     const struct locker *who)
 {
 	bool all = pl->range.start == 0 && pl->range.end == UINT64_MAX;
-	struct locker one = *who;
 	int error;
 
-	while (all && forget(host(req), n, 0, &one))
-		continue;
+	if (all)
+		(void)forget(host(req), n, who);
 	error = ask(req, n, LM_PLOCK_UNLOCK, pl);
 	if (error != 0)
 		(void)remember(host(req), n, who);
@@ -179,7 +263,7 @@ set(fuse_req_t req, struct fnode *n, enum lm_plock what, struct gfs_plock *pl,
 		return unlock(req, n, pl, &who);
 	if (!remember(h, n, &who))
 		return ENOLCK;
-	error = ask(req, n, what, pl);
+	error = ask_behind_closes(req, n, what, pl);
 	if ((error == 0 || error == EINTR) && !remember(h, n, &who)) {
 		unlock_all(req, n, who.owner, who.whole);
 		error = ENOLCK;
@@ -210,7 +294,7 @@ fuse_op_getlk(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi,
 	int error;
 
 	from_flock(&pl, lock, fi->lock_owner);
-	error = ask(req, n, LM_PLOCK_TEST, &pl);
+	error = ask_behind_closes(req, n, LM_PLOCK_TEST, &pl);
 	if (error != 0) {
 		fuse_reply_err(req, error);
 		return;
@@ -247,7 +331,7 @@ void
 fuse_op_flock(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi, int op)
 {
 	struct fnode *n = fnode_of(host(req), ino);
-	struct gfs_plock pl = { .range = { .owner = fi->lock_owner,
+	struct gfs_plock pl = { .range = { .owner = fi->fh,
 				    .whole = true,
 				    .pid = (uint32_t)fuse_req_ctx(req)->pid,
 				    .exclusive = (op & LOCK_EX) != 0,

@@ -87,8 +87,10 @@ void	 fuse_op_getlk(fuse_req_t, fuse_ino_t, struct fuse_file_info *,
 void	 fuse_op_setlk(fuse_req_t, fuse_ino_t, struct fuse_file_info *,
 	    struct flock *, int sleep);
 void	 fuse_op_flock(fuse_req_t, fuse_ino_t, struct fuse_file_info *, int op);
-/* A process closes the file; an open file is no more. */
-void	 fuse_locks_flush(fuse_req_t, struct fnode *, uint64_t owner);
+/* A process closes the file.  Sends the reply: error, or EIO after a withdrawal. */
+void	 fuse_locks_flush(fuse_req_t, struct fnode *,
+	    const struct fuse_file_info *, int error);
+/* An open file is no more. */
 void	 fuse_locks_release(fuse_req_t, struct fnode *, uint64_t fh);
 
 #endif /* GFS_FUSE_REQ_H */

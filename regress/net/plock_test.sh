@@ -130,6 +130,15 @@ programs_body() {
 	gives busy at beta "flock -n f true || echo busy"
 	gives "mine" at beta "flock -w 20 f echo mine"
 
+	# They are free when the last close has returned, here and on the other node.
+	for n in alpha beta; do
+		root=/proc/$(cat "$D/alpha/pid")/root
+		atf_check ln -sf "/proc/$(cat "$D/$n/pid")/root/srv/data/t" \
+		    "$root/srv/data/t.other"
+		gives "refused: {}" "$python" "$SRC/regress/net/plocks.py" \
+		    "$root/srv/data/t" turns 0 40
+	done
+
 	late granted
 	late killed
 

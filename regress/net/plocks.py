@@ -18,6 +18,8 @@ plocks.py FILE ACTION [START [LEN]]
     fast    locks and unlocks for a second, says how often
     crowd   locks byte 0 and has LEN threads wait for it, says "held", gives it back when
             FILE.go exists, and says how many got it and how many an error
+    turns   ends a lock in every way that closes a file, LEN times each, and then asks for
+            it through FILE.other without waiting; says the ways that were refused
     storm   locks ranges until that fails, says how many and why no more, then why the
             first one cannot be cut in two, then "held", and sleeps
 """
@@ -32,8 +34,10 @@ import struct
 import sys
 import threading
 import time
+from collections.abc import Callable
 
 FLOCK = "hhqqi4x"
+F_OFD_GETLK = 36
 F_OFD_SETLK = 37
 F_OFD_SETLKW = 38
 
@@ -159,6 +163,60 @@ def storm(fd: int) -> None:
     time.sleep(600)
 
 
+def take(fd: int, kind: str, wait: bool) -> bool:
+    """A lock of the open file, of one kind or both.  False: it is refused."""
+    try:
+        if kind == "test" and not wait:
+            found = set_lock(fd, F_OFD_GETLK, fcntl.F_WRLCK, 0, 0)
+            return bool(struct.unpack(FLOCK, found)[0] == fcntl.F_UNLCK)
+        if kind in ("flock", "both"):
+            fcntl.flock(fd, fcntl.LOCK_EX | (0 if wait else fcntl.LOCK_NB))
+        if kind != "flock":
+            set_lock(fd, F_OFD_SETLKW if wait else F_OFD_SETLK, fcntl.F_WRLCK, 0, 0)
+    except BlockingIOError:
+        return False
+    return True
+
+
+def by_close(path: str, kind: str, _: int) -> None:
+    """The only descriptor is closed."""
+    fd = os.open(path, os.O_RDONLY if kind == "flock" else os.O_RDWR)
+    take(fd, kind, True)
+    os.close(fd)
+
+
+def by_last_close(path: str, kind: str, other: int) -> None:
+    """The lock outlives the first of two descriptors."""
+    fd = os.open(path, os.O_RDWR)
+    take(fd, kind, True)
+    os.close(os.dup(fd))
+    if take(other, kind, False):
+        sys.exit(f"{kind}: the lock has gone with the first descriptor")
+    os.close(fd)
+
+
+def by_kill(path: str, kind: str, _: int) -> None:
+    """Its process is killed, and waited for."""
+    if os.fork() == 0:
+        take(os.open(path, os.O_RDWR), kind, True)
+        os.kill(os.getpid(), signal.SIGKILL)
+    os.wait()
+
+
+def turns(path: str, rounds: int) -> None:
+    """FILE.other is a link to the same file, through this mount or another one."""
+    ways: list[Callable[[str, str, int], None]] = [by_close, by_last_close, by_kill]
+    refused: collections.Counter[str] = collections.Counter()
+    for way in ways:
+        for kind in ("flock", "ofd", "both", "test") * rounds:
+            other = os.open(path + ".other", os.O_RDWR)
+            way(path, kind, other)
+            if not take(other, kind, False):
+                refused[f"{way.__name__} {kind}"] += 1
+            os.close(other)
+    say(f"refused: {dict(refused)}")
+
+
 def act(path: str, action: str, start: int, length: int) -> None:
     """What the command line says."""
     fd = os.open(path, os.O_RDWR | os.O_CREAT, 0o644)
@@ -185,6 +243,8 @@ def act(path: str, action: str, start: int, length: int) -> None:
         fast(fd)
     elif action == "crowd":
         crowd(fd, path, length)
+    elif action == "turns":
+        turns(path, length)
     elif action == "storm":
         storm(fd)
     elif action == "open":
