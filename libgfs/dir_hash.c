@@ -125,6 +125,32 @@ dir_walk_on(struct ginode *dip, struct dir_walk *w, uint64_t leaf)
 	return 0;
 }
 
+/*
+ * The kernel and fsck.gfs2 ignore a leaf's owner field, so it counts only if it
+ * names another hashed directory.  That dinode is read past its lock and the
+ * cache: an old copy at worst makes this check as lenient as the kernel.
+ */
+static bool
+foreign_leaf(const struct ginode *dip, uint64_t owner)
+{
+	struct gfs *fs = dip->fs;
+	struct dinode di;
+	uint8_t *block;
+	bool foreign;
+
+	if (owner == 0 || owner == dip->addr ||
+	    !dev_has(fs->dev, owner, 1, fs->bshift))
+		return false;
+	block = dev_alloc(fs->bsize);
+	foreign = block != NULL &&
+	    dev_read(fs->dev, owner << fs->bshift, block, fs->bsize) == 0 &&
+	    dinode_decode(&di, block, fs->bsize, owner, fs->max_height) ==
+		OD_OK &&
+	    S_ISDIR(di.mode) && (di.flags & GFS2_DIF_EXHASH) != 0;
+	dev_free(block);
+	return foreign;
+}
+
 int
 dir_leaf(struct ginode *dip, uint64_t blkno, struct bh **out,
     struct leaf_hdr *lf)
@@ -141,7 +167,7 @@ dir_leaf(struct ginode *dip, uint64_t blkno, struct bh **out,
 		return error;
 	od = leaf_decode(lf, (*out)->data, dip->fs->bsize);
 	if (od != OD_OK || lf->depth > dip->depth ||
-	    (lf->inode != 0 && lf->inode != dip->addr)) {
+	    foreign_leaf(dip, lf->inode)) {
 		cache_put(*out);
 		return fs_corrupt(dip->fs, blkno, "leaf of directory %llu: %s",
 		    (unsigned long long)dip->addr,

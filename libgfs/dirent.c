@@ -83,6 +83,9 @@ dirent_it_next(struct dirent_it *it, struct dent *d)
 		it->err = OD_RECLEN;
 		return false;
 	}
+	/* An old fsck.gfs2 clears only the first record's formal number. */
+	if (d->h.num.formal == 0 && it->off == it->start)
+		d->h.num.addr = 0;
 	if (d->h.num.addr == 0) {
 		/* D3 */
 		if (it->off != it->start) {

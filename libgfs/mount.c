@@ -171,14 +171,11 @@ system_files(struct mounting *m)
 	struct gfs *fs = m->fs;
 	int error;
 
-	error = say(m,
-	    inode_get(fs, fs->sb.master.addr, fs->sb.master.formal,
-		&fs->master),
+	/* After fsck.gfs2 the superblock's formal numbers may be stale. */
+	error = say(m, inode_get(fs, fs->sb.master.addr, 0, &fs->master),
 	    "master directory");
 	if (error == 0)
-		error = say(m,
-		    inode_get(fs, fs->sb.root.addr, fs->sb.root.formal,
-			&fs->root),
+		error = say(m, inode_get(fs, fs->sb.root.addr, 0, &fs->root),
 		    "root directory");
 	if (error == 0)
 		error = find(m, fs->master, "jindex", &fs->jindex);
@@ -375,6 +372,17 @@ start(struct mounting *m)
 	return error;
 }
 
+/* Callers identify the root by its formal number before they lock it. */
+static int
+read_root(struct mounting *m)
+{
+	struct gholder gh;
+	int error = inode_lock(m->fs->root, GLS_SH, GLF_NOCACHE, &gh);
+
+	glock_release(&gh);
+	return say(m, error, "root directory");
+}
+
 static void
 put_inode(struct ginode **ip)
 {
@@ -501,6 +509,8 @@ gfs_mount(struct env *env, const struct gfs_mount *opts, struct gfs **out,
 		error = own_files(&m);
 	if (error == 0)
 		error = start(&m);
+	if (error == 0)
+		error = read_root(&m);
 	if (error != 0) {
 		stop(fs);
 		tear_down(fs);

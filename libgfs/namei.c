@@ -44,6 +44,13 @@ namei_find(struct ginode *dir, const struct dname *name, struct ginode **out,
 	error = dir_search(dir, name, &de);
 	if (error != 0)
 		return error;
+	if (de.num.addr == dir->fs->sb.root.addr) {
+		/* fsck.gfs2 leaves such a name when it replaces a lost root. */
+		if (!dname_is_dot(name))
+			return ELOOP;
+		/* A stale number must not make the mount forget its root. */
+		de.num.formal = 0;
+	}
 	/* Its lock is held, for this or for the whole mount. */
 	if ((dir->diskflags & GFS2_DIF_SYSTEM) == 0 && !dname_is_dot(name) &&
 	    (de.num.addr == dir->addr || mount_has(dir->fs, de.num.addr)))

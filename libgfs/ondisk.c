@@ -315,11 +315,12 @@ rgrp_decode(struct rgrp_hdr *r, const uint8_t *block)
 	r->data = rbuf_u32(&b);
 	r->bitbytes = rbuf_u32(&b);
 	r->crc = rbuf_u32(&b);
-	/* Volumes from before the checksum existed carry zero. */
-	if (r->crc != 0 && r->crc != rgrp_crc(block))
-		return OD_CRC;
-	if (r->data != 0 && r->free > r->data)
-		return OD_COUNT;
+	/*
+	 * The geometry came with the checksum, and the kernel reads neither.
+	 * In an older header its bytes may hold counters of GFS.
+	 */
+	if (r->crc != rgrp_crc(block))
+		r->data0 = r->data = r->bitbytes = 0;
 	return OD_OK;
 }
 
@@ -371,8 +372,7 @@ dinode_check(const struct dinode *d, uint32_t bsize, unsigned max_height)
 	}
 	if (d->height == 0 && d->size > bsize - OD_DINODE_SIZE)
 		return OD_SIZE;
-	if (S_ISLNK(d->mode) &&
-	    (d->height != 0 || d->size >= bsize - OD_DINODE_SIZE))
+	if (d->size > INT64_MAX || (S_ISLNK(d->mode) && d->height != 0))
 		return OD_SIZE;
 	return OD_OK;
 }
@@ -519,8 +519,7 @@ leaf_decode(struct leaf_hdr *l, const uint8_t *block, uint32_t bsize)
 		return OD_DEPTH;
 	if (l->entries > (bsize - OD_LEAF_SIZE) / DIRENT_MIN)
 		return OD_COUNT;
-	if (l->dirent_format != GFS2_FORMAT_DE)
-		return OD_FORMAT;
+	/* The format is not checked: fsck.gfs2 leaves it 0 in a new leaf. */
 	return OD_OK;
 }
 

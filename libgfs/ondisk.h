@@ -183,7 +183,7 @@ struct rgrp_hdr {
 	uint32_t	 crc;		/* as read; written anew by encode */
 };
 
-/* Header type and, where one is present, the checksum. */
+/* Without a matching checksum, data0, data and bitbytes come back as 0. */
 enum od_error rgrp_decode(struct rgrp_hdr *, const uint8_t *block);
 /* Updates the header in place (type, format, fields, checksum). */
 void	 rgrp_encode(const struct rgrp_hdr *, uint8_t *block);

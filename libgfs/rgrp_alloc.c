@@ -538,6 +538,11 @@ rgrp_free_dinode(struct rgrp_hold *h, struct ginode *ip)
 	ASSERT(trans_active(rg->fs));
 	if (free_one(rg, ip->addr, GFS2_BLKST_UNLINKED) != 0)
 		return;
+	/*
+	 * The block's next inode must get a higher formal number, although
+	 * fsck.gfs2 and gfs2_convert start the counter at 0.
+	 */
+	rg->hdr.igeneration = MAX(rg->hdr.igeneration, ip->formal + 1);
 	rg->hdr.dinodes--;
 	rg->unlinked--;
 	rg->hdr.flags &= ~(uint32_t)GFS2_RGF_TRIMMED;

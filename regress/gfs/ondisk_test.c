@@ -505,12 +505,13 @@ ATF_TC_BODY(bad_rgrp, tc)
 	rgrp_encode(&good, p);
 	ATF_REQUIRE_EQ(OD_OK, rgrp_decode(&r, p));
 	ATF_CHECK_EQ(9, r.igeneration);
+	ATF_CHECK_EQ(400, r.data);
 	od_put32(p + 28, 99);
-	ATF_CHECK_EQ(OD_CRC, rgrp_decode(&r, p));
+	ATF_CHECK_EQ(OD_OK, rgrp_decode(&r, p));
+	ATF_CHECK_EQ(0, r.data);
 	od_put32(p + 64, 0); /* as from before there was a checksum */
 	ATF_CHECK_EQ(OD_OK, rgrp_decode(&r, p));
-	od_put32(p + 28, 401);
-	ATF_CHECK_EQ(OD_COUNT, rgrp_decode(&r, p));
+	ATF_CHECK_EQ(0, r.data0);
 	od_put32(p + 4, GFS2_METATYPE_RB);
 	ATF_CHECK_EQ(OD_TYPE, rgrp_decode(&r, p));
 	od_put32(p, 0);
@@ -547,7 +548,8 @@ ATF_TC_BODY(bad_dinode, tc)
 	ATF_CHECK_EQ(OD_OK, decode_with(60, 792, S_IFREG));
 	ATF_CHECK_EQ(OD_SIZE, decode_with(60, 793, S_IFREG));
 	ATF_CHECK_EQ(OD_SIZE, decode_with(56, 1, S_IFREG));
-	ATF_CHECK_EQ(OD_SIZE, decode_with(60, 792, S_IFLNK));
+	ATF_CHECK_EQ(OD_OK, decode_with(60, 792, S_IFLNK));
+	ATF_CHECK_EQ(OD_SIZE, decode_with(60, 793, S_IFLNK));
 	ATF_CHECK_EQ(OD_SIZE, decode_with(136, 1, S_IFLNK));
 	ATF_CHECK_EQ(OD_ADDR, decode_with(36, 78, S_IFREG));
 	ATF_CHECK_EQ(OD_TYPE, decode_with(4, 5, S_IFREG));
@@ -573,8 +575,8 @@ ATF_TC_BODY(bad_leaf, tc)
 	od_put16(p + 24, 18);
 	ATF_CHECK_EQ(OD_DEPTH, leaf_decode(&l, p, sizeof(p)));
 	leaf_encode(&good, p);
-	od_put32(p + 28, 1100);
-	ATF_CHECK_EQ(OD_FORMAT, leaf_decode(&l, p, sizeof(p)));
+	od_put32(p + 28, 0);
+	ATF_CHECK_EQ(OD_OK, leaf_decode(&l, p, sizeof(p)));
 }
 
 ATF_TC_WITHOUT_HEAD(checksums);
