@@ -75,15 +75,11 @@ bmap_path(const struct gfs *fs, uint64_t lblk, unsigned height,
 	return true;
 }
 
-/* The index of the rgrps may itself lie in one that only it knows. */
 static bool
 ptr_ok(const struct ginode *ip, uint64_t ptr, uint64_t n)
 {
 	struct gfs *fs = ip->fs;
 
-	if (ip == fs->rindex)
-		return ptr > (uint64_t)OD_SB_OFFSET >> fs->bshift &&
-		    dev_has(fs->dev, ptr, n, fs->bshift);
 	/* Its own dinode may be written like data (F5 of file.c), and is none. */
 	return ip->addr - ptr >= n && rgrp_range_ok(fs, ptr, n);
 }

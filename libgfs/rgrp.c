@@ -12,7 +12,11 @@
  *     state free, dinodes those in states dinode and unlinked;
  * R2  pending <= hdr.free, and what may be allocated is their difference;
  * R3  loaded implies that the rgrp's lock is held in SH or better: it is
- *     cleared, with the clones and the buffers, when the lock goes.
+ *     cleared, with the clones and the buffers, when the lock goes;
+ * R4  the known rgrps are the first ones of the rindex.  Allocating and freeing
+ *     read the rest first.  Checking a pointer never waits for that, because
+ *     transactions and recovery check pointers too: while the rindex may have
+ *     changed, a block behind the last known rgrp only has to be on the device.
  */
 
 #include <errno.h>
@@ -59,12 +63,24 @@ rgrp_of(struct gfs *fs, uint64_t blkno)
 	return rg;
 }
 
+/*
+ * While the lock is cached nobody can have grown the volume.  If a request is
+ * in flight, the lock manager may have passed the lock on already.
+ */
+static bool
+index_current(const struct gfs *fs)
+{
+	const struct glock *gl = fs->rindex->gl;
+
+	return gl->state != GLS_UN && !gl->busy &&
+	    gl->grant_gen == fs->rgrps->grant_gen;
+}
+
 bool
 rgrp_range_ok(struct gfs *fs, uint64_t blkno, uint64_t n)
 {
 	uint64_t sb = OD_SB_OFFSET >> fs->bshift;
 	struct rgrp *rg;
-	bool halfway;
 
 	if (blkno <= sb || !dev_has(fs->dev, blkno, n, fs->bshift))
 		return false;
@@ -72,14 +88,11 @@ rgrp_range_ok(struct gfs *fs, uint64_t blkno, uint64_t n)
 	if (fs->rgrps == NULL || fs->rgrps->n == 0)
 		return true;
 	rg = rgrp_of(fs, blkno);
-	if (rg == NULL && !trans_active(fs)) {
-		/* Whoever gives up here would find the volume damaged. */
-		halfway = env_halfway(true);
-		if (rgrp_fresh(fs) == 0)
-			rg = rgrp_of(fs, blkno);
-		env_halfway(halfway);
-	}
-	return rg != NULL && n <= rg->ri.data - (blkno - rg->ri.data0);
+	if (rg != NULL)
+		return n <= rg->ri.data - (blkno - rg->ri.data0);
+	/* R4 */
+	rg = fs->rgrps->byindex[fs->rgrps->n - 1];
+	return blkno >= rg->ri.data0 + rg->ri.data && !index_current(fs);
 }
 
 bool
@@ -277,8 +290,7 @@ rgrp_fresh(struct gfs *fs)
 	struct gholder gh;
 	int error;
 
-	/* While the lock is cached nobody can have grown the volume. */
-	if (gl->state != GLS_UN && gl->grant_gen == rs->grant_gen)
+	if (index_current(fs))
 		return 0;
 	gholder_init(&gh);
 	error = inode_lock(fs->rindex, GLS_SH, 0, &gh);
