@@ -265,15 +265,26 @@ trim_rgrp(struct rgrp *rg, uint64_t from, uint64_t to, uint32_t min,
 	return error;
 }
 
+/* The ranges that the kernel's gfs2 refuses, too; all in blocks. */
+static bool
+range_valid(const struct rgrps *rs, uint64_t start, uint64_t len, uint64_t min)
+{
+	const struct rindex *last = &rs->byindex[rs->n - 1]->ri;
+	uint32_t largest = 0;
+
+	for (unsigned i = 0; i < rs->n; i++)
+		largest = MAX(largest, rs->byindex[i]->ri.data);
+	return len > 0 && min <= largest && start <= last->data0 + last->data;
+}
+
 int
 gfs_trim(struct gfs *fs, uint64_t start, uint64_t len, uint64_t minlen,
     uint64_t *trimmed)
 {
 	uint64_t end = len > UINT64_MAX - start ? UINT64_MAX : start + len;
-	uint64_t from = (start + fs->bsize - 1) >> fs->bshift, blocks = 0;
-	uint32_t min = (uint32_t)MIN((minlen + fs->bsize - 1) >> fs->bshift,
-	    (uint64_t)UINT32_MAX);
+	uint64_t from, blocks = 0;
 	struct rgrp *rg;
+	uint32_t min;
 	unsigned i;
 	int error;
 
@@ -281,11 +292,18 @@ gfs_trim(struct gfs *fs, uint64_t start, uint64_t len, uint64_t minlen,
 	error = fs_writable(fs);
 	if (error == 0)
 		error = rgrp_fresh(fs);
-	/* What was removed just now is free when that is committed, T1. */
-	if (error == 0)
-		error = log_flush(fs, LHF_NORMAL);
+	if (error != 0)
+		return error;
+	if (!range_valid(fs->rgrps, start >> fs->bshift, len >> fs->bshift,
+		minlen >> fs->bshift))
+		return EINVAL;
+	from = (start + fs->bsize - 1) >> fs->bshift;
+	min = (uint32_t)((minlen + fs->bsize - 1) >> fs->bshift);
 	end >>= fs->bshift;
+	/* What was removed just now is free when that is committed, T1. */
+	error = log_flush(fs, LHF_NORMAL);
 	for (i = 0; error == 0 && i < fs->rgrps->n; i++) {
+		(void)env_pace(fs->env);
 		rg = fs->rgrps->byindex[i];
 		if (env_stopped())
 			error = EINTR;
