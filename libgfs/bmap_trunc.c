@@ -310,8 +310,11 @@ grow(struct ginode *ip, uint64_t size)
 	bool unstuff = ip->height == 0 && size > stuffed_max(fs);
 	struct rgrp_hold h;
 	unsigned blocks = TR_DINODE + 1;
-	int error = 0;
+	int error;
 
+	error = falloc_clear(ip, size);
+	if (error != 0)
+		return error;
 	memset(&h, 0, sizeof(h));
 	if (unstuff && ip->size > 0) {
 		error = rgrp_reserve(fs, ip, 1, &h);

@@ -87,7 +87,7 @@ sim_random(struct sim *s)
 static int
 sim_discard(const struct request *rq)
 {
-	static uint8_t rubbish[1 << 20];
+	static _Alignas(4096) uint8_t rubbish[1 << 20]; /* for O_DIRECT */
 	size_t off, n;
 
 	memset(rubbish, 0xd5, sizeof(rubbish));

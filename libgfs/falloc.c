@@ -13,8 +13,11 @@
  *  P2  the size changes last, when every block is there.  What a crash or a
  *      signal cuts short has left blocks behind the end, which no reader sees
  *      and the next truncation frees; a volume that is full gets them back;
- *  P3  blocks behind the end hold zeroes, in the cache and on the disk, so a
- *      file can grow over them.
+ *  P3  a block behind the end may hold data of a mount that died before it
+ *      committed the new size.  So the block is zeroed before the file grows
+ *      over it, unless this mount has zeroed it and no mount has left since;
+ *  P4  zeroes go to the disk as they are made: a commit writes all dirty data,
+ *      so writers of other files would wait for them.
  */
 
 #include <errno.h>
@@ -25,7 +28,7 @@
 
 enum {
 	TURN_BYTES = 32 << 20, /* written in one turn, P1 */
-	LOOK_TURN = 1024       /* extents looked at before others run */
+	DIRTY_BYTES = 4 << 20  /* of a file at most, P4 */
 };
 
 /* One fallocate(2); between turns it holds nothing. */
@@ -43,6 +46,80 @@ static uint64_t
 round_up(const struct gfs *fs, uint64_t off)
 {
 	return (off + fs->bsize - 1) & ~(uint64_t)(fs->bsize - 1);
+}
+
+/* P3: the first block behind the end of the file that is not known to be zero. */
+static uint64_t
+first_unknown(struct ginode *ip)
+{
+	const struct gfs *fs = ip->fs;
+
+	if (ip->zeroed_in != fs->generation)
+		ip->zeroed_to = 0;
+	ip->zeroed_in = fs->generation;
+	return MAX(ip->zeroed_to, round_up(fs, ip->size) >> fs->bshift);
+}
+
+/* The beginning of the range; done: how many bytes. */
+static int
+write_zeroes(struct ginode *ip, uint64_t off, uint64_t len, uint64_t *done)
+{
+	struct gfs *fs = ip->fs;
+	int error = file_write_zeroes(ip, off, len, done);
+
+	if (error != 0)
+		return error;
+	if (off <= first_unknown(ip) << fs->bshift)
+		ip->zeroed_to = MAX(ip->zeroed_to, (off + *done) >> fs->bshift);
+	/* P4 */
+	inorder_written(ip, off, (size_t)*done);
+	if (ip->gl->ndirty > (unsigned)DIRTY_BYTES >> fs->bshift)
+		error = cache_write_data(ip->gl);
+	return error;
+}
+
+static bool
+zero_up_to(struct ginode *ip, uint64_t end)
+{
+	return ip->height == 0 || end <= first_unknown(ip) << ip->fs->bshift;
+}
+
+/* P3 for the next extent or hole before end. */
+static int
+clear_next(struct ginode *ip, uint64_t end, uint64_t *written)
+{
+	struct gfs *fs = ip->fs;
+	uint64_t lblk = first_unknown(ip);
+	struct extent ext;
+	int error;
+
+	*written = 0;
+	error = bmap_map(ip, lblk, (round_up(fs, end) >> fs->bshift) - lblk,
+	    false, &ext);
+	if (error != 0)
+		return error;
+	if (ext.blkno != 0)
+		return write_zeroes(ip, lblk << fs->bshift,
+		    ext.len << fs->bshift, written);
+	ip->zeroed_to = lblk + ext.len;
+	return 0;
+}
+
+int
+falloc_clear(struct ginode *ip, uint64_t end)
+{
+	uint64_t written;
+	int error = 0;
+
+	while (error == 0 && !zero_up_to(ip, end)) {
+		error = clear_next(ip, end, &written);
+		if (error == 0 && written > 0) {
+			env_halfway(false);
+			error = env_stopped() ? EINTR : 0;
+		}
+		(void)env_pace(ip->fs->env);
+	}
+	return error;
 }
 
 /* Stays it behind its dinode, where there is room for it?  Else it unstuffs. */
@@ -86,13 +163,20 @@ give_blocks(struct request *r)
 	struct extent ext;
 	int error;
 
-	for (unsigned i = 1; r->pos < r->end && written < TURN_BYTES; i++) {
+	while (r->pos < r->end && written < TURN_BYTES) {
 		/* P2 */
 		env_halfway(false);
 		if (env_stopped())
 			return EINTR;
-		if (i % LOOK_TURN == 0)
-			env_yield(fs->env);
+		(void)env_pace(fs->env);
+		/* P3, in turns as well. */
+		if (!r->keep && !zero_up_to(ip, r->pos)) {
+			error = clear_next(ip, r->pos, &n);
+			if (error != 0)
+				return error;
+			written += n;
+			continue;
+		}
 		lblk = r->pos >> fs->bshift;
 		n = (round_up(fs, r->end) >> fs->bshift) - lblk;
 		error = bmap_map(ip, lblk, n, false, &ext);
@@ -101,8 +185,7 @@ give_blocks(struct request *r)
 			continue;
 		}
 		if (error == 0)
-			error =
-			    file_write_zeroes(ip, r->pos, r->end - r->pos, &n);
+			error = write_zeroes(ip, r->pos, r->end - r->pos, &n);
 		if (error != 0)
 			return error;
 		r->pos += n;
@@ -292,7 +375,7 @@ gfs_seek(struct ginode *ip, uint64_t off, bool data, uint64_t *out)
 	else if (ip->height == 0 || !inode_is(ip, S_IFREG))
 		*out = data ? off : ip->size;
 	else
-		for (unsigned i = 1;; i++) {
+		for (;;) {
 			if (lblk >= n) {
 				*out = ip->size;
 				error = data ? ENXIO : 0;
@@ -303,8 +386,7 @@ gfs_seek(struct ginode *ip, uint64_t off, bool data, uint64_t *out)
 				break;
 			lblk += ext.len;
 			*out = lblk << fs->bshift;
-			if (i % LOOK_TURN == 0)
-				env_yield(fs->env);
+			(void)env_pace(fs->env);
 		}
 	glock_release(&gh);
 	return error;
