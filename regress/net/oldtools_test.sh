@@ -14,14 +14,6 @@ O=@O@
 
 head() { needs 480 cc losetup pgrep; }
 
-# of WHICH: the build of the old version or the new one.
-of() {
-	case $1 in
-	old) echo $OLD ;;
-	new) echo $O ;;
-	esac
-}
-
 # shell WHICH NODE COMMAND [OPTION...]: that version's shell there.
 shell() {
 	w=$1 n=$2 c=$3
