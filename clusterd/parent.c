@@ -229,7 +229,7 @@ engine_word(const struct msg *m)
 
 /* For status and events, and with those for the log. */
 static void
-mount_again(void *arg, enum remount_news news, const char *fs, const char *dir,
+mount_again(void *arg, enum mount_news news, const char *fs, const char *dir,
     const char *text)
 {
 	char why[200]; /* what the engine has room for */
@@ -237,7 +237,7 @@ mount_again(void *arg, enum remount_news news, const char *fs, const char *dir,
 
 	(void)strlcpy(why, text, sizeof(why));
 	wbuf_init(&w, 8192);
-	wbuf_u8(&w, news == REMOUNT_OVER);
+	wbuf_u8(&w, (uint8_t)news);
 	wbuf_str(&w, fs);
 	wbuf_str(&w, dir);
 	wbuf_str(&w, why);

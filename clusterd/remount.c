@@ -16,6 +16,7 @@
 #include "base/buf.h"
 #include "base/file.h"
 #include "base/log.h"
+#include "dead_mounts.h"
 #include "mounts.h"
 #include "base/proc.h"
 #include "remount.h"
@@ -51,6 +52,7 @@ struct remount {
 	struct loop_timer *timer;
 	char rundir[240], file[256];
 	LIST_HEAD(, entry) list;
+	struct dead_mounts *dead;
 	remount_say *say;
 	void *arg;
 };
@@ -137,7 +139,7 @@ stop_command(struct entry *e)
 static void
 drop(struct remount *rm, struct entry *e)
 {
-	rm->say(rm->arg, REMOUNT_OVER, e->fs, e->dir, "");
+	rm->say(rm->arg, MOUNT_SETTLED, e->fs, e->dir, "");
 	stop_command(e);
 	e->gone = true;
 	save(rm);
@@ -223,6 +225,7 @@ remount_note(struct remount *rm, pid_t worker, const char *fs, const char *dir)
 {
 	struct entry *e = find(rm, dir);
 
+	dead_mounts_volume(rm->dead, fs, dir, worker);
 	/* Our own first try, which may wait for a quorum yet. */
 	if (e != NULL && e->device[0] != '\0' && e->pid != 0)
 		return;
@@ -251,6 +254,7 @@ remount_forget(struct remount *rm, const char *dir)
 {
 	struct entry *e = find(rm, dir);
 
+	dead_mounts_ended(rm->dead, dir);
 	/* What we are just mounting speaks for itself. */
 	if (e != NULL && !e->due)
 		drop(rm, e);
@@ -347,7 +351,7 @@ failed(struct remount *rm, struct entry *e, const char *why)
 			  "lists the processes that use it",
 		    e->fs, e->dir, why, e->dir);
 	else
-		rm->say(rm->arg, REMOUNT_FAILED, e->fs, e->dir, why);
+		rm->say(rm->arg, MOUNT_MISSING, e->fs, e->dir, why);
 }
 
 /* It is mounted, or not wanted, or unmounted. */
@@ -361,7 +365,7 @@ settle(struct remount *rm, struct entry *e)
 		save(rm);
 	}
 	if (!e->leaves)
-		rm->say(rm->arg, REMOUNT_OVER, e->fs, e->dir, "");
+		rm->say(rm->arg, MOUNT_SETTLED, e->fs, e->dir, "");
 }
 
 static void
@@ -370,7 +374,7 @@ start(struct remount *rm, struct entry *e, const char *device)
 	struct command c = { e, device };
 
 	if (e->why[0] == '\0' && !e->leaves)
-		rm->say(rm->arg, REMOUNT_TRIES, e->fs, e->dir, "");
+		rm->say(rm->arg, MOUNT_MISSING, e->fs, e->dir, "");
 	e->pid = proc_fork(&e->out, child, &c);
 	if (e->pid == -1) {
 		e->pid = 0;
@@ -415,7 +419,9 @@ remount_begin(struct remount *rm)
 {
 	struct entry *e;
 
+	dead_mounts_begin(rm->dead);
 	LIST_FOREACH(e, &rm->list, link) {
+		dead_mounts_volume(rm->dead, e->fs, e->dir, 0);
 		e->due = !e->gone && e->device[0] == '\0';
 		e->next = clock_boot_us() + FIRST_US;
 		e->failed = 0;
@@ -479,6 +485,7 @@ remount_auto(struct remount *rm, const struct conf *c,
 	struct entry *e;
 
 	for (fs = c->fs; fs < c->fs + c->nfs; fs++) {
+		dead_mounts_volume(rm->dead, fs->name, fs->mount, 0);
 		/* What was mounted before comes back as it was. */
 		if (!fs->automatic || fs->driver == SIDE_KERNEL ||
 		    find(rm, fs->mount) != NULL || was_automatic(before, fs))
@@ -576,6 +583,26 @@ remount_reap(struct remount *rm)
 			ended(rm, e, status);
 }
 
+static bool
+is_due(void *arg, const char *dir)
+{
+	const struct entry *e = find(arg, dir);
+
+	return e != NULL && e->due;
+}
+
+static void
+say_dead(void *arg, const char *fs, const char *dir, const char *next)
+{
+	struct remount *rm = arg;
+
+	rm->say(rm->arg, next != NULL ? MOUNT_DEAD : MOUNT_NOT_DEAD, fs, dir,
+	    next != NULL ? next : "");
+}
+
+static const struct dead_mounts_ops dead_ops = { .due = is_due,
+	.say = say_dead };
+
 struct remount *
 remount_new(struct loop *loop, const char *rundir, remount_say *say, void *arg)
 {
@@ -587,6 +614,7 @@ remount_new(struct loop *loop, const char *rundir, remount_say *say, void *arg)
 	rm->say = say;
 	rm->arg = arg;
 	rm->timer = loop_timer_new(loop, look, rm);
+	rm->dead = dead_mounts_new(loop, &dead_ops, rm);
 	LIST_INIT(&rm->list);
 	(void)strlcpy(rm->rundir, rundir, sizeof(rm->rundir));
 	snprintf(rm->file, sizeof(rm->file), "%s/mounts", rundir);
@@ -603,6 +631,7 @@ remount_free(struct remount *rm)
 		LIST_REMOVE(e, link);
 		free(e);
 	}
+	dead_mounts_free(rm->dead);
 	loop_timer_free(rm->timer);
 	free(rm);
 }

@@ -18,17 +18,12 @@
 #include <sys/types.h>
 
 #include "base/loop.h"
+#include "base/proto.h"
 #include "config/conf.h"
 
 struct remount;
 
-enum remount_news {
-	REMOUNT_TRIES = 1,	/* text is empty */
-	REMOUNT_FAILED,		/* text: why; it is tried again */
-	REMOUNT_OVER		/* mounted, or not wanted any more */
-};
-
-typedef void remount_say(void *arg, enum remount_news, const char *fs,
+typedef void remount_say(void *arg, enum mount_news, const char *fs,
     const char *dir, const char *text);
 
 struct remount *remount_new(struct loop *, const char *rundir, remount_say *,

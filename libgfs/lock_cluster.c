@@ -536,6 +536,22 @@ cluster_say(struct lm *lm, const char *line)
 }
 
 static void
+send_troubles(struct lm *lm, const struct lm_state *st)
+{
+	static const char *const kinds[] = { [LM_WAITS] = "waits",
+		[LM_RECOVERY] = "recovery",
+		[LM_LOST] = "lost",
+		[LM_DAMAGED] = "damaged" };
+	struct cl_mount_trouble list[LM_TROUBLES];
+	const struct lm_trouble *t = st->troubles;
+
+	for (unsigned i = 0; i < st->ntroubles; i++)
+		list[i] = (struct cl_mount_trouble){ kinds[t[i].kind],
+			t[i].inode, env_now(lm->env) - t[i].since, t[i].cause };
+	(void)cl_mount_troubles(lm->cl, list, st->ntroubles, !st->last);
+}
+
+static void
 cluster_state(struct lm *lm, const struct lm_state *st)
 {
 	struct cl_mount_state s = { .device = st->device,
@@ -552,8 +568,10 @@ cluster_state(struct lm *lm, const struct lm_state *st)
 		s.turns[i].inode = st->turns[i].file;
 		s.turns[i].rate = st->turns[i].rate;
 	}
-	if (lm->cl != NULL && !lm->dead)
-		(void)cl_mount_state(lm->cl, &s);
+	if (lm->cl == NULL || lm->dead)
+		return;
+	(void)cl_mount_state(lm->cl, &s);
+	send_troubles(lm, st);
 }
 
 static void

@@ -86,6 +86,16 @@ struct lm_range {
 	bool		 here;		/* found: its process is of this node */
 };
 
+/* A fault of the mount; trouble.h. */
+#define LM_TROUBLES 16
+enum lm_trouble_kind { LM_WAITS = 0, LM_RECOVERY, LM_LOST, LM_DAMAGED };
+struct lm_trouble {
+	enum lm_trouble_kind kind;
+	uint64_t	 inode;		/* or 0 */
+	uint64_t	 since;		/* env_now() */
+	char		 cause[128];
+};
+
 /* Of the mount, for operators. */
 #define LM_TURNS 8
 struct lm_state {
@@ -100,6 +110,9 @@ struct lm_state {
 		uint64_t file;		/* that others want, too */
 		unsigned rate;		/* hand-overs a second */
 	}		 turns[LM_TURNS];
+	unsigned	 ntroubles;
+	const struct lm_trouble *troubles;
+	bool		 last;		/* no more reports follow */
 };
 
 struct lm_ops {

@@ -62,21 +62,6 @@ bytes(const struct gfs *fs, int64_t blocks)
 	return blocks < 0 ? 0 : (uint64_t)blocks << fs->bshift;
 }
 
-static bool
-same(const struct lm_state *a, const struct lm_state *b)
-{
-	unsigned i;
-
-	for (i = 0; i < a->nturns && i < b->nturns; i++)
-		if (a->turns[i].file != b->turns[i].file ||
-		    a->turns[i].rate != b->turns[i].rate)
-			return false;
-	return a->nturns == b->nturns && a->device == b->device &&
-	    a->size == b->size && a->free == b->free &&
-	    a->journal == b->journal && a->waiting == b->waiting &&
-	    a->waits_us == b->waits_us && a->silent_us == b->silent_us;
-}
-
 static void
 say_silent(struct gfs *fs, const struct lm_state *s)
 {
@@ -94,6 +79,14 @@ say_silent(struct gfs *fs, const struct lm_state *s)
 		gfs_log(fs, "disk %s answers again", s->device);
 }
 
+/* Also if nothing has changed: so clusterd notices a process that hangs. */
+static void
+send_state(struct gfs *fs)
+{
+	if (fs->lm != NULL && fs->lmops->state != NULL)
+		fs->lmops->state(fs->lm, &fs->state.told);
+}
+
 void
 gfs_tell(struct gfs *fs, const char *device, unsigned waiting,
     uint64_t waits_us, uint64_t disk_us)
@@ -109,11 +102,19 @@ gfs_tell(struct gfs *fs, const char *device, unsigned waiting,
 	s.free = bytes(fs, fs->statfs_total[1] + fs->statfs_delta[1]);
 	count(&fs->state, &s, env_now(fs->env));
 	say_silent(fs, &s);
-	if (same(&s, &fs->state.told))
-		return;
+	trouble_collect(fs, &s);
 	fs->state.told = s;
-	if (fs->lm != NULL && fs->lmops->state != NULL)
-		fs->lmops->state(fs->lm, &s);
+	send_state(fs);
+}
+
+void
+gfs_tell_end(struct gfs *fs)
+{
+	if (fs->state.told.device == NULL)
+		return;
+	fs->state.told.last = true;
+	trouble_collect(fs, &fs->state.told);
+	send_state(fs);
 }
 
 void

@@ -9,7 +9,7 @@
 #ifndef GFS_STATE_H
 #define GFS_STATE_H
 
-#include "lockops.h"
+#include "trouble.h"
 
 struct gfs;
 
@@ -23,9 +23,12 @@ struct state {
 	uint64_t	 since;		/* us: counted from then on */
 	bool		 silent;	/* the disk, as was said */
 	struct lm_state	 told;
+	struct troubles	 troubles;
 };
 
 /* Another node wants a file or directory that this one has. */
 void	 state_wanted(struct gfs *, uint64_t file);
+/* The mount is ending, and gfs_tell() is not called any more. */
+void	 gfs_tell_end(struct gfs *);
 
 #endif /* GFS_STATE_H */

@@ -219,7 +219,6 @@ find_users(const char *mount, uint64_t inode, struct users *u, bool *patient)
 	struct dirent *e;
 	DIR *d;
 
-	memset(u, 0, sizeof(*u));
 	if (!look(mount, &s.root))
 		return;
 	strlcpy(s.near[0], mount, NAME_SIZE);
@@ -243,20 +242,20 @@ text_field(const char *name, const char *text)
 	return f;
 }
 
-/* Rows with path and programs, or none of both for another node. */
-static struct table *
-with_users(const struct shell *sh, const struct table *files)
+struct table *
+fs_with_users(const struct shell *sh, const struct table *files)
 {
 	struct table *t = table_new();
 	struct cl_field row[CL_FIELDS_MAX];
 	const struct cl_field *f;
-	struct users u = { .path = "" };
+	struct users u;
 	bool patient = true;
 	unsigned i, n;
 
 	for (i = 0; t != NULL && i < table_rows(files); i++) {
 		f = table_get(files, i, &n);
-		if (sh->at[0] == '\0')
+		memset(&u, 0, sizeof(u));
+		if (sh->at[0] == '\0' && field_num(f, n, "inode") != 0)
 			find_users(field_str(f, n, "mount"),
 			    field_num(f, n, "inode"), &u, &patient);
 		n = MIN(n, CL_FIELDS_MAX - 2u);
@@ -322,7 +321,7 @@ cmd_fs(struct shell *sh, const struct command *cmd)
 	/* A daemon of before does not know them. */
 	if (ex == EX_DONE && raw != NULL &&
 	    shell_show(sh, "fs-files", cmd->arg, table_row, raw) == 0)
-		files = with_users(sh, raw);
+		files = fs_with_users(sh, raw);
 	table_free(raw);
 	if (ex != EX_DONE)
 		return ex;

@@ -27,8 +27,10 @@ ask(struct shell *sh, struct health *h, enum answer a)
 	error = shell_show(sh, health_question(a), a == A_FILE ? "here" : "",
 	    table_row, t);
 	if (error == 0) {
-		h->a[a] = t;
-		return 0;
+		h->a[a] = a == A_TROUBLES ? fs_with_users(sh, t) : t;
+		if (a == A_TROUBLES)
+			table_free(t);
+		return h->a[a] == NULL ? ENOMEM : 0;
 	}
 	table_free(t);
 	if (a == A_FILE && error == EINVAL)

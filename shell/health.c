@@ -14,7 +14,8 @@
 #define RECOVERY_US UINT64_C(10000000)
 /* Nodes test their devices every week at least, unless they are told not to. */
 #define TESTED_US (UINT64_C(30) * 24 * 3600 * 1000000)
-#define NAMES_MAX 8 /* in one sentence */
+#define STUCK_US  UINT64_C(10000000) /* as in libgfs/trouble.c */
+#define NAMES_MAX 8		     /* in one sentence */
 
 /* --- rows ------------------------------------------------------------------------ */
 
@@ -96,7 +97,7 @@ health_question(enum answer a)
 {
 	static const char *const questions[A_MAX] = { "status", "nodes",
 		"quorum", "links", "timers", "fence", "fence-devices",
-		"lockspaces", "key", "fs", "config-check" };
+		"lockspaces", "key", "fs", "fs-troubles", "config-check" };
 
 	return questions[a];
 }
@@ -192,6 +193,116 @@ fs_silent(struct health *h)
 			found(h, str(&r, "fs"), num(&r, "disk_silent_us"), "fs",
 			    "disk %s of %s does not answer", str(&r, "device"),
 			    str(&r, "mount"));
+}
+
+/* The next fault of this kind, from row *i on. */
+static bool
+trouble_next(const struct health *h, const char *kind, unsigned *i,
+    struct row *r)
+{
+	while (row_at(h, A_TROUBLES, (*i)++, r))
+		if (is(r, "kind", kind))
+			return true;
+	return false;
+}
+
+/* Its path if the shell has found one, else its inode.  Long paths lose their head. */
+static void
+file_name(const struct row *r, char *name, size_t size)
+{
+	const char *path = str(r, "path");
+	size_t len = strlen(path);
+
+	if (len >= size)
+		snprintf(name, size, "...%s", path + len - (size - 4));
+	else if (len > 0)
+		strlcpy(name, path, size);
+	else if (num(r, "inode") != 0)
+		snprintf(name, size, "inode %llu of %.64s",
+		    (unsigned long long)num(r, "inode"), str(r, "mount"));
+	else
+		strlcpy(name, str(r, "mount"), size);
+}
+
+/* One line for each fault of the kind: "FILE FACT: CAUSE". */
+static void
+troubles(struct health *h, const char *kind, const char *fact, const char *next)
+{
+	char name[100];
+	struct row r;
+	unsigned i = 0;
+
+	while (trouble_next(h, kind, &i, &r)) {
+		file_name(&r, name, sizeof(name));
+		found(h, str(&r, "fs"), num(&r, "since_us"),
+		    next != NULL ? next : str(&r, "next"), "%s %s%s%s", name,
+		    fact, str(&r, "cause")[0] != '\0' ? ": " : "",
+		    str(&r, "cause"));
+	}
+}
+
+void
+fs_withdrawn(struct health *h)
+{
+	troubles(h, "withdrawn", "has withdrawn",
+	    "remove the cause (for damage: unmount on all nodes, run "
+	    "fsck.gfs2), then mount it again");
+}
+
+void
+fs_dead(struct health *h)
+{
+	troubles(h, "dead",
+	    "is a dead mount point: the mount.gfs that served it has ended",
+	    NULL);
+}
+
+void
+fs_unresponsive(struct health *h)
+{
+	troubles(h, "unresponsive",
+	    "does not answer: its mount.gfs is stopped, or hangs",
+	    "\"fs\" names the process; continue it, or kill it and mount again");
+}
+
+void
+fs_recovery(struct health *h)
+{
+	troubles(h, "recovery", "gets no locks", "fence; events");
+}
+
+/* A mount of an earlier version tells how long calls wait, and no more. */
+void
+fs_stuck(struct health *h)
+{
+	static const char next[] = "health, here and on the other nodes";
+	struct row fs, r;
+	unsigned i, k;
+	bool told;
+
+	troubles(h, "waits", "keeps a call waiting", next);
+	for (i = 0; row_at(h, A_FS, i, &fs); i++) {
+		told = false;
+		for (k = 0; !told && trouble_next(h, "waits", &k, &r);)
+			told = is(&r, "mount", str(&fs, "mount"));
+		if (!told && num(&fs, "waits_us") >= STUCK_US)
+			found(h, str(&fs, "fs"), num(&fs, "waits_us"), next,
+			    "%s keeps a call waiting", str(&fs, "mount"));
+	}
+}
+
+void
+fs_damaged(struct health *h)
+{
+	troubles(h, "damaged", "is damaged",
+	    "unmount the volume on all nodes, then run fsck.gfs2");
+}
+
+void
+fs_stores_lost(struct health *h)
+{
+	troubles(h, "lost", "has lost stores into its mapping",
+	    "remove the cause, then write the file again or restore it");
 }
 
 void

@@ -23,7 +23,7 @@ enum severity {
 /* What is asked of the daemon. */
 enum answer {
 	A_STATUS = 0, A_NODES, A_QUORUM, A_LINKS, A_TIMERS, A_FENCE, A_DEVICES,
-	A_LOCKSPACES, A_KEY, A_FS, A_FILE, A_MAX
+	A_LOCKSPACES, A_KEY, A_FS, A_TROUBLES, A_FILE, A_MAX
 };
 
 struct health {
@@ -72,6 +72,13 @@ void	 fence_failed(struct health *);
 void	 lockspace_blocked(struct health *);
 void	 fs_missing(struct health *);
 void	 fs_silent(struct health *);
+void	 fs_withdrawn(struct health *);
+void	 fs_dead(struct health *);
+void	 fs_unresponsive(struct health *);
+void	 fs_recovery(struct health *);
+void	 fs_stuck(struct health *);
+void	 fs_damaged(struct health *);
+void	 fs_stores_lost(struct health *);
 void	 node_fenced(struct health *);
 void	 node_held(struct health *);
 void	 node_absent(struct health *);

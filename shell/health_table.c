@@ -95,6 +95,75 @@ static const struct condition table[] = {
 		"If it does not, and other nodes can use the disk, type \"fence\" "
 		"with the name of this node on one of them: they go on." } },
 
+	{ "FS_WITHDRAWN", SEV_ERROR, fs_withdrawn,
+	    "A mount of this node has stopped itself to protect the volume. "
+	    "Programs get errors there; the other nodes go on.",
+	    { "It has met damage on the volume.",
+		"The disk has failed a read or a write." },
+	    { "The message has the reason. For damage, unmount the volume on all "
+	      "nodes and run fsck.gfs2(8).",
+		"Then mount the volume again. Unmounting it ends this condition, "
+		"too." } },
+
+	{ "FS_DEAD", SEV_ERROR, fs_dead,
+	    "The process behind a mount point has ended. Programs get ENOTCONN "
+	    "there.",
+	    { "It is a bind mount, or belongs to a container, and the volume was "
+	      "mounted again after a restart of clusterd.",
+		"The mount.gfs(8) of the volume was killed, or crashed." },
+	    { "Mount the volume if it is not mounted, with its usual options.",
+		"Then unmount and repeat each bind mount, and restart the "
+		"containers that use the volume." } },
+
+	{ "FS_UNRESPONSIVE", SEV_ERROR, fs_unresponsive,
+	    "The process of a mount has not reported to clusterd for ten "
+	    "seconds. Programs wait for it, and so may other nodes.",
+	    { "It was stopped by a signal or a debugger, or its control group is "
+	      "frozen.",
+		"The machine swaps." },
+	    { "Let the process continue: \"fs\" shows its number.",
+		"Or kill it and mount the volume again; data that was not synced "
+		"is lost." } },
+
+	{ "FS_RECOVERY", SEV_ERROR, fs_recovery,
+	    "A mount has waited for ten seconds for the recovery after another "
+	    "node's mount ended. It gets no new locks meanwhile.",
+	    { "That node is not fenced yet.",
+		"Its journal is not replayed: the remaining mounts are "
+		"read-only or hang, or the journal is damaged." },
+	    { "See to the fence first: \"fence\".",
+		"Else \"events\" on each node shows which journal cannot be "
+		"replayed, and why." } },
+
+	{ "FS_STUCK", SEV_ERROR, fs_stuck,
+	    "A call of a program on a volume has not returned for ten seconds. "
+	    "The oldest call is named. Waits for the file locks of other "
+	    "programs do not count.",
+	    { "Another node keeps a lock: its disk is slow, or its mount hangs.",
+		"This node has no quorum, or waits for a recovery or its disk." },
+	    { "Mend the other conditions that \"health\" shows, on every node. "
+	      "The call then goes on.",
+		"The path of an inode: find MOUNT -xdev -inum NUMBER, when the "
+		"volume answers again." } },
+
+	{ "FS_DAMAGED", SEV_ERROR, fs_damaged,
+	    "A mount of this node has met damaged metadata. Calls that need it "
+	    "fail; other files work. It is shown until the volume is unmounted.",
+	    { "The disk has returned wrong data.",
+		"Something outside of the cluster has written to the disk." },
+	    { "Copy what you need, unmount the volume on all nodes, and run "
+	      "fsck.gfs2(8).",
+		"The path of an inode: find MOUNT -xdev -inum NUMBER." } },
+
+	{ "FS_STORES_LOST", SEV_ERROR, fs_stores_lost,
+	    "What a program stored into a shared mapping could not be written to "
+	    "the file. It is shown for an hour after the last loss, or until the "
+	    "volume is unmounted.",
+	    { "The file is sparse, and the volume is full." },
+	    { "Make room, then write the file again or restore it.",
+		"Allocate files before mapping them, with fallocate.",
+		"The path of an inode: find MOUNT -xdev -inum NUMBER." } },
+
 	{ "NODE_FENCED", SEV_WARNING, node_fenced,
 	    "A node was lost and fenced, and has not come back. The others go "
 	    "on without it.",

@@ -162,6 +162,8 @@ int	 cmd_ask(struct shell *, const char *what, const char *arg,
 	    struct table **t);
 int	 cmd_fence(struct shell *, const struct command *);
 int	 cmd_fs(struct shell *, const struct command *);
+/* Copies rows that have a mount and an inode, and adds path and programs if known. */
+struct table *fs_with_users(const struct shell *, const struct table *);
 int	 cmd_config(struct shell *, const struct command *);
 bool	 config_agreed(struct shell *, const struct command *);
 /* import.c, cmd_new.c: without the daemon. */

@@ -46,9 +46,7 @@ enum msg_type {
 	M_RELOAD_ASKED,		/* - : by a signal; M_RELOAD follows */
 	M_RELOADED,		/* u64 client; u32 msgid; u8 ok; str text: the
 				   answer to M_RELOAD */
-	M_MOUNT_AGAIN,		/* u8 over; str fs; str dir; str why not, or "":
-				   a mount that the parent ended, and mounts
-				   again: over when it is there, or not wanted */
+	M_MOUNT_AGAIN,		/* u8 enum mount_news; str fs; str dir; str text */
 	M_PROGRAM_KEPT,		/* u64 client; u32 place in struct holders_page, or
 				   ~0; str why not: the answer to M_PROGRAM */
 	M_LET_GO,		/* u64 client: it relies on no lock any more */
@@ -228,6 +226,9 @@ enum msg_type {
 				   no answer                      [root] */
 	M_MOUNT_STUCK,		/* str why: this client's mount cannot end, and may
 				   still write; no answer         [root] */
+	M_MOUNT_TROUBLES,	/* of this client's mount: u8 another list follows
+				   soon; u8 n; n x { str kind; u64 inode; u64 us: its
+				   age; str cause }; no answer    [root] */
 
 	/* engine -> client */
 	M_WELCOME = 2000,	/* u32 version; u16 node; str cluster; u8 rights;
@@ -358,6 +359,14 @@ enum kv_what { KV_IS = 1, KV_WAS };
 
 /* Types of a field in M_ROW; libclusterd calls them CL_F_STR and so on. */
 enum field_type { FIELD_STR = 1, FIELD_U64, FIELD_BOOL, FIELD_NULL, FIELD_ID };
+
+/* Of M_MOUNT_AGAIN. */
+enum mount_news {
+	MOUNT_MISSING = 0,	/* the parent mounts it; text: why that failed, or "" */
+	MOUNT_SETTLED,		/* it is mounted, or not wanted any more */
+	MOUNT_DEAD,		/* a mount point has no process; text: the remedy */
+	MOUNT_NOT_DEAD
+};
 #define ROW_FIELDS_MAX	24
 #define ROW_TEXT_MAX	255	/* bytes of a text: programs have room for it */
 

@@ -12,6 +12,7 @@
 
 #include "core/common/places.h"
 #include "core/view/member.h"
+#include "troubles.h"
 
 #define CLIENTS_MAX	1024
 #define MOUNTS_MAX	64
@@ -37,7 +38,7 @@ bool	 client_known(const struct client_layer *, uint64_t client);
 bool	 client_user(const struct client_layer *, uint64_t client, uint32_t *uid);
 void	 client_check(const struct client_layer *);
 
-/* What a mount says of itself, every second if it has changed. */
+/* What a mount says of itself, every second. */
 struct client_mount_state {
 	uint64_t told;		/* us; 0: nothing, it is of before */
 	char	 device[128];
@@ -62,6 +63,7 @@ struct client_mount {
 	uint64_t since;		/* us */
 	bool	 ended;		/* the process; its last words may still come */
 	struct client_mount_state state;
+	struct trouble_list troubles;
 };
 unsigned client_mounts(const struct client_layer *,
 	    const struct client_mount **);
@@ -75,6 +77,10 @@ struct client_missing {
 };
 unsigned client_missing(const struct client_layer *,
 	    const struct client_missing **);
+
+/* The faults of all mounts, one by one from 0 on; false: there are no more. */
+bool	 client_trouble(const struct client_layer *, size_t i, uint64_t now,
+	    struct trouble_row *);
 
 unsigned client_count(const struct client_layer *);
 

@@ -38,6 +38,7 @@ static const struct {
 	{ "plocks", NULL, show_plocks, false },
 	{ "fs", NULL, show_fs, true },
 	{ "fs-files", NULL, show_fs_files, false },
+	{ "fs-troubles", NULL, show_fs_troubles, false },
 	{ "events", NULL, show_events, false },
 	{ "groups", NULL, show_groups, false },
 	{ "channels", NULL, show_channels, false },

@@ -300,6 +300,27 @@ show_fs_files(struct show *s)
 }
 
 bool
+show_fs_troubles(struct show *s)
+{
+	struct trouble_row t;
+
+	if (!client_trouble(s->nd->client, s->at++, s->nd->now, &t))
+		return false;
+	if (s->arg[0] == '\0' || strcmp(s->arg, t.fs) == 0)
+		ROW(s,
+		    {
+			{ "fs", STR(t.fs) },
+			{ "mount", STR(t.dir) },
+			{ "kind", STR(t.trouble.kind) },
+			{ "inode", NUM(t.trouble.inode) },
+			{ "since_us", NUM(ago(s, t.trouble.since)) },
+			{ "cause", STR(t.trouble.cause) },
+			{ "next", STR(t.next) },
+		    });
+	return true;
+}
+
+bool
 show_events(struct show *s)
 {
 	static const char *const levels[] = { "debug", "info", "warning" };

@@ -89,7 +89,11 @@ status_disk(const struct node *nd, struct advice *a)
 {
 	const struct client_mount *m;
 	unsigned i, n = client_mounts(nd->client, &m);
+	struct trouble_row t;
 
+	if (a->next[0] == '\0' && client_trouble(nd->client, 0, nd->now, &t))
+		snprintf(a->next, sizeof(a->next),
+		    "the mount of %s has a fault; see: health", t.fs);
 	for (i = 0; i < n; i++)
 		if (m[i].state.silent != 0)
 			snprintf(a->next, sizeof(a->next),

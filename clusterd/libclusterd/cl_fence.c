@@ -80,3 +80,26 @@ cl_mount_state(struct cl *cl, const struct cl_mount_state *st)
 	}
 	return cl_send(cl, M_MOUNT_STATE, cl_new_id(cl), &w);
 }
+
+int
+cl_mount_troubles(struct cl *cl, const struct cl_mount_trouble *list,
+    unsigned n, bool again)
+{
+	char kind[16], cause[200];
+	struct wbuf w;
+
+	if (n > CL_TROUBLES_MAX)
+		return EINVAL;
+	wbuf_init(&w, 8192);
+	wbuf_u8(&w, again);
+	wbuf_u8(&w, (uint8_t)n);
+	for (unsigned i = 0; i < n; i++) {
+		strlcpy(kind, list[i].kind, sizeof(kind));
+		strlcpy(cause, list[i].cause, sizeof(cause));
+		wbuf_str(&w, kind);
+		wbuf_u64(&w, list[i].inode);
+		wbuf_u64(&w, list[i].age_us);
+		wbuf_str(&w, cause);
+	}
+	return cl_send(cl, M_MOUNT_TROUBLES, cl_new_id(cl), &w);
+}

@@ -301,6 +301,18 @@ struct cl_mount_state {
 };
 int	 cl_mount_state(struct cl *, const struct cl_mount_state *);
 
+/* A fault of the registered mount, for `health`. */
+struct cl_mount_trouble {
+	const char	*kind;		/* "waits", "recovery", "lost", "damaged" */
+	uint64_t	 inode;		/* or 0 */
+	uint64_t	 age_us;
+	const char	*cause;
+};
+#define CL_TROUBLES_MAX	16
+/* Replaces the earlier list.  again: the next one follows within a second or two. */
+int	 cl_mount_troubles(struct cl *, const struct cl_mount_trouble *,
+	    unsigned n, bool again);
+
 /* ---- everything the shell shows: cl_show.c ------------------------------ */
 
 /*

@@ -213,6 +213,44 @@ static const struct {
 		"fs=data|mount=/srv/data|device=/dev/sdb|"
 		"disk_silent_us=9000000" } },
 	    "disk /dev/sdb of /srv/data", "fs", 9000000 },
+	{ "FS_WITHDRAWN", BETA,
+	    { { A_TROUBLES,
+		"fs=data|mount=/srv/data|since_us=7|"
+		"kind=withdrawn|cause=bad block" } },
+	    "/srv/data has withdrawn: bad block", "fsck.gfs2", 7 },
+	{ "FS_DEAD", BETA,
+	    { { A_TROUBLES,
+		"fs=data|mount=/srv/data|since_us=7|"
+		"kind=dead|next=mount.gfs a b" } },
+	    "/srv/data is a dead", "mount.gfs a b", 7 },
+	{ "FS_UNRESPONSIVE", BETA,
+	    { { A_TROUBLES,
+		"fs=data|mount=/srv/data|since_us=7|"
+		"kind=unresponsive" } },
+	    "/srv/data does not answer", "kill", 7 },
+	{ "FS_RECOVERY", BETA,
+	    { { A_TROUBLES,
+		"fs=data|mount=/srv/data|since_us=7|"
+		"kind=recovery|cause=not fenced" } },
+	    "gets no locks: not fenced", "fence", 7 },
+	{ "FS_STUCK", BETA,
+	    { { A_TROUBLES,
+		"fs=data|mount=/srv/data|since_us=7|"
+		"kind=waits|inode=9|path=/srv/data/f|cause=a lock" } },
+	    "/srv/data/f keeps a call waiting: a lock", "other nodes", 7 },
+	{ "FS_STUCK", BETA,
+	    { { A_FS, "fs=data|mount=/srv/data|waits_us=10000000" } },
+	    "/srv/data keeps a call", "other nodes", 10000000 },
+	{ "FS_DAMAGED", BETA,
+	    { { A_TROUBLES,
+		"fs=data|mount=/srv/data|since_us=7|"
+		"kind=damaged|inode=9|cause=height" } },
+	    "inode 9 of /srv/data is damaged: height", "fsck.gfs2", 7 },
+	{ "FS_STORES_LOST", BETA,
+	    { { A_TROUBLES,
+		"fs=data|mount=/srv/data|since_us=7|"
+		"kind=lost|inode=9|cause=full" } },
+	    "inode 9 of /srv/data has lost stores", "write the file again", 7 },
 	{ "ENGINE_LATE", BETA, { { A_STATUS, "stop_us=1000000|mounts_text=" } },
 	    "for 1000 ms", "timers", 0 },
 	{ "CONFIG_DRIFT", BETA,

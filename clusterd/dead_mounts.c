@@ -1,0 +1,430 @@
+/* SPDX-License-Identifier: ISC */
+/* Copyright (c) 2026 The clusterd authors */
+
+/*
+ * No mount is asked anything: a live one may not answer, and a question keeps umount(8)
+ * from succeeding.  A mount of a known volume is dead if no running mount.gfs has its
+ * device number in its file below HOLD_DIR.  The mount tables are read when a mount
+ * begins or ends, and then every second until nothing is dead or undecided.
+ */
+
+#include <sys/stat.h>
+#include <sys/sysmacros.h>
+
+#include <dirent.h>
+#include <fcntl.h>
+#include <signal.h>
+#include <stdio.h>
+#include <unistd.h>
+
+#include "base/log.h"
+#include "dead_mounts.h"
+#include "libgfs/mount_hold.h"
+
+enum {
+	VOLUMES_MAX = 64,
+	PLACES_MAX = 32,
+	NAMESPACES_MAX = 1024,
+	SOON_US = 50000,
+	AGAIN_US = 1000000
+};
+
+struct volume {
+	char fs[64], dir[256];
+	char source[256]; /* as in the mount table; "": not seen yet */
+	pid_t worker;	  /* 0: none runs */
+	bool undecided;	  /* the worker has named no device number */
+	bool seen;	  /* in this scan */
+};
+
+/* A line of mountinfo. */
+struct line {
+	unsigned long id, parent;
+	dev_t dev;
+	const char *root, *dir, *source;
+};
+
+struct place {
+	char fs[64], dir[256], next[200];
+	unsigned long id;
+};
+
+struct places {
+	unsigned n;
+	struct place at[PLACES_MAX];
+};
+
+struct dead_mounts {
+	const struct dead_mounts_ops *ops;
+	void *arg;
+	struct loop_timer *timer;
+	unsigned nvolumes, nlive;
+	struct volume volumes[VOLUMES_MAX];
+	dev_t live[4 * VOLUMES_MAX];
+	struct places told, found;
+};
+
+/* --- running mounts --------------------------------------------------------------- */
+
+static void
+read_hold(struct dead_mounts *d, int dir, const char *name)
+{
+	int fd = openat(dir, name, O_RDONLY | O_NOFOLLOW | O_CLOEXEC);
+	unsigned long long word[4]; /* state, again, pid, dev */
+	char line[64] = "", *p = line;
+
+	if (fd == -1)
+		return;
+	(void)!read(fd, line, sizeof(line) - 1);
+	close(fd);
+	for (unsigned i = 0; i < NITEMS(word); i++)
+		word[i] = strtoull(p, &p, 10);
+	if (word[0] != HOLD_SERVES || word[3] == 0 || (pid_t)word[2] <= 0 ||
+	    kill((pid_t)word[2], 0) == -1 || d->nlive == NITEMS(d->live))
+		return;
+	d->live[d->nlive++] = (dev_t)word[3];
+	for (unsigned i = 0; i < d->nvolumes; i++)
+		if (d->volumes[i].worker == (pid_t)word[2])
+			d->volumes[i].undecided = false;
+}
+
+static void
+read_holds(struct dead_mounts *d)
+{
+	DIR *dir = opendir(HOLD_DIR);
+	const struct dirent *e;
+
+	d->nlive = 0;
+	for (unsigned i = 0; i < d->nvolumes; i++) {
+		d->volumes[i].undecided = d->volumes[i].worker != 0;
+		d->volumes[i].seen = false;
+	}
+	if (dir == NULL)
+		return;
+	while ((e = readdir(dir)) != NULL)
+		if (e->d_name[0] != '.')
+			read_hold(d, dirfd(dir), e->d_name);
+	closedir(dir);
+}
+
+/* --- mount tables ----------------------------------------------------------------- */
+
+/* The next field, in which the kernel has written blanks as \040. */
+static const char *
+field(char **rest)
+{
+	char *start = strsep(rest, " \n"), *to = start;
+
+	if (start == NULL)
+		return "";
+	for (const char *p = start; *p != '\0'; p++, to++) {
+		if (p[0] == '\\' && strspn(p + 1, "01234567") >= 3) {
+			*to = (char)((p[1] - '0') << 6 | (p[2] - '0') << 3 |
+			    (p[3] - '0'));
+			p += 3;
+		} else
+			*to = *p;
+	}
+	*to = '\0';
+	return start;
+}
+
+/* False: it is no mount of ours.  A user's mount cannot claim to be root's. */
+static bool
+parse(char *text, struct line *l)
+{
+	static const char type[] = " - fuse.gfs ";
+	char *tail = strstr(text, type), *end;
+	unsigned long high;
+
+	if (tail == NULL || strstr(tail, ",user_id=0,") == NULL)
+		return false;
+	tail += sizeof(type) - 1;
+	l->source = field(&tail);
+	l->id = strtoul(field(&text), NULL, 10);
+	l->parent = strtoul(field(&text), NULL, 10);
+	high = strtoul(field(&text), &end, 10);
+	l->dev = makedev((unsigned)high,
+	    (unsigned)strtoul(end + (*end == ':'), NULL, 10));
+	l->root = field(&text);
+	l->dir = field(&text);
+	return true;
+}
+
+static void
+learn_source(struct dead_mounts *d, const struct line *l, const char *pid)
+{
+	for (struct volume *v = d->volumes; v < d->volumes + d->nvolumes; v++)
+		if (strcmp(v->dir, l->dir) == 0)
+			strlcpy(v->source, l->source, sizeof(v->source));
+}
+
+/* The volume of which this is a dead mount, or NULL. */
+static const struct volume *
+dead_volume(struct dead_mounts *d, const struct line *l)
+{
+	const struct volume *found = NULL;
+	bool undecided = false;
+
+	for (struct volume *v = d->volumes; v < d->volumes + d->nvolumes; v++) {
+		if (strcmp(v->source, l->source) != 0)
+			continue;
+		v->seen = true;
+		undecided |= v->undecided;
+		if (found == NULL || strcmp(v->dir, l->dir) == 0)
+			found = v;
+	}
+	for (unsigned i = 0; i < d->nlive; i++)
+		if (d->live[i] == l->dev)
+			return NULL;
+	return undecided ? NULL : found;
+}
+
+static const struct place *
+find_place(const struct places *ps, const char *dir)
+{
+	for (unsigned i = 0; i < ps->n; i++)
+		if (strcmp(ps->at[i].dir, dir) == 0)
+			return &ps->at[i];
+	return NULL;
+}
+
+/* Appends a blank and one word for the shell; false: it cannot be written. */
+static bool
+add_word(struct place *p, const char *head, const char *tail)
+{
+	static const char plain[] = "abcdefghijklmnopqrstuvwxyz0123456789"
+				    "ABCDEFGHIJKLMNOPQRSTUVWXYZ/._-:";
+	size_t used = strlen(p->next), room = sizeof(p->next) - used;
+	const char *quote = head[strspn(head, plain)] == '\0' &&
+		tail[strspn(tail, plain)] == '\0' ?
+	    "" :
+	    "'";
+
+	return strchr(head, '\'') == NULL && strchr(tail, '\'') == NULL &&
+	    (size_t)snprintf(p->next + used, room, " %s%s%s%s", quote, head,
+		tail, quote) < room;
+}
+
+/* False: there is no whole command, and half of one could do harm. */
+static bool
+command(struct place *p, const struct volume *v, const struct line *l)
+{
+	if (strcmp(v->dir, l->dir) == 0) {
+		strlcpy(p->next, "mount.gfs", sizeof(p->next));
+		return add_word(p, l->source, "") && add_word(p, l->dir, "");
+	}
+	strlcpy(p->next, "umount -l", sizeof(p->next));
+	return add_word(p, l->dir, "") &&
+	    strlcat(p->next, "; mount --bind", sizeof(p->next)) <
+	    sizeof(p->next) &&
+	    add_word(p, v->dir, strcmp(l->root, "/") == 0 ? "" : l->root) &&
+	    add_word(p, l->dir, "");
+}
+
+static void
+add_dead(struct dead_mounts *d, const struct line *l, const char *pid)
+{
+	const struct volume *v = dead_volume(d, l);
+	struct place *p = &d->found.at[d->found.n];
+
+	if (v == NULL || d->found.n == PLACES_MAX ||
+	    d->ops->due(d->arg, l->dir))
+		return;
+	if (strcmp(pid, "self") != 0)
+		snprintf(p->next, sizeof(p->next),
+		    "restart the container or service of process %.16s, which "
+		    "has it in a mount namespace of its own",
+		    pid);
+	else if (!command(p, v, l))
+		strlcpy(p->next, "unmount it, and mount it again",
+		    sizeof(p->next));
+	strlcpy(p->fs, v->fs, sizeof(p->fs));
+	strlcpy(p->dir, l->dir, sizeof(p->dir));
+	p->id = l->id;
+	d->found.n++;
+}
+
+/* Nobody reaches a dead mount with another one on top of it. */
+static void
+drop_covered(struct dead_mounts *d, const struct line *l, const char *pid)
+{
+	struct places *ps = &d->found;
+
+	for (unsigned i = 0; i < ps->n; i++)
+		if (ps->at[i].id == l->parent &&
+		    strcmp(ps->at[i].dir, l->dir) == 0) {
+			ps->n--;
+			memmove(ps->at + i, ps->at + i + 1,
+			    (ps->n - i) * sizeof(*ps->at));
+			return;
+		}
+}
+
+static void
+each_line(struct dead_mounts *d, const char *pid,
+    void (*fn)(struct dead_mounts *, const struct line *, const char *))
+{
+	char path[64], *text = NULL;
+	struct line l;
+	size_t size = 0;
+	FILE *f;
+
+	snprintf(path, sizeof(path), "/proc/%.16s/mountinfo", pid);
+	f = fopen(path, "re");
+	if (f == NULL)
+		return;
+	while (getline(&text, &size, f) > 0)
+		if (parse(text, &l))
+			fn(d, &l, pid);
+	free(text);
+	(void)fclose(f);
+}
+
+/* Scans the mount namespace of the process, unless it is among the *n of seen. */
+static void
+scan_namespace(struct dead_mounts *d, const char *pid, ino_t *seen, unsigned *n)
+{
+	unsigned before = d->found.n;
+	char path[64];
+	struct stat st;
+
+	snprintf(path, sizeof(path), "/proc/%.16s/ns/mnt", pid);
+	if (*n == NAMESPACES_MAX || stat(path, &st) == -1)
+		return;
+	for (unsigned i = 0; i < *n; i++)
+		if (seen[i] == st.st_ino)
+			return;
+	seen[(*n)++] = st.st_ino;
+	each_line(d, pid, add_dead);
+	if (d->found.n > before)
+		each_line(d, pid, drop_covered);
+}
+
+static void
+scan_all(struct dead_mounts *d)
+{
+	ino_t seen[NAMESPACES_MAX];
+	const struct dirent *e;
+	unsigned n = 0;
+	bool any = false;
+	DIR *proc;
+
+	each_line(d, "self", learn_source);
+	for (unsigned i = 0; i < d->nvolumes; i++)
+		any |= d->volumes[i].source[0] != '\0';
+	proc = any ? opendir("/proc") : NULL;
+	if (proc == NULL)
+		return;
+	scan_namespace(d, "self", seen, &n);
+	while ((e = readdir(proc)) != NULL)
+		if (e->d_name[0] >= '1' && e->d_name[0] <= '9')
+			scan_namespace(d, e->d_name, seen, &n);
+	closedir(proc);
+}
+
+/* --- telling ---------------------------------------------------------------------- */
+
+/* Of places with one name in several namespaces the first is told. */
+static void
+tell_changes(struct dead_mounts *d)
+{
+	const struct place *p, *was;
+
+	for (p = d->told.at; p < d->told.at + d->told.n; p++)
+		if (find_place(&d->found, p->dir) == NULL)
+			d->ops->say(d->arg, p->fs, p->dir, NULL);
+	for (p = d->found.at; p < d->found.at + d->found.n; p++) {
+		was = find_place(&d->told, p->dir);
+		if (find_place(&d->found, p->dir) == p &&
+		    (was == NULL || strcmp(was->next, p->next) != 0))
+			d->ops->say(d->arg, p->fs, p->dir, p->next);
+	}
+	d->told = d->found;
+}
+
+static void
+scan(void *arg)
+{
+	struct dead_mounts *d = arg;
+	bool again = false;
+	struct volume *v;
+
+	d->found.n = 0;
+	read_holds(d);
+	scan_all(d);
+	tell_changes(d);
+	for (unsigned i = d->nvolumes; i-- > 0;) {
+		v = &d->volumes[i];
+		if (v->worker == 0 && !v->seen)
+			*v = d->volumes[--d->nvolumes];
+		else
+			again |= v->worker == 0 || v->undecided;
+	}
+	if (again || d->found.n > 0)
+		loop_timer_set(d->timer, AGAIN_US);
+}
+
+static struct volume *
+find_volume(struct dead_mounts *d, const char *dir)
+{
+	for (unsigned i = 0; i < d->nvolumes; i++)
+		if (strcmp(d->volumes[i].dir, dir) == 0)
+			return &d->volumes[i];
+	return NULL;
+}
+
+void
+dead_mounts_volume(struct dead_mounts *d, const char *fs, const char *dir,
+    pid_t worker)
+{
+	struct volume *v = find_volume(d, dir);
+
+	if (v == NULL && d->nvolumes < VOLUMES_MAX) {
+		v = &d->volumes[d->nvolumes++];
+		memset(v, 0, sizeof(*v));
+		strlcpy(v->dir, dir, sizeof(v->dir));
+	} else if (v == NULL || worker == 0)
+		return;
+	strlcpy(v->fs, fs, sizeof(v->fs));
+	v->worker = worker;
+	loop_timer_set(d->timer, SOON_US);
+}
+
+void
+dead_mounts_ended(struct dead_mounts *d, const char *dir)
+{
+	struct volume *v = find_volume(d, dir);
+
+	if (v != NULL)
+		v->worker = 0;
+	loop_timer_set(d->timer, SOON_US);
+}
+
+void
+dead_mounts_begin(struct dead_mounts *d)
+{
+	d->told.n = 0;
+	for (unsigned i = 0; i < d->nvolumes; i++)
+		dead_mounts_ended(d, d->volumes[i].dir);
+}
+
+struct dead_mounts *
+dead_mounts_new(struct loop *loop, const struct dead_mounts_ops *ops, void *arg)
+{
+	struct dead_mounts *d = calloc(1, sizeof(*d));
+
+	if (d == NULL)
+		fatal("mounts");
+	d->ops = ops;
+	d->arg = arg;
+	d->timer = loop_timer_new(loop, scan, d);
+	return d;
+}
+
+void
+dead_mounts_free(struct dead_mounts *d)
+{
+	loop_timer_free(d->timer);
+	free(d);
+}

@@ -1,0 +1,196 @@
+/* SPDX-License-Identifier: ISC */
+/* Copyright (c) 2026 The clusterd authors */
+
+/*
+ * The list of a mount's faults.  An entry stays while it is reported again within the
+ * lifetime of its kind.  The list keeps room for one entry of each kind, so that many
+ * damaged files cannot hide a call that waits.
+ */
+
+#include <stdarg.h>
+#include <stdio.h>
+
+#include "glock_work.h"
+
+#define SECOND_US UINT64_C(1000000)
+#define STUCK_US  (10 * SECOND_US)
+
+static const struct {
+	const char *fact, *remedy; /* for the log */
+	uint64_t life;		   /* us; 0: until the next gfs_tell() */
+	unsigned most;
+} kinds[] = {
+	[LM_WAITS] = { "a call does not return",
+	    "see clustershell -c health on every node", 0, 1 },
+	[LM_RECOVERY] = { "recovery does not end",
+	    "see clustershell -c events on every node", 0, 1 },
+	[LM_LOST] = { "stores into a mapping are lost",
+	    "remove the cause, then write the file again", 3600 * SECOND_US,
+	    (LM_TROUBLES - 2) / 2 },
+	[LM_DAMAGED] = { "damaged",
+	    "unmount the volume on all nodes and run fsck.gfs2", UINT64_MAX,
+	    (LM_TROUBLES - 2) / 2 },
+};
+
+static void
+log_new(struct gfs *fs, const struct lm_trouble *t)
+{
+	char file[32] = "";
+
+	if (t->inode != 0)
+		snprintf(file, sizeof(file),
+		    "inode %llu: ", (unsigned long long)t->inode);
+	gfs_log(fs, "%s%s: %s; %s", file, kinds[t->kind].fact, t->cause,
+	    kinds[t->kind].remedy);
+}
+
+static void
+add(struct gfs *fs, const struct lm_trouble *t)
+{
+	struct troubles *ts = &fs->state.troubles;
+	uint64_t now = env_now(fs->env);
+	unsigned alike = 0;
+
+	for (unsigned i = 0; i < ts->n; i++) {
+		if (ts->list[i].kind != t->kind)
+			continue;
+		alike++;
+		if (ts->list[i].inode != t->inode && kinds[t->kind].most > 1)
+			continue;
+		if (kinds[t->kind].life == 0)
+			ts->list[i] = *t;
+		ts->last[i] = now;
+		return;
+	}
+	if (alike < kinds[t->kind].most) {
+		ts->last[ts->n] = now;
+		ts->list[ts->n++] = *t;
+	} else if (now >= ts->unlogged)
+		ts->unlogged = now + SECOND_US;
+	else
+		return;
+	log_new(fs, t);
+}
+
+void
+trouble_report(struct gfs *fs, enum lm_trouble_kind kind, uint64_t inode,
+    const char *fmt, ...)
+{
+	struct lm_trouble t = { .kind = kind,
+		.inode = inode,
+		.since = env_now(fs->env) };
+	va_list ap;
+
+	va_start(ap, fmt);
+	vsnprintf(t.cause, sizeof(t.cause), fmt, ap);
+	va_end(ap);
+	add(fs, &t);
+}
+
+void
+gfs_stores_lost(struct ginode *ip, int error)
+{
+	trouble_report(ip->fs, LM_LOST, ip->addr, "write-back failed: %s",
+	    strerror(error));
+}
+
+/* The glock in whose queue the fiber waits, or NULL. */
+static const struct glock *
+awaited(struct gfs *fs, const struct fiber *fiber)
+{
+	const struct gholder *gh;
+	struct glock *gl;
+
+	RB_FOREACH(gl, glock_tree, &fs->glocks)
+		TAILQ_FOREACH(gh, &gl->waiters, entry)
+			if (TAILQ_FIRST(&gh->wq.fibers) == fiber)
+				return gl;
+	return NULL;
+}
+
+static const char *
+cause_of(const struct gfs *fs, const struct glock *gl, uint64_t disk_us)
+{
+	if (disk_us >= STUCK_US / 2)
+		return "the disk does not answer";
+	if (gfs_inquorate(fs))
+		return "this node has no quorum";
+	if (fs->recovering)
+		return "locks wait for the recovery of another node's mount";
+	if (gl == NULL)
+		return "it waits for the disk, the kernel or another call on "
+		       "this node";
+	if (!gl->busy)
+		return "the lock that it needs is busy on this node";
+	if (gl->type == GL_RGRP)
+		return "another node does not give up the lock of a resource "
+		       "group";
+	return "another node does not give up a lock that it needs";
+}
+
+void
+gfs_call_waits(struct gfs *fs, const struct fiber *fiber, uint64_t inode,
+    uint32_t pid, uint64_t waits_us, uint64_t disk_us)
+{
+	struct lm_trouble t = { .kind = LM_WAITS,
+		.inode = inode,
+		.since = env_now(fs->env) - waits_us };
+	const struct glock *gl;
+	char who[32] = "";
+
+	if (waits_us < STUCK_US)
+		return;
+	gl = awaited(fs, fiber);
+	/* A lookup is a call on the directory, and may wait for the file. */
+	if (gl != NULL && gl->type == GL_INODE && !mount_has(fs, gl->number))
+		t.inode = gl->number;
+	if (pid != 0)
+		snprintf(who, sizeof(who), " (process %u)", (unsigned)pid);
+	snprintf(t.cause, sizeof(t.cause), "%s%s", cause_of(fs, gl, disk_us),
+	    who);
+	add(fs, &t);
+}
+
+/* Without quorum no recovery can begin, and clusterd says so itself. */
+static void
+check_recovery(struct gfs *fs, uint64_t now)
+{
+	struct lm_trouble t = { .kind = LM_RECOVERY,
+		.since = fs->state.troubles.recovers,
+		.cause = "a node that left is not fenced yet, or no mount has "
+			 "replayed its journal" };
+
+	if (!fs->recovering || gfs_inquorate(fs))
+		fs->state.troubles.recovers = 0;
+	else if (t.since == 0)
+		fs->state.troubles.recovers = now;
+	else if (now - t.since >= STUCK_US)
+		add(fs, &t);
+}
+
+static bool
+lasts(const struct troubles *ts, unsigned i, uint64_t now)
+{
+	uint64_t life = kinds[ts->list[i].kind].life;
+
+	return life == 0 ? ts->last[i] > ts->collected :
+			   now - ts->last[i] < life;
+}
+
+void
+trouble_collect(struct gfs *fs, struct lm_state *s)
+{
+	struct troubles *ts = &fs->state.troubles;
+	uint64_t now = env_now(fs->env);
+	unsigned n = 0;
+
+	check_recovery(fs, now);
+	for (unsigned i = 0; i < ts->n; i++)
+		if (lasts(ts, i, now)) {
+			ts->last[n] = ts->last[i];
+			ts->list[n++] = ts->list[i];
+		}
+	ts->collected = env_now(fs->env);
+	s->ntroubles = ts->n = n;
+	s->troubles = ts->list;
+}
