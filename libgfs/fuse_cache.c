@@ -58,23 +58,20 @@ fuse_cache_init(struct fuse_host *h, struct fuse_conn_info *conn)
 /*
  * HANDLE_KILLPRIV_V2, beside what it says of requests, has the kernel remember
  * that a file has no capabilities: else it asks for them before each write(2).
+ * Without it, or HANDLE_KILLPRIV, chown(2) sends a mode that is made from the one
+ * that the kernel remembers.  Without PARALLEL_DIROPS one lookup that waits holds up
+ * all others in its directory.  libfuse passes neither on before 3.17.
  */
 void
-fuse_cache_answer(const struct fuse_host *h, struct iovec *iov, int count)
+fuse_cache_answer(const struct fuse_host *h, struct fuse_init_out *out)
 {
-	struct fuse_init_out out;
-
-	if (count != 2 || iov[1].iov_len < FUSE_COMPAT_22_INIT_OUT_SIZE)
-		return;
-	memset(&out, 0, sizeof(out));
-	memcpy(&out, iov[1].iov_base, MIN(iov[1].iov_len, sizeof(out)));
+	out->flags |= FUSE_PARALLEL_DIROPS;
 	if (h->alone)
-		out.flags |= FUSE_HANDLE_KILLPRIV_V2;
+		out->flags |= FUSE_HANDLE_KILLPRIV_V2;
 	else {
-		out.flags |= FUSE_INIT_EXT;
-		out.flags2 |= DIRECT_IO_ALLOW_MMAP;
+		out->flags |= FUSE_INIT_EXT | FUSE_HANDLE_KILLPRIV;
+		out->flags2 |= DIRECT_IO_ALLOW_MMAP;
 	}
-	memcpy(iov[1].iov_base, &out, MIN(iov[1].iov_len, sizeof(out)));
 }
 
 double
@@ -161,21 +158,14 @@ static void
 take_attributes(struct fuse_host *h, uint64_t key)
 {
 	struct fnode *n;
-	bool again = false;
 	int rc;
 
 	while (!h->ended && (n = owed(h, key)) != NULL) {
 		rc = fuse_lowlevel_notify_inval_inode(h->se, fnode_id(h, n), -1,
 		    0);
-		if (lent_taken(&n->lent, rc == -ENOENT))
-			continue;
-		if (!again)
-			fuse_host_telling(h, true);
-		again = true;
-		env_sleep(h->env, AGAIN_US);
+		if (!lent_taken(&n->lent, rc == -ENOENT))
+			env_sleep(h->env, AGAIN_US);
 	}
-	if (again)
-		fuse_host_telling(h, false);
 	n = NULL;
 	while ((n = fnode_like(h, key, n)) != NULL)
 		lent_end(&n->lent);

@@ -6,12 +6,11 @@
 #ifndef GFS_FUSE_CACHE_H
 #define GFS_FUSE_CACHE_H
 
-#include <sys/uio.h>
-
 #include "fuse_host.h"
 
 struct fuse_conn_info;
 struct fuse_file_info;
+struct fuse_init_out;
 
 /* Of INIT: what is wanted of the kernel's caches. */
 void	 fuse_cache_init(struct fuse_host *, struct fuse_conn_info *);
@@ -19,7 +18,7 @@ void	 fuse_cache_init(struct fuse_host *, struct fuse_conn_info *);
  * Its answer, as libfuse has made it, is about to be written: more is wanted of
  * the kernel than Debian 12's libfuse knows.
  */
-void	 fuse_cache_answer(const struct fuse_host *, struct iovec *, int count);
+void	 fuse_cache_answer(const struct fuse_host *, struct fuse_init_out *);
 /* Seconds that the attributes of this node stay known. */
 double	 fuse_cache_attr(const struct fuse_host *, struct fnode *,
 	    enum lent_answer);

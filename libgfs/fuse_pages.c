@@ -21,12 +21,8 @@ static int
 drop(void *arg, uint64_t id, uint64_t off, uint64_t end)
 {
 	struct fuse_host *h = arg;
-	int error;
 
-	fuse_host_telling(h, true);
-	error = teller_drop(&h->teller, id, off, end);
-	fuse_host_telling(h, false);
-	return error;
+	return teller_drop(&h->teller, id, off, end);
 }
 
 /* If that fails the mount has ended. */
@@ -35,9 +31,7 @@ grow(void *arg, uint64_t id, uint64_t size, uint64_t *begun)
 {
 	struct fuse_host *h = arg;
 
-	fuse_host_telling(h, true);
 	(void)teller_grow(&h->teller, id, size, begun);
-	fuse_host_telling(h, false);
 }
 
 static void
@@ -46,7 +40,7 @@ settle(void *arg)
 	fuse_host_settle(arg);
 }
 
-/* Such a fiber counts like a request that waits for a lock (F2 of fuse_host.c). */
+/* The mount does not end before such a fiber has. */
 static void
 works(void *arg, uint64_t id, bool begins)
 {

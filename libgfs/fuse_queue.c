@@ -1,0 +1,198 @@
+/* SPDX-License-Identifier: ISC */
+/* Copyright (c) 2026 The clusterd authors */
+
+/*
+ * Decides when a FUSE request gets a fiber.  Any request may wait for another node without
+ * end, so requests never compete for a common number of places.  But one thread can have
+ * tens of thousands of asynchronous reads and writes under way, too many for a fiber each.
+ * A lane holds the reads, the writes or the fills that one thread has sent for one file, or
+ * all write-backs of one file.
+ *
+ *  Q1  A request that is alone in its lane, or has no lane, begins at once.  So every
+ *      synchronous call has a fiber, and its caller can be killed.
+ *  Q2  LANE_WIDTH requests of a lane run at a time; only one if LANE_CROWD requests run in
+ *      all.  The others are queued, and take over the fibers in their order of arrival.
+ *  Q3  Fills are never queued, because invalidation waits for their locked pages.  In a full
+ *      lane the oldest fill is told to fail instead.  Its thread has sent later requests,
+ *      so that fill is read-ahead, and the kernel asks again when it needs the page.  This
+ *      also frees the kernel's 65535 places for background requests, which write-back needs.
+ *  Q4  The load is the memory of the requests that arrived since the last write-off.
+ *      fuse_host.c goes by the load to keep pace with the disk.
+ */
+
+#include <linux/fuse.h>
+
+#include "fuse_queue.h"
+
+enum {
+	/* At its limit the kernel can deliver one read-ahead after a later request. */
+	FILLS_LEAST = 2
+};
+
+struct lane {
+	RB_ENTRY(lane) entry;
+	uint64_t node;
+	uint32_t task;
+	enum job_kind kind;
+	unsigned running;
+	TAILQ_HEAD(, fuse_job) jobs; /* queued ones; of fills, running ones */
+};
+
+static int
+lane_cmp(const struct lane *a, const struct lane *b)
+{
+	if (a->node != b->node)
+		return a->node < b->node ? -1 : 1;
+	if (a->task != b->task)
+		return a->task < b->task ? -1 : 1;
+	return (a->kind > b->kind) - (a->kind < b->kind);
+}
+
+RB_GENERATE_INTERNAL(lanes, lane, entry, lane_cmp, UNUSED static)
+
+/* Sets the key of the request's lane.  Returns the size of the reply, if it is data. */
+static size_t
+classify(struct lane *key, const void *msg, size_t len)
+{
+	struct {
+		struct fuse_in_header h;
+		union {
+			struct fuse_read_in read;
+			struct fuse_write_in write;
+		};
+	} in = { 0 };
+
+	memcpy(&in, msg, MIN(len, sizeof(in)));
+	key->node = in.h.nodeid;
+	key->task = in.h.pid;
+	switch (in.h.opcode) {
+	case FUSE_READ:
+		key->kind = (in.read.read_flags & FUSE_READ_LOCKOWNER) != 0 ?
+		    JOB_READ :
+		    JOB_FILL;
+		return in.read.size;
+	case FUSE_WRITE:
+		key->kind = JOB_WRITE;
+		if ((in.write.write_flags & FUSE_WRITE_CACHE) != 0) {
+			key->kind = JOB_WRITE_BACK;
+			key->task = 0;
+		}
+		break;
+	case FUSE_FORGET:
+	case FUSE_BATCH_FORGET:
+	case FUSE_INTERRUPT:
+	case FUSE_FLUSH:
+	case FUSE_RELEASE:
+	case FUSE_SETLK:
+	case FUSE_SETLKW:
+		key->kind = JOB_FREEING;
+		break;
+	default:
+		key->kind = JOB_OTHER;
+		break;
+	}
+	return 0;
+}
+
+/* NULL: the request has no lane, or there is no memory for one. */
+static struct lane *
+lane_get(struct fuse_queue *q, struct lane *key)
+{
+	struct lane *l;
+
+	/* Task 0 stands for all threads outside our PID namespace: Q3 would not hold. */
+	if (key->kind == JOB_OTHER || key->kind == JOB_FREEING ||
+	    (key->kind == JOB_FILL && key->task == 0))
+		return NULL;
+	l = RB_FIND(lanes, &q->lanes, key);
+	if (l == NULL && (l = malloc(sizeof(*l))) != NULL) {
+		*l = *key;
+		TAILQ_INIT(&l->jobs);
+		RB_INSERT(lanes, &q->lanes, l);
+	}
+	return l;
+}
+
+static unsigned
+width(const struct fuse_queue *q, const struct lane *l)
+{
+	if (q->running < LANE_CROWD)
+		return LANE_WIDTH;
+	return l->kind == JOB_FILL ? FILLS_LEAST : 1;
+}
+
+static struct fuse_job *
+take_first(struct lane *l)
+{
+	struct fuse_job *job = TAILQ_FIRST(&l->jobs);
+
+	if (job != NULL)
+		TAILQ_REMOVE(&l->jobs, job, entry);
+	return job;
+}
+
+struct fuse_job *
+fuse_queue_add(struct fuse_queue *q, struct fuse_job *job, const void *msg,
+    size_t len)
+{
+	struct lane key = { 0 };
+	size_t reply = classify(&key, msg, len);
+	struct lane *l = lane_get(q, &key);
+	bool begins =
+	    l == NULL || l->kind == JOB_FILL || l->running < width(q, l);
+
+	*job = (struct fuse_job){ .lane = l,
+		.kind = key.kind,
+		.cost = len + (begins ? FIBER_COST + reply : 0),
+		.epoch = q->epoch };
+	q->load += job->cost;
+	q->running += begins;
+	if (l == NULL)
+		return job;
+	TAILQ_INSERT_TAIL(&l->jobs, job, entry);
+	if (!begins)
+		return NULL;
+	l->running++;
+	return l->kind == JOB_FILL ? job : take_first(l);
+}
+
+struct fuse_job *
+fuse_queue_surplus(struct fuse_queue *q, const struct fuse_job *job)
+{
+	struct lane *l = job->lane;
+	struct fuse_job *oldest;
+
+	if (l == NULL || l->kind != JOB_FILL || l->running <= width(q, l))
+		return NULL;
+	oldest = take_first(l);
+	oldest->lane = NULL;
+	oldest->surplus = true;
+	l->running--;
+	return oldest;
+}
+
+struct fuse_job *
+fuse_queue_done(struct fuse_queue *q, struct fuse_job *job)
+{
+	struct lane *l = job->lane;
+
+	if (job->epoch == q->epoch)
+		q->load -= job->cost;
+	if (l != NULL && l->kind == JOB_FILL)
+		TAILQ_REMOVE(&l->jobs, job, entry);
+	else if (l != NULL && !TAILQ_EMPTY(&l->jobs))
+		return take_first(l);
+	q->running--;
+	if (l != NULL && --l->running == 0) {
+		RB_REMOVE(lanes, &q->lanes, l);
+		free(l);
+	}
+	return NULL;
+}
+
+void
+fuse_queue_write_off(struct fuse_queue *q)
+{
+	q->epoch++;
+	q->load = 0;
+}

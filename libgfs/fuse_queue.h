@@ -1,0 +1,54 @@
+/* SPDX-License-Identifier: ISC */
+/* Copyright (c) 2026 The clusterd authors */
+
+/* Decides when a FUSE request gets a fiber.  The rules are in fuse_queue.c. */
+
+#ifndef GFS_FUSE_QUEUE_H
+#define GFS_FUSE_QUEUE_H
+
+#include "base/compat.h"
+
+enum {
+	LANE_WIDTH = 128,	/* Q2, Q3 */
+	LANE_CROWD = 1024,
+	FIBER_COST = 128 << 10	/* bytes of address space */
+};
+
+enum job_kind {
+	JOB_OTHER,
+	JOB_FREEING,	/* other requests may wait for it: FORGET, an unlock */
+	JOB_READ,	/* into a program's memory */
+	JOB_WRITE,
+	JOB_FILL,	/* into the kernel's pages */
+	JOB_WRITE_BACK
+};
+
+/* A request, from its arrival to its reply. */
+struct fuse_job {
+	TAILQ_ENTRY(fuse_job) entry;
+	struct lane	*lane;		/* or NULL */
+	enum job_kind	 kind;
+	bool		 surplus;	/* Q3 */
+	size_t		 cost;		/* Q4: bytes */
+	uint64_t	 epoch;
+};
+
+struct fuse_queue {
+	RB_HEAD(lanes, lane) lanes;
+	unsigned	 running;	/* jobs that were told to begin */
+	size_t		 load;		/* Q4: cost of this epoch's jobs */
+	uint64_t	 epoch;
+};
+
+/* The queue starts zeroed.  Returns a job that shall begin now, or NULL. */
+struct fuse_job *fuse_queue_add(struct fuse_queue *, struct fuse_job *,
+	    const void *msg, size_t len);
+/* Q3, after this job was added: a fill that shall stop waiting, or NULL. */
+struct fuse_job *fuse_queue_surplus(struct fuse_queue *,
+	    const struct fuse_job *);
+/* The job has ended.  Returns the job that takes over its fiber, or NULL. */
+struct fuse_job *fuse_queue_done(struct fuse_queue *, struct fuse_job *);
+/* Q4: the present jobs no longer count as load. */
+void	 fuse_queue_write_off(struct fuse_queue *);
+
+#endif /* GFS_FUSE_QUEUE_H */
