@@ -339,6 +339,11 @@ int	 recover_enter(struct gfs *, bool *first, char *why, size_t whylen);
 int	 recover_first_done(struct gfs *);
 /* From here on we replay the journals of those who die. */
 int	 recover_start(struct gfs *);
+/*
+ * Waits until no journal awaits its replay; *dirty: one did.  An error: journal
+ * *jid cannot be replayed here, and no other node does it.
+ */
+int	 recover_await(struct gfs *, bool *dirty, unsigned *jid);
 void	 recover_stop(struct gfs *);
 void	 recover_wake(struct gfs *);	/* fs->withdrawn changed */
 /*

@@ -9,7 +9,10 @@
  * Invariants
  *	J1  the extents of a journal cover its blocks 0..n-1 without a gap, in
  *	    order, and lie inside the device;
- *	J2  journals are numbered without a gap from 0.
+ *	J2  journals are numbered without a gap from 0;
+ *	J3  recovery must look up names while a journal may await its replay, and a
+ *	    replay on another node invalidates no cache.  So gfs_lookup() keeps
+ *	    neither the lock nor the blocks of the jindex directory.
  */
 
 #include <errno.h>
@@ -206,6 +209,11 @@ load_one(struct gfs *fs, unsigned jid, struct ginode *ip, char *why,
 		error = load_locked(fs, j, why, whylen);
 		glock_release(&gh);
 	}
+	/* J2: recovery and jindex_add.c may load at the same time. */
+	if (error == 0 && jid < fs->njournals) {
+		journal_free(j);
+		return 0;
+	}
 	v = error != 0 ?
 	    NULL :
 	    reallocarray(fs->journals, fs->njournals + 1, sizeof(*v));
@@ -229,10 +237,11 @@ jindex_load(struct gfs *fs, char *why, size_t whylen)
 {
 	struct ginode *ip;
 	char name[32];
+	unsigned jid;
 	int error;
 
-	while (fs->njournals < JOURNALS_MAX) {
-		snprintf(name, sizeof(name), "journal%u", fs->njournals);
+	while ((jid = fs->njournals) < JOURNALS_MAX) {
+		snprintf(name, sizeof(name), "journal%u", jid);
 		error = gfs_lookup(fs->jindex, name, &ip);
 		if (error == ENOENT)
 			break;
@@ -241,7 +250,7 @@ jindex_load(struct gfs *fs, char *why, size_t whylen)
 			    strerror(error));
 			return error;
 		}
-		error = load_one(fs, fs->njournals, ip, why, whylen);
+		error = load_one(fs, jid, ip, why, whylen);
 		if (error != 0)
 			return error;
 	}

@@ -16,7 +16,12 @@
  *	    who writes past every cache, is the only one who writes;
  *	A3  one member at a time does this, under a lock of its own;
  *	A4  nobody does while there is a member that would take a journal which it does
- *	    not know for a clean one.
+ *	    not know for a clean one;
+ *	A5  a newcomer holds a lock of its slot until it knows that its device is not a
+ *	    copy of ours.  Earlier versions have no such lock, and the slot is known
+ *	    before the lock is taken, so the lock must have been free for GRACE_US;
+ *	A6  the files of a failed attempt are removed: by the maker, or, if its mount
+ *	    has ended, by the next member with the lowest slot.
  */
 
 #include <errno.h>
@@ -25,9 +30,20 @@
 #include "ops.h"
 
 #define CHUNK	   (256u << 10)
-#define QUOTA_SIZE (1u << 20) /* as mkfs.gfs2 has it */
-#define UNNAMED                                                                \
-	"new_inode" /* as gfs2_jadd has it: what a crash left goes with it */
+#define QUOTA_SIZE (1u << 20)  /* as mkfs.gfs2 has it */
+#define UNNAMED	   "new_inode" /* as gfs2_jadd has it */
+#define GRACE_US   2000000
+#define LOOK_US	   100000
+
+/* The files of a journal below per_node, in the order in which they are made. */
+enum {
+	F_INUM,
+	F_STATFS,
+	F_QUOTA,
+	FILES
+};
+static const char *const stems[FILES] = { "inum_range", "statfs_change",
+	"quota_change" };
 
 struct jindex_add {
 	bool look; /* something may be missing */
@@ -119,7 +135,6 @@ settle(struct ginode *ip)
 	return error;
 }
 
-/* A file of the system, from the start: it may be there from an attempt before. */
 static int
 make_file(struct ginode *dir, const char *name, uint64_t size, fill_fn fill)
 {
@@ -138,78 +153,209 @@ make_file(struct ginode *dir, const char *name, uint64_t size, fill_fn fill)
 	return error;
 }
 
-static int
-make_numbered(struct gfs *fs, const char *stem, unsigned jid, uint64_t size,
-    fill_fn fill)
-{
-	char name[32];
+struct name {
+	char s[32];
+};
 
-	snprintf(name, sizeof(name), "%s%u", stem, jid);
-	return make_file(fs->per_node, name, size, fill);
+/* For the next journal. */
+static struct name
+numbered(const struct gfs *fs, const char *stem)
+{
+	struct name n;
+
+	snprintf(n.s, sizeof(n.s), "%s%u", stem, fs->njournals);
+	return n;
+}
+
+static uint64_t
+journal_size(const struct gfs *fs)
+{
+	return (uint64_t)jindex_blocks(fs->journals[0]) << fs->bshift;
 }
 
 static int
-make_journal(struct gfs *fs, unsigned jid)
+make_journal(struct gfs *fs)
 {
-	uint64_t size = (uint64_t)jindex_blocks(fs->journals[0]) << fs->bshift;
-	char name[32];
 	int error;
 
-	error = make_numbered(fs, "inum_range", jid, OD_INUM_RANGE_SIZE, NULL);
+	error = make_file(fs->per_node, numbered(fs, stems[F_INUM]).s,
+	    OD_INUM_RANGE_SIZE, NULL);
 	if (error == 0)
-		error = make_numbered(fs, "statfs_change", jid, OD_STATFS_SIZE,
-		    NULL);
+		error = make_file(fs->per_node, numbered(fs, stems[F_STATFS]).s,
+		    OD_STATFS_SIZE, NULL);
 	if (error == 0)
-		error = make_numbered(fs, "quota_change", jid, QUOTA_SIZE,
-		    fill_quota);
+		error = make_file(fs->per_node, numbered(fs, stems[F_QUOTA]).s,
+		    QUOTA_SIZE, fill_quota);
 	if (error == 0)
-		error = gfs_unlink(fs->master, UNNAMED);
-	if (error == 0 || error == ENOENT)
-		error = make_file(fs->master, UNNAMED, size, fill_journal);
+		error = make_file(fs->master, UNNAMED, journal_size(fs),
+		    fill_journal);
 	if (error == 0)
 		error = settle(fs->per_node);
 	if (error != 0)
 		return error;
-	snprintf(name, sizeof(name), "journal%u", jid);
-	return gfs_rename(fs->master, UNNAMED, fs->jindex, name,
-	    GFS_RENAME_NOREPLACE);
+	return gfs_rename(fs->master, UNNAMED, fs->jindex,
+	    numbered(fs, "journal").s, GFS_RENAME_NOREPLACE);
 }
 
-/* Is a journal missing that this member has to make? */
+/*
+ * A6.  Under A3, and after jindex_load(): the per-node files of a journal that
+ * exists must stay.  The file that has_leftovers() looks for goes last.
+ */
+static int
+remove_leftovers(struct gfs *fs)
+{
+	int error = gfs_unlink(fs->master, UNNAMED);
+
+	for (unsigned i = FILES; i-- > 0 && (error == 0 || error == ENOENT);)
+		error = gfs_unlink(fs->per_node, numbered(fs, stems[i]).s);
+	return error == ENOENT ? 0 : error;
+}
+
+/* Only a hint: the files may be those of a journal that is not loaded yet. */
+static bool
+has_leftovers(struct gfs *fs)
+{
+	struct ginode *ip;
+
+	if (gfs_lookup(fs->per_node, numbered(fs, stems[F_INUM]).s, &ip) != 0)
+		return false;
+	gfs_iput(ip);
+	return true;
+}
+
+/* A1 */
+static bool
+is_maker(const struct gfs *fs)
+{
+	return !fs->withdrawn &&
+	    (fs->slots & -fs->slots) == (uint64_t)1 << fs->jid;
+}
+
+/* Has a member no journal? */
 static bool
 missing(const struct gfs *fs)
 {
-	uint64_t lowest = fs->slots & -fs->slots;
-
-	if (fs->withdrawn || lowest != (uint64_t)1 << fs->jid || /* A1 */
-	    fs->njournals >= LM_SLOTS_MAX || fs->slots >> fs->njournals == 0)
-		return false;
-	return fs->lmops->all_look == NULL ||
-	    fs->lmops->all_look(fs->lm); /* A4 */
+	return fs->njournals < LM_SLOTS_MAX && fs->slots >> fs->njournals != 0;
 }
 
-/* Others may have made some since we looked. */
-static int
-add_missing(struct gfs *fs, char *why, size_t whylen)
+/* A5: has a member without a journal no lock of its slot at this moment? */
+static bool
+wanted(struct gfs *fs)
 {
 	struct gholder gh;
+
+	gholder_init(&gh);
+	for (unsigned jid = fs->njournals; jid < LM_SLOTS_MAX; jid++)
+		if ((fs->slots >> jid & 1) != 0 &&
+		    glock_lock(fs, GL_NONDISK, GLN_UNCHECKED + jid, GLS_EX,
+			GLF_TRY | GLF_NOCACHE, &gh) == 0) {
+			glock_release(&gh);
+			return true;
+		}
+	return false;
+}
+
+/* An attempt that cannot succeed would give other programs ENOSPC meanwhile. */
+static int
+check_room(struct gfs *fs, char *why, size_t whylen)
+{
+	uint64_t need = journal_size(fs) + QUOTA_SIZE, room;
+	struct statvfs st;
 	int error;
+
+	error = gfs_statfs(fs, &st);
+	if (error != 0)
+		return error;
+	room = (uint64_t)st.f_bfree << fs->bshift;
+	if (room >= need)
+		return 0;
+	snprintf(why, whylen,
+	    "it needs %llu MB, and %llu MB are free: remove files, or grow the volume",
+	    (unsigned long long)(need >> 20), (unsigned long long)(room >> 20));
+	return ENOSPC;
+}
+
+/* Under A3.  Others may have made journals since we looked. */
+static int
+tidy(struct gfs *fs, char *why, size_t whylen)
+{
+	int error = jindex_load(fs, why, whylen);
+
+	return error != 0 ? error : remove_leftovers(fs);
+}
+
+/* Removes what earlier attempts left; with make, adds a journal if one is missing. */
+static int
+attempt(struct gfs *fs, bool make, char *why, size_t whylen)
+{
+	struct gholder gh;
+	int error, made;
 
 	gholder_init(&gh);
 	error = glock_lock(fs, GL_NONDISK, GLN_JOURNALS, GLS_EX, 0, &gh);
 	if (error == 0)
-		error = jindex_load(fs, why, whylen);
-	while (error == 0 && missing(fs)) {
-		error = make_journal(fs, fs->njournals);
-		if (error == 0)
-			error = jindex_load(fs, why, whylen);
-		if (error == 0)
+		error = tidy(fs, why, whylen);
+	if (error == 0 && make && !fs->adder->look && missing(fs)) {
+		made = make_journal(fs);
+		if (made == 0)
 			gfs_log(fs,
 			    "journal %u: made, for a node that had none",
-			    fs->njournals - 1);
+			    fs->njournals);
+		error = tidy(fs, why, whylen);
+		if (made != 0)
+			error = made;
 	}
 	glock_release(&gh);
 	return error;
+}
+
+static void
+refuse(struct gfs *fs, const char *why)
+{
+	if (!fs->adder->stop && !fs->withdrawn)
+		gfs_log(fs,
+		    "a node cannot mount the volume: there is no journal "
+		    "for it, and none can be made: %s",
+		    why);
+}
+
+/* Until no journal is missing, one cannot be made, or the members change. */
+static void
+serve(struct gfs *fs)
+{
+	struct jindex_add *a = fs->adder;
+	uint64_t from = env_now(fs->env) + GRACE_US;
+	char why[256] = "";
+	bool said = false;
+	int error = 0;
+
+	if (is_maker(fs) && has_leftovers(fs))
+		error = attempt(fs, false, why, sizeof(why));
+	while (
+	    error == 0 && !a->stop && !a->look && is_maker(fs) && missing(fs)) {
+		if (!wanted(fs))
+			from = env_now(fs->env) + GRACE_US;
+		if (env_now(fs->env) < from) {
+			env_wait(fs->env, &a->wq, env_now(fs->env) + LOOK_US);
+			continue;
+		}
+		/* A4 */
+		if (fs->lmops->all_look != NULL && !fs->lmops->all_look(fs->lm))
+			return;
+		error = check_room(fs, why, sizeof(why));
+		if (error == ENOSPC) {
+			/* The newcomer waits, and room may be made meanwhile. */
+			if (!said)
+				refuse(fs, why);
+			said = true;
+			why[0] = '\0';
+			error = 0;
+			from = env_now(fs->env) + GRACE_US;
+		} else if (error == 0)
+			error = attempt(fs, true, why, sizeof(why));
+	}
+	if (error != 0 && missing(fs))
+		refuse(fs, why[0] != '\0' ? why : strerror(error));
 }
 
 static void
@@ -217,8 +363,6 @@ add_main(void *arg)
 {
 	struct gfs *fs = arg;
 	struct jindex_add *a = fs->adder;
-	char why[256];
-	int error;
 
 	while (!a->stop) {
 		if (!a->look) {
@@ -226,13 +370,7 @@ add_main(void *arg)
 			continue;
 		}
 		a->look = false;
-		why[0] = '\0';
-		error = missing(fs) ? add_missing(fs, why, sizeof(why)) : 0;
-		if (error != 0 && !a->stop && !fs->withdrawn)
-			gfs_log(fs,
-			    "a node cannot mount the volume: there is no journal "
-			    "for it, and none can be made: %s",
-			    why[0] != '\0' ? why : strerror(error));
+		serve(fs);
 	}
 	a->running = false;
 	env_wake_all(fs->env, &a->idle);

@@ -23,7 +23,8 @@ struct mounting {
 	char *why;
 	size_t whylen;
 	bool first;
-	bool replayed; /* a journal was dirty */
+	bool replayed;		  /* a journal was dirty */
+	struct gholder unchecked; /* A5 of jindex_add.c */
 };
 
 /* For failures without a sentence of their own. */
@@ -78,13 +79,22 @@ join(struct mounting *m)
 }
 
 static int
+mount_lock(struct gfs *fs)
+{
+	return glock_lock(fs, GL_NONDISK, GLN_MOUNT, GLS_EX,
+	    GLF_NOEXP | GLF_NOCACHE, &fs->gh_mount);
+}
+
+static int
 first_locks(struct mounting *m)
 {
 	struct gfs *fs = m->fs;
 	int error;
 
-	error = glock_lock(fs, GL_NONDISK, GLN_MOUNT, GLS_EX,
-	    GLF_NOEXP | GLF_NOCACHE, &fs->gh_mount);
+	error = glock_lock(fs, GL_NONDISK, GLN_UNCHECKED + fs->jid, GLS_SH,
+	    GLF_NOEXP | GLF_NOCACHE, &m->unchecked);
+	if (error == 0)
+		error = mount_lock(fs);
 	if (error == 0)
 		error = glock_lock(fs, GL_NONDISK, GLN_LIVE, GLS_SH,
 		    GLF_NOEXP | GLF_EXACT, &fs->gh_live);
@@ -113,39 +123,41 @@ find_numbered(struct mounting *m, const char *stem, struct ginode **ip)
 }
 
 /*
- * What we have read during a recovery may be older than the journals that were replayed
- * meanwhile: their names are read again, from the disk.
+ * Another member makes it (jindex_add.c).  That member may still be mounting, so
+ * the mount lock is free meanwhile.
  */
-static int
-look_again(struct mounting *m)
-{
-	struct gfs *fs = m->fs;
-	struct gholder gh;
-	int error;
-
-	error = inode_lock(fs->jindex, GLS_SH, GLF_NOCACHE, &gh);
-	if (error != 0)
-		return error;
-	glock_release(&gh);
-	return jindex_load(fs, m->why, m->whylen);
-}
-
-/* jindex_add.c */
 static int
 await_journal(struct mounting *m)
 {
 	struct gfs *fs = m->fs;
 	uint64_t end = env_now(fs->env) + JOURNAL_US;
-	int error = 0;
+	struct log_mark theirs;
+	int error;
 
-	if (!m->first && fs->jid >= fs->njournals)
-		gfs_log(fs,
-		    "no journal is left: waiting until another node makes one");
-	while (!m->first && error == 0 && fs->jid >= fs->njournals &&
-	    env_now(fs->env) < end) {
+	/* On a copy of the volume the journal would never appear. */
+	error = sign_check(fs, &theirs, m->why, m->whylen);
+	if (error != 0)
+		return error;
+	gfs_log(fs, "no journal is left: waiting until another node makes one");
+	glock_release(&m->unchecked);
+	glock_release(&fs->gh_mount);
+	while (
+	    error == 0 && fs->jid >= fs->njournals && env_now(fs->env) < end) {
 		env_sleep(fs->env, LOOK_US);
-		error = fs->withdrawn ? EIO : look_again(m);
+		error = jindex_load(fs, m->why, m->whylen);
 	}
+	return error != 0 ? error : mount_lock(fs);
+}
+
+static int
+find_journal(struct mounting *m)
+{
+	struct gfs *fs = m->fs;
+	int error;
+
+	error = jindex_load(fs, m->why, m->whylen);
+	if (error == 0 && !m->first && fs->jid >= fs->njournals)
+		error = await_journal(m);
 	if (error != 0)
 		return say(m, error, "jindex");
 	if (fs->jid < fs->njournals)
@@ -185,9 +197,7 @@ system_files(struct mounting *m)
 		error = find(m, fs->master, "per_node", &fs->per_node);
 	if (error == 0)
 		error = find(m, fs->master, "statfs", &fs->statfs_master);
-	if (error == 0)
-		error = say(m, jindex_load(fs, m->why, m->whylen), "jindex");
-	return error != 0 ? error : await_journal(m);
+	return error != 0 ? error : find_journal(m);
 }
 
 static int
@@ -291,6 +301,24 @@ right_disk(struct mounting *m)
 	return say(m, error, "comparing the device with that of others");
 }
 
+static int
+not_replayed(struct mounting *m, unsigned jid, int error)
+{
+	struct gfs *fs = m->fs;
+
+	if (error == EROFS)
+		snprintf(m->why, m->whylen,
+		    "journal %u is dirty and the mount is read-only: mount once "
+		    "without spectator, and with a device that can be written, to replay it",
+		    jid);
+	else if (error != 0 && m->why[0] == '\0')
+		snprintf(m->why, m->whylen,
+		    "journal %u cannot be replayed: "
+		    "%s; run fsck.gfs2 on the unmounted volume",
+		    jid, fs->withdrawn ? fs->withdraw_why : strerror(error));
+	return error;
+}
+
 /* One journal at mount. */
 static int
 replay_one(struct mounting *m, unsigned jid)
@@ -307,17 +335,26 @@ replay_one(struct mounting *m, unsigned jid)
 		error = recover_journal(fs, jid, &replayed);
 	}
 	m->replayed |= replayed;
-	if (error == EROFS)
-		snprintf(m->why, m->whylen,
-		    "journal %u is dirty and the mount is read-only: mount once "
-		    "without spectator, and with a device that can be written, to replay it",
-		    jid);
-	else if (error != 0 && m->why[0] == '\0')
-		snprintf(m->why, m->whylen,
-		    "journal %u cannot be replayed: "
-		    "%s; run fsck.gfs2 on the unmounted volume",
-		    jid, fs->withdrawn ? fs->withdraw_why : strerror(error));
-	return error;
+	return not_replayed(m, jid, error);
+}
+
+/* Our own journal, then those of dead members (R7 of recover_ctl.c). */
+static int
+replay_joining(struct mounting *m)
+{
+	struct gfs *fs = m->fs;
+	unsigned jid = 0;
+	bool dirty;
+	int error;
+
+	error = replay_one(m, fs->jid);
+	if (error == 0)
+		error = say(m, recover_start(fs), "starting");
+	if (error != 0)
+		return error;
+	error = recover_await(fs, &dirty, &jid);
+	m->replayed |= dirty;
+	return not_replayed(m, jid, error);
 }
 
 static int
@@ -326,10 +363,8 @@ replay(struct mounting *m)
 	struct gfs *fs = m->fs;
 	int error = 0;
 
-	if (!m->first) {
-		error = say(m, recover_start(fs), "starting");
-		return error != 0 ? error : replay_one(m, fs->jid);
-	}
+	if (!m->first)
+		return replay_joining(m);
 	for (unsigned i = 0; i < fs->njournals && error == 0; i++)
 		error = replay_one(m, i);
 	if (error == 0)
@@ -337,6 +372,24 @@ replay(struct mounting *m)
 	if (error == 0)
 		error = say(m, recover_start(fs), "starting");
 	return error;
+}
+
+/*
+ * The master directory and the jindex were read before the replay, which may
+ * have changed them.  Giving up a lock drops all that was read under it.
+ */
+static int
+read_again(struct mounting *m)
+{
+	struct gfs *fs = m->fs;
+	struct gholder gh;
+	int error;
+
+	error = inode_lock(fs->master, GLS_SH, GLF_NOCACHE, &gh);
+	glock_release(&gh);
+	if (error == 0)
+		error = jindex_load(fs, m->why, m->whylen);
+	return say(m, error, "master directory");
 }
 
 static int
@@ -465,7 +518,7 @@ int
 gfs_mount(struct env *env, const struct gfs_mount *opts, struct gfs **out,
     char *why, size_t whylen)
 {
-	struct mounting m = { NULL, opts, why, whylen, false, false };
+	struct mounting m = { .opts = opts, .why = why, .whylen = whylen };
 	struct gfs *fs;
 	int error;
 
@@ -492,6 +545,7 @@ gfs_mount(struct env *env, const struct gfs_mount *opts, struct gfs **out,
 	fs->commit_us = opts->commit_us != 0 ? opts->commit_us : 1000000;
 	waitq_init(&fs->verdicts);
 	init_holders(fs);
+	gholder_init(&m.unchecked);
 	error = open_device(&m);
 	if (error == 0)
 		error = join(&m);
@@ -499,12 +553,15 @@ gfs_mount(struct env *env, const struct gfs_mount *opts, struct gfs **out,
 		error = first_locks(&m);
 	if (error == 0)
 		error = system_files(&m);
+	glock_release(&m.unchecked);
 	if (error == 0)
 		error = own_journal(&m);
 	if (error == 0)
 		error = right_disk(&m);
 	if (error == 0)
 		error = replay(&m);
+	if (error == 0)
+		error = read_again(&m);
 	if (error == 0)
 		error = own_files(&m);
 	if (error == 0)

@@ -64,16 +64,16 @@ namei_find(struct ginode *dir, const struct dname *name, struct ginode **out,
 int
 gfs_lookup(struct ginode *dir, const char *name, struct ginode **out)
 {
-	bool system = (dir->diskflags & GFS2_DIF_SYSTEM) != 0;
+	/* J3 of jindex.c */
+	unsigned flags = dir == dir->fs->jindex ? GLF_NOEXP | GLF_NOCACHE : 0;
 	struct gholder gh;
 	struct dname n;
 	unsigned type;
 	int error;
 
 	error = dname_init(&n, name);
-	/* The journal that a recovery waits for may have to be found first. */
 	if (error == 0)
-		error = inode_lock(dir, GLS_SH, system ? GLF_NOEXP : 0, &gh);
+		error = inode_lock(dir, GLS_SH, flags, &gh);
 	if (error != 0)
 		return error;
 	error = attr_may(dir, MAY_EXEC);

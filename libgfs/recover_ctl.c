@@ -14,14 +14,20 @@
  *  R3  Ordinary grants are parked (fs->recovering) from prep until this node
  *      has seen, under control, its own generation with no bit set.
  *  R4  A node mounts when mounted is free (it is the first and replays every
- *      journal), or when R3 would let it thaw.
+ *      journal), or when R3 would let it thaw, or by R7.
  *
  *  R5  Between R4 and recover_start() this node reads only directories of
  *      the system, which are whole without any journal's replay (A2 of
- *      jindex_add.c); a death in that time parks grants from recover_start() on.
+ *      jindex_add.c), and it drops them afterwards (mount.c); a death in that
+ *      time parks grants from recover_start() on.
  *
  *  R6  A journal that is new to this node is looked for when all that it knows
  *      are clean: only their owners made others (A1 of jindex_add.c).
+ *
+ *  R7  Read-only members cannot replay.  If bits stay set, a newcomer enters as
+ *      if the death had come just after R4, and replays the journals itself.
+ *      That is safe at any time; it waits STUCK_US only to leave the work to
+ *      members that have the volume mounted.
  *
  * Transitions: joining -> first mounter -> mounted, or joining -> mounted;
  * mounted -> preparing (prep) -> recovering (done) -> mounted (no bits).
@@ -39,6 +45,8 @@
 #define ENTER_PAUSE_US 15000
 #define BUSY_PAUSE_US  20000
 #define FAIL_PAUSE_US  1000000
+#define STUCK_US       2000000
+#define STUCK_ROUNDS   3 /* of FAIL_PAUSE_US, before a mount gives up */
 #define LVB_BITS_OFF   8
 
 struct ctl_lock {
@@ -63,6 +71,10 @@ struct recover {
 	uint64_t pending;	       /* bits seen last */
 	uint64_t said;		       /* failures told to the operator */
 	bool dirty;		       /* bits were set since prep */
+	uint64_t enter_at;	       /* R7; 0: no bit is set */
+	unsigned failures;   /* rounds in a row in which a replay failed, */
+	unsigned failed_jid; /* of this journal, */
+	int failed_error;    /* with this */
 };
 
 static uint64_t
@@ -216,6 +228,7 @@ up_done(void *arg, unsigned slot, uint32_t generation)
 	struct recover *r = fs->recover;
 
 	r->preparing = false;
+	r->said = 0;
 	r->start_gen = generation;
 	fs->generation = generation;
 	if (!r->joined) {
@@ -307,9 +320,16 @@ try_enter(struct recover *r)
 		return error;
 	if (gen == GEN_DISABLED)
 		return EPERM;
-	if (bits != 0 || gen < r->mount_gen || gen != r->start_gen ||
-	    r->preparing)
+	if (bits == 0)
+		r->enter_at = 0;
+	else if (r->enter_at == 0)
+		r->enter_at = env_now(r->fs->env) + STUCK_US;
+	if (env_now(r->fs->env) < r->enter_at || gen < r->mount_gen ||
+	    gen != r->start_gen || r->preparing)
 		return EAGAIN;
+	/* R7 */
+	r->pending = bits;
+	r->missed |= bits != 0;
 	return 0;
 }
 
@@ -447,6 +467,22 @@ merge_bits(struct recover *r, uint32_t start, uint64_t *bits)
 	return write;
 }
 
+static void
+replay_failed(struct recover *r, unsigned jid, int error)
+{
+	r->failed_jid = jid;
+	r->failed_error = error;
+	if ((r->said & bit(jid)) != 0)
+		return;
+	r->said |= bit(jid);
+	gfs_log(r->fs, "journal %u: cannot be replayed here: %s%s", jid,
+	    strerror(error),
+	    error != EROFS ?
+		"" :
+		"; programs wait until a node that has the volume mounted "
+		"read-write replays it: if there is none, mount it on another node");
+}
+
 /* Replays what it can. Returns how long to pause, 0: look again at once. */
 static uint64_t
 replay_bits(struct recover *r, uint64_t bits)
@@ -454,15 +490,20 @@ replay_bits(struct recover *r, uint64_t bits)
 	struct gfs *fs = r->fs;
 	uint64_t us = FAIL_PAUSE_US;
 	uint32_t start = r->start_gen;
-	bool replayed, clean = true;
+	bool replayed, clean = true, failed = false;
 	int error;
 
 	for (unsigned i = 0; i < LM_SLOTS_MAX && !fs->withdrawn; i++) {
-		if ((bits & bit(i)) == 0 || i == fs->jid)
+		if ((bits & bit(i)) == 0)
 			continue;
 		if (i >= fs->njournals && !clean) /* R6 */
 			break;
-		error = recover_journal(fs, i, &replayed);
+		if (i == fs->jid) /* R7: replayed before recover_start() */
+			error = 0;
+		else if ((r->said & bit(i)) != 0 && r->failed_error == EROFS)
+			error = EROFS;
+		else
+			error = recover_journal(fs, i, &replayed);
 		clean &= error == 0;
 		if (error == 0) {
 			/* R2: a later failure of the same slot is another. */
@@ -472,12 +513,15 @@ replay_bits(struct recover *r, uint64_t bits)
 			us = 0;
 		} else if (error == EAGAIN) {
 			us = MIN(us, BUSY_PAUSE_US);
-		} else if ((r->said & bit(i)) == 0) {
-			gfs_log(fs, "journal %u: cannot be replayed here: %s",
-			    i, strerror(error));
-			r->said |= bit(i);
+		} else {
+			replay_failed(r, i, error);
+			failed = true;
 		}
 	}
+	if (!failed)
+		r->failures = 0;
+	else if (us == FAIL_PAUSE_US)
+		r->failures++;
 	return us;
 }
 
@@ -508,6 +552,7 @@ control_round(struct recover *r)
 	if (start != r->start_gen || r->preparing)
 		return 0;
 	/* R3 */
+	r->failures = 0;
 	if (fs->recovering) {
 		fs->recovering = false;
 		if (r->dirty)
@@ -556,6 +601,23 @@ recover_start(struct gfs *fs)
 	if (env_spawn(fs->env, recover_fiber, fs, "recover") == NULL) {
 		r->running = false;
 		return ENOMEM;
+	}
+	return 0;
+}
+
+int
+recover_await(struct gfs *fs, bool *dirty, unsigned *jid)
+{
+	struct recover *r = fs->recover;
+
+	*dirty = false;
+	while (fs->recovering && !fs->withdrawn) {
+		*dirty |= r->pending != 0;
+		if (r->failures >= STUCK_ROUNDS) {
+			*jid = r->failed_jid;
+			return r->failed_error;
+		}
+		pause_us(r, BUSY_PAUSE_US);
 	}
 	return 0;
 }

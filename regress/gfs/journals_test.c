@@ -5,34 +5,42 @@
  * Proves that a node without a journal gets one from those that have the volume
  * mounted; that a survivor which has never heard of that journal replays it; and
  * that the death of its maker, at any moment, leaves a volume on which the next one
- * makes it.
+ * makes it.  Also that an attempt that fails leaves nothing behind, that nodes follow
+ * pointers into room that another node has added, and that a new writer replays the
+ * journal of a dead one where only readers are left.
  */
 
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "libgfs/ops.h"
 #include "lock_sim.h"
 #include "volume.h"
 
-#define IMG "vol.img"
+#define IMG  "vol.img"
+#define COPY "copy.img"
 
 enum {
 	NODES = 4,
 	SIZE = 5000,
-	NAMED_US = 20000
+	NAMED_US = 20000,
+	CALM_US = 10000000
 };
 
 struct node {
 	struct simlm_opts opts;
 	struct gfs *fs;
+	struct gfs *waiting; /* valid while it mounts */
 	int error;
 	bool mounting;
+	bool readonly, copy, slow;
 	char why[512];
 };
 
 static struct simlm *lm;
+static struct lm_ops ops;
 static struct node nodes[NODES];
 static struct waitq wq;
 static uint64_t seed;
@@ -45,13 +53,28 @@ say(void *arg, const char *line)
 	fprintf(stderr, "node %u: %s\n", n->opts.node, line);
 }
 
+static int
+join(struct lm **out, const char *table, const struct lm_up *up, void *fs,
+    void *opts, char *why, size_t whylen)
+{
+	struct node *n = &nodes[((struct simlm_opts *)opts)->node - 1];
+	int error;
+
+	n->waiting = fs;
+	error = lm_sim.mount(out, table, up, fs, opts, why, whylen);
+	if (n->slow)
+		env_sleep(vol_env(), CALM_US);
+	return error;
+}
+
 static void
 mount_main(void *arg)
 {
 	struct node *n = arg;
-	struct gfs_mount gm = { .device = IMG,
+	struct gfs_mount gm = { .device = n->copy ? COPY : IMG,
+		.readonly = n->readonly,
 		.fd = -1,
-		.lm = &lm_sim,
+		.lm = &ops,
 		.lm_opts = &n->opts,
 		.log = say,
 		.log_arg = n };
@@ -71,14 +94,30 @@ begin_mount(unsigned i)
 	    env_spawn(vol_env(), mount_main, &nodes[i], "mount") != NULL);
 }
 
+static int
+mount_result(unsigned i)
+{
+	uint64_t end = env_now(vol_env()) + (uint64_t)10 * CALM_US;
+
+	while (nodes[i].mounting)
+		ATF_REQUIRE_MSG(env_wait(vol_env(), &wq, end) == 0,
+		    "the mount of node %u hangs", i + 1);
+	return nodes[i].error;
+}
+
 static struct gfs *
 end_mount(unsigned i)
 {
-	while (nodes[i].mounting)
-		env_wait(vol_env(), &wq, UINT64_MAX);
-	ATF_REQUIRE_MSG(nodes[i].error == 0, "node %u: %s", i + 1,
+	ATF_REQUIRE_MSG(mount_result(i) == 0, "node %u: %s", i + 1,
 	    nodes[i].why);
 	return nodes[i].fs;
+}
+
+static void
+refused(unsigned i, int error, const char *why)
+{
+	ATF_REQUIRE_EQ_MSG(error, mount_result(i), "%s", nodes[i].why);
+	ATF_CHECK_MSG(strstr(nodes[i].why, why) != NULL, "%s", nodes[i].why);
 }
 
 static struct gfs *
@@ -145,6 +184,8 @@ static void
 run(void (*fn)(void *))
 {
 	memset(nodes, 0, sizeof(nodes));
+	ops = lm_sim;
+	ops.mount = join;
 	vol_make(IMG, 96, 4096, 2);
 	vol_run(fn, NULL);
 	vol_fsck(IMG);
@@ -206,6 +247,21 @@ ATF_TC_BODY(journals_new_to_the_survivor, tc)
 	run(all_but_one);
 }
 
+/* Until the maker has taken this much for a journal. */
+static void
+await_making(fsblkcnt_t blocks)
+{
+	uint64_t end = env_now(vol_env()) + CALM_US;
+	int64_t before =
+	    nodes[0].fs->statfs_total[1] + nodes[0].fs->statfs_delta[1];
+
+	while (nodes[0].fs->statfs_total[1] + nodes[0].fs->statfs_delta[1] >
+	    before - (int64_t)blocks) {
+		ATF_REQUIRE(env_now(vol_env()) < end);
+		env_sleep(vol_env(), 100);
+	}
+}
+
 static void
 maker_dies(void *arg)
 {
@@ -214,6 +270,8 @@ maker_dies(void *arg)
 
 	cluster();
 	begin_mount(2);
+	if (seed % 8 != 1)
+		await_making(1);
 	/* Or once the journal has its name, while the new node comes to look for it. */
 	if (seed % 2 == 0) {
 		while (nodes[0].fs->njournals == 2)
@@ -246,13 +304,8 @@ old_member(void *arg)
 	cluster();
 	simlm_old(lm);
 	begin_mount(2);
-	while (nodes[2].mounting)
-		env_wait(vol_env(), &wq, UINT64_MAX);
-	ATF_CHECK_EQ(EUSERS, nodes[2].error);
-	ATF_CHECK_MSG(strstr(nodes[2].why, "none for this node") != NULL, "%s",
-	    nodes[2].why);
+	refused(2, EUSERS, "none for this node");
 	ATF_CHECK_EQ(2, nodes[0].fs->njournals);
-	nodes[2].fs = NULL;
 	all_down();
 }
 
@@ -262,11 +315,293 @@ ATF_TC_BODY(members_that_would_not_look, tc)
 	run(old_member);
 }
 
+#define CASE(name)                                                             \
+	ATF_TC_WITHOUT_HEAD(name);                                             \
+	ATF_TC_BODY(name, tc)                                                  \
+	{                                                                      \
+		run(name##_body);                                              \
+	}
+
+static struct ginode *
+open_as(unsigned i, const char *name, uint32_t type)
+{
+	struct ginode *ip;
+
+	ATF_REQUIRE_EQ(0,
+	    gfs_create(nodes[i].fs->root, name, type | 0700, 0, 0, NULL, NULL,
+		false, &ip));
+	return ip;
+}
+
+/* The first node takes all room but about so many blocks. */
+static void
+fill(fsblkcnt_t leave)
+{
+	static const uint8_t buf[1 << 16];
+	struct ginode *ip = open_as(0, "fill", S_IFREG);
+	size_t n, len = sizeof(buf);
+
+	while (len >= 4096 && vol_free(nodes[0].fs) > leave)
+		if (gfs_write(ip, buf, len, 0, true, &n) != 0)
+			len /= 2;
+	gfs_iput(ip);
+	ATF_REQUIRE_EQ(0, gfs_sync(nodes[0].fs));
+}
+
+static void
+fill_and_grow(void)
+{
+	uint64_t added;
+	char why[256];
+
+	fill(0);
+	ATF_REQUIRE_EQ(0, truncate(IMG, 160 << 20));
+	ATF_REQUIRE_EQ_MSG(0, gfs_grow(nodes[0].fs, &added, why, sizeof(why)),
+	    "%s", why);
+}
+
+static void
+await_recovery(unsigned i)
+{
+	env_sleep(vol_env(), CALM_US);
+	ATF_REQUIRE_MSG(!nodes[i].fs->recovering, "node %u hangs", i + 1);
+}
+
+static void
+journal_in_new_room_body(void *arg)
+{
+	cluster();
+	fill_and_grow();
+	write_file(up(2), "third");
+	die(0);
+	die(2);
+	await_recovery(1);
+	read_file(nodes[1].fs, "third");
+	all_down();
+}
+
+CASE(journal_in_new_room)
+
+/* Both calls read a block of the new room inside their transaction. */
+static void
+files_in_new_room_body(void *arg)
+{
+	struct stat st = { 0 };
+	struct ginode *ip, *dir;
+	char name[200];
+
+	cluster();
+	up(2);
+	gfs_iput(open_as(0, "to", S_IFDIR));
+	ip = open_as(0, "file", S_IFREG);
+	dir = open_as(0, "dir", S_IFDIR);
+	fill_and_grow();
+	ATF_REQUIRE_EQ(0, gfs_fallocate(ip, 0, 0, 1 << 20));
+	for (unsigned i = 0; i < 200; i++) {
+		snprintf(name, sizeof(name), "%0150u", i);
+		ATF_REQUIRE_EQ(0, gfs_link(ip, dir, name));
+	}
+	gfs_iput(dir);
+	gfs_iput(ip);
+
+	ip = open_as(1, "file", S_IFREG);
+	st.st_size = (1 << 20) - 1;
+	ATF_REQUIRE_EQ(0, gfs_setattr(ip, &st, GFS_SET_SIZE));
+	gfs_iput(ip);
+	ATF_REQUIRE_EQ(0, gfs_lookup(nodes[2].fs->root, "to", &dir));
+	ATF_REQUIRE_EQ(0, gfs_rename(nodes[2].fs->root, "dir", dir, "dir", 0));
+	gfs_iput(dir);
+	all_down();
+}
+
+CASE(files_in_new_room)
+
+static void
+no_room_body(void *arg)
+{
+	fsblkcnt_t before;
+
+	cluster();
+	fill(1500);
+	before = vol_free(nodes[0].fs);
+	begin_mount(2);
+	refused(2, EUSERS, "none for this node");
+	ATF_REQUIRE_EQ(before, vol_free(nodes[0].fs));
+	/* Room that is made while the node waits. */
+	begin_mount(2);
+	env_sleep(vol_env(), CALM_US);
+	ATF_REQUIRE_EQ(0, gfs_unlink(nodes[0].fs->root, "fill"));
+	write_file(end_mount(2), "third");
+	all_down();
+}
+
+CASE(no_room)
+
+static void
+room_goes_body(void *arg)
+{
+	fsblkcnt_t before;
+
+	cluster();
+	env_sim_latency(vol_env(), 3000, 1);
+	before = vol_free(nodes[0].fs);
+	fill(2400);
+	begin_mount(2);
+	await_making(1);
+	fill(0);
+	refused(2, EUSERS, "none for this node");
+	ATF_REQUIRE_EQ(0, gfs_unlink(nodes[0].fs->root, "fill"));
+	ATF_CHECK_EQ(before, vol_free(nodes[0].fs));
+	all_down();
+}
+
+CASE(room_goes)
+
+/* The maker and the newcomer end; with all, the second node too. */
+static void
+half_made(bool all)
+{
+	fsblkcnt_t before;
+
+	cluster();
+	env_sim_latency(vol_env(), 3000, 1);
+	before = vol_free(nodes[0].fs);
+	begin_mount(2);
+	await_making(1000);
+	ATF_REQUIRE_EQ(0, log_flush(nodes[0].fs, LHF_NORMAL));
+	ATF_REQUIRE_EQ(2, nodes[0].fs->njournals);
+	simlm_kill(lm, 3);
+	if (all)
+		gfs_abort(nodes[1].fs, "killed by the test");
+	die(0);
+	if (all)
+		die(1);
+	gfs_abort(nodes[2].waiting, "killed by the test");
+	ATF_REQUIRE(mount_result(2) != 0);
+	if (all)
+		up(1);
+	await_recovery(1);
+	ATF_CHECK_EQ(before, vol_free(nodes[1].fs));
+	up(0);
+	write_file(up(2), "third");
+	all_down();
+}
+
+static void
+half_made_survivor_body(void *arg)
+{
+	half_made(false);
+}
+
+CASE(half_made_survivor)
+
+static void
+half_made_power_cut_body(void *arg)
+{
+	half_made(true);
+}
+
+CASE(half_made_power_cut)
+
+static void
+copy_without_journal_body(void *arg)
+{
+	fsblkcnt_t before;
+
+	vol_copy(IMG, COPY);
+	cluster();
+	before = vol_free(nodes[0].fs);
+	nodes[2].copy = true;
+	begin_mount(2);
+	refused(2, ENXIO, "this device is not the one");
+	env_sleep(vol_env(), CALM_US);
+	ATF_CHECK_EQ(before, vol_free(nodes[0].fs));
+	all_down();
+}
+
+CASE(copy_without_journal)
+
+/* The member that has to make the journal mounts after the one that needs it. */
+static void
+maker_comes_late_body(void *arg)
+{
+	waitq_init(&wq);
+	lm = simlm_new(vol_env(), 1, 500);
+	nodes[0].slow = true;
+	begin_mount(0);
+	up(1);
+	write_file(up(2), "third");
+	read_file(end_mount(0), "third");
+	all_down();
+}
+
+CASE(maker_comes_late)
+
+/* The writers have the first slots, so the new one gets a dirty journal. */
+static void
+reader_survives(unsigned writers)
+{
+	waitq_init(&wq);
+	lm = simlm_new(vol_env(), 1, 500);
+	nodes[2].readonly = true;
+	for (unsigned i = 0; i < writers; i++)
+		up(i);
+	up(2);
+	for (unsigned i = 0; i < writers; i++)
+		write_file(nodes[i].fs, i == 0 ? "first" : "second");
+	for (unsigned i = 0; i < writers; i++)
+		gfs_abort(nodes[i].fs, "killed by the test");
+	for (unsigned i = 0; i < writers; i++)
+		die(i);
+	env_sleep(vol_env(), CALM_US);
+	ATF_REQUIRE(nodes[2].fs->recovering);
+	nodes[3].readonly = true;
+	begin_mount(3);
+	refused(3, EROFS, "is dirty and the mount is read-only");
+	up(0);
+	await_recovery(2);
+	read_file(nodes[2].fs, writers == 1 ? "first" : "second");
+	/* A reader can leave while it waits, too. */
+	write_file(nodes[0].fs, "later");
+	die(0);
+	env_sleep(vol_env(), CALM_US);
+	vol_unmount(nodes[2].fs);
+	read_file(up(0), "later");
+	nodes[2].fs = NULL;
+	all_down();
+}
+
+static void
+one_writer_dies_body(void *arg)
+{
+	reader_survives(1);
+}
+
+CASE(one_writer_dies)
+
+static void
+two_writers_die_body(void *arg)
+{
+	reader_survives(2);
+}
+
+CASE(two_writers_die)
+
 ATF_TP_ADD_TCS(tp)
 {
 	ATF_TP_ADD_TC(tp, a_third_and_a_fourth_node);
 	ATF_TP_ADD_TC(tp, journals_new_to_the_survivor);
 	ATF_TP_ADD_TC(tp, maker_dies_at_any_moment);
 	ATF_TP_ADD_TC(tp, members_that_would_not_look);
+	ATF_TP_ADD_TC(tp, journal_in_new_room);
+	ATF_TP_ADD_TC(tp, files_in_new_room);
+	ATF_TP_ADD_TC(tp, no_room);
+	ATF_TP_ADD_TC(tp, room_goes);
+	ATF_TP_ADD_TC(tp, half_made_survivor);
+	ATF_TP_ADD_TC(tp, half_made_power_cut);
+	ATF_TP_ADD_TC(tp, copy_without_journal);
+	ATF_TP_ADD_TC(tp, maker_comes_late);
+	ATF_TP_ADD_TC(tp, one_writer_dies);
+	ATF_TP_ADD_TC(tp, two_writers_die);
 	return atf_no_error();
 }
