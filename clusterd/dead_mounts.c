@@ -17,9 +17,9 @@
 #include <stdio.h>
 #include <unistd.h>
 
+#include "base/hold_file.h"
 #include "base/log.h"
 #include "dead_mounts.h"
-#include "libgfs/mount_hold.h"
 
 enum {
 	VOLUMES_MAX = 64,

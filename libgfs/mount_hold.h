@@ -13,16 +13,7 @@
 #include <sys/stat.h>
 
 #include "base/compat.h"
-
-#define HOLD_DIR	"/run/mount.gfs"
-
-enum hold_state {
-	HOLD_STARTS = 1,
-	HOLD_SERVES,
-	HOLD_ENDS,	/* unmounted, or told to end: it writes what is left */
-	HOLD_CLEAN,	/* all is on the disk */
-	HOLD_LOCKED	/* it has ended, and what was locked there is still open */
-};
+#include "base/hold_file.h"
 
 struct hold {
 	int	 fd;	/* -1: there is no such file */

@@ -1,0 +1,23 @@
+/* SPDX-License-Identifier: ISC */
+/* Copyright (c) 2026 The clusterd authors */
+
+/*
+ * The files in which mount.gfs says how far it is (libgfs/mount_hold.h); the daemon reads
+ * them, too.  Each has one line: the state, whether clusterd mounted it, the process,
+ * and the device number of the mount or 0.
+ */
+
+#ifndef HOLD_FILE_H
+#define HOLD_FILE_H
+
+#define HOLD_DIR	"/run/mount.gfs"
+
+enum hold_state {
+	HOLD_STARTS = 1,
+	HOLD_SERVES,
+	HOLD_ENDS,	/* unmounted, or told to end: it writes what is left */
+	HOLD_CLEAN,	/* all is on the disk */
+	HOLD_LOCKED	/* it has ended, and what was locked there is still open */
+};
+
+#endif /* HOLD_FILE_H */
