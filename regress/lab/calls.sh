@@ -1,0 +1,114 @@
+#!/bin/sh
+# SPDX-License-Identifier: ISC
+# Copyright (c) 2026 The clusterd authors
+#
+# calls.sh alone|shared matrix|hop [OPTION...]
+#
+# Makes a small volume, of one node or of a lab, runs regress/net/matrix or
+# regress/net/hop on it with these options, unmounts, and has fsck.gfs2 look at it.
+# The heads of their sources list the options.  The images are in memory.
+#
+# O is the build with the two programs, PRODUCT the build under test (default: O),
+# KNOWN the list of known differences (/dev/null shows all), LAB the lab's name,
+# and OPTIONS those of a volume of one node.
+
+set -u
+here=$(cd "$(dirname "$0")" && pwd)
+build=$(cd "${O:-$here/../../build}" && pwd) || exit 2
+case ${1:-}.${2:-} in
+alone.matrix | shared.matrix | alone.hop | shared.hop) volume=$1 program=$2 ;;
+*)
+	echo "usage: calls.sh alone|shared matrix|hop [OPTION...]" >&2
+	exit 64
+	;;
+esac
+shift 2
+
+# Mounts made here end with this process, however it ends.
+[ -n "${CALLS_INSIDE:-}" ] ||
+    CALLS_INSIDE=yes exec unshare -m sh "$0" "$volume" "$program" "$@"
+
+W=$(mktemp -d "${TMPDIR:-/tmp}/calls.XXXXXX") || exit 2
+export O="${PRODUCT:-$build}" LAB="${LAB:-calls$$}" LABROOT="$W/lab"
+D=$LABROOT/$LAB
+
+lab() {
+	"$here/lab" "$@"
+}
+
+die() {
+	echo "calls.sh: $*" >&2
+	exit 2
+}
+
+end() {
+	[ ! -e "$D" ] || lab down
+	umount -l "$W"
+	rmdir "$W"
+}
+
+make_local() {
+	mkdir "$W/local" && truncate -s 64M "$W/local.img" &&
+	    mkfs.ext4 -q -b 4096 -I 256 -m 0 -O ^has_journal "$W/local.img" &&
+	    mount -o loop "$W/local.img" "$W/local"
+}
+
+# up_alone|up_shared NODES MIB: a volume with so much room beside its journals.
+up_alone() {
+	image=$W/volume.img dirs=$W/volume enter=
+	mkdir "$dirs" && truncate -s $(($2 + 8))M "$image" &&
+	    mkfs.gfs2 -O -q -p lock_nolock -J 8 -r 32 "$image" >/dev/null &&
+	    "$O/sbin/mount.gfs" -o "${OPTIONS:-defaults}" "$image" "$dirs" || return
+	grow="truncate -s +40M $image && $O/sbin/gfs grow $dirs >/dev/null"
+}
+
+down_alone() {
+	"$O/sbin/umount.gfs" "$dirs"
+}
+
+# The program runs in the PID namespace of alpha, whose mount can so see the caller.
+# It reaches the mounts of all nodes through /proc.
+up_shared() {
+	image=$D/volume.img dirs=
+	lab up -n "$1" --detect wan --size $(($2 + 8 * $1)) >/dev/null &&
+	    lab wait quorate 300 || return
+	for node in $(lab nodes); do
+		lab mount "$node" || return
+		last=/proc/$(cat "$D/$node/pid")/root/srv/data
+		dirs="$dirs $last"
+	done
+	enter="nsenter -t $(cat "$D/alpha/pid") -p"
+	grow="truncate -s +64M $image && losetup -c $(cat "$D/loop") &&
+	    $O/sbin/gfs grow $last >/dev/null"
+}
+
+down_shared() {
+	for node in $(lab nodes); do
+		lab umount "$node" || return
+	done
+}
+
+trap end EXIT
+trap 'exit 2' INT TERM
+mount -t tmpfs -o mode=755 calls "$W" || die "cannot mount a tmpfs: run this as root"
+# Other tests' mounts must not stay busy through our copies, nor see our namespaces.
+umount -i -l -a -t fuse.gfs
+mkdir -p /run/netns && mount -t tmpfs netns /run/netns || exit 2
+if [ "$program" = matrix ]; then
+	make_local || die "cannot mount an ext4 on a loop device"
+	"up_$volume" 2 40 || die "cannot set the volume up"
+	set -- -k "${KNOWN:-$here/../net/matrix.known}" -g "$grow" "$@" "$W/local"
+else
+	"up_$volume" 3 200 || die "cannot set the volume up"
+fi
+# shellcheck disable=SC2086 # they are words
+$enter "$build/regress/net/$program" "$@" $dirs
+status=$?
+[ $status -lt 2 ] || [ ! -e "$D" ] || tail -n 5 "$D"/*/log
+"down_$volume" || die "cannot unmount the volume"
+fsck.gfs2 -n "$image" >"$W/fsck" 2>&1 || {
+	cat "$W/fsck"
+	echo "fsck.gfs2 finds the volume damaged"
+	exit 1
+}
+exit $status

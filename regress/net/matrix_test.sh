@@ -1,0 +1,50 @@
+#! /usr/bin/env atf-sh
+# SPDX-License-Identifier: ISC
+# Copyright (c) 2026 The clusterd authors
+#
+# Proves that every way to reach an open file answers as on ext4, whatever has happened
+# since the open, except for the differences in matrix.known, and that random
+# operations by these ways, on any node, agree with a model.  EVERY=n runs an nth of it.
+
+SRC=@SRC@
+O=@O@
+export O
+
+needs() {
+	atf_set require.user root
+	atf_set require.progs "ip nsenter unshare mkfs.ext4 mkfs.gfs2 fsck.gfs2"
+}
+
+calls() {
+	[ -c /dev/fuse ] || atf_skip "there is no /dev/fuse"
+	sh $SRC/regress/lab/calls.sh "$@" || atf_fail "calls.sh $*: see the output"
+}
+
+atf_test_case alone
+alone_head() { needs; }
+alone_body() { calls alone matrix -n "${EVERY:-1}"; }
+
+atf_test_case shared
+shared_head() { needs; }
+shared_body() { calls shared matrix -n "${EVERY:-1}"; }
+
+# Until the faults of matrix.known are mended, hop leaves RWF_NOAPPEND out, and on a
+# shared volume refreshes the size before each operation.
+atf_test_case hop_alone
+hop_alone_head() { needs; }
+hop_alone_body() {
+	calls alone hop -s 1 -c $((120 / ${EVERY:-1})) -j 4 -w '!(*noappend*)'
+}
+
+atf_test_case hop_shared
+hop_shared_head() { needs; }
+hop_shared_body() {
+	calls shared hop -s 1 -c $((48 / ${EVERY:-1})) -j 16 -f -w '!(*noappend*)'
+}
+
+atf_init_test_cases() {
+	atf_add_test_case alone
+	atf_add_test_case shared
+	atf_add_test_case hop_alone
+	atf_add_test_case hop_shared
+}
