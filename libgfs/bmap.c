@@ -89,9 +89,9 @@ bmap_check_ptr(struct ginode *ip, uint64_t in, uint64_t ptr)
 {
 	if (ptr_ok(ip, ptr, 1))
 		return 0;
-	return fs_corrupt(ip->fs, in,
-	    "inode %llu: pointer to block %llu, which holds no file",
-	    (unsigned long long)ip->addr, (unsigned long long)ptr);
+	return damage_found(ip->gl, in,
+	    "pointer to block %llu, which holds no file",
+	    (unsigned long long)ptr);
 }
 
 /* Blocks that one pointer of this level stands for. */

@@ -71,7 +71,10 @@ bmap_free_one(struct ginode *ip, uint64_t blkno, unsigned extra,
 	error = rgrp_hold_block(fs, blkno, &h);
 	if (error != 0)
 		return error;
-	error = trans_begin(fs, rgrp_log_blocks(&h, 1) + TR_DINODE + extra, 1);
+	error = rgrp_expect(&h, ip, blkno, 1, GFS2_BLKST_USED);
+	if (error == 0)
+		error = trans_begin(fs,
+		    rgrp_log_blocks(&h, 1) + TR_DINODE + extra, 1);
 	if (error == 0) {
 		error = clear(ip, arg);
 		if (error == 0) {
@@ -266,8 +269,18 @@ trunc_end(struct ginode *ip)
 	return trans_close(ip->fs, error);
 }
 
-int
-bmap_resume_truncate(struct ginode *ip)
+/* X4 of damage.c, for all blocks behind this size. */
+static int
+check_behind(struct ginode *ip, uint64_t size)
+{
+	struct gfs *fs = ip->fs;
+
+	return bmap_check_range(ip, (size + fs->bsize - 1) >> fs->bshift,
+	    UINT64_MAX);
+}
+
+static int
+free_behind(struct ginode *ip)
 {
 	struct gfs *fs = ip->fs;
 	int error;
@@ -279,6 +292,14 @@ bmap_resume_truncate(struct ginode *ip)
 	return error;
 }
 
+int
+bmap_resume_truncate(struct ginode *ip)
+{
+	int error = check_behind(ip, ip->size);
+
+	return error != 0 ? error : free_behind(ip);
+}
+
 /* T1 */
 static int
 shrink(struct ginode *ip, uint64_t size)
@@ -286,7 +307,9 @@ shrink(struct ginode *ip, uint64_t size)
 	struct gfs *fs = ip->fs;
 	int error;
 
-	error = trans_begin(fs, TR_DINODE + 1, 0);
+	error = check_behind(ip, size);
+	if (error == 0)
+		error = trans_begin(fs, TR_DINODE + 1, 0);
 	if (error != 0)
 		return error;
 	error = file_zero_tail(ip, size);
@@ -299,7 +322,7 @@ shrink(struct ginode *ip, uint64_t size)
 	}
 	error = trans_close(fs, error);
 	if (error == 0 && ip->height > 0)
-		error = fs_halfway(fs, bmap_resume_truncate(ip));
+		error = fs_halfway(fs, free_behind(ip));
 	return error;
 }
 
@@ -347,9 +370,13 @@ bmap_truncate(struct ginode *ip, uint64_t size)
 {
 	struct gfs *fs = ip->fs;
 	uint64_t blocks = bmap_capacity(fs, fs->max_height);
+	int error;
 
 	if (size > INT64_MAX ||
 	    (size > 0 && (size - 1) >> fs->bshift >= blocks))
 		return EFBIG;
+	error = bmap_check_tail(ip, MIN(size, ip->size));
+	if (error != 0)
+		return error;
 	return size > ip->size ? grow(ip, size) : shrink(ip, size);
 }

@@ -25,8 +25,7 @@ struct place {
 static int
 bad_records(struct ginode *dip, const struct bh *bh, enum od_error od)
 {
-	return fs_corrupt(dip->fs, bh->blkno, "directory %llu: record: %s",
-	    (unsigned long long)dip->addr, od_strerror(od));
+	return damage_found(dip->gl, bh->blkno, "%s", od_strerror(od));
 }
 
 /* What to look for in one block of records. */
@@ -91,7 +90,7 @@ look_for(struct ginode *dip, const struct dname *name, look fn,
 	if (dip->diskflags & GFS2_DIF_EXHASH)
 		return look_leaves(dip, name, fn, pl);
 	if (dip->height != 0)
-		return fs_corrupt(dip->fs, dip->addr,
+		return damage_found(dip->gl, dip->addr,
 		    "directory: linear, but of height %u", dip->height);
 	error = inode_bh(dip, &pl->bh);
 	if (error != 0)
@@ -119,9 +118,8 @@ dir_search(struct ginode *dip, const struct dname *name, struct dir_entry *de)
 	de->num = pl.d.h.num;
 	de->type = pl.d.h.type;
 	if (!rgrp_block_ok(dip->fs, de->num.addr))
-		error = fs_corrupt(dip->fs, pl.bh->blkno,
-		    "directory %llu: record leads to block %llu",
-		    (unsigned long long)dip->addr,
+		error = damage_found(dip->gl, pl.bh->blkno,
+		    "directory record leads to block %llu",
 		    (unsigned long long)de->num.addr);
 	cache_put(pl.bh);
 	return error;
@@ -148,7 +146,7 @@ dir_make_room(struct ginode *dip, const struct dname *name)
 		if (error != 0)
 			return error;
 	}
-	return fs_corrupt(dip->fs, dip->addr,
+	return damage_found(dip->gl, dip->addr,
 	    "directory: does not grow by splitting its leaves");
 }
 
@@ -163,9 +161,10 @@ leaf_changed(struct ginode *dip, struct place *pl, int entries)
 	if (!pl->leaf)
 		return 0;
 	od = leaf_decode(&lf, pl->bh->data, dip->fs->bsize);
-	if (od != OD_OK || (entries < 0 && lf.entries == 0))
-		return bad_records(dip, pl->bh, od != OD_OK ? od : OD_COUNT);
-	lf.entries = (uint16_t)(lf.entries + entries);
+	if (od != OD_OK)
+		return bad_records(dip, pl->bh, od);
+	/* A wrong count misleads nobody here, and fsck.gfs2 corrects it. */
+	lf.entries = (uint16_t)MAX(lf.entries + entries, 0);
 	lf.sec = (uint64_t)now.tv_sec;
 	lf.nsec = (uint32_t)now.tv_nsec;
 	leaf_encode(&lf, pl->bh->data);
@@ -213,7 +212,7 @@ dir_remove(struct ginode *dip, const struct dname *name)
 	error = leaf_changed(dip, &pl, -1);
 	cache_put(pl.bh);
 	if (error == 0 && dip->entries == 0)
-		error = fs_corrupt(dip->fs, dip->addr,
+		error = damage_found(dip->gl, dip->addr,
 		    "directory: more records than it counts");
 	if (error != 0)
 		return error;

@@ -35,7 +35,7 @@ table_stuffed(const struct ginode *dip)
 static int
 table_corrupt(struct ginode *dip, const char *what)
 {
-	return fs_corrupt(dip->fs, dip->addr, "directory: %s", what);
+	return damage_found(dip->gl, dip->addr, "directory: %s", what);
 }
 
 /* The block of the table with this slot, and the slot's place in it. */
@@ -84,6 +84,27 @@ dir_table_get(struct ginode *dip, uint32_t slot, uint64_t *leaf)
 }
 
 int
+dir_table_check(struct ginode *dip, uint32_t slot, uint32_t n, uint64_t leaf)
+{
+	struct bh *bh;
+	unsigned off, left;
+	int error = 0;
+
+	while (n > 0 && error == 0) {
+		error = table_block(dip, slot, &bh, &off, &left);
+		if (error != 0)
+			return error;
+		for (; left > 0 && n > 0; left--, n--, slot++, off += 8)
+			if (leaf != 0 && od_get64(bh->data + off) != leaf)
+				error = EUCLEAN;
+		cache_put(bh);
+	}
+	return error == 0 ? 0 :
+			    damage_found(dip->gl, leaf,
+				"leaf: its depth contradicts the hash table");
+}
+
+int
 dir_table_set(struct ginode *dip, uint32_t slot, uint32_t n, uint64_t leaf)
 {
 	struct bh *bh;
@@ -113,9 +134,7 @@ int
 dir_walk_on(struct ginode *dip, struct dir_walk *w, uint64_t leaf)
 {
 	if (w->steps > 0 && leaf == w->mark)
-		return fs_corrupt(dip->fs, leaf,
-		    "directory %llu: chain of leaves is a loop",
-		    (unsigned long long)dip->addr);
+		return damage_found(dip->gl, leaf, "chain of leaves is a loop");
 	if (w->steps++ == w->next) {
 		w->mark = leaf;
 		w->next = 2 * w->next + 1;
@@ -159,7 +178,7 @@ dir_leaf(struct ginode *dip, uint64_t blkno, struct bh **out,
 	int error;
 
 	if (!rgrp_block_ok(dip->fs, blkno))
-		return fs_corrupt(dip->fs, dip->addr,
+		return damage_found(dip->gl, dip->addr,
 		    "directory: pointer to leaf %llu, which holds no file",
 		    (unsigned long long)blkno);
 	error = cache_read_meta(dip->gl, blkno, GFS2_METATYPE_LF, out);
@@ -169,8 +188,7 @@ dir_leaf(struct ginode *dip, uint64_t blkno, struct bh **out,
 	if (od != OD_OK || lf->depth > dip->depth ||
 	    foreign_leaf(dip, lf->inode)) {
 		cache_put(*out);
-		return fs_corrupt(dip->fs, blkno, "leaf of directory %llu: %s",
-		    (unsigned long long)dip->addr,
+		return damage_found(dip->gl, blkno, "leaf: %s",
 		    od != OD_OK ?
 			od_strerror(od) :
 			"its depth or its owner is not the directory's");
@@ -254,7 +272,7 @@ convert(struct ginode *dip, uint32_t hash)
 	cache_put(bh);
 	cache_put(dibh);
 	if (od != OD_OK)
-		return fs_corrupt(fs, dip->addr, "directory: %s",
+		return damage_found(dip->gl, dip->addr, "directory: %s",
 		    od_strerror(od));
 	return inode_update(dip);
 }
@@ -289,15 +307,15 @@ split(struct ginode *dip, uint32_t hash)
 		/* All may go one way; then the next round splits again. */
 		od = dirent_split(obh->data, nbh->data, OD_LEAF_SIZE, fs->bsize,
 		    divider, &moved);
-		if (od != OD_OK || moved > olf.entries)
-			error = fs_corrupt(fs, leaf, "leaf: %s",
-			    od_strerror(od != OD_OK ? od : OD_COUNT));
+		if (od != OD_OK)
+			error = damage_found(dip->gl, leaf, "leaf: %s",
+			    od_strerror(od));
 	}
 	if (error == 0) {
 		olf.depth++;
 		nlf.depth = olf.depth;
 		nlf.entries = (uint16_t)moved;
-		olf.entries = (uint16_t)(olf.entries - moved);
+		olf.entries = (uint16_t)(olf.entries - MIN(moved, olf.entries));
 		leaf_encode(&nlf, nbh->data);
 		leaf_encode(&olf, obh->data);
 		error = dir_table_set(dip, start, len / 2, nbh->blkno);
@@ -484,6 +502,7 @@ dir_grow(struct ginode *dip, uint32_t hash)
 	struct leaf_hdr lf;
 	struct bh *bh;
 	uint64_t leaf, have, want;
+	uint32_t len;
 	int error;
 
 	if ((dip->diskflags & GFS2_DIF_EXHASH) == 0)
@@ -497,12 +516,20 @@ dir_grow(struct ginode *dip, uint32_t hash)
 	/* A chain is never split: its names would not be looked for. */
 	if (lf.next != 0)
 		return step(dip, hash, 1, 1, chain);
-	if (lf.depth < dip->depth)
-		return step(dip, hash, 1,
-		    1 + dir_table_blocks(dip, 1u << (dip->depth - lf.depth)),
+	if (lf.depth < dip->depth) {
+		len = 1u << (dip->depth - lf.depth);
+		error = dir_table_check(dip, slot_of(dip, hash) & ~(len - 1),
+		    len, leaf);
+		if (error != 0)
+			return error;
+		return step(dip, hash, 1, 1 + dir_table_blocks(dip, len),
 		    split);
+	}
 	if (dip->depth >= GFS2_DIR_MAX_DEPTH)
 		return step(dip, hash, 1, 1, chain);
+	error = dir_table_check(dip, 0, 1u << dip->depth, 0);
+	if (error != 0)
+		return error;
 	want = (16ull << dip->depth) / dip->fs->jbsize + 1;
 	have = table_stuffed(dip) ?
 	    0 :

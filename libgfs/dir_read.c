@@ -96,8 +96,7 @@ items_load(struct ginode *dip, const struct bh *bh, unsigned start,
 			return error;
 	}
 	if (it.err != OD_OK)
-		return fs_corrupt(dip->fs, bh->blkno,
-		    "directory %llu: record: %s", (unsigned long long)dip->addr,
+		return damage_found(dip->gl, bh->blkno, "%s",
 		    od_strerror(it.err));
 	return 0;
 }
@@ -164,7 +163,7 @@ read_hashed(struct ginode *dip, uint64_t cookie,
 	int error = 0;
 
 	if (dip->depth == 0 || dip->depth > GFS2_DIR_MAX_DEPTH)
-		return fs_corrupt(dip->fs, dip->addr, "directory: depth %u",
+		return damage_found(dip->gl, dip->addr, "directory: depth %u",
 		    dip->depth);
 	slots = 1u << dip->depth;
 	slot = (uint32_t)(cookie >> COOKIE_LOW) >> (32 - dip->depth);
@@ -276,9 +275,8 @@ free_chain(struct ginode *dip, struct dead_leaf *dl)
 		if (lf.next == 0)
 			break;
 		if (lf.next == dl->leaf)
-			return fs_corrupt(dip->fs, dl->leaf,
-			    "directory %llu: chain of leaves is a loop",
-			    (unsigned long long)dip->addr);
+			return damage_found(dip->gl, dl->leaf,
+			    "chain of leaves is a loop");
 		error = dir_leaf(dip, lf.next, &bh, &second);
 		if (error != 0)
 			return error;
@@ -290,9 +288,11 @@ free_chain(struct ginode *dip, struct dead_leaf *dl)
 	}
 	dl->len = 1u << (dip->depth - lf.depth);
 	if (dl->slot % dl->len != 0)
-		return fs_corrupt(dip->fs, dl->leaf,
-		    "directory %llu: leaf begins at slot %u",
-		    (unsigned long long)dip->addr, dl->slot);
+		return damage_found(dip->gl, dl->leaf, "leaf begins at slot %u",
+		    dl->slot);
+	error = dir_table_check(dip, dl->slot, dl->len, dl->leaf);
+	if (error != 0)
+		return error;
 	dl->last = dl->slot + dl->len == 1u << dip->depth;
 	return bmap_free_one(dip, dl->leaf, dir_table_blocks(dip, dl->len),
 	    clear_slots, dl);
@@ -307,7 +307,7 @@ dir_dealloc(struct ginode *dip)
 	if ((dip->diskflags & GFS2_DIF_EXHASH) == 0)
 		return 0;
 	if (dip->depth > GFS2_DIR_MAX_DEPTH)
-		return fs_corrupt(dip->fs, dip->addr, "directory: depth %u",
+		return damage_found(dip->gl, dip->addr, "directory: depth %u",
 		    dip->depth);
 	while (dl.slot < 1u << dip->depth) {
 		error = dir_table_get(dip, dl.slot, &dl.leaf);

@@ -15,8 +15,7 @@
 static int
 damaged(struct ginode *ip, const struct bh *bh)
 {
-	return fs_corrupt(ip->fs, bh->blkno,
-	    "extended attributes of inode %llu", (unsigned long long)ip->addr);
+	return damage_found(ip->gl, bh->blkno, "impossible extended attribute");
 }
 
 /* A block that the attributes lead to. */

@@ -80,6 +80,20 @@ sane(const struct ea_rec *r, uint32_t bsize)
 	return used(r) <= r->rec_len;
 }
 
+/* A block that a value has twice would be freed twice. */
+static bool
+distinct(const uint8_t *block, const struct ea_rec *r)
+{
+	const uint8_t *ptrs = block + ea_value_off(r);
+
+	for (size_t i = 1; i < r->num_ptrs; i++)
+		for (size_t k = 0; k < i; k++)
+			if (od_get64(ptrs + i * 8) != 0 &&
+			    od_get64(ptrs + i * 8) == od_get64(ptrs + k * 8))
+				return false;
+	return true;
+}
+
 int
 ea_next(const uint8_t *block, uint32_t bsize, struct ea_rec *r)
 {
@@ -97,7 +111,7 @@ ea_next(const uint8_t *block, uint32_t bsize, struct ea_rec *r)
 	r->type = p[F_TYPE];
 	r->num_ptrs = p[F_NUM_PTRS];
 	r->last = (p[F_FLAGS] & GFS2_EAFLAG_LAST) != 0;
-	return sane(r, bsize) ? 1 : -1;
+	return sane(r, bsize) && distinct(block, r) ? 1 : -1;
 }
 
 bool

@@ -87,9 +87,8 @@ free_records(struct ginode *ip, struct bh *bh, bool all)
 	while (
 	    error == 0 && (more = ea_next(bh->data, ip->fs->bsize, &r)) != 0) {
 		if (more < 0)
-			return fs_corrupt(ip->fs, bh->blkno,
-			    "extended attributes of inode %llu",
-			    (unsigned long long)ip->addr);
+			return damage_found(ip->gl, bh->blkno,
+			    "impossible extended attribute");
 		if (r.num_ptrs > 0 && (all || r.type == GFS2_EATYPE_UNUSED))
 			error = free_values(ip, bh, &r);
 	}

@@ -255,9 +255,8 @@ check_full(const struct change *c)
 		if (od_get64(bh->data + bmap_ptr_off(1, i)) == 0)
 			room = true;
 		else if (room)
-			error = fs_corrupt(ip->fs, bh->blkno,
-			    "extended attributes of inode %llu have a gap",
-			    (unsigned long long)ip->addr);
+			error = damage_found(ip->gl, bh->blkno,
+			    "extended attributes have a gap");
 	}
 	cache_put(bh);
 	return error == 0 && !room ? ENOSPC : error;

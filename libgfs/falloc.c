@@ -213,10 +213,11 @@ static void
 give_back(const struct request *r)
 {
 	const struct gfs *fs = r->ip->fs;
-	uint64_t from = round_up(fs, MAX(r->off, r->ip->size));
+	uint64_t from = round_up(fs, MAX(r->off, r->ip->size)) >> fs->bshift;
+	uint64_t end = round_up(fs, r->pos) >> fs->bshift;
 
-	(void)bmap_free_range(r->ip, from >> fs->bshift,
-	    round_up(fs, r->pos) >> fs->bshift);
+	if (bmap_check_range(r->ip, from, end) == 0)
+		(void)bmap_free_range(r->ip, from, end);
 }
 
 /* In the file's lock. */
@@ -291,6 +292,14 @@ punch(struct request *r)
 	if (r->end >= ip->size)
 		r->end = MAX(r->end, round_up(fs, ip->size));
 	last = r->end & ~(uint64_t)(fs->bsize - 1);
+	error = bmap_check_tail(ip, r->off);
+	if (error == 0)
+		error = bmap_check_tail(ip, r->end);
+	if (error == 0)
+		error = bmap_check_range(ip, first >> fs->bshift,
+		    last >> fs->bshift);
+	if (error != 0)
+		return error;
 	error = touch(ip);
 	if (error == 0)
 		error = zero_part(ip, r->off, MIN(first, r->end));

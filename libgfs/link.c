@@ -110,7 +110,7 @@ may_remove(const struct ginode *dir, const struct ginode *ip, bool rmdir)
 	if (!inode_is(ip, S_IFDIR))
 		return ENOTDIR;
 	if (ip->entries < 2)
-		return fs_corrupt(ip->fs, ip->addr,
+		return damage_found(ip->gl, ip->addr,
 		    "directory counts %u records", ip->entries);
 	return ip->entries > 2 ? ENOTEMPTY : 0;
 }
@@ -154,9 +154,13 @@ remove_locked(struct ginode *dir, struct ginode *ip, const struct dname *name,
 	memset(&h, 0, sizeof(h));
 	error = may_remove(dir, ip, rmdir);
 	if (error == 0 && ip->nlink == 0)
-		error = fs_corrupt(fs, ip->addr, "dinode has no links left");
+		error =
+		    damage_found(ip->gl, ip->addr, "dinode has no links left");
 	if (error == 0 && (rmdir || ip->nlink == 1)) {
 		error = rgrp_hold_block(fs, ip->addr, &h);
+		if (error == 0)
+			error =
+			    rgrp_expect(&h, ip, ip->addr, 1, GFS2_BLKST_DINODE);
 		if (error == 0)
 			blocks += rgrp_log_blocks(&h, 1);
 	}

@@ -29,9 +29,14 @@ fs_corrupt(struct gfs *fs, uint64_t blkno, const char *fmt, ...)
 int
 fs_halfway(struct gfs *fs, int error)
 {
-	if (error != ENOMEM)
+	if (error == ENOMEM)
+		gfs_withdraw(fs, "out of memory");
+	else if (error == EUCLEAN)
+		gfs_withdraw(fs,
+		    "an operation has met damage halfway; unmount the volume "
+		    "on all nodes and run fsck.gfs2");
+	else
 		return error;
-	gfs_withdraw(fs, "out of memory");
 	return EIO;
 }
 

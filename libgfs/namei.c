@@ -40,6 +40,9 @@ namei_find(struct ginode *dir, const struct dname *name, struct ginode **out,
 	struct dir_entry de;
 	int error;
 
+	/* The ".." of a removed directory may lead to a freed block. */
+	if (dir->nlink == 0 && name->len == 2 && dname_is_dot(name))
+		return ENOENT;
 	/* The lock on dir keeps the name, and so the inode, where it is. */
 	error = dir_search(dir, name, &de);
 	if (error != 0)
@@ -54,7 +57,7 @@ namei_find(struct ginode *dir, const struct dname *name, struct ginode **out,
 	/* Its lock is held, for this or for the whole mount. */
 	if ((dir->diskflags & GFS2_DIF_SYSTEM) == 0 && !dname_is_dot(name) &&
 	    (de.num.addr == dir->addr || mount_has(dir->fs, de.num.addr)))
-		return fs_corrupt(dir->fs, dir->addr,
+		return damage_found(dir->gl, dir->addr,
 		    "directory: a name leads to inode %llu, which is no file",
 		    (unsigned long long)de.num.addr);
 	*type = de.type;
@@ -140,6 +143,9 @@ namei_may_change(const struct ginode *dir)
 		return ENOTDIR;
 	if (dir->nlink == 0)
 		return ENOENT;
+	if (dir->entries == 0)
+		return damage_found(dir->gl, dir->addr,
+		    "directory counts 0 records");
 	if (dir->diskflags & GFS2_DIF_IMMUTABLE)
 		return EPERM;
 	return attr_may(dir, MAY_WRITE | MAY_EXEC);

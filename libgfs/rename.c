@@ -130,6 +130,22 @@ may_move(const struct ginode *from, const struct ginode *ip,
 	return error;
 }
 
+/* X2 of damage.c: reparent() will need the record "..". */
+static int
+check_dotdot(struct ginode *ip)
+{
+	struct dname dotdot;
+	struct dir_entry de;
+	int error = dname_init(&dotdot, "..");
+
+	if (error == 0 && inode_is(ip, S_IFDIR))
+		error = dir_search(ip, &dotdot, &de);
+	if (error == ENOENT)
+		error =
+		    damage_found(ip->gl, ip->addr, "directory has no \"..\"");
+	return error;
+}
+
 static int
 check(struct rename *r)
 {
@@ -149,6 +165,10 @@ check(struct rename *r)
 	if (error == 0 && t != NULL)
 		error = r->exchange ? may_move(r->ndir, t, r->odir) :
 				      attr_may_remove(r->ndir, t);
+	if (error == 0 && r->odir != r->ndir)
+		error = check_dotdot(r->ip);
+	if (error == 0 && r->odir != r->ndir && r->exchange)
+		error = check_dotdot(t);
 	if (error != 0)
 		return error;
 	if ((r->ip->diskflags & (GFS2_DIF_IMMUTABLE | GFS2_DIF_APPENDONLY)) ||
@@ -167,7 +187,7 @@ check(struct rename *r)
 	if (dir && t->entries > 2)
 		return ENOTEMPTY;
 	if (t->nlink == 0)
-		return fs_corrupt(r->fs, t->addr, "dinode has no links left");
+		return damage_found(t->gl, t->addr, "dinode has no links left");
 	return 0;
 }
 
@@ -297,18 +317,26 @@ finish(struct rename *r)
 	return error;
 }
 
+/* Does the inode in the way lose its last name? */
+static bool
+frees_target(const struct rename *r)
+{
+	const struct ginode *t = r->target;
+
+	return t != NULL && !r->exchange &&
+	    (t->nlink == 1 || inode_is(t, S_IFDIR));
+}
+
 /* Two of them in the order of their addresses; blocks: for the log. */
 static int
 hold_rgrps(struct rename *r, struct holds *hs, unsigned *blocks)
 {
-	const struct ginode *t = r->target, *w = r->white;
+	const struct ginode *t = frees_target(r) ? r->target : NULL,
+			    *w = r->white;
 	const struct ginode *first, *second;
 	int error;
 
 	memset(hs, 0, sizeof(*hs));
-	if (t != NULL &&
-	    (r->exchange || (t->nlink > 1 && !inode_is(t, S_IFDIR))))
-		t = NULL;
 	first = t == NULL || (w != NULL && w->addr < t->addr) ? w : t;
 	second = first == w ? t : w;
 	if (first == NULL)
@@ -344,6 +372,9 @@ change(struct rename *r)
 	if (error != 0)
 		return error;
 	error = hold_rgrps(r, &hs, &blocks);
+	if (error == 0 && frees_target(r))
+		error = rgrp_expect(hs.target, r->target, r->target->addr, 1,
+		    GFS2_BLKST_DINODE);
 	if (error == 0)
 		error = trans_begin(r->fs, blocks, 0);
 	if (error == 0) {

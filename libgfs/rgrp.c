@@ -371,26 +371,29 @@ rgrp_inval(struct glock *gl)
 static int
 verify(struct rgrp *rg)
 {
-	const struct rgrp_hdr *h = &rg->hdr;
+	struct rgrp_hdr *h = &rg->hdr;
 	uint32_t count[4] = { 0, 0, 0, 0 };
 	unsigned i;
 
 	if ((h->data0 != 0 && h->data0 != rg->ri.data0) ||
 	    (h->data != 0 && h->data != rg->ri.data))
-		return fs_corrupt(rg->fs, rg->ri.addr,
+		return damage_found(rg->gl, rg->ri.addr,
 		    "rgrp: %u data blocks at %llu, rindex says %u at %llu",
 		    h->data, (unsigned long long)h->data0, rg->ri.data,
 		    (unsigned long long)rg->ri.data0);
 	for (i = 0; i < rg->nbits; i++)
 		bm_count(rg->bits[i].bh->data + rg->bits[i].off,
 		    rg->bits[i].nblocks, count);
-	if (h->free != count[GFS2_BLKST_FREE] ||
-	    h->dinodes != count[GFS2_BLKST_DINODE] + count[GFS2_BLKST_UNLINKED])
-		return fs_corrupt(rg->fs, rg->ri.addr,
-		    "rgrp: header counts %u free and %u dinodes, its "
-		    "bitmaps %u and %u",
-		    h->free, h->dinodes, count[GFS2_BLKST_FREE],
-		    count[GFS2_BLKST_DINODE] + count[GFS2_BLKST_UNLINKED]);
+	/* The bitmaps may call a block free that is in use. */
+	if (h->free != count[GFS2_BLKST_FREE])
+		return damage_found(rg->gl, rg->ri.addr,
+		    "rgrp: header counts %u free blocks, its bitmaps %u",
+		    h->free, count[GFS2_BLKST_FREE]);
+	/* No decision rests on these fields; the next write corrects them. */
+	h->dinodes = count[GFS2_BLKST_DINODE] + count[GFS2_BLKST_UNLINKED];
+	h->data0 = rg->ri.data0;
+	h->data = rg->ri.data;
+	h->bitbytes = rg->ri.bitbytes;
 	rg->unlinked = count[GFS2_BLKST_UNLINKED];
 	return 0;
 }
@@ -398,7 +401,6 @@ verify(struct rgrp *rg)
 static int
 load(struct rgrp *rg)
 {
-	struct gfs *fs = rg->fs;
 	enum od_error od;
 	unsigned i;
 	int error = 0;
@@ -413,7 +415,7 @@ load(struct rgrp *rg)
 	if (error == 0) {
 		od = rgrp_decode(&rg->hdr, rg->bits[0].bh->data);
 		if (od != OD_OK)
-			error = fs_corrupt(fs, rg->ri.addr, "rgrp: %s",
+			error = damage_found(rg->gl, rg->ri.addr, "rgrp: %s",
 			    od_strerror(od));
 		else
 			error = verify(rg);

@@ -102,7 +102,8 @@ rgrp_scan(struct gfs *fs, unsigned i)
 			scan_unlinked(rg);
 		glock_release(&gh);
 	}
-	return error;
+	/* The walk goes on behind a damaged one. */
+	return error == EUCLEAN ? 0 : error;
 }
 
 /* ENOSPC: not n blocks here; EAGAIN: somebody else works here. */
@@ -174,18 +175,21 @@ try_all(struct gfs *fs, unsigned start, unsigned n, enum pass pass,
 	struct rgrps *rs = fs->rgrps;
 	unsigned flags = pass <= PASS_TRY ? GLF_TRY : 0, i;
 	struct rgrp *rg;
-	int error;
+	int error, none = ENOSPC;
 
 	for (i = 0; i < rs->n; i++) {
 		rg = rs->byindex[(start + i) % rs->n];
 		if (!eligible(rg, n, pass))
 			continue;
 		error = try_rgrp(rg, n, flags, h);
-		if (error != ENOSPC && error != EAGAIN)
+		/* The room that statfs counts may all be in a damaged one. */
+		if (error == EUCLEAN)
+			none = pass == PASS_FLUSHED ? EUCLEAN : ENOSPC;
+		else if (error != ENOSPC && error != EAGAIN)
 			return error;
 		rg->refused = env_now(fs->env);
 	}
-	return ENOSPC;
+	return none;
 }
 
 int
@@ -239,6 +243,30 @@ rgrp_hold_block(struct gfs *fs, uint64_t blkno, struct rgrp_hold *h)
 	if (error == 0)
 		h->rg = rg;
 	return error;
+}
+
+int
+rgrp_expect(const struct rgrp_hold *h, struct ginode *ip, uint64_t blkno,
+    uint64_t n, unsigned state)
+{
+	struct rgrp_bits *bi;
+	uint32_t i, good;
+
+	for (; n > 0; n -= good, blkno += good) {
+		if (!rgrp_contains(h, blkno))
+			return damage_found(ip->gl, blkno,
+			    "in no resource group");
+		i = (uint32_t)(blkno - h->rg->ri.data0);
+		bi = rgrp_bits_of(h->rg, i);
+		i -= bi->start;
+		good = bm_run(bi->bh->data + bi->off, i,
+		    (uint32_t)MIN(n, bi->nblocks - i), state);
+		if (good == 0)
+			return damage_found(ip->gl, blkno,
+			    "its state in the bitmap is %u, not %u",
+			    bm_get(bi->bh->data + bi->off, i), state);
+	}
+	return 0;
 }
 
 /* The header and the value block, from hdr. */

@@ -72,6 +72,17 @@ add(struct gfs *fs, const struct lm_trouble *t)
 	log_new(fs, t);
 }
 
+bool
+trouble_is_news(struct gfs *fs, enum lm_trouble_kind kind, uint64_t inode)
+{
+	const struct troubles *ts = &fs->state.troubles;
+
+	for (unsigned i = 0; i < ts->n; i++)
+		if (ts->list[i].kind == kind && ts->list[i].inode == inode)
+			return false;
+	return env_now(fs->env) >= ts->unlogged;
+}
+
 void
 trouble_report(struct gfs *fs, enum lm_trouble_kind kind, uint64_t inode,
     const char *fmt, ...)

@@ -30,6 +30,8 @@ struct troubles {
  */
 void	 trouble_report(struct gfs *, enum lm_trouble_kind, uint64_t inode,
 	    const char *fmt, ...) PRINTF_LIKE(4, 5);
+/* Would trouble_report() list or log this fault? */
+bool	 trouble_is_news(struct gfs *, enum lm_trouble_kind, uint64_t inode);
 /* Write-back of mapped pages of this file has failed with that errno. */
 void	 gfs_stores_lost(struct ginode *, int error);
 /*

@@ -5,7 +5,8 @@
  * Proves that a damaged volume is refused and never believed: bytes of
  * metadata blocks are changed at random, and whatever the mount, a walk over
  * everything, changes and the removal of the tree then do, they end, with an
- * error or without.  Known damages give the withdrawal that names the block.
+ * error or without.  Known damages are reported with the block, and the mount
+ * goes on.
  * Under the sanitizers a read outside a buffer would show.
  */
 
@@ -23,7 +24,7 @@
 
 static struct {
 	unsigned bsize;
-	unsigned withdrawn, refused, unharmed;
+	unsigned withdrawn, reported, refused, unharmed;
 	uint64_t dir, file, leaf, indirect, rgrp; /* blocks of interest */
 	char why[256];
 } ctx;
@@ -165,6 +166,10 @@ use_volume(void *arg)
 	if (gfs_withdrawn(fs, &why)) {
 		strlcpy(ctx.why, why, sizeof(ctx.why));
 		ctx.withdrawn++;
+	} else if (fs->state.troubles.n > 0) {
+		strlcpy(ctx.why, fs->state.troubles.list[0].cause,
+		    sizeof(ctx.why));
+		ctx.reported++;
 	} else {
 		ctx.unharmed++;
 	}
@@ -296,9 +301,9 @@ random_damage(unsigned bsize, uint64_t seed, unsigned rounds,
 	}
 	close(base);
 	free(kinds);
-	fprintf(stderr, "%u refused, %u withdrawn, %u unharmed\n", ctx.refused,
-	    ctx.withdrawn, ctx.unharmed);
-	ATF_REQUIRE(ctx.withdrawn > rounds / 8);
+	fprintf(stderr, "%u refused, %u withdrawn, %u reported, %u unharmed\n",
+	    ctx.refused, ctx.withdrawn, ctx.reported, ctx.unharmed);
+	ATF_REQUIRE(ctx.reported + ctx.withdrawn > rounds / 8);
 }
 
 ATF_TC_WITHOUT_HEAD(random_damage_512);
@@ -344,10 +349,10 @@ poke(uint64_t blk, unsigned off, const void *data, size_t len)
 }
 
 static void
-expect_withdrawal(const char *word)
+expect_report(const char *word)
 {
 	vol_run(use_volume, NULL);
-	ATF_REQUIRE_EQ(1u, ctx.withdrawn);
+	ATF_REQUIRE_EQ_MSG(1u, ctx.reported, "%s", ctx.why);
 	ATF_REQUIRE_MSG(strstr(ctx.why, word) != NULL, "\"%s\" lacks \"%s\"",
 	    ctx.why, word);
 }
@@ -361,11 +366,11 @@ ATF_TC_BODY(pointer_outside, tc)
 	prepare(4096);
 	od_put64(ptr, 17);
 	poke(ctx.file, OD_DINODE_SIZE, ptr, 8);
-	expect_withdrawal("pointer to block 17");
+	expect_report("pointer to block 17");
 	prepare(4096);
 	od_put64(ptr, UINT64_MAX - 5);
 	poke(ctx.file, OD_DINODE_SIZE, ptr, 8);
-	expect_withdrawal("pointer to block");
+	expect_report("pointer to block");
 }
 
 ATF_TC_WITHOUT_HEAD(dinode_elsewhere);
@@ -376,7 +381,7 @@ ATF_TC_BODY(dinode_elsewhere, tc)
 	prepare(4096);
 	od_put64(addr, ctx.file + 1);
 	poke(ctx.file, offsetof(struct gfs2_dinode, di_num.no_addr), addr, 8);
-	expect_withdrawal("dinode");
+	expect_report("dinode");
 }
 
 ATF_TC_WITHOUT_HEAD(height_too_great);
@@ -387,7 +392,7 @@ ATF_TC_BODY(height_too_great, tc)
 	prepare(4096);
 	od_put16(h, 200);
 	poke(ctx.file, offsetof(struct gfs2_dinode, di_height), h, 2);
-	expect_withdrawal("dinode");
+	expect_report("dinode");
 }
 
 ATF_TC_WITHOUT_HEAD(directory_table);
@@ -399,11 +404,11 @@ ATF_TC_BODY(directory_table, tc)
 	prepare(4096);
 	od_put64(v, ctx.rgrp);
 	poke(ctx.dir, OD_DINODE_SIZE, v, 8);
-	expect_withdrawal("");
+	expect_report("");
 	prepare(4096);
 	od_put16(v, 12);
 	poke(ctx.dir, offsetof(struct gfs2_dinode, di_depth), v, 2);
-	expect_withdrawal("");
+	expect_report("");
 }
 
 ATF_TC_WITHOUT_HEAD(leaf_loop);
@@ -418,7 +423,7 @@ ATF_TC_BODY(leaf_loop, tc)
 	od_put64(v, 1ull << 40);
 	poke(ctx.dir, offsetof(struct gfs2_dinode, di_blocks), v, 8);
 	alarm(60);
-	expect_withdrawal("loop");
+	expect_report("loop");
 }
 
 ATF_TC_WITHOUT_HEAD(indirect_loop);
@@ -429,7 +434,7 @@ ATF_TC_BODY(indirect_loop, tc)
 	prepare(4096);
 	od_put64(v, ctx.indirect);
 	poke(ctx.indirect, OD_META_SIZE, v, 8);
-	expect_withdrawal("leads here");
+	expect_report("twice");
 }
 
 ATF_TP_ADD_TCS(tp)

@@ -14,6 +14,7 @@
 #include <unistd.h>
 
 #include "disk_stub.h"
+#include "libgfs/damage.h"
 
 bool
 fsck_clean(const char *path)
@@ -203,6 +204,20 @@ gfs_withdraw(struct gfs *fs, const char *fmt, ...)
 	va_end(ap);
 	fs->withdrawn = true;
 	dev_permit(fs->dev, false);
+}
+
+/* As while mounting. */
+int
+damage_found(struct glock *gl, uint64_t blkno, const char *fmt, ...)
+{
+	char what[128];
+	va_list ap;
+
+	va_start(ap, fmt);
+	vsnprintf(what, sizeof(what), fmt, ap);
+	va_end(ap);
+	gfs_withdraw(gl->fs, "%s", what);
+	return EIO;
 }
 
 void

@@ -535,10 +535,9 @@ corrupt_body() {
 	cp image good
 	dd if=/dev/urandom of=image bs=4096 seek="$ino" count=1 conv=notrunc status=none
 	do_mount
-	atf_check -s not-exit:0 -e match:'Input/output error' ls mnt/d
-	# The mount stays, says so, and neither reads nor writes any more.
-	atf_check -s not-exit:0 -e match:'Input/output error' touch mnt/z
-	atf_check -o match:"$M fuse.gfs" cat /proc/mounts
+	atf_check -s not-exit:0 -e match:'Structure needs cleaning' ls mnt/d
+	atf_check -s not-exit:0 -e match:'Structure needs cleaning' rmdir mnt/d
+	atf_check touch mnt/z
 	do_umount
 	# Nothing but the damaged block is wrong.
 	dd if=good of=image bs=4096 skip="$ino" seek="$ino" count=1 conv=notrunc status=none

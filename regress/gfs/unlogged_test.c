@@ -326,7 +326,7 @@ pointer_to_the_dinode(void *arg)
 	ATF_REQUIRE_EQ(4096, pread(fd, before, 4096, at));
 	pair_up();
 	ip = pair_find(pair.root[0], names[1]);
-	ATF_REQUIRE_EQ(EIO, gfs_write(ip, "damage", 6, 1000, false, &put));
+	ATF_REQUIRE_EQ(EUCLEAN, gfs_write(ip, "damage", 6, 1000, false, &put));
 	pair_kill(0);
 	gfs_iput(ip);
 	pair_bury(0);

@@ -4,8 +4,8 @@
 /*
  * Proves that damaged extended attributes harm no other file.  Each kind of
  * damage, of a block of records, the indirect block, or the pointer to a value,
- * meets each call that has to go there.  The call fails with EIO, the volume
- * withdraws and names the block, and the blocks of the file next door have the
+ * meets each call that has to go there.  The call fails with EUCLEAN, the mount
+ * names the block and goes on, and the blocks of the file next door have the
  * same bytes and are still in use.
  */
 
@@ -223,8 +223,7 @@ use(void *arg)
 {
 	struct gfs *fs = vol_mount(IMG);
 	struct ginode *root = gfs_root(fs), *ip;
-	const char *why = "";
-	int synced;
+	const struct troubles *ts = &fs->state.troubles;
 
 	ctx.error = gfs_lookup(root, "f", &ip);
 	if (ctx.error == 0) {
@@ -232,12 +231,8 @@ use(void *arg)
 		gfs_iput(ip);
 	}
 	gfs_iput(root);
-	synced = gfs_sync(fs);
-	/* The blocks of a file are freed after unlink(2) has returned. */
-	if (ctx.call == DELETE && ctx.error == 0)
-		ctx.error = synced;
-	strlcpy(ctx.why, gfs_withdrawn(fs, &why) ? why : "", sizeof(ctx.why));
-	ATF_REQUIRE_EQ(ctx.why[0] != '\0', gfs_unmount(fs) != 0);
+	strlcpy(ctx.why, ts->n > 0 ? ts->list[0].cause : "", sizeof(ctx.why));
+	vol_unmount(fs);
 }
 
 /* The mount replays what the journal may have for these blocks. */
@@ -265,7 +260,9 @@ meet(const struct damage *d, enum call c)
 	harm(d);
 	ctx.call = c;
 	vol_run(use, NULL);
-	ATF_CHECK_MSG(ctx.error == EIO && strstr(ctx.why, "block ") != NULL,
+	/* The blocks of a file are freed after unlink(2) has succeeded. */
+	ATF_CHECK_MSG(ctx.error == (c == DELETE ? 0 : EUCLEAN) &&
+		strstr(ctx.why, "block ") != NULL,
 	    "%s: %s, \"%s\"", what, strerror(ctx.error), ctx.why);
 	vol_run(still_in_use, what);
 	for (enum place p = OTHER_DINODE; p < PLACES; p++) {
@@ -343,7 +340,7 @@ ATF_TC_BODY(values, tc)
 {
 	static const struct damage d[] = {
 		{ "no magic number", PIECE, 0, 4, NOWHERE, 0, VALUE },
-		{ "zero", RECORDS, PTRS, 8, NOWHERE, 0, VALUE },
+		{ "zero", RECORDS, PTRS, 8, NOWHERE, 0, VALUE & ~DELETE },
 		{ "beyond the volume", RECORDS, PTRS, 8, NOWHERE, 1ull << 40,
 		    VALUE },
 		{ "to its record", RECORDS, PTRS, 8, RECORDS, 0, VALUE },
@@ -351,8 +348,7 @@ ATF_TC_BODY(values, tc)
 		{ "to foreign data", RECORDS, PTRS, 8, OTHER_DATA, 0, VALUE },
 		{ "to foreign records", RECORDS, PTRS + 16, 8, OTHER_RECORDS, 0,
 		    VALUE },
-		{ "twice the same", RECORDS, PTRS + 8, 8, PIECE, 0,
-		    VALUE & ~GET },
+		{ "twice the same", RECORDS, PTRS + 8, 8, PIECE, 0, ALL },
 	};
 
 	meet_all(d, NITEMS(d));

@@ -1,0 +1,157 @@
+/* SPDX-License-Identifier: ISC */
+/* Copyright (c) 2026 The clusterd authors */
+
+/*
+ * Checks a range of a file before any of its blocks is freed (X4 of damage.c).
+ * Each pointer must lead into a resource group, to a block that the bitmap calls
+ * used and that no other pointer of the range leads to.
+ *
+ * The blocks are collected as runs, which are sorted and checked in batches.  A
+ * block that occurs in two batches is noticed only when it is freed twice.
+ */
+
+#include <errno.h>
+
+#include "ops.h"
+
+enum {
+	RUNS_MAX = 65536 /* of a batch */
+};
+
+struct run {
+	uint64_t blkno, len;
+};
+
+struct check {
+	struct ginode *ip;
+	uint64_t from, end; /* logical blocks */
+	uint64_t seen;	    /* pointers */
+	struct run *runs;
+	size_t n, max;
+};
+
+static int
+run_cmp(const void *va, const void *vb)
+{
+	const struct run *a = va, *b = vb;
+
+	return (a->blkno > b->blkno) - (a->blkno < b->blkno);
+}
+
+static int
+check_batch(struct check *c)
+{
+	struct ginode *ip = c->ip;
+	const struct run *r = c->runs;
+	struct rgrp_hold h;
+	int error = 0;
+
+	if (c->n > 1)
+		qsort(c->runs, c->n, sizeof(*r), run_cmp);
+	for (size_t i = 0; i < c->n && error == 0; i++, r++) {
+		if (i > 0 && r->blkno < r[-1].blkno + r[-1].len)
+			return damage_found(ip->gl, r->blkno,
+			    "the file uses it twice");
+		env_halfway(false);
+		(void)env_pace(ip->fs->env);
+		error = rgrp_hold_block(ip->fs, r->blkno, &h);
+		if (error == 0)
+			error = rgrp_expect(&h, ip, r->blkno, r->len,
+			    GFS2_BLKST_USED);
+		rgrp_release(&h);
+	}
+	c->n = 0;
+	return error;
+}
+
+/* Adds the block that a pointer of the block "in" leads to. */
+static int
+collect(struct check *c, uint64_t in, uint64_t ptr)
+{
+	struct gfs *fs = c->ip->fs;
+	struct run *r = c->n > 0 ? &c->runs[c->n - 1] : NULL;
+	int error;
+
+	if (!dev_has(fs->dev, 0, ++c->seen, fs->bshift))
+		return damage_found(c->ip->gl, in,
+		    "the file has more blocks than the device");
+	if (r != NULL && ptr == r->blkno + r->len) {
+		r->len++;
+		return 0;
+	}
+	error = bmap_check_ptr(c->ip, in, ptr);
+	if (error == 0 && c->n == RUNS_MAX)
+		error = check_batch(c);
+	if (error != 0)
+		return error;
+	if (c->n == c->max) {
+		r = reallocarray(c->runs, 2 * c->max + 16, sizeof(*r));
+		if (r == NULL)
+			return ENOMEM;
+		c->runs = r;
+		c->max = 2 * c->max + 16;
+	}
+	c->runs[c->n++] = (struct run){ ptr, 1 };
+	return 0;
+}
+
+/*
+ * The block of pointers that maps from lblk on; each of its pointers stands for
+ * span blocks.  The recursion is as deep as the tree is high.
+ */
+static int
+walk(struct check *c, uint64_t blkno, unsigned level, uint64_t lblk,
+    uint64_t span)
+{
+	struct ginode *ip = c->ip;
+	struct gfs *fs = ip->fs;
+	struct bh *bh;
+	uint64_t ptr;
+	int error;
+
+	(void)env_pace(fs->env);
+	error = cache_read_meta(ip->gl, blkno,
+	    level == 0 ? GFS2_METATYPE_DI : GFS2_METATYPE_IN, &bh);
+	if (error != 0)
+		return error;
+	for (unsigned i = 0;
+	     error == 0 && i < bmap_nptrs(fs, level) && lblk < c->end;
+	     i++, lblk += span) {
+		ptr = od_get64(bh->data + bmap_ptr_off(level, i));
+		if (ptr == 0 || lblk + span <= c->from)
+			continue;
+		error = collect(c, blkno, ptr);
+		if (error == 0 && span > 1)
+			error =
+			    walk(c, ptr, level + 1, lblk, span / fs->inptrs);
+	}
+	cache_put(bh);
+	return error;
+}
+
+int
+bmap_check_range(struct ginode *ip, uint64_t lblk, uint64_t end)
+{
+	struct gfs *fs = ip->fs;
+	struct check c = { .ip = ip, .from = lblk, .end = end };
+	int error;
+
+	if (ip->height == 0 || lblk >= end)
+		return 0;
+	error = walk(&c, ip->addr, 0, 0,
+	    bmap_capacity(fs, ip->height) / fs->diptrs);
+	if (error == 0)
+		error = check_batch(&c);
+	free(c.runs);
+	return error;
+}
+
+int
+bmap_check_tail(struct ginode *ip, uint64_t off)
+{
+	struct extent ext;
+
+	if (ip->height == 0 || (off & (ip->fs->bsize - 1)) == 0)
+		return 0;
+	return bmap_map(ip, off >> ip->fs->bshift, 1, false, &ext);
+}
