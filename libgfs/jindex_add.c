@@ -255,24 +255,14 @@ wanted(struct gfs *fs)
 	return false;
 }
 
-/* An attempt that cannot succeed would give other programs ENOSPC meanwhile. */
-static int
-check_room(struct gfs *fs, char *why, size_t whylen)
+/* Bytes; 0 if that cannot be read. */
+static uint64_t
+free_room(struct gfs *fs)
 {
-	uint64_t need = journal_size(fs) + QUOTA_SIZE, room;
 	struct statvfs st;
-	int error;
 
-	error = gfs_statfs(fs, &st);
-	if (error != 0)
-		return error;
-	room = (uint64_t)st.f_bfree << fs->bshift;
-	if (room >= need)
-		return 0;
-	snprintf(why, whylen,
-	    "it needs %llu MB, and %llu MB are free: remove files, or grow the volume",
-	    (unsigned long long)(need >> 20), (unsigned long long)(room >> 20));
-	return ENOSPC;
+	return gfs_statfs(fs, &st) == 0 ? (uint64_t)st.f_bfree << fs->bshift :
+					  0;
 }
 
 /* Under A3.  Others may have made journals since we looked. */
@@ -309,14 +299,28 @@ attempt(struct gfs *fs, bool make, char *why, size_t whylen)
 	return error;
 }
 
-static void
-refuse(struct gfs *fs, const char *why)
+/*
+ * An attempt that cannot succeed would give other programs ENOSPC meanwhile.  The
+ * free room is an estimate, so after a failure *need is more than what is free.
+ */
+static int
+attempt_if_room(struct gfs *fs, uint64_t *need, char *why, size_t whylen)
 {
-	if (!fs->adder->stop && !fs->withdrawn)
-		gfs_log(fs,
-		    "a node cannot mount the volume: there is no journal "
-		    "for it, and none can be made: %s",
-		    why);
+	uint64_t room = free_room(fs);
+	int error;
+
+	if (room >= *need) {
+		error = attempt(fs, true, why, whylen);
+		if (error != ENOSPC)
+			return error;
+		room = free_room(fs);
+		*need = MAX(*need, room + QUOTA_SIZE);
+	}
+	snprintf(why, whylen,
+	    "it needs %llu MB, and %llu MB are free: remove files, or grow the volume",
+	    (unsigned long long)(*need >> 20),
+	    (unsigned long long)(room >> 20));
+	return ENOSPC;
 }
 
 /* Until no journal is missing, one cannot be made, or the members change. */
@@ -325,14 +329,15 @@ serve(struct gfs *fs)
 {
 	struct jindex_add *a = fs->adder;
 	uint64_t from = env_now(fs->env) + GRACE_US;
-	char why[256] = "";
+	uint64_t need = journal_size(fs) + QUOTA_SIZE;
+	char why[256];
 	bool said = false;
-	int error = 0;
+	int error;
 
+	/* After a failure the next attempt removes them. */
 	if (is_maker(fs) && has_leftovers(fs))
-		error = attempt(fs, false, why, sizeof(why));
-	while (
-	    error == 0 && !a->stop && !a->look && is_maker(fs) && missing(fs)) {
+		(void)attempt(fs, false, why, sizeof(why));
+	while (!a->stop && !a->look && is_maker(fs) && missing(fs)) {
 		if (!wanted(fs))
 			from = env_now(fs->env) + GRACE_US;
 		if (env_now(fs->env) < from) {
@@ -342,20 +347,21 @@ serve(struct gfs *fs)
 		/* A4 */
 		if (fs->lmops->all_look != NULL && !fs->lmops->all_look(fs->lm))
 			return;
-		error = check_room(fs, why, sizeof(why));
-		if (error == ENOSPC) {
-			/* The newcomer waits, and room may be made meanwhile. */
-			if (!said)
-				refuse(fs, why);
-			said = true;
-			why[0] = '\0';
-			error = 0;
-			from = env_now(fs->env) + GRACE_US;
-		} else if (error == 0)
-			error = attempt(fs, true, why, sizeof(why));
+		why[0] = '\0';
+		error = attempt_if_room(fs, &need, why, sizeof(why));
+		if (error == 0)
+			continue;
+		if (!said && !a->stop && !fs->withdrawn)
+			gfs_log(fs,
+			    "a node cannot mount the volume: there is no journal "
+			    "for it, and none can be made: %s",
+			    why[0] != '\0' ? why : strerror(error));
+		/* Room may be made while the newcomer waits. */
+		if (error != ENOSPC)
+			return;
+		said = true;
+		from = env_now(fs->env) + GRACE_US;
 	}
-	if (error != 0 && missing(fs))
-		refuse(fs, why[0] != '\0' ? why : strerror(error));
 }
 
 static void

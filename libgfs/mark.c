@@ -290,8 +290,8 @@ mark_join(struct gfs *fs, const struct log_mark *theirs)
 	if (theirs->session != 0)
 		m.group = theirs->group;
 	else if (h.mark.session != 0 && h.mark.table == table_sum(fs) &&
-	    has_machine(&h.mark, machine()))
-		m.group = h.mark.group;
+	    (in_use(&h) || has_machine(&h.mark, machine())))
+		m.group = h.mark.group; /* in use: by a member that has died */
 	else
 		m.group = draw();
 	add_group(&m, theirs);
