@@ -17,6 +17,7 @@ enum {
 	OPS_MAX = 16000,
 	NODES_EVER = 16,
 	HELD = M_DIRS * M_NAMES,
+	GRACE_US = 2000000,	/* before a member makes a journal */
 	LATENCY_US = 300	/* of the disk */
 };
 
@@ -46,6 +47,8 @@ struct coherence {
 	bool		 died[NODES_EVER];
 	bool		 stop_noise;
 	bool		 kill_now;
+	uint64_t	 mount_began;	/* 0: nobody is mounting */
+	bool		 joining;	/* a mount waits for its journal */
 	struct mount	*alone;		/* does all operations, or NULL */
 	uint64_t	 seed;
 	bool		 done;
@@ -56,6 +59,8 @@ struct coherence {
 extern struct coherence t;
 
 uint64_t rnd(void);
+/* A mount that is to do the next operation. */
+struct mount *living(void);
 
 /* coh_ends.c: one of the ways of the run's habits, or the loss of its node. */
 enum habit end_draw(void);
@@ -64,5 +69,10 @@ const char *end_name(enum habit);
 void	 end_mount(struct mount *, enum habit);
 /* The mount has said that it is withdrawn. */
 void	 end_withdrawn(struct mount *);
+
+/* coh_room.c: may an operation end with ENOSPC in this run? */
+bool	 room_varies(void);
+/* Starts the fiber that fills and grows the volume; it counts as noise. */
+void	 room_start(struct gfs *);
 
 #endif /* COHERENCE_H */

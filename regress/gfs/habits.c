@@ -39,6 +39,12 @@ static const struct {
 	[HABIT_REFUSE] = { "refuse", true },
 	/* Some of its messages are very late. */
 	[HABIT_SLOW] = { "slow", true },
+	/* The volume is full again and again. */
+	[HABIT_FULL] = { "full", true },
+	/* It fills and grows. */
+	[HABIT_GROW] = { "grow", true },
+	/* It starts with one journal; the third is made while a mount dies. */
+	[HABIT_JOURNALS] = { "journals", true },
 };
 
 static uint64_t

@@ -24,8 +24,13 @@ enum habit {
 	HABIT_LAZY,
 	HABIT_REFUSE,
 	HABIT_SLOW,
+	/* What happens to the volume's room. */
+	HABIT_FULL,
+	HABIT_GROW,
+	HABIT_JOURNALS,
 	HABITS,
-	HABIT_ENDS = HABIT_TORN
+	HABIT_ENDS = HABIT_TORN,
+	HABIT_ROOM = HABIT_FULL
 };
 
 /* A set of them, by bit. */
