@@ -12,6 +12,8 @@
  *  X3  A new inode has its lists from the start: they are in the transaction
  *      that makes it.
  *  X4  The capabilities of a program end when its contents or owner change.
+ *  X5  Before such a change the kernel removes them itself, in the caller's name.  So
+ *      a caller who may make the change, or may have the file open, needs no CAP_SETFCAP.
  */
 
 #include <linux/capability.h>
@@ -82,6 +84,23 @@ static int
 may_get(const struct ginode *ip, const struct ea_name *n)
 {
 	return n->type == GFS2_EATYPE_USR ? attr_may(ip, MAY_READ) : 0;
+}
+
+/* X5 */
+static bool
+may_end_caps(const struct ginode *ip)
+{
+	struct rights_who *w = attr_in_doubt(ip);
+	struct perms p = perms_of(ip);
+
+	if (ip->diskflags & GFS2_DIF_IMMUTABLE)
+		return false;
+	if (ip->opens > 0)
+		return true;
+	return (ip->diskflags & GFS2_DIF_APPENDONLY) == 0 &&
+	    (w == NULL || rights_own(w, &p) ||
+		rights_access(w, &p, MAY_WRITE) == 0 ||
+		rights_capable(w, &p, CAP_CHOWN));
 }
 
 /* X1 */
@@ -304,7 +323,9 @@ set(struct ginode *ip, const char *name, const void *value, size_t size,
 		error = inode_lock(ip, GLS_EX, 0, &gh);
 	if (error != 0)
 		return error;
-	error = may_set(ip, &it.name);
+	if (value != NULL || !same_name(&it.name, &caps_name) ||
+	    !may_end_caps(ip))
+		error = may_set(ip, &it.name);
 	if (error == 0)
 		error = check_flags(ip, &it.name, flags);
 	if (error == 0 && it.name.type == GFS2_EATYPE_SYS)
