@@ -25,7 +25,7 @@
  *      rules of lent.c; names by those of names.c; and pages, for mappings only, by
  *      those of pages.c;
  *  K7  a directory with several nodes lends no names: the kernel knows of a change in
- *      one of them only.
+ *      one of them only.  For the same reason a change of its attributes is told to all.
  */
 
 #include <errno.h>
@@ -244,4 +244,11 @@ fuse_cache_changed(struct fuse_host *h, struct fnode *n)
 		    -1, 0);
 	else
 		take_attributes(h, n->key);
+}
+
+void
+fuse_cache_set(struct fuse_host *h, struct fnode *n)
+{
+	if (!h->alone && has_twin(h, n))
+		take_attributes(h, n->key); /* K7 */
 }

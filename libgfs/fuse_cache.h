@@ -46,5 +46,7 @@ void	 fuse_cache_renamed(struct fuse_host *);
  * attributes of the node any more.
  */
 void	 fuse_cache_changed(struct fuse_host *, struct fnode *);
+/* In a fiber, after a change of attributes that the kernel has asked for in this node. */
+void	 fuse_cache_set(struct fuse_host *, struct fnode *);
 
 #endif /* GFS_FUSE_CACHE_H */

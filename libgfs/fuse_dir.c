@@ -155,7 +155,8 @@ describe(struct plusbuf *b, fuse_ino_t dir, struct found *f,
 
 	memset(e, 0, sizeof(*e));
 	if (f->ip != NULL)
-		f->node = fuse_found(b->req, dir, f->ip, true, e, &error);
+		f->node =
+		    fuse_found(b->req, dir, f->name, f->ip, true, e, &error);
 	if (f->node == NULL)
 		memset(e, 0, sizeof(*e));
 	e->attr.st_ino = f->de.ino;

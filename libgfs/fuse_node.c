@@ -16,9 +16,12 @@
  *      parent that the kernel knows it under.  They share everything but their
  *      id, and rename.c sees to it that no directory gets below itself.  A file has one
  *      node, for its pages.
- *  N4  A node that is found under another parent is offered first.  Who has
- *      got it asks about it next; who asks about something else could not take
- *      it, looks the name up again, and is given another node.
+ *  N4  The kernel's move can fail at any time, and the call is retried once.  So a node that
+ *      needs a move is an offer, to one task, and has no place meanwhile.  A task that took
+ *      it asks about it next.  Any other is offered nothing for WARY_US: its retry gets a new
+ *      node.  So do tasks outside our PID namespace, which cannot be told apart.  A node is
+ *      offered only when earlier replies with it have had CALM_US to reach their tasks,
+ *      because a late one would move it back.
  *  N5  The kernel remembers as many inodes as its memory holds, and each would keep two
  *      locks of the cluster.  So beyond gfs_inodes_max() the oldest nodes sleep: they let
  *      go of their inodes.  Not those whose last name could go while programs use them.
@@ -43,6 +46,10 @@ enum {
 	TURN = 64, /* nodes that fall asleep before requests have their turn */
 	FREED_MANY = 2048,
 	RETRY_US = 100000,
+	CALM_US = 400000, /* N4 */
+	CALM_LOOK_US = 5000,
+	WARY_US = 60000000,
+	DEPTH_MAX = 4096,
 	GIVE_BACK_US = 5000000 /* their locks have gone by then */
 };
 
@@ -53,6 +60,14 @@ fnode_cmp(const struct fnode *a, const struct fnode *b)
 }
 
 RB_GENERATE_INTERNAL(fnode_tree, fnode, entry, fnode_cmp, UNUSED static)
+
+static int
+name_cmp(const struct fnode *a, const struct fnode *b)
+{
+	return (a->name > b->name) - (a->name < b->name);
+}
+
+RB_GENERATE_INTERNAL(fnode_names, fnode, by_name, name_cmp, UNUSED static)
 
 /* N2: the first of those that it can have. */
 uint64_t
@@ -319,82 +334,178 @@ at_place(struct fuse_host *h, const struct ginode *ip, uint64_t place)
 	return n;
 }
 
-/* The offer is over; place stays in offered if it was not taken. */
-static void
-offer_end(struct fuse_host *h, struct fnode *n)
+/* FNV-1a of a parent's key and a name; never 0. */
+static uint64_t
+name_hash(const struct fnode *dir, const char *name)
 {
-	if (n->task != 0)
-		TAILQ_REMOVE(&h->nodes.offers, n, offer);
+	uint64_t hash = (dir->key >> TWIN_BITS ^ dir->key << 58) *
+	    UINT64_C(0x9e3779b97f4a7c15);
+
+	for (; *name != '\0'; name++)
+		hash = (hash ^ (uint8_t)*name) * UINT64_C(0x100000001b3);
+	return MAX(hash, UINT64_C(1));
+}
+
+static struct fnode *
+named(struct fuse_nodes *ns, uint64_t name)
+{
+	struct fnode like;
+
+	like.name = name;
+	return RB_FIND(fnode_names, &ns->names, &like);
+}
+
+static void
+unname(struct fuse_nodes *ns, struct fnode *n)
+{
+	if (n == NULL || n->name == 0)
+		return;
+	RB_REMOVE(fnode_names, &ns->names, n);
+	n->name = 0;
+}
+
+/* The kernel has this directory under the name from now on; NULL: something else. */
+static void
+set_name(struct fuse_nodes *ns, struct fnode *n, uint64_t name)
+{
+	if (n != NULL && n->name == name)
+		return;
+	unname(ns, named(ns, name));
+	if (n == NULL)
+		return;
+	unname(ns, n);
+	n->name = name;
+	RB_INSERT(fnode_names, &ns->names, n);
+}
+
+/* Another node that was there stays with the programs that are in it. */
+static void
+set_place(struct fuse_host *h, struct fnode *n, uint64_t place)
+{
+	struct fnode *other = NULL;
+
+	while ((other = fnode_like(h, n->key, other)) != NULL)
+		if (other->place == place && other->gen == n->gen)
+			other->place = other->key;
+	n->place = place;
 	n->task = 0;
 }
 
-/* N4: a node that is known elsewhere; NULL: none, or it was not taken. */
-static struct fnode *
-offer(struct fuse_host *h, struct ginode *ip, uint64_t place, uint32_t task)
+static struct fnode_offer *
+offer_of(struct fuse_host *h, uint32_t task)
 {
-	struct fnode *n = at_place(h, ip, 0);
+	return &h->nodes.offers[task % NITEMS(h->nodes.offers)];
+}
 
-	/* It came by a handle, and has no name yet. */
-	if (n != NULL) {
-		n->place = place;
-		return n;
+/* The kernel answers ELOOP, without a retry, to a move below itself. */
+static bool
+is_above(struct fuse_host *h, const struct fnode *n, const struct fnode *dir)
+{
+	for (unsigned i = 0; dir != NULL && dir != n && i < DEPTH_MAX; i++)
+		dir = dir->place == dir->key ? NULL : fnode_of(h, dir->place);
+	return dir != NULL;
+}
+
+/* N4: the node that this task may be offered there once it is calm, or NULL. */
+static struct fnode *
+to_offer(struct fuse_host *h, const struct ginode *ip, const struct fnode *in,
+    uint32_t task)
+{
+	struct fnode *n = NULL, *latest = NULL;
+
+	while ((n = of_inode(h, ip, n)) != NULL) {
+		if (n->place == in->key || n->place == 0)
+			return NULL;
+		if (latest == NULL || n->calm > latest->calm)
+			latest = n;
 	}
-	n = of_inode(h, ip, NULL);
+	if (latest == NULL || task == 0 ||
+	    env_now(h->env) < offer_of(h, task)->until ||
+	    is_above(h, latest, in))
+		return NULL;
+	return latest;
+}
+
+bool
+fnode_await_calm(struct fuse_host *h, struct ginode *ip, const struct fnode *in,
+    uint32_t task)
+{
+	uint64_t deadline;
+	bool waited = false;
+	struct fnode *n;
+
+	if (h->alone || in == NULL || !gfs_is_dir(ip))
+		return false;
+	(void)wake_all(h, ip);
+	/* The node may be offered to another task first. */
+	deadline = env_now(h->env) + 2 * CALM_US;
+	while ((n = to_offer(h, ip, in, task)) != NULL &&
+	    env_now(h->env) < MIN(n->calm, deadline)) {
+		env_sleep(h->env, CALM_LOOK_US);
+		waited = true;
+	}
+	return waited;
+}
+
+/* N3, N4: NULL if the directory needs a new node there. */
+static struct fnode *
+node_for(struct fuse_host *h, const struct ginode *ip, const struct fnode *in,
+    uint32_t task)
+{
+	struct fnode *n = at_place(h, ip, in->key);
+
+	/* Or it came by a handle, and has no name yet. */
 	if (n == NULL)
-		return NULL;
-	if (n->offered == place && n->task == 0) {
-		n->offered = 0;
-		return NULL;
-	}
-	/* Whose next request cannot be told from others' takes it. */
-	if (task == 0)
+		n = at_place(h, ip, 0);
+	if (n != NULL)
 		return n;
-	offer_end(h, n);
-	n->offered = place;
+	n = to_offer(h, ip, in, task);
+	if (n == NULL || env_now(h->env) < n->calm)
+		return NULL;
+	n->place = n->key;
 	n->task = task;
-	TAILQ_INSERT_TAIL(&h->nodes.offers, n, offer);
+	*offer_of(h, task) = (struct fnode_offer){ .task = task,
+		.key = n->key,
+		.place = in->key,
+		.until = env_now(h->env) + WARY_US };
 	return n;
 }
 
 void
 fnode_asked(struct fuse_host *h, const struct fuse_caller *c)
 {
+	struct fnode_offer *o = offer_of(h, c->task);
 	struct fnode *n;
 
-	TAILQ_FOREACH(n, &h->nodes.offers, offer)
-		if (n->task == c->task)
-			break;
-	if (n == NULL)
+	if (o->task == 0 || o->task != c->task)
 		return;
-	offer_end(h, n);
-	if (n->key != c->node)
+	o->task = 0;
+	n = fnode_of(h, o->key);
+	if (n == NULL || n->task != c->task)
 		return;
-	if (at_place(h, n->ip, n->offered) == NULL)
-		n->place = n->offered;
-	n->offered = 0;
+	n->task = 0;
+	/* Where another node was given meanwhile, the kernel has that one. */
+	if (n->key != c->node || n->name == 0)
+		return;
+	set_place(h, n, o->place);
+	o->until = 0;
 }
 
 void
-fnode_moved(struct fuse_host *h, struct ginode *ip, const struct fnode *from,
-    const struct fnode *to)
+fnode_moved(struct fuse_host *h, const struct fnode *from, const char *name,
+    const struct fnode *to, const char *newname, bool exchange)
 {
-	struct fnode *n, *old;
+	struct fuse_nodes *ns = &h->nodes;
+	uint64_t old = name_hash(from, name), new = name_hash(to, newname);
+	struct fnode *there = named(ns, old);
+	struct fnode *back = exchange ? named(ns, new) : NULL;
 
-	(void)wake_all(h, ip);
-	n = at_place(h, ip, from->key);
-	/* Or it was offered there, and taken: the kernel has renamed it. */
-	if (n == NULL) {
-		n = of_inode(h, ip, NULL);
-		if (n == NULL || n->offered != from->key)
-			return;
-		offer_end(h, n);
-		n->offered = 0;
-	}
-	old = at_place(h, ip, to->key);
-	/* It was there before: whoever is still in it keeps that node. */
-	if (old != NULL)
-		old->place = old->key;
-	n->place = to->key;
+	set_name(ns, there, new);
+	set_name(ns, back, old);
+	if (there != NULL)
+		set_place(h, there, to->key);
+	if (back != NULL)
+		set_place(h, back, from->key);
 }
 
 /* --- beginning and end ----------------------------------------------------------------- */
@@ -420,21 +531,28 @@ looked_up(struct fuse_host *h, struct fnode *n, struct ginode *ip, uint64_t key)
 
 struct fnode *
 fnode_get(struct fuse_host *h, struct ginode *ip, const struct fnode *in,
-    uint32_t task)
+    const char *name, uint32_t task)
 {
 	uint64_t key = wake_all(h, ip);
 	struct fnode *n;
 
-	if (in == NULL || key == 0 || ip == h->nodes.root->ip)
+	if (in == NULL || h->alone || ip == h->nodes.root->ip)
 		return looked_up(h, of_inode(h, ip, NULL), ip, key);
-	n = at_place(h, ip, in->key);
+	if (!gfs_is_dir(ip)) {
+		set_name(&h->nodes, NULL, name_hash(in, name));
+		return looked_up(h, of_inode(h, ip, NULL), ip, key);
+	}
+	n = node_for(h, ip, in, task);
+	if (n == NULL && key == 0)
+		n = of_inode(h, ip, NULL);
+	n = looked_up(h, n, ip, key);
 	if (n == NULL)
-		n = offer(h, ip, in->key, task);
-	if (n != NULL)
-		return looked_up(h, n, ip, 0);
-	n = looked_up(h, NULL, ip, key);
-	if (n != NULL)
+		return NULL;
+	if (n->place == 0)
 		n->place = in->key;
+	set_name(&h->nodes, n, name_hash(in, name));
+	/* K7 of fuse_cache.c can delay the reply. */
+	n->calm = MAX(env_now(h->env), gfs_names_end(n->ip)) + CALM_US;
 	return n;
 }
 
@@ -476,7 +594,7 @@ fnode_free(struct fuse_host *h, struct fnode *n)
 	struct fuse_nodes *ns = &h->nodes;
 	struct ginode *ip = n->ip;
 
-	offer_end(h, n);
+	unname(ns, n);
 	if (n->untold)
 		TAILQ_REMOVE(&h->untold, n, tell);
 	leave(ns, n);
@@ -521,7 +639,7 @@ fnodes_start(struct fuse_host *h)
 	RB_INIT(&ns->tree);
 	TAILQ_INIT(&ns->awake);
 	TAILQ_INIT(&ns->asleep);
-	TAILQ_INIT(&ns->offers);
+	RB_INIT(&ns->names);
 	waitq_init(&ns->wq);
 	ns->prunes = true;
 	ns->root = looked_up(h, NULL, root, fnode_key(root));

@@ -21,10 +21,12 @@ struct fnode {
 	struct gfs_told	 told;		/* while it sleeps */
 	uint32_t	 nagain;	/* of again */
 	uint64_t	 nlookup;	/* FORGET counts down */
-	uint64_t	 place;		/* N3: key of the parent; 0: unknown */
-	uint64_t	 offered;	/* N4: as what is found there */
-	TAILQ_ENTRY(fnode) offer;	/* in fuse_nodes.offers while task is set */
-	uint32_t	 task;		/* ... by this one; 0: it did not take it */
+	uint64_t	 place;		/* N3: key of the parent; 0: none yet;
+					   its own key: unknown */
+	RB_ENTRY(fnode)	 by_name;
+	uint64_t	 name;		/* hash of where it was last found; or 0 */
+	uint64_t	 calm;		/* N4: us; from then on it may be offered */
+	uint32_t	 task;		/* ... to this one; 0: no offer is open */
 	unsigned	 pins;		/* requests that are about it */
 	unsigned	 opens;		/* open files, directories */
 	unsigned	 writers;	/* ... those that are open for writing */
@@ -40,11 +42,20 @@ struct fnode {
 
 TAILQ_HEAD(fnode_list, fnode);
 
+/* N4 */
+struct fnode_offer {
+	uint32_t	 task;		/* 0: it has made its next request */
+	uint64_t	 key, place;
+	uint64_t	 until;		/* us: no further offer before then */
+};
+
 struct fuse_nodes {
 	RB_HEAD(fnode_tree, fnode) tree;
 	struct fnode		*root;
 	struct fnode		*last;		/* that was looked for */
-	struct fnode_list	 awake, asleep, offers;
+	struct fnode_list	 awake, asleep;
+	RB_HEAD(fnode_names, fnode) names;	/* directories of shared volumes */
+	struct fnode_offer	 offers[256];	/* by a hash of the task */
 	size_t			 nawake, nasleep;
 	size_t			 freed;		/* since memory was given back */
 	struct waitq		 wq;		/* of the fiber that tidies up */
@@ -70,10 +81,12 @@ void	 fnode_unpin(struct fuse_host *, struct fnode *);	/* NULL is fine */
 
 /*
  * The node of this inode, one more lookup; takes over the reference.  in: the
- * directory that it was found in, if it is one itself, else NULL; by a task.
- * NULL: no memory.
+ * directory where a task has found it under this name, or NULL.  NULL: no memory.
  */
 struct fnode *fnode_get(struct fuse_host *, struct ginode *,
+	    const struct fnode *in, const char *name, uint32_t task);
+/* N4: in a fiber, before fnode_get().  True: that has taken time. */
+bool	 fnode_await_calm(struct fuse_host *, struct ginode *,
 	    const struct fnode *in, uint32_t task);
 /* In a fiber: the inode that this id was given to, at any time; or ESTALE. */
 int	 fnode_recall(struct fuse_host *, uint64_t id, struct ginode **);
@@ -81,9 +94,9 @@ int	 fnode_recall(struct fuse_host *, uint64_t id, struct ginode **);
 struct fnode *fnode_get_as(struct fuse_host *, struct ginode *, uint64_t id);
 void	 fnode_forget(struct fuse_host *, struct fnode *, uint64_t n);
 
-/* The kernel has renamed this directory itself. */
-void	 fnode_moved(struct fuse_host *, struct ginode *,
-	    const struct fnode *from, const struct fnode *to);
+/* The kernel renames what it knows under the first name. */
+void	 fnode_moved(struct fuse_host *, const struct fnode *from, const char *,
+	    const struct fnode *to, const char *, bool exchange);
 /* N4: a request has come. */
 void	 fnode_asked(struct fuse_host *, const struct fuse_caller *);
 

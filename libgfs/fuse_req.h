@@ -35,8 +35,8 @@ inode(fuse_req_t req, fuse_ino_t ino)
  * Answers with what was found in a directory, by a LOOKUP or otherwise.  Takes over
  * the reference, and counts as one lookup; NULL: see *error.
  */
-struct fnode *fuse_found(fuse_req_t, fuse_ino_t dir, struct ginode *,
-	    bool lookup, struct fuse_entry_param *, int *error);
+struct fnode *fuse_found(fuse_req_t, fuse_ino_t dir, const char *name,
+	    struct ginode *, bool lookup, struct fuse_entry_param *, int *error);
 
 /* fuse_dir.c */
 void	 fuse_op_readdir(fuse_req_t, fuse_ino_t, size_t, off_t,

@@ -14,6 +14,8 @@ enum {
 	ANSWER_MAX = 65536
 };
 
+#define ACL_PREFIX "system.posix_acl_"
+
 /* name NULL: the names of all. */
 static void
 answer(fuse_req_t req, fuse_ino_t ino, const char *name, size_t size)
@@ -32,6 +34,9 @@ answer(fuse_req_t req, fuse_ino_t ino, const char *name, size_t size)
 	if (error == 0)
 		error = name != NULL ? gfs_getxattr(ip, name, buf, size, &len) :
 				       gfs_listxattr(ip, buf, size, &len);
+	/* T6 of lent.c; the lock cannot have gone since it was read. */
+	if (name != NULL && strncmp(name, ACL_PREFIX, strlen(ACL_PREFIX)) == 0)
+		lent_acl(&fnode_of(host(req), ino)->lent);
 	if (error != 0)
 		fuse_reply_err(req, error);
 	else if (size == 0)
@@ -53,6 +58,13 @@ fuse_op_listxattr(fuse_req_t req, fuse_ino_t ino, size_t size)
 	answer(req, ino, NULL, size);
 }
 
+static void
+reply_set(fuse_req_t req, fuse_ino_t ino, int error)
+{
+	fuse_cache_set(host(req), fnode_of(host(req), ino));
+	fuse_reply_err(req, error);
+}
+
 void
 fuse_op_setxattr(fuse_req_t req, fuse_ino_t ino, const char *name,
     const char *value, size_t size, int flags)
@@ -63,12 +75,12 @@ fuse_op_setxattr(fuse_req_t req, fuse_ino_t ino, const char *name,
 		f |= GFS_XATTR_CREATE;
 	if (flags & XATTR_REPLACE)
 		f |= GFS_XATTR_REPLACE;
-	fuse_reply_err(req,
+	reply_set(req, ino,
 	    gfs_setxattr(inode(req, ino), name, value, size, f));
 }
 
 void
 fuse_op_removexattr(fuse_req_t req, fuse_ino_t ino, const char *name)
 {
-	fuse_reply_err(req, gfs_removexattr(inode(req, ino), name));
+	reply_set(req, ino, gfs_removexattr(inode(req, ino), name));
 }

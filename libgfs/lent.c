@@ -20,6 +20,8 @@
  *      forgotten it.
  *  T5  Before Linux 6.14 such an answer makes a forgotten inode anew, with attributes
  *      that were taken back already.  So the kernel is told once more, at once.
+ *  T6  The kernel keeps access control lists, and that there is none, without a timeout.
+ *      So T4 is owed for them too.  A reply that crosses that message is not kept.
  *
  * When an answer was dropped, because it crossed the message of T4 or a write, its task
  * goes by the mode before, and so does a second one that crosses the next message.  What
@@ -42,6 +44,12 @@ lent_give(struct lent *l, enum lent_answer answer, bool steady)
 		return false; /* T3 */
 	l->out = true;
 	return true;
+}
+
+void
+lent_acl(struct lent *l)
+{
+	l->out = true; /* T6 */
 }
 
 bool

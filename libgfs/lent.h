@@ -24,6 +24,8 @@ enum lent_answer {
  * been let go of since, and that nobody wants.  May they have a life of their own?
  */
 bool	 lent_give(struct lent *, enum lent_answer, bool steady);
+/* An access control list is on its way; the lock has not gone since it was read. */
+void	 lent_acl(struct lent *);
 /*
  * The lock is to go, or we have changed something without being asked.  True: the
  * kernel must be told first.
