@@ -212,6 +212,27 @@ ATF_TC_BODY(many_fibers, tc)
 	env_free(env);
 }
 
+/* Each may be a request that waits: more than there could be stacks with guard pages. */
+ATF_TC_WITHOUT_HEAD(crowd);
+ATF_TC_BODY(crowd, tc)
+{
+	struct env *env;
+	struct script s;
+
+#ifdef SANITIZED
+	atf_tc_skip("too many stacks for the sanitizer");
+#endif
+	if (sizeof(void *) < 8)
+		atf_tc_skip("too many stacks for 32 bits");
+	env = env_sim_new();
+	script_init(&s, env);
+	for (int i = 0; i < 34000; i++)
+		ATF_REQUIRE(env_spawn(env, local_fiber, &s, "local") != NULL);
+	env_sim_run(env, NULL);
+	ATF_CHECK_EQ(34000, s.alive);
+	env_free(env);
+}
+
 static int
 fail_hook(void *arg, enum io_op op, uint64_t off, const void *data, size_t len)
 {
@@ -653,6 +674,7 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, deadlines);
 	ATF_TP_ADD_TC(tp, wake_before_deadline);
 	ATF_TP_ADD_TC(tp, many_fibers);
+	ATF_TP_ADD_TC(tp, crowd);
 	ATF_TP_ADD_TC(tp, device_sim);
 	ATF_TP_ADD_TC(tp, device_readonly);
 	ATF_TP_ADD_TC(tp, host);
