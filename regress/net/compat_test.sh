@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: ISC
 # Copyright (c) 2026 The clusterd authors
 #
-# Proves that what the first version has goes on with this one: its nodes and
+# Proves that what the two releases have goes on with this version: their nodes and
 # ours are one cluster with one volume, whoever leads, and whoever dies.  A
 # node is upgraded while the others work, with the state and the files that it
 # has.
@@ -16,7 +16,8 @@ head() { needs 480 mkfs.gfs2 fsck.gfs2; }
 
 # mixed LAB ALPHA BETA GAMMA: these are their versions.
 mixed() {
-	old
+	case $* in *first* | *old*) old first ;; esac
+	case $* in *second*) old second ;; esac
 	up $1 -n 3 --no-start
 	version alpha $2
 	version beta $3
@@ -181,11 +182,7 @@ spared_cleanup() { cleanup; }
 # heir LAB DEAD HEIR: of three nodes the one that dies is of one version, and
 # the only other that has the volume, which replays its journal, of another.
 heir() {
-	if [ $2 = old ]; then
-		mixed $1 old new old
-	else
-		mixed $1 new old new
-	fi
+	mixed $1 $2 $3 $2
 	begin alpha beta
 	more alpha 40
 	more beta 5
@@ -204,13 +201,102 @@ heir() {
 
 atf_test_case old_dies cleanup
 old_dies_head() { head; }
-old_dies_body() { heir c-old old; }
+old_dies_body() { heir c-old first new; }
 old_dies_cleanup() { cleanup; }
 
 atf_test_case new_dies cleanup
 new_dies_head() { head; }
-new_dies_body() { heir c-new new; }
+new_dies_body() { heir c-new new first; }
 new_dies_cleanup() { cleanup; }
+
+atf_test_case second_dies cleanup
+second_dies_head() { head; }
+second_dies_body() { heir c-second second new; }
+second_dies_cleanup() { cleanup; }
+
+atf_test_case second_replays cleanup
+second_replays_head() { head; }
+second_replays_body() { heir c-replays new second; }
+second_replays_cleanup() { cleanup; }
+
+# All three versions at once; then each node is upgraded by one release at a time, and
+# one goes back.
+atf_test_case three cleanup
+three_head() { head; }
+three_body() {
+	mixed c-three first second new
+	begin alpha beta gamma
+	for n in alpha beta gamma; do
+		more $n 20
+	done
+	becomes gamma second alpha beta
+	becomes beta new alpha gamma
+	becomes alpha second beta gamma
+	becomes gamma new alpha beta
+	sound
+	atf_check -s exit:1 grep -hE 'malformed|reset|refused|assert' $D/*/log
+}
+three_cleanup() { cleanup; }
+
+# tries NODE STATUS: flock(1) there ends so.
+tries() {
+	atf_check -s exit:$2 $L sh $1 -- flock -n /srv/data/lock true
+}
+
+# serves ONE OTHER TIMEOUT: what the first release lacks works from one node to the
+# other: questions, a reload, and locks of programs.
+serves() {
+	atf_check -o match:"on $2 .epoch" $L sh $1 -- $CS -c "@$2 status"
+	sed -i "s/timeout: .*/timeout: $3/" $D/$1/cluster.yaml
+	atf_check -o match:"on all 3 nodes" $L sh $1 -- $CS -c reload
+	atf_check cmp $D/$1/cluster.yaml $D/$2/cluster.yaml
+
+	lab sh $1 -- flock /srv/data/lock sh -c \
+	    "touch $PWD/held.$1; until [ -e $PWD/go.$1 ]; do sleep 0.02; done" &
+	holder=$!
+	eventually 30 test -e held.$1 || atf_fail "$1 gets no lock"
+	tries $2 1
+	touch go.$1
+	wait $holder || atf_fail "flock fails on $1"
+	atf_check $L sh $2 -- flock -w 30 /srv/data/lock true
+}
+
+atf_test_case services cleanup
+services_head() { needs 480 mkfs.gfs2 flock; }
+services_body() {
+	old second
+	up c-services -n 3 --no-start
+	version alpha second
+	for n in alpha beta gamma; do
+		cp $D/cluster.yaml $D/$n/cluster.yaml
+		lab boot $n
+	done
+	for n in alpha beta gamma; do
+		is $n '.votes == 3'
+	done
+	for n in alpha beta; do
+		lab mount $n || atf_fail "$n cannot mount"
+	done
+	serves alpha beta 20s
+	serves beta alpha 30s
+}
+services_cleanup() { cleanup; }
+
+# A mount and the daemon of its node are upgraded apart, in either order.
+atf_test_case programs cleanup
+programs_head() { head; }
+programs_body() {
+	mixed c-programs second new new
+	version alpha new
+	version beta second
+	begin alpha beta gamma
+	for n in alpha beta gamma; do
+		more $n 20
+		atf_check $L sh $n -- flock -w 30 /srv/data/lock true
+	done
+	sound
+}
+programs_cleanup() { cleanup; }
 
 atf_init_test_cases() {
 	atf_add_test_case slot
@@ -219,4 +305,9 @@ atf_init_test_cases() {
 	atf_add_test_case spared
 	atf_add_test_case old_dies
 	atf_add_test_case new_dies
+	atf_add_test_case second_dies
+	atf_add_test_case second_replays
+	atf_add_test_case three
+	atf_add_test_case services
+	atf_add_test_case programs
 }

@@ -2,10 +2,11 @@
 # SPDX-License-Identifier: ISC
 # Copyright (c) 2026 The clusterd authors
 #
-# Proves that what people and programs have from the first version goes on:
+# Proves that what people and programs have from each release goes on:
 # its shell with our daemon and ours with its, with every command, field and
 # exit code; programs that were compiled and linked then, with our library and
-# our daemon; options, configurations, key files, quorum disks and witnesses.
+# our daemon; options, configurations, key files, quorum disks and witnesses;
+# flags, metrics and targets of make.
 
 SRC=@SRC@
 O=@O@
@@ -31,7 +32,7 @@ client() {
 uses() {
 	lab sh $1 -- env LD_LIBRARY_PATH=$(of $2)/lib $PWD/mount.gfs \
 	    /run/clusterd/control.sock >uses.$1 2>&1 &
-	eventually 60 grep -q . uses.$1
+	eventually 60 grep -q . uses.$1 || atf_fail "the program on $1 says nothing"
 	atf_check -o inline:'everything works\n' cat uses.$1
 }
 
@@ -49,12 +50,10 @@ fields() {
 	    join(" ")' answer | sort -u
 }
 
-atf_test_case shells cleanup
-shells_head() { head; }
-shells_body() {
-	old
+shells() {
+	old $1
 	client
-	up o-shells -n 3 --no-fs --no-start
+	up o-shells-$1 -n 3 --no-fs --no-start
 	version alpha old
 	version beta new
 	version gamma new
@@ -67,13 +66,16 @@ shells_body() {
 	uses alpha old
 	uses beta new
 	lab kill gamma
-	says alpha "fence: gamma is done"
+	says alpha "fence: gamma is (done|fenced)"
+	[ $1 = first ] || questions="$questions; why quorum; why node gamma; why fence;
+	    explain QUORUM_LOST; fence plan beta; fence history; fence test;
+	    config history; config diff; reload --check; @beta quorum"
 	fields old alpha >was
 	[ $(wc -l <was) -gt 200 ] || atf_fail "hardly any field: $(cat was)"
 	for pair in old:beta new:beta new:alpha; do
 		fields ${pair%:*} ${pair#*:} >is
 		comm -23 was is >gone
-		[ ! -s gone ] || atf_fail "fields of the first version that the \
+		[ ! -s gone ] || atf_fail "fields of the $1 release that the \
 ${pair%:*} shell does not show on ${pair#*:}: $(cat gone)"
 	done
 	# Exit codes.
@@ -95,7 +97,6 @@ ${pair%:*} shell does not show on ${pair#*:}: $(cat gone)"
 	107 fence beta
 	EOF
 }
-shells_cleanup() { cleanup; }
 
 # insist SHELL NODE COMMAND: as long as the answer is "try again".
 insist() {
@@ -108,11 +109,9 @@ insist() {
 	done
 }
 
-atf_test_case orders cleanup
-orders_head() { head; }
-orders_body() {
-	old
-	up o-orders -n 3 --no-fs --no-start
+orders() {
+	old $1
+	up o-orders-$1 -n 3 --no-fs --no-start
 	version alpha old
 	version beta new
 	version gamma old
@@ -154,7 +153,6 @@ orders_body() {
 	insist old alpha 'key drop'
 	atf_check -s exit:1 grep -hE 'malformed|assert' $D/*/log
 }
-orders_cleanup() { cleanup; }
 
 all='.quorate and .votes == 3 and .device_voting'
 one='.quorate and .votes == 2 and .device_voting'
@@ -174,14 +172,12 @@ voted() {
 	is alpha "$one"
 }
 
-atf_test_case quorum_disk cleanup
-quorum_disk_head() { head; }
-quorum_disk_body() {
-	old
+quorum_disk() {
+	old $1
 	truncate -s 1M disk.img
 	demo 2 "wait_for_all: false, device: {path: $PWD/disk.img, timeout: 1s}"
 	atf_check -e ignore -o ignore $OLD/sbin/clusterd -q init -f cluster.yaml
-	up o-disk -n 2 -f cluster.yaml --no-fs --no-start
+	up o-disk-$1 -n 2 -f cluster.yaml --no-fs --no-start
 	version alpha old
 	version beta new
 	lab boot alpha
@@ -202,14 +198,11 @@ quorum_disk_body() {
 		    $(of $w)/sbin/clusterd -q show -f cluster.yaml
 	done
 }
-quorum_disk_cleanup() { cleanup; }
 
-atf_test_case witness cleanup
-witness_head() { head; }
-witness_body() {
-	old
+witness() {
+	old $1
 	demo 2 "wait_for_all: false, device: {witness: 10.99.2.254, timeout: 1s}"
-	up o-witness -n 2 --links 3 -f cluster.yaml --no-fs --no-start
+	up o-witness-$1 -n 2 --links 3 -f cluster.yaml --no-fs --no-start
 	mkdir -p $D/witness
 	version witness old
 	version alpha old
@@ -231,7 +224,6 @@ witness_body() {
 		is $n "$all"
 	done
 }
-witness_cleanup() { cleanup; }
 
 # taken PROGRAM ARGUMENT...: by both versions, with the same status.
 taken() {
@@ -245,10 +237,8 @@ taken() {
 	    "$p $*: status $(cat status.new), not $(cat status.old): $(cat said.new)"
 }
 
-atf_test_case options
-options_head() { head; }
-options_body() {
-	old
+options() {
+	old $1
 	# Whatever was a configuration is one, and means the same.
 	for f in $OLDSRC/regress/conf/*.yaml $OLDSRC/conf/*.yaml; do
 		$OLD/sbin/clusterd -n -v -f $f >was 2>/dev/null || continue
@@ -257,8 +247,9 @@ options_body() {
 		sort -o was was
 		sort is | comm -23 was - >gone
 		[ ! -s gone ] || atf_fail "$f means something else: $(cat gone)"
+		echo $f >>compared
 	done
-	[ -s was ] || atf_fail "no configuration was compared"
+	[ "$(wc -l <compared)" -ge 10 ] || atf_fail "hardly any configuration was compared"
 	demo 2 "{}"
 	taken sbin/clusterd -n -v -d -f cluster.yaml -k key -N alpha -P pid \
 	    -R run -S state -u _clusterd
@@ -292,10 +283,156 @@ options_body() {
 	done
 }
 
+# kept_all WHAT: the file "was" has some lines, and the file "is" has all of them.
+kept_all() {
+	[ $(wc -l <was) -ge 10 ] || atf_fail "hardly any $1: $(cat was)"
+	grep -vxFf is was >gone
+	[ ! -s gone ] || atf_fail "$1 that have gone: $(cat gone)"
+}
+
+# commands VERSION: every line of its help, up to the explanation.
+commands() {
+	cs=$(of $1)/bin/clustershell
+	for c in $($cs -c help | awk '{ print $1 }'); do
+		$cs -c "help $c" | sed -n 's/^  \([^ ]\( \?[^ ]\)*\)  .*/\1/p'
+	done
+}
+
+# targets SOURCES: those of make that are no files.
+targets() {
+	env -u MAKEFLAGS make -C $1 -pq help 2>/dev/null |
+	    sed -n 's/^\([a-z][a-z0-9-]*\):\( .*\)\?$/\1/p'
+}
+
+# known PROGRAM FLAG: getopt(3) does not refuse it.  It refuses the flags behind it, so
+# the program does nothing.
+known() {
+	LC_ALL=C $O/$1 $2 -% -% >said 2>&1 </dev/null
+	! grep -qE "invalid option -- '${2#-}'|unrecognized option '$2'" said
+}
+
+# flags PROGRAM SOURCE: it knows those that this source of the release had.
+flags() {
+	set -- $1 $({
+		sed -n 's/.*getopt[_a-z]*(argc, argv, "+\?\([^"]*\)".*/\1/p' $OLDSRC/$2 |
+		    grep -o '[A-Za-z]' | sed 's/^/-/'
+		sed -n 's/.*{ "\([a-z-]*\)", [a-z]*_argument.*/--\1/p' $OLDSRC/$2
+	})
+	program=$1
+	shift
+	[ $# -gt 2 ] || atf_fail "hardly any flag of $program: $*"
+	! known $program -9 || atf_fail "$program does not name a wrong flag: $(cat said)"
+	for flag; do
+		known $program $flag || atf_fail "$program has lost $flag: $(cat said)"
+	done
+}
+
+# mount_options VERSION: the words of the release's source that it takes.
+mount_options() {
+	for word in $(grep -oE '"[a-z_]+=?[a-z]*"' $OLDSRC/libgfs/mount_opts.c |
+	    tr -d '"' | sed 's/=$//' | sort -u); do
+		for o in $word $word=16; do
+			! $(of $1)/sbin/mount.gfs -f -o $o $PWD/volume $PWD/dir \
+			    >/dev/null 2>&1 || echo $o
+		done
+	done
+}
+
+# keys SOURCES: of the configuration, each with the name of its table.
+keys() {
+	awk '/struct field [a-z_]*\[\] = / { table = $(NF - 2) }
+	    /^\t\{ "[a-z]/ { print table, $2 }' $1/clusterd/config/conf_field.c
+}
+
+atf_test_case names
+names_head() { needs 480 make mkfs.gfs2; }
+names_body() {
+	old second
+	commands second >was
+	commands new >is
+	kept_all commands
+	$OLD/bin/clustershell -c explain | grep -oE '^[A-Z_]+ \([a-z]+\)' >was
+	$CS -c explain | grep -oE '^[A-Z_]+ \([a-z]+\)' >is
+	kept_all "codes of health"
+	targets $OLDSRC >was
+	targets $SRC >is
+	kept_all "targets of make"
+	keys $OLDSRC >was
+	keys $SRC >is
+	kept_all "keys of the configuration"
+	truncate -s 64M volume
+	atf_check -o ignore mkfs.gfs2 -O -q -p lock_nolock -J 8 volume
+	mkdir dir
+	mount_options second >was
+	mount_options new >is
+	kept_all "mount options"
+
+	flags sbin/clusterd clusterd/clusterd.c
+	flags sbin/clusterd-capture clusterd/capture/capture.c
+	flags sbin/clusterd-kdlm clusterd/kdlm/kdlm.c
+	flags sbin/clusterd-metrics clusterd/metrics/metrics.c
+	flags sbin/mount.gfs libgfs/mount_opts.c
+	flags sbin/umount.gfs libgfs/umount_gfs.c
+	flags bin/clustershell shell/clustershell.c
+	flags bin/clusterbench regress/bench/clusterbench.c
+}
+
+# metrics NODE: every family with its type, and every series with the names of its labels.
+metrics() {
+	python3 $SRC/regress/net/scrape.py until $D/$1/run/metrics \
+	    'clusterd_fs_mounted{fs="data"}' 1 >page || atf_fail "no metrics on $1"
+	sed -n 's/^# TYPE //p; /^clusterd_/{ s/="[^"]*"//g; s/ .*//p; }' page | sort -u
+}
+
+# What the second release has added: metrics, and answers about a volume.
+atf_test_case volume cleanup
+volume_head() { needs 480 mkfs.gfs2 python3 flock; }
+volume_body() {
+	old second
+	up o-volume -n 2 --no-start
+	echo "metrics: {listen: /run/clusterd/metrics}" >>$D/cluster.yaml
+	version alpha second
+	for n in alpha beta; do
+		lab boot $n
+	done
+	quorate
+	for n in alpha beta; do
+		lab mount $n || atf_fail "$n cannot mount"
+		lab sh $n -- flock -s /srv/data/f sh -c "touch $PWD/held.$n; sleep 480" &
+		eventually 30 test -e held.$n || atf_fail "$n gets no lock"
+	done
+	metrics alpha >was
+	metrics beta >is
+	kept_all metrics
+	questions="fs; fs data; plocks; locks data; lockspaces; status"
+	for n in alpha beta; do
+		eventually 30 sh -c "$L sh $n -- $CS --json -c fs | jq -e '.data[0].size_bytes'" ||
+		    atf_fail "the mount on $n tells no size"
+	done
+	fields old alpha >was
+	for pair in old:beta new:beta new:alpha; do
+		fields ${pair%:*} ${pair#*:} >is
+		kept_all "fields ($pair)"
+	done
+}
+volume_cleanup() { cleanup; }
+
+# Each of these with each release.
+both="shells orders quorum_disk witness options"
+for name in $both; do
+	for release in first second; do
+		atf_test_case ${name}_$release cleanup
+		eval "${name}_${release}_head() { head; }
+		    ${name}_${release}_body() { $name $release; }
+		    ${name}_${release}_cleanup() { cleanup; }"
+	done
+done
+
 atf_init_test_cases() {
-	atf_add_test_case shells
-	atf_add_test_case orders
-	atf_add_test_case quorum_disk
-	atf_add_test_case witness
-	atf_add_test_case options
+	for name in $both; do
+		atf_add_test_case ${name}_first
+		atf_add_test_case ${name}_second
+	done
+	atf_add_test_case names
+	atf_add_test_case volume
 }
