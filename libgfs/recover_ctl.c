@@ -417,6 +417,12 @@ recover_journal(struct gfs *fs, unsigned jid, bool *replayed)
 	    GLF_NOEXP | GLF_TRY | GLF_NOCACHE, &jgh);
 	if (error != 0)
 		return error;
+	/* Nobody is replaying it, and a read-only mount need not read it again. */
+	if (jid < LM_SLOTS_MAX && (fs->recover->said & bit(jid)) != 0 &&
+	    fs->recover->failed_error == EROFS) {
+		glock_release(&jgh);
+		return EROFS;
+	}
 	began = env_now(fs->env);
 	error = glock_lock(fs, GL_INODE, jindex_inode(fs->journals[jid]),
 	    GLS_SH, GLF_NOEXP | GLF_NOCACHE | GLF_EXACT | GLF_SKIP, &igh);
@@ -498,12 +504,8 @@ replay_bits(struct recover *r, uint64_t bits)
 			continue;
 		if (i >= fs->njournals && !clean) /* R6 */
 			break;
-		if (i == fs->jid) /* R7: replayed before recover_start() */
-			error = 0;
-		else if ((r->said & bit(i)) != 0 && r->failed_error == EROFS)
-			error = EROFS;
-		else
-			error = recover_journal(fs, i, &replayed);
+		/* R7: ours was replayed before recover_start(). */
+		error = i == fs->jid ? 0 : recover_journal(fs, i, &replayed);
 		clean &= error == 0;
 		if (error == 0) {
 			/* R2: a later failure of the same slot is another. */
