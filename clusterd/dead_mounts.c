@@ -6,8 +6,12 @@
  * from succeeding.  A mount of a known volume is dead if no running mount.gfs has its
  * device number in its file below HOLD_DIR.  The mount tables are read when a mount
  * begins or ends, and then every second until nothing is dead or undecided.
+ *
+ * A file without a lock is left by a mount whose processes were all killed.  Nobody else
+ * is there to abort its connection.
  */
 
+#include <sys/file.h>
 #include <sys/stat.h>
 #include <sys/sysmacros.h>
 
@@ -17,6 +21,7 @@
 #include <stdio.h>
 #include <unistd.h>
 
+#include "base/fuse_abort.h"
 #include "base/hold_file.h"
 #include "base/log.h"
 #include "dead_mounts.h"
@@ -58,9 +63,9 @@ struct dead_mounts {
 	const struct dead_mounts_ops *ops;
 	void *arg;
 	struct loop_timer *timer;
-	unsigned nvolumes, nlive;
+	unsigned nvolumes, nlive, nkilled;
 	struct volume volumes[VOLUMES_MAX];
-	dev_t live[4 * VOLUMES_MAX];
+	dev_t live[4 * VOLUMES_MAX], killed[VOLUMES_MAX];
 	struct places told, found;
 };
 
@@ -72,15 +77,20 @@ read_hold(struct dead_mounts *d, int dir, const char *name)
 	int fd = openat(dir, name, O_RDONLY | O_NOFOLLOW | O_CLOEXEC);
 	unsigned long long word[4]; /* state, again, pid, dev */
 	char line[64] = "", *p = line;
+	bool unlocked;
 
 	if (fd == -1)
 		return;
+	unlocked = flock(fd, LOCK_SH | LOCK_NB) == 0;
 	(void)!read(fd, line, sizeof(line) - 1);
 	close(fd);
 	for (unsigned i = 0; i < NITEMS(word); i++)
 		word[i] = strtoull(p, &p, 10);
-	if (word[0] != HOLD_SERVES || word[3] == 0 || (pid_t)word[2] <= 0 ||
-	    kill((pid_t)word[2], 0) == -1 || d->nlive == NITEMS(d->live))
+	if (unlocked && d->nkilled < NITEMS(d->killed))
+		d->killed[d->nkilled++] = (dev_t)word[3];
+	if (unlocked || word[0] != HOLD_SERVES || word[3] == 0 ||
+	    (pid_t)word[2] <= 0 || kill((pid_t)word[2], 0) == -1 ||
+	    d->nlive == NITEMS(d->live))
 		return;
 	d->live[d->nlive++] = (dev_t)word[3];
 	for (unsigned i = 0; i < d->nvolumes; i++)
@@ -94,7 +104,7 @@ read_holds(struct dead_mounts *d)
 	DIR *dir = opendir(HOLD_DIR);
 	const struct dirent *e;
 
-	d->nlive = 0;
+	d->nlive = d->nkilled = 0;
 	for (unsigned i = 0; i < d->nvolumes; i++) {
 		d->volumes[i].undecided = d->volumes[i].worker != 0;
 		d->volumes[i].seen = false;
@@ -228,6 +238,11 @@ add_dead(struct dead_mounts *d, const struct line *l, const char *pid)
 	const struct volume *v = dead_volume(d, l);
 	struct place *p = &d->found.at[d->found.n];
 
+	for (unsigned i = 0; v != NULL && i < d->nkilled; i++)
+		if (d->killed[i] == l->dev) {
+			fuse_abort(l->dev, -1);
+			d->killed[i] = 0;
+		}
 	if (v == NULL || d->found.n == PLACES_MAX ||
 	    d->ops->due(d->arg, l->dir))
 		return;

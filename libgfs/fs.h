@@ -14,6 +14,7 @@
 
 #include "cache.h"
 #include "dev.h"
+#include "ending.h"
 #include "gfs.h"
 #include "glock.h"
 #include "log.h"
@@ -161,6 +162,7 @@ struct gfs {
 	int64_t			 statfs_delta[3];  /* total, free, dinodes */
 	int64_t			 statfs_total[3];  /* master file, last read */
 	struct state		 state;		/* state.c */
+	struct ending		 ending;	/* ending.c */
 
 	/* held for the whole mount */
 	struct gholder		 gh_mount, gh_live, gh_sb, gh_journal, gh_jinode,

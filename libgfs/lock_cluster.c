@@ -29,6 +29,8 @@
 #include "lock_cluster.h"
 #include "lockops.h"
 
+#define LEAVE_US 3000000
+
 /* One lock, on both sides. */
 struct entry {
 	LIST_ENTRY(entry) all;
@@ -422,6 +424,17 @@ cluster_mount(struct lm **out, const char *table, const struct lm_up *up,
 	return error;
 }
 
+/* The quorum may end, or a node fail, just now.  To end without an answer is safe (L4). */
+static void
+await_left(struct lm *lm)
+{
+	while (!lm->left && !lm->dead)
+		if (env_wait(lm->env, &lm->wq, env_now(lm->env) + LEAVE_US) ==
+			ETIMEDOUT &&
+		    (lm->inquorate || lm->preparing))
+			return;
+}
+
 static void
 cluster_unmount(struct lm *lm)
 {
@@ -430,8 +443,7 @@ cluster_unmount(struct lm *lm)
 
 	if (!lm->dead && clean && lm->ls != NULL &&
 	    cl_lockspace_leave(lm->ls) == 0)
-		while (!lm->left && !lm->dead)
-			env_wait(lm->env, &lm->wq, UINT64_MAX);
+		await_left(lm);
 	lm_free(lm);
 }
 

@@ -13,9 +13,8 @@
 
 #include "mark.h"
 
-#define PATIENCE_US 3000000  /* with a cluster that stands still */
-#define JOURNAL_US  60000000 /* another mount makes a journal */
-#define LOOK_US	    50000
+#define JOURNAL_US 60000000 /* another mount makes a journal */
+#define LOOK_US	   50000
 
 struct mounting {
 	struct gfs *fs;
@@ -470,6 +469,7 @@ tear_down(struct gfs *fs)
 	glock_release(&fs->gh_mount);
 	if (fs->lm != NULL) {
 		glock_drop_all(fs);
+		ending_stop(fs);
 		fs->lmops->unmount(fs->lm);
 	}
 	if (fs->cache != NULL)
@@ -544,6 +544,7 @@ gfs_mount(struct env *env, const struct gfs_mount *opts, struct gfs **out,
 	fs->logarg = opts->log_arg;
 	fs->commit_us = opts->commit_us != 0 ? opts->commit_us : 1000000;
 	waitq_init(&fs->verdicts);
+	waitq_init(&fs->ending.wq);
 	init_holders(fs);
 	gholder_init(&m.unchecked);
 	error = open_device(&m);
@@ -578,37 +579,14 @@ gfs_mount(struct env *env, const struct gfs_mount *opts, struct gfs **out,
 	return 0;
 }
 
-/*
- * Everything is on the disk.  Without quorum nobody takes locks back, so the
- * process just ends after a while, with a clean journal: the others hear of it
- * when they are there again.
- */
-static void
-leave_behind(struct gfs *fs)
-{
-	uint64_t end = env_now(fs->env) + PATIENCE_US;
-
-	while (!fs->withdrawn && gfs_inquorate(fs)) {
-		if (env_now(fs->env) >= end) {
-			gfs_log(fs,
-			    "unmounted without quorum: all data is on the "
-			    "disk, and the cluster frees the locks of this "
-			    "mount later");
-			gfs_desert(fs);
-			return;
-		}
-		env_sleep(fs->env, PATIENCE_US / 50);
-	}
-}
-
 int
 gfs_unmount(struct gfs *fs)
 {
 	int error;
 
+	gfs_ending(fs);
 	error = stop(fs);
-	if (error == 0)
-		leave_behind(fs);
+	ending_leave(fs, error == 0);
 	tear_down(fs);
 	return error;
 }

@@ -9,6 +9,7 @@
 #include <stdio.h>
 #include <unistd.h>
 
+#include "clusterd/base/fuse_abort.h"
 #include "clusterd/base/log.h"
 #include "mount_attach.h"
 #include "mount_claim.h"
@@ -134,7 +135,7 @@ mount_make(const struct mount_opts *o, int fuse, char *why, size_t len)
 }
 
 void
-mount_dead(int channel)
+mount_dead(int channel, dev_t dev)
 {
 	struct {
 		struct fuse_out_header h;
@@ -145,6 +146,8 @@ mount_dead(int channel)
 	/* It fails if nothing is mounted any more. */
 	if (write(channel, &msg, sizeof(msg)) == -1)
 		log_debug("the kernel's mount: %s", strerror(errno));
+	if (channel != -1)
+		fuse_abort(dev, channel);
 	close(channel);
 }
 

@@ -31,8 +31,9 @@ int	 mount_attach(int mount, const struct mount_opts *, char *why,
 
 /*
  * Nobody serves it any more.  The kernel asks for the attributes of its root, and
- * so refuses every path at once, whatever it remembers.  Closes the channel.
+ * so refuses every path at once, whatever it remembers.  Then aborts the connection
+ * of the mount with that device number, and closes the channel.
  */
-void	 mount_dead(int channel);
+void	 mount_dead(int channel, dev_t);
 
 #endif /* GFS_MOUNT_ATTACH_H */

@@ -22,7 +22,9 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "clusterd/base/fuse_abort.h"
 #include "mount_claim.h"
+#include "mount_tab.h"
 #include "mount_users.h"
 
 #define ENDING_MS 10000 /* a mount that ends writes what it has */
@@ -71,6 +73,23 @@ mount_dir_error(const char *dir)
 		pause_ms(1);
 	}
 	return WIFEXITED(status) ? WEXITSTATUS(status) : EIO;
+}
+
+void
+mount_abort_killed(const char *dir)
+{
+	struct hold_word w;
+	struct tab_mount m;
+	struct stat volume;
+	struct hold h;
+
+	if (!tab_find(dir, &m) || stat(m.source, &volume) == -1)
+		return;
+	/* A keeper that outlives its mount removes the file. */
+	hold_find(&h, &volume);
+	if (hold_free(&h) && hold_read(&h, &w) && w.dev == m.dev)
+		fuse_abort(m.dev, -1);
+	hold_close(&h, false);
 }
 
 static bool

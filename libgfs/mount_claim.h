@@ -36,5 +36,7 @@ int	 mount_claim(int fd, const struct mount_opts *, bool alone,
  * not answer within 3 s, since its cluster has no quorum for example.
  */
 int	 mount_dir_error(const char *dir);
+/* If all processes of the mount on dir were killed, frees the programs that wait there. */
+void	 mount_abort_killed(const char *dir);
 
 #endif /* GFS_MOUNT_CLAIM_H */

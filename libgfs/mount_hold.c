@@ -93,7 +93,11 @@ say(const struct hold *h, enum hold_state state, bool again, int pid, dev_t dev)
 void
 hold_say(const struct hold *h, enum hold_state state, bool again)
 {
-	say(h, state, again, (int)getpid(), 0);
+	struct hold_word was = { .dev = 0 };
+
+	if (state != HOLD_STARTS)
+		(void)hold_read(h, &was);
+	say(h, state, again, (int)getpid(), was.dev);
 }
 
 void

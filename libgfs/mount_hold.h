@@ -24,7 +24,7 @@ struct hold_word {
 	enum hold_state	 state;
 	int		 pid;
 	bool		 again;	/* mounted again by clusterd(8) */
-	dev_t		 dev;	/* HOLD_SERVES: of the mount; 0: unknown */
+	dev_t		 dev;	/* of the mount, from HOLD_SERVES on; 0: unknown */
 };
 
 /*

@@ -102,7 +102,9 @@ void
 gfs_stores_lost(struct ginode *ip, int error)
 {
 	trouble_report(ip->fs, LM_LOST, ip->addr, "write-back failed: %s",
-	    strerror(error));
+	    ip->fs->ending.stranded ?
+		"the mount ends, and the cluster grants no locks" :
+		strerror(error));
 }
 
 /* The glock in whose queue the fiber waits, or NULL. */

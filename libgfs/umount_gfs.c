@@ -213,6 +213,7 @@ unmount(const char *dir, const struct options *o)
 		warnx("%s: no volume is mounted there", dir);
 		return EX_FAIL;
 	}
+	mount_abort_killed(dir);
 	if (stat(m.source, &volume) == 0)
 		hold_find(&h, &volume);
 	/* One whose process has ended has nothing left to write. */

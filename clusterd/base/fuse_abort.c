@@ -1,0 +1,50 @@
+/* SPDX-License-Identifier: ISC */
+/* Copyright (c) 2026 The clusterd authors */
+
+#include <sys/mount.h>
+#include <sys/sysmacros.h>
+
+#include <fcntl.h>
+#include <poll.h>
+#include <stdio.h>
+#include <unistd.h>
+
+#include "compat.h"
+#include "fuse_abort.h"
+
+/* The root of fusectl, which need not be mounted anywhere; or -1. */
+static int
+open_connections(void)
+{
+	int fs = fsopen("fusectl", FSOPEN_CLOEXEC), root = -1;
+
+	if (fs != -1 && fsconfig(fs, FSCONFIG_CMD_CREATE, NULL, NULL, 0) == 0)
+		root = fsmount(fs, FSMOUNT_CLOEXEC, 0);
+	if (fs != -1)
+		close(fs);
+	return root != -1 ?
+	    root :
+	    open("/sys/fs/fuse/connections", O_PATH | O_CLOEXEC);
+}
+
+void
+fuse_abort(dev_t dev, int channel)
+{
+	struct pollfd connected = { .fd = channel };
+	char name[32];
+	int root, fd;
+
+	if (dev == 0 || major(dev) != 0 || poll(&connected, 1, 0) != 0)
+		return;
+	root = open_connections();
+	if (root == -1)
+		return;
+	snprintf(name, sizeof(name), "%u/abort", minor(dev));
+	fd = openat(root, name, O_WRONLY | O_CLOEXEC);
+	/* The open file stays with its connection, whoever gets the number later. */
+	if (fd != -1 && poll(&connected, 1, 0) == 0)
+		(void)!write(fd, "1", 1);
+	if (fd != -1)
+		close(fd);
+	close(root);
+}

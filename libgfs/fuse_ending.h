@@ -1,0 +1,19 @@
+/* SPDX-License-Identifier: ISC */
+/* Copyright (c) 2026 The clusterd authors */
+
+/* The files that programs have mapped for writing, for ending.c. */
+
+#ifndef GFS_FUSE_ENDING_H
+#define GFS_FUSE_ENDING_H
+
+#include "fuse_host.h"
+
+struct fuse_ending {
+	struct fuse_host	*host;
+	uint64_t		 no_writers;	/* its nopened when none was for writing */
+};
+
+/* gfs_guard_mappings() for this host; 0 or an errno. */
+int	 fuse_ending_start(struct fuse_ending *, struct fuse_host *);
+
+#endif /* GFS_FUSE_ENDING_H */
