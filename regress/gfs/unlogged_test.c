@@ -340,6 +340,7 @@ ATF_TC_WITHOUT_HEAD(damaged);
 ATF_TC_BODY(damaged, tc)
 {
 	vol_make(PAIR_IMG, 64, 4096, 2);
+	vol_damaged = true;
 	vol_run(pointer_to_the_dinode, NULL);
 }
 

@@ -6,10 +6,11 @@
 #include <stdio.h>
 #include <unistd.h>
 
+#include "libgfs/fs.h"
 #include "sh.h"
 #include "volume.h"
 
-bool vol_options;
+bool vol_options, vol_damaged;
 static struct env *running;
 
 static void
@@ -136,8 +137,12 @@ vol_mount(const char *path)
 void
 vol_unmount(struct gfs *fs)
 {
+	const struct troubles *ts = &fs->state.troubles;
 	const char *why;
 
+	for (unsigned i = 0; i < ts->n && !vol_damaged; i++)
+		ATF_REQUIRE_MSG(ts->list[i].kind != LM_DAMAGED, "damaged: %s",
+		    ts->list[i].cause);
 	ATF_REQUIRE_MSG(!gfs_withdrawn(fs, &why), "withdrawn: %s", why);
 	ATF_REQUIRE_EQ(0, gfs_unmount(fs));
 }

@@ -36,6 +36,8 @@ struct gfs *vol_mount(const char *path);
  */
 extern bool vol_options;
 int	 vol_try_mount(const char *path, struct gfs **, char *why, size_t len);
+/* Fails the test if the mount has withdrawn, or has met damage without vol_damaged. */
+extern bool vol_damaged;
 void	 vol_unmount(struct gfs *);
 /* Free blocks; what was freed counts at once, committed or not. */
 fsblkcnt_t vol_free(struct gfs *);

@@ -186,6 +186,7 @@ harm(const struct damage *d)
 	uint8_t number[8];
 	int fd;
 
+	vol_damaged = true;
 	restore();
 	od_put64(number, blocks[d->to] + d->plus);
 	fd = open(IMG, O_WRONLY);

@@ -1,0 +1,433 @@
+/* SPDX-License-Identifier: ISC */
+/* Copyright (c) 2026 The clusterd authors */
+
+/*
+ * Proves the rules of libgfs/damage.c for each kind of block.  On two mounts,
+ * every call that needs the damaged block fails with EUCLEAN, logs and frees
+ * nothing, and reports the file's path; other files can still be written.
+ * Extended attributes are in xattr_damage_test.c.
+ */
+
+#include <errno.h>
+#include <fcntl.h>
+#include <linux/falloc.h>
+#include <stdio.h>
+#include <unistd.h>
+
+#include "libgfs/rgrp.h"
+#include "pair.h"
+
+#define BASE "base.img"
+
+enum {
+	BSIZE = 512,
+	NAMES = 400,	/* the hash table needs several blocks */
+	BLOCKS = 100,	/* of the file: two indirect blocks */
+	AT = 2 * BSIZE, /* below the first of them */
+	PTRS = OD_META_SIZE
+};
+
+enum call {
+	STAT = 1 << 0,
+	READ = 1 << 1,
+	WRITE = 1 << 2,
+	CUT = 1 << 3, /* to the middle of the block at AT */
+	EMPTY = 1 << 4,
+	PUNCH = 1 << 5,
+	LIST = 1 << 6,
+	CREATE = 1 << 7, /* until one fails */
+	MOVE = 1 << 8,	 /* to another directory */
+	REPLACE = 1 << 9,
+	REMOVE = 1 << 10,
+	FREEING = EMPTY | PUNCH,
+	DATA = READ | WRITE | CUT | FREEING,
+	NAMING = MOVE | REPLACE | REMOVE
+};
+
+enum place {
+	NOWHERE,
+	FILE_DI,
+	INDIRECT,
+	DATA_BLOCK,
+	FREE_BLOCK,
+	LINEAR,
+	HASHED,
+	TABLE, /* its last block */
+	LEAF,
+	OTHER_LEAF, /* of another directory */
+	GROUP,
+	BITMAP,
+	PLACES
+};
+
+struct damage {
+	const char *what;
+	const char *name; /* in /top */
+	enum place in;
+	unsigned off, bytes;
+	enum place to; /* the value: this block's number, plus */
+	uint64_t plus;
+	unsigned calls;
+	bool orphan; /* it can be removed, and then keeps its blocks */
+};
+
+#define DI(field) offsetof(struct gfs2_dinode, field)
+#define LF(field) offsetof(struct gfs2_leaf, field)
+
+static uint64_t blocks[PLACES];
+
+static struct ginode *
+make(struct ginode *dir, const char *name, uint32_t type)
+{
+	struct ginode *ip;
+
+	ATF_REQUIRE_EQ(0,
+	    gfs_create(dir, name, type | 0700, 0, 0, NULL, NULL, true, &ip));
+	return ip;
+}
+
+/* More names of one file; returns the first error. */
+static int
+add_names(struct ginode *dir, char letter, unsigned n)
+{
+	struct ginode *ip = pair_find(dir->fs->root, "spare");
+	char name[16];
+	int error = 0;
+
+	for (unsigned i = 0; i < n && error == 0; i++) {
+		(void)snprintf(name, sizeof(name), "%c%u", letter, i);
+		error = gfs_link(ip, dir, name);
+	}
+	gfs_iput(ip);
+	return error;
+}
+
+static uint64_t
+mapped(struct ginode *ip, uint64_t lblk)
+{
+	struct extent ext;
+
+	ATF_REQUIRE_EQ(0, bmap_map(ip, lblk, 1, false, &ext));
+	return ext.blkno;
+}
+
+static void
+populate(void *arg)
+{
+	static const uint8_t bytes[BLOCKS * BSIZE];
+	struct gfs *fs = vol_mount(BASE);
+	struct ginode *top = make(fs->root, "top", S_IFDIR), *ip;
+	size_t n;
+
+	gfs_iput(make(fs->root, "spare", S_IFREG));
+	gfs_iput(make(fs->root, "empty", S_IFDIR));
+	ip = make(top, "file", S_IFREG);
+	ATF_REQUIRE_EQ(0, gfs_write(ip, bytes, sizeof(bytes), 0, false, &n));
+	blocks[FILE_DI] = ip->addr;
+	blocks[DATA_BLOCK] = mapped(ip, 0);
+	blocks[FREE_BLOCK] = ip->addr + 5000;
+	blocks[GROUP] = rgrp_of(fs, ip->addr)->ri.addr;
+	blocks[BITMAP] = blocks[GROUP] + 1;
+	gfs_iput(ip);
+	ip = make(top, "linear", S_IFDIR);
+	blocks[LINEAR] = ip->addr;
+	gfs_iput(ip);
+	ip = make(top, "hashed", S_IFDIR);
+	ATF_REQUIRE_EQ(0, add_names(ip, 'a', NAMES));
+	blocks[HASHED] = ip->addr;
+	blocks[TABLE] = mapped(ip, (ip->size - 1) / fs->jbsize);
+	ATF_REQUIRE_EQ(0, dir_leaf_of(ip, od_crc32("..", 2), &blocks[LEAF]));
+	gfs_iput(ip);
+	ATF_REQUIRE_EQ(0, add_names(top, 'a', 20));
+	ATF_REQUIRE_EQ(0, dir_leaf_of(top, 0, &blocks[OTHER_LEAF]));
+	gfs_iput(top);
+	vol_unmount(fs);
+}
+
+static void
+prepare(void)
+{
+	uint8_t ptr[8];
+	int fd;
+
+	/* Large enough for two groups beside those of the journals. */
+	vol_make(BASE, 400, BSIZE, 2);
+	vol_run(populate, NULL);
+	vol_damaged = true;
+	fd = open(BASE, O_RDONLY);
+	ATF_REQUIRE_EQ(8,
+	    pread(fd, ptr, 8, (off_t)blocks[FILE_DI] * BSIZE + OD_DINODE_SIZE));
+	blocks[INDIRECT] = od_get64(ptr);
+	(void)close(fd);
+}
+
+static void
+harm(const struct damage *d)
+{
+	uint8_t number[8];
+	int fd = open(PAIR_IMG, O_WRONLY);
+
+	od_put64(number, blocks[d->to] + d->plus);
+	ATF_REQUIRE_EQ((ssize_t)d->bytes,
+	    pwrite(fd, number + 8 - d->bytes, d->bytes,
+		(off_t)(blocks[d->in] * BSIZE + d->off)));
+	(void)close(fd);
+}
+
+static bool
+ignore(void *arg, const struct gfs_dirent *de)
+{
+	return true;
+}
+
+static int
+call(enum call c, struct ginode *top, const char *name, struct ginode *ip)
+{
+	struct ginode *root = ip->fs->root;
+	bool dir = strcmp(name, "file") != 0;
+	struct stat st = { .st_size = c == CUT ? AT + 10 : 0 };
+	uint8_t byte = 1;
+	size_t n;
+
+	switch (c) {
+	case STAT:
+		return gfs_getattr(ip, &st);
+	case READ:
+		return gfs_read(ip, &byte, 1, AT, &n);
+	case WRITE:
+		return gfs_write(ip, &byte, 1, AT, false, &n);
+	case CUT:
+	case EMPTY:
+		return gfs_setattr(ip, &st, GFS_SET_SIZE);
+	case PUNCH:
+		return gfs_fallocate(ip,
+		    FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE, 0,
+		    BLOCKS * BSIZE - 10);
+	case LIST:
+		return gfs_readdir(ip, 0, ignore, NULL);
+	case CREATE:
+		return add_names(ip, ip->fs->jid == 0 ? 'b' : 'c', NAMES);
+	case MOVE:
+		return gfs_rename(top, name, root, "moved", 0);
+	case REPLACE:
+		return gfs_rename(root, dir ? "empty" : "spare", top, name, 0);
+	default:
+		return dir ? gfs_rmdir(top, name) : gfs_unlink(top, name);
+	}
+}
+
+static uint64_t
+logged(struct gfs *fs)
+{
+	struct log_stats ls;
+
+	ATF_REQUIRE_EQ(0, gfs_sync(fs));
+	log_stats(fs, &ls);
+	return ls.blocks;
+}
+
+static void
+expect_report(const struct gfs *fs, const struct damage *d)
+{
+	const struct troubles *ts = &fs->state.troubles;
+	char want[64] = "block ";
+
+	if (d->in != GROUP && d->in != BITMAP)
+		(void)snprintf(want, sizeof(want), "/top/%s: block ", d->name);
+	ATF_REQUIRE_EQ_MSG(1, ts->n, "%s: %u reports", d->what, ts->n);
+	ATF_REQUIRE_MSG(strncmp(ts->list[0].cause, want, strlen(want)) == 0,
+	    "%s: \"%s\"", d->what, ts->list[0].cause);
+}
+
+static void
+meet_on(struct gfs *fs, const struct damage *d)
+{
+	struct ginode *top = pair_find(fs->root, "top"), *ip;
+	uint64_t before;
+	int error;
+
+	ATF_REQUIRE_EQ(0, gfs_lookup(top, d->name, &ip));
+	for (unsigned c = STAT; c <= REMOVE; c *= 2) {
+		if ((d->calls & c) == 0)
+			continue;
+		before = logged(fs);
+		error = call(c, top, d->name, ip);
+		ATF_REQUIRE_EQ_MSG(EUCLEAN, error, "%s, call %#x: %s", d->what,
+		    c, strerror(error));
+		ATF_REQUIRE_MSG(c == CREATE || logged(fs) == before,
+		    "%s, call %#x has changed the volume", d->what, c);
+	}
+	expect_report(fs, d);
+	gfs_iput(ip);
+	gfs_iput(top);
+}
+
+static void
+remove_file(struct gfs *fs, const struct damage *d)
+{
+	struct ginode *top = pair_find(fs->root, "top");
+	int64_t before = fs->statfs_delta[1];
+
+	ATF_REQUIRE_EQ(0, gfs_unlink(top, d->name));
+	unlinked_drain(fs);
+	ATF_REQUIRE_EQ_MSG(before, fs->statfs_delta[1], "%s: blocks were freed",
+	    d->what);
+	gfs_iput(top);
+}
+
+static void
+meet(void *arg)
+{
+	const struct damage *d = arg;
+	struct ginode *ip;
+
+	pair_up();
+	meet_on(pair.fs[0], d);
+	meet_on(pair.fs[1], d);
+	if (d->orphan)
+		remove_file(pair.fs[0], d);
+	gfs_iput(pair_file(pair.root[0], "new", PAIR_MAX, 'n'));
+	ip = pair_find(pair.root[1], "new");
+	pair_expect(ip, PAIR_MAX, 'n');
+	if (d->in == GROUP || d->in == BITMAP)
+		ATF_REQUIRE(
+		    rgrp_of(ip->fs, ip->addr)->ri.addr != blocks[GROUP]);
+	gfs_iput(ip);
+	pair_down();
+}
+
+static void
+meet_all(const struct damage *d, size_t n)
+{
+	prepare();
+	for (; n > 0; n--, d++) {
+		struct damage copy = *d;
+
+		vol_copy(BASE, PAIR_IMG);
+		harm(d);
+		vol_run(meet, &copy);
+	}
+}
+
+#define CASE(name)                                                             \
+	ATF_TC_WITHOUT_HEAD(name);                                             \
+	ATF_TC_BODY(name, tc)
+
+CASE(dinodes)
+{
+	static const struct damage d[] = {
+		{ "no magic number", "file", FILE_DI, 0, 4, NOWHERE, 0,
+		    STAT | DATA | NAMING, false },
+		{ "no kind", "file", FILE_DI, DI(di_mode), 4, NOWHERE, 0,
+		    STAT | DATA | NAMING, false },
+		{ "negative size", "file", FILE_DI, DI(di_size), 1, NOWHERE,
+		    0x80, STAT | DATA | NAMING, false },
+		{ "no links", "file", FILE_DI, DI(di_nlink), 4, NOWHERE, 0,
+		    REPLACE | REMOVE, false },
+		{ "another address", "linear", LINEAR, DI(di_num.no_addr), 8,
+		    HASHED, 0, STAT | LIST | CREATE | NAMING, false },
+	};
+
+	meet_all(d, NITEMS(d));
+}
+
+CASE(pointers)
+{
+	static const struct damage d[] = {
+		{ "no magic number", "file", INDIRECT, 0, 4, NOWHERE, 0, DATA,
+		    true },
+		{ "beyond the volume", "file", INDIRECT, PTRS + 16, 8, NOWHERE,
+		    1ull << 40, DATA, true },
+		{ "to a free block", "file", INDIRECT, PTRS + 16, 8, FREE_BLOCK,
+		    0, FREEING, true },
+		{ "to a dinode", "file", INDIRECT, PTRS + 16, 8, LINEAR, 0,
+		    FREEING, true },
+		{ "twice the same", "file", INDIRECT, PTRS + 16, 8, DATA_BLOCK,
+		    0, FREEING, true },
+	};
+
+	meet_all(d, NITEMS(d));
+}
+
+CASE(directories)
+{
+	static const struct damage d[] = {
+		{ "record without length", "linear", LINEAR,
+		    OD_DINODE_SIZE + offsetof(struct gfs2_dirent, de_rec_len),
+		    2, NOWHERE, 0, LIST | CREATE | MOVE, false },
+		{ "no records", "linear", LINEAR, DI(di_entries), 4, NOWHERE, 0,
+		    CREATE | REMOVE, false },
+		{ "leaf without magic", "hashed", LEAF, 0, 4, NOWHERE, 0,
+		    LIST | MOVE, false },
+		{ "foreign leaf", "hashed", LEAF, LF(lf_next), 8, OTHER_LEAF, 0,
+		    LIST, false },
+		{ "leaf too shallow", "hashed", LEAF, LF(lf_depth), 2, NOWHERE,
+		    1, CREATE, false },
+		{ "table without magic", "hashed", TABLE, 0, 4, NOWHERE, 0,
+		    LIST | CREATE, false },
+	};
+
+	meet_all(d, NITEMS(d));
+}
+
+CASE(groups)
+{
+	static const struct damage d[] = {
+		{ "header without magic", "file", GROUP, 0, 4, NOWHERE, 0,
+		    CUT | FREEING | REPLACE | REMOVE, false },
+		{ "used blocks called free", "file", GROUP, OD_RGRP_SIZE, 8,
+		    NOWHERE, 0, CUT | FREEING | REPLACE | REMOVE, false },
+		{ "bitmap without magic", "linear", BITMAP, 0, 4, NOWHERE, 0,
+		    REPLACE | REMOVE, false },
+	};
+
+	meet_all(d, NITEMS(d));
+}
+
+/* The transaction has changed the root's dinode when it meets the damage. */
+static void
+meet_halfway(void *arg)
+{
+	struct gfs *fs = vol_mount(PAIR_IMG);
+	struct ginode *top = pair_find(fs->root, "top");
+	struct ginode *ip = pair_find(top, "file");
+	struct gholder root_gh, gh;
+	struct extent ext;
+	const char *why;
+
+	ATF_REQUIRE_EQ(0, inode_lock(fs->root, GLS_EX, 0, &root_gh));
+	ATF_REQUIRE_EQ(0, inode_lock(ip, GLS_EX, 0, &gh));
+	ATF_REQUIRE_EQ(0, trans_begin(fs, TR_DINODE, 0));
+	ATF_REQUIRE_EQ(0, inode_update(fs->root));
+	ATF_REQUIRE_EQ(EIO, bmap_map(ip, 0, 1, false, &ext));
+	trans_end(fs);
+	ATF_REQUIRE(gfs_withdrawn(fs, &why));
+	ATF_CHECK_MSG(strstr(why, "/top/file: ") != NULL &&
+		strstr(why, "fsck.gfs2") != NULL,
+	    "%s", why);
+	glock_release(&gh);
+	glock_release(&root_gh);
+	gfs_iput(ip);
+	gfs_iput(top);
+	ATF_REQUIRE_EQ(EIO, gfs_unmount(fs));
+}
+
+CASE(in_a_transaction)
+{
+	const struct damage d = { .in = INDIRECT, .bytes = 4 };
+
+	prepare();
+	vol_copy(BASE, PAIR_IMG);
+	harm(&d);
+	vol_run(meet_halfway, NULL);
+}
+
+ATF_TP_ADD_TCS(tp)
+{
+	ATF_TP_ADD_TC(tp, dinodes);
+	ATF_TP_ADD_TC(tp, pointers);
+	ATF_TP_ADD_TC(tp, directories);
+	ATF_TP_ADD_TC(tp, groups);
+	ATF_TP_ADD_TC(tp, in_a_transaction);
+	return atf_no_error();
+}
