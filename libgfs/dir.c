@@ -56,7 +56,8 @@ look_leaves(struct ginode *dip, const struct dname *name, look fn,
 		return error;
 	pl->start = OD_LEAF_SIZE;
 	pl->leaf = true;
-	for (; leaf != 0; leaf = lf.next) {
+	/* An empty slot is for dir_leaf() to judge. */
+	for (; leaf != 0 || w.steps == 0; leaf = lf.next) {
 		error = dir_walk_on(dip, &w, leaf);
 		if (error == 0)
 			error = dir_leaf(dip, leaf, &pl->bh, &lf);

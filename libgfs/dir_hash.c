@@ -177,6 +177,9 @@ dir_leaf(struct ginode *dip, uint64_t blkno, struct bh **out,
 	enum od_error od;
 	int error;
 
+	/* The freeing of a removed directory was cut short. */
+	if (blkno == 0 && dip->nlink == 0)
+		return ENOENT;
 	if (!rgrp_block_ok(dip->fs, blkno))
 		return damage_found(dip->gl, dip->addr,
 		    "directory: pointer to leaf %llu, which holds no file",

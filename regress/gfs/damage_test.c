@@ -39,6 +39,7 @@ enum call {
 	MOVE = 1 << 8,	 /* to another directory */
 	REPLACE = 1 << 9,
 	REMOVE = 1 << 10,
+	FIND = 1 << 11, /* every name */
 	FREEING = EMPTY | PUNCH,
 	DATA = READ | WRITE | CUT | FREEING,
 	NAMING = MOVE | REPLACE | REMOVE
@@ -181,6 +182,22 @@ ignore(void *arg, const struct gfs_dirent *de)
 }
 
 static int
+find_names(struct ginode *dir)
+{
+	struct ginode *ip;
+	char name[16];
+	int error = 0;
+
+	for (unsigned i = 0; i < NAMES && error == 0; i++) {
+		(void)snprintf(name, sizeof(name), "a%u", i);
+		error = gfs_lookup(dir, name, &ip);
+		if (error == 0)
+			gfs_iput(ip);
+	}
+	return error;
+}
+
+static int
 call(enum call c, struct ginode *top, const char *name, struct ginode *ip)
 {
 	struct ginode *root = ip->fs->root;
@@ -205,6 +222,8 @@ call(enum call c, struct ginode *top, const char *name, struct ginode *ip)
 		    BLOCKS * BSIZE - 10);
 	case LIST:
 		return gfs_readdir(ip, 0, ignore, NULL);
+	case FIND:
+		return find_names(ip);
 	case CREATE:
 		return add_names(ip, ip->fs->jid == 0 ? 'b' : 'c', NAMES);
 	case MOVE:
@@ -247,7 +266,7 @@ meet_on(struct gfs *fs, const struct damage *d)
 	int error;
 
 	ATF_REQUIRE_EQ(0, gfs_lookup(top, d->name, &ip));
-	for (unsigned c = STAT; c <= REMOVE; c *= 2) {
+	for (unsigned c = STAT; c <= FIND; c *= 2) {
 		if ((d->calls & c) == 0)
 			continue;
 		before = logged(fs);
@@ -363,6 +382,8 @@ CASE(directories)
 		    LIST, false },
 		{ "leaf too shallow", "hashed", LEAF, LF(lf_depth), 2, NOWHERE,
 		    1, CREATE, false },
+		{ "empty slots", "hashed", TABLE, PTRS, 8, NOWHERE, 0, FIND,
+		    false },
 		{ "table without magic", "hashed", TABLE, 0, 4, NOWHERE, 0,
 		    LIST | CREATE, false },
 	};
