@@ -22,18 +22,18 @@ enum {
 	CHUNK = 1 << 18
 };
 
+static const uint8_t zeroes[CHUNK];
 static unsigned grows;
 
 /* Appends until no block is left. */
 static int
 fill(struct ginode *ip)
 {
-	static const uint8_t buf[CHUNK];
-	size_t put, len = sizeof(buf);
+	size_t put, len = CHUNK;
 	int error;
 
 	do {
-		error = gfs_write(ip, buf, len, 0, true, &put);
+		error = gfs_write(ip, zeroes, len, 0, true, &put);
 		if (error == ENOSPC)
 			len /= 8;
 	} while (error == 0 || (error == ENOSPC && len >= 512));
@@ -55,9 +55,11 @@ shorten(struct ginode *ip)
 	return gfs_setattr(ip, &st, GFS_SET_SIZE);
 }
 
+/* The end of the file then lies in the new room. */
 static int
-grow(struct mount *m)
+grow(struct mount *m, struct ginode *ip)
 {
+	size_t put;
 	struct stat st;
 	uint64_t added;
 	char why[256];
@@ -67,11 +69,13 @@ grow(struct mount *m)
 	ATF_REQUIRE_EQ(0, stat("image", &st));
 	ATF_REQUIRE_EQ(0, truncate("image", st.st_size + GROWTH));
 	error = gfs_grow(m->fs, &added, why, sizeof(why));
+	if (error == 0)
+		error = gfs_write(ip, zeroes, CHUNK, 0, true, &put);
 	/* A member that has just died does not answer. */
 	return error == EAGAIN ? 0 : error;
 }
 
-/* On any mount, which may die meanwhile. */
+/* On any mount, which may die meanwhile.  NULL stands for grow(). */
 static void
 phase(int (*fn)(struct ginode *))
 {
@@ -84,7 +88,7 @@ phase(int (*fn)(struct ginode *))
 	root = gfs_root(m->fs);
 	error = gfs_lookup(root, "ballast", &ip);
 	if (error == 0) {
-		error = fn != NULL ? fn(ip) : grow(m);
+		error = fn != NULL ? fn(ip) : grow(m, ip);
 		gfs_iput(ip);
 	}
 	gfs_iput(root);
@@ -114,8 +118,9 @@ room_fiber(void *arg)
 			phase(shorten);
 		else if (full || more) {
 			phase(fill);
-			phase(
-			    more && (!full || rnd() % 2 == 0) ? NULL : shorten);
+			if (more && (!full || rnd() % 2 == 0))
+				phase(NULL);
+			phase(shorten);
 		} else
 			env_sleep(t.env, PHASE_US);
 	}
