@@ -17,7 +17,8 @@ as_first_body() {
 	first=$SRC/regress/conf/first	# the examples as they were
 	$O/regress/conf/shared $first/*.yaml $first/*.example \
 	    $SRC/regress/conf/*.yaml >now || atf_fail "shared failed"
-	diff $SRC/regress/conf/shared.txt now >changes
+	diff $SRC/regress/conf/shared.txt now >changes || [ $? = 1 ] ||
+	    atf_fail "the texts cannot be compared"
 	atf_check -s exit:1 grep '^<' changes
 }
 

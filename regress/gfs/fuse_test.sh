@@ -340,7 +340,7 @@ umounted_body() {
 	mount.gfs image mnt
 	mount --bind mnt /mnt
 	fill d; umount mnt; echo last >/mnt/last; umount /mnt; free
-	! grep -q "$M" /run/mount/utab
+	if grep "$M" /run/mount/utab; then exit 1; fi
 	mount.gfs image mnt
 	fill e; umount -a -t fuse.gfs; free
 	# Who uses it is not disturbed, and need not be waited for.

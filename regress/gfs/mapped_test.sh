@@ -129,14 +129,14 @@ saved_body() {
 	kill -KILL "$(worker)"
 	wait_free
 	kill $pid
-	wait $pid
+	wait $pid || :
 	atf_check "$O/sbin/mount.gfs" image mnt
 	look msync fsync
 	# It is told to end, while all three are mapped: everything is there.
 	begin term "$(worker)"
 	wait_free
 	kill $pid
-	wait $pid
+	wait $pid || :
 	check_clean
 	atf_check "$O/sbin/mount.gfs" image mnt
 	look msync fsync
@@ -145,7 +145,7 @@ saved_body() {
 	# The program ends, and the volume is unmounted at once.
 	begin exit
 	kill $pid
-	wait $pid
+	wait $pid || :
 	stop
 	atf_check "$O/sbin/mount.gfs" image mnt
 	look msync fsync open

@@ -228,11 +228,11 @@ still_used_head() { needs unshare; }
 still_used_body() {
 	start
 	(cd mnt && : >inside && exec sleep 300) &
-	eventually 20 test -e mnt/inside
+	eventually 20 test -e mnt/inside || atf_fail "nobody uses the mount"
 	umount -l mnt
 	waits_for $! "still uses it after umount -l"
 	unshare -m --propagation private sh -c ': >own; exec sleep 300' &
-	eventually 20 test -e own
+	eventually 20 test -e own || atf_fail "no other namespace"
 	umount -i mnt
 	waits_for $! "has it mounted in another namespace"
 	stop
@@ -246,7 +246,7 @@ nopoll_body() {
 	stop
 	strace -f --seccomp-bpf -qq -e trace=sched_yield -e signal=none -o calls \
 	    "$O/sbin/mount.gfs" -o nopoll image mnt &
-	eventually 20 mountpoint -q mnt
+	eventually 20 mountpoint -q mnt || atf_fail "it is not mounted"
 	atf_check -o ignore "$O/regress/bench/files" create mnt 1000
 	stop
 	wait

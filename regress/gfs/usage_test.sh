@@ -23,7 +23,7 @@ used() {
 
 # has u|g ID BLOCKS
 has() {
-	got=$(used "$1" "$2")
+	got=$(used "$1" "$2") || exit
 	[ "$got" = "$3" ] || atf_fail "$1 $2 has $got blocks, not $3"
 }
 

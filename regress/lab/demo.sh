@@ -178,7 +178,7 @@ gap=$(awk -v k="$killed" '{ if (p && $1 > k && $1 - p > g) g = $1 - p; p = $1 }
 	END { printf "%d", g / 1000000 }' "$dir/beats")
 printf '             %-16s  alpha, writing its own file all the time, stood still for %d ms at most\n' "" "$gap"
 on alpha pkill -f writer.sh
-wait $writer 2>/dev/null
+wait $writer 2>/dev/null || :
 writer=
 [ "$detected" -le 1000 ] || fail "detection took $detected ms, more than 1 s"
 [ "$again" -le 3000 ] || fail "writing again took $again ms, more than 3 s"

@@ -43,7 +43,7 @@ c_body() {
 	newer '\.c$' >files
 	headers="/($(newer '\.h$' | tr '\n' '|')none)\$"
 	(cd $SRC && xargs -P "$(nproc)" -n 4 sh regress/lint/tidy.sh $O/tidy \
-	    "$headers") <files >found
+	    "$headers") <files >found 2>&1
 	atf_check -o empty cat found
 }
 
@@ -57,7 +57,7 @@ shell_head() {
 shell_body() {
 	scripts 'sh( |$)' sh >files
 	(cd $SRC && xargs -r shellcheck -f gcc -s sh -S warning \
-	    -e SC2034,SC2046,SC2154) <files >found
+	    -e SC2034,SC2046,SC2154) <files >found 2>&1
 	atf_check -o empty cat found
 }
 

@@ -28,7 +28,7 @@ file_sizes_body() {
 		sources | xargs awk -v most=1000 "$longer"
 		find clusterd libgfs fence shell -name '*.h' |
 		    xargs awk -v most=400 "$longer"
-	} >$OLDPWD/big
+	} >$OLDPWD/big 2>&1
 	atf_check -s exit:0 -o empty cat $OLDPWD/big
 }
 
@@ -62,7 +62,7 @@ includes_body() {
 		grep -rlE '#include <fuse' libgfs clusterd fence shell | grep -vE '^libgfs/(fuse|mount_gfs)'
 		grep -rlE '#include <readline' libgfs clusterd fence
 		true
-	} >$OLDPWD/bad
+	} >$OLDPWD/bad 2>&1
 	atf_check -s exit:0 -o empty cat $OLDPWD/bad
 }
 

@@ -48,7 +48,9 @@ auto_body() {
 }
 auto_cleanup() {
 	stop_all
-	umount -l m 2>/dev/null || :
+	found=$?
+	umount -l m 2>/dev/null
+	return $found
 }
 
 atf_init_test_cases() {

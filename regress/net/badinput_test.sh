@@ -41,10 +41,10 @@ datagrams_body() {
 	lab sh alpha -- $O/regress/net/replay eth0 $PORT 500 10.99.0.1 20 >out ||
 	    atf_fail "nothing was recorded"
 	eventually 5 sh -c "$L sh alpha -- $CS --json -c links |
-	    jq -e '[.data[].rejected] | any(test(\"replay\"))'" ||
+	    jq -en 'inputs | [.data[].rejected] | any(test(\"replay\"))'" ||
 	    { cs alpha links; atf_fail "no replay was counted"; }
 	eventually 5 sh -c "$L sh alpha -- $CS --json -c links |
-	    jq -e '[.data[].rejected] | any(test(\"key\"))'" ||
+	    jq -en 'inputs | [.data[].rejected] | any(test(\"key\"))'" ||
 	    { cs alpha links; atf_fail "no forgery was counted"; }
 	[ "$(cs alpha status --json | jq .epoch)" = $epoch ] || atf_fail "the view has changed"
 	[ "$(incarnations)" = "$inc" ] || atf_fail "a node came back as another"
@@ -54,7 +54,7 @@ datagrams_cleanup() { cleanup; }
 # only_two: all are started, and alpha and beta meet nobody else.
 only_two() {
 	for n in alpha beta gamma; do lab kill $n; lab start $n; done
-	eventually 20 sh -c "$L sh alpha -- $CS --json -c status | jq -e '.data[0].nodes_up == 2'" ||
+	eventually 20 sh -c "$L sh alpha -- $CS --json -c status | jq -en 'inputs | .data[0].nodes_up == 2'" ||
 	    atf_fail "alpha and beta do not meet"
 }
 
@@ -65,10 +65,10 @@ wrong_key_body() {
 	(umask 077; command head -c 32 /dev/urandom >$D/gamma/key)
 	only_two
 	eventually 10 sh -c "$L sh alpha -- $CS --json -c links |
-	    jq -e 'any(.data[]; .peer == \"gamma\" and .link == 0 and (.rejected | test(\"key\")))'" ||
+	    jq -en 'inputs | any(.data[]; .peer == \"gamma\" and .link == 0 and (.rejected | test(\"key\")))'" ||
 	    { cs alpha links; atf_fail "the wrong key is not counted"; }
 	# Once, and as that of a node which is known.
-	cs alpha links --json | jq -e 'all(.data[]; (.peer == "gamma" and .link == 0) or (.rejected | test("key") | not))' ||
+	cs alpha links --json | jq -en 'inputs | all(.data[]; (.peer == "gamma" and .link == 0) or (.rejected | test("key") | not))' ||
 	    { cs alpha links; atf_fail "the wrong key is counted more than once"; }
 	atf_check -s exit:0 -o match:'gamma.*key' $L sh alpha -- $CS -c events
 }
@@ -81,7 +81,7 @@ foreign_cluster_body() {
 	sed 's/^cluster: demo/cluster: other/' $D/cluster.yaml >$D/gamma/cluster.yaml
 	only_two
 	eventually 10 sh -c "$L sh alpha -- $CS --json -c links |
-	    jq -e 'any(.data[]; .peer == \"(unknown)\" and (.rejected | test(\"cluster\")))'" ||
+	    jq -en 'inputs | any(.data[]; .peer == \"(unknown)\" and (.rejected | test(\"cluster\")))'" ||
 	    { cs alpha links; atf_fail "the foreign cluster is not counted"; }
 }
 foreign_cluster_cleanup() { cleanup; }

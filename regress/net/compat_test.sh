@@ -108,7 +108,7 @@ slot_body() {
 	lab sh alpha -- timeout 40 sh -c 'echo alpha >>/srv/data/log; sync /srv/data/log' &
 	a=$!
 	eventually 20 sh -c "$L sh alpha -- $CS --json -c 'locks data' |
-	    jq -e 'any(.data[]; .requested != null)'" ||
+	    jq -en 'inputs | any(.data[]; .requested != null)'" ||
 	    atf_fail "alpha does not wait"
 	lab sh beta -- kill -CONT $e
 	wait $a || atf_fail "alpha cannot write"
@@ -173,7 +173,7 @@ spared_body() {
 	for n in alpha beta gamma; do
 		says $n 'nobody could switch it off, and a newer incarnation is back'
 		cs $n fence --json >table
-		atf_check -o ignore jq -e '[.. | .state? // empty] |
+		atf_check -o ignore jq -en 'inputs | [.. | .state? // empty] |
 		    any(. == "done") and all(. != "pending")' table
 	done
 }

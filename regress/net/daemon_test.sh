@@ -136,7 +136,7 @@ mount_refused_body() {
 	seen 1 "process $(cat mnt) cannot be kept"
 	seen 1 "pid $(cat mnt).*closed: this process is not a mount.gfs"
 	# It is not harmed, only told by the end of its connection.
-	kill -0 $(cat mnt)
+	kill -0 $(cat mnt) || atf_fail "a stranger was killed"
 	kill -9 $(engine 1)
 	seen 1 "ended by signal 9"
 	kill -0 $(cat mnt) || atf_fail "a stranger was killed"
@@ -203,14 +203,14 @@ events_stay_body() {
 	    atf_fail "the new engine says nothing"
 	happened >second
 	kill -TERM $(cat pid1)
-	wait $(cat pid1)
+	wait $(cat pid1) || atf_fail "n1 has ended with status $?"
 	start 1
 	members 1 1
 	happened >third
 	atf_check -o match:'it was asked to stop' cat third
 	# Each list begins with the one before.
-	command head -n $(wc -l <first) second | atf_check cmp first -
-	command head -n $(wc -l <second) third | atf_check cmp second -
+	atf_check -o file:first head -n $(wc -l <first) second
+	atf_check -o file:second head -n $(wc -l <second) third
 	$O/bin/clustershell -s r1/observe.sock --json -c events >said
 	atf_check -o inline:'[true,3]\n' jq -c \
 	    '[([.data[].seq] | . == (sort | unique)), ([.data[].life] | unique | length)]' said
@@ -375,7 +375,7 @@ late_address_body() {
 	    atf_fail "the link was not opened"
 }
 late_address_cleanup() {
-	stop_all
+	stop_all || :
 	ip netns del dm-daemontest 2>/dev/null
 	sane log*
 }
@@ -390,7 +390,7 @@ incarnation_body() {
 	incarnation 2 >incs
 	for how in keep lose damage; do
 		kill -TERM $(cat pid2)
-		wait $(cat pid2)
+		wait $(cat pid2) || atf_fail "n2 has ended with status $?"
 		case $how in
 		lose) rm s2/state ;;
 		damage) echo garbage >s2/state ;;
@@ -449,7 +449,7 @@ full_disk_body() {
 	    $C -d -f c.yaml -k key -N n2 -S ro -R r4
 }
 full_disk_cleanup() {
-	stop_all
+	stop_all || :
 	umount s2 ro
 	sane log*
 }
@@ -463,7 +463,7 @@ outlived_body() {
 	setup 3
 	for how in ahead lost; do
 		kill -TERM $(cat pid2)
-		wait $(cat pid2)
+		wait $(cat pid2) || atf_fail "n2 has ended with status $?"
 		members 1 2
 		case $how in
 		ahead) atf_check $O/regress/net/setlife s2 0x2000000000000000 ;;

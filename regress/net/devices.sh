@@ -84,7 +84,7 @@ unplug() {
 	rm $D/devices/$1
 	kill -9 $p
 	# Whose child it was need not be told.
-	wait $p 2>/dev/null
+	wait $p 2>/dev/null || :
 	eventually 10 sh -c "! kill -0 $p" || atf_fail "$1 does not end"
 }
 

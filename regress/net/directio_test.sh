@@ -59,7 +59,7 @@ failed_write_body() {
 	at beta '! cat /dev/zero >fill 2>/dev/null'
 	opens 16777216 4096
 	at beta 'rm room; until head -c 1000000 /dev/urandom >>f; do : >f; done'
-	at beta '! cat /dev/zero >>fill 2>/dev/null; sync f'
+	at beta '! cat /dev/zero >>fill 2>/dev/null && sync f'
 	sum=$(lab sh beta -- sha256sum /srv/data/f)
 	writes 'No space'
 	ends

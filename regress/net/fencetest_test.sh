@@ -36,7 +36,7 @@ devices() {
 # tested NODE DEVICE N: that node knows that so many nodes can use the device.
 tested() {
 	cs $1 fence --json |
-	    jq -e ".devices[] | select(.device == \"$2\") | .usable_by == $3 and .proof_us != null"
+	    jq -en "inputs | .devices[] | select(.device == \"$2\") | .usable_by == $3 and .proof_us != null"
 }
 
 atf_test_case devices cleanup

@@ -14,7 +14,7 @@ head() { needs 300 mkfs.gfs2 losetup; }
 
 # says NODE COMMAND FILTER: its answer is so, before long.
 says() {
-	eventually 40 sh -c "$L sh $1 -- $CS --json -c '$2' | jq -e '$3' >/dev/null" ||
+	eventually 40 sh -c "$L sh $1 -- $CS --json -c '$2' | jq -en 'inputs | $3' >/dev/null" ||
 		atf_fail "$1 never says $3: $(lab sh $1 -- $CS --json -c "$2")"
 }
 
@@ -129,9 +129,10 @@ silent_body() {
 silent_cleanup() {
 	[ ! -f stopped ] || kill -CONT $(cat stopped) 2>/dev/null
 	cleanup
+	found=$?
 	[ ! -f loop ] || losetup -d $(cat loop)
 	umount outer 2>/dev/null
-	true
+	return $found
 }
 
 atf_test_case given_up cleanup

@@ -80,7 +80,9 @@ shorter_body() {
 }
 shorter_cleanup() {
 	cleanup
-	[ ! -s second ] || losetup -d "$(cat second)"
+	found=$?
+	[ ! -s second ] || losetup -d "$(cat second)" || found=1
+	return $found
 }
 
 atf_init_test_cases() {

@@ -59,7 +59,7 @@ two_body() {
 	has 1 FENCE_NONE
 	kill "$(cat pid2)"
 	has 2 QUORUM_LOST
-	health 2 --json
+	health 2 --json || atf_fail "not 2: $(cat said)"
 	atf_check -o match:'^NODE_ABSENT warning n2 ' -o match:'^QUORUM_LOST error ' \
 	    jq -r '.data[] | "\(.code) \(.severity) \(.subject) \(.next)"' said
 	# The events have what led to it.

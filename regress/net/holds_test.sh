@@ -18,7 +18,7 @@ works() {
 
 # says NAME TEXT: at last; "two of us work" is what must never come.
 says() {
-	eventually 30 grep -qE "^$2\$|two" $1
+	eventually 30 grep -qE "^$2\$|two" $1 || :
 	grep -q "^$2\$" $1 || {
 		cat log* >&2
 		atf_fail "instead of '$2': $(cat $1)"

@@ -72,7 +72,8 @@ under_load_body() {
 		    -d 12 -t $at -x flood >load$i 2>err$i &
 		echo $! >bench$i
 	done
-	eventually 20 sh -c "[ \$(date +%s%6N) -gt $at ]"
+	eventually 20 sh -c "[ \$(date +%s%6N) -gt $at ]" ||
+	    atf_fail "the load does not begin"
 	for round in 1 2; do
 		insist 1 "key add"
 		insist 2 "key use"
@@ -110,7 +111,7 @@ under_load_body() {
 	stop 2
 	start 2
 	members 1 3
-	stop_all
+	stop_all || atf_fail "a sanitizer has found something"
 	for i in 1 2 3; do
 		start $i
 	done
@@ -144,7 +145,7 @@ left_behind_body() {
 	seen 1 "n3: datagrams refused, because they use generation 0 of the cluster key, and generation 1 is in use: copy the key file of this node to that node"
 	seen 3 "n1: datagrams refused, because they use generation 1 of the cluster key, and this node has only generation 0: copy the key file of n1 to this node"
 	eventually 10 sh -c "$O/bin/clustershell -s r1/observe.sock --json -c links |
-	    jq -e 'any(.data[]; .peer == \"n3\" and (.rejected | test(\"key [1-9]\")))'" ||
+	    jq -en 'inputs | any(.data[]; .peer == \"n3\" and (.rejected | test(\"key [1-9]\")))'" ||
 	    atf_fail "links does not count what is refused"
 	members 1 2
 	# What the log says is what helps.

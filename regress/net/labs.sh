@@ -72,7 +72,7 @@ cs() {
 
 # all_links_up NODE: what was refused from strangers has a row without a link.
 all_links_up() {
-	cs $1 links --json | jq -e 'all(.data[] | select(.link != null); .state == "up")'
+	cs $1 links --json | jq -en 'inputs | all(.data[] | select(.link != null); .state == "up")'
 }
 
 # demo NODES OPTIONS: cluster.yaml of the first nodes, with these of quorum.
@@ -100,7 +100,7 @@ row() {
 # is NODE FILTER: true of the row of quorum there, soon.
 is() {
 	end=$(($(date +%s) + 30))
-	until row $1 >row && jq -e ".data[0] | $2" row >/dev/null; do
+	until row $1 >row && jq -en "inputs | .data[0] | $2" row >/dev/null; do
 		if [ $(date +%s) -gt $end ]; then
 			cat row
 			tail -n 30 $D/*/log

@@ -76,7 +76,7 @@ wakes_up_outside_body() {
 	atf_check test "$life" != "$(incarnation 1)"
 }
 wakes_up_outside_cleanup() {
-	stop_all
+	stop_all || :
 	ip netns del $(cat netns)
 	sane log*
 }

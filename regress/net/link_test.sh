@@ -21,7 +21,7 @@ three() {
 
 # links NODE FILTER: is the filter true for the rows?
 links() {
-	cs $1 links --json | jq -e ".data | $2"
+	cs $1 links --json | jq -en "inputs | .data | $2"
 }
 
 # said NODE PATTERN: an event has this text.

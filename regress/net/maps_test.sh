@@ -34,8 +34,9 @@ all() {
 		at "$n" "node=$i; $2" >"said.$n" 2>&1 &
 		i=$((i + 1)) pids="$pids $!"
 	done
-	# shellcheck disable=SC2086 # they are words
-	wait $pids
+	for p in $pids; do
+		wait "$p" || atf_fail "a program has failed: $(cat said.*)"
+	done
 	for n in $NODES; do
 		atf_check -o inline:"$1" cat "said.$n"
 	done
@@ -92,7 +93,7 @@ with_java() {
 	}
 	EOF
 	atf_check javac Count.java
-	at alpha "truncate -s 4096 java"
+	at alpha "truncate -s 4096 java" || atf_fail "no file"
 	all '120\n' "java -XX:-UsePerfData -cp $PWD Count"
 }
 
@@ -163,7 +164,7 @@ killed_body() {
 	            pages.flush()
 	            print(n, file=synced)
 	EOF
-	at alpha "truncate -s 200K f"
+	at alpha "truncate -s 200K f" || atf_fail "no file"
 	stores alpha 0
 	for _ in 1 2 3; do
 		stores beta 1
@@ -184,7 +185,8 @@ killed_body() {
 	grows alpha
 	saved gamma 2
 	lab sh alpha -- pkill -KILL python3
-	eventually 20 sh -c "! $L sh alpha -- pgrep python3"
+	eventually 20 sh -c "! $L sh alpha -- pgrep python3" ||
+	    atf_fail "the program does not end"
 	over alpha
 }
 killed_cleanup() { cleanup; }

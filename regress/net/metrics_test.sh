@@ -72,7 +72,8 @@ served_body() {
 	# Who asks knows whom he asks.
 	atf_check -s exit:1 grep -E 'peer="n1"' page
 	atf_check python3 "$SCRAPE" check plain <page
-	scrape get "$WEB" open | atf_check python3 "$SCRAPE" check open
+	atf_check -o save:open python3 "$SCRAPE" get "$WEB" open
+	atf_check python3 "$SCRAPE" check open <open
 	kill "$(cat pid2)"
 	is 'clusterd_member{peer="n2",state="absent"}' 1
 	is clusterd_quorate 0
@@ -141,8 +142,8 @@ requests_body() {
 	scrape drip "$WEB" &
 	slow=$!
 	is clusterd_up 1
-	wait $silent
-	wait $slow
+	wait $silent || atf_fail "a silent client is not ended"
+	wait $slow || atf_fail "a slow client is not ended"
 	# So are those who are too many.
 	python3 - "$WEB" <<-'EOP' &
 	import socket, sys, time
@@ -152,7 +153,7 @@ requests_body() {
 	EOP
 	many=$!
 	is clusterd_up 1
-	wait $many
+	wait $many || atf_fail "the many clients have failed"
 	atf_check_equal "$p" "$(metrics)"
 }
 requests_cleanup() { stop_all; }

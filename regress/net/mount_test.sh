@@ -262,7 +262,7 @@ broken_switch_body() {
 	touch $D/power.broken
 	lab cut gamma
 	# The device does not answer and gamma may live: nobody goes on.
-	eventually 10 sh -c "$L sh alpha -- $CS --json -c status | jq -e '.data[0].fence_pending == 1'" ||
+	eventually 10 sh -c "$L sh alpha -- $CS --json -c status | jq -en 'inputs | .data[0].fence_pending == 1'" ||
 	    atf_fail "no fence is pending"
 	waits alpha by-gamma.5 3
 	# Gamma, without quorum, gives nothing new away either.

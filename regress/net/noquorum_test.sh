@@ -42,7 +42,7 @@ os.stat("/srv/data/kept")'
 	quorate
 	lab mount alpha || atf_fail "alpha cannot mount again"
 	atf_check -o inline:'kept\nmore\n' $L sh alpha -- cat /srv/data/kept
-	lab umount alpha
+	lab umount alpha || atf_fail "alpha cannot unmount"
 	atf_check -o ignore -e ignore fsck.gfs2 -n $D/volume.img
 }
 killable_cleanup() { cleanup; }

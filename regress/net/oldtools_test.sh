@@ -406,7 +406,7 @@ volume_body() {
 	kept_all metrics
 	questions="fs; fs data; plocks; locks data; lockspaces; status"
 	for n in alpha beta; do
-		eventually 30 sh -c "$L sh $n -- $CS --json -c fs | jq -e '.data[0].size_bytes'" ||
+		eventually 30 sh -c "$L sh $n -- $CS --json -c fs | jq -en 'inputs | .data[0].size_bytes'" ||
 		    atf_fail "the mount on $n tells no size"
 	done
 	fields old alpha >was

@@ -121,7 +121,7 @@ whole() {
 		lab sh $n -- crm_mon -1 >mon 2>&1
 		grep -q 'Online: \[ alpha beta \]' mon || return 1
 		[ "$(grep -c Started mon)" = 2 ] || return 1
-		cs $n status --json | jq -e '.data[0].nodes_up == 2' >/dev/null || return 1
+		cs $n status --json | jq -en 'inputs | .data[0].nodes_up == 2' >/dev/null || return 1
 	done
 }
 

@@ -57,7 +57,7 @@ mounted() {
 
 # waits NODE FILE: a process there does; the kernel has told the others by now.
 waits() {
-	cs "$1" plocks --json | jq -e ".data[] | select(.node == \"$1\" and .waits)"
+	cs "$1" plocks --json | jq -en "inputs | .data[] | select(.node == \"$1\" and .waits)"
 }
 
 # A thread gets a lock after another one has closed the file, which gives back all that
@@ -106,7 +106,7 @@ programs_body() {
 	gives "EAGAIN" locks beta f try 12 1
 	gives "held" locks beta f try 15 1
 	gives "write 10 5 0" locks beta f test 0 100
-	cs beta plocks --json | jq -e '.data[] | select(.node == "alpha") |
+	cs beta plocks --json | jq -en 'inputs | .data[] | select(.node == "alpha") |
 	    .start == 10 and .end == 14 and .pid > 1' || atf_fail "not shown"
 	gives "write 10 5 $(pid_of alpha 'f hold 10')" locks alpha f test 0 100
 	gives "free" locks alpha f test 15 0
@@ -309,7 +309,8 @@ script_body() {
 		echo gamma >>/srv/data/log
 		sleep 0.05
 	    done" 2>/dev/null &
-	eventually 20 "$L" sh alpha -- grep -q gamma /srv/data/log
+	eventually 20 "$L" sh alpha -- grep -q gamma /srv/data/log ||
+	    atf_fail "the script does not run"
 	atf_check "$L" sh gamma -- pkill -KILL -f 'clusterd: engine'
 	at alpha "flock lock sh -c 'cat log log >/dev/null && echo alpha >>log'" ||
 		atf_fail "alpha does not get the lock"

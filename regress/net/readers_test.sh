@@ -45,7 +45,7 @@ only_readers_are_left_body() {
 	reader=$!
 	# A mount with "ro" replays first.
 	mount_as gamma ro || atf_fail "gamma cannot mount"
-	wait "$reader"
+	wait "$reader" || atf_fail "beta cannot read"
 	atf_check -o inline:'one\n' cat got
 
 	lab umount gamma || atf_fail "gamma cannot unmount"

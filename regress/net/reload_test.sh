@@ -233,7 +233,7 @@ refused_cleanup() { cleanup; }
 # edited true|false: alpha says so, soon.
 edited() {
 	eventually 30 sh -c "$L sh alpha -- $CS --json -c status |
-	    jq -e '.data[0].next | test(\"was edited on alpha\") == $1'" ||
+	    jq -en 'inputs | .data[0].next | test(\"was edited on alpha\") == $1'" ||
 	    atf_fail "not edited: $1"
 }
 

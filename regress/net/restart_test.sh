@@ -55,7 +55,8 @@ again_body() {
 	# Somebody who mounts by hand at that moment gets what he wants.
 	stop_daemon gamma
 	lab boot gamma
-	eventually 30 "$L" sh gamma -- "$O/bin/clustershell" -c status
+	eventually 30 "$L" sh gamma -- "$O/bin/clustershell" -c status ||
+	    atf_fail "gamma does not answer"
 	lab mount gamma || atf_fail "gamma cannot mount by hand"
 	works gamma by-hand
 	: >closed

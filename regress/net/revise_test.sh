@@ -40,7 +40,7 @@ one_for_all_body() {
 	cs alpha "reload --check" --json >changes
 	atf_check -o inline:'["fencing.devices.power.timeout","fencing.timeout","filesystems.data.auto","log.level"]\n' \
 	    jq -c '[.data[].key]' changes
-	atf_check -o ignore jq -e 'all(.data[]; .cost == "nothing stops")' changes
+	atf_check -o ignore jq -en 'inputs | all(.data[]; .cost == "nothing stops")' changes
 	atf_check cmp first $D/beta/cluster.yaml
 	atf_check -o match:"on all 3 nodes" $L sh alpha -- $CS -c reload
 	same alpha

@@ -52,7 +52,7 @@ loss_body() {
 	done
 	# What was lost was lost: the counters of the links know.
 	says alpha "view $e:"
-	cs alpha links --json | jq -e 'any(.data[]; .loss_permille > 20)' ||
+	cs alpha links --json | jq -en 'inputs | any(.data[]; .loss_permille > 20)' ||
 	    { cs alpha links; atf_fail "nobody noticed any loss"; }
 }
 loss_cleanup() { cleanup; }
@@ -60,7 +60,7 @@ loss_cleanup() { cleanup; }
 # members NODE LIST: its view has these, soon.
 members() {
 	eventually 30 sh -c "$L sh $1 -- $CS --json -c nodes |
-	    jq -e '[.data[] | select(.incarnation != null) | .node] == $2'" ||
+	    jq -en 'inputs | [.data[] | select(.incarnation != null) | .node] == $2'" ||
 	    { cs $1 nodes; atf_fail "the view of $1 is not $2"; }
 }
 
@@ -99,14 +99,14 @@ deaf_pair_body() {
 	EOF
 	for n in alpha gamma; do
 		eventually 30 sh -c "$L sh $n -- $CS --json -c links |
-		    jq -e 'any(.data[]; .address == \"relay via beta\" and .carries)'" ||
+		    jq -en 'inputs | any(.data[]; .address == \"relay via beta\" and .carries)'" ||
 		    { cs $n links; atf_fail "$n does not ask beta to help"; }
 	done
 	flood 0
 	lab sh gamma -- nft delete table inet deaf
 	for n in alpha gamma; do
 		eventually 30 sh -c "$L sh $n -- $CS --json -c links |
-		    jq -e 'all(.data[]; .state == \"up\" and .link != null)'" ||
+		    jq -en 'inputs | all(.data[]; .state == \"up\" and .link != null)'" ||
 		    { cs $n links; atf_fail "$n does not go back to its links"; }
 	done
 	atf_check_equal $e $(epoch)

@@ -77,7 +77,7 @@ leaves_cleanly_body() {
 	quorate
 	atf_check -o ignore $L sh alpha -- $CS --yes -c 'node gamma leave'
 	eventually 10 sh -c "$L sh alpha -- $CS --json -c nodes |
-	    jq -e '.data[] | select(.node == \"gamma\") | .state == \"absent\"'" ||
+	    jq -en 'inputs | .data[] | select(.node == \"gamma\") | .state == \"absent\"'" ||
 	    { cs alpha 'nodes; events'; atf_fail "gamma did not leave"; }
 	atf_check -o match:'quorum  *yes' $L sh alpha -- $CS -c status
 	# Who leaves cleanly is not fenced.
@@ -108,13 +108,13 @@ majority_body() {
 	up s-majority -n 3 --no-fs
 	quorate
 	lab cut gamma
-	eventually 10 sh -c "$L sh gamma -- $CS --json -c quorum | jq -e '.data[0].quorate == false'" ||
+	eventually 10 sh -c "$L sh gamma -- $CS --json -c quorum | jq -en 'inputs | .data[0].quorate == false'" ||
 	    atf_fail "a node alone is quorate"
 	eventually 10 sh -c "$L sh alpha -- $CS --json -c status |
-	    jq -e '.data[0] | .quorate and .nodes_up == 2'" || atf_fail "the majority is not"
+	    jq -en 'inputs | .data[0] | .quorate and .nodes_up == 2'" || atf_fail "the majority is not"
 	lab heal gamma
 	eventually 20 sh -c "$L sh gamma -- $CS --json -c status |
-	    jq -e '.data[0] | .quorate and .nodes_up == 3'" ||
+	    jq -en 'inputs | .data[0] | .quorate and .nodes_up == 3'" ||
 	    { lab log gamma | tail -n 30; atf_fail "gamma does not come back"; }
 }
 majority_cleanup() { cleanup; }
@@ -127,7 +127,7 @@ one_link_body() {
 	epoch=$(cs alpha status --json | jq .epoch)
 	lab cut beta 0
 	eventually 10 sh -c "$L sh alpha -- $CS --json -c links |
-	    jq -e '.data[] | select(.peer == \"beta\" and .link == 0) | .state == \"down\"'" ||
+	    jq -en 'inputs | .data[] | select(.peer == \"beta\" and .link == 0) | .state == \"down\"'" ||
 	    atf_fail "a dead link is not noticed"
 	sleep 2
 	# The other link carries on: nobody was lost, no view was changed.

@@ -53,7 +53,7 @@ with_sqlite3() {
 	gives "" at alpha "sqlite3 db 'create table t(who, i)'"
 	inserts alpha &
 	inserts beta
-	wait $!
+	wait $! || atf_fail "the program on alpha has failed"
 	gives "" cat sql.alpha sql.beta
 	gives "30
 ok" at beta "sqlite3 db 'select count(*) from t; pragma integrity_check'"
@@ -71,7 +71,7 @@ with_tdbtool() {
 	echo "create t.tdb" | at alpha tdbtool >tdb 2>&1
 	stores alpha &
 	stores beta
-	wait $!
+	wait $! || atf_fail "the program on alpha has failed"
 	for n in alpha beta; do
 		at $n "tdbtool t.tdb check 2>&1" >tdb
 		grep -q 'OK and has 80 records' tdb ||

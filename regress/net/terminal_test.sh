@@ -188,7 +188,7 @@ watch_body() {
 	$O/bin/clustershell -s r1/control.sock --json watch 1 status >lines &
 	eventually 20 sh -c '[ $(wc -l <lines) -ge 2 ]' || atf_fail "one answer only"
 	kill -INT $!
-	wait $!
+	wait $! || :
 	atf_check -o inline:'"status"\n"status"\n' sh -c 'head -n 2 lines | jq .command'
 }
 watch_cleanup() { stop_all; }

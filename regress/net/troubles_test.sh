@@ -18,7 +18,7 @@ on() {
 }
 
 has() {
-	cs "$1" health --json | jq -e "[.data[] | select(.code | startswith(\"FS_\"))] | $2"
+	cs "$1" health --json | jq -en "inputs | [.data[] | select(.code | startswith(\"FS_\"))] | $2"
 }
 
 # finds NODE FILTER: soon true of the list of its conditions that are about volumes.
@@ -45,7 +45,7 @@ stands_body() {
 	    until [ -e $PWD/go ]; do sleep 0.1; done; cat <&3 >$PWD/read" &
 	eventually 30 test -e open || atf_fail "it is not opened"
 	on beta 'echo two >>/srv/data/file' || atf_fail "no second line"
-	eventually 30 sh -c "$L sh beta -- $CS --json -c fs | jq -e '.data[0].journal != null'" ||
+	eventually 30 sh -c "$L sh beta -- $CS --json -c fs | jq -en 'inputs | .data[0].journal != null'" ||
 	    atf_fail "beta's mount does not report"
 	worker=$(cs beta fs --json | jq '.data[0].pid')
 	on beta "kill -STOP $worker"

@@ -84,11 +84,15 @@ shell_body() {
 	atf_check -o match:'^latency node=1 ' -o match:' view q=1 .* m=1,2,3$' cat said.alpha
 	# On all nodes at the same time, as it says there.
 	typed clusterbench.8 | grep -A1 ^at= >page
+	pids=
 	for n in beta gamma; do
 		types $n &
+		pids="$pids $!"
 	done
 	types alpha
-	wait
+	for p in $pids; do
+		wait $p || exit
+	done
 	atf_check -o match:'^flood node=3 ' cat said.gamma
 	files beta
 	{

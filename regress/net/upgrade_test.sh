@@ -44,7 +44,7 @@ upgrade() {
 	a=$!
 	eventually 20 grep -q " group n=" watch$1.$3 || atf_fail "no watch"
 	kill -TERM $(cat pid$1)
-	wait $(cat pid$1)
+	wait $(cat pid$1) || atf_fail "n$1 has ended with status $?"
 	C=$O/regress/next/sbin/clusterd
 	$C -d -f c.yaml -k key -N n$1 -S s$1 -R r$1 >>log$1 2>&1 &
 	echo $! >pid$1

@@ -38,6 +38,7 @@ others_go_on_body() {
 	printf '6.6\n%s\n' "$(uname -r)" | sort -C -V || mapping=private
 	mkfifo go
 	at beta "exec python3 $SRC/regress/net/waiters.py $mapping" <go >said 2>&1 &
+	program=$!
 	exec 9>go
 	reaches open
 
@@ -55,7 +56,7 @@ others_go_on_body() {
 	fi
 	lab sh alpha -- kill -CONT "$stopped"
 	reaches "done"
-	wait
+	wait "$program" || exit
 	atf_check -o inline:'0\n' "$L" sh alpha -- sh -c \
 	    "head -c $((2000 * $(getconf PAGESIZE))) /srv/data/written | tr -d w | wc -c"
 }
