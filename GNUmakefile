@@ -170,9 +170,10 @@ help:
 deps:
 	@sh regress/deps.sh
 
+# The build uses all processors, unless -j says how many.
 check:
 	@sh regress/deps.sh check
-	@+$(MAKE) --no-print-directory all
+	@+$(MAKE) --no-print-directory $(if $(filter -j%,$(MAKEFLAGS)),,-j$$(nproc)) all
 	@sh regress/check.sh $(O)
 
 check-fast: all

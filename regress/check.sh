@@ -13,12 +13,13 @@ rm -f "$build"/kyua*.db "$build"/kyua*.log
 LSAN_OPTIONS="suppressions=$(cd "$here" && pwd)/lsan.supp:print_suppressions=0"
 export LSAN_OPTIONS
 
-# turn NAME TEST...: runs these.
+# turn NAME TEST...: runs these, and says how long that took.
 turn() {
-	results=$build/kyua-$1
+	name=$1 results=$build/kyua-$1 began=$(date +%s)
 	shift
 	kyua -v parallelism=2 test -k "$here/Kyuafile" \
 	    --build-root="$build/regress" -r "$results.db" "$@" | tee "$results.log"
+	echo "lane $name: $(($(date +%s) - began)) s" >>"$results.log"
 }
 
 if [ "$lane" = fast ]; then
@@ -36,6 +37,8 @@ else
 	wait
 fi
 cat "$build"/kyua-*.log >"$log"
+
+grep '^lane ' "$log"
 
 count() {
 	grep -c -- "->  $1" "$log"
