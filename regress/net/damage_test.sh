@@ -20,7 +20,7 @@ on() {
 }
 
 has() {
-	cs "$1" health --json | jq -e "[.data[] | select(.code | startswith(\"FS_\"))] | $2"
+	cs "$1" health --json | jq -en "inputs | [.data[] | select(.code | startswith(\"FS_\"))] | $2"
 }
 
 # each COMMAND: of the lab, for every node.
