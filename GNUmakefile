@@ -6,6 +6,7 @@
 #   make check-pacemaker all tests beside pacemaker (the suite has the first)
 #   make check-scsi      a fence by a real SCSI disk's reservations, in a guest
 #   make check-kernel    guests whose own gfs2 clusterd drives; takes many minutes
+#   make check-kernels   every call on Linux 6.1, 6.12 and this one (KERNELS="6.1 host")
 #   make demo            three nodes, one volume, one dies, the others go on
 #   make transcript      a cluster that is changed while all of its nodes write
 #   make bench-cluster   beside corosync, one table (NODES="2 3 5 8")

@@ -1,5 +1,5 @@
 #!/bin/sh
-# deps.sh [check | scsi]: installs the Debian packages that building and testing need,
+# deps.sh [check | scsi | kernels]: installs the Debian packages that building and testing need,
 # and makes the system users of the engine and of mounts.  Does nothing, quietly, when all
 # is there.
 set -eu
@@ -23,6 +23,10 @@ fi
 # Only for who asks: these bring udev and the tools that make an initramfs along.
 if [ "${1:-}" = scsi ]; then
 	beside="fence-agents sg3-utils open-iscsi multipath-tools dmsetup"
+fi
+if [ "${1:-}" = kernels ]; then
+	packages="$packages e2fsprogs xz-utils"
+	[ "$(uname -m)" != x86_64 ] || packages="$packages qemu-system-x86"
 fi
 packages="$packages $beside"
 

@@ -265,12 +265,14 @@ finish(struct cell *c, struct answers *a)
 	close(c->plain);
 	if (c->other_map != NULL)
 		munmap(c->other_map, OLD_SIZE);
-	if (fcntl(c->other, F_SETFL, O_DIRECT) == -1 ||
-	    fstat(c->other, &st) == -1)
-		err(2, "%s", c->here);
+	if (fcntl(c->other, F_SETFL, O_DIRECT) == -1)
+		err(2, "F_SETFL");
 	n = describe_file(a->text[STORED], c->other);
 	for (a->written = 0; event->fills && n > 0; n--)
 		a->written += buf[n - 1] >> 5 == CALL;
+	/* Stores set the time when they are written back, as they are by now. */
+	if (fstat(c->other, &st) == -1)
+		err(2, "fstat");
 	strlcpy(a->text[MTIME], st.st_mtime == OLD_TIME ? "old" : "new", TEXT);
 }
 
