@@ -155,7 +155,7 @@ await_others(struct gfs *fs)
 		    "clustershell -c health there",
 		    BLOCKED_US / 1000000);
 	/* glock_drop_all() would wait for the answer. */
-	if (error != 0 && !fs->withdrawn && gl->busy && gl->target == GLS_EX)
+	if (error != 0 && !fs->withdrawn && gl->busy && gl->target != GLS_UN)
 		(void)fs->lmops->cancel(fs->lm, &gl->lm);
 	glock_put(gl);
 }

@@ -25,10 +25,10 @@ mounts() {
 	done
 }
 
-# start LAB NODES: a volume with several resource groups.
+# start LAB NODES [MIB]: a volume with several resource groups.
 start() {
 	needs_mappings
-	up "$1" -n "$2" --detect wan
+	up "$1" -n "$2" --detect wan --size "${3:-128}"
 	atf_check -o ignore mkfs.gfs2 -O -q -p lock_dlm -t demo:data -j "$2" -J 8 -r 32 \
 	    "$(cat "$D/loop")"
 	quorate
@@ -45,22 +45,28 @@ stores() {
 	eventually 30 test -e "done.$1" || atf_fail "no stores into $1"
 }
 
-# stops NODE...: all at once.
-stops() {
+terms() {
 	for n; do
-		on "$n" 'kill "$(cat /run/clusterd/clusterd.pid)"' &
+		on "$n" 'kill "$(cat /run/clusterd/clusterd.pid)"'
 	done
-	wait
+}
+
+stopped() {
 	for n; do
 		eventually 60 on "$n" '! pgrep -x clusterd' || atf_fail "$n does not stop"
 		atf_check -o not-match:'killing the mount' cat "$D/$n/log"
 	done
 }
 
+stops() {
+	terms "$@"
+	stopped "$@"
+}
+
 # Another node gets every resource group.
 fills() {
-	on "$1" 'cd /srv/data; i=0; while fallocate -l 16M fill$i 2>/dev/null; do i=$((i + 1)); done
-	    rm fill*; until [ "$(stat -f -c %f .)" -gt 45000 ]; do sleep 0.05; done'
+	on "$1" 'cd /srv/data; i=0; while fallocate -l 4M fill$i 2>/dev/null; do i=$((i + 1)); done
+	    rm fill*; until [ "$(stat -f -c %f .)" -gt 20000 ]; do sleep 0.05; done'
 }
 
 # whole FILE MIB...: the stopped cluster has left these.
@@ -90,7 +96,7 @@ in_turn_body() {
 	start ending-in-turn 3
 	mounts alpha beta gamma
 	maps gamma early 8
-	maps gamma late 96
+	maps gamma late 64
 	on gamma "cd /srv/data; echo x >gone; exec 3<gone; rm gone; setsid -f sleep 600"
 	fills alpha
 	stores early
@@ -105,16 +111,30 @@ in_turn_body() {
 }
 in_turn_cleanup() { cleanup; }
 
+# The node waits for GLN_MAPPED, or has stopped.
+waits_or_gone() {
+	on "$1" '! pgrep -x clusterd' || cs "$1" locks --json |
+	    jq -e 'any(.data[]; .resource == "1:30" and .requested != "-")'
+}
+
+# gamma is the slowest.
 atf_test_case at_once cleanup
 at_once_head() { needs 300 mkfs.gfs2 losetup python3 fallocate; }
 at_once_body() {
 	start ending-at-once 3
 	mounts alpha beta gamma
-	maps gamma file 48
+	maps gamma file 8
 	fills alpha
 	stores file
-	stops alpha beta gamma
-	whole file 48
+	worker=$(cs gamma fs --json | jq '.data[0].pid')
+	on gamma "kill -STOP $worker"
+	terms alpha beta gamma
+	for n in alpha beta; do
+		eventually 60 waits_or_gone $n || atf_fail "$n does not get on"
+	done
+	on gamma "kill -CONT $worker"
+	stopped alpha beta gamma
+	whole file 8
 }
 at_once_cleanup() { cleanup; }
 
@@ -127,7 +147,7 @@ rgrps_held() {
 atf_test_case voters cleanup
 voters_head() { needs 300 mkfs.gfs2 losetup python3; }
 voters_body() {
-	start ending-voters 3
+	start ending-voters 3 256
 	mounts gamma
 	maps gamma file 64
 	stores file
@@ -153,7 +173,7 @@ kill_waiting() {
 	    done; false" || atf_fail "gfs-teller never waits"
 	on alpha 'pkill -KILL -x python3'
 	eventually 20 on alpha '! pgrep -x "gfs-teller|python3|mount.gfs"' ||
-	    atf_fail "these are left: $(on alpha ps -eLo stat,wchan:25,comm)"
+	    atf_fail "processes are left: $(on alpha ps -eLo stat=,comm= | xargs)"
 }
 
 atf_test_case killed cleanup
