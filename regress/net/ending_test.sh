@@ -86,7 +86,7 @@ whole() {
 
 # The kernel may hold up the program until pages are written.
 stored_or_waits() {
-	[ -e "done.$1" ] || cs gamma fs --json | jq -e '.data[0].waiting > 0'
+	[ -e "done.$1" ] || cs gamma fs --json | jq -en 'inputs | .data[0].waiting > 0'
 }
 
 # Without quorum gamma still has a statfs change and a removed file to deal with.
@@ -114,7 +114,7 @@ in_turn_cleanup() { cleanup; }
 # The node waits for GLN_MAPPED, or has stopped.
 waits_or_gone() {
 	on "$1" '! pgrep -x clusterd' || cs "$1" locks --json |
-	    jq -e 'any(.data[]; .resource == "1:30" and .requested != "-")'
+	    jq -en 'inputs | any(.data[]; .resource == "1:30" and .requested != "-")'
 }
 
 # gamma is the slowest.
@@ -139,7 +139,7 @@ at_once_body() {
 at_once_cleanup() { cleanup; }
 
 rgrps_held() {
-	cs gamma locks --json | jq -e '[.data[] |
+	cs gamma locks --json | jq -en 'inputs | [.data[] |
 	    select(.granted == "EX" and (.resource | startswith("3:")))] | length >= 3'
 }
 

@@ -23,7 +23,10 @@ has() {
 
 # finds NODE FILTER: soon true of the list of its conditions that are about volumes.
 finds() {
-	eventually 60 has "$@" || atf_fail "$1 never has $2: $(cs "$1" health)"
+	eventually 60 has "$@" && return
+	echo "wanted: $2"
+	cs "$1" health
+	atf_fail "health on $1 says something else"
 }
 
 # start LAB NODES
