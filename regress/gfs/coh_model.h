@@ -39,6 +39,7 @@ struct op {
 	int		 error;
 	bool		 failed;	/* by a fault, with error */
 	uint32_t	 done;		/* bytes that were written all the same */
+	uint32_t	 size;		/* not 0: its file grew only this far */
 	bool		 vague;		/* its bytes may have died with its mount */
 	bool		 ghost;		/* only its bytes may have survived it */
 };
