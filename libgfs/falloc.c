@@ -25,6 +25,7 @@
 #include <linux/falloc.h>
 
 #include "ops.h"
+#include "watch.h"
 
 enum {
 	TURN_BYTES = 32 << 20, /* written in one turn, P1 */
@@ -315,16 +316,19 @@ static int
 one_turn(struct request *r, int mode)
 {
 	struct gholder gh;
+	uint64_t size;
 	int error;
 
 	error = inode_lock(r->ip, GLS_EX, 0, &gh);
 	if (error != 0)
 		return error;
+	size = r->ip->size;
 	error = may_change(r->ip, mode);
 	if (error == 0)
 		error = attr_end_setid(r->ip);
 	if (error == 0)
 		error = mode & FALLOC_FL_PUNCH_HOLE ? punch(r) : give_turn(r);
+	watch_announce(r->ip, size);
 	glock_release(&gh);
 	return error;
 }

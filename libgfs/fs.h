@@ -34,6 +34,7 @@ struct glockd;	/* glock_work.c: demotion and hold timers */
 struct jindex_add;	/* jindex_add.c */
 struct trimmer;	/* trim.c */
 struct quota;	/* quota.c */
+struct watch;	/* watch.c */
 
 /*
  * What permissions depend on besides the dinode's own fields.  ea_learn()
@@ -84,7 +85,10 @@ struct ginode {
 	uint64_t		 zeroed_to;	/* P3 of falloc.c: up to this block, */
 	uint32_t		 zeroed_in;	/* in this gfs.generation */
 	struct names		 names;
-	struct gfs_sized	 sized;
+	struct watch		*watch;		/* watch.c; or NULL */
+	struct {
+		uint64_t	 said, said_until;
+	}			 sized;		/* SZ3 of pages_size.c */
 	struct gfs_told		 told;
 
 	uint32_t		 mode, uid, gid, nlink;

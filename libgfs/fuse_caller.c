@@ -53,15 +53,15 @@ fuse_caller_proc(void)
 
 /* A file of the task, as text; NULL: it cannot be read. */
 static char *
-slurp(const struct fuse_caller *c, const char *name)
+slurp(int proc, uint32_t task, const char *name)
 {
 	char path[64], *buf = NULL, *more;
 	size_t size = 0, len = 0;
 	ssize_t n = -1;
 	int fd;
 
-	snprintf(path, sizeof(path), "%u/%s", c->task, name);
-	fd = openat(c->proc, path, O_RDONLY | O_CLOEXEC);
+	snprintf(path, sizeof(path), "%u/%s", task, name);
+	fd = openat(proc, path, O_RDONLY | O_CLOEXEC);
 	if (fd == -1)
 		return NULL;
 	do {
@@ -144,7 +144,7 @@ static void
 read_ids(const struct fuse_caller *c, const char *name, struct id_range **r,
     size_t *n)
 {
-	char *text = slurp(c, name);
+	char *text = slurp(c->proc, c->task, name);
 	const char *p;
 	uint64_t inside, first, count;
 	size_t lines = 1;
@@ -184,7 +184,7 @@ static void
 ask(struct rights_who *w)
 {
 	struct fuse_caller *c = (struct fuse_caller *)w;
-	char *text = c->task == 0 ? NULL : slurp(c, "status");
+	char *text = c->task == 0 ? NULL : slurp(c->proc, c->task, "status");
 	const char *p;
 
 	if (text == NULL || !acts_as(field(text, "\nUid:"), w->uid) ||
@@ -219,7 +219,7 @@ fuse_caller_dies(const struct fuse_caller *c)
 {
 	static const int harmless[] = { SIGCHLD, SIGCONT, SIGURG, SIGWINCH,
 		SIGSTOP, SIGTSTP, SIGTTIN, SIGTTOU };
-	char *text = c->task == 0 ? NULL : slurp(c, "status");
+	char *text = c->task == 0 ? NULL : slurp(c->proc, c->task, "status");
 	uint64_t own, all;
 
 	if (text == NULL)
@@ -235,6 +235,49 @@ fuse_caller_dies(const struct fuse_caller *c)
 	return all != 0 || (own >> (SIGKILL - 1) & 1) != 0;
 }
 
+/* Not from "stat": reading that waits for a task in execve(2), which may wait for us. */
+char
+fuse_task_state(int proc, uint32_t task)
+{
+	char *text = task == 0 ? NULL : slurp(proc, task, "status");
+	char state;
+
+	if (text == NULL)
+		return task != 0 && errno == ENOENT ? 'X' : '\0';
+	state = *field(text, "\nState:\t");
+	free(text);
+	return state;
+}
+
+uint64_t
+fuse_task_ran(int proc, uint32_t task)
+{
+	char *text = slurp(proc, task, "schedstat");
+	const char *p = text;
+	uint64_t ns = 0;
+
+	if (text == NULL || !number(&p, 10, &ns))
+		ns = 0;
+	free(text);
+	return ns / 1000;
+}
+
+/* Any task may cause write-back, which carries the stores of all of them. */
+static bool
+is_write_back(const void *msg, size_t len)
+{
+	struct {
+		struct fuse_in_header h;
+		struct fuse_write_in write;
+	} in;
+
+	if (len < sizeof(in))
+		return false;
+	memcpy(&in, msg, sizeof(in));
+	return in.h.opcode == FUSE_WRITE &&
+	    (in.write.write_flags & FUSE_WRITE_CACHE) != 0;
+}
+
 void
 fuse_caller_init(struct fuse_caller *c, int proc, const void *msg, size_t len)
 {
@@ -247,7 +290,7 @@ fuse_caller_init(struct fuse_caller *c, int proc, const void *msg, size_t len)
 	c->who.gid = h.gid;
 	c->who.ask = ask;
 	c->proc = proc;
-	c->task = h.pid;
+	c->task = is_write_back(msg, len) ? 0 : h.pid;
 	c->node = h.nodeid;
 	c->unique = h.unique;
 }

@@ -25,4 +25,9 @@ void	 fuse_caller_free(struct fuse_caller *);
 /* A signal that he has not seen yet will end him. */
 bool	 fuse_caller_dies(const struct fuse_caller *);
 
+/* The letter that ps(1) shows; 'X' if the task has ended, '\0' if it is not seen. */
+char	 fuse_task_state(int proc, uint32_t task);
+/* The processor time that the task has used, in us; 0: not known. */
+uint64_t fuse_task_ran(int proc, uint32_t task);
+
 #endif /* GFS_FUSE_CALLER_H */

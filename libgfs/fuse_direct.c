@@ -2,22 +2,22 @@
 /* Copyright (c) 2026 The clusterd authors */
 
 /*
- * What the kernel does after a direct write that failed.
+ * Keeps the kernel from truncating a file after an asynchronous write that failed.
  *
- * If the write came through io_submit(2) or io_uring and would have made the
- * file longer, the kernel cuts the file to the size that it remembers, by a
- * SETATTR that looks like any ftruncate(2).  What other nodes have appended
- * since it last asked would be gone.  A write that was cut short, and one of
- * whose parts another one failed, count as failed.  So
+ * If the write came through io_submit(2) or io_uring and would have made the file longer,
+ * the kernel cuts the file to its cached size, by a SETATTR that looks like any
+ * ftruncate(2).  Bytes that another node is appending at that moment would be gone.  A write
+ * that was cut short, and one of whose parts another one failed, count as failed.  Newer
+ * kernels do that without O_DIRECT, too, and no request says that it is asynchronous.  So
  *
- *  D1  such a write is answered when the kernel knows the size of the file;
+ *  D1  any failed write is answered when the kernel knows the size of the file;
  *  D2  the change of size that follows from the same thread, as the first
  *      thing it does with the file, takes nothing away behind that size: it
- *      was appended in between.
+ *      was appended in between;
+ *  D3  nor does it bring back a size that another node has truncated.
  *
  * A real ftruncate(2) in that very place gets the same answer, as if it had
- * come before what was appended.  Nothing helps where the program's own memory
- * could not be read: there was no write to be answered then.
+ * come before the other node's change.
  */
 
 #include "fuse_req.h"
@@ -31,8 +31,9 @@ struct failed {
 	TAILQ_ENTRY(failed) entry;
 	uint64_t ino, gen;
 	pid_t task;
-	uint64_t off;  /* where the write began, or a part of it */
-	uint64_t size; /* D1 */
+	uint64_t off;	 /* where the write began, or a part of it */
+	uint64_t size;	 /* D1 */
+	uint64_t cached; /* D3: the largest size that the kernel may have had */
 };
 
 /* A process serves one mount. */
@@ -78,19 +79,21 @@ fuse_direct_begins(fuse_req_t req, struct ginode *ip, uint64_t off)
 }
 
 void
-fuse_direct_ends(fuse_req_t req, fuse_ino_t ino, uint64_t off, bool ok)
+fuse_direct_ends(fuse_req_t req, fuse_ino_t ino, uint64_t off, uint64_t cached,
+    bool ok)
 {
 	struct fuse_host *h = host(req);
 	struct ginode *ip = inode(req, ino);
 	struct failed *f = find(req, ip);
-	uint64_t size;
+	struct stat st;
 
 	/* What the kernel remembers is right if no other node changes it. */
 	if (h->alone || (ok && f == NULL) || gfs_withdrawn(h->fs, NULL))
 		return;
 	/* What the kernel was not told, it must not take away either. */
-	if (pages_tell_size(fnode_of(h, ino)->pages, &size) != 0)
-		size = 0;
+	if (gfs_getattr(ip, &st) != 0 ||
+	    pages_tell_size(fnode_of(h, ino)->pages, true) != 0)
+		st.st_size = 0;
 	f = find(req, ip);
 	if (f == NULL) {
 		f = calloc(1, sizeof(*f));
@@ -100,20 +103,22 @@ fuse_direct_ends(fuse_req_t req, fuse_ino_t ino, uint64_t off, bool ok)
 		f->ino = gfs_ino(ip);
 		f->gen = gfs_gen(ip);
 		f->off = off;
+		f->cached = cached;
 		TAILQ_INSERT_TAIL(&failures, f, entry);
 		if (++nfailures > FAILED_MAX)
 			forget(TAILQ_FIRST(&failures));
 	}
-	f->size = size;
+	f->size = (uint64_t)st.st_size;
 }
 
-bool
-fuse_direct_keeps(fuse_req_t req, fuse_ino_t ino, off_t size)
+unsigned
+fuse_direct_cut(fuse_req_t req, fuse_ino_t ino, off_t size)
 {
-	struct ginode *ip = inode(req, ino);
-	struct failed *f = find(req, ip);
-	bool late = f != NULL && (uint64_t)size >= f->size;
+	struct failed *f = find(req, inode(req, ino));
+	unsigned mask = GFS_SET_SIZE;
 
+	if (f != NULL && (uint64_t)size >= f->size && fuse_may_cut(req, ino))
+		mask = (uint64_t)size == f->cached ? 0 : mask | GFS_SET_GROW;
 	forget(f);
-	return late;
+	return mask;
 }

@@ -71,7 +71,7 @@ save(void *arg)
 		if (n == NULL)
 			continue;
 		n->pins++;
-		fuse_pages_collect(h, n);
+		fuse_pages_collect(h, n, false);
 		fnode_unpin(h, n);
 	}
 	free(ids);

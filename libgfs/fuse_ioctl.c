@@ -83,8 +83,12 @@ get_flags(const struct request *r)
 static int
 change_flags(const struct request *r, uint32_t words)
 {
-	int error = gfs_setflags(r->n->ip, words);
+	int error;
 
+	/* Write-back is refused afterwards. */
+	if ((words & (FS_IMMUTABLE_FL | FS_APPEND_FL)) != 0)
+		fuse_pages_collect(host(r->req), r->n, true);
+	error = gfs_setflags(r->n->ip, words);
 	if (error != 0)
 		return error;
 	fuse_cache_changed(host(r->req), r->n);

@@ -31,7 +31,9 @@ struct fnode {
 	unsigned	 opens;		/* open files, directories */
 	unsigned	 writers;	/* ... those that are open for writing */
 	uint32_t	 changer;	/* who has changed the size since, or 0 */
-	bool		 failed;	/* a direct write did: fuse_file.c */
+	unsigned	 mappable;	/* open files with FH_MAPPABLE */
+	int		 lost;		/* errno of a write-back, for files */
+	uint64_t	 lost_upto;	/* ... that were opened up to this number */
 	bool		 untold;
 	struct lent	 lent;		/* shared volumes: fuse_cache.c */
 	struct pages	*pages;		/* ... while a file is open */

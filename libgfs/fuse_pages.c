@@ -9,6 +9,7 @@
 #include <errno.h>
 #include <unistd.h>
 
+#include "fuse_caller.h"
 #include "fuse_req.h"
 
 enum {
@@ -25,13 +26,41 @@ drop(void *arg, uint64_t id, uint64_t off, uint64_t end)
 	return teller_drop(&h->teller, id, off, end);
 }
 
-/* If that fails the mount has ended. */
-static void
-grow(void *arg, uint64_t id, uint64_t size, uint64_t *begun)
+static int
+grow(void *arg, uint64_t id, uint64_t size)
 {
 	struct fuse_host *h = arg;
 
-	(void)teller_grow(&h->teller, id, size, begun);
+	return teller_grow(&h->teller, id, size);
+}
+
+static int
+barrier(void *arg, uint64_t id)
+{
+	struct fuse_host *h = arg;
+
+	return teller_barrier(&h->teller, id);
+}
+
+static bool
+call_waits(void *arg)
+{
+	struct fuse_host *h = arg;
+	uint64_t longest;
+
+	return fuse_waits_long(&h->waits, &longest) > 0;
+}
+
+static enum pages_task
+look_at_task(void *arg, uint32_t task, uint64_t *ran)
+{
+	const struct fuse_host *h = arg;
+	char state = fuse_task_state(h->proc, task);
+
+	if (state != 'R' && state != 'D')
+		return state == '\0' ? TASK_UNSEEN : TASK_ASLEEP;
+	*ran = fuse_task_ran(h->proc, task);
+	return TASK_BUSY;
 }
 
 static void
@@ -62,7 +91,10 @@ fuse_pages_init(struct fuse_host *h, struct fuse_conn_info *conn)
 {
 	h->kernel = (struct pages_kernel){ .drop = drop,
 		.grow = grow,
-		.settle = conn->proto_minor < NO_COPIES ? settle : NULL,
+		.settle = settle,
+		.barrier = conn->proto_minor < NO_COPIES ? barrier : NULL,
+		.call_waits = call_waits,
+		.task = look_at_task,
 		.works = works,
 		.page = (size_t)sysconf(_SC_PAGESIZE) };
 	/* Else pages that are written stand behind fills that wait for other nodes. */
@@ -72,13 +104,16 @@ fuse_pages_init(struct fuse_host *h, struct fuse_conn_info *conn)
 int
 fuse_pages_open(struct fuse_host *h, struct fnode *n, bool writer)
 {
+	int error;
+
 	if (h->alone || gfs_is_dir(n->ip))
 		return 0;
 	if (n->pages == NULL)
 		n->pages = pages_new(h->env, n->ip, &h->kernel, h, n->key);
 	if (n->pages == NULL)
 		return ENOMEM;
-	return writer ? pages_open_writer(n->pages) : 0;
+	error = pages_opened(n->pages);
+	return error == 0 && writer ? pages_open_writer(n->pages) : error;
 }
 
 bool
@@ -94,14 +129,17 @@ fuse_pages_recall(void *arg, struct ginode *ip)
 
 /* A mapping keeps the file open, and closing it brings the pages. */
 void
-fuse_pages_collect(struct fuse_host *h, struct fnode *n)
+fuse_pages_collect(struct fuse_host *h, struct fnode *n, bool locked)
 {
-	if (n->writers == 0)
+	if (n->mappable == 0)
 		return;
-	if (n->pages != NULL)
-		(void)pages_collect(n->pages);
-	else
-		(void)drop(h, n->key, 0, PAGES_END);
+	if (n->pages != NULL) {
+		(void)pages_collect(n->pages, locked);
+		return;
+	}
+	(void)drop(h, n->key, 0, PAGES_END);
+	/* Older kernels do not wait for the copies that they have sent before. */
+	fuse_host_settle(h);
 }
 
 /* Of all nodes, or of all that are open for writing; NULL: no memory. */
@@ -137,7 +175,7 @@ collect_all(void *arg)
 		if (n == NULL)
 			continue;
 		n->pins++;
-		fuse_pages_collect(h, n);
+		fuse_pages_collect(h, n, false);
 		fnode_unpin(h, n);
 	}
 	free(ids);

@@ -17,10 +17,10 @@ int	 fuse_pages_open(struct fuse_host *, struct fnode *, bool writer);
 /* For gfs_loss, with the host. */
 bool	 fuse_pages_recall(void *, struct ginode *);
 /*
- * In the fiber of a request: what programs have stored through mappings of the
- * file is here then.
+ * In a fiber: what programs have stored through mappings of the file is here then.
+ * locked: the fiber's request has the kernel's inode lock.  It must not be a truncation.
  */
-void	 fuse_pages_collect(struct fuse_host *, struct fnode *);
+void	 fuse_pages_collect(struct fuse_host *, struct fnode *, bool locked);
 /* The same for all files; then fuse_host_end(). */
 void	 fuse_pages_finish(struct fuse_host *);
 /* The volume is withdrawn: the kernel answers nothing from memory any more. */

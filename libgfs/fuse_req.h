@@ -18,6 +18,7 @@ enum {
 };
 
 #define FH_UNJUDGED (UINT64_C(1) << 63) /* who has opened this directory */
+#define FH_MAPPABLE (UINT64_C(1) << 62) /* a file that is open with O_RDWR */
 
 static inline struct fuse_host *
 host(fuse_req_t req)
@@ -46,7 +47,7 @@ void	 fuse_op_readdirplus(fuse_req_t, fuse_ino_t, size_t, off_t,
 
 /* fuse_file.c */
 void	 fuse_resized(fuse_req_t, fuse_ino_t);
-/* Can this change of size be the kernel's own, after a direct write failed? */
+/* Can this change of size be the kernel's own, after a write failed? */
 bool	 fuse_may_cut(fuse_req_t, fuse_ino_t);
 void	 fuse_op_read(fuse_req_t, fuse_ino_t, size_t, off_t,
 	    struct fuse_file_info *);
@@ -61,13 +62,14 @@ void	 fuse_op_lseek(fuse_req_t, fuse_ino_t, off_t, int whence,
 void	 fuse_op_flush(fuse_req_t, fuse_ino_t, struct fuse_file_info *);
 void	 fuse_op_fsync(fuse_req_t, fuse_ino_t, int, struct fuse_file_info *);
 
-/* fuse_direct.c: a direct write of this thread begins, has an end ... */
+/* fuse_direct.c: a write of this thread begins, has an end ... */
 void	 fuse_direct_begins(fuse_req_t, struct ginode *, uint64_t off);
-void	 fuse_direct_ends(fuse_req_t, fuse_ino_t, uint64_t off, bool ok);
+void	 fuse_direct_ends(fuse_req_t, fuse_ino_t, uint64_t off,
+	    uint64_t cached, bool ok);
 /* ... and the thread has been back in its program since. */
 void	 fuse_direct_over(fuse_req_t, struct ginode *);
-/* ftruncate(2) to this size: it may be the kernel's, and takes nothing away. */
-bool	 fuse_direct_keeps(fuse_req_t, fuse_ino_t, off_t size);
+/* ftruncate(2) to this size may be the kernel's: the GFS_SET_ bits that it gets. */
+unsigned fuse_direct_cut(fuse_req_t, fuse_ino_t, off_t size);
 
 /* fuse_xattr.c */
 void	 fuse_op_getxattr(fuse_req_t, fuse_ino_t, const char *, size_t);

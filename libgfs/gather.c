@@ -75,6 +75,9 @@ show_locked(struct ginode *ip, size_t len, uint64_t off,
 	if (!inode_is(ip, S_IFREG) || ip->height == 0 || off >= ip->size ||
 	    gfs_atime_due(ip))
 		return EAGAIN;
+	/* SZ2 of pages_size.c comes before the reply. */
+	if (ip->watch != NULL && ip->size > ip->told.least)
+		return EAGAIN;
 	len = (size_t)MIN((uint64_t)len, ip->size - off);
 	n = (skip + len + fs->bsize - 1) >> fs->bshift;
 	if (n > BLOCKS_MOST || (g = malloc(sizeof(*g))) == NULL)

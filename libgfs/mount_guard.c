@@ -42,9 +42,9 @@ user_of(const struct mount_opts *o, bool warn)
 }
 
 bool
-mount_guard(const struct mount_opts *o, int proc, bool warn)
+mount_guard(const struct mount_opts *o, int proc, bool worker)
 {
-	const struct passwd *pw = geteuid() == 0 ? user_of(o, warn) : NULL;
+	const struct passwd *pw = geteuid() == 0 ? user_of(o, worker) : NULL;
 
 	if (prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) == -1) {
 		log_warn("%s: giving up privileges", o->dir);
@@ -61,7 +61,7 @@ mount_guard(const struct mount_opts *o, int proc, bool warn)
 		log_warn("%s: dropping root", o->dir);
 		return false;
 	}
-	if (sandbox_mount() == -1) {
+	if ((worker ? sandbox_mount() : sandbox_mount_threads()) == -1) {
 		log_warn("%s: limiting system calls", o->dir);
 		return false;
 	}

@@ -11,8 +11,8 @@
 /*
  * No way back: all threads keep the descriptors that they have, and can read
  * below proc, a descriptor of /proc.  False: it must not go on.
- * warn: of a user that is missing.
+ * The worker warns of a user that is missing; the teller may start threads.
  */
-bool	 mount_guard(const struct mount_opts *, int proc, bool warn);
+bool	 mount_guard(const struct mount_opts *, int proc, bool worker);
 
 #endif /* GFS_MOUNT_GUARD_H */

@@ -16,68 +16,32 @@
  *  P4  A fill that comes later may be in the kernel's way all the same.  If dropping stands
  *      still it is let through, and all is done again.  So dropping never waits for
  *      another node, and it ends, since each time it is given longer.
- *  P5  A kernel before Linux 6.16 drops a page while a copy of it is on its way here.  So
- *      it is over only when nothing has come for a moment.
+ *  P5  Before Linux 6.16 the kernel drops a page whose copy is still to be sent, and holds
+ *      such copies back during some calls.  All of these calls have the kernel's inode lock.
+ *      So the file's lock stays until that inode lock has been free, or held by a call that
+ *      holds nothing back, and all requests that were sent by then are served.
  *  P6  write(2) has its pages dropped first, behind a gate that stays until it has written.
- *  P7  The kernel cuts what it writes, and refuses pages, at the size that it remembers.
- *      When another node has made the file longer it is told, before it gets a page.  That
- *      waits for the last page, which passes gates meanwhile, and the lock stays.
+ *      So has fallocate(2), where it zeroes.
+ *  P7  The kernel cuts what it writes, and refuses pages, at the size that it has cached.
+ *      That size is raised before the kernel gets a page (pages_size.c).
  *  P8  What it writes never makes the file longer: that size may be too large, too.
  *  P9  Pages stay for HOLD_US at least, or two nodes could take them from each other
  *      before any program has used them.
- *  P10 The kernel believes the size in some answers however late their task runs, and throws
- *      away what was stored behind it.  So after those a larger size is told only
- *      when LATE_US have passed, and pages wait for that.
- *
- * The size of P7 also counts for lseek(2), and during fallocate(2) for stat(2), whenever
- * the kernel drops the attributes that it has asked for.  So it is told before those, too.
+ *  P10 The holder of the inode lock in P5 may wait for a node that waits for this file, and
+ *      the kernel does not name the holder.  That deadlock is assumed, and P5 given up, if a
+ *      call has waited for DEADLOCK_US while nothing of the file was written or truncated.
  */
 
 #include <errno.h>
+#include <fcntl.h>
 
-#include "pages.h"
+#include "pages_int.h"
 
 enum {
 	HOLD_US = 3000,
 	GRACE_US = 1000, /* P4, at first */
 	GRACE_DOUBLED = 12,
-	QUIET_US = 2000,  /* P5 */
-	MOMENT_US = 2000, /* of pages_kernel.grow */
-	LATE_US = 400000,
-	LOOK_US = 500
-};
-
-TAILQ_HEAD(spans, span);
-
-struct pages {
-	struct env *env;
-	struct ginode *ip;
-	const struct pages_kernel *kernel;
-	void *arg;
-	uint64_t id;
-	unsigned writers;
-	struct waitq wq;
-	struct spans fills, gates;
-	bool filled;	    /* the kernel may have pages */
-	uint64_t filled_at; /* us: the first one */
-	bool mapped;	    /* it has had some, at any time */
-	bool recalling;
-
-	/* Whoever has the turn. */
-	bool taken;
-	struct span dropping; /* the kernel is at it, if it is not empty */
-	uint64_t drops;	      /* counted */
-	uint64_t grace;	      /* us */
-	unsigned passed;      /* P4 */
-	unsigned writing;     /* write-backs */
-	uint64_t written;     /* ... that have begun or ended */
-
-	/* P7 */
-	struct gfs_sized *sized;
-	bool growing;
-	uint64_t size;
-	uint64_t begun;	  /* us; 0: not yet */
-	struct stat last; /* of pages_size() */
+	DEADLOCK_US = 1000000
 };
 
 static bool
@@ -109,18 +73,8 @@ span_of(const struct pages *p, uint64_t off, uint64_t len)
 	return s;
 }
 
-static uint64_t
-size_of(const struct pages *p)
-{
-	struct stat st;
-
-	gfs_peek(p->ip, &st);
-	return (uint64_t)st.st_size;
-}
-
-/* In a fiber of its own, which ends with done(). */
-static bool
-start(struct pages *p, void (*fn)(void *), const char *name)
+bool
+pages_spawn(struct pages *p, void (*fn)(void *), const char *name)
 {
 	if (env_spawn(p->env, fn, p, name) == NULL)
 		return false;
@@ -128,11 +82,21 @@ start(struct pages *p, void (*fn)(void *), const char *name)
 	return true;
 }
 
-static void
-done(struct pages *p)
+void
+pages_done(struct pages *p)
 {
 	env_wake_all(p->env, &p->wq);
 	p->kernel->works(p->arg, p->id, false);
+}
+
+/* P4, P10: since the look that left *seen. */
+static bool
+stands_still(const struct pages *p, uint64_t *seen)
+{
+	bool still = p->writing == 0 && p->written == *seen;
+
+	*seen = p->written;
+	return still;
 }
 
 /* --- dropping --------------------------------------------------------------------------- */
@@ -175,9 +139,9 @@ drop_gaps(struct pages *p, const struct span *gate)
 	return error;
 }
 
-/* P5 */
+/* P5: the copies that the kernel has sent. */
 static void
-await_copies(struct pages *p, uint64_t quiet)
+await_copies(struct pages *p)
 {
 	uint64_t seen;
 
@@ -185,16 +149,53 @@ await_copies(struct pages *p, uint64_t quiet)
 		while (p->writing > 0)
 			env_wait(p->env, &p->wq, UINT64_MAX);
 		seen = p->written;
-		env_sleep(p->env, quiet);
 		p->kernel->settle(p->arg);
 	} while (p->written != seen);
 }
 
+static void
+barrier(void *arg)
+{
+	struct pages *p = arg;
+	uint64_t number = p->barriers;
+
+	/* If that fails the mount has ended. */
+	(void)p->kernel->barrier(p->arg, p->id);
+	p->barrier_passed = MAX(p->barrier_passed, number);
+	pages_done(p);
+}
+
+/* P5: the copies that it holds back.  An append has the inode lock until its reply. */
+static int
+drain(struct pages *p, const struct span *gate)
+{
+	uint64_t seen = p->written, deadline = env_now(p->env) + DEADLOCK_US;
+
+	if (!pages_spawn(p, barrier, "barrier"))
+		return ENOMEM;
+	p->barriers++;
+	p->dropping = *gate;
+	p->drops++;
+	p->draining = true;
+	env_wake_all(p->env, &p->wq);
+	while (p->barrier_passed != p->barriers && p->passed == 0 &&
+	    p->appends.arrived == p->appends.answered) {
+		if (env_wait(p->env, &p->wq, deadline) != ETIMEDOUT)
+			continue;
+		if (stands_still(p, &seen) && p->kernel->call_waits(p->arg))
+			break; /* P10 */
+		deadline = env_now(p->env) + DEADLOCK_US;
+	}
+	p->dropping.end = 0;
+	p->draining = false;
+	return 0;
+}
+
 /* Whoever is killed while a fill waits for another node gives up: EINTR. */
 static int
-await(struct pages *p, const struct span *gate, bool turn)
+await_fills(struct pages *p, const struct span *gate)
 {
-	while (turn ? p->taken : p->growing || meets(&p->fills, gate, false)) {
+	while (meets(&p->fills, gate, false)) {
 		if (env_stopped())
 			return EINTR;
 		env_wait(p->env, &p->wq, UINT64_MAX);
@@ -212,13 +213,13 @@ await_use(struct pages *p)
 }
 
 static int
-drop_all(struct pages *p, const struct span *gate, uint64_t quiet)
+drop_all(struct pages *p, const struct span *gate, bool locked)
 {
 	unsigned round = 0;
 	int error;
 
 	do {
-		error = await(p, gate, false);
+		error = await_fills(p, gate);
 		if (error != 0 || !p->filled)
 			return error;
 		p->passed = 0;
@@ -226,32 +227,43 @@ drop_all(struct pages *p, const struct span *gate, uint64_t quiet)
 		p->grace = (uint64_t)GRACE_US
 		    << MIN(round, (unsigned)GRACE_DOUBLED);
 		round++;
-		if (!p->growing && p->passed == 0)
+		if (p->passed == 0)
 			error = drop_gaps(p, gate);
-		else
-			p->passed++;
-		if (error == 0 && p->passed == 0 && p->kernel->settle != NULL &&
-		    p->writers > 0)
-			await_copies(p, quiet);
+		if (p->kernel->barrier == NULL || p->writers == 0)
+			continue;
+		if (error == 0 && p->passed == 0 && !locked)
+			error = drain(p, gate);
+		if (error == 0 && p->passed == 0)
+			await_copies(p);
 	} while (error == 0 && p->passed > 0);
 	return error;
 }
 
-/* The kernel has no pages in the gate from now on, until give(); that follows any result. */
+/*
+ * The kernel has no pages in the gate from now on, until give(); that follows any result.
+ * locked: the caller has the kernel's inode lock, so drain() may wait for the caller.
+ */
 static int
-take(struct pages *p, struct span *gate, uint64_t quiet)
+take(struct pages *p, struct span *gate, bool locked)
 {
 	int error;
 
 	TAILQ_INSERT_TAIL(&p->gates, gate, entry);
-	if (!p->filled && !p->growing && !meets(&p->fills, gate, false))
+	if (!p->filled && !meets(&p->fills, gate, false))
 		return 0;
 	gate->waits = true;
-	error = await(p, gate, true);
-	if (error != 0)
-		return error;
+	while (p->taken) {
+		if (locked && p->draining && p->passed == 0) {
+			gate->waits = false;
+			await_copies(p);
+			return 0;
+		}
+		if (env_stopped())
+			return EINTR;
+		env_wait(p->env, &p->wq, UINT64_MAX);
+	}
 	p->taken = true;
-	error = drop_all(p, gate, quiet);
+	error = drop_all(p, gate, locked);
 	p->taken = gate->waits = false;
 	env_wake_all(p->env, &p->wq);
 	return error;
@@ -266,10 +278,10 @@ give(struct pages *p, struct span *gate)
 
 /* Nothing else has run when this returns. */
 static int
-take_all(struct pages *p)
+take_all(struct pages *p, bool locked)
 {
 	struct span gate = span_of(p, 0, PAGES_END);
-	int error = take(p, &gate, QUIET_US);
+	int error = take(p, &gate, locked);
 
 	if (error == 0) {
 		p->filled = false;
@@ -280,9 +292,9 @@ take_all(struct pages *p)
 }
 
 int
-pages_collect(struct pages *p)
+pages_collect(struct pages *p, bool locked)
 {
-	return p->writers > 0 ? take_all(p) : 0;
+	return p->writers > 0 ? take_all(p, locked) : 0;
 }
 
 /* If the kernel cannot be told the mount ends, and the lock stays until then. */
@@ -292,107 +304,44 @@ recall(void *arg)
 	struct pages *p = arg;
 
 	await_use(p);
-	if (take_all(p) == 0)
+	if (take_all(p, false) != ENOTCONN)
 		p->recalling = false;
-	done(p);
+	pages_done(p);
 }
 
 bool
 pages_recall(struct pages *p)
 {
 	if (!p->recalling)
-		p->recalling = start(p, recall, "recall");
+		p->recalling = pages_spawn(p, recall, "recall");
 	return p->recalling;
 }
 
-/* --- the size --------------------------------------------------------------------------- */
-
-static void
-grow(void *arg)
-{
-	struct pages *p = arg;
-
-	p->kernel->grow(p->arg, p->id, p->size, &p->begun);
-	p->growing = false;
-	done(p);
-}
-
-static struct span
-last_page(const struct pages *p)
-{
-	return span_of(p, p->size - 1, 1);
-}
-
-/* P10 */
-static bool
-in_doubt(const struct pages *p)
-{
-	return env_now(p->env) < p->sized->said_until &&
-	    size_of(p) > p->sized->said;
-}
-
-/* P7, while the lock stays.  The last page may be one that waits for this. */
-static int
-tell_size(struct pages *p, bool anyway)
-{
-	struct span last;
-
-	while (p->sized->grew && in_doubt(p))
-		env_wait(p->env, NULL, p->sized->said_until);
-	/* The kernel is told one thing after the other, and fills wait for this one. */
-	while (anyway && (p->growing || p->dropping.end != 0))
-		env_wait(p->env, &p->wq, UINT64_MAX);
-	if ((anyway || p->sized->grew) && size_of(p) > 0) {
-		p->size = size_of(p);
-		p->begun = 0;
-		p->growing = start(p, grow, "size");
-		if (!p->growing)
-			return ENOMEM;
-		env_wake_all(p->env, &p->wq);
-	}
-	p->sized->grew = false;
-	while (p->growing) {
-		last = last_page(p);
-		if (p->begun != 0 && env_now(p->env) >= p->begun + MOMENT_US &&
-		    meets(&p->fills, &last, true))
-			break;
-		env_wait(p->env, &p->wq, env_now(p->env) + LOOK_US);
-	}
-	return 0;
-}
-
 /* --- what the kernel asks for ----------------------------------------------------------- */
-
-/* P4: since *seen, which is a grace ago. */
-static bool
-stands_still(const struct pages *p, uint64_t *seen)
-{
-	bool still = p->writing == 0 && p->written == *seen;
-
-	*seen = p->written;
-	return still;
-}
 
 /* P3.  A gate whose pages have gone is passed by nobody: it is about to open. */
 static int
 pass_gates(struct pages *p, struct span *s)
 {
 	uint64_t drop = p->drops, seen = p->written, deadline = UINT64_MAX;
-	struct span last;
 	bool pass = false;
 
 	if (overlap(s, &p->dropping))
 		deadline = env_now(p->env) + p->grace;
 	while (meets(&p->gates, s, true)) {
-		last = last_page(p);
-		pass |= p->growing && overlap(s, &last); /* P7 */
 		if (pass && !meets(&p->gates, s, false)) {
 			p->passed++;
+			env_wake_all(p->env, &p->wq);
 			break;
 		}
 		if (env_stopped())
 			return EINTR;
 		pass = false;
+		/* P5: a write that has the inode lock may need any page. */
+		if (p->draining && p->drops != drop) {
+			drop = p->drops;
+			deadline = env_now(p->env) + p->grace;
+		}
 		if (env_wait(p->env, &p->wq, deadline) != ETIMEDOUT)
 			continue;
 		deadline = env_now(p->env) + p->grace;
@@ -404,22 +353,6 @@ pass_gates(struct pages *p, struct span *s)
 	return 0;
 }
 
-/* Until pages_filled(), also after an error. */
-static int
-lend(struct pages *p, struct span *s, void *buf, size_t len, uint64_t off,
-    size_t *got)
-{
-	int error;
-
-	s->waits = true;
-	TAILQ_INSERT_TAIL(&p->fills, s, entry);
-	error = pass_gates(p, s);
-	s->waits = false;
-	return error != 0 ?
-	    error :
-	    gfs_lend(p->ip, p->writers > 0, buf, len, off, got); /* P1 */
-}
-
 int
 pages_fill(struct pages *p, struct span *s, void *buf, size_t len, uint64_t off,
     size_t *got)
@@ -427,53 +360,22 @@ pages_fill(struct pages *p, struct span *s, void *buf, size_t len, uint64_t off,
 	int error;
 
 	*s = span_of(p, off, len);
-	error = lend(p, s, buf, len, off, got);
+	s->waits = true;
+	TAILQ_INSERT_TAIL(&p->fills, s, entry);
+	error = pass_gates(p, s);
+	s->waits = false;
+	if (error != 0)
+		return error;
+	error = gfs_lend(p->ip, p->writers > 0, buf, len, off, got); /* P1 */
 	if (error == 0)
-		error = tell_size(p, false);
+		error = size_before_fill(p); /* P7 */
+	if (error == 0 && *got < len)
+		size_reported(p, off + *got);
 	if (error == 0 && !p->filled) {
-		p->filled = p->mapped = true;
+		p->filled = true;
 		p->filled_at = env_now(p->env);
 	}
 	return error;
-}
-
-static int
-size_alone(struct pages *p, bool anyway)
-{
-	/* As if it were a page that no file has. */
-	struct span s = span_of(p, PAGES_END - 1, 1);
-	size_t got;
-	int error;
-
-	error = lend(p, &s, NULL, 0, 0, &got);
-	if (error == 0)
-		error = tell_size(p, anyway);
-	pages_filled(p, &s);
-	return error;
-}
-
-int
-pages_tell_size(struct pages *p, uint64_t *size)
-{
-	int error = size_alone(p, true);
-
-	*size = MIN(p->size, size_of(p));
-	return error;
-}
-
-/* Permissions are judged by what is remembered then: new ones go first. */
-bool
-pages_size(struct pages *p)
-{
-	struct stat was = p->last;
-
-	gfs_peek(p->ip, &p->last);
-	if ((!p->sized->grew && !p->growing) || in_doubt(p) ||
-	    was.st_mode != p->last.st_mode || was.st_uid != p->last.st_uid ||
-	    was.st_gid != p->last.st_gid)
-		return false;
-	(void)size_alone(p, false);
-	return true;
 }
 
 void
@@ -483,17 +385,36 @@ pages_filled(struct pages *p, struct span *s)
 	env_wake_all(p->env, &p->wq);
 }
 
+static void
+count_write(struct pages *p, bool begins)
+{
+	p->writing += begins ? 1U : -1U;
+	p->written++;
+	env_wake_all(p->env, &p->wq);
+}
+
 int
 pages_write_back(struct pages *p, const void *buf, size_t len, uint64_t off)
 {
 	int error;
 
-	p->writing++;
-	p->written++;
+	count_write(p, true);
 	error = gfs_write_back(p->ip, buf, len, off); /* P8 */
-	p->writing--;
-	p->written++;
-	env_wake_all(p->env, &p->wq);
+	count_write(p, false);
+	return error;
+}
+
+int
+pages_truncate(struct pages *p, const struct stat *st, unsigned mask)
+{
+	int error;
+
+	count_write(p, true); /* P10 */
+	error = gfs_setattr(p->ip, st, mask);
+	count_write(p, false);
+	/* An older size must not reach the kernel after the reply. */
+	while (p->raising > 0)
+		env_wait(p->env, &p->wq, UINT64_MAX);
 	return error;
 }
 
@@ -501,59 +422,82 @@ pages_write_back(struct pages *p, const void *buf, size_t len, uint64_t off)
 static uint64_t
 append_from(const struct pages *p, uint64_t off)
 {
-	return p->filled ? MIN(off, size_of(p)) : 0;
+	return p->filled ? MIN(off, p->ip->size) : 0;
 }
 
-int
-pages_write(struct pages *p, const void *buf, size_t len, uint64_t off,
-    bool append, size_t *put)
+static int
+write_gated(struct pages *p, struct gfs_write *w)
 {
 	struct span gate;
 	int error;
 
-	*put = 0;
 	for (;;) {
-		gate = append ? span_of(p, append_from(p, off), PAGES_END) :
-				span_of(p, off, len);
-		error = take(p, &gate, 0); /* P6 */
-		if (error != 0 || !append || gate.off <= append_from(p, off))
+		gate = w->append ?
+		    span_of(p, append_from(p, w->off), PAGES_END) :
+		    span_of(p, w->off, w->len);
+		error = take(p, &gate, true); /* P6 */
+		if (error != 0 || !w->append ||
+		    gate.off <= append_from(p, w->off))
 			break;
 		give(p, &gate);
 	}
 	if (error == 0)
-		error = gfs_write(p->ip, buf, len, off, append, put);
+		error = gfs_write_as(p->ip, w);
 	give(p, &gate);
-	/* P7: the kernel goes by where it thought the end to be. */
-	if (!append || *put == 0 || size_of(p) <= off + *put)
-		return error;
-	if (gfs_lent(p->ip))
-		(void)size_alone(p, true);
-	else
-		p->sized->grew = true;
+	return error;
+}
+
+int
+pages_write(struct pages *p, struct pages_write *pw)
+{
+	struct gfs_write *w = &pw->w;
+	int error;
+
+	w->append = w->append && size_is_end(p, w->off);
+	if (!w->append)
+		pages_call_ended(p);
+	size_change_begins(p, w->off + w->len);
+	error = w->append ? append_begin(p, pw) : 0;
+	if (error == 0)
+		error = write_gated(p, w);
+	if (w->put > 0) {
+		size_change_ends(p, w->off + w->put, w->append);
+		(void)pages_tell_size(p, false);
+	}
+	if (w->append)
+		append_end(p, pw);
+	return error;
+}
+
+int
+pages_fallocate(struct pages *p, int mode, uint64_t off, uint64_t len)
+{
+	bool zeroes =
+	    (mode & (FALLOC_FL_PUNCH_HOLE | FALLOC_FL_ZERO_RANGE)) != 0;
+	struct span gate = span_of(p, off, len);
+	int error = zeroes ? take(p, &gate, true) : 0; /* P6 */
+
+	if (error == 0)
+		error = gfs_fallocate(p->ip, mode, off, len);
+	if (zeroes)
+		give(p, &gate);
+	if (error == 0 && (mode & FALLOC_FL_KEEP_SIZE) == 0)
+		size_change_ends(p, off + len, false);
+	if (error == 0)
+		(void)pages_tell_size(p, false);
 	return error;
 }
 
 bool
 pages_stored_to(const struct pages *p)
 {
-	return p != NULL && p->mapped && p->writers > 0;
-}
-
-void
-pages_believed(struct env *env, struct ginode *ip)
-{
-	struct stat st;
-
-	/* The task of the one before has run: both need the inode's lock. */
-	gfs_peek(ip, &st);
-	gfs_sized(ip)->said = (uint64_t)st.st_size;
-	gfs_sized(ip)->said_until = env_now(env) + LATE_US;
+	return p != NULL && p->filled && p->writers > 0;
 }
 
 int
 pages_open_writer(struct pages *p)
 {
-	int error = p->writers == 0 ? take_all(p) : 0; /* P2 */
+	int error = p->writers == 0 ? take_all(p, false) : 0; /* P2 */
 
 	p->writers += error == 0;
 	return error;
@@ -575,14 +519,15 @@ pages_new(struct env *env, struct ginode *ip, const struct pages_kernel *kernel,
 		return NULL;
 	p->env = env;
 	p->ip = ip;
-	p->sized = gfs_sized(ip);
 	p->kernel = kernel;
 	p->arg = arg;
 	p->id = id;
-	gfs_peek(ip, &p->last);
 	waitq_init(&p->wq);
 	TAILQ_INIT(&p->fills);
 	TAILQ_INIT(&p->gates);
+	size_init(p);
+	append_init(p);
+	watch_start(ip, &p->watch);
 	return p;
 }
 
@@ -590,7 +535,9 @@ pages_new(struct env *env, struct ginode *ip, const struct pages_kernel *kernel,
 void
 pages_free(struct pages *p)
 {
-	if (p != NULL)
-		gfs_unlend(p->ip);
+	if (p == NULL)
+		return;
+	watch_stop(p->ip);
+	gfs_unlend(p->ip);
 	free(p);
 }

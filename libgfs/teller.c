@@ -6,15 +6,17 @@
  * for them, and cannot be killed meanwhile.  A thread of the mount would keep its process
  * from ending, and the other nodes would wait for its locks for ever.  So this is a process
  * of its own, with a channel of its own: when the mount has ended, the kernel fails what was
- * read there, and the teller refuses what was not, until its thread is free.
+ * read there, and the teller refuses what was not, until its threads are free.
  *
- * It knows nothing of the volume, and does one thing after the other.
+ * It knows nothing of the volume.  An order may block for as long as a request waits for
+ * another node, so each order has a thread of its own.
  */
 
 #include <sys/ioctl.h>
 #include <sys/mman.h>
 #include <sys/prctl.h>
 #include <sys/socket.h>
+#include <sys/uio.h>
 
 #include <errno.h>
 #include <fcntl.h>
@@ -25,26 +27,52 @@
 #include <stdatomic.h>
 #include <unistd.h>
 
+#include "fuse_caller.h"
 #include "teller.h"
 
 enum {
 	BEGUN = -1, /* an answer; the others are 0 or an errno */
 	REQUEST_MAX = (1 << 20) + 65536, /* of the kernel */
 	STACK = 256 * 1024,
-	LOOK_MS = 5
+	LOOK_MS = 5,
+	IDLE_MAX = 3, /* threads */
+	LOOK_US = 1000,
+	UNSEEN_LOOKS = 200
+};
+
+enum order_kind {
+	ORDER_DROP,
+	ORDER_DROP_UNLOCKED,
+	ORDER_GROW,
+	ORDER_BARRIER
 };
 
 struct order {
-	uint64_t id;
-	uint64_t off, end; /* equal: that is the size */
+	uint64_t tag, id;
+	uint64_t off, end; /* of ORDER_GROW: end is the size */
+	uint64_t kind;
+};
+
+struct answer {
+	uint64_t tag;
+	int32_t word;
+	uint32_t thread;
+};
+
+/* An order for which a fiber of the mount waits. */
+struct teller_wait {
+	LIST_ENTRY(teller_wait) entry;
+	struct waitq wq;
+	struct answer last; /* thread 0: none yet */
 };
 
 /* --- the teller ------------------------------------------------------------------------- */
 
 static struct {
 	int mount, channel;
-	uint8_t *edge; /* of what can be read */
-	atomic_bool tells;
+	void *unreadable;
+	pthread_attr_t attr;
+	atomic_uint threads, idle;
 } self;
 
 static int
@@ -55,29 +83,48 @@ tell(const void *msg, size_t len)
 									errno;
 }
 
+/* off -1: only the attributes.  len 0: up to the end. */
 static int
-drop(const struct order *o)
+invalidate(uint64_t id, int64_t off, int64_t len)
 {
 	struct {
 		struct fuse_out_header h;
 		struct fuse_notify_inval_inode_out o;
 	} msg = { { .len = sizeof(msg), .error = FUSE_NOTIFY_INVAL_INODE },
-		{ o->id, (int64_t)o->off,
-		    o->end > INT64_MAX ? 0 : (int64_t)(o->end - o->off) } };
+		{ id, off, len } };
 
-	return o->off > INT64_MAX ? 0 : tell(&msg, sizeof(msg));
+	return tell(&msg, sizeof(msg));
+}
+
+static int
+drop(const struct order *o)
+{
+	if (o->off > INT64_MAX)
+		return 0;
+	return invalidate(o->id, (int64_t)o->off,
+	    o->end > INT64_MAX ? 0 : (int64_t)(o->end - o->off));
 }
 
 static void
-answer(int32_t word)
+answer(const struct order *o, int32_t word)
 {
+	const struct answer a = { o->tag, word, (uint32_t)gettid() };
+
 	/* If that fails the mount has ended, as the next read shows. */
-	(void)!write(self.mount, &word, sizeof(word));
+	(void)!write(self.mount, &a, sizeof(a));
+}
+
+static int
+drop_unlocked(const struct order *o)
+{
+	answer(o, BEGUN);
+	return drop(o);
 }
 
 /*
  * Stores the last byte of the file.  That byte cannot be read, so the kernel takes the new
- * size and leaves the page as it is.
+ * size and leaves the page as it is.  The invalidation makes it drop replies with an older
+ * size, also where the cached size is large enough.
  */
 static int
 grow(const struct order *o)
@@ -87,22 +134,70 @@ grow(const struct order *o)
 		struct fuse_notify_store_out o;
 	} msg = { { .len = sizeof(msg) + 1, .error = FUSE_NOTIFY_STORE },
 		{ .nodeid = o->id, .offset = o->end - 1, .size = 1 } };
-	int error;
+	const struct iovec iov[] = { { &msg, sizeof(msg) },
+		{ self.unreadable, 1 } };
+	int error = invalidate(o->id, -1, 0);
 
-	memcpy(self.edge - sizeof(msg), &msg, sizeof(msg));
-	answer(BEGUN);
-	error = tell(self.edge - sizeof(msg), msg.h.len);
-	return error == EFAULT ? 0 : error;
+	if (error != 0)
+		return error;
+	answer(o, BEGUN);
+	if (writev(self.channel, iov, NITEMS(iov)) != -1)
+		return 0;
+	return errno == EFAULT || errno == ENOENT ? 0 : errno;
+}
+
+/* Invalidates a name in the file.  The kernel locks it before it sees its type. */
+static int
+barrier(const struct order *o)
+{
+	struct {
+		struct fuse_out_header h;
+		struct fuse_notify_inval_entry_out o;
+		char name[8];
+	} msg = { { .len = sizeof(msg), .error = FUSE_NOTIFY_INVAL_ENTRY },
+		{ .parent = o->id, .namelen = sizeof(msg.name) - 1 },
+		"barrier" };
+	int error = tell(&msg, sizeof(msg));
+
+	return error == ENOTDIR ? 0 : error;
+}
+
+static void *obey(void *);
+
+static bool
+add_thread(void)
+{
+	pthread_t thread;
+
+	self.threads++;
+	self.idle++;
+	if (pthread_create(&thread, &self.attr, obey, NULL) == 0)
+		return true;
+	self.threads--;
+	self.idle--;
+	return false;
 }
 
 static void *
 obey(void *arg)
 {
+	static int (*const run[])(const struct order *) = { [ORDER_DROP] = drop,
+		[ORDER_DROP_UNLOCKED] = drop_unlocked,
+		[ORDER_GROW] = grow,
+		[ORDER_BARRIER] = barrier };
 	struct order o;
 
-	while (read(self.mount, &o, sizeof(o)) == sizeof(o))
-		answer(o.off == o.end ? grow(&o) : drop(&o));
-	atomic_store(&self.tells, false);
+	while (read(self.mount, &o, sizeof(o)) == sizeof(o) &&
+	    o.kind < NITEMS(run)) {
+		/* If that fails, the next order waits for this one. */
+		if (--self.idle == 0)
+			(void)add_thread();
+		answer(&o, run[o.kind](&o));
+		if (self.idle >= IDLE_MAX)
+			break;
+		self.idle++;
+	}
+	self.threads--;
 	return NULL;
 }
 
@@ -114,7 +209,7 @@ refuse_all(void)
 	struct fuse_out_header out = { .len = sizeof(out), .error = -ENOTCONN };
 	struct fuse_in_header in;
 
-	for (int pause = 0; atomic_load(&self.tells); pause = LOOK_MS) {
+	for (int pause = 0; self.threads > 0; pause = LOOK_MS) {
 		(void)poll(&channel, 1, pause);
 		if (read(self.channel, request, sizeof(request)) <
 		    (ssize_t)sizeof(in))
@@ -139,26 +234,21 @@ close_others(int a, int b, int c)
 static void NORETURN
 teller_main(int proc, bool (*guard)(void *), void *arg)
 {
-	const size_t page = (size_t)sysconf(_SC_PAGESIZE);
 	struct pollfd mount = { .fd = self.mount, .events = POLLRDHUP };
-	pthread_attr_t attr;
-	pthread_t thread;
-	uint8_t *mem;
 
 	/* It ends after the mount, which needs it to the last. */
 	(void)signal(SIGTERM, SIG_IGN);
 	(void)signal(SIGINT, SIG_IGN);
 	(void)prctl(PR_SET_NAME, TELLER_NAME);
 	close_others(self.mount, self.channel, proc);
-	mem = mmap(NULL, 2 * page, PROT_READ | PROT_WRITE,
-	    MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
-	if (mem == MAP_FAILED || mprotect(mem + page, page, PROT_NONE) == -1)
-		_exit(1);
-	self.edge = mem + page;
-	atomic_store(&self.tells, true);
-	if (pthread_attr_init(&attr) != 0 ||
-	    pthread_attr_setstacksize(&attr, STACK) != 0 ||
-	    pthread_create(&thread, &attr, obey, NULL) != 0 || !guard(arg))
+	self.unreadable =
+	    mmap(NULL, 1, PROT_NONE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+	if (self.unreadable == MAP_FAILED ||
+	    pthread_attr_init(&self.attr) != 0 ||
+	    pthread_attr_setstacksize(&self.attr, STACK) != 0 ||
+	    pthread_attr_setdetachstate(&self.attr, PTHREAD_CREATE_DETACHED) !=
+		0 ||
+	    !guard(arg) || !add_thread())
 		_exit(1);
 	while (poll(&mount, 1, -1) != 1)
 		continue;
@@ -172,20 +262,21 @@ static void
 answered(evutil_socket_t fd, short what, void *arg)
 {
 	struct teller *t = arg;
-	int32_t word;
-	ssize_t n = read(fd, &word, sizeof(word));
+	struct teller_wait *w;
+	struct answer a;
+	ssize_t n;
 
-	if (n == -1 && (errno == EAGAIN || errno == EINTR))
-		return;
-	if (n != sizeof(word)) {
+	while ((n = read(fd, &a, sizeof(a))) == sizeof(a))
+		LIST_FOREACH(w, &t->waits, entry)
+			if (w->last.tag == a.tag) {
+				w->last = a;
+				if (a.word != BEGUN)
+					env_wake_all(t->env, &w->wq);
+			}
+	if (n != -1 || (errno != EAGAIN && errno != EINTR)) {
 		teller_stop(t);
 		t->lost(t->arg);
-	} else if (word != BEGUN) {
-		t->error = word;
-		t->answered = true;
-		env_wake_all(t->env, &t->wq);
-	} else if (t->begun != NULL)
-		*t->begun = env_now(t->env);
+	}
 }
 
 /* One more for the same file system, or -1. */
@@ -210,8 +301,11 @@ teller_start(struct teller *t, struct env *env, struct event_base *base,
 	int pair[2], error;
 	pid_t pid = -1;
 
-	*t = (struct teller){ .env = env, .fd = -1, .lost = lost, .arg = arg };
-	waitq_init(&t->wq);
+	*t = (struct teller){ .env = env,
+		.fd = -1,
+		.proc = proc,
+		.lost = lost,
+		.arg = arg };
 	if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, pair) == -1)
 		return errno;
 	self.mount = pair[1];
@@ -237,6 +331,8 @@ teller_start(struct teller *t, struct env *env, struct event_base *base,
 void
 teller_stop(struct teller *t)
 {
+	struct teller_wait *w;
+
 	if (t->env == NULL)
 		return;
 	if (t->ev != NULL)
@@ -245,41 +341,81 @@ teller_stop(struct teller *t)
 	if (t->fd != -1)
 		close(t->fd);
 	t->fd = -1;
-	env_wake_all(t->env, &t->wq);
+	LIST_FOREACH(w, &t->waits, entry)
+		env_wake_all(t->env, &w->wq);
+}
+
+/*
+ * Some orders end at a locked page, since that page may wait for the caller; a size is set
+ * before its page is locked.  Nothing else puts their thread to sleep for long.
+ */
+static bool
+is_blocked(const struct teller *t, uint32_t thread, unsigned *looks)
+{
+	char state = fuse_task_state(t->proc, thread);
+
+	*looks = state == 'D' || state == '\0' ? *looks + 1 : 0;
+	return *looks >= (state == 'D' ? 2 : UNSEEN_LOOKS);
 }
 
 static int
-order(struct teller *t, const struct order *o, uint64_t *begun)
+order(struct teller *t, struct order o)
 {
-	while (t->ev != NULL && t->busy)
-		env_wait(t->env, &t->wq, UINT64_MAX);
-	if (t->ev == NULL || write(t->fd, o, sizeof(*o)) != sizeof(*o))
-		return ENOTCONN;
-	t->busy = true;
-	t->answered = false;
-	t->begun = begun;
-	while (t->ev != NULL && !t->answered)
-		env_wait(t->env, &t->wq, UINT64_MAX);
-	t->busy = false;
-	t->begun = NULL;
-	env_wake_all(t->env, &t->wq);
-	return t->answered ? t->error : ENOTCONN;
+	struct teller_wait w = { .last = { .word = BEGUN } };
+	bool polls = o.kind == ORDER_GROW || o.kind == ORDER_DROP_UNLOCKED;
+	unsigned looks = 0;
+
+	o.tag = w.last.tag = ++t->orders;
+	while (t->ev != NULL && write(t->fd, &o, sizeof(o)) != sizeof(o)) {
+		if (errno != EAGAIN)
+			return ENOTCONN;
+		env_sleep(t->env, LOOK_US);
+	}
+	waitq_init(&w.wq);
+	LIST_INSERT_HEAD(&t->waits, &w, entry);
+	while (t->ev != NULL && w.last.word == BEGUN) {
+		if (w.last.thread != 0 && is_blocked(t, w.last.thread, &looks))
+			w.last.word = 0;
+		else
+			env_wait(t->env, &w.wq,
+			    polls ? env_now(t->env) + LOOK_US : UINT64_MAX);
+	}
+	LIST_REMOVE(&w, entry);
+	return w.last.word == BEGUN ? ENOTCONN : w.last.word;
 }
 
 int
 teller_drop(struct teller *t, uint64_t id, uint64_t off, uint64_t end)
 {
-	const struct order o = { id, off, end };
-
 	ASSERT(off < end);
-	return order(t, &o, NULL);
+	return order(t,
+	    (struct order){ .kind = ORDER_DROP,
+		.id = id,
+		.off = off,
+		.end = end });
 }
 
 int
-teller_grow(struct teller *t, uint64_t id, uint64_t size, uint64_t *begun)
+teller_drop_unlocked(struct teller *t, uint64_t id, uint64_t off, uint64_t end)
 {
-	const struct order o = { id, size, size };
+	ASSERT(off < end);
+	return order(t,
+	    (struct order){ .kind = ORDER_DROP_UNLOCKED,
+		.id = id,
+		.off = off,
+		.end = end });
+}
 
+int
+teller_grow(struct teller *t, uint64_t id, uint64_t size)
+{
 	ASSERT(size > 0);
-	return order(t, &o, begun);
+	return order(t,
+	    (struct order){ .kind = ORDER_GROW, .id = id, .end = size });
+}
+
+int
+teller_barrier(struct teller *t, uint64_t id)
+{
+	return order(t, (struct order){ .kind = ORDER_BARRIER, .id = id });
 }

@@ -15,12 +15,9 @@
 struct teller {
 	struct env	*env;
 	struct event	*ev;		/* NULL: there is no such process */
-	int		 fd;
-	struct waitq	 wq;
-	bool		 busy;		/* somebody has his turn */
-	bool		 answered;
-	int		 error;
-	uint64_t	*begun;
+	int		 fd, proc;
+	uint64_t	 orders;	/* counted */
+	LIST_HEAD(, teller_wait) waits;
 	void		(*lost)(void *);
 	void		*arg;
 };
@@ -34,10 +31,12 @@ int	 teller_start(struct teller *, struct env *, struct event_base *, int fuse,
 /* Whoever waits gets ENOTCONN. */
 void	 teller_stop(struct teller *);
 
-/*
- * In fibers; as drop and grow of pages.h.  0 or an errno.  begun may be NULL.
- */
+/* In fibers; as drop, grow and barrier of pages.h.  0 or an errno. */
 int	 teller_drop(struct teller *, uint64_t id, uint64_t off, uint64_t end);
-int	 teller_grow(struct teller *, uint64_t id, uint64_t size, uint64_t *begun);
+int	 teller_grow(struct teller *, uint64_t id, uint64_t size);
+int	 teller_barrier(struct teller *, uint64_t id);
+/* As teller_drop(), but returns at the first page that is locked. */
+int	 teller_drop_unlocked(struct teller *, uint64_t id, uint64_t off,
+	    uint64_t end);
 
 #endif /* GFS_TELLER_H */

@@ -10,6 +10,7 @@
 #include <fcntl.h>
 #include <linux/fs.h>
 #include <linux/if_packet.h>
+#include <sched.h>
 #include <seccomp.h>
 #include <unistd.h>
 
@@ -259,8 +260,8 @@ sandbox_metrics(void)
 	return enter(&b);
 }
 
-int
-sandbox_mount(void)
+static struct box
+begin_mount(void)
 {
 	struct box b = begin(SCMP_ACT_ERRNO(EPERM));
 
@@ -271,6 +272,34 @@ sandbox_mount(void)
 	/* What is known of callers: fuse_caller.c. */
 	rule(&b, SCMP_ACT_ALLOW, SCMP_SYS(openat),
 	    equals(2, O_RDONLY | O_CLOEXEC));
+	return b;
+}
+
+int
+sandbox_mount(void)
+{
+	struct box b = begin_mount();
+
+	return enter(&b);
+}
+
+int
+sandbox_mount_threads(void)
+{
+	static const int threads[] = { SCMP_SYS(set_robust_list),
+		SCMP_SYS(rseq) };
+	const uint32_t arch = seccomp_arch_native();
+	const unsigned flags =
+	    arch == SCMP_ARCH_S390X || arch == SCMP_ARCH_S390 ? 1 : 0;
+	struct box b = begin_mount();
+
+	allow(&b, threads, NITEMS(threads));
+	rule(&b, SCMP_ACT_ALLOW, SCMP_SYS(clone),
+	    masked(flags, CLONE_THREAD, CLONE_THREAD));
+	/* Its flags are in memory; the C library falls back on clone(2). */
+	if (b.rc == 0)
+		b.rc = seccomp_rule_add(b.ctx, SCMP_ACT_ERRNO(ENOSYS),
+		    SCMP_SYS(clone3), 0);
 	return enter(&b);
 }
 

@@ -35,6 +35,8 @@ int	 sandbox_metrics(void);
  * nothing: a library that tries something new shall not cost a node's files.
  */
 int	 sandbox_mount(void);
+/* The same, and threads can be started, but no process. */
+int	 sandbox_mount_threads(void);
 /*
  * For clusterd-kdlm: as the engine, and folders can be made and removed, and files
  * opened that are there.  The end of this process restarts the machine, so anything

@@ -137,7 +137,18 @@ const struct glock_ops glops_rgrp = {
 	.instantiate = obj_instantiate,
 	.lvb = true,
 };
-const struct glock_ops glops_iopen, glops_meta, glops_sign, glops_other;
+const struct glock_ops glops_iopen, glops_meta, glops_sign, glops_other,
+    glops_watch, glops_size;
+
+void
+ending_refuse(struct glock *gl)
+{
+}
+
+void
+trouble_collect(struct gfs *fs, struct lm_state *s)
+{
+}
 
 void
 dev_permit(struct dev *dev, bool yes)

@@ -9,6 +9,8 @@
  *  - beyond the size that it remembers there are no pages, and nothing is written;
  *  - pages are dropped in order: each is locked, written if it was changed, and waited for;
  *  - before 6.16 what is written is a copy, and only the page's own is waited for;
+ *    close(2) holds copies back while it has the inode's lock;
+ *  - a large write(2) is sent in parts, and an append begins at the cached size;
  *  - read(2) and write(2) write their pages first, and write(2) drops them, before they ask;
  *  - open(2) drops all of them;
  *  - the size in an answer to SETATTR counts whenever its task runs, and cuts the pages.
@@ -30,6 +32,8 @@ struct request {
 	struct kfile *f;
 	unsigned first, n;
 	size_t len;
+	bool held;
+	unsigned releases;
 	uint8_t bytes[2 * AHEAD * KERNEL_PAGE];
 };
 
@@ -103,6 +107,8 @@ write_back(void *arg)
 	struct request *r = arg;
 	struct kfile *f = r->f;
 
+	while (r->held && f->releases == r->releases)
+		await(f->k);
 	lag(f->k, WAY_US);
 	f->k->unread--;
 	env_wake_all(f->k->env, &f->k->wq);
@@ -136,7 +142,12 @@ write_page(struct kfile *f, unsigned i)
 	r->len = (size_t)MIN(f->size - off, (uint64_t)KERNEL_PAGE);
 	memcpy(r->bytes, p->bytes, r->len);
 	p->writing++;
-	f->k->unread++;
+	r->held = f->holds;
+	r->releases = f->releases;
+	if (r->held)
+		f->held++;
+	else
+		f->k->unread++;
 }
 
 static void
@@ -190,29 +201,49 @@ drop(void *arg, uint64_t id, uint64_t off, uint64_t end)
 {
 	struct kernel *k = arg;
 
-	lock(k, &k->told);
 	lag(k, WAY_US);
 	drop_range(&k->file[id], page_end(off), page_end(end));
 	lag(k, WAY_US);
-	unlock(k, &k->told);
 	return 0;
 }
 
-static void
-grow(void *arg, uint64_t id, uint64_t size, uint64_t *begun)
+static int
+grow(void *arg, uint64_t id, uint64_t size)
 {
 	struct kernel *k = arg;
 	struct kfile *f = &k->file[id];
 
-	lock(k, &k->told);
 	lag(k, WAY_US);
-	*begun = env_now(k->env);
-	lag(k, 100);
 	f->size = MAX(f->size, size);
-	lock(k, &f->page[page_end(size) - 1].locked);
-	unlock(k, &f->page[page_end(size) - 1].locked);
 	lag(k, WAY_US);
-	unlock(k, &k->told);
+	return 0;
+}
+
+static int
+barrier(void *arg, uint64_t id)
+{
+	struct kernel *k = arg;
+
+	lag(k, WAY_US);
+	lock(k, &k->file[id].busy);
+	unlock(k, &k->file[id].busy);
+	return 0;
+}
+
+/* No call of these programs waits for a second file. */
+static bool
+call_waits(void *arg)
+{
+	return false;
+}
+
+/* One task at a time writes to a file; its number names the file. */
+static enum pages_task
+task(void *arg, uint32_t file, uint64_t *ran)
+{
+	const struct kernel *k = arg;
+
+	return k->file[file].in_write ? TASK_BUSY : TASK_ASLEEP;
 }
 
 static void
@@ -361,22 +392,51 @@ kernel_read(struct kfile *f, uint64_t off)
 	return v;
 }
 
-void
-kernel_write(struct kfile *f, uint64_t off, const void *bytes, size_t len,
+static void
+write_part(struct kfile *f, uint64_t off, const void *bytes, size_t len,
     bool append)
 {
-	size_t put;
+	struct pages_write pw = {
+		.task = (uint32_t)(f - f->k->file),
+		.w = { .buf = bytes, .len = len, .off = off, .append = append }
+	};
 
+	lag(f->k, TASK_US);
+	ATF_REQUIRE_EQ(0, pages_write(f->pages, &pw));
+	pages_replied(f->pages, &pw);
+	lag(f->k, WAY_US);
+}
+
+void
+kernel_write(struct kfile *f, uint64_t off, const void *bytes, size_t len,
+    unsigned how)
+{
 	lock(f->k, &f->busy);
-	if (append)
+	f->in_write = true;
+	if (how & KERNEL_AT_END)
 		off = f->size;
 	flush_range(f, (unsigned)(off / KERNEL_PAGE), page_end(off + len),
 	    true);
 	drop_range(f, (unsigned)(off / KERNEL_PAGE), page_end(off + len));
-	lag(f->k, TASK_US);
-	ATF_REQUIRE_EQ(0, pages_write(f->pages, bytes, len, off, append, &put));
-	lag(f->k, WAY_US);
+	for (size_t done = 0; done < len; done += KERNEL_PART)
+		write_part(f, off + done, (const uint8_t *)bytes + done,
+		    MIN(len - done, (size_t)KERNEL_PART),
+		    (how & KERNEL_O_APPEND) != 0);
 	f->size = MAX(f->size, off + len);
+	f->in_write = false;
+	unlock(f->k, &f->busy);
+}
+
+void
+kernel_hold_copies(struct kfile *f)
+{
+	lock(f->k, &f->busy);
+	f->holds = f->k->copies;
+	env_sleep(f->k->env, rnd_below(f->k->rnd, SLOW_US / 4));
+	f->holds = false;
+	f->k->unread += f->held;
+	f->held = 0;
+	f->releases++;
 	unlock(f->k, &f->busy);
 }
 
@@ -394,7 +454,7 @@ kernel_touch(struct kfile *f)
 	lock(f->k, &f->busy);
 	ATF_REQUIRE_EQ(0, gfs_setattr(f->ip, &st, GFS_SET_MTIME_NOW));
 	ATF_REQUIRE_EQ(0, gfs_getattr(f->ip, &st));
-	pages_believed(f->k->env, f->ip);
+	pages_believed(f->ip, false);
 	env_sleep(f->k->env, rnd_below(f->k->rnd, SLOW_US));
 	for (uint64_t off = (uint64_t)st.st_size; off < f->size; off++)
 		f->page[off / KERNEL_PAGE].bytes[off % KERNEL_PAGE] = 0;
@@ -427,6 +487,7 @@ kernel_open(struct kfile *f, bool writer)
 		f->pages = pages_new(k->env, f->ip, &k->ops, k,
 		    (uint64_t)(f - k->file));
 	ATF_REQUIRE(f->pages != NULL);
+	ATF_REQUIRE_EQ(0, pages_opened(f->pages));
 	if (writer)
 		ATF_REQUIRE_EQ(0, pages_open_writer(f->pages));
 	lag(k, TASK_US);
@@ -458,8 +519,8 @@ kernel_start(struct kernel *k, struct gfs *fs, struct rnd *rnd, bool copies)
 	*k = (struct kernel){ .env = vol_env(),
 		.rnd = rnd,
 		.copies = copies,
-		.ops = { drop, grow, copies ? settle : NULL, works,
-		    KERNEL_PAGE } };
+		.ops = { drop, grow, settle, copies ? barrier : NULL,
+		    call_waits, task, works, KERNEL_PAGE } };
 	waitq_init(&k->wq);
 	gfs_on_loss(fs, &loss, k);
 	for (unsigned i = 0; i < KERNEL_FILES; i++) {

@@ -15,8 +15,12 @@
 enum {
 	KERNEL_PAGE = 256,
 	KERNEL_PAGES = 64,
-	KERNEL_FILES = 2
+	KERNEL_FILES = 2,
+	KERNEL_PART = (1 << 20) / KERNEL_PAGE	/* the least that a full request holds */
 };
+
+/* Of a write: O_APPEND sets both, RWF_APPEND the first, RWF_NOAPPEND leaves the second. */
+enum { KERNEL_AT_END = 1, KERNEL_O_APPEND = 2, KERNEL_APPEND = 3 };
 
 struct kpage {
 	bool		 there, filled, locked, mapped, dirty;
@@ -31,6 +35,9 @@ struct kfile {
 	unsigned	 opens, pins;
 	uint64_t	 size;
 	bool		 busy;		/* the inode's lock of the kernel */
+	bool		 in_write;
+	bool		 holds;		/* copies back */
+	unsigned	 held, releases;
 	struct kpage	 page[KERNEL_PAGES];
 };
 
@@ -41,7 +48,6 @@ struct kernel {
 	struct pages_kernel ops;
 	struct kfile	 file[KERNEL_FILES];
 	struct waitq	 wq;
-	bool		 told;		/* one thing after the other */
 	unsigned	 unread;	/* writes that are on their way */
 	unsigned	 requests;	/* without an answer */
 	unsigned	 refilled;	/* most fills that one access has needed */
@@ -60,7 +66,9 @@ bool	 kernel_load(struct kfile *, uint64_t off, uint32_t *);
 bool	 kernel_store(struct kfile *, uint64_t off, uint32_t);
 
 uint32_t kernel_read(struct kfile *, uint64_t off);
-void	 kernel_write(struct kfile *, uint64_t off, const void *, size_t, bool append);
+void	 kernel_write(struct kfile *, uint64_t off, const void *, size_t, unsigned how);
+/* close(2) of a second descriptor, by a slow task. */
+void	 kernel_hold_copies(struct kfile *);
 /* It writes some pages, as it does when it likes. */
 void	 kernel_flush(struct kfile *);
 /* futimens(2), by a task that is slow to see the answer. */

@@ -2,7 +2,7 @@
 /* Copyright (c) 2026 The clusterd authors */
 
 /*
- * Proves the rules of libgfs/pages.c and libgfs/names.c with three simulated mounts.
+ * Proves the rules of libgfs/pages*.c, watch.c and names.c with three simulated mounts.
  *
  * Programs on all of them map two files, each behind the kernel of kernel.c, and count in
  * places that share pages.  What one sees lies between the last change that had returned
@@ -180,7 +180,7 @@ put(struct kfile *f, uint64_t off, uint32_t v, bool mapped)
 		ATF_REQUIRE_MSG(kernel_store(f, off, v), "seed %llu: SIGBUS",
 		    (unsigned long long)w.seed);
 	else
-		kernel_write(f, off, &v, sizeof(v), false);
+		kernel_write(f, off, &v, sizeof(v), 0);
 }
 
 /* A record is appended whole, or is filled in through the mapping. */
@@ -192,7 +192,7 @@ add_record(struct kfile *f, uint32_t n)
 
 	if (!later)
 		memcpy(record + RECORD - sizeof(n), &n, sizeof(n));
-	kernel_write(f, 0, record, RECORD, true);
+	kernel_write(f, 0, record, RECORD, KERNEL_APPEND);
 	if (later) {
 		(void)see(f, 0, true);
 		put(f, record_at(n), n, true);
@@ -225,6 +225,8 @@ call(struct kfile *f, struct count *counts, bool writer)
 	else if (what < 5 && w.seed % 2 == 1)
 		ATF_REQUIRE_MSG(kernel_end(f) >= end, "seed %llu: an old size",
 		    (unsigned long long)w.seed);
+	else if (what < 8)
+		kernel_hold_copies(f);
 	else if (what < 15)
 		kernel_flush(f);
 	else if (what < 50 && writer)
@@ -370,6 +372,137 @@ ATF_TC_WITHOUT_HEAD(one_page);
 ATF_TC_BODY(one_page, tc)
 {
 	on_volume(fought, NULL);
+}
+
+/* --- sizes ------------------------------------------------------------------------------ */
+
+enum {
+	LONG = 2 * KERNEL_PART + 100, /* bytes of a record in three parts */
+	LONG_EACH = 12
+};
+
+static void
+files_up(uint64_t seed, off_t size)
+{
+	up(seed);
+	env_sim_latency(vol_env(), 300, seed);
+	for (unsigned i = 0; i < KERNEL_FILES; i++)
+		resize(i, size);
+	for (unsigned i = 0; i < NODES; i++) {
+		kernel_start(&w.kernel[i], w.fs[i], &w.rnd, false);
+		kernel_open(&w.kernel[i].file[0], true);
+	}
+}
+
+static void
+files_down(void)
+{
+	for (unsigned i = 0; i < NODES; i++) {
+		kernel_close(&w.kernel[i].file[0], true);
+		kernel_stop(&w.kernel[i], w.fs[i]);
+	}
+	down();
+}
+
+/* Makes the file four bytes longer, and writes n there. */
+static void
+extend(struct kfile *f, uint64_t size, uint32_t n)
+{
+	struct stat st = { .st_size = (off_t)(size + sizeof(n)) };
+	unsigned way = draw(5);
+
+	if (way == 3)
+		ATF_REQUIRE_EQ(0,
+		    pages_fallocate(f->pages, 0, size, sizeof(n)));
+	if (way == 4)
+		ATF_REQUIRE_EQ(0, pages_truncate(f->pages, &st, GFS_SET_SIZE));
+	kernel_write(f, size, &n, sizeof(n),
+	    way == 0	 ? KERNEL_APPEND :
+		way == 1 ? KERNEL_AT_END :
+			   0);
+}
+
+/* SZ1, SZ2, SZ4: no program asks for the size. */
+static void
+one_after_the_other(void *arg)
+{
+	uint64_t size = sizeof(uint32_t);
+	struct kfile *f;
+
+	files_up(vol_seed(1), (off_t)size);
+	for (uint32_t n = 1; n <= 1000; n++) {
+		f = &w.kernel[draw(NODES)].file[0];
+		if (draw(8) == 0) {
+			kernel_close(f, true);
+			extend(&w.kernel[(f->k - w.kernel + 1) % NODES].file[0],
+			    size, n);
+			kernel_open(f, true);
+		} else {
+			extend(f, size, n);
+		}
+		size += sizeof(n);
+		for (unsigned i = 0; i < NODES; i++)
+			ATF_REQUIRE_MSG(w.kernel[i].file[0].size == size,
+			    "step %u: node %u has cached %llu", n, i,
+			    (unsigned long long)w.kernel[i].file[0].size);
+		kernel_write(&w.kernel[draw(NODES)].file[0], 0, &n, sizeof(n),
+		    KERNEL_O_APPEND);
+		is_kept(0, 0, n);
+	}
+	for (uint32_t n = 1; n <= 1000; n++)
+		is_kept(0, n * sizeof(n), n);
+	files_down();
+}
+
+ATF_TC_WITHOUT_HEAD(sizes);
+ATF_TC_BODY(sizes, tc)
+{
+	on_volume(one_after_the_other, NULL);
+}
+
+static void
+appends(void *arg)
+{
+	unsigned me = w.started++;
+	uint8_t record[LONG];
+
+	for (unsigned i = 0; i < LONG_EACH; i++, w.calls++) {
+		memset(record, (int)(me * LONG_EACH + i), sizeof(record));
+		kernel_write(&w.kernel[me % NODES].file[0], 0, record,
+		    me % 2 == 0 ? LONG : 2 * KERNEL_PART, KERNEL_APPEND);
+		if (draw(3) == 0)
+			env_sleep(vol_env(), draw(20000));
+	}
+	w.running--;
+}
+
+/* AP1 to AP3 */
+static void
+all_at_once(void *arg)
+{
+	uint8_t record[LONG];
+	uint64_t off = 0;
+	size_t got, len;
+
+	files_up(vol_seed(1), 0);
+	run_all(appends);
+	for (unsigned i = 0; i < PROGRAMS * LONG_EACH; i++, off += len) {
+		ATF_REQUIRE_EQ(0,
+		    gfs_read(w.kernel[0].file[0].ip, record, LONG, off, &got));
+		len = record[0] / LONG_EACH % 2 == 0 ? LONG : 2 * KERNEL_PART;
+		ATF_REQUIRE_MSG(got >= len &&
+			memcmp(record, record + 1, len - 1) == 0,
+		    "record %u is cut", i);
+	}
+	for (unsigned i = 0; i < NODES; i++)
+		ATF_CHECK_EQ(off, w.kernel[i].file[0].size);
+	files_down();
+}
+
+ATF_TC_WITHOUT_HEAD(whole_records);
+ATF_TC_BODY(whole_records, tc)
+{
+	on_volume(all_at_once, NULL);
 }
 
 /* --- names ------------------------------------------------------------------------------ */
@@ -597,6 +730,8 @@ ATF_TP_ADD_TCS(tp)
 {
 	ATF_TP_ADD_TC(tp, nobody_starves);
 	ATF_TP_ADD_TC(tp, one_page);
+	ATF_TP_ADD_TC(tp, sizes);
+	ATF_TP_ADD_TC(tp, whole_records);
 	ATF_TP_ADD_TC(tp, few_waits);
 	ATF_TP_ADD_TC(tp, names);
 	ATF_TP_ADD_TC(tp, mappings);

@@ -19,7 +19,7 @@ struct pair {
 	struct simlm	*lm;
 	struct gfs	*fs[2];		/* NULL: it has died */
 	struct ginode	*root[2];
-	unsigned	 asked[2][GL_JOURNAL + 1];	/* requests, by type */
+	unsigned	 asked[2][GL_APPEND + 1];	/* requests, by type */
 	unsigned	 given[2];	/* locks that were given up */
 	bool		 sync;		/* the option, for pair_up() */
 	uint64_t	 commit_us;	/* the same */
