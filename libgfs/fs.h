@@ -79,6 +79,7 @@ struct ginode {
 	bool			 wanted;	/* a peer waits to delete it */
 	bool			 nameless;	/* never had a name, may get one */
 	bool			 known;		/* the fields were read at least once */
+	bool			 ceded;		/* another node may have changed its names */
 	bool			 unhurried;	/* gfs_unhurried() */
 	bool			 ended_setid;	/* by a write: gfs_setid_ended() */
 	struct rgrp_hold	*res;		/* bmap_map() allocates from here */
@@ -282,6 +283,11 @@ void	 rgrp_free_dinode(struct rgrp_hold *, struct ginode *);	/* 2 -> 0 */
 int	 statfs_start(struct gfs *);
 void	 statfs_stop(struct gfs *);		/* before log_stop() */
 int	 statfs_sync(struct gfs *);
+/* A mount has died: its change file is taken over soon.  Any context. */
+void	 statfs_look(struct gfs *);
+/* The note that a walk for orphans is owed; set in a transaction of its own. */
+bool	 statfs_has_orphans(const struct gfs *);
+void	 statfs_note_orphans(struct gfs *, bool owed);
 /* Inside a transaction with a block for it; every change of free space or dinodes. */
 void	 statfs_change(struct gfs *, int64_t total, int64_t free,
 	    int64_t dinodes);

@@ -23,7 +23,7 @@
  *	    on, and the flush may have lost what this mount itself had written.
  *
  * Transitions: find head -> (clean: done) -> scan tail..head -> resolve
- *	-> write home -> flush -> clean header -> fold statfs
+ *	-> write home -> flush -> clean header
  */
 
 #include <errno.h>
@@ -165,7 +165,7 @@ replay_block(struct replay *r, uint32_t pos, const uint8_t **out)
 }
 
 /* R5.  What the device itself has refused is over, and may go well later. */
-int
+static int
 replay_wrote(struct gfs *fs, int error)
 {
 	if (error != 0 && error != EREMOTEIO && error != ENODATA &&
@@ -175,7 +175,7 @@ replay_wrote(struct gfs *fs, int error)
 	return error;
 }
 
-int
+static int
 replay_flush(struct gfs *fs)
 {
 	int error = dev_flush(fs->dev);
@@ -297,13 +297,6 @@ replay_dirty(struct gfs *fs, unsigned jid, const struct log_header *head)
 		error = replay_flush(fs);
 	if (error == 0)
 		error = clean_header(fs, j, jid, head);
-	/*
-	 * Last, because a replay that has to be done again would bring back
-	 * the change file: what a crash leaves in it is found by the next
-	 * mount that uses this journal.
-	 */
-	if (error == 0)
-		error = replay_statfs(fs, head);
 	if (error == 0)
 		gfs_log(fs,
 		    "journal %u: replayed %u of %u blocks, %u "

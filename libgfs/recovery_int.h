@@ -47,15 +47,10 @@ struct replay {
 
 /* recovery.c: position pos of the log; valid until the next call. */
 int	 replay_block(struct replay *, uint32_t pos, const uint8_t **);
-/* R5: hears how a write ended, and returns it. */
-int	 replay_wrote(struct gfs *, int error);
-int	 replay_flush(struct gfs *);
 
 /* replay.c */
 int	 replay_scan(struct replay *);		/* fills items and blocks */
 void	 replay_resolve(struct replay *);	/* sets skip, R2 */
 void	 replay_free(struct replay *);
-/* Adds the dead node's own statfs change to the master file and zeroes it. */
-int	 replay_statfs(struct gfs *, const struct log_header *);
 
 #endif /* GFS_RECOVERY_INT_H */

@@ -2,8 +2,8 @@
 /* Copyright (c) 2026 The clusterd authors */
 
 /*
- * What the active part of a journal says: images, revokes, and the change of
- * the free-space counters.  The invariants are those of recovery.c.
+ * What the active part of a journal says: images and revokes.  The invariants
+ * are those of recovery.c.
  */
 
 #include <errno.h>
@@ -220,105 +220,4 @@ replay_free(struct replay *r)
 	}
 	free(r->items);
 	dev_free(r->win);
-}
-
-/* Reads a dinode that carries counters in itself. */
-static int
-read_counters(struct gfs *fs, uint64_t addr, uint8_t *p,
-    struct statfs_change *sc)
-{
-	struct dinode d;
-	int error;
-
-	if (!plausible(fs, addr))
-		return EUCLEAN;
-	error = dev_read(fs->dev, addr << fs->bshift, p, fs->bsize);
-	if (error != 0)
-		return error;
-	if (dinode_decode(&d, p, fs->bsize, addr, fs->max_height) != OD_OK ||
-	    d.height != 0 || d.size < OD_STATFS_SIZE)
-		return EUCLEAN;
-	statfs_decode(sc, p + OD_DINODE_SIZE);
-	return 0;
-}
-
-/* The rest of the dinode is put back as it was read. */
-static int
-write_counters(struct gfs *fs, uint64_t addr, uint8_t *p,
-    const struct statfs_change *sc)
-{
-	statfs_encode(sc, p + OD_DINODE_SIZE);
-	cache_patch(fs, addr, p);
-	return replay_wrote(fs,
-	    dev_write(fs->dev, addr << fs->bshift, p, fs->bsize));
-}
-
-/* Both come from the disk and may be anything; nothing rests on the sum. */
-static void
-add(int64_t *sum, int64_t change)
-{
-	*sum = (int64_t)((uint64_t)*sum + (uint64_t)change);
-}
-
-/* To the master first: a crash in between counts twice, but loses nothing. */
-static int
-fold(struct gfs *fs, uint64_t master, const struct log_header *h, uint8_t *p)
-{
-	struct statfs_change sc;
-	int error;
-
-	error = read_counters(fs, master, p, &sc);
-	if (error != 0)
-		return error;
-	add(&sc.total, h->local.total);
-	add(&sc.free, h->local.free);
-	add(&sc.dinodes, h->local.dinodes);
-	error = write_counters(fs, master, p, &sc);
-	if (error == 0)
-		error = read_counters(fs, h->statfs_addr, p, &sc);
-	if (error != 0)
-		return error;
-	memset(&sc, 0, sizeof(sc));
-	error = write_counters(fs, h->statfs_addr, p, &sc);
-	return error != 0 ? error : replay_flush(fs);
-}
-
-/*
- * The counters are estimates that fsck rebuilds, so damage to their files is
- * reported and does not stop the recovery of everything else.
- */
-int
-replay_statfs(struct gfs *fs, const struct log_header *h)
-{
-	struct gholder gh;
-	uint64_t master;
-	uint8_t *p;
-	int error;
-
-	if (h->local.total == 0 && h->local.free == 0 && h->local.dinodes == 0)
-		return 0;
-	if (fs->statfs_master == NULL || h->statfs_addr == 0)
-		return 0;
-	master = fs->statfs_master->addr;
-	gholder_init(&gh);
-	error = glock_lock(fs, GL_INODE, master, GLS_EX,
-	    GLF_NOEXP | GLF_NOCACHE | GLF_SKIP, &gh);
-	if (error != 0)
-		return error;
-	p = dev_alloc(fs->bsize);
-	/* Our own cached copy goes home first and is forgotten after. */
-	error = p == NULL ? ENOMEM : log_clean_glock(gh.gl, LHF_RECOVERY);
-	if (error == 0) {
-		error = fold(fs, master, h, p);
-		cache_inval(gh.gl, false);
-	}
-	if (error == EUCLEAN) {
-		gfs_log(fs,
-		    "the statfs files are damaged: free space will be "
-		    "reported wrongly until fsck has run");
-		error = 0;
-	}
-	dev_free(p);
-	glock_release(&gh);
-	return error;
 }

@@ -19,7 +19,8 @@
 
 #include "rgrp.h"
 
-#define UNLINKED_SCAN 64       /* dinodes queued from one rgrp at a time */
+#define UNLINKED_SCAN 64 /* dinodes in one step of the walk */
+#define DRAINS	      20 /* times that a writer waits for files to be freed */
 #define MEMORY_US     10000000 /* how long another node's rgrp is as we know it */
 
 unsigned
@@ -52,39 +53,34 @@ rgrp_log_blocks(const struct rgrp_hold *h, unsigned nblocks)
 	    (h->rg->fs->quota != NULL ? TR_QUOTA : 0);
 }
 
-/* Dinodes whose last user has died are freed where space is looked for. */
-static void
-scan_unlinked(struct rgrp *rg)
+/*
+ * Reports the unlinked dinodes from block *from of the data area on.  False: it has
+ * stopped at *from, and more may follow.
+ */
+static bool
+scan_unlinked(struct rgrp *rg, uint32_t *from, bool walk)
 {
 	struct rgrp_bits *bi;
-	unsigned b, found = 0;
+	unsigned found = 0;
 	uint32_t i;
-	uint64_t addr;
 
-	rg->check = false;
-	for (b = 0; b < rg->nbits; b++) {
-		bi = &rg->bits[b];
-		for (i = 0;; i++) {
-			i = bm_find(bi->bh->data + bi->off, i, bi->nblocks,
-			    GFS2_BLKST_UNLINKED);
-			if (i == BM_NONE)
-				break;
-			addr = rg->ri.data0 + bi->start + i;
-			/* One that is in use here goes with its last close. */
-			if (inode_find(rg->fs, addr) != NULL)
-				continue;
-			unlinked_queue(rg->fs, addr, 0);
-			if (++found == UNLINKED_SCAN) {
-				/* The next one who comes by does the rest. */
-				rg->check = true;
-				return;
-			}
-		}
+	while (rg->unlinked > 0 && *from < rg->ri.data) {
+		bi = rgrp_bits_of(rg, *from);
+		i = bm_find(bi->bh->data + bi->off, *from - bi->start,
+		    bi->nblocks, GFS2_BLKST_UNLINKED);
+		*from = bi->start + (i == BM_NONE ? bi->nblocks : i);
+		if (i == BM_NONE)
+			continue;
+		if ((walk && found++ == UNLINKED_SCAN) ||
+		    !unlinked_found(rg->fs, rg->ri.data0 + *from, walk))
+			return false;
+		++*from;
 	}
+	return true;
 }
 
 int
-rgrp_scan(struct gfs *fs, unsigned i)
+rgrp_scan(struct gfs *fs, struct rgrp_walk *w)
 {
 	struct gholder gh;
 	struct rgrp *rg;
@@ -93,35 +89,37 @@ rgrp_scan(struct gfs *fs, unsigned i)
 	error = rgrp_fresh(fs);
 	if (error != 0)
 		return error;
-	if (i >= fs->rgrps->n)
+	if (w->rgrp >= fs->rgrps->n)
 		return ENOENT;
-	rg = fs->rgrps->byindex[i];
+	rg = fs->rgrps->byindex[w->rgrp];
 	error = rgrp_lock(rg, GLS_SH, 0, &gh);
-	if (error == 0) {
-		if (rg->unlinked > 0)
-			scan_unlinked(rg);
-		glock_release(&gh);
-	}
-	/* The walk goes on behind a damaged one. */
-	return error == EUCLEAN ? 0 : error;
+	if (error == EINTR)
+		return error;
+	/* An rgrp that cannot be read is left out. */
+	if (error != 0 || scan_unlinked(rg, &w->block, true))
+		*w = (struct rgrp_walk){ w->rgrp + 1, 0 };
+	glock_release(&gh);
+	return error;
 }
 
 /* ENOSPC: not n blocks here; EAGAIN: somebody else works here. */
 static int
 try_rgrp(struct rgrp *rg, unsigned n, unsigned flags, struct rgrp_hold *h)
 {
+	uint32_t from = 0;
 	int error;
 
 	/* What we know of an rgrp that is ours needs no lock to be told. */
-	if (rg->loaded && rg->gl->state == GLS_EX &&
+	if (rg->loaded && rg->gl->state == GLS_EX && !rg->check &&
 	    rg->hdr.free - rg->pending < n)
 		return ENOSPC;
 	error = rgrp_lock(rg, GLS_EX, flags, &h->gh);
 	if (error != 0)
 		return error;
 	h->rg = rg;
+	/* Dinodes whose last user has died are freed where space is looked for. */
 	if (rg->check)
-		scan_unlinked(rg);
+		rg->check = !scan_unlinked(rg, &from, false);
 	if ((rg->hdr.flags & GFS2_RGF_NOALLOC) == 0 && rgrp_available(h) >= n)
 		return 0;
 	rgrp_release(h);
@@ -192,6 +190,22 @@ try_all(struct gfs *fs, unsigned start, unsigned n, enum pass pass,
 	return none;
 }
 
+/* What was removed lately is freed, and becomes usable by a commit. */
+static int
+try_flushed(struct gfs *fs, unsigned start, unsigned n, struct rgrp_hold *h)
+{
+	bool more = true;
+	int error = ENOSPC;
+
+	for (unsigned i = 0; error == ENOSPC && more && i < DRAINS; i++) {
+		more = unlinked_drain(fs);
+		error = log_flush(fs, LHF_NORMAL);
+		if (error == 0)
+			error = try_all(fs, start, n, PASS_FLUSHED, h);
+	}
+	return error;
+}
+
 int
 rgrp_reserve(struct gfs *fs, struct ginode *near, unsigned n,
     struct rgrp_hold *h)
@@ -210,14 +224,8 @@ rgrp_reserve(struct gfs *fs, struct ginode *near, unsigned n,
 	rg = near != NULL && near->goal != 0 ? rgrp_of(fs, near->goal) : NULL;
 	start = rg != NULL ? rg->index : fs->rgrps->next;
 	for (pass = PASS_NEAR; pass < PASS_END; pass++) {
-		if (pass == PASS_FLUSHED) {
-			/* What was freed lately becomes free by a commit. */
-			unlinked_drain(fs);
-			error = log_flush(fs, LHF_NORMAL);
-			if (error != 0)
-				return error;
-		}
-		error = try_all(fs, start, n, pass, h);
+		error = pass == PASS_FLUSHED ? try_flushed(fs, start, n, h) :
+					       try_all(fs, start, n, pass, h);
 		if (error != ENOSPC)
 			break;
 	}

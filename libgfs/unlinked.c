@@ -16,9 +16,15 @@
  * U3  whoever frees notes the formal number in the inode's value block, so
  *     that peers do not take the block for the old inode;
  * U4  what a crash leaves over is found by the allocator, and by a walk over
- *     all rgrps after a journal was replayed;
+ *     all rgrps after a journal was replayed.  A mount that ends before its walk
+ *     does leaves a note (statfs.c), and the mount that finds the note walks;
  * U5  inodes that go in quick succession, and for which no program waits, ask
- *     for their locks in waves: that wakes the lock managers once for many.
+ *     for their locks in waves: that wakes the lock managers once for many;
+ * U6  the kernel keeps an inode as long as it remembers any name of it, also one
+ *     that another node has renamed or removed.  A file that can have such names
+ *     is freed shortly after its last name went, unless it is open;
+ * U7  a writer that finds no room waits for what is being freed, but not for
+ *     files that are open elsewhere: their writers may be waiting in the same way.
  *
  * One fiber tries what could not be done at once; its queue is bounded, and
  * what does not fit is left to U4.
@@ -33,11 +39,14 @@
 #define RETRY_US    20000
 #define WAVE_US	    4000
 #define PATIENCE_US 1000000
-#define GIVE_UP	    40 /* tries, growing apart: some seconds */
-#define HOPE	    6  /* after so many it is open on another node */
+#define OPENING_US  200000 /* U6: between a program's lookup and its open */
+#define DRAIN_US    500000
+#define HOPE	    6 /* tries; after so many it is open on another node */
+#define TRIES_MAX   (HOPE + 8) /* the pause doubles up to here: 5 s */
 
 struct orphan {
 	TAILQ_ENTRY(orphan) entry;
+	RB_ENTRY(orphan) node;
 	uint64_t addr;
 	uint64_t at; /* not before, us */
 	unsigned tries;
@@ -46,16 +55,29 @@ struct orphan {
 struct unlinked {
 	struct fiber *fiber;
 	TAILQ_HEAD(, orphan) queue;
+	RB_HEAD(orphans, orphan) by_addr;
 	unsigned n;
+	struct orphan *current; /* the fiber tries it; it stays queued */
 	bool stop, running;
-	bool scan;	   /* a walk over the rgrps is wanted */
-	unsigned rgrp;	   /* where it is */
-	bool busy;	   /* the fiber is at one now */
-	uint64_t last;	   /* us: one has begun to go */
-	unsigned deleting; /* inodes, by any fiber */
-	struct waitq wq;   /* the fiber waits here */
-	struct waitq idle; /* others wait for the fiber here */
+	bool scan;    /* a walk over the rgrps is wanted, */
+	bool restart; /* from the first one */
+	struct rgrp_walk walk;
+	uint64_t last;		 /* us: one has begun to go */
+	unsigned deleting;	 /* inodes, by other fibers */
+	unsigned locking;	 /* deleters that wait for the inode's lock */
+	unsigned freeing;	 /* deleters that have all locks */
+	uint64_t freed, refused; /* tries so far */
+	struct waitq wq;	 /* the fiber waits here */
+	struct waitq idle;	 /* others wait for the fiber here */
 };
+
+static int
+orphan_cmp(const struct orphan *a, const struct orphan *b)
+{
+	return (a->addr > b->addr) - (a->addr < b->addr);
+}
+
+RB_GENERATE_INTERNAL(orphans, orphan, node, orphan_cmp, UNUSED static)
 
 /* Steps that may be cut short by a crash and are then taken up again. */
 static int
@@ -72,7 +94,7 @@ free_parts(struct ginode *ip)
 	if (error == 0 && (ip->height > 0 || ip->size > 0))
 		error = bmap_truncate(ip, 0);
 	if (error == 0 && ip->blocks != 1)
-		error = fs_corrupt(fs, ip->addr,
+		error = damage_found(ip->gl, ip->addr,
 		    "dinode counts %llu blocks after all were freed",
 		    (unsigned long long)ip->blocks);
 	if (error == 0)
@@ -106,7 +128,7 @@ check_orphan(struct ginode *ip)
 	if (!ip->valid)
 		error = inode_refresh(ip);
 	if (error == 0 && ip->nlink != 0)
-		error = fs_corrupt(ip->fs, ip->addr,
+		error = damage_found(ip->gl, ip->addr,
 		    "unlinked dinode has %u links", ip->nlink);
 	return error;
 }
@@ -130,10 +152,10 @@ gfs_unhurried(struct ginode *ip)
 	ip->unhurried = ip->known && ip->nlink == 0;
 }
 
-int
-unlinked_delete(struct ginode *ip)
+/* U1; EAGAIN: another node holds iopen. */
+static int
+delete_orphan(struct ginode *ip, struct unlinked *ul)
 {
-	struct unlinked *ul = ip->fs->unlinked;
 	struct gholder gh, iopen;
 	bool halfway;
 	int error;
@@ -144,13 +166,12 @@ unlinked_delete(struct ginode *ip)
 	halfway = env_halfway(false);
 	ip->deleting = true;
 	ip->wanted = false;
-	if (ul != NULL) {
-		ul->deleting++;
-		join_wave(ip, ul);
-	}
+	join_wave(ip, ul);
 	gholder_init(&gh);
 	gholder_init(&iopen);
+	ul->locking++;
 	error = glock_acquire(ip->gl, GLS_EX, GLF_SKIP, &gh);
+	ul->locking--;
 	if (error == 0)
 		error = check_orphan(ip);
 	if (error == 0) {
@@ -159,10 +180,13 @@ unlinked_delete(struct ginode *ip)
 		error = glock_lock(ip->fs, GL_IOPEN, ip->addr, GLS_EX,
 		    GLF_TRY_1CB | GLF_NOCACHE, &iopen);
 	}
-	if (error == 0 && ip->opens == 0)
-		error = free_parts(ip);
-	else if (error == 0)
-		error = EBUSY;
+	if (error == 0) {
+		ul->freeing++;
+		error = ip->opens == 0 ? free_parts(ip) : EBUSY;
+		ul->freeing--;
+	}
+	ul->freed += error == 0;
+	ul->refused += error == EAGAIN;
 	if (error == 0)
 		inode_set_lvb(ip);
 	if (error == 0 || error == ESTALE)
@@ -174,41 +198,126 @@ unlinked_delete(struct ginode *ip)
 	ip->deleting = false;
 	env_wake_all(ip->fs->env, &ip->fs->verdicts);
 	env_halfway(halfway);
+	return error;
+}
+
+void
+unlinked_delete(struct ginode *ip)
+{
+	struct unlinked *ul = ip->fs->unlinked;
+	int error;
+
+	if (ul == NULL)
+		return;
+	ul->deleting++;
+	error = delete_orphan(ip, ul);
 	if (error == EAGAIN || error == EINTR)
 		unlinked_queue(ip->fs, ip->addr, RETRY_US);
-	if (ul != NULL && ul == ip->fs->unlinked) {
-		ul->deleting--;
-		env_wake_all(ip->fs->env, &ul->idle);
+	ul->deleting--;
+	env_wake_all(ip->fs->env, &ul->idle);
+}
+
+static struct orphan *
+find(struct unlinked *ul, uint64_t addr)
+{
+	struct orphan key = { .addr = addr };
+
+	return RB_FIND(orphans, &ul->by_addr, &key);
+}
+
+static void
+drop(struct unlinked *ul, struct orphan *o)
+{
+	TAILQ_REMOVE(&ul->queue, o, entry);
+	RB_REMOVE(orphans, &ul->by_addr, o);
+	ul->n--;
+	free(o);
+}
+
+/* In a full queue, an inode that is open elsewhere gives up its place. */
+static bool
+make_room(struct unlinked *ul)
+{
+	struct orphan *o;
+
+	if (ul->n < QUEUE_MAX)
+		return true;
+	TAILQ_FOREACH(o, &ul->queue, entry)
+		if (o->tries >= HOPE && o != ul->current) {
+			drop(ul, o);
+			return true;
+		}
+	return false;
+}
+
+/* Its entry, new or not; NULL: there is no room. */
+static struct orphan *
+enqueue(struct gfs *fs, uint64_t addr, uint64_t delay_us)
+{
+	struct unlinked *ul = fs->unlinked;
+	uint64_t at = env_now(fs->env) + delay_us;
+	struct orphan *o;
+
+	if (ul == NULL || ul->stop)
+		return NULL;
+	o = find(ul, addr);
+	if (o == NULL) {
+		if (!make_room(ul) || (o = calloc(1, sizeof(*o))) == NULL)
+			return NULL;
+		o->addr = addr;
+		o->at = at;
+		TAILQ_INSERT_TAIL(&ul->queue, o, entry);
+		RB_INSERT(orphans, &ul->by_addr, o);
+		ul->n++;
 	}
-	return error;
+	o->at = MIN(o->at, at);
+	env_wake_all(fs->env, &ul->wq);
+	return o;
 }
 
 void
 unlinked_queue(struct gfs *fs, uint64_t addr, uint64_t delay_us)
 {
+	(void)enqueue(fs, addr, delay_us);
+}
+
+/* U6; the kernel opens other kinds of inodes without telling us. */
+static bool
+has_old_names(const struct ginode *ip)
+{
+	return ip->ceded && ip->fs->lmops->clustered(ip->fs->lm) &&
+	    (inode_is(ip, S_IFREG) || inode_is(ip, S_IFLNK));
+}
+
+void
+unlinked_nameless(struct ginode *ip)
+{
+	if (ip->opens == 0 && has_old_names(ip) &&
+	    enqueue(ip->fs, ip->addr, OPENING_US) == NULL)
+		unlinked_scan(ip->fs);
+}
+
+bool
+unlinked_found(struct gfs *fs, uint64_t addr, bool walk)
+{
+	const struct ginode *ip = inode_find(fs, addr);
 	struct unlinked *ul = fs->unlinked;
 	struct orphan *o;
-	uint64_t at = env_now(fs->env) + delay_us;
 
-	if (ul == NULL || ul->stop)
-		return;
-	TAILQ_FOREACH(o, &ul->queue, entry)
-		if (o->addr == addr) {
-			o->at = MIN(o->at, at);
-			break;
-		}
-	if (o == NULL) {
-		if (ul->n >= QUEUE_MAX)
-			return;
-		o = calloc(1, sizeof(*o));
-		if (o == NULL)
-			return;
-		o->addr = addr;
-		o->at = at;
-		TAILQ_INSERT_TAIL(&ul->queue, o, entry);
-		ul->n++;
-	}
-	env_wake_all(fs->env, &ul->wq);
+	if (ul == NULL || (!walk && ul->n >= QUEUE_MAX))
+		return false;
+	/* In use here: its last close, or its last reference, frees it. */
+	if (ip != NULL &&
+	    (ip->opens > 0 || ip->deleting ||
+		(ip->valid && !has_old_names(ip))))
+		return true;
+	/* U7: what is known to be open elsewhere stays so for the allocator. */
+	if (!walk && find(ul, addr) != NULL)
+		return true;
+	o = enqueue(fs, addr, 0);
+	if (o != NULL)
+		o->tries = 0;
+	return o != NULL;
 }
 
 /* U2: it is open here; the deleter notices that its lock is wanted. */
@@ -239,18 +348,41 @@ try_one(struct gfs *fs, uint64_t addr)
 		inode_put(ip);
 		return false;
 	}
-	if (rgrp_read_state(fs, addr, &state) != 0 ||
-	    state != GFS2_BLKST_UNLINKED)
-		return false;
+	error = rgrp_read_state(fs, addr, &state);
+	if (error != 0 || state != GFS2_BLKST_UNLINKED)
+		return error == EINTR;
 	if (inode_get(fs, addr, 0, &ip) != 0)
 		return true;
-	error = unlinked_delete(ip);
+	error = delete_orphan(ip, fs->unlinked);
 	/* It must not be tried a second time by the put. */
 	ip->wanted = false;
 	if (ip->refs == 1)
 		ip->known = false;
 	inode_put(ip);
-	return error == EAGAIN;
+	return error == EAGAIN || error == EINTR;
+}
+
+/* The tries never end: a read-only mount that has it open cannot free it. */
+static void
+try_queued(struct gfs *fs, struct unlinked *ul, struct orphan *o)
+{
+	bool again;
+
+	ul->current = o;
+	o->at = UINT64_MAX;
+	again = try_one(fs, o->addr);
+	ul->current = NULL;
+	if (again) {
+		o->tries = MIN(o->tries + 1, (unsigned)TRIES_MAX);
+		o->at = env_now(fs->env) +
+		    (o->tries < HOPE ? RETRY_US / 4 * o->tries :
+				       (unsigned)RETRY_US << (o->tries - HOPE));
+		TAILQ_REMOVE(&ul->queue, o, entry);
+		TAILQ_INSERT_TAIL(&ul->queue, o, entry);
+	} else if (o->at == UINT64_MAX) {
+		drop(ul, o); /* nobody has queued it again meanwhile */
+	}
+	env_wake_all(fs->env, &ul->idle);
 }
 
 static struct orphan *
@@ -274,21 +406,32 @@ unlinked_scan(struct gfs *fs)
 
 	if (ul == NULL)
 		return;
-	ul->scan = true;
-	ul->rgrp = 0;
+	ul->scan = ul->restart = true;
 	env_wake_all(fs->env, &ul->wq);
+	/* A dead mount has also left its change of the free space. */
+	statfs_look(fs);
 }
 
-/* One rgrp of the walk. */
+/* A part of one rgrp of the walk. */
 static void
 scan_step(struct gfs *fs, struct unlinked *ul)
 {
 	int error = fs_writable(fs);
 
-	if (error == 0)
-		error = rgrp_scan(fs, ul->rgrp++);
-	if (error != 0)
+	if (error != 0) {
 		ul->scan = false;
+		return;
+	}
+	if (ul->restart)
+		memset(&ul->walk, 0, sizeof(ul->walk));
+	ul->restart = false;
+	error = rgrp_scan(fs, &ul->walk);
+	if (error == ENOENT && !ul->restart) {
+		ul->scan = false;
+		statfs_note_orphans(fs, false);
+	} else if (error != 0 && error != ENOENT) {
+		env_sleep(fs->env, RETRY_US);
+	}
 	env_yield(fs->env);
 }
 
@@ -298,38 +441,26 @@ unlinked_main(void *arg)
 	struct gfs *fs = arg;
 	struct unlinked *ul = fs->unlinked;
 	struct orphan *o;
+	bool left = false;
 	uint64_t next;
 
 	while (!ul->stop) {
 		o = due(ul, env_now(fs->env), &next);
-		if (o == NULL && ul->scan) {
+		if (o != NULL)
+			try_queued(fs, ul, o);
+		else if (ul->scan && make_room(ul))
 			scan_step(fs, ul);
-			continue;
-		}
-		if (o == NULL) {
-			env_wake_all(fs->env, &ul->idle);
+		else
 			env_wait(fs->env, &ul->wq, next);
-			continue;
-		}
-		TAILQ_REMOVE(&ul->queue, o, entry);
-		ul->n--;
-		ul->busy = true;
-		if (try_one(fs, o->addr) && ++o->tries < GIVE_UP && !ul->stop) {
-			o->at = env_now(fs->env) + RETRY_US * o->tries / 4;
-			TAILQ_INSERT_TAIL(&ul->queue, o, entry);
-			ul->n++;
-		} else {
-			free(o);
-		}
-		ul->busy = false;
+		(void)env_pace(fs->env);
 	}
 	/* A last time, whatever the time; the rest is left to U4. */
 	while ((o = TAILQ_FIRST(&ul->queue)) != NULL) {
-		TAILQ_REMOVE(&ul->queue, o, entry);
-		ul->n--;
-		(void)try_one(fs, o->addr);
-		free(o);
+		left |= try_one(fs, o->addr);
+		drop(ul, o);
 	}
+	if (left || ul->scan)
+		statfs_note_orphans(fs, true);
 	ul->running = false;
 	env_wake_all(fs->env, &ul->idle);
 }
@@ -343,26 +474,40 @@ hopeful(const struct unlinked *ul)
 	TAILQ_FOREACH(o, &ul->queue, entry)
 		if (o->tries < HOPE)
 			return true;
-	return ul->busy || ul->deleting > 0;
+	return ul->freeing > 0 || ul->deleting > 0;
 }
 
-void
+/* U7 */
+bool
 unlinked_drain(struct gfs *fs)
 {
 	struct unlinked *ul = fs->unlinked;
-	uint64_t now = env_now(fs->env), deadline = now + 10000000;
+	uint64_t now = env_now(fs->env), freed, refused;
 	struct orphan *o;
+	int error = 0;
 
 	if (ul == NULL)
-		return;
+		return false;
+	freed = ul->freed;
+	refused = ul->refused;
 	/* Also what another node is freeing: trying it waits for that. */
 	TAILQ_FOREACH(o, &ul->queue, entry)
-		if (o->tries == 0)
+		if (o->tries == 0 && o != ul->current)
 			o->at = MIN(o->at, now);
 	env_wake_all(fs->env, &ul->wq);
-	while (ul->running && hopeful(ul) && !env_stopped())
-		if (env_wait(fs->env, &ul->idle, deadline) == ETIMEDOUT)
-			return;
+	while (error == 0 && ul->running && hopeful(ul) && !env_stopped()) {
+		error = env_wait(fs->env, &ul->idle, now + DRAIN_US);
+		if (fs->unlinked == NULL)
+			return false;
+	}
+	if (error == 0 || ul->freed != freed)
+		return ul->freed != freed;
+	/* One try takes long, and no writer is in its way. */
+	if (ul->freeing > 0 || (ul->locking == 0 && ul->refused == refused))
+		return true;
+	TAILQ_FOREACH(o, &ul->queue, entry)
+		o->tries = MAX(o->tries, (unsigned)HOPE);
+	return false;
 }
 
 int
@@ -374,6 +519,8 @@ unlinked_start(struct gfs *fs)
 	if (ul == NULL)
 		return ENOMEM;
 	TAILQ_INIT(&ul->queue);
+	RB_INIT(&ul->by_addr);
+	ul->scan = statfs_has_orphans(fs);
 	waitq_init(&ul->wq);
 	waitq_init(&ul->idle);
 	fs->unlinked = ul;
@@ -396,7 +543,7 @@ unlinked_stop(struct gfs *fs)
 		return;
 	ul->stop = true;
 	env_wake_all(fs->env, &ul->wq);
-	while (ul->running)
+	while (ul->running || ul->deleting > 0)
 		if (env_wait(fs->env, &ul->idle,
 			env_now(fs->env) + PATIENCE_US) == ETIMEDOUT &&
 		    ul->running && gfs_stands(fs))

@@ -3,9 +3,8 @@
 
 /*
  * Proves that a journal the kernel left dirty is replayed to a volume that
- * fsck.gfs2 and the kernel find sound; that the free-space counters of a dead
- * node are folded in; that revokes beyond one block work; and that a damaged
- * journal is refused with a sentence, before anything is written.
+ * fsck.gfs2 and the kernel find sound; that revokes beyond one block work; and
+ * that a damaged journal is refused with a sentence, before anything is written.
  */
 
 #include <atf-c.h>
@@ -92,8 +91,7 @@ struct dying {
 	struct world w;
 	unsigned blocks; /* to write in one transaction */
 	unsigned freed;	 /* of them, freed in the next */
-	int64_t delta[3];
-	uint32_t first; /* journal block of the first flush */
+	uint32_t first;	 /* journal block of the first flush */
 	bool dead;
 };
 
@@ -144,7 +142,6 @@ dying_main(void *arg)
 	inode_put(per_node);
 	ATF_REQUIRE_EQ(0, log_start(fs));
 	d->first = fs->log->head;
-	memcpy(fs->statfs_delta, d->delta, sizeof(d->delta));
 	write_blocks(d, gl);
 	if (d->freed > 0)
 		free_blocks(d, gl);
@@ -220,59 +217,6 @@ ATF_TC_BODY(many_revokes, tc)
 	ATF_CHECK_EQ(10, count_home(&d, 200));
 	ATF_CHECK(
 	    strstr(r.w.log, "replayed 10 of 200 blocks, 190 revokes") != NULL);
-}
-
-struct counters {
-	struct world w;
-	struct statfs_change master, local;
-};
-
-static void
-counters_main(void *arg)
-{
-	struct counters *c = arg;
-	struct gfs *fs = &c->w.fs;
-	struct ginode *per_node, *local;
-	uint8_t *p = dev_alloc(fs->bsize);
-
-	ATF_REQUIRE_EQ(0, gfs_lookup(fs->master, "per_node", &per_node));
-	ATF_REQUIRE_EQ(0, gfs_lookup(per_node, "statfs_change0", &local));
-	ATF_REQUIRE_EQ(0,
-	    dev_read(fs->dev, fs->statfs_master->addr << fs->bshift, p,
-		fs->bsize));
-	statfs_decode(&c->master, p + OD_DINODE_SIZE);
-	ATF_REQUIRE_EQ(0,
-	    dev_read(fs->dev, local->addr << fs->bshift, p, fs->bsize));
-	statfs_decode(&c->local, p + OD_DINODE_SIZE);
-	inode_put(per_node);
-	inode_put(local);
-	dev_free(p);
-}
-
-static void
-read_counters(struct counters *c)
-{
-	world_open(&c->w, "volume");
-	world_run(&c->w, counters_main, c);
-	world_close(&c->w);
-}
-
-ATF_TC_WITHOUT_HEAD(statfs_folded);
-ATF_TC_BODY(statfs_folded, tc)
-{
-	struct dying d = { .delta = { 5, -10, 3 } };
-	struct counters before, after;
-	struct replayed r;
-
-	die(&d, 4096, 3, 0);
-	read_counters(&before);
-	replay(&r, "volume");
-	ATF_REQUIRE_EQ_MSG(0, r.error, "%s", r.w.log);
-	read_counters(&after);
-	ATF_CHECK_EQ(before.master.total + 5, after.master.total);
-	ATF_CHECK_EQ(before.master.free - 10, after.master.free);
-	ATF_CHECK_EQ(before.master.dinodes + 3, after.master.dinodes);
-	ATF_CHECK_EQ(0, after.local.free);
 }
 
 /* A patch to a block of the journal, counted from the first flush. */
@@ -442,7 +386,6 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, kernel_1024);
 	ATF_TP_ADD_TC(tp, all_home);
 	ATF_TP_ADD_TC(tp, many_revokes);
-	ATF_TP_ADD_TC(tp, statfs_folded);
 	ATF_TP_ADD_TC(tp, damaged);
 	ATF_TP_ADD_TC(tp, torn_header);
 	ATF_TP_ADD_TC(tp, no_header);

@@ -3,7 +3,9 @@
 
 /*
  * Proves with two simulated mounts that a file never grows over data that a dead mount
- * left behind its end, and that FITRIM checks its range.
+ * left behind its end; that removed files are freed, and a full volume says so at once;
+ * that the counters of statfs(2) are exact after an unmount (pair_run() asks
+ * fsck.gfs2); and that FITRIM checks its range.
  */
 
 #include <errno.h>
@@ -13,6 +15,7 @@
 #include "libgfs/cache_int.h"
 #include "libgfs/rgrp.h"
 #include "pair.h"
+#include "sh.h"
 
 enum {
 	BLOCK = 4096,
@@ -197,8 +200,306 @@ trim_range_body(void)
 }
 PAIR_CASE(trim_range)
 
+static void
+pause_ms(unsigned ms)
+{
+	env_sleep(vol_env(), ms * UINT64_C(1000));
+}
+
+static fsfilcnt_t
+inodes(struct gfs *fs)
+{
+	struct statvfs st;
+
+	ATF_REQUIRE_EQ(0, gfs_statfs(fs, &st));
+	return st.f_files - st.f_ffree;
+}
+
+/* The references that are kept stand for a name that the kernel remembers. */
+static void
+old_name_body(void)
+{
+	struct ginode *const *root = pair.root;
+	struct ginode *a, *b;
+	struct stat st;
+
+	for (unsigned how = 0; how < 3; how++) {
+		a = pair_file(root[0], "old", PAIR_MAX, 'a');
+		b = pair_find(root[1], "old");
+		ATF_REQUIRE_EQ(0, gfs_getattr(b, &st));
+		ATF_REQUIRE_EQ(0, gfs_link(a, root[0], "new"));
+		ATF_REQUIRE_EQ(0, gfs_unlink(root[0], "old"));
+		if (how == 2)
+			ATF_REQUIRE_EQ(0, gfs_opened(b));
+		if (how == 1) {
+			gfs_iput(pair_file(root[1], "next", 0, 0));
+			ATF_REQUIRE_EQ(0,
+			    gfs_rename(root[1], "next", root[1], "new", 0));
+		}
+		ATF_REQUIRE_EQ(0, gfs_unlink(root[1], "new"));
+		pause_ms(1000);
+		if (how == 2) {
+			pair_expect(b, PAIR_MAX, 'a');
+			gfs_closed(b);
+			pause_ms(1000);
+		}
+		ATF_CHECK_EQ_MSG(ESTALE, gfs_getattr(b, &st),
+		    "way %u has not freed the file", how);
+		gfs_iput(a);
+		gfs_iput(b);
+	}
+	/* No other node has touched this one: O_PATH keeps it. */
+	a = pair_file(root[0], "mine", PAIR_MAX, 'a');
+	ATF_REQUIRE_EQ(0, gfs_unlink(root[0], "mine"));
+	pause_ms(1000);
+	pair_expect(a, PAIR_MAX, 'a');
+	gfs_iput(a);
+}
+PAIR_CASE(old_name)
+
+static struct ginode *
+open_removed(unsigned node)
+{
+	struct ginode *ip = pair_file(pair.root[node], "tmp", 1, 't');
+
+	ATF_REQUIRE_EQ(0, gfs_opened(ip));
+	ATF_REQUIRE_EQ(0, gfs_unlink(pair.root[node], "tmp"));
+	return ip;
+}
+
+static void
+close_file(struct ginode *ip)
+{
+	gfs_closed(ip);
+	gfs_iput(ip);
+}
+
+enum {
+	ORPHANS = 1500 /* more than the queue holds */
+};
+
+static struct ginode *orphans[ORPHANS];
+
+/* Both lose the power: the volume is left as it is now, unmounted. */
+static void
+power_cut(unsigned open)
+{
+	ATF_REQUIRE_EQ(0, gfs_sync(pair.fs[0]));
+	ATF_REQUIRE_EQ(0, gfs_sync(pair.fs[1]));
+	vol_copy(PAIR_IMG, "cut.img");
+	while (open > 0)
+		close_file(orphans[--open]);
+	pair_down();
+	ATF_REQUIRE_EQ(0, rename("cut.img", PAIR_IMG));
+}
+
+/* The mount that replays the journal is unmounted at once. */
+static void
+orphans_body(void)
+{
+	fsfilcnt_t before = inodes(pair.fs[0]);
+
+	for (unsigned i = 0; i < ORPHANS; i++)
+		orphans[i] = open_removed(1);
+	power_cut(ORPHANS);
+	vol_unmount(vol_mount(PAIR_IMG));
+	vol_unmount(vol_mount(PAIR_IMG));
+	pair_up();
+	ATF_CHECK(inodes(pair.fs[0]) > before);
+	/* The note goes from a mount that ends to one that stays. */
+	gfs_iput(pair.root[0]);
+	vol_unmount(pair.fs[0]);
+	pair.fs[0] = NULL;
+	pause_ms(60000);
+	ATF_CHECK_EQ(before, inodes(pair.fs[1]));
+}
+PAIR_CASE(orphans)
+
+static struct {
+	uint64_t longest_us;
+	unsigned running;
+} writers;
+
+static void
+write_until_full(void *ip)
+{
+	static const uint8_t buf[MIB];
+	unsigned refused = 0;
+	uint64_t began;
+	size_t put;
+	int error;
+
+	while (refused < 10) {
+		began = env_now(vol_env());
+		error = gfs_write(ip, buf, sizeof(buf), 0, true, &put);
+		ATF_REQUIRE(error == 0 || error == ENOSPC);
+		refused += error == ENOSPC;
+		writers.longest_us =
+		    MAX(writers.longest_us, env_now(vol_env()) - began);
+	}
+	writers.running--;
+}
+
+/* Each node has so many idle files, and one that fills the volume; in simulated time. */
+static void
+fill_beside(unsigned idle)
+{
+	struct ginode *ip[2];
+
+	for (unsigned i = 0; i < 2 * idle; i++)
+		orphans[i] = open_removed(i / idle);
+	for (unsigned i = 0; i < 2; i++)
+		ip[i] = open_removed(i);
+	for (; writers.running < 2; writers.running++)
+		ATF_REQUIRE(env_spawn(vol_env(), write_until_full,
+				ip[writers.running], "writer") != NULL);
+	while (writers.running > 0)
+		pause_ms(10);
+	ATF_CHECK_MSG(writers.longest_us < 1500000, "a write took %llu ms",
+	    (unsigned long long)writers.longest_us / 1000);
+	for (unsigned i = 0; i < 2 * idle; i++)
+		close_file(orphans[i]);
+	close_file(ip[1]);
+	/* Files that are open elsewhere are asked for seldom. */
+	pause_ms(20000);
+	memset(pair.asked, 0, sizeof(pair.asked));
+	pause_ms(10000);
+	ATF_CHECK(pair.asked[1][GL_IOPEN] <= 10);
+	close_file(ip[0]);
+}
+
+static void
+full_body(void)
+{
+	fill_beside(0);
+	fill_beside(200);
+}
+PAIR_CASE(full)
+
+/* A write waits for the room of a file that was removed just now, on either node. */
+static void
+room_comes_body(void)
+{
+	const uint64_t size = vol_free(pair.fs[0]) / 4 * 3 * BLOCK;
+	struct ginode *ip, *kept;
+	struct stat st;
+
+	for (unsigned node = 0; node < 2; node++) {
+		ip = pair_file(pair.root[0], "big", 0, 0);
+		kept = pair_find(pair.root[1], "big");
+		ATF_REQUIRE_EQ(0, gfs_getattr(kept, &st));
+		ATF_REQUIRE_EQ(0, gfs_fallocate(ip, 0, 0, size));
+		gfs_iput(ip);
+		ip = open_removed(node);
+		ATF_REQUIRE_EQ(0, gfs_unlink(pair.root[1], "big"));
+		ATF_CHECK_EQ(0, gfs_fallocate(ip, 0, 0, size));
+		close_file(ip);
+		gfs_iput(kept);
+	}
+}
+PAIR_CASE(room_comes)
+
+static void
+churn(void *ip)
+{
+	for (unsigned i = 0; i < 60; i++) {
+		ATF_REQUIRE_EQ(0, gfs_fallocate(ip, 0, 0, MIB / 2));
+		resize(ip, 0);
+	}
+	gfs_iput(ip);
+	writers.running--;
+}
+
+/* The blocks of the statfs files are pushed out of the cache all the time. */
+static void
+small_cache(void *arg)
+{
+	struct gfs_mount m = { .device = PAIR_IMG,
+		.fd = -1,
+		.lm = &lm_none,
+		.cache_bytes = 1 };
+	struct ginode *root;
+	struct gfs *fs;
+	char buf[256];
+
+	env_sim_latency(vol_env(), 200, vol_seed(1));
+	ATF_REQUIRE_EQ(0, gfs_mount(vol_env(), &m, &fs, buf, sizeof(buf)));
+	root = gfs_root(fs);
+	for (; writers.running < 4; writers.running++) {
+		(void)snprintf(buf, sizeof(buf), "%u", writers.running);
+		ATF_REQUIRE(env_spawn(vol_env(), churn,
+				pair_file(root, buf, 0, 0), "churn") != NULL);
+	}
+	while (writers.running > 0) {
+		ATF_REQUIRE_EQ(0, statfs_sync(fs));
+		pause_ms(3);
+	}
+	gfs_iput(root);
+	vol_unmount(fs);
+}
+
+ATF_TC_WITHOUT_HEAD(counted_with_small_cache);
+ATF_TC_BODY(counted_with_small_cache, tc)
+{
+	vol_make(PAIR_IMG, 64, 4096, 1);
+	vol_run(small_cache, NULL);
+	vol_fsck(PAIR_IMG);
+}
+
+/* The master file's lock comes later than a second. */
+static void
+deliver_late(void *arg)
+{
+	pause_ms(2500);
+	pair_deliver();
+}
+
+static void
+counted_with_slow_lock_body(void)
+{
+	gfs_iput(pair_file(pair.root[0], "f", PAIR_MAX, 'f'));
+	pair_delay(GL_INODE, pair.fs[0]->statfs_master->addr);
+	ATF_REQUIRE(env_spawn(vol_env(), deliver_late, NULL, "late") != NULL);
+}
+PAIR_CASE(counted_with_slow_lock)
+
+/* The survivor shows what the dead mount had used; nobody takes its journal. */
+static void
+counted_after_death_body(void)
+{
+	fsblkcnt_t before = vol_free(pair.fs[0]);
+
+	gfs_iput(pair_file(pair.root[1], "f", PAIR_MAX, 'f'));
+	ATF_REQUIRE_EQ(0, gfs_sync(pair.fs[1]));
+	pair_kill(1);
+	pair_bury(1);
+	pause_ms(1000);
+	ATF_CHECK_EQ(before - 4, vol_free(pair.fs[0]));
+}
+PAIR_CASE(counted_after_death)
+
+/* fsck.gfs2 corrects the master file, and leaves the change files. */
+static void
+counted_after_fsck_body(void)
+{
+	gfs_iput(pair_file(pair.root[0], "f", PAIR_MAX, 'f'));
+	gfs_iput(pair_file(pair.root[1], "g", PAIR_MAX, 'g'));
+	power_cut(0);
+	sh("fsck.gfs2 -y " PAIR_IMG " || [ $? -eq 1 ]");
+	pair_up();
+}
+PAIR_CASE(counted_after_fsck)
+
 ATF_TP_ADD_TCS(tp)
 {
+	ATF_TP_ADD_TC(tp, old_name);
+	ATF_TP_ADD_TC(tp, orphans);
+	ATF_TP_ADD_TC(tp, full);
+	ATF_TP_ADD_TC(tp, room_comes);
+	ATF_TP_ADD_TC(tp, counted_with_small_cache);
+	ATF_TP_ADD_TC(tp, counted_with_slow_lock);
+	ATF_TP_ADD_TC(tp, counted_after_death);
+	ATF_TP_ADD_TC(tp, counted_after_fsck);
 	ATF_TP_ADD_TC(tp, behind_the_end);
 	ATF_TP_ADD_TC(tp, zeroed_once);
 	ATF_TP_ADD_TC(tp, trim_range);
