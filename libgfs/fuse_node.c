@@ -21,7 +21,8 @@
  *      it asks about it next.  Any other is offered nothing for WARY_US: its retry gets a new
  *      node.  So do tasks outside our PID namespace, which cannot be told apart.  A node is
  *      offered only when earlier replies with it have had CALM_US to reach their tasks,
- *      because a late one would move it back.
+ *      because a late one would move it back.  The retry of a task that is in the directory
+ *      asks about the node too, but goes on to the old parent: that undoes the taking.
  *  N5  The kernel remembers as many inodes as its memory holds, and each would keep two
  *      locks of the cluster.  So beyond gfs_inodes_max() the oldest nodes sleep: they let
  *      go of their inodes.  Not those whose last name could go while programs use them.
@@ -462,13 +463,42 @@ node_for(struct fuse_host *h, const struct ginode *ip, const struct fnode *in,
 	n = to_offer(h, ip, in, task);
 	if (n == NULL || env_now(h->env) < n->calm)
 		return NULL;
-	n->place = n->key;
-	n->task = task;
 	*offer_of(h, task) = (struct fnode_offer){ .task = task,
 		.key = n->key,
 		.place = in->key,
+		.left = n->asker == task ? n->place : 0,
 		.until = env_now(h->env) + WARY_US };
+	n->place = n->key;
+	n->task = task;
 	return n;
+}
+
+/* N4: the task's next requests, up to one about another node; n or about may be NULL. */
+static void
+judge_offer(struct fuse_host *h, struct fnode_offer *o, struct fnode *n,
+    struct fnode *about)
+{
+	bool open = o->until != 0;
+
+	if (n == NULL || (open && n->task != o->task)) {
+		o->task = 0;
+	} else if (open && about == n && n->name != 0) {
+		/* Without a name it has been replaced by a new node. */
+		set_place(h, n, o->place);
+		o->until = 0;
+		/* A path through the old parent must not pass unseen. */
+		about = o->left != 0 ? fnode_of(h, o->left) : NULL;
+		if (about != NULL)
+			fuse_cache_changed(h, about);
+	} else if (open) {
+		n->task = o->task = 0;
+	} else if (about != n) {
+		o->task = 0;
+		if (about == NULL || about->key != o->left)
+			return;
+		n->place = n->key;
+		o->until = env_now(h->env) + WARY_US;
+	}
 }
 
 void
@@ -477,18 +507,11 @@ fnode_asked(struct fuse_host *h, const struct fuse_caller *c)
 	struct fnode_offer *o = offer_of(h, c->task);
 	struct fnode *n;
 
-	if (o->task == 0 || o->task != c->task)
-		return;
-	o->task = 0;
-	n = fnode_of(h, o->key);
-	if (n == NULL || n->task != c->task)
-		return;
-	n->task = 0;
-	/* Where another node was given meanwhile, the kernel has that one. */
-	if (n->key != c->node || n->name == 0)
-		return;
-	set_place(h, n, o->place);
-	o->until = 0;
+	if (o->task != 0 && o->task == c->task)
+		judge_offer(h, o, fnode_of(h, o->key), fnode_of(h, c->node));
+	n = fnode_of(h, c->node);
+	if (n != NULL)
+		n->asker = c->task;
 }
 
 void

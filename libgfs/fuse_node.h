@@ -27,6 +27,7 @@ struct fnode {
 	uint64_t	 name;		/* hash of where it was last found; or 0 */
 	uint64_t	 calm;		/* N4: us; from then on it may be offered */
 	uint32_t	 task;		/* ... to this one; 0: no offer is open */
+	uint32_t	 asker;		/* task of the last request: it may be in there */
 	unsigned	 pins;		/* requests that are about it */
 	unsigned	 opens;		/* open files, directories */
 	unsigned	 writers;	/* ... those that are open for writing */
@@ -46,9 +47,10 @@ TAILQ_HEAD(fnode_list, fnode);
 
 /* N4 */
 struct fnode_offer {
-	uint32_t	 task;		/* 0: it has made its next request */
+	uint32_t	 task;		/* 0: the offer has been judged */
 	uint64_t	 key, place;
-	uint64_t	 until;		/* us: no further offer before then */
+	uint64_t	 left;		/* the old place, if the task may be in the node */
+	uint64_t	 until;		/* us: no further offer before; 0: taken */
 };
 
 struct fuse_nodes {
@@ -99,7 +101,7 @@ void	 fnode_forget(struct fuse_host *, struct fnode *, uint64_t n);
 /* The kernel renames what it knows under the first name. */
 void	 fnode_moved(struct fuse_host *, const struct fnode *from, const char *,
 	    const struct fnode *to, const char *, bool exchange);
-/* N4: a request has come. */
+/* N4: in its fiber; a request has come. */
 void	 fnode_asked(struct fuse_host *, const struct fuse_caller *);
 
 #endif /* GFS_FUSE_NODE_H */

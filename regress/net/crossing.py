@@ -100,4 +100,23 @@ def held(here: str, there: str) -> None:
     assert os.stat("parent", dir_fd=child).st_ino == os.fstat(x).st_ino
 
 
+def within(here: str, there: str) -> None:
+    """A program renames its moved working directory by a relative path, or goes along."""
+    for path in "s/1", "s/2", "s/3", "t":
+        os.makedirs(f"{here}/{path}")
+    os.chdir(f"{here}/s/1")
+    os.rename(f"{there}/s/1", f"{there}/t/1")
+    os.rename("../../t/1", "../1")
+    os.chdir(f"{here}/s/2")
+    os.rename(f"{there}/s/2", f"{there}/2")
+    # A new thread has had no offer yet (N4 of libgfs/fuse_node.c).
+    with ThreadPoolExecutor() as pool:
+        pool.submit(os.rename, "../../2", "../2").result()
+    os.chdir(f"{here}/s/3")
+    os.rename(f"{there}/s/3", f"{there}/t/3")
+    with ThreadPoolExecutor() as pool:
+        pool.submit(lambda: [os.stat(path) for path in (".", f"{here}/t/3", f"{here}/t/3")]).result()
+    assert os.path.samefile("..", f"{here}/t")
+
+
 globals()[sys.argv[1]](*sys.argv[2:])

@@ -83,6 +83,7 @@ shared_body() {
 	check acl sh -c "$PY acl $A $B"
 	check chown sh -c "$PY chown $A $B"
 	check held_inside inside alpha sh -c "$PY held $A/in $B/in"
+	check within inside alpha sh -c "$PY within $A/in $B/in"
 	check held_outside sh -c "$PY held $A/out $B/out"
 	check moves_inside moves_inside
 	check moves_outside sh -c "$PY moves $A $B"
