@@ -53,6 +53,12 @@ dev_has(struct dev *d, uint64_t blkno, uint64_t n, unsigned shift)
 }
 
 void
+dev_free(void *p)
+{
+	free(p);
+}
+
+void
 gfs_log(struct gfs *fs, const char *fmt, ...)
 {
 }
