@@ -53,7 +53,6 @@ struct coherence {
 	uint64_t	 seed;
 	bool		 done;
 	unsigned	 noise;
-	bool		 two_died;	/* one while it could have replayed another */
 	uint64_t	 slowest_us;	/* operation, in virtual time */
 };
 extern struct coherence t;
