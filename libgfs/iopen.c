@@ -38,16 +38,22 @@ iopen_found(struct ginode *ip, struct ginode *dir)
 	ip->found_at = dir->names.tenure;
 }
 
+bool
+iopen_has_name(const struct ginode *ip)
+{
+	const struct ginode *dir;
+
+	dir = ip->found_at != 0 ? inode_find(ip->fs, ip->found_in) : NULL;
+	return dir != NULL && dir->names.tenure == ip->found_at;
+}
+
 /* O1 */
 bool
 iopen_safe(const struct ginode *ip)
 {
-	const struct ginode *dir;
-
 	if (ip->valid || ip->iopen != NULL)
 		return true;
-	dir = ip->found_at != 0 ? inode_find(ip->fs, ip->found_in) : NULL;
-	return dir != NULL && dir->names.tenure == ip->found_at;
+	return iopen_has_name(ip);
 }
 
 int

@@ -303,7 +303,7 @@ random_damage(unsigned bsize, uint64_t seed, unsigned rounds,
 	free(kinds);
 	fprintf(stderr, "%u refused, %u withdrawn, %u reported, %u unharmed\n",
 	    ctx.refused, ctx.withdrawn, ctx.reported, ctx.unharmed);
-	ATF_REQUIRE(ctx.reported + ctx.withdrawn > rounds / 8);
+	ATF_REQUIRE(ctx.reported > rounds / 8);
 }
 
 ATF_TC_WITHOUT_HEAD(random_damage_512);

@@ -341,6 +341,8 @@ CASE(dinodes)
 		    STAT | DATA | NAMING, false },
 		{ "negative size", "file", FILE_DI, DI(di_size), 1, NOWHERE,
 		    0x80, STAT | DATA | NAMING, false },
+		{ "another number", "file", FILE_DI, DI(di_num), 4, NOWHERE, 7,
+		    STAT | DATA | REMOVE, false },
 		{ "no links", "file", FILE_DI, DI(di_nlink), 4, NOWHERE, 0,
 		    REPLACE | REMOVE, false },
 		{ "another address", "linear", LINEAR, DI(di_num.no_addr), 8,

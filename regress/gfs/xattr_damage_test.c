@@ -341,7 +341,7 @@ ATF_TC_BODY(values, tc)
 {
 	static const struct damage d[] = {
 		{ "no magic number", PIECE, 0, 4, NOWHERE, 0, VALUE },
-		{ "zero", RECORDS, PTRS, 8, NOWHERE, 0, VALUE & ~DELETE },
+		{ "zero", RECORDS, PTRS, 8, NOWHERE, 0, VALUE },
 		{ "beyond the volume", RECORDS, PTRS, 8, NOWHERE, 1ull << 40,
 		    VALUE },
 		{ "to its record", RECORDS, PTRS, 8, RECORDS, 0, VALUE },
