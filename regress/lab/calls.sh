@@ -30,7 +30,7 @@ shift 2
 
 W=$(mktemp -d "${TMPDIR:-/tmp}/calls.XXXXXX") || exit 2
 export O="${PRODUCT:-$build}" LAB="${LAB:-calls$$}" LABROOT="$W/lab"
-D=$LABROOT/$LAB
+D=$LABROOT/$LAB pauser=
 
 lab() {
 	"$here/lab" "$@"
@@ -42,6 +42,7 @@ die() {
 }
 
 end() {
+	[ -z "$pauser" ] || kill "$pauser" 2>/dev/null
 	[ ! -e "$D" ] || lab down
 	umount -l "$W"
 	rmdir "$W"
@@ -82,6 +83,16 @@ up_shared() {
 	    $O/sbin/gfs grow $last >/dev/null"
 }
 
+# The program cannot signal beta from its namespace, so it asks for that through a pipe.
+pause_on_request() {
+	: >"$W/ask"
+	lab sh beta -- pkill -STOP -x mount.gfs
+	: >"$W/done"
+	sleep 1
+	lab sh beta -- pkill -CONT -x mount.gfs
+	exec sleep 3600 # its pid stays its own until end() has used it
+}
+
 down_shared() {
 	for node in $(lab nodes); do
 		lab umount "$node" || return
@@ -96,7 +107,13 @@ umount -i -l -a -t fuse.gfs
 mkdir -p /run/netns && mount -t tmpfs netns /run/netns || exit 2
 if [ "$program" = matrix ]; then
 	make_local || die "cannot mount an ext4 on a loop device"
-	"up_$volume" 2 40 || die "cannot set the volume up"
+	"up_$volume" 2 24 || die "cannot set the volume up"
+	if [ "$volume" = shared ]; then
+		mkfifo "$W/ask" "$W/done"
+		pause_on_request &
+		pauser=$!
+		set -- -s "$W" "$@"
+	fi
 	set -- -k "${KNOWN:-$here/../net/matrix.known}" -g "$grow" "$@" "$W/local"
 else
 	"up_$volume" 3 200 || die "cannot set the volume up"

@@ -7,7 +7,7 @@
  * The answers must be the same.  regress/lab/calls.sh sets both up.
  *
  * matrix [-lv] [-e events] [-g command] [-k file] [-n nth] [-p places]
- *     [-w ways] LOCAL HERE [THERE]
+ *     [-s dir] [-w ways] LOCAL HERE [THERE]
  *
  * The caller works in HERE, and events come from THERE, the same directory on
  * another node; without THERE the volume belongs to one node.  The volume
@@ -18,6 +18,8 @@
  *	-k	the list of known differences
  *	-l	lists ways, events and places
  *	-n	only every nth cell, for slow machines
+ *	-s	a directory with two named pipes: when "ask" is opened, its writer
+ *		stops the other node for a while, and then opens "done"
  *	-v	prints known differences, too; twice: all answers
  *
  * A cell has a new file, which stays open on both nodes.  Each answer that
@@ -49,7 +51,6 @@
 
 #define NPLACES	 3
 #define TEXT	 256
-#define OLD_TIME 1000000000
 #define PATIENCE 120 /* seconds */
 
 enum answer {
@@ -163,8 +164,6 @@ describe_file(char *text, int fd)
 static void
 prepare(struct cell *c, size_t index)
 {
-	static const struct timespec old[2] = { { OLD_TIME, 0 },
-		{ OLD_TIME, 0 } };
 	enum way_kind kind = c->way->kind;
 
 	current = c;
@@ -180,7 +179,7 @@ prepare(struct cell *c, size_t index)
 		if (fsetxattr(c->other, WAY_XATTR, "old", 3, 0) == -1)
 			err(2, "fsetxattr");
 	}
-	if (futimens(c->other, old) == -1)
+	if (way_make_old(c->other) == -1)
 		err(2, "futimens");
 	c->plain = open(c->here, O_RDONLY | O_CLOEXEC);
 	if (c->plain == -1)
@@ -273,12 +272,15 @@ finish(struct cell *c, struct answers *a)
 	/* Stores set the time when they are written back, as they are by now. */
 	if (fstat(c->other, &st) == -1)
 		err(2, "fstat");
-	strlcpy(a->text[MTIME], st.st_mtime == OLD_TIME ? "old" : "new", TEXT);
+	strlcpy(a->text[MTIME], st.st_mtime == WAY_OLD_TIME ? "old" : "new",
+	    TEXT);
 }
 
 static void
 discard(struct cell *c)
 {
+	if (event->undo != NULL)
+		event->undo(c);
 	close(c->other);
 	if (c->there[0] != '\0' && unlink(c->there) == -1)
 		err(2, "%s", c->there);
@@ -370,6 +372,8 @@ run_event(void)
 		why = lacking[way_named("map-store") - ways];
 	if (event->grows && volume.grow == NULL)
 		why = "no command was given with -g";
+	if (event->pauses && volume.pause == NULL)
+		why = "there is no other node to stop (-s)";
 	if (why != NULL)
 		printf("skipped: %s: %s\n", event->name, why);
 	for (size_t w = 0; w < nways; w++) {
@@ -488,7 +492,7 @@ main(int argc, char **argv)
 	int ch;
 
 	ways_init();
-	while ((ch = getopt(argc, argv, "e:g:k:ln:p:vw:")) != -1) {
+	while ((ch = getopt(argc, argv, "e:g:k:ln:p:s:vw:")) != -1) {
 		switch (ch) {
 		case 'e':
 			only_events = optarg;
@@ -508,6 +512,9 @@ main(int argc, char **argv)
 		case 'p':
 			only_places = optarg;
 			break;
+		case 's':
+			volume.pause = optarg;
+			break;
 		case 'v':
 			verbose++;
 			break;
@@ -523,7 +530,8 @@ main(int argc, char **argv)
 	if (bad != NULL || argc < 2 || argc > 3)
 		errx(64,
 		    "usage: matrix [-lv] [-e events] [-g command] [-k file] "
-		    "[-n nth] [-p places] [-w ways] LOCAL HERE [THERE]");
+		    "[-n nth] [-p places] [-s dir] [-w ways] "
+		    "LOCAL HERE [THERE]");
 	local.here = local.there = argv[0];
 	volume.here = argv[1];
 	volume.there = argv[argc - 1];

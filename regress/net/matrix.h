@@ -26,6 +26,7 @@ struct side {
 	const char	*here;		/* directory of the caller */
 	const char	*there;		/* the same on the other node */
 	const char	*grow;		/* command that makes it larger */
+	const char	*pause;		/* directory of the option -s */
 	int		 spare;
 };
 
@@ -53,11 +54,13 @@ struct cell {
 struct event {
 	const char	*name;
 	void		(*to_file)(struct cell *);
+	void		(*undo)(struct cell *);	/* optional */
 	/* Optional: once after to_file() of all cells; not on the local side. */
 	void		(*to_volume)(const struct side *);
 	bool		 fills;		/* the volume is full at each call */
 	bool		 maps;		/* needs a shared mapping */
 	bool		 grows;		/* needs the command for that */
+	bool		 pauses;	/* needs the pipes for that */
 };
 
 /* matrix.c: zeroed, and shared with the processes of the events. */

@@ -8,7 +8,9 @@
  */
 
 #include <sys/file.h>
+#include <sys/ioctl.h>
 #include <sys/mman.h>
+#include <sys/prctl.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include <sys/xattr.h>
@@ -17,6 +19,7 @@
 #include <err.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <linux/fs.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -163,6 +166,28 @@ changed_acl(struct cell *c)
 }
 
 static void
+set_immutable(struct cell *c, bool on)
+{
+	int flags;
+
+	must(ioctl(c->other, FS_IOC_GETFLAGS, &flags) == 0, "FS_IOC_GETFLAGS");
+	flags = on ? flags | FS_IMMUTABLE_FL : flags & ~FS_IMMUTABLE_FL;
+	must(ioctl(c->other, FS_IOC_SETFLAGS, &flags) == 0, "FS_IOC_SETFLAGS");
+}
+
+static void
+made_immutable(struct cell *c)
+{
+	set_immutable(c, true);
+}
+
+static void
+made_mutable(struct cell *c)
+{
+	set_immutable(c, false);
+}
+
+static void
 renamed(struct cell *c)
 {
 	char old[sizeof(c->there)];
@@ -192,6 +217,24 @@ replaced(struct cell *c)
 	must(close(fd) == 0 && rename(new, c->there) == 0, "rename");
 }
 
+/* The child ends with its parent at the latest. */
+static pid_t
+start_victim(void)
+{
+	pid_t pid = fork();
+
+	must(pid != -1, "fork");
+	if (pid == 0)
+		prctl(PR_SET_PDEATHSIG, SIGKILL);
+	return pid;
+}
+
+static void
+kill_victim(pid_t pid)
+{
+	must(kill(pid, SIGKILL) == 0 && waitpid(pid, NULL, 0) == pid, "kill");
+}
+
 /* Starts a child that repeats a call, and kills it after the first one. */
 static void
 kill_during(struct cell *c, struct handle *h, bool repeats)
@@ -202,22 +245,23 @@ kill_during(struct cell *c, struct handle *h, bool repeats)
 
 	if (buf == NULL)
 		buf = way_buffer(CELL_SPAN);
-	must(pipe(ready) == 0 && (pid = fork()) != -1, "fork");
+	must(pipe(ready) == 0, "pipe");
+	pid = start_victim();
 	if (pid == 0) {
 		pattern(buf, 20 * KIB, KILLED);
 		way_call(h, buf, 20 * KIB, 2 * KIB);
 		close(ready[1]);
-		while (repeats && getppid() != 1)
+		while (repeats)
 			way_call(h, buf, 20 * KIB, 2 * KIB);
-		sleep(600);
-		_exit(0);
+		for (;;)
+			pause();
 	}
 	close(ready[1]);
 	must(read(ready[0], buf, 1) == 0, "read of a pipe");
 	close(ready[0]);
 	/* The child has to wait for the file's lock after this. */
 	must(fchmod(c->other, 0640) == 0, "fchmod");
-	must(kill(pid, SIGKILL) == 0 && waitpid(pid, NULL, 0) == pid, "kill");
+	kill_victim(pid);
 }
 
 /*
@@ -287,6 +331,52 @@ grow(const struct side *s)
 		errx(2, "the volume did not grow: %s", s->grow);
 }
 
+/* The write-back of these stores needs blocks. */
+static void
+store_into_hole(struct cell *c)
+{
+	uint8_t buf[HOLE_END - HOLE_AT];
+
+	pattern(buf, sizeof(buf), EARLIER);
+	if (c->way->kind == WAY_WRITES && c->way->map != 0)
+		way_call(&c->handle, buf, sizeof(buf), HOLE_AT);
+}
+
+/* Waits until the named pipe has had a writer. */
+static void
+meet(const char *dir, const char *name)
+{
+	char path[PATH_MAX];
+	int fd;
+
+	snprintf(path, sizeof(path), "%s/%s", dir, name);
+	fd = open(path, O_RDONLY);
+	must(fd != -1 && close(fd) == 0, path);
+}
+
+/*
+ * A process that has all files open and mapped is killed.  Its exit writes the
+ * pages back, and has to wait: the other node has used all resource groups
+ * last, and does not answer.
+ */
+static void
+kill_in_pause(const struct side *s)
+{
+	char path[PATH_MAX];
+	pid_t pid;
+
+	fill_from(s->there, 256 * KIB);
+	filler_path(path, s->there);
+	must(truncate(path, 0) == 0, path);
+	pid = start_victim();
+	while (pid == 0)
+		pause();
+	/* No command can do this: its exec would close the files first. */
+	meet(s->pause, "ask");
+	meet(s->pause, "done");
+	kill_victim(pid);
+}
+
 void
 events_clean(const struct side *s)
 {
@@ -311,11 +401,14 @@ const struct event events[] = {
 	{ .name = "punched", .to_file = punched },
 	{ .name = "changed-mode", .to_file = changed_mode },
 	{ .name = "changed-acl", .to_file = changed_acl },
+	{ .name = "immutable", .to_file = made_immutable, .undo = made_mutable },
 	{ .name = "renamed", .to_file = renamed },
 	{ .name = "removed", .to_file = removed },
 	{ .name = "replaced", .to_file = replaced },
 	{ .name = "caller-killed", .to_file = caller_killed },
 	{ .name = "bystander-killed", .to_file = bystander_killed },
+	{ .name = "killed-waiting", .to_file = store_into_hole,
+	  .to_volume = kill_in_pause, .pauses = true },
 	{ .name = "filled", .to_file = nothing, .to_volume = fill, .fills = true },
 	{ .name = "appended-filled", .to_file = appended, .to_volume = fill, .fills = true },
 	{ .name = "grew", .to_file = nothing, .to_volume = grow, .grows = true },

@@ -152,6 +152,15 @@ by_msync(struct handle *h, uint8_t *buf, size_t len, off_t off)
 	return msync(h->map, WAY_SPAN, MS_SYNC) == -1 ? -errno : n;
 }
 
+/* The write-back of the stores must not undo the time. */
+static ssize_t
+by_utimes(struct handle *h, uint8_t *buf, size_t len, off_t off)
+{
+	ssize_t n = by_mapping(h, buf, len, off);
+
+	return way_make_old(h->fd) == -1 ? -errno : n;
+}
+
 /* Moves bytes between the file at off and the start of another file. */
 static ssize_t
 transfer(struct handle *h, uint8_t *buf, size_t len, off_t off, int other,
@@ -377,6 +386,7 @@ static const struct call {
 	{ { "copy-to", WAY_WRITES, by_copy, O_WRONLY, 0, 0 }, PLAIN | DIRECT },
 	{ { "map-store", WAY_WRITES, by_mapping, O_RDWR, 0, MAP_SHARED }, PLAIN },
 	{ { "map-msync", WAY_WRITES, by_msync, O_RDWR, 0, MAP_SHARED }, PLAIN },
+	{ { "map-utimes", WAY_WRITES, by_utimes, O_RDWR, 0, MAP_SHARED }, PLAIN },
 	{ { "private-store", WAY_SCRIBBLES, by_mapping, O_RDWR, 0, MAP_PRIVATE }, PLAIN },
 	{ { "ftruncate", WAY_TRUNCATES, by_ftruncate, O_WRONLY, 0, 0 }, PLAIN },
 	{ { "fallocate", WAY_ALLOCATES, by_fallocate, O_WRONLY, 0, 0 }, PLAIN },
@@ -490,6 +500,14 @@ way_lacking(const struct way *w, const char *dir)
 	if (n == -ENOSYS)
 		return "the kernel lacks or forbids the call";
 	return n == -EOPNOTSUPP ? "the kernel lacks the flag" : NULL;
+}
+
+int
+way_make_old(int fd)
+{
+	struct timespec old = { .tv_sec = WAY_OLD_TIME };
+
+	return futimens(fd, (struct timespec[]){ old, old });
 }
 
 uint8_t *

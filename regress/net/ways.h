@@ -20,6 +20,7 @@
 #define WAYS_MAX	128
 #define WAY_SECTOR	512		/* unit of ways with O_DIRECT */
 #define WAY_SPAN	(4 << 20)	/* no call reaches beyond this */
+#define WAY_OLD_TIME	1000000000
 #define WAY_ACL		"system.posix_acl_access"
 #define WAY_XATTR	"user.way"
 
@@ -83,6 +84,9 @@ ssize_t		 way_call(struct handle *, uint8_t *, size_t, off_t);
 
 /* Returns the result of close(2), as way_call() does. */
 int		 way_close(struct handle *);
+
+/* Sets the file's times to WAY_OLD_TIME, as futimens(2) does. */
+int		 way_make_old(int fd);
 
 /* Memory that is aligned for O_DIRECT. */
 uint8_t		*way_buffer(size_t);
