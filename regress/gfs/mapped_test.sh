@@ -306,24 +306,25 @@ no_keeper_cleanup() { leave "$PWD"; }
 
 atf_test_case withdrawn cleanup
 withdrawn_head() {
-	needs dd
-	atf_set descr "a volume that was found corrupt answers nothing from memory"
+	needs truncate
+	atf_set descr "a mount that has withdrawn answers nothing from memory"
 }
 withdrawn_body() {
 	start
-	mkdir mnt/d mnt/e
+	mkdir mnt/e
 	echo x >mnt/e/x
+	mkdir mnt/d
 	ino=$(stat -c %i mnt/d)
 	stop
-	cp image good
-	dd if=/dev/urandom of=image bs=4096 seek="$ino" count=1 conv=notrunc status=none
 	atf_check "$O/sbin/mount.gfs" image mnt
 	atf_check -o inline:'x\n' cat mnt/e/x
 	top=$PWD
 	cd mnt/e || atf_fail "cd"
 	exec 3<x
 	stat x >/dev/null
-	ls ../d >"$top/said" 2>&1 && atf_fail "it is not corrupt"
+	# The mount withdraws when it cannot read a dinode.
+	atf_check truncate -s $((ino * 4096)) "$top/image"
+	ls ../d >"$top/said" 2>&1 && atf_fail "the directory can be read"
 	# The kernel is told at once, but not before that answer.
 	i=0
 	while stat x >/dev/null 2>&1 || cat <&3 >/dev/null 2>&1; do
