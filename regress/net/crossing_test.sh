@@ -60,6 +60,7 @@ privileges() (
 	for change in 'echo >prog' 'echo >>prog' 'truncate -s 9 prog' 'fallocate -l 9999 prog'; do
 		leaves 777 1234 "$change" && leaves 777 99 "$change" && leaves 4777 0 "$change" || bad=1
 	done
+	leaves 777 0 'chown : prog' && leaves 777 1234 'chown : prog' || bad=1
 	leaves 777 1234 'chgrp 1234 prog' || bad=1
 	program 644 && exec 3>>prog && as 99 'echo >&3' && [ -z "$(getcap prog)" ] || bad=1
 	program 644 && chattr +a prog && as 1234 'echo >>prog' && chattr -a prog &&

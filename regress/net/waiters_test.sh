@@ -22,7 +22,7 @@ server() {
 }
 
 reaches() {
-	eventually 60 grep -qx "$1" said || atf_fail "stands before \"$1\": $(cat said)"
+	eventually 60 grep -qx "$1" said || atf_fail "stands before \"$1\": $(tr '\n' ' ' <said)"
 }
 
 atf_test_case others_go_on cleanup
