@@ -14,6 +14,7 @@
 #include <stdio.h>
 #include <unistd.h>
 
+#include "libgfs/cache_int.h"
 #include "libgfs/fs.h"
 #include "powercut.h"
 #include "volume.h"
@@ -256,6 +257,8 @@ cut_file(void *arg)
 	struct syncer syncer;
 
 	ATF_REQUIRE_EQ(0, gfs_lookup(root, "great", &ip));
+	/* The tree is checked first; in a large cache the rest would take no time. */
+	fs->cache->maxbufs = 8;
 	dev_set_hook(fs->dev, plug_hook, &c->plug);
 	env_sim_latency(vol_env(), 300, c->seed);
 	syncer_start(&syncer, fs);
