@@ -91,8 +91,9 @@ fuse_direct_ends(fuse_req_t req, fuse_ino_t ino, uint64_t off, uint64_t cached,
 	if (h->alone || (ok && f == NULL) || gfs_withdrawn(h->fs, NULL))
 		return;
 	/* What the kernel was not told, it must not take away either. */
-	if (gfs_getattr(ip, &st) != 0 ||
-	    pages_tell_size(fnode_of(h, ino)->pages, true) != 0)
+	if (gfs_getattr(ip, &st) != 0)
+		st.st_size = 0;
+	if (pages_tell_size(fnode_of(h, ino)->pages, true) != 0)
 		st.st_size = 0;
 	f = find(req, ip);
 	if (f == NULL) {
@@ -118,7 +119,11 @@ fuse_direct_cut(fuse_req_t req, fuse_ino_t ino, off_t size)
 	unsigned mask = GFS_SET_SIZE;
 
 	if (f != NULL && (uint64_t)size >= f->size && fuse_may_cut(req, ino))
-		mask = (uint64_t)size == f->cached ? 0 : mask | GFS_SET_GROW;
+		mask = (uint64_t)size <= f->cached &&
+			pages_may_end(fnode_of(host(req), ino)->pages,
+			    (uint64_t)size) ?
+		    0 :
+		    mask | GFS_SET_GROW;
 	forget(f);
 	return mask;
 }

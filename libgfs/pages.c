@@ -453,10 +453,11 @@ pages_write(struct pages *p, struct pages_write *pw)
 	struct gfs_write *w = &pw->w;
 	int error;
 
-	w->append = w->append && size_is_end(p, w->off);
+	w->append = w->append && pages_may_end(p, w->off);
 	if (!w->append)
 		pages_call_ended(p);
 	size_change_begins(p, w->off + w->len);
+	p->writes++;
 	error = w->append ? append_begin(p, pw) : 0;
 	if (error == 0)
 		error = write_gated(p, w);
@@ -466,6 +467,7 @@ pages_write(struct pages *p, struct pages_write *pw)
 	}
 	if (w->append)
 		append_end(p, pw);
+	p->writes--;
 	return error;
 }
 

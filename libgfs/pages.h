@@ -88,6 +88,8 @@ int	 pages_truncate(struct pages *, const struct stat *, unsigned mask);
  * anyway.  0 or an errno.
  */
 int	 pages_tell_size(struct pages *, bool anyway);
+/* The kernel may take this for the end of the file. */
+bool	 pages_may_end(const struct pages *, uint64_t off);
 /* Before attributes are read for GETATTR. */
 void	 pages_await_append(struct pages *);
 /*

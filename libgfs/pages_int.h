@@ -57,6 +57,7 @@ struct pages {
 
 	/* pages_size.c */
 	struct ends	 ends;
+	unsigned	 writes;	/* of programs, under way */
 	unsigned	 raising;	/* calls of pages_kernel.grow */
 	uint64_t	 reported;	/* the least size in a reply since they began */
 	bool		 answering, repairing;	/* these fibers run */
@@ -73,7 +74,6 @@ void	 pages_done(struct pages *);
 void	 size_init(struct pages *);
 /* The kernel may take this for the size of the file. */
 void	 size_reported(struct pages *, uint64_t size);
-bool	 size_is_end(const struct pages *, uint64_t off);
 /* The kernel takes the file for this long or longer afterwards.  0 or an errno. */
 int	 size_raise(struct pages *, uint64_t size);
 /* Before the kernel gets pages.  0 or an errno. */

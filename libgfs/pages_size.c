@@ -28,6 +28,7 @@
 #include "pages_int.h"
 
 enum {
+	REPAIR_US = 4000,
 	LATE_US = 400000
 };
 
@@ -84,7 +85,7 @@ ends_least(const struct ends *e)
 
 /* SZ4 */
 bool
-size_is_end(const struct pages *p, uint64_t off)
+pages_may_end(const struct pages *p, uint64_t off)
 {
 	return ends_has(&p->ends, off);
 }
@@ -119,17 +120,23 @@ static void
 repair(void *arg)
 {
 	struct pages *p = arg;
+	struct ginode *ip = p->ip;
 	struct gholder gh;
+	bool doubt = true;
 
-	while (env_now(p->env) < p->ip->sized.said_until && p->ip->opens > 0)
+	for (uint64_t pause = REPAIR_US; doubt && ip->opens > 0; pause *= 4) {
 		env_wait(p->env, NULL,
-		    MIN(p->ip->sized.said_until,
-			env_now(p->env) + LATE_US / 8));
-	p->repairing = false;
-	if (p->ip->opens > 0 && inode_lock_soon(p->ip, GLS_SH, 0, &gh) == 0) {
+		    MIN(ip->sized.said_until, env_now(p->env) + pause));
+		doubt = env_now(p->env) < ip->sized.said_until;
+		p->repairing = doubt;
+		if (inode_lock_soon(ip, GLS_SH, 0, &gh) != 0)
+			break;
 		glock_release(&gh);
 		(void)pages_tell_size(p, false);
+		pause = MIN(pause, (uint64_t)LATE_US);
 	}
+	if (doubt)
+		p->repairing = false;
 	pages_done(p);
 }
 
@@ -165,7 +172,9 @@ size_raise(struct pages *p, uint64_t size)
 int
 pages_tell_size(struct pages *p, bool anyway)
 {
-	return anyway || too_small(p) ? size_raise(p, p->ip->size) : 0;
+	if (!anyway && !too_small(p))
+		return 0;
+	return size_raise(p, MAX(p->ip->size, p->ip->told.least));
 }
 
 int
@@ -240,7 +249,7 @@ pages_opened(struct pages *p)
 void
 size_change_begins(struct pages *p, uint64_t end)
 {
-	if (p->ip->sized.said_until != 0) {
+	if (p->ip->sized.said_until != 0 && p->writes == 0) {
 		p->ip->sized.said_until = 0; /* SZ3 */
 		env_wake_all(p->env, &p->wq);
 	}
@@ -255,7 +264,7 @@ size_change_ends(struct pages *p, uint64_t end, bool append)
 
 	size_change_begins(p, end);
 	/* Only a write that extends the file keeps the inode lock until its reply. */
-	if (append || end >= t->most) {
+	if (append || end > t->most) {
 		t->least = MAX(t->least, end);
 		t->most = MAX(t->most, end);
 		ends_raise(&p->ends, end);
@@ -285,7 +294,8 @@ pages_believed(struct ginode *ip, bool truncated)
 
 	ip->sized.said = ip->size;
 	ip->sized.said_until = env_now(ip->fs->env) + LATE_US;
-	if (!truncated || (p != NULL && p->raising > 0))
+	/* The kernel does not wait for asynchronous writes before it truncates. */
+	if (!truncated || (p != NULL && p->raising + p->writes > 0))
 		return;
 	ip->told.least = ip->told.most = ip->size;
 	if (p != NULL)

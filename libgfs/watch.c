@@ -10,7 +10,8 @@
  *  WA1  A node that has the file open holds the inode's lock, or GL_WATCH in SH.
  *  WA2  A node that has made the file longer writes the size into the value block of
  *       GL_SIZE, and then takes GL_WATCH in EX.  It holds the inode's lock meanwhile, so
- *       there is one announcement at a time, and no node begins to watch.
+ *       there is one announcement at a time, and no node begins to watch.  If the caller
+ *       is killed, a fiber finishes the announcement and keeps that lock.
  *  WA3  A watcher reads the size, tells its kernel, and gives way.  It keeps GL_SIZE until
  *       it has GL_WATCH again, so it cannot miss the next announcement.
  *  WA4  A watcher never waits for the inode's lock in WA3.
@@ -25,11 +26,19 @@
 
 #include <errno.h>
 
+#include "glock_work.h"
 #include "ops.h"
 #include "watch.h"
 
 enum {
+	LOOK_US = 200,
 	RETRY_US = 20000
+};
+
+struct announcement {
+	struct gholder inode; /* for the fiber of WA2 */
+	uint64_t formal, size;
+	struct glock *written; /* GL_SIZE; its value block would go with it */
 };
 
 static int
@@ -43,7 +52,8 @@ hold(struct gfs *fs, enum glock_type type, uint64_t number,
 	if (gh == NULL)
 		return ENOMEM;
 	gholder_init(gh);
-	error = glock_lock(fs, type, number, state, GLF_NOEXP, gh);
+	/* Under a cached EX a new watcher would look like an announcement. */
+	error = glock_lock(fs, type, number, state, GLF_NOEXP | GLF_EXACT, gh);
 	if (error == 0)
 		*out = gh;
 	else
@@ -83,6 +93,15 @@ missing(const struct glock *gl, enum glock_type type)
 	return w->may_append && w->appending == NULL ? &w->appending : NULL;
 }
 
+static bool
+in_use(struct gfs *fs, enum glock_type type, uint64_t number)
+{
+	const struct glock *gl = glock_find(fs, type, number);
+
+	return gl != NULL &&
+	    (!TAILQ_EMPTY(&gl->holders) || !TAILQ_EMPTY(&gl->waiters));
+}
+
 /* The file may be closed while this waits; the caller keeps only gl. */
 static int
 supply(struct glock *gl, enum glock_type type)
@@ -90,6 +109,12 @@ supply(struct glock *gl, enum glock_type type)
 	struct gholder *gh, **place;
 	int error;
 
+	/* A second request would wait behind the holder that the first one brings. */
+	while (missing(gl, type) != NULL && in_use(gl->fs, type, gl->number)) {
+		if (env_stopped())
+			return EINTR;
+		env_sleep(gl->fs->env, LOOK_US);
+	}
 	if (missing(gl, type) == NULL)
 		return 0;
 	error = hold(gl->fs, type, gl->number,
@@ -109,7 +134,8 @@ supply(struct glock *gl, enum glock_type type)
 static void
 insist(struct glock *gl, enum glock_type type)
 {
-	while (supply(gl, type) != 0 && !gl->fs->withdrawn)
+	while (supply(gl, type) != 0 && !gl->fs->withdrawn &&
+	    !gl->fs->ending.stranded)
 		env_sleep(gl->fs->env, RETRY_US);
 }
 
@@ -144,27 +170,72 @@ watch_instead(struct glock *gl)
 	insist(gl, GL_WATCH);
 }
 
-/* WA2.  It fails only if the caller is killed, or the mount has withdrawn. */
+/* WA2; after EINTR it goes on where it was. */
+static int
+announce(struct glock *inode, struct announcement *a)
+{
+	struct gfs *fs = inode->fs;
+	struct gholder gh;
+	int error;
+
+	gholder_init(&gh);
+	if (a->written == NULL) {
+		error = glock_lock(fs, GL_SIZE, inode->number, GLS_EX,
+		    GLF_NOEXP, &gh);
+		if (error != 0)
+			return error;
+		a->written = gh.gl;
+		glock_hold(a->written);
+		od_put64(gh.gl->lm.lvb, a->formal);
+		od_put64(gh.gl->lm.lvb + 8, a->size);
+		glock_release(&gh);
+	}
+	if (watch_of(inode) != NULL)
+		release(&watch_of(inode)->watching);
+	error = glock_lock(fs, GL_WATCH, inode->number, GLS_EX, GLF_NOEXP, &gh);
+	glock_release(&gh);
+	if (error != EINTR)
+		glock_put(a->written);
+	return error;
+}
+
+static void
+finish(void *arg)
+{
+	struct announcement *a = arg;
+	struct gfs *fs = a->inode.gl->fs;
+
+	(void)announce(a->inode.gl, a);
+	glock_release(&a->inode);
+	free(a);
+	fs->glockd->fibers--;
+	env_wake_all(fs->env, &fs->glockd->idle);
+}
+
 void
 watch_announce(struct ginode *ip, uint64_t old_size)
 {
+	struct announcement now = { .formal = ip->formal, .size = ip->size },
+			    *later;
 	struct gfs *fs = ip->fs;
-	struct gholder gh;
 
 	if (ip->size <= old_size || ip->gl->unshared ||
 	    !fs->lmops->clustered(fs->lm))
 		return;
 	env_halfway(false);
-	gholder_init(&gh);
-	if (glock_lock(fs, GL_SIZE, ip->addr, GLS_EX, GLF_NOEXP, &gh) != 0)
+	if (announce(ip->gl, &now) != EINTR)
 		return;
-	od_put64(gh.gl->lm.lvb, ip->formal);
-	od_put64(gh.gl->lm.lvb + 8, ip->size);
-	glock_release(&gh);
-	if (ip->watch != NULL)
-		release(&ip->watch->watching);
-	(void)glock_lock(fs, GL_WATCH, ip->addr, GLS_EX, GLF_NOEXP, &gh);
-	glock_release(&gh);
+	later = malloc(sizeof(*later));
+	if (later == NULL ||
+	    env_spawn(fs->env, finish, later, "announce") == NULL) {
+		free(later);
+		env_halfway(true);
+		(void)announce(ip->gl, &now);
+		return;
+	}
+	*later = now;
+	glock_hold_beside(ip->gl, &later->inode);
+	fs->glockd->fibers++;
 }
 
 /* WA3 */

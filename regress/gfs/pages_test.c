@@ -499,6 +499,120 @@ all_at_once(void *arg)
 	files_down();
 }
 
+static void
+looks_in(void *arg)
+{
+	struct kfile *f = &w.kernel[1].file[0];
+	struct ginode *root = gfs_root(w.fs[1]);
+	struct stat st;
+
+	env_sleep(vol_env(), draw(20000));
+	ATF_REQUIRE_EQ(0, gfs_lookup(root, arg, &f->ip));
+	ATF_REQUIRE_EQ(0, gfs_getattr(f->ip, &st));
+	gfs_iput(root);
+	w.running--;
+}
+
+/* WA6 ends in the middle of appends. */
+static void
+first_reader(void)
+{
+	struct kfile *f = &w.kernel[0].file[0], *other = &w.kernel[1].file[0];
+	struct ginode *was[] = { f->ip, other->ip };
+	char name[16];
+
+	for (uint32_t n = 10; n < 60; n++) {
+		(void)snprintf(name, sizeof(name), "%u", n);
+		f->ip = make(w.fs[0], n, S_IFREG);
+		f->size = 0;
+		gfs_getattr(f->ip, &(struct stat){ 0 });
+		kernel_open(f, true);
+		w.running = 1;
+		ATF_REQUIRE(
+		    env_spawn(vol_env(), looks_in, name, "reader") != NULL);
+		while (w.running > 0)
+			kernel_write(f, 0, &n, sizeof(n), KERNEL_APPEND);
+		kernel_close(f, true);
+		gfs_iput(f->ip);
+		gfs_iput(other->ip);
+	}
+	f->ip = was[0];
+	other->ip = was[1];
+}
+
+static void
+is_killed(void *arg)
+{
+	size_t put;
+
+	(void)gfs_write(w.kernel[0].file[0].ip, "x", 1, 0, true, &put);
+	w.running--;
+}
+
+/* WA2: the next append follows while one watcher has answered and one has not. */
+static void
+killed_announcers(void)
+{
+	struct fiber *writer;
+	uint32_t n = 0;
+
+	for (unsigned i = 0; i < 200; i++) {
+		w.running = 1;
+		writer = env_spawn(vol_env(), is_killed, NULL, "killed");
+		ATF_REQUIRE(writer != NULL);
+		env_sleep(vol_env(), draw(1500));
+		if (w.running > 0)
+			env_stop(vol_env(), writer);
+		while (w.running > 0)
+			env_sleep(vol_env(), 10);
+		ATF_REQUIRE_EQ(0,
+		    gfs_write(w.kernel[0].file[0].ip, &n, sizeof(n), 0, true,
+			&(size_t){ 0 }));
+	}
+}
+
+/* A node that begins to watch does not bring back a size that was announced before. */
+static void
+old_announcement(void)
+{
+	struct kfile *a = &w.kernel[0].file[1], *b = &w.kernel[1].file[1];
+	struct stat st = { .st_size = 4 };
+	uint8_t bytes[100] = { 0 };
+
+	kernel_open(a, true);
+	kernel_write(a, 0, bytes, sizeof(bytes), 0);
+	ATF_REQUIRE_EQ(0, pages_truncate(a->pages, &st, GFS_SET_SIZE));
+	pages_believed(a->ip, true);
+	a->size = 4;
+	kernel_open(b, true);
+	kernel_write(b, 0, bytes, 1, 0);
+	kernel_write(a, 0, bytes, 1, 0);
+	env_sleep(vol_env(), 10000);
+	ATF_CHECK_EQ(4, a->size);
+	kernel_close(a, true);
+	kernel_close(b, true);
+}
+
+static void
+watchers_come_and_go(void *arg)
+{
+	files_up(vol_seed(1), 0);
+	killed_announcers();
+	old_announcement();
+	for (unsigned i = 0; i < NODES; i++)
+		kernel_close(&w.kernel[i].file[0], true);
+	first_reader();
+	for (unsigned i = 0; i < NODES; i++)
+		kernel_open(&w.kernel[i].file[0], true);
+	files_down();
+}
+
+ATF_TC_WITHOUT_HEAD(watchers);
+ATF_TC_BODY(watchers, tc)
+{
+	on_volume(watchers_come_and_go, NULL);
+}
+
 ATF_TC_WITHOUT_HEAD(whole_records);
 ATF_TC_BODY(whole_records, tc)
 {
@@ -731,6 +845,7 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, nobody_starves);
 	ATF_TP_ADD_TC(tp, one_page);
 	ATF_TP_ADD_TC(tp, sizes);
+	ATF_TP_ADD_TC(tp, watchers);
 	ATF_TP_ADD_TC(tp, whole_records);
 	ATF_TP_ADD_TC(tp, few_waits);
 	ATF_TP_ADD_TC(tp, names);
