@@ -436,7 +436,7 @@ committed(struct bh *bh, const uint8_t *image)
 {
 	struct rgrp *rg = bh->gl == NULL ? NULL : bh->gl->object;
 	struct rgrp_bits *bi = NULL;
-	uint32_t i;
+	uint32_t i = 0, len;
 	unsigned b;
 
 	for (b = 0; rg != NULL && b < rg->nbits && bi == NULL; b++)
@@ -446,7 +446,12 @@ committed(struct bh *bh, const uint8_t *image)
 		return;
 	rg->pending -= bi->pending;
 	bi->pending = 0;
-	for (i = 0; i < bi->nblocks; i++) {
+	/* One commit can free thousands of bitmaps, and nothing else runs. */
+	len = (bi->nblocks + 3) / 4;
+	if (!rg->fs->discard &&
+	    memcmp(image + bi->off, real_bits(bi), len) == 0)
+		i = bi->nblocks;
+	for (; i < bi->nblocks; i++) {
 		unsigned now = bm_get(real_bits(bi), i);
 
 		if (now == GFS2_BLKST_FREE &&
