@@ -32,7 +32,6 @@
 
 enum {
 	BEGUN = -1, /* an answer; the others are 0 or an errno */
-	REQUEST_MAX = (1 << 20) + 65536, /* of the kernel */
 	STACK = 256 * 1024,
 	LOOK_MS = 5,
 	IDLE_MAX = 3, /* threads */
@@ -201,20 +200,44 @@ obey(void *arg)
 	return NULL;
 }
 
+/*
+ * The kernel refuses a buffer that could not hold max_write, which depends on the size of
+ * a page and on a sysctl.  So the buffer grows until it is accepted.
+ */
+static bool
+next_request(struct fuse_in_header *in)
+{
+	static size_t size = FUSE_MIN_READ_BUFFER;
+	static void *buf;
+	ssize_t n;
+
+	for (;;) {
+		if (buf == NULL && (buf = malloc(size)) == NULL)
+			return false;
+		n = read(self.channel, buf, size);
+		if (n != -1 || errno != EINVAL || size > SIZE_MAX / 2)
+			break;
+		free(buf);
+		buf = NULL;
+		size *= 2;
+	}
+	if (n < (ssize_t)sizeof(*in))
+		return false;
+	memcpy(in, buf, sizeof(*in));
+	return true;
+}
+
 static void
 refuse_all(void)
 {
-	static uint64_t request[REQUEST_MAX / sizeof(uint64_t)];
 	struct pollfd channel = { .fd = self.channel, .events = POLLIN };
 	struct fuse_out_header out = { .len = sizeof(out), .error = -ENOTCONN };
 	struct fuse_in_header in;
 
 	for (int pause = 0; self.threads > 0; pause = LOOK_MS) {
 		(void)poll(&channel, 1, pause);
-		if (read(self.channel, request, sizeof(request)) <
-		    (ssize_t)sizeof(in))
+		if (!next_request(&in))
 			continue;
-		memcpy(&in, request, sizeof(in));
 		out.unique = in.unique;
 		(void)tell(&out, sizeof(out));
 	}
