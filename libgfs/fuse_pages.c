@@ -11,10 +11,12 @@
 
 #include "fuse_caller.h"
 #include "fuse_req.h"
+#include "trouble.h"
 
 enum {
 	NO_COPIES = 44, /* this minor version of FUSE came with Linux 6.16 */
-	FINISH_US = 10000000 /* programs that store all the time */
+	FINISH_US = 10000000,
+	FINISH_ROUNDS = 60 /* programs that store all the time */
 };
 
 /* The kernel waits for requests that are still to be read. */
@@ -170,12 +172,15 @@ collect_all(void *arg)
 	uint64_t *ids = list(h, true, &count);
 	struct fnode *n;
 
-	for (size_t i = 0; i < count && !h->ended; i++) {
+	for (size_t i = 0; i < count; i++) {
 		n = fnode_of(h, ids[i]);
 		if (n == NULL)
 			continue;
 		n->pins++;
 		fuse_pages_collect(h, n, false);
+		if (h->ended && (h->alone || pages_stored_to(n->pages)))
+			trouble_report(h->fs, LM_LOST, gfs_ino(n->ip),
+			    "the mount ended before the kernel had written its changed pages, if it had any");
 		fnode_unpin(h, n);
 	}
 	free(ids);
@@ -184,17 +189,28 @@ collect_all(void *arg)
 	env_wake_all(h->env, &h->wq);
 }
 
-/* A page may wait for a cluster that stands still. */
+/* Waits for FINISH_US.  False: the mount has ended, or the collection stands still. */
+static bool
+goes_on(struct fuse_host *h)
+{
+	uint64_t deadline = env_now(h->env) + FINISH_US;
+	uint64_t came = h->waits.came, longest;
+
+	while (!h->ended && env_now(h->env) < deadline)
+		env_wait(h->env, &h->wq, deadline);
+	(void)fuse_waits_long(&h->waits, &longest);
+	return !h->ended && h->waits.came != came && longest < FINISH_US / 2;
+}
+
+/* Large mappings take their time, but a page may wait for a node that hangs. */
 static void
 finish(void *arg)
 {
 	struct fuse_host *h = arg;
-	uint64_t deadline = env_now(h->env) + FINISH_US;
 
 	if (!h->ended && env_spawn(h->env, collect_all, h, "collect") != NULL) {
 		h->parked++;
-		while (!h->ended &&
-		    env_wait(h->env, &h->wq, deadline) != ETIMEDOUT)
+		for (unsigned i = 0; i < FINISH_ROUNDS && goes_on(h); i++)
 			continue;
 	}
 	fuse_host_end(h);

@@ -100,14 +100,17 @@ in_turn_body() {
 	on gamma "cd /srv/data; echo x >gone; exec 3<gone; rm gone; setsid -f sleep 600"
 	fills alpha
 	stores early
-	late=$(on gamma stat -c %i /srv/data/late)
 	stops alpha
+	late=$(on gamma 'touch /srv/data/late; stat -c %i /srv/data/late')
 	stops beta
 	# gamma does not hold enough resource groups for these.
 	touch go.late
 	eventually 30 stored_or_waits late || atf_fail "no stores"
 	stops gamma
 	whole early 8
+	atf_check -o match:"inode $late: stores into a mapping are lost: .*grants no locks" \
+	    -o match:'without quorum: .*stores into mappings were lost' \
+	    -o not-match:'all data is on the disk' cat "$D/gamma/log"
 }
 in_turn_cleanup() { cleanup; }
 
@@ -159,15 +162,18 @@ voters_body() {
 }
 voters_cleanup() { cleanup; }
 
-# kill_waiting [keeper]: on alpha, while gfs-teller waits for a request that is not read.
+# kill_waiting NAMES [clusterd]: kills the worker on alpha, and the processes with these names, while
+# gfs-teller waits for a request that is not read.  clusterd: its parent is stopped first.
 kill_waiting() {
 	on alpha "setsid -f $MAP /srv/data/file 4 2>/dev/null"
 	worker=$(cs alpha fs --json | jq '.data[0].pid')
-	on alpha "teller=\$(pgrep -x gfs-teller) more=\$([ -z '$1' ] || pgrep -x mount.gfs)
+	on alpha "teller=\$(pgrep -x gfs-teller) more=\$(pgrep -x '$1')
 	    for i in \$(seq 600); do
 		kill -STOP $worker
 		sleep 0.1
-		ps -Lo stat= -p \$teller | grep -q D && kill -9 \$teller \$more $worker && exit
+		ps -Lo stat= -p \$teller | grep -q D &&
+		    { [ -z '$2' ] || kill -STOP \$(cat /run/clusterd/clusterd.pid); } &&
+		    kill -9 \$more $worker && exit
 		kill -CONT $worker
 		sleep 0.02
 	    done; false" || atf_fail "gfs-teller never waits"
@@ -182,12 +188,19 @@ killed_body() {
 	start ending-killed 2
 	mounts alpha beta
 	on beta "head -c 4M /dev/zero >/srv/data/file; setsid -f $MAP /srv/data/file 4 2>/dev/null"
-	kill_waiting
+	kill_waiting gfs-teller
 	mounts alpha
-	kill_waiting keeper
+	kill_waiting 'gfs-teller|mount.gfs'
+	# With nobody to abort the connection, gfs-teller must read the requests itself.
+	mounts alpha
+	kill_waiting mount.gfs clusterd
 }
+# After a failure the node could not be switched off.
 killed_cleanup() {
-	[ ! -f lab ] || on alpha 'umount -i -c -f /srv/data' 2>/dev/null
+	[ ! -f lab ] || on alpha 'mkdir /run/fuse && mount -t fusectl none /run/fuse &&
+	    for n in $(awk "/ fuse.gfs / { print \$3 }" /proc/self/mountinfo); do
+		echo 1 >/run/fuse/${n#*:}/abort
+	    done'
 	cleanup
 }
 

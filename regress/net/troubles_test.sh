@@ -31,7 +31,7 @@ finds() {
 
 # start LAB NODES
 start() {
-	up "$1" -n "$2" --detect wan
+	up "$1" -n "$2" --detect wan --size 64
 	quorate
 	for n in $(lab nodes); do
 		lab mount "$n" || atf_fail "$n cannot mount"
@@ -66,7 +66,7 @@ stands_body() {
 stands_cleanup() { cleanup; }
 
 atf_test_case dead cleanup
-dead_head() { needs 300 mkfs.gfs2 losetup; }
+dead_head() { needs 300 mkfs.gfs2 losetup python3; }
 dead_body() {
 	start troubles-dead 1
 	on alpha 'mkdir /srv/data/www "/srv/w w" /srv/box && echo page >/srv/data/www/index &&
@@ -91,6 +91,16 @@ dead_body() {
 	finds alpha '. == []'
 	atf_check -o inline:'page\n' "$L" sh alpha -- cat '/srv/w w/index'
 	on alpha 'umount "/srv/w w"'
+
+	# Stores into a sparse mapping find the volume full.
+	if printf '6.6\n%s\n' "$(uname -r)" | sort -C -V; then
+		on alpha "setsid -f python3 $SRC/regress/net/ending.py /srv/data/map 64 $PWD $PWD/stored"
+		eventually 60 test -e stored || atf_fail "no stores"
+		on alpha '! sync /srv/data/map' || atf_fail "the volume is not full"
+		finds alpha 'length == 1 and (.[0] | .code == "FS_STORES_LOST" and
+		    (.text | test("^/srv/data/map has lost .*No space")))'
+		on alpha 'pkill -x python3'
+	fi
 
 	# It withdraws, and its process ends.
 	on alpha 'pkill -KILL -x gfs-teller'
