@@ -178,8 +178,14 @@ kill_waiting() {
 		sleep 0.02
 	    done; false" || atf_fail "gfs-teller never waits"
 	on alpha 'pkill -KILL -x python3'
-	eventually 20 on alpha '! pgrep -x "gfs-teller|python3|mount.gfs"' ||
-	    atf_fail "processes are left: $(on alpha ps -eLo stat=,comm= | xargs)"
+	eventually 20 on alpha '! pgrep -x "gfs-teller|python3|mount.gfs"' && return
+	on alpha ps -eLo stat,wchan:25,comm
+	# They would outlive the lab.
+	on alpha 'mkdir /run/fuse && mount -t fusectl none /run/fuse &&
+	    for n in $(awk "/ fuse.gfs / { print \$3 }" /proc/self/mountinfo); do
+		echo 1 >/run/fuse/${n#*:}/abort
+	    done'
+	atf_fail "killed processes do not end"
 }
 
 atf_test_case killed cleanup
@@ -195,14 +201,7 @@ killed_body() {
 	mounts alpha
 	kill_waiting mount.gfs clusterd
 }
-# After a failure the node could not be switched off.
-killed_cleanup() {
-	[ ! -f lab ] || on alpha 'mkdir /run/fuse && mount -t fusectl none /run/fuse &&
-	    for n in $(awk "/ fuse.gfs / { print \$3 }" /proc/self/mountinfo); do
-		echo 1 >/run/fuse/${n#*:}/abort
-	    done'
-	cleanup
-}
+killed_cleanup() { cleanup; }
 
 atf_test_case oom cleanup
 oom_head() {
