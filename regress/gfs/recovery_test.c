@@ -38,6 +38,35 @@ replay(struct replayed *r, const char *path)
 	world_close(&r->w);
 }
 
+/* What a mount does next: the replayed change file goes into the master statfs file. */
+static void
+add_change_main(void *arg)
+{
+	struct gfs *fs = &((struct world *)arg)->fs;
+	struct statfs_change sum, change, zero = { 0, 0, 0 };
+	uint64_t master = fs->statfs_master->addr << fs->bshift;
+	uint8_t *p = dev_alloc(fs->bsize);
+	struct ginode *per_node, *local;
+
+	ATF_REQUIRE_EQ(0, gfs_lookup(fs->master, "per_node", &per_node));
+	ATF_REQUIRE_EQ(0, gfs_lookup(per_node, "statfs_change0", &local));
+	ATF_REQUIRE_EQ(0,
+	    dev_read(fs->dev, local->addr << fs->bshift, p, fs->bsize));
+	statfs_decode(&change, p + OD_DINODE_SIZE);
+	statfs_encode(&zero, p + OD_DINODE_SIZE);
+	ATF_REQUIRE_EQ(0,
+	    dev_write(fs->dev, local->addr << fs->bshift, p, fs->bsize));
+	ATF_REQUIRE_EQ(0, dev_read(fs->dev, master, p, fs->bsize));
+	statfs_decode(&sum, p + OD_DINODE_SIZE);
+	sum.free += change.free;
+	sum.dinodes += change.dinodes;
+	statfs_encode(&sum, p + OD_DINODE_SIZE);
+	ATF_REQUIRE_EQ(0, dev_write(fs->dev, master, p, fs->bsize));
+	inode_put(per_node);
+	inode_put(local);
+	dev_free(p);
+}
+
 static void
 kernel_left_dirty(const atf_tc_t *tc, unsigned bsize)
 {
@@ -59,6 +88,9 @@ kernel_left_dirty(const atf_tc_t *tc, unsigned bsize)
 	replay(&r, "volume");
 	ATF_REQUIRE_EQ_MSG(0, r.error, "%s", r.w.log);
 	ATF_CHECK(r.replayed);
+	world_open(&r.w, "volume");
+	world_run(&r.w, add_change_main, &r.w);
+	world_close(&r.w);
 	ATF_CHECK(fsck_clean("volume"));
 	/* Once is enough. */
 	replay(&r, "volume");
