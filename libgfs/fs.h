@@ -87,9 +87,7 @@ struct ginode {
 	uint32_t		 zeroed_in;	/* in this gfs.generation */
 	struct names		 names;
 	struct watch		*watch;		/* watch.c; or NULL */
-	struct {
-		uint64_t	 said, said_until;
-	}			 sized;		/* SZ3 of pages_size.c */
+	struct gfs_sized	 sized;
 	struct gfs_told		 told;
 
 	uint32_t		 mode, uid, gid, nlink;

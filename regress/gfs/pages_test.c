@@ -594,9 +594,21 @@ old_announcement(void)
 }
 
 static void
+limits_time(void *done)
+{
+	for (unsigned us = 0; !*(bool *)done; us += STUCK_US / 20) {
+		ATF_REQUIRE_MSG(us < STUCK_US, "programs are stuck");
+		env_sleep(vol_env(), STUCK_US / 20);
+	}
+}
+
+static void
 watchers_come_and_go(void *arg)
 {
+	static bool done;
+
 	files_up(vol_seed(1), 0);
+	ATF_REQUIRE(env_spawn(vol_env(), limits_time, &done, "limit") != NULL);
 	killed_announcers();
 	old_announcement();
 	for (unsigned i = 0; i < NODES; i++)
@@ -604,6 +616,7 @@ watchers_come_and_go(void *arg)
 	first_reader();
 	for (unsigned i = 0; i < NODES; i++)
 		kernel_open(&w.kernel[i].file[0], true);
+	done = true;
 	files_down();
 }
 

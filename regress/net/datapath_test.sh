@@ -16,7 +16,7 @@ PY=$SRC/regress/net/datapath.py
 # two LAB [OPTIONS OF ALPHA'S MOUNT]
 two() {
 	up "$1" -n 2 --detect wan --size 200
-	quorate
+	quorate alpha beta
 	atf_check "$L" sh alpha -- "$O/sbin/mount.gfs" -o "${2:-defaults}" \
 	    "$(cat "$D/loop")" /srv/data
 	lab mount beta || atf_fail "beta cannot mount"
