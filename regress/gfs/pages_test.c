@@ -556,11 +556,12 @@ killed_announcers(void)
 	struct fiber *writer;
 	uint32_t n = 0;
 
+	simlm_moody(w.lm, 0, 20);
 	for (unsigned i = 0; i < 200; i++) {
 		w.running = 1;
 		writer = env_spawn(vol_env(), is_killed, NULL, "killed");
 		ATF_REQUIRE(writer != NULL);
-		env_sleep(vol_env(), draw(1500));
+		env_sleep(vol_env(), draw(6000));
 		if (w.running > 0)
 			env_stop(vol_env(), writer);
 		while (w.running > 0)
@@ -569,6 +570,7 @@ killed_announcers(void)
 		    gfs_write(w.kernel[0].file[0].ip, &n, sizeof(n), 0, true,
 			&(size_t){ 0 }));
 	}
+	simlm_moody(w.lm, 0, 0);
 }
 
 /* A node that begins to watch does not bring back a size that was announced before. */
