@@ -251,10 +251,11 @@ kill_during(struct cell *c, struct handle *h, bool repeats)
 		pattern(buf, 20 * KIB, KILLED);
 		way_call(h, buf, 20 * KIB, 2 * KIB);
 		close(ready[1]);
-		while (repeats)
-			way_call(h, buf, 20 * KIB, 2 * KIB);
 		for (;;)
-			pause();
+			if (repeats)
+				way_call(h, buf, 20 * KIB, 2 * KIB);
+			else
+				pause();
 	}
 	close(ready[1]);
 	must(read(ready[0], buf, 1) == 0, "read of a pipe");
@@ -369,8 +370,9 @@ kill_in_pause(const struct side *s)
 	filler_path(path, s->there);
 	must(truncate(path, 0) == 0, path);
 	pid = start_victim();
-	while (pid == 0)
-		pause();
+	if (pid == 0)
+		for (;;)
+			pause();
 	/* No command can do this: its exec would close the files first. */
 	meet(s->pause, "ask");
 	meet(s->pause, "done");
