@@ -20,6 +20,9 @@
  *	-v	prints each operation
  *	-w	only these ways, as a pattern of fnmatch(3) with FNM_EXTMATCH
  *
+ * The operations stay within the two limits that mount.gfs(8) states for the
+ * kernel's cached size; see note_size().
+ *
  * A mismatch prints the seed and the last operations; the exit status is 1.
  */
 
@@ -48,6 +51,8 @@ static struct node {
 	const char *dir;
 	char path[PATH_MAX];
 	int spare;
+	bool cut;	    /* by another node, since the size was asked for */
+	size_t least, most; /* bounds of the sizes that it may have cached */
 } nodes[NODES];
 static struct open_file {
 	struct handle handle;
@@ -158,10 +163,14 @@ check_read(struct handle *h, size_t len, size_t off)
 {
 	size_t end = h->map != NULL ? roundup(size, getpagesize()) : size;
 	size_t want = off < end ? MIN(len, end - off) : 0, first = 0, last;
+	ssize_t got;
 
 	memset(buf, 0xee, len);
-	expect(want == 0 && h->map != NULL ? -EFAULT : (ssize_t)want,
-	    way_call(h, buf, len, (off_t)off));
+	got = way_call(h, buf, len, (off_t)off);
+	if (got > (ssize_t)want)
+		mismatch("expected %zu, got %zd; the last byte is %#x", want,
+		    got, buf[got - 1]);
+	expect(want == 0 && h->map != NULL ? -EFAULT : (ssize_t)want, got);
 	if (memcmp(buf, model + off, want) == 0)
 		return;
 	while (buf[first] == model[off + first])
@@ -249,6 +258,32 @@ lock(const struct handle *h, short type)
 		mismatch("F_SETLKW: %s", strerror(errno));
 }
 
+/*
+ * After another node has cut the file, the cached size is too large until a
+ * call asks for the size.  RWF_NOAPPEND may append if its offset can have been
+ * the cached size; only a truncation, or a write behind all such sizes, on the
+ * same node rules the earlier ones out.
+ */
+static void
+note_size(struct node *actor, const struct way *w, size_t before)
+{
+	if (w->kind == WAY_TRUNCATES ||
+	    (size > actor->most && w->kind != WAY_ALLOCATES))
+		actor->least = size;
+	for (struct node *n = nodes; n < nodes + nnodes; n++) {
+		n->cut |= n != actor && size < before;
+		n->least = MIN(n->least, size);
+		n->most = MAX(n->most, size);
+	}
+}
+
+static bool
+goes_by_cached_size(const struct way *w, size_t end)
+{
+	return (w->rwf & RWF_APPEND) || strcmp(w->name, "fionread") == 0 ||
+	    (w->map != 0 && end > roundup(size, getpagesize()));
+}
+
 /* Draws a range that the way can take; there may be none. */
 static void
 operate(struct open_file *f)
@@ -256,7 +291,9 @@ operate(struct open_file *f)
 	struct handle *h = &f->handle;
 	const struct way *w = h->way;
 	size_t unit = w->oflags & O_DIRECT ? WAY_SECTOR : grain;
-	size_t off = draw_offset(), len, end = limit;
+	size_t off = draw_offset(), len, end = limit, before = size;
+	struct node *n = &nodes[f->node];
+	bool asks;
 	struct stat st;
 
 	len = below(below(4) == 0 ? limit : MIN(limit / 4, 20000)) + unit;
@@ -268,12 +305,19 @@ operate(struct open_file *f)
 	len -= len % unit;
 	if (len == 0 || (w->kind == WAY_APPENDS && size % unit != 0))
 		return;
-	note(f, "%zu bytes at %zu", len, off);
+	if ((w->rwf & RWF_NOAPPEND) && nnodes > 1 && off != size &&
+	    off >= n->least)
+		return;
+	asks = with_fstat || (n->cut && goes_by_cached_size(w, off + len));
+	note(f, "%zu bytes at %zu%s", len, off, asks ? ", after fstat" : "");
 	lock(h, (w->oflags & O_ACCMODE) == O_RDONLY ? F_RDLCK : F_WRLCK);
-	if (with_fstat && fstat(h->fd, &st) == -1)
+	if (asks && fstat(h->fd, &st) == -1)
 		mismatch("fstat: %s", strerror(errno));
 	check(h, len, off);
 	lock(h, F_UNLCK);
+	if (asks || w->kind == WAY_MEASURES)
+		n->cut = false;
+	note_size(n, w, before);
 }
 
 static void

@@ -58,8 +58,7 @@ enum answer {
 	POSITION, /* of the descriptor afterwards */
 	THERE,	  /* the file, read on the other node */
 	HERE,	  /* the file, read on the caller's node */
-	CLOSE,	  /* the result of close(2) */
-	STORED,	  /* the file after that, past the kernel's cache */
+	STORED,	  /* the file after close(2), past the kernel's cache */
 	MTIME,	  /* whether its time of modification is the old one */
 	NANSWERS
 };
@@ -71,7 +70,7 @@ struct answers {
 };
 
 static const char *const answer_names[NANSWERS] = { "result", "position",
-	"there", "here", "close", "stored", "mtime" };
+	"there", "here", "stored", "mtime" };
 
 static const struct place places[NPLACES] = {
 	{ "inside", 4 * KIB, 8 * KIB, true },
@@ -255,18 +254,26 @@ call(struct cell *c, struct answers *a, const struct answers *of_volume)
 static void
 finish(struct cell *c, struct answers *a)
 {
+	char text[TEXT];
 	struct stat st;
+	int closed;
 	ssize_t n;
 
 	describe_file(a->text[THERE], c->other);
 	describe_file(a->text[HERE], c->plain);
-	describe(a->text[CLOSE], way_close(&c->handle), NULL);
+	closed = way_close(&c->handle);
 	close(c->plain);
 	if (c->other_map != NULL)
 		munmap(c->other_map, OLD_SIZE);
 	if (fcntl(c->other, F_SETFL, O_DIRECT) == -1)
 		err(2, "F_SETFL");
-	n = describe_file(a->text[STORED], c->other);
+	n = describe_file(text, c->other);
+	/* One answer, so that a known loss can be told from a silent one. */
+	a->text[STORED][0] = '\0';
+	if (closed != 0)
+		snprintf(a->text[STORED], TEXT, "%s at close, then ",
+		    strerrorname_np(-closed));
+	strlcat(a->text[STORED], text, TEXT);
 	for (a->written = 0; event->fills && n > 0; n--)
 		a->written += buf[n - 1] >> 5 == CALL;
 	/* Stores set the time when they are written back, as they are by now. */

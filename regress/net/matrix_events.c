@@ -118,6 +118,14 @@ truncated(struct cell *c)
 	must(ftruncate(c->other, 9 * KIB) == 0, "ftruncate");
 }
 
+/* The end is between the old one and the last that the caller's node heard of. */
+static void
+appended_cut(struct cell *c)
+{
+	appended(c);
+	must(ftruncate(c->other, OLD_SIZE + MORE / 3) == 0, "ftruncate");
+}
+
 /* The size is the old one again, so only the contents tell. */
 static void
 rewrote(struct cell *c)
@@ -397,6 +405,7 @@ const struct event events[] = {
 	{ .name = "extended", .to_file = extended },
 	{ .name = "allocated", .to_file = allocated },
 	{ .name = "truncated", .to_file = truncated },
+	{ .name = "appended-cut", .to_file = appended_cut },
 	{ .name = "rewrote", .to_file = rewrote },
 	{ .name = "overwrote", .to_file = overwrote },
 	{ .name = "stored", .to_file = stored, .maps = true },

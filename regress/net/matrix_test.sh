@@ -28,18 +28,17 @@ atf_test_case shared
 shared_head() { needs; }
 shared_body() { calls shared matrix -n "${EVERY:-1}"; }
 
-# Until the faults of matrix.known are mended, hop leaves RWF_NOAPPEND out, and on a
-# shared volume refreshes the size before each operation.
 atf_test_case hop_alone
 hop_alone_head() { needs; }
 hop_alone_body() {
-	calls alone hop -s 1 -c $((120 / ${EVERY:-1})) -j 4 -w '!(*noappend*)'
+	calls alone hop -s 1 -c $((120 / ${EVERY:-1})) -j 4
 }
 
 atf_test_case hop_shared
 hop_shared_head() { needs; }
 hop_shared_body() {
-	calls shared hop -s 1 -c $((48 / ${EVERY:-1})) -j 16 -f -w '!(*noappend*)'
+	# These two ways meet the fault at the end of matrix.known.
+	calls shared hop -s 1 -c $((48 / ${EVERY:-1})) -j 16 -w '!(sendfile-from|splice-from)'
 }
 
 atf_init_test_cases() {

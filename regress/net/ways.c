@@ -30,10 +30,6 @@
 
 #include "ways.h"
 
-#ifndef RWF_NOAPPEND
-#define RWF_NOAPPEND 0x20 /* Linux 6.9 */
-#endif
-
 #define PIECES 3 /* of readv(2) and writev(2) */
 
 enum variant {

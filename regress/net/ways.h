@@ -11,11 +11,16 @@
 #define WAYS_H
 
 #include <sys/types.h>
+#include <sys/uio.h>
 
 #include <limits.h>
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
+
+#ifndef RWF_NOAPPEND
+#define RWF_NOAPPEND 0x20 /* Linux 6.9 */
+#endif
 
 #define WAYS_MAX	128
 #define WAY_SECTOR	512		/* unit of ways with O_DIRECT */
