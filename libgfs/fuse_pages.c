@@ -29,11 +29,11 @@ drop(void *arg, uint64_t id, uint64_t off, uint64_t end)
 }
 
 static int
-grow(void *arg, uint64_t id, uint64_t size)
+grow(void *arg, uint64_t id, uint64_t size, unsigned flags)
 {
 	struct fuse_host *h = arg;
 
-	return teller_grow(&h->teller, id, size);
+	return teller_grow(&h->teller, id, size, flags);
 }
 
 static int

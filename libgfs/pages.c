@@ -353,6 +353,23 @@ pass_gates(struct pages *p, struct span *s)
 	return 0;
 }
 
+/*
+ * The kernel lowers its size to the end of a short fill, and then ignores the ends of the
+ * other fills that are under way.  So the fill with the true end goes first, and read-ahead
+ * behind that end is refused: the kernel asks for a single page if it needs one.
+ */
+static int
+behind_the_end(struct pages *p, size_t len)
+{
+	struct span last = span_of(p, p->ip->size, 1);
+
+	if (len > p->kernel->page)
+		return EAGAIN;
+	while (meets(&p->fills, &last, false) && !env_stopped())
+		env_wait(p->env, &p->wq, UINT64_MAX);
+	return 0;
+}
+
 int
 pages_fill(struct pages *p, struct span *s, void *buf, size_t len, uint64_t off,
     size_t *got)
@@ -367,6 +384,8 @@ pages_fill(struct pages *p, struct span *s, void *buf, size_t len, uint64_t off,
 	if (error != 0)
 		return error;
 	error = gfs_lend(p->ip, p->writers > 0, buf, len, off, got); /* P1 */
+	if (error == 0 && off > p->ip->size)
+		error = behind_the_end(p, len);
 	if (error == 0)
 		error = size_before_fill(p); /* P7 */
 	if (error == 0 && *got < len)

@@ -20,6 +20,13 @@ enum pages_task {
 	TASK_ASLEEP	/* or it has ended */
 };
 
+enum {
+	/* Replies on their way do not count, even if the size is large enough. */
+	GROW_DROP_REPLIES = 1,
+	/* The file has no pages.  The empty one that grow leaves would split read-ahead. */
+	GROW_NO_PAGES = 2
+};
+
 /* What the kernel does when it is told. */
 struct pages_kernel {
 	/*
@@ -28,7 +35,7 @@ struct pages_kernel {
 	 */
 	int	(*drop)(void *arg, uint64_t id, uint64_t off, uint64_t end);
 	/* Raises the cached size to this one; waits for no page.  0 or an errno. */
-	int	(*grow)(void *arg, uint64_t id, uint64_t size);
+	int	(*grow)(void *arg, uint64_t id, uint64_t size, unsigned flags);
 	/* Whatever it has sent by now has come. */
 	void	(*settle)(void *arg);
 	/* Waits until the inode lock is free.  NULL: drop waits for what it writes. */

@@ -146,7 +146,7 @@ append_end(struct pages *p, const struct pages_write *w)
 		return;
 	a->marks++;
 	if (p->ip->told.least <= a->next)
-		(void)size_raise(p, a->next + 1); /* AP3 */
+		(void)size_raise(p, a->next + 1, true); /* AP3 */
 }
 
 void

@@ -75,7 +75,7 @@ void	 size_init(struct pages *);
 /* The kernel may take this for the size of the file. */
 void	 size_reported(struct pages *, uint64_t size);
 /* The kernel takes the file for this long or longer afterwards.  0 or an errno. */
-int	 size_raise(struct pages *, uint64_t size);
+int	 size_raise(struct pages *, uint64_t size, bool drop_replies);
 /* Before the kernel gets pages.  0 or an errno. */
 int	 size_before_fill(struct pages *);
 /* A call that holds the kernel's inode lock begins to change the file up to end. */

@@ -115,6 +115,13 @@ too_small(const struct pages *p)
 	return p->ip->size > p->ip->told.least;
 }
 
+/* A cached size that is too large is lowered by a short fill, whose reply must count. */
+static int
+raise_only(struct pages *p)
+{
+	return too_small(p) ? size_raise(p, p->ip->size, false) : 0;
+}
+
 /* SZ3.  The lock tells the size: the file may have been truncated meanwhile. */
 static void
 repair(void *arg)
@@ -132,7 +139,7 @@ repair(void *arg)
 		if (inode_lock_soon(ip, GLS_SH, 0, &gh) != 0)
 			break;
 		glock_release(&gh);
-		(void)pages_tell_size(p, false);
+		(void)raise_only(p);
 		pause = MIN(pause, (uint64_t)LATE_US);
 	}
 	if (doubt)
@@ -141,18 +148,21 @@ repair(void *arg)
 }
 
 int
-size_raise(struct pages *p, uint64_t size)
+size_raise(struct pages *p, uint64_t size, bool drop_replies)
 {
 	struct gfs_told *t = &p->ip->told;
+	unsigned flags = drop_replies ? GROW_DROP_REPLIES : 0;
 	int error;
 
+	if (drop_replies && !p->filled && TAILQ_EMPTY(&p->fills))
+		flags |= GROW_NO_PAGES;
 	if (size == 0)
 		return 0;
 	t->most = MAX(t->most, size);
 	ends_add(&p->ends, size);
 	if (p->raising++ == 0)
 		p->reported = UINT64_MAX;
-	error = p->kernel->grow(p->arg, p->id, size);
+	error = p->kernel->grow(p->arg, p->id, size, flags);
 	p->raising--;
 	env_wake_all(p->env, &p->wq);
 	if (error != 0)
@@ -174,7 +184,7 @@ pages_tell_size(struct pages *p, bool anyway)
 {
 	if (!anyway && !too_small(p))
 		return 0;
-	return size_raise(p, MAX(p->ip->size, p->ip->told.least));
+	return size_raise(p, MAX(p->ip->size, p->ip->told.least), true);
 }
 
 int
@@ -182,14 +192,14 @@ size_before_fill(struct pages *p)
 {
 	while (too_small(p) && in_doubt(p, p->ip->size))
 		env_wait(p->env, &p->wq, p->ip->sized.said_until);
-	return pages_tell_size(p, false);
+	return raise_only(p);
 }
 
 /* SZ1 */
 static void
 tell_announced(struct watch *w, uint64_t size)
 {
-	(void)size_raise((struct pages *)w, size);
+	(void)size_raise((struct pages *)w, size, true);
 }
 
 static void

@@ -28,6 +28,7 @@
 #include <unistd.h>
 
 #include "fuse_caller.h"
+#include "pages.h"
 #include "teller.h"
 
 enum {
@@ -48,7 +49,7 @@ enum order_kind {
 
 struct order {
 	uint64_t tag, id;
-	uint64_t off, end; /* of ORDER_GROW: end is the size */
+	uint64_t off, end; /* of ORDER_GROW: its flags, and the size */
 	uint64_t kind;
 };
 
@@ -135,14 +136,18 @@ grow(const struct order *o)
 		{ .nodeid = o->id, .offset = o->end - 1, .size = 1 } };
 	const struct iovec iov[] = { { &msg, sizeof(msg) },
 		{ self.unreadable, 1 } };
-	int error = invalidate(o->id, -1, 0);
+	int error =
+	    (o->off & GROW_DROP_REPLIES) != 0 ? invalidate(o->id, -1, 0) : 0;
 
 	if (error != 0)
 		return error;
 	answer(o, BEGUN);
-	if (writev(self.channel, iov, NITEMS(iov)) != -1)
-		return 0;
-	return errno == EFAULT || errno == ENOENT ? 0 : errno;
+	if (writev(self.channel, iov, NITEMS(iov)) == -1 && errno != EFAULT &&
+	    errno != ENOENT)
+		return errno;
+	return (o->off & GROW_NO_PAGES) != 0 ?
+	    invalidate(o->id, (int64_t)o->end - 1, 1) :
+	    0;
 }
 
 /* Invalidates a name in the file.  The kernel locks it before it sees its type. */
@@ -430,11 +435,14 @@ teller_drop_unlocked(struct teller *t, uint64_t id, uint64_t off, uint64_t end)
 }
 
 int
-teller_grow(struct teller *t, uint64_t id, uint64_t size)
+teller_grow(struct teller *t, uint64_t id, uint64_t size, unsigned flags)
 {
 	ASSERT(size > 0);
 	return order(t,
-	    (struct order){ .kind = ORDER_GROW, .id = id, .end = size });
+	    (struct order){ .kind = ORDER_GROW,
+		.id = id,
+		.off = flags,
+		.end = size });
 }
 
 int

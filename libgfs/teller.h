@@ -33,7 +33,7 @@ void	 teller_stop(struct teller *);
 
 /* In fibers; as drop, grow and barrier of pages.h.  0 or an errno. */
 int	 teller_drop(struct teller *, uint64_t id, uint64_t off, uint64_t end);
-int	 teller_grow(struct teller *, uint64_t id, uint64_t size);
+int	 teller_grow(struct teller *, uint64_t id, uint64_t size, unsigned flags);
 int	 teller_barrier(struct teller *, uint64_t id);
 /* As teller_drop(), but returns at the first page that is locked. */
 int	 teller_drop_unlocked(struct teller *, uint64_t id, uint64_t off,

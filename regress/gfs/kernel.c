@@ -208,7 +208,7 @@ drop(void *arg, uint64_t id, uint64_t off, uint64_t end)
 }
 
 static int
-grow(void *arg, uint64_t id, uint64_t size)
+grow(void *arg, uint64_t id, uint64_t size, unsigned flags)
 {
 	struct kernel *k = arg;
 	struct kfile *f = &k->file[id];
@@ -291,17 +291,18 @@ fill(void *arg)
 	struct kfile *f = r->f;
 	struct span span;
 	size_t got;
+	int error;
 
 	lag(f->k, WAY_US);
-	ATF_REQUIRE_EQ(0,
-	    pages_fill(f->pages, &span, r->bytes, (size_t)r->n * KERNEL_PAGE,
-		(uint64_t)r->first * KERNEL_PAGE, &got));
+	error = pages_fill(f->pages, &span, r->bytes,
+	    (size_t)r->n * KERNEL_PAGE, (uint64_t)r->first * KERNEL_PAGE, &got);
+	ATF_REQUIRE(error == 0 || (error == EAGAIN && r->n > 1));
 	for (unsigned i = 0; i < r->n; i++) {
 		struct kpage *p = &f->page[r->first + i];
 
 		memcpy(p->bytes, r->bytes + (size_t)i * KERNEL_PAGE,
 		    KERNEL_PAGE);
-		p->filled = true;
+		p->there = p->filled = error == 0;
 		unlock(f->k, &p->locked);
 	}
 	pages_filled(f->pages, &span);
