@@ -432,6 +432,7 @@ pages_truncate(struct pages *p, const struct stat *st, unsigned mask)
 	error = gfs_setattr(p->ip, st, mask);
 	count_write(p, false);
 	/* An older size must not reach the kernel after the reply. */
+	p->doubted = 0;
 	while (p->raising > 0)
 		env_wait(p->env, &p->wq, UINT64_MAX);
 	return error;

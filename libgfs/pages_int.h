@@ -60,6 +60,7 @@ struct pages {
 	unsigned	 writes;	/* of programs, under way */
 	unsigned	 raising;	/* calls of pages_kernel.grow */
 	uint64_t	 reported;	/* the least size in a reply since they began */
+	uint64_t	 doubted;	/* SZ3: the size to be raised again */
 	bool		 answering, repairing;	/* these fibers run */
 	struct stat	 last;		/* of pages_size() */
 

@@ -98,6 +98,7 @@ size_reported(struct pages *p, uint64_t size)
 	t->least = MIN(t->least, size);
 	t->most = MAX(t->most, size);
 	p->reported = MIN(p->reported, size);
+	p->doubted = MIN(p->doubted, size);
 	ends_add(&p->ends, size);
 }
 
@@ -115,35 +116,24 @@ too_small(const struct pages *p)
 	return p->ip->size > p->ip->told.least;
 }
 
-/* A cached size that is too large is lowered by a short fill, whose reply must count. */
-static int
-raise_only(struct pages *p)
-{
-	return too_small(p) ? size_raise(p, p->ip->size, false) : 0;
-}
-
-/* SZ3.  The lock tells the size: the file may have been truncated meanwhile. */
+/* SZ3 */
 static void
 repair(void *arg)
 {
 	struct pages *p = arg;
-	struct ginode *ip = p->ip;
-	struct gholder gh;
-	bool doubt = true;
+	const struct ginode *ip = p->ip;
+	uint64_t pause = REPAIR_US;
 
-	for (uint64_t pause = REPAIR_US; doubt && ip->opens > 0; pause *= 4) {
+	while (p->doubted > ip->told.least && ip->opens > 0) {
 		env_wait(p->env, NULL,
 		    MIN(ip->sized.said_until, env_now(p->env) + pause));
-		doubt = env_now(p->env) < ip->sized.said_until;
-		p->repairing = doubt;
-		if (inode_lock_soon(ip, GLS_SH, 0, &gh) != 0)
+		pause = MIN(4 * pause, (uint64_t)LATE_US);
+		if (p->doubted > ip->told.least &&
+		    size_raise(p, p->doubted, false) != 0)
 			break;
-		glock_release(&gh);
-		(void)raise_only(p);
-		pause = MIN(pause, (uint64_t)LATE_US);
 	}
-	if (doubt)
-		p->repairing = false;
+	p->doubted = 0;
+	p->repairing = false;
 	pages_done(p);
 }
 
@@ -168,6 +158,7 @@ size_raise(struct pages *p, uint64_t size, bool drop_replies)
 	if (error != 0)
 		return error;
 	if (in_doubt(p, size)) {
+		p->doubted = MIN(size, p->reported);
 		size = p->ip->sized.said;
 		if (!p->repairing)
 			p->repairing = pages_spawn(p, repair, "size");
@@ -192,7 +183,8 @@ size_before_fill(struct pages *p)
 {
 	while (too_small(p) && in_doubt(p, p->ip->size))
 		env_wait(p->env, &p->wq, p->ip->sized.said_until);
-	return raise_only(p);
+	/* A cached size that is too large is lowered by a short fill, whose reply must count. */
+	return too_small(p) ? size_raise(p, p->ip->size, false) : 0;
 }
 
 /* SZ1 */
