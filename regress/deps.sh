@@ -8,7 +8,7 @@ packages="build-essential pkg-config clang clang-format libclang-rt-14-dev
 libyaml-dev libexpat1-dev libreadline-dev libblkid-dev libmount-dev libfuse3-dev fuse3
 libevent-dev libsodium-dev libseccomp-dev libbsd-dev libpcap-dev zlib1g-dev kyua libatf-dev
 atf-sh gfs2-utils user-mode-linux nftables mandoc iproute2 kmod util-linux
-procps jq socat spin git clang-tidy shellcheck"
+e2fsprogs procps jq socat spin git clang-tidy shellcheck"
 
 # The suite also has fence agents, what is simulated for them, the cluster that we
 # run beside, programs whose locks are tried, and what makes packages.  A node of ours
@@ -25,7 +25,7 @@ if [ "${1:-}" = scsi ]; then
 	beside="fence-agents sg3-utils open-iscsi multipath-tools dmsetup"
 fi
 if [ "${1:-}" = kernels ]; then
-	packages="$packages e2fsprogs xz-utils"
+	packages="$packages xz-utils"
 	[ "$(uname -m)" != x86_64 ] || packages="$packages qemu-system-x86"
 fi
 packages="$packages $beside"

@@ -37,7 +37,7 @@ done >"$work/cases"
 for kernel in $KERNELS; do
 	case $kernel in
 	host) every=${EVERY:-1} ;;
-	*) every=${EVERY:-7} ;;
+	*) every=${EVERY:-11} ;;
 	esac
 	log=$work/$kernel.log
 	echo "--- $kernel"

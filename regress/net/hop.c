@@ -278,10 +278,9 @@ note_size(struct node *actor, const struct way *w, size_t before)
 }
 
 static bool
-goes_by_cached_size(const struct way *w, size_t end)
+goes_by_cached_size(const struct way *w)
 {
-	return (w->rwf & RWF_APPEND) || strcmp(w->name, "fionread") == 0 ||
-	    (w->map != 0 && end > roundup(size, getpagesize()));
+	return (w->rwf & RWF_APPEND) || strcmp(w->name, "fionread") == 0;
 }
 
 /* Draws a range that the way can take; there may be none. */
@@ -308,7 +307,7 @@ operate(struct open_file *f)
 	if ((w->rwf & RWF_NOAPPEND) && nnodes > 1 && off != size &&
 	    off >= n->least)
 		return;
-	asks = with_fstat || (n->cut && goes_by_cached_size(w, off + len));
+	asks = with_fstat || (n->cut && goes_by_cached_size(w));
 	note(f, "%zu bytes at %zu%s", len, off, asks ? ", after fstat" : "");
 	lock(h, (w->oflags & O_ACCMODE) == O_RDONLY ? F_RDLCK : F_WRLCK);
 	if (asks && fstat(h->fd, &st) == -1)

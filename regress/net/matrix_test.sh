@@ -37,8 +37,7 @@ hop_alone_body() {
 atf_test_case hop_shared
 hop_shared_head() { needs; }
 hop_shared_body() {
-	# These two ways meet the fault at the end of matrix.known.
-	calls shared hop -s 1 -c $((48 / ${EVERY:-1})) -j 16 -w '!(sendfile-from|splice-from)'
+	calls shared hop -s 1 -c $((48 / ${EVERY:-1})) -j 16
 }
 
 atf_init_test_cases() {
