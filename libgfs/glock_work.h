@@ -28,6 +28,7 @@ struct glockd {
 	struct waitq		 idle;		/* glock_drop_all, glock_exit */
 	unsigned		 fibers;	/* workers and the timer */
 	unsigned		 workers;
+	unsigned		 waiting;	/* W7 */
 	unsigned		 nbusy;		/* glocks busy or demoting */
 	/* log_settle.c */
 	uint64_t		 burst_began;	/* us */
@@ -48,6 +49,8 @@ int	 glock_cmp(const struct glock *, const struct glock *);
 /* Does whatever can be done now; the glock may be gone afterwards. */
 void	 glock_run(struct glock *);
 void	 glock_free(struct glock *);
+/* W7: the running demotion begins, or ends, to ask for other locks. */
+void	 glock_work_waits(struct gfs *, bool begins);
 /* Ends an expiry: somebody here or elsewhere wants it. */
 void	 glock_keep(struct glock *);
 /* Unused glocks beyond gfs.glocks_max are asked to go. */
