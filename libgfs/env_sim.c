@@ -45,6 +45,7 @@ struct late {
 struct sim {
 	uint64_t now;
 	unsigned max_us;
+	unsigned preempt_one_in;
 	bool again; /* env_run() stopped early */
 	uint64_t seed;
 	uint64_t id;
@@ -238,12 +239,21 @@ sim_kick(struct env *env)
 	s->again = true;
 }
 
+static bool
+sim_preempts(struct env *env)
+{
+	struct sim *s = env_host(env);
+
+	return s->preempt_one_in != 0 && sim_random(s) % s->preempt_one_in == 0;
+}
+
 static const struct env_ops sim_ops = {
 	.now = sim_now,
 	.wall_ns = sim_wall,
 	.submit = sim_submit,
 	.kick = sim_kick,
 	.destroy = sim_destroy,
+	.preempts = sim_preempts,
 };
 
 struct env *
@@ -269,6 +279,14 @@ env_sim_latency(struct env *env, unsigned max_us, uint64_t seed)
 
 	s->max_us = max_us;
 	s->seed = seed;
+}
+
+void
+env_sim_preempt(struct env *env, unsigned one_in)
+{
+	struct sim *s = env_host(env);
+
+	s->preempt_one_in = one_in;
 }
 
 void
