@@ -51,8 +51,7 @@ fuse_cache_init(struct fuse_host *h, struct fuse_conn_info *conn)
 
 	if (h->alone)
 		conn->want |= conn->capable & all;
-	else
-		fuse_pages_init(h, conn);
+	fuse_pages_init(h, conn);
 }
 
 /*

@@ -21,69 +21,28 @@ holes_of(const struct ginode *ip)
 static uint64_t
 holes(void *arg)
 {
-	struct fuse_ending *e = arg;
-	const struct fuse_host *h = e->host;
+	const struct fuse_host *h = arg;
 	const struct fnode *n;
 	uint64_t sum = 0;
-	bool writers = false;
 
-	if (h->ended || e->no_writers == h->nopened)
+	if (h->ended || h->writers == 0)
 		return 0;
-	TAILQ_FOREACH(n, &h->nodes.awake, lru) {
-		writers |= n->writers > 0;
+	TAILQ_FOREACH(n, &h->nodes.awake, lru)
 		if (pages_stored_to(n->pages))
 			sum += holes_of(n->ip);
-	}
-	if (!writers)
-		e->no_writers = h->nopened;
 	return sum;
 }
 
-/* The list changes while a file is collected; NULL: no memory. */
-static uint64_t *
-mapped_ids(const struct fuse_host *h, size_t *count)
-{
-	uint64_t *ids = calloc(h->nodes.nawake + 1, sizeof(*ids));
-	const struct fnode *n;
-
-	*count = 0;
-	TAILQ_FOREACH(n, &h->nodes.awake, lru)
-		if (ids != NULL && pages_stored_to(n->pages))
-			ids[(*count)++] = fnode_id(h, n);
-	return ids;
-}
-
-/* It counts as parked, so that fuse_host_stop() waits for it. */
 static void
 save(void *arg)
 {
-	struct fuse_host *h = ((struct fuse_ending *)arg)->host;
-	struct fnode *n;
-	uint64_t *ids;
-	size_t count;
-
-	if (h->ended)
-		return;
-	ids = mapped_ids(h, &count);
-	h->parked++;
-	for (size_t i = 0; i < count && !h->ended; i++) {
-		n = fnode_of(h, ids[i]);
-		if (n == NULL)
-			continue;
-		n->pins++;
-		fuse_pages_collect(h, n, false);
-		fnode_unpin(h, n);
-	}
-	free(ids);
-	h->parked--;
-	env_wake_all(h->env, &h->wq);
+	fuse_pages_save(arg);
 }
 
 int
-fuse_ending_start(struct fuse_ending *e, struct fuse_host *h)
+fuse_ending_start(struct fuse_host *h)
 {
 	static const struct gfs_mapped mapped = { holes, save };
 
-	e->host = h;
-	return gfs_guard_mappings(h->fs, &mapped, e);
+	return gfs_guard_mappings(h->fs, &mapped, h);
 }

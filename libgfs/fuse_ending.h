@@ -8,12 +8,7 @@
 
 #include "fuse_host.h"
 
-struct fuse_ending {
-	struct fuse_host	*host;
-	uint64_t		 no_writers;	/* its nopened when none was for writing */
-};
-
 /* gfs_guard_mappings() for this host; 0 or an errno. */
-int	 fuse_ending_start(struct fuse_ending *, struct fuse_host *);
+int	 fuse_ending_start(struct fuse_host *);
 
 #endif /* GFS_FUSE_ENDING_H */

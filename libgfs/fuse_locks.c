@@ -11,7 +11,10 @@
  * who may have locks in it, and through which open file: most are closed without a word
  * to the lock manager.
  *
- * close(2) does not wait for RELEASE; closing.c orders requests behind it.
+ * close(2) does not wait for RELEASE; closing.c orders requests behind it.  The kernel may
+ * give the number of that open file to a new one before it sends RELEASE, and does not say
+ * which kind of owner a number names.  So RELEASE spares the bytes that the same number has
+ * asked for through other open files.
  */
 
 #include <sys/file.h>
@@ -20,11 +23,14 @@
 #include <fcntl.h>
 
 #include "closing.h"
+#include "fuse_caller.h"
 #include "fuse_req.h"
 #include "mount_locked.h"
 
 enum {
-	PARKED_MAX = 4096 /* requests for locks that wait */
+	WAITERS_MAX = 4096, /* requests for locks that wait */
+	LOOK_US = 200,
+	CLOSE_CPU_US = 1000 /* more than the rest of a close(2) needs */
 };
 
 /* A RELEASE follows its FLUSH within this time, unless the caller gets no CPU. */
@@ -35,6 +41,7 @@ struct locker {
 	SLIST_ENTRY(locker) entry;
 	uint64_t owner;
 	uint64_t fh;
+	uint64_t start, end; /* around all that it has asked for */
 	bool whole;
 	bool released; /* its unlock is under way */
 };
@@ -46,8 +53,11 @@ remember(const struct fuse_host *h, struct fnode *n, const struct locker *who)
 
 	SLIST_FOREACH(l, &n->lockers, entry)
 		if (l->owner == who->owner && l->fh == who->fh &&
-		    l->whole == who->whole)
+		    l->whole == who->whole) {
+			l->start = MIN(l->start, who->start);
+			l->end = MAX(l->end, who->end);
 			return true;
+		}
 	l = malloc(sizeof(*l));
 	if (l == NULL)
 		return false;
@@ -70,15 +80,18 @@ ask(fuse_req_t req, struct fnode *n, enum lm_plock what, struct gfs_plock *pl)
 {
 	struct fuse_host *h = host(req);
 	struct fuse_waiting *w = fuse_waits_self(&h->waits);
+	bool waits = what == LM_PLOCK_WAIT;
 	int error;
 
-	if (what == LM_PLOCK_WAIT && h->parked >= PARKED_MAX)
+	if (waits && h->lock_waiters >= WAITERS_MAX)
 		return ENOLCK;
 	w->signalled = signalled;
 	w->arg = pl;
-	fuse_host_park(h, true);
+	w->for_program = waits;
+	h->lock_waiters += waits;
 	error = gfs_plock(n->ip, what, pl);
-	fuse_host_park(h, false);
+	h->lock_waiters -= waits;
+	w->for_program = false;
 	w->signalled = NULL;
 	return error;
 }
@@ -94,19 +107,19 @@ ask_behind_closes(fuse_req_t req, struct fnode *n, enum lm_plock what,
 
 	if (none || (what == LM_PLOCK_TEST ? !pl->found : error != EAGAIN))
 		return error;
-	fuse_host_park(host(req), true);
 	closing_await(n->ip);
-	fuse_host_park(host(req), false);
 	pl->range = range;
 	return ask(req, n, what, pl);
 }
 
 static void
-unlock_all(fuse_req_t req, struct fnode *n, uint64_t owner, bool whole)
+unlock_range(fuse_req_t req, struct fnode *n, const struct locker *who,
+    uint64_t start, uint64_t end)
 {
-	struct gfs_plock pl = {
-		.range = { .owner = owner, .whole = whole, .end = UINT64_MAX }
-	};
+	struct gfs_plock pl = { .range = { .owner = who->owner,
+				    .whole = who->whole,
+				    .start = start,
+				    .end = end } };
 
 	/* The lock manager takes no more until it has answered others.  If this fails
 	   otherwise, the mount has ended, or the caller is killed. */
@@ -123,6 +136,12 @@ drop(const struct fuse_host *h, struct fnode *n, struct locker *l)
 	free(l);
 }
 
+static bool
+same_owner(const struct locker *a, const struct locker *b)
+{
+	return a->whole == b->whole && a->owner == b->owner;
+}
+
 /* Forgets this owner and sort in every open file.  False: there was none. */
 static bool
 forget(const struct fuse_host *h, struct fnode *n, const struct locker *who)
@@ -131,37 +150,51 @@ forget(const struct fuse_host *h, struct fnode *n, const struct locker *who)
 	bool any = false;
 
 	SLIST_FOREACH_SAFE(l, &n->lockers, entry, next)
-	if (!l->released && l->whole == who->whole && l->owner == who->owner) {
+	if (!l->released && same_owner(l, who)) {
 		drop(h, n, l);
 		any = true;
 	}
 	return any;
 }
 
-/*
- * Those of fcntl(2) first: the kernel gives the number of an open file that has ended to
- * the next one, whose lock must not overtake the unlock.
- */
 static struct locker *
 locker_of(const struct fnode *n, uint64_t fh)
 {
-	struct locker *l, *found = NULL;
+	struct locker *l;
 
 	SLIST_FOREACH(l, &n->lockers, entry)
-		if (l->fh == fh && (found == NULL || found->whole))
-			found = l;
-	return found;
+		if (l->fh == fh)
+			break;
+	return l;
 }
 
+/* who NULL: of any owner. */
 static bool
-any_released(const struct fnode *n)
+any_released(const struct fnode *n, const struct locker *who)
 {
 	const struct locker *l;
 
 	SLIST_FOREACH(l, &n->lockers, entry)
-		if (l->released)
+		if (l->released && (who == NULL || same_owner(l, who)))
 			return true;
 	return false;
+}
+
+/* The caller of FLUSH queues RELEASE before it sleeps again or is back in its program. */
+static void
+await_caller(struct fuse_host *h, const struct fnode *n, uint64_t deadline)
+{
+	const struct fuse_caller *c = env_caller();
+	uint64_t ran = fuse_task_ran(c->proc, c->task);
+	char state;
+
+	while (!SLIST_EMPTY(&n->lockers) && env_now(h->env) < deadline) {
+		state = fuse_task_state(c->proc, c->task);
+		if ((state != 'R' && state != 'D') ||
+		    fuse_task_ran(c->proc, c->task) >= ran + CLOSE_CPU_US)
+			return;
+		env_sleep(h->env, LOOK_US);
+	}
 }
 
 /* C1 of closing.c.  No RELEASE comes if the open file has another descriptor. */
@@ -175,9 +208,11 @@ await_release(struct fuse_host *h, struct fnode *n, struct closing *c)
 		continue;
 	if (SLIST_EMPTY(&n->lockers) || closing_replaced(c))
 		return;
+	if (closing_wanted(c))
+		await_caller(h, n, deadline); /* C2 */
 	fuse_host_settle(h);
 	deadline = env_now(h->env) + RELEASE_US;
-	while (any_released(n) && closing_wait(c, deadline))
+	while (any_released(n, NULL) && closing_wait(c, deadline))
 		continue;
 }
 
@@ -190,19 +225,38 @@ fuse_locks_flush(fuse_req_t req, struct fnode *n,
 	struct closing *c;
 
 	if (forget(h, n, &who))
-		unlock_all(req, n, who.owner, false);
+		unlock_range(req, n, &who, 0, UINT64_MAX);
 	if (locker_of(n, fi->fh) == NULL) {
 		fuse_reply_err(req, gfs_withdrawn(h->fs, NULL) ? EIO : error);
 		return;
 	}
-	fuse_host_park(h, true);
 	c = closing_begin(n->ip);
 	fuse_reply_err(req, gfs_withdrawn(h->fs, NULL) ? EIO : error);
 	if (c != NULL) {
 		await_release(h, n, c);
 		closing_end(c);
 	}
-	fuse_host_park(h, false);
+}
+
+static void
+unlock_released(fuse_req_t req, struct fnode *n, const struct locker *who)
+{
+	uint64_t start = UINT64_MAX, end = 0; /* of what is spared */
+	const struct locker *l;
+
+	SLIST_FOREACH(l, &n->lockers, entry)
+		if (!l->released && same_owner(l, who)) {
+			start = MIN(start, l->start);
+			end = MAX(end, l->end);
+		}
+	if (start > end) {
+		unlock_range(req, n, who, 0, UINT64_MAX);
+		return;
+	}
+	if (start > 0)
+		unlock_range(req, n, who, 0, start - 1);
+	if (end < INT64_MAX)
+		unlock_range(req, n, who, end + 1, UINT64_MAX);
 }
 
 void
@@ -212,7 +266,7 @@ fuse_locks_release(fuse_req_t req, struct fnode *n, uint64_t fh)
 
 	while ((l = locker_of(n, fh)) != NULL) {
 		l->released = true;
-		unlock_all(req, n, l->owner, l->whole);
+		unlock_released(req, n, l);
 		drop(host(req), n, l);
 		closing_wake(n->ip);
 	}
@@ -255,17 +309,25 @@ set(fuse_req_t req, struct fnode *n, enum lm_plock what, struct gfs_plock *pl,
 {
 	struct locker who = { .owner = pl->range.owner,
 		.fh = fi->fh,
+		.start = pl->range.start,
+		.end = pl->range.end,
 		.whole = pl->range.whole };
 	struct fuse_host *h = host(req);
 	int error;
 
 	if (what == LM_PLOCK_UNLOCK)
 		return unlock(req, n, pl, &who);
+	/* This lock must not overtake the unlock of the number's previous owner. */
+	while (any_released(n, &who)) {
+		if (env_stopped())
+			return EINTR;
+		env_wait(h->env, &h->wq, UINT64_MAX);
+	}
 	if (!remember(h, n, &who))
 		return ENOLCK;
 	error = ask_behind_closes(req, n, what, pl);
 	if ((error == 0 || error == EINTR) && !remember(h, n, &who)) {
-		unlock_all(req, n, who.owner, who.whole);
+		unlock_range(req, n, &who, 0, UINT64_MAX);
 		error = ENOLCK;
 	}
 	return error;

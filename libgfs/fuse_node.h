@@ -33,6 +33,9 @@ struct fnode {
 	unsigned	 writers;	/* ... those that are open for writing */
 	uint32_t	 changer;	/* who has changed the size since, or 0 */
 	unsigned	 mappable;	/* open files with FH_MAPPABLE */
+	unsigned	 collectors;	/* fuse_pages.c: fibers that wait for its pages */
+	unsigned	 writing;	/* ... write-backs under way */
+	unsigned	 written;	/* ... and those that have ended */
 	int		 lost;		/* errno of a write-back, for files */
 	uint64_t	 lost_upto;	/* ... that were opened up to this number */
 	bool		 untold;

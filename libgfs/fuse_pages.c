@@ -16,7 +16,19 @@
 enum {
 	NO_COPIES = 44, /* this minor version of FUSE came with Linux 6.16 */
 	FINISH_US = 10000000,
-	FINISH_ROUNDS = 60 /* programs that store all the time */
+	FINISH_ROUNDS = 60, /* programs that store all the time */
+	WIDTH = 16,	    /* files that are collected at once, at first */
+	WIDTH_MAX = 1024,   /* each has a thread of the teller */
+	WIDEN_US = 100000
+};
+
+/* The pages of all files are being collected. */
+struct collection {
+	struct fuse_host *host;
+	uint64_t *ids;
+	size_t begun, running;
+	struct waitq wq;
+	bool last; /* the mount ends afterwards */
 };
 
 /* The kernel waits for requests that are still to be read. */
@@ -99,7 +111,7 @@ fuse_pages_init(struct fuse_host *h, struct fuse_conn_info *conn)
 		.task = look_at_task,
 		.works = works,
 		.page = (size_t)sysconf(_SC_PAGESIZE) };
-	/* Else pages that are written stand behind fills that wait for other nodes. */
+	/* Else the pages of all files stand behind a few requests that wait. */
 	conn->max_background = UINT16_MAX;
 }
 
@@ -129,6 +141,37 @@ fuse_pages_recall(void *arg, struct ginode *ip)
 	return false;
 }
 
+int
+fuse_pages_write_back(struct fuse_host *h, struct fnode *n, const void *buf,
+    size_t len, uint64_t off)
+{
+	int error;
+
+	n->writing++;
+	error = n->pages != NULL ? pages_write_back(n->pages, buf, len, off) :
+				   gfs_write_back(n->ip, buf, len, off);
+	n->writing--;
+	n->written++;
+	h->collected += n->collectors > 0;
+	return error;
+}
+
+/* P5 of pages.c, for a volume of one node.  The end of one copy may release the next. */
+static void
+await_copies(struct fuse_host *h, const struct fnode *n, bool locked)
+{
+	unsigned seen;
+
+	if (!locked)
+		(void)barrier(h, n->key);
+	do {
+		while (n->writing > 0 && !env_stopped())
+			env_wait(h->env, &h->wq, UINT64_MAX);
+		seen = n->written;
+		fuse_host_settle(h);
+	} while ((n->writing > 0 || n->written != seen) && !env_stopped());
+}
+
 /* A mapping keeps the file open, and closing it brings the pages. */
 void
 fuse_pages_collect(struct fuse_host *h, struct fnode *n, bool locked)
@@ -140,13 +183,19 @@ fuse_pages_collect(struct fuse_host *h, struct fnode *n, bool locked)
 		return;
 	}
 	(void)drop(h, n->key, 0, PAGES_END);
-	/* Older kernels do not wait for the copies that they have sent before. */
-	fuse_host_settle(h);
+	if (h->kernel.barrier != NULL)
+		await_copies(h, n, locked);
 }
 
-/* Of all nodes, or of all that are open for writing; NULL: no memory. */
+static bool
+may_have_stores(const struct fuse_host *h, const struct fnode *n)
+{
+	return n->mappable > 0 && (h->alone || pages_stored_to(n->pages));
+}
+
+/* Of all nodes, or of all that may have stores; NULL: no memory. */
 static uint64_t *
-list(const struct fuse_host *h, bool writers, size_t *count)
+list(const struct fuse_host *h, bool stored, size_t *count)
 {
 	const struct fuse_nodes *ns = &h->nodes;
 	uint64_t *ids = calloc(ns->nawake + ns->nasleep, sizeof(*ids));
@@ -156,34 +205,76 @@ list(const struct fuse_host *h, bool writers, size_t *count)
 	if (ids == NULL)
 		return NULL;
 	TAILQ_FOREACH(n, &ns->awake, lru)
-		if (!writers || n->writers > 0)
+		if (!stored || may_have_stores(h, n))
 			ids[(*count)++] = fnode_id(h, n);
 	TAILQ_FOREACH(n, &ns->asleep, lru)
-		if (!writers)
+		if (!stored)
 			ids[(*count)++] = n->key;
 	return ids;
 }
 
 static void
-collect_all(void *arg)
+collect_next(void *arg)
 {
-	struct fuse_host *h = arg;
-	size_t count;
-	uint64_t *ids = list(h, true, &count);
-	struct fnode *n;
+	struct collection *c = arg;
+	struct fuse_host *h = c->host;
+	struct fnode *n = fnode_of(h, c->ids[c->begun++]);
 
-	for (size_t i = 0; i < count; i++) {
-		n = fnode_of(h, ids[i]);
-		if (n == NULL)
-			continue;
+	if (n != NULL && may_have_stores(h, n)) {
 		n->pins++;
+		n->collectors++;
 		fuse_pages_collect(h, n, false);
-		if (h->ended && (h->alone || pages_stored_to(n->pages)))
+		n->collectors--;
+		if (c->last && h->ended && may_have_stores(h, n))
 			trouble_report(h->fs, LM_LOST, gfs_ino(n->ip),
 			    "the mount ended before the kernel had written its changed pages, if it had any");
 		fnode_unpin(h, n);
 	}
-	free(ids);
+	h->collected++;
+	c->running--;
+	env_wake_all(h->env, &c->wq);
+}
+
+/* Files that wait for a node that hangs must not keep the others from their turn. */
+static void
+collect_all(struct fuse_host *h, bool last)
+{
+	struct collection c = { .host = h, .last = last };
+	size_t count, width = WIDTH;
+
+	c.ids = list(h, true, &count);
+	waitq_init(&c.wq);
+	for (size_t i = 0; i < count; i++) {
+		while (c.running >= width)
+			if (env_wait(h->env, &c.wq,
+				env_now(h->env) + WIDEN_US) == ETIMEDOUT)
+				width = MIN(width + WIDTH, (size_t)WIDTH_MAX);
+		c.running++;
+		if (env_spawn(h->env, collect_next, &c, "collect") == NULL)
+			collect_next(&c);
+	}
+	while (c.running > 0)
+		env_wait(h->env, &c.wq, UINT64_MAX);
+	free(c.ids);
+}
+
+void
+fuse_pages_save(struct fuse_host *h)
+{
+	if (h->ended)
+		return;
+	h->parked++;
+	collect_all(h, false);
+	h->parked--;
+	env_wake_all(h->env, &h->wq);
+}
+
+static void
+collect_and_end(void *arg)
+{
+	struct fuse_host *h = arg;
+
+	collect_all(h, true);
 	h->parked--;
 	fuse_host_end(h);
 	env_wake_all(h->env, &h->wq);
@@ -193,13 +284,11 @@ collect_all(void *arg)
 static bool
 goes_on(struct fuse_host *h)
 {
-	uint64_t deadline = env_now(h->env) + FINISH_US;
-	uint64_t came = h->waits.came, longest;
+	uint64_t deadline = env_now(h->env) + FINISH_US, seen = h->collected;
 
 	while (!h->ended && env_now(h->env) < deadline)
 		env_wait(h->env, &h->wq, deadline);
-	(void)fuse_waits_long(&h->waits, &longest);
-	return !h->ended && h->waits.came != came && longest < FINISH_US / 2;
+	return !h->ended && h->collected != seen;
 }
 
 /* Large mappings take their time, but a page may wait for a node that hangs. */
@@ -208,7 +297,8 @@ finish(void *arg)
 {
 	struct fuse_host *h = arg;
 
-	if (!h->ended && env_spawn(h->env, collect_all, h, "collect") != NULL) {
+	if (!h->ended &&
+	    env_spawn(h->env, collect_and_end, h, "collect all") != NULL) {
 		h->parked++;
 		for (unsigned i = 0; i < FINISH_ROUNDS && goes_on(h); i++)
 			continue;

@@ -10,10 +10,13 @@
 
 struct fuse_conn_info;
 
-/* Of INIT, on a shared volume. */
+/* Of INIT. */
 void	 fuse_pages_init(struct fuse_host *, struct fuse_conn_info *);
 /* In a fiber: it is open once more.  0 or an errno. */
 int	 fuse_pages_open(struct fuse_host *, struct fnode *, bool writer);
+/* In a fiber: the kernel writes pages that were changed.  0 or an errno. */
+int	 fuse_pages_write_back(struct fuse_host *, struct fnode *, const void *buf,
+	    size_t len, uint64_t off);
 /* For gfs_loss, with the host. */
 bool	 fuse_pages_recall(void *, struct ginode *);
 /*
@@ -21,7 +24,9 @@ bool	 fuse_pages_recall(void *, struct ginode *);
  * locked: the fiber's request has the kernel's inode lock.  It must not be a truncation.
  */
 void	 fuse_pages_collect(struct fuse_host *, struct fnode *, bool locked);
-/* The same for all files; then fuse_host_end(). */
+/* The same for all files, side by side. */
+void	 fuse_pages_save(struct fuse_host *);
+/* Starts the same, which is followed by fuse_host_end(). */
 void	 fuse_pages_finish(struct fuse_host *);
 /* The volume is withdrawn: the kernel answers nothing from memory any more. */
 void	 fuse_pages_withdrawn(struct fuse_host *);

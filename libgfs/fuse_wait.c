@@ -20,18 +20,34 @@
 #define LOOK_US 250000
 #define LONG_US 1000000
 
+/* One thread may have thousands of requests, and reading /proc takes time. */
 static void
-look(struct fuse_waits *ws, struct fuse_waiting *w)
+look_at_older(struct fuse_waits *ws, uint64_t since)
 {
-	if (fuse_caller_dies(w->caller))
-		env_stop(ws->env, w->fiber);
+	struct {
+		uint32_t task;
+		bool dies;
+	} seen[256] = { 0 }, *s;
+	struct fuse_waiting *w;
+
+	ws->next = TAILQ_FIRST(&ws->all);
+	while ((w = ws->next) != NULL && w->since <= since) {
+		ws->next = TAILQ_NEXT(w, entry);
+		s = &seen[w->caller->task % NITEMS(seen)];
+		if (s->task != w->caller->task) {
+			s->task = w->caller->task;
+			s->dies = fuse_caller_dies(w->caller);
+		}
+		if (s->dies)
+			env_stop(ws->env, w->fiber);
+		(void)env_pace(ws->env);
+	}
 }
 
 static void
 look_at_all(void *arg)
 {
 	struct fuse_waits *ws = arg;
-	struct fuse_waiting *w;
 	uint64_t now, came = 0;
 
 	while (!ws->stop) {
@@ -42,11 +58,7 @@ look_at_all(void *arg)
 		came = ws->came;
 		now = env_now(ws->env);
 		env_wait(ws->env, &ws->wq, now + LOOK_US);
-		TAILQ_FOREACH(w, &ws->all, entry) {
-			if (w->since > now)
-				break;
-			look(ws, w);
-		}
+		look_at_older(ws, now);
 	}
 }
 
@@ -71,6 +83,7 @@ fuse_waits_add(struct fuse_waits *ws, struct fuse_waiting *w)
 {
 	w->since = env_now(ws->env);
 	w->signalled = NULL;
+	w->for_program = false;
 	TAILQ_INSERT_TAIL(&ws->all, w, entry);
 	ws->came++;
 	if (!ws->awake)
@@ -81,6 +94,8 @@ fuse_waits_add(struct fuse_waits *ws, struct fuse_waiting *w)
 void
 fuse_waits_remove(struct fuse_waits *ws, struct fuse_waiting *w)
 {
+	if (ws->next == w)
+		ws->next = TAILQ_NEXT(w, entry);
 	TAILQ_REMOVE(&ws->all, w, entry);
 }
 
@@ -107,7 +122,7 @@ fuse_waits_long(const struct fuse_waits *ws, uint64_t *longest)
 	TAILQ_FOREACH(w, &ws->all, entry) {
 		if (now - w->since < LONG_US)
 			break;
-		if (w->signalled != NULL)
+		if (w->for_program)
 			continue;
 		if (n++ == 0)
 			*longest = now - w->since;
@@ -121,7 +136,8 @@ fuse_waits_give_up(struct fuse_waits *ws)
 	struct fuse_waiting *w;
 
 	TAILQ_FOREACH(w, &ws->all, entry)
-		env_stop(ws->env, w->fiber);
+		if (!w->write_back)
+			env_stop(ws->env, w->fiber);
 }
 
 void
@@ -133,7 +149,8 @@ fuse_waits_signal(struct fuse_waits *ws, uint64_t unique)
 		if (w->unique == unique) {
 			if (w->signalled != NULL)
 				w->signalled(w->arg);
-			look(ws, w);
+			if (fuse_caller_dies(w->caller))
+				env_stop(ws->env, w->fiber);
 			return;
 		}
 }

@@ -18,11 +18,14 @@ struct fuse_waiting {
 	uint64_t		 since;		/* us */
 	void			(*signalled)(void *); /* by any signal; or NULL */
 	void			*arg;
+	bool			 for_program;	/* it waits for a program's lock */
+	bool			 write_back;	/* it is never given up */
 };
 
 struct fuse_waits {
 	struct env		*env;
 	TAILQ_HEAD(fuse_waiting_list, fuse_waiting) all;		/* oldest first */
+	struct fuse_waiting	*next;		/* to be looked at in this round */
 	struct waitq		 wq;
 	uint64_t		 came;		/* since the start */
 	bool			 awake;
@@ -40,7 +43,7 @@ struct fuse_waiting *fuse_waits_self(struct fuse_waits *);
 /* How many wait for a second or more, programs that wait for each other's locks not
    counted; and the longest of them, us. */
 unsigned fuse_waits_long(const struct fuse_waits *, uint64_t *longest);
-/* The mount ends: whoever waits for the cluster waits no longer. */
+/* The mount ends: callers that wait for the cluster wait no longer. */
 void	 fuse_waits_give_up(struct fuse_waits *);
 /* FUSE_INTERRUPT: a signal has come for the caller of this request. */
 void	 fuse_waits_signal(struct fuse_waits *, uint64_t unique);

@@ -153,6 +153,57 @@ saved_body() {
 }
 saved_cleanup() { leave "$PWD"; }
 
+# Before Linux 6.16 the kernel does not wait for the copies of pages that it has sent.
+atf_test_case many cleanup
+many_head() { needs python3; }
+many_body() {
+	start 200M
+	cat >many.py <<-'EOF'
+	import mmap
+	import os
+	import signal
+	import sys
+	import time
+
+	fds: list[int] = []
+	maps: list[mmap.mmap] = []
+	for size in [4 << 20] + [65536] * 40:
+	    fds.append(os.open(f"mnt/{len(fds)}", os.O_RDWR | os.O_CREAT))
+	    os.ftruncate(fds[-1], size)
+	    maps.append(mmap.mmap(fds[-1], size))
+
+
+	def store(m: mmap.mmap, value: int) -> None:
+	    """Into every other page, so that each page needs a request."""
+	    for at in range(0, len(m), 8192):
+	        m[at] = value
+
+
+	store(maps[0], 1)
+	os.utime(fds[0], (1000, 1000))
+	os.fsync(fds[0])
+	os.fchmod(fds[0], 0o600)
+	assert os.fstat(fds[0]).st_mtime == 1000
+	for m in maps:
+	    store(m, ord("M"))
+	os.kill(int(sys.argv[1]), signal.SIGTERM)
+	os.close(os.open("ready", os.O_CREAT))
+	time.sleep(600)
+	EOF
+	python3 many.py "$(worker)" &
+	while [ ! -e ready ]; do
+		kill -0 $! || atf_fail "the program has ended"
+		sleep 0.05
+	done
+	wait_free
+	kill $!
+	wait $! || :
+	atf_check "$O/sbin/mount.gfs" image mnt
+	atf_check -o inline:"$((512 + 40 * 8))\n" sh -c 'cat mnt/* | tr -cd M | wc -c'
+	stop
+}
+many_cleanup() { leave "$PWD"; }
+
 atf_test_case sqlite cleanup
 sqlite_head() { needs python3; }
 sqlite_body() {
@@ -344,6 +395,7 @@ withdrawn_cleanup() { leave "$PWD"; }
 atf_init_test_cases() {
 	atf_add_test_case shared
 	atf_add_test_case saved
+	atf_add_test_case many
 	atf_add_test_case sqlite
 	atf_add_test_case lmdb
 	atf_add_test_case remembered

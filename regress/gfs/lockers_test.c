@@ -1,0 +1,386 @@
+/* SPDX-License-Identifier: ISC */
+/* Copyright (c) 2026 The clusterd authors */
+
+/*
+ * Proves fuse_locks.c and fuse_wait.c in orders of requests that a kernel seldom shows.
+ * This file stands in for libfuse, /proc and the lock manager.
+ */
+
+#include <atf-c.h>
+#include <errno.h>
+#include <fcntl.h>
+
+#include "libgfs/closing.h"
+#include "libgfs/fuse_caller.h"
+#include "libgfs/fuse_req.h"
+#include "libgfs/mount_locked.h"
+
+enum {
+	OWNER = 77,
+	TASK = 5,
+	BYTES = 8,
+	ANSWER_US = 1000,
+	SECOND = 1000000
+};
+
+struct fuse_req {
+	void (*op)(struct fuse_req *);
+	struct fuse_file_info fi;
+	struct flock lock;
+	int sleep;
+	bool write_back;
+	struct fuse_caller caller;
+	struct fuse_waiting waiting;
+	int error;
+};
+
+static struct fuse_host h;
+static struct fnode node;
+static struct {
+	unsigned locked; /* a bit for each byte that OWNER has */
+	bool stands;	 /* the lock manager */
+	bool closing;	 /* the glock of closing.c is held */
+	char state;	 /* of TASK */
+	unsigned looks;	 /* at its signals */
+	bool done;
+} t;
+
+/* --- the surroundings ------------------------------------------------------------- */
+
+void *
+fuse_req_userdata(fuse_req_t req)
+{
+	return &h;
+}
+
+const struct fuse_ctx *
+fuse_req_ctx(fuse_req_t req)
+{
+	static const struct fuse_ctx ctx;
+
+	return &ctx;
+}
+
+int
+fuse_reply_err(fuse_req_t req, int error)
+{
+	req->error = error;
+	return 0;
+}
+
+int
+fuse_reply_lock(fuse_req_t req, const struct flock *lock)
+{
+	return 0;
+}
+
+struct fnode *
+fnode_of(struct fuse_host *host, uint64_t id)
+{
+	return &node;
+}
+
+void
+fuse_host_settle(struct fuse_host *host)
+{
+	env_yield(h.env);
+}
+
+bool
+fuse_caller_dies(const struct fuse_caller *c)
+{
+	t.looks++;
+	return false;
+}
+
+char
+fuse_task_state(int proc, uint32_t task)
+{
+	return t.state;
+}
+
+uint64_t
+fuse_task_ran(int proc, uint32_t task)
+{
+	return 1;
+}
+
+uint64_t
+gfs_ino(const struct ginode *ip)
+{
+	return 1;
+}
+
+bool
+gfs_withdrawn(const struct gfs *fs, const char **why)
+{
+	return false;
+}
+
+void
+locked_add(struct locked *l, uint64_t ino)
+{
+}
+
+void
+locked_remove(struct locked *l, uint64_t ino)
+{
+}
+
+/* Another node wants the glock all the time. */
+struct closing *
+closing_begin(struct ginode *ip)
+{
+	t.closing = true;
+	return (struct closing *)&t;
+}
+
+void
+closing_end(struct closing *c)
+{
+	t.closing = false;
+}
+
+bool
+closing_wanted(const struct closing *c)
+{
+	return true;
+}
+
+bool
+closing_replaced(const struct closing *c)
+{
+	return false;
+}
+
+bool
+closing_wait(struct closing *c, uint64_t deadline)
+{
+	return env_wait(h.env, &h.wq, deadline) == 0;
+}
+
+void
+closing_wake(struct ginode *ip)
+{
+}
+
+bool
+closing_none(struct ginode *ip)
+{
+	return true;
+}
+
+void
+closing_await(struct ginode *ip)
+{
+}
+
+void
+gfs_plock_signal(struct gfs_plock *pl)
+{
+}
+
+int
+gfs_plock(struct ginode *ip, enum lm_plock what, struct gfs_plock *pl)
+{
+	for (unsigned i = 0; i < BYTES; i++) {
+		if (i < pl->range.start || i > pl->range.end)
+			continue;
+		t.locked &= ~(1U << i);
+		t.locked |= (unsigned)(what != LM_PLOCK_UNLOCK) << i;
+	}
+	do
+		env_sleep(h.env, ANSWER_US);
+	while (t.stands && !env_stopped());
+	return env_stopped() ? EINTR : 0;
+}
+
+/* --- requests --------------------------------------------------------------------- */
+
+static void
+serve(void *arg)
+{
+	struct fuse_req *r = arg;
+
+	r->caller.task = TASK;
+	env_set_caller(&r->caller);
+	r->waiting.caller = &r->caller;
+	r->waiting.write_back = r->write_back;
+	fuse_waits_add(&h.waits, &r->waiting);
+	r->op(r);
+	fuse_waits_remove(&h.waits, &r->waiting);
+	env_wake_all(h.env, &h.wq);
+}
+
+static void
+begin(struct fuse_req *r)
+{
+	r->error = -1;
+	r->waiting.fiber = env_spawn(h.env, serve, r, "request");
+	ATF_REQUIRE(r->waiting.fiber != NULL);
+}
+
+static void
+op_setlk(struct fuse_req *r)
+{
+	fuse_op_setlk(r, 1, &r->fi, &r->lock, r->sleep);
+}
+
+static void
+op_flush(struct fuse_req *r)
+{
+	fuse_locks_flush(r, &node, &r->fi, 0);
+}
+
+static void
+op_release(struct fuse_req *r)
+{
+	fuse_locks_release(r, &node, r->fi.fh);
+}
+
+static struct fuse_req
+setlk(uint64_t fh, off_t start, off_t len)
+{
+	return (struct fuse_req){ .op = op_setlk,
+		.fi = { .fh = fh, .lock_owner = OWNER },
+		.lock = { .l_type = F_WRLCK, .l_start = start, .l_len = len } };
+}
+
+static struct fuse_req
+release(uint64_t fh)
+{
+	return (struct fuse_req){ .op = op_release, .fi.fh = fh };
+}
+
+static void
+call(struct fuse_req r)
+{
+	begin(&r);
+	env_sleep(h.env, 10 * (uint64_t)ANSWER_US);
+}
+
+/* --- cases ------------------------------------------------------------------------ */
+
+/* Open files 1, 2 and 3 have the same owner number, one after the other. */
+static void
+late_release_body(void)
+{
+	struct fuse_req old = release(2), new = setlk(3, 7, 1);
+
+	call(setlk(1, 0, 0));
+	call(setlk(2, 2, 2));
+	call(release(1));
+	ATF_REQUIRE_EQ(0x0c, t.locked);
+
+	/* A lock arrives between the two unlocks of a RELEASE. */
+	call(setlk(3, 5, 1));
+	begin(&old);
+	begin(&new);
+	env_sleep(h.env, SECOND);
+	ATF_REQUIRE_EQ(0, new.error);
+	ATF_REQUIRE_EQ(0xa0, t.locked);
+	call(release(3));
+	ATF_REQUIRE_EQ(0, t.locked);
+}
+
+/* C2 of closing.c, with a caller that gets no processor after the reply to FLUSH. */
+static void
+slow_close_body(void)
+{
+	struct fuse_req flush = { .op = op_flush, .fi.fh = 1 };
+
+	call(setlk(1, 0, 0));
+	t.state = 'R';
+	begin(&flush);
+	env_sleep(h.env, SECOND / 10);
+	ATF_REQUIRE(flush.error == 0 && t.closing);
+	call(release(1));
+	ATF_REQUIRE(t.locked == 0 && !t.closing);
+
+	/* It sleeps again, so the descriptor was not the last one. */
+	call(setlk(1, 0, 0));
+	t.state = 'S';
+	call(flush);
+	ATF_REQUIRE(t.locked != 0 && !t.closing);
+	call(release(1));
+}
+
+/* The last request plays a write-back. */
+static void
+waits_body(void)
+{
+	static struct fuse_req r[100];
+	struct fuse_req *last = &r[NITEMS(r) - 1];
+	uint64_t longest;
+
+	t.stands = true;
+	h.parked = 100000; /* these are no lock waiters */
+	for (unsigned i = 0; i < NITEMS(r); i++) {
+		r[i] = setlk(1, 0, 0);
+		r[i].sleep = i < 30;
+		r[i].write_back = &r[i] == last;
+		begin(&r[i]);
+	}
+	env_sleep(h.env, 2 * (uint64_t)SECOND);
+	ATF_CHECK_EQ(-1, r[0].error);
+	ATF_CHECK_EQ(NITEMS(r) - 30, fuse_waits_long(&h.waits, &longest));
+	ATF_CHECK_MSG(t.looks > 0 && t.looks <= 8, "%u looks", t.looks);
+	fuse_waits_give_up(&h.waits);
+	env_sleep(h.env, SECOND);
+	ATF_CHECK_EQ(EINTR, r[0].error);
+	t.stands = false;
+	env_sleep(h.env, SECOND);
+	ATF_CHECK_EQ(0, last->error);
+	call(release(1));
+}
+
+static void
+main_fiber(void *arg)
+{
+	void (**body)(void) = (void (**)(void))arg;
+
+	ATF_REQUIRE_EQ(0, fuse_waits_start(&h.waits, h.env));
+	(*body)();
+	fuse_waits_stop(&h.waits);
+	t.done = true;
+}
+
+static void
+run(void (*body)(void))
+{
+	h.env = env_sim_new();
+	ATF_REQUIRE(h.env != NULL);
+	env_sim_preempt(h.env, 2);
+	waitq_init(&h.wq);
+	ATF_REQUIRE(
+	    env_spawn(h.env, main_fiber, (void *)&body, "main") != NULL);
+	env_sim_run(h.env, NULL);
+	ATF_REQUIRE(t.done);
+	env_free(h.env);
+}
+
+ATF_TC_WITHOUT_HEAD(late_release);
+ATF_TC_BODY(late_release, tc)
+{
+	run(late_release_body);
+}
+
+ATF_TC_WITHOUT_HEAD(slow_close);
+ATF_TC_BODY(slow_close, tc)
+{
+	run(slow_close_body);
+}
+
+ATF_TC_WITHOUT_HEAD(waits);
+ATF_TC_BODY(waits, tc)
+{
+	run(waits_body);
+}
+
+ATF_TP_ADD_TCS(tp)
+{
+	ATF_TP_ADD_TC(tp, late_release);
+	ATF_TP_ADD_TC(tp, slow_close);
+	ATF_TP_ADD_TC(tp, waits);
+	return atf_no_error();
+}
