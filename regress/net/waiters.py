@@ -2,18 +2,16 @@
 # Copyright (c) 2026 The clusterd authors
 """For waiters_test.sh: piles up requests for files whose locks another node keeps.
 
-Runs in the volume.  Prints a line for each step, and reads one before it goes on.
+Runs in the volume.  Prints a line for each step; after the first it reads a line.
 """
 
 import ctypes
 import mmap
 import os
 import platform
-import re
 import struct
 import subprocess
 import sys
-import threading
 import time
 from concurrent.futures import Future, ThreadPoolExecutor
 
@@ -23,6 +21,7 @@ FILLS: int = 70000  # more than the kernel has places for background requests
 IO_SETUP, IO_SUBMIT, IO_GETEVENTS = {
     "x86_64": (206, 209, 208), "ppc64le": (227, 230, 229), "s390x": (243, 246, 245),
 }.get(platform.machine(), (0, 2, 4))
+WAITING: str = f"/sys/fs/fuse/connections/{os.minor(os.stat('.').st_dev)}/waiting"
 libc: ctypes.CDLL = ctypes.CDLL(None, use_errno=True)
 
 
@@ -56,13 +55,12 @@ class Batch:
             assert event[2] == PAGE, event[2]
 
 
-def in_request(task: int) -> bool:
-    with open(f"/proc/{task}/wchan", encoding="ascii") as f:
-        return re.search("request|fuse", f.read()) is not None
-
-
-def await_requests(tasks: list[int]) -> None:
-    while not all(in_request(task) for task in tasks):
+def await_requests(count: int) -> None:
+    """Until the kernel has sent so many that have no reply."""
+    while True:
+        with open(WAITING, encoding="ascii") as f:
+            if int(f.read()) >= count:
+                return
         time.sleep(0.01)
 
 
@@ -94,21 +92,23 @@ def main() -> None:
 
     pool = ThreadPoolExecutor(2 * THREADS)
     reads: list[Future[bytes]] = [pool.submit(os.pread, read, 1, 0) for _ in range(THREADS)]
-    await_requests([t.native_id or 0 for t in threading.enumerate()[1:]])
+    await_requests(THREADS)
     others_go_on("reads")
     stats = [pool.submit(os.stat, f"dir/{i}") for i in range(THREADS)]
-    await_requests([t.native_id or 0 for t in threading.enumerate()[1:]])
+    await_requests(2 * THREADS)
     others_go_on("lookups")
     batches = [Batch(read, False, 5000), Batch(written, True, 2000)]
     others_go_on("aio")
-    for i in range(FILLS):
-        os.posix_fadvise(mapped, 2 * i * PAGE, PAGE, os.POSIX_FADV_WILLNEED)
-    others_go_on("fills")
     with subprocess.Popen([sys.executable, "-c", f"import os; os.read({read}, 1)"],
                           pass_fds=[read]) as last:
-        await_requests([last.pid])
+        await_requests(2 * THREADS + sum(b.count for b in batches) + 1)
         last.kill()
     step("killed")
+    for i in range(FILLS):
+        os.posix_fadvise(mapped, 2 * i * PAGE, PAGE, os.POSIX_FADV_WILLNEED)
+        if i % 5000 == 0:
+            step(str(i))
+    others_go_on("fills")
 
     assert all(r.result() == b"a" for r in reads)
     assert all(s.result().st_size == 1 for s in stats)

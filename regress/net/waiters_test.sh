@@ -36,6 +36,7 @@ others_go_on_body() {
 	at alpha "truncate -s 10G read written mapped && mkdir dir && cd dir && seq 0 199 | xargs touch"
 	mapping=shared
 	printf '6.6\n%s\n' "$(uname -r)" | sort -C -V || mapping=private
+	at beta "mountpoint -q /sys/fs/fuse/connections || mount -t fusectl none /sys/fs/fuse/connections"
 	mkfifo go
 	at beta "exec python3 $SRC/regress/net/waiters.py $mapping" <go >said 2>&1 &
 	program=$!
@@ -47,8 +48,8 @@ others_go_on_body() {
 	stopped=$(server alpha)
 	lab sh alpha -- kill -STOP "$stopped"
 	echo >&9
-	for step in reads lookups aio fills killed; do
-		reaches $step
+	for step in reads lookups aio killed $(seq 0 5000 65000) fills; do
+		reaches "$step"
 	done
 	if ! grep -q __asan_init "$O/sbin/mount.gfs"; then
 		kb=$(lab sh beta -- sed -n 's/^VmData:\(.*\)kB/\1/p' "/proc/$(server beta)/status")
