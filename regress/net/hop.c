@@ -277,10 +277,12 @@ note_size(struct node *actor, const struct way *w, size_t before)
 	}
 }
 
+/* For mappings see the fault at the end of matrix.known. */
 static bool
-goes_by_cached_size(const struct way *w)
+goes_by_cached_size(const struct way *w, size_t end)
 {
-	return (w->rwf & RWF_APPEND) || strcmp(w->name, "fionread") == 0;
+	return (w->rwf & RWF_APPEND) || strcmp(w->name, "fionread") == 0 ||
+	    (w->map != 0 && end > roundup(size, getpagesize()));
 }
 
 /* Draws a range that the way can take; there may be none. */
@@ -307,7 +309,7 @@ operate(struct open_file *f)
 	if ((w->rwf & RWF_NOAPPEND) && nnodes > 1 && off != size &&
 	    off >= n->least)
 		return;
-	asks = with_fstat || (n->cut && goes_by_cached_size(w));
+	asks = with_fstat || (n->cut && goes_by_cached_size(w, off + len));
 	note(f, "%zu bytes at %zu%s", len, off, asks ? ", after fstat" : "");
 	lock(h, (w->oflags & O_ACCMODE) == O_RDONLY ? F_RDLCK : F_WRLCK);
 	if (asks && fstat(h->fd, &st) == -1)
