@@ -173,21 +173,19 @@ try_all(struct gfs *fs, unsigned start, unsigned n, enum pass pass,
 	struct rgrps *rs = fs->rgrps;
 	unsigned flags = pass <= PASS_TRY ? GLF_TRY : 0, i;
 	struct rgrp *rg;
-	int error, none = ENOSPC;
+	int error;
 
 	for (i = 0; i < rs->n; i++) {
 		rg = rs->byindex[(start + i) % rs->n];
 		if (!eligible(rg, n, pass))
 			continue;
 		error = try_rgrp(rg, n, flags, h);
-		/* The room that statfs counts may all be in a damaged one. */
-		if (error == EUCLEAN)
-			none = pass == PASS_FLUSHED ? EUCLEAN : ENOSPC;
-		else if (error != ENOSPC && error != EAGAIN)
+		/* A damaged rgrp has been reported, and counts as full. */
+		if (error != ENOSPC && error != EAGAIN && error != EUCLEAN)
 			return error;
 		rg->refused = env_now(fs->env);
 	}
-	return none;
+	return ENOSPC;
 }
 
 /* What was removed lately is freed, and becomes usable by a commit. */
