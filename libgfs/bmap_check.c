@@ -54,6 +54,9 @@ check_batch(struct check *c)
 			    "the file uses it twice");
 		env_halfway(false);
 		(void)env_pace(ip->fs->env);
+		error = rgrp_confirm(ip, r->blkno, 1);
+		if (error != 0)
+			break;
 		error = rgrp_hold_block(ip->fs, r->blkno, &h);
 		if (error == 0)
 			error = rgrp_expect(&h, ip, r->blkno, r->len,
@@ -150,8 +153,12 @@ int
 bmap_check_tail(struct ginode *ip, uint64_t off)
 {
 	struct extent ext;
+	int error;
 
 	if (ip->height == 0 || (off & (ip->fs->bsize - 1)) == 0)
 		return 0;
-	return bmap_map(ip, off >> ip->fs->bshift, 1, false, &ext);
+	error = bmap_map(ip, off >> ip->fs->bshift, 1, false, &ext);
+	if (error == 0 && ext.blkno != 0)
+		error = rgrp_confirm(ip, ext.blkno, 1);
+	return error;
 }

@@ -17,6 +17,7 @@
  *     read the rest first.  Checking a pointer never waits for that, because
  *     transactions and recovery check pointers too: while the rindex may have
  *     changed, a block behind the last known rgrp only has to be on the device.
+ *     So a call that will overwrite or free such a block uses rgrp_confirm().
  */
 
 #include <errno.h>
@@ -300,6 +301,23 @@ rgrp_fresh(struct gfs *fs)
 		error = rgrp_read_index(fs);
 	glock_release(&gh);
 	return error;
+}
+
+int
+rgrp_confirm(struct ginode *ip, uint64_t blkno, uint64_t n)
+{
+	struct rgrp *rg = rgrp_of(ip->fs, blkno);
+	int error;
+
+	if (rg == NULL) {
+		error = rgrp_fresh(ip->fs);
+		if (error != 0)
+			return error;
+		rg = rgrp_of(ip->fs, blkno);
+	}
+	if (rg == NULL || n > rg->ri.data - (blkno - rg->ri.data0))
+		return damage_found(ip->gl, blkno, "in no resource group");
+	return 0;
 }
 
 int
