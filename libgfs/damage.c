@@ -10,7 +10,7 @@
  *     is reported.  So a call checks what it will need before trans_begin().
  * X3  Damage met in a transaction withdraws the mount, since nothing takes a
  *     transaction back.  So does damage between the transactions of one change
- *     (fs_halfway()), in the volume's own files, and while mounting.
+ *     (fs_halfway()), in the volume's own files, and in what mounting needs.
  * X4  No block is freed through a pointer before bmap_check_range() or the
  *     block's own header has confirmed it.  A damaged resource group is not
  *     loaded, so no block is allocated, freed or discarded there.
@@ -117,13 +117,15 @@ static bool
 fatal(const struct glock *gl)
 {
 	struct gfs *fs = gl->fs;
-	bool mounting = fs->gh_mount.gl != NULL;
+	bool own = gl->type == GL_INODE && mount_has(fs, gl->number);
 
-	if (mounting || trans_active(fs))
+	if (trans_active(fs))
 		return true;
+	/* Until its log starts, a mount reads only the blocks that it needs. */
+	if (fs->gh_mount.gl != NULL || fs->quota_file == NULL)
+		return own || fs->log == NULL;
 	/* The mount can do without the root's files, and without quotas. */
-	return gl->type == GL_INODE && mount_has(fs, gl->number) &&
-	    gl != fs->root->gl && gl != fs->quota_file->gl;
+	return own && gl != fs->root->gl && gl != fs->quota_file->gl;
 }
 
 int

@@ -21,6 +21,7 @@
 
 enum {
 	BSIZE = 512,
+	MIB = 400,	/* two groups beside those of the journals */
 	NAMES = 400,	/* the hash table needs several blocks */
 	BLOCKS = 100,	/* of the file: two indirect blocks */
 	AT = 2 * BSIZE, /* below the first of them */
@@ -58,6 +59,8 @@ enum place {
 	OTHER_LEAF, /* of another directory */
 	GROUP,
 	BITMAP,
+	OUTSIDE, /* on the device, behind the last group */
+	CHANGES, /* the dinode of statfs_change1 */
 	PLACES
 };
 
@@ -142,6 +145,10 @@ populate(void *arg)
 	ATF_REQUIRE_EQ(0, add_names(top, 'a', 20));
 	ATF_REQUIRE_EQ(0, dir_leaf_of(top, 0, &blocks[OTHER_LEAF]));
 	gfs_iput(top);
+	blocks[OUTSIDE] = (MIB * (UINT64_C(1) << 20)) / BSIZE + 10;
+	ip = pair_find(fs->per_node, "statfs_change1");
+	blocks[CHANGES] = ip->addr;
+	gfs_iput(ip);
 	vol_unmount(fs);
 }
 
@@ -151,9 +158,9 @@ prepare(void)
 	uint8_t ptr[8];
 	int fd;
 
-	/* Large enough for two groups beside those of the journals. */
-	vol_make(BASE, 400, BSIZE, 2);
+	vol_make(BASE, MIB, BSIZE, 2);
 	vol_run(populate, NULL);
+	ATF_REQUIRE_EQ(0, truncate(BASE, (off_t)(MIB + 1) << 20));
 	vol_damaged = true;
 	fd = open(BASE, O_RDONLY);
 	ATF_REQUIRE_EQ(8,
@@ -258,6 +265,17 @@ expect_report(const struct gfs *fs, const struct damage *d)
 	    "%s: \"%s\"", d->what, ts->list[0].cause);
 }
 
+/* The other mount takes the lock of the rindex, as for growing. */
+static void
+outdate_rindex(const struct gfs *fs)
+{
+	struct gholder gh;
+
+	ATF_REQUIRE_EQ(0,
+	    inode_lock(pair.fs[fs == pair.fs[0]]->rindex, GLS_EX, 0, &gh));
+	glock_release(&gh);
+}
+
 static void
 meet_on(struct gfs *fs, const struct damage *d)
 {
@@ -269,6 +287,8 @@ meet_on(struct gfs *fs, const struct damage *d)
 	for (unsigned c = STAT; c <= FIND; c *= 2) {
 		if ((d->calls & c) == 0)
 			continue;
+		if (d->to == OUTSIDE)
+			outdate_rindex(fs);
 		before = logged(fs);
 		error = call(c, top, d->name, ip);
 		ATF_REQUIRE_EQ_MSG(EUCLEAN, error, "%s, call %#x: %s", d->what,
@@ -359,6 +379,8 @@ CASE(pointers)
 		    true },
 		{ "beyond the volume", "file", INDIRECT, PTRS + 16, 8, NOWHERE,
 		    1ull << 40, DATA, true },
+		{ "behind the last group", "file", INDIRECT, PTRS + 16, 8,
+		    OUTSIDE, 0, WRITE | CUT | FREEING, true },
 		{ "to a free block", "file", INDIRECT, PTRS + 16, 8, FREE_BLOCK,
 		    0, FREEING, true },
 		{ "to a dinode", "file", INDIRECT, PTRS + 16, 8, LINEAR, 0,
@@ -435,14 +457,86 @@ meet_halfway(void *arg)
 	ATF_REQUIRE_EQ(EIO, gfs_unmount(fs));
 }
 
-CASE(in_a_transaction)
+static void
+run_with(enum place in, void (*fn)(void *))
 {
-	const struct damage d = { .in = INDIRECT, .bytes = 4 };
+	const struct damage d = { .in = in, .bytes = 4 };
 
-	prepare();
 	vol_copy(BASE, PAIR_IMG);
 	harm(&d);
-	vol_run(meet_halfway, NULL);
+	vol_run(fn, NULL);
+}
+
+CASE(in_a_transaction)
+{
+	prepare();
+	run_with(INDIRECT, meet_halfway);
+}
+
+/* The blocks of a request that fails are given back. */
+static void
+meet_full(void *arg)
+{
+	struct gfs *fs = vol_mount(PAIR_IMG);
+	struct ginode *ip = make(fs->root, "new", S_IFREG);
+	struct rgrp_hold h;
+
+	/* All but 1000 blocks count as freed and not committed: no call gets them. */
+	for (unsigned i = 0; i < fs->rgrps->n; i++) {
+		struct rgrp *rg = fs->rgrps->byindex[i];
+
+		if (rg->ri.addr == blocks[GROUP])
+			continue;
+		ATF_REQUIRE_EQ(0, rgrp_hold_block(fs, rg->ri.data0, &h));
+		rg->pending = rg->hdr.free;
+		if (rgrp_contains(&h, ip->addr))
+			rg->pending -= MIN(rg->pending, 1000);
+		rgrp_release(&h);
+	}
+	ATF_CHECK_EQ(ENOSPC, gfs_fallocate(ip, 0, 0, 1 << 20));
+	ATF_CHECK_MSG(ip->blocks < 5, "%llu blocks stay",
+	    (unsigned long long)ip->blocks);
+	ATF_CHECK_EQ(1, fs->state.troubles.n);
+	gfs_iput(ip);
+	vol_unmount(fs);
+}
+
+CASE(full_beside_a_group)
+{
+	prepare();
+	run_with(GROUP, meet_full);
+}
+
+static void
+meet_mounting(void *arg)
+{
+	struct gfs *fs = vol_mount(PAIR_IMG);
+
+	ATF_CHECK_EQ(1, fs->state.troubles.n);
+	gfs_iput(pair_file(fs->root, "new", PAIR_MAX, 'n'));
+	vol_unmount(fs);
+}
+
+/* The walk for orphans begins before the mount has released the mount lock. */
+static void
+meet_walking(void *arg)
+{
+	struct gfs *fs = vol_mount(PAIR_IMG);
+
+	ATF_REQUIRE_EQ(0,
+	    glock_lock(fs, GL_NONDISK, GLN_MOUNT, GLS_EX, 0, &fs->gh_mount));
+	unlinked_scan(fs);
+	env_sleep(vol_env(), 10000000);
+	glock_release(&fs->gh_mount);
+	ATF_CHECK_EQ(1, fs->state.troubles.n);
+	vol_unmount(fs);
+}
+
+CASE(while_mounting)
+{
+	prepare();
+	run_with(GROUP, meet_walking);
+	run_with(CHANGES, meet_mounting);
 }
 
 ATF_TP_ADD_TCS(tp)
@@ -452,5 +546,7 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, directories);
 	ATF_TP_ADD_TC(tp, groups);
 	ATF_TP_ADD_TC(tp, in_a_transaction);
+	ATF_TP_ADD_TC(tp, full_beside_a_group);
+	ATF_TP_ADD_TC(tp, while_mounting);
 	return atf_no_error();
 }
