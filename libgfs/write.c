@@ -6,7 +6,8 @@
  * call returns.  file.c moves the bytes.
  *
  *  WR1  A write that may not be short gets its blocks before it changes a byte, or gives
- *       them back.  So ENOSPC leaves the contents and the size as they were.
+ *       them back.  So ENOSPC leaves the contents and the size as they were, and the
+ *       blocks that fallocate(2) has reserved behind the end.
  *  WR2  A direct write has reached the device when it returns.  New blocks and a new size
  *       need a commit besides.
  */
@@ -16,27 +17,144 @@
 #include "ops.h"
 #include "watch.h"
 
-/* WR1: zeroes for the holes of a write over existing bytes, unless it lies in one hole. */
-static int
-fill_holes(struct ginode *ip, uint64_t off, uint64_t end, bool *one_hole)
-{
-	struct gfs *fs = ip->fs;
-	uint64_t last = (end - 1) >> fs->bshift, pos = off, done, next;
-	struct extent ext;
-	int error = ip->height == 0 ? file_unstuff(ip) : 0;
+/* Logical blocks. */
+struct range {
+	uint64_t from, end;
+};
 
-	while (error == 0 && pos < end) {
-		error = bmap_map(ip, pos >> fs->bshift,
-		    last + 1 - (pos >> fs->bshift), false, &ext);
-		if (error != 0)
-			break;
-		next = MIN(((pos >> fs->bshift) + ext.len) << fs->bshift, end);
-		*one_hole = ext.blkno == 0 && pos == off && next == end;
-		done = next - pos;
-		if (ext.blkno == 0 && !*one_hole)
-			error = file_write_zeroes(ip, pos, next - pos, &done);
-		pos += done;
+/* The holes that a write has filled. */
+struct filled {
+	struct range *v;
+	size_t n;
+};
+
+static uint64_t
+blocks_for(const struct ginode *ip, uint64_t bytes)
+{
+	return (bytes + ip->fs->bsize - 1) >> ip->fs->bshift;
+}
+
+/* Moves *lblk to the next block that exists, or to end. */
+static int
+skip_hole(struct ginode *ip, uint64_t *lblk, uint64_t end)
+{
+	struct extent ext;
+	int error;
+
+	for (; *lblk < end; *lblk += ext.len) {
+		error = bmap_map(ip, *lblk, end - *lblk, false, &ext);
+		if (error != 0 || ext.blkno != 0)
+			return error;
 	}
+	return 0;
+}
+
+/* The hole behind the range is included, so that empty indirect blocks go too. */
+static int
+give_back(struct ginode *ip, struct range r)
+{
+	int error = skip_hole(ip, &r.end, bmap_capacity(ip->fs, ip->height));
+
+	if (error == 0)
+		error = bmap_check_range(ip, r.from, r.end);
+	return error != 0 ? error : bmap_free_range(ip, r.from, r.end);
+}
+
+/*
+ * WR1: can the write be undone by freeing its blocks and truncating?  Then it
+ * covers no stored byte of the file, and truncating would free no reservation.
+ */
+static int
+can_undo(struct ginode *ip, uint64_t off, uint64_t end, bool *can)
+{
+	uint64_t eof = blocks_for(ip, ip->size), last = blocks_for(ip, end);
+	uint64_t lblk = off < ip->size ? off >> ip->fs->bshift : eof;
+	int error;
+
+	if (end > ip->size)
+		last = bmap_capacity(ip->fs, ip->height);
+	error = skip_hole(ip, &lblk, last);
+	*can = lblk >= last;
+	return error;
+}
+
+static int
+write_or_undo(struct ginode *ip, struct gfs_write *w, uint64_t off)
+{
+	uint64_t size = ip->size;
+	int error = file_write_some(ip, w->buf, w->len, off, &w->put);
+
+	if (error != 0 || w->put == w->len ||
+	    w->may_be_short(w, off + w->len > size))
+		return error;
+	if (off < size)
+		error = give_back(ip,
+		    (struct range){ off >> ip->fs->bshift,
+			blocks_for(ip, off + w->put) });
+	if (error == 0 && ip->size > size)
+		error = bmap_truncate(ip, size);
+	w->put = 0;
+	return error != 0 ? error : ENOSPC;
+}
+
+/* Opens a range at lblk, unless the last range ends there. */
+static int
+begin_range(struct filled *f, uint64_t lblk)
+{
+	struct range *v;
+
+	if (f->n > 0 && f->v[f->n - 1].end == lblk)
+		return 0;
+	v = reallocarray(f->v, f->n + 1, sizeof(*v));
+	if (v == NULL)
+		return ENOMEM;
+	f->v = v;
+	v[f->n++] = (struct range){ lblk, lblk };
+	return 0;
+}
+
+/* WR1: blocks of zeroes for the holes of a write. */
+static int
+fill_holes(struct ginode *ip, uint64_t off, uint64_t end, struct filled *f)
+{
+	unsigned shift = ip->fs->bshift;
+	uint64_t lblk = off >> shift, last = blocks_for(ip, end), done;
+	struct extent ext;
+	int error;
+
+	while (lblk < last) {
+		error = bmap_map(ip, lblk, last - lblk, false, &ext);
+		if (error == 0 && ext.blkno != 0) {
+			lblk += ext.len;
+			continue;
+		}
+		if (error == 0)
+			error = begin_range(f, lblk);
+		if (error == 0)
+			error = file_write_zeroes(ip, lblk << shift,
+			    ext.len << shift, &done);
+		if (error != 0)
+			return error;
+		f->v[f->n - 1].end = lblk += done >> shift;
+	}
+	return 0;
+}
+
+static int
+fill_and_write(struct ginode *ip, struct gfs_write *w, uint64_t off)
+{
+	struct filled f = { 0 };
+	int error = fill_holes(ip, off, off + w->len, &f);
+
+	if (error == 0 ||
+	    (error == ENOSPC && w->may_be_short(w, off + w->len > ip->size))) {
+		error = file_write_some(ip, w->buf, w->len, off, &w->put);
+	} else {
+		/* Blocks that stay after a second failure hold only zeroes. */
+		while (f.n > 0 && give_back(ip, f.v[--f.n]) == 0)
+			continue;
+	}
+	free(f.v);
 	return error;
 }
 
@@ -45,26 +163,21 @@ static int
 write_whole(struct ginode *ip, struct gfs_write *w, uint64_t off)
 {
 	struct gfs *fs = ip->fs;
-	uint64_t size = ip->size, end = off + w->len;
-	bool one_hole = false;
-	int error = 0;
+	uint64_t end = off + w->len;
+	bool undo;
+	int error;
 
-	if (off < size && w->len > 0 &&
-	    (ip->height > 0 || end > stuffed_max(fs)))
-		error = fill_holes(ip, off, end, &one_hole);
-	if (error == ENOSPC && w->may_be_short(w, end > size))
+	/* These need no block, or fail with EFBIG. */
+	if (w->len == 0 || (ip->height == 0 && end <= stuffed_max(fs)) ||
+	    off > INT64_MAX - w->len ||
+	    blocks_for(ip, end) > bmap_capacity(fs, fs->max_height))
 		return file_write_some(ip, w->buf, w->len, off, &w->put);
+	error = ip->height == 0 ? file_unstuff(ip) : 0;
 	if (error == 0)
-		error = file_write_some(ip, w->buf, w->len, off, &w->put);
-	if (error != 0 || w->put == w->len || w->may_be_short(w, end > size))
+		error = can_undo(ip, off, end, &undo);
+	if (error != 0)
 		return error;
-	if (one_hole)
-		error = bmap_free_range(ip, off >> fs->bshift,
-		    (off + w->put + fs->bsize - 1) >> fs->bshift);
-	if (error == 0 && ip->size > size)
-		error = bmap_truncate(ip, size);
-	w->put = 0;
-	return error != 0 ? error : ENOSPC;
+	return undo ? write_or_undo(ip, w, off) : fill_and_write(ip, w, off);
 }
 
 static int

@@ -5,7 +5,8 @@
  * Proves with two simulated mounts that a file never grows over data that a dead mount
  * left behind its end; that removed files are freed, and a full volume says so at once;
  * that the counters of statfs(2) are exact after an unmount (pair_run() asks
- * fsck.gfs2); and that FITRIM checks its range.
+ * fsck.gfs2); that a write which may not be short changes nothing if it fails; and
+ * that FITRIM checks its range.
  */
 
 #include <errno.h>
@@ -490,6 +491,132 @@ counted_after_fsck_body(void)
 }
 PAIR_CASE(counted_after_fsck)
 
+static bool
+never_short(const struct gfs_write *w, bool extends)
+{
+	return false;
+}
+
+/* In blocks, but for the size.  The write has WHOLE blocks. */
+struct layout {
+	const char *what;
+	unsigned size;
+	unsigned data[2][2], reserved[2][2]; /* from, count */
+	unsigned at, skip;		     /* block and byte of the write */
+};
+
+enum {
+	WHOLE = 256,
+	ROOM = 40, /* free blocks when the write begins */
+	SPAN = 1024
+};
+
+static struct ginode *
+lay_out(const struct layout *l)
+{
+	struct ginode *ip = pair_file(pair.root[0], l->what, 0, 0);
+
+	for (unsigned i = 0; i < 2; i++)
+		fill(ip, (uint64_t)l->data[i][0] * BLOCK,
+		    MIN(l->data[i][1] * BLOCK, l->size));
+	resize(ip, l->size);
+	for (unsigned i = 0; i < 2 && l->reserved[i][1] > 0; i++)
+		ATF_REQUIRE_EQ(0,
+		    gfs_fallocate(ip, FALLOC_FL_KEEP_SIZE,
+			(uint64_t)l->reserved[i][0] * BLOCK,
+			(uint64_t)l->reserved[i][1] * BLOCK));
+	return ip;
+}
+
+/* The file's bytes, and which of its blocks exist. */
+struct picture {
+	uint8_t bytes[SPAN * BLOCK];
+	bool mapped[SPAN];
+	size_t size;
+};
+
+static void
+take_picture(struct ginode *ip, struct picture *p)
+{
+	struct extent ext;
+
+	memset(p, 0, sizeof(*p));
+	ATF_REQUIRE_EQ(0,
+	    gfs_read(ip, p->bytes, sizeof(p->bytes), 0, &p->size));
+	p->mapped[0] = ip->height == 0 && ip->size > 0;
+	for (unsigned i = 0; i < SPAN && ip->height > 0; i++) {
+		ATF_REQUIRE_EQ(0, bmap_map(ip, i, 1, false, &ext));
+		p->mapped[i] = ext.blkno != 0;
+	}
+}
+
+static void
+whole_or_nothing(const struct layout *l, struct ginode *ip, struct ginode *rest)
+{
+	static struct picture before, after;
+	static uint8_t buf[WHOLE * BLOCK];
+	struct gfs_write w = { .buf = buf,
+		.len = sizeof(buf),
+		.off = (uint64_t)l->at * BLOCK + l->skip,
+		.may_be_short = never_short };
+	size_t put;
+
+	memset(buf, 'w', sizeof(buf));
+	while (gfs_write(rest, buf, sizeof(buf), 0, true, &put) == 0)
+		continue;
+	resize(rest, (off_t)rest->size - (off_t)ROOM * BLOCK);
+	take_picture(ip, &before);
+	ATF_CHECK_EQ_MSG(ENOSPC, gfs_write_as(ip, &w), "%s", l->what);
+	ATF_CHECK_EQ(0, w.put);
+	take_picture(ip, &after);
+	ATF_CHECK_MSG(memcmp(before.mapped, after.mapped, SPAN) == 0,
+	    "%s: the file has other blocks", l->what);
+	ATF_CHECK_MSG(before.size == after.size &&
+		memcmp(before.bytes, after.bytes, before.size) == 0,
+	    "%s: the file has other bytes", l->what);
+	/* With room the same write succeeds. */
+	resize(rest, (off_t)rest->size - 2L * MIB);
+	ATF_REQUIRE_EQ(0, gfs_write_as(ip, &w));
+	memcpy(before.bytes + w.off, buf, sizeof(buf));
+	take_picture(ip, &after);
+	ATF_CHECK_MSG(after.size == MAX(before.size, w.off + w.len) &&
+		memcmp(before.bytes, after.bytes, sizeof(after.bytes)) == 0,
+	    "%s: wrong bytes after the write", l->what);
+}
+
+static void
+whole_writes_body(void)
+{
+	static const struct layout l[] = {
+		{ "one hole", 400 * BLOCK, { { 0, 1 } }, { { 0 } }, 10, 7 },
+		{ "mixed", 400 * BLOCK, { { 10, 5 }, { 20, 5 } }, { { 0 } }, 8,
+		    7 },
+		{ "across the end", 10 * BLOCK, { { 0, 10 } }, { { 0 } }, 5,
+		    0 },
+		{ "hole at the end", 10 * BLOCK + 9, { { 0 } }, { { 0 } }, 5,
+		    0 },
+		{ "append", BLOCK + 9, { { 0, 2 } }, { { 0 } }, 1, 9 },
+		{ "empty", 0, { { 0 } }, { { 0 } }, 0, 0 },
+		{ "stuffed", SYNCED, { { 0, 1 } }, { { 0 } }, 0, 50 },
+		{ "reserved", 0, { { 0 } }, { { 0, 500 } }, 490, 0 },
+		{ "reserved twice", BLOCK, { { 0, 1 } },
+		    { { 1, 4 }, { 10, 4 } }, 1, 0 },
+		{ "reserved far", BLOCK, { { 0, 1 } }, { { 600, 9 } }, 1, 0 },
+		{ "reserved before", 0, { { 0 } }, { { 0, 9 } }, 20, 7 },
+	};
+	struct ginode *rest = pair_file(pair.root[0], "rest", 0, 0);
+	struct ginode *ip[NITEMS(l)];
+
+	for (unsigned i = 0; i < NITEMS(l); i++)
+		ip[i] = lay_out(&l[i]);
+	for (unsigned i = 0; i < NITEMS(l); i++) {
+		whole_or_nothing(&l[i], ip[i], rest);
+		gfs_iput(ip[i]);
+	}
+	gfs_iput(rest);
+}
+PAIR_CASE(whole_writes)
+
 ATF_TP_ADD_TCS(tp)
 {
 	ATF_TP_ADD_TC(tp, old_name);
@@ -503,5 +630,6 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, behind_the_end);
 	ATF_TP_ADD_TC(tp, zeroed_once);
 	ATF_TP_ADD_TC(tp, trim_range);
+	ATF_TP_ADD_TC(tp, whole_writes);
 	return atf_no_error();
 }
