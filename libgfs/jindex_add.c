@@ -19,7 +19,8 @@
  *	    not know for a clean one;
  *	A5  a newcomer holds a lock of its slot until it knows that its device is not a
  *	    copy of ours.  Earlier versions have no such lock, and the slot is known
- *	    before the lock is taken, so the lock must have been free for GRACE_US;
+ *	    before the lock is taken, so the lock must have been free for GRACE_US
+ *	    outside a recovery, during which a newcomer waits without it;
  *	A6  the files of a failed attempt are removed: by the maker, or, if its mount
  *	    has ended, by the next member with the lowest slot.
  */
@@ -328,8 +329,7 @@ static void
 serve(struct gfs *fs)
 {
 	struct jindex_add *a = fs->adder;
-	uint64_t from = env_now(fs->env) + GRACE_US;
-	uint64_t need = journal_size(fs) + QUOTA_SIZE;
+	uint64_t from, need = journal_size(fs) + QUOTA_SIZE;
 	char why[256];
 	bool said = false;
 	int error;
@@ -337,8 +337,9 @@ serve(struct gfs *fs)
 	/* After a failure the next attempt removes them. */
 	if (is_maker(fs) && has_leftovers(fs))
 		(void)attempt(fs, false, why, sizeof(why));
+	from = env_now(fs->env) + GRACE_US;
 	while (!a->stop && !a->look && is_maker(fs) && missing(fs)) {
-		if (!wanted(fs))
+		if (fs->recovering || !wanted(fs))
 			from = env_now(fs->env) + GRACE_US;
 		if (env_now(fs->env) < from) {
 			env_wait(fs->env, &a->wq, env_now(fs->env) + LOOK_US);

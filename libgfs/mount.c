@@ -15,6 +15,7 @@
 
 #define JOURNAL_US 60000000 /* another mount makes a journal */
 #define LOOK_US	   50000
+#define WAY_US	   1000000 /* a writer may take our journal's lock */
 
 struct mounting {
 	struct gfs *fs;
@@ -22,7 +23,8 @@ struct mounting {
 	char *why;
 	size_t whylen;
 	bool first;
-	bool replayed;		  /* a journal was dirty */
+	bool writer;   /* a member that writes has confirmed our device */
+	bool replayed; /* a journal was dirty */
 	struct gholder unchecked; /* A5 of jindex_add.c */
 };
 
@@ -121,6 +123,15 @@ find_numbered(struct mounting *m, const char *stem, struct ginode **ip)
 	return find(m, m->fs->per_node, name, ip);
 }
 
+/* Nodes that have mounted meanwhile may have new journals, which sign.c reads. */
+static int
+lock_again(struct mounting *m)
+{
+	int error = mount_lock(m->fs);
+
+	return error != 0 ? error : jindex_load(m->fs, m->why, m->whylen);
+}
+
 /*
  * Another member makes it (jindex_add.c).  That member may still be mounting, so
  * the mount lock is free meanwhile.
@@ -145,7 +156,7 @@ await_journal(struct mounting *m)
 		env_sleep(fs->env, LOOK_US);
 		error = jindex_load(fs, m->why, m->whylen);
 	}
-	return error != 0 ? error : mount_lock(fs);
+	return error != 0 ? error : lock_again(m);
 }
 
 static int
@@ -205,8 +216,8 @@ own_journal(struct mounting *m)
 	struct gfs *fs = m->fs;
 	int error;
 
-	error = glock_lock(fs, GL_JOURNAL, fs->jid, GLS_EX, GLF_NOEXP,
-	    &fs->gh_journal);
+	error = glock_lock(fs, GL_JOURNAL, fs->jid, GLS_EX,
+	    GLF_NOEXP | (fs->readonly ? GLF_NOCACHE : 0), &fs->gh_journal);
 	if (error == 0)
 		error = glock_lock(fs, GL_INODE,
 		    jindex_inode(fs->journals[fs->jid]), GLS_SH,
@@ -295,6 +306,7 @@ right_disk(struct mounting *m)
 	if (m->first)
 		return say(m, mark_first(fs, m->why, m->whylen), "journals");
 	error = sign_check(fs, &theirs, m->why, m->whylen);
+	m->writer = theirs.session != 0;
 	if (error == 0)
 		error = mark_join(fs, &theirs);
 	return say(m, error, "comparing the device with that of others");
@@ -337,23 +349,112 @@ replay_one(struct mounting *m, unsigned jid)
 	return not_replayed(m, jid, error);
 }
 
+static int
+replay_own(struct mounting *m)
+{
+	return replay_one(m, m->fs->jid);
+}
+
+static int
+replay_dead(struct mounting *m)
+{
+	unsigned jid = 0;
+	bool dirty;
+	int error = recover_await(m->fs, &dirty, &jid);
+
+	m->replayed |= dirty;
+	return not_replayed(m, jid, error);
+}
+
+/*
+ * A read-only mount repeats the step while a writer lives, which will replay.  The
+ * writer needs our journal's lock for that, and other mounts need the mount lock.
+ */
+static int
+with_writer(struct mounting *m, int (*step)(struct mounting *))
+{
+	struct gfs *fs = m->fs;
+	int error;
+
+	while ((error = step(m)) == EROFS && fs->readonly && m->writer) {
+		m->why[0] = '\0';
+		glock_release(&fs->gh_jinode);
+		glock_release(&fs->gh_journal);
+		glock_release(&fs->gh_mount);
+		env_sleep(fs->env, WAY_US);
+		error = say(m, lock_again(m), "mount locks");
+		if (error == 0)
+			error = own_journal(m);
+		if (error == 0)
+			error = right_disk(m);
+		if (error != 0)
+			break;
+	}
+	return error;
+}
+
+/*
+ * EAGAIN: another node has the lock, and the journal is dirty with the mark of a
+ * mount that would have answered sign_check().  Earlier versions write no marks.
+ */
+static int
+replay_unowned(struct mounting *m, unsigned jid)
+{
+	struct log_header h;
+	int error = replay_one(m, jid);
+
+	if (error != EAGAIN)
+		return error;
+	m->why[0] = '\0';
+	if (jid >= m->fs->njournals)
+		return EAGAIN;
+	error = recovery_head(m->fs, m->fs->journals[jid], &h);
+	if (error != 0)
+		return not_replayed(m, jid, error);
+	return h.mark.session != 0 && (h.flags & GFS2_LOG_HEAD_UNMOUNT) == 0 ?
+	    EAGAIN :
+	    0;
+}
+
+/* R8 of recover_ctl.c.  The number behind the last journal finds new ones (R6). */
+static int
+replay_others(struct mounting *m)
+{
+	struct gfs *fs = m->fs;
+	uint64_t end = env_now(fs->env) + JOURNAL_US;
+	unsigned jid = 0;
+	int error = 0;
+
+	while (error == 0 && !m->writer && jid <= fs->njournals) {
+		error = jid == fs->jid ? 0 : replay_unowned(m, jid);
+		if (error != EAGAIN) {
+			jid++;
+		} else if (env_now(fs->env) < end) {
+			env_sleep(fs->env, WAY_US);
+			error = right_disk(m);
+		} else {
+			snprintf(m->why, m->whylen,
+			    "journal %u is dirty, and its lock is held by a node "
+			    "that does not write to it: unmount any copy of the "
+			    "volume that is mounted as %s",
+			    jid, fs->table);
+			error = EBUSY;
+		}
+	}
+	return error;
+}
+
 /* Our own journal, then those of dead members (R7 of recover_ctl.c). */
 static int
 replay_joining(struct mounting *m)
 {
-	struct gfs *fs = m->fs;
-	unsigned jid = 0;
-	bool dirty;
-	int error;
+	int error = with_writer(m, replay_own);
 
-	error = replay_one(m, fs->jid);
 	if (error == 0)
-		error = say(m, recover_start(fs), "starting");
-	if (error != 0)
-		return error;
-	error = recover_await(fs, &dirty, &jid);
-	m->replayed |= dirty;
-	return not_replayed(m, jid, error);
+		error = say(m, recover_start(m->fs), "starting");
+	if (error == 0)
+		error = with_writer(m, replay_dead);
+	return error != 0 ? error : replay_others(m);
 }
 
 static int

@@ -29,6 +29,11 @@
  *      That is safe at any time; it waits STUCK_US only to leave the work to
  *      members that have the volume mounted.
  *
+ *  R8  Read-only members cannot refuse a newcomer that has a copy of the volume
+ *      (N3 of sign.c), and its replay clears the bits too.  So a read-only member
+ *      thaws only when the dirty heads that it saw are gone from its own device,
+ *      and a newcomer that meets no writer checks every unowned journal (mount.c).
+ *
  * Transitions: joining -> first mounter -> mounted, or joining -> mounted;
  * mounted -> preparing (prep) -> recovering (done) -> mounted (no bits).
  *
@@ -75,6 +80,9 @@ struct recover {
 	unsigned failures;   /* rounds in a row in which a replay failed, */
 	unsigned failed_jid; /* of this journal, */
 	int failed_error;    /* with this */
+	uint64_t unreplayed; /* R8: the journals that have an entry in heads */
+	struct log_header heads[LM_SLOTS_MAX];
+	uint32_t cleared_in; /* the generation in which a copy was reported */
 };
 
 static uint64_t
@@ -393,6 +401,20 @@ recover_first_done(struct gfs *fs)
 	return error;
 }
 
+/* R8; with the journal's lock. */
+static int
+remember_head(struct recover *r, unsigned jid)
+{
+	struct log_header h;
+	int error = recovery_head(r->fs, r->fs->journals[jid], &h);
+
+	if (error != 0)
+		return error;
+	r->heads[jid] = h;
+	r->unreplayed |= bit(jid);
+	return EROFS;
+}
+
 int
 recover_journal(struct gfs *fs, unsigned jid, bool *replayed)
 {
@@ -428,6 +450,8 @@ recover_journal(struct gfs *fs, unsigned jid, bool *replayed)
 	    GLS_SH, GLF_NOEXP | GLF_NOCACHE | GLF_EXACT | GLF_SKIP, &igh);
 	if (error == 0)
 		error = recovery_replay(fs, jid, replayed);
+	if (error == EROFS && jid < LM_SLOTS_MAX)
+		error = remember_head(fs->recover, jid);
 	if (error == 0 && *replayed) {
 		gfs_log(fs, "journal %u: replayed in %llu ms", jid,
 		    (unsigned long long)(env_now(fs->env) - began) / 1000);
@@ -527,6 +551,34 @@ replay_bits(struct recover *r, uint64_t bits)
 	return us;
 }
 
+/* R8; called when no bit is set. */
+static bool
+replayed_here(struct recover *r)
+{
+	struct gfs *fs = r->fs;
+
+	for (unsigned i = 0; i < LM_SLOTS_MAX; i++) {
+		if ((r->unreplayed & bit(i)) == 0)
+			continue;
+		if (recovery_passed(fs, fs->journals[i], &r->heads[i])) {
+			r->unreplayed &= ~bit(i);
+			continue;
+		}
+		if (r->cleared_in != r->start_gen)
+			gfs_log(fs,
+			    "journal %u: still dirty on this device, so another "
+			    "node has replayed it on a copy of the volume; programs "
+			    "wait: unmount the copy, and mount the volume read-write",
+			    i);
+		r->cleared_in = r->start_gen;
+		r->failed_jid = i;
+		r->failed_error = EROFS;
+		r->failures++;
+		return false;
+	}
+	return true;
+}
+
 /* One look at the control lock. Returns the pause, UINT64_MAX: an event. */
 static uint64_t
 control_round(struct recover *r)
@@ -551,6 +603,8 @@ control_round(struct recover *r)
 		return BUSY_PAUSE_US;
 	if (bits != 0)
 		return replay_bits(r, bits);
+	if (!replayed_here(r))
+		return FAIL_PAUSE_US;
 	if (start != r->start_gen || r->preparing)
 		return 0;
 	/* R3 */

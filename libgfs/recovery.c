@@ -137,6 +137,36 @@ recovery_head(struct gfs *fs, const struct journal *j, struct log_header *out)
 	return error;
 }
 
+/* The number of the header in this block; 0 if the block is no header. */
+static int
+seq_at(struct gfs *fs, const struct journal *j, uint32_t at, uint64_t *seq)
+{
+	uint8_t *p = dev_alloc(fs->bsize);
+	struct log_header h;
+	int error = p == NULL ? ENOMEM : read_blocks(fs, j, at, 1, p);
+
+	*seq =
+	    error == 0 && lh_decode(&h, p, fs->bsize, at) == OD_OK ? h.seq : 0;
+	dev_free(p);
+	return error;
+}
+
+/*
+ * A replay writes its header behind the head.  A later log that wraps overwrites
+ * the old head before that header, so two blocks are enough, read in this order.
+ */
+bool
+recovery_passed(struct gfs *fs, const struct journal *j,
+    const struct log_header *head)
+{
+	uint64_t next, same;
+
+	return seq_at(fs, j, (head->blkno + 1) % jindex_blocks(j), &next) ==
+	    0 &&
+	    seq_at(fs, j, head->blkno, &same) == 0 &&
+	    (next > head->seq || same != head->seq);
+}
+
 /* Block n of the active log, through a window over the journal. */
 int
 replay_block(struct replay *r, uint32_t pos, const uint8_t **out)

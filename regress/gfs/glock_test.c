@@ -179,6 +179,20 @@ unlinked_scan(struct gfs *fs)
 {
 }
 
+/* Only read-only mounts call these two. */
+int
+recovery_head(struct gfs *fs, const struct journal *j, struct log_header *h)
+{
+	abort();
+}
+
+bool
+recovery_passed(struct gfs *fs, const struct journal *j,
+    const struct log_header *h)
+{
+	abort();
+}
+
 int
 recovery_replay(struct gfs *fs, unsigned jid, bool *replayed)
 {

@@ -7,7 +7,7 @@
  * that the death of its maker, at any moment, leaves a volume on which the next one
  * makes it.  Also that an attempt that fails leaves nothing behind, that nodes follow
  * pointers into room that another node has added, and that a new writer replays the
- * journal of a dead one where only readers are left.
+ * journal of a dead one where only readers are left, even after a replay on a copy.
  */
 
 #include <errno.h>
@@ -65,6 +65,49 @@ join(struct lm **out, const char *table, const struct lm_up *up, void *fs,
 	if (n->slow)
 		env_sleep(vol_env(), CALM_US);
 	return error;
+}
+
+/* One request that stays on its way until deliver(). */
+static struct {
+	const struct gfs *fs; /* NULL: no request is to be held */
+	char name[LM_NAME_LEN];
+	struct lm *lm;
+	struct lm_lock *lock;
+	enum lm_mode mode;
+	unsigned flags;
+	bool busy; /* instead: all requests for that lock fail */
+} late;
+
+static int
+lock(struct lm *from, struct lm_lock *l, enum lm_mode mode, unsigned flags)
+{
+	if (late.fs == NULL || late.fs->lm != from || mode != LM_EX ||
+	    memcmp(l->name, late.name, LM_NAME_LEN) != 0)
+		return lm_sim.lock(from, l, mode, flags);
+	if (late.busy)
+		return EAGAIN;
+	late.fs = NULL;
+	late.lm = from;
+	late.lock = l;
+	late.mode = mode;
+	late.flags = flags;
+	return 0;
+}
+
+static void
+delay(const struct gfs *fs, enum glock_type type, uint64_t number)
+{
+	late.fs = fs;
+	late.lock = NULL;
+	glock_name(late.name, type, number);
+}
+
+static void
+deliver(void)
+{
+	ATF_REQUIRE_MSG(late.lock != NULL, "the lock was not asked for");
+	ATF_REQUIRE_EQ(0,
+	    lm_sim.lock(late.lm, late.lock, late.mode, late.flags));
 }
 
 static void
@@ -169,13 +212,18 @@ read_file(struct gfs *fs, const char *name)
 }
 
 static void
+down(unsigned i)
+{
+	vol_unmount(nodes[i].fs);
+	nodes[i].fs = NULL;
+}
+
+static void
 all_down(void)
 {
-	for (unsigned i = 0; i < NODES; i++) {
+	for (unsigned i = 0; i < NODES; i++)
 		if (nodes[i].fs != NULL)
-			vol_unmount(nodes[i].fs);
-		nodes[i].fs = NULL;
-	}
+			down(i);
 	simlm_free(lm);
 }
 
@@ -186,6 +234,7 @@ run(void (*fn)(void *))
 	memset(nodes, 0, sizeof(nodes));
 	ops = lm_sim;
 	ops.mount = join;
+	ops.lock = lock;
 	vol_make(IMG, 96, 4096, 2);
 	vol_run(fn, NULL);
 	vol_fsck(IMG);
@@ -539,7 +588,7 @@ CASE(maker_comes_late)
 
 /* The writers have the first slots, so the new one gets a dirty journal. */
 static void
-reader_survives(unsigned writers)
+leave_reader(unsigned writers)
 {
 	waitq_init(&wq);
 	lm = simlm_new(vol_env(), 1, 500);
@@ -555,6 +604,12 @@ reader_survives(unsigned writers)
 		die(i);
 	env_sleep(vol_env(), CALM_US);
 	ATF_REQUIRE(nodes[2].fs->recovering);
+}
+
+static void
+reader_survives(unsigned writers)
+{
+	leave_reader(writers);
 	nodes[3].readonly = true;
 	begin_mount(3);
 	refused(3, EROFS, "is dirty and the mount is read-only");
@@ -587,6 +642,107 @@ two_writers_die_body(void *arg)
 
 CASE(two_writers_die)
 
+static void
+replayed_on_a_copy_body(void *arg)
+{
+	bool replayed;
+
+	leave_reader(2);
+	vol_copy(IMG, COPY);
+	nodes[3].copy = true;
+	up(3);
+	env_sleep(vol_env(), CALM_US);
+	ATF_CHECK_MSG(nodes[2].fs->recovering, "the reader goes on too early");
+	/* A reader of the copy holds the lock of the second journal. */
+	nodes[1].copy = nodes[1].readonly = true;
+	up(1);
+	down(3);
+	begin_mount(0);
+	refused(0, EBUSY, "journal 1 is dirty");
+	down(1);
+	up(0);
+	ATF_REQUIRE_EQ(0, recovery_replay(nodes[0].fs, 1, &replayed));
+	ATF_REQUIRE_MSG(!replayed, "the writer has left a journal dirty");
+	await_recovery(2);
+	read_file(nodes[2].fs, "first");
+	read_file(nodes[2].fs, "second");
+	all_down();
+}
+
+CASE(replayed_on_a_copy)
+
+static void
+reader_waits(unsigned dead, const char *name)
+{
+	write_file(nodes[dead].fs, name);
+	delay(nodes[0].fs, GL_JOURNAL, dead);
+	late.busy = true;
+	die(dead);
+	env_sleep(vol_env(), CALM_US);
+	nodes[3].readonly = true;
+	begin_mount(3);
+	env_sleep(vol_env(), CALM_US);
+	ATF_REQUIRE_MSG(nodes[3].mounting, "%s", nodes[3].why);
+	late.fs = NULL;
+	read_file(end_mount(3), name);
+	ATF_CHECK_EQ(1, nodes[3].fs->jid);
+	down(3);
+}
+
+/* The reader gets the slot of the dead node, then one with a clean journal. */
+static void
+reader_meets_slow_writer_body(void *arg)
+{
+	cluster();
+	reader_waits(1, "second");
+	up(1);
+	up(2);
+	down(1);
+	reader_waits(2, "third");
+	all_down();
+}
+
+CASE(reader_meets_slow_writer)
+
+/* Only the fourth node is left to confirm the device of the third. */
+static void
+overtaken_body(void *arg)
+{
+	cluster();
+	begin_mount(2);
+	await_making(1);
+	delay(nodes[2].waiting, GL_NONDISK, GLN_MOUNT);
+	env_sleep(vol_env(), CALM_US);
+	write_file(up(3), "fourth");
+	down(0);
+	down(1);
+	deliver();
+	read_file(end_mount(2), "fourth");
+	all_down();
+}
+
+CASE(overtaken)
+
+/* The recovery ends a second before the newcomer takes the lock of its slot. */
+static void
+copy_during_recovery_body(void *arg)
+{
+	vol_copy(IMG, COPY);
+	cluster();
+	nodes[2].copy = nodes[2].slow = true;
+	begin_mount(2);
+	env_sleep(vol_env(), CALM_US / 10);
+	delay(nodes[0].fs, GL_JOURNAL, 1);
+	die(1);
+	env_sleep(vol_env(), (uint64_t)CALM_US / 10 * 8);
+	deliver();
+	refused(2, ENXIO, "this device is not the one");
+	ATF_CHECK_EQ(2, nodes[0].fs->njournals);
+	all_down();
+}
+
+CASE(copy_during_recovery)
+
 ATF_TP_ADD_TCS(tp)
 {
 	ATF_TP_ADD_TC(tp, a_third_and_a_fourth_node);
@@ -603,5 +759,9 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, maker_comes_late);
 	ATF_TP_ADD_TC(tp, one_writer_dies);
 	ATF_TP_ADD_TC(tp, two_writers_die);
+	ATF_TP_ADD_TC(tp, replayed_on_a_copy);
+	ATF_TP_ADD_TC(tp, reader_meets_slow_writer);
+	ATF_TP_ADD_TC(tp, overtaken);
+	ATF_TP_ADD_TC(tp, copy_during_recovery);
 	return atf_no_error();
 }
