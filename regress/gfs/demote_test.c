@@ -53,8 +53,9 @@ hung_body(void)
 	struct file *f;
 
 	make(&other, FILES);
+	for (unsigned i = 0; i < FILES; i++)
+		make(&files[i], i);
 	for (f = files; f < files + FILES; f++) {
-		make(f, (unsigned)(f - files));
 		f->watch.reported = ignore_size;
 		watch_start(f->ip[0], &f->watch);
 		gholder_init(&f->hung);
