@@ -8,6 +8,7 @@
  */
 
 #include <sys/mount.h>
+#include <sys/utsname.h>
 
 #include <err.h>
 #include <errno.h>
@@ -15,6 +16,7 @@
 #include <sched.h>
 #include <signal.h>
 #include <stdio.h>
+#include <string.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -158,6 +160,23 @@ await_end(const struct hold *h, const char *source, bool lazy)
 	return code;
 }
 
+/*
+ * Before Linux 6.16 munmap(2) does not wait for the pages that it sends, and umount(2)
+ * discards the requests that are not read yet.  A question queues behind those pages.
+ */
+static void
+await_pages(const char *dir)
+{
+	const struct timespec pause = { .tv_nsec = 500000000 };
+	struct utsname u;
+
+	if (uname(&u) == 0 && strverscmp(u.release, "6.16") >= 0)
+		return;
+	/* The child that has asked keeps the mount busy until it has died. */
+	if (mount_dir_error(dir) == ETIMEDOUT)
+		nanosleep(&pause, NULL);
+}
+
 /* 0, or an exit code; *there: it is still mounted. */
 static int
 detach(const char *dir, const struct options *o, bool *there)
@@ -219,6 +238,8 @@ unmount(const char *dir, const struct options *o)
 	/* One whose process has ended has nothing left to write. */
 	if (hold_free(&h))
 		h.fd = -1;
+	if (!o->force)
+		await_pages(dir);
 	code = detach(dir, o, &there);
 	if (there || h.fd == -1)
 		return code;

@@ -159,6 +159,7 @@ many_head() { needs python3; }
 many_body() {
 	start 200M
 	cat >many.py <<-'EOF'
+	import ctypes
 	import mmap
 	import os
 	import signal
@@ -179,13 +180,21 @@ many_body() {
 	        m[at] = value
 
 
+	def send(fd: int) -> None:
+	    """Starts write-back, and does not wait for it."""
+	    zero = ctypes.c_int64(0)
+	    assert ctypes.CDLL(None).sync_file_range(fd, zero, zero, 2) == 0
+
+
 	store(maps[0], 1)
+	send(fds[0])
 	os.utime(fds[0], (1000, 1000))
 	os.fsync(fds[0])
 	os.fchmod(fds[0], 0o600)
 	assert os.fstat(fds[0]).st_mtime == 1000
 	for m in maps:
 	    store(m, ord("M"))
+	send(fds[0])
 	os.kill(int(sys.argv[1]), signal.SIGTERM)
 	os.close(os.open("ready", os.O_CREAT))
 	time.sleep(600)
