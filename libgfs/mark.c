@@ -214,6 +214,21 @@ watch(struct gfs *fs, const struct heads *v, char *why, size_t whylen)
 	return 0;
 }
 
+/* M3 */
+bool
+mark_moves(struct gfs *fs, unsigned jid)
+{
+	uint64_t wall = env_wall_ns(fs->env) / 1000000000;
+	struct log_header was, now;
+
+	if (recovery_head(fs, fs->journals[jid], &was) != 0 || !in_use(&was) ||
+	    was.sec + YOUNG_S <= wall)
+		return false;
+	env_sleep(fs->env, SILENT_US);
+	return recovery_head(fs, fs->journals[jid], &now) == 0 &&
+	    now.seq != was.seq;
+}
+
 /* M1; then the group that this mount goes on with, or a new one. */
 static int
 judge(struct gfs *fs, const struct heads *v, char *why, size_t whylen)

@@ -20,6 +20,8 @@ extern uint32_t mark_machine;
  * EBUSY and a sentence when another cluster has the volume in use.
  */
 int	 mark_first(struct gfs *, char *why, size_t whylen);
+/* Some mount writes to this journal, whatever its lock says.  May take seconds. */
+bool	 mark_moves(struct gfs *, unsigned jid);
 /* For the others; theirs is a member's mark, or NULL if none could say. */
 int	 mark_join(struct gfs *, const struct log_mark *theirs);
 

@@ -374,9 +374,11 @@ static int
 with_writer(struct mounting *m, int (*step)(struct mounting *))
 {
 	struct gfs *fs = m->fs;
+	uint64_t end = env_now(fs->env) + JOURNAL_US;
 	int error;
 
-	while ((error = step(m)) == EROFS && fs->readonly && m->writer) {
+	while ((error = step(m)) == EROFS && fs->readonly && m->writer &&
+	    env_now(fs->env) < end) {
 		m->why[0] = '\0';
 		glock_release(&fs->gh_jinode);
 		glock_release(&fs->gh_journal);
@@ -401,8 +403,12 @@ static int
 replay_unowned(struct mounting *m, unsigned jid)
 {
 	struct log_header h;
-	int error = replay_one(m, jid);
+	int error;
 
+	/* Its writer is ending, or belongs to another cluster. */
+	if (jid < m->fs->njournals && mark_moves(m->fs, jid))
+		return 0;
+	error = replay_one(m, jid);
 	if (error != EAGAIN)
 		return error;
 	m->why[0] = '\0';
