@@ -17,6 +17,10 @@ export O
 	net/matrix_test:shared
 	net/matrix_test:hop_alone
 	net/matrix_test:hop_shared
+	net/datapath_test:alone
+	net/datapath_test:shared
+	net/datapath_test:held_back
+	gfs/mapped_test:many
 }"
 
 work=$O/kernels
