@@ -432,7 +432,8 @@ pages_truncate(struct pages *p, const struct stat *st, unsigned mask)
 	error = gfs_setattr(p->ip, st, mask);
 	count_write(p, false);
 	/* An older size must not reach the kernel after the reply. */
-	p->doubted = 0;
+	if (error == 0)
+		p->doubted = 0;
 	while (p->raising > 0)
 		env_wait(p->env, &p->wq, UINT64_MAX);
 	return error;

@@ -158,7 +158,7 @@ size_raise(struct pages *p, uint64_t size, bool drop_replies)
 	if (error != 0)
 		return error;
 	if (in_doubt(p, size)) {
-		p->doubted = MIN(size, p->reported);
+		p->doubted = MAX(p->doubted, MIN(size, p->reported));
 		size = p->ip->sized.said;
 		if (!p->repairing)
 			p->repairing = pages_spawn(p, repair, "size");

@@ -172,9 +172,14 @@ await_pages(const char *dir)
 
 	if (uname(&u) == 0 && strverscmp(u.release, "6.16") >= 0)
 		return;
+	if (mount_dir_error(dir) != ETIMEDOUT)
+		return;
+	warnx(
+	    "%s: the mount does not answer, so stores into mappings that were removed "
+	    "just now may be lost; call msync(2) before munmap(2)",
+	    dir);
 	/* The child that has asked keeps the mount busy until it has died. */
-	if (mount_dir_error(dir) == ETIMEDOUT)
-		nanosleep(&pause, NULL);
+	nanosleep(&pause, NULL);
 }
 
 /* 0, or an exit code; *there: it is still mounted. */
