@@ -21,6 +21,7 @@
 enum {
 	BATCH = 64,	   /* requests in flight together */
 	PAUSE_US = 100000, /* somebody works in an rgrp */
+	DRAINS = 20,	   /* of up to half a second */
 	LOG_BLOCKS = 1
 };
 
@@ -300,7 +301,9 @@ gfs_trim(struct gfs *fs, uint64_t start, uint64_t len, uint64_t minlen,
 	from = (start + fs->bsize - 1) >> fs->bshift;
 	min = (uint32_t)((minlen + fs->bsize - 1) >> fs->bshift);
 	end >>= fs->bshift;
-	/* What was removed just now is free when that is committed, T1. */
+	/* What was removed just now is free when that is done, and committed, T1. */
+	for (i = 0; i < DRAINS && unlinked_drain(fs); i++)
+		continue;
 	error = log_flush(fs, LHF_NORMAL);
 	for (i = 0; error == 0 && i < fs->rgrps->n; i++) {
 		(void)env_pace(fs->env);
