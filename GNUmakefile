@@ -188,7 +188,7 @@ demo: deps
 	@sh regress/lab/demo.sh $(O)
 
 lint: all
-	@kyua test -k regress/Kyuafile --build-root=$(abspath $(O))/regress lint
+	@TIDY=all kyua test -k regress/Kyuafile --build-root=$(abspath $(O))/regress lint
 
 format:
 	clang-format -i $(sort $(SRCS))

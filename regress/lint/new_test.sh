@@ -8,6 +8,7 @@
 
 SRC=@SRC@
 O=@O@
+RELEASE=294c9d13
 OLDEST=532
 
 # newer PATTERN: files that are called so, and are not in the list.
@@ -25,6 +26,18 @@ scripts() {
 	} | sort -u
 }
 
+# changed: those of the files on the standard input that differ from the last release,
+# where the others were clean.  All of them without its history, or with TIDY=all.
+changed() {
+	if [ "${TIDY:-}" != all ] && git -c safe.directory='*' -C $SRC \
+	    ls-tree -r --format='%(objectname) %(path)' $RELEASE >released 2>/dev/null; then
+		tee names | (cd $SRC && xargs git hash-object) >sums
+		paste -d ' ' sums names | grep -vxFf released | cut -d ' ' -f 2
+	else
+		cat
+	fi
+}
+
 atf_test_case list
 list_head() { atf_set descr "the list of old files does not grow"; }
 list_body() {
@@ -40,9 +53,9 @@ c_head() {
 }
 c_body() {
 	mkdir -p $O/tidy
-	newer '\.c$' >files
+	newer '\.c$' | changed >files
 	headers="/($(newer '\.h$' | tr '\n' '|')none)\$"
-	(cd $SRC && xargs -P "$(nproc)" -n 4 sh regress/lint/tidy.sh $O/tidy \
+	(cd $SRC && xargs -r -P "$(nproc)" -n 4 sh regress/lint/tidy.sh $O/tidy \
 	    "$headers") <files >found 2>&1
 	atf_check -o empty cat found
 }
