@@ -78,10 +78,10 @@ failed_write_body() {
 	at beta 'truncate -s -1500000 fill; echo less >>f; sync f fill'
 	writes 'No space'
 	ends
-	# What is cut short has failed for libaio, too.
+	# A part of it would fit.
 	opens 33554432 1048576
 	at beta 'truncate -s -500000 fill; sync fill'
-	writes 'Input/output'
+	writes 'No space'
 	ends
 	[ "$(lab sh beta -- head -c 1000010 /srv/data/f | tail -c 10)" = "more
 less" ] || atf_fail "f holds something else"

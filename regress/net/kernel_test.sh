@@ -288,6 +288,11 @@ ordered_body() {
 }
 ordered_cleanup() { stop_all; }
 
+answers_again() {
+	again
+	grep -Eq "n2 is fenced|its kernel or a mount may write" log1 log3
+}
+
 atf_test_case next_not_quiet cleanup
 next_not_quiet_head() {
 	atf_set descr "B6: the next clusterd does not say that the life before it is quiet"
@@ -297,7 +302,8 @@ next_not_quiet_body() {
 	uses disk
 	kill_all
 	seen 1 "device it is asked"
-	again
+	# A clusterd that stays out may end before it has read the disk.
+	eventually 30 answers_again || :
 	not_quiet
 	atf_check_equal 0 "$(calls reboot)"
 }

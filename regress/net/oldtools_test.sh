@@ -377,11 +377,12 @@ names_body() {
 	flags bin/clusterbench regress/bench/clusterbench.c
 }
 
-# metrics NODE: every family with its type, and every series with the names of its labels.
+# metrics NODE: every family with its type, and every series with the names of its labels;
+# but for those of clusterd_health, which exist only while something is wrong.
 metrics() {
 	python3 $SRC/regress/net/scrape.py until $D/$1/run/metrics \
 	    'clusterd_fs_mounted{fs="data"}' 1 >page || atf_fail "no metrics on $1"
-	sed -n 's/^# TYPE //p; /^clusterd_/{ s/="[^"]*"//g; s/ .*//p; }' page | sort -u
+	sed -n 's/^# TYPE //p; /^clusterd_health{/d; /^clusterd_/{ s/="[^"]*"//g; s/ .*//p; }' page | sort -u
 }
 
 # What the second release has added: metrics, and answers about a volume.
