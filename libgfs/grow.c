@@ -104,6 +104,10 @@ write_empty(struct gfs *fs, const struct rindex *ri, uint32_t skip)
 		meta_encode(p + ((size_t)i << fs->bshift), GFS2_METATYPE_RB, 0);
 	error = dev_write(fs->dev, ri->addr << fs->bshift, p, len);
 	dev_free(p);
+	/* The write may still land, on a group that is in use by then. */
+	if (error != 0)
+		gfs_withdraw(fs, "cannot write a new resource group: %s",
+		    strerror(error));
 	return error;
 }
 

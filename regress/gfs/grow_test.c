@@ -14,6 +14,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "libgfs/env_sim.h"
 #include "libgfs/ops.h"
 #include "lock_sim.h"
 #include "powercut.h"
@@ -223,6 +224,37 @@ ATF_TC_BODY(beside_the_first_version, tc)
 	vol_run(refused, NULL);
 }
 
+static struct sim_fate
+new_room_fails(void *arg, int fd, enum io_op op, uint64_t off, size_t len)
+{
+	return (struct sim_fate){
+		.error = op == IO_WRITE && off >= 60 << 20 ? EIO : 0
+	};
+}
+
+/* The write may land later, so no group may come to lie there under this mount. */
+static void
+write_fails(void *arg)
+{
+	struct gfs *fs = vol_mount(IMG);
+	uint64_t added;
+	char why[256];
+
+	resize(IMG, 300);
+	env_sim_disk(vol_env(), new_room_fails, NULL);
+	ATF_CHECK_EQ(EIO, gfs_grow(fs, &added, why, sizeof(why)));
+	ATF_CHECK(gfs_withdrawn(fs, NULL));
+	env_sim_disk(vol_env(), NULL, NULL);
+	(void)gfs_unmount(fs);
+}
+
+ATF_TC_WITHOUT_HEAD(failed_write);
+ATF_TC_BODY(failed_write, tc)
+{
+	vol_make(IMG, 64, 4096, 1);
+	vol_run(write_fails, NULL);
+}
+
 struct cut {
 	struct plug plug;
 	struct rnd r;
@@ -379,6 +411,7 @@ ATF_TC_BODY(node_dies_at_any_moment, tc)
 ATF_TP_ADD_TCS(tp)
 {
 	ATF_TP_ADD_TC(tp, a_full_volume);
+	ATF_TP_ADD_TC(tp, failed_write);
 	ATF_TP_ADD_TC(tp, many_times);
 	ATF_TP_ADD_TC(tp, on_all_nodes);
 	ATF_TP_ADD_TC(tp, beside_the_first_version);
