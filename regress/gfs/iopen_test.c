@@ -197,7 +197,10 @@ directories_take_one_body(void)
 	ATF_REQUIRE_EQ(1, pair.asked[0][GL_IOPEN]);
 	gfs_iput(pair_find(pair.root[1], "d"));
 	ATF_REQUIRE_EQ(1, pair.asked[1][GL_IOPEN]);
-	ATF_REQUIRE(pair.fs[0]->statfs_master->iopen != NULL);
+	for (unsigned i = 0; i < 2; i++)
+		ATF_REQUIRE(pair.fs[i]->statfs_master->iopen != NULL &&
+		    pair.fs[i]->rindex->iopen != NULL &&
+		    pair.fs[i]->quota_change->iopen != NULL);
 }
 PAIR_CASE(directories_take_one)
 

@@ -38,5 +38,5 @@ if look $files; then
 	exit
 fi
 for file in $files; do
-	look "$file" || echo "$found" | grep -vE '^[0-9]+ warnings? generated\.$'
+	look "$file" || echo "$found" | grep -a -vE '^[0-9]+ warnings? generated\.$'
 done
