@@ -277,7 +277,7 @@ note_size(struct node *actor, const struct way *w, size_t before)
 	}
 }
 
-/* For mappings see the fault at the end of matrix.known. */
+/* For mappings see the last entry of matrix.known. */
 static bool
 goes_by_cached_size(const struct way *w, size_t end)
 {
