@@ -2,7 +2,7 @@
 /* Copyright (c) 2026 The clusterd authors */
 
 /*
- * What a mount does about damaged metadata.
+ * Handles damaged metadata.
  *
  * X1  Damage is only what the kernel's gfs2 refuses too, or what would make us
  *     return, overwrite or free the wrong blocks.

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 /* Copyright (c) 2026 The clusterd authors */
 
-/* What a mount does about damaged metadata.  The rules are in damage.c. */
+/* Handles damaged metadata.  The rules are in damage.c. */
 
 #ifndef GFS_DAMAGE_H
 #define GFS_DAMAGE_H

@@ -17,7 +17,7 @@
  *      so that fill is read-ahead, and the kernel asks again when it needs the page.  This
  *      also frees the kernel's 65535 places for background requests, which write-back needs.
  *  Q4  The load is the memory of the requests that arrived since the last write-off.
- *      fuse_host.c goes by the load to keep pace with the disk.
+ *      fuse_host.c uses the load to keep pace with the disk.
  */
 
 #include <linux/fuse.h>

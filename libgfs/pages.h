@@ -109,7 +109,7 @@ bool	 pages_stored_to(const struct pages *);
 /* Attributes were read just now, for SETATTR or LINK; it need not be open. */
 void	 pages_believed(struct ginode *, bool truncated);
 /*
- * What programs have stored is in the file then.  locked: the request has the kernel's
+ * Stores into mappings are in the file then.  locked: the request has the kernel's
  * inode lock, and does not truncate.
  */
 int	 pages_collect(struct pages *, bool locked);

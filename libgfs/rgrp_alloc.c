@@ -188,7 +188,7 @@ try_all(struct gfs *fs, unsigned start, unsigned n, enum pass pass,
 	return ENOSPC;
 }
 
-/* What was removed lately is freed, and becomes usable by a commit. */
+/* Files that were removed lately are freed; a commit makes their room usable. */
 static int
 try_flushed(struct gfs *fs, unsigned start, unsigned n, struct rgrp_hold *h)
 {

@@ -301,7 +301,7 @@ gfs_trim(struct gfs *fs, uint64_t start, uint64_t len, uint64_t minlen,
 	from = (start + fs->bsize - 1) >> fs->bshift;
 	min = (uint32_t)((minlen + fs->bsize - 1) >> fs->bshift);
 	end >>= fs->bshift;
-	/* What was removed just now is free when that is done, and committed, T1. */
+	/* Files that were removed just now must be freed, and committed: T1. */
 	for (i = 0; i < DRAINS && unlinked_drain(fs); i++)
 		continue;
 	error = log_flush(fs, LHF_NORMAL);

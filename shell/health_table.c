@@ -156,7 +156,7 @@ static const struct condition table[] = {
 		"The path of an inode: find MOUNT -xdev -inum NUMBER." } },
 
 	{ "FS_STORES_LOST", SEV_ERROR, fs_stores_lost,
-	    "What a program stored into a shared mapping could not be written to "
+	    "The stores of a program into a shared mapping could not be written to "
 	    "the file. It is shown for an hour after the last loss, or until the "
 	    "volume is unmounted.",
 	    { "The file is sparse, and the volume is full." },

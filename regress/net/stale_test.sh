@@ -34,7 +34,7 @@ at_once() {
 		lab sh $n -- sh -c "until [ -e '$PWD/over' ]; do ls -l /srv/data/stale; sleep 0.1; done" >/dev/null 2>&1 &
 	done
 	for p in $pids; do
-		wait $p || atf_fail "status $?: $(cat found)"
+		wait $p || atf_fail "status $?: $(head -n 5 found | paste -sd " ")"
 	done
 	: >over
 	wait
