@@ -29,7 +29,6 @@ SRC=$(cd "$(dirname "$0")/../.." && pwd)
 REPS=${REPS:-3}
 ROWS=${ROWS:-agent disk eight}
 out=$O/bench
-loop=''
 
 atf_fail() {
 	echo "bench-fence: $*" >&2
@@ -63,8 +62,6 @@ end_lab() {
 	[ -e "$D" ] || return 0
 	unplug_all
 	$L down
-	[ -z "$loop" ] || losetup -d "$loop"
-	loop=
 }
 
 median() {

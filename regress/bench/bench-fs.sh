@@ -26,6 +26,8 @@ set -u
 
 O=$(cd "$1" && pwd) || exit 1
 top=$(cd "$(dirname "$0")/../.." && pwd)
+# shellcheck source=regress/lab/loops.sh
+. "$top/regress/lab/loops.sh"
 FILES=${FILES:-10000}
 TREE=${TREE:-20000}
 MANY=${MANY:-1000000}
@@ -50,7 +52,7 @@ cleanup() {
 	trap - EXIT INT TERM
 	[ ! -e "${LABROOT:-/tmp/clusterd-lab}/$LAB" ] || "$lab" down >/dev/null 2>&1
 	umount "$W/m" 2>/dev/null
-	[ -z "$loop" ] || losetup -d "$loop"
+	detach "$W"
 	rm -rf "$W"
 }
 trap cleanup EXIT

@@ -4,6 +4,9 @@
 # For shell tests that mount a volume which one node has alone: "image", on "mnt".
 # SRC and O are set before.
 
+# shellcheck source=regress/lab/loops.sh
+. "$SRC/regress/lab/loops.sh"
+
 # needs PROGRAM...
 needs() {
 	atf_set require.user root

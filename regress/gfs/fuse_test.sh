@@ -10,6 +10,8 @@
 
 SRC=@SRC@
 MOUNT=@O@/sbin/mount.gfs
+# shellcheck source=regress/lab/loops.sh
+. "$SRC/regress/lab/loops.sh"
 
 case_head() {
 	atf_set require.user root
@@ -455,7 +457,6 @@ once_body() {
 	kill $pid
 	# The tools of the volume and the kernel know of it, too.
 	dev=$(losetup -f --show image) || atf_skip "there is no loop device"
-	echo "$dev" >loop
 	atf_check "$MOUNT" "$dev" mnt
 	atf_check -s not-exit:0 -o ignore -e match:busy \
 	    mkfs.gfs2 -O -q -p lock_nolock -j 1 -J 8 "$dev"
@@ -465,7 +466,7 @@ once_body() {
 }
 once_cleanup() {
 	leave "$PWD"
-	[ ! -s loop ] || losetup -d "$(cat loop)"
+	detach image
 }
 
 atf_test_case read_only_dirty cleanup

@@ -116,7 +116,7 @@ trim_device_body() {
 }
 trim_device_cleanup() {
 	leave "$PWD"
-	[ ! -s loop ] || losetup -d "$(cat loop)"
+	detach image
 }
 
 atf_init_test_cases() {

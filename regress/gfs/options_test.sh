@@ -184,7 +184,7 @@ protected_body() {
 }
 protected_cleanup() {
 	leave "$PWD"
-	[ ! -s loop ] || losetup -d "$(cat loop)"
+	detach image
 }
 
 # survives OPTIONS COMMAND: and then the power goes, long before the next commit.

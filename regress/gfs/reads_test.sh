@@ -50,7 +50,7 @@ device_body() {
 }
 device_cleanup() {
 	leave "$PWD"
-	[ ! -s loop ] || losetup -d "$(cat loop)"
+	detach image
 }
 
 atf_test_case file cleanup

@@ -6,7 +6,10 @@
 # is reported as written that a synchronous write has not brought to the disk,
 # and what they do afterwards is done.
 
+SRC=@SRC@
 MOUNT=@O@/sbin/mount.gfs
+# shellcheck source=regress/lab/loops.sh
+. "$SRC/regress/lab/loops.sh"
 
 case_head() {
 	atf_set require.user root
@@ -25,11 +28,8 @@ start() {
 }
 
 leave() {
-	[ -s loop ] || return 0
-	blockdev --setrw "$(cat loop)"
 	umount -l mnt 2>/dev/null
-	# It is detached when the last process of the mount has ended.
-	losetup -d "$(cat loop)"
+	detach image
 }
 
 atf_test_case refused cleanup

@@ -106,6 +106,13 @@ private_words_body() {
 	atf_check -s exit:0 -o empty cat $OLDPWD/bad
 }
 
+atf_test_case loop_devices
+loop_devices_head() { atf_set descr "no test detaches a loop device by its number"; }
+loop_devices_body() {
+	atf_check -o inline:'lab/loops.sh\n' \
+	    sh -c "cd $SRC/regress && grep -rlE 'losetup +(-[dD]|--detach)' *"
+}
+
 atf_init_test_cases() {
 	atf_add_test_case top_level
 	atf_add_test_case file_sizes
@@ -115,4 +122,5 @@ atf_init_test_cases() {
 	atf_add_test_case heads
 	atf_add_test_case format
 	atf_add_test_case private_words
+	atf_add_test_case loop_devices
 }

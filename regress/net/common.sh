@@ -5,6 +5,7 @@
 # (daemons.sh).
 
 . $SRC/regress/lab/lives.sh
+. $SRC/regress/lab/loops.sh
 
 # eventually SECONDS COMMAND...: polls until it succeeds.
 eventually() {

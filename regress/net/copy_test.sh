@@ -30,7 +30,6 @@ refused_body() {
 	cp --sparse=always "$D/volume.img" copy.img
 	cp --sparse=always copy.img before
 	copy=$(losetup --find --show copy.img) || atf_skip "no loop device"
-	echo "$copy" >loop
 	atf_check -s exit:32 -o empty \
 	    -e match:"not the one that the other nodes have.*locktable=demo:snap" \
 	    "$L" sh beta -- "$O/sbin/mount.gfs" "$copy" /srv/data -o $S
@@ -66,7 +65,7 @@ refused_cleanup() {
 	LAB=copy-two "$L" down
 	cleanup
 	found=$?
-	[ ! -e loop ] || losetup -d "$(cat loop)"
+	detach copy.img
 	return "$found"
 }
 

@@ -116,7 +116,6 @@ off() {
 pill_disk() {
 	truncate -s 4M $D/pill.img
 	pill=$(losetup --find --show $D/pill.img) || atf_fail "no loop device"
-	echo $pill >$D/pill
 	atf_check -o ignore -e ignore sbd -d $pill -1 1 -2 0 -3 1 -4 2 create
 	for n; do
 		atf_check -o ignore -e ignore sbd -d $pill allocate $n
@@ -148,6 +147,5 @@ watcher() {
 devices_cleanup() {
 	[ -f lab ] || return 0
 	unplug_all
-	[ ! -s $D/pill ] || losetup -d $(cat $D/pill)
 	cleanup
 }

@@ -130,7 +130,7 @@ silent_cleanup() {
 	[ ! -f stopped ] || kill -CONT $(cat stopped) 2>/dev/null
 	cleanup
 	found=$?
-	[ ! -f loop ] || losetup -d $(cat loop)
+	detach outer
 	umount outer 2>/dev/null
 	return $found
 }

@@ -78,12 +78,7 @@ shorter_body() {
 	done
 	atf_check -o ignore -e ignore fsck.gfs2 -n $D/volume.img
 }
-shorter_cleanup() {
-	cleanup
-	found=$?
-	[ ! -s second ] || losetup -d "$(cat second)" || found=1
-	return $found
-}
+shorter_cleanup() { cleanup; }
 
 atf_init_test_cases() {
 	atf_add_test_case grow

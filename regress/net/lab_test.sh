@@ -88,7 +88,7 @@ paths_body() {
 paths_cleanup() {
 	cleanup
 	rc=$?
-	losetup -d $(cat loops)
+	detach disk
 	return $rc
 }
 

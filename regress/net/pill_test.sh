@@ -302,23 +302,10 @@ hangs_cleanup() {
 loop() {
 	disk=$(losetup --find --show --direct-io=on -b $2 $1) ||
 	    atf_skip "no loop device with sectors of $2 bytes here"
-	echo $disk >>loops
-}
-
-# own_loop FILE SECTOR: one that no other test gets when this one has let go of it.
-own_loop() {
-	disk=/dev/loop777
-	losetup --direct-io=on -b $2 $disk $1 ||
-	    atf_skip "no loop device with sectors of $2 bytes here"
-	echo $disk >>loops
 }
 
 loops_end() {
-	while read -r l; do
-		# The next one who has this loop device would have it read-only, too.
-		blockdev --setrw $l
-		losetup -d $l 2>/dev/null
-	done <loops
+	detach "$PWD"
 	! mountpoint -q small || umount small
 }
 
@@ -384,7 +371,7 @@ sectors_body() {
 	says alpha "fencing through disk $disk works again" $now
 
 	now=$(lines alpha)
-	losetup -d $disk
+	disconnect $disk || atf_fail "$disk keeps its size"
 	says alpha "fencing through disk $disk does not work: .*connect the disk" $now
 	fenced_by power
 }
@@ -413,15 +400,16 @@ made_body() {
 	mount -t tmpfs -o size=1M small small
 	for bytes in 512 4096; do
 		head -c 2M /dev/zero >disk.img
-		own_loop disk.img $bytes
+		loop disk.img $bytes
 		conf
 		atf_check -o match:"gamma +has never been here" -e ignore \
 		    $Q show -f cluster.yaml
 		blockdev --setro $disk
 		bad 74 "$disk: write: .*: it is read-only here: .*allow writes"
 		blockdev --setrw $disk
-		losetup -d $disk
+		disconnect $disk || atf_fail "$disk keeps its size"
 		bad 65 "$disk has 0 KiB: .*: connect the disk"
+		detach disk.img
 	done
 	truncate -s 1M less.img
 	disk=$PWD/less.img

@@ -42,7 +42,7 @@ both() {
 clean() {
 	cleanup
 	found=$?
-	[ ! -e loop ] || losetup -d $(cat loop)
+	detach disk.img
 	return $found
 }
 

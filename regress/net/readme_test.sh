@@ -103,7 +103,7 @@ shared() {
 clear_away() {
 	cleanup
 	found=$?
-	[ ! -s loop ] || losetup -d "$(cat loop)"
+	detach disk.img
 	return $found
 }
 

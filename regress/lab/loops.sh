@@ -1,0 +1,31 @@
+# SPDX-License-Identifier: ISC
+# Copyright (c) 2026 The clusterd authors
+#
+# Loop devices belong to the machine, and tests run side by side: once a device is
+# detached, its number may be another test's.  So tests detach by file, and never
+# use a device afterwards.
+
+# detach PATH: the loop devices of this file, or of the files in this directory, and
+# those on top of them.  The kernel frees a device that is open at its last close.
+detach() (
+	path=$(cd "$(dirname "$1")" && pwd -P)/${1##*/} || return 1
+	for sys in /sys/block/loop*/loop; do
+		{ read -r file <"$sys/backing_file" && read -r detached <"$sys/autoclear"; } \
+		    2>/dev/null || continue
+		case $detached$file in
+		0"$path" | 0"$path (deleted)" | 0"$path"/*) ;;
+		*) continue ;;
+		esac
+		sys=${sys%/loop}
+		device=/dev/${sys##*/}
+		detach "$device" || return 1
+		# The next user of the device would inherit this flag.
+		blockdev --setrw "$device"
+		losetup -d "$device" || return 1
+	done
+)
+
+# disconnect DEVICE: it has 0 bytes from now on, and keeps its number.
+disconnect() {
+	truncate -s 0 "$(cat "/sys/block/${1##*/}/loop/backing_file")" && losetup -c "$1"
+}
