@@ -6,8 +6,6 @@
  * command at a time.  See clustershell(8).
  */
 
-#include <sys/ioctl.h>
-
 #include <err.h>
 #include <errno.h>
 #include <getopt.h>
@@ -18,12 +16,14 @@
 #include "base/say_version.h"
 #include "base/std_fds.h"
 
+static const char synopsis[] =
+    "usage: clustershell [-s socket] [--json] [--wide] [--yes] [--keep-going]\n"
+    "                    [-c commands | -f file | command word ...]\n";
+
 static void
 usage(void)
 {
-	fprintf(stderr,
-	    "usage: clustershell [-s socket] [--json] [--yes] [--keep-going]\n"
-	    "                    [-c commands | -f file | command word ...]\n");
+	fputs(synopsis, stderr);
 	exit(EX_BAD_USAGE);
 }
 
@@ -93,17 +93,6 @@ shell_cl_error(struct shell *sh, int error, const char *text)
 	}
 	return shell_error(sh, EX_FAILED, "E_FAILED", "%s",
 	    text[0] != '\0' ? text : strerror(error));
-}
-
-unsigned
-shell_columns(void)
-{
-	struct winsize ws;
-
-	if (!isatty(STDOUT_FILENO) ||
-	    ioctl(STDOUT_FILENO, TIOCGWINSZ, &ws) == -1)
-		return 0;
-	return ws.ws_col;
 }
 
 /* Root and the administrators may open the control socket, others observe. */
@@ -199,7 +188,7 @@ shell_do(struct shell *sh, const struct command *cmd)
 		return cmd_at(sh, cmd);
 	switch (cmd->verb) {
 	case V_HELP:
-		grammar_help(sh->out, cmd->arg);
+		cmd_help(sh, cmd->arg);
 		return EX_DONE;
 	case V_VERSION:
 		fprintf(sh->out, "clustershell %s\n", VERSION);
@@ -294,10 +283,18 @@ run_words(struct shell *sh, char *const *words, unsigned n)
 {
 	struct command cmd;
 	char why[512];
+	bool wide = sh->wide;
+	int ex;
 
 	if (n > WORDS_MAX)
 		return shell_error(sh, EX_BAD_USAGE, "E_USAGE",
 		    "more than %d words", WORDS_MAX);
+	if (n > 1 && strcmp(words[n - 1], "--wide") == 0) {
+		sh->wide = true;
+		ex = run_words(sh, words, n - 1);
+		sh->wide = wide;
+		return ex;
+	}
 	if (cmd_names_node(sh, words, n, &cmd))
 		return run_command(sh, &cmd);
 	if (!grammar_parse(words, n, sh->interactive, &cmd, why, sizeof(why)))
@@ -374,6 +371,7 @@ main(int argc, char **argv)
 {
 	static const struct option options[] = {
 		{ "json", no_argument, NULL, 'j' },
+		{ "wide", no_argument, NULL, 'w' },
 		{ "yes", no_argument, NULL, 'y' },
 		{ "keep-going", no_argument, NULL, 'k' },
 		{ "help", no_argument, NULL, 'h' },
@@ -401,6 +399,13 @@ main(int argc, char **argv)
 		case 'j':
 			sh.json = true;
 			break;
+		case 'w':
+			sh.wide = true;
+			break;
+		case 'h':
+			printf("%s\n", synopsis);
+			cmd_help(&sh, "");
+			return EX_DONE;
 		case 'y':
 			sh.yes = true;
 			break;

@@ -54,7 +54,7 @@ cmd_config(struct shell *sh, const struct command *cmd)
 		json_table(sh->out, sh, cmd->what, t);
 	else {
 		if (table_rows(t) > 0)
-			text_table(sh->out, t, shell_columns());
+			shell_table(sh, cmd->what, t);
 		text_line(sh->out, "%s", cl_show_end(sh->cl));
 	}
 	table_free(t);

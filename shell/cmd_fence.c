@@ -15,13 +15,13 @@ print(struct shell *sh, const char *what, const struct table *t)
 	if (sh->json)
 		json_table(sh->out, sh, what, t);
 	else
-		text_table(sh->out, t, shell_columns());
+		shell_table(sh, what, t);
 	return EX_DONE;
 }
 
 /* What is under way has a line of its own behind the table. */
 static void
-text_victims(FILE *out, const struct table *t)
+text_victims(const struct shell *sh, const struct table *t)
 {
 	struct table *some = table_new();
 	const struct cl_field *f;
@@ -32,12 +32,12 @@ text_victims(FILE *out, const struct table *t)
 		table_row(some, f, field_until(f, n, "text"));
 	}
 	if (some != NULL)
-		text_table(out, some, shell_columns());
+		shell_table(sh, "fence", some);
 	table_free(some);
 	for (i = 0; i < table_rows(t); i++) {
 		f = table_get(t, i, &n);
 		if (field_str(f, n, "now")[0] != '\0')
-			text_line(out, "  %s: %s", field_str(f, n, "node"),
+			text_line(sh->out, "  %s: %s", field_str(f, n, "node"),
 			    field_str(f, n, "now"));
 	}
 }
@@ -61,10 +61,10 @@ show_fences(struct shell *sh)
 	if (sh->json)
 		json_tables(sh->out, sh, "fence", t, "devices", devices);
 	else {
-		text_victims(sh->out, t);
+		text_victims(sh, t);
 		if (devices != NULL && table_rows(devices) > 0) {
 			fputc('\n', sh->out);
-			text_table(sh->out, devices, shell_columns());
+			shell_table(sh, "fence-devices", devices);
 		}
 	}
 	table_free(devices);

@@ -334,7 +334,7 @@ cmd_fs(struct shell *sh, const struct command *cmd)
 			(void)table_row(some, f, field_until(f, n, "journal"));
 		}
 		if (some != NULL)
-			text_table(sh->out, some, shell_columns());
+			shell_table(sh, "fs", some);
 		table_free(some);
 		for (i = 0; i < table_rows(t); i++) {
 			f = table_get(t, i, &n);

@@ -82,25 +82,32 @@ health_free(struct health *h)
 	table_free(h->found);
 }
 
-/* The first line is what monitoring shows; "|" would end it there. */
+/* Monitoring shows the first line of a pipe, where "|" would end the text. */
 void
 health_line(FILE *out, const struct cl_field *f, unsigned n)
 {
+	const char *severity = field_str(f, n, "severity");
+	enum tint tint = tint_of("severity", severity);
 	char since[32] = "", line[1024], *p;
 	uint64_t us = field_num(f, n, "since_us");
 
 	if (us != 0) {
 		strlcpy(since, "for ", sizeof(since));
 		text_duration(since + 4, sizeof(since) - 4, us);
-		strlcat(since, ": ", sizeof(since));
 	}
-	snprintf(line, sizeof(line), "%-7s  %-17s  %s%s; next: %s",
-	    field_str(f, n, "severity"), field_str(f, n, "code"), since,
+	if (shell_columns() != 0) {
+		text_tinted(out, tint, "%-7s  %s  %s", severity,
+		    field_str(f, n, "code"), since);
+		text_line(out, "         %s", field_str(f, n, "text"));
+		text_line(out, "         next: %s", field_str(f, n, "next"));
+		return;
+	}
+	snprintf(line, sizeof(line), "%-7s  %-17s  %s%s%s; next: %s", severity,
+	    field_str(f, n, "code"), since, us != 0 ? ": " : "",
 	    field_str(f, n, "text"), field_str(f, n, "next"));
 	for (p = line; (p = strchr(p, '|')) != NULL;)
 		*p = '/';
-	text_tinted(out, tint_of("severity", field_str(f, n, "severity")), "%s",
-	    line);
+	text_line(out, "%s", line);
 }
 
 int

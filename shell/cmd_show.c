@@ -52,7 +52,7 @@ cmd_show(struct shell *sh, const struct command *cmd)
 	if (sh->json)
 		json_table(sh->out, sh, cmd->what, t);
 	else
-		text_table(sh->out, t, shell_columns());
+		shell_table(sh, cmd->what, t);
 	table_free(t);
 	return EX_DONE;
 }
@@ -159,11 +159,15 @@ cmd_status(struct shell *sh, const struct command *cmd)
 static void
 log_line(FILE *out, const struct cl_field *f, unsigned n)
 {
-	char when[64];
+	char when[64], raw[1024], line[1024];
 
 	text_time(when, sizeof(when), field_num(f, n, "time_us"));
-	text_line(out, "%s %s %s: %s", when, field_str(f, n, "level"),
-	    field_str(f, n, "kind"), field_str(f, n, "text"));
+	snprintf(raw, sizeof(raw), "%s %s %s: %s", when,
+	    field_str(f, n, "level"), field_str(f, n, "kind"),
+	    field_str(f, n, "text"));
+	/* One line, however narrow the terminal is. */
+	text_clean(line, sizeof(line), raw);
+	fprintf(out, "%s\n", line);
 }
 
 /* Prints the events after *last; the table's own order is by number. */
@@ -197,7 +201,7 @@ print_events(struct shell *sh, const struct command *cmd, unsigned limit,
 		json_table(sh->out, sh, "events", some);
 	else if (some != NULL && cmd->verb == V_EVENTS && !sh->json &&
 	    (table_rows(some) > 0 || !cmd->follow))
-		text_table(sh->out, some, shell_columns());
+		shell_table(sh, "events", some);
 	fflush(sh->out);
 	table_free(some);
 	table_free(t);

@@ -229,7 +229,7 @@ static const struct token t_test[] = { END(V_FENCE_TEST, "fence-tests"),
 	LAST };
 static const struct token t_plan_of[] = { END(V_SHOW, "fence-plan"), LAST };
 static const struct token t_plan[] = { { T_NODE, "NODE",
-					   "if this node were lost now",
+					   "if the named node were lost now",
 					   t_plan_of, V_SHOW, "fence-plan" },
 	LAST };
 static const struct token t_past_end[] = { END(V_FENCE_PAST, "fence-history"),
@@ -250,8 +250,8 @@ static const struct token t_fence[] = { END(V_FENCES, "fence"),
 	    "confirm that a lost node is off, after you have "
 	    "seen it",
 	    t_confirm, V_CONFIRM, NULL },
-	{ T_NODE, "NODE", "switch this node off, now", t_fence_node, V_FENCE,
-	    NULL },
+	{ T_NODE, "NODE", "switch the named node off, now", t_fence_node,
+	    V_FENCE, NULL },
 	LAST };
 
 static const struct token t_events_end[] = { END(V_EVENTS, "events"),
@@ -302,16 +302,18 @@ static const struct token t_why_lock[] = { END(V_WHY, "lock"), LAST };
 static const struct token t_why_fs[] = { END(V_WHY, "fs"), LAST };
 static const struct token t_why_config[] = { END(V_WHY, "config"), LAST };
 static const struct token t_why_node_end[] = { END(V_WHY, "node"), LAST };
-static const struct token t_why_node[] = {
-	{ T_NODE, "NODE", "this one", t_why_node_end, V_WHY, "node" }, LAST
-};
+static const struct token t_why_node[] = { { T_NODE, "NODE",
+					       "the node that is missing",
+					       t_why_node_end, V_WHY, "node" },
+	LAST };
 static const struct token t_why[] = { { T_WORD, "quorum",
 					  "there is none, or may soon be none",
 					  t_why_quorum, V_WHY, "quorum" },
 	{ T_WORD, "node", "a node is not here", t_why_node, V_WHY, "node" },
 	{ T_WORD, "fence", "a fence does not end", t_why_fence, V_WHY,
 	    "fence" },
-	{ T_WORD, "lock", "nobody gets locks", t_why_lock, V_WHY, "lock" },
+	{ T_WORD, "lock", "which program waits for a lock, and which holds it",
+	    t_why_lock, V_WHY, "lock" },
 	{ T_WORD, "fs", "a volume stands still", t_why_fs, V_WHY, "fs" },
 	{ T_WORD, "config", "cluster.yaml is not in force", t_why_config, V_WHY,
 	    "config" },
@@ -631,40 +633,4 @@ grammar_next(char *const *words, unsigned n)
 		table = t->next;
 	}
 	return table;
-}
-
-static void
-help_below(FILE *out, const struct token *table, const char *before)
-{
-	const struct token *t;
-	char line[128];
-
-	for (t = table; !grammar_last(t); t++) {
-		if (t->type == T_END || t->next == table)
-			continue;
-		snprintf(line, sizeof(line), "%s %s", before, t->word);
-		fprintf(out, "  %-28s  %s\n", line, t->help);
-		if (t->next != NULL)
-			help_below(out, t->next, line);
-	}
-}
-
-void
-grammar_help(FILE *out, const char *topic)
-{
-	const struct token *t;
-
-	for (t = t_main; !grammar_last(t); t++) {
-		if (t->type == T_ALIAS)
-			continue;
-		if (topic[0] == '\0') {
-			fprintf(out, "  %-12s %s\n", t->word, t->help);
-		} else if (strcmp(topic, t->word) == 0) {
-			fprintf(out, "  %-28s  %s\n", t->word, t->help);
-			help_below(out, t->next, t->word);
-			return;
-		}
-	}
-	if (topic[0] != '\0')
-		fprintf(out, "no command \"%s\"; try: help\n", topic);
 }

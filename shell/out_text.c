@@ -5,18 +5,24 @@
  * Rows kept as a table, and the table as text.  Columns are as wide as their
  * widest cell, and the last one takes several lines where the terminal is narrow; a
  * name that ends in _us is shown as a duration, one in _bytes as a size.
+ *
+ * Lines are broken between clauses where possible, else between words, and never inside a
+ * word or a command.  The terminal folds a longer word or command, which can then still
+ * be copied as one line.
  */
 
 #include <ctype.h>
 #include <stdarg.h>
 #include <time.h>
+#include <unistd.h>
 
 #include "base/clean.h"
 #include "shell.h"
 
-#define ROWS_MAX 200000
-#define WRAP_MIN 30 /* columns that the last one of a table needs */
-#define WORD_MIN 10 /* ... and text, to go on in the next line */
+#define ROWS_MAX  200000
+#define WRAP_MIN  30 /* columns that the last one of a table needs */
+#define PROSE_MIN 40 /* ... and of a short table */
+#define LABEL_MAX 32 /* columns of a label, beside which a line goes on */
 
 struct row {
 	unsigned n;
@@ -191,14 +197,126 @@ text_clean(char *dst, size_t size, const char *src)
 	dst[off] = '\0';
 }
 
+/* Characters in the first len bytes of clean text. */
+static unsigned
+width_of(const char *s, size_t len)
+{
+	unsigned n = 0;
+
+	for (; len > 0; len--, s++)
+		n += ((unsigned char)*s & 0xc0) != 0x80;
+	return n;
+}
+
+static unsigned
+width(const char *s)
+{
+	return width_of(s, strlen(s));
+}
+
+/* Bytes up to a space after punctuation, before a bracket, or beside another space. */
+static size_t
+clause(const char *s)
+{
+	const char *end = s[0] == '"' ? strchr(s + 1, '"') : NULL;
+	size_t i;
+
+	if (end != NULL)
+		return (size_t)(end - s) + strcspn(end, " ");
+	for (i = 1; s[i] != '\0'; i++)
+		if (s[i] == ' ' &&
+		    (strchr(",;:.?)", s[i - 1]) != NULL ||
+			strchr(" (\"", s[i + 1]) != NULL))
+			break;
+	return i;
+}
+
+/* Is the clause at s, in this line, a command to type, or in quotes? */
+static bool
+is_command(const char *line, const char *s)
+{
+	static const char *const after[] = { "type: ", "see: ", "run: " };
+	static const char *const begins[] = { "clusterd -", "clustershell ",
+		"systemctl ", "journalctl ", "mount -", "mount /", "umount ",
+		"mount.gfs -", "mount.gfs /", "mkfs.gfs2 ", "fsck.gfs2 ",
+		"gfs grow ", "scp " };
+	size_t i, len;
+
+	for (i = 0; i < NITEMS(after); i++) {
+		len = strlen(after[i]);
+		if ((size_t)(s - line) >= len &&
+		    memcmp(s - len, after[i], len) == 0)
+			return true;
+	}
+	if (*s == '"')
+		return strchr(s + 1, '"') != NULL;
+	s += *s == '(';
+	for (i = 0; i < NITEMS(begins); i++)
+		if (strncmp(s, begins[i], strlen(begins[i])) == 0)
+			return true;
+	return false;
+}
+
+/* Ends a line of which `at' columns are used; further lines begin at `indent'. */
+static void
+put_wrapped(FILE *out, enum tint tint, const char *line, unsigned at,
+    unsigned indent, unsigned columns)
+{
+	const char *s = line, *end = line; /* of the clause */
+	unsigned gap, w, room = columns - MIN(columns, indent);
+	size_t len;
+
+	fputs(tint_begin(tint), out);
+	for (; s[gap = (unsigned)strspn(s, " ")] != '\0'; s += len) {
+		s += gap;
+		len = strcspn(s, " ");
+		if (s >= end) {
+			end = s + clause(s);
+			w = width_of(s, (size_t)(end - s));
+			/* A short label does not stay alone in its line. */
+			if (is_command(line, s) ||
+			    (w <= room && at > indent + room / 2))
+				len = (size_t)(end - s);
+		}
+		w = width_of(s, len);
+		if (columns != 0 && s - gap > line && at + gap + w > columns) {
+			fprintf(out, "%s\n%s", tint_end(tint),
+			    tint_begin(tint));
+			at = 0;
+			gap = w <= room ? indent :
+					  MIN(2u, columns - MIN(columns, w));
+		}
+		fprintf(out, "%*s%.*s", (int)gap, "", (int)len, s);
+		at += gap + w;
+	}
+	fprintf(out, "%*s%s\n", columns == 0 ? (int)gap : 0, "",
+	    tint_end(tint));
+}
+
+/* A line goes on below the text that follows its label and two spaces. */
+static unsigned
+hanging(const char *line)
+{
+	unsigned i = (unsigned)strspn(line, " "), indent = i + 2;
+
+	for (; i < LABEL_MAX && line[i] != '\0'; i++)
+		if (line[i] == ' ' && line[i - 1] == ' ')
+			indent = i + 1;
+	return indent;
+}
+
 static void
 put_line(FILE *out, enum tint tint, const char *fmt, va_list ap)
 {
 	char raw[2048], clean[2048];
+	unsigned columns = shell_columns();
 
 	vsnprintf(raw, sizeof(raw), fmt, ap);
 	text_clean(clean, sizeof(clean), raw);
-	fprintf(out, "%s%s%s\n", tint_begin(tint), clean, tint_end(tint));
+	/* The second line of a comment in a printed file would be no comment. */
+	if (clean[0] == '#' || (out == stderr && !isatty(STDERR_FILENO)))
+		columns = 0;
+	put_wrapped(out, tint, clean, 0, hanging(clean), columns);
 }
 
 void
@@ -277,17 +395,6 @@ heading(const struct cl_field *f, char *dst, size_t size)
 		*p = *p == '_' ? ' ' : (char)toupper((unsigned char)*p);
 }
 
-/* Characters of clean text. */
-static unsigned
-width(const char *s)
-{
-	unsigned n = 0;
-
-	for (; *s != '\0'; s++)
-		n += ((unsigned char)*s & 0xc0) != 0x80;
-	return n;
-}
-
 static void
 widths(const struct table *t, unsigned n, unsigned *w)
 {
@@ -314,39 +421,13 @@ put_cell(FILE *out, enum tint tint, const char *text, unsigned w)
 	return w + 2;
 }
 
-/* Bytes of the text that fit, up to the end of a word if there is one. */
-static size_t
-fitting(const char *text, unsigned columns)
-{
-	size_t len = 0, word = 0;
-	unsigned n;
-
-	for (n = 0; text[len] != '\0' && n <= columns; n++) {
-		if (text[len] == ' ')
-			word = len;
-		if (n == columns)
-			return word != 0 ? word : len;
-		len += MAX(text_rune(text + len), 1u);
-	}
-	return len;
-}
-
 /* The last cell of a line, which begins after at columns, on as many as it needs. */
 static void
 put_rest(FILE *out, enum tint tint, const char *text, unsigned at,
     unsigned columns)
 {
-	size_t len = strlen(text);
-
-	if (columns > at + 2 + WORD_MIN)
-		len = fitting(text, columns - at - 2);
-	fprintf(out, "  %s%.*s%s\n", tint_begin(tint), (int)len, text,
-	    tint_end(tint));
-	for (text += len; *text != '\0'; text += len) {
-		text += *text == ' ';
-		len = fitting(text, columns - at - 2);
-		fprintf(out, "%*s%.*s\n", (int)at + 2, "", (int)len, text);
-	}
+	fputs("  ", out);
+	put_wrapped(out, tint, text, at + 2, at + 2, columns);
 }
 
 /* One object after the other, for terminals too narrow for its table. */
@@ -407,4 +488,143 @@ text_table(FILE *out, const struct table *t, unsigned columns)
 		put_rest(out, tint_of(t->rows[0].fields[j].name, text), text,
 		    at, columns);
 	}
+}
+
+/* --- short tables ---------------------------------------------------------------- */
+
+struct column {
+	const struct cl_field *first; /* has its name */
+	unsigned width;
+	bool optional; /* 0 and "no" say nothing */
+	bool below;    /* no room: each row has a line for it */
+};
+
+static bool
+says_something(const struct column *c, const struct cl_field *f)
+{
+	if (f == NULL || f->type == CL_F_NULL)
+		return false;
+	if (f->type == CL_F_STR)
+		return f->str[0] != '\0';
+	return !c->optional || f->num != 0;
+}
+
+/* Row t->n is the heading.  False: the cell says nothing. */
+static bool
+short_cell(const struct table *t, unsigned row, const struct column *c,
+    char *text, size_t size)
+{
+	const struct cl_field *f;
+
+	if (row == t->n) {
+		heading(c->first, text, size);
+		return false;
+	}
+	f = field(t->rows[row].fields, t->rows[row].n, c->first->name);
+	strlcpy(text, "-", size);
+	if (f != NULL)
+		cell(f, text, size);
+	return says_something(c, f);
+}
+
+/* False: the column is left out. */
+static bool
+measure(const struct table *t, struct column *c)
+{
+	bool wanted = !c->optional;
+	char text[300];
+	unsigned i;
+
+	for (i = 0; i <= t->n; i++) {
+		wanted |= short_cell(t, i, c, text, sizeof(text));
+		c->width = MAX(c->width, width(text));
+	}
+	return wanted;
+}
+
+static unsigned
+choose(const struct table *t, const char *names, struct column *c)
+{
+	const struct row *r = &t->rows[0];
+	char copy[256], *rest = copy, *name;
+	unsigned i, n = 0;
+
+	for (i = 0; names == NULL && i < r->n; i++) {
+		c[n] = (struct column){ .first = &r->fields[i] };
+		n += measure(t, &c[n]);
+	}
+	strlcpy(copy, names == NULL ? "" : names, sizeof(copy));
+	while (n < CL_FIELDS_MAX && (name = strsep(&rest, " ")) != NULL) {
+		c[n] = (struct column){ .optional = *name == '?' };
+		c[n].first = field(r->fields, r->n, name + c[n].optional);
+		n += c[n].first != NULL && measure(t, &c[n]);
+	}
+	return n;
+}
+
+/* Returns the last column of the line.  The first column is always there. */
+static unsigned
+lay_out(struct column *c, unsigned n, unsigned columns)
+{
+	unsigned j, last = 0, at = c[0].width + 2;
+
+	for (j = 1; j < n; j++) {
+		c[j].below = at + 2 + c[j].width > columns;
+		if (j + 1 == n && strcmp(c[j].first->name, "text") == 0 &&
+		    at + 2 + PROSE_MIN <= columns)
+			c[j].below = false;
+		if (!c[j].below) {
+			at += c[j].width + 2;
+			last = j;
+		}
+	}
+	return last;
+}
+
+static void
+short_row(FILE *out, const struct table *t, unsigned row,
+    const struct column *c, unsigned n, unsigned last, unsigned columns)
+{
+	char name[64], text[300], line[400], *p;
+	unsigned j, at = 0;
+	enum tint tint;
+
+	for (j = 0; j <= last; j++) {
+		(void)short_cell(t, row, &c[j], text, sizeof(text));
+		tint = tint_of(c[j].first->name, text);
+		if (j == last)
+			put_rest(out, tint, text, at, columns);
+		else if (!c[j].below)
+			at += put_cell(out, tint, text, c[j].width);
+	}
+	for (j = 0; j < n; j++) {
+		if (!c[j].below ||
+		    !short_cell(t, row, &c[j], text, sizeof(text)))
+			continue;
+		heading(c[j].first, name, sizeof(name));
+		for (p = name; *p != '\0'; p++)
+			*p = (char)tolower((unsigned char)*p);
+		strlcat(name, ": ", sizeof(name));
+		snprintf(line, sizeof(line), "      %s%s",
+		    strcmp(name, "text: ") == 0 ? "" : name, text);
+		put_wrapped(out, tint_of(c[j].first->name, text), line, 0, 8,
+		    columns);
+	}
+}
+
+void
+text_short_table(FILE *out, const struct table *t, const char *names,
+    unsigned columns)
+{
+	struct column c[CL_FIELDS_MAX];
+	unsigned i, last, n = t->n == 0 ? 0 : choose(t, names, c);
+
+	if (n == 0) {
+		text_table(out, t, columns);
+		return;
+	}
+	last = lay_out(c, n, columns);
+	short_row(out, t, t->n, c, n, last, columns);
+	for (i = 0; i < t->n; i++)
+		short_row(out, t, i, c, n, last, columns);
 }

@@ -26,6 +26,7 @@ struct shell {
 	const char	*socket;	/* path in use */
 	int		 error;		/* why it could not be connected */
 	bool		 json;
+	bool		 wide;		/* all fields, on a terminal too */
 	bool		 yes;		/* dangerous commands need no typing */
 	bool		 keep_going;
 	bool		 interactive;
@@ -59,8 +60,8 @@ int	 shell_do(struct shell *, const struct command *);
 /* Runs "a; b" or several lines; returns the first failure's exit code. */
 int	 shell_run(struct shell *, const char *line);
 
-/* Of the terminal that the answers go to; 0: they do not. */
-unsigned shell_columns(void);
+/* help.c: all commands, or the forms of one. */
+void	 cmd_help(struct shell *, const char *topic);
 
 /* interact.c: asks for one command after the other; the last one's exit code. */
 int	 interact(struct shell *);
@@ -126,7 +127,6 @@ bool	 grammar_parse(char *const *words, unsigned n, bool prefixes,
 bool	 grammar_last(const struct token *);
 /* The tokens that may follow these words; NULL: the words are wrong. */
 const struct token *grammar_next(char *const *words, unsigned n);
-void	 grammar_help(FILE *, const char *topic);
 #define WORDS_MAX 16 /* of a command */
 /* Splits a line in place; returns the number of words, or max + 1: too many. */
 unsigned grammar_split(char *line, char **words, unsigned max);
@@ -201,6 +201,8 @@ const char *field_str(const struct cl_field *, unsigned n, const char *name);
 /* tint.c: escape sequences around what is wrong, or "". */
 enum tint { TINT_NONE = 0, TINT_WARNING, TINT_ERROR };
 void	 tint_init(void);
+/* Of the terminal that the answers go to; 0: they do not. */
+unsigned shell_columns(void);
 const char *tint_begin(enum tint);
 const char *tint_end(enum tint);
 /* What a word in a column of that name is. */
@@ -209,13 +211,21 @@ enum tint tint_of(const char *field, const char *text);
 /* columns: of the terminal; 0: as many as it takes. */
 void	 text_table(FILE *, const struct table *, unsigned columns);
 /*
+ * Only the named columns, NULL: all.  One with "?" before its name is left out if no row
+ * has a value.  A cell without room in its line stands below that line.
+ */
+void	 text_short_table(FILE *, const struct table *, const char *names,
+	    unsigned columns);
+/* short.c: the answer to a question; short on a terminal, unless --wide. */
+void	 shell_table(const struct shell *, const char *what, const struct table *);
+/*
  * The next character of UTF-8: its length, or 0 when it is malformed or a
  * control character.  Text from elsewhere is never trusted with a terminal.
  */
 unsigned text_rune(const char *);
 /* Copies with '?' for each byte that text_rune() refuses. */
 void	 text_clean(char *dst, size_t size, const char *src);
-/* Formats, cleans, and writes one line with its newline. */
+/* Formats, cleans, and writes one line; several where a terminal is too narrow. */
 void	 text_line(FILE *, const char *fmt, ...) PRINTF_LIKE(2, 3);
 /* The same with a tint. */
 void	 text_tinted(FILE *, enum tint, const char *fmt, ...) PRINTF_LIKE(3, 4);

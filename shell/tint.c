@@ -6,11 +6,26 @@
  * colour alone.
  */
 
+#include <sys/ioctl.h>
+
 #include <unistd.h>
 
 #include "shell.h"
 
 static bool shows;
+
+/* A serial console does not tell its width. */
+unsigned
+shell_columns(void)
+{
+	struct winsize ws;
+
+	if (!isatty(STDOUT_FILENO))
+		return 0;
+	if (ioctl(STDOUT_FILENO, TIOCGWINSZ, &ws) == -1 || ws.ws_col == 0)
+		return 80;
+	return ws.ws_col;
+}
 
 void
 tint_init(void)

@@ -51,7 +51,7 @@ citations_body() {
 
 # The words that are typed as they are, without what stands for a value.
 shell_commands() {
-	$O/bin/clustershell -c help | awk '{ print $1 }' | while read c; do
+	$O/bin/clustershell -c help | awk '/^ / { print $1 }' | while read c; do
 		$O/bin/clustershell -c "help $c"
 	done | awk -F '  +' '{
 		gsub(/ [A-Z]+/, "", $2)

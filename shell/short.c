@@ -1,0 +1,41 @@
+/* SPDX-License-Identifier: ISC */
+/* Copyright (c) 2026 The clusterd authors */
+
+/* The columns that a terminal shows of each table. */
+
+#include "shell.h"
+
+/* As text_short_table() takes them.  Other tables have all their columns. */
+static const struct {
+	const char *what, *names;
+} tables[] = {
+	{ "nodes",
+	    "node self state ?standby votes ?version links_up links ?fence" },
+	{ "links",
+	    "peer link ?name address state rtt_us carries ?loss_permille ?flaps ?rejected" },
+	{ "quorum",
+	    "quorate votes expected needed since_us lease why ?missing ?restore ?device ?device_why ?differs" },
+	{ "fence", "node state ?evidence ?lost_us ?attempt ?executor ?text" },
+	{ "fence-history",
+	    "time_us node result ?evidence ?device ?took_us ?asked ?text" },
+	{ "fs", "fs mount size_bytes free_bytes pid driver device" },
+	{ "lockspaces",
+	    "lockspace state since_us ?waits_for locks waiting members" },
+	{ "locks", "lockspace resource granted requested since_us master" },
+	{ "events", "time_us level text" },
+};
+
+void
+shell_table(const struct shell *sh, const char *what, const struct table *t)
+{
+	unsigned i, columns = shell_columns();
+	const char *names = NULL;
+
+	for (i = 0; i < NITEMS(tables); i++)
+		if (strcmp(tables[i].what, what) == 0)
+			names = tables[i].names;
+	if (columns == 0 || sh->wide)
+		text_table(sh->out, t, columns);
+	else
+		text_short_table(sh->out, t, names, columns);
+}
