@@ -224,7 +224,10 @@ clause(const char *s)
 	if (end != NULL)
 		return (size_t)(end - s) + strcspn(end, " ");
 	for (i = 1; s[i] != '\0'; i++)
-		if (s[i] == ' ' &&
+		if (s[i] == '\'' && s[i - 1] == ' ' &&
+		    (end = strchr(s + i + 1, '\'')) != NULL)
+			i = (size_t)(end - s); /* a quoted path */
+		else if (s[i] == ' ' &&
 		    (strchr(",;:.?)", s[i - 1]) != NULL ||
 			strchr(" (\"", s[i + 1]) != NULL))
 			break;
@@ -238,8 +241,7 @@ is_command(const char *line, const char *s)
 	static const char *const after[] = { "type: ", "see: ", "run: " };
 	static const char *const begins[] = { "clusterd -", "clustershell ",
 		"systemctl ", "journalctl ", "mount -", "mount /", "umount ",
-		"mount.gfs -", "mount.gfs /", "mkfs.gfs2 ", "fsck.gfs2 ",
-		"gfs grow ", "scp " };
+		"mount.gfs ", "mkfs.gfs2 ", "fsck.gfs2 ", "gfs grow ", "scp " };
 	size_t i, len;
 
 	for (i = 0; i < NITEMS(after); i++) {
@@ -562,23 +564,33 @@ choose(const struct table *t, const char *names, struct column *c)
 	return n;
 }
 
-/* Returns the last column of the line.  The first column is always there. */
+/*
+ * Moves the widest columns below the line until the others fit; the first column stays.
+ * Returns the last column of the line.
+ */
 static unsigned
 lay_out(struct column *c, unsigned n, unsigned columns)
 {
-	unsigned j, last = 0, at = c[0].width + 2;
+	unsigned j, last, widest, sum;
 
-	for (j = 1; j < n; j++) {
-		c[j].below = at + 2 + c[j].width > columns;
-		if (j + 1 == n && strcmp(c[j].first->name, "text") == 0 &&
-		    at + 2 + PROSE_MIN <= columns)
-			c[j].below = false;
-		if (!c[j].below) {
-			at += c[j].width + 2;
+	/* A sentence at the end may take several lines. */
+	if (strcmp(c[n - 1].first->name, "text") == 0)
+		c[n - 1].width = MIN(c[n - 1].width, (unsigned)PROSE_MIN);
+	for (;;) {
+		last = widest = 0;
+		sum = c[0].width + 2;
+		for (j = 1; j < n; j++) {
+			if (c[j].below)
+				continue;
+			sum += c[j].width + 2;
 			last = j;
+			if (widest == 0 || c[j].width >= c[widest].width)
+				widest = j;
 		}
+		if (sum <= columns || widest == 0)
+			return last;
+		c[widest].below = true;
 	}
-	return last;
 }
 
 static void

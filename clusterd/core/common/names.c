@@ -50,11 +50,30 @@ names_cut(char *text, size_t size)
 	memcpy(text + at, more, sizeof(more));
 }
 
+/* The last part of a text from "; " on, if that part names a command; else NULL. */
+static const char *
+remedy(const char *text)
+{
+	const char *p, *last = NULL;
+
+	for (p = text; (p = strstr(p, "; ")) != NULL; p++)
+		if (strstr(p, "type: ") != NULL || strstr(p, "see: ") != NULL)
+			last = p;
+	return last;
+}
+
 void
 names_fit(const char *text, char *out, size_t size)
 {
-	if (strlcpy(out, text, size) >= size)
-		names_cut(out, size);
+	const char *tail;
+
+	if (strlcpy(out, text, size) < size)
+		return;
+	tail = remedy(text);
+	if (tail == NULL || strlen(tail) > size / 2)
+		tail = "";
+	names_cut(out, size - strlen(tail));
+	strlcat(out, tail, size);
 }
 
 void

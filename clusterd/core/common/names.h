@@ -24,7 +24,7 @@ void	 names_put(const struct conf *, const char *text, char *out,
 /* "node 1, node 2 and 3 more", with as many as there is room for. */
 void	 names_list(const uint16_t *ids, unsigned n, const char *between,
 	    char *text, size_t size);
-/* Copies text, as far as there is room. */
+/* Copies text, as far as there is room; a command at its end is kept. */
 void	 names_fit(const char *text, char *out, size_t size);
 /* What an event says in words, without a NUL. */
 void	 names_told(const struct event *, char *text, size_t size);
