@@ -17,10 +17,12 @@
 #include "clusterd/base/std_fds.h"
 #include "ctl.h"
 
+static const char synopsis[] = "usage: gfs grow directory | device\n";
+
 static void NORETURN
 usage(void)
 {
-	fprintf(stderr, "usage: gfs grow directory | device\n");
+	fputs(synopsis, stderr);
 	exit(1);
 }
 
@@ -91,6 +93,7 @@ main(int argc, char **argv)
 
 	std_fds();
 	say_version(getprogname(), argc, argv);
+	say_help(synopsis, "gfs", argc, argv);
 	/* As gfs2-utils have it: any number of volumes. */
 	if (strcmp(getprogname(), "gfs2_grow") == 0) {
 		if (argc < 2 || argv[1][0] == '-')

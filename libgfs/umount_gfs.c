@@ -52,10 +52,13 @@ on_signal(int sig)
 	interrupted = 1;
 }
 
+static const char synopsis[] =
+    "usage: umount.gfs [-flnrv] [-N namespace] dir\n";
+
 static void NORETURN
 usage(void)
 {
-	fprintf(stderr, "usage: umount.gfs [-flnrv] [-N namespace] dir\n");
+	fputs(synopsis, stderr);
 	exit(EX_USAGE_UMOUNT);
 }
 
@@ -268,6 +271,7 @@ main(int argc, char **argv)
 
 	std_fds();
 	say_version(getprogname(), argc, argv);
+	say_help(synopsis, "mount.gfs", argc, argv);
 	/* umount(8) puts the name before the options. */
 	while ((ch = getopt(argc, argv, "flnrt:vN:")) != -1) {
 		switch (ch) {

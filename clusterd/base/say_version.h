@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 /* Copyright (c) 2026 The clusterd authors */
 
-/* PROGRAM --version, of each program that we install. */
+/* PROGRAM --version and PROGRAM --help, of each program that we install. */
 
 #ifndef SAY_VERSION_H
 #define SAY_VERSION_H
@@ -16,6 +16,15 @@ say_version(const char *program, int argc, char **argv)
 	if (argc != 2 || strcmp(argv[1], "--version") != 0)
 		return;
 	printf("%s %s\n", program, VERSION);
+	exit(fflush(stdout) == 0 ? 0 : 1);
+}
+
+static inline void
+say_help(const char *synopsis, const char *manual, int argc, char **argv)
+{
+	if (argc < 2 || strcmp(argv[1], "--help") != 0)
+		return;
+	printf("%s\nFor details, type: man %s\n", synopsis, manual);
 	exit(fflush(stdout) == 0 ? 0 : 1);
 }
 

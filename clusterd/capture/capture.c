@@ -62,13 +62,15 @@ on_stop(int sig)
 	stopped = 1;
 }
 
+static const char synopsis[] =
+    "usage: capture [-c count] [-f cluster.yaml] [-k keyfile] "
+    "[-r file] [-w file]\n"
+    "\t[--json] [--kind kind] [--node node] [link]\n";
+
 static NORETURN void
 usage(void)
 {
-	fprintf(stderr,
-	    "usage: capture [-c count] [-f cluster.yaml] [-k keyfile] "
-	    "[-r file] [-w file]\n"
-	    "\t[--json] [--kind kind] [--node node] [link]\n");
+	fputs(synopsis, stderr);
 	exit(EX_USAGE);
 }
 
@@ -452,6 +454,7 @@ main(int argc, char *argv[])
 
 	std_fds();
 	say_version("clusterd-capture", argc, argv);
+	say_help(synopsis, "clusterd-capture", argc, argv);
 	log_init("clusterd-capture", true, false);
 	parse(&o, argc, argv);
 	conf = read_conf(o.conf);

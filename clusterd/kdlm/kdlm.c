@@ -829,11 +829,13 @@ await_kernel(void)
 	(void)prctl(PR_SET_NAME, "clusterd-kdlm");
 }
 
+static const char synopsis[] =
+    "usage: clusterd-kdlm [-nv] [-f file] [-l link] [-s socket]\n";
+
 static NORETURN void
 usage(void)
 {
-	fprintf(stderr,
-	    "usage: clusterd-kdlm [-nv] [-f file] [-l link] [-s socket]\n");
+	fputs(synopsis, stderr);
 	exit(64);
 }
 
@@ -889,6 +891,7 @@ main(int argc, char *argv[])
 
 	std_fds();
 	say_version("clusterd-kdlm", argc, argv);
+	say_help(synopsis, "clusterd-kdlm", argc, argv);
 	parse(&o, argc, argv);
 	(void)signal(SIGPIPE, SIG_IGN);
 	(void)signal(SIGTERM, on_signal);

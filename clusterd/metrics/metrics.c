@@ -225,6 +225,9 @@ main(int argc, char **argv, char **envp)
 
 	std_fds();
 	say_version("clusterd-metrics", argc, argv);
+	say_help(
+	    "usage: none; clusterd starts clusterd-metrics if cluster.yaml has metrics.listen\n",
+	    "clusterd-metrics", argc, argv);
 	setproctitle_init(argc, argv, envp);
 	parse(&o, argc, argv);
 	proc_child_init(ROLE_METRICS, &o);

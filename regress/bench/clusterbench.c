@@ -474,18 +474,20 @@ flood(void)
 
 /* --- the command line ------------------------------------------------------ */
 
+static const char synopsis[] =
+    "usage: clusterbench [-jS] [-g group] [-i us] [-l bytes] "
+    "[-m members] [-n count]\n"
+    "                    [-s socket] latency\n"
+    "       clusterbench [-jSx] [-d seconds] [-g group] [-l bytes] "
+    "[-m members]\n"
+    "                    [-s socket] [-t instant] flood\n"
+    "       clusterbench [-j] [-d seconds] [-g group] [-s socket] "
+    "watch\n";
+
 static void NORETURN
 usage(void)
 {
-	fprintf(stderr,
-	    "usage: clusterbench [-jS] [-g group] [-i us] [-l bytes] "
-	    "[-m members] [-n count]\n"
-	    "                    [-s socket] latency\n"
-	    "       clusterbench [-jSx] [-d seconds] [-g group] [-l bytes] "
-	    "[-m members]\n"
-	    "                    [-s socket] [-t instant] flood\n"
-	    "       clusterbench [-j] [-d seconds] [-g group] [-s socket] "
-	    "watch\n");
+	fputs(synopsis, stderr);
 	exit(64);
 }
 
@@ -570,6 +572,7 @@ main(int argc, char **argv)
 
 	std_fds();
 	say_version("clusterbench", argc, argv);
+	say_help(synopsis, "clusterbench", argc, argv);
 	b.group = "bench";
 	b.size = 64;
 	b.count = 1000;
