@@ -368,6 +368,8 @@ request(void *store, uint32_t req, const void *data, size_t len,
 		fail(q);
 		return;
 	}
+	/* Also at reads: a node that coordinates no view never writes. */
+	qdisk_expire(q->notes, seconds(), QDISK_LATE_S);
 	disk_io_begin(q->disk_io, len > 0, work, worked, q);
 	loop_timer_set(q->timer, timeout_us);
 }

@@ -35,14 +35,24 @@ qdisk_notes_boot(struct qdisk_notes *n, const char boot[BOOT_LEN])
 	return true;
 }
 
-/* What failed by another clock, or in its future, has failed just now. */
-static uint64_t
-free_at(struct qdisk_notes *n, unsigned place, uint64_t now, uint64_t late)
+void
+qdisk_expire(struct qdisk_notes *n, uint64_t now, uint64_t late)
 {
-	if (n->failed[place] == 0)
-		return 0;
-	n->failed[place] = MIN(n->failed[place], now);
-	return n->failed[place] + late;
+	unsigned i;
+
+	for (i = 0; i < QDISK_PLACES; i++) {
+		/* The wait for a mark of another boot begins now. */
+		if (n->failed[i] > now)
+			n->failed[i] = MAX(now, 1u);
+		else if (n->failed[i] != 0 && now - n->failed[i] >= late)
+			n->failed[i] = 0;
+	}
+}
+
+static uint64_t
+free_at(const struct qdisk_notes *n, unsigned place, uint64_t late)
+{
+	return n->failed[place] == 0 ? 0 : n->failed[place] + late;
 }
 
 /* Nobody has seen the end of that write; what is on the disk may tell. */
@@ -58,7 +68,7 @@ settle(struct qdisk_notes *n, const struct qdisk_own *own, uint64_t now,
 	    own->seq[place] >= n->seq ? QDISK_DONE : QDISK_FAILED, now, late);
 }
 
-/* The place of the newest block if it is free, else the one that failed first. */
+/* The place of the newest block if it is free, else the first free one. */
 static bool
 choose(struct qdisk_notes *n, const struct qdisk_own *own, uint64_t now,
     uint64_t late, struct qdisk_plan *p, unsigned *best)
@@ -74,12 +84,11 @@ choose(struct qdisk_notes *n, const struct qdisk_own *own, uint64_t now,
 	for (i = 0; i < QDISK_PLACES; i++) {
 		if (own->taken[i])
 			continue;
-		at = free_at(n, i, now, late);
+		at = free_at(n, i, late);
 		p->free_at = MIN(p->free_at, at);
 		if (at > now) /* L1 */
 			continue;
-		if (!found || i == newest ||
-		    (*best != newest && n->failed[i] < n->failed[*best]))
+		if (!found || i == newest)
 			*best = i;
 		found = true;
 	}
@@ -93,6 +102,7 @@ qdisk_plan(struct qdisk_notes *n, const struct qdisk_own *own, uint64_t now,
 	unsigned i, best = 0;
 
 	memset(p, 0, sizeof(*p));
+	qdisk_expire(n, now, late);
 	settle(n, own, now, late);
 	p->seq = n->seq;
 	for (i = 0; i < QDISK_PLACES; i++)
@@ -134,6 +144,6 @@ qdisk_ends(struct qdisk_notes *n, unsigned place, enum qdisk_end end,
 	if (end == QDISK_FAILED) {
 		n->failed[place] = now;
 		n->last = place + 1;
-	} else if (end == QDISK_DONE && free_at(n, place, now, late) <= now)
+	} else if (end == QDISK_DONE && free_at(n, place, late) <= now)
 		n->last = 0;
 }

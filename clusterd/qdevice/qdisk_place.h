@@ -31,7 +31,7 @@
 struct qdisk_notes {
 	uint64_t	 magic;
 	uint64_t	 seq;		/* the last one used */
-	uint64_t	 failed[QDISK_PLACES];	/* s, CLOCK_BOOTTIME; 0: never */
+	uint64_t	 failed[QDISK_PLACES];	/* s, CLOCK_BOOTTIME; 0: none */
 	uint32_t	 begun;		/* place + 1 of a write without its end */
 	uint32_t	 last;		/* place + 1 that failed, and none worked since */
 	/* place + 1 of a write that may have begun when the machine lost its power */
@@ -64,7 +64,12 @@ enum qdisk_end {
 bool	 qdisk_notes_take(struct qdisk_notes *);
 /* True: the machine was started again, or the notes come from another one. */
 bool	 qdisk_notes_boot(struct qdisk_notes *, const char boot[BOOT_LEN]);
-/* late: how long a write that failed may be under way, in the unit of now. */
+/*
+ * Erases the marks of writes that cannot arrive any more; a mark that is left would count
+ * again after the next boot.  late: how long a failed write may be under way, in the unit
+ * of now.
+ */
+void	 qdisk_expire(struct qdisk_notes *, uint64_t now, uint64_t late);
 void	 qdisk_plan(struct qdisk_notes *, const struct qdisk_own *, uint64_t now,
 	    uint64_t late, struct qdisk_plan *);
 /*

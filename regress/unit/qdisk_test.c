@@ -482,6 +482,7 @@ static struct {
 	off_t at;
 	struct qdisk_notes synced, notes; /* as they are, and were then */
 	time_t ahead;			  /* the clock that people set */
+	time_t up;			  /* added to the time since the boot */
 } held;
 
 int
@@ -491,6 +492,8 @@ clock_gettime(clockid_t id, struct timespec *ts)
 
 	if (id == CLOCK_REALTIME)
 		ts->tv_sec += held.ahead;
+	else if (id == CLOCK_BOOTTIME)
+		ts->tv_sec += held.up;
 	return (int)rc;
 }
 
@@ -671,6 +674,62 @@ ATF_TC_BODY(power_failure, tc)
 	qdisk_ops.close(t.store);
 }
 
+static void
+reboot_machine(void)
+{
+	off_t at = offsetof(struct qdisk_notes, boot);
+	int fd;
+
+	qdisk_ops.close(t.store);
+	fd = open("quorum-disk", O_WRONLY);
+	ATF_REQUIRE(fd != -1);
+	ATF_REQUIRE_EQ(1, pwrite(fd, "?", 1, at));
+	close(fd);
+	held.up = 0;
+	up();
+}
+
+static void
+spend_all_places(void)
+{
+	unsigned i;
+
+	for (i = 0; i < QDISK_PLACES; i++) {
+		held.error = EIO;
+		write_body(1, demo.uuid, "fails");
+		held.error = 0;
+		write_body(2, demo.uuid, "works");
+	}
+	ATF_REQUIRE_MSG(strstr(t.text, "free in") != NULL, "%s", t.text);
+}
+
+/* A node that only reads forgets failed writes after an hour, and for good. */
+ATF_TC_WITHOUT_HEAD(marks_expire);
+ATF_TC_BODY(marks_expire, tc)
+{
+	up();
+	make_disk(&demo);
+	spend_all_places();
+	held.up = QDISK_LATE_S;
+	ask(3, NULL, 0);
+	reboot_machine();
+	write_body(4, demo.uuid, "after the boot");
+	ATF_CHECK_MSG(t.ok, "%s", t.text);
+
+	/* A boot within the hour: the hour begins at the first read. */
+	spend_all_places();
+	reboot_machine();
+	ask(5, NULL, 0);
+	held.up = QDISK_LATE_S / 2;
+	write_body(6, demo.uuid, "too early");
+	ATF_CHECK_MSG(strstr(t.text, "free in 30 minutes") != NULL, "%s",
+	    t.text);
+	held.up = QDISK_LATE_S;
+	write_body(7, demo.uuid, "in time");
+	ATF_CHECK_MSG(t.ok, "%s", t.text);
+	qdisk_ops.close(t.store);
+}
+
 /* The place that failed last is that of node 67 by now, and none of ours. */
 ATF_TC_WITHOUT_HEAD(added_node);
 ATF_TC_BODY(added_node, tc)
@@ -762,6 +821,7 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, late_write);
 	ATF_TP_ADD_TC(tp, clock_set);
 	ATF_TP_ADD_TC(tp, power_failure);
+	ATF_TP_ADD_TC(tp, marks_expire);
 	ATF_TP_ADD_TC(tp, added_node);
 	ATF_TP_ADD_TC(tp, no_mapping);
 	ATF_TP_ADD_TC(tp, earlier_write);
