@@ -233,13 +233,30 @@ watchdog_system(void)
 }
 
 static const char use_disk[] = "use driver: disk";
+static const char load_driver[] =
+    "load the driver of the board's watchdog, such as iTCO_wdt, sp5100_tco or "
+    "wdat_wdt; without one use driver: disk";
+
+/*
+ * The controller forgets the timer when it restarts, and the driver extends the timeout
+ * at a panic and stops the timer at a halt.
+ */
+static bool
+no_ipmi(struct watchdog_fault *f, const char *path)
+{
+	return says(f,
+	    "unload ipmi_watchdog and load the driver of the board's watchdog, "
+	    "such as iTCO_wdt, sp5100_tco or wdat_wdt; or use the controller "
+	    "through fence_ipmilan",
+	    "%s is the timer of the IPMI controller, which stops when that "
+	    "controller restarts",
+	    path);
+}
 
 static bool
 no_hardware(struct watchdog_fault *f, const char *path)
 {
-	return says(f,
-	    "load the driver of the board's watchdog, such as iTCO_wdt, "
-	    "sp5100_tco or ipmi_watchdog; without one use driver: disk",
+	return says(f, load_driver,
 	    "%s is a timer of the kernel, and hangs with the kernel", path);
 }
 
@@ -265,12 +282,15 @@ watchdog_fits(const struct watchdog_system *s, const char *path,
 		    "this is a virtual machine, or cannot tell: it may stand "
 		    "still together with its watchdog, and write when it goes "
 		    "on");
-	if (!attribute(s, path, "identity", text, sizeof(text)))
-		return says(f,
-		    "load the driver of the board's watchdog, such as "
-		    "iTCO_wdt, sp5100_tco or ipmi_watchdog; without one use "
-		    "driver: disk",
-		    "this machine has no watchdog %s", path);
+	if (!attribute(s, path, "identity", text, sizeof(text))) {
+		/* That driver has no entry in the class of watchdogs. */
+		if (strcmp(path, DEFAULT_PATH) == 0 &&
+		    slurp(s, "/sys/module/ipmi_watchdog/parameters/timeout",
+			text, sizeof(text)))
+			return no_ipmi(f, path);
+		return says(f, load_driver, "this machine has no watchdog %s",
+		    path);
+	}
 	if (is_software(text))
 		return no_hardware(f, path);
 	if (!watchdog_stays(s, path) &&
@@ -316,6 +336,9 @@ set_up(const struct watchdog_system *s, int fd, const char *path, uint64_t *us,
 		    strerror(errno));
 	if (!s->guest && is_software((const char *)info.identity))
 		return no_hardware(f, path);
+	/* It may have taken /dev/watchdog before the driver of watchdog0 came. */
+	if (strcmp((const char *)info.identity, "IPMI") == 0)
+		return no_ipmi(f, path);
 	if ((info.options & WDIOF_ALARMONLY) != 0)
 		return says(f, use_disk,
 		    "%s raises an alarm, and resets nothing", path);

@@ -158,6 +158,29 @@ ATF_TC_BODY(proves_nothing, tc)
 	refused("systemd feeds", "RebootWatchdogSec=off");
 }
 
+/* No refusal advises ipmi_watchdog, and its own refusal names it. */
+ATF_TC_WITHOUT_HEAD(ipmi);
+ATF_TC_BODY(ipmi, tc)
+{
+	struct watchdog_fault f;
+	uint64_t us = 10000000;
+
+	good_machine();
+	put(CLASS "identity", "Software Watchdog\n");
+	ATF_CHECK(!watchdog_fits(&t.system, PATH, &f));
+	ATF_CHECK_MSG(strstr(f.fix, "ipmi") == NULL, "%s", f.fix);
+	ATF_REQUIRE_EQ(0, unlink("machine" CLASS "identity"));
+	ATF_CHECK(!watchdog_fits(&t.system, PATH, &f));
+	ATF_CHECK_MSG(strstr(f.fix, "ipmi") == NULL, "%s", f.fix);
+	put("/sys/module/ipmi_watchdog/parameters/timeout", "10\n");
+	refused("IPMI controller", "unload ipmi_watchdog");
+	/* sysfs describes the board's watchdog, and the device is the other one. */
+	put(CLASS "nowayout", "1\n");
+	t.info = (struct watchdog_info){ .identity = "IPMI" };
+	ATF_CHECK_EQ(-1, watchdog_arm(&t.system, PATH, &us, 0, &f));
+	ATF_CHECK_MSG(strstr(f.text, "IPMI controller") != NULL, "%s", f.text);
+}
+
 ATF_TC_WITHOUT_HEAD(made_fit);
 ATF_TC_BODY(made_fit, tc)
 {
@@ -400,6 +423,7 @@ ATF_TC_BODY(starved, tc)
 ATF_TP_ADD_TCS(tp)
 {
 	ATF_TP_ADD_TC(tp, proves_nothing);
+	ATF_TP_ADD_TC(tp, ipmi);
 	ATF_TP_ADD_TC(tp, made_fit);
 	ATF_TP_ADD_TC(tp, refused_when_open);
 	ATF_TP_ADD_TC(tp, fed_on_words);
