@@ -530,6 +530,30 @@ do_del(const struct kd_act *a)
 	return error != 0 ? error : drop(path);
 }
 
+/* Linux has this file since 6.18. */
+static int
+do_recover(const struct kd_act *a)
+{
+	char path[512];
+	int error;
+
+	error = full(path, CLUSTER "/spaces/%s/nodes/%u/release_recover",
+	    a->name, a->node);
+	if (error == 0)
+		error = put(path, "1", 1);
+	if (error == 0)
+		log_info("lockspace %s: node %u has withdrawn; its journal is "
+			 "replayed without a fence",
+		    a->name, a->node);
+	else
+		log_warnx(
+		    "lockspace %s: node %u has withdrawn, and this kernel "
+		    "replays its journal only after a fence (%s: %s); "
+		    "Linux 6.18 and later need none",
+		    a->name, a->node, path, strerror(error));
+	return error;
+}
+
 int
 kernel_do(const struct kd_act *a)
 {
@@ -551,6 +575,8 @@ kernel_do(const struct kd_act *a)
 		return do_add(a);
 	case KD_DO_DEL:
 		return do_del(a);
+	case KD_DO_RECOVER:
+		return do_recover(a);
 	case KD_DO_UNSPACE:
 		(void)full(path, CLUSTER "/spaces/%s", a->name);
 		return drop(path);

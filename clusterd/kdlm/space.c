@@ -30,6 +30,9 @@
  *	its last lockspace waits three minutes for a goodbye of each node that has some.
  *   K10	A later life of a node is let in only when its kernel has no lockspace any more.
  *	That is as good as the fence of K3, which would hit a healthy machine then.
+ *   K11	A member that withdraws writes no more, and its journal must be replayed.  It needs
+ *	no fence where the kernel can be told that (Linux 6.18), unless it has joined again:
+ *	the kernel ignores the flag of a member that is removed and added.
  *
  * A mount of gfs2 hangs when a node dies while it reads the volume: the kernel gives it no
  * lock before the journals are replayed, and wants to replay them itself, which waits for
@@ -59,7 +62,7 @@ struct member {
 	uint32_t node;
 	uint64_t inc, join;
 	uint32_t since; /* the generation */
-	bool failed, left;
+	bool failed, left, withdrew;
 	bool asked; /* for its fence */
 };
 
@@ -327,6 +330,19 @@ stays(struct space *sp, const struct member *m)
 	return p != NULL && p->inc == m->inc && p->join == m->join;
 }
 
+/* K11.  A refusal is no error of the lockspace. */
+static bool
+recovers(struct kd *kd, struct space *sp, const struct member *m)
+{
+	const struct kd_act a = { .type = KD_DO_RECOVER,
+		.name = sp->name,
+		.node = m->node,
+		.inc = m->inc };
+
+	return m->withdrew && peer(sp, m->node) == NULL &&
+	    kd->act(kd->arg, &a) == 0;
+}
+
 /* K3; true: it waits for somebody. */
 static bool
 waits(struct kd *kd, struct space *sp)
@@ -337,7 +353,7 @@ waits(struct kd *kd, struct space *sp)
 
 	for (i = 0; i < sp->nmembers; i++) {
 		m = &sp->members[i];
-		if (m->failed || m->left || stays(sp, m))
+		if (m->failed || m->left || stays(sp, m) || recovers(kd, sp, m))
 			continue;
 		any = true;
 		if (m->asked)
@@ -361,7 +377,7 @@ remove_members(struct kd *kd, struct space *sp)
 			sp->members[n++] = *m;
 			continue;
 		}
-		sp->failed += m->failed;
+		sp->failed += m->failed || m->withdrew;
 		act_node(kd, sp, KD_DO_DEL, m->node, m->inc);
 	}
 	sp->removed = sp->nmembers - n;
@@ -647,8 +663,8 @@ said_leaves(struct kd *kd, struct space *sp, uint32_t from,
 		p->said = false; /* and the next generation is without it */
 	if (m == NULL || m->join != w->join)
 		return;
-	/* Who withdraws leaves a journal to be replayed: only a failure does that. */
-	m->left = w->say != KD_WITHDRAWS;
+	m->withdrew = w->say == KD_WITHDRAWS;
+	m->left = !m->withdrew;
 }
 
 void

@@ -56,6 +56,7 @@ enum kd_act_type {
 	KD_DO_UNCOMM,
 	KD_DO_ADD, /* node */
 	KD_DO_DEL, /* node */
+	KD_DO_RECOVER, /* node: its next KD_DO_DEL is a failure; may be refused */
 	KD_DO_START,
 	KD_DO_UNSPACE,
 	KD_DO_ANSWER, /* value: 0 or a negative errno (a positive one is a crash) */

@@ -177,8 +177,8 @@ act(void *arg, const struct kd_act *a)
 	struct helper *h = arg;
 	char name[16];
 	struct wbuf w;
+	int error = kernel_do(h->sim, h->node, a);
 
-	kernel_do(h->sim, h->node, a);
 	if (a->type == KD_DO_SAY) {
 		say(h, a->word);
 	} else if (a->type == KD_DO_JOIN || a->type == KD_DO_LEAVE) {
@@ -197,7 +197,7 @@ act(void *arg, const struct kd_act *a)
 	} else if (a->type == KD_DO_DIE) {
 		h->lost = true;
 	}
-	return 0;
+	return error;
 }
 
 static void
@@ -335,7 +335,7 @@ got(struct helper *h, const struct letter *l)
 
 /* ---- a turn ---------------------------------------------------------------------------- */
 
-/* Who withdraws is fenced, so it needs a device. */
+/* A node that withdraws may be fenced, so it needs a device. */
 static void
 use(struct helper *h)
 {

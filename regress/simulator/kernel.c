@@ -4,7 +4,8 @@
 /*
  * The DLM of a machine's own kernel, in the world "kernel", as Linux has it: it grants
  * from a start to the next stop, and takes a member that is removed for a failed one,
- * whose journal is replayed, only if that member's comms are others than when it was added.
+ * whose journal is replayed, only if that member's comms are others than when it was added,
+ * or if release_recover was set, which every second node has, and it was not added again.
  *
  * INV_KERNEL_RUNS  a kernel starts only if each other one that runs has the same
  *	generation, and both mean the same join of each other; whatever has become of the
@@ -13,6 +14,8 @@
  *	comms.
  * INV_LIVE_LOCKS  calm: every kernel has its answers, and runs its lockspaces.
  */
+
+#include <errno.h>
 
 #include "kernel.h"
 
@@ -57,9 +60,10 @@ kernel_use(struct sim *s, unsigned node, unsigned space, bool withdraws)
 
 /* Who died with its goodbye on the way may be taken either way. */
 static void
-chk_gone(struct sim *s, unsigned node, unsigned who, const struct known *old)
+chk_gone(struct sim *s, unsigned node, unsigned who, const struct known *old,
+    bool recover)
 {
-	bool failed = s->kernels->k[node].comm[who] != old->comm;
+	bool failed = recover || s->kernels->k[node].comm[who] != old->comm;
 	enum fate fate = s->kernels->fates[old->join];
 
 	if (fate == FATE_LIVES || (fate == FATE_FAILED && !failed))
@@ -105,7 +109,8 @@ start(struct sim *s, unsigned node, unsigned space)
 	for (i = 0; i < s->n; i++) {
 		if (sp->members[i].join != 0 &&
 		    (sp->config[i].join == 0 || sp->config[i].added))
-			chk_gone(s, node, i, &sp->members[i]);
+			chk_gone(s, node, i, &sp->members[i],
+			    sp->config[i].recover);
 		sp->config[i].added = false;
 		sp->members[i] = sp->config[i];
 	}
@@ -154,7 +159,7 @@ said(struct sim *s, struct kernel_space *sp, const struct kd_word *w)
 		s->kernels->fates[w->join] = FATE_FAILED;
 }
 
-void
+int
 kernel_do(struct sim *s, unsigned node, const struct kd_act *a)
 {
 	struct kernel *k = &s->kernels->k[node];
@@ -186,11 +191,16 @@ kernel_do(struct sim *s, unsigned node, const struct kd_act *a)
 		uncomm(s, node, who);
 		break;
 	case KD_DO_ADD:
-		sp->config[who] = (struct known){ a->join, k->comm[who], true };
+		sp->config[who] = (struct known){ .join = a->join,
+			.comm = k->comm[who],
+			.added = true };
 		break;
 	case KD_DO_DEL:
 		sp->config[who].join = 0;
 		break;
+	case KD_DO_RECOVER:
+		sp->config[who].recover = node % 2 == 0;
+		return sp->config[who].recover ? 0 : ENOENT;
 	case KD_DO_START:
 		start(s, node, space);
 		break;
@@ -200,6 +210,7 @@ kernel_do(struct sim *s, unsigned node, const struct kd_act *a)
 	default:
 		break;
 	}
+	return 0;
 }
 
 /* It had no lock, or has given all back. */

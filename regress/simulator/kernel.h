@@ -17,6 +17,7 @@ struct known {
 	uint64_t	 join;		/* 0: it is none */
 	uint64_t	 comm;		/* how it was reached then */
 	bool		 added;		/* since the last start */
+	bool		 recover;	/* release_recover */
 };
 
 struct kernel_space {
@@ -66,7 +67,8 @@ bool	 kernel_bound(const struct sim *, unsigned node);
 /* Somebody there wants a lockspace, or gives it up: it asks the helper. */
 void	 kernel_use(struct sim *, unsigned node, unsigned space, bool withdraws);
 /* What the helper does to it, or says of it. */
-void	 kernel_do(struct sim *, unsigned node, const struct kd_act *);
+/* 0, or an errno. */
+int	 kernel_do(struct sim *, unsigned node, const struct kd_act *);
 /* Its helper is gone, and nothing was on record. */
 void	 kernel_forget(struct sim *, unsigned node);
 void	 kernel_reset(struct sim *, unsigned node);

@@ -119,10 +119,33 @@ ATF_TC_BODY(other_files, tc)
 	ATF_CHECK_EQ(0, rmdir("sys/kernel/config/dlm"));
 }
 
+ATF_TC_WITHOUT_HEAD(release_recover);
+ATF_TC_BODY(release_recover, tc)
+{
+	static const char file[] =
+	    "sys/kernel/config/dlm/cluster/spaces/a/nodes/3/release_recover";
+	const struct kd_act a = { .type = KD_DO_RECOVER,
+		.name = "a",
+		.node = 3 };
+	char dir[sizeof(file)];
+	const char *at;
+
+	ATF_CHECK_EQ(ENOENT, kernel_begin("sys", "demo", &at));
+	for (at = file; (at = strchr(at + 1, '/')) != NULL;) {
+		strlcpy(dir, file, (size_t)(at - file) + 1);
+		ATF_REQUIRE_EQ(0, mkdir(dir, 0755));
+	}
+	ATF_CHECK_EQ(ENOENT, kernel_do(&a));
+	put(file, "0");
+	ATF_CHECK_EQ(0, kernel_do(&a));
+	ATF_CHECK(atf_utils_compare_file(file, "1"));
+}
+
 ATF_TP_ADD_TCS(tp)
 {
 	ATF_TP_ADD_TC(tp, refused);
 	ATF_TP_ADD_TC(tp, events);
 	ATF_TP_ADD_TC(tp, other_files);
+	ATF_TP_ADD_TC(tp, release_recover);
 	return atf_no_error();
 }

@@ -44,6 +44,7 @@ note(void *arg, const struct kd_act *a)
 		[KD_DO_UNCOMM] = "uncomm",
 		[KD_DO_ADD] = "add",
 		[KD_DO_DEL] = "del",
+		[KD_DO_RECOVER] = "recover",
 		[KD_DO_FENCE] = "fence" };
 	size_t len = strlen(did);
 	char *at = did + len;
@@ -444,14 +445,33 @@ ATF_TC_WITHOUT_HEAD(withdraws);
 ATF_TC_BODY(withdraws, tc)
 {
 	three();
-	/* The kernel replays only the journals of the fenced. */
 	word(3, KD_WITHDRAWS, "a", 3, LIFE, 300);
 	MEMBERS(4, 1, 2);
 	stopped(2, 4, LIFE, 200);
 	stopped(1, 4, LIFE, JOIN);
-	DID("stop stopped:4 fence:3/10");
+	DID("stop stopped:4 recover:3/10 del:3/10 start");
+	kd_free(kd);
+
+	/* An older kernel replays only the journals of the fenced. */
+	three();
+	fails = KD_DO_RECOVER;
+	word(3, KD_WITHDRAWS, "a", 3, LIFE, 300);
+	MEMBERS(4, 1, 2);
+	stopped(2, 4, LIFE, 200);
+	stopped(1, 4, LIFE, JOIN);
+	DID("stop stopped:4 recover:3/10 fence:3/10");
 	kd_off(kd, 3, LIFE);
 	DID("uncomm:3/10 del:3/10 start");
+	kd_free(kd);
+
+	/* So does every kernel for a member that is removed and added. */
+	three();
+	word(3, KD_WITHDRAWS, "a", 3, LIFE, 300);
+	MEMBERS(5, 1, 2, 3);
+	stopped(2, 5, LIFE, 200);
+	stopped(3, 5, LIFE, 301);
+	stopped(1, 5, LIFE, JOIN);
+	DID("stop stopped:5 fence:3/10");
 	kd_free(kd);
 }
 

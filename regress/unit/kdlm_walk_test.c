@@ -7,7 +7,8 @@
  * and lose their helpers, while what they are told waits for as long as it may.
  *
  * The kernels are modelled as Linux has them: a member that is removed, or removed and
- * added, counts as failed if its comms are others than when it was added.  The oracles:
+ * added, counts as failed if its comms are others than when it was added; and on every
+ * second node if release_recover was set and it was only removed.  The oracles:
  *
  *   W1	Who starts finds every kernel that still runs in the same generation: nobody
  *	goes on with members of its own, and who was lost is off.
@@ -19,6 +20,7 @@
  */
 
 #include <atf-c.h>
+#include <errno.h>
 #include <stdio.h>
 
 #include "kdlm/space.h"
@@ -61,7 +63,7 @@ enum stage {
 };
 
 struct known {
-	bool there, renewed;
+	bool there, renewed, recover;
 	uint64_t join;
 	unsigned comm;
 };
@@ -154,7 +156,8 @@ static void
 replay(struct machine *x, struct kernel *k, unsigned node)
 {
 	const struct known *old = &k->members[node];
-	bool failed = old->comm == 0 || x->comm[node] != old->comm;
+	bool failed = old->comm == 0 || x->comm[node] != old->comm ||
+	    (k->config[node].recover && !k->config[node].there);
 	enum fate fate = fates[old->join];
 	bool died = !m[node].on || m[node].inc != lives[old->join];
 
@@ -395,6 +398,7 @@ act(void *arg, const struct kd_act *a)
 	case KD_DO_ADD:
 		MUST(!c->there && x->comm[a->node] != 0, "added twice\n");
 		c->there = c->renewed = true;
+		c->recover = false;
 		c->join = a->join;
 		c->comm = x->comm[a->node];
 		break;
@@ -402,6 +406,10 @@ act(void *arg, const struct kd_act *a)
 		MUST(c->there, "removed twice\n");
 		c->there = false;
 		break;
+	case KD_DO_RECOVER:
+		MUST(c->there, "no such member\n");
+		c->recover = me % 2 == 0;
+		return c->recover ? 0 : ENOENT;
 	case KD_DO_START:
 		start(me, space);
 		break;
