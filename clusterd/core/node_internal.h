@@ -123,6 +123,8 @@ void	 node_reload_event(struct node *, const struct event *);
 /* Its link and membership are there; base: epoch of its last primary view. */
 void	 node_reload_begin(struct node *, const struct node_config *,
 	    uint64_t base);
+/* node_command.c: M_COMMAND */
+void	 node_command(struct node *, const struct note *);
 /* node_lock.c: M_LOCK, M_PLOCK and their kin. */
 void	 node_lock_request(struct node *, const struct note *);
 /* node_fence.c: fencing, with the tests and the history */
