@@ -24,6 +24,7 @@
 
 #include "clusterd/base/fuse_abort.h"
 #include "mount_claim.h"
+#include "mount_locked.h"
 #include "mount_tab.h"
 #include "mount_users.h"
 
@@ -31,6 +32,7 @@
 #define ANSWER_MS 3000	/* one that cannot go on answers nobody */
 #define PAUSE_MS  20
 #define LOOK_MS	  200 /* between two looks at all mounts */
+#define LOCKED_MS 1000
 #define TELL_MS	  5000
 
 static void
@@ -159,7 +161,7 @@ there_again(const struct mount_opts *o, const struct stat *st, const char *dir)
 
 	if (strcmp(dir, o->dir) != 0)
 		return false;
-	if (o->again)
+	if (o->again || o->configured)
 		return true;
 	hold_find(&h, st);
 	(void)hold_read(&h, &w);
@@ -187,18 +189,36 @@ doing(enum hold_state state)
 
 /* The mount before is on no folder here, and goes on.  False: nobody was found. */
 static bool
-tell_user(const char *device, dev_t mount)
+name_user(const char *device, dev_t mount, char *why, size_t len)
 {
 	bool elsewhere;
 	int pid = users_any(mount, &elsewhere);
 
-	if (pid != 0)
-		warnx("%s: waiting for process %d, which %s: end that process",
-		    device, pid,
-		    elsewhere ? "has it mounted in another namespace, a "
-				"container for example" :
-				"still uses it after umount -l");
+	snprintf(why, len,
+	    "%s: waiting for process %d, which %s: end that process", device,
+	    pid,
+	    elsewhere ? "has it mounted in another namespace, a container for "
+			"example" :
+			"still uses it after umount -l");
 	return pid != 0;
+}
+
+/* False: the volume is not free; if known, *w has the process and the reason. */
+static bool
+try_hold(struct hold *hold, const struct stat *st, const char *dir, bool alone,
+    struct hold_word *w)
+{
+	*w = (struct hold_word){ .pid = 0 };
+	if (!hold_take(hold, st))
+		(void)hold_read(hold, w);
+	else if (!alone && (w->pid = locked_user(hold, dir)) != 0)
+		w->state = HOLD_LOCKED;
+	else {
+		hold_begin(hold);
+		return true;
+	}
+	hold_close(hold, false);
+	return false;
 }
 
 /*
@@ -207,12 +227,12 @@ tell_user(const char *device, dev_t mount)
  */
 static int
 await_hold(struct hold *hold, const struct stat *st, const struct mount_opts *o,
-    char *why, size_t len)
+    bool alone, char *why, size_t len)
 {
 	const char *device = o->device;
-	struct hold_word w;
+	struct hold_word w = { .pid = 0 };
 	char dir[4096];
-	bool known, told = false;
+	bool told = false;
 
 	for (int waited = 0;; waited += PAUSE_MS) {
 		if (waited % LOOK_MS == 0 && mounted_on(st, dir, sizeof(dir))) {
@@ -224,25 +244,27 @@ await_hold(struct hold *hold, const struct stat *st, const struct mount_opts *o,
 			    device, dir, dir);
 			return -1;
 		}
-		if (hold_take(hold, st))
+		/* The search for a locked file reads all of /proc. */
+		if ((w.state != HOLD_LOCKED || waited % LOCKED_MS == 0) &&
+		    try_hold(hold, st, o->dir, alone, &w))
 			return 0;
-		known = hold_read(hold, &w);
 		/* clusterd(8) says so, and tries again. */
-		if (o->again && known && w.state == HOLD_LOCKED) {
+		if ((o->again || o->configured) && w.state == HOLD_LOCKED) {
 			snprintf(why, len,
 			    "process %d still has a file open that was locked "
 			    "there, and has no lock any more: end it",
 			    w.pid);
-			hold_close(hold, false);
 			return -1;
 		}
-		if (!told && waited % LOOK_MS == 0 && known &&
-		    w.state == HOLD_SERVES)
-			told = tell_user(device, w.dev);
-		if (!told && waited == TELL_MS && known)
+		if (!told && waited % LOOK_MS == 0 && w.state == HOLD_SERVES &&
+		    (told = name_user(device, w.dev, why, len))) {
+			if (o->configured)
+				return -1;
+			warnx("%s", why);
+		}
+		if (!told && waited == TELL_MS && w.pid != 0)
 			warnx("%s: still waiting for process %d, which %s",
 			    device, w.pid, doing(w.state));
-		hold_close(hold, false);
 		pause_ms(PAUSE_MS);
 	}
 }
@@ -260,7 +282,7 @@ claim(int *fd, const struct mount_opts *o, bool alone, struct hold *hold,
 		snprintf(why, len, "%s: %s", device, strerror(errno));
 		return -1;
 	}
-	rc = await_hold(hold, &st, o, why, len);
+	rc = await_hold(hold, &st, o, alone, why, len);
 	if (rc != 0)
 		return rc;
 	for (waited = 0;; waited += PAUSE_MS) {

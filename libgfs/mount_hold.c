@@ -50,11 +50,16 @@ hold_take(struct hold *h, const struct stat *volume)
 		if (flock(h->fd, LOCK_EX | LOCK_NB) == -1)
 			return false;
 		if (!removed(h))
-			break;
+			return true;
 		close(h->fd);
 	}
-	hold_say(h, HOLD_STARTS, false);
-	return true;
+}
+
+void
+hold_begin(const struct hold *h)
+{
+	if (h->fd != -1 && ftruncate(h->fd, 0) == 0)
+		hold_say(h, HOLD_STARTS, false);
 }
 
 void
@@ -104,12 +109,6 @@ void
 hold_serves(const struct hold *h, bool again, dev_t dev)
 {
 	say(h, HOLD_SERVES, again, (int)getpid(), dev);
-}
-
-void
-hold_name(const struct hold *h, int pid)
-{
-	say(h, HOLD_LOCKED, false, pid, 0);
 }
 
 bool

@@ -33,14 +33,14 @@ struct hold_word {
  * the answer true.
  */
 bool	 hold_take(struct hold *, const struct stat *volume);
+/* Discards what the previous mount has left in the file. */
+void	 hold_begin(const struct hold *);
 /* Opens the file of the mount that there is, if any. */
 void	 hold_find(struct hold *, const struct stat *volume);
 /* Has that mount ended? */
 bool	 hold_free(const struct hold *);
 void	 hold_say(const struct hold *, enum hold_state, bool again);
 void	 hold_serves(const struct hold *, bool again, dev_t mount);
-/* HOLD_LOCKED: by this process. */
-void	 hold_name(const struct hold *, int pid);
 /* False: nothing was said yet. */
 bool	 hold_read(const struct hold *, struct hold_word *);
 /* Lets go of it in this process; ended: the mount has, and so the file goes. */

@@ -5,9 +5,9 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <stdio.h>
 #include <unistd.h>
 
-#include "clusterd/base/log.h"
 #include "mount_claim.h"
 #include "mount_locked.h"
 #include "mount_users.h"
@@ -16,18 +16,28 @@ enum {
 	FILES_MAX = 4096
 };
 
+/* The hold file.  Its line is written through the descriptor. */
 struct locked {
-	unsigned more;		  /* files without a place here */
+	char line[64];
+	uint64_t dev;		  /* of the mount; 0: there is no list */
+	uint64_t more;		  /* files without a place here */
 	uint64_t file[FILES_MAX]; /* 0: free */
 };
 
 struct locked *
-locked_new(void)
+locked_new(const struct hold *h, dev_t mount)
 {
-	void *p = mmap(NULL, sizeof(struct locked), PROT_READ | PROT_WRITE,
-	    MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+	struct locked *l;
 
-	return p == MAP_FAILED ? NULL : p;
+	/* Allocated first: a store into a hole of a full /run would be fatal. */
+	if (h->fd == -1 || posix_fallocate(h->fd, 0, sizeof(*l)) != 0)
+		return NULL;
+	l = mmap(NULL, sizeof(*l), PROT_READ | PROT_WRITE, MAP_SHARED, h->fd,
+	    0);
+	if (l == MAP_FAILED)
+		return NULL;
+	l->dev = mount;
+	return l;
 }
 
 static uint64_t *
@@ -64,47 +74,65 @@ locked_remove(struct locked *l, uint64_t ino)
 }
 
 static bool
-was_locked(const void *arg, uint64_t ino)
+is_listed(const struct locked *l, uint64_t ino)
 {
-	const struct locked *l = arg;
-	unsigned i;
-
-	for (i = 0; i < FILES_MAX; i++)
+	for (unsigned i = 0; i < FILES_MAX; i++)
 		if (l->file[i] == ino)
 			return true;
 	return l->more > 0;
 }
 
+/* The kernel alone knows the locks on directories, and all with localflocks. */
+static bool
+kernel_has_lock(const struct users_file *f)
+{
+	char line[256];
+	bool found = false;
+	FILE *info = f->info != NULL ? fopen(f->info, "re") : NULL;
+
+	if (info == NULL)
+		return false;
+	while (!found && fgets(line, sizeof(line), info) != NULL)
+		found = strncmp(line, "lock:", 5) == 0;
+	(void)fclose(info);
+	return found;
+}
+
+static bool
+was_locked(const void *arg, const struct users_file *f)
+{
+	int error;
+
+	if (!is_listed(arg, f->ino) && !kernel_has_lock(f))
+		return false;
+	/* After the last close, another file system can get the device number. */
+	error = mount_dir_error(f->link);
+	return error != 0 && error != ENOTDIR && error != ENOENT;
+}
+
 static bool
 any(const struct locked *l)
 {
-	unsigned i;
-
-	for (i = 0; i < FILES_MAX; i++)
+	for (unsigned i = 0; i < FILES_MAX; i++)
 		if (l->file[i] != 0)
 			return true;
 	return l->more > 0;
 }
 
-void
-locked_wait(const struct locked *l, const char *dir, const struct hold *h,
-    const volatile sig_atomic_t *stop)
+int
+locked_user(const struct hold *h, const char *dir)
 {
-	int pid, told = 0;
+	static struct locked l;
+	struct hold_word w;
 
-	if (l == NULL || !any(l))
-		return;
-	while (!*stop && mount_dir_error(dir) == ENOTCONN &&
-	    (pid = users_file(users_device(AT_FDCWD, dir), was_locked, l)) !=
-		0) {
-		if (pid != told)
-			log_warnx("%s: the mount has ended, and process %d "
-				  "still has a file open that was locked "
-				  "there: the volume is not mounted again "
-				  "before that process ends",
-			    dir, pid);
-		told = pid;
-		hold_name(h, pid);
-		sleep(1);
+	if (pread(h->fd, &l, sizeof(l), 0) != sizeof(l) || l.dev == 0) {
+		if (!hold_read(h, &w) || w.state == HOLD_STARTS)
+			return 0;
+		/* An earlier version had its list in memory, and may name no device. */
+		l.more = 1;
+		l.dev = w.dev;
+		if (l.dev == 0 && mount_dir_error(dir) == ENOTCONN)
+			l.dev = users_device(AT_FDCWD, dir);
 	}
+	return users_file((dev_t)l.dev, any(&l), was_locked, &l);
 }

@@ -5,28 +5,30 @@
  * Files of a mount that programs have locked.  When its process ends, other nodes get
  * these locks.  A program that goes on would not notice, if it opened its files anew on
  * a mount that has taken the place of that one: a script under flock(1) does so with each
- * command.  So the keeper of the mount keeps the volume until nobody has such a file open.
+ * command.  So the volume is not mounted again until nobody has such a file open.
+ *
+ * The list is a part of the hold file, and so outlives every process of the mount.
  */
 
 #ifndef GFS_MOUNT_LOCKED_H
 #define GFS_MOUNT_LOCKED_H
 
-#include <signal.h>
-
 #include "mount_hold.h"
 
 struct locked;
 
-/* Shared with children; NULL: there is no memory, and nothing is noted. */
-struct locked *locked_new(void);
+/*
+ * An empty list for the mount with that device number.  NULL: there is no room, and every
+ * file counts as locked.
+ */
+struct locked *locked_new(const struct hold *, dev_t mount);
 /* By the process of the mount: a program may have a lock in this file; none has. */
 void	 locked_add(struct locked *, uint64_t ino);
 void	 locked_remove(struct locked *, uint64_t ino);
 /*
- * When that process has ended: returns when nobody has such a file open any more, when
- * the dead mount is not on dir any more, or when *stop is set.
+ * For the owner of the hold, after the mount on dir has ended: a process that still uses
+ * a file that was locked there, or 0.
  */
-void	 locked_wait(const struct locked *, const char *dir,
-	    const struct hold *, const volatile sig_atomic_t *stop);
+int	 locked_user(const struct hold *, const char *dir);
 
 #endif /* GFS_MOUNT_LOCKED_H */

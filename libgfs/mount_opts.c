@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <unistd.h>
 
+#include "base/hold_file.h"
 #include "mount_opts.h"
 
 /* Options that mount(8) and fstab(5) use and that need nothing from us. */
@@ -274,6 +275,8 @@ one_option(struct mount_opts *o, char *word)
 		o->noquota = true;
 	} else if (strcmp(word, "nodiscard") == 0)
 		o->discard = false;
+	else if (strcmp(word, MOUNT_CONFIGURED) == 0)
+		o->configured = true;
 	else if (strcmp(word, "foreground") == 0)
 		o->foreground = true;
 	else if (time_option(o, word))

@@ -27,6 +27,7 @@ struct mount_opts {
 	char		 dir[4096];	/* absolute */
 	bool		 foreground;	/* -d */
 	bool		 again;		/* -r: in the place of a dead mount */
+	bool		 configured;	/* by clusterd(8), for auto: true */
 	bool		 fake;		/* -f: check, mount nothing */
 	bool		 verbose;
 	bool		 readonly;

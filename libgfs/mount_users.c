@@ -12,8 +12,9 @@
 
 struct search {
 	dev_t dev;
-	bool (*wanted)(const void *, uint64_t ino); /* NULL: any */
+	users_wanted *wanted; /* NULL: any */
 	const void *arg;
+	bool mapped;
 };
 
 static dev_t
@@ -37,23 +38,61 @@ users_device(int dirfd, const char *path)
 	return look(dirfd, path, &ino);
 }
 
+/* The links are in list, a folder of /proc/PID. */
+static bool
+has_link(const struct search *s, const char *pid, const char *list)
+{
+	char link[128], info[128];
+	struct users_file f = { .link = link,
+		.info = strcmp(list, "fd") == 0 ? info : NULL };
+	struct dirent *e;
+	bool found = false;
+	DIR *d;
+
+	snprintf(link, sizeof(link), "/proc/%.16s/%s", pid, list);
+	d = opendir(link);
+	if (d == NULL)
+		return false;
+	while (!found && (e = readdir(d)) != NULL) {
+		if (e->d_name[0] == '.' ||
+		    look(dirfd(d), e->d_name, &f.ino) != s->dev)
+			continue;
+		snprintf(link, sizeof(link), "/proc/%.16s/%s/%.40s", pid, list,
+		    e->d_name);
+		snprintf(info, sizeof(info), "/proc/%.16s/fdinfo/%.16s", pid,
+		    e->d_name);
+		found = s->wanted == NULL || s->wanted(s->arg, &f);
+	}
+	closedir(d);
+	return found;
+}
+
+/* A mapping keeps the file open, and with it a lock by flock(2). */
+static bool
+has_file(const struct search *s, const char *pid)
+{
+	return has_link(s, pid, "fd") ||
+	    (s->mapped && has_link(s, pid, "map_files"));
+}
+
+/* After the end of a process's first thread only the others show its files. */
 static bool
 has_open(const struct search *s, const char *pid)
 {
 	char path[64];
 	struct dirent *e;
 	bool found = false;
-	uint64_t ino = 0;
 	DIR *d;
 
-	snprintf(path, sizeof(path), "/proc/%.16s/fd", pid);
+	snprintf(path, sizeof(path), "/proc/%.16s/root", pid);
+	if (users_device(AT_FDCWD, path) != 0)
+		return has_file(s, pid);
+	snprintf(path, sizeof(path), "/proc/%.16s/task", pid);
 	d = opendir(path);
 	if (d == NULL)
 		return false;
 	while (!found && (e = readdir(d)) != NULL)
-		found = e->d_name[0] != '.' &&
-		    look(dirfd(d), e->d_name, &ino) == s->dev &&
-		    (s->wanted == NULL || s->wanted(s->arg, ino));
+		found = e->d_name[0] != '.' && has_file(s, e->d_name);
 	closedir(d);
 	return found;
 }
@@ -113,9 +152,9 @@ first(const struct search *s, bool (*is)(const struct search *, const char *))
 }
 
 int
-users_file(dev_t dev, bool (*wanted)(const void *, uint64_t), const void *arg)
+users_file(dev_t dev, bool mapped, users_wanted *wanted, const void *arg)
 {
-	const struct search s = { dev, wanted, arg };
+	const struct search s = { dev, wanted, arg, mapped };
 
 	return first(&s, has_open);
 }

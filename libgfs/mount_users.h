@@ -13,11 +13,19 @@
 
 #include "base/compat.h"
 
+/* A file that a process has open or mapped. */
+struct users_file {
+	uint64_t	 ino;
+	const char	*link;	/* to it, in /proc */
+	const char	*info;	/* its fdinfo; NULL for a mapping */
+};
+
+typedef bool users_wanted(const void *arg, const struct users_file *);
+
 /* Of the mount that has path, which is as for statx(2); 0: unknown. */
 dev_t	 users_device(int dirfd, const char *path);
-/* One that has a file open there for which wanted() is true; 0: there is none. */
-int	 users_file(dev_t, bool (*wanted)(const void *, uint64_t ino),
-	    const void *arg);
+/* One that has a wanted file open there, or if asked for, mapped; 0: there is none. */
+int	 users_file(dev_t, bool mapped, users_wanted *, const void *arg);
 /*
  * One that keeps it mounted after it was unmounted here; 0: none was found.
  * *elsewhere: it is mounted in the namespace of that process.

@@ -4,13 +4,16 @@
 /*
  * The files in which mount.gfs says how far it is (libgfs/mount_hold.h); the daemon reads
  * them, too.  Each has one line: the state, whether clusterd mounted it, the process,
- * and the device number of the mount or 0.
+ * and the device number of the mount or 0.  A list of locked files may follow
+ * (libgfs/mount_locked.c).
  */
 
 #ifndef HOLD_FILE_H
 #define HOLD_FILE_H
 
 #define HOLD_DIR	"/run/mount.gfs"
+/* The option by which clusterd marks the mounts of auto: true. */
+#define MOUNT_CONFIGURED "comment=cluster.yaml"
 
 enum hold_state {
 	HOLD_STARTS = 1,
