@@ -37,6 +37,7 @@
 #include "control.h"
 #include "core/link/link.h"
 #include "core/node.h"
+#include "engine_say.h"
 #include "feed_link.h"
 #include "fence_link.h"
 #include "base/ipc.h"
@@ -113,54 +114,7 @@ leave(int status)
 	_exit(status);
 }
 
-static void
-to_parent(uint32_t type, const void *data, size_t len)
-{
-	if (ipc_send(engine.parent, type, 0, data, len, -1) == -1)
-		fatal("parent");
-}
-
-/* A message with one string, as M_LEAVE and M_STOPPED have. */
-static void
-to_parent_text(uint32_t type, const char *text, size_t len)
-{
-	char copy[1024];
-	struct wbuf w;
-
-	snprintf(copy, sizeof(copy), "%.*s", (int)MIN(len, sizeof(copy)), text);
-	wbuf_init(&w, 2048);
-	wbuf_str(&w, copy);
-	to_parent(type, w.data, w.len);
-	wbuf_free(&w);
-}
-
-static void
-dying(const struct action *act)
-{
-	char why[1024];
-	struct wbuf w;
-
-	snprintf(why, sizeof(why), "%.*s", (int)MIN(act->len, sizeof(why)),
-	    (const char *)act->data);
-	wbuf_init(&w, 2048);
-	wbuf_str(&w, why);
-	wbuf_u64(&w, act->life);
-	to_parent(M_DYING, w.data, w.len);
-	wbuf_free(&w);
-}
-
 /* --- actions --------------------------------------------------------------- */
-
-static void
-log_event(const struct action *act)
-{
-	static void (*const say[])(const char *, ...) = { log_debug, log_info,
-		log_warnx };
-	int len = (int)strnlen((const char *)act->data, act->len);
-
-	ASSERT((unsigned)act->code < NITEMS(say));
-	say[act->code]("%.*s", len, (const char *)act->data);
-}
 
 /* Events may be many, and none is worth what waits for the same disk. */
 static void
@@ -191,19 +145,6 @@ store(const struct action *act)
 		engine.behind = engine.asked;
 }
 
-/* The next NUL-terminated string inside data; "" when there is none. */
-static const char *
-next_text(const struct action *act, size_t *off)
-{
-	const char *s = (const char *)act->data + *off;
-	size_t left = act->len - *off, len = strnlen(s, left);
-
-	if (len == left)
-		return "";
-	*off += len + 1;
-	return s;
-}
-
 /*
  * Kept by the parent, and watched by us.  One that cannot be watched has joined
  * nothing yet, since it has no answer; without its connection it stops.
@@ -211,21 +152,11 @@ next_text(const struct action *act, size_t *off)
 static void
 mount_pid(const struct action *act)
 {
-	struct wbuf w;
-	size_t off = 0;
-
 	control_mount(engine.control, act->client);
 	if (pidwatch_add(engine.mounts, act->client, act->pid) == -1)
 		control_drop(engine.control, act->client,
 		    "the end of its process cannot be waited for");
-
-	wbuf_init(&w, 4096);
-	wbuf_u32(&w, act->pid);
-	wbuf_u64(&w, act->client);
-	wbuf_str(&w, next_text(act, &off));
-	wbuf_str(&w, next_text(act, &off));
-	to_parent(M_MOUNT_PID, w.data, w.len);
-	wbuf_free(&w);
+	say_mount(engine.parent, act);
 }
 
 static void
@@ -284,7 +215,7 @@ act_on(struct action *act)
 		store(act);
 		break;
 	case ACT_KEYS:
-		to_parent(M_KEYS, act->data, act->len);
+		say_bytes(engine.parent, M_KEYS, act->data, act->len);
 		explicit_bzero(act->data, act->len);
 		break;
 	case ACT_FENCE_START:
@@ -305,7 +236,7 @@ act_on(struct action *act)
 		fence_link_cancel(engine.fence, act->req);
 		break;
 	case ACT_EVENT:
-		log_event(act);
+		say_event(act);
 		break;
 	case ACT_QDEVICE:
 		qdevice_link_request(engine.qdevice, act);
@@ -323,14 +254,15 @@ act_on(struct action *act)
 		break;
 	case ACT_STOPPED:
 		net_flush(engine.net);
-		to_parent_text(M_STOPPED, "left the cluster", 16);
+		say_text(engine.parent, M_STOPPED, "left the cluster", 16);
 		leave(0);
 	case ACT_LEAVE:
-		to_parent_text(M_LEAVE, (const char *)act->data, act->len);
+		say_text(engine.parent, M_LEAVE, (const char *)act->data,
+		    act->len);
 		break;
 	case ACT_DIE:
 		net_flush(engine.net);
-		dying(act);
+		say_dying(engine.parent, act);
 		leave(EXIT_EVICTED);
 	case ACT_SEND:
 		break;
@@ -680,7 +612,7 @@ start(struct rbuf *r)
 				LOOP_READ, link_ready, NULL);
 	engine.now = engine.drained = clock_steady_us();
 	input(&ev);
-	to_parent(M_READY, NULL, 0);
+	say_bytes(engine.parent, M_READY, NULL, 0);
 }
 
 static void

@@ -35,13 +35,12 @@
 #include "fence_child.h"
 #include "kdlm_child.h"
 #include "keeper.h"
-#include "base/keyfile.h"
 #include "links.h"
 #include "base/log.h"
 #include "base/log_later.h"
 #include "metrics_child.h"
 #include "mounts.h"
-#include "parent.h"
+#include "parent_internal.h"
 #include "programs.h"
 #include "base/proto.h"
 #include "qdevice/qdisk.h"
@@ -60,65 +59,14 @@
 /* What the service manager grants us, again and again: all of these. */
 #define STOP_EXTEND_US UINT64_C(60000000)
 
-enum child_state {
-	CHILD_OFF = 0,
-	CHILD_STARTING,
-	CHILD_UP,
-	CHILD_DOWN
-};
-
-/* What a stop is waiting for. */
-enum stopping {
-	STOP_NO = 0,
-	STOP_MOUNTS,
-	STOP_ENGINE,
-	STOP_FENCE
-};
-
-struct child {
-	enum child_state state;
-	pid_t pid;
-	struct ipc *ipc; /* NULL: closed by its end */
-	bool reaped;
-	int status; /* as of waitpid */
-	uint64_t started, crashes;
-};
-
-static struct parent {
-	struct parent_setup *set;
-	struct loop *loop;
-	struct mounts *mounts;
-	struct programs *programs;
-	struct writes_page *writes; /* what they have under way */
-	struct remount *remount;
-	struct child engine;
-	struct fence_child *fence;
-	struct beat_child *beat;
-	struct qdevice_child *qdevice;
-	struct kdlm_child *kdlm;
-	struct metrics_child *metrics;
-	struct quiet *quiet;
-	struct conf_file *file; /* of the configuration */
-	struct feeder *feeder;	/* of the machine's watchdog */
-	struct keeper *keeper;
-	struct links *links;
-	struct doors *doors;
-	struct loop_timer *engine_again, *stop_limit, *drained;
-	uint64_t engine_wait; /* us before the next start */
-	bool evicted, left;
-	char why[512]; /* last words of the engine */
-	bool was_ready;
-	enum stopping stopping;
-	bool asked; /* to end, by a signal */
-	int status;
-} parent;
+struct parent parent;
 
 static void engine_start(void *);
 static void stop_next(void);
 static void begin_stop(void);
 
 /* A child that we cannot talk to is of no use. */
-static void
+void
 tell(struct child *c, uint32_t type, const void *data, size_t len, int fd)
 {
 	if (c->ipc == NULL) {
@@ -227,24 +175,6 @@ engine_word(const struct msg *m)
 		parent.left = true;
 }
 
-/* For status and events, and with those for the log. */
-static void
-mount_again(void *arg, enum mount_news news, const char *fs, const char *dir,
-    const char *text)
-{
-	char why[200]; /* what the engine has room for */
-	struct wbuf w;
-
-	(void)strlcpy(why, text, sizeof(why));
-	wbuf_init(&w, 8192);
-	wbuf_u8(&w, (uint8_t)news);
-	wbuf_str(&w, fs);
-	wbuf_str(&w, dir);
-	wbuf_str(&w, why);
-	tell(&parent.engine, M_MOUNT_AGAIN, w.data, w.len, -1);
-	wbuf_free(&w);
-}
-
 /* The operator wants the node to leave: mounts go first, then the engine. */
 static void
 engine_leave(const struct msg *m)
@@ -259,106 +189,6 @@ engine_leave(const struct msg *m)
 		return;
 	log_info("stopping: %s", w.why);
 	begin_stop();
-}
-
-static void
-engine_mount(const struct msg *m)
-{
-	struct word_mount wm;
-	struct wbuf w;
-
-	if (!words_mount(m, &wm)) {
-		log_warnx("engine: malformed mount");
-		return;
-	}
-	if (mounts_add(parent.mounts, wm.pid, wm.fs, wm.dir) == 0) {
-		log_debug("fs %s: keeping process %d", wm.fs, (int)wm.pid);
-		remount_note(parent.remount, wm.pid, wm.fs, wm.dir);
-		return;
-	}
-	log_warn("fs %s: process %d cannot be kept as a mount", wm.fs,
-	    (int)wm.pid);
-	wbuf_init(&w, 256);
-	wbuf_u64(&w, wm.client);
-	wbuf_str(&w, "this process is not a mount.gfs that could be stopped");
-	tell(&parent.engine, M_MOUNT_REFUSED, w.data, w.len, -1);
-	wbuf_free(&w);
-}
-
-static void
-engine_program(const struct msg *m)
-{
-	char why[128] = "";
-	uint64_t client;
-	struct wbuf w;
-	int place;
-
-	if (!words_client(m, &client)) {
-		log_warnx("engine: malformed program");
-		if (m->fd != -1)
-			close(m->fd);
-		return;
-	}
-	place = programs_add(parent.programs, client, m->fd);
-	if (place == -1)
-		snprintf(why, sizeof(why),
-		    "the daemon cannot keep its connection: %s",
-		    strerror(errno));
-	wbuf_init(&w, 256);
-	wbuf_u64(&w, client);
-	wbuf_u32(&w, (uint32_t)place);
-	wbuf_str(&w, why);
-	tell(&parent.engine, M_PROGRAM_KEPT, w.data, w.len, -1);
-	wbuf_free(&w);
-}
-
-static void
-tell_keys(struct child *c)
-{
-	struct wbuf w;
-
-	wbuf_init(&w, KEYRING_ENCODED);
-	keyring_put(&w, &parent.set->keys);
-	tell(c, M_KEY, w.data, w.len, -1);
-	explicit_bzero(w.data, w.len);
-	wbuf_free(&w);
-}
-
-/* Into the key file, if it can be what follows on what is there. */
-static int
-keep_keys(const struct keyring *ring, char *why, size_t size)
-{
-	struct parent_setup *s = parent.set;
-
-	if (keyfile_follow(s->keyfile, &s->keys, ring, why, size) == -1)
-		return -1;
-	s->keys = *ring;
-	beat_child_keys(parent.beat, s);
-	qdevice_child_keys(parent.qdevice);
-	return 0;
-}
-
-static void
-engine_keys(const struct msg *m)
-{
-	struct keyring ring;
-	char why[256] = "";
-	struct wbuf w;
-	int rc;
-
-	if (!words_keys(m, &ring)) {
-		log_warnx("engine: malformed keys");
-		return;
-	}
-	rc = keep_keys(&ring, why, sizeof(why));
-	keyring_forget(&ring);
-	if (rc == -1)
-		log_warnx("%s", why);
-	wbuf_init(&w, 512);
-	wbuf_u8(&w, rc == 0);
-	wbuf_str(&w, why);
-	tell(&parent.engine, M_KEYS_STORED, w.data, w.len, -1);
-	wbuf_free(&w);
 }
 
 /* --- the configuration, again ------------------------------------------------ */

@@ -1,0 +1,78 @@
+/* SPDX-License-Identifier: ISC */
+/* Copyright (c) 2026 The clusterd authors */
+
+/* The inside of the parent: for parent*.c only. */
+
+#ifndef PARENT_INTERNAL_H
+#define PARENT_INTERNAL_H
+
+#include "base/ipc.h"
+#include "parent.h"
+#include "remount.h"
+
+enum child_state {
+	CHILD_OFF = 0,
+	CHILD_STARTING,
+	CHILD_UP,
+	CHILD_DOWN
+};
+
+/* What a stop is waiting for. */
+enum stopping {
+	STOP_NO = 0,
+	STOP_MOUNTS,
+	STOP_ENGINE,
+	STOP_FENCE
+};
+
+struct child {
+	enum child_state state;
+	pid_t pid;
+	struct ipc *ipc; /* NULL: closed by its end */
+	bool reaped;
+	int status; /* as of waitpid */
+	uint64_t started, crashes;
+};
+
+struct parent {
+	struct parent_setup *set;
+	struct loop *loop;
+	struct mounts *mounts;
+	struct programs *programs;
+	struct writes_page *writes; /* what they have under way */
+	struct remount *remount;
+	struct child engine;
+	struct fence_child *fence;
+	struct beat_child *beat;
+	struct qdevice_child *qdevice;
+	struct kdlm_child *kdlm;
+	struct metrics_child *metrics;
+	struct quiet *quiet;
+	struct conf_file *file; /* of the configuration */
+	struct feeder *feeder;	/* of the machine's watchdog */
+	struct keeper *keeper;
+	struct links *links;
+	struct doors *doors;
+	struct loop_timer *engine_again, *stop_limit, *drained;
+	uint64_t engine_wait; /* us before the next start */
+	bool evicted, left;
+	char why[512]; /* last words of the engine */
+	bool was_ready;
+	enum stopping stopping;
+	bool asked; /* to end, by a signal */
+	int status;
+};
+
+extern struct parent parent;
+
+/* parent.c */
+void	 tell(struct child *, uint32_t type, const void *, size_t, int fd);
+
+/* parent_engine.c */
+remount_say mount_again;
+void	 engine_mount(const struct msg *);
+void	 engine_program(const struct msg *);
+void	 engine_keys(const struct msg *);
+void	 tell_keys(struct child *);
+
+#endif /* PARENT_INTERNAL_H */
