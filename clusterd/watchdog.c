@@ -24,6 +24,7 @@
 
 #include "base/feed.h"
 #include "base/log.h"
+#include "base/machine.h"
 #include "config/conf_finding.h"
 #include "watchdog.h"
 
@@ -90,26 +91,14 @@ has(const struct watchdog_system *s, const char *file, const char *word)
 	return slurp(s, file, text, sizeof(text)) && strstr(text, word) != NULL;
 }
 
-/* Processors say so where they can; else the maker's name does, or nobody. */
+/* A machine that does not name its maker may be virtual, too. */
 static bool
 is_virtual(const struct watchdog_system *s)
 {
-	static const char *const makers[] = { "QEMU", "VMware", "Xen",
-		"innotek", "Microsoft Corporation", "Amazon EC2", "Google",
-		"OpenStack", "Bochs", "Parallels", "Red Hat", "KubeVirt",
-		"BHYVE", "Apple", "Alibaba Cloud", "DigitalOcean", "Hetzner" };
 	char text[256];
-	size_t i;
 
-	if (has(s, "/proc/cpuinfo", " hypervisor") ||
-	    has(s, "/proc/cpuinfo", "User Mode Linux") ||
-	    slurp(s, "/sys/hypervisor/type", text, sizeof(text)) ||
-	    !slurp(s, "/sys/class/dmi/id/sys_vendor", text, sizeof(text)))
-		return true;
-	for (i = 0; i < NITEMS(makers); i++)
-		if (strstr(text, makers[i]) != NULL)
-			return true;
-	return false;
+	return machine_is_virtual(s->root) ||
+	    !slurp(s, "/sys/class/dmi/id/sys_vendor", text, sizeof(text));
 }
 
 /* Unless its target is masked, which is a link to /dev/null. */

@@ -51,16 +51,21 @@ has_word(const char *root, const char *file, const char *word)
 
 /*
  * A processor of the x86 family says it itself.  Others do not; there it is the name of
- * the board, as common hypervisors give it.
+ * the board or its maker, as common hypervisors and clouds give it.
  */
 bool
 machine_is_virtual(const char *root)
 {
 	static const char *const boards[] = { "QEMU", "KVM", "VMware", "Xen",
-		"Virtual" };
+		"Virtual", "innotek", "Microsoft Corporation", "Amazon EC2",
+		"Google", "OpenStack", "Bochs", "Parallels", "Red Hat",
+		"KubeVirt", "BHYVE", "Apple", "Alibaba Cloud", "DigitalOcean",
+		"Hetzner" };
 	size_t i;
 
-	if (has_word(root, "/proc/cpuinfo", " hypervisor"))
+	if (has_word(root, "/proc/cpuinfo", " hypervisor") ||
+	    has_word(root, "/proc/cpuinfo", "User Mode Linux") ||
+	    has_word(root, "/sys/hypervisor/type", ""))
 		return true;
 	for (i = 0; i < NITEMS(boards); i++)
 		if (has_word(root, "/sys/class/dmi/id/sys_vendor", boards[i]) ||

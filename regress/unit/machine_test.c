@@ -14,6 +14,8 @@ ATF_TC_BODY(is_virtual, tc)
 {
 	static const char *const folders[] = { "m", "m/proc", "m/sys",
 		"m/sys/class", "m/sys/class/dmi", "m/sys/class/dmi/id" };
+	static const char *const clouds[] = { "Amazon EC2", "Google",
+		"Microsoft Corporation", "Hetzner" };
 	size_t i;
 
 	/* A machine that says nothing is none. */
@@ -28,6 +30,12 @@ ATF_TC_BODY(is_virtual, tc)
 	ATF_CHECK(machine_is_virtual("m"));
 	atf_utils_create_file("m/sys/class/dmi/id/product_name", "R740\n");
 	ATF_CHECK(!machine_is_virtual("m"));
+	for (i = 0; i < NITEMS(clouds); i++) {
+		atf_utils_create_file("m/sys/class/dmi/id/sys_vendor", "%s\n",
+		    clouds[i]);
+		ATF_CHECK_MSG(machine_is_virtual("m"), "%s", clouds[i]);
+	}
+	atf_utils_create_file("m/sys/class/dmi/id/sys_vendor", "Dell Inc.\n");
 	atf_utils_create_file("m/proc/cpuinfo",
 	    "processor\t: 0\nflags\t\t: fpu hypervisor lahf_lm\n");
 	ATF_CHECK(machine_is_virtual("m"));
