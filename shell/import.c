@@ -254,6 +254,33 @@ incomplete(const struct import *im)
 	return false;
 }
 
+/* Reads the result as clusterd does: each error is one more thing to do. */
+static void
+check_result(struct import *im)
+{
+	struct conf_errors *errs = calloc(1, sizeof(*errs));
+	const struct conf_error *e;
+	char *text = NULL;
+	size_t len = 0;
+	FILE *f = errs == NULL ? NULL : open_memstream(&text, &len);
+
+	if (f != NULL)
+		conf_write(f, im->c);
+	if (f == NULL || fclose(f) != 0) {
+		import_note(im, NOTE_DO, im->line,
+		    "no memory to check the result: run clusterd -n");
+	} else {
+		conf_free(conf_parse(text, len, errs));
+		for (e = errs->e; e < errs->e + errs->n; e++)
+			if (e->code[0] == 'E')
+				import_note(im, NOTE_MUST, im->line, "%s%s%s",
+				    e->text, e->fix[0] == '\0' ? "" : "; ",
+				    e->fix);
+	}
+	free(text);
+	free(errs);
+}
+
 static void
 release(struct import *im, struct foreign *tree)
 {
@@ -287,6 +314,8 @@ convert(struct shell *sh, const char *path, struct foreign *tree, bool xml,
 		    "multicast; try: config new",
 		    path);
 	}
+	if (!incomplete(im))
+		check_result(im);
 	todo = write_head(sh->out, im, tree);
 	conf_write(sh->out, im->c);
 	fflush(sh->out);

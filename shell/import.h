@@ -34,6 +34,8 @@ struct import {
 	bool		 renumbered;	/* nodes have other ids than there */
 	unsigned	 links;		/* of the node with most */
 	unsigned	 line;		/* of the nodes */
+	int		 families[2];	/* in which names are looked up; or 0 */
+	bool		 guessed;	/* the file does not say which */
 	struct {
 		const struct foreign *there;	/* its fencedevice */
 		bool		 own;		/* with options of one node */
@@ -61,11 +63,20 @@ void	 import_link(struct import *, struct conf_node *, unsigned link,
 /* When all are there: ids of their own, and as many links for each. */
 void	 import_nodes(struct import *);
 void	 import_totem(struct import *, struct foreign *totem);
+/*
+ * The failure timeout, when all nodes are there.  token, coefficient: keys of totem, or
+ * NULL, for which the numbers stand, in ms.
+ */
+void	 import_timeout(struct import *, const struct foreign *token,
+	    unsigned token_ms, const struct foreign *coefficient,
+	    unsigned coefficient_ms);
 void	 import_log(struct import *, struct foreign *logging);
 /* The address as a number, or false. */
 bool	 import_address(const char *host, char addr[CONF_ADDR_LEN]);
 /* Copies a path; false: it is none, or too long. */
 bool	 import_path(const char *path, char copy[CONF_PATH_LEN]);
+/* False: this cluster can have no quorum device, and a note says so. */
+bool	 import_device_fits(struct import *, struct foreign *device);
 /* "": as many as a device may have. */
 void	 import_device_votes(struct import *, const char *votes);
 /* When all else is there: options that exclude each other here. */

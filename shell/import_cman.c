@@ -3,7 +3,13 @@
 
 /* cluster.conf(5), as cman, fenced, qdiskd and rgmanager of RHEL 5 and 6 read it. */
 
+#include <sys/socket.h>
+
 #include "import.h"
+
+enum {
+	TOKEN_MS = 10000 /* cman's default */
+};
 
 static void
 take_node(struct import *im, struct foreign *f)
@@ -124,21 +130,29 @@ import_cman(struct import *im, struct foreign *file)
 		       *cman = foreign_section(cluster, "cman", NULL),
 		       *f = NULL;
 	const char *two = cman == NULL ? "" : foreign_value(cman, "two_node");
+	const struct foreign *token = NULL;
 
+	im->families[0] = AF_INET;
+	im->families[1] = AF_INET6;
+	im->guessed = true;
 	import_cluster(im, foreign_value(cluster, "name"), cluster->line);
 	while (list != NULL &&
 	    (f = foreign_section(list, "clusternode", f)) != NULL)
 		take_node(im, f);
 	import_nodes(im);
-	while ((f = foreign_section(cluster, "totem", f)) != NULL)
+	while ((f = foreign_section(cluster, "totem", f)) != NULL) {
 		import_totem(im, f);
+		if (foreign_key(f, "token") != NULL)
+			token = foreign_key(f, "token");
+	}
+	import_timeout(im, token, TOKEN_MS, NULL, 0);
 	while ((f = foreign_section(cluster, "fence_daemon", f)) != NULL)
 		take_daemon(im, f);
 	while ((f = foreign_section(cluster, "logging", f)) != NULL)
 		import_log(im, f);
 	im->c->quorum.two_node = strcmp(two, "1") == 0;
 	f = foreign_section(cluster, "quorumd", NULL);
-	if (f != NULL)
+	if (f != NULL && import_device_fits(im, f))
 		take_disk(im, f);
 	import_fences(im, cluster);
 	import_quorum(im, cman == NULL ? cluster->line : cman->line);

@@ -1,9 +1,17 @@
 /* SPDX-License-Identifier: ISC */
 /* Copyright (c) 2026 The clusterd authors */
 
-/* corosync.conf(5) and votequorum(5).  Fencing is pacemaker's, and not in there. */
+/* corosync.conf(5) and votequorum(5).  They have nothing about fencing. */
+
+#include <sys/socket.h>
 
 #include "import.h"
+
+/* The defaults of corosync 3.1. */
+enum {
+	TOKEN_MS = 3000,
+	COEFFICIENT_MS = 650
+};
 
 static void
 take_node(struct import *im, struct foreign *f)
@@ -101,36 +109,87 @@ take_quorum(struct import *im, struct foreign *f)
 	q->downscale = is_set(f, "allow_downscale");
 	if (strcmp(foreign_value(f, "wait_for_all"), "0") == 0)
 		q->wait_for_all = false;
+	else if (!q->two_node && !is_set(f, "wait_for_all"))
+		import_note(im, NOTE_SAY, f->line,
+		    "wait_for_all is on here unless you turn it off, and off "
+		    "there: quorum.wait_for_all in cluster.yaml(5)");
 	take_tie(im, f);
-	if (device != NULL)
+	if (device != NULL && import_device_fits(im, device))
 		take_device(im, device);
 	import_quorum(im, f->line);
+}
+
+/* A section may stand several times: the last value counts. */
+static const struct foreign *
+totem_key(struct foreign *file, const char *name)
+{
+	const struct foreign *last = NULL, *k;
+	struct foreign *f = NULL;
+
+	while ((f = foreign_section(file, "totem", f)) != NULL)
+		if ((k = foreign_key(f, name)) != NULL)
+			last = k;
+	return last;
+}
+
+/* Without ip_version, knet prefers IPv6, and the transports of corosync 2 IPv4. */
+static void
+take_families(struct import *im, struct foreign *file)
+{
+	static const struct {
+		const char *word;
+		int first, second;
+	} versions[] = { { "ipv4", AF_INET, 0 }, { "ipv6", AF_INET6, 0 },
+		{ "ipv4-6", AF_INET, AF_INET6 },
+		{ "ipv6-4", AF_INET6, AF_INET } };
+	const struct foreign *version = totem_key(file, "ip_version");
+	const struct foreign *transport = totem_key(file, "transport");
+	bool knet = transport == NULL || strcmp(transport->value, "knet") == 0;
+	size_t i;
+
+	im->families[0] = knet ? AF_INET6 : AF_INET;
+	im->families[1] = knet ? AF_INET : AF_INET6;
+	im->guessed = true;
+	for (i = 0; version != NULL && i < NITEMS(versions); i++) {
+		if (strcmp(version->value, versions[i].word) != 0)
+			continue;
+		im->families[0] = versions[i].first;
+		im->families[1] = versions[i].second;
+		im->guessed = false;
+	}
 }
 
 void
 import_corosync(struct import *im, struct foreign *file)
 {
 	struct foreign *f = NULL, *node;
-	const struct foreign *name = NULL, *k;
+	const struct foreign *name = totem_key(file, "cluster_name");
+	bool listed;
 
-	while ((f = foreign_section(file, "totem", f)) != NULL) {
-		k = foreign_key(f, "cluster_name");
-		name = k == NULL ? name : k;
+	take_families(im, file);
+	while ((f = foreign_section(file, "totem", f)) != NULL)
 		import_totem(im, f);
-	}
 	import_cluster(im, name == NULL ? "" : name->value,
 	    name == NULL ? 1 : name->line);
 	while ((f = foreign_section(file, "nodelist", f)) != NULL)
 		for (node = NULL;
 		     (node = foreign_section(f, "node", node)) != NULL;)
 			take_node(im, node);
+	listed = im->c->nnodes > 0;
 	while (im->c->nnodes == 0 &&
 	    (f = foreign_section(file, "totem", f)) != NULL)
 		take_members(im, f);
 	import_nodes(im);
 	im->c->fence_manual = true;
-	import_note(im, NOTE_DO, im->line, PACEMAKER);
-	while ((f = foreign_section(file, "quorum", f)) != NULL)
+	import_note(im, NOTE_DO, im->line,
+	    "the file has no fence devices, so an operator confirms each loss; "
+	    "if pacemaker runs, ask it with fence_pacemaker, as in "
+	    "clusterd-pacemaker(7); else write devices, as in "
+	    "clusterd-fencing(7)");
+	import_timeout(im, totem_key(file, "token"), TOKEN_MS,
+	    listed ? totem_key(file, "token_coefficient") : NULL,
+	    listed ? COEFFICIENT_MS : 0);
+	for (f = NULL; (f = foreign_section(file, "quorum", f)) != NULL;)
 		take_quorum(im, f);
 	while ((f = foreign_section(file, "logging", f)) != NULL)
 		import_log(im, f);

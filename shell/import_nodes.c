@@ -89,26 +89,52 @@ loopback(const struct sockaddr *sa)
  * Many machines have their own name at 127.0.1.1, where nobody else finds them.  An
  * address with a slip is no name that anybody should be asked for.
  */
+static bool
+look_up(const char *host, int family, char addr[CONF_ADDR_LEN])
+{
+	struct addrinfo hints = { .ai_family = family,
+		.ai_socktype = SOCK_DGRAM };
+	struct addrinfo *list, *ai;
+	bool ok = false;
+
+	if (family == 0 || host[strspn(host, "0123456789.:")] == '\0' ||
+	    getaddrinfo(host, NULL, &hints, &list) != 0)
+		return false;
+	for (ai = list; !ok && ai != NULL; ai = ai->ai_next)
+		ok = !loopback(ai->ai_addr) &&
+		    getnameinfo(ai->ai_addr, ai->ai_addrlen, addr,
+			CONF_ADDR_LEN, NULL, 0, NI_NUMERICHOST) == 0 &&
+		    conf_addr_ok(addr);
+	freeaddrinfo(list);
+	return ok;
+}
+
 bool
 import_address(const char *host, char addr[CONF_ADDR_LEN])
 {
-	struct addrinfo hints = { .ai_socktype = SOCK_DGRAM }, *list, *ai;
-	bool ok = numeric(host, addr),
-	     name = host[strspn(host, "0123456789.:")] != '\0';
-	size_t i;
+	return numeric(host, addr) || look_up(host, AF_INET, addr) ||
+	    look_up(host, AF_INET6, addr);
+}
 
-	for (i = 0; name && !ok && i < NITEMS(families); i++) {
-		hints.ai_family = families[i];
-		if (getaddrinfo(host, NULL, &hints, &list) != 0)
-			continue;
-		for (ai = list; !ok && ai != NULL; ai = ai->ai_next)
-			ok = !loopback(ai->ai_addr) &&
-			    getnameinfo(ai->ai_addr, ai->ai_addrlen, addr,
-				CONF_ADDR_LEN, NULL, 0, NI_NUMERICHOST) == 0 &&
-			    conf_addr_ok(addr);
-		freeaddrinfo(list);
+static bool
+link_address(struct import *im, const char *host, char addr[CONF_ADDR_LEN],
+    unsigned line)
+{
+	char other[CONF_ADDR_LEN];
+
+	if (numeric(host, addr))
+		return true;
+	if (!look_up(host, im->families[0], addr))
+		return look_up(host, im->families[1], addr);
+	if (im->guessed && look_up(host, im->families[1], other)) {
+		im->guessed = false;
+		import_note(im, NOTE_DO, line,
+		    "names have addresses of IPv4 and IPv6, and the file does "
+		    "not say which to use: check that those of IPv%d are on the "
+		    "cluster's network",
+		    im->families[0] == AF_INET ? 4 : 6);
 	}
-	return ok;
+	return true;
 }
 
 bool
@@ -166,7 +192,7 @@ import_link(struct import *im, struct conf_node *n, unsigned link,
 	if (host[0] == '\0' || link >= CONF_LINKS_MAX)
 		return;
 	im->links = MAX(im->links, link + 1);
-	if (import_address(host, n->links[link]))
+	if (link_address(im, host, n->links[link], line))
 		return;
 	(void)strlcpy(n->links[link], MISSING, CONF_ADDR_LEN);
 	(void)strlcat(n->links[link], n->name, CONF_ADDR_LEN);
@@ -265,10 +291,8 @@ take_interface(struct import *im, struct foreign *f)
 void
 import_totem(struct import *im, struct foreign *totem)
 {
-	const struct foreign *token = foreign_key(totem, "token");
 	const char *mode = foreign_value(totem, "link_mode");
 	struct foreign *f = NULL;
-	uint64_t us;
 
 	while ((f = foreign_section(totem, "interface", f)) != NULL)
 		take_interface(im, f);
@@ -276,17 +300,55 @@ import_totem(struct import *im, struct foreign *totem)
 		mode = foreign_value(totem, "rrp_mode");
 	if (strcmp(mode, "active") == 0)
 		im->c->mode = MODE_ACTIVE;
-	if (token == NULL)
-		return;
-	us = number(token->value, CONF_FAILURE_MAX / 1000, 0) * 1000;
-	if (us < im->c->failure_timeout_us)
-		return;
-	import_note(im, NOTE_SAY, token->line,
-	    "a node counts as lost after %llu ms, as there; without "
-	    "membership.failure_timeout it does after %llu ms",
-	    (unsigned long long)us / 1000,
-	    (unsigned long long)im->c->failure_timeout_us / 1000);
-	im->c->failure_timeout_us = us;
+}
+
+static uint64_t
+millis(struct import *im, const struct foreign *key, unsigned preset)
+{
+	uint64_t ms;
+
+	if (key == NULL)
+		return preset;
+	ms = number(key->value, UINT32_MAX, UINT64_MAX);
+	if (ms != UINT64_MAX)
+		return ms;
+	import_note(im, NOTE_DO, key->line,
+	    "%s is no number, so %u ms are assumed: check "
+	    "membership.failure_timeout",
+	    key->name, preset);
+	return preset;
+}
+
+/* corosync.conf(5): the coefficient is added for each node beyond two. */
+void
+import_timeout(struct import *im, const struct foreign *token,
+    unsigned token_ms, const struct foreign *coefficient,
+    unsigned coefficient_ms)
+{
+	struct conf *c = im->c;
+	unsigned line = token == NULL ? im->line : token->line;
+	unsigned long long usual = c->failure_timeout_us / 1000, there, here;
+
+	there = millis(im, token, token_ms) +
+	    millis(im, coefficient, coefficient_ms) * (MAX(c->nnodes, 2u) - 2);
+	here = MIN(MAX(there, usual), CONF_FAILURE_MAX / 1000);
+	c->failure_timeout_us = here * 1000;
+	if (here != there)
+		import_note(im, NOTE_SAY, line,
+		    "a node counts as lost after %llu ms, not after %llu ms as "
+		    "there: membership.failure_timeout in cluster.yaml(5)",
+		    here, there);
+	else if (token == NULL)
+		import_note(im, NOTE_SAY, line,
+		    "a node counts as lost after %llu ms, as with a default token "
+		    "of %u ms; without membership.failure_timeout it does after "
+		    "%llu ms",
+		    here, token_ms, usual);
+	else
+		import_note(im, NOTE_SAY, line,
+		    "a node counts as lost after %llu ms, as there; without "
+		    "membership.failure_timeout it does after %llu ms",
+		    here, usual);
 }
 
 void
@@ -341,6 +403,20 @@ check_two(struct import *im, unsigned voters, unsigned line)
 	q->ntie = 0;
 }
 
+bool
+import_device_fits(struct import *im, struct foreign *device)
+{
+	unsigned voters;
+
+	if (votes(im->c, &voters) >= 2)
+		return true;
+	foreign_take(device);
+	import_note(im, NOTE_SAY, device->line,
+	    "the quorum device is left out: the nodes need two votes together "
+	    "to have one");
+	return false;
+}
+
 void
 import_device_votes(struct import *im, const char *votes)
 {
@@ -358,7 +434,7 @@ import_quorum(struct import *im, unsigned line)
 		check_two(im, voters, line);
 	if (c->qdevice.kind == QDEVICE_NONE || c->quorum.device_votes < sum)
 		return;
-	c->quorum.device_votes = sum < 2 ? 1 : (uint8_t)(sum - 1);
+	c->quorum.device_votes = (uint8_t)(sum - 1);
 	import_note(im, NOTE_SAY, line,
 	    "votes of the quorum device: %u, one less than all nodes together",
 	    c->quorum.device_votes);

@@ -3,7 +3,9 @@
 
 /*
  * cluster.conf(5) as a tree: an element is a section, an attribute a key in it.  The
- * file may declare no entities, and nothing outside of it is read.
+ * file may declare no entities or attributes, whose values expat would copy without
+ * limit, and nothing outside of it is read.  Limits on the tree bound the time that
+ * the searches in it take.
  */
 
 #include <expat.h>
@@ -12,13 +14,15 @@
 #include "import.h"
 
 enum {
-	DEPTH = 16
+	DEPTH = 16,
+	ITEMS_MAX = 20000, /* elements and attributes */
+	ATTRS_MAX = 2 * CONF_OPTIONS_MAX
 };
 
 struct reader {
 	XML_Parser xml;
 	struct foreign *file, *in;
-	unsigned depth;
+	unsigned depth, items;
 	const char *error;
 };
 
@@ -35,6 +39,7 @@ begins(void *arg, const char *name, const char **attr)
 {
 	struct reader *r = arg;
 	unsigned line = (unsigned)XML_GetCurrentLineNumber(r->xml);
+	unsigned attrs = (unsigned)XML_GetSpecifiedAttributeCount(r->xml) / 2;
 	struct foreign *f;
 
 	/* Some are called after the parser was told to stop. */
@@ -45,6 +50,15 @@ begins(void *arg, const char *name, const char **attr)
 		    strcmp(name, "cib") == 0 ?
 			"this is pacemaker's: its corosync.conf has the nodes" :
 			"the first element is not <cluster>");
+		return;
+	}
+	r->items += 1 + attrs;
+	if (attrs > ATTRS_MAX || r->items > ITEMS_MAX) {
+		stop(r,
+		    attrs > ATTRS_MAX ?
+			"this element has too many attributes" :
+			"it has too many elements and attributes; remove <rm> "
+			"and unused fence devices from a copy");
 		return;
 	}
 	f = ++r->depth > DEPTH ? NULL : foreign_add(r->in, name, NULL, line);
@@ -80,6 +94,13 @@ entity(void *arg, const char *name, int is_parameter, const char *value,
 	stop(arg, "it declares entities");
 }
 
+static void
+attlist(void *arg, const char *element, const char *name, const char *type,
+    const char *preset, int required)
+{
+	stop(arg, "it declares attributes; remove <!DOCTYPE> from a copy");
+}
+
 struct foreign *
 import_xml(const char *text, size_t len, const char *code, char *why,
     size_t size)
@@ -96,6 +117,7 @@ import_xml(const char *text, size_t len, const char *code, char *why,
 		XML_SetUserData(r.xml, &r);
 		XML_SetElementHandler(r.xml, begins, ends);
 		XML_SetEntityDeclHandler(r.xml, entity);
+		XML_SetAttlistDeclHandler(r.xml, attlist);
 		if (XML_Parse(r.xml, text, (int)len, XML_TRUE) !=
 			XML_STATUS_OK &&
 		    r.error == NULL)

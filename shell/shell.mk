@@ -4,10 +4,10 @@ SHELL_SRCS := shell/clustershell.c shell/grammar.c shell/complete.c \
 	shell/cmd_health.c shell/cmd_why.c shell/health.c shell/health_table.c \
 	shell/pager.c shell/interact.c shell/tint.c shell/watch.c shell/cmd_capture.c \
 	shell/offer.c shell/elsewhere.c shell/help.c shell/short.c \
-	clusterd/base/log.c clusterd/base/near.c clusterd/base/proc.c
+	clusterd/base/log.c clusterd/base/proc.c
 # Another cluster's configuration, and a new one.
 SHELL_SRCS += $(addprefix shell/,import.c import_xml.c import_nodes.c import_fence.c \
 	import_corosync.c import_cman.c conf_write.c cmd_new.c) \
-	clusterd/config/foreign.c clusterd/config/foreign_word.c clusterd/base/metadata.c
-$(call prog,bin/clustershell,$(SHELL_SRCS),$(O)/clusterd/libclusterd.a $(O)/clusterd/libcore.a -lreadline -lexpat -lsodium)
+	clusterd/config/foreign.c $(CONF_SRCS) clusterd/base/metadata.c
+$(call prog,bin/clustershell,$(SHELL_SRCS),$(O)/clusterd/libclusterd.a $(O)/clusterd/libcore.a -lreadline -lexpat -lyaml -lsodium)
 INSTALL_BIN += $(O)/bin/clustershell

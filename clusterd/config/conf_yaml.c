@@ -16,6 +16,10 @@
 
 #include "conf_yaml.h"
 
+enum {
+	TAGS_MAX = 100 /* fewer are refused by start_document() */
+};
+
 struct load {
 	struct ytree *t;
 	struct report *r;
@@ -195,6 +199,30 @@ scan_tabs(const char *text, size_t len, struct report *r)
 		}
 		indent = indent && text[i] == ' ';
 		at.col++;
+	}
+	return true;
+}
+
+/*
+ * Y3.  libyaml compares each %TAG with all before it, and gives no event until the
+ * last.  It also ends lines at a few characters beyond ASCII.
+ */
+static bool
+scan_tags(const char *text, size_t len, struct report *r)
+{
+	unsigned n = 0;
+	size_t i;
+
+	for (i = 1; i + 4 <= len; i++) {
+		if (memcmp(text + i, "%TAG", 4) != 0 ||
+		    (text[i - 1] != '\n' && text[i - 1] != '\r' &&
+			(uint8_t)text[i - 1] < 0x80) ||
+		    ++n < TAGS_MAX)
+			continue;
+		report_fix(report_add(r, "E003", place_of(text, len, i),
+			       "tags are not allowed"),
+		    "remove the lines with %%TAG");
+		return false;
 	}
 	return true;
 }
@@ -445,7 +473,7 @@ ytree_load(struct ytree *t, const char *text, size_t len, struct report *r)
 		    "the file is larger than 1 MiB");
 		return false;
 	}
-	if (!scan_tabs(text, len, r))
+	if (!scan_tabs(text, len, r) || !scan_tags(text, len, r))
 		return false;
 	if (!yaml_parser_initialize(&p)) {
 		report_add(r, "E010", place_of(text, len, 0), "out of memory");

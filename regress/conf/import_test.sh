@@ -101,6 +101,76 @@ parts_body() {
 	atf_check -o match:'^    node1: ..[a-z0-9-]*..$' cat made
 }
 
+# imports STATUS NODES TOTEM [QUORUM]: a corosync.conf with the nodes both-1 and so on,
+# and these keys, ";" between them.  The result is in made; clusterd agrees with STATUS.
+imports() {
+	{
+		echo "totem {;cluster_name: demo;$3;};quorum {;${4-};};nodelist {"
+		for i in $(seq $2); do
+			echo "node {;nodeid: $i;ring0_addr: both-$i;}"
+		done
+		echo "}"
+	} | tr ';' '\n' >file
+	atf_check -s exit:$1 -o save:made -e ignore \
+	    $SRC/regress/conf/import.sh $CS config import file
+	atf_check -s exit:$(($1 * 65)) -e ignore $O/sbin/clusterd -n -f made
+}
+
+has() { atf_check -o match:"$1" cat made; }
+
+atf_test_case meaning
+meaning_head() {
+	atf_set descr "defaults of corosync are kept or named, and the exit status is clusterd's verdict"
+	atf_set require.user root
+}
+meaning_body() {
+	imports 0 3 ''
+	has 'failure_timeout: 3650ms'
+	has 'links: ..?fd00::1'
+	has 'check that those of IPv6'
+	has 'wait_for_all is on here'
+	atf_check -o not-match:"is pacemaker's" cat made
+	imports 0 3 'token: 1000;token_coefficient: 125;ip_version: ipv4-6'
+	has 'failure_timeout: 1125ms'
+	has 'links: .10.3.0.1'
+	imports 0 2 'token: 300;transport: udpu'
+	has 'after 700 ms, not after 300 ms'
+	has 'check that those of IPv4'
+	imports 0 2 'token: 5s;ip_version: ipv6'
+	has 'token is no number'
+	has 'links: ..?fd00::1'
+	imports 0 2 'token: 900000'
+	has 'failure_timeout: 600s'
+	imports 0 1 '' 'device {;net {;host: 10.9.0.9;};}'
+	has 'quorum device is left out'
+	# The fourth node has no address of IPv6.
+	imports 1 4 'ip_version: ipv6'
+	has 'address-of-both-4'
+	imports 1 4 'ip_version: ipv6-4'
+	has 'link 0 is IPv4 on both-4 and IPv6 on both-1'
+}
+
+atf_test_case large
+large_head() { atf_set descr "files that would take much time or memory are refused"; }
+large_body() {
+	echo '<!DOCTYPE cluster [<!ATTLIST a x CDATA "v">]><cluster/>' >file
+	atf_check -s exit:65 -e match:'declares attributes' $CS config import file
+	{
+		echo '<cluster><fencedevices>'
+		seq -f '<fencedevice name="d%g"/>' 11000
+		echo '</fencedevices></cluster>'
+	} >file
+	atf_check -s exit:65 -e match:'too many elements' $CS config import file
+	echo "<cluster $(seq -f 'a%g=""' 200)/>" >file
+	atf_check -s exit:65 -e match:'too many attributes' $CS config import file
+	seq -f '%%TAG !%g! a' 60000 >lf
+	tr '\n' '\r' <lf >cr
+	for f in lf cr; do
+		atf_check -s exit:65 -e match:'remove the lines with %TAG' \
+		    $O/sbin/clusterd -n -f $f
+	done
+}
+
 atf_test_case questions
 questions_head() {
 	atf_set descr "at a terminal, with answers that are asked for again"
@@ -192,6 +262,8 @@ atf_init_test_cases() {
 	atf_add_test_case secrets
 	atf_add_test_case others
 	atf_add_test_case parts
+	atf_add_test_case meaning
+	atf_add_test_case large
 	atf_add_test_case questions
 	atf_add_test_case script
 }

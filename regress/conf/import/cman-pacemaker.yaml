@@ -3,6 +3,8 @@
 #   line 4: no device fences a node: an operator confirms each loss, until you write some below fencing, as in clusterd-fencing(7)
 #   line 29: the fence is pacemaker's: while that goes on, ask it with fence_pacemaker, as in clusterd-pacemaker(7); without it, write the devices that  pcs stonith config  shows
 #   line 31: rm: clusterd starts no services: pacemaker does, see clusterd-pacemaker(7)
+# To know:
+#   line 4: a node counts as lost after 10000 ms, as with a default token of 10000 ms; without membership.failure_timeout it does after 700 ms
 # Not needed, with the lines there:
 #   nodes compare the file itself: config_version (1)
 #   nodes find each other by their addresses: cman.broadcast (27)
@@ -12,4 +14,5 @@ nodes:
   node-01: {id: 1, links: [10.1.0.11]}
   node-02: {id: 2, links: [10.1.0.12]}
   node-03: {id: 3, links: [10.1.0.13]}
+membership: {failure_timeout: 10s}
 fencing: manual

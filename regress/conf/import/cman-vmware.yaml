@@ -4,6 +4,7 @@
 #   line 23: passwd of device node02 is not copied: write it into /etc/cluster/secrets/node02.password, for root only, on every node
 # To know:
 #   line 5: the nodes have other ids than there, as each needs its own, of 1 to 255
+#   line 5: a node counts as lost after 10000 ms, as with a default token of 10000 ms; without membership.failure_timeout it does after 700 ms
 #   line 20: with two_node the faster fence decides; a quorum disk or a witness is better: quorum.device in cluster.yaml(5)
 # Not needed, with the lines there:
 #   one name is enough: alias (2)
@@ -14,6 +15,7 @@ cluster: servicetest
 nodes:
   node-01: {id: 1, links: [10.1.0.11]}
   node-02: {id: 2, links: [10.1.0.12]}
+membership: {failure_timeout: 10s}
 quorum:
   two_node: true
 fencing:

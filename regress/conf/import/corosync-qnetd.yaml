@@ -1,12 +1,11 @@
 # To do:
-#   line 23: the fence is pacemaker's: while that goes on, ask it with fence_pacemaker, as in clusterd-pacemaker(7); without it, write the devices that  pcs stonith config  shows
+#   line 23: the file has no fence devices, so an operator confirms each loss; if pacemaker runs, ask it with fence_pacemaker, as in clusterd-pacemaker(7); else write devices, as in clusterd-fencing(7)
 #   line 40: the machine of the quorum device needs a witness instead of corosync-qnetd: clusterd -w
 # To know:
 #   line 8: a node counts as lost after 3000 ms, as there; without membership.failure_timeout it does after 700 ms
 #   line 36: two_node is left out: the quorum device decides
 # Not needed, with the lines there:
 #   there is one protocol: totem.version (3)
-#   datagrams go from node to node, encrypted: totem.transport (5)
 #   everything is encrypted, with the key in /etc/cluster/key: totem.crypto_cipher (6), totem.crypto_hash (7)
 #   the timers of membership are enough: totem.token_retransmits_before_loss_const (9), totem.join (10), totem.consensus (11), totem.max_messages (12)
 #   quorum is built in: quorum.provider (37)

@@ -1,20 +1,21 @@
 # To do:
 #   line 1: the file has no name for the cluster: choose one instead of demo
-#   line 5: the fence is pacemaker's: while that goes on, ask it with fence_pacemaker, as in clusterd-pacemaker(7); without it, write the devices that  pcs stonith config  shows
+#   line 5: the file has no fence devices, so an operator confirms each loss; if pacemaker runs, ask it with fence_pacemaker, as in clusterd-pacemaker(7); else write devices, as in clusterd-fencing(7)
 #   line 19: two_node is left out: it needs fence devices for both nodes; a quorum disk or a witness lets one node go on, too: quorum.device in cluster.yaml(5)
 # To know:
 #   line 5: the node has no name there; it is node1 here
 #   line 5: the nodes have other ids than there, as each needs its own, of 1 to 255
+#   line 5: a node counts as lost after 3000 ms, as with a default token of 3000 ms; without membership.failure_timeout it does after 700 ms
 #   line 8: the node has no name there; it is node2 here
 # Not needed, with the lines there:
 #   there is one protocol: totem.version (2)
 #   everything is encrypted, with the key in /etc/cluster/key: totem.secauth (3)
 #   nodes find each other by their addresses: totem.interface.bindnetaddr (12), totem.interface.ttl (14)
 #   the port is 5600, or transport.port: totem.interface.mcastport (13)
-#   datagrams go from node to node, encrypted: totem.transport (16)
 #   quorum is built in: quorum.provider (20)
 cluster: demo
 nodes:
   node1: {id: 1, links: [10.0.0.10]}
   node2: {id: 2, links: [10.0.0.11]}
+membership: {failure_timeout: 3s}
 fencing: manual
