@@ -173,6 +173,7 @@ same_but_quorum(const struct conf *a, const struct conf *b)
 		return false;
 	*x = *b; /* what it points to stays theirs */
 	conf_take_quorum(x, a);
+	memcpy(x->meaning, a->meaning, sizeof(x->meaning));
 	wbuf_init(&wa, CONF_PIPE_MAX);
 	wbuf_init(&wb, CONF_PIPE_MAX);
 	conf_encode(a, true, &wa);

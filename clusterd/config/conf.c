@@ -227,22 +227,44 @@ conf_needs_kernel(const struct conf *c)
 	return c->lockspaces == SIDE_KERNEL;
 }
 
+/*
+ * Out of memory leaves the hash of nothing, which equals no other node's: the
+ * node stays out of the cluster, which is the safe side.
+ */
+static void
+hash_and_free(uint8_t hash[32], struct wbuf *w)
+{
+	memset(hash, 0, 32);
+	if (!w->err)
+		crypto_generichash(hash, 32, w->data, w->len, NULL, 0);
+	if (w->data != NULL)
+		explicit_bzero(w->data, w->len);
+	wbuf_free(w);
+}
+
 void
 conf_hash(struct conf *c)
 {
 	struct wbuf w;
+	unsigned i, k;
 
-	/*
-	 * Out of memory leaves the hash of nothing, which equals no other
-	 * node's: the node stays out of the cluster, which is the safe side.
-	 */
-	memset(c->hash, 0, sizeof(c->hash));
 	wbuf_init(&w, PRINT_MAX);
 	conf_print_shared(c, &w);
-	if (!w.err)
-		crypto_generichash(c->hash, sizeof(c->hash), w.data, w.len,
-		    NULL, 0);
-	wbuf_free(&w);
+	hash_and_free(c->hash, &w);
+
+	/* The normal form is the same in all versions, but hides secrets. */
+	wbuf_init(&w, (size_t)2 * PRINT_MAX);
+	conf_print(c, &w);
+	for (i = 0; i < c->ndevices; i++)
+		for (k = 0; k < c->devices[i].noptions; k++)
+			wbuf_str(&w, c->devices[i].options[k].value);
+	hash_and_free(c->meaning, &w);
+}
+
+bool
+conf_same_meaning(const struct conf *a, const struct conf *b)
+{
+	return memcmp(a->meaning, b->meaning, sizeof(a->meaning)) == 0;
 }
 
 static bool

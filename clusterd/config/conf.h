@@ -225,6 +225,8 @@ struct conf {
 	/* BLAKE2b of what all nodes must have alike: the normal form without
 	   what decides on quorum. */
 	uint8_t		 hash[32];
+	/* The same of all that the file says, quorum and secrets included. */
+	uint8_t		 meaning[32];
 };
 
 /* Sets the timers of membership as the profile has them. */
@@ -369,8 +371,9 @@ void	 conf_print(const struct conf *, struct wbuf *out);
 /* What nodes have alike, to be hashed and compared, never shown: without what
    decides on quorum, and with the secrets that conf_option_unhashed() leaves. */
 void	 conf_print_shared(const struct conf *, struct wbuf *out);
-/* conf.c: fills in hash from the normal form. */
+/* conf.c: fills in hash and meaning from the normal form. */
 void	 conf_hash(struct conf *);
+bool	 conf_same_meaning(const struct conf *, const struct conf *);
 
 /*
  * conf_msg.c: the structure as bytes, for our own processes.  With secrets

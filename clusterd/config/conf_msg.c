@@ -196,6 +196,7 @@ conf_encode(const struct conf *c, bool secrets, struct wbuf *w)
 	wbuf_u8(w, CONF_MSG_VERSION);
 	field_encode(conf_fields, c, secrets, w);
 	wbuf_bytes(w, c->hash, sizeof(c->hash));
+	wbuf_bytes(w, c->meaning, sizeof(c->meaning));
 }
 
 /* One way out: the structure is either complete and valid, or not there. */
@@ -213,6 +214,7 @@ conf_decode(const void *data, size_t len)
 		r.err = true;
 	decode(conf_fields, c, &r);
 	rbuf_bytes(&r, c->hash, sizeof(c->hash));
+	rbuf_bytes(&r, c->meaning, sizeof(c->meaning));
 	if (!rbuf_done(&r) || !sound(c)) {
 		conf_free(c);
 		return NULL;

@@ -302,6 +302,7 @@ ATF_TC_BODY(hash, tc)
 	a = load("ok-complete.yaml");
 	b = load("ok-order.yaml");
 	ATF_CHECK_EQ(0, memcmp(a->hash, b->hash, sizeof(a->hash)));
+	ATF_CHECK(conf_same_meaning(a, b));
 	b->port++;
 	conf_hash(b);
 	ATF_CHECK(memcmp(a->hash, b->hash, sizeof(a->hash)) != 0);
@@ -316,6 +317,7 @@ ATF_TC_BODY(hash, tc)
 	b->nodes[0].votes++;
 	conf_hash(b);
 	ATF_CHECK_EQ(0, memcmp(a->hash, b->hash, sizeof(a->hash)));
+	ATF_CHECK(!conf_same_meaning(a, b));
 	ATF_CHECK(!conf_qdevice_eq(&a->qdevice, &b->qdevice));
 	ATF_CHECK(!conf_quorum_eq(a, b));
 	conf_take_quorum(b, a);
@@ -323,7 +325,7 @@ ATF_TC_BODY(hash, tc)
 	conf_free(a);
 	conf_free(b);
 
-	/* A secret is in no hash. */
+	/* A secret is part of the meaning only. */
 	a = load("w084-inline.yaml");
 	b = load("w084-inline.yaml");
 	ATF_REQUIRE_EQ(1, b->ndevices);
@@ -333,6 +335,7 @@ ATF_TC_BODY(hash, tc)
 	    sizeof(b->devices[0].options[0].value));
 	conf_hash(b);
 	ATF_CHECK_EQ(0, memcmp(a->hash, b->hash, sizeof(a->hash)));
+	ATF_CHECK(!conf_same_meaning(a, b));
 	conf_free(a);
 	conf_free(b);
 }
