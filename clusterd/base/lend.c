@@ -3,7 +3,7 @@
 
 #include "lend.h"
 
-/* Of a state.  The rest counts how often something was lent there. */
+/* Of a state.  The rest counts how often something was lent or changed there. */
 #define SECOND UINT64_C(1) /* this list counts */
 #define LENT   UINT64_C(2)
 #define TURN   UINT64_C(4)
@@ -89,6 +89,12 @@ lend_read(struct lend *l, unsigned place, bool back, struct lend_range *r)
 		atomic_thread_fence(memory_order_acquire);
 	} while (atomic_load(&p->state) != state && ++tries < READ_TRIES);
 	return n;
+}
+
+uint64_t
+lend_turns(struct lend *l, unsigned place)
+{
+	return atomic_load(&l->place[place].state) / TURN;
 }
 
 void
@@ -192,7 +198,7 @@ lend_do(struct lend *l, uint64_t space, uint64_t file, enum lend_what what,
 		}
 		if (n > LEND_RANGES)
 			return LEND_ASK;
-		next = state ^ SECOND;
+		next = (state ^ SECOND) + TURN;
 		put_list(&p->list[next & SECOND], r, n); /* F2 */
 	}
 	if (!atomic_compare_exchange_strong(&p->state, &state,

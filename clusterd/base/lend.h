@@ -66,6 +66,8 @@ void	 lend_out(struct lend *, unsigned place, uint64_t space, uint64_t file,
    at most LEND_RANGES: they are what the client has written. */
 unsigned lend_read(struct lend *, unsigned place, bool back,
 	    struct lend_range *);
+/* Grows by one with each lend_out(), and with each change by the client. */
+uint64_t lend_turns(struct lend *, unsigned place);
 /* When the engine starts: an earlier one may have lent something. */
 void	 lend_none(struct lend *);
 

@@ -13,6 +13,8 @@
 
 /* Resources that are looked at in one go. */
 #define MASTERED_TURN 500
+/* A request that is under way for this long is shown as waiting. */
+#define QUEUED_US 1000000
 
 /* --- lockspaces and locks ------------------------------------------------- */
 
@@ -145,40 +147,79 @@ lockspace_name(struct show *s, uint32_t lsid)
 	return "-";
 }
 
+static void
+lock_row(struct show *s, const struct dlm_lock_info *l)
+{
+	char resource[256];
+
+	resource_text(l->name, l->namelen, resource, sizeof(resource));
+	ROW(s,
+	    {
+		{ "lockspace", STR(lockspace_name(s, l->lsid)) },
+		{ "resource", STR(resource) },
+		{ "granted", STR(mode_name(l->granted)) },
+		{ "requested", STR(mode_name(l->requested)) },
+		{ "since_us", NUM(ago(s, l->since)) },
+		{ "master", STR(show_name(s->nd, l->master)) },
+		{ "client", NUM(l->client) },
+		{ "lkid", NUM(l->lkid) },
+	    });
+}
+
 /* With an argument: those of that lockspace. */
 bool
 show_locks(struct show *s)
 {
 	struct dlm_lock_info l;
-	char resource[256];
-	const char *name;
 
 	if (!dlm_list_next(s->nd->dlm, &s->place, &l))
 		return false;
-	name = lockspace_name(s, l.lsid);
-	if (s->arg[0] != '\0' && strcmp(s->arg, name) != 0) {
-		/* None of it. */
+	if (s->arg[0] == '\0' || strcmp(s->arg, lockspace_name(s, l.lsid)) == 0)
+		lock_row(s, &l);
+	else
+		s->place.id = UINT64_MAX - 1; /* none of this lockspace */
+	return true;
+}
+
+/* All locks may be more than an answer has rows. */
+bool
+show_locks_waiting(struct show *s)
+{
+	struct dlm_lock_info l;
+
+	if (!dlm_list_next(s->nd->dlm, &s->place, &l))
+		return false;
+	if (mode_name(l.requested)[0] != '-')
+		lock_row(s, &l);
+	return true;
+}
+
+/* The argument is "LOCKSPACE RESOURCE", or as much of that as it has room for. */
+bool
+show_locks_on(struct show *s)
+{
+	char resource[256], both[sizeof(s->arg)];
+	struct dlm_lock_info l;
+	size_t len;
+
+	if (!dlm_list_next(s->nd->dlm, &s->place, &l))
+		return false;
+	strlcpy(both, lockspace_name(s, l.lsid), sizeof(both));
+	len = strlcat(both, " ", sizeof(both));
+	if (strncmp(s->arg, both, len) != 0) {
 		s->place.id = UINT64_MAX - 1;
 		return true;
 	}
 	resource_text(l.name, l.namelen, resource, sizeof(resource));
-	ROW(s,
-	    {
-		{ "lockspace", STR(name) },
-		{ "resource", STR(resource) },
-		{ "granted", STR(mode_name(l.granted)) },
-		{ "requested", STR(mode_name(l.requested)) },
-		{ "since_us", NUM(ago(s, l.since)) },
-		{ "master", STR(show_name(s->nd, l.master)) },
-		{ "client", NUM(l.client) },
-		{ "lkid", NUM(l.lkid) },
-	    });
+	strlcat(both, resource, sizeof(both));
+	if (strcmp(s->arg, both) == 0)
+		lock_row(s, &l);
 	return true;
 }
 
 /* The same of locks on files; what only another node uses is known there. */
-bool
-show_plocks(struct show *s)
+static bool
+next_plock(struct show *s, bool only_wanted)
 {
 	struct plock_info l;
 	const char *name;
@@ -186,7 +227,9 @@ show_plocks(struct show *s)
 	if (!plock_next(s->nd->plock, &s->plocks, &l))
 		return false;
 	name = lockspace_name(s, l.lsid);
-	if (s->arg[0] != '\0' && strcmp(s->arg, name) != 0)
+	if ((s->arg[0] != '\0' && strcmp(s->arg, name) != 0) ||
+	    (only_wanted && !l.wanted) ||
+	    (l.queued && l.since + QUEUED_US > s->nd->now))
 		return true;
 	ROW(s,
 	    {
@@ -199,8 +242,21 @@ show_plocks(struct show *s)
 		{ "waits", TRUTH(l.waits) },
 		{ "node", STR(show_name(s->nd, l.node)) },
 		{ "pid", NUM(l.pid) },
+		{ "since_us", NUM(ago(s, l.since)) },
 	    });
 	return true;
+}
+
+bool
+show_plocks(struct show *s)
+{
+	return next_plock(s, false);
+}
+
+bool
+show_plocks_wanted(struct show *s)
+{
+	return next_plock(s, true);
 }
 
 /* --- the rest --------------------------------------------------------------- */

@@ -140,8 +140,8 @@ pl_idle(const struct pl_file *pf)
 }
 
 /* P1, P3 */
-static bool
-runs(const struct plock *p, const struct pl_space *ps)
+bool
+pl_runs(const struct plock *p, const struct pl_space *ps)
 {
 	return !lspace_frozen(p->lspace) &&
 	    lspace_stage(p->lspace, ps->lsid, ps->epoch) == LSS_RUN;
@@ -310,7 +310,7 @@ pl_go_on(struct plock *p, struct pl_space *ps, struct pl_file *pf)
 		refuse(p, ps, pf);
 		return;
 	}
-	if (TAILQ_EMPTY(&pf->ops) || pf->asked || !runs(p, ps))
+	if (TAILQ_EMPTY(&pf->ops) || pf->asked || !pl_runs(p, ps))
 		return;
 	if (pf->owner == p->self && !pf->gives) {
 		if (do_alone(p, ps, pf))
@@ -341,6 +341,7 @@ op_new(struct plock *p, struct pl_space *ps, enum pl_type type)
 	op->id = ++p->next_id;
 	op->type = type;
 	op->want.who.node = p->self;
+	op->want.since = p->b->now;
 	ps->nops++;
 	return op;
 }
@@ -457,7 +458,7 @@ sweep(struct plock *p, struct pl_space *ps)
 	RB_FOREACH_SAFE(f, range_files, &ps->table.files, next)
 		if (pl_idle((struct pl_file *)f))
 			range_file_drop(&ps->table, f);
-	if (p->common && runs(p, ps))
+	if (p->common && pl_runs(p, ps))
 		pl_send_empty(p, ps);
 	ps->sweep = MAX(2 * ps->table.nfiles, PL_FILES_MAX);
 }
@@ -783,7 +784,8 @@ plock_check(const struct plock *p)
 			ASSERT(pf->flight == 0 || !TAILQ_EMPTY(&pf->ops));
 			ASSERT(pf->lent == 0 ||
 			    (pf->owner == p->self && !pf->gives &&
-				TAILQ_EMPTY(&pf->ops) && runs(p, ps))); /* P7 */
+				TAILQ_EMPTY(&pf->ops) &&
+				pl_runs(p, ps))); /* P7 */
 		}
 	}
 }

@@ -38,6 +38,9 @@ struct plock_info {
 	uint64_t	 start, end;
 	uint16_t	 node;
 	uint32_t	 pid;
+	uint64_t	 since;		/* us; 0: unknown, as of other nodes */
+	bool		 queued;	/* it waits for the lockspace, or for the order */
+	bool		 wanted;	/* a request may wait in this file */
 };
 /* Where a list goes on; begins as all zeros. */
 struct plock_place {
@@ -47,6 +50,7 @@ struct plock_place {
 	unsigned	 n;		/* of those that are held; then who waits, behind: */
 	bool		 exclusive;
 	uint64_t	 byte, age;
+	unsigned	 queued;	/* then the requests under way */
 };
 /* The next one; false: that was all. */
 bool	 plock_next(const struct plock *, struct plock_place *,

@@ -75,6 +75,7 @@ struct pl_file {
 	uint64_t	 last;		/* pl_user.number: who has asked last */
 	unsigned	 lent;		/* ... and decides now, at place lent - 1; f is as
 					   it was then */
+	uint64_t	 turns;		/* lend_turns() while that has changed nothing */
 };
 
 /* A client, from its first request until it leaves the lockspace; then, although
@@ -133,6 +134,8 @@ void	 pl_give(struct plock *, struct pl_space *, struct pl_file *);
 /* Removes what this user of a node has in a file. */
 void	 pl_drop(struct pl_space *, struct pl_file *, uint16_t node,
 	    uint64_t user);
+/* The lockspace takes requests. */
+bool	 pl_runs(const struct plock *, const struct pl_space *);
 /* Nothing is known of it. */
 bool	 pl_idle(const struct pl_file *);
 

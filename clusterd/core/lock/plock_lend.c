@@ -36,14 +36,26 @@ as_range(const struct plock *p, const struct pl_file *pf,
 	return as;
 }
 
+/* Clients keep no times: after a change, a lock is only known to be there `now'. */
+static uint64_t
+held_since(const struct plock *p, const struct pl_file *pf, unsigned i,
+    uint64_t now)
+{
+	return i < pf->f.n && lend_turns(p->lend, pf->lent - 1) == pf->turns ?
+	    pf->f.held[i].since :
+	    now;
+}
+
 unsigned
 pl_peek(const struct plock *p, const struct pl_file *pf, struct range *held)
 {
 	struct lend_range r[LEND_RANGES];
-	unsigned i, n = lend_read(p->lend, pf->lent - 1, false, r);
+	unsigned n = lend_read(p->lend, pf->lent - 1, false, r);
 
-	for (i = 0; i < n; i++)
+	for (unsigned i = 0; i < n; i++) {
 		held[i] = as_range(p, pf, &r[i]);
+		held[i].since = held_since(p, pf, i, 0);
+	}
 	return n;
 }
 
@@ -51,17 +63,21 @@ void
 pl_take_back(struct plock *p, struct pl_file *pf)
 {
 	struct lend_range r[LEND_RANGES];
+	uint64_t since[LEND_RANGES];
 	struct range one;
 	unsigned i, n;
 
 	if (pf->lent == 0)
 		return;
 	n = lend_read(p->lend, pf->lent - 1, true, r);
+	for (i = 0; i < n; i++)
+		since[i] = held_since(p, pf, i, p->b->now);
 	p->lent[pf->lent - 1] = NULL;
 	pf->lent = 0;
 	range_forget(&pf->f, p->self, 0);
 	for (i = 0; i < n; i++) {
 		one = as_range(p, pf, &r[i]);
+		one.since = since[i];
 		/* It comes from outside. */
 		if (one.start <= one.end &&
 		    range_conflict(&pf->f, &one) == NULL)
@@ -125,5 +141,6 @@ pl_lend(struct plock *p, struct pl_space *ps, struct pl_file *pf)
 		pl_take_back(p, p->lent[place]);
 	p->lent[place] = pf;
 	pf->lent = place + 1;
+	pf->turns = lend_turns(p->lend, place) + 1;
 	lend_out(p->lend, place, u->lsid, pf->f.number, r, pf->f.n);
 }

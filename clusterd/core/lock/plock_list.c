@@ -5,9 +5,25 @@
 
 #include "plock_int.h"
 
+/* The next request for a lock that has not taken effect yet. */
+static const struct range *
+next_queued(const struct pl_file *pf, struct plock_place *at)
+{
+	const struct pl_op *op;
+	unsigned n = 0;
+
+	TAILQ_FOREACH(op, &pf->ops, entry)
+		if (op->type == PL_LOCK && !op->cancelled &&
+		    n++ == at->queued) {
+			at->queued++;
+			return &op->want;
+		}
+	return NULL;
+}
+
 /* The next one of this file: those that are held, then who waits. */
 static bool
-next_of(const struct plock *p, const struct range_file *f,
+next_of(const struct plock *p, const struct range_file *f, bool runs,
     struct plock_place *at, struct plock_info *info)
 {
 	const struct pl_file *pf = (const struct pl_file *)f;
@@ -20,18 +36,24 @@ next_of(const struct plock *p, const struct range_file *f,
 		n = pl_peek(p, pf, now);
 		r = now;
 	}
+	info->queued = false;
 	info->waits = at->n >= n;
 	if (!info->waits) {
 		r += at->n++;
-	} else {
-		w = range_wait_next(f, at->exclusive, at->byte, at->age);
-		if (w == NULL)
-			return false;
+	} else if ((w = range_wait_next(f, at->exclusive, at->byte, at->age)) !=
+	    NULL) {
 		at->exclusive = w->want.exclusive;
 		at->byte = w->at;
 		at->age = w->age;
 		r = &w->want;
+	} else if ((r = next_queued(pf, at)) != NULL) {
+		info->queued = true;
+	} else {
+		return false;
 	}
+	info->since = r->who.node == p->self ? r->since : 0;
+	info->wanted =
+	    !runs || !TAILQ_EMPTY(&f->waits) || !TAILQ_EMPTY(&pf->ops);
 	info->whole = f->kind == RANGE_FLOCK;
 	info->file = f->number;
 	info->exclusive = r->exclusive;
@@ -57,7 +79,7 @@ next_in(const struct plock *p, struct pl_space *ps, struct plock_place *at,
 				.kind = (int)f->kind,
 				.file = f->number };
 		info->lsid = ps->lsid;
-		if (next_of(p, f, at, info))
+		if (next_of(p, f, pl_runs(p, ps), at, info))
 			return true;
 	}
 	return false;

@@ -60,6 +60,7 @@ get_range(struct rbuf *r, uint16_t node, uint8_t flags, struct range *out)
 	out->pid = rbuf_u32(r);
 	out->start = rbuf_u64(r);
 	out->end = rbuf_u64(r);
+	out->since = 0;
 }
 
 void
@@ -258,9 +259,12 @@ do_op(struct plock *p, struct pl_space *ps, struct pl_file *pf, uint16_t node,
 	const struct range *found = NULL;
 	uint64_t id = rbuf_u64(r);
 	uint8_t type = rbuf_u8(r), flags = rbuf_u8(r);
+	const struct pl_op *op = TAILQ_FIRST(&pf->ops);
 	struct range want;
 
 	get_range(r, node, flags, &want);
+	if (node == p->self && op != NULL && op->id == id)
+		want.since = op->want.since;
 	if (r->err || (type != PL_CANCEL && want.start > want.end))
 		return;
 	if (type == PL_LOCK)
@@ -428,6 +432,7 @@ plock_ordered(struct plock *p, const struct note *n, struct bus *b)
 	if (r.err || ps == NULL || ps->epoch != epoch)
 		return true;
 	p->b = b;
+	ps->table.now = b->now;
 	if (type == PL_HELD) {
 		bool gives = rbuf_u8(&r) != 0;
 

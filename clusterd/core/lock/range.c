@@ -38,7 +38,7 @@ range_init(struct range_table *t, size_t size)
 	t->nfiles = t->nown = 0;
 	RB_INIT(&t->owns);
 	TAILQ_INIT(&t->granted);
-	t->next_age = t->searches = 0;
+	t->next_age = t->searches = t->now = 0;
 }
 
 void

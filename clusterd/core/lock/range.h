@@ -27,6 +27,7 @@ struct range {
 	uint32_t	 pid;		/* for people only */
 	bool		 exclusive;
 	uint64_t	 start, end;	/* the last byte is in it */
+	uint64_t	 since;		/* us, for people: asked or granted; 0: unknown */
 };
 
 struct range_file;
@@ -86,6 +87,7 @@ struct range_table {
 	struct range_owns owns;		/* all who wait */
 	struct range_waits granted;	/* nobody has been told yet */
 	uint64_t	 next_age, searches;
+	uint64_t	 now;		/* us: the since of a request that is granted */
 };
 
 enum range_result {

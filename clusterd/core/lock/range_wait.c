@@ -151,6 +151,7 @@ go_on(struct range_table *t, struct range_wait *w)
 	TAILQ_REMOVE(&f->waits, w, entry);
 	w->file = NULL;
 	TAILQ_INSERT_TAIL(&t->granted, w, entry);
+	w->want.since = t->now;
 	range_restore(f, &w->want);
 }
 
