@@ -257,6 +257,18 @@ proc_backoff(uint64_t crashes)
 }
 
 void
+proc_become(uid_t uid, gid_t gid)
+{
+	if (setgroups(1, &gid) == -1 || setresgid(gid, gid, gid) == -1 ||
+	    setresuid(uid, uid, uid) == -1)
+		fatal("cannot become user %u", (unsigned)uid);
+	/* A user id that still can go back to root has dropped nothing. */
+	if (uid != 0 && setuid(0) != -1)
+		fatalx("user %u can become root again", (unsigned)uid);
+	proc_no_new_privs();
+}
+
+void
 proc_drop(const char *user, const char *dir)
 {
 	uid_t uid;
@@ -267,13 +279,7 @@ proc_drop(const char *user, const char *dir)
 		    user);
 	if (chroot(dir) == -1 || chdir("/") == -1)
 		fatal("chroot %s", dir);
-	if (setgroups(1, &gid) == -1 || setresgid(gid, gid, gid) == -1 ||
-	    setresuid(uid, uid, uid) == -1)
-		fatal("cannot become user %s", user);
-	/* A user id that still can go back to root has dropped nothing. */
-	if (uid != 0 && setuid(0) != -1)
-		fatalx("user %s can become root again", user);
-	proc_no_new_privs();
+	proc_become(uid, gid);
 }
 
 void

@@ -60,6 +60,8 @@ void	 proc_child_init(enum proc_role, const struct proc_opts *);
 void	 proc_ended(int status, char *text, size_t size);
 /* Before a child is started again that crashed so often without a break; us. */
 uint64_t proc_backoff(uint64_t crashes);
+/* For good, and without other groups; fatal when any step fails. */
+void	 proc_become(uid_t, gid_t);
 /* Enters dir for good and becomes user; fatal when any step fails. */
 void	 proc_drop(const char *user, const char *dir);
 /*

@@ -260,6 +260,26 @@ sandbox_metrics(void)
 	return enter(&b);
 }
 
+int
+sandbox_pipe(int out)
+{
+	struct box b = begin_silent(SCMP_ACT_ERRNO(EPERM));
+
+	rule(&b, SCMP_ACT_ALLOW, SCMP_SYS(write), equals(0, out));
+	return enter(&b);
+}
+
+int
+sandbox_store(void)
+{
+	static const int files[] = { SCMP_SYS(pread64), SCMP_SYS(pwrite64),
+		SCMP_SYS(fdatasync), SCMP_SYS(shutdown) };
+	struct box b = begin(SCMP_ACT_ERRNO(EPERM));
+
+	allow(&b, files, NITEMS(files));
+	return enter(&b);
+}
+
 static struct box
 begin_mount(void)
 {

@@ -30,6 +30,16 @@ int	 sandbox_qdevice(bool network);
  */
 int	 sandbox_metrics(void);
 /*
+ * For the parser and the log process: the descriptors that they hold can be read, and
+ * this one written.  Anything else is refused.
+ */
+int	 sandbox_pipe(int out);
+/*
+ * For the state and history processes: open files can be read, written and synced, and
+ * messages exchanged.  Anything else is refused.
+ */
+int	 sandbox_store(void);
+/*
  * For the process of a mount, with all its threads: blocks can be read and
  * written, and files opened to read.  Anything else is refused and ends
  * nothing: a library that tries something new shall not cost a node's files.

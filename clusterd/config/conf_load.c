@@ -18,6 +18,7 @@
 #include <sysexits.h>
 #include <unistd.h>
 
+#include "conf_load.h"
 #include "conf_yaml.h"
 
 /* A finding of conf_check() knows a path; here it gets a place. */
@@ -73,6 +74,15 @@ walk_tree(struct ytree *t, struct conf *c, struct report *r)
 	conf_check(c, r->nerrors > 0, place_finding, &w);
 }
 
+static struct conf *(*elsewhere)(const char *, size_t, struct conf_errors *);
+
+void
+conf_parse_by(
+    struct conf *(*parser)(const char *, size_t, struct conf_errors *))
+{
+	elsewhere = parser;
+}
+
 /* The report is large and lives on the heap for this call only. */
 struct conf *
 conf_parse(const char *text, size_t len, struct conf_errors *errs)
@@ -82,6 +92,8 @@ conf_parse(const char *text, size_t len, struct conf_errors *errs)
 	struct conf *c;
 	bool bad;
 
+	if (elsewhere != NULL)
+		return elsewhere(text, len, errs);
 	memset(errs, 0, sizeof(*errs));
 	r = calloc(1, sizeof(*r));
 	c = conf_new();

@@ -1,0 +1,15 @@
+/* SPDX-License-Identifier: ISC */
+/* Copyright (c) 2026 The clusterd authors */
+
+/* For the daemon, which parses in another process (clusterd/conf_parser.h). */
+
+#ifndef CONF_LOAD_H
+#define CONF_LOAD_H
+
+#include "conf.h"
+
+/* conf_parse() and conf_load() leave the text to this function; NULL: to none. */
+void	 conf_parse_by(struct conf *(*)(const char *text, size_t len,
+	    struct conf_errors *));
+
+#endif /* CONF_LOAD_H */
