@@ -4,13 +4,16 @@
 /*
  * Invariants:
  *   G1  what another node sent names nothing that runs here, or lets anybody in, unless
- *       it stands in this machine's own files, too (config/conf_trust.h);
+ *       it stands in this machine's own files, too (config/conf_trust.h), or another
+ *       parent has signed it (signature.h);
  *   G2  the parent waits for no disk and no agent: a process of its own looks, or
  *       writes, one at a time.  Who is asked meanwhile says no;
  *   G3  our own store has a text in force before the configuration file does, and a
  *       start finishes what was begun: they never part for good;
  *   G4  what somebody has written to the configuration file, and not reloaded, stays
- *       beside it.
+ *       beside it;
+ *   G5  the parent signs only an edit of its own file: no text that the engine has
+ *       named, and none that the parent has written there itself.
  */
 
 #include <sys/stat.h>
@@ -31,6 +34,7 @@
 #include "config/conf_trial.h"
 #include "config/conf_trust.h"
 #include "remount.h"
+#include "signature.h"
 #include "sockets.h"
 
 #define SAY_MS 5000
@@ -53,6 +57,8 @@ struct conf_agree {
 	bool same;    /* only the name of what is in force is new */
 
 	struct reload_file next; /* looked at, and on the disk */
+	uint8_t sig[SIG_LEN];	 /* ... came with it */
+	enum sig_verdict verdict;
 };
 
 /* --- the process ------------------------------------------------------------------ */
@@ -172,16 +178,16 @@ look_at_metrics(const struct conf *old, const struct conf *now,
 	w->ok = false;
 }
 
-/* G1.  What was in force here before was good then. */
+/* G1.  What was in force here before was good then.  vouched: a signed text, or NULL. */
 static bool
-is_trusted(const struct conf_agree *a, const struct conf *now, char *path,
-    size_t size)
+is_trusted(const struct conf_agree *a, const struct conf *now,
+    const struct conf *vouched, char *path, size_t size)
 {
-	const struct conf *own[REVISIONS_KEPT + 2] = { a->set->conf };
+	const struct conf *own[REVISIONS_KEPT + 3] = { a->set->conf, vouched };
 	struct reload_file f = { .text = NULL };
 	const struct kept *v;
 	char why[512];
-	unsigned n = 1;
+	unsigned n = 2;
 
 	(void)reload_load(a->set->conffile, &f, why, sizeof(why));
 	own[n++] = f.conf;
@@ -197,6 +203,47 @@ is_trusted(const struct conf_agree *a, const struct conf *now, char *path,
 	return conf_trusted(now, own, n, path, size);
 }
 
+/* One word for sh(1); "" if it is too long. */
+static void
+shell_word(const char *path, char word[REVISE_FILE])
+{
+	static const char plain[] = "abcdefghijklmnopqrstuvwxyz"
+				    "ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_./+-";
+	size_t n = 0;
+
+	for (; *path != '\0' && n + 2 < REVISE_FILE; path++) {
+		if (strchr(plain, *path) == NULL && (uint8_t)*path < 0x80)
+			word[n++] = '\\';
+		word[n++] = *path;
+	}
+	word[*path == '\0' ? n : 0] = '\0';
+}
+
+/* A proposer of this version replaces the command; an older one shows 199 bytes. */
+static void
+untrusted(const struct parent_setup *s, const char *key, enum sig_verdict v,
+    struct revision_word *w)
+{
+	char cause[80] = "", file[REVISE_FILE];
+	const char *fault = v == SIG_NO_SECRET ? sig_secret_fault(s) : NULL;
+
+	if (fault != NULL || v == SIG_WRONG)
+		snprintf(cause, sizeof(cause), ", whose " SIG_SECRET " %s",
+		    fault != NULL ? fault : "differs");
+	else if (v == SIG_OLD)
+		strlcpy(cause, ", and was signed for another revision",
+		    sizeof(cause));
+	shell_word(s->conffile, file);
+	if (snprintf(w->why, sizeof(w->why),
+		"%s" SIG_UNTRUSTED "%s: first type  scp %s %s:%s", key, cause,
+		file, conf_node(s->conf, s->self)->name, file) >= 200 ||
+	    file[0] == '\0')
+		snprintf(w->why, sizeof(w->why),
+		    "%s" SIG_UNTRUSTED "%s: first copy the file to it", key,
+		    cause);
+	w->ok = false;
+}
+
 static void
 look(struct loop *loop, int fd, const void *arg)
 {
@@ -207,10 +254,15 @@ look(struct loop *loop, int fd, const void *arg)
 	struct reload_file f = { .text = (char *)(uintptr_t)a->job.text,
 		.len = a->job.textlen };
 	char path[128], why[512];
+	struct conf *vouched = NULL;
 	struct trial trial;
 	struct wbuf conf;
 
 	w.ok = reload_load("cluster.yaml", &f, why, sizeof(why));
+	/* Without the links of before: the signature does not cover the lines of a trial. */
+	if (w.ok && a->verdict >= SIG_CHECK &&
+	    (vouched = malloc(sizeof(*vouched))) != NULL)
+		*vouched = *f.conf;
 	if (w.ok && trial_find(f.text, f.len, &trial) &&
 	    !trial_links(&trial, f.conf)) {
 		strlcpy(why, "its last line was changed", sizeof(why));
@@ -227,19 +279,15 @@ look(struct loop *loop, int fd, const void *arg)
 		w.ok = false;
 		answer(loop, fd, &w);
 	}
-	if (!is_trusted(a, f.conf, path, sizeof(path))) {
-		snprintf(w.why, sizeof(w.why),
-		    "%s is not in the file of this machine: first type  scp %s "
-		    "%s:%s",
-		    path, s->conffile, conf_node(s->conf, s->self)->name,
-		    s->conffile);
-		w.ok = false;
-	}
+	if (!is_trusted(a, f.conf, vouched, path, sizeof(path)))
+		untrusted(s, path, a->verdict, &w);
 	look_at_mounts(s->conf, f.conf, &w);
 	look_at_metrics(s->conf, f.conf, &w);
 	if (w.ok)
 		look_here(s->conf, f.conf, &w);
-	if (w.ok && revisions_pend(a->kept, a->by, f.text, f.len) == -1) {
+	free(vouched);
+	if (w.ok && a->verdict != SIG_CHECK &&
+	    revisions_pend(a->kept, a->by, f.text, f.len) == -1) {
 		snprintf(w.why, sizeof(w.why), "cannot write %.250s: %s",
 		    a->kept->dir, strerror(errno));
 		w.ok = false;
@@ -343,6 +391,11 @@ write_both(struct loop *loop, int fd, const void *arg)
 	const struct parent_setup *s = a->set;
 	struct revision_word w = { .what = RW_TAKEN, .number = a->job.number };
 
+	if (!a->same &&
+	    sig_keep(s, a->kept->dir, s->conftext,
+		trial_len(s->conftext, s->conflen), a->sig) == -1)
+		log_warn("%s: cannot store the signature of cluster.yaml",
+		    a->kept->dir);
 	if ((a->same ? write_name(a) :
 		       revisions_take(a->kept, a->job.id, a->job.number)) == -1)
 		snprintf(w.why, sizeof(w.why), "cannot write %.250s: %s",
@@ -409,6 +462,8 @@ looked(struct conf_agree *a, const struct revision_word *w)
 	out.conflen = conf.len;
 	a->ops->tell(a->arg, &out);
 	wbuf_free(&conf);
+	if (a->verdict == SIG_CHECK) /* nobody has asked to have it in force */
+		reload_forget(&a->next);
 }
 
 static void
@@ -509,6 +564,9 @@ check(struct conf_agree *a, const struct revision_word *w)
 	a->job = *w;
 	a->job.text = (uint8_t *)text;
 	a->job.conf = NULL;
+	memcpy(a->sig, w->sig, SIG_LEN);
+	a->verdict = sig_verify(a->set, a->kept->dir, text,
+	    trial_len(text, w->textlen), w->ok, w->sig);
 	begin(a, "look at cluster.yaml", look);
 }
 
@@ -573,6 +631,63 @@ void
 conf_agree_by(struct conf_agree *a, const char *who)
 {
 	strlcpy(a->by, who, sizeof(a->by));
+}
+
+/* G5 */
+static bool
+is_edit(const struct conf_agree *a, const char *text, size_t len)
+{
+	const struct parent_setup *s = a->set;
+	const struct kept *last = revisions_last(a->kept);
+	struct reload_file f = { .text = NULL };
+	char why[512];
+	bool edit;
+
+	if (conf_agree_writes(a) ||
+	    (len == trial_len(s->conftext, s->conflen) &&
+		memcmp(text, s->conftext, len) == 0))
+		return false;
+	edit = reload_load(s->conffile, &f, why, sizeof(why)) &&
+	    (last == NULL || !last->begun || !has_before(&f, a->kept)) &&
+	    trial_len(f.text, f.len) == len && memcmp(f.text, text, len) == 0;
+	reload_forget(&f);
+	return edit;
+}
+
+void
+conf_agree_sig(const struct conf_agree *a, const char *text, size_t len,
+    struct revision_word *w)
+{
+	const struct parent_setup *s = a->set;
+	const char *fault = sig_secret_fault(s);
+	char secret[REVISE_FILE];
+
+	len = trial_len(text, len);
+	if (!is_edit(a, text, len)) {
+		sig_find(a->kept->dir, text, len, w->sig);
+		strlcpy(w->why,
+		    "only an edit is signed: make this change in cluster.yaml, then reload",
+		    sizeof(w->why));
+		return;
+	}
+	sig_make(s, a->kept->dir, text, len, !w->ok, w->sig);
+	shell_word(s->conffile, w->file);
+	shell_word(s->secretfile == NULL ? "" : s->secretfile, secret);
+	if (w->file[0] == '\0' || secret[0] == '\0' || strlen(secret) > 70)
+		strlcpy(w->why,
+		    "(they need a copy of cluster.yaml, or all nodes the same " SIG_SECRET
+		    ": see cluster.yaml(5))",
+		    sizeof(w->why));
+	else if (fault == NULL)
+		snprintf(w->why, sizeof(w->why),
+		    "(or copy %s in the same way, once: a node that has it needs no copy of the file)",
+		    secret);
+	else
+		snprintf(w->why, sizeof(w->why),
+		    "(no copy is needed if all nodes have the same " SIG_SECRET
+		    ", which %s here: copy it from a node, or make it with  (umask 077; head -c 32 "
+		    "/dev/urandom >%s)  and copy it to all)",
+		    fault, secret);
 }
 
 void

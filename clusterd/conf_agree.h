@@ -31,6 +31,13 @@ struct conf_agree *conf_agree_new(struct loop *, const struct parent_setup *,
 void	 conf_agree_free(struct conf_agree *);
 /* The next one that comes from this node is wanted by who. */
 void	 conf_agree_by(struct conf_agree *, const char *who);
+/*
+ * Fills in signature, file and why of the RW_PROPOSE or RW_TEXT w, whose ok is set, for this
+ * text.  The text is signed if it is this machine's file and not yet in force; any other
+ * text gets the signature with which it was in force before, or none.
+ */
+void	 conf_agree_sig(const struct conf_agree *, const char *text, size_t len,
+    struct revision_word *w);
 /* M_REVISE of the engine; and that has ended. */
 void	 conf_agree_message(struct conf_agree *, const struct msg *);
 void	 conf_agree_end(struct conf_agree *);

@@ -204,6 +204,7 @@ propose(const struct conf_file *r, const struct word_reload *w,
 	wbuf_init(&text, CONF_PIPE_MAX);
 	wbuf_bytes(&text, id, sizeof(id));
 	wbuf_bytes(&text, f->text, f->len);
+	conf_agree_sig(r->agree, f->text, f->len, &p);
 	p.text = text.data;
 	p.textlen = text.len;
 	if (text.err)
@@ -274,6 +275,7 @@ conf_file_start(struct conf_file *r)
 	if (!r->keeps)
 		return;
 	conf_agree_name(r->agree, &w);
+	conf_agree_sig(r->agree, r->set->conftext, r->set->conflen, &w);
 	tell_word(r, &w);
 }
 

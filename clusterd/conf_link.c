@@ -10,6 +10,7 @@ static struct {
 	struct wbuf in; /* from the parent */
 	uint8_t *text;	/* in force when we start; NULL: not told */
 	size_t len;
+	uint8_t sig[SIG_LEN];
 	uint64_t epoch;
 	uint32_t number;
 	struct conf *next; /* what the last text says that was looked at */
@@ -44,6 +45,7 @@ conf_link_start(struct node_config *nc)
 {
 	nc->text = news.text;
 	nc->textlen = news.len;
+	nc->text_sig = news.sig;
 	nc->text_epoch = news.epoch;
 	nc->text_number = news.number;
 }
@@ -56,6 +58,7 @@ keep_text(const struct revision_word *w)
 		fatal("parent");
 	memcpy(news.text, w->text, w->textlen);
 	news.len = w->textlen;
+	memcpy(news.sig, w->sig, SIG_LEN);
 	news.epoch = w->id;
 	news.number = w->number;
 }
@@ -75,6 +78,9 @@ told_word(const struct revision_word *w, void (*input)(struct event *))
 		ev.msgid = w->number;
 		ev.data = w->text;
 		ev.len = w->textlen;
+		ev.sig = w->sig;
+		ev.file = w->file;
+		ev.advice = w->why;
 	} else if (w->what == RW_CHECKED) {
 		ev.type = EV_REVISE_CHECKED;
 		conf_free(news.next);
@@ -118,8 +124,10 @@ revise(struct ipc *parent, const struct action *act)
 		w.what = RW_CHECK;
 		w.number = act->req;
 		w.id = act->node;
-		w.text = act->data;
-		w.textlen = act->len;
+		w.ok = act->code == 1;
+		memcpy(w.sig, act->data, SIG_LEN);
+		w.text = act->data + SIG_LEN;
+		w.textlen = act->len - SIG_LEN;
 	}
 	send_word(parent, &w);
 }

@@ -22,6 +22,7 @@ struct parent_setup {
 	uint16_t	 self;
 	struct keyring	 keys;		/* what the key file has */
 	char		*keyfile;	/* absolute */
+	char		*secretfile;	/* signature.h */
 	struct proc_opts opts;
 	bool verbose; /* whatever the configuration says */
 	char		*rundir;	/* absolute */

@@ -16,6 +16,7 @@
 #include "base/keyring.h"
 #include "base/msg.h"
 #include "base/proto.h"
+#include "config/conf_signature.h"
 
 #define WORDS_TEXT	1024
 
@@ -53,13 +54,15 @@ struct word_fenced {
 enum revision_what {
 	RW_NONE = 0,
 	/* parent -> engine */
-	RW_TEXT,    /* before it starts: text is in force; id, number as in RW_TAKE */
+	RW_TEXT,    /* before it starts: text and signature are in force; id, number as
+		       in RW_TAKE */
 	RW_PROPOSE, /* id: client; number: msgid; ok: not only to look at; text:
-			     as the data of EV_REVISE */
+			     as the data of EV_REVISE; signature, file, and why as its advice */
 	RW_CHECKED, /* number; ok: conf is what the text says; or why not */
 	RW_TAKEN,   /* number; ok; why not */
 	/* engine -> parent */
-	RW_CHECK, /* number: to answer; id: node that wants it; text */
+	RW_CHECK, /* number: to answer; id: node that wants it; text; signature; ok: this
+		     node joins */
 	RW_TAKE,  /* number, id: of the revision and of the view that agreed */
 	RW_DROP
 };
@@ -69,7 +72,8 @@ struct revision_word {
 	uint64_t id;
 	uint32_t number;
 	bool ok;
-	char why[400];
+	char why[400], file[REVISE_FILE];
+	uint8_t sig[SIG_LEN];
 	const uint8_t *text, *conf; /* conf_encode(), without secrets */
 	size_t textlen, conflen;
 };

@@ -7,6 +7,7 @@
 
 #include <stdio.h>
 
+#include "conf_trial.h"
 #include "conf_trust.h"
 
 static bool
@@ -150,6 +151,44 @@ has_metrics(const struct conf *own, const void *item)
 	    own->metrics_remote == now->metrics_remote;
 }
 
+/* Root binds a socket to it for the engine. */
+static bool
+has_port(const struct conf *own, const void *item)
+{
+	const uint16_t *port = item;
+
+	return own->port == *port ||
+	    (own->nbefore > 0 && own->port_before == *port);
+}
+
+struct address {
+	uint16_t node;
+	const char *text;
+};
+
+static bool
+has_address(const struct conf *own, const void *item)
+{
+	const struct address *a = item;
+	const struct conf_node *n = conf_node(own, a->node);
+
+	for (unsigned i = 0; n != NULL && i < n->nlinks; i++)
+		if (strcmp(n->links[i], a->text) == 0)
+			return true;
+	return false;
+}
+
+/* The qdevice process connects to it. */
+static bool
+has_witness(const struct conf *own, const void *item)
+{
+	const struct qdevice_conf *q = item;
+
+	return own->qdevice.kind == QDEVICE_WITNESS &&
+	    own->qdevice.port == q->port &&
+	    strcmp(own->qdevice.address, q->address) == 0;
+}
+
 struct search {
 	const struct conf *const *own;
 	unsigned n;
@@ -168,6 +207,32 @@ found(const struct search *s, bool (*has)(const struct conf *, const void *),
 			return true;
 	(void)snprintf(s->path, s->size, "%s%s", section, name);
 	return false;
+}
+
+/*
+ * The addresses of a new node give the engine nothing, since it can send anywhere; but
+ * the kernel's DLM connects to them.
+ */
+static bool
+found_links(const struct search *s, const struct conf *c)
+{
+	const struct conf_node *n;
+	bool ok = true;
+
+	for (unsigned i = 0; ok && i < c->nlinks; i++) {
+		uint16_t port = conf_port(c, i);
+
+		ok = found(s, has_port, &port, "transport.port", "");
+		for (n = c->nodes; ok && n < c->nodes + c->nnodes; n++) {
+			const struct address a = { n->id, n->links[i] };
+
+			if (conf_node(s->own[0], n->id) != NULL ||
+			    conf_needs_kernel(c))
+				ok = found(s, has_address, &a,
+				    "an address of nodes.", n->name);
+		}
+	}
+	return ok;
 }
 
 bool
@@ -189,7 +254,10 @@ conf_trusted(const struct conf *c, const struct conf *const *own, unsigned n,
 	for (i = 0; ok && i < c->qdevice.nheuristics; i++)
 		ok = found(&s, has_heuristic, &c->qdevice.heuristics[i],
 		    "quorum.device.heuristics", "");
-	return ok &&
+	return ok && found_links(&s, c) &&
+	    (c->qdevice.kind != QDEVICE_WITNESS ||
+		found(&s, has_witness, &c->qdevice, "quorum.device.witness",
+		    "")) &&
 	    (c->qdevice.path[0] == '\0' ||
 		found(&s, has_quorum_disk, c->qdevice.path,
 		    "quorum.device.path", "")) &&

@@ -32,6 +32,7 @@ struct node_config {
 	 */
 	const uint8_t	*text;
 	size_t		 textlen;
+	const uint8_t	*text_sig;	/* or NULL */
 	uint64_t	 text_epoch;
 	uint32_t	 text_number;
 	uint64_t	 watchdog_us;	/* one resets this machine; 0: none */

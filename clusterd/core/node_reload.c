@@ -80,6 +80,8 @@ node_reload_begin(struct node *n, const struct node_config *nc, uint64_t base)
 
 	n->revise = revise_new(n->conf, n->self, n->inc, nc->text, nc->textlen,
 	    &now, base);
+	if (n->revise != NULL)
+		revise_signed(n->revise, nc->text_sig);
 	link_lack(n->link, lacks);
 	member_lack(n->member, lacks);
 	member_revise(n->member, n->revise);

@@ -144,7 +144,7 @@ struct cl {
 	bool			 told;		/* ... by lost() */
 	char			 why[200];	/* dead */
 	char			 bye[200];	/* the daemon's reason to close */
-	char			 said[256];	/* the end of the last answer */
+	char			 said[1024];	/* the end of the last answer */
 	uint32_t		 node;
 	uint64_t		 client;
 	char			 cluster[64];

@@ -29,7 +29,9 @@ file() {
 begin() {
 	file 10.99.0.3 5600 >first
 	up $1 -n 3 --links 1 -f first --no-fs
+	(umask 077; head -c 32 /dev/urandom >secret)
 	for n in $(lab nodes); do
+		cp -p secret $D/$n/reload.secret
 		cp first $D/$n/cluster.yaml
 		$L kill $n
 		$L start $n

@@ -73,18 +73,21 @@ rolling_head() {
 rolling_body() {
 	setup 3
 	shows 1 '.data[].protocol' '1 1 1'
+	# The next version has one feature more.
+	this=$(ask 1 nodes '.data[0].features')
+	next=$((this + 2))
 	upgrade 3 1 2
 	shows 1 '.data[].protocol' '1 1 1'
 	shows 3 '.data[].protocol' '1 1 2'
-	features 3 16381
+	features 3 $this
 	upgrade 2 1 3
 	shows 2 '.data[].protocol' '1 2 2'
-	shows 2 '.data[].features' '16381 16383 16383'
-	features 2 16381
+	shows 2 '.data[].features' "$this $next $next"
+	features 2 $this
 	upgrade 1 2 3
 	for i in 1 2 3; do
 		shows $i '.data[].protocol' '2 2 2'
-		features $i 16383
+		features $i $next
 	done
 	for i in 1 2 3; do
 		refused_nothing $i

@@ -11,12 +11,14 @@
  * INV_CONFIG	all who enter a primary view go by the same text, and all of them by
  *	the same ones after it; what the operator was told is in force on all members
  *	is given up by nobody, unless it is on trial; and in the end all nodes have one
- *	text, in force and on the disk, and that is not on trial.
+ *	text, in force and on the disk, and that is not on trial.  Every text that a
+ *	parent is asked about comes with the signature that it was proposed with.
  */
 
 #include <sodium.h>
 
 #include "base/proto.h"
+#include "config/conf_signature.h"
 #include "config/conf_trial.h"
 #include "sim.h"
 
@@ -57,6 +59,7 @@ struct sim_revise {
 		char *text;
 		size_t len;
 		uint64_t name;
+		uint8_t sig[SIG_LEN];
 		unsigned
 		    after; /* the one that it took the place of, at first */
 		bool seen; /* in force somewhere */
@@ -115,6 +118,7 @@ new_version(struct sim *s)
 	r->v[k].after = r->v[k].trial = r->v[k].plain = r->v[k].before =
 	    NOTHING;
 	r->v[k].seen = k == 0;
+	memset(r->v[k].sig, (int)k, SIG_LEN);
 	trial_id(id, r->v[k].text, r->v[k].len);
 	/* The first one was put there by hand. */
 	memcpy(&r->v[k].name, k > 0 ? id : r->v[k].conf->hash,
@@ -225,6 +229,7 @@ revise_boot(struct sim *s, unsigned i, struct node_config *nc)
 	nc->conf = s->revise->v[f->version].conf;
 	nc->text = (const uint8_t *)s->revise->v[f->version].text;
 	nc->textlen = s->revise->v[f->version].len;
+	nc->text_sig = s->revise->v[f->version].sig;
 	nc->text_epoch = f->epoch;
 	nc->text_number = f->number;
 	time_trial(s, i, draw(s, 1500 * MS));
@@ -300,7 +305,11 @@ revise_act(struct sim *s, unsigned i, const struct action *act)
 	if (act->type == ACT_REVISE_CHECK) {
 		e = later(s, i, 100 + draw(s, 20 * MS), STEP_CHECK);
 		e->req = act->req;
-		e->gen = version_of(s, act->data, act->len);
+		e->gen = version_of(s, act->data + SIG_LEN, act->len - SIG_LEN);
+		if (memcmp(act->data, s->revise->v[e->gen].sig, SIG_LEN) != 0)
+			sim_fail(s, INV_CONFIG,
+			    "n%u gets version %u without its signature",
+			    s->nodes[i].id, (unsigned)e->gen);
 		return;
 	}
 	f->coming.version = version_of(s, act->data, act->len);
@@ -365,6 +374,7 @@ propose(struct sim *s, unsigned i, struct event *ev, unsigned version,
 	wbuf_bytes(&w, r->v[version].text, r->v[version].len);
 	ASSERT(!w.err);
 	ev->type = EV_REVISE;
+	ev->sig = r->v[version].sig;
 	ev->data = w.data;
 	ev->len = w.len;
 	node_input(s, i, ev);

@@ -45,7 +45,7 @@ struct world {
 	struct view view;
 	unsigned answers;
 	uint32_t error;
-	char text[512];
+	char text[1024];
 };
 
 static const struct conf next_conf;
@@ -117,7 +117,7 @@ parent(struct part *p, const struct action *a)
 		p->drops++;
 		return;
 	}
-	p->len = a->len;
+	p->len = a->len - (a->type == ACT_REVISE_CHECK ? SIG_LEN : 0);
 	p->req = a->req;
 	if (a->type == ACT_REVISE) {
 		p->taken++;

@@ -102,6 +102,10 @@ struct event {
 	const struct conf *conf; /* the same; that of EV_REVISE_CHECKED until
 					   ACT_REVISE_DROP or, from ACT_REVISE on,
 					   until there is another one in force */
+	/* EV_REVISE, or NULL: the signature of the text; for members that need a copy, the
+	   file's name as a word of sh(1), and advice (config/conf_signature.h). */
+	const uint8_t	*sig;
+	const char	*file, *advice;
 };
 
 enum action_type {
@@ -152,8 +156,8 @@ enum action_type {
 	/* node, device: an ACT_FENCE_START with these may follow; until then nothing is
 	   done that anybody could notice */
 	ACT_FENCE_SOON,
-	/* req, node: it proposes, data = text of cluster.yaml: could this node go by
-	   it?  Then EV_REVISE_CHECKED; nothing changes yet. */
+	/* req, node: it proposes, data = signature, text of cluster.yaml; code 1: this node
+	   joins.  Could it go by the text?  Then EV_REVISE_CHECKED; nothing changes yet. */
 	ACT_REVISE_CHECK,
 	/*
 	 * req: its number; life: the epoch in which it was agreed on; data = text, the

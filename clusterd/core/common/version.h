@@ -54,10 +54,13 @@
 #define FEATURE_REVISE	UINT64_C(4096)
 /* Nodes answer questions of each other's clients (ask.h). */
 #define FEATURE_ASK	UINT64_C(8192)
+/* A cluster.yaml travels with its signature (clusterd/signature.h). */
+#define FEATURE_SIGNED	UINT64_C(16384)
 /* Feature bits we have, in views, too. */
 #define FEATURES	(FEATURES_FIRST | FEATURE_BEQUEST | FEATURE_EVIDENCE | \
 			    FEATURE_LATE | FEATURE_HEIRS | FEATURE_PACE | \
-			    FEATURE_PLOCK | FEATURE_REVISE | FEATURE_ASK)
+			    FEATURE_PLOCK | FEATURE_REVISE | FEATURE_ASK | \
+			    FEATURE_SIGNED)
 #ifdef WIRE_NEXT
 #define WIRE_VERSION	2
 #define FEATURE_PAD	UINT64_C(2)

@@ -64,7 +64,8 @@
  *       it started, and begins a new life with it (X9);
  *   T10 what begins or ends a trial says itself which text it was made to follow, and is
  *       no proposal behind another one (X10, X11).  Then T7 holds: of a confirmation and
- *       a way back only one follows.
+ *       a way back only one follows;
+ *   T11 a text travels with its signature (clusterd/signature.h) wherever all receivers know signatures.
  *
  * Two primary views never stand side by side whatever the files say: that rests on
  * electorates, which go from view to view (vote.c), and not from file to file.
@@ -76,6 +77,7 @@
 #include <sodium.h>
 #include <stdio.h>
 
+#include "base/proto.h"
 #include "config/conf_trial.h"
 #include "core/common/names.h"
 #include "core/common/version.h"
@@ -87,7 +89,8 @@
 /* Ordered messages, beside those of quorum_internal.h: u8 type, then: */
 enum revise_msg {
 	RM_TEXT =
-	    0x40, /* u32 ask; u8 dry; id it follows; u32 number, length, place; blob */
+	    0x40, /* u32 ask; u8 dry; id it follows; u32 number, length, place; blob;
+		     with FEATURE_SIGNED, the signature if there is one */
 	RM_SAYS, /* u64 epoch, seq; u8 state; u8 yes; str why not */
 	RM_END
 };
@@ -99,7 +102,7 @@ struct piece {
 	const uint8_t *after;
 	uint32_t number;
 	size_t total, at, len;
-	const uint8_t *data;
+	const uint8_t *data, *sig; /* NULL: none */
 };
 
 void
@@ -144,6 +147,14 @@ revise_new(const struct conf *conf, uint16_t self, uint64_t inc,
 }
 
 void
+revise_signed(struct revise *r, const uint8_t *sig)
+{
+	if (sig != NULL)
+		memcpy(r->sig, sig, SIG_LEN);
+	r->st.has_sig = r->sig[0] != 0;
+}
+
+void
 revise_free(struct revise *r)
 {
 	if (r == NULL)
@@ -156,10 +167,18 @@ revise_free(struct revise *r)
 
 uint32_t
 revise_ask_parent(struct revise *r, uint16_t from, const void *text, size_t len,
-    struct bus *bus)
+    const uint8_t sig[SIG_LEN], struct bus *bus)
 {
-	struct action *act = actions_add(bus->out, ACT_REVISE_CHECK, text, len);
+	struct action *act;
+	struct wbuf w;
 
+	wbuf_init(&w, SIG_LEN + len);
+	wbuf_bytes(&w, sig, SIG_LEN);
+	wbuf_bytes(&w, text, len);
+	ASSERT(!w.err);
+	act = actions_add(bus->out, ACT_REVISE_CHECK, w.data, w.len);
+	wbuf_free(&w);
+	act->code = !r->lived;
 	act->node = from;
 	act->req = ++r->req;
 	return r->req;
@@ -172,14 +191,21 @@ static void
 tell(const struct revise *r, uint64_t client, uint32_t msgid, int error,
     const char *raw, struct bus *bus)
 {
-	char text[480];
+	char text[REVISE_ANSWER + 20];
+	struct wbuf w;
 
-	names_put(r->conf, raw, text, sizeof(text));
-	if (client != 0)
-		bus_client_result(bus, client, msgid, error, "%s", text);
-	else
+	if (client == 0) {
 		bus_event(bus, EVK_QUORUM, error == 0 ? EVL_INFO : EVL_WARN,
 		    "cluster.yaml: %s", raw);
+		return;
+	}
+	/* This may be longer than bus_client_result() allows. */
+	names_put(r->conf, raw, text, sizeof(text));
+	wbuf_init(&w, sizeof(text) + 16);
+	wbuf_u32(&w, (uint32_t)error);
+	wbuf_str(&w, text);
+	bus_client_send(bus, client, M_RESULT, msgid, &w);
+	wbuf_free(&w);
 }
 
 /* When a trial is over every node wants the old text back, again and again. */
@@ -216,7 +242,7 @@ order(const struct wbuf *w, struct bus *bus)
 
 static void
 propose(const struct revise *r, const uint8_t *text, size_t len, bool dry,
-    struct bus *bus)
+    const uint8_t *sig, struct bus *bus)
 {
 	size_t at, piece;
 	struct wbuf w;
@@ -232,6 +258,9 @@ propose(const struct revise *r, const uint8_t *text, size_t len, bool dry,
 		wbuf_u32(&w, (uint32_t)len);
 		wbuf_u32(&w, (uint32_t)at);
 		wbuf_blob(&w, text + at, piece);
+		if (sig != NULL && sig[0] != 0 &&
+		    (r->view.features & FEATURE_SIGNED) != 0) /* T11 */
+			wbuf_bytes(&w, sig, SIG_LEN);
 		order(&w, bus);
 		wbuf_free(&w);
 	}
@@ -282,7 +311,14 @@ asked(struct revise *r, const struct event *ev, struct bus *bus)
 	r->ask++;
 	r->client = ev->client;
 	r->msgid = ev->msgid;
-	propose(r, text, len, !ev->ok, bus);
+	strlcpy(r->file, ev->file == NULL ? "" : ev->file, sizeof(r->file));
+	strlcpy(r->advice, ev->advice == NULL ? "" : ev->advice,
+	    sizeof(r->advice));
+	if (r->file[0] != '\0' && (r->view.features & FEATURE_SIGNED) == 0)
+		strlcpy(r->advice,
+		    "(a reload needs this copy until all members run this version of clusterd)",
+		    sizeof(r->advice));
+	propose(r, text, len, !ev->ok, ev->sig, bus);
 }
 
 /* --- the proposal ---------------------------------------------------------------- */
@@ -315,7 +351,7 @@ drop(struct revise *r, struct bus *bus)
 static void
 say(struct revise *r, bool yes, const char *why, struct bus *bus)
 {
-	char text[200];
+	char text[REVISE_WHY];
 	struct wbuf w;
 
 	if (r->p.said)
@@ -370,6 +406,7 @@ take(struct revise *r, struct bus *bus)
 	r->text = p->text;
 	r->len = p->len;
 	p->text = NULL;
+	revise_signed(r, p->sig);
 	/* Before all that waits already: that comes after it everywhere. */
 	n = bus_note_next(bus, NOTE_REVISE);
 	n->ref = p->conf;
@@ -379,8 +416,7 @@ take(struct revise *r, struct bus *bus)
 	p->state = PR_TAKEN;
 	p->said = false;
 	p->answers = 0;
-	p->noes = 0;
-	p->why[0] = '\0';
+	memset(&p->noes, 0, sizeof(p->noes));
 	p->deadline = bus->now + ANSWER_US;
 	r->st.ready = false;
 	revise_reset_old(r, bus);
@@ -391,21 +427,22 @@ static void
 all_looked(struct revise *r, struct bus *bus)
 {
 	struct proposal *p = &r->p;
-	char text[640];
+	char text[REVISE_ANSWER] = "nothing was changed: ";
+	bool refused = p->noes.members != 0;
 
-	if (p->noes == 0 && !p->dry) {
+	if (!refused && !p->dry) {
 		take(r, bus);
 		return;
 	}
-	if (p->noes > 0)
-		snprintf(text, sizeof(text), "nothing was changed: %s", p->why);
+	if (refused)
+		refusals_put(r, text);
 	else
 		snprintf(text, sizeof(text),
 		    "all %u nodes of the view can go by it; nothing was "
 		    "changed",
 		    r->view.n);
 	if (ours(r))
-		answer(r, p->noes > 0 ? EINVAL : 0, text, bus);
+		answer(r, refused ? EINVAL : 0, text, bus);
 	drop(r, bus);
 }
 
@@ -414,7 +451,7 @@ static void
 all_have(struct revise *r, struct bus *bus)
 {
 	const struct proposal *p = &r->p;
-	char text[800], trial[160] = "";
+	char text[REVISE_ANSWER], trial[160] = "";
 
 	if (revise_trial(r) > 0)
 		snprintf(trial, sizeof(trial),
@@ -422,23 +459,14 @@ all_have(struct revise *r, struct bus *bus)
 		    "one before comes back",
 		    revise_trial(r));
 	snprintf(text, sizeof(text),
-	    "the new file is in force on all %u nodes of the view%s%s%s",
-	    r->view.n, p->noes > 0 ? ", but not all have it on the disk: " : "",
-	    p->why, trial);
+	    "the new file is in force on all %u nodes of the view%s", r->view.n,
+	    p->noes.members != 0 ? ", but not all have it on the disk: " : "");
+	refusals_put(r, text);
+	strlcat(text, trial, sizeof(text));
 	bus_note(bus, NOTE_REVISE, NULL, 0);
 	if (ours(r))
 		answer(r, 0, text, bus);
 	forget(r);
-}
-
-static void
-add_why(struct proposal *p, uint16_t node, const char *why)
-{
-	size_t len = strlen(p->why);
-
-	p->noes++;
-	snprintf(p->why + len, sizeof(p->why) - len, "%snode %u: %s",
-	    len > 0 ? "; " : "", node, why);
 }
 
 static void
@@ -449,19 +477,20 @@ ordered_says(struct revise *r, const struct note *note, struct rbuf *b,
 	uint64_t epoch = rbuf_u64(b), seq = rbuf_u64(b), all;
 	unsigned i, state = rbuf_u8(b);
 	bool yes = rbuf_u8(b) != 0;
-	char why[200];
+	char why[REVISE_WHY];
 
 	rbuf_str(b, why, sizeof(why));
 	if (!rbuf_done(b) || epoch != p->epoch || seq != p->seq ||
 	    state != p->state || state < PR_ASKED) /* T7 */
 		return;
 	for (i = 0; i < r->view.n; i++) {
-		if (r->view.members[i].node == note->node &&
-		    r->view.members[i].inc == note->inc)
-			p->answers |= UINT64_C(1) << i;
+		if (r->view.members[i].node != note->node ||
+		    r->view.members[i].inc != note->inc)
+			continue;
+		p->answers |= UINT64_C(1) << i;
+		if (!yes)
+			refusals_add(&p->noes, i, why);
 	}
-	if (!yes)
-		add_why(p, note->node, why);
 	all = r->view.n < 64 ? (UINT64_C(1) << r->view.n) - 1 : UINT64_MAX;
 	if (p->answers != all || r->wedged) /* T1 */
 		return;
@@ -479,7 +508,7 @@ complete(struct revise *r, struct bus *bus)
 	revise_hash(p->id, p->text, p->len);
 	p->state = PR_ASKED;
 	p->deadline = bus->now + ANSWER_US;
-	p->req = revise_ask_parent(r, p->node, p->text, p->len, bus);
+	p->req = revise_ask_parent(r, p->node, p->text, p->len, p->sig, bus);
 }
 
 /* False: no change can begin now. */
@@ -490,7 +519,9 @@ begin(struct revise *r, const struct note *note, const struct piece *c,
 	struct proposal *p = &r->p;
 	const char *why = NULL;
 
-	if ((r->view.features & FEATURE_REVISE) == 0)
+	/* It may have been submitted in the view before (T11). */
+	if ((r->view.features & FEATURE_REVISE) == 0 ||
+	    (c->sig != NULL && (r->view.features & FEATURE_SIGNED) == 0))
 		why = "nothing was changed, because a member of the view has "
 		      "another version of clusterd";
 	else if (p->state != PR_NONE)
@@ -514,6 +545,8 @@ begin(struct revise *r, const struct note *note, const struct piece *c,
 	p->dry = c->dry;
 	p->number = c->number;
 	p->total = c->total;
+	if (c->sig != NULL)
+		memcpy(p->sig, c->sig, SIG_LEN);
 	p->text = malloc(c->total);
 	ASSERT(p->text != NULL);
 	return true;
@@ -529,6 +562,7 @@ get_piece(struct rbuf *b, struct piece *c)
 	c->total = rbuf_u32(b);
 	c->at = rbuf_u32(b);
 	c->data = rbuf_blob(b, &c->len, REVISE_PIECE);
+	c->sig = rbuf_left(b) > 0 ? rbuf_take(b, SIG_LEN) : NULL;
 	return rbuf_done(b) && c->len > 0 && c->total <= REVISE_TEXT_MAX &&
 	    c->at <= c->total && c->len <= c->total - c->at;
 }

@@ -10,6 +10,7 @@
 #ifndef CORE_REVISE_H
 #define CORE_REVISE_H
 
+#include "config/conf_signature.h"
 #include "member.h"
 
 /* With what is said of it, it is one message of a stream. */
@@ -34,6 +35,8 @@ struct revise;
  */
 struct revise *revise_new(const struct conf *, uint16_t self, uint64_t inc,
 	    const void *text, size_t len, const struct revision *, uint64_t base);
+/* After revise_new(): the signature of that text, or NULL. */
+void	 revise_signed(struct revise *, const uint8_t *sig);
 void	 revise_free(struct revise *);
 /* NOTE_PEER_*, NOTE_MESSAGE on CHAN_REVISE, NOTE_WEDGE, NOTE_VIEW, NOTE_SYNCED,
    NOTE_CLIENT_GONE. */

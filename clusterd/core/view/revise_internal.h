@@ -17,6 +17,7 @@ struct stand {
 					   that if the next view does */
 	uint8_t		 next[REVISION_ID];
 	bool		 edited;	/* its file says something else */
+	bool		 has_sig;	/* it can give the signature of its text */
 };
 
 struct revise_peer {
@@ -24,6 +25,7 @@ struct revise_peer {
 	uint64_t	 inc;
 	bool		 up;
 	bool		 able;		/* it has FEATURE_REVISE */
+	bool		 sigs;		/* ... and FEATURE_SIGNED */
 	bool		 told;		/* it has our present stand */
 	bool		 known;		/* we have its */
 	bool		 fits;		/* as of revise_settle() */
@@ -38,6 +40,20 @@ enum proposal_state {
 	PR_TAKEN	/* all go by it; is it on all disks? */
 };
 
+#define REVISE_WHY	200	/* bytes of a member's reason, on the wire */
+#define REVISE_ANSWER	1000	/* ... of an answer: all clients take that many */
+
+/* Members are bits, by their place in the view. */
+struct refusals {
+	uint64_t	 members;	/* all that have said no */
+	uint64_t	 copy;		/* ... because they need a copy of the file */
+	unsigned	 n;
+	struct {
+		uint64_t members;
+		char	 why[REVISE_WHY];
+	}		 v[8];
+};
+
 struct proposal {
 	enum proposal_state state;
 	uint16_t	 node;		/* whose operator wants it */
@@ -49,13 +65,13 @@ struct proposal {
 	uint8_t		*text;		/* owned */
 	size_t		 len, total;
 	uint8_t		 id[REVISION_ID];
+	uint8_t		 sig[SIG_LEN];
 	uint32_t	 req;		/* of our check */
 	const struct conf *conf;	/* what it says, if we can go by it */
 	bool		 said;		/* what is asked in this state */
 	uint64_t	 deadline;	/* ... or we say no */
 	uint64_t	 answers;	/* members, by their place in the view */
-	unsigned	 noes;
-	char		 why[400];	/* "node 2: ...; " */
+	struct refusals	 noes;
 };
 
 enum join_state {
@@ -84,6 +100,7 @@ struct revise {
 	uint8_t			*text;		/* owned; in force */
 	size_t			 len;
 	uint8_t			 hash[REVISION_ID]; /* of the text */
+	uint8_t			 sig[SIG_LEN];	/* only parents understand it */
 	struct stand		 st, said;	/* ours, and as peers know it */
 	struct view		 view;		/* the last primary one */
 	struct proposal		 p;
@@ -100,6 +117,7 @@ struct revise {
 	uint32_t		 ask;		/* orders are counted */
 	uint32_t		 msgid;
 	uint64_t		 client;
+	char			 file[REVISE_FILE], advice[REVISE_ADVICE];
 	struct revise_peer	 peers[CONF_NODES_MAX];
 };
 
@@ -107,7 +125,12 @@ struct revise {
 void	 revise_hash(uint8_t id[REVISION_ID], const void *text, size_t len);
 /* Lets the text be looked at here. */
 uint32_t revise_ask_parent(struct revise *, uint16_t from, const void *text,
-	    size_t len, struct bus *);
+	    size_t len, const uint8_t sig[SIG_LEN], struct bus *);
+
+/* revise_refusal.c */
+void	 refusals_add(struct refusals *, unsigned member, const char *why);
+/* Appends the refusals of the proposal to text, which has at most 150 bytes. */
+void	 refusals_put(const struct revise *, char text[REVISE_ANSWER]);
 
 /* revise_peer.c */
 void	 revise_peer_note(struct revise *, const struct note *, struct bus *);

@@ -86,6 +86,17 @@ lacks_name(const struct revise *r, const struct revise_peer *p)
 	    memcmp(r->hash, p->st.now.id, REVISION_ID) == 0;
 }
 
+/* Of two with the same text, one may have got it by hand, without the signature. */
+static bool
+better(const struct stand *a, const struct stand *b)
+{
+	if (a->has_sig != b->has_sig && a->now.number == b->now.number &&
+	    a->now.epoch == b->now.epoch && a->primary == b->primary &&
+	    memcmp(a->now.id, b->now.id, REVISION_ID) == 0)
+		return a->has_sig;
+	return newer(a, b) > 0;
+}
+
 static const struct revise_peer *
 best(const struct revise *r)
 {
@@ -94,7 +105,7 @@ best(const struct revise *r)
 	for (p = r->peers; p < r->peers + CONF_NODES_MAX; p++)
 		if (p->up && p->able && p->known && differs(r, p) &&
 		    (revise_follows(&r->st, &p->st) || lacks_name(r, p)) &&
-		    (b == NULL || newer(&p->st, &b->st) > 0))
+		    (b == NULL || better(&p->st, &b->st)))
 			b = p;
 	return b;
 }
@@ -170,7 +181,7 @@ revise_join_text(struct revise *r, const struct note *note, struct rbuf *b,
     struct bus *bus)
 {
 	struct join *j = &r->join;
-	uint8_t id[REVISION_ID];
+	uint8_t id[REVISION_ID], sig[SIG_LEN] = { 0 };
 	const uint8_t *text;
 	size_t len;
 
@@ -179,6 +190,8 @@ revise_join_text(struct revise *r, const struct note *note, struct rbuf *b,
 		return;
 	revise_get_revision(b, &j->rev);
 	text = rbuf_blob(b, &len, REVISE_TEXT_MAX);
+	if (rbuf_left(b) > 0)
+		rbuf_bytes(b, sig, SIG_LEN);
 	if (!rbuf_done(b) || len == 0)
 		return;
 	revise_hash(id, text, len);
@@ -190,7 +203,7 @@ revise_join_text(struct revise *r, const struct note *note, struct rbuf *b,
 	j->len = len;
 	j->state = JOIN_CHECK;
 	j->deadline = bus->now + ANSWER_US;
-	j->req = revise_ask_parent(r, note->node, text, len, bus);
+	j->req = revise_ask_parent(r, note->node, text, len, sig, bus);
 }
 
 void

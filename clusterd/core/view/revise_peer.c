@@ -18,7 +18,8 @@
 enum peer_msg {
 	RP_STAND = 1, /* struct stand */
 	RP_WANT,      /* - */
-	RP_TEXT	      /* u64 epoch; u32 number; id; blob: what we go by */
+	RP_TEXT	      /* u64 epoch; u32 number; id; blob: what we go by; with
+			 FEATURE_SIGNED, its signature if there is one */
 };
 
 static struct revise_peer *
@@ -185,7 +186,8 @@ tell(const struct revise *r, struct revise_peer *p, struct bus *bus)
 	wbuf_u8(&w, RP_STAND);
 	wbuf_u64(&w, r->st.base);
 	wbuf_u8(&w,
-	    (uint8_t)(r->st.primary | r->st.ready << 1 | r->st.edited << 2));
+	    (uint8_t)(r->st.primary | r->st.ready << 1 | r->st.edited << 2 |
+		r->st.has_sig << 3));
 	put_revision(&w, &r->st.now);
 	wbuf_bytes(&w, r->st.next, REVISION_ID);
 	send(p->node, &w, bus);
@@ -205,6 +207,7 @@ got_stand(struct revise_peer *p, struct rbuf *b)
 	st.primary = (flags & 1) != 0;
 	st.ready = (flags & 2) != 0;
 	st.edited = (flags & 4) != 0;
+	st.has_sig = (flags & 8) != 0;
 	revise_get_revision(b, &st.now);
 	get_id(b, st.next);
 	if (!rbuf_done(b))
@@ -225,7 +228,7 @@ revise_want(uint16_t node, struct bus *bus)
 }
 
 static void
-give_text(const struct revise *r, uint16_t node, struct bus *bus)
+give_text(const struct revise *r, const struct revise_peer *p, struct bus *bus)
 {
 	struct wbuf w;
 
@@ -235,7 +238,9 @@ give_text(const struct revise *r, uint16_t node, struct bus *bus)
 	wbuf_u8(&w, RP_TEXT);
 	put_revision(&w, &r->st.now);
 	wbuf_blob(&w, r->text, r->len);
-	send(node, &w, bus);
+	if (p->sigs && r->st.has_sig)
+		wbuf_bytes(&w, r->sig, SIG_LEN);
+	send(p->node, &w, bus);
 	wbuf_free(&w);
 }
 
@@ -254,7 +259,7 @@ message(struct revise *r, const struct note *note, struct bus *bus)
 		break;
 	case RP_WANT:
 		if (rbuf_done(&b))
-			give_text(r, p->node, bus);
+			give_text(r, p, bus);
 		break;
 	case RP_TEXT:
 		revise_join_text(r, note, &b, bus);
@@ -281,6 +286,7 @@ revise_peer_note(struct revise *r, const struct note *note, struct bus *bus)
 		p->inc = note->inc;
 		p->up = true;
 		p->able = (note->seq & FEATURE_REVISE) != 0;
+		p->sigs = (note->seq & FEATURE_SIGNED) != 0;
 		break;
 	case NOTE_PEER_DOWN:
 	case NOTE_PEER_GONE:
@@ -304,8 +310,9 @@ same_stand(const struct stand *a, const struct stand *b)
 {
 	return a->base == b->base && a->primary == b->primary &&
 	    a->ready == b->ready && a->edited == b->edited &&
-	    a->now.epoch == b->now.epoch && a->now.number == b->now.number &&
-	    same(a->now.id, b->now.id) && same(a->next, b->next);
+	    a->has_sig == b->has_sig && a->now.epoch == b->now.epoch &&
+	    a->now.number == b->now.number && same(a->now.id, b->now.id) &&
+	    same(a->next, b->next);
 }
 
 void
