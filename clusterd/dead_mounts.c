@@ -7,8 +7,8 @@
  * device number in its file below HOLD_DIR.  The mount tables are read when a mount
  * begins or ends, and then every second until nothing is dead or undecided.
  *
- * A file without a lock is left by a mount whose processes were all killed.  Nobody else
- * is there to abort its connection.
+ * A file without a lock is left by a mount whose processes were all killed.  Only the
+ * daemon can abort its connection.
  */
 
 #include <sys/file.h>
@@ -260,7 +260,7 @@ add_dead(struct dead_mounts *d, const struct line *l, const char *pid)
 	d->found.n++;
 }
 
-/* Nobody reaches a dead mount with another one on top of it. */
+/* Programs cannot reach a dead mount that has another mount on top of it. */
 static void
 drop_covered(struct dead_mounts *d, const struct line *l, const char *pid)
 {

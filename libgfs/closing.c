@@ -15,7 +15,7 @@
  *      queued by then (fuse_locks.c).
  *  C2  While a node has DF, no close of the file with such a lock returns anywhere.  So
  *      repeated requests for a lock that stays need no further message.
- *  C3  Nobody waits for this glock longer than WAIT_US.  Without it a request can be
+ *  C3  A mount waits for this glock at most WAIT_US.  Without it a request can be
  *      refused a moment too long, and nothing worse; mounts of earlier versions
  *      never take it.
  */

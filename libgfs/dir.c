@@ -164,7 +164,7 @@ leaf_changed(struct ginode *dip, struct place *pl, int entries)
 	od = leaf_decode(&lf, pl->bh->data, dip->fs->bsize);
 	if (od != OD_OK)
 		return bad_records(dip, pl->bh, od);
-	/* A wrong count misleads nobody here, and fsck.gfs2 corrects it. */
+	/* A wrong count does no harm here, and fsck.gfs2 corrects it. */
 	lf.entries = (uint16_t)MAX(lf.entries + entries, 0);
 	lf.sec = (uint64_t)now.tv_sec;
 	lf.nsec = (uint32_t)now.tv_nsec;

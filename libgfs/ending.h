@@ -11,7 +11,7 @@
 struct gfs;
 struct glock;
 
-/* What the host knows of files that programs have mapped for writing. */
+/* The host's callbacks for files that programs have mapped for writing. */
 struct gfs_mapped {
 	/* Bytes that their write-back may have to allocate.  Must not block. */
 	uint64_t (*holes)(void *arg);

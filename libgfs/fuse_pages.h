@@ -20,7 +20,7 @@ int	 fuse_pages_write_back(struct fuse_host *, struct fnode *, const void *buf,
 /* For gfs_loss, with the host. */
 bool	 fuse_pages_recall(void *, struct ginode *);
 /*
- * In a fiber: what programs have stored through mappings of the file is here then.
+ * In a fiber: collects the stores that programs made through mappings of the file.
  * locked: the fiber's request has the kernel's inode lock.  It must not be a truncation.
  */
 void	 fuse_pages_collect(struct fuse_host *, struct fnode *, bool locked);

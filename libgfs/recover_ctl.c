@@ -439,7 +439,7 @@ recover_journal(struct gfs *fs, unsigned jid, bool *replayed)
 	    GLF_NOEXP | GLF_TRY | GLF_NOCACHE, &jgh);
 	if (error != 0)
 		return error;
-	/* Nobody is replaying it, and a read-only mount need not read it again. */
+	/* No mount is replaying it, and a read-only one need not read it again. */
 	if (jid < LM_SLOTS_MAX && (fs->recover->said & bit(jid)) != 0 &&
 	    fs->recover->failed_error == EROFS) {
 		glock_release(&jgh);

@@ -2,7 +2,7 @@
 /* Copyright (c) 2026 The clusterd authors */
 
 /*
- * What the active part of a journal says: images and revokes.  The invariants
+ * Reads the images and revokes in the active part of a journal.  The invariants
  * are those of recovery.c.
  */
 

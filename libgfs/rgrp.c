@@ -65,7 +65,7 @@ rgrp_of(struct gfs *fs, uint64_t blkno)
 }
 
 /*
- * While the lock is cached nobody can have grown the volume.  If a request is
+ * While the lock is cached no node can have grown the volume.  If a request is
  * in flight, the lock manager may have passed the lock on already.
  */
 static bool

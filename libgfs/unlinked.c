@@ -311,7 +311,7 @@ unlinked_found(struct gfs *fs, uint64_t addr, bool walk)
 	    (ip->opens > 0 || ip->deleting ||
 		(ip->valid && !has_old_names(ip))))
 		return true;
-	/* U7: what is known to be open elsewhere stays so for the allocator. */
+	/* U7: an inode known to be open elsewhere stays so for the allocator. */
 	if (!walk && find(ul, addr) != NULL)
 		return true;
 	o = enqueue(fs, addr, 0);
@@ -380,7 +380,7 @@ try_queued(struct gfs *fs, struct unlinked *ul, struct orphan *o)
 		TAILQ_REMOVE(&ul->queue, o, entry);
 		TAILQ_INSERT_TAIL(&ul->queue, o, entry);
 	} else if (o->at == UINT64_MAX) {
-		drop(ul, o); /* nobody has queued it again meanwhile */
+		drop(ul, o); /* it was not queued again meanwhile */
 	}
 	env_wake_all(fs->env, &ul->idle);
 }

@@ -3,7 +3,7 @@
 
 /*
  * Aborts the kernel's connection of a FUSE mount whose processes were killed.  A killed
- * gfs-teller may wait in the kernel for a request that nobody reads; its descriptor
+ * gfs-teller may wait in the kernel for a request that stays unread; its descriptor
  * keeps the connection, and so every program on the mount waits, too.
  */
 

@@ -38,7 +38,7 @@ bool	 client_known(const struct client_layer *, uint64_t client);
 bool	 client_user(const struct client_layer *, uint64_t client, uint32_t *uid);
 void	 client_check(const struct client_layer *);
 
-/* What a mount says of itself, every second. */
+/* The state that a mount reports every second. */
 struct client_mount_state {
 	uint64_t told;		/* us; 0: nothing, it is of before */
 	char	 device[128];

@@ -2,7 +2,7 @@
 /* Copyright (c) 2026 The clusterd authors */
 
 /*
- * What a journal says (libgfs/replay.c), for a small volume.
+ * The reader of journals (libgfs/replay.c), for a small volume.
  *
  * Input: u8 tail, u8 length of the active log, then records as in rig.h.
  * arg is the block; op & 3, and what the bytes become:

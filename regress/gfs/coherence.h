@@ -47,7 +47,7 @@ struct coherence {
 	bool		 died[NODES_EVER];
 	bool		 stop_noise;
 	bool		 kill_now;
-	uint64_t	 mount_began;	/* 0: nobody is mounting */
+	uint64_t	 mount_began;	/* 0: no mount is starting */
 	bool		 joining;	/* a mount waits for its journal */
 	struct mount	*alone;		/* does all operations, or NULL */
 	uint64_t	 seed;

@@ -24,7 +24,7 @@ enum habit {
 	HABIT_LAZY,
 	HABIT_REFUSE,
 	HABIT_SLOW,
-	/* What happens to the volume's room. */
+	/* Changes of the volume's free space. */
 	HABIT_FULL,
 	HABIT_GROW,
 	HABIT_JOURNALS,

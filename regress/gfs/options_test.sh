@@ -228,7 +228,7 @@ still_used_head() { needs unshare; }
 still_used_body() {
 	start
 	(cd mnt && : >inside && exec sleep 300) &
-	eventually 20 test -e mnt/inside || atf_fail "nobody uses the mount"
+	eventually 20 test -e mnt/inside || atf_fail "no program uses the mount"
 	umount -l mnt
 	waits_for $! "still uses it after umount -l"
 	unshare -m --propagation private sh -c ': >own; exec sleep 300' &

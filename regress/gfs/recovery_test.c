@@ -38,7 +38,7 @@ replay(struct replayed *r, const char *path)
 	world_close(&r->w);
 }
 
-/* What a mount does next: the replayed change file goes into the master statfs file. */
+/* As a mount does, adds the replayed change file to the master statfs file. */
 static void
 add_change_main(void *arg)
 {

@@ -464,7 +464,7 @@ counted_with_slow_lock_body(void)
 }
 PAIR_CASE(counted_with_slow_lock)
 
-/* The survivor shows what the dead mount had used; nobody takes its journal. */
+/* The survivor shows the space that the dead mount used, whose journal stays free. */
 static void
 counted_after_death_body(void)
 {

@@ -59,7 +59,7 @@ class Parser:
         return self.first + self.text.count("\n", 0, self.at)
 
     def match(self, pattern: str | re.Pattern[str]) -> str:
-        """What the pattern matches here, or ""."""
+        """The text that the pattern matches here, or ""."""
         found = re.compile(pattern).match(self.text, self.at)
         return found.group() if found else ""
 

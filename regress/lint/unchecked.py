@@ -52,7 +52,7 @@ def argv(command: Command) -> list[str]:
 
 
 def name(command: Command) -> str:
-    """What a simple command calls."""
+    """The name that a simple command calls."""
     return "".join(argv(command)[:1])
 
 
@@ -111,7 +111,7 @@ class Script:
         )
 
     def apart(self, statements: list[Statement]) -> None:
-        """These run in a subshell whose end nobody hears of."""
+        """These run in a subshell whose exit status is lost."""
         for command in commands(statements):
             if name(command) in self.fatal:
                 self.found.add((command.line, f"subshell: {name(command)}"))

@@ -243,7 +243,7 @@ tries() {
 	atf_check -s exit:$2 $L sh $1 -- flock -n /srv/data/lock true
 }
 
-# serves ONE OTHER TIMEOUT: what the first release lacks works from one node to the
+# serves ONE OTHER TIMEOUT: features that the first release lacks work from one node to the
 # other: questions, a reload, and locks of programs.
 serves() {
 	atf_check -o match:"on $2 .epoch" $L sh $1 -- $CS -c "@$2 status"

@@ -197,7 +197,7 @@ killed_body() {
 	kill_waiting gfs-teller
 	mounts alpha
 	kill_waiting 'gfs-teller|mount.gfs'
-	# With nobody to abort the connection, gfs-teller must read the requests itself.
+	# With no daemon to abort the connection, gfs-teller must read the requests itself.
 	mounts alpha
 	kill_waiting mount.gfs clusterd
 }

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 /* Copyright (c) 2026 The clusterd authors */
 
-/* What the files of the matrix of calls share; see matrix.c. */
+/* Declarations that the files of the matrix of calls share; see matrix.c. */
 
 #ifndef MATRIX_H
 #define MATRIX_H

@@ -67,7 +67,7 @@ old() {
 	}
 }
 
-# version NODE VERSION: what runs there from its next start on.
+# version NODE VERSION: the node runs this version from its next start on.
 version() {
 	of "$2" >"$D/$1/build"
 }

@@ -385,7 +385,7 @@ metrics() {
 	sed -n 's/^# TYPE //p; /^clusterd_health{/d; /^clusterd_/{ s/="[^"]*"//g; s/ .*//p; }' page | sort -u
 }
 
-# What the second release has added: metrics, and answers about a volume.
+# The second release added metrics, and answers about a volume.
 atf_test_case volume cleanup
 volume_head() { needs 480 mkfs.gfs2 python3 flock; }
 volume_body() {

@@ -43,7 +43,7 @@ others_go_on_body() {
 	exec 9>go
 	reaches open
 
-	# alpha takes the locks, and then answers nobody.
+	# alpha takes the locks, and then stops answering.
 	at alpha "for f in read written mapped \$(seq -f dir/%g 0 199); do printf a 1<>\$f; done"
 	stopped=$(server alpha)
 	lab sh alpha -- kill -STOP "$stopped"
