@@ -335,8 +335,16 @@ events_refill(const struct side *s)
 static void
 grow(const struct side *s)
 {
+	int status;
+	pid_t pid;
+
 	fill(s);
-	if (system(s->grow) != 0)
+	pid = fork();
+	if (pid == 0) {
+		execl("/bin/sh", "sh", "-c", s->grow, (char *)NULL);
+		_exit(127);
+	}
+	if (pid == -1 || waitpid(pid, &status, 0) == -1 || status != 0)
 		errx(2, "the volume did not grow: %s", s->grow);
 }
 
