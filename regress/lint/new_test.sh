@@ -8,7 +8,7 @@
 
 SRC=@SRC@
 O=@O@
-RELEASE=294c9d13
+CLEAN=f0dcd303
 OLDEST=532
 
 # newer PATTERN: files that are called so, and are not in the list.
@@ -26,13 +26,13 @@ scripts() {
 	} | sort -u
 }
 
-# changed: those of the files on the standard input that differ from the last release,
-# where the others were clean.  All of them without its history, or with TIDY=all.
+# changed: those of the files on the standard input that differ from commit CLEAN, in
+# which the others were clean.  All of them without its history, or with TIDY=all.
 changed() {
 	if [ "${TIDY:-}" != all ] && git -c safe.directory='*' -C $SRC \
-	    ls-tree -r --format='%(objectname) %(path)' $RELEASE >released 2>/dev/null; then
+	    ls-tree -r --format='%(objectname) %(path)' $CLEAN >clean 2>/dev/null; then
 		tee names | (cd $SRC && xargs git hash-object) >sums
-		paste -d ' ' sums names | grep -vxFf released | cut -d ' ' -f 2
+		paste -d ' ' sums names | grep -vxFf clean | cut -d ' ' -f 2
 	else
 		cat
 	fi
