@@ -78,10 +78,10 @@ survivor_body() {
 	$L kill beta
 	$L start alpha
 	is alpha '(.quorate | not) and .votes == 1 and (.device_why | contains("votes for other nodes"))'
-	# The last one could go on, and waits for a node, not for the disk.
+	# The node that was alone in the last view goes on after a restart.
 	$L kill alpha
 	$L start beta
-	is beta '(.quorate | not) and .votes == 2 and .waits_for_all'
+	is beta '.quorate and .votes == 2 and .device_voting'
 	$L start alpha
 	for n in alpha beta; do
 		is $n "$all"

@@ -871,7 +871,7 @@ ATF_TC_BODY(sleeper_fences_nobody_who_is_back, tc)
 		until = fixture_now(fx) + 200 * MS;
 		while (fixture_messages(fx) < base && fixture_step(fx, until))
 			;
-		fixture_pause(fx, 1, 4 * SECOND);
+		fixture_pause(fx, 1, 9 * SECOND);
 		/* The others try to fence the sleeper, in vain. */
 		fixture_device(fx, FIX_HANG);
 		fixture_run(fx, 10 * MS);
@@ -879,7 +879,8 @@ ATF_TC_BODY(sleeper_fences_nobody_who_is_back, tc)
 		fixture_run(fx, SECOND);
 		if (fixture_node(fx, 4)->node == NULL)
 			fixture_start(fx, 4);
-		fixture_run(fx, 2 * SECOND);
+		/* Quorum may return only now, and wait 5 s for the sleeper. */
+		fixture_run(fx, 7 * SECOND);
 		inc = fixture_node(fx, 4)->inc;
 		ATF_REQUIRE(fixture_settled(fx, BIT(2) | BIT(3) | BIT(4)));
 		fixture_device(fx, FIX_OFF);

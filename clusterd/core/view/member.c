@@ -404,6 +404,10 @@ evaluate(struct member *m, struct bus *bus)
 		m->cause[0] = '\0';
 		return;
 	}
+	if (hold_awaits(m, bus)) {
+		m->act_at = m->need_since = UINT64_MAX;
+		return;
+	}
 	if (m->need_since == UINT64_MAX)
 		m->need_since = bus->now;
 	pass_over(m, bus);
@@ -573,6 +577,8 @@ next_look(const struct member *m)
 		d = MIN(d, m->device_at);
 	if (m->need_since != UINT64_MAX && m->want_coord != m->self)
 		d = MIN(d, m->need_since + coordinator_limit(m));
+	if (m->return_until > m->now)
+		d = MIN(d, m->return_until);
 	if (m->settled_at > m->now)
 		d = MIN(d, m->settled_at);
 	for (i = 0; i < m->npeers; i++) {

@@ -7,20 +7,30 @@
  * twice as long: we do not say that we hear it, and so it fits in no set with
  * us (member_graph.c), for us and for all others alike.
  *
- * Invariant:
+ * When all links fail and come back, as with a switch that reboots, the first
+ * majority would exclude the members that are a moment behind.  So it waits for them.
+ *
+ * Invariants:
  *   H1  nobody is held back who could be needed: only by members of a primary
  *       view, and only who is not in it.  When that view has lost its quorum
- *       nobody is held any more.
+ *       nobody is held any more;
+ *   H2  only a node without quorum waits, and once for each loss of quorum;
+ *   H3  the wait ends before a watchdog would end an engine (base/feed.h), and
+ *       before a node that does not wait passes the coordinator over.
  *
  * clusterd-protocol(7), section 6.3.
  */
 
+#include "base/feed.h"
 #include "member_internal.h"
 
 #define FREE_LOSSES  3 /* that cost nothing */
 #define DOUBLED_MOST 4 /* the longest hold is 16 failure timeouts, */
 #define HOLD_MAX     UINT64_C(20000000) /* but no more than this, us */
 #define FORGET	     64 /* failure timeouts without a loss: all is forgotten */
+
+#define RETURN_MAX	UINT64_C(5000000) /* us that a majority waits, */
+#define RETURN_TIMEOUTS 7		  /* and failure timeouts (H3) */
 
 void
 hold_lost(const struct member *m, struct peer *p, bool clean)
@@ -98,4 +108,93 @@ member_held_until(const struct member *m, uint16_t node)
 			return m->peers[i].held_until;
 	}
 	return 0;
+}
+
+void
+hold_entered(struct member *m, bool was_primary)
+{
+	if (!was_primary || m->view.primary)
+		return;
+	m->quorum_until = m->now - MIN(m->now, conf_loss(m->conf));
+	m->return_until = 0;
+}
+
+/* Would the wanted set bring quorum back, thanks to a node that has come? */
+static bool
+quorum_returns(const struct member *m)
+{
+	static const struct vote_nodes none;
+	struct vote_nodes voters = { .n = 0 };
+	const struct node_inc *w;
+	struct tally t;
+	bool came = false;
+
+	for (w = m->want.v; w < m->want.v + m->want.n; w++) {
+		came |= !view_has(&m->view, w->node, w->inc);
+		vote_add(&voters, w->node);
+	}
+	if (m->device.works)
+		vote_add(&voters, VOTER_DEVICE);
+	return came && electorate_wins(&m->stored.elect, &voters, &none, &t);
+}
+
+/* A member of the last primary view that may still come with its state, or 0. */
+static uint16_t
+straggler(struct member *m)
+{
+	const struct member_stored *s = &m->stored;
+	const struct peer *p;
+	unsigned i;
+
+	for (i = 0; i < s->n; i++) {
+		p = member_peer(m, s->members[i].node);
+		if (p != NULL && !s->members[i].clean &&
+		    !s->members[i].victim && p->inc == s->members[i].inc &&
+		    !set_has(&m->want, p->node, p->inc))
+			return p->node;
+	}
+	return 0;
+}
+
+static uint64_t
+return_limit(const struct member *m, uint64_t now)
+{
+	const struct conf *c = m->conf;
+	const struct conf_device *d;
+	uint64_t until = now + MIN(RETURN_MAX, c->fence_on_join_delay_us);
+	unsigned i;
+
+	until = MIN(until, now + RETURN_TIMEOUTS * c->failure_timeout_us);
+	for (i = 0; i < m->want.n; i++) {
+		d = conf_watchdog(c, m->want.v[i].node);
+		/* The last quarter is for the view and its lease. */
+		if (d != NULL)
+			until = MIN(until,
+			    m->quorum_until +
+				feed_patience(d->timeout_us) / 4 * 3);
+	}
+	return MAX(until, now);
+}
+
+bool
+hold_awaits(struct member *m, struct bus *bus)
+{
+	uint16_t node;
+
+	if (m->prim.epoch == 0 || m->view.primary || /* H2 */
+	    m->force != FORCE_NONE || !quorum_returns(m))
+		return false;
+	node = straggler(m);
+	if (node == 0)
+		return false;
+	if (m->return_until != 0)
+		return bus->now < m->return_until;
+	m->return_until = return_limit(m, bus->now);
+	if (m->return_until == bus->now)
+		return false;
+	bus_event(bus, EVK_VIEW, EVL_INFO,
+	    "the next view waits up to %llu ms for node %u, because quorum "
+	    "returns and that node was in the last view with quorum",
+	    (unsigned long long)((m->return_until - bus->now) / 1000), node);
+	return true;
 }

@@ -241,6 +241,8 @@ struct member {
 	uint64_t		 need_since;	/* UINT64_MAX: content */
 	uint64_t		 act_at;	/* UINT64_MAX: nothing to do */
 	uint64_t		 retry_at;
+	uint64_t		 quorum_until;	/* our lease ended then, or later */
+	uint64_t		 return_until;	/* hold_awaits(); 0: it has not yet */
 	bool			 looked;	/* and told; since the last change */
 	uint64_t		 look_at;	/* no need to before; member.c M7 */
 	unsigned		 nheld;		/* held back now */
@@ -300,6 +302,10 @@ void	 hold_heard(struct member *, struct peer *, struct bus *);
 /* It has a session, and yet we do not want it in our view for a while. */
 bool	 member_held(const struct member *, const struct peer *, uint64_t now);
 unsigned hold_count(const struct member *);
+/* A view was entered. */
+void	 hold_entered(struct member *, bool was_primary);
+/* Quorum returns: is the view put off for members of the last primary one? */
+bool	 hold_awaits(struct member *, struct bus *);
 /* Can it be in a view with us, as far as cluster.yaml goes? */
 bool	 member_fits(const struct member *, const struct peer *);
 
@@ -334,6 +340,8 @@ void	 device_ready(struct member *, const struct view *);
 void	 device_entered(struct member *);
 /* Has the device a vote on what comes after that view? (E5, E8) */
 bool	 device_able(const struct round *, const struct prim_id *);
+/* Do the device and a member agree that the base had that member alone? */
+bool	 device_names_one(const struct round *, const struct prim_id *base);
 /* Everybody has answered: is the device to be waited for? */
 bool	 device_awaited(struct member *, struct bus *);
 /* Takes its answer, if it is there. */

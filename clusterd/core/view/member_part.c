@@ -531,7 +531,7 @@ enter(struct member *m, struct bus *bus)
 	const struct install *in = STAILQ_FIRST(&m->todo);
 	struct peer *p;
 	struct note *n;
-	bool same;
+	bool same, was_primary = m->view.primary;
 
 	if (m->phase != PH_APPLY)
 		return;
@@ -560,6 +560,7 @@ enter(struct member *m, struct bus *bus)
 	if (m->view.primary)
 		enter_primary(m, bus);
 	device_entered(m);
+	hold_entered(m, was_primary);
 	say_view(m, bus);
 	n = bus_note(bus, NOTE_VIEW, &m->view, sizeof(m->view));
 	/* A copy: the view may be another one before the note is routed. */

@@ -45,6 +45,22 @@ device_able(const struct round *rd, const struct prim_id *id)
 	return rd->told && vote_remembers(&rd->memory.since, id) && bound(rd);
 }
 
+bool
+device_names_one(const struct round *rd, const struct prim_id *base)
+{
+	const struct attempt_list *l = &rd->memory.attempts;
+	unsigned i;
+
+	if (!device_able(rd, base) || rd->memory.named.n != 1 ||
+	    !prim_eq(&l->v[l->n - 1].id, base))
+		return false;
+	for (i = 0; i < rd->members.n; i++) {
+		if (rd->members.v[i].node == rd->memory.named.v[0])
+			return prim_eq(&rd->flush[i].base, base);
+	}
+	return false;
+}
+
 /* With a view that has its votes without the device everybody waits. */
 static uint64_t
 patience(const struct member *m)

@@ -217,6 +217,9 @@ vote_count(const struct member *m, const struct round *rd, bool ever,
 	/* Those of the base rule the step from it, these two like all others. */
 	options_over(m->conf, &b->elect.opt, &opt);
 	all = (opt.wait_for_all || b->elect.two_node) && !ever;
+	/* The last node goes on: no other one can have had quorum since (E8). */
+	if (b->counted && !b->elect.two_node && device_names_one(rd, &base))
+		all = false;
 	if (base.epoch == 0 && !electorate_static(&b->elect))
 		all = true; /* E5 */
 	electorate_missing(&b->elect, &b->members, &missing);

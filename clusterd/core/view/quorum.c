@@ -10,7 +10,9 @@
  *   wait_for_all       until a member has been in a primary view since it
  *                      started, every voter must be present: a node that
  *                      boots alone behind a broken cable must not believe
- *                      itself the cluster (and fence the others).
+ *                      itself the cluster (and fence the others).  But for a
+ *                      node that was alone in the last view, if the quorum
+ *                      device says so, too.
  *   two_node           with two voters one is enough.  The tie is broken by
  *                      fencing, which is why it implies wait_for_all and is
  *                      refused by the configuration check without fencing.

@@ -1,0 +1,499 @@
+/* SPDX-License-Identifier: ISC */
+/* Copyright (c) 2026 The clusterd authors */
+
+#include <stdio.h>
+
+#include "base/hello.h"
+#include "base/proto.h"
+#include "site.h"
+
+/* An event on its way to a machine. */
+struct parcel {
+	LIST_ENTRY(parcel) entry;
+	uint64_t at;
+	unsigned from, to;
+	uint64_t inc; /* that it is for; 0: any */
+	struct event ev;
+	uint8_t data[];
+};
+
+struct site *
+site_new(uint64_t seed)
+{
+	struct site *s = calloc(1, sizeof(*s));
+	const uint64_t words[4] = { seed, 1, 2, 3 };
+	unsigned i;
+
+	ATF_REQUIRE(s != NULL);
+	s->seed = seed;
+	s->now = SECOND;
+	rng_seed(&s->rng, words);
+	for (i = 0; i < 64; i++)
+		(void)rng_u64(&s->rng);
+	for (i = 0; i < SITE_MACHINES; i++)
+		s->m[i].id = (uint16_t)(i + 1);
+	return s;
+}
+
+void
+site_free(struct site *s)
+{
+	struct parcel *p, *next;
+	unsigned i;
+
+	site_off(s, UINT32_MAX);
+	site_wipe(s, UINT32_MAX);
+	for (i = 0; i < SITE_MACHINES; i++)
+		free(s->m[i].block);
+	for (p = LIST_FIRST(&s->parcels); p != NULL; p = next) {
+		next = LIST_NEXT(p, entry);
+		free(p);
+	}
+	for (i = 0; i < s->nconfs; i++)
+		conf_free(s->confs[i]);
+	free(s);
+}
+
+uint64_t
+site_draw(struct site *s, uint64_t below)
+{
+	return rng_below(&s->rng, below);
+}
+
+static void
+add_node(struct conf *c, unsigned machine, uint16_t id)
+{
+	struct conf_device *d = &c->devices[c->ndevices];
+	struct conf_node *cn = &c->nodes[c->nnodes++];
+
+	ATF_REQUIRE(cn == c->nodes || cn[-1].id < id);
+	cn->id = id;
+	cn->votes = 1;
+	cn->nlinks = 1;
+	snprintf(cn->name, sizeof(cn->name), "m%u", machine);
+	snprintf(cn->links[0], sizeof(cn->links[0]), "%u", machine);
+	snprintf(d->name, sizeof(d->name), "power%u", machine);
+	strlcpy(d->agent, "fence_site", sizeof(d->agent));
+	d->at_once = 1;
+	d->timeout_us = 2 * SECOND;
+	d->ntargets = 1;
+	d->targets[0].node = id;
+	cn->nlevels = cn->levels[0].ndevices = 1;
+	cn->levels[0].devices[0] = (uint16_t)c->ndevices++;
+}
+
+struct conf *
+site_conf(struct site *s, unsigned mask)
+{
+	struct conf *c = conf_new();
+	unsigned i;
+
+	ATF_REQUIRE(c != NULL && s->nconfs < NITEMS(s->confs));
+	s->confs[s->nconfs++] = c;
+	strlcpy(c->cluster, "site", sizeof(c->cluster));
+	c->nlinks = 1;
+	conf_profile(c, DETECT_NORMAL);
+	c->quorum.wait_for_all = false;
+	c->fence_power_on = false;
+	c->devices = calloc(SITE_MACHINES, sizeof(*c->devices));
+	ATF_REQUIRE(c->devices != NULL);
+	EACH(i, mask)
+	{
+		add_node(c, i, s->m[i].id);
+		s->m[i].conf = c;
+	}
+	conf_hash(c);
+	return c;
+}
+
+static struct parcel *
+post(struct site *s, unsigned to, enum event_type type, const void *data,
+    size_t len)
+{
+	struct parcel *p = calloc(1, sizeof(*p) + len);
+
+	ATF_REQUIRE(p != NULL);
+	p->at = s->now + MS;
+	p->to = to;
+	p->inc = type == EV_PACKET ? 0 : s->m[to].node->inc;
+	p->ev.type = type;
+	p->ev.data = p->data;
+	p->ev.len = len;
+	if (len > 0)
+		memcpy(p->data, data, len);
+	LIST_INSERT_HEAD(&s->parcels, p, entry);
+	return p;
+}
+
+/* The machine that this node's file has under that id. */
+static unsigned
+address(const struct machine *m, uint16_t id)
+{
+	return (
+	    unsigned)strtoul(conf_node(m->node->conf, id)->links[0], NULL, 10);
+}
+
+static void
+send_datagram(struct site *s, unsigned i, unsigned source,
+    const struct action *a)
+{
+	struct parcel *p;
+	unsigned to;
+
+	if (a->code != 0)
+		to = source;
+	else if (conf_node(s->m[i].node->conf, a->node) != NULL)
+		to = address(&s->m[i], a->node);
+	else
+		return;
+	if (s->m[i].unplugged || s->m[to].unplugged ||
+	    site_draw(s, 1000) < s->loss)
+		return;
+	p = post(s, to, EV_PACKET, a->data, a->len);
+	p->at += site_draw(s, MS);
+	p->from = i;
+}
+
+static void
+fence(struct site *s, unsigned i, const struct action *a)
+{
+	struct parcel *p = post(s, i, EV_FENCE_DONE, NULL, 0);
+
+	s->m[i].fences++;
+	p->ev.req = a->req;
+	p->ev.ok = !s->fences_fail;
+	p->ev.verified = FENCE_PROVEN;
+	if (p->ev.ok)
+		site_off(s, BIT(address(&s->m[i], a->node)));
+}
+
+static void
+read_disk(struct site *s, unsigned i, uint32_t req)
+{
+	static const uint8_t uuid[16] = { 1 };
+	const struct machine *m;
+	struct parcel *p;
+	uint32_t used = 0;
+	struct wbuf w;
+
+	wbuf_init(&w, 65536);
+	wbuf_bytes(&w, uuid, sizeof(uuid));
+	for (m = s->m; m < s->m + SITE_MACHINES; m++)
+		used += m->block != NULL;
+	wbuf_u32(&w, used);
+	for (m = s->m; m < s->m + SITE_MACHINES; m++) {
+		if (m->block == NULL)
+			continue;
+		wbuf_u16(&w, m->id);
+		wbuf_u8(&w, 0);
+		wbuf_blob(&w, m->block->data + sizeof(uuid),
+		    m->block->len - sizeof(uuid));
+	}
+	p = post(s, i, EV_QDEVICE, w.data, s->m[i].no_disk ? 0 : w.len);
+	p->ev.req = req;
+	p->ev.ok = !s->m[i].no_disk;
+	wbuf_free(&w);
+}
+
+static void
+read_entries(struct site *s, unsigned i, int of)
+{
+	const struct machine *m = &s->m[i];
+	unsigned k, n = of == PAST_FENCE || of == PAST_EVENT ? 0 : m->nentries;
+	struct parcel *p;
+
+	for (k = 0; k <= n; k++) {
+		p = k < n ? post(s, i, EV_PAST, m->entries[k]->data,
+				m->entries[k]->len) :
+			    post(s, i, EV_PAST, NULL, 0);
+		p->ev.req = (uint32_t)of;
+		p->at += k;
+	}
+}
+
+static void
+take_result(struct machine *m, const struct action *a)
+{
+	struct rbuf r;
+
+	rbuf_init(&r, a->data, a->len);
+	m->error = rbuf_u32(&r);
+	rbuf_str(&r, m->answer, sizeof(m->answer));
+}
+
+static void
+replace(struct action **kept, struct action *a)
+{
+	free(*kept);
+	*kept = a;
+}
+
+/* True: the action is kept. */
+static bool
+act(struct site *s, unsigned i, unsigned source, struct action *a)
+{
+	struct machine *m = &s->m[i];
+
+	switch (a->type) {
+	case ACT_SEND:
+		send_datagram(s, i, source, a);
+		return false;
+	case ACT_STORE:
+		replace(&m->state, a);
+		return true;
+	case ACT_PAST:
+		if (a->len == 0)
+			read_entries(s, i, a->code);
+		if (a->len == 0 || a->code == PAST_FENCE ||
+		    a->code == PAST_EVENT)
+			return false;
+		SITE_REQUIRE(s, m->nentries < SITE_ENTRIES);
+		m->entries[m->nentries++] = a;
+		return true;
+	case ACT_QDEVICE:
+		if (a->len > 0 && !m->no_disk)
+			replace(&m->block, a);
+		read_disk(s, i, a->req);
+		return m->block == a;
+	case ACT_FENCE_START:
+		fence(s, i, a);
+		return false;
+	case ACT_CLIENT_SEND:
+		if (a->msgtype == M_RESULT && a->msgid == 2)
+			take_result(m, a);
+		return false;
+	case ACT_EVENT:
+		if (getenv("SITE_TRACE") != NULL)
+			printf("%8.3f m%u %s\n", (double)s->now / 1e6, i,
+			    (const char *)a->data);
+		return false;
+	case ACT_DIE:
+		m->deaths++;
+		m->restart_at = s->now + 20 * MS;
+		return false;
+	default:
+		return false;
+	}
+}
+
+static void
+run_actions(struct site *s, unsigned i, unsigned source, struct actions *out)
+{
+	struct action *a;
+
+	while ((a = actions_take(out)) != NULL)
+		if (!act(s, i, source, a))
+			free(a);
+}
+
+static void
+step(struct site *s, unsigned i, unsigned source, struct event *ev)
+{
+	struct machine *m = &s->m[i];
+	struct actions out;
+
+	ev->now = ev->wall = s->now;
+	actions_init(&out);
+	node_step(m->node, ev, &out);
+	node_check(m->node);
+	run_actions(s, i, source, &out);
+	if (s->oracle != NULL)
+		s->oracle(s, i);
+}
+
+void
+site_boot(struct site *s, unsigned mask)
+{
+	static const uint8_t key[KEYRING_KEY_LEN] = { 7 };
+	struct event ev = { .type = EV_START };
+	struct node_config nc;
+	struct machine *m;
+	unsigned i;
+
+	site_off(s, mask);
+	EACH(i, mask)
+	{
+		m = &s->m[i];
+		nc = (struct node_config){ .conf = m->conf,
+			.self = m->id,
+			.incarnation = ++s->now,
+			.seed = { rng_u64(&s->rng), rng_u64(&s->rng), 1, 2 },
+			.stored = m->state == NULL ? NULL : m->state->data,
+			.storedlen = m->state == NULL ? 0 : m->state->len,
+			.lacks = m->lacks };
+		keyring_plain(&nc.keys, key);
+		m->node = node_new(&nc);
+		ATF_REQUIRE(m->node != NULL);
+		step(s, i, i, &ev);
+	}
+}
+
+void
+site_off(struct site *s, unsigned mask)
+{
+	unsigned i;
+
+	EACH(i, mask)
+	{
+		node_free(s->m[i].node);
+		s->m[i].node = NULL;
+		s->m[i].restart_at = 0;
+	}
+}
+
+void
+site_wipe(struct site *s, unsigned mask)
+{
+	unsigned i;
+
+	EACH(i, mask)
+	{
+		replace(&s->m[i].state, NULL);
+		while (s->m[i].nentries > 0)
+			free(s->m[i].entries[--s->m[i].nentries]);
+	}
+}
+
+void
+site_plug(struct site *s, unsigned mask, bool plugged)
+{
+	unsigned i;
+
+	EACH(i, mask)
+	s->m[i].unplugged = !plugged;
+}
+
+void
+site_reload(struct site *s, unsigned mask)
+{
+	struct event ev = { .type = EV_FLUSH };
+	struct actions out;
+	unsigned i;
+
+	EACH(i, mask)
+	{
+		actions_init(&out);
+		s->m[i].node->bus.out = &out;
+		node_conf(s->m[i].node, s->m[i].conf);
+		run_actions(s, i, i, &out);
+		step(s, i, i, &ev);
+	}
+}
+
+static uint64_t
+due(const struct machine *m)
+{
+	if (m->restart_at != 0)
+		return m->restart_at;
+	return m->node == NULL ? UINT64_MAX : node_deadline(m->node);
+}
+
+/* One event; false: none is due until then. */
+static bool
+next(struct site *s, uint64_t until)
+{
+	struct event timer = { .type = EV_TIMER };
+	struct parcel *p, *first = NULL;
+	const struct node *to;
+	unsigned i, soonest = 0;
+
+	LIST_FOREACH(p, &s->parcels, entry)
+		if (first == NULL || p->at <= first->at)
+			first = p;
+	for (i = 1; i < SITE_MACHINES; i++)
+		if (due(&s->m[i]) < due(&s->m[soonest]))
+			soonest = i;
+	if (first != NULL && first->at <= MIN(until, due(&s->m[soonest]))) {
+		s->now = MAX(s->now, first->at);
+		LIST_REMOVE(first, entry);
+		to = s->m[first->to].node;
+		if (to != NULL && (first->inc == 0 || first->inc == to->inc))
+			step(s, first->to, first->from, &first->ev);
+		free(first);
+		return true;
+	}
+	if (due(&s->m[soonest]) > until)
+		return false;
+	s->now = MAX(s->now, due(&s->m[soonest]));
+	if (s->m[soonest].restart_at != 0)
+		site_boot(s, BIT(soonest));
+	else
+		step(s, soonest, soonest, &timer);
+	return true;
+}
+
+void
+site_run(struct site *s, uint64_t us)
+{
+	uint64_t until = s->now + us;
+
+	while (next(s, until))
+		;
+	s->now = MAX(s->now, until);
+}
+
+bool
+site_primary(const struct site *s, unsigned machine)
+{
+	const struct node *n = s->m[machine].node;
+	const struct view *v = n == NULL ? NULL : member_view(n->member);
+
+	return v != NULL && v->primary && !node_over(n);
+}
+
+static bool
+settled(const struct site *s, unsigned mask)
+{
+	struct node_view v;
+	unsigned i;
+
+	EACH(i, mask)
+	{
+		if (!site_primary(s, i))
+			return false;
+		node_get_view(s->m[i].node, &v);
+		if (!v.synced || v.unsettled || v.lease <= s->now ||
+		    v.n != (unsigned)__builtin_popcount(mask))
+			return false;
+	}
+	return true;
+}
+
+bool
+site_settle(struct site *s, unsigned mask, uint64_t us)
+{
+	uint64_t until = s->now + us;
+
+	while (!settled(s, mask) && s->now < until)
+		site_run(s, 10 * MS);
+	return settled(s, mask);
+}
+
+uint32_t
+site_command(struct site *s, unsigned machine, const char *cmd, const char *arg)
+{
+	struct event ev = { .type = EV_CLIENT_OPEN,
+		.client = ++s->now,
+		.pid = 1,
+		.rights = RIGHT_OBSERVE | RIGHT_USE | RIGHT_ADMIN };
+	struct wbuf w[2];
+	unsigned k;
+
+	s->m[machine].error = UINT32_MAX;
+	step(s, machine, machine, &ev);
+	hello_put(&w[0], "operator", 1);
+	wbuf_init(&w[1], 256);
+	wbuf_str(&w[1], cmd);
+	wbuf_str(&w[1], arg);
+	ev.type = EV_CLIENT_DATA;
+	for (k = 0; k < 2; k++) {
+		ev.msgtype = k == 0 ? M_HELLO : M_COMMAND;
+		ev.msgid = k + 1;
+		ev.data = w[k].data;
+		ev.len = w[k].len;
+		step(s, machine, machine, &ev);
+		wbuf_free(&w[k]);
+	}
+	site_run(s, 100 * MS);
+	return s->m[machine].error;
+}

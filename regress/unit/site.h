@@ -1,0 +1,79 @@
+/* SPDX-License-Identifier: ISC */
+/* Copyright (c) 2026 The clusterd authors */
+
+/*
+ * A simulator for clusters whose machines have different sets of nodes in their
+ * files, which regress/simulator cannot have.  The whole core runs, in virtual
+ * time and from one seed.  Machine i has address i and one port of a switch; fence
+ * devices work at once; there may be a quorum disk.  SITE_TRACE=1 shows the events.
+ */
+
+#ifndef SITE_H
+#define SITE_H
+
+#include <atf-c.h>
+
+#include "core/node_internal.h"
+
+#define SITE_MACHINES	10
+#define SITE_ENTRIES	128
+#define MS		UINT64_C(1000)
+#define SECOND		UINT64_C(1000000)
+#define BIT(i)		(1U << (i))
+#define EACH(i, mask)	for ((i) = 0; (i) < SITE_MACHINES; (i)++) \
+			    if (((mask) & BIT(i)) != 0)
+
+struct machine {
+	uint16_t	 id;		/* i + 1, unless the test changes it */
+	const struct conf *conf;	/* from its next start on */
+	uint64_t	 lacks;		/* features; the same */
+	struct node	*node;		/* NULL: it does not run */
+	uint64_t	 restart_at;	/* its engine has ended; 0: no */
+	bool		 unplugged;
+	bool		 no_disk;	/* it does not reach the quorum disk */
+	struct action	*state;		/* its last ACT_STORE */
+	struct action	*entries[SITE_ENTRIES];	/* PAST_REMOVED */
+	unsigned	 nentries;
+	struct action	*block;		/* on the quorum disk */
+	unsigned	 deaths;
+	unsigned	 fences;	/* that it has started */
+	uint32_t	 error;		/* of the last command */
+	char		 answer[512];
+};
+
+struct site {
+	uint64_t	 seed, now;
+	struct rng	 rng;
+	unsigned	 loss;		/* of datagrams, permille */
+	bool		 fences_fail;
+	/* After each step of a machine. */
+	void		(*oracle)(struct site *, unsigned machine);
+	struct machine	 m[SITE_MACHINES];
+	LIST_HEAD(, parcel) parcels;
+	unsigned	 nconfs;
+	struct conf	*confs[4];
+};
+
+struct site *site_new(uint64_t seed);
+void	 site_free(struct site *);
+uint64_t site_draw(struct site *, uint64_t below);
+/* A file with these machines, which each of them gets.  The site owns it. */
+struct conf *site_conf(struct site *, unsigned mask);
+void	 site_boot(struct site *, unsigned mask);
+void	 site_off(struct site *, unsigned mask);
+void	 site_wipe(struct site *, unsigned mask);	/* their own disks */
+void	 site_plug(struct site *, unsigned mask, bool plugged);
+/* They change over to their machine's conf together, as by a reload. */
+void	 site_reload(struct site *, unsigned mask);
+void	 site_run(struct site *, uint64_t us);
+/* Until exactly these are in a synced primary view; false: not within us. */
+bool	 site_settle(struct site *, unsigned mask, uint64_t us);
+bool	 site_primary(const struct site *, unsigned machine);
+/* An operator's command; returns its error number. */
+uint32_t site_command(struct site *, unsigned machine, const char *cmd,
+	    const char *arg);
+
+#define SITE_REQUIRE(s, cond)	ATF_REQUIRE_MSG(cond, "seed %llu at %.3f: %s", \
+	    (unsigned long long)(s)->seed, (double)(s)->now / 1e6, #cond)
+
+#endif /* SITE_H */
