@@ -44,6 +44,17 @@
 #define CONF_MTU_MAX		9000
 #define CONF_QDEVICE_ID_MAX	255	/* highest id of a node, with a device */
 
+/* Nodes that this machine's files have had; core/removal.c keeps them. */
+struct conf_name {
+	uint16_t	 id;
+	char		 name[CONF_NAME_MAX + 1];
+};
+
+struct conf_known {
+	unsigned	 n;
+	const struct conf_name *v;
+};
+
 struct conf_node {
 	char		 name[CONF_NAME_MAX + 1];
 	uint16_t	 id;		/* 1..65535, never 0 */
@@ -172,6 +183,7 @@ struct conf {
 	char		 cluster[CONF_NAME_MAX + 1];
 	unsigned	 nnodes;
 	struct conf_node nodes[CONF_NODES_MAX];	/* ascending by id */
+	const struct conf_known *known;		/* in the core's copy; else NULL */
 	unsigned	 nlinks;		/* the same for every node */
 	unsigned	 nbefore;		/* the first ones, of the file before, */
 	uint16_t	 port_before;		/* with its port: conf_trial.h */
