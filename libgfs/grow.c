@@ -268,6 +268,7 @@ gfs_grow(struct gfs *fs, uint64_t *added, char *why, size_t whylen)
 			error = log_flush(fs, LHF_NORMAL);
 		if (error == 0)
 			error = statfs_sync(fs);
+		state_grown(fs);
 	}
 	if (error != 0 && why[0] == '\0')
 		snprintf(why, whylen, "%s",

@@ -62,6 +62,14 @@ bytes(const struct gfs *fs, int64_t blocks)
 	return blocks < 0 ? 0 : (uint64_t)blocks << fs->bshift;
 }
 
+/* What is known without a lock. */
+static void
+put_room(const struct gfs *fs, struct lm_state *s)
+{
+	s->size = bytes(fs, fs->statfs_total[0] + fs->statfs_delta[0]);
+	s->free = bytes(fs, fs->statfs_total[1] + fs->statfs_delta[1]);
+}
+
 static void
 say_silent(struct gfs *fs, const struct lm_state *s)
 {
@@ -97,13 +105,20 @@ gfs_tell(struct gfs *fs, const char *device, unsigned waiting,
 		.waits_us = waits_us,
 		.silent_us = disk_us < SILENT_US ? 0 : disk_us };
 
-	/* What is known without a lock. */
-	s.size = bytes(fs, fs->statfs_total[0] + fs->statfs_delta[0]);
-	s.free = bytes(fs, fs->statfs_total[1] + fs->statfs_delta[1]);
+	put_room(fs, &s);
 	count(&fs->state, &s, env_now(fs->env));
 	say_silent(fs, &s);
 	trouble_collect(fs, &s);
 	fs->state.told = s;
+	send_state(fs);
+}
+
+void
+state_grown(struct gfs *fs)
+{
+	if (fs->state.told.device == NULL)
+		return;
+	put_room(fs, &fs->state.told);
 	send_state(fs);
 }
 

@@ -28,6 +28,10 @@ struct state {
 
 /* Another node wants a file or directory that this one has. */
 void	 state_wanted(struct gfs *, uint64_t file);
+/* This node has grown the volume: clusterd hears the new size at once. */
+void	 state_grown(struct gfs *);
+/* Every second: has the totals read again if another node may have grown the volume. */
+void	 statfs_watch(struct gfs *);
 /* The mount is ending, and gfs_tell() is not called any more. */
 void	 gfs_tell_end(struct gfs *);
 

@@ -16,6 +16,10 @@ on() {
 	lab sh "$1" -- sh -c "cd /srv/data && $2"
 }
 
+has_size() {
+	cs "$1" fs --json | jq -en "inputs | .data[0].size_bytes >= $2"
+}
+
 atf_test_case grow cleanup
 grow_head() { needs 240 mkfs.gfs2 fsck.gfs2 losetup; }
 grow_body() {
@@ -25,12 +29,18 @@ grow_body() {
 		lab mount $n || atf_fail "$n cannot mount"
 	done
 	before=$(on beta 'stat -f -c %b .')
+	size=$((before * $(on beta 'stat -f -c %S .')))
 	for n in alpha beta; do
 		on $n "while [ ! -e stop ]; do echo $n >>log.$n && sync log.$n; done" &
 	done
 	truncate -s +300M $D/volume.img
 	losetup -c "$(cat $D/loop)"
 	atf_check -o match:'29[0-9] MB more' $L sh gamma -- $O/sbin/gfs grow /srv/data
+	# Before anything asks the mounts for their size.
+	for n in gamma alpha beta; do
+		eventually 20 has_size $n $((size + 300000000)) ||
+		    atf_fail "fs on $n shows the old size"
+	done
 	for n in alpha beta gamma; do
 		more=$(($(on $n 'stat -f -c "(%b - '$before') * %S / 1000000" .')))
 		[ $more -ge 300 ] || atf_fail "$n sees $more MB more"
