@@ -120,27 +120,75 @@ cmd_act(struct shell *sh, const struct command *cmd)
 	return EX_DONE;
 }
 
+struct awaited {
+	const char *name; /* of a volume; "": quorum */
+	bool mounted;
+	char why[256];
+};
+
+/* A mount has a row before it serves, but no size yet. */
+static bool
+awaited_row(void *arg, const struct cl_field *f, unsigned n)
+{
+	struct awaited *a = arg;
+
+	if (strcmp(field_str(f, n, "fs"), a->name) == 0)
+		a->mounted |= field_num(f, n, "size_bytes") != 0 ||
+		    strcmp(field_str(f, n, "driver"), "kernel") == 0;
+	return true;
+}
+
+static bool
+awaited_why(void *arg, const struct cl_field *f, unsigned n)
+{
+	struct awaited *a = arg;
+	const char *why = field_str(f, n, "mounts_text");
+
+	if (field_num(f, n, "quorate") == 0)
+		why = "this node has no quorum; see: quorum";
+	else if (why[0] == '\0')
+		why =
+		    "clusterd is not mounting it: check the name, or mount it";
+	strlcpy(a->why, why, sizeof(a->why));
+	return true;
+}
+
+static bool
+has_come(struct shell *sh, struct awaited *a)
+{
+	/* This also notices a daemon that has ended. */
+	shell_refresh(sh);
+	if (a->name[0] == '\0')
+		return sh->quorate;
+	(void)shell_show(sh, "fs", "", awaited_row, a);
+	if (!a->mounted)
+		(void)shell_show(sh, "status", "", awaited_why, a);
+	return a->mounted;
+}
+
 int
 cmd_wait(struct shell *sh, const struct command *cmd)
 {
 	struct timespec now, end, pause = { .tv_nsec = 50000000 };
+	struct awaited a = { cmd->arg, false, "clusterd does not answer" };
 
 	clock_gettime(CLOCK_MONOTONIC, &end);
 	end.tv_sec += cmd->number == 0 ? 60 : (time_t)cmd->number;
 	for (;;) {
 		/* The daemon may still be starting: keep trying to connect. */
-		if (shell_connect(sh) == EX_DONE) {
-			shell_refresh(sh);
-			if (sh->quorate)
-				return EX_DONE;
-		}
+		if (shell_connect(sh) == EX_DONE && has_come(sh, &a))
+			return EX_DONE;
 		if (interrupt_seen())
 			return EX_FAILED;
 		clock_gettime(CLOCK_MONOTONIC, &now);
 		if (now.tv_sec > end.tv_sec ||
 		    (now.tv_sec == end.tv_sec && now.tv_nsec >= end.tv_nsec))
-			return shell_error(sh, EX_TIMEOUT, "E_TIMEOUT",
-			    "still not quorate; see: quorum");
+			break;
 		nanosleep(&pause, NULL);
 	}
+	if (a.name[0] == '\0')
+		return shell_error(sh, EX_TIMEOUT, "E_TIMEOUT",
+		    "still not quorate; see: quorum");
+	return shell_error(sh, EX_TIMEOUT, "E_TIMEOUT",
+	    "%.64s is still not mounted: %s", a.name, a.why);
 }

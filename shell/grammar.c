@@ -280,9 +280,14 @@ static const struct token t_wait_quorum[] = { END(V_WAIT, NULL),
 	{ T_NUMBER, "SECONDS", "give up after this many seconds (60)",
 	    t_wait_end, V_WAIT, NULL },
 	LAST };
+static const struct token t_wait_fs[] = {
+	{ T_FS, "NAME", "of the volume", t_wait_quorum, V_WAIT, NULL }, LAST
+};
 static const struct token t_wait[] = { { T_WORD, "quorum",
 					   "until this node is quorate",
 					   t_wait_quorum, V_WAIT, NULL },
+	{ T_WORD, "fs", "until a volume is mounted on this node", t_wait_fs,
+	    V_WAIT, NULL },
 	LAST };
 
 static const struct token t_help_end[] = { END(V_HELP, NULL), LAST };

@@ -250,6 +250,16 @@ fs_withdrawn(struct health *h)
 }
 
 void
+fs_hidden(struct health *h)
+{
+	troubles(h, "hidden",
+	    "hides files that were written on this node while the volume was "
+	    "not mounted",
+	    "mount --bind the parent folder on /mnt, move the files from there "
+	    "to the volume, umount /mnt");
+}
+
+void
 fs_dead(struct health *h)
 {
 	troubles(h, "dead",

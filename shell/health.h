@@ -74,6 +74,7 @@ void	 fs_missing(struct health *);
 void	 fs_silent(struct health *);
 void	 fs_withdrawn(struct health *);
 void	 fs_dead(struct health *);
+void	 fs_hidden(struct health *);
 void	 fs_unresponsive(struct health *);
 void	 fs_recovery(struct health *);
 void	 fs_stuck(struct health *);

@@ -164,6 +164,15 @@ static const struct condition table[] = {
 		"Allocate files before mapping them, with fallocate.",
 		"The path of an inode: find MOUNT -xdev -inum NUMBER." } },
 
+	{ "FS_HIDDEN", SEV_WARNING, fs_hidden,
+	    "There are files in the folder beneath a mount point. No program sees "
+	    "them, and under systemd services do not wait for that volume.",
+	    { "A program wrote there while the volume was not mounted.",
+		"The folder was not empty when it became a mount point." },
+	    { "For /srv/data, \"mount --bind /srv /mnt\" shows the files in "
+	      "/mnt/data. Move or remove them, then \"umount /mnt\".",
+		"Services wait for the volume from the next boot on." } },
+
 	{ "NODE_FENCED", SEV_WARNING, node_fenced,
 	    "A node was lost and fenced, and has not come back. The others go "
 	    "on without it.",

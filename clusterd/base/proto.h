@@ -365,7 +365,9 @@ enum mount_news {
 	MOUNT_MISSING = 0,	/* the parent mounts it; text: why that failed, or "" */
 	MOUNT_SETTLED,		/* it is mounted, or not wanted any more */
 	MOUNT_DEAD,		/* a mount point has no process; text: the remedy */
-	MOUNT_NOT_DEAD
+	MOUNT_NOT_DEAD,
+	MOUNT_HIDES,		/* there are files beneath the mount point */
+	MOUNT_NOT_HIDES
 };
 #define ROW_FIELDS_MAX	24
 #define ROW_TEXT_MAX	255	/* bytes of a text: programs have room for it */

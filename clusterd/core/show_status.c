@@ -91,7 +91,8 @@ status_disk(const struct node *nd, struct advice *a)
 	unsigned i, n = client_mounts(nd->client, &m);
 	struct trouble_row t;
 
-	if (a->next[0] == '\0' && client_trouble(nd->client, 0, nd->now, &t))
+	if (a->next[0] == '\0' && client_trouble(nd->client, 0, nd->now, &t) &&
+	    strcmp(t.trouble.kind, "hidden") != 0)
 		snprintf(a->next, sizeof(a->next),
 		    "the mount of %s has a fault; see: health", t.fs);
 	for (i = 0; i < n; i++)
@@ -259,26 +260,47 @@ status_lockspaces(struct show *s)
 	    });
 }
 
+/* A mount registers before it waits for quorum; the oldest ones report no state. */
+static bool
+serves(const struct node *nd, const struct client_mount *m)
+{
+	const struct client_missing *gone;
+	unsigned i, n = client_missing(nd->client, &gone);
+	struct ls_info ls;
+
+	if (m->ended || m->state.told != 0)
+		return !m->ended;
+	for (i = 0; i < n; i++)
+		if (strcmp(gone[i].dir, m->dir) == 0)
+			return false;
+	for (i = 0; lspace_info(nd->lspace, i, &ls); i++)
+		if (strcmp(ls.name, m->fs) == 0)
+			return ls.joined && ls.stage == LSS_RUN;
+	return false;
+}
+
 /* What programs here miss; the first one, and why. */
 static void
 status_mounts(struct show *s)
 {
 	const struct client_missing *gone;
 	const struct client_mount *mounts;
-	unsigned n = client_mounts(s->nd->client, &mounts), kernel = 0;
+	unsigned n = client_mounts(s->nd->client, &mounts), kernel = 0,
+		 user = 0;
 	char text[LONG] = "";
 	uint64_t since;
 
 	while (show_kernel_mount(s->nd, kernel, &since) != NULL)
 		kernel++;
-
+	for (unsigned i = 0; i < n; i++)
+		user += serves(s->nd, &mounts[i]);
 	if (client_missing(s->nd->client, &gone) > 0)
 		snprintf(text, sizeof(text), "%s is not mounted on %s yet%s%s",
 		    gone->fs, gone->dir, gone->why[0] != '\0' ? ": " : "",
 		    gone->why);
 	ADD(s,
 	    {
-		{ "mounts", NUM(n + kernel) },
+		{ "mounts", NUM(user + kernel) },
 		{ "mounts_text", STR(text) },
 	    });
 }

@@ -84,24 +84,43 @@ troubles_ended(struct trouble_past *p, const char *dir,
 	p->withdrawn[i].trouble = l->withdrawn;
 }
 
-void
-troubles_dead(struct trouble_past *p, const char *fs, const char *dir,
-    const char *next, uint64_t now)
+/* Adds or updates the row of dir; with next NULL, removes it. */
+static void
+set_row(struct trouble_row *rows, unsigned *n, const struct trouble *t,
+    const char *fs, const char *dir, const char *next)
 {
-	unsigned i = find(p->dead, p->ndead, dir);
-	struct trouble_row *row = &p->dead[i];
+	unsigned i = find(rows, *n, dir);
+	struct trouble_row *row = &rows[i];
 
-	if (next == NULL && i < p->ndead)
-		*row = p->dead[--p->ndead];
+	if (next == NULL && i < *n)
+		*row = rows[--*n];
 	if (next == NULL || i == TROUBLES_DEAD)
 		return;
-	if (i == p->ndead) {
-		p->ndead++;
-		row->trouble = (struct trouble){ .kind = "dead", .since = now };
+	if (i == *n) {
+		++*n;
+		row->trouble = *t;
 	}
 	strlcpy(row->fs, fs, sizeof(row->fs));
 	strlcpy(row->dir, dir, sizeof(row->dir));
 	strlcpy(row->next, next, sizeof(row->next));
+}
+
+void
+troubles_dead(struct trouble_past *p, const char *fs, const char *dir,
+    const char *next, uint64_t now)
+{
+	const struct trouble t = { .kind = "dead", .since = now };
+
+	set_row(p->dead, &p->ndead, &t, fs, dir, next);
+}
+
+void
+troubles_hidden(struct trouble_past *p, const char *fs, const char *dir,
+    bool hides, uint64_t now)
+{
+	const struct trouble t = { .kind = "hidden", .since = now };
+
+	set_row(p->hidden, &p->nhidden, &t, fs, dir, hides ? "" : NULL);
 }
 
 bool
@@ -110,8 +129,12 @@ troubles_dead_at(const struct trouble_past *p, size_t i,
 {
 	unsigned k;
 
-	if (i >= p->ndead)
+	if (i >= p->ndead + p->nhidden)
 		return false;
+	if (i >= p->ndead) {
+		*row = p->hidden[i - p->ndead];
+		return true;
+	}
 	*row = p->dead[i];
 	k = find(p->withdrawn, TROUBLES_DEAD, row->dir);
 	if (k < TROUBLES_DEAD && p->withdrawn[k].trouble.kind[0] != '\0')

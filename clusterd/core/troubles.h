@@ -3,7 +3,7 @@
 
 /*
  * Faults of this node's mounts, for `health`: those that a mount reports, and mount
- * points whose process has ended, which the parent finds.
+ * points whose process has ended or that hide files, which the parent finds.
  */
 
 #ifndef CORE_TROUBLES_H
@@ -35,10 +35,11 @@ struct trouble_row {
 	char		 next[200];	/* the remedy for a dead mount point, or "" */
 };
 
-/* What is left of mounts that have ended. */
+/* What is left of mounts that have ended, and of programs that wrote beside one. */
 struct trouble_past {
-	unsigned		 ndead, nwithdrawn;
+	unsigned		 ndead, nhidden, nwithdrawn;
 	struct trouble_row	 dead[TROUBLES_DEAD];
+	struct trouble_row	 hidden[TROUBLES_DEAD];
 	struct trouble_row	 withdrawn[TROUBLES_DEAD]; /* the newest, a ring */
 };
 
@@ -56,6 +57,9 @@ void	 troubles_ended(struct trouble_past *, const char *dir,
 /* The mount point is dead; or, with next NULL, not any more. */
 void	 troubles_dead(struct trouble_past *, const char *fs, const char *dir,
 	    const char *next, uint64_t now);
+void	 troubles_hidden(struct trouble_past *, const char *fs, const char *dir,
+	    bool hides, uint64_t now);
+/* The dead mount points, then those that hide files. */
 bool	 troubles_dead_at(const struct trouble_past *, size_t i,
 	    struct trouble_row *);
 

@@ -223,6 +223,10 @@ static const struct {
 		"fs=data|mount=/srv/data|since_us=7|"
 		"kind=dead|next=mount.gfs a b" } },
 	    "/srv/data is a dead", "mount.gfs a b", 7 },
+	{ "FS_HIDDEN", BETA,
+	    { { A_TROUBLES,
+		"fs=data|mount=/srv/data|since_us=7|kind=hidden" } },
+	    "/srv/data hides files", "mount --bind", 7 },
 	{ "FS_UNRESPONSIVE", BETA,
 	    { { A_TROUBLES,
 		"fs=data|mount=/srv/data|since_us=7|"
