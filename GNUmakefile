@@ -147,6 +147,7 @@ include libgfs/libgfs.mk
 include fence/fence.mk
 include shell/shell.mk
 include regress/regress.mk
+include conf/version.mk
 include conf/install.mk
 
 all: $(LIBS) $(PROGS)

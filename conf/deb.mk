@@ -1,6 +1,6 @@
 # Debian packages of the product, $(O)/deb/*.deb, by the usual tools for them.  These
 # leave files beside the sources, so they work on a copy; what is built is built once.
-# debian/changelog is made here: the version is that of GNUmakefile.
+# debian/changelog is made here: the version is that of conf/version.mk.
 DEB := $(O)/deb
 DEB_TREE := $(DEB)/clusterd-$(VERSION)
 
@@ -13,11 +13,11 @@ $(DEB)/made: $(INSTALL_SBIN) $(INSTALL_BIN) $(INSTALL_LIB) $(INSTALL_HDR) CHANGE
 	@command -v dh >/dev/null || { echo "make deb needs the package debhelper" >&2; exit 1; }
 	rm -rf $(DEB) && mkdir -p $(DEB_TREE)
 	tar -c --exclude-vcs --exclude='./build*' . | tar -x -C $(DEB_TREE)
-	{ printf 'clusterd ($(VERSION)) unstable; urgency=medium\n\n'; \
+	{ printf 'clusterd ($(BUILD_VERSION)) unstable; urgency=medium\n\n'; \
 	    printf '  * What is new is in CHANGES.md.\n\n -- %s  %s\n' \
 	    "$$(sed -n 's/^Maintainer: //p' debian/control)" "$$(date -R -r CHANGES.md)"; \
 	    } >$(DEB_TREE)/debian/changelog
-	cd $(DEB_TREE) && env -u MAKEFLAGS -u MFLAGS O=$(abspath $(O)) \
+	cd $(DEB_TREE) && env -u MAKEFLAGS -u MFLAGS O=$(abspath $(O)) BUILD_VERSION=$(BUILD_VERSION) \
 	    DEB_BUILD_OPTIONS="noautodbgsym $$DEB_BUILD_OPTIONS" dpkg-buildpackage -b -us -uc
 	rm -rf $(DEB_TREE)
 	touch $@

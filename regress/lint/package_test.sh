@@ -13,7 +13,7 @@ installed_head() { atf_set require.progs "pkg-config gcc g++"; }
 installed_body() {
 	root=$PWD/root
 	atf_check -o ignore make -s -C $SRC O=$O install DESTDIR=$root prefix=/usr
-	version=$(sed -n 's/^VERSION.*= //p' $SRC/GNUmakefile)
+	version=$(cat $O/version)
 	for p in root/usr/sbin/* root/usr/bin/*; do
 		atf_check -o inline:"${p##*/} $version\n" $p --version
 	done

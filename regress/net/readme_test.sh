@@ -216,7 +216,7 @@ packages_body() {
 	use /root make
 	shared
 	for p in $(lab sh beta -- dpkg -L clusterd | grep bin/); do
-		atf_check -o match:"^${p##*/} [0-9.]+$" "$L" sh beta -- "$p" --version
+		atf_check -o match:"^${p##*/} [0-9.]+\+[0-9]+\.[0-9a-f]{7}$" "$L" sh beta -- "$p" --version
 	done
 	# A node in use, too.
 	atf_check -o ignore -e ignore "$L" sh gamma -- apt purge -y clusterd

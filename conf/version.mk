@@ -1,0 +1,21 @@
+# The version of a build: the release, the number of commits, which makes the packages of
+# later commits newer, and a hash of the sources.  Without git the number is 0; a
+# packager may give BUILD_VERSION instead.
+ifndef BUILD_VERSION
+BUILD_VERSION := $(VERSION)+$(shell test -e .git && git rev-list --count HEAD 2>/dev/null || echo 0).$(shell \
+	find GNUmakefile clusterd conf debian fence libgfs man shell -type f ! -name '.*' ! -name '*~' \
+	    2>/dev/null | LC_ALL=C sort | xargs -d '\n' cksum | sha256sum | cut -c1-7)
+endif
+
+# Only these are compiled again for another version.
+VERSIONED := $(patsubst %.c,%.o,$(shell grep -lwE 'VERSION|say_version' $(wildcard $(sort $(SRCS)))))
+VERSIONED := $(addprefix $(O)/,$(VERSIONED) $(addprefix regress/next/,$(VERSIONED)) sbin/fence_pacemaker)
+$(VERSIONED): VERSION := $(BUILD_VERSION)
+$(VERSIONED): $(O)/version
+
+ifneq ($(file <$(O)/version),$(BUILD_VERSION))
+.PHONY: $(O)/version
+endif
+$(O)/version:
+	@mkdir -p $(@D)
+	@echo '$(BUILD_VERSION)' >$@
