@@ -916,7 +916,7 @@ engine_main(const struct proc_opts *o)
 	wbuf_init(&engine.conf_bytes, CONF_PIPE_MAX);
 	engine.timer = loop_timer_new(engine.loop, timer_due, NULL);
 	engine.fence = fence_link_new(engine.loop, input, is_late);
-	engine.qdevice = qdevice_link_new(engine.loop, input);
+	engine.qdevice = qdevice_link_new(engine.loop, input, engine.writes);
 	engine.control = control_new(engine.loop, client_input, NULL);
 	control_keeper(engine.control, keep_program);
 	engine.mounts = pidwatch_new(engine.loop, mount_ended, NULL);

@@ -20,6 +20,7 @@
 #include "words.h"
 
 #define FENCE_MORE_US UINT64_C(500000) /* the process knows a better reason */
+#define DOUBT_LOOK_US UINT64_C(250000)
 
 /* One through the quorum disk. */
 struct fence {
@@ -40,6 +41,9 @@ struct qdevice_link {
 	uint32_t req;
 	struct wbuf answer; /* so far */
 	LIST_HEAD(, fence) fences;
+	const struct writes_page *writes; /* NULL: nothing more to report */
+	struct loop_timer *look;
+	bool looks;	       /* that timer is set */
 	struct node_view view; /* the newest one seen, */
 	uint64_t epoch;	       /* and that of the newest primary one */
 };
@@ -149,9 +153,45 @@ tell_epoch(struct qdevice_link *l)
 	wbuf_free(&w);
 }
 
+/* W4 of writes.h: each of these lasts until the machine is restarted. */
+static const char *
+doubt_text(uint32_t doubt)
+{
+	if (doubt & WRITES_CACHED)
+		return "it cannot be fenced through the disk, since a volume used "
+		       "the page cache: use losetup --direct-io=on, and reboot it";
+	if (doubt & (WRITES_CUT | WRITES_FAILED))
+		return "it cannot be fenced through the disk, since a write of a "
+		       "mount was cut off or failed: reboot that machine";
+	if (doubt & WRITES_UNSEEN)
+		return "it cannot be fenced through the disk, since the writes of "
+		       "a mount were not recorded: reboot that machine";
+	return NULL;
+}
+
+static void
+look_at_writes(void *arg)
+{
+	struct qdevice_link *l = arg;
+	const char *text = doubt_text(writes_doubt(l->writes));
+	struct event ev = { .type = EV_FENCE_TESTED,
+		.data = (const uint8_t *)text };
+
+	l->looks = false;
+	if (text == NULL)
+		return;
+	l->writes = NULL;
+	ev.len = strlen(text);
+	l->input(&ev);
+}
+
 void
 qdevice_link_view(struct qdevice_link *l, const struct node *node)
 {
+	if (l->ipc != NULL && l->writes != NULL && !l->looks) {
+		l->looks = true;
+		loop_timer_set(l->look, DOUBT_LOOK_US);
+	}
 	if (node_view_is(node, &l->view))
 		return;
 	node_get_view(node, &l->view);
@@ -228,7 +268,8 @@ message(void *arg, const struct msg *m)
 static const struct ipc_ops ops = { .message = message, .lost = lost };
 
 struct qdevice_link *
-qdevice_link_new(struct loop *loop, void (*input)(struct event *))
+qdevice_link_new(struct loop *loop, void (*input)(struct event *),
+    const struct writes_page *writes)
 {
 	struct qdevice_link *l = calloc(1, sizeof(*l));
 
@@ -237,6 +278,8 @@ qdevice_link_new(struct loop *loop, void (*input)(struct event *))
 	LIST_INIT(&l->fences);
 	l->loop = loop;
 	l->input = input;
+	l->writes = writes;
+	l->look = loop_timer_new(loop, look_at_writes, l);
 	l->failed = loop_timer_new(loop, fail, l);
 	wbuf_init(&l->answer, QDISK_ANSWER_MAX);
 	return l;

@@ -13,13 +13,14 @@
 #include "core/common/event.h"
 #include "core/node.h"
 #include "base/loop.h"
+#include "base/writes.h"
 
 struct qdevice_link;
 
 /* input is called with each EV_QDEVICE, EV_FENCE_DONE and EV_FENCE_TESTED, from the
-   loop only. */
+   loop only.  writes: the notes of this machine's mounts, or NULL. */
 struct qdevice_link *qdevice_link_new(struct loop *,
-	    void (*input)(struct event *));
+	    void (*input)(struct event *), const struct writes_page *writes);
 /* The process is new; fd is consumed.  -1: there is none. */
 void	 qdevice_link_peer(struct qdevice_link *, int fd);
 /* ACT_QDEVICE, one at a time. */

@@ -52,9 +52,35 @@ node_fence_new(struct node *n, uint64_t watchdog_us)
 		return false;
 	lspace_bar(n->lspace, !unfence_done(n->unfence));
 	fencing_arm(n->fencing, watchdog_us);
+	fencing_recall(n->fencing, member_get_stored(n->member));
 	devices_watchdogs(n->devices, armed, n->fencing);
 	devices_rights(n->devices, has_right, n->unfence);
 	return true;
+}
+
+void
+node_fence_stored(const struct node *n, struct member_stored *s)
+{
+	struct fencing_info fi;
+	unsigned i, k;
+
+	for (i = 0; fencing_info(n->fencing, i, &fi); i++) {
+		for (k = 0; k < s->n && s->members[k].node != fi.node; k++)
+			;
+		if (fi.state == FS_DONE || k < s->n || s->n == CONF_NODES_MAX)
+			continue;
+		memset(&s->members[k], 0, sizeof(s->members[k]));
+		s->members[k].node = fi.node;
+		s->members[k].inc = fi.inc;
+		s->members[k].victim = true;
+		s->n++;
+	}
+	/* Until the first primary view the codes are those that were read. */
+	for (k = 0; k < s->n; k++)
+		if (s->members[k].reset == 0)
+			s->members[k].reset =
+			    fencing_reset_code(n->fencing, s->members[k].node,
+				s->members[k].inc, s->members[k].victim);
 }
 
 void
@@ -84,6 +110,8 @@ node_fence_event(struct node *n, const struct event *ev)
 	else if (ev->type == EV_UNFENCED)
 		unfence_told(n->unfence, ev->req, ev->ok, ev->verified, text,
 		    &n->bus);
+	else if (ev->req == 0)
+		devices_no_answer(n->devices, text, &n->bus);
 	else if (!unfence_looked(n->unfence, ev->req, ev->ok,
 		     (enum fence_plug)ev->verified, text, &n->bus))
 		devices_tested(n->devices, ev->req, ev->ok,

@@ -130,6 +130,8 @@ void	 node_lock_request(struct node *, const struct note *);
 /* node_fence.c: fencing, with the tests and the history */
 /* After the lockspaces; false: out of memory. */
 bool	 node_fence_new(struct node *, uint64_t watchdog_us);
+/* Adds the pending victims, and what is known of watchdogs. */
+void	 node_fence_stored(const struct node *, struct member_stored *);
 void	 node_fence_note(struct node *, const struct note *);
 void	 node_fence_event(struct node *, const struct event *);
 /* Another configuration: before, and from then on. */

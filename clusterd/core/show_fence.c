@@ -233,6 +233,10 @@ plan_row(struct show *s, uint16_t node, unsigned attempt,
 	struct device_test t;
 
 	test_of(nd, step->by, step->devices[i], node, &t);
+	if (step->beside)
+		at = 0;
+	if (step->beside && t.text[0] == '\0')
+		t.text = "its time runs beside the earlier levels";
 	ROW(s,
 	    {
 		{ "step", NUM(attempt + 1) },

@@ -187,7 +187,7 @@ begin(unsigned first, unsigned second)
 	engine.fence = &fence;
 	if (loop == NULL)
 		loop = loop_new();
-	engine.qdevice = qdevice_link_new(loop, input);
+	engine.qdevice = qdevice_link_new(loop, input, NULL);
 	engine.conf = conf_new();
 	ATF_REQUIRE(engine.conf != NULL);
 	engine.conf->nlinks = LINKS;

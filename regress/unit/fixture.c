@@ -546,6 +546,7 @@ fixture_start(struct fix *fx, uint16_t id)
 	struct node_config nc = { .conf = fx->conf,
 		.self = id,
 		.lacks = fn->lacks,
+		.watchdog_us = fn->watchdog_us,
 		.text = (const uint8_t *)fn->yaml,
 		.textlen = fn->yaml == NULL ? 0 : strlen(fn->yaml),
 		.stored = fn->stored,

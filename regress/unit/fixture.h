@@ -54,6 +54,7 @@ struct fix_node {
 	size_t		 storedlen;
 	void		(*on_store)(struct fix_node *);	/* after each */
 	uint64_t	 lacks;		/* features, from its next start on */
+	uint64_t	 watchdog_us;	/* the same; 0: none is armed */
 	const char	*yaml;		/* its cluster.yaml; NULL: not told */
 	struct keyring	 file;		/* its key file */
 	bool		 full;		/* which cannot be written */

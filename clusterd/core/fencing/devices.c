@@ -18,7 +18,9 @@
  *   D3  a device that says off of a member, and again when one without power would
  *	 be none any more, has the wrong plug;
  *   D4  who has asked for its right to write, and has it no more, says so.  Nothing
- *	 gives it back here: see unfence.c, N5.
+ *	 gives it back here: see unfence.c, N5;
+ *   D5  a node that could not acknowledge a fence through the disk fails its own tests of
+ *	 such devices, from that moment on.
  *
  *   DUE -its turn-> RUNS -ok, or failed again-> told if it is news -> DUE, later
  *   RUNS -failed once-> DUE, in a moment
@@ -252,6 +254,26 @@ test_watchdog(struct devices *d, uint32_t req, const struct view_member *m,
 	    "this node has not said that its watchdog is armed", bus);
 }
 
+static bool
+is_own_disk(const struct devices *d, const struct pair *p)
+{
+	return p->target == d->self &&
+	    d->conf->devices[p->device].driver == DRIVER_DISK;
+}
+
+/* D5 */
+void
+devices_no_answer(struct devices *d, const char *why, struct bus *bus)
+{
+	unsigned i;
+
+	strlcpy(d->no_answer, why, sizeof(d->no_answer));
+	for (i = 0; why[0] != '\0' && i < d->npairs; i++)
+		if (is_own_disk(d, &d->pairs[i]))
+			d->duties[i].due = bus->now;
+	devices_soon(d, bus->now);
+}
+
 static void
 start(struct devices *d, struct test_run *run, unsigned pair, struct bus *bus)
 {
@@ -266,6 +288,12 @@ start(struct devices *d, struct test_run *run, unsigned pair, struct bus *bus)
 	d->duties[pair].due = UINT64_MAX;
 	if (d->conf->devices[p->device].driver == DRIVER_WATCHDOG) {
 		test_watchdog(d, run->req, m, bus);
+		return;
+	}
+	if (is_own_disk(d, p) && d->no_answer[0] != '\0') {
+		d->duties[pair].again = true; /* a second try would not help */
+		devices_tested(d, run->req, false, PLUG_UNKNOWN, d->no_answer,
+		    bus);
 		return;
 	}
 	act = actions_add(bus->out, ACT_FENCE_TEST, NULL, 0);

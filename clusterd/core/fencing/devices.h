@@ -34,6 +34,8 @@ void	 devices_note(struct devices *, const struct note *, struct bus *);
 /* EV_FENCE_TESTED */
 void	 devices_tested(struct devices *, uint32_t req, bool ok,
 	    enum fence_plug, const char *text, struct bus *);
+/* EV_FENCE_TESTED with req 0: this node could not acknowledge a fence through the disk. */
+void	 devices_no_answer(struct devices *, const char *why, struct bus *);
 /* As fencing_move(). */
 void	 devices_move(struct devices *, const struct places *);
 /* As fencing_revised(); old: what was gone by until now.  What is known of pairs that are

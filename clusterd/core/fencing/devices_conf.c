@@ -109,6 +109,7 @@ devices_revised(struct devices *d, const struct conf *old, struct bus *bus)
 			d->told[i] = tell_none(d);
 	move_all(d, &was, old);
 	devices_drop(&was);
+	devices_no_answer(d, was.no_answer, bus);
 	if (d->synced)
 		devices_plan(d, bus);
 }

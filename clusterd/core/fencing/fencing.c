@@ -673,7 +673,7 @@ ordered(struct fencing *f, const struct note *note, struct bus *bus)
 		doubt_told(f, node, &r, bus);
 		break;
 	case FM_ARMED:
-		reset_told(f, note, &r);
+		reset_told(f, note, &r, bus);
 		break;
 	case FM_TEST:
 		doubt_test(f, &r, note->seq);

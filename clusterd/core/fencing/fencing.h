@@ -43,6 +43,11 @@ bool	 fencing_arms(const struct fencing *);
 bool	 fencing_seeks(const struct fencing *, uint16_t node);
 /* Has that life said so?  us, or 0. */
 uint64_t fencing_armed(const struct fencing *, uint16_t node, uint64_t inc);
+/* For the state file: how long that member or victim takes to be reset; 0: no proof. */
+uint8_t	 fencing_reset_code(const struct fencing *, uint16_t node, uint64_t inc,
+	    bool victim);
+/* Before the first note: takes those codes back. */
+void	 fencing_recall(struct fencing *, const struct member_stored *);
 /* What lets this life's watchdog be fed, with its lease and whether a program of it is
    in a lockspace; local time, us. */
 void	 fencing_words(const struct fencing *, uint64_t lease, bool holds,

@@ -120,6 +120,13 @@ struct fence_armed {
 	uint64_t	 us;		/* 0: it has not */
 };
 
+/* A life of the state file, until the first primary view. */
+struct fence_recalled {
+	uint16_t	 node;
+	uint64_t	 inc;
+	uint8_t		 code;		/* fencing_reset_code() */
+};
+
 /* A client that waits for the end of its command. */
 struct fence_waiter {
 	uint64_t	 client;
@@ -165,6 +172,8 @@ struct fencing {
 	unsigned		 nplugs;
 	struct fence_plug_test	 plugs[FENCING_PLUGS];
 	struct fence_armed	 armed[CONF_NODES_MAX];	/* by conf index */
+	unsigned		 nrecalled;
+	struct fence_recalled	 recalled[CONF_NODES_MAX];
 	uint64_t		 watchdog;	/* us: ours; 0: none */
 	bool			 armed_said;	/* in this view */
 	bool			 sure;	/* this life was in a view that cannot fork, */
@@ -280,7 +289,13 @@ void	 plug_get(struct fencing *, struct rbuf *);
 void	 reset_view(struct fencing *, const struct bus *);
 void	 reset_tell(struct fencing *, struct bus *);
 /* FM_ARMED, behind its head */
-void	 reset_told(struct fencing *, const struct note *, struct rbuf *);
+void	 reset_told(struct fencing *, const struct note *, struct rbuf *,
+	    struct bus *);
+/* Index of the node's first level that has watchdogs alone; -1: there is none. */
+int	 reset_level(const struct fencing *, uint16_t node);
+/* When that level ends the attempt of another one; UINT64_MAX: not as things are. */
+uint64_t reset_beside(const struct fencing *, const struct victim *);
+void	 reset_text(const struct victim *, char *, size_t);
 /* A device of a level: when it is done, and whether it is. */
 uint64_t reset_due(const struct fencing *, const struct victim *);
 void	 reset_look(struct fencing *, struct victim *, struct bus *);

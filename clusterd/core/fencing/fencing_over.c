@@ -9,6 +9,17 @@
 #include "past.h"
 #include "plan.h"
 
+/* The attempt whose level did it: a watchdog may end the fence before its turn. */
+static unsigned
+decisive(const struct fencing *f, const struct victim *v)
+{
+	int level = reset_level(f, v->node);
+
+	if (v->evidence != EVID_WATCHDOG || level == -1)
+		return v->attempt;
+	return (unsigned)level * MAX(f->conf->fence_tries, 1u);
+}
+
 void
 fencing_over(const struct fencing *f, const struct victim *v, struct bus *bus)
 {
@@ -27,7 +38,7 @@ fencing_over(const struct fencing *f, const struct victim *v, struct bus *bus)
 	strlcpy(p.name, fencing_name(f, v->node, name), sizeof(p.name));
 	if (v->evidence != EVID_REJOIN && v->evidence != EVID_MANUAL) {
 		strlcpy(p.by, fencing_name(f, v->executor, name), sizeof(p.by));
-		plan_step(f, v->node, v->attempt, &step);
+		plan_step(f, v->node, decisive(f, v), &step);
 		plan_devices(f, &step, p.devices, sizeof(p.devices));
 	}
 	if (v->asked_by != 0)

@@ -11,6 +11,11 @@
  *	next level has its turn.
  * R2	Who joins, and has not seen that view begin, counts from the moment when it
  *	learned of it.
+ * R3	The state file keeps R1 over a stop of all nodes: for each member, that it has said
+ *	so; for each victim, that it was lost in that way.  The leader of a view from
+ *	scratch takes that for its entries, and the whole wait begins with that view.
+ * R4	The wait runs while earlier levels are tried, and ends the fence when it is over
+ *	(fencing_run.c).  That needs a level of watchdogs alone.
  *
  * clusterd-protocol(7), section 8.2.
  */
@@ -61,11 +66,74 @@ all_know(const struct fencing *f)
 	return (f->view.features & FEATURE_EVIDENCE) != 0;
 }
 
+/*
+ * R3.  The state file has five bits for a time: its index here.  The time is the timeout
+ * and a third of the failure timeout, as feed_dead_after() weighs them, because the
+ * failure timeout may be shorter after the stop.  Seconds; numbers stay.
+ */
+static const uint16_t spans[MEMBER_RESET_CODES] = { 0, 3, 4, 5, 6, 7, 8, 9, 10,
+	11, 12, 13, 14, 16, 18, 21, 24, 28, 32, 37, 43, 51, 62, 76, 94, 123,
+	150, 185, 245, 305, 450, 600 };
+
+static uint64_t
+span(unsigned code)
+{
+	return spans[code] * UINT64_C(1000000);
+}
+
+/* The timeout that a code stands for; never 0, which would be no proof. */
+static uint64_t
+timeout_of(const struct fencing *f, unsigned code)
+{
+	return span(code) -
+	    MIN(f->conf->failure_timeout_us / 3, span(code) - 1);
+}
+
+uint8_t
+fencing_reset_code(const struct fencing *f, uint16_t node, uint64_t inc,
+    bool victim)
+{
+	uint64_t us = victim ? 0 : fencing_armed(f, node, inc);
+	const struct victim *v;
+	uint8_t code;
+
+	for (v = f->v; v < f->v + f->n; v++)
+		if (v->node == node && v->inc == inc && v->out)
+			us = v->resets;
+	for (code = 1; us != 0 && code < NITEMS(spans); code++)
+		if (span(code) >= us + f->conf->failure_timeout_us / 3)
+			return code;
+	return 0;
+}
+
+void
+fencing_recall(struct fencing *f, const struct member_stored *s)
+{
+	for (f->nrecalled = 0; f->nrecalled < s->n; f->nrecalled++)
+		f->recalled[f->nrecalled] =
+		    (struct fence_recalled){ .node =
+						 s->members[f->nrecalled].node,
+			    .inc = s->members[f->nrecalled].inc,
+			    .code = s->members[f->nrecalled].reset };
+}
+
+static uint64_t
+recalled(const struct fencing *f, const struct victim *v)
+{
+	const struct fence_recalled *r;
+
+	for (r = f->recalled; r < f->recalled + f->nrecalled; r++)
+		if (r->node == v->node && r->inc == v->inc && r->code != 0)
+			return timeout_of(f, r->code);
+	return 0;
+}
+
 void
 reset_view(struct fencing *f, const struct bus *bus)
 {
 	const struct view *view = &f->view;
 	bool proves = !view_forks(view) && !view->scratch && all_know(f);
+	bool recalls = !view_forks(view) && view->scratch && all_know(f);
 	const struct conf_node *cn;
 	struct victim *v;
 	unsigned i;
@@ -84,7 +152,10 @@ reset_view(struct fencing *f, const struct bus *bus)
 		v->out = true;
 		v->out_since = bus->now;
 		v->resets = proves ? fencing_armed(f, v->node, v->inc) : 0;
+		if (recalls)
+			v->resets = recalled(f, v);
 	}
+	f->nrecalled = 0;
 	for (i = 0; i < f->conf->nnodes; i++) {
 		cn = &f->conf->nodes[i];
 		if (!all_know(f) || !view_has(view, cn->id, f->armed[i].inc))
@@ -113,7 +184,8 @@ reset_tell(struct fencing *f, struct bus *bus)
 
 /* R1 */
 void
-reset_told(struct fencing *f, const struct note *note, struct rbuf *r)
+reset_told(struct fencing *f, const struct note *note, struct rbuf *r,
+    struct bus *bus)
 {
 	int i = conf_node_index(f->conf, note->node);
 	uint64_t us = rbuf_u64(r);
@@ -123,6 +195,7 @@ reset_told(struct fencing *f, const struct note *note, struct rbuf *r)
 		return;
 	f->armed[i].inc = note->inc;
 	f->armed[i].us = us;
+	bus_note(bus, NOTE_STORE, NULL, 0); /* R3 */
 }
 
 static uint64_t
@@ -146,11 +219,55 @@ place(const struct fencing *f, const struct victim *v)
 	return i;
 }
 
+int
+reset_level(const struct fencing *f, uint16_t node)
+{
+	const struct conf_node *cn = conf_node(f->conf, node);
+	const struct conf_level *l;
+	unsigned i, k;
+
+	for (i = 0; cn != NULL && i < cn->nlevels; i++) {
+		l = &cn->levels[i];
+		for (k = 0; k < l->ndevices &&
+		     f->conf->devices[l->devices[k]].driver == DRIVER_WATCHDOG;
+		     k++)
+			;
+		if (k > 0 && k == l->ndevices)
+			return (int)i;
+	}
+	return -1;
+}
+
+/*
+ * R4.  Not against a healthy node that an operator wants switched off, and not while a
+ * member may hear that life: the other levels go on then.
+ */
+uint64_t
+reset_beside(const struct fencing *f, const struct victim *v)
+{
+	int level = reset_level(f, v->node);
+
+	if (!v->run.on || v->run.held_until != 0 || !f->synced ||
+	    v->resets == 0 || level == -1 ||
+	    (unsigned)level == fencing_level(f, v) ||
+	    (v->requested && v->why == NULL) || !hears_all_said(f, v) ||
+	    hears_alive(f, v) != 0)
+		return UINT64_MAX;
+	return dead_at(f, v);
+}
+
+void
+reset_text(const struct victim *v, char *text, size_t size)
+{
+	snprintf(text, size, "its watchdog, of %llu s, has reset it if it hung",
+	    (unsigned long long)v->resets / 1000000);
+}
+
 uint64_t
 reset_due(const struct fencing *f, const struct victim *v)
 {
 	if (place(f, v) == v->run.n)
-		return UINT64_MAX;
+		return reset_beside(f, v);
 	return v->resets == 0 ? 0 : dead_at(f, v);
 }
 
@@ -169,9 +286,7 @@ reset_look(struct fencing *f, struct victim *v, struct bus *bus)
 	}
 	if (bus->now < dead_at(f, v))
 		return;
-	snprintf(text, sizeof(text),
-	    "its watchdog, of %llu s, has reset it if it hung",
-	    (unsigned long long)v->resets / 1000000);
+	reset_text(v, text, sizeof(text));
 	fencing_done(f, v->run.req[i], true, FENCE_RESET, text, bus);
 }
 

@@ -389,6 +389,25 @@ judge(struct fencing *f, struct victim *v, struct bus *bus)
 	    (unsigned long long)(v->run.held_until - bus->now) / 1000);
 }
 
+/* R4 of fencing_reset.c */
+static void
+end_by_watchdog(struct fencing *f, struct victim *v, struct bus *bus)
+{
+	const struct conf_level *l;
+	char text[FENCING_TEXT - CONF_NAME_MAX - 16];
+
+	if (reset_beside(f, v) > bus->now)
+		return;
+	l = &fencing_conf(f, v)->levels[reset_level(f, v->node)];
+	run_cancel(f, v, bus);
+	v->run.claims = 0;
+	v->run.evidence = EVID_WATCHDOG;
+	reset_text(v, text, sizeof(text));
+	snprintf(v->run.text, sizeof(v->run.text), "device %s: %s",
+	    f->conf->devices[l->devices[0]].name, text);
+	send_result(f, v, true, bus);
+}
+
 static void
 nag(struct fencing *f, struct victim *v, struct bus *bus)
 {
@@ -414,6 +433,7 @@ run_start_due(struct fencing *f, struct bus *bus)
 	for (i = 0; i < f->n; i++) {
 		reset_look(f, &f->v[i], bus);
 		judge(f, &f->v[i], bus);
+		end_by_watchdog(f, &f->v[i], bus);
 		if (f->v[i].start_at <= bus->now && ours(f, &f->v[i]))
 			claim(&f->v[i], bus);
 		if (f->v[i].state != FS_DONE)

@@ -52,6 +52,7 @@ step(const struct fencing *f, uint16_t node, unsigned attempt, unsigned earlier,
 	i = attempt / MAX(f->conf->fence_tries, 1u) % cn->nlevels;
 	l = &cn->levels[i];
 	s->level = i + 1;
+	s->beside = i > 0 && reset_level(f, node) == (int)i;
 	s->ndevices = l->ndevices;
 	s->devices = l->devices;
 	s->by = vm == NULL ? 0 : vm->node;

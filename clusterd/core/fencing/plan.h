@@ -18,6 +18,7 @@ struct plan_step {
 	const uint16_t	*devices;	/* into conf.devices */
 	uint16_t	 by;		/* node id; 0: there is no other node */
 	uint64_t	 most_us;	/* it takes no longer */
+	bool		 beside;	/* watchdogs: their time runs from the loss on */
 };
 
 /* Attempts until the operator is asked; 0: at once. */

@@ -79,6 +79,7 @@ struct prim_id {
 };
 
 #define ATTEMPTS_MAX 8
+#define MEMBER_RESET_CODES 32
 
 /* A primary view that we were ready for, and that others may be in. */
 struct attempt {
@@ -109,6 +110,7 @@ struct member_stored {
 		bool	 victim;	/* not a member: its fence is due */
 		bool	 left;		/* ... from this very view, for good:
 					   it will not vote for the next */
+		uint8_t	 reset;		/* fencing_reset_code() */
 	}		 members[CONF_NODES_MAX];
 	/* We had its state.  Else the victims are what we knew before. */
 	bool		 whole;

@@ -520,7 +520,7 @@ member_stored_encode(const struct member_stored *s, struct wbuf *w)
 		wbuf_u64(w, s->members[i].inc);
 		wbuf_u8(w,
 		    (uint8_t)(s->members[i].clean | s->members[i].victim << 1 |
-			s->members[i].left << 2));
+			s->members[i].left << 2 | s->members[i].reset << 3));
 	}
 	wbuf_u8(w, s->whole);
 	electorate_put(w, &s->elect);
@@ -564,6 +564,7 @@ member_stored_decode(struct member_stored *s, const void *data, size_t len)
 		s->members[i].clean = (flags & 1) != 0;
 		s->members[i].victim = (flags & 2) != 0;
 		s->members[i].left = (flags & 4) != 0;
+		s->members[i].reset = (uint8_t)(flags >> 3);
 		/* Each node once, and ascending sets are built from this. */
 		for (unsigned k = 0; k < i; k++)
 			r.err |= s->members[k].node == s->members[i].node;
