@@ -2,6 +2,7 @@
 /* Copyright (c) 2026 The clusterd authors */
 
 #include <sys/stat.h>
+#include <sys/xattr.h>
 
 #include <errno.h>
 #include <fcntl.h>
@@ -54,6 +55,51 @@ file_sync_entry(const char *path)
 	return rc;
 }
 
+/* The kernel computes these from the contents and from the other attributes. */
+static bool
+is_checksum(const char *name)
+{
+	return strcmp(name, "security.ima") == 0 ||
+	    strcmp(name, "security.evm") == 0;
+}
+
+static int
+copy_xattr(const char *path, int fd, const char *name, char *value)
+{
+	ssize_t len = getxattr(path, name, value, XATTR_SIZE_MAX);
+
+	if (len == -1)
+		return errno == ENODATA ? 0 : -1;
+	if (fsetxattr(fd, name, value, (size_t)len, 0) == 0)
+		return 0;
+	/* A security module may insist on the label that it has given the new file. */
+	return strncmp(name, "security.", 9) == 0 &&
+		(errno == ENOTSUP || errno == EPERM || errno == EACCES) ?
+	    0 :
+	    -1;
+}
+
+/* The ACL is one of them, and the folder's default ACL must not come in addition. */
+static int
+copy_xattrs(const char *path, int fd)
+{
+	char *names = malloc(XATTR_LIST_MAX + XATTR_SIZE_MAX);
+	ssize_t len =
+	    names == NULL ? -1 : listxattr(path, names, XATTR_LIST_MAX);
+	int rc = len != -1 || errno == ENOTSUP ? 0 : -1, saved;
+
+	(void)fremovexattr(fd, "system.posix_acl_access");
+	for (ssize_t at = 0; rc == 0 && at < len;
+	     at += (ssize_t)strlen(names + at) + 1)
+		if (!is_checksum(names + at))
+			rc = copy_xattr(path, fd, names + at,
+			    names + XATTR_LIST_MAX);
+	saved = errno;
+	free(names);
+	errno = saved;
+	return rc;
+}
+
 /* The new file is complete, under its final name, and so on the disk. */
 static int
 replace(const char *path, const char *next, const struct stat *like,
@@ -69,6 +115,7 @@ replace(const char *path, const char *next, const struct stat *like,
 	if (file_write_all(fd, data, len, 0) == 0 &&
 	    (like == NULL ||
 		(fchown(fd, like->st_uid, like->st_gid) == 0 &&
+		    copy_xattrs(path, fd) == 0 &&
 		    fchmod(fd, like->st_mode & 07777) == 0)) &&
 	    fsync(fd) == 0 && rename(next, path) == 0) {
 		close(fd);
