@@ -23,6 +23,7 @@
 #include "base/log_later.h"
 #include "base/proc.h"
 #include "base/proto.h"
+#include "base/sandbox.h"
 #include "core/common/event.h"
 
 enum {
@@ -279,9 +280,15 @@ gone(void *arg, int error)
 
 static const struct ipc_ops ops = { .message = message, .lost = gone };
 
+struct task {
+	const char *state;
+	const struct proc_opts *opts;
+};
+
 static void
-child(const void *state, int fd)
+child(const void *arg, int fd)
 {
+	const struct task *t = arg;
 	struct loop *loop;
 	unsigned i;
 
@@ -298,7 +305,7 @@ child(const void *state, int fd)
 		fatal("loop");
 	log_later(loop);
 	for (i = 0; i < PAST_OF; i++) {
-		if (archive_open(&self.a[i], state, i) == -1)
+		if (archive_open(&self.a[i], t->state, i) == -1)
 			log_warn("%s: %s cannot be recorded; check the disk, "
 				 "then restart clusterd",
 			    self.a[i].path, kinds[i].what);
@@ -308,14 +315,20 @@ child(const void *state, int fd)
 	}
 	self.sync = loop_timer_new(loop, sync_events, NULL);
 	self.keeper = ipc_new(loop, PROC_FD, QUEUE, &ops, NULL);
+	proc_confine(t->opts);
+	proc_die_with_parent();
+	if (sandbox_store() == -1)
+		fatal("history: sandbox");
 	loop_run(loop, NULL, NULL);
 	fatalx("the loop ended");
 }
 
 int
-archive_start(const char *state)
+archive_start(const char *state, const struct proc_opts *opts, pid_t *pid)
 {
+	const struct task t = { state, opts };
 	int fd;
 
-	return proc_fork(&fd, child, state) == -1 ? -1 : fd;
+	*pid = proc_fork(&fd, child, &t);
+	return *pid == -1 ? -1 : fd;
 }

@@ -10,7 +10,7 @@
 #ifndef ARCHIVE_H
 #define ARCHIVE_H
 
-#include "base/compat.h"
+#include "base/proc.h"
 
 #define ARCHIVE_SLOTS	1024	/* of a file, at most */
 #define ARCHIVE_SLOT	512	/* bytes */
@@ -37,10 +37,10 @@ int	 archive_add(struct archive *, const void *, size_t);
 int	 archive_sync(struct archive *);
 
 /*
- * Forks the process.  It takes M_PAST with an entry, and answers one without by
- * all entries, then one without again; the id is enum past_of.  Returns the channel, or
- * -1 with errno.
+ * Forks the process, which drops its rights when the files are open.  It takes M_PAST
+ * with an entry, and answers one without by all entries, then one without again; the id
+ * is enum past_of.  Returns the channel, or -1 with errno.
  */
-int	 archive_start(const char *state);
+int	 archive_start(const char *state, const struct proc_opts *, pid_t *);
 
 #endif /* ARCHIVE_H */

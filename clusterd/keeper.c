@@ -3,7 +3,8 @@
 
 /*
  * A new engine's channel takes the place of the old one, and what an old engine
- * still wanted is void.
+ * still wanted is void.  The state process has no rights, so the parent starts the
+ * history process, and gives the channel to the state process by M_PAST.
  */
 
 #include <sys/random.h>
@@ -20,6 +21,7 @@
 #include "base/log.h"
 #include "base/log_later.h"
 #include "base/proto.h"
+#include "base/sandbox.h"
 #include "core/common/event.h"
 #include "words.h"
 
@@ -30,6 +32,10 @@ struct keeper {
 	struct store *store;
 	pid_t pid;
 	struct msgchan chan;
+	const struct proc_opts *opts;
+	pid_t history; /* 0 or -1: none */
+	uint64_t started, crashes;
+	struct loop_timer *again;
 };
 
 /* --- the process --------------------------------------------------------------- */
@@ -109,8 +115,6 @@ past_gone(void *arg, int error)
 {
 	unsigned i;
 
-	log_warnx("fences and events are not recorded until clusterd is "
-		  "restarted: the process that writes them is gone");
 	ipc_free(self.past);
 	self.past = NULL;
 	/* It may have asked, and says nothing to others before it has had all. */
@@ -186,6 +190,13 @@ parent_message(void *arg, const struct msg *m)
 	struct rbuf r;
 	struct wbuf w;
 
+	if (m->type == M_PAST && m->fd != -1) {
+		if (self.past != NULL)
+			past_gone(NULL, 0);
+		self.past =
+		    ipc_new(self.loop, m->fd, ENGINE_QUEUE, &past_ops, NULL);
+		return;
+	}
 	rbuf_init(&r, m->data, m->len);
 	if (m->type != M_NEXT_LIFE || m->fd == -1)
 		fatalx("parent: unexpected message %u", m->type);
@@ -215,7 +226,7 @@ static const struct ipc_ops parent_ops = { .message = parent_message,
 	.lost = parent_gone };
 
 static void NORETURN
-run(struct loop *loop, int fd, int past)
+run(struct loop *loop, int fd)
 {
 	self.loop = loop;
 	/* Another one may have written it since we opened it. */
@@ -223,8 +234,8 @@ run(struct loop *loop, int fd, int past)
 		fatal("%s", self.store->path);
 	self.again = loop_timer_new(loop, try, NULL);
 	self.parent = ipc_new(loop, fd, ENGINE_QUEUE, &parent_ops, NULL);
-	if (past != -1)
-		self.past = ipc_new(loop, past, ENGINE_QUEUE, &past_ops, NULL);
+	if (sandbox_store() == -1)
+		fatal("state: sandbox");
 	loop_run(loop, NULL, NULL);
 	fatalx("the loop ended");
 }
@@ -236,7 +247,6 @@ child(const void *arg, int fd)
 {
 	const struct keeper *k = arg;
 	struct loop *loop;
-	int past;
 
 	self.store = k->store;
 	if (proc_keep(fd, log_fd(), self.store->fd) == -1)
@@ -246,17 +256,57 @@ child(const void *arg, int fd)
 	signal(SIGINT, SIG_IGN);
 	signal(SIGTERM, SIG_IGN);
 	signal(SIGHUP, SIG_IGN);
-	proc_die_with_parent();
 	setproctitle("state");
-	past = archive_start(self.store->path);
-	if (past == -1)
-		log_warn("fences and events are not recorded");
 	proc_prompt();
+	proc_confine(k->opts);
+	proc_die_with_parent();
 	loop = loop_new();
 	if (loop == NULL)
 		fatal("loop");
 	log_later(loop);
-	run(loop, PROC_FD, past);
+	run(loop, PROC_FD);
+}
+
+static void
+history_later(struct keeper *k)
+{
+	if (clock_boot_us() - k->started > PROC_STEADY_US)
+		k->crashes = 0;
+	loop_timer_set(k->again, proc_backoff(++k->crashes));
+}
+
+static void
+history_start(void *arg)
+{
+	struct keeper *k = arg;
+	int fd = archive_start(k->store->path, k->opts, &k->history);
+
+	k->started = clock_boot_us();
+	if (fd == -1) {
+		log_warn("history: cannot be started, retrying");
+		history_later(k);
+	} else
+		(void)msg_send(&k->chan, M_PAST, 0, NULL, 0, fd);
+}
+
+/* It exits with 0 when the state process has gone: start() replaces both. */
+void
+keeper_reap(struct keeper *k)
+{
+	char how[128];
+	int status;
+
+	if (k->history <= 0 ||
+	    waitpid(k->history, &status, WNOHANG) != k->history)
+		return;
+	k->history = 0;
+	if (status == 0)
+		return;
+	proc_ended(status, how, sizeof(how));
+	log_warnx(
+	    "history: %s; fences and events are not recorded until it has been restarted",
+	    how);
+	history_later(k);
 }
 
 static bool
@@ -269,21 +319,30 @@ start(struct keeper *k)
 		(void)kill(k->pid, SIGKILL);
 		(void)waitpid(k->pid, NULL, 0);
 	}
+	if (k->history > 0) {
+		(void)kill(k->history, SIGKILL);
+		(void)waitpid(k->history, NULL, 0);
+		k->history = 0;
+	}
+	loop_timer_stop(k->again);
 	k->pid = proc_fork(&fd, child, k);
 	if (k->pid == -1)
 		return false;
 	msgchan_init(&k->chan, fd, ENGINE_QUEUE);
+	history_start(k);
 	return true;
 }
 
 struct keeper *
-keeper_new(struct store *store)
+keeper_new(struct loop *loop, struct store *store, const struct proc_opts *opts)
 {
 	struct keeper *k = calloc(1, sizeof(*k));
 
 	if (k == NULL)
 		fatal("the durable state");
 	k->store = store;
+	k->opts = opts;
+	k->again = loop_timer_new(loop, history_start, k);
 	if (!start(k))
 		fatal("the durable state");
 	return k;
@@ -296,6 +355,7 @@ keeper_free(struct keeper *k)
 		return;
 	ipc_last(k->chan.fd, LAST_MS);
 	msgchan_close(&k->chan);
+	loop_timer_free(k->again);
 	free(k);
 }
 

@@ -12,12 +12,15 @@
 #define KEEPER_H
 
 #include "base/loop.h"
+#include "base/proc.h"
 #include "store.h"
 
 struct keeper;
 
 /* The store is open; from now on the process writes it, and nobody else. */
-struct keeper *keeper_new(struct store *);
+struct keeper *keeper_new(struct loop *, struct store *, const struct proc_opts *);
+/* After SIGCHLD: a history process that has ended is started again. */
+void	 keeper_reap(struct keeper *);
 /* It ends by itself, in most cases before this returns; a disk may hold it. */
 void	 keeper_free(struct keeper *);
 /*

@@ -708,6 +708,7 @@ on_child(void *arg)
 	kdlm_child_reap(parent.kdlm);
 	metrics_child_reap(parent.metrics);
 	conf_file_reap(parent.file);
+	keeper_reap(parent.keeper);
 	engine_maybe_ended();
 }
 
@@ -732,7 +733,7 @@ init(struct parent_setup *set)
 	log_later(parent.loop);
 	if (closer_start(set->opts.user, set->opts.empty, false) == -1)
 		fatal("closer");
-	parent.keeper = keeper_new(set->store);
+	parent.keeper = keeper_new(parent.loop, set->store, &set->opts);
 	parent.links = links_new(parent.loop, set, link_opened, NULL);
 	parent.doors = doors_new(parent.loop, set, door_opened, NULL);
 	parent.beat = beat_child_new(parent.loop, &set->opts);

@@ -11,7 +11,8 @@
 #include <signal.h>
 #include <unistd.h>
 
-#include "base/compat.h"
+#include "base/log.h"
+#include "base/sandbox.h"
 #include "scribe.h"
 
 #define LAST_MS 1000 /* for the last lines */
@@ -52,7 +53,7 @@ last_lines(void)
 }
 
 void
-scribe_start(void)
+scribe_start(const struct proc_opts *opts)
 {
 	struct stat st;
 	int pair[2];
@@ -70,6 +71,9 @@ scribe_start(void)
 		setproctitle("log");
 		(void)dup2(pair[0], STDIN_FILENO);
 		closefrom(STDERR_FILENO + 1);
+		proc_confine(opts);
+		if (sandbox_pipe(STDERR_FILENO) == -1)
+			fatal("log: sandbox");
 		scribe(STDIN_FILENO);
 	}
 	if (pid != -1 && dup2(pair[1], STDERR_FILENO) != -1)

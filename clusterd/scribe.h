@@ -4,11 +4,13 @@
 #ifndef SCRIBE_H
 #define SCRIBE_H
 
+#include "base/proc.h"
+
 /*
  * A file can hang like any disk.  If standard error is one, a process of its own
- * writes it from now on, and standard error leads there.  To be called before
- * log_init(); exit(3) waits a moment for the last lines.
+ * writes it from now on, without rights, and standard error leads there.  To be called
+ * before log_init(); exit(3) waits a moment for the last lines.
  */
-void	 scribe_start(void);
+void	 scribe_start(const struct proc_opts *);
 
 #endif /* SCRIBE_H */

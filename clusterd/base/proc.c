@@ -283,6 +283,14 @@ proc_drop(const char *user, const char *dir)
 }
 
 void
+proc_confine(const struct proc_opts *o)
+{
+	tzset(); /* while files can be opened */
+	if (geteuid() == 0)
+		proc_drop(o->user, o->empty);
+}
+
+void
 proc_prompt(void)
 {
 	struct rlimit rl = { .rlim_cur = RLIM_INFINITY,

@@ -64,6 +64,8 @@ uint64_t proc_backoff(uint64_t crashes);
 void	 proc_become(uid_t, gid_t);
 /* Enters dir for good and becomes user; fatal when any step fails. */
 void	 proc_drop(const char *user, const char *dir);
+/* proc_drop() in a child that was forked and not executed, if it has rights to drop. */
+void	 proc_confine(const struct proc_opts *);
 /*
  * Asks the kernel to run this process before all ordinary ones and to keep
  * its memory: lateness looks like death to the other nodes.  Only a wish.

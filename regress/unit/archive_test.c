@@ -162,13 +162,22 @@ tells(struct msgchan *chan, unsigned of)
 	}
 }
 
+static int
+start(void)
+{
+	static const struct proc_opts opts = { .user = "nobody", .empty = "." };
+	pid_t pid;
+
+	return archive_start("state", &opts, &pid);
+}
+
 ATF_TC_WITHOUT_HEAD(process);
 ATF_TC_BODY(process, tc)
 {
 	struct msgchan chan;
 	unsigned i;
 
-	msgchan_init(&chan, archive_start("state"), 65536);
+	msgchan_init(&chan, start(), 65536);
 	ATF_REQUIRE(chan.fd != -1);
 	ATF_CHECK_EQ(0, tells(&chan, PAST_FENCE));
 	for (i = 0; i < 5; i++)
@@ -178,7 +187,7 @@ ATF_TC_BODY(process, tc)
 	ATF_CHECK_EQ(3, tells(&chan, PAST_FENCE));
 	ATF_CHECK_EQ(2, tells(&chan, PAST_EVENT));
 	msgchan_close(&chan);
-	msgchan_init(&chan, archive_start("state"), 65536);
+	msgchan_init(&chan, start(), 65536);
 	ATF_CHECK_EQ(2, tells(&chan, PAST_EVENT));
 	ATF_CHECK_EQ(3, tells(&chan, PAST_FENCE));
 	msgchan_close(&chan);
@@ -192,7 +201,7 @@ ATF_TC_BODY(one_fails, tc)
 	unsigned i = 1;
 
 	ATF_REQUIRE_EQ(0, mkdir("events", 0700));
-	msgchan_init(&chan, archive_start("state"), 65536);
+	msgchan_init(&chan, start(), 65536);
 	ATF_REQUIRE(chan.fd != -1);
 	ATF_CHECK_EQ(0, tells(&chan, PAST_EVENT));
 	ATF_REQUIRE_EQ(0,

@@ -22,6 +22,7 @@
 #include "base/msg.h"
 #include "base/proto.h"
 
+static const struct proc_opts opts = { .user = "nobody", .empty = "." };
 static int disk[2];
 static struct store store = { .path = "state", .incarnation = 40 };
 
@@ -99,7 +100,7 @@ ATF_TC_BODY(life, tc)
 	setproctitle_init(1, argv, envp);
 	ATF_REQUIRE_EQ(0, pipe(disk));
 	store.fd = disk[0];
-	k = keeper_new(&store);
+	k = keeper_new(loop_new(), &store, &opts);
 	answer("n");
 	ATF_CHECK_EQ(-1, keeper_next_life(k, &life, &fd));
 	answer("y");
@@ -123,19 +124,20 @@ ATF_TC_BODY(life, tc)
 	keeper_free(k);
 }
 
+/* The first one is the state process, the second one the history process. */
 static pid_t
-child_of(pid_t parent)
+child(unsigned which)
 {
 	char path[64];
-	int pid = 0;
+	int pid[2], parent = getpid();
 	FILE *f;
 
-	snprintf(path, sizeof(path), "/proc/%d/task/%d/children", (int)parent,
-	    (int)parent);
+	snprintf(path, sizeof(path), "/proc/%d/task/%d/children", parent,
+	    parent);
 	f = fopen(path, "r");
-	ATF_REQUIRE(f != NULL && fscanf(f, "%d", &pid) == 1);
+	ATF_REQUIRE(f != NULL && fscanf(f, "%d %d", pid, pid + 1) == 2);
 	fclose(f);
-	return pid;
+	return pid[which];
 }
 
 ATF_TC_WITHOUT_HEAD(history_gone);
@@ -153,11 +155,11 @@ ATF_TC_BODY(history_gone, tc)
 	setproctitle_init(1, argv, envp);
 	ATF_REQUIRE_EQ(0, pipe(disk));
 	store.fd = disk[0];
-	k = keeper_new(&store);
+	k = keeper_new(loop_new(), &store, &opts);
 	answer("y");
 	ATF_REQUIRE_EQ(0, keeper_next_life(k, &life, &pfd.fd));
 	msgchan_init(&engine, pfd.fd, 65536);
-	history = child_of(child_of(getpid()));
+	history = child(1);
 	/* It has been asked, and has not told anything. */
 	ATF_REQUIRE_EQ(0, kill(history, SIGSTOP));
 	ATF_REQUIRE_EQ(0, msg_send(&engine, M_PAST, 0, NULL, 0, -1));
@@ -186,11 +188,11 @@ ATF_TC_BODY(killed, tc)
 	setproctitle_init(1, argv, envp);
 	ATF_REQUIRE_EQ(0, pipe(disk));
 	store.fd = disk[0];
-	k = keeper_new(&store);
+	k = keeper_new(loop_new(), &store, &opts);
 	answer("yy");
 	ATF_REQUIRE_EQ(0, keeper_next_life(k, &life, &fd));
 	close(fd);
-	pid = child_of(getpid());
+	pid = child(0);
 	ATF_REQUIRE_EQ(0, kill(pid, SIGKILL));
 	ATF_REQUIRE_EQ(0, waitid(P_PID, (id_t)pid, &si, WEXITED | WNOWAIT));
 	ATF_REQUIRE_EQ(0, keeper_next_life(k, &life, &fd));

@@ -310,6 +310,7 @@ ATF_TC_WITHOUT_HEAD(file);
 ATF_TC_BODY(file, tc)
 {
 	char name[] = "log_test", *argv[] = { name, NULL }, *envp[] = { NULL };
+	static const struct proc_opts opts = { .user = "nobody", .empty = "." };
 	struct account a = { 0 };
 	int fd, status;
 	pid_t pid;
@@ -322,7 +323,7 @@ ATF_TC_BODY(file, tc)
 	if (pid == 0) {
 		if (dup2(fd, STDERR_FILENO) == -1)
 			_exit(2);
-		scribe_start();
+		scribe_start(&opts);
 		log_init("test", true, false);
 		say(0, 100);
 		exit(42);
