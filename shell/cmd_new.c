@@ -15,6 +15,7 @@
 #include <readpassphrase.h>
 #include <unistd.h>
 
+#include "config/conf_signature.h"
 #include "import.h"
 #include "shell.h"
 
@@ -518,12 +519,27 @@ take_back(const struct made *m)
 	}
 }
 
+/* A file that exists is kept. */
+static const char *
+new_key(const struct made *m, const char *name, char *path, size_t size)
+{
+	uint8_t key[KEY_LEN];
+	const char *why;
+
+	(void)snprintf(path, size, "%s/%s", m->folder, name);
+	if (access(path, F_OK) == 0)
+		return NULL;
+	arc4random_buf(key, sizeof(key));
+	why = new_file(path, key, sizeof(key));
+	explicit_bzero(key, sizeof(key));
+	return why;
+}
+
 /* cluster.yaml is the last: without it nothing has begun. */
 static const char *
 write_all(struct made *m, char *path, size_t size)
 {
-	const char *why = NULL;
-	uint8_t key[KEY_LEN];
+	const char *why;
 	char *text = NULL;
 	size_t len = 0;
 	FILE *f;
@@ -538,12 +554,9 @@ write_all(struct made *m, char *path, size_t size)
 		if (why != NULL)
 			return why;
 	}
-	(void)snprintf(path, size, "%s/key", m->folder);
-	if (access(path, F_OK) == -1) {
-		arc4random_buf(key, sizeof(key));
-		why = new_file(path, key, sizeof(key));
-		explicit_bzero(key, sizeof(key));
-	}
+	why = new_key(m, "key", path, size);
+	if (why == NULL)
+		why = new_key(m, SIG_SECRET, path, size);
 	if (why != NULL)
 		return why;
 	(void)snprintf(path, size, "%s/cluster.yaml", m->folder);
@@ -562,7 +575,8 @@ say_next(const struct made *m)
 	const struct conf *c = m->c;
 	FILE *out = m->sh->out;
 
-	text_line(out, "cluster.yaml and key are in %s.  Next:", m->folder);
+	text_line(out, "cluster.yaml, key and " SIG_SECRET " are in %s.  Next:",
+	    m->folder);
 	text_line(out, "  clusterd -n -f %s/cluster.yaml", m->folder);
 	if (c->qdevice.kind == QDEVICE_DISK)
 		text_line(out, "  clusterd -q init -f %s/cluster.yaml",
