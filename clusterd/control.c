@@ -15,7 +15,8 @@
  *       a turn of the loop;
  *   K6  a client in a kept place looks, gives orders, or is a mount;
  *   K7  no client waits for slow readers for ever, and no mount at all: what it
- *       has said goes on with CONTROL_PACE bytes in a second.
+ *       has said goes on with CONTROL_PACE bytes in a second;
+ *   K8  no client keeps a right that it had by a group which is not named any more.
  *
  *   accepted: a place, or a kept one, or none: refused when it has greeted
  *   any -we close it-> told why, and forgotten once it has read that
@@ -109,7 +110,7 @@ struct control {
 	const struct msg_guard *guard;
 	bool held; /* nobody is read */
 	uint64_t last_id;
-	uint32_t admin;
+	uint32_t admin, observer;
 	struct control_stats stats;
 	uint64_t log_second;
 	unsigned logged, unlogged;
@@ -660,12 +661,11 @@ accept_again(void *arg)
 }
 
 static void
-accept_ready(void *arg, unsigned what)
+accept_some(struct listener *l, int most)
 {
-	struct listener *l = arg;
 	int fd, i;
 
-	for (i = 0; i < ACCEPT_TURN; i++) {
+	for (i = 0; i < most; i++) {
 		fd = accept4(l->fd, NULL, NULL, SOCK_CLOEXEC | SOCK_NONBLOCK);
 		if (fd == -1) {
 			if (errno == EMFILE || errno == ENFILE ||
@@ -675,6 +675,12 @@ accept_ready(void *arg, unsigned what)
 		}
 		client_new(l, fd);
 	}
+}
+
+static void
+accept_ready(void *arg, unsigned what)
+{
+	accept_some(arg, ACCEPT_TURN);
 }
 
 /* Only to have another turn of the loop. */
@@ -693,7 +699,7 @@ control_new(struct loop *loop, void (*input)(void *, struct event *), void *arg)
 	c->loop = loop;
 	c->input = input;
 	c->arg = arg;
-	c->admin = UINT32_MAX;
+	c->admin = c->observer = UINT32_MAX;
 	RB_INIT(&c->clients);
 	TAILQ_INIT(&c->dead);
 	TAILQ_INIT(&c->room);
@@ -745,10 +751,39 @@ control_guard(struct control *c, const struct msg_guard *guard)
 	c->guard = guard;
 }
 
-void
-control_admin(struct control *c, uint32_t gid)
+static bool
+is_member(const struct client *cl, uint32_t gid)
 {
-	c->admin = gid;
+	struct ucred cred;
+	socklen_t len = sizeof(cred);
+	int fd = ipc_fd(cl->ipc);
+
+	return getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &cred, &len) == 0 &&
+	    (cred.uid == 0 || in_group(fd, &cred, gid));
+}
+
+/* K8 */
+void
+control_groups(struct control *c, uint32_t admin, uint32_t observer)
+{
+	bool fewer = observer != c->observer && observer != UINT32_MAX;
+	struct client *cl;
+
+	/* Waiting connections came in under the socket's old group. */
+	for (unsigned i = 0; i < c->nlisteners; i++)
+		accept_some(&c->listeners[i], SOMAXCONN);
+	c->admin = admin;
+	c->observer = observer;
+	RB_FOREACH(cl, client_tree, &c->clients) {
+		if ((cl->rights & RIGHT_ADMIN) != 0 && !is_member(cl, admin))
+			control_drop(c, cl->id,
+			    "a reload has changed control.admin_group, and this user is not in it");
+		else if (cl->rights == RIGHT_OBSERVE && fewer &&
+		    !is_member(cl, observer))
+			control_drop(c, cl->id,
+			    "a reload has changed control.observer_group, and this user is not in it");
+	}
+	control_reap(c);
 }
 
 /* K4.  Who has little may have it, whatever others do. */

@@ -59,8 +59,11 @@ void	 control_guard(struct control *, const struct msg_guard *);
  * kind. observe: its clients may only look.
  */
 void	 control_listen(struct control *, int fd, bool observe);
-/* Members of this group administer; ~0: only root does. */
-void	 control_admin(struct control *, uint32_t gid);
+/*
+ * Members of the first group administer, ~0: only root does; those of the second one may
+ * observe, ~0: everybody.  Clients that lose their right are closed.
+ */
+void	 control_groups(struct control *, uint32_t admin, uint32_t observer);
 /* Unknown numbers are ignored: the client may just have gone. */
 void	 control_send(struct control *, const struct action *);
 /* The core closed it: no EV_CLIENT_CLOSE follows, but EV_LET_GO may. */

@@ -669,6 +669,14 @@ take_keys_stored(struct rbuf *r)
  * stops by itself.
  */
 static void
+take_groups(struct rbuf *r)
+{
+	uint32_t admin = rbuf_u32(r);
+
+	control_groups(engine.control, admin, rbuf_u32(r));
+}
+
+static void
 mount_refused(struct rbuf *r)
 {
 	uint64_t client = rbuf_u64(r);
@@ -840,7 +848,7 @@ parent_message(void *arg, const struct msg *m)
 		control_listen(engine.control, m->fd, m->type == M_OBSERVE_FD);
 		break;
 	case M_GROUP_IDS:
-		control_admin(engine.control, rbuf_u32(&r));
+		take_groups(&r);
 		break;
 	case M_PEER_FD:
 		take_peer(m->fd);

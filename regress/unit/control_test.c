@@ -265,11 +265,52 @@ ATF_TC_BODY(rights_of_groups, tc)
 	setup();
 	/* No group administers until one is named. */
 	ATF_CHECK_EQ(use, rights_as("control", 4242, 777, 0));
-	control_admin(control, 777);
+	control_groups(control, 777, UINT32_MAX);
 	ATF_CHECK_EQ(use | RIGHT_ADMIN, rights_as("control", 4242, 777, 0));
 	ATF_CHECK_EQ(use | RIGHT_ADMIN, rights_as("control", 4242, 5, 777));
 	ATF_CHECK_EQ(use, rights_as("control", 4242, 5, 778));
 	ATF_CHECK_EQ(RIGHT_OBSERVE, rights_as("observe", 4242, 777, 0));
+}
+
+/* The kernel notes the effective ids at connect(2). */
+static int
+dial_as(const char *path, gid_t gid)
+{
+	int fd;
+
+	ATF_REQUIRE(setegid(gid) == 0 && seteuid(4242) == 0);
+	fd = dial(path);
+	ATF_REQUIRE(seteuid(0) == 0 && setegid(0) == 0);
+	return fd;
+}
+
+ATF_TC(rights_end);
+ATF_TC_HEAD(rights_end, tc)
+{
+	atf_tc_set_md_var(tc, "require.user", "root");
+}
+ATF_TC_BODY(rights_end, tc)
+{
+	int root, admin, waiting, observer, other;
+
+	ATF_REQUIRE_EQ(0, chmod(".", 0777));
+	setup();
+	control_groups(control, 777, UINT32_MAX);
+	root = dial("control");
+	admin = dial_as("control", 777);
+	observer = dial_as("observe", 778);
+	other = dial_as("observe", 5);
+	until(&nopen, 4);
+	control_groups(control, 777, 778);
+	ATF_CHECK(
+	    is_closed(other) && !is_closed(observer) && !is_closed(admin));
+	waiting = dial_as("control", 777);
+	control_groups(control, UINT32_MAX, 778);
+	ATF_CHECK(
+	    is_closed(admin) && is_closed(waiting) && !is_closed(observer));
+	control_groups(control, UINT32_MAX, UINT32_MAX);
+	ATF_CHECK(!is_closed(observer) && !is_closed(root));
+	ATF_CHECK_EQ(3, nclose);
 }
 
 ATF_TC_WITHOUT_HEAD(numbers_are_not_reused);
@@ -780,6 +821,7 @@ ATF_TP_ADD_TCS(tp)
 {
 	ATF_TP_ADD_TC(tp, rights_of_root);
 	ATF_TP_ADD_TC(tp, rights_of_groups);
+	ATF_TP_ADD_TC(tp, rights_end);
 	ATF_TP_ADD_TC(tp, numbers_are_not_reused);
 	ATF_TP_ADD_TC(tp, garbage);
 	ATF_TP_ADD_TC(tp, flood_is_fair);
