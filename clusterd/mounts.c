@@ -243,6 +243,16 @@ mounts_count(const struct mounts *ms)
 }
 
 void
+mounts_each(const struct mounts *ms, void (*fn)(void *, pid_t, const char *),
+    void *arg)
+{
+	const struct mount *m;
+
+	LIST_FOREACH(m, &ms->list, entry)
+		fn(arg, m->pid, m->fs);
+}
+
+void
 mounts_signal(struct mounts *ms, int signo, const char *why)
 {
 	struct mount *m;

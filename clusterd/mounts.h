@@ -35,6 +35,8 @@ int	 mounts_program(pid_t, char *path, size_t size);
  */
 int	 mounts_add(struct mounts *, pid_t, const char *fs, const char *dir);
 unsigned mounts_count(const struct mounts *);
+void	 mounts_each(const struct mounts *, void (*)(void *arg, pid_t,
+	    const char *fs), void *arg);
 /*
  * While they are asked to end, every second or so: one that neither reads nor
  * writes for idle_us is killed, the others are waited for.  Says in text what

@@ -159,7 +159,8 @@ note_node(void *arg, const struct cl_field *f, unsigned n)
 		strlcpy(sh->nodes[sh->nnodes].name, field_str(f, n, "node"),
 		    sizeof(sh->nodes[0].name));
 		sh->nodes[sh->nnodes++].up =
-		    strcmp(field_str(f, n, "state"), "up") == 0;
+		    strcmp(field_str(f, n, "state"), "up") == 0 ||
+		    strcmp(field_str(f, n, "standby"), "member") == 0;
 	}
 	return true;
 }
@@ -229,6 +230,10 @@ shell_do(struct shell *sh, const struct command *cmd)
 		return cmd_config(sh, cmd);
 	case V_STATUS:
 		return cmd_status(sh, cmd);
+	case V_STANDBY:
+	case V_STANDBY_FORCE:
+	case V_RESUME:
+		return cmd_standby(sh, cmd);
 	case V_WHY:
 		return cmd_why(sh, cmd);
 	case V_EVENTS:

@@ -11,7 +11,8 @@
 
 #include "shell.h"
 
-#define ACT_MS 120000 /* a fence device may take its time */
+#define ACT_MS	120000	 /* a fence device may take its time */
+#define STOP_MS 86400000 /* mounts write for as long as they have data */
 
 static const struct {
 	enum verb verb;
@@ -25,6 +26,8 @@ static const struct {
 	    "runs would corrupt the data" },
 	{ V_LEAVE, "node-leave",
 	    "this stops the file systems of that node, then clusterd there" },
+	{ V_STOP, "cluster-stop",
+	    "this stops the file systems of all nodes, then clusterd on each" },
 	{ V_EXPECTED, "quorum-expected", NULL },
 	{ V_VOTES, "quorum-votes", NULL },
 	{ V_SET, "quorum-set", NULL },
@@ -69,7 +72,8 @@ confirmed(struct shell *sh, const char *warning, const char *node)
 int
 cmd_act(struct shell *sh, const struct command *cmd)
 {
-	char text[1024], arg[544];
+	char text[1024], arg[544], programs[512];
+	bool used;
 	const char *again;
 	unsigned i;
 	int error;
@@ -86,9 +90,14 @@ cmd_act(struct shell *sh, const struct command *cmd)
 		snprintf(arg, sizeof(arg), "%s %u", cmd->arg, cmd->number);
 	else if (cmd->verb == V_KEY_ABSENT)
 		strlcpy(arg, "absent", sizeof(arg));
-	again = cmd->verb == V_UNBLOCK ? "unblock" :
-	    cmd->verb == V_OVERRIDE    ? "override" :
-					 arg;
+	used = cmd->verb == V_LEAVE &&
+	    upkeep_programs(sh, arg, programs, sizeof(programs));
+	if (used && !sh->json)
+		text_line(sh->out, "%s", programs);
+	again = cmd->verb == V_STOP ? "stop" :
+	    cmd->verb == V_UNBLOCK  ? "unblock" :
+	    cmd->verb == V_OVERRIDE ? "override" :
+				      arg;
 	if (acts[i].warning != NULL && !confirmed(sh, acts[i].warning, again))
 		return shell_error(sh, EX_UNCONFIRMED, "E_UNCONFIRMED", "%s%s",
 		    sh->interactive ? "refused: the answer was not " :
@@ -99,8 +108,8 @@ cmd_act(struct shell *sh, const struct command *cmd)
 	    sh->interactive && !sh->yes && !config_agreed(sh, cmd))
 		return shell_error(sh, EX_UNCONFIRMED, "E_UNCONFIRMED",
 		    "refused: the answer was not yes; nothing was changed");
-	error =
-	    cl_command(sh->cl, acts[i].cmd, arg, text, sizeof(text), ACT_MS);
+	error = cl_command(sh->cl, acts[i].cmd, arg, text, sizeof(text),
+	    cmd->verb == V_STOP ? STOP_MS : ACT_MS);
 	if (error == ENOENT)
 		return shell_error(sh, EX_NO_OBJECT, "E_NO_OBJECT", "%s",
 		    text[0] != '\0' ? text : "there is no such node");
@@ -114,6 +123,10 @@ cmd_act(struct shell *sh, const struct command *cmd)
 		json_string(sh->out, acts[i].cmd);
 		fputs(",\"result\":", sh->out);
 		json_string(sh->out, text);
+		if (used) {
+			fputs(",\"programs\":", sh->out);
+			json_string(sh->out, programs);
+		}
 		fputs("}\n", sh->out);
 	} else
 		text_line(sh->out, "%s", text);

@@ -68,6 +68,7 @@ health_ask(struct shell *sh, struct health *h)
 	h->found = table_new();
 	if (h->found == NULL)
 		return SEV_UNKNOWN;
+	h->local = sh->at[0] == '\0';
 	ask_all(sh, h);
 	return health_find(h);
 }

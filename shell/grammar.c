@@ -206,7 +206,23 @@ static const struct token t_plocks[] = { END(V_SHOW, "plocks"),
 	LAST };
 
 static const struct token t_leave[] = { END(V_LEAVE, NULL), LAST };
+static const struct token t_force[] = { END(V_STANDBY_FORCE, NULL), LAST };
+static const struct token t_standby[] = { END(V_STANDBY, NULL),
+	{ T_FLAG, "--force", "although programs use them, or quorum needs it",
+	    t_force, V_STANDBY_FORCE, NULL },
+	LAST };
+static const struct token t_resume[] = { END(V_RESUME, NULL), LAST };
+static const struct token t_stop[] = { END(V_STOP, NULL), LAST };
+static const struct token t_cluster[] = {
+	{ T_WORD, "stop", "end all mounts, then clusterd, on every node",
+	    t_stop, V_STOP, NULL },
+	LAST
+};
 static const struct token t_node_what[] = { END(V_SHOW, "nodes"),
+	{ T_WORD, "standby", "end its mounts for maintenance, until resume",
+	    t_standby, V_STANDBY, NULL },
+	{ T_WORD, "resume", "end the standby, and mount again", t_resume,
+	    V_RESUME, NULL },
 	{ T_WORD, "leave", "stop clusterd there cleanly", t_leave, V_LEAVE,
 	    NULL },
 	LAST };
@@ -354,7 +370,11 @@ static const struct token t_main[] = { { T_WORD, "status",
 	{ T_WORD, "why", "what something waits for, and what led to it", t_why,
 	    V_NONE, NULL },
 	{ T_WORD, "nodes", "every configured node", t_nodes, V_SHOW, "nodes" },
-	{ T_WORD, "node", "one node; make it leave", t_node, V_NONE, NULL },
+	{ T_WORD, "node",
+	    "one node; its standby for maintenance; make it leave", t_node,
+	    V_NONE, NULL },
+	{ T_WORD, "cluster", "stop the whole cluster", t_cluster, V_NONE,
+	    NULL },
 	{ T_WORD, "links", "the paths to every peer: state, delay, loss",
 	    t_links, V_SHOW, "links" },
 	{ T_WORD, "capture", "what the nodes say to each other, in words",

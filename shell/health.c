@@ -367,6 +367,23 @@ quorum_wait_all(struct health *h)
 	no_quorum(h, true);
 }
 
+static bool
+only_standby_missing(const struct health *h)
+{
+	struct row r;
+	bool any = false;
+	unsigned i;
+
+	for (i = 0; row_at(h, A_NODES, i, &r); i++) {
+		if (is(&r, "standby", "away"))
+			any = true;
+		else if (num(&r, "incarnation") == 0 && num(&r, "votes") > 0 &&
+		    !is(&r, "state", "standby"))
+			return false;
+	}
+	return any;
+}
+
 /* Only where votes are missing: two nodes that need each other are meant so. */
 void
 quorum_fragile(struct health *h)
@@ -377,7 +394,7 @@ quorum_fragile(struct health *h)
 
 	if (!only(h, A_QUORUM, &q) || num(&q, "quorate") == 0 ||
 	    num(&q, "two_node") != 0 || str(&q, "missing")[0] == '\0' ||
-	    num(&q, "votes") == 0)
+	    num(&q, "votes") == 0 || only_standby_missing(h))
 		return;
 	left = num(&q, "votes") - 1;
 	if (left >= num(&q, "needed") ||
@@ -449,7 +466,8 @@ node_up(const struct health *h, const char *name)
 		if (is(&r, "node", name))
 			return is(&r, "state", "up") ||
 			    is(&r, "state", "stalled") ||
-			    is(&r, "state", "leaving");
+			    is(&r, "state", "leaving") ||
+			    is(&r, "standby", "member");
 	return false;
 }
 
@@ -568,6 +586,30 @@ peer_version(struct health *h)
 	if (older.n > 0)
 		found(h, "", 0, "nodes",
 		    "an older version than here runs on %s", older.text);
+}
+
+/* A daemon that shows no version is older than this program. */
+void
+restart_pending(struct health *h)
+{
+	const char *what;
+	char next[160];
+	struct row r;
+	unsigned i;
+
+	for (i = 0; row_at(h, A_NODES, i, &r); i++) {
+		what = str(&r, "restart");
+		if (h->local && num(&r, "self") != 0 &&
+		    field(r.f, r.n, "version") == NULL)
+			what = "clusterd";
+		if (what[0] == '\0')
+			continue;
+		snprintf(next, sizeof(next),
+		    "on %s: systemctl restart clusterd", str(&r, "node"));
+		found(h, str(&r, "node"), 0, next,
+		    "%s still runs programs that an upgrade has replaced: %s",
+		    str(&r, "node"), what);
+	}
 }
 
 /* --- fencing ------------------------------------------------------------------------------ */

@@ -29,6 +29,7 @@ enum answer {
 struct health {
 	const char	*down;		/* why nothing can be asked, or NULL */
 	const char	*file;		/* what is wrong with cluster.yaml, or NULL */
+	bool		 local;		/* the daemon is that of this machine */
 	struct table	*a[A_MAX];	/* NULL: this daemon, or user, has none */
 	/* Rows with code, severity, subject, since_us, text and next. */
 	struct table	*found;
@@ -98,5 +99,6 @@ void	 config_drift(struct health *);
 void	 key_file(struct health *);
 void	 key_change(struct health *);
 void	 peer_version(struct health *);
+void	 restart_pending(struct health *);
 
 #endif /* HEALTH_H */

@@ -297,6 +297,12 @@ static const struct condition table[] = {
 	      "behind.",
 		"Before \"key use\", \"key abort\" ends the change." } },
 
+	{ "RESTART_PENDING", SEV_WARNING, restart_pending,
+	    "The clusterd or a mount of a node is not the program that is installed there.",
+	    { "The package was upgraded, which restarts nothing." },
+	    { "One node after the other: \"node NAME standby\", restart clusterd there, \"node NAME resume\".",
+		"An earlier version has no standby: stop the programs that use its volumes, then restart clusterd." } },
+
 	{ "PEER_VERSION", SEV_WARNING, peer_version,
 	    "Members run an older version than this node. Features that they lack "
 	    "are off until all members are upgraded.",

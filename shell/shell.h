@@ -76,6 +76,7 @@ bool	 interrupt_or_line(char *line, size_t size);
 enum verb {
 	V_NONE = 0, V_IMPORT, V_NEW, V_SHOW, V_STATUS, V_EVENTS, V_LOG, V_HELP, V_QUIT,
 	V_FENCE, V_CONFIRM, V_LEAVE, V_WAIT, V_VERSION,
+	V_STANDBY, V_STANDBY_FORCE, V_RESUME, V_STOP,
 	V_EXPECTED, V_VOTES, V_SET, V_RESET, V_UNBLOCK, V_OVERRIDE,
 	V_FENCES, V_FENCE_TEST, V_FENCE_PAST, V_FS,
 	V_HEALTH, V_EXPLAIN, V_WHY, V_WATCH, V_CAPTURE,
@@ -176,6 +177,10 @@ int	 cmd_status(struct shell *, const struct command *);
 int	 cmd_events(struct shell *, const struct command *);
 int	 cmd_act(struct shell *, const struct command *);
 int	 cmd_wait(struct shell *, const struct command *);
+/* cmd_upkeep.c */
+int	 cmd_standby(struct shell *, const struct command *);
+/* True: programs use the volumes of that node, and the text names them. */
+bool	 upkeep_programs(struct shell *, const char *node, char *text, size_t);
 /* cmd_health.c: neither needs a daemon, and health has exit codes of its own. */
 int	 cmd_health(struct shell *);
 int	 cmd_explain(struct shell *, const char *code);

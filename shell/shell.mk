@@ -1,7 +1,7 @@
 # clustershell.  The only program that links readline.
 SHELL_SRCS := shell/clustershell.c shell/grammar.c shell/complete.c \
 	shell/cmd_show.c shell/cmd_act.c shell/cmd_config.c shell/cmd_fence.c shell/cmd_fs.c shell/out_text.c shell/out_json.c \
-	shell/cmd_health.c shell/cmd_why.c shell/health.c shell/health_table.c \
+	shell/cmd_health.c shell/cmd_upkeep.c shell/cmd_why.c shell/health.c shell/health_table.c \
 	shell/pager.c shell/interact.c shell/tint.c shell/watch.c shell/cmd_capture.c \
 	shell/offer.c shell/elsewhere.c shell/help.c shell/short.c \
 	clusterd/base/log.c clusterd/base/proc.c

@@ -1,6 +1,7 @@
 # What every process is built on: bytes, files, the loop, channels, children.
 BASE_SRCS := clusterd/base/buf.c clusterd/base/log.c
-CORE_SRCS += clusterd/base/feed.c clusterd/base/lend.c clusterd/base/buf.c clusterd/base/hello.c clusterd/base/keyring.c
+CORE_SRCS += clusterd/base/feed.c clusterd/base/lend.c clusterd/base/buf.c clusterd/base/hello.c clusterd/base/keyring.c \
+	     clusterd/base/standby.c
 LOOP_SRCS := $(addprefix clusterd/base/,loop.c log_later.c ipc.c msg.c \
 	     pidwatch.c writes.c stay.c holder.c bound.c)
 LOOP_LIBS := -levent_core

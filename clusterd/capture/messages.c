@@ -354,6 +354,20 @@ say_datagram(struct decode *d, unsigned type, struct rbuf *r)
 
 /* Questions to another node, and answers. */
 static bool
+say_upkeep(struct decode *d, unsigned type, struct rbuf *r)
+{
+	static const char *const names[] = { "NODE_STATE", "USERS", "USED",
+		"CLUSTER_STOP" };
+
+	if (type - 16 >= NITEMS(names))
+		return false;
+	rows_begin(d->rows, ROW_DATAGRAM, names[type - 16]);
+	rows_num(d->rows, "bytes", rbuf_left(r));
+	rows_end(d->rows);
+	return true;
+}
+
+static bool
 say_ask(struct decode *d, unsigned type, struct rbuf *r)
 {
 	static const char *const names[] = { "ASK", "MORE", "STOP", "ROWS",
@@ -426,7 +440,8 @@ decode_message(struct decode *d, uint8_t chan, const uint8_t *data, size_t len)
 		break;
 	case CHAN_CLIENT:
 		ok = type < 3 ? say_datagram(d, type, &body) :
-				say_ask(d, type, &body);
+		    type < 16 ? say_ask(d, type, &body) :
+				say_upkeep(d, type, &body);
 		break;
 	case CHAN_PACE:
 		say_pace(d, &r);

@@ -31,6 +31,11 @@ void	 client_note(struct client_layer *, const struct note *, struct bus *);
 void	 client_close_all(struct client_layer *, const char *why, struct bus *);
 void	 client_close(struct client_layer *, uint64_t client, const char *why,
 	    struct bus *);
+/* Closes every client that uses a service, now or later; questions and commands go
+   on.  why is a constant. */
+void	 client_retire(struct client_layer *, const char *why, struct bus *);
+/* New mounts are refused with this reason; with "" they are accepted again. */
+void	 client_no_mounts(struct client_layer *, const char *why);
 /* Nodes have come or gone in the configuration. */
 void	 client_move(struct client_layer *, const struct places *);
 bool	 client_known(const struct client_layer *, uint64_t client);

@@ -112,6 +112,7 @@ static const struct family table[] = {
 	MEMBER("lost"),
 	MEMBER("fenced"),
 	MEMBER("absent"),
+	MEMBER("standby"),
 	{ .name = "clusterd_member_votes",
 	    .help = "Votes of another node.",
 	    .from = A_NODES,

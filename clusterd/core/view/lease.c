@@ -321,6 +321,10 @@ unknown_promise(const struct lease *l, const struct view *v, uint64_t now)
 	unsigned i;
 
 	for (i = 0; i < v->nlost; i++) {
+		/* After its report to a stop of the cluster, a node still runs. */
+		alive |= v->lost[i].clean &&
+		    view_find(v, v->lost[i].node) == NULL &&
+		    !link_gone(l->link, v->lost[i].node, v->lost[i].inc);
 		if (v->lost[i].clean)
 			at = MAX(at,
 			    goodbye_at(l, v->lost[i].node, v->lost[i].inc,

@@ -1,0 +1,49 @@
+/* SPDX-License-Identifier: ISC */
+/* Copyright (c) 2026 The clusterd authors */
+
+/*
+ * The table of nodes that are in standby, or were.  Engines merge each other's
+ * tables, and each parent keeps a copy on its disk.
+ */
+
+#ifndef STANDBY_H
+#define STANDBY_H
+
+#include "buf.h"
+
+#define STANDBY_NODES	64
+#define STANDBY_BYTES	(4 + STANDBY_NODES * 11)	/* encoded */
+#define STANDBY_TEXT	256	/* a list of programs, or of pending restarts */
+#define STANDBY_VERSION	48
+
+struct standby_entry {
+	uint16_t node;
+	uint64_t serial;	/* of the command; the highest one counts */
+	bool	 on;
+};
+
+struct standby_table {
+	unsigned		 n;
+	struct standby_entry	 v[STANDBY_NODES];
+};
+
+/* The first byte of M_UPKEEP. */
+enum upkeep_word {
+	/* From the engine: table.  From the parent: table, as on its disk; u8 mounts
+	   are left to end; str version; str programs that need a restart. */
+	UW_STATE = 1,
+	/* u16 node that asks; u64 number.  From the engine: str mount point, any
+	   number of them.  From the parent: u8 complete; str programs. */
+	UW_USERS,
+	UW_WAITS	/* from the engine, every second: the cluster stops */
+};
+
+/* Serial 0 and off if the table has no such node. */
+struct standby_entry standby_find(const struct standby_table *, uint16_t node);
+/* True: the entry was newer, and has changed the table. */
+bool	 standby_merge(struct standby_table *, const struct standby_entry *);
+void	 standby_put(struct wbuf *, const struct standby_table *);
+/* Sets the reader's error if the table is malformed. */
+void	 standby_get(struct rbuf *, struct standby_table *);
+
+#endif /* STANDBY_H */
