@@ -284,7 +284,7 @@ device_input(const struct device_ask *a, struct wbuf *w, struct secrets *s,
 		whysize))
 		return false;
 	line(w, "action", a->action);
-	line(w, "nodename", a->victim->name);
+	line(w, "nodename", conf_full_name(a->victim));
 	plug_lines(a, w);
 	key_line(a, w);
 	fail_time_line(a, w);

@@ -56,6 +56,10 @@ write_nodes(FILE *out, const struct conf *c)
 		fputs("]", out);
 		if (n->votes != 1)
 			fprintf(out, ", votes: %u", n->votes);
+		if (n->full_name[0] != '\0') {
+			fputs(", full_name: ", out);
+			put_text(out, n->full_name);
+		}
 		fputs("}\n", out);
 	}
 }

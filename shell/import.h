@@ -32,6 +32,7 @@ struct import {
 	struct conf	*c;		/* its devices in the order of the file */
 	bool		 secrets;	/* write them into files */
 	bool		 renumbered;	/* nodes have other ids than there */
+	bool		 shortened;	/* a note explains full_name */
 	unsigned	 links;		/* of the node with most */
 	unsigned	 line;		/* of the nodes */
 	int		 families[2];	/* in which names are looked up; or 0 */

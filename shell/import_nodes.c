@@ -153,6 +153,23 @@ number(const char *s, uint64_t max, uint64_t otherwise)
 	return error == NULL ? (uint64_t)v : otherwise;
 }
 
+static void
+keep_name(struct import *im, struct conf_node *n, const char *name,
+    unsigned line)
+{
+	if (!conf_full_name_ok(name)) {
+		import_note(im, NOTE_DO, line,
+		    "the node is %s here, and its name there is no host name: check that its fence device knows it",
+		    n->name);
+		return;
+	}
+	(void)strlcpy(n->full_name, name, sizeof(n->full_name));
+	if (!im->shortened)
+		import_note(im, NOTE_SAY, line,
+		    "nodes have short names here; pacemaker and fence agents get their full_name");
+	im->shortened = true;
+}
+
 struct conf_node *
 import_node(struct import *im, const char *name, const char *id,
     const char *votes, unsigned line)
@@ -178,6 +195,8 @@ import_node(struct import *im, const char *name, const char *id,
 		    "the node has no name there; it is %s here", called);
 	memset(n, 0, sizeof(*n));
 	(void)strlcpy(n->name, called, sizeof(n->name));
+	if (!nameless && strcmp(called, name) != 0)
+		keep_name(im, n, name, line);
 	n->id = (uint16_t)number(id, UINT16_MAX, 0);
 	n->votes = (uint8_t)number(votes, UINT8_MAX, 1);
 	im->line = im->line == 0 ? line : im->line;

@@ -140,6 +140,10 @@ conf_node_byname(const struct conf *c, const char *name)
 		if (strcmp(c->nodes[i].name, name) == 0)
 			return &c->nodes[i];
 	}
+	for (i = 0; i < c->nnodes; i++) {
+		if (strcmp(conf_full_name(&c->nodes[i]), name) == 0)
+			return &c->nodes[i];
+	}
 	return NULL;
 }
 
@@ -189,13 +193,20 @@ conf_device_target(const struct conf_device *d, uint16_t id)
 }
 
 const char *
+conf_full_name(const struct conf_node *node)
+{
+	return node->full_name[0] != '\0' ? node->full_name : node->name;
+}
+
+const char *
 conf_device_plug(const struct conf_device *d, const struct conf_node *node)
 {
 	int t = conf_device_target(d, node->id);
 
 	if (t == -1)
 		return NULL;
-	return d->targets[t].port[0] != '\0' ? d->targets[t].port : node->name;
+	return d->targets[t].port[0] != '\0' ? d->targets[t].port :
+					       conf_full_name(node);
 }
 
 unsigned
@@ -304,6 +315,13 @@ bool
 conf_name_ok(const char *s)
 {
 	return made_of(s, CONF_NAME_MAX, "_-") && s[0] != '-';
+}
+
+bool
+conf_full_name_ok(const char *s)
+{
+	return made_of(s, CONF_FULL_NAME_MAX, "_-.") && s[0] != '-' &&
+	    s[0] != '.';
 }
 
 /* Narrower than other names, because it is half of every lock table on disk. */

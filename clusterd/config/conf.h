@@ -22,6 +22,7 @@
 #define CONF_OPTIONS_MAX	64	/* options of one device */
 #define CONF_FS_MAX		32
 #define CONF_NAME_MAX		32	/* bytes of a cluster, node, device name */
+#define CONF_FULL_NAME_MAX	253	/* as in the DNS */
 #define CONF_FSNAME_MAX		30	/* as mkfs.gfs2 */
 #define CONF_ADDR_LEN		64	/* a numeric address, with its NUL */
 #define CONF_PATH_LEN		256
@@ -57,6 +58,7 @@ struct conf_known {
 
 struct conf_node {
 	char		 name[CONF_NAME_MAX + 1];
+	char		 full_name[CONF_FULL_NAME_MAX + 1]; /* "": none */
 	uint16_t	 id;		/* 1..65535, never 0 */
 	uint8_t		 votes;		/* 0..255, default 1 */
 	unsigned	 nlinks;
@@ -106,7 +108,7 @@ struct conf_device {
 	unsigned	 ntargets;
 	struct conf_target {
 		uint16_t node;			/* node id */
-		char	 port[CONF_NAME_MAX + 1]; /* "" = node name */
+		char	 port[CONF_NAME_MAX + 1]; /* "" = conf_full_name() */
 	}		 targets[CONF_NODES_MAX];
 };
 
@@ -264,6 +266,7 @@ unsigned conf_scores(const struct conf *);
  */
 bool	 conf_cluster_ok(const char *);
 bool	 conf_name_ok(const char *);
+bool	 conf_full_name_ok(const char *);	/* a name, also with dots */
 bool	 conf_fsname_ok(const char *);
 bool	 conf_text_ok(const char *);
 /* A word that some YAML reader takes for a switch or for nothing. */
@@ -290,7 +293,7 @@ bool	 conf_sounds_secret(const char *word, size_t len);
 struct conf *conf_new(void);
 void	 conf_free(struct conf *);
 
-/* By id or name; NULL if there is none. Index of a node, or -1. */
+/* By id, name or full name; NULL if there is none. Index of a node, or -1. */
 const struct conf_node *conf_node(const struct conf *, uint16_t id);
 const struct conf_node *conf_node_byname(const struct conf *, const char *);
 int	 conf_node_index(const struct conf *, uint16_t id);
@@ -304,6 +307,8 @@ uint64_t conf_loss(const struct conf *);
 uint64_t conf_watchdog_least(const struct conf *);
 /* The device's target entry for a node id, as an index, or -1. */
 int	 conf_device_target(const struct conf_device *, uint16_t id);
+/* The name of the node for pacemaker and fence agents. */
+const char *conf_full_name(const struct conf_node *);
 /* How the device calls the node; NULL: that is no target of it. */
 const char *conf_device_plug(const struct conf_device *, const struct conf_node *);
 /* Is the kernel's DLM to be driven here? */

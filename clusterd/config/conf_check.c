@@ -34,6 +34,24 @@ check_ids(struct check *k, const struct conf_node *n, const struct conf_node *m)
 	end(k);
 }
 
+/* An agent that is given one name for two nodes would fence the wrong one. */
+static void
+check_full_names(struct check *k, const struct conf_node *n,
+    const struct conf_node *m)
+{
+	if (n == m || n->full_name[0] == '\0' ||
+	    (m > n && m->full_name[0] != '\0') ||
+	    strcasecmp(n->full_name, conf_full_name(m)) != 0)
+		return;
+	begin(k, "E022", "nodes.%s.full_name", n->name);
+	other(k, "nodes.%s", m->name);
+	text(k, "nodes.%s.full_name is also the name of nodes.%s", n->name,
+	    m->name);
+	fix(k,
+	    "give every node a name of its own: fence agents find it by that");
+	end(k);
+}
+
 /* The addresses of node n against those of node m (or its own earlier).  A file on
    trial was looked at without those of before, which another node may have now. */
 static void
@@ -138,6 +156,8 @@ check_nodes(struct check *k)
 			check_ids(k, &c->nodes[i], &c->nodes[j]);
 			check_addresses(k, &c->nodes[i], &c->nodes[j]);
 		}
+		for (j = 0; j < c->nnodes; j++)
+			check_full_names(k, &c->nodes[i], &c->nodes[j]);
 		check_addresses(k, &c->nodes[i], &c->nodes[i]);
 		if (i > 0)
 			check_links(k, &c->nodes[i], &c->nodes[0]);

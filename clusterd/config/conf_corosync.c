@@ -107,7 +107,7 @@ same(const struct conf_node *n, const struct peer *p)
 {
 	unsigned i;
 
-	if (strcmp(n->name, called(p)) == 0)
+	if (strcmp(conf_full_name(n), called(p)) == 0)
 		return true;
 	for (i = 0; i < n->nlinks; i++) {
 		if (strcmp(n->links[i], p->addr) == 0)

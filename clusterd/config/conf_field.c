@@ -77,14 +77,21 @@ plug_ok(const char *s)
 	return s[0] != '\0' && conf_text_ok(s);
 }
 
+#define NAME_RULE "1 to 32 letters, digits, _ and -, not starting with -"
+
 const struct shape conf_path_shape = { conf_path_ok, "E008", "an absolute path",
 	NULL };
 const struct shape conf_line_shape = { conf_text_ok, "E008",
 	"one line of text without control characters", NULL };
 static const struct shape cluster_shape = { conf_cluster_ok, "E020",
 	"1 to 32 of a-z, 0-9, _ and -, starting with a letter", NULL };
-static const struct shape name_shape = { conf_name_ok, "E020",
-	"1 to 32 letters, digits, _ and -, not starting with -", "a name" };
+static const struct shape name_shape = { conf_name_ok, "E020", NAME_RULE,
+	"a name" };
+const struct shape conf_node_shape = { conf_name_ok, "E020", NAME_RULE,
+	"a name" };
+static const struct shape full_name_shape = { conf_full_name_ok, "E020",
+	"1 to 253 letters, digits, _, - and dots, as in node1.example.com",
+	NULL };
 static const struct shape fsname_shape = { conf_fsname_ok, "E021",
 	"1 to 30 letters, digits, _ and -, as in its lock table CLUSTER:NAME",
 	"the name of a filesystem" };
@@ -158,7 +165,7 @@ const struct field conf_level_fields[] = {
 };
 
 static const struct field node_fields[] = {
-	{ "", NAME(conf_node, name, name_shape) },
+	{ "", NAME(conf_node, name, conf_node_shape) },
 	{ "id", UINT(conf_node, id, 1, 65535),
 	    .example = "id: 1 (a number of its own for every node, never "
 		       "changed)" },
@@ -168,6 +175,8 @@ static const struct field node_fields[] = {
 	    .example = "links: [10.0.0.1] (one address per link)" },
 	{ "votes", UINT(conf_node, votes, 0, 255), .preset = 1,
 	    .quorum = true },
+	{ "full_name", TEXT(conf_node, full_name, full_name_shape),
+	    .optional = true },
 	{ "",
 	    LIST(conf_node, levels, nlevels, 0, CONF_LEVELS_MAX,
 		conf_level_fields) },

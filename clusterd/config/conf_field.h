@@ -82,7 +82,7 @@ extern const struct field conf_quorum_fields[];
 extern const struct field conf_qdevice_fields[];
 extern const struct field conf_device_fields[];
 extern const struct field conf_level_fields[];
-extern const struct shape conf_path_shape, conf_line_shape;
+extern const struct shape conf_path_shape, conf_line_shape, conf_node_shape;
 
 uint64_t field_get(const struct field *, const void *obj);
 /* The ranges keep values within their members. */

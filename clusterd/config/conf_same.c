@@ -74,6 +74,8 @@ encode_fencing(const struct conf *c, bool secrets, struct wbuf *w)
 	for (n = c->nodes; n < c->nodes + c->nnodes; n++) {
 		wbuf_u16(w, n->id);
 		wbuf_str(w, n->name);
+		if (n->full_name[0] != '\0')
+			wbuf_str(w, n->full_name);
 		wbuf_u32(w, n->nlevels);
 		for (i = 0; i < n->nlevels; i++)
 			field_encode(conf_level_fields, &n->levels[i], secrets,

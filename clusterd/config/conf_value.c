@@ -117,16 +117,21 @@ void
 walk_name(struct walk *w, const struct ynode *y, const struct field *f,
     void *obj)
 {
+	struct conf_error *e;
+
 	if (f->shape->ok(y->key->text) &&
 	    strlcpy((char *)obj + f->off, y->key->text, f->size) < f->size) {
 		mistaken(w, y->key);
 		return;
 	}
-	report_fix(report_add(w->r, f->shape->code, y->key->at,
-		       "\"%.*s\" cannot be %s",
-		       conf_key_shown(y->key->text, true), y->key->text,
-		       f->shape->what),
-	    "%s", f->shape->rule);
+	e = report_add(w->r, f->shape->code, y->key->at,
+	    "\"%.*s\" cannot be %s", conf_key_shown(y->key->text, true),
+	    y->key->text, f->shape->what);
+	if (f->shape == &conf_node_shape && conf_full_name_ok(y->key->text))
+		report_fix(e,
+		    "use a short name without dots, and write this one as the node's full_name, for pacemaker and fence agents");
+	else
+		report_fix(e, "%s", f->shape->rule);
 }
 
 /* Digits only, without a leading zero; at most 12 of them. */

@@ -98,6 +98,19 @@ ATF_TC_BODY(lines, tc)
 	ATF_CHECK_STREQ("hunter2", secrets.value[0]);
 }
 
+ATF_TC_WITHOUT_HEAD(full_name);
+ATF_TC_BODY(full_name, tc)
+{
+	make_device();
+	strlcpy(victim.full_name, "b.example.com", sizeof(victim.full_name));
+	ATF_CHECK_STREQ("action=off\nnodename=b.example.com\n"
+			"plug=b.example.com\nport=b.example.com\n",
+	    input());
+	strlcpy(device.targets[0].port, "12", sizeof(device.targets[0].port));
+	ATF_CHECK_STREQ(
+	    "action=off\nnodename=b.example.com\nplug=12\nport=12\n", input());
+}
+
 ATF_TC_WITHOUT_HEAD(names);
 ATF_TC_BODY(names, tc)
 {
@@ -438,6 +451,7 @@ ATF_TP_ADD_TCS(tp)
 {
 	ATF_TP_ADD_TC(tp, lines);
 	ATF_TP_ADD_TC(tp, names);
+	ATF_TP_ADD_TC(tp, full_name);
 	ATF_TP_ADD_TC(tp, ours_to_say);
 	ATF_TP_ADD_TC(tp, values);
 	ATF_TP_ADD_TC(tp, virt);

@@ -6,6 +6,7 @@
 #   line 41: the volume's lock table must be mycluster:data (tunegfs2 -l DEVICE shows it); add  auto: true  to have it mounted, once the old cluster has ended for good
 # To know:
 #   line 3: a node counts as lost after 45000 ms, as there; without membership.failure_timeout it does after 700 ms
+#   line 6: nodes have short names here; pacemaker and fence agents get their full_name
 #   line 31: with two_node the faster fence decides; a quorum disk or a witness is better: quorum.device in cluster.yaml(5)
 #   line 36: this device is left out: no node is fenced by it
 # Not needed, with the lines there:
@@ -17,8 +18,8 @@
 #   the log goes to syslog, or to standard error: logging.logging_daemon (45)
 cluster: mycluster
 nodes:
-  node-01: {id: 1, links: [10.1.0.11, 10.2.0.11]}
-  node-02: {id: 2, links: [10.1.0.12, 10.2.0.12]}
+  node-01: {id: 1, links: [10.1.0.11, 10.2.0.11], full_name: node-01.example.com}
+  node-02: {id: 2, links: [10.1.0.12, 10.2.0.12], full_name: node-02.example.com}
 membership: {failure_timeout: 45s}
 quorum:
   two_node: true

@@ -3,6 +3,7 @@
 #   line 22: passwd of device node01 is not copied: write it into /etc/cluster/secrets/node01.password, for root only, on every node
 #   line 23: passwd of device node02 is not copied: write it into /etc/cluster/secrets/node02.password, for root only, on every node
 # To know:
+#   line 5: nodes have short names here; pacemaker and fence agents get their full_name
 #   line 5: the nodes have other ids than there, as each needs its own, of 1 to 255
 #   line 5: a node counts as lost after 10000 ms, as with a default token of 10000 ms; without membership.failure_timeout it does after 700 ms
 #   line 20: with two_node the faster fence decides; a quorum disk or a witness is better: quorum.device in cluster.yaml(5)
@@ -13,8 +14,8 @@
 #   the votes of all nodes are added up: cman.expected_votes (20)
 cluster: servicetest
 nodes:
-  node-01: {id: 1, links: [10.1.0.11]}
-  node-02: {id: 2, links: [10.1.0.12]}
+  node-01: {id: 1, links: [10.1.0.11], full_name: node-01.example.com}
+  node-02: {id: 2, links: [10.1.0.12], full_name: node-02.example.com}
 membership: {failure_timeout: 10s}
 quorum:
   two_node: true

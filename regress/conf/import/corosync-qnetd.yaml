@@ -3,6 +3,7 @@
 #   line 40: the machine of the quorum device needs a witness instead of corosync-qnetd: clusterd -w
 # To know:
 #   line 8: a node counts as lost after 3000 ms, as there; without membership.failure_timeout it does after 700 ms
+#   line 23: nodes have short names here; pacemaker and fence agents get their full_name
 #   line 36: two_node is left out: the quorum device decides
 # Not needed, with the lines there:
 #   there is one protocol: totem.version (3)
@@ -13,8 +14,8 @@
 #   the log goes to syslog, or to standard error: logging.to_logfile (50), logging.logfile (51), logging.to_syslog (52), logging.logger_subsys (54)
 cluster: hana
 nodes:
-  node-01: {id: 1, links: [10.1.0.11, 10.2.0.11]}
-  node-02: {id: 2, links: [10.1.0.12, 10.2.0.12]}
+  node-01: {id: 1, links: [10.1.0.11, 10.2.0.11], full_name: node-01.example.com}
+  node-02: {id: 2, links: [10.1.0.12, 10.2.0.12], full_name: node-02.example.com}
 transport:
   links: [{priority: 20}, {priority: 10}]
 membership: {failure_timeout: 3s}
