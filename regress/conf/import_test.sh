@@ -211,7 +211,8 @@ questions_body() {
 	[ $? = 0 ] || { cat screen; atf_fail "the session was in vain"; }
 	atf_check -s exit:1 grep Geheim screen made/cluster.yaml
 	atf_check -o inline:'Geheim' cat made/secrets/fence_ipmilan
-	atf_check -o inline:'32 600\n' stat -c '%s %a' made/key
+	atf_check -o inline:'32 600\n32 600\n' stat -c '%s %a' made/key made/reload.secret
+	atf_check -s exit:1 cmp -s made/key made/reload.secret
 	atf_check -o file:$SRC/regress/conf/import/new-pair.yaml cat made/cluster.yaml
 	atf_check -e not-match:error $O/sbin/clusterd -n -f made/cluster.yaml
 	# What is there stays.
