@@ -41,6 +41,8 @@ void	 client_move(struct client_layer *, const struct places *);
 bool	 client_known(const struct client_layer *, uint64_t client);
 /* Whose program it is; false: there is no such client. */
 bool	 client_user(const struct client_layer *, uint64_t client, uint32_t *uid);
+/* 0: there is no such client. */
+uint32_t client_pid(const struct client_layer *, uint64_t client);
 void	 client_check(const struct client_layer *);
 
 /* The state that a mount reports every second. */
