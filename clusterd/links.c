@@ -8,6 +8,7 @@
  * twice, and what waits in it is not lost.
  */
 
+#include <errno.h>
 #include <fcntl.h>
 #include <unistd.h>
 
@@ -17,6 +18,9 @@
 #include "sockets.h"
 
 #define RETRY_US UINT64_C(5000000)
+/* The beat process has the sockets of an engine that has ended for a moment longer. */
+#define BUSY_US	   UINT64_C(10000)
+#define BUSY_TRIES 100
 
 struct place {
 	int fd; /* -1: not there yet */
@@ -29,6 +33,8 @@ struct links {
 	void (*opened)(void *, uint8_t, int);
 	void *arg;
 	struct loop_timer *again;
+	unsigned patience; /* quick tries that are left, */
+	bool busy;	   /* and the next one is such */
 	struct place at[CONF_LINKS_MAX];
 };
 
@@ -70,8 +76,9 @@ open_one(struct links *l, unsigned i, const struct place *was)
 		p->fd = sock_link(address, port, conf->dscp);
 	fd = p->fd == -1 ? -1 : fcntl(p->fd, F_DUPFD_CLOEXEC, 0);
 	if (fd == -1) {
-		/* Nobody is to mend that one. */
-		if (i >= conf->nbefore)
+		if (errno == EADDRINUSE && l->patience > 0)
+			l->busy = true;
+		else if (i >= conf->nbefore) /* nobody is to mend the others */
 			log_warn("link %u: %s port %u", i, address, port);
 		forget(p);
 		return false;
@@ -89,11 +96,13 @@ open_all(struct links *l, const struct place *was)
 	bool missing = false;
 	unsigned i;
 
+	l->busy = false;
 	for (i = 0; i < conf_node(conf, l->set->self)->nlinks; i++)
 		if (l->at[i].fd == -1)
 			missing |= !open_one(l, i, was);
+	l->patience = l->busy ? l->patience - 1 : 0;
 	if (missing)
-		loop_timer_set(l->again, RETRY_US);
+		loop_timer_set(l->again, l->busy ? BUSY_US : RETRY_US);
 }
 
 /* An address may come later than we do: a cable, a slow network manager. */
@@ -146,6 +155,7 @@ void
 links_begin(struct links *l)
 {
 	forget_all(l->at);
+	l->patience = BUSY_TRIES;
 	try_all(l);
 }
 

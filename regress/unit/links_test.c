@@ -6,6 +6,7 @@
  * tries again until it is there, and leaves the other links alone.
  */
 
+#include <errno.h>
 #include <fcntl.h>
 #include <unistd.h>
 
@@ -20,6 +21,7 @@ static const char *absent = "";
 static void (*again)(void *);
 static char timer;
 static bool waits;
+static uint64_t waits_us;
 
 struct loop_timer *
 loop_timer_new(struct loop *loop, void (*fn)(void *), void *arg)
@@ -32,6 +34,7 @@ void
 loop_timer_set(struct loop_timer *t, uint64_t us)
 {
 	waits = true;
+	waits_us = us;
 }
 
 void
@@ -48,6 +51,7 @@ loop_timer_free(struct loop_timer *t)
 int
 sock_link(const char *address, uint16_t port, uint8_t dscp)
 {
+	errno = EADDRINUSE;
 	if (strcmp(address, absent) == 0)
 		return -1;
 	strlcat(opened, address, sizeof(opened));
@@ -120,6 +124,29 @@ ATF_TC_BODY(new_addresses, tc)
 	conf_free(set.conf);
 }
 
+/* A new engine must be heard within a failure timeout, or its node is fenced. */
+ATF_TC_WITHOUT_HEAD(port_still_in_use);
+ATF_TC_BODY(port_still_in_use, tc)
+{
+	struct parent_setup set = { .self = 3 };
+	struct links *l;
+	unsigned i;
+
+	set.conf = with("10.0.0.1", NULL);
+	l = links_new(NULL, &set, on_open, NULL);
+	absent = "10.0.0.1";
+	links_begin(l);
+	ATF_CHECK(waits && waits_us <= 10000);
+	for (i = 0; i < 100; i++)
+		again(l);
+	ATF_CHECK(waits_us >= 1000000);
+	absent = "";
+	again(l);
+	ATF_CHECK_STREQ("10.0.0.1:0 ", opened);
+	links_free(l);
+	conf_free(set.conf);
+}
+
 static struct conf *
 trial(const char *first, const char *second, uint16_t port_before)
 {
@@ -156,6 +183,7 @@ ATF_TC_BODY(trials, tc)
 ATF_TP_ADD_TCS(tp)
 {
 	ATF_TP_ADD_TC(tp, trials);
+	ATF_TP_ADD_TC(tp, port_still_in_use);
 	ATF_TP_ADD_TC(tp, new_addresses);
 	return atf_no_error();
 }
