@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "base/hold_file.h"
+#include "base/say_version.h"
 #include "mount_opts.h"
 
 /* Options that mount(8) and fstab(5) use and that need nothing from us. */
@@ -336,10 +337,13 @@ option_list(struct mount_opts *o, const char *text)
 	return ok;
 }
 
+static const char synopsis[] =
+    "usage: mount.gfs [-dfnrsv] [-o options] device dir\n";
+
 static void
 usage(void)
 {
-	fprintf(stderr, "usage: mount.gfs [-dfnrsv] [-o options] device dir\n");
+	fputs(synopsis, stderr);
 }
 
 bool
@@ -348,6 +352,7 @@ mount_opts_parse(struct mount_opts *o, int argc, char **argv)
 	static char device[PATH_MAX];
 	int ch;
 
+	say_help(synopsis, "mount.gfs", argc, argv);
 	memset(o, 0, sizeof(*o));
 	strlcpy(o->user, MOUNT_USER, sizeof(o->user));
 	/* The default of a local file system; nosuid, nodev take it back. */

@@ -16,6 +16,7 @@ installed_body() {
 	version=$(cat $O/version)
 	for p in root/usr/sbin/* root/usr/bin/*; do
 		atf_check -o inline:"${p##*/} $version\n" $p --version
+		atf_check -o match:'^usage: ' $p --help
 	done
 	export PKG_CONFIG_LIBDIR=$root/usr/lib/pkgconfig PKG_CONFIG_SYSROOT_DIR=$root
 	cat >x.c <<-EOF
