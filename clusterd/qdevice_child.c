@@ -8,8 +8,8 @@
  *                        when it has crashed before
  *
  * A process that hangs in the kernel cannot be ended.  Nothing waits for it,
- * and none is started beside it for the same device; for another one it is, and
- * what the old one still writes is on the old device, or is none (qdevice.h Q4).
+ * and only a reload starts another beside it.  A write of the old one is then on
+ * the old device, or holds up those of the new process (Q4 of qdisk.c).
  */
 
 #include <sys/wait.h>
@@ -200,6 +200,27 @@ qdevice_child_start(struct qdevice_child *q)
 {
 	if (q->set->conf->qdevice.kind != QDEVICE_NONE)
 		start(q);
+}
+
+bool
+qdevice_child_serves(const struct conf *old, const struct conf *now)
+{
+	const char *was[CONF_PILL_DISKS], *is[CONF_PILL_DISKS];
+	unsigned i, n = conf_pill_disks(now, is);
+
+	if (!conf_qdevice_eq(&old->qdevice, &now->qdevice))
+		return false;
+	if (now->qdevice.kind != QDEVICE_DISK)
+		return true;
+	if (conf_pill_disks(old, was) != n || old->nnodes != now->nnodes)
+		return false;
+	for (i = 0; i < n; i++)
+		if (strcmp(was[i], is[i]) != 0)
+			return false;
+	for (i = 0; i < now->nnodes; i++)
+		if (old->nodes[i].id != now->nodes[i].id)
+			return false;
+	return true;
 }
 
 void

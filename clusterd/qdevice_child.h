@@ -24,7 +24,9 @@ struct qdevice_child *qdevice_child_new(struct loop *,
 /* It may write to the disk what it was told last, for a moment. */
 void	 qdevice_child_free(struct qdevice_child *);
 void	 qdevice_child_start(struct qdevice_child *);
-/* The set names another device, or none: the process for the old one goes. */
+/* Can the process of old go on: the same device, nodes and disks of fencing? */
+bool	 qdevice_child_serves(const struct conf *old, const struct conf *now);
+/* If not: it goes, and one is started for the set's configuration, if that has a device. */
 void	 qdevice_child_renew(struct qdevice_child *);
 bool	 qdevice_child_runs(const struct qdevice_child *);
 /* Its channel to the engine; fd is consumed. */

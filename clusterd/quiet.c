@@ -36,6 +36,16 @@ quiet_free(struct quiet *q)
 	free(q);
 }
 
+void
+quiet_record(struct quiet *q, const char *state, uint16_t node)
+{
+	if (q->record != NULL)
+		return;
+	q->record = lives_open(state, node);
+	if (q->lives.begun)
+		lives_add(q->record, q->lives.life[q->lives.n - 1].life);
+}
+
 static void
 tell(struct quiet *q, uint32_t type, struct wbuf *w)
 {

@@ -24,6 +24,8 @@ struct quiet;
 struct quiet *quiet_new(struct qdevice_child *, struct lives *,
 	    void (*end)(const char *why));
 void	 quiet_free(struct quiet *);	/* NULL is fine */
+/* A reload has brought such a fence: lives are recorded, the present one included. */
+void	 quiet_record(struct quiet *, const char *state, uint16_t node);
 /* An engine begins, when all before has ended (P2 of parent.c).  noted: what earlier
    mounts have noted is still there. */
 void	 quiet_begin(struct quiet *, struct writes_page *, uint64_t incarnation,

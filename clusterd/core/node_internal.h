@@ -107,6 +107,9 @@ void	 node_conf(struct node *, const struct conf *);
 /* Do we hear all members over a link whose addresses stay?  Else why names one. */
 bool	 node_conf_hears(const struct node *, const struct conf *, char *why,
 	    size_t size);
+/* The same, and can the members and their watchdogs follow as they are now? */
+bool	 node_conf_fits(const struct node *, const struct conf *, char *why,
+	    size_t size);
 /* node_timers.c: after such a change; all members of the view go by it; then. */
 void	 node_timers_both(struct node *, const struct conf *old);
 void	 node_timers_all(struct node *);

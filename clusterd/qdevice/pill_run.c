@@ -252,11 +252,15 @@ order(struct pill_run *r, struct rbuf *b)
 	o.life = rbuf_u64(b);
 	o.epoch = rbuf_u64(b);
 	timeout_us = rbuf_u64(b);
-	if (!rbuf_done(b) || conf_node(r->conf, o.node) == NULL)
+	if (!rbuf_done(b))
 		fatalx("engine: malformed M_PILL_START");
 	while (o.nonce == 0)
 		randombytes_buf(&o.nonce, sizeof(o.nonce));
-	if (!r->pill.watch)
+	/* At a reload the engine may have the new file before this process is replaced. */
+	if (conf_node(r->conf, o.node) == NULL)
+		tell_result(r, req, false, FENCE_UNPROVEN,
+		    "the qdevice process does not know that node yet");
+	else if (!r->pill.watch)
 		tell_result(r, req, false, FENCE_UNPROVEN,
 		    "there is no quorum disk for it");
 	else if (action == FENCE_TEST)

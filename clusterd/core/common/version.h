@@ -56,11 +56,13 @@
 #define FEATURE_ASK	UINT64_C(8192)
 /* A cluster.yaml travels with its signature (clusterd/signature.h). */
 #define FEATURE_SIGNED	UINT64_C(16384)
+/* A reload may change fences through disks and watchdogs, and nodes beside a quorum disk. */
+#define FEATURE_REFIT	UINT64_C(32768)
 /* Feature bits we have, in views, too. */
 #define FEATURES	(FEATURES_FIRST | FEATURE_BEQUEST | FEATURE_EVIDENCE | \
 			    FEATURE_LATE | FEATURE_HEIRS | FEATURE_PACE | \
 			    FEATURE_PLOCK | FEATURE_REVISE | FEATURE_ASK | \
-			    FEATURE_SIGNED)
+			    FEATURE_SIGNED | FEATURE_REFIT)
 #ifdef WIRE_NEXT
 #define WIRE_VERSION	2
 #define FEATURE_PAD	UINT64_C(2)

@@ -251,7 +251,8 @@ test_watchdog(struct devices *d, uint32_t req, const struct view_member *m,
 	    armed	  ? PLUG_ON :
 		m == NULL ? PLUG_BUSY :
 			    PLUG_UNKNOWN,
-	    "this node has not said that its watchdog is armed", bus);
+	    "that node has not said that its watchdog is armed: if the device is new, restart clusterd there",
+	    bus);
 }
 
 static bool

@@ -39,6 +39,8 @@ void	 fencing_note(struct fencing *, const struct note *, struct bus *);
 /* Before the first note: a watchdog resets this machine after so many us. */
 void	 fencing_arm(struct fencing *, uint64_t us);
 bool	 fencing_arms(const struct fencing *);
+/* Has a member a watchdog armed, or a life whose fence is pending? */
+bool	 fencing_any_armed(const struct fencing *);
 /* Is a life of that node still to be fenced, as far as devices can do that? */
 bool	 fencing_seeks(const struct fencing *, uint16_t node);
 /* Has that life said so?  us, or 0. */

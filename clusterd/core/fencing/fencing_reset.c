@@ -37,6 +37,19 @@ fencing_arms(const struct fencing *f)
 	return f->watchdog != 0;
 }
 
+bool
+fencing_any_armed(const struct fencing *f)
+{
+	bool any = fencing_arms(f);
+	unsigned i;
+
+	for (i = 0; i < f->conf->nnodes; i++)
+		any |= f->armed[i].us != 0;
+	for (i = 0; i < f->n; i++)
+		any |= f->v[i].state != FS_DONE && f->v[i].resets != 0;
+	return any;
+}
+
 uint64_t
 fencing_armed(const struct fencing *f, uint16_t node, uint64_t inc)
 {
