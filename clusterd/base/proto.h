@@ -16,6 +16,12 @@
 
 #define PROTO_VERSION	1	/* of the client protocol */
 
+/*
+ * A question of M_SHOW, for administrators; the engine passes it to the parent in an
+ * M_RELOAD.  Its argument is "CLIENT", or "PID INODE LOCKSPACE" for the lock of a file.
+ */
+#define SHOW_PROGRAM	"lock-program"
+
 #define PARENT_QUEUE	(8 * 1024 * 1024)	/* bytes waiting for a child */
 #define ENGINE_QUEUE	(4 * 1024 * 1024)	/* bytes waiting for the parent */
 
