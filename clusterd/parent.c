@@ -36,6 +36,7 @@
 #include "kdlm_child.h"
 #include "keeper.h"
 #include "links.h"
+#include "lock_program.h"
 #include "base/log.h"
 #include "base/log_later.h"
 #include "metrics_child.h"
@@ -265,7 +266,8 @@ engine_message(void *arg, const struct msg *m)
 {
 	if (m->fd != -1 && m->type != M_PROGRAM)
 		close(m->fd);
-	if (feeder_message(parent.feeder, m))
+	if (feeder_message(parent.feeder, m) ||
+	    lock_program_message(parent.loop, engine_channel, m))
 		return;
 	switch (m->type) {
 	case M_READY:
