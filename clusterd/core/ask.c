@@ -13,7 +13,9 @@
  *        that goes does not make room before the other node has ended its question:
  *        who comes, asks and goes in a loop fills no stream;
  *   AK3  a client is given rows only, and no more than of its own node, whatever the
- *        other node sends.
+ *        other node sends;
+ *   AK4  only an administrator gets an answer to SHOW_PROGRAM.  The asking node vouches
+ *        for that with a byte that a node which does not check it cannot send.
  *
  * clusterd-protocol(7), section 10.2.
  */
@@ -23,6 +25,7 @@
 #include <stdio.h>
 
 #include "ask.h"
+#include "core/common/names.h"
 #include "core/common/version.h"
 #include "node_internal.h"
 #include "show_row.h"
@@ -32,7 +35,7 @@
 
 /* Messages of CHAN_CLIENT, beside those of dgram.c: u8 type; u64 number; then: */
 enum ask_msg {
-	AM_ASK = 3, /* str what; str arg */
+	AM_ASK = 3, /* str what; str arg; of SHOW_PROGRAM: u8 1 */
 	AM_MORE,    /* the next piece */
 	AM_STOP,    /* nobody wants the rest: end it */
 	AM_ROWS,    /* blobs: rows */
@@ -49,7 +52,7 @@ struct ask {
 	bool waits;    /* for its turn */
 	bool over;     /* freed with that */
 
-	/* A client of ours asks: */
+	/* A client of ours asks, or we ask the parent: */
 	uint32_t msgid;
 	bool admin;
 	unsigned nrows;
@@ -199,6 +202,57 @@ say_short(struct asks *as, uint16_t node, uint64_t number, enum ask_msg type)
 	say(as, node, &w);
 }
 
+/* --- programs with locks, which only the parent can name ------------------------- */
+
+static uint64_t
+take_number(const char **text)
+{
+	uint64_t n = 0;
+
+	for (; **text >= '0' && **text <= '9'; ++*text)
+		n = n * 10 + (uint64_t)(**text - '0');
+	*text += **text == ' ';
+	return n;
+}
+
+/* "": this lockspace is no volume that is mounted here. */
+static const char *
+mount_point(const struct node *n, const char *lockspace)
+{
+	const struct client_mount *m;
+	const struct conf_fs *fs;
+	unsigned i, mounts = client_mounts(n->client, &m);
+	uint64_t since;
+
+	for (i = 0; i < mounts; i++)
+		if (strcmp(m[i].fs, lockspace) == 0)
+			return m[i].dir;
+	for (i = 0; (fs = show_kernel_mount(n, i, &since)) != NULL; i++)
+		if (strcmp(fs->name, show_space_name(n, lockspace)) == 0)
+			return fs->mount;
+	return "";
+}
+
+static void
+ask_parent(struct node *n, uint64_t client, uint32_t msgid, const char *arg)
+{
+	uint64_t pid = take_number(&arg), inode = take_number(&arg);
+	char text[320];
+
+	if (inode == 0)
+		pid = client_pid(n->client, pid);
+	(void)snprintf(text, sizeof(text), "%llu %llu %s",
+	    (unsigned long long)pid, (unsigned long long)inode,
+	    mount_point(n, arg));
+	node_reload(n, client, msgid, SHOW_PROGRAM, text);
+}
+
+static bool
+is_program(const char *what)
+{
+	return strcmp(what, SHOW_PROGRAM) == 0;
+}
+
 /* --- who asks ------------------------------------------------------------------ */
 
 /* The client has room for the next piece. */
@@ -247,6 +301,10 @@ ask_here(struct node *n, const struct note *ask, const char *what,
 	struct note *note;
 	struct wbuf w;
 
+	if (is_program(what)) {
+		ask_parent(n, ask->client, ask->msgid, arg);
+		return;
+	}
 	wbuf_init(&w, 512);
 	wbuf_str(&w, what);
 	wbuf_str(&w, arg);
@@ -331,13 +389,21 @@ asks_request(struct asks *as, const struct note *note)
 	rbuf_init(&r, note->data, note->len);
 	rbuf_str(&r, what, sizeof(what));
 	rbuf_str(&r, arg, sizeof(arg));
-	if (!rbuf_done(&r) || what[0] != '@')
+	if (!rbuf_done(&r) || (what[0] != '@' && !is_program(what)))
 		return false;
-	(void)strsep(&question, " ");
-	cn = node_named(as->n->conf, what + 1);
+	cn = conf_node(as->n->conf, as->n->self);
+	if (what[0] == '@') {
+		(void)strsep(&question, " ");
+		cn = node_named(as->n->conf, what + 1);
+	}
 	if (cn == NULL || question == NULL || strlen(question) > 31) {
 		bus_client_result(&as->n->bus, note->client, note->msgid,
 		    ENODEV, "there is no node \"%s\"; see: nodes", what + 1);
+		return true;
+	}
+	if (is_program(question) && !note->ok) { /* AK4 */
+		bus_client_result(&as->n->bus, note->client, note->msgid, EPERM,
+		    "only administrators may see which program has a lock");
 		return true;
 	}
 	if (cn->id == as->n->self) {
@@ -358,6 +424,8 @@ asks_request(struct asks *as, const struct note *note)
 	begin(&w, 512, AM_ASK, a->number);
 	wbuf_str(&w, question);
 	wbuf_str(&w, arg);
+	if (is_program(question))
+		wbuf_u8(&w, 1);
 	say(as, a->node, &w);
 	return true;
 }
@@ -508,16 +576,18 @@ take_question(struct asks *as, uint16_t node, uint64_t number, struct rbuf *r)
 	    "the other node is asked too much: ask later";
 	struct show *s = calloc(1, sizeof(*s));
 	struct ask *a;
+	bool program;
 
 	ASSERT(s != NULL);
 	rbuf_str(r, s->what, sizeof(s->what));
 	rbuf_str(r, s->arg, sizeof(s->arg));
+	program = is_program(s->what) && rbuf_u8(r) == 1; /* AK4 */
 	s->nd = as->n;
 	if (find(as, node, number, true) != NULL) {
 		free(s);
 		return;
 	}
-	if (!rbuf_done(r) || !show_find(s)) {
+	if (!rbuf_done(r) || !(program || show_find(s))) {
 		say_end(as, node, number, ENOENT,
 		    "the other node does not answer this question");
 		free(s);
@@ -535,10 +605,41 @@ take_question(struct asks *as, uint16_t node, uint64_t number, struct rbuf *r)
 	wbuf_init(&a->rows, SHOW_SINK_MAX);
 	wbuf_init(&s->row, PIECE);
 	s->sink = &a->rows;
+	if (program) {
+		a->all = true; /* the core has no rows to add */
+		a->msgid = (uint32_t)++as->numbers;
+		ask_parent(as->n, a->turn.client, a->msgid, s->arg);
+		return;
+	}
 	if (wait_turn(a))
 		return;
 	say_end(as, node, number, EAGAIN, busy);
 	end(a);
+}
+
+bool
+asks_answered(struct asks *as, const struct event *ev)
+{
+	char text[128];
+	struct ask *a;
+
+	if ((ev->type != EV_RELOAD_ROW && ev->type != EV_RELOADED) ||
+	    (ev->client & FROM) == 0)
+		return false;
+	TAILQ_FOREACH(a, &as->list, entry)
+		if (a->turn.client == ev->client && a->msgid == ev->msgid)
+			break;
+	if (a == NULL)
+		return true;
+	if (ev->type == EV_RELOAD_ROW) {
+		wbuf_blob(&a->rows, ev->data, ev->len);
+		return true;
+	}
+	(void)send_piece(a);
+	names_told(ev, text, sizeof(text));
+	say_end(as, a->node, a->number, ev->ok ? 0 : EINVAL, text);
+	end(a);
+	return true;
 }
 
 /* --- both ---------------------------------------------------------------------- */

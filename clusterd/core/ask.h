@@ -25,6 +25,8 @@ void	 asks_free(struct asks *);
 bool	 asks_request(struct asks *, const struct note *);
 /* NOTE_MESSAGE on CHAN_CLIENT; false: it is no message of ours. */
 bool	 asks_message(struct asks *, const struct note *);
+/* EV_RELOAD_ROW, EV_RELOADED; false: it is the answer to a client of this node. */
+bool	 asks_answered(struct asks *, const struct event *);
 /* Its session has ended. */
 void	 asks_lost(struct asks *, uint16_t node);
 /* After mail_gone(). */

@@ -110,6 +110,8 @@ node_reload_event(struct node *n, const struct event *ev)
 	char text[512];
 	struct wbuf w;
 
+	if (asks_answered(n->asks, ev))
+		return;
 	if (ev->type == EV_KEYS_STORED) {
 		names_told(ev, text, 256);
 		keys_stored(n->keys, ev->ok, text, &n->bus);
