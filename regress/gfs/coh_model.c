@@ -252,6 +252,13 @@ model_failed(struct model *m, const struct op *op)
 }
 
 void
+model_lost_truncate(struct mfile *f, uint32_t size)
+{
+	if (size != 0 && (f->cut == 0 || size < f->cut))
+		f->cut = size;
+}
+
+void
 op_random(struct op *op, uint64_t (*rnd)(void))
 {
 	memset(op, 0, sizeof(*op));
@@ -268,9 +275,10 @@ op_random(struct op *op, uint64_t (*rnd)(void))
 void
 op_print(const struct op *op)
 {
-	printf("  mount %u: %s d%u/n%u d%u/n%u off %u len %u val %u%s\n",
+	printf("  mount %u: %s d%u/n%u d%u/n%u off %u len %u val %u%s%s%s\n",
 	    op->mount, kind_names[op->kind], op->dir, op->name, op->dir2,
-	    op->name2, op->off, op->len, op->val,
+	    op->name2, op->off, op->len, op->val, op->error != 0 ? ": " : "",
+	    op->error != 0 ? strerror(op->error) : "",
 	    op->ended ? "" : " (cut short)");
 }
 
@@ -589,11 +597,12 @@ op_run(struct gfs *fs, struct op *op, const struct model *m)
 static bool
 contents_match(struct mfile *f, const uint8_t *buf, size_t len)
 {
-	if (!f->unsure)
-		return len == 0 || memcmp(buf, f->data, len) == 0;
-	for (size_t i = 0; i < len; i++)
-		if (buf[i] != 0 && !f->seen[buf[i]])
+	for (size_t i = 0; i < len; i++) {
+		if (buf[i] == 0 && (f->unsure || (f->cut != 0 && i >= f->cut)))
+			continue;
+		if (f->unsure ? !f->seen[buf[i]] : buf[i] != f->data[i])
 			return false;
+	}
 	return true;
 }
 
@@ -640,7 +649,7 @@ take_over(struct mfile *f, struct ginode *ip)
 {
 	size_t len;
 
-	if (!f->unsure || f->isdir)
+	if ((!f->unsure && f->cut == 0) || f->isdir)
 		return;
 	if (f->data == NULL)
 		f->data = calloc(1, M_SIZE);
@@ -648,6 +657,7 @@ take_over(struct mfile *f, struct ginode *ip)
 	memset(f->data, 0, M_SIZE);
 	ATF_REQUIRE_EQ(0, read_whole(ip, f->data, M_SIZE, &len));
 	f->unsure = false;
+	f->cut = 0;
 }
 
 static bool

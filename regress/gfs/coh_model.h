@@ -54,6 +54,7 @@ struct mfile {
 	uint32_t	 attr_len;	/* ... how many */
 	bool		 seen[256];	/* values ever written */
 	bool		 unsure;	/* contents: only plausible */
+	uint32_t	 cut;		/* not 0: bytes from here on may be zero */
 };
 
 struct model {
@@ -70,6 +71,8 @@ int	 model_made_by(const struct model *, unsigned number);
 int	 model_apply(struct model *, const struct op *);
 /* The same for one that a fault has ended: only done bytes are written. */
 void	 model_failed(struct model *, const struct op *);
+/* The size is the old one, but the rest of the last block may have been zeroed. */
+void	 model_lost_truncate(struct mfile *, uint32_t size);
 /* Carries it out on a mount; contents are compared with the model (reads). */
 int	 op_run(struct gfs *, struct op *, const struct model *);
 /* A mount has died: what is on the volume is not what the model says. */

@@ -39,6 +39,7 @@ volume_make(const char *path, unsigned bsize, unsigned mb, unsigned journals)
 	close(fd);
 	sh("mkfs.gfs2 -O -K -q -p lock_nolock -j %u -J 8 -b %u %s", journals,
 	    bsize, path);
+	pin_journals(path, 0);
 }
 
 static struct world *

@@ -868,6 +868,7 @@ ATF_TC_BODY(end_without_memory, tc)
 		memset(&e, 0, sizeof(e));
 		sh("rm -f " IMG "; truncate -s 40M " IMG);
 		sh("mkfs.gfs2 -O -q -p lock_dlm -t a:b -j 2 -J 8 " IMG);
+		pin_journals(IMG, vol_seed(0));
 		vol_run(end_main, &e);
 		vol_fsck(IMG);
 	} while (fault.struck);
@@ -914,6 +915,7 @@ replay_fails(enum fault kind)
 		memset(&e, 0, sizeof(e));
 		sh("rm -f " IMG "; truncate -s 40M " IMG);
 		sh("mkfs.gfs2 -O -q -p lock_dlm -t a:b -j 2 -J 8 " IMG);
+		pin_journals(IMG, vol_seed(0));
 		vol_run(replay_main, &e);
 	} while (fault.struck);
 	ATF_CHECK(k > 2);

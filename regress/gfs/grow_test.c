@@ -387,6 +387,8 @@ node_dies(void *arg)
 	(void)gfs_unmount(nodes[0]);
 	/* What the dead node has done is found, and the rest follows. */
 	grow(nodes[1]);
+	/* The counters of the dead mount are taken over in the background. */
+	env_sleep(vol_env(), 1000000);
 	ATF_CHECK(total(nodes[1]) > 270u << 20);
 	ATF_CHECK(fill(nodes[1], "second", 70u << 20) >= 70u << 20);
 	vol_unmount(nodes[1]);

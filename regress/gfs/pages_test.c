@@ -113,6 +113,7 @@ on_volume(void (*fn)(void *), void *arg)
 	sh("truncate -s 64M " IMG
 	   " && mkfs.gfs2 -O -q -p lock_dlm -t a:b -j %u -J 8 " IMG,
 	    NODES);
+	pin_journals(IMG, vol_seed(0));
 	vol_run(fn, arg);
 	vol_fsck(IMG);
 }

@@ -1,11 +1,14 @@
 /* SPDX-License-Identifier: ISC */
 /* Copyright (c) 2026 The clusterd authors */
 
+#include <sys/mman.h>
 #include <sys/wait.h>
 
 #include <atf-c.h>
+#include <endian.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <linux/gfs2_ondisk.h>
 #include <spawn.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -116,6 +119,62 @@ need_program(const char *name)
 {
 	if (sh_status(NULL, 0, "command -v %s", name) != 0)
 		atf_tc_skip("%s is not installed", name);
+}
+
+/* Some users of this file do not link libgfs. */
+static uint32_t
+crc32(const void *data, size_t len)
+{
+	const uint8_t *p = data;
+	uint32_t crc = ~0u;
+
+	while (len-- > 0) {
+		crc ^= *p++;
+		for (unsigned bit = 0; bit < 8; bit++)
+			crc = crc >> 1 ^ (0xedb88320u & -(crc & 1));
+	}
+	return ~crc;
+}
+
+/* The second checksum, lh_crc, does not cover the sequence number. */
+static void
+pin_header(struct gfs2_log_header *h, uint32_t blocks, uint64_t seed)
+{
+	uint64_t start = (seed + be64toh(h->lh_jinode)) * 0x9e3779b97f4a7c15u;
+	uint32_t blkno = be32toh(h->lh_blkno);
+
+	ATF_REQUIRE(blkno < blocks);
+	h->lh_sequence = htobe64(((start >> 32) + blkno) % blocks);
+	h->lh_hash = 0;
+	h->lh_hash =
+	    htobe32(crc32(h, offsetof(struct gfs2_log_header, lh_crc)));
+}
+
+void
+pin_journals(const char *image, uint64_t seed)
+{
+	int fd = open(image, O_RDWR | O_CLOEXEC);
+	off_t size = lseek(fd, 0, SEEK_END), at = 0;
+	struct gfs2_log_header *h;
+	const struct gfs2_sb *sb;
+	uint32_t bsize;
+	uint8_t *map;
+
+	map =
+	    mmap(NULL, (size_t)size, PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
+	ATF_REQUIRE_MSG(map != MAP_FAILED, "%s: %s", image, strerror(errno));
+	sb = (void *)(map + (size_t)GFS2_SB_ADDR * GFS2_BASIC_BLOCK);
+	bsize = be32toh(sb->sb_bsize);
+	while ((at = lseek(fd, at, SEEK_DATA)) != -1)
+		for (off_t end = lseek(fd, at, SEEK_HOLE); at < end;
+		     at += bsize) {
+			h = (void *)(map + at);
+			if (be32toh(h->lh_header.mh_magic) == GFS2_MAGIC &&
+			    be32toh(h->lh_header.mh_type) == GFS2_METATYPE_LH)
+				pin_header(h, (8u << 20) / bsize, seed);
+		}
+	munmap(map, (size_t)size);
+	close(fd);
 }
 
 void

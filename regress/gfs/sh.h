@@ -11,6 +11,7 @@
 #define REGRESS_SH_H
 
 #include <stddef.h>
+#include <stdint.h>
 
 #include "clusterd/base/compat.h"
 
@@ -21,6 +22,13 @@ int	 sh_status(char *out, size_t size, const char *fmt, ...)
 void	 sh(const char *fmt, ...) PRINTF_LIKE(1, 2);
 /* Skips the test when there is no such program. */
 void	 need_program(const char *name);
+
+/*
+ * mkfs.gfs2 puts the head of each journal at a random block, and a simulated run
+ * depends on where the log wraps.  This moves the heads of a new volume, made with
+ * -J 8, to blocks that the seed selects.
+ */
+void	 pin_journals(const char *image, uint64_t seed);
 
 /*
  * What a line prints that the kernel's gfs2 runs, where the volume is mounted

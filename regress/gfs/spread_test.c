@@ -186,6 +186,7 @@ on_volume(unsigned mib, unsigned group, void (*fn)(void *))
 	sh("truncate -s %uM " IMG, mib);
 	sh("mkfs.gfs2 -O -q -p lock_dlm -t a:b -j %u -J 8 -r %u " IMG, NODES,
 	    group);
+	pin_journals(IMG, vol_seed(0));
 	vol_run(fn, NULL);
 	vol_fsck(IMG);
 }

@@ -19,6 +19,7 @@ make(const char *path, unsigned bsize, unsigned journals)
 	need_program("mkfs.gfs2");
 	sh("mkfs.gfs2 -O -q -p lock_nolock -b %u -j %u -J 8 %s", bsize,
 	    journals, path);
+	pin_journals(path, vol_seed(0));
 }
 
 static int
