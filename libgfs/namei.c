@@ -23,7 +23,9 @@
 enum {
 	PICKS = 4,
 	ASKS_MAX = 64,
-	CREATE_TRIES = 100
+	CREATE_TRIES = 100,
+	QUICK_TRIES = 10,
+	BLOCK_WAIT_US = 1000000 /* at each later try */
 };
 
 bool
@@ -264,10 +266,10 @@ make(struct ginode *ip, struct ginode *dir, const struct newinode *ni,
 	return trans_close(fs, error);
 }
 
-/* A block with its inode's locks, for which nobody has to be waited. */
+/* A block with its inode's locks, without waiting.  *last: the last one tried. */
 static int
 pick(struct ginode *dir, bool is_dir, struct rgrp_hold *h, struct gholder *gh,
-    struct ginode **out)
+    uint64_t *last, struct ginode **out)
 {
 	uint64_t blkno = 0, goal = dir->goal;
 	unsigned i;
@@ -279,6 +281,7 @@ pick(struct ginode *dir, bool is_dir, struct rgrp_hold *h, struct gholder *gh,
 			error = inode_new(dir, blkno, is_dir, gh, out);
 		goal = blkno + 1;
 	}
+	*last = blkno;
 	/* Space there is, but all of it is still spoken for. */
 	return error == ENOSPC && i > 1 ? EAGAIN : error;
 }
@@ -306,7 +309,8 @@ ask_next(struct ginode *dir, struct rgrp_hold *h, uint64_t last)
 }
 
 static int
-create_new(struct ginode *dir, const struct newinode *ni, struct ginode **out)
+create_new(struct ginode *dir, const struct newinode *ni, uint64_t *last,
+    struct ginode **out)
 {
 	struct gholder gh;
 	struct rgrp_hold h;
@@ -324,7 +328,7 @@ create_new(struct ginode *dir, const struct newinode *ni, struct ginode **out)
 		xattr_new_free(&x);
 		return error;
 	}
-	error = pick(dir, S_ISDIR(ni->mode), &h, &gh, &ip);
+	error = pick(dir, S_ISDIR(ni->mode), &h, &gh, last, &ip);
 	if (error == 0) {
 		ask_next(dir, &h, ip->addr);
 		error = make(ip, dir, ni, &x, &h);
@@ -355,7 +359,8 @@ create_found(struct ginode *dir, const struct newinode *ni,
 }
 
 static int
-create_once(struct ginode *dir, const struct newinode *ni, struct ginode **out)
+create_once(struct ginode *dir, const struct newinode *ni, uint64_t *last,
+    struct ginode **out)
 {
 	struct gholder gh;
 	struct dir_entry de;
@@ -366,7 +371,7 @@ create_once(struct ginode *dir, const struct newinode *ni, struct ginode **out)
 		return error;
 	error = namei_may_change(dir);
 	if (error == 0 && ni->name == NULL) {
-		error = create_new(dir, ni, out);
+		error = create_new(dir, ni, last, out);
 	} else if (error == 0) {
 		error = dir_search(dir, ni->name, &de);
 		if (error == 0)
@@ -375,7 +380,7 @@ create_once(struct ginode *dir, const struct newinode *ni, struct ginode **out)
 		    dir->nlink == UINT32_MAX)
 			error = EMLINK;
 		else if (error == ENOENT)
-			error = create_new(dir, ni, out);
+			error = create_new(dir, ni, last, out);
 	}
 	glock_release(&gh);
 	return error;
@@ -401,21 +406,43 @@ check_mode(const struct gfs *fs, const struct newinode *ni)
 	}
 }
 
+/*
+ * A mount that has died keeps the locks of free blocks until the cluster notices its
+ * loss.  The caller holds no rgrp, so it may wait.
+ */
+static void
+await_block(struct gfs *fs, uint64_t blkno)
+{
+	struct gholder gh;
+	struct glock *gl;
+
+	if (glock_get(fs, GL_INODE, blkno, &gl) != 0)
+		return;
+	gholder_init(&gh);
+	if (glock_acquire_until(gl, GLS_EX, GLF_SKIP,
+		env_now(fs->env) + BLOCK_WAIT_US, &gh) == 0)
+		glock_release(&gh);
+	glock_put(gl);
+}
+
 static int
 create(struct ginode *dir, const struct newinode *ni, struct ginode **out)
 {
+	uint64_t last = 0;
 	unsigned tries;
 	int error = EAGAIN;
 
 	/* While the cluster stands, locks that were asked for ahead cannot be tried. */
 	for (tries = 0; tries < CREATE_TRIES; tries += !gfs_stands(dir->fs)) {
-		error = create_once(dir, ni, out);
+		error = create_once(dir, ni, &last, out);
 		if (error != EAGAIN)
 			break;
 		if (env_stopped())
 			return EINTR;
 		/* Somebody gives a former inode's lock back meanwhile. */
 		env_sleep(dir->fs->env, 1000);
+		if (tries >= QUICK_TRIES && last != 0)
+			await_block(dir->fs, last);
 	}
 	return error;
 }

@@ -95,6 +95,8 @@ mounted(void *arg)
 	while (w.ahead.running > 0)
 		env_wait(vol_env(), &w.wq, UINT64_MAX);
 	for (unsigned i = 0; i < NODES; i++) {
+		if (w.fs[i] == NULL)
+			continue;
 		gfs_iput(w.dir[i]);
 		vol_unmount(w.fs[i]);
 	}
@@ -115,6 +117,7 @@ on_volume(void (*body)(void))
 	sh("truncate -s 64M " IMG
 	   " && mkfs.gfs2 -O -q -p lock_dlm -t a:b -j %u -J 8 " IMG,
 	    NODES);
+	pin_journals(IMG, vol_seed(0));
 	w.body = body;
 	vol_run(mounted, NULL);
 	vol_fsck(IMG);
@@ -286,7 +289,7 @@ CASE(replaced)
 static void
 thaws(void *arg)
 {
-	env_sleep(vol_env(), 1000000);
+	env_sleep(vol_env(), 200000000);
 	w.fs[1]->recovering = false;
 	glock_thaw(w.fs[1]);
 }
@@ -316,6 +319,25 @@ recovery_body(void)
 	ATF_CHECK_MSG(!w.fs[1]->recovering, "it has not waited");
 }
 CASE(recovery)
+
+/* Node 0 has asked ahead for the next free blocks, and its death is not known yet. */
+static void
+silent_body(void)
+{
+	uint64_t last = make(1, 0, 0);
+
+	for (unsigned i = 1; i <= 64; i++)
+		glock_ask(w.fs[0], GL_INODE, last + i, GLS_EX, 0);
+	env_sleep(vol_env(), 10000);
+	simlm_end(w.lm, 1, SIMLM_POWER, 3000000);
+	gfs_abort(w.fs[0], "killed by the test");
+	make(1, 1, 0);
+	gfs_iput(w.dir[0]);
+	(void)gfs_unmount(w.fs[0]);
+	w.fs[0] = NULL;
+	env_sleep(vol_env(), 2000000);
+}
+CASE(silent)
 
 static void
 next_file_body(void)
@@ -468,6 +490,7 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, polled);
 	ATF_TP_ADD_TC(tp, replaced);
 	ATF_TP_ADD_TC(tp, recovery);
+	ATF_TP_ADD_TC(tp, silent);
 	ATF_TP_ADD_TC(tp, next_file);
 	ATF_TP_ADD_TC(tp, side_by_side);
 	ATF_TP_ADD_TC(tp, in_turns);
