@@ -306,6 +306,8 @@ run_words(struct shell *sh, char *const *words, unsigned n)
 		return shell_error(sh, EX_BAD_USAGE, "E_USAGE", "%s", why);
 	if (cmd.verb == V_CAPTURE && cmd.every == 0 && cmd.at[0] == '\0')
 		return cmd_capture(sh, words, n);
+	if (cmd.verb == V_REPORT && cmd.every == 0 && cmd.at[0] == '\0')
+		return cmd_report(sh, words, n);
 	return run_command(sh, &cmd);
 }
 

@@ -7,6 +7,7 @@
  */
 
 #include <ctype.h>
+#include <errno.h>
 
 #include "health.h"
 
@@ -87,11 +88,24 @@ some(const struct table *t, const struct question *q, unsigned last)
 }
 
 static void
+print_past(FILE *out, const struct table *past)
+{
+	const struct cl_field *f;
+	char when[64];
+	unsigned i, n;
+
+	for (i = 0; i < table_rows(past); i++) {
+		f = table_get(past, i, &n);
+		text_time(when, sizeof(when), field_num(f, n, "time_us"));
+		text_line(out, "  %s  %s", when, field_str(f, n, "text"));
+	}
+}
+
+static void
 print(FILE *out, const char *subject, const struct table *now,
     const struct table *past)
 {
 	const struct cl_field *f;
-	char when[64];
 	unsigned i, n;
 
 	if (table_rows(now) == 0)
@@ -100,11 +114,50 @@ print(FILE *out, const char *subject, const struct table *now,
 		f = table_get(now, i, &n);
 		health_line(out, f, n);
 	}
-	for (i = 0; i < table_rows(past); i++) {
-		f = table_get(past, i, &n);
-		text_time(when, sizeof(when), field_num(f, n, "time_us"));
-		text_line(out, "  %s  %s", when, field_str(f, n, "text"));
+	print_past(out, past);
+}
+
+static void
+print_lock(FILE *out, const struct table *now, const struct table *past,
+    bool waits, bool unknown)
+{
+	const struct cl_field *f;
+	bool error = false;
+	unsigned i, n;
+
+	if (!waits && table_rows(now) == 0 && !unknown)
+		text_line(out, "lock: nothing is wrong now: no program waits");
+	else if (!waits)
+		text_line(out, "lock: no program waits%s",
+		    unknown ? " on the nodes that answer" : "");
+	for (i = 0; i < table_rows(now); i++) {
+		f = table_get(now, i, &n);
+		health_line(out, f, n);
+		error |= strcmp(field_str(f, n, "severity"), "error") == 0;
 	}
+	/* Events say nothing about a program that waits for another one. */
+	if (error)
+		print_past(out, past);
+}
+
+static int
+why_lock(struct shell *sh, const struct table *now, const struct table *past)
+{
+	struct table *waits = table_new(), *unknown = table_new();
+	const struct json_member more[] = { { "events", past },
+		{ "waits", waits }, { "unknown", unknown } };
+	int error = ENOMEM;
+
+	if (waits != NULL && unknown != NULL)
+		error = lock_waits(sh, waits, unknown);
+	if (error == 0 && sh->json)
+		json_members(sh->out, sh, "why", now, more, NITEMS(more));
+	else if (error == 0)
+		print_lock(sh->out, now, past, table_rows(waits) > 0,
+		    table_rows(unknown) > 0);
+	table_free(waits);
+	table_free(unknown);
+	return error == 0 ? EX_DONE : shell_cl_error(sh, error, "");
 }
 
 int
@@ -141,6 +194,8 @@ cmd_why(struct shell *sh, const struct command *cmd)
 	now = h.found == NULL ? NULL : some(h.found, &codes, UINT32_MAX);
 	if (past == NULL || now == NULL)
 		ex = shell_error(sh, EX_FAILED, "E_MEMORY", "out of memory");
+	else if (strcmp(cmd->what, "lock") == 0)
+		ex = why_lock(sh, now, past);
 	else if (sh->json)
 		json_tables(sh->out, sh, "why", now, "events", past);
 	else

@@ -360,6 +360,11 @@ static const struct token t_capture[] = { END(V_CAPTURE, NULL),
 	    V_CAPTURE, NULL },
 	LAST };
 
+static const struct token t_report[] = { END(V_REPORT, NULL),
+	{ T_REST, "FILE", "the archive; -f FILE: another cluster.yaml",
+	    t_report, V_REPORT, NULL },
+	LAST };
+
 static const struct token t_main[] = { { T_WORD, "status",
 					   "the whole cluster in a few lines",
 					   t_status, V_STATUS, "status" },
@@ -369,6 +374,8 @@ static const struct token t_main[] = { { T_WORD, "status",
 	    t_explain, V_EXPLAIN, NULL },
 	{ T_WORD, "why", "what something waits for, and what led to it", t_why,
 	    V_NONE, NULL },
+	{ T_WORD, "report", "logs and the state of all nodes in one archive",
+	    t_report, V_REPORT, NULL },
 	{ T_WORD, "nodes", "every configured node", t_nodes, V_SHOW, "nodes" },
 	{ T_WORD, "node",
 	    "one node; its standby for maintenance; make it leave", t_node,

@@ -98,8 +98,8 @@ json_rows(FILE *out, const struct table *t)
 }
 
 void
-json_tables(FILE *out, const struct shell *sh, const char *command,
-    const struct table *t, const char *name, const struct table *more)
+json_members(FILE *out, const struct shell *sh, const char *command,
+    const struct table *t, const struct json_member *more, unsigned n)
 {
 	struct timespec ts;
 	char now[64];
@@ -119,13 +119,22 @@ json_tables(FILE *out, const struct shell *sh, const char *command,
 	json_string(out, command);
 	fputs(",\"data\":", out);
 	json_rows(out, t);
-	if (more != NULL) {
+	for (; n > 0; n--, more++) {
 		fputc(',', out);
-		json_string(out, name);
+		json_string(out, more->name);
 		fputc(':', out);
-		json_rows(out, more);
+		json_rows(out, more->rows);
 	}
 	fputs("}\n", out);
+}
+
+void
+json_tables(FILE *out, const struct shell *sh, const char *command,
+    const struct table *t, const char *name, const struct table *more)
+{
+	const struct json_member one = { name, more };
+
+	json_members(out, sh, command, t, &one, more != NULL);
 }
 
 void

@@ -79,7 +79,7 @@ enum verb {
 	V_STANDBY, V_STANDBY_FORCE, V_RESUME, V_STOP,
 	V_EXPECTED, V_VOTES, V_SET, V_RESET, V_UNBLOCK, V_OVERRIDE,
 	V_FENCES, V_FENCE_TEST, V_FENCE_PAST, V_FS,
-	V_HEALTH, V_EXPLAIN, V_WHY, V_WATCH, V_CAPTURE,
+	V_HEALTH, V_EXPLAIN, V_WHY, V_WATCH, V_CAPTURE, V_REPORT,
 	V_RELOAD, V_TRIAL, V_KEEP, V_CONFIG, V_ROLLBACK, V_KEY_ADD, V_KEY_USE, V_KEY_DROP, V_KEY_ABSENT, V_KEY_ABORT
 };
 
@@ -185,7 +185,13 @@ bool	 upkeep_programs(struct shell *, const char *node, char *text, size_t);
 int	 cmd_health(struct shell *);
 int	 cmd_explain(struct shell *, const char *code);
 int	 cmd_why(struct shell *, const struct command *);
-/* cmd_capture.c: with its own words. */
+/*
+ * lock_waits.c: a row in waits for each waiter and holder, and one in unknown for what a
+ * node does not tell; without --json it prints them, too.  0, or an error of libclusterd.
+ */
+int	 lock_waits(struct shell *, struct table *waits, struct table *unknown);
+/* cmd_capture.c, cmd_report.c: with their own words. */
+int	 cmd_report(struct shell *, char *const *words, unsigned n);
 int	 cmd_capture(struct shell *, char *const *words, unsigned n);
 
 /* out_text.c, out_json.c: an answer as a table, or as one JSON line. */
@@ -243,6 +249,12 @@ void	 json_table(FILE *, const struct shell *, const char *command,
 /* ... with more rows under a name of their own; NULL: none. */
 void	 json_tables(FILE *, const struct shell *, const char *command,
 	    const struct table *, const char *name, const struct table *more);
+struct json_member {
+	const char	*name;
+	const struct table *rows;
+};
+void	 json_members(FILE *, const struct shell *, const char *command,
+	    const struct table *, const struct json_member *, unsigned n);
 void	 json_string(FILE *, const char *);
 
 #endif /* SHELL_H */

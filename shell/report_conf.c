@@ -1,0 +1,177 @@
+/* SPDX-License-Identifier: ISC */
+/* Copyright (c) 2026 The clusterd authors */
+
+/* cluster.yaml for `report`: rule S2 of report.h. */
+
+#include <errno.h>
+
+#include "config/conf_yaml.h"
+#include "report.h"
+
+/* Agents have secrets under any name, so the harmless options are listed. */
+static bool
+is_harmless(const struct conf_option *o)
+{
+	static const char *const names[] = { "ip", "ipaddr", "ipport",
+		"username", "login", "plug", "port", "action", "method",
+		"delay", "devices", "auth", "cipher", "privlvl", "lanplus",
+		"ssl", "ssl_secure", "ssl_insecure", "ssh", "secure",
+		"snmp_version", "power_wait", "power_timeout", "login_timeout",
+		"shell_timeout", "retry_on", "aptpl", "identity_file" };
+
+	/* An address may be written as user:password@host. */
+	if (strchr(o->value, '@') != NULL)
+		return false;
+	for (unsigned i = 0; i < NITEMS(names); i++)
+		if (strcmp(o->name, names[i]) == 0)
+			return true;
+	return strcmp(o->value, "true") == 0 || strcmp(o->value, "false") == 0;
+}
+
+static void
+note_password_file(struct archive_out *a, const char *path)
+{
+	const char *line, *end;
+	struct wbuf w;
+
+	wbuf_init(&w, 8192);
+	if (report_read(path, 4096, &w) == 0) {
+		wbuf_u8(&w, 0);
+		line = (const char *)w.data;
+		end = w.err ? line : line + strcspn(line, "\r\n");
+		if (end != line)
+			report_secret(a, line, (size_t)(end - line));
+	}
+	wbuf_free(&w);
+}
+
+static void
+withhold(struct archive_out *a, struct conf *c)
+{
+	struct conf_heuristic *h;
+	struct conf_option *o;
+	unsigned i, j;
+
+	for (i = 0; i < c->ndevices; i++)
+		for (j = 0; j < c->devices[i].noptions; j++) {
+			o = &c->devices[i].options[j];
+			if (o->file) {
+				note_password_file(a, o->value);
+			} else if (!is_harmless(o)) {
+				report_secret(a, o->value, sizeof(o->value));
+				o->hidden = true;
+			}
+		}
+	for (i = 0; i < c->qdevice.nheuristics; i++) {
+		h = &c->qdevice.heuristics[i];
+		for (j = 1; j < h->nargs; j++) {
+			/* An address or an option is in harmless texts, too. */
+			if (h->args[j][strspn(h->args[j], "0123456789.:")] !=
+			    '\0')
+				report_secret(a, h->args[j],
+				    sizeof(h->args[j]));
+			strlcpy(h->args[j], "hidden", sizeof(h->args[j]));
+		}
+	}
+}
+
+static bool
+is_key(const struct field *f, const char *word, size_t len)
+{
+	for (; f != NULL && f->name != NULL; f++)
+		if ((strlen(f->name) == len &&
+			memcmp(f->name, word, len) == 0) ||
+		    is_key(f->sub, word, len))
+			return true;
+	return false;
+}
+
+static size_t
+word_length(const char *p, const char *end)
+{
+	const char *q = p;
+
+	while (q < end && (*q == '\0' || strchr(" \t\r:,{}[]\"'", *q) == NULL))
+		q++;
+	return (size_t)(q - p);
+}
+
+/* A line that may have a secret shows its indentation only. */
+static void
+outline(struct archive_out *a, const char *p, const char *end, bool hidden,
+    struct wbuf *w)
+{
+	size_t len;
+	bool key;
+
+	for (; p < end && (*p == ' ' || *p == '\t'); p++)
+		wbuf_u8(w, (uint8_t)*p);
+	if (hidden)
+		report_printf(w, "# a line that may have a secret");
+	for (; p < end; p += MAX(len, (size_t)1)) {
+		len = word_length(p, end);
+		key = p + len < end && p[len] == ':' &&
+		    is_key(conf_fields, p, len);
+		if (hidden && !key && !conf_sounds_secret(p, len))
+			report_secret(a, p, len);
+		if (hidden)
+			continue;
+		if (len == 0 || key || (len == 1 && (*p == '-' || *p == '#')))
+			wbuf_bytes(w, p, MAX(len, (size_t)1));
+		else
+			wbuf_u8(w, 'x');
+	}
+	wbuf_u8(w, '\n');
+}
+
+/* The text of an error may quote a part of a password that was taken for a key. */
+static void
+print_invalid(struct archive_out *a, const char *text, size_t len,
+    const struct conf_errors *errs, struct wbuf *w)
+{
+	const char *line;
+	size_t n;
+	unsigned i;
+
+	for (i = 1; i <= 5000 && (line = conf_line(text, len, i, &n)) != NULL;
+	     i++)
+		outline(a, line, line + n, conf_line_hidden(text, len, i), w);
+	report_printf(w,
+	    "# The file is invalid.  All words but known keys are shown as x.\n");
+	for (i = 0; i < errs->n; i++)
+		report_printf(w, "# %s at line %u, column %u\n",
+		    errs->e[i].code, errs->e[i].line, errs->e[i].col);
+}
+
+void
+report_conf(struct archive_out *a, const char *name, const char *path)
+{
+	struct conf_errors errs = { 0 };
+	struct wbuf text, w;
+	struct conf *c;
+	int error;
+
+	wbuf_init(&text, CONF_BYTES_MAX + 1);
+	error = report_read(path, CONF_BYTES_MAX, &text);
+	wbuf_u8(&text, 0);
+	if (error != 0 || text.err) {
+		report_missing(a, name, "%s: %s", path,
+		    strerror(error != 0 ? error : ENOMEM));
+		wbuf_free(&text);
+		return;
+	}
+	wbuf_init(&w, REPORT_MEMBER_MAX);
+	c = conf_parse((const char *)text.data, text.len - 1, &errs);
+	if (c != NULL) {
+		withhold(a, c);
+		conf_print(c, &w);
+	} else {
+		print_invalid(a, (const char *)text.data, text.len - 1, &errs,
+		    &w);
+		report_missing(a, name,
+		    "its values, because the file has errors; see: clusterd -n");
+	}
+	report_put(a, name, &w);
+	conf_free(c);
+	wbuf_free(&text);
+}
