@@ -1,0 +1,1 @@
+$(call shtest,regress/net/why_lock_test)
