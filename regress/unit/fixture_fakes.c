@@ -485,6 +485,12 @@ asks_gone(struct asks *as, uint64_t client)
 {
 }
 
+bool
+asks_answered(struct asks *as, const struct event *ev)
+{
+	return false;
+}
+
 void
 asks_check(const struct asks *as)
 {
