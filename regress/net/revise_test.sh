@@ -51,7 +51,7 @@ one_for_all_body() {
 	# What runs programs must be in the machine's own file.
 	sed 's/labdir:/other: 1, labdir:/' $D/beta/cluster.yaml >next
 	cp next $D/beta/cluster.yaml
-	atf_check -s exit:1 -e match:"alpha: fencing.devices.power is not in the file.*scp" \
+	atf_check -s exit:1 -e match:"alpha, gamma: fencing.devices.power is not in the file.*scp" \
 	    $L sh beta -- $CS -c reload
 	atf_check cmp $D/alpha/cluster.yaml $D/gamma/cluster.yaml
 	for n in $(lab nodes); do
