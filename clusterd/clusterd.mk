@@ -7,7 +7,7 @@ include $(addprefix clusterd/core/,common/common.mk link/link.mk view/view.mk \
 include clusterd/qdevice/qdevice.mk
 
 DAEMON_SRCS := $(addprefix clusterd/,archive.c beat.c beat_child.c closer.c clusterd.c \
-	       conf_agree.c conf_file.c conf_link.c conf_parser.c conf_words.c conn_peer.c control.c doors.c engine.c fence_child.c \
+	       conf_agree.c conf_file.c conf_link.c conf_start.c conf_parser.c conf_words.c conn_peer.c control.c doors.c engine.c fence_child.c \
 	       fence_link.c feed_link.c feeder.c \
 	       heap.c kdlm_child.c keeper.c links.c lock_program.c memory.c base/room.c metrics_child.c mounts.c net.c parent.c programs.c \
 	       qdevice_child.c qdevice_link.c reload.c remount.c dead_mounts.c base/fuse_abort.c revisions.c rundir.c scribe.c signature.c \

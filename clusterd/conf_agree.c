@@ -20,7 +20,6 @@
 #include <sys/wait.h>
 
 #include <errno.h>
-#include <limits.h>
 #include <stdio.h>
 #include <unistd.h>
 
@@ -41,7 +40,7 @@
 
 struct conf_agree {
 	struct loop *loop;
-	const struct parent_setup *set;
+	struct parent_setup *set;
 	struct revisions *kept;
 	const struct conf_agree_ops *ops;
 	void *arg;
@@ -300,87 +299,33 @@ look(struct loop *loop, int fd, const void *arg)
 	answer(loop, fd, &w);
 }
 
-static bool
-has_text(const struct reload_file *f, const char *text, size_t len)
-{
-	return f->text != NULL && text != NULL && f->len == len &&
-	    memcmp(f->text, text, len) == 0;
-}
-
-/* Whoever began a trial has the file as he wrote it, without the comments. */
-static bool
-has_plain(const struct reload_file *f, const char *text, size_t len)
-{
-	return text != NULL && has_text(f, text, trial_len(text, len));
-}
-
-/* Is that what was in force before the last one, and not what somebody has written
-   since? */
-static bool
-has_before(const struct reload_file *f, const struct revisions *kept)
-{
-	const struct kept *v =
-	    revisions_find(kept, revisions_last(kept)->number - 1);
-	size_t len = 0;
-	char *text = v == NULL ? NULL : revisions_text(kept, v, &len);
-	bool same = has_text(f, text, len);
-
-	if (text != NULL)
-		freezero(text, len);
-	return same;
-}
-
-/* G4.  Where it was edited the file has the text already. */
-static int
-write_file(const struct conf_agree *a)
-{
-	const struct parent_setup *s = a->set;
-	struct reload_file f = { .text = NULL };
-	char spare[PATH_MAX], why[512];
-	bool edited;
-	int rc = 0, saved;
-
-	(void)reload_load(s->conffile, &f, why, sizeof(why));
-	if (!has_text(&f, s->conftext, s->conflen)) {
-		edited = f.text != NULL && !has_before(&f, a->kept) &&
-		    !has_plain(&f, s->conftext, s->conflen);
-		snprintf(spare, sizeof(spare), "%s.edited", s->conffile);
-		if (edited)
-			rc = file_replace(spare, f.text, f.len);
-		if (rc == 0)
-			rc = file_replace_like(s->conffile, s->conftext,
-			    s->conflen);
-		if (rc == 0 && edited)
-			log_warnx("%s: it has what all nodes go by now; what "
-				  "was written there, and not reloaded, is in "
-				  "%s",
-			    s->conffile, spare);
-	}
-	saved = errno;
-	reload_forget(&f);
-	errno = saved;
-	return rc;
-}
-
-/* Others have agreed on what is in force here: that is no revision of its own. */
+/* A pending file becomes a revision; any other text is the newest one already. */
 static int
 write_name(const struct conf_agree *a)
 {
 	const struct parent_setup *s = a->set;
-	const struct kept *last = revisions_last(a->kept);
-	struct reload_file f = { .text = NULL };
-	bool kept;
+	char by[80];
 
-	if (last != NULL)
-		f.text = revisions_text(a->kept, last, &f.len);
-	kept = has_text(&f, s->conftext, s->conflen);
-	reload_forget(&f);
-	if (kept)
+	if (revisions_has(a->kept, revisions_last(a->kept), s->conftext,
+		s->conflen))
 		return revisions_name(a->kept, a->job.id, a->job.number);
-	if (revisions_pend(a->kept, "other nodes", s->conftext, s->conflen) ==
-	    -1)
+	(void)snprintf(by, sizeof(by), "a start on %s",
+	    conf_node(s->conf, s->self)->name);
+	if (revisions_pend(a->kept, by, s->conftext, s->conflen) == -1 ||
+	    revisions_take(a->kept, a->job.id, a->job.number) == -1)
 		return -1;
-	return revisions_take(a->kept, a->job.id, a->job.number);
+	revisions_written(a->kept);
+	return 0;
+}
+
+/* G4.  Is the new revision no successor of ours, as after a split by two_node? */
+static bool
+overrules(const struct conf_agree *a)
+{
+	const struct revisions *k = a->kept;
+
+	return k->n > 1 && a->job.number > 0 &&
+	    k->v[k->n - 2].agreed >= a->job.number;
 }
 
 /* G3 */
@@ -391,8 +336,7 @@ write_both(struct loop *loop, int fd, const void *arg)
 	const struct parent_setup *s = a->set;
 	struct revision_word w = { .what = RW_TAKEN, .number = a->job.number };
 
-	if (!a->same &&
-	    sig_keep(s, a->kept->dir, s->conftext,
+	if (sig_keep(s, a->kept->dir, s->conftext,
 		trial_len(s->conftext, s->conflen), a->sig) == -1)
 		log_warn("%s: cannot store the signature of cluster.yaml",
 		    a->kept->dir);
@@ -400,14 +344,17 @@ write_both(struct loop *loop, int fd, const void *arg)
 		       revisions_take(a->kept, a->job.id, a->job.number)) == -1)
 		snprintf(w.why, sizeof(w.why), "cannot write %.250s: %s",
 		    a->kept->dir, strerror(errno));
-	else if (!a->same && write_file(a) == -1) {
+	else if (!a->same &&
+	    revisions_to_file(a->kept, s->conffile, s->conftext, s->conflen,
+		overrules(a)) == -1) {
 		snprintf(w.why, sizeof(w.why),
 		    "cannot write %.250s: %s: mend that, and copy the file "
 		    "from another node",
 		    s->conffile, strerror(errno));
 		log_warnx("%s", w.why);
 	} else {
-		revisions_written(a->kept);
+		if (!a->same)
+			revisions_written(a->kept);
 		w.ok = true;
 	}
 	answer(loop, fd, &w);
@@ -573,13 +520,21 @@ check(struct conf_agree *a, const struct revision_word *w)
 static void
 take(struct conf_agree *a, const struct revision_word *w)
 {
+	struct parent_setup *s = a->set;
+
 	if (busy(a)) {
-		log_warnx("engine: it wants a cluster.yaml in force before the "
-			  "last one is written");
+		refuse(a, RW_TAKEN, w->number,
+		    "its disk or an agent still holds up the last change");
 		return;
 	}
-	/* Without one, others have agreed on what is in force here. */
-	a->same = a->next.conf == NULL;
+	a->same = w->ok || a->next.conf == NULL;
+	if (a->same)
+		memset(a->sig, 0, SIG_LEN);
+	if (a->same && s->start.tentative)
+		sig_make(s, a->kept->dir, s->conftext, s->conflen, false,
+		    a->sig);
+	if (!a->same || s->start.tentative)
+		conf_start_end(s);
 	if (!a->same)
 		a->ops->take(a->arg, &a->next);
 	reload_forget(&a->next);
@@ -600,7 +555,7 @@ drop(struct conf_agree *a)
 }
 
 struct conf_agree *
-conf_agree_new(struct loop *loop, const struct parent_setup *set,
+conf_agree_new(struct loop *loop, struct parent_setup *set,
     struct revisions *kept, const struct conf_agree_ops *ops, void *arg)
 {
 	struct conf_agree *a = calloc(1, sizeof(*a));
@@ -648,7 +603,10 @@ is_edit(const struct conf_agree *a, const char *text, size_t len)
 		memcmp(text, s->conftext, len) == 0))
 		return false;
 	edit = reload_load(s->conffile, &f, why, sizeof(why)) &&
-	    (last == NULL || !last->begun || !has_before(&f, a->kept)) &&
+	    (last == NULL || !last->begun ||
+		!revisions_has(a->kept,
+		    revisions_find(a->kept, last->number - 1), f.text,
+		    f.len)) &&
 	    trial_len(f.text, f.len) == len && memcmp(f.text, text, len) == 0;
 	reload_forget(&f);
 	return edit;
@@ -663,6 +621,10 @@ conf_agree_sig(const struct conf_agree *a, const char *text, size_t len,
 	char secret[REVISE_FILE];
 
 	len = trial_len(text, len);
+	if (w->what == RW_TEXT && s->start.tentative) {
+		sig_make(s, a->kept->dir, text, len, false, w->sig);
+		return;
+	}
 	if (!is_edit(a, text, len)) {
 		sig_find(a->kept->dir, text, len, w->sig);
 		strlcpy(w->why,
@@ -704,6 +666,8 @@ conf_agree_message(struct conf_agree *a, const struct msg *m)
 		take(a, &w);
 	else if (all && w.what == RW_DROP)
 		drop(a);
+	else if (all && w.what == RW_SWITCH)
+		a->ops->exchange(a->arg, w.ok);
 	else
 		log_warnx("engine: malformed word about cluster.yaml");
 	wbuf_free(&a->in);
@@ -731,7 +695,7 @@ conf_agree_name(const struct conf_agree *a, struct revision_word *w)
 	if (conf_agree_writes(a)) {
 		w->id = a->job.id;
 		w->number = a->job.number;
-	} else if (last != NULL) {
+	} else if (last != NULL && !a->set->start.tentative) {
 		w->id = last->epoch;
 		w->number = last->agreed;
 	}
@@ -742,69 +706,4 @@ conf_agree_reap(struct conf_agree *a)
 {
 	if (a->pid != 0 && waitpid(a->pid, NULL, WNOHANG) == a->pid)
 		a->pid = 0;
-}
-
-/* Only what all have agreed on is on trial: an editor may have kept an old one. */
-static void
-drop_old_trial(const struct revisions *kept, const char *conffile)
-{
-	const struct kept *last = revisions_last(kept);
-	struct reload_file f = { .text = NULL };
-	char why[512], *text = NULL;
-	struct trial trial;
-	size_t len = 0;
-
-	(void)reload_load(conffile, &f, why, sizeof(why));
-	if (f.text != NULL && trial_find(f.text, f.len, &trial)) {
-		if (last != NULL)
-			text = revisions_text(kept, last, &len);
-		if (!has_text(&f, text, len) &&
-		    file_replace_like(conffile, f.text, trial.len) == -1)
-			fprintf(stderr, "%s: %s\n", conffile, strerror(errno));
-	}
-	if (text != NULL)
-		freezero(text, len);
-	reload_forget(&f);
-}
-
-/* G3.  But who has edited the file since means what he wrote. */
-void
-conf_agree_finish(const char *statedir, const char *conffile)
-{
-	struct reload_file f = { .text = NULL };
-	const struct kept *last;
-	struct revisions kept;
-	char state[512], why[512], *text;
-	size_t len = 0;
-	int rc = 0;
-
-	snprintf(state, sizeof(state), "%s/state", statedir);
-	if (access(statedir, F_OK) == -1 || revisions_open(&kept, state) == -1)
-		return;
-	last = revisions_last(&kept);
-	if (last == NULL || !last->begun) {
-		drop_old_trial(&kept, conffile);
-		return;
-	}
-	text = revisions_text(&kept, last, &len);
-	(void)reload_load(conffile, &f, why, sizeof(why));
-	if (text != NULL &&
-	    (has_before(&f, &kept) || has_plain(&f, text, len))) {
-		rc = file_replace_like(conffile, text, len);
-		if (rc == 0)
-			fprintf(stderr,
-			    "%s: written anew, as the cluster had agreed on\n",
-			    conffile);
-		else
-			fprintf(stderr,
-			    "%s: cannot be written, and lacks what the cluster "
-			    "had agreed on: %s: mend that, and copy the file "
-			    "from another node\n",
-			    conffile, strerror(errno));
-	}
-	if (rc == 0)
-		revisions_written(&kept);
-	reload_forget(&f);
-	if (text != NULL)
-		freezero(text, len);
 }

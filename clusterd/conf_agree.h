@@ -22,11 +22,13 @@ struct conf_agree_ops {
 	void (*tell)(void *, const struct revision_word *);
 	/* In force from here on; the receiver takes what it needs out of the file. */
 	void (*take)(void *, struct reload_file *);
+	/* The next engine runs the other text of conf_start.h. */
+	void (*exchange)(void *, bool probe);
 	/* It is on the disk in both places, or as far as that could be done. */
 	void (*written)(void *);
 };
 
-struct conf_agree *conf_agree_new(struct loop *, const struct parent_setup *,
+struct conf_agree *conf_agree_new(struct loop *, struct parent_setup *,
     struct revisions *, const struct conf_agree_ops *, void *arg);
 void	 conf_agree_free(struct conf_agree *);
 /* The next one that comes from this node is wanted by who. */
@@ -47,8 +49,5 @@ bool	 conf_agree_writes(const struct conf_agree *);
 void	 conf_agree_name(const struct conf_agree *, struct revision_word *);
 /* After SIGCHLD. */
 void	 conf_agree_reap(struct conf_agree *);
-/* At the start, before the file is read: it gets what was decided on when the last
-   daemon ended too early to write it. */
-void	 conf_agree_finish(const char *statedir, const char *conffile);
 
 #endif /* CONF_AGREE_H */

@@ -33,7 +33,9 @@ struct conf_file {
 	struct trials *trials;
 	struct loop_timer *timer;
 	struct stat seen; /* of the file, when it was read last */
-	bool edited;	  /* it is not what is in force */
+	enum pending pending;
+	uint8_t meaning[REVISION_ID]; /* zeros if it has errors */
+	bool alone; /* the engine has not been given the text in force */
 };
 
 /* --- what is in force ------------------------------------------------------------- */
@@ -57,17 +59,14 @@ static void
 keep(struct conf_file *r, const char *by)
 {
 	const struct parent_setup *s = r->set;
-	const struct kept *last = revisions_last(&r->kept);
-	size_t len = 0;
-	char *text = last == NULL ? NULL : revisions_text(&r->kept, last, &len);
 
-	if (!same_text(s, text, len) &&
-	    (revisions_pend(&r->kept, by, s->conftext, s->conflen) == -1 ||
-		revisions_take(&r->kept, 0, 0) == -1))
+	if (revisions_has(&r->kept, revisions_last(&r->kept), s->conftext,
+		s->conflen))
+		return;
+	if (revisions_pend(&r->kept, by, s->conftext, s->conflen) == -1 ||
+	    revisions_take(&r->kept, 0, 0) == -1)
 		log_warn("%s: this revision of the configuration is not kept",
 		    r->kept.dir);
-	if (text != NULL)
-		freezero(text, len);
 	revisions_written(&r->kept);
 }
 
@@ -82,11 +81,29 @@ tell(const struct conf_file *r, uint32_t type, const void *data, size_t len)
 }
 
 static void
-tell_edited(const struct conf_file *r)
+tell_file(const struct conf_file *r)
 {
-	uint8_t edited = r->edited;
+	struct revise_file f;
 
-	tell(r, M_CONF_EDITED, &edited, 1);
+	memset(&f, 0, sizeof(f));
+	f.pending = (uint8_t)r->pending;
+	conf_start_report(r->set, r->meaning, &f);
+	tell(r, M_CONF_EDITED, &f, sizeof(f));
+}
+
+static enum pending
+judge_file(const struct conf *running, const struct conf *file)
+{
+	enum reload_cost cost;
+
+	if (file == NULL)
+		return PENDING_ERRORS;
+	if (conf_same_meaning(running, file))
+		return PENDING_NO;
+	cost = reload_needs(running, file);
+	return cost == COST_STOP ? PENDING_STOP :
+	    cost == COST_TRIAL	 ? PENDING_TRIAL :
+				   PENDING_RELOAD;
 }
 
 /* Somebody may have edited the file, and gone home. */
@@ -98,7 +115,7 @@ look(void *arg)
 	struct reload_file f = { .text = NULL };
 	struct stat st;
 	char why[512];
-	bool edited;
+	enum pending was = r->pending;
 
 	loop_timer_set(r->timer, LOOK_US);
 	if (conf_agree_writes(r->agree))
@@ -110,15 +127,15 @@ look(void *arg)
 		return;
 	r->seen = st;
 	(void)reload_load(path, &f, why, sizeof(why));
-	edited = !same_text(r->set, f.text, f.len);
+	r->pending = judge_file(r->set->conf, f.conf);
+	memset(r->meaning, 0, sizeof(r->meaning));
+	if (f.conf != NULL)
+		memcpy(r->meaning, f.conf->meaning, sizeof(r->meaning));
 	reload_forget(&f);
-	if (edited == r->edited)
-		return;
-	r->edited = edited;
-	if (edited)
+	if (r->pending != PENDING_NO && was == PENDING_NO)
 		log_info("%s: edited, and not in force: see  reload --check",
 		    path);
-	tell_edited(r);
+	tell_file(r);
 }
 
 /* A group that cannot be found now lets nobody in: without one, all may observe. */
@@ -152,6 +169,7 @@ take(void *arg, struct reload_file *f)
 	s->conftext = f->text;
 	s->conflen = f->len;
 	f->text = NULL;
+	r->alone = false;
 	take_group(&s->admin, s->conf->admin_group, f->conf->admin_group);
 	take_group(&s->observer, s->conf->observer_group,
 	    f->conf->observer_group);
@@ -171,6 +189,18 @@ written(void *arg)
 }
 
 static void
+exchange(void *arg, bool probe)
+{
+	struct conf_file *r = arg;
+	struct reload_file f;
+
+	if (!conf_start_switch(r->set, probe, &f))
+		return;
+	take(r, &f);
+	written(r);
+}
+
+static void
 tell_word(void *arg, const struct revision_word *w)
 {
 	const struct conf_file *r = arg;
@@ -182,6 +212,7 @@ tell_word(void *arg, const struct revision_word *w)
 
 static const struct conf_agree_ops agree_ops = { .tell = tell_word,
 	.take = take,
+	.exchange = exchange,
 	.written = written };
 
 /*
@@ -205,6 +236,8 @@ propose(const struct conf_file *r, const struct word_reload *w,
 	wbuf_bytes(&text, id, sizeof(id));
 	wbuf_bytes(&text, f->text, f->len);
 	conf_agree_sig(r->agree, f->text, f->len, &p);
+	if (f->conf != NULL)
+		memcpy(p.meaning, f->conf->meaning, sizeof(p.meaning));
 	p.text = text.data;
 	p.textlen = text.len;
 	if (text.err)
@@ -249,7 +282,8 @@ conf_file_new(struct loop *loop, struct parent_setup *set,
 	if (r->trials == NULL)
 		fatal("the configuration");
 	wanted_by(r, "a start", by, sizeof(by));
-	keep(r, by);
+	if (!set->start.tentative)
+		keep(r, by);
 	trials_look(r->trials);
 	look(r);
 	return r;
@@ -272,6 +306,9 @@ conf_file_start(struct conf_file *r)
 		.text = (const uint8_t *)r->set->conftext,
 		.textlen = r->set->conflen };
 
+	tell_file(r);
+	r->set->start.probes = false;
+	r->alone = false;
 	if (!r->keeps)
 		return;
 	conf_agree_name(r->agree, &w);
@@ -289,12 +326,6 @@ void
 conf_file_reap(struct conf_file *r)
 {
 	conf_agree_reap(r->agree);
-}
-
-void
-conf_file_begin(struct conf_file *r)
-{
-	tell_edited(r);
 }
 
 /* --- answers -------------------------------------------------------------------- */
@@ -546,7 +577,7 @@ history(const struct conf_file *r, const struct word_reload *w)
 	}
 	wbuf_free(&a.row);
 	snprintf(text, sizeof(text), "the last one is in force%s",
-	    r->edited ? ", and the file was edited since" : "");
+	    r->pending != PENDING_NO ? ", and the file was edited since" : "");
 	result(r, w, true, text);
 }
 
@@ -580,13 +611,40 @@ end_trial(const struct conf_file *r, const struct word_reload *w,
 		    "back, with  config rollback");
 }
 
+/*
+ * Where the members cannot change over together, this node takes what decides on
+ * quorum.  Without quorum that is no revision: the file stays pending.
+ */
+static void
+change_alone(struct conf_file *r, const struct word_reload *w,
+    struct reload_file *f, char *text, size_t size)
+{
+	struct parent_setup *s = r->set;
+	char by[100];
+
+	if (r->keeps && (w->how & RELOAD_QUORATE) == 0) {
+		if (!conf_same_meaning(s->conf, f->conf))
+			strlcat(text, "; with quorum, reload once more", size);
+		memcpy(f->conf->meaning, s->conf->meaning, REVISION_ID);
+		r->ops->take(f->conf);
+		f->conf = NULL;
+		return;
+	}
+	wanted_by(r, w->who, by, sizeof(by));
+	conf_start_end(s);
+	take(r, f);
+	keep(r, by);
+	r->alone = true;
+}
+
 /* write: the file does not have it yet. */
 static void
 change(struct conf_file *r, const struct word_reload *w, struct reload_file *f,
     const char *name, bool write)
 {
 	struct parent_setup *s = r->set;
-	char text[512], by[100];
+	bool same = same_text(s, f->text, f->len);
+	char text[512];
 	enum reload how;
 
 	if (on_trial(r)) {
@@ -595,12 +653,13 @@ change(struct conf_file *r, const struct word_reload *w, struct reload_file *f,
 	}
 	how = reload_judge(name, s->conf, f->conf, w->how, text, sizeof(text));
 	if (how != RELOAD_REFUSED && (w->how & RELOAD_TOGETHER) != 0 &&
-	    !same_text(s, f->text, f->len)) {
+	    (!same || r->alone)) {
 		propose_for(r, w, f, true, false);
 		return;
 	}
 	if (how != RELOAD_REFUSED && write &&
-	    file_replace_like(s->conffile, f->text, f->len) == -1) {
+	    revisions_to_file(&r->kept, s->conffile, f->text, f->len, false) ==
+		-1) {
 		snprintf(text, sizeof(text), "%s: %s; nothing was changed",
 		    s->conffile, strerror(errno));
 		how = RELOAD_REFUSED;
@@ -608,10 +667,9 @@ change(struct conf_file *r, const struct word_reload *w, struct reload_file *f,
 	if (how == RELOAD_REFUSED)
 		log_warnx("reload: %s", text);
 	else {
+		if (!same || how == RELOAD_OTHER)
+			change_alone(r, w, f, text, sizeof(text));
 		log_info("reload: %s", text);
-		wanted_by(r, w->who, by, sizeof(by));
-		take(r, f);
-		keep(r, by);
 		written(r);
 	}
 	result(r, w, how != RELOAD_REFUSED, text);
@@ -621,12 +679,16 @@ static void
 reload(struct conf_file *r, const struct word_reload *w)
 {
 	struct reload_file f = { .text = NULL };
+	const struct conf *started = r->set->start.spare.conf;
 	const char *path = r->set->conffile;
 	char text[512];
 
 	if (reload_load(path, &f, text, sizeof(text))) {
 		f.len = trial_len(f.text, f.len);
-		change(r, w, &f, path, false);
+		/* The file may have been edited again since the start. */
+		if (strcmp(w->what, RELOAD_STARTED) != 0 ||
+		    (started != NULL && conf_same_meaning(started, f.conf)))
+			change(r, w, &f, path, false);
 	} else {
 		log_warnx("reload: %s", text);
 		result(r, w, false, text);

@@ -22,8 +22,7 @@ struct conf_file *conf_file_new(struct loop *, struct parent_setup *,
 void	 conf_file_free(struct conf_file *);
 /* An engine is about to start: it is told what is in force. */
 void	 conf_file_start(struct conf_file *);
-/* It is in service; it has ended. */
-void	 conf_file_begin(struct conf_file *);
+/* It has ended. */
 void	 conf_file_end(struct conf_file *);
 /* M_RELOAD, M_REVISE */
 void	 conf_file_message(struct conf_file *, const struct msg *);

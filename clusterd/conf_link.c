@@ -5,6 +5,7 @@
 #include "base/proto.h"
 #include "conf_link.h"
 #include "conf_words.h"
+#include "core/view/revise.h"
 
 static struct {
 	struct wbuf in; /* from the parent */
@@ -13,6 +14,7 @@ static struct {
 	uint8_t sig[SIG_LEN];
 	uint64_t epoch;
 	uint32_t number;
+	struct revise_file file;
 	struct conf *next; /* what the last text says that was looked at */
 } news;
 
@@ -30,11 +32,14 @@ conf_link_take(struct ipc *parent, const struct action *act)
 {
 	struct revision_word w = { .what = RW_TAKE,
 		.number = act->req,
-		.id = act->life };
+		.id = act->life,
+		.ok = act->code == REVISE_NAME || act->code == REVISE_PROBE };
 	struct conf *now = news.next;
 
+	if (act->code == REVISE_RETURN || act->code == REVISE_PROBE)
+		w.what = RW_SWITCH;
 	send_word(parent, &w);
-	if (now == NULL)
+	if (act->code != REVISE_AGREED)
 		return NULL;
 	news.next = NULL;
 	return now;
@@ -46,6 +51,7 @@ conf_link_start(struct node_config *nc)
 	nc->text = news.text;
 	nc->textlen = news.len;
 	nc->text_sig = news.sig;
+	nc->file = &news.file;
 	nc->text_epoch = news.epoch;
 	nc->text_number = news.number;
 }
@@ -79,6 +85,7 @@ told_word(const struct revision_word *w, void (*input)(struct event *))
 		ev.data = w->text;
 		ev.len = w->textlen;
 		ev.sig = w->sig;
+		ev.meaning = w->meaning;
 		ev.file = w->file;
 		ev.advice = w->why;
 	} else if (w->what == RW_CHECKED) {
@@ -165,16 +172,24 @@ conf_link_told(const struct msg *m, void (*input)(struct event *))
 		take_piece(m, input);
 		return true;
 	}
+	if (m->type == M_CONF_EDITED) {
+		if (m->len != sizeof(news.file))
+			fatalx("parent: malformed message %u", m->type);
+		memcpy(&news.file, m->data, m->len);
+		ev = (struct event){ .type = EV_CONF_EDITED,
+			.data = m->data,
+			.len = m->len };
+		if (input != NULL)
+			input(&ev);
+		return true;
+	}
 	if (input == NULL)
 		return false;
 	if (m->type != M_RELOAD_ASKED && m->type != M_RELOAD_ROW &&
-	    m->type != M_RELOADED && m->type != M_CONF_EDITED)
+	    m->type != M_RELOADED)
 		return false;
 	rbuf_init(&r, m->data, m->len);
-	if (m->type == M_CONF_EDITED) {
-		ev.type = EV_CONF_EDITED;
-		ev.ok = rbuf_u8(&r) != 0;
-	} else if (m->type != M_RELOAD_ASKED) {
+	if (m->type != M_RELOAD_ASKED) {
 		ev.client = rbuf_u64(&r);
 		ev.msgid = rbuf_u32(&r);
 	}

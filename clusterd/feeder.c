@@ -36,46 +36,70 @@ struct feeder {
 
 static void look(void *);
 
-struct feeder *
-feeder_new(struct loop *loop, const struct watchdog_system *system,
-    const struct conf *c, uint16_t self, void (*end)(const char *why))
+static void
+configure(struct feeder *f, const struct conf *c, uint16_t self)
 {
 	const struct conf_device *d = conf_watchdog(c, self);
-	struct feeder *f = calloc(1, sizeof(*f));
 
-	if (f == NULL)
-		fatal("watchdog");
-	f->system = system;
 	f->wanted = d != NULL;
 	if (f->wanted) {
 		strlcpy(f->name, d->name, sizeof(f->name));
 		strlcpy(f->path, watchdog_path(d), sizeof(f->path));
 		f->timeout = d->timeout_us;
 	}
-	f->end = end;
-	f->fd = -1;
 	f->failure_timeout = c->failure_timeout_us;
 	f->least = conf_watchdog_least(c);
+}
+
+struct feeder *
+feeder_new(struct loop *loop, const struct watchdog_system *system,
+    const struct conf *c, uint16_t self, void (*end)(const char *why))
+{
+	struct feeder *f = calloc(1, sizeof(*f));
+
+	if (f == NULL)
+		fatal("watchdog");
+	f->system = system;
+	f->end = end;
+	f->fd = -1;
 	f->timer = loop_timer_new(loop, look, f);
+	configure(f, c, self);
 	return f;
+}
+
+static void
+disarm(struct feeder *f, struct writes_page *page)
+{
+	bool clean =
+	    f->feed.clean && !f->feed.lives && !f->feed.ends && !f->starves;
+
+	if (f->fd == -1)
+		return;
+	if (clean)
+		atomic_store(&page->armed, 0);
+	else
+		log_warnx("watchdog: it resets this machine in %u s, since a "
+			  "write to a shared disk may still arrive",
+		    (unsigned)(f->timeout / 1000000));
+	watchdog_close(f->fd, clean);
+	f->fd = -1;
+	loop_timer_stop(f->timer);
+}
+
+void
+feeder_conf(struct feeder *f, struct writes_page *page, const struct conf *c,
+    uint16_t self)
+{
+	if (f->starves) /* FD3 */
+		return;
+	disarm(f, page);
+	configure(f, c, self);
 }
 
 void
 feeder_free(struct feeder *f, struct writes_page *page)
 {
-	bool clean =
-	    f->feed.clean && !f->feed.lives && !f->feed.ends && !f->starves;
-
-	if (f->fd != -1) {
-		if (clean)
-			atomic_store(&page->armed, 0);
-		else
-			log_warnx("watchdog: it resets this machine in %u s, "
-				  "since a write to a shared disk may still "
-				  "arrive",
-			    (unsigned)(f->timeout / 1000000));
-		watchdog_close(f->fd, clean);
-	}
+	disarm(f, page);
 	loop_timer_free(f->timer);
 	free(f);
 }

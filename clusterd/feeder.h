@@ -19,6 +19,9 @@ struct feeder;
 struct feeder *feeder_new(struct loop *, const struct watchdog_system *,
 	    const struct conf *, uint16_t self, void (*end)(const char *why));
 /* Disarms it, if nothing can write any more. */
+/* Between two engines: the watchdog is that of another configuration. */
+void	 feeder_conf(struct feeder *, struct writes_page *, const struct conf *,
+	    uint16_t self);
 void	 feeder_free(struct feeder *, struct writes_page *);
 /* Where there is no watchdog these do nothing. */
 bool	 feeder_wanted(const struct feeder *);

@@ -222,6 +222,7 @@ take_conf(struct conf *now)
 	uint8_t verbose = s->opts.verbose;
 
 	s->conf = now;
+	parent.renew |= reload_needs(old, now) != COST_NONE;
 	log_setverbose(verbose);
 	tell(&parent.engine, M_VERBOSE, &verbose, 1, -1);
 	fence_child_verbose(parent.fence);
@@ -248,7 +249,6 @@ engine_ready(void)
 {
 	parent.engine.state = CHILD_UP;
 	log_info("engine: in service");
-	conf_file_begin(parent.file);
 	if (parent.stopping == STOP_NO) {
 		remount_begin(parent.remount);
 		remount_auto(parent.remount, parent.set->conf, NULL);
@@ -445,6 +445,29 @@ engine_later(void)
 }
 
 static void
+new_quiet(void)
+{
+	const struct parent_setup *s = parent.set;
+
+	parent.quiet = quiet_new(parent.qdevice,
+	    qdisk_fences(s->conf) ? lives_open(s->store->path, s->self) : NULL,
+	    end_engine);
+}
+
+/* A text that came between two engines counts as if the daemon had started with it. */
+static void
+renew(void)
+{
+	parent.renew = false;
+	conf_start_keys(parent.set);
+	feeder_conf(parent.feeder, parent.writes, parent.set->conf,
+	    parent.set->self);
+	quiet_free(parent.quiet);
+	new_quiet();
+	qdevice_child_renew(parent.qdevice);
+}
+
+static void
 engine_start(void *arg)
 {
 	struct child *e = &parent.engine;
@@ -453,6 +476,8 @@ engine_start(void *arg)
 	int fd, page, store;
 	bool noted;
 
+	if (parent.renew)
+		renew();
 	if (!feeder_ready(parent.feeder, parent.writes,
 		quiet_clean(parent.writes)) ||
 	    keeper_next_life(parent.keeper, &incarnation, &store) == -1) {
@@ -742,10 +767,7 @@ init(struct parent_setup *set)
 	parent.fence = fence_child_new(parent.loop, set, &fence_ops, NULL);
 	parent.qdevice = qdevice_child_new(parent.loop, set, introduce_qdevice,
 	    ordered, NULL);
-	parent.quiet = quiet_new(parent.qdevice,
-	    qdisk_fences(set->conf) ? lives_open(set->store->path, set->self) :
-				      NULL,
-	    end_engine);
+	new_quiet();
 	parent.feeder = feeder_new(parent.loop, watchdog_system(), set->conf,
 	    set->self, end_engine);
 	parent.writes = writes_open(set->opts.empty);

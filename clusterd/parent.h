@@ -12,16 +12,19 @@
 
 #include "clusterd.h"
 #include "base/keyring.h"
+#include "conf_start.h"
 #include "store.h"
 
 struct parent_setup {
 	struct conf	*conf;		/* owned; replaced whole by a reload */
 	char		*conffile;	/* absolute */
-	char		*conftext;	/* what it said then */
+	char		*conftext;	/* of conf */
 	size_t		 conflen;
+	struct conf_start start;
 	uint16_t	 self;
 	struct keyring	 keys;		/* what the key file has */
 	char		*keyfile;	/* absolute */
+	bool		 keygiven;	/* ... by -k, whatever conf says */
 	char		*secretfile;	/* signature.h */
 	struct proc_opts opts;
 	bool verbose; /* whatever the configuration says */

@@ -58,6 +58,7 @@ struct parent {
 	bool evicted, left;
 	char why[512]; /* last words of the engine */
 	bool was_ready;
+	bool renew; /* the text has changed in what needs a stop */
 	enum stopping stopping;
 	bool asked; /* to end, by a signal */
 	int status;

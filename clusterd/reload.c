@@ -162,6 +162,17 @@ add_change(void *arg, const struct conf_change *c)
 		strlcat(l->text, one, sizeof(l->text));
 }
 
+enum reload_cost
+reload_needs(const struct conf *old, const struct conf *now)
+{
+	struct list list = { .more = 0 };
+
+	reload_fixed(old, now, RELOAD_TOGETHER, list.fixed);
+	if (list.fixed[0] != '\0')
+		conf_diff(old, now, add_change, &list);
+	return list.cost;
+}
+
 /* Secrets, too, which the normal form does not show. */
 static bool
 same_but_quorum(const struct conf *a, const struct conf *b)
@@ -252,6 +263,9 @@ reload_judge(const char *path, const struct conf *old, const struct conf *now,
 		    list.cost == COST_TRIAL ?
 			"reload --confirm 60s, which keeps the old links until "
 			"all nodes hear each other over the new ones" :
+			(how & (RELOAD_TOGETHER | RELOAD_QUORATE)) == 0 &&
+			    reload_needs(old, now) != COST_STOP ?
+			"quorum (see status), or a stop of clusterd on all nodes" :
 			"a stop of clusterd on all nodes");
 		return RELOAD_REFUSED;
 	}

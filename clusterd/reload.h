@@ -1,10 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 /* Copyright (c) 2026 The clusterd authors */
 
-/*
- * cluster.yaml, read again while the daemon runs.  What may differ from what is
- * in force is the section quorum, and votes; all else needs a start of all nodes.
- */
+/* Reads cluster.yaml while the daemon runs, and judges what a change costs. */
 
 #ifndef RELOAD_H
 #define RELOAD_H
@@ -50,5 +47,7 @@ const char *reload_cost_text(enum reload_cost);
 void	 reload_fixed(const struct conf *old, const struct conf *now, unsigned how,
     char *fixed);
 enum reload_cost reload_cost(const struct conf_change *, const char *fixed);
+/* COST_TRIAL or COST_STOP, if a reload with quorum is not enough; else COST_NONE. */
+enum reload_cost reload_needs(const struct conf *old, const struct conf *now);
 
 #endif /* RELOAD_H */

@@ -6,13 +6,17 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
 #include <stdio.h>
 #include <unistd.h>
 
 #include "base/buf.h"
 #include "base/clean.h"
 #include "base/file.h"
+#include "base/log.h"
 #include "config/conf_pipe.h"
+#include "config/conf_trial.h"
+#include "reload.h"
 #include "revisions.h"
 
 #define BY    "# wanted by "
@@ -242,4 +246,70 @@ revisions_text(const struct revisions *r, const struct kept *v, size_t *len)
 
 	name_of(r, v, v->begun, path, sizeof(path));
 	return read_text(path, who, sizeof(who), len);
+}
+
+bool
+revisions_has(const struct revisions *r, const struct kept *v, const char *text,
+    size_t len)
+{
+	size_t n = 0;
+	char *own = v == NULL ? NULL : revisions_text(r, v, &n);
+	bool same;
+
+	if (own == NULL)
+		return false;
+	same = n == len && memcmp(own, text, len) == 0;
+	freezero(own, n);
+	return same;
+}
+
+static int
+keep_edit(const char *path, const struct reload_file *f)
+{
+	char copy[PATH_MAX], older[PATH_MAX + 16];
+	unsigned n = 1;
+
+	(void)snprintf(copy, sizeof(copy), "%s.edited", path);
+	do
+		(void)snprintf(older, sizeof(older), "%s.%u", copy, n++);
+	while (access(older, F_OK) == 0);
+	if ((rename(copy, older) == -1 && errno != ENOENT) ||
+	    file_replace(copy, f->text, f->len) == -1)
+		return -1;
+	log_warnx("%s: replaced by the revision in force; what was written "
+		  "there, and not reloaded, is in %s",
+	    path, copy);
+	return 0;
+}
+
+int
+revisions_to_file(const struct revisions *r, const char *path, const char *text,
+    size_t len, bool always)
+{
+	struct reload_file f = { .text = NULL };
+	size_t plain = trial_len(text, len);
+	bool known;
+	char why[512];
+	int rc = 0, saved;
+
+	(void)reload_load(path, &f, why, sizeof(why));
+	if (f.text == NULL || f.len != len || memcmp(f.text, text, len) != 0) {
+		/* The node that began a trial has the text without its lines. */
+		known = f.text == NULL ||
+		    (trial_len(f.text, f.len) == plain &&
+			memcmp(f.text, text, plain) == 0) ||
+		    (!always &&
+			(revisions_has(r, revisions_last(r), f.text, f.len) ||
+			    (r->n > 1 &&
+				revisions_has(r, &r->v[r->n - 2], f.text,
+				    f.len))));
+		if (!known)
+			rc = keep_edit(path, &f);
+		if (rc == 0)
+			rc = file_replace_like(path, text, len);
+	}
+	saved = errno;
+	reload_forget(&f);
+	errno = saved;
+	return rc;
 }

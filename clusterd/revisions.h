@@ -42,11 +42,21 @@ void	 revisions_drop(struct revisions *);
    follows when the configuration file has it. */
 int	 revisions_take(struct revisions *, uint64_t epoch, uint32_t agreed);
 void	 revisions_written(struct revisions *);
+/*
+ * Writes a text to the configuration file.  The old content is kept as PATH.edited,
+ * and an earlier such copy under a number; but not if the content is a revision, the
+ * newest or the one before, unless always is set.
+ */
+int	 revisions_to_file(const struct revisions *, const char *path,
+    const char *text, size_t len, bool always);
 /* The newest one was agreed on since, and stays what it is. */
 int	 revisions_name(struct revisions *, uint64_t epoch, uint32_t agreed);
 /* NULL: there is none of that number.  The newest; NULL: none at all. */
 const struct kept *revisions_find(const struct revisions *, unsigned number);
 const struct kept *revisions_last(const struct revisions *);
+/* Has that revision exactly this text?  The revision may be NULL. */
+bool	 revisions_has(const struct revisions *, const struct kept *,
+    const char *text, size_t len);
 /* For free(), without a NUL; NULL with errno. */
 char	 *revisions_text(const struct revisions *, const struct kept *,
     size_t *len);

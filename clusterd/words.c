@@ -106,6 +106,7 @@ words_revise_put(struct wbuf *w, const struct revision_word *word)
 	wbuf_str(w, word->why);
 	wbuf_str(w, word->file);
 	wbuf_bytes(w, word->sig, SIG_LEN);
+	wbuf_bytes(w, word->meaning, sizeof(word->meaning));
 	wbuf_blob(w, word->text, word->textlen);
 	wbuf_blob(w, word->conf, word->conflen);
 }
@@ -135,6 +136,7 @@ words_revise(struct wbuf *all, const struct msg *m, struct revision_word *word,
 	rbuf_str(&r, word->why, sizeof(word->why));
 	rbuf_str(&r, word->file, sizeof(word->file));
 	rbuf_bytes(&r, word->sig, SIG_LEN);
+	rbuf_bytes(&r, word->meaning, sizeof(word->meaning));
 	word->text = rbuf_blob(&r, &word->textlen, WORDS_REVISE_MAX);
 	word->conf = rbuf_blob(&r, &word->conflen, WORDS_REVISE_MAX);
 	*bad = !rbuf_done(&r) || word->what < RW_TEXT || word->what > RW_DROP;

@@ -63,7 +63,9 @@ enum revision_what {
 	/* engine -> parent */
 	RW_CHECK, /* number: to answer; id: node that wants it; text; signature; ok: this
 		     node joins */
-	RW_TAKE,  /* number, id: of the revision and of the view that agreed */
+	RW_TAKE,  /* number, id: of the revision and of the view that agreed; ok: the
+		     text is the one that runs */
+	RW_SWITCH, /* run the other text of conf_start.h next; ok: as a probe */
 	RW_DROP
 };
 
@@ -74,6 +76,7 @@ struct revision_word {
 	bool ok;
 	char why[400], file[REVISE_FILE];
 	uint8_t sig[SIG_LEN];
+	uint8_t meaning[32]; /* RW_PROPOSE: of the text, or zeros */
 	const uint8_t *text, *conf; /* conf_encode(), without secrets */
 	size_t textlen, conflen;
 };

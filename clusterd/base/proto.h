@@ -57,7 +57,7 @@ enum msg_type {
 				   ~0; str why not: the answer to M_PROGRAM */
 	M_LET_GO,		/* u64 client: it relies on no lock any more */
 	M_KEEPER_FD,		/* fd: to the process of the state, for M_STORE */
-	M_CONF_EDITED,	 /* u8 cluster.yaml on the disk is not what is in force */
+	M_CONF_EDITED,	 /* struct revise_file, as it is in memory */
 	M_REVISE,	 /* pieces of a struct revision_word (conf_words.h), each
 				   u8 last, bytes; from the engine, too */
 	M_RELOAD_ROW,	 /* u64 client; u32 msgid; bytes of M_ROW: a part of

@@ -35,6 +35,7 @@ struct node_config {
 	const uint8_t	*text_sig;	/* or NULL */
 	uint64_t	 text_epoch;
 	uint32_t	 text_number;
+	const struct revise_file *file;	/* view/revise.h; NULL: not pending */
 	uint64_t	 watchdog_us;	/* one resets this machine; 0: none */
 	struct lend	*lend;		/* a client here may borrow; or NULL */
 	uint64_t	 lacks;		/* features it does not use, for tests */

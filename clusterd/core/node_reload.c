@@ -25,6 +25,7 @@ void
 node_reload(struct node *n, uint64_t client, uint32_t msgid, const char *what,
     const char *arg)
 {
+	const struct view *v = member_view(n->member);
 	char who[32] = "";
 	struct action *act;
 	uint32_t uid;
@@ -43,8 +44,10 @@ node_reload(struct node *n, uint64_t client, uint32_t msgid, const char *what,
 	act->client = client;
 	act->msgid = msgid;
 	act->code = member_needs_device(n->member) ? RELOAD_NEEDS_DEVICE : 0;
-	if (revise_able(n->revise))
+	if (revise_together(n->revise))
 		act->code |= RELOAD_TOGETHER;
+	else if (v != NULL && v->primary)
+		act->code |= RELOAD_QUORATE;
 }
 
 bool
@@ -82,6 +85,8 @@ node_reload_begin(struct node *n, const struct node_config *nc, uint64_t base)
 	    &now, base);
 	if (n->revise != NULL)
 		revise_signed(n->revise, nc->text_sig);
+	if (n->revise != NULL && nc->file != NULL)
+		revise_begin(n->revise, nc->file);
 	link_lack(n->link, lacks);
 	member_lack(n->member, lacks);
 	member_revise(n->member, n->revise);
@@ -117,12 +122,11 @@ node_reload_event(struct node *n, const struct event *ev)
 		keys_stored(n->keys, ev->ok, text, &n->bus);
 	} else if (ev->type == EV_REVISE_CHECKED) {
 		checked(n, ev);
-	} else if (ev->type == EV_REVISE || ev->type == EV_REVISED) {
+	} else if (ev->type == EV_REVISE || ev->type == EV_REVISED ||
+	    ev->type == EV_CONF_EDITED) {
 		revise_event(n->revise, ev, &n->bus);
 	} else if (ev->type == EV_RELOAD) {
 		node_reload(n, 0, 0, "", "");
-	} else if (ev->type == EV_CONF_EDITED) {
-		revise_edited(n->revise, ev->ok, &n->bus);
 	} else if (ev->type == EV_RELOAD_ROW) {
 		wbuf_init(&w, ev->len);
 		wbuf_bytes(&w, ev->data, ev->len);

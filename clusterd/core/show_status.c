@@ -140,26 +140,57 @@ status_devices(const struct node *nd, struct advice *a)
 		    t.text[0] == '\0' ? "it gives no reason" : t.text, device);
 }
 
-/* Whoever edits a file may think that it counts. */
+/* An administrator may believe that an edited file is in force. */
 static void
 status_edited(const struct node *nd, struct advice *a)
 {
+	static const char *const advice[PENDING_END] = {
+		[PENDING_RELOAD] =
+		    "is not in force: see  reload --check  there, "
+		    "then type: reload",
+		[PENDING_TRIAL] =
+		    "is not in force: see  reload --check  there, "
+		    "then type: reload --confirm 60s",
+		[PENDING_STOP] =
+		    "needs a stop: copy it to all nodes, and start "
+		    "them again after you type: cluster stop",
+		[PENDING_ERRORS] = "has errors, so clusterd would not start "
+				   "again: type there: clusterd -n",
+	};
+	enum pending first = PENDING_NO, p;
 	const struct conf_node *n;
 	char list[LIST] = "";
 
 	if (a->next[0] != '\0')
 		return;
 	for (n = nd->conf->nodes; n < nd->conf->nodes + nd->conf->nnodes; n++) {
-		if (!revise_is_edited(nd->revise, n->id))
+		p = revise_pending(nd->revise, n->id);
+		if (p == PENDING_NO || (first != PENDING_NO && p != first))
 			continue;
+		first = p;
 		strlcat(list, list[0] == '\0' ? "" : ", ", sizeof(list));
 		strlcat(list, n->name, sizeof(list));
 	}
-	if (list[0] != '\0')
+	if (first != PENDING_NO)
 		snprintf(a->next, sizeof(a->next),
-		    "cluster.yaml was edited on %s, and is not in force: see  "
-		    "reload --check  there, then type: reload",
-		    list);
+		    "cluster.yaml was edited on %s, and %s", list,
+		    advice[first]);
+}
+
+/* A node that runs, and that only its file keeps out, must not be switched off. */
+static void
+status_other_file(const struct node *nd, struct advice *a)
+{
+	char text[LONG];
+
+	if (revise_trouble(nd->revise, text, sizeof(text)))
+		names_put(nd->conf, text, a->next, sizeof(a->next));
+	else if (revise_is_waiting(nd->revise))
+		strlcpy(a->next,
+		    "this node started with an edited cluster.yaml, which waits "
+		    "for all of its nodes: start them with the same file; if the "
+		    "others are off, and stay off, type: quorum unblock",
+		    sizeof(a->next));
 }
 
 /* Whoever forgets it finds the old file back. */
@@ -341,6 +372,7 @@ show_status(struct show *s)
 		strlcpy(a.next, why, sizeof(a.next));
 	status_fencing(s, &a);
 	status_quorum(nd, &q, &a);
+	status_other_file(nd, &a);
 	status_stalled(nd, v, &a);
 	status_trial(nd, &a);
 	status_edited(nd, &a);

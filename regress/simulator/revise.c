@@ -7,12 +7,15 @@
  * at a text, and refuses some; writes it beside the one in force; and puts it in force.
  * Some are on trial (config/conf_trial.h): when the time is over on a node, it wants the
  * one before back, while an operator may confirm it on another one.
+ * In two of three runs an administrator also writes files on some or all nodes, with
+ * a change, another secret or only a comment, and reloads or restarts in any order.
  *
  * INV_CONFIG	all who enter a primary view go by the same text, and all of them by
  *	the same ones after it; what the operator was told is in force on all members
  *	is given up by nobody, unless it is on trial; and in the end all nodes have one
  *	text, in force and on the disk, and that is not on trial.  Every text that a
- *	parent is asked about comes with the signature that it was proposed with.
+ *	parent is asked about comes with the signature that it was proposed with.  A file
+ *	that nobody has reloaded comes into force only if all have started with it.
  */
 
 #include <sodium.h>
@@ -20,6 +23,7 @@
 #include "base/proto.h"
 #include "config/conf_signature.h"
 #include "config/conf_trial.h"
+#include "core/view/revise.h"
 #include "sim.h"
 
 enum {
@@ -44,8 +48,14 @@ struct file {
 /* Of one node: what a power failure leaves, and what it may. */
 struct files_of {
 	struct file force, coming;
-	bool writing;
+	bool writing, naming;
 	unsigned pending;
+	unsigned file;	  /* cluster.yaml */
+	unsigned started; /* pending when the daemon started, or NOTHING */
+	unsigned runs;	  /* in the engine */
+	bool tentative, probes;
+	bool cold;  /* this engine has started with a pending file */
+	bool stays; /* only the engine starts anew */
 	uint64_t era_epoch, text; /* as last seen */
 	uint16_t era_leader;
 	unsigned at; /* place in the era */
@@ -58,7 +68,12 @@ struct sim_revise {
 		struct conf *conf;
 		char *text;
 		size_t len;
-		uint64_t name;
+		uint64_t name, hash; /* by its bytes, and with number 0 */
+		unsigned meaning;    /* the first version that means the same */
+		bool reloaded;	     /* somebody has asked for it */
+		uint64_t
+		    starters; /* nodes that have started with this meaning */
+		bool far;     /* as if it changed all addresses */
 		uint8_t sig[SIG_LEN];
 		unsigned
 		    after; /* the one that it took the place of, at first */
@@ -76,6 +91,7 @@ struct sim_revise {
 	unsigned at;
 	uint64_t life;
 	unsigned sure; /* all were said to have it */
+	bool edits;    /* there is an administrator */
 };
 
 enum step {
@@ -83,7 +99,10 @@ enum step {
 	STEP_CHECK,
 	STEP_WRITE,
 	STEP_OVER,
-	STEP_HIT
+	STEP_HIT,
+	STEP_EDIT,
+	STEP_RESTART,
+	STEP_RELOAD
 };
 
 static uint64_t
@@ -120,10 +139,35 @@ new_version(struct sim *s)
 	r->v[k].seen = k == 0;
 	memset(r->v[k].sig, (int)k, SIG_LEN);
 	trial_id(id, r->v[k].text, r->v[k].len);
-	/* The first one was put there by hand. */
-	memcpy(&r->v[k].name, k > 0 ? id : r->v[k].conf->hash,
-	    sizeof(r->v[k].name));
+	memcpy(&r->v[k].name, id, sizeof(r->v[k].name));
+	memcpy(&r->v[k].hash, r->v[k].conf->hash, sizeof(r->v[k].hash));
+	r->v[k].meaning = k;
 	return k;
+}
+
+/* Another version that has all but the comments of that one, or all but a secret. */
+static unsigned
+new_variant(struct sim *s, unsigned of, bool secret)
+{
+	struct sim_revise *r = s->revise;
+	unsigned k = new_version(s);
+
+	*r->v[k].conf = *r->v[of].conf;
+	r->v[k].hash = r->v[of].hash;
+	if (secret)
+		trial_id(r->v[k].conf->meaning, r->v[k].text, r->v[k].len);
+	else {
+		r->v[k].meaning = r->v[of].meaning;
+		r->v[k].far = r->v[of].far;
+	}
+	return k;
+}
+
+static bool
+mean_same(const struct sim_revise *r, unsigned a, unsigned b)
+{
+	return a != NOTHING && b != NOTHING &&
+	    r->v[a].meaning == r->v[b].meaning;
 }
 
 /* That version on trial, instead of one that comes back. */
@@ -188,6 +232,9 @@ revise_draw(struct sim *s)
 	s->revise->asked = s->revise->sure = NOTHING;
 	(void)new_version(s);
 	later(s, 0, SEC, STEP_OPERATOR);
+	s->revise->edits = draw(s, 3) != 0;
+	if (s->revise->edits)
+		later(s, 0, SEC + draw(s, SEC), STEP_EDIT);
 }
 
 void
@@ -218,21 +265,86 @@ time_trial(struct sim *s, unsigned i, uint64_t in)
 		later(s, i, in, STEP_OVER)->gen = k;
 }
 
+/* As conf_start_report() and look() of the parent. */
+static void
+report(const struct sim *s, unsigned i, struct revise_file *out)
+{
+	const struct sim_revise *r = s->revise;
+	const struct files_of *f = &r->nodes[i];
+	unsigned last = f->force.version;
+
+	memset(out, 0, sizeof(*out));
+	if (!mean_same(r, f->file, f->runs))
+		out->pending = PENDING_RELOAD;
+	if (!f->tentative) {
+		out->probes = f->probes;
+		out->switch_us = f->probes ? 300 * MS : 0;
+		if (mean_same(r, f->file, f->started))
+			memcpy(out->started, r->v[f->file].conf->meaning,
+			    REVISION_ID);
+		return;
+	}
+	out->tentative = true;
+	out->waits = r->v[f->runs].far;
+	out->switch_us = out->waits ? 2 * SEC : 0;
+	out->last.epoch = f->force.epoch;
+	out->last.number = f->force.number;
+	trial_id(out->last.id, r->v[last].text, r->v[last].len);
+	if (f->force.number == 0)
+		memcpy(out->last.id, r->v[last].conf->hash, REVISION_ID);
+}
+
+static void
+tell_file(struct sim *s, unsigned i)
+{
+	struct revise_file file;
+	struct event ev = { .type = EV_CONF_EDITED,
+		.data = (const uint8_t *)&file,
+		.len = sizeof(file) };
+
+	report(s, i, &file);
+	if (node_on(s, i))
+		node_input(s, i, &ev);
+}
+
 void
 revise_boot(struct sim *s, unsigned i, struct node_config *nc)
 {
-	const struct file *f;
+	struct sim_revise *r = s->revise;
+	static struct revise_file file;
+	struct files_of *f;
 
-	if (s->revise == NULL)
+	if (r == NULL)
 		return;
-	f = &s->revise->nodes[i].force;
-	nc->conf = s->revise->v[f->version].conf;
-	nc->text = (const uint8_t *)s->revise->v[f->version].text;
-	nc->textlen = s->revise->v[f->version].len;
-	nc->text_sig = s->revise->v[f->version].sig;
-	nc->text_epoch = f->epoch;
-	nc->text_number = f->number;
+	f = &r->nodes[i];
+	if (!f->stays) {
+		f->tentative = !mean_same(r, f->file, f->force.version);
+		f->started = f->tentative ? f->file : NOTHING;
+		f->probes = false;
+		r->v[r->v[f->file].meaning].starters |= UINT64_C(1) << i;
+	}
+	f->runs = f->tentative ? f->started : f->force.version;
+	f->cold = f->tentative;
+	nc->conf = r->v[f->runs].conf;
+	nc->text = (const uint8_t *)r->v[f->runs].text;
+	nc->textlen = r->v[f->runs].len;
+	nc->text_sig = r->v[f->runs].sig;
+	nc->text_epoch = f->tentative ? 0 : f->force.epoch;
+	nc->text_number = f->tentative ? 0 : f->force.number;
+	report(s, i, &file);
+	nc->file = &file;
+	f->stays = f->probes = false;
 	time_trial(s, i, draw(s, 1500 * MS));
+}
+
+/* Only a new text is written to cluster.yaml. */
+static void
+store(struct files_of *f)
+{
+	f->force = f->coming;
+	if (!f->naming)
+		f->file = f->coming.version;
+	f->writing = false;
 }
 
 /* What was on its way to the disk got there, or it did not. */
@@ -245,7 +357,7 @@ revise_shut(struct sim *s, unsigned i)
 		return;
 	f = &s->revise->nodes[i];
 	if (f->writing && draw(s, 2) == 0)
-		f->force = f->coming;
+		store(f);
 	f->writing = false;
 	f->pending = NOTHING;
 	f->era_epoch = 0;
@@ -255,8 +367,14 @@ revise_shut(struct sim *s, unsigned i)
 void
 revise_lost(struct sim *s, unsigned i)
 {
-	if (s->revise != NULL)
-		memset(&s->revise->nodes[i].force, 0, sizeof(struct file));
+	struct files_of *f;
+
+	if (s->revise == NULL)
+		return;
+	f = &s->revise->nodes[i];
+	memset(&f->force, 0, sizeof(f->force));
+	f->file = 0;
+	f->stays = f->writing = false;
 }
 
 /* Things go wrong at each step of a change, more than at other times. */
@@ -302,6 +420,10 @@ revise_act(struct sim *s, unsigned i, const struct action *act)
 		f->pending = NOTHING;
 		return;
 	}
+	if (act->type == ACT_RELOAD) {
+		later(s, i, 100 + draw(s, 5 * MS), STEP_RELOAD)->gen = NOTHING;
+		return;
+	}
 	if (act->type == ACT_REVISE_CHECK) {
 		e = later(s, i, 100 + draw(s, 20 * MS), STEP_CHECK);
 		e->req = act->req;
@@ -312,14 +434,26 @@ revise_act(struct sim *s, unsigned i, const struct action *act)
 			    s->nodes[i].id, (unsigned)e->gen);
 		return;
 	}
+	if (act->code == REVISE_RETURN || act->code == REVISE_PROBE) {
+		f->probes = f->tentative && act->code == REVISE_PROBE;
+		f->tentative = !f->tentative;
+		f->stays = true;
+		return;
+	}
 	f->coming.version = version_of(s, act->data, act->len);
 	f->coming.epoch = act->life;
 	f->coming.number = act->req;
 	f->pending = NOTHING;
 	f->writing = true;
-	if (act->code == 1) { /* before it starts another engine */
-		f->force = f->coming;
-		f->writing = false;
+	f->naming = act->code == REVISE_NAME;
+	if (!f->naming || f->tentative)
+		f->started = NOTHING;
+	f->tentative = false;
+	if (act->code == REVISE_AGREED)
+		f->runs = f->coming.version;
+	if (act->code == REVISE_FETCHED) { /* before it starts another engine */
+		store(f);
+		f->stays = true;
 	} else
 		later(s, i, 100 + draw(s, 20 * MS), STEP_WRITE);
 }
@@ -351,11 +485,11 @@ written(struct sim *s, const struct sim_event *e)
 
 	if (!f->writing)
 		return;
-	f->force = f->coming;
-	f->writing = false;
+	store(f);
 	time_trial(s, e->node, 100 * MS + draw(s, 1500 * MS));
 	ev.req = f->force.number;
 	node_input(s, e->node, &ev);
+	tell_file(s, e->node);
 }
 
 /* after: a version, or NOTHING: whatever is in force. */
@@ -375,6 +509,7 @@ propose(struct sim *s, unsigned i, struct event *ev, unsigned version,
 	ASSERT(!w.err);
 	ev->type = EV_REVISE;
 	ev->sig = r->v[version].sig;
+	ev->meaning = r->v[version].conf->meaning;
 	ev->data = w.data;
 	ev->len = w.len;
 	node_input(s, i, ev);
@@ -406,7 +541,8 @@ orders(struct sim *s)
 	struct event ev = { .client = SIM_REVISER };
 
 	if (s->phase == PH_FAULTS || s->phase == PH_WORK)
-		later(s, 0, 50 * MS + draw(s, 800 * MS), STEP_OPERATOR);
+		later(s, 0, 50 * MS + draw(s, r->edits ? 8 * SEC : 800 * MS),
+		    STEP_OPERATOR);
 	else if (s->phase == PH_SETTLE)
 		later(s, 0, 100 * MS, STEP_OPERATOR);
 	if (s->phase == PH_SETTLE || r->n + 2 > VERSIONS || !node_on(s, i) ||
@@ -431,9 +567,86 @@ orders(struct sim *s)
 	    r->asked, after == NOTHING ? "" : ", of a trial",
 	    ev.ok ? "" : ", as a question");
 	here = r->asked;
+	r->v[here].reloaded |= ev.ok;
 	if (!ev.ok)
 		r->asked = NOTHING;
 	propose(s, i, &ev, here, after);
+}
+
+/* ---- the administrator ------------------------------------------------------ */
+
+/* gen: the file that a person reloads; NOTHING: the core asks, after restarts. */
+static void
+reload(struct sim *s, const struct sim_event *e)
+{
+	struct sim_revise *r = s->revise;
+	const struct files_of *f = &r->nodes[e->node];
+	struct event ev = { .ok = true,
+		.client = SIM_REVISER,
+		.msgid = NOTHING };
+	unsigned i;
+
+	if (f->file == f->runs || r->v[f->runs].before != NOTHING ||
+	    r->v[f->file].before != NOTHING ||
+	    (e->gen == NOTHING && !mean_same(r, f->file, f->started)))
+		return;
+	for (i = 0; e->gen == NOTHING && i < s->n; i++)
+		if ((r->v[r->v[f->file].meaning].starters >> i & 1) == 0)
+			sim_fail(s, INV_CONFIG,
+			    "n%u commits version %u, with which n%u has never "
+			    "started",
+			    s->nodes[e->node].id, f->file, s->nodes[i].id);
+	sim_trace(s, "n%u reloads version %u%s", s->nodes[e->node].id, f->file,
+	    e->gen == NOTHING ? ", with which all have started" : "");
+	r->v[f->file].reloaded = true;
+	propose(s, e->node, &ev, f->file, NOTHING);
+}
+
+/* Writes a file on some or all nodes, and goes on in one of the usual ways. */
+static void
+edit(struct sim *s)
+{
+	enum {
+		LEAVE,
+		RELOAD,
+		ONE_BY_ONE,
+		AT_ONCE,
+		POWER_CUT,
+		WAYS
+	};
+	struct sim_revise *r = s->revise;
+	uint64_t mask = draw(s, 3) != 0 ? UINT64_MAX : rng_u64(&r->rng);
+	unsigned i, k, way = (unsigned)draw(s, WAYS);
+	unsigned of = r->nodes[draw(s, s->n)].force.version;
+
+	if (s->phase != PH_FAULTS)
+		return;
+	later(s, 0, 500 * MS + draw(s, 6 * SEC), STEP_EDIT);
+	if (r->n + 4 > VERSIONS)
+		return;
+	k = draw(s, 2) == 0 ? new_version(s) : new_variant(s, of, draw(s, 2));
+	r->v[k].far |= r->v[k].meaning == k && draw(s, 4) == 0;
+	sim_trace(s, "administrator: version %u, which means %u, way %u", k,
+	    r->v[k].meaning, way);
+	for (i = 0; i < s->n; i++) {
+		/* Before the first quorum only a person can choose a file. */
+		if ((mask >> i & 1) == 0 || r->nodes[i].force.epoch == 0)
+			continue;
+		if (r->n + 4 <= VERSIONS && draw(s, 12) == 0)
+			k = new_variant(s, k, false);
+		r->nodes[i].file = k;
+		tell_file(s, i);
+	}
+	for (i = 0; i < s->n; i++) {
+		if (way == RELOAD)
+			later(s, i, draw(s, 30 * MS), STEP_RELOAD)->gen = k;
+		else if (way == ONE_BY_ONE)
+			later(s, i, (uint64_t)i * 2 * SEC, STEP_RESTART);
+		else if (way == AT_ONCE)
+			later(s, i, draw(s, 300 * MS), STEP_RESTART);
+		else if (way == POWER_CUT)
+			node_crash(s, i, "a power failure after an edit");
+	}
 }
 
 /* The answer: who was told that all have it may rely on that. */
@@ -450,7 +663,7 @@ revise_told(struct sim *s, unsigned i, const struct action *act)
 	rbuf_str(&b, text, sizeof(text));
 	sim_trace(s, "operator on n%u: version %u: %u, %s", s->nodes[i].id,
 	    act->msgid, error, text);
-	if (act->msgid != r->asked)
+	if (act->msgid != r->asked || r->asked == NOTHING)
 		return;
 	if (error == 0 && strstr(text, "is in force on all") != NULL &&
 	    r->v[r->asked].before == NOTHING)
@@ -465,6 +678,14 @@ revise_step(struct sim *s, const struct sim_event *e)
 
 	if (e->what == STEP_OPERATOR)
 		orders(s);
+	else if (e->what == STEP_EDIT)
+		edit(s);
+	else if (e->what == STEP_RESTART) {
+		if (s->phase == PH_FAULTS && node_on(s, e->node) &&
+		    !s->nodes[e->node].leaving)
+			node_stop(s, e->node);
+	} else if (same && e->what == STEP_RELOAD)
+		reload(s, e);
 	else if (same && e->what == STEP_HIT)
 		hit(s, e->node);
 	else if (same && e->what == STEP_CHECK)
@@ -510,6 +731,16 @@ named(const struct sim_revise *r, uint64_t name)
 	return NOTHING;
 }
 
+/* A text with number 0 is named like the first version that means the same. */
+static uint64_t
+text_of(const struct sim *s, unsigned i, const struct node_view *v)
+{
+	const struct sim_revise *r = s->revise;
+	unsigned k = r->nodes[i].runs;
+
+	return r->v[k].hash == v->text ? r->v[r->v[k].meaning].name : v->text;
+}
+
 /* Does the text come after the one that all were said to have? */
 static bool
 descends(const struct sim_revise *r, uint64_t name)
@@ -540,6 +771,12 @@ first_seen(struct sim *s, struct era *e, uint64_t text, unsigned i)
 
 	if (e->n > 0 && k != NOTHING && !r->v[k].seen)
 		r->v[k].after = named(r, e->texts[e->n - 1]);
+	/* After a full stop a file may follow whatever was in force. */
+	if (e->n == 0 && r->nodes[i].cold)
+		r->sure = NOTHING;
+	if (k != NOTHING && !r->v[k].seen && !r->v[k].reloaded &&
+	    r->v[r->v[k].meaning].starters == 0)
+		sim_fail(s, INV_CONFIG, "version %u is in force unasked", k);
 	if (k != NOTHING)
 		r->v[k].seen = true;
 	if (e->n == 0 && !any_forgot(s) && r->sure != NOTHING &&
@@ -557,27 +794,30 @@ chk_revise(struct sim *s, unsigned i, const struct node_view *v)
 {
 	struct files_of *f;
 	struct era *e;
+	uint64_t text;
 
 	if (s->revise == NULL || !v->primary)
 		return;
 	f = &s->revise->nodes[i];
+	text = text_of(s, i, v);
 	if (f->era_epoch == v->epoch && f->era_leader == v->leader &&
-	    f->text == v->text)
+	    f->text == text)
 		return;
 	f->at = f->era_epoch == v->epoch && f->era_leader == v->leader ?
 	    f->at + 1 :
 	    0;
 	f->era_epoch = v->epoch;
 	f->era_leader = v->leader;
-	f->text = v->text;
+	f->text = text;
 	e = era_of(s->revise, v);
 	if (f->at == e->n)
-		first_seen(s, e, v->text, i);
-	if (f->at > e->n || e->texts[f->at] != v->text)
+		first_seen(s, e, text, i);
+	f->cold = false;
+	if (f->at > e->n || e->texts[f->at] != text)
 		sim_fail(s, INV_CONFIG,
 		    "n%u goes by version %u as text %u of view %llu, others by "
 		    "version %u",
-		    s->nodes[i].id, named(s->revise, v->text), f->at,
+		    s->nodes[i].id, named(s->revise, text), f->at,
 		    (unsigned long long)v->epoch,
 		    named(s->revise, e->texts[MIN(f->at, e->n - 1)]));
 }
@@ -586,7 +826,7 @@ bool
 revise_done(struct sim *s, bool over)
 {
 	const struct sim_revise *r = s->revise;
-	const struct node_view *first = NULL;
+	uint64_t text, first = 0;
 	unsigned i, k;
 
 	if (r == NULL)
@@ -594,13 +834,13 @@ revise_done(struct sim *s, bool over)
 	for (i = 0; i < s->n; i++) {
 		if (!node_on(s, i))
 			continue;
-		if (first == NULL)
-			first = &s->nodes[i].view;
-		k = named(r, s->nodes[i].view.text);
-		if (s->nodes[i].view.text == first->text &&
-		    (k == NOTHING ||
-			(k == r->nodes[i].force.version &&
-			    r->v[k].before == NOTHING)))
+		text = text_of(s, i, &s->nodes[i].view);
+		if (first == 0)
+			first = text;
+		k = named(r, text);
+		if (text == first &&
+		    mean_same(r, k, r->nodes[i].force.version) &&
+		    r->v[r->nodes[i].force.version].before == NOTHING)
 			continue;
 		if (over)
 			sim_fail(s, INV_CONFIG,

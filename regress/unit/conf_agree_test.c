@@ -147,6 +147,27 @@ begin(const char *text)
 	(void)ipc_new(t.loop, pair[1], PARENT_QUEUE, &engine, NULL);
 }
 
+/* Begins as a daemon does.  True: the file is pending. */
+static bool
+restart(void)
+{
+	struct parent_setup s = { .conffile = t.set.conffile };
+	struct reload_file f = { .text = NULL };
+	char why[512];
+	bool tentative;
+
+	ATF_REQUIRE(reload_load(FILE_NAME, &f, why, sizeof(why)));
+	s.conf = f.conf;
+	s.conftext = f.text;
+	s.conflen = f.len;
+	conf_start_choose(&s, ".");
+	tentative = s.start.tentative;
+	conf_start_end(&s);
+	conf_free(s.conf);
+	free(s.conftext);
+	return tentative;
+}
+
 /* Says this to the parent, and waits for the answer. */
 static void
 say(enum revision_what what, uint32_t number, uint64_t id, const char *text)
@@ -229,6 +250,16 @@ ATF_TC_BODY(edited_meanwhile, tc)
 	ATF_REQUIRE_MSG(t.told.ok, "%s", t.told.why);
 	is("# new\n" TEXT);
 	has(FILE_NAME ".edited", "# mine\n" TEXT, 0600);
+	/* A second edit does not take the place of the first one. */
+	say(RW_CHECK, 2, 1, "# newer\n" TEXT);
+	put("# again\n" TEXT);
+	say(RW_TAKE, 4, 4711, "");
+	has(FILE_NAME ".edited", "# again\n" TEXT, 0600);
+	has(FILE_NAME ".edited.1", "# mine\n" TEXT, 0600);
+	/* The other side of a split has made a revision 4, too. */
+	say(RW_CHECK, 3, 1, "# theirs\n" TEXT);
+	say(RW_TAKE, 4, 4712, "");
+	has(FILE_NAME ".edited", "# newer\n" TEXT, 0600);
 }
 
 /* As on a disk that is full or can only be read; the next start tries again. */
@@ -245,10 +276,10 @@ ATF_TC_BODY(cannot_write, tc)
 		NULL,
 	    "%s", t.told.why);
 	is(TEXT);
-	conf_agree_finish(".", FILE_NAME);
+	restart();
 	is(TEXT);
 	ATF_REQUIRE_EQ(0, rmdir(FILE_NAME ".new"));
-	conf_agree_finish(".", FILE_NAME);
+	restart();
 	is("# new\n" TEXT);
 }
 
@@ -289,17 +320,40 @@ ATF_TC_BODY(finished_later, tc)
 
 	begin(TEXT);
 	ATF_REQUIRE_EQ(0, revisions_pend(&t.kept, "x", next, strlen(next)));
-	conf_agree_finish(".", FILE_NAME);
+	restart();
 	is(TEXT);
 	ATF_REQUIRE_EQ(0, revisions_take(&t.kept, 4711, 3));
-	conf_agree_finish(".", FILE_NAME);
+	restart();
 	is(next);
-	/* Who has edited the file since means what he wrote. */
+	/* A file that has been edited since is pending. */
 	ATF_REQUIRE_EQ(0, revisions_pend(&t.kept, "x", TEXT, strlen(TEXT)));
 	ATF_REQUIRE_EQ(0, revisions_take(&t.kept, 4711, 4));
-	put("# mine\n" TEXT);
-	conf_agree_finish(".", FILE_NAME);
-	is("# mine\n" TEXT);
+	put(TEXT DATA);
+	ATF_CHECK(restart());
+	is(TEXT DATA);
+}
+
+/* A file that could not be replaced is old, with a comment, too: not pending. */
+ATF_TC_WITHOUT_HEAD(left_behind);
+ATF_TC_BODY(left_behind, tc)
+{
+	static const char two[] = TEXT "log: {level: debug}\n",
+			  three[] = TEXT DATA;
+
+	begin(TEXT);
+	put("# rack 4\n" TEXT);
+	ATF_CHECK(!restart());
+	is("# rack 4\n" TEXT);
+	ATF_REQUIRE_EQ(0, revisions_pend(&t.kept, "x", two, strlen(two)));
+	ATF_REQUIRE_EQ(0, revisions_take(&t.kept, 4711, 1));
+	ATF_REQUIRE_EQ(0, revisions_pend(&t.kept, "x", three, strlen(three)));
+	ATF_REQUIRE_EQ(0, revisions_take(&t.kept, 4711, 2));
+	ATF_CHECK(!restart());
+	is(three);
+	has(FILE_NAME ".edited", "# rack 4\n" TEXT, 0600);
+	/* Once the file has been written, the old text in it is an edit. */
+	put(TEXT);
+	ATF_CHECK(restart());
 }
 
 ATF_TP_ADD_TCS(tp)
@@ -310,5 +364,6 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, cannot_write);
 	ATF_TP_ADD_TC(tp, not_here);
 	ATF_TP_ADD_TC(tp, finished_later);
+	ATF_TP_ADD_TC(tp, left_behind);
 	return atf_no_error();
 }

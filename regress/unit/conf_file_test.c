@@ -65,6 +65,9 @@ ATF_TC_BODY(groups_stay, tc)
 	set.admin = set.observer = GROUP;
 	set.store = &store;
 	file = conf_file_new(loop_new(), &set, &ops);
+	out = fopen(FILE_NAME, "a");
+	ATF_REQUIRE(
+	    out != NULL && fputs("# new\n", out) >= 0 && fclose(out) == 0);
 	conf_file_reload(file);
 	ATF_CHECK(set.conf != f.conf);
 	ATF_CHECK_EQ(GROUP, set.admin);

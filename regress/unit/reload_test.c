@@ -7,6 +7,7 @@
 #include <stdio.h>
 
 #include "config/conf_diff.h"
+#include "core/common/event.h"
 #include "reload.h"
 
 #define FILE_NAME "cluster.yaml"
@@ -156,7 +157,8 @@ ATF_TC_BODY(refusal_names_keys, tc)
 	ATF_REQUIRE(reload_load("old", &old, text, sizeof(text)));
 	ATF_REQUIRE(reload_load("now", &now, text, sizeof(text)));
 	ATF_CHECK_EQ(RELOAD_REFUSED,
-	    reload_judge(FILE_NAME, old.conf, now.conf, 0, text, sizeof(text)));
+	    reload_judge(FILE_NAME, old.conf, now.conf, RELOAD_QUORATE, text,
+		sizeof(text)));
 	ATF_CHECK_STREQ("cluster.yaml: fencing.devices.ipmi.options.ip: "
 			"10.9.0.11 -> 10.9.0.12, "
 			"fencing.devices.ipmi.options.passwd: {file: /a} -> "

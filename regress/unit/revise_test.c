@@ -2,7 +2,7 @@
 /* Copyright (c) 2026 The clusterd authors */
 
 /*
- * Proves the rules T1 to T10 of revise.c, each with the execution that needs it: three
+ * Proves the rules T1 to T14 of revise*.c, each with the execution that needs it: three
  * of that module, and between them an order and streams that stop where the story
  * wants it.
  */
@@ -31,7 +31,8 @@ struct part {
 	bool late;	/* what it submits is ordered in a later view */
 	const char *no; /* ... or no */
 	/* what became of it */
-	unsigned checks, drops, taken, confs, all;
+	unsigned checks, drops, taken, named, reloads, confs, all;
+	enum revise_how how;
 	uint32_t number, req;
 	size_t len;
 	bool died, last;
@@ -117,12 +118,20 @@ parent(struct part *p, const struct action *a)
 		p->drops++;
 		return;
 	}
+	if (a->type == ACT_RELOAD) {
+		p->reloads++;
+		return;
+	}
 	p->len = a->len - (a->type == ACT_REVISE_CHECK ? SIG_LEN : 0);
 	p->req = a->req;
 	if (a->type == ACT_REVISE) {
-		p->taken++;
+		p->how = a->code;
+		if (a->code == REVISE_RETURN || a->code == REVISE_PROBE)
+			return;
+		p->named += a->code == REVISE_NAME;
+		p->taken += a->code != REVISE_NAME;
 		p->number = a->req;
-		p->last = a->code == 1;
+		p->last = a->code == REVISE_FETCHED;
 		ev.type = EV_REVISED;
 	} else
 		p->checks++;
@@ -217,6 +226,7 @@ start(struct world *w, unsigned i, const char *text, const struct revision *rev,
     uint64_t base)
 {
 	struct part *p = &w->p[i];
+	unsigned k;
 
 	memset(p, 0, sizeof(*p));
 	bus_init(&p->bus);
@@ -224,6 +234,13 @@ start(struct world *w, unsigned i, const char *text, const struct revision *rev,
 	p->bus.out = &p->out;
 	p->bus.now = 1000;
 	memset(p->conf.hash, text[0], sizeof(p->conf.hash));
+	revise_hash(p->conf.meaning, text, strlen(text));
+	p->conf.nnodes = N;
+	for (k = 0; k < N; k++) {
+		p->conf.nodes[k].id = (uint16_t)(k + 1);
+		(void)snprintf(p->conf.nodes[k].name, CONF_NAME_MAX, "node %u",
+		    k + 1);
+	}
 	p->r = revise_new(&p->conf, (uint16_t)i, 100 + i, text, strlen(text),
 	    rev, base);
 	ATF_REQUIRE(p->r != NULL);
@@ -656,6 +673,10 @@ ATF_TC_BODY(who_was_away_gets_it, tc)
 	ATF_CHECK(!revise_fits(w->p[3].r, 1));
 	ATF_CHECK_EQ(w->p[3].checks, 1);
 	ATF_CHECK(!w->p[3].died);
+	ATF_CHECK(revise_trouble(w->p[3].r, w->text, sizeof(w->text)));
+	ATF_CHECK(strstr(w->text, "not in the file here") != NULL);
+	ATF_CHECK(revise_trouble(w->p[1].r, w->text, sizeof(w->text)));
+	ATF_CHECK(strstr(w->text, "node 3 runs, but stays out") != NULL);
 	/* Somebody has copied the file. */
 	w->p[3].no = NULL;
 	w->p[3].bus.now = revise_deadline(w->p[3].r);
@@ -688,7 +709,7 @@ ATF_TC_BODY(copied_by_hand, tc)
 	ATF_CHECK(revise_fits(w->p[1].r, 3));
 	ATF_CHECK(revise_fits(w->p[3].r, 1));
 	ATF_CHECK(all_same(w));
-	ATF_CHECK_EQ(1, w->p[3].taken);
+	ATF_CHECK_EQ(1, w->p[3].named);
 	ATF_CHECK(!w->p[3].died);
 	enter(w, 0xe, 1);
 	end(w);
@@ -738,6 +759,170 @@ ATF_TC_BODY(whose_text_counts, tc)
 	ATF_CHECK(!revise_follows(&a, &b));
 	a.primary = true;
 	ATF_CHECK(revise_follows(&b, &a));
+	/* Both sides of a split had a view 7, and the loser has reloaded. */
+	a.base = 7;
+	ATF_CHECK(revise_follows(&b, &a));
+	a.base = 6;
+	ATF_CHECK(!revise_follows(&b, &a));
+}
+
+static void
+meet_all(struct world *w, unsigned mask)
+{
+	unsigned i, k;
+
+	for (i = 1; i <= N; i++)
+		for (k = 1; k <= N; k++)
+			if (i != k && (mask >> i & mask >> k & 1) != 0)
+				meet(w, i, k);
+	drain(w);
+}
+
+/* The node has had "old" in force in view 5, and starts with this file. */
+static void
+start_pending(struct world *w, unsigned i, const char *text, bool far)
+{
+	static const struct revision none;
+	struct revise_file f = { .tentative = true,
+		.waits = far,
+		.last.epoch = 3,
+		.switch_us = far ? 3000000 : 0 };
+
+	memset(f.last.id, 'o', REVISION_ID);
+	start(w, i, text, &none, 5);
+	revise_begin(w->p[i].r, &f);
+}
+
+/* T12: after a full stop. */
+ATF_TC_WITHOUT_HEAD(pending_on_all);
+ATF_TC_BODY(pending_on_all, tc)
+{
+	struct world *w = calloc(1, sizeof(*w));
+	unsigned i;
+
+	ATF_REQUIRE(w != NULL);
+	for (i = 1; i <= N; i++)
+		start_pending(w, i, "new", false);
+	meet_all(w, 0xe);
+	for (i = 1; i <= N; i++)
+		ATF_CHECK(!w->p[i].died && w->p[i].named == 0);
+	enter(w, 0xe, 1);
+	for (i = 1; i <= N; i++) {
+		ATF_CHECK_EQ(1, w->p[i].named);
+		ATF_CHECK_EQ(EPOCH, revise_now(w->p[i].r)->epoch);
+	}
+	end(w);
+}
+
+/* T12.  "other" has the id of "old", as a file with another password has. */
+ATF_TC_WITHOUT_HEAD(pending_on_one);
+ATF_TC_BODY(pending_on_one, tc)
+{
+	static const struct revision old = { .epoch = 3 };
+	static const char *const files[] = { "new", "other" };
+	struct world *w;
+	unsigned k;
+
+	for (k = 0; k < 2 * NITEMS(files); k++) {
+		w = calloc(1, sizeof(*w));
+		ATF_REQUIRE(w != NULL);
+		start_pending(w, 1, files[k / 2], false);
+		if (k % 2 == 0)
+			start(w, 2, "old", &old, 5);
+		else
+			start_pending(w, 2, "third", false);
+		meet_all(w, 0x6);
+		ATF_CHECK(w->p[1].died);
+		ATF_CHECK_EQ(REVISE_RETURN, w->p[1].how);
+		ATF_CHECK_EQ(0, w->p[1].checks + w->p[2].checks);
+		end(w);
+	}
+}
+
+/* T14 */
+ATF_TC_WITHOUT_HEAD(pending_and_deaf);
+ATF_TC_BODY(pending_and_deaf, tc)
+{
+	struct vote_nodes two = { 2, { 1, 2 } }, all = { 3, { 1, 2, 3 } };
+	struct world *w = calloc(1, sizeof(*w));
+
+	ATF_REQUIRE(w != NULL);
+	start_pending(w, 1, "new", true);
+	start_pending(w, 2, "new", true);
+	meet_all(w, 0x6);
+	ATF_CHECK(revise_waits(w->p[1].r, &two));
+	ATF_CHECK(!revise_waits(w->p[1].r, &all));
+	ATF_CHECK(!w->p[1].died);
+	w->p[1].bus.now = revise_deadline(w->p[1].r);
+	revise_timer(w->p[1].r, &w->p[1].bus);
+	drain(w);
+	ATF_CHECK(w->p[1].died);
+	ATF_CHECK_EQ(REVISE_PROBE, w->p[1].how);
+	end(w);
+}
+
+static void
+has_started_with(struct world *w, unsigned i, char meaning)
+{
+	struct revise_file f = { .pending = PENDING_RELOAD };
+	struct event ev = { .type = EV_CONF_EDITED,
+		.data = (const uint8_t *)&f,
+		.len = sizeof(f) };
+
+	memset(f.started, meaning, REVISION_ID);
+	revise_event(w->p[i].r, &ev, &w->p[i].bus);
+	drain(w);
+}
+
+/* T13: nothing, a lost node, or a refused reload comes between the restarts. */
+ATF_TC_WITHOUT_HEAD(restarts_commit);
+ATF_TC_BODY(restarts_commit, tc)
+{
+	struct world *w;
+	unsigned between;
+
+	for (between = 0; between < 3; between++) {
+		w = begin();
+		w->view.leader = 1;
+		has_started_with(w, 1, 'n');
+		has_started_with(w, 2, 'n');
+		w->view.nlost = 1;
+		w->view.lost[0].clean = between != 1;
+		enter(w, 0xe, 1);
+		w->p[2].no = between == 2 ? "it is mounted" : NULL;
+		ask(w, 1, "new", 3, between != 2);
+		has_started_with(w, 3, 0); /* written, and not restarted */
+		has_started_with(w, 3, 'x');
+		ATF_CHECK_EQ(0, w->p[1].reloads);
+		has_started_with(w, 3, 'n');
+		ATF_CHECK_EQ(between == 0, w->p[1].reloads);
+		ATF_CHECK_EQ(0, w->p[2].reloads + w->p[3].reloads);
+		end(w);
+	}
+}
+
+/* One file succeeds on all nodes; of two files, the second one fails. */
+ATF_TC_WITHOUT_HEAD(reload_at_once);
+ATF_TC_BODY(reload_at_once, tc)
+{
+	static const char *const second[] = { "new", "newer" };
+	struct world *w;
+	unsigned i, k;
+
+	for (k = 0; k < NITEMS(second); k++) {
+		w = begin();
+		for (i = 1; i <= N; i++)
+			w->p[i].up = false;
+		ask(w, 1, "new", 3, false);
+		ask(w, 3, second[k], strlen(second[k]), false);
+		for (i = 1; i <= N; i++)
+			w->p[i].up = true;
+		drain(w);
+		ATF_CHECK_EQ(2, w->answers);
+		ATF_CHECK_EQ(k == 0, w->error == 0);
+		ATF_CHECK_EQ(1, w->p[2].taken);
+		end(w);
+	}
 }
 
 ATF_TP_ADD_TCS(tp)
@@ -757,5 +942,10 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, copied_by_hand);
 	ATF_TP_ADD_TC(tp, too_long_to_give);
 	ATF_TP_ADD_TC(tp, whose_text_counts);
+	ATF_TP_ADD_TC(tp, pending_on_all);
+	ATF_TP_ADD_TC(tp, pending_on_one);
+	ATF_TP_ADD_TC(tp, pending_and_deaf);
+	ATF_TP_ADD_TC(tp, restarts_commit);
+	ATF_TP_ADD_TC(tp, reload_at_once);
 	return atf_no_error();
 }

@@ -37,7 +37,7 @@ enum event_type {
 			   (conf_take_quorum()); if it is another quorum device,
 			   requests go there from here on */
 	EV_RELOAD,	/* the file is to be read again; ACT_RELOAD follows */
-	EV_CONF_EDITED, /* ok: cluster.yaml was edited, and is not in force */
+	EV_CONF_EDITED, /* data: struct revise_file (view/revise.h) */
 	EV_RELOAD_ROW,	/* client, msgid, data: M_ROW: a part of the answer */
 	EV_RELOADED,	/* client, msgid, ok, data = text: ACT_RELOAD is done */
 	EV_MOUNT_AGAIN,	/* data: M_MOUNT_AGAIN */
@@ -104,7 +104,7 @@ struct event {
 					   until there is another one in force */
 	/* EV_REVISE, or NULL: the signature of the text; for members that need a copy, the
 	   file's name as a word of sh(1), and advice (config/conf_signature.h). */
-	const uint8_t	*sig;
+	const uint8_t	*sig, *meaning;	/* conf.meaning of the text */
 	const char	*file, *advice;
 };
 
@@ -160,13 +160,20 @@ enum action_type {
 	   joins.  Could it go by the text?  Then EV_REVISE_CHECKED; nothing changes yet. */
 	ACT_REVISE_CHECK,
 	/*
-	 * req: its number; life: the epoch in which it was agreed on; data = text, the
-	 * last one that was checked: it is in force, here and on all members.  Then
-	 * EV_REVISED.  code 1: ACT_DIE follows, and the next life goes by it.
+	 * code: enum revise_how; req: its number; life: the epoch in which it was agreed
+	 * on; data = text.  Then EV_REVISED, unless ACT_DIE follows.
 	 */
 	ACT_REVISE,
 	/* The last one that was checked, or is being checked, will not be in force. */
 	ACT_REVISE_DROP
+};
+
+enum revise_how {
+	REVISE_AGREED = 0, /* the last text that was checked is in force */
+	REVISE_FETCHED,	   /* ... for the next incarnation; ACT_DIE follows */
+	REVISE_NAME,	   /* the text that runs is a revision of this name */
+	REVISE_RETURN,	   /* no text: ACT_DIE follows, then the last revision */
+	REVISE_PROBE	   /* ... for a moment only; or the file again, after that */
 };
 
 /* This node has quorum by the vote of its quorum device alone, which must not be
@@ -174,6 +181,10 @@ enum action_type {
 #define RELOAD_NEEDS_DEVICE 1
 /* All members of the view can change over together: EV_REVISE. */
 #define RELOAD_TOGETHER 2
+/* There is quorum, but with a member that cannot. */
+#define RELOAD_QUORATE 4
+/* As "what": a reload, if the file is the one with which the daemon started. */
+#define RELOAD_STARTED "started"
 
 /* Fences are of the whole cluster, events of one node. */
 enum past_of { PAST_FENCE, PAST_EVENT, PAST_OF };

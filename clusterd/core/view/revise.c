@@ -67,6 +67,8 @@
  *       a way back only one follows;
  *   T11 a text travels with its signature (clusterd/signature.h) wherever all receivers know signatures.
  *
+ * T12 to T14, about files that are pending, are in revise_join.c.
+ *
  * Two primary views never stand side by side whatever the files say: that rests on
  * electorates, which go from view to view (vote.c), and not from file to file.
  *
@@ -77,7 +79,6 @@
 #include <sodium.h>
 #include <stdio.h>
 
-#include "base/proto.h"
 #include "config/conf_trial.h"
 #include "core/common/names.h"
 #include "core/common/version.h"
@@ -85,15 +86,6 @@
 
 /* The parent looks at a text, or writes it, in that time, or it counts as a no. */
 #define ANSWER_US UINT64_C(20000000)
-
-/* Ordered messages, beside those of quorum_internal.h: u8 type, then: */
-enum revise_msg {
-	RM_TEXT =
-	    0x40, /* u32 ask; u8 dry; id it follows; u32 number, length, place; blob;
-		     with FEATURE_SIGNED, the signature if there is one */
-	RM_SAYS, /* u64 epoch, seq; u8 state; u8 yes; str why not */
-	RM_END
-};
 
 /* RM_TEXT */
 struct piece {
@@ -111,8 +103,22 @@ revise_hash(uint8_t id[REVISION_ID], const void *text, size_t len)
 	crypto_generichash(id, REVISION_ID, text, len, NULL, 0);
 }
 
-static uint8_t *
-copy(const void *data, size_t len)
+bool
+revise_same(const uint8_t a[REVISION_ID], const uint8_t b[REVISION_ID])
+{
+	return memcmp(a, b, REVISION_ID) == 0;
+}
+
+bool
+revise_none(const uint8_t id[REVISION_ID])
+{
+	static const uint8_t zeros[REVISION_ID];
+
+	return revise_same(id, zeros);
+}
+
+uint8_t *
+revise_copy(const void *data, size_t len)
 {
 	uint8_t *p = malloc(len + 1);
 
@@ -132,10 +138,11 @@ revise_new(const struct conf *conf, uint16_t self, uint64_t inc,
 	r->conf = conf;
 	r->self = self;
 	r->inc = inc;
+	r->switch_at = UINT64_MAX;
 	if (text == NULL)
 		return r;
 	r->on = true;
-	r->text = copy(text, len);
+	r->text = revise_copy(text, len);
 	r->len = len;
 	revise_hash(r->hash, text, len);
 	r->st.base = base;
@@ -162,6 +169,7 @@ revise_free(struct revise *r)
 	free(r->text);
 	free(r->p.text);
 	free(r->join.text);
+	free(r->q.text);
 	free(r);
 }
 
@@ -184,141 +192,40 @@ revise_ask_parent(struct revise *r, uint16_t from, const void *text, size_t len,
 	return r->req;
 }
 
-/* --- whoever asked --------------------------------------------------------------- */
-
-/* Nobody waits after a signal: then it is in the log. */
-static void
-tell(const struct revise *r, uint64_t client, uint32_t msgid, int error,
-    const char *raw, struct bus *bus)
+void
+revise_name(struct revise *r, const struct revision *name, struct bus *bus)
 {
-	char text[REVISE_ANSWER + 20];
-	struct wbuf w;
+	struct action *act = actions_add(bus->out, ACT_REVISE, r->text, r->len);
 
-	if (client == 0) {
-		bus_event(bus, EVK_QUORUM, error == 0 ? EVL_INFO : EVL_WARN,
-		    "cluster.yaml: %s", raw);
-		return;
-	}
-	/* This may be longer than bus_client_result() allows. */
-	names_put(r->conf, raw, text, sizeof(text));
-	wbuf_init(&w, sizeof(text) + 16);
-	wbuf_u32(&w, (uint32_t)error);
-	wbuf_str(&w, text);
-	bus_client_send(bus, client, M_RESULT, msgid, &w);
-	wbuf_free(&w);
+	r->st.now = *name;
+	r->st.tentative = r->st.waits = false;
+	r->storing = true;
+	act->req = name->number;
+	act->life = name->epoch;
+	act->code = REVISE_NAME;
 }
 
-/* When a trial is over every node wants the old text back, again and again. */
-static bool
-is_usual(const struct revise *r, int error)
+bool
+revise_together(const struct revise *r)
 {
-	return r->timed && error == EAGAIN;
-}
-
-static void
-answer(struct revise *r, int error, const char *raw, struct bus *bus)
-{
-	if (r->asks && !is_usual(r, error))
-		tell(r, r->client, r->msgid, error, raw, bus);
-	r->asks = false;
+	return r->on && r->st.primary &&
+	    (r->view.features & FEATURE_REVISE) != 0;
 }
 
 bool
 revise_able(const struct revise *r)
 {
-	return r->on && r->st.primary && r->synced && !r->wedged &&
-	    (r->view.features & FEATURE_REVISE) != 0;
+	return revise_together(r) && r->synced && !r->wedged;
 }
 
-static void
-order(const struct wbuf *w, struct bus *bus)
+void
+revise_order(const struct wbuf *w, struct bus *bus)
 {
 	struct note *n;
 
 	ASSERT(!w->err);
 	n = bus_note(bus, NOTE_ORDER, w->data, w->len);
 	n->service = SVC_QUORUM;
-}
-
-static void
-propose(const struct revise *r, const uint8_t *text, size_t len, bool dry,
-    const uint8_t *sig, struct bus *bus)
-{
-	size_t at, piece;
-	struct wbuf w;
-
-	for (at = 0; at < len; at += piece) {
-		piece = MIN(len - at, (size_t)REVISE_PIECE);
-		wbuf_init(&w, REVISE_PIECE + 128);
-		wbuf_u8(&w, RM_TEXT);
-		wbuf_u32(&w, r->ask);
-		wbuf_u8(&w, dry);
-		wbuf_bytes(&w, r->st.now.id, REVISION_ID);
-		wbuf_u32(&w, r->st.now.number + 1);
-		wbuf_u32(&w, (uint32_t)len);
-		wbuf_u32(&w, (uint32_t)at);
-		wbuf_blob(&w, text + at, piece);
-		if (sig != NULL && sig[0] != 0 &&
-		    (r->view.features & FEATURE_SIGNED) != 0) /* T11 */
-			wbuf_bytes(&w, sig, SIG_LEN);
-		order(&w, bus);
-		wbuf_free(&w);
-	}
-}
-
-/* T10 */
-static bool
-follows(const struct revise *r, const uint8_t after[REVISION_ID])
-{
-	static const uint8_t any[REVISION_ID];
-
-	return memcmp(after, any, REVISION_ID) == 0 ||
-	    memcmp(after, r->hash, REVISION_ID) == 0;
-}
-
-static void
-asked(struct revise *r, const struct event *ev, struct bus *bus)
-{
-	const uint8_t *text = ev->data + REVISION_ID;
-	size_t len = ev->len - REVISION_ID;
-	bool timed = ev->client == 0 && revise_trial(r) > 0;
-	const char *why = NULL;
-	int error = EAGAIN;
-
-	ASSERT(ev->len >= REVISION_ID);
-	if (!revise_able(r))
-		why = "nothing was changed, because this node is in no quorate "
-		      "view whose members can all change their file together: "
-		      "see status";
-	else if (r->asks || r->p.state != PR_NONE)
-		why = "nothing was changed, because another change is under "
-		      "way: try again";
-	else if (!follows(r, ev->data))
-		why = "nothing was changed, because another change came first: "
-		      "try again";
-	else if (len == 0 || len > REVISE_TEXT_MAX) {
-		why = "nothing was changed, because the file is empty or too "
-		      "long";
-		error = EINVAL;
-	}
-	if (why != NULL) {
-		if (!timed)
-			tell(r, ev->client, ev->msgid, error, why, bus);
-		return;
-	}
-	r->asks = true;
-	r->timed = timed;
-	r->ask++;
-	r->client = ev->client;
-	r->msgid = ev->msgid;
-	strlcpy(r->file, ev->file == NULL ? "" : ev->file, sizeof(r->file));
-	strlcpy(r->advice, ev->advice == NULL ? "" : ev->advice,
-	    sizeof(r->advice));
-	if (r->file[0] != '\0' && (r->view.features & FEATURE_SIGNED) == 0)
-		strlcpy(r->advice,
-		    "(a reload needs this copy until all members run this version of clusterd)",
-		    sizeof(r->advice));
-	propose(r, text, len, !ev->ok, ev->sig, bus);
 }
 
 /* --- the proposal ---------------------------------------------------------------- */
@@ -328,7 +235,7 @@ static bool
 ours(const struct revise *r)
 {
 	return r->p.state != PR_NONE && r->p.node == r->self &&
-	    r->p.inc == r->inc && r->p.ask == r->ask;
+	    r->p.inc == r->inc && r->q.proposed && r->p.ask == r->q.number;
 }
 
 static void
@@ -365,7 +272,7 @@ say(struct revise *r, bool yes, const char *why, struct bus *bus)
 	wbuf_u8(&w, r->p.state);
 	wbuf_u8(&w, yes);
 	wbuf_str(&w, text);
-	order(&w, bus);
+	revise_order(&w, bus);
 	wbuf_free(&w);
 }
 
@@ -419,6 +326,7 @@ take(struct revise *r, struct bus *bus)
 	memset(&p->noes, 0, sizeof(p->noes));
 	p->deadline = bus->now + ANSWER_US;
 	r->st.ready = false;
+	r->spent = true; /* T13 */
 	revise_reset_old(r, bus);
 	tell_taken(r, back, bus);
 }
@@ -434,6 +342,7 @@ all_looked(struct revise *r, struct bus *bus)
 		take(r, bus);
 		return;
 	}
+	r->spent |= !p->dry; /* T13 */
 	if (refused)
 		refusals_put(r, text);
 	else
@@ -442,7 +351,7 @@ all_looked(struct revise *r, struct bus *bus)
 		    "changed",
 		    r->view.n);
 	if (ours(r))
-		answer(r, refused ? EINVAL : 0, text, bus);
+		request_answer(r, refused ? EINVAL : 0, text, bus);
 	drop(r, bus);
 }
 
@@ -465,7 +374,7 @@ all_have(struct revise *r, struct bus *bus)
 	strlcat(text, trial, sizeof(text));
 	bus_note(bus, NOTE_REVISE, NULL, 0);
 	if (ours(r))
-		answer(r, 0, text, bus);
+		request_answer(r, 0, text, bus);
 	forget(r);
 }
 
@@ -500,6 +409,17 @@ ordered_says(struct revise *r, const struct note *note, struct rbuf *b,
 		all_have(r, bus);
 }
 
+/* The parent does one thing at a time. */
+static void
+check_proposal(struct revise *r, struct bus *bus)
+{
+	struct proposal *p = &r->p;
+
+	if (p->state == PR_ASKED && p->req == 0 && !p->said && !r->storing)
+		p->req =
+		    revise_ask_parent(r, p->node, p->text, p->len, p->sig, bus);
+}
+
 static void
 complete(struct revise *r, struct bus *bus)
 {
@@ -508,32 +428,22 @@ complete(struct revise *r, struct bus *bus)
 	revise_hash(p->id, p->text, p->len);
 	p->state = PR_ASKED;
 	p->deadline = bus->now + ANSWER_US;
-	p->req = revise_ask_parent(r, p->node, p->text, p->len, p->sig, bus);
+	check_proposal(r, bus);
 }
 
-/* False: no change can begin now. */
+/* False: this change cannot begin now, and its request is looked at again. */
 static bool
-begin(struct revise *r, const struct note *note, const struct piece *c,
-    struct bus *bus)
+begin(struct revise *r, const struct note *note, const struct piece *c)
 {
 	struct proposal *p = &r->p;
-	const char *why = NULL;
 
 	/* It may have been submitted in the view before (T11). */
 	if ((r->view.features & FEATURE_REVISE) == 0 ||
-	    (c->sig != NULL && (r->view.features & FEATURE_SIGNED) == 0))
-		why = "nothing was changed, because a member of the view has "
-		      "another version of clusterd";
-	else if (p->state != PR_NONE)
-		why = "nothing was changed, because another change is under "
-		      "way: try again";
-	else if (memcmp(c->after, r->st.now.id, REVISION_ID) != 0)
-		why = "nothing was changed, because another change came first: "
-		      "try again";
-	if (why != NULL) {
+	    (c->sig != NULL && (r->view.features & FEATURE_SIGNED) == 0) ||
+	    p->state != PR_NONE || !revise_same(c->after, r->st.now.id)) {
 		if (note->node == r->self && note->inc == r->inc &&
-		    c->ask == r->ask)
-			answer(r, EAGAIN, why, bus);
+		    c->ask == r->q.number)
+			r->q.proposed = false;
 		return false;
 	}
 	p->state = PR_COMING;
@@ -574,7 +484,7 @@ ordered_text(struct revise *r, const struct note *note, struct rbuf *b,
 	struct proposal *p = &r->p;
 	struct piece c;
 
-	if (!get_piece(b, &c) || (c.at == 0 && !begin(r, note, &c, bus)))
+	if (!get_piece(b, &c) || (c.at == 0 && !begin(r, note, &c)))
 		return;
 	/* What is left of one that was given up. */
 	if (p->state != PR_COMING || p->node != note->node ||
@@ -622,13 +532,13 @@ settle_proposal(struct revise *r, const struct view *v, struct bus *bus)
 		taken = true;
 	}
 	if (ours(r) && taken)
-		answer(r, 0,
+		request_answer(r, 0,
 		    "the new file is in force on all nodes of the view; a new "
 		    "view was formed before all had said that it is on their "
 		    "disks",
 		    bus);
 	else if (ours(r))
-		answer(r, EAGAIN,
+		request_answer(r, EAGAIN,
 		    "nothing was changed, because a new view was formed first: "
 		    "try again",
 		    bus);
@@ -643,12 +553,14 @@ new_view(struct revise *r, const struct view *v, struct bus *bus)
 {
 	static const char why[] = "this node cannot go by the cluster.yaml of "
 				  "the view";
+	struct revision name;
+	unsigned i;
 
 	r->synced = false;
 	r->st.primary = v->primary;
 	if (!v->primary) {
 		/* It may be decided yet, when the others are back. */
-		answer(r, EAGAIN,
+		request_answer(r, EAGAIN,
 		    "this node has lost the others before all had answered: "
 		    "see, when they are back, whether the new file is in force",
 		    bus);
@@ -658,6 +570,14 @@ new_view(struct revise *r, const struct view *v, struct bus *bus)
 	if ((v->features & FEATURE_REVISE) != 0 &&
 	    memcmp(v->revision, r->st.now.id, REVISION_ID) != 0) /* T3 */
 		bus_note(bus, NOTE_DIE, why, sizeof(why));
+	else if (r->st.now.epoch == 0) { /* T12 */
+		name = r->st.now;
+		name.epoch = v->epoch;
+		revise_name(r, &name, bus);
+	}
+	for (i = 0; r->lived && i < v->nlost; i++)
+		r->spent |= !v->lost[i].clean; /* T13 */
+	r->st.probes = false;
 	r->view = *v;
 	r->st.base = v->epoch;
 	r->wedged = false;
@@ -682,8 +602,8 @@ revise_note(struct revise *r, const struct note *note, struct bus *bus)
 		break;
 	case NOTE_CLIENT_GONE:
 		/* What it began goes on; the log says how it ends. */
-		if (r->asks && r->client == note->client)
-			r->client = 0;
+		if (r->q.client == note->client)
+			r->q.client = 0;
 		break;
 	default:
 		revise_peer_note(r, note, bus);
@@ -748,11 +668,19 @@ checked(struct revise *r, const struct event *ev, struct bus *bus)
 void
 revise_event(struct revise *r, const struct event *ev, struct bus *bus)
 {
+	struct revise_file file;
 	char why[200];
 
 	switch (ev->type) {
 	case EV_REVISE:
-		asked(r, ev, bus);
+		request_new(r, ev, bus);
+		break;
+	case EV_CONF_EDITED:
+		ASSERT(ev->len == sizeof(r->file));
+		memcpy(&file, ev->data, sizeof(file));
+		r->file.pending = file.pending;
+		r->file.removes = file.removes;
+		memcpy(r->file.started, file.started, REVISION_ID);
 		break;
 	case EV_REVISE_CHECKED:
 		if (r->join.state == JOIN_CHECK && r->join.req == ev->req)
@@ -762,7 +690,11 @@ revise_event(struct revise *r, const struct event *ev, struct bus *bus)
 		break;
 	default:
 		names_told(ev, why, sizeof(why));
-		if (r->p.state == PR_TAKEN && ev->req == r->st.now.number)
+		if (r->storing) {
+			r->storing = false;
+			check_proposal(r, bus);
+		} else if (r->p.state == PR_TAKEN &&
+		    ev->req == r->st.now.number)
 			say(r, ev->ok, why, bus);
 		break;
 	}
@@ -790,6 +722,8 @@ revise_deadline(const struct revise *r)
 		d = MIN(d, r->join.deadline);
 	else if (r->join.retry_at != 0)
 		d = MIN(d, r->join.retry_at);
+	else if (r->on && !r->lived && !r->switched)
+		d = MIN(d, r->switch_at);
 	return d;
 }
 

@@ -16,8 +16,21 @@ struct stand {
 	bool		 ready;		/* it has said yes to next, and will go by
 					   that if the next view does */
 	uint8_t		 next[REVISION_ID];
-	bool		 edited;	/* its file says something else */
+	uint8_t		 pending;	/* enum pending */
 	bool		 has_sig;	/* it can give the signature of its text */
+	/* Zeros from an older version. */
+	bool		 tentative, waits, probes;	/* struct revise_file */
+	uint8_t		 started[REVISION_ID];
+	uint8_t		 meaning[REVISION_ID];	/* of a text with number 0 */
+};
+
+/* Ordered messages, beside those of quorum_internal.h: u8 type, then: */
+enum revise_msg {
+	/* u32 request; u8 dry; id it follows; u32 number, length, place; blob;
+	   with FEATURE_SIGNED, the signature if there is one */
+	RM_TEXT = 0x40,
+	RM_SAYS,	/* u64 epoch, seq; u8 state; u8 yes; str why not */
+	RM_END
 };
 
 struct revise_peer {
@@ -94,6 +107,22 @@ struct join {
 	uint64_t	 retry_at;	/* after a refusal */
 };
 
+/* A client of this node, or its parent, waits for an answer. */
+struct request {
+	uint8_t		*text;		/* owned; NULL: there is no request */
+	size_t		 len;
+	uint8_t		 id[REVISION_ID], meaning[REVISION_ID], sig[SIG_LEN];
+	uint8_t		 after[REVISION_ID];	/* T10; zeros: any text */
+	struct revision	 found;		/* in force when it came */
+	bool		 dry;
+	bool		 timed;		/* a trial is over */
+	bool		 proposed;	/* it is on its way through the order */
+	uint32_t	 number;	/* counts the proposals of this node */
+	uint32_t	 msgid;
+	uint64_t	 client;
+	char		 file[REVISE_FILE], advice[REVISE_ADVICE];
+};
+
 struct revise {
 	const struct conf	*conf;
 	uint64_t		 inc;
@@ -111,21 +140,35 @@ struct revise {
 	bool			 lived;		/* in a primary view in this life */
 	bool			 synced;
 	bool			 wedged;	/* it ends: the next one decides */
-	/* Who waits here for an answer. */
-	bool			 asks;
-	bool			 timed;		/* nobody: a trial is over */
-	uint32_t		 ask;		/* orders are counted */
-	uint32_t		 msgid;
-	uint64_t		 client;
-	char			 file[REVISE_FILE], advice[REVISE_ADVICE];
+	bool			 storing;	/* the parent writes a name */
+	bool			 spent;		/* our start no longer counts: T13 */
+	uint64_t		 tried;		/* view of the last such commit */
+	struct revise_file	 file;
+	uint64_t		 switch_at;	/* 0: not set; UINT64_MAX: never */
+	bool			 switched;	/* this incarnation ends */
+	uint16_t		 refused;	/* node whose text we cannot use */
+	char			 why[400];
+	struct request		 q;
 	struct revise_peer	 peers[CONF_NODES_MAX];
 };
 
 /* revise.c */
 void	 revise_hash(uint8_t id[REVISION_ID], const void *text, size_t len);
+bool	 revise_same(const uint8_t a[REVISION_ID], const uint8_t b[REVISION_ID]);
+bool	 revise_none(const uint8_t id[REVISION_ID]);	/* all zeros */
+uint8_t	*revise_copy(const void *, size_t);
+void	 revise_order(const struct wbuf *, struct bus *);
+/* The text that runs has this name from now on, and is a revision. */
+void	 revise_name(struct revise *, const struct revision *, struct bus *);
 /* Lets the text be looked at here. */
 uint32_t revise_ask_parent(struct revise *, uint16_t from, const void *text,
 	    size_t len, const uint8_t sig[SIG_LEN], struct bus *);
+
+/* revise_request.c */
+void	 request_new(struct revise *, const struct event *, struct bus *);
+void	 request_look(struct revise *, struct bus *);
+/* Ends the request, if there is one. */
+void	 request_answer(struct revise *, int error, const char *, struct bus *);
 
 /* revise_refusal.c */
 void	 refusals_add(struct refusals *, unsigned member, const char *why);
@@ -134,6 +177,8 @@ void	 refusals_put(const struct revise *, char text[REVISE_ANSWER]);
 
 /* revise_peer.c */
 void	 revise_peer_note(struct revise *, const struct note *, struct bus *);
+/* Ours, or that of a peer; NULL: not known. */
+const struct stand *revise_stand(const struct revise *, uint16_t node);
 /* Our own stand has changed, or that of a peer: tells whom it concerns. */
 void	 revise_settle(struct revise *, struct bus *);
 void	 revise_get_revision(struct rbuf *, struct revision *);

@@ -2,18 +2,33 @@
 /* Copyright (c) 2026 The clusterd authors */
 
 /*
- * A node that was away, or whose power failed while others changed over, gets their
- * text before it can be in a view with them.  Its parent looks at that like at any
- * other; then the node starts anew with it, for there is nothing yet that would be
- * lost, and all of the text counts, be it what never changes in a running daemon.
+ * The text of a node that has been in no primary view since it started.
  *
- * Whose text it is follows from views (T5).  A file that a person has put there is
- * given to others only by those who have quorum with it: else two that were edited
- * while all was off would each be as good as the other.
+ * A node that was away gets the text of the others before it can be in a view
+ * with them.  Its parent checks that text like any other; then the node starts
+ * as a new incarnation, so even keys that need a stop may differ.
+ *
+ * A daemon that starts with a pending file runs the file tentatively.  Nodes
+ * whose files mean the same fit, so a full stop brings the file into force.
+ * Where nodes with the file cannot hear nodes with the revision, a tentative
+ * node without quorum probes from time to time: it runs the revision for a
+ * moment, and keeps it if a node answers that has no such doubt.
+ *
+ * Invariants:
+ *   T12 only a revision is given to other nodes.  A text becomes one, and gets
+ *       an epoch, when a node enters a primary view with it.  A tentative node
+ *       that hears a node with another text takes the later of the revisions;
+ *   T13 a restart commits a pending file only if every node has started with
+ *       it, and no change and no unclean loss has come since on any member.
+ *       Else a fence could bring an edit into force that nobody has reloaded;
+ *   T14 a tentative text waits for all of its nodes if it cannot hear the nodes
+ *       of the revision, which may still run and would be fenced; or if the
+ *       nodes that it adds could form a primary view of their own.
  */
 
 #include <stdio.h>
 
+#include "core/common/names.h"
 #include "revise_internal.h"
 
 #define ANSWER_US UINT64_C(20000000)
@@ -41,11 +56,53 @@ newer(const struct stand *a, const struct stand *b)
 	return c != 0 ? c : memcmp(a->now.id, b->now.id, REVISION_ID);
 }
 
+/* After a split by two_node, both sides had a view of one epoch. */
 bool
 revise_follows(const struct stand *a, const struct stand *b)
 {
-	return !a->primary && (b->primary || b->now.number > 0) &&
-	    newer(b, a) > 0;
+	if (a->primary || b->probes)
+		return false;
+	if (b->primary && b->base >= MAX(a->base, a->now.epoch))
+		return true;
+	return (b->primary || b->now.epoch > 0) && newer(b, a) > 0;
+}
+
+/* Without a primary view in its past, a node has no revision to return to. */
+void
+revise_begin(struct revise *r, const struct revise_file *f)
+{
+	r->file = *f;
+	r->st.pending = f->pending;
+	if (!r->on || (f->tentative && r->st.base == 0 && f->last.epoch == 0))
+		return;
+	r->st.tentative = f->tentative;
+	r->st.waits = f->waits;
+	r->st.probes = f->probes;
+	if (f->switch_us != 0)
+		r->switch_at = 0;
+}
+
+bool
+revise_is_waiting(const struct revise *r)
+{
+	return r->st.waits;
+}
+
+static bool
+can_return(const struct revise *r)
+{
+	return r->st.tentative && !revise_none(r->file.last.id);
+}
+
+/* A tentative node weighs its last revision, not its file. */
+static bool
+follows(const struct revise *r, const struct revise_peer *p)
+{
+	struct stand st = r->st;
+
+	if (can_return(r))
+		st.now = r->file.last;
+	return revise_follows(&st, &p->st);
 }
 
 static void
@@ -53,18 +110,6 @@ end(struct revise *r)
 {
 	free(r->join.text);
 	memset(&r->join, 0, sizeof(r->join));
-}
-
-/* What it has is the same to the byte: it has only not been told so. */
-static void
-take_name(struct revise *r, const struct stand *st, struct bus *bus)
-{
-	struct action *act;
-
-	r->st.now = st->now;
-	act = actions_add(bus->out, ACT_REVISE, r->text, r->len);
-	act->req = st->now.number;
-	act->life = st->now.epoch;
 }
 
 /* Not by its text, or not by the number that this has: what was there before may be in
@@ -82,7 +127,8 @@ differs(const struct revise *r, const struct revise_peer *p)
 static bool
 lacks_name(const struct revise *r, const struct revise_peer *p)
 {
-	return r->st.now.number == 0 && p->st.now.number > 0 &&
+	return !r->st.tentative && !p->st.probes && r->st.now.number == 0 &&
+	    p->st.now.number > 0 &&
 	    memcmp(r->hash, p->st.now.id, REVISION_ID) == 0;
 }
 
@@ -104,10 +150,16 @@ best(const struct revise *r)
 
 	for (p = r->peers; p < r->peers + CONF_NODES_MAX; p++)
 		if (p->up && p->able && p->known && differs(r, p) &&
-		    (revise_follows(&r->st, &p->st) || lacks_name(r, p)) &&
+		    (follows(r, p) || lacks_name(r, p)) &&
 		    (b == NULL || better(&p->st, &b->st)))
 			b = p;
 	return b;
+}
+
+static bool
+is_other(const struct revise_peer *p)
+{
+	return p->up && p->able && p->known && !p->fits && !p->st.probes;
 }
 
 /* Neither yields: a person has to say which file is right. */
@@ -117,8 +169,8 @@ tell_odd(struct revise *r, struct bus *bus)
 	struct revise_peer *p;
 
 	for (p = r->peers; p < r->peers + CONF_NODES_MAX; p++) {
-		if (!p->up || !p->able || !p->known || p->fits || p->odd ||
-		    lacks_name(r, p) || revise_follows(&r->st, &p->st) ||
+		if (!is_other(p) || p->odd || p->st.tentative ||
+		    can_return(r) || lacks_name(r, p) || follows(r, p) ||
 		    revise_follows(&p->st, &r->st))
 			continue;
 		p->odd = true;
@@ -131,10 +183,96 @@ tell_odd(struct revise *r, struct bus *bus)
 	}
 }
 
+bool
+revise_trouble(const struct revise *r, char *text, size_t size)
+{
+	const struct revise_peer *p;
+
+	for (p = r->peers; p < r->peers + CONF_NODES_MAX; p++) {
+		if (!is_other(p) || r->st.probes)
+			continue;
+		if (r->refused != 0 && !r->lived)
+			(void)snprintf(text, size,
+			    "this node cannot use the cluster.yaml of node %u: %s",
+			    r->refused, r->why);
+		else if (r->lived)
+			(void)snprintf(text, size,
+			    "node %u runs, but stays out, because it has another "
+			    "cluster.yaml: copy this node's file there, then "
+			    "type there: systemctl restart clusterd",
+			    p->node);
+		else
+			(void)snprintf(text, size,
+			    "node %u has another cluster.yaml: copy one file to "
+			    "all nodes, then type on each: systemctl restart "
+			    "clusterd",
+			    p->node);
+		return true;
+	}
+	return false;
+}
+
+/* The next incarnation runs the revision in place of the file, or the file. */
+static void
+switch_text(struct revise *r, enum revise_how how, const char *why,
+    struct bus *bus)
+{
+	r->switched = true;
+	actions_add(bus->out, ACT_REVISE, NULL, 0)->code = how;
+	bus_note(bus, NOTE_DIE, why, strlen(why) + 1);
+}
+
+/* T12.  from: the peer with the latest revision, if that is not older than ours. */
+static bool
+must_return(const struct revise *r, const struct revise_peer *from)
+{
+	const struct revise_peer *p;
+
+	if (!can_return(r))
+		return false;
+	if (from != NULL)
+		return revise_same(from->st.now.id, r->file.last.id) ||
+		    revise_same(from->st.now.id, r->st.now.id);
+	for (p = r->peers; p < r->peers + CONF_NODES_MAX; p++)
+		if (is_other(p))
+			return true;
+	return false;
+}
+
+static void
+look_at_peers(struct revise *r, struct bus *bus)
+{
+	const struct revise_peer *p = r->st.probes ? NULL : best(r);
+	struct join *j = &r->join;
+
+	if (must_return(r, p))
+		switch_text(r, REVISE_RETURN,
+		    "its edited cluster.yaml stays pending, because other nodes "
+		    "have another one: it starts again with its last revision",
+		    bus);
+	else if (p != NULL && revise_same(r->hash, p->st.now.id)) {
+		revise_name(r, &p->st.now, bus);
+		r->switch_at = UINT64_MAX;
+		revise_settle(r, bus);
+	} else if (p != NULL) {
+		j->state = JOIN_WANT;
+		j->node = p->node;
+		j->inc = p->inc;
+		j->deadline = bus->now + ANSWER_US;
+		revise_want(p->node, bus);
+	} else if (bus->now >= r->switch_at)
+		switch_text(r, REVISE_PROBE,
+		    r->st.probes ?
+			"no node uses its last revision: it starts again with "
+			"its edited cluster.yaml" :
+			"it has no quorum with its edited cluster.yaml: it "
+			"looks for nodes that use its last revision",
+		    bus);
+}
+
 void
 revise_join_look(struct revise *r, struct bus *bus)
 {
-	const struct revise_peer *p;
 	struct join *j = &r->join;
 
 	if (r->lived) {
@@ -143,7 +281,12 @@ revise_join_look(struct revise *r, struct bus *bus)
 		end(r);
 		return;
 	}
-	tell_odd(r, bus);
+	if (r->switch_at == 0)
+		r->switch_at = bus->now + r->file.switch_us;
+	if (r->switched)
+		return;
+	if (!r->st.probes)
+		tell_odd(r, bus);
 	if (j->state != JOIN_NONE && bus->now < j->deadline)
 		return;
 	if (j->state == JOIN_CHECK)
@@ -153,19 +296,8 @@ revise_join_look(struct revise *r, struct bus *bus)
 	if (bus->now < j->retry_at)
 		return;
 	j->retry_at = 0;
-	p = best(r);
-	if (p == NULL)
-		return;
-	if (memcmp(r->hash, p->st.now.id, REVISION_ID) == 0) {
-		take_name(r, &p->st, bus);
-		revise_settle(r, bus);
-		return;
-	}
-	j->state = JOIN_WANT;
-	j->node = p->node;
-	j->inc = p->inc;
-	j->deadline = bus->now + ANSWER_US;
-	revise_want(p->node, bus);
+	if (!r->storing)
+		look_at_peers(r, bus);
 }
 
 /* Another one may give it. */
@@ -197,9 +329,7 @@ revise_join_text(struct revise *r, const struct note *note, struct rbuf *b,
 	revise_hash(id, text, len);
 	if (j->rev.number > 0 && memcmp(id, j->rev.id, REVISION_ID) != 0)
 		return;
-	j->text = malloc(len);
-	ASSERT(j->text != NULL);
-	memcpy(j->text, text, len);
+	j->text = revise_copy(text, len);
 	j->len = len;
 	j->state = JOIN_CHECK;
 	j->deadline = bus->now + ANSWER_US;
@@ -219,6 +349,8 @@ revise_join_checked(struct revise *r, const struct event *ev, struct bus *bus)
 		    "this node joins no view, because it cannot go by the "
 		    "cluster.yaml that node %u has: %.*s",
 		    j->node, (int)ev->len, (const char *)ev->data);
+		r->refused = j->node;
+		names_told(ev, r->why, sizeof(r->why));
 		end(r);
 		j->retry_at = bus->now + RETRY_US;
 		return;
@@ -226,7 +358,8 @@ revise_join_checked(struct revise *r, const struct event *ev, struct bus *bus)
 	act = actions_add(bus->out, ACT_REVISE, j->text, j->len);
 	act->req = j->rev.number;
 	act->life = j->rev.epoch;
-	act->code = 1;
+	act->code = REVISE_FETCHED;
+	r->switched = true;
 	end(r);
 	bus_note(bus, NOTE_DIE, why, sizeof(why));
 }

@@ -34,15 +34,10 @@ find(const struct revise *r, uint16_t node)
 }
 
 static bool
-same(const uint8_t *a, const uint8_t *b)
-{
-	return memcmp(a, b, REVISION_ID) == 0;
-}
-
-static bool
 can_take(const struct stand *st, const uint8_t *id)
 {
-	return same(st->now.id, id) || (st->ready && same(st->next, id));
+	return revise_same(st->now.id, id) ||
+	    (st->ready && revise_same(st->next, id));
 }
 
 /* T8.  What it says of itself may still be on its way when the order has told more. */
@@ -53,6 +48,21 @@ goes_along(const struct revise *r, const struct revise_peer *p)
 	    (!p->known || p->st.base <= r->view.epoch);
 }
 
+/*
+ * The id of a text with number 0 leaves out quorum and secrets.  Two revisions
+ * of older versions may differ in these, so the difference counts only against
+ * a pending file, or against a text that came into force while we were away.
+ */
+static bool
+means_otherwise(const struct revise *r, const struct stand *st)
+{
+	return !r->lived && revise_same(st->now.id, r->st.now.id) &&
+	    !revise_none(st->meaning) &&
+	    !revise_same(st->meaning, r->conf->meaning) &&
+	    (r->st.tentative ||
+		st->now.epoch > MAX(r->st.base, r->st.now.epoch));
+}
+
 static bool
 fits(const struct revise *r, const struct revise_peer *p)
 {
@@ -60,6 +70,8 @@ fits(const struct revise *r, const struct revise_peer *p)
 		return r->p.state == PR_NONE;
 	if (goes_along(r, p))
 		return true;
+	if (r->st.probes || p->st.probes || means_otherwise(r, &p->st))
+		return false;
 	return p->known &&
 	    (can_take(&r->st, p->st.now.id) || can_take(&p->st, r->st.now.id));
 }
@@ -75,8 +87,8 @@ revise_fits(const struct revise *r, uint16_t node)
 	return p != NULL && p->up && p->fits;
 }
 
-static const struct stand *
-stand_of(const struct revise *r, uint16_t node)
+const struct stand *
+revise_stand(const struct revise *r, uint16_t node)
 {
 	const struct revise_peer *p;
 
@@ -94,7 +106,7 @@ all_take(const struct revise *r, const struct view *v, const uint8_t *id)
 	unsigned i;
 
 	for (i = 0; i < v->n; i++) {
-		st = stand_of(r, v->members[i].node);
+		st = revise_stand(r, v->members[i].node);
 		if (st == NULL || !can_take(st, id))
 			return false;
 	}
@@ -111,7 +123,7 @@ revise_pick(const struct revise *r, struct view *v)
 	if (!r->on || (v->features & FEATURE_REVISE) == 0)
 		return true;
 	for (i = 0; i < v->n; i++) {
-		st = stand_of(r, v->members[i].node);
+		st = revise_stand(r, v->members[i].node);
 		if (st == NULL || !all_take(r, v, st->now.id))
 			continue;
 		memcpy(v->revision, st->now.id, REVISION_ID);
@@ -125,6 +137,26 @@ revise_takes(const struct revise *r, const struct view *v)
 {
 	return !r->on || !v->primary || (v->features & FEATURE_REVISE) == 0 ||
 	    can_take(&r->st, v->revision);
+}
+
+/* T14 */
+bool
+revise_waits(const struct revise *r, const struct vote_nodes *members)
+{
+	const struct stand *st;
+	bool waits = false;
+	unsigned i;
+
+	for (i = 0; i < members->n; i++) {
+		st = revise_stand(r, members->v[i]);
+		if (st != NULL && st->now.epoch != 0)
+			return false;
+		waits |= st != NULL && st->waits;
+	}
+	for (i = 0; waits && i < r->conf->nnodes; i++)
+		if (!vote_has(members, r->conf->nodes[i].id))
+			return true;
+	return false;
 }
 
 void
@@ -177,19 +209,29 @@ revise_get_revision(struct rbuf *b, struct revision *rev)
 	get_id(b, rev->id);
 }
 
+/* FEATURE_SIGNED brings the last part, too. */
 static void
 tell(const struct revise *r, struct revise_peer *p, struct bus *bus)
 {
+	const struct stand *st = &r->st;
 	struct wbuf w;
 
 	wbuf_init(&w, 256);
 	wbuf_u8(&w, RP_STAND);
-	wbuf_u64(&w, r->st.base);
+	wbuf_u64(&w, st->base);
 	wbuf_u8(&w,
-	    (uint8_t)(r->st.primary | r->st.ready << 1 | r->st.edited << 2 |
-		r->st.has_sig << 3));
-	put_revision(&w, &r->st.now);
-	wbuf_bytes(&w, r->st.next, REVISION_ID);
+	    (uint8_t)(st->primary | st->ready << 1 |
+		(st->pending != PENDING_NO) << 2 | st->has_sig << 3));
+	put_revision(&w, &st->now);
+	wbuf_bytes(&w, st->next, REVISION_ID);
+	if (p->sigs) {
+		wbuf_u8(&w,
+		    (uint8_t)(st->tentative | st->waits << 1 |
+			st->probes << 2));
+		wbuf_u8(&w, st->pending);
+		wbuf_bytes(&w, st->started, REVISION_ID);
+		wbuf_bytes(&w, st->meaning, REVISION_ID);
+	}
 	send(p->node, &w, bus);
 	wbuf_free(&w);
 	p->told = true;
@@ -206,11 +248,20 @@ got_stand(struct revise_peer *p, struct rbuf *b)
 	flags = rbuf_u8(b);
 	st.primary = (flags & 1) != 0;
 	st.ready = (flags & 2) != 0;
-	st.edited = (flags & 4) != 0;
+	st.pending = (flags & 4) != 0 ? PENDING_RELOAD : PENDING_NO;
 	st.has_sig = (flags & 8) != 0;
 	revise_get_revision(b, &st.now);
 	get_id(b, st.next);
-	if (!rbuf_done(b))
+	if (rbuf_left(b) > 0) {
+		flags = rbuf_u8(b);
+		st.tentative = (flags & 1) != 0;
+		st.waits = (flags & 2) != 0;
+		st.probes = (flags & 4) != 0;
+		st.pending = rbuf_u8(b);
+		get_id(b, st.started);
+		get_id(b, st.meaning);
+	}
+	if (!rbuf_done(b) || st.pending >= PENDING_END)
 		return;
 	p->st = st;
 	p->known = true;
@@ -309,34 +360,54 @@ static bool
 same_stand(const struct stand *a, const struct stand *b)
 {
 	return a->base == b->base && a->primary == b->primary &&
-	    a->ready == b->ready && a->edited == b->edited &&
+	    a->ready == b->ready && a->pending == b->pending &&
 	    a->has_sig == b->has_sig && a->now.epoch == b->now.epoch &&
-	    a->now.number == b->now.number && same(a->now.id, b->now.id) &&
-	    same(a->next, b->next);
+	    a->now.number == b->now.number && a->tentative == b->tentative &&
+	    a->probes == b->probes && revise_same(a->now.id, b->now.id) &&
+	    revise_same(a->next, b->next) &&
+	    revise_same(a->started, b->started) &&
+	    revise_same(a->meaning, b->meaning);
 }
 
-void
-revise_edited(struct revise *r, bool edited, struct bus *bus)
+enum pending
+revise_pending(const struct revise *r, uint16_t node)
 {
-	r->st.edited = edited;
-	if (r->on)
-		revise_settle(r, bus);
+	const struct stand *st = revise_stand(r, node);
+
+	return st == NULL ? PENDING_NO : st->pending;
 }
 
-bool
-revise_is_edited(const struct revise *r, uint16_t node)
+/* Beside an older member, files may differ in quorum and secrets. */
+static void
+update_stand(struct revise *r)
 {
-	const struct stand *st = stand_of(r, node);
+	bool mixed = r->lived && (r->view.features & FEATURE_SIGNED) == 0;
+	const struct revise_peer *p;
 
-	return st != NULL && st->edited;
+	r->st.pending = r->file.pending;
+	memset(r->st.started, 0, REVISION_ID);
+	if (!r->spent)
+		memcpy(r->st.started, r->file.started, REVISION_ID);
+	memset(r->st.meaning, 0, REVISION_ID);
+	if (r->st.now.number == 0 && !mixed)
+		memcpy(r->st.meaning, r->conf->meaning, REVISION_ID);
+	for (p = r->peers; p < r->peers + CONF_NODES_MAX; p++) {
+		if (!r->st.probes || r->switched || !p->up ||
+		    (p->able && (!p->known || p->st.probes || p->st.tentative)))
+			continue;
+		r->st.probes = false;
+		r->switch_at = UINT64_MAX;
+	}
 }
 
 void
 revise_settle(struct revise *r, struct bus *bus)
 {
-	bool fit, other = false, changed = !same_stand(&r->said, &r->st);
+	bool fit, other = false, changed;
 	struct revise_peer *p;
 
+	update_stand(r);
+	changed = !same_stand(&r->said, &r->st);
 	r->said = r->st;
 	for (p = r->peers; p < r->peers + CONF_NODES_MAX; p++) {
 		if (!p->up)
@@ -351,4 +422,5 @@ revise_settle(struct revise *r, struct bus *bus)
 	if (other)
 		bus_note_next(bus, NOTE_FITS);
 	revise_join_look(r, bus);
+	request_look(r, bus);
 }

@@ -82,12 +82,14 @@ static void
 put_count(struct line *l, const char *before, uint64_t members,
     const char *after)
 {
-	char number[8];
+	char number[12];
+	unsigned n = 0;
 
 	if (members == 0)
 		return;
-	(void)snprintf(number, sizeof(number), "%d",
-	    __builtin_popcountll(members));
+	for (; members != 0; members >>= 1)
+		n += members & 1;
+	(void)snprintf(number, sizeof(number), "%u", n);
 	put(l, before);
 	put(l, number);
 	put(l, after);
@@ -97,10 +99,10 @@ static void
 put_command(struct line *l, uint64_t members)
 {
 	static const char more[] = " more nodes, which the next try names)";
-	const char *file = l->r->file;
+	const char *file = l->r->q.file;
 	bool one = (members & (members - 1)) == 0;
 	size_t rest =
-	    2 * strlen(file) + strlen(l->r->advice) + sizeof(more) + 64;
+	    2 * strlen(file) + strlen(l->r->q.advice) + sizeof(more) + 64;
 
 	if (one) {
 		put(l, COPY_ONE);
@@ -160,10 +162,10 @@ refusals_put(const struct revise *r, char text[REVISE_ANSWER])
 		return;
 	}
 	(void)put_reasons(&l, all, all->copy, begin, 350);
-	if (r->file[0] != '\0')
+	if (r->q.file[0] != '\0')
 		put_command(&l, all->copy);
-	if (r->advice[0] != '\0') {
-		put(&l, r->file[0] != '\0' ? "  " : ": ");
-		put(&l, r->advice);
+	if (r->q.advice[0] != '\0') {
+		put(&l, r->q.file[0] != '\0' ? "  " : ": ");
+		put(&l, r->q.advice);
 	}
 }
