@@ -25,8 +25,8 @@ begin(unsigned n, int digits)
 		(void)snprintf(conf.nodes[i].name, CONF_NAME_MAX + 1, "n%0*u",
 		    digits, i + 1);
 	}
-	strlcpy(r.file, "/etc/c.yaml", sizeof(r.file));
-	strlcpy(r.advice, "(advice)", sizeof(r.advice));
+	strlcpy(r.q.file, "/etc/c.yaml", sizeof(r.q.file));
+	strlcpy(r.q.advice, "(advice)", sizeof(r.q.advice));
 	strlcpy(text, "nothing was changed: ", sizeof(text));
 }
 
@@ -58,9 +58,9 @@ ATF_TC_BODY(longest, tc)
 	char why[REVISE_WHY];
 
 	begin(CONF_NODES_MAX, CONF_NAME_MAX - 1);
-	memset(r.file, 'f', sizeof(r.file) - 1);
-	memset(r.advice, 'a', sizeof(r.advice) - 2);
-	r.advice[sizeof(r.advice) - 2] = '!';
+	memset(r.q.file, 'f', sizeof(r.q.file) - 1);
+	memset(r.q.advice, 'a', sizeof(r.q.advice) - 2);
+	r.q.advice[sizeof(r.q.advice) - 2] = '!';
 	for (unsigned i = 1; i < CONF_NODES_MAX; i++) {
 		(void)snprintf(why, sizeof(why), "%0160u" SIG_UNTRUSTED, i);
 		refusals_add(&r.p.noes, i, why);
