@@ -161,11 +161,13 @@ same_view
 say "A fourth node: its line in cluster.yaml of beta, and reload"
 file 4 10.99.0.3 power >"$W/four"
 cp "$W/four" "$D/beta/cluster.yaml"
-# What runs programs must be in the file of each machine first.
+# The new plug needs a copy of the file on each machine, or the secret.
 types beta 1 "reload --check"
-for n in alpha gamma delta; do
-	cp "$W/four" "$D/$n/cluster.yaml"
+(umask 077; head -c 32 /dev/urandom >"$W/reload.secret")
+for n in alpha beta gamma delta; do
+	cp -p "$W/reload.secret" "$D/$n"
 done
+cp "$W/four" "$D/delta/cluster.yaml"
 types beta 0 reload
 # There is one vote more: the members agree on that with a view of their own.
 soon expects 4
@@ -191,10 +193,8 @@ on gamma ip addr del 10.99.0.3/24 dev eth0
 types delta 0 links
 same_view
 
-say "Another fence device, in the file of each machine"
-for n in alpha beta gamma delta; do
-	file 4 10.99.0.33 other >"$D/$n/cluster.yaml"
-done
+say "Another fence device"
+file 4 10.99.0.33 other >"$D/gamma/cluster.yaml"
 types gamma 0 reload
 types gamma 0 "fence test"
 same_view
@@ -207,10 +207,7 @@ cat >"$W/more" <<-'END'
 	control: {observer_group: daemon}
 	metrics: {listen: "127.0.0.1:9750"}
 END
-# Who listens, and who may look, is in the file of each machine.
-for n in alpha beta gamma delta; do
-	{ file 4 10.99.0.33 other; cat "$W/more"; } >"$D/$n/cluster.yaml"
-done
+{ file 4 10.99.0.33 other; cat "$W/more"; } >"$D/beta/cluster.yaml"
 types beta 0 reload
 same_view
 

@@ -431,11 +431,13 @@ full_disk_body() {
 	# One slot cannot be written: it is said once, and the node waits.
 	lines=$(wc -l <log2)
 	state=$(pgrep -P $(cat pid2) -f "^clusterd: state")
-	prlimit --fsize=65536: --pid $state
+	# As its own user: root may lack CAP_SYS_RESOURCE.
+	own="setpriv --reuid _clusterd --regid $(id -g _clusterd) --clear-groups"
+	atf_check $own prlimit --fsize=65536: --pid $state
 	kill -9 $(engine 2)
 	seen 2 "s2/state: cannot write state, retrying" $lines
 	members 1 2
-	prlimit --fsize=unlimited: --pid $state
+	atf_check $own prlimit --fsize=unlimited: --pid $state
 	members 1 3
 	members 2 3
 	seen 2 "s2/state: state written again\\|engine: in service" $lines
