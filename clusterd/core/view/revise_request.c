@@ -28,6 +28,10 @@ tell(const struct revise *r, uint64_t client, uint32_t msgid, int error,
 	struct wbuf w;
 
 	if (client == 0) {
+		/* A line of the log would cut the command off. */
+		if (error != 0 && strlen(raw) > 480)
+			raw = "nothing was changed, because members refuse the "
+			      "file: to see why, type  reload --check";
 		bus_event(bus, EVK_QUORUM, error == 0 ? EVL_INFO : EVL_WARN,
 		    "cluster.yaml: %s", raw);
 		return;
