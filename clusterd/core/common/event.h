@@ -48,7 +48,8 @@ enum event_type {
 			   of them may still reach the disk */
 	EV_LET_GO,	/* client: a program that was closed relies on no lock
 			   any more */
-	EV_FENCE_TESTED, /* req, ok, verified = enum fence_plug, data = text */
+	EV_FENCE_TESTED, /* req, ok, verified = enum fence_plug, data = text; req 0:
+			    why this node cannot be fenced through the disk */
 	EV_PAST,	/* data: what an ACT_PAST had, perhaps long ago; req: its code */
 	EV_UNFENCED,	 /* req, ok, verified = FENCE_FABRIC if the device needs
 			   it at all, data = text */
