@@ -35,6 +35,7 @@
 #include "remount.h"
 #include "signature.h"
 #include "sockets.h"
+#include "watchdog.h"
 
 #define SAY_MS 5000
 
@@ -125,6 +126,23 @@ look_here(const struct conf *old, const struct conf *now,
 	conf_here(part, finding, w);
 	free(part->devices);
 	free(part);
+}
+
+/* The next start of the daemon would fail with one that proves nothing. */
+static void
+look_at_watchdog(const struct conf *old, const struct conf *now, uint16_t self,
+    struct revision_word *w)
+{
+	const struct conf_device *d = conf_watchdog(now, self);
+	const struct conf_device *was = conf_watchdog(old, self);
+	struct watchdog_fault f;
+
+	if (d == NULL || (was != NULL && strcmp(was->path, d->path) == 0) ||
+	    watchdog_fits(watchdog_system(), watchdog_path(d), &f))
+		return;
+	snprintf(w->why, sizeof(w->why),
+	    "fencing.devices.%s: %.160s; see: clusterd -n", d->name, f.text);
+	w->ok = false;
 }
 
 /* A volume stays where it is mounted, and on what. */
@@ -282,6 +300,8 @@ look(struct loop *loop, int fd, const void *arg)
 		untrusted(s, path, a->verdict, &w);
 	look_at_mounts(s->conf, f.conf, &w);
 	look_at_metrics(s->conf, f.conf, &w);
+	if (w.ok)
+		look_at_watchdog(s->conf, f.conf, s->self, &w);
 	if (w.ok)
 		look_here(s->conf, f.conf, &w);
 	free(vouched);

@@ -86,6 +86,17 @@ disarm(struct feeder *f, struct writes_page *page)
 	loop_timer_stop(f->timer);
 }
 
+bool
+feeder_differs(const struct conf *a, const struct conf *b, uint16_t self)
+{
+	const struct conf_device *x = conf_watchdog(a, self);
+	const struct conf_device *y = conf_watchdog(b, self);
+
+	if (x == NULL || y == NULL)
+		return x != y;
+	return x->timeout_us != y->timeout_us || strcmp(x->path, y->path) != 0;
+}
+
 void
 feeder_conf(struct feeder *f, struct writes_page *page, const struct conf *c,
     uint16_t self)

@@ -18,10 +18,12 @@ struct feeder;
 /* end is called when the engine has no word that is good, and is to end. */
 struct feeder *feeder_new(struct loop *, const struct watchdog_system *,
 	    const struct conf *, uint16_t self, void (*end)(const char *why));
-/* Disarms it, if nothing can write any more. */
+/* Has that node another watchdog, or another timeout, in the two? */
+bool	 feeder_differs(const struct conf *, const struct conf *, uint16_t self);
 /* Between two engines: the watchdog is that of another configuration. */
 void	 feeder_conf(struct feeder *, struct writes_page *, const struct conf *,
 	    uint16_t self);
+/* Disarms it, if nothing can write any more. */
 void	 feeder_free(struct feeder *, struct writes_page *);
 /* Where there is no watchdog these do nothing. */
 bool	 feeder_wanted(const struct feeder *);

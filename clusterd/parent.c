@@ -222,7 +222,8 @@ take_conf(struct conf *now)
 	uint8_t verbose = s->opts.verbose;
 
 	s->conf = now;
-	parent.renew |= reload_needs(old, now) != COST_NONE;
+	parent.renew |= reload_needs(old, now) != COST_NONE ||
+	    feeder_differs(old, now, s->self);
 	log_setverbose(verbose);
 	tell(&parent.engine, M_VERBOSE, &verbose, 1, -1);
 	fence_child_verbose(parent.fence);
@@ -236,7 +237,9 @@ take_conf(struct conf *now)
 		remount_auto(parent.remount, now, old);
 		kdlm_child_begin(parent.kdlm);
 	}
-	take_quorum(conf_qdevice_eq(&old->qdevice, &now->qdevice));
+	if (qdisk_fences(now))
+		quiet_record(parent.quiet, s->store->path, s->self);
+	take_quorum(qdevice_child_serves(old, now));
 	metrics_child_conf(parent.metrics);
 	conf_free(old);
 }

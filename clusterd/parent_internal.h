@@ -58,7 +58,7 @@ struct parent {
 	bool evicted, left;
 	char why[512]; /* last words of the engine */
 	bool was_ready;
-	bool renew; /* the text has changed in what needs a stop */
+	bool renew; /* the text has changed in what needs a stop, or in the watchdog */
 	enum stopping stopping;
 	bool asked; /* to end, by a signal */
 	int status;
