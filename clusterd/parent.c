@@ -239,7 +239,7 @@ take_conf(struct conf *now)
 	}
 	if (qdisk_fences(now))
 		quiet_record(parent.quiet, s->store->path, s->self);
-	take_quorum(qdevice_child_serves(old, now));
+	take_quorum(qdevice_child_follows(parent.qdevice, old));
 	metrics_child_conf(parent.metrics);
 	conf_free(old);
 }

@@ -20,6 +20,7 @@
 
 #include "base/log.h"
 #include "base/proto.h"
+#include "config/conf_same.h"
 #include "qdevice/qdisk.h"
 #include "qdevice_child.h"
 
@@ -203,24 +204,16 @@ qdevice_child_start(struct qdevice_child *q)
 }
 
 bool
-qdevice_child_serves(const struct conf *old, const struct conf *now)
+qdevice_child_follows(struct qdevice_child *q, const struct conf *old)
 {
-	const char *was[CONF_PILL_DISKS], *is[CONF_PILL_DISKS];
-	unsigned i, n = conf_pill_disks(now, is);
+	const struct conf *now = q->set->conf;
 
-	if (!conf_qdevice_eq(&old->qdevice, &now->qdevice))
+	if (!conf_qdevice_eq(&old->qdevice, &now->qdevice) ||
+	    !same_pill_disks(old, now))
 		return false;
-	if (now->qdevice.kind != QDEVICE_DISK)
-		return true;
-	if (conf_pill_disks(old, was) != n || old->nnodes != now->nnodes)
-		return false;
-	for (i = 0; i < n; i++)
-		if (strcmp(was[i], is[i]) != 0)
-			return false;
-	for (i = 0; i < now->nnodes; i++)
-		if (old->nodes[i].id != now->nodes[i].id)
-			return false;
-	return true;
+	/* No restart for other nodes: the view that follows may need the disk's vote. */
+	return q->ipc == NULL || !qdisk_fences(now) ||
+	    conf_deliver(q->ipc, now, false) == 0;
 }
 
 void

@@ -24,8 +24,8 @@ struct qdevice_child *qdevice_child_new(struct loop *,
 /* It may write to the disk what it was told last, for a moment. */
 void	 qdevice_child_free(struct qdevice_child *);
 void	 qdevice_child_start(struct qdevice_child *);
-/* Can the process of old go on: the same device, nodes and disks of fencing? */
-bool	 qdevice_child_serves(const struct conf *old, const struct conf *now);
+/* The set has another configuration.  True: the process goes on, and knows its nodes. */
+bool	 qdevice_child_follows(struct qdevice_child *, const struct conf *old);
 /* If not: it goes, and one is started for the set's configuration, if that has a device. */
 void	 qdevice_child_renew(struct qdevice_child *);
 bool	 qdevice_child_runs(const struct qdevice_child *);

@@ -110,3 +110,17 @@ fencing_revision(const struct conf *c)
 	rbuf_init(&r, hash, sizeof(hash));
 	return rbuf_u64(&r);
 }
+
+bool
+same_pill_disks(const struct conf *a, const struct conf *b)
+{
+	const char *x[CONF_PILL_DISKS], *y[CONF_PILL_DISKS];
+	unsigned i, n = conf_pill_disks(a, x);
+
+	if (conf_pill_disks(b, y) != n)
+		return false;
+	for (i = 0; i < n; i++)
+		if (strcmp(x[i], y[i]) != 0)
+			return false;
+	return true;
+}

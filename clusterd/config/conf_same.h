@@ -13,6 +13,8 @@ bool	 same_bytes(struct wbuf *, struct wbuf *);
 /* In this row, of two structures that have it; secrets and all. */
 bool	 same_field(const struct field *, const void *, const void *);
 bool	 same_device(const struct conf_device *, const struct conf_device *);
+/* In the disks of conf_pill_disks(). */
+bool	 same_pill_disks(const struct conf *, const struct conf *);
 /* In all that fencing goes by: devices and their numbers, levels, timers, names. */
 bool	 same_fencing(const struct conf *, const struct conf *);
 /*

@@ -10,11 +10,16 @@
 
 #include "config/conf_same.h"
 #include "config/conf_trial.h"
-#include "node.h"
+#include "core/common/version.h"
+#include "node_internal.h"
+
+/* On a quorum disk, the block of a higher id may be a spare place of another node. */
+#define OWN_PLACE_MAX 64
 
 struct paths {
 	char *text;
 	size_t size;
+	bool older; /* also those that need FEATURE_REFIT */
 };
 
 static void
@@ -110,33 +115,41 @@ look_at_links(const struct conf *old, const struct conf *now,
 	}
 }
 
-/* On a quorum disk, places that no node has serve others as spare ones. */
+static bool
+node_is_fixed(uint16_t id, const struct conf *old, const struct conf *now,
+    const struct paths *p)
+{
+	bool disk = old->qdevice.kind == QDEVICE_DISK ||
+	    now->qdevice.kind == QDEVICE_DISK;
+
+	return kernel(old, now) || (disk && (p->older || id > OWN_PLACE_MAX));
+}
+
 static void
 look_at_nodes(const struct conf *old, const struct conf *now,
     const struct paths *p)
 {
 	const struct conf_node *n;
 
-	if (!kernel(old, now) && old->qdevice.kind != QDEVICE_DISK &&
-	    now->qdevice.kind != QDEVICE_DISK)
-		return;
 	for (n = now->nodes; n < now->nodes + now->nnodes; n++)
-		if (conf_node(old, n->id) == NULL)
+		if (conf_node(old, n->id) == NULL &&
+		    node_is_fixed(n->id, old, now, p))
 			add(p, "nodes.", n->name);
 	for (n = old->nodes; n < old->nodes + old->nnodes; n++)
-		if (conf_node(now, n->id) == NULL)
+		if (conf_node(now, n->id) == NULL &&
+		    node_is_fixed(n->id, old, now, p))
 			add(p, "nodes.", n->name);
 }
 
 /*
- * The agents of other devices are asked from now on, and that is all.  A watchdog is
- * armed before the engine begins, the quorum disk's process knows its disks, and a
- * reservation cuts off whoever has no key yet, in the middle of his writes.
+ * A reservation cuts off every node that has no key yet, in the middle of its writes.
+ * A disk or a watchdog that a node does not use yet only fails: its proof is that node's
+ * own answer, or its own ARMED.
  */
 static bool
-is_bound(const struct conf_device *d)
+is_bound(const struct conf_device *d, const struct paths *p)
 {
-	return d->driver != DRIVER_AGENT || conf_agent_reserves(d);
+	return d->driver == DRIVER_AGENT ? conf_agent_reserves(d) : p->older;
 }
 
 static const struct conf_device *
@@ -185,30 +198,31 @@ look_at_devices(const struct conf *old, const struct conf *now,
 
 	for (d = now->devices; d < now->devices + now->ndevices; d++) {
 		o = find_device(old, d->name);
-		if ((is_bound(d) || (o != NULL && is_bound(o))) &&
+		if ((is_bound(d, p) || (o != NULL && is_bound(o, p))) &&
 		    (o == NULL || !same_but_nodes(d, o, old, now)))
 			add(p, "fencing.devices.", d->name);
 	}
 	for (d = old->devices; d < old->devices + old->ndevices; d++)
-		if (is_bound(d) && find_device(now, d->name) == NULL)
+		if (is_bound(d, p) && find_device(now, d->name) == NULL)
 			add(p, "fencing.devices.", d->name);
 }
 
-/*
- * Who waits for a watchdog, or for an answer on the disk, counts by the timers of the
- * life that was lost (base/feed.h).
- */
+static bool
+has_watchdog(const struct conf *c)
+{
+	const struct conf_device *d;
+
+	for (d = c->devices; d < c->devices + c->ndevices; d++)
+		if (d->driver == DRIVER_WATCHDOG)
+			return true;
+	return false;
+}
+
+/* The wait for a watchdog must count by the timers of the lost life (base/feed.h). */
 static void
 look_at_timers(const struct conf *old, const struct conf *now,
     const struct paths *p)
 {
-	const struct conf_device *d;
-	bool bound = false;
-
-	for (d = old->devices; d < old->devices + old->ndevices; d++)
-		bound |= d->driver != DRIVER_AGENT;
-	if (!bound)
-		return;
 	if (old->heartbeat_us != now->heartbeat_us)
 		add(p, "membership.heartbeat", "");
 	if (old->failure_timeout_us != now->failure_timeout_us)
@@ -217,32 +231,61 @@ look_at_timers(const struct conf *old, const struct conf *now,
 		add(p, "membership.stall_timeout", "");
 }
 
-/* Whose machine has one armed, or would need one. */
-static void
-look_at_watchdogs(const struct conf *old, const struct conf *now,
-    const struct paths *p)
-{
-	const struct conf_node *n;
-
-	for (n = now->nodes; n < now->nodes + now->nnodes; n++)
-		if (conf_node(old, n->id) != NULL &&
-		    (conf_watchdog(old, n->id) == NULL) !=
-			(conf_watchdog(now, n->id) == NULL))
-			add(p, "fencing.levels.", n->name);
-}
-
 bool
 node_conf_can(const struct conf *old, const struct conf *now, char *why,
     size_t size)
 {
-	const struct paths p = { why, size };
+	const struct paths p = { why, size, false };
 
 	why[0] = '\0';
 	look_at_keys(conf_fields, "", old, now, &p);
 	look_at_nodes(old, now, &p);
 	look_at_links(old, now, &p);
 	look_at_devices(old, now, &p);
-	look_at_watchdogs(old, now, &p);
-	look_at_timers(old, now, &p);
+	if (has_watchdog(old) || has_watchdog(now))
+		look_at_timers(old, now, &p);
 	return why[0] == '\0';
+}
+
+bool
+node_conf_fits(const struct node *n, const struct conf *now, char *why,
+    size_t size)
+{
+	const struct view *v = member_view(n->member);
+	char keys[96] = "";
+	const struct paths p = { keys, sizeof(keys), true };
+	struct places places;
+
+	if (v != NULL && (v->features & FEATURE_REFIT) == 0) {
+		look_at_nodes(n->conf, now, &p);
+		look_at_devices(n->conf, now, &p);
+	}
+	if (keys[0] != '\0') {
+		snprintf(why, size,
+		    "%s: a member runs a version of clusterd that cannot change "
+		    "this while it runs: upgrade all nodes first",
+		    keys);
+		return false;
+	}
+	if (fencing_any_armed(n->fencing))
+		look_at_timers(n->conf, now, &p);
+	if (keys[0] != '\0') {
+		snprintf(why, size,
+		    "%s: a node still has its watchdog armed: first restart "
+		    "clusterd on each node, one after the other",
+		    keys);
+		return false;
+	}
+	/* Other disks restart the qdevice process, and other votes form a view at once. */
+	if (member_needs_device(n->member) && !same_pill_disks(n->conf, now) &&
+	    (places_changed(&places, n->conf, now) ||
+		!conf_quorum_eq(n->conf, now))) {
+		strlcpy(why,
+		    "quorum needs the vote of the disk, which is missing for a "
+		    "moment when driver: disk changes: reload that, and then the "
+		    "nodes or votes",
+		    size);
+		return false;
+	}
+	return node_conf_hears(n, now, why, size);
 }

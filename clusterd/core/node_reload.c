@@ -101,7 +101,7 @@ checked(struct node *n, const struct event *ev)
 	char why[256];
 
 	if (ev->ok && revise_able(n->revise) &&
-	    !node_conf_hears(n, ev->conf, why, sizeof(why))) {
+	    !node_conf_fits(n, ev->conf, why, sizeof(why))) {
 		no.ok = false;
 		no.data = (const uint8_t *)why;
 		no.len = strlen(why);

@@ -18,15 +18,17 @@ struct disk {
 	struct disk_io *io;
 	/* The thread of the disk has these while it works. */
 	struct qdisk_boxes boxes;
+	struct conf nodes; /* those of the run, when it was asked */
 	bool ok;
 	/* The loop's own. */
 	uint8_t uuid[QDISK_UUID]; /* when it worked last */
+	bool outdated;		  /* nodes */
 	bool fails;		  /* said */
 	uint64_t wrote;		  /* us: when it last took a write */
 };
 
 struct pill_run {
-	const struct conf *conf;
+	struct conf nodes; /* and the name of the cluster; nothing else */
 	struct ipc *parent, *engine;
 	struct loop_timer *timer;
 	struct pill pill;
@@ -139,6 +141,24 @@ worked(void *arg, const char *why, bool cached)
 	loop_timer_set(k->run->timer, 0);
 }
 
+static void
+copy_nodes(struct conf *to, const struct conf *from)
+{
+	memcpy(to->cluster, from->cluster, sizeof(to->cluster));
+	memcpy(to->nodes, from->nodes, from->nnodes * sizeof(to->nodes[0]));
+	to->nnodes = from->nnodes;
+}
+
+void
+pill_run_nodes(struct pill_run *r, const struct conf *conf)
+{
+	unsigned i;
+
+	copy_nodes(&r->nodes, conf);
+	for (i = 0; i < PILL_DISKS; i++)
+		r->disk[i].outdated = true;
+}
+
 /*
  * Our box is written again now and then, and until that succeeds: an order must not be
  * the first to find out that nothing can be written.
@@ -146,6 +166,9 @@ worked(void *arg, const char *why, bool cached)
 static void
 ask(struct disk *k, uint64_t now)
 {
+	if (k->outdated)
+		copy_nodes(&k->nodes, &k->run->nodes);
+	k->outdated = false;
 	if (k->run->pill.disk[k->n].known && now >= k->wrote + PROOF_US)
 		k->boxes.writes = true;
 	disk_io_begin(k->io, k->boxes.writes, work, worked, k);
@@ -188,10 +211,10 @@ add_disk(struct pill_run *r, unsigned n, uint16_t self, const char *path,
 	k->run = r;
 	k->n = n;
 	k->io = io;
-	k->boxes.conf = r->conf;
+	k->boxes.conf = &k->nodes;
 	k->boxes.path = path;
 	k->boxes.self = self;
-	k->boxes.box = calloc(r->conf->nnodes, sizeof(k->boxes.box[0]));
+	k->boxes.box = calloc(CONF_NODES_MAX, sizeof(k->boxes.box[0]));
 	if (k->boxes.box == NULL)
 		fatal("fencing through the quorum disk");
 }
@@ -206,7 +229,7 @@ pill_run_new(struct loop *loop, const struct conf *conf, uint16_t self,
 
 	if (r == NULL)
 		fatal("fencing through the quorum disk");
-	r->conf = conf;
+	pill_run_nodes(r, conf);
 	r->parent = parent;
 	r->timer = loop_timer_new(loop, go, r);
 	(void)conf_pill_disks(conf, paths);
@@ -256,8 +279,8 @@ order(struct pill_run *r, struct rbuf *b)
 		fatalx("engine: malformed M_PILL_START");
 	while (o.nonce == 0)
 		randombytes_buf(&o.nonce, sizeof(o.nonce));
-	/* At a reload the engine may have the new file before this process is replaced. */
-	if (conf_node(r->conf, o.node) == NULL)
+	/* At a reload the engine may have the new file before this process has. */
+	if (conf_node(&r->nodes, o.node) == NULL)
 		tell_result(r, req, false, FENCE_UNPROVEN,
 		    "the qdevice process does not know that node yet");
 	else if (!r->pill.watch)

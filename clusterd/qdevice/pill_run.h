@@ -19,6 +19,8 @@ struct pill_run;
 struct pill_run *pill_run_new(struct loop *, const struct conf *, uint16_t self,
 	    struct disk_io *const io[PILL_DISKS], unsigned n,
 	    struct ipc *parent);
+/* After a reload: these are the nodes now.  The configuration stays the caller's. */
+void	 pill_run_nodes(struct pill_run *, const struct conf *);
 /* The engine is another one, or gone: NULL. */
 void	 pill_run_engine(struct pill_run *, struct ipc *);
 /* From the engine or the parent: false, it is no message of this. */

@@ -299,6 +299,27 @@ take_start(struct rbuf *r, int notes)
 	enter_service(node, notes);
 }
 
+/* Of a later one only the nodes count. */
+static void
+take_conf(const struct msg *m)
+{
+	struct conf *conf = NULL;
+
+	conf_take(&self.conf_bytes, m, &conf);
+	if (conf == NULL)
+		return;
+	wbuf_init(&self.conf_bytes, CONF_PIPE_MAX);
+	if (self.pills != NULL) {
+		pill_run_nodes(self.pills, conf);
+		conf_free(conf);
+		return;
+	}
+	if (self.conf != NULL)
+		fatalx("parent: a second configuration");
+	self.conf = conf;
+	start_helpers();
+}
+
 static void
 take_peer(int fd)
 {
@@ -321,9 +342,7 @@ parent_message(void *arg, const struct msg *m)
 	rbuf_init(&r, m->data, m->len);
 	switch (m->type) {
 	case M_CONF:
-		conf_take(&self.conf_bytes, m, &self.conf);
-		if (self.conf != NULL)
-			start_helpers();
+		take_conf(m);
 		break;
 	case M_KEY:
 		take_keys(&r);

@@ -811,11 +811,15 @@ ATF_TC_BODY(keys_that_may_not, tc)
 	c = copy(old);
 	c->nnodes = 2;
 	c->qdevice.kind = QDEVICE_DISK;
+	refused("", old, c);
+	c = copy(old);
+	c->nodes[2].id = 65;
+	c->qdevice.kind = QDEVICE_DISK;
 	refused("nodes.node3", old, c);
 	c = copy(old);
 	add_device(c, "disk");
 	c->devices[0].driver = DRIVER_DISK;
-	refused("fencing.devices.disk", old, c);
+	refused("", old, c);
 	c = copy(old);
 	strlcpy(c->devices[0].agent, "fence_scsi", CONF_PATH_LEN);
 	refused("fencing.devices.switch", old, c);
@@ -827,9 +831,75 @@ ATF_TC_BODY(keys_that_may_not, tc)
 	old->devices[0].driver = DRIVER_DISK;
 	c = copy(old);
 	c->heartbeat_us++;
+	refused("", old, c);
+	c = copy(old);
+	c->devices[0].driver = DRIVER_WATCHDOG;
+	refused("", old, c);
+	c = copy(old);
+	c->devices[0].driver = DRIVER_WATCHDOG;
+	c->failure_timeout_us++;
+	refused("membership.failure_timeout", old, c);
+	old->devices[0].driver = DRIVER_WATCHDOG;
+	c = copy(old);
+	c->devices[0].driver = DRIVER_DISK;
+	c->heartbeat_us++;
 	c->failure_timeout_us++;
 	refused("membership.heartbeat, membership.failure_timeout", old, c);
 	drop(old);
+}
+
+static void
+fits(const char *text, struct fix *fx, const struct conf *c)
+{
+	char why[256] = "";
+
+	fixture_run(fx, SECOND);
+	ATF_CHECK_EQ(text[0] == '\0',
+	    node_conf_fits(fixture_node(fx, 1)->node, c, why, sizeof(why)));
+	ATF_CHECK_MSG(strstr(why, text) != NULL, "%s", why);
+}
+
+ATF_TC_WITHOUT_HEAD(disk_needs_new_members);
+ATF_TC_BODY(disk_needs_new_members, tc)
+{
+	struct fix *fx = fixture_new(3);
+	struct conf *c = copy(fixture_conf(fx));
+
+	fixture_node(fx, 3)->lacks = FEATURE_REFIT;
+	fixture_begin(fx);
+	fits("", fx, c);
+	c->devices[0].driver = DRIVER_DISK;
+	fits("fencing.devices.switch: a member runs a version", fx, c);
+	fixture_crash(fx, 3);
+	fixture_settle(fx, BIT(1) | BIT(2));
+	fits("", fx, c);
+	fixture_free(fx);
+	drop(c);
+}
+
+/* The file names no watchdog any more, and node 3 has not restarted since. */
+ATF_TC_WITHOUT_HEAD(timers_stay_while_armed);
+ATF_TC_BODY(timers_stay_while_armed, tc)
+{
+	struct fix *fx = fixture_new(3);
+	struct conf *c = copy(fixture_conf(fx));
+
+	fixture_node(fx, 3)->watchdog_us = 10 * SECOND;
+	fixture_node(fx, 3)->used = true;
+	fixture_device(fx, FIX_HANG);
+	fixture_begin(fx);
+	fits("", fx, c);
+	c->failure_timeout_us--;
+	fits("watchdog armed", fx, c);
+	fixture_crash(fx, 3);
+	fixture_settle(fx, BIT(1) | BIT(2));
+	fits("watchdog armed", fx, c);
+	fixture_node(fx, 3)->watchdog_us = 0;
+	fixture_start(fx, 3);
+	fixture_settle(fx, BIT(1) | BIT(2) | BIT(3));
+	fits("", fx, c);
+	fixture_free(fx);
+	drop(c);
 }
 
 ATF_TP_ADD_TCS(tp)
@@ -851,5 +921,7 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, timers_go_back);
 	ATF_TP_ADD_TC(tp, link_that_stays_works);
 	ATF_TP_ADD_TC(tp, keys_that_may_not);
+	ATF_TP_ADD_TC(tp, disk_needs_new_members);
+	ATF_TP_ADD_TC(tp, timers_stay_while_armed);
 	return atf_no_error();
 }
