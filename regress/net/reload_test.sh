@@ -254,11 +254,11 @@ revisions_body() {
 	cp $D/cluster.yaml first
 	edited false
 	echo "# a note" >>$D/cluster.yaml
-	edited true
 	reload alpha 0 "nothing in it has changed\|in force on all"
-	edited false
 	new "downscale: true"
+	edited true
 	reload alpha 0 "other nodes as well\|in force on all"
+	edited false
 	eventually 20 has_past \
 	    '[[1,"a start on alpha"],[2,"root on alpha"],[3,"root on alpha"]]' ||
 	    atf_fail "$(cat past log*)"

@@ -26,6 +26,7 @@
 #define node_over	test_over
 #define node_step	test_step
 #include "../../clusterd/engine.c"
+#include "../../clusterd/engine_say.c"
 #include "../../clusterd/fence_link.c"
 
 #define LINKS 2
