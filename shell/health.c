@@ -70,17 +70,35 @@ text_field(const char *name, const char *text)
 	return f;
 }
 
+/* Drops whole clauses where it can, since half a command could do harm. */
+static void
+shorten(char *text, size_t size)
+{
+	size_t at, last = size - sizeof(" ...");
+
+	if (strlen(text) < size)
+		return;
+	for (at = last; at > last / 2; at--)
+		if (text[at] == ' ' && strchr(",;:", text[at - 1]) != NULL)
+			break;
+	if (at == last / 2)
+		for (at = last; at > last / 2 && text[at] != ' '; at--)
+			continue;
+	strlcpy(text + at, " ...", sizeof(" ..."));
+}
+
 /* since: us; 0: not known.  The text is what is wrong, next what to do. */
 static void PRINTF_LIKE(5, 6) found(struct health *h, const char *subject,
     uint64_t since, const char *next, const char *fmt, ...)
 {
 	struct cl_field f[6];
-	char text[sizeof(f[0].str)];
+	char text[sizeof(f[0].str) + 1];
 	va_list ap;
 
 	va_start(ap, fmt);
 	vsnprintf(text, sizeof(text), fmt, ap);
 	va_end(ap);
+	shorten(text, sizeof(f[0].str));
 	f[0] = text_field("code", h->now->code);
 	f[1] = text_field("severity", health_severity(h->now->severity));
 	f[2] = text_field("subject", subject);

@@ -92,6 +92,9 @@ archive_body() {
 	unpacked alone.tar
 	atf_check -o match:'missing: nodes/n2' cat in/README
 	atf_check -o match:QUORUM_LOST cat in/nodes/n1.txt
+	# With conditions to show, health fits a terminal, too.
+	screen 50 health
+	atf_check -o match:'^ +next: ' cat screen
 
 	# A daemon that is down, as it is with these files.
 	for wrong in 's/^cluster:/clutser:/' 's/pin: /pin: [/' 's/pin: .*/password:Geheim-no-space/' \

@@ -23,7 +23,7 @@ has() {
 }
 
 passes() {
-	cs "$1" "$2" --json >answer && jq -e "any((.waits // .data)[]; $3)" answer >/dev/null
+	cs "$1" "$2" --json >answer && jq -en "inputs | any((.waits // .data)[]; $3)" answer >/dev/null
 }
 
 # holds NODE COUNT: of locks on files.

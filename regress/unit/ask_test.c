@@ -209,8 +209,42 @@ ATF_TC_BODY(nonsense, tc)
 	rig_free(r);
 }
 
+/* An earlier node passes on the question of an observer, as it does any other. */
+ATF_TC_WITHOUT_HEAD(program);
+ATF_TC_BODY(program, tc)
+{
+	struct heard h;
+	struct rig *r = begin(&h);
+	struct note *n;
+	struct wbuf w;
+
+	listen_to(&h, CLIENT);
+	ask(r, CLIENT, "@node1 " SHOW_PROGRAM);
+	rig_run(r, 20 * RIG_MS);
+	ATF_CHECK_EQ(EPERM, h.error);
+
+	/* It takes the number of our next question, whose client hears the answer. */
+	wbuf_init(&w, 64);
+	wbuf_u8(&w, 3);
+	wbuf_u64(&w, 1);
+	wbuf_str(&w, SHOW_PROGRAM);
+	wbuf_str(&w, "1");
+	n = rig_note(r, HERE, NOTE_SEND, w.data, w.len);
+	n->node = ASKED;
+	n->chan = CHAN_CLIENT;
+	rig_route(r, HERE);
+	wbuf_free(&w);
+	listen_to(&h, CLIENT + 1);
+	ask(r, CLIENT + 1, "@node1 nodes");
+	rig_run(r, 50 * RIG_MS);
+	ATF_CHECK_EQ(1, h.results);
+	ATF_CHECK_EQ(ENOENT, h.error);
+	rig_free(r);
+}
+
 ATF_TP_ADD_TCS(tp)
 {
+	ATF_TP_ADD_TC(tp, program);
 	ATF_TP_ADD_TC(tp, answers);
 	ATF_TP_ADD_TC(tp, come_and_go);
 	ATF_TP_ADD_TC(tp, unread);

@@ -103,6 +103,11 @@ ATF_TC_BODY(cut, tc)
 	    out, sizeof(out));
 	ATF_CHECK_STREQ(
 	    "mend device ipmi: the agent ...; then type: fence test ipmi", out);
+	names_fit(
+	    "the device has failed; switch beta off by hand, make sure, then type: fence confirm b",
+	    out, sizeof(out));
+	ATF_CHECK_MSG(strstr(out, " ..., then type: fence confirm b") != NULL,
+	    "%s", out);
 }
 
 ATF_TP_ADD_TCS(tp)

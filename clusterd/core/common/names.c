@@ -50,13 +50,13 @@ names_cut(char *text, size_t size)
 	memcpy(text + at, more, sizeof(more));
 }
 
-/* The last part of a text from "; " on, if that part names a command; else NULL. */
+/* The last part of a text from ";" or "," on, if that part names a command; else NULL. */
 static const char *
 remedy(const char *text)
 {
 	const char *p, *last = NULL;
 
-	for (p = text; (p = strstr(p, "; ")) != NULL; p++)
+	for (p = text; *(p += strcspn(p, ";,")) != '\0'; p++)
 		if (strstr(p, "type: ") != NULL || strstr(p, "see: ") != NULL)
 			last = p;
 	return last;
