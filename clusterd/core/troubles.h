@@ -35,7 +35,7 @@ struct trouble_row {
 	char		 next[200];	/* the remedy for a dead mount point, or "" */
 };
 
-/* What is left of mounts that have ended, and of programs that wrote beside one. */
+/* Records of mounts that have ended, and of programs that wrote beside one. */
 struct trouble_past {
 	unsigned		 ndead, nhidden, nwithdrawn;
 	struct trouble_row	 dead[TROUBLES_DEAD];
