@@ -71,6 +71,16 @@ plan(struct sim *s, unsigned i, enum step step, uint64_t in)
 	return e;
 }
 
+/* So that the watchdog's time runs beside the attempts of another level. */
+static void
+first_is_last(struct conf_node *cn)
+{
+	struct conf_level first = cn->levels[0];
+
+	cn->levels[0] = cn->levels[cn->nlevels - 1];
+	cn->levels[cn->nlevels - 1] = first;
+}
+
 void
 dogs_draw(struct sim *s, struct conf *c)
 {
@@ -102,6 +112,8 @@ dogs_draw(struct sim *s, struct conf *c)
 	for (i = 0; i < c->nnodes; i++) {
 		d->targets[i].node = c->nodes[i].id;
 		level_add(&c->nodes[i], (uint16_t)c->ndevices, alone);
+		if (d->timeout_us / (200 * MS) % 2 == 1)
+			first_is_last(&c->nodes[i]);
 	}
 	c->ndevices++;
 }
