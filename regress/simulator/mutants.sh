@@ -8,8 +8,8 @@
 # Run it by `make mutants`, which has built BUILD and set CC_CORE, the command
 # that compiles a source of the core, LD_SIM, the one that links, what is
 # linked: SIM_OBJS, and MODEL_OBJS for each model; and JOBS, how many bugs are
-# tried at a time.  With REMEMBER=1 the seeds that caught them are written into
-# MUTANTS, to be the first that are tried.  Without numbers, those that real mounts
+# tried at a time.  With REMEMBER=1 the seeds or cases that caught them are written
+# into MUTANTS, to be the first that are tried.  Without numbers, those that real mounts
 # catch are left out, or with MOUNTED=1 all others.
 #
 # mutants.sh -1 BUILD LINE: the bug of that line of MUTANTS.
@@ -40,16 +40,20 @@ by_simulator() {
 	echo "$by"
 }
 
-# by_model NAME: the same; a crash of the model is no catch.
+# by_model NAME[@FIRST]: prints "NAME case" if a case fails; a crash is no catch.
 by_model() {
+	first=
+	case $1 in *@*) first=${1#*@} ;; esac
+	set -- "${1%@*}"
 	eval "objs=\$${1}_OBJS"
 	$LD_SIM -Wl,-s -o "$dir/$1-$number" $objects $objs || exit 1
 	mkdir -p "$dir/$number.run" || exit 1
-	for tc in $("$dir/$1-$number" -l | sed -n 's/^ident: //p'); do
+	cases=$("$dir/$1-$number" -l | sed -n 's/^ident: //p')
+	for tc in $(echo "$cases" | grep -xF "$first") $(echo "$cases" | grep -vxF "$first"); do
 		(cd "$dir/$number.run" && $limit "../$1-$number" \
 		    -r "../$number.result" "$tc") >"$dir/$number.log" 2>&1
 		grep -q '^failed: ' "$dir/$number.result" &&
-		    echo "model $1" && break
+		    echo "$1 $tc" && break
 	done
 	rm -rf "$dir/$1-$number" "$dir/$number.result" "$dir/$number.run"
 }
@@ -187,7 +191,7 @@ export SHRINK
 : >"$build/regress/mutants/sound"
 # Two runs of a test would want the same lab.
 ! grep -q '^[0-9]* [^ ]*:' "$list" || JOBS=1
-printf '%-6s %s\n' number 'caught by, and seed'
+printf '%-6s %s\n' number 'caught by, and seed or case'
 status=0
 xargs -d '\n' -P "${JOBS:-2}" -I '{}' sh "$0" -1 "$build" '{}' <"$list" ||
     { echo "some planted bugs were not caught" >&2; status=1; }
@@ -199,6 +203,9 @@ if [ -n "${REMEMBER:-}" ]; then
 		rest = substr($2, RLENGTH + 1)
 		sub(/^@[0-9]+/, "", rest)
 		$2 = substr($2, 1, RLENGTH) hint rest
+	    }
+	    /^[0-9]/ && seed[$1] != "" && $2 ~ /^[a-z_]+(@|$)/ {
+		sub(/(@.*)?$/, "@" seed[$1], $2)
 	    }
 	    { print }' "$build/regress/mutants/caught" "$here/MUTANTS" >"$list.new" &&
 	    cat "$list.new" >"$here/MUTANTS"
