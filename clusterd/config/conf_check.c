@@ -34,6 +34,21 @@ check_ids(struct check *k, const struct conf_node *n, const struct conf_node *m)
 	end(k);
 }
 
+static int
+lower(char ch)
+{
+	return ch >= 'A' && ch <= 'Z' ? ch - 'A' + 'a' : ch;
+}
+
+/* Host names ignore case.  strcasecmp(3) would depend on the locale. */
+static bool
+same_host(const char *a, const char *b)
+{
+	for (; *a != '\0' && lower(*a) == lower(*b); a++)
+		b++;
+	return *a == *b;
+}
+
 /* An agent that is given one name for two nodes would fence the wrong one. */
 static void
 check_full_names(struct check *k, const struct conf_node *n,
@@ -41,7 +56,7 @@ check_full_names(struct check *k, const struct conf_node *n,
 {
 	if (n == m || n->full_name[0] == '\0' ||
 	    (m > n && m->full_name[0] != '\0') ||
-	    strcasecmp(n->full_name, conf_full_name(m)) != 0)
+	    !same_host(n->full_name, conf_full_name(m)))
 		return;
 	begin(k, "E022", "nodes.%s.full_name", n->name);
 	other(k, "nodes.%s", m->name);

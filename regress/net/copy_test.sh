@@ -65,7 +65,7 @@ refused_cleanup() {
 	LAB=copy-two "$L" down
 	cleanup
 	found=$?
-	detach copy.img
+	detach copy.img || found=1
 	return "$found"
 }
 

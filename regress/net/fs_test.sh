@@ -130,7 +130,7 @@ silent_cleanup() {
 	[ ! -f stopped ] || kill -CONT $(cat stopped) 2>/dev/null
 	cleanup
 	found=$?
-	detach outer
+	detach outer || found=1
 	umount outer 2>/dev/null
 	return $found
 }

@@ -88,7 +88,7 @@ paths_body() {
 paths_cleanup() {
 	cleanup
 	rc=$?
-	detach disk
+	detach disk || rc=1
 	return $rc
 }
 

@@ -305,7 +305,7 @@ loop() {
 }
 
 loops_end() {
-	detach "$PWD"
+	detach "$PWD" || return 1
 	! mountpoint -q small || umount small
 }
 
@@ -409,7 +409,7 @@ made_body() {
 		blockdev --setrw $disk
 		disconnect $disk || atf_fail "$disk keeps its size"
 		bad 65 "$disk has 0 KiB: .*: connect the disk"
-		detach disk.img
+		detach disk.img || atf_fail "$disk is not detached"
 	done
 	truncate -s 1M less.img
 	disk=$PWD/less.img

@@ -42,7 +42,7 @@ both() {
 clean() {
 	cleanup
 	found=$?
-	detach disk.img
+	detach disk.img || found=1
 	return $found
 }
 

@@ -103,7 +103,7 @@ shared() {
 clear_away() {
 	cleanup
 	found=$?
-	detach disk.img
+	detach disk.img || found=1
 	return $found
 }
 
