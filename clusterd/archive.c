@@ -40,6 +40,7 @@ static const struct {
 } kinds[PAST_OF] = {
 	[PAST_FENCE] = { "fences", "the history of fences", 500 },
 	[PAST_EVENT] = { "events", "the events of this node", ARCHIVE_SLOTS },
+	[PAST_REMOVED] = { "removed", "the record of removed nodes", 128 },
 };
 
 static const uint8_t magic[4] = { 'c', 'l', 'f', '\n' };
@@ -244,7 +245,7 @@ add(unsigned of, const struct msg *m)
 	struct archive *a = &self.a[of];
 	int rc = archive_add(a, m->data, m->len);
 
-	if (of == PAST_FENCE && rc == 0)
+	if (of != PAST_EVENT && rc == 0)
 		rc = archive_sync(a);
 	if (of == PAST_EVENT && !self.unsynced) {
 		self.unsynced = true;

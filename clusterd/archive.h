@@ -24,7 +24,7 @@ struct archive {
 	bool		 fails;		/* said */
 };
 
-/* Opens or creates the file beside the state file; of: PAST_FENCE or PAST_EVENT.
+/* Opens or creates the file beside the state file; of: enum past_of.
    0, or -1 with errno. */
 int	 archive_open(struct archive *, const char *state, unsigned of);
 void	 archive_close(struct archive *);

@@ -131,6 +131,10 @@ health_find(struct health *h)
 		h->now->look(h);
 		if (table_rows(h->found) > before)
 			worst = MAX(worst, (int)h->now->severity);
+		/* Advice about the other nodes would mislead. */
+		if (table_rows(h->found) > before &&
+		    h->now->look == node_removed)
+			break;
 	}
 	return worst;
 }
@@ -168,6 +172,19 @@ daemon_down(struct health *h)
 {
 	if (h->down != NULL)
 		found(h, "", 0, "systemctl status clusterd", "%s", h->down);
+}
+
+void
+node_removed(struct health *h)
+{
+	struct row r, q;
+	unsigned i;
+
+	for (i = 0; row_at(h, A_NODES, i, &r); i++)
+		if (num(&r, "self") != 0 && is(&r, "state", "removed") &&
+		    only(h, A_QUORUM, &q))
+			found(h, str(&r, "node"), 0, str(&q, "restore"), "%s",
+			    str(&q, "why"));
 }
 
 void
@@ -402,13 +419,40 @@ only_standby_missing(const struct health *h)
 	return any;
 }
 
+/*
+ * next says how to start that node (NULL: any), but a firewall may keep it out as well.
+ * True: the node runs, and next names the firewall alone.
+ */
+static bool
+or_firewall(const struct health *h, const char *node, char *next, size_t size)
+{
+	unsigned long long port = 0;
+	size_t len = strlen(next);
+	struct row r;
+	unsigned i;
+
+	for (i = 0; row_at(h, A_NODES, i, &r); i++) {
+		port = num(&r, "port");
+		if (num(&r, "unreached") == 0 ||
+		    (node != NULL && !is(&r, "node", node)))
+			continue;
+		snprintf(next, size, "open UDP port %llu in the firewall of %s",
+		    port, str(&r, "node"));
+		return true;
+	}
+	if (port != 0)
+		snprintf(next + len, size - len,
+		    "; if it runs, open UDP port %llu in the firewalls", port);
+	return false;
+}
+
 /* Only where votes are missing: two nodes that need each other are meant so. */
 void
 quorum_fragile(struct health *h)
 {
 	struct row q;
 	uint64_t left;
-	char next[160];
+	char next[255];
 
 	if (!only(h, A_QUORUM, &q) || num(&q, "quorate") == 0 ||
 	    num(&q, "two_node") != 0 || str(&q, "missing")[0] == '\0' ||
@@ -421,6 +465,7 @@ quorum_fragile(struct health *h)
 		return;
 	snprintf(next, sizeof(next), "start clusterd on %s",
 	    str(&q, "missing"));
+	(void)or_firewall(h, NULL, next, sizeof(next));
 	found(h, "", 0, next,
 	    "%llu of %llu votes are here, %llu are needed: quorum is lost with "
 	    "the next vote",
@@ -564,13 +609,18 @@ void
 node_absent(struct health *h)
 {
 	struct row r;
-	char next[96];
+	char next[255];
 	unsigned i;
 
 	for (i = 0; peer_at(h, i, &r); i++) {
 		snprintf(next, sizeof(next), "on %s: systemctl status clusterd",
 		    str(&r, "node"));
-		if (is(&r, "state", "absent"))
+		if (is(&r, "state", "absent") &&
+		    or_firewall(h, str(&r, "node"), next, sizeof(next)))
+			found(h, str(&r, "node"), 0, next,
+			    "%s runs, but does not hear this node",
+			    str(&r, "node"));
+		else if (is(&r, "state", "absent"))
 			found(h, str(&r, "node"), 0, next, "%s is not here",
 			    str(&r, "node"));
 		else if (is(&r, "state", "joining"))

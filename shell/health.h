@@ -64,6 +64,7 @@ void	 health_line(FILE *, const struct cl_field *, unsigned n);
 
 /* What looks for a condition. */
 void	 daemon_down(struct health *);
+void	 node_removed(struct health *);
 void	 quorum_lost(struct health *);
 void	 quorum_wait_all(struct health *);
 void	 node_lost(struct health *);

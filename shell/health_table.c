@@ -18,13 +18,29 @@ static const struct condition table[] = {
 	      "clusterd.",
 		"clusterd -n says what is wrong with the configuration." } },
 
+	{ "NODE_REMOVED", SEV_ERROR, node_removed,
+	    "Another node has told this one that it is not part of the cluster. "
+	    "This node joins no view, mounts nothing and fences nobody. No other "
+	    "condition is reported.",
+	    { "This node was removed from cluster.yaml(5), and still has the old "
+	      "file.",
+		"This node is new, and was started before the others had it in "
+		"their file." },
+	    { "Stop it for good: systemctl disable --now clusterd.",
+		"Or add it to the file of a running node, and type \"reload\" "
+		"there. It then joins by itself.",
+		"If the node that the message names is gone for good, take that "
+		"node out of the file here, and restart clusterd." } },
+
 	{ "QUORUM_LOST", SEV_ERROR, quorum_lost,
 	    "This node has no quorum: locks and volumes wait, and nothing is "
 	    "lost.",
 	    { "Too many nodes are off, or this node does not hear them.",
 		"The quorum device cannot be reached." },
-	    { "Start the missing nodes, or mend the network: \"quorum\" names "
-	      "the nodes, \"links\" the paths to them.",
+	    { "If the missing nodes run, open the UDP port of transport.port, "
+	      "5600 by default, in the firewall of each node.",
+		"Start the missing nodes, or mend the network: \"quorum\" names "
+		"the nodes, \"links\" the paths to them.",
 		"Only if all other nodes are surely off: \"quorum override\"." } },
 
 	{ "QUORUM_WAIT_ALL", SEV_ERROR, quorum_wait_all,

@@ -256,6 +256,20 @@ say_probe(struct rows *r, uint8_t type, struct rbuf *body)
 	return true;
 }
 
+static bool
+say_removed(struct rows *r, struct rbuf *body)
+{
+	struct wire_removed w;
+
+	if (!wire_get_removed(body, &w))
+		return false;
+	rows_begin(r, ROW_HELLO, "REMOVED");
+	rows_num(r, "flags", w.flags);
+	rows_num(r, "view", w.base);
+	rows_end(r);
+	return true;
+}
+
 static void datagram(struct decode *, const uint8_t *, size_t, enum place);
 
 /* The relayed datagram is shown as what it is, between its own two nodes. */
@@ -314,6 +328,8 @@ say_frame(struct decode *d, const struct around *a, uint8_t type,
 	case WF_PROBE:
 	case WF_PROBED:
 		return say_probe(d->rows, type, body);
+	case WF_REMOVED:
+		return say_removed(d->rows, body);
 	default:
 		rows_begin(d->rows, ROW_UNKNOWN, NULL);
 		rows_num(d->rows, "bytes", rbuf_left(body));

@@ -12,6 +12,7 @@
 #include <stdio.h>
 
 #include "config/conf_same.h"
+#include "core/common/names.h"
 #include "node_internal.h"
 
 /* Told also with a process that was started anew, which is no news. */
@@ -75,6 +76,7 @@ node_conf(struct node *n, const struct conf *conf)
 	if (fencing)
 		node_fence_halt(n);
 	*n->conf = *conf;
+	removal_conf(n->removal, old);
 	if (!conf_qdevice_eq(&old->qdevice, &conf->qdevice))
 		keep_quorum(n->conf, old);
 	node_timers_both(n, old);
@@ -128,4 +130,29 @@ node_conf_hears(const struct node *n, const struct conf *now, char *why,
 		return false;
 	}
 	return true;
+}
+
+/* The other machine would be switched off, or count as proof that the victim is over. */
+bool
+node_conf_reuses(const struct node *n, const struct conf *now, char *why,
+    size_t size)
+{
+	const struct conf_node *cn;
+	struct fencing_info f;
+	const char *was;
+	unsigned i;
+
+	for (i = 0; fencing_info(n->fencing, i, &f); i++) {
+		cn = conf_node(now, f.node);
+		was = names_of(n->conf, f.node);
+		if (f.state == FS_DONE || cn == NULL ||
+		    (was != NULL && strcmp(was, cn->name) == 0))
+			continue;
+		snprintf(why, size,
+		    "%s has the id of node %u, which still awaits its fence: "
+		    "give %s another id, or end that fence first; see: fence",
+		    cn->name, f.node, cn->name);
+		return true;
+	}
+	return false;
 }

@@ -287,5 +287,6 @@ node_conf_fits(const struct node *n, const struct conf *now, char *why,
 		    size);
 		return false;
 	}
-	return node_conf_hears(n, now, why, size);
+	return !node_conf_reuses(n, now, why, size) &&
+	    node_conf_hears(n, now, why, size);
 }

@@ -30,6 +30,7 @@
 #include "node.h"
 #include "core/order/order.h"
 #include "core/view/quorum.h"
+#include "removal.h"
 #include "core/view/revise.h"
 #include "core/common/rng.h"
 
@@ -74,6 +75,7 @@ struct node {
 	struct order		*order;
 	struct quorum		*quorum;
 	struct revise		*revise;	/* of cluster.yaml */
+	struct removal		*removal;
 	struct fencing		*fencing;
 	struct devices		*devices;
 	struct history		*history;	/* of fences */
@@ -109,6 +111,9 @@ bool	 node_conf_hears(const struct node *, const struct conf *, char *why,
 	    size_t size);
 /* The same, and can the members and their watchdogs follow as they are now? */
 bool	 node_conf_fits(const struct node *, const struct conf *, char *why,
+	    size_t size);
+/* Does it give the id of a node that awaits its fence to another node?  Then why. */
+bool	 node_conf_reuses(const struct node *, const struct conf *, char *why,
 	    size_t size);
 /* node_timers.c: after such a change; all members of the view go by it; then. */
 void	 node_timers_both(struct node *, const struct conf *old);

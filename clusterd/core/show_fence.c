@@ -33,14 +33,9 @@ show_fence(struct show *s)
 		now[0] = '\0';
 		if (!done)
 			plan_now(nd->fencing, i, nd->now, now, sizeof(now));
-		/* By which it can be confirmed when the file has it no more. */
-		snprintf(number, sizeof(number), "%u", f.node);
 		ROW(s,
 		    {
-			{ "node",
-			    STR(conf_node(nd->conf, f.node) == NULL ?
-				    number :
-				    show_name(nd, f.node)) },
+			{ "node", STR(show_victim(nd, f.node, number)) },
 			{ "incarnation", ID(f.inc) },
 			{ "state", STR(fencing_state_name(f.state)) },
 			{ "evidence", STR(done ? evidence : NULL) },

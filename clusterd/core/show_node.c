@@ -18,9 +18,18 @@
 const char *
 show_name(const struct node *nd, uint16_t id)
 {
-	const struct conf_node *cn = conf_node(nd->conf, id);
+	const char *name = names_of(nd->conf, id);
 
-	return cn == NULL ? "-" : cn->name;
+	return name == NULL ? "-" : name;
+}
+
+const char *
+show_victim(const struct node *nd, uint16_t id, char number[8])
+{
+	const char *name = names_of(nd->conf, id);
+
+	snprintf(number, 8, "%u", id);
+	return name != NULL && names_id(nd->conf, name) == id ? name : number;
 }
 
 const char *
@@ -181,8 +190,11 @@ node_state(const struct node *nd, uint16_t id)
 {
 	const struct view *v = member_view(nd->member);
 	struct fencing_info info;
+	char why[LONG];
 	uint64_t inc;
 
+	if (id == nd->self && removal_why(nd->removal, why, sizeof(why)))
+		return "removed";
 	if (v != NULL && view_find(v, id) != NULL) {
 		if (nd->state == NODE_LEAVING && id == nd->self)
 			return "leaving";
@@ -197,6 +209,15 @@ node_state(const struct node *nd, uint16_t id)
 	if (fence_of(nd, id, &info) && !info.harmless)
 		return "fenced";
 	return "absent";
+}
+
+static bool
+is_deaf(const struct node *nd, uint16_t id)
+{
+	struct link_info info;
+
+	link_get(nd->link, id, 0, &info);
+	return info.deaf;
 }
 
 static void
@@ -235,6 +256,8 @@ show_node(struct show *s, const struct conf_node *cn)
 		{ "features", NUM(speaks ? features & WIRE_FEATURES : NONE) },
 		{ "cipher", STR(speaks ? cipher : NULL) },
 		{ "silence_us", NUM(silence == 0 ? NONE : silence) },
+		{ "port", NUM(nd->conf->port) },
+		{ "unreached", TRUTH(is_deaf(nd, cn->id)) },
 	    });
 }
 
@@ -262,6 +285,8 @@ show_quorate(const struct node *nd, struct quorum_info *q, char *text,
 	char why[LONG];
 
 	quorum_get(nd->quorum, q);
+	if (removal_why(nd->removal, text, size))
+		return false;
 	if (q->quorate && !lease_held(nd->lease)) {
 		snprintf(text, size,
 		    "lease expired: too few members of view %llu answer",
@@ -271,6 +296,71 @@ show_quorate(const struct node *nd, struct quorum_info *q, char *text,
 	quorum_why(q, why, sizeof(why));
 	names_put(nd->conf, why, text, size);
 	return q->quorate;
+}
+
+bool
+show_deaf(const struct node *nd, char *names, size_t size)
+{
+	const struct conf_node *cn;
+	uint16_t ids[CONF_NODES_MAX];
+	unsigned n = 0;
+	char list[100];
+
+	for (cn = nd->conf->nodes; cn < nd->conf->nodes + nd->conf->nnodes;
+	     cn++)
+		if (is_deaf(nd, cn->id))
+			ids[n++] = cn->id;
+	names_list(ids, n, ", ", list, sizeof(list));
+	names_put(nd->conf, list, names, size);
+	return n > 0;
+}
+
+/* Since this node started. */
+static bool
+never_heard(const struct node *nd, const struct vote_nodes *nodes)
+{
+	struct link_info info;
+	unsigned i, l;
+
+	for (i = 0; i < nodes->n; i++) {
+		for (l = 0; l < nd->conf->nlinks; l++) {
+			link_get(nd->link, nodes->v[i], l, &info);
+			if (info.last_heard != 0)
+				return false;
+		}
+	}
+	return nodes->n > 0;
+}
+
+void
+show_restore(const struct node *nd, const struct quorum_info *q, char *text,
+    size_t size)
+{
+	char raw[LIST];
+	size_t len = 0;
+
+	if (removal_why(nd->removal, raw, sizeof(raw))) {
+		removal_next(nd->removal, text, size);
+		return;
+	}
+	if (!q->quorate && show_deaf(nd, raw, sizeof(raw))) {
+		show_firewall(nd, raw, text, size);
+		return;
+	}
+	if (!q->quorate && never_heard(nd, &q->missing))
+		len = (size_t)snprintf(text, size,
+		    "check that no firewall drops UDP port %u; ", q->port);
+	quorum_restore(q, raw, sizeof(raw));
+	names_put(nd->conf, raw, text + len, size - len);
+}
+
+void
+show_firewall(const struct node *nd, const char *deaf, char *text, size_t size)
+{
+	snprintf(text, size,
+	    "open UDP port %u in the firewall of %s: clusterd runs there, but "
+	    "does not hear this node",
+	    nd->conf->port, deaf);
 }
 
 /* What a row has only where there is a quorum device. */
@@ -317,7 +407,7 @@ show_quorum(struct show *s)
 {
 	const struct node *nd = s->nd;
 	struct quorum_info q;
-	char why[LONG], missing[LIST] = "", text[LIST], restore[LONG];
+	char why[LONG], missing[LIST] = "", restore[LONG];
 	char options[LIST], differs[LIST];
 	bool quorate = show_quorate(nd, &q, why, sizeof(why));
 	unsigned i;
@@ -327,8 +417,7 @@ show_quorum(struct show *s)
 		strlcat(missing, show_name(nd, q.missing.v[i]),
 		    sizeof(missing));
 	}
-	quorum_restore(&q, text, sizeof(text));
-	names_put(nd->conf, text, restore, sizeof(restore));
+	show_restore(nd, &q, restore, sizeof(restore));
 	quorum_options(nd->quorum, options, sizeof(options));
 	quorum_differs(nd->quorum, differs, sizeof(differs));
 	ADD(s,

@@ -109,6 +109,14 @@ const char *show_node_or(const struct node *, uint16_t id, const char *nobody);
 void	 show_count_links(const struct node *, uint16_t peer, unsigned *up,
 	    unsigned *total);
 /* With the lease: a view whose quorum may be elsewhere is not quorate. */
+/* Nodes that call this one and get no answer; false: there are none. */
+bool	 show_deaf(const struct node *, char *names, size_t size);
+/* What to do about those, and what to do for quorum; "": nothing. */
+void	 show_firewall(const struct node *, const char *deaf, char *, size_t size);
+void	 show_restore(const struct node *, const struct quorum_info *, char *,
+	    size_t size);
+/* What "fence confirm" takes for that node: its name, or else its number. */
+const char *show_victim(const struct node *, uint16_t id, char number[8]);
 bool	 show_quorate(const struct node *, struct quorum_info *, char *text,
 	    size_t);
 void	 show_links(struct show *);

@@ -183,6 +183,8 @@ status_other_file(const struct node *nd, struct advice *a)
 {
 	char text[LONG];
 
+	if (removal_why(nd->removal, text, sizeof(text)))
+		return;
 	if (revise_trouble(nd->revise, text, sizeof(text)))
 		names_put(nd->conf, text, a->next, sizeof(a->next));
 	else if (revise_is_waiting(nd->revise))
@@ -209,11 +211,16 @@ static void
 status_quorum(const struct node *nd, const struct quorum_info *q,
     struct advice *a)
 {
-	char text[LIST];
+	char text[LONG / 2], why[LONG / 4];
 
-	quorum_restore(q, text, sizeof(text));
-	if (text[0] != '\0')
-		names_put(nd->conf, text, a->next, sizeof(a->next));
+	show_restore(nd, q, text, sizeof(text));
+	if (removal_why(nd->removal, why, sizeof(why)))
+		snprintf(a->next, sizeof(a->next), "this node was removed; %s",
+		    text);
+	else if (text[0] != '\0')
+		strlcpy(a->next, text, sizeof(a->next));
+	else if (a->next[0] == '\0' && show_deaf(nd, text, sizeof(text)))
+		show_firewall(nd, text, a->next, sizeof(a->next));
 }
 
 static void
@@ -222,7 +229,7 @@ status_fencing(struct show *s, struct advice *a)
 	struct fencing_info f, first = { .node = 0 };
 	const struct view *v = member_view(s->nd->member);
 	unsigned i, at = 0, pending = 0;
-	char text[LONG], now[LONG - 128];
+	char text[LONG], now[LONG - 128], number[8];
 	const char *name;
 
 	text[0] = '\0';
@@ -234,7 +241,7 @@ status_fencing(struct show *s, struct advice *a)
 		first = f;
 		at = i;
 	}
-	name = show_name(s->nd, first.node);
+	name = show_victim(s->nd, first.node, number);
 	if (pending > 0) {
 		plan_now(s->nd->fencing, at, s->nd->now, now, sizeof(now));
 		snprintf(text, sizeof(text), "%s is being fenced (%s): %s",

@@ -369,7 +369,7 @@ act(struct fix *fx, struct fix_node *fn, const struct action *a)
 		test_device(fx, a, fn);
 		return true;
 	case ACT_PAST:
-		if (a->code == PAST_EVENT)
+		if (a->code != PAST_FENCE)
 			return true;
 		if (a->len == 0)
 			fn->tells = true;

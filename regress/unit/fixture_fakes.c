@@ -423,6 +423,12 @@ link_get(const struct link_layer *l, uint16_t node, unsigned link,
 }
 
 void
+link_standing(struct link_layer *l,
+    void (*ask)(const void *, struct standing *), const void *arg)
+{
+}
+
+void
 link_lack(struct link_layer *l, uint64_t features)
 {
 	(void)l;

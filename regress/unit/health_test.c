@@ -147,6 +147,11 @@ static const struct {
 		"quorate=0|waits_for_all=1|why=a cold start|restore=start "
 		"beta" } },
 	    "a cold start", "start beta", 0 },
+	{ "NODE_REMOVED", ABSENT("absent"),
+	    { { A_NODES, "node=alpha|self=1|state=removed" },
+		{ A_QUORUM,
+		    "quorate=0|why=it was removed|restore=stop clusterd" } },
+	    "was removed", "stop clusterd", 0 },
 	{ "NODE_STALLED", ABSENT("stalled"), { { .row = NULL } }, "beta hangs",
 	    "status", 0 },
 	{ "NODE_LOST", ABSENT("lost"),

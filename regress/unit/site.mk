@@ -1,5 +1,8 @@
 SITE := regress/unit/site.c clusterd/base/log.c
 $(call test,regress/unit/comeback_test,regress/unit/comeback_test.c $(SITE),$(O)/clusterd/libcore.a -lsodium)
+$(call test,regress/unit/removal_test,regress/unit/removal_test.c $(SITE),$(O)/clusterd/libcore.a -lsodium)
 
-mutants: $(O)/regress/unit/comeback_test
-mutants: export comeback_OBJS = $(addprefix $(O)/,regress/unit/comeback_test.o $(SITE:.c=.o)) $(MUTANT_LIBS) -latf-c
+SITE_OBJS = $(addprefix $(O)/,$(SITE:.c=.o)) $(MUTANT_LIBS) -latf-c
+mutants: $(O)/regress/unit/comeback_test $(O)/regress/unit/removal_test
+mutants: export comeback_OBJS = $(O)/regress/unit/comeback_test.o $(SITE_OBJS)
+mutants: export removal_OBJS = $(O)/regress/unit/removal_test.o $(SITE_OBJS)

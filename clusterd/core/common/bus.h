@@ -45,8 +45,13 @@ enum note_type {
 	   any more, although its machine answers */
 	NOTE_PEER_RUNS,
 	/* link -> fencing: node, ok: something of its machine comes, be it its
-	   beat process, or nothing does any more */
+	   beat process, or nothing does any more; code 1, of removal: the node is not
+	   configured */
 	NOTE_PEER_HEARD,
+	/* link -> removal: node is not configured, and has sent a datagram */
+	NOTE_STRANGER,
+	/* link -> removal: node; ref = const struct wire_removed, which it sent */
+	NOTE_REMOVED,
 	/* stream -> owner of chan: node, inc, chan, data */
 	NOTE_MESSAGE,
 	/* any -> stream: node, chan, data; dropped when there is no session */

@@ -110,7 +110,7 @@ struct event {
 };
 
 enum action_type {
-	ACT_SEND = 1,	/* node, link, data: one datagram */
+	ACT_SEND = 1,	/* node, link, data: one datagram; code: 0 or SEND_BACK */
 	ACT_CLIENT_SEND, /* client, msgtype, msgid, data */
 	ACT_CLIENT_CLOSE, /* client, data = reason: if it has asked for a
 			     lockspace, and is no mount, EV_LET_GO follows */
@@ -187,8 +187,11 @@ enum revise_how {
 /* As "what": a reload, if the file is the one with which the daemon started. */
 #define RELOAD_STARTED "started"
 
-/* Fences are of the whole cluster, events of one node. */
-enum past_of { PAST_FENCE, PAST_EVENT, PAST_OF };
+/* To the address that the datagram of this step came from. */
+#define SEND_BACK 1
+
+/* Fences are of the whole cluster, the others of one node. */
+enum past_of { PAST_FENCE, PAST_EVENT, PAST_REMOVED, PAST_OF };
 
 enum ev_level { EVL_DEBUG = 0, EVL_INFO, EVL_WARN };
 

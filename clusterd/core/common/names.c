@@ -98,11 +98,38 @@ names_list(const uint16_t *ids, unsigned n, const char *between, char *text,
 		    i > 0 ? " and " : "", n - i);
 }
 
+const char *
+names_of(const struct conf *conf, uint16_t node)
+{
+	const struct conf_node *cn = conf_node(conf, node);
+	unsigned i;
+
+	if (cn != NULL)
+		return cn->name;
+	for (i = 0; conf->known != NULL && i < conf->known->n; i++)
+		if (conf->known->v[i].id == node)
+			return conf->known->v[i].name;
+	return NULL;
+}
+
+uint16_t
+names_id(const struct conf *conf, const char *name)
+{
+	const struct conf_node *cn = conf_node_byname(conf, name);
+	unsigned i = conf->known == NULL ? 0 : conf->known->n;
+
+	if (cn != NULL)
+		return cn->id;
+	while (i-- > 0)
+		if (strcmp(conf->known->v[i].name, name) == 0)
+			return conf->known->v[i].id;
+	return 0;
+}
+
 void
 names_put(const struct conf *conf, const char *text, char *out, size_t size)
 {
-	const struct conf_node *cn;
-	const char *p = text;
+	const char *p = text, *known;
 	size_t at = 0, len = 0, name;
 	unsigned id;
 
@@ -111,12 +138,12 @@ names_put(const struct conf *conf, const char *text, char *out, size_t size)
 		id = p == text || p[-1] == ' ' || p[-1] == '(' ?
 		    node_at(p, &len) :
 		    0;
-		cn = id == 0 ? NULL : conf_node(conf, (uint16_t)id);
-		if (cn == NULL) {
+		known = id == 0 ? NULL : names_of(conf, (uint16_t)id);
+		if (known == NULL) {
 			out[at++] = *p++;
 			continue;
 		}
-		name = strlcpy(out + at, cn->name, size - at);
+		name = strlcpy(out + at, known, size - at);
 		if (name >= size - at) {
 			at = size - 1;
 			break;

@@ -15,8 +15,12 @@ struct event;
 
 enum { NAMES_SHOWN = 16 };	/* of one list */
 
+/* The name of a node that is configured, or was; else NULL. */
+const char *names_of(const struct conf *, uint16_t node);
+/* The reverse; 0: there is none. */
+uint16_t names_id(const struct conf *, const char *name);
 /*
- * Copies text with every "node ID" of a configured node as its name, as far
+ * Copies text with every "node ID" of such a node as its name, as far
  * as there is room (names_cut).
  */
 void	 names_put(const struct conf *, const char *text, char *out,

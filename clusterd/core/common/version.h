@@ -8,8 +8,8 @@
  * before the next view.  What two peers alone must understand asks for the
  * session's; what is ordered or replicated asks for the view's.
  *
- * FEATURE_AES and FEATURE_STEADY are of sessions only: nothing that is ordered or
- * replicated depends on them.
+ * The bits from 32 on are of sessions only: nothing that is ordered or replicated
+ * depends on them.
  *
  * A view without a feature may follow one with it.  So what a feature puts
  * into replicated state or on the disk must have a form without it, which is
@@ -73,5 +73,6 @@
 #endif
 #define FEATURE_AES	(UINT64_C(1) << 32) /* opens WV_ENGINE_AES */
 #define FEATURE_STEADY	(UINT64_C(1) << 33) /* nobody slews its clock */
+#define FEATURE_REMOVED	(UINT64_C(1) << 34) /* reads WF_REMOVED */
 
 #endif /* CORE_VERSION_H */

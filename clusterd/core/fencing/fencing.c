@@ -40,6 +40,7 @@
 #include <errno.h>
 #include <stdio.h>
 
+#include "core/common/names.h"
 #include "core/common/version.h"
 #include "fencing_internal.h"
 
@@ -70,10 +71,10 @@ fencing_free(struct fencing *f)
 const char *
 fencing_name(const struct fencing *f, uint16_t node, char buf[FENCING_NAME])
 {
-	const struct conf_node *cn = conf_node(f->conf, node);
+	const char *name = names_of(f->conf, node);
 
-	if (cn != NULL)
-		strlcpy(buf, cn->name, FENCING_NAME);
+	if (name != NULL)
+		strlcpy(buf, name, FENCING_NAME);
 	else
 		snprintf(buf, FENCING_NAME, "%u", node);
 	return buf;
@@ -699,6 +700,10 @@ session(struct fencing *f, const struct note *note, struct bus *bus)
 {
 	int i = conf_node_index(f->conf, note->node);
 
+	if (note->type == NOTE_PEER_HEARD && note->code == 1) {
+		hears_stranger(f, note->node, note->ok);
+		return;
+	}
 	if (i < 0)
 		return;
 	if (note->type == NOTE_PEER_HEARD) {

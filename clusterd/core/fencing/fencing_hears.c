@@ -30,13 +30,35 @@ all_say(const struct fencing *f)
 	return (f->view.features & FEATURE_EVIDENCE) != 0;
 }
 
+/* Its index among the strangers, or their number. */
+static unsigned
+stranger_at(const struct fencing *f, uint16_t node)
+{
+	unsigned i;
+
+	for (i = 0; i < NITEMS(f->strangers) && f->strangers[i] != node; i++)
+		;
+	return i;
+}
+
+void
+hears_stranger(struct fencing *f, uint16_t node, bool hears)
+{
+	unsigned i = stranger_at(f, hears ? 0 : node);
+
+	if (i < NITEMS(f->strangers))
+		f->strangers[i] = hears ? node : 0;
+}
+
 /* By this node. */
 static bool
 heard(const struct fencing *f, const struct victim *v)
 {
 	int i = conf_node_index(f->conf, v->node);
 
-	return i >= 0 && (f->hears[i] || f->session[i] != 0);
+	if (i < 0)
+		return stranger_at(f, v->node) < NITEMS(f->strangers);
+	return f->hears[i] || f->session[i] != 0;
 }
 
 /* The silence after which link says that nothing comes any more. */
@@ -130,7 +152,7 @@ own_word(const struct fencing *f, const struct victim *v)
 		return HEARS_NOTHING;
 	/* Which life is it, if the entry is of whichever it had? */
 	later = v->inc == 0 ? view_find(&f->view, v->node) != NULL :
-			      f->newest[i] > v->inc;
+			      i >= 0 && f->newest[i] > v->inc;
 	return later ? HEARS_LATER : HEARS_IT;
 }
 

@@ -155,6 +155,8 @@ struct fencing {
 	uint64_t		 near[CONF_NODES_MAX];
 	uint64_t		 session[CONF_NODES_MAX]; /* by conf index */
 	bool			 hears[CONF_NODES_MAX];	/* its machine; the same */
+	uint16_t		 strangers[CONF_NODES_MAX]; /* heard, and not
+						   configured; 0: free */
 	uint64_t		 last_heard[CONF_NODES_MAX]; /* wall clock, us */
 	uint64_t		 newest[CONF_NODES_MAX]; /* life that was reached, */
 	uint64_t		 met[CONF_NODES_MAX];	/* and when: wall clock, us */
@@ -192,7 +194,7 @@ evidence_is_off(enum evidence e)
 #define FENCING_NAME	(CONF_NAME_MAX + 1)
 
 /* fencing.c */
-/* In buf; of a node that is not in the file any more, its number. */
+/* In buf; of a node whose name is not known any more, its number. */
 const char *fencing_name(const struct fencing *, uint16_t node,
 	    char buf[FENCING_NAME]);
 struct victim *fencing_find(struct fencing *, uint16_t node, uint64_t inc);
@@ -304,6 +306,7 @@ void	 reset_get(struct fencing *, struct rbuf *, uint64_t now);
 
 /* fencing_hears.c: whose machine is not off */
 void	 hears_peer(struct fencing *, int node, bool, const struct bus *);
+void	 hears_stranger(struct fencing *, uint16_t node, bool);
 /* A fence that ended in a later second has hit this life; s since 1970. */
 uint64_t hears_last(const struct fencing *, const struct victim *,
 	    const struct bus *);

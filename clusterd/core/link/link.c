@@ -77,7 +77,7 @@ link_new(const struct conf *conf, uint16_t self, uint64_t inc,
 	l->inc = inc;
 	ring_set(l, ring);
 	l->cluster = wire_cluster(conf->cluster);
-	l->features = WIRE_FEATURES;
+	l->features = WIRE_FEATURES | FEATURE_REMOVED;
 	l->pace = UINT64_MAX;
 	l->mtu = conf->mtu;
 	policy_init(l);
@@ -355,6 +355,21 @@ link_begin(struct link_layer *l, const struct peer *p, uint64_t echo)
 }
 
 void
+link_box(struct link_layer *l, const struct seal_key *key,
+    const struct wire_header *h, const struct wbuf *plain)
+{
+	uint8_t sealed[WIRE_PLAIN_MAX + WIRE_TAG_LEN];
+
+	ASSERT(!plain->err);
+	wbuf_reset(&l->out);
+	wire_put_header(&l->out, h);
+	seal_box(key, h->to, h->counter, l->out.data, l->out.len, plain->data,
+	    plain->len, sealed);
+	wbuf_bytes(&l->out, sealed, plain->len + WIRE_TAG_LEN);
+	ASSERT(!l->out.err);
+}
+
+void
 link_seal(struct link_layer *l, struct peer *p, unsigned link,
     const struct wbuf *plain)
 {
@@ -367,16 +382,9 @@ link_seal(struct link_layer *l, struct peer *p, unsigned link,
 		.from = l->self,
 		.to = p->id,
 		.incarnation = l->inc };
-	uint8_t sealed[WIRE_PLAIN_MAX + WIRE_TAG_LEN];
 
-	ASSERT(!plain->err);
 	h.counter = ++p->counter; /* L2 */
-	wbuf_reset(&l->out);
-	wire_put_header(&l->out, &h);
-	seal_box(&key->key, h.to, h.counter, l->out.data, l->out.len,
-	    plain->data, plain->len, sealed);
-	wbuf_bytes(&l->out, sealed, plain->len + WIRE_TAG_LEN);
-	ASSERT(!l->out.err);
+	link_box(l, &key->key, &h, plain);
 }
 
 void
@@ -630,6 +638,8 @@ link_packet(struct link_layer *l, unsigned link, uint64_t at,
 	}
 	rbuf_init(&r, data, len);
 	ours = wire_get_header(&r, &h);
+	if (ours && h.version == WIRE_HEADER_VERSION)
+		stranger_packet(l, &h, link, data, len, bus);
 	p = check_header(l, &h, ours, link, bus);
 	if (p == NULL)
 		return;
@@ -721,6 +731,9 @@ link_get(const struct link_layer *l, uint16_t node, unsigned link,
 	path = &p->paths[link];
 	info->up = path->up;
 	info->narrow = path->up && path->mtu.narrow;
+	info->deaf = !p->up && p->called_at != 0 &&
+	    p->called_at + l->conf->failure_timeout_us > l->last_step &&
+	    p->called_at - p->calls_since >= 2 * l->conf->heartbeat_us;
 	info->rtt_us = path->rtt;
 	info->loss_permille = path->loss * 1000 / 65536;
 	info->last_heard = path->last_heard;

@@ -49,6 +49,13 @@ void	 link_settled(struct link_layer *);
 void	 link_pace(struct link_layer *, uint64_t heartbeat);
 /* Nodes have come or gone in the configuration. */
 void	 link_nodes(struct link_layer *, struct bus *);
+/* What nodes that are not configured are told of this one; without it, nothing. */
+struct standing {
+	uint64_t	 base;		/* epoch of its last primary view */
+	bool		 leased;
+};
+void	 link_standing(struct link_layer *,
+	    void (*ask)(const void *arg, struct standing *), const void *arg);
 void	 link_check(const struct link_layer *);
 
 /*
@@ -81,6 +88,7 @@ struct link_info {
 	unsigned	 loss_permille;	/* of heartbeats, recent */
 	uint64_t	 last_heard;	/* us; 0: never */
 	uint64_t	 flaps;
+	bool		 deaf;		/* the peer calls, and has no answer of ours */
 	bool		 carries;	/* data goes this way */
 	size_t		 datagram;	/* longest that is sent, bytes */
 };

@@ -86,7 +86,7 @@ due_pause(struct link_layer *l, struct peer *p, struct bus *bus)
 	uint64_t hb = MIN(l->conf->heartbeat_us, l->pace), last, n = 0;
 	unsigned i;
 
-	last = MAX(p->two_way_at, p->last_heard);
+	last = MAX(MAX(p->two_way_at, p->last_heard), p->refused_at);
 	p->away = !p->up && !p->machine &&
 	    last + AWAY_TIMEOUTS * l->conf->failure_timeout_us <= bus->now;
 	for (i = 0; p->away && i < l->npeers; i++)

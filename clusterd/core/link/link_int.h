@@ -96,6 +96,8 @@ struct peer {
 	uint64_t	 silence, silence_before; /* us, the longest it came back from:
 					   now, and in the period before */
 	uint64_t	 last_heard;	/* us, when it came */
+	uint64_t	 refused_at;	/* us; it sent WF_REMOVED */
+	uint64_t	 calls_since, called_at; /* us; HELLOs without our nonce */
 	uint64_t	 reply_at;	/* earliest next answer to a HELLO */
 	uint64_t	 answer_at;	/* ... to a beat that asks for one */
 	/* For leases (lease.c).  0: none. */
@@ -131,6 +133,13 @@ struct due {
 	uint64_t	 own[CONF_NODES_MAX];
 	size_t		 queued[CONF_NODES_MAX];
 	uint16_t	 id[CONF_NODES_MAX];
+};
+
+/* A node that was sent WF_REMOVED. */
+struct answered {
+	uint16_t	 node;
+	uint64_t	 last;		/* us */
+	uint64_t	 next[CONF_LINKS_MAX];	/* not again before */
 };
 
 struct link_layer {
@@ -175,6 +184,9 @@ struct link_layer {
 	uint16_t	 via;		/* relayed the datagram at hand; or 0 */
 	unsigned	 asker;		/* index of who gave us the last message */
 	struct due	 due;
+	void		(*standing)(const void *, struct standing *);
+	const void	*standing_arg;
+	struct answered	 answered[CONF_NODES_MAX];
 };
 
 struct peer *link_peer(const struct link_layer *, uint16_t node);
@@ -190,6 +202,9 @@ void	 link_send(struct link_layer *, struct peer *, unsigned link,
 /* Seals the plain bytes into l->out, for this link. */
 void	 link_seal(struct link_layer *, struct peer *, unsigned link,
 	    const struct wbuf *plain);
+/* The same with this key and header. */
+void	 link_box(struct link_layer *, const struct seal_key *,
+	    const struct wire_header *, const struct wbuf *plain);
 /* A datagram of this node, which l->via has passed on to us. */
 void	 link_relayed(struct link_layer *, uint16_t from, const uint8_t *,
 	    size_t len, struct bus *);
@@ -231,6 +246,14 @@ void	 due_check(const struct link_layer *);
 bool	 peer_new(struct peer *, uint16_t id);
 /* From now on it is spoken to. */
 void	 peer_begins(struct link_layer *, struct peer *, struct bus *);
+
+/* link_stranger.c */
+/* Any datagram of our protocol: answers it if its sender may have been removed. */
+void	 stranger_packet(struct link_layer *, const struct wire_header *,
+	    unsigned link, const uint8_t *, size_t len, struct bus *);
+/* WF_REMOVED of a peer; echo: of the preamble. */
+void	 stranger_answered(struct link_layer *, struct peer *, uint64_t echo,
+	    struct rbuf *, struct bus *);
 
 /* link_path.c */
 /* Something authentic of the peer came this way. */

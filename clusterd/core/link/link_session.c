@@ -468,6 +468,17 @@ frames(struct link_layer *l, struct peer *p, struct life *life, bool proven,
 		link_refuse(l, p, LR_MALFORMED, bus, NULL);
 }
 
+/* For link_info.deaf. */
+static void
+note_call(const struct link_layer *l, struct peer *p, uint64_t echo,
+    uint64_t now)
+{
+	if (p->called_at == 0 ||
+	    p->called_at + l->conf->failure_timeout_us < now)
+		p->calls_since = now;
+	p->called_at = echo == p->nonce ? 0 : now;
+}
+
 /* Does this datagram speak for the pair of nonces we have? */
 static bool
 is_proven(const struct peer *p, const struct life *life,
@@ -503,9 +514,14 @@ session_datagram(struct link_layer *l, struct peer *p, struct life *life,
 		session_drop(l, p, "it ended the session on its side", bus);
 
 	rest = *r;
-	if (wire_next(&rest, &type, &body) && type == WF_HELLO) {
+	if (!wire_next(&rest, &type, &body))
+		type = 0;
+	if (type == WF_REMOVED)
+		stranger_answered(l, p, pre.echo, &body, bus);
+	if (type == WF_HELLO) {
 		if (!hello(l, p, life, &pre, &body, bus))
 			return;
+		note_call(l, p, pre.echo, bus->now);
 		greeted = true;
 		*r = rest;
 	}

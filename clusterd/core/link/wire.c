@@ -168,6 +168,15 @@ wire_put_dead(struct wbuf *w, const struct wire_dead *d)
 }
 
 void
+wire_put_removed(struct wbuf *w, const struct wire_removed *f)
+{
+	put_frame(w, WF_REMOVED, 1 + 8 + 2 + strlen(f->name));
+	wbuf_u8(w, f->flags);
+	wbuf_u64(w, f->base);
+	wbuf_str(w, f->name);
+}
+
+void
 wire_put_relay(struct wbuf *w, enum wire_frame type, const struct wire_relay *f)
 {
 	ASSERT(f->len <= WIRE_RELAY_MAX);
@@ -265,6 +274,16 @@ wire_get_dead(struct rbuf *r, struct wire_dead *d)
 {
 	d->how = rbuf_u8(r);
 	d->number = rbuf_u32(r);
+	return !r->err;
+}
+
+bool
+wire_get_removed(struct rbuf *r, struct wire_removed *f)
+{
+	memset(f, 0, sizeof(*f));
+	f->flags = rbuf_u8(r);
+	f->base = rbuf_u64(r);
+	rbuf_str(r, f->name, sizeof(f->name));
 	return !r->err;
 }
 

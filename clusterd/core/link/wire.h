@@ -15,6 +15,7 @@
 #define CORE_WIRE_H
 
 #include "base/buf.h"
+#include "config/conf.h"
 #include "core/common/version.h"
 
 #define WIRE_MAGIC	0x636c7344	/* "clsD" */
@@ -66,6 +67,7 @@ enum wire_frame {
 	WF_STALL, WF_DEAD,	/* WV_BEAT only */
 	WF_RELAY, WF_RELAYED,
 	WF_PROBE, WF_PROBED,
+	WF_REMOVED,
 #ifdef WIRE_NEXT
 	WF_PAD = 200	/* no body; version 2 */
 #endif
@@ -138,6 +140,17 @@ struct wire_dead {
 	uint32_t	 number;
 };
 
+/* The receiver is not in the sender's configuration. */
+struct wire_removed {
+	uint8_t		 flags;
+	uint64_t	 base;		/* epoch of the sender's last primary view */
+	char		 name[CONF_NAME_MAX + 1]; /* of the node that has the
+					   receiver's id there; "": none has */
+};
+
+#define WIRE_REMOVED_LEASE	0x01	/* the sender holds a lease */
+#define WIRE_REMOVED_ONCE	0x02	/* it had the receiver configured once */
+
 /* A sealed datagram, to be passed on to a node or passed on from it. */
 struct wire_relay {
 	uint16_t	 node;
@@ -164,6 +177,7 @@ void	 wire_put_probe(struct wbuf *, uint32_t probe, size_t fill);
 void	 wire_put_probed(struct wbuf *, const struct wire_probed *);
 void	 wire_put_stall(struct wbuf *, const struct wire_stall *);
 void	 wire_put_dead(struct wbuf *, const struct wire_dead *);
+void	 wire_put_removed(struct wbuf *, const struct wire_removed *);
 void	 wire_put_relay(struct wbuf *, enum wire_frame,
 	    const struct wire_relay *);
 /*
@@ -180,6 +194,7 @@ bool	 wire_get_probe(struct rbuf *, uint32_t *);
 bool	 wire_get_probed(struct rbuf *, struct wire_probed *);
 bool	 wire_get_stall(struct rbuf *, struct wire_stall *);
 bool	 wire_get_dead(struct rbuf *, struct wire_dead *);
+bool	 wire_get_removed(struct rbuf *, struct wire_removed *);
 bool	 wire_get_relay(struct rbuf *, struct wire_relay *);
 
 #endif /* CORE_WIRE_H */

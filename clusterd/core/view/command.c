@@ -9,6 +9,7 @@
 #include <stdio.h>
 
 #include "command.h"
+#include "core/common/names.h"
 
 static const char key_orders[] =
     "keys are changed with add, use, drop and abort";
@@ -17,11 +18,10 @@ static const char key_orders[] =
 static uint16_t
 node_id(const struct conf *conf, const char *name)
 {
-	const struct conf_node *cn = conf_node_byname(conf, name);
-	uint32_t id;
+	uint32_t id = names_id(conf, name);
 
-	if (cn != NULL)
-		return cn->id;
+	if (id != 0)
+		return (uint16_t)id;
 	return vote_number(name, UINT16_MAX, &id) ? (uint16_t)id : 0;
 }
 

@@ -149,6 +149,13 @@ void	 member_lack(struct member *, uint64_t features);
 struct revise;
 /* Who knows which text each node goes by; without it all fit with each other. */
 void	 member_revise(struct member *, const struct revise *);
+/* This node was removed: it fits with nobody, and has no quorum.  Or not any more. */
+void	 member_bar(struct member *, bool barred, struct bus *);
+/* Was this incarnation in a primary view? */
+bool	 member_served(const struct member *);
+/* The epoch of the latest primary view that a peer with a session was in; and is one
+   of them in a primary view now? */
+uint64_t member_peer_base(const struct member *, bool *primary);
 /* When a node that comes and goes is let in again; 0: it is not held back. */
 uint64_t member_held_until(const struct member *, uint16_t node);
 unsigned member_nheld(const struct member *);

@@ -33,3 +33,32 @@ member_nodes(struct member *m, struct bus *bus)
 	free(old);
 	member_heard(m);
 }
+
+void
+member_bar(struct member *m, bool barred, struct bus *bus)
+{
+	m->barred = barred;
+	bus_note_next(bus, NOTE_FITS);
+}
+
+bool
+member_served(const struct member *m)
+{
+	return m->prim.epoch != 0;
+}
+
+uint64_t
+member_peer_base(const struct member *m, bool *primary)
+{
+	const struct peer *p;
+	uint64_t base = 0;
+
+	*primary = false;
+	for (p = m->peers; p < m->peers + m->npeers; p++) {
+		if (!p->up || !p->known)
+			continue;
+		base = MAX(base, p->st.base.epoch);
+		*primary |= p->st.primary;
+	}
+	return base;
+}

@@ -76,7 +76,8 @@ member_held(const struct member *m, const struct peer *p, uint64_t now)
 bool
 member_fits(const struct member *m, const struct peer *p)
 {
-	return m->revise == NULL || revise_fits(m->revise, p->node);
+	return !m->barred &&
+	    (m->revise == NULL || revise_fits(m->revise, p->node));
 }
 
 unsigned

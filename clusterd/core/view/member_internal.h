@@ -205,6 +205,7 @@ struct member {
 	uint64_t		 features;	/* that we use */
 	const struct revise	*revise;	/* or NULL */
 	bool			 started, stopped;
+	bool			 barred;	/* member_bar() */
 	uint64_t		 quiet_until;	/* in no view before */
 	uint64_t		 start_at;	/* discovery ends */
 

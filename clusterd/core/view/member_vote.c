@@ -231,6 +231,7 @@ vote_count(const struct member *m, const struct round *rd, bool ever,
 	b->primary &= !b->contested && !b->waits;
 	if (!b->primary)
 		forced(m, b);
+	b->primary &= !m->barred;
 }
 
 void
@@ -374,6 +375,9 @@ refuse(const struct member *m, enum vote_force force, char *why, size_t size)
 {
 	unsigned i;
 
+	if (m->barred)
+		return "this node was removed from the cluster, and would "
+		       "fence the nodes that remain; see: status";
 	if (m->phase != PH_STEADY)
 		return "a view is being formed: try again";
 	if (m->view.primary)

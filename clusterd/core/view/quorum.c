@@ -157,10 +157,11 @@ quorum_restore(const struct quorum_info *q, char *text, size_t size)
 		    names);
 	else
 		snprintf(text, size,
-		    "%u more vote%s needed: start %s, or mend the network; "
-		    "or, if these nodes are surely off: quorum override",
+		    "%u more vote%s needed: start %s, or mend the network "
+		    "(firewalls must pass UDP port %u); or, if these nodes are surely off: quorum override",
 		    q->needed - q->votes,
-		    q->needed - q->votes == 1 ? " is" : "s are", names);
+		    q->needed - q->votes == 1 ? " is" : "s are", names,
+		    q->port);
 }
 
 void
@@ -340,6 +341,7 @@ void
 quorum_get(const struct quorum *q, struct quorum_info *qi)
 {
 	*qi = q->info;
+	qi->port = q->conf->port;
 }
 
 void

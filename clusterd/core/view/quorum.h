@@ -15,6 +15,7 @@ enum quorum_device {
 };
 
 struct quorum_info {
+	uint16_t	 port;		/* UDP, of the links */
 	unsigned	 votes;		/* present in the view */
 	unsigned	 expected;	/* that count */
 	unsigned	 needed;	/* to be quorate, without a tie breaker */

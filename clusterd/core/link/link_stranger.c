@@ -1,0 +1,206 @@
+/* SPDX-License-Identifier: ISC */
+/* Copyright (c) 2026 The clusterd authors */
+
+/*
+ * Datagrams of nodes that our configuration does not have, and the answer to them,
+ * WF_REMOVED.  The answer goes to the address that the datagram came from, and needs no
+ * session.  core/removal.c decides what an answer means to its receiver.
+ *
+ * Invariants:
+ *   S1  only an authentic datagram is answered, at most twice in a heartbeat for each
+ *       node and link;
+ *   S2  no counter is used twice (L2), also if the node is added later;
+ *   S3  an answer is passed on only if it echoes our present nonce.
+ *
+ * clusterd-protocol(7), section 3.5.
+ */
+
+#include "core/common/names.h"
+#include "link_int.h"
+
+/* What an authentic datagram says of its sender. */
+struct caller {
+	uint64_t nonce;
+	bool greets; /* hello is set */
+	struct wire_hello hello;
+	bool serves; /* it vouches for a primary view */
+};
+
+void
+link_standing(struct link_layer *l,
+    void (*ask)(const void *, struct standing *), const void *arg)
+{
+	l->standing = ask;
+	l->standing_arg = arg;
+}
+
+/* The entry of that node, or else the one that was used longest ago. */
+static struct answered *
+answered(struct link_layer *l, uint16_t node)
+{
+	struct answered *a, *oldest = l->answered;
+
+	for (a = l->answered; a < l->answered + NITEMS(l->answered); a++) {
+		if (a->node == node)
+			return a;
+		if (a->last < oldest->last)
+			oldest = a;
+	}
+	return oldest;
+}
+
+static bool
+authentic(const struct link_layer *l, const struct wire_header *h,
+    const uint8_t *data, size_t len, struct caller *c)
+{
+	static const enum seal_use uses[] = { [WV_ENGINE] = SEAL_ENGINE,
+		[WV_BEAT] = SEAL_BEAT,
+		[WV_ENGINE_AES] = SEAL_ENGINE_AES };
+	const uint8_t *secret = keyring_find(&l->ring, h->keyid);
+	uint8_t plain[WIRE_PLAIN_MAX], type;
+	struct wire_preamble pre;
+	struct wire_beat beat;
+	struct seal_key key;
+	struct rbuf r, body;
+	bool ok;
+
+	memset(c, 0, sizeof(*c));
+	if (secret == NULL || h->voice >= NITEMS(uses) ||
+	    (h->voice == WV_ENGINE_AES && !seal_aes_works()))
+		return false;
+	seal_derive(&key, secret, uses[h->voice], h->from, h->incarnation);
+	ok = seal_open(&key, h->to, h->counter, data, WIRE_HEADER_LEN,
+	    data + WIRE_HEADER_LEN, len - WIRE_HEADER_LEN, plain);
+	seal_forget(&key);
+	if (!ok || h->voice == WV_BEAT)
+		return ok;
+	rbuf_init(&r, plain, len - WIRE_HEADER_LEN - WIRE_TAG_LEN);
+	wire_get_preamble(&r, &pre);
+	c->nonce = r.err ? 0 : pre.nonce;
+	c->greets = wire_next(&r, &type, &body) && type == WF_HELLO &&
+	    wire_get_hello(&body, &c->hello);
+	c->serves = wire_next(&r, &type, &body) && type == WF_BEAT &&
+	    wire_get_beat(&body, &beat) && beat.vouch != 0;
+	return true;
+}
+
+/* Seals l->plain with the generation of the key that the caller used. */
+static void
+send_back(struct link_layer *l, const struct wire_header *of, uint64_t counter,
+    unsigned link, struct bus *bus)
+{
+	struct wire_header h = { .version = WIRE_HEADER_VERSION,
+		.keyid = of->keyid,
+		.voice = WV_ENGINE,
+		.link = of->link,
+		.cluster = l->cluster,
+		.from = l->self,
+		.to = of->from,
+		.incarnation = l->inc,
+		.counter = counter };
+	const struct seal_gen *key = l->own;
+	struct action *act;
+
+	while (key->gen != h.keyid)
+		key++;
+	link_box(l, &key->key, &h, &l->plain);
+	act = actions_add(bus->out, ACT_SEND, l->out.data, l->out.len);
+	act->node = h.to;
+	act->link = link;
+	act->code = SEND_BACK;
+}
+
+/*
+ * Earlier versions skip WF_REMOVED.  Their engine ends when it reads that a later
+ * incarnation of its node is known, and so it never gets as far as a view.
+ */
+static void
+end_old(struct link_layer *l, const struct wire_header *h)
+{
+	struct wire_beat b = { .life = h->incarnation + 1 };
+
+	wire_put_beat(&l->plain, &b);
+}
+
+/* p: the peer that has the caller's id here, or NULL. */
+static void
+answer(struct link_layer *l, struct peer *p, const struct wire_header *h,
+    const struct caller *c, unsigned link, struct bus *bus)
+{
+	struct wire_preamble pre = { .echo = c->nonce };
+	struct wire_removed w = { .flags = 0 };
+	struct standing st;
+
+	l->standing(l->standing_arg, &st);
+	w.base = st.base;
+	if (st.leased)
+		w.flags |= WIRE_REMOVED_LEASE;
+	if (p != NULL)
+		strlcpy(w.name, names_of(l->conf, p->id), sizeof(w.name));
+	else if (names_of(l->conf, h->from) != NULL)
+		w.flags |= WIRE_REMOVED_ONCE;
+	/* Above each session that was, and below each that will be. */
+	l->seq_used = MAX(l->seq_used, p == NULL ? 1U : 0U);
+	pre.seq = p != NULL ? p->seq : l->seq_used;
+	wbuf_reset(&l->plain);
+	wire_put_preamble(&l->plain, &pre);
+	wire_put_removed(&l->plain, &w);
+	if ((w.flags & WIRE_REMOVED_ONCE) != 0 && c->greets &&
+	    (c->hello.features & FEATURE_REMOVED) == 0 &&
+	    (st.leased || !c->serves))
+		end_old(l, h);
+	send_back(l, h, p != NULL ? ++p->counter : ++l->counter_used, link,
+	    bus); /* S2 */
+}
+
+void
+stranger_packet(struct link_layer *l, const struct wire_header *h,
+    unsigned link, const uint8_t *data, size_t len, struct bus *bus)
+{
+	struct peer *p = link_peer(l, h->from);
+	struct answered *a;
+	struct caller c;
+
+	if (l->standing == NULL || h->cluster != l->cluster ||
+	    h->to != l->self || h->from == l->self || h->from == 0 ||
+	    (p != NULL && h->incarnation == p->cur.inc))
+		return;
+	a = answered(l, h->from);
+	if ((a->node == h->from && bus->now < a->next[link]) ||
+	    !authentic(l, h, data, len, &c)) /* S1 */
+		return;
+	/* With another file it may be the node that had this id before. */
+	if (p != NULL &&
+	    (!c.greets ||
+		memcmp(c.hello.conf, l->conf->hash, sizeof(c.hello.conf)) == 0))
+		return;
+	if (a->node != h->from)
+		*a = (struct answered){ .node = h->from };
+	a->last = bus->now;
+	a->next[link] = bus->now + l->conf->heartbeat_us / 2;
+	if (p == NULL)
+		bus_note(bus, NOTE_STRANGER, NULL, 0)->node = h->from;
+	if (c.nonce != 0)
+		answer(l, p, h, &c, link, bus);
+}
+
+void
+stranger_answered(struct link_layer *l, struct peer *p, uint64_t echo,
+    struct rbuf *body, struct bus *bus)
+{
+	struct wire_removed w;
+	struct note *n;
+
+	if (!wire_get_removed(body, &w)) {
+		link_refuse(l, p, LR_MALFORMED, bus, NULL);
+		return;
+	}
+	if ((l->features & FEATURE_REMOVED) == 0 || echo != p->nonce || /* S3 */
+	    strcmp(w.name, names_of(l->conf, l->self)) == 0)
+		return;
+	/* It hears our beats: they must not become rare. */
+	p->refused_at = bus->now;
+	n = bus_note(bus, NOTE_REMOVED, &w, sizeof(w));
+	n->ref = n->data;
+	n->node = p->id;
+}

@@ -1,0 +1,474 @@
+/* SPDX-License-Identifier: ISC */
+/* Copyright (c) 2026 The clusterd authors */
+
+/*
+ * Removed nodes keep their old cluster.yaml, and by that file they may be a majority.
+ * They would fence the nodes that remain, and mount the volumes beside them.  So those
+ * answer each of their datagrams (link_stranger.c), and a node that accepts such a
+ * notice stays out of all views.
+ *
+ * The sender may be the one whose file is outdated.  Hence:
+ *
+ *   V1  a node without a lease accepts the notice of a node that holds one;
+ *   V2  a node with a lease accepts it only if the sender holds one, too, and has it on
+ *       record as removed: one of two clusters must end;
+ *   V3  the notice of a node without a lease counts only while its last primary view is
+ *       later than ours, and than that of each peer; or while it is heard, has us on
+ *       record as removed, we have not served, and no peer has quorum;
+ *   V4  a notice is kept on the disk, since its sender may be rebooting next time;
+ *   V5  it is void once its sender has a session with us or is not in our file, or when
+ *       the sender is silent and a peer was in a later primary view;
+ *   V6  an incarnation that has served ends when it accepts a notice.
+ *
+ * The disk also has the name of each node that was ever configured here.
+ *
+ * clusterd-protocol(7), section 3.5.
+ */
+
+#include <stdio.h>
+
+#include "core/common/names.h"
+#include "core/link/wire.h"
+#include "node_internal.h"
+
+#define KNOWN_MAX   (2 * CONF_NODES_MAX)
+#define ENTRY_NAMES 10 /* fit into one entry of the disk */
+
+/* Entries of PAST_REMOVED: u8 type, then: */
+enum entry {
+	RE_NAMES = 1, /* {u16 node; str name} up to the end */
+	RE_NOTICE     /* struct notice, up to name */
+};
+
+struct notice {
+	uint16_t from; /* 0: there is none */
+	uint8_t flags; /* WIRE_REMOVED_* */
+	bool reused;   /* our id has another name there */
+	uint64_t base; /* the sender's last primary view, or ours if later */
+	char name[CONF_NAME_MAX + 1]; /* ours */
+	uint64_t fresh_until;	      /* us; the sender counts as heard */
+};
+
+struct removal {
+	struct node *nd;
+	struct conf_known known; /* oldest first */
+	struct conf_name names[KNOWN_MAX];
+	bool stored[KNOWN_MAX];
+	bool loaded; /* the disk has told all */
+	struct notice notice;
+	bool barred;  /* as the membership was told */
+	bool decided; /* a notice was accepted or voided in this incarnation */
+	unsigned nheard;
+	struct {
+		uint16_t node;
+		uint64_t until;
+	} heard[CONF_NODES_MAX];
+};
+
+static void
+store(struct removal *r, struct wbuf *w)
+{
+	ASSERT(!w->err);
+	actions_add(r->nd->bus.out, ACT_PAST, w->data, w->len)->code =
+	    PAST_REMOVED;
+	wbuf_free(w);
+}
+
+/* --- names -------------------------------------------------------------------- */
+
+static void
+forget_oldest(struct removal *r)
+{
+	unsigned i = 0;
+
+	while (conf_node(r->nd->conf, r->names[i].id) != NULL)
+		i++;
+	for (r->known.n--; i < r->known.n; i++) {
+		r->names[i] = r->names[i + 1];
+		r->stored[i] = r->stored[i + 1];
+	}
+}
+
+/* stored: the disk has that name.  Our own file wins over it. */
+static void
+learn(struct removal *r, uint16_t id, const char *name, bool stored)
+{
+	const struct conf_node *cn = conf_node(r->nd->conf, id);
+	unsigned i;
+
+	for (i = 0; i < r->known.n && r->names[i].id != id; i++)
+		;
+	if (i == KNOWN_MAX) {
+		forget_oldest(r);
+		i--;
+	}
+	if (i == r->known.n)
+		r->known.n++;
+	else if (!stored && strcmp(r->names[i].name, name) == 0)
+		return;
+	r->names[i].id = id;
+	strlcpy(r->names[i].name, cn != NULL ? cn->name : name,
+	    sizeof(r->names[i].name));
+	r->stored[i] = stored && strcmp(r->names[i].name, name) == 0;
+}
+
+static void
+learn_conf(struct removal *r)
+{
+	struct conf *c = r->nd->conf;
+	unsigned i;
+
+	c->known = &r->known;
+	for (i = 0; i < c->nnodes; i++)
+		learn(r, c->nodes[i].id, c->nodes[i].name, false);
+}
+
+static void
+store_names(struct removal *r)
+{
+	unsigned i, n = 0;
+	struct wbuf w;
+
+	for (i = 0; r->loaded && i < r->known.n; i++) {
+		if (r->stored[i])
+			continue;
+		r->stored[i] = true;
+		if (n++ == 0) {
+			wbuf_init(&w, 1024);
+			wbuf_u8(&w, RE_NAMES);
+		}
+		wbuf_u16(&w, r->names[i].id);
+		wbuf_str(&w, r->names[i].name);
+		if (n == ENTRY_NAMES) {
+			store(r, &w);
+			n = 0;
+		}
+	}
+	if (n > 0)
+		store(r, &w);
+}
+
+/* --- strangers that are heard ------------------------------------------------- */
+
+static void
+tell_heard(struct removal *r, uint16_t node, bool heard)
+{
+	struct note *n = bus_note(&r->nd->bus, NOTE_PEER_HEARD, NULL, 0);
+
+	n->node = node;
+	n->ok = heard;
+	n->code = 1;
+}
+
+static void
+hear(struct removal *r, uint16_t node)
+{
+	struct node *nd = r->nd;
+	unsigned i;
+
+	for (i = 0; i < r->nheard && r->heard[i].node != node; i++)
+		;
+	if (i == NITEMS(r->heard))
+		return;
+	r->heard[i].node = node;
+	r->heard[i].until = nd->now + nd->conf->failure_timeout_us;
+	if (i < r->nheard)
+		return;
+	r->nheard++;
+	tell_heard(r, node, true);
+	if (names_of(nd->conf, node) != NULL)
+		bus_event(&nd->bus, EVK_NODE, EVL_WARN,
+		    "node %u: kept out, because it was removed from "
+		    "cluster.yaml and still runs; type there: systemctl "
+		    "disable --now clusterd",
+		    node);
+}
+
+static void
+expire_heard(struct removal *r)
+{
+	unsigned i = 0;
+
+	while (i < r->nheard) {
+		if (r->heard[i].until > r->nd->now) {
+			i++;
+			continue;
+		}
+		tell_heard(r, r->heard[i].node, false);
+		r->heard[i] = r->heard[--r->nheard];
+	}
+}
+
+static bool
+any_link_up(const struct removal *r, const struct conf *old, uint16_t node)
+{
+	struct link_info info = { .up = false };
+	unsigned i;
+
+	for (i = 0; i < old->nlinks && !info.up; i++)
+		link_get(r->nd->link, node, i, &info);
+	return info.up;
+}
+
+/* --- our own removal ---------------------------------------------------------- */
+
+static bool
+leased(const struct node *nd)
+{
+	return lease_until(nd->lease) > nd->now;
+}
+
+static uint64_t
+own_base(const struct node *nd)
+{
+	return member_get_stored(nd->member)->prim_epoch;
+}
+
+static void
+standing(const void *arg, struct standing *st)
+{
+	st->base = own_base(arg);
+	st->leased = leased(arg);
+}
+
+static bool
+firm(const struct notice *n)
+{
+	return (n->flags & WIRE_REMOVED_LEASE) != 0;
+}
+
+static bool
+is_void(const struct removal *r, const struct notice *n)
+{
+	const struct node *nd = r->nd;
+	bool primary;
+	uint64_t peers = member_peer_base(nd->member, &primary);
+
+	if (conf_node(nd->conf, n->from) == NULL ||
+	    strcmp(n->name, names_of(nd->conf, nd->self)) != 0)
+		return true; /* V5 */
+	if (member_session(nd->member, n->from) != 0 &&
+	    (!n->reused || revise_fits(nd->revise, n->from)))
+		return true; /* V5 */
+	if (!firm(n) && (n->flags & WIRE_REMOVED_ONCE) != 0 && !primary &&
+	    nd->now < n->fresh_until && !member_served(nd->member))
+		return false; /* V3 */
+	if (!firm(n))
+		return MAX(own_base(nd), peers) >= n->base;  /* V3 */
+	return nd->now >= n->fresh_until && peers > n->base; /* V5 */
+}
+
+static void
+store_notice(struct removal *r)
+{
+	const struct notice *n = &r->notice;
+	struct wbuf w;
+
+	r->decided = true;
+	wbuf_init(&w, 256);
+	wbuf_u8(&w, RE_NOTICE);
+	wbuf_u16(&w, n->from);
+	wbuf_u8(&w, n->flags);
+	wbuf_u8(&w, n->reused);
+	wbuf_u64(&w, n->base);
+	wbuf_str(&w, n->name);
+	store(r, &w); /* V4 */
+}
+
+static void
+load_notice(struct removal *r, struct rbuf *b)
+{
+	struct notice n = { .from = rbuf_u16(b) };
+
+	n.flags = rbuf_u8(b);
+	n.reused = rbuf_u8(b) != 0;
+	n.base = rbuf_u64(b);
+	rbuf_str(b, n.name, sizeof(n.name));
+	if (!b->err && !r->decided)
+		r->notice = n;
+}
+
+static void
+got_notice(struct removal *r, uint16_t from, const struct wire_removed *w)
+{
+	const struct node *nd = r->nd;
+	struct notice n = { .from = from,
+		.flags = w->flags,
+		.reused = w->name[0] != '\0',
+		.base = w->base,
+		.fresh_until = nd->now + 2 * nd->conf->failure_timeout_us };
+	struct notice *have = &r->notice;
+
+	strlcpy(n.name, names_of(nd->conf, nd->self), sizeof(n.name));
+	if (firm(&n))
+		n.base = MAX(n.base, own_base(nd));
+	if (leased(nd) && (!firm(&n) || (n.flags & WIRE_REMOVED_ONCE) == 0))
+		return; /* V2 */
+	if (is_void(r, &n))
+		return;
+	if (have->from != 0 && r->barred && (firm(have) || !firm(&n))) {
+		have->fresh_until = n.fresh_until;
+		return;
+	}
+	*have = n;
+	store_notice(r);
+}
+
+bool
+removal_why(const struct removal *r, char *text, size_t size)
+{
+	const struct notice *n = &r->notice;
+	const char *by;
+
+	if (!r->barred)
+		return false;
+	by = names_of(r->nd->conf, n->from);
+	if (n->reused)
+		snprintf(text, size,
+		    "this node was removed from the cluster: the cluster.yaml "
+		    "of %s gives its id to another node",
+		    by);
+	else
+		snprintf(text, size,
+		    "this node was removed from the cluster%s: the "
+		    "cluster.yaml of %s does not list it",
+		    (n->flags & WIRE_REMOVED_ONCE) != 0 ||
+			    own_base(r->nd) != 0 ?
+			"" :
+			", or is not added yet",
+		    by);
+	return true;
+}
+
+void
+removal_next(const struct removal *r, char *text, size_t size)
+{
+	snprintf(text, size,
+	    "type here: systemctl disable --now clusterd; or add this node%s "
+	    "to cluster.yaml on %s, and type there: reload",
+	    r->notice.reused ? " with a new id" : "",
+	    names_of(r->nd->conf, r->notice.from));
+}
+
+static void
+look_at_notice(struct removal *r)
+{
+	struct node *nd = r->nd;
+	char why[256], next[256];
+
+	if (r->notice.from != 0 && is_void(r, &r->notice)) {
+		memset(&r->notice, 0, sizeof(r->notice));
+		store_notice(r);
+	}
+	if (r->barred != (r->notice.from != 0)) {
+		r->barred = !r->barred;
+		member_bar(nd->member, r->barred, &nd->bus);
+		if (removal_why(r, why, sizeof(why))) {
+			removal_next(r, next, sizeof(next));
+			bus_event(&nd->bus, EVK_NODE, EVL_WARN, "%s; %s", why,
+			    next);
+		} else
+			bus_event(&nd->bus, EVK_NODE, EVL_INFO,
+			    "this node may join views again, because the "
+			    "notice of its removal is outdated");
+	}
+	if (member_served(nd->member) && removal_why(r, why, sizeof(why)))
+		bus_note(&nd->bus, NOTE_DIE, why, strlen(why) + 1); /* V6 */
+}
+
+/* --- the contract ------------------------------------------------------------- */
+
+struct removal *
+removal_new(struct node *nd)
+{
+	struct removal *r = calloc(1, sizeof(*r));
+
+	if (r == NULL)
+		return NULL;
+	r->nd = nd;
+	r->known.v = r->names;
+	learn_conf(r);
+	link_standing(nd->link, standing, nd);
+	return r;
+}
+
+void
+removal_free(struct removal *r)
+{
+	free(r);
+}
+
+void
+removal_start(struct removal *r)
+{
+	actions_add(r->nd->bus.out, ACT_PAST, NULL, 0)->code = PAST_REMOVED;
+}
+
+void
+removal_loaded(struct removal *r, const void *data, size_t len)
+{
+	char name[CONF_NAME_MAX + 1];
+	struct rbuf b;
+	unsigned type;
+	uint16_t id;
+
+	if (len == 0) {
+		r->loaded = true;
+		store_names(r);
+		return;
+	}
+	rbuf_init(&b, data, len);
+	type = rbuf_u8(&b);
+	if (type == RE_NOTICE)
+		load_notice(r, &b);
+	while (type == RE_NAMES && !b.err && rbuf_left(&b) > 0) {
+		id = rbuf_u16(&b);
+		rbuf_str(&b, name, sizeof(name));
+		if (!b.err && id != 0)
+			learn(r, id, name, true);
+	}
+}
+
+void
+removal_conf(struct removal *r, const struct conf *old)
+{
+	const struct conf_node *cn;
+
+	learn_conf(r);
+	store_names(r);
+	for (cn = old->nodes; cn < old->nodes + old->nnodes; cn++)
+		if (conf_node(r->nd->conf, cn->id) == NULL &&
+		    any_link_up(r, old, cn->id))
+			hear(r, cn->id);
+}
+
+void
+removal_note(struct removal *r, const struct note *note)
+{
+	if (note->type == NOTE_STRANGER) {
+		hear(r, note->node);
+		return;
+	}
+	got_notice(r, note->node, note->ref);
+	look_at_notice(r);
+}
+
+void
+removal_look(struct removal *r)
+{
+	expire_heard(r);
+	/* A later entry of the disk may void an earlier one. */
+	if (r->loaded || r->decided)
+		look_at_notice(r);
+}
+
+uint64_t
+removal_deadline(const struct removal *r)
+{
+	uint64_t d = UINT64_MAX;
+	unsigned i;
+
+	for (i = 0; i < r->nheard; i++)
+		d = MIN(d, r->heard[i].until);
+	return d;
+}
