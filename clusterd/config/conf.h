@@ -121,6 +121,7 @@ struct conf_fs {
 	char		 mount[CONF_PATH_LEN];
 	enum conf_side	 driver;
 	bool		 automatic;		/* mounted by the daemon */
+	char		 options[CONF_PATH_LEN]; /* of its mounts; "" = none */
 };
 
 /* Which links data goes over; the first is the default. */

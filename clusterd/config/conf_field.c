@@ -79,6 +79,29 @@ plug_ok(const char *s)
 
 #define NAME_RULE "1 to 32 letters, digits, _ and -, not starting with -"
 
+/* These would take the volume out of the cluster's locks, or out of the daemon's hands. */
+static bool
+mount_options_ok(const char *s)
+{
+	static const char *const refused[] = { "lockproto", "locktable",
+		"socket", "foreground", "remount", "bind", "rbind", "move" };
+	size_t len;
+
+	for (const char *p = s; *p != '\0'; p += *p == ',') {
+		len = strcspn(p, ",=");
+		for (size_t i = 0; i < NITEMS(refused); i++)
+			if (strlen(refused[i]) == len &&
+			    strncmp(p, refused[i], len) == 0)
+				return false;
+		p += strcspn(p, ",");
+	}
+	return conf_text_ok(s) && strchr(s, ' ') == NULL;
+}
+
+static const struct shape mount_shape = { mount_options_ok, "E008",
+	"mount options with commas and no blanks; not lockproto, locktable, socket, "
+	"foreground, remount, bind or move",
+	NULL };
 const struct shape conf_path_shape = { conf_path_ok, "E008", "an absolute path",
 	NULL };
 const struct shape conf_line_shape = { conf_text_ok, "E008",
@@ -334,6 +357,7 @@ static const struct field fs_fields[] = {
 	    .example = "mount: /srv/data" },
 	{ "driver", WORD(conf_fs, driver, sides), .optional = true },
 	{ "auto", BOOL(conf_fs, automatic), .optional = true },
+	{ "options", TEXT(conf_fs, options, mount_shape), .optional = true },
 	{ .name = NULL },
 };
 
