@@ -229,6 +229,7 @@ take_conf(struct conf *now)
 	fence_child_verbose(parent.fence);
 	fence_child_conf(parent.fence);
 	doors_groups(parent.doors, s);
+	remount_conf(parent.remount, old);
 	tell_groups();
 	beat_child_conf(parent.beat, old);
 	if (parent.engine.state == CHILD_UP)
@@ -781,7 +782,7 @@ init(struct parent_setup *set)
 	parent.programs =
 	    programs_new(parent.loop, set->opts.empty, &programs_ops, NULL);
 	parent.remount =
-	    remount_new(parent.loop, set->rundir, mount_again, NULL);
+	    remount_new(parent.loop, set, mount_again, NULL);
 	parent.kdlm = kdlm_child_new(parent.loop, set, parent.remount,
 	    parent.feeder, lead_on, NULL);
 	parent.metrics = metrics_child_new(parent.loop, set);

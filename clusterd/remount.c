@@ -15,9 +15,12 @@
 
 #include "base/buf.h"
 #include "base/file.h"
+#include "base/hold_file.h"
 #include "base/log.h"
+#include "cover.h"
 #include "dead_mounts.h"
 #include "mounts.h"
+#include "parent.h"
 #include "base/proc.h"
 #include "remount.h"
 
@@ -49,13 +52,20 @@ struct entry {
 
 struct remount {
 	struct loop *loop;
-	struct loop_timer *timer;
-	char rundir[240], file[256];
+	const struct parent_setup *set;
+	struct loop_timer *timer, *tend;
+	bool systemd; /* has started the daemon */
+	char file[256];
+	char own
+	    [320]; /* our options for auto: true; the configured ones follow */
+	bool hides[CONF_FS_MAX]; /* as told, for each volume */
 	LIST_HEAD(, entry) list;
 	struct dead_mounts *dead;
 	remount_say *say;
 	void *arg;
 };
+
+static void check_all_hidden(struct remount *);
 
 /* --- the list ------------------------------------------------------------------ */
 
@@ -241,6 +251,7 @@ remount_note(struct remount *rm, pid_t worker, const char *fs, const char *dir)
 	e->kernel = false;
 	if (take_command(e, (pid_t)status_number(worker, "PPid:"))) {
 		save(rm);
+		check_all_hidden(rm);
 		return;
 	}
 	log_warnx("fs %s: the mount %s will not be mounted again after a stop: "
@@ -309,8 +320,8 @@ child(const void *arg, int fd)
 	const char *again[] = { MOUNTS_PROGRAM, "-r", "-o", c->e->options,
 		c->device, c->e->dir, NULL };
 	/* -i: not by mount.gfs under the name of mount.gfs2. */
-	const char *mount[] = { "mount", "-i", "-t", "gfs2", c->device,
-		c->e->dir, NULL };
+	const char *mount[] = { "mount", "-i", "-t", "gfs2", "-o",
+		c->e->options, c->device, c->e->dir, NULL };
 	const char *umount[] = { "umount", c->e->dir, NULL };
 	const char *first[] = { MOUNTS_PROGRAM, "-o", c->e->options, c->device,
 		c->e->dir, NULL };
@@ -395,7 +406,8 @@ look(void *arg)
 			continue;
 		wanted = e->device[0] != '\0';
 		there = device_of(e->dir, e->kernel, device, sizeof(device));
-		if (wanted && there != e->leaves) {
+		/* A mount of ours may be a dead one: mount.gfs finds that out. */
+		if (e->kernel && there != e->leaves) {
 			settle(rm, e);
 			continue;
 		}
@@ -414,12 +426,206 @@ look(void *arg)
 		loop_timer_set(rm->timer, LOOK_US);
 }
 
+/* --- the volumes of the configuration -------------------------------------------- */
+
+static void
+cover(const struct remount *rm, const struct conf_fs *fs)
+{
+	if (cover_put(fs, rm->systemd) == -1)
+		log_warn("fs %s: %s cannot be protected from writes until the "
+			 "volume is mounted",
+		    fs->name, fs->mount);
+}
+
+static void
+set_options(const struct remount *rm, struct entry *e, const struct conf_fs *fs)
+{
+	snprintf(e->options, sizeof(e->options), "%s%s%s",
+	    fs->driver == SIDE_KERNEL ? "defaults" : rm->own,
+	    fs->options[0] != '\0' ? "," : "", fs->options);
+}
+
+/* Was it mounted for auto: true?  Earlier versions gave the socket alone. */
+static bool
+is_configured(const struct remount *rm, const struct entry *e)
+{
+	size_t len = strlen(rm->own), socket = len - sizeof(MOUNT_CONFIGURED);
+
+	return strncmp(e->options, rm->own, len) == 0 ||
+	    (strlen(e->options) == socket &&
+		strncmp(e->options, rm->own, socket) == 0);
+}
+
+static struct entry *
+find_volume(struct remount *rm, const struct conf_fs *fs)
+{
+	char dir[PATH_MAX];
+
+	cover_resolve(fs->mount, dir);
+	return find(rm, dir);
+}
+
+static void
+want(struct remount *rm, const struct conf_fs *fs)
+{
+	char program[PATH_MAX] = "/bin/mount";
+	struct entry *e = find_volume(rm, fs);
+
+	if (fs->driver != SIDE_KERNEL &&
+	    !proc_beside(MOUNTS_PROGRAM, program)) {
+		log_warnx(
+		    "fs %s: there is no program %s: install clusterd again",
+		    fs->name, program);
+		return;
+	}
+	cover(rm, fs);
+	if (e == NULL && (e = calloc(1, sizeof(*e))) == NULL)
+		fatal("mounts");
+	if (e->dir[0] == '\0')
+		LIST_INSERT_HEAD(&rm->list, e, link);
+	stop_command(e);
+	(void)strlcpy(e->fs, fs->name, sizeof(e->fs));
+	cover_resolve(fs->mount, e->dir);
+	(void)strlcpy(e->device, fs->device, sizeof(e->device));
+	(void)strlcpy(e->program, program, sizeof(e->program));
+	set_options(rm, e, fs);
+	e->kernel = fs->driver == SIDE_KERNEL;
+	e->leaves = false;
+	e->due = true;
+	e->why[0] = '\0';
+	e->next = 0;
+	e->failed = 0;
+	loop_timer_set(rm->timer, 0);
+}
+
+/* The unit of the volume is being started. */
+static void
+heed_request(struct remount *rm, const struct conf_fs *fs)
+{
+	const struct entry *e;
+	char path[PATH_MAX];
+
+	snprintf(path, sizeof(path), REMOUNT_REQUEST, rm->set->rundir,
+	    fs->name);
+	if (unlink(path) == -1)
+		return;
+	e = find_volume(rm, fs);
+	if (fs->driver != SIDE_KERNEL ? e == NULL :
+					e != NULL && !e->due && !e->leaves)
+		want(rm, fs);
+}
+
+static void
+tell_hidden(struct remount *rm, const struct conf_fs *fs, bool *told,
+    bool hides)
+{
+	if (hides == *told)
+		return;
+	*told = hides;
+	rm->say(rm->arg, hides ? MOUNT_HIDES : MOUNT_NOT_HIDES, fs->name,
+	    fs->mount, "");
+	if (hides)
+		log_warnx("fs %s: the volume hides files in the folder %s of "
+			  "this node; see FS_HIDDEN in clusterd-health(7)",
+		    fs->name, fs->mount);
+}
+
+static void
+check_hidden(struct remount *rm, const struct conf_fs *fs, bool *told)
+{
+	char dir[PATH_MAX];
+
+	cover_resolve(fs->mount, dir);
+	tell_hidden(rm, fs, told,
+	    (find(rm, dir) != NULL || cover_top(dir) != TOP_OTHER) &&
+		cover_hides(dir));
+}
+
+/* Every second, while there are units or hidden files. */
+static void
+tend(void *arg)
+{
+	struct remount *rm = arg;
+	const struct conf *c = rm->set->conf;
+	bool again = false;
+
+	for (unsigned i = 0; i < c->nfs; i++) {
+		if (rm->hides[i])
+			check_hidden(rm, &c->fs[i], &rm->hides[i]);
+		if (rm->systemd && cover_wanted(&c->fs[i])) {
+			heed_request(rm, &c->fs[i]);
+			again = true;
+		}
+		again |= rm->hides[i];
+	}
+	if (again)
+		loop_timer_set(rm->tend, LOOK_US);
+}
+
+static void
+check_all_hidden(struct remount *rm)
+{
+	const struct conf *c = rm->set->conf;
+
+	for (unsigned i = 0; i < c->nfs; i++)
+		check_hidden(rm, &c->fs[i], &rm->hides[i]);
+	loop_timer_set(rm->tend, LOOK_US);
+}
+
+/* Does c, which may be NULL, have the daemon mount a volume there? */
+static const struct conf_fs *
+wanted_on(const struct conf *c, const char *mount)
+{
+	for (unsigned i = 0; c != NULL && i < c->nfs; i++)
+		if (strcmp(c->fs[i].mount, mount) == 0 &&
+		    cover_wanted(&c->fs[i]))
+			return &c->fs[i];
+	return NULL;
+}
+
+/* ... this one, in the same way? */
+static bool
+is_unchanged(const struct conf *c, const struct conf_fs *fs)
+{
+	const struct conf_fs *o = wanted_on(c, fs->mount);
+
+	return o != NULL && o->driver == fs->driver &&
+	    strcmp(o->name, fs->name) == 0 &&
+	    strcmp(o->device, fs->device) == 0 &&
+	    strcmp(o->options, fs->options) == 0;
+}
+
+void
+remount_conf(struct remount *rm, const struct conf *before)
+{
+	const struct conf *c = rm->set->conf;
+	const struct conf_fs *fs;
+	char dir[PATH_MAX];
+	struct entry *e;
+
+	for (unsigned i = 0; before != NULL && i < before->nfs; i++) {
+		fs = &before->fs[i];
+		tell_hidden(rm, fs, &rm->hides[i], false);
+		if (!cover_wanted(fs) || wanted_on(c, fs->mount) != NULL)
+			continue;
+		cover_resolve(fs->mount, dir);
+		e = find(rm, dir);
+		if (e != NULL && e->device[0] != '\0' && (e->due || !e->kernel))
+			drop(rm, e);
+		cover_remove(dir, rm->systemd);
+	}
+	for (fs = c->fs; fs < c->fs + c->nfs; fs++)
+		if (cover_wanted(fs) && wanted_on(before, fs->mount) == NULL)
+			cover(rm, fs);
+}
+
 void
 remount_begin(struct remount *rm)
 {
 	struct entry *e;
 
 	dead_mounts_begin(rm->dead);
+	memset(rm->hides, 0, sizeof(rm->hides));
 	LIST_FOREACH(e, &rm->list, link) {
 		dead_mounts_volume(rm->dead, e->fs, e->dir, 0);
 		e->due = !e->gone && e->device[0] == '\0';
@@ -427,29 +633,7 @@ remount_begin(struct remount *rm)
 		e->failed = 0;
 		e->why[0] = '\0';
 	}
-	look(rm);
-}
-
-static struct entry *
-want(struct remount *rm, const struct conf_fs *fs, const char *program)
-{
-	struct entry *e = find(rm, fs->mount);
-
-	if (e == NULL && (e = calloc(1, sizeof(*e))) == NULL)
-		fatal("mounts");
-	if (e->dir[0] == '\0')
-		LIST_INSERT_HEAD(&rm->list, e, link);
-	(void)strlcpy(e->fs, fs->name, sizeof(e->fs));
-	(void)strlcpy(e->dir, fs->mount, sizeof(e->dir));
-	(void)strlcpy(e->device, fs->device, sizeof(e->device));
-	(void)strlcpy(e->program, program, sizeof(e->program));
-	e->kernel = fs->driver == SIDE_KERNEL;
-	e->leaves = false;
-	e->due = true;
-	e->why[0] = '\0';
-	e->next = 0;
-	e->failed = 0;
-	return e;
+	loop_timer_set(rm->timer, 0);
 }
 
 void
@@ -459,21 +643,40 @@ remount_kernel(struct remount *rm, const struct conf *c)
 
 	for (fs = c->fs; fs < c->fs + c->nfs; fs++)
 		if (fs->driver == SIDE_KERNEL)
-			(void)want(rm, fs, "/bin/mount");
+			want(rm, fs);
 	look(rm);
 }
 
-/* Whoever has unmounted it since did not want it. */
-static bool
-was_automatic(const struct conf *before, const struct conf_fs *fs)
+/* The configuration may have moved it while the daemon was stopped. */
+static void
+drop_elsewhere(struct remount *rm, const struct conf_fs *fs)
 {
-	unsigned i;
+	struct entry *e, *next, *here = find_volume(rm, fs);
 
-	for (i = 0; before != NULL && i < before->nfs; i++)
-		if (strcmp(before->fs[i].name, fs->name) == 0 &&
-		    before->fs[i].automatic)
-			return true;
-	return false;
+	LIST_FOREACH_SAFE(e, &rm->list, link, next)
+		if (e != here && e->due && is_configured(rm, e) &&
+		    strcmp(e->fs, fs->name) == 0)
+			drop(rm, e);
+}
+
+static void
+want_auto(struct remount *rm, const struct conf_fs *fs)
+{
+	struct entry *e;
+	char device[PATH_MAX];
+
+	drop_elsewhere(rm, fs);
+	e = find_volume(rm, fs);
+	if (e == NULL || e->device[0] != '\0' ||
+	    (e->due &&
+		(!device_of(e->dir, false, device, sizeof(device)) ||
+		    (is_configured(rm, e) && strcmp(device, fs->device) != 0))))
+		want(rm, fs);
+	else if (is_configured(rm, e)) {
+		/* For its next mount.  One by hand comes back as it was. */
+		set_options(rm, e, fs);
+		save(rm);
+	}
 }
 
 void
@@ -481,27 +684,21 @@ remount_auto(struct remount *rm, const struct conf *c,
     const struct conf *before)
 {
 	const struct conf_fs *fs;
-	char program[PATH_MAX];
-	struct entry *e;
+	const struct entry *e;
 
 	for (fs = c->fs; fs < c->fs + c->nfs; fs++) {
 		dead_mounts_volume(rm->dead, fs->name, fs->mount, 0);
-		/* What was mounted before comes back as it was. */
-		if (!fs->automatic || fs->driver == SIDE_KERNEL ||
-		    find(rm, fs->mount) != NULL || was_automatic(before, fs))
+		/* A volume that somebody has unmounted since stays so. */
+		if (!cover_wanted(fs) || is_unchanged(before, fs))
 			continue;
-		if (!proc_beside(MOUNTS_PROGRAM, program)) {
-			log_warnx("fs %s: there is no program %s: install "
-				  "clusterd again",
-			    fs->name, program);
-			continue;
-		}
-		e = want(rm, fs, program);
-		snprintf(e->options, sizeof(e->options),
-		    "socket=%.*s/control.sock", (int)sizeof(rm->rundir),
-		    rm->rundir);
+		if (fs->driver != SIDE_KERNEL)
+			want_auto(rm, fs);
+		else if ((e = find_volume(rm, fs)) != NULL && e->due &&
+		    !e->leaves)
+			want(rm, fs);
 	}
 	look(rm);
+	check_all_hidden(rm);
 }
 
 void
@@ -529,6 +726,7 @@ remount_end(struct remount *rm)
 	struct entry *e;
 
 	loop_timer_stop(rm->timer);
+	loop_timer_stop(rm->tend);
 	LIST_FOREACH(e, &rm->list, link)
 		stop_command(e);
 }
@@ -604,7 +802,8 @@ static const struct dead_mounts_ops dead_ops = { .due = is_due,
 	.say = say_dead };
 
 struct remount *
-remount_new(struct loop *loop, const char *rundir, remount_say *say, void *arg)
+remount_new(struct loop *loop, const struct parent_setup *set, remount_say *say,
+    void *arg)
 {
 	struct remount *rm = calloc(1, sizeof(*rm));
 
@@ -616,9 +815,14 @@ remount_new(struct loop *loop, const char *rundir, remount_say *say, void *arg)
 	rm->timer = loop_timer_new(loop, look, rm);
 	rm->dead = dead_mounts_new(loop, &dead_ops, rm);
 	LIST_INIT(&rm->list);
-	(void)strlcpy(rm->rundir, rundir, sizeof(rm->rundir));
-	snprintf(rm->file, sizeof(rm->file), "%s/mounts", rundir);
+	rm->tend = loop_timer_new(loop, tend, rm);
+	rm->set = set;
+	rm->systemd = getenv("NOTIFY_SOCKET") != NULL;
+	snprintf(rm->own, sizeof(rm->own),
+	    "socket=%.240s/control.sock," MOUNT_CONFIGURED, set->rundir);
+	snprintf(rm->file, sizeof(rm->file), "%s/mounts", set->rundir);
 	load(rm);
+	remount_conf(rm, NULL);
 	return rm;
 }
 
@@ -633,5 +837,6 @@ remount_free(struct remount *rm)
 	}
 	dead_mounts_free(rm->dead);
 	loop_timer_free(rm->timer);
+	loop_timer_free(rm->tend);
 	free(rm);
 }

@@ -21,13 +21,20 @@
 #include "base/proto.h"
 #include "config/conf.h"
 
+/* With the daemon's folder and a volume's name: the file that asks for its mount. */
+#define REMOUNT_REQUEST	"%s/wanted.%s"
+
+struct parent_setup;
 struct remount;
 
 typedef void remount_say(void *arg, enum mount_news, const char *fs,
     const char *dir, const char *text);
 
-struct remount *remount_new(struct loop *, const char *rundir, remount_say *,
-	    void *arg);
+/* Protects the mount points (cover.h). */
+struct remount *remount_new(struct loop *, const struct parent_setup *,
+	    remount_say *, void *arg);
+/* The setup has another configuration: the protection follows its mount points. */
+void	 remount_conf(struct remount *, const struct conf *before);
 void	 remount_free(struct remount *);
 /*
  * The process of a mount has registered.  Its options are those of its parent,
@@ -48,7 +55,7 @@ void	 remount_end(struct remount *);
 void	 remount_kernel(struct remount *, const struct conf *);
 void	 remount_leave(struct remount *);
 /* The engine is in service: what has  auto: true  is mounted when that can be, but
-   not what had it in the configuration before, which may be NULL. */
+   not what is unchanged since the configuration before, which may be NULL. */
 void	 remount_auto(struct remount *, const struct conf *,
 	    const struct conf *before);
 /* Is a volume mounted there now, whoever did it? */

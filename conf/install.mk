@@ -2,6 +2,7 @@
 include conf/deb.mk
 
 unitdir		?= $(prefix)/lib/systemd/system
+generatordir	?= $(unitdir)-generators
 sysusersdir	?= $(prefix)/lib/sysusers.d
 tmpfilesdir	?= $(prefix)/lib/tmpfiles.d
 udevdir		?= $(prefix)/lib/udev/rules.d
@@ -12,9 +13,9 @@ helperdir	?= /sbin
 
 INSTALL_MAN	:= $(wildcard man/*.[3578])
 # All that nobody but a reader uses where it lies is an example.
-INSTALL_CONF	:= $(filter-out %.mk %.pc %.service %.sysusers %.tmpfiles %.rules %.bash,\
+INSTALL_CONF	:= $(filter-out %.mk %.pc %.service %.sysusers %.tmpfiles %.rules %.bash %.generator,\
 		   $(wildcard conf/*))
-HELPERS		:= mount.gfs umount.gfs umount.fuse.gfs mount.fuse.gfs
+HELPERS		:= mount.gfs umount.gfs umount.fuse.gfs mount.fuse.gfs mount.clusterd
 # GFS2=yes: mount -t gfs2 is mount.gfs, too.
 HELPERS		+= $(if $(filter yes,$(GFS2)),mount.gfs2)
 
@@ -30,7 +31,7 @@ product: $(INSTALL_SBIN) $(INSTALL_BIN) $(INSTALL_LIB)
 install: product
 	$(INSTALL) -d $(addprefix $(DESTDIR),$(sbindir) $(bindir) $(libdir)/pkgconfig \
 	    $(includedir) $(unitdir) $(sysusersdir) $(tmpfilesdir) $(udevdir) $(docdir) $(completionsdir) \
-	    $(sysconfdir)/cluster \
+	    $(generatordir) $(sysconfdir)/cluster \
 	    $(addprefix $(mandir)/man,3 5 7 8))
 	$(INSTALL) -m 755 $(INSTALL_SBIN) $(DESTDIR)$(sbindir)
 	$(INSTALL) -m 755 $(INSTALL_BIN) $(DESTDIR)$(bindir)
@@ -42,6 +43,8 @@ install: product
 	    $(INSTALL) -m 644 $$p $(DESTDIR)$(mandir)/man$${p##*.} || exit 1; done
 	$(call here,conf/clusterd.pc,$(libdir)/pkgconfig/clusterd.pc)
 	$(foreach u,$(notdir $(wildcard conf/*.service)),$(call here,conf/$u,$(unitdir)/$u) &&) :
+	$(call here,conf/clusterd.generator,$(generatordir)/clusterd-generator)
+	chmod 755 $(DESTDIR)$(generatordir)/clusterd-generator
 	$(INSTALL) -m 644 conf/clusterd.sysusers $(DESTDIR)$(sysusersdir)/clusterd.conf
 	$(INSTALL) -m 644 conf/clusterd.tmpfiles $(DESTDIR)$(tmpfilesdir)/clusterd.conf
 	$(INSTALL) -m 644 conf/clustershell.bash $(DESTDIR)$(completionsdir)/clustershell
@@ -60,6 +63,7 @@ endif
 
 # The same files, found by installing them elsewhere; their folders stay.
 uninstall:
+	[ -n "$(DESTDIR)" ] || $(sbindir)/mount.clusterd -u || :
 	t=$$(mktemp -d) && $(MAKE) -s install DESTDIR=$$t \
 	    GFS2=$$([ ! -h $(DESTDIR)$(sbindir)/mount.gfs2 ] || echo yes) && \
 	    { [ $(DESTDIR)$(sbindir)/gfs2_grow -ef $(DESTDIR)$(sbindir)/gfs ] || \
