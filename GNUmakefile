@@ -25,6 +25,7 @@
 #   make sim-soak        the simulator over many random seeds (SEEDS=10000)
 #   make sim-soak-any    any configuration, two versions (SEEDS=100000)
 #   make sim-soak-pairs  two nodes, with a quorum disk or two_node (SEEDS=3000)
+#   make sim-soak-admin  files are edited, reloaded and started with (SEEDS=20000)
 #   make sim-soak-64     17 to 64 nodes, a few runs of each (minutes)
 #   make sim-soak-small  a core with tiny limits, which is built for it
 #   make sim-detect      how soon a loss is noticed, with 2 to 64 nodes
@@ -138,7 +139,7 @@ endef
 shtest = $(eval $(call shtest_,$(strip $(1))))
 
 .PHONY: all check check-fast demo transcript deps lint format format-check clean help \
-	sim-soak sim-soak-any sim-soak-pairs sim-soak-64 sim-soak-small \
+	sim-soak sim-soak-admin sim-soak-any sim-soak-pairs sim-soak-64 sim-soak-small \
 	sim-detect mutants mutants-mounted
 .DEFAULT_GOAL := all
 

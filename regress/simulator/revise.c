@@ -7,7 +7,7 @@
  * at a text, and refuses some; writes it beside the one in force; and puts it in force.
  * Some are on trial (config/conf_trial.h): when the time is over on a node, it wants the
  * one before back, while an operator may confirm it on another one.
- * In two of three runs an administrator also writes files on some or all nodes, with
+ * An administrator also writes files on some or all nodes, with
  * a change, another secret or only a comment, and reloads or restarts in any order.
  *
  * INV_CONFIG	all who enter a primary view go by the same text, and all of them by
@@ -90,8 +90,8 @@ struct sim_revise {
 	unsigned asked;
 	unsigned at;
 	uint64_t life;
-	unsigned sure; /* all were said to have it */
-	bool edits;    /* there is an administrator */
+	unsigned sure;	/* all were said to have it */
+	uint64_t pause; /* at most, between two orders of the operator */
 };
 
 enum step {
@@ -232,9 +232,8 @@ revise_draw(struct sim *s)
 	s->revise->asked = s->revise->sure = NOTHING;
 	(void)new_version(s);
 	later(s, 0, SEC, STEP_OPERATOR);
-	s->revise->edits = draw(s, 3) != 0;
-	if (s->revise->edits)
-		later(s, 0, SEC + draw(s, SEC), STEP_EDIT);
+	s->revise->pause = draw(s, 3) == 0 ? 800 * MS : 8 * SEC;
+	later(s, 0, SEC + draw(s, SEC), STEP_EDIT);
 }
 
 void
@@ -541,8 +540,7 @@ orders(struct sim *s)
 	struct event ev = { .client = SIM_REVISER };
 
 	if (s->phase == PH_FAULTS || s->phase == PH_WORK)
-		later(s, 0, 50 * MS + draw(s, r->edits ? 8 * SEC : 800 * MS),
-		    STEP_OPERATOR);
+		later(s, 0, 50 * MS + draw(s, r->pause), STEP_OPERATOR);
 	else if (s->phase == PH_SETTLE)
 		later(s, 0, 100 * MS, STEP_OPERATOR);
 	if (s->phase == PH_SETTLE || r->n + 2 > VERSIONS || !node_on(s, i) ||
@@ -779,7 +777,8 @@ first_seen(struct sim *s, struct era *e, uint64_t text, unsigned i)
 		sim_fail(s, INV_CONFIG, "version %u is in force unasked", k);
 	if (k != NOTHING)
 		r->v[k].seen = true;
-	if (e->n == 0 && !any_forgot(s) && r->sure != NOTHING &&
+	/* With two_node, the side that has reloaded may lose a split. */
+	if (e->n == 0 && !s->race && !any_forgot(s) && r->sure != NOTHING &&
 	    !descends(r, text))
 		sim_fail(s, INV_CONFIG,
 		    "n%u enters view %llu without version %u, which all were "

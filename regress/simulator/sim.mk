@@ -46,6 +46,10 @@ sim-soak: $(O)/regress/sim
 sim-soak-any: $(O)/regress/sim
 	$(O)/regress/sim -g -w -W any -s $(FIRST) -j $(JOBS) -k -c $(SEEDS)
 
+# sim-soak-admin: three nodes and a random administrator.
+sim-soak-admin: $(O)/regress/sim
+	$(O)/regress/sim -W revise -n 3 -s $(FIRST) -j $(JOBS) -k -c $(SEEDS)
+
 # sim-soak-small: a core with tiny limits, of which each run meets some.
 SMALL	:= $(O)/regress/small
 

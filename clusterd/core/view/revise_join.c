@@ -247,8 +247,8 @@ look_at_peers(struct revise *r, struct bus *bus)
 
 	if (must_return(r, p))
 		switch_text(r, REVISE_RETURN,
-		    "its edited cluster.yaml stays pending, because other nodes "
-		    "have another one: it starts again with its last revision",
+		    "other nodes do not have its edited cluster.yaml: it starts "
+		    "again with its last revision, and the file stays pending",
 		    bus);
 	else if (p != NULL && revise_same(r->hash, p->st.now.id)) {
 		revise_name(r, &p->st.now, bus);
