@@ -110,12 +110,14 @@ two_start(struct fix *fx)
 ATF_TC_WITHOUT_HEAD(beside_earlier_levels);
 ATF_TC_BODY(beside_earlier_levels, tc)
 {
-	struct fix *fx = begin(cluster());
+	struct fix *fx = cluster();
 	const struct past *p = &fixture_node(fx, 2)->past[0];
 
-	fixture_crash(fx, 3);
+	fixture_conf(fx)->fence_power_on = true;
+	fixture_crash(begin(fx), 3);
 	fixture_settle(fx, BIT(1) | BIT(2));
 	reset_after(fx, dead_after(fx));
+	ATF_CHECK_EQ(1, fixture_told(fx, 1, "may stay off"));
 	ATF_CHECK_EQ(1, fixture_node(fx, 3)->fenced);
 	ATF_CHECK_STREQ("dog", p->devices);
 	fixture_free(fx);
@@ -174,6 +176,22 @@ ATF_TC_BODY(power_fails_during_the_wait, tc)
 	fixture_free(fx);
 }
 
+/* Node 1 has the majority by itself. */
+ATF_TC_WITHOUT_HEAD(alone_recalls_nothing);
+ATF_TC_BODY(alone_recalls_nothing, tc)
+{
+	struct fix *fx = cluster();
+
+	fixture_conf(fx)->nodes[0].votes = 3;
+	fixture_crash(begin(fx), 2);
+	fixture_crash(fx, 3);
+	fixture_settle(fx, BIT(1));
+	power_fails(fx);
+	fixture_start(fx, 1);
+	fixture_settle(fx, BIT(1));
+	never_reset(fx);
+}
+
 ATF_TC_WITHOUT_HEAD(never_armed);
 ATF_TC_BODY(never_armed, tc)
 {
@@ -228,6 +246,7 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, not_beside);
 	ATF_TP_ADD_TC(tp, power_failure);
 	ATF_TP_ADD_TC(tp, power_fails_during_the_wait);
+	ATF_TP_ADD_TC(tp, alone_recalls_nothing);
 	ATF_TP_ADD_TC(tp, never_armed);
 	ATF_TP_ADD_TC(tp, override_is_remembered);
 	return atf_no_error();

@@ -119,15 +119,22 @@ fencing_reset_code(const struct fencing *f, uint16_t node, uint64_t inc,
 	return 0;
 }
 
+/*
+ * A node that was alone in its last view does not wait for all after a start.  Its victims
+ * may have been given an override while it was off, and nobody has confirmed otherwise.
+ */
 void
 fencing_recall(struct fencing *f, const struct member_stored *s)
 {
-	for (f->nrecalled = 0; f->nrecalled < s->n; f->nrecalled++)
-		f->recalled[f->nrecalled] =
-		    (struct fence_recalled){ .node =
-						 s->members[f->nrecalled].node,
-			    .inc = s->members[f->nrecalled].inc,
-			    .code = s->members[f->nrecalled].reset };
+	unsigned i, members = 0;
+
+	for (i = 0; i < s->n; i++) {
+		f->recalled[i].node = s->members[i].node;
+		f->recalled[i].inc = s->members[i].inc;
+		f->recalled[i].code = s->members[i].reset;
+		members += !s->members[i].victim;
+	}
+	f->nrecalled = members > 1 ? s->n : 0;
 }
 
 static uint64_t

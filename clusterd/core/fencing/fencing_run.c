@@ -389,6 +389,17 @@ judge(struct fencing *f, struct victim *v, struct bus *bus)
 	    (unsigned long long)(v->run.held_until - bus->now) / 1000);
 }
 
+static bool
+agent_asked(const struct fencing *f, const struct fence_run *r)
+{
+	unsigned i;
+
+	for (i = 0; i < r->n; i++)
+		if (f->conf->devices[r->device[i]].driver == DRIVER_AGENT)
+			return true;
+	return false;
+}
+
 /* R4 of fencing_reset.c */
 static void
 end_by_watchdog(struct fencing *f, struct victim *v, struct bus *bus)
@@ -399,6 +410,12 @@ end_by_watchdog(struct fencing *f, struct victim *v, struct bus *bus)
 	if (reset_beside(f, v) > bus->now)
 		return;
 	l = &fencing_conf(f, v)->levels[reset_level(f, v->node)];
+	/* Not "on" without a result: an agent of the storage would give back access. */
+	if (f->conf->fence_power_on && agent_asked(f, &v->run))
+		bus_event(bus, EVK_FENCE, EVL_WARN,
+		    "fence: node %u may stay off, because its watchdog's time was "
+		    "over before its device answered; switch it on by hand",
+		    v->node);
 	run_cancel(f, v, bus);
 	v->run.claims = 0;
 	v->run.evidence = EVID_WATCHDOG;
