@@ -141,7 +141,7 @@ ATF_TC_BODY(refused, tc)
 		{ "dance", "unknown word \"dance\"; see: help" },
 		{ "quorum vots beta 1", "did you mean \"votes\"?" },
 		{ "node", "not complete; expected NODE" },
-		{ "node alpha stay", "expected the end, leave" },
+		{ "node alpha go", "expected the end, standby, resume, leave" },
 		{ "fence confirm", "not complete" },
 		{ "fence confirm beta now", "unknown word \"now\"" },
 		{ "quorum expected", "not complete; expected VOTES" },

@@ -270,6 +270,8 @@ static const struct {
 	    "disk full", "key", 0 },
 	{ "KEY_CHANGE", BETA, { { A_KEY, "node=alpha|step=added|failed=" } },
 	    "added", "key use", 0 },
+	{ "RESTART_PENDING", BETA "|restart=clusterd", { { .row = NULL } },
+	    "beta", "systemctl restart clusterd", 0 },
 	{ "PEER_VERSION", "node=beta|self=0|state=up|protocol=1|features=3",
 	    { { .row = NULL } }, "beta", "nodes", 0 },
 };
