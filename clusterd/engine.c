@@ -260,6 +260,9 @@ act_on(struct action *act)
 		say_text(engine.parent, M_LEAVE, (const char *)act->data,
 		    act->len);
 		break;
+	case ACT_UPKEEP:
+		say_bytes(engine.parent, M_UPKEEP, act->data, act->len);
+		break;
 	case ACT_DIE:
 		net_flush(engine.net);
 		say_dying(engine.parent, act);
@@ -865,6 +868,9 @@ parent_message(void *arg, const struct msg *m)
 		break;
 	case M_MOUNT_AGAIN:
 		pass_on(EV_MOUNT_AGAIN, m);
+		break;
+	case M_UPKEEP:
+		pass_on(EV_UPKEEP, m);
 		break;
 	case M_START:
 		start(&r);

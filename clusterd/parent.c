@@ -49,6 +49,7 @@
 #include "quiet.h"
 #include "remount.h"
 #include "rundir.h"
+#include "upkeep_parent.h"
 #include "words.h"
 #include "base/writes.h"
 
@@ -265,6 +266,26 @@ engine_ready(void)
 	parent.set->ready();
 }
 
+/* The cluster stops: the engine votes until all nodes have written their data. */
+static void
+engine_waits(void)
+{
+	char state[128];
+
+	if (parent.stopping != STOP_ENGINE)
+		return;
+	if (parent.asked) {
+		tell(&parent.engine, M_STOP, NULL, 0, -1);
+		return;
+	}
+	loop_timer_set(parent.stop_limit, STOP_EXTEND_US / 2);
+	snprintf(state, sizeof(state),
+	    "EXTEND_TIMEOUT_USEC=%llu\n"
+	    "STATUS=waiting for the mounts of other nodes",
+	    (unsigned long long)STOP_EXTEND_US);
+	proc_notify(state);
+}
+
 static void
 engine_message(void *arg, const struct msg *m)
 {
@@ -283,6 +304,10 @@ engine_message(void *arg, const struct msg *m)
 		break;
 	case M_LEAVE:
 		engine_leave(m);
+		break;
+	case M_UPKEEP:
+		if (upkeep_parent_message(parent.upkeep, m))
+			engine_waits();
 		break;
 	case M_MOUNT_PID:
 		engine_mount(m);
@@ -519,6 +544,7 @@ engine_start(void *arg)
 	introduce_qdevice(NULL);
 	conf_file_start(parent.file);
 	tell_start(incarnation);
+	upkeep_parent_begin(parent.upkeep);
 	/* Last: a client may wait already, and there must be a node for it. */
 	tell_groups();
 	doors_begin(parent.doors);
@@ -684,6 +710,7 @@ begin_stop(void)
 	parent.stopping = STOP_MOUNTS;
 	loop_timer_stop(parent.engine_again);
 	fence_child_last(parent.fence);
+	upkeep_parent_stop(parent.upkeep);
 	remount_end(parent.remount);
 	kdlm_child_stop(parent.kdlm);
 	/* In the middle of a teardown its end leads on. */
@@ -781,10 +808,11 @@ init(struct parent_setup *set)
 	mounts_watch(parent.mounts, mount_ended);
 	parent.programs =
 	    programs_new(parent.loop, set->opts.empty, &programs_ops, NULL);
-	parent.remount =
-	    remount_new(parent.loop, set, mount_again, NULL);
+	parent.remount = remount_new(parent.loop, set, mount_again, NULL);
 	parent.kdlm = kdlm_child_new(parent.loop, set, parent.remount,
 	    parent.feeder, lead_on, NULL);
+	parent.upkeep = upkeep_parent_new(parent.loop, set, parent.mounts,
+	    parent.remount, engine_channel);
 	parent.metrics = metrics_child_new(parent.loop, set);
 	parent.file = conf_file_new(parent.loop, set, &conf_file_ops);
 	parent.engine_again = loop_timer_new(parent.loop, engine_start, NULL);
@@ -844,6 +872,7 @@ parent_run(struct parent_setup *set)
 	doors_free(parent.doors);
 	links_free(parent.links);
 	keeper_free(parent.keeper);
+	upkeep_parent_free(parent.upkeep);
 	mounts_free(parent.mounts);
 	programs_free(parent.programs);
 	writes_close(parent.writes);

@@ -41,6 +41,7 @@ struct parent {
 	struct programs *programs;
 	struct writes_page *writes; /* what they have under way */
 	struct remount *remount;
+	struct upkeep_parent *upkeep;
 	struct child engine;
 	struct fence_child *fence;
 	struct beat_child *beat;

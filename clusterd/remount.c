@@ -59,6 +59,7 @@ struct remount {
 	char own
 	    [320]; /* our options for auto: true; the configured ones follow */
 	bool hides[CONF_FS_MAX]; /* as told, for each volume */
+	bool standby;
 	LIST_HEAD(, entry) list;
 	struct dead_mounts *dead;
 	remount_say *say;
@@ -402,7 +403,7 @@ look(void *arg)
 	bool due = false, there, wanted;
 
 	LIST_FOREACH_SAFE(e, &rm->list, link, next) {
-		if (!e->due)
+		if (!e->due || (rm->standby && !e->leaves))
 			continue;
 		wanted = e->device[0] != '\0';
 		there = device_of(e->dir, e->kernel, device, sizeof(device));
@@ -718,6 +719,34 @@ remount_leave(struct remount *rm)
 		e->next = 0;
 	}
 	look(rm);
+}
+
+void
+remount_standby(struct remount *rm, const struct conf *c, bool on)
+{
+	bool kernel = false;
+	struct entry *e;
+
+	rm->standby = on;
+	LIST_FOREACH(e, &rm->list, link) {
+		if (e->gone)
+			continue;
+		stop_command(e);
+		/* So the end of its mount does not drop the entry. */
+		e->due = true;
+		e->next = 0;
+		e->failed = 0;
+		e->why[0] = '\0';
+		kernel |= e->kernel;
+		rm->say(rm->arg, MOUNT_SETTLED, e->fs, e->dir, "");
+	}
+	if (on) {
+		remount_leave(rm);
+		return;
+	}
+	if (kernel)
+		remount_kernel(rm, c);
+	remount_auto(rm, c, NULL);
 }
 
 void

@@ -58,6 +58,9 @@ void	 remount_leave(struct remount *);
    not what is unchanged since the configuration before, which may be NULL. */
 void	 remount_auto(struct remount *, const struct conf *,
 	    const struct conf *before);
+/* In standby nothing is mounted, and the kernel's volumes are unmounted; afterwards
+   all come back. */
+void	 remount_standby(struct remount *, const struct conf *, bool on);
 /* Is a volume mounted there now, whoever did it? */
 bool	 remount_mounted(const char *dir, bool kernel);
 /* After SIGCHLD. */

@@ -110,6 +110,9 @@ enum msg_type {
 	M_FEED,			/* u64 lease; u64 clean: as in struct feed_words, by
 				   CLOCK_BOOTTIME */
 
+	/* engine <-> parent */
+	M_UPKEEP = 150,		/* u8 enum upkeep_word; the rest as in standby.h */
+
 	/* engine <-> fence */
 	M_FENCE_START = 200,	/* u32 req; u16 node; u16 device; u8 action;
 				   u64 timeout_us; u64 fail_time: the node was

@@ -40,6 +40,7 @@ standby_put(struct wbuf *w, const struct standby_table *t)
 	wbuf_u32(w, t->n);
 	for (unsigned i = 0; i < t->n; i++) {
 		wbuf_u16(w, t->v[i].node);
+		wbuf_u32(w, t->v[i].name);
 		wbuf_u64(w, t->v[i].serial);
 		wbuf_u8(w, t->v[i].on);
 	}
@@ -53,6 +54,7 @@ standby_get(struct rbuf *r, struct standby_table *t)
 	t->n = 0;
 	for (unsigned n = rbuf_count(r, STANDBY_NODES); n > 0; n--) {
 		e.node = rbuf_u16(r);
+		e.name = rbuf_u32(r);
 		e.serial = rbuf_u64(r);
 		e.on = rbuf_u8(r) != 0;
 		(void)standby_merge(t, &e);

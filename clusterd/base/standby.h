@@ -12,12 +12,13 @@
 #include "buf.h"
 
 #define STANDBY_NODES	64
-#define STANDBY_BYTES	(4 + STANDBY_NODES * 11)	/* encoded */
+#define STANDBY_BYTES	(4 + STANDBY_NODES * 15)	/* encoded */
 #define STANDBY_TEXT	256	/* a list of programs, or of pending restarts */
 #define STANDBY_VERSION	48
 
 struct standby_entry {
 	uint16_t node;
+	uint32_t name;		/* a hash: another node may get the same number */
 	uint64_t serial;	/* of the command; the highest one counts */
 	bool	 on;
 };

@@ -47,6 +47,13 @@ node_command(struct node *n, const struct note *note)
 	case CMD_KEY_ABORT:
 		keys_request(n->keys, &order, &n->bus);
 		break;
+	case CMD_STANDBY:
+	case CMD_RESUME:
+	case CMD_USERS:
+	case CMD_WITHOUT:
+	case CMD_STOP:
+		upkeep_command(n->upkeep, note, &c);
+		break;
 	case CMD_ROLLBACK:
 		node_reload(n, note->client, note->msgid, "config-rollback",
 		    c.name);

@@ -33,6 +33,7 @@
 #include "removal.h"
 #include "core/view/revise.h"
 #include "core/common/rng.h"
+#include "upkeep.h"
 
 enum node_state {
 	NODE_NEW = 1,	/* until EV_START */
@@ -85,6 +86,7 @@ struct node {
 	struct keys		*keys;		/* one of them */
 	struct dgrams		*dgrams;
 	struct asks		*asks;		/* to other nodes, and of them */
+	struct upkeep		*upkeep;
 	struct plock		*plock;
 	struct dlm		*dlm;
 	struct client_layer	*client;

@@ -220,6 +220,24 @@ is_deaf(const struct node *nd, uint16_t id)
 	return info.deaf;
 }
 
+/* Faults are not hidden: a lost node may still write, and a stalled one delays all. */
+static const char *
+planned_state(const char *state, const struct upkeep_info *ui)
+{
+	bool fault =
+	    strcmp(state, "lost") == 0 || strcmp(state, "stalled") == 0;
+
+	return ui->standby && !fault ? "standby" : state;
+}
+
+static const char *
+standby_step(const struct upkeep_info *ui, bool member)
+{
+	if (!ui->settled)
+		return ui->standby ? "entering" : "leaving";
+	return !ui->standby ? NULL : member ? "member" : "away";
+}
+
 static void
 show_node(struct show *s, const struct conf_node *cn)
 {
@@ -232,8 +250,10 @@ show_node(struct show *s, const struct conf_node *cn)
 	struct fencing_info info;
 	bool fence = fence_of(nd, cn->id, &info), speaks = true;
 	uint64_t silence = link_silence(nd->link, cn->id);
+	struct upkeep_info ui;
 	const char *cipher;
 
+	upkeep_info(nd->upkeep, cn->id, &ui);
 	/* What the session with it has; of ourselves, what this build has. */
 	if (cn->id != nd->self) {
 		show_count_links(nd, cn->id, &up, &total);
@@ -246,7 +266,7 @@ show_node(struct show *s, const struct conf_node *cn)
 		{ "node", STR(cn->name) },
 		{ "id", NUM(cn->id) },
 		{ "self", TRUTH(cn->id == nd->self) },
-		{ "state", STR(node_state(nd, cn->id)) },
+		{ "state", STR(planned_state(node_state(nd, cn->id), &ui)) },
 		{ "votes", NUM(cn->votes) },
 		{ "links_up", NUM(up) },
 		{ "links", NUM(total) },
@@ -256,6 +276,9 @@ show_node(struct show *s, const struct conf_node *cn)
 		{ "features", NUM(speaks ? features & WIRE_FEATURES : NONE) },
 		{ "cipher", STR(speaks ? cipher : NULL) },
 		{ "silence_us", NUM(silence == 0 ? NONE : silence) },
+		{ "version", STR(ui.version) },
+		{ "restart", STR(ui.restart) },
+		{ "standby", STR(standby_step(&ui, m != NULL)) },
 		{ "port", NUM(nd->conf->port) },
 		{ "unreached", TRUTH(is_deaf(nd, cn->id)) },
 	    });

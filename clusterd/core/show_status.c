@@ -206,6 +206,23 @@ status_trial(const struct node *nd, struct advice *a)
 		    sizeof(a->next));
 }
 
+/* The stop may wait for a fence or for quorum, so it comes after those. */
+static void
+status_planned(const struct node *nd, struct advice *a)
+{
+	struct upkeep_info ui;
+
+	if (a->next[0] != '\0' ||
+	    upkeep_stop_text(nd->upkeep, a->next, sizeof(a->next)))
+		return;
+	upkeep_info(nd->upkeep, nd->self, &ui);
+	if (ui.standby)
+		snprintf(a->next, sizeof(a->next),
+		    "this node is in standby; after the maintenance, type: node "
+		    "%s resume",
+		    show_name(nd, nd->self));
+}
+
 /* Without it nothing else can be mended. */
 static void
 status_quorum(const struct node *nd, const struct quorum_info *q,
@@ -382,6 +399,7 @@ show_status(struct show *s)
 	status_other_file(nd, &a);
 	status_stalled(nd, v, &a);
 	status_trial(nd, &a);
+	status_planned(nd, &a);
 	status_edited(nd, &a);
 	status_lockspaces(s);
 	status_mounts(s);

@@ -150,6 +150,7 @@ one() {
 	files/*)	options='-W files' ;;
 	revise/*)	options='-W revise' ;;
 	dog/*)		options='-W watchdog,long -p split -n 3 -T 40' ;;
+	stop/*)		options='-p stop -W programs' ;;
 	any/*)		options=-gw ;;
 	esac
 	compile

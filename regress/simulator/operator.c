@@ -86,6 +86,8 @@ operator_acts(struct sim *s)
 	/* A command that waits in a frozen machine is none yet. */
 	if (!node_on(s, at) || s->nodes[at].paused)
 		return;
+	if (stop_ordered(s, at))
+		return;
 	for (i = 0; i < s->n; i++) {
 		target = (target + 1) % s->n;
 		needed = s->conf->nodes[target].nlevels == 0;

@@ -2,7 +2,7 @@
 SIM_SRCS := $(addprefix regress/simulator/,chk_group.c chk_keys.c chk_life.c chk_live.c chk_lock.c chk_options.c \
 	    chk_quorum.c chk_view.c client.c disk.c dog.c fault.c fence.c files.c heap.c kdlm.c kernel.c locks.c mount.c net.c node.c operator.c pill.c reserve.c build.c edit.c voice.c generate.c \
 	    service.c service_dgram.c service_look.c service_event.c service_kv.c service_own.c service_level.c \
-	    service_state.c service_view.c chk_log.c main.c reload.c revise.c shrink.c sim.c stranger.c world.c)
+	    service_state.c service_view.c chk_log.c main.c reload.c revise.c shrink.c sim.c stop.c stranger.c world.c)
 SIM_OBJS := $(patsubst %.c,$(O)/%.o,$(SIM_SRCS))
 
 # The core of the version after this one, in the same program: what it defines

@@ -106,6 +106,15 @@ change_over_body() {
 	    $SIM -g -W revise -s 1 -c 20 -j 2
 }
 
+# The operator stops all nodes, whatever else goes wrong meanwhile.
+atf_test_case stops
+stops_body() {
+	atf_check -o match:'10 seeds passed, 0 failed' \
+	    $SIM -p stop -g -w -W any -s 1 -c 10 -j 2
+	atf_check -o save:out $SIM -p stop -W programs -n 3 -s 1 -c 6 -v
+	atf_check -o ignore grep 'leaves, because the cluster has stopped' out
+}
+
 # Machines that hang, or have no quorum, are reset by their watchdogs.
 atf_test_case watchdogs
 watchdogs_body() {
@@ -205,6 +214,7 @@ atf_init_test_cases() {
 	atf_add_test_case disk_keys
 	atf_add_test_case kernels
 	atf_add_test_case change_over
+	atf_add_test_case stops
 	atf_add_test_case watchdogs
 	atf_add_test_case two_disks
 	atf_add_test_case reloads

@@ -58,8 +58,11 @@
 #define FEATURE_SIGNED	UINT64_C(16384)
 /* A reload may change fences through disks and watchdogs, and nodes beside a quorum disk. */
 #define FEATURE_REFIT	UINT64_C(32768)
+/* Nodes tell each other their versions, standby, and the stop of all (upkeep.h). */
+#define FEATURE_UPKEEP	UINT64_C(65536)
 /* Feature bits we have, in views, too. */
 #define FEATURES	(FEATURES_FIRST | FEATURE_BEQUEST | FEATURE_EVIDENCE | \
+			    FEATURE_UPKEEP | \
 			    FEATURE_LATE | FEATURE_HEIRS | FEATURE_PACE | \
 			    FEATURE_PLOCK | FEATURE_REVISE | FEATURE_ASK | \
 			    FEATURE_SIGNED | FEATURE_REFIT)

@@ -21,6 +21,8 @@ enum command_type {
 	CMD_UNBLOCK, CMD_OVERRIDE,
 	/* CMD_KEY_DROP: absent */
 	CMD_KEY_ADD, CMD_KEY_USE, CMD_KEY_DROP, CMD_KEY_ABORT,
+	/* node; CMD_STOP: nothing */
+	CMD_STANDBY, CMD_RESUME, CMD_USERS, CMD_WITHOUT, CMD_STOP,
 	CMD_RELOAD,
 	CMD_ROLLBACK,
 	/* name: for how long; nothing */
