@@ -11,14 +11,14 @@ atf-sh gfs2-utils user-mode-linux nftables mandoc iproute2 kmod util-linux
 e2fsprogs procps jq socat spin git clang-tidy shellcheck"
 
 # The suite also has fence agents, what is simulated for them, the cluster that we
-# run beside, programs whose locks are tried, and what makes packages.  A node of ours
-# needs none of these: 33 MB are fetched, 175 MB installed.
+# run beside, programs whose locks are tried, Ansible, and what makes packages.  Our nodes
+# need none of these: 37 MB are fetched, 200 MB installed.
 beside=
 if [ "${1:-}" = check ]; then
 	beside="fence-agents fence-virt ipmitool openipmi snmp snmpsim sbd corosync pacemaker
 	pacemaker-cli-utils resource-agents psmisc corosync-qdevice corosync-qnetd sqlite3
 	tdb-tools logrotate dlm-controld lvm2-lockd dmsetup ctdb tcpdump acl attr rsync
-	libcap2-bin debhelper strace rrdtool gdbmtool liblmdb0 checkpolicy"
+	libcap2-bin debhelper strace rrdtool gdbmtool liblmdb0 checkpolicy ansible-core"
 fi
 # Only for who asks: these bring udev and the tools that make an initramfs along.
 if [ "${1:-}" = scsi ]; then
