@@ -17,6 +17,7 @@
 #   make bench-reload    what an administrator waits for, with 16 nodes
 #   make soak            three nodes under load, one fault after another (MINUTES=10)
 #   make soak-fence      ... while links are cut (CUTS=50); DRIVER=agent, disk, scsi, watchdog
+#   make soak-admin      machines with systemd and a random administrator (MINUTES=10)
 #   make deps            install the Debian packages that build and tests need
 #   make deps-scsi       ... and those of check-scsi, and of soak-fence DRIVER=scsi
 #   make lint            tree rules, purity, sizes, manuals, formatting

@@ -9,3 +9,8 @@ soak-fence: all
 	@for d in $(or $(DRIVER),agent disk); do \
 		sh regress/lab/cuts.sh $(O) $$d $(or $(CUTS),50) $(SEED) || exit 1; \
 	done
+
+# Whole machines and a random administrator; MINUTES=10 SEED=n.
+.PHONY: soak-admin
+soak-admin: all
+	@sh regress/lab/admin.sh $(O) "$(MINUTES)" "$(SEED)"

@@ -1,0 +1,353 @@
+#!/bin/sh
+# SPDX-License-Identifier: ISC
+# Copyright (c) 2026 The clusterd authors
+#
+# admin.sh BUILD [MINUTES [SEED [STEP...]]]: a random administrator works on three or four
+# machines with systemd, while programs there write and take a lock.  In each step the
+# administrator may edit cluster.yaml, then does one thing, then follows the advice of
+# `status`.  After each step admin_judge.sh checks the cluster.
+#
+# A STEP is EDIT:ACTION, from the two lists below; given steps replace the random ones.
+# The seed decides the steps, but not their timing.  Exit 1: a check has failed.
+
+set -u
+
+EDITS="none none comment timeout timeout quorum port"
+ACTIONS="nothing reload reload_all restart restart stop_start reboot power power_all switch
+    membership membership standby cluster_stop"
+
+O=$1
+minutes=${2:-10}
+seed=${3:-$(date +%s)}
+shift $(($# < 3 ? $# : 3))
+here=$(cd "$(dirname "$0")" && pwd)
+src=${SRC:-$here/../..}
+LAB=${LAB:-soakadmin}
+export LC_ALL=C
+# shellcheck source=regress/lab/work.sh
+. "$here/work.sh"
+# shellcheck source=regress/lab/admin_machine.sh
+. "$here/admin_machine.sh"
+# shellcheck source=regress/lab/admin_judge.sh
+. "$here/admin_judge.sh"
+
+nodes="alpha beta gamma delta" members="alpha beta gamma"
+first_seed=$seed steps=0 edits=0 fences=0 advised=0
+# In this step: the nodes whose programs may fail, and those that have lost their power.
+touched=$members crashed=
+: >"$work/edits"
+: >"$work/steps"
+
+note() {
+	say "$*" | tee -a "$work/steps"
+}
+
+fail() {
+	for m in $nodes; do
+		echo "--- $m"
+		tail -n 25 "$dir/$m/log"
+		on "$m" clustershell -c status
+	done 2>&1
+	echo "--- the last steps"
+	tail -n 30 "$work/steps"
+	say "FAILED in step $steps of seed $first_seed: $*"
+	seed=$first_seed
+	exit 1
+}
+
+# try NODE COMMAND...: the administrator types it.
+try() {
+	at=$1
+	shift
+	note "  $at# $*"
+	on "$at" "$@" >"$work/said.$at" 2>&1 </dev/null
+}
+
+must() {
+	try "$@" || fail "$*: exit $?: $(cat "$work/said.$1")"
+}
+
+has() {
+	case " $1 " in *" $2 "*) return 0 ;; esac
+	return 1
+}
+
+without() {
+	echo " $1 " | sed "s/ $2 / /; s/^ *//; s/ *\$//"
+}
+
+# one WORD...: draws one of them into one.
+one() {
+	draw $#
+	shift "$drawn"
+	one=$1
+}
+
+# some COUNT: draws so many members into some, in a random order; "any": at least one.
+some() {
+	left=$members some='' wanted=$1
+	if [ "$1" = any ]; then
+		draw "$(echo "$members" | wc -w)"
+		wanted=$((drawn + 1))
+	fi
+	while [ -n "$left" ] && [ $((wanted -= 1)) -ge 0 ]; do
+		# shellcheck disable=SC2086
+		one $left
+		some="$some${some:+ }$one" left=$(without "$left" "$one")
+	done
+}
+
+pause() {
+	one 0 0 0.3 1 "$1"
+	sleep "$one"
+}
+
+# together NODES COMMAND...: must, on all of them at once.
+together() {
+	where=$1 jobs=
+	shift
+	for m in $where; do
+		try "$m" "$@" &
+		jobs="$jobs $m:$!"
+	done
+	for job in $jobs; do
+		wait "${job#*:}" || fail "${job%:*} $*: exit $?: $(cat "$work/said.${job%:*}")"
+	done
+}
+
+# --- edits -----------------------------------------------------------------------
+
+# change NODE SCRIPT TEXT: sed(1) edits the file, which then has a text that no other had.
+change() {
+	on "$1" sed -i "$2" /etc/cluster/cluster.yaml || fail "$1: the file cannot be edited"
+	echo "$1 $3" >>"$work/edits"
+}
+
+# edit KIND: on some nodes or all; now and then each of them gets another edit.
+edit() {
+	edited='' alike=yes
+	[ "$1" != none ] || return 0
+	one any any 4 4
+	some "$one"
+	edited=$some
+	one yes yes yes no
+	alike=$one
+	one true false
+	for m in $edited; do
+		[ "$m" != "${edited%% *}" ] && [ $alike = yes ] || edits=$((edits + 1))
+		case $1 in
+		comment) text="# note $edits." script="1i $text" ;;
+		timeout) text="timeout: $((20000 + edits))ms" script="s/^  timeout: .*/  $text/" ;;
+		quorum) text="{wait_for_all: $one} # $edits." script="s/^quorum: .*/quorum: $text/" ;;
+		port) text="{port: $((6000 + edits))}" script="s/^transport: .*/transport: $text/" ;;
+		*) fail "no such edit: $1" ;;
+		esac
+		note "  $m: edit: $text"
+		change "$m" "$script" "$text"
+	done
+}
+
+# --- actions ---------------------------------------------------------------------
+
+do_nothing() {
+	:
+}
+
+# A new port needs a trial.
+reload_command() {
+	command=reload
+	[ "$kind" != port ] || command="reload --confirm 60s"
+}
+
+do_reload() {
+	# shellcheck disable=SC2086
+	one ${edited:-$members}
+	reload_command
+	must "$one" clustershell -c "$command"
+}
+
+# As a configuration manager does.  Of different files one wins, and the others are refused.
+do_reload_all() {
+	if [ $alike = yes ] && [ "$kind" != port ]; then
+		together "${edited:-$members}" systemctl reload clusterd
+		return
+	fi
+	reload_command
+	for m in $edited; do try "$m" clustershell -c "$command" & done
+	wait
+}
+
+do_restart() {
+	some any
+	touched=$some
+	one together quickly patiently
+	if [ "$one" = together ]; then
+		together "$touched" systemctl restart clusterd
+		return
+	fi
+	how=$one
+	for m in $touched; do
+		must "$m" systemctl restart clusterd
+		[ "$how" = quickly ] || must "$m" clustershell -c "wait quorum 50"
+	done
+}
+
+start_all() {
+	some 4
+	for m in $some; do
+		must "$m" systemctl start clusterd
+		pause 4
+	done
+}
+
+do_stop_start() {
+	one any 4
+	some "$one"
+	touched=$some
+	for m in $touched; do must "$m" systemctl stop clusterd; done
+	start_all
+}
+
+boot_again() {
+	some 4
+	for m in $some; do
+		pause 6
+		check_fences
+		! is_on "$m" || continue
+		note "  $m: power on"
+		power_on "$m"
+	done
+}
+
+do_reboot() {
+	some any
+	touched=$some
+	together "$touched" systemctl start down.target
+	for m in $touched; do "$lab" kill "$m"; done
+	boot_again
+}
+
+# cut_power COUNT
+cut_power() {
+	some "$1"
+	touched=$some crashed=$some
+	note "  power lost: $crashed"
+	for m in $crashed; do "$lab" kill "$m" & done
+	wait
+	boot_again
+}
+
+do_power() {
+	one 1 1 2
+	cut_power "$one"
+}
+
+do_power_all() {
+	cut_power 4
+}
+
+do_switch() {
+	one 1 3 5 10
+	note "  the switch is down for $one s"
+	"$lab" switch down
+	sleep "$one"
+	"$lab" switch up
+}
+
+# add NODE: one edit and one reload, then the files go to the new machine.
+add() {
+	some 1
+	note "  $some: edit: add $1"
+	change "$some" "/^nodes:/a\\$(node_line "$1")
+	    /^      targets:/a\\        $1: {}
+	    /^  levels:/a\\    $1: [[power]]" "$(node_line "$1")"
+	must "$some" clustershell -c reload
+	copy_file "$some" "$1"
+	members="$members $1" touched=$1
+	must "$1" systemctl daemon-reload
+	must "$1" systemctl enable clusterd early ordered locker
+	must "$1" systemctl restart clusterd
+	must "$1" systemctl start --no-block early locker
+}
+
+# remove NODE: now and then it starts once more, with the file that still names it.
+remove() {
+	must "$1" systemctl disable --now early ordered locker clusterd
+	members=$(without "$members" "$1")
+	some 1
+	note "  $some: edit: remove $1"
+	on "$some" sed -i "/^ *$1:/d" /etc/cluster/cluster.yaml
+	must "$some" clustershell -c reload
+	one stays starts
+	[ "$one" = stays ] || must "$1" systemctl start clusterd
+}
+
+do_membership() {
+	# Nodes cannot come or go together with a new port.
+	[ "$kind" != port ] || settle
+	for spare in $nodes; do
+		has "$members" "$spare" && continue
+		add "$spare"
+		return
+	done
+	some 1
+	remove "$some"
+}
+
+do_standby() {
+	some 2
+	touched=${some% *} other=${some#* }
+	must "$other" clustershell -c "node $touched standby --force"
+	one stays restarts reboots
+	case $one in
+	restarts) must "$touched" systemctl restart clusterd ;;
+	reboots)
+		must "$touched" systemctl start down.target
+		"$lab" kill "$touched"
+		power_on "$touched" ;;
+	esac
+	pause 6
+	must "$other" clustershell -c "node $touched resume"
+}
+
+do_cluster_stop() {
+	some 1
+	touched=$members
+	must "$some" clustershell --yes -c "cluster stop"
+	for m in $members; do
+		on "$m" sh -c 'while systemctl -q is-active clusterd; do sleep 0.1; done' ||
+		    fail "clusterd on $m does not end"
+	done
+	one start boot
+	if [ "$one" = start ]; then
+		start_all
+	else
+		for m in $members; do "$lab" kill "$m"; done
+		boot_again
+	fi
+}
+
+# step EDIT:ACTION
+step() {
+	steps=$((steps + 1)) kind=${1%:*}
+	note "step $steps: $1"
+	for m in $nodes; do echo "--- step $steps: $1" >>"$dir/$m/log"; done
+	edit "$kind"
+	"do_${1#*:}"
+	check
+}
+
+say "seed $seed"
+machines
+check
+if [ $# -gt 0 ]; then
+	for given; do step "$given"; done
+else
+	while [ "$(date +%s)" -lt $((began + minutes * 60)) ]; do
+		# shellcheck disable=SC2086
+		one $EDITS && kind=$one && one $ACTIONS
+		step "$kind:$one"
+	done
+fi
+say "all is well: $steps steps, $advised commands on advice, $(wc -l <"$work/synced") synced lines," \
+    "$(uniq "$work/diary" | wc -l) turns with the lock"

@@ -1,0 +1,172 @@
+# SPDX-License-Identifier: ISC
+# Copyright (c) 2026 The clusterd authors
+#
+# For admin.sh: follows the advice of `status` until the cluster is well, then checks it.
+
+# --- the advice ----------------------------------------------------------------
+
+# ask NODE: sets well, and next to the advice of its status.
+ask() {
+	well=false next=
+	on "$1" clustershell --json -c status 2>/dev/null | jq -r --argjson n "$count" '.data[0] |
+	    "\(.quorate and .nodes_up == $n and .fence_pending == 0 and .mounts == 1) \(.next)"' \
+	    >"$work/asked" 2>/dev/null
+	read -r well next <"$work/asked"
+}
+
+# copy_file FROM TO: a careful person keeps the file that was there.
+copy_file() {
+	[ "$1" = "$2" ] || on "$2" sh -c 'cp --backup=numbered /dev/stdin /etc/cluster/cluster.yaml' \
+	    <"$(root "$1")/etc/cluster/cluster.yaml"
+}
+
+# follow NODE SECONDS: types the command of the advice that the node has given for so long.
+# Fails if there is nothing to type yet.  Nodes are never "surely off" here.
+follow() {
+	case $2.$next in
+	[01].*) return 1 ;;
+	*"was edited on "*"then type: reload"*)
+		there=${next#*edited on }
+		must "${there%%,*}" clustershell -c "${next##*type: }" ;;
+	*"type: config confirm")
+		must "$1" clustershell -c "config confirm" ;;
+	?.*) return 1 ;;
+	*"copy this node's file there"*)
+		there=$(echo "$next" | grep -oE "$(echo "$nodes" | tr ' ' '|')" | head -n 1)
+		touched="$touched $there"
+		copy_file "$1" "$there"
+		must "$there" systemctl restart clusterd ;;
+	*"copy one file to all nodes"*)
+		touched=$members
+		for there in $members; do copy_file "$1" "$there"; done
+		for there in $members; do must "$there" systemctl restart clusterd; done ;;
+	*) return 1 ;;
+	esac
+}
+
+# settle: returns when all members are well and have no advice.
+settle() {
+	count=$(echo "$members" | wc -w) deadline=$(($(date +%s) + 90)) before='' since=0
+	: >"$work/followed"
+	while :; do
+		check_fences
+		unwell='' adviser='' advice=''
+		for m in $members; do
+			is_on "$m" || power_on "$m"
+			ask "$m"
+			[ "$well" = true ] && [ -z "$next" ] || unwell="$unwell $m"
+			case $advice.$next in
+			.*type*) adviser=$m advice=$next ;;
+			esac
+		done
+		[ -n "$unwell" ] || return 0
+		now=$(date +%s) next=$advice
+		[ "$now" -lt "$deadline" ] || fail "not well after 90 s:$unwell"
+		[ "$adviser $next" = "$before" ] || before="$adviser $next" since=$now
+		if follow "$adviser" $((now - since)); then
+			! grep -qxF "$next" "$work/followed" || fail "the advice did not help: $next"
+			echo "$next" >>"$work/followed"
+			before='' advised=$((advised + 1))
+		fi
+		sleep 0.2
+	done
+}
+
+# --- the checks ----------------------------------------------------------------
+
+# The switch logs only requests for machines that are on.  A machine that has lost its
+# power may be fenced once while it boots.
+check_fences() {
+	tail -n +$((fences + 1)) "$dir/power.log" >"$work/fenced"
+	while IFS=: read -r victim _; do
+		fences=$((fences + 1))
+		has "$crashed" "$victim" || fail "$victim was healthy, and is fenced"
+		note "$victim is fenced while it boots"
+		crashed=$(without "$crashed" "$victim")
+	done <"$work/fenced"
+}
+
+# Each program of each member gets something done.
+check_progress() {
+	: >"$work/mark"
+	deadline=$(($(date +%s) + 60))
+	for m in $members; do
+		# systemd stops this service with the volume, and leaves its start to a person.
+		on "$m" systemctl start --no-block ordered
+	done
+	for m in $members; do
+		for record in early.synced ordered.synced locker.turns; do
+			# shellcheck disable=SC3013
+			until [ "$dir/records/$m.$record" -nt "$work/mark" ]; do
+				check_fences
+				[ "$(date +%s)" -lt "$deadline" ] || fail "$m: ${record%.*} gets nothing done"
+				sleep 0.1
+			done
+		done
+	done
+}
+
+# A step disturbs no program on the nodes that it leaves alone.
+check_bystanders() {
+	for m in $nodes; do
+		cat "$dir/records/$m".*.failed >"$work/failed" 2>/dev/null
+		rm -f "$dir/records/$m".*.failed
+		[ ! -s "$work/failed" ] || has "$touched" "$m" || ! has "$members" "$m" ||
+		    fail "$m was left alone, and $(wc -l <"$work/failed") writes have failed there"
+	done
+}
+
+# Each file means what is in force on its node, and all files mean the same.
+check_revision() {
+	for m in $members; do
+		on "$m" clustershell --json -c "config diff" >"$work/diff" 2>&1
+		jq -en 'inputs | .data == []' "$work/diff" >/dev/null ||
+		    fail "$m: the file is not in force, and status is silent: $(cat "$work/diff")"
+		on "$m" clusterd -nv >"$work/meaning.$m" 2>/dev/null || fail "$m: its file has errors"
+		diff "$work/meaning.${members%% *}" "$work/meaning.$m" >"$work/diff" ||
+		    fail "two configurations, on ${members%% *} and $m: $(cat "$work/diff")"
+	done
+}
+
+# The node where an edit was made has it in the file, in a copy or in its history.
+check_edits() {
+	while read -r m text; do
+		grep -rqF -- "$text" "$(root "$m")"/etc/cluster/cluster.yaml* \
+		    "$(root "$m")/var/lib/clusterd/config" || fail "$m has lost the edit \"$text\""
+	done <"$work/edits"
+	: >"$work/edits"
+}
+
+check_data() {
+	for m in $nodes; do
+		beside=$(ls -A "$(root "$m")/srv/data" 2>/dev/null)
+		[ -z "$beside" ] || fail "$m has files beside the volume: $(echo "$beside" | xargs)"
+	done
+	sort "$dir"/records/*.synced >"$work/synced"
+	for m in $members; do
+		on "$m" sh -c 'cat /srv/data/*.early /srv/data/*.ordered' >"$work/read" ||
+		    fail "$m cannot read the volume"
+		tr -d '\0' <"$work/read" | sort | comm -23 "$work/synced" - >"$work/lost"
+		[ ! -s "$work/lost" ] ||
+		    fail "$m lacks $(wc -l <"$work/lost") synced lines, such as $(head -n 1 "$work/lost")"
+	done
+}
+
+# The lines of one turn follow each other in the diary.
+check_lock() {
+	on "${members%% *}" cat /srv/data/diary >"$work/diary" || fail "the diary cannot be read"
+	twice=$(tr -d '\0' <"$work/diary" | uniq | sort | uniq -d)
+	[ -z "$twice" ] || fail "two holders of one lock: another node wrote during the turn $twice"
+}
+
+check() {
+	settle
+	check_progress
+	check_fences
+	check_bystanders
+	check_revision
+	check_edits
+	check_data
+	check_lock
+	touched='' crashed=''
+}

@@ -1,0 +1,146 @@
+# SPDX-License-Identifier: ISC
+# Copyright (c) 2026 The clusterd authors
+#
+# For admin.sh: whole machines with the installed product, and the programs on them.
+# The programs keep their records in the lab's folder, which survives every fault.
+
+# root NODE: prints the folder with the files that the machine has changed.
+root() {
+	echo "$dir/$1/own/upper"
+}
+
+is_on() {
+	{ read -r p <"$dir/$1/pid" && lives "$p"; } 2>/dev/null
+}
+
+booted() {
+	limit=$(($(date +%s) + 120))
+	until on "$1" systemctl show -p Version >/dev/null 2>&1; do
+		is_on "$1" || return 0
+		[ "$(date +%s)" -lt "$limit" ] || fail "systemd does not start on $1"
+		sleep 0.1
+	done
+}
+
+power_on() {
+	echo "--- power on" >>"$dir/$1/log"
+	"$lab" on "$1" || fail "$1 cannot be switched on"
+}
+
+# node_line NODE: its line in the section nodes of cluster.yaml.
+node_line() {
+	id=$(grep -nx "$1" "$dir/nodes" | cut -d: -f1)
+	echo "  $1: {id: $id, links: [10.99.0.$id, 10.99.1.$id]}"
+}
+
+# first_file: each node has three lines that begin with its name.
+first_file() {
+	echo "cluster: demo"
+	echo "nodes:"
+	for m in $members; do node_line "$m"; done
+	cat <<-EOF
+	transport: {port: 5600}
+	membership: {heartbeat: 200ms, failure_timeout: 3s, stall_timeout: 15s}
+	quorum: {wait_for_all: true}
+	filesystems:
+	  data: {device: $dir/volume, mount: /srv/data, auto: true}
+	fencing:
+	  timeout: 20s
+	  devices:
+	    power:
+	      agent: $dir/fence_lab
+	      options: {labdir: $dir}
+	      targets:
+	EOF
+	for m in $members; do echo "        $m: {}"; done
+	echo "  levels:"
+	for m in $members; do echo "    $m: [[power]]"; done
+}
+
+# service NAME PROGRAM DEPENDENCY
+service() {
+	cat >"$units/$1.service" <<-EOF
+	[Unit]
+	$3
+	[Service]
+	ExecStart=/bin/sh /usr/local/bin/$2 %H.$1 $dir/records
+	StandardError=null
+	TimeoutStopSec=5s
+	[Install]
+	WantedBy=multi-user.target
+	EOF
+}
+
+programs() {
+	cat >"$1/writer" <<-'EOF'
+	# Appends lines, and records each line that fsync has acknowledged.
+	read -r life </proc/sys/kernel/random/uuid
+	i=0
+	while :; do
+		i=$((i + 1))
+		if echo "$1 $life $i" | dd of="/srv/data/$1" oflag=append conv=notrunc,fsync; then
+			echo "$1 $life $i" >>"$2/$1.synced"
+		else
+			echo "$1 $life $i" >>"$2/$1.failed"
+		fi
+		sleep 0.3
+	done
+	EOF
+	cat >"$1/locker" <<-'EOF'
+	# Writes its turn into the diary while it has the lock.  After errors it keeps trying
+	# for some seconds, as a script does that cannot know that its lock is gone.
+	if [ $# = 2 ]; then
+		while :; do
+			flock /srv/data/lock sh "$0" "$1" "$2" locked
+			sleep 0.2
+		done
+	fi
+	read -r turn </proc/sys/kernel/random/uuid
+	good=0 tries=0
+	while [ $good -lt 3 ] && [ $((tries += 1)) -le 20 ]; do
+		echo "$1 $turn" >>/srv/data/diary && good=$((good + 1))
+		sleep 0.2
+	done
+	[ $good = 0 ] || echo "$turn" >>"$2/$1.turns"
+	EOF
+}
+
+# image FOLDER: the files that each machine gets.
+image() {
+	units=$1/etc/systemd/system
+	make -s -C "$src" -o product O="$O" install DESTDIR="$1" prefix=/usr sysconfdir=/etc \
+	    >"$work/install" 2>&1 || fail "make install: $(tail -n 3 "$work/install")"
+	mkdir -p "$units/clusterd.service.d" "$1/usr/local/bin" "$dir/records"
+	first_file >"$1/etc/cluster/cluster.yaml"
+	for f in key reload.secret; do
+		(umask 077; head -c 32 /dev/urandom >"$1/etc/cluster/$f")
+	done
+	printf '[Service]\nStandardOutput=append:%s/%%H/log\n' "$dir" \
+	    >"$units/clusterd.service.d/log.conf"
+	programs "$1/usr/local/bin"
+	service early writer ""
+	service ordered writer RequiresMountsFor=/srv/data
+	service locker locker After=clusterd.service
+	# All stops of a shutdown, without the call of reboot(2).
+	printf '[Unit]\nDefaultDependencies=no\nRequires=shutdown.target\nAfter=shutdown.target\n' \
+	    >"$units/down.target"
+}
+
+# machines: all are installed, and the members boot into the cluster.
+machines() {
+	"$lab" up -n "$(echo "$nodes" | wc -w)" --root / || fail "the lab does not come up"
+	image "$dir/image"
+	for m in $nodes; do
+		: >"$dir/$m/log"
+		booted "$m"
+		on "$m" sh -ec "cp -r --preserve=mode $dir/image/usr $dir/image/etc /
+		    mkdir -p /srv/data
+		    systemctl -q --no-reload set-default multi-user.target" || fail "no installation on $m"
+	done
+	for m in $members; do
+		on "$m" systemctl -q --no-reload enable clusterd early ordered locker ||
+		    fail "the units cannot be enabled on $m"
+		"$lab" kill "$m"
+		power_on "$m"
+	done
+}

@@ -1,0 +1,1 @@
+$(call shtest,regress/net/admin_soak_test)
