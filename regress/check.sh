@@ -41,7 +41,7 @@ else
 	turn alone unit conf $alone
 	# Clusters wait most of the time, which is long enough for all that computes.
 	{
-		build_releases >/dev/null
+		build_releases >/dev/null || :
 		turn computing $(sed -n 's/^include("\(.*\)\/Kyuafile")/\1/p' \
 		    "$here/Kyuafile" | grep -vxE 'unit|conf|net')
 	} &

@@ -378,7 +378,7 @@ sectors_body() {
 sectors_cleanup() {
 	cleanup
 	found=$?
-	loops_end
+	loops_end || found=1
 	return $found
 }
 
