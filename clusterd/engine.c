@@ -599,6 +599,7 @@ start(struct rbuf *r)
 	control_number(engine.control, nc.incarnation);
 	nc.keys = engine.keys;
 	nc.lend = stay_lend();
+	nc.has_past = true;
 	randombytes_buf(nc.secret, sizeof(nc.secret));
 	if (getrandom(nc.seed, sizeof(nc.seed), 0) != sizeof(nc.seed))
 		fatal("getrandom");

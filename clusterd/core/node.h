@@ -38,6 +38,7 @@ struct node_config {
 	const struct revise_file *file;	/* view/revise.h; NULL: not pending */
 	uint64_t	 watchdog_us;	/* one resets this machine; 0: none */
 	struct lend	*lend;		/* a client here may borrow; or NULL */
+	bool		 has_past;	/* each ACT_PAST that asks is answered */
 	uint64_t	 lacks;		/* features it does not use, for tests */
 	/* Debug lines; NULL: none. */
 	void		(*trace)(void *arg, const char *line);

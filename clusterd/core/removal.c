@@ -15,7 +15,8 @@
  *   V3  the notice of a node without a lease counts only while its last primary view is
  *       later than ours, and than that of each peer; or while it is heard, has us on
  *       record as removed, we have not served, and no peer has quorum;
- *   V4  a notice is kept on the disk, since its sender may be rebooting next time;
+ *   V4  a notice is kept on the disk, since its sender may be rebooting next time; a
+ *       starting node reads it before it forms a view that lacks a node;
  *   V5  it is void once its sender has a session with us or is not in our file, or when
  *       the sender is silent and a peer was in a later primary view;
  *   V6  an incarnation that has served ends when it accepts a notice.
@@ -31,6 +32,7 @@
 #include "core/link/wire.h"
 #include "node_internal.h"
 
+#define LOAD_US	    UINT64_C(10000000) /* V4: a first view waits for the disk */
 #define KNOWN_MAX   (2 * CONF_NODES_MAX)
 #define ENTRY_NAMES 10 /* fit into one entry of the disk */
 
@@ -54,6 +56,7 @@ struct removal {
 	struct conf_known known; /* oldest first */
 	struct conf_name names[KNOWN_MAX];
 	bool stored[KNOWN_MAX];
+	bool has_past;
 	bool loaded; /* the disk has told all */
 	struct notice notice;
 	bool barred;  /* as the membership was told */
@@ -227,8 +230,11 @@ own_base(const struct node *nd)
 static void
 standing(const void *arg, struct standing *st)
 {
-	st->base = own_base(arg);
-	st->leased = leased(arg);
+	const struct node *nd = arg;
+
+	st->base = own_base(nd);
+	st->leased = leased(nd);
+	(void)member_peer_base(nd->member, &st->outside);
 }
 
 static bool
@@ -379,13 +385,14 @@ look_at_notice(struct removal *r)
 /* --- the contract ------------------------------------------------------------- */
 
 struct removal *
-removal_new(struct node *nd)
+removal_new(struct node *nd, bool has_past)
 {
 	struct removal *r = calloc(1, sizeof(*r));
 
 	if (r == NULL)
 		return NULL;
 	r->nd = nd;
+	r->has_past = has_past;
 	r->known.v = r->names;
 	learn_conf(r);
 	link_standing(nd->link, standing, nd);
@@ -402,6 +409,8 @@ void
 removal_start(struct removal *r)
 {
 	actions_add(r->nd->bus.out, ACT_PAST, NULL, 0)->code = PAST_REMOVED;
+	if (r->has_past)
+		member_defer(r->nd->member, r->nd->now + LOAD_US, &r->nd->bus);
 }
 
 void
@@ -415,6 +424,8 @@ removal_loaded(struct removal *r, const void *data, size_t len)
 	if (len == 0) {
 		r->loaded = true;
 		store_names(r);
+		look_at_notice(r);
+		member_defer(r->nd->member, 0, &r->nd->bus);
 		return;
 	}
 	rbuf_init(&b, data, len);

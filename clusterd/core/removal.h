@@ -15,8 +15,8 @@
 struct node;
 struct removal;
 
-/* After the link layer.  NULL when memory is out. */
-struct removal *removal_new(struct node *);
+/* After the link layer; has_past: as in node_config.  NULL when memory is out. */
+struct removal *removal_new(struct node *, bool has_past);
 void	 removal_free(struct removal *);
 /* Asks the disk for the record; removal_loaded() takes each EV_PAST of it. */
 void	 removal_start(struct removal *);

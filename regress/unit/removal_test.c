@@ -148,7 +148,9 @@ ATF_TC_BODY(any_order, tc)
 		}
 		/* All reboot, and the removed ones are up first. */
 		site_off(s, living);
+		s->slow_read = site_draw(s, 3 * SECOND);
 		site_boot(s, removed);
+		s->slow_read = 0;
 		site_run(s, 3 * SECOND);
 		site_boot(s, living);
 		SITE_REQUIRE(s, site_settle(s, living, 5 * SECOND));

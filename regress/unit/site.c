@@ -207,7 +207,7 @@ read_entries(struct site *s, unsigned i, int of)
 				m->entries[k]->len) :
 			    post(s, i, EV_PAST, NULL, 0);
 		p->ev.req = (uint32_t)of;
-		p->at += k;
+		p->at += s->slow_read + k;
 	}
 }
 
@@ -320,6 +320,7 @@ site_boot(struct site *s, unsigned mask)
 			.seed = { rng_u64(&s->rng), rng_u64(&s->rng), 1, 2 },
 			.stored = m->state == NULL ? NULL : m->state->data,
 			.storedlen = m->state == NULL ? 0 : m->state->len,
+			.has_past = true,
 			.lacks = m->lacks };
 		keyring_plain(&nc.keys, key);
 		m->node = node_new(&nc);

@@ -46,6 +46,7 @@ struct site {
 	struct rng	 rng;
 	unsigned	 loss;		/* of datagrams, permille */
 	bool		 fences_fail;
+	uint64_t	 slow_read;	/* us until PAST_REMOVED is read */
 	/* After each step of a machine. */
 	void		(*oracle)(struct site *, unsigned machine);
 	struct machine	 m[SITE_MACHINES];

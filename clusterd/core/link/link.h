@@ -53,6 +53,7 @@ void	 link_nodes(struct link_layer *, struct bus *);
 struct standing {
 	uint64_t	 base;		/* epoch of its last primary view */
 	bool		 leased;
+	bool		 outside;	/* without a lease: a peer has quorum */
 };
 void	 link_standing(struct link_layer *,
 	    void (*ask)(const void *arg, struct standing *), const void *arg);

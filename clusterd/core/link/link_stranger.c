@@ -147,7 +147,7 @@ answer(struct link_layer *l, struct peer *p, const struct wire_header *h,
 	wire_put_removed(&l->plain, &w);
 	if ((w.flags & WIRE_REMOVED_ONCE) != 0 && c->greets &&
 	    (c->hello.features & FEATURE_REMOVED) == 0 &&
-	    (st.leased || !c->serves))
+	    (st.leased || (!c->serves && !st.outside)))
 		end_old(l, h);
 	send_back(l, h, p != NULL ? ++p->counter : ++l->counter_used, link,
 	    bus); /* S2 */

@@ -330,7 +330,8 @@ gather_time(struct member *m)
 static bool
 discovering(const struct member *m, uint64_t now)
 {
-	return !m->have_view && now < m->start_at && m->want.n < m->npeers + 1;
+	return !m->have_view && now < MAX(m->start_at, m->defer_until) &&
+	    m->want.n < m->npeers + 1;
 }
 
 /* An engine that is stalled has its time in each step (member_round.c). */
@@ -568,6 +569,8 @@ next_look(const struct member *m)
 		return UINT64_MAX;
 	if (m->quiet_until > m->now)
 		d = MIN(d, m->quiet_until);
+	if (m->defer_until > m->now)
+		d = MIN(d, m->defer_until);
 	if (m->start_at > m->now)
 		d = MIN(d, m->start_at);
 	if (m->round.state != ROUND_NONE)

@@ -151,6 +151,8 @@ struct revise;
 void	 member_revise(struct member *, const struct revise *);
 /* This node was removed: it fits with nobody, and has no quorum.  Or not any more. */
 void	 member_bar(struct member *, bool barred, struct bus *);
+/* Until then it proposes no first view that lacks a node; 0: it may. */
+void	 member_defer(struct member *, uint64_t until, struct bus *);
 /* Was this incarnation in a primary view? */
 bool	 member_served(const struct member *);
 /* The epoch of the latest primary view that a peer with a session was in; and is one

@@ -41,6 +41,13 @@ member_bar(struct member *m, bool barred, struct bus *bus)
 	bus_note_next(bus, NOTE_FITS);
 }
 
+void
+member_defer(struct member *m, uint64_t until, struct bus *bus)
+{
+	m->defer_until = until;
+	bus_note(bus, NOTE_FITS, NULL, 0);
+}
+
 bool
 member_served(const struct member *m)
 {

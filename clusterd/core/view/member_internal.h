@@ -207,7 +207,8 @@ struct member {
 	bool			 started, stopped;
 	bool			 barred;	/* member_bar() */
 	uint64_t		 quiet_until;	/* in no view before */
-	uint64_t		 start_at;	/* discovery ends */
+	uint64_t		 start_at;	/* discovery ends, */
+	uint64_t		 defer_until;	/* or by member_defer() */
 
 	unsigned		 npeers;
 	struct peer		 peers[CONF_NODES_MAX];
