@@ -335,7 +335,10 @@ join(struct lm *lm, const char *name, const struct lm_cluster_opts *o,
 	    o->dir == NULL ? "" : o->dir);
 	if (error != 0) {
 		snprintf(why, whylen, "clusterd does not accept the mount: %s",
-		    strerror(error));
+		    error == ESHUTDOWN ?
+			"this node is in standby, or the cluster stops; see: "
+			"clustershell status" :
+			strerror(error));
 		return error;
 	}
 	/* Without it a mount that stands still says less. */

@@ -66,7 +66,7 @@ holds() {
 
 # shows NODE COMMAND FILTER
 shows() {
-	eventually 60 holds "$@" || {
+	eventually 30 holds "$@" || {
 		cs "$1" "$2"
 		fail "on $1, $2 does not show: $3"
 	}
@@ -153,13 +153,16 @@ stop_body() {
 	# The resource group goes to alpha, and gamma's mount is the last one by far.
 	atf_check "$L" sh alpha -- sh -c 'echo other >/srv/data/other'
 	pid=$(cs gamma fs --json | jq '.data[0].pid')
+	atf_check "$L" sh gamma -- kill -STOP "$pid"
 	cs alpha 'cluster stop' --yes >said 2>&1 &
 	stop=$!
+	shows beta status '.data[0] | .quorate and (.next | test("waits for the mounts of .*gamma"))'
+	atf_check "$L" sh gamma -- kill -CONT "$pid"
 	wait $stop || fail "cluster stop: $(cat said)"
 	ended alpha beta gamma
 	atf_check -s exit:1 -e ignore "$L" sh gamma -- kill -0 "$pid"
 	for n in alpha beta gamma; do
-		grep -q 'has left cleanly' "$D/$n/log" || fail "$n has not left cleanly"
+		grep -q 'engine: ended: left the cluster' "$D/$n/log" || fail "$n has not left"
 		lab kill $n
 	done
 	lab start alpha
@@ -183,8 +186,9 @@ upgrade_body() {
 	mkdir -p own/sbin
 	cp "$O"/sbin/clusterd "$O"/sbin/mount.gfs own/sbin
 	up upgrades -n 2 --no-start
+	echo "$PWD/own" >"$D/beta/build"
 	lab boot alpha
-	O=$PWD/own "$L" boot beta || fail "beta does not start"
+	lab boot beta
 	quorate alpha beta
 	shows alpha nodes "all(.data[]; .version == \"$("$O/sbin/clusterd" --version | cut -d' ' -f2)\")"
 	atf_check "$L" sh beta -- "$PWD/own/sbin/mount.gfs" "$D/volume" /srv/data
@@ -192,10 +196,9 @@ upgrade_body() {
 	replace mount.gfs more
 	shows alpha 'node beta' '.data[0].restart == "the mount of data"'
 	replace clusterd more
-	shows alpha health 'any(.data[]; .code == "RESTART_PENDING" and .subject == "beta" and
-	    (.text | endswith(": clusterd, the mount of data")))'
+	shows alpha health 'any(.data[]; .code == "RESTART_PENDING" and .subject == "beta" and (.text | endswith(": clusterd, the mount of data")))'
 	term beta
-	O=$PWD/own "$L" boot beta || fail "beta does not start again"
+	lab boot beta
 	shows alpha 'node beta' '.data[0] | .state == "up" and .restart == null'
 }
 upgrade_cleanup() { cleanup; }
