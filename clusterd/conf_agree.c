@@ -59,6 +59,7 @@ struct conf_agree {
 	struct reload_file next; /* looked at, and on the disk */
 	uint8_t sig[SIG_LEN];	 /* ... came with it */
 	enum sig_verdict verdict;
+	uint8_t wrote[TRIAL_ID]; /* G5 */
 };
 
 /* --- the process ------------------------------------------------------------------ */
@@ -608,6 +609,12 @@ conf_agree_by(struct conf_agree *a, const char *who)
 	strlcpy(a->by, who, sizeof(a->by));
 }
 
+void
+conf_agree_wrote(struct conf_agree *a, const char *text, size_t len)
+{
+	trial_id(a->wrote, text, len);
+}
+
 /* G5 */
 static bool
 is_edit(const struct conf_agree *a, const char *text, size_t len)
@@ -616,9 +623,11 @@ is_edit(const struct conf_agree *a, const char *text, size_t len)
 	const struct kept *last = revisions_last(a->kept);
 	struct reload_file f = { .text = NULL };
 	char why[512];
+	uint8_t id[TRIAL_ID];
 	bool edit;
 
-	if (conf_agree_writes(a) ||
+	trial_id(id, text, len);
+	if (conf_agree_writes(a) || memcmp(id, a->wrote, TRIAL_ID) == 0 ||
 	    (len == trial_len(s->conftext, s->conflen) &&
 		memcmp(text, s->conftext, len) == 0))
 		return false;

@@ -40,6 +40,8 @@ void	 conf_agree_by(struct conf_agree *, const char *who);
  */
 void	 conf_agree_sig(const struct conf_agree *, const char *text, size_t len,
     struct revision_word *w);
+/* A rollback has written this text to the file: it is no edit, and is not signed. */
+void	 conf_agree_wrote(struct conf_agree *, const char *text, size_t len);
 /* M_REVISE of the engine; and that has ended. */
 void	 conf_agree_message(struct conf_agree *, const struct msg *);
 void	 conf_agree_end(struct conf_agree *);

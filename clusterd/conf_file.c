@@ -613,17 +613,16 @@ end_trial(const struct conf_file *r, const struct word_reload *w,
 
 /*
  * Where the members cannot change over together, this node takes what decides on
- * quorum.  Without quorum that is no revision: the file stays pending.  A rollback is
- * always one, or the file that it has written would be signed as an edit.
+ * quorum.  Without quorum that is no revision: the file stays pending.
  */
 static void
 change_alone(struct conf_file *r, const struct word_reload *w,
-    struct reload_file *f, bool rollback, char *text, size_t size)
+    struct reload_file *f, char *text, size_t size)
 {
 	struct parent_setup *s = r->set;
 	char by[100];
 
-	if (r->keeps && !rollback && (w->how & RELOAD_QUORATE) == 0) {
+	if (r->keeps && (w->how & RELOAD_QUORATE) == 0) {
 		if (!conf_same_meaning(s->conf, f->conf))
 			strlcat(text, "; with quorum, reload once more", size);
 		memcpy(f->conf->meaning, s->conf->meaning, REVISION_ID);
@@ -668,8 +667,10 @@ change(struct conf_file *r, const struct word_reload *w, struct reload_file *f,
 	if (how == RELOAD_REFUSED)
 		log_warnx("reload: %s", text);
 	else {
+		if (write)
+			conf_agree_wrote(r->agree, f->text, f->len);
 		if (!same || how == RELOAD_OTHER)
-			change_alone(r, w, f, write, text, sizeof(text));
+			change_alone(r, w, f, text, sizeof(text));
 		log_info("reload: %s", text);
 		written(r);
 	}

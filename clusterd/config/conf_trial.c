@@ -80,6 +80,10 @@ trial_find(const void *data, size_t len, struct trial *t)
 	told = mark == NULL ? NULL : line_of(text, mark - 1);
 	if (told == NULL || (p = told, !take(&p, mark, TOLD)))
 		return false;
+	/* No signature covers these lines, and YAML ends a comment at CR, too. */
+	for (p = told; p < end; p++)
+		if ((*p < ' ' || *p > '~') && *p != '\n')
+			return false;
 	p = mark;
 	if (!take(&p, end, MARK) ||
 	    !take_number(&p, end, TRIAL_SECONDS_MAX, &seconds) ||

@@ -98,8 +98,9 @@ roll_back(struct conf_file *file)
 	wbuf_free(&w);
 }
 
-ATF_TC_WITHOUT_HEAD(rollback_is_no_edit);
-ATF_TC_BODY(rollback_is_no_edit, tc)
+/* Without quorum the engine keeps its text, so the parent must keep it, too. */
+ATF_TC_WITHOUT_HEAD(rollback_is_pending);
+ATF_TC_BODY(rollback_is_pending, tc)
 {
 	static const char old[] =
 	    "cluster: demo\nnodes: {alpha: {id: 1, links: [10.0.0.1]}}\n"
@@ -129,12 +130,13 @@ ATF_TC_BODY(rollback_is_no_edit, tc)
 	f.text = NULL;
 	ATF_REQUIRE(reload_load(FILE_NAME, &f, why, sizeof(why)));
 	ATF_CHECK_EQ(strlen(old), f.len);
-	ATF_CHECK_EQ(strlen(old), set.conflen);
+	ATF_CHECK_EQ(strlen(old) - 26, set.conflen);
+	ATF_CHECK(set.conf->quorum.downscale);
 }
 
 ATF_TP_ADD_TCS(tp)
 {
 	ATF_TP_ADD_TC(tp, groups_stay);
-	ATF_TP_ADD_TC(tp, rollback_is_no_edit);
+	ATF_TP_ADD_TC(tp, rollback_is_pending);
 	return atf_no_error();
 }

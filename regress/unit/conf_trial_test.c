@@ -133,6 +133,26 @@ ATF_TC_BODY(too_many_links, tc)
 	conf_free(now);
 }
 
+/* YAML would read the rest of such a comment as keys that nobody has signed. */
+ATF_TC_WITHOUT_HEAD(other_line_ends);
+ATF_TC_BODY(other_line_ends, tc)
+{
+	static const char *const ends[] = { "\r", "\xc2\x85", "\xe2\x80\xa8" };
+	struct conf *c = with("10.0.0.2", NULL, 5600);
+	struct trial t;
+	struct wbuf w;
+	unsigned i;
+
+	for (i = 0; i < NITEMS(ends); i++) {
+		mark(&w, c, c);
+		ATF_REQUIRE(trial_find(w.data, w.len, &t));
+		memcpy(w.data + t.len + 30, ends[i], strlen(ends[i]));
+		ATF_CHECK(!trial_find(w.data, w.len, &t));
+		wbuf_free(&w);
+	}
+	conf_free(c);
+}
+
 /* Every length, and every byte another one: no crash, and no wrong links. */
 ATF_TC_WITHOUT_HEAD(changed_by_somebody);
 ATF_TC_BODY(changed_by_somebody, tc)
@@ -208,6 +228,7 @@ ATF_TP_ADD_TCS(tp)
 {
 	ATF_TP_ADD_TC(tp, links_of_both);
 	ATF_TP_ADD_TC(tp, too_many_links);
+	ATF_TP_ADD_TC(tp, other_line_ends);
 	ATF_TP_ADD_TC(tp, changed_by_somebody);
 	ATF_TP_ADD_TC(tp, what_goes_back);
 	return atf_no_error();

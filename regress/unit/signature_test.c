@@ -178,6 +178,8 @@ ATF_TC_BODY(only_its_own_edit, tc)
 	ATF_CHECK_EQ(0, proposal(THREE).sig[0]);
 	ATF_CHECK_EQ(SIG_GOOD, verdict(TWO, false, proposal(TWO).sig));
 	/* The daemon's own writing is no edit. */
+	conf_agree_wrote(t.agree, TWO, strlen(TWO));
+	ATF_CHECK_EQ(0, proposal(TWO).sig[0]);
 	ATF_REQUIRE(
 	    say(RW_CHECK, "# other\n" TWO, NULL) && say(RW_TAKE, "", NULL));
 	ATF_CHECK_EQ(0, proposal("# other\n" TWO).sig[0]);
