@@ -22,16 +22,6 @@ turn() {
 	echo "lane $name: $(($(date +%s) - began)) s" >>"$results.log"
 }
 
-# Built by the first test that needs them, the releases would hold up both places of
-# the lane net.  If this fails, that test tries again and reports it.
-build_releases() (
-	SRC=$(cd "$here/.." && pwd) O=$build
-	atf_skip() { exit; }
-	atf_fail() { exit; }
-	. "$SRC/regress/net/old.sh"
-	cd "$build" && old first && old second
-)
-
 if [ "$lane" = fast ]; then
 	turn fast unit conf simulator
 else
@@ -41,7 +31,8 @@ else
 	turn alone unit conf $alone
 	# Clusters wait most of the time, which is long enough for all that computes.
 	{
-		build_releases >/dev/null || :
+		# A test that builds them would hold up both places of the lane net.
+		sh "$here/releases.sh" "$build" >/dev/null
 		turn computing $(sed -n 's/^include("\(.*\)\/Kyuafile")/\1/p' \
 		    "$here/Kyuafile" | grep -vxE 'unit|conf|net')
 	} &
