@@ -126,16 +126,20 @@ write_units(const struct conf *c, const struct conf_fs *fs)
 	}
 	write_order(fs, name);
 	f = unit_begin(name, fs);
-	/* Requires= has systemd unmount the volume before the daemon stops. */
+	/*
+	 * PartOf= has systemd unmount the volume before the daemon stops.  Requires=
+	 * would also let a service start a daemon that the operator has stopped.
+	 */
 	fprintf(f,
 	    "DefaultDependencies=no\n"
-	    "%s=clusterd.service\nAfter=clusterd.service\n"
+	    "%sAfter=clusterd.service\n"
 	    "Wants=" ORDER_UNIT
 	    ".service\nBefore=umount.target\nConflicts=umount.target\n\n"
 	    "[Mount]\nWhat=%s:%s\nType=clusterd\nTimeoutSec=infinity\n"
 	    "LazyUnmount=%s\nWhere=",
-	    cover_outlasts_unmount(dir) ? "Requires" : "Wants", fs->name,
-	    c->cluster, fs->name, fs->driver == SIDE_KERNEL ? "no" : "yes");
+	    cover_outlasts_unmount(dir) ? "PartOf=clusterd.service\n" : "",
+	    fs->name, c->cluster, fs->name,
+	    fs->driver == SIDE_KERNEL ? "no" : "yes");
 	for (const char *p = dir; *p != '\0'; p++)
 		fprintf(f, *p == '%' ? "%%%c" : "%c", *p);
 	fputc('\n', f);
@@ -160,6 +164,7 @@ each_volume(const char *file, int action, const char *unitdir)
 	char dir[PATH_MAX], *text = NULL;
 	struct conf *c;
 	size_t len = 0;
+	bool rewrite = false;
 	int status = 0;
 
 	if (access(file, F_OK) == -1 && errno == ENOENT)
@@ -184,9 +189,17 @@ each_volume(const char *file, int action, const char *unitdir)
 		} else if (cover_put(fs, true) == -1) {
 			warn("%s cannot be protected from writes", fs->mount);
 			status = EX_FAIL;
+		} else {
+			cover_resolve(fs->mount, dir);
+			rewrite |= !cover_outlasts_unmount(dir);
 		}
 	}
 	conf_free(c);
+	/* The generator ran before the folder's file system was mounted. */
+	if (rewrite && status == 0) {
+		execlp("systemctl", "systemctl", "daemon-reload", (char *)NULL);
+		err(EX_FAIL, "systemctl");
+	}
 	return status;
 }
 
@@ -202,6 +215,8 @@ await_volume(const char *source, const char *mount)
 		usage();
 	snprintf(request, sizeof(request), REMOUNT_REQUEST, RUN_DIR, name + 1);
 	cover_resolve(mount, dir);
+	/* The daemon may never have run. */
+	(void)mkdir(RUN_DIR, 0755);
 	while (cover_top(dir) != TOP_VOLUME) {
 		fd = open(request, O_WRONLY | O_CREAT | O_NOFOLLOW | O_CLOEXEC,
 		    0600);

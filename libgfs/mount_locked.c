@@ -3,6 +3,7 @@
 
 #include <sys/mman.h>
 
+#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
@@ -19,13 +20,14 @@ enum {
 /* The hold file.  Its line is written through the descriptor. */
 struct locked {
 	char line[64];
+	char dir[256];
 	uint64_t dev;		  /* of the mount; 0: there is no list */
 	uint64_t more;		  /* files without a place here */
 	uint64_t file[FILES_MAX]; /* 0: free */
 };
 
 struct locked *
-locked_new(const struct hold *h, dev_t mount)
+locked_new(const struct hold *h, dev_t mount, const char *dir)
 {
 	struct locked *l;
 
@@ -36,6 +38,7 @@ locked_new(const struct hold *h, dev_t mount)
 	    0);
 	if (l == MAP_FAILED)
 		return NULL;
+	strlcpy(l->dir, dir, sizeof(l->dir));
 	l->dev = mount;
 	return l;
 }
@@ -119,8 +122,8 @@ any(const struct locked *l)
 	return l->more > 0;
 }
 
-int
-locked_user(const struct hold *h, const char *dir)
+static int
+own_user(const struct hold *h, const char *dir)
 {
 	static struct locked l;
 	struct hold_word w;
@@ -135,4 +138,39 @@ locked_user(const struct hold *h, const char *dir)
 			l.dev = users_device(AT_FDCWD, dir);
 	}
 	return users_file((dev_t)l.dev, any(&l), was_locked, &l);
+}
+
+/* The disk may have come back under another number, and so with another hold file. */
+static int
+other_user(const char *dir)
+{
+	static struct locked l;
+	DIR *holds = opendir(HOLD_DIR);
+	const struct dirent *e;
+	struct hold h;
+	int pid = 0;
+
+	if (holds == NULL)
+		return 0;
+	while (pid == 0 && (e = readdir(holds)) != NULL) {
+		h.fd = openat(dirfd(holds), e->d_name,
+		    O_RDONLY | O_NOFOLLOW | O_CLOEXEC);
+		if (h.fd == -1)
+			continue;
+		if (pread(h.fd, &l, sizeof(l), 0) == sizeof(l) &&
+		    strncmp(l.dir, dir, sizeof(l.dir) - 1) == 0 &&
+		    hold_free(&h))
+			pid = users_file((dev_t)l.dev, any(&l), was_locked, &l);
+		close(h.fd);
+	}
+	closedir(holds);
+	return pid;
+}
+
+int
+locked_user(const struct hold *h, const char *dir)
+{
+	int pid = own_user(h, dir);
+
+	return pid != 0 ? pid : other_user(dir);
 }

@@ -21,7 +21,7 @@ struct locked;
  * An empty list for the mount with that device number.  NULL: there is no room, and every
  * file counts as locked.
  */
-struct locked *locked_new(const struct hold *, dev_t mount);
+struct locked *locked_new(const struct hold *, dev_t mount, const char *dir);
 /* By the process of the mount: a program may have a lock in this file; none has. */
 void	 locked_add(struct locked *, uint64_t ino);
 void	 locked_remove(struct locked *, uint64_t ino);
