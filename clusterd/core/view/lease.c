@@ -312,6 +312,15 @@ goodbye(struct lease *l, uint16_t node, uint64_t inc, uint64_t now)
 	l->left[i].at = now;
 }
 
+static bool
+said_goodbye(const struct lease *l, uint16_t node, uint64_t inc)
+{
+	for (unsigned i = 0; i < CONF_NODES_MAX; i++)
+		if (l->left[i].node == node && l->left[i].inc == inc)
+			return true;
+	return false;
+}
+
 /* The promises that we do not remember, or that others made (L4, L5). */
 static uint64_t
 unknown_promise(const struct lease *l, const struct view *v, uint64_t now)
@@ -324,6 +333,7 @@ unknown_promise(const struct lease *l, const struct view *v, uint64_t now)
 		/* After its report to a stop of the cluster, a node still runs. */
 		alive |= v->lost[i].clean &&
 		    view_find(v, v->lost[i].node) == NULL &&
+		    !said_goodbye(l, v->lost[i].node, v->lost[i].inc) &&
 		    !link_gone(l->link, v->lost[i].node, v->lost[i].inc);
 		if (v->lost[i].clean)
 			at = MAX(at,
