@@ -167,6 +167,19 @@ awaited_why(void *arg, const struct cl_field *f, unsigned n)
 }
 
 static bool
+awaited_standby(void *arg, const struct cl_field *f, unsigned n)
+{
+	struct awaited *a = arg;
+
+	if (field_num(f, n, "self") != 0 &&
+	    strcmp(field_str(f, n, "standby"), "member") == 0)
+		snprintf(a->why, sizeof(a->why),
+		    "this node is in standby; type: node %s resume",
+		    field_str(f, n, "node"));
+	return true;
+}
+
+static bool
 has_come(struct shell *sh, struct awaited *a)
 {
 	/* This also notices a daemon that has ended. */
@@ -174,9 +187,11 @@ has_come(struct shell *sh, struct awaited *a)
 	if (a->name[0] == '\0')
 		return sh->quorate;
 	(void)shell_show(sh, "fs", "", awaited_row, a);
-	if (!a->mounted)
-		(void)shell_show(sh, "status", "", awaited_why, a);
-	return a->mounted;
+	if (a->mounted)
+		return true;
+	(void)shell_show(sh, "status", "", awaited_why, a);
+	(void)shell_show(sh, "nodes", "", awaited_standby, a);
+	return false;
 }
 
 int
@@ -185,6 +200,10 @@ cmd_wait(struct shell *sh, const struct command *cmd)
 	struct timespec now, end, pause = { .tv_nsec = 50000000 };
 	struct awaited a = { cmd->arg, false, "clusterd does not answer" };
 
+	if (a.name[0] == '/')
+		return shell_error(sh, EX_BAD_USAGE, "E_USAGE",
+		    "wait fs takes the name of a volume, not a path; see "
+		    "filesystems in cluster.yaml");
 	clock_gettime(CLOCK_MONOTONIC, &end);
 	end.tv_sec += cmd->number == 0 ? 60 : (time_t)cmd->number;
 	for (;;) {

@@ -605,12 +605,40 @@ expected(const struct token *table, const char *begins, char *why,
 	}
 }
 
+/* Finds the first command with this word behind its first one: "node NODE standby". */
+static bool
+command_with(const char *word, char *text, size_t size)
+{
+	const struct token *first, *t, *table;
+	const char *node;
+
+	for (first = t_main; !grammar_last(first); first++) {
+		if (first->type != T_WORD)
+			continue;
+		table = first->next;
+		node = table->type == T_NODE ? " NODE" : "";
+		if (table->type == T_NODE)
+			table = table->next;
+		for (t = table; !grammar_last(t); t++)
+			if (t->type == T_WORD && strcmp(t->word, word) == 0) {
+				snprintf(text, size, "%s%s %s", first->word,
+				    node, word);
+				return true;
+			}
+	}
+	return false;
+}
+
 static void
 refuse(const struct token *table, const char *word, bool ambiguous, char *why,
     size_t whylen)
 {
 	const char *near = ambiguous ? NULL : nearest(table, word);
+	char longer[64];
 
+	if (!ambiguous && table == t_main &&
+	    command_with(word, longer, sizeof(longer)))
+		near = longer;
 	snprintf(why, whylen, "%s \"%s\"",
 	    ambiguous ? "ambiguous word" : "unknown word", word);
 	if (near != NULL) {

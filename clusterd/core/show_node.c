@@ -355,12 +355,25 @@ never_heard(const struct node *nd, const struct vote_nodes *nodes)
 	return nodes->n > 0;
 }
 
+/* One of these nodes whose datagrams our key does not open; 0 if there is none. */
+static uint16_t
+with_other_key(const struct node *nd, const struct vote_nodes *nodes)
+{
+	unsigned i;
+
+	for (i = 0; i < nodes->n; i++)
+		if (link_rejects(nd->link, nodes->v[i], LR_KEY) != 0)
+			return nodes->v[i];
+	return 0;
+}
+
 void
 show_restore(const struct node *nd, const struct quorum_info *q, char *text,
     size_t size)
 {
 	char raw[LIST];
 	size_t len = 0;
+	uint16_t other;
 
 	if (removal_why(nd->removal, raw, sizeof(raw))) {
 		removal_next(nd->removal, text, size);
@@ -370,9 +383,17 @@ show_restore(const struct node *nd, const struct quorum_info *q, char *text,
 		show_firewall(nd, raw, text, size);
 		return;
 	}
-	if (!q->quorate && never_heard(nd, &q->missing))
-		len = (size_t)snprintf(text, size,
-		    "check that no firewall drops UDP port %u; ", q->port);
+	if (!q->quorate && never_heard(nd, &q->missing)) {
+		other = with_other_key(nd, &q->missing);
+		if (other != 0)
+			len = (size_t)snprintf(text, size,
+			    "%s has sent with another key: compare the key files; ",
+			    show_name(nd, other));
+		else
+			len = (size_t)snprintf(text, size,
+			    "check that no firewall drops UDP port %u; ",
+			    q->port);
+	}
 	quorum_restore(q, raw, sizeof(raw));
 	names_put(nd->conf, raw, text + len, size - len);
 }

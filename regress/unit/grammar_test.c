@@ -138,6 +138,8 @@ ATF_TC_BODY(refused, tc)
 	} table[] = {
 		{ "stat", "unknown word \"stat\"" },
 		{ "staus", "unknown word \"staus\"; did you mean \"status\"?" },
+		{ "standby beta", "did you mean \"node NODE standby\"?" },
+		{ "stop", "did you mean \"cluster stop\"?" },
 		{ "dance", "unknown word \"dance\"; see: help" },
 		{ "quorum vots beta 1", "did you mean \"votes\"?" },
 		{ "node", "not complete; expected NODE" },
