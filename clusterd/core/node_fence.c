@@ -87,6 +87,7 @@ void
 node_fence_note(struct node *n, const struct note *note)
 {
 	fencing_note(n->fencing, note, &n->bus);
+	member_armed(n->member, fencing_least_armed(n->fencing));
 	devices_note(n->devices, note, &n->bus);
 	history_note(n->history, note, &n->bus);
 	unfence_note(n->unfence, note, &n->bus);

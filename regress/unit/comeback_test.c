@@ -20,12 +20,17 @@ outage(uint64_t seed, unsigned *all, uint64_t watchdog)
 
 	*all = BIT(3 + seed % 3) - 1;
 	c = site_conf(s, *all);
-	if (watchdog != 0) {
+	/* Or a reload has removed it, and one machine has it armed still. */
+	if (seed % 2 == 0) {
+		s->m[1].watchdog_us = watchdog;
+	} else if (watchdog != 0) {
 		c->devices[0].driver = DRIVER_WATCHDOG;
 		c->devices[0].timeout_us = watchdog;
 	}
 	site_boot(s, *all);
 	SITE_REQUIRE(s, site_settle(s, *all, 5 * SECOND));
+	if (watchdog != 0)
+		site_run(s, 100 * MS); /* until all know that it is armed */
 	site_plug(s, *all, false);
 	site_run(s, 2 * SECOND + site_draw(s, watchdog != 0 ? 1 : 6 * SECOND));
 	return s;

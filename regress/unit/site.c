@@ -321,6 +321,7 @@ site_boot(struct site *s, unsigned mask)
 			.stored = m->state == NULL ? NULL : m->state->data,
 			.storedlen = m->state == NULL ? 0 : m->state->len,
 			.has_past = true,
+			.watchdog_us = m->watchdog_us,
 			.lacks = m->lacks };
 		keyring_plain(&nc.keys, key);
 		m->node = node_new(&nc);

@@ -27,6 +27,7 @@ struct machine {
 	uint16_t	 id;		/* i + 1, unless the test changes it */
 	const struct conf *conf;	/* from its next start on */
 	uint64_t	 lacks;		/* features; the same */
+	uint64_t	 watchdog_us;	/* armed; the same */
 	struct node	*node;		/* NULL: it does not run */
 	uint64_t	 restart_at;	/* its engine has ended; 0: no */
 	bool		 unplugged;

@@ -39,6 +39,8 @@ void	 fencing_note(struct fencing *, const struct note *, struct bus *);
 /* Before the first note: a watchdog resets this machine after so many us. */
 void	 fencing_arm(struct fencing *, uint64_t us);
 bool	 fencing_arms(const struct fencing *);
+/* The shortest timeout that a member has armed; us, or 0. */
+uint64_t fencing_least_armed(const struct fencing *);
 /* Has a member a watchdog armed, or a life whose fence is pending? */
 bool	 fencing_any_armed(const struct fencing *);
 /* Is a life of that node still to be fenced, as far as devices can do that? */

@@ -37,14 +37,24 @@ fencing_arms(const struct fencing *f)
 	return f->watchdog != 0;
 }
 
-bool
-fencing_any_armed(const struct fencing *f)
+uint64_t
+fencing_least_armed(const struct fencing *f)
 {
-	bool any = fencing_arms(f);
+	uint64_t us = f->watchdog;
 	unsigned i;
 
 	for (i = 0; i < f->conf->nnodes; i++)
-		any |= f->armed[i].us != 0;
+		if (f->armed[i].us != 0 && (us == 0 || f->armed[i].us < us))
+			us = f->armed[i].us;
+	return us;
+}
+
+bool
+fencing_any_armed(const struct fencing *f)
+{
+	bool any = fencing_least_armed(f) != 0;
+	unsigned i;
+
 	for (i = 0; i < f->n; i++)
 		any |= f->v[i].state != FS_DONE && f->v[i].resets != 0;
 	return any;

@@ -176,6 +176,8 @@ void	 member_nodes(struct member *, struct bus *);
 void	 member_overslept(struct member *, uint64_t late);
 /* Those of the configuration have changed. */
 void	 member_timers(struct member *);
+/* The shortest watchdog that a member has armed, whatever the file says; us, or 0. */
+void	 member_armed(struct member *, uint64_t us);
 /* The same where it ran, and what it said was held back (link_mute()). */
 void	 member_mute(struct member *, bool mute, uint64_t now);
 void	 member_timer(struct member *, struct bus *);

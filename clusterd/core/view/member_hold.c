@@ -157,23 +157,31 @@ straggler(struct member *m)
 	return 0;
 }
 
+void
+member_armed(struct member *m, uint64_t us)
+{
+	m->armed = us;
+}
+
 static uint64_t
 return_limit(const struct member *m, uint64_t now)
 {
 	const struct conf *c = m->conf;
 	const struct conf_device *d;
 	uint64_t until = now + MIN(RETURN_MAX, c->fence_on_join_delay_us);
+	uint64_t least = m->armed;
 	unsigned i;
 
 	until = MIN(until, now + RETURN_TIMEOUTS * c->failure_timeout_us);
 	for (i = 0; i < m->want.n; i++) {
 		d = conf_watchdog(c, m->want.v[i].node);
-		/* The last quarter is for the view and its lease. */
-		if (d != NULL)
-			until = MIN(until,
-			    m->quorum_until +
-				feed_patience(d->timeout_us) / 4 * 3);
+		if (d != NULL && (least == 0 || d->timeout_us < least))
+			least = d->timeout_us;
 	}
+	/* The last quarter is for the view and its lease. */
+	if (least != 0)
+		until =
+		    MIN(until, m->quorum_until + feed_patience(least) / 4 * 3);
 	return MAX(until, now);
 }
 

@@ -6,6 +6,7 @@
 #ifndef CORE_MEMBER_INTERNAL_H
 #define CORE_MEMBER_INTERNAL_H
 
+#include "member_msg.h"
 #include "qdevice.h"
 #include "revise.h"
 #include "core/common/rng.h"
@@ -15,23 +16,6 @@
 #define EPOCH_BLOCK	10		/* reserved on disk at a time */
 #define EPOCH_MAX	(UINT64_C(1) << 48)
 #define CAUSE_LEN	160
-
-/* Messages of CHAN_MEMBER: u8 type, then as member_wire.c has it. */
-enum member_msg {
-	MM_STATUS = 1,	/* what I am and whom I hear */
-	MM_PROPOSE,	/* coordinator: leave the old view, tell me your state */
-	MM_NACK,	/* no, because */
-	MM_FLUSH,	/* wedged; my state */
-	MM_INSTALL,	/* coordinator: this will be the view */
-	MM_READY,	/* I could install it */
-	MM_COMMIT	/* coordinator: everybody could: install it */
-};
-
-enum nack_why {
-	NACK_PROMISED = 1, /* a later epoch is promised */
-	NACK_WAIT,	/* busy, or somebody else should coordinate */
-	NACK_HEARS	/* I do not hear one of them */
-};
 
 #define CHAIN_MAX 8
 
@@ -244,6 +228,7 @@ struct member {
 	uint64_t		 act_at;	/* UINT64_MAX: nothing to do */
 	uint64_t		 retry_at;
 	uint64_t		 quorum_until;	/* our lease ended then, or later */
+	uint64_t		 armed;		/* member_armed() */
 	uint64_t		 return_until;	/* hold_awaits(); 0: it has not yet */
 	bool			 looked;	/* and told; since the last change */
 	uint64_t		 look_at;	/* no need to before; member.c M7 */
