@@ -22,7 +22,6 @@ static const char *const planned[] = {
 	"membership.link_retry",
 	"dlm",
 	"filesystems.*.nodes",
-	"filesystems.*.options",
 	"filesystems.*.on_error",
 	"filesystems.*.on_quorum_loss",
 	"log.to",

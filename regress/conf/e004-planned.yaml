@@ -10,5 +10,5 @@ transport:
 membership: {per_node: 650ms}
 dlm: {slow_wait: 5s}
 filesystems:
-  data: {device: /dev/sdb, mount: /srv/data, auto: true, options: [noatime]}
+  data: {device: /dev/sdb, mount: /srv/data, auto: true, nodes: [alpha]}
 metrics: {listen: "127.0.0.1:9745"}
