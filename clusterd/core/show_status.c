@@ -334,6 +334,26 @@ serves(const struct node *nd, const struct client_mount *m)
 	return false;
 }
 
+/* The parent learns of a mount's success after the mount has reported itself. */
+static const struct client_missing *
+first_missing(const struct node *nd)
+{
+	const struct client_missing *gone;
+	const struct client_mount *m;
+	unsigned i, n = client_mounts(nd->client, &m);
+
+	for (unsigned left = client_missing(nd->client, &gone); left > 0;
+	     left--, gone++) {
+		for (i = 0; i < n; i++)
+			if (strcmp(m[i].dir, gone->dir) == 0 &&
+			    serves(nd, &m[i]))
+				break;
+		if (i == n)
+			return gone;
+	}
+	return NULL;
+}
+
 /* What programs here miss; the first one, and why. */
 static void
 status_mounts(struct show *s)
@@ -349,7 +369,8 @@ status_mounts(struct show *s)
 		kernel++;
 	for (unsigned i = 0; i < n; i++)
 		user += serves(s->nd, &mounts[i]);
-	if (client_missing(s->nd->client, &gone) > 0)
+	gone = first_missing(s->nd);
+	if (gone != NULL)
 		snprintf(text, sizeof(text), "%s is not mounted on %s yet%s%s",
 		    gone->fs, gone->dir, gone->why[0] != '\0' ? ": " : "",
 		    gone->why);
