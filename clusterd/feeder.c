@@ -9,6 +9,9 @@
  *	nothing: its parent gives it the word that it is clean.
  * FD3	A machine that is to be restarted is never fed again, nor disarmed, whatever
  *	its engine says.
+ * FD4	Another configuration resets no machine: a watchdog that cannot be disarmed
+ *	is fed as before, and one that cannot be armed is done without.  The other
+ *	nodes rely only on a watchdog that the engine has reported as armed.
  */
 
 #include <poll.h>
@@ -31,6 +34,7 @@ struct feeder {
 	struct feed feed;
 	const struct ipc *engine; /* that has said nothing; else NULL */
 	bool starves;		  /* FD3 */
+	bool changed;		  /* FD4 */
 	bool told;		  /* that it is not fed */
 };
 
@@ -67,11 +71,16 @@ feeder_new(struct loop *loop, const struct watchdog_system *system,
 	return f;
 }
 
+static bool
+is_clean(const struct feeder *f)
+{
+	return f->feed.clean && !f->feed.lives && !f->feed.ends && !f->starves;
+}
+
 static void
 disarm(struct feeder *f, struct writes_page *page)
 {
-	bool clean =
-	    f->feed.clean && !f->feed.lives && !f->feed.ends && !f->starves;
+	bool clean = is_clean(f);
 
 	if (f->fd == -1)
 		return;
@@ -101,8 +110,11 @@ void
 feeder_conf(struct feeder *f, struct writes_page *page, const struct conf *c,
     uint16_t self)
 {
-	if (f->starves) /* FD3 */
+	if (f->starves || /* FD3 */
+	    (f->fd != -1 &&
+		(!is_clean(f) || watchdog_stays(f->system, f->path))))
 		return;
+	f->changed = true;
 	disarm(f, page);
 	configure(f, c, self);
 }
@@ -144,7 +156,7 @@ feeder_ready(struct feeder *f, struct writes_page *page, bool clean)
 	if (f->fd == -1) {
 		log_warnx("fencing.devices.%s: %s; %s", f->name, fault.text,
 		    fault.fix);
-		return false;
+		return f->changed; /* FD4 */
 	}
 	atomic_store(&page->armed, 1);
 	feed_init(&f->feed, f->timeout, clean);

@@ -254,6 +254,7 @@ node_conf_fits(const struct node *n, const struct conf *now, char *why,
 	const struct view *v = member_view(n->member);
 	char keys[96] = "";
 	const struct paths p = { keys, sizeof(keys), true };
+	uint64_t armed = fencing_least_armed(n->fencing);
 	struct places places;
 
 	if (v != NULL && (v->features & FEATURE_REFIT) == 0) {
@@ -269,6 +270,12 @@ node_conf_fits(const struct node *n, const struct conf *now, char *why,
 	}
 	if (fencing_any_armed(n->fencing))
 		look_at_timers(n->conf, now, &p);
+	/* A survivor must have quorum again before its watchdog ends its mounts. */
+	if (armed != 0 &&
+	    conf_watchdog_least(now) > MAX(armed, conf_watchdog_least(n->conf)))
+		add(&p, "quorum.device.timeout", "");
+	if (armed != 0 && now->quorum.two_node && !n->conf->quorum.two_node)
+		add(&p, "quorum.two_node", "");
 	if (keys[0] != '\0') {
 		snprintf(why, size,
 		    "%s: a node still has its watchdog armed: first restart "

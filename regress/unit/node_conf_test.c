@@ -889,6 +889,15 @@ ATF_TC_BODY(timers_stay_while_armed, tc)
 	fixture_device(fx, FIX_HANG);
 	fixture_begin(fx);
 	fits("", fx, c);
+	c->quorum.two_node = true;
+	fits("quorum.two_node: a node still has its watchdog armed", fx, c);
+	c->quorum.two_node = false;
+	c->qdevice.kind = QDEVICE_WITNESS;
+	c->quorum.device_votes = 1;
+	c->qdevice.timeout_us = 10 * SECOND;
+	fits("quorum.device.timeout: a node still has", fx, c);
+	c->qdevice = fixture_conf(fx)->qdevice;
+	c->quorum = fixture_conf(fx)->quorum;
 	c->failure_timeout_us--;
 	fits("watchdog armed", fx, c);
 	fixture_crash(fx, 3);

@@ -395,6 +395,31 @@ ATF_TC_BODY(not_disarmed, tc)
 	feeder_free(f, &t.page);
 }
 
+/* FD4: a node has started with a pending file, and returns to its revision. */
+ATF_TC_WITHOUT_HEAD(other_configuration);
+ATF_TC_BODY(other_configuration, tc)
+{
+	struct conf *none = conf_new(), *longer = make_conf(8);
+	struct feeder *f;
+	unsigned nowayout;
+
+	for (nowayout = 0; nowayout < 2; nowayout++) {
+		good_machine();
+		put(CLASS "nowayout", nowayout ? "1\n" : "0\n");
+		f = begin(6);
+		ATF_REQUIRE(feeder_ready(f, &t.page, true));
+		feeder_conf(f, &t.page, none, 1);
+		ATF_CHECK_EQ(nowayout ? 6000000 : 0, feeder_timeout(f));
+		t.error = EBUSY;
+		feeder_conf(f, &t.page, longer, 1);
+		ATF_CHECK(feeder_ready(f, &t.page, true));
+		ATF_CHECK_EQ(nowayout ? 6000000 : 0, feeder_timeout(f));
+		feeder_free(f, &t.page);
+	}
+	conf_free(none);
+	conf_free(longer);
+}
+
 /* FD3 */
 ATF_TC_WITHOUT_HEAD(starved);
 ATF_TC_BODY(starved, tc)
@@ -429,5 +454,6 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, fed_on_words);
 	ATF_TP_ADD_TC(tp, not_disarmed);
 	ATF_TP_ADD_TC(tp, starved);
+	ATF_TP_ADD_TC(tp, other_configuration);
 	return atf_no_error();
 }
