@@ -7,6 +7,7 @@ include $(addprefix clusterd/core/,common/common.mk link/link.mk view/view.mk \
 include clusterd/qdevice/qdevice.mk
 
 DAEMON_SRCS := $(addprefix clusterd/,archive.c beat.c beat_child.c closer.c clusterd.c \
+	       engine_say.c parent_engine.c upkeep_parent.c volume_users.c \
 	       conf_agree.c conf_file.c conf_link.c conf_start.c conf_parser.c conf_words.c conn_peer.c control.c doors.c engine.c fence_child.c \
 	       fence_link.c feed_link.c feeder.c \
 	       heap.c kdlm_child.c keeper.c links.c lock_program.c memory.c base/room.c metrics_child.c mounts.c net.c parent.c programs.c \

@@ -144,16 +144,20 @@ has_address(const struct conf_node *n)
 	return false;
 }
 
-/* Nodes of a that b lacks, by their place in a. */
+/* Nodes of a that b lacks, by their place in a; named: or has by another name. */
 static uint64_t
-lacks(const struct conf *a, const struct conf *b)
+lacks(const struct conf *a, const struct conf *b, bool named)
 {
+	const struct conf_node *n;
 	uint64_t places = 0;
 	unsigned i;
 
-	for (i = 0; i < a->nnodes; i++)
-		if (conf_node(b, a->nodes[i].id) == NULL)
+	for (i = 0; i < a->nnodes; i++) {
+		n = conf_node(b, a->nodes[i].id);
+		if (n == NULL ||
+		    (named && strcmp(n->name, a->nodes[i].name) != 0))
 			places |= UINT64_C(1) << i;
+	}
 	return places;
 }
 
@@ -166,7 +170,7 @@ hears_all(const struct conf *file, const struct conf *old)
 
 	for (i = 0; i < file->nlinks; i++)
 		link |= conf_link_in(old, file, i) == (int)i;
-	return link && lacks(old, file) == 0 &&
+	return link && lacks(old, file, false) == 0 &&
 	    strcmp(file->cluster, old->cluster) == 0 &&
 	    strcmp(file->keyfile, old->keyfile) == 0;
 }
@@ -201,11 +205,12 @@ conf_start_report(const struct parent_setup *s, const uint8_t *meaning,
 			    MAX(PROBE_US, 2 * s->conf->failure_timeout_us);
 		if (memcmp(meaning, other->meaning, REVISION_ID) == 0)
 			memcpy(f->started, meaning, REVISION_ID);
-		f->removes = lacks(s->conf, other);
+		f->removes = lacks(s->conf, other, false);
 		return;
 	}
 	f->tentative = true;
 	f->waits = !hears_all(s->conf, other) || adds_half(s->conf, other);
+	f->adds = lacks(s->conf, other, true);
 	f->last = c->last;
 	/* After a move to another network, nobody would hear this node. */
 	if (!has_address(conf_node(other, s->self)))

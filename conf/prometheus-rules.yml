@@ -38,7 +38,7 @@ groups:
       summary: "{{ $labels.target }} was fenced"
       description: "See why: clustershell -c 'fence history'"
   - alert: ClusterdNodeMissing
-    expr: clusterd_members < clusterd_nodes
+    expr: max without (peer, state) (clusterd_member{state=~"joining|held|lost|fenced|absent"}) == 1
     for: 10m
     labels: {severity: warning}
     annotations:

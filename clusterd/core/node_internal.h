@@ -132,7 +132,7 @@ bool	 node_reload_show(struct node *, const struct note *);
 void	 node_reload_event(struct node *, const struct event *);
 /* Its link and membership are there; base: epoch of its last primary view. */
 void	 node_reload_begin(struct node *, const struct node_config *,
-	    uint64_t base);
+	    const struct member_stored *);
 /* node_command.c: M_COMMAND */
 void	 node_command(struct node *, const struct note *);
 /* node_lock.c: M_LOCK, M_PLOCK and their kin. */

@@ -75,18 +75,19 @@ node_reload_show(struct node *n, const struct note *ask)
 
 /* Who does not know its own text has no part in what all change together. */
 void
-node_reload_begin(struct node *n, const struct node_config *nc, uint64_t base)
+node_reload_begin(struct node *n, const struct node_config *nc,
+    const struct member_stored *stored)
 {
 	uint64_t lacks = nc->lacks | (nc->text == NULL ? FEATURE_REVISE : 0);
 	const struct revision now = { .epoch = nc->text_epoch,
 		.number = nc->text_number };
 
 	n->revise = revise_new(n->conf, n->self, n->inc, nc->text, nc->textlen,
-	    &now, base);
+	    &now, stored->prim_epoch);
 	if (n->revise != NULL)
 		revise_signed(n->revise, nc->text_sig);
 	if (n->revise != NULL && nc->file != NULL)
-		revise_begin(n->revise, nc->file);
+		revise_begin(n->revise, nc->file, stored);
 	link_lack(n->link, lacks);
 	member_lack(n->member, lacks);
 	member_revise(n->member, n->revise);

@@ -2,7 +2,7 @@
 /* Copyright (c) 2026 The clusterd authors */
 
 /*
- * Proves the rules T1 to T14 of revise*.c, each with the execution that needs it: three
+ * Proves the rules T1 to T15 of revise*.c, each with the execution that needs it: three
  * of that module, and between them an order and streams that stop where the story
  * wants it.
  */
@@ -778,6 +778,8 @@ meet_all(struct world *w, unsigned mask)
 	drain(w);
 }
 
+static struct member_stored stored; /* its state file */
+
 /* The node has had "old" in force in view 5, and starts with this file. */
 static void
 start_pending(struct world *w, unsigned i, const char *text, bool far)
@@ -785,12 +787,13 @@ start_pending(struct world *w, unsigned i, const char *text, bool far)
 	static const struct revision none;
 	struct revise_file f = { .tentative = true,
 		.waits = far,
+		.adds = 4,
 		.last.epoch = 3,
 		.switch_us = far ? 3000000 : 0 };
 
 	memset(f.last.id, 'o', REVISION_ID);
 	start(w, i, text, &none, 5);
-	revise_begin(w->p[i].r, &f);
+	revise_begin(w->p[i].r, &f, &stored);
 }
 
 /* T12: after a full stop. */
@@ -859,6 +862,27 @@ ATF_TC_BODY(pending_and_deaf, tc)
 	ATF_CHECK(w->p[1].died);
 	ATF_CHECK_EQ(REVISE_PROBE, w->p[1].how);
 	end(w);
+}
+
+/* T15: node 3 is new in the file. */
+ATF_TC_WITHOUT_HEAD(pending_reuses_id);
+ATF_TC_BODY(pending_reuses_id, tc)
+{
+	struct world *w;
+	uint16_t victim;
+
+	for (victim = 2; victim <= 3; victim++) {
+		w = calloc(1, sizeof(*w));
+		ATF_REQUIRE(w != NULL);
+		stored.n = 1;
+		stored.members[0].node = victim;
+		stored.members[0].victim = true;
+		start_pending(w, 1, "new", false);
+		revise_timer(w->p[1].r, &w->p[1].bus);
+		drain(w);
+		ATF_CHECK_EQ(victim == 3, w->p[1].died);
+		end(w);
+	}
 }
 
 static void
@@ -945,6 +969,7 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, pending_on_all);
 	ATF_TP_ADD_TC(tp, pending_on_one);
 	ATF_TP_ADD_TC(tp, pending_and_deaf);
+	ATF_TP_ADD_TC(tp, pending_reuses_id);
 	ATF_TP_ADD_TC(tp, restarts_commit);
 	ATF_TP_ADD_TC(tp, reload_at_once);
 	return atf_no_error();

@@ -67,7 +67,7 @@
  *       a way back only one follows;
  *   T11 a text travels with its signature (clusterd/signature.h) wherever all receivers know signatures.
  *
- * T12 to T14, about files that are pending, are in revise_join.c.
+ * T12 to T15, about files that are pending, are in revise_join.c.
  *
  * Two primary views never stand side by side whatever the files say: that rests on
  * electorates, which go from view to view (vote.c), and not from file to file.

@@ -47,6 +47,7 @@ struct revise_file {
 	bool		 tentative;	/* the text is that file, no revision */
 	bool		 waits;		/* ... and needs all of its nodes */
 	bool		 probes;	/* the text is the revision, for a moment */
+	uint64_t	 adds;		/* its nodes that the revision lacks */
 	struct revision	 last;		/* to return to; id zeros: it cannot */
 	uint64_t	 switch_us;	/* until it tries the other text; 0: never */
 };
@@ -61,7 +62,8 @@ struct revise;
 struct revise *revise_new(const struct conf *, uint16_t self, uint64_t inc,
 	    const void *text, size_t len, const struct revision *, uint64_t base);
 /* After revise_new(): the report that holds for this incarnation. */
-void	 revise_begin(struct revise *, const struct revise_file *);
+void	 revise_begin(struct revise *, const struct revise_file *,
+	    const struct member_stored *);
 /* After revise_new(): the signature of that text, or NULL. */
 void	 revise_signed(struct revise *, const uint8_t *sig);
 void	 revise_free(struct revise *);

@@ -145,6 +145,7 @@ struct revise {
 	uint64_t		 tried;		/* view of the last such commit */
 	struct revise_file	 file;
 	uint64_t		 switch_at;	/* 0: not set; UINT64_MAX: never */
+	bool			 reuses;	/* T15 */
 	bool			 switched;	/* this incarnation ends */
 	uint16_t		 refused;	/* node whose text we cannot use */
 	char			 why[400];

@@ -23,7 +23,9 @@
  *       Else a fence could bring an edit into force that nobody has reloaded;
  *   T14 a tentative text waits for all of its nodes if it cannot hear the nodes
  *       of the revision, which may still run and would be fenced; or if the
- *       nodes that it adds could form a primary view of their own.
+ *       nodes that it adds could form a primary view of their own;
+ *   T15 a tentative text does not give the id of a node that awaits its fence to
+ *       another machine, whose start would count as the end of the old one.
  */
 
 #include <stdio.h>
@@ -69,8 +71,12 @@ revise_follows(const struct stand *a, const struct stand *b)
 
 /* Without a primary view in its past, a node has no revision to return to. */
 void
-revise_begin(struct revise *r, const struct revise_file *f)
+revise_begin(struct revise *r, const struct revise_file *f,
+    const struct member_stored *stored)
 {
+	unsigned i;
+	int at;
+
 	r->file = *f;
 	r->st.pending = f->pending;
 	if (!r->on || (f->tentative && r->st.base == 0 && f->last.epoch == 0))
@@ -78,7 +84,12 @@ revise_begin(struct revise *r, const struct revise_file *f)
 	r->st.tentative = f->tentative;
 	r->st.waits = f->waits;
 	r->st.probes = f->probes;
-	if (f->switch_us != 0)
+	for (i = 0; f->tentative && i < stored->n; i++) {
+		at = conf_node_index(r->conf, stored->members[i].node);
+		r->reuses |= stored->members[i].victim && at != -1 &&
+		    (f->adds >> at & 1) != 0 && !revise_none(f->last.id);
+	}
+	if (f->switch_us != 0 || r->reuses)
 		r->switch_at = 0;
 }
 
@@ -245,7 +256,12 @@ look_at_peers(struct revise *r, struct bus *bus)
 	const struct revise_peer *p = r->st.probes ? NULL : best(r);
 	struct join *j = &r->join;
 
-	if (must_return(r, p))
+	if (r->reuses)
+		switch_text(r, REVISE_RETURN,
+		    "its edited cluster.yaml has a new node with the id of one that "
+		    "awaits its fence: it starts again with its last revision",
+		    bus);
+	else if (must_return(r, p))
 		switch_text(r, REVISE_RETURN,
 		    "other nodes do not have its edited cluster.yaml: it starts "
 		    "again with its last revision, and the file stays pending",
