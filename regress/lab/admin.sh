@@ -163,7 +163,7 @@ do_reload() {
 	# shellcheck disable=SC2086
 	one ${edited:-$members}
 	reload_command
-	must "$one" clustershell -c "$command"
+	reload "$one" "$command"
 }
 
 # As a configuration manager does.  Of different files one wins, and the others are refused.
@@ -261,7 +261,7 @@ add() {
 	change "$some" "/^nodes:/a\\$(node_line "$1")
 	    /^      targets:/a\\        $1: {}
 	    /^  levels:/a\\    $1: [[power]]" "$(node_line "$1")"
-	must "$some" clustershell -c reload
+	reload "$some" reload
 	copy_file "$some" "$1"
 	members="$members $1" touched=$1
 	must "$1" systemctl daemon-reload
@@ -277,7 +277,7 @@ remove() {
 	some 1
 	note "  $some: edit: remove $1"
 	on "$some" sed -i "/^ *$1:/d" /etc/cluster/cluster.yaml
-	must "$some" clustershell -c reload
+	reload "$some" reload
 	one stays starts
 	[ "$one" = stays ] || must "$1" systemctl start clusterd
 }

@@ -5,12 +5,14 @@
 
 # --- the advice ----------------------------------------------------------------
 
-# ask NODE: sets well, and next to the advice of its status.
+# ask NODE: sets well, and next to the advice of its status.  An edited file is not well,
+# also before the daemon has noticed it.
 ask() {
 	well=false next=
-	on "$1" clustershell --json -c status 2>/dev/null | jq -r --argjson n "$count" '.data[0] |
-	    "\(.quorate and .nodes_up == $n and .fence_pending == 0 and .mounts == 1) \(.next)"' \
-	    >"$work/asked" 2>/dev/null
+	on "$1" clustershell --json -c "status; config diff" 2>/dev/null |
+	    jq -rs --argjson n "$count" '(.[1].data == []) as $same | .[0].data[0] |
+	    "\($same and .quorate and .nodes_up == $n and .fence_pending == 0 and .mounts == 1)" +
+	    " \(.next // "")"' >"$work/asked" 2>/dev/null
 	read -r well next <"$work/asked"
 }
 
@@ -20,6 +22,12 @@ copy_file() {
 	    <"$(root "$1")/etc/cluster/cluster.yaml"
 }
 
+# reload NODE COMMAND: the file of that node is to be in force at the end of the step.
+reload() {
+	on "$1" clusterd -nv >"$work/reloaded" 2>/dev/null
+	must "$1" clustershell -c "$2"
+}
+
 # follow NODE SECONDS: types the command of the advice that the node has given for so long.
 # Fails if there is nothing to type yet.  Nodes are never "surely off" here.
 follow() {
@@ -27,7 +35,7 @@ follow() {
 	[01].*) return 1 ;;
 	*"was edited on "*"then type: reload"*)
 		there=${next#*edited on }
-		must "${there%%,*}" clustershell -c "${next##*type: }" ;;
+		reload "${there%%,*}" "${next##*type: }" ;;
 	*"type: config confirm")
 		must "$1" clustershell -c "config confirm" ;;
 	?.*) return 1 ;;
@@ -116,16 +124,16 @@ check_bystanders() {
 	done
 }
 
-# Each file means what is in force on its node, and all files mean the same.
+# After settle each file means what is in force on its node.
 check_revision() {
 	for m in $members; do
-		on "$m" clustershell --json -c "config diff" >"$work/diff" 2>&1
-		jq -en 'inputs | .data == []' "$work/diff" >/dev/null ||
-		    fail "$m: the file is not in force, and status is silent: $(cat "$work/diff")"
 		on "$m" clusterd -nv >"$work/meaning.$m" 2>/dev/null || fail "$m: its file has errors"
 		diff "$work/meaning.${members%% *}" "$work/meaning.$m" >"$work/diff" ||
 		    fail "two configurations, on ${members%% *} and $m: $(cat "$work/diff")"
 	done
+	[ ! -e "$work/reloaded" ] || diff "$work/reloaded" "$work/meaning.$m" >"$work/diff" ||
+	    fail "the reloaded file is not in force: $(cat "$work/diff")"
+	rm -f "$work/reloaded"
 }
 
 # The node where an edit was made has it in the file, in a copy or in its history.
