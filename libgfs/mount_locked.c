@@ -38,6 +38,8 @@ locked_new(const struct hold *h, dev_t mount, const char *dir)
 	    0);
 	if (l == MAP_FAILED)
 		return NULL;
+	/* In gfs-teller the mapping would keep the file locked past the mount's end. */
+	(void)madvise(l, sizeof(*l), MADV_DONTFORK);
 	strlcpy(l->dir, dir, sizeof(l->dir));
 	l->dev = mount;
 	return l;
