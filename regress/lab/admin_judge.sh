@@ -38,13 +38,14 @@ follow() {
 		reload "${there%%,*}" "${next##*type: }" ;;
 	*"type: config confirm")
 		must "$1" clustershell -c "config confirm" ;;
+	# The nodes may still find each other by themselves.
 	?.*) return 1 ;;
 	*"copy this node's file there"*)
 		there=$(echo "$next" | grep -oE "$(echo "$nodes" | tr ' ' '|')" | head -n 1)
 		touched="$touched $there"
 		copy_file "$1" "$there"
 		must "$there" systemctl restart clusterd ;;
-	*"copy one file to all nodes"*)
+	*"copy one file to all nodes"* | *"start them with the same file"*)
 		touched=$members
 		for there in $members; do copy_file "$1" "$there"; done
 		for there in $members; do must "$there" systemctl restart clusterd; done ;;

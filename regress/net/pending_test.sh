@@ -140,6 +140,20 @@ other_port_body() {
 }
 other_port_cleanup() { cleanup; }
 
+# Neither node hears the other with its file.  The long timeout makes their probes overlap.
+atf_test_case two_ports cleanup
+two_ports_head() { needs 300; }
+two_ports_body() {
+	file 2 "fencing: manual" | sed 's/detect: normal/detect: wan/' >first
+	begin pend-ports first alpha beta
+	stop alpha beta
+	echo "transport: {port: 5700}" >>"$D/alpha/cluster.yaml"
+	echo "transport: {port: 5800}" >>"$D/beta/cluster.yaml"
+	start alpha beta
+	shows alpha '.quorate and (.next | test("edited on alpha, beta,"))'
+}
+two_ports_cleanup() { cleanup; }
+
 atf_test_case reloads cleanup
 reloads_head() { needs 300; }
 reloads_body() {
@@ -235,6 +249,7 @@ all_processes_cleanup() { cleanup; }
 atf_init_test_cases() {
 	atf_add_test_case restarts
 	atf_add_test_case other_port
+	atf_add_test_case two_ports
 	atf_add_test_case reloads
 	atf_add_test_case split
 	atf_add_test_case all_processes

@@ -377,6 +377,17 @@ revise_pending(const struct revise *r, uint16_t node)
 	return st == NULL ? PENDING_NO : st->pending;
 }
 
+/* Does this peer rule out that all nodes start with our pending file? */
+static bool
+ends_probe(const struct revise *r, const struct revise_peer *p)
+{
+	if (!p->able)
+		return true;
+	if (!p->known || p->st.tentative)
+		return false;
+	return !p->st.probes || !revise_same(p->st.started, r->st.started);
+}
+
 /* Beside an older member, files may differ in quorum and secrets. */
 static void
 update_stand(struct revise *r)
@@ -392,8 +403,7 @@ update_stand(struct revise *r)
 	if (r->st.now.number == 0 && !mixed)
 		memcpy(r->st.meaning, r->conf->meaning, REVISION_ID);
 	for (p = r->peers; p < r->peers + CONF_NODES_MAX; p++) {
-		if (!r->st.probes || r->switched || !p->up ||
-		    (p->able && (!p->known || p->st.probes || p->st.tentative)))
+		if (!r->st.probes || r->switched || !p->up || !ends_probe(r, p))
 			continue;
 		r->st.probes = false;
 		r->switch_at = UINT64_MAX;
