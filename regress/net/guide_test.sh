@@ -41,7 +41,7 @@ on() {
 	if [ "$1" = admin ]; then
 		sh -c "$2"
 	else
-		"$L" sh "$1" -- sh -c "$2"
+		"$L" sh "$1" -- timeout 150 sh -c "$2"
 	fi </dev/null
 }
 
@@ -211,9 +211,15 @@ services() {
 	take
 	cp block "$D/volume.conf"
 	must "$NODES" "install -D -m 644 -t /etc/systemd/system/app.service.d $D/volume.conf"
-	must beta 'systemctl stop clusterd'
 	example
 	app "$NODES" start
+	section="A service does not start"
+	must beta 'systemctl stop clusterd && systemctl start --no-block app'
+	example 69
+	said "cannot reach clusterd.*app.service start waiting"
+	must beta 'systemctl start clusterd'
+	app beta "start stop start"
+	section="Start services after the volume"
 	example
 	must gamma 'test -s /srv/data/log'
 }
@@ -232,7 +238,7 @@ maintenance() {
 	must beta 'clustershell wait fs /srv/data 2>&1 | grep "name of a volume"'
 	section="Take a node out for maintenance"
 	example
-	app beta "start stop start"
+	app beta "start stop start stop start"
 	healthy
 }
 
@@ -242,7 +248,7 @@ upgrade() {
 	shows alpha health 'any(.code == "RESTART_PENDING" and .subject == "beta")'
 	example
 	said "$("$O/sbin/clusterd" --version | sed 's/.*+//')"
-	app beta "start stop start stop start"
+	app beta "start stop start stop start stop start"
 	healthy
 }
 
@@ -269,10 +275,13 @@ manager() {
 	    ANSIBLE_PIPELINING=1 ANSIBLE_PYTHON_INTERPRETER=/usr/bin/python3 LC_ALL=C.UTF-8
 	take
 	mv block site.yml
-	echo "transport: {dscp: 9}" >>cluster.yaml
+	sed -i "/^  gamma:/r $D/line" cluster.yaml
 	example
-	said "alpha : ok=5 changed=2 "
-	must gamma "grep 'dscp: 9' $CONF"
+	mounted delta
+	shows gamma nodes 'map(.state) == ["up", "up", "up", "up"]'
+	healthy
+	must delta 'systemctl disable --now clusterd'
+	must alpha "sed -i /delta/d $CONF && clustershell reload"
 	healthy
 }
 
