@@ -321,6 +321,44 @@ filter(struct wbuf *from, const char *const *words, bool with, struct wbuf *to)
 	wbuf_free(from);
 }
 
+/* The length of a line without what conf_errors_print() may have quoted in it. */
+static size_t
+unquoted_length(const uint8_t *line, size_t len)
+{
+	static const char *const marks[] = { " | ", " fix: " };
+	const uint8_t *p;
+
+	for (unsigned i = 0; i < NITEMS(marks); i++)
+		if ((p = memmem(line, len, marks[i], strlen(marks[i]))) != NULL)
+			len = (size_t)(p - line) + strlen(marks[i]);
+	p = memmem(line, len, ": error E", strlen(": error E"));
+	if (p != NULL)
+		len = MIN(len, (size_t)(p - line) + strlen(": error E000: "));
+	return len;
+}
+
+/* S4; frees the log. */
+static void
+put_log(struct archive_out *a, const char *name, struct wbuf *log)
+{
+	const uint8_t *line, *nl;
+	size_t at, len, kept;
+	struct wbuf w;
+
+	wbuf_init(&w, REPORT_MEMBER_MAX);
+	for (at = 0; at < log->len; at += len + 1) {
+		line = log->data + at;
+		nl = memchr(line, '\n', log->len - at);
+		len = nl == NULL ? log->len - at : (size_t)(nl - line);
+		kept = unquoted_length(line, len);
+		wbuf_bytes(&w, line, kept);
+		report_printf(&w, "%s\n", kept < len ? "(withheld)" : "");
+	}
+	w.err |= log->err;
+	wbuf_free(log);
+	report_put_scrubbed(a, name, &w);
+}
+
 /* words NULL: all lines.  False: there is no such line. */
 static bool
 put_file(struct archive_out *a, const char *name, const char *path,
@@ -335,7 +373,10 @@ put_file(struct archive_out *a, const char *name, const char *path,
 	filter(&all, words == NULL ? none : words, words != NULL, &some);
 	if (some.len == 0)
 		return false;
-	report_put_scrubbed(a, name, &some);
+	if (strncmp(name, "logs/", strlen("logs/")) == 0)
+		put_log(a, name, &some);
+	else
+		report_put_scrubbed(a, name, &some);
 	return true;
 }
 
@@ -353,7 +394,7 @@ put_journal(struct archive_out *a, const char *name, const char *const *argv)
 	}
 	wbuf_init(&some, REPORT_MEMBER_MAX);
 	filter(&all, unwanted, false, &some);
-	report_put_scrubbed(a, name, &some);
+	put_log(a, name, &some);
 	return true;
 }
 

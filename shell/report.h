@@ -2,7 +2,7 @@
 /* Copyright (c) 2026 The clusterd authors */
 
 /*
- * `report`: one tar archive for somebody who helps.  Secrets stay out by three rules:
+ * `report`: one tar archive for somebody who helps.  Secrets stay out by four rules:
  *
  *	S1	No folder is copied.  The key, reload.secret and password files are never
  *		members, and of these only password files are read, for S3.
@@ -12,6 +12,8 @@
  *		remain.
  *	S3	The values that S2 withholds, and the passwords of files, are overwritten in
  *		logs and answers, in case another program has printed them.
+ *	S4	Logs may quote an earlier configuration file, whose secrets S3 does not know.
+ *		Of its errors only the places and codes remain.
  */
 
 #ifndef REPORT_H

@@ -68,12 +68,18 @@ archive_body() {
 	umask 0022
 	setup 2
 	echo "an agent says Geheim-in-a-file and Geheim-unknown-name" >>log1
+	# The errors of a file that was corrected since.
+	sed -e 's/^  n2: .*/  n2: {id: 2, links: [admin:Geheim-earlier@pdu]}/' c.yaml >earlier.yaml
+	atf_check -s not-exit:0 -e save:errors $O/sbin/clusterd -n -f earlier.yaml
+	atf_check -o match:'[0-9] \| .*Geheim-earlier' cat errors
+	{ cat errors; sed 's/^ */Jan 1 n1 clusterd[1]: /' errors; } >>log1
 	atf_check -o match:'the report is in all.tar' -o not-match:'missing: (nodes|clu|last|over)' \
 	    $CS report all.tar
 	unpacked all.tar
 	atf_check -o match:'ip: "?127.77.0.99' -o match:'pin: \{hidden' cat in/cluster.yaml
 	atf_check cmp in/cluster.yaml in/last-revision.yaml
-	atf_check -o match:'engine: in service' -o match:'an agent says \*' cat in/logs/clusterd
+	atf_check -o match:'engine: in service' -o match:'an agent says \*' \
+	    -o match:'earlier.yaml:5:[0-9]+: error E[0-9]+: ' cat in/logs/clusterd
 	atf_check -o match:'daemontest on n2' -o match:'INCARNATION' cat in/nodes/n2.txt
 	atf_check -o inline:'["n2"]\n' jq -cs 'map(.node) | unique' in/nodes/n2.json
 
