@@ -58,6 +58,7 @@ struct upkeep_parent {
 	struct standby_table table, saved;
 	bool unsaved, fails;
 	bool on, stops;
+	bool late; /* for a stop of the cluster: as standby, but not stored */
 	struct wbuf told; /* the last UW_STATE to this engine */
 	struct search searches[SEARCHES];
 	struct compared compared[COMPARED];
@@ -186,7 +187,7 @@ save(struct upkeep_parent *up)
 static void
 follow(struct upkeep_parent *up)
 {
-	bool on = standby_find(&up->table, up->set->self).on;
+	bool on = up->late || standby_find(&up->table, up->set->self).on;
 
 	if (on == up->on || up->stops)
 		return;
@@ -196,7 +197,8 @@ follow(struct upkeep_parent *up)
 	up->on = on;
 	remount_standby(up->remount, up->set->conf, on);
 	if (on)
-		mounts_signal(up->mounts, SIGTERM, "the node is in standby");
+		mounts_signal(up->mounts, SIGTERM,
+		    up->late ? "the cluster stops" : "the node is in standby");
 }
 
 static bool
@@ -364,6 +366,10 @@ upkeep_parent_message(struct upkeep_parent *up, const struct msg *m)
 	type = rbuf_u8(&r);
 	if (type == UW_USERS)
 		search(up, &r);
+	if (type == UW_LATE) {
+		up->late = rbuf_u8(&r) != 0;
+		look(up);
+	}
 	if (type != UW_STATE)
 		return type == UW_WAITS;
 	standby_get(&r, &t);
@@ -382,6 +388,7 @@ upkeep_parent_message(struct upkeep_parent *up, const struct msg *m)
 void
 upkeep_parent_begin(struct upkeep_parent *up)
 {
+	up->late = false;
 	wbuf_free(&up->told);
 	wbuf_init(&up->told, 1);
 	look(up);

@@ -36,7 +36,8 @@ enum upkeep_word {
 	/* u16 node that asks; u64 number.  From the engine: str mount point, any
 	   number of them.  From the parent: u8 complete; str programs. */
 	UW_USERS,
-	UW_WAITS	/* from the engine, every second: the cluster stops */
+	UW_WAITS,	/* from the engine, every second: the cluster stops */
+	UW_LATE		/* from the engine: u8 other nodes stop without this one */
 };
 
 /* Serial 0 and off if the table has no such node. */

@@ -317,6 +317,21 @@ tell(struct upkeep *u)
 	}
 }
 
+/* Mounts that have registered already, and those of the kernel, are the parent's to end. */
+static void
+tell_late(struct upkeep *u)
+{
+	struct wbuf w;
+
+	if (u->stop != US_NO || u->late == u->sees_stop)
+		return;
+	u->late = u->sees_stop;
+	wbuf_init(&w, 2);
+	wbuf_u8(&w, UW_LATE);
+	wbuf_u8(&w, u->late);
+	upkeep_to_parent(u, &w);
+}
+
 bool
 upkeep_step(struct upkeep *u)
 {
@@ -333,6 +348,7 @@ upkeep_step(struct upkeep *u)
 	}
 	if (u->sees_stop)
 		upkeep_mounts(u);
+	tell_late(u);
 	users_expire(u);
 	over = stop_step(u);
 	if (u->due)

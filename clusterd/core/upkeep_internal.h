@@ -60,6 +60,7 @@ struct upkeep {
 	uint64_t		 numbers;
 	enum upkeep_stop	 stop;
 	bool			 sees_stop;	/* a peer that is heard stops */
+	bool			 late;		/* the last UW_LATE */
 	bool			 hurry;		/* a signal ends the wait */
 	uint64_t		 marked;	/* epoch in which reports were stored */
 	uint64_t		 tick_at, quorum_at;

@@ -43,7 +43,8 @@ fail() {
 
 mounted() {
 	for node; do
-		eventually 60 "$L" sh "$node" -- timeout 20 touch "/srv/data/$node" ||
+		eventually 60 "$L" sh "$node" -- timeout 20 sh -c \
+		    "grep -q ' /srv/data fuse.gfs ' /proc/mounts && touch /srv/data/$node" ||
 		    fail "$node has not mounted the volume"
 	done
 }
@@ -170,6 +171,25 @@ stop_body() {
 	mounted alpha
 	stored alpha table
 	shows alpha fence '.data == []'
+
+	# The mount of gamma waits for quorum, and gamma joins during a stop.
+	: >"$D/gamma/log"
+	lab on gamma
+	lab cut gamma
+	lab boot gamma
+	mounted beta
+	shows gamma fs '.data[0].pid > 0'
+	pid=$(cs beta fs --json | jq '.data[0].pid')
+	atf_check "$L" sh beta -- kill -STOP "$pid"
+	cs alpha 'cluster stop' --yes >said 2>&1 &
+	shows beta status '.data[0].next | test("waits for the mounts of .*beta")'
+	lab heal gamma
+	eventually 30 grep -q 'stopping the mount .*: the cluster stops' "$D/gamma/log" ||
+	    fail "gamma keeps its mount during the stop"
+	shows gamma fs '.data == []'
+	atf_check "$L" sh beta -- kill -CONT "$pid"
+	ended alpha beta
+	shows gamma fs '.data[0].pid > 0'
 }
 stop_cleanup() { cleanup; }
 
