@@ -78,16 +78,19 @@ wanted_head() {
 }
 wanted_body() {
 	stands_in
-	kernel "filesystems: {data: {device: /dev/sdb, mount: /srv/data}}" >c.yaml
+	kernel "filesystems: {data: {device: /dev/sdb, mount: $PWD/data}}" >c.yaml
 	begins
 	kill $(cat pid1)
 	gone $(cat pid1)
 	atf_check test ! -e starts
-	kernel "filesystems: {data: {device: /dev/sdb, mount: /srv/data, driver: kernel}}" >c.yaml
+	kernel "filesystems: {data: {device: /dev/sdb, mount: $PWD/data, driver: kernel}}" >c.yaml
 	start 1
 	eventually 30 starts 1 || atf_fail "it was not started"
 }
-wanted_cleanup() { stop_all; }
+wanted_cleanup() {
+	umount -l data || true
+	stop_all
+}
 
 atf_test_case checked
 checked_head() {
