@@ -17,6 +17,16 @@
 
 #define SOURCE "clusterd-cover"
 
+enum {
+	LINKS_MAX = 40 /* as the kernel */
+};
+
+struct stack {
+	enum cover_top top;
+	bool foreign; /* one of the mounts is not ours */
+	bool autofs;
+};
+
 bool
 cover_wanted(const struct conf_fs *fs)
 {
@@ -37,12 +47,68 @@ tidy(const char *from, char dir[PATH_MAX])
 	dir[n] = '\0';
 }
 
+/*
+ * As open(2) with O_PATH, but fails with EPERM at a symbolic link that root does not own:
+ * its owner could point it at any folder.
+ */
+static int
+open_path(const char *path)
+{
+	const int flags = O_PATH | O_NOFOLLOW | O_CLOEXEC;
+	char todo[PATH_MAX], target[PATH_MAX], *rest = todo;
+	int fd = open("/", flags), next, links = 0, error = 0;
+	const char *name;
+	struct stat st;
+	ssize_t n;
+
+	(void)strlcpy(todo, path, sizeof(todo));
+	while (fd != -1 && (name = strsep(&rest, "/")) != NULL) {
+		if (name[0] == '\0')
+			continue;
+		next = openat(fd, name, flags);
+		if (next == -1)
+			error = errno;
+		else if ((n = readlinkat(next, "", target, PATH_MAX - 1)) > 0) {
+			target[n] = '\0';
+			(void)strlcat(target, "/", PATH_MAX);
+			if (fstat(next, &st) == -1 || st.st_uid != 0)
+				error = EPERM;
+			else if (++links > LINKS_MAX ||
+			    strlcat(target, rest != NULL ? rest : "",
+				PATH_MAX) >= PATH_MAX)
+				error = ELOOP;
+			close(next);
+			(void)strlcpy(todo, target, sizeof(todo));
+			rest = todo;
+			next = error != 0 ?
+			    -1 :
+			    openat(fd, todo[0] == '/' ? "/" : ".", flags);
+		}
+		close(fd);
+		fd = next;
+	}
+	if (error != 0)
+		errno = error;
+	return fd;
+}
+
+bool
+cover_untrusted(const char *mount)
+{
+	int fd = open_path(mount);
+
+	if (fd == -1)
+		return errno == EPERM;
+	close(fd);
+	return false;
+}
+
 void
 cover_resolve(const char *mount, char dir[PATH_MAX])
 {
 	char link[64];
 	ssize_t n = -1;
-	int fd = open(mount, O_PATH | O_CLOEXEC);
+	int fd = open_path(mount);
 
 	if (fd != -1) {
 		snprintf(link, sizeof(link), "/proc/self/fd/%d", fd);
@@ -55,42 +121,56 @@ cover_resolve(const char *mount, char dir[PATH_MAX])
 		tidy(mount, dir);
 }
 
-enum cover_top
-cover_top(const char *dir)
+static struct stack
+mounts_on(const char *dir)
 {
 	FILE *f = setmntent("/proc/self/mounts", "re");
-	enum cover_top top = TOP_OTHER;
+	struct stack s = { .top = TOP_OTHER };
 	const struct mntent *m;
 
 	if (f == NULL)
-		return top;
+		return s;
 	while ((m = getmntent(f)) != NULL) {
 		if (strcmp(m->mnt_dir, dir) != 0)
 			continue;
 		if (strcmp(m->mnt_type, "fuse.gfs") == 0 ||
 		    strcmp(m->mnt_type, "gfs2") == 0)
-			top = TOP_VOLUME;
-		else if (top != TOP_VOLUME)
-			top = strcmp(m->mnt_fsname, SOURCE) == 0 ? TOP_COVER :
-								   TOP_OTHER;
+			s.top = TOP_VOLUME;
+		else if (s.top != TOP_VOLUME) {
+			s.top = strcmp(m->mnt_fsname, SOURCE) == 0 ? TOP_COVER :
+								     TOP_OTHER;
+			s.foreign |= s.top == TOP_OTHER;
+			s.autofs |= strcmp(m->mnt_type, "autofs") == 0;
+		}
 	}
 	endmntent(f);
-	return top;
+	return s;
 }
 
-/* The folder beneath our mounts, which a copy of its parent's mount shows. */
+enum cover_top
+cover_top(const char *dir)
+{
+	return mounts_on(dir).top;
+}
+
+/* The folder beneath all mounts, which a copy of its parent's mount shows. */
 static int
 open_folder(const char *dir)
 {
-	const int flags = O_RDONLY | O_DIRECTORY | O_CLOEXEC;
+	const int flags = O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC;
 	const char *name = strrchr(dir, '/') + 1;
+	const struct stack s = mounts_on(dir);
 	char parent[PATH_MAX];
 	int tree, fd;
 
-	if (cover_top(dir) == TOP_OTHER)
-		return open(dir, flags);
 	snprintf(parent, sizeof(parent), "%.*s", (int)(name - dir), dir);
-	tree = open_tree(AT_FDCWD, parent, OPEN_TREE_CLONE | OPEN_TREE_CLOEXEC);
+	tree = open_path(parent);
+	if (tree != -1 && (s.top != TOP_OTHER || s.foreign)) {
+		fd = tree;
+		tree = open_tree(fd, "",
+		    AT_EMPTY_PATH | OPEN_TREE_CLONE | OPEN_TREE_CLOEXEC);
+		close(fd);
+	}
 	if (tree == -1)
 		return -1;
 	fd = openat(tree, name, flags);
@@ -139,7 +219,7 @@ folder_flags(const char *dir, int set, int clear)
 static bool
 make_immutable(const char *dir)
 {
-	return !cover_hides(dir) &&
+	return !mounts_on(dir).foreign && !cover_hides(dir) &&
 	    folder_flags(dir, FS_IMMUTABLE_FL, 0) != -1 && !cover_hides(dir);
 }
 
@@ -148,7 +228,7 @@ cover_outlasts_unmount(const char *dir)
 {
 	int flags = folder_flags(dir, 0, 0);
 
-	if (cover_hides(dir))
+	if (mounts_on(dir).foreign || cover_hides(dir))
 		return false;
 	if (cover_top(dir) != TOP_OTHER)
 		return flags != -1 && (flags & FS_IMMUTABLE_FL) != 0;
@@ -196,7 +276,13 @@ cover_put(const struct conf_fs *fs, bool systemd)
 {
 	char dir[PATH_MAX];
 
+	if (cover_untrusted(fs->mount)) {
+		errno = EPERM;
+		return -1;
+	}
 	cover_resolve(fs->mount, dir);
+	if (mounts_on(dir).autofs)
+		return 0;
 	if (cover_top(dir) == TOP_OTHER) {
 		make_folders(fs->mount);
 		cover_resolve(fs->mount, dir);

@@ -9,6 +9,9 @@
  * through an unmount and a reboot.  Any other folder gets a cover: a FUSE mount without a
  * process, which fails with ENOTCONN until mount.gfs replaces it.
  *
+ * A mount of another file system on the folder is never opened or flagged.  It gets a
+ * cover, unless it is an automount point.
+ *
  * No function sends a request to a volume, which might not answer.
  */
 
@@ -30,6 +33,8 @@ enum cover_top {
 bool	 cover_wanted(const struct conf_fs *);
 /* The mount point as the mount table has it.  The other functions need this name. */
 void	 cover_resolve(const char *mount, char dir[PATH_MAX]);
+/* Has the path a symbolic link that root does not own?  No function follows one. */
+bool	 cover_untrusted(const char *mount);
 enum cover_top cover_top(const char *dir);
 /* Makes the folder and protects it; 0, or -1 with errno. */
 int	 cover_put(const struct conf_fs *, bool systemd);

@@ -385,6 +385,12 @@ start(struct remount *rm, struct entry *e, const char *device)
 {
 	struct command c = { e, device };
 
+	if (e->device[0] != '\0' && !e->leaves && cover_untrusted(e->dir)) {
+		failed(rm, e,
+		    "the path has a symbolic link that root does not own: "
+		    "name the real folder in cluster.yaml");
+		return;
+	}
 	if (e->why[0] == '\0' && !e->leaves)
 		rm->say(rm->arg, MOUNT_MISSING, e->fs, e->dir, "");
 	e->pid = proc_fork(&e->out, child, &c);

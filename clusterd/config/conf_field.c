@@ -85,13 +85,17 @@ mount_options_ok(const char *s)
 {
 	static const char *const refused[] = { "lockproto", "locktable",
 		"socket", "foreground", "remount", "bind", "rbind", "move" };
+	char name[16];
 	size_t len;
 
 	for (const char *p = s; *p != '\0'; p += *p == ',') {
-		len = strcspn(p, ",=");
+		/* mount.gfs drops double quotes, wherever they are. */
+		for (len = 0; *p != '\0' && *p != ',' && *p != '='; p++)
+			if (*p != '"' && len < sizeof(name) - 1)
+				name[len++] = *p;
+		name[len] = '\0';
 		for (size_t i = 0; i < NITEMS(refused); i++)
-			if (strlen(refused[i]) == len &&
-			    strncmp(p, refused[i], len) == 0)
+			if (strcmp(name, refused[i]) == 0)
 				return false;
 		p += strcspn(p, ",");
 	}

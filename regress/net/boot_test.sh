@@ -97,6 +97,17 @@ configured_body() {
 	soon beta '! pgrep -x clusterd'
 	lab boot beta
 	must beta "$CS -c 'wait fs data' && findmnt -no OPTIONS /srv/a/new | grep nosuid,relatime"
+
+	# The link of a user is not followed; one of root is.
+	for n in alpha beta; do
+		must $n 'umount /srv/a/new && mkdir /srv/real && ln -s /srv/real /srv/users &&
+		    chown -h 1000 /srv/users && ln -s users /srv/roots && ln -s ../srv/real /srv/good'
+	done
+	reloaded "device: $D/volume, mount: /srv/roots/in, auto: true"
+	says_of beta "wait fs data 1" "symbolic link that root does not own"
+	must beta 'test ! -e /srv/real/in'
+	reloaded "device: $D/volume, mount: /srv/good/in, auto: true"
+	must beta "$CS -c 'wait fs data' && grep alpha /srv/real/in/file"
 }
 configured_cleanup() { cleanup; }
 
@@ -136,6 +147,12 @@ locks_head() { needs 300 mkfs.gfs2 python3; }
 locks_body() {
 	up boot-locks -n 2 --detect wan
 	quorate
+	# Without room for the list of locked files, there is no mount.
+	must alpha 'mkdir -p /run/mount.gfs && mount -t tmpfs -o size=4k full /run/mount.gfs &&
+	    echo >/run/mount.gfs/filler'
+	atf_check -s exit:32 -e match:"make room in /run" \
+	    "$L" sh alpha -- "$O/sbin/mount.gfs" "$D/volume" /srv/data
+	must alpha 'umount /run/mount.gfs'
 	lab mount alpha || atf_fail "not mounted"
 	# A file that is merely open keeps nothing away.
 	on alpha 'exec 9>/srv/data/plain; exec sleep 300' >/dev/null 2>&1 &
@@ -202,6 +219,8 @@ units_body() {
 	printf '[Unit]\nDefaultDependencies=no\nRequires=shutdown.target\n' >"$D/end.target"
 	for n in alpha beta; do
 		soon $n 'systemctl is-system-running | grep -E "running|degraded"'
+		# A folder of the lower layer may not take the flag.
+		must $n '[ ! -d /srv/data ] || rmdir /srv/data'
 		must $n "cp -r $D/root.d/usr / && mkdir -p /etc/cluster &&
 		    cp -p $D/cluster.yaml $D/key /etc/cluster &&
 		    cp $D/*.service $D/end.target /etc/systemd/system && systemctl daemon-reload"
@@ -242,6 +261,12 @@ units_body() {
 	soon alpha '! pgrep -x clusterd'
 	atf_check -o inline:'app stop 0\nlate start 0\nlate stop 0\n' sort "$D/diary"
 	must alpha 'mount.clusterd -u && rmdir /srv/data'
+
+	# Another file system on the folder is covered, and does not get the flag.
+	must alpha 'mkdir /srv/data && mount -t tmpfs other /srv/data'
+	on alpha 'mount.clusterd -c; mount.clusterd -c'
+	must_not alpha 'echo lost >/srv/data/file'
+	must alpha 'umount /srv/data && echo kept >/srv/data/file'
 }
 units_cleanup() { cleanup; }
 
