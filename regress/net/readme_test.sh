@@ -222,7 +222,7 @@ packages_body() {
 	atf_check -o ignore -e ignore "$L" sh gamma -- apt purge -y clusterd
 	atf_check -s exit:1 "$L" sh gamma -- sh -c 'grep -shE "clusterd|gfs" /proc/*/comm'
 	files gamma >after
-	atf_check -o inline:'/etc/cluster\n/etc/cluster/cluster.yaml\n/etc/cluster/key\n/srv/data\n' \
+	atf_check -o inline:'/etc/cluster\n/etc/cluster/cluster.yaml\n/etc/cluster/key\n/etc/cluster/reload.secret\n/srv/data\n' \
 	    comm -13 before after
 	atf_check -o empty comm -23 before after
 }

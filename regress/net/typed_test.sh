@@ -77,6 +77,7 @@ shell_body() {
 	atf_check -o inline:'32\n' $L sh alpha -- stat -c %s /etc/cluster/key
 	{
 		echo 'cp /etc/cluster/cluster.yaml .'
+		echo 'scp() { test -s "$2"; }'
 		typed cluster.yaml.5
 		typed clusterbench.8 's/-d 60/-d 2/; /^at=/,/flood/d'
 	} >page

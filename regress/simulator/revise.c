@@ -765,13 +765,14 @@ static void
 first_seen(struct sim *s, struct era *e, uint64_t text, unsigned i)
 {
 	struct sim_revise *r = s->revise;
-	unsigned k = named(r, text);
+	unsigned j, k = named(r, text);
 
 	if (e->n > 0 && k != NOTHING && !r->v[k].seen)
 		r->v[k].after = named(r, e->texts[e->n - 1]);
 	/* After a full stop a file may follow whatever was in force. */
-	if (e->n == 0 && r->nodes[i].cold)
-		r->sure = NOTHING;
+	for (j = 0; e->n == 0 && j < s->n; j++)
+		if (r->nodes[j].cold && mean_same(r, r->nodes[j].runs, k))
+			r->sure = NOTHING;
 	if (k != NOTHING && !r->v[k].seen && !r->v[k].reloaded &&
 	    r->v[r->v[k].meaning].starters == 0)
 		sim_fail(s, INV_CONFIG, "version %u is in force unasked", k);

@@ -56,11 +56,15 @@ goes_along(const struct revise *r, const struct revise_peer *p)
 static bool
 means_otherwise(const struct revise *r, const struct stand *st)
 {
+	/* We may have entered that view, and stopped before our text was stored. */
+	bool later = st->now.epoch > r->st.now.epoch &&
+	    (st->now.epoch > r->st.base ||
+		(st->now.epoch == r->st.base && r->st.now.epoch != 0));
+
 	return !r->lived && revise_same(st->now.id, r->st.now.id) &&
 	    !revise_none(st->meaning) &&
 	    !revise_same(st->meaning, r->conf->meaning) &&
-	    (r->st.tentative ||
-		st->now.epoch > MAX(r->st.base, r->st.now.epoch));
+	    (r->st.tentative || later);
 }
 
 static bool
