@@ -274,6 +274,7 @@ look_at_peers(struct revise *r, struct bus *bus)
 		j->state = JOIN_WANT;
 		j->node = p->node;
 		j->inc = p->inc;
+		j->base = p->st.base;
 		j->deadline = bus->now + ANSWER_US;
 		revise_want(p->node, bus);
 	} else if (bus->now >= r->switch_at)
@@ -373,7 +374,8 @@ revise_join_checked(struct revise *r, const struct event *ev, struct bus *bus)
 	}
 	act = actions_add(bus->out, ACT_REVISE, j->text, j->len);
 	act->req = j->rev.number;
-	act->life = j->rev.epoch;
+	/* Else a node with an older revision could outweigh it again. */
+	act->life = MAX(j->rev.epoch, j->base);
 	act->code = REVISE_FETCHED;
 	r->switched = true;
 	end(r);

@@ -56,10 +56,10 @@ goes_along(const struct revise *r, const struct revise_peer *p)
 static bool
 means_otherwise(const struct revise *r, const struct stand *st)
 {
-	/* We may have entered that view, and stopped before our text was stored. */
+	/* We may have entered a view with it, and stopped before it was stored. */
 	bool later = st->now.epoch > r->st.now.epoch &&
 	    (st->now.epoch > r->st.base ||
-		(st->now.epoch == r->st.base && r->st.now.epoch != 0));
+		(st->base >= r->st.base && r->st.now.epoch != 0));
 
 	return !r->lived && revise_same(st->now.id, r->st.now.id) &&
 	    !revise_none(st->meaning) &&
