@@ -155,7 +155,9 @@ check_data() {
 	for m in $members; do
 		on "$m" sh -c 'cat /srv/data/*.early /srv/data/*.ordered' >"$work/read" ||
 		    fail "$m cannot read the volume"
-		tr -d '\0' <"$work/read" | sort | comm -23 "$work/synced" - >"$work/lost"
+		# A write that failed may have left a part of its line before the next one.
+		tr -d '\0' <"$work/read" | sed -E 's/(alpha|beta|gamma|delta)\.(early|ordered) /\n&/g' |
+		    sort | comm -23 "$work/synced" - >"$work/lost"
 		[ ! -s "$work/lost" ] ||
 		    fail "$m lacks $(wc -l <"$work/lost") synced lines, such as $(head -n 1 "$work/lost")"
 	done
