@@ -430,7 +430,7 @@ looked(struct conf_agree *a, const struct revision_word *w)
 	out.conflen = conf.len;
 	a->ops->tell(a->arg, &out);
 	wbuf_free(&conf);
-	if (a->verdict == SIG_CHECK) /* nobody has asked to have it in force */
+	if (a->verdict == SIG_CHECK) /* the signature is for a check only */
 		reload_forget(&a->next);
 }
 

@@ -212,7 +212,7 @@ conf_start_report(const struct parent_setup *s, const uint8_t *meaning,
 	f->waits = !hears_all(s->conf, other) || adds_half(s->conf, other);
 	f->adds = lacks(s->conf, other, true);
 	f->last = c->last;
-	/* After a move to another network, nobody would hear this node. */
+	/* After a move to another network, no peer would hear this node. */
 	if (!has_address(conf_node(other, s->self)))
 		memset(f->last.id, 0, REVISION_ID);
 	else if (!hears_all(s->conf, other))

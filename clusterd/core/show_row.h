@@ -111,7 +111,7 @@ void	 show_count_links(const struct node *, uint16_t peer, unsigned *up,
 /* With the lease: a view whose quorum may be elsewhere is not quorate. */
 /* Nodes that call this one and get no answer; false: there are none. */
 bool	 show_deaf(const struct node *, char *names, size_t size);
-/* What to do about those, and what to do for quorum; "": nothing. */
+/* Advice about those, and advice for quorum; "": nothing. */
 void	 show_firewall(const struct node *, const char *deaf, char *, size_t size);
 void	 show_restore(const struct node *, const struct quorum_info *, char *,
 	    size_t size);

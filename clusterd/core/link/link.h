@@ -49,7 +49,7 @@ void	 link_settled(struct link_layer *);
 void	 link_pace(struct link_layer *, uint64_t heartbeat);
 /* Nodes have come or gone in the configuration. */
 void	 link_nodes(struct link_layer *, struct bus *);
-/* What nodes that are not configured are told of this one; without it, nothing. */
+/* The notice for nodes that are not configured; without it, they get none. */
 struct standing {
 	uint64_t	 base;		/* epoch of its last primary view */
 	bool		 leased;

@@ -18,7 +18,7 @@
 #include "core/common/names.h"
 #include "link_int.h"
 
-/* What an authentic datagram says of its sender. */
+/* The sender, as an authentic datagram describes it. */
 struct caller {
 	uint64_t nonce;
 	bool greets; /* hello is set */
