@@ -107,7 +107,7 @@ nested() {
 	truncate -s 200M outer.img
 	atf_check -o ignore mkfs.gfs2 -O -q -p lock_nolock -j 1 -J 8 outer.img
 	mkdir outer
-	atf_check $O/sbin/mount.gfs outer.img $PWD/outer
+	atf_check $O/sbin/mount.gfs $PWD/outer.img $PWD/outer
 	truncate -s 100M outer/inner.img
 	atf_check -o ignore mkfs.gfs2 -O -q -p lock_dlm -t demo:inner -j 2 -J 8 outer/inner.img
 	losetup --find --show outer/inner.img >loop
@@ -129,7 +129,7 @@ silent_body() {
 	inner alpha
 	atf_check $L sh alpha -- sh -c 'echo synced >/srv/inner/f; sync /srv/inner/f'
 	says alpha health '[.data[] | select(.code == "FS_SILENT")] == []'
-	pgrep -f "mount.gfs outer.img" >stopped
+	pgrep -f "mount.gfs $PWD/outer.img" >stopped
 	kill -STOP $(cat stopped)
 	lab sh alpha -- sh -c 'echo more >>/srv/inner/f; sync /srv/inner/f; echo ended' >written &
 	says alpha fs '.data[0] | .disk_silent_us >= 5000000 and .waiting == 1 and .waits_us > 1000000'
@@ -162,11 +162,11 @@ given_up_body() {
 	inner alpha
 	inner gamma disk_timeout=5
 	atf_check $L sh gamma -- sh -c 'echo synced >/srv/inner/f; sync /srv/inner/f'
-	pgrep -f "mount.gfs outer.img" >stopped
+	pgrep -f "mount.gfs $PWD/outer.img" >stopped
 	kill -STOP $(cat stopped)
 	lab sh gamma -- sh -c 'echo more >>/srv/inner/f; sync /srv/inner/f' 2>/dev/null &
 	eventually 30 grep -q 'out of service, because disk .* has not answered for 5 s' \
-	    $D/gamma/log || atf_fail "gamma goes on: $(tail $D/gamma/log)"
+	    $D/gamma/log || atf_fail "gamma goes on: $(tail -1 $D/gamma/log)"
 	kill -CONT $(cat stopped)
 	atf_check -o match:'^synced$' $L sh alpha -- timeout 60 cat /srv/inner/f
 	atf_check -o match:'fence: gamma is fenced' cat $D/alpha/log
