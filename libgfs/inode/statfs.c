@@ -278,6 +278,7 @@ collect_one(struct gfs *fs, unsigned jid, bool *moved)
 	    inode_lock(ip, GLS_EX, GLF_TRY | GLF_NOCACHE, &gh);
 	if (error == 0) {
 		error = take_over(ip, moved);
+		env_halfway(false);
 		glock_release(&gh);
 	}
 	inode_put(ip);
@@ -407,6 +408,7 @@ statfs_main(void *arg)
 		bool last = sf->stop;
 		struct statvfs st;
 
+		env_halfway(false);
 		collect_if_due(fs, sf);
 		if (last)
 			break;

@@ -429,6 +429,7 @@ scan_step(struct gfs *fs, struct unlinked *ul)
 	if (error == ENOENT && !ul->restart) {
 		ul->scan = false;
 		statfs_note_orphans(fs, false);
+		env_halfway(false);
 	} else if (error != 0 && error != ENOENT) {
 		env_sleep(fs->env, RETRY_US);
 	}

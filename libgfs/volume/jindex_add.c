@@ -298,6 +298,7 @@ attempt(struct gfs *fs, bool make, char *why, size_t whylen)
 		if (made != 0)
 			error = made;
 	}
+	env_halfway(false);
 	glock_release(&gh);
 	return error;
 }
