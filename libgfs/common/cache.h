@@ -89,6 +89,13 @@ void	 cache_dirty_data(struct bh *);
 void	 cache_dirty_unlogged(struct bh *);
 /* Writes the dirty file data of this glock home, and waits. */
 int	 cache_write_data(struct glock *);
+/* The same without the dinode, whose times fdatasync does not need. */
+int	 cache_write_blocks(struct glock *);
+/*
+ * A write that bypassed the cache has completed, and the lock is still held.
+ * The next commit, sync or demotion flushes the device.
+ */
+void	 cache_wrote_direct(struct glock *);
 /* The device's own cache, whoever has written.  An error withdraws the mount. */
 int	 cache_flush_all(struct gfs *);
 /* Drops every clean buffer of the lock (data_only: file data only). */

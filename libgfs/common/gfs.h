@@ -229,6 +229,7 @@ struct gfs_write {
 	bool		 append;
 	bool		 direct;	/* the device has the bytes afterwards */
 	bool		 sync;		/* ... on stable storage */
+	bool		 data_only;	/* sync need not include the times */
 	/*
 	 * The volume has room for a part of it.  False: ENOSPC, and the file is as it
 	 * was.  NULL is true.  Must not block.

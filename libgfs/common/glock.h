@@ -122,6 +122,7 @@ struct glock {
 	uint64_t		 used_at;	/* us; a holder has left */
 	uint64_t		 keep_until;	/* us; it stays in SH at least */
 	uint64_t		 grant_gen;	/* grows with every grant */
+	uint64_t		 owed;		/* a compound: log_owed() */
 	TAILQ_HEAD(, gholder)	 holders;	/* granted */
 	TAILQ_HEAD(, gholder)	 waiters;	/* first come first served */
 	struct waitq		 wq;

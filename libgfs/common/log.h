@@ -38,6 +38,8 @@ int	 trans_begin(struct gfs *, unsigned blocks, unsigned revokes);
  */
 void	 trans_add_meta(struct bh *);
 void	 trans_add_jdata(struct bh *);
+/* The same for a dinode in which only the times change; see log_owed(). */
+void	 trans_add_times(struct bh *);
 /* A metadata or jdata block was freed: revoke it, forget its buffer. */
 void	 trans_add_revoke(struct glock *, uint64_t blkno);
 /* The block is allocated again for metadata/jdata: an unwritten revoke goes. */
@@ -54,6 +56,8 @@ bool	 trans_active(struct gfs *);	/* this fiber is inside one */
 
 /* Everything that ended before is durable when this returns 0. */
 int	 log_flush(struct gfs *, uint32_t lhflags);
+/* Does a change under this lock, other than of times, await its commit? */
+bool	 log_owed(const struct glock *);
 /*
  * The part of demotion that concerns the log: the lock's metadata is
  * logged, written home, revoked, and that revoke is durable.

@@ -35,8 +35,13 @@ struct iobatch {
 	struct waitq	 done;
 };
 
-/* After IO_DISCARD, which has no buffer, the range may read as anything. */
-enum io_op { IO_READ = 0, IO_WRITE, IO_FLUSH, IO_WRITE_FUA, IO_DISCARD };
+/*
+ * IO_ZERO and IO_DISCARD have no buffer.  IO_ZERO is a write of zeroes; after
+ * IO_DISCARD the range may read as anything.
+ */
+enum io_op {
+	IO_READ = 0, IO_WRITE, IO_FLUSH, IO_WRITE_FUA, IO_ZERO, IO_DISCARD
+};
 
 /* What a host provides; all calls come from the loop's thread. */
 struct env_ops {

@@ -126,6 +126,30 @@ discard(const struct req *r)
 	    0;
 }
 
+/*
+ * Linux writes the zeroes itself for a disk that has no command for it.  Only
+ * an image on a file system without ZERO_RANGE needs the loop.
+ */
+static int
+zero(const struct req *r)
+{
+	static _Alignas(4096) uint8_t zeroes[256 * 1024];
+	ssize_t n;
+
+	if (fallocate(r->fd, FALLOC_FL_ZERO_RANGE | FALLOC_FL_KEEP_SIZE,
+		(off_t)r->off, (off_t)r->len) == 0)
+		return 0;
+	if (errno != EOPNOTSUPP)
+		return errno;
+	for (size_t put = 0; put < r->len; put += (size_t)n) {
+		n = pwrite(r->fd, zeroes, MIN(r->len - put, sizeof(zeroes)),
+		    (off_t)(r->off + put));
+		if (n <= 0)
+			return n == 0 ? EIO : errno;
+	}
+	return 0;
+}
+
 /* Moves all bytes of one request; a short write is continued. */
 static int
 transfer(const struct req *r)
@@ -138,6 +162,8 @@ transfer(const struct req *r)
 		return fdatasync(r->fd) == -1 ? errno : 0;
 	if (r->op == IO_DISCARD)
 		return discard(r);
+	if (r->op == IO_ZERO)
+		return zero(r);
 	while (put < r->len) {
 		iov.iov_base = (uint8_t *)r->buf + put;
 		iov.iov_len = r->len - put;
@@ -165,8 +191,7 @@ transfer_noted(struct host *h, unsigned me, const struct req *r)
 	struct writes *w = atomic_load(&h->writes);
 	int error;
 
-	if (w == NULL ||
-	    (r->op != IO_WRITE && r->op != IO_WRITE_FUA && r->op != IO_DISCARD))
+	if (w == NULL || r->op == IO_READ || r->op == IO_FLUSH)
 		return transfer(r);
 	atomic_store(&w->since[me], clock_us(CLOCK_BOOTTIME));
 	error = transfer(r);

@@ -145,7 +145,8 @@ fuse_op_write(fuse_req_t req, fuse_ino_t ino, const char *buf, size_t size,
 		    .off = (uint64_t)off,
 		    .append = (fi->flags & O_APPEND) != 0,
 		    .direct = (fi->flags & O_DIRECT) != 0,
-		    .sync = (fi->flags & O_DSYNC) != 0 } };
+		    .sync = (fi->flags & O_DSYNC) != 0,
+		    .data_only = (fi->flags & O_SYNC) == O_DSYNC } };
 	uint64_t cached = gfs_told(n->ip).most;
 	int error;
 

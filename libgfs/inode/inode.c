@@ -474,8 +474,8 @@ inode_refresh(struct ginode *ip)
 	return 0;
 }
 
-int
-inode_update(struct ginode *ip)
+static int
+update(struct ginode *ip, void (*add)(struct bh *))
 {
 	struct dinode di;
 	struct bh *bh;
@@ -484,11 +484,23 @@ inode_update(struct ginode *ip)
 	error = inode_bh(ip, &bh);
 	if (error != 0)
 		return error;
-	trans_add_meta(bh);
+	add(bh);
 	to_disk(ip, &di);
 	dinode_encode(&di, bh->data);
 	cache_put(bh);
 	return 0;
+}
+
+int
+inode_update(struct ginode *ip)
+{
+	return update(ip, trans_add_meta);
+}
+
+int
+inode_update_times(struct ginode *ip)
+{
+	return update(ip, trans_add_times);
 }
 
 int

@@ -109,6 +109,8 @@ void	 inode_set_lvb(struct ginode *);
 void	 inode_touch(struct ginode *, bool mtime);
 /* F5 of file.c: instead of both. */
 int	 inode_written_over(struct ginode *);
+/* F6 of file.c: inode_update() when only the times have changed. */
+int	 inode_update_times(struct ginode *);
 /* An operation on its name has changed it: gfs_on_loss(). */
 void	 inode_named(struct ginode *);
 
@@ -238,6 +240,8 @@ int	 file_zero_tail(struct ginode *, uint64_t off);
 /* readahead.c: a program has read, or written, these bytes; the lock is still held. */
 void	 readahead_read(struct ginode *, uint64_t off, size_t len);
 void	 readahead_written(struct ginode *, uint64_t off, size_t len);
+/* Sets the times for an overwrite of blocks, in a transaction of its own. */
+int	 file_touch(struct ginode *);
 /* A stuffed file gets blocks, in a transaction of its own. */
 int	 file_unstuff(struct ginode *);
 /*

@@ -341,15 +341,29 @@ trans_add(struct bh *bh, bool jdata)
 }
 
 void
+trans_add_times(struct bh *bh)
+{
+	trans_add(bh, false);
+}
+
+void
 trans_add_meta(struct bh *bh)
 {
+	bh->gl->owed = bh->fs->log->open->number;
 	trans_add(bh, false);
 }
 
 void
 trans_add_jdata(struct bh *bh)
 {
+	bh->gl->owed = bh->fs->log->open->number;
 	trans_add(bh, true);
+}
+
+bool
+log_owed(const struct glock *gl)
+{
+	return gl->fs->log != NULL && gl->owed > gl->fs->log->done;
 }
 
 /* Off whichever AIL it is on. */

@@ -230,8 +230,9 @@ cache_write_behind(struct gfs *fs)
 	return write_ordered(fs, BH_BEHIND, WINDOW_BYTES >> fs->bshift);
 }
 
-int
-cache_write_data(struct glock *gl)
+/* Writes the lock's dirty file data, except buffers with a flag in skip. */
+static int
+write_data(struct glock *gl, unsigned skip)
 {
 	struct gfs *fs = gl->fs;
 	size_t n = 0, want = gl->ndirty;
@@ -247,12 +248,35 @@ cache_write_data(struct glock *gl)
 	LIST_FOREACH(bh, &gl->bufs, gl_entry) {
 		if (n == want)
 			break;
-		if (bh->flags & BH_ORDERED) {
+		if (!(bh->flags & BH_ORDERED))
+			continue;
+		if (bh->flags & skip) {
+			want--;
+		} else {
 			cache_hold(bh);
 			v[n++] = bh;
 		}
 	}
 	return write_and_put(fs, v, n);
+}
+
+int
+cache_write_data(struct glock *gl)
+{
+	return write_data(gl, 0);
+}
+
+int
+cache_write_blocks(struct glock *gl)
+{
+	return write_data(gl, BH_UNLOGGED);
+}
+
+void
+cache_wrote_direct(struct glock *gl)
+{
+	gl->fs->cache->written++;
+	gl->unlogged = true;
 }
 
 int

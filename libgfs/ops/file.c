@@ -16,7 +16,11 @@
  * F5  on a shared volume a write over bytes that are there is not logged, if the
  *     log has nothing of the inode: the dinode goes home like data.  Only its
  *     times differ, which lie in one sector, and a stuffed file's bytes; so any
- *     part of it may land.  Then the lock changes hands without two commits.
+ *     part of it may land.  Then the lock changes hands without two commits;
+ * F6  fdatasync commits only if the log owes the file more than its times, or
+ *     if the file is stuffed.  Otherwise it writes the dirty blocks, and waits
+ *     for a flush of the device that begins afterwards.  The glock records the
+ *     debt, and a glock leaves EX only after a commit.
  */
 
 #include <errno.h>
@@ -170,7 +174,7 @@ inode_accessed(struct ginode *ip)
 	/* Another reader may have been faster. */
 	if (gfs_atime_due(ip) && trans_begin(fs, TR_DINODE, 0) == 0) {
 		ip->atime = inode_now(fs);
-		(void)trans_close(fs, inode_update(ip));
+		(void)trans_close(fs, inode_update_times(ip));
 	}
 	glock_release(&gh);
 }
@@ -295,6 +299,24 @@ unlogged(const struct ginode *ip, uint64_t end)
 	return end <= ip->size && gl->nlog == 0 && gl->nail == 0 &&
 	    gl->nrevokes == 0 && !inode_jdata(ip) && !fs->sync &&
 	    fs->lmops->clustered(fs->lm);
+}
+
+/* F5, F6: after an overwrite below the size, in the same transaction. */
+static int
+overwritten(struct ginode *ip)
+{
+	if (unlogged(ip, 0))
+		return inode_written_over(ip);
+	inode_touch(ip, true);
+	return inode_update_times(ip);
+}
+
+int
+file_touch(struct ginode *ip)
+{
+	int error = trans_begin(ip->fs, TR_DINODE, 0);
+
+	return error != 0 ? error : trans_close(ip->fs, overwritten(ip));
 }
 
 static int
@@ -460,8 +482,8 @@ piece_fill(struct ginode *ip, struct piece *pc, const struct extent *ext)
 		error = fill_run(ip, ext, pc->p, pc->len, pc->skip);
 	if (error != 0)
 		return error;
-	if (pc->p != NULL && !ext->new &&unlogged(ip, pc->off + pc->len))
-		return inode_written_over(ip);
+	if (pc->p != NULL && !ext->new && pc->off + pc->len <= ip->size)
+		return overwritten(ip);
 	return written(ip, pc->p != NULL ? pc->off + pc->len : 0);
 }
 
@@ -679,39 +701,38 @@ file_write(struct ginode *ip, const uint8_t *p, size_t len, uint64_t off)
 	return error == 0 && put < len ? ENOSPC : error;
 }
 
-/* A flush of the log, or at least of the device. */
+/*
+ * Commits if asked to.  The device is flushed in any case: another node may
+ * have written, and failed before its flush.
+ */
 static int
-make_durable(struct gfs *fs)
+make_durable(struct gfs *fs, bool commit)
 {
-	struct log_stats before, after;
-	int error;
-
 	if (fs_writable(fs) == EROFS)
 		return 0;
-	log_stats(fs, &before);
-	error = log_flush(fs, LHF_NORMAL);
-	log_stats(fs, &after);
-	/* Without anything to log nobody has flushed the device. */
-	if (error == 0 && after.flushes == before.flushes)
-		error = cache_flush_all(fs);
-	return error;
+	if (!commit || fs->log == NULL)
+		return cache_flush_all(fs);
+	fs->cache->written++;
+	return log_flush(fs, LHF_NORMAL);
 }
 
 int
 gfs_fsync(struct ginode *ip, bool datasync)
 {
 	struct gholder gh;
+	bool commit;
 	int error;
 
 	/* SH is enough: writing home changes nothing that the lock protects. */
 	error = inode_lock(ip, GLS_SH, 0, &gh);
-	if (error == 0) {
-		error = cache_write_data(ip->gl);
-		glock_release(&gh);
-	}
-	if (error == 0)
-		error = make_durable(ip->fs);
-	return error;
+	if (error != 0)
+		return error;
+	/* F6 */
+	commit = !datasync || !inode_is(ip, S_IFREG) || ip->height == 0 ||
+	    log_owed(ip->gl);
+	error = commit ? cache_write_data(ip->gl) : cache_write_blocks(ip->gl);
+	glock_release(&gh);
+	return error != 0 ? error : make_durable(ip->fs, commit);
 }
 
 int
@@ -720,5 +741,5 @@ gfs_sync(struct gfs *fs)
 	/* F5: no commit may be due that would take it along. */
 	int error = fs_writable(fs) == 0 ? cache_write_ordered(fs) : 0;
 
-	return error != 0 ? error : make_durable(fs);
+	return error != 0 ? error : make_durable(fs, true);
 }

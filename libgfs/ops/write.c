@@ -245,7 +245,8 @@ gfs_write_as(struct ginode *ip, struct gfs_write *w)
 	 */
 	if (w->sync || (ip->diskflags & GFS2_DIF_SYNC) != 0 ||
 	    (w->direct && (ip->height == 0 || inode_jdata(ip))))
-		synced = gfs_fsync(ip, false);
+		synced = gfs_fsync(ip,
+		    w->data_only && (ip->diskflags & GFS2_DIF_SYNC) == 0);
 	else if (w->direct)
 		synced = write_through(ip);
 	if (synced == 0)

@@ -84,14 +84,13 @@ sim_random(struct sim *s)
 	return z ^ z >> 31;
 }
 
-/* What nobody should miss. */
 static int
-sim_discard(const struct request *rq)
+sim_fill(const struct request *rq, uint8_t byte)
 {
 	static _Alignas(4096) uint8_t rubbish[1 << 20]; /* for O_DIRECT */
 	size_t off, n;
 
-	memset(rubbish, 0xd5, sizeof(rubbish));
+	memset(rubbish, byte, MIN(rq->len, sizeof(rubbish)));
 	for (off = 0; off < rq->len; off += n) {
 		n = MIN(rq->len - off, sizeof(rubbish));
 		if (pwrite(rq->fd, rubbish, n, (off_t)(rq->off + off)) !=
@@ -108,8 +107,9 @@ sim_io(const struct request *rq)
 
 	if (rq->op == IO_FLUSH)
 		return 0;
-	if (rq->op == IO_DISCARD)
-		return sim_discard(rq);
+	/* A discard destroys the data, so that tests notice a wrong one. */
+	if (rq->op == IO_DISCARD || rq->op == IO_ZERO)
+		return sim_fill(rq, rq->op == IO_ZERO ? 0 : 0xd5);
 	if (rq->op == IO_READ)
 		n = pread(rq->fd, rq->buf, rq->len, (off_t)rq->off);
 	else
@@ -144,7 +144,8 @@ land_later(struct sim *s, const struct request *rq, const struct sim_fate *f)
 	/* As O_DIRECT wants it. */
 	l->rq.buf = aligned_alloc(4096, (rq->len + 4095) & ~(size_t)4095);
 	ASSERT(l->rq.buf != NULL);
-	memcpy(l->rq.buf, rq->buf, rq->len);
+	if (rq->op != IO_ZERO)
+		memcpy(l->rq.buf, rq->buf, rq->len);
 	l->at = MAX(f->lands, s->now);
 	l->torn = f->torn;
 	late_insert(s, l);
@@ -159,7 +160,8 @@ carry_out(struct sim *s, const struct request *rq)
 		f = s->judge(s->judge_arg, rq->fd, rq->op, rq->off, rq->len);
 	if (f.error == 0)
 		return sim_io(rq);
-	if (f.lands != 0 && (rq->op == IO_WRITE || rq->op == IO_WRITE_FUA))
+	if (f.lands != 0 &&
+	    (rq->op == IO_WRITE || rq->op == IO_WRITE_FUA || rq->op == IO_ZERO))
 		land_later(s, rq, &f);
 	return f.error;
 }

@@ -72,6 +72,24 @@ model_op_fallocate(struct model *m, struct gfs *fs, struct rnd *r)
 		model_resize(n, end);
 }
 
+/* A crash must not change the file from now on. */
+void
+model_op_datasync(struct model *m, struct gfs *fs, struct rnd *r)
+{
+	struct mnode *n;
+	struct ginode *ip;
+
+	if (m->nfiles == 0)
+		return;
+	n = m->files[rnd_below(r, m->nfiles)];
+	ip = model_walk(m, fs, n);
+	if (ip == NULL)
+		return;
+	if (gfs_fsync(ip, true) == 0)
+		n->safe = true;
+	gfs_iput(ip);
+}
+
 /* chattr +j or -j changes no byte, even with a crash. */
 void
 model_op_journal(struct model *m, struct gfs *fs, struct rnd *r)

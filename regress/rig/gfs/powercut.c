@@ -68,6 +68,8 @@ tracer(void *arg, uint64_t id, bool ended, enum io_op op, uint64_t off,
 	size_t piece = p->torn ? 512 : len;
 	unsigned i;
 
+	if (op == IO_ZERO)
+		op = IO_WRITE;
 	if (op == IO_WRITE && !ended)
 		for (size_t at = 0; at < len; at += piece)
 			write_starts(p, id, off + at, piece);
