@@ -238,6 +238,7 @@ enum msg_type {
 	M_MOUNT_TROUBLES,	/* of this client's mount: u8 another list follows
 				   soon; u8 n; n x { str kind; u64 inode; u64 us: its
 				   age; str cause }; no answer    [root] */
+	M_LS_OPTIONS,		/* u32 lsid; u32 options (LS_*); no answer */
 
 	/* engine -> client */
 	M_WELCOME = 2000,	/* u32 version; u16 node; str cluster; u8 rights;
@@ -335,6 +336,9 @@ enum fence_proof {
 	FENCE_QUIET,		/* its parent says that all has ended there */
 	FENCE_RESET		/* its watchdog has reset it; no process says so */
 };
+
+/* Options of M_LS_OPTIONS. */
+#define LS_FAIL_ABSENT	0x01	/* EHOSTDOWN instead of waiting for a fence */
 
 /* How M_AST says that there is no lock: it ended now, or was not there before. */
 #define AST_OVER	1

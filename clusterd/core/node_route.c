@@ -221,6 +221,7 @@ handle_request(struct node *n, const struct note *note)
 	case M_LEASE_ASK:
 		node_grant_lease(n, note);
 		break;
+	case M_LS_OPTIONS:
 	case M_LOCK:
 	case M_CONVERT:
 	case M_UNLOCK:

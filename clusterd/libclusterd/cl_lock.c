@@ -106,6 +106,22 @@ cl_lockspace_leave(struct cl_lockspace *ls)
 	return error;
 }
 
+/* An older daemon refuses the message, and its lockspaces behave as before. */
+int
+cl_lockspace_options(struct cl_lockspace *ls, unsigned options)
+{
+	struct wbuf w;
+
+	if ((options & ~CL_LS_FAIL_ABSENT) != 0)
+		return EINVAL;
+	if (!ls->cl->dead && (ls->ending || !ls->joined))
+		return ls->ending ? ENOENT : EAGAIN;
+	wbuf_init(&w, 16);
+	wbuf_u32(&w, ls->lsid);
+	wbuf_u32(&w, options != 0 ? LS_FAIL_ABSENT : 0);
+	return cl_send(ls->cl, M_LS_OPTIONS, 0, &w);
+}
+
 int
 cl_lock(struct cl_lockspace *ls, const void *name, size_t namelen,
     enum cl_mode mode, unsigned flags,

@@ -240,6 +240,14 @@ int	 cl_lockspace_join(struct cl *, const char *name, unsigned lvblen,
 /* Force-unlocks what is held; freed after left(). */
 int	 cl_lockspace_leave(struct cl_lockspace *);
 
+/*
+ * A request that would wait for the fence of a lost node fails with EHOSTDOWN.
+ * Repeat the request after the next done().
+ */
+#define CL_LS_FAIL_ABSENT	0x01u
+/* Replaces the options.  EAGAIN before the first done(), ENOENT after the end. */
+int	 cl_lockspace_options(struct cl_lockspace *, unsigned options);
+
 struct cl_lock;
 
 /* A completed request. */

@@ -60,6 +60,8 @@
 #define FEATURE_REFIT	UINT64_C(32768)
 /* Nodes tell each other their versions, standby, and the stop of all (maintenance.h). */
 #define FEATURE_UPKEEP	UINT64_C(65536)
+/* Lockspaces grant locks while a lost member is not fenced yet (dlm_absent.c). */
+#define FEATURE_EARLY	UINT64_C(131072)
 /* Feature bits we have, in views, too. */
 #define FEATURES	(FEATURES_FIRST | FEATURE_BEQUEST | FEATURE_EVIDENCE | \
 			    FEATURE_UPKEEP | \

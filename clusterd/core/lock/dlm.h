@@ -19,8 +19,8 @@ void	 dlm_free(struct dlm *);
 /* NOTE_MESSAGE on CHAN_DLM, NOTE_LS, NOTE_CLIENT_GONE. */
 void	 dlm_note(struct dlm *, const struct note *, struct bus *);
 /*
- * A client's M_LOCK, M_CONVERT, M_UNLOCK, M_CANCEL; lsid is the cluster's
- * number.  Answers with M_AST (and M_BAST), or M_RESULT for a malformed one.
+ * A client's M_LOCK, M_CONVERT, M_UNLOCK, M_CANCEL or M_LS_OPTIONS; lsid is the
+ * cluster's number.  Answers with M_AST (and M_BAST), or M_RESULT for a malformed one.
  */
 void	 dlm_request(struct dlm *, uint32_t lsid, const struct note *,
 	    struct bus *);

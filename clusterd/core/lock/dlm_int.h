@@ -103,6 +103,7 @@ struct lock {
 	bool		 bequest : 1;	/* its master left, and told it the value */
 	bool		 lvblast : 1;	/* ... which nobody can have changed since */
 	bool		 untold : 1;	/* DLM_UNTOLD */
+	bool		 deferred : 1;	/* op needs an absent node in `epoch` */
 };
 
 TAILQ_HEAD(lock_list, lock);
@@ -114,6 +115,7 @@ struct user {
 	RB_ENTRY(user)	 entry;		/* (client, lsid) */
 	uint64_t	 client;
 	uint32_t	 lsid;		/* the client's number */
+	bool		 fail_absent;	/* it has set LS_FAIL_ABSENT */
 	bool		 gone;		/* what is left is being unlocked */
 	bool		 scanned;	/* ... every lock has been told to */
 	uint64_t	 scan;		/* next lkid to look at */

@@ -33,6 +33,20 @@ dlm_list_waiting(const struct dlm *d, uint32_t lsid)
 	return n;
 }
 
+uint64_t
+dlm_list_waiting_absent(const struct dlm *d, uint32_t lsid)
+{
+	const struct dlm_ls *ls = ls_find(d, lsid);
+	const struct lock *lk;
+	uint64_t n = 0;
+
+	if (ls == NULL)
+		return 0;
+	TAILQ_FOREACH(lk, &ls->ops, inflight)
+		n += lk->deferred && lk->epoch == ls->epoch;
+	return n;
+}
+
 static void
 describe(const struct lock *lk, uint32_t lsid, struct dlm_lock_info *info)
 {

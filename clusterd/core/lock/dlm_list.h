@@ -16,6 +16,8 @@
 uint64_t dlm_list_locks(const struct dlm *, uint32_t lsid);
 uint64_t dlm_list_resources(const struct dlm *, uint32_t lsid);
 uint64_t dlm_list_waiting(const struct dlm *, uint32_t lsid);
+/* The waiting operations that need a lost node, during an early run. */
+uint64_t dlm_list_waiting_absent(const struct dlm *, uint32_t lsid);
 
 /* A listing's cursor; starts zeroed. */
 struct dlm_cursor {

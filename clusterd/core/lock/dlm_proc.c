@@ -312,7 +312,8 @@ parse(const struct note *n, struct args *a)
 	memset(a, 0, sizeof(*a));
 	rbuf_init(&r, n->data, n->len);
 	a->lsid = rbuf_u32(&r);
-	a->lkid = rbuf_u32(&r);
+	if (n->msgtype != M_LS_OPTIONS)
+		a->lkid = rbuf_u32(&r);
 	if (n->msgtype == M_LOCK || n->msgtype == M_CONVERT)
 		a->mode = rbuf_u8(&r);
 	if (n->msgtype != M_CANCEL)
@@ -487,6 +488,10 @@ proc_request(struct dlm *d, struct dlm_ls *ls, const struct note *n)
 	if (u->ls != ls) {
 		bus_client_result(d->b, n->client, n->msgid, EINVAL,
 		    "lockspace %u: this number is in use", a.lsid);
+		return;
+	}
+	if (n->msgtype == M_LS_OPTIONS) {
+		u->fail_absent = (a.flags & LS_FAIL_ABSENT) != 0;
 		return;
 	}
 	lk = user_lock(u, a.lkid);

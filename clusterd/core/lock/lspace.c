@@ -194,7 +194,7 @@ space_waits_for(const struct lspace *l, const struct space *sp, bool *cut)
 	unsigned i;
 
 	*cut = false;
-	if (sp->stage != LSS_FENCE)
+	if (sp->stage != LSS_FENCE && !sp->early)
 		return 0;
 	for (i = 0; i < sp->nlost; i++)
 		if (!sp->lost[i].fenced)
@@ -258,6 +258,7 @@ space_emit(struct lspace *l, struct space *sp, enum ls_event_type type,
 	e->ev.members = e->members;
 	e->ev.nlost = sp->nlost;
 	e->ev.lost = e->lost;
+	e->ev.early = sp->early;
 	if (a != NULL) {
 		e->ev.client = a->client;
 		e->ev.client_lsid = a->client_lsid;
@@ -777,7 +778,17 @@ lspace_stage(const struct lspace *l, uint32_t lsid, uint64_t epoch)
 
 	if (sp == NULL || sp->epoch != epoch || space_self(l, sp) == NULL)
 		return LSS_STOP;
-	return sp->stage;
+	return sp->early ? LSS_FENCE : sp->stage;
+}
+
+enum ls_stage
+lspace_early_stage(const struct lspace *l, uint32_t lsid, uint64_t epoch)
+{
+	struct space *sp = space_find(l, lsid);
+
+	if (sp == NULL || sp->epoch != epoch || space_self(l, sp) == NULL)
+		return LSS_STOP;
+	return sp->early ? sp->stage : LSS_STOP;
 }
 
 bool
@@ -800,7 +811,11 @@ lspace_info(const struct lspace *l, unsigned i, struct ls_info *info)
 	memset(info, 0, sizeof(*info));
 	info->lsid = sp->lsid;
 	strlcpy(info->name, sp->name, sizeof(info->name));
-	info->stage = sp->stage;
+	info->stage = sp->early ? LSS_FENCE : sp->stage;
+	info->early = sp->early && sp->stage == LSS_RUN;
+	for (k = 0; k < sp->nlost; k++)
+		if (!sp->lost[k].fenced)
+			info->absent[info->nabsent++] = sp->lost[k].who.node;
 	info->epoch = sp->epoch;
 	info->generation = sp->generation;
 	info->since = sp->since;

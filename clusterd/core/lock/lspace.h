@@ -54,6 +54,7 @@ struct ls_event {
 	const struct ls_member *members;	/* ascending by node */
 	unsigned	 nlost;		/* fenced by LSS_DIR */
 	const struct ls_member *lost;
+	bool		 early;		/* ... unless this is set: they are absent */
 	uint64_t	 client;	/* LSE_DROP: who, */
 	uint32_t	 client_lsid;	/* and its number of the lockspace */
 };
@@ -80,8 +81,11 @@ const char *lspace_relied_on(const struct lspace *, uint16_t node,
 uint32_t lspace_of_client(const struct lspace *, uint64_t client,
 	    uint32_t lsid);
 /* Its stage, if it is in this epoch and this node is a member; else LSS_STOP.  The
-   same on all members at each place of the order. */
+   same on all members at each place of the order.  LSS_FENCE in an early epoch. */
 enum ls_stage lspace_stage(const struct lspace *, uint32_t lsid,
+	    uint64_t epoch);
+/* The stage that an early epoch has reached; LSS_STOP for any other epoch. */
+enum ls_stage lspace_early_stage(const struct lspace *, uint32_t lsid,
 	    uint64_t epoch);
 /* Nothing may be granted here, whatever the stage. */
 bool	 lspace_frozen(const struct lspace *);
@@ -98,6 +102,9 @@ struct ls_info {
 	bool		 joined;	/* here */
 	uint16_t	 waits_for;	/* node being fenced, or 0 */
 	bool		 cut;		/* ... that was cut off from the disks only */
+	bool		 early;		/* it grants, although stage is LSS_FENCE */
+	unsigned	 nabsent;	/* lost members that are not fenced */
+	uint16_t	 absent[2 * LS_MEMBERS_MAX];
 	unsigned	 nmembers;
 	struct ls_member members[LS_MEMBERS_MAX];
 };

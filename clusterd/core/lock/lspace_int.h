@@ -46,6 +46,7 @@ struct space {
 	enum ls_stage	 stage;
 	unsigned	 nparts;
 	struct part	 parts[LS_MEMBERS_MAX];	/* ascending by node */
+	bool		 early;		/* this epoch does not wait for the fence */
 	unsigned	 nlost;		/* since it last ran */
 	struct loss	 lost[LS_PEOPLE_MAX];
 	/* The node that left slot i + 1 since it last ran, or 0; not in
