@@ -18,6 +18,7 @@
 #   make bench-fence     time to fence a lost node, compared with the bare tools
 #   make bench-kernel    the kernel's gfs2 on clusterd and on corosync (slow)
 #   make bench-fs        compare with other file systems and the raw device
+#   make bench-vm        direct I/O, qcow2 and pgbench beside ext4, on a real disk
 #   make bench-locks     fcntl(2) locks on a volume that two nodes use
 #   make bench-reload    latency of administrative commands with 16 nodes
 #   make soak            three nodes under load, with repeated faults (MINUTES=10)
@@ -76,7 +77,8 @@ NEEDS	:= $(call wants,run,deps check-recipes) \
 	   $(call wants,kyua,mutants) \
 	   $(call wants,test,check-fast mutants-mounted gfs-soak) \
 	   $(call wants,check,check check-full check-rest check-kernel check-pacemaker soak% bench-fence bench-kernel) \
-	   $(call wants,bench,bench-%) \
+	   $(call wants,bench,$(filter-out bench-vm,$(filter bench-%,$(MAKECMDGOALS)))) \
+	   $(call wants,vm,bench-vm) \
 	   $(call wants,scsi,deps-scsi check-scsi) \
 	   $(call wants,kernels,check-kernels) \
 	   $(call wants,systems,check-systems) \

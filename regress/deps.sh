@@ -9,7 +9,7 @@
 #   test     demo and kyua
 #   lint     kyua, and the checkers of sources and manuals
 #   check    test, lint, and the programs that the suite runs beside clusterd
-#   scsi, kernels, bench, fuzz, model, format, deb, rpm, systems, recipes
+#   scsi, kernels, bench, fuzz, model, format, deb, rpm, systems, recipes, vm
 #            the tools of one make target each
 #
 # deps.sh -l: prints the linker flag of each missing library.
@@ -50,6 +50,10 @@ lab pgrep - procps procps-ng procps
 kyua atf-c.h atf-c libatf-dev libatf-c-devel libatf-c-devel
 kyua atf-sh - atf-sh libatf-sh-devel libatf-sh-devel
 kyua kyua - kyua kyua kyua
+vm fio - fio fio fio
+vm liburing.h uring liburing-dev liburing-devel liburing-devel
+vm mkfs.ext4 - e2fsprogs e2fsprogs e2fsprogs
+vm qemu-img - qemu-utils qemu-img qemu-tools
 '
 
 # optional SET: packages that a release may lack.  A test that misses one of
@@ -61,7 +65,9 @@ optional() {
 	format:apt-get) echo clang-format ;;
 	format:dnf) echo clang-tools-extra ;;
 	format:zypper) echo clang-tools ;;
-	lint:apt-get) echo clang clang-tidy g++ git mandoc python3 shellcheck ;;
+	lint:apt-get)
+		echo clang clang-tidy g++ git liburing-dev mandoc python3 \
+		    shellcheck ;;
 	lint:*) echo clang gcc-c++ git mandoc python3 ShellCheck ;;
 	guest:apt-get)
 		echo user-mode-linux
@@ -109,7 +115,7 @@ expand() {
 	case $1 in
 	build | format | guest | lab) set -- ;;
 	run | deb | fuzz | kyua | model | rpm) set -- build ;;
-	demo) set -- run lab ;;
+	demo | vm) set -- run lab ;;
 	test) set -- run lab kyua ;;
 	lint) set -- kyua format deb ;;
 	check) set -- test lint guest bench rpm ;;

@@ -10,8 +10,14 @@ $(call prog,regress/bench/stalls,regress/bench/stalls.c,)
 $(call prog,regress/bench/pingpong,regress/bench/pingpong.c,)
 $(call prog,regress/bench/creates,regress/bench/creates.c,)
 $(call prog,regress/bench/files,regress/bench/files.c,)
+# Only bench-vm builds this program, because it needs liburing.
+$(call prog,regress/bench/thinfuse,regress/bench/thinfuse.c,-luring)
+SKIPPED += $(O)/regress/bench/thinfuse
 
-.PHONY: bench-cluster bench-stops bench-fence bench-locks bench-capture bench-reload bench-kernel bench-fs
+.PHONY: bench-cluster bench-stops bench-fence bench-locks bench-capture bench-reload bench-kernel bench-fs bench-vm
+# ROWS="read1 dsync", SECONDS_EACH=2, REPS=3, BASE=294c9d13.
+bench-vm: product $(O)/regress/bench/thinfuse
+	@sh regress/bench/bench-vm.sh $(O)
 # FILES=10000, REPS=1, MEMFS=PROGRAM.
 bench-fs: all
 	@sh regress/bench/bench-fs.sh $(O)

@@ -29,7 +29,7 @@ history() {
 }
 
 # build_old RELEASE: builds it from the git history, without its tests and
-# without optimisation.
+# without optimisation, unless OLD_CFLAGS is set.
 build_old() {
 	metrics=
 	[ "$1" = first ] || metrics=build/sbin/clusterd-metrics
@@ -37,7 +37,8 @@ build_old() {
 	    mkdir -p "$OLDSRC" &&
 	    history -c tar.umask=022 archive "$commit" | tar -x -C "$OLDSRC" &&
 	    (cd "$OLDSRC" && env -u MAKEFLAGS make -j"$(nproc)" O=build WARN=-w \
-	        HARDEN='-fPIC -fno-common -fno-strict-aliasing' CFLAGS='-O0 -pipe' \
+	        HARDEN='-fPIC -fno-common -fno-strict-aliasing' \
+	        CFLAGS="${OLD_CFLAGS:--O0 -pipe}" \
 	        build/sbin/clusterd build/bin/clustershell build/sbin/mount.gfs \
 	        build/lib/libclusterd.so.0 build/lib/libgfs.so.0 \
 	        build/bin/clusterbench $metrics) &&
