@@ -9,6 +9,7 @@
 # tmpfs, so this measures the software, not a disk.  "First" is after a remount.
 #   alone   mount.gfs on a single-node volume
 #   shared  mount.gfs on one of three lab nodes that all have it mounted
+#   gluster GlusterFS with one brick, on the same machine
 #   peers   fuse2fs, and an in-memory file system as the limit of FUSE
 #   raw     the device itself
 # Multi-node workloads follow, and then each target with its result.
@@ -17,7 +18,8 @@
 #   MANY    files of the large directory (1000000)
 #   REPS    repetitions; the best counts (1)
 #   MEMFS   mounts an in-memory FUSE file system; called as MEMFS FOLDER
-#   ROWS    some of "alone shared fuse2fs memory raw together many"
+#   ROWS    some of "alone shared gluster fuse2fs memory raw together many"
+#   WORKS   "listing" runs only ls -l on the file systems of ROWS (all)
 
 set -u
 
@@ -25,13 +27,16 @@ O=$(cd "$1" && pwd) || exit 1
 top=$(cd "$(dirname "$0")/../.." && pwd)
 # shellcheck source=regress/lab/loops.sh
 . "$top/regress/lab/loops.sh"
+# shellcheck source=regress/lab/lives.sh
+. "$top/regress/lab/lives.sh"
 FILES=${FILES:-10000}
 TREE=${TREE:-20000}
 MANY=${MANY:-1000000}
 LARGE_MB=${LARGE_MB:-200}
 REPS=${REPS:-1}
 MEMFS=${MEMFS:-}
-ROWS=${ROWS:-alone shared fuse2fs memory raw together many}
+ROWS=${ROWS:-alone shared gluster fuse2fs memory raw together many}
+WORKS=${WORKS:-all}
 files=$O/regress/bench/files
 export O LAB="${LAB:-fs$$}"
 lab=$top/regress/lab/lab
@@ -43,11 +48,12 @@ if [ "$(id -u)" -ne 0 ]; then
 fi
 mkdir -p "$out"
 W=$(mktemp -d /dev/shm/bench-fs.XXXX) && mkdir "$W/m" || exit 1
-loop=
+loop='' gluster=''
 
 cleanup() {
 	trap - EXIT INT TERM
 	[ ! -e "${LABROOT:-/tmp/clusterd-lab}/$LAB" ] || "$lab" down >/dev/null 2>&1
+	[ -z "$gluster" ] || gluster_down
 	umount "$W/m" 2>/dev/null
 	detach "$W"
 	rm -rf "$W"
@@ -83,6 +89,8 @@ again() {
 		echo 2 >/proc/sys/vm/drop_caches
 	elif [ "$1" = shared ]; then
 		"$lab" umount alpha >/dev/null && "$lab" mount alpha >/dev/null
+	elif [ "$1" = gluster ]; then
+		run umount "$W/m" && mount_gluster
 	else
 		unmount && "mount_$1"
 	fi || fail "$1: mounting again"
@@ -132,10 +140,16 @@ works() {
 	run mkdir "$dir/d"
 	count "$who" create create "$dir/d" "$FILES"
 	again "$who"
+	# Unlike the next row, ls(1) also asks for extended attributes.
+	cell "$who" "/bin/ls -l, first" "$(took "$FILES" run ls -l "$dir/d")"
+	again "$who"
+	count "$who" "ls -l, first" list "$dir/d" "$FILES"
+	[ "$WORKS" = all ] || return 0
+	again "$who"
 	count "$who" "stat, first" stat "$dir/d" "$FILES"
 	count "$who" "stat, again" stat "$dir/d" "$FILES"
 	again "$who"
-	count "$who" "ls -l, first" list "$dir/d" "$FILES"
+	run "$files" list "$dir/d" "$FILES" >/dev/null
 	count "$who" "open, read, close" read "$dir/d" "$FILES"
 	count "$who" rename rename "$dir/d" "$FILES"
 	count "$who" unlink unlink "$dir/d" "$FILES"
@@ -183,6 +197,43 @@ shared() {
 	lab_up
 	works shared /srv/data
 	lab_down
+}
+
+# The brick keeps its caches when the client mounts again.
+mount_gluster() {
+	run glusterfs --volfile-server=127.0.0.2 --volfile-id=bench "$W/m"
+}
+
+gluster_up() {
+	unshare --net --pid --fork --kill-child --mount-proc \
+	    "$top/regress/bench/unpacked" "$out/glusterfs" \
+	    sh "$top/regress/bench/gluster.sh" "$loop" "$W" >"$W/up" 2>&1 &
+	until [ -e "$W/ready" ]; do
+		lives $! || fail "GlusterFS does not start: $(cat "$W/up")"
+		sleep 0.1
+	done
+	rm "$W/ready"
+	gluster=$(pgrep -P $!)
+	run() { nsenter -t "$gluster" -n -m -p -- "$@"; }
+	mount_gluster || fail "gluster does not mount"
+}
+
+gluster_down() {
+	kill -KILL "$gluster"
+	wait 2>/dev/null
+	gluster=
+	run() { "$@"; }
+}
+
+gluster_fs() {
+	if "$top/regress/bench/unpacked" -g "$out/glusterfs" glusterfs-server &&
+	    PATH=$PATH:$out/glusterfs/usr/sbin command -v glusterd >/dev/null; then
+		gluster_up
+		works gluster "$W/m"
+		gluster_down
+	else
+		echo "gluster|create|skipped" >>"$W/cells"
+	fi
 }
 
 # each "NODE..." COMMAND: runs in the volume on all at once, with $node set.
@@ -277,6 +328,7 @@ raw() {
 	count raw "4 KiB direct write" direct-write "$loop" "$LARGE_MB"
 }
 
+case $WORKS in all | listing) ;; *) fail "WORKS: $WORKS is not known" ;; esac
 truncate -s 6G "$W/image"
 loop=$(losetup -f --show "$W/image") || fail "there is no loop device"
 rep=0
@@ -286,6 +338,7 @@ while [ $rep -lt "$REPS" ]; do
 		case $row in
 		alone) local_fs alone ;;
 		shared) shared ;;
+		gluster) gluster_fs ;;
 		raw) raw ;;
 		together) together ;;
 		many) many ;;

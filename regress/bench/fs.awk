@@ -58,6 +58,7 @@ END {
 	both("MiB read, first", "raw", 0.9, 0.9)
 	both("4 KiB direct read", "raw", 0.6, 0.6)
 	both("4 KiB direct write", "raw", 0.6, 0.6)
+	for (j = 1; j <= nwhat; j++) aim("shared", what[j], "gluster", 1)
 	aim("shared", "two create, apart", "shared", 1.6, "one creates")
 	aim("shared", "two create, together", "shared", 1.2, "one creates")
 	aim("shared", "MiB written by three, aged", "raw", 0.8, "MiB written, fsync")
