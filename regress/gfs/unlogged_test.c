@@ -258,7 +258,7 @@ by_nothing(struct ginode *ip)
 static int
 by_fsync(struct ginode *ip)
 {
-	return gfs_fsync(ip, true);
+	return gfs_fsync(ip, false);
 }
 
 static int
