@@ -10,6 +10,7 @@
  *	dlm_grant.c	who is granted, who is told to give way
  *	dlm_dir.c	who masters what: directory, lookups
  *	dlm_recover.c	stages of recovery
+ *	dlm_commit.c	the last stage: new masters take over
  *	dlm_space.c	lockspaces come, stop, run and go
  *	dlm_rsb.c	resources, locks, users and their containers
  */

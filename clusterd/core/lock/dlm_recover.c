@@ -35,8 +35,6 @@
 #define END_KEPT   (UINT64_C(1) << 63) /* nobody went since it ran */
 #define END_KEEPER (UINT64_C(1) << 62) /* we have a part of the directory */
 
-static void commit_end(struct dlm_ls *);
-
 static struct wbuf *
 batch(struct dlm_ls *ls, unsigned i)
 {
@@ -103,30 +101,20 @@ recover_drop_batches(struct dlm_ls *ls)
 	}
 }
 
-/*
- * A resource may have very many locks.  So whatever is done about each of them is
- * a walk of one or more legs, each through one list, that stops between two locks
- * and goes on in the next call.  Meanwhile clients ask for more; as the lockspace
- * is not open, that changes what they ask for, and no list but that of copies.
- */
-struct leg {
-	enum lock_at at;
-	void (*each)(struct dlm_ls *, struct lock *);
-};
-
 /* To look at one lock costs this part of what a resource costs. */
 #define LOCKS_A_UNIT 4
 
 /* The resource in which the last call stopped, or the next one. */
-static struct rsb *
-next_rsb(struct dlm_ls *ls)
+struct rsb *
+recover_next_rsb(struct dlm_ls *ls)
 {
 	return ls->midway != NULL ? ls->midway : rsb_after(ls);
 }
 
 /* False: there is more of it. */
-static bool
-walk(struct dlm_ls *ls, struct rsb *r, const struct leg *legs, unsigned n)
+bool
+recover_walk(struct dlm_ls *ls, struct rsb *r, const struct leg *legs,
+    unsigned n)
 {
 	bool again = ls->midway == r;
 	unsigned i = again ? ls->leg : 0;
@@ -279,7 +267,7 @@ revert(struct dlm_ls *ls, struct rsb *r)
 	r->remaster = 0;
 	if (!r->rebuilt)
 		return true;
-	if (!walk(ls, r, legs, NITEMS(legs)))
+	if (!recover_walk(ls, r, legs, NITEMS(legs)))
 		return false;
 	r->rebuilt = false;
 	if (rsb_empty(r) && !r->unfinished)
@@ -317,7 +305,7 @@ forget(struct dlm_ls *ls)
 			dir_free(ls, d);
 			continue;
 		}
-		r = next_rsb(ls);
+		r = recover_next_rsb(ls);
 		if (r == NULL)
 			return true;
 		if (!revert(ls, r))
@@ -384,8 +372,8 @@ on_names(struct dlm_ls *ls, uint16_t from, struct rbuf *rb)
 /* ---- stage LOCKS ---------------------------------------------------- */
 
 /* What may still be relied on of a lock whose master went. */
-static void
-describe(const struct lock *lk, struct dlm_msg *m)
+void
+recover_describe(const struct lock *lk, struct dlm_msg *m)
 {
 	memset(m, 0, sizeof(*m));
 	m->id = lk->id;
@@ -450,7 +438,7 @@ purge(struct dlm_ls *ls, struct rsb *r)
 		{ AT_WAIT, purge_one },
 	};
 
-	return walk(ls, r, legs, NITEMS(legs));
+	return recover_walk(ls, r, legs, NITEMS(legs));
 }
 
 /*
@@ -480,7 +468,7 @@ give_to_new(struct dlm_ls *ls, struct lock *lk)
 		r->remaster = dlm_dirnode(ls, r->hash);
 	if (r->remaster == ls->dlm->self)
 		return;
-	describe(lk, &m);
+	recover_describe(lk, &m);
 	/* An unlock that is asked for later has to be sent. */
 	lk->dropped = m.mode == DLM_IV;
 	dlm_wire_put_lock(recover_batch(ls, r->remaster, DM_LOCKS), &m);
@@ -499,9 +487,9 @@ remaster(struct dlm_ls *ls, struct rsb *r)
 		d = dir_find(ls, r->name, r->namelen);
 	if (d != NULL && d->master != ls->dlm->self) {
 		r->remaster = d->master;
-		return walk(ls, r, &living, 1);
+		return recover_walk(ls, r, &living, 1);
 	}
-	if (!walk(ls, r, &new, 1))
+	if (!recover_walk(ls, r, &new, 1))
 		return false;
 	if (r->remaster == ls->dlm->self) {
 		r->rebuilt = true;
@@ -521,7 +509,7 @@ step_locks(struct dlm_ls *ls)
 		return;
 	}
 	while (over && dlm_spend(ls->dlm)) {
-		r = next_rsb(ls);
+		r = recover_next_rsb(ls);
 		if (r == NULL) {
 			end_stage(ls);
 			return;
@@ -625,324 +613,6 @@ recover_message(struct dlm_ls *ls, uint16_t node, const struct dlm_msg *m,
 	}
 }
 
-/* ---- stage RUN ------------------------------------------------------ */
-
-static void
-learn(struct known *k, const struct lock *lk)
-{
-	if (k->is && (int32_t)(lk->lvbseq - k->seq) <= 0)
-		return;
-	k->is = true;
-	k->bad = lk->lvbbad;
-	k->seq = lk->lvbseq;
-	memcpy(k->lvb, lk->lvb, sizeof(k->lvb));
-}
-
-/* What this lock knows of its resource's value block. */
-static void
-hear(struct testimony *t, const struct lock *lk)
-{
-	t->left = t->left || lk->lvblast;
-	/* Our own requests say nothing. */
-	if (!lk->untold && (lk->user == NULL || lk->op != OP_REQUEST))
-		t->untold = false;
-	if (lk->lvb == NULL)
-		return;
-	t->any = t->any || lk->gr != DLM_IV;
-	if (lk->lvblast)
-		learn(&t->last, lk);
-	if (lk->gr > DLM_CR && lk->lvbgood)
-		learn(&t->sure, lk);
-	learn(&t->best, lk);
-}
-
-/*
- * The value block of a resource whose master went.  A lock above CR kept
- * writers out and so knows the value; otherwise the newest known one is the
- * best guess, and marked as such.
- */
-static void
-choose_lvb(struct dlm_ls *ls, struct rsb *r)
-{
-	const struct testimony *t = &ls->heard;
-	/* The master before us left in order, and said which one it is. */
-	const struct known *sure = t->left ? &t->last : &t->sure;
-	const struct known *best = sure->is ? sure : &t->best;
-
-	r->unknown = !t->any && !t->left && !t->untold;
-	if (t->left ? !t->last.is : !t->any)
-		return;
-	r->notvalid = !sure->is || sure->bad;
-	memcpy(rsb_lvb(ls, r), best->lvb, DLM_LVB_MAX);
-	r->lvbseq = best->seq;
-}
-
-/* Our own lock on a resource that we are becoming the master of. */
-static void
-adopt(struct lock *lk)
-{
-	struct dlm_msg m;
-
-	lk->exposed = lk->gr != DLM_IV;
-	if (lk->gr == DLM_IV)
-		return;
-	describe(lk, &m);
-	lk->gr = m.mode;
-	lk->bequest = false;
-	lk->lvblast = (m.flags & DLM_LAST) != 0;
-	lk->untold = (m.flags & DLM_UNTOLD) != 0;
-	lk->lvbseq = m.lvbseq;
-	lk->lvbgood = (m.flags & DLM_F_VALBLK) != 0;
-	lk->lvbbad = (m.sbflags & DLM_SBF_VALNOTVALID) != 0;
-	lk->demoted = (m.sbflags & DLM_SBF_DEMOTED) != 0;
-	if (lk->gr != DLM_IV)
-		lock_move(lk, AT_GRANTED, false);
-}
-
-/*
- * All about one lock at once, since its client may ask for more before the walk
- * is over.  Ends what describe() counted as done.
- */
-static void
-take_over(struct dlm_ls *ls, struct lock *lk)
-{
-	if (lk->user != NULL)
-		adopt(lk);
-	hear(&ls->heard, lk);
-	if (lk->user == NULL) {
-		if (lk->gr == DLM_IV && lk->rq == DLM_IV)
-			lock_free(ls, lk);
-		return;
-	}
-	lk->lvbread = false;
-	if (lk->op == OP_UNLOCK) {
-		proc_done(ls, lk, DST_UNLOCKED);
-	} else if (lk->op == OP_CONVERT && lk->gr == lk->rq) {
-		lk->rq = DLM_IV;
-		proc_done(ls, lk, DST_GRANTED);
-	}
-}
-
-/* Those that will be granted come last: so they do in their new list. */
-static void
-take_over_rest(struct dlm_ls *ls, struct lock *lk)
-{
-	if (lk->user == NULL || lk->gr == DLM_IV || lk->op == OP_UNLOCK)
-		take_over(ls, lk);
-}
-
-static bool
-rebuild(struct dlm_ls *ls, struct rsb *r)
-{
-	static const struct leg legs[] = {
-		{ AT_COPY, take_over_rest },
-		{ AT_GRANTED, take_over },
-		{ AT_COPY, take_over },
-	};
-
-	if (ls->midway != r) {
-		memset(&ls->heard, 0, sizeof(ls->heard));
-		ls->heard.untold = !ls->anylost;
-	}
-	if (!walk(ls, r, legs, NITEMS(legs)))
-		return false;
-	choose_lvb(ls, r);
-	r->master = ls->dlm->self;
-	r->rebuilt = false;
-	return true;
-}
-
-static void
-follow_one(struct dlm_ls *ls, struct lock *lk)
-{
-	lk->bequest = lk->lvblast = false;
-	if (lk->gr == DLM_IV)
-		lk->exposed = false;
-	if (lk->op == OP_UNLOCK && (lk->gr == DLM_IV || lk->dropped))
-		proc_done(ls, lk, DST_UNLOCKED);
-	else
-		lk->dropped = false;
-}
-
-/* The master of our locks went, and another node has them now, if any. */
-static bool
-follow(struct dlm_ls *ls, struct rsb *r)
-{
-	static const struct leg leg = { AT_COPY, follow_one };
-
-	if (!walk(ls, r, &leg, 1))
-		return false;
-	r->master = r->remaster;
-	return true;
-}
-
-/*
- * A walk after a pause without the lease finds what was sent in this very
- * epoch: it arrives, and is answered.  Sent once more, the second answer would
- * come when it may mean another lock.
- */
-static bool
-under_way(const struct dlm_ls *ls, const struct lock *lk)
-{
-	return lk->epoch == ls->epoch;
-}
-
-/* From here on there is no way back to the old masters.  False: there is more. */
-static bool
-commit(struct dlm_ls *ls, struct rsb *r)
-{
-	if (r->lookup != NULL && !under_way(ls, r->lookup))
-		r->lookup = NULL;
-	if (r->rebuilt) {
-		if (!rebuild(ls, r))
-			return false;
-	} else if (r->master != 0 && r->master != ls->dlm->self &&
-	    ls_gone(ls, r->master)) {
-		if (!follow(ls, r))
-			return false;
-	}
-	r->remaster = 0;
-	return true;
-}
-
-/*
- * One step of a commit that the next recovery has overtaken; grants come after
- * that.  True: it is over.
- */
-bool
-recover_commit(struct dlm_ls *ls)
-{
-	struct rsb *r;
-
-	while (dlm_spend(ls->dlm)) {
-		r = next_rsb(ls);
-		if (r == NULL) {
-			commit_end(ls);
-			return true;
-		}
-		if (!commit(ls, r))
-			break;
-		if (RB_EMPTY(&r->places) && !rsb_empty(r))
-			continue;
-		r->regrant = r->master == ls->dlm->self;
-		grant_later(ls, r);
-	}
-	return false;
-}
-
-/* All that went is accounted for. */
-static void
-commit_end(struct dlm_ls *ls)
-{
-	ls->nleavers = 0;
-	if (ls->npurged + ls->nrebuilt > 0)
-		bus_event(ls->dlm->b, EVK_LOCKSPACE, EVL_INFO,
-		    "lockspace %s: %llu locks dropped, %llu locks moved, "
-		    "because members left",
-		    ls->name, (unsigned long long)ls->npurged,
-		    (unsigned long long)ls->nrebuilt);
-	ls->npurged = ls->nrebuilt = 0;
-	if (ls->anygone)
-		memset(ls->gone, 0, DLM_NODE_IDS / 8);
-	ls->anygone = ls->anylost = false;
-}
-
-/*
- * Where nobody went, every master is what it was, and only operations that were
- * under way have to be given to them again.
- */
-void
-recover_run(struct dlm_ls *ls)
-{
-	struct dir *d, *next;
-
-	ls->begun = false;
-	ls->work = LW_COMMIT;
-	if (!ls->kept)
-		return;
-	commit_end(ls);
-	for (d = RB_MIN(dir_tree, &ls->dirs); d != NULL && ls->retell;
-	     d = next) {
-		next = RB_NEXT(dir_tree, &ls->dirs, d);
-		if (d->epoch != (uint32_t)ls->epoch)
-			dir_free(ls, d);
-	}
-	ls->nextop = TAILQ_FIRST(&ls->ops);
-	ls->work = LW_OPS;
-}
-
-static void
-step_commit(struct dlm_ls *ls)
-{
-	struct rsb *r;
-
-	while (dlm_spend(ls->dlm)) {
-		r = next_rsb(ls);
-		if (r == NULL) {
-			commit_end(ls);
-			ls->work = LW_OPS;
-			ls->nextop = TAILQ_FIRST(&ls->ops);
-			return;
-		}
-		if (!commit(ls, r))
-			return;
-		if (r->master == ls->dlm->self) {
-			r->regrant = true;
-			grant_pending(ls, r);
-		}
-		master_reap(ls, r);
-	}
-}
-
-/* In the order in which they were asked for. */
-static void
-step_ops(struct dlm_ls *ls)
-{
-	struct lock *lk;
-	struct rsb *r;
-
-	while (dlm_spend(ls->dlm)) {
-		lk = ls->nextop;
-		if (lk == NULL) {
-			ls->work = LW_PARKED;
-			return;
-		}
-		ls->nextop = TAILQ_NEXT(lk, inflight);
-		r = lk->rsb;
-		/* Others there wait for the answer to the next one. */
-		if (r->lookup == lk && !under_way(ls, lk))
-			r->lookup = NULL;
-		/* In a queue of ours: it is where it should be. */
-		if (lk->at != AT_CONVERT && lk->at != AT_WAIT) {
-			if (!under_way(ls, lk))
-				lk->sent = lk->cancelled = false;
-		} else if (r->told != (uint32_t)ls->epoch) {
-			grant_pending(ls, r);
-		}
-		proc_push(ls, lk);
-		master_reap(ls, r);
-	}
-}
-
-/* Those who were faster than we asked for these; order is kept. */
-static void
-step_parked(struct dlm_ls *ls)
-{
-	struct parked *p, *next;
-
-	TAILQ_FOREACH_SAFE(p, &ls->parked, entry, next) {
-		if (p->epoch != ls->epoch || p->data[0] == DM_LEFT)
-			continue;
-		if (!dlm_spend(ls->dlm))
-			return;
-		TAILQ_REMOVE(&ls->parked, p, entry);
-		ls->parkedlen -= p->len;
-		ls_dispatch(ls, p->node, p->data, p->len);
-		free(p);
-	}
-	ls->work = LW_IDLE;
-}
-
 void
 recover_step(struct dlm_ls *ls)
 {
@@ -968,13 +638,13 @@ recover_step(struct dlm_ls *ls)
 		step_locks(ls);
 		break;
 	case LW_COMMIT:
-		step_commit(ls);
+		commit_step_resources(ls);
 		break;
 	case LW_OPS:
-		step_ops(ls);
+		commit_step_ops(ls);
 		break;
 	case LW_PARKED:
-		step_parked(ls);
+		commit_step_parked(ls);
 		break;
 	case LW_IDLE:
 	case LW_WAIT:

@@ -27,16 +27,36 @@ struct late {
 	struct ls_member members[];	/* ev's members, then the lost ones */
 };
 
+/*
+ * A resource may have very many locks, so recovery visits them in a walk that
+ * can stop between two locks and resume in the next call.  A walk has one leg
+ * for each list.  Requests of clients change no list meanwhile but AT_COPY,
+ * because the lockspace is not open.
+ */
+struct leg {
+	enum lock_at	 at;
+	void		(*each)(struct dlm_ls *, struct lock *);
+};
+
 /* dlm_recover.c */
+struct rsb *recover_next_rsb(struct dlm_ls *);
+bool	 recover_walk(struct dlm_ls *, struct rsb *, const struct leg *,
+	    unsigned n);
+void	 recover_describe(const struct lock *, struct dlm_msg *);
 void	 recover_message(struct dlm_ls *, uint16_t node,
 	    const struct dlm_msg *, struct rbuf *);
 void	 recover_step(struct dlm_ls *);		/* bounded work */
-bool	 recover_commit(struct dlm_ls *);	/* true: all is committed */
 void	 recover_drop_batches(struct dlm_ls *);
 struct wbuf *recover_batch(struct dlm_ls *, uint16_t node, enum dlm_msg_type);
 void	 recover_batch_send(struct dlm_ls *, unsigned member);
 void	 recover_check_ended(struct dlm_ls *);
-void	 recover_run(struct dlm_ls *);	/* starts it */
+
+/* dlm_commit.c */
+void	 recover_run(struct dlm_ls *);	/* starts stage RUN */
+bool	 recover_commit(struct dlm_ls *);	/* true: all is committed */
+void	 commit_step_resources(struct dlm_ls *);
+void	 commit_step_ops(struct dlm_ls *);
+void	 commit_step_parked(struct dlm_ls *);
 
 /* dlm_space.c */
 void	 space_catch_up(struct dlm_ls *);	/* while events are deferred */

@@ -7,6 +7,7 @@
  *	lspace.c	the replicated machine: members and stages
  *	lspace_view.c	what views and fences do to it
  *	lspace_client.c	what this node's clients ask and are told
+ *	lspace_query.c	read-only access, and the invariants
  *	lspace_snap.c	ordered messages and snapshots as bytes
  */
 
@@ -144,6 +145,9 @@ void	 space_drop(struct lspace *, struct space *);
 void	 space_remove(struct space *, struct part *);
 /* Something lost may still do harm to it. */
 bool	 space_unfenced(const struct lspace *, const struct space *);
+bool	 space_only_mounts(const struct space *);
+uint16_t space_waits_for(const struct lspace *, const struct space *,
+	    bool *cut);
 /* Begins a recovery under a higher epoch; then goes on as far as it may. */
 void	 space_recover(struct lspace *, struct space *, bool lost,
 	    const char *cause, struct bus *);
