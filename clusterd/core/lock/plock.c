@@ -14,7 +14,7 @@
  * because a member joined, left or was lost, each member keeps its own clients'
  * locks and resends them before the lockspace runs again.  So a joiner needs no
  * state, and a lost node's locks are free once the lockspace runs, which is
- * after the fence.
+ * after the fence.  An early epoch keeps the table instead (plock_epoch.c).
  *
  * plock.1  A request counts only in the epoch in which it was sent, and while
  *          the lockspace runs; all members agree on that.  Otherwise its sender
@@ -55,6 +55,7 @@ plock_new(const struct lspace *lspace, uint16_t self, struct deleg *delegs)
 	if (delegs != NULL)
 		deleg_revoke_all(delegs);
 	p->self = self;
+	p->deadline = UINT64_MAX;
 	TAILQ_INIT(&p->spaces);
 	return p;
 }
@@ -70,8 +71,8 @@ free_ops(struct pl_ops *ops)
 	}
 }
 
-static void
-free_users(struct pl_users *users)
+void
+pl_free_users(struct pl_users *users)
 {
 	struct pl_user *u;
 
@@ -89,10 +90,11 @@ space_free(struct plock *p, struct pl_space *ps)
 	RB_FOREACH(f, range_files, &ps->table.files) {
 		free_ops(&((struct pl_file *)f)->ops);
 		free_ops(&((struct pl_file *)f)->waiting);
+		pl_intent_clear((struct pl_file *)f);
 	}
 	range_free(&ps->table);
-	free_users(&ps->users);
-	free_users(&ps->gone);
+	pl_free_users(&ps->users);
+	pl_free_users(&ps->gone);
 	TAILQ_REMOVE(&p->spaces, ps, entry);
 	free(ps);
 }
@@ -138,15 +140,22 @@ pl_idle(const struct pl_file *pf)
 {
 	return pf->f.n == 0 && TAILQ_EMPTY(&pf->f.waits) &&
 	    TAILQ_EMPTY(&pf->ops) && TAILQ_EMPTY(&pf->waiting) &&
-	    pf->owner == 0;
+	    pf->owner == 0 && SLIST_EMPTY(&pf->intents) && !pf->intends;
+}
+
+enum ls_stage
+pl_stage(const struct plock *p, const struct pl_space *ps)
+{
+	if (ps->nabsent > 0 && !ps->complete) /* plock_epoch.1 */
+		return LSS_FENCE;
+	return lspace_stage(p->lspace, ps->lsid, ps->epoch);
 }
 
 /* plock.1, plock.3 */
 bool
 pl_runs(const struct plock *p, const struct pl_space *ps)
 {
-	return !lspace_frozen(p->lspace) &&
-	    lspace_stage(p->lspace, ps->lsid, ps->epoch) == LSS_RUN;
+	return !lspace_frozen(p->lspace) && pl_stage(p, ps) == LSS_RUN;
 }
 
 /* Answers. */
@@ -219,7 +228,7 @@ next_op(struct plock *p, struct pl_space *ps, struct pl_file *pf)
 	struct pl_op *op, *next;
 
 	TAILQ_FOREACH_SAFE(op, &pf->ops, entry, next) {
-		if (pf->f.n < PL_FILE_MAX || !may_add(pf, op))
+		if (pf->f.n < PL_FILE_MAX || !may_add(pf, op) || op->doubtful)
 			return op;
 		TAILQ_REMOVE(&pf->ops, op, entry);
 		pl_answer(p, ps, op, ENOLCK, NULL);
@@ -272,13 +281,11 @@ static void
 refuse(struct plock *p, struct pl_space *ps, struct pl_file *pf)
 {
 	struct range_wait *w;
-	struct pl_user *g;
 	struct pl_op *op;
 
 	while ((w = TAILQ_FIRST(&pf->f.waits)) != NULL)
 		range_wait_free(&ps->table, w);
-	STAILQ_FOREACH(g, &ps->gone, entry)
-		pl_drop(ps, pf, p->self, g->number);
+	pl_drop_gone(p, ps, pf);
 	TAILQ_CONCAT(&pf->waiting, &pf->ops, entry);
 	while ((op = TAILQ_FIRST(&pf->waiting)) != NULL) {
 		TAILQ_REMOVE(&pf->waiting, op, entry);
@@ -300,12 +307,28 @@ pl_publish(struct plock *p, struct pl_space *ps, struct pl_file *pf)
 		return;
 	pf->publishes = true;
 	pf->shared = p->b->now;
+	/* They are not published, and their PL_DROP may be sent later. */
+	pl_drop_gone(p, ps, pf);
 	pl_send_held(p, ps, pf);
+}
+
+static void
+process_queue(struct plock *p, struct pl_space *ps, struct pl_file *pf)
+{
+	if (pf->owner == p->self && !pf->publishes) {
+		if (handle_owned(p, ps, pf))
+			return;
+		pl_publish(p, ps, pf);
+	}
+	if (next_op(p, ps, pf) != NULL)
+		pl_send_ops(p, ps, pf);
 }
 
 void
 pl_process(struct plock *p, struct pl_space *ps, struct pl_file *pf)
 {
+	struct pl_ops deferred = TAILQ_HEAD_INITIALIZER(deferred);
+
 	if (pf->in_flight > 0) /* plock.5 */
 		return;
 	if (!p->common) {
@@ -314,13 +337,9 @@ pl_process(struct plock *p, struct pl_space *ps, struct pl_file *pf)
 	}
 	if (TAILQ_EMPTY(&pf->ops) || pf->asked || !pl_runs(p, ps))
 		return;
-	if (pf->owner == p->self && !pf->publishes) {
-		if (handle_owned(p, ps, pf))
-			return;
-		pl_publish(p, ps, pf);
-	}
-	if (next_op(p, ps, pf) != NULL)
-		pl_send_ops(p, ps, pf);
+	pl_defer(ps, pf, &deferred);
+	process_queue(p, ps, pf);
+	TAILQ_CONCAT(&pf->ops, &deferred, entry);
 }
 
 static void
@@ -397,6 +416,8 @@ static void
 cancel_in(struct plock *p, struct pl_space *ps, struct pl_file *pf,
     const struct op_filter *w)
 {
+	/* A test waits as well if an absent node may hold the bytes. */
+	bool tests = pl_absent_intent(ps, pf, NULL) != 0;
 	struct pl_op *op, *next;
 	unsigned i = 0;
 
@@ -407,10 +428,11 @@ cancel_in(struct plock *p, struct pl_space *ps, struct pl_file *pf,
 		}
 	TAILQ_FOREACH_SAFE(op, &pf->ops, entry, next) {
 		i++;
-		if (op->type != PL_LOCK || !matches(op, w))
+		if (!matches(op, w) ||
+		    (op->type != PL_LOCK && !(tests && op->type == PL_TEST)))
 			continue;
 		op->cancelled = true;
-		if (i <= pf->in_flight)
+		if (i <= pf->in_flight || op->doubtful)
 			continue;
 		TAILQ_REMOVE(&pf->ops, op, entry);
 		pl_answer(p, ps, op, ECANCELED, NULL);
@@ -586,55 +608,10 @@ plock_request(struct plock *p, uint32_t lsid, const struct note *n,
 
 /* The lockspace. */
 
-void
-pl_drop(struct pl_space *ps, struct pl_file *pf, uint16_t node, uint64_t user)
-{
-	struct range_wait *w, *next;
-
-	range_drop_owner(&pf->f, node, user);
-	TAILQ_FOREACH_SAFE(w, &pf->f.waits, entry, next)
-		if (w->want.who.node == node && w->want.who.client == user)
-			range_wait_free(&ps->table, w);
-}
-
-/* Requeues waiting and in-flight requests, and completes cancelled ones. */
-static void
-restart_ops(struct plock *p, struct pl_space *ps, struct pl_file *pf)
-{
-	struct pl_op *op, *next;
-
-	TAILQ_CONCAT(&pf->waiting, &pf->ops, entry);
-	TAILQ_CONCAT(&pf->ops, &pf->waiting, entry);
-	pf->in_flight = 0;
-	TAILQ_FOREACH_SAFE(op, &pf->ops, entry, next)
-		if (op->cancelled || op->type == PL_CANCEL) {
-			TAILQ_REMOVE(&pf->ops, op, entry);
-			pl_answer(p, ps, op, ECANCELED, NULL);
-		}
-}
-
-/* Keeps only our own clients' locks. */
-static void
-restart_file(struct plock *p, struct pl_space *ps, struct pl_file *pf)
-{
-	struct range_wait *w;
-	struct pl_user *g;
-
-	while ((w = TAILQ_FIRST(&pf->f.waits)) != NULL)
-		range_wait_free(&ps->table, w);
-	range_keep(&pf->f, p->self);
-	STAILQ_FOREACH(g, &ps->gone, entry)
-		pl_drop(ps, pf, p->self, g->number);
-	pf->owner = 0;
-	pf->publishes = pf->asked = false;
-	restart_ops(p, ps, pf);
-}
-
 static void
 restart(struct plock *p, const struct ls_event *ev)
 {
 	struct pl_space *ps = pl_space_find(p, ev->lsid);
-	struct range_file *f, *next;
 
 	if (ps == NULL) {
 		ps = calloc(1, sizeof(*ps));
@@ -647,14 +624,7 @@ restart(struct plock *p, const struct ls_event *ev)
 		STAILQ_INIT(&ps->gone);
 		TAILQ_INSERT_TAIL(&p->spaces, ps, entry);
 	}
-	ps->epoch = ev->epoch;
-	ps->sent = false;
-	RB_FOREACH_SAFE(f, range_files, &ps->table.files, next) {
-		restart_file(p, ps, (struct pl_file *)f);
-		if (pl_idle((struct pl_file *)f))
-			range_file_drop(&ps->table, f);
-	}
-	free_users(&ps->gone);
+	pl_restart(p, ps, ev);
 	if (!p->common)
 		process_all(p, ps);
 }
@@ -666,7 +636,7 @@ restart(struct plock *p, const struct ls_event *ev)
 static void
 client_left(struct plock *p, struct pl_space *ps, const struct ls_event *ev)
 {
-	bool running = lspace_stage(p->lspace, ps->lsid, ps->epoch) == LSS_RUN;
+	bool running = pl_stage(p, ps) == LSS_RUN;
 	struct pl_user *u = user(p, ps, ev->client, ev->client_lsid);
 	const struct op_filter w = { .user = u->number };
 	struct range_file *f;
@@ -689,7 +659,7 @@ client_left(struct plock *p, struct pl_space *ps, const struct ls_event *ev)
 static void
 run(struct plock *p, struct pl_space *ps)
 {
-	bool running = lspace_stage(p->lspace, ps->lsid, ps->epoch) == LSS_RUN;
+	bool running = pl_stage(p, ps) == LSS_RUN;
 	struct pl_user *u;
 
 	/* Before the lockspace runs, a drop would be lost (plock.1). */
@@ -710,12 +680,17 @@ on_lockspace(struct plock *p, const struct ls_event *ev)
 		return;
 	switch (ev->type) {
 	case LSE_STAGE:
-		if (ev->stage != LSS_LOCKS || !p->common)
+		if (ev->stage != LSS_LOCKS || !p->common || ev->early)
 			break;
+		pl_fenced(p, ps);
 		pl_send_held(p, ps, NULL); /* plock.2 */
 		ps->sent = true;
 		break;
 	case LSE_RUN:
+		if (!ev->early)
+			ps->complete = ps->safe; /* plock_epoch.1 */
+		run(p, ps);
+		break;
 	case LSE_THAW:
 		run(p, ps);
 		break;
@@ -738,6 +713,7 @@ on_view(struct plock *p, const struct view *v)
 	if (!v->primary)
 		return;
 	p->common = (v->features & FEATURE_PLOCK) != 0;
+	p->safe = p->common && (v->features & FEATURE_EARLY) != 0;
 	if (p->common) {
 		if (p->refuses)
 			bus_event(p->b, EVK_LOCKSPACE, EVL_INFO,

@@ -30,6 +30,8 @@ bool	 plock_ordered(struct plock *, const struct note *, struct bus *);
 /* M_PLOCK, M_PLOCK_CANCEL; lsid is the cluster-wide id. */
 void	 plock_request(struct plock *, uint32_t lsid, const struct note *,
 	    struct bus *);
+void	 plock_timer(struct plock *, struct bus *);
+uint64_t plock_deadline(const struct plock *);
 void	 plock_check(const struct plock *);
 
 /* For SHOW rows: a lock or a waiting request, as this node knows it. */
@@ -44,6 +46,7 @@ struct plock_info {
 	uint64_t	 since;		/* us; 0 for other nodes */
 	bool		 queued;	/* waits for the lockspace or order */
 	bool		 wanted;	/* the file may have waiters */
+	uint16_t	 absent;	/* it waits for this lost node, or 0 */
 };
 /* A listing's cursor; starts zeroed. */
 struct plock_cursor {
@@ -58,5 +61,7 @@ struct plock_cursor {
 /* The next lock or request; false at the end. */
 bool	 plock_next(const struct plock *, struct plock_cursor *,
 	    struct plock_info *);
+/* This node's requests that wait for a lost node, during an early run. */
+unsigned plock_waiting_absent(struct plock *, uint32_t lsid);
 
 #endif /* CORE_PLOCK_H */

@@ -16,6 +16,8 @@
  *   dropped with the rest.
  * - The engine exits.  The client cannot know at once and keeps granting, but
  *   the others wait until its machine has restarted (base/kernel_spaces.h).
+ * - This node is lost.  The others treat the files that it owns as locked until
+ *   its fence (plock_epoch.3).
  * - The client's requests and local grants could overtake each other: deleg.4.
  */
 
@@ -132,6 +134,8 @@ pl_delegate(struct plock *p, struct pl_space *ps, struct pl_file *pf)
 	if (p->delegs == NULL || !p->common || pf->owner != p->self ||
 	    pf->publishes || !TAILQ_EMPTY(&pf->ops) ||
 	    pf->f.kind != RANGE_FCNTL || pf->f.n > DELEG_RANGES / 2)
+		return;
+	if (pl_absent_intent(ps, pf, NULL) != 0) /* plock_intent.3 */
 		return;
 	u = delegate_of(p, ps, pf);
 	if (u == NULL)

@@ -6,6 +6,8 @@
  *
  *   plock.c        this node's requests
  *   plock_order.c  ordered messages, as every member applies them
+ *   plock_epoch.c  the table at the start of an epoch
+ *   plock_intent.c bytes that a node may lock without a safe message
  *   plock_deleg.c  files that are delegated to a client
  *   plock_list.c   listings
  */
@@ -45,7 +47,8 @@ enum pl_message {
 	/*
 	 * u32 lsid; u64 epoch; u8 kind; u64 file; u8 alone; u8 n; n x { u64 id;
 	 * u8 enum pl_type; u8 flags (PL_*); u64 user; u64 owner; u32 pid; u64
-	 * start; u64 end }
+	 * start; u64 end }.  If n is 0, the sender's intent follows: u8 enum
+	 * pl_intent_mode; u64 start; u64 end
 	 */
 	PL_OPS = 0x40,
 	/*
@@ -58,6 +61,14 @@ enum pl_message {
 	PL_END
 };
 
+enum pl_intent_mode { PL_INTENT_NONE, PL_INTENT_SHARED, PL_INTENT_EXCLUSIVE };
+
+/* A file has at most one for each node. */
+struct pl_intent {
+	SLIST_ENTRY(pl_intent) entry;
+	struct range	 range;
+};
+
 /* A local client's request. */
 struct pl_op {
 	TAILQ_ENTRY(pl_op) entry;
@@ -67,6 +78,7 @@ struct pl_op {
 	enum pl_type	 type;
 	bool		 wait;
 	bool		 cancelled;
+	bool		 doubtful;	/* plock_epoch.4 */
 	struct range	 want;
 };
 
@@ -76,6 +88,7 @@ struct pl_file {
 	struct range_file f;		/* must be first */
 	/* Replicated, as f is. */
 	uint16_t	 owner;		/* the only node that knows f, or 0 */
+	SLIST_HEAD(, pl_intent) intents;
 	/* Local. */
 	bool		 used;		/* a local client has requested it */
 	bool		 publishes; /* we have published our locks */
@@ -91,6 +104,11 @@ struct pl_file {
 	 */
 	unsigned	 delegated;
 	uint64_t	 turns;		/* deleg_generation() while unchanged */
+	bool		 intends;	/* we have sent this intent: */
+	struct range	 intent;
+	unsigned	 messages;	/* sent in the period that ends at: */
+	uint64_t	 period_end;
+	uint64_t	 busy_until;	/* us */
 };
 
 /*
@@ -115,7 +133,11 @@ struct pl_space {
 	struct range_table table;
 	unsigned	 nops;
 	unsigned	 sweep;		/* file count for the next sweep */
-	bool		 sent;		/* our locks are resent this epoch */
+	bool		 sent;		/* the members have our locks */
+	bool		 safe;		/* plock.safe when the epoch began */
+	bool		 complete;	/* plock_epoch.1 */
+	unsigned	 nabsent;	/* above 0 in an early epoch */
+	uint16_t	 absent[2 * LS_MEMBERS_MAX];
 	struct pl_users	 users, gone;
 };
 
@@ -123,8 +145,10 @@ struct plock {
 	const struct lspace *lspace;
 	uint16_t	 self;
 	bool		 common;	/* all members have FEATURE_PLOCK */
+	bool		 safe;		/* ... and FEATURE_EARLY */
 	bool		 refuses;	/* the refusal is logged */
 	uint64_t	 next_id;
+	uint64_t	 deadline;	/* us: an intent may expire */
 	TAILQ_HEAD(, pl_space) spaces;
 	struct bus	*b;		/* of the running call */
 	struct deleg	*delegs;		/* NULL: no delegations */
@@ -147,13 +171,43 @@ void	 pl_start_wait(struct plock *, struct pl_space *, struct pl_file *,
 void	 pl_process(struct plock *, struct pl_space *, struct pl_file *);
 /* Publishes the locks of a file that we own, which gives up the ownership. */
 void	 pl_publish(struct plock *, struct pl_space *, struct pl_file *);
+void	 pl_free_users(struct pl_users *);
+/* The stage of the table's epoch; the same on all members. */
+enum ls_stage pl_stage(const struct plock *, const struct pl_space *);
+/* Does the lockspace accept requests? */
+bool	 pl_runs(const struct plock *, const struct pl_space *);
+/* Has the file no locks, requests, owner or intent? */
+bool	 pl_idle(const struct pl_file *);
+
+/* plock_epoch.c */
+/* Begins the epoch of an LSE_STOP. */
+void	 pl_restart(struct plock *, struct pl_space *, const struct ls_event *);
+/* No lost node is unfenced any more: doubtful requests may fail. */
+void	 pl_fenced(struct plock *, struct pl_space *);
+bool	 pl_is_absent(const struct pl_space *, uint16_t node);
 /* Removes a user's locks and waiters from a file. */
 void	 pl_drop(struct pl_space *, struct pl_file *, uint16_t node,
 	    uint64_t user);
-/* Does the lockspace accept requests? */
-bool	 pl_runs(const struct plock *, const struct pl_space *);
-/* Has the file no locks, requests or owner? */
-bool	 pl_idle(const struct pl_file *);
+/* The same for all local users that have left. */
+void	 pl_drop_gone(const struct plock *, struct pl_space *,
+	    struct pl_file *);
+
+/* plock_intent.c */
+/* Creates or widens the intent of the range's node. */
+void	 pl_intent_add(struct pl_file *, const struct range *);
+void	 pl_intent_remove(struct pl_file *, uint16_t node);
+void	 pl_intent_clear(struct pl_file *);
+/*
+ * Call before the first n requests are sent.  Announces an intent for them if
+ * the file is busy, and returns true if our intent covers them.
+ */
+bool	 pl_intend(struct plock *, struct pl_space *, struct pl_file *,
+	    unsigned n);
+/* An absent node whose intent conflicts with want (NULL: any), or 0. */
+uint16_t pl_absent_intent(const struct pl_space *, const struct pl_file *,
+	    const struct range *want);
+/* Moves the queued requests that must wait for a fence to the list. */
+void	 pl_defer(const struct pl_space *, struct pl_file *, struct pl_ops *);
 
 /* plock_deleg.c */
 /* Delegates a file that we own, without requests, to its only client. */
@@ -165,6 +219,8 @@ unsigned pl_peek(const struct plock *, const struct pl_file *, struct range *);
 
 /* plock_order.c */
 void	 pl_send_ops(struct plock *, struct pl_space *, struct pl_file *);
+/* Announces pl_file.intent, or withdraws it. */
+void	 pl_send_intent(struct plock *, struct pl_space *, struct pl_file *);
 void	 pl_send_drop(struct plock *, struct pl_space *, struct pl_user *);
 /* Sends all locks of this node, or publishes those of one owned file. */
 void	 pl_send_held(struct plock *, struct pl_space *, struct pl_file *only);

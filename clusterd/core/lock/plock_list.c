@@ -5,6 +5,56 @@
 
 #include "plock_int.h"
 
+/* The absent node that blocks a request, or 0. */
+static uint16_t
+absent_blocker(const struct pl_space *ps, const struct pl_file *pf,
+    const struct range *want)
+{
+	const struct range_file *f = &pf->f;
+
+	if (ps->nabsent == 0)
+		return 0;
+	if (!ps->complete)
+		return ps->absent[0];
+	for (unsigned i = range_first(f, want);
+	     i < f->n && f->held[i].start <= want->end; i++)
+		if (range_conflicts(&f->held[i], want) &&
+		    pl_is_absent(ps, f->held[i].who.node))
+			return f->held[i].who.node;
+	return pl_absent_intent(ps, pf, want);
+}
+
+static unsigned
+count_blocked(const struct pl_space *ps, const struct pl_file *pf,
+    const struct pl_ops *ops)
+{
+	const struct pl_op *op;
+	unsigned n = 0;
+
+	TAILQ_FOREACH(op, ops, entry)
+		n += (op->type == PL_LOCK || op->type == PL_TEST) &&
+		    absent_blocker(ps, pf, &op->want) != 0;
+	return n;
+}
+
+unsigned
+plock_waiting_absent(struct plock *p, uint32_t lsid)
+{
+	struct pl_space *ps = pl_space_find(p, lsid);
+	const struct pl_file *pf;
+	struct range_file *f;
+	unsigned n = 0;
+
+	if (ps == NULL || ps->nabsent == 0)
+		return 0;
+	RB_FOREACH(f, range_files, &ps->table.files) {
+		pf = (const struct pl_file *)f;
+		n += count_blocked(ps, pf, &pf->waiting) +
+		    count_blocked(ps, pf, &pf->ops);
+	}
+	return n;
+}
+
 /* The next lock request that has not taken effect yet. */
 static const struct range *
 next_queued(const struct pl_file *pf, struct plock_cursor *at)
@@ -23,8 +73,9 @@ next_queued(const struct pl_file *pf, struct plock_cursor *at)
 
 /* The file's next entry: held locks, then waiters, then queued requests. */
 static bool
-next_of(const struct plock *p, const struct range_file *f, bool runs,
-    struct plock_cursor *at, struct plock_info *info)
+next_of(const struct plock *p, const struct pl_space *ps,
+    const struct range_file *f, struct plock_cursor *at,
+    struct plock_info *info)
 {
 	const struct pl_file *pf = (const struct pl_file *)f;
 	struct range now[DELEG_RANGES];
@@ -52,8 +103,9 @@ next_of(const struct plock *p, const struct range_file *f, bool runs,
 		return false;
 	}
 	info->since = r->who.node == p->self ? r->since : 0;
-	info->wanted =
-	    !runs || !TAILQ_EMPTY(&f->waits) || !TAILQ_EMPTY(&pf->ops);
+	info->wanted = !pl_runs(p, ps) || !TAILQ_EMPTY(&f->waits) ||
+	    !TAILQ_EMPTY(&pf->ops);
+	info->absent = info->waits ? absent_blocker(ps, pf, r) : 0;
 	info->whole = f->kind == RANGE_FLOCK;
 	info->file = f->number;
 	info->exclusive = r->exclusive;
@@ -79,7 +131,7 @@ next_in(const struct plock *p, struct pl_space *ps, struct plock_cursor *at,
 				.kind = (int)f->kind,
 				.file = f->number };
 		info->lsid = ps->lsid;
-		if (next_of(p, f, pl_runs(p, ps), at, info))
+		if (next_of(p, ps, f, at, info))
 			return true;
 	}
 	return false;

@@ -5,8 +5,9 @@
  * The ordered messages of file locks: sending them, and applying them on each
  * member.  The replicated state depends on the order alone.
  *
- * Agreed delivery is enough: a member that was ahead of the others and is
- * excluded is fenced before any other node gets a lock.
+ * Without FEATURE_EARLY, agreed delivery is enough: a member that was ahead of
+ * the others and is excluded is fenced before any other node gets a lock.  With
+ * it, see plock_epoch.2.
  *
  * clusterd-protocol(7), section 8.3.
  */
@@ -19,14 +20,14 @@
 #define ENTRY_LEN  37
 
 static void
-send(struct plock *p, struct wbuf *w)
+send(struct plock *p, struct wbuf *w, bool safe)
 {
 	struct note *n;
 
 	ASSERT(!w->err);
 	n = bus_note(p->b, NOTE_ORDER, w->data, w->len);
 	n->service = SVC_LSPACE;
-	n->code = ORDER_AGREED;
+	n->code = safe ? ORDER_SAFE : ORDER_AGREED;
 	wbuf_free(w);
 }
 
@@ -62,36 +63,81 @@ get_range(struct rbuf *r, uint16_t node, uint8_t flags, struct range *out)
 	out->since = 0;
 }
 
-void
-pl_send_ops(struct plock *p, struct pl_space *ps, struct pl_file *pf)
+/* Are all locks in the file this node's, with no waiters? */
+static bool
+is_alone(const struct range_file *f, uint16_t node)
+{
+	unsigned i;
+
+	for (i = 0; i < f->n; i++)
+		if (f->held[i].who.node != node)
+			return false;
+	return TAILQ_EMPTY(&f->waits);
+}
+
+static void
+put_ops_head(struct wbuf *w, const struct pl_space *ps,
+    const struct pl_file *pf, bool alone, unsigned n)
+{
+	put_head(w, ps, PL_OPS);
+	wbuf_u8(w, (uint8_t)pf->f.kind);
+	wbuf_u64(w, pf->f.number);
+	wbuf_u8(w, alone);
+	wbuf_u8(w, (uint8_t)n);
+}
+
+/* Stays within the file's limit: delivery does not check it. */
+static unsigned
+batch_size(const struct pl_file *pf)
 {
 	const struct pl_op *op;
 	unsigned n = 0;
-	struct wbuf w;
-	size_t count;
 
-	put_head(&w, ps, PL_OPS);
-	wbuf_u8(&w, (uint8_t)pf->f.kind);
-	wbuf_u64(&w, pf->f.number);
-	wbuf_u8(&w, pf->shared == 0 || pf->shared + PL_SHARED_US < p->b->now);
-	count = w.len;
-	wbuf_u8(&w, 0);
-	TAILQ_FOREACH(op, &pf->ops, entry) {
-		/* Stay within the file's limit: delivery does not check it. */
-		if (n == PL_BATCH_MAX || (n > 0 && pf->f.n + n >= PL_FILE_MAX))
+	TAILQ_FOREACH(op, &pf->ops, entry)
+		if (++n == PL_BATCH_MAX || pf->f.n + n >= PL_FILE_MAX)
 			break;
+	return n;
+}
+
+void
+pl_send_ops(struct plock *p, struct pl_space *ps, struct pl_file *pf)
+{
+	bool alone = pf->shared == 0 || pf->shared + PL_SHARED_US < p->b->now;
+	const struct pl_op *op = TAILQ_FIRST(&pf->ops);
+	unsigned n = batch_size(pf);
+	bool safe = ps->safe; /* plock_epoch.2 */
+	struct wbuf w;
+
+	ASSERT(n > 0);
+	if (safe && pl_intend(p, ps, pf, n)) {
+		alone = alone && is_alone(&pf->f, p->self);
+		safe = alone; /* plock_intent.2 */
+	}
+	put_ops_head(&w, ps, pf, alone, n);
+	pf->in_flight = n;
+	for (; n > 0; n--, op = TAILQ_NEXT(op, entry)) {
 		wbuf_u64(&w, op->id);
 		wbuf_u8(&w, (uint8_t)op->type);
 		wbuf_u8(&w,
 		    (op->want.exclusive ? PL_EXCLUSIVE : 0) |
 			(op->wait ? PL_WAITS : 0));
 		put_range(&w, &op->want);
-		n++;
 	}
-	ASSERT(n > 0 && !w.err);
-	w.data[count] = (uint8_t)n;
-	pf->in_flight = n;
-	send(p, &w);
+	send(p, &w, safe);
+}
+
+void
+pl_send_intent(struct plock *p, struct pl_space *ps, struct pl_file *pf)
+{
+	enum pl_intent_mode mode =
+	    pf->intent.exclusive ? PL_INTENT_EXCLUSIVE : PL_INTENT_SHARED;
+	struct wbuf w;
+
+	put_ops_head(&w, ps, pf, false, 0);
+	wbuf_u8(&w, (uint8_t)(pf->intends ? mode : PL_INTENT_NONE));
+	wbuf_u64(&w, pf->intent.start);
+	wbuf_u64(&w, pf->intent.end);
+	send(p, &w, true);
 }
 
 void
@@ -102,7 +148,7 @@ pl_send_drop(struct plock *p, struct pl_space *ps, struct pl_user *u)
 	u->sent = true;
 	put_head(&w, ps, PL_DROP);
 	wbuf_u64(&w, u->number);
-	send(p, &w);
+	send(p, &w, ps->safe);
 }
 
 /* Sending a node's locks. */
@@ -127,10 +173,10 @@ static void
 end(struct held_writer *t)
 {
 	if (t->w.len > 0)
-		send(t->p, &t->w);
+		send(t->p, &t->w, false);
 }
 
-/* Our locks, except those of departed users, whose PL_DROP was sent earlier. */
+/* Our locks, except those of departed users. */
 static bool
 is_sent(const struct held_writer *t, const struct range *r)
 {
@@ -280,18 +326,6 @@ do_op(struct plock *p, struct pl_space *ps, struct pl_file *pf, uint16_t node,
 	pl_granted(p, ps, pf);
 }
 
-/* Are all locks in the file this node's, with no waiters? */
-static bool
-is_alone(const struct range_file *f, uint16_t node)
-{
-	unsigned i;
-
-	for (i = 0; i < f->n; i++)
-		if (f->held[i].who.node != node)
-			return false;
-	return TAILQ_EMPTY(&f->waits);
-}
-
 /* The node becomes the owner; the other members discard the file's locks. */
 static void
 own(const struct plock *p, struct pl_file *pf, uint16_t node)
@@ -329,17 +363,26 @@ reject_owned(struct plock *p, struct pl_space *ps, struct pl_file *pf,
 }
 
 static void
-on_ops(struct plock *p, struct pl_space *ps, uint16_t node, struct rbuf *r)
+on_intent(struct pl_file *pf, uint16_t node, struct rbuf *r)
 {
-	uint8_t kind = rbuf_u8(r);
-	uint64_t number = rbuf_u64(r);
-	bool alone = rbuf_u8(r) != 0;
-	unsigned n = rbuf_u8(r);
-	struct pl_file *pf;
+	uint8_t mode = rbuf_u8(r);
+	struct range range = { .who = { .node = node },
+		.exclusive = mode != PL_INTENT_SHARED };
 
-	if (r->err || (kind != RANGE_FCNTL && kind != RANGE_FLOCK))
+	range.start = rbuf_u64(r);
+	range.end = rbuf_u64(r);
+	if (r->err || range.start > range.end)
 		return;
-	pf = pl_file(p, ps, (enum range_kind)kind, number);
+	if (mode == PL_INTENT_NONE)
+		pl_intent_remove(pf, node);
+	else
+		pl_intent_add(pf, &range);
+}
+
+static void
+on_requests(struct plock *p, struct pl_space *ps, struct pl_file *pf,
+    uint16_t node, bool alone, unsigned n, struct rbuf *r)
+{
 	if (node != p->self && pf->used)
 		pf->shared = p->b->now;
 	if (pf->owner != 0) {
@@ -351,6 +394,24 @@ on_ops(struct plock *p, struct pl_space *ps, uint16_t node, struct rbuf *r)
 	if (alone && is_alone(&pf->f, node))
 		own(p, pf, node);
 	pl_process(p, ps, pf);
+}
+
+static void
+on_ops(struct plock *p, struct pl_space *ps, uint16_t node, struct rbuf *r)
+{
+	uint8_t kind = rbuf_u8(r);
+	uint64_t number = rbuf_u64(r);
+	bool alone = rbuf_u8(r) != 0;
+	unsigned n = rbuf_u8(r);
+	struct pl_file *pf;
+
+	if (r->err || (kind != RANGE_FCNTL && kind != RANGE_FLOCK))
+		return;
+	pf = pl_file(p, ps, (enum range_kind)kind, number);
+	if (n == 0)
+		on_intent(pf, node, r);
+	else
+		on_requests(p, ps, pf, node, alone, n, r);
 	if (pl_idle(pf) && !pf->used)
 		range_file_drop(&ps->table, &pf->f);
 }
@@ -431,9 +492,9 @@ plock_ordered(struct plock *p, const struct note *n, struct bus *b)
 	lsid = rbuf_u32(&r);
 	epoch = rbuf_u64(&r);
 	ps = pl_space_find(p, lsid);
-	stage = lspace_stage(p->lspace, lsid, epoch);
 	if (r.err || ps == NULL || ps->epoch != epoch)
 		return true;
+	stage = pl_stage(p, ps);
 	p->b = b;
 	ps->table.now = b->now;
 	if (type == PL_HELD) {

@@ -109,6 +109,9 @@ void	 range_file_drop(struct range_table *, struct range_file *);
 RB_PROTOTYPE(range_files, range_file, entry, range_file_cmp)
 
 bool	 range_same(const struct range_owner *, const struct range_owner *);
+bool	 range_conflicts(const struct range *, const struct range *);
+/* The index of the first range that may conflict with want. */
+unsigned range_first(const struct range_file *, const struct range *want);
 /* The first held range that conflicts with this one, or NULL. */
 const struct range *range_conflict(const struct range_file *,
 	    const struct range *);
@@ -140,11 +143,8 @@ void	 range_settle(struct range_table *, struct range_file *);
 void	 range_check(const struct range_table *);
 
 /* For range*.c only. */
-bool	 range_conflicts(const struct range *, const struct range *);
 int	 range_owner_cmp(const struct range_owner *,
 	    const struct range_owner *);
-/* The index of the first range that may conflict with want. */
-unsigned range_first(const struct range_file *, const struct range *want);
 /* Would waiting for want deadlock? */
 bool	 range_deadlock(struct range_table *, const struct range_file *,
 	    const struct range *want);
