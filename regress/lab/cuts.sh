@@ -4,10 +4,11 @@
 #
 # cuts.sh BUILD DRIVER [CUTS [SEED]]: three nodes work on one volume while their
 # links are cut and healed at random.  A lost node is fenced by a device of
-# DRIVER first; the power switch is the second level.  Afterwards every byte
-# that fsync(2) acknowledged must be on every node, and fsck.gfs2 must find no
-# error.  Exits with 1 if data was lost, a node did not return, or the device
-# never fenced a node.  MINUTES=n stops the cuts after n minutes.
+# DRIVER first; the power switch is the second level.  Afterwards every
+# acknowledged byte must be on every node, and fsck.gfs2 must find no error.
+# Exits with 1 if data was lost, a node did not return, or the device never
+# fenced a node.  MINUTES=n stops the cuts after n minutes.  FENCE_SECONDS=n
+# delays each fence by n seconds, in which the survivors must keep working.
 
 set -u
 
@@ -23,6 +24,12 @@ case $driver:$here in
 scsi:/tmp/* | watchdog:/tmp/*)
 	echo "cuts.sh: guests have a /tmp of their own: move the sources out of it" >&2
 	exit 1 ;;
+esac
+case $driver:${FENCE_SECONDS:-0} in
+*:0 | agent:* | disk:*) ;;
+*)
+	echo "cuts.sh: FENCE_SECONDS needs the driver agent or disk, not $driver" >&2
+	exit 64 ;;
 esac
 if [ "$driver" = scsi ]; then
 	O=$(cd "$O" && pwd) || exit 1
@@ -75,6 +82,7 @@ configure() {
 	sed -i -e "s|{detect: fast}|{$membership}|" \
 	    -e "s|^  devices:|  tries: 1\n$more&\n    first: {$first, targets: {alpha: {}, beta: {}, gamma: {}}}|" \
 	    -e "s|\[\[power\]\]|[$levels]|" "$dir/cluster.yaml"
+	slow_fences
 	[ "$quorum" = no ] || quorum_disk "$quorum" "$answers"
 	on alpha "$O/sbin/clusterd" -n -f "$dir/cluster.yaml" >"$work/said" 2>&1 ||
 	    fail "$(cat "$work/said")"
@@ -129,6 +137,44 @@ cut_guest() {
 	"$lab" heal "$1"
 }
 
+# The work that needs no lock of a lost node.  The overwrites of the full image
+# run all the time; more than one batch of them must finish.
+cat >"$work/survivor" <<'EOF'
+set -e
+writes() { od -An -N8 -tu8 "$diary"; }
+diary=$2
+before=$(writes)
+cd "/srv/data/vm.$1"
+dd if=/dev/zero of=new bs=64k count=4 oflag=direct conv=fsync status=none
+flock new df . >/dev/null
+rm new
+until [ $(writes) -gt $((before + 16)) ]; do sleep 0.1; done
+EOF
+
+# slow_cut LOST SURVIVOR SURVIVOR: the loss lasts until its fence, and both
+# survivors must finish their work before that.
+slow_cut() {
+	all_work
+	before=$(fenced "$1")
+	draw 3
+	case $drawn in
+	0) say "$1: power lost"
+	   "$lab" kill "$1" ;;
+	*) say "$1: cut until it is fenced"
+	   "$lab" cut "$1" ;;
+	esac
+	sleep $((FENCE_SECONDS / 4))
+	for n in "$2" "$3"; do
+		on "$n" sh "$work/survivor" "$n" "$work/direct.$n.full" >"$work/said" 2>&1 ||
+		    fail "$n: work fails without $1: $(cat "$work/said")"
+		[ "$(fenced "$1")" = "$before" ] ||
+		    fail "$n: work in its own directory has waited for the fence of $1"
+	done
+	say "$2, $3: work goes on before the fence"
+	outlast "$1" $((FENCE_SECONDS + 30))
+	"$lab" heal "$1"
+}
+
 cut() {
 	draw 3
 	# shellcheck disable=SC2086
@@ -138,6 +184,11 @@ cut() {
 		cut_guest "$1"
 		return
 	}
+	# In the other half of the cuts the links return before a slow fence.
+	if [ "$FENCE_SECONDS" -gt 0 ] && draw 2 && [ "$drawn" = 0 ]; then
+		slow_cut "$@"
+		return
+	fi
 	some_time
 	draw 8
 	# The guest's nft cannot do that.

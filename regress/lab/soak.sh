@@ -5,9 +5,9 @@
 # soak.sh BUILD [MINUTES [SEED]]: three nodes work on one volume.  Every few
 # seconds a node's mount, one of its clusterd processes or its machine is
 # killed, stopped or restarted, or runs out of descriptors, memory or disk
-# space.  Afterwards every byte that fsync(2) acknowledged must be on every
-# node, and fsck.gfs2 must find no error.  Exits with 1 if data was lost or a
-# node did not return.
+# space.  Afterwards every acknowledged byte must be on every node, and
+# fsck.gfs2 must find no error.  Exits with 1 if data was lost or a node did not
+# return.  FENCE_SECONDS=n delays each fence by n seconds.
 
 set -u
 
@@ -100,8 +100,7 @@ restart() {
 }
 
 unmount() {
-	on "$1" pkill -KILL -x fsload
-	on "$1" pkill -KILL -f "$work/saver"
+	stop_load "$1"
 	until on "$1" umount /srv/data 2>/dev/null; do
 		look "$1"
 		! lacks "$1" mount && ! lacks "$1" daemon || break
@@ -112,7 +111,7 @@ unmount() {
 }
 
 fault() {
-	limit=$(($(date +%s) + 60))
+	limit=$(($(date +%s) + 60 + 2 * FENCE_SECONDS))
 	draw 3
 	# shellcheck disable=SC2086
 	set -- $nodes
@@ -134,6 +133,7 @@ fault() {
 say "seed $seed, $minutes minutes"
 "$lab" up -n 3 --size 1024 --no-start || fail "the lab does not come up"
 quorum_disk
+slow_fences
 for n in $nodes; do
 	# A separate file system for the state, which can fill up.
 	"$lab" kill "$n"

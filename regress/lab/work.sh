@@ -6,6 +6,12 @@
 # and seed before sourcing it.  slower=n multiplies the timeouts for a slow
 # machine.
 
+FENCE_SECONDS=${FENCE_SECONDS:-0}
+case $FENCE_SECONDS in
+0?* | *[!0-9]*)
+	echo "FENCE_SECONDS is a whole number of seconds, not $FENCE_SECONDS" >&2
+	exit 64 ;;
+esac
 O=$(cd "$O" && pwd) || exit 1
 export O LAB
 # shellcheck source=regress/lab/lives.sh
@@ -98,6 +104,30 @@ saver() {
 	("$lab" sh "$1" -- $gently sh "$work/saver" "$1" "$work/saved.$1" "$rest" 2>/dev/null &)
 }
 
+# Each node has three direct writers: a full and a thin image in a directory of
+# its own, and its part of a thin image that all nodes write.
+writers="full thin common"
+
+# target NODE WRITER: prints the arguments IMAGE PART DIARY of diskload.
+target() {
+	case $2:$1 in
+	common:alpha) echo /srv/data/vm.all/thin 0 ;;
+	common:beta) echo /srv/data/vm.all/thin 1 ;;
+	common:gamma) echo /srv/data/vm.all/thin 2 ;;
+	*) echo "/srv/data/vm.$1/$2 0" ;;
+	esac
+	echo "$work/direct.$1.$2"
+}
+
+# direct NODE WRITER: starts the writer, which continues its diary.
+direct() {
+	[ "$2" = full ] && kind=full || kind=thin
+	# shellcheck disable=SC2016,SC2086
+	("$lab" sh "$1" -- sh -c 'echo $$ >/run/$0.pid; exec "$@"' "$2" \
+	    $gently "$O/regress/rig/net/diskload" $kind $(target "$1" "$2") \
+	    $((pause * 2 + 20)) >>"$work/wrong" 2>>"$work/load.$1" &)
+}
+
 # Recovery of a node.
 
 # Prints what a node lacks, or nothing while the whole load runs.  It is one
@@ -109,7 +139,8 @@ runs() {
 	{ read -r p <"/run/\$1.pid" && read -r name <"/proc/\$p/comm"; } 2>/dev/null &&
 	    [ "\$name" = "\$2" ]
 }
-runs saver sh && runs fsload fsload && exit
+stopped=\$(for w in $writers; do runs \$w diskload || echo \$w; done)
+runs saver sh && runs fsload fsload && [ -z "\$stopped" ] && exit
 # That file does not end in a new line.
 { read -r p </run/clusterd/clusterd.pid; kill -0 "\$p"; } 2>/dev/null || { echo daemon; exit; }
 "$O/bin/clustershell" -c "wait quorum 1" >/dev/null 2>&1 || { echo quorum; exit; }
@@ -121,6 +152,7 @@ case \$type in
 esac || { echo mount; exit; }
 runs saver sh || echo saver
 runs fsload fsload || echo load
+echo "\$stopped"
 EOF
 
 look() {
@@ -149,13 +181,18 @@ back() {
 	# Only after the mount: a freshly booted machine has a bare mount point.
 	! lacks "$1" saver || saver "$1"
 	! lacks "$1" load || load "$1"
+	for writer in $writers; do
+		! lacks "$1" "$writer" || direct "$1" "$writer"
+	done
 }
 
-# goes_on NODE: its load has written into its diary since the mark.
+# goes_on NODE: its programs have written into their diaries since the mark.
 goes_on() {
-	# shellcheck disable=SC3013
-	{ read -r run_no <"$work/run_no.$1"; } 2>/dev/null &&
-	    [ "$work/diary.$1-$run_no" -nt "$work/mark.$1" ]
+	{ read -r run_no <"$work/run_no.$1"; } 2>/dev/null || return
+	for diary in "diary.$1-$run_no" "direct.$1.full" "direct.$1.thin" "direct.$1.common"; do
+		# shellcheck disable=SC3013
+		[ "$work/$diary" -nt "$work/mark.$1" ] || return
+	done
 }
 
 # mark: every node must make progress from now on.
@@ -169,11 +206,13 @@ mark() {
 # all_work: waits until each node has recovered and makes progress.  Of two
 # lines in a diary, one was written after fsync returned.
 all_work() {
-	limit=$(($(date +%s) + 120 * slower)) round=0
+	timeout=$((120 * slower + 3 * FENCE_SECONDS))
+	limit=$(($(date +%s) + timeout)) round=0
 	for line in 1 2; do
 		mark
 		while [ -n "$waits" ]; do
 			sleep $poll
+			[ ! -s "$work/wrong" ] || fail "$(cat "$work/wrong")"
 			round=$((round + 1))
 			# A node that made progress may have failed since, and
 			# block the others.
@@ -185,7 +224,7 @@ all_work() {
 				[ $((round % slower)) != 0 ] || back "$node"
 			done
 			[ "$(date +%s)" -lt "$limit" ] ||
-			    fail "nothing gets done for $((120 * slower)) s on$waits"
+			    fail "nothing gets done for $timeout s on$waits"
 		done
 	done
 }
@@ -199,6 +238,22 @@ quorum_disk() {
 	    fail "no quorum disk: $(cat "$work/init")"
 }
 
+# slow_fences: with FENCE_SECONDS, gives each node a first fencing level whose
+# agent fails after that time, like an agent whose BMC is unreachable.
+slow_fences() {
+	[ "$FENCE_SECONDS" -gt 0 ] || return 0
+	cat >"$dir/fence_slow" <<-EOF
+	#!/bin/sh
+	input=\$(cat)
+	case \$input in *action=off*) sleep $FENCE_SECONDS; exit 1 ;; esac
+	echo "\$input" | $dir/fence_lab
+	EOF
+	chmod 755 "$dir/fence_slow"
+	slow="agent: $dir/fence_slow, options: {labdir: $dir}, at_once: 3"
+	slow="$slow, timeout: $((FENCE_SECONDS + 10))s, targets: {alpha: {}, beta: {}, gamma: {}}"
+	sed -i -e "s|^  devices:|&\n    slow: {$slow}|" -e 's|: \[\[|: [[slow], [|' "$dir/cluster.yaml"
+}
+
 # begin: waits for quorum, mounts, and starts the load on all nodes.
 begin() {
 	for n in $nodes; do
@@ -207,6 +262,7 @@ begin() {
 	done
 	for n in $nodes; do
 		"$lab" mount "$n" || fail "$n cannot mount"
+		on "$n" mkdir -p "/srv/data/vm.$n" /srv/data/vm.all || fail "$n cannot create directories"
 	done
 	all_work
 }
@@ -225,19 +281,44 @@ check_saved() {
 	done
 }
 
-# judge: every byte that fsync(2) acknowledged is on every node, and nothing else.
+# check_direct NODE: it reads the images of all nodes.
+check_direct() {
+	total=0
+	for owner in $nodes; do
+		for writer in $writers; do
+			said=$(on "$1" "$O/regress/rig/net/diskload" verify $(target "$owner" "$writer") 2>&1) ||
+			    fail "$1: writer $writer of $owner: $said"
+			total=$((total + ${said% writes}))
+		done
+	done
+	say "$1: none of $total direct writes is lost"
+}
+
+# stop_load NODE
+stop_load() {
+	on "$1" pkill -KILL -f "$work/saver"
+	on "$1" pkill -KILL -x 'fsload|diskload'
+}
+
+# judge: every acknowledged byte is on every node, and nothing else.
 judge() {
 	for n in $nodes; do
-		on "$n" pkill -KILL -f "$work/saver"
-		on "$n" pkill -KILL -x fsload
+		stop_load "$n"
 	done
+	[ ! -s "$work/wrong" ] || fail "$(cat "$work/wrong")"
 	check_saved
 	for n in $nodes; do
 		timeout $((600 * slower)) "$lab" sh "$n" -- "$O/regress/rig/net/fsload" verify /srv/data \
 		    "$work"/diary.* >"$work/verdict" 2>&1 ||
 		    fail "$n: $(head -n 5 "$work/verdict"; tail -n 1 "$work/verdict")"
 		say "$n: $(tail -n 1 "$work/verdict")"
+		check_direct "$n"
 	done
+	check_volume
+}
+
+# check_volume: unmounts it on all nodes, and runs fsck.gfs2.
+check_volume() {
 	for n in $nodes; do
 		timeout $((60 * slower)) "$lab" umount "$n" || fail "$n cannot unmount"
 		[ -z "$(on "$n" ls /srv/data)" ] || fail "$n: files lie beside the volume: $(on "$n" ls /srv/data)"
