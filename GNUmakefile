@@ -14,6 +14,7 @@
 #   make check-recipes   libvirt, Samba, NFS and containers on a volume (RECIPES="nfs")
 #   make demo            three nodes share a volume and survive a node failure
 #   make transcript      reconfigure a cluster while all nodes write
+#   make transcript-vm   qemu guests go on while a lost node waits for its fence
 #   make bench-cluster   compare with corosync (NODES="2 3 5 8")
 #   make bench-fence     time to fence a lost node, compared with the bare tools
 #   make bench-kernel    the kernel's gfs2 on clusterd and on corosync (slow)
@@ -79,6 +80,7 @@ NEEDS	:= $(call wants,run,deps check-recipes) \
 	   $(call wants,check,check check-full check-rest check-kernel check-pacemaker soak% bench-fence bench-kernel) \
 	   $(call wants,bench,$(filter-out bench-vm,$(filter bench-%,$(MAKECMDGOALS)))) \
 	   $(call wants,vm,bench-vm) \
+	   $(call wants,qemu,transcript-vm) \
 	   $(call wants,scsi,deps-scsi check-scsi) \
 	   $(call wants,kernels,check-kernels) \
 	   $(call wants,systems,check-systems) \

@@ -9,7 +9,7 @@
 #   test     demo and kyua
 #   lint     kyua, and the checkers of sources and manuals
 #   check    test, lint, and the programs that the suite runs beside clusterd
-#   scsi, kernels, bench, fuzz, model, format, deb, rpm, systems, recipes, vm
+#   scsi, kernels, bench, fuzz, model, format, deb, rpm, systems, recipes, vm, qemu
 #            the tools of one make target each
 #
 # deps.sh -l: prints the linker flag of each missing library.
@@ -50,6 +50,9 @@ lab pgrep - procps procps-ng procps
 kyua atf-c.h atf-c libatf-dev libatf-c-devel libatf-c-devel
 kyua atf-sh - atf-sh libatf-sh-devel libatf-sh-devel
 kyua kyua - kyua kyua kyua
+qemu python3 - python3 python3 python3
+qemu qemu-img - qemu-utils qemu-img qemu-tools
+qemu qemu-system-x86_64 - qemu-system-x86 qemu-system-x86 qemu-x86
 vm fio - fio fio fio
 vm liburing.h uring liburing-dev liburing-devel liburing-devel
 vm mkfs.ext4 - e2fsprogs e2fsprogs e2fsprogs
@@ -115,7 +118,7 @@ expand() {
 	case $1 in
 	build | format | guest | lab) set -- ;;
 	run | deb | fuzz | kyua | model | rpm) set -- build ;;
-	demo | vm) set -- run lab ;;
+	demo | qemu | vm) set -- run lab ;;
 	test) set -- run lab kyua ;;
 	lint) set -- kyua format deb ;;
 	check) set -- test lint guest bench rpm ;;

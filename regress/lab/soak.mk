@@ -1,4 +1,5 @@
 # Three nodes under load, and one fault after another; MINUTES=10 SEED=n.
+# Here and in soak-fence, FENCE_SECONDS=20 delays each fence.
 .PHONY: soak
 soak: all
 	@sh regress/lab/soak.sh $(O) $(MINUTES) $(SEED)
@@ -14,3 +15,8 @@ soak-fence: all
 .PHONY: soak-admin
 soak-admin: all
 	@sh regress/lab/admin.sh $(O) "$(MINUTES)" "$(SEED)"
+
+# qemu guests on three nodes, and a fence that is held back; FENCE_SECONDS=60.
+.PHONY: transcript-vm
+transcript-vm: product
+	@sh regress/lab/transcript-vm.sh $(O)
