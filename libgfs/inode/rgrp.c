@@ -329,6 +329,7 @@ rgrp_init(struct gfs *fs)
 	if (fs->rgrps == NULL)
 		return ENOMEM;
 	RB_INIT(&fs->rgrps->tree);
+	waitq_init(&fs->rgrps->zeroed);
 	fs->rgrps->grant_gen = UINT64_MAX;
 	error = rgrp_fresh(fs);
 	if (error != 0) {

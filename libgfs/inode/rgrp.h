@@ -27,6 +27,14 @@ struct rgrp_bits {
 	uint8_t		*freed;		/* not state free: to be discarded; or NULL */
 };
 
+/* Free blocks in a row that are set aside: A7 of rgrp_alloc.c. */
+struct rgrp_aside {
+	LIST_ENTRY(rgrp_aside) entry;
+	struct rgrp	*rg;
+	uint64_t	 blkno;
+	unsigned	 n;
+};
+
 struct rgrp {
 	RB_ENTRY(rgrp)	 node;		/* in rgrps.tree by ri.addr */
 	struct gfs	*fs;
@@ -42,6 +50,8 @@ struct rgrp {
 	struct rgrp_hdr	 hdr;
 	uint32_t	 unlinked;	/* dinodes in that state */
 	uint32_t	 pending;	/* sum over bits */
+	LIST_HEAD(, rgrp_aside) aside;
+	uint32_t	 naside;	/* blocks on that list */
 	unsigned	 nbits;
 	struct rgrp_bits *bits;
 };
@@ -52,6 +62,8 @@ struct rgrps {
 	unsigned	 n;
 	unsigned	 next;		/* where this node tries first */
 	uint64_t	 grant_gen;	/* of the rindex lock when it was read */
+	unsigned	 zero_next, zero_turn;	/* tickets of zero.4 */
+	struct waitq	 zeroed;
 };
 
 int	 rgrp_cmp(const struct rgrp *, const struct rgrp *);
@@ -78,6 +90,19 @@ rgrp_search_bits(const struct rgrp_bits *bi)
 {
 	return bi->clone != NULL ? bi->clone : bi->bh->data + bi->off;
 }
+/*
+ * The first block of bits from "from" on and before "to" that has this state
+ * and is not set aside, or BM_NONE.  Reduces *n to the length of its run.
+ */
+uint32_t rgrp_find_run(const struct rgrp *, const struct rgrp_bits *,
+	    const uint8_t *bits, unsigned state, uint32_t from, uint32_t to,
+	    uint32_t *n);
+/* Sets aside min to max blocks, the first free ones from goal on; or EAGAIN. */
+int	 rgrp_set_aside(struct rgrp_hold *, uint64_t goal, unsigned min,
+	    unsigned max, struct rgrp_aside *);
+/* Locks their rgrp in EX again, which needs no other node. */
+int	 rgrp_hold_aside(const struct rgrp_aside *, struct rgrp_hold *);
+void	 rgrp_put_back(struct rgrp_aside *);
 /* Nothing here is left to be discarded; in a transaction with one block for it. */
 void	 rgrp_set_trimmed(struct rgrp *);
 /* trim.c: this block was freed, and that is committed. */

@@ -13,6 +13,10 @@
  *     means that the volume is damaged.
  * A6  Header, bitmaps and value block change together, in one transaction,
  *     under the rgrp's lock in EX; the statfs change goes with them.
+ * A7  Free blocks that are set aside are neither allocated nor discarded.  Only
+ *     this node knows of them, so the rgrp's lock stays here in EX, and serves
+ *     local holders meanwhile (S7 of glock_state.c).  While another node waits
+ *     for that, no more blocks are set aside.
  */
 
 #include <errno.h>
@@ -26,7 +30,7 @@
 unsigned
 rgrp_available(const struct rgrp_hold *h)
 {
-	return h->rg->hdr.free - h->rg->pending;
+	return h->rg->hdr.free - h->rg->pending - h->rg->naside;
 }
 
 void
@@ -311,6 +315,33 @@ rgrp_set_trimmed(struct rgrp *rg)
 	write_header(rg);
 }
 
+uint32_t
+rgrp_find_run(const struct rgrp *rg, const struct rgrp_bits *bi,
+    const uint8_t *bits, unsigned state, uint32_t from, uint32_t to,
+    uint32_t *n)
+{
+	const uint64_t base = rg->ri.data0 + bi->start;
+	const struct rgrp_aside *a;
+	uint64_t max;
+	uint32_t at;
+
+	while (from < to && (at = bm_find(bits, from, to, state)) != BM_NONE) {
+		max = MIN(*n, to - at);
+		from = at;
+		LIST_FOREACH(a, &rg->aside, entry) {
+			if (a->blkno > base + at)
+				max = MIN(max, a->blkno - (base + at));
+			else if (a->blkno + a->n > base + at)
+				from = (uint32_t)(a->blkno + a->n - base);
+		}
+		if (from == at) {
+			*n = bm_run(bits, at, (uint32_t)max, state);
+			return at;
+		}
+	}
+	return BM_NONE;
+}
+
 /*
  * Finds up to *n free blocks in a row, from the goal on and then around.
  * Sets *i, counted from data0.
@@ -330,16 +361,52 @@ find_free(struct rgrp *rg, uint64_t goal, unsigned *n, uint32_t *i)
 	/* The first block is searched twice: its end, and last its start. */
 	for (k = 0; k <= rg->nbits; k++, from = 0) {
 		bi = &rg->bits[(first + k) % rg->nbits];
-		at = bm_find(rgrp_search_bits(bi), from, bi->nblocks,
-		    GFS2_BLKST_FREE);
+		at = rgrp_find_run(rg, bi, rgrp_search_bits(bi),
+		    GFS2_BLKST_FREE, from, bi->nblocks, n);
 		if (at == BM_NONE)
 			continue;
-		*n = bm_run(rgrp_search_bits(bi), at, MIN(*n, bi->nblocks - at),
-		    GFS2_BLKST_FREE);
 		*i = bi->start + at;
 		return bi;
 	}
 	return NULL;
+}
+
+/* A7 */
+int
+rgrp_set_aside(struct rgrp_hold *h, uint64_t goal, unsigned min, unsigned max,
+    struct rgrp_aside *a)
+{
+	struct rgrp *rg = h->rg;
+	uint32_t i;
+
+	a->n = MIN(max, rgrp_available(h));
+	if ((rg->naside > 0 && rg->gl->demand) ||
+	    find_free(rg, goal, &a->n, &i) == NULL || a->n < min)
+		return EAGAIN;
+	a->rg = rg;
+	a->blkno = rg->ri.data0 + i;
+	LIST_INSERT_HEAD(&rg->aside, a, entry);
+	rg->naside += a->n;
+	glock_lend(rg->gl, GLS_EX);
+	return 0;
+}
+
+int
+rgrp_hold_aside(const struct rgrp_aside *a, struct rgrp_hold *h)
+{
+	int error = rgrp_lock(a->rg, GLS_EX, 0, &h->gh);
+
+	h->rg = error == 0 ? a->rg : NULL;
+	return error;
+}
+
+void
+rgrp_put_back(struct rgrp_aside *a)
+{
+	LIST_REMOVE(a, entry);
+	a->rg->naside -= a->n;
+	if (a->rg->naside == 0)
+		glock_lend(a->rg->gl, GLS_UN);
 }
 
 /* To a state in use: the clone, where it exists, must know at once. */

@@ -51,10 +51,10 @@ discard_runs(struct rgrp *rg, const struct rgrp_bits *bi, struct range r,
 	while (error == 0 && i < r.to) {
 		iobatch_init(&b);
 		for (sent = 0; sent < BATCH && i < r.to; i += n) {
-			i = bm_find(r.bits, i, r.to, r.state);
+			n = UINT32_MAX;
+			i = rgrp_find_run(rg, bi, r.bits, r.state, i, r.to, &n);
 			if (i == BM_NONE)
 				break;
-			n = bm_run(r.bits, i, r.to - i, r.state);
 			if (n < r.min)
 				continue;
 			dev_submit(fs->dev, IO_DISCARD,
@@ -253,7 +253,7 @@ trim_rgrp(struct rgrp *rg, uint64_t from, uint64_t to, uint32_t min,
 	}
 	/* The whole rgrp was discarded: skip it until a block is freed. */
 	if (error == 0 && min <= 1 && from <= rg->ri.data0 &&
-	    to >= rg->ri.data0 + rg->ri.data && rg->pending == 0) {
+	    to >= rg->ri.data0 + rg->ri.data && rg->pending + rg->naside == 0) {
 		error = trans_begin(fs, LOG_BLOCKS, 0);
 		if (error == 0) {
 			rgrp_set_trimmed(rg);

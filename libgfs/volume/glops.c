@@ -104,11 +104,19 @@ rgrp_drop(struct glock *gl, bool data_only)
 	cache_inval(gl, false);
 }
 
+/* A7 of rgrp_alloc.c: the blocks are put back when they are zeroed. */
+static bool
+rgrp_recall(struct glock *gl)
+{
+	return true;
+}
+
 /*
  * The kernel gives up rgrps at once; a node that allocates keeps its rgrp for
  * the minimum time here, or two of them would write their logs for each block.
  */
 const struct glock_ops glops_rgrp = {
+	.recall = rgrp_recall,
 	.sync = rgrp_sync,
 	.inval = rgrp_drop,
 	.instantiate = rgrp_instantiate,

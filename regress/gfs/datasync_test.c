@@ -223,6 +223,13 @@ prepare(enum change change, const char *name)
 	}
 	if (change != CREATE)
 		ATF_REQUIRE_EQ(0, gfs_fsync(ip, false));
+	/* After a hand-over the dinode is written in place (F5). */
+	if (change == STUFFED) {
+		struct ginode *there = pair_find(pair.root[1], name);
+
+		pair_expect(there, 99, 1);
+		gfs_iput(there);
+	}
 	return ip;
 }
 
