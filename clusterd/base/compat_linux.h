@@ -70,6 +70,10 @@
 #define FUSE_TMPFILE 51
 #endif
 
+#ifndef FOPEN_PARALLEL_DIRECT_WRITES		/* Linux 6.2 */
+#define FOPEN_PARALLEL_DIRECT_WRITES (1 << 6)
+#endif
+
 /* Before libfuse 3.11 every close(2) costs a FLUSH request. */
 #if FUSE_MAJOR_VERSION > 3 || FUSE_MINOR_VERSION >= 11
 #define FUSE_SET_NOFLUSH(fi, on)	((fi)->noflush = (on))

@@ -48,7 +48,7 @@
 #include "mount_tab.h"
 #include "mount_opts.h"
 #include "mount_users.h"
-#include "libgfs/env/aio_read.h"
+#include "libgfs/env/aio_queue.h"
 #include "libgfs/format/ondisk.h"
 #include "libgfs/common/stats.h"
 
@@ -491,6 +491,7 @@ run_worker(const struct mount_opts *o, int fd, const struct hold *hold,
 		.sync = o->sync,
 		.dirsync = o->dirsync };
 	struct event *term, *intr;
+	struct stat st;
 
 	hold_write(hold, HOLD_STARTS, o->again);
 	w.base = event_base_new();
@@ -500,9 +501,10 @@ run_worker(const struct mount_opts *o, int fd, const struct hold *hold,
 		report(&w, EX_SYSTEM_MOUNT, "out of memory");
 		return EX_SYSTEM_MOUNT;
 	}
-	/* A control group can hold up this thread in any read, and it keeps that time. */
-	if (o->disk_us == 0 && aio_reads_supported(fd))
-		env_host_reads(w.env);
+	/* A control group can block any submission; this thread keeps that time. */
+	if (fstat(fd, &st) == 0 && S_ISBLK(st.st_mode))
+		env_host_aio(w.env,
+		    o->disk_us == 0 && aio_queue_never_blocks(fd));
 	w.clustered = strcmp(proto, "lock_nolock") != 0;
 	gm.lm = w.clustered ? &lm_cluster : &lm_none;
 	lmo.event_base = w.base;

@@ -96,6 +96,13 @@ int	 cache_write_blocks(struct glock *);
  * The next commit, sync or demotion flushes the device.
  */
 void	 cache_wrote_direct(struct glock *);
+/*
+ * cache_range.c.  Writes the dirty buffers of n data blocks home, and waits.
+ * EAGAIN: one of the blocks has another use, which only damage explains.
+ */
+int	 cache_write_range(struct glock *, uint64_t blkno, uint64_t n);
+/* Drops the clean buffers of n blocks, including those that are being read. */
+void	 cache_drop_range(struct gfs *, uint64_t blkno, uint64_t n);
 /* The device's own cache, whoever has written.  An error withdraws the mount. */
 int	 cache_flush_all(struct gfs *);
 /* Drops every clean buffer of the lock (data_only: file data only). */

@@ -196,6 +196,9 @@ int	 gfs_removexattr(struct ginode *, const char *name);
 
 int	 gfs_read(struct ginode *, void *buf, size_t len, uint64_t off,
 	    size_t *got);
+/* The same for O_DIRECT: whole sectors bypass the cache if buf begins a page. */
+int	 gfs_read_direct(struct ginode *, void *buf, size_t len, uint64_t off,
+	    size_t *got);
 /* If it has no name: nobody will wait for the gfs_iput() that frees it. */
 void	 gfs_unhurried(struct ginode *);
 

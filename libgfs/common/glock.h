@@ -50,6 +50,7 @@ enum glock_state { GLS_UN = 0, GLS_SH, GLS_DF, GLS_EX };
 #define GLF_SKIP	0x0040	/* do not instantiate (do not read the object) */
 #define GLF_NODE_SCOPE	0x0080	/* several local holders may share EX */
 #define GLF_LENT	0x0100	/* SH is granted before all others while it is lent */
+#define GLF_BESIDE	0x0200	/* EX for the node; shares it here as SH does */
 
 struct glock;
 

@@ -12,10 +12,12 @@
 
 #include <sys/ioctl.h>
 #include <sys/stat.h>
+#include <sys/sysmacros.h>
 
 #include <errno.h>
 #include <fcntl.h>
 #include <linux/fs.h>
+#include <stdio.h>
 #include <unistd.h>
 
 #include "dev.h"
@@ -32,6 +34,8 @@ struct dev {
 	bool permit;
 	uint64_t size;
 	unsigned sector;
+	unsigned direct_unit;
+	bool fua;
 	dev_hook hook;
 	void *hook_arg;
 };
@@ -51,6 +55,28 @@ open_direct(const char *path, bool readonly, int *fdp)
 	return 0;
 }
 
+/* Does this attribute of the queue of a disk or partition begin with value? */
+static bool
+queue_is(dev_t rdev, const char *name, const char *value)
+{
+	static const char *const dirs[] = { "queue", "../queue" };
+	char path[128], text[32];
+	ssize_t n;
+	int fd = -1;
+
+	for (size_t i = 0; i < NITEMS(dirs) && fd == -1; i++) {
+		(void)snprintf(path, sizeof(path), "/sys/dev/block/%u:%u/%s/%s",
+		    major(rdev), minor(rdev), dirs[i], name);
+		fd = open(path, O_RDONLY | O_CLOEXEC);
+	}
+	if (fd == -1)
+		return false;
+	n = read(fd, text, sizeof(text));
+	close(fd);
+	return n >= (ssize_t)strlen(value) &&
+	    memcmp(text, value, strlen(value)) == 0;
+}
+
 /* Size and sector; anything but a disk or a plain file is refused. */
 static int
 measure(struct dev *d)
@@ -59,6 +85,8 @@ measure(struct dev *d)
 	int sector;
 
 	d->sector = SECTOR;
+	/* The file system of an image may refuse smaller units. */
+	d->direct_unit = DEV_ALIGN;
 	if (fstat(d->fd, &st) == -1)
 		return errno;
 	if (S_ISBLK(st.st_mode)) {
@@ -66,6 +94,9 @@ measure(struct dev *d)
 		    ioctl(d->fd, BLKSSZGET, &sector) == -1)
 			return errno;
 		d->sector = (unsigned)MAX(sector, (int)SECTOR);
+		d->direct_unit = d->sector;
+		d->fua = queue_is(st.st_rdev, "fua", "1") ||
+		    queue_is(st.st_rdev, "write_cache", "write through");
 		return 0;
 	}
 	if (!S_ISREG(st.st_mode))
@@ -109,6 +140,7 @@ dev_close(struct dev *d)
 {
 	if (d == NULL)
 		return;
+	env_permit(d->env, d->fd, true); /* the number may be used again */
 	if (d->owned)
 		close(d->fd);
 	free(d);
@@ -124,6 +156,25 @@ unsigned
 dev_sector(const struct dev *d)
 {
 	return d->sector;
+}
+
+unsigned
+dev_direct_unit(const struct dev *d)
+{
+	return d->direct_unit;
+}
+
+bool
+dev_has_fua(const struct dev *d)
+{
+	return d->fua;
+}
+
+void
+dev_set_traits(struct dev *d, unsigned direct_unit, bool fua)
+{
+	d->direct_unit = direct_unit;
+	d->fua = fua;
 }
 
 void *
@@ -253,6 +304,7 @@ void
 dev_permit(struct dev *d, bool on)
 {
 	d->permit = on && !d->readonly;
+	env_permit(d->env, d->fd, d->permit);
 }
 
 bool

@@ -30,6 +30,12 @@ uint64_t dev_measure(struct dev *);
 /* Has it these blocks, of 1 << shift bytes?  Measured again before that is denied. */
 bool	 dev_has(struct dev *, uint64_t blkno, uint64_t n, unsigned shift);
 unsigned dev_sector(const struct dev *);	/* smallest request, bytes */
+/* Bytes; a program's transfer may bypass the cache in multiples of it. */
+unsigned dev_direct_unit(const struct dev *);
+/* Is a FUA write stable without a flush of the whole device? */
+bool	 dev_has_fua(const struct dev *);
+/* For tests: makes a plain file act like a disk with these two properties. */
+void	 dev_set_traits(struct dev *, unsigned direct_unit, bool fua);
 
 /* Buffers for dev I/O: aligned to DEV_ALIGN, zeroed. NULL: out of memory. */
 void	*dev_alloc(size_t len);

@@ -589,6 +589,13 @@ env_submit(struct env *env, int fd, enum io_op op, uint64_t off, void *buf,
 }
 
 void
+env_permit(struct env *env, int fd, bool on)
+{
+	if (env->ops->permit != NULL)
+		env->ops->permit(env, fd, on);
+}
+
+void
 env_io_done(struct env *env, struct iobatch *b, int error)
 {
 	/* The first error is the one that explains the others. */

@@ -60,6 +60,8 @@ struct env_ops {
 	void	 (*destroy)(struct env *);
 	/* May be NULL.  True: env_pace() yields although time is left. */
 	bool	 (*preempts)(struct env *);
+	/* May be NULL; see env_permit(). */
+	void	 (*permit)(struct env *, int fd, bool);
 };
 
 struct env *env_new(const struct env_ops *, void *host);
@@ -115,6 +117,8 @@ void	 env_wake_all(struct env *, struct waitq *);	/* anywhere */
 void	 iobatch_init(struct iobatch *);
 void	 env_submit(struct env *, int fd, enum io_op, uint64_t off, void *buf,
 	    size_t len, struct iobatch *);
+/* False: the writes to fd that the host has not started fail; anywhere. */
+void	 env_permit(struct env *, int fd, bool);
 /* Waits for all of the batch; returns 0 or the first error. */
 int	 env_io_wait(struct env *, struct iobatch *);
 /* The host reports the end of one request; anywhere in the loop's thread. */

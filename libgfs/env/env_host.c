@@ -5,7 +5,8 @@
  * The host of a real mount: a libevent base, and a few helper threads that
  * only move bytes to and from the disk.  The helpers never see a struct of
  * the file system: a request is (descriptor, offset, buffer, length), its
- * answer an errno.  Small reads need no helper (aio_read.c).
+ * answer an errno.  On a block device, reads and writes need no helper
+ * (aio_queue.c).
  *
  * Invariants
  *	H1  requests wait in one queue, answers in another, both under one
@@ -15,7 +16,8 @@
  *	    answer waits for another event;
  *	H3  batches and fibers are touched by the loop's thread alone;
  *	H4  where notes are kept, a write is noted before it is submitted, and
- *	    not taken back when it failed (writes.1).
+ *	    not taken back when it failed (writes.1);
+ *	H5  a write that is still queued when the permit is withdrawn fails.
  */
 
 #include <sys/eventfd.h>
@@ -36,28 +38,15 @@
 #include <unistd.h>
 
 #include "env_host.h"
-#include "aio_read.h"
+#include "aio_queue.h"
 
 enum {
-	HELPERS_MAX = 64,
+	HELPERS_MAX = AIO_QUEUE_NOTE,
 	FREE_MAX = 256,
 	HELPER_STACK = 256 * 1024, /* the usual 8 MB count against a limit */
 	CROWDED_US = 1000, /* others have had the processor for so long */
 	SHY_US = 30000	   /* then there is no polling */
 };
-
-struct req {
-	STAILQ_ENTRY(req) entry;
-	struct iobatch *batch;
-	int fd;
-	enum io_op op;
-	uint64_t off;
-	void *buf;
-	size_t len;
-	int error;
-};
-
-STAILQ_HEAD(reqq, req);
 
 struct host {
 	struct event_base *base;
@@ -76,11 +65,11 @@ struct host {
 	uint64_t since[HELPERS_MAX]; /* us: at a request since then; or 0 */
 
 	unsigned started; /* helpers that have a number */
-	struct writes *_Atomic writes;
+	struct write_guard guard;
 
 	struct reqq spare; /* the loop's thread only */
 	unsigned nspare;
-	struct reads *reads; /* or NULL */
+	struct aio_queue *aio; /* or NULL */
 	struct event *submitter;
 	uint64_t began; /* us: fibers, in this turn of the loop; or 0 */
 };
@@ -184,14 +173,18 @@ transfer(const struct req *r)
 	return 0;
 }
 
-/* H4 */
+/* H4, H5 */
 static int
 transfer_noted(struct host *h, unsigned me, const struct req *r)
 {
-	struct writes *w = atomic_load(&h->writes);
+	struct writes *w = atomic_load(&h->guard.writes);
 	int error;
 
-	if (w == NULL || r->op == IO_READ || r->op == IO_FLUSH)
+	if (r->op == IO_READ || r->op == IO_FLUSH)
+		return transfer(r);
+	if (r->fd == atomic_load(&h->guard.barred))
+		return EIO;
+	if (w == NULL)
 		return transfer(r);
 	atomic_store(&w->since[me], clock_us(CLOCK_BOOTTIME));
 	error = transfer(r);
@@ -269,12 +262,23 @@ host_submit(struct env *env, int fd, enum io_op op, uint64_t off, void *buf,
 	r->off = off;
 	r->buf = buf;
 	r->len = len;
-	/* With those of the other fibers of this turn. */
-	if (op == IO_READ && h->reads != NULL &&
-	    aio_reads_add(h->reads, fd, off, buf, len, r, host_now(env)))
-		event_active(h->submitter, EV_TIMEOUT, 0);
-	else
+	if (h->aio == NULL ||
+	    (op != IO_READ && op != IO_WRITE && op != IO_WRITE_FUA)) {
 		to_helpers(h, r);
+		return;
+	}
+	/* With those of the other fibers of this turn. */
+	aio_queue_add(h->aio, r);
+	event_active(h->submitter, EV_TIMEOUT, 0);
+}
+
+static void
+host_permit(struct env *env, int fd, bool on)
+{
+	struct host *h = env_host(env);
+
+	if (!on || atomic_load(&h->guard.barred) == fd)
+		atomic_store(&h->guard.barred, on ? -1 : fd);
 }
 
 static void
@@ -282,7 +286,7 @@ on_submit(evutil_socket_t fd, short what, void *arg)
 {
 	struct host *h = arg;
 
-	aio_reads_submit(h->reads);
+	aio_queue_submit(h->aio);
 }
 
 static void
@@ -299,12 +303,19 @@ report(struct env *env, struct req *r, int error)
 }
 
 static void
-was_read(void *env, void *r, int error)
+on_aio(void *env, struct req *r, int error)
 {
 	if (error == EAGAIN)
 		to_helpers(env_host(env), r);
 	else
 		report(env, r, error);
+}
+
+static void
+reap_aio(struct host *h)
+{
+	if (h->aio != NULL && aio_queue_reap(h->aio))
+		event_active(h->submitter, EV_TIMEOUT, 0);
 }
 
 /* Reports every answer that is there. */
@@ -323,8 +334,7 @@ reap(struct env *env)
 		STAILQ_REMOVE_HEAD(&done, entry);
 		report(env, r, r->error);
 	}
-	if (h->reads != NULL)
-		aio_reads_reap(h->reads);
+	reap_aio(h);
 }
 
 static void
@@ -444,12 +454,12 @@ stop_helpers(struct host *h)
 }
 
 void
-env_host_reads(struct env *env)
+env_host_aio(struct env *env, bool nowait)
 {
 	struct host *h = env_host(env);
 
-	if (h->reads == NULL)
-		h->reads = aio_reads_new(h->efd, was_read, env);
+	if (h->aio == NULL)
+		h->aio = aio_queue_new(h->efd, nowait, &h->guard, on_aio, env);
 }
 
 uint64_t
@@ -460,10 +470,9 @@ env_host_owed(struct env *env)
 	unsigned i;
 
 	/* The process may have stood still, and not the disk. */
-	if (h->reads != NULL) {
-		aio_reads_reap(h->reads);
-		owed = now - MIN(now, aio_reads_oldest(h->reads));
-	}
+	reap_aio(h);
+	if (h->aio != NULL)
+		owed = now - MIN(now, aio_queue_oldest(h->aio));
 	pthread_mutex_lock(&h->lock);
 	for (i = 0; i < HELPERS_MAX; i++)
 		if (h->since[i] != 0 && h->since[i] < now)
@@ -480,6 +489,7 @@ env_host_settle(struct env *env)
 	pthread_mutex_lock(&h->lock);
 	STAILQ_INIT(&h->todo);
 	pthread_mutex_unlock(&h->lock);
+	aio_queue_stop(h->aio);
 	stop_helpers(h);
 }
 
@@ -489,7 +499,7 @@ host_free(struct host *h)
 	struct req *r;
 
 	stop_helpers(h);
-	aio_reads_free(h->reads);
+	aio_queue_free(h->aio);
 	ASSERT(STAILQ_EMPTY(&h->todo) && STAILQ_EMPTY(&h->done));
 	while ((r = STAILQ_FIRST(&h->spare)) != NULL) {
 		STAILQ_REMOVE_HEAD(&h->spare, entry);
@@ -524,6 +534,7 @@ static const struct env_ops host_ops = {
 	.arm = host_arm,
 	.kick = host_kick,
 	.destroy = host_destroy,
+	.permit = host_permit,
 };
 
 /* Helpers take no signals: those belong to the loop. */
@@ -584,7 +595,6 @@ env_host_note(struct env *env, const char *socket, bool cached,
 	int fd, error;
 
 	*out = NULL;
-	ASSERT(h->nthreads <= WRITES_THREADS);
 	snprintf(file, sizeof(file), "%.*s" WRITES_FILE,
 	    slash == NULL ? 0 : (int)(slash - socket) + 1, socket);
 	fd = open(file, O_RDWR | O_CLOEXEC | O_NOFOLLOW);
@@ -602,7 +612,7 @@ env_host_note(struct env *env, const char *socket, bool cached,
 	}
 	if (cached)
 		atomic_fetch_or(&p->doubt, WRITES_CACHED);
-	atomic_store(&h->writes, *out);
+	atomic_store(&h->guard.writes, *out);
 	return 0;
 }
 
@@ -615,6 +625,7 @@ env_host_new(void *event_base, unsigned nthreads)
 	if (h == NULL)
 		return NULL;
 	h->base = event_base;
+	atomic_init(&h->guard.barred, -1);
 	STAILQ_INIT(&h->todo);
 	STAILQ_INIT(&h->done);
 	STAILQ_INIT(&h->spare);

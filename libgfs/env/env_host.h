@@ -19,8 +19,11 @@
  */
 int	 env_host_note(struct env *, const char *socket, bool cached,
 	    struct writes **);
-/* Enables aio_read.c for small reads, if the device supports that. */
-void	 env_host_reads(struct env *);
+/*
+ * Sends reads and writes through aio_queue.c, if the kernel has AIO.  For block
+ * devices.  nowait: the loop's thread may submit the small ones itself.
+ */
+void	 env_host_aio(struct env *, bool nowait);
 /* Runs the event loop.  It may busy-poll for poll_us after an event. */
 void	 env_host_loop(struct env *, uint64_t poll_us);
 /* How long the disk has had a request outstanding, in us; 0 if it has none. */

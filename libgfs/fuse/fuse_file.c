@@ -17,6 +17,7 @@
 #include "fuse_caller.h"
 #include "fuse_req.h"
 #include "libgfs/common/fault_report.h"
+#include "libgfs/env/dev.h"
 
 enum {
 	COPY_MAX = 16 << 20 /* bytes that one request copies */
@@ -26,6 +27,29 @@ static void
 reply_shown(void *req, const struct iovec *iov, int n)
 {
 	fuse_reply_iov(req, iov, n);
+}
+
+/* The device reads into the buffer of the reply. */
+static void
+read_direct(fuse_req_t req, struct fnode *n, size_t size, uint64_t off)
+{
+	struct fuse_buffers *pool = &host(req)->buffers;
+	bool pooled = pool->nlent < pool->max;
+	void *buf = pooled ? fuse_buffer_get(pool) : dev_alloc(size);
+	size_t got = 0;
+	int error =
+	    buf != NULL ? gfs_read_direct(n->ip, buf, size, off, &got) : ENOMEM;
+
+	if (error == 0 && n->pages != NULL)
+		(void)mmap_lease_push_size(n->pages, false);
+	if (error != 0)
+		fuse_reply_err(req, error);
+	else
+		fuse_reply_buf(req, buf, got);
+	if (pooled && buf != NULL)
+		fuse_buffer_put(pool, buf);
+	else
+		dev_free(buf);
 }
 
 void
@@ -42,6 +66,10 @@ fuse_op_read(fuse_req_t req, fuse_ino_t ino, size_t size, off_t off,
 
 	fuse_direct_over(req, n->ip);
 	size = MIN(size, (size_t)READ_MAX);
+	if ((fi->flags & O_DIRECT) != 0 && fi->lock_owner != 0) {
+		read_direct(req, n, size, (uint64_t)off);
+		return;
+	}
 	error = fill ? EAGAIN :
 		       gfs_show(n->ip, size, (uint64_t)off, reply_shown, req);
 	if (error == 0)

@@ -13,6 +13,8 @@
  *  F2  Reading pauses only to keep pace with the disk, when the load exceeds load_max.  If
  *      the disk is idle meanwhile, or after PAUSE_TICKS, the load is written off.
  *  F3  The nodes that a request is about are awake, and stay, while it is served.
+ *  F4  The data of a WRITE is received at the start of a page, and a direct write keeps
+ *      that buffer, so the device can use it.
  */
 
 #define FUSE_USE_VERSION 34
@@ -35,7 +37,8 @@ enum {
 	TICK_US = 5000,
 	IDLE_TICKS = 2, /* the disk is also idle between two transfers */
 	PAUSE_TICKS = 200,
-	BUFS_MAX = 16, /* large buffers kept for reuse, and lent to requests */
+	WRITE_HEAD =
+	    sizeof(struct fuse_in_header) + sizeof(struct fuse_write_in),
 	SMALL_MAX = 4096,      /* requests up to here are copied */
 	LARGE_MIN = 512 << 10, /* from here on they never are */
 	TURN_MAX = 32	       /* requests read in one turn of the loop */
@@ -44,46 +47,16 @@ enum {
 #define WITHDRAWN_WAIT_US 5000000
 #define END_WAIT_US	  1000000
 
-/* A receive buffer; mem is malloc'd by libfuse in its own size. */
-struct fbuf {
-	SLIST_ENTRY(fbuf) entry;
-	struct fuse_buf buf;
-};
-
 struct request {
 	struct fuse_job job; /* first, for request_of() */
 	STAILQ_ENTRY(request) starved;
 	struct fuse_host *host;
 	struct fuse_caller caller;
 	struct fuse_waiting waiting;
-	struct fbuf *large; /* returned to the pool, or NULL */
+	void *large; /* returned to the pool, or NULL */
 	struct fuse_buf buf;
 	char small[];
 };
-
-static struct fbuf *
-fbuf_get(struct fuse_host *h)
-{
-	struct fbuf *b = SLIST_FIRST(&h->bufs);
-
-	if (b == NULL)
-		return calloc(1, sizeof(*b));
-	SLIST_REMOVE_HEAD(&h->bufs, entry);
-	h->nbufs--;
-	return b;
-}
-
-static void
-fbuf_put(struct fuse_host *h, struct fbuf *b)
-{
-	if (h->nbufs < BUFS_MAX) {
-		SLIST_INSERT_HEAD(&h->bufs, b, entry);
-		h->nbufs++;
-		return;
-	}
-	free(b->buf.mem);
-	free(b);
-}
 
 static struct request *
 request_of(struct fuse_job *job)
@@ -110,6 +83,24 @@ tick_soon(struct fuse_host *h)
 
 	if (!evtimer_pending(h->tick, NULL))
 		evtimer_add(h->tick, &tv);
+}
+
+static void
+trim_soon(struct fuse_host *h)
+{
+	const struct timeval tv = { 1, 0 };
+
+	if (h->buffers.nidle > BUFFERS_KEPT && !evtimer_pending(h->trim, NULL))
+		evtimer_add(h->trim, &tv);
+}
+
+static void
+trim(evutil_socket_t fd, short what, void *arg)
+{
+	struct fuse_host *h = arg;
+
+	fuse_buffers_trim(&h->buffers);
+	trim_soon(h);
 }
 
 /* F2 */
@@ -320,10 +311,9 @@ finish(struct request *r)
 
 	if (next != NULL)
 		next->waiting.fiber = r->waiting.fiber;
-	if (r->large != NULL) {
-		fbuf_put(h, r->large);
-		h->nlent--;
-	}
+	if (r->large != NULL)
+		fuse_buffer_put(&h->buffers, r->large);
+	trim_soon(h);
 	free(r);
 	h->inflight--;
 	if (fuse_session_exited(h->se))
@@ -355,27 +345,46 @@ serve(void *arg)
 	start_starved(h);
 }
 
-/* Takes over b.  NULL: no memory, b is still the caller's. */
-static struct request *
-request_new(struct fuse_host *h, struct fbuf *b)
+static bool
+is_direct_write(const void *msg, size_t len)
 {
-	/* A write that waits must not hold a buffer of the largest size. */
-	bool copy = b->buf.size <= SMALL_MAX ||
-	    (h->nlent >= BUFS_MAX && b->buf.size < LARGE_MIN);
-	struct request *r = malloc(sizeof(*r) + (copy ? b->buf.size : 0));
+	const struct fuse_in_header *in = msg;
+	const struct fuse_write_in *w = (const void *)(in + 1);
+
+	return len > WRITE_HEAD && in->opcode == FUSE_WRITE &&
+	    (w->flags & O_DIRECT) != 0 &&
+	    (w->write_flags & FUSE_WRITE_CACHE) == 0;
+}
+
+/* A write that waits must not hold a buffer of the largest size. */
+static bool
+keeps_buffer(const struct fuse_host *h, const void *msg, size_t len)
+{
+	if (len >= LARGE_MIN)
+		return true;
+	if (is_direct_write(msg, len)) /* F4 */
+		return h->buffers.nlent <= h->buffers.max;
+	return len > SMALL_MAX && h->buffers.nlent <= BUFFERS_KEPT;
+}
+
+/* Takes over the buffer.  NULL: no memory, and it is still the caller's. */
+static struct request *
+request_new(struct fuse_host *h, char *data, size_t len)
+{
+	char *msg = data - WRITE_HEAD;
+	bool copy = !keeps_buffer(h, msg, len);
+	struct request *r = malloc(sizeof(*r) + (copy ? len : 0));
 
 	if (r == NULL)
 		return NULL;
 	r->host = h;
-	r->buf = b->buf;
-	r->large = copy ? NULL : b;
+	r->buf = (struct fuse_buf){ .size = len, .mem = msg };
+	r->large = copy ? NULL : data;
 	r->waiting.fiber = NULL;
 	if (copy) {
-		memcpy(r->small, b->buf.mem, b->buf.size);
-		r->buf.mem = r->small;
-		fbuf_put(h, b);
-	} else
-		h->nlent++;
+		r->buf.mem = memcpy(r->small, msg, len);
+		fuse_buffer_put(&h->buffers, data);
+	}
 	return r;
 }
 
@@ -404,22 +413,31 @@ static bool
 receive(struct fuse_host *h)
 {
 	struct request *r;
-	struct fbuf *b;
-	int n;
+	char *data;
+	ssize_t n;
+	int error;
 
-	if (h->ended || (b = fbuf_get(h)) == NULL)
+	if (h->ended)
 		return false;
-	n = fuse_session_receive_buf(h->se, &b->buf);
-	if (n > 0 && (r = request_new(h, b)) != NULL) {
+	data = fuse_buffer_get(&h->buffers);
+	if (data == NULL) {
+		/* The request stays with the kernel. */
+		set_reading(h, false);
+		tick_soon(h);
+		return false;
+	}
+	/* ENOENT: the request was interrupted, and the next one may be there. */
+	do
+		n = read(fuse_session_fd(h->se), data - WRITE_HEAD,
+		    WRITE_HEAD + BUFFER_DATA + BUFFER_HEAD); /* F4 */
+	while (n == -1 && errno == ENOENT);
+	error = n == -1 ? errno : 0;
+	if (n > 0 && (r = request_new(h, data, (size_t)n)) != NULL) {
 		dispatch(r);
 		return true;
 	}
-	fbuf_put(h, b);
-	if (n == -ENOMEM) {
-		/* No buffer: the request stays with the kernel. */
-		set_reading(h, false);
-		tick_soon(h);
-	} else if (n != -EAGAIN && n != -EINTR)
+	fuse_buffer_put(&h->buffers, data);
+	if (error != EAGAIN && error != EINTR)
 		fuse_host_end(h); /* also when a caller would get no answer */
 	return false;
 }
@@ -469,6 +487,8 @@ set_limits(struct fuse_host *h)
 
 	h->load_max =
 	    (size_t)MIN(MIN(space, r.resident) / 8, (uint64_t)LOAD_MAX);
+	h->buffers.max =
+	    (unsigned)MAX(h->load_max / BUFFER_DATA, (size_t)BUFFERS_KEPT);
 	h->fibers_max =
 	    (unsigned)MIN(space / 4 / FIBER_COST, (uint64_t)UINT32_MAX);
 }
@@ -521,7 +541,6 @@ fuse_host_start(struct fuse_host *h, struct env *env, struct event_base *base,
 	if (!alone)
 		gfs_on_loss(fs, &fuse_cache_loss, h);
 	TAILQ_INIT(&h->inval_queue);
-	SLIST_INIT(&h->bufs);
 	STAILQ_INIT(&h->starved);
 	set_limits(h);
 	h->proc = fuse_caller_proc();
@@ -535,7 +554,8 @@ fuse_host_start(struct fuse_host *h, struct env *env, struct event_base *base,
 	h->ev = event_new(base, fuse_session_fd(h->se), EV_READ | EV_PERSIST,
 	    readable, h);
 	h->tick = evtimer_new(base, tick, h);
-	if (h->ev == NULL || h->tick == NULL)
+	h->trim = evtimer_new(base, trim, h);
+	if (h->ev == NULL || h->tick == NULL || h->trim == NULL)
 		return ENOMEM;
 	set_reading(h, true);
 	return 0;
@@ -544,7 +564,6 @@ fuse_host_start(struct fuse_host *h, struct env *env, struct event_base *base,
 bool
 fuse_host_stop(struct fuse_host *h)
 {
-	struct fbuf *b;
 	uint64_t deadline = env_now(h->env) + END_WAIT_US;
 	bool withdrawn = false;
 
@@ -571,16 +590,14 @@ fuse_host_stop(struct fuse_host *h)
 	gfs_on_loss(h->fs, NULL, NULL);
 	if (h->nodes.root != NULL)
 		fnodes_stop(h);
-	while ((b = SLIST_FIRST(&h->bufs)) != NULL) {
-		SLIST_REMOVE_HEAD(&h->bufs, entry);
-		free(b->buf.mem);
-		free(b);
-	}
+	fuse_buffers_free(&h->buffers);
 	if (h->ev != NULL)
 		event_free(h->ev);
 	if (h->tick != NULL)
 		event_free(h->tick);
-	h->ev = h->tick = NULL;
+	if (h->trim != NULL)
+		event_free(h->trim);
+	h->ev = h->tick = h->trim = NULL;
 	if (h->proc != -1)
 		close(h->proc);
 	return true;

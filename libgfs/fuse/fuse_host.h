@@ -13,6 +13,7 @@
 
 #include "libgfs/ops/statahead.h"
 #include "libgfs/ops/listing.h"
+#include "fuse_buffer.h"
 #include "fuse_node.h"
 #include "fuse_queue.h"
 #include "fuse_wait.h"
@@ -56,9 +57,8 @@ struct fuse_host {
 	struct waitq		 wq;		/* live, ended, inflight changed */
 	struct fuse_nodes	 nodes;
 	TAILQ_HEAD(, fnode)	 inval_queue;	/* fuse_cache.c: of a change */
-	SLIST_HEAD(, fbuf)	 bufs;		/* receive buffers at rest */
-	unsigned		 nbufs;
-	unsigned		 nlent;		/* ... and held by requests */
+	struct fuse_buffers	 buffers;
+	struct event		*trim;		/* frees the idle ones */
 };
 
 /*

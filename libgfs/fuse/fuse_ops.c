@@ -57,6 +57,7 @@ op_init(void *userdata, struct fuse_conn_info *conn)
 	conn->want |= conn->capable & FUSE_CAP_EXPORT_SUPPORT;
 	fuse_cache_init(h, conn);
 	conn->max_read = READ_MAX;
+	conn->max_write = MIN(conn->max_write, (unsigned)BUFFER_DATA);
 	h->live = true;
 	env_wake_all(h->env, &h->wq);
 }
@@ -544,7 +545,7 @@ op_open(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
 		error = opened(h, n, fi);
 	if (error != 0)
 		fuse_reply_err(req, error);
-	else if (fuse_reply_open(req, fi) != 0)
+	else if (fuse_open_reply(req, fi) != 0)
 		closed(h, n, fi);
 }
 
@@ -599,7 +600,7 @@ op_create(fuse_req_t req, fuse_ino_t parent, const char *name, mode_t mode,
 	}
 	if (error != 0) {
 		fuse_reply_err(req, error);
-	} else if (fuse_reply_create(req, &e, fi) != 0) {
+	} else if (fuse_create_reply(req, &e, fi) != 0) {
 		closed(h, n, fi);
 		fnode_forget(h, n, 1);
 	}

@@ -14,7 +14,7 @@
 #include "fuse_pages.h"
 
 enum {
-	READ_MAX = 1 << 20 /* bytes that one request reads */
+	READ_MAX = BUFFER_DATA /* bytes that one request reads */
 };
 
 #define FH_UNCHECKED (UINT64_C(1) << 63) /* opendir skipped its access check */
@@ -72,6 +72,11 @@ void	 fuse_direct_ends(fuse_req_t, fuse_ino_t, uint64_t off,
 void	 fuse_direct_over(fuse_req_t, struct ginode *);
 /* The GFS_SET_* mask for a truncation that may be the kernel's own. */
 unsigned fuse_direct_size_mask(fuse_req_t, fuse_ino_t, off_t size);
+
+/* fuse_open.c: these replace fuse_reply_open() and fuse_reply_create(). */
+int	 fuse_open_reply(fuse_req_t, const struct fuse_file_info *);
+int	 fuse_create_reply(fuse_req_t, const struct fuse_entry_param *,
+	    const struct fuse_file_info *);
 
 /* fuse_xattr.c */
 void	 fuse_op_getxattr(fuse_req_t, fuse_ino_t, const char *, size_t);

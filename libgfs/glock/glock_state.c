@@ -9,7 +9,7 @@
  *  S1  One request to the lock manager at a time (busy), and no request
  *      while the cached objects are written back or dropped (demoting).
  *  S2  Holders in EX are alone, unless all of them asked for NODE_SCOPE;
- *      SH goes with SH, DF with DF.
+ *      SH goes with SH, DF with DF.  EX with GLF_BESIDE counts as SH here.
  *  S3  Waiters are served first come first served; only recovery (NOEXP)
  *      overtakes, and only while it runs.
  *  S4  A due demand is honoured as soon as no holder is left, before any
@@ -103,13 +103,19 @@ glock_demand(struct glock *gl, enum glock_state st)
 	gl->expires = false;
 }
 
+static bool
+shares(const struct gholder *gh)
+{
+	return gh->state == GLS_SH || (gh->flags & GLF_BESIDE) != 0;
+}
+
 /* S2: next to those who hold it already. */
 static bool
 fits_holders(const struct glock *gl, const struct gholder *gh)
 {
 	const struct gholder *first = TAILQ_FIRST(&gl->holders);
 
-	if (first == NULL)
+	if (first == NULL || (shares(first) && shares(gh)))
 		return true;
 	if (first->state == GLS_EX || gh->state == GLS_EX)
 		return first->state == gh->state &&

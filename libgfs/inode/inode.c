@@ -319,7 +319,8 @@ inode_lock(struct ginode *ip, enum glock_state state, unsigned flags,
 		/* What kept it went while we waited. */
 		glock_release(gh);
 	}
-	error = inode_locked(ip, state);
+	/* Only a sole holder may resume a truncation. */
+	error = inode_locked(ip, (flags & GLF_BESIDE) != 0 ? GLS_SH : state);
 	if (error != 0)
 		glock_release(gh);
 	return error;

@@ -266,6 +266,9 @@ int	 file_overwrite(struct ginode *, const uint8_t *, size_t len,
  */
 int	 file_append(struct ginode *, const uint8_t *, size_t len, size_t spare);
 
+/* direct.c: all of the write or an error; EAGAIN: it must use the cache. */
+int	 direct_write(struct ginode *, const struct gfs_write *);
+
 /*
  * falloc.c: before the file grows over bytes that are not written, zeroes the blocks
  * that it has between its size and end.  In its lock; own transactions.

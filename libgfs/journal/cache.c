@@ -103,6 +103,15 @@ cache_find(struct cache *c, uint64_t blkno)
 	return RB_FIND(bhtree, &c->tree, &key);
 }
 
+struct bh *
+cache_from(struct cache *c, uint64_t blkno)
+{
+	struct bh key;
+
+	key.blkno = blkno;
+	return RB_NFIND(bhtree, &c->tree, &key);
+}
+
 /* C2, C3 */
 void
 cache_settle(struct bh *bh)

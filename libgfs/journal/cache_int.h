@@ -38,6 +38,8 @@ struct cache {
 
 /* The buffer, without a reference, or NULL. */
 struct bh *cache_find(struct cache *, uint64_t blkno);
+/* The same for the first buffer from this block on. */
+struct bh *cache_from(struct cache *, uint64_t blkno);
 /* The block was written past the cache: a clean copy of it follows. */
 void	 cache_patch(struct gfs *, uint64_t blkno, const uint8_t *);
 /* Flags changed: counts, ordered list and LRU follow. */

@@ -2,7 +2,8 @@
 /* Copyright (c) 2026 The clusterd authors */
 
 /*
- * write(2): inode flags, ENOSPC and durability.  file.c copies the data.
+ * write(2): inode flags, ENOSPC and durability.  file.c copies the data, unless
+ * direct.c can write it in place.
  *
  * write.1  A write that must not be short allocates its blocks before it
  *          changes a byte, or is undone.  So ENOSPC preserves the contents, the
@@ -235,7 +236,10 @@ gfs_write_as(struct ginode *ip, struct gfs_write *w)
 {
 	int error, synced = 0;
 
-	w->put = 0;
+	error = w->direct ? direct_write(ip, w) : EAGAIN;
+	w->put = error == 0 ? w->len : 0;
+	if (error != EAGAIN)
+		return error;
 	error = write_locked(ip, w);
 	if (w->put == 0)
 		return error;

@@ -467,8 +467,6 @@ ATF_TC_BODY(host_notes, tc)
 	close(fd);
 	ATF_REQUIRE_EQ(0, pipe(pipefd));
 	t.fd = pipefd[1];
-	/* What the kernel refuses that way goes to a helper. */
-	env_host_reads(t.env);
 	ATF_REQUIRE(env_spawn(t.env, noted_main, &t, "noted") != NULL);
 	host_run(base, &t.done);
 	env_free(t.env);

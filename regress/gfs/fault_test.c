@@ -379,6 +379,26 @@ op_write_middle(struct ginode *root)
 	return on_file(root, "big", write_middle, NULL);
 }
 
+/* The sector lies in one block, so that a fault cannot tear the write. */
+static int
+write_direct(struct ginode *ip, const char *unused)
+{
+	static _Alignas(DEV_ALIGN) uint8_t buf[BIG];
+	struct gfs_write w = { buf + 1, 512, 1536, .direct = true };
+	size_t got;
+	int error;
+
+	dev_set_traits(ip->fs->dev, 512, true);
+	error = gfs_read_direct(ip, buf, BIG, 0, &got);
+	return error != 0 ? error : gfs_write_as(ip, &w);
+}
+
+static int
+op_write_direct(struct ginode *root)
+{
+	return on_file(root, "big", write_direct, NULL);
+}
+
 static int
 op_write_beyond(struct ginode *root)
 {
@@ -583,6 +603,7 @@ static const struct {
 	{ "rename with a whiteout", op_whiteout },
 	{ "name a file that had none", op_name_it },
 	{ "chattr +j", op_chattr },
+	{ "direct read and write", op_write_direct },
 };
 
 /* The test. */

@@ -100,6 +100,8 @@ until_power_cut(void *arg)
 		}
 		if (rnd_below(&c->r, 4) == 0)
 			model_op_datasync(&c->m, fs, &c->r);
+		if (rnd_below(&c->r, 3) == 0)
+			model_op_direct(&c->m, fs, &c->r);
 		if (rnd_below(&c->r, 200) == 0)
 			(void)gfs_trim(fs, 0, UINT64_MAX, 0, &trimmed);
 		if (rnd_below(&c->r, 30) == 0)

@@ -3,7 +3,7 @@
 # Copyright (c) 2026 The clusterd authors
 #
 # Tests that a mount reads single blocks of a device without its helper threads
-# (libgfs/env/aio_read.c), and those of a plain file with them.
+# (libgfs/env/aio_queue.c), and those of a plain file with them.
 
 SRC=@SRC@
 O=@O@

@@ -74,4 +74,7 @@ bool	 space_varies(void);
 /* Starts the fiber that fills and grows the volume; it counts as noise. */
 void	 space_start(struct gfs *);
 
+/* coh_direct.c: starts direct readers and writers; they count as noise. */
+void	 direct_start(struct gfs *);
+
 #endif /* COHERENCE_H */

@@ -9,6 +9,7 @@
 #include <linux/falloc.h>
 #include <linux/fs.h>
 
+#include "libgfs/common/fs.h"
 #include "volume.h"
 
 /* After ENOSPC each byte is zero or unchanged. */
@@ -88,6 +89,35 @@ model_op_datasync(struct model *m, struct gfs *fs, struct rnd *r)
 	if (gfs_fsync(ip, true) == 0)
 		n->safe = true;
 	gfs_iput(ip);
+}
+
+/* Direct I/O below the size.  O_DSYNC keeps a safe file safe. */
+void
+model_op_direct(struct model *m, struct gfs *fs, struct rnd *r)
+{
+	static _Alignas(DEV_ALIGN) uint8_t buf[16 * 512];
+	struct gfs_write w = { .buf = buf, .direct = true, .data_only = true };
+	struct mnode *n =
+	    m->nfiles > 0 ? m->files[rnd_below(r, m->nfiles)] : NULL;
+	struct ginode *ip;
+	size_t got;
+	int error;
+
+	if (n == NULL || n->size < 512 || (ip = model_walk(m, fs, n)) == NULL)
+		return;
+	dev_set_traits(fs->dev, 512, rnd_below(r, 2) == 0);
+	w.off = rnd_below(r, (uint32_t)n->size / 512) * UINT64_C(512);
+	w.len = MIN(sizeof(buf), (size_t)(n->size - w.off) / 512 * 512);
+	w.sync = rnd_below(r, 2) == 0;
+	if (gfs_read_direct(ip, buf, w.len, w.off, &got) == 0)
+		ATF_REQUIRE(
+		    got == w.len && memcmp(buf, n->data + w.off, got) == 0);
+	memset(buf, 1 + (int)rnd_below(r, MODEL_STALE - 1), w.len);
+	error = gfs_write_as(ip, &w);
+	gfs_iput(ip);
+	model_expect(m, "direct write", "", 0, error);
+	memcpy(n->data + w.off, buf, w.put);
+	n->safe = n->safe && w.sync && error == 0;
 }
 
 /* chattr +j or -j changes no byte, even with a crash. */

@@ -122,6 +122,7 @@ void	 model_expect(struct model *, const char *what, const char *name,
 /* model_space.c */
 void	 model_op_fallocate(struct model *, struct gfs *, struct rnd *);
 void	 model_op_datasync(struct model *, struct gfs *, struct rnd *);
+void	 model_op_direct(struct model *, struct gfs *, struct rnd *);
 void	 model_op_journal(struct model *, struct gfs *, struct rnd *);
 void	 model_op_nameless(struct model *, struct gfs *, struct rnd *);
 /* Holes and data take turns up to the end, and no hole hides a byte. */

@@ -1,0 +1,85 @@
+/* SPDX-License-Identifier: ISC */
+/* Copyright (c) 2026 The clusterd authors */
+
+/*
+ * A pool of buffers of the largest request's size.  The data of a buffer begins
+ * at a page, so the device can transfer it in place; the header of a WRITE
+ * request lies before it.  Each buffer is a mapping of its own: only the pages
+ * in use take memory, and freeing returns them to the system.
+ */
+
+#include <sys/mman.h>
+
+#include "fuse_buffer.h"
+
+enum {
+	/* The page behind the data is for requests with a longer header. */
+	MAPPED = BUFFER_HEAD + BUFFER_DATA + BUFFER_HEAD
+};
+
+struct idle_buffer {
+	SLIST_ENTRY(idle_buffer) entry;
+};
+
+static void *
+take_idle(struct fuse_buffers *p)
+{
+	struct idle_buffer *b = SLIST_FIRST(&p->idle);
+
+	SLIST_REMOVE_HEAD(&p->idle, entry);
+	p->nidle--;
+	p->unused = MIN(p->unused, p->nidle);
+	return b;
+}
+
+void *
+fuse_buffer_get(struct fuse_buffers *p)
+{
+	char *map;
+
+	if (p->nidle > 0) {
+		p->nlent++;
+		return take_idle(p);
+	}
+	map = mmap(NULL, MAPPED, PROT_READ | PROT_WRITE,
+	    MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+	if (map == MAP_FAILED)
+		return NULL;
+	p->nlent++;
+	return map + BUFFER_HEAD;
+}
+
+static void
+unmap(void *data)
+{
+	(void)munmap((char *)data - BUFFER_HEAD, MAPPED);
+}
+
+void
+fuse_buffer_put(struct fuse_buffers *p, void *data)
+{
+	struct idle_buffer *b = data;
+
+	p->nlent--;
+	if (p->nidle > 0 && p->nidle + p->nlent >= p->max) {
+		unmap(data);
+		return;
+	}
+	SLIST_INSERT_HEAD(&p->idle, b, entry);
+	p->nidle++;
+}
+
+void
+fuse_buffers_trim(struct fuse_buffers *p)
+{
+	for (unsigned n = p->unused; n > 0 && p->nidle > BUFFERS_KEPT; n--)
+		unmap(take_idle(p));
+	p->unused = p->nidle;
+}
+
+void
+fuse_buffers_free(struct fuse_buffers *p)
+{
+	while (p->nidle > 0)
+		unmap(take_idle(p));
+}

@@ -1,0 +1,191 @@
+#! /usr/bin/env atf-sh
+# SPDX-License-Identifier: ISC
+# Copyright (c) 2026 The clusterd authors
+#
+# Tests O_DIRECT on real mounts of loop devices: the requests that the disk
+# counts, the cases that use the cache, and coherence between two nodes.  With
+# writes held at the disk, it tests that the queue is deep, and that truncation,
+# another node, a stop and the exit of a killed mount all wait for them.
+
+SRC=@SRC@
+O=@O@
+# shellcheck source=regress/rig/net/labs.sh
+. "$SRC/regress/rig/net/labs.sh"
+# shellcheck source=regress/gfs/mounted/alone.sh
+. "$SRC/regress/gfs/mounted/alone.sh"
+
+PY=$SRC/regress/gfs/mounted/direct.py
+
+# attach FILE SECTOR: sets dev and sys.
+attach() {
+	[ -c /dev/fuse ] || atf_skip "there is no /dev/fuse"
+	truncate -s 64M "$1"
+	dev=$(losetup -f --show -b "$2" "$1") || atf_skip "there is no loop device"
+	sys=/sys/block/${dev##*/}
+}
+
+# mount_local BLOCK OPTIONS
+mount_local() {
+	atf_check -o ignore mkfs.gfs2 -K -O -q -b "$1" -p lock_nolock -j 1 -J 8 "$dev"
+	mkdir -p mnt
+	atf_check "$O/sbin/mount.gfs" -o "noatime,commit=3600,$2" "$dev" mnt
+}
+
+servers() {
+	find /proc/[0-9]*/fd -lname "$dev" 2>/dev/null | cut -d / -f 3 | sort -nu
+}
+
+no_server() {
+	[ -z "$(servers)" ]
+}
+
+unmount_local() {
+	atf_check umount -i mnt
+	eventually 30 no_server || atf_fail "mount.gfs does not exit"
+	atf_check -o ignore -e ignore fsck.gfs2 -n "$dev"
+}
+
+# With disk_timeout all requests take the way of those to device mapper.
+atf_test_case requests cleanup
+requests_head() { needs python3 losetup; }
+requests_body() {
+	for shape in 512:4096:defaults 512:1024:defaults 4096:4096:disk_timeout=60; do
+		attach image "${shape%%:*}"
+		shape=${shape#*:}
+		mount_local "${shape%:*}" "${shape#*:}"
+		atf_check python3 "$PY" counts mnt/f "$sys"
+		atf_check python3 "$PY" kinds mnt
+		unmount_local
+		detach image
+		rm image
+	done
+}
+requests_cleanup() {
+	leave "$PWD"
+	detach image
+}
+
+# A disk whose writes wait while the file system under its image is frozen.
+attach_freezable() {
+	truncate -s 100M outer
+	mkdir under
+	atf_check mkfs.ext4 -qF outer
+	mount -o loop outer under || atf_skip "ext4 cannot be mounted"
+	attach under/image 512
+}
+
+release_freezable() {
+	detach under/image
+	umount -l under 2>/dev/null || :
+}
+
+in_flight() {
+	[ "$(awk '{ print $2 }' "$sys/inflight")" -ge "$1" ]
+}
+
+# hold COUNT COMMAND...: starts the writer, and waits until the disk has COUNT.
+hold() {
+	count=$1
+	shift
+	atf_check fsfreeze -f under
+	"$@" "$count" >said 2>&1 &
+	writer=$!
+	eventually 30 in_flight "$count" ||
+	    atf_fail "the disk has $(cat "$sys/inflight") requests: $(cat said)"
+}
+
+# waits WHAT PID: checks that the process stays until the disk has answered.
+waits() {
+	sleep 0.3
+	grep -qs '^State:.[DRS]' "/proc/$2"/task/*/status ||
+	    atf_fail "$1 does not wait for the writes"
+	atf_check fsfreeze -u under
+}
+
+fill() {
+	atf_check dd if=/dev/zero of="$1" bs=1M count=1 conv=fsync status=none
+}
+
+# The server is the process with threads.
+server() {
+	for pid in $(servers); do
+		! grep -q '^Threads:.[2-9]' "/proc/$pid/status" ||
+		    ! grep -q '\[aio\]' "/proc/$pid/maps" || echo "$pid"
+	done
+}
+
+atf_test_case held cleanup
+held_head() { needs python3 losetup mkfs.ext4 fsfreeze; }
+held_body() {
+	[ -e /proc/sys/fs/aio-max-nr ] || atf_skip "the kernel has no io_submit"
+	attach_freezable
+	mount_local 4096 defaults
+	fill mnt/f
+	hold 100 python3 "$PY" async mnt/f
+	truncate -s 0 mnt/f &
+	waits truncate $!
+	wait "$writer" || atf_fail "$(cat said)"
+	wait
+	atf_check -o inline:'0\n' stat -c %s mnt/f
+
+	for signal in TERM KILL; do
+		fill mnt/f
+		pid=$(server)
+		hold 100 python3 "$PY" async mnt/f
+		kill -s $signal "$pid"
+		waits "the server after SIG$signal" "$pid"
+		wait
+		eventually 30 no_server || atf_fail "mount.gfs does not exit"
+		atf_check umount -i mnt
+		atf_check "$O/sbin/mount.gfs" -o disk_timeout=60 "$dev" mnt
+		atf_check -o inline:'409600\n' sh -c 'tr -d "\0" <mnt/f | wc -c'
+	done
+	unmount_local
+}
+held_cleanup() {
+	fsfreeze -u under 2>/dev/null
+	leave "$PWD"
+	release_freezable
+}
+
+atf_test_case shared cleanup
+shared_head() { needs python3 losetup mkfs.ext4 fsfreeze ip nsenter unshare; }
+shared_body() {
+	attach_freezable
+	up direct -n 2 --detect wan --disk "$dev"
+	quorate
+	atf_check -o ignore mkfs.gfs2 -K -O -q -p lock_dlm -t demo:data -j 2 -J 8 "$dev"
+	for node in alpha beta; do
+		lab mount $node || atf_fail "$node cannot mount"
+	done
+	alpha=/proc/$(cat "$D/alpha/pid")/root/srv/data
+	beta=/proc/$(cat "$D/beta/pid")/root/srv/data
+	atf_check python3 "$PY" kinds "$alpha"
+	atf_check python3 "$PY" mix "$alpha/mix" "$beta/mix"
+
+	fill "$alpha/f"
+	# Older kernels send one pwrite(2) of a file at a time.
+	how=threads
+	printf '6.9\n%s\n' "$(uname -r)" | sort -C -V || how=async
+	hold 8 python3 "$PY" $how "$alpha/f"
+	tr -d '\0' <"$beta/f" >seen &
+	waits "a reader on another node" $!
+	wait "$writer" || atf_fail "$(cat said)"
+	wait
+	atf_check -o inline:'32768\n' stat -c %s seen
+	for node in alpha beta; do
+		lab umount $node || atf_fail "$node cannot unmount"
+	done
+	atf_check -o ignore -e ignore fsck.gfs2 -n "$dev"
+}
+shared_cleanup() {
+	fsfreeze -u under 2>/dev/null
+	cleanup
+	release_freezable
+}
+
+atf_init_test_cases() {
+	atf_add_test_case requests
+	atf_add_test_case held
+	atf_add_test_case shared
+}
