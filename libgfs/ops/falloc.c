@@ -4,8 +4,8 @@
 /*
  * fallocate(2), SEEK_DATA and SEEK_HOLE.
  *
- * The format has no unwritten extents, so new blocks are filled with zeroes.
- * That takes long for a large file, so:
+ * The format has no unwritten extents, so new blocks are filled with zeroes
+ * (zero.c).  That takes long for a large file, so:
  *
  * falloc.1  The glock is released between passes, to let other users of the
  *           file run.  If the file lost blocks meanwhile, the scan restarts.
@@ -16,8 +16,8 @@
  *           committed the new size.  So the block is zeroed before the file
  *           grows over it, unless this mount has zeroed it and no mount has
  *           left since.
- * falloc.4  Zeroes are written out continuously.  A commit writes all dirty
- *           data, so writers of other files would otherwise wait for them.
+ * falloc.4  Zeroes in the cache are written out continuously.  A commit writes
+ *           all dirty data, so writers of other files would wait for them.
  */
 
 #include <errno.h>
@@ -26,6 +26,7 @@
 
 #include "libgfs/inode/ops.h"
 #include "libgfs/common/size_watch.h"
+#include "zero.h"
 
 enum {
 	PASS_BYTES = 32 << 20, /* falloc.1: written in one pass */
@@ -66,14 +67,15 @@ static int
 write_zeroes(struct ginode *ip, uint64_t off, uint64_t len, uint64_t *done)
 {
 	struct gfs *fs = ip->fs;
-	int error = file_write_zeroes(ip, off, len, done);
+	int error = zero_some(ip, off, len, done);
 
 	if (error != 0)
 		return error;
 	if (off <= first_unknown(ip) << fs->bshift)
 		ip->zeroed_to = MAX(ip->zeroed_to, (off + *done) >> fs->bshift);
 	/* falloc.4 */
-	readahead_written(ip, off, (size_t)*done);
+	if (ip->gl->ndirty > 0)
+		readahead_written(ip, off, (size_t)*done);
 	if (ip->gl->ndirty > (unsigned)DIRTY_BYTES >> fs->bshift)
 		error = cache_write_data(ip->gl);
 	return error;

@@ -163,7 +163,7 @@ zeroed_once_body(void)
 	fill(b, size / 2, 1);
 	resize(b, (off_t)size);
 	ATF_REQUIRE_EQ(0, gfs_sync(pair.fs[0]));
-	ATF_CHECK(bytes[IO_WRITE] < 2 * size + MIB);
+	ATF_CHECK(bytes[IO_WRITE] + bytes[IO_ZERO] < 2 * size + MIB);
 	gfs_iput(a);
 	gfs_iput(b);
 }
