@@ -220,6 +220,8 @@ void	 iopen_before_release(struct glock *);
 /* dentry_lease.c: in a transaction, one of the directory changes; its lock goes. */
 void	 dentry_lease_changed(struct ginode *);
 void	 dentry_lease_reset(struct ginode *);
+/* The kernel has just started the timeouts of some of its entries. */
+void	 dentry_lease_applied(struct ginode *);
 /* One is renamed from here to there. */
 void	 dentry_lease_moved(struct ginode *from, struct ginode *to);
 /* What glops.c calls: another node asks for the lock. */

@@ -51,6 +51,7 @@ enum glock_state { GLS_UN = 0, GLS_SH, GLS_DF, GLS_EX };
 #define GLF_NODE_SCOPE	0x0080	/* several local holders may share EX */
 #define GLF_LENT	0x0100	/* SH is granted before all others while it is lent */
 #define GLF_BESIDE	0x0200	/* EX for the node; shares it here as SH does */
+#define GLF_ADMITS	0x8000	/* SH that lets other SH overtake: S8 */
 
 struct glock;
 
@@ -116,6 +117,7 @@ struct glock {
 	uint8_t			 hasty;		/* so many demands more: no delay */
 	uint8_t			 vain;		/* ... after the next delay in vain */
 	uint16_t		 req_flags;	/* GLF_* of the request in flight */
+	uint16_t		 admitting;	/* holders with GLF_ADMITS */
 	STAILQ_ENTRY(glock)	 work;		/* to be demoted, glock_work.c */
 	TAILQ_ENTRY(glock)	 timer;		/* waits for hold_until */
 	uint64_t		 hold_until;	/* us; inodes only */

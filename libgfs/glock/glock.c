@@ -239,6 +239,7 @@ dequeue(struct gholder *gh)
 
 	if (gh->granted) {
 		TAILQ_REMOVE(&gl->holders, gh, entry);
+		gl->admitting -= (gh->flags & GLF_ADMITS) != 0;
 		gl->used_at = env_now(gl->fs->env);
 	} else if (gh->queued)
 		TAILQ_REMOVE(&gl->waiters, gh, entry);

@@ -22,6 +22,8 @@
  *  S7  A lock does not go below what the kernel has of it (lent, keep_until).
  *      Until that is back, whoever can be served under it is served, as if
  *      nobody wanted it; and who fills pages waits for no other lock.
+ *  S8  While a holder has GLF_ADMITS, requests for SH overtake all waiters and
+ *      demands, because that holder may be waiting for them.
  *
  * Transitions of state: UN -> SH, DF, EX by GLA_REQUEST; EX -> SH, DF, UN
  * and SH, DF -> UN by GLA_DEMOTE; SH -> EX by GLA_REQUEST, or by way of UN
@@ -128,6 +130,8 @@ fits_holders(const struct glock *gl, const struct gholder *gh)
 static bool
 passes(const struct glock *gl, const struct gholder *gh)
 {
+	if (gl->admitting > 0) /* S8 */
+		return gh->state == GLS_SH && (gh->flags & GLF_EXACT) == 0;
 	return gl->lent == GLS_SH && (gh->flags & GLF_LENT) != 0 &&
 	    gh->state == GLS_SH && (gl->state == GLS_SH || gl->busy);
 }
@@ -137,7 +141,7 @@ glock_first(const struct glock *gl)
 {
 	struct gholder *gh;
 
-	if (gl->lent == GLS_SH)
+	if (gl->lent == GLS_SH || gl->admitting > 0)
 		TAILQ_FOREACH(gh, &gl->waiters, entry)
 			if (passes(gl, gh))
 				return gh;

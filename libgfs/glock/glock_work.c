@@ -64,6 +64,7 @@ grant(struct glock *gl, struct gholder *gh)
 	TAILQ_INSERT_TAIL(&gl->holders, gh, entry);
 	gh->queued = false;
 	gh->granted = true;
+	gl->admitting += (gh->flags & GLF_ADMITS) != 0;
 	env_wake_all(gl->fs->env, &gh->wq);
 }
 

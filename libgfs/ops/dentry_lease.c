@@ -63,6 +63,14 @@ gfs_name_life(struct ginode *dir, uint32_t epoch)
 	return TIMEOUT_US;
 }
 
+/* dentry_lease.2; the kernel rounds a timeout up to its next tick. */
+void
+dentry_lease_applied(struct ginode *dir)
+{
+	dir->gl->keep_until =
+	    MAX(dir->gl->keep_until, env_now(dir->fs->env) + 2UL * TIMEOUT_US);
+}
+
 uint64_t
 gfs_names_end(const struct ginode *dir)
 {

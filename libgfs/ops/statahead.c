@@ -288,6 +288,12 @@ statahead_used(struct statahead *a, struct ginode *dir, bool removed)
 		(void)start(a, dir, reader);
 }
 
+bool
+statahead_visiting(const struct statahead *a, const struct ginode *dir)
+{
+	return a->dir == dir->addr && a->found >= USED_MIN && a->removed == 0;
+}
+
 void
 statahead_stop(struct statahead *a, struct env *env)
 {

@@ -46,6 +46,8 @@ void	 statahead_used(struct statahead *, struct ginode *dir, bool removed);
 /* Counts a lookup, and applies statahead.5. */
 void	 statahead_found(struct statahead *, struct ginode *dir,
 	    const char *name, const struct ginode *);
+/* Is a program looking up the listed entries, without removing them? */
+bool	 statahead_visiting(const struct statahead *, const struct ginode *dir);
 /* Discards the list, and interrupts the readers. */
 void	 statahead_stop(struct statahead *, struct env *);
 
