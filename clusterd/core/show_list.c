@@ -28,6 +28,50 @@ show_stage(enum ls_stage stage)
 	return (unsigned)stage < NITEMS(names) ? names[stage] : "?";
 }
 
+bool
+show_runs_early(const struct node *nd, const struct ls_info *ls)
+{
+	return ls->early && !lspace_frozen(nd->lspace) &&
+	    show_twin(nd, ls->name) == TWIN_NONE;
+}
+
+/*
+ * A mount reports the number of its blocked calls, except for blocking file
+ * locks.  The engine has the requests of only some of those calls.
+ */
+static uint64_t
+waiting_for_lost(const struct node *nd, const struct ls_info *ls)
+{
+	uint64_t locks = dlm_list_waiting_absent(nd->dlm, ls->lsid) +
+	    plock_waiting_absent(nd->plock, ls->lsid, false);
+	const struct client_mount *m;
+
+	for (unsigned n = client_mounts(nd->client, &m); n > 0; n--, m++)
+		if (!m->ended && strcmp(m->fs, ls->name) == 0)
+			locks = MAX(locks, m->state.waiting);
+	return locks + plock_waiting_absent(nd->plock, ls->lsid, true);
+}
+
+uint64_t
+show_activity(const struct node *nd, const struct ls_info *ls, char *text,
+    size_t size)
+{
+	uint64_t n;
+
+	if (!show_runs_early(nd, ls)) {
+		strlcpy(text, show_stage(ls->stage), size);
+		return 0;
+	}
+	n = waiting_for_lost(nd, ls);
+	snprintf(text, size, "runs, %llu wait%s for", (unsigned long long)n,
+	    n == 1 ? "s" : "");
+	for (unsigned i = 0; i < ls->nabsent; i++) {
+		strlcat(text, i == 0 ? " " : ", ", size);
+		strlcat(text, show_name(nd, ls->absent[i]), size);
+	}
+	return n;
+}
+
 static void
 members_text(const struct node *nd, const struct ls_info *ls, char *text,
     size_t size)
@@ -54,6 +98,8 @@ lockspace_row(struct show *s, char members[LIST])
 {
 	const struct node *nd = s->nd;
 	const struct ls_info *ls = &s->ls;
+	char activity[256];
+	uint64_t lost = show_activity(nd, ls, activity, sizeof(activity));
 
 	members_text(nd, ls, members, LIST);
 	ROW(s,
@@ -71,6 +117,9 @@ lockspace_row(struct show *s, char members[LIST])
 		{ "members", STR(members) },
 		{ "driver",
 		    STR(driver_name(show_twin(nd, ls->name) == TWIN_MEMBERS)) },
+		{ "early", TRUTH(show_runs_early(nd, ls)) },
+		{ "waiting_for_lost", NUM(lost) },
+		{ "activity", STR(activity) },
 	    });
 }
 
@@ -244,6 +293,7 @@ next_plock(struct show *s, bool only_wanted)
 		{ "node", STR(show_name(s->nd, l.node)) },
 		{ "pid", NUM(l.pid) },
 		{ "since_us", NUM(ago(s, l.since)) },
+		{ "waits_for", STR(show_node_or(s->nd, l.absent, "")) },
 	    });
 	return true;
 }

@@ -279,12 +279,35 @@ status_fencing(struct show *s, struct advice *a)
 }
 
 static void
+blocked_text(const struct node *nd, const struct ls_info *ls, char *text,
+    size_t size)
+{
+	const char *name = show_space_name(nd, ls->name);
+	char activity[160];
+
+	if (show_runs_early(nd, ls)) {
+		(void)show_activity(nd, ls, activity, sizeof(activity));
+		snprintf(text, size, "%s %s", name, activity);
+	} else if (ls->waits_for != 0) {
+		snprintf(text, size,
+		    ls->cut ? "%s waits until %s is back, or off" :
+			      "%s waits until %s is fenced",
+		    name, show_name(nd, ls->waits_for));
+	} else {
+		snprintf(text, size, "%s recovers (%s)", name,
+		    show_stage(ls->stage));
+	}
+}
+
+/* The text prefers a lockspace that grants nothing. */
+static void
 status_lockspaces(struct show *s)
 {
-	unsigned i, joined = 0, blocked = 0;
+	unsigned i, joined = 0, stopped = 0, early = 0;
 	uint64_t locks = 0;
 	struct ls_info ls;
 	char text[256];
+	bool first;
 
 	text[0] = '\0';
 	for (i = 0; lspace_info(s->nd->lspace, i, &ls); i++) {
@@ -294,23 +317,17 @@ status_lockspaces(struct show *s)
 		locks += dlm_list_locks(s->nd->dlm, ls.lsid);
 		if (!ls.joined || ls.stage == LSS_RUN)
 			continue;
-		if (blocked++ > 0)
-			continue;
-		if (ls.waits_for != 0)
-			snprintf(text, sizeof(text),
-			    ls.cut ? "%s waits until %s is back, or off" :
-				     "%s waits until %s is fenced",
-			    show_space_name(s->nd, ls.name),
-			    show_name(s->nd, ls.waits_for));
+		if (show_runs_early(s->nd, &ls))
+			first = early++ == 0 && stopped == 0;
 		else
-			snprintf(text, sizeof(text), "%s recovers (%s)",
-			    show_space_name(s->nd, ls.name),
-			    show_stage(ls.stage));
+			first = stopped++ == 0;
+		if (first)
+			blocked_text(s->nd, &ls, text, sizeof(text));
 	}
 	ADD(s,
 	    {
 		{ "lockspaces", NUM(joined) },
-		{ "lockspaces_blocked", NUM(blocked) },
+		{ "lockspaces_blocked", NUM(stopped + early) },
 		{ "blocked_text", STR(text) },
 		{ "locks", NUM(locks) },
 	    });
@@ -334,7 +351,7 @@ serves(const struct node *nd, const struct client_mount *m)
 			return false;
 	for (i = 0; lspace_info(nd->lspace, i, &ls); i++)
 		if (strcmp(ls.name, m->fs) == 0)
-			return ls.joined && ls.stage == LSS_RUN;
+			return ls.joined && (ls.stage == LSS_RUN || ls.early);
 	return false;
 }
 

@@ -85,6 +85,8 @@ status_text(struct shell *sh, const struct cl_field *f, unsigned n)
 	FILE *out = sh->out;
 	uint64_t pending = field_num(f, n, "fence_pending");
 	uint64_t blocked = field_num(f, n, "lockspaces_blocked");
+	bool stopped = blocked != 0 &&
+	    strstr(field_str(f, n, "blocked_text"), " runs, ") == NULL;
 
 	text_line(out, "%s on %s (epoch %llu)", field_str(f, n, "cluster"),
 	    field_str(f, n, "node"),
@@ -117,10 +119,11 @@ status_text(struct shell *sh, const struct cl_field *f, unsigned n)
 	    "  fencing     %s",
 	    pending != 0 ? field_str(f, n, "fence_text") : "nothing pending");
 	text_colored(out, blocked != 0 ? COLOR_ERROR : COLOR_NONE,
-	    "  lockspaces  %llu joined here, %llu locks%s%s",
+	    "  lockspaces  %llu joined here, %llu locks%s%s%s",
 	    (unsigned long long)field_num(f, n, "lockspaces"),
 	    (unsigned long long)field_num(f, n, "locks"),
-	    blocked != 0 ? "; BLOCKED: " : "", field_str(f, n, "blocked_text"));
+	    blocked != 0 ? "; " : "", stopped ? "BLOCKED: " : "",
+	    field_str(f, n, "blocked_text"));
 	text_line(out, "  fs          %llu mounted here%s%s",
 	    (unsigned long long)field_num(f, n, "mounts"),
 	    field_str(f, n, "mounts_text")[0] != '\0' ? "; " : "",

@@ -35,6 +35,7 @@ struct lock {
 	struct site *site;
 	char space[72], resource[TEXT], call[8];
 	char held[8], wanted[8]; /* modes, or "" */
+	char lost[33];		 /* it waits for this node's fence, or "" */
 	uint64_t inode, start, end, pid, client, since;
 	/* From name_program(). */
 	bool named;
@@ -200,6 +201,7 @@ lock_of(struct site *at, const struct cl_field *f, unsigned n)
 		take_mode(l.wanted, field_str(f, n, "requested"));
 	} else {
 		strlcpy(l.call, field_str(f, n, "call"), sizeof(l.call));
+		strlcpy(l.lost, field_str(f, n, "waits_for"), sizeof(l.lost));
 		take_mode(field_num(f, n, "waits") != 0 ? l.wanted : l.held,
 		    field_str(f, n, "mode"));
 	}
@@ -562,7 +564,8 @@ add_pair(struct survey *s, const struct lock *w, const struct lock *h,
 		text_cell("holder_command", o->command),
 		text_cell("holder_mode", o->held),
 		number_cell("holder_since_us", o->since),
-		text_cell("open_in", o->open_in) };
+		text_cell("open_in", o->open_in),
+		text_cell("waits_for", w->lost) };
 
 	(void)table_row(s->waits, f, NITEMS(f));
 }
@@ -603,7 +606,11 @@ explain_wait(struct survey *s, struct lock *w, const struct locks *others)
 	}
 	if (n == 0)
 		add_pair(s, w, NULL, path);
-	if (s->out != NULL && n == 0)
+	if (s->out != NULL && w->lost[0] != '\0')
+		text_line(s->out,
+		    "  %s is lost, and may hold this lock until it is fenced",
+		    w->lost);
+	else if (s->out != NULL && n == 0)
 		text_line(s->out,
 		    "  the holder is unknown: its node does not answer, or the "
 		    "lockspace is blocked");

@@ -519,6 +519,14 @@ lockspace_blocked(struct health *h)
 		if (num(&r, "joined") == 0 || is(&r, "state", "running") ||
 		    (blocker[0] == '\0' && num(&r, "since_us") < RECOVERY_US))
 			continue;
+		if (num(&r, "early") != 0) {
+			health_report(h, str(&r, "lockspace"),
+			    num(&r, "since_us"), "fence",
+			    "lockspace %s %s: only the fence releases a lost "
+			    "node's locks",
+			    str(&r, "lockspace"), str(&r, "activity"));
+			continue;
+		}
 		health_report(h, str(&r, "lockspace"), num(&r, "since_us"),
 		    blocker[0] == '\0' ? "lockspaces" : "fence",
 		    "lockspace %s grants no locks: its recovery %s%s",

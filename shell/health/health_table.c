@@ -87,8 +87,9 @@ static const struct condition table[] = {
 		"Configure a fence device for the node: see "
 		"clusterd-fencing(7)." } },
 	{ "LOCKSPACE_BLOCKED", SEV_ERROR, lockspace_blocked,
-	    "The recovery of a lockspace does not finish. No new locks are "
-	    "granted, and programs on its volume are blocked.",
+	    "The recovery of a lockspace does not finish. If the message says "
+	    "that the lockspace runs, only programs that need a lost node's "
+	    "locks are blocked. Otherwise no new locks are granted.",
 	    { "A node that used the lockspace is lost, and not fenced "
 	      "yet.",
 		"A member has not finished its part of the recovery." },

@@ -24,8 +24,25 @@ static const struct {
 	{ "lockspaces",
 	    "lockspace state since_us ?waits_for locks waiting members" },
 	{ "locks", "lockspace resource granted requested since_us master" },
+	{ "plocks",
+	    "lockspace inode call mode start end waits node pid since_us "
+	    "?waits_for" },
 	{ "events", "time_us level text" },
 };
+
+static bool
+runs_early(const struct table *t)
+{
+	const struct cl_field *f;
+	unsigned n;
+
+	for (unsigned i = 0; i < table_rows(t); i++) {
+		f = table_get(t, i, &n);
+		if (field_num(f, n, "early") != 0)
+			return true;
+	}
+	return false;
+}
 
 void
 shell_table(const struct shell *sh, const char *what, const struct table *t)
@@ -36,6 +53,9 @@ shell_table(const struct shell *sh, const char *what, const struct table *t)
 	for (i = 0; i < NITEMS(tables); i++)
 		if (strcmp(tables[i].what, what) == 0)
 			names = tables[i].names;
+	/* Its state would suggest that such a lockspace grants nothing. */
+	if (runs_early(t))
+		names = "lockspace activity since_us locks members";
 	if (columns == 0 || sh->wide)
 		text_table(sh->out, t, columns);
 	else

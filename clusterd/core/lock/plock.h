@@ -61,7 +61,10 @@ struct plock_cursor {
 /* The next lock or request; false at the end. */
 bool	 plock_next(const struct plock *, struct plock_cursor *,
 	    struct plock_info *);
-/* This node's requests that wait for a lost node, during an early run. */
-unsigned plock_waiting_absent(struct plock *, uint32_t lsid);
+/*
+ * This node's requests that wait for a lost node, during an early run: those
+ * with PL_WAITS, or those without.
+ */
+unsigned plock_waiting_absent(struct plock *, uint32_t lsid, bool blocking);
 
 #endif /* CORE_PLOCK_H */

@@ -26,19 +26,20 @@ absent_blocker(const struct pl_space *ps, const struct pl_file *pf,
 
 static unsigned
 count_blocked(const struct pl_space *ps, const struct pl_file *pf,
-    const struct pl_ops *ops)
+    const struct pl_ops *ops, bool blocking)
 {
 	const struct pl_op *op;
 	unsigned n = 0;
 
 	TAILQ_FOREACH(op, ops, entry)
 		n += (op->type == PL_LOCK || op->type == PL_TEST) &&
+		    op->wait == blocking &&
 		    absent_blocker(ps, pf, &op->want) != 0;
 	return n;
 }
 
 unsigned
-plock_waiting_absent(struct plock *p, uint32_t lsid)
+plock_waiting_absent(struct plock *p, uint32_t lsid, bool blocking)
 {
 	struct pl_space *ps = pl_space_find(p, lsid);
 	const struct pl_file *pf;
@@ -49,8 +50,8 @@ plock_waiting_absent(struct plock *p, uint32_t lsid)
 		return 0;
 	RB_FOREACH(f, range_files, &ps->table.files) {
 		pf = (const struct pl_file *)f;
-		n += count_blocked(ps, pf, &pf->waiting) +
-		    count_blocked(ps, pf, &pf->ops);
+		n += count_blocked(ps, pf, &pf->waiting, blocking) +
+		    count_blocked(ps, pf, &pf->ops, blocking);
 	}
 	return n;
 }

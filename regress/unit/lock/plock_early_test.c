@@ -438,9 +438,9 @@ ATF_TC_BODY(ranges_stay, tc)
 	ATF_CHECK_EQ(0, TEST(a, 0));
 	ATF_CHECK_EQ(3, a->holder);
 	ATF_CHECK_EQ(PENDING, WAIT(b, WRITE, 2));
-	ATF_CHECK_EQ(0, plock_waiting_absent(node[2].p, LSID));
+	ATF_CHECK_EQ(0, plock_waiting_absent(node[2].p, LSID, true));
 	ATF_CHECK_EQ(PENDING, WAIT(a, WRITE, 0));
-	ATF_CHECK_EQ(1, plock_waiting_absent(node[1].p, LSID));
+	ATF_CHECK_EQ(1, plock_waiting_absent(node[1].p, LSID, true));
 	interrupt(a);
 	settle();
 	ATF_CHECK_EQ(ECANCELED, a->answer);
@@ -460,7 +460,7 @@ ATF_TC_BODY(owned_file, tc)
 	ATF_CHECK_EQ(0, TRY(x, WRITE, 1));
 	ATF_CHECK_EQ(PENDING, TRY(a, READ, 1));
 	ATF_CHECK_EQ(PENDING, TEST(b, 2));
-	ATF_CHECK_EQ(1, plock_waiting_absent(node[2].p, LSID));
+	ATF_CHECK_EQ(1, plock_waiting_absent(node[2].p, LSID, false));
 	/* Neither a close nor a signal waits. */
 	ATF_CHECK_EQ(0, UNLOCK(a2, 1));
 	interrupt(b);
@@ -641,7 +641,7 @@ ATF_TC_BODY(incomplete_table, tc)
 		lose(x);
 		a->file = 1;
 		ATF_CHECK_EQ(PENDING, TRY(a, WRITE, 0));
-		ATF_CHECK_EQ(1, plock_waiting_absent(node[1].p, LSID));
+		ATF_CHECK_EQ(1, plock_waiting_absent(node[1].p, LSID, false));
 		fence();
 		ATF_CHECK_EQ(0, a->answer);
 	}

@@ -172,6 +172,11 @@ static const struct {
 		"lockspace=data|joined=1|state=waits for fencing|waits_for="
 		"beta|since_us=3" } },
 	    "lockspace data grants no locks", "fence", 3 },
+	{ "LOCKSPACE_BLOCKED", ABSENT("lost"),
+	    { { A_LOCKSPACES,
+		"lockspace=data|joined=1|state=waits for fencing|waits_for="
+		"beta|since_us=3|early=1|activity=runs, 3 wait for beta" } },
+	    "lockspace data runs, 3 wait for beta", "fence", 3 },
 	{ "FS_MISSING", BETA,
 	    { { A_STATUS, "mounts_text=data is not mounted: no such disk" } },
 	    "no such disk", "events", 0 },
