@@ -98,7 +98,7 @@ killed_reader_body() {
 	mkfifo go
 	lab sh alpha -- python3 "$PY" killed_reader /srv/data <go >said 2>&1 &
 	exec 9>go
-	eventually 60 grep -q stored said || atf_fail "$(cat said)"
+	eventually 60 grep -q mapped said || atf_fail "$(cat said)"
 	server=$(lab sh beta -- pgrep -n -x mount.gfs)
 	lab sh beta -- kill -STOP "$server"
 	echo >&9

@@ -155,9 +155,9 @@ def killed_reader(top: str) -> None:
     assert reader.stdout is not None
     reader.stdout.readline()
     fd, m = mapped(f"{top}/stored", 1 << 20, sparse=True)
-    m[:] = b"x" * len(m)
-    print("stored", flush=True)
+    print("mapped", flush=True)
     input()
+    m[:] = b"x" * len(m)
     reader.terminate()
     print("killed", flush=True)
     reader.wait()
