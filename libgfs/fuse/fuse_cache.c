@@ -48,11 +48,11 @@ enum {
 void
 fuse_cache_init(struct fuse_host *h, struct fuse_conn_info *conn)
 {
-	const unsigned all = FUSE_CAP_READDIRPLUS | FUSE_CAP_READDIRPLUS_AUTO |
-	    FUSE_CAP_CACHE_SYMLINKS | FUSE_CAP_EXPLICIT_INVAL_DATA;
+	unsigned want = FUSE_CAP_READDIRPLUS | FUSE_CAP_READDIRPLUS_AUTO;
 
 	if (h->alone)
-		conn->want |= conn->capable & all;
+		want |= FUSE_CAP_CACHE_SYMLINKS | FUSE_CAP_EXPLICIT_INVAL_DATA;
+	conn->want |= conn->capable & want;
 	fuse_pages_init(h, conn);
 }
 

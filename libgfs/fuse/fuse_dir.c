@@ -5,15 +5,13 @@
  * FUSE requests that read directories.
  *
  * A reply to READDIRPLUS counts as a lookup of each entry, which saves ls -l a
- * request per file.  Only local volumes use it: INVAL_INODE fails for a while
- * on an inode that the kernel learned this way, and another node would have to
- * wait for that.
+ * request per file.  Shared volumes need more care: see fuse_dirplus.c.
  */
 
 #include <errno.h>
 #include <fcntl.h>
 
-#include "fuse_req.h"
+#include "fuse_dirplus.h"
 #include "libgfs/common/rights.h"
 
 struct dirbuf {
@@ -209,6 +207,10 @@ fuse_op_readdirplus(fuse_req_t req, fuse_ino_t ino, size_t size, off_t off,
 
 	if (fi->fh & FH_UNCHECKED)
 		error = gfs_access(inode(req, ino), MAY_READ);
+	if (error == 0 && !host(req)->alone) {
+		fuse_dirplus_shared(req, ino, size, off, fi->fh);
+		return;
+	}
 	if (error == 0)
 		error =
 		    gfs_readdir(inode(req, ino), (uint64_t)off, keep_entry, &b);

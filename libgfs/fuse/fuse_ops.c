@@ -17,7 +17,7 @@
 #include <fcntl.h>
 #include <stdio.h>
 
-#include "fuse_req.h"
+#include "fuse_dirplus.h"
 #include "libgfs/common/rights.h"
 
 static struct gfs_cred
@@ -183,7 +183,9 @@ forget(struct fuse_host *h, fuse_ino_t ino, uint64_t nlookup)
 {
 	struct fnode *n = fnode_of(h, ino);
 
-	if (n != NULL && n->ip != NULL)
+	if (n == NULL)
+		fuse_dirplus_forgotten(ino);
+	else if (n->ip != NULL)
 		gfs_unhurried(n->ip);
 	fnode_forget(h, n, nlookup);
 }
