@@ -182,6 +182,8 @@ void	 gfs_desert(struct gfs *);
 /* No lock can be had at the moment; or not for a longer time, either. */
 bool	 gfs_stands(const struct gfs *);
 bool	 gfs_inquorate(const struct gfs *);
+/* glock_absent.c: a lock was refused because of a node that awaits its fence. */
+bool	 gfs_absent(const struct gfs *);
 /* One line for the operator, through gfs_mount.log. */
 void	 gfs_log(struct gfs *, const char *fmt, ...) PRINTF_LIKE(2, 3);
 
@@ -205,7 +207,10 @@ int	 inode_bh(struct ginode *, struct bh **);
  */
 int	 inode_lock(struct ginode *, enum glock_state, unsigned flags,
 	    struct gholder *);
-/* ETIMEDOUT after a second: for answers that may be what is known already. */
+/*
+ * For answers that may be what is known already: ETIMEDOUT after a second, or
+ * EHOSTDOWN at once.
+ */
 int	 inode_lock_soon(struct ginode *, enum glock_state, unsigned flags,
 	    struct gholder *);
 /* What glops.c calls; gl->object is the inode, or NULL. */
@@ -258,6 +263,9 @@ void	 rgrp_destroy(struct gfs *);
 /* An rgrp with at least n free blocks, near goal; outside a transaction. */
 int	 rgrp_reserve(struct gfs *, struct ginode *near, unsigned n,
 	    struct rgrp_hold *);
+/* The same; may_shrink: the caller will ask for less, rather than wait for a fence. */
+int	 rgrp_reserve_part(struct gfs *, struct ginode *near, unsigned n,
+	    bool may_shrink, struct rgrp_hold *);
 void	 rgrp_release(struct rgrp_hold *);
 /* Blocks of log space that allocating from this hold may need. */
 unsigned rgrp_log_blocks(const struct rgrp_hold *, unsigned nblocks);

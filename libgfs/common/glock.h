@@ -52,6 +52,7 @@ enum glock_state { GLS_UN = 0, GLS_SH, GLS_DF, GLS_EX };
 #define GLF_LENT	0x0100	/* SH is granted before all others while it is lent */
 #define GLF_BESIDE	0x0200	/* EX for the node; shares it here as SH does */
 #define GLF_ADMITS	0x8000	/* SH that lets other SH overtake: S8 */
+#define GLF_REFUSABLE	0x0800	/* EHOSTDOWN instead of waiting for a fence */
 
 struct glock;
 
@@ -114,6 +115,7 @@ struct glock {
 	bool			 unlogged:1;	/* written to without a commit */
 	bool			 unshared:1;	/* in EX since the inode was made */
 	bool			 on_lru:1, on_work:1, on_timer:1;
+	uint8_t			 refused;	/* glock_absent.c: a bit for each state */
 	uint8_t			 hasty;		/* so many demands more: no delay */
 	uint8_t			 vain;		/* ... after the next delay in vain */
 	uint16_t		 req_flags;	/* GLF_* of the request in flight */
@@ -178,6 +180,17 @@ int	 glock_lock(struct gfs *, enum glock_type, uint64_t number,
  * (rename).  gh[i].gl is set by the caller, with a reference.
  */
 int	 glock_acquire_all(struct gfs *, struct gholder *gh, unsigned n);
+
+/*
+ * glock_absent.c.  Ends an attempt that began with env_set_refusable(true), which
+ * returned nested.  After EHOSTDOWN it waits, unless an outer attempt will.  True:
+ * try again.  False: *error is the result.
+ */
+bool	 glock_retry(struct gfs *, bool nested, int *error);
+/* Waits for a recovery, for a second at most.  0: try again. */
+int	 glock_await_fence(struct gfs *, uint64_t deadline_us);
+/* The lock manager has finished a recovery, so its refusals are obsolete. */
+void	 glock_recovered(struct gfs *);
 
 /* Unmount: gives back every lock held in EX, waits for all that is under way. */
 void	 glock_drop_all(struct gfs *);

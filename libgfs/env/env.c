@@ -64,6 +64,7 @@ struct fiber {
 	bool done;
 	bool stopped;
 	bool halfway;
+	bool refusable;
 	void (*fn)(void *);
 	void *arg;
 	void *local;
@@ -355,7 +356,7 @@ env_spawn(struct env *env, void (*fn)(void *), void *arg, const char *name)
 	f->caller = NULL;
 	f->wq = NULL;
 	f->timed = f->timedout = f->done = false;
-	f->stopped = f->halfway = false;
+	f->stopped = f->halfway = f->refusable = false;
 	TAILQ_INSERT_TAIL(&env->all, f, all);
 	env->alive++;
 	make_runnable(env, f);
@@ -478,6 +479,22 @@ env_halfway(bool on)
 	ASSERT(self != NULL && self->current != NULL);
 	was = self->current->halfway;
 	self->current->halfway = on;
+	return was;
+}
+
+bool
+env_refusable(void)
+{
+	ASSERT(self != NULL && self->current != NULL);
+	return self->current->refusable;
+}
+
+bool
+env_set_refusable(bool on)
+{
+	bool was = env_refusable();
+
+	self->current->refusable = on;
 	return was;
 }
 

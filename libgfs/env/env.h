@@ -100,6 +100,9 @@ void	 env_set_caller(void *);
 void	 env_stop(struct env *, struct fiber *);
 bool	 env_stopped(void);
 bool	 env_halfway(bool);		/* returns what it was */
+/* absent.2 of glock_absent.c; false at the start.  The setter returns the old value. */
+bool	 env_refusable(void);
+bool	 env_set_refusable(bool);
 uint64_t env_now(struct env *);		/* anywhere */
 uint64_t env_wall_ns(struct env *);	/* anywhere */
 void	 env_yield(struct env *);

@@ -130,6 +130,8 @@ cause_of(const struct gfs *fs, const struct glock *gl, uint64_t disk_us)
 		return "this node has no quorum";
 	if (fs->recovering)
 		return "locks wait for the recovery of another node's mount";
+	if (gfs_absent(fs))
+		return "a node is lost, and keeps its locks until it is fenced";
 	if (gl == NULL)
 		return "it waits for the disk, the kernel or another call on "
 		       "this node";

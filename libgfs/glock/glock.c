@@ -214,6 +214,8 @@ enqueue(struct glock *gl, enum glock_state state, unsigned flags,
 	gh->flags = flags;
 	if (gl->fs->withdrawn)
 		return EIO;
+	if ((gl->refused & 1U << state) != 0)
+		return EHOSTDOWN;
 	glock_keep(gl);
 	if ((flags & (GLF_TRY | GLF_TRY_1CB)) && try_is_futile(gl, gh))
 		return EAGAIN;
@@ -247,7 +249,7 @@ dequeue(struct gholder *gh)
 	gh->queued = false;
 	gh->gl = NULL;
 	if ((gh->flags & GLF_NOCACHE) && TAILQ_EMPTY(&gl->holders) &&
-	    gl->state != GLS_UN) {
+	    gl->state != GLS_UN && gh->error != EHOSTDOWN) {
 		gl->delayed = false;
 		glock_demand(gl, GLS_UN);
 	}
@@ -282,8 +284,8 @@ instantiate(struct glock *gl)
 	return 0;
 }
 
-int
-glock_acquire_until(struct glock *gl, enum glock_state state, unsigned flags,
+static int
+acquire_once(struct glock *gl, enum glock_state state, unsigned flags,
     uint64_t deadline, struct gholder *gh)
 {
 	int error;
@@ -310,6 +312,27 @@ glock_acquire_until(struct glock *gl, enum glock_state state, unsigned flags,
 		error = instantiate(gl);
 	if (error != 0)
 		dequeue(gh);
+	return error;
+}
+
+int
+glock_acquire_until(struct glock *gl, enum glock_state state, unsigned flags,
+    uint64_t deadline, struct gholder *gh)
+{
+	int error;
+
+	if (env_refusable())
+		flags |= GLF_REFUSABLE;
+	do {
+		error = acquire_once(gl, state, flags, deadline, gh);
+		if (error != EHOSTDOWN || (flags & GLF_REFUSABLE) != 0)
+			return error;
+		/* EAGAIN for a journal means that a live mount looks after it. */
+		if ((flags & (GLF_TRY | GLF_TRY_1CB)) != 0 &&
+		    gl->type != GL_JOURNAL)
+			return EAGAIN;
+		error = glock_await_fence(gl->fs, deadline);
+	} while (error == 0);
 	return error;
 }
 
@@ -442,6 +465,7 @@ glock_fail_all(struct gfs *fs)
 	}
 	env_wake_all(fs->env, &fs->glockd->idle);
 	env_wake_all(fs->env, &fs->glockd->settled);
+	env_wake_all(fs->env, &fs->glockd->fence);
 }
 
 /*

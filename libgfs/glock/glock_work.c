@@ -390,6 +390,11 @@ settle(struct glock *gl, int error)
 	struct gholder *gh = TAILQ_FIRST(&gl->waiters);
 
 	set_state(gl, false, false);
+	if (error == EHOSTDOWN && gl->target != GLS_UN && gl->state != GLS_EX) {
+		gl->asked = false;
+		glock_refuse(gl);
+		return;
+	}
 	if (gl->asked) {
 		gl->asked = false;
 		/* Who has come since asks for himself. */
@@ -553,6 +558,7 @@ glock_init(struct gfs *fs)
 	waitq_init(&gd->wq);
 	waitq_init(&gd->idle);
 	waitq_init(&gd->settled);
+	waitq_init(&gd->fence);
 	RB_INIT(&fs->glocks);
 	TAILQ_INIT(&fs->glock_lru);
 	fs->nglocks = 0;

@@ -29,7 +29,10 @@ struct glockd {
 	unsigned		 fibers;	/* workers and the timer */
 	unsigned		 workers;
 	unsigned		 waiting;	/* W7 */
-	unsigned		 nbusy;		/* glocks busy or demoting */
+	unsigned		 nbusy;		/* glocks busy or demoting; callers in fence */
+	/* glock_absent.c */
+	struct waitq		 fence;
+	bool			 refusals;	/* since the last recovery */
 	/* log_settle.c */
 	uint64_t		 burst_began;	/* us */
 	unsigned		 burst;		/* locks cleaned since */
@@ -59,5 +62,7 @@ void	 glock_trim(struct gfs *);
 int	 log_clean_lock(struct glock *, uint32_t lhflags);
 /* A waiter leaves the queue with this result and is woken. */
 void	 glock_fail(struct glock *, struct gholder *, int error);
+/* glock_absent.c: the request in flight has ended with EHOSTDOWN. */
+void	 glock_refuse(struct glock *);
 
 #endif /* GFS_GLOCK_WORK_H */

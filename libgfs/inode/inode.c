@@ -338,7 +338,8 @@ inode_lock_soon(struct ginode *ip, enum glock_state state, unsigned flags,
 	/* What was never read must be waited for. */
 	if (ip->gone || !ip->known || ip->iopen == NULL)
 		return inode_lock(ip, state, flags, gh);
-	error = glock_acquire_until(ip->gl, state, flags, deadline, gh);
+	error = glock_acquire_until(ip->gl, state, flags | GLF_REFUSABLE,
+	    deadline, gh);
 	if (error != 0)
 		return error;
 	error = inode_locked(ip, state);

@@ -182,7 +182,7 @@ protect_recent(const struct glock *dir)
 		uint64_t addr = fs->sought[i];
 
 		if (recent_lookup(dir, addr) == NULL ||
-		    iopen_get(fs, addr, 0, deadline, &gh) != 0)
+		    iopen_get(fs, addr, GLF_REFUSABLE, deadline, &gh) != 0)
 			continue;
 		ip = recent_lookup(dir, addr);
 		if (ip != NULL)

@@ -289,6 +289,8 @@ bool	 unlinked_found(struct gfs *, uint64_t addr, bool walk);
  * open.  True: something was freed, or still is; another call may bring more.
  */
 bool	 unlinked_drain(struct gfs *);
+/* Will a removed file be freed after a lost node's fence? */
+bool	 unlinked_postponed(const struct gfs *);
 /* Queues the next few unlinked dinodes of the volume; ENOENT: the walk is over. */
 struct rgrp_walk {
 	unsigned	 rgrp;

@@ -85,6 +85,15 @@ int	 rgrp_fresh(struct gfs *);
 /* The lock, with everything loaded. */
 int	 rgrp_lock(struct rgrp *, enum glock_state, unsigned flags,
 	    struct gholder *);
+/*
+ * The flags for a walk over all rgrps.  If this node kept their locks and were
+ * lost, no other node could allocate before its fence.
+ */
+static inline unsigned
+rgrp_visit(const struct rgrp *rg)
+{
+	return rg->gl->state == GLS_UN ? GLF_NOCACHE : 0;
+}
 static inline const uint8_t *
 rgrp_search_bits(const struct rgrp_bits *bi)
 {

@@ -96,8 +96,8 @@ rgrp_scan(struct gfs *fs, struct rgrp_walk *w)
 	if (w->rgrp >= fs->rgrps->n)
 		return ENOENT;
 	rg = fs->rgrps->byindex[w->rgrp];
-	error = rgrp_lock(rg, GLS_SH, 0, &gh);
-	if (error == EINTR)
+	error = rgrp_lock(rg, GLS_SH, rgrp_visit(rg), &gh);
+	if (error == EINTR || error == EHOSTDOWN)
 		return error;
 	/* An rgrp that cannot be read is left out. */
 	if (error != 0 || scan_unlinked(rg, &w->block, true))
@@ -170,6 +170,13 @@ eligible(const struct rgrp *rg, unsigned n, enum pass pass)
 	return pass == PASS_SHARED || !lately(fs, rg->lost);
 }
 
+static bool
+found_none(int error)
+{
+	return error == ENOSPC || error == EHOSTDOWN;
+}
+
+/* EHOSTDOWN: no space, except perhaps in an rgrp that a lost node keeps. */
 static int
 try_all(struct gfs *fs, unsigned start, unsigned n, enum pass pass,
     struct rgrp_hold *h)
@@ -177,7 +184,7 @@ try_all(struct gfs *fs, unsigned start, unsigned n, enum pass pass,
 	struct rgrps *rs = fs->rgrps;
 	unsigned flags = pass <= PASS_TRY ? GLF_TRY : 0, i;
 	struct rgrp *rg;
-	int error;
+	int error, result = ENOSPC;
 
 	for (i = 0; i < rs->n; i++) {
 		rg = rs->byindex[(start + i) % rs->n];
@@ -185,11 +192,13 @@ try_all(struct gfs *fs, unsigned start, unsigned n, enum pass pass,
 			continue;
 		error = try_rgrp(rg, n, flags, h);
 		/* A damaged rgrp has been reported, and counts as full. */
-		if (error != ENOSPC && error != EAGAIN && error != EUCLEAN)
+		if (!found_none(error) && error != EAGAIN && error != EUCLEAN)
 			return error;
+		if (error == EHOSTDOWN)
+			result = error;
 		rg->refused = env_now(fs->env);
 	}
-	return ENOSPC;
+	return result;
 }
 
 /* Files that were removed lately are freed; a commit makes their room usable. */
@@ -199,17 +208,17 @@ try_flushed(struct gfs *fs, unsigned start, unsigned n, struct rgrp_hold *h)
 	bool more = true;
 	int error = ENOSPC;
 
-	for (unsigned i = 0; error == ENOSPC && more && i < DRAINS; i++) {
+	for (unsigned i = 0; found_none(error) && more && i < DRAINS; i++) {
 		more = unlinked_drain(fs);
 		error = log_flush(fs, LHF_NORMAL);
 		if (error == 0)
 			error = try_all(fs, start, n, PASS_FLUSHED, h);
 	}
-	return error;
+	return error == ENOSPC && unlinked_postponed(fs) ? EHOSTDOWN : error;
 }
 
-int
-rgrp_reserve(struct gfs *fs, struct ginode *near, unsigned n,
+static int
+reserve_once(struct gfs *fs, struct ginode *near, unsigned n,
     struct rgrp_hold *h)
 {
 	struct rgrp *rg;
@@ -228,12 +237,35 @@ rgrp_reserve(struct gfs *fs, struct ginode *near, unsigned n,
 	for (pass = PASS_NEAR; pass < PASS_END; pass++) {
 		error = pass == PASS_FLUSHED ? try_flushed(fs, start, n, h) :
 					       try_all(fs, start, n, pass, h);
-		if (error != ENOSPC)
+		if (!found_none(error))
 			break;
 	}
 	if (error == 0)
 		fs->rgrps->next = h->rg->index;
 	return error;
+}
+
+int
+rgrp_reserve_part(struct gfs *fs, struct ginode *near, unsigned n,
+    bool may_shrink, struct rgrp_hold *h)
+{
+	bool nested;
+	int error;
+
+	do {
+		nested = env_set_refusable(true);
+		error = reserve_once(fs, near, n, h);
+		if (error == EHOSTDOWN && may_shrink)
+			error = ENOSPC;
+	} while (glock_retry(fs, nested, &error));
+	return error;
+}
+
+int
+rgrp_reserve(struct gfs *fs, struct ginode *near, unsigned n,
+    struct rgrp_hold *h)
+{
+	return rgrp_reserve_part(fs, near, n, false, h);
 }
 
 int

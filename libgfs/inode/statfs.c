@@ -387,6 +387,8 @@ statfs_watch(struct gfs *fs)
 
 	if (sf == NULL || fs->withdrawn)
 		return;
+	/* All allocation needs it, and the node that has grown may be lost. */
+	glock_ask(fs, GL_INODE, gl->number, GLS_SH, 0);
 	if (gl->state == GLS_UN || gl->grant_gen != sf->grant)
 		sf->reads = GROWN_READS;
 	sf->grant = gl->grant_gen;
@@ -404,6 +406,7 @@ statfs_main(void *arg)
 	struct statfs_fiber *sf = fs->statfs_fiber;
 	uint64_t quotas = env_now(fs->env) + SYNC_US;
 
+	(void)env_set_refusable(true);
 	for (;;) {
 		bool last = sf->stop;
 		struct statvfs st;
@@ -535,7 +538,7 @@ gfs_statfs(struct gfs *fs, struct statvfs *st)
 		glock_release(&gh);
 	}
 	/* Of a cluster that stands still: what was true before. */
-	if (error != 0 && error != ETIMEDOUT)
+	if (error != 0 && error != ETIMEDOUT && error != EHOSTDOWN)
 		return error;
 	for (i = 0; i < 3; i++)
 		v[i] = fs->statfs_total[i] + fs->statfs_delta[i];

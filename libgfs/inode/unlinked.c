@@ -24,7 +24,9 @@
  *     that another node has renamed or removed.  A file that can have such names
  *     is freed shortly after its last name went, unless it is open;
  * U7  a writer that finds no room waits for what is being freed, but not for
- *     files that are open elsewhere: their writers may be waiting in the same way.
+ *     files that are open elsewhere: their writers may be waiting in the same way;
+ * U8  a deleter does not wait for a lost node's fence: it leaves the inode, whole
+ *     or partly freed as after a crash, in the queue.
  *
  * One fiber tries what could not be done at once; its queue is bounded, and
  * what does not fit is left to U4.
@@ -41,6 +43,7 @@
 #define PATIENCE_US 1000000
 #define OPENING_US  200000 /* U6: between a program's lookup and its open */
 #define DRAIN_US    500000
+#define POSTPONE_US 1000000 /* U8 */
 #define HOPE	    6 /* tries; after so many it is open on another node */
 #define TRIES_MAX   (HOPE + 8) /* the pause doubles up to here: 5 s */
 
@@ -50,6 +53,7 @@ struct orphan {
 	uint64_t addr;
 	uint64_t at; /* not before, us */
 	unsigned tries;
+	bool postponed; /* U8 */
 };
 
 struct unlinked {
@@ -78,6 +82,8 @@ orphan_cmp(const struct orphan *a, const struct orphan *b)
 }
 
 RB_GENERATE_INTERNAL(orphans, orphan, node, orphan_cmp, UNUSED static)
+
+static struct orphan *enqueue(struct gfs *, uint64_t, uint64_t);
 
 /* Steps that may be cut short by a crash and are then taken up again. */
 static int
@@ -157,13 +163,14 @@ static int
 delete_orphan(struct ginode *ip, struct unlinked *ul)
 {
 	struct gholder gh, iopen;
-	bool halfway;
+	bool halfway, refusable;
 	int error;
 
 	if (ip->gone || ip->deleting || ip->opens > 0)
 		return EBUSY;
 	/* Whoever is here has done what he was asked for. */
 	halfway = env_halfway(false);
+	refusable = env_set_refusable(true);
 	ip->deleting = true;
 	ip->wanted = false;
 	join_wave(ip, ul);
@@ -197,6 +204,7 @@ delete_orphan(struct ginode *ip, struct unlinked *ul)
 		glock_expire(ip->gl);
 	ip->deleting = false;
 	env_wake_all(ip->fs->env, &ip->fs->verdicts);
+	(void)env_set_refusable(refusable);
 	env_halfway(halfway);
 	return error;
 }
@@ -213,6 +221,8 @@ unlinked_delete(struct ginode *ip)
 	error = delete_orphan(ip, ul);
 	if (error == EAGAIN || error == EINTR)
 		unlinked_queue(ip->fs, ip->addr, RETRY_US);
+	if (error == EHOSTDOWN && enqueue(ip->fs, ip->addr, 0) == NULL)
+		unlinked_scan(ip->fs);
 	ul->deleting--;
 	env_wake_all(ip->fs->env, &ul->idle);
 }
@@ -331,8 +341,16 @@ poke(struct ginode *ip)
 		glock_release(&gh);
 }
 
-/* Tries one; true: again later. */
-static bool
+static int
+outcome(int error)
+{
+	if (error == EINTR)
+		return EAGAIN;
+	return error == EAGAIN || error == EHOSTDOWN ? error : 0;
+}
+
+/* Tries one.  EAGAIN, EHOSTDOWN: again later; else 0. */
+static int
 try_one(struct gfs *fs, uint64_t addr)
 {
 	struct ginode *ip;
@@ -340,39 +358,43 @@ try_one(struct gfs *fs, uint64_t addr)
 	int error;
 
 	if (fs_writable(fs) != 0)
-		return false;
+		return 0;
 	ip = inode_find(fs, addr);
 	if (ip != NULL && ip->opens > 0) {
 		inode_hold(ip);
 		poke(ip);
 		inode_put(ip);
-		return false;
+		return 0;
 	}
 	error = rgrp_read_state(fs, addr, &state);
 	if (error != 0 || state != GFS2_BLKST_UNLINKED)
-		return error == EINTR;
-	if (inode_get(fs, addr, 0, &ip) != 0)
-		return true;
+		return outcome(error);
+	error = inode_get(fs, addr, 0, &ip);
+	if (error != 0)
+		return error == EHOSTDOWN ? error : EAGAIN;
 	error = delete_orphan(ip, fs->unlinked);
 	/* It must not be tried a second time by the put. */
 	ip->wanted = false;
 	if (ip->refs == 1)
 		ip->known = false;
 	inode_put(ip);
-	return error == EAGAIN || error == EINTR;
+	return outcome(error);
 }
 
 /* The tries never end: a read-only mount that has it open cannot free it. */
 static void
 try_queued(struct gfs *fs, struct unlinked *ul, struct orphan *o)
 {
-	bool again;
+	int error;
 
 	ul->current = o;
 	o->at = UINT64_MAX;
-	again = try_one(fs, o->addr);
+	error = try_one(fs, o->addr);
 	ul->current = NULL;
-	if (again) {
+	o->postponed = error == EHOSTDOWN;
+	if (o->postponed) {
+		o->at = env_now(fs->env) + POSTPONE_US;
+	} else if (error != 0) {
 		o->tries = MIN(o->tries + 1, (unsigned)TRIES_MAX);
 		o->at = env_now(fs->env) +
 		    (o->tries < HOPE ? RETRY_US / 4 * o->tries :
@@ -445,6 +467,7 @@ unlinked_main(void *arg)
 	bool left = false;
 	uint64_t next;
 
+	(void)env_set_refusable(true);
 	while (!ul->stop) {
 		o = due(ul, env_now(fs->env), &next);
 		if (o != NULL)
@@ -457,7 +480,7 @@ unlinked_main(void *arg)
 	}
 	/* A last time, whatever the time; the rest is left to U4. */
 	while ((o = TAILQ_FIRST(&ul->queue)) != NULL) {
-		left |= try_one(fs, o->addr);
+		left |= try_one(fs, o->addr) != 0;
 		drop(ul, o);
 	}
 	if (left || ul->scan)
@@ -473,9 +496,21 @@ hopeful(const struct unlinked *ul)
 	const struct orphan *o;
 
 	TAILQ_FOREACH(o, &ul->queue, entry)
-		if (o->tries < HOPE)
+		if (o->tries < HOPE && !o->postponed)
 			return true;
 	return ul->freeing > 0 || ul->deleting > 0;
+}
+
+bool
+unlinked_postponed(const struct gfs *fs)
+{
+	const struct orphan *o;
+
+	if (fs->unlinked != NULL)
+		TAILQ_FOREACH(o, &fs->unlinked->queue, entry)
+			if (o->postponed)
+				return true;
+	return false;
 }
 
 /* U7 */

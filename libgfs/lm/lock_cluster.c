@@ -169,6 +169,9 @@ got_done(void *arg, uint32_t our_slot, uint32_t generation,
 	lm->slots = now;
 	lm->preparing = false;
 	lm->reported = 0;
+	/* If this fails, or the engine is old, requests wait for each fence. */
+	if (!lm->joined)
+		(void)cl_lockspace_options(lm->ls, CL_LS_FAIL_ABSENT);
 	lm->joined = true;
 	lm->up->slots(lm->arg, now);
 	lm->up->recover_done(lm->arg, our_slot, generation);

@@ -49,7 +49,8 @@ struct lm_lock {
 struct lm_up {
 	/*
 	 * A request ended: error 0 (mode granted), EAGAIN, EDEADLK, ECANCELED,
-	 * or another errno; mode and lvb in the lock are up to date.
+	 * EHOSTDOWN (it depends on a node that is lost and not fenced), or another
+	 * errno; mode and lvb in the lock are up to date.
 	 */
 	void	(*ast)(void *arg, struct lm_lock *, int error);
 	/* Somebody waits for us: the mode they want. */

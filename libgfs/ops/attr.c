@@ -202,7 +202,7 @@ lock_to_look(struct ginode *ip, struct gholder *gh)
 	do
 		error = inode_lock_soon(ip, GLS_SH, GLF_ANY, gh);
 	while (error == ETIMEDOUT && !gfs_stands(ip->fs));
-	return error;
+	return error == EHOSTDOWN ? ETIMEDOUT : error;
 }
 
 static int

@@ -529,7 +529,7 @@ write_new(struct ginode *ip, struct piece *pc, uint64_t nblocks)
 	/* What one rgrp cannot give, a smaller piece may get. */
 	for (;; nblocks /= 2) {
 		need = bmap_need(ip, pc->lblk, nblocks);
-		error = rgrp_reserve(fs, ip, need, &h);
+		error = rgrp_reserve_part(fs, ip, need, nblocks > 1, &h);
 		if (error != ENOSPC || nblocks == 1)
 			break;
 	}

@@ -62,8 +62,8 @@ link_locked(struct ginode *ip, struct ginode *dir, const struct dname *name)
 	return error;
 }
 
-int
-gfs_link(struct ginode *ip, struct ginode *dir, const char *name)
+static int
+link_once(struct ginode *ip, struct ginode *dir, const char *name)
 {
 	struct gholder dgh, gh;
 	struct dir_entry de;
@@ -91,6 +91,19 @@ gfs_link(struct ginode *ip, struct ginode *dir, const char *name)
 		glock_release(&gh);
 	}
 	glock_release(&dgh);
+	return error;
+}
+
+int
+gfs_link(struct ginode *ip, struct ginode *dir, const char *name)
+{
+	bool nested;
+	int error;
+
+	do {
+		nested = env_set_refusable(true);
+		error = link_once(ip, dir, name);
+	} while (glock_retry(ip->fs, nested, &error));
 	return error;
 }
 
@@ -173,7 +186,7 @@ remove_locked(struct ginode *dir, struct ginode *ip, const struct dname *name,
 }
 
 static int
-remove_entry(struct ginode *dir, const char *name, bool rmdir)
+remove_once(struct ginode *dir, const char *name, bool rmdir)
 {
 	struct gholder dgh, gh;
 	struct ginode *ip = NULL;
@@ -203,6 +216,19 @@ remove_entry(struct ginode *dir, const char *name, bool rmdir)
 	/* Without locks: the put may free the inode, which takes them all. */
 	if (ip != NULL)
 		inode_put(ip);
+	return error;
+}
+
+static int
+remove_entry(struct ginode *dir, const char *name, bool rmdir)
+{
+	bool nested;
+	int error;
+
+	do {
+		nested = env_set_refusable(true);
+		error = remove_once(dir, name, rmdir);
+	} while (glock_retry(dir->fs, nested, &error));
 	return error;
 }
 

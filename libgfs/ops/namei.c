@@ -67,8 +67,8 @@ namei_find(struct ginode *dir, const struct dname *name, struct ginode **out,
 	return inode_found(dir, &de, out);
 }
 
-int
-gfs_lookup(struct ginode *dir, const char *name, struct ginode **out)
+static int
+lookup_once(struct ginode *dir, const char *name, struct ginode **out)
 {
 	/* J3 of jindex.c */
 	unsigned flags = dir == dir->fs->jindex ? GLF_NOEXP | GLF_NOCACHE : 0;
@@ -86,6 +86,19 @@ gfs_lookup(struct ginode *dir, const char *name, struct ginode **out)
 	if (error == 0)
 		error = namei_find(dir, &n, out, &type);
 	glock_release(&gh);
+	return error;
+}
+
+int
+gfs_lookup(struct ginode *dir, const char *name, struct ginode **out)
+{
+	bool nested;
+	int error;
+
+	do {
+		nested = env_set_refusable(true);
+		error = lookup_once(dir, name, out);
+	} while (glock_retry(dir->fs, nested, &error));
 	return error;
 }
 
@@ -267,24 +280,49 @@ make(struct ginode *ip, struct ginode *dir, const struct newinode *ni,
 	return trans_close(fs, error);
 }
 
-/* A block with its inode's locks, without waiting.  *last: the last one tried. */
+/*
+ * A block with its inode's locks, without waiting.  *last: the last one tried.
+ * EHOSTDOWN: a lost node keeps the locks of all free blocks here.
+ */
 static int
 pick(struct ginode *dir, bool is_dir, struct rgrp_hold *h, struct gholder *gh,
     uint64_t *last, struct ginode **out)
 {
 	uint64_t blkno = 0, goal = dir->goal;
-	unsigned i;
+	unsigned i = 0, refused = 0;
 	int error = EAGAIN;
 
-	for (i = 0; i < PICKS && error == EAGAIN; i++) {
+	while ((error == EAGAIN && i < PICKS) ||
+	    (error == EHOSTDOWN && refused < rgrp_available(h))) {
 		error = rgrp_pick_dinode(h, goal, blkno, &blkno);
 		if (error == 0)
 			error = inode_new(dir, blkno, is_dir, gh, out);
 		goal = blkno + 1;
+		refused += error == EHOSTDOWN;
+		i += error != EHOSTDOWN;
 	}
 	*last = blkno;
 	/* Space there is, but all of it is still spoken for. */
 	return error == ENOSPC && i > 1 ? EAGAIN : error;
+}
+
+/* pick() in an rgrp with n free blocks.  The caller releases h in any case. */
+static int
+place(struct ginode *dir, bool is_dir, unsigned n, struct rgrp_hold *h,
+    struct gholder *gh, uint64_t *last, struct ginode **out)
+{
+	int error = rgrp_reserve(dir->fs, dir, n, h);
+
+	while (error == 0 &&
+	    (error = pick(dir, is_dir, h, gh, last, out)) == EHOSTDOWN) {
+		/* Asking for more than this rgrp has leads to another. */
+		n = rgrp_available(h) + 1;
+		rgrp_release(h);
+		error = rgrp_reserve(dir->fs, dir, n, h);
+		if (error == ENOSPC)
+			return EHOSTDOWN;
+	}
+	return error;
 }
 
 /*
@@ -314,7 +352,7 @@ create_new(struct ginode *dir, const struct newinode *ni, uint64_t *last,
     struct ginode **out)
 {
 	struct gholder gh;
-	struct rgrp_hold h;
+	struct rgrp_hold h = { .rg = NULL };
 	struct xattr_new x;
 	struct ginode *ip = NULL;
 	int error;
@@ -323,13 +361,9 @@ create_new(struct ginode *dir, const struct newinode *ni, uint64_t *last,
 	if (error == 0 && ni->name != NULL)
 		error = dir_make_room(dir, ni->name);
 	if (error == 0)
-		error = rgrp_reserve(dir->fs, dir,
-		    1 + ea_new_blocks(dir->fs->bsize, x.items, x.n), &h);
-	if (error != 0) {
-		xattr_new_free(&x);
-		return error;
-	}
-	error = pick(dir, S_ISDIR(ni->mode), &h, &gh, last, &ip);
+		error = place(dir, S_ISDIR(ni->mode),
+		    1 + ea_new_blocks(dir->fs->bsize, x.items, x.n), &h, &gh,
+		    last, &ip);
 	if (error == 0) {
 		ask_next(dir, &h, ip->addr);
 		error = make(ip, dir, ni, &x, &h);
@@ -431,11 +465,15 @@ create(struct ginode *dir, const struct newinode *ni, struct ginode **out)
 {
 	uint64_t last = 0;
 	unsigned tries;
+	bool nested;
 	int error = EAGAIN;
 
 	/* While the cluster stands, locks that were asked for ahead cannot be tried. */
 	for (tries = 0; tries < CREATE_TRIES; tries += !gfs_stands(dir->fs)) {
-		error = create_once(dir, ni, &last, out);
+		do {
+			nested = env_set_refusable(true);
+			error = create_once(dir, ni, &last, out);
+		} while (glock_retry(dir->fs, nested, &error));
 		if (error != EAGAIN)
 			break;
 		if (env_stopped())

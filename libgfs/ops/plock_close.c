@@ -43,8 +43,8 @@ acquire(struct ginode *ip, enum glock_state state, struct gholder *gh)
 		return error;
 	/* A local holder has no other way to notice local waiters. */
 	env_wake_all(fs->env, &gl->wq);
-	error =
-	    glock_acquire_until(gl, state, 0, env_now(fs->env) + WAIT_US, gh);
+	error = glock_acquire_until(gl, state, GLF_REFUSABLE,
+	    env_now(fs->env) + WAIT_US, gh);
 	glock_put(gl);
 	return error;
 }

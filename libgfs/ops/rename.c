@@ -496,6 +496,7 @@ gfs_rename(struct ginode *odir, const char *oname, struct ginode *ndir,
     const char *nname, unsigned flags)
 {
 	struct rename r = { .fs = odir->fs, .odir = odir, .ndir = ndir };
+	bool nested;
 	int error;
 
 	r.noreplace = (flags & GFS_RENAME_NOREPLACE) != 0;
@@ -515,7 +516,10 @@ gfs_rename(struct ginode *odir, const char *oname, struct ginode *ndir,
 		error = EBUSY;
 	if (error != 0)
 		return error;
-	error = try_often(&r);
+	do {
+		nested = env_set_refusable(true);
+		error = try_often(&r);
+	} while (glock_retry(r.fs, nested, &error));
 	if (r.white != NULL) {
 		gfs_closed(r.white);
 		inode_put(r.white);

@@ -24,8 +24,8 @@
  *     not need it.
  * size_watch.6  If a file's glock has stayed here since its creation, no other
  *     node can have the file open, so none of these locks is taken.  Other
- *     files cache them like any glock, so they cost messages only while a
- *     second node has the file open.
+ *     files cache them until shortly after the last close, so they cost few
+ *     messages unless a second node has the file open.
  *
  * These locks cover no block, so they need not wait for journal replay.
  */
@@ -104,8 +104,8 @@ in_use(struct gfs *fs, enum glock_type type, uint64_t number)
 {
 	const struct glock *gl = glock_find(fs, type, number);
 
-	return gl != NULL &&
-	    (!TAILQ_EMPTY(&gl->holders) || !TAILQ_EMPTY(&gl->waiters));
+	/* A caller that waits for a fence is in no queue. */
+	return gl != NULL && gl->refs > 0;
 }
 
 /* The file may be closed while this function waits; only gl stays valid. */
@@ -151,12 +151,19 @@ size_watch_start(struct ginode *ip, struct size_watch *w)
 	ip->watch = w;
 }
 
+/* If this node kept the locks and were lost, the next writer would wait. */
 void
 size_watch_stop(struct ginode *ip)
 {
+	struct glock *gl;
+
 	release(&ip->watch->watching);
 	release(&ip->watch->appending);
 	ip->watch = NULL;
+	for (unsigned type = GL_WATCH; type <= GL_APPEND; type++)
+		if ((gl = glock_find(ip->fs, type, ip->addr)) != NULL &&
+		    gl->refs == 0)
+			glock_expire(gl);
 }
 
 /* size_watch.6 ends. */

@@ -192,6 +192,7 @@ reader(void *arg)
 	enum glock_state state;
 	size_t n;
 
+	(void)env_set_refusable(true);
 	while (due(a, r->dir) && !env_stopped()) {
 		for (n = 0; n < WAVE && due(a, r->dir); n++, a->nread++)
 			a->next += strlcpy(wave[n].name, a->list + a->next,

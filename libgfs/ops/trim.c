@@ -235,7 +235,7 @@ trim_rgrp(struct rgrp *rg, uint64_t from, uint64_t to, uint32_t min,
 	uint64_t start;
 	int error;
 
-	error = rgrp_lock(rg, GLS_EX, 0, &gh);
+	error = rgrp_lock(rg, GLS_EX, rgrp_visit(rg), &gh);
 	if (error != 0)
 		return error;
 	if (rg->hdr.flags & GFS2_RGF_TRIMMED) {

@@ -504,6 +504,7 @@ static int
 start(struct mounting *m)
 {
 	struct gfs *fs = m->fs;
+	struct statvfs st;
 	int error;
 
 	error = glock_lock(fs, GL_NONDISK, GLN_FREEZE, GLS_SH,
@@ -530,6 +531,9 @@ start(struct mounting *m)
 			error = say(m, trim_start(fs), "starting");
 		if (error == 0 && m->replayed)
 			unlinked_scan(fs);
+	} else {
+		/* df(1) needs numbers, in case a lost node keeps their lock. */
+		(void)gfs_statfs(fs, &st);
 	}
 	return error;
 }

@@ -117,9 +117,16 @@ lvb_write(struct recover *r, uint32_t gen, uint64_t bits)
 			p[LVB_BITS_OFF + i / 8] |= (uint8_t)(1u << i % 8);
 }
 
-/* One request for a control lock, waited for. */
+/* Until something happens, or this long. */
+static void
+pause_us(struct recover *r, uint64_t us)
+{
+	env_wait(r->fs->env, &r->wq, env_now(r->fs->env) + us);
+}
+
 static int
-ask(struct recover *r, struct ctl_lock *cl, enum lm_mode mode, unsigned flags)
+ask_once(struct recover *r, struct ctl_lock *cl, enum lm_mode mode,
+    unsigned flags)
 {
 	struct gfs *fs = r->fs;
 	int error;
@@ -139,11 +146,16 @@ ask(struct recover *r, struct ctl_lock *cl, enum lm_mode mode, unsigned flags)
 	return cl->error;
 }
 
-/* Until something happens, or this long. */
-static void
-pause_us(struct recover *r, uint64_t us)
+/* One request for a control lock, waited for, also until a lost node's fence. */
+static int
+ask(struct recover *r, struct ctl_lock *cl, enum lm_mode mode, unsigned flags)
 {
-	env_wait(r->fs->env, &r->wq, env_now(r->fs->env) + us);
+	int error;
+
+	while ((error = ask_once(r, cl, mode, flags)) == EHOSTDOWN &&
+	    !r->stop && !r->fs->withdrawn)
+		pause_us(r, FAIL_PAUSE_US);
+	return error;
 }
 
 static void
@@ -247,6 +259,7 @@ up_done(void *arg, unsigned slot, uint32_t generation)
 	}
 	r->work = true;
 	env_wake_all(fs->env, &r->wq);
+	glock_recovered(fs);
 	jindex_add_wake(fs);
 }
 

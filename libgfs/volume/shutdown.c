@@ -150,8 +150,8 @@ await_others(struct gfs *fs)
 		glock_run(gl);
 	}
 	gholder_init(&gh);
-	error = glock_acquire_until(gl, GLS_EX, GLF_NOEXP | GLF_NOCACHE,
-	    deadline, &gh);
+	error = glock_acquire_until(gl, GLS_EX,
+	    GLF_NOEXP | GLF_NOCACHE | GLF_REFUSABLE, deadline, &gh);
 	glock_release(&gh);
 	if (error == ETIMEDOUT && !gfs_stands(fs))
 		gfs_log(fs,
@@ -202,7 +202,7 @@ check_stranded(struct gfs *fs)
 
 	if (!gfs_inquorate(fs))
 		e->had_quorum = now;
-	if (!gfs_stands(fs))
+	if (!gfs_stands(fs) && !gfs_absent(fs))
 		e->had_locks = now;
 	e->stranded = now - e->had_quorum >= QUORUM_TIMEOUT_US ||
 	    now - e->had_locks >= BLOCKED_US;

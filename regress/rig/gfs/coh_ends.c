@@ -42,6 +42,7 @@ lost(struct mount *m)
 	m->alive = false;
 	model_unsure = true;
 	t.died[m->id] = true;
+	replay_reset();
 }
 
 void
@@ -52,6 +53,16 @@ end_withdrawn(struct mount *m)
 	ATF_REQUIRE_MSG(m->victim, "mount %u withdraws without a reason",
 	    m->id);
 	lost(m);
+}
+
+/* The mount's writes may land for us more. */
+static void
+power_off(struct mount *m, uint64_t us)
+{
+	if (habit_in(t.habits, HABIT_FENCE))
+		fence_slowly(m, us);
+	else
+		simlm_end(t.lm, m->id, SIMLM_POWER, us);
 }
 
 static void
@@ -66,7 +77,7 @@ power_cut(struct mount *m)
 	}
 	m->path->off = true;
 	lost(m);
-	simlm_end(t.lm, m->id, SIMLM_POWER, us);
+	power_off(m, us);
 	gfs_abort(m->fs, "killed by the test");
 }
 
@@ -105,7 +116,7 @@ writes_fail(struct mount *m)
 	env_sleep(t.env, LATENCY_US + 1);
 	if (m->path->lands > env_now(t.env))
 		us = m->path->lands - env_now(t.env) + 1;
-	simlm_end(t.lm, m->id, SIMLM_POWER, us);
+	power_off(m, us);
 }
 
 static void

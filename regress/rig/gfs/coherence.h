@@ -54,6 +54,9 @@ struct coherence {
 	bool		 done;
 	unsigned	 noise;
 	uint64_t	 slowest_us;	/* operation, in virtual time */
+	unsigned	 unfenced;	/* lost nodes */
+	uint64_t	 fences_us;	/* sum of the times until a fence */
+	unsigned	 early_rounds;	/* of bystanders, wholly before a fence */
 };
 extern struct coherence t;
 
@@ -68,6 +71,14 @@ const char *end_name(enum habit);
 void	 end_mount(struct mount *, enum habit);
 /* Called when the mount has reported that it withdrew. */
 void	 end_withdrawn(struct mount *);
+
+/* coh_fence.c: cuts the mount off, and starts the fiber that fences it. */
+void	 fence_slowly(struct mount *, uint64_t at_least_us);
+/* The oracle "replay": a mount was lost; a mount reads or writes the disk. */
+void	 replay_reset(void);
+void	 replay_note(const struct path *, enum io_op, uint64_t off, size_t len);
+/* Starts the mount's work in a directory of its own; it counts as noise. */
+void	 bystander_start(struct mount *);
 
 /* coh_space.c: may an operation fail with ENOSPC in this run? */
 bool	 space_varies(void);

@@ -46,6 +46,8 @@ static const struct {
 	[HABIT_GROW] = { "grow", true },
 	/* One journal at first; the third is created while a mount dies. */
 	[HABIT_JOURNALS] = { "journals", true },
+	/* A node that loses power is fenced late; the others work meanwhile. */
+	[HABIT_FENCE] = { "fence", true },
 };
 
 static uint64_t

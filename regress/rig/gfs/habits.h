@@ -28,6 +28,8 @@ enum habit {
 	HABIT_FULL,
 	HABIT_GROW,
 	HABIT_JOURNALS,
+	/* The fence of a lost node takes long. */
+	HABIT_FENCE,
 	HABITS,
 	HABIT_ENDS = HABIT_TORN,
 	HABIT_SPACE = HABIT_FULL

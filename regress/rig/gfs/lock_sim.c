@@ -15,99 +15,7 @@
 #include <errno.h>
 #include <stdio.h>
 
-#include "lock_sim.h"
-
-enum {
-	NODES_MAX = 8,
-	LOCKS_MIN = 32 /* nobody is refused who has fewer */
-};
-
-enum kind {
-	K_LOCK,
-	K_UNLOCK, /* to the master */
-	K_AST,
-	K_BAST,
-	K_UNLOCKED,
-	K_PREP,
-	K_SLOT,
-	K_DONE /* from it */
-};
-
-struct msg {
-	TAILQ_ENTRY(msg) entry;
-	enum kind kind;
-	uint64_t at;
-	struct lm_lock *lock;
-	enum lm_mode mode;
-	unsigned flags; /* LM_*, of a request; results of an answer */
-	int error;
-	unsigned slot;
-	uint32_t generation;
-	bool gone; /* a new lock that was refused */
-	bool lvb_valid;
-	uint8_t lvb[LM_LVB_LEN];
-};
-TAILQ_HEAD(msgq, msg);
-
-enum queue {
-	Q_NONE = 0,
-	Q_GRANT,
-	Q_CONVERT,
-	Q_WAIT
-};
-
-/* A node's lock at the master. */
-struct slock {
-	TAILQ_ENTRY(slock) entry;
-	struct res *res;
-	struct lm *node;
-	struct lm_lock *lock;
-	enum queue queue;
-	enum lm_mode granted, wanted;
-	unsigned flags;
-	unsigned basts; /* modes it was told since the grant */
-};
-TAILQ_HEAD(slockq, slock);
-
-struct res {
-	RB_ENTRY(res) entry;
-	char name[LM_NAME_LEN];
-	struct slockq q[Q_WAIT + 1];
-	uint8_t lvb[LM_LVB_LEN];
-	bool lvb_lost;
-};
-
-/* A member. */
-struct lm {
-	LIST_ENTRY(lm) entry;
-	struct simlm *s;
-	unsigned node, slot;
-	const struct lm_up *up;
-	void *arg;
-	bool dead;
-	bool unknown; /* ... which nobody knows: it still has its slot */
-	unsigned locks;
-	struct msgq in, out; /* to the node, to the master */
-	uint64_t last_in, last_out;
-};
-
-struct simlm {
-	struct env *env;
-	uint64_t seed;
-	unsigned max_us;
-	LIST_HEAD(, lm) members, corpses;
-	RB_HEAD(res_tree, res) res;
-	struct waitq wq;
-	uint32_t generation;
-	unsigned recovering;   /* recoveries announced and not done */
-	unsigned ending;       /* ... and not announced yet */
-	unsigned refuse, slow; /* of a hundred requests */
-	bool stop, running;
-	bool old; /* simlm_old() */
-	uint64_t messages;
-	unsigned (*choose)(void *, unsigned);
-	void *choose_arg;
-};
+#include "lock_sim_int.h"
 
 /* Rows: held; columns: wanted. NL CR CW PR PW EX */
 static const bool compat[6][6] = {
@@ -168,11 +76,18 @@ res_cmp(const struct res *a, const struct res *b)
 	return memcmp(a->name, b->name, LM_NAME_LEN);
 }
 
-RB_GENERATE_INTERNAL(res_tree, res, entry, res_cmp, UNUSED static)
+RB_GENERATE(res_tree, res, entry, res_cmp)
+
+bool
+simlm_compatible(enum lm_mode held, enum lm_mode wanted)
+{
+	return compat[held][wanted];
+}
 
 static struct res *
-res_get(struct simlm *s, const char *name)
+res_get(struct lm *n, const char *name)
 {
+	struct simlm *s = n->s;
 	struct res key, *r;
 
 	memcpy(key.name, name, LM_NAME_LEN);
@@ -182,6 +97,7 @@ res_get(struct simlm *s, const char *name)
 	r = calloc(1, sizeof(*r));
 	ASSERT(r != NULL);
 	memcpy(r->name, name, LM_NAME_LEN);
+	r->master = simlm_first_master(n, name);
 	for (unsigned i = 0; i < NITEMS(r->q); i++)
 		TAILQ_INIT(&r->q[i]);
 	RB_INSERT(res_tree, &s->res, r);
@@ -192,6 +108,8 @@ res_get(struct simlm *s, const char *name)
 static void
 res_drop(struct simlm *s, struct res *r)
 {
+	if (simlm_is_absent(s, r->master))
+		return;
 	for (enum queue q = Q_GRANT; q <= Q_WAIT; q++)
 		if (!TAILQ_EMPTY(&r->q[q]))
 			return;
@@ -233,6 +151,19 @@ answer(struct slock *k, int error, unsigned sbflags, bool gone)
 			m->flags |= LM_VALNOTVALID;
 	}
 	post(k->node, true, m);
+}
+
+void
+simlm_deny(struct slock *k, int error)
+{
+	bool fresh = k->queue == Q_WAIT;
+
+	k->flags = 0;
+	answer(k, error, 0, fresh);
+	if (fresh)
+		slock_free(k);
+	else
+		requeue(k, Q_GRANT);
 }
 
 /* Against what others hold; a conversion does not collide with itself. */
@@ -319,6 +250,13 @@ grant_pending(struct res *r)
 		bast_for(k);
 }
 
+void
+simlm_advance(struct simlm *s, struct res *r)
+{
+	grant_pending(r);
+	res_drop(s, r);
+}
+
 static bool
 convert_deadlock(const struct slock *k)
 {
@@ -373,7 +311,7 @@ refused(struct lm *n, struct res *r, const struct msg *m, const struct slock *k)
 static void
 master_lock(struct lm *n, const struct msg *m)
 {
-	struct res *r = res_get(n->s, m->lock->name);
+	struct res *r = res_get(n, m->lock->name);
 	struct slock *k = slock_find(r, n);
 	bool fresh = k == NULL;
 
@@ -400,6 +338,11 @@ master_lock(struct lm *n, const struct msg *m)
 		return;
 	}
 	requeue(k, fresh ? Q_WAIT : Q_CONVERT);
+	if (simlm_barred(k)) {
+		simlm_deny(k, EHOSTDOWN);
+		res_drop(n->s, r);
+		return;
+	}
 	if ((fresh ? TAILQ_FIRST(&r->q[Q_CONVERT]) == NULL &&
 			TAILQ_FIRST(&r->q[Q_WAIT]) == k :
 		     true) &&
@@ -408,20 +351,12 @@ master_lock(struct lm *n, const struct msg *m)
 	if (m->flags & LM_NOQUEUE) {
 		if (m->flags & LM_NOQUEUEBAST)
 			bast_for(k);
-		k->flags = 0;
-		answer(k, EAGAIN, 0, fresh);
-		if (!fresh) {
-			requeue(k, Q_GRANT);
-			return;
-		}
-		slock_free(k);
+		simlm_deny(k, EAGAIN);
 		res_drop(n->s, r);
 		return;
 	}
 	if (!fresh && convert_deadlock(k)) {
-		requeue(k, Q_GRANT);
-		k->flags = 0;
-		answer(k, EDEADLK, 0, false);
+		simlm_deny(k, EDEADLK);
 		return;
 	}
 	bast_for(k);
@@ -430,15 +365,14 @@ master_lock(struct lm *n, const struct msg *m)
 static void
 master_unlock(struct lm *n, const struct msg *m)
 {
-	struct res *r = res_get(n->s, m->lock->name);
+	struct res *r = res_get(n, m->lock->name);
 	struct slock *k = slock_find(r, n);
 
 	ASSERT(k != NULL);
 	lvb_store(k, m);
 	post(n, true, msg_new(K_UNLOCKED, k->lock));
 	slock_free(k);
-	grant_pending(r);
-	res_drop(n->s, r);
+	simlm_advance(n->s, r);
 }
 
 /* Every lock of a node that left (lost: died). */
@@ -454,8 +388,7 @@ purge(struct simlm *s, const struct lm *n, bool lost)
 				r->lvb_lost = true;
 			slock_free(k);
 		}
-		grant_pending(r);
-		res_drop(s, r);
+		simlm_advance(s, r);
 	}
 }
 
@@ -555,7 +488,7 @@ pick(struct simlm *s, struct lm **from)
 			ready[n].q = &l->in;
 			ready[n++].n = l;
 		}
-		if (!TAILQ_EMPTY(&l->out) && s->recovering == 0) {
+		if (!TAILQ_EMPTY(&l->out) && s->recovering == 0 && !s->frozen) {
 			ready[n].q = &l->out;
 			ready[n++].n = l;
 		}
@@ -666,7 +599,7 @@ simlm_messages(const struct simlm *s)
 bool
 simlm_busy(const struct simlm *s)
 {
-	return s->recovering != 0 || s->ending != 0;
+	return s->recovering != 0 || s->ending != 0 || s->absent != 0;
 }
 
 unsigned
@@ -705,6 +638,8 @@ recovery(void *arg)
 	}
 	env_sleep(s->env, 1 + rnd(s) % (4 * max));
 	tell(s, K_PREP, 0);
+	while (s->absent > 0)
+		env_sleep(s->env, 1000);
 	env_sleep(s->env, 1 + rnd(s) % (8 * max));
 	tell(s, K_SLOT, d->n->slot);
 	purge(s, d->n, true);
@@ -715,11 +650,10 @@ recovery(void *arg)
 	free(d);
 }
 
-void
-simlm_end(struct simlm *s, unsigned node, enum simlm_end how, uint64_t us)
+struct lm *
+simlm_cut_off(struct simlm *s, unsigned node)
 {
 	struct lm *n;
-	struct death *d;
 
 	LIST_FOREACH(n, &s->members, entry)
 		if (n->node == node)
@@ -731,7 +665,15 @@ simlm_end(struct simlm *s, unsigned node, enum simlm_end how, uint64_t us)
 	LIST_INSERT_HEAD(&s->corpses, n, entry);
 	msgq_clear(&n->in);
 	msgq_clear(&n->out);
-	d = calloc(1, sizeof(*d));
+	return n;
+}
+
+void
+simlm_recover(struct lm *n, uint64_t us)
+{
+	struct death *d = calloc(1, sizeof(*d));
+	struct simlm *s = n->s;
+
 	ASSERT(d != NULL);
 	d->s = s;
 	d->n = n;
@@ -740,6 +682,12 @@ simlm_end(struct simlm *s, unsigned node, enum simlm_end how, uint64_t us)
 	if (us == 0)
 		s->recovering++;
 	ASSERT(env_spawn(s->env, recovery, d, "recovery") != NULL);
+}
+
+void
+simlm_end(struct simlm *s, unsigned node, enum simlm_end how, uint64_t us)
+{
+	simlm_recover(simlm_cut_off(s, node), us);
 }
 
 void
@@ -793,7 +741,7 @@ sim_mount(struct lm **out, const char *table, const struct lm_up *up, void *arg,
 	n = calloc(1, sizeof(*n));
 	ASSERT(n != NULL);
 	/* A dead node's slot is reused only after its recovery. */
-	while (s->recovering > 0)
+	while (s->recovering > 0 || s->absent > 0)
 		env_sleep(s->env, 1000);
 	n->s = s;
 	n->node = o->node;
@@ -821,8 +769,12 @@ sim_unmount(struct lm *n)
 	LIST_REMOVE(n, entry);
 	msgq_clear(&n->in);
 	msgq_clear(&n->out);
+	s->frozen = s->absent > 0;
+	if (s->frozen)
+		tell(s, K_PREP, 0);
 	purge(s, n, false);
-	tell_done(s, ++s->generation);
+	if (!s->frozen)
+		tell_done(s, ++s->generation);
 	free(n);
 }
 

@@ -45,6 +45,13 @@ enum simlm_end {
  * members stop, are told of its journal, and its locks are gone.
  */
 void	 simlm_end(struct simlm *, unsigned node, enum simlm_end, uint64_t us);
+/*
+ * The node loses power and is absent from now on: it keeps its locks and the
+ * resources that it masters, and requests that need those end with EHOSTDOWN.
+ */
+void	 simlm_lose(struct simlm *, unsigned node);
+/* The recovery begins with the fence of the last absent node. */
+void	 simlm_fence(struct simlm *, unsigned node);
 /* SIMLM_POWER, known at once. */
 void	 simlm_kill(struct simlm *, unsigned node);
 /*

@@ -1,0 +1,161 @@
+/* SPDX-License-Identifier: ISC */
+/* Copyright (c) 2026 The clusterd authors */
+
+/*
+ * The fault mode "fence" of coherence_test: a lost node is fenced seconds
+ * later.  The model's operations soon wait for it, so each mount also has a
+ * bystander, which allocates and frees blocks in a directory of its own.
+ *
+ * The oracle "replay" applies to all modes: a replay writes no block that a
+ * survivor has read or written since the last loss.
+ */
+
+#include <atf-c.h>
+#include <errno.h>
+#include <stdio.h>
+
+#include "coherence.h"
+#include "libgfs/common/fs.h"
+
+enum {
+	FENCE_US = 2000000,
+	SECTOR = 512,
+	SECTORS = (128 << 20) / SECTOR,
+	FILE_MAX = 20000,
+	NAMES = 4
+};
+
+/* By sector: the survivor that used it last, or 0. */
+static uint8_t used_by[SECTORS];
+
+static void
+fence_fiber(void *arg)
+{
+	const struct path *p = arg;
+
+	env_wait(t.env, NULL, p->until);
+	printf("  mount %u is fenced\n", (unsigned)(p - t.paths));
+	simlm_fence(t.lm, (unsigned)(p - t.paths));
+	t.unfenced--;
+}
+
+void
+fence_slowly(struct mount *m, uint64_t at_least_us)
+{
+	uint64_t us = at_least_us + rnd() % FENCE_US;
+
+	m->path->until = env_now(t.env) + us;
+	t.fences_us += us;
+	t.unfenced++;
+	simlm_lose(t.lm, m->id);
+	ATF_REQUIRE(env_spawn(t.env, fence_fiber, m->path, "fence") != NULL);
+}
+
+void
+replay_reset(void)
+{
+	memset(used_by, 0, sizeof(used_by));
+}
+
+/* Recovery itself reads system directories before their replay, uncached. */
+void
+replay_note(const struct path *p, enum io_op op, uint64_t off, size_t len)
+{
+	const struct mount *m = t.mounts;
+
+	while (m < t.mounts + MOUNTS && m->path != p)
+		m++;
+	if (m == t.mounts + MOUNTS || !m->alive || m->fs->recovering ||
+	    op == IO_FLUSH)
+		return;
+	ATF_REQUIRE((off + len) / SECTOR <= SECTORS);
+	memset(used_by + off / SECTOR, (int)m->id, len / SECTOR);
+}
+
+/* The linker's names.  A replay calls cache_patch() for each block. */
+/* NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp) */
+void __real_cache_patch(struct gfs *, uint64_t, const uint8_t *);
+void __wrap_cache_patch(struct gfs *, uint64_t, const uint8_t *);
+
+void
+__wrap_cache_patch(struct gfs *fs, uint64_t blkno, const uint8_t *image)
+{
+	unsigned user = used_by[(blkno << fs->bshift) / SECTOR];
+
+	ATF_REQUIRE_MSG(user == 0 || fs->withdrawn,
+	    "replay: block %llu is overwritten, but mount %u has used it since "
+	    "the loss",
+	    (unsigned long long)blkno, user);
+	__real_cache_patch(fs, blkno, image);
+}
+/* NOLINTEND(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp) */
+
+/* Replaces one of the directory's files, and reads the new one back. */
+static int
+replace_file(struct ginode *dir, unsigned round)
+{
+	static uint8_t data[NODES_EVER][2][FILE_MAX];
+	uint8_t(*buf)[FILE_MAX] = data[dir->fs->jid];
+	size_t len = 1 + rnd() % FILE_MAX, put, got;
+	char name[] = { (char)('a' + round % NAMES), '\0' };
+	struct ginode *ip;
+	int error;
+
+	error = gfs_create(dir, "new", S_IFREG | 0600, 0, 0, NULL, NULL, false,
+	    &ip);
+	if (error != 0)
+		return error;
+	memset(buf[0], (int)(round % 256), len);
+	error = gfs_write(ip, buf[0], len, 0, false, &put);
+	if (error == 0 && round % 8 == 0)
+		error = gfs_fsync(ip, false);
+	if (error == 0)
+		error = gfs_rename(dir, "new", dir, name, 0);
+	if (error == 0)
+		error = gfs_read(ip, buf[1], put, 0, &got);
+	ATF_REQUIRE_MSG(error != 0 || dir->fs->withdrawn ||
+		(got == put && memcmp(buf[0], buf[1], put) == 0),
+	    "a bystander reads other data than it wrote");
+	gfs_iput(ip);
+	return error;
+}
+
+static void
+bystander(void *arg)
+{
+	struct mount *m = arg;
+	struct ginode *root = gfs_root(m->fs), *dir = NULL;
+	struct statvfs st;
+	char name[16];
+	bool early;
+	int error;
+
+	(void)snprintf(name, sizeof(name), "own%u", m->id);
+	for (unsigned round = 0; m->alive && !t.stop_noise; round++) {
+		early = t.unfenced > 0;
+		error = dir != NULL ? replace_file(dir, round) :
+				      gfs_create(root, name, S_IFDIR | 0700, 0,
+					  0, NULL, NULL, true, &dir);
+		if (error == 0)
+			error = gfs_statfs(m->fs, &st);
+		ATF_REQUIRE_MSG(error == 0 || !m->alive ||
+			m->path->errors > 0 ||
+			(error == ENOSPC && space_varies()),
+		    "the bystander of mount %u: error %d", m->id, error);
+		t.early_rounds += early && t.unfenced > 0 && error == 0;
+		env_sleep(t.env, rnd() % 100000);
+	}
+	if (dir != NULL)
+		gfs_iput(dir);
+	gfs_iput(root);
+	m->busy--;
+	t.noise--;
+}
+
+void
+bystander_start(struct mount *m)
+{
+	m->busy++;
+	t.noise++;
+	ATF_REQUIRE(env_spawn(t.env, bystander, m, "bystander") != NULL);
+}
