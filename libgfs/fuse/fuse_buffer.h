@@ -11,6 +11,7 @@
 enum {
 	BUFFER_DATA = 1 << 20,	/* bytes that one request reads or writes */
 	BUFFER_HEAD = 4096,	/* usable bytes before the data */
+	BUFFER_WORTH = 32 << 10, /* bytes: less data wastes a buffer */
 	BUFFERS_KEPT = 16	/* even in an idle pool */
 };
 

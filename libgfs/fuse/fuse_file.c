@@ -34,7 +34,7 @@ static void
 read_direct(fuse_req_t req, struct fnode *n, size_t size, uint64_t off)
 {
 	struct fuse_buffers *pool = &host(req)->buffers;
-	bool pooled = pool->nlent < pool->max;
+	bool pooled = size > BUFFER_WORTH && pool->nlent < pool->max;
 	void *buf = pooled ? fuse_buffer_get(pool) : dev_alloc(size);
 	size_t got = 0;
 	int error =

@@ -14,7 +14,7 @@
  *      the disk is idle meanwhile, or after PAUSE_TICKS, the load is written off.
  *  F3  The nodes that a request is about are awake, and stay, while it is served.
  *  F4  The data of a WRITE is received at the start of a page, and a direct write keeps
- *      that buffer, so the device can use it.
+ *      that buffer, so the device can use it.  Only in a crowd are small ones copied.
  */
 
 #define FUSE_USE_VERSION 34
@@ -22,6 +22,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <fuse_lowlevel.h>
+#include <limits.h>
 #include <linux/fuse.h>
 #include <stdio.h>
 #include <unistd.h>
@@ -41,6 +42,7 @@ enum {
 	    sizeof(struct fuse_in_header) + sizeof(struct fuse_write_in),
 	SMALL_MAX = 4096,      /* requests up to here are copied */
 	LARGE_MIN = 512 << 10, /* from here on they never are */
+	DEPTH = 34,	       /* small direct writes that keep their buffers */
 	TURN_MAX = 32	       /* requests read in one turn of the loop */
 };
 
@@ -363,7 +365,8 @@ keeps_buffer(const struct fuse_host *h, const void *msg, size_t len)
 	if (len >= LARGE_MIN)
 		return true;
 	if (is_direct_write(msg, len)) /* F4 */
-		return h->buffers.nlent <= h->buffers.max;
+		return h->buffers.nlent <=
+		    MIN(h->buffers.max, len > BUFFER_WORTH ? UINT_MAX : DEPTH);
 	return len > SMALL_MAX && h->buffers.nlent <= BUFFERS_KEPT;
 }
 

@@ -146,7 +146,7 @@ gfs_read_direct(struct ginode *ip, void *buf, size_t len, uint64_t off,
     size_t *got)
 {
 	struct gfs *fs = ip->fs;
-	size_t mask = dev_direct_unit(fs->dev) - 1;
+	size_t mask = dev_direct_unit(fs->dev) - 1, n = 0;
 	struct plan p = { .run = NULL };
 	struct gholder gh;
 	int error;
@@ -159,21 +159,19 @@ gfs_read_direct(struct ginode *ip, void *buf, size_t len, uint64_t off,
 		return error;
 	error = EAGAIN;
 	if (has_plain_blocks(ip) && off < ip->size) {
-		len = (size_t)MIN((uint64_t)len, ip->size - off);
-		error = plan_make(ip, IO_READ, (len + mask) & ~mask, off, &p);
+		n = (size_t)MIN((uint64_t)len, ip->size - off);
+		error = plan_make(ip, IO_READ, (n + mask) & ~mask, off, &p);
 	}
 	if (error == 0 && transfer(fs, IO_READ, buf, &p) != 0)
 		error = EIO;
-	else if (error == EAGAIN)
-		error = gfs_is_dir(ip) ? EISDIR :
-					 file_read(ip, buf, len, off, &len);
 	glock_release(&gh); /* direct.3 */
 	plan_free(&p);
+	if (error == EAGAIN)
+		return gfs_read(ip, buf, len, off, got);
 	if (error != 0 || fs->withdrawn)
 		return error != 0 ? error : EIO; /* direct.8 */
-	*got = len;
-	if (len > 0)
-		inode_accessed(ip);
+	*got = n;
+	inode_accessed(ip);
 	return 0;
 }
 
