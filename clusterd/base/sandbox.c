@@ -302,6 +302,7 @@ sandbox_engine(void)
 	struct box b = begin_engine(false);
 
 	allow(&b, watch, NITEMS(watch));
+	allow_fcntl(&b, F_OFD_GETLK); /* writes.5 */
 	return enter(&b);
 }
 

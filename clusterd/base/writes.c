@@ -13,6 +13,9 @@
 
 #include "writes.h"
 
+/* The file of the last writes_open(), for writes.5. */
+static int locks_fd = -1;
+
 bool
 read_boot_id(char name[BOOT_LEN])
 {
@@ -113,7 +116,16 @@ page_close(void *p, size_t size)
 struct writes_page *
 writes_open(const char *path)
 {
-	return page_open(path, WRITES_FILE, sizeof(struct writes_page));
+	struct writes_page *p = page_open(path, WRITES_FILE, sizeof(*p));
+	struct names n;
+
+	if (p == NULL)
+		return NULL;
+	find_names(&n, path, WRITES_FILE);
+	if (locks_fd != -1)
+		close(locks_fd);
+	locks_fd = open(n.file, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
+	return p;
 }
 
 void
@@ -180,6 +192,23 @@ is_over(struct writes *w, uint64_t now, uint64_t moment, char *why, size_t size)
 	return true;
 }
 
+/* writes.5, for a process that has exited. */
+static bool
+was_awaited(struct writes *w, char *why, size_t size)
+{
+	struct flock lock = writes_lock(w->pid, F_WRLCK);
+
+	if (atomic_load(&w->since[WRITES_ASYNC]) == 0 ||
+	    (fcntl(locks_fd, F_OFD_GETLK, &lock) == 0 &&
+		lock.l_type == F_UNLCK))
+		return true;
+	snprintf(why, size,
+	    "the mount with process %u exited before the kernel had the result "
+	    "of a write; that write may still reach the disk",
+	    (unsigned)w->pid);
+	return false;
+}
+
 bool
 writes_over(struct writes_page *p, uint32_t pid, uint64_t now, char *why,
     size_t size)
@@ -189,7 +218,8 @@ writes_over(struct writes_page *p, uint32_t pid, uint64_t now, char *why,
 	for (i = 0; i < WRITES_MOUNTS; i++) {
 		if (atomic_load(&p->mount[i].pid) != pid)
 			continue;
-		if (!is_over(&p->mount[i], now, WRITES_MOMENT_US, why, size)) {
+		if (!is_over(&p->mount[i], now, WRITES_MOMENT_US, why, size) ||
+		    !was_awaited(&p->mount[i], why, size)) {
 			atomic_store(&p->mount[i].failed, 1); /* writes.3 */
 			return false;
 		}
@@ -234,8 +264,11 @@ writes_all_over(struct writes_page *p, uint64_t now, char *why, size_t size)
 			continue;
 		if (!is_over(w, now, WRITES_EARLIER_US, why, size))
 			return false;
-		if (kill((pid_t)w->pid, 0) == -1 && errno == ESRCH)
-			release(p, w);
+		if (kill((pid_t)w->pid, 0) == 0 || errno != ESRCH)
+			continue;
+		if (!was_awaited(w, why, size))
+			return false;
+		release(p, w);
 	}
 	return true;
 }

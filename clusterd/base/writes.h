@@ -24,12 +24,18 @@
  *           needs that each mount recorded its writes, that none exited during
  *           a write, and that none used the page cache, which the kernel writes
  *           back at any time.
+ * writes.5  For asynchronous writes, the kernel waits when it frees the
+ *           process's memory.  If a reader of /proc is using that memory, the
+ *           process exits first.  So a mount locks the byte of this file at its
+ *           pid, and only its mapping keeps the lock.  Its writes are not over
+ *           while the lock remains.
  */
 
 #ifndef WRITES_H
 #define WRITES_H
 
 #include <errno.h>
+#include <fcntl.h>
 #include <stdatomic.h>
 
 #include "compat.h"
@@ -37,6 +43,8 @@
 #define WRITES_FILE	"writes"
 #define WRITES_MOUNTS	64
 #define WRITES_THREADS	64
+/* The index in writes.since that stands for all asynchronous writes. */
+#define WRITES_ASYNC	(WRITES_THREADS - 1)
 /* A lost path takes longer than this to report an error. */
 #define WRITES_MOMENT_US UINT64_C(3000000)
 /* The same limit for an exit that was not observed, and may be long ago. */
@@ -57,6 +65,13 @@ write_is_over(int error)
 		if (error == over[i])
 			return true;
 	return false;
+}
+
+/* The range of writes.5. */
+static inline struct flock
+writes_lock(uint32_t pid, short type)
+{
+	return (struct flock){ .l_type = type, .l_start = pid, .l_len = 1 };
 }
 
 /* The record of one mount. */

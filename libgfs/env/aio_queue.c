@@ -15,7 +15,8 @@
  *     is counted before the word changes.
  * aio_queue.3  The write permit is checked again right before io_submit(2).
  * aio_queue.4  The exit of a process waits for its AIO requests, as writes.2
- *     demands.  It does not wait for io_uring, which must never carry a write.
+ *     demands, or else writes.5 applies.  It does not wait for io_uring, which
+ *     must never carry a write.
  * aio_queue.5  Large requests have a limit of their own, so that they delay
  *     neither small ones nor, on a slow disk, each other until disk_timeout.
  *
@@ -207,8 +208,7 @@ note_oldest(struct aio_queue *q)
 	const struct slot *s = TAILQ_FIRST(&q->writes);
 
 	if (w != NULL)
-		atomic_store(&w->since[AIO_QUEUE_NOTE],
-		    s != NULL ? s->noted : 0);
+		atomic_store(&w->since[WRITES_ASYNC], s != NULL ? s->noted : 0);
 }
 
 /* Moves the first waiting request into a free slot. */

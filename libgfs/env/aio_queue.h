@@ -28,9 +28,6 @@ struct write_guard {
 	_Atomic int	 barred;	/* a descriptor without permit, or -1 */
 };
 
-/* The index in writes.since that stands for all writes of the queue. */
-#define AIO_QUEUE_NOTE	(WRITES_THREADS - 1)
-
 struct aio_queue;
 
 /* error is 0, the device's errno, or EAGAIN: retry through a helper thread. */

@@ -41,7 +41,7 @@
 #include "aio_queue.h"
 
 enum {
-	HELPERS_MAX = AIO_QUEUE_NOTE,
+	HELPERS_MAX = WRITES_ASYNC,
 	FREE_MAX = 256,
 	HELPER_STACK = 256 * 1024, /* the usual 8 MB count against a limit */
 	CROWDED_US = 1000, /* others have had the processor for so long */
@@ -590,6 +590,7 @@ env_host_note(struct env *env, const char *socket, bool cached,
 {
 	const char *slash = strrchr(socket, '/');
 	struct host *h = env_host(env);
+	struct flock lock = writes_lock((uint32_t)getpid(), F_RDLCK);
 	struct writes_page *p;
 	char file[PATH_MAX];
 	int fd, error;
@@ -601,6 +602,13 @@ env_host_note(struct env *env, const char *socket, bool cached,
 	if (fd == -1)
 		return errno == ENOENT ? 0 : errno;
 	p = mmap(NULL, sizeof(*p), PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
+	/* writes.5; a child process must not keep the lock. */
+	if (p != MAP_FAILED &&
+	    (madvise(p, sizeof(*p), MADV_DONTFORK) == -1 ||
+		fcntl(fd, F_OFD_SETLK, &lock) == -1)) {
+		munmap(p, sizeof(*p));
+		p = MAP_FAILED;
+	}
 	error = errno;
 	close(fd);
 	if (p == MAP_FAILED)

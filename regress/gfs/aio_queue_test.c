@@ -6,6 +6,8 @@
  * disk that blocks the submission of a write.
  */
 
+#include <sys/wait.h>
+
 #include <atf-c.h>
 #include <errno.h>
 #include <event2/event.h>
@@ -70,7 +72,7 @@ run(void (*body)(void), bool nowait)
 static uint64_t
 noted(void)
 {
-	return atomic_load(&record->since[AIO_QUEUE_NOTE]);
+	return atomic_load(&record->since[WRITES_ASYNC]);
 }
 
 static void
@@ -159,6 +161,48 @@ settle_body(void)
 }
 CASE(settle)
 
+static bool
+is_locked(pid_t pid)
+{
+	struct flock lock = writes_lock((uint32_t)pid, F_WRLCK);
+	int fd = open(WRITES_FILE, O_RDONLY);
+
+	ATF_REQUIRE_EQ(0, fcntl(fd, F_OFD_GETLK, &lock));
+	close(fd);
+	return lock.l_type != F_UNLCK;
+}
+
+/* A mount with a child process, which stays until the pipe is closed. */
+static void
+mount_with_child(void)
+{
+	char byte;
+
+	ATF_REQUIRE(is_locked(getpid()));
+	if (fork() == 0)
+		_exit((int)read(STDIN_FILENO, &byte, 1));
+	_exit(0);
+}
+
+/* writes.5: the lock lasts exactly as long as the memory of the mount. */
+ATF_TC_WITHOUT_HEAD(lock);
+ATF_TC_BODY(lock, tc)
+{
+	int stay[2], status;
+	pid_t pid;
+
+	if (access("/proc/sys/fs/aio-max-nr", F_OK) != 0)
+		atf_tc_skip("the kernel has no io_submit");
+	ATF_REQUIRE(pipe(stay) == 0 && (pid = fork()) != -1);
+	if (pid == 0) {
+		dup2(stay[0], STDIN_FILENO);
+		close(stay[1]);
+		run(mount_with_child, false);
+	}
+	ATF_REQUIRE(waitpid(pid, &status, 0) == pid && status == 0);
+	ATF_REQUIRE(!is_locked(pid));
+}
+
 /* More requests of both sizes than there are slots. */
 static void
 crowd_body(void)
@@ -196,6 +240,7 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, notes);
 	ATF_TP_ADD_TC(tp, permit);
 	ATF_TP_ADD_TC(tp, settle);
+	ATF_TP_ADD_TC(tp, lock);
 	ATF_TP_ADD_TC(tp, crowd);
 	return atf_no_error();
 }

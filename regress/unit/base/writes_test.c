@@ -134,6 +134,29 @@ ATF_TC_BODY(next_engine, tc)
 	writes_close(p);
 }
 
+/* writes.5: the descriptor stands for the memory of an exited mount. */
+ATF_TC_WITHOUT_HEAD(memory_in_use);
+ATF_TC_BODY(memory_in_use, tc)
+{
+	const uint32_t pid = INT32_MAX - 1;
+	struct writes_page *p = writes_open("empty");
+	struct flock lock = writes_lock(pid, F_RDLCK);
+	int fd = open(WRITES_FILE, O_RDONLY);
+
+	ATF_REQUIRE(p != NULL && fcntl(fd, F_OFD_SETLK, &lock) == 0);
+	claim(p, pid);
+	ATF_CHECK_MSG(over(p, pid), "no write was in flight");
+	atomic_store(&claim(p, pid - 1)->since[WRITES_ASYNC], NOW);
+	ATF_CHECK_MSG(over(p, pid - 1), "the lock is another mount's");
+	atomic_store(&claim(p, pid)->since[WRITES_ASYNC], NOW);
+	ATF_CHECK(!writes_all_over(p, NOW, why, sizeof(why)));
+	ATF_CHECK(!over(p, pid));
+	ATF_CHECK_MSG(strstr(why, "exited before") != NULL, "%s", why);
+	close(fd);
+	ATF_CHECK_MSG(!over(p, pid), "the verdict must persist");
+	writes_close(p);
+}
+
 /* The run directory is removed while a mount and the daemon use the page. */
 ATF_TC_WITHOUT_HEAD(run_dir_removed);
 ATF_TC_BODY(run_dir_removed, tc)
@@ -180,6 +203,7 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, verdict_persists);
 	ATF_TP_ADD_TC(tp, next_engine);
 	ATF_TP_ADD_TC(tp, run_dir_removed);
+	ATF_TP_ADD_TC(tp, memory_in_use);
 	ATF_TP_ADD_TC(tp, errors);
 	return atf_no_error();
 }
