@@ -190,6 +190,8 @@ lock_request(struct node *n, const struct note *note)
 		plock_request(n->plock, lsid, note, &n->bus);
 	else
 		dlm_request(n->dlm, lsid, note, &n->bus);
+	if (note->msgtype == M_LS_OPTIONS)
+		lspace_note(n->lspace, note, &n->bus);
 }
 
 static void

@@ -134,6 +134,8 @@ ls_send(struct dlm_ls *ls, uint16_t node, struct dlm_msg *m)
 	struct dlm *d = ls->dlm;
 	struct note *n;
 
+	if (ls_absent(ls, node))
+		return;
 	m->lsid = ls->lsid;
 	m->epoch = ls->epoch;
 	wbuf_reset(&d->w);
@@ -171,6 +173,10 @@ ls_dispatch(struct dlm_ls *ls, uint16_t node, const uint8_t *data, size_t len)
 	case DM_MASTER:
 	case DM_REMOVE:
 		dir_message(ls, node, &m);
+		break;
+	case DM_CLAIM:
+	case DM_NOTED:
+		claim_message(ls, node, &m);
 		break;
 	case DM_REPLY:
 	case DM_BAST:
@@ -242,7 +248,7 @@ on_message(struct dlm *d, const struct note *n)
 		d->nrejects++;
 		return;
 	}
-	if (type >= DM_NAMES || (ls_open(ls) && ls->work == LW_IDLE))
+	if (DM_OF_STAGE(type) || (ls_open(ls) && ls->work == LW_IDLE))
 		ls_dispatch(ls, n->node, n->data, n->len);
 	else
 		space_park(ls, n->node, epoch, n->data, n->len);

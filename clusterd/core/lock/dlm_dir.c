@@ -25,8 +25,8 @@ send_name(struct dlm_ls *ls, uint16_t node, enum dlm_msg_type type,
 }
 
 /*
- * We have dropped a resource that we mastered: the next to ask becomes
- * master.
+ * We have dropped a resource that we mastered or claimed: the next to ask
+ * becomes master.
  */
 void
 dir_forget(struct dlm_ls *ls, const struct rsb *r)
@@ -35,12 +35,15 @@ dir_forget(struct dlm_ls *ls, const struct rsb *r)
 	struct dir *d;
 
 	if (node != ls->dlm->self) {
-		send_name(ls, node, DM_REMOVE, r->name, r->namelen);
+		if (r->master == ls->dlm->self)
+			send_name(ls, node, DM_REMOVE, r->name, r->namelen);
 		return;
 	}
 	d = dir_find(ls, r->name, r->namelen);
 	if (d != NULL && d->master == ls->dlm->self)
 		dir_free(ls, d);
+	if ((node = claim_needed(ls, r)) != 0)
+		send_name(ls, node, DM_REMOVE, r->name, r->namelen);
 }
 
 /* Asks the directory on behalf of lk, whose operation is unsent. */
@@ -75,7 +78,19 @@ send_lookup(struct dlm_ls *ls, struct rsb *r, struct lock *lk, uint16_t node)
 	ls_send(ls, node, &m);
 }
 
-/* On the directory node itself no message is needed. */
+/* Entry d, or its lack, leaves the name to an absent member. */
+static bool
+left_to_absent(const struct dlm_ls *ls, const struct dir *d,
+    const uint8_t *name, size_t len)
+{
+	if (ls->nabsent == 0)
+		return false;
+	if (d != NULL)
+		return ls_absent(ls, d->master);
+	return absent_may_master(ls, dlm_hash(ls->lsid, name, len));
+}
+
+/* The directory node needs no lookup, but may need a claim.  May free lk. */
 bool
 dir_resolve(struct dlm_ls *ls, struct rsb *r, struct lock *lk)
 {
@@ -87,13 +102,23 @@ dir_resolve(struct dlm_ls *ls, struct rsb *r, struct lock *lk)
 			send_lookup(ls, r, lk, node);
 		return false;
 	}
+	if (claim_pending(ls, r))
+		return false;
 	d = dir_find(ls, r->name, r->namelen);
-	if (d == NULL) {
-		dir_set(ls, r->name, r->namelen, ls->dlm->self);
-		r->master = ls->dlm->self;
-	} else {
-		r->master = d->master;
+	if (left_to_absent(ls, d, r->name, r->namelen)) {
+		absent_defer(ls, lk);
+		return false;
 	}
+	if (d != NULL && d->master != ls->dlm->self) {
+		r->master = d->master;
+		return true;
+	}
+	if ((node = claim_needed(ls, r)) != 0) {
+		claim_send(ls, r, node);
+		return false;
+	}
+	dir_set(ls, r->name, r->namelen, ls->dlm->self);
+	r->master = ls->dlm->self;
 	return true;
 }
 
@@ -111,6 +136,10 @@ lookup(struct dlm_ls *ls, uint16_t node, struct dlm_msg *m)
 			return;
 		}
 		d = NULL;
+	}
+	if (left_to_absent(ls, d, m->name, m->namelen)) {
+		master_reply_lost(ls, node, m);
+		return;
 	}
 	if (d != NULL && d->master != node) {
 		m->type = DM_FORWARD;
@@ -175,9 +204,20 @@ dir_denied(struct dlm_ls *ls, uint16_t node, const uint8_t *name, size_t len)
 }
 
 /*
- * Only the directory node of a name may be told of it; anything else is a
- * node that counts other members than we do.
+ * Only the directory node of a name may be told of it, or its second keeper by
+ * the keeper; anything else is a node that counts other members than we do.
  */
+bool
+dir_accepts(const struct dlm_ls *ls, uint16_t from, const struct dlm_msg *m)
+{
+	uint64_t hash = dlm_hash(ls->lsid, m->name, m->namelen);
+	uint16_t node = dlm_dirnode(ls, hash);
+
+	if (node == from && m->type != DM_LOOKUP && m->type != DM_BOUNCE)
+		node = dlm_second_keeper(ls, hash);
+	return node == ls->dlm->self;
+}
+
 void
 dir_message(struct dlm_ls *ls, uint16_t node, const struct dlm_msg *in)
 {
@@ -185,8 +225,7 @@ dir_message(struct dlm_ls *ls, uint16_t node, const struct dlm_msg *in)
 	struct dir *d;
 
 	if (m.type != DM_MASTER && m.type != DM_FORWARD &&
-	    dlm_dirnode(ls, dlm_hash(ls->lsid, m.name, m.namelen)) !=
-		ls->dlm->self) {
+	    !dir_accepts(ls, node, &m)) {
 		ls->dlm->nrejects++;
 		return;
 	}

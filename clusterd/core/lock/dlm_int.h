@@ -9,6 +9,8 @@
  *	dlm_master.c	masters' side: operations on resources we master
  *	dlm_grant.c	who is granted, who is told to give way
  *	dlm_dir.c	who masters what: directory, lookups
+ *	dlm_claim.c	the second keeper of a directory entry
+ *	dlm_absent.c	operations while a lost member is not fenced
  *	dlm_recover.c	stages of recovery
  *	dlm_commit.c	the last stage: new masters take over
  *	dlm_space.c	lockspaces come, stop, run and go
@@ -136,6 +138,7 @@ struct rsb {
 	struct place_tree places;	/* of those that convert or wait */
 	uint32_t	 held[DLM_EX + 1]; /* how many are granted each mode */
 	struct lock	*lookup;	/* whose lookup is under way */
+	uint64_t	 claim;		/* id of our unanswered DM_CLAIM, or 0 */
 	uint8_t		*lvb;		/* lazily; lvblen bytes */
 	uint32_t	 lvbseq;
 	uint16_t	 master;	/* 0: not known */
@@ -146,6 +149,7 @@ struct rsb {
 	uint8_t		 renewing;	/* ... and in which list; unseen is next */
 	uint8_t		 owed;		/* modes that holders are still to be
 					   told of for who did not wait */
+	uint8_t		 excluded;	/* modes that absent members' locks exclude */
 	bool		 notvalid;	/* the value block lost a write */
 	bool		 unknown;	/* without one, we cannot know that it was
 					   never written: a writer died, or it
@@ -185,6 +189,7 @@ enum ls_work {
 	LW_OLD,		/* stage STOP: messages of the epochs before */
 	LW_CLEAR,	/* ... then forget the directory and half a rebuild */
 	LW_NAMES,	/* stage DIR: tell names to their directory nodes */
+	LW_ABSENT,	/* stage DIR of an early epoch (dlm_absent.c) */
 	LW_LOCKS,	/* stage LOCKS: purge, send locks to new masters */
 	LW_WAIT,	/* until every member has said the stage's DM_END */
 	LW_COMMIT,	/* stage RUN: new masters become masters, grant */
@@ -214,6 +219,15 @@ struct dlm_ls {
 	uint16_t	 keepers[LS_MEMBERS_MAX];
 	bool		 kept;		/* the directory, in this recovery */
 	bool		 retell;	/* ... but for names that move to a joiner */
+	/* Members that use second keepers since the last ordinary recovery. */
+	unsigned	 nclaimers;
+	uint16_t	 claimers[LS_MEMBERS_MAX];
+	bool		 claims;	/* we do so in this epoch */
+	bool		 claims_anew;	/* ... and did not in the one before */
+	uint64_t	 old_claims;	/* ids up to this are of earlier epochs */
+	/* Lost members that keep their locks: the epoch is early. */
+	unsigned	 nabsent;
+	uint16_t	 absent[2 * LS_MEMBERS_MAX];
 	uint64_t	 nnames;	/* about as many as there are */
 	/* Of each member: batches had, and announced by its DM_END. */
 	struct {
@@ -249,6 +263,7 @@ struct dlm_ls {
 	unsigned	 leg;		/* of that walk (dlm_recover.c) */
 	unsigned	 passed;	/* locks, by all walks */
 	struct testimony heard;
+	bool		 holds_one;	/* the walk has seen a granted lock */
 	struct lock	*nextop;
 	struct batch	 out[LS_MEMBERS_MAX];
 	uint64_t	 npurged, nrebuilt;	/* of this recovery */
@@ -278,6 +293,10 @@ struct dlm {
 
 /* dlm_rsb.c */
 uint64_t dlm_hash(uint32_t lsid, const uint8_t *name, size_t len);
+/* The name's keeper, even if it is absent; and its second keeper, or 0. */
+uint16_t dlm_keeper(const struct dlm_ls *, uint64_t hash);
+uint16_t dlm_second_keeper(const struct dlm_ls *, uint64_t hash);
+/* The member that answers lookups: the keeper, or its stand-in. */
 uint16_t dlm_dirnode(const struct dlm_ls *, uint64_t hash);
 struct rsb *rsb_find(const struct dlm_ls *, const uint8_t *name, size_t len);
 struct rsb *rsb_get(struct dlm_ls *, const uint8_t *name, size_t len);
@@ -345,6 +364,9 @@ void	 master_new(struct dlm_ls *, struct rsb *, uint16_t node,
 	    const struct dlm_msg *);
 void	 master_message(struct dlm_ls *, uint16_t node,
 	    const struct dlm_msg *);
+/* Replies DST_LOST to the operation of this message. */
+void	 master_reply_lost(struct dlm_ls *, uint16_t node,
+	    const struct dlm_msg *);
 /* Frees the resource when nothing is left on it. */
 void	 master_reap(struct dlm_ls *, struct rsb *);
 
@@ -352,15 +374,40 @@ void	 master_reap(struct dlm_ls *, struct rsb *);
 /* Finds the master, or starts a lookup for lk; false: not known yet. */
 bool	 dir_resolve(struct dlm_ls *, struct rsb *, struct lock *);
 void	 dir_message(struct dlm_ls *, uint16_t node, const struct dlm_msg *);
+bool	 dir_accepts(const struct dlm_ls *, uint16_t from,
+	    const struct dlm_msg *);
 void	 dir_denied(struct dlm_ls *, uint16_t node, const uint8_t *name,
 	    size_t len);
 void	 dir_forget(struct dlm_ls *, const struct rsb *);
+
+/* dlm_claim.c */
+void	 claim_stop(struct dlm_ls *, bool claims);	/* at each new epoch */
+void	 claim_add_member(struct dlm_ls *, uint16_t node);
+bool	 claim_used_by(const struct dlm_ls *, uint16_t node);
+/* The member that must know before we master a name that we keep, or 0. */
+uint16_t claim_needed(const struct dlm_ls *, const struct rsb *);
+bool	 claim_pending(const struct dlm_ls *, const struct rsb *);
+void	 claim_send(struct dlm_ls *, struct rsb *, uint16_t second);
+void	 claim_message(struct dlm_ls *, uint16_t node, const struct dlm_msg *);
+
+/* dlm_absent.c */
+bool	 ls_absent(const struct dlm_ls *, uint16_t node);
+/* A missing directory entry does not prove that this name has no master. */
+bool	 absent_may_master(const struct dlm_ls *, uint64_t hash);
+/* The master refuses this operation; lk is NULL for a new lock. */
+bool	 absent_conflicts(const struct dlm_ls *, const struct rsb *,
+	    const struct lock *lk, int rq, uint32_t flags);
+/* lk's operation depends on an absent member; may free the lock. */
+void	 absent_defer(struct dlm_ls *, struct lock *);
+bool	 absent_deferred(const struct dlm_ls *, const struct lock *);
 
 /* dlm_proc.c */
 void	 proc_request(struct dlm *, struct dlm_ls *, const struct note *);
 void	 proc_message(struct dlm_ls *, uint16_t node, const struct dlm_msg *);
 /* The end of a local lock's operation; frees the lock when it is over. */
 void	 proc_done(struct dlm_ls *, struct lock *, enum dlm_status);
+/* Grants a downward conversion without the master. */
+void	 proc_grant_down(struct dlm_ls *, struct lock *);
 void	 proc_bast(struct dlm_ls *, struct lock *, int mode);
 /* Gives a pending operation to its master; may free the lock. */
 void	 proc_push(struct dlm_ls *, struct lock *);

@@ -43,7 +43,7 @@ dlm_list_waiting_absent(const struct dlm *d, uint32_t lsid)
 	if (ls == NULL)
 		return 0;
 	TAILQ_FOREACH(lk, &ls->ops, inflight)
-		n += lk->deferred && lk->epoch == ls->epoch;
+		n += absent_deferred(ls, lk);
 	return n;
 }
 

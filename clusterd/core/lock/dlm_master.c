@@ -50,6 +50,12 @@ reply_none(struct dlm_ls *ls, uint16_t node, const struct dlm_msg *about,
 	ls_send(ls, node, &m);
 }
 
+void
+master_reply_lost(struct dlm_ls *ls, uint16_t node, const struct dlm_msg *m)
+{
+	reply_none(ls, node, m, DST_LOST);
+}
+
 /*
  * The state has changed already; what follows from it for others comes after
  * this answer.
@@ -103,7 +109,14 @@ master_reap(struct dlm_ls *ls, struct rsb *r)
 		grant_later(ls, r);
 		return;
 	}
-	if (r->master == ls->dlm->self)
+	/* Without its entry the name could not be locked before the fence. */
+	if (r->master == ls->dlm->self && absent_may_master(ls, r->hash)) {
+		free(r->lvb);
+		r->lvb = NULL;
+		r->notvalid = r->unknown = false;
+		return;
+	}
+	if (r->master == ls->dlm->self || r->claim != 0)
 		dir_forget(ls, r);
 	rsb_free(ls, r);
 }
@@ -277,6 +290,10 @@ master_new(struct dlm_ls *ls, struct rsb *r, uint16_t node,
 		master_reap(ls, r);
 		return;
 	}
+	if (absent_conflicts(ls, r, NULL, m->mode, m->flags)) {
+		master_reply_lost(ls, node, m);
+		return;
+	}
 	if (ls->nremote >= DLM_REMOTE_LOCKS) {
 		reply_none(ls, node, m, DST_AGAIN);
 		master_reap(ls, r);
@@ -321,6 +338,10 @@ on_convert(struct dlm_ls *ls, uint16_t node, const struct dlm_msg *m)
 	    dlm_check_convert(lk->gr, m->mode,
 		m->flags & ~(uint32_t)DLM_F_QUECVT) != 0) {
 		ls->dlm->nrejects++;
+		return;
+	}
+	if (absent_conflicts(ls, lk->rsb, lk, m->mode, m->flags)) {
+		master_reply_lost(ls, node, m);
 		return;
 	}
 	lk->seq = m->seq;

@@ -65,7 +65,7 @@ op_end(struct dlm_ls *ls, struct lock *lk)
 	TAILQ_REMOVE(&ls->ops, lk, inflight);
 	lk->user->nops--;
 	lk->op = OP_NONE;
-	lk->sent = lk->cancel = lk->cancelled = false;
+	lk->sent = lk->cancel = lk->cancelled = lk->deferred = false;
 }
 
 /* Begins an operation, or replaces the one under way. */
@@ -95,6 +95,8 @@ status_errno(enum dlm_status status)
 		return ECANCELED;
 	case DST_NOLOCK:
 		return ENOENT;
+	case DST_LOST:
+		return EHOSTDOWN;
 	default:
 		return 0;
 	}
@@ -145,6 +147,21 @@ proc_done(struct dlm_ls *ls, struct lock *lk, enum dlm_status status)
 	lock_free(ls, lk);
 	if (u->gone && u->nlocks == 0)
 		user_free(ls->dlm, u);
+}
+
+/* The lock keeps the value that it writes, for the resource's next master. */
+void
+proc_grant_down(struct dlm_ls *ls, struct lock *lk)
+{
+	int8_t oldgr = lk->gr;
+
+	lk->gr = lk->rq;
+	lk->rq = DLM_IV;
+	lk->lvbread = false;
+	lk->lvbseq += lk->lvbdirty;
+	lk->since = ls->dlm->b->now;
+	note_lvb(lk, oldgr);
+	proc_done(ls, lk, DST_GRANTED);
 }
 
 /* ---- giving operations to masters ----------------------------------- */
@@ -207,6 +224,11 @@ submit(struct dlm_ls *ls, struct lock *lk)
 		proc_done(ls, lk, DST_CANCELED);
 		return;
 	}
+	if (lk->op != OP_UNLOCK &&
+	    absent_conflicts(ls, lk->rsb, lk, lk->rq, lk->flags)) {
+		absent_defer(ls, lk);
+		return;
+	}
 	lk->sent = lk->exposed = true;
 	switch (lk->op) {
 	case OP_REQUEST:
@@ -234,6 +256,11 @@ proc_push(struct dlm_ls *ls, struct lock *lk)
 
 	if (lk->op == OP_NONE)
 		return;
+	if (absent_deferred(ls, lk) || ls_absent(ls, r->master)) {
+		absent_defer(ls, lk);
+		return;
+	}
+	lk->deferred = false;
 	if (r->master == 0) {
 		if (lk->sent || r->lookup != NULL)
 			return;
@@ -265,6 +292,7 @@ proc_push_all(struct dlm_ls *ls, struct rsb *r)
 	r->pushing = false;
 	TAILQ_FOREACH_SAFE(lk, &r->q[AT_COPY], queue, next) {
 		if (lk->op == OP_NONE ||
+		    (absent_deferred(ls, lk) && !lk->cancel) ||
 		    (lk->sent && lk->cancel == lk->cancelled && !ours))
 			continue;
 		if (!dlm_spend(ls->dlm)) {
@@ -602,6 +630,30 @@ give_back(struct dlm_ls *ls, uint16_t node, const struct dlm_msg *in)
 		ls_send(ls, node, &m);
 }
 
+/*
+ * The directory or the master has no record of the operation.  An unlock that
+ * replaced it and was sent gets a reply of its own.
+ */
+static void
+on_lost(struct dlm_ls *ls, struct lock *lk, const struct dlm_msg *m)
+{
+	struct rsb *r = lk->rsb;
+	bool looked_up = r->lookup == lk;
+
+	if (ls->nabsent == 0 || lk->at != AT_COPY) {
+		ls->dlm->nrejects++;
+		return;
+	}
+	if (looked_up)
+		r->lookup = NULL;
+	if (lk->op == OP_UNLOCK ? looked_up && !lk->sent :
+				  lk->op != OP_NONE && lk->seq == m->seq)
+		absent_defer(ls, lk);
+	if (looked_up)
+		proc_push_all(ls, r);
+	master_reap(ls, r);
+}
+
 /* An answer may also tell who the master is. */
 static void
 on_reply(struct dlm_ls *ls, uint16_t node, const struct dlm_msg *m)
@@ -612,6 +664,10 @@ on_reply(struct dlm_ls *ls, uint16_t node, const struct dlm_msg *m)
 
 	if (lk == NULL) {
 		give_back(ls, node, m);
+		return;
+	}
+	if (m->status == DST_LOST) {
+		on_lost(ls, lk, m);
 		return;
 	}
 	r = lk->rsb;

@@ -20,6 +20,8 @@
  *		operation under way is given to its master again, and then
  *		the messages of those who were faster are handled.
  *
+ * In an early epoch no master changes, and dlm_absent.c does stage DIR.
+ *
  * What a holder says about a lock with an operation under way is the least it
  * may still rely on: the dead master may have granted the operation, and have
  * let others profit from what was given up.  So a conversion downwards or an
@@ -34,6 +36,7 @@
 /* In the id of DM_END after DIR; the rest is how many names we know. */
 #define END_KEPT   (UINT64_C(1) << 63) /* nobody went since it ran */
 #define END_KEEPER (UINT64_C(1) << 62) /* we have a part of the directory */
+#define END_CLAIMS (UINT64_C(1) << 61) /* we use second keepers */
 
 static struct wbuf *
 batch(struct dlm_ls *ls, unsigned i)
@@ -165,7 +168,7 @@ choose_keepers(struct dlm_ls *ls)
 {
 	unsigned i;
 
-	if (ls->kept && ls->nnames > ls->dlm->moved)
+	if (ls->nabsent > 0 || (ls->kept && ls->nnames > ls->dlm->moved))
 		return;
 	ls->retell = ls->kept;
 	ls->nkeepers = ls->nmembers;
@@ -179,10 +182,12 @@ hear_keeper(struct dlm_ls *ls, uint16_t node, uint64_t id)
 {
 	unsigned i;
 
+	if ((id & END_CLAIMS) != 0)
+		claim_add_member(ls, node);
 	if ((id & END_KEPT) == 0)
 		return;
 	ls->kept = true;
-	ls->nnames += id & ~(END_KEPT | END_KEEPER);
+	ls->nnames += id & ~(END_KEPT | END_KEEPER | END_CLAIMS);
 	for (i = 0; i < ls->nkeepers && ls->keepers[i] != node; i++)
 		continue;
 	if ((id & END_KEEPER) != 0 && i == ls->nkeepers)
@@ -232,6 +237,8 @@ end_stage(struct dlm_ls *ls)
 				m.id |= END_KEEPER;
 		ls->nnames += ls->nrsbs;
 	}
+	if (ls->stage == LSS_DIR && ls->claims)
+		m.id |= END_CLAIMS;
 	for (i = 0; i < ls->nmembers; i++) {
 		if (ls->members[i].node == ls->dlm->self)
 			continue;
@@ -282,8 +289,7 @@ unpark_recovery(struct dlm_ls *ls)
 	struct parked *p, *next;
 
 	TAILQ_FOREACH_SAFE(p, &ls->parked, entry, next) {
-		if (p->epoch != ls->epoch || p->data[0] < DM_NAMES ||
-		    p->data[0] == DM_LEFT)
+		if (p->epoch != ls->epoch || !DM_OF_STAGE(p->data[0]))
 			continue;
 		TAILQ_REMOVE(&ls->parked, p, entry);
 		ls->parkedlen -= p->len;
@@ -325,13 +331,28 @@ step_clear(struct dlm_ls *ls)
 
 /* ---- stage DIR ------------------------------------------------------ */
 
+/* Sends a name that we master to its directory node, or to our second keeper. */
+void
+recover_send_name(struct dlm_ls *ls, const struct rsb *r)
+{
+	uint16_t node = dlm_dirnode(ls, r->hash);
+
+	if (node == ls->dlm->self) {
+		dir_set(ls, r->name, r->namelen, node);
+		node = claim_needed(ls, r);
+	}
+	if (node != 0)
+		dlm_wire_put_name(recover_batch(ls, node, DM_NAMES), r->name,
+		    r->namelen);
+}
+
+/* A kept directory is sent in the next stage, if at all. */
 static void
 step_names(struct dlm_ls *ls)
 {
 	struct rsb *r;
-	uint16_t node;
 
-	if (ls->kept && !ls->retell) {
+	if (ls->kept && ls->stage == LSS_DIR) {
 		end_stage(ls);
 		return;
 	}
@@ -341,14 +362,8 @@ step_names(struct dlm_ls *ls)
 			end_stage(ls);
 			return;
 		}
-		if (r->master != ls->dlm->self)
-			continue;
-		node = dlm_dirnode(ls, r->hash);
-		if (node == ls->dlm->self)
-			dir_set(ls, r->name, r->namelen, node);
-		else
-			dlm_wire_put_name(recover_batch(ls, node, DM_NAMES),
-			    r->name, r->namelen);
+		if (r->master == ls->dlm->self)
+			recover_send_name(ls, r);
 	}
 }
 
@@ -356,12 +371,10 @@ step_names(struct dlm_ls *ls)
 static void
 on_names(struct dlm_ls *ls, uint16_t from, struct rbuf *rb)
 {
-	struct dlm_msg m;
+	struct dlm_msg m = { .type = DM_NAMES };
 
 	while (rbuf_left(rb) > 0) {
-		if (!dlm_wire_name(rb, &m) ||
-		    dlm_dirnode(ls, dlm_hash(ls->lsid, m.name, m.namelen)) !=
-			ls->dlm->self) {
+		if (!dlm_wire_name(rb, &m) || !dir_accepts(ls, from, &m)) {
 			ls->dlm->nrejects++;
 			return;
 		}
@@ -452,6 +465,24 @@ leave_to_living(struct dlm_ls *ls, struct lock *lk)
 	lk->dropped = lk->op == OP_UNLOCK;
 }
 
+/* The keeper becomes the master without a claim, so the holders make it. */
+static void
+claim_for_keeper(struct dlm_ls *ls, const struct lock *lk)
+{
+	const struct rsb *r = lk->rsb;
+	uint16_t second = dlm_second_keeper(ls, r->hash);
+	struct dlm_msg m;
+
+	if (second == 0 || !claim_used_by(ls, r->remaster))
+		return;
+	if (second == ls->dlm->self) {
+		dir_set(ls, r->name, r->namelen, r->remaster);
+		return;
+	}
+	recover_describe(lk, &m);
+	dlm_wire_put_lock(recover_batch(ls, second, DM_LOCKS), &m);
+}
+
 /*
  * Requests start from nothing once we run, but one that was granted without our
  * knowledge may have the last value.
@@ -464,8 +495,10 @@ give_to_new(struct dlm_ls *ls, struct lock *lk)
 
 	if (lk->user == NULL || (lk->gr == DLM_IV && !lk->lvblast))
 		return;
-	if (r->remaster == 0)
+	if (r->remaster == 0) {
 		r->remaster = dlm_dirnode(ls, r->hash);
+		claim_for_keeper(ls, lk);
+	}
 	if (r->remaster == ls->dlm->self)
 		return;
 	recover_describe(lk, &m);
@@ -566,16 +599,26 @@ static void
 on_locks(struct dlm_ls *ls, uint16_t from, struct rbuf *rb)
 {
 	struct dlm_msg m;
+	uint16_t keeper;
+	uint64_t hash;
 
 	while (rbuf_left(rb) > 0) {
 		memset(&m, 0, sizeof(m));
-		if (!dlm_wire_lock(rb, &m) ||
-		    dlm_dirnode(ls, dlm_hash(ls->lsid, m.name, m.namelen)) !=
-			ls->dlm->self) {
+		if (!dlm_wire_lock(rb, &m)) {
 			ls->dlm->nrejects++;
 			return;
 		}
-		on_lock(ls, from, &m);
+		hash = dlm_hash(ls->lsid, m.name, m.namelen);
+		keeper = dlm_dirnode(ls, hash);
+		if (keeper == ls->dlm->self) {
+			on_lock(ls, from, &m);
+		} else if (claim_used_by(ls, keeper) &&
+		    dlm_second_keeper(ls, hash) == ls->dlm->self) {
+			dir_set(ls, m.name, m.namelen, keeper);
+		} else {
+			ls->dlm->nrejects++;
+			return;
+		}
 	}
 }
 
@@ -633,6 +676,10 @@ recover_step(struct dlm_ls *ls)
 		break;
 	case LW_NAMES:
 		step_names(ls);
+		break;
+	case LW_ABSENT:
+		if (absent_step(ls))
+			end_stage(ls);
 		break;
 	case LW_LOCKS:
 		step_locks(ls);

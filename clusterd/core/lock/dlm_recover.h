@@ -50,6 +50,10 @@ void	 recover_drop_batches(struct dlm_ls *);
 struct wbuf *recover_batch(struct dlm_ls *, uint16_t node, enum dlm_msg_type);
 void	 recover_batch_send(struct dlm_ls *, unsigned member);
 void	 recover_check_ended(struct dlm_ls *);
+void	 recover_send_name(struct dlm_ls *, const struct rsb *);
+
+/* dlm_absent.c */
+bool	 absent_step(struct dlm_ls *);	/* true: LW_ABSENT is over */
 
 /* dlm_commit.c */
 void	 recover_run(struct dlm_ls *);	/* starts stage RUN */

@@ -111,15 +111,18 @@ dlm_hash(uint32_t lsid, const uint8_t *name, size_t len)
  * The member with the greatest weight for this name.  When a member comes or
  * goes, only the names that it wins or had won change their directory node.
  */
-uint16_t
-dlm_dirnode(const struct dlm_ls *ls, uint64_t hash)
+static uint16_t
+heaviest(const struct dlm_ls *ls, uint64_t hash, bool keepers, uint16_t except)
 {
-	unsigned i, n = ls->nkeepers > 0 ? ls->nkeepers : ls->nmembers;
+	unsigned i, n = keepers ? ls->nkeepers : ls->nmembers;
 	uint16_t node = 0, one;
 	uint64_t best = 0, w;
 
 	for (i = 0; i < n; i++) {
-		one = ls->nkeepers > 0 ? ls->keepers[i] : ls->members[i].node;
+		one = keepers ? ls->keepers[i] : ls->members[i].node;
+		/* The successor of another node must be present. */
+		if (except != 0 && (one == except || ls_absent(ls, one)))
+			continue;
 		w = mix(hash ^ mix(one * UINT64_C(0x9e3779b97f4a7c15)));
 		if (node == 0 || w > best || (w == best && one < node)) {
 			best = w;
@@ -127,6 +130,29 @@ dlm_dirnode(const struct dlm_ls *ls, uint64_t hash)
 		}
 	}
 	return node;
+}
+
+uint16_t
+dlm_keeper(const struct dlm_ls *ls, uint64_t hash)
+{
+	return heaviest(ls, hash, ls->nkeepers > 0, 0);
+}
+
+uint16_t
+dlm_second_keeper(const struct dlm_ls *ls, uint64_t hash)
+{
+	return heaviest(ls, hash, ls->nkeepers > 0, dlm_keeper(ls, hash));
+}
+
+uint16_t
+dlm_dirnode(const struct dlm_ls *ls, uint64_t hash)
+{
+	uint16_t node = dlm_keeper(ls, hash);
+
+	if (!ls_absent(ls, node))
+		return node;
+	node = dlm_second_keeper(ls, hash);
+	return node != 0 ? node : heaviest(ls, hash, false, 0);
 }
 
 /* RB_FIND wants a tree it could change; a copy of the root will do. */

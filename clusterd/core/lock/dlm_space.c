@@ -117,6 +117,39 @@ go_on(struct dlm_ls *ls)
 		recover_step(ls);
 }
 
+/* An early epoch keeps the directory, the keepers and every master. */
+static void
+stop_early(struct dlm_ls *ls, const struct ls_event *ev)
+{
+	unsigned i;
+
+	ASSERT(ls->nkeepers > 0 && !ls->anygone);
+	ASSERT(ev->nlost <= NITEMS(ls->absent));
+	for (i = 0; i < ev->nlost; i++)
+		ls->absent[i] = ev->lost[i].node;
+	ls->nabsent = ev->nlost;
+	ls->kept = true;
+	claim_stop(ls, false);
+}
+
+static void
+stop_ordinary(struct dlm_ls *ls, const struct ls_event *ev, bool ran)
+{
+	for (; ls->nabsent > 0; ls->nabsent--) {
+		mark_gone(ls, ls->absent[ls->nabsent - 1]);
+		ls->anylost = true;
+	}
+	note_gone(ls, ev);
+	ls->kept =
+	    ran && !ls->anygone && ls->nkeepers > 0 && ls->dlm->bequeaths;
+	/* The loss of a sole keeper would leave every new name in doubt. */
+	if (ls->nkeepers == 1 && ev->nmembers > 1 &&
+	    claim_used_by(ls, ls->keepers[0]))
+		ls->kept = false;
+	ls->nclaimers = 0;
+	claim_stop(ls, ev->claims);
+}
+
 /* The old members are compared before they are replaced. */
 static void
 stop(struct dlm *d, struct dlm_ls *ls, const struct ls_event *ev)
@@ -125,8 +158,10 @@ stop(struct dlm *d, struct dlm_ls *ls, const struct ls_event *ev)
 
 	if (ls == NULL)
 		ls = space_new(d, ev);
-	note_gone(ls, ev);
-	ls->kept = ran && !ls->anygone && ls->nkeepers > 0 && d->bequeaths;
+	if (ev->early)
+		stop_early(ls, ev);
+	else
+		stop_ordinary(ls, ev, ran);
 	if (!ls->kept)
 		ls->nkeepers = 0;
 	ls->retell = false;
@@ -150,9 +185,11 @@ stage(struct dlm_ls *ls, const struct ls_event *ev)
 		return;
 	ls->stage = ev->stage;
 	if (ev->stage == LSS_DIR)
+		begin(ls, ls->nabsent > 0 ? LW_ABSENT : LW_NAMES);
+	else if (ls->retell || (ls->kept && ls->claims_anew))
 		begin(ls, LW_NAMES);
-	else if (ev->stage == LSS_LOCKS)
-		begin(ls, ls->retell ? LW_NAMES : LW_LOCKS);
+	else
+		begin(ls, LW_LOCKS);
 	go_on(ls);
 }
 

@@ -45,6 +45,8 @@ static const uint16_t fields[DM_MAX] = {
 	[DM_LOCKS] = F_RECORDS,
 	[DM_END] = F_LOCK | F_MODE,
 	[DM_LEFT] = F_LOCK | F_MODE | F_RECORDS,
+	[DM_CLAIM] = F_LOCK | F_NAME,
+	[DM_NOTED] = F_LOCK | F_NAME,
 };
 
 /* A record of DM_LOCKS. */

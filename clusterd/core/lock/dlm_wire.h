@@ -36,8 +36,14 @@ enum dlm_msg_type {
 			   seq batches to you */
 	DM_LEFT,	/* master that leaves -> holder: batch seq of locks, and
 			   the values it knew last; mode CR: that was all */
+	/* FEATURE_EARLY */
+	DM_CLAIM,	/* keeper -> second keeper: I will master name; id */
+	DM_NOTED,	/* second keeper -> keeper: claim id is on record */
 	DM_MAX
 };
+
+/* The messages of a recovery's stages; others wait until the lockspace runs. */
+#define DM_OF_STAGE(type)	((type) >= DM_NAMES && (type) <= DM_END)
 
 /* In the flags of a lock's record: its value is the resource's last one; */
 #define DLM_LAST	0x80000000u
@@ -54,6 +60,7 @@ enum dlm_status {
 	DST_UNLOCKED,
 	DST_NOLOCK,		/* master knows no such lock */
 	DST_RETRY,		/* not the master: look it up again */
+	DST_LOST,		/* it depends on an absent member; not queued */
 	DST_MAX
 };
 

@@ -17,6 +17,17 @@
  * epoch.  What is lost stays on record until the lockspace runs again, also
  * while it has no members at all: who joins later waits for the fence.
  *
+ * A running lockspace that loses members does not wait for their fence, if the
+ * view has FEATURE_EARLY.  It recovers in an early epoch, in which the lost
+ * members are absent: they keep their locks (dlm_absent.c).
+ *
+ *	E1	An early epoch follows only a run or another early epoch, and no
+ *		suspect exists: the lockspace knows all that the absent may hold.
+ *	E2	It passes FENCE, keeps the losses on record, and sends clients no
+ *		SLOT and no DONE: a mount would replay the journal of a live node.
+ *	E3	The last fence, a leave, or a view that does not allow an early
+ *		epoch begins an ordinary recovery.  Joins wait for that.
+ *
  * A file system's lockspace hands journals from one owner to the next, so
  * that mounts (clients that have registered one) have rules of their own:
  *
@@ -47,14 +58,17 @@
  *
  * Invariants, tested by lspace_check():
  *	L1	Epochs never fall, and no lockspace has one above last_epoch.
- *	L2	A lockspace past FENCE has no unfenced loss and no suspect.
+ *	L2	A lockspace past FENCE has no unfenced loss and no suspect, unless
+ *		it is early.
  *	L3	Slots of members differ, and none is that of an unfenced loss.
  *	L4	A lockspace without members has an unfenced loss or suspect to
  *		wait for; else it is gone.
  *	L5	A client is in a lockspace here only if this node is a member.
- *	L6	A running lockspace has no loss on record.
+ *	L6	A running lockspace has no loss on record, unless it is early.
  *	L7	A mount that is in a lockspace is the only client of its node (U1).
  *	L8	All clients wait while the node may not write (U7).
+ *	L9	An early lockspace has members and an unfenced loss, no suspect
+ *		exists, and it is not in FENCE.
  *
  * clusterd-protocol(7), section 8.3.
  */
@@ -259,6 +273,7 @@ space_emit(struct lspace *l, struct space *sp, enum ls_event_type type,
 	e->ev.nlost = sp->nlost;
 	e->ev.lost = e->lost;
 	e->ev.early = sp->early;
+	e->ev.claims = l->may_run_early && lspace_has_mount(l, sp);
 	if (a != NULL) {
 		e->ev.client = a->client;
 		e->ev.client_lsid = a->client_lsid;
@@ -288,6 +303,22 @@ all_done(const struct space *sp)
 		if (!sp->parts[i].done)
 			return false;
 	return true;
+}
+
+/* E2 */
+static void
+run_early(struct lspace *l, struct space *sp, struct bus *b)
+{
+	bool cut;
+
+	enter(sp, LSS_RUN, b);
+	if (space_self(l, sp) == NULL)
+		return;
+	space_emit(l, sp, LSE_RUN, NULL, b);
+	bus_event(b, EVK_LOCKSPACE, EVL_WARN,
+	    "lockspace %s: waits, because node %u is lost and not fenced; "
+	    "locks that do not depend on it are granted",
+	    sp->name, space_waits_for(l, sp, &cut));
 }
 
 /* What was lost is fenced and rebuilt: the record is closed. */
@@ -325,28 +356,32 @@ space_advance(struct lspace *l, struct space *sp, struct bus *b)
 	}
 	if (sp->stage == LSS_STOP && all_done(sp)) {
 		enter(sp, LSS_FENCE, b);
-		if (self && space_unfenced(l, sp))
+		if (self && !sp->early && space_unfenced(l, sp))
 			say_waits(l, sp, b);
 	}
-	if (sp->stage == LSS_FENCE && !space_unfenced(l, sp)) {
+	if (sp->stage == LSS_FENCE && (sp->early || !space_unfenced(l, sp))) {
 		enter(sp, LSS_DIR, b);
-		if (self) {
+		if (self && !sp->early)
 			lspace_clients_slots(l, sp, b);
+		if (self)
 			space_emit(l, sp, LSE_STAGE, NULL, b);
-		}
 	}
 	if (sp->stage == LSS_DIR && all_done(sp)) {
 		enter(sp, LSS_LOCKS, b);
 		if (self)
 			space_emit(l, sp, LSE_STAGE, NULL, b);
 	}
-	if (sp->stage == LSS_LOCKS && all_done(sp))
+	if (sp->stage != LSS_LOCKS || !all_done(sp))
+		return;
+	if (sp->early)
+		run_early(l, sp, b);
+	else
 		run(l, sp, b);
 }
 
 /* Members or sessions changed: all over, under a higher epoch. */
-void
-space_recover(struct lspace *l, struct space *sp, bool lost, const char *cause,
+static void
+begin_epoch(struct lspace *l, struct space *sp, bool lost, const char *cause,
     struct bus *b)
 {
 	bool ran = sp->stage == LSS_RUN || sp->generation == 0;
@@ -363,6 +398,24 @@ space_recover(struct lspace *l, struct space *sp, bool lost, const char *cause,
 	    (unsigned long long)sp->epoch, cause);
 	lspace_clients_prep(l, sp, lost, b);
 	space_emit(l, sp, LSE_STOP, NULL, b);
+}
+
+/* After an early epoch, the losses are still news to the clients. */
+void
+space_recover(struct lspace *l, struct space *sp, bool lost, const char *cause,
+    struct bus *b)
+{
+	lost = lost || sp->early;
+	sp->early = false;
+	begin_epoch(l, sp, lost, cause, b);
+}
+
+void
+space_recover_early(struct lspace *l, struct space *sp, bool lost,
+    const char *cause, struct bus *b)
+{
+	sp->early = true;
+	begin_epoch(l, sp, lost, cause, b);
 }
 
 /* ---- joins and leaves ----------------------------------------------- */
@@ -476,6 +529,12 @@ on_join(struct lspace *l, const struct note *n, const struct ls_order *o,
 	struct part *p;
 	int error;
 
+	/* E3: its sender had not seen the loss, or had no state yet. */
+	if (sp != NULL && sp->early) {
+		if (ours)
+			lspace_client_join_later(l, o, b);
+		return;
+	}
 	error = join_refused(l, sp, n->node, o, why, sizeof(why));
 	if (error != 0) {
 		if (ours)

@@ -55,6 +55,7 @@ struct ls_event {
 	unsigned	 nlost;		/* fenced by LSS_DIR */
 	const struct ls_member *lost;
 	bool		 early;		/* ... unless this is set: they are absent */
+	bool		 claims;	/* this node is to use second keepers */
 	uint64_t	 client;	/* LSE_DROP: who, */
 	uint32_t	 client_lsid;	/* and its number of the lockspace */
 };
@@ -66,8 +67,8 @@ void	 lspace_free(struct lspace *);
 /* True: nobody here joins a lockspace before NOTE_UNFENCED. */
 void	 lspace_bar(struct lspace *, bool);
 /* NOTE_VIEW, NOTE_QUORUM, NOTE_LEASE, NOTE_ORDERED, NOTE_SNAP_*, NOTE_FENCED,
-   NOTE_LS_STAGE, NOTE_REQUEST (M_LS_JOIN, M_LS_LEAVE), NOTE_CLIENT_GONE,
-   NOTE_MOUNT_ENDED. */
+   NOTE_LS_STAGE, NOTE_REQUEST (M_LS_JOIN, M_LS_LEAVE, M_LS_OPTIONS),
+   NOTE_CLIENT_GONE, NOTE_MOUNT_ENDED. */
 void	 lspace_note(struct lspace *, const struct note *, struct bus *);
 /* Does this incarnation have, or may it have had, a lockspace? (fencing) */
 bool	 lspace_used_by(const struct lspace *, uint16_t node, uint64_t inc);

@@ -19,6 +19,7 @@
  *
  *	WAITING -node out of it, all know who left-> JOINING -> IN
  *	JOINING -its slot was just left-> LEAVING -> WAITING
+ *	JOINING -the lockspace is early (E3)-> WAITING
  */
 
 #include <errno.h>
@@ -178,6 +179,12 @@ mount_in(const struct lspace *l, const char *name)
 	return NULL;
 }
 
+bool
+lspace_has_mount(const struct lspace *l, const struct space *sp)
+{
+	return mount_in(l, sp->name) != NULL;
+}
+
 static void
 hold_off(struct lspace *l, struct attach *a)
 {
@@ -217,7 +224,7 @@ evict_programs(struct lspace *l, const char *name, struct bus *b)
 	return any;
 }
 
-/* U7; of mounts also U1 and U4. */
+/* U7 and E3; of mounts also U1 and U4. */
 static bool
 may_join(const struct lspace *l, const struct attach *a)
 {
@@ -225,6 +232,8 @@ may_join(const struct lspace *l, const struct attach *a)
 	const struct attach *other;
 	unsigned i;
 
+	if (sp != NULL && sp->early)
+		return false;
 	if (l->barred || a->pid == 0)
 		return !l->barred;
 	TAILQ_FOREACH(other, &l->attached, entry)
@@ -311,7 +320,7 @@ req_join(struct lspace *l, const struct note *n, struct bus *b)
 	a = attach_new(l, n, &o);
 	if (a->pid != 0)
 		join_mount(l, a, b);
-	else if (l->barred)
+	else if (!may_join(l, a))
 		hold_off(l, a);
 	else
 		send_join(a, b);
@@ -350,6 +359,21 @@ req_leave(struct lspace *l, const struct note *n, struct bus *b)
 	}
 }
 
+/* The lock manager gets the request, too, and answers a malformed one. */
+static void
+req_options(struct lspace *l, const struct note *n)
+{
+	struct attach *a;
+	uint32_t options;
+	struct rbuf r;
+
+	rbuf_init(&r, n->data, n->len);
+	a = attach_find(l, n->client, rbuf_u32(&r));
+	options = rbuf_u32(&r);
+	if (a != NULL && rbuf_done(&r))
+		a->fail_absent = (options & LS_FAIL_ABSENT) != 0;
+}
+
 void
 lspace_client_request(struct lspace *l, const struct note *n, struct bus *b)
 {
@@ -357,6 +381,8 @@ lspace_client_request(struct lspace *l, const struct note *n, struct bus *b)
 		req_join(l, n, b);
 	else if (n->msgtype == M_LS_LEAVE)
 		req_leave(l, n, b);
+	else if (n->msgtype == M_LS_OPTIONS)
+		req_options(l, n);
 }
 
 /* U2, U5 */
@@ -476,6 +502,22 @@ lspace_client_joined(struct lspace *l, const struct ls_order *o,
 }
 
 void
+lspace_client_join_later(struct lspace *l, const struct ls_order *o,
+    struct bus *b)
+{
+	struct attach *a = attach_find(l, o->client, o->client_lsid);
+
+	ASSERT(a != NULL && a->lsid == 0);
+	if (a->state != AS_LEAVING) {
+		hold_off(l, a);
+		return;
+	}
+	if (!a->evicted)
+		send_lsid(b, a, M_LS_LEFT, a->msgid);
+	attach_free(l, a);
+}
+
+void
 lspace_client_left(struct lspace *l, const struct ls_order *o, struct bus *b)
 {
 	struct attach *a = attach_find(l, o->client, o->client_lsid);
@@ -494,8 +536,17 @@ lspace_client_left(struct lspace *l, const struct ls_order *o, struct bus *b)
 
 /*
  * A mount stops on this word until it has looked for journals to replay; so it gets
- * the word only when there may be one.
+ * the word only when there may be one.  An early epoch stops only the mounts that
+ * do not handle EHOSTDOWN: they could not time out or unmount otherwise.
  */
+static bool
+needs_prep(const struct space *sp, const struct attach *a, bool lost)
+{
+	if (sp->early)
+		return lost && a->pid != 0 && !a->fail_absent;
+	return lost || a->pid == 0;
+}
+
 void
 lspace_clients_prep(struct lspace *l, struct space *sp, bool lost,
     struct bus *b)
@@ -504,7 +555,7 @@ lspace_clients_prep(struct lspace *l, struct space *sp, bool lost,
 
 	TAILQ_FOREACH(a, &l->attached, entry)
 		if (a->lsid == sp->lsid && a->state == AS_IN &&
-		    (lost || a->pid == 0))
+		    needs_prep(sp, a, lost))
 			send_lsid(b, a, M_LS_PREP, 0);
 }
 

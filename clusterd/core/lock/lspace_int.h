@@ -88,6 +88,7 @@ struct attach {
 	bool		 ended;		/* it relies on nothing any more */
 	bool		 evicted;	/* a mount took its place; it was told */
 	bool		 back;		/* a mount that leaves to join anew (U4) */
+	bool		 fail_absent;	/* it has set LS_FAIL_ABSENT */
 	uint8_t		 lvblen;
 	uint32_t	 lsid;		/* 0 while joining */
 	char		 name[LS_NAME_MAX + 1];
@@ -104,6 +105,7 @@ struct lspace {
 	bool		 frozen;
 	/* Replicated. */
 	bool		 told;		/* all members of the view know U6 */
+	bool		 may_run_early;	/* ... and have FEATURE_EARLY */
 	uint32_t	 last_lsid;
 	uint64_t	 last_epoch;
 	unsigned	 nspaces;
@@ -151,6 +153,8 @@ uint16_t space_waits_for(const struct lspace *, const struct space *,
 /* Begins a recovery under a higher epoch; then goes on as far as it may. */
 void	 space_recover(struct lspace *, struct space *, bool lost,
 	    const char *cause, struct bus *);
+void	 space_recover_early(struct lspace *, struct space *, bool lost,
+	    const char *cause, struct bus *);
 void	 space_advance(struct lspace *, struct space *, struct bus *);
 /* Tells dlm. */
 void	 space_emit(struct lspace *, struct space *, enum ls_event_type,
@@ -176,6 +180,10 @@ void	 lspace_clients_next(struct lspace *, struct bus *);
 /* Our own join came back from the order: the lockspace, or why not. */
 void	 lspace_client_joined(struct lspace *, const struct ls_order *,
 	    struct space *, int error, const char *why, struct bus *);
+/* Our own join came back without effect; the client waits, and joins again. */
+void	 lspace_client_join_later(struct lspace *, const struct ls_order *,
+	    struct bus *);
+bool	 lspace_has_mount(const struct lspace *, const struct space *);
 void	 lspace_client_left(struct lspace *, const struct ls_order *,
 	    struct bus *);
 /* Tells the others which lockspaces this node is in for a mount (U6). */
@@ -189,6 +197,7 @@ void	 lspace_clients_done(struct lspace *, struct space *, struct bus *);
 /* lspace_snap.c */
 void	 lspace_order_send(struct bus *, const struct ls_order *);
 bool	 lspace_order_parse(const void *, size_t, struct ls_order *);
+bool	 space_stage_sound(const struct lspace *, const struct space *);
 void	 lspace_snap_give(const struct lspace *, struct bus *);
 bool	 lspace_snap_load(struct lspace *, const void *, size_t);
 

@@ -166,11 +166,9 @@ lspace_check(const struct lspace *l)
 	TAILQ_FOREACH(sp, &l->spaces, entry) {
 		n++;
 		ASSERT(sp->epoch <= l->last_epoch); /* L1 */
-		ASSERT(
-		    sp->stage <= LSS_FENCE || !space_unfenced(l, sp)); /* L2 */
+		ASSERT(space_stage_sound(l, sp));   /* L2, L6, L9 */
 		check_slots(sp);
 		ASSERT(sp->nparts > 0 || space_unfenced(l, sp)); /* L4 */
-		ASSERT(sp->stage != LSS_RUN || sp->nlost == 0);	 /* L6 */
 	}
 	ASSERT(n == l->nspaces);
 	n = 0;

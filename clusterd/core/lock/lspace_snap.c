@@ -220,6 +220,19 @@ parts_sound(const struct space *sp)
 	return true;
 }
 
+/* L2, L6 and L9. */
+bool
+space_stage_sound(const struct lspace *l, const struct space *sp)
+{
+	bool unfenced = space_unfenced(l, sp);
+
+	if (sp->early)
+		return unfenced && sp->nparts > 0 && l->nsuspects == 0 &&
+		    sp->stage != LSS_FENCE;
+	return (sp->stage <= LSS_FENCE || !unfenced) &&
+	    (sp->stage != LSS_RUN || sp->nlost == 0);
+}
+
 /* L1 to L6 hold of what was sent to us, or it is no state to go on with. */
 static bool
 snap_sound(const struct lspace *l)
@@ -230,8 +243,7 @@ snap_sound(const struct lspace *l)
 	TAILQ_FOREACH(sp, &l->spaces, entry) {
 		unfenced = space_unfenced(l, sp);
 		if (sp->epoch > l->last_epoch || sp->lsid > l->last_lsid ||
-		    (sp->stage > LSS_FENCE && unfenced) ||
-		    (sp->stage == LSS_RUN && sp->nlost > 0) ||
+		    !space_stage_sound(l, sp) ||
 		    (sp->nparts == 0 && !unfenced) || !parts_sound(sp))
 			return false;
 		TAILQ_FOREACH(other, &l->spaces, entry) {
@@ -263,6 +275,9 @@ lspace_snap_give(const struct lspace *l, struct bus *b)
 		put_space(&w, sp);
 	if (l->told)
 		put_mounts(&w, l);
+	if (l->may_run_early)
+		TAILQ_FOREACH(sp, &l->spaces, entry)
+			wbuf_u8(&w, sp->early);
 	ASSERT(!w.err);
 	n = bus_note(b, NOTE_SNAP, w.data, w.len);
 	n->service = SVC_LSPACE;
@@ -294,5 +309,8 @@ lspace_snap_load(struct lspace *l, const void *data, size_t len)
 	}
 	if (rbuf_left(&r) > 0)
 		get_mounts(&r, l);
+	if (rbuf_left(&r) > 0)
+		TAILQ_FOREACH(sp, &l->spaces, entry)
+			sp->early = rbuf_u8(&r) != 0;
 	return rbuf_done(&r) && snap_sound(l);
 }

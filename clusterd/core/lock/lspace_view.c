@@ -9,9 +9,12 @@
 
 #include <stdio.h>
 
+#include "base/proto.h"
 #include "lspace_int.h"
 #include "core/common/names.h"
 #include "core/common/version.h"
+
+#define EARLY_NEEDS (FEATURE_EARLY | FEATURE_EVIDENCE | FEATURE_BEQUEST)
 
 /* Who says goodbye has nothing shared any more. */
 static bool
@@ -80,6 +83,15 @@ take_losses(const struct lspace *l, struct space *sp, const struct view *v,
 	return n > 0;
 }
 
+/* E1.  The kernel's dlm has its own locks, and must stop at the loss. */
+static bool
+can_run_early(const struct lspace *l, const struct space *sp)
+{
+	return l->may_run_early && (sp->stage == LSS_RUN || sp->early) &&
+	    l->nsuspects == 0 && sp->nparts > 0 && space_unfenced(l, sp) &&
+	    strncmp(sp->name, KERNEL_SPACE, strlen(KERNEL_SPACE)) != 0;
+}
+
 /*
  * Sessions may have broken with the old view and taken lock messages with
  * them, so that a new view alone is reason enough.
@@ -88,12 +100,13 @@ static void
 view_space(struct lspace *l, struct space *sp, const struct view *v,
     bool suspected, struct bus *b)
 {
-	bool lost, alone = sp->nparts < 2;
+	bool lost, early, alone = sp->nparts < 2;
 	char who[128], cause[192];
 
 	lost = take_losses(l, sp, v, who, sizeof(who));
+	early = can_run_early(l, sp);
 	/* Alone, it has no session that may have broken. */
-	if (!lost && !suspected && alone)
+	if (!lost && !suspected && alone && early == sp->early)
 		return;
 	if (lost)
 		snprintf(cause, sizeof(cause), "view %llu lost %s",
@@ -105,7 +118,10 @@ view_space(struct lspace *l, struct space *sp, const struct view *v,
 	else
 		snprintf(cause, sizeof(cause), "view %llu is new",
 		    (unsigned long long)v->epoch);
-	space_recover(l, sp, lost, cause, b);
+	if (early)
+		space_recover_early(l, sp, lost, cause, b);
+	else
+		space_recover(l, sp, lost, cause, b);
 	space_advance(l, sp, b);
 }
 
@@ -197,6 +213,7 @@ lspace_view(struct lspace *l, const struct view *v, struct bus *b)
 		return;
 	}
 	l->told = (v->features & FEATURE_EVIDENCE) != 0;
+	l->may_run_early = (v->features & EARLY_NEEDS) == EARLY_NEEDS;
 	/* A fresh one waits for the snapshot, which has all of this. */
 	if (me == NULL || me->fresh)
 		return;
@@ -236,6 +253,9 @@ lspace_fenced(struct lspace *l, uint16_t node, uint64_t inc, enum evidence e,
 			if (sp->lost[i].who.node == node &&
 			    sp->lost[i].who.inc <= inc)
 				sp->lost[i].fenced = true;
+		if (sp->early && !space_unfenced(l, sp))
+			space_recover(l, sp, true, "the lost nodes are fenced",
+			    b);
 		if (sp->stage == LSS_FENCE)
 			space_advance(l, sp, b);
 	}
