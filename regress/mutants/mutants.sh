@@ -147,6 +147,7 @@ one() {
 	ports/*)	options='-W fabric -r -T 20' ;;
 	reserve/*)	options='-W reserve -p split -n 3 -T 20' ;;
 	kernel/*)	options='-W kernel' ;;
+	early/*)	options='-W early -n 3 -T 1' ;;
 	files/*)	options='-W files' ;;
 	revise/*)	options='-W revise' ;;
 	dog/*)		options='-W watchdog,long -p split -n 3 -T 40' ;;

@@ -1,5 +1,5 @@
 # The simulator and its soaks.
-SIM_SRCS := $(call sources,regress/simulator)
+SIM_SRCS := $(call sources,regress/simulator) regress/rig/core/absent_oracle.c
 
 # The core of the next version, linked into the same program with renamed
 # symbols.
@@ -41,6 +41,10 @@ sim-soak: $(O)/regress/sim
 # N.
 sim-soak-any: $(O)/regress/sim
 	$(O)/regress/sim -g -w -W any -s $(FIRST) -j $(JOBS) -k -c $(SEEDS)
+
+# sim-soak-early: slow fences, beside random worlds and versions.
+sim-soak-early: $(O)/regress/sim
+	$(O)/regress/sim -w -W any,early -s $(FIRST) -j $(JOBS) -k -c $(SEEDS)
 
 # sim-soak-admin: three nodes and a random administrator.
 sim-soak-admin: $(O)/regress/sim

@@ -95,6 +95,16 @@ kernels_body() {
 	seeds 1 10 -g -w -W kernel,hot
 }
 
+# Fences take seconds, and lockspaces grant locks meanwhile.
+atf_test_case slow_fences
+slow_fences_body() {
+	seeds 1 20 -W early
+	seeds 1 10 -w -W any,early
+	[ -z "$remaining" ] || return 0
+	atf_check -o match:'locks that do not depend on it are granted' \
+	    $SIM -W early -n 3 -T 1 -v
+}
+
 # All members change over to another cluster.yaml, together or not at all.
 atf_test_case change_over
 change_over_body() {
@@ -218,6 +228,7 @@ atf_init_test_cases() {
 	atf_add_test_case disk_fence
 	atf_add_test_case disk_keys
 	atf_add_test_case kernels
+	atf_add_test_case slow_fences
 	atf_add_test_case change_over
 	atf_add_test_case stops
 	atf_add_test_case watchdogs

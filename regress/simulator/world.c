@@ -92,6 +92,8 @@ static const struct {
 	[WORLD_ASK] = { "ask", true },
 	/* clusterd-kdlm drives the kernel's DLM on each machine (kdlm.c). */
 	[WORLD_KERNEL] = { "kernel", true },
+	/* Fences are slow, so that lockspaces run early (early.c). */
+	[WORLD_EARLY] = { "early", false },
 };
 
 const char *
@@ -119,9 +121,10 @@ parse(const char *list, unsigned *set)
 
 	for (;; list += len + 1) {
 		len = strcspn(list, ",");
-		if (!find(list, len, &w))
+		if (find(list, len, &w))
+			*set |= 1U << w;
+		else if (len != 3 || strncmp(list, "any", 3) != 0)
 			return false;
-		*set |= 1U << w;
 		if (list[len] == '\0')
 			return true;
 	}
@@ -132,7 +135,7 @@ worlds_named(const char *list)
 {
 	unsigned set = 0;
 
-	return strcmp(list, "any") == 0 || parse(list, &set);
+	return parse(list, &set);
 }
 
 void
@@ -156,9 +159,8 @@ worlds_of(const struct sim *s)
 	if (s->want_worlds == NULL)
 		return 0;
 	sim_generator(s, 12, 0, 0, &rng);
-	if (strcmp(s->want_worlds, "any") != 0)
-		(void)parse(s->want_worlds, &set);
-	else
+	(void)parse(s->want_worlds, &set);
+	if (strncmp(s->want_worlds, "any", 3) == 0)
 		for (w = 0; w < WORLDS; w++)
 			if (rng_below(&rng, 10) == 0 && worlds[w].on)
 				set |= 1U << w;
@@ -174,6 +176,9 @@ worlds_draw(struct sim *s)
 	enum world w;
 
 	s->worlds = worlds_of(s);
+	/* Only nodes with a mount use second keepers. */
+	if (world_is(s, WORLD_EARLY) && s->seed % 5 < 3)
+		s->with_mounts = true;
 	for (w = 0; w < WORLDS; w++) {
 		sim_generator(s, 12, 1, w, &s->wrng[w]);
 		if (world_is(s, w))

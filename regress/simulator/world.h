@@ -4,7 +4,8 @@
 /*
  * Worlds: adverse conditions that last for a whole run, unlike transient
  * faults.  With -W any a seed draws none, one or a few; -W with names selects
- * exactly those.  Each has a number for -x, after those of the faults.
+ * exactly those, and -W any,NAME adds to the drawn ones.
+ * Each has a number for -x, after those of the faults.
  */
 
 #ifndef SIM_WORLD_H
@@ -28,7 +29,7 @@ enum world {
 	WORLD_APART, WORLD_LONG, WORLD_SMALLBUF, WORLD_TWOSPACES,
 	WORLD_LATEWRITE, WORLD_DISKFENCE, WORLD_FABRIC,
 	WORLD_WATCHDOG, WORLD_FILES, WORLD_RESERVE, WORLD_REVISE,
-	WORLD_ASK, WORLD_KERNEL,
+	WORLD_ASK, WORLD_KERNEL, WORLD_EARLY,
 	WORLDS
 };
 

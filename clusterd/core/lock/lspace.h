@@ -82,11 +82,8 @@ const char *lspace_relied_on(const struct lspace *, uint16_t node,
 uint32_t lspace_of_client(const struct lspace *, uint64_t client,
 	    uint32_t lsid);
 /* Its stage, if it is in this epoch and this node is a member; else LSS_STOP.  The
-   same on all members at each place of the order.  LSS_FENCE in an early epoch. */
+   same on all members at each place of the order. */
 enum ls_stage lspace_stage(const struct lspace *, uint32_t lsid,
-	    uint64_t epoch);
-/* The stage that an early epoch has reached; LSS_STOP for any other epoch. */
-enum ls_stage lspace_early_stage(const struct lspace *, uint32_t lsid,
 	    uint64_t epoch);
 /* Nothing may be granted here, whatever the stage. */
 bool	 lspace_frozen(const struct lspace *);

@@ -87,17 +87,7 @@ lspace_stage(const struct lspace *l, uint32_t lsid, uint64_t epoch)
 
 	if (sp == NULL || sp->epoch != epoch || space_self(l, sp) == NULL)
 		return LSS_STOP;
-	return sp->early ? LSS_FENCE : sp->stage;
-}
-
-enum ls_stage
-lspace_early_stage(const struct lspace *l, uint32_t lsid, uint64_t epoch)
-{
-	struct space *sp = space_find(l, lsid);
-
-	if (sp == NULL || sp->epoch != epoch || space_self(l, sp) == NULL)
-		return LSS_STOP;
-	return sp->early ? sp->stage : LSS_STOP;
+	return sp->stage;
 }
 
 bool

@@ -119,7 +119,8 @@ take_note(struct fx *fx, unsigned node, const struct note *n)
 		ATF_REQUIRE(n->node >= 1 && n->node <= FX_NODES);
 		ATF_REQUIRE(n->node != node);
 		ATF_REQUIRE_EQ(CHAN_DLM, n->chan);
-		if (!fx->node[n->node].up)
+		if (!fx->node[n->node].up ||
+		    fx->node[n->node].cut != fx->node[node].cut)
 			break;
 		m = calloc(1, sizeof(*m) + n->len);
 		ATF_REQUIRE(m != NULL);
@@ -189,6 +190,8 @@ push_event(struct fx *fx, unsigned node, enum ls_event_type type)
 	e->ev.lvblen = 32;
 	e->ev.epoch = fx->epoch;
 	e->ev.stage = fx->stage;
+	e->ev.early = fx->early;
+	e->ev.claims = (fx->claimers >> node & 1) != 0;
 	for (i = 1; i <= FX_NODES; i++) {
 		if (fx->node[i].lost != 0) {
 			e->lost[e->ev.nlost].node = (uint16_t)i;
@@ -221,7 +224,7 @@ new_view(struct fx *fx)
 	unsigned i;
 
 	for (i = 1; i <= FX_NODES; i++) {
-		if (!fx->node[i].up)
+		if (!fx->node[i].up || fx->node[i].cut)
 			continue;
 		e = calloc(1, sizeof(*e));
 		ATF_REQUIRE(e != NULL);
@@ -280,12 +283,12 @@ next_stage(struct fx *fx)
 
 	if (fx->stage == LSS_RUN || !all_voted(fx))
 		return;
-	if (fx->stage == LSS_STOP && !fx->fenced)
+	if (fx->stage == LSS_STOP && !fx->fenced && !fx->early)
 		return;
 	fx->stage = fx->stage == LSS_STOP ? LSS_DIR :
 	    fx->stage == LSS_DIR	  ? LSS_LOCKS :
 					    LSS_RUN;
-	if (fx->stage == LSS_RUN)
+	if (fx->stage == LSS_RUN && !fx->early)
 		for (i = 1; i <= FX_NODES; i++)
 			fx->node[i].lost = 0;
 	trace(fx, "stage %d", (int)fx->stage);
@@ -293,24 +296,11 @@ next_stage(struct fx *fx)
 }
 
 void
-fx_fence(struct fx *fx)
-{
-	unsigned i;
-
-	for (i = 0; i < FX_LOCKS; i++)
-		if (fx->locks[i].used && !fx->node[fx->locks[i].node].up)
-			fx->locks[i].used = false;
-	fx->fenced = true;
-	/* Every vote may be there already. */
-	next_stage(fx);
-}
-
-void
 fx_up(struct fx *fx, unsigned node)
 {
 	struct fx_node *fn = &fx->node[node];
 
-	ATF_REQUIRE(!fn->up);
+	ATF_REQUIRE(!fn->up && !fx->early);
 	fn->inc = ++fx->lastinc;
 	fn->d = dlm_new((uint16_t)node, fn->inc);
 	ATF_REQUIRE(fn->d != NULL);
@@ -335,7 +325,7 @@ clear_node(struct fx *fx, unsigned node)
 
 	dlm_free(fn->d);
 	fn->d = NULL;
-	fn->up = false;
+	fn->up = fn->cut = false;
 	bus_clear(&fn->bus);
 	actions_clear(&fn->out);
 	while ((e = STAILQ_FIRST(&fn->events)) != NULL) {
@@ -359,13 +349,13 @@ clear_queue(struct fx_queue *q, uint64_t keep)
 	}
 }
 
-void
-fx_kill(struct fx *fx, unsigned node)
+static void
+lose_node(struct fx *fx, unsigned node)
 {
 	unsigned i;
 
-	trace(fx, "n%u dies", node);
-	clear_node(fx, node);
+	if (fx->node[node].member && fx->stage == LSS_RUN)
+		fx->early = fx->early_runs;
 	if (fx->node[node].member)
 		fx->node[node].lost = fx->node[node].inc;
 	fx->node[node].member = fx->node[node].frozen = false;
@@ -381,8 +371,49 @@ fx_kill(struct fx *fx, unsigned node)
 }
 
 void
+fx_kill(struct fx *fx, unsigned node)
+{
+	trace(fx, "n%u dies", node);
+	clear_node(fx, node);
+	lose_node(fx, node);
+}
+
+void
+fx_cut_off(struct fx *fx, unsigned node)
+{
+	trace(fx, "n%u is cut off", node);
+	fx->node[node].cut = true;
+	lose_node(fx, node);
+}
+
+void
+fx_fence(struct fx *fx)
+{
+	unsigned i, j;
+
+	for (i = 1; i <= FX_NODES; i++) {
+		if (!fx->node[i].cut)
+			continue;
+		clear_node(fx, i);
+		for (j = 1; j <= FX_NODES; j++)
+			clear_queue(&fx->net[j][i], 0);
+	}
+	for (i = 0; i < FX_LOCKS; i++)
+		if (fx->locks[i].used && !fx->node[fx->locks[i].node].up)
+			fx->locks[i].used = false;
+	fx->fenced = true;
+	if (fx->early) {
+		fx->early = false;
+		fx_recover(fx);
+	}
+	/* Every vote may be there already. */
+	next_stage(fx);
+}
+
+void
 fx_join(struct fx *fx, unsigned node)
 {
+	ATF_REQUIRE(!fx->early);
 	trace(fx, "n%u joins", node);
 	fx->node[node].member = true;
 	fx->node[node].voted_epoch = 0;
@@ -788,6 +819,18 @@ fx_cancel(struct fx *fx, struct fx_lock *l)
 }
 
 void
+fx_fail_absent(struct fx *fx, unsigned node, uint64_t client)
+{
+	struct wbuf w;
+
+	wbuf_init(&w, 16);
+	wbuf_u32(&w, FX_LSID);
+	wbuf_u32(&w, LS_FAIL_ABSENT);
+	request(fx, node, client, M_LS_OPTIONS, &w);
+	wbuf_free(&w);
+}
+
+void
 fx_client_gone(struct fx *fx, unsigned node, uint64_t client)
 {
 	struct fx_node *fn = &fx->node[node];
@@ -800,6 +843,20 @@ fx_client_gone(struct fx *fx, unsigned node, uint64_t client)
 			fx->locks[i].used = false;
 	dlm_note(fn->d, &n, &fn->bus);
 	collect(fx, node);
+}
+
+/* A recovery that overtakes an unlock may leave an entry at a second keeper. */
+static void
+require_no_entries(const struct fx *fx, const struct dlm_ls *ls)
+{
+	struct dir_tree dirs = ls->dirs;
+	struct dir *d;
+
+	RB_FOREACH(d, dir_tree, &dirs)
+		ATF_REQUIRE_MSG(fx->random && fx->early_runs &&
+			d->master == dlm_keeper(ls, d->hash) &&
+			ls->dlm->self == dlm_second_keeper(ls, d->hash),
+		    "node %u keeps a directory entry", ls->dlm->self);
 }
 
 void
@@ -816,7 +873,7 @@ fx_require_empty(const struct fx *fx)
 			ATF_REQUIRE_EQ_MSG(0, ls->nlocks, "node %u", i);
 			ATF_REQUIRE_EQ_MSG(0, ls->nremote, "node %u", i);
 			ATF_REQUIRE_EQ_MSG(0, ls->nrsbs, "node %u", i);
-			ATF_REQUIRE_MSG(RB_EMPTY(&ls->dirs), "node %u", i);
+			require_no_entries(fx, ls);
 			ATF_REQUIRE(TAILQ_EMPTY(&ls->ops));
 			ATF_REQUIRE(TAILQ_EMPTY(&ls->parked));
 		}
@@ -835,5 +892,6 @@ fx_leave(struct fx *fx, unsigned node)
 			fx_client_gone(fx, node, fx->locks[i].client);
 	fx->node[node].member = fx->node[node].frozen = false;
 	push_event(fx, node, LSE_GONE);
+	fx->early = false;
 	fx_recover(fx);
 }

@@ -74,6 +74,7 @@ struct fx_node {
 	bool		 member;
 	uint64_t	 lost;		/* its life that was, since it ran */
 	bool		 frozen;
+	bool		 cut;		/* lost, and runs until it is fenced */
 	struct bus	 bus;
 	struct actions	 out;
 	struct fx_events events;	/* ordered, not delivered yet */
@@ -93,6 +94,9 @@ struct fx {
 	uint64_t	 moved;		/* names that a join may move; of fx_move() */
 	unsigned	 work;		/* of one call; of fx_small() */
 	bool		 fenced;	/* of the lost: recovery may go on */
+	bool		 early_runs;	/* a loss begins an early epoch, if it may */
+	bool		 early;		/* this epoch is one */
+	unsigned	 claimers;	/* a bit for each node that claims */
 	bool		 random;
 	bool		 trace;		/* say what clients do and see */
 	struct rng	 rng;
@@ -120,6 +124,8 @@ void	 fx_up(struct fx *, unsigned node);
 void	 fx_leave(struct fx *, unsigned node);
 void	 fx_join(struct fx *, unsigned node);	/* after fx_leave() */
 void	 fx_kill(struct fx *, unsigned node);
+/* The node is lost, but it and its clients continue until fx_fence(). */
+void	 fx_cut_off(struct fx *, unsigned node);
 void	 fx_fence(struct fx *);		/* the dead can do no more harm */
 void	 fx_recover(struct fx *);	/* one more recovery, members unchanged */
 /* It has no lease for a while: everything waits, and nothing is lost. */
@@ -150,6 +156,7 @@ void	 fx_convert(struct fx *, struct fx_lock *, int mode, uint32_t flags,
 void	 fx_unlock(struct fx *, struct fx_lock *, uint32_t flags,
 	    const uint8_t *lvb);
 void	 fx_cancel(struct fx *, struct fx_lock *);
+void	 fx_fail_absent(struct fx *, unsigned node, uint64_t client);
 void	 fx_client_gone(struct fx *, unsigned node, uint64_t client);
 void	 fx_name(unsigned res, char name[16]);
 /* Everything of every node is gone: locks, resources, directory, users. */
