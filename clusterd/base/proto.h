@@ -239,6 +239,9 @@ enum msg_type {
 				   soon; u8 n; n x { str kind; u64 inode; u64 us: its
 				   age; str cause }; no answer    [root] */
 	M_LS_OPTIONS,		/* u32 lsid; u32 options (LS_*); no answer */
+	M_LOCK_BATCH,		/* up to LOCK_BATCH_MAX x { u32 type; blob }:
+				   requests with id 0; an empty batch gets an
+				   M_RESULT                       [a mount] */
 
 	/* engine -> client */
 	M_WELCOME = 2000,	/* u32 version; u16 node; str cluster; u8 rights;
@@ -336,6 +339,10 @@ enum fence_proof {
 	FENCE_QUIET,		/* its parent says that all has ended there */
 	FENCE_RESET		/* its watchdog has reset it; no process says so */
 };
+
+#define LOCK_BATCH_MAX	64
+#define LOCK_BATCH_TAKES(type)						\
+	((type) == M_LOCK || (type) == M_CONVERT || (type) == M_UNLOCK)
 
 /* Options of M_LS_OPTIONS. */
 #define LS_FAIL_ABSENT	0x01	/* EHOSTDOWN instead of waiting for a fence */

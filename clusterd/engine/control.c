@@ -378,6 +378,50 @@ give(struct client *cl, const struct msg *m)
 	c->input(c->arg, &ev);
 }
 
+/* Checks all of an M_LOCK_BATCH, so that none of a malformed one is served. */
+static bool
+batch_ok(const struct msg *m)
+{
+	struct rbuf r;
+	uint32_t type;
+	size_t len;
+
+	rbuf_init(&r, m->data, m->len);
+	for (unsigned n = 0; n < LOCK_BATCH_MAX && rbuf_left(&r) > 0; n++) {
+		type = rbuf_u32(&r);
+		(void)rbuf_blob(&r, &len, MSG_MAX);
+		if (!LOCK_BATCH_TAKES(type))
+			return false;
+	}
+	return rbuf_done(&r);
+}
+
+/* Any request may close the client, which frees the message too. */
+static void
+give_batch(struct client *cl, const struct msg *batch)
+{
+	static const uint8_t success[6]; /* errno 0, and an empty text */
+	struct control *c = cl->control;
+	struct msg m = { .fd = -1 };
+	uint64_t id = cl->id;
+	struct rbuf r;
+
+	if (!batch_ok(batch)) {
+		malformed(cl, "malformed batch of lock requests");
+		return;
+	}
+	if (batch->len == 0)
+		(void)ipc_send(cl->ipc, M_RESULT, batch->id, success,
+		    sizeof(success), -1);
+	rbuf_init(&r, batch->data, batch->len);
+	while (rbuf_left(&r) > 0 && (cl = find(c, id)) != NULL && !cl->dead &&
+	    cl->place != PLACE_NONE) {
+		m.type = rbuf_u32(&r);
+		m.data = rbuf_blob(&r, &m.len, MSG_MAX);
+		give(cl, &m);
+	}
+}
+
 static void
 client_message(void *arg, const struct msg *m)
 {
@@ -403,6 +447,9 @@ client_message(void *arg, const struct msg *m)
 	    holder_defer(&cl->holder, m)) {
 		ipc_pause(cl->ipc, true);
 		c->keep(c->arg, cl->id, ipc_fd(cl->ipc));
+	} else if (!cl->dead && m->type == M_LOCK_BATCH &&
+	    cl->holder.state == HOLDER_MOUNT) {
+		give_batch(cl, m);
 	} else if (!cl->dead) {
 		give(cl, m);
 		if (is_to_many(m->type))

@@ -165,6 +165,10 @@ struct cl {
 	void			(*views)(void *, const struct cl_view *);
 	void			*views_arg;
 	struct cl_lease		 lease;
+	struct wbuf		 batch;		/* of M_LOCK_BATCH, not sent yet */
+	unsigned		 batched;	/* requests in it */
+	void			(*batch_begun)(void *);	/* NULL: no batches */
+	void			*batch_arg;
 };
 
 /* cl_open() with a socket that somebody else has connected, which it owns. */

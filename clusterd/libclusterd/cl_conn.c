@@ -78,11 +78,73 @@ tell_lost(struct cl *cl)
 		cl->lost(cl->lost_arg, cl->why);
 }
 
+/* The callers were promised that their requests go out: no limit applies. */
+void
+cl_mount_flush(struct cl *cl)
+{
+	size_t max = cl->chan.queue_max;
+
+	if (cl->batched == 0)
+		return;
+	cl->chan.queue_max = SIZE_MAX;
+	/* A gap in the requests would leave locks waiting for ever. */
+	if (cl->batch.err ||
+	    msg_send(&cl->chan, M_LOCK_BATCH, 0, cl->batch.data, cl->batch.len,
+		-1) == -1)
+		cl_interrupt(cl);
+	cl->chan.queue_max = max;
+	cl->batched = 0;
+	wbuf_reset(&cl->batch);
+	update_poll(cl);
+}
+
+static bool
+add_to_batch(struct cl *cl, uint32_t type, const struct wbuf *w)
+{
+	if (cl->batch_begun == NULL || cl->dead || w->err ||
+	    !LOCK_BATCH_TAKES(type) || cl->chan.queued > CL_QUEUE_MAX / 2)
+		return false;
+	wbuf_u32(&cl->batch, type);
+	wbuf_blob(&cl->batch, w->data, w->len);
+	if (++cl->batched == 1)
+		cl->batch_begun(cl->batch_arg);
+	else if (cl->batched == LOCK_BATCH_MAX)
+		cl_mount_flush(cl);
+	return true;
+}
+
+/* An earlier daemon refuses the empty batch. */
+int
+cl_mount_batch(struct cl *cl, void (*begun)(void *), void *arg)
+{
+	uint32_t id = cl_new_id(cl);
+	struct wbuf w;
+	struct msg m;
+	int error;
+
+	wbuf_init(&w, 0);
+	error = cl_send(cl, M_LOCK_BATCH, id, &w);
+	if (error == 0)
+		error = cl_await(cl, id, cl_now_ms() + CL_HELLO_MS, &m);
+	if (error == 0)
+		error = m.type == M_RESULT ? cl_result(&m, NULL, 0) : EPROTO;
+	if (error == 0) {
+		cl->batch_begun = begun;
+		cl->batch_arg = arg;
+	}
+	return error;
+}
+
 int
 cl_send(struct cl *cl, uint32_t type, uint32_t id, struct wbuf *w)
 {
 	int error = 0;
 
+	if (add_to_batch(cl, type, w)) {
+		wbuf_free(w);
+		return 0;
+	}
+	cl_mount_flush(cl);
 	if (cl->dead)
 		error = ENOTCONN;
 	else if (w->err)
@@ -187,6 +249,7 @@ cl_adopt(int fd, struct cl **out)
 		return ENOMEM;
 	}
 	msgchan_init(&cl->chan, fd, CL_QUEUE_MAX);
+	wbuf_init(&cl->batch, MSG_MAX - MSG_HDR_LEN);
 	cl->lease.timer = -1;
 	STAILQ_INIT(&cl->deferred);
 	LIST_INIT(&cl->lockspaces);
@@ -233,6 +296,7 @@ cl_close(struct cl *cl)
 	cl_level_free_all(cl);
 	cl_ask_free_all(cl);
 	free(cl->change);
+	wbuf_free(&cl->batch);
 	while ((d = STAILQ_FIRST(&cl->deferred)) != NULL) {
 		STAILQ_REMOVE_HEAD(&cl->deferred, entry);
 		free(d);

@@ -320,6 +320,12 @@ struct cl_mount_trouble {
 /* Replaces the earlier list.  again: the next one follows within a second or two. */
 int	 cl_mount_troubles(struct cl *, const struct cl_mount_trouble *,
 	    unsigned n, bool again);
+/*
+ * From now on lock requests are collected until cl_mount_flush() or any other
+ * request.  begun() is called for the first one.  An earlier daemon refuses.
+ */
+int	 cl_mount_batch(struct cl *, void (*begun)(void *), void *arg);
+void	 cl_mount_flush(struct cl *);
 
 /* ---- everything the shell shows: cl_show.c ------------------------------ */
 

@@ -17,6 +17,8 @@
  *      leaves the lock space.  Any other just ends: clusterd keeps its locks
  *      until the process is gone and every node knows that its journal awaits
  *      replay; or has the machine fenced, if a write may still be on its way.
+ *  L5  The lock requests of one turn of the loop go out in few packets.  Each
+ *      packet wakes the engine, which then sends datagrams of its own.
  */
 
 #include <errno.h>
@@ -48,6 +50,7 @@ struct lm {
 	struct cl *cl;
 	struct cl_lockspace *ls;
 	struct event *ev;
+	struct event *flush; /* L5 */
 	const struct lm_up *up;
 	void *arg;
 	struct waitq wq;
@@ -275,6 +278,19 @@ readable(evutil_socket_t fd, short what, void *arg)
 	}
 }
 
+/* L5 */
+static void
+flush_batch(evutil_socket_t fd, short what, void *arg)
+{
+	cl_mount_flush(((struct lm *)arg)->cl);
+}
+
+static void
+batch_begun(void *arg)
+{
+	event_active(((struct lm *)arg)->flush, EV_TIMEOUT, 0);
+}
+
 static void
 lm_free(struct lm *lm)
 {
@@ -283,6 +299,8 @@ lm_free(struct lm *lm)
 
 	if (lm->ev != NULL)
 		event_free(lm->ev);
+	if (lm->flush != NULL)
+		event_free(lm->flush);
 	cl_close(lm->cl);
 	while ((a = LIST_FIRST(&lm->asked)) != NULL) {
 		LIST_REMOVE(a, entry);
@@ -344,6 +362,9 @@ join(struct lm *lm, const char *name, const struct lm_cluster_opts *o,
 			strerror(error));
 		return error;
 	}
+	lm->flush = evtimer_new(o->event_base, flush_batch, lm);
+	if (lm->flush != NULL)
+		(void)cl_mount_batch(lm->cl, batch_begun, lm);
 	/* Without it a mount that stands still says less. */
 	(void)cl_watch_views(lm->cl, got_view, lm);
 	/* L4 */

@@ -84,8 +84,8 @@ loader(void *arg)
 		ip = l->v[l->next++].ip;
 		gholder_init(&gh);
 		if (ip == NULL ||
-		    glock_acquire_until(ip->gl, GLS_SH, 0, l->deadline, &gh) !=
-			0)
+		    glock_acquire_until(ip->gl, GLS_SH, GLF_REFUSABLE,
+			l->deadline, &gh) != 0)
 			continue;
 		(void)inode_locked(ip, GLS_SH);
 		glock_release(&gh);

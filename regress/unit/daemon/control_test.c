@@ -817,8 +817,77 @@ ATF_TC_BODY(no_descriptors_left, tc)
 	until(&nclose, 1);
 }
 
+static void
+batch(int fd, unsigned n, uint32_t last_type, size_t cut)
+{
+	struct wbuf w;
+
+	wbuf_init(&w, MSG_MAX);
+	while (n-- > 0) {
+		wbuf_u32(&w, n == 0 ? last_type : M_LOCK);
+		wbuf_blob(&w, "lock", 4);
+	}
+	packet(fd, M_LOCK_BATCH, w.data, w.len - cut);
+	wbuf_free(&w);
+}
+
+static int
+new_mount(void)
+{
+	int fd = dial("control");
+
+	hello(fd);
+	until(&ndata, ndata + 1);
+	control_mount(control, seen[nseen - 1].client);
+	return fd;
+}
+
+static void
+close_at_request(const struct event *ev)
+{
+	if (ev->type == EV_CLIENT_DATA)
+		control_close(control, ev->client, "by the test");
+}
+
+ATF_TC_WITHOUT_HEAD(batches);
+ATF_TC_BODY(batches, tc)
+{
+	unsigned before;
+	int fd;
+
+	setup();
+	fd = new_mount();
+	batch(fd, LOCK_BATCH_MAX, M_UNLOCK, 0);
+	until(&ndata, 1 + LOCK_BATCH_MAX);
+	ATF_REQUIRE_EQ(M_LOCK, seen[nseen - 2].msgtype);
+	ATF_REQUIRE_EQ(M_UNLOCK, seen[nseen - 1].msgtype);
+	/* Too many requests, a wrong type, and a truncated request. */
+	for (unsigned i = 0; i < 3; i++) {
+		fd = new_mount();
+		before = ndata;
+		batch(fd, i == 0 ? LOCK_BATCH_MAX + 1 : 2,
+		    i == 1 ? M_COMMAND : M_LOCK, i == 2);
+		until(&nclose, i + 1);
+		ATF_REQUIRE_EQ(before, ndata);
+	}
+	fd = new_mount();
+	before = ndata;
+	react = close_at_request;
+	batch(fd, 3, M_LOCK, 0);
+	until(&ndata, before + 1);
+	ATF_REQUIRE(ndata == before + 1 && is_closed(fd));
+	react = NULL;
+	/* Only a mount sends batches; the core refuses the unknown type. */
+	fd = dial("control");
+	hello(fd);
+	batch(fd, 3, M_LOCK, 0);
+	until(&ndata, ndata + 2);
+	ATF_REQUIRE_EQ(M_LOCK_BATCH, seen[nseen - 1].msgtype);
+}
+
 ATF_TP_ADD_TCS(tp)
 {
+	ATF_TP_ADD_TC(tp, batches);
 	ATF_TP_ADD_TC(tp, rights_of_root);
 	ATF_TP_ADD_TC(tp, rights_of_groups);
 	ATF_TP_ADD_TC(tp, rights_end);
