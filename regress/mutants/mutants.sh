@@ -149,6 +149,7 @@ one() {
 	kernel/*)	options='-W kernel' ;;
 	early/*)	options='-W early -n 3 -T 1' ;;
 	files/*)	options='-W files' ;;
+	ranges/*)	options='-W files,early -n 3 -T 1' ;;
 	revise/*)	options='-W revise' ;;
 	dog/*)		options='-W watchdog,long -p split -n 3 -T 40' ;;
 	stop/*)		options='-p stop -W programs' ;;

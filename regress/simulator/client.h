@@ -21,6 +21,9 @@ void	 locks_blocking(struct sim *, unsigned node, struct sim_client *,
 
 /* files.c; false: it has nothing to do. */
 bool	 files_act(struct sim *, unsigned node, struct sim_client *);
+/* absent: the absent members' ids in an early run, else n is 0. */
+void	 files_check_early(struct sim *, unsigned node, struct sim_client *,
+	    const uint16_t *absent, unsigned n);
 /* M_PLOCK_DONE */
 void	 files_answer(struct sim *, unsigned node, struct sim_client *,
 	    uint32_t id, struct rbuf *);

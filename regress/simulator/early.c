@@ -52,6 +52,10 @@ early_draw(struct sim *s)
 {
 	s->profile.fence_min += fence_delay(s);
 	s->profile.fence_max += fence_delay(s);
+	/* Programs that are fast enough for intents (plock_intent.c). */
+	if (world_is(s, WORLD_EARLY) && world_is(s, WORLD_FILES) &&
+	    s->seed % 8 == 1 && s->n <= 5)
+		s->profile.op_every = MS;
 }
 
 /* A third of the seeds keep the few resources, for more conflicts. */
@@ -229,6 +233,9 @@ check_client(struct sim *s, const struct early_run *run, unsigned node,
 {
 	struct sim_lock *k;
 
+	files_check_early(s, node, c,
+	    run == NULL ? NULL : run->spaces[0]->absent,
+	    run == NULL ? 0 : run->spaces[0]->nabsent);
 	for (k = c->locks; k < &c->locks[SIM_LOCKS]; k++) {
 		if (run == NULL || !c->joined || c->closed ||
 		    !waits_needlessly(s, run, c, k))

@@ -11,6 +11,8 @@
  *     byte, across all nodes, whether running, paused, partitioned or excluded.
  * INV_LOCK_ANSWER  Each request gets exactly one reply, and a valid one.
  * INV_LIVE_LOCKS  Without faults every request is answered in time.
+ * INV_LIVE_EARLY  In an early run (-W files,early), no unlock waits for the
+ *     fence, and no request for a file that the absent nodes have never used.
  */
 
 #include <errno.h>
@@ -19,9 +21,11 @@
 #include "base/proto.h"
 #include "client.h"
 #include "core/lock/range.h"
+#include "early.h"
 
 #define LSID  1
 #define FLOCK (SIM_FILES - 1) /* this file is locked as a whole */
+#define EVEN  2		      /* in an early world, odd nodes avoid this one */
 
 enum {
 	ASK_LOCK = 1,
@@ -175,6 +179,8 @@ ask(struct sim *s, unsigned node, struct sim_client *c, struct sim_program *o,
 	struct wbuf w;
 
 	o->what = what;
+	o->needless = 0;
+	s->nodes[node].files_used |= 1U << o->file;
 	if (decide(s, node, c, o))
 		return;
 	o->since = s->now;
@@ -247,7 +253,16 @@ ask_any(struct sim *s, unsigned node, struct sim_client *c,
 						    node % SIM_FILES;
 	if (apart && c != s->nodes[node].clients && draw(s, 0, 19) > 0)
 		o->file = FLOCK;
+	if (world_is(s, WORLD_EARLY) && o->file == EVEN && node % 2 == 1)
+		o->file = 0;
 	o->sort = (uint8_t)draw(s, 1, 2);
+	/* A client that is cut off takes more locks, and releases none. */
+	if (early_keeps_locks(s, node)) {
+		if (o->file == FLOCK)
+			return;
+		o->sort = 2;
+		what = 9;
+	}
 	o->wait = draw(s, 0, 1) != 0;
 	o->start = o->file == FLOCK ? 0 : draw(s, 0, SIM_BYTES - 1);
 	o->end =
@@ -274,7 +289,8 @@ files_act(struct sim *s, unsigned node, struct sim_client *c)
 	o = &c->programs[draw(s, 0, SIM_PROGRAMS - 1)];
 	if (o->asked != 0) {
 		if (o->cancelled || o->what != ASK_LOCK ||
-		    s->now - o->since < 100 * MS)
+		    s->now - o->since < 100 * MS ||
+		    (!o->wait && early_is_patient(s, c)))
 			return false;
 		give_up(s, node, c, o);
 		return true;
@@ -316,6 +332,33 @@ files_answer(struct sim *s, unsigned node, struct sim_client *c, uint32_t id,
 	sim_trace(s, "n%u client %llu program %u: answer %u", s->nodes[node].id,
 	    (unsigned long long)c->id, (unsigned)(o - c->programs), error);
 	settle(s, node, c, o, error);
+}
+
+void
+files_check_early(struct sim *s, unsigned node, struct sim_client *c,
+    const uint16_t *absent, unsigned n)
+{
+	unsigned unknown = 0;
+	struct sim_program *o;
+
+	for (unsigned i = 0; i < s->n * n; i++)
+		if (s->nodes[i / n].id == absent[i % n])
+			unknown |= s->nodes[i / n].files_used;
+	for (o = c->programs; o < &c->programs[SIM_PROGRAMS]; o++) {
+		/* After the loss of an older node, all requests wait. */
+		if (n == 0 || s->mixed || c->closed || o->asked == 0 ||
+		    (o->what == ASK_LOCK && o->wait && !o->cancelled) ||
+		    (o->what != ASK_UNLOCK && (unknown >> o->file & 1) != 0))
+			o->needless = 0;
+		else if (o->needless == 0)
+			o->needless = s->now;
+		else if (s->now - o->needless > 2 * SEC)
+			sim_fail(s, INV_LIVE_EARLY,
+			    "n%u client %llu: request %u for file %u waits for "
+			    "the fence without a reason",
+			    s->nodes[node].id, (unsigned long long)c->id,
+			    o->asked, o->file);
+	}
 }
 
 void
