@@ -50,15 +50,6 @@ absent_may_master(const struct dlm_ls *ls, uint64_t hash)
 	    !claim_used_by(ls, keeper);
 }
 
-/* The mode that a master may grant in the place of rq; rq if there is none. */
-static int
-alternate_mode(int rq, uint32_t flags)
-{
-	if (rq != DLM_PR && (flags & DLM_F_ALTPR) != 0)
-		return DLM_PR;
-	return (flags & DLM_F_ALTCW) != 0 ? DLM_CW : rq;
-}
-
 /* No outcome of this operation takes anything of mode gr away (A5). */
 static bool
 only_gains(int gr, int rq, uint32_t flags)

@@ -278,7 +278,7 @@ commit_step_resources(struct dlm_ls *ls)
 	}
 }
 
-/* In the order in which they were asked for. */
+/* Sends the pending operations again, oldest first. */
 void
 commit_step_ops(struct dlm_ls *ls)
 {
@@ -293,10 +293,10 @@ commit_step_ops(struct dlm_ls *ls)
 		}
 		ls->nextop = TAILQ_NEXT(lk, inflight);
 		r = lk->rsb;
-		/* Others there wait for the answer to the next one. */
+		/* The lookup of an earlier epoch gets no reply. */
 		if (r->lookup == lk && !under_way(ls, lk))
 			r->lookup = NULL;
-		/* In a queue of ours: it is where it should be. */
+		/* An operation in one of our own queues keeps its place. */
 		if (lk->at != AT_CONVERT && lk->at != AT_WAIT) {
 			if (!under_way(ls, lk))
 				lk->sent = lk->cancelled = false;

@@ -25,8 +25,8 @@
  * What a holder says about a lock with an operation under way is the least it
  * may still rely on: the dead master may have granted the operation, and have
  * let others profit from what was given up.  So a conversion downwards or an
- * unlock counts as done, one between PR and CW leaves CR, one that may be
- * demoted leaves NL.
+ * unlock counts as done, one between PR and CW leaves CR, as does one whose
+ * alternate mode gives something up, and one that may be demoted leaves NL.
  *
  * clusterd-protocol(7), section 9.4.
  */
@@ -384,6 +384,15 @@ on_names(struct dlm_ls *ls, uint16_t from, struct rbuf *rb)
 
 /* ---- stage LOCKS ---------------------------------------------------- */
 
+/* The mode that a master may grant in the place of rq; rq if there is none. */
+int
+alternate_mode(int rq, uint32_t flags)
+{
+	if (rq != DLM_PR && (flags & DLM_F_ALTPR) != 0)
+		return DLM_PR;
+	return (flags & DLM_F_ALTCW) != 0 ? DLM_CW : rq;
+}
+
 /* What may still be relied on of a lock whose master went. */
 void
 recover_describe(const struct lock *lk, struct dlm_msg *m)
@@ -420,7 +429,8 @@ recover_describe(const struct lock *lk, struct dlm_msg *m)
 		if (lk->flags & DLM_F_CONVDEADLK) {
 			m->mode = DLM_NL;
 			m->sbflags |= DLM_SBF_DEMOTED;
-		} else if (dlm_middle(lk->gr, lk->rq)) {
+		} else if (dlm_middle(lk->gr, lk->rq) ||
+		    !dlm_down(alternate_mode(lk->rq, lk->flags), lk->gr)) {
 			m->mode = DLM_CR;
 			m->sbflags |= DLM_SBF_DEMOTED;
 		}

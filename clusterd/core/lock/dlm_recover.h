@@ -42,6 +42,7 @@ struct leg {
 struct rsb *recover_next_rsb(struct dlm_ls *);
 bool	 recover_walk(struct dlm_ls *, struct rsb *, const struct leg *,
 	    unsigned n);
+int	 alternate_mode(int rq, uint32_t flags);
 void	 recover_describe(const struct lock *, struct dlm_msg *);
 void	 recover_message(struct dlm_ls *, uint16_t node,
 	    const struct dlm_msg *, struct rbuf *);

@@ -78,8 +78,8 @@ on_ast(struct fx *fx, struct fx_lock *l)
 }
 
 /*
- * A resource that nobody holds firmly may be forgotten, and its value block
- * with it.
+ * A resource without a settled lock may be dropped, and its value block with
+ * it.
  */
 static void
 forget_values(struct fx *fx)
@@ -105,13 +105,13 @@ forget_values(struct fx *fx)
 			continue;
 		l->floor = 0;
 		l->marked = false;
-		/* What an unlock writes may go with the resource. */
+		/* The value of an unlock may be dropped with the resource. */
 		if (l->unlocking)
 			l->wrote = 0;
 	}
 }
 
-/* What the writers on this node hold at this moment is left half-written. */
+/* Records that this node's writers leave their values incomplete. */
 static void
 writers_die(struct fx *fx, unsigned node)
 {
@@ -128,7 +128,7 @@ writers_die(struct fx *fx, unsigned node)
 	}
 }
 
-/* Does who asks now, on this node, have to be told that it is not valid? */
+/* Must a request that this node makes now get DLM_SBF_VALNOTVALID? */
 static bool
 must_mark(const struct fx *fx, unsigned node, unsigned res)
 {
@@ -236,7 +236,7 @@ unlock(struct fx *fx, struct fx_lock *l)
 
 	if (l->unlocking)
 		return;
-	/* What the conversion was writing may or may not get there. */
+	/* The value of the replaced conversion may or may not arrive. */
 	l->wrote = 0;
 	if (!l->pending && l->held >= DLM_PW && rng_below(&fx->rng, 2) == 0) {
 		flags |= DLM_F_VALBLK;
@@ -449,7 +449,7 @@ random_loss(struct fx *fx)
 	}
 }
 
-/* At rest: whoever still waits has somebody in the way, who was told. */
+/* At rest, each waiter is blocked, and its blockers have had a callback. */
 static void
 check_rest(struct fx *fx)
 {
@@ -558,7 +558,7 @@ settle_early(struct fx *fx)
 			check_early_rest(fx, l);
 }
 
-/* Everybody gives back what they hold until nothing is left. */
+/* All clients release their locks until none is left. */
 static void
 wind_down(struct fx *fx)
 {

@@ -485,6 +485,7 @@ ATF_TC_BODY(lockspaces, tc)
 	ATF_CHECK_STREQ("no room", f->why);
 	ATF_CHECK_EQ(ENOENT,
 	    cl_lock(f->ls, "r1", 2, CL_PR, 0, on_ast, NULL, f, &f->lock));
+	ATF_CHECK_EQ(ENOENT, cl_lockspace_options(f->ls, CL_LS_FAIL_ABSENT));
 	ATF_CHECK_EQ(0, cl_lockspace_leave(f->ls));
 	fake_expect(&f->chan, M_LS_LEAVE, &m);
 	ATF_CHECK_EQ(f->lsid, first_u32(&m));
@@ -521,9 +522,14 @@ ATF_TC_BODY(bad_arguments, tc)
 	ATF_CHECK_EQ(EOPNOTSUPP,
 	    cl_lock(f->ls, "x", 1, CL_EX, CL_LKF_PERSISTENT, on_ast, NULL, f,
 		&l));
+	ATF_CHECK_EQ(EINVAL, cl_lockspace_options(f->ls, 2));
 	ATF_CHECK(l == NULL && ls == NULL && g == NULL);
 	/* None of them reached the daemon. */
 	ATF_CHECK_EQ(-1, msg_recv(&f->chan, &m));
+	ATF_CHECK_EQ(0, cl_lockspace_options(f->ls, CL_LS_FAIL_ABSENT));
+	fake_expect(&f->chan, M_LS_OPTIONS, &m);
+	ATF_CHECK(m.len == 8 && m.data[7] == LS_FAIL_ABSENT);
+	ATF_CHECK_EQ(f->lsid, first_u32(&m));
 	fixture_free(f);
 }
 

@@ -431,6 +431,30 @@ ATF_TC_BODY(demotion_reported, tc)
 	finish();
 }
 
+/* The lost master granted the alternate mode, and that mode to node 2. */
+ATF_TC_WITHOUT_HEAD(alternate_rebuilt);
+ATF_TC_BODY(alternate_rebuilt, tc)
+{
+	struct fx_lock *l, *other;
+
+	start(3, MOUNTS);
+	hold(3, WAITER, 0, DLM_CR);
+	l = hold(1, WAITER, 0, DLM_PR);
+	other = hold(2, WAITER, 0, DLM_NL);
+	fx_convert(&fx, l, DLM_EX, DLM_F_ALTCW, NULL);
+	l->held = DLM_CR;
+	deliver(1, 3);
+	fx_convert(&fx, other, DLM_CW, 0, NULL);
+	deliver(2, 3);
+	deliver(3, 2);
+	ATF_REQUIRE_EQ(DLM_CW, other->held);
+	cut_off(3);
+	fx_cancel(&fx, l);
+	fence();
+	ATF_CHECK(!l->pending && dlm_compat(l->held, DLM_CW));
+	finish();
+}
+
 /* The only record of the absent node's lock leaves with its master. */
 ATF_TC_WITHOUT_HEAD(master_leaves);
 ATF_TC_BODY(master_leaves, tc)
@@ -612,6 +636,7 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, sole_keeper);
 	ATF_TP_ADD_TC(tp, conversions_that_wait);
 	ATF_TP_ADD_TC(tp, demotion_reported);
+	ATF_TP_ADD_TC(tp, alternate_rebuilt);
 	ATF_TP_ADD_TC(tp, master_leaves);
 	ATF_TP_ADD_TC(tp, absent_master);
 	ATF_TP_ADD_TC(tp, value_lost);
