@@ -56,7 +56,7 @@ requests_body() {
 		atf_check python3 "$PY" counts mnt/f "$sys"
 		atf_check python3 "$PY" kinds mnt
 		unmount_local
-		detach image
+		detach image || atf_fail "the loop device stays"
 		rm image
 	done
 }
@@ -75,7 +75,7 @@ attach_freezable() {
 }
 
 release_freezable() {
-	detach under/image
+	detach under/image || :
 	umount -l under 2>/dev/null || :
 }
 
@@ -143,7 +143,7 @@ held_body() {
 	unmount_local
 }
 held_cleanup() {
-	fsfreeze -u under 2>/dev/null
+	fsfreeze -u under 2>/dev/null || :
 	leave "$PWD"
 	release_freezable
 }
@@ -153,7 +153,7 @@ shared_head() { needs python3 losetup mkfs.ext4 fsfreeze ip nsenter unshare; }
 shared_body() {
 	attach_freezable
 	up direct -n 2 --detect wan --disk "$dev"
-	quorate
+	quorate alpha beta
 	atf_check -o ignore mkfs.gfs2 -K -O -q -p lock_dlm -t demo:data -j 2 -J 8 "$dev"
 	for node in alpha beta; do
 		lab mount $node || atf_fail "$node cannot mount"
@@ -179,9 +179,11 @@ shared_body() {
 	atf_check -o ignore -e ignore fsck.gfs2 -n "$dev"
 }
 shared_cleanup() {
-	fsfreeze -u under 2>/dev/null
+	fsfreeze -u under 2>/dev/null || :
 	cleanup
+	status=$?
 	release_freezable
+	return $status
 }
 
 atf_init_test_cases() {
