@@ -239,9 +239,8 @@ enum msg_type {
 				   soon; u8 n; n x { str kind; u64 inode; u64 us: its
 				   age; str cause }; no answer    [root] */
 	M_LS_OPTIONS,		/* u32 lsid; u32 options (LS_*); no answer */
-	M_LOCK_BATCH,		/* up to LOCK_BATCH_MAX x { u32 type; blob }:
-				   requests with id 0; an empty batch gets an
-				   M_RESULT                       [a mount] */
+	M_LOCK_BATCH,		/* n x { u32 type; blob request }; M_RESULT if
+				   n is 0                         [a mount] */
 
 	/* engine -> client */
 	M_WELCOME = 2000,	/* u32 version; u16 node; str cluster; u8 rights;

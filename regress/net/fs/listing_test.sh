@@ -55,7 +55,7 @@ stalled_task() {
 	at alpha "timeout 30 stat slow/$name" >/dev/null ||
 	    atf_fail "a lookup waits for the listing"
 	exec 9>&-
-	wait $!
+	wait $! || atf_fail "the listing fails"
 	at beta "rm slow/$name && chmod 604 slow/*" || atf_fail "beta is blocked"
 	! at alpha "test -e slow/$name" || atf_fail "alpha sees a removed file"
 	[ "$(at alpha 'stat -c %a slow/* | sort -u')" = 604 ] ||
