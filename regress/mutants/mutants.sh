@@ -147,7 +147,7 @@ one() {
 	ports/*)	options='-W fabric -r -T 20' ;;
 	reserve/*)	options='-W reserve -p split -n 3 -T 20' ;;
 	kernel/*)	options='-W kernel' ;;
-	early/*)	options='-W early -n 3 -T 1' ;;
+	early/*)	options='-W early -n 3 -p split -T 5' ;;
 	files/*)	options='-W files' ;;
 	ranges/*)	options='-W files,early -n 3 -T 1' ;;
 	revise/*)	options='-W revise' ;;
