@@ -13,4 +13,5 @@ $(call prog,regress/rig/net/hop,regress/rig/net/hop.c $(WAYS_SRCS),-pthread)
 
 # A clusterd that can neither restart this machine nor arm its watchdog.
 $(call prog,regress/rig/net/clusterd_mock,regress/rig/net/as_machine.c $(DAEMON_SRCS),\
-    $(TEST_LIBS) -Xlinker --wrap=reboot -Xlinker --wrap=watchdog_system)
+    $(TEST_LIBS) -Xlinker --wrap=reboot -Xlinker --wrap=watchdog_system \
+    -Xlinker --wrap=engine_main)

@@ -326,6 +326,13 @@ fenced_by() {
 	    atf_fail "gamma does not mount again"
 }
 
+# A node that writes between the two steps gets its blocks back, so this repeats.
+fills_up() {
+	fallocate -p -o 1M -l 1M small/disk.img
+	head -c 2M /dev/zero >>small/full 2>/dev/null
+	tail -n +$((now + 1)) "$D/alpha/log" | grep -q "is full"
+}
+
 atf_test_case sectors cleanup
 sectors_head() {
 	atf_set descr "a disk with 4096-byte sectors fences; a read-only, full or lost one is reported"
@@ -365,8 +372,7 @@ sectors_body() {
 	says alpha "fencing through disk $disk works again" $now
 
 	now=$(lines alpha)
-	fallocate -p -o 1M -l 1M small/disk.img
-	head -c 2M /dev/zero >small/full 2>/dev/null
+	eventually 30 fills_up || atf_fail "the disk keeps its blocks"
 	says alpha "fencing through disk $disk does not work: .*is full: free some space" $now
 	fenced_by power
 	rm small/full

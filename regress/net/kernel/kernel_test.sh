@@ -293,26 +293,6 @@ disk_fence_body() {
 }
 disk_fence_cleanup() { stop_all; }
 
-answered() {
-	grep -Eq "n2 is fenced|its kernel or a mount may write" log1 log3
-}
-
-# A clusterd that refuses to join may exit before it has read the disk.  It
-# waits for its engine, so the engine is paused until the answer is there.
-answers_again() {
-	gone $(cat pid2)
-	$C -d -f c.yaml -k key -N n2 -S s2 -R r2 >>log2 2>&1 &
-	echo $! >pid2
-	while kill -0 $(cat pid2) 2>/dev/null; do
-		paused=$(engine 2)
-		[ -n "$paused" ] && kill -STOP $paused || continue
-		eventually 5 answered || :
-		kill -CONT $paused
-		break
-	done
-	answered
-}
-
 atf_test_case next_no_ack cleanup
 next_no_ack_head() {
 	atf_set descr "kernel_spaces.6: the next clusterd does not acknowledge for the earlier incarnation"
@@ -322,8 +302,13 @@ next_no_ack_body() {
 	uses disk
 	kill_all
 	seen 1 "device it is asked"
-	eventually 30 answers_again || atf_fail "node 2 gives no answer on the disk"
+	# A clusterd whose engine refuses to join may exit before it reads the disk.
+	touch bin/clusterd.hold
+	$C -d -f c.yaml -k key -N n2 -S s2 -R r2 >>log2 2>&1 &
+	echo $! >pid2
 	refuses_ack
+	rm bin/clusterd.hold
+	gone "$(cat pid2)"
 	atf_check_equal 0 "$(calls reboot)"
 }
 next_no_ack_cleanup() { stop_all; }

@@ -168,9 +168,10 @@ hangs_body() {
 	is alpha '.device_answered_us > 6000000'
 	$L kill beta
 	is alpha '.quorate | not'
-	atf_check $L sh alpha -- kill -9 $p
-	# Only the log keeps it: another one is started at once.
+	# The parent is paused, or it could start another before the next request.
+	atf_check $L sh alpha -- sh -c "kill -STOP \$(cat /run/clusterd/clusterd.pid); kill -9 $p"
 	says alpha "without a vote, because the qdevice process is not running"
+	atf_check $L sh alpha -- sh -c 'kill -CONT $(cat /run/clusterd/clusterd.pid)'
 	is alpha '.quorate and .votes == 2 and .device_voting and .device_why == ""'
 	p=$(qdevice alpha)
 	# The daemon ends although the process does not.

@@ -8,6 +8,8 @@
  *   proc, sys  replace /proc and /sys
  *   calls      a line for each open, feed and reboot
  *   watchdog   the bytes written to the device
+ *
+ * An engine does not start while the file PROGRAM.hold exists.
  */
 
 #include <err.h>
@@ -19,11 +21,14 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "base/child.h"
 #include "selffence/watchdog.h"
 
 /* The linker's names for them. */
 int no_reboot(int) __asm__("__wrap_reboot");
 const struct watchdog_system *no_system(void) __asm__("__wrap_watchdog_system");
+void held_engine(const struct proc_opts *) __asm__("__wrap_engine_main");
+void real_engine(const struct proc_opts *) __asm__("__real_engine_main");
 
 static const char *
 folder(void)
@@ -64,6 +69,19 @@ no_reboot(int how)
 	note("reboot");
 	errno = EPERM;
 	return -1;
+}
+
+void
+held_engine(const struct proc_opts *o)
+{
+	char program[PATH_MAX], path[PATH_MAX + sizeof(".hold")];
+
+	if (realpath("/proc/self/exe", program) == NULL)
+		err(1, "/proc/self/exe");
+	(void)snprintf(path, sizeof(path), "%s.hold", program);
+	while (access(path, F_OK) == 0)
+		(void)usleep(10000);
+	real_engine(o);
 }
 
 static int
