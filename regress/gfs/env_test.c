@@ -435,7 +435,7 @@ struct noted {
 static void
 noted_main(void *arg)
 {
-	static const enum io_op ops[] = { IO_READ, IO_WRITE };
+	static const enum io_op ops[] = { IO_READ, IO_WRITE, IO_ZERO };
 	struct noted *t = arg;
 	struct iobatch batch;
 	char byte = 0;
