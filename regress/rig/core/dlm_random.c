@@ -14,8 +14,8 @@
 static struct {
 	uint64_t last;	/* number of the last write begun */
 	uint64_t floor; /* ... completed */
+	uint64_t epoch; /* from which all nodes know of `dead` */
 	bool dead;	/* a writer died since the last one began */
-	uint64_t epoch; /* ... and from this epoch on all know it */
 	/* A program ended that might write, 1: before all was at rest. */
 	unsigned torn;
 } lvb[RES];

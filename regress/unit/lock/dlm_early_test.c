@@ -450,8 +450,10 @@ ATF_TC_BODY(alternate_rebuilt, tc)
 	ATF_REQUIRE_EQ(DLM_CW, other->held);
 	cut_off(3);
 	fx_cancel(&fx, l);
-	fence();
-	ATF_CHECK(!l->pending && dlm_compat(l->held, DLM_CW));
+	fx_fence(&fx);
+	while (fx_step(&fx))
+		continue;
+	ATF_REQUIRE(!l->pending && dlm_compat(l->held, DLM_CW));
 	finish();
 }
 
