@@ -99,12 +99,12 @@ fenced() {
 	cat "$dir"/*/log | grep -c "$1 is fenced after"
 }
 
-# outlast NODE SECONDS: waits until NODE is fenced, by a watchdog reset or by
-# stopping its mounts.  SECONDS limits the wait, because two isolated nodes
+# outlast NODE SECONDS [SINCE]: waits until NODE, which was lost now or at the
+# time SINCE, is fenced.  SECONDS limits the wait, because two isolated nodes
 # cannot fence.
 outlast() {
 	was=$(fenced "$1")
-	since=$(date +%s) time=0
+	since=${3:-$(date +%s)} time=0
 	while [ "$(fenced "$1")" = "$was" ] && [ $time -lt "$2" ]; do
 		sleep 0.5
 		time=$(($(date +%s) - since))
@@ -155,7 +155,7 @@ EOF
 # survivors must finish their work before that.
 slow_cut() {
 	all_work
-	before=$(fenced "$1")
+	before=$(fenced "$1") lost_at=$(date +%s)
 	draw 3
 	case $drawn in
 	0) say "$1: power lost"
@@ -171,7 +171,7 @@ slow_cut() {
 		    fail "$n: work in its own directory has waited for the fence of $1"
 	done
 	say "$2, $3: work goes on before the fence"
-	outlast "$1" $((FENCE_SECONDS + 30))
+	outlast "$1" $((FENCE_SECONDS + 30)) "$lost_at"
 	"$lab" heal "$1"
 }
 
