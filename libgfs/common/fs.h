@@ -73,6 +73,8 @@ struct ginode {
 	uint64_t		 found_at;	/* its names.tenure then; or 0 */
 	unsigned		 refs;		/* in-core references */
 	unsigned		 opens;		/* open files of users */
+	unsigned		 direct_writers; /* direct.9 */
+	bool			 overtaken;	/* by gfs_getattr(): direct.9 */
 	bool			 valid;		/* the fields below are current */
 	bool			 deleting;	/* being freed by this node */
 	bool			 gone;		/* freed: ESTALE, not in the table */

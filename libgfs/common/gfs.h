@@ -199,6 +199,10 @@ int	 gfs_read(struct ginode *, void *buf, size_t len, uint64_t off,
 /* The same for O_DIRECT: whole sectors bypass the cache if buf begins a page. */
 int	 gfs_read_direct(struct ginode *, void *buf, size_t len, uint64_t off,
 	    size_t *got);
+/* Waits for the direct writes that have begun, before a read for a cache. */
+int	 gfs_await_direct(struct ginode *);
+/* Has gfs_getattr() run during a direct write since this was last asked? */
+bool	 gfs_times_overtaken(struct ginode *);
 /* If it has no name: nobody will wait for the gfs_iput() that frees it. */
 void	 gfs_unhurried(struct ginode *);
 

@@ -70,8 +70,12 @@ fuse_op_read(fuse_req_t req, fuse_ino_t ino, size_t size, off_t off,
 		read_direct(req, n, size, (uint64_t)off);
 		return;
 	}
-	error = fill ? EAGAIN :
-		       gfs_show(n->ip, size, (uint64_t)off, reply_shown, req);
+	/* On a local volume the kernel caches all other replies: direct.9. */
+	error = n->pages == NULL ? gfs_await_direct(n->ip) : 0;
+	if (error == 0)
+		error = fill ?
+		    EAGAIN :
+		    gfs_show(n->ip, size, (uint64_t)off, reply_shown, req);
 	if (error == 0)
 		return;
 	buf = error == EAGAIN ? malloc(MAX(size, (size_t)1)) : NULL;
@@ -108,11 +112,13 @@ fuse_may_truncate(fuse_req_t req, fuse_ino_t ino)
 	    n->changer == (uint32_t)fuse_req_ctx(req)->pid;
 }
 
-/* Invalidates the attributes if set-id bits were cleared, or on error. */
+/* Invalidates attributes after an error, cleared set-id bits, or direct.9. */
 static void
 changed(fuse_req_t req, struct fnode *n, int error)
 {
-	if (gfs_setid_ended(n->ip) || error != 0)
+	bool overtaken = gfs_times_overtaken(n->ip);
+
+	if (gfs_setid_ended(n->ip) || overtaken || error != 0)
 		fuse_cache_changed(host(req), n);
 }
 

@@ -272,6 +272,7 @@ log_start(struct gfs *fs)
 	ls->head = ls->tail = (h.blkno + 1) % ls->nblocks;
 	ls->seq = h.seq + 1;
 	TAILQ_INIT(&ls->committed);
+	waitq_init(&ls->wq_check);
 	waitq_init(&ls->wq_gate);
 	waitq_init(&ls->wq_idle);
 	waitq_init(&ls->wq_flush);

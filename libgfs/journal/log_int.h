@@ -85,6 +85,7 @@ struct logstate {
 
 	bool			 sealing;	/* no new transactions */
 	bool			 flushing;
+	bool			 checking;	/* mmp_check_journal() reads */
 	bool			 space_wanted;
 	bool			 kicked;
 	bool			 stopping;
@@ -92,6 +93,7 @@ struct logstate {
 	uint32_t		 flush_flags;	/* asked for by waiters */
 	uint64_t		 ail_total;	/* buffers on any AIL */
 
+	struct waitq		 wq_check;	/* checking ended */
 	struct waitq		 wq_gate;	/* sealing ended */
 	struct waitq		 wq_idle;	/* open->active fell to 0 */
 	struct waitq		 wq_flush;	/* a flush ended */

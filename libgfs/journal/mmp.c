@@ -347,6 +347,12 @@ mmp_check_journal(struct gfs *fs)
 
 	if (ls == NULL || ls->sealed != NULL)
 		return 0;
+	/* No write may overtake the check of another fiber. */
+	if (ls->checking) {
+		while (ls->checking)
+			env_wait(fs->env, &ls->wq_check, UINT64_MAX);
+		return fs->withdrawn ? EIO : 0;
+	}
 	checked_at = jindex_checked_at(fs->journals[fs->jid]);
 	session = jindex_mark(fs->journals[fs->jid])->session;
 	if (session == 0 || *checked_at == 0 || now < *checked_at + CHECK_US)
@@ -354,10 +360,13 @@ mmp_check_journal(struct gfs *fs)
 	*checked_at = now;
 	seq = ls->seq;
 	at = ls->head;
+	ls->checking = true;
 	if (!header_at(fs, (at + ls->nblocks - 1) % ls->nblocks, &last))
 		last.seq = 0;
 	if (!header_at(fs, at, &next))
 		next.seq = 0;
+	ls->checking = false;
+	env_wake_all(fs->env, &ls->wq_check);
 	if (ls->seq != seq || ls->sealed != NULL)
 		return 0;
 	if ((last.seq == 0 ||

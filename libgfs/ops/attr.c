@@ -258,6 +258,7 @@ gfs_getattr(struct ginode *ip, struct stat *st)
 		return error;
 	gfs_peek(ip, st);
 	tell(ip);
+	ip->overtaken |= ip->direct_writers > 0; /* direct.9 */
 	if (error == 0)
 		glock_release(&gh);
 	return 0;

@@ -23,6 +23,10 @@
  *     writeback.c).  The block's allocation may need a commit as well.
  * direct.8  A failed write withdraws the mount, since it may still land.  Every
  *     transfer that completes after a withdrawal fails.
+ * direct.9  A reader may overtake an asynchronous write, but the kernel must
+ *     not cache the result: it has invalidated its caches at the submission.
+ *     So a page fill waits, at the gate of mmap_lease.6 or in
+ *     gfs_await_direct(), and attributes are invalidated again.
  */
 
 #include <errno.h>
@@ -264,16 +268,42 @@ direct_write(struct ginode *ip, const struct gfs_write *w)
 	    (ip->valid && !is_overwrite(ip, w)))
 		return EAGAIN;
 	error = fs_writable(fs);
-	if (error == 0)
-		error = inode_lock(ip, GLS_EX, GLF_BESIDE, &gh); /* direct.2 */
 	if (error != 0)
 		return error;
-	error = is_overwrite(ip, w) ? plan_make(ip, op, w->len, w->off, &p) :
-				      EAGAIN;
+	ip->direct_writers++;
+	error = inode_lock(ip, GLS_EX, GLF_BESIDE, &gh); /* direct.2 */
+	if (error == 0)
+		error = is_overwrite(ip, w) ?
+		    plan_make(ip, op, w->len, w->off, &p) :
+		    EAGAIN;
 	if (error == 0)
 		error = write_planned(ip, op, w, &p);
 	glock_release(&gh); /* direct.3 */
+	ip->direct_writers--;
 	plan_free(&p);
 	return error == 0 && w->sync ? make_durable(ip, op, w->data_only) :
 				       error;
+}
+
+/* direct.9.  The glock serves its waiters in order. */
+int
+gfs_await_direct(struct ginode *ip)
+{
+	struct gholder gh;
+	int error;
+
+	if (ip->direct_writers == 0)
+		return 0;
+	error = inode_lock(ip, GLS_EX, 0, &gh);
+	glock_release(&gh);
+	return error;
+}
+
+bool
+gfs_times_overtaken(struct ginode *ip)
+{
+	bool was = ip->overtaken;
+
+	ip->overtaken = false;
+	return was;
 }

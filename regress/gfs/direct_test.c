@@ -484,6 +484,49 @@ times_first_body(void)
 }
 CASE(times_first)
 
+/* direct.9 */
+static void
+kernel_caches_body(void)
+{
+	struct ginode *ip = image("f", MIB);
+	struct call writer, fill;
+	struct stat st;
+
+	ATF_REQUIRE_EQ(0, gfs_getattr(ip, &st));
+	start_held(&writer, write_twos, ip);
+	ATF_REQUIRE(!gfs_times_overtaken(ip));
+	ATF_REQUIRE_EQ(0, gfs_getattr(ip, &st));
+	start(&fill, gfs_await_direct, ip);
+	env_sleep(vol_env(), LONG_US);
+	ATF_REQUIRE(!fill.done);
+	disk.holds = false;
+	ATF_REQUIRE(finish(&fill) == 0 && writer.done);
+	ATF_REQUIRE(gfs_times_overtaken(ip) && !gfs_times_overtaken(ip));
+	gfs_iput(ip);
+}
+CASE(kernel_caches)
+
+/* mmp.7: after a pause, no write overtakes the check of the journal. */
+static void
+journal_check_body(void)
+{
+	struct ginode *ip = image("f", MIB);
+	struct call c[4];
+
+	ATF_REQUIRE_EQ(0, write_twos(ip));
+	env_sleep(vol_env(), LONG_US);
+	memset(&disk, 0, sizeof(disk));
+	for (unsigned i = 0; i < NITEMS(c); i++)
+		start(&c[i], write_twos, ip);
+	env_yield(vol_env());
+	ATF_REQUIRE(disk.requests[IO_READ] == 1 && disk.in_place == 0);
+	for (unsigned i = 0; i < NITEMS(c); i++)
+		ATF_REQUIRE_EQ(0, finish(&c[i]));
+	expect_requests(2, NITEMS(c), 0, 0);
+	gfs_iput(ip);
+}
+CASE(journal_check)
+
 /* direct.8: one write fails while a read and another write are in flight. */
 static void
 failed_write_body(void)
@@ -662,6 +705,8 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, holder_stays);
 	ATF_TP_ADD_TC(tp, hand_over);
 	ATF_TP_ADD_TC(tp, times_first);
+	ATF_TP_ADD_TC(tp, kernel_caches);
+	ATF_TP_ADD_TC(tp, journal_check);
 	ATF_TP_ADD_TC(tp, failed_write);
 	ATF_TP_ADD_TC(tp, odd_requests);
 	ATF_TP_ADD_TC(tp, odd_files);

@@ -121,6 +121,11 @@ held_body() {
 	attach_freezable
 	mount_local 4096 defaults
 	fill mnt/f
+	hold 1 python3 "$PY" async mnt/f
+	head -c 4 mnt/f >seen &
+	waits "a page fill" $!
+	wait
+	atf_check -o inline:wwww cat seen
 	hold 100 python3 "$PY" async mnt/f
 	truncate -s 0 mnt/f &
 	waits truncate $!
