@@ -200,12 +200,14 @@ lockspace_name(struct show *s, uint32_t lsid)
 static void
 lock_row(struct show *s, const struct dlm_lock_info *l)
 {
+	const char *name = lockspace_name(s, l->lsid); /* sets s->ls */
+	uint16_t lost = l->deferred ? s->ls.waits_for : 0;
 	char resource[256];
 
 	resource_text(l->name, l->namelen, resource, sizeof(resource));
 	ROW(s,
 	    {
-		{ "lockspace", STR(lockspace_name(s, l->lsid)) },
+		{ "lockspace", STR(name) },
 		{ "resource", STR(resource) },
 		{ "granted", STR(mode_name(l->granted)) },
 		{ "requested", STR(mode_name(l->requested)) },
@@ -213,6 +215,7 @@ lock_row(struct show *s, const struct dlm_lock_info *l)
 		{ "master", STR(show_name(s->nd, l->master)) },
 		{ "client", NUM(l->client) },
 		{ "lkid", NUM(l->lkid) },
+		{ "waits_for", STR(show_node_or(s->nd, lost, "")) },
 	    });
 }
 

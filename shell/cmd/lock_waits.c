@@ -193,6 +193,7 @@ lock_of(struct site *at, const struct cl_field *f, unsigned n)
 		.since = number(f, n, "since_us") };
 
 	strlcpy(l.space, field_str(f, n, "lockspace"), sizeof(l.space));
+	strlcpy(l.lost, field_str(f, n, "waits_for"), sizeof(l.lost));
 	if (l.inode == UNKNOWN) {
 		strlcpy(l.call, "cl_lock", sizeof(l.call));
 		strlcpy(l.resource, field_str(f, n, "resource"),
@@ -201,7 +202,6 @@ lock_of(struct site *at, const struct cl_field *f, unsigned n)
 		take_mode(l.wanted, field_str(f, n, "requested"));
 	} else {
 		strlcpy(l.call, field_str(f, n, "call"), sizeof(l.call));
-		strlcpy(l.lost, field_str(f, n, "waits_for"), sizeof(l.lost));
 		take_mode(field_num(f, n, "waits") != 0 ? l.wanted : l.held,
 		    field_str(f, n, "mode"));
 	}
@@ -608,7 +608,7 @@ explain_wait(struct survey *s, struct lock *w, const struct locks *others)
 		add_pair(s, w, NULL, path);
 	if (s->out != NULL && w->lost[0] != '\0')
 		text_line(s->out,
-		    "  %s is lost, and may hold this lock until it is fenced",
+		    "  %s is lost, and the request waits for its fence",
 		    w->lost);
 	else if (s->out != NULL && n == 0)
 		text_line(s->out,

@@ -23,7 +23,8 @@ static const struct {
 	{ "fs", "fs mount size_bytes free_bytes pid driver device" },
 	{ "lockspaces",
 	    "lockspace state since_us ?waits_for locks waiting members" },
-	{ "locks", "lockspace resource granted requested since_us master" },
+	{ "locks",
+	    "lockspace resource granted requested since_us master ?waits_for" },
 	{ "plocks",
 	    "lockspace inode call mode start end waits node pid since_us "
 	    "?waits_for" },

@@ -42,6 +42,7 @@ struct dlm_lock_info {
 	int		 granted;	/* mode, or -1 */
 	int		 requested;	/* mode, or -1 when nothing is asked */
 	uint64_t	 since;		/* us: granted or asked */
+	bool		 deferred;	/* it waits for an absent member */
 };
 
 #endif /* CORE_DLM_H */

@@ -92,6 +92,7 @@ dlm_list_next(const struct dlm *d, struct dlm_cursor *p,
 		if (lk != NULL && lk->node == d->self && lk->user != NULL) {
 			p->id = lk->id;
 			describe(lk, ls->lsid, info);
+			info->deferred = absent_deferred(ls, lk);
 			return true;
 		}
 		if (ls->lsid == UINT32_MAX)

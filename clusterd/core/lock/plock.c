@@ -289,6 +289,10 @@ refuse(struct plock *p, struct pl_space *ps, struct pl_file *pf)
 	TAILQ_CONCAT(&pf->waiting, &pf->ops, entry);
 	while ((op = TAILQ_FIRST(&pf->waiting)) != NULL) {
 		TAILQ_REMOVE(&pf->waiting, op, entry);
+		if (op->type == PL_LOCK && op->doubtful) { /* plock_epoch.4 */
+			TAILQ_INSERT_TAIL(&pf->ops, op, entry);
+			continue;
+		}
 		if (op->type == PL_UNLOCK)
 			range_unlock(&ps->table, &pf->f, &op->want);
 		if (op->type == PL_UNLOCK || op->type == PL_CANCEL) {
@@ -484,7 +488,7 @@ sweep(struct plock *p, struct pl_space *ps)
 		if (pl_idle((struct pl_file *)f))
 			range_file_drop(&ps->table, f);
 	if (p->common && pl_runs(p, ps))
-		pl_send_empty(p, ps);
+		pl_disown(p, ps, false);
 	ps->sweep = MAX(2 * ps->table.nfiles, PL_FILES_MAX);
 }
 
@@ -575,6 +579,7 @@ request(struct plock *p, struct pl_space *ps, const struct note *n)
 		return;
 	}
 	pf->used = true;
+	pf->used_at = p->b->now;
 	pf->last = u->number;
 	TAILQ_INSERT_TAIL(&pf->ops, op, entry);
 	pl_process(p, ps, pf);
@@ -680,9 +685,11 @@ on_lockspace(struct plock *p, const struct ls_event *ev)
 		return;
 	switch (ev->type) {
 	case LSE_STAGE:
-		if (ev->stage != LSS_LOCKS || !p->common || ev->early)
+		if (ev->stage != LSS_LOCKS || ev->early)
 			break;
 		pl_fenced(p, ps);
+		if (!p->common)
+			break;
 		pl_send_held(p, ps, NULL); /* plock.2 */
 		ps->sent = true;
 		break;

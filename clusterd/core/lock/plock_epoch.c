@@ -24,6 +24,9 @@
  *     absent node alone, which then locked the bytes within its intent.  Such a
  *     request is doubtful.  It must not fail before the fence, or its owner
  *     would rely on the old lock: a downgrade waits, even if it is cancelled.
+ * plock_epoch.5  A node publishes a file that it owns after PL_IDLE_US without
+ *     a request.  Otherwise its loss would block each file that it had ever
+ *     locked last, and new files with the same inode numbers.
  *
  * A lost node that was behind the survivors relies on no more than that, since
  * only its own requests release its locks and files.  It grants nothing in a
@@ -186,7 +189,7 @@ pl_restart(struct plock *p, struct pl_space *ps, const struct ls_event *ev)
 	struct pl_user *g;
 
 	ps->epoch = ev->epoch;
-	ps->nabsent = ev->early ? ev->nlost : 0;
+	ps->nabsent = ev->nlost;
 	ASSERT(ps->nabsent <= NITEMS(ps->absent));
 	for (unsigned i = 0; i < ps->nabsent; i++)
 		ps->absent[i] = ev->lost[i].node;
@@ -198,6 +201,9 @@ pl_restart(struct plock *p, struct pl_space *ps, const struct ls_event *ev)
 		if (pl_idle((struct pl_file *)f))
 			range_file_drop(&ps->table, f);
 	}
+	/* An ordinary epoch needed the lost nodes only for plock_epoch.4. */
+	if (!ev->early)
+		ps->nabsent = 0;
 	/* A kept table still has the locks of departed users. */
 	STAILQ_FOREACH(g, &ps->gone, entry)
 		g->sent = false;

@@ -36,6 +36,8 @@
 #define PL_USER_MAX	(2 * PL_OPS_MAX)
 #define PL_BATCH_MAX	64	/* requests per message */
 #define PL_FILES_MAX	1024	/* above this, idle files are dropped */
+/* An owned file is published after this long without a request. */
+#define PL_IDLE_US	UINT64_C(1000000)
 /* We do not claim a file for this long after another node has used it. */
 #define PL_SHARED_US	UINT64_C(1000000)
 
@@ -109,6 +111,8 @@ struct pl_file {
 	unsigned	 messages;	/* sent in the period that ends at: */
 	uint64_t	 period_end;
 	uint64_t	 busy_until;	/* us */
+	uint64_t	 used_at;	/* us: its last local request */
+	uint64_t	 seen_turns;	/* deleg_generation() at used_at */
 };
 
 /*
@@ -148,7 +152,7 @@ struct plock {
 	bool		 safe;		/* ... and FEATURE_EARLY */
 	bool		 refuses;	/* the refusal is logged */
 	uint64_t	 next_id;
-	uint64_t	 deadline;	/* us: an intent may expire */
+	uint64_t	 deadline;	/* us: of an intent or an idle file */
 	TAILQ_HEAD(, pl_space) spaces;
 	struct bus	*b;		/* of the running call */
 	struct deleg	*delegs;		/* NULL: no delegations */
@@ -224,7 +228,10 @@ void	 pl_send_intent(struct plock *, struct pl_space *, struct pl_file *);
 void	 pl_send_drop(struct plock *, struct pl_space *, struct pl_user *);
 /* Sends all locks of this node, or publishes those of one owned file. */
 void	 pl_send_held(struct plock *, struct pl_space *, struct pl_file *only);
-/* Gives up the ownership of files without locks. */
-void	 pl_send_empty(struct plock *, struct pl_space *);
+/*
+ * Gives up the ownership of the files without requests: of those that are idle
+ * (plock_epoch.5), or else of those without locks.
+ */
+void	 pl_disown(struct plock *, struct pl_space *, bool idle);
 
 #endif /* CORE_PLOCK_INT_H */

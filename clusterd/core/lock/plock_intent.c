@@ -26,6 +26,7 @@
 /* A file is busy from this many messages in one period, for one more period. */
 #define BUSY_MESSAGES  100
 #define BUSY_PERIOD_US UINT64_C(1000000)
+#define TIMER_MIN_US   UINT64_C(250000)
 
 /* The replicated intents. */
 
@@ -124,25 +125,59 @@ pl_intend(struct plock *p, struct pl_space *ps, struct pl_file *pf, unsigned n)
 	return pf->intends;
 }
 
+/* Each timer walks all files, so they share a few timers a second. */
+static void
+wake_at(struct plock *p, uint64_t at)
+{
+	p->deadline = MIN(p->deadline, MAX(at, p->b->now + TIMER_MIN_US));
+}
+
 /* Withdraws the intent for a file that is no longer busy. */
 static void
 expire(struct plock *p, struct pl_space *ps, struct pl_file *pf)
 {
-	if (!pf->intends)
-		return;
 	if (p->b->now < pf->busy_until) {
-		p->deadline = MIN(p->deadline,
-		    MAX(pf->busy_until, p->b->now + BUSY_PERIOD_US / 4));
+		wake_at(p, pf->busy_until);
 		return;
 	}
 	pf->intends = false;
 	pl_send_intent(p, ps, pf);
 }
 
+/* A delegate's requests show only in the generation of its slot. */
+static void
+watch_owned(struct plock *p, struct pl_file *pf)
+{
+	uint64_t turns = pf->seen_turns;
+
+	if (pf->delegated != 0)
+		turns = deleg_generation(p->delegs, pf->delegated - 1);
+	if (turns != pf->seen_turns && turns != pf->turns)
+		pf->used_at = p->b->now;
+	pf->seen_turns = turns;
+	wake_at(p, pf->used_at + PL_IDLE_US);
+}
+
+static void
+space_timer(struct plock *p, struct pl_space *ps)
+{
+	struct range_file *f;
+	struct pl_file *pf;
+
+	RB_FOREACH(f, range_files, &ps->table.files) {
+		pf = (struct pl_file *)f;
+		if (pf->intends)
+			expire(p, ps, pf);
+		if (pf->owner == p->self)
+			watch_owned(p, pf);
+	}
+	if (pl_runs(p, ps))
+		pl_disown(p, ps, true); /* plock_epoch.5 */
+}
+
 void
 plock_timer(struct plock *p, struct bus *b)
 {
-	struct range_file *f;
 	struct pl_space *ps;
 
 	if (b->now < p->deadline)
@@ -150,8 +185,8 @@ plock_timer(struct plock *p, struct bus *b)
 	p->b = b;
 	p->deadline = UINT64_MAX;
 	TAILQ_FOREACH(ps, &p->spaces, entry)
-		RB_FOREACH(f, range_files, &ps->table.files)
-			expire(p, ps, (struct pl_file *)f);
+		if (ps->safe)
+			space_timer(p, ps);
 	p->b = NULL;
 }
 

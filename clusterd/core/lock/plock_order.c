@@ -237,7 +237,7 @@ pl_send_held(struct plock *p, struct pl_space *ps, struct pl_file *only)
 }
 
 void
-pl_send_empty(struct plock *p, struct pl_space *ps)
+pl_disown(struct plock *p, struct pl_space *ps, bool idle)
 {
 	struct held_writer t = { .p = p, .ps = ps, .publishes = true };
 	struct range_file *f;
@@ -245,9 +245,12 @@ pl_send_empty(struct plock *p, struct pl_space *ps)
 
 	RB_FOREACH(f, range_files, &ps->table.files) {
 		pf = (struct pl_file *)f;
-		if (pf->owner != p->self || pf->publishes || f->n > 0 ||
-		    !TAILQ_EMPTY(&pf->ops))
+		if (pf->owner != p->self || pf->publishes ||
+		    !TAILQ_EMPTY(&pf->ops) ||
+		    (idle ? p->b->now < pf->used_at + PL_IDLE_US : f->n > 0))
 			continue;
+		pl_recall(p, pf);
+		pl_drop_gone(p, ps, pf);
 		pf->publishes = true;
 		put_file(&t, pf);
 	}
@@ -328,11 +331,13 @@ do_op(struct plock *p, struct pl_space *ps, struct pl_file *pf, uint16_t node,
 
 /* The node becomes the owner; the other members discard the file's locks. */
 static void
-own(const struct plock *p, struct pl_file *pf, uint16_t node)
+own(struct plock *p, struct pl_file *pf, uint16_t node)
 {
 	pf->owner = node;
 	if (node != p->self)
 		range_drop_owner(&pf->f, node, 0);
+	else
+		p->deadline = MIN(p->deadline, p->b->now + PL_IDLE_US);
 }
 
 /*

@@ -88,8 +88,9 @@ named_body() {
 
 	atf_check -o ignore "$L" kill beta
 	has alpha lockspaces '.state == "waits for fencing"'
-	has alpha "why lock" ".path == \"$dir/whole\" and .holder_node == null and .waiter_since_us > 0"
-	atf_check -o match:'^unknown on beta: ' -o match:'the holder is unknown' \
+	has alpha "why lock" ".path == \"$dir/whole\" and .waits_for == \"beta\" and .waiter_since_us > 0"
+	has alpha "why lock" '.resource == "work" and .holder_node == null and .waits_for == "beta"'
+	atf_check -o match:'^unknown on beta: ' -o match:'beta is lost, and the request waits' \
 	    -o match:'fence confirm beta' "$L" sh alpha -- "$CS" why lock
 }
 named_cleanup() { cleanup; }

@@ -64,7 +64,7 @@ reports() {
 	    "$L" sh alpha -- "$CS" health
 	has beta "why lock" '.waiter_node == "alpha" and .call == "flock" and .waits_for == "gamma"'
 	has alpha "why lock" '.call == "fcntl" and .holder_node == "gamma"'
-	atf_check -o match:'gamma is lost, and may hold this lock until it is fenced' \
+	atf_check -o match:'gamma is lost, and the request waits for its fence' \
 	    "$L" sh alpha -- "$CS" why lock
 	atf_check -o match:'^clusterd_lockspace_early.lockspace="data". 1$' \
 	    -o match:'^clusterd_lockspace_waiting_for_lost.lockspace="data". 3$' \
@@ -96,10 +96,12 @@ pending_fence_body() {
 	holds kept alpha "$locks all/kept hold 0 1"
 	holds ours beta "$locks all/ranges hold 50 1"
 	holds theirs gamma "$locks all/ranges hold 0 10"
-	holds alone gamma "$locks all/alone hold 0 1"
+	holds alone gamma "$locks all/alone again"
 	holds whole gamma "flock all/whole sh -c 'echo held; exec sleep 600'"
 	behind waiter gamma "$locks all/kept hold 0 1"
 	has alpha plocks '.node == "gamma" and .waits'
+	# gamma publishes the idle file, and keeps the one that it is using.
+	has alpha plocks '.node == "gamma" and .call == "flock"'
 
 	atf_check -o ignore "$L" kill gamma
 	has alpha lockspaces .early
@@ -115,6 +117,7 @@ pending_fence_body() {
 	gives EAGAIN alpha "$locks all/ranges try 50 1"
 	gives EAGAIN alpha "$locks all/ranges try 9 1"
 	gives "write 0 10 0" beta "$locks all/ranges test 0 20"
+	gives busy beta "flock -n all/whole true || echo busy"
 	gives interrupted beta "$locks all/ranges alarm 0 1"
 	gives interrupted beta "$locks all/alone alarm 5 1"
 

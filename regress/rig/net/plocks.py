@@ -5,6 +5,7 @@
 
 plocks.py FILE ACTION [START [LEN]]
     hold    locks the range, waiting for it, says "held" and sleeps
+    again   as hold, but repeats the request 50 times a second
     try     locks the range if that is possible, says "held" or why not
     alarm   waits for the range for half a second, then says why not
     test    prints "free", or the type, range and process of the conflict
@@ -225,6 +226,11 @@ def act(path: str, action: str, start: int, length: int) -> None:
         set_lock(fd, command, fcntl.F_WRLCK, start, length)
         say("held")
         time.sleep(600)
+    elif action == "again":
+        while True:
+            set_lock(fd, fcntl.F_SETLKW, fcntl.F_WRLCK, start, length)
+            say("held")
+            time.sleep(0.02)
     elif action == "try":
         set_lock(fd, fcntl.F_SETLK, fcntl.F_WRLCK, start, length)
         say("held")

@@ -479,6 +479,27 @@ ATF_TC_BODY(owned_file, tc)
 	end();
 }
 
+/* Its owner publishes an idle file, but not one that its delegate uses. */
+ATF_TC_WITHOUT_HEAD(idle_file);
+ATF_TC_BODY(idle_file, tc)
+{
+	begin(NEW);
+	ATF_CHECK_EQ(0, TRY(x, READ, 0));
+	nsafe = nordered;
+	for (unsigned i = 0; i < 6; i++) {
+		ATF_CHECK_EQ(0, TRY(x, i % 2 ? WRITE : READ, 1));
+		pass(SECOND / 2);
+	}
+	ATF_CHECK_EQ(nsafe, nordered);
+	pass(SECOND);
+	pass(SECOND);
+	settle();
+	lose(x);
+	ATF_CHECK_EQ(0, TRY(a, READ, 0));
+	ATF_CHECK_EQ(EAGAIN, TRY(a, READ, 1));
+	end();
+}
+
 /* The lost node is the first to deliver the message that grants its lock. */
 ATF_TC_WITHOUT_HEAD(granted_there_first);
 ATF_TC_BODY(granted_there_first, tc)
@@ -575,21 +596,26 @@ ATF_TC_BODY(beyond_the_intent, tc)
 ATF_TC_WITHOUT_HEAD(doubtful_downgrade);
 ATF_TC_BODY(doubtful_downgrade, tc)
 {
-	begin(NEW);
-	share();
-	busy(x, READ, 0);
-	busy(a, WRITE, 0);
-	ATF_CHECK_EQ(0, TRY(a, WRITE, 0));
-	ask(a, PL_LOCK, READ, true, 0, 0);
-	interrupt(a);
-	ask(x, PL_LOCK, READ, false, 0, 0);
-	deliver(x->in, MESSAGES);
-	ATF_CHECK_EQ(0, x->answer);
-	lose(x);
-	view(OLD, false);
-	ATF_CHECK_EQ(PENDING, a->answer);
-	fence();
-	ATF_CHECK_EQ(ECANCELED, a->answer);
+	for (unsigned runs = 0; runs <= 1; runs++) {
+		begin(NEW);
+		share();
+		busy(x, READ, 0);
+		busy(a, WRITE, 0);
+		ATF_CHECK_EQ(0, TRY(a, WRITE, 0));
+		ask(a, PL_LOCK, READ, true, 0, 0);
+		interrupt(a);
+		ask(x, PL_LOCK, READ, false, 0, 0);
+		deliver(x->in, MESSAGES);
+		ATF_CHECK_EQ(0, x->answer);
+		x->in->lost = true;
+		view(NEW, runs);
+		if (runs)
+			run();
+		view(OLD & ~FEATURE_PLOCK, false);
+		ATF_CHECK_EQ(PENDING, a->answer);
+		fence();
+		ATF_CHECK_EQ(ECANCELED, a->answer);
+	}
 	end();
 }
 
@@ -749,6 +775,7 @@ ATF_TP_ADD_TCS(tp)
 {
 	ATF_TP_ADD_TC(tp, ranges_stay);
 	ATF_TP_ADD_TC(tp, owned_file);
+	ATF_TP_ADD_TC(tp, idle_file);
 	ATF_TP_ADD_TC(tp, granted_there_first);
 	ATF_TP_ADD_TC(tp, waiter_is_dropped);
 	ATF_TP_ADD_TC(tp, intent);
