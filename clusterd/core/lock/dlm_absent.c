@@ -18,6 +18,9 @@
  *	A5	The holder's node completes an operation by itself only if the
  *		lock is left with a mode that is safe whatever an absent master
  *		has done with the operation.
+ *	A6	A resource outlives its last lock until the requests for its value
+ *		block that had to leave its queue have returned.  Otherwise they
+ *		would read valid zeros in the place of a lost value.
  *
  * clusterd-protocol(7), section 9.5.
  */
@@ -149,6 +152,9 @@ dequeue(struct dlm_ls *ls, struct lock *lk)
 		return;
 	grant_later(ls, lk->rsb);
 	if (lk->user == NULL && lk->at == AT_WAIT) {
+		if ((lk->flags & DLM_F_VALBLK) != 0 &&
+		    !ls_absent(ls, lk->node) && lk->rsb->dequeued < UINT8_MAX)
+			lk->rsb->dequeued++; /* A6 */
 		lock_free(ls, lk);
 		return;
 	}

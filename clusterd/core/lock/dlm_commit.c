@@ -294,7 +294,7 @@ commit_step_ops(struct dlm_ls *ls)
 		ls->nextop = TAILQ_NEXT(lk, inflight);
 		r = lk->rsb;
 		/* The lookup of an earlier epoch gets no reply. */
-		if (r->lookup == lk && !under_way(ls, lk))
+		if (r->lookup != NULL && !under_way(ls, r->lookup))
 			r->lookup = NULL;
 		/* An operation in one of our own queues keeps its place. */
 		if (lk->at != AT_CONVERT && lk->at != AT_WAIT) {

@@ -150,6 +150,8 @@ struct rsb {
 	uint8_t		 owed;		/* modes that holders are still to be
 					   told of for who did not wait */
 	uint8_t		 excluded;	/* modes that absent members' locks exclude */
+	uint8_t		 dequeued;	/* requests for the value block that will
+					   return after the fence (A6) */
 	bool		 notvalid;	/* the value block lost a write */
 	bool		 unknown;	/* without one, we cannot know that it was
 					   never written: a writer died, or it

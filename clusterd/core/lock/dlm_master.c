@@ -102,7 +102,8 @@ master_bast(struct dlm_ls *ls, struct lock *lk, int mode)
 void
 master_reap(struct dlm_ls *ls, struct rsb *r)
 {
-	if (!rsb_empty(r) || r->unfinished || r == ls->midway)
+	if (!rsb_empty(r) || r->unfinished || r == ls->midway ||
+	    r->dequeued > 0)
 		return;
 	/* Before that the directory is not complete. */
 	if (ls->stage != LSS_RUN || ls->frozen) {
@@ -299,6 +300,8 @@ master_new(struct dlm_ls *ls, struct rsb *r, uint16_t node,
 		master_reap(ls, r);
 		return;
 	}
+	if (r->dequeued > 0 && ls->nabsent == 0)
+		r->dequeued--;
 	lk = lock_new(ls, r, node, m->id);
 	lk->epoch = ls->epoch;
 	lk->seq = m->seq;

@@ -845,18 +845,40 @@ fx_client_gone(struct fx *fx, unsigned node, uint64_t client)
 	collect(fx, node);
 }
 
+/* A waiter that gave up before the fence leaves its resource behind (A6). */
+static bool
+awaits_request(const struct fx *fx, unsigned node, const uint8_t *name,
+    size_t len)
+{
+	const struct rsb *r;
+
+	if (!fx->random || !fx->node[node].member)
+		return false;
+	r = rsb_find(TAILQ_FIRST(&fx->node[node].d->spaces), name, len);
+	return r != NULL && r->dequeued > 0;
+}
+
 /* A recovery that overtakes an unlock may leave an entry at a second keeper. */
 static void
-require_no_entries(const struct fx *fx, const struct dlm_ls *ls)
+require_no_names(const struct fx *fx, const struct dlm_ls *ls)
 {
+	struct rsb_tree rsbs = ls->rsbs;
 	struct dir_tree dirs = ls->dirs;
+	uint16_t self = ls->dlm->self;
+	struct rsb *r;
 	struct dir *d;
 
-	RB_FOREACH(d, dir_tree, &dirs)
+	RB_FOREACH(r, rsb_tree, &rsbs)
+		ATF_REQUIRE_MSG(awaits_request(fx, self, r->name, r->namelen),
+		    "node %u keeps a resource", self);
+	RB_FOREACH(d, dir_tree, &dirs) {
+		if (awaits_request(fx, d->master, d->name, d->namelen))
+			continue;
 		ATF_REQUIRE_MSG(fx->random && fx->early_runs &&
 			d->master == dlm_keeper(ls, d->hash) &&
-			ls->dlm->self == dlm_second_keeper(ls, d->hash),
-		    "node %u keeps a directory entry", ls->dlm->self);
+			self == dlm_second_keeper(ls, d->hash),
+		    "node %u keeps a directory entry", self);
+	}
 }
 
 void
@@ -872,8 +894,7 @@ fx_require_empty(const struct fx *fx)
 		TAILQ_FOREACH(ls, &fx->node[i].d->spaces, entry) {
 			ATF_REQUIRE_EQ_MSG(0, ls->nlocks, "node %u", i);
 			ATF_REQUIRE_EQ_MSG(0, ls->nremote, "node %u", i);
-			ATF_REQUIRE_EQ_MSG(0, ls->nrsbs, "node %u", i);
-			require_no_entries(fx, ls);
+			require_no_names(fx, ls);
 			ATF_REQUIRE(TAILQ_EMPTY(&ls->ops));
 			ATF_REQUIRE(TAILQ_EMPTY(&ls->parked));
 		}

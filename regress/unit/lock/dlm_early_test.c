@@ -517,6 +517,49 @@ ATF_TC_BODY(value_lost, tc)
 	finish();
 }
 
+/* Only a waiter and the absent holder keep the resource at its master. */
+static void
+value_for_waiter(int held, unsigned sbflags)
+{
+	static const uint8_t value[DLM_LVB_MAX] = { 7 };
+	struct fx_lock *first, *l;
+
+	start(3, MOUNTS);
+	first = hold(1, WAITER, 0, DLM_NL);
+	fx_convert(&fx, hold(3, WAITER, 0, DLM_EX), held, DLM_F_VALBLK, value);
+	l = ask(2, WAITER, 0, DLM_EX, DLM_F_VALBLK);
+	release(first);
+	cut_off(3);
+	fence();
+	ATF_CHECK(!l->pending && l->haslvb && l->lvb[0] == 7);
+	ATF_CHECK_EQ(sbflags, l->sbflags);
+	finish();
+}
+
+ATF_TC_WITHOUT_HEAD(value_kept);
+ATF_TC_BODY(value_kept, tc)
+{
+	value_for_waiter(DLM_EX, DLM_SBF_VALNOTVALID);
+	value_for_waiter(DLM_PR, 0);
+}
+
+/* A request waits behind a lookup that was sent to the lost keeper. */
+ATF_TC_WITHOUT_HEAD(stale_lookup);
+ATF_TC_BODY(stale_lookup, tc)
+{
+	struct fx_lock *first, *l;
+	unsigned res;
+
+	start(3, MOUNTS);
+	res = kept_by(3, 1);
+	first = fx_lock(&fx, 1, WAITER, res, DLM_EX, 0);
+	l = fx_lock(&fx, 1, WAITER, res, DLM_EX, 0);
+	fx_unlock(&fx, first, 0, NULL);
+	cut_off(3);
+	ATF_CHECK_EQ(DLM_EX, l->held);
+	finish();
+}
+
 ATF_TC_WITHOUT_HEAD(absent_waiter);
 ATF_TC_BODY(absent_waiter, tc)
 {
@@ -642,6 +685,8 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, master_leaves);
 	ATF_TP_ADD_TC(tp, absent_master);
 	ATF_TP_ADD_TC(tp, value_lost);
+	ATF_TP_ADD_TC(tp, value_kept);
+	ATF_TP_ADD_TC(tp, stale_lookup);
 	ATF_TP_ADD_TC(tp, absent_waiter);
 	ATF_TP_ADD_TC(tp, readers_pass);
 	ATF_TP_ADD_TC(tp, name_kept);
