@@ -6,7 +6,7 @@
  * not fenced.  It may still use its locks, and grant locks on the resources
  * that it masters.  No message goes to it.
  *
- *	A1	Its granted modes stay, and it stays the master of its resources.
+ *	A1	It keeps its granted modes, and the resources that it masters.
  *		Its waiting requests and conversions are dropped.
  *	A2	The keepers stay.  A name whose keeper is absent is looked up at
  *		the stand-in, to which the masters send these names.
@@ -18,8 +18,8 @@
  *	A5	The holder's node completes an operation by itself only if the
  *		lock is left with a mode that is safe whatever an absent master
  *		has done with the operation.
- *	A6	A resource outlives its last lock until the requests for its value
- *		block that had to leave its queue have returned.  Otherwise they
+ *	A6	A resource outlives its last lock until the requests for its
+ *		value that had to leave its queue have returned.  Otherwise they
  *		would read valid zeros in the place of a lost value.
  *
  * clusterd-protocol(7), section 9.5.

@@ -14,8 +14,8 @@
  *
  *	C1	A member that claims grants nothing on a name that it keeps,
  *		unless the second keeper has an entry for that name.
- *	C2	Each member announces in the DM_END of stage DIR whether it claims
- *		in this epoch.  It establishes C1 before the recovery ends.
+ *	C2	Each member announces in the DM_END of stage DIR whether it
+ *		claims in this epoch.  It establishes C1 before it runs.
  *	C3	Only the reply to the latest claim of this epoch counts, because
  *		a DM_REMOVE may have followed an earlier claim.
  *

@@ -22,7 +22,9 @@
 
 #include "dlm.h"
 #include "dlm_mode.h"
+#include "dlm_absent.h"
 #include "dlm_batch.h"
+#include "dlm_rsb.h"
 #include "dlm_wire.h"
 
 #define DLM_STEP	2000	/* items of bounded work per call */
@@ -293,41 +295,14 @@ struct dlm {
 	uint64_t	 nrejects;	/* malformed or senseless messages */
 };
 
-/* dlm_rsb.c */
-uint64_t dlm_hash(uint32_t lsid, const uint8_t *name, size_t len);
-/* The name's keeper, even if it is absent; and its second keeper, or 0. */
-uint16_t dlm_keeper(const struct dlm_ls *, uint64_t hash);
-uint16_t dlm_second_keeper(const struct dlm_ls *, uint64_t hash);
-/* The member that answers lookups: the keeper, or its stand-in. */
-uint16_t dlm_dirnode(const struct dlm_ls *, uint64_t hash);
-struct rsb *rsb_find(const struct dlm_ls *, const uint8_t *name, size_t len);
-struct rsb *rsb_get(struct dlm_ls *, const uint8_t *name, size_t len);
-struct rsb *rsb_after(struct dlm_ls *);		/* next of the bounded walk */
-void	 rsb_free(struct dlm_ls *, struct rsb *);
-bool	 rsb_empty(const struct rsb *);
-uint8_t	*rsb_lvb(const struct dlm_ls *, struct rsb *);	/* allocates it */
-struct dir *dir_find(const struct dlm_ls *, const uint8_t *name, size_t len);
-void	 dir_set(struct dlm_ls *, const uint8_t *name, size_t len, uint16_t);
-void	 dir_free(struct dlm_ls *, struct dir *);
-struct lock *lock_find(const struct dlm_ls *, uint16_t node, uint64_t id);
-struct lock *lock_new(struct dlm_ls *, struct rsb *, uint16_t node,
-	    uint64_t id);
-void	 lock_free(struct dlm_ls *, struct lock *);
-void	 lock_move(struct lock *, enum lock_at, bool head);
-uint8_t	*lock_lvb(struct lock *);			/* allocates it */
-struct lock *user_lock(struct user *, uint32_t lkid);
-struct user *user_find(struct dlm *, uint64_t client, uint32_t lsid);
-struct user *user_next(struct dlm *, uint64_t client, uint32_t lsid);
-struct user *user_get(struct dlm *, struct dlm_ls *, uint64_t client,
-	    uint32_t lsid);
-void	 user_add(struct user *, struct lock *);
-void	 user_free(struct dlm *, struct user *);
+/* dlm_rsb.c, beside dlm_rsb.h */
 RB_PROTOTYPE(lock_ids, lock, byid, lock_id_cmp)
 RB_PROTOTYPE(lock_lkids, lock, bylkid, lock_lkid_cmp)
 RB_PROTOTYPE(user_tree, user, entry, user_cmp)
 RB_PROTOTYPE(rsb_tree, rsb, entry, rsb_cmp)
 RB_PROTOTYPE(dir_tree, dir, entry, dir_cmp)
 
+void	 lock_move(struct lock *, enum lock_at, bool head);
 void	 queue_enter(struct lock *, enum lock_at, bool head);
 /* Its neighbour in the queue, or NULL. */
 struct lock *lock_beside(struct lock *, bool next);
@@ -381,27 +356,6 @@ bool	 dir_accepts(const struct dlm_ls *, uint16_t from,
 void	 dir_denied(struct dlm_ls *, uint16_t node, const uint8_t *name,
 	    size_t len);
 void	 dir_forget(struct dlm_ls *, const struct rsb *);
-
-/* dlm_claim.c */
-void	 claim_stop(struct dlm_ls *, bool claims);	/* at each new epoch */
-void	 claim_add_member(struct dlm_ls *, uint16_t node);
-bool	 claim_used_by(const struct dlm_ls *, uint16_t node);
-/* The member that must know before we master a name that we keep, or 0. */
-uint16_t claim_needed(const struct dlm_ls *, const struct rsb *);
-bool	 claim_pending(const struct dlm_ls *, const struct rsb *);
-void	 claim_send(struct dlm_ls *, struct rsb *, uint16_t second);
-void	 claim_message(struct dlm_ls *, uint16_t node, const struct dlm_msg *);
-
-/* dlm_absent.c */
-bool	 ls_absent(const struct dlm_ls *, uint16_t node);
-/* A missing directory entry does not prove that this name has no master. */
-bool	 absent_may_master(const struct dlm_ls *, uint64_t hash);
-/* The master refuses this operation; lk is NULL for a new lock. */
-bool	 absent_conflicts(const struct dlm_ls *, const struct rsb *,
-	    const struct lock *lk, int rq, uint32_t flags);
-/* lk's operation depends on an absent member; may free the lock. */
-void	 absent_defer(struct dlm_ls *, struct lock *);
-bool	 absent_deferred(const struct dlm_ls *, const struct lock *);
 
 /* dlm_proc.c */
 void	 proc_request(struct dlm *, struct dlm_ls *, const struct note *);

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: ISC */
 /* Copyright (c) 2026 The clusterd authors */
 
+/* Decides which requests may wait for a fence; for the oracle live-early. */
+
 #ifndef ABSENT_ORACLE_H
 #define ABSENT_ORACLE_H
 

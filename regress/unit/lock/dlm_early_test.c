@@ -178,7 +178,7 @@ ATF_TC_BODY(absent_reader, tc)
 	finish();
 }
 
-/* The directory is small, so that an ordinary recovery would redistribute it. */
+/* An ordinary recovery would redistribute so small a directory. */
 ATF_TC_WITHOUT_HEAD(keepers_stay);
 ATF_TC_BODY(keepers_stay, tc)
 {
@@ -290,7 +290,7 @@ ATF_TC_BODY(remastered, tc)
 	}
 }
 
-/* CLAIM and REMOVE arrive; a second CLAIM does not, but the first NOTED does. */
+/* CLAIM, REMOVE and the first NOTED arrive; a second CLAIM does not. */
 ATF_TC_WITHOUT_HEAD(late_noted);
 ATF_TC_BODY(late_noted, tc)
 {

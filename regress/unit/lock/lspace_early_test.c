@@ -209,7 +209,7 @@ ATF_TC_BODY(older_node, tc)
 	end();
 }
 
-/* E1: the lockspace was recovering, the lost node runs too, or a kernel does. */
+/* E1: a loss in a recovery, a forced quorum, and a kernel's lockspace. */
 ATF_TC_WITHOUT_HEAD(never_early);
 ATF_TC_BODY(never_early, tc)
 {
