@@ -33,6 +33,7 @@
 #include "base/usage.h"
 #include "base/std_fds.h"
 #include "libgfs/env/dev.h"
+#include "libgfs/common/glock.h"
 #include "libgfs/common/shutdown.h"
 #include "libgfs/fuse/fuse_caller.h"
 #include "libgfs/fuse/fuse_shutdown.h"
@@ -349,6 +350,7 @@ tell(struct worker *w)
 	unsigned n = fuse_waits_long(&w->host.waits, &longest);
 
 	statfs_watch(w->fs);
+	gfs_regain_locks(w->fs);
 	tell_oldest(w, owed);
 	gfs_tell(w->fs, w->o->device, n, longest, owed);
 	if (w->o->disk_us != 0 && owed >= w->o->disk_us)

@@ -157,6 +157,7 @@ struct gfs {
 	const struct gfs_loss	*loss;		/* gfs_on_loss(), or NULL */
 	void			*loss_arg;
 	uint64_t		 names_shy_until; /* dentry_lease.c */
+	bool			 root_used;	/* a name in it was looked up */
 	unsigned		 in_a_row;	/* new inodes; namei.c */
 	uint64_t		 tenures;	/* iopen.c */
 	uint64_t		 sought[61];	/* O4 there: inodes, by a hash */

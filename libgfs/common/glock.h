@@ -191,6 +191,8 @@ bool	 glock_retry(struct gfs *, bool nested, int *error);
 int	 glock_await_fence(struct gfs *, uint64_t deadline_us);
 /* The lock manager has finished a recovery, so its refusals are obsolete. */
 void	 glock_recovered(struct gfs *);
+/* The host calls it once a second, in any context. */
+void	 gfs_regain_locks(struct gfs *);
 
 /* Unmount: gives back every lock held in EX, waits for all that is under way. */
 void	 glock_drop_all(struct gfs *);

@@ -16,6 +16,9 @@
  *     wait, and start again.  So are fibers that work for the whole mount.
  * absent.3  Callers retry after each recovery, and every RETRY_US: a survivor
  *     may have freed space or renamed a file.
+ * absent.4  Every path needs the root's glock, and every allocation that of the
+ *     rindex.  A mount takes both back soon after another node's change, in case
+ *     that node is lost later.  If the changes continue, it asks less often.
  */
 
 #include <errno.h>
@@ -23,7 +26,8 @@
 #include "glock_work.h"
 
 enum {
-	RETRY_US = 1000000
+	RETRY_US = 1000000,
+	REGAIN_MAX = 32 /* absent.4: seconds between two requests */
 };
 
 bool
@@ -81,6 +85,19 @@ glock_retry(struct gfs *fs, bool nested, int *error)
 	*error = glock_await_fence(fs, UINT64_MAX);
 	(void)env_halfway(halfway);
 	return *error == 0;
+}
+
+/* absent.4.  A mount that uses no path must not block changes to the root. */
+void
+gfs_regain_locks(struct gfs *fs)
+{
+	unsigned *n = &fs->glockd->rootless;
+
+	glock_ask(fs, GL_INODE, fs->rindex->addr, GLS_SH, 0);
+	if (!fs->root_used || fs->root->gl->state != GLS_UN)
+		*n = 0;
+	else if (++*n % REGAIN_MAX == 0 || (*n & (*n - 1)) == 0)
+		glock_ask(fs, GL_INODE, fs->root->addr, GLS_SH, 0);
 }
 
 void

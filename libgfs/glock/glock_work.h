@@ -33,6 +33,7 @@ struct glockd {
 	/* glock_absent.c */
 	struct waitq		 fence;
 	bool			 refusals;	/* since the last recovery */
+	unsigned		 rootless;	/* seconds without the root's glock */
 	/* log_settle.c */
 	uint64_t		 burst_began;	/* us */
 	unsigned		 burst;		/* locks cleaned since */

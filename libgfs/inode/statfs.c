@@ -387,8 +387,6 @@ statfs_watch(struct gfs *fs)
 
 	if (sf == NULL || fs->withdrawn)
 		return;
-	/* All allocation needs it, and the node that has grown may be lost. */
-	glock_ask(fs, GL_INODE, gl->number, GLS_SH, 0);
 	if (gl->state == GLS_UN || gl->grant_gen != sf->grant)
 		sf->reads = GROWN_READS;
 	sf->grant = gl->grant_gen;

@@ -93,7 +93,10 @@ free_parts(struct ginode *ip)
 	struct rgrp_hold h;
 	int error = 0;
 
-	if (inode_is(ip, S_IFDIR))
+	/* U8: a postponed file can still be opened, so it keeps its ACL. */
+	if (ip->eattr != 0)
+		error = bmap_check_range(ip, 0, UINT64_MAX);
+	if (error == 0 && inode_is(ip, S_IFDIR))
 		error = dir_dealloc(ip);
 	if (error == 0)
 		error = ea_free(ip);

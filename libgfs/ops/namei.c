@@ -95,6 +95,7 @@ gfs_lookup(struct ginode *dir, const char *name, struct ginode **out)
 	bool nested;
 	int error;
 
+	dir->fs->root_used |= dir == dir->fs->root;
 	do {
 		nested = env_set_refusable(true);
 		error = lookup_once(dir, name, out);

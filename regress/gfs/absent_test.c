@@ -342,6 +342,19 @@ df_answers_body(void)
 }
 CASE(df_answers)
 
+/* absent.4 */
+static void
+root_regained_body(void)
+{
+	ATF_REQUIRE_EQ(0, make(pair.root[1], "last", S_IFDIR));
+	gfs_regain_locks(pair.fs[0]);
+	env_sleep(vol_env(), SOON_US);
+	lose();
+	goes_on(work);
+	fence(SOON_US);
+}
+CASE(root_regained)
+
 /* absent.2 */
 static void
 directory_released_body(void)
@@ -485,6 +498,15 @@ unlink_large(void)
 	return error;
 }
 
+static struct ginode *removed;
+
+static int
+close_removed(void)
+{
+	gfs_closed(removed);
+	return 0;
+}
+
 /* U8 of unlinked.c: the end of the file lies in an rgrp of the lost node. */
 static void
 free_postponed_body(void)
@@ -493,13 +515,19 @@ free_postponed_body(void)
 	fsblkcnt_t before;
 
 	file = pair_file(mine, "large", 1, 0);
+	ATF_REQUIRE_EQ(0, gfs_setxattr(file, "user.a", "b", 1, 0));
 	ATF_REQUIRE_EQ(0, fill());
 	take_other_rgrps();
 	lose();
+	removed = gfs_ihold(file);
+	ATF_REQUIRE_EQ(0, gfs_opened(removed));
 	before = vol_free(pair.fs[0]);
 	goes_on(unlink_large);
+	goes_on(close_removed);
 	env_sleep(vol_env(), LONG_US);
 	ATF_REQUIRE(unlinked_postponed(pair.fs[0]));
+	ATF_REQUIRE(removed->eattr != 0);
+	gfs_iput(removed);
 	file = pair_file(mine, "next", 1, 0);
 	waits(&writer, fill);
 	interrupt(&writer);
@@ -574,6 +602,7 @@ ATF_TP_ADD_TCS(tp)
 {
 	ATF_TP_ADD_TC(tp, readers_pass);
 	ATF_TP_ADD_TC(tp, df_answers);
+	ATF_TP_ADD_TC(tp, root_regained);
 	ATF_TP_ADD_TC(tp, directory_released);
 	ATF_TP_ADD_TC(tp, rgrp_passed);
 	ATF_TP_ADD_TC(tp, no_false_enospc);
