@@ -56,7 +56,7 @@ struct coherence {
 	uint64_t	 slowest_us;	/* operation, in virtual time */
 	unsigned	 unfenced;	/* lost nodes */
 	uint64_t	 fences_us;	/* sum of the times until a fence */
-	unsigned	 early_rounds;	/* of bystanders, wholly before a fence */
+	unsigned	 early_rounds;	/* of bystanders, before a fence */
 };
 extern struct coherence t;
 
