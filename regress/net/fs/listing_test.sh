@@ -20,17 +20,25 @@ at() {
 	lab sh $n -- sh -c "cd /srv/data && $*"
 }
 
-# The number of replies that alpha's mount has written.
-replies() {
+# counter NAME: of the main thread of alpha's mount.  syscw counts its replies.
+counter() {
 	at alpha 'for p in $(pgrep -x mount.gfs); do cat /proc/$p/task/$p/io; done' |
-	    awk '$1 == "syscw:" { n += $2 } END { print n }'
+	    awk -v name=$1: '$1 == name { n += $2 } END { print n }'
+}
+
+# plain_ls BLOCKS: it reads fewer.
+plain_ls() {
+	before=$(counter read_bytes)
+	at alpha 'ls -f many' >/dev/null || atf_fail "alpha cannot list"
+	n=$((($(counter read_bytes) - before) / 4096))
+	[ $n -lt $1 ] || atf_fail "a plain ls reads $n blocks"
 }
 
 few_requests() {
-	before=$(replies)
+	before=$(counter syscw)
 	at alpha "$O/regress/bench/files list many $FILES" >/dev/null ||
 	    atf_fail "alpha cannot list"
-	n=$(($(replies) - before))
+	n=$(($(counter syscw) - before))
 	[ $n -lt $((FILES / 2)) ] || atf_fail "$n requests for $FILES files"
 	at beta 'chmod 604 many/*' || atf_fail "beta cannot chmod"
 	[ "$(at alpha 'stat -c %a many/* | sort -u')" = 604 ] ||
@@ -73,6 +81,8 @@ shared_body() {
 	at beta "mkdir many slow && (cd many && seq $FILES | xargs touch) &&
 	    cd slow && seq 100 | xargs touch" || atf_fail "beta cannot create"
 	at alpha 'test -e /proc/self/io' || atf_skip "the kernel does not count writes"
+	plain_ls $((FILES / 4))
+	plain_ls 15
 	few_requests
 	stalled_task
 	for n in alpha beta; do
