@@ -379,9 +379,13 @@ CASE(directory_released)
 static void
 rgrp_passed_body(void)
 {
+	const struct rgrps *rs = pair.fs[0]->rgrps;
 	struct call c;
 
 	file = pair_file(mine, "large", 1, 0);
+	take_other_rgrps();
+	/* The search comes here last. */
+	take(0, GL_RGRP, rs->byindex[my_rgrp()->index - 1]->ri.addr);
 	lose();
 	start(&c, fill, LONG_US);
 	ended(&c, 0);

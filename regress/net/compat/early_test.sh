@@ -55,8 +55,8 @@ node_body() {
 }
 node_cleanup() { cleanup; }
 
-# Alpha keeps the locks of the blocks that beta's next files will get.  An old
-# mount only tries those, and would fail if the engine answered EAGAIN.
+# Alpha has asked ahead for the locks of free blocks.  An old mount only tries
+# such locks, and its create must wait instead of failing with EAGAIN.
 atf_test_case mount cleanup
 mount_head() { early_head; }
 mount_body() {
