@@ -113,9 +113,8 @@ else
 	waited=yes
 fi
 sleep $((fence_at > $(date +%s) ? fence_at - $(date +%s) : 0))
-# The exit status of these reports the pending fence.
+# The exit status reports the pending fence.
 types beta status || :
-types beta lockspaces || :
 
 say "the administrator confirms that alpha is off"
 types beta "fence confirm alpha" || fail "the fence is not confirmed"
