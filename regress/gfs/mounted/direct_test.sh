@@ -5,7 +5,8 @@
 # Tests O_DIRECT on real mounts of loop devices: the requests that the disk
 # counts, the cases that use the cache, and coherence between two nodes.  With
 # writes held at the disk, it tests that the queue is deep, and that truncation,
-# another node, a stop and the exit of a killed mount all wait for them.
+# another node, a stop and the exit of a killed mount all wait for them.  A
+# guest provides device mapper.
 
 SRC=@SRC@
 O=@O@
@@ -191,8 +192,22 @@ shared_cleanup() {
 	return $status
 }
 
+atf_test_case mapper cleanup
+mapper_head() { needs linux.uml python3 dmsetup losetup; }
+mapper_body() {
+	# Put everything on the volume, where the guest finds it.
+	start 50M
+	cp "$O/sbin/mount.gfs" "$PY" "${PY%.py}_guest.sh" mnt
+	stop
+	# shellcheck disable=SC2016 # for the shell there
+	atf_check -o match:'^multipath' -o match:'in flight after the exit: 0' \
+	    "$SRC/regress/interop/kernel-gfs2" image 'sh -e $MNT/direct_guest.sh'
+}
+mapper_cleanup() { leave "$PWD"; }
+
 atf_init_test_cases() {
 	atf_add_test_case requests
 	atf_add_test_case held
 	atf_add_test_case shared
+	atf_add_test_case mapper
 }
