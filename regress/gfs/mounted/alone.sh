@@ -36,6 +36,8 @@ wait_free() {
 	i=0
 	while [ -n "$(holders)" ]; do
 		i=$((i + 1))
+		# Detaches the copies in namespaces that other tests have made.
+		[ $i -ne 20 ] || { rmdir mnt 2>/dev/null && mkdir mnt; } || :
 		[ $i -lt 600 ] || atf_fail "mount.gfs does not end"
 		sleep 0.05
 	done
