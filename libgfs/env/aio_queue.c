@@ -43,7 +43,7 @@
 enum {
 	SLOTS = 256,
 	BATCH = 32,	       /* requests in one system call */
-	SMALL_MAX = 32 * 1024, /* bytes: one request on any device */
+	SMALL_MAX = 64 * 1024, /* bytes: one request on nearly any device */
 	LARGE_SLOTS = SLOTS / 2,
 	LARGE_BYTES = 16 << 20,
 	STACK = 256 * 1024,

@@ -207,7 +207,7 @@ ATF_TC_BODY(lock, tc)
 static void
 crowd_body(void)
 {
-	const size_t count = 600, large = 64 << 10;
+	const size_t count = 600, large = 68 << 10;
 	uint8_t *out = dev_alloc(count * large), *in = dev_alloc(count * large);
 	int fd = open("disk", O_RDWR | O_CREAT | O_TRUNC, 0600);
 	struct iobatch b;

@@ -5,7 +5,7 @@
 # and then through a target that delays each write by five seconds.
 
 cp "$MNT/mount.gfs" "$MNT/direct.py" /run
-cd /run
+cd /run || exit
 mkdir mnt
 for module in fs/fuse/fuse drivers/block/loop drivers/md/dm-mod \
     drivers/md/dm-delay drivers/md/dm-multipath drivers/md/dm-round-robin; do
