@@ -17,8 +17,8 @@
  * absent.3  Callers retry after each recovery, and every RETRY_US: a survivor
  *     may have freed space or renamed a file.
  * absent.4  Every path needs the root's glock, and every allocation that of the
- *     rindex.  A mount takes both back soon after another node's change, in case
- *     that node is lost later.  If the changes continue, it asks less often.
+ *     rindex.  A mount takes both back soon after another node's change, in
+ *     case that node is lost later.  It asks less often if changes continue.
  */
 
 #include <errno.h>

@@ -97,7 +97,7 @@ root_body() {
 	mounts alpha beta
 	at beta "mkdir beta"
 	at alpha "mkdir alpha && echo alpha >alpha/file"
-	root=$(at alpha "stat -c %i .")
+	root=$(lab sh alpha -- stat -c %i /srv/data) || atf_fail "no root"
 	eventually 60 root_shared "$root" || atf_fail "beta does not regain the root"
 	lose_alpha
 	works beta beta/first
