@@ -41,7 +41,7 @@ map delay "$loop" 0 0 "$loop" 0 5000 "$loop" 0 0
 server=$(grep -l '\[aio\]' /proc/[0-9]*/maps | cut -d / -f 3 | sort -n | head -n 1)
 python3 direct.py async mnt/f 100 2>/dev/null &
 until [ "$(delayed)" -ge 100 ]; do
-	kill -0 $!
+	kill -0 $! || exit
 	sleep 0.05
 done
 kill -s KILL "$server"

@@ -85,14 +85,20 @@ in_flight() {
 }
 
 # hold COUNT COMMAND...: starts the writer, and waits until the disk has COUNT.
+# A background write can block the disk first, and the reads of mmp.7 with it.
 hold() {
 	count=$1
 	shift
-	atf_check fsfreeze -f under
-	"$@" "$count" >said 2>&1 &
-	writer=$!
-	eventually 30 in_flight "$count" ||
-	    atf_fail "the disk has $(cat "$sys/inflight") requests: $(cat said)"
+	for _ in 1 2 3; do
+		atf_check fsfreeze -f under
+		"$@" "$count" >said 2>&1 &
+		writer=$!
+		eventually 15 in_flight "$count" && return
+		had=$(cat "$sys/inflight")
+		atf_check fsfreeze -u under
+		wait "$writer" || atf_fail "$(cat said)"
+	done
+	atf_fail "the disk has $had requests, not $count writes"
 }
 
 # waits WHAT PID: checks that the process stays until the disk has answered.
@@ -143,7 +149,7 @@ held_body() {
 		wait
 		eventually 30 no_server || atf_fail "mount.gfs does not exit"
 		atf_check umount -i mnt
-		atf_check "$O/sbin/mount.gfs" -o disk_timeout=60 "$dev" mnt
+		atf_check "$O/sbin/mount.gfs" -o disk_timeout=60,commit=3600 "$dev" mnt
 		atf_check -o inline:'409600\n' sh -c 'tr -d "\0" <mnt/f | wc -c'
 	done
 	unmount_local
@@ -162,7 +168,8 @@ shared_body() {
 	quorate alpha beta
 	atf_check -o ignore mkfs.gfs2 -K -O -q -p lock_dlm -t demo:data -j 2 -J 8 "$dev"
 	for node in alpha beta; do
-		lab mount $node || atf_fail "$node cannot mount"
+		atf_check "$L" sh $node -- "$O/sbin/mount.gfs" -o commit=3600 \
+		    "$dev" /srv/data
 	done
 	alpha=/proc/$(cat "$D/alpha/pid")/root/srv/data
 	beta=/proc/$(cat "$D/beta/pid")/root/srv/data
