@@ -166,7 +166,7 @@ given_up_body() {
 	kill -STOP $(cat stopped)
 	lab sh gamma -- sh -c 'echo more >>/srv/inner/f; sync /srv/inner/f' 2>/dev/null &
 	eventually 30 grep -q 'out of service, because disk .* has not answered for 5 s' \
-	    $D/gamma/log || atf_fail "gamma goes on: $(tail -1 $D/gamma/log)"
+	    $D/gamma/log || { tail -n 30 $D/gamma/log; atf_fail "gamma goes on"; }
 	kill -CONT $(cat stopped)
 	atf_check -o match:'^synced$' $L sh alpha -- timeout 60 cat /srv/inner/f
 	atf_check -o match:'fence: gamma is fenced' cat $D/alpha/log

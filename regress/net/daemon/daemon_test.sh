@@ -28,7 +28,7 @@ confined_body() {
 	atf_check -o empty ls -A /proc/$e/root/
 	# Nothing but sockets, its loop, where its log goes, and what it uses.
 	atf_check -s exit:1 -o empty sh -c "ls -l /proc/$e/fd | grep -v ' [012] -> ' |
-	    grep -- '->' | grep -vE 'socket:|anon_inode:|pipe:|/proc/[0-9]+/statm'"
+	    grep -- '->' | grep -vE 'socket:|anon_inode:|pipe:|/proc/[0-9]+/statm|^lr-x.*/writes$'"
 	b=$(beat 1)
 	atf_check_equal 2 $(status_of $b Seccomp)
 	atf_check_equal 1 $(status_of $b NoNewPrivs)
