@@ -35,6 +35,8 @@ by_simulator() {
 	case $1 in *@*) first=${1#*@} first=${first%=*} ;; esac
 	$LD_SIM -Wl,-s -o "$dir/sim-$number" $objects $SIM_OBJS || exit 1
 	by=$(simulate -s "$first" -c 1)
+	# Some rare executions are known only for nodes that wait for every fence.
+	[ -n "$by" ] || by=$(simulate -E -s "$first" -c 1)
 	# shellcheck disable=SC2086
 	[ -n "$by" ] || by=$(simulate -s 1 -c "$count" $until)
 	echo "$by"

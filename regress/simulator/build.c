@@ -54,8 +54,10 @@ const struct build build_next = { "next", WIRE_FEATURES | 2, next_node_new,
 static uint64_t
 features_of(const struct sim *s, const struct build *b)
 {
-	return world_is(s, WORLD_REVISE) ? b->features :
-					   b->features & ~FEATURE_REVISE;
+	uint64_t features = b->features & ~s->lacks;
+
+	return world_is(s, WORLD_REVISE) ? features :
+					   features & ~FEATURE_REVISE;
 }
 
 /* The build of a member, if it still is in the life that the view names. */

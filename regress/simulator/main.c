@@ -14,6 +14,7 @@
 #include <stdatomic.h>
 #include <unistd.h>
 
+#include "core/common/version.h"
 #include "sim.h"
 
 struct sums {
@@ -201,7 +202,7 @@ static void NORETURN
 usage(void)
 {
 	fprintf(stderr,
-	    "usage: sim [-dgkLMRrSvw] [-c count] [-j jobs] [-m kill|cut] "
+	    "usage: sim [-dEgkLMRrSvw] [-c count] [-j jobs] [-m kill|cut] "
 	    "[-n nodes] [-o oracle] [-p profile] "
 	    "[-s seed] [-T seconds] [-W worlds] [-x numbers]\n"
 	    "-W any: worlds drawn by the seed, or by name, with commas, of");
@@ -235,14 +236,17 @@ main(int argc, char **argv)
 		errx(1, "cannot start");
 	proto->seed = 1;
 	proto->until = 8 * SEC;
-	while (
-	    (ch = getopt(argc, argv, "c:dgj:kLMm:n:o:p:RrSs:T:vW:wx:")) != -1) {
+	while ((ch = getopt(argc, argv, "c:dEgj:kLMm:n:o:p:RrSs:T:vW:wx:")) !=
+	    -1) {
 		switch (ch) {
 		case 'c':
 			count = number(optarg, 1, 100000000);
 			break;
 		case 'd':
 			proto->two_disks = true;
+			break;
+		case 'E':
+			proto->lacks = FEATURE_EARLY;
 			break;
 		case 'g':
 			proto->generated = true;
