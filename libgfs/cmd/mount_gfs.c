@@ -354,7 +354,7 @@ tell(struct worker *w)
 	tell_oldest(w, owed);
 	gfs_tell(w->fs, w->o->device, n, longest, owed);
 	if (w->o->disk_us != 0 && owed >= w->o->disk_us)
-		gfs_give_up(w->fs, w->o->device, owed);
+		gfs_give_up(w->fs, w->o->device, w->o->disk_us);
 }
 
 static int
