@@ -118,6 +118,8 @@ compile() {
 # The shrinker proves itself on one that was caught, and so does the status of
 # many runs of which some fail.
 shrink() {
+	# The seed may fail only with -E (by_simulator).
+	! $limit "$dir/sim-$number" $options -s "$1" >/dev/null 2>&1 || options="$options -E"
 	$limit "$dir/sim-$number" $options -s "$1" -S >"$dir/shrunk" || exit 1
 	sed 's/^/	/' "$dir/shrunk"
 	small=$(sed -n 's/^sim //p' "$dir/shrunk")
