@@ -309,18 +309,24 @@ malformed(struct client *cl, const char *what)
 	client_lost(cl, what);
 }
 
-/* There is no place for it, and it hears so as the answer to what it asks. */
 static void
-refuse(struct client *cl, uint32_t msgid)
+send_result(struct client *cl, uint32_t msgid, uint32_t error, const char *text)
 {
 	struct wbuf w;
 
 	wbuf_init(&w, 256);
-	wbuf_u32(&w, EUSERS);
-	wbuf_str(&w,
-	    "clusterd has reached its limit of clients, in total or for this user");
+	wbuf_u32(&w, error);
+	wbuf_str(&w, text);
 	(void)ipc_send(cl->ipc, M_RESULT, msgid, w.data, w.len, -1);
 	wbuf_free(&w);
+}
+
+/* There is no place for it, and it hears so as the answer to what it asks. */
+static void
+refuse(struct client *cl, uint32_t msgid)
+{
+	send_result(cl, msgid, EUSERS,
+	    "clusterd has reached its limit of clients, in total or for this user");
 }
 
 /* K6.  What a mount does when it has said that it is one is its own affair. */
@@ -400,7 +406,6 @@ batch_ok(const struct msg *m)
 static void
 give_batch(struct client *cl, const struct msg *batch)
 {
-	static const uint8_t success[6]; /* errno 0, and an empty text */
 	struct control *c = cl->control;
 	struct msg m = { .fd = -1 };
 	uint64_t id = cl->id;
@@ -411,8 +416,7 @@ give_batch(struct client *cl, const struct msg *batch)
 		return;
 	}
 	if (batch->len == 0)
-		(void)ipc_send(cl->ipc, M_RESULT, batch->id, success,
-		    sizeof(success), -1);
+		send_result(cl, batch->id, 0, "");
 	rbuf_init(&r, batch->data, batch->len);
 	while (rbuf_left(&r) > 0 && (cl = find(c, id)) != NULL && !cl->dead &&
 	    cl->place != PLACE_NONE) {

@@ -86,15 +86,6 @@ struct aio_queue {
 	struct slot slot[SLOTS];
 };
 
-static uint64_t
-clock_us(clockid_t id)
-{
-	struct timespec ts;
-
-	clock_gettime(id, &ts);
-	return (uint64_t)ts.tv_sec * 1000000 + (uint64_t)ts.tv_nsec / 1000;
-}
-
 /* aio_queue.1 */
 bool
 aio_queue_never_blocks(int fd)

@@ -6,6 +6,8 @@
 #ifndef GFS_AIO_QUEUE_H
 #define GFS_AIO_QUEUE_H
 
+#include <time.h>
+
 #include "base/writes.h"
 #include "env.h"
 
@@ -27,6 +29,15 @@ struct write_guard {
 	struct writes *_Atomic writes;	/* the record for fencing, or NULL */
 	_Atomic int	 barred;	/* a descriptor without permit, or -1 */
 };
+
+static inline uint64_t
+clock_us(clockid_t id)
+{
+	struct timespec ts;
+
+	clock_gettime(id, &ts);
+	return (uint64_t)ts.tv_sec * 1000000 + (uint64_t)ts.tv_nsec / 1000;
+}
 
 struct aio_queue;
 

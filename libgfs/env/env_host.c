@@ -76,15 +76,6 @@ struct host {
 
 /* Microseconds, the unit of every deadline. */
 static uint64_t
-clock_us(clockid_t id)
-{
-	struct timespec ts;
-
-	clock_gettime(id, &ts);
-	return (uint64_t)ts.tv_sec * 1000000 + (uint64_t)ts.tv_nsec / 1000;
-}
-
-static uint64_t
 host_now(struct env *env)
 {
 	return clock_us(CLOCK_MONOTONIC);
