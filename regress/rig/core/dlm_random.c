@@ -67,7 +67,7 @@ on_ast(struct fx *fx, struct fx_lock *l)
 	if (orderly && l->haslvb && l->mode >= DLM_PR && !lvb[l->res].torn)
 		ATF_REQUIRE_MSG((l->sbflags & DLM_SBF_VALNOTVALID) == 0,
 		    "res%u: node %u is told that the value is not valid, but "
-		    "nobody failed",
+		    "no node has failed",
 		    l->res, l->node);
 	if (l->wrote != 0 && l->status == 0) {
 		lvb[l->res].floor = MAX(l->wrote, lvb[l->res].floor);
@@ -481,7 +481,7 @@ check_rest(struct fx *fx)
 			    dlm_mode_name(p->asked), dlm_mode_name(h->told));
 		}
 		ATF_REQUIRE_MSG(blocked,
-		    "res%u: node %u waits for %s and nobody is in the way",
+		    "res%u: node %u waits for %s, but no lock conflicts",
 		    p->res, p->node, dlm_mode_name(p->asked));
 	}
 }

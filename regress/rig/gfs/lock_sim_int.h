@@ -10,7 +10,7 @@
 
 enum {
 	NODES_MAX = 8,
-	LOCKS_MIN = 32 /* nobody is refused who has fewer */
+	LOCKS_MIN = 32 /* a node with fewer is never refused */
 };
 
 enum kind {
@@ -77,7 +77,7 @@ struct lm {
 	const struct lm_up *up;
 	void *arg;
 	bool dead;
-	bool unknown; /* ... which nobody knows: it still has its slot */
+	bool unknown; /* ... but not noticed yet: it still has its slot */
 	bool absent, fenced;
 	unsigned locks;
 	struct msgq in, out; /* to the node, to the master */
