@@ -79,14 +79,34 @@ quorum_text(struct shell *sh)
 	table_free(t);
 }
 
+/* True unless each recovering lockspace grants locks before the fence. */
+static bool
+lockspace_stopped(struct shell *sh)
+{
+	const struct cl_field *f;
+	struct table *t;
+	bool stopped = false;
+	unsigned n;
+
+	if (cmd_ask(sh, "lockspaces", "", &t) != EX_DONE)
+		return true;
+	for (unsigned i = 0; i < table_rows(t); i++) {
+		f = table_get(t, i, &n);
+		stopped |= field_num(f, n, "joined") != 0 &&
+		    field_num(f, n, "early") == 0 &&
+		    strcmp(field_str(f, n, "state"), "running") != 0;
+	}
+	table_free(t);
+	return stopped;
+}
+
 static void
 status_text(struct shell *sh, const struct cl_field *f, unsigned n)
 {
 	FILE *out = sh->out;
 	uint64_t pending = field_num(f, n, "fence_pending");
 	uint64_t blocked = field_num(f, n, "lockspaces_blocked");
-	bool stopped = blocked != 0 &&
-	    strstr(field_str(f, n, "blocked_text"), " runs, ") == NULL;
+	bool stopped = blocked != 0 && lockspace_stopped(sh);
 
 	text_line(out, "%s on %s (epoch %llu)", field_str(f, n, "cluster"),
 	    field_str(f, n, "node"),
