@@ -219,13 +219,20 @@ iopen_before_release(struct glock *gl)
 int
 gfs_opened(struct ginode *ip)
 {
+	struct gholder gh;
 	int error = inode_await(ip);
 
+	gholder_init(&gh);
 	/* iopen.2: a demotion in progress would miss this open. */
 	if (error == 0 && (!ip->valid || ip->gl->demoting))
 		error = iopen_hold(ip);
+	if (error == 0 && !ip->valid && ip->ceded)
+		error = inode_lock(ip, GLS_SH, GLF_ANY, &gh);
+	if (error == 0 && unlinked_emptied(ip))
+		error = ESTALE;
 	if (error == 0)
 		ip->opens++;
+	glock_release(&gh);
 	return error;
 }
 

@@ -291,6 +291,7 @@ bool	 unlinked_found(struct gfs *, uint64_t addr, bool walk);
 bool	 unlinked_drain(struct gfs *);
 /* Will a removed file be freed after a lost node's fence? */
 bool	 unlinked_postponed(const struct gfs *);
+bool	 unlinked_emptied(const struct ginode *);
 /* Queues the next few unlinked dinodes of the volume; ENOENT: the walk is over. */
 struct rgrp_walk {
 	unsigned	 rgrp;

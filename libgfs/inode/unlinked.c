@@ -26,7 +26,8 @@
  * U7  a writer that finds no room waits for what is being freed, but not for
  *     files that are open elsewhere: their writers may be waiting in the same way;
  * U8  a deleter does not wait for a lost node's fence: it leaves the inode, whole
- *     or partly freed as after a crash, in the queue.
+ *     or partly freed as after a crash, in the queue.  Once it has lost its
+ *     contents, no node opens it again.
  *
  * One fiber tries what could not be done at once; its queue is bounded, and
  * what does not fit is left to U4.
@@ -197,6 +198,7 @@ delete_orphan(struct ginode *ip, struct unlinked *ul)
 	}
 	ul->freed += error == 0;
 	ul->refused += error == EAGAIN;
+	ip->ceded |= error == EHOSTDOWN; /* for unlinked_emptied() */
 	if (error == 0)
 		inode_set_lvb(ip);
 	if (error == 0 || error == ESTALE)
@@ -300,6 +302,14 @@ has_old_names(const struct ginode *ip)
 {
 	return ip->ceded && ip->fs->lmops->clustered(ip->fs->lm) &&
 	    (inode_is(ip, S_IFREG) || inode_is(ip, S_IFLNK));
+}
+
+/* U8.  A file that was empty anyway looks the same. */
+bool
+unlinked_emptied(const struct ginode *ip)
+{
+	return has_old_names(ip) && ip->opens == 0 && ip->nlink == 0 &&
+	    ip->size == 0;
 }
 
 void

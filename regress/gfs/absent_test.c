@@ -540,6 +540,36 @@ free_postponed_body(void)
 }
 CASE(free_postponed)
 
+/* U8: only the dinode is left to free, and the lost node has read its bitmap. */
+static void
+emptied_body(void)
+{
+	struct gholder gh;
+
+	file = pair_file(mine, "large", 1, 1);
+	removed = gfs_ihold(file);
+	ATF_REQUIRE_EQ(0, gfs_opened(removed));
+	goes_on(unlink_large);
+	gholder_init(&gh);
+	ATF_REQUIRE_EQ(0,
+	    glock_lock(pair.fs[1], GL_RGRP,
+		rgrp_of(pair.fs[0], removed->addr)->ri.addr, GLS_SH, GLF_SKIP,
+		&gh));
+	glock_release(&gh);
+	lose();
+	goes_on(close_removed);
+	ATF_REQUIRE(!removed->gone && removed->size == 0);
+	ATF_REQUIRE_EQ(ESTALE, gfs_opened(removed));
+	/* Like a third node, which has to read the dinode first. */
+	glock_expire(removed->gl);
+	env_sleep(vol_env(), LONG_US);
+	ATF_REQUIRE_EQ(ESTALE, gfs_opened(removed));
+	fence(LONG_US);
+	ATF_REQUIRE(removed->gone);
+	gfs_iput(removed);
+}
+CASE(emptied)
+
 /* The lost node may have had the removed file open; no rgrp is refused. */
 static void
 space_postponed_body(void)
@@ -614,6 +644,7 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, all_blocks_refused);
 	ATF_TP_ADD_TC(tp, absent_master);
 	ATF_TP_ADD_TC(tp, free_postponed);
+	ATF_TP_ADD_TC(tp, emptied);
 	ATF_TP_ADD_TC(tp, space_postponed);
 	ATF_TP_ADD_TC(tp, few_locks_kept);
 	return atf_no_error();
