@@ -81,7 +81,7 @@ struct ginode {
 	bool			 wanted;	/* a peer waits to delete it */
 	bool			 nameless;	/* never had a name, may get one */
 	bool			 known;		/* the fields were read at least once */
-	bool			 ceded;		/* another node may have changed its names */
+	bool			 ceded;		/* the kernel may have stale names of it */
 	bool			 unhurried;	/* gfs_unhurried() */
 	bool			 ended_setid;	/* by a write: gfs_setid_ended() */
 	struct rgrp_hold	*res;		/* bmap_map() allocates from here */
@@ -160,6 +160,7 @@ struct gfs {
 	bool			 root_used;	/* a name in it was looked up */
 	unsigned		 in_a_row;	/* new inodes; namei.c */
 	uint64_t		 tenures;	/* iopen.c */
+	bool			 direct_used;	/* since zero.c last paused */
 	uint64_t		 sought[61];	/* O4 there: inodes, by a hash */
 
 	struct ginode		*master, *root, *jindex, *rindex, *per_node;

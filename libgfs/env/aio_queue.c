@@ -2,14 +2,15 @@
 /* Copyright (c) 2026 The clusterd authors */
 
 /*
- * Reads and writes of a block device through io_submit(2), which keeps more
- * requests in flight than there are threads.  The loop's thread reaps all
+ * Reads, writes and flushes of a block device through io_submit(2), which keeps
+ * more requests in flight than there are threads.  The loop's thread reaps all
  * completions.
  *
  * aio_queue.1  The loop must not block.  It submits only small requests, with
  *     RWF_NOWAIT, and only to the listed drivers: others accept the flag and
  *     may block anyway.  One submitter thread, which may block, takes all other
- *     requests, and those that the kernel could not start at once.
+ *     requests, and those that the kernel could not start at once.  A flush
+ *     takes no flags, and always runs in a worker of the kernel.
  * aio_queue.2  One word of the record for fencing (writes.1) holds the start of
  *     the oldest write.  The word is set before the submission, and a failure
  *     is counted before the word changes.
@@ -109,6 +110,12 @@ aio_queue_never_blocks(int fd)
 	return false;
 }
 
+static bool
+is_write(const struct req *r)
+{
+	return r->op == IO_WRITE || r->op == IO_WRITE_FUA;
+}
+
 /* Submission, in both threads. */
 
 /* Reports a request that the kernel has not seen to the loop. */
@@ -136,7 +143,7 @@ submit_some(struct aio_queue *q, struct slotq *list)
 
 	while (n < BATCH && (s = STAILQ_FIRST(list)) != NULL) {
 		STAILQ_REMOVE_HEAD(list, entry);
-		if (s->req->op != IO_READ &&
+		if (is_write(s->req) &&
 		    s->req->fd == atomic_load(&q->guard->barred)) {
 			refuse(q, s, BARRED); /* aio_queue.3 */
 			continue;
@@ -218,8 +225,9 @@ occupy(struct aio_queue *q, struct reqq *waiting)
 	}
 	s->req = r;
 	s->cb = (struct iocb){ .aio_data = (uint64_t)(s - q->slot),
-		.aio_lio_opcode =
-		    r->op == IO_READ ? IOCB_CMD_PREAD : IOCB_CMD_PWRITE,
+		.aio_lio_opcode = is_write(r) ? IOCB_CMD_PWRITE :
+		    r->op == IO_READ	      ? IOCB_CMD_PREAD :
+						IOCB_CMD_FDSYNC,
 		.aio_rw_flags = r->op == IO_WRITE_FUA ? RWF_DSYNC : 0,
 		.aio_fildes = (uint32_t)r->fd,
 		.aio_buf = (uintptr_t)r->buf,
@@ -227,7 +235,7 @@ occupy(struct aio_queue *q, struct reqq *waiting)
 		.aio_offset = (int64_t)r->off,
 		.aio_flags = IOCB_FLAG_RESFD,
 		.aio_resfd = (uint32_t)q->efd };
-	if (r->op != IO_READ) {
+	if (is_write(r)) {
 		s->noted = clock_us(CLOCK_BOOTTIME);
 		TAILQ_INSERT_TAIL(&q->writes, s, write_entry);
 		note_oldest(q);
@@ -241,7 +249,7 @@ vacate(struct aio_queue *q, struct slot *s, int error)
 {
 	struct req *r = s->req;
 
-	if (r->op != IO_READ) {
+	if (is_write(r)) {
 		TAILQ_REMOVE(&q->writes, s, write_entry);
 		note_oldest(q);
 	}
@@ -281,7 +289,8 @@ aio_queue_submit(struct aio_queue *q)
 	while (q->used < SLOTS && !STAILQ_EMPTY(&q->small)) {
 		s = occupy(q, &q->small);
 		if (q->nowait) {
-			s->cb.aio_rw_flags |= RWF_NOWAIT;
+			if (s->req->op != IO_FLUSH)
+				s->cb.aio_rw_flags |= RWF_NOWAIT;
 			STAILQ_INSERT_TAIL(&now, s, entry);
 		} else {
 			STAILQ_INSERT_TAIL(&later, s, entry);
@@ -321,7 +330,7 @@ complete(struct aio_queue *q, struct slot *s, int64_t result)
 	q->nowait &= error != EOPNOTSUPP;
 	if (error == EOPNOTSUPP || error == EINVAL || error == EINTR)
 		error = EAGAIN;
-	if (w != NULL && s->req->op != IO_READ && error != EAGAIN &&
+	if (w != NULL && is_write(s->req) && error != EAGAIN &&
 	    !write_is_over(error))
 		atomic_fetch_add(&w->failed, 1); /* aio_queue.2 */
 	finish(q, s, error);

@@ -187,6 +187,12 @@ env_fibers(const struct env *env)
 	return env->alive;
 }
 
+bool
+env_runnable(const struct env *env)
+{
+	return !TAILQ_EMPTY(&env->run);
+}
+
 /* E4 */
 static void
 rearm(struct env *env)

@@ -82,6 +82,7 @@ void	 env_run(struct env *);
 /* The host's timer went off and is not armed any more; before env_run(). */
 void	 env_fired(struct env *);
 uint64_t env_deadline(const struct env *);	/* UINT64_MAX: none */
+bool	 env_runnable(const struct env *);	/* env_run() has a fiber to run */
 unsigned env_fibers(const struct env *);	/* alive */
 
 /* From here on: only inside a fiber, unless said otherwise. */

@@ -45,7 +45,9 @@ enum {
 	FREE_MAX = 256,
 	HELPER_STACK = 256 * 1024, /* the usual 8 MB count against a limit */
 	CROWDED_US = 1000, /* others have had the processor for so long */
-	SHY_US = 30000	   /* then there is no polling */
+	SHY_US = 30000,	   /* then there is no polling */
+	DISK_POLLS = 4,	   /* polling for the disk lasts so many times longer */
+	SPINS = 32	   /* direct checks between two turns of the loop */
 };
 
 struct host {
@@ -71,6 +73,9 @@ struct host {
 	unsigned nspare;
 	struct aio_queue *aio; /* or NULL */
 	struct event *submitter;
+	unsigned pending;     /* requests that are not answered */
+	void (*poll)(void *); /* or NULL */
+	void *poll_arg;
 	uint64_t began; /* us: fibers, in this turn of the loop; or 0 */
 };
 
@@ -233,6 +238,14 @@ to_helpers(struct host *h, struct req *r)
 	pthread_mutex_unlock(&h->lock);
 }
 
+/* Under load a flush is faster in the kernel's worker, else in a helper. */
+static bool
+suits_aio(const struct host *h, enum io_op op)
+{
+	return op == IO_READ || op == IO_WRITE || op == IO_WRITE_FUA ||
+	    (op == IO_FLUSH && h->pending > 1);
+}
+
 static void
 host_submit(struct env *env, int fd, enum io_op op, uint64_t off, void *buf,
     size_t len, struct iobatch *b)
@@ -253,8 +266,8 @@ host_submit(struct env *env, int fd, enum io_op op, uint64_t off, void *buf,
 	r->off = off;
 	r->buf = buf;
 	r->len = len;
-	if (h->aio == NULL ||
-	    (op != IO_READ && op != IO_WRITE && op != IO_WRITE_FUA)) {
+	h->pending++;
+	if (h->aio == NULL || !suits_aio(h, op)) {
 		to_helpers(h, r);
 		return;
 	}
@@ -285,6 +298,7 @@ report(struct env *env, struct req *r, int error)
 {
 	struct host *h = env_host(env);
 
+	h->pending--;
 	env_io_done(env, r->batch, error);
 	if (h->nspare < FREE_MAX) {
 		STAILQ_INSERT_HEAD(&h->spare, r, entry);
@@ -359,18 +373,48 @@ on_timer(evutil_socket_t fd, short what, void *arg)
 	run(arg);
 }
 
+/* Checks the kernel and the disk directly, which is faster than epoll. */
+static void
+spin(struct env *env)
+{
+	struct host *h = env_host(env);
+
+	for (unsigned i = 0; i < SPINS && !env_runnable(env); i++) {
+		if (h->poll != NULL)
+			h->poll(h->poll_arg);
+		if (!env_runnable(env))
+			reap(env);
+	}
+	if (!env_runnable(env))
+		return;
+	run(env);
+	if (h->aio != NULL)
+		aio_queue_submit(h->aio);
+}
+
+void
+env_host_poll(struct env *env, void (*fn)(void *), void *arg)
+{
+	struct host *h = env_host(env);
+
+	h->poll = fn;
+	h->poll_arg = arg;
+}
+
 /*
- * To wake a processor that sleeps takes longer than most requests do, in a virtual machine
- * five times as long.  Who polls is not woken; but it has to give way to others, and then
- * comes after all of them.  So it is done only where work follows on work, and nobody else
- * has much to do.
+ * Waking an idle processor takes longer than most requests, in a virtual
+ * machine five times as long.  A polling thread needs no wakeup, but it must
+ * yield, and then runs after all other threads.  So the loop polls only while
+ * events follow each other closely and a processor is idle.  It polls longer
+ * for the disk, if the disk's last answer came within that time.
  */
 void
 env_host_loop(struct env *env, uint64_t poll_us)
 {
 	struct host *h = env_host(env);
 	uint64_t now = host_now(env), before, worked = 0, until = 0, shy = 0;
-	bool polls;
+	uint64_t gap, disk_us = DISK_POLLS * poll_us;
+	bool polls, for_disk = false, fast_disk = false;
 
 	do {
 		polls = now < until;
@@ -385,11 +429,18 @@ env_host_loop(struct env *env, uint64_t poll_us)
 		if (event_base_loop(h->base,
 			polls ? EVLOOP_NONBLOCK : EVLOOP_ONCE) != 0)
 			return;
+		if (polls && h->began == 0)
+			spin(env);
 		now = host_now(env);
 		if (h->began == 0)
 			continue;
-		if (h->began - worked < 2 * poll_us && now >= shy)
-			until = now + poll_us;
+		gap = h->began - worked;
+		if (for_disk)
+			fast_disk = gap < disk_us;
+		if (gap < (for_disk ? disk_us : 2 * poll_us) && now >= shy)
+			until = now +
+			    (h->pending > 0 && fast_disk ? disk_us : poll_us);
+		for_disk = h->pending > 0;
 		worked = now;
 	} while (!event_base_got_break(h->base));
 }

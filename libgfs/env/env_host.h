@@ -26,6 +26,8 @@ int	 env_host_note(struct env *, const char *socket, bool cached,
 void	 env_host_aio(struct env *, bool nowait);
 /* Runs the event loop.  It may busy-poll for poll_us after an event. */
 void	 env_host_loop(struct env *, uint64_t poll_us);
+/* While it polls, the loop calls fn to check for requests.  fn may be NULL. */
+void	 env_host_poll(struct env *, void (*fn)(void *), void *arg);
 /* How long the disk has had a request outstanding, in us; 0 if it has none. */
 uint64_t env_host_owed(struct env *);
 /*

@@ -43,7 +43,7 @@ enum {
 	SMALL_MAX = 4096,      /* requests up to here are copied */
 	LARGE_MIN = 512 << 10, /* from here on they never are */
 	DEPTH = 34,	       /* small direct writes that keep their buffers */
-	TURN_MAX = 32	       /* requests read in one turn of the loop */
+	TURN_MAX = 8 /* requests read in one turn; the disk waits for them */
 };
 
 #define WITHDRAWN_WAIT_US 5000000
@@ -454,6 +454,15 @@ readable(evutil_socket_t fd, short what, void *arg)
 		continue;
 }
 
+static void
+poll_channel(void *arg)
+{
+	struct fuse_host *h = arg;
+
+	if (h->reading)
+		(void)receive(h);
+}
+
 /* While reading pauses (F2), or requests lack a fiber. */
 static void
 tick(evutil_socket_t fd, short what, void *arg)
@@ -561,6 +570,7 @@ fuse_host_start(struct fuse_host *h, struct env *env, struct event_base *base,
 	if (h->ev == NULL || h->tick == NULL || h->trim == NULL)
 		return ENOMEM;
 	set_reading(h, true);
+	env_host_poll(env, poll_channel, h);
 	return 0;
 }
 
@@ -593,6 +603,7 @@ fuse_host_stop(struct fuse_host *h)
 	gfs_on_loss(h->fs, NULL, NULL);
 	if (h->nodes.root != NULL)
 		fnodes_stop(h);
+	env_host_poll(h->env, NULL, NULL);
 	fuse_buffers_free(&h->buffers);
 	if (h->ev != NULL)
 		event_free(h->ev);

@@ -134,6 +134,7 @@ transfer(struct gfs *fs, enum io_op op, uint8_t *buf, const struct plan *p)
 {
 	struct iobatch batch;
 
+	fs->direct_used = true;
 	iobatch_init(&batch);
 	for (size_t i = 0; i < p->n; buf += p->run[i++].len) {
 		if (p->run[i].at == 0)

@@ -12,7 +12,8 @@
  *         land on the zeroes, and a commit relies on them if they are new.
  *         All buffers of the run are dropped afterwards.
  * zero.4  A mount has one request in flight, so that helper threads remain for
- *         other files.
+ *         other files.  While programs use direct I/O, it pauses after each
+ *         request, which leaves them half of the device's time.
  * zero.5  A failed request withdraws the mount: it may still reach the disk.
  */
 
@@ -24,9 +25,22 @@
 #include "zero.h"
 
 enum {
-	RUN_MIN = 64,  /* blocks; shorter runs go through the cache */
-	RUN_MAX = 2048 /* blocks in one request and one transaction */
+	RUN_MIN = 64,	/* blocks; shorter runs go through the cache */
+	RUN_MAX = 2048, /* blocks in one request and one transaction */
+	PAUSE_MAX_US = 100000
 };
+
+/* zero.4 */
+static void
+share_device(struct gfs *fs, uint64_t began)
+{
+	uint64_t took = env_now(fs->env) - began;
+
+	if (fs->direct_used) {
+		fs->direct_used = false;
+		env_sleep(fs->env, MIN(took, (uint64_t)PAUSE_MAX_US));
+	}
+}
 
 /* zero.4, zero.5 */
 static int
@@ -36,17 +50,21 @@ zero_run(struct ginode *ip, uint64_t blkno, uint64_t n)
 	struct rgrps *rs = fs->rgrps;
 	unsigned ticket = rs->zero_next++;
 	struct iobatch batch;
+	uint64_t began;
 	int error;
 
 	while (ticket != rs->zero_turn)
 		(void)env_wait(fs->env, &rs->zeroed, UINT64_MAX);
 	error = mmp_check_journal(fs);
+	began = env_now(fs->env);
 	if (error == 0) {
 		iobatch_init(&batch);
 		dev_submit(fs->dev, IO_ZERO, blkno << fs->bshift, NULL,
 		    (size_t)(n << fs->bshift), &batch);
 		error = env_io_wait(fs->env, &batch);
 	}
+	if (error == 0)
+		share_device(fs, began);
 	rs->zero_turn++;
 	env_wake_all(fs->env, &rs->zeroed);
 	if (error != 0)

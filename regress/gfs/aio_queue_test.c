@@ -235,6 +235,28 @@ crowd_body(void)
 }
 CASE(crowd)
 
+/* A flush beside other requests reaches the kernel, which refuses a pipe. */
+static void
+flush_body(void)
+{
+	int fd = open("disk", O_RDWR | O_CREAT | O_TRUNC, 0600);
+	struct iobatch write, file, pipe;
+
+	ATF_REQUIRE(fd != -1);
+	iobatch_init(&write);
+	iobatch_init(&file);
+	iobatch_init(&pipe);
+	env_submit(env, fd, IO_WRITE, 0, junk, 512, &write);
+	env_submit(env, fd, IO_FLUSH, 0, NULL, 0, &file);
+	env_submit(env, ends[1], IO_FLUSH, 0, NULL, 0, &pipe);
+	ATF_REQUIRE_EQ(0, env_io_wait(env, &write));
+	ATF_REQUIRE_EQ(0, env_io_wait(env, &file));
+	ATF_REQUIRE_EQ(EINVAL, env_io_wait(env, &pipe));
+	ATF_REQUIRE(noted() == 0 && atomic_load(&record->failed) == 0);
+	close(fd);
+}
+CASE(flush)
+
 ATF_TP_ADD_TCS(tp)
 {
 	ATF_TP_ADD_TC(tp, notes);
@@ -242,5 +264,6 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, settle);
 	ATF_TP_ADD_TC(tp, lock);
 	ATF_TP_ADD_TC(tp, crowd);
+	ATF_TP_ADD_TC(tp, flush);
 	return atf_no_error();
 }

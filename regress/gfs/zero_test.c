@@ -226,6 +226,32 @@ other_files_body(void)
 }
 PAIR_CASE(other_files)
 
+/* zero.4: the device has held the request for seconds of virtual time. */
+static void
+shared_device_body(void)
+{
+	struct ginode *ip = pair_file(pair.root[0], "image", PAIR_MAX, 'i');
+	void *block = dev_alloc(BLOCK);
+	struct call c;
+	size_t got;
+
+	for (unsigned direct = 0; direct < 2; direct++) {
+		start_blocked(&c, direct ? "f" : "g");
+		disk.bytes[IO_ZERO] = 0;
+		if (direct)
+			ATF_REQUIRE_EQ(0,
+			    gfs_read_direct(ip, block, BLOCK, 0, &got));
+		disk.hold = false;
+		env_sleep(vol_env(), 50000);
+		ATF_REQUIRE_EQ(direct, disk.bytes[IO_ZERO] == 0);
+		ATF_REQUIRE_EQ(0, finish(&c));
+		gfs_iput(c.ip);
+	}
+	dev_free(block);
+	gfs_iput(ip);
+}
+PAIR_CASE(shared_device)
+
 /* A node that needs every free block waits for the rgrp. */
 static void
 other_node_body(void)
@@ -453,6 +479,7 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, by_device);
 	ATF_TP_ADD_TC(tp, zero_range);
 	ATF_TP_ADD_TC(tp, other_files);
+	ATF_TP_ADD_TC(tp, shared_device);
 	ATF_TP_ADD_TC(tp, other_node);
 	ATF_TP_ADD_TC(tp, full);
 	ATF_TP_ADD_TC(tp, interrupted);
