@@ -8,11 +8,12 @@
 #   minimal  thinfuse.c, the limit of FUSE
 #   ours     mount.gfs on one of three lab nodes that all have it mounted
 #   base     the same with an earlier version, if BASE is set
-# The systems take turns in each repetition, and the medians are compared.  The
-# table goes to stdout and BUILD/bench/vm.txt, each sample to vm.samples there.
+# The systems take turns in each repetition, and the median of the turns' ratios
+# counts, because a shared host's speed drifts.  The table goes to stdout and
+# BUILD/bench/vm.txt, each sample to vm.samples there.
 #   ROWS          names from the table below (all)
-#   SECONDS_EACH  duration of a sample (2)
-#   REPS          repetitions (3)
+#   SECONDS_EACH  duration of a sample (1)
+#   REPS          repetitions (9)
 #   SIZE_MB       size of the large file (1000)
 #   DISK          a folder on the disk (/var/tmp)
 #   BASE          294c9d13, which is built from git, or a build directory
@@ -23,8 +24,8 @@ O=$(cd "$1" && pwd) || exit 1
 top=$(cd "$(dirname "$0")/../.." && pwd)
 # shellcheck source=regress/lab/loops.sh
 . "$top/regress/lab/loops.sh"
-SECONDS_EACH=${SECONDS_EACH:-2}
-REPS=${REPS:-3}
+SECONDS_EACH=${SECONDS_EACH:-1}
+REPS=${REPS:-9}
 SIZE_MB=${SIZE_MB:-1000}
 BASE=${BASE:-}
 name=${LAB:-vm$$}

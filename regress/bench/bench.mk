@@ -15,7 +15,7 @@ $(call prog,regress/bench/thinfuse,regress/bench/thinfuse.c,-luring)
 SKIPPED += $(O)/regress/bench/thinfuse
 
 .PHONY: bench-cluster bench-stops bench-fence bench-locks bench-capture bench-reload bench-kernel bench-fs bench-vm
-# ROWS="read1 dsync", SECONDS_EACH=2, REPS=3, BASE=294c9d13.
+# ROWS="read1 dsync", SECONDS_EACH=1, REPS=9, BASE=294c9d13.
 bench-vm: product $(O)/regress/bench/thinfuse
 	@sh regress/bench/bench-vm.sh $(O)
 # FILES=10000, REPS=1, MEMFS=PROGRAM.

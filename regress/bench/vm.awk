@@ -4,12 +4,17 @@
 # Prints the tables of bench-vm.sh from lines ROW|SYSTEM|RATE|AIM|AIM|AIM.  The
 # aims are shares of ext4, minimal and base.  "systems" names the columns.
 
+# Adds a value to the list of a row and system, which stays in ascending order.
+function insert(r, s, value, i) {
+	for (i = ++count[r, s]; i > 1 && rate[r, s, i - 1] > value; i--)
+		rate[r, s, i] = rate[r, s, i - 1]
+	rate[r, s, i] = value
+}
+
 {
 	if (!($1 in seen)) { seen[$1] = 1; row[++rows] = $1 }
-	# The samples of a cell are kept in ascending order.
-	for (i = ++count[$1, $2]; i > 1 && rate[$1, $2, i - 1] > $3 + 0; i--)
-		rate[$1, $2, i] = rate[$1, $2, i - 1]
-	rate[$1, $2, i] = $3 + 0
+	insert($1, $2, $3 + 0)
+	turn[$1, $2, count[$1, $2]] = $3 + 0
 	aim[$1, "ext4"] = $4; aim[$1, "minimal"] = $5; aim[$1, "base"] = $6
 }
 
@@ -24,10 +29,13 @@ function cell(r, s, m) {
 	return sprintf("%8d %3d%%", m, 100 * (rate[r, s, count[r, s]] - rate[r, s, 1]) / m)
 }
 
-function share(r, s, got) {
+function share(r, s, got, i) {
 	if (median(r, s) == 0)
 		return "-"
-	got = sprintf("%.2f", median(r, "ours") / median(r, s))
+	for (i = 1; i <= count[r, s]; i++)
+		if (turn[r, s, i] > 0)
+			insert(r, "ours/" s, turn[r, "ours", i] / turn[r, s, i])
+	got = sprintf("%.2f", median(r, "ours/" s))
 	if (aim[r, s] == "")
 		return got
 	return sprintf("%s (%.2f) %s", got, aim[r, s], (got + 0 >= aim[r, s] + 0 ? "met" : "missed"))
