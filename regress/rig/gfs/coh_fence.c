@@ -42,8 +42,11 @@ fence_fiber(void *arg)
 void
 fence_slowly(struct mount *m, uint64_t at_least_us)
 {
+	const char *seconds = getenv("FENCE_SECONDS");
 	uint64_t us = at_least_us + rnd() % FENCE_US;
 
+	if (seconds != NULL)
+		us += strtoull(seconds, NULL, 10) * 1000000;
 	m->path->until = env_now(t.env) + us;
 	t.fences_us += us;
 	t.unfenced++;
