@@ -8,7 +8,7 @@
 
 SRC=@SRC@
 O=@O@
-CLEAN=6e15ed9b
+CLEAN=bcf7ea56
 OLDEST=532
 
 # newer PATTERN: the matching files that are not in the list.
