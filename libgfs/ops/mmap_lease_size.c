@@ -18,7 +18,8 @@
  * mmap_lease_size.3  The kernel applies the size in a reply to SETATTR or LINK
  *     whenever the calling task runs again, and discards the pages past it.
  *     Until a later write proves that the task has run, or LATE_US have passed,
- *     a larger size is raised repeatedly, and fills wait.
+ *     a larger size is raised repeatedly, and fills wait.  A raise that began
+ *     before that proof may have been undone, whenever it ends.
  * mmap_lease_size.4  An append request has the cached size as its offset, and
  *     nothing else distinguishes it from RWF_NOAPPEND.  So struct ends holds
  *     every size that the kernel may have cached or put into a request.  A size
@@ -146,6 +147,7 @@ size_raise(struct mmap_lease *p, uint64_t size, bool drop_replies)
 {
 	struct gfs_told *t = &p->ip->told;
 	unsigned flags = drop_replies ? GROW_DROP_REPLIES : 0;
+	uint64_t sure = in_doubt(p, size) ? p->ip->sized.said : size;
 	int error;
 
 	if (drop_replies && !p->filled && TAILQ_EMPTY(&p->fills))
@@ -161,13 +163,14 @@ size_raise(struct mmap_lease *p, uint64_t size, bool drop_replies)
 	env_wake_all(p->env, &p->wq);
 	if (error != 0)
 		return error;
-	if (in_doubt(p, size)) {
+	if (in_doubt(p, size))
+		sure = MIN(sure, p->ip->sized.said);
+	if (sure < size) {
 		p->doubted = MAX(p->doubted, MIN(size, p->reported));
-		size = p->ip->sized.said;
 		if (!p->repairing)
 			p->repairing = mmap_lease_spawn(p, repair, "size");
 	}
-	t->least = MAX(t->least, MIN(size, p->reported));
+	t->least = MAX(t->least, MIN(sure, p->reported));
 	if (p->writers == 0)
 		ends_raise(&p->ends, t->least);
 	return 0;

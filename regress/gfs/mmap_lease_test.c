@@ -15,6 +15,7 @@
 #include <errno.h>
 #include <stdio.h>
 
+#include "libgfs/ops/mmap_lease_int.h"
 #include "regress/rig/gfs/kernel.h"
 #include "regress/rig/gfs/lock_sim.h"
 #include "regress/rig/sh.h"
@@ -325,6 +326,45 @@ ATF_TC_WITHOUT_HEAD(with_copies);
 ATF_TC_BODY(with_copies, tc)
 {
 	on_volume(mapped, &w);
+}
+
+/* A SETATTR reply undoes the raise, and a write arrives before its result. */
+static int
+grow_undone(void *arg, uint64_t id, uint64_t size, unsigned flags)
+{
+	size_change_begins(w.kernel[0].file[id].pages, 0);
+	return 0;
+}
+
+static void
+raise_undone(void *arg)
+{
+	struct kernel *k = &w.kernel[0];
+	struct kfile *f = &k->file[0];
+	struct mmap_lease_kernel ops;
+
+	up(1);
+	for (unsigned i = 0; i < KERNEL_FILES; i++)
+		resize(i, HEAD);
+	kernel_start(k, w.fs[0], &w.rnd, false);
+	kernel_open(f, false);
+	mmap_lease_size_replied(f->ip, false);
+	ops = k->ops;
+	k->ops.grow = grow_undone;
+	ATF_REQUIRE_EQ(0, size_raise(f->pages, HEAD + RECORD, false));
+	k->ops = ops;
+	env_sleep(vol_env(), STUCK_US);
+	ATF_REQUIRE_EQ(HEAD + RECORD, f->size);
+	kernel_close(f, false);
+	kernel_stop(k, w.fs[0]);
+	down();
+}
+
+/* mmap_lease_size.3 */
+ATF_TC_WITHOUT_HEAD(late_size);
+ATF_TC_BODY(late_size, tc)
+{
+	on_volume(raise_undone, NULL);
 }
 
 static void
@@ -884,5 +924,6 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, names);
 	ATF_TP_ADD_TC(tp, mappings);
 	ATF_TP_ADD_TC(tp, with_copies);
+	ATF_TP_ADD_TC(tp, late_size);
 	return atf_no_error();
 }
