@@ -540,7 +540,7 @@ free_postponed_body(void)
 }
 CASE(free_postponed)
 
-/* U8: only the dinode is left to free, and the lost node has read its bitmap. */
+/* U8: only the dinode is left, and the lost node has read its bitmap. */
 static void
 emptied_body(void)
 {

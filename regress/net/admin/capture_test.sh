@@ -107,8 +107,12 @@ file_body() {
 	atf_check -o save:shown -e inline:'40 packets shown\n' $read -k key -r packets
 	shown 'beta > alpha heartbeat: '
 	! grep unreadable shown || atf_fail "not all of it is read"
-	atf_check -o ignore -e match:'written' $read -k key -r packets --kind heartbeat -w beats
-	atf_check -o not-match:' (ack|order|view|hello)' -e ignore $read -k key -r beats
+	# A packet with a heartbeat may carry other messages, too.
+	beats=$(grep -c ' heartbeat: ' shown)
+	atf_check -o ignore -e match:"^$beats packets written" \
+	    $read -k key -r packets --kind heartbeat -w beats
+	atf_check -o save:selected -e inline:"$beats packets shown\n" $read -k key -r beats
+	atf_check_equal $beats $(grep -c ' heartbeat: ' selected)
 
 	# The last byte of the file is part of an authentication tag.
 	cp packets bent

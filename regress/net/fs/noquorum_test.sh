@@ -20,11 +20,11 @@ killable_body() {
 		lab mount $n || atf_fail "$n cannot mount"
 	done
 	lab sh alpha -- sh -c 'echo kept >/srv/data/kept; df /srv/data >/dev/null'
-	# Beta holds the glocks when it dies.
-	lab sh beta -- sh -c 'echo more >>/srv/data/kept; touch /srv/data/new; sync /srv/data/kept'
+	# Beta holds the glocks when it dies; alpha may have regained the root's.
+	lab sh beta -- sh -c 'echo more >>/srv/data/kept; mkdir /srv/data/new; sync /srv/data/kept'
 	lab kill beta
 	eventually 10 sh -c "$L log alpha | grep -q quorum:.absent" || atf_fail "alpha has quorum"
-	for call in 'cat kept' 'mv kept moved' ls; do
+	for call in 'cat kept' 'mv kept moved' 'ls new'; do
 		atf_check -s exit:137 -o ignore -e ignore \
 		    $L sh alpha -- sh -c "cd / && timeout -s KILL 0.3 sh -c 'cd /srv/data && exec $call'"
 	done
