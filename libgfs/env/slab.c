@@ -6,7 +6,6 @@
 #include "slab.h"
 
 enum {
-	SLAB_SIZE = 2 * 1024 * 1024, /* a huge page on most machines */
 	WORDS = SLAB_SIZE / 512 / 64,
 	EMPTY_MAX = 8 /* empty slabs kept for reuse */
 };
@@ -18,9 +17,8 @@ struct slab {
 	uint64_t taken[WORDS]; /* bitmap of used blocks */
 };
 
-/* Aligns the slab to its size, so that the kernel can use one huge page. */
-static uint8_t *
-map(void)
+uint8_t *
+slab_map(void)
 {
 	uint8_t *p = mmap(NULL, 2 * (size_t)SLAB_SIZE, PROT_READ | PROT_WRITE,
 	    MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
@@ -76,7 +74,7 @@ slab_alloc(struct slabs *ss, struct slab **out)
 
 	if (s == NULL || full(ss, s)) {
 		s = calloc(1, sizeof(*s));
-		if (s == NULL || (s->mem = map()) == NULL) {
+		if (s == NULL || (s->mem = slab_map()) == NULL) {
 			free(s);
 			return NULL;
 		}

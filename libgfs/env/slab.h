@@ -11,6 +11,10 @@
 
 #include "base/compat.h"
 
+enum {
+	SLAB_SIZE = 2 << 20	/* bytes: a huge page */
+};
+
 struct slab;
 
 struct slabs {
@@ -19,6 +23,8 @@ struct slabs {
 	unsigned		 shift;	/* log2 of the block size; >= 9 */
 };
 
+/* Maps SLAB_SIZE bytes, in a huge page if possible; NULL if out of memory. */
+uint8_t	*slab_map(void);
 void	 slabs_init(struct slabs *, unsigned shift);
 /* Frees all blocks, including those in use. */
 void	 slabs_free(struct slabs *);

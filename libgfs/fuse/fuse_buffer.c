@@ -6,15 +6,21 @@
  * at a page, so the device can transfer it in place; the header of a WRITE
  * request lies before it.  Each buffer is a mapping of its own: only the pages
  * in use take memory, and freeing returns them to the system.
+ *
+ * A buffer that has carried a large transfer is replaced by one in a huge page.
+ * The kernel pins that faster, and a device needs one segment for it instead of
+ * 256, so the block layer does not split the request.
  */
 
 #include <sys/mman.h>
 
 #include "fuse_buffer.h"
+#include "libgfs/env/slab.h"
 
 enum {
 	/* The page behind the data is for requests with a longer header. */
-	MAPPED = BUFFER_HEAD + BUFFER_DATA + BUFFER_HEAD
+	MAPPED = BUFFER_HEAD + BUFFER_DATA + BUFFER_HEAD,
+	HUGE_SHARE = 8 /* one in so many of the pool's buffers may be huge */
 };
 
 struct idle_buffer {
@@ -49,22 +55,49 @@ fuse_buffer_get(struct fuse_buffers *p)
 	return map + BUFFER_HEAD;
 }
 
-static void
-unmap(void *data)
+/* The first byte of the mapping; no request's header reaches it. */
+static bool *
+is_huge(void *data)
 {
-	(void)munmap((char *)data - BUFFER_HEAD, MAPPED);
+	return (bool *)((char *)data - BUFFER_HEAD);
+}
+
+static void
+unmap(struct fuse_buffers *p, void *data)
+{
+	bool huge = *is_huge(data);
+
+	p->nhuge -= huge;
+	(void)munmap((char *)data - BUFFER_HEAD, huge ? SLAB_SIZE : MAPPED);
+}
+
+/* Returns the buffer itself if there is no memory for its replacement. */
+static void *
+make_huge(struct fuse_buffers *p, void *data)
+{
+	uint8_t *map = slab_map();
+
+	if (map == NULL)
+		return data;
+	unmap(p, data);
+	*is_huge(map + BUFFER_HEAD) = true;
+	p->nhuge++;
+	return map + BUFFER_HEAD;
 }
 
 void
-fuse_buffer_put(struct fuse_buffers *p, void *data)
+fuse_buffer_put(struct fuse_buffers *p, void *data, size_t used)
 {
 	struct idle_buffer *b = data;
 
 	p->nlent--;
 	if (p->nidle > 0 && p->nidle + p->nlent >= p->max) {
-		unmap(data);
+		unmap(p, data);
 		return;
 	}
+	if (used >= BUFFER_LARGE && !*is_huge(data) &&
+	    p->nhuge < p->max / HUGE_SHARE)
+		b = make_huge(p, data);
 	SLIST_INSERT_HEAD(&p->idle, b, entry);
 	p->nidle++;
 }
@@ -73,7 +106,7 @@ void
 fuse_buffers_trim(struct fuse_buffers *p)
 {
 	for (unsigned n = p->unused; n > 0 && p->nidle > BUFFERS_KEPT; n--)
-		unmap(take_idle(p));
+		unmap(p, take_idle(p));
 	p->unused = p->nidle;
 }
 
@@ -81,5 +114,5 @@ void
 fuse_buffers_free(struct fuse_buffers *p)
 {
 	while (p->nidle > 0)
-		unmap(take_idle(p));
+		unmap(p, take_idle(p));
 }

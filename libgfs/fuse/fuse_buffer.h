@@ -12,6 +12,7 @@ enum {
 	BUFFER_DATA = 1 << 20,	/* bytes that one request reads or writes */
 	BUFFER_HEAD = 4096,	/* usable bytes before the data */
 	BUFFER_WORTH = 32 << 10, /* bytes: less data wastes a buffer */
+	BUFFER_LARGE = 256 << 10, /* bytes: so much data is worth a huge page */
 	BUFFERS_KEPT = 16	/* even in an idle pool */
 };
 
@@ -21,12 +22,14 @@ struct fuse_buffers {
 	unsigned	 nidle;
 	unsigned	 unused;	/* least nidle since the last trim */
 	unsigned	 nlent;
+	unsigned	 nhuge;		/* idle or lent */
 	unsigned	 max;		/* buffers beyond it are not reused */
 };
 
 /* Returns the address of the data, which is aligned; NULL if out of memory. */
 void	*fuse_buffer_get(struct fuse_buffers *);
-void	 fuse_buffer_put(struct fuse_buffers *, void *);
+/* used: the bytes that the buffer has carried. */
+void	 fuse_buffer_put(struct fuse_buffers *, void *, size_t used);
 /* Frees the buffers that were idle since the last call, but BUFFERS_KEPT. */
 void	 fuse_buffers_trim(struct fuse_buffers *);
 void	 fuse_buffers_free(struct fuse_buffers *);

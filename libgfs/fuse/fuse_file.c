@@ -34,7 +34,8 @@ static void
 read_direct(fuse_req_t req, struct fnode *n, size_t size, uint64_t off)
 {
 	struct fuse_buffers *pool = &host(req)->buffers;
-	bool pooled = size > BUFFER_WORTH && pool->nlent < pool->max;
+	bool pooled =
+	    pool->nlent < (size > BUFFER_WORTH ? pool->max : BUFFERS_KEPT / 2);
 	void *buf = pooled ? fuse_buffer_get(pool) : dev_alloc(size);
 	size_t got = 0;
 	int error =
@@ -47,7 +48,7 @@ read_direct(fuse_req_t req, struct fnode *n, size_t size, uint64_t off)
 	else
 		fuse_reply_buf(req, buf, got);
 	if (pooled && buf != NULL)
-		fuse_buffer_put(pool, buf);
+		fuse_buffer_put(pool, buf, size);
 	else
 		dev_free(buf);
 }

@@ -314,7 +314,7 @@ finish(struct request *r)
 	if (next != NULL)
 		next->waiting.fiber = r->waiting.fiber;
 	if (r->large != NULL)
-		fuse_buffer_put(&h->buffers, r->large);
+		fuse_buffer_put(&h->buffers, r->large, r->buf.size);
 	trim_soon(h);
 	free(r);
 	h->inflight--;
@@ -386,7 +386,7 @@ request_new(struct fuse_host *h, char *data, size_t len)
 	r->waiting.fiber = NULL;
 	if (copy) {
 		r->buf.mem = memcpy(r->small, msg, len);
-		fuse_buffer_put(&h->buffers, data);
+		fuse_buffer_put(&h->buffers, data, 0);
 	}
 	return r;
 }
@@ -439,7 +439,7 @@ receive(struct fuse_host *h)
 		dispatch(r);
 		return true;
 	}
-	fuse_buffer_put(&h->buffers, data);
+	fuse_buffer_put(&h->buffers, data, 0);
 	if (error != EAGAIN && error != EINTR)
 		fuse_host_end(h); /* also when a caller would get no answer */
 	return false;
