@@ -226,7 +226,7 @@ gfs_opened(struct ginode *ip)
 	/* iopen.2: a demotion in progress would miss this open. */
 	if (error == 0 && (!ip->valid || ip->gl->demoting))
 		error = iopen_hold(ip);
-	if (error == 0 && !ip->valid && ip->ceded)
+	if (error == 0 && !ip->valid && ip->ceded && inode_is(ip, S_IFREG))
 		error = inode_lock(ip, GLS_SH, GLF_ANY, &gh);
 	if (error == 0 && unlinked_emptied(ip))
 		error = ESTALE;
