@@ -2,7 +2,7 @@
 #
 #   make                 build, under $(O), everything whose libraries are installed
 #   make product         build only the programs and libraries that get installed
-#   make check           install dependencies, build, run the suite (LABS=7 at once)
+#   make check           install dependencies, build, run the suite (LABS=8 at once)
 #   make check-full      ... plus clang-tidy, shellcheck, planted bugs, guests, long runs
 #   make check-rest      only the tests that check-full adds
 #   make check-fast      unit, configuration and story tests, and a few seeds

@@ -59,19 +59,19 @@ quick() {
 # shellcheck disable=SC2046 # lists of words
 check() {
 	tests=$(quick)
-	# It loads the machine itself, and pauses nodes for short times.
-	alone=net/quorum/rough_test
 	# Clusters mostly wait, and the other tests use the processors meanwhile.
 	lane computing 3 $(echo "$tests" | grep -v ^net/) &
-	lane net "${LABS:-7}" $(echo "$tests" | grep ^net/ | grep -v "^$alone")
+	lane net "${LABS:-8}" $(echo "$tests" | grep ^net/)
 	wait
-	lane alone 1 $(echo "$tests" | grep "^$alone")
 }
 
 # shellcheck disable=SC2046
 rest() {
 	sh "$here/releases.sh" "$build" >/dev/null
-	lane rest 4 $(full_only)
+	# It loads the machine itself, and pauses nodes for short times.
+	alone=net/quorum/rough_test
+	lane rest 4 $(full_only | grep -vx $alone)
+	lane rest-alone 1 $alone
 }
 
 lanes='*'
@@ -80,7 +80,7 @@ check | full | fast) rm -f "$build"/kyua*.db "$build"/kyua*.log ;;
 esac
 case $part in
 check) check ;;
-rest) rest; lanes=rest ;;
+rest) rest; lanes='rest*' ;;
 full) check; rest ;;
 fast) lane fast 2 unit conf simulator ;;
 sum) ;;

@@ -29,7 +29,7 @@ program() {
 	install -m 755 "$file" "$built"
 }
 
-# tree CASE: a suite of 5 cases, of which CASE and one more are in full-only.
+# tree CASE: a suite of 5 cases, of which CASE and two more are in full-only.
 tree() {
 	program unit/a_test one "$1"
 	program unit/b_test one
@@ -38,7 +38,8 @@ tree() {
 	echo 'include("quorum/Kyuafile")' >>regress/net/Kyuafile
 	printf '%s\n' 'syntax(2)' 'include("unit/Kyuafile")' \
 	    'include("net/Kyuafile")' >regress/Kyuafile
-	printf '%s\n' "unit/a_test:$1" unit/b_test >regress/full-only
+	printf '%s\n' "unit/a_test:$1" unit/b_test net/quorum/rough_test \
+	    >regress/full-only
 	cp "$SRC/regress/check.sh" regress
 	: >regress/releases.sh
 	printf 'check check-rest:\n\t@sh %s build $(@:check-%%=%%)\n' \
@@ -56,7 +57,7 @@ ends() {
 atf_test_case parts
 parts_body() {
 	tree two
-	ends 0 '3 passed, 0 failed, 0 skipped' sh regress/check.sh build
+	ends 0 '2 passed, 0 failed, 0 skipped' sh regress/check.sh build
 	ends 0 '5 passed, 0 failed, 0 skipped' sh regress/check.sh build full
 	ends 0 '5 passed, 0 failed, 0 skipped' sh "$SRC/.ci/run"
 }
@@ -66,7 +67,7 @@ failures_body() {
 	tree bad
 	ends 1 '4 passed, 1 failed, 0 skipped' sh "$SRC/.ci/run"
 	echo unit/a_test:renamed >regress/full-only
-	ends 1 '0 passed, 1 failed, 0 skipped' sh regress/check.sh build rest
+	ends 1 '1 passed, 1 failed, 0 skipped' sh regress/check.sh build rest
 	# The results of an earlier run do not count when the build fails.
 	printf 'check check-rest:\n\t@false\n' >GNUmakefile
 	ends 1 '0 passed, 1 failed, 0 skipped' sh "$SRC/.ci/run"
