@@ -26,11 +26,11 @@ killable_body() {
 	eventually 10 sh -c "$L log alpha | grep -q quorum:.absent" || atf_fail "alpha has quorum"
 	for call in 'cat kept' 'mv kept moved' 'ls new'; do
 		atf_check -s exit:137 -o ignore -e ignore \
-		    $L sh alpha -- sh -c "cd / && timeout -s KILL 0.3 sh -c 'cd /srv/data && exec $call'"
+		    $L sh alpha -- sh -c "cd / && timeout --foreground -s KILL 0.3 sh -c 'cd /srv/data && exec $call'"
 	done
 	# A handled signal does not interrupt the call.
 	atf_check -s exit:137 -e ignore $L sh alpha -- \
-	    timeout -s KILL 1 python3 -c 'import os, signal
+	    timeout --foreground -s KILL 1 python3 -c 'import os, signal
 signal.signal(signal.SIGALRM, lambda *a: None)
 signal.setitimer(signal.ITIMER_REAL, 0.1, 0.1)
 os.stat("/srv/data/kept")'
