@@ -42,14 +42,16 @@ node_body() {
 	start early-node second
 	mount_as beta new
 	directories
+	at gamma "flock gamma/file true"
 	lose_alpha
+	behind gamma locked "flock gamma/file true"
 	behind beta on_beta "mkdir beta/new"
 	behind gamma on_gamma "mkdir gamma/new"
 	eventually 60 blocked gamma 1 || atf_fail "gamma does not wait"
 	at beta "df /srv/data"
-	still_waits on_beta on_gamma
+	still_waits on_beta on_gamma locked
 	confirm gamma
-	succeeds on_beta on_gamma
+	succeeds on_beta on_gamma locked
 	works beta beta/first
 	clean beta gamma
 }
