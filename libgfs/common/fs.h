@@ -91,6 +91,8 @@ struct ginode {
 	struct size_watch		*watch;		/* size_watch.c; or NULL */
 	struct gfs_sized	 sized;
 	struct gfs_told		 told;
+	uint64_t		*leaves;	/* bmap_cache.c; or NULL */
+	size_t			 nleaves;
 
 	uint32_t		 mode, uid, gid, nlink;
 	uint32_t		 major, minor;
@@ -161,6 +163,7 @@ struct gfs {
 	unsigned		 in_a_row;	/* new inodes; namei.c */
 	uint64_t		 tenures;	/* iopen.c */
 	bool			 direct_used;	/* since zero.c last paused */
+	size_t			 nleaves;	/* of all inodes: bmap_cache.3 */
 	uint64_t		 sought[61];	/* O4 there: inodes, by a hash */
 
 	struct ginode		*master, *root, *jindex, *rindex, *per_node;

@@ -134,6 +134,34 @@ hole_len(const struct gfs *fs, const struct bh *bh, const struct metapath *mp,
 	return MIN(n, maxlen);
 }
 
+/* bmap_cache.1 */
+static void
+cache_leaf(struct ginode *ip, const struct bh *bh, uint64_t lblk)
+{
+	unsigned n = ip->fs->inptrs;
+	uint64_t *entry = bmap_cache_entry(ip, lblk);
+	uint64_t first = od_get64(bh->data + bmap_ptr_off(1, 0));
+
+	if (entry != NULL &&
+	    od_get64(bh->data + bmap_ptr_off(1, n - 1)) == first + n - 1 &&
+	    extent_len(ip->fs, bh, 1, 0, n) == n && ptr_ok(ip, first, n))
+		*entry = first;
+}
+
+static bool
+map_cached(const struct ginode *ip, uint64_t lblk, uint64_t maxlen,
+    struct extent *ext)
+{
+	const uint64_t *entry = bmap_cache_entry(ip, lblk);
+	uint64_t idx = lblk % ip->fs->inptrs;
+
+	if (entry == NULL || *entry == 0)
+		return false;
+	ext->blkno = *entry + idx;
+	ext->len = MIN(maxlen, ip->fs->inptrs - idx);
+	return true;
+}
+
 static int
 map(struct ginode *ip, uint64_t lblk, uint64_t maxlen, struct extent *ext)
 {
@@ -160,6 +188,8 @@ map(struct ginode *ip, uint64_t lblk, uint64_t maxlen, struct extent *ext)
 			ext->len =
 			    extent_len(fs, bh, level, mp.idx[level], maxlen);
 			ext->blkno = ptr;
+			if (level > 0)
+				cache_leaf(ip, bh, lblk);
 			if (!ptr_ok(ip, ptr, ext->len))
 				ext->len = 1;
 			error = bmap_check_ptr(ip, bh->blkno, ptr);
@@ -186,6 +216,8 @@ bmap_map(struct ginode *ip, uint64_t lblk, uint64_t maxlen, bool create,
 
 	ASSERT(ip->height > 0 && maxlen > 0);
 	memset(ext, 0, sizeof(*ext));
+	if (map_cached(ip, lblk, maxlen, ext))
+		return 0;
 	error = map(ip, lblk, maxlen, ext);
 	if (error != 0 || ext->blkno != 0 || !create)
 		return error;

@@ -97,6 +97,7 @@ free_run(struct strip *s, struct bh *bh, unsigned level, unsigned low,
 	unsigned off;
 	int error;
 
+	bmap_cache_drop(ip);
 	trans_add_meta(bh);
 	for (;; (*idx)--) {
 		off = bmap_ptr_off(level, *idx);

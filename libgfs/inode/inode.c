@@ -35,6 +35,7 @@ inode_free(struct ginode *ip)
 	if (ip->gl != NULL)
 		glock_put(ip->gl);
 	ea_cache_drop(ip);
+	bmap_cache_drop(ip);
 	free(ip);
 }
 
@@ -77,6 +78,7 @@ inode_forget(struct ginode *ip)
 		return;
 	ip->gone = true;
 	ip->valid = false;
+	bmap_cache_drop(ip);
 	/* It would keep a successor from being freed. */
 	iopen_put(&ip->iopen);
 	ip->gl->object = NULL;
@@ -368,6 +370,7 @@ inode_inval(struct glock *gl)
 		return;
 	ip->valid = false;
 	ip->ceded = true;
+	bmap_cache_drop(ip);
 	dentry_lease_reset(ip);
 }
 

@@ -171,6 +171,11 @@ unsigned bmap_need(const struct ginode *, uint64_t lblk, uint64_t n);
 int	 bmap_check_ptr(struct ginode *, uint64_t in, uint64_t ptr);
 int	 bmap_alloc(struct ginode *, uint64_t lblk, uint64_t maxlen,
 	    struct extent *);
+/* bmap_cache.c.  Without memory, the file gets no table. */
+void	 bmap_cache_enable(struct ginode *);
+void	 bmap_cache_drop(struct ginode *);
+/* The entry for the leaf that maps this block, or NULL. */
+uint64_t *bmap_cache_entry(const struct ginode *, uint64_t lblk);
 /* bmap_check.c: may the blocks from lblk on and before end be freed? */
 int	 bmap_check_range(struct ginode *, uint64_t lblk, uint64_t end);
 /* Can the block that this offset cuts in two be found? */

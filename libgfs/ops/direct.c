@@ -105,6 +105,7 @@ plan_make(struct ginode *ip, enum io_op op, size_t len, uint64_t off,
 	p->run = left <= FEW_RUNS ? p->few : calloc(left, sizeof(*p->run));
 	if (p->run == NULL)
 		return ENOMEM;
+	bmap_cache_enable(ip);
 	for (; left > 0; lblk += ext.len, left -= ext.len, len -= n, skip = 0) {
 		error = bmap_map(ip, lblk, left, false, &ext);
 		if (error == 0 && op != IO_READ)

@@ -22,6 +22,8 @@
 #define BLOCK	 4096UL
 #define SECTOR	 512UL
 #define MIB	 (1UL << 20)
+#define LEAF	 (509 * BLOCK) /* the data below one indirect block */
+#define LEAVES	 3
 
 /* Disables periodic commits. */
 #define CASE(name)                                                             \
@@ -643,6 +645,95 @@ odd_files_body(void)
 }
 CASE(odd_files)
 
+/* A file of ones with LEAVES full leaves, all of them in the extent cache. */
+static struct ginode *
+large_image(void)
+{
+	struct ginode *ip = image("f", MIB);
+
+	for (uint64_t off = MIB; off < LEAVES * LEAF; off += MIB)
+		ATF_REQUIRE_EQ(0, put(ip, BUFFERED, off, MIB, 1));
+	ATF_REQUIRE_EQ(0, gfs_fsync(ip, false));
+	for (unsigned i = 0; i < LEAVES; i++)
+		expect(ip, DIRECT, i * LEAF, BLOCK, 1);
+	ATF_REQUIRE(ip->nleaves >= LEAVES && ip->leaves[1] != 0);
+	return ip;
+}
+
+/* bmap_cache.1: a request needs no indirect block. */
+static void
+extents_body(void)
+{
+	struct ginode *ip = large_image();
+
+	ATF_REQUIRE_EQ(0, log_clean_glock(ip->gl, LHF_NORMAL));
+	cache_inval(ip->gl, false);
+	memset(&disk, 0, sizeof(disk));
+	expect(ip, DIRECT, 2 * LEAF - BLOCK, BLOCK, 1);
+	expect_requests(1, 0, 0, 0);
+	/* The next leaf's indirect block lies between the two halves. */
+	ATF_REQUIRE_EQ(0, put(ip, DIRECT, 2 * LEAF - BLOCK, 2 * BLOCK, 2));
+	gfs_iput(ip);
+	ip = pair_find(pair.root[1], "f");
+	expect(ip, BUFFERED, 2 * LEAF - 2 * BLOCK, BLOCK, 1);
+	expect(ip, BUFFERED, 2 * LEAF - BLOCK, 2 * BLOCK, 2);
+	expect(ip, BUFFERED, 2 * LEAF + BLOCK, BLOCK, 1);
+	gfs_iput(ip);
+}
+CASE(extents)
+
+/* bmap_cache.2: either node frees blocks, by a hole or by truncation. */
+static void
+extents_freed_body(void)
+{
+	const int punch = FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE;
+	const uint64_t at = LEAF + 7 * BLOCK;
+	struct stat cut = { .st_size = at }, all = { .st_size = LEAVES * LEAF };
+	struct ginode *ip, *other;
+
+	for (unsigned way = 0; way < 4; way++) {
+		ip = large_image();
+		other = pair_find(pair.root[way % 2], "f");
+		expect(ip, DIRECT, at, BLOCK, 1);
+		if (way < 2) {
+			ATF_REQUIRE_EQ(0,
+			    gfs_fallocate(other, punch, at, BLOCK));
+		} else {
+			ATF_REQUIRE_EQ(0,
+			    gfs_setattr(other, &cut, GFS_SET_SIZE));
+			ATF_REQUIRE_EQ(0,
+			    gfs_setattr(other, &all, GFS_SET_SIZE));
+		}
+		expect(ip, DIRECT, at - BLOCK, BLOCK, 1);
+		expect(ip, DIRECT, at, BLOCK, 0);
+		ATF_REQUIRE_EQ(0, put(ip, DIRECT, at, BLOCK, 2));
+		expect(other, BUFFERED, at, BLOCK, 2);
+		gfs_iput(other);
+		gfs_iput(ip);
+		ATF_REQUIRE_EQ(0, gfs_unlink(pair.root[0], "f"));
+	}
+}
+CASE(extents_freed)
+
+/* bmap_cache.3 */
+static void
+extents_limit_body(void)
+{
+	struct ginode *ip = large_image();
+	struct stat huge = { .st_size = 1LL << 55 };
+	struct gfs *fs = ip->fs;
+
+	fs->cache_bytes = MIB;
+	ATF_REQUIRE_EQ(0, gfs_setattr(ip, &huge, GFS_SET_SIZE));
+	ATF_REQUIRE_EQ(0, put(ip, DIRECT, 1ULL << 54, BLOCK, 2));
+	expect(ip, DIRECT, 1ULL << 54, BLOCK, 2);
+	expect(ip, DIRECT, LEAF, BLOCK, 1);
+	ATF_REQUIRE_EQ(MIB / 4, fs->nleaves * sizeof(*ip->leaves));
+	gfs_iput(ip);
+	ATF_REQUIRE_EQ(0, fs->nleaves);
+}
+CASE(extents_limit)
+
 /* Random requests on a file in many runs, with holes, against a copy. */
 static void
 scattered(void *unit_arg)
@@ -710,6 +801,9 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, failed_write);
 	ATF_TP_ADD_TC(tp, odd_requests);
 	ATF_TP_ADD_TC(tp, odd_files);
+	ATF_TP_ADD_TC(tp, extents);
+	ATF_TP_ADD_TC(tp, extents_freed);
+	ATF_TP_ADD_TC(tp, extents_limit);
 	ATF_TP_ADD_TC(tp, geometries);
 	return atf_no_error();
 }
