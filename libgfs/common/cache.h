@@ -34,7 +34,7 @@ struct bd;	/* a buffer's membership in the log, log.c */
 #define BH_UNLOGGED	0x0800	/* a dinode that is BH_DATA until it is logged */
 
 struct bh {
-	RB_ENTRY(bh)	 node;		/* in the cache, by blkno */
+	LIST_ENTRY(bh)	 hashed;	/* in the cache, by blkno */
 	LIST_ENTRY(bh)	 gl_entry;	/* in gl->bufs */
 	TAILQ_ENTRY(bh)	 queue;		/* BH_LRU or BH_ORDERED, never both */
 	struct gfs	*fs;

@@ -20,7 +20,9 @@
 enum {
 	/* The page behind the data is for requests with a longer header. */
 	MAPPED = BUFFER_HEAD + BUFFER_DATA + BUFFER_HEAD,
-	HUGE_SHARE = 8 /* one in so many of the pool's buffers may be huge */
+	SMALL = 32 << 10, /* bytes: so little data wastes a buffer */
+	SMALL_DEPTH = 34, /* a usual queue of small transfers */
+	HUGE_SHARE = 8	  /* one in so many of the pool's buffers may be huge */
 };
 
 struct idle_buffer {
@@ -100,6 +102,12 @@ fuse_buffer_put(struct fuse_buffers *p, void *data, size_t used)
 		b = make_huge(p, data);
 	SLIST_INSERT_HEAD(&p->idle, b, entry);
 	p->nidle++;
+}
+
+unsigned
+fuse_buffers_limit(const struct fuse_buffers *p, size_t len)
+{
+	return len > SMALL ? p->max : MIN(p->max, (unsigned)SMALL_DEPTH);
 }
 
 void

@@ -11,7 +11,6 @@
 enum {
 	BUFFER_DATA = 1 << 20,	/* bytes that one request reads or writes */
 	BUFFER_HEAD = 4096,	/* usable bytes before the data */
-	BUFFER_WORTH = 32 << 10, /* bytes: less data wastes a buffer */
 	BUFFER_LARGE = 256 << 10, /* bytes: so much data is worth a huge page */
 	BUFFERS_KEPT = 16	/* even in an idle pool */
 };
@@ -30,6 +29,8 @@ struct fuse_buffers {
 void	*fuse_buffer_get(struct fuse_buffers *);
 /* used: the bytes that the buffer has carried. */
 void	 fuse_buffer_put(struct fuse_buffers *, void *, size_t used);
+/* Direct transfers of this size use the pool while fewer buffers are lent. */
+unsigned fuse_buffers_limit(const struct fuse_buffers *, size_t);
 /* Frees the buffers that were idle since the last call, but BUFFERS_KEPT. */
 void	 fuse_buffers_trim(struct fuse_buffers *);
 void	 fuse_buffers_free(struct fuse_buffers *);

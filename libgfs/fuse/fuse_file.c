@@ -34,8 +34,7 @@ static void
 read_direct(fuse_req_t req, struct fnode *n, size_t size, uint64_t off)
 {
 	struct fuse_buffers *pool = &host(req)->buffers;
-	bool pooled =
-	    pool->nlent < (size > BUFFER_WORTH ? pool->max : BUFFERS_KEPT / 2);
+	bool pooled = pool->nlent < fuse_buffers_limit(pool, size);
 	void *buf = pooled ? fuse_buffer_get(pool) : dev_alloc(size);
 	size_t got = 0;
 	int error =

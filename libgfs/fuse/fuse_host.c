@@ -42,7 +42,6 @@ enum {
 	    sizeof(struct fuse_in_header) + sizeof(struct fuse_write_in),
 	SMALL_MAX = 4096,      /* requests up to here are copied */
 	LARGE_MIN = 512 << 10, /* from here on they never are */
-	DEPTH = 34,	       /* small direct writes that keep their buffers */
 	TURN_MAX = 8 /* requests read in one turn; the disk waits for them */
 };
 
@@ -365,8 +364,7 @@ keeps_buffer(const struct fuse_host *h, const void *msg, size_t len)
 	if (len >= LARGE_MIN)
 		return true;
 	if (is_direct_write(msg, len)) /* F4 */
-		return h->buffers.nlent <=
-		    MIN(h->buffers.max, len > BUFFER_WORTH ? UINT_MAX : DEPTH);
+		return h->buffers.nlent <= fuse_buffers_limit(&h->buffers, len);
 	return len > SMALL_MAX && h->buffers.nlent <= BUFFERS_KEPT;
 }
 

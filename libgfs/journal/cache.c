@@ -5,7 +5,7 @@
  * The block cache, see cache.h; writeback.c writes it home.
  *
  * Invariants
- *	C1  a block has at most one buffer in the tree, and that buffer is on
+ *	C1  a block has at most one buffer in the table, and that buffer is on
  *	    the list of the glock that protects the block;
  *	C2  a buffer is on the LRU exactly when it is up to date, unreferenced,
  *	    clean, not being read or written, and not in the log;
@@ -31,17 +31,20 @@
 enum {
 	READAHEAD_MAX = 1024 * 1024, /* bytes of one request */
 	READERS_MAX = 32,
+	BITS_MIN = 12, /* of a bucket's number */
+	BITS_MAX = 23,
 	INVAL_TURN = 1024, /* buffers dropped before other fibers may run */
 	PIECES_MAX = 4	   /* requests for it, to save a copy */
 };
 
-static int
-bh_cmp(const struct bh *a, const struct bh *b)
+/* Consecutive blocks have consecutive buckets, so a range is cheap to scan. */
+static struct bucket *
+bucket_of(const struct cache *c, uint64_t blkno)
 {
-	return (a->blkno > b->blkno) - (a->blkno < b->blkno);
-}
+	uint64_t offset = ((blkno >> c->bits) * 0x9e3779b97f4a7c15ULL) >> 32;
 
-RB_GENERATE_INTERNAL(bhtree, bh, node, bh_cmp, UNUSED static)
+	return &c->buckets[(blkno + offset) & (((size_t)1 << c->bits) - 1)];
+}
 
 int
 cache_init(struct gfs *fs, size_t max_bytes)
@@ -54,7 +57,14 @@ cache_init(struct gfs *fs, size_t max_bytes)
 	if (max_bytes == 0)
 		max_bytes = GFS_CACHE;
 	c->maxbufs = MAX(max_bytes / fs->bsize, (size_t)64);
-	RB_INIT(&c->tree);
+	c->bits = BITS_MIN;
+	while (c->bits < BITS_MAX && c->maxbufs > (size_t)1 << c->bits)
+		c->bits++;
+	c->buckets = calloc((size_t)1 << c->bits, sizeof(*c->buckets));
+	if (c->buckets == NULL) {
+		free(c);
+		return ENOMEM;
+	}
 	TAILQ_INIT(&c->lru);
 	TAILQ_INIT(&c->ordered);
 	slabs_init(&c->slabs, fs->bshift);
@@ -84,11 +94,13 @@ cache_destroy(struct gfs *fs)
 		return;
 	while (c->readers > 0)
 		env_wait(fs->env, &c->idle, UINT64_MAX);
-	RB_FOREACH_SAFE(bh, bhtree, &c->tree, next) {
-		RB_REMOVE(bhtree, &c->tree, bh);
-		LIST_REMOVE(bh, gl_entry);
-		free(bh);
+	for (size_t i = 0; i < (size_t)1 << c->bits; i++) {
+		LIST_FOREACH_SAFE(bh, &c->buckets[i], hashed, next) {
+			LIST_REMOVE(bh, gl_entry);
+			free(bh);
+		}
 	}
+	free(c->buckets);
 	slabs_free(&c->slabs);
 	free(c);
 	fs->cache = NULL;
@@ -97,19 +109,12 @@ cache_destroy(struct gfs *fs)
 struct bh *
 cache_find(struct cache *c, uint64_t blkno)
 {
-	struct bh key;
+	struct bh *bh;
 
-	key.blkno = blkno;
-	return RB_FIND(bhtree, &c->tree, &key);
-}
-
-struct bh *
-cache_from(struct cache *c, uint64_t blkno)
-{
-	struct bh key;
-
-	key.blkno = blkno;
-	return RB_NFIND(bhtree, &c->tree, &key);
+	LIST_FOREACH(bh, bucket_of(c, blkno), hashed)
+		if (bh->blkno == blkno)
+			break;
+	return bh;
 }
 
 /* C2, C3 */
@@ -156,7 +161,7 @@ cache_detach(struct bh *bh)
 	bh->flags |= BH_GONE;
 	bh->flags &= ~(BH_DIRTY | BH_PINNED);
 	cache_settle(bh);
-	RB_REMOVE(bhtree, &c->tree, bh);
+	LIST_REMOVE(bh, hashed);
 	LIST_REMOVE(bh, gl_entry);
 	if (bh->refs == 0)
 		bh_free(c, bh);
@@ -172,7 +177,7 @@ shrink(struct cache *c)
 		cache_detach(bh);
 }
 
-/* A buffer in the tree and on its lock's list, its content undefined. */
+/* A buffer in the table and on its lock's list, its content undefined. */
 static struct bh *
 bh_new(struct glock *gl, uint64_t blkno, unsigned flags)
 {
@@ -198,7 +203,7 @@ bh_new(struct glock *gl, uint64_t blkno, unsigned flags)
 	bh->blkno = blkno;
 	bh->flags = flags;
 	waitq_init(&bh->wq);
-	RB_INSERT(bhtree, &c->tree, bh);
+	LIST_INSERT_HEAD(bucket_of(c, blkno), bh, hashed);
 	LIST_INSERT_HEAD(&gl->bufs, bh, gl_entry);
 	c->nbufs++;
 	return bh;

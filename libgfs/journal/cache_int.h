@@ -11,14 +11,15 @@
 #include "libgfs/common/fs.h"
 #include "libgfs/env/slab.h"
 
-RB_HEAD(bhtree, bh);
+LIST_HEAD(bucket, bh);
 TAILQ_HEAD(bhq, bh);
 
 enum { STREAMS = 32 };
 
 struct cache {
 	struct gfs		*fs;
-	struct bhtree		 tree;
+	struct bucket		*buckets;	/* the hash table, by blkno */
+	unsigned		 bits;		/* log2 of their number */
 	struct bhq		 lru;		/* oldest first */
 	struct bhq		 ordered;	/* dirty file data, oldest first */
 	size_t			 nbufs;
@@ -38,8 +39,6 @@ struct cache {
 
 /* The buffer, without a reference, or NULL. */
 struct bh *cache_find(struct cache *, uint64_t blkno);
-/* The same for the first buffer from this block on. */
-struct bh *cache_from(struct cache *, uint64_t blkno);
 /* The block was written past the cache: a clean copy of it follows. */
 void	 cache_patch(struct gfs *, uint64_t blkno, const uint8_t *);
 /* Flags changed: counts, ordered list and LRU follow. */

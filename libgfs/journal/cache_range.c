@@ -14,9 +14,11 @@
 static struct bh *
 first_in(struct gfs *fs, uint64_t blkno, uint64_t end)
 {
-	struct bh *bh = cache_from(fs->cache, blkno);
+	struct bh *bh = NULL;
 
-	return bh != NULL && bh->blkno < end ? bh : NULL;
+	while (bh == NULL && blkno < end)
+		bh = cache_find(fs->cache, blkno++);
+	return bh;
 }
 
 /* An idle buffer may remain from an earlier use of the block. */
