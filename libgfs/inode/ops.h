@@ -245,6 +245,7 @@ int	 file_zero_tail(struct ginode *, uint64_t off);
 /* readahead.c: a program has read, or written, these bytes; the lock is still held. */
 void	 readahead_read(struct ginode *, uint64_t off, size_t len);
 void	 readahead_written(struct ginode *, uint64_t off, size_t len);
+void	 readahead_written_direct(struct ginode *, uint64_t off, size_t len);
 /* Sets the times for an overwrite of blocks, in a transaction of its own. */
 int	 file_touch(struct ginode *);
 /* A stuffed file gets blocks, in a transaction of its own. */

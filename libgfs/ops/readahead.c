@@ -12,6 +12,8 @@
  * readahead.3  Those blocks leave the cache, as do the blocks behind the reader
  *     of a file larger than half the cache.  They would evict blocks in
  *     frequent use.
+ * readahead.4  So do the whole blocks of a direct write that used the cache.
+ *     They also go to the device without another copy.
  */
 
 #include "libgfs/inode/ops.h"
@@ -114,4 +116,15 @@ readahead_written(struct ginode *ip, uint64_t off, size_t len)
 		return;
 	old = behind(ip, st, cache_size(ip->fs) / 16);
 	each_run(ip, old.from, old.to, false);
+}
+
+/* readahead.4 */
+void
+readahead_written_direct(struct ginode *ip, uint64_t off, size_t len)
+{
+	const struct gfs *fs = ip->fs;
+
+	if (ip->height > 0)
+		each_run(ip, (off + fs->bsize - 1) >> fs->bshift,
+		    (off + len) >> fs->bshift, false);
 }

@@ -207,7 +207,9 @@ write_locked(struct ginode *ip, struct gfs_write *w)
 		error = w->may_be_short != NULL ?
 		    write_whole(ip, w, off) :
 		    file_write_some(ip, w->buf, w->len, off, &w->put);
-	if (error == 0)
+	if (error == 0 && w->direct)
+		readahead_written_direct(ip, off, w->put);
+	else if (error == 0)
 		readahead_written(ip, off, w->put);
 	size_watch_announce(ip, size);
 	glock_release(&gh);

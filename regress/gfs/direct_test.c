@@ -563,6 +563,20 @@ expect_cached(struct ginode *ip, uint64_t off, size_t len)
 	expect(ip, DIRECT, off, len, 5);
 }
 
+/* readahead.4: filling a thin image leaves no data in the cache. */
+static void
+thin_body(void)
+{
+	struct ginode *ip = image("f", BLOCK);
+	size_t cached = ip->fs->cache->nbufs;
+
+	for (size_t len = BLOCK; len < MIB; len *= 2)
+		expect_cached(ip, len, len);
+	ATF_REQUIRE_EQ(cached, ip->fs->cache->nbufs);
+	gfs_iput(ip);
+}
+CASE(thin)
+
 /* direct.1 */
 static void
 odd_requests_body(void)
@@ -799,6 +813,7 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, kernel_caches);
 	ATF_TP_ADD_TC(tp, journal_check);
 	ATF_TP_ADD_TC(tp, failed_write);
+	ATF_TP_ADD_TC(tp, thin);
 	ATF_TP_ADD_TC(tp, odd_requests);
 	ATF_TP_ADD_TC(tp, odd_files);
 	ATF_TP_ADD_TC(tp, extents);
