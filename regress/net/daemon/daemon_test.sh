@@ -348,9 +348,9 @@ settings_body() {
 	$C -n -f group.yaml 2>/dev/null &&
 	    atf_check -s exit:78 -e match:"groupadd" $C $A -f group.yaml -N n1
 	# Roles are not for the command line.
-	atf_check -s exit:1 -e match:"started by hand" $C -F -d -C r </dev/null
-	atf_check -s exit:1 -e match:"started by hand" $C -E -d -C r </dev/null
-	atf_check -s exit:1 -e match:"started by hand" $C -B -d -C r </dev/null
+	atf_check -s exit:1 -e match:"started by hand" $C -F -d -C r </dev/null 3<&-
+	atf_check -s exit:1 -e match:"started by hand" $C -E -d -C r </dev/null 3<&-
+	atf_check -s exit:1 -e match:"started by hand" $C -B -d -C r </dev/null 3<&-
 	[ ! -e r/clusterd.pid ] || atf_fail "a pid file was made for nothing"
 }
 

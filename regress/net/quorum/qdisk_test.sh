@@ -170,7 +170,7 @@ hangs_body() {
 	is alpha '.quorate | not'
 	# The parent is paused, or it could start another before the next request.
 	atf_check $L sh alpha -- sh -c "kill -STOP \$(cat /run/clusterd/clusterd.pid); kill -9 $p"
-	says alpha "without a vote, because the qdevice process is not running"
+	is alpha '.device_why | contains("the qdevice process is not running")'
 	atf_check $L sh alpha -- sh -c 'kill -CONT $(cat /run/clusterd/clusterd.pid)'
 	is alpha '.quorate and .votes == 2 and .device_voting and .device_why == ""'
 	p=$(qdevice alpha)

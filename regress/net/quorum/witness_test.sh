@@ -345,6 +345,8 @@ connections_body() {
 	$L kill beta
 	$L witness start
 	says witness "in service on 10.99.2.254 port 5601"
+	# An ARP query of beta's daemon, from before the address existed, may fail now.
+	atf_check ip -n cl-$LAB-beta neigh flush all
 	atf_check ip netns exec cl-$LAB-beta $O/regress/rig/net/witness_peer \
 	    10.99.2.254 5601 demo $D/key
 	says witness "refused, because a record was altered, or replayed from another connection \(not authentic: [0-9]* so far\)"

@@ -179,20 +179,21 @@ one_side() {
 	end=$(($(date +%s) + 30))
 	same=0
 	winner=
-	while [ $same -lt 20 ]; do
-		[ $(date +%s) -le $end ] || atf_fail "not one side: $a / $b"
-		a=$(row alpha | jq -r '.data[0] | "\(.quorate) \(.missing)"')
-		b=$(row beta | jq -r '.data[0] | "\(.quorate) \(.missing)"')
-		case "$a/$b" in
-		"true beta/false alpha") now=alpha loser=beta ;;
-		"false beta/true alpha") now=beta loser=alpha ;;
-		*) now= loser= ;;
+	while [ $same -lt 8 ]; do
+		now=$({ row alpha; row beta; } |
+		    jq -rs 'map(.data[0] | "\(.quorate) \(.missing)") | join("/")')
+		case $now in
+		"true beta/false alpha") side=alpha loser=beta ;;
+		"false beta/true alpha") side=beta loser=alpha ;;
+		*) side= loser= ;;
 		esac
-		if [ -n "$now" ] && [ "$now" = "$winner" ]; then
+		if [ -n "$side" ] && [ "$side" = "$winner" ]; then
 			same=$((same + 1))
 		else
+			[ $(date +%s) -le $end ] || atf_fail "not one side: $now"
 			same=0
-			winner=$now
+			winner=$side
 		fi
+		sleep 0.2
 	done
 }
