@@ -191,6 +191,7 @@ atf_test_case lost_keys cleanup
 lost_keys_head() {
 	atf_set descr "lost keys are reported with the remedy, and no node is cut off"
 	head
+	atf_set timeout 400 # the agent, in Python, starts dozens of times
 }
 lost_keys_body() {
 	real
