@@ -63,8 +63,12 @@ int	 cache_new(struct glock *, uint64_t blkno, unsigned type_flags,
 /* Starts reading n consecutive blocks, without waiting. */
 void	 cache_readahead(struct glock *, uint64_t blkno, unsigned n,
 	    unsigned type_flags);
-/* Nobody will want these n blocks soon: they go, dirty ones by way of the disk. */
-void	 cache_behind(struct glock *, uint64_t blkno, uint64_t n);
+/*
+ * Drops n blocks, the dirty ones once they are written.  Without background,
+ * the caller writes them.
+ */
+void	 cache_behind(struct glock *, uint64_t blkno, uint64_t n,
+	    bool background);
 /* A sequential reader or writer of one file; until the next call of anything here. */
 struct stream {
 	uint64_t	 file;		/* number of its lock */

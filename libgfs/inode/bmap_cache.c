@@ -11,8 +11,8 @@
  * bmap_cache.1  An entry is 0, or the first data block of a leaf whose pointers
  *     are consecutive and valid (B2 of bmap.c).  Allocation cannot change such
  *     a leaf, because it has no hole.
- * bmap_cache.2  The table is dropped before any pointer of the file is cleared,
- *     and when the node loses the glock.
+ * bmap_cache.2  An entry is cleared before any pointer of its leaf, by a fiber
+ *     that holds the glock alone.  The table is dropped with the glock.
  * bmap_cache.3  All tables together take at most a quarter as much memory as
  *     the block cache.  Leaves beyond a table are read as usual.
  */
@@ -50,6 +50,16 @@ bmap_cache_drop(struct ginode *ip)
 	free(ip->leaves);
 	ip->leaves = NULL;
 	ip->nleaves = 0;
+}
+
+void
+bmap_cache_clear(struct ginode *ip, uint64_t lblk, uint64_t end)
+{
+	uint64_t last = (end - 1) / ip->fs->inptrs;
+
+	for (uint64_t i = lblk / ip->fs->inptrs; i <= last && i < ip->nleaves;
+	     i++)
+		ip->leaves[i] = 0;
 }
 
 uint64_t *

@@ -97,7 +97,6 @@ free_run(struct strip *s, struct bh *bh, unsigned level, unsigned low,
 	unsigned off;
 	int error;
 
-	bmap_cache_drop(ip);
 	trans_add_meta(bh);
 	for (;; (*idx)--) {
 		off = bmap_ptr_off(level, *idx);
@@ -234,6 +233,7 @@ bmap_free_range(struct ginode *ip, uint64_t lblk, uint64_t end)
 	/* Beyond what the tree maps there is nothing to free. */
 	if (lblk >= end || !bmap_path(ip->fs, lblk, ip->height, &s.first))
 		return 0;
+	bmap_cache_clear(ip, lblk, end);
 	e.last = bmap_path(ip->fs, end - 1, ip->height, &s.last);
 	error = inode_bh(ip, &bh);
 	if (error != 0)

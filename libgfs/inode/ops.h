@@ -174,6 +174,8 @@ int	 bmap_alloc(struct ginode *, uint64_t lblk, uint64_t maxlen,
 /* bmap_cache.c.  Without memory, the file gets no table. */
 void	 bmap_cache_enable(struct ginode *);
 void	 bmap_cache_drop(struct ginode *);
+/* Clears the entries for the blocks from lblk on and before end. */
+void	 bmap_cache_clear(struct ginode *, uint64_t lblk, uint64_t end);
 /* The entry for the leaf that maps this block, or NULL. */
 uint64_t *bmap_cache_entry(const struct ginode *, uint64_t lblk);
 /* bmap_check.c: may the blocks from lblk on and before end be freed? */

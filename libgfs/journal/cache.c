@@ -591,7 +591,7 @@ cache_dirty_unlogged(struct bh *bh)
 }
 
 void
-cache_behind(struct glock *gl, uint64_t blkno, uint64_t n)
+cache_behind(struct glock *gl, uint64_t blkno, uint64_t n, bool background)
 {
 	struct gfs *fs = gl->fs;
 	struct bh *bh;
@@ -604,10 +604,10 @@ cache_behind(struct glock *gl, uint64_t blkno, uint64_t n)
 			cache_detach(bh);
 		} else if (bh->flags & BH_ORDERED) {
 			bh->flags |= BH_BEHIND;
-			fs->cache->behind = true;
+			fs->cache->behind |= background;
 		}
 	}
-	if (fs->cache->behind && fs->log != NULL)
+	if (background && fs->cache->behind && fs->log != NULL)
 		env_wake_all(fs->env, &fs->log->wq_logd);
 }
 

@@ -23,20 +23,27 @@ enum {
 	STEP = 1 << 20	  /* bytes released at a time */
 };
 
+enum action {
+	READ_AHEAD,
+	RELEASE,
+	RELEASE_WHEN_WRITTEN /* by the caller */
+};
+
 /* Reads ahead, or releases, the allocated blocks in [pos, end). */
 static void
-each_run(struct ginode *ip, uint64_t pos, uint64_t end, bool ahead)
+each_run(struct ginode *ip, uint64_t pos, uint64_t end, enum action action)
 {
 	struct extent ext;
 
 	for (; pos < end; pos += ext.len) {
 		if (bmap_map(ip, pos, end - pos, false, &ext) != 0)
 			return;
-		if (ext.blkno != 0 && ahead)
+		if (ext.blkno != 0 && action == READ_AHEAD)
 			cache_readahead(ip->gl, ext.blkno, (unsigned)ext.len,
 			    inode_jdata(ip) ? BH_JDATA : BH_DATA);
 		else if (ext.blkno != 0)
-			cache_behind(ip->gl, ext.blkno, ext.len);
+			cache_behind(ip->gl, ext.blkno, ext.len,
+			    action == RELEASE);
 	}
 }
 
@@ -102,8 +109,8 @@ readahead_read(struct ginode *ip, uint64_t off, size_t len)
 	if (ip->size > cache_size(ip->fs) / 2)
 		old = behind(ip, st, STEP);
 	new = ahead_of(ip, st);
-	each_run(ip, old.from, old.to, false);
-	each_run(ip, new.from, new.to, true);
+	each_run(ip, old.from, old.to, RELEASE);
+	each_run(ip, new.from, new.to, READ_AHEAD);
 }
 
 void
@@ -115,7 +122,7 @@ readahead_written(struct ginode *ip, uint64_t off, size_t len)
 	if (st == NULL)
 		return;
 	old = behind(ip, st, cache_size(ip->fs) / 16);
-	each_run(ip, old.from, old.to, false);
+	each_run(ip, old.from, old.to, RELEASE);
 }
 
 /* readahead.4 */
@@ -126,5 +133,5 @@ readahead_written_direct(struct ginode *ip, uint64_t off, size_t len)
 
 	if (ip->height > 0)
 		each_run(ip, (off + fs->bsize - 1) >> fs->bshift,
-		    (off + len) >> fs->bshift, false);
+		    (off + len) >> fs->bshift, RELEASE_WHEN_WRITTEN);
 }

@@ -708,17 +708,19 @@ extents_freed_body(void)
 	for (unsigned way = 0; way < 4; way++) {
 		ip = large_image();
 		other = pair_find(pair.root[way % 2], "f");
-		expect(ip, DIRECT, at, BLOCK, 1);
+		expect(ip, DIRECT, at, LEAF, 1);
 		if (way < 2) {
 			ATF_REQUIRE_EQ(0,
-			    gfs_fallocate(other, punch, at, BLOCK));
+			    gfs_fallocate(other, punch, at, LEAF));
 		} else {
 			ATF_REQUIRE_EQ(0,
 			    gfs_setattr(other, &cut, GFS_SET_SIZE));
 			ATF_REQUIRE_EQ(0,
 			    gfs_setattr(other, &all, GFS_SET_SIZE));
 		}
+		ATF_REQUIRE(way % 2 == 1 || ip->nleaves > 0);
 		expect(ip, DIRECT, at - BLOCK, BLOCK, 1);
+		expect(ip, DIRECT, at + LEAF - BLOCK, BLOCK, 0);
 		expect(ip, DIRECT, at, BLOCK, 0);
 		ATF_REQUIRE_EQ(0, put(ip, DIRECT, at, BLOCK, 2));
 		expect(other, BUFFERED, at, BLOCK, 2);
