@@ -144,12 +144,12 @@ pauses_body() {
 	quorate
 	epoch=$(cs alpha status --json | jq .epoch)
 	# Shorter than the failure timeout: nothing may come of it.
-	for i in 1 2 3 4 5; do
-		lab stop beta
-		sleep 0.3
-		lab cont beta
-		sleep 0.3
-	done
+	# A busy machine would prolong the pauses of an ordinary process.
+	urgent="chrt -f 10"
+	$urgent true || urgent=
+	atf_check $urgent $L sh beta -- sh -c 'for i in 1 2 3 4 5; do
+	    kill -STOP $0; sleep 0.3; kill -CONT $0; sleep 0.3; done' \
+	    "$(lab sh beta -- pgrep '^clusterd')"
 	[ "$(cs alpha status --json | jq .epoch)" = $epoch ] ||
 	    { cs alpha events; atf_fail "a short pause changed the view"; }
 }

@@ -45,10 +45,13 @@ cleaned_body() {
 	setup 1
 	e=$(engine 1)
 	kept=$(stat -c %i r1/writes r1/programs)
+	# The parent is paused, so that it cannot create the pid file again yet.
+	kill -STOP "$(cat pid1)"
 	rm -r r1
 	# The pid file is deleted, but the state file is still locked.
 	atf_check -s exit:75 -e match:"already running \(pid $(cat pid1), .*/state\)" \
 	    $C -d -f c.yaml -k key -N n1 -S s1 -R r1
+	kill -CONT "$(cat pid1)"
 	seen 1 "deleted while clusterd was running, and created again"
 	answers 1
 	atf_check_equal "$e" "$(engine 1)"
