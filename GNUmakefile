@@ -35,6 +35,7 @@
 #   make sim-soak-pairs  ... with two nodes: quorum disk or two_node (SEEDS=3000)
 #   make sim-soak-admin  ... with edits, reloads and restarts (SEEDS=20000)
 #   make sim-soak-early  ... with fences that take seconds (SEEDS=30000)
+#   make sim-soak-suite  ... all seeds of the suite; check-full runs two fifths
 #   make sim-soak-64     ... with 17 to 64 nodes, a few runs each (slow)
 #   make sim-soak-small  ... with a core that is built with tiny limits
 #   make sim-detect      failure detection times with 2 to 64 nodes
@@ -76,7 +77,7 @@ CFLAGS	?= -O2 -g
 wants	= $(if $(filter $(2),$(MAKECMDGOALS)),$(1))
 NEEDS	:= $(call wants,run,deps check-recipes) \
 	   $(call wants,demo,demo transcript) \
-	   $(call wants,kyua,mutants) \
+	   $(call wants,kyua,mutants sim-soak-suite) \
 	   $(call wants,test,check-fast mutants-mounted gfs-soak) \
 	   $(call wants,check,check check-full check-rest check-kernel check-pacemaker soak% bench-fence bench-kernel) \
 	   $(call wants,bench,$(filter-out bench-vm,$(filter bench-%,$(MAKECMDGOALS)))) \
@@ -208,7 +209,7 @@ shtest = $(eval $(call shtest_,$(strip $(1))))
 
 .PHONY: all check check-fast check-full check-rest demo transcript deps dist lint format format-check clean help \
 	sim-soak sim-soak-admin sim-soak-any sim-soak-pairs sim-soak-64 sim-soak-small \
-	sim-soak-early sim-detect mutants mutants-mounted
+	sim-soak-early sim-soak-suite sim-detect mutants mutants-mounted
 .DEFAULT_GOAL := all
 
 include clusterd/clusterd.mk
