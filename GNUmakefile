@@ -4,7 +4,7 @@
 #   make product         build only the programs and libraries that get installed
 #   make check           install dependencies, build, run the suite (LABS=8 at once)
 #   make check-full      ... plus clang-tidy, shellcheck, planted bugs, guests, long runs
-#   make check-rest      only the tests that check-full adds
+#   make check-rest      the tests that CI runs after make check
 #   make check-fast      unit, configuration and story tests, and a few seeds
 #   make check-pacemaker all tests with pacemaker (the suite runs only the first)
 #   make check-scsi      SCSI reservation fencing, in a guest
@@ -35,7 +35,6 @@
 #   make sim-soak-pairs  ... with two nodes: quorum disk or two_node (SEEDS=3000)
 #   make sim-soak-admin  ... with edits, reloads and restarts (SEEDS=20000)
 #   make sim-soak-early  ... with fences that take seconds (SEEDS=30000)
-#   make sim-soak-suite  ... all seeds of the suite; check-full runs two fifths
 #   make sim-soak-64     ... with 17 to 64 nodes, a few runs each (slow)
 #   make sim-soak-small  ... with a core that is built with tiny limits
 #   make sim-detect      failure detection times with 2 to 64 nodes
@@ -77,7 +76,7 @@ CFLAGS	?= -O2 -g
 wants	= $(if $(filter $(2),$(MAKECMDGOALS)),$(1))
 NEEDS	:= $(call wants,run,deps check-recipes) \
 	   $(call wants,demo,demo transcript) \
-	   $(call wants,kyua,mutants sim-soak-suite) \
+	   $(call wants,kyua,mutants) \
 	   $(call wants,test,check-fast mutants-mounted gfs-soak) \
 	   $(call wants,check,check check-full check-rest check-kernel check-pacemaker soak% bench-fence bench-kernel) \
 	   $(call wants,bench,$(filter-out bench-vm,$(filter bench-%,$(MAKECMDGOALS)))) \
@@ -209,7 +208,7 @@ shtest = $(eval $(call shtest_,$(strip $(1))))
 
 .PHONY: all check check-fast check-full check-rest demo transcript deps dist lint format format-check clean help \
 	sim-soak sim-soak-admin sim-soak-any sim-soak-pairs sim-soak-64 sim-soak-small \
-	sim-soak-early sim-soak-suite sim-detect mutants mutants-mounted
+	sim-soak-early sim-detect mutants mutants-mounted
 .DEFAULT_GOAL := all
 
 include clusterd/clusterd.mk

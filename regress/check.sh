@@ -3,8 +3,8 @@
 # failed or were skipped, and ends with "N passed, N failed, N skipped".
 #
 #   check   all but the tests in regress/full-only; the default
-#   rest    only those
-#   full    both
+#   rest    only those, without the last section of that file
+#   full    all tests
 #   fast    unit, conf and simulator
 #   sum     runs nothing, and adds up the last "check" and the "rest" after it
 set -u
@@ -70,6 +70,10 @@ rest() {
 	sh "$here/releases.sh" "$build" >/dev/null
 	# It loads the machine itself, and pauses nodes for short times.
 	alone=net/quorum/rough_test
+	if [ "$part" = rest ]; then
+		lane rest 4 $(sed '/^# CI omits/,$d' "$here/full-only" | grep '^[a-z]')
+		return
+	fi
 	lane rest 4 $(full_only | grep -vx $alone)
 	lane rest-alone 1 $alone
 }

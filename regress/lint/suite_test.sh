@@ -38,8 +38,8 @@ tree() {
 	echo 'include("quorum/Kyuafile")' >>regress/net/Kyuafile
 	printf '%s\n' 'syntax(2)' 'include("unit/Kyuafile")' \
 	    'include("net/Kyuafile")' >regress/Kyuafile
-	printf '%s\n' "unit/a_test:$1" unit/b_test net/quorum/rough_test \
-	    >regress/full-only
+	printf '%s\n' "unit/a_test:$1" unit/b_test '# CI omits' \
+	    net/quorum/rough_test >regress/full-only
 	cp "$SRC/regress/check.sh" regress
 	: >regress/releases.sh
 	printf 'check check-rest:\n\t@sh %s build $(@:check-%%=%%)\n' \
@@ -59,15 +59,15 @@ parts_body() {
 	tree two
 	ends 0 '2 passed, 0 failed, 0 skipped' sh regress/check.sh build
 	ends 0 '5 passed, 0 failed, 0 skipped' sh regress/check.sh build full
-	ends 0 '5 passed, 0 failed, 0 skipped' sh "$SRC/.ci/run"
+	ends 0 '4 passed, 0 failed, 0 skipped' sh "$SRC/.ci/run"
 }
 
 atf_test_case failures
 failures_body() {
 	tree bad
-	ends 1 '4 passed, 1 failed, 0 skipped' sh "$SRC/.ci/run"
+	ends 1 '3 passed, 1 failed, 0 skipped' sh "$SRC/.ci/run"
 	echo unit/a_test:renamed >regress/full-only
-	ends 1 '1 passed, 1 failed, 0 skipped' sh regress/check.sh build rest
+	ends 1 '0 passed, 1 failed, 0 skipped' sh regress/check.sh build rest
 	# The results of an earlier run do not count when the build fails.
 	printf 'check check-rest:\n\t@false\n' >GNUmakefile
 	ends 1 '0 passed, 1 failed, 0 skipped' sh "$SRC/.ci/run"

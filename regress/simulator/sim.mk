@@ -46,11 +46,6 @@ sim-soak-any: $(O)/regress/sim
 sim-soak-early: $(O)/regress/sim
 	$(O)/regress/sim -w -W any,early -s $(FIRST) -j $(JOBS) -k -c $(SEEDS)
 
-# sim-soak-suite: the seeds of sim_test.sh that `make check` leaves out.
-sim-soak-suite: $(O)/regress/sim $(O)/regress/simulator/sim_test
-	ALL_SEEDS=yes kyua test -k regress/Kyuafile \
-	    --build-root=$(abspath $(O))/regress simulator/sim_test:remaining_seeds
-
 # sim-soak-admin: three nodes and a random administrator.
 sim-soak-admin: $(O)/regress/sim
 	$(O)/regress/sim -W revise -n 3 -s $(FIRST) -j $(JOBS) -k -c $(SEEDS)

@@ -12,12 +12,10 @@ SIM=$O/regress/sim
 remaining=
 
 # seeds FIRST COUNT OPTION...: these runs pass.  A case runs the first fifth of
-# them.  The case remaining_seeds runs the second fifth, or all others if
-# ALL_SEEDS is set.
+# them, and the case remaining_seeds runs the others.
 seeds() {
 	first=$1 count=$((($2 + 4) / 5))
-	[ -z "$remaining" ] || first=$(($1 + count))
-	[ -z "$remaining" ] || [ -z "${ALL_SEEDS:-}" ] || count=$(($2 - count))
+	[ -z "$remaining" ] || first=$(($1 + count)) count=$(($2 - count))
 	shift 2
 	atf_check -o match:"^$count seeds passed, 0 failed" \
 	    $SIM "$@" -s $first -c $count -j 2
