@@ -139,7 +139,8 @@ sg_persist() {
 
 start() {
 	mkdir -p s$1 r$1
-	unshare -m --propagation private sh -c 'mount -t tmpfs none /run && exec "$@"' sh \
+	unshare -m --propagation private sh -c 'umount -i -l -a -t fuse.gfs;
+	    mount -t tmpfs none /run && exec "$@"' sh \
 	    $C -d -f $PWD/c.yaml -k $PWD/key -N n$1 -S $PWD/s$1 -R $PWD/r$1 >>log$1 2>&1 &
 	echo $! >pid$1
 	seen $1 "engine: in service"
@@ -190,8 +191,7 @@ types() {
 atf_test_case lost_keys cleanup
 lost_keys_head() {
 	atf_set descr "lost keys are reported with the remedy, and no node is cut off"
-	head
-	atf_set timeout 400 # the agent, in Python, starts dozens of times
+	head 400 # the agent, in Python, starts dozens of times
 }
 lost_keys_body() {
 	real

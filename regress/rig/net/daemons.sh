@@ -12,10 +12,11 @@ C=$O/sbin/clusterd
 # Of this case alone: others run beside it.
 PORT=$((10000 + $$ % 20000))
 
+# head [SECONDS]
 head() {
 	atf_set require.user root
 	atf_set require.progs "pgrep unshare ip ss jq prlimit"
-	atf_set timeout 120
+	atf_set timeout "${1:-120}"
 }
 
 # conf NODES: writes c.yaml for nodes n1.. on the loopback device.
