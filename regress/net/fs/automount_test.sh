@@ -34,7 +34,8 @@ auto_body() {
 	seen 1 "quorum: absent"
 	! mounted early || atf_fail "mounted without a quorum"
 	# Node 2 gets its own mount namespace and /run.
-	unshare -m --propagation private sh -c 'mount -t tmpfs none /run && exec "$@"' sh \
+	unshare -m --propagation private sh -c 'umount -i -l -a -t fuse.gfs;
+	    mount -t tmpfs none /run && exec "$@"' sh \
 	    $C -d -f c.yaml -k key -N n2 -S s2 -R r2 >>log2 2>&1 &
 	echo $! >pid2
 	works first

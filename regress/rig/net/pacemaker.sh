@@ -135,7 +135,8 @@ whole() {
 # qnetd IP: corosync's quorum device, for QUORUM="$(ask_qnetd IP)".
 qnetd() {
 	address $1
-	device qnetd unshare --mount sh -c "mount -t tmpfs run /run && mkdir /run/corosync-qnetd &&
+	device qnetd unshare --mount sh -c "umount -i -l -a -t fuse.gfs;
+	    mount -t tmpfs run /run && mkdir /run/corosync-qnetd &&
 	    exec corosync-qnetd -f -s off -l $1"
 	eventually 10 ip netns exec cl-$LAB-switch sh -c "ss -Hlnt 'src $1' | grep -q ." ||
 		atf_fail "no qnetd: $(cat $log)"
