@@ -380,7 +380,10 @@ sectors_body() {
 
 	now=$(lines alpha)
 	disconnect $disk || atf_fail "$disk keeps its size"
-	says alpha "fencing through disk $disk does not work: .*connect the disk" $now
+	# Only the first error is logged, and a read may fail before the size is 0.
+	says alpha "fencing through disk $disk does not work: " $now
+	atf_check -s not-exit:0 -o match:"connect the disk" -e ignore \
+	    $L sh alpha -- $CS -c "fence test quiet"
 	fenced_by power
 }
 sectors_cleanup() {
