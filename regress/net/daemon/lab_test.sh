@@ -190,7 +190,13 @@ lets_go_body() {
 nodes: {alpha: {id: 1, links: [10.99.0.1]}, beta: {id: 2, links: [10.99.0.2]}}
 quorum: {device: {witness: 10.99.1.254}}
 fencing: manual" >cluster.yaml
+	# umount(8) fails like this when another test removes its mount point.
+	mkdir bin
+	printf '#!/bin/sh\n%s "$@"\nexit 32\n' "$(command -v umount)" >bin/umount
+	chmod +x bin/umount
+	path=$PATH PATH=$PWD/bin:$PATH
 	up t-lets-go -n 2 --no-fs -f cluster.yaml
+	PATH=$path
 	lab witness start
 	says witness "in service"
 	atf_check -s exit:1 $L sh alpha -- grep fuse.gfs /proc/mounts
