@@ -154,7 +154,7 @@ struct gfs {
 	struct recover		*recover;
 	void			(*logfn)(void *, const char *);	/* or NULL */
 	void			*logarg;
-	size_t			 cache_bytes;	/* 0: GFS_CACHE */
+	size_t			 cache_bytes;
 	uint64_t		 commit_us;	/* period of the log flush */
 	const struct gfs_loss	*loss;		/* gfs_on_loss(), or NULL */
 	void			*loss_arg;

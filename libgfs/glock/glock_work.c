@@ -546,8 +546,7 @@ glock_resume(struct gfs *fs)
 int
 glock_init(struct gfs *fs)
 {
-	size_t kept =
-	    (fs->cache_bytes != 0 ? fs->cache_bytes : GFS_CACHE) / GLOCK_BYTES;
+	size_t kept = fs->cache_bytes / GLOCK_BYTES;
 	struct glockd *gd;
 
 	gd = calloc(1, sizeof(*gd));

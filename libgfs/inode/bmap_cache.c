@@ -24,8 +24,7 @@ bmap_cache_enable(struct ginode *ip)
 {
 	struct gfs *fs = ip->fs;
 	uint64_t want = (ip->size >> fs->bshift) / fs->inptrs, *leaves;
-	size_t bytes = fs->cache_bytes != 0 ? fs->cache_bytes : GFS_CACHE;
-	size_t max = bytes / 4 / sizeof(*leaves), n;
+	size_t max = fs->cache_bytes / 4 / sizeof(*leaves), n;
 
 	if (want <= ip->nleaves || fs->nleaves >= max)
 		return;

@@ -47,12 +47,6 @@ each_run(struct ginode *ip, uint64_t pos, uint64_t end, enum action action)
 	}
 }
 
-static uint64_t
-cache_size(const struct gfs *fs)
-{
-	return fs->cache_bytes != 0 ? fs->cache_bytes : GFS_CACHE;
-}
-
 /* In blocks; empty if from >= to. */
 struct range {
 	uint64_t from, to;
@@ -67,7 +61,8 @@ ahead_of(const struct ginode *ip, struct stream *st)
 	struct range r = { 0, 0 };
 
 	/* The windows of several readers must fit into the cache together. */
-	window = MIN(window, MAX(cache_size(fs) / 32, (uint64_t)STEP));
+	window =
+	    MIN(window, MAX((uint64_t)fs->cache_bytes / 32, (uint64_t)STEP));
 	if (st->ahead > st->next + window / 2)
 		return r;
 	r.from = MAX(st->next, st->ahead) >> fs->bshift;
@@ -106,7 +101,7 @@ readahead_read(struct ginode *ip, uint64_t off, size_t len)
 
 	if (st == NULL)
 		return;
-	if (ip->size > cache_size(ip->fs) / 2)
+	if (ip->size > ip->fs->cache_bytes / 2)
 		old = behind(ip, st, STEP);
 	new = ahead_of(ip, st);
 	each_run(ip, old.from, old.to, RELEASE);
@@ -121,7 +116,7 @@ readahead_written(struct ginode *ip, uint64_t off, size_t len)
 
 	if (st == NULL)
 		return;
-	old = behind(ip, st, cache_size(ip->fs) / 16);
+	old = behind(ip, st, ip->fs->cache_bytes / 16);
 	each_run(ip, old.from, old.to, RELEASE);
 }
 

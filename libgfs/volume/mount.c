@@ -650,7 +650,8 @@ gfs_mount(struct env *env, const struct gfs_mount *opts, struct gfs **out,
 	fs->nodiratime = opts->nodiratime;
 	fs->strictatime = opts->strictatime;
 	fs->discard = opts->discard;
-	fs->cache_bytes = opts->cache_bytes;
+	fs->cache_bytes =
+	    opts->cache_bytes != 0 ? opts->cache_bytes : GFS_CACHE;
 	fs->sync = opts->sync;
 	fs->dirsync = opts->dirsync;
 	fs->lmops = opts->lm;

@@ -246,6 +246,7 @@ node_mount(struct node *n, unsigned id)
 	fs->env = w->env;
 	fs->lmops = &lm_sim;
 	fs->logfn = say;
+	fs->cache_bytes = GFS_CACHE;
 	ATF_REQUIRE_EQ(0, glock_init(fs));
 	ATF_REQUIRE_EQ(0, recover_init(fs));
 	ATF_REQUIRE_EQ(0,
@@ -816,6 +817,7 @@ none_main(void *arg)
 	fs.lmops = &lm_none;
 	gholder_init(&gh);
 	gholder_init(&gh2);
+	fs.cache_bytes = GFS_CACHE;
 	ATF_REQUIRE_EQ(0, glock_init(&fs));
 	ATF_REQUIRE_EQ(0, recover_init(&fs));
 	ATF_REQUIRE_EQ(0,

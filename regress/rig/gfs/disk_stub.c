@@ -57,6 +57,7 @@ world_open_bare(struct world *w, const char *path)
 	w->env = env_sim_new();
 	ATF_REQUIRE(w->env != NULL);
 	w->fs.env = w->env;
+	w->fs.cache_bytes = GFS_CACHE;
 	/* Through the page cache: these tests are about order, not O_DIRECT. */
 	w->fd = open(path, O_RDWR | O_CLOEXEC);
 	ATF_REQUIRE(w->fd != -1);
