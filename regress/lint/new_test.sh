@@ -8,7 +8,7 @@
 
 SRC=@SRC@
 O=@O@
-CLEAN=bcf7ea56
+CLEAN=9ba21665
 OLDEST=532
 
 # newer PATTERN: the matching files that are not in the list.
