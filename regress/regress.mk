@@ -9,6 +9,9 @@ tests = $(foreach t,$(basename $(sort $(wildcard $(addsuffix /*_test.c,$(1))))),
     $(call test,$(t),$(t).c $(call rigs,$(t).c) $(SRCS_$(notdir $(t))) clusterd/base/log.c,\
     $(2) $(LDFLAGS_$(notdir $(t)))))
 
+# The cases run once, so -Og saves more in the compiler than it costs.
+$(O)/regress/%_test.o: ALL_CFLAGS += $(if $(COV),,-Og)
+
 # A test that includes NAME.h of regress/rig is linked with NAME.c and RIG_NAME.
 RIG_INCLUDES := $(shell grep -ro --include='*_test.c' '"regress/rig/.*\.h"' regress | \
     sed 's/"//; s/\.h"//')
