@@ -244,7 +244,7 @@ far_ahead_body(void)
 	put_all(LARGE_MIB * MIB);
 	end();
 	begin();
-	w.fs->cache_bytes = 0;
+	w.fs->cache_bytes = GFS_CACHE;
 	get_all(4 * MIB);
 	ATF_CHECK(w.read >= 8 * MIB);
 }
