@@ -1,6 +1,6 @@
 # Buffers, files, the event loop, channels and child processes.
 # These files are pure, and are part of libcore.a.
-CORE_SRCS += $(addprefix clusterd/base/,buf.c deleg.c hello.c keyring.c standby.c \
-	     watchdog_rules.c)
+CORE_SRCS += $(addprefix clusterd/base/,buf.c deleg.c gateway_status.c hello.c \
+	     keyring.c standby.c watchdog_rules.c)
 PROC_SRCS := $(filter-out $(CORE_SRCS),$(call sources,clusterd/base,spelling.c))
 LOOP_LIBS := -levent_core

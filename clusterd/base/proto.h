@@ -174,6 +174,12 @@ enum msg_type {
 	M_KERNEL_READY = 350,	/* fd: a "b" that is written there restarts the
 				   machine; the kernel's lockspaces can be used */
 
+	/* parent <-> clusterd-corosync; M_CONF as above, also after a reload */
+	M_GATEWAY_START = 380,	/* u16 node id; str the daemon's folder in /run */
+	M_GATEWAY_PING,		/* - : answered by M_GATEWAY_STATUS */
+	M_GATEWAY_STATUS,	/* gateway_status_put(); also when the phase or the
+				   ring changes; from the parent to the engine, too */
+
 	/* client -> engine; msg.id is echoed in every answer */
 	M_HELLO = 1000,		/* u32 version; str program; u32 pid */
 	M_SHOW,			/* str what; str arg              [observer] */
