@@ -13,6 +13,10 @@
 
 #define GATEWAY_PROGRAM	"clusterd-corosync"	/* in clusterd's folder */
 
+/* Exit statuses. */
+#define GATEWAY_EXIT_BUSY	69	/* another program has a socket */
+#define GATEWAY_EXIT_ASKED	75	/* a client has requested the exit */
+
 enum gateway_phase {
 	GATEWAY_DOWN = 0,	/* no process, or it cannot listen; see why */
 	GATEWAY_ALONE,		/* a ring of one, without the engine */

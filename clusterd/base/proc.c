@@ -45,6 +45,8 @@ proc_role_name(enum proc_role role)
 		return "witness";
 	case ROLE_METRICS:
 		return "metrics";
+	case ROLE_GATEWAY:
+		return "gateway";
 	}
 	return "unknown";
 }

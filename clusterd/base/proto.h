@@ -175,7 +175,9 @@ enum msg_type {
 				   machine; the kernel's lockspaces can be used */
 
 	/* parent <-> clusterd-corosync; M_CONF as above, also after a reload */
-	M_GATEWAY_START = 380,	/* u16 node id; str the daemon's folder in /run */
+	M_GATEWAY_START = 380,	/* u16 node id; fd: file that keeps the ring number */
+	M_GATEWAY_ENGINE,	/* - : it needs a connection to control.sock; the
+				   answer has the same id, and fd, or none */
 	M_GATEWAY_PING,		/* - : answered by M_GATEWAY_STATUS */
 	M_GATEWAY_STATUS,	/* gateway_status_put(); also when the phase or the
 				   ring changes; from the parent to the engine, too */
