@@ -169,8 +169,10 @@ conf_loss(const struct conf *c)
 {
 	uint64_t device =
 	    c->quorum.device_votes > 0 ? c->qdevice.timeout_us : 0;
+	uint64_t provider =
+	    c->provider.kind != PROVIDER_NONE ? c->provider.timeout_us : 0;
 
-	return c->failure_timeout_us + 2 * device;
+	return c->failure_timeout_us + provider + 2 * device;
 }
 
 uint64_t

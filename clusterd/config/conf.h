@@ -181,6 +181,20 @@ struct qdevice_conf {
 	uint16_t	 minimum;	/* default: all scores */
 };
 
+enum conf_provider_kind {
+	PROVIDER_NONE = 0, PROVIDER_COROSYNC, PROVIDER_HEARTBEAT, PROVIDER_TIPC,
+	PROVIDER_RUN
+};
+
+/* Another membership service, which advises ours (provider_report.h). */
+struct conf_provider {
+	enum conf_provider_kind kind;
+	unsigned	 nargs;		/* of PROVIDER_RUN; else 0 */
+	char		 args[CONF_ARGS_MAX][CONF_ARG_LEN]; /* the first: a path */
+	uint64_t	 timeout_us;	/* how long a silent peer that it lists
+					   stays a member; default 45 s */
+};
+
 enum conf_loglevel { CONF_LOG_INFO = 0, CONF_LOG_DEBUG };
 
 struct conf {
@@ -209,6 +223,7 @@ struct conf {
 	/* The same while the peer's beat process says that it lives; under
 	   failure_timeout_us it has no effect. */
 	uint64_t	 stall_timeout_us;
+	struct conf_provider provider;
 
 	/* quorum */
 	struct vote_options quorum;
@@ -257,6 +272,8 @@ const char *conf_dscp_name(uint8_t);
 const char *conf_loglevel_name(enum conf_loglevel);
 const char *conf_tie_name(enum conf_tie);	/* NULL for a list, too */
 const char *conf_qdevice_name(enum conf_qdevice);
+/* "none", "corosync", ...; for PROVIDER_RUN the path of the program. */
+const char *conf_provider_name(const struct conf_provider *);
 /* Of all heuristics. */
 unsigned conf_scores(const struct conf *);
 
@@ -302,11 +319,23 @@ int	 conf_node_index(const struct conf *, uint16_t id);
 /* The watchdog that a level of this node names, or NULL. */
 const struct conf_device *conf_watchdog(const struct conf *, uint16_t id);
 /* For how long the loss of a node may leave the others without quorum, us: until they
-   notice it, and while the quorum device promises a view, and then records it. */
+   notice it, while they wait for the provider, and while the quorum device promises a
+   view, and then records it. */
 uint64_t conf_loss(const struct conf *);
 /* The least timeout of one, us: see base/watchdog_rules.h.  Half of it is for such a loss, or for
    a stall that the others forgive. */
 uint64_t conf_watchdog_least(const struct conf *);
+/* Compares host names, which ignore case. */
+bool	 conf_same_host(const char *, const char *);
+/* The node that a provider means by a name, a full name or an address. */
+const struct conf_node *conf_provider_node(const struct conf *, const char *);
+/* Do both run the same program with the same arguments? */
+bool	 conf_provider_eq(const struct conf_provider *,
+	    const struct conf_provider *);
+/* May the provider give quorum to a view with exactly half of the votes? */
+bool	 conf_provider_ties(const struct conf *);
+/* NULL if it may; else the key that decides ties instead, or the obstacle. */
+const char *conf_provider_no_tie(const struct conf *);
 /* The device's target entry for a node id, as an index, or -1. */
 int	 conf_device_target(const struct conf_device *, uint16_t id);
 /* The name of the node for pacemaker and fence agents. */

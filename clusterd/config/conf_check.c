@@ -41,8 +41,8 @@ lower(char ch)
 }
 
 /* Host names ignore case.  strcasecmp(3) would depend on the locale. */
-static bool
-same_host(const char *a, const char *b)
+bool
+conf_same_host(const char *a, const char *b)
 {
 	for (; *a != '\0' && lower(*a) == lower(*b); a++)
 		b++;
@@ -56,7 +56,7 @@ check_full_names(struct check *k, const struct conf_node *n,
 {
 	if (n == m || n->full_name[0] == '\0' ||
 	    (m > n && m->full_name[0] != '\0') ||
-	    !same_host(n->full_name, conf_full_name(m)))
+	    !conf_same_host(n->full_name, conf_full_name(m)))
 		return;
 	begin(k, "E022", "nodes.%s.full_name", n->name);
 	other(k, "nodes.%s", m->name);
@@ -491,8 +491,21 @@ check_quorum(struct check *k)
 	}
 	votes += c->quorum.device_votes;
 	check_tie(k, votes);
-	if (votes % 2 != 0 || voters < 2 || c->quorum.tie != TIE_NONE)
+	if (votes % 2 != 0 || voters < 2 || c->quorum.tie != TIE_NONE ||
+	    conf_provider_ties(c))
 		return;
+	if (c->provider.kind != PROVIDER_NONE) {
+		begin(k, "W053", "membership.provider");
+		text(k,
+		    "a %u-%u split stops both halves, because the provider "
+		    "cannot break a tie here (%s)",
+		    votes / 2, votes / 2, conf_provider_no_tie(c));
+		fix(k,
+		    "use an odd number of votes, or see PROVIDERS in "
+		    "clusterd-interfaces(7)");
+		end(k);
+		return;
+	}
 	begin(k, "W052", "nodes");
 	if (voters == 2 && votes == 2)
 		text(k,
@@ -563,6 +576,7 @@ conf_check(const struct conf *c, bool partial,
 	check_nodes(&k);
 	check_linkinfo(&k);
 	check_timers(&k);
+	conf_check_provider(&k);
 	check_quorum(&k);
 	check_qdevice(&k);
 	conf_check_fencing(&k);

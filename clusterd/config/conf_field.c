@@ -37,6 +37,8 @@
 static const char *const truths[] = { "false", "true" };
 static const char *const modes[] = { "duplicate-on-loss", "passive", "active" };
 static const char *const detects[] = { "fast", "normal", "wan" };
+static const char *const providers[] = { "none", "corosync", "heartbeat",
+	"tipc" };
 static const char *const ties[] = { "none", "lowest", "highest" };
 static const char *const qdevices[] = { "none", "disk", "witness" };
 static const char *const drivers[] = { "agent", "disk", "watchdog" };
@@ -231,6 +233,16 @@ static const struct field transport_fields[] = {
 	{ .name = NULL },
 };
 
+/* The map form of membership.provider. */
+const struct field conf_provider_fields[] = {
+	{ "run",
+	    LIST(conf, provider.args, provider.nargs, 0, CONF_ARGS_MAX,
+		argument),
+	    .form = FORM_RUN, .needs = "a list: [PROGRAM, ARGUMENT, ...]",
+	    .example = "run: [/usr/local/sbin/PROGRAM]" },
+	{ .name = NULL },
+};
+
 /* detect comes first: it sets the others. */
 static const struct field membership_fields[] = {
 	{ "detect", WORD(conf, detect, detects), .form = FORM_DETECT },
@@ -240,6 +252,13 @@ static const struct field membership_fields[] = {
 	    TIME(conf, failure_timeout_us, 1000, CONF_FAILURE_MAX) },
 	{ "stall_timeout",
 	    TIME(conf, stall_timeout_us, 1000, CONF_FAILURE_MAX) },
+	{ "provider", UINT(conf, provider.kind, PROVIDER_RUN, PROVIDER_RUN),
+	    WORDS(providers), .form = FORM_PROVIDER, .optional = true },
+	{ "", MAP(conf_provider_fields) },
+	/* Twice the maximum is still a valid timeout of a watchdog. */
+	{ "provider_timeout",
+	    TIME(conf, provider.timeout_us, 1000000, 240000000),
+	    .preset = 45000000, .optional = true },
 	{ .name = NULL },
 };
 
@@ -549,4 +568,11 @@ const char *
 conf_qdevice_name(enum conf_qdevice kind)
 {
 	return NAME_OF(qdevices, kind);
+}
+
+const char *
+conf_provider_name(const struct conf_provider *p)
+{
+	return p->kind == PROVIDER_RUN ? p->args[0] :
+					 NAME_OF(providers, p->kind);
 }

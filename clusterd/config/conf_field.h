@@ -32,7 +32,7 @@ enum field_form {
 	FORM_KIND = 0,	/* the default syntax of the kind */
 	FORM_SCHEMA, FORM_LINKS, FORM_DSCP, FORM_MTU, FORM_DETECT, FORM_TIE,
 	FORM_QDEVICE, FORM_RUN, FORM_FENCING, FORM_OPTIONS, FORM_HIDDEN,
-	FORM_TARGETS, FORM_LEVELS, FORM_MAX
+	FORM_TARGETS, FORM_LEVELS, FORM_PROVIDER, FORM_MAX
 };
 
 /* A validator for strings, with its error message. */
@@ -80,6 +80,7 @@ struct field {
 extern const struct field conf_fields[];	/* all of struct conf */
 extern const struct field conf_quorum_fields[];
 extern const struct field conf_qdevice_fields[];
+extern const struct field conf_provider_fields[];
 extern const struct field conf_device_fields[];
 extern const struct field conf_level_fields[];
 extern const struct shape conf_path_shape, conf_line_shape, conf_node_shape;

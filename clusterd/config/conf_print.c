@@ -334,6 +334,12 @@ print_form(const struct conf *c, const struct field *f, const void *obj,
 	case FORM_TIE:
 		print_tie(c, w);
 		return true;
+	case FORM_PROVIDER:
+		if (c->provider.kind != PROVIDER_RUN)
+			return false;
+		put(w, "  provider: ");
+		put_flow(conf_provider_fields, c, shown, w);
+		return true;
 	case FORM_OPTIONS:
 		print_options(obj, shown, w);
 		return true;

@@ -27,7 +27,6 @@ static const char *const planned[] = {
 	"log.to",
 	"log.modules",
 	"events",
-	"providers",
 };
 
 /* * stands for one part of the path, whatever it is. */
@@ -257,6 +256,31 @@ set_tie(struct walk *w, const struct field *f, const struct ynode *y, void *obj)
 		tie_item(w, item);
 }
 
+/* The name of a provider that we ship, or {run: [PROGRAM, ...]}. */
+static void
+set_provider(struct walk *w, const struct field *f, const struct ynode *y,
+    void *obj)
+{
+	unsigned before = w->r->nerrors;
+	const struct ynode *run;
+
+	if (y->kind == Y_SCALAR) {
+		set_word(w, f, y, obj);
+		return;
+	}
+	if (!walk_kind(w, y, Y_MAP,
+		"corosync, heartbeat, tipc or {run: [PROGRAM, ...]}"))
+		return;
+	w->c->provider.kind = PROVIDER_RUN;
+	walk_map(w, y, conf_provider_fields, obj);
+	run = ynode_get(y, "run");
+	if (w->r->nerrors == before && run != NULL && run->nitems == 0)
+		report_fix(report_add(w->r, "E009", ynode_place(run),
+			       "membership.provider.run is empty: there is "
+			       "nothing to run"),
+		    "write [PROGRAM, ARGUMENT, ...]");
+}
+
 static void
 set_map(struct walk *w, const struct field *f, const struct ynode *y, void *obj)
 {
@@ -322,6 +346,7 @@ walk_value(struct walk *w, const struct field *f, const struct ynode *y,
 		[FORM_HIDDEN] = set_hidden,
 		[FORM_TARGETS] = set_targets,
 		[FORM_LEVELS] = set_levels,
+		[FORM_PROVIDER] = set_provider,
 	};
 
 	if (forms[f->form] != NULL)

@@ -149,6 +149,14 @@ valid_qdevice(const struct conf *c)
 	    (q->minimum != 0) == (q->nheuristics != 0);
 }
 
+static bool
+valid_provider(const struct conf_provider *p)
+{
+	if (p->kind != PROVIDER_RUN)
+		return p->nargs == 0;
+	return p->nargs > 0 && conf_path_ok(p->args[0]);
+}
+
 /* With manual fencing nothing else of its section can be there. */
 bool
 conf_valid(const struct conf *c)
@@ -156,6 +164,7 @@ conf_valid(const struct conf *c)
 	unsigned i;
 
 	if (!valid(conf_fields, c) || !valid_tie(c) || !valid_qdevice(c) ||
+	    !valid_provider(&c->provider) ||
 	    (c->nlinkinfo != 0 && c->nlinkinfo != c->nlinks) ||
 	    (c->fence_manual && c->ndevices > 0))
 		return false;

@@ -61,6 +61,7 @@ enum event_type {
 			   by here, and is on the disk, and conf is what it says, or
 			   data = why not */
 	EV_MAINT,	/* data: M_MAINT */
+	EV_PROVIDER,	/* data: struct provider_report, as it is in memory */
 	EV_REVISED /* req; ok: what that ACT_REVISE said is on the disk, or
 			   data = why not */
 };
