@@ -229,6 +229,14 @@ conf_fence_disks(const struct conf *c, const char *paths[CONF_FENCE_DISKS])
 	return 0;
 }
 
+uint64_t
+conf_serve_timeout(const struct conf *c)
+{
+	return c->serve_timeout_us != 0 ?
+	    c->serve_timeout_us :
+	    MAX(c->stall_timeout_us, c->failure_timeout_us);
+}
+
 bool
 conf_needs_kernel(const struct conf *c)
 {

@@ -195,6 +195,9 @@ struct conf_provider {
 					   stays a member; default 45 s */
 };
 
+/* The stack whose clients a gateway serves. */
+enum conf_serve { SERVE_NONE = 0, SERVE_COROSYNC };
+
 enum conf_loglevel { CONF_LOG_INFO = 0, CONF_LOG_DEBUG };
 
 struct conf {
@@ -239,6 +242,9 @@ struct conf {
 	bool		 fence_power_on;	/* a fenced node, afterwards */
 	unsigned	 ndevices;
 	struct conf_device *devices;		/* owned; ascending by name */
+
+	enum conf_serve	 serve;
+	uint64_t	 serve_timeout_us;	/* 0: see conf_serve_timeout() */
 
 	enum conf_side	 lockspaces;		/* of programs; user: no others */
 
@@ -342,6 +348,8 @@ int	 conf_device_target(const struct conf_device *, uint16_t id);
 const char *conf_full_name(const struct conf_node *);
 /* How the device calls the node; NULL: that is no target of it. */
 const char *conf_device_plug(const struct conf_device *, const struct conf_node *);
+/* Without quorum for this long, the gateway notifies its clients; us. */
+uint64_t conf_serve_timeout(const struct conf *);
 /* Is the kernel's DLM to be driven here? */
 bool	 conf_needs_kernel(const struct conf *);
 /* The disks through which nodes are fenced, and how many; 0: no device does that. */

@@ -562,6 +562,20 @@ check_filesystems(struct check *k)
 }
 
 /* The order of the checks does not matter: a reader sorts by place. */
+static void
+check_serve(struct check *k)
+{
+	if (k->c->serve != SERVE_COROSYNC ||
+	    k->c->provider.kind != PROVIDER_COROSYNC)
+		return;
+	begin(k, "E026", "serve");
+	text(k,
+	    "clusterd cannot both replace corosync and have it as "
+	    "membership.provider");
+	fix(k, "remove one of the two keys");
+	end(k);
+}
+
 void
 conf_check(const struct conf *c, bool partial,
     void (*report)(void *, const struct conf_finding *), void *arg)
@@ -577,6 +591,7 @@ conf_check(const struct conf *c, bool partial,
 	check_linkinfo(&k);
 	check_timers(&k);
 	conf_check_provider(&k);
+	check_serve(&k);
 	check_quorum(&k);
 	check_qdevice(&k);
 	conf_check_fencing(&k);

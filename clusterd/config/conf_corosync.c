@@ -7,8 +7,8 @@
  * nodes that the other needs (clusterd-pacemaker(7)).  Only these keys are
  * read, and differences are warnings:
  *
- * 	nodelist { node { name: ..  ring0_addr: ..  quorum_votes: .. } .. }
- * 	quorum { two_node: ..  device { votes: .. } }
+ * 	nodelist { node { name  nodeid  ring0_addr  quorum_votes } .. }
+ * 	quorum { two_node  device { votes } }
  *
  * A file with a single node is the package's default, and is ignored.
  */
@@ -27,6 +27,7 @@ struct peer {
 	char name[WORD];
 	char addr[WORD];
 	unsigned votes;
+	unsigned long id;
 };
 
 struct corosync {
@@ -50,6 +51,7 @@ take_nodes(struct corosync *o, struct foreign *list)
 		p = &o->nodes[o->nnodes++];
 		(void)strlcpy(p->name, foreign_value(node, "name"), WORD);
 		(void)strlcpy(p->addr, foreign_value(node, "ring0_addr"), WORD);
+		p->id = strtoul(foreign_value(node, "nodeid"), NULL, 10);
 		votes = foreign_value(node, "quorum_votes");
 		p->votes =
 		    *votes == '\0' ? 1 : (unsigned)strtoul(votes, NULL, 10);
@@ -202,12 +204,44 @@ check_halves(struct check *k, const struct corosync *o, const char *path)
 	end(k);
 }
 
+/* pacemaker has stored the ids and names of the corosync that it ran on. */
+static void
+check_ids(struct check *k, const struct corosync *o, const char *path)
+{
+	const struct conf_node *n;
+	const struct peer *p;
+
+	for (n = k->c->nodes; n < k->c->nodes + k->c->nnodes; n++) {
+		p = peer_of(o, n);
+		if (p == NULL ||
+		    ((p->id == 0 || p->id == n->id) &&
+			(p->name[0] == '\0' ||
+			    strcmp(p->name, conf_full_name(n)) == 0)))
+			continue;
+		begin(k, "W108", "nodes.%s", n->name);
+		text(k,
+		    "node %.64s has the id %u here, but is %.64s with the id "
+		    "%lu in %s: pacemaker would see two nodes",
+		    conf_full_name(n), n->id, called(p), p->id, path);
+		fix(k,
+		    "set id and full_name as in that file, or remove the file "
+		    "if pacemaker has never used it");
+		end(k);
+	}
+}
+
 void
 conf_corosync(struct check *k, const char *path)
 {
 	struct corosync *o = calloc(1, sizeof(*o));
 
-	if (o != NULL && read_file(o, path)) {
+	if (o == NULL || !read_file(o, path)) {
+		free(o);
+		return;
+	}
+	if (k->c->serve == SERVE_COROSYNC)
+		check_ids(k, o, path);
+	else {
 		check_nodes(k, o, path);
 		check_votes(k, o, path);
 		check_halves(k, o, path);

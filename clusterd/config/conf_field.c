@@ -43,6 +43,7 @@ static const char *const ties[] = { "none", "lowest", "highest" };
 static const char *const qdevices[] = { "none", "disk", "witness" };
 static const char *const drivers[] = { "agent", "disk", "watchdog" };
 static const char *const sides[] = { "user", "kernel" };
+static const char *const stacks[] = { "none", "corosync" };
 static const char *const loglevels[] = { "info", "debug" };
 static const char *const mtus[] = { "auto" };
 
@@ -423,6 +424,10 @@ const struct field conf_fields[] = {
 	{ "fencing", MAP(fencing_fields), .form = FORM_FENCING,
 	    .example = "fencing: manual (an operator confirms every lost "
 		       "node), or a map with devices and levels" },
+	{ "serve", WORD(conf, serve, stacks), .optional = true },
+	{ "serve_timeout",
+	    TIME(conf, serve_timeout_us, CONF_FAILURE_MIN, CONF_FAILURE_MAX),
+	    .optional = true },
 	{ "lockspaces", WORD(conf, lockspaces, sides), .optional = true },
 	{ "filesystems",
 	    NAMED(conf, fs, nfs, 0, CONF_FS_MAX, fs_fields, by_name),

@@ -37,7 +37,7 @@ is_live(const char *path)
 	static const char *const live[] = { "nodes", "transport.mode",
 		"transport.links", "transport.mtu", "transport.relay",
 		"transport.dscp", "membership", "fencing", "filesystems", "log",
-		"control", "metrics" };
+		"control", "metrics", "serve", "serve_timeout" };
 	unsigned i;
 
 	for (i = 0; i < NITEMS(live); i++)
