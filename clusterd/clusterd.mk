@@ -13,3 +13,4 @@ include clusterd/libclusterd/libclusterd.mk
 include clusterd/kdlm/kdlm.mk
 include clusterd/capture/capture.mk
 include clusterd/metrics/metrics.mk
+include clusterd/provider/provider.mk

@@ -26,6 +26,7 @@ BEGIN {
 	    "shared state engine selffence reload parent .")
 	order("clusterd", "libclusterd", base)
 	order("clusterd", "kdlm", base config lib)
+	order("clusterd", "provider", base config)
 	order("clusterd", "metrics", base lib "shell/ui shell/health")
 	order("fence", ".", base config)
 	order("libgfs", "env format lm common glock journal inode ops volume " \
