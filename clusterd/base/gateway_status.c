@@ -38,3 +38,11 @@ gateway_status_get(const void *data, size_t len, struct gateway_status *out)
 	*out = s;
 	return true;
 }
+
+bool
+gateway_status_changed(const struct gateway_status *a,
+    const struct gateway_status *b)
+{
+	return a->phase != b->phase || a->quorate != b->quorate ||
+	    a->ring != b->ring || strcmp(a->why, b->why) != 0;
+}

@@ -12,6 +12,8 @@
 #include "buf.h"
 
 #define GATEWAY_PROGRAM	"clusterd-corosync"	/* in clusterd's folder */
+#define GATEWAY_INSTALL \
+	"install the package clusterd-corosync, or build clusterd with libqb"
 
 /* Exit statuses. */
 #define GATEWAY_EXIT_BUSY	69	/* another program has a socket */
@@ -40,5 +42,8 @@ struct gateway_status {
 void	 gateway_status_put(struct wbuf *, const struct gateway_status *);
 /* False: malformed; the structure is unchanged. */
 bool	 gateway_status_get(const void *, size_t, struct gateway_status *);
+/* True if more than the counts of clients and members differs. */
+bool	 gateway_status_changed(const struct gateway_status *,
+	    const struct gateway_status *);
 
 #endif /* GATEWAY_STATUS_H */

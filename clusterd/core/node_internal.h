@@ -6,6 +6,7 @@
 #ifndef CORE_NODE_INTERNAL_H
 #define CORE_NODE_INTERNAL_H
 
+#include "base/gateway_status.h"
 #include "core/service/barrier.h"
 #include "show_remote.h"
 #include "client.h"
@@ -87,6 +88,8 @@ struct node {
 	struct dgrams		*dgrams;
 	struct asks		*asks;		/* to other nodes, and of them */
 	struct maint		*maint;
+	struct gateway_status	 gateway;	/* from the parent */
+	uint64_t		 gateway_since;
 	struct plock		*plock;
 	struct dlm		*dlm;
 	struct client_layer	*client;
@@ -135,6 +138,8 @@ void	 node_reload_begin(struct node *, const struct node_config *,
 	    const struct member_stored *);
 /* node_command.c: M_COMMAND */
 void	 node_command(struct node *, const struct note *);
+/* node_gateway.c: EV_GATEWAY */
+void	 node_gateway_event(struct node *, const struct event *);
 /* node_route.c */
 void	 node_store(struct node *);
 void	 node_begin_leave(struct node *, const char *);

@@ -49,6 +49,7 @@ static const struct {
 	{ "barriers", NULL, show_barriers, false },
 	{ "kv", NULL, show_kv, true },
 	{ "ports", NULL, show_ports, false },
+	{ "gateway", show_gateway, NULL, false },
 	{ "key", show_keys, NULL, false },
 };
 

@@ -124,6 +124,8 @@ void	 show_nodes(struct show *);
 void	 show_quorum(struct show *);
 void	 show_options(struct show *);
 void	 show_keys(struct show *);
+/* node_gateway.c */
+void	 show_gateway(struct show *);
 /* show_fence.c */
 void	 show_fence(struct show *);
 void	 show_fence_tests(struct show *);

@@ -60,6 +60,7 @@ enum event_type {
 	EV_REVISE_CHECKED, /* req; ok: the text of that ACT_REVISE_CHECK can be gone
 			   by here, and is on the disk, and conf is what it says, or
 			   data = why not */
+	EV_GATEWAY,	/* data: M_GATEWAY_STATUS */
 	EV_MAINT,	/* data: M_MAINT */
 	EV_PROVIDER,	/* data: struct provider_report, as it is in memory */
 	EV_REVISED /* req; ok: what that ACT_REVISE said is on the disk, or
