@@ -182,6 +182,10 @@ enum msg_type {
 	M_GATEWAY_STATUS,	/* gateway_status_put(); also when the phase or the
 				   ring changes; from the parent to the engine, too */
 
+	/* parent -> engine */
+	M_PROVIDER = 390,	/* u64 us: when it was read, by CLOCK_BOOTTIME;
+				   provider_report_put() */
+
 	/* client -> engine; msg.id is echoed in every answer */
 	M_HELLO = 1000,		/* u32 version; str program; u32 pid */
 	M_SHOW,			/* str what; str arg              [observer] */

@@ -2,8 +2,8 @@
 /* Copyright (c) 2026 The clusterd authors */
 
 /*
- * The process between run.c and a program, which kills all that the program
- * leaves behind.  Only run.c uses this header.
+ * The process between its starter (run.c, or the parent for a provider) and a
+ * program, which kills all that the program leaves behind.
  */
 
 #ifndef RUN_REAPER_H

@@ -105,7 +105,8 @@ check_watchdog(struct check *k, const struct conf_device *d)
 {
 	const struct conf *c = k->c;
 	uint64_t least = conf_watchdog_least(c);
-	bool slow = c->qdevice.kind != QDEVICE_NONE;
+	const char *cause = "a short pause", *shorter = "";
+	char why[100] = "the other nodes wait for it";
 
 	check_agent_keys(k, d, "watchdog");
 	if (k->partial)
@@ -122,19 +123,23 @@ check_watchdog(struct check *k, const struct conf_device *d)
 	}
 	if (d->timeout_us >= least && d->timeout_us <= WDRULE_MAX_TIMEOUT)
 		return;
+	if (c->provider.kind != PROVIDER_NONE) {
+		cause = "the wait for the provider";
+		shorter = ", or a shorter membership.provider_timeout";
+	} else if (c->qdevice.kind != QDEVICE_NONE) {
+		cause = "a short pause, or a slow quorum device,";
+		shorter = ", or a shorter quorum.device.timeout";
+	}
+	if (d->timeout_us <= WDRULE_MAX_TIMEOUT)
+		(void)snprintf(why, sizeof(why),
+		    "else %s stops the mounts of a healthy node", cause);
 	begin(k, "E089", "fencing.devices.%s.timeout", d->name);
 	text(k,
 	    "fencing.devices.%s.timeout is %ums, but must be %us to %us: %s",
 	    d->name, ms(d->timeout_us), ms(least) / 1000,
-	    ms(WDRULE_MAX_TIMEOUT) / 1000,
-	    d->timeout_us > WDRULE_MAX_TIMEOUT ? "the other nodes wait for it" :
-		slow ? "else a short pause, or a slow quorum device, stops the "
-		       "mounts of a healthy node" :
-		       "else a short pause stops the mounts of a healthy node");
+	    ms(WDRULE_MAX_TIMEOUT) / 1000, why);
 	fix(k, "write  timeout: %us%s", ms(MAX(least, CONF_WATCHDOG_US)) / 1000,
-	    slow && d->timeout_us < least ?
-		", or a shorter quorum.device.timeout" :
-		"");
+	    d->timeout_us < least ? shorter : "");
 	end(k);
 }
 

@@ -179,6 +179,27 @@ check_votes(struct check *k, const struct corosync *o, const char *path)
 	}
 }
 
+/* The provider reports a node by corosync's name for it. */
+static void
+check_names(struct check *k, const struct corosync *o, const char *path)
+{
+	const struct conf_node *n;
+	const struct peer *p;
+
+	for (n = k->c->nodes; n < k->c->nodes + k->c->nnodes; n++) {
+		p = peer_of(o, n);
+		if (p == NULL || conf_provider_node(k->c, called(p)) == n)
+			continue;
+		begin(k, "W100", "nodes.%s", n->name);
+		text(k,
+		    "node %s is called %.64s in %s: the provider's reports "
+		    "would not match this cluster",
+		    n->name, called(p), path);
+		fix(k, "write  full_name: %.200s", called(p));
+		end(k);
+	}
+}
+
 /* Names the mechanism that decides an even split. */
 static const char *
 decides(bool two_node, bool device)
@@ -193,7 +214,10 @@ check_halves(struct check *k, const struct corosync *o, const char *path)
 	const char *here = decides(q->two_node, q->device_votes != 0);
 	const char *there = decides(o->two_node, o->device);
 
-	if (strcmp(here, there) == 0)
+	/* The provider then makes both clusters choose the same side. */
+	if (strcmp(here, there) == 0 ||
+	    (k->c->provider.kind == PROVIDER_COROSYNC &&
+		(conf_provider_ties(k->c) || q->device_votes != 0)))
 		return;
 	begin(k, "W101", "quorum");
 	text(k, "tie breaking differs: %s here, but %s in %s", here, there,
@@ -246,5 +270,7 @@ conf_corosync(struct check *k, const char *path)
 		check_votes(k, o, path);
 		check_halves(k, o, path);
 	}
+	if (k->c->provider.kind == PROVIDER_COROSYNC)
+		check_names(k, o, path);
 	free(o);
 }

@@ -20,6 +20,7 @@
 
 #include "base/machine.h"
 #include "base/metadata.h"
+#include "base/proc.h"
 #include "base/spelling.h"
 #include "base/run.h"
 #include "conf_finding.h"
@@ -405,6 +406,43 @@ check_group(struct check *k, const char *key, const char *name)
 	end(k);
 }
 
+bool
+conf_host_provider(const struct conf_provider *p, char path[PATH_MAX],
+    char *why, size_t size)
+{
+	char program[64];
+
+	if (p->kind == PROVIDER_RUN)
+		return run_find(p->args[0], path, PATH_MAX, why, size);
+	(void)snprintf(program, sizeof(program), "clusterd-provider-%s",
+	    conf_provider_name(p));
+	if (proc_beside(program, path))
+		return true;
+	(void)snprintf(why, size, "%.200s is not installed", path);
+	return false;
+}
+
+static void
+check_provider(struct check *k)
+{
+	const struct conf_provider *p = &k->c->provider;
+	char path[PATH_MAX], why[256];
+
+	if (p->kind == PROVIDER_NONE ||
+	    conf_host_provider(p, path, why, sizeof(why)))
+		return;
+	begin(k, "W045", "membership.provider");
+	text(k, "this machine cannot run the provider: %s", why);
+	if (p->kind == PROVIDER_RUN)
+		fix(k, "it must be an executable that only root can write");
+	else
+		fix(k,
+		    "build clusterd on a machine that has the headers of %s: "
+		    "see clusterd-interfaces(7)",
+		    conf_provider_name(p));
+	end(k);
+}
+
 /* until is the deadline for running agents. */
 static void
 check_host(const struct conf *c, uint64_t until,
@@ -435,6 +473,7 @@ check_host(const struct conf *c, uint64_t until,
 	free(agent_info);
 	check_group(&k, "admin_group", c->admin_group);
 	check_group(&k, "observer_group", c->observer_group);
+	check_provider(&k);
 	conf_corosync(&k, "/etc/corosync/corosync.conf");
 }
 

@@ -6,6 +6,8 @@
 #ifndef CONF_HOST_H
 #define CONF_HOST_H
 
+#include <limits.h>
+
 #include "conf.h"
 
 /*
@@ -18,6 +20,10 @@ void	 conf_host(const struct conf *, void (*report)(void *,
 /* The same without running agents, so options are not checked. */
 void	 conf_host_files(const struct conf *, void (*report)(void *,
 	    const struct conf_finding *), void *);
+
+/* Finds the provider's program.  False: why says why it cannot be run here. */
+bool	 conf_host_provider(const struct conf_provider *, char path[PATH_MAX],
+	    char *why, size_t size);
 
 /* For a cluster node: warns if a pause of its VM would get it fenced. */
 void	 conf_host_node(const struct conf *, void (*report)(void *,

@@ -110,6 +110,13 @@ has_heuristic(const struct conf *own, const void *item)
 	return false;
 }
 
+/* The parent runs the provider as root. */
+static bool
+has_provider(const struct conf *own, const void *item)
+{
+	return conf_provider_eq(&own->provider, item);
+}
+
 static bool
 has_quorum_disk(const struct conf *own, const void *item)
 {
@@ -264,6 +271,9 @@ conf_trusted(const struct conf *c, const struct conf *const *own, unsigned n,
 	    (c->qdevice.path[0] == '\0' ||
 		found(&s, has_quorum_disk, c->qdevice.path,
 		    "quorum.device.path", "")) &&
+	    (c->provider.kind == PROVIDER_NONE ||
+		found(&s, has_provider, &c->provider, "membership.provider",
+		    "")) &&
 	    (c->lockspaces != SIDE_KERNEL ||
 		found(&s, has_kernel, NULL, "lockspaces", "")) &&
 	    (c->metrics_listen[0] == '\0' ||

@@ -278,7 +278,11 @@ node_conf_applicable(const struct node *n, const struct conf *now, char *why,
 	 */
 	if (armed != 0 &&
 	    conf_watchdog_least(now) > MAX(armed, conf_watchdog_least(n->conf)))
-		add(&p, "quorum.device.timeout", "");
+		add(&p,
+		    now->provider.kind != PROVIDER_NONE ?
+			"membership.provider_timeout" :
+			"quorum.device.timeout",
+		    "");
 	if (armed != 0 && now->quorum.two_node && !n->conf->quorum.two_node)
 		add(&p, "quorum.two_node", "");
 	if (keys[0] != '\0') {

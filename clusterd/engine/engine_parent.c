@@ -13,6 +13,7 @@
 #include "base/proto.h"
 #include "base/start_guard.h"
 #include "conf_link.h"
+#include "config/provider_report.h"
 #include "control.h"
 #include "core/link/link.h"
 #include "engine_internal.h"
@@ -237,6 +238,24 @@ take_quorum(const struct msg *m)
 		engine_input(&ev);
 }
 
+/* A report that has expired on its way here must not become fresh again. */
+static void
+take_report(struct rbuf *r)
+{
+	uint64_t read_at = rbuf_u64(r);
+	struct provider_report report;
+	struct event ev = { .type = EV_PROVIDER,
+		.data = (const uint8_t *)&report,
+		.len = sizeof(report) };
+
+	if (!provider_report_get(r, &report))
+		fatalx("parent: malformed M_PROVIDER");
+	if (engine.node != NULL &&
+	    (report.verdict == VERDICT_NONE ||
+		clock_boot_us() - read_at < PROVIDER_EXPIRY_US))
+		engine_input(&ev);
+}
+
 static void
 pass_on(enum event_type type, const struct msg *m)
 {
@@ -320,6 +339,9 @@ parent_message(void *arg, const struct msg *m)
 		break;
 	case M_MAINT:
 		pass_on(EV_MAINT, m);
+		break;
+	case M_PROVIDER:
+		take_report(&r);
 		break;
 	case M_START:
 		start(&r);

@@ -43,6 +43,7 @@
 #include "parent_internal.h"
 #include "lock_holders.h"
 #include "base/proto.h"
+#include "provider_child.h"
 #include "qdevice/qdisk.h"
 #include "qdevice_child.h"
 #include "selffence/diskfence_ack.h"
@@ -214,6 +215,7 @@ take_conf(struct conf *now)
 		diskfence_ack_record(parent.diskfence, s->store->path, s->self);
 	take_quorum(qdevice_child_follows(&parent.qdevice, old));
 	metrics_child_conf(parent.metrics);
+	provider_child_conf(parent.provider);
 	conf_free(old);
 }
 
@@ -225,6 +227,7 @@ engine_ready(void)
 {
 	parent.state = CHILD_UP;
 	log_info("engine: in service");
+	provider_child_engine(parent.provider);
 	if (parent.stopping == STOP_NO) {
 		remount_begin(parent.remount);
 		remount_auto(parent.remount, parent.set->conf, NULL);
@@ -580,6 +583,7 @@ init(struct parent_setup *set)
 	parent.maint = parent_maint_new(parent.loop, set, parent.mounts,
 	    parent.remount, engine_channel);
 	parent.metrics = metrics_child_new(parent.loop, set);
+	parent.provider = provider_child_new(parent.loop, set, &parent.engine);
 	parent.file = conf_cmd_new(parent.loop, set, &conf_cmd_ops);
 	supervise_init(&parent.engine, parent.loop, &engine_row, NULL);
 	parent.stop_limit =
@@ -626,6 +630,7 @@ parent_run(struct parent_setup *set)
 	fence_child_start(&parent.fence);
 	qdevice_child_start(&parent.qdevice);
 	metrics_child_conf(parent.metrics);
+	provider_child_conf(parent.provider);
 	if (!earlier_users())
 		engine_start(NULL);
 	if (parent.status == 0) /* a loop forgets a stop from before it ran */
@@ -646,6 +651,7 @@ parent_run(struct parent_setup *set)
 	qdevice_child_free(&parent.qdevice);
 	kdlm_child_free(parent.kdlm);
 	metrics_child_free(parent.metrics);
+	provider_child_free(parent.provider);
 	diskfence_ack_free(parent.diskfence);
 	conf_cmd_free(parent.file);
 	return parent.status;

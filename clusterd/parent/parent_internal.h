@@ -40,6 +40,7 @@ struct parent {
 	struct qdevice_child qdevice;
 	struct kdlm_child *kdlm;
 	struct metrics_child *metrics;
+	struct provider_child *provider;
 	struct diskfence_ack *diskfence;
 	struct conf_cmd *file;
 	struct watchdog_feed *watchdog;

@@ -90,8 +90,8 @@ same_before(const struct conf *old, const struct conf_device *d)
 static void
 finding(void *arg, const struct conf_finding *f)
 {
-	static const char *const fatal_ones[] = { "W065", "W068", "W085",
-		"W102" };
+	static const char *const fatal_ones[] = { "W045", "W065", "W068",
+		"W085", "W102" };
 	struct revision_msg *w = arg;
 	unsigned i;
 
@@ -104,7 +104,8 @@ finding(void *arg, const struct conf_finding *f)
 }
 
 /*
- * Checks only the devices and groups that changed: old faults refuse nothing.
+ * Checks only the devices, groups and provider that changed: old faults refuse
+ * nothing.
  */
 static void
 check_host(const struct conf *old, const struct conf *now,
@@ -125,6 +126,8 @@ check_host(const struct conf *old, const struct conf *now,
 		part->admin_group[0] = '\0';
 	if (strcmp(old->observer_group, now->observer_group) == 0)
 		part->observer_group[0] = '\0';
+	if (conf_provider_eq(&old->provider, &now->provider))
+		part->provider.kind = PROVIDER_NONE;
 	conf_host(part, finding, w);
 	free(part->devices);
 	free(part);
