@@ -90,6 +90,11 @@ cmd_act(struct shell *sh, const struct command *cmd)
 		snprintf(arg, sizeof(arg), "%s %u", cmd->arg, cmd->number);
 	else if (cmd->verb == V_KEY_ABSENT)
 		strlcpy(arg, "absent", sizeof(arg));
+	if (cmd->verb == V_LEAVE || cmd->verb == V_STOP) {
+		error = gateway_refuses_stop(sh, arg);
+		if (error != EX_DONE)
+			return error;
+	}
 	used = cmd->verb == V_LEAVE &&
 	    node_has_users(sh, arg, programs, sizeof(programs));
 	if (used && !sh->json)
@@ -135,6 +140,7 @@ cmd_act(struct shell *sh, const struct command *cmd)
 
 struct awaited {
 	const char *name; /* of a volume; "": quorum */
+	bool gateway;	  /* instead of quorum */
 	bool mounted;
 	char why[256];
 };
@@ -184,6 +190,8 @@ has_come(struct shell *sh, struct awaited *a)
 {
 	/* This also notices a daemon that has ended. */
 	shell_refresh(sh);
+	if (a->gateway)
+		return gateway_listens(sh, a->why, sizeof(a->why));
 	if (a->name[0] == '\0')
 		return sh->quorate;
 	(void)shell_show(sh, "fs", "", awaited_row, a);
@@ -198,7 +206,9 @@ int
 cmd_wait(struct shell *sh, const struct command *cmd)
 {
 	struct timespec now, end, pause = { .tv_nsec = 50000000 };
-	struct awaited a = { cmd->arg, false, "clusterd does not answer" };
+	struct awaited a = { .name = cmd->arg,
+		.gateway = cmd->what != NULL,
+		.why = "clusterd does not answer" };
 
 	if (a.name[0] == '/')
 		return shell_error(sh, EX_BAD_USAGE, "E_USAGE",
@@ -218,6 +228,9 @@ cmd_wait(struct shell *sh, const struct command *cmd)
 			break;
 		nanosleep(&pause, NULL);
 	}
+	if (a.gateway)
+		return shell_error(sh, EX_TIMEOUT, "E_TIMEOUT",
+		    "the gateway still does not listen: %s", a.why);
 	if (a.name[0] == '\0')
 		return shell_error(sh, EX_TIMEOUT, "E_TIMEOUT",
 		    "still not quorate; see: quorum");

@@ -101,7 +101,8 @@ lockspace_stopped(struct shell *sh)
 }
 
 static void
-status_text(struct shell *sh, const struct cl_field *f, unsigned n)
+status_text(struct shell *sh, const struct cl_field *f, unsigned n,
+    const struct table *gateway)
 {
 	FILE *out = sh->out;
 	uint64_t pending = field_num(f, n, "fence_pending");
@@ -148,6 +149,8 @@ status_text(struct shell *sh, const struct cl_field *f, unsigned n)
 	    (unsigned long long)field_num(f, n, "mounts"),
 	    field_str(f, n, "mounts_text")[0] != '\0' ? "; " : "",
 	    field_str(f, n, "mounts_text"));
+	if (gateway != NULL)
+		gateway_line(out, gateway);
 	/* A part of what others wait for before they give a node up. */
 	if (field_num(f, n, "stop_us") >= 100000)
 		text_line(out,
@@ -162,19 +165,24 @@ int
 cmd_status(struct shell *sh, const struct command *cmd)
 {
 	const struct cl_field *f;
-	struct table *t;
-	unsigned n;
+	struct json_member more[1];
+	struct table *t, *gateway;
+	unsigned n, nmore = 0;
 	int ex;
 
 	ex = cmd_ask(sh, "status", "", &t);
 	if (ex != EX_DONE)
 		return ex;
+	gateway = gateway_table(sh);
+	if (gateway != NULL)
+		more[nmore++] = (struct json_member){ "gateway", gateway };
 	if (sh->json)
-		json_table(sh->out, sh, "status", t);
+		json_members(sh->out, sh, "status", t, more, nmore);
 	else if (table_rows(t) == 1) {
 		f = table_get(t, 0, &n);
-		status_text(sh, f, n);
+		status_text(sh, f, n, gateway);
 	}
+	table_free(gateway);
 	table_free(t);
 	return EX_DONE;
 }

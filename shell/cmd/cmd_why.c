@@ -30,6 +30,9 @@ static const struct subject {
 	    { "lockspace", "fence", "quorum" } },
 	{ "fs", { "QUORUM_", "NODE_", "FENCE_", "LOCKSPACE_", "FS_" },
 	    { "fs", "lockspace", "fence", "quorum" } },
+	{ "gateway",
+	    { "GATEWAY_", "QUORUM_LOST", "QUORUM_WAIT_ALL", "NODE_STALLED" },
+	    { NULL } },
 	{ "config", { "CONFIG_", "QUORUM_CHANGED" }, { NULL } },
 };
 
@@ -179,9 +182,11 @@ cmd_why(struct shell *sh, const struct command *cmd)
 			codes.begin = subjects[i].codes;
 			kinds.begin = subjects[i].kinds;
 		}
-	/* Configuration events have no kind of their own. */
+	/* Events of these subjects have no kind of their own. */
 	if (strcmp(cmd->what, "config") == 0)
 		kinds.word = "cluster.yaml";
+	if (strcmp(cmd->what, "gateway") == 0)
+		kinds.word = "gateway: ";
 	/* This reports an unknown node. */
 	if (cmd->arg[0] != '\0') {
 		ex = cmd_ask(sh, "nodes", cmd->arg, &t);

@@ -194,6 +194,38 @@ fs_stores_lost(struct health *h)
 }
 
 void
+gateway_down(struct health *h)
+{
+	struct row g;
+
+	if (only_row(h, A_GATEWAY, &g) && is(&g, "state", "down"))
+		health_report(h, "", num(&g, "since_us"), "why gateway",
+		    "the gateway is down: %s", str(&g, "why"));
+}
+
+/* Without quorum, QUORUM_LOST explains a ring of one. */
+void
+gateway_ring(struct health *h)
+{
+	struct row g, s;
+
+	if (!only_row(h, A_GATEWAY, &g) || is(&g, "state", "down") ||
+	    !only_row(h, A_STATUS, &s) || num(&s, "quorate") == 0)
+		return;
+	if (!is(&g, "state", "ring"))
+		health_report(h, "", num(&g, "since_us"), "@all why gateway",
+		    "the gateway is %s, and has no complete ring",
+		    str(&g, "state"));
+	else if (num(&g, "nodes") < num(&s, "nodes_up") ||
+	    num(&g, "quorate") == 0)
+		health_report(h, "", num(&g, "since_us"), "@all why gateway",
+		    "the gateways' ring has %llu of the %llu members, %s quorum",
+		    (unsigned long long)num(&g, "nodes"),
+		    (unsigned long long)num(&s, "nodes_up"),
+		    num(&g, "quorate") != 0 ? "with" : "without");
+}
+
+void
 config_error(struct health *h)
 {
 	if (h->file != NULL)

@@ -182,6 +182,23 @@ static const struct condition table[] = {
 	    { "Free some space, then write the file again or restore it.",
 		"Allocate files with fallocate before mapping them.",
 		"To find an inode's path: find MOUNT -xdev -inum NUMBER." } },
+	{ "GATEWAY_DOWN", SEV_ERROR, gateway_down,
+	    "cluster.yaml(5) has \"serve: corosync\", but pacemaker and other "
+	    "clients of corosync cannot connect on this node.",
+	    { "corosync is running, and has the sockets.",
+		"The program clusterd-corosync is not installed.",
+		"The gateway has crashed or hung, or a client has stopped it." },
+	    { "Follow the remedy in the message; clusterd-pacemaker(7) "
+	      "has the setup.",
+		"Type \"reload\" to start the gateway at once." } },
+	{ "GATEWAY_RING", SEV_WARNING, gateway_ring,
+	    "This node has quorum, but the ring that pacemaker sees lacks a "
+	    "member or quorum. pacemaker may fence a node that is missing "
+	    "from the ring.",
+	    { "The gateway of another member is down or hangs.",
+		"A node has just joined, and the ring is still forming." },
+	    { "Find the node with \"@all why gateway\", and repair its "
+	      "gateway." } },
 	{ "FS_HIDDEN", SEV_WARNING, fs_hidden,
 	    "A mount hides files in the directory beneath it. Under systemd, "
 	    "services do not wait for that volume.",

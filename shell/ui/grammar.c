@@ -302,11 +302,18 @@ static const struct token t_wait_quorum[] = { END(V_WAIT, NULL),
 static const struct token t_wait_fs[] = {
 	{ T_FS, "NAME", "the volume's name", t_wait_quorum, V_WAIT, NULL }, LAST
 };
+static const struct token t_wait_served[] = { END(V_WAIT, "gateway"), LAST };
+static const struct token t_wait_gateway[] = { END(V_WAIT, "gateway"),
+	{ T_NUMBER, "SECONDS", "give up after this many seconds (60)",
+	    t_wait_served, V_WAIT, "gateway" },
+	LAST };
 static const struct token t_wait[] = { { T_WORD, "quorum",
 					   "until this node is quorate",
 					   t_wait_quorum, V_WAIT, NULL },
 	{ T_WORD, "fs", "until a volume is mounted on this node", t_wait_fs,
 	    V_WAIT, NULL },
+	{ T_WORD, "gateway", "until corosync's clients can connect",
+	    t_wait_gateway, V_WAIT, "gateway" },
 	LAST };
 
 static const struct token t_help_end[] = { END(V_HELP, NULL), LAST };
@@ -325,6 +332,7 @@ static const struct token t_why_fence[] = { END(V_WHY, "fence"), LAST };
 static const struct token t_why_lock[] = { END(V_WHY, "lock"), LAST };
 static const struct token t_why_fs[] = { END(V_WHY, "fs"), LAST };
 static const struct token t_why_config[] = { END(V_WHY, "config"), LAST };
+static const struct token t_why_gateway[] = { END(V_WHY, "gateway"), LAST };
 static const struct token t_why_node_end[] = { END(V_WHY, "node"), LAST };
 static const struct token t_why_node[] = { { T_NODE, "NODE",
 					       "the node that is missing",
@@ -339,6 +347,8 @@ static const struct token t_why[] = { { T_WORD, "quorum",
 	{ T_WORD, "lock", "which program waits for a lock, and which holds it",
 	    t_why_lock, V_WHY, "lock" },
 	{ T_WORD, "fs", "a volume is blocked", t_why_fs, V_WHY, "fs" },
+	{ T_WORD, "gateway", "corosync's clients have no ring or no quorum",
+	    t_why_gateway, V_WHY, "gateway" },
 	{ T_WORD, "config", "cluster.yaml is not applied", t_why_config, V_WHY,
 	    "config" },
 	LAST };

@@ -177,6 +177,12 @@ int	 cmd_status(struct shell *, const struct command *);
 int	 cmd_events(struct shell *, const struct command *);
 int	 cmd_act(struct shell *, const struct command *);
 int	 cmd_wait(struct shell *, const struct command *);
+/* cmd_gateway.c: the row of the node's gateway; NULL: it has none. */
+struct table *gateway_table(struct shell *);
+void	 gateway_line(FILE *, const struct table *);
+bool	 gateway_listens(struct shell *, char *why, size_t);
+/* Fails if programs use the gateway of that node; "": of any node. */
+int	 gateway_refuses_stop(struct shell *, const char *node);
 /* cmd_maintenance.c */
 int	 cmd_standby(struct shell *, const struct command *);
 /* True: programs use the volumes of that node, and the text names them. */
