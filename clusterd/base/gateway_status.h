@@ -13,7 +13,7 @@
 
 #define GATEWAY_PROGRAM	"clusterd-corosync"	/* in clusterd's folder */
 #define GATEWAY_INSTALL \
-	"install the package clusterd-corosync, or build clusterd with libqb"
+	"install the headers of libqb, then build and install clusterd again"
 
 /* Exit statuses. */
 #define GATEWAY_EXIT_BUSY	69	/* another program has a socket */

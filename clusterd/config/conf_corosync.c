@@ -242,7 +242,7 @@ check_ids(struct check *k, const struct corosync *o, const char *path)
 			(p->name[0] == '\0' ||
 			    strcmp(p->name, conf_full_name(n)) == 0)))
 			continue;
-		begin(k, "W108", "nodes.%s", n->name);
+		begin(k, "W111", "nodes.%s", n->name);
 		text(k,
 		    "node %.64s has the id %u here, but is %.64s with the id "
 		    "%lu in %s: pacemaker would see two nodes",

@@ -337,6 +337,9 @@ parent_message(void *arg, const struct msg *m)
 	case M_MOUNT_AGAIN:
 		pass_on(EV_MOUNT_AGAIN, m);
 		break;
+	case M_GATEWAY_STATUS:
+		pass_on(EV_GATEWAY, m);
+		break;
 	case M_MAINT:
 		pass_on(EV_MAINT, m);
 		break;

@@ -32,6 +32,7 @@
 #include "listen.h"
 #include "selffence/watchdog_feed.h"
 #include "fence_child.h"
+#include "gateway_child.h"
 #include "kdlm_child.h"
 #include "state/state_writer.h"
 #include "link_sockets.h"
@@ -216,6 +217,7 @@ take_conf(struct conf *now)
 	take_quorum(qdevice_child_follows(&parent.qdevice, old));
 	metrics_child_conf(parent.metrics);
 	provider_child_conf(parent.provider);
+	gateway_child_conf(parent.gateway);
 	conf_free(old);
 }
 
@@ -229,6 +231,7 @@ engine_ready(void)
 	log_info("engine: in service");
 	provider_child_engine(parent.provider);
 	if (parent.stopping == STOP_NO) {
+		gateway_child_begin(parent.gateway);
 		remount_begin(parent.remount);
 		remount_auto(parent.remount, parent.set->conf, NULL);
 		kdlm_child_begin(parent.kdlm);
@@ -238,6 +241,16 @@ engine_ready(void)
 	parent.was_ready = true;
 	proc_notify("READY=1");
 	parent.set->ready();
+}
+
+static void
+engine_reload(const struct msg *m)
+{
+	struct word_reload w;
+
+	if (words_reload(m, &w) && w.what[0] == '\0')
+		gateway_child_retry(parent.gateway);
+	conf_cmd_message(parent.file, m);
 }
 
 static bool
@@ -271,6 +284,8 @@ engine_message(void *arg, const struct msg *m)
 		engine_keys(m);
 		break;
 	case M_RELOAD:
+		engine_reload(m);
+		break;
 	case M_REVISE:
 		conf_cmd_message(parent.file, m);
 		break;
@@ -584,6 +599,7 @@ init(struct parent_setup *set)
 	    parent.remount, engine_channel);
 	parent.metrics = metrics_child_new(parent.loop, set);
 	parent.provider = provider_child_new(parent.loop, set, &parent.engine);
+	parent.gateway = gateway_child_new(parent.loop, set, &parent.engine);
 	parent.file = conf_cmd_new(parent.loop, set, &conf_cmd_ops);
 	supervise_init(&parent.engine, parent.loop, &engine_row, NULL);
 	parent.stop_limit =
@@ -651,6 +667,7 @@ parent_run(struct parent_setup *set)
 	qdevice_child_free(&parent.qdevice);
 	kdlm_child_free(parent.kdlm);
 	metrics_child_free(parent.metrics);
+	gateway_child_free(parent.gateway);
 	provider_child_free(parent.provider);
 	diskfence_ack_free(parent.diskfence);
 	conf_cmd_free(parent.file);

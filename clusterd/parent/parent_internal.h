@@ -40,6 +40,7 @@ struct parent {
 	struct qdevice_child qdevice;
 	struct kdlm_child *kdlm;
 	struct metrics_child *metrics;
+	struct gateway_child *gateway;
 	struct provider_child *provider;
 	struct diskfence_ack *diskfence;
 	struct conf_cmd *file;

@@ -11,6 +11,7 @@
 
 #include "base/log.h"
 #include "base/proto.h"
+#include "gateway_child.h"
 #include "kdlm_child.h"
 #include "lock_holders.h"
 #include "mounts.h"
@@ -167,6 +168,7 @@ parent_stop(void)
 	parent.stopping = STOP_MOUNTS;
 	loop_timer_stop(parent.engine.timer);
 	loop_timer_stop(parent.fence.proc.timer);
+	gateway_child_stop(parent.gateway);
 	parent_maint_stop(parent.maint);
 	remount_end(parent.remount);
 	kdlm_child_stop(parent.kdlm);

@@ -23,6 +23,7 @@
 #include <stdio.h>
 #include <unistd.h>
 
+#include "base/gateway_status.h"
 #include "base/helper.h"
 #include "base/log.h"
 #include "base/proto.h"
@@ -202,6 +203,30 @@ check_metrics(const struct conf *old, const struct conf *now,
 	w->ok = false;
 }
 
+/* Without the gateway pacemaker would exit, and leave its resources running. */
+static void
+check_gateway(const struct parent_setup *s, const struct conf *now,
+    struct revision_msg *w)
+{
+	char program[PATH_MAX];
+
+	if (!w->ok || s->conf->serve == now->serve)
+		return;
+	if (now->serve == SERVE_NONE && s->gateway_members > 0)
+		strlcpy(w->why,
+		    "serve: programs use the gateway (see corosync-cpgtool): "
+		    "first stop pacemaker, dlm_controld and sbd",
+		    sizeof(w->why));
+	else if (now->serve != SERVE_NONE &&
+	    !proc_beside(GATEWAY_PROGRAM, program))
+		snprintf(w->why, sizeof(w->why),
+		    "serve: there is no program %.80s: " GATEWAY_INSTALL,
+		    program);
+	else
+		return;
+	w->ok = false;
+}
+
 /*
  * conf_prepare.1.  Earlier revisions count too.  vouched: a signed text, or
  * NULL.
@@ -315,6 +340,8 @@ validate(struct loop *loop, int fd, const void *arg)
 		untrusted(s, path, a->verdict, &w);
 	check_mounts(s->conf, f.conf, &w);
 	check_metrics(s->conf, f.conf, &w);
+	if (!a->job.ok) /* a node that joins has no choice */
+		check_gateway(s, f.conf, &w);
 	if (w.ok)
 		check_new_watchdog(s->conf, f.conf, s->self, &w);
 	if (w.ok)

@@ -27,6 +27,7 @@ struct parent_setup {
 	char		*rundir;	  /* absolute */
 	gid_t		 admin, observer; /* (gid_t)-1: none */
 	struct store	*store;
+	uint32_t	 gateway_members; /* its clients' group memberships */
 	/* Called once, when the first engine is ready. */
 	void		(*ready)(void);
 };

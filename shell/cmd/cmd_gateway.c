@@ -102,12 +102,14 @@ gateway_refuses_stop(struct shell *sh, const char *node)
 	if (t == NULL)
 		return EX_DONE;
 	table_free(t);
-	if (node[0] != '\0')
-		return refuse_used(sh, node);
 	ex = cmd_ask(sh, "nodes", "", &t);
 	for (unsigned i = 0; ex == EX_DONE && i < table_rows(t); i++) {
 		f = table_get(t, i, &n);
-		ex = refuse_used(sh, field_str(f, n, "node"));
+		if (node[0] == '\0' ||
+		    strcmp(node, field_str(f, n, "node")) == 0 ||
+		    strtonum(node, 1, UINT16_MAX, NULL) ==
+			(long long)field_num(f, n, "id"))
+			ex = refuse_used(sh, field_str(f, n, "node"));
 	}
 	table_free(t);
 	return ex;

@@ -1,0 +1,337 @@
+/* SPDX-License-Identifier: ISC */
+/* Copyright (c) 2026 The clusterd authors */
+
+/*
+ * Invariants:
+ *   gateway_child.1  The gateway outlives engines, because its clients must
+ *       learn that quorum is lost.
+ *   gateway_child.2  A gateway that does not answer for stall_timeout is
+ *       killed: no ring completes on any node without it.
+ *   gateway_child.3  A gateway that a client has stopped stays down until a
+ *       reload.  The client wants the node out of the ring.
+ *   gateway_child.4  The next gateway starts only after the last one has
+ *       exited, and so has released its sockets.
+ */
+
+#include <sys/wait.h>
+
+#include <errno.h>
+#include <fcntl.h>
+#include <signal.h>
+#include <stdio.h>
+#include <unistd.h>
+
+#include "base/gateway_status.h"
+#include "base/log.h"
+#include "base/proto.h"
+#include "config/conf_finding.h"
+#include "config/conf_pipe.h"
+#include "core/link/link.h"
+#include "gateway_child.h"
+#include "shared/sockets.h"
+
+#define TICK_US	 UINT64_C(250000)
+#define START_US UINT64_C(10000000) /* more time for the first answer */
+#define EXIT_US	 UINT64_C(2000000)  /* after its channel was closed */
+#define FIND_US	 UINT64_C(2000000)  /* between searches for the program */
+
+struct gateway_child {
+	struct supervised proc;
+	struct supervised *engine;
+	struct parent_setup *set;
+	struct loop_timer *tick;
+	struct gateway_status status;
+	bool in_service; /* from the first engine to the daemon's stop */
+	bool hung;	 /* killed by gateway_child.2 */
+	bool halted;	 /* gateway_child.3 */
+	bool unsent;	 /* the engine has older counts */
+	/* Counts ticks, not time: the parent may have been stalled. */
+	uint64_t silent_us;
+};
+
+static bool
+wanted(const struct gateway_child *g)
+{
+	return g->in_service && g->set->conf->serve == SERVE_COROSYNC;
+}
+
+static void
+publish(struct gateway_child *g)
+{
+	struct wbuf w;
+
+	g->unsent = false;
+	wbuf_init(&w, GATEWAY_STATUS_MAX);
+	gateway_status_put(&w, &g->status);
+	supervise_send_buf(g->engine, M_GATEWAY_STATUS, &w, -1);
+}
+
+/* The engine logs each new cause. */
+static void PRINTF_LIKE(2, 3)
+    down(struct gateway_child *g, const char *fmt, ...)
+{
+	va_list ap;
+
+	g->status = (struct gateway_status){ .phase = GATEWAY_DOWN };
+	g->set->gateway_members = 0;
+	va_start(ap, fmt);
+	(void)vsnprintf(g->status.why, sizeof(g->status.why), fmt, ap);
+	va_end(ap);
+	publish(g);
+}
+
+/* Counts wait for the next tick, so that clients cannot flood the engine. */
+static bool
+take_status(struct gateway_child *g, const struct msg *m)
+{
+	struct gateway_status was = g->status;
+	const struct gateway_status *s = &g->status;
+
+	if (!gateway_status_get(m->data, m->len, &g->status))
+		return false;
+	g->silent_us = 0;
+	g->set->gateway_members = s->members;
+	g->unsent |= s->clients != was.clients || s->members != was.members;
+	if (gateway_status_changed(&was, s))
+		publish(g);
+	return true;
+}
+
+/* The sandbox keeps the gateway from connecting by itself. */
+static void
+send_connection(struct gateway_child *g, uint32_t id)
+{
+	char path[PATH_MAX];
+
+	(void)snprintf(path, sizeof(path), "%s/control.sock", g->set->rundir);
+	if (ipc_send(g->proc.ipc, M_GATEWAY_ENGINE, id, NULL, 0,
+		sock_ask(path)) == -1 &&
+	    errno != EPIPE)
+		supervise_signal(&g->proc, SIGKILL);
+}
+
+static bool
+message(void *arg, const struct msg *m)
+{
+	struct gateway_child *g = arg;
+
+	if (m->type == M_GATEWAY_STATUS)
+		return take_status(g, m);
+	if (m->type != M_GATEWAY_ENGINE)
+		return false;
+	send_connection(g, m->id);
+	return true;
+}
+
+/* gateway_child.2 */
+static void
+tick(void *arg)
+{
+	struct gateway_child *g = arg;
+	uint64_t limit = link_stall_limit(g->set->conf);
+
+	if (g->proc.pid == 0)
+		return;
+	if (g->proc.ipc == NULL) {
+		supervise_signal(&g->proc, SIGKILL);
+		return;
+	}
+	if (g->unsent)
+		publish(g);
+	if (g->status.phase == GATEWAY_DOWN)
+		limit += START_US;
+	if (g->silent_us >= limit) {
+		log_warnx("gateway: process %d has not answered for %llu ms: "
+			  "it is killed",
+		    (int)g->proc.pid, (unsigned long long)g->silent_us / 1000);
+		g->hung = true;
+		supervise_signal(&g->proc, SIGKILL);
+		return;
+	}
+	if (g->silent_us == 0)
+		supervise_send(&g->proc, M_GATEWAY_PING, NULL, 0, -1);
+	g->silent_us += TICK_US;
+	loop_timer_set(g->tick, TICK_US);
+}
+
+static void
+send_conf(struct gateway_child *g)
+{
+	uint8_t verbose = g->set->opts.verbose;
+
+	if (conf_deliver(g->proc.ipc, g->set->conf, false) == 0)
+		supervise_send(&g->proc, M_VERBOSE, &verbose, 1, -1);
+	else if (errno != EPIPE) {
+		log_warn("gateway: cannot send the configuration");
+		supervise_signal(&g->proc, SIGKILL);
+	}
+}
+
+/* Consumes ring, the file that keeps the ring number. */
+static void
+spawn(struct gateway_child *g, const char *program, int ring)
+{
+	struct wbuf w;
+	int fd = -1;
+	pid_t pid = proc_spawn_program(program, &g->set->opts, &fd);
+
+	if (!supervise_adopt(&g->proc, pid, fd)) {
+		close(ring);
+		down(g, "cannot start a process; see the log of clusterd");
+		return;
+	}
+	g->hung = false;
+	g->silent_us = 0;
+	loop_timer_set(g->tick, TICK_US);
+	send_conf(g);
+	wbuf_init(&w, 2);
+	wbuf_u16(&w, g->set->self);
+	supervise_send_buf(&g->proc, M_GATEWAY_START, &w, ring);
+}
+
+static void
+start(void *arg)
+{
+	struct gateway_child *g = arg;
+	char program[PATH_MAX], path[PATH_MAX];
+	int ring;
+
+	if (!wanted(g) || g->halted || g->proc.running) /* gateway_child.4 */
+		return;
+	loop_timer_set(g->proc.timer, FIND_US);
+	if (!proc_beside(GATEWAY_PROGRAM, program)) {
+		down(g, "there is no program %.80s: " GATEWAY_INSTALL, program);
+		return;
+	}
+	(void)snprintf(path, sizeof(path), "%s/ring", g->set->rundir);
+	ring = open(path, O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600);
+	if (ring == -1) {
+		down(g, "cannot open %.100s: %s", path, strerror(errno));
+		return;
+	}
+	loop_timer_stop(g->proc.timer);
+	spawn(g, program, ring);
+}
+
+static void
+exited(void *arg, const char *how)
+{
+	struct gateway_child *g = arg;
+	int code = WIFEXITED(g->proc.status) ? WEXITSTATUS(g->proc.status) : -1;
+
+	loop_timer_stop(g->tick);
+	if (!wanted(g))
+		return;
+	if (code == GATEWAY_EXIT_ASKED) {
+		g->halted = true;
+		down(g,
+		    "a client, such as corosync-cfgtool or dlm_controld, has "
+		    "stopped it; to start it again, type: reload");
+		return;
+	}
+	if (code == GATEWAY_EXIT_BUSY)
+		down(g,
+		    "corosync or another gateway has its sockets; type: "
+		    "systemctl disable --now corosync; then: reload");
+	else if (g->hung)
+		down(g, "it did not answer, and was killed; it is restarted");
+	else if (code != 0 || g->status.phase != GATEWAY_DOWN)
+		down(g, "%s; it is restarted", how);
+	supervise_restart(&g->proc);
+}
+
+/* The gateway exits at the end of its channel. */
+static void
+terminate(struct gateway_child *g)
+{
+	loop_timer_stop(g->proc.timer);
+	if (g->proc.ipc != NULL) {
+		supervise_close(&g->proc);
+		loop_timer_set(g->tick, EXIT_US);
+	}
+	down(g, "%s", g->in_service ? "" : "clusterd stops");
+}
+
+void
+gateway_child_begin(struct gateway_child *g)
+{
+	g->in_service = true;
+	if (!wanted(g))
+		return;
+	publish(g);
+	start(g);
+}
+
+void
+gateway_child_retry(struct gateway_child *g)
+{
+	g->halted = false;
+	g->proc.crashes = 0;
+	start(g);
+}
+
+void
+gateway_child_conf(struct gateway_child *g)
+{
+	if (g->in_service && !wanted(g))
+		terminate(g);
+	else if (g->proc.ipc != NULL)
+		send_conf(g);
+	gateway_child_retry(g);
+}
+
+void
+gateway_child_stop(struct gateway_child *g)
+{
+	bool was = wanted(g);
+
+	g->in_service = false;
+	if (was)
+		terminate(g);
+}
+
+static const struct supervise_row row = { .name = "gateway",
+	.start = start,
+	.message = message,
+	.exited = exited };
+
+struct gateway_child *
+gateway_child_new(struct loop *loop, struct parent_setup *set,
+    struct supervised *engine)
+{
+	struct gateway_child *g = calloc(1, sizeof(*g));
+
+	if (g == NULL)
+		fatal("gateway");
+	g->set = set;
+	g->engine = engine;
+	g->tick = loop_timer_new(loop, tick, g);
+	supervise_init(&g->proc, loop, &row, g);
+	return g;
+}
+
+void
+gateway_child_free(struct gateway_child *g)
+{
+	supervise_kill_wait(&g->proc);
+	supervise_free(&g->proc);
+	loop_timer_free(g->tick);
+	free(g);
+}
+
+void
+gateway_check(const struct conf *c,
+    void (*report)(void *, const struct conf_finding *), void *arg)
+{
+	struct check k = { .c = c, .report = report, .arg = arg };
+	char program[PATH_MAX];
+
+	if (c->serve != SERVE_COROSYNC || proc_beside(GATEWAY_PROGRAM, program))
+		return;
+	begin(&k, "W110", "serve");
+	text(&k,
+	    "corosync's clients cannot be served: there is no program %.160s",
+	    program);
+	fix(&k, GATEWAY_INSTALL);
+	end(&k);
+}
