@@ -260,6 +260,10 @@ node_conf_applicable(const struct node *n, const struct conf *now, char *why,
 	uint64_t armed = fencing_least_armed(n->fencing);
 	struct node_remap places;
 
+	if (v != NULL && (v->features & FEATURE_PROVIDER) == 0 &&
+	    n->conf->provider.kind == PROVIDER_NONE &&
+	    now->provider.kind != PROVIDER_NONE)
+		add(&p, "membership.provider", "");
 	if (v != NULL && (v->features & FEATURE_REFIT) == 0) {
 		check_nodes(n->conf, now, &p);
 		check_devices(n->conf, now, &p);

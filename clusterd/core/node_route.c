@@ -354,6 +354,10 @@ handle_wedge(struct node *n, const struct note *note)
 static void
 handle_lease(struct node *n, const struct note *note)
 {
+	if (note->type == NOTE_VOUCH) {
+		lease_note(n->lease, note, &n->bus);
+		return;
+	}
 	order_note(n->order, note, &n->bus);
 	fencing_note(n->fencing, note, &n->bus);
 	lspace_note(n->lspace, note, &n->bus);
@@ -402,6 +406,7 @@ route(struct node *n, const struct note *note)
 		handle_send(n, note);
 		break;
 	case NOTE_PEER_RESET:
+	case NOTE_PEER_LISTED:
 	case NOTE_KEYS:
 		link_note(n->link, note, b);
 		break;
@@ -414,6 +419,7 @@ route(struct node *n, const struct note *note)
 		order_note(n->order, note, b);
 		break;
 	case NOTE_PEER_RUNS:
+	case NOTE_PEER_AWAITED:
 	case NOTE_FLUSHED:
 	case NOTE_TRIMMED:
 	case NOTE_CLEAR:
@@ -424,8 +430,6 @@ route(struct node *n, const struct note *note)
 		member_note(n->member, note, b);
 		break;
 	case NOTE_VOUCH:
-		lease_note(n->lease, note, b);
-		break;
 	case NOTE_LEASE:
 		handle_lease(n, note);
 		break;

@@ -44,6 +44,12 @@ enum note_type {
 	/* link -> member: node; ok: its engine runs again, or else it does not
 	   any more, although its machine answers */
 	NOTE_PEER_RUNS,
+	/* member -> link: node; seq: the provider lists it until then; 0: it does
+	   not */
+	NOTE_PEER_LISTED,
+	/* link -> member: node; ok: it is silent, and keeps its session because it
+	   is listed; or else it is heard again */
+	NOTE_PEER_AWAITED,
 	/* link -> fencing: node, ok: something of its machine comes, be it its
 	   beat process, or nothing does any more; code 1, of removal: the node is not
 	   configured */

@@ -62,9 +62,11 @@
 #define FEATURE_UPKEEP	UINT64_C(65536)
 /* Lockspaces grant locks while a lost member is not fenced yet (dlm_absent.c). */
 #define FEATURE_EARLY	UINT64_C(131072)
+/* Members follow a membership provider's advice (member_provider.c). */
+#define FEATURE_PROVIDER UINT64_C(262144)
 /* Feature bits we have, in views, too. */
 #define FEATURES	(FEATURES_FIRST | FEATURE_BEQUEST | FEATURE_EVIDENCE | \
-			    FEATURE_UPKEEP | FEATURE_EARLY | \
+			    FEATURE_UPKEEP | FEATURE_EARLY | FEATURE_PROVIDER | \
 			    FEATURE_LATE | FEATURE_HEIRS | FEATURE_PACE | \
 			    FEATURE_PLOCK | FEATURE_REVISE | FEATURE_ASK | \
 			    FEATURE_SIGNED | FEATURE_REFIT)

@@ -41,6 +41,7 @@
  * link_session.c: handshake, sessions and what they carry.  link_beat.c: what
  * a peer's beat process says.  link_due.c: what is due to whom.  link_relay.c:
  * the path over a third node.  link_clock.c: their clocks beside ours.
+ * link_await.c: silent peers that a membership provider lists.
  *
  * clusterd-protocol(7), sections 2.7 and 4.
  */
@@ -229,6 +230,7 @@ enter(struct link_layer *l, struct bus *bus)
 void
 link_heard(struct link_layer *l, struct peer *p, unsigned link, struct bus *bus)
 {
+	await_heard(p, bus);
 	if (p->stalled)
 		p->runs_since = bus->now;
 	if (p->stalled && p->up) {
@@ -299,6 +301,7 @@ peer_timer(struct link_layer *l, struct peer *p, struct bus *bus)
 		session_take(l, p, bus);
 	path_expire(l, p, bus);
 	relay_watch(l, p, bus);
+	await_timer(l, p, bus);
 	if (p->up && p->fail_at <= bus->now)
 		peer_silent(l, p, bus);
 	if (p->up)
@@ -671,6 +674,8 @@ link_note(struct link_layer *l, const struct note *n, struct bus *bus)
 	if (!p->up && (n->type != NOTE_PEER_RESET || n->inc == 0))
 		return;
 	due_touch(l, p);
+	if (n->type == NOTE_PEER_LISTED)
+		await_listed(l, p, n->seq, bus);
 	if (n->type == NOTE_PEER_RESET) {
 		snprintf(why, sizeof(why), "%.*s", (int)n->len,
 		    (const char *)n->data);

@@ -64,6 +64,7 @@ stalled(struct link_layer *l, struct peer *p, const struct wire_stall *s,
 {
 	uint64_t limit, until;
 
+	await_heard(p, bus);
 	limit = link_counts(l, p->last_heard) + l->conf->stall_timeout_us;
 	until = link_counts(l, l->at) + l->conf->failure_timeout_us;
 	p->fail_at = MAX(p->fail_at, MIN(until, limit));

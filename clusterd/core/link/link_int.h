@@ -90,6 +90,8 @@ struct peer {
 	bool		 away;		/* silent for long, as of the last beat */
 	uint64_t	 fail_at;	/* silence until then ends the session */
 	bool		 stalled;	/* only its beat process is heard */
+	uint64_t	 listed_until;	/* us; by the provider; link_await.c */
+	bool		 awaited;	/* it would be lost if it were not listed */
 	bool		 machine;	/* some path is up; as NOTE_PEER_HEARD told */
 	uint64_t	 runs_since;	/* us; it stalled before, or we did */
 	uint64_t	 came;		/* us; anything of its machine, on any path */
@@ -222,6 +224,15 @@ void	 link_heard(struct link_layer *, struct peer *, unsigned link,
 	    struct bus *);
 /* Says whether the engine of a peer runs whose machine is heard. */
 void	 link_tell_runs(const struct peer *, bool runs, struct bus *);
+
+/* link_await.c */
+/* NOTE_PEER_LISTED */
+void	 await_listed(struct link_layer *, struct peer *, uint64_t until,
+	    struct bus *);
+/* Before silence is judged: postpones the loss of a listed peer. */
+void	 await_timer(struct link_layer *, struct peer *, struct bus *);
+/* Its machine is heard; the caller sets fail_at. */
+void	 await_heard(struct peer *, struct bus *);
 
 /* link_due.c */
 /* Something of the peer may change in this step: its stream, a deadline. */

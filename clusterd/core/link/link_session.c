@@ -201,7 +201,8 @@ session_up(struct link_layer *l, struct peer *p, struct bus *bus)
 	unsigned i;
 
 	p->up = p->was_up = true;
-	p->stalled = false;
+	p->stalled = p->awaited = false;
+	p->listed_until = 0;
 	p->double_until = 0;
 	for (i = 0; i < l->conf->nlinks; i++)
 		mtu_forget(p, i);

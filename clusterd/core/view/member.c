@@ -358,7 +358,7 @@ coordinator_limit(const struct member *m)
 {
 	uint64_t t = 8 * m->conf->failure_timeout_us;
 
-	t += stall_limit(m);
+	t += stall_limit(m) + provider_delay(m);
 	return device_exists(&m->device) ? t + 2 * m->conf->qdevice.timeout_us :
 					   t;
 }
@@ -405,6 +405,8 @@ evaluate(struct member *m, struct bus *bus)
 		m->cause[0] = '\0';
 		return;
 	}
+	if (provider_outdated(m, bus->now))
+		member_set_cause(m, "the provider's verdict has changed");
 	if (hold_awaits(m, bus)) {
 		m->act_at = m->need_since = UINT64_MAX;
 		return;
@@ -418,6 +420,10 @@ evaluate(struct member *m, struct bus *bus)
 	}
 	if (m->round.state != ROUND_NONE)
 		return;
+	if (provider_defers(m, bus->now)) {
+		m->act_at = UINT64_MAX;
+		return;
+	}
 	at = MAX(bus->now + gather_time(m), m->retry_at);
 	m->act_at = MIN(m->act_at, at);
 	if (m->act_at <= bus->now)
@@ -428,7 +434,8 @@ static void
 peer_up(struct member *m, struct peer *p, const struct note *note,
     struct bus *bus)
 {
-	p->stalled = false;
+	p->stalled = p->awaited = false;
+	p->listed_until = 0;
 	if (p->inc != note->inc) {
 		p->refusals = 0;
 		p->avoid_until = p->refused_until = 0;
@@ -470,7 +477,7 @@ peer_down(struct member *m, struct peer *p, const struct note *note, bool clean,
 	if (!p->up || p->inc != note->inc)
 		return;
 	hold_lost(m, p, clean);
-	p->up = p->known = false;
+	p->up = p->known = p->awaited = false;
 	p->torn = shares_primary(m, p->node, p->inc);
 	m->cause[0] = '\0';
 	m->device_due = false; /* what follows is urgent */
@@ -577,6 +584,7 @@ next_look(const struct member *m)
 	if (m->round.state != ROUND_NONE)
 		d = MIN(d, MIN(m->round.deadline, m->round.device_until));
 	d = MIN(d, device_deadline(&m->device));
+	d = MIN(d, provider_deadline(m));
 	if (m->device_at > m->now)
 		d = MIN(d, m->device_at);
 	if (m->need_since != UINT64_MAX && m->want_coord != m->self)
@@ -655,6 +663,10 @@ take_note(struct member *m, const struct note *note, struct bus *bus)
 		p->stalled = !note->ok;
 		p->runs_at = bus->now;
 		break;
+	case NOTE_PEER_AWAITED:
+		if (p != NULL)
+			provider_awaited(m, p, note->ok);
+		break;
 	case NOTE_MESSAGE:
 		message(m, note, bus);
 		break;
@@ -719,6 +731,16 @@ member_note(struct member *m, const struct note *note, struct bus *bus)
 	if (ours && m->started)
 		publish(m, bus);
 	done(m, ours && m->started);
+}
+
+void
+member_report(struct member *m, const void *report, struct bus *bus)
+{
+	m->now = bus->now;
+	provider_take(m, report, bus);
+	evaluate(m, bus);
+	publish(m, bus);
+	done(m, true);
 }
 
 void

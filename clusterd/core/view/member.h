@@ -7,6 +7,7 @@
 #define CORE_MEMBER_H
 
 #include "config/conf.h"
+#include "config/provider_report.h"
 #include "core/common/bus.h"
 #include "vote.h"
 
@@ -20,6 +21,14 @@ struct view_member {
 	bool		 fresh;		/* has no state yet: it is given a snapshot */
 	bool		 blank;		/* its disk does not remember what decides
 					   here (vote.c E5); not in primary views */
+};
+
+/* Why the membership provider matters to a view without quorum; it is sent. */
+enum view_advice {
+	ADVICE_NONE = 0,
+	ADVICE_VETO,		/* it has the votes, and the provider says no */
+	ADVICE_TIE_OPEN,	/* it has half, and would be primary with a yes */
+	ADVICE_TIE_BARRED	/* it has half, and a yes would not be safe */
 };
 
 /*
@@ -58,6 +67,7 @@ struct view {
 	bool		 contested;	/* a later primary view may exist */
 	bool		 recorded;	/* on disk before anybody is ready */
 	bool		 device;	/* the quorum device votes for it, too */
+	enum view_advice advice;
 	/* Here only: it is entered late, and the next one follows at once. */
 	bool		 passing;
 };
@@ -140,6 +150,16 @@ struct device_info {
 	char		 why[256];	/* it does not work */
 };
 
+/* The membership provider as this node last heard it. */
+struct provider_info {
+	const struct provider_report *report;	/* the last one; never NULL */
+	bool		 valid;		/* it has a verdict, and has not expired */
+	bool		 applies;	/* all members of our view know the rules */
+	uint64_t	 at;		/* it arrived then, us; 0: none has */
+	uint64_t	 since;		/* its verdict and members are the same */
+	struct vote_nodes awaited;	/* silent, and kept because it lists them */
+};
+
 /* NULL when memory is out. */
 struct member *member_new(const struct conf *, uint16_t self, uint64_t inc,
 	    const struct member_stored *);
@@ -166,6 +186,10 @@ unsigned member_nheld(const struct member *);
    NOTE_QUORUM, NOTE_SYNCED, NOTE_VOTE_WISH, NOTE_FITS, NOTE_REQUEST (M_COMMAND
    quorum-unblock, quorum-override). */
 void	 member_note(struct member *, const struct note *, struct bus *);
+/* EV_PROVIDER; the bytes of a struct provider_report. */
+void	 member_report(struct member *, const void *report, struct bus *);
+void	 member_provider(const struct member *, uint64_t now,
+	    struct provider_info *);
 /* It hears nobody, and forms no view, before from. */
 void	 member_start(struct member *, uint64_t from, struct bus *);
 /* Others are told that we leave; no view with us is formed any more. */

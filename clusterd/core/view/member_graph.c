@@ -56,7 +56,7 @@ eligible(const struct member *m, const struct peer *p, uint64_t now)
 {
 	return p->up && p->known && !p->st.leaving && now >= p->avoid_until &&
 	    now >= p->refused_until && !member_held(m, p, now) && p->hears_us &&
-	    member_fits(m, p);
+	    !p->awaited && member_fits(m, p);
 }
 
 static uint64_t
@@ -343,6 +343,8 @@ member_needs(const struct member *m, uint64_t now)
 	if (member_unsettled(m))
 		return true;
 	if ((m->reelect || m->force != FORCE_NONE) && m->want_coord == m->self)
+		return true;
+	if (provider_outdated(m, now))
 		return true;
 	memset(&have, 0, sizeof(have));
 	for (i = 0; i < m->view.n; i++)

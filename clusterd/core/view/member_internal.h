@@ -74,6 +74,9 @@ struct peer {
 	uint64_t	 held_until;
 	bool		 stalled;	/* its machine is heard, its engine not */
 	uint64_t	 runs_at;	/* ... and since when it is again */
+	uint64_t	 listed_until;	/* as last sent in NOTE_PEER_LISTED */
+	bool		 awaited;	/* silent, but the provider lists it */
+	uint64_t	 awaited_at;	/* that last changed; 0: never */
 	unsigned	 refusals;	/* in a row */
 	uint64_t	 refused_until;	/* after too many: it is left out */
 	struct status	 st;
@@ -161,7 +164,18 @@ struct ballot {
 	bool		 device;	/* it has answered, and is to record */
 	bool		 counted;	/* its votes are in the tally */
 	struct prim_id	 base;		/* whose electorate that is */
+	struct vote_nodes lost;		/* of base: absent without a goodbye */
+	enum view_advice advice;
 	bool		 primary;
+};
+
+/* member_provider.c */
+struct provider {
+	struct provider_report report;	/* the last one */
+	uint64_t	 at, since;	/* as in struct provider_info */
+	uint64_t	 awaits_since;	/* some peer has been awaited */
+	uint64_t	 epoch;		/* of the last view that we decided, */
+	struct vote_nodes lost;		/* and of its ballot */
 };
 
 enum phase {
@@ -247,6 +261,7 @@ struct member {
 	bool			 reelect;	/* the electorate should change */
 	struct vote_wish	 wish;		/* to be in the next view */
 	enum vote_force		 force;
+	struct provider		 provider;
 	struct wbuf		 said;		/* last status sent */
 	struct member_stored	 stored;
 };
@@ -345,6 +360,28 @@ void	 device_missed(struct member *, struct bus *);
 void	 device_other(struct member *, struct bus *);
 /* It has answered, or time has gone by: the round goes on, or ends. */
 void	 round_device(struct member *, struct bus *);
+
+/* member_provider.c */
+void	 provider_take(struct member *, const void *report, struct bus *);
+/* Notifies the links of the peers to wait for, after a report or a view. */
+void	 provider_list(struct member *, struct bus *);
+/* NOTE_PEER_AWAITED */
+void	 provider_awaited(struct member *, struct peer *, bool awaited);
+/* Must the coordinator's proposal wait for an awaited peer? */
+bool	 provider_defers(const struct member *, uint64_t now);
+/* Does an await explain that the peer has not answered in this round? */
+bool	 provider_excuses(const struct member *, const struct peer *,
+	    uint64_t now);
+/* How much longer a coordinator may take, us. */
+uint64_t provider_delay(const struct member *);
+/* Applies the report to a counted ballot.  here: the voters that were counted. */
+void	 provider_advise(const struct member *, const struct round *,
+	    const struct vote_nodes *here, struct ballot *);
+/* We have decided the round's view with this ballot. */
+void	 provider_decided(struct member *, const struct ballot *);
+/* Would our view be primary if it were counted again? */
+bool	 provider_outdated(const struct member *, uint64_t now);
+uint64_t provider_deadline(const struct member *);
 
 /* member_part.c */
 void	 part_pends(const struct member *, struct prim_list *);

@@ -393,6 +393,7 @@ decide(struct member *m, struct bus *bus)
 		return;
 	}
 	vote_count(m, rd, prim.epoch != 0, &ballot);
+	provider_decided(m, &ballot);
 	in.view.primary = ballot.primary;
 	if (prim.epoch == 0 || !has_state(rd, &prim))
 		decide_scratch(rd, &in);
@@ -596,6 +597,8 @@ stalls(const struct member *m, const struct peer *p, uint64_t now)
 {
 	uint64_t failure = m->conf->failure_timeout_us;
 
+	if (p != NULL && provider_excuses(m, p, now))
+		return true;
 	return p != NULL && p->up && now < m->round.limit &&
 	    (p->stalled || (p->runs_at != 0 && now < p->runs_at + failure));
 }

@@ -230,6 +230,7 @@ vote_count(const struct member *m, const struct round *rd, bool ever,
 	b->waits |= m->conf_commit != NULL &&
 	    conf_commit_waits(m->conf_commit, &b->members);
 	b->primary &= !b->contested && !b->waits;
+	provider_advise(m, rd, &here, b);
 	if (!b->primary)
 		forced(m, b);
 	b->primary &= !m->barred;
@@ -244,6 +245,7 @@ vote_fill(const struct member *m, const struct ballot *b, struct view *v)
 	v->tally = b->tally;
 	v->waits = b->waits;
 	v->contested = b->contested;
+	v->advice = v->primary ? ADVICE_NONE : b->advice;
 	v->elect = b->elect;
 	for (i = 0; i < v->n; i++)
 		v->members[i].blank =
@@ -398,7 +400,8 @@ refuse(const struct member *m, enum vote_force force, char *why, size_t size)
 		    conf_node(m->conf, m->want_coord)->name);
 		return why;
 	}
-	if (force == FORCE_UNBLOCK && !m->view.waits)
+	if (force == FORCE_UNBLOCK && !m->view.waits &&
+	    m->view.advice != ADVICE_VETO)
 		return "this view does not wait for all nodes; see: quorum";
 	if (force == FORCE_UNBLOCK &&
 	    (m->view.tally.rule == VOTE_NONE || m->view.contested))
@@ -429,7 +432,8 @@ vote_command(struct member *m, const struct note *note, struct bus *bus)
 	    "quorum: %s, because the operator on node %u confirms that all "
 	    "nodes that are not heard are off",
 	    force == FORCE_OVERRIDE ? "overridden without a majority" :
-				      "no longer waits for all nodes",
+		m->view.waits	    ? "no longer waits for all nodes" :
+				      "the provider's veto is lifted",
 	    m->self);
 	bus_client_result(bus, note->client, note->msgid, 0,
 	    "forming a view, because you confirmed that the others are off; "

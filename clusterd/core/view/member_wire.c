@@ -357,7 +357,7 @@ put_verdict(struct wbuf *w, const struct view *v)
 	wbuf_u8(w, (uint8_t)v->tally.rule);
 	wbuf_u8(w,
 	    (uint8_t)(v->waits | v->contested << 1 | v->recorded << 2 |
-		v->device << 3));
+		v->device << 3 | v->advice << 4));
 }
 
 /* E4: a primary view's members win its votes, or are all nodes there are. */
@@ -389,6 +389,7 @@ get_verdict(struct rbuf *r, struct view *v)
 	v->contested = (flags & 2) != 0;
 	v->recorded = (flags & 4) != 0;
 	v->device = (flags & 8) != 0;
+	v->advice = (enum view_advice)(flags >> 4 & 3);
 	if (v->primary && !may_stand(v))
 		r->err = true;
 }

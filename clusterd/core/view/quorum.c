@@ -93,6 +93,11 @@ why_not(const struct quorum_info *q, char *text, size_t size)
 		    "%u of %u votes are here, but the other nodes may have "
 		    "quorum without them%s",
 		    q->votes, q->expected, names);
+	else if (q->advice == ADVICE_VETO)
+		snprintf(text, size,
+		    "%u of %u votes are here, but the provider reports that "
+		    "these nodes have no quorum%s",
+		    q->votes, q->expected, names);
 	else if (q->votes * 2 == q->expected && q->tie != 0)
 		snprintf(text, size,
 		    "only %u of %u votes are here, which is enough only with "
@@ -145,7 +150,7 @@ quorum_restore(const struct quorum_info *q, char *text, size_t size)
 		    "must remember the last view; or, if all other nodes are "
 		    "surely off: quorum override",
 		    size);
-	else if (q->waits_for_all)
+	else if (q->waits_for_all || q->advice == ADVICE_VETO)
 		snprintf(text, size,
 		    "start %s; or, if these nodes are surely off: quorum "
 		    "unblock",
@@ -271,6 +276,7 @@ fill(struct quorum_info *qi, const struct view *v)
 	/* While votes are missing that is what people must be told. */
 	qi->waits_for_all = v->waits && v->tally.rule != VOTE_NONE;
 	qi->contested = v->contested;
+	qi->advice = v->advice;
 	qi->rule = v->tally.rule;
 	qi->tie = v->elect.tie;
 	qi->epoch = v->epoch;

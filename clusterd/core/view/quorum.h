@@ -24,6 +24,7 @@ struct quorum_info {
 	bool		 two_node;
 	bool		 waits_for_all;	/* some voter was never seen yet */
 	bool		 contested;	/* a later primary view may exist */
+	enum view_advice advice;
 	enum vote_rule	 rule;		/* that made the view primary */
 	uint16_t	 tie;		/* node that breaks a tie; 0: none */
 	uint64_t	 since;		/* us: quorate, or not, without a break */

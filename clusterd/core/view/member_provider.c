@@ -1,0 +1,293 @@
+/* SPDX-License-Identifier: ISC */
+/* Copyright (c) 2026 The clusterd authors */
+
+/*
+ * Applies the advice of a membership provider, whose reports may be late,
+ * missing or false.  The rules apply only in views with FEATURE_PROVIDER.
+ *
+ *   wait  A silent member of our primary view that the report lists is not lost
+ *         yet (link_await.c).  A coordinator proposes no view meanwhile, so it
+ *         counts the next view with the report that dropped the peer.
+ *   veto  A view that loses a node without a goodbye is not primary if the
+ *         coordinator's report says no about that view.
+ *
+ * member_provider.1  A report expires.  Without a valid one, nodes are lost and
+ *     votes are counted as without a provider.
+ * member_provider.2  A report never removes a peer, never ends a primary view,
+ *     and is no evidence of a fence.
+ * member_provider.3  A verdict is about a view only if the report lists all its
+ *     members, and none of the nodes that it loses without a goodbye.
+ * member_provider.4  A view that the verdict keeps from being primary is formed
+ *     again when the verdict changes or expires.
+ * member_provider.5  An await makes no other node time out: neither the peer in
+ *     a round, nor the coordinator that waits for it.
+ *
+ * clusterd-protocol(7), section 6.14.
+ */
+
+#include "member_internal.h"
+
+static bool
+configured(const struct member *m)
+{
+	return m->conf->provider.kind != PROVIDER_NONE;
+}
+
+static bool
+applies(const struct member *m)
+{
+	return m->have_view && (m->view.features & FEATURE_PROVIDER) != 0;
+}
+
+/* member_provider.1; 0: there is no report. */
+static uint64_t
+expires(const struct member *m)
+{
+	if (!configured(m) || m->provider.report.verdict == VERDICT_NONE)
+		return 0;
+	return m->provider.at + PROVIDER_EXPIRY_US;
+}
+
+static bool
+lists(const struct provider_report *r, uint16_t node)
+{
+	for (unsigned i = 0; i < r->n; i++)
+		if (r->members[i] == node)
+			return true;
+	return false;
+}
+
+static bool
+same_report(const struct provider_report *a, const struct provider_report *b)
+{
+	return a->verdict == b->verdict && a->n == b->n &&
+	    memcmp(a->members, b->members, a->n * sizeof(a->members[0])) == 0;
+}
+
+void
+provider_take(struct member *m, const void *report, struct bus *bus)
+{
+	struct provider *pr = &m->provider;
+	struct provider_report r;
+
+	memcpy(&r, report, sizeof(r));
+	if (pr->at == 0 || !same_report(&pr->report, &r))
+		pr->since = bus->now;
+	pr->report = r;
+	pr->at = bus->now;
+	provider_list(m, bus);
+}
+
+void
+member_provider(const struct member *m, uint64_t now,
+    struct provider_info *info)
+{
+	info->report = &m->provider.report;
+	info->valid = now < expires(m);
+	info->applies = applies(m);
+	info->at = m->provider.at;
+	info->since = m->provider.since;
+	info->awaited.n = 0;
+	for (unsigned i = 0; i < m->npeers; i++)
+		if (m->peers[i].awaited)
+			vote_add(&info->awaited, m->peers[i].node);
+}
+
+/* The wait. */
+
+/*
+ * The session with a node that the view has lost must end: fencing takes a
+ * session for proof that the machine runs.
+ */
+static uint64_t
+listed_until(const struct member *m, const struct peer *p)
+{
+	if (!applies(m) || !m->view.primary ||
+	    !view_has(&m->view, p->node, p->inc) ||
+	    !lists(&m->provider.report, p->node))
+		return 0;
+	return expires(m);
+}
+
+void
+provider_list(struct member *m, struct bus *bus)
+{
+	struct note *n;
+	uint64_t until;
+
+	for (struct peer *p = m->peers; p < m->peers + m->npeers; p++) {
+		until = listed_until(m, p);
+		if (!p->up || until == p->listed_until)
+			continue;
+		n = bus_note(bus, NOTE_PEER_LISTED, NULL, 0);
+		n->node = p->node;
+		n->seq = p->listed_until = until;
+	}
+}
+
+static bool
+any_awaited(const struct member *m)
+{
+	for (unsigned i = 0; i < m->npeers; i++)
+		if (m->peers[i].awaited)
+			return true;
+	return false;
+}
+
+void
+provider_awaited(struct member *m, struct peer *p, bool awaited)
+{
+	if (!any_awaited(m))
+		m->provider.awaits_since = m->now;
+	p->awaited = awaited && p->up;
+	p->awaited_at = m->now;
+}
+
+/* Each await is bounded, but those of several peers can overlap without end. */
+static uint64_t
+defers_until(const struct member *m)
+{
+	if (!any_awaited(m))
+		return 0;
+	return m->provider.awaits_since + m->conf->provider.timeout_us;
+}
+
+bool
+provider_defers(const struct member *m, uint64_t now)
+{
+	return now < defers_until(m);
+}
+
+/* member_provider.5.  After an await, lost data has to be sent again. */
+bool
+provider_excuses(const struct member *m, const struct peer *p, uint64_t now)
+{
+	const struct conf *c = m->conf;
+	uint64_t grace = MAX(member_step_limit(c), c->stall_timeout_us);
+
+	return p->up && p->awaited_at != 0 &&
+	    (p->awaited || now < p->awaited_at + grace) &&
+	    now < m->round.limit + c->provider.timeout_us;
+}
+
+/* member_provider.5.  The coordinator may have a report although we have none. */
+uint64_t
+provider_delay(const struct member *m)
+{
+	return configured(m) && applies(m) && m->view.primary ?
+	    2 * m->conf->provider.timeout_us :
+	    0;
+}
+
+/* The verdict. */
+
+/* member_provider.3 */
+static enum provider_verdict
+verdict(const struct member *m, const struct vote_nodes *members,
+    const struct vote_nodes *lost, uint64_t now)
+{
+	const struct provider_report *r = &m->provider.report;
+
+	if (now >= expires(m))
+		return VERDICT_NONE;
+	for (unsigned i = 0; i < members->n; i++)
+		if (members->v[i] != VOTER_DEVICE && !lists(r, members->v[i]))
+			return VERDICT_NONE;
+	for (unsigned i = 0; i < lost->n; i++)
+		if (lists(r, lost->v[i]))
+			return VERDICT_NONE;
+	return r->verdict;
+}
+
+/* The members of the base, as one answer remembers them; NULL: it does not. */
+static const struct node_set *
+base_members(const struct round *rd, unsigned i, const struct prim_id *base)
+{
+	if (i < rd->members.n)
+		return prim_eq(&rd->flush[i].base, base) ?
+		    &rd->flush[i].basemembers :
+		    NULL;
+	return rd->told && prim_eq(&rd->memory.base, base) ?
+	    &rd->memory.basemembers :
+	    NULL;
+}
+
+/* A goodbye counts if any member has heard it.  The last answer is the device's. */
+static void
+find_lost(const struct round *rd, struct ballot *b)
+{
+	struct vote_nodes absent = { .n = 0 }, clean = { .n = 0 };
+	const struct node_set *s;
+
+	for (unsigned i = 0; i <= rd->members.n; i++) {
+		s = base_members(rd, i, &b->base);
+		for (unsigned k = 0; s != NULL && k < s->n; k++)
+			if (!s->v[k].victim &&
+			    !vote_has(&b->members, s->v[k].node))
+				vote_add(s->v[k].clean ? &clean : &absent,
+				    s->v[k].node);
+	}
+	for (unsigned i = 0; i < absent.n; i++)
+		if (!vote_has(&clean, absent.v[i]))
+			vote_add(&b->lost, absent.v[i]);
+}
+
+static bool
+all_know(const struct round *rd)
+{
+	for (unsigned i = 0; i < rd->members.n; i++)
+		if ((rd->flush[i].features & FEATURE_PROVIDER) == 0)
+			return false;
+	return true;
+}
+
+void
+provider_advise(const struct member *m, const struct round *rd,
+    const struct vote_nodes *here, struct ballot *b)
+{
+	enum provider_verdict says;
+
+	if (!configured(m) || !all_know(rd))
+		return;
+	find_lost(rd, b);
+	says = verdict(m, &b->members, &b->lost, m->now);
+	if (b->primary && b->lost.n > 0 && says == VERDICT_NO) {
+		b->primary = false;
+		b->advice = ADVICE_VETO;
+	}
+}
+
+void
+provider_decided(struct member *m, const struct ballot *b)
+{
+	m->provider.epoch = m->round.epoch;
+	m->provider.lost = b->lost;
+}
+
+/* member_provider.4.  Another coordinator's report is unknown, so count anew. */
+bool
+provider_outdated(const struct member *m, uint64_t now)
+{
+	enum view_advice advice = m->view.advice;
+	enum provider_verdict says;
+	struct vote_nodes members;
+
+	if ((advice != ADVICE_VETO && advice != ADVICE_TIE_OPEN) ||
+	    m->phase != PH_STEADY || m->want_coord != m->self)
+		return false;
+	if (m->provider.epoch != m->view.epoch)
+		return true;
+	view_voters(&m->view, &members);
+	says = verdict(m, &members, &m->provider.lost, now);
+	return advice == ADVICE_VETO ? says != VERDICT_NO : says == VERDICT_YES;
+}
+
+uint64_t
+provider_deadline(const struct member *m)
+{
+	uint64_t at = m->view.advice == ADVICE_VETO ? expires(m) : 0;
+	uint64_t until = defers_until(m);
+
+	return MIN(at > m->now ? at : UINT64_MAX,
+	    until > m->now ? until : UINT64_MAX);
+}
