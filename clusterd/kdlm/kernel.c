@@ -122,6 +122,32 @@ kernel_usable(const char *sys, const char *proc, char *why, size_t size)
 	return true;
 }
 
+/* dlm_controld would begin by removing the kernel's nodes and lockspaces. */
+bool
+kernel_exclude(const char *run, char *why, size_t size)
+{
+	struct flock lock = { .l_type = F_RDLCK, .l_whence = SEEK_SET };
+	char path[300];
+	int fd;
+
+	snprintf(path, sizeof(path), "%s/dlm_controld", run);
+	(void)mkdir(path, 0755);
+	strlcat(path, "/dlm_controld.pid", sizeof(path));
+	fd = open(path, O_RDONLY | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0644);
+	if (fd != -1 && fcntl(fd, F_OFD_SETLK, &lock) == 0)
+		return true;
+	if (errno == EAGAIN)
+		snprintf(why, size,
+		    "dlm_controld controls the kernel's DLM: run systemctl "
+		    "disable --now dlm on all nodes");
+	else
+		snprintf(why, size, "cannot lock %s: %s", path,
+		    strerror(errno));
+	if (fd != -1)
+		close(fd);
+	return false;
+}
+
 bool
 kernel_since(long major, long minor)
 {

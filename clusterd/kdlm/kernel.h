@@ -18,6 +18,11 @@ bool	 kernel_usable(const char *sys, const char *proc, char *why,
 	    size_t size);
 /* False if corosync runs: its dlm_controld might control the DLM too. */
 bool	 kernel_no_corosync(const char *proc, char *why, size_t size);
+/*
+ * Keeps dlm_controld from starting until this process exits, by a lock on its
+ * pid file in the folder run.  False: dlm_controld has that lock, or an error.
+ */
+bool	 kernel_exclude(const char *run, char *why, size_t size);
 
 /* True if the running kernel is at least this version. */
 bool	 kernel_since(long major, long minor);

@@ -89,7 +89,8 @@ await_kernel(void)
 
 	/* Under this name kernel_usable() does not count us as running. */
 	(void)prctl(PR_SET_NAME, "kdlm: waits");
-	while (!kernel_usable("/sys", "/proc", why, sizeof(why))) {
+	while (!kernel_usable("/sys", "/proc", why, sizeof(why)) ||
+	    !kernel_exclude("/run", why, sizeof(why))) {
 		if (strcmp(why, logged) != 0)
 			log_warnx("the kernel's lockspaces cannot be used yet: "
 				  "%s",
@@ -177,7 +178,8 @@ main(int argc, char *argv[])
 		log_inherit("clusterd-kdlm", o.foreground, o.verbose, PROC_LOG);
 		await_kernel();
 	} else if (!kernel_usable("/sys", "/proc", why, sizeof(why)) ||
-	    (o.only && !kernel_no_corosync("/proc", why, sizeof(why)))) {
+	    (o.only && !kernel_no_corosync("/proc", why, sizeof(why))) ||
+	    (!o.only && !kernel_exclude("/run", why, sizeof(why)))) {
 		puts(why);
 		return EXIT_UNIT;
 	}

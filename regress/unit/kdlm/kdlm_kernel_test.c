@@ -11,6 +11,7 @@
 
 #include <atf-c.h>
 #include <errno.h>
+#include <fcntl.h>
 #include <stdio.h>
 #include <unistd.h>
 
@@ -62,6 +63,26 @@ ATF_TC_BODY(refused, tc)
 	/* A lockspace that clusterd-kdlm controls is accepted. */
 	put("proc/8/comm", "clusterd-kdlm\n");
 	ATF_CHECK_STREQ("", why());
+}
+
+/* dlm_controld starts only with a write lock on its pid file. */
+ATF_TC_WITHOUT_HEAD(excluded);
+ATF_TC_BODY(excluded, tc)
+{
+	struct flock lock = { .l_type = F_WRLCK, .l_whence = SEEK_SET };
+	char text[512];
+	int fd;
+
+	ATF_REQUIRE_EQ(0, mkdir("dlm_controld", 0755));
+	fd = open("dlm_controld/dlm_controld.pid", O_WRONLY | O_CREAT, 0644);
+	ATF_REQUIRE_EQ(0, fcntl(fd, F_SETLK, &lock));
+	ATF_CHECK(!kernel_exclude(".", text, sizeof(text)));
+	ATF_CHECK(strstr(text, "disable --now dlm") != NULL);
+	lock.l_type = F_UNLCK;
+	ATF_REQUIRE_EQ(0, fcntl(fd, F_SETLK, &lock));
+	ATF_CHECK(kernel_exclude(".", text, sizeof(text)));
+	lock.l_type = F_WRLCK;
+	ATF_CHECK_ERRNO(EAGAIN, fcntl(fd, F_SETLK, &lock) == -1);
 }
 
 #define PARSE(text) uevent_parse(text, sizeof(text), &u)
@@ -144,6 +165,7 @@ ATF_TC_BODY(release_recover, tc)
 ATF_TP_ADD_TCS(tp)
 {
 	ATF_TP_ADD_TC(tp, refused);
+	ATF_TP_ADD_TC(tp, excluded);
 	ATF_TP_ADD_TC(tp, events);
 	ATF_TP_ADD_TC(tp, other_files);
 	ATF_TP_ADD_TC(tp, release_recover);
