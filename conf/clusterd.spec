@@ -7,6 +7,12 @@
 # The scriptlets use no systemd macros.  These differ between the distributions,
 # and some restart a service in an upgrade, which would unmount its volumes.
 
+# --without gateway: no clusterd-corosync; --without provider: none for corosync.
+%bcond_without gateway
+%bcond_without provider
+# A provider needs its libraries only where the service that it asks is installed.
+%global __requires_exclude_from ^%{_sbindir}/clusterd-provider-.*$
+
 Name:		clusterd
 Version:	0.1.0
 Release:	1%{?dist}
@@ -28,6 +34,13 @@ BuildRequires:	pkgconfig(libsodium)
 BuildRequires:	pkgconfig(mount)
 BuildRequires:	pkgconfig(yaml-0.1)
 BuildRequires:	readline-devel
+%if %{with gateway}
+BuildRequires:	pkgconfig(libqb)
+%endif
+%if %{with provider}
+BuildRequires:	pkgconfig(libcmap)
+BuildRequires:	pkgconfig(libquorum)
+%endif
 
 Requires:	util-linux
 Requires(post):	/usr/bin/systemd-sysusers
@@ -86,7 +99,7 @@ systemd-tmpfiles --create clusterd.conf || :
 
 %preun
 if [ "$1" -eq 0 ]; then
-	units="clusterd.service clusterd-witness.service"
+	units="clusterd-corosync.service clusterd.service clusterd-witness.service"
 	[ ! -d /run/systemd/system ] || systemctl stop $units || :
 	systemctl --no-reload --quiet disable $units || :
 	%{_sbindir}/mount.clusterd -u || :

@@ -4,6 +4,10 @@
 DEB := $(O)/deb
 DEB_TREE := $(DEB)/clusterd-$(VERSION)
 
+# The optional programs that this machine cannot build.
+DEB_PROFILES = $(if $(filter %/clusterd-corosync,$(INSTALL_SBIN)),,pkg.clusterd.nogateway) \
+    $(if $(filter %/clusterd-provider-corosync,$(INSTALL_SBIN)),,pkg.clusterd.noprovider)
+
 .PHONY: deb
 deb: $(DEB)/made
 	@ls $(DEB)/*.deb
@@ -18,6 +22,7 @@ $(DEB)/made: $(INSTALL_SBIN) $(INSTALL_BIN) $(INSTALL_LIB) $(INSTALL_HDR) README
 	    "$$(sed -n 's/^Maintainer: //p' debian/control)" "$$(date -R -r CHANGES.md)"; \
 	    } >$(DEB_TREE)/debian/changelog
 	cd $(DEB_TREE) && env -u MAKEFLAGS -u MFLAGS O=$(abspath $(O)) BUILD_VERSION=$(BUILD_VERSION) \
+	    DEB_BUILD_PROFILES="$(strip $(DEB_PROFILES)) $$DEB_BUILD_PROFILES" \
 	    DEB_BUILD_OPTIONS="noautodbgsym $$DEB_BUILD_OPTIONS" dpkg-buildpackage -b -us -uc
 	rm -rf $(DEB_TREE)
 	touch $@

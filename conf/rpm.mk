@@ -11,6 +11,8 @@ rpm:
 	    $(filter-out build build-% $(O),$(wildcard * .version))
 	sed 's/^Version:.*/Version:\t$(BUILD_VERSION)/' conf/clusterd.spec >$(RPM_TOP)/clusterd.spec
 	env -u MAKEFLAGS -u MFLAGS -u O rpmbuild -ba --define '_topdir $(RPM_TOP)' \
+	    $(if $(filter %/clusterd-corosync,$(INSTALL_SBIN)),,--without gateway) \
+	    $(if $(filter %/clusterd-provider-corosync,$(INSTALL_SBIN)),,--without provider) \
 	    $$(rpm -q rpm >/dev/null 2>&1 || echo --nodeps) $(RPM_TOP)/clusterd.spec
 	mv $(RPM_TOP)/RPMS/*/*.rpm $(O)/rpm
 	mv $(RPM_TOP)/SRPMS $(O)/rpm/source
