@@ -362,6 +362,9 @@ enum fence_proof {
 #define AST_OVER	1
 #define AST_NONE	2
 
+/* The group of clusterd-corosync; only root may join it. */
+#define GATEWAY_GROUP	"clusterd.corosync"
+
 /* Flags of M_GROUP_JOIN. */
 #define GROUP_STATE	0x01	/* it takes, keeps and gives the state */
 
