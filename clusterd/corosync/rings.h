@@ -91,7 +91,7 @@ struct rings_ops {
 	void	(*ring)(void *);
 	/* The messages of all groups, also of those without a local member. */
 	void	(*message)(void *, const struct ring_message *);
-	/* Clients must stop sending, or may go on. */
+	/* Clients must stop sending, or may go on; also from rings_send(). */
 	void	(*backpressure)(void *, bool on);
 	/* A client on that node requests that this gateway exits. */
 	void	(*kill)(void *, uint32_t node, const char *reason);

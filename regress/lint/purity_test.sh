@@ -2,9 +2,10 @@
 # SPDX-License-Identifier: ISC
 # Copyright (c) 2026 The clusterd authors
 #
-# Proves that libcore.a is a pure function of its inputs: it needs only an
-# allow-list of outside symbols and holds no writable static data.  The same
-# check is run on an impure object, to prove that it bites.
+# Proves that libcore.a and the rings of clusterd-corosync are pure functions of
+# their inputs: they need only an allow-list of outside symbols and hold no
+# writable static data.  The same check is run on an impure object, to prove that
+# it bites.
 
 SRC=@SRC@
 O=@O@
@@ -28,7 +29,8 @@ impurities() {
 atf_test_case core_is_pure
 core_is_pure_body() {
 	case $O in *-san*|*-cov*) atf_skip "instrumented objects hold counters of their own" ;; esac
-	impurities $O/clusterd/libcore.a >out
+	impurities $O/clusterd/libcore.a $O/clusterd/corosync/librings.a >out
+	grep -qx rings_run defined || atf_fail "the rings were not read"
 	[ -s defined ] || atf_fail "no symbols were read"
 	atf_check -s exit:0 -o empty cat out
 }
