@@ -114,7 +114,7 @@ find(const char *name, size_t len, enum world *w)
 
 /* Adds the worlds of a comma-separated list to set. */
 static bool
-parse(const char *list, unsigned *set)
+parse(const char *list, uint64_t *set)
 {
 	enum world w;
 	size_t len;
@@ -122,7 +122,7 @@ parse(const char *list, unsigned *set)
 	for (;; list += len + 1) {
 		len = strcspn(list, ",");
 		if (find(list, len, &w))
-			*set |= 1U << w;
+			*set |= UINT64_C(1) << w;
 		else if (len != 3 || strncmp(list, "any", 3) != 0)
 			return false;
 		if (list[len] == '\0')
@@ -133,7 +133,7 @@ parse(const char *list, unsigned *set)
 bool
 worlds_named(const char *list)
 {
-	unsigned set = 0;
+	uint64_t set = 0;
 
 	return parse(list, &set);
 }
@@ -149,10 +149,10 @@ worlds_print(bool on)
 	fprintf(stderr, "\n");
 }
 
-unsigned
+uint64_t
 worlds_of(const struct sim *s)
 {
-	unsigned set = 0;
+	uint64_t set = 0;
 	struct rng rng;
 	enum world w;
 
@@ -163,10 +163,10 @@ worlds_of(const struct sim *s)
 	if (strncmp(s->want_worlds, "any", 3) == 0)
 		for (w = 0; w < WORLDS; w++)
 			if (rng_below(&rng, 10) == 0 && worlds[w].on)
-				set |= 1U << w;
+				set |= UINT64_C(1) << w;
 	for (w = 0; w < WORLDS; w++)
 		if (s->off[WORLD_FIRST + w])
-			set &= ~(1U << w);
+			set &= ~(UINT64_C(1) << w);
 	return set;
 }
 

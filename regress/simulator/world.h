@@ -38,7 +38,7 @@ bool	 worlds_named(const char *list);
 /* Prints the worlds that are drawn at random, or the others. */
 void	 worlds_print(bool on);
 /* The run's worlds as a bit set, without those excluded by -x. */
-unsigned worlds_of(const struct sim *);
+uint64_t worlds_of(const struct sim *);
 const char *world_name(enum world);
 void	 worlds_draw(struct sim *);
 
