@@ -202,7 +202,7 @@ static void NORETURN
 usage(void)
 {
 	fprintf(stderr,
-	    "usage: sim [-dEgkLMRrSvw] [-c count] [-j jobs] [-m kill|cut] "
+	    "usage: sim [-dEGgkLMRrSvw] [-c count] [-j jobs] [-m kill|cut] "
 	    "[-n nodes] [-o oracle] [-p profile] "
 	    "[-s seed] [-T seconds] [-W worlds] [-x numbers]\n"
 	    "-W any: worlds drawn by the seed, or by name, with commas, of");
@@ -236,7 +236,7 @@ main(int argc, char **argv)
 		errx(1, "cannot start");
 	proto->seed = 1;
 	proto->until = 8 * SEC;
-	while ((ch = getopt(argc, argv, "c:dEgj:kLMm:n:o:p:RrSs:T:vW:wx:")) !=
+	while ((ch = getopt(argc, argv, "c:dEGgj:kLMm:n:o:p:RrSs:T:vW:wx:")) !=
 	    -1) {
 		switch (ch) {
 		case 'c':
@@ -247,6 +247,9 @@ main(int argc, char **argv)
 			break;
 		case 'E':
 			proto->lacks = FEATURE_EARLY;
+			break;
+		case 'G':
+			proto->with_gateways = true;
 			break;
 		case 'g':
 			proto->generated = true;

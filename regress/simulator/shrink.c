@@ -182,13 +182,14 @@ print_command(const struct sim *p)
 	const char *sep = " -x ";
 	unsigned i, k;
 
-	printf("sim%s%s%s%s%s%s -s %llu -n %u -T %llu",
+	printf("sim%s%s%s%s%s%s%s -s %llu -n %u -T %llu",
 	    p->reloads	     ? " -R" :
 		p->two_disks ? " -d" :
 			       "",
 	    p->race ? " -r" : "", p->generated ? " -g" : "",
 	    p->lacks != 0 ? " -E" : "", p->mixed ? " -w" : "",
-	    p->with_mounts ? " -M" : "", (unsigned long long)p->seed, p->n,
+	    p->with_mounts ? " -M" : "", p->with_gateways ? " -G" : "",
+	    (unsigned long long)p->seed, p->n,
 	    (unsigned long long)(p->until / SEC));
 	if (p->want_profile != NULL)
 		printf(" -p %s", p->want_profile);

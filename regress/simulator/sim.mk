@@ -26,7 +26,7 @@ $(NEXT_DAEMON): $(NEXT_OBJS) $(patsubst %.c,$(O)/regress/next/%.o,\
 	$(Q)$(CC) $(ALL_CFLAGS) -pie $(ALL_LDFLAGS) -o $@ $(sort $^) \
 	    $(DAEMON_LIBS) -lbsd
 
-$(call prog,regress/sim,$(SIM_SRCS),$(NEXT_LIB) $(O)/clusterd/kdlm/libspace.a $(O)/clusterd/libcore.a -lsodium)
+$(call prog,regress/sim,$(SIM_SRCS),$(NEXT_LIB) $(O)/clusterd/kdlm/libspace.a $(RINGS_LIB) $(O)/clusterd/libcore.a -lsodium)
 
 # sim-soak: SEEDS seeds from FIRST on, JOBS at a time, each with random worlds.
 SEEDS	?= 10000
@@ -49,6 +49,12 @@ sim-soak-early: $(O)/regress/sim
 # sim-soak-admin: three nodes and a random administrator.
 sim-soak-admin: $(O)/regress/sim
 	$(O)/regress/sim -W revise -n 3 -s $(FIRST) -j $(JOBS) -k -c $(SEEDS)
+
+# sim-soak-rings: the rings of clusterd-corosync, over random configurations,
+# worlds and versions.
+.PHONY: sim-soak-rings
+sim-soak-rings: $(O)/regress/sim
+	$(O)/regress/sim -G -g -w -W any -s $(FIRST) -j $(JOBS) -k -c $(SEEDS)
 
 # sim-soak-small: a core with tiny limits, so that each run reaches some.
 SMALL	:= $(O)/regress/small
