@@ -234,7 +234,7 @@ conf_serve_timeout(const struct conf *c)
 {
 	return c->serve_timeout_us != 0 ?
 	    c->serve_timeout_us :
-	    MAX(c->stall_timeout_us, c->failure_timeout_us);
+	    MAX(c->stall_timeout_us, conf_loss(c));
 }
 
 bool
