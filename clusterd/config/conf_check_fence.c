@@ -576,27 +576,32 @@ check_race(struct check *k)
 {
 	const struct conf *c = k->c;
 	const struct conf_node *n, *voters[2];
+	/* heartbeat gives quorum to each of two nodes. */
+	bool ccm =
+	    c->provider.kind == PROVIDER_HEARTBEAT && conf_provider_ties(c);
+	const char *rule = ccm ? "heartbeat" : "two_node";
 	unsigned v = 0;
 
 	for (n = c->nodes; n < c->nodes + c->nnodes; n++) {
 		if (n->votes > 0 && v++ < NITEMS(voters))
 			voters[v - 1] = n;
 	}
-	if (!c->quorum.two_node || c->qdevice.kind != QDEVICE_NONE || v != 2 ||
+	if ((!c->quorum.two_node && !ccm) || c->qdevice.kind != QDEVICE_NONE ||
+	    v != 2 ||
 	    /* A node that has lost its key cannot preempt the other's. */
 	    (all_levels_use(c, voters[0], conf_agent_reserves) &&
 		all_levels_use(c, voters[1], conf_agent_reserves)) ||
 	    head_start(c, voters[0]) != head_start(c, voters[1]))
 		return;
-	begin(k, "W076", "quorum.two_node");
+	begin(k, "W076", "%s", ccm ? "membership.provider" : "quorum.two_node");
 	text(k,
-	    "two_node, and fencing waits equally long for both nodes (%u s): "
+	    "%s, and fencing waits equally long for both nodes (%u s): "
 	    "when the link breaks, %s and %s switch each other off",
-	    head_start(c, voters[0]), voters[0]->name, voters[1]->name);
+	    rule, head_start(c, voters[0]), voters[0]->name, voters[1]->name);
 	fix(k,
-	    "use a quorum.device instead of two_node; or add  delay: %u  to "
+	    "use a quorum.device instead of %s; or add  delay: %u  to "
 	    "the options of the device that fences %s, which then survives",
-	    head_start(c, voters[0]) + 15, voters[0]->name);
+	    rule, head_start(c, voters[0]) + 15, voters[0]->name);
 	end(k);
 }
 

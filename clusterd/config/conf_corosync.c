@@ -216,7 +216,7 @@ check_halves(struct check *k, const struct corosync *o, const char *path)
 
 	/* The provider then makes both clusters choose the same side. */
 	if (strcmp(here, there) == 0 ||
-	    (k->c->provider.kind == PROVIDER_COROSYNC &&
+	    (k->c->provider.kind == PROVIDER_COROSYNC && !o->two_node &&
 		(conf_provider_ties(k->c) || q->device_votes != 0)))
 		return;
 	begin(k, "W101", "quorum");

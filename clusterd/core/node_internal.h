@@ -51,6 +51,13 @@ struct node_timers {
 	uint64_t heartbeat_us, failure_timeout_us, stall_timeout_us;
 };
 
+/* node_provider.c */
+struct provider_log {
+	uint64_t	 began;		/* the current window of events */
+	unsigned	 count;		/* events in that window */
+	uint64_t	 differs;	/* since then from the view; 0: it agrees */
+};
+
 struct node {
 	struct conf		*conf;		/* ours: it may change */
 	struct node_timers	 timers;
@@ -90,6 +97,7 @@ struct node {
 	struct maint		*maint;
 	struct gateway_status	 gateway;	/* from the parent */
 	uint64_t		 gateway_since;
+	struct provider_log	 provider_log;
 	struct plock		*plock;
 	struct dlm		*dlm;
 	struct client_layer	*client;
@@ -140,6 +148,8 @@ void	 node_reload_begin(struct node *, const struct node_config *,
 void	 node_command(struct node *, const struct note *);
 /* node_gateway.c: EV_GATEWAY */
 void	 node_gateway_event(struct node *, const struct event *);
+/* node_provider.c: EV_PROVIDER */
+void	 node_provider_event(struct node *, const struct event *);
 /* node_route.c */
 void	 node_store(struct node *);
 void	 node_begin_leave(struct node *, const char *);

@@ -50,6 +50,7 @@ static const struct {
 	{ "kv", NULL, show_kv, true },
 	{ "ports", NULL, show_ports, false },
 	{ "gateway", show_gateway, NULL, false },
+	{ "provider", show_provider, NULL, false },
 	{ "key", show_keys, NULL, false },
 };
 

@@ -126,6 +126,8 @@ void	 show_options(struct show *);
 void	 show_keys(struct show *);
 /* node_gateway.c */
 void	 show_gateway(struct show *);
+/* node_provider.c */
+void	 show_provider(struct show *);
 /* show_fence.c */
 void	 show_fence(struct show *);
 void	 show_fence_tests(struct show *);

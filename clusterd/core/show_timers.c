@@ -58,6 +58,10 @@ show_timers(struct show *s)
 	    "the others wait this long, or failure_timeout if that is longer, "
 	    "for an engine that does not run while its machine answers, and "
 	    "for an engine that takes no data");
+	if (c->provider.kind != PROVIDER_NONE)
+		timer(s, "provider_timeout", c->provider.timeout_us, "the file",
+		    "a silent node that the provider lists is lost after this "
+		    "long");
 	timer(s, "link_down", link_patience(s->nd->link),
 	    "heartbeat and failure_timeout",
 	    "a link on which nothing came for this long is down");
