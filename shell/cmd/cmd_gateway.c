@@ -5,18 +5,6 @@
 
 #include "shell/ui/shell.h"
 
-struct table *
-gateway_table(struct shell *sh)
-{
-	struct table *t = table_new();
-
-	if (t != NULL && shell_show(sh, "gateway", "", table_row, t) == 0 &&
-	    table_rows(t) > 0)
-		return t;
-	table_free(t);
-	return NULL;
-}
-
 void
 gateway_line(FILE *out, const struct table *t)
 {
@@ -46,7 +34,7 @@ gateway_line(FILE *out, const struct table *t)
 bool
 gateway_listens(struct shell *sh, char *why, size_t size)
 {
-	struct table *t = gateway_table(sh);
+	struct table *t = cmd_ask_rows(sh, "gateway");
 	const struct cl_field *f;
 	bool listens = false;
 	unsigned n;
@@ -94,7 +82,7 @@ refuse_used(struct shell *sh, const char *node)
 int
 gateway_refuses_stop(struct shell *sh, const char *node)
 {
-	struct table *t = gateway_table(sh);
+	struct table *t = cmd_ask_rows(sh, "gateway");
 	const struct cl_field *f;
 	int ex;
 	unsigned n;

@@ -31,9 +31,9 @@ enum {
 
 /* The queries for each node. */
 static const char *const questions[] = { "status", "health", "nodes", "links",
-	"timers", "quorum", "quorum options", "key", "fence", "fence history",
-	"fs", "lockspaces", "locks", "plocks", "groups", "channels", "levels",
-	"barriers", "kv", "ports", "events", NULL };
+	"timers", "quorum", "quorum options", "provider", "key", "fence",
+	"fence history", "fs", "lockspaces", "locks", "plocks", "groups",
+	"channels", "levels", "barriers", "kv", "ports", "events", NULL };
 static const char *const local_questions[] = { "version", "health", "why lock",
 	"config history", NULL };
 

@@ -40,6 +40,18 @@ cmd_ask(struct shell *sh, const char *what, const char *arg, struct table **t)
 	return shell_cl_error(sh, error, "");
 }
 
+struct table *
+cmd_ask_rows(struct shell *sh, const char *what)
+{
+	struct table *t = table_new();
+
+	if (t != NULL && shell_show(sh, what, "", table_row, t) == 0 &&
+	    table_rows(t) > 0)
+		return t;
+	table_free(t);
+	return NULL;
+}
+
 int
 cmd_show(struct shell *sh, const struct command *cmd)
 {
@@ -101,8 +113,31 @@ lockspace_stopped(struct shell *sh)
 }
 
 static void
+provider_line(FILE *out, const struct table *t)
+{
+	unsigned n;
+	const struct cl_field *f = table_get(t, 0, &n);
+	const char *name = field_str(f, n, "provider");
+	const char *why = field_str(f, n, "why");
+	const char *awaited = field_str(f, n, "waits_for");
+
+	if (strcmp(field_str(f, n, "state"), "reporting") != 0)
+		text_colored(out, COLOR_WARNING,
+		    "  provider    %s: no report: %s", name, why);
+	else
+		text_colored(out,
+		    awaited[0] != '\0' ? COLOR_ERROR :
+			why[0] != '\0' ? COLOR_WARNING :
+					 COLOR_NONE,
+		    "  provider    %s: %s %s%s%s%s%s", name,
+		    field_str(f, n, "verdict"), field_str(f, n, "members"),
+		    awaited[0] != '\0' ? "; WAITING for " : "", awaited,
+		    why[0] != '\0' ? "; " : "", why);
+}
+
+static void
 status_text(struct shell *sh, const struct cl_field *f, unsigned n,
-    const struct table *gateway)
+    const struct table *gateway, const struct table *provider)
 {
 	FILE *out = sh->out;
 	uint64_t pending = field_num(f, n, "fence_pending");
@@ -129,6 +164,8 @@ status_text(struct shell *sh, const struct cl_field *f, unsigned n,
 	    (unsigned long long)field_num(f, n, "votes_needed"));
 	if (field_num(f, n, "quorate") == 0)
 		quorum_text(sh);
+	if (provider != NULL)
+		provider_line(out, provider);
 	text_colored(out,
 	    field_num(f, n, "links_up") < field_num(f, n, "links_total") ?
 		COLOR_WARNING :
@@ -165,23 +202,27 @@ int
 cmd_status(struct shell *sh, const struct command *cmd)
 {
 	const struct cl_field *f;
-	struct json_member more[1];
-	struct table *t, *gateway;
+	struct json_member more[2];
+	struct table *t, *gateway, *provider;
 	unsigned n, nmore = 0;
 	int ex;
 
 	ex = cmd_ask(sh, "status", "", &t);
 	if (ex != EX_DONE)
 		return ex;
-	gateway = gateway_table(sh);
+	gateway = cmd_ask_rows(sh, "gateway");
 	if (gateway != NULL)
 		more[nmore++] = (struct json_member){ "gateway", gateway };
+	provider = cmd_ask_rows(sh, "provider");
+	if (provider != NULL)
+		more[nmore++] = (struct json_member){ "provider", provider };
 	if (sh->json)
 		json_members(sh->out, sh, "status", t, more, nmore);
 	else if (table_rows(t) == 1) {
 		f = table_get(t, 0, &n);
-		status_text(sh, f, n, gateway);
+		status_text(sh, f, n, gateway, provider);
 	}
+	table_free(provider);
 	table_free(gateway);
 	table_free(t);
 	return EX_DONE;

@@ -13,7 +13,7 @@
 #include "shell/health/health.h"
 
 #define EVENTS 12 /* the last ones */
-#define CAUSES 5
+#define CAUSES 6
 
 /*
  * A subject's causes: conditions with these prefixes, and events of these
@@ -23,16 +23,20 @@ static const struct subject {
 	const char *name;
 	const char *codes[CAUSES], *kinds[CAUSES];
 } subjects[] = {
-	{ "quorum", { "QUORUM_", "NODE_", "LINK_" },
+	{ "quorum", { "QUORUM_", "NODE_", "LINK_", "PROVIDER_" },
 	    { "quorum", "view", "node", "link" } },
 	{ "fence", { "FENCE_", "NODE_LOST" }, { "fence" } },
-	{ "lock", { "QUORUM_", "NODE_", "FENCE_", "LOCKSPACE_" },
+	{ "lock",
+	    { "QUORUM_", "NODE_", "FENCE_", "LOCKSPACE_", "PROVIDER_WAIT" },
 	    { "lockspace", "fence", "quorum" } },
-	{ "fs", { "QUORUM_", "NODE_", "FENCE_", "LOCKSPACE_", "FS_" },
+	{ "fs",
+	    { "QUORUM_", "NODE_", "FENCE_", "LOCKSPACE_", "FS_",
+		"PROVIDER_WAIT" },
 	    { "fs", "lockspace", "fence", "quorum" } },
 	{ "gateway",
 	    { "GATEWAY_", "QUORUM_LOST", "QUORUM_WAIT_ALL", "NODE_STALLED" },
 	    { NULL } },
+	{ "provider", { "PROVIDER_" }, { NULL } },
 	{ "config", { "CONFIG_", "QUORUM_CHANGED" }, { NULL } },
 };
 
@@ -187,6 +191,8 @@ cmd_why(struct shell *sh, const struct command *cmd)
 		kinds.word = "cluster.yaml";
 	if (strcmp(cmd->what, "gateway") == 0)
 		kinds.word = "gateway: ";
+	if (strcmp(cmd->what, "provider") == 0)
+		kinds.word = "provider";
 	/* This reports an unknown node. */
 	if (cmd->arg[0] != '\0') {
 		ex = cmd_ask(sh, "nodes", cmd->arg, &t);

@@ -22,7 +22,8 @@ enum severity {
 /* The tables that are requested from the daemon. */
 enum answer {
 	A_STATUS = 0, A_NODES, A_QUORUM, A_LINKS, A_TIMERS, A_FENCE, A_DEVICES,
-	A_LOCKSPACES, A_KEY, A_FS, A_FAULTS, A_GATEWAY, A_FILE, A_MAX
+	A_LOCKSPACES, A_KEY, A_FS, A_FAULTS, A_GATEWAY, A_PROVIDER, A_FILE,
+	A_MAX
 };
 
 struct health {
@@ -83,6 +84,10 @@ void	 fs_damaged(struct health *);
 void	 fs_stores_lost(struct health *);
 void	 gateway_down(struct health *);
 void	 gateway_ring(struct health *);
+void	 provider_wait(struct health *);
+void	 provider_silent(struct health *);
+void	 provider_unknown(struct health *);
+void	 provider_differs(struct health *);
 void	 node_fenced(struct health *);
 void	 node_held(struct health *);
 void	 node_absent(struct health *);

@@ -60,6 +60,16 @@ static const struct condition table[] = {
 		"There is no need to switch the node off: the others "
 		"continue without it after the timeout that \"status\" "
 		"shows." } },
+	{ "PROVIDER_WAIT", SEV_ERROR, provider_wait,
+	    "A member is silent, but the membership provider still lists it. "
+	    "The cluster waits, up to membership.provider_timeout; locks and "
+	    "volumes may be blocked meanwhile.",
+	    { "The node or the network has failed, and the provider has not "
+	      "decided yet.",
+		"The provider reaches the node over another network." },
+	    { "Wait: the node returns, or it is lost and fenced.",
+		"If only the links of clusterd are down, repair them: see "
+		"\"links\"." } },
 	{ "NODE_LOST", SEV_ERROR, node_lost,
 	    "A node has disappeared without a clean leave, and may still "
 	    "write. Its locks are released only after it is fenced.",
@@ -261,6 +271,31 @@ static const struct condition table[] = {
 		"join." },
 	    { "\"quorum reset\" restores the file's values.",
 		"Or write the active values into the file, and \"reload\"." } },
+	{ "PROVIDER_SILENT", SEV_WARNING, provider_silent,
+	    "This node has no valid report of its membership provider. It "
+	    "decides without the provider, so an even split would stop both "
+	    "halves.",
+	    { "The provider's service, such as corosync, is stopped or hangs.",
+		"The program cannot be started, or prints invalid lines." },
+	    { "Fix the cause in the message; clusterd restarts the program "
+	      "automatically.",
+		"See clusterd-interfaces(7) for the format of a report." } },
+	{ "PROVIDER_UNKNOWN", SEV_WARNING, provider_unknown,
+	    "The membership provider lists a member that is not in "
+	    "cluster.yaml(5). Its verdict on quorum is ignored meanwhile.",
+	    { "The provider has another name for a node.",
+		"A node was added only to the provider's cluster." },
+	    { "Set that name as the node's full_name, or add the node; then "
+	      "\"reload\"." } },
+	{ "PROVIDER_DIFFERS", SEV_WARNING, provider_differs,
+	    "The members or the quorum of the membership provider have "
+	    "differed from this node's view for longer than "
+	    "membership.provider_timeout. After a split, the two clusters may "
+	    "choose different sides.",
+	    { "A node runs only one of the two cluster stacks.",
+		"The two stacks use different networks, or different votes." },
+	    { "Start the missing stack, or repair its network.",
+		"For corosync, clusterd -n compares the two configurations." } },
 	{ "FENCE_NONE", SEV_WARNING, fence_none,
 	    "Some nodes have no fence device. If one of them is lost, locks "
 	    "and volumes are blocked until an operator confirms that it is "

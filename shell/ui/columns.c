@@ -17,6 +17,8 @@ static const struct {
 	{ "quorum",
 	    "quorate votes expected needed since_us lease why ?missing "
 	    "?restore ?device ?device_why ?differs" },
+	{ "provider",
+	    "provider state ?verdict ?members since_us ?waits_for ?why" },
 	{ "fence", "node state ?evidence ?lost_us ?attempt ?executor ?text" },
 	{ "fence-history",
 	    "time_us node result ?evidence ?device ?took_us ?asked ?text" },

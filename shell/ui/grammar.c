@@ -23,6 +23,7 @@
 static const struct token t_status[] = { END(V_STATUS, "status"), LAST };
 static const struct token t_links[] = { END(V_SHOW, "links"), LAST };
 static const struct token t_timers[] = { END(V_SHOW, "timers"), LAST };
+static const struct token t_provider[] = { END(V_SHOW, "provider"), LAST };
 static const struct token t_expected_end[] = { END(V_EXPECTED, NULL), LAST };
 static const struct token t_expected[] = {
 	{ T_NUMBER, "VOTES", "the new total of expected votes", t_expected_end,
@@ -333,6 +334,7 @@ static const struct token t_why_lock[] = { END(V_WHY, "lock"), LAST };
 static const struct token t_why_fs[] = { END(V_WHY, "fs"), LAST };
 static const struct token t_why_config[] = { END(V_WHY, "config"), LAST };
 static const struct token t_why_gateway[] = { END(V_WHY, "gateway"), LAST };
+static const struct token t_why_provider[] = { END(V_WHY, "provider"), LAST };
 static const struct token t_why_node_end[] = { END(V_WHY, "node"), LAST };
 static const struct token t_why_node[] = { { T_NODE, "NODE",
 					       "the node that is missing",
@@ -349,6 +351,8 @@ static const struct token t_why[] = { { T_WORD, "quorum",
 	{ T_WORD, "fs", "a volume is blocked", t_why_fs, V_WHY, "fs" },
 	{ T_WORD, "gateway", "corosync's clients have no ring or no quorum",
 	    t_why_gateway, V_WHY, "gateway" },
+	{ T_WORD, "provider", "the membership provider is silent or disagrees",
+	    t_why_provider, V_WHY, "provider" },
 	{ T_WORD, "config", "cluster.yaml is not applied", t_why_config, V_WHY,
 	    "config" },
 	LAST };
@@ -404,6 +408,8 @@ static const struct token t_main[] = { { T_WORD, "status",
 	    V_SHOW, "timers" },
 	{ T_WORD, "quorum", "show or change votes and quorum options", t_quorum,
 	    V_SHOW, "quorum" },
+	{ T_WORD, "provider", "show the report of the membership provider",
+	    t_provider, V_SHOW, "provider" },
 	{ T_WORD, "key", "show or rotate the cluster key", t_key, V_SHOW,
 	    "key" },
 	{ T_WORD, "reload", "apply this node's cluster.yaml to the cluster",

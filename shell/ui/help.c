@@ -8,10 +8,11 @@
 /* Commands that are not named here appear under the last heading. */
 static const struct task {
 	const char *heading;
-	const char *words[8];
+	const char *words[9];
 } tasks[] = {
 	{ "Show the cluster's state",
-	    { "status", "health", "nodes", "links", "fs", "watch", "@NODE" } },
+	    { "status", "health", "nodes", "links", "provider", "fs", "watch",
+		"@NODE" } },
 	{ "Find the cause of a fault",
 	    { "why", "explain", "events", "log", "report" } },
 	{ "Maintain, stop and start", { "node", "cluster", "wait" } },

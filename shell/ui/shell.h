@@ -177,8 +177,9 @@ int	 cmd_status(struct shell *, const struct command *);
 int	 cmd_events(struct shell *, const struct command *);
 int	 cmd_act(struct shell *, const struct command *);
 int	 cmd_wait(struct shell *, const struct command *);
-/* cmd_gateway.c: the row of the node's gateway; NULL: it has none. */
-struct table *gateway_table(struct shell *);
+/* Asks without reporting an error; NULL: there is no row. */
+struct table *cmd_ask_rows(struct shell *, const char *what);
+/* cmd_gateway.c */
 void	 gateway_line(FILE *, const struct table *);
 bool	 gateway_listens(struct shell *, char *why, size_t);
 /* Fails if programs use the gateway of that node; "": of any node. */
