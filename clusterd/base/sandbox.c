@@ -417,6 +417,21 @@ sandbox_kdlm(void)
 }
 
 int
+sandbox_gateway(void)
+{
+	/* libqb creates and removes its buffers with these. */
+	static const int files[] = { SCMP_SYS(open), SCMP_SYS(openat),
+		SCMP_SYS(ftruncate), SCMP_SYS(ftruncate64), SCMP_SYS(fallocate),
+		SCMP_SYS(chmod), SCMP_SYS(fchmodat), SCMP_SYS(unlink),
+		SCMP_SYS(unlinkat), SCMP_SYS(pread64), SCMP_SYS(pwrite64) };
+	struct box b = begin(SCMP_ACT_ERRNO(ENOSYS));
+
+	allow_clients(&b);
+	allow(&b, files, NITEMS(files));
+	return enter(&b);
+}
+
+int
 sandbox_capture(const int *out, size_t n)
 {
 	static const int devices[] = { SCMP_SYS(getsockname) };

@@ -56,6 +56,11 @@ int	 sandbox_mount_threads(void);
  */
 int	 sandbox_kdlm(void);
 /*
+ * For clusterd-corosync: as the engine, and files can be created and removed, so call
+ * it after a chroot(2).  Other calls fail with ENOSYS, because a newer libqb may try them.
+ */
+int	 sandbox_gateway(void);
+/*
  * For clusterd-capture: what it has can be read, and only these few descriptors be
  * written to.  Anything else is refused.
  */
