@@ -11,7 +11,7 @@ $(call prog,sbin/mount.clusterd,clusterd/parent/mount_clusterd.c clusterd/parent
 INSTALL_SBIN += $(O)/sbin/mount.clusterd
 include clusterd/libclusterd/libclusterd.mk
 include clusterd/kdlm/kdlm.mk
-include clusterd/corosync/rings.mk
+include clusterd/corosync/rings.mk clusterd/corosync/corosync.mk
 include clusterd/capture/capture.mk
 include clusterd/metrics/metrics.mk
 include clusterd/provider/provider.mk

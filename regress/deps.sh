@@ -3,7 +3,8 @@
 # zypper.  It prints nothing when all are there.  The default set is "run".
 #
 #   build    the compiler and the libraries
-#   run      build, mkfs.gfs2, and the system users of the engine and of mounts
+#   gateway  libqb, for clusterd-corosync; clients: the headers of corosync
+#   run      build, gateway, mkfs.gfs2, and the users of the engine and of mounts
 #   demo     run, and the tools of the lab
 #   kyua     build, kyua and ATF
 #   test     demo and kyua
@@ -64,6 +65,11 @@ vm qemu-img - qemu-utils qemu-img qemu-tools
 optional() {
 	case $1:$manager in
 	run:*) echo gfs2-utils ;;
+	gateway:apt-get) echo libqb-dev ;;
+	gateway:*) echo libqb-devel ;;
+	clients:apt-get)
+		echo libcfg-dev libcmap-dev libcpg-dev libquorum-dev \
+		    libvotequorum-dev ;;
 	test:*) echo e2fsprogs git kmod python3 socat ;;
 	format:apt-get) echo clang-format ;;
 	format:dnf) echo clang-tools-extra ;;
@@ -116,12 +122,13 @@ optional() {
 expand() {
 	echo "$1"
 	case $1 in
-	build | format | guest | lab) set -- ;;
-	run | deb | fuzz | kyua | model | rpm) set -- build ;;
+	build | clients | format | gateway | guest | lab) set -- ;;
+	fuzz | model) set -- build ;;
+	run | deb | kyua | rpm) set -- build gateway ;;
 	demo | qemu | vm) set -- run lab ;;
 	test) set -- run lab kyua ;;
 	lint) set -- kyua format deb ;;
-	check) set -- test lint guest bench rpm ;;
+	check) set -- test lint guest bench clients rpm ;;
 	bench | kernels | scsi) set -- test guest ;;
 	recipes) set -- lab guest ;;
 	systems) set -- test rpm ;;

@@ -27,7 +27,7 @@ BEGIN {
 	order("clusterd", "libclusterd", base)
 	order("clusterd", "kdlm", base config lib)
 	order("clusterd", "provider", base config)
-	order("clusterd", "corosync", base config)
+	order("clusterd", "corosync", base config "clusterd/shared")
 	order("clusterd", "metrics", base lib "shell/ui shell/health")
 	order("fence", ".", base config)
 	order("libgfs", "env format lm common glock journal inode ops volume " \
