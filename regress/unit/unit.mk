@@ -5,6 +5,7 @@ $(call archive,regress/unit/kdlm.a,$(call sources,clusterd/kdlm,kdlm.c main.c))
 SRCS_engine_test := clusterd/shared/heap.c
 SRCS_memory_test := clusterd/shared/heap.c
 LDFLAGS_conf_prepare_test := -Xlinker --wrap=procfs_find_volume
+LDFLAGS_gateway_child_test := -Xlinker --wrap=proc_beside -Xlinker --wrap=proc_spawn_program
 LDFLAGS_fence_job_test := -Xlinker --wrap=clock_boot_us
 
 $(call tests,regress/unit/shell,$(O)/regress/unit/shell.a $(TEST_LIBS))
