@@ -6,6 +6,7 @@
  * "provider".  view/member_provider.c applies the reports.
  */
 
+#include "core/common/names.h"
 #include "node_internal.h"
 #include "show_row.h"
 
@@ -21,10 +22,13 @@ static void
 list_names(const struct node *n, const uint16_t *ids, unsigned count,
     char text[LIST])
 {
+	const char *name;
+
 	text[0] = '\0';
 	for (unsigned i = 0; i < count; i++) {
+		name = names_of(n->conf, ids[i]);
 		strlcat(text, i == 0 ? "" : " ", LIST);
-		strlcat(text, show_name(n, ids[i]), LIST);
+		strlcat(text, name == NULL ? "-" : name, LIST);
 	}
 }
 
