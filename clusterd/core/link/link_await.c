@@ -11,7 +11,8 @@
  *	awaited -not listed, or silent for provider_timeout-> down
  *
  * link_await.1  A listing only postpones a loss, and only one by silence.  An
- *     engine that has exited or hangs is judged as without a provider.
+ *     engine that has exited or hangs, or whose next incarnation is heard, is
+ *     judged as without a provider.
  * link_await.2  No peer is awaited after provider_timeout of silence.
  * link_await.3  The time in which a listed peer is silent does not count as
  *     time in which it refuses data.

@@ -132,7 +132,7 @@ static bool
 older_lives(const struct link_layer *l, const struct peer *p, uint64_t now)
 {
 	return p->cur.inc != 0 && !p->cur.bye &&
-	    (p->up ||
+	    ((p->up && !p->awaited) ||
 		link_counts(l, p->last_heard) + l->conf->failure_timeout_us >
 		    now);
 }
