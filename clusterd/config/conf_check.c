@@ -501,7 +501,7 @@ check_quorum(struct check *k)
 		    "cannot break a tie here (%s)",
 		    votes / 2, votes / 2, conf_provider_no_tie(c));
 		fix(k,
-		    "use an odd number of votes, or see PROVIDERS in "
+		    "use an odd number of votes, or see MEMBERSHIP in "
 		    "clusterd-interfaces(7)");
 		end(k);
 		return;

@@ -84,8 +84,13 @@ section_of(const char *name)
 
 /* A word of other cluster software, unless it is one of ours, too. */
 static const struct foreign_word *
-theirs(const char *name)
+theirs(const struct ynode *y)
 {
+	const char *name = y->key->text;
+
+	/* corosync's quorum.provider is not our membership.provider. */
+	if (y->kind == Y_SCALAR && strcmp(y->text, "corosync_votequorum") == 0)
+		return foreign_word(name);
 	if (find_key(conf_fields, name) != NULL || section_of(name) != NULL)
 		return NULL;
 	return foreign_word(name);
@@ -100,7 +105,7 @@ unknown_key(struct walk *w, const struct ynode *y, const struct field *keys)
 {
 	char path[YPATH_LEN];
 	const char *name = y->key->text, *near;
-	const struct foreign_word *word = theirs(name);
+	const struct foreign_word *word = theirs(y);
 	struct conf_error *e;
 	size_t i;
 
