@@ -7,6 +7,7 @@
 #   make check-rest      the tests that CI runs after make check
 #   make check-fast      unit, configuration and story tests, and a few seeds
 #   make check-pacemaker all tests with pacemaker (the suite runs only the first)
+#   make check-providers membership providers, with corosync, heartbeat and TIPC
 #   make check-scsi      SCSI reservation fencing, in a guest
 #   make check-kernel    the kernel's gfs2 on clusterd-kdlm, in guests (slow)
 #   make check-kernels   file operations on Linux 6.1, 6.12, host (KERNELS="6.1 host")
@@ -80,6 +81,7 @@ NEEDS	:= $(call wants,run,deps check-recipes) \
 	   $(call wants,test,check-fast mutants-mounted gfs-soak) \
 	   $(call wants,check,check check-full check-rest check-kernel check-pacemaker soak% bench-fence bench-kernel) \
 	   $(call wants,bench,$(filter-out bench-vm,$(filter bench-%,$(MAKECMDGOALS)))) \
+	   $(call wants,providers,check-providers) \
 	   $(call wants,vm,bench-vm) \
 	   $(call wants,qemu,transcript-vm) \
 	   $(call wants,scsi,deps-scsi check-scsi) \

@@ -10,7 +10,7 @@
 #   test     demo and kyua
 #   lint     kyua, and the checkers of sources and manuals
 #   check    test, lint, and the programs that the suite runs beside clusterd
-#   scsi, kernels, bench, fuzz, model, format, deb, rpm, systems, recipes, vm, qemu
+#   providers, scsi, kernels, bench, fuzz, model, format, deb, rpm, systems, recipes, vm, qemu
 #            the tools of one make target each
 #
 # deps.sh -l: prints the linker flag of each missing library.
@@ -84,7 +84,7 @@ optional() {
 		command -v poweroff >/dev/null || echo systemd-sysv ;;
 	check:apt-get)
 		echo acl ansible-core attr checkpolicy ctdb curl dlm-controld \
-		    dmsetup fence-agents fence-virt gdbmtool ipmitool \
+		    dmsetup fence-agents fence-virt gdbmtool ipmitool iputils-ping \
 		    libcap2-bin liblmdb0 logrotate lvm2-lockd openipmi \
 		    pacemaker pacemaker-cli-utils psmisc resource-agents \
 		    rrdtool rsync sbd snmp snmpsim sqlite3 strace tcpdump \
@@ -95,6 +95,9 @@ optional() {
 		echo acl ansible-core attr checkpolicy curl ipmitool \
 		    logrotate psmisc rrdtool rsync strace tcpdump tdb-tools ;;
 	bench:apt-get) echo corosync corosync-qdevice corosync-qnetd ;;
+	providers:apt-get)
+		echo cluster-glue-dev heartbeat iputils-ping libglib2.0-dev \
+		    libheartbeat2-dev ;;
 	scsi:apt-get)
 		echo dmsetup fence-agents multipath-tools open-iscsi \
 		    sg3-utils ;;
@@ -130,6 +133,7 @@ expand() {
 	lint) set -- kyua format deb ;;
 	check) set -- test lint guest bench clients rpm ;;
 	bench | kernels | scsi) set -- test guest ;;
+	providers) set -- bench clients ;;
 	recipes) set -- lab guest ;;
 	systems) set -- test rpm ;;
 	*)
@@ -251,7 +255,7 @@ add_available() {
 disable_services() {
 	for p; do
 		case $p in
-		corosync* | ctdb | openipmi | pacemaker | sbd) ;;
+		corosync* | ctdb | heartbeat | openipmi | pacemaker | sbd) ;;
 		dlm-controld) p=dlm ;;
 		lvm2-lockd) p="lvmlockd lvmlocks" ;;
 		open-iscsi) p="iscsid.socket iscsid open-iscsi" ;;
