@@ -233,9 +233,14 @@ get_addresses(struct client *c, struct rbuf *r)
 	if (!TAKE(r, id))
 		return REPLY_SHORT;
 	node = find_node(id == 0 ? gateway.self : id);
-	if (node == NULL || node_address(node, 0, &ss) == NULL)
-		return CS_ERR_NOT_EXIST;
 	CLEAR(a);
+	if (node == NULL || node_address(node, 0, &ss) == NULL) {
+		/* libcfg reads the count also after an error. */
+		a.header =
+		    (struct header){ c->reply_id, sizeof(a), CS_ERR_NOT_EXIST };
+		channel_reply(c->channel, &a, sizeof(a), NULL, 0);
+		return REPLY_NONE;
+	}
 	a.family = ss.ss_family;
 	a.n = 1;
 	if (ss.ss_family == AF_INET)

@@ -6,7 +6,7 @@
 # and fuzz_test.sh replays their corpus.
 
 FUZZ_SECONDS	?= 60
-FUZZ_TARGETS	:= datagram peer ordered client msg conf confmsg store ondisk \
+FUZZ_TARGETS	:= datagram peer ordered client msg conf confmsg store ondisk corosync \
 		   clmsg fence journal qdevice qdisk witness words metadata capture
 TARGETS		?= $(FUZZ_TARGETS)
 
@@ -33,6 +33,11 @@ FUZZ_SRCS_fence	:= fence/agent_output.c clusterd/base/tail.c clusterd/base/log.c
 FUZZ_SRCS_capture := $(FUZZ_RIG) $(CORE_SRCS) $(CAPTURE_SRCS)
 FUZZ_SRCS_metadata := clusterd/base/metadata.c clusterd/base/log.c
 FUZZ_LIBS	:= -lsodium
+FUZZ_SRCS_corosync := $(RINGS_SRCS) \
+		   $(patsubst %,clusterd/corosync/%.c,service cpg quorum votequorum cfg cmap query) \
+		   $(patsubst %,clusterd/base/%.c,address hello ipc log loop msg) \
+		   $(filter clusterd/config/conf% clusterd/base/buf.c clusterd/base/watchdog_rules.c,$(CORE_SRCS))
+FUZZ_LIBS_corosync := $(LOOP_LIBS)
 FUZZ_LIBS_conf	:= -lyaml
 FUZZ_LIBS_metadata := -lexpat
 

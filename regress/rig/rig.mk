@@ -15,3 +15,10 @@ $(call prog,regress/rig/net/hop,regress/rig/net/hop.c $(WAYS_SRCS),-pthread)
 $(call prog,regress/rig/net/clusterd_mock,regress/rig/net/as_machine.c $(DAEMON_SRCS),\
     $(TEST_LIBS) -Xlinker --wrap=reboot -Xlinker --wrap=watchdog_system \
     -Xlinker --wrap=engine_main)
+
+# Clients of corosync's own libraries, if their headers are installed.
+ifneq ($(shell $(CC) $(CPPFLAGS) $(CFLAGS) $(patsubst %,-include corosync/%.h,cpg cfg cmap \
+    quorum votequorum) -E - </dev/null >/dev/null 2>&1 && echo yes),)
+$(call prog,regress/rig/net/corosync_client,regress/rig/net/corosync_client.c,\
+    -lcpg -lcfg -lcmap -lquorum -lvotequorum)
+endif

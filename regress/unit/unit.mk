@@ -7,6 +7,7 @@ SRCS_memory_test := clusterd/shared/heap.c
 LDFLAGS_conf_prepare_test := -Xlinker --wrap=procfs_find_volume
 LDFLAGS_gateway_child_test := -Xlinker --wrap=proc_beside -Xlinker --wrap=proc_spawn_program
 LDFLAGS_fence_job_test := -Xlinker --wrap=clock_boot_us
+LDFLAGS_gateway_test := $(GATEWAY_LIBS) $(TEST_LIBS)
 
 $(call tests,regress/unit/shell,$(O)/regress/unit/shell.a $(TEST_LIBS))
 $(call tests,regress/unit/kdlm,$(O)/regress/unit/kdlm.a $(TEST_LIBS))
