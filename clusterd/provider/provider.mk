@@ -12,3 +12,6 @@ endef
 provider = $(eval $(call provider_,$(1),$(2),$(3),$(4)))
 
 $(call provider,corosync,corosync/cmap.h corosync/quorum.h,,-lcmap -lquorum -lcorosync_common)
+HEARTBEAT_CFLAGS ?= -isystem /usr/include/heartbeat \
+    $(patsubst -I%,-isystem %,$(shell $(PKG_CONFIG) --cflags glib-2.0 2>/dev/null))
+$(call provider,heartbeat,hb_api.h ocf/oc_event.h,$(HEARTBEAT_CFLAGS),-lccmclient -lhbclient)
