@@ -66,6 +66,11 @@ conf_provider_no_tie(const struct conf *c)
 		return other_rule(c);
 	if (c->fence_manual)
 		return "fencing is manual";
+	if (c->serve != SERVE_NONE)
+		return "the gateway's quorum would not wait for fences";
+	for (unsigned i = 0; i < c->nnodes; i++)
+		if (c->nodes[i].votes == 0)
+			return "a node has no vote";
 	for (unsigned i = 0; i < c->nnodes; i++)
 		if (conf_watchdog(c, c->nodes[i].id) != NULL)
 			return "a node is fenced by driver: watchdog";

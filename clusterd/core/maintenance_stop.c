@@ -236,15 +236,16 @@ acknowledged(const struct maint *u)
 }
 
 /*
- * With two_node this node would fence a peer that may still be writing its
- * data.
+ * With two_node, or as a provider's half, this node would fence a peer that may
+ * still be writing its data.
  */
 static bool
 would_fork(const struct maint *u)
 {
 	const struct maint_peer *p;
 
-	if (!member_get_stored(u->n->member)->elect.two_node)
+	if (!member_get_stored(u->n->member)->elect.two_node &&
+	    !member_may_tie(u->n->member))
 		return false;
 	for (p = u->peers; p < u->peers + CONF_NODES_MAX; p++)
 		if (p->ended < p->stops &&

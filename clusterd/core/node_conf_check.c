@@ -250,6 +250,27 @@ node_conf_can(const struct conf *old, const struct conf *now, char *why,
 	return why[0] == '\0';
 }
 
+/* A half would lose quorum in its next view (member_provider.10). */
+static bool
+ends_half(const struct node *n, const struct conf *now, char *why, size_t size)
+{
+	const struct view *v = member_view(n->member);
+	const char *obstacle = conf_provider_no_tie(now);
+	struct node_remap places;
+
+	if (v == NULL || !view_tied(v))
+		return false;
+	if (obstacle == NULL && !node_remap_changed(&places, n->conf, now) &&
+	    conf_quorum_eq(n->conf, now))
+		return false;
+	snprintf(why, size,
+	    "half of the votes have quorum by the provider, and would lose it "
+	    "(%s): first start another node; or, if the others are surely off: "
+	    "quorum override",
+	    obstacle != NULL ? obstacle : "nodes or votes change");
+	return true;
+}
+
 bool
 node_conf_applicable(const struct node *n, const struct conf *now, char *why,
     size_t size)
@@ -309,6 +330,7 @@ node_conf_applicable(const struct node *n, const struct conf *now, char *why,
 		    size);
 		return false;
 	}
-	return !node_conf_reuses(n, now, why, size) &&
+	return !ends_half(n, now, why, size) &&
+	    !node_conf_reuses(n, now, why, size) &&
 	    node_conf_reachable(n, now, why, size);
 }

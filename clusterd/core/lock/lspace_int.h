@@ -106,6 +106,7 @@ struct lspace {
 	/* Replicated. */
 	bool		 told;		/* all members of the view know U6 */
 	bool		 may_run_early;	/* ... and have FEATURE_EARLY */
+	bool		 tied;		/* view_tied() */
 	uint32_t	 last_lsid;
 	uint64_t	 last_epoch;
 	unsigned	 nspaces;

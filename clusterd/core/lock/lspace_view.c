@@ -87,6 +87,8 @@ take_losses(const struct lspace *l, struct space *sp, const struct view *v,
 static bool
 can_run_early(const struct lspace *l, const struct space *sp)
 {
+	if (l->tied) /* member_provider.6 */
+		return false;
 	return l->may_run_early && (sp->stage == LSS_RUN || sp->early) &&
 	    l->nsuspects == 0 && sp->nparts > 0 && space_unfenced(l, sp) &&
 	    strncmp(sp->name, KERNEL_SPACE, strlen(KERNEL_SPACE)) != 0;
@@ -214,6 +216,7 @@ lspace_view(struct lspace *l, const struct view *v, struct bus *b)
 	}
 	l->told = (v->features & FEATURE_EVIDENCE) != 0;
 	l->may_run_early = (v->features & EARLY_NEEDS) == EARLY_NEEDS;
+	l->tied = view_tied(v);
 	/* A fresh one waits for the snapshot, which has all of this. */
 	if (me == NULL || me->fresh)
 		return;

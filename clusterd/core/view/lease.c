@@ -35,7 +35,8 @@
  * that P sends after it was ready for W shows that (L11 of link.c).
  *
  * Where an operator's word makes a view primary (override), and where one of
- * two votes is enough (two_node), the members of two views need not meet;
+ * two votes is enough (two_node), or half by a provider's verdict, the members
+ * of two views need not meet;
  * there it is fencing alone, or the operator, that lets only one act.
  *
  * Programs borrow it.  One that owns something asks again and again for how long it

@@ -81,8 +81,16 @@ view_has(const struct view *v, uint16_t node, uint64_t inc)
 }
 
 bool
+view_tied(const struct view *v)
+{
+	return v->primary && v->tally.rule == VOTE_PROVIDER;
+}
+
+bool
 view_forks(const struct view *v)
 {
+	if (view_tied(v)) /* member_provider.6 */
+		return true;
 	return v->primary &&
 	    (v->tally.rule == VOTE_TWO_NODE || v->tally.rule == VOTE_OVERRIDE);
 }

@@ -81,6 +81,8 @@ bool	 view_has(const struct view *, uint16_t node, uint64_t inc);
  * what it had not used so far, until one is fenced.  All members say the same.
  */
 bool	 view_forks(const struct view *);
+/* It is primary only because the membership provider broke a tie. */
+bool	 view_tied(const struct view *);
 
 /* Names a primary view. */
 struct prim_id {
@@ -190,6 +192,8 @@ void	 member_note(struct member *, const struct note *, struct bus *);
 void	 member_report(struct member *, const void *report, struct bus *);
 void	 member_provider(const struct member *, uint64_t now,
 	    struct provider_info *);
+/* Could the provider make this node and its present peers a primary half? */
+bool	 member_may_tie(const struct member *);
 /* It hears nobody, and forms no view, before from. */
 void	 member_start(struct member *, uint64_t from, struct bus *);
 /* Others are told that we leave; no view with us is formed any more. */

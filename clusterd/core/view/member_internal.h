@@ -174,6 +174,7 @@ struct provider {
 	struct provider_report report;	/* the last one */
 	uint64_t	 at, since;	/* as in struct provider_info */
 	uint64_t	 awaits_since;	/* some peer has been awaited */
+	bool		 base_applies;	/* our last primary view has the feature */
 	uint64_t	 epoch;		/* of the last view that we decided, */
 	struct vote_nodes lost;		/* and of its ballot */
 };
@@ -363,8 +364,8 @@ void	 round_device(struct member *, struct bus *);
 
 /* member_provider.c */
 void	 provider_take(struct member *, const void *report, struct bus *);
-/* Notifies the links of the peers to wait for, after a report or a view. */
-void	 provider_list(struct member *, struct bus *);
+/* A view was entered. */
+void	 provider_entered(struct member *, struct bus *);
 /* NOTE_PEER_AWAITED */
 void	 provider_awaited(struct member *, struct peer *, bool awaited);
 /* Must the coordinator's proposal wait for an awaited peer? */

@@ -562,7 +562,7 @@ enter(struct member *m, struct bus *bus)
 		enter_primary(m, bus);
 	device_entered(m);
 	hold_entered(m, was_primary);
-	provider_list(m, bus);
+	provider_entered(m, bus);
 	say_view(m, bus);
 	n = bus_note(bus, NOTE_VIEW, &m->view, sizeof(m->view));
 	/* A copy: the view may be another one before the note is routed. */

@@ -10,6 +10,8 @@
  *         counts the next view with the report that dropped the peer.
  *   veto  A view that loses a node without a goodbye is not primary if the
  *         coordinator's report says no about that view.
+ *   tie   A view with exactly half of the votes is primary if that report says
+ *         yes, and so is each later view of the same half.
  *
  * member_provider.1  A report expires.  Without a valid one, nodes are lost and
  *     votes are counted as without a provider.
@@ -21,6 +23,23 @@
  *     again when the verdict changes or expires.
  * member_provider.5  An await makes no other node time out: neither the peer in
  *     a round, nor the coordinator that waits for it.
+ * member_provider.6  A half is a fork (view_forks()): it grants nothing until
+ *     the nodes that it has lost are fenced, and never runs early.
+ * member_provider.7  Only incarnations that are members of the base count
+ *     towards a half.
+ * member_provider.8  Every member of that base has entered it, or is in the
+ *     half.
+ * member_provider.9  No member of a half knows of an attempt after the base.
+ * member_provider.10  A half has the electorate of its base, which is that of
+ *     the file: every node has a vote, and no other rule decides ties.
+ *
+ * Waiting and the veto only withhold views.  A half shares a node with every
+ * majority, so the arguments of vote.c and lease.c hold between these two.
+ * Only the other half can be primary beside it, if the provider says yes to
+ * both.  Then both descend from one view (8, 9, 10), and consist of its
+ * incarnations (7), so each must fence all of the other.  The first fence
+ * ends its victim's half for good, because the next incarnation does not count.
+ * regress/model/tie.pml finds a wrong grant without any one of 6 to 10.
  *
  * clusterd-protocol(7), section 6.14.
  */
@@ -65,20 +84,6 @@ same_report(const struct provider_report *a, const struct provider_report *b)
 }
 
 void
-provider_take(struct member *m, const void *report, struct bus *bus)
-{
-	struct provider *pr = &m->provider;
-	struct provider_report r;
-
-	memcpy(&r, report, sizeof(r));
-	if (pr->at == 0 || !same_report(&pr->report, &r))
-		pr->since = bus->now;
-	pr->report = r;
-	pr->at = bus->now;
-	provider_list(m, bus);
-}
-
-void
 member_provider(const struct member *m, uint64_t now,
     struct provider_info *info)
 {
@@ -109,8 +114,8 @@ listed_until(const struct member *m, const struct peer *p)
 	return expires(m);
 }
 
-void
-provider_list(struct member *m, struct bus *bus)
+static void
+notify_links(struct member *m, struct bus *bus)
 {
 	struct note *n;
 	uint64_t until;
@@ -123,6 +128,28 @@ provider_list(struct member *m, struct bus *bus)
 		n->node = p->node;
 		n->seq = p->listed_until = until;
 	}
+}
+
+void
+provider_take(struct member *m, const void *report, struct bus *bus)
+{
+	struct provider *pr = &m->provider;
+	struct provider_report r;
+
+	memcpy(&r, report, sizeof(r));
+	if (pr->at == 0 || !same_report(&pr->report, &r))
+		pr->since = bus->now;
+	pr->report = r;
+	pr->at = bus->now;
+	notify_links(m, bus);
+}
+
+void
+provider_entered(struct member *m, struct bus *bus)
+{
+	if (m->view.primary)
+		m->provider.base_applies = applies(m);
+	notify_links(m, bus);
 }
 
 static bool
@@ -241,6 +268,98 @@ all_know(const struct round *rd)
 	return true;
 }
 
+/* The tie. */
+
+/* member_provider.10 */
+static bool
+is_tie(const struct member *m, const struct ballot *b)
+{
+	struct electorate file;
+
+	if (b->tally.rule != VOTE_NONE ||
+	    2 * b->tally.votes != b->tally.expected ||
+	    !conf_provider_ties(m->conf))
+		return false;
+	electorate_conf(m->conf, &file);
+	file.serial = b->elect.serial;
+	return electorate_same(&file, &b->elect);
+}
+
+/* member_provider.7 */
+static bool
+all_in_base(const struct round *rd, const struct vote_nodes *here,
+    const struct node_set *base)
+{
+	const struct node_inc *ni;
+
+	for (ni = rd->members.v; ni < rd->members.v + rd->members.n; ni++)
+		if (vote_has(here, ni->node) &&
+		    !set_has(base, ni->node, ni->inc))
+			return false;
+	return true;
+}
+
+/* member_provider.8 */
+static bool
+in_effect(const struct member *m, const struct round *rd,
+    const struct node_set *base)
+{
+	if (m->sync_epoch == m->prim.epoch)
+		return true;
+	for (const struct node_inc *ni = base->v; ni < base->v + base->n; ni++)
+		if (!ni->victim && !ni->left &&
+		    !set_has(&rd->members, ni->node, ni->inc))
+			return false;
+	return true;
+}
+
+static bool
+is_half(const struct electorate *e, const struct node_set *base)
+{
+	const struct voter *v;
+	unsigned votes = 0;
+
+	for (unsigned i = 0; i < base->n; i++) {
+		v = electorate_voter(e, base->v[i].node);
+		if (v != NULL && !base->v[i].victim)
+			votes += v->votes;
+	}
+	return 2 * votes == e->expected;
+}
+
+/* In a fork an armed watchdog is not fed, and would reset the winner. */
+static void
+break_tie(const struct member *m, const struct round *rd,
+    const struct vote_nodes *here, bool yes, struct ballot *b)
+{
+	struct node_set base = { .n = 0 };
+
+	member_base(m, &base);
+	if (!prim_eq(&m->prim, &b->base) || !m->provider.base_applies ||
+	    m->armed != 0 || b->waits || b->disputed || /* member_provider.9 */
+	    !all_in_base(rd, here, &base) || !in_effect(m, rd, &base)) {
+		b->advice = ADVICE_TIE_BARRED;
+	} else if (yes || is_half(&b->elect, &base)) {
+		b->tally.rule = VOTE_PROVIDER;
+		b->primary = true;
+	} else {
+		b->advice = ADVICE_TIE_OPEN;
+	}
+}
+
+bool
+member_may_tie(const struct member *m)
+{
+	unsigned votes = m->votes;
+
+	for (unsigned i = 0; i < m->npeers; i++)
+		votes += m->peers[i].up ? m->peers[i].votes : 0U;
+	return conf_provider_ties(m->conf) &&
+	    2 * votes == m->stored.elect.expected;
+}
+
+/* The ballot. */
+
 void
 provider_advise(const struct member *m, const struct round *rd,
     const struct vote_nodes *here, struct ballot *b)
@@ -254,6 +373,8 @@ provider_advise(const struct member *m, const struct round *rd,
 	if (b->primary && b->lost.n > 0 && says == VERDICT_NO) {
 		b->primary = false;
 		b->advice = ADVICE_VETO;
+	} else if (m->force != FORCE_OVERRIDE && is_tie(m, b)) {
+		break_tie(m, rd, here, says == VERDICT_YES, b);
 	}
 }
 

@@ -223,7 +223,7 @@ member_needs_device(const struct member *m)
 	struct tally t;
 	unsigned i;
 
-	if (!m->view.primary)
+	if (!m->view.primary || view_tied(&m->view))
 		return false;
 	for (i = 0; i < m->view.n; i++)
 		vote_add(&here, m->view.members[i].node);

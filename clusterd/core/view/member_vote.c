@@ -251,7 +251,7 @@ vote_fill(const struct member *m, const struct ballot *b, struct view *v)
 		v->members[i].blank =
 		    !v->primary && vote_has(&b->blank, v->members[i].node);
 	v->device = b->counted;
-	if (!v->primary)
+	if (!v->primary || view_tied(v)) /* member_provider.10 */
 		return;
 	for (i = 0; i < v->n; i++) {
 		if (!v->members[i].fresh)
@@ -279,10 +279,14 @@ vote_outdated(const struct member *m)
 	static const struct vote_nodes none;
 	struct vote_nodes all;
 	struct electorate next;
+	struct tally t;
 
 	if (!m->view.primary || m->sync_epoch != m->view.epoch)
 		return false;
 	view_voters(&m->view, &all);
+	/* A member with a new disk has its vote from the next view on. */
+	if (view_tied(&m->view))
+		return electorate_wins(&m->view.elect, &all, &none, &t);
 	electorate_next(m->conf, &m->view.elect, &m->wish, &none, &all, &all,
 	    &next);
 	return !electorate_eq(&next, &m->view.elect);
@@ -383,7 +387,8 @@ refuse(const struct member *m, enum vote_force force, char *why, size_t size)
 		       "fence the nodes that remain; see: status";
 	if (m->phase != PH_STEADY)
 		return "a view is being formed: try again";
-	if (m->view.primary)
+	if (m->view.primary &&
+	    !(force == FORCE_OVERRIDE && view_tied(&m->view)))
 		return "this node is quorate: there is nothing to force";
 	for (i = 0; i < m->npeers; i++) {
 		if (!m->peers[i].up ||

@@ -371,6 +371,9 @@ may_stand(const struct view *v)
 	view_voters(v, &here);
 	if (electorate_wins(&v->elect, &here, &none, &t))
 		return true;
+	if (view_tied(v))
+		return (v->features & FEATURE_PROVIDER) != 0 &&
+		    2 * t.votes == t.expected;
 	return electorate_whole(&v->elect, &here);
 }
 

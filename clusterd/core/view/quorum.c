@@ -98,6 +98,17 @@ why_not(const struct quorum_info *q, char *text, size_t size)
 		    "%u of %u votes are here, but the provider reports that "
 		    "these nodes have no quorum%s",
 		    q->votes, q->expected, names);
+	else if (q->advice == ADVICE_TIE_OPEN)
+		snprintf(text, size,
+		    "only %u of %u votes are here, which is enough only if the "
+		    "provider reports quorum for these nodes%s",
+		    q->votes, q->expected, names);
+	else if (q->advice == ADVICE_TIE_BARRED)
+		snprintf(text, size,
+		    "only %u of %u votes are here, and the provider breaks a tie "
+		    "only among running members of a completed view with quorum, "
+		    "without armed watchdogs%s",
+		    q->votes, q->expected, names);
 	else if (q->votes * 2 == q->expected && q->tie != 0)
 		snprintf(text, size,
 		    "only %u of %u votes are here, which is enough only with "
@@ -109,12 +120,13 @@ why_not(const struct quorum_info *q, char *text, size_t size)
 		    q->expected, q->needed, names);
 }
 
-/* By votes, be it half of them with the tie breaker. */
+/* By votes, be it half of them with the tie breaker or the provider. */
 static bool
 enough(const struct quorum_info *q)
 {
 	return q->votes >= q->needed ||
-	    (q->tie != 0 && q->votes * 2 == q->expected);
+	    ((q->tie != 0 || q->rule == VOTE_PROVIDER) &&
+		q->votes * 2 == q->expected);
 }
 
 void

@@ -135,6 +135,13 @@ quorum_request(struct quorum *q, const struct note *note, struct bus *bus)
 		    "this node is not in a quorate view: votes cannot be "
 		    "changed now; see: quorum",
 		    sizeof(why));
+	} else if (q->info.rule == VOTE_PROVIDER) {
+		error = EBUSY;
+		strlcpy(why,
+		    "votes cannot change while the provider gives quorum to half "
+		    "of them: start another node; or, if the others are surely "
+		    "off: quorum override",
+		    sizeof(why));
 	} else if (q->nwaiters == QUORUM_WAITERS) {
 		error = EAGAIN;
 		strlcpy(why, "too many commands are under way", sizeof(why));

@@ -112,7 +112,8 @@
  * forgotten then.
  *
  * With two_node E2 does not keep two apart; fencing does.  An operator's
- * override replaces E2 and E3: that the others are off is his word.
+ * override replaces E2 and E3: that the others are off is his word.  A
+ * membership provider's half replaces E2 and E4: see member_provider.c.
  *
  * clusterd-protocol(7), sections 6.1 and 6.7.
  */
@@ -125,7 +126,8 @@ const char *
 vote_rule_name(enum vote_rule rule)
 {
 	static const char *const names[] = { "none", "majority",
-		"last man standing", "tie breaker", "two_node", "override" };
+		"last man standing", "tie breaker", "two_node", "override",
+		"provider" };
 
 	return (unsigned)rule < NITEMS(names) ? names[rule] : names[0];
 }

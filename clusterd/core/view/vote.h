@@ -65,7 +65,8 @@ enum vote_rule {
 	VOTE_LAST_MAN_STANDING,	/* more than half of the last primary view's */
 	VOTE_TIE,	/* half, with the node that breaks the tie */
 	VOTE_TWO_NODE,	/* one of two; fencing decides */
-	VOTE_OVERRIDE	/* an operator said so */
+	VOTE_OVERRIDE,	/* an operator said so */
+	VOTE_PROVIDER	/* half, by the provider's verdict; fencing decides */
 };
 
 struct tally {

@@ -147,7 +147,7 @@ send_datagram(struct site *s, unsigned i, unsigned source,
 	else
 		return;
 	if (s->m[i].unplugged || s->m[to].unplugged ||
-	    site_draw(s, 1000) < s->loss)
+	    s->m[i].side != s->m[to].side || site_draw(s, 1000) < s->loss)
 		return;
 	p = post(s, to, EV_PACKET, a->data, a->len);
 	p->at += site_draw(s, MS);
@@ -165,6 +165,15 @@ fence(struct site *s, unsigned i, const struct action *a)
 	p->ev.verified = FENCE_PROVEN;
 	if (p->ev.ok)
 		site_off(s, BIT(address(&s->m[i], a->node)));
+}
+
+static void
+unfence(struct site *s, unsigned i, const struct action *a)
+{
+	struct delivery *p = post(s, i, EV_UNFENCED, NULL, 0);
+
+	p->ev.req = a->req;
+	p->ev.ok = true;
 }
 
 static void
@@ -258,7 +267,12 @@ act(struct site *s, unsigned i, unsigned source, struct action *a)
 	case ACT_FENCE_START:
 		fence(s, i, a);
 		return false;
+	case ACT_UNFENCE:
+		if (s->unfences)
+			unfence(s, i, a);
+		return false;
 	case ACT_CLIENT_SEND:
+		m->answers += a->msgtype == M_AST;
 		if (a->msgtype == M_RESULT && a->msgid == 2)
 			take_result(m, a);
 		return false;
@@ -299,6 +313,12 @@ step(struct site *s, unsigned i, unsigned source, struct event *ev)
 	run_actions(s, i, source, &out);
 	if (s->oracle != NULL)
 		s->oracle(s, i);
+}
+
+void
+site_event(struct site *s, unsigned machine, struct event *ev)
+{
+	step(s, machine, machine, ev);
 }
 
 void

@@ -32,6 +32,7 @@ struct machine {
 	struct node	*node;		/* NULL: not running */
 	uint64_t	 restart_at;	/* after an engine exit; else 0 */
 	bool		 unplugged;
+	unsigned	 side;		/* it reaches only machines of this side */
 	bool		 no_disk;	/* cannot reach the quorum disk */
 	struct action	*state;		/* its last ACT_STORE */
 	struct action	*entries[SITE_ENTRIES];	/* PAST_REMOVED */
@@ -39,6 +40,7 @@ struct machine {
 	struct action	*block;		/* on the quorum disk */
 	unsigned	 deaths;
 	unsigned	 fences;	/* number started */
+	unsigned	 answers;	/* M_AST sent to its clients */
 	uint32_t	 error;		/* of the last command */
 	char		 answer[512];
 };
@@ -48,6 +50,7 @@ struct site {
 	struct rng	 rng;
 	unsigned	 loss;		/* of datagrams, permille */
 	bool		 fences_fail;
+	bool		 unfences;	/* ACT_UNFENCE is answered, so lockspaces run */
 	uint64_t	 slow_read;	/* delay of PAST_REMOVED, us */
 	/* Called after each step of a machine. */
 	void		(*oracle)(struct site *, unsigned machine);
@@ -68,6 +71,8 @@ void	 site_wipe(struct site *, unsigned mask);	/* local disks */
 void	 site_plug(struct site *, unsigned mask, bool plugged);
 /* Switches these machines to their conf together, as a reload does. */
 void	 site_reload(struct site *, unsigned mask);
+/* Gives an event to a running machine. */
+void	 site_event(struct site *, unsigned machine, struct event *);
 void	 site_run(struct site *, uint64_t us);
 /* Waits up to us for a synced primary view of exactly these machines. */
 bool	 site_settle(struct site *, unsigned mask, uint64_t us);

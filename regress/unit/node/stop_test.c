@@ -183,6 +183,30 @@ ATF_TC_BODY(two_node, tc)
 	fixture_free(fx);
 }
 
+/* The same where the provider would give that node quorum. */
+ATF_TC_WITHOUT_HEAD(provider_tie);
+ATF_TC_BODY(provider_tie, tc)
+{
+	const struct provider_report yes = { .verdict = VERDICT_YES,
+		.n = 1,
+		.members = { 1 } };
+	struct fix *fx = fixture_new(2);
+	struct node *n;
+
+	fixture_conf(fx)->provider.kind = PROVIDER_COROSYNC;
+	fixture_begin(fx);
+	fixture_node(fx, 2)->used = true;
+	fixture_command(fx, 1, "cluster-stop", "");
+	fixture_run(fx, 2 * SECOND);
+	n = fixture_node(fx, 1)->node;
+	member_report(n->member, &yes, &n->bus);
+	fixture_cut(fx, 1, 2);
+	fixture_run(fx, 10 * SECOND);
+	ATF_REQUIRE(fixture_node(fx, 1)->stopped);
+	ATF_REQUIRE_EQ(0, fixture_node(fx, 2)->fenced);
+	fixture_free(fx);
+}
+
 ATF_TC_WITHOUT_HEAD(nodes_fail);
 ATF_TC_BODY(nodes_fail, tc)
 {
@@ -275,6 +299,7 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, earlier_stop);
 	ATF_TP_ADD_TC(tp, newcomer);
 	ATF_TP_ADD_TC(tp, two_node);
+	ATF_TP_ADD_TC(tp, provider_tie);
 	ATF_TP_ADD_TC(tp, nodes_fail);
 	ATF_TP_ADD_TC(tp, wrong_time);
 	ATF_TP_ADD_TC(tp, standby);
