@@ -111,7 +111,10 @@ draw(struct sim *s, uint64_t n)
 	return rng_below(&s->conf_commit->rng, n);
 }
 
-/* Versions differ in a setting that the rest of the run ignores. */
+/*
+ * Versions differ in a setting that the rest of the run ignores, and some switch
+ * the membership provider off.
+ */
 static unsigned
 new_version(struct sim *s)
 {
@@ -125,6 +128,8 @@ new_version(struct sim *s)
 	*r->v[k].conf = *s->conf; /* shallow copy */
 	if (k > 0)
 		snprintf(r->v[k].conf->admin_group, CONF_NAME_MAX, "g%u", k);
+	if (k % 3 == 1)
+		r->v[k].conf->provider.kind = PROVIDER_NONE;
 	conf_hash(r->v[k].conf);
 	snprintf(head, sizeof(head), "version %u\n", k);
 	r->v[k].len = strlen(head) + draw(s, 200);

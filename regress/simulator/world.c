@@ -94,6 +94,8 @@ static const struct {
 	[WORLD_KERNEL] = { "kernel", true },
 	/* Fences are slow, so that lockspaces run early (early.c). */
 	[WORLD_EARLY] = { "early", false },
+	/* Each node has a membership provider that lies, lags and dies. */
+	[WORLD_PROVIDER] = { "provider", false },
 };
 
 const char *
