@@ -16,6 +16,7 @@
 #include <netinet/in.h>
 #include <poll.h>
 
+#include "config/conf_links.h"
 #include "source.h"
 
 enum {
@@ -164,7 +165,13 @@ source_live(const struct conf *conf, int link, char *why, size_t size)
 	if (s == NULL)
 		return NULL;
 	s->live = true;
-	if (!find_devices(s, conf, link))
+	if (link == -1 ? conf_ip_link(conf) == -1 :
+			 !conf_transport(conf, (unsigned)link)->ip)
+		snprintf(why, size,
+		    "only links over UDP can be captured, and %s TIPC: see  "
+		    "tipc link statistics show",
+		    link == -1 ? "all links use" : "this link uses");
+	else if (!find_devices(s, conf, link))
 		snprintf(why, size, "cannot find the devices of the links");
 	else if (s->n == 0)
 		snprintf(why, size,

@@ -9,6 +9,7 @@
 #include <arpa/inet.h>
 #include <stdio.h>
 
+#include "base/transport.h"
 #include "conf_yaml.h"
 
 /* An address as bytes; IPv4 inside IPv6 becomes IPv4. */
@@ -80,6 +81,18 @@ set_addr(struct walk *w, const struct field *f, const struct ynode *y,
 	if (s == NULL)
 		return;
 	ynode_path(y, path, sizeof(path));
+	if (!transport_of(s)->ip && f->shape->ok(s)) {
+		strlcpy((char *)obj + f->off, s, f->size);
+		return;
+	}
+	if (strncasecmp(s, TIPC_PREFIX, strlen(TIPC_PREFIX)) == 0 &&
+	    f->shape->ok(TIPC_PREFIX "1")) {
+		report_fix(report_add(w->r, "E028", y->at,
+			       "%s is \"%.60s\", not a TIPC address", path, s),
+		    "write \"tipc:N\", with N from 1 to 4294967295 and no "
+		    "leading zero");
+		return;
+	}
 	if (!addr_parse(s, &a)) {
 		report_fix(report_add(w->r, "E028", y->at,
 			       "%s is \"%.60s\", not a numeric address", path,
@@ -108,6 +121,10 @@ same_subnet(const char *sa, const char *sb, char *net, size_t size)
 	char buf[INET6_ADDRSTRLEN];
 	size_t n;
 
+	if (!transport_of(sa)->ip && !transport_of(sb)->ip) {
+		strlcpy(net, "the one TIPC network", size);
+		return true;
+	}
 	if (!addr_parse(sa, &a) || !addr_parse(sb, &b) || a.family != b.family)
 		return false;
 	if (a.family == AF_INET && a.b[0] == 127)

@@ -19,6 +19,7 @@
  */
 
 #include "conf_finding.h"
+#include "conf_links.h"
 
 /* V1, ids.  An id of zero is a node whose id was refused already. */
 static void
@@ -95,13 +96,6 @@ check_addresses(struct check *k, const struct conf_node *n,
 	}
 }
 
-/* Canonical IPv4 texts have no colon. */
-static bool
-is_ipv6(const char *addr)
-{
-	return strchr(addr, ':') != NULL;
-}
-
 /*
  * V1, links.  All nodes are compared with the first, so that one odd node
  * gives one message and not one per other node.
@@ -128,13 +122,13 @@ check_links(struct check *k, const struct conf_node *n,
 	}
 	for (i = 0; i < n->nlinks; i++) {
 		if (n->links[i][0] == '\0' || first->links[i][0] == '\0' ||
-		    is_ipv6(n->links[i]) == is_ipv6(first->links[i]))
+		    transport_of(n->links[i]) == transport_of(first->links[i]))
 			continue;
 		begin(k, "E024", "nodes.%s.links[%u]", n->name, i);
 		other(k, "nodes.%s.links[%u]", first->name, i);
 		text(k, "link %u is %s on %s and %s on %s", i,
-		    is_ipv6(n->links[i]) ? "IPv6" : "IPv4", n->name,
-		    is_ipv6(first->links[i]) ? "IPv6" : "IPv4", first->name);
+		    transport_of(n->links[i])->family, n->name,
+		    transport_of(first->links[i])->family, first->name);
 		fix(k, "use one address family for a link");
 		end(k);
 		return;
@@ -589,6 +583,7 @@ conf_check(const struct conf *c, bool partial,
 	k.arg = arg;
 	check_nodes(&k);
 	check_linkinfo(&k);
+	conf_check_transports(&k);
 	check_timers(&k);
 	conf_check_provider(&k);
 	check_serve(&k);

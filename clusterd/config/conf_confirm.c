@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: ISC */
 /* Copyright (c) 2026 The clusterd authors */
 
-#include <arpa/inet.h>
 #include <sodium.h>
 #include <stdio.h>
 
 #include "conf_same.h"
 #include "conf_confirm.h"
+#include "conf_links.h"
 
 /* The trailer is a newline and two comment lines; the first is for people. */
 #define NOTICE "# on trial for "
@@ -202,15 +202,6 @@ trial_put(struct wbuf *w, unsigned seconds, uint64_t when,
 }
 
 static bool
-is_address(const char *s)
-{
-	uint8_t bytes[16];
-
-	return inet_pton(AF_INET, s, bytes) == 1 ||
-	    inet_pton(AF_INET6, s, bytes) == 1;
-}
-
-static bool
 take_address(const char **p, const char *end, char out[CONF_ADDR_LEN])
 {
 	size_t n = 0;
@@ -218,7 +209,7 @@ take_address(const char **p, const char *end, char out[CONF_ADDR_LEN])
 	while (*p < end && **p != ',' && **p != ' ' && n < CONF_ADDR_LEN - 1)
 		out[n++] = *(*p)++;
 	out[n] = '\0';
-	return conf_addr_ok(out) && is_address(out);
+	return conf_link_ok(out) && transport_address_ok(out);
 }
 
 /* The trailer lists the same nodes as the file, in the same order. */

@@ -8,6 +8,7 @@
  */
 
 #include "conf_field.h"
+#include "conf_links.h"
 #include "conf_listen.h"
 
 #define WORDS(w) .words = (w), .nwords = NITEMS(w)
@@ -140,6 +141,7 @@ static const struct shape listen_shape = { conf_listen_ok, "E008",
 	"socket",
 	NULL };
 static const struct shape addr_shape = { conf_addr_ok, NULL, NULL, NULL };
+static const struct shape link_addr_shape = { conf_link_ok, NULL, NULL, NULL };
 
 /* For structures whose first member is their name. */
 static int
@@ -169,7 +171,8 @@ by_target(const void *pa, const void *pb)
 
 /* A table with one unnamed row describes a list of scalars. */
 static const struct field address[] = {
-	{ "", .kind = F_ADDR, .size = CONF_ADDR_LEN, .shape = &addr_shape },
+	{ "", .kind = F_ADDR, .size = CONF_ADDR_LEN,
+	    .shape = &link_addr_shape },
 	{ .name = NULL },
 };
 static const struct field argument[] = {

@@ -7,6 +7,7 @@
 
 #include <stdio.h>
 
+#include "base/transport.h"
 #include "core/common/names.h"
 #include "node_internal.h"
 #include "core/link/seal.h"
@@ -113,6 +114,7 @@ show_link(struct show *s, const struct conf_node *peer, unsigned l)
 		{ "carries", TRUTH(info.carries) },
 		{ "mode", STR(conf_mode_name(nd->conf->mode)) },
 		{ "datagram_max", NUM(info.datagram) },
+		{ "transport", STR(transport_of(peer->links[l])->name) },
 		{ "rejected", STR(rejects) },
 	    });
 }
@@ -134,7 +136,7 @@ show_relay(struct show *s, const struct conf_node *peer)
 		{ "loss_permille", NOTHING }, { "heard_us", NOTHING },
 		{ "flaps", NOTHING }, { "carries", TRUTH(true) },
 		{ "mode", NOTHING }, { "datagram_max", NOTHING },
-		{ "rejected", STR("") } });
+		{ "transport", NOTHING }, { "rejected", STR("") } });
 }
 
 void
@@ -161,7 +163,7 @@ show_links(struct show *s)
 		{ "loss_permille", NOTHING }, { "heard_us", NOTHING },
 		{ "flaps", NOTHING }, { "carries", NOTHING },
 		{ "mode", NOTHING }, { "datagram_max", NOTHING },
-		{ "rejected", STR(rejects) } });
+		{ "transport", NOTHING }, { "rejected", STR(rejects) } });
 }
 
 /* Nodes and quorum. */

@@ -18,10 +18,10 @@
 #include <netinet/udp.h>
 #include <unistd.h>
 
-#include "base/address.h"
 #include "core/link/wire.h"
 #include "base/log.h"
 #include "config/conf_confirm.h"
+#include "config/conf_links.h"
 #include "base/loop.h"
 #include "net.h"
 
@@ -57,6 +57,7 @@ struct net {
 	const struct conf *conf;
 	unsigned nlinks;
 	int fds[CONF_LINKS_MAX];
+	const struct transport *via[CONF_LINKS_MAX];
 	struct address addrs[CONF_NODES_MAX][CONF_LINKS_MAX];
 
 	/* one batch in */
@@ -85,6 +86,7 @@ bool
 net_conf(struct net *n, const struct conf *conf)
 {
 	struct address *a;
+	const char *text;
 	unsigned i, l;
 
 	net_flush(n);
@@ -95,10 +97,13 @@ net_conf(struct net *n, const struct conf *conf)
 	}
 	n->conf = conf;
 	n->nlinks = conf->nlinks;
+	for (l = 0; l < conf->nlinks; l++)
+		n->via[l] = conf_transport(conf, l);
 	for (i = 0; i < conf->nnodes; i++) {
 		for (l = 0; l < conf->nodes[i].nlinks; l++) {
 			a = &n->addrs[i][l];
-			if (!net_address(conf->nodes[i].links[l],
+			text = conf->nodes[i].links[l];
+			if (!transport_of(text)->address(text,
 				conf_port(conf, l), &a->sa, &a->len))
 				return false;
 		}
@@ -191,6 +196,8 @@ known(const struct net *n, unsigned link, const struct sockaddr_storage *from)
 {
 	unsigned i;
 
+	if (!n->via[link]->ip)
+		return true;
 	for (i = 0; i < n->conf->nnodes; i++)
 		if (same_host(&n->addrs[i][link].sa, from))
 			return true;
@@ -337,7 +344,7 @@ run_length(const struct net *n, unsigned link, unsigned first)
 	unsigned i, max = MIN(n->out[link].n - first, (unsigned)RUN_MAX);
 	size_t bytes = act[0]->len;
 
-	if (n->plain[link])
+	if (n->plain[link] || !n->via[link]->runs)
 		return 1;
 	for (i = 1; i < max; i++) {
 		bytes += act[i]->len;
@@ -403,8 +410,8 @@ likely(int error)
 }
 
 /*
- * Said once for as long as it lasts.  A full queue is nothing new, and the
- * core tries sizes that may not fit.
+ * Said once for as long as it lasts.  A full queue is nothing new, the core
+ * tries sizes that may not fit, and it reports absent peers itself.
  */
 static void
 refused(struct net *n, unsigned link, const struct action *act, int error)
@@ -413,6 +420,7 @@ refused(struct net *n, unsigned link, const struct action *act, int error)
 	uint64_t now = clock_boot_us();
 
 	if (error == EAGAIN || error == ENOBUFS ||
+	    error == n->via[link]->unbound ||
 	    (error == EMSGSIZE && act->len > WIRE_DATAGRAM_SAFE))
 		return;
 	t->lost++;

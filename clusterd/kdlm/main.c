@@ -15,7 +15,7 @@
 #include "base/proc.h"
 #include "base/std_fds.h"
 #include "base/usage.h"
-#include "config/conf.h"
+#include "config/conf_links.h"
 #include "kdlm.h"
 #include "kernel.h"
 #include "libclusterd/cl.h"
@@ -41,7 +41,7 @@ address(uint32_t node)
 }
 
 static void
-read_conf(const char *path, unsigned link)
+read_conf(const char *path, int link)
 {
 	struct conf_errors errs;
 	const struct conf_node *n;
@@ -54,8 +54,10 @@ read_conf(const char *path, unsigned link)
 	if (conf == NULL)
 		fatalx("%s is invalid; run clusterd -n -f %s for details", path,
 		    path);
-	if (link >= conf->nlinks)
-		fatalx("there is no link %u: the nodes have %u", link,
+	if (link == -1)
+		link = MAX(conf_ip_link(conf), 0);
+	if (link >= (int)conf->nlinks)
+		fatalx("there is no link %d: the nodes have %u", link,
 		    conf->nlinks);
 	for (n = conf->nodes; n < conf->nodes + conf->nnodes; n++) {
 		nodes[nnodes].node = n->id;
@@ -67,8 +69,9 @@ read_conf(const char *path, unsigned link)
 			     &((struct sockaddr_in6 *)ss)->sin6_addr) == 1)
 			ss->ss_family = AF_INET6;
 		else
-			fatalx("node %s: %s is not an IP address", n->name,
-			    n->links[link]);
+			fatalx(
+			    "node %s: %s is not an IP address, which the kernel's DLM needs",
+			    n->name, n->links[link]);
 	}
 	conf_free(conf);
 	free(text);
@@ -116,7 +119,7 @@ struct options {
 	const char *file, *socket;
 	bool verbose, only;
 	bool child, foreground; /* child of clusterd; log to stderr */
-	unsigned link;
+	int link;		/* -1: the first one over IP */
 };
 
 static void
@@ -134,7 +137,7 @@ parse(struct options *o, int argc, char *argv[])
 			o->file = optarg;
 			break;
 		case 'l':
-			o->link = (unsigned)strtonum(optarg, 0, 7, &error);
+			o->link = (int)strtonum(optarg, 0, 7, &error);
 			break;
 		case 'n':
 			o->only = true;
@@ -159,7 +162,7 @@ parse(struct options *o, int argc, char *argv[])
 int
 main(int argc, char *argv[])
 {
-	struct options o = { .file = "/etc/cluster/cluster.yaml" };
+	struct options o = { .file = "/etc/cluster/cluster.yaml", .link = -1 };
 	struct msgchan *parent = NULL;
 	char why[512];
 

@@ -13,6 +13,7 @@
 #include <unistd.h>
 
 #include "base/log.h"
+#include "base/transport.h"
 #include "config/conf_confirm.h"
 #include "link_sockets.h"
 #include "shared/sockets.h"
@@ -59,6 +60,17 @@ find(const struct link_socket *v, const char *address, uint16_t port)
 	return -1;
 }
 
+static const char *
+remedy(const char *address, int error)
+{
+	if (transport_of(address)->id != TRANSPORT_TIPC)
+		return "";
+	if (error == EADDRINUSE)
+		return "; see  tipc nametable show  and give each cluster its "
+		       "own transport.port";
+	return "; see  clusterd -n";
+}
+
 /* was: sockets that may be reused under another link number. */
 static bool
 open_one(struct link_sockets *l, unsigned i, const struct link_socket *was)
@@ -79,7 +91,8 @@ open_one(struct link_sockets *l, unsigned i, const struct link_socket *was)
 		if (errno == EADDRINUSE && l->tries > 0)
 			l->busy = true;
 		else if (i >= conf->nbefore) /* old links need no repair */
-			log_warn("link %u: %s port %u", i, address, port);
+			log_warnx("link %u: %s port %u: %s%s", i, address, port,
+			    strerror(errno), remedy(address, errno));
 		close_one(p);
 		return false;
 	}

@@ -30,10 +30,12 @@
 #include "base/procfs.h"
 #include "conf_prepare.h"
 #include "config/conf_host.h"
+#include "config/conf_links.h"
 #include "config/conf_listen.h"
 #include "config/conf_confirm.h"
 #include "config/conf_trust.h"
 #include "signature.h"
+#include "shared/link_host.h"
 #include "shared/sockets.h"
 #include "selffence/watchdog.h"
 
@@ -340,6 +342,8 @@ validate(struct loop *loop, int fd, const void *arg)
 		untrusted(s, path, a->verdict, &w);
 	check_mounts(s->conf, f.conf, &w);
 	check_metrics(s->conf, f.conf, &w);
+	if (w.ok && conf_tipc_link(s->conf) == -1)
+		w.ok = link_host_usable(f.conf, w.why, sizeof(w.why));
 	if (!a->job.ok) /* a node that joins has no choice */
 		check_gateway(s, f.conf, &w);
 	if (w.ok)

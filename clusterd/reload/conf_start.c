@@ -7,6 +7,7 @@
 
 #include "base/keyfile.h"
 #include "base/log.h"
+#include "base/transport.h"
 #include "config/conf_confirm.h"
 #include "setup.h"
 #include "revisions.h"
@@ -131,13 +132,15 @@ conf_start_end(struct parent_setup *s)
 	memset(&s->start, 0, sizeof(s->start));
 }
 
+/* Any machine can use a TIPC address. */
 static bool
 has_address(const struct conf_node *n)
 {
 	unsigned i;
 
 	for (i = 0; n != NULL && i < n->nlinks; i++)
-		if (sock_is_local(n->links[i]))
+		if (!transport_of(n->links[i])->ip ||
+		    sock_is_local(n->links[i]))
 			return true;
 	return false;
 }

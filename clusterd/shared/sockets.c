@@ -7,11 +7,11 @@
 
 #include <errno.h>
 #include <netinet/in.h>
-#include <netinet/udp.h>
 #include <unistd.h>
 
 #include "base/address.h"
 #include "base/log.h"
+#include "base/transport.h"
 #include "sockets.h"
 
 enum {
@@ -32,66 +32,62 @@ buffers(int fd)
 		(void)setsockopt(fd, SOL_SOCKET, SO_SNDBUF, &out, sizeof(out));
 }
 
-/*
- * Never in fragments, and whatever the network says about sizes: the core
- * finds out by itself what passes.
- */
-static void
-whole(int fd, int family)
-{
-	int v4 = IP_PMTUDISC_PROBE, v6 = IPV6_PMTUDISC_PROBE;
-
-	if (family == AF_INET6)
-		(void)setsockopt(fd, IPPROTO_IPV6, IPV6_MTU_DISCOVER, &v6,
-		    sizeof(v6));
-	else
-		(void)setsockopt(fd, IPPROTO_IP, IP_MTU_DISCOVER, &v4,
-		    sizeof(v4));
-}
-
 /* The two bits below are for ECN, which is not ours. */
 void
 sock_dscp(int fd, uint8_t dscp)
 {
-	int tos = dscp << 2, family = AF_INET, rc;
-	socklen_t len = sizeof(family);
+	int tos = dscp << 2, domain = AF_INET;
+	socklen_t len = sizeof(domain);
+	const struct transport *t;
 
-	(void)getsockopt(fd, SOL_SOCKET, SO_DOMAIN, &family, &len);
-	if (family == AF_INET6)
-		rc = setsockopt(fd, IPPROTO_IPV6, IPV6_TCLASS, &tos,
-		    sizeof(tos));
-	else
-		rc = setsockopt(fd, IPPROTO_IP, IP_TOS, &tos, sizeof(tos));
-	if (rc == -1)
+	(void)getsockopt(fd, SOL_SOCKET, SO_DOMAIN, &domain, &len);
+	t = transport_of_domain(domain);
+	if (t != NULL && t->dscp.name != 0 &&
+	    setsockopt(fd, t->dscp.level, t->dscp.name, &tos, sizeof(tos)) ==
+		-1)
 		log_warn("cannot set DSCP %u on packets", dscp);
+}
+
+/*
+ * TIPC lets any number of sockets bind one address, and distributes datagrams
+ * among them.  An empty datagram can be sent only if the address is bound.
+ */
+static int
+bind_alone(int fd, const struct transport *t, const struct sockaddr *sa,
+    socklen_t len)
+{
+	if (!t->ip && sendto(fd, "", 0, MSG_NOSIGNAL, sa, len) == 0) {
+		errno = EADDRINUSE;
+		return -1;
+	}
+	return bind(fd, sa, len);
 }
 
 int
 sock_link(const char *addr, uint16_t port, uint8_t dscp)
 {
+	const struct transport *t = transport_of(addr);
+	const struct transport_option *o;
 	struct sockaddr_storage ss;
 	socklen_t len;
 	int fd, on = 1, saved;
 
-	if (!net_address(addr, port, &ss, &len)) {
+	if (!t->address(addr, port, &ss, &len)) {
 		errno = EINVAL;
 		return -1;
 	}
-	fd = socket(ss.ss_family, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+	fd = socket(t->domain, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
 	if (fd == -1)
 		return -1;
 	buffers(fd);
-	whole(fd, ss.ss_family);
+	for (o = t->options; o->name != 0; o++)
+		(void)setsockopt(fd, o->level, o->name, &o->value,
+		    sizeof(o->value));
 	if (dscp != 0)
 		sock_dscp(fd, dscp);
-	/* Datagrams that come together may come in one piece; see net.c. */
-	(void)setsockopt(fd, IPPROTO_UDP, UDP_GRO, &on, sizeof(on));
-	/* ... and say when they came, which may be long before we read them. */
+	/* A datagram may arrive long before the engine reads it. */
 	(void)setsockopt(fd, SOL_SOCKET, SO_TIMESTAMPNS, &on, sizeof(on));
-	if (ss.ss_family == AF_INET6)
-		(void)setsockopt(fd, IPPROTO_IPV6, IPV6_V6ONLY, &on,
-		    sizeof(on));
-	if (bind(fd, (const struct sockaddr *)&ss, len) == -1) {
+	if (bind_alone(fd, t, (const struct sockaddr *)&ss, len) == -1) {
 		saved = errno;
 		close(fd);
 		errno = saved;
@@ -105,6 +101,8 @@ sock_is_local(const char *addr)
 {
 	int fd;
 
+	if (!transport_of(addr)->ip)
+		return false;
 	/* Port 0 is any free one: only the address decides. */
 	fd = sock_link(addr, 0, 0);
 	if (fd == -1)

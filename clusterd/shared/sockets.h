@@ -21,11 +21,11 @@ sock_refuse_fds(int fd)
 	    0;
 }
 
-/* A UDP socket bound to the address, its packets marked; -1 with errno. */
+/* A datagram socket bound to the address, its packets marked; -1 with errno. */
 int	 sock_link(const char *addr, uint16_t port, uint8_t dscp);
 /* What it sends from now on has that code point. */
 void	 sock_dscp(int fd, uint8_t dscp);
-/* Does this machine have the address now? */
+/* Does this machine have the IP address now?  False for other transports. */
 bool	 sock_is_local(const char *addr);
 /*
  * A listening TCP socket at the address, which this machine may come to have

@@ -13,7 +13,7 @@ O=@O@
 allowed='^(mem(cpy|cmp|set|move|chr|mem)|str(len|nlen|cmp|ncmp|chr|rchr|lcpy|lcat|str|spn|cspn|sep)|bcmp'
 allowed="$allowed|calloc|malloc|realloc|reallocarray|recallocarray|free|freezero|explicit_bzero|abort|assert_failed"
 allowed="$allowed|v?snprintf|__(v?snprintf|memcpy|memset|memmove|strlcpy|strlcat|explicit_bzero)_chk|__stack_chk_fail|_GLOBAL_OFFSET_TABLE_"
-allowed="$allowed|qsort|bsearch|crypto_[a-z0-9_]+|sodium_(memcmp|memzero|is_zero|increment)|inet_(pton|ntop)"
+allowed="$allowed|qsort|bsearch|crypto_[a-z0-9_]+|sodium_(memcmp|memzero|is_zero|increment)|inet_(pton|ntop)|htons"
 allowed="$allowed|__ubsan_[a-z_0-9]+|__asan_[a-z_0-9]+|__gcov[a-z_0-9]*|__sanitizer_[a-z_]+|__tls_get_addr)\$"
 
 # impurities ARCHIVE...: prints what an archive must not have.

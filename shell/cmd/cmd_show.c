@@ -136,6 +136,29 @@ provider_line(FILE *out, const struct table *t)
 }
 
 static void
+links_line(struct shell *sh, unsigned long long up, unsigned long long total)
+{
+	struct table *t = cmd_ask_rows(sh, "links");
+	unsigned i, n, tipc = 0, tipc_up = 0;
+	const struct cl_field *f;
+	char detail[48] = "";
+
+	for (i = 0; t != NULL && i < table_rows(t); i++) {
+		f = table_get(t, i, &n);
+		if (strcmp(field_str(f, n, "transport"), "tipc") != 0)
+			continue;
+		tipc++;
+		tipc_up += strcmp(field_str(f, n, "state"), "down") != 0;
+	}
+	table_free(t);
+	if (tipc > 0)
+		snprintf(detail, sizeof(detail), "    over TIPC: %u/%u",
+		    tipc_up, tipc);
+	text_colored(sh->out, up < total ? COLOR_WARNING : COLOR_NONE,
+	    "  links       %llu/%llu up%s", up, total, detail);
+}
+
+static void
 status_text(struct shell *sh, const struct cl_field *f, unsigned n,
     const struct table *gateway, const struct table *provider)
 {
@@ -166,13 +189,8 @@ status_text(struct shell *sh, const struct cl_field *f, unsigned n,
 		quorum_text(sh);
 	if (provider != NULL)
 		provider_line(out, provider);
-	text_colored(out,
-	    field_num(f, n, "links_up") < field_num(f, n, "links_total") ?
-		COLOR_WARNING :
-		COLOR_NONE,
-	    "  links       %llu/%llu up",
-	    (unsigned long long)field_num(f, n, "links_up"),
-	    (unsigned long long)field_num(f, n, "links_total"));
+	links_line(sh, field_num(f, n, "links_up"),
+	    field_num(f, n, "links_total"));
 	text_colored(out, pending != 0 ? COLOR_ERROR : COLOR_NONE,
 	    "  fencing     %s",
 	    pending != 0 ? field_str(f, n, "fence_text") : "nothing pending");

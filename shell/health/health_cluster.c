@@ -467,7 +467,7 @@ links_in(struct health *h, const char *state, const char *what)
 	char name[64];
 	uint64_t link, since;
 	unsigned i;
-	bool more = true;
+	bool more = true, tipc = false;
 
 	for (link = 0; more; link++) {
 		memset(&peers, 0, sizeof(peers));
@@ -480,13 +480,15 @@ links_in(struct health *h, const char *state, const char *what)
 			    !node_up(h, str(&r, "peer")))
 				continue;
 			link_name(&r, name, sizeof(name));
+			tipc = is(&r, "transport", "tipc");
 			since = MAX(since, num(&r, "heard_us"));
 			health_name_add(&peers, str(&r, "peer"));
 		}
 		health_names_end(&peers);
 		if (peers.n > 0)
-			health_report(h, name, since, "links", "link %s %s %s",
-			    name, what, peers.text);
+			health_report(h, name, since, "links",
+			    "link %s%s %s %s", name, tipc ? " (TIPC)" : "",
+			    what, peers.text);
 	}
 }
 

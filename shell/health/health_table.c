@@ -41,6 +41,7 @@ static const struct condition table[] = {
 	    { "If the missing nodes are running, open the UDP port of "
 	      "transport.port, 5600 by default, in the firewall of each "
 	      "node.",
+		"If the links use TIPC, run clusterd -n and tipc link list on each node.",
 		"Start the missing nodes, or repair the network: "
 		"\"quorum\" lists the nodes, \"links\" the paths to them.",
 		"Only if all other nodes are certainly off: \"quorum "
@@ -322,7 +323,8 @@ static const struct condition table[] = {
 	    { "A cable, a switch or an interface has failed.",
 		"A firewall drops the datagrams." },
 	    { "\"links\" shows the affected peers, and for how long.",
-		"ping the address that \"links\" shows." } },
+		"ping the address that \"links\" shows.",
+		"For a TIPC link run clusterd -n and tipc link list on both nodes." } },
 	{ "LINK_NARROW", SEV_WARNING, link_narrow,
 	    "A link passes heartbeats, but drops datagrams of 1200 bytes. "
 	    "Data uses other links, if there are any.",

@@ -64,12 +64,14 @@
 #define FEATURE_EARLY	UINT64_C(131072)
 /* Members follow a membership provider's advice (member_provider.c). */
 #define FEATURE_PROVIDER UINT64_C(262144)
+/* Links may have TIPC addresses (base/transport.h). */
+#define FEATURE_TIPC	UINT64_C(4194304)
 /* Feature bits we have, in views, too. */
 #define FEATURES	(FEATURES_FIRST | FEATURE_BEQUEST | FEATURE_EVIDENCE | \
 			    FEATURE_UPKEEP | FEATURE_EARLY | FEATURE_PROVIDER | \
 			    FEATURE_LATE | FEATURE_HEIRS | FEATURE_PACE | \
 			    FEATURE_PLOCK | FEATURE_REVISE | FEATURE_ASK | \
-			    FEATURE_SIGNED | FEATURE_REFIT)
+			    FEATURE_TIPC | FEATURE_SIGNED | FEATURE_REFIT)
 #ifdef WIRE_NEXT
 #define WIRE_VERSION	2
 #define FEATURE_PAD	UINT64_C(2)
