@@ -15,3 +15,4 @@ $(call provider,corosync,corosync/cmap.h corosync/quorum.h,,-lcmap -lquorum -lco
 HEARTBEAT_CFLAGS ?= -isystem /usr/include/heartbeat \
     $(patsubst -I%,-isystem %,$(shell $(PKG_CONFIG) --cflags glib-2.0 2>/dev/null))
 $(call provider,heartbeat,hb_api.h ocf/oc_event.h,$(HEARTBEAT_CFLAGS),-lccmclient -lhbclient)
+$(if $(findstring WITHOUT_TIPC,$(CPPFLAGS)),,$(call provider,tipc,linux/tipc.h,,))
