@@ -27,7 +27,7 @@ RIG_fence_rig := regress/rig/sh.c
 # The daemon without main(), and without its malloc(3).
 $(call archive,regress/daemon.a,$(filter-out clusterd/clusterd.c %/heap.c,$(DAEMON_SRCS)) \
     $(FENCE_SRCS) $(CONF_SRCS) $(CAPTURE_SRCS))
-TEST_LIBS := $(O)/regress/daemon.a $(O)/clusterd/libclusterd.a \
+TEST_LIBS := $(RINGS_LIB) $(O)/regress/daemon.a $(O)/clusterd/libclusterd.a \
     $(O)/clusterd/libcore.a $(DAEMON_LIBS) -lpthread
 
 # mutants.mk uses the results of the others.

@@ -7,7 +7,7 @@
 
 FUZZ_SECONDS	?= 60
 FUZZ_TARGETS	:= datagram peer ordered client msg conf confmsg store ondisk corosync \
-		   clmsg fence journal qdevice qdisk witness words metadata capture provider
+		   clmsg fence journal qdevice qdisk witness words metadata capture provider rings
 TARGETS		?= $(FUZZ_TARGETS)
 
 # The additional sources and libraries of each target.
@@ -33,6 +33,7 @@ FUZZ_SRCS_fence	:= fence/agent_output.c clusterd/base/tail.c clusterd/base/log.c
 FUZZ_SRCS_capture := $(FUZZ_RIG) $(CORE_SRCS) $(CAPTURE_SRCS)
 FUZZ_SRCS_metadata := clusterd/base/metadata.c clusterd/base/log.c
 FUZZ_SRCS_provider := $(FUZZ_SRCS_confmsg) clusterd/config/provider_report.c
+FUZZ_SRCS_rings	:= $(RINGS_SRCS) $(addprefix clusterd/base/,buf.c hello.c log.c)
 FUZZ_LIBS	:= -lsodium
 FUZZ_SRCS_corosync := $(RINGS_SRCS) \
 		   $(patsubst %,clusterd/corosync/%.c,service cpg quorum votequorum cfg cmap query) \

@@ -381,6 +381,8 @@ gateways_draw(struct sim *s)
 		wake(g, 1);
 	}
 	ASSERT(g != NULL);
+	/* The other clients take most of the time of a run. */
+	s->profile.op_every = MAX(s->profile.op_every, 100 * MS);
 	/* A short timeout makes more rings. */
 	s->gateways->timeout = draw(g, 0, 1) == 0 ?
 	    conf_serve_timeout(s->conf) :

@@ -95,6 +95,16 @@ kernels_body() {
 	seeds 1 10 -g -w -W kernel,hot
 }
 
+# Each machine runs the rings of clusterd-corosync.
+atf_test_case rings
+rings_body() {
+	seeds 1 20 -G -n 3
+	seeds 1 10 -G -g -w -W any
+	[ -z "$remaining" ] || return 0
+	atf_check -o match:'gateway: alone, because the engine has had no' \
+	    -o match:'gateway: ring [0-9]*: nodes 1 2 3, quorate' "$SIM" -G -n 3 -p split -v
+}
+
 # Fences take seconds, and lockspaces grant locks meanwhile.
 atf_test_case slow_fences
 slow_fences_body() {
@@ -229,6 +239,7 @@ atf_init_test_cases() {
 	atf_add_test_case disk_fence
 	atf_add_test_case disk_keys
 	atf_add_test_case kernels
+	atf_add_test_case rings
 	atf_add_test_case slow_fences
 	atf_add_test_case change_over
 	atf_add_test_case stops

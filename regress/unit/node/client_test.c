@@ -243,6 +243,46 @@ ATF_TC_BODY(refused_is_over, tc)
 	teardown();
 }
 
+ATF_TC_WITHOUT_HEAD(gateways_group);
+ATF_TC_BODY(gateways_group, tc)
+{
+	static const struct {
+		const char *name;
+		unsigned rights;
+		bool state, admitted;
+	} table[] = {
+		{ GATEWAY_GROUP, RIGHT_USE, false, false },
+		{ GATEWAY_GROUP, RIGHT_USE | RIGHT_ADMIN, true, false },
+		{ GATEWAY_GROUP, RIGHT_USE | RIGHT_ROOT, false, true },
+		{ GATEWAY_GROUP "2", RIGHT_USE, false, true },
+		{ "corosync", RIGHT_USE, false, true },
+	};
+	struct note *n;
+	struct wbuf w;
+	unsigned i;
+
+	setup();
+	for (i = 0; i < NITEMS(table); i++) {
+		hello(i + 1, table[i].rights);
+		free(expect(ACT_CLIENT_SEND, i + 1, M_WELCOME));
+		wbuf_init(&w, 128);
+		wbuf_u32(&w, 1);
+		wbuf_str(&w, table[i].name);
+		if (table[i].state)
+			wbuf_u8(&w, GROUP_STATE);
+		give(EV_CLIENT_DATA, i + 1, 0, M_GROUP_JOIN, &w);
+		wbuf_free(&w);
+		n = bus_take(&bus);
+		ATF_REQUIRE_EQ(table[i].admitted, n != NULL);
+		free(n);
+		if (table[i].admitted)
+			continue;
+		ATF_CHECK_EQ(EPERM, expect_result(i + 1));
+		free(expect(ACT_CLIENT_SEND, i + 1, M_GROUP_LEFT));
+	}
+	teardown();
+}
+
 ATF_TC_WITHOUT_HEAD(unknown_type);
 ATF_TC_BODY(unknown_type, tc)
 {
@@ -436,6 +476,7 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, nothing_before_greeting);
 	ATF_TP_ADD_TC(tp, rights);
 	ATF_TP_ADD_TC(tp, refused_is_over);
+	ATF_TP_ADD_TC(tp, gateways_group);
 	ATF_TP_ADD_TC(tp, unknown_type);
 	ATF_TP_ADD_TC(tp, gone_once);
 	ATF_TP_ADD_TC(tp, who_was_closed_is_unaware);
