@@ -13,7 +13,7 @@
 #include "base/loop.h"
 #include "service.h"
 
-#define CHANNEL_BEHIND_MAX	((size_t)64 << 20)	/* bytes of one reader */
+#define CHANNEL_BEHIND_MAX	((size_t)64 << 20)	/* of one reader */
 #define CHANNEL_BEHIND_ALL	((size_t)256 << 20)	/* of all readers */
 
 struct channel;

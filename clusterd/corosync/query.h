@@ -31,7 +31,8 @@ void	 query_adopt(int fd);
 
 /*
  * Both never return NULL.  done, which may be NULL, is called once from the
- * loop, with 0, the engine's errno, ENOTCONN or ETIMEDOUT.  That frees the query.
+ * loop, with 0, the engine's errno, ENOTCONN or ETIMEDOUT.  That call frees
+ * the query.
  */
 struct query *query_show(const char *what,
 	    void (*row)(void *arg, const struct query_row *),

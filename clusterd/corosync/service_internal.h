@@ -37,7 +37,7 @@ enum cs_error {
 	CS_ERR_NO_SECTIONS = 27,	/* the end of an iteration */
 
 	/* These results of a handler are not sent. */
-	REPLY_NONE = -1,	/* it has replied, will reply, or needs no reply */
+	REPLY_NONE = -1,	/* the handler replies, if at all */
 	REPLY_HOLD = -2,	/* the request is offered again later */
 	REPLY_SHORT = -3	/* the request is truncated */
 };

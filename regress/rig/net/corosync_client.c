@@ -5,7 +5,7 @@
  * A client of corosync's real libraries.  Its output has no ring numbers and no
  * process ids, so that a run on corosync can be compared with one on clusterd.
  *
- *   watch		prints the callbacks of libcpg, libquorum and libvotequorum
+ *   watch		prints the callbacks of cpg, quorum and votequorum
  *   send SIZE...	joins, sends these messages, receives them, and leaves
  *   stay		joins, and waits to be killed
  *   calls		prints the results of valid and invalid calls

@@ -214,7 +214,7 @@ begin_key(uint32_t id, const char *name)
 
 	begin(id);
 	memcpy(out + 16, &len, sizeof(len));
-	memcpy(out + 24, name, len);
+	memcpy(out + 24, name, len + 1);
 }
 
 static uint32_t
@@ -441,7 +441,7 @@ ATF_TC_BODY(bad_input, tc)
 	begin_key(0, "no.type");
 	ATF_REQUIRE_EQ(INVALID, call(c, 296));
 
-	/* Bytes without requests, then requests whose replies are never read. */
+	/* Bytes without requests, then replies that are never read. */
 	ATF_REQUIRE(qb_ipcc_fd_get(c, &fd) == 0 && write(fd, out, 9000) > 0);
 	ATF_REQUIRE_EQ(OK, call32(c, 9, 0));
 	for (ssize_t n = 0; n >= 0 || n == -EAGAIN;)
