@@ -6,7 +6,7 @@
 #   make check-full      ... plus clang-tidy, shellcheck, planted bugs, guests, long runs
 #   make check-rest      the tests that CI runs after make check
 #   make check-fast      unit, configuration and story tests, and a few seeds
-#   make check-pacemaker all tests with pacemaker (the suite runs only the first)
+#   make check-pacemaker pacemaker, dlm_controld and sbd, on corosync and on clusterd
 #   make check-providers membership providers, with corosync, heartbeat and TIPC
 #   make check-scsi      SCSI reservation fencing, in a guest
 #   make check-kernel    the kernel's gfs2 on clusterd-kdlm, in guests (slow)
@@ -16,6 +16,8 @@
 #   make demo            three nodes share a volume and survive a node failure
 #   make transcript      reconfigure a cluster while all nodes write
 #   make transcript-vm   qemu guests go on while a lost node waits for its fence
+#   make transcript-pacemaker  pacemaker moves a service and its volume, without corosync
+#   make bench-pacemaker pacemaker's failover and libcpg, compared with corosync
 #   make bench-cluster   compare with corosync (NODES="2 3 5 8")
 #   make bench-fence     time to fence a lost node, compared with the bare tools
 #   make bench-kernel    the kernel's gfs2 on clusterd and on corosync (slow)
@@ -80,7 +82,7 @@ NEEDS	:= $(call wants,run,deps check-recipes) \
 	   $(call wants,demo,demo transcript) \
 	   $(call wants,kyua,mutants) \
 	   $(call wants,test,check-fast mutants-mounted gfs-soak) \
-	   $(call wants,check,check check-full check-rest check-kernel check-pacemaker soak% bench-fence bench-kernel) \
+	   $(call wants,check,%-pacemaker check check-full check-rest check-kernel soak% bench-fence bench-kernel) \
 	   $(call wants,bench,$(filter-out bench-vm,$(filter bench-%,$(MAKECMDGOALS)))) \
 	   $(call wants,providers,check-providers) \
 	   $(call wants,vm,bench-vm) \

@@ -15,6 +15,10 @@ $(call prog,regress/bench/thinfuse,regress/bench/thinfuse.c,-luring)
 SKIPPED += $(O)/regress/bench/thinfuse
 
 .PHONY: bench-cluster bench-stops bench-fence bench-locks bench-capture bench-reload bench-kernel bench-fs bench-vm
+# REPS=3, ROWS="cpg failover"; PEERS: the folder with cpgbench.c.
+.PHONY: bench-pacemaker
+bench-pacemaker: product
+	@sh regress/bench/bench-pacemaker.sh $(O)
 # ROWS="read1 dsync", SECONDS_EACH=1, REPS=9, BASE=294c9d13.
 bench-vm: product $(O)/regress/bench/thinfuse
 	@sh regress/bench/bench-vm.sh $(O)

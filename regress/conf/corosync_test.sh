@@ -54,6 +54,15 @@ compared_body() {
 	check -e not-match:W10
 	theirs "" 2 alpha beta gamma >etc/corosync.conf
 	check -e match:"W101.*the votes of node beta are 1 here, and 2 in /etc"
+	# The gateway must give the nodes the names and ids that pacemaker knows.
+	cp cluster.yaml plain.yaml
+	echo "serve: corosync" >>cluster.yaml
+	check -e not-match:'W10|W111'
+	sed -i 's/name: beta/&\n nodeid: 7/' etc/corosync.conf
+	check -e match:"W111.*beta has the id 2 here, but is beta with the id 7"
+	theirs "" 1 alpha.example.org beta gamma >etc/corosync.conf
+	check -e match:"W111.*is alpha.example.org"
+	mv plain.yaml cluster.yaml
 	theirs "" 1 alpha beta >etc/corosync.conf
 	check -e match:"W100.*node gamma is in this file, but not in /etc"
 	theirs "" 1 alpha beta gamma delta >etc/corosync.conf

@@ -20,3 +20,8 @@ soak-admin: all
 .PHONY: transcript-vm
 transcript-vm: product
 	@sh regress/lab/transcript-vm.sh $(O)
+
+# pacemaker on clusterd: a service moves with its volume.
+.PHONY: transcript-pacemaker
+transcript-pacemaker: product
+	@sh regress/lab/transcript-pacemaker.sh $(O)

@@ -69,7 +69,7 @@ configuration_body() {
 atf_test_case systemd
 systemd_head() { atf_set require.progs systemd-analyze; }
 systemd_body() {
-	for f in clusterd.service clusterd-witness.service; do
+	for f in clusterd.service clusterd-witness.service clusterd-corosync.service; do
 		sed -E -e 's,/usr/s?bin/cluster(d|shell),/bin/true,' -e '/^Documentation/d' \
 		    $SRC/conf/$f >$f
 		atf_check -o empty -e empty systemd-analyze verify ./$f

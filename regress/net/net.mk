@@ -6,7 +6,7 @@ check-kernel: all
 	@KERNEL=yes $(KYUA) net/kernel/kdlm_test
 
 check-pacemaker: all
-	@PACEMAKER=all $(KYUA) net/fence/pacemaker_test
+	@PACEMAKER=all $(KYUA) net/fence/pacemaker_test net/corosync
 
 check-providers: all
 	@PROVIDERS=yes $(KYUA) net/provider
