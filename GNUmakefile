@@ -38,6 +38,7 @@
 #   make sim-soak-pairs  ... with two nodes: quorum disk or two_node (SEEDS=3000)
 #   make sim-soak-admin  ... with edits, reloads and restarts (SEEDS=20000)
 #   make sim-soak-early  ... with fences that take seconds (SEEDS=30000)
+#   make sim-soak-provider  ... with a membership provider (SEEDS=20000)
 #   make sim-soak-rings  ... with the gateway for corosync's clients (SEEDS=10000)
 #   make sim-soak-64     ... with 17 to 64 nodes, a few runs each (slow)
 #   make sim-soak-small  ... with a core that is built with tiny limits
@@ -213,6 +214,7 @@ shtest = $(eval $(call shtest_,$(strip $(1))))
 
 .PHONY: all check check-fast check-full check-rest demo transcript deps dist lint format format-check clean help \
 	sim-soak sim-soak-admin sim-soak-any sim-soak-pairs sim-soak-64 sim-soak-small \
+	sim-soak-provider \
 	sim-soak-early sim-detect mutants mutants-mounted
 .DEFAULT_GOAL := all
 

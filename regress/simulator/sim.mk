@@ -76,6 +76,15 @@ sim-soak-pairs: $(O)/regress/sim
 		    -c $(SEEDS) || status=1; \
 	done; exit $$status
 
+# sim-soak-provider: a membership provider that lies, lags and dies.  Each set of
+# options begins with its tenths of SEEDS; with -r the provider breaks ties.
+sim-soak-provider: $(O)/regress/sim
+	@status=0; for p in '5 -r -T 12 -W provider' '1 -r -W provider,revise' \
+	    '2 -n 3 -T 4 -W provider' '2 -g -w -n 4 -W any,provider'; do \
+		$(O)/regress/sim $${p#* } -s $(FIRST) -j $(JOBS) -k \
+		    -c $$((($(SEEDS) * $${p%% *} + 9) / 10)) || status=1; \
+	done; exit $$status
+
 # sim-soak-64: large clusters, 17 to 64 nodes, from seed FIRST on: NODES:SEEDS.
 LARGE	?= 17:16 24:12 32:8 40:6 48:4 64:4
 

@@ -123,6 +123,19 @@ change_over_body() {
 	seeds 1 20 -g -W revise
 }
 
+# A membership provider lies, lags and dies; with -r it also breaks ties.
+atf_test_case provider
+provider_body() {
+	seeds 1 20 -W provider -r
+	seeds 1 10 -W provider -n 3 -T 4
+	seeds 100 10 -W provider,revise -r
+	seeds 1 10 -W any,provider -g -w -n 4
+	[ -z "$remaining" ] || return 0
+	atf_check -o save:out $SIM -W provider -r -s 1 -c 3 -v
+	atf_check -o ignore grep 'not lost, because the provider lists it' out
+	atf_check -o ignore grep 'must be fenced, because .* may continue alone' out
+}
+
 # The operator stops all nodes, whatever else goes wrong meanwhile.
 atf_test_case stops
 stops_body() {
@@ -242,6 +255,7 @@ atf_init_test_cases() {
 	atf_add_test_case rings
 	atf_add_test_case slow_fences
 	atf_add_test_case change_over
+	atf_add_test_case provider
 	atf_add_test_case stops
 	atf_add_test_case watchdogs
 	atf_add_test_case two_disks
