@@ -37,8 +37,9 @@
  * majority, so the arguments of vote.c and lease.c hold between these two.
  * Only the other half can be primary beside it, if the provider says yes to
  * both.  Then both descend from one view (8, 9, 10), and consist of its
- * incarnations (7), so each must fence all of the other.  The first fence
- * ends its victim's half for good, because the next incarnation does not count.
+ * incarnations (7), so each must fence all of the other.  The first node
+ * that is switched off ends its half for good: its next incarnation does not
+ * count.
  * regress/model/tie.pml finds a wrong grant without any one of 6 to 10.
  *
  * clusterd-protocol(7), section 6.14.
