@@ -10,6 +10,7 @@
 
 #include "config/conf_same.h"
 #include "config/conf_confirm.h"
+#include "config/conf_links.h"
 #include "core/common/version.h"
 #include "node_internal.h"
 
@@ -289,6 +290,9 @@ node_conf_applicable(const struct node *n, const struct conf *now, char *why,
 		check_nodes(n->conf, now, &p);
 		check_devices(n->conf, now, &p);
 	}
+	if (v != NULL && (v->features & FEATURE_TIPC) == 0 &&
+	    conf_tipc_link(now) != -1)
+		add(&p, "links over TIPC", "");
 	if (keys[0] != '\0') {
 		snprintf(why, size,
 		    "%s: a member runs a version of clusterd that cannot "
