@@ -268,7 +268,22 @@ struct launch {
 	int out, err;
 };
 
-/* The child finds the program, since that may block on a disk. */
+/* The daemon may be exempt from the OOM killer; a provider must not be. */
+static void
+allow_oom_kill(void)
+{
+	int fd = open("/proc/self/oom_score_adj", O_WRONLY | O_CLOEXEC);
+
+	if (fd == -1)
+		return;
+	(void)!write(fd, "0", 1);
+	close(fd);
+}
+
+/*
+ * The search for the program may block on a disk, so the child does it, after it
+ * has closed the parent's descriptors.
+ */
 static void
 child(const void *arg, int channel)
 {
@@ -276,10 +291,9 @@ child(const void *arg, int channel)
 	const struct wbuf *command = &l->p->command;
 	const char *argv[ARGS_MAX + 1] = { NULL };
 	struct reaper_args reaper = { .argv = argv,
-		.in = open("/dev/null", O_RDONLY | O_CLOEXEC),
-		.out = l->out,
-		.err = l->err,
-		.ctl = channel,
+		.ctl = PROC_FD,
+		.err = PROC_LOG,
+		.out = PROC_MORE,
 		.procs = -1,
 		.kill = -1,
 		.urgent = true };
@@ -289,9 +303,13 @@ child(const void *arg, int channel)
 	/* The handlers of the parent would write to its event loop. */
 	for (int sig = 1; sig < NSIG; sig++)
 		(void)signal(sig, SIG_DFL);
+	if (proc_keep(channel, l->err, l->out) == -1)
+		_exit(127);
+	allow_oom_kill();
+	reaper.in = open("/dev/null", O_RDONLY | O_CLOEXEC);
 	if (!conf_host_provider(&l->p->set->conf->provider, path, why,
 		sizeof(why))) {
-		(void)dprintf(l->err, "%s\n", why);
+		(void)dprintf(reaper.err, "%s\n", why);
 		_exit(127);
 	}
 	for (unsigned i = 0; at < command->len; i++) {

@@ -99,6 +99,8 @@ exits_head() { head; }
 exits_body() {
 	scripted
 	does "setsid sleep 1000 & echo \$! >$PWD/left; echo one >&2; echo no service >&2; exit 3"
+	# Tests may not lower this value, so the daemon gets a higher one.
+	echo 7 >/proc/self/oom_score_adj
 	setup 1
 	unwell PROVIDER_SILENT 'exited with status 3: no service'
 	gone "$(cat left)"
@@ -109,6 +111,7 @@ exits_body() {
 	unwell PROVIDER_SILENT 'exited with status 3: no service'
 	does 'echo yes n1'
 	has 1 'yes +n1'
+	atf_check -o inline:'0\n' cat "/proc/$(pgrep -of "$PWD/provider")/oom_score_adj"
 	kill -KILL "$(cat pid1)"
 	programs_gone
 }
