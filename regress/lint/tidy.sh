@@ -10,11 +10,17 @@
 clean=$1 headers=$2
 shift 2
 flags="-std=c11 -D_GNU_SOURCE -I. -Iclusterd -include regress/lint/tree.h
-    $(pkg-config --cflags libbsd-overlay fuse3)"
+    $(pkg-config --cflags libbsd-overlay fuse3)
+    -idirafter /usr/include/heartbeat $(pkg-config --cflags glib-2.0 2>/dev/null)"
 # A third of the paths through a function costs a third of the time.
 paths='-Xclang -analyzer-config -Xclang max-nodes=75000'
 files='' marks=''
 for file; do
+	# The headers of a provider are optional.
+	# shellcheck disable=SC2086
+	case $file in
+	clusterd/provider/*) gcc -E $flags "$file" >/dev/null 2>&1 || continue ;;
+	esac
 	# shellcheck disable=SC2086
 	sum=$( (cat .clang-tidy && gcc -E $flags '-DVERSION="lint"' "$file") 2>&1 |
 	    sha256sum) || exit 1
