@@ -14,6 +14,8 @@
 #ifndef PROTO_H
 #define PROTO_H
 
+#include "proto_fence.h"
+
 #define PROTO_VERSION	1	/* of the client protocol */
 
 /*
@@ -325,31 +327,6 @@ enum pl_type {
 
 /* Before the name of a lockspace of the kernel: the one that has the same members. */
 #define KERNEL_SPACE "dlm:"
-
-/* Action of M_FENCE_START. */
-enum fence_action {
-	FENCE_OFF = 1, FENCE_TEST, FENCE_ON,
-	FENCE_UNFENCE	/* of its own node, which may use the shared disks again;
-			   FENCE_FABRIC in the answer: the device needs that */
-};
-
-/* Of M_FENCE_DONE after FENCE_TEST, in the place of enum fence_proof. */
-enum fence_plug {
-	PLUG_UNKNOWN = 0, PLUG_ON, PLUG_OFF,
-	PLUG_BUSY,	/* the test has ended for a fence; never told to others */
-	PLUG_CUT	/* the node has no right to write to the disks; others hear that
-			   of who must have it, and those of before read UNKNOWN */
-};
-
-/* Of M_FENCE_DONE: what a success rests on. */
-enum fence_proof {
-	FENCE_UNPROVEN = 0,	/* its agent says so; the device does not */
-	FENCE_PROVEN,		/* the device says that the node is off */
-	FENCE_WORD,		/* the agent has no status: its word must do */
-	FENCE_FABRIC,		/* it lives, perhaps, and reaches no shared disk */
-	FENCE_QUIET,		/* its parent says that all has ended there */
-	FENCE_RESET		/* its watchdog has reset it; no process says so */
-};
 
 #define LOCK_BATCH_MAX	64
 #define LOCK_BATCH_TAKES(type)						\

@@ -14,37 +14,7 @@
 
 #include "base/buf.h"
 #include "conf_errors.h"
-
-#define CONF_NODES_MAX		64
-#define CONF_LINKS_MAX		8
-#define CONF_LEVELS_MAX		9	/* fence levels of one node */
-#define CONF_LEVEL_DEVS_MAX	8	/* devices of one level */
-#define CONF_DEVICES_MAX	256
-#define CONF_OPTIONS_MAX	64	/* options of one device */
-#define CONF_FS_MAX		32
-#define CONF_NAME_MAX		32	/* bytes of a cluster, node, device name */
-#define CONF_FULL_NAME_MAX	253	/* as in the DNS */
-#define CONF_FSNAME_MAX		30	/* as mkfs.gfs2 */
-#define CONF_ADDR_LEN		64	/* a numeric address, with its NUL */
-#define CONF_PATH_LEN		256
-#define CONF_HEURISTICS_MAX	8
-#define CONF_ARGS_MAX		16	/* of one heuristic, with its program */
-#define CONF_ARG_LEN		128
-#define CONF_FENCE_DISKS		3	/* of a fence device with driver: disk */
-
-/* Ranges that others need, too, durations in us; all others stand in conf_field.c. */
-#define CONF_FAILURE_MIN	UINT64_C(200000)
-#define CONF_FAILURE_MAX	UINT64_C(600000000)
-#define CONF_FENCE_MIN		UINT64_C(1000000)
-#define CONF_FENCE_MAX		UINT64_C(3600000000)
-#define CONF_WATCHDOG_US	UINT64_C(10000000)	/* default */
-#define CONF_TEST_MIN		UINT64_C(10000000)
-#define CONF_TEST_MAX		UINT64_C(604800000000)
-#define CONF_HEURISTIC_MIN	UINT64_C(500000)
-/* What every IPv6 network passes, and what we ask for at most. */
-#define CONF_MTU_MIN		1280
-#define CONF_MTU_MAX		9000
-#define CONF_QDEVICE_ID_MAX	255	/* highest id of a node, with a device */
+#include "conf_limits.h"
 
 /* Nodes that this machine's files have had; core/removal.c keeps them. */
 struct conf_name {

@@ -281,8 +281,8 @@ allow_oom_kill(void)
 }
 
 /*
- * The search for the program may block on a disk, so the child does it, after it
- * has closed the parent's descriptors.
+ * The search for the program may block on a disk, so the child does it, after
+ * it has closed the parent's descriptors.
  */
 static void
 child(const void *arg, int channel)

@@ -2,8 +2,9 @@
 /* Copyright (c) 2026 The clusterd authors */
 
 /*
- * Any bytes as a line of a provider, and as the payload of M_PROVIDER.  A report
- * names only configured nodes, has a printable fault, and survives encoding.
+ * Any bytes as a line of a provider, and as the payload of M_PROVIDER.  A
+ * report names only configured nodes, has a printable fault, and survives
+ * encoding.
  */
 
 #include <stdio.h>
