@@ -211,7 +211,8 @@ inline count() {
 	here = ABLE(n[b].base);
 	next = (next == 0 -> elect : (next == 1 -> s : ALL));
 	tie = !WINS(elect, here);
-	no = no || (!tie && contested) || (tie && !(HALF(elect, here) && IN_BASE &&
+	no = no || (!tie && contested);
+	no = no || (tie && !(HALF(elect, here) && IN_BASE &&
 	    SAME_INCARNATIONS && IN_EFFECT && UNDISPUTED && KEEPS_VOTES));
 	no = no || (tie && elect == ALL && here != 3 && here != 12);
 	/* E4; and every node of the file has a vote. */
@@ -258,7 +259,8 @@ inline install() {
 		if
 		:: HAS(s, i) ->
 			n[i].promised = e;
-			n[i].since = (n[i].since == 0 -> NAME(e, p) : n[i].since)
+			n[i].since =
+			    (n[i].since == 0 -> NAME(e, p) : n[i].since)
 		:: else
 		fi;
 		if

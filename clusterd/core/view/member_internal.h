@@ -7,6 +7,7 @@
 #define CORE_MEMBER_INTERNAL_H
 
 #include "member_msg.h"
+#include "member_provider.h"
 #include "qdevice.h"
 #include "conf_commit.h"
 #include "core/common/rng.h"
@@ -167,16 +168,6 @@ struct ballot {
 	struct vote_nodes lost;		/* of base: absent without a goodbye */
 	enum view_advice advice;
 	bool		 primary;
-};
-
-/* member_provider.c */
-struct provider {
-	struct provider_report report;	/* the last one */
-	uint64_t	 at, since;	/* as in struct provider_info */
-	uint64_t	 awaits_since;	/* some peer has been awaited */
-	bool		 base_applies;	/* our last primary view has the feature */
-	uint64_t	 epoch;		/* of the last view that we decided, */
-	struct vote_nodes lost;		/* and of its ballot */
 };
 
 enum phase {
@@ -361,28 +352,6 @@ void	 device_missed(struct member *, struct bus *);
 void	 device_other(struct member *, struct bus *);
 /* It has answered, or time has gone by: the round goes on, or ends. */
 void	 round_device(struct member *, struct bus *);
-
-/* member_provider.c */
-void	 provider_take(struct member *, const void *report, struct bus *);
-/* A view was entered. */
-void	 provider_entered(struct member *, struct bus *);
-/* NOTE_PEER_AWAITED */
-void	 provider_awaited(struct member *, struct peer *, bool awaited);
-/* Must the coordinator's proposal wait for an awaited peer? */
-bool	 provider_defers(const struct member *, uint64_t now);
-/* Does an await explain that the peer has not answered in this round? */
-bool	 provider_excuses(const struct member *, const struct peer *,
-	    uint64_t now);
-/* How much longer a coordinator may take, us. */
-uint64_t provider_delay(const struct member *);
-/* Applies the report to a counted ballot.  here: the voters that were counted. */
-void	 provider_advise(const struct member *, const struct round *,
-	    const struct vote_nodes *here, struct ballot *);
-/* We have decided the round's view with this ballot. */
-void	 provider_decided(struct member *, const struct ballot *);
-/* Would our view be primary if it were counted again? */
-bool	 provider_outdated(const struct member *, uint64_t now);
-uint64_t provider_deadline(const struct member *);
 
 /* member_part.c */
 void	 part_pends(const struct member *, struct prim_list *);

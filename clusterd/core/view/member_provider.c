@@ -198,7 +198,7 @@ provider_excuses(const struct member *m, const struct peer *p, uint64_t now)
 	    now < m->round.limit + c->provider.timeout_us;
 }
 
-/* member_provider.5.  The coordinator may have a report although we have none. */
+/* member_provider.5.  The coordinator may have a report while we have none. */
 uint64_t
 provider_delay(const struct member *m)
 {
@@ -240,7 +240,7 @@ base_members(const struct round *rd, unsigned i, const struct prim_id *base)
 	    NULL;
 }
 
-/* A goodbye counts if any member has heard it.  The last answer is the device's. */
+/* A goodbye counts if any member heard it.  The device's answer comes last. */
 static void
 find_lost(const struct round *rd, struct ballot *b)
 {
@@ -386,7 +386,7 @@ provider_decided(struct member *m, const struct ballot *b)
 	m->provider.lost = b->lost;
 }
 
-/* member_provider.4.  Another coordinator's report is unknown, so count anew. */
+/* member_provider.4.  After another coordinator, count once more. */
 bool
 provider_outdated(const struct member *m, uint64_t now)
 {

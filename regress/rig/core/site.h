@@ -32,7 +32,7 @@ struct machine {
 	struct node	*node;		/* NULL: not running */
 	uint64_t	 restart_at;	/* after an engine exit; else 0 */
 	bool		 unplugged;
-	unsigned	 side;		/* it reaches only machines of this side */
+	unsigned	 side;		/* it reaches only this side */
 	bool		 no_disk;	/* cannot reach the quorum disk */
 	struct action	*state;		/* its last ACT_STORE */
 	struct action	*entries[SITE_ENTRIES];	/* PAST_REMOVED */
@@ -50,7 +50,7 @@ struct site {
 	struct rng	 rng;
 	unsigned	 loss;		/* of datagrams, permille */
 	bool		 fences_fail;
-	bool		 unfences;	/* ACT_UNFENCE is answered, so lockspaces run */
+	bool		 unfences;	/* lockspaces need this to start */
 	uint64_t	 slow_read;	/* delay of PAST_REMOVED, us */
 	/* Called after each step of a machine. */
 	void		(*oracle)(struct site *, unsigned machine);

@@ -144,21 +144,30 @@ ATF_TC_BODY(coordinator_waits, tc)
 }
 
 /* A proposal is under way when the peer falls silent. */
-ATF_TC_WITHOUT_HEAD(round_waits);
-ATF_TC_BODY(round_waits, tc)
+static void
+cut_in_round(uint64_t us)
 {
 	struct site *s = advised_up(4);
 
 	advised_join(s, THREE);
 	advised_split(s, THIRD);
 	site_event(s, 3, &(struct event){ .type = EV_STOP });
-	advised_run(s, 12 * SECOND);
+	advised_run(s, us);
 	ATF_CHECK(member_unsettled(s->m[0].node->member));
 	advised_split(s, 0);
 	advised_settle(s, THREE, 3 * SECOND);
 	advised_run(s, 2 * SECOND);
 	ATF_CHECK_EQ(0, advised_damage(s));
 	site_free(s);
+}
+
+/* The cut ends soon after the limit of a step, and after stall_timeout. */
+ATF_TC_WITHOUT_HEAD(round_waits);
+ATF_TC_BODY(round_waits, tc)
+{
+	cut_in_round(2 * SECOND);
+	cut_in_round(6 * SECOND);
+	cut_in_round(12 * SECOND);
 }
 
 /* Replaces the third engine by its beat process. */

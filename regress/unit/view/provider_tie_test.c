@@ -166,7 +166,7 @@ ATF_TC_BODY(never_early, tc)
 	site_free(s);
 }
 
-/* Neither the first two nodes that start, nor the fenced half after its boot. */
+/* The first two nodes that start, and the fenced half after its boot. */
 ATF_TC_WITHOUT_HEAD(booted_half);
 ATF_TC_BODY(booted_half, tc)
 {
