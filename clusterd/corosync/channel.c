@@ -254,11 +254,15 @@ announce(struct channel *ch)
 	while (ch->unannounced > 0) {
 		n = send(ch->fd, bytes, MIN(ch->unannounced, sizeof(bytes)),
 		    MSG_NOSIGNAL);
+		if (n == -1 && errno != EAGAIN) {
+			ch->gone = true;
+			channel_retry();
+			return;
+		}
 		if (n <= 0)
 			break;
 		ch->unannounced -= (size_t)n;
 	}
-	/* After any other error the socket is readable, and is closed then. */
 	ch->socket_full = ch->unannounced > 0;
 	loop_io_want(ch->io, LOOP_READ | (ch->socket_full ? LOOP_WRITE : 0));
 }
@@ -428,7 +432,7 @@ ready(void *arg, unsigned what)
 	}
 	/* Also when no request can be taken: libqb spins on a full socket. */
 	n = recv(ch->fd, bytes, sizeof(bytes), 0);
-	ch->gone = n == 0 || (n == -1 && errno != EAGAIN);
+	ch->gone |= n == 0 || (n == -1 && errno != EAGAIN);
 	take_requests(ch);
 }
 

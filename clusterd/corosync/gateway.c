@@ -10,8 +10,7 @@
  * gateway.3  It never blocks on a client or on the engine.
  */
 
-#include <sys/resource.h>
-
+#include <sched.h>
 #include <unistd.h>
 
 #include "base/child.h"
@@ -27,12 +26,6 @@
 #include "query.h"
 #include "shared/closer.h"
 #include "shm_folder.h"
-
-/*
- * Not the engine's real-time class: a client that floods the gateway must not
- * delay the engine.
- */
-#define PRIORITY (-10)
 
 /* The ids of M_GATEWAY_ENGINE. */
 enum {
@@ -197,7 +190,9 @@ gateway_main(const struct proc_opts *o)
 	if (!listener_open()) /* gateway.1, gateway.2 */
 		_exit(GATEWAY_EXIT_BUSY);
 	shm_folder_create(uid, folder);
-	(void)setpriority(PRIO_PROCESS, 0, PRIORITY);
+	/* A late gateway is killed; a busy one must not delay the engine. */
+	proc_prompt();
+	(void)sched_setparam(0, &(struct sched_param){ .sched_priority = 1 });
 	proc_drop(o->user, folder);
 	proc_die_with_parent();
 	if (sandbox_gateway() == -1)

@@ -170,8 +170,26 @@ corosync_runs_body() {
 }
 corosync_runs_cleanup() { cleanup; }
 
+atf_test_case device cleanup
+device_head() { needs 300 corosync-quorumtool; }
+device_body() {
+	built
+	slow
+	up gw-device -n 2 --no-fs --fencing manual --detect wan --no-start --serve
+	echo "quorum: {device: {witness: 10.99.1.254}}" >>"$D/cluster.yaml"
+	lab witness start || atf_fail "the witness does not start"
+	lab boot alpha
+	lab boot beta
+	prints alpha "corosync-quorumtool -s" "Nodes: 2 .*Expected votes: 3 .*Qdevice"
+	lab kill beta
+	prints alpha "corosync-quorumtool -s" \
+	    "Nodes: 1 .*Quorate: Yes .*Total votes: 2 Quorum: 2 .* 0 1 Qdevice"
+}
+device_cleanup() { cleanup; }
+
 atf_init_test_cases() {
 	atf_add_test_case tools
 	atf_add_test_case compared
 	atf_add_test_case corosync_runs
+	atf_add_test_case device
 }

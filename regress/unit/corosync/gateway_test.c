@@ -428,6 +428,13 @@ ATF_TC_BODY(bad_input, tc)
 	ATF_REQUIRE(write(fd, out, 24) == 24 && read(fd, in, 32) == 32);
 	ATF_REQUIRE_EQ(MIB, get32(28));
 
+	/* A member that shuts its socket down for events is removed. */
+	c = member(3);
+	ATF_REQUIRE(qb_ipcc_fd_get(c, &fd) == 0 && shutdown(fd, SHUT_RD) == 0);
+	ATF_REQUIRE(send_numbered(witness, 6, 4) > 0);
+	expect_numbered(witness, 6);
+	expect_event(witness, 4);
+
 	/* A message that is shorter than its fields claim. */
 	c = member(2);
 	begin(2);
@@ -526,6 +533,26 @@ ATF_TC_BODY(slow_reader, tc)
 	}
 	ATF_REQUIRE_EQ(0, call32(never, 4, 0));
 	logged("it has not read 64 MiB of events");
+}
+
+ATF_TC_WITHOUT_HEAD(many_slow_readers);
+ATF_TC_BODY(many_slow_readers, tc)
+{
+	qb_ipcc_connection_t *sender, *never[5];
+	unsigned open = 0;
+
+	start();
+	for (unsigned i = 0; i < NITEMS(never); i++)
+		never[i] = member(10 + i);
+	sender = member(1);
+	for (uint32_t i = 0; i < 54 * MIB / PAYLOAD; i++) {
+		ATF_REQUIRE(send_numbered(sender, i, PAYLOAD) > 0);
+		expect_numbered(sender, i);
+	}
+	for (unsigned i = 0; i < NITEMS(never); i++)
+		open += call32(never[i], 4, 0) == OK;
+	ATF_REQUIRE_EQ(4, open);
+	logged("the most of 256 MiB");
 }
 
 /* Frees w. */
@@ -660,6 +687,7 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, bad_input);
 	ATF_TP_ADD_TC(tp, parts);
 	ATF_TP_ADD_TC(tp, slow_reader);
+	ATF_TP_ADD_TC(tp, many_slow_readers);
 	ATF_TP_ADD_TC(tp, during_a_change);
 	ATF_TP_ADD_TC(tp, veto);
 	ATF_TP_ADD_TC(tp, socket_in_use);
