@@ -41,7 +41,7 @@ load_number(int fd)
 	if (fd == -1 || pread(fd, text, NUMBER_LEN, 0) <= 0)
 		return 0;
 	text[strcspn(text, "\n")] = '\0';
-	number = strtonum(text, 0, INT64_MAX, &why);
+	number = strtonum(text, 0, RING_NUMBER_MAX / 2, &why);
 	if (why != NULL)
 		log_warnx("the stored ring number is %s: starting at 0", why);
 	return (uint64_t)number;

@@ -375,7 +375,7 @@ take_hello(struct rings *r, struct rings_peer *p, struct rbuf *in)
 		r->hello_flying = false;
 		r->exclude_at = exclude_time(r);
 	}
-	if (in->err || version == 0) {
+	if (in->err || version == 0 || number > RING_NUMBER_MAX) {
 		rings_invalid(r, p->id.node, "a malformed greeting");
 		return;
 	}

@@ -22,7 +22,8 @@
 #define RING_REASON_MAX		255		/* bytes of a kill's reason */
 #define RING_BACKPRESSURE	(4u << 20)	/* queued bytes; off at half */
 #define RING_QUEUE_MAX		(16u << 20)	/* queued bytes */
-#define RING_GATHER_US		1000000		/* the wait for other gateways */
+#define RING_NUMBER_MAX		(UINT64_C(1) << 62)
+#define RING_GATHER_US		1000000		/* a wait for gateways */
 
 /* Any bytes.  Those after len are ignored. */
 struct ring_name {
@@ -104,7 +105,7 @@ struct rings_port {
 		    const struct wbuf *);
 	/* Closes the connection; rings_connected() reports the next one. */
 	void	(*close)(void *);
-	/* Keeps the number for the next rings_new(), before a client sees it. */
+	/* Keeps the number for the next rings_new(), before clients see it. */
 	void	(*store)(void *, uint64_t number);
 	void	(*log)(void *, bool warning, const char *line);
 };

@@ -29,7 +29,7 @@ struct gateway_id {
 struct rings_peer {
 	struct gateway_id id;
 	bool		 in_ring;	/* in the group since our ring began */
-	uint64_t	 since;		/* the first ring that it shares with us */
+	uint64_t	 since;		/* our first ring with it */
 	bool		 broken;	/* its stream is invalid */
 	struct wbuf	 partial;	/* the beginning of a record */
 	/* Its RM_HELLO for the ring that is forming. */

@@ -43,11 +43,11 @@ struct gateway {
 	uint64_t	 closing;	/* a connection that it has closed */
 	struct packets	 in, out;
 	uint64_t	 next_at, hangs_until, runs_since, connect_at;
-	bool		 knows_all;	/* its configuration has the last node */
+	bool		 knows_all;	/* it has read of the last node */
 	bool		 backpressure, killed;
 	bool		 asked[GATEWAY_GROUPS][GATEWAY_PIDS];
 	uint32_t	 sent;		/* messages of this machine, ever */
-	uint64_t	 clients[SIM_NODES_MAX]; /* of the last message of each */
+	uint64_t	 clients[SIM_NODES_MAX]; /* the last senders */
 	struct ring_seen seen;
 };
 

@@ -33,9 +33,9 @@ STAILQ_HEAD(packets, packet);
 
 static struct gateway {
 	struct rings *rings; /* or NULL */
-	uint32_t node;
 	uint64_t client, stored;
 	struct packets in, out;
+	uint32_t node;
 	bool hangs;
 	/* Its engine: */
 	bool off, engine_hangs, quorate;
@@ -46,9 +46,9 @@ static struct gateway {
 	} lease;
 	/* Its clients: */
 	char seen[4096];
+	bool backpressure;
 	unsigned messages, pieces;
 	size_t bytes;
-	bool backpressure;
 } gws[NODES + 1];
 
 static struct gateway_id group[16];
@@ -837,6 +837,7 @@ ATF_TC_BODY(invalid_messages, tc)
 		{ "", 0 },
 		{ "\77", 1 },
 		{ "\1\1", 2 },
+		{ "\1\1\0\377\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0", 19 }, /* number */
 		{ "\3\377\0\0\0", 5 },
 		{ "\2\0\0\0\0", 5 },
 		{ "\2\0\0\0\1\77", 6 },
