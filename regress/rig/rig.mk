@@ -21,4 +21,5 @@ ifneq ($(shell $(CC) $(CPPFLAGS) $(CFLAGS) $(patsubst %,-include corosync/%.h,cp
     quorum votequorum) -E - </dev/null >/dev/null 2>&1 && echo yes),)
 $(call prog,regress/rig/net/corosync_client,regress/rig/net/corosync_client.c,\
     -lcpg -lcfg -lcmap -lquorum -lvotequorum)
+$(call prog,regress/rig/net/cpg_talk,regress/rig/net/cpg_talk.c,-lcpg -lquorum)
 endif
