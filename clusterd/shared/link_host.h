@@ -17,7 +17,7 @@ bool	 link_host_has_address(const struct conf_node *);
 const struct conf_node *link_host_named(const struct conf *);
 /* Is this machine the node, by an address or by its name? */
 bool	 link_host_is(const struct conf *, const struct conf_node *);
-/* False, with the cause and remedy, if this machine lacks a link's transport. */
+/* False, with cause and remedy, if this machine lacks a link's transport. */
 bool	 link_host_usable(const struct conf *, char *why, size_t size);
 /* Warns of a missing transport, and about TIPC's bearers. */
 void	 link_host_check(const struct conf *, void (*report)(void *,
