@@ -89,7 +89,7 @@ managers_body() {
 	for m in apt-get:libyaml-dev zypper:libyaml-devel dnf:libyaml-devel; do
 		system "${m%:*}" 0
 		deps || atf_fail "$m: $(said)"
-		atf_check -o inline:"gfs2-utils\n${m#*:}\n" \
+		atf_check -o inline:"gfs2-utils\nlibqb-${m##*-}\n${m#*:}\n" \
 		    grep -vx epel-release installed
 		mv calls first
 		deps || atf_fail "$m, again: $(said)"
