@@ -34,7 +34,7 @@ missing_body() {
 	sed -i 's/id: \(.\)\(.*\)]}$/id: \1\2, "tipc:\1"]}/' c.yaml
 	atf_check -s exit:1 -e match:"$MISSING" \
 	    $O/bin/clustershell -s r1/control.sock -c reload
-	stop_all
+	stop_all || atf_fail "a daemon has failed"
 	rm -r s1 s2 log1 log2
 	start 1
 	start 2
