@@ -76,6 +76,27 @@ compared_body() {
 	check -e not-match:W10
 }
 
+atf_test_case provider
+provider_head() { compared_head; }
+provider_body() {
+	mkdir etc
+	cp $SRC/regress/conf/golden/ok-provider.yaml cluster.yaml
+	# The provider carries the decision of corosync's device over to us.
+	theirs "device {
+	model: net
+	}" 1 alpha BETA >etc/corosync.conf
+	check -e not-match:'W10[01]'
+	theirs "two_node: 1" 1 alpha beta >etc/corosync.conf
+	check -e match:"W101.*none here, but two_node"
+	theirs "" 1 alpha.example.org beta >etc/corosync.conf
+	check -e match:"W100.*alpha is called" -e match:"full_name: alpha.example.org"
+	# A daemon looks for the provider in its own folder.
+	cp $O/sbin/clusterd .
+	atf_check -e match:"W045.*clusterd-provider-corosync is not installed" \
+	    ./clusterd -n -f cluster.yaml
+}
+
 atf_init_test_cases() {
+	atf_add_test_case provider
 	atf_add_test_case compared
 }
