@@ -112,8 +112,8 @@ draw(struct sim *s, uint64_t n)
 }
 
 /*
- * Versions differ in a setting that the rest of the run ignores, and some switch
- * the membership provider off.
+ * Versions differ in a setting that the rest of the run ignores, and some
+ * switch the membership provider off.
  */
 static unsigned
 new_version(struct sim *s)
