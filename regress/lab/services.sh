@@ -21,7 +21,7 @@ within() {
 on() {
 	_node=$1
 	shift
-	timeout 90 "$L" sh "$_node" -- sh -c "$*"
+	timeout "${ON_SECONDS:-90}" "$L" sh "$_node" -- sh -c "$*"
 }
 
 # corosync_conf [TOTEM-LINE...]: for the lab's nodes.
