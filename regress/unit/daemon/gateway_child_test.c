@@ -2,8 +2,8 @@
 /* Copyright (c) 2026 The clusterd authors */
 
 /*
- * Tests the invariants of gateway_child.c.  The test holds the gateway's and the
- * engine's channels; the gateway's process only waits for its exit status.
+ * Tests the invariants of gateway_child.c.  The test holds the channels of the
+ * gateway and the engine; the gateway's process only waits for an exit status.
  */
 
 #include <atf-c.h>
