@@ -4,7 +4,6 @@
 /*
  * Proves how the daemon uses TIPC, against a mock of the kernel: its addresses,
  * socket options and sends, how it finds its node, and its warnings.
- * regress/net/provider/tipc_test.sh has the real kernel.
  */
 
 #include <atf-c.h>
