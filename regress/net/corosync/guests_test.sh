@@ -3,9 +3,8 @@
 # SPDX-License-Identifier: ISC
 # Copyright (c) 2026 The clusterd authors
 #
-# Proves that an unmodified sbd runs on the gateway, and that dlm_controld does
-# not start beside clusterd-kdlm.  The nodes are guests: these programs control
-# the kernel, and sbd resets its machine.
+# Proves that an unmodified dlm_controld and sbd run on the gateway.  The nodes
+# are guests: these programs control the kernel, and sbd resets its machine.
 
 SRC=@SRC@
 O=@O@
@@ -27,6 +26,7 @@ guests() {
 	[ -x "$O/sbin/clusterd-corosync" ] || atf_skip "built without libqb"
 	export ON_SECONDS=300 UML_MEM=256M TMPDIR=/dev/shm
 	up "$1" -n "$2" --guests --size 100 --detect wan --fencing manual --serve --no-start
+	[ "$2" != 2 ] || echo "quorum: {tie_breaker: lowest}" >>"$D/cluster.yaml"
 	for n in $(lab nodes); do
 		lab boot "$n"
 	done
@@ -42,6 +42,33 @@ dlm_kernel() {
 	    mkdir -p /dev/misc && ln -s /dev/dlm-control /dev/dlm-monitor /dev/dlm_plock /dev/misc" ||
 	    fail "no DLM on $1"
 }
+
+atf_test_case dlm cleanup
+dlm_head() { needs 900 linux.uml socat dlm_controld mkfs.gfs2; }
+dlm_body() {
+	guests gw-dlm 2
+	for n in alpha beta; do
+		dlm_kernel $n
+		on $n "setsid -f dlm_controld -D >$D/$n/dlm.log 2>&1 </dev/null" || fail "no dlm_controld"
+	done
+	for n in alpha beta; do
+		within 240 on $n "[ \$(dlm_tool status | grep -c '^node . M') = 2 ]" ||
+		    fail "dlm_controld on $n has not all nodes"
+	done
+	for n in alpha beta; do
+		on $n "mount -i -t gfs2 /dev/ubdb /srv/data && echo $n >>/srv/data/file && sync" ||
+		    fail "no volume on $n"
+	done
+	atf_check -s exit:69 -o match:"the lockspace data|dlm_controld" \
+	    "$L" sh alpha -- "$O/sbin/clusterd-kdlm"
+
+	lab kill beta
+	within 240 on alpha "dlm_tool status | grep 'fence 2'" || fail "beta is not to be fenced"
+	on alpha "dlm_tool fence_ack 2" || fail "the fence cannot be confirmed"
+	on alpha "echo later >>/srv/data/file" || fail "the volume is blocked"
+	atf_check -o inline:'alpha\nbeta\nlater\n' "$L" sh alpha -- cat /srv/data/file
+}
+dlm_cleanup() { cleanup; }
 
 # dlm_controld would take the kernel's nodes from clusterd-kdlm.
 atf_test_case kdlm cleanup
@@ -79,6 +106,7 @@ sbd_body() {
 sbd_cleanup() { cleanup; }
 
 atf_init_test_cases() {
+	atf_add_test_case dlm
 	atf_add_test_case kdlm
 	atf_add_test_case sbd
 }
