@@ -101,6 +101,20 @@ node_provider_event(struct node *n, const struct event *ev)
 	member_report(n->member, &r, &n->bus);
 }
 
+/*
+ * An await delays the view without quorum, which would stop our fence agents.
+ * Meanwhile the others may go on, and take the agents' victim back.
+ */
+void
+node_provider_check_lease(struct node *n)
+{
+	struct provider_info p;
+
+	member_provider(n->member, n->now, &p);
+	if (p.awaited.n > 0 && !lease_held(n->lease))
+		fencing_stop_agents(n->fencing, &n->bus);
+}
+
 /* No row without a provider. */
 void
 show_provider(struct show *s)

@@ -360,6 +360,7 @@ handle_lease(struct node *n, const struct note *note)
 	}
 	order_note(n->order, note, &n->bus);
 	fencing_note(n->fencing, note, &n->bus);
+	node_provider_check_lease(n);
 	lspace_note(n->lspace, note, &n->bus);
 	client_note(n->client, note, &n->bus);
 }
@@ -418,8 +419,11 @@ route(struct node *n, const struct note *note)
 	case NOTE_SNAP:
 		order_note(n->order, note, b);
 		break;
-	case NOTE_PEER_RUNS:
 	case NOTE_PEER_AWAITED:
+		member_note(n->member, note, b);
+		node_provider_check_lease(n);
+		break;
+	case NOTE_PEER_RUNS:
 	case NOTE_FLUSHED:
 	case NOTE_TRIMMED:
 	case NOTE_CLEAR:

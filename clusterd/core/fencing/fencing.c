@@ -425,29 +425,34 @@ review(struct fencing *f, bool back, struct bus *bus)
 	}
 }
 
+void
+fencing_stop_agents(struct fencing *f, struct bus *bus)
+{
+	for (struct victim *v = f->v; v < f->v + f->n; v++) {
+		/* Begun again, if the next primary view says so. */
+		if (v->run.on || v->start_at == UINT64_MAX)
+			v->start_at = bus->now;
+		run_cancel(f, v, bus);
+		if (run_stay_off(f, v->node, bus))
+			bus_event(bus, EVK_FENCE, EVL_WARN,
+			    "fence: node %u may stay off, because this "
+			    "node lost the quorum while it switched "
+			    "that one on again; switch it on by hand",
+			    v->node);
+	}
+}
+
 static void
 new_view(struct fencing *f, const struct view *view, struct bus *bus)
 {
 	const struct view_member *me = view_find(view, f->self);
 	bool back = comes_back(f, view, f->primary);
-	unsigned i;
 
 	f->synced = f->wedged = false;
 	f->primary = view->primary;
 	alive_new_view(f, bus);
 	if (!view->primary) {
-		for (i = 0; i < f->n; i++) {
-			/* Begun again, if the next primary view says so. */
-			if (f->v[i].run.on || f->v[i].start_at == UINT64_MAX)
-				f->v[i].start_at = bus->now;
-			run_cancel(f, &f->v[i], bus);
-			if (run_stay_off(f, f->v[i].node, bus))
-				bus_event(bus, EVK_FENCE, EVL_WARN,
-				    "fence: node %u may stay off, because this "
-				    "node lost the quorum while it switched "
-				    "that one on again; switch it on by hand",
-				    f->v[i].node);
-		}
+		fencing_stop_agents(f, bus);
 		return;
 	}
 	f->view = *view;

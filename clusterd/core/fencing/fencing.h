@@ -72,6 +72,8 @@ void	 fencing_halt(struct fencing *, struct bus *);
 /* Before that, if nodes have come or gone: they have other places. */
 void	 fencing_move(struct fencing *, const struct node_remap *);
 void	 fencing_revised(struct fencing *, struct bus *);
+/* The other nodes may have formed a primary view without this one. */
+void	 fencing_stop_agents(struct fencing *, struct bus *);
 void	 fencing_timer(struct fencing *, struct bus *);
 uint64_t fencing_deadline(const struct fencing *);
 void	 fencing_check(const struct fencing *);

@@ -13,19 +13,41 @@
  * link_await.1  A listing only postpones a loss, and only one by silence.  An
  *     engine that has exited or hangs, or whose next incarnation is heard, is
  *     judged as without a provider.
- * link_await.2  No peer is awaited after provider_timeout of silence.
+ * link_await.2  No peer is awaited after provider_timeout of silence.  Awaits
+ *     that are less than stall_timeout apart count as one silence.
  * link_await.3  The time in which a listed peer is silent does not count as
- *     time in which it refuses data.
+ *     time in which it refuses data, up to provider_timeout.
  *
  * clusterd-protocol(7), section 6.14.
  */
 
 #include "link_int.h"
 
+/* link_await.2 */
+static uint64_t
+silent_since(const struct link_layer *l, const struct peer *p)
+{
+	bool again = p->await_ended != 0 &&
+	    p->last_heard < p->await_ended + l->conf->stall_timeout_us;
+
+	return again ? p->await_began : p->last_heard;
+}
+
 static uint64_t
 timeout_at(const struct link_layer *l, const struct peer *p)
 {
-	return p->last_heard + l->conf->provider.timeout_us; /* link_await.2 */
+	return silent_since(l, p) + l->conf->provider.timeout_us;
+}
+
+/* link_await.3 */
+static bool
+excuses_data(const struct link_layer *l, const struct peer *p, uint64_t now)
+{
+	uint64_t since = MIN(stream_waits_since(p->stream), now);
+
+	/* The stall limit may be as short as failure_timeout. */
+	return now - p->last_heard >= l->conf->failure_timeout_us / 2 &&
+	    now - since < l->conf->provider.timeout_us;
 }
 
 /* Until then its silence is no loss. */
@@ -86,14 +108,14 @@ await_timer(struct link_layer *l, struct peer *p, struct bus *bus)
 			report_end(l, p, bus);
 		return;
 	}
-	/* link_await.3: the stall limit may be as short as failure_timeout. */
-	if (bus->now - p->last_heard >= l->conf->failure_timeout_us / 2)
+	if (excuses_data(l, p, bus->now))
 		p->runs_since = bus->now;
 	if (!silent)
 		return;
 	p->fail_at = end;
 	if (p->awaited)
 		return;
+	p->await_began = silent_since(l, p);
 	set_awaited(p, true, bus);
 	bus_event(bus, EVK_NODE, EVL_WARN,
 	    "node %u: silent for %llu ms, but not lost, because the provider "
@@ -108,7 +130,7 @@ await_heard(struct peer *p, struct bus *bus)
 		return;
 	set_awaited(p, false, bus);
 	p->fail_at = bus->now;
-	p->runs_since = bus->now;
+	p->runs_since = p->await_ended = bus->now;
 	bus_event(bus, EVK_NODE, EVL_INFO,
 	    "node %u: heard again after %llu ms, in which the provider listed "
 	    "it",

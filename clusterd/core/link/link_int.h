@@ -92,6 +92,8 @@ struct peer {
 	bool		 stalled;	/* only its beat process is heard */
 	uint64_t	 listed_until;	/* us; by the provider; link_await.c */
 	bool		 awaited;	/* it would be lost if it were not listed */
+	uint64_t	 await_began;	/* us; the silence of the last await */
+	uint64_t	 await_ended;	/* us; 0: none has, in this session */
 	bool		 machine;	/* some path is up; as NOTE_PEER_HEARD told */
 	uint64_t	 runs_since;	/* us; it stalled before, or we did */
 	uint64_t	 came;		/* us; anything of its machine, on any path */

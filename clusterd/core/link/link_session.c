@@ -202,7 +202,7 @@ session_up(struct link_layer *l, struct peer *p, struct bus *bus)
 
 	p->up = p->was_up = true;
 	p->stalled = p->awaited = false;
-	p->listed_until = 0;
+	p->listed_until = p->await_ended = 0;
 	p->double_until = 0;
 	for (i = 0; i < l->conf->nlinks; i++)
 		mtu_forget(p, i);

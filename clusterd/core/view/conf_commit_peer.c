@@ -144,6 +144,13 @@ conf_commit_pick(const struct conf_commit *r, struct view *v)
 }
 
 bool
+conf_commit_revises(const struct conf_commit *r, const struct view *v)
+{
+	return r->on && (v->features & FEATURE_REVISE) != 0 &&
+	    memcmp(v->revision, r->st.now.id, REVISION_ID) != 0;
+}
+
+bool
 conf_commit_accepts(const struct conf_commit *r, const struct view *v)
 {
 	return !r->on || !v->primary || (v->features & FEATURE_REVISE) == 0 ||

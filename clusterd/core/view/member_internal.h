@@ -143,6 +143,7 @@ struct round {
 	uint64_t	 deadline;
 	uint64_t	 limit;		/* ... for an engine that is stalled */
 	unsigned	 attempt;
+	bool		 revises;	/* the view has another cluster.yaml */
 	char		 cause[CAUSE_LEN];
 };
 

@@ -31,7 +31,8 @@
  *     half.
  * member_provider.9  No member of a half knows of an attempt after the base.
  * member_provider.10  A half has the electorate of its base, which is that of
- *     the file: every node has a vote, and no other rule decides ties.
+ *     the file: every node has a vote, and no other rule decides ties.  So
+ *     the view that breaks a tie does not change the file.
  *
  * Waiting and the veto only withhold views.  A half shares a node with every
  * majority, so the arguments of vote.c and lease.c hold between these two.
@@ -145,14 +146,6 @@ provider_take(struct member *m, const void *report, struct bus *bus)
 	notify_links(m, bus);
 }
 
-void
-provider_entered(struct member *m, struct bus *bus)
-{
-	if (m->view.primary)
-		m->provider.base_applies = applies(m);
-	notify_links(m, bus);
-}
-
 static bool
 any_awaited(const struct member *m)
 {
@@ -163,12 +156,24 @@ any_awaited(const struct member *m)
 }
 
 void
+provider_entered(struct member *m, struct bus *bus)
+{
+	if (m->view.primary)
+		m->provider.base_applies = applies(m);
+	if (!any_awaited(m))
+		m->provider.awaits_since = 0;
+	notify_links(m, bus);
+}
+
+void
 provider_awaited(struct member *m, struct peer *p, bool awaited)
 {
 	if (!any_awaited(m))
 		m->provider.awaits_since = m->now;
 	p->awaited = awaited && p->up;
 	p->awaited_at = m->now;
+	if (!any_awaited(m))
+		m->provider.awaits_since = 0;
 }
 
 /* Each await is bounded, but those of several peers can overlap without end. */
@@ -198,13 +203,23 @@ provider_excuses(const struct member *m, const struct peer *p, uint64_t now)
 	    now < m->round.limit + c->provider.timeout_us;
 }
 
-/* member_provider.5.  The coordinator may have a report while we have none. */
+/*
+ * member_provider.5.  The coordinator may have a report and a primary view
+ * while we have neither.
+ */
 uint64_t
 provider_delay(const struct member *m)
 {
-	return configured(m) && applies(m) && m->view.primary ?
-	    2 * m->conf->provider.timeout_us :
-	    0;
+	return configured(m) ? 2 * m->conf->provider.timeout_us : 0;
+}
+
+uint64_t
+provider_unused_wait(const struct member *m)
+{
+	uint64_t since = m->provider.awaits_since;
+	uint64_t timeout = configured(m) ? m->conf->provider.timeout_us : 0;
+
+	return since == 0 ? timeout : timeout - MIN(timeout, m->now - since);
 }
 
 /* The verdict. */
@@ -338,6 +353,7 @@ break_tie(const struct member *m, const struct round *rd,
 	member_base(m, &base);
 	if (!prim_eq(&m->prim, &b->base) || !m->provider.base_applies ||
 	    m->armed != 0 || b->waits || b->disputed || /* member_provider.9 */
+	    (rd->revises && !is_half(&b->elect, &base)) ||
 	    !all_in_base(rd, here, &base) || !in_effect(m, rd, &base)) {
 		b->advice = ADVICE_TIE_BARRED;
 	} else if (yes || is_half(&b->elect, &base)) {

@@ -157,9 +157,12 @@ send_datagram(struct site *s, unsigned i, unsigned source,
 static void
 fence(struct site *s, unsigned i, const struct action *a)
 {
-	struct delivery *p = post(s, i, EV_FENCE_DONE, NULL, 0);
+	struct delivery *p;
 
 	s->m[i].fences++;
+	if (s->fences_hang)
+		return;
+	p = post(s, i, EV_FENCE_DONE, NULL, 0);
 	p->ev.req = a->req;
 	p->ev.ok = !s->fences_fail;
 	p->ev.verified = FENCE_PROVEN;
@@ -266,6 +269,9 @@ act(struct site *s, unsigned i, unsigned source, struct action *a)
 		return m->block == a;
 	case ACT_FENCE_START:
 		fence(s, i, a);
+		return false;
+	case ACT_FENCE_CANCEL:
+		m->cancels++;
 		return false;
 	case ACT_UNFENCE:
 		if (s->unfences)

@@ -40,6 +40,7 @@ struct machine {
 	struct action	*block;		/* on the quorum disk */
 	unsigned	 deaths;
 	unsigned	 fences;	/* number started */
+	unsigned	 cancels;	/* fences cancelled */
 	unsigned	 answers;	/* M_AST sent to its clients */
 	uint32_t	 error;		/* of the last command */
 	char		 answer[512];
@@ -50,6 +51,7 @@ struct site {
 	struct rng	 rng;
 	unsigned	 loss;		/* of datagrams, permille */
 	bool		 fences_fail;
+	bool		 fences_hang;
 	bool		 unfences;	/* lockspaces need this to start */
 	uint64_t	 slow_read;	/* delay of PAST_REMOVED, us */
 	/* Called after each step of a machine. */

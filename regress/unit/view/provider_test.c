@@ -143,6 +143,106 @@ ATF_TC_BODY(coordinator_waits, tc)
 	site_free(s);
 }
 
+static void
+cut_all(struct site *s)
+{
+	for (unsigned i = 0; i < SITE_MACHINES; i++)
+		s->m[i].side = i;
+}
+
+/* Nor must nodes that have lost their quorum meanwhile. */
+ATF_TC_WITHOUT_HEAD(coordinator_waits_alone);
+ATF_TC_BODY(coordinator_waits_alone, tc)
+{
+	struct site *s = advised_up(5);
+	unsigned rest = BIT(4) - 1;
+
+	advised_report(s, rest & ~BIT(0), VERDICT_NONE, 0);
+	cut_all(s);
+	site_off(s, BIT(4));
+	advised_run(s, 2 * SECOND);
+	advised_split(s, 0);
+	advised_settle(s, rest, ADVISED_TIMEOUT);
+	ATF_CHECK_EQ(0, s->m[0].deaths);
+	site_free(s);
+}
+
+/* A link that works for moments must not block the cluster for ever. */
+ATF_TC_WITHOUT_HEAD(waits_add_up);
+ATF_TC_BODY(waits_add_up, tc)
+{
+	struct site *s = advised_up(3);
+	uint64_t epoch = advised_view(s, 0)->epoch;
+	uint64_t cut = ADVISED_TIMEOUT * 2 / 3;
+
+	advised_split(s, THIRD);
+	advised_run(s, cut);
+	advised_split(s, 0);
+	advised_run(s, s->m[0].conf->stall_timeout_us + 2 * SECOND);
+	advised_split(s, THIRD);
+	advised_run(s, cut);
+	advised_split(s, 0);
+	advised_run(s, SECOND);
+	ATF_CHECK_EQ(epoch, advised_view(s, 0)->epoch);
+	advised_split(s, THIRD);
+	advised_settle(s, PAIR, cut);
+	site_free(s);
+}
+
+/* The other nodes may take the victim back while the executor waits. */
+ATF_TC_WITHOUT_HEAD(isolated_executor);
+ATF_TC_BODY(isolated_executor, tc)
+{
+	struct site *s = advised_up(5);
+	unsigned rest = BIT(4) - 1, executor = 0;
+
+	advised_join(s, rest | BIT(4));
+	s->fences_hang = true;
+	advised_report(s, rest, VERDICT_YES, rest);
+	site_off(s, BIT(4));
+	advised_run(s, 2 * SECOND);
+	while (s->m[executor].fences == 0)
+		ATF_REQUIRE(++executor < 4);
+
+	advised_split(s, BIT((executor + 1) % 4));
+	advised_run(s, 2 * SECOND);
+	ATF_CHECK_EQ(0, s->m[executor].cancels);
+	advised_split(s, BIT(executor));
+	advised_run(s, 2 * s->m[0].conf->failure_timeout_us);
+	ATF_CHECK(site_primary(s, executor));
+	ATF_CHECK_EQ(1, s->m[executor].cancels);
+
+	advised_split(s, 0);
+	advised_run(s, 2 * SECOND);
+	ATF_CHECK_EQ(2, s->m[executor].fences);
+	site_free(s);
+}
+
+/* A wait that did not happen takes no time from a watchdog's grace. */
+ATF_TC_WITHOUT_HEAD(switch_reboots);
+ATF_TC_BODY(switch_reboots, tc)
+{
+	struct conf *c;
+	struct site *s = advised_new(3, &c);
+
+	c->fence_on_join_delay_us = 5 * SECOND;
+	for (unsigned i = 0; i < 3; i++)
+		s->m[i].watchdog_us = conf_watchdog_least(c);
+	advised_boot(s);
+	cut_all(s);
+	advised_run(s, 2 * SECOND);
+	for (unsigned i = 0; i < 3; i++)
+		advised_report(s, BIT(i), VERDICT_NO, BIT(i));
+	advised_run(s, 2 * SECOND);
+	advised_report(s, THREE, VERDICT_YES, THREE);
+	advised_split(s, THIRD);
+	advised_run(s, 2 * SECOND);
+	advised_split(s, 0);
+	advised_settle(s, THREE, 3 * SECOND);
+	ATF_CHECK_EQ(0, advised_damage(s));
+	site_free(s);
+}
+
 /* A proposal is under way when the peer falls silent. */
 static void
 cut_in_round(uint64_t us)
@@ -416,6 +516,10 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, wait_ends);
 	ATF_TP_ADD_TC(tp, view_ends_wait);
 	ATF_TP_ADD_TC(tp, coordinator_waits);
+	ATF_TP_ADD_TC(tp, coordinator_waits_alone);
+	ATF_TP_ADD_TC(tp, waits_add_up);
+	ATF_TP_ADD_TC(tp, isolated_executor);
+	ATF_TP_ADD_TC(tp, switch_reboots);
 	ATF_TP_ADD_TC(tp, round_waits);
 	ATF_TP_ADD_TC(tp, engine_judged_as_ever);
 	ATF_TP_ADD_TC(tp, veto);
