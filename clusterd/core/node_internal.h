@@ -150,8 +150,8 @@ void	 node_command(struct node *, const struct note *);
 void	 node_gateway_event(struct node *, const struct event *);
 /* node_provider.c: EV_PROVIDER */
 void	 node_provider_event(struct node *, const struct event *);
-/* After NOTE_PEER_AWAITED and NOTE_LEASE. */
-void	 node_provider_check_lease(struct node *);
+/* NOTE_PEER_AWAITED, NOTE_PEER_DOWN, NOTE_LEASE */
+void	 node_provider_note(struct node *, const struct note *);
 /* node_route.c */
 void	 node_store(struct node *);
 void	 node_begin_leave(struct node *, const char *);

@@ -101,17 +101,40 @@ node_provider_event(struct node *n, const struct event *ev)
 	member_report(n->member, &r, &n->bus);
 }
 
-/*
- * An await delays the view without quorum, which would stop our fence agents.
- * Meanwhile the others may go on, and take the agents' victim back.
- */
-void
-node_provider_check_lease(struct node *n)
+static bool
+misses_member(const struct node *n)
 {
+	const struct view *v = member_view(n->member);
 	struct provider_info p;
+	uint16_t node;
 
 	member_provider(n->member, n->now, &p);
-	if (p.awaited.n > 0 && !lease_held(n->lease))
+	for (unsigned i = 0; v != NULL && i < v->n; i++) {
+		node = v->members[i].node;
+		if (node != n->self &&
+		    (vote_has(&p.awaited, node) ||
+			member_session(n->member, node) != v->members[i].inc))
+			return true;
+	}
+	return false;
+}
+
+/*
+ * An await, here or at the coordinator, delays the view without quorum that
+ * would stop our fence agents.  Meanwhile the other nodes may go on, and take
+ * the agents' victim back.
+ */
+void
+node_provider_note(struct node *n, const struct note *note)
+{
+	if (note->type == NOTE_LEASE)
+		member_leased(n->member, note->ok, n->now);
+	if (n->conf->provider.kind == PROVIDER_NONE || lease_held(n->lease))
+		return;
+	/* Every view change spends the lease. */
+	if (lease_spent(n->lease) && note->type != NOTE_PEER_AWAITED)
+		return;
+	if (misses_member(n))
 		fencing_stop_agents(n->fencing, &n->bus);
 }
 

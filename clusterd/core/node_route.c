@@ -280,6 +280,8 @@ handle_peer(struct node *n, const struct note *note)
 	fencing_note(n->fencing, note, &n->bus);
 	client_note(n->client, note, &n->bus);
 	dgrams_note(n->dgrams, note, &n->bus);
+	if (note->type == NOTE_PEER_DOWN)
+		node_provider_note(n, note);
 	if (note->type != NOTE_PEER_UP)
 		show_remote_lost(n->asks, note->node);
 	else
@@ -360,7 +362,7 @@ handle_lease(struct node *n, const struct note *note)
 	}
 	order_note(n->order, note, &n->bus);
 	fencing_note(n->fencing, note, &n->bus);
-	node_provider_check_lease(n);
+	node_provider_note(n, note);
 	lspace_note(n->lspace, note, &n->bus);
 	client_note(n->client, note, &n->bus);
 }
@@ -421,7 +423,7 @@ route(struct node *n, const struct note *note)
 		break;
 	case NOTE_PEER_AWAITED:
 		member_note(n->member, note, b);
-		node_provider_check_lease(n);
+		node_provider_note(n, note);
 		break;
 	case NOTE_PEER_RUNS:
 	case NOTE_FLUSHED:

@@ -112,6 +112,21 @@ ATF_TC_BODY(watchdog, tc)
 	ATF_CHECK(!ties("none, provider_timeout: 4m", WATCHDOG("10s")));
 }
 
+/* The gateway must outlast an outage that the cluster itself survives. */
+ATF_TC_WITHOUT_HEAD(gateway_timeout);
+ATF_TC_BODY(gateway_timeout, tc)
+{
+	struct conf *c = parse("none", AGENT);
+
+	ATF_REQUIRE(c != NULL);
+	ATF_CHECK_EQ(c->stall_timeout_us, conf_serve_timeout(c));
+	c->quorum.device_votes = 1;
+	c->qdevice.timeout_us = c->stall_timeout_us;
+	ATF_CHECK_EQ(c->failure_timeout_us + 2 * c->qdevice.timeout_us,
+	    conf_serve_timeout(c));
+	conf_free(c);
+}
+
 static bool
 trusted(const char *provider, const char *own_provider)
 {
@@ -146,6 +161,7 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, lines);
 	ATF_TP_ADD_TC(tp, tie_needs);
 	ATF_TP_ADD_TC(tp, watchdog);
+	ATF_TP_ADD_TC(tp, gateway_timeout);
 	ATF_TP_ADD_TC(tp, own_file);
 	return atf_no_error();
 }

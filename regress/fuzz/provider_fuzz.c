@@ -4,11 +4,12 @@
 /*
  * Any bytes as a line of a provider, and as the payload of M_PROVIDER.  A
  * report names only configured nodes, has a printable fault, and survives
- * encoding.
+ * encoding.  The same bytes are also read as the status of a gateway.
  */
 
 #include <stdio.h>
 
+#include "base/gateway_status.h"
 #include "config/provider_report.h"
 #include "fuzz.h"
 
@@ -52,6 +53,7 @@ int
 LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
 {
 	const struct conf *c = configuration();
+	struct gateway_status status;
 	struct provider_report r;
 	struct rbuf b;
 
@@ -67,5 +69,8 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
 	rbuf_init(&b, data, len);
 	if (provider_report_get(&b, &r))
 		round_trip(&r);
+	if (gateway_status_get(data, len, &status))
+		ASSERT(status.phase < GATEWAY_PHASES &&
+		    strlen(status.why) < sizeof(status.why));
 	return 0;
 }

@@ -429,8 +429,8 @@ void
 fencing_stop_agents(struct fencing *f, struct bus *bus)
 {
 	for (struct victim *v = f->v; v < f->v + f->n; v++) {
-		/* Begun again, if the next primary view says so. */
-		if (v->run.on || v->start_at == UINT64_MAX)
+		/* Begun again later.  A claim stays valid within its view. */
+		if (v->run.on || (!f->primary && v->start_at == UINT64_MAX))
 			v->start_at = bus->now;
 		run_cancel(f, v, bus);
 		if (run_stay_off(f, v->node, bus))

@@ -110,8 +110,9 @@ void	 conf_commit_check(const struct conf_commit *);
  */
 bool	 conf_commit_compatible(const struct conf_commit *, uint16_t node);
 bool	 conf_commit_pick(const struct conf_commit *, struct view *);
-/* Does the picked revision differ from ours? */
-bool	 conf_commit_revises(const struct conf_commit *, const struct view *);
+/* The proposed configuration if the view applies it; else NULL. */
+const struct conf *conf_commit_picked(const struct conf_commit *,
+	    const struct view *);
 bool	 conf_commit_accepts(const struct conf_commit *, const struct view *);
 /* conf_commit_join.3: must these nodes wait for more to form a primary view? */
 bool	 conf_commit_waits(const struct conf_commit *,

@@ -143,11 +143,13 @@ conf_commit_pick(const struct conf_commit *r, struct view *v)
 	return false;
 }
 
-bool
-conf_commit_revises(const struct conf_commit *r, const struct view *v)
+const struct conf *
+conf_commit_picked(const struct conf_commit *r, const struct view *v)
 {
-	return r->on && (v->features & FEATURE_REVISE) != 0 &&
-	    memcmp(v->revision, r->st.now.id, REVISION_ID) != 0;
+	if (r == NULL || !r->st.ready ||
+	    !conf_commit_same(r->st.next, v->revision))
+		return NULL;
+	return r->p.conf;
 }
 
 bool

@@ -192,6 +192,8 @@ void	 member_note(struct member *, const struct note *, struct bus *);
 void	 member_report(struct member *, const void *report, struct bus *);
 void	 member_provider(const struct member *, uint64_t now,
 	    struct provider_info *);
+/* NOTE_LEASE */
+void	 member_leased(struct member *, bool held, uint64_t now);
 /* Could the provider make this node and its present peers a primary half? */
 bool	 member_may_tie(const struct member *);
 /* It hears nobody, and forms no view, before from. */

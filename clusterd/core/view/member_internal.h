@@ -143,7 +143,7 @@ struct round {
 	uint64_t	 deadline;
 	uint64_t	 limit;		/* ... for an engine that is stalled */
 	unsigned	 attempt;
-	bool		 revises;	/* the view has another cluster.yaml */
+	const struct conf *revised;	/* the view's new file, or NULL */
 	char		 cause[CAUSE_LEN];
 };
 

@@ -31,8 +31,8 @@
  *     half.
  * member_provider.9  No member of a half knows of an attempt after the base.
  * member_provider.10  A half has the electorate of its base, which is that of
- *     the file: every node has a vote, and no other rule decides ties.  So
- *     the view that breaks a tie does not change the file.
+ *     the file: every node has a vote, and no other rule decides ties.  The
+ *     same holds for a new file that the half applies.
  *
  * Waiting and the veto only withhold views.  A half shares a node with every
  * majority, so the arguments of vote.c and lease.c hold between these two.
@@ -160,8 +160,6 @@ provider_entered(struct member *m, struct bus *bus)
 {
 	if (m->view.primary)
 		m->provider.base_applies = applies(m);
-	if (!any_awaited(m))
-		m->provider.awaits_since = 0;
 	notify_links(m, bus);
 }
 
@@ -172,8 +170,6 @@ provider_awaited(struct member *m, struct peer *p, bool awaited)
 		m->provider.awaits_since = m->now;
 	p->awaited = awaited && p->up;
 	p->awaited_at = m->now;
-	if (!any_awaited(m))
-		m->provider.awaits_since = 0;
 }
 
 /* Each await is bounded, but those of several peers can overlap without end. */
@@ -213,10 +209,16 @@ provider_delay(const struct member *m)
 	return configured(m) ? 2 * m->conf->provider.timeout_us : 0;
 }
 
+void
+member_leased(struct member *m, bool held, uint64_t now)
+{
+	m->provider.unleased_since = held ? 0 : now;
+}
+
 uint64_t
 provider_unused_wait(const struct member *m)
 {
-	uint64_t since = m->provider.awaits_since;
+	uint64_t since = m->provider.unleased_since;
 	uint64_t timeout = configured(m) ? m->conf->provider.timeout_us : 0;
 
 	return since == 0 ? timeout : timeout - MIN(timeout, m->now - since);
@@ -288,15 +290,14 @@ all_know(const struct round *rd)
 
 /* member_provider.10 */
 static bool
-is_tie(const struct member *m, const struct ballot *b)
+is_tie(const struct conf *c, const struct ballot *b)
 {
 	struct electorate file;
 
 	if (b->tally.rule != VOTE_NONE ||
-	    2 * b->tally.votes != b->tally.expected ||
-	    !conf_provider_ties(m->conf))
+	    2 * b->tally.votes != b->tally.expected || !conf_provider_ties(c))
 		return false;
-	electorate_conf(m->conf, &file);
+	electorate_conf(c, &file);
 	file.serial = b->elect.serial;
 	return electorate_same(&file, &b->elect);
 }
@@ -353,7 +354,7 @@ break_tie(const struct member *m, const struct round *rd,
 	member_base(m, &base);
 	if (!prim_eq(&m->prim, &b->base) || !m->provider.base_applies ||
 	    m->armed != 0 || b->waits || b->disputed || /* member_provider.9 */
-	    (rd->revises && !is_half(&b->elect, &base)) ||
+	    (rd->revised != NULL && !is_tie(rd->revised, b)) ||
 	    !all_in_base(rd, here, &base) || !in_effect(m, rd, &base)) {
 		b->advice = ADVICE_TIE_BARRED;
 	} else if (yes || is_half(&b->elect, &base)) {
@@ -390,7 +391,7 @@ provider_advise(const struct member *m, const struct round *rd,
 	if (b->primary && b->lost.n > 0 && says == VERDICT_NO) {
 		b->primary = false;
 		b->advice = ADVICE_VETO;
-	} else if (m->force != FORCE_OVERRIDE && is_tie(m, b)) {
+	} else if (m->force != FORCE_OVERRIDE && is_tie(m->conf, b)) {
 		break_tie(m, rd, here, says == VERDICT_YES, b);
 	}
 }

@@ -15,7 +15,8 @@ struct round;
 struct provider {
 	struct provider_report report;	/* the last one */
 	uint64_t	 at, since;	/* as in struct provider_info */
-	uint64_t	 awaits_since;	/* 0: no wait precedes the view */
+	uint64_t	 awaits_since;	/* some peer has been awaited */
+	uint64_t	 unleased_since; /* 0: this node has a lease */
 	bool		 base_applies;	/* our base has FEATURE_PROVIDER */
 	uint64_t	 epoch;		/* of the last view that we decided, */
 	struct vote_nodes lost;		/* and of its ballot */
@@ -34,7 +35,7 @@ bool	 provider_excuses(const struct member *, const struct peer *,
 	    uint64_t now);
 /* How much longer a coordinator may take, us. */
 uint64_t provider_delay(const struct member *);
-/* The part of provider_timeout that the next view has not waited, us. */
+/* The part of provider_timeout that was not spent without a lease, us. */
 uint64_t provider_unused_wait(const struct member *);
 /* Applies the report to a ballot.  here: the voters that were counted. */
 void	 provider_advise(const struct member *, const struct round *,

@@ -392,8 +392,7 @@ decide(struct member *m, struct bus *bus)
 		round_abort(m, m->conf->heartbeat_us, bus);
 		return;
 	}
-	rd->revises = m->conf_commit != NULL &&
-	    conf_commit_revises(m->conf_commit, &in.view);
+	rd->revised = conf_commit_picked(m->conf_commit, &in.view);
 	vote_count(m, rd, prim.epoch != 0, &ballot);
 	provider_decided(m, &ballot);
 	in.view.primary = ballot.primary;

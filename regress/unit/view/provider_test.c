@@ -189,20 +189,28 @@ ATF_TC_BODY(waits_add_up, tc)
 	site_free(s);
 }
 
+/* The fence of the last machine hangs; returns the machine that runs it. */
+static unsigned
+hanging_fence(struct site *s, unsigned n)
+{
+	unsigned rest = BIT(n - 1) - 1, executor = 0;
+
+	advised_join(s, rest | BIT(n - 1));
+	s->fences_hang = true;
+	advised_report(s, rest, VERDICT_YES, rest);
+	site_off(s, BIT(n - 1));
+	advised_run(s, 2 * SECOND);
+	while (s->m[executor].fences == 0)
+		ATF_REQUIRE(++executor < n);
+	return executor;
+}
+
 /* The other nodes may take the victim back while the executor waits. */
 ATF_TC_WITHOUT_HEAD(isolated_executor);
 ATF_TC_BODY(isolated_executor, tc)
 {
 	struct site *s = advised_up(5);
-	unsigned rest = BIT(4) - 1, executor = 0;
-
-	advised_join(s, rest | BIT(4));
-	s->fences_hang = true;
-	advised_report(s, rest, VERDICT_YES, rest);
-	site_off(s, BIT(4));
-	advised_run(s, 2 * SECOND);
-	while (s->m[executor].fences == 0)
-		ATF_REQUIRE(++executor < 4);
+	unsigned executor = hanging_fence(s, 5);
 
 	advised_split(s, BIT((executor + 1) % 4));
 	advised_run(s, 2 * SECOND);
@@ -215,6 +223,39 @@ ATF_TC_BODY(isolated_executor, tc)
 	advised_split(s, 0);
 	advised_run(s, 2 * SECOND);
 	ATF_CHECK_EQ(2, s->m[executor].fences);
+	site_free(s);
+}
+
+/* Only the executor's peer has a report; it may be the coordinator. */
+ATF_TC_WITHOUT_HEAD(executor_without_report);
+ATF_TC_BODY(executor_without_report, tc)
+{
+	for (unsigned step = 1; step < 4; step++) {
+		struct site *s = advised_up(5);
+		unsigned executor = hanging_fence(s, 5);
+
+		advised_report(s, BIT(executor), VERDICT_NONE, 0);
+		advised_split(s, BIT(executor) | BIT((executor + step) % 4));
+		advised_run(s, 2 * s->m[0].conf->failure_timeout_us);
+		ATF_CHECK_EQ(1, s->m[executor].cancels);
+		site_free(s);
+	}
+}
+
+/* The executor still awaits a node that the next view loses. */
+ATF_TC_WITHOUT_HEAD(view_change_keeps_agents);
+ATF_TC_BODY(view_change_keeps_agents, tc)
+{
+	struct site *s = advised_up(6);
+	unsigned executor = hanging_fence(s, 6);
+	unsigned second = executor == 4 ? 3 : 4;
+	unsigned rest = (BIT(5) - 1) & ~BIT(second);
+
+	site_off(s, BIT(second));
+	advised_run(s, 2 * SECOND);
+	advised_report(s, rest & ~BIT(executor), VERDICT_YES, rest);
+	advised_settle(s, rest, ADVISED_TIMEOUT);
+	ATF_CHECK_EQ(0, s->m[executor].cancels);
 	site_free(s);
 }
 
@@ -519,6 +560,8 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, coordinator_waits_alone);
 	ATF_TP_ADD_TC(tp, waits_add_up);
 	ATF_TP_ADD_TC(tp, isolated_executor);
+	ATF_TP_ADD_TC(tp, executor_without_report);
+	ATF_TP_ADD_TC(tp, view_change_keeps_agents);
 	ATF_TP_ADD_TC(tp, switch_reboots);
 	ATF_TP_ADD_TC(tp, round_waits);
 	ATF_TP_ADD_TC(tp, engine_judged_as_ever);
