@@ -189,17 +189,24 @@ ATF_TC_BODY(waits_add_up, tc)
 	site_free(s);
 }
 
-/* The fence of the last machine hangs; returns the machine that runs it. */
+/*
+ * The coordinator fails to fence the last machine, and the next attempt hangs.
+ * Returns the machine that runs it.
+ */
 static unsigned
 hanging_fence(struct site *s, unsigned n)
 {
-	unsigned rest = BIT(n - 1) - 1, executor = 0;
+	unsigned rest = BIT(n - 1) - 1, executor = 1;
+	uint64_t until = s->now + 5 * SECOND;
 
 	advised_join(s, rest | BIT(n - 1));
-	s->fences_hang = true;
+	s->fences_fail = true;
 	advised_report(s, rest, VERDICT_YES, rest);
 	site_off(s, BIT(n - 1));
-	advised_run(s, 2 * SECOND);
+	while (s->m[0].fences == 0 && s->now < until)
+		advised_run(s, 100);
+	s->fences_hang = true;
+	advised_run(s, 5 * SECOND);
 	while (s->m[executor].fences == 0)
 		ATF_REQUIRE(++executor < n);
 	return executor;
@@ -226,20 +233,19 @@ ATF_TC_BODY(isolated_executor, tc)
 	site_free(s);
 }
 
-/* Only the executor's peer has a report; it may be the coordinator. */
+/* The executor awaits no node, but its coordinator does. */
 ATF_TC_WITHOUT_HEAD(executor_without_report);
 ATF_TC_BODY(executor_without_report, tc)
 {
-	for (unsigned step = 1; step < 4; step++) {
-		struct site *s = advised_up(5);
-		unsigned executor = hanging_fence(s, 5);
+	struct site *s = advised_up(5);
+	unsigned executor = hanging_fence(s, 5);
 
-		advised_report(s, BIT(executor), VERDICT_NONE, 0);
-		advised_split(s, BIT(executor) | BIT((executor + step) % 4));
-		advised_run(s, 2 * s->m[0].conf->failure_timeout_us);
-		ATF_CHECK_EQ(1, s->m[executor].cancels);
-		site_free(s);
-	}
+	advised_report(s, BIT(executor), VERDICT_NONE, 0);
+	advised_split(s, BIT(0) | BIT(executor));
+	advised_run(s, 2 * s->m[0].conf->failure_timeout_us);
+	ATF_CHECK(site_primary(s, executor));
+	ATF_CHECK_EQ(1, s->m[executor].cancels);
+	site_free(s);
 }
 
 /* The executor still awaits a node that the next view loses. */
@@ -270,6 +276,8 @@ ATF_TC_BODY(switch_reboots, tc)
 	for (unsigned i = 0; i < 3; i++)
 		s->m[i].watchdog_us = conf_watchdog_least(c);
 	advised_boot(s);
+	advised_join(s, THREE);
+	advised_run(s, ADVISED_TIMEOUT);
 	cut_all(s);
 	advised_run(s, 2 * SECOND);
 	for (unsigned i = 0; i < 3; i++)
@@ -277,7 +285,8 @@ ATF_TC_BODY(switch_reboots, tc)
 	advised_run(s, 2 * SECOND);
 	advised_report(s, THREE, VERDICT_YES, THREE);
 	advised_split(s, THIRD);
-	advised_run(s, 2 * SECOND);
+	advised_run(s, 3 * SECOND);
+	ATF_CHECK(!site_primary(s, 0));
 	advised_split(s, 0);
 	advised_settle(s, THREE, 3 * SECOND);
 	ATF_CHECK_EQ(0, advised_damage(s));
