@@ -360,6 +360,11 @@ handle_lease(struct node *n, const struct note *note)
 		lease_note(n->lease, note, &n->bus);
 		return;
 	}
+	if (note->type == NOTE_PEER_AWAITED) {
+		member_note(n->member, note, &n->bus);
+		node_provider_note(n, note);
+		return;
+	}
 	order_note(n->order, note, &n->bus);
 	fencing_note(n->fencing, note, &n->bus);
 	node_provider_note(n, note);
@@ -421,10 +426,6 @@ route(struct node *n, const struct note *note)
 	case NOTE_SNAP:
 		order_note(n->order, note, b);
 		break;
-	case NOTE_PEER_AWAITED:
-		member_note(n->member, note, b);
-		node_provider_note(n, note);
-		break;
 	case NOTE_PEER_RUNS:
 	case NOTE_FLUSHED:
 	case NOTE_TRIMMED:
@@ -435,6 +436,7 @@ route(struct node *n, const struct note *note)
 	case NOTE_FITS:
 		member_note(n->member, note, b);
 		break;
+	case NOTE_PEER_AWAITED:
 	case NOTE_VOUCH:
 	case NOTE_LEASE:
 		handle_lease(n, note);
