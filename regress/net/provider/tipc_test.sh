@@ -245,7 +245,7 @@ provider_head() {
 }
 provider_body() {
 	guests tipc-prov --no-fs
-	configure '10.99.0.@' "$TIMERS, provider: tipc, provider_timeout: 300s"
+	configure '10.99.0.@' "$TIMERS, provider: tipc, provider_timeout: 4m"
 	boot_all
 	shows alpha health 'PROVIDER.*kernel has no TIPC'
 	for n in $(lab nodes); do
