@@ -154,6 +154,7 @@ one() {
 	early/*)	options='-W early -n 3 -p split -T 5' ;;
 	files/*)	options='-W files' ;;
 	ranges/*)	options='-W files,early -n 3 -T 1' ;;
+	ties/*)		options='-r -T 12 -W provider' ;;
 	rings/*)	options='-G -n 3 -p split' ;;
 	revise/*)	options='-W revise' ;;
 	dog/*)		options='-W watchdog,long -p split -n 3 -T 40' ;;

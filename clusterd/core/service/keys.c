@@ -40,7 +40,9 @@
  *   K4  the old key is dropped only when every member is done with it, and
  *       that was said after the last change of who holds what;
  *   K5  the new key is given up only when every configured node is a member and
- *       has confirmed: one that is away may have dropped the old one.
+ *       has confirmed: one that is away may have dropped the old one;
+ *   K6  in step ADDED, a fork forgets the confirmations of absent nodes: the
+ *       other side may deliver an abort that this side never got.
  *
  * clusterd-protocol(7), section 8.10.
  */
@@ -48,6 +50,7 @@
 #include <sodium.h>
 #include <stdio.h>
 
+#include "core/common/version.h"
 #include "keys_internal.h"
 
 #define RETRY_US    UINT64_C(5000000) /* when the file could not be written */
@@ -456,12 +459,16 @@ static void
 new_view(void *arg, struct bus *bus)
 {
 	struct keys *k = arg;
+	const struct view *v = &k->svc.view;
+	/* K6.  Older members would keep another list. */
+	bool forked = view_forks(v) && keys_step(k) == KEYS_ADDED &&
+	    (v->features & FEATURE_PROVIDER) != 0;
 	const struct view_member *vm;
 	unsigned i;
 
 	for (i = 0; i < k->nholders;) {
-		vm = view_find(&k->svc.view, k->holders[i].node);
-		if (vm == NULL || vm->inc == k->holders[i].inc) {
+		vm = view_find(v, k->holders[i].node);
+		if (vm == NULL ? !forked : vm->inc == k->holders[i].inc) {
 			i++;
 			continue;
 		}
