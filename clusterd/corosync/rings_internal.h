@@ -28,10 +28,10 @@ struct gateway_id {
 
 struct rings_peer {
 	struct gateway_id id;
-	bool		 in_ring;	/* in the group since our ring began */
 	uint64_t	 since;		/* our first ring with it */
-	bool		 broken;	/* its stream is invalid */
 	struct wbuf	 partial;	/* the beginning of a record */
+	bool		 in_ring;	/* in the group since our ring began */
+	bool		 broken;	/* its stream is invalid */
 	/* Its RM_HELLO for the ring that is forming. */
 	bool		 greeted, quorum;
 	uint64_t	 number;
