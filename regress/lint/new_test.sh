@@ -8,7 +8,7 @@
 
 SRC=@SRC@
 O=@O@
-CLEAN=9ba21665
+CLEAN=9d9bd115
 OLDEST=532
 
 # newer PATTERN: the matching files that are not in the list.
