@@ -101,22 +101,28 @@ node_provider_event(struct node *n, const struct event *ev)
 	member_report(n->member, &r, &n->bus);
 }
 
+/* Is a member missing, and do those that we hear lack the votes for quorum? */
 static bool
-misses_member(const struct node *n)
+is_cut_off(const struct node *n)
 {
+	static const struct vote_nodes none;
 	const struct view *v = member_view(n->member);
+	struct vote_nodes heard = { .n = 0 };
 	struct provider_info p;
+	struct tally t;
 	uint16_t node;
 
+	if (v == NULL)
+		return false;
 	member_provider(n->member, n->now, &p);
-	for (unsigned i = 0; v != NULL && i < v->n; i++) {
+	for (unsigned i = 0; i < v->n; i++) {
 		node = v->members[i].node;
-		if (node != n->self &&
-		    (vote_has(&p.awaited, node) ||
-			member_session(n->member, node) != v->members[i].inc))
-			return true;
+		if (node == n->self ||
+		    (!vote_has(&p.awaited, node) &&
+			member_session(n->member, node) == v->members[i].inc))
+			vote_add(&heard, node);
 	}
-	return false;
+	return heard.n < v->n && !electorate_wins(&v->elect, &heard, &none, &t);
 }
 
 /*
@@ -129,12 +135,8 @@ node_provider_note(struct node *n, const struct note *note)
 {
 	if (note->type == NOTE_LEASE)
 		member_leased(n->member, note->ok, n->now);
-	if (n->conf->provider.kind == PROVIDER_NONE || lease_held(n->lease))
-		return;
-	/* Every view change spends the lease. */
-	if (lease_spent(n->lease) && note->type != NOTE_PEER_AWAITED)
-		return;
-	if (misses_member(n))
+	if (n->conf->provider.kind != PROVIDER_NONE && !lease_held(n->lease) &&
+	    is_cut_off(n))
 		fencing_stop_agents(n->fencing, &n->bus);
 }
 

@@ -238,12 +238,6 @@ lease_held(const struct lease *l)
 	return l->told;
 }
 
-bool
-lease_spent(const struct lease *l)
-{
-	return l->spent;
-}
-
 uint64_t
 lease_until(const struct lease *l)
 {

@@ -49,8 +49,6 @@ uint64_t lease_wait(const struct conf *);
  */
 void	 lease_renew(struct lease *, struct bus *);
 bool	 lease_held(const struct lease *);
-/* It was given up for the next view. */
-bool	 lease_spent(const struct lease *);
 /* Until then by our clock; 0: not held; UINT64_MAX: it needs nobody. */
 uint64_t lease_until(const struct lease *);
 /* The view that our beats vouch for; 0: none. */

@@ -115,11 +115,9 @@ member_held_until(const struct member *m, uint16_t node)
 void
 hold_entered(struct member *m, bool was_primary)
 {
-	uint64_t detection = conf_loss(m->conf) - provider_unused_wait(m);
-
 	if (!was_primary || m->view.primary)
 		return;
-	m->quorum_until = m->now - MIN(m->now, detection);
+	m->quorum_until = provider_quorum_until(m);
 	m->return_until = 0;
 }
 

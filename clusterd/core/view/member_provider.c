@@ -216,12 +216,15 @@ member_leased(struct member *m, bool held, uint64_t now)
 }
 
 uint64_t
-provider_unused_wait(const struct member *m)
+provider_quorum_until(const struct member *m)
 {
-	uint64_t since = m->provider.unleased_since;
 	uint64_t timeout = configured(m) ? m->conf->provider.timeout_us : 0;
+	uint64_t detection = conf_loss(m->conf) - timeout;
+	uint64_t until = m->now;
 
-	return since == 0 ? timeout : timeout - MIN(timeout, m->now - since);
+	if (configured(m) && m->provider.unleased_since != 0)
+		until = m->provider.unleased_since;
+	return until - MIN(until, detection);
 }
 
 /* The verdict. */

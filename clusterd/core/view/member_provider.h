@@ -35,8 +35,8 @@ bool	 provider_excuses(const struct member *, const struct peer *,
 	    uint64_t now);
 /* How much longer a coordinator may take, us. */
 uint64_t provider_delay(const struct member *);
-/* The part of provider_timeout that was not spent without a lease, us. */
-uint64_t provider_unused_wait(const struct member *);
+/* We had quorum at least until then; a wait may have delayed this view. */
+uint64_t provider_quorum_until(const struct member *);
 /* Applies the report to a ballot.  here: the voters that were counted. */
 void	 provider_advise(const struct member *, const struct round *,
 	    const struct vote_nodes *here, struct ballot *);

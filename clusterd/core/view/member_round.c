@@ -394,6 +394,7 @@ decide(struct member *m, struct bus *bus)
 	}
 	rd->revised = conf_commit_picked(m->conf_commit, &in.view);
 	vote_count(m, rd, prim.epoch != 0, &ballot);
+	rd->revised = NULL;
 	provider_decided(m, &ballot);
 	in.view.primary = ballot.primary;
 	if (prim.epoch == 0 || !has_state(rd, &prim))
