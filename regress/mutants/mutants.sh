@@ -53,7 +53,7 @@ by_model() {
 	cases=$("$dir/$1-$number" -l | sed -n 's/^ident: //p')
 	for tc in $(echo "$cases" | grep -xF "$first") $(echo "$cases" | grep -vxF "$first"); do
 		(cd "$dir/$number.run" && $limit "../$1-$number" \
-		    -r "../$number.result" "$tc") >"$dir/$number.log" 2>&1
+		    -r "$PWD/../$number.result" "$tc") >"$dir/$number.log" 2>&1
 		grep -q '^failed: ' "$dir/$number.result" &&
 		    echo "$1 $tc" && break
 	done
