@@ -72,6 +72,8 @@ endif
 # The same files, found by installing them elsewhere; their folders stay.  Empty files
 # replace the programs and libraries there, so nothing has to be built.
 BUILT := INSTALL_SBIN INSTALL_BIN INSTALL_LIB
+# These may be installed although their headers are missing now.
+OPTIONAL_SBIN := clusterd-corosync $(addprefix clusterd-provider-,corosync heartbeat tipc)
 uninstall:
 	[ -n "$(DESTDIR)" ] || $(sbindir)/mount.clusterd -u || :
 	e=$$(mktemp -d) && trap 'rm -rf "$$e"' EXIT && t=$$e/root && \
@@ -83,6 +85,7 @@ uninstall:
 	        rm -f $$t$(sbindir)/gfs2_grow; } && \
 	    (cd $$t && find . ! -type d) | sed 's/^\.//' | \
 	    while read -r f; do rm -f "$(DESTDIR)$$f"; done
+	for p in $(OPTIONAL_SBIN); do rm -f "$(DESTDIR)$(sbindir)/$$p"; done
 	rm -rf "$(DESTDIR)$(docdir)"
 	[ -n "$(DESTDIR)" ] || ldconfig
 

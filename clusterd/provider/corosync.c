@@ -15,6 +15,7 @@
 #include <err.h>
 #include <stdio.h>
 
+#include "base/usage.h"
 #include "output.h"
 
 static cmap_handle_t cmap;
@@ -83,7 +84,7 @@ changed(quorum_handle_t quorum, uint32_t quorate, uint64_t ring, uint32_t n,
 }
 
 int
-main(void)
+main(int argc, char *argv[])
 {
 	quorum_callbacks_t callbacks = { .quorum_notify_fn = changed };
 	quorum_handle_t quorum;
@@ -91,6 +92,8 @@ main(void)
 	uint32_t type;
 	int fd, quorate;
 
+	handle_version("clusterd-provider-corosync", argc, argv);
+	handle_help(OUTPUT_USAGE, "clusterd-interfaces", argc, argv);
 	check(cmap_initialize(&cmap), "cmap_initialize");
 	check(quorum_initialize(&quorum, &callbacks, &type),
 	    "quorum_initialize");

@@ -17,6 +17,7 @@
 #include <hb_api.h>
 #include <ocf/oc_event.h>
 
+#include "base/usage.h"
 #include "output.h"
 
 /* The library exports this function, but no header declares it. */
@@ -58,12 +59,14 @@ probe(ll_cluster_t *hb)
 }
 
 int
-main(void)
+main(int argc, char *argv[])
 {
 	ll_cluster_t *hb = ll_cluster_new("heartbeat");
 	oc_ev_t *ccm;
 	int fd;
 
+	handle_version("clusterd-provider-heartbeat", argc, argv);
+	handle_help(OUTPUT_USAGE, "clusterd-interfaces", argc, argv);
 	if (hb == NULL || hb->llc_ops->signon(hb, NULL) != HA_OK)
 		errx(1, "heartbeat is not running: systemctl start heartbeat");
 	if (oc_ev_register(&ccm) != 0 ||

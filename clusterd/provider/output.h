@@ -12,6 +12,9 @@
 
 #include "config/provider_report.h"
 
+#define OUTPUT_USAGE \
+	"usage: none; clusterd starts the program that membership.provider names\n"
+
 struct output {
 	enum provider_verdict verdict;	/* VERDICT_NONE: nothing to print */
 	char		 members[PROVIDER_LINE_MAX - sizeof("yes\n")];

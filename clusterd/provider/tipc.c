@@ -18,6 +18,7 @@
 #include <errno.h>
 #include <linux/tipc.h>
 
+#include "base/usage.h"
 #include "config/conf.h"
 #include "output.h"
 
@@ -122,6 +123,8 @@ main(int argc, char *argv[])
 	uint32_t type;
 	int fd;
 
+	handle_version("clusterd-provider-tipc", argc, argv);
+	handle_help(OUTPUT_USAGE, "clusterd-interfaces", argc, argv);
 	if (argc < 4)
 		usage();
 	type = TYPE_BASE + number(argv[1]);

@@ -216,7 +216,9 @@ packages_body() {
 	files gamma >before
 	use /root make
 	shared
-	for p in $(lab sh beta -- dpkg -L clusterd | grep bin/); do
+	# The package only suggests the libraries of these providers.
+	for p in $(lab sh beta -- dpkg -L clusterd | grep bin/ |
+	    grep -vE 'provider-(corosync|heartbeat)'); do
 		atf_check -o match:"^${p##*/} [0-9.]+\+[0-9]+\.[0-9a-f]{7}$" "$L" sh beta -- "$p" --version
 	done
 	# Purging works on an active node too.
