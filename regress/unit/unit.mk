@@ -7,8 +7,8 @@ SRCS_memory_test := clusterd/shared/heap.c
 SRCS_engine_link_test := clusterd/corosync/engine_link.c
 LDFLAGS_conf_prepare_test := -Xlinker --wrap=procfs_find_volume
 LDFLAGS_gateway_child_test := -Xlinker --wrap=proc_beside -Xlinker --wrap=proc_spawn_program
-LDFLAGS_transport_test := $(foreach f,bind gethostname sendmmsg sendto setsockopt \
-    socket,-Xlinker --wrap=$(f))
+LDFLAGS_transport_test := $(if $(findstring WITHOUT_TIPC,$(CPPFLAGS)),,\
+    $(foreach f,bind gethostname sendmmsg sendto setsockopt socket,-Xlinker --wrap=$(f)))
 LDFLAGS_fence_job_test := -Xlinker --wrap=clock_boot_us
 LDFLAGS_gateway_test := $(GATEWAY_LIBS) $(TEST_LIBS)
 
