@@ -80,6 +80,10 @@ node_conf(struct node *n, const struct conf *conf)
 	if (!conf_qdevice_eq(&old->qdevice, &conf->qdevice))
 		keep_quorum(n->conf, old);
 	node_timers_both(n, old);
+	/* The membership's deadlines depend on the provider. */
+	if (old->provider.kind != conf->provider.kind ||
+	    old->provider.timeout_us != conf->provider.timeout_us)
+		bus_note(&n->bus, NOTE_FITS, NULL, 0);
 	if (old->nbefore > 0)
 		link_moved(n->link, old);
 	link_conf(n->link);
