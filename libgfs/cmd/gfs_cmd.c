@@ -2,36 +2,63 @@
 /* Copyright (c) 2026 The clusterd authors */
 
 /*
- * gfs(8): administers a mounted volume.  It sends an ioctl(2) to a directory of
- * the volume (ctl.h), and the mount does the work.
+ * gfs(8): the table of subcommands, and their access to a mounted volume.  They
+ * send an ioctl(2) to a directory of the volume (ctl.h), and the mount does the
+ * work.
  */
+
+#include <sys/ioctl.h>
 
 #include <err.h>
 #include <errno.h>
 #include <fcntl.h>
-#include <unistd.h>
 
-#include "base/compat.h"
-#include "base/usage.h"
-#include "base/std_fds.h"
 #include "base/procfs.h"
-#include "libgfs/fuse/ctl.h"
+#include "base/std_fds.h"
+#include "base/usage.h"
+#include "gfs_cmd.h"
 
-static const char synopsis[] = "usage: gfs grow directory | device\n";
+/* A subcommand with several forms has a row for each. */
+static const struct command {
+	const char *name;
+	int (*run)(int, char **);
+	const char *arguments;
+} commands[] = {
+	{ "grow", cmd_grow, "directory | device" },
+};
 
-static void NORETURN
-usage(void)
+static const char *running; /* NULL: no subcommand was recognised */
+
+static const char *
+synopsis(void)
 {
-	fputs(synopsis, stderr);
+	static char text[2048];
+	size_t n = 0;
+
+	for (size_t i = 0; i < NITEMS(commands); i++) {
+		if (running != NULL && strcmp(running, commands[i].name) != 0)
+			continue;
+		n += (size_t)snprintf(text + n, sizeof(text) - n,
+		    "%s gfs %s %s\n", n == 0 ? "usage:" : "      ",
+		    commands[i].name, commands[i].arguments);
+		ASSERT(n < sizeof(text));
+	}
+	return text;
+}
+
+void
+cmd_usage(void)
+{
+	fputs(synopsis(), stderr);
 	exit(1);
 }
 
-/* The mount point of a device, or else the argument itself. */
-static char *
-directory_of(char *arg)
+int
+cmd_open_mounted(const char *arg, const char *verb)
 {
 	char *device = realpath(arg, NULL), *source, *dir = NULL;
 	struct procfs_mount m = { 0 };
+	int fd;
 
 	while (device != NULL && procfs_next_mount(&m)) {
 		if (dir != NULL || (m.volume & VOLUME_FUSE) == 0)
@@ -42,62 +69,56 @@ directory_of(char *arg)
 		free(source);
 	}
 	free(device);
-	return dir != NULL ? dir : arg;
-}
-
-static int
-grow(char *arg)
-{
-	struct gfs_ctl_grow g = { 0 };
-	int fd = open(directory_of(arg), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-
+	fd = open(dir != NULL ? dir : arg, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	if (fd == -1 && errno == ENOTDIR)
-		errx(1, "%s: not mounted here: mount the volume to grow it",
-		    arg);
+		errx(1, "%s: not mounted here: mount the volume to %s it", arg,
+		    verb);
 	if (fd == -1)
 		err(1, "%s", arg);
-	if (ioctl(fd, GFS_CTL_GROW, &g) == -1) {
-		if (errno == ENOTTY || errno == EINVAL || errno == EOPNOTSUPP)
-			errx(1,
-			    "%s: not mounted with this version of mount.gfs; "
-			    "for the kernel's gfs2, use gfs2_grow from "
-			    "gfs2-utils",
-			    arg);
-		if (errno == EPERM)
-			errx(1, "%s: only root may do this", arg);
-		err(1, "%s", arg);
-	}
-	close(fd);
-	if (g.added > 0)
-		printf("%s: %llu MB more\n", arg,
-		    (unsigned long long)(g.added >> 20));
-	if (g.error != 0) {
-		g.why[sizeof(g.why) - 1] = '\0';
-		errx(1, "%s: %s", arg, g.why);
-	}
-	if (g.added == 0)
-		printf("%s: the volume is as large as its device already\n",
-		    arg);
-	return fflush(stdout) == 0 ? 0 : 1;
+	free(dir);
+	return fd;
+}
+
+void
+cmd_ioctl(int fd, const char *arg, unsigned long request, void *data)
+{
+	if (ioctl(fd, request, data) != -1)
+		return;
+	if (errno == ENOTTY || errno == EINVAL || errno == EOPNOTSUPP)
+		errx(1, "%s: not mounted with this version of mount.gfs%s", arg,
+		    strcmp(running, "grow") != 0 ?
+			"" :
+			"; for the kernel's gfs2, use gfs2_grow from gfs2-utils");
+	if (errno == EPERM)
+		errx(1, "%s: only root may do this", arg);
+	err(1, "%s", arg);
 }
 
 int
 main(int argc, char **argv)
 {
-	int code = 0;
+	const char *name = argc > 1 ? argv[1] : "";
+	int code;
 
 	std_fds();
 	handle_version(getprogname(), argc, argv);
-	handle_help(synopsis, "gfs", argc, argv);
-	/* As in gfs2-utils, gfs2_grow takes any number of volumes. */
-	if (strcmp(getprogname(), "gfs2_grow") == 0) {
-		if (argc < 2 || argv[1][0] == '-')
-			usage();
-		while (*++argv != NULL)
-			code |= grow(*argv);
+	/* Under a name of gfs2-utils, the program is one subcommand. */
+	if (strcmp(getprogname(), "gfs2_grow") == 0)
+		name = "grow";
+	else if (argc > 1 && name[0] != '-') {
+		argc--;
+		argv++;
+	}
+	for (size_t i = 0; i < NITEMS(commands); i++) {
+		if (strcmp(name, commands[i].name) != 0)
+			continue;
+		running = name;
+		handle_help(synopsis(), "gfs", argc, argv);
+		code = commands[i].run(argc, argv);
+		if (fflush(stdout) != 0)
+			err(1, "standard output");
 		return code;
 	}
-	if (argc != 3 || strcmp(argv[1], "grow") != 0)
-		usage();
-	return grow(argv[2]);
+	handle_help(synopsis(), "gfs", argc, argv);
+	cmd_usage();
 }

@@ -23,6 +23,7 @@
 #include <errno.h>
 #include <stdio.h>
 
+#include "libgfs/format/layout.h"
 #include "libgfs/journal/mmp.h"
 #include "libgfs/inode/rgrp.h"
 
@@ -66,41 +67,17 @@ make_plan(const struct gfs *fs, struct plan *p)
 	p->each = p->space / p->n;
 }
 
-static void
-geometry(const struct gfs *fs, uint64_t addr, uint64_t len, struct rindex *ri)
-{
-	uint64_t space = (fs->bsize - OD_RGRP_SIZE) * GFS2_NBBY;
-	uint32_t bits = 1;
-
-	for (; space < len - bits; bits++)
-		space += (fs->bsize - OD_META_SIZE) * GFS2_NBBY;
-	ri->addr = addr;
-	ri->length = bits;
-	ri->data0 = addr + bits;
-	ri->data = (uint32_t)(len - bits) / GFS2_NBBY * GFS2_NBBY;
-	ri->bitbytes = ri->data / GFS2_NBBY;
-}
-
 /* grow.2.  Bypasses the cache: no node has ever read these blocks. */
 static int
 write_empty(struct gfs *fs, const struct rindex *ri, uint32_t skip)
 {
 	size_t len = (size_t)ri->length << fs->bshift;
-	struct rgrp_hdr h = { .free = ri->data,
-		.skip = skip,
-		.igeneration = 1,
-		.data0 = ri->data0,
-		.data = ri->data,
-		.bitbytes = ri->bitbytes };
 	uint8_t *p = dev_alloc(len);
-	uint32_t i;
 	int error;
 
 	if (p == NULL)
 		return ENOMEM;
-	rgrp_encode(&h, p);
-	for (i = 1; i < ri->length; i++)
-		meta_encode(p + ((size_t)i << fs->bshift), GFS2_METATYPE_RB, 0);
+	layout_empty_rgrp(ri, fs->bsize, skip, p);
 	error = dev_write(fs->dev, ri->addr << fs->bshift, p, len);
 	dev_free(p);
 	/* The write may still complete later, when the group is in use. */
@@ -210,7 +187,7 @@ grow_locked(struct gfs *fs, uint64_t *added)
 		return ENOMEM;
 	for (; error == 0 && b->n < BATCH && p.n > 0; b->n++, p.n--) {
 		len = p.n > 1 ? p.each : p.space;
-		geometry(fs, p.at, len, &b->ri[b->n]);
+		layout_rgrp(&b->ri[b->n], fs->bsize, p.at, len);
 		rindex_encode(&b->ri[b->n], b->entries + b->n * OD_RINDEX_SIZE);
 		error =
 		    write_empty(fs, &b->ri[b->n], p.n > 1 ? (uint32_t)len : 0);

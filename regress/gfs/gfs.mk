@@ -6,7 +6,7 @@ LDFLAGS_coherence_test := -Xlinker --wrap=cache_patch
 $(O)/regress/gfs/lockers_test.o: ALL_CPPFLAGS += $(FUSE_CFLAGS)
 
 $(call tests,regress/gfs,$(O)/regress/rig/gfs.a $(O)/regress/gfs/mount.a \
-    $(O)/libgfs/libgfs.a $(O)/clusterd/libclusterd.a -levent_core -lpthread)
+    $(GFS_TOOL_LIBS))
 $(foreach p,differ setidrace,\
     $(call prog,regress/gfs/mounted/$(p),regress/gfs/mounted/$(p).c,))
 

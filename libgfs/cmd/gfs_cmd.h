@@ -1,0 +1,27 @@
+/* SPDX-License-Identifier: ISC */
+/* Copyright (c) 2026 The clusterd authors */
+
+/*
+ * The subcommands of gfs(8).  Each has a file gfs_NAME.c, a function here and a
+ * row in gfs_cmd.c.  argv[0] is the subcommand's name, so getopt(3) works as
+ * usual; the result is the exit status.
+ */
+
+#ifndef GFS_CMD_H
+#define GFS_CMD_H
+
+#include "base/compat.h"
+
+int	 cmd_grow(int argc, char **argv);
+
+/* Prints the synopsis of the running subcommand, and exits with 1. */
+void	 cmd_usage(void) NORETURN;
+/*
+ * Opens a directory, or the mount point of a device.  Exits with a message if
+ * there is none; verb completes "mount the volume to ... it".
+ */
+int	 cmd_open_mounted(const char *arg, const char *verb);
+/* Sends a request of ctl.h.  Exits with a message about arg if it fails. */
+void	 cmd_ioctl(int fd, const char *arg, unsigned long request, void *);
+
+#endif /* GFS_CMD_H */

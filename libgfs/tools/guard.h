@@ -1,0 +1,62 @@
+/* SPDX-License-Identifier: ISC */
+/* Copyright (c) 2026 The clusterd authors */
+
+/*
+ * Keeps mkfs.gfs, gfs tune and fsck.gfs away from a mounted volume, and mounts
+ * away from them; guard.c has the rules.  All functions run in a fiber of
+ * tool_run(), and return 0 or an errno with a sentence in why, which does not
+ * begin with the device's name.
+ *
+ * The order: guard_open(); read; guard_begin(); write; guard_end();
+ * guard_close().  The device refuses writes outside of begin and end, and after
+ * the guard has lost the cluster.
+ */
+
+#ifndef GFS_GUARD_H
+#define GFS_GUARD_H
+
+#include "libgfs/env/dev.h"
+#include "libgfs/format/ondisk.h"
+#include "tool.h"
+
+#define GUARD_WHY	640	/* bytes that any sentence fits into */
+
+struct guard;
+
+struct guard_opts {
+	const char	*device;
+	const char	*socket;	/* of clusterd; NULL: the usual one */
+	/*
+	 * NULL, or a lock table that the volume is known by.  It is guarded if
+	 * the superblock is damaged or names no cluster.
+	 */
+	const char	*table;
+	bool		 readonly;	/* guard.3 does not apply */
+	bool		 alone;		/* --alone: see guard.3 */
+};
+
+/*
+ * Opens the device, whatever it holds.  EBUSY: the volume is in use, and why
+ * names the node.  ENOTCONN: the volume's cluster cannot be asked.
+ */
+int	 guard_open(struct tool *, const struct guard_opts *, struct guard **,
+	    char *why, size_t whylen);
+struct dev *guard_dev(const struct guard *);
+int	 guard_fd(const struct guard *);
+/*
+ * The superblock at the time of guard_open(), or NULL if it is not valid.  Its
+ * lockproto begins with "fsck_" if a tool was interrupted.
+ */
+const struct sb *guard_sb(const struct guard *);
+/* guard.4: makes the volume unmountable, then permits writes. */
+int	 guard_begin(struct guard *, char *why, size_t whylen);
+/*
+ * Flushes, writes the superblock with "lock_" in place of "fsck_", and flushes.
+ * sb NULL: the superblock is the one that the device has now.
+ */
+int	 guard_end(struct guard *, const struct sb *, char *why, size_t whylen);
+/* Why a write has failed with this error: the lost cluster, or strerror(). */
+const char *guard_strerror(const struct guard *, int error);
+void	 guard_close(struct guard *);	/* NULL is allowed */
+
+#endif /* GFS_GUARD_H */
