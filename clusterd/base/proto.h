@@ -197,7 +197,8 @@ enum msg_type {
 				   u8 flags, if any (GROUP_STATE) */
 	M_GROUP_SEND,		/* u32 gid; blob; u8 flags, if any (GROUP_SAFE) */
 	M_GROUP_LEAVE,		/* u32 gid */
-	M_LS_JOIN,		/* u32 lsid (client's number); u8 lvblen; str name */
+	M_LS_JOIN,		/* u32 lsid (client's number); u8 lvblen; str name;
+				   u8 flags (LS_OPEN_*) and u16 mode, if any */
 	M_LS_LEAVE,		/* u32 lsid */
 	M_LOCK,			/* u32 lsid; u32 lkid (client's); u8 mode;
 				   u32 flags; blob name */
@@ -255,6 +256,8 @@ enum msg_type {
 	M_LS_OPTIONS,		/* u32 lsid; u32 options (LS_*); no answer */
 	M_LOCK_BATCH,		/* n x { u32 type; blob request }; M_RESULT if
 				   n is 0                         [a mount] */
+	M_LS_RELEASE,		/* u32 force; str name            [admin] */
+	M_LS_PURGE,		/* u32 pid, 0: all; str name      [admin] */
 
 	/* engine -> client */
 	M_WELCOME = 2000,	/* u32 version; u16 node; str cluster; u8 rights;
@@ -334,6 +337,14 @@ enum pl_type {
 
 /* Options of M_LS_OPTIONS. */
 #define LS_FAIL_ABSENT	0x01	/* EHOSTDOWN instead of waiting for a fence */
+#define LS_PERSISTENT	0x80	/* persistent locks, and adoption of orphans */
+
+/* Flags of M_LS_JOIN. */
+#define LS_OPEN_KEEP	 0x01	/* this node stays a member until M_LS_RELEASE */
+#define LS_OPEN_EXCL	 0x02	/* only if it is not kept and has no orphans here */
+#define LS_OPEN_EXISTING 0x04	/* only if it is kept or has orphans here */
+#define LS_OPEN_MODE	 0x08	/* the mode restricts who may join */
+#define LS_OPEN_FLAGS	 0x0f
 
 /* How M_AST says that there is no lock: it ended now, or was not there before. */
 #define AST_OVER	1

@@ -198,12 +198,13 @@ enum cl_mode { CL_NL = 0, CL_CR, CL_CW, CL_PR, CL_PW, CL_EX };
 #define CL_LKF_QUECVT		0x00000010u
 #define CL_LKF_IVVALBLK		0x00000020u
 #define CL_LKF_CONVDEADLK	0x00000040u
-#define CL_LKF_PERSISTENT	0x00000080u	/* not yet: EOPNOTSUPP */
+#define CL_LKF_PERSISTENT	0x00000080u	/* needs CL_LS_PERSISTENT */
 #define CL_LKF_NODLCKWT		0x00000100u
 #define CL_LKF_EXPEDITE		0x00000400u
 #define CL_LKF_NOQUEUEBAST	0x00000800u
 #define CL_LKF_HEADQUE		0x00001000u
 #define CL_LKF_NOORDER		0x00002000u
+#define CL_LKF_ORPHAN		0x00004000u	/* adopt; needs the same */
 #define CL_LKF_ALTPR		0x00008000u
 #define CL_LKF_ALTCW		0x00010000u
 #define CL_LKF_FORCEUNLOCK	0x00020000u
@@ -237,14 +238,41 @@ struct cl_lockspace_ops {
 int	 cl_lockspace_join(struct cl *, const char *name, unsigned lvblen,
 	    const struct cl_lockspace_ops *, void *arg,
 	    struct cl_lockspace **);
-/* Force-unlocks what is held; freed after left(). */
+/* Unlocks what is held, or orphans it if persistent; freed after left(). */
 int	 cl_lockspace_leave(struct cl_lockspace *);
+
+/* A lockspace exists on a node while it is kept there, or has orphans there. */
+#define CL_OPEN_KEEP		0x01u	/* until cl_lockspace_release() */
+#define CL_OPEN_EXCL		0x02u	/* EEXIST if it exists on this node */
+#define CL_OPEN_EXISTING	0x04u	/* ENOENT unless it does */
+#define CL_OPEN_MODE		0x08u	/* restrict it, unless it is already */
+/*
+ * cl_lockspace_join() with flags.  mode is as for open(2), and counts with
+ * CL_OPEN_MODE.  An earlier daemon calls failed() with EPROTONOSUPPORT.
+ */
+int	 cl_lockspace_open(struct cl *, const char *name, unsigned lvblen,
+	    unsigned flags, unsigned mode, const struct cl_lockspace_ops *,
+	    void *arg, struct cl_lockspace **);
+/*
+ * Undoes one CL_OPEN_KEEP of this node.  The last one fails with EBUSY while
+ * the node has locks there; with force it succeeds, and purges the orphans.
+ */
+int	 cl_lockspace_release(struct cl *, const char *name, bool force,
+	    cl_done_fn, void *arg);
+/* Unlocks the orphans that process pid left on this node; pid 0: all. */
+int	 cl_lockspace_purge(struct cl *, const char *name, uint32_t pid,
+	    cl_done_fn, void *arg);
 
 /*
  * A request that would wait for the fence of a lost node fails with EHOSTDOWN.
  * Repeat the request after the next done().
  */
 #define CL_LS_FAIL_ABSENT	0x01u
+/*
+ * Allows root CL_LKF_PERSISTENT and CL_LKF_ORPHAN.  While a node has a persistent
+ * lock, its machine restarts if clusterd fails: see cl_lock(3).
+ */
+#define CL_LS_PERSISTENT	0x80u
 /* Replaces the options.  EAGAIN before the first done(), ENOENT after the end. */
 int	 cl_lockspace_options(struct cl_lockspace *, unsigned options);
 
@@ -277,6 +305,11 @@ int	 cl_convert(struct cl_lock *, enum cl_mode, unsigned flags,
 int	 cl_unlock(struct cl_lock *, unsigned flags, const uint8_t *lvb);
 /* EINVAL: nothing is under way. */
 int	 cl_cancel(struct cl_lock *);
+/*
+ * Ends the request or conversion that is under way with ETIMEDOUT, unless it
+ * completes within us microseconds.  EINVAL: neither is under way.
+ */
+int	 cl_lock_timeout(struct cl_lock *, uint64_t us);
 
 /* ---- fencing and node control: cl_fence.c ------------------------------- */
 
