@@ -52,6 +52,7 @@
 #include "libgfs/env/aio_queue.h"
 #include "libgfs/format/ondisk.h"
 #include "libgfs/common/stats.h"
+#include "libgfs/volume/in_memory.h"
 
 /* Exit codes of mount(8). */
 enum {
@@ -169,7 +170,15 @@ probe(const char *device, char *why, size_t len)
 	return ok;
 }
 
-/* Such a device can be opened for writing, and refuses each write. */
+/* Root could write to a file without write permission, but should not. */
+static bool
+file_protected(const char *path, const struct stat *st)
+{
+	return (st->st_mode & (S_IWUSR | S_IWGRP | S_IWOTH)) == 0 ||
+	    faccessat(AT_FDCWD, path, W_OK, AT_EACCESS) == -1;
+}
+
+/* A protected block device can be opened for writing, but refuses writes. */
 static void
 heed_protection(struct mount_opts *o)
 {
@@ -178,8 +187,10 @@ heed_protection(struct mount_opts *o)
 
 	if (fd == -1)
 		return;
-	if (fstat(fd, &st) == 0 && S_ISBLK(st.st_mode) &&
-	    ioctl(fd, BLKROGET, &ro) == 0 && ro != 0) {
+	if (fstat(fd, &st) == 0 &&
+	    (S_ISBLK(st.st_mode) ?
+		    ioctl(fd, BLKROGET, &ro) == 0 && ro != 0 :
+		    o->readonly && file_protected(o->device, &st))) {
 		if (!o->readonly)
 			warnx("%s is write-protected: mounting it read-only",
 			    o->device);
@@ -400,8 +411,14 @@ main_fiber(void *arg)
 	char why[512];
 	int error;
 
-	error = gfs_mount(w->env, w->gm, &w->fs, why, sizeof(why));
-	if (error != 0)
+	if (w->o->spectator)
+		error =
+		    mount_in_memory(w->env, w->gm, &w->fs, why, sizeof(why));
+	else
+		error = gfs_mount(w->env, w->gm, &w->fs, why, sizeof(why));
+	if (error == 0)
+		w->clustered = mount_is_shared(w->fs);
+	else
 		report(w,
 		    error == EROFS && w->o->readonly && !w->o->spectator ?
 			EX_DIRTY :

@@ -91,6 +91,9 @@ struct journal;
 struct log_header;
 int	 recovery_head(struct gfs *, const struct journal *,
 	    struct log_header *);
+/* recovery_replay() for a journal of jindex_open(). */
+int	 recovery_replay_open(struct gfs *, struct journal *, unsigned jid,
+	    bool *replayed);
 /* Has the journal moved on from this head?  False if it cannot be read. */
 bool	 recovery_passed(struct gfs *, const struct journal *,
 	    const struct log_header *);

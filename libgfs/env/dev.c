@@ -20,7 +20,7 @@
 #include <stdio.h>
 #include <unistd.h>
 
-#include "dev.h"
+#include "overlay.h"
 
 enum {
 	SECTOR = 512
@@ -28,6 +28,8 @@ enum {
 
 struct dev {
 	struct env *env;
+	unsigned refs;
+	struct overlay *overlay; /* takes the requests instead of fd; or NULL */
 	int fd;
 	bool owned; /* close it with the device */
 	bool readonly;
@@ -115,6 +117,7 @@ dev_open(struct env *env, const char *path, int fd_or_minus1, bool readonly,
 	if (d == NULL)
 		return ENOMEM;
 	d->env = env;
+	d->refs = 1;
 	d->readonly = readonly;
 	d->permit = !readonly;
 	if (fd_or_minus1 >= 0)
@@ -135,12 +138,52 @@ dev_open(struct env *env, const char *path, int fd_or_minus1, bool readonly,
 	return 0;
 }
 
+int
+dev_overlay(struct dev *below, size_t memory, struct dev **out)
+{
+	struct dev *d = malloc(sizeof(*d));
+
+	if (d == NULL)
+		return ENOMEM;
+	*d = (struct dev){ .env = below->env,
+		.refs = 1,
+		.overlay = overlay_new(below->env, below, memory),
+		.fd = below->fd,
+		.permit = true,
+		.size = below->size,
+		.sector = below->sector,
+		.direct_unit = below->direct_unit };
+	if (d->overlay == NULL) {
+		free(d);
+		return ENOMEM;
+	}
+	*out = d;
+	return 0;
+}
+
+struct overlay *
+overlay_of(const struct dev *d)
+{
+	ASSERT(d->overlay != NULL);
+	return d->overlay;
+}
+
+struct dev *
+dev_hold(struct dev *d)
+{
+	d->refs++;
+	return d;
+}
+
 void
 dev_close(struct dev *d)
 {
-	if (d == NULL)
+	if (d == NULL || --d->refs > 0)
 		return;
-	env_permit(d->env, d->fd, true); /* the number may be used again */
+	if (d->overlay != NULL)
+		overlay_free(d->overlay);
+	else /* The descriptor's number may be used again. */
+		env_permit(d->env, d->fd, true);
 	if (d->owned)
 		close(d->fd);
 	free(d);
@@ -249,7 +292,10 @@ dev_submit(struct dev *d, enum io_op op, uint64_t off, void *buf, size_t len,
 		env_io_done(d->env, b, error);
 		return;
 	}
-	env_submit(d->env, d->fd, op, off, buf, len, b);
+	if (d->overlay != NULL)
+		overlay_submit(d->overlay, op, off, buf, len, b);
+	else
+		env_submit(d->env, d->fd, op, off, buf, len, b);
 }
 
 /* One request that is waited for. */
@@ -304,7 +350,8 @@ void
 dev_permit(struct dev *d, bool on)
 {
 	d->permit = on && !d->readonly;
-	env_permit(d->env, d->fd, d->permit);
+	if (d->overlay == NULL)
+		env_permit(d->env, d->fd, d->permit);
 }
 
 bool

@@ -23,6 +23,8 @@ struct dev;
  */
 int	 dev_open(struct env *, const char *path, int fd_or_minus1,
 	    bool readonly, struct dev **);
+/* One more reference; dev_close() drops one. */
+struct dev *dev_hold(struct dev *);
 void	 dev_close(struct dev *);
 uint64_t dev_size(const struct dev *);	/* bytes */
 /* ... as it is now: it may have grown, and dev_size() says so from then on. */
@@ -57,6 +59,26 @@ void	 dev_submit(struct dev *, enum io_op, uint64_t off, void *buf,
 /* The write permit; true after dev_open() unless readonly. */
 void	 dev_permit(struct dev *, bool);
 bool	 dev_permitted(const struct dev *);
+
+/*
+ * A writable device on top of another, which it holds and only reads.  Writes
+ * go to memory and, beyond that many bytes, to a scratch file in $TMPDIR or
+ * /var/tmp; they fail with ENOSPC if that file cannot be made or written.  Reads
+ * see them.  Overlays can be stacked.  No other node may write to the device.
+ */
+int	 dev_overlay(struct dev *below, size_t memory, struct dev **);
+/*
+ * Finds the first run of written sectors of an overlay from byte *off on, of
+ * max bytes at most.  To list all: for (off = 0; dev_next_change(); off += len).
+ */
+bool	 dev_next_change(const struct dev *, uint64_t *off, size_t *len,
+	    size_t max);
+/*
+ * Reads of an overlay fail with EIO, after calling fn, once this range has
+ * changed on the device below.  Up to two ranges, compared in that order.
+ */
+int	 dev_watch(struct dev *, uint64_t off, size_t len);
+void	 dev_on_change(struct dev *, void (*fn)(void *), void *arg);
 
 /*
  * For tests: called before each request; a non-zero return fails it with that

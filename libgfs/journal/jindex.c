@@ -20,10 +20,6 @@
 
 #include "mmp.h"
 
-enum {
-	JOURNALS_MAX = 1024
-};
-
 #define JOURNAL_MIN (8ull << 20)
 #define JOURNAL_MAX (1ull << 30)
 
@@ -176,23 +172,32 @@ load_locked(struct gfs *fs, struct journal *j, char *why, size_t whylen)
 	return map_journal(fs, j, why, whylen);
 }
 
-static void
-journal_free(struct journal *j)
+void
+jindex_close(struct journal *j)
 {
 	inode_put(j->ip);
 	free(j->ext);
 	free(j);
 }
 
-/* Takes over the caller's reference to the inode, whatever happens. */
-static int
-load_one(struct gfs *fs, unsigned jid, struct ginode *ip, char *why,
+int
+jindex_open(struct gfs *fs, unsigned jid, struct journal **out, char *why,
     size_t whylen)
 {
-	struct journal *j = calloc(1, sizeof(*j)), **v;
+	struct journal *j;
+	struct ginode *ip;
 	struct gholder gh;
+	char name[32];
 	int error;
 
+	snprintf(name, sizeof(name), "journal%u", jid);
+	error = gfs_lookup(fs->jindex, name, &ip);
+	if (error != 0 && error != ENOENT)
+		snprintf(why, whylen, "cannot look up %s: %s", name,
+		    strerror(error));
+	if (error != 0)
+		return error;
+	j = calloc(1, sizeof(*j));
 	if (j == NULL) {
 		inode_put(ip);
 		snprintf(why, whylen, "out of memory");
@@ -209,23 +214,11 @@ load_one(struct gfs *fs, unsigned jid, struct ginode *ip, char *why,
 		error = load_locked(fs, j, why, whylen);
 		glock_release(&gh);
 	}
-	/* J2: recovery and jindex_add.c may load at the same time. */
-	if (error == 0 && jid < fs->njournals) {
-		journal_free(j);
-		return 0;
-	}
-	v = error != 0 ?
-	    NULL :
-	    reallocarray(fs->journals, fs->njournals + 1, sizeof(*v));
-	if (v == NULL) {
-		journal_free(j);
-		if (error == 0)
-			snprintf(why, whylen, "out of memory");
-		return error != 0 ? error : ENOMEM;
-	}
-	fs->journals = v;
-	v[fs->njournals++] = j;
-	return 0;
+	if (error != 0)
+		jindex_close(j);
+	else
+		*out = j;
+	return error;
 }
 
 /*
@@ -235,24 +228,29 @@ load_one(struct gfs *fs, unsigned jid, struct ginode *ip, char *why,
 int
 jindex_load(struct gfs *fs, char *why, size_t whylen)
 {
-	struct ginode *ip;
-	char name[32];
+	struct journal *j, **v;
 	unsigned jid;
 	int error;
 
 	while ((jid = fs->njournals) < JOURNALS_MAX) {
-		snprintf(name, sizeof(name), "journal%u", jid);
-		error = gfs_lookup(fs->jindex, name, &ip);
+		error = jindex_open(fs, jid, &j, why, whylen);
 		if (error == ENOENT)
 			break;
-		if (error != 0) {
-			snprintf(why, whylen, "cannot look up %s: %s", name,
-			    strerror(error));
-			return error;
-		}
-		error = load_one(fs, jid, ip, why, whylen);
 		if (error != 0)
 			return error;
+		/* J2: recovery and jindex_add.c may load at the same time. */
+		if (jid < fs->njournals) {
+			jindex_close(j);
+			continue;
+		}
+		v = reallocarray(fs->journals, jid + 1, sizeof(*v));
+		if (v == NULL) {
+			jindex_close(j);
+			snprintf(why, whylen, "out of memory");
+			return ENOMEM;
+		}
+		fs->journals = v;
+		v[fs->njournals++] = j;
 	}
 	if (fs->njournals == 0) {
 		snprintf(why, whylen, "the volume has no journal");
@@ -265,7 +263,7 @@ void
 jindex_free(struct gfs *fs)
 {
 	while (fs->njournals > 0)
-		journal_free(fs->journals[--fs->njournals]);
+		jindex_close(fs->journals[--fs->njournals]);
 	free(fs->journals);
 	fs->journals = NULL;
 }

@@ -294,13 +294,13 @@ clean_header(struct gfs *fs, const struct journal *j, unsigned jid,
 }
 
 static int
-replay_dirty(struct gfs *fs, unsigned jid, const struct log_header *head)
+replay_dirty(struct gfs *fs, const struct journal *j, unsigned jid,
+    const struct log_header *head)
 {
-	const struct journal *j = fs->journals[jid];
 	struct replay r = { .fs = fs, .j = j, .jid = jid };
 	int error;
 
-	if (fs->readonly || !dev_permitted(fs->dev)) {
+	if (!dev_permitted(fs->dev)) {
 		gfs_log(fs,
 		    "journal %u is dirty and cannot be replayed on a "
 		    "read-only device",
@@ -337,22 +337,21 @@ replay_dirty(struct gfs *fs, unsigned jid, const struct log_header *head)
 }
 
 int
-recovery_replay(struct gfs *fs, unsigned jid, bool *replayed)
+recovery_replay_open(struct gfs *fs, struct journal *j, unsigned jid,
+    bool *replayed)
 {
 	struct log_header head;
 	int error;
 
 	*replayed = false;
-	if (jid >= fs->njournals)
-		return ENOENT;
-	if (!jindex_take_head(fs->journals[jid], &head)) {
-		error = recovery_head(fs, fs->journals[jid], &head);
+	if (!jindex_take_head(j, &head)) {
+		error = recovery_head(fs, j, &head);
 		if (error != 0)
 			return error;
 	}
 	if (head.flags & GFS2_LOG_HEAD_UNMOUNT)
 		return 0;
-	error = replay_dirty(fs, jid, &head);
+	error = replay_dirty(fs, j, jid, &head);
 	if (error != 0) {
 		gfs_log(fs, "journal %u: not replayed: %s", jid,
 		    strerror(error));
@@ -360,4 +359,13 @@ recovery_replay(struct gfs *fs, unsigned jid, bool *replayed)
 	}
 	*replayed = true;
 	return 0;
+}
+
+int
+recovery_replay(struct gfs *fs, unsigned jid, bool *replayed)
+{
+	*replayed = false;
+	if (jid >= fs->njournals)
+		return ENOENT;
+	return recovery_replay_open(fs, fs->journals[jid], jid, replayed);
 }

@@ -12,14 +12,21 @@
 #include <stdio.h>
 
 #include "libgfs/journal/mmp.h"
+#include "in_memory.h"
 
 #define JOURNAL_US 60000000 /* another mount makes a journal */
 #define LOOK_US	   50000
 #define WAY_US	   1000000 /* a writer may take our journal's lock */
 
+enum {
+	OVERLAY_BYTES = 64 * 1024 * 1024 /* more goes to a scratch file */
+};
+
 struct mounting {
 	struct gfs *fs;
 	const struct gfs_mount *opts;
+	struct dev *dev;     /* NULL: opts names the device */
+	struct dev *overlay; /* for mount_in_memory(), or NULL */
 	char *why;
 	size_t whylen;
 	bool first;
@@ -43,9 +50,13 @@ open_device(struct mounting *m)
 {
 	struct gfs *fs = m->fs;
 	const struct gfs_mount *o = m->opts;
-	int error;
+	int error = 0;
 
-	error = dev_open(fs->env, o->device, o->fd, o->readonly, &fs->dev);
+	if (m->dev != NULL)
+		fs->dev = dev_hold(m->dev);
+	else
+		error =
+		    dev_open(fs->env, o->device, o->fd, o->readonly, &fs->dev);
 	if (error != 0)
 		return say(m, error, o->device == NULL ? "device" : o->device);
 	error = sb_read(fs, m->why, m->whylen);
@@ -321,8 +332,9 @@ not_replayed(struct mounting *m, unsigned jid, int error)
 
 	if (error == EROFS)
 		snprintf(m->why, m->whylen,
-		    "journal %u is dirty and the mount is read-only: mount once "
-		    "without spectator, and with a device that can be written, to replay it",
+		    "journal %u is dirty and the mount is read-only, like "
+		    "those of the other nodes: mount the volume read-write "
+		    "on one node, or unmount it on the others",
 		    jid);
 	else if (error != 0 && m->why[0] == '\0')
 		snprintf(m->why, m->whylen,
@@ -465,6 +477,31 @@ replay_joining(struct mounting *m)
 	return error != 0 ? error : replay_others(m);
 }
 
+/*
+ * A node that writes to the volume must first replay this dirty journal, which
+ * changes one of the two blocks of recovery_passed().
+ */
+static int
+watch_head(struct mounting *m, unsigned jid)
+{
+	struct gfs *fs = m->fs;
+	const struct journal *j = fs->journals[jid];
+	struct log_header h;
+	int error;
+
+	m->why[0] = '\0';
+	error = recovery_head(fs, j, &h);
+	if (error == 0)
+		error = dev_watch(m->overlay,
+		    jindex_map(j, (h.blkno + 1) % jindex_blocks(j))
+			<< fs->bshift,
+		    fs->bsize);
+	if (error == 0)
+		error = dev_watch(m->overlay,
+		    jindex_map(j, h.blkno) << fs->bshift, fs->bsize);
+	return error != 0 ? say(m, error, "journals") : EROFS;
+}
+
 static int
 replay(struct mounting *m)
 {
@@ -473,8 +510,11 @@ replay(struct mounting *m)
 
 	if (!m->first)
 		return replay_joining(m);
-	for (unsigned i = 0; i < fs->njournals && error == 0; i++)
+	for (unsigned i = 0; i < fs->njournals && error == 0; i++) {
 		error = replay_one(m, i);
+		if (error == EROFS && m->overlay != NULL)
+			error = watch_head(m, i);
+	}
 	if (error == 0)
 		error = say(m, recover_first_done(fs), "first mounter");
 	if (error == 0)
@@ -628,22 +668,18 @@ stop(struct gfs *fs)
 	return error;
 }
 
-int
-gfs_mount(struct env *env, const struct gfs_mount *opts, struct gfs **out,
-    char *why, size_t whylen)
+static int
+new_fs(struct mounting *m, struct env *env)
 {
-	struct mounting m = { .opts = opts, .why = why, .whylen = whylen };
-	struct gfs *fs;
-	int error;
+	const struct gfs_mount *opts = m->opts;
+	struct gfs *fs = calloc(1, sizeof(*fs));
 
-	*out = NULL;
-	why[0] = '\0';
-	fs = calloc(1, sizeof(*fs));
+	m->why[0] = '\0';
 	if (fs == NULL) {
-		snprintf(why, whylen, "out of memory");
+		snprintf(m->why, m->whylen, "out of memory");
 		return ENOMEM;
 	}
-	m.fs = fs;
+	m->fs = fs;
 	fs->env = env;
 	fs->readonly = opts->readonly;
 	fs->noatime = opts->noatime;
@@ -661,29 +697,43 @@ gfs_mount(struct env *env, const struct gfs_mount *opts, struct gfs **out,
 	waitq_init(&fs->verdicts);
 	waitq_init(&fs->ending.wq);
 	init_holders(fs);
-	gholder_init(&m.unchecked);
-	error = open_device(&m);
+	gholder_init(&m->unchecked);
+	return 0;
+}
+
+static int
+mount_steps(struct mounting *m, struct env *env, struct gfs **out)
+{
+	struct gfs *fs;
+	int error;
+
+	*out = NULL;
+	error = new_fs(m, env);
+	if (error != 0)
+		return error;
+	fs = m->fs;
+	error = open_device(m);
 	if (error == 0)
-		error = join(&m);
+		error = join(m);
 	if (error == 0)
-		error = first_locks(&m);
+		error = first_locks(m);
 	if (error == 0)
-		error = system_files(&m);
-	glock_release(&m.unchecked);
+		error = system_files(m);
+	glock_release(&m->unchecked);
 	if (error == 0)
-		error = own_journal(&m);
+		error = own_journal(m);
 	if (error == 0)
-		error = right_disk(&m);
+		error = right_disk(m);
 	if (error == 0)
-		error = replay(&m);
+		error = replay(m);
 	if (error == 0)
-		error = read_again(&m);
+		error = read_again(m);
 	if (error == 0)
-		error = own_files(&m);
+		error = own_files(m);
 	if (error == 0)
-		error = start(&m);
+		error = start(m);
 	if (error == 0)
-		error = read_root(&m);
+		error = read_root(m);
 	if (error != 0) {
 		stop(fs);
 		tear_down(fs);
@@ -692,6 +742,163 @@ gfs_mount(struct env *env, const struct gfs_mount *opts, struct gfs **out,
 	glock_release(&fs->gh_mount);
 	*out = fs;
 	return 0;
+}
+
+int
+mount_dev(struct env *env, struct dev *dev, const struct gfs_mount *opts,
+    struct gfs **out, char *why, size_t whylen)
+{
+	struct mounting m = { .opts = opts, .dev = dev, .whylen = whylen };
+
+	m.why = why;
+	return mount_steps(&m, env, out);
+}
+
+int
+gfs_mount(struct env *env, const struct gfs_mount *opts, struct gfs **out,
+    char *why, size_t whylen)
+{
+	return mount_dev(env, NULL, opts, out, why, whylen);
+}
+
+static void
+outdated(void *arg)
+{
+	gfs_withdraw(arg,
+	    "another mount has written to the volume, so the replay in memory "
+	    "is out of date: unmount the volume here, and mount it again");
+}
+
+/*
+ * A member that hid its replay would let a writer in without one.  So the mount
+ * leaves the lock space, and relies on watch_head() instead.
+ */
+int
+mount_in_memory(struct env *env, const struct gfs_mount *opts, struct gfs **out,
+    char *why, size_t whylen)
+{
+	struct gfs_mount o = *opts;
+	struct mounting m = { .opts = &o, .why = why, .whylen = whylen };
+	int error;
+
+	*out = NULL;
+	o.readonly = true;
+	error = dev_open(env, o.device, o.fd, true, &m.dev);
+	if (error == 0)
+		error = dev_overlay(m.dev, OVERLAY_BYTES, &m.overlay);
+	if (error != 0)
+		snprintf(why, whylen, "opening the device: %s",
+		    strerror(error));
+	else
+		error = mount_steps(&m, env, out);
+	if (error == EROFS && m.first) {
+		o.lm = &lm_none;
+		error = mount_dev(env, m.overlay, &o, out, why, whylen);
+		if (error == 0) {
+			dev_on_change(m.overlay, outdated, *out);
+			gfs_log(*out,
+			    "the journals were replayed in memory only; the "
+			    "device is unchanged");
+		}
+	}
+	dev_close(m.overlay);
+	dev_close(m.dev);
+	return error;
+}
+
+bool
+mount_is_shared(struct gfs *fs)
+{
+	return fs->lmops->clustered(fs->lm);
+}
+
+static void
+keep_first_line(void *arg, const char *line)
+{
+	struct mounting *m = arg;
+
+	if (m->why[0] == '\0')
+		strlcpy(m->why, line, m->whylen);
+}
+
+/* Maps the ways in which a mount reports damage to EUCLEAN. */
+static int
+as_damage(const struct gfs *fs, int error)
+{
+	if (error == ESTALE || error == ELOOP || error == ENOTDIR ||
+	    (error != 0 && fs->damaged))
+		return EUCLEAN;
+	return error;
+}
+
+/*
+ * Damage withdraws a mount, and a replay may add journals; so each journal gets
+ * a new mount.  *named is the number of journals in jindex.
+ */
+static int
+replay_alone(struct mounting *m, struct env *env, struct replayed *r,
+    uint32_t *named)
+{
+	struct journal *j = NULL;
+	struct gfs *fs;
+	int error = new_fs(m, env);
+
+	if (error != 0)
+		return error;
+	fs = m->fs;
+	error = open_device(m);
+	if (error == 0)
+		error = join(m);
+	if (error == 0)
+		error =
+		    say(m, inode_get(fs, fs->sb.master.addr, 0, &fs->master),
+			"master directory");
+	if (error == 0)
+		error = find(m, fs->master, "jindex", &fs->jindex);
+	if (error == 0) {
+		r->error = jindex_open(fs, r->jid, &j, m->why, m->whylen);
+		if (!fs->jindex->known)
+			error = say(m, r->error, "jindex");
+		*named = MAX(fs->jindex->entries, 2u) - 2;
+	}
+	if (j != NULL) {
+		r->error = recovery_replay_open(fs, j, r->jid, &r->dirty);
+		jindex_close(j);
+	}
+	r->error = as_damage(fs, r->error);
+	error = error == ENOENT ? EUCLEAN : as_damage(fs, error);
+	tear_down(fs);
+	dev_permit(m->dev, true);
+	return error;
+}
+
+int
+mount_replay_all(struct env *env, struct dev *dev,
+    void (*fn)(void *, const struct replayed *), void *arg, char *why,
+    size_t whylen)
+{
+	struct mounting m = { .dev = dev, .whylen = whylen };
+	const struct gfs_mount opts = { .readonly = true,
+		.lm = &lm_none,
+		.cache_bytes = 1, /* the minimum */
+		.log = keep_first_line,
+		.log_arg = &m };
+	uint32_t named = 1, found = 0;
+	struct replayed r;
+	int error = 0;
+
+	m.opts = &opts;
+	m.why = why;
+	for (unsigned jid = 0;
+	     error == 0 && found < named && jid < JOURNALS_MAX; jid++) {
+		r = (struct replayed){ .jid = jid, .why = why };
+		error = replay_alone(&m, env, &r, &named);
+		if (error == 0 && r.error != ENOENT) {
+			found++;
+			fn(arg, &r);
+		}
+	}
+	return error;
 }
 
 int

@@ -360,7 +360,7 @@ ATF_TC_BODY(readonly, tc)
 
 	die(&d, 4096, 3, 0);
 	world_open(&r.w, "volume");
-	r.w.fs.readonly = true;
+	dev_permit(r.w.fs.dev, false);
 	world_run(&r.w, replay_main, &r);
 	ATF_CHECK_EQ(EROFS, r.error);
 	world_close(&r.w);
