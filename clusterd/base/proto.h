@@ -258,6 +258,8 @@ enum msg_type {
 				   n is 0                         [a mount] */
 	M_LS_RELEASE,		/* u32 force; str name            [admin] */
 	M_LS_PURGE,		/* u32 pid, 0: all; str name      [admin] */
+	M_LS_OWNER,		/* u32 lsid; u64 owner of the requests that follow,
+				   0: none; no answer */
 
 	/* engine -> client */
 	M_WELCOME = 2000,	/* u32 version; u16 node; str cluster; u8 rights;
@@ -345,6 +347,9 @@ enum pl_type {
 #define LS_OPEN_EXISTING 0x04	/* only if it is kept or has orphans here */
 #define LS_OPEN_MODE	 0x08	/* the mode restricts who may join */
 #define LS_OPEN_FLAGS	 0x0f
+
+/* Of M_LS_OWNER: an owner that no other connection can name. */
+#define OWNER_CONNECTION UINT64_MAX
 
 /* How M_AST says that there is no lock: it ended now, or was not there before. */
 #define AST_OVER	1

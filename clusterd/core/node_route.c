@@ -224,6 +224,7 @@ handle_request(struct node *n, const struct note *note)
 		node_grant_lease(n, note);
 		break;
 	case M_LS_OPTIONS:
+	case M_LS_OWNER:
 	case M_LOCK:
 	case M_CONVERT:
 	case M_UNLOCK:

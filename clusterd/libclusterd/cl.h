@@ -39,6 +39,7 @@ struct cl_lockspace {
 	bool			 joined;	/* done() was called */
 	bool			 ending;	/* leaving, or failed */
 	uint32_t		 next_lkid;
+	uint64_t		 owner;		/* as last sent */
 	struct cl_lock_tree	 locks;
 	LIST_HEAD(, cl_plock_ask) plocks;
 	struct cl_lockspace_ops	 ops;

@@ -122,6 +122,28 @@ cl_lockspace_options(struct cl_lockspace *ls, unsigned options)
 	return cl_send(ls->cl, M_LS_OPTIONS, 0, &w);
 }
 
+/* An older daemon refuses the message, and detects no deadlocks. */
+int
+cl_lockspace_owner(struct cl_lockspace *ls, uint64_t owner)
+{
+	struct wbuf w;
+	int error;
+
+	if (ls->cl->dead)
+		return ENOTCONN;
+	if (ls->ending || !ls->joined)
+		return ls->ending ? ENOENT : EAGAIN;
+	if (owner == ls->owner)
+		return 0;
+	wbuf_init(&w, 16);
+	wbuf_u32(&w, ls->lsid);
+	wbuf_u64(&w, owner);
+	error = cl_send(ls->cl, M_LS_OWNER, 0, &w);
+	if (error == 0)
+		ls->owner = owner;
+	return error;
+}
+
 int
 cl_lock(struct cl_lockspace *ls, const void *name, size_t namelen,
     enum cl_mode mode, unsigned flags,

@@ -200,6 +200,7 @@ enum cl_mode { CL_NL = 0, CL_CR, CL_CW, CL_PR, CL_PW, CL_EX };
 #define CL_LKF_CONVDEADLK	0x00000040u
 #define CL_LKF_PERSISTENT	0x00000080u	/* needs CL_LS_PERSISTENT */
 #define CL_LKF_NODLCKWT		0x00000100u
+#define CL_LKF_NODLCKBLK	0x00000200u
 #define CL_LKF_EXPEDITE		0x00000400u
 #define CL_LKF_NOQUEUEBAST	0x00000800u
 #define CL_LKF_HEADQUE		0x00001000u
@@ -275,6 +276,14 @@ int	 cl_lockspace_purge(struct cl *, const char *name, uint32_t pid,
 #define CL_LS_PERSISTENT	0x80u
 /* Replaces the options.  EAGAIN before the first done(), ENOENT after the end. */
 int	 cl_lockspace_options(struct cl_lockspace *, unsigned options);
+
+/*
+ * Each later cl_lock() and cl_convert() gives its lock this owner; 0: none.  If
+ * owners wait for each other, the youngest wait fails with EDEADLK.  A number
+ * means the same owner on all nodes.  Errors: as cl_lockspace_options().
+ */
+#define CL_OWNER_CONNECTION	UINT64_MAX	/* unique to this connection */
+int	 cl_lockspace_owner(struct cl_lockspace *, uint64_t owner);
 
 struct cl_lock;
 

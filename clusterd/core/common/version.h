@@ -64,6 +64,8 @@
 #define FEATURE_EARLY	UINT64_C(131072)
 /* Members follow a membership provider's advice (member_provider.c). */
 #define FEATURE_PROVIDER UINT64_C(262144)
+/* Nodes search for deadlocks among the owners of locks (dlm_deadlock.c). */
+#define FEATURE_DEADLOCK UINT64_C(1048576)
 /* Links may have TIPC addresses (base/transport.h). */
 #define FEATURE_TIPC	UINT64_C(4194304)
 /* Feature bits we have, in views, too. */

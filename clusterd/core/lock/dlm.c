@@ -188,6 +188,7 @@ ls_dispatch(struct dlm_ls *ls, uint16_t node, const uint8_t *data, size_t len)
 		recover_message(ls, node, &m, &r);
 		break;
 	case DM_LEFT:
+	case DM_SEARCH:
 	case DM_MAX:
 		break;
 	}

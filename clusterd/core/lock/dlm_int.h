@@ -11,6 +11,8 @@
  *	dlm_dir.c	who masters what: directory, lookups
  *	dlm_claim.c	the second keeper of a directory entry
  *	dlm_absent.c	operations while a lost member is not fenced
+ *	dlm_owner.c	owners of locks; answers to a deadlock search
+ *	dlm_deadlock.c	the coordinator of that search
  *	dlm_recover.c	stages of recovery
  *	dlm_commit.c	the last stage: new masters take over
  *	dlm_space.c	lockspaces come, stop, run and go
@@ -74,6 +76,7 @@ struct lock {
 	struct rsb	*rsb;
 	struct user	*user;
 	struct place	*place;		/* while it converts or waits */
+	struct owned	*owned;		/* NULL: it has no owner */
 	uint64_t	 id;		/* by the holder's node, never reused */
 	uint64_t	 since;
 	uint64_t	 epoch;		/* of the lockspace when op was sent, or
@@ -123,6 +126,7 @@ struct user {
 	bool		 fail_absent;	/* it has set LS_FAIL_ABSENT */
 	bool		 gone;		/* what is left is being unlocked */
 	bool		 scanned;	/* ... every lock has been told to */
+	uint64_t	 owner;		/* of its next requests, or 0 */
 	uint64_t	 scan;		/* next lkid to look at */
 	struct dlm_ls	*ls;
 	struct lock_lkids locks;
@@ -282,6 +286,7 @@ struct dlm {
 	struct ls_list	 spaces;
 	struct ls_list	 dying;
 	struct user_tree users;
+	struct deadlock	*deadlock;
 	unsigned	 ngone;		/* users not scanned yet */
 	uint32_t	 nextgone;	/* key of the next one */
 	uint64_t	 moved;		/* DLM_NAMES_MOVED, but in tests */

@@ -326,6 +326,7 @@ struct args {
 	uint32_t lkid;
 	int mode;
 	uint32_t flags;
+	uint64_t owner;
 	bool haslvb;
 	uint8_t lvb[DLM_LVB_MAX];
 	const uint8_t *name;
@@ -340,6 +341,10 @@ parse(const struct note *n, struct args *a)
 	memset(a, 0, sizeof(*a));
 	rbuf_init(&r, n->data, n->len);
 	a->lsid = rbuf_u32(&r);
+	if (n->msgtype == M_LS_OWNER) {
+		a->owner = rbuf_u64(&r);
+		return rbuf_done(&r);
+	}
 	if (n->msgtype != M_LS_OPTIONS)
 		a->lkid = rbuf_u32(&r);
 	if (n->msgtype == M_LOCK || n->msgtype == M_CONVERT)
@@ -520,6 +525,10 @@ proc_request(struct dlm *d, struct dlm_ls *ls, const struct note *n)
 	}
 	if (n->msgtype == M_LS_OPTIONS) {
 		u->fail_absent = (a.flags & LS_FAIL_ABSENT) != 0;
+		return;
+	}
+	if (n->msgtype == M_LS_OWNER) {
+		u->owner = a.owner;
 		return;
 	}
 	lk = user_lock(u, a.lkid);

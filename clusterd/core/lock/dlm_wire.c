@@ -47,6 +47,7 @@ static const uint16_t fields[DM_MAX] = {
 	[DM_LEFT] = F_LOCK | F_MODE | F_RECORDS,
 	[DM_CLAIM] = F_LOCK | F_NAME,
 	[DM_NOTED] = F_LOCK | F_NAME,
+	[DM_SEARCH] = F_RECORDS,
 };
 
 /* A record of DM_LOCKS. */

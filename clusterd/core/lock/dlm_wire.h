@@ -39,6 +39,8 @@ enum dlm_msg_type {
 	/* FEATURE_EARLY */
 	DM_CLAIM,	/* keeper -> second keeper: I will master name; id */
 	DM_NOTED,	/* second keeper -> keeper: claim id is on record */
+	/* FEATURE_DEADLOCK */
+	DM_SEARCH,	/* of no lockspace: see dlm_deadlock.h */
 	DM_MAX
 };
 
