@@ -13,7 +13,7 @@
  * as it has its journal (device_check_start()), so an idle mount is visible.
  *
  * mmp.1  The first mounter refuses if an unclean journal belongs to a group
- *        that this machine was never in.
+ *        that this machine was never in, and that its cluster does not know.
  * mmp.2  Clean journals, and unmarked ones (from the kernel or an earlier
  *        version), never block a mount.
  * mmp.3  If this machine was in the group, the group has crashed, since our
@@ -29,6 +29,8 @@
  * mmp.7  A mount withdraws before it writes if it finds a foreign header in the
  *        place of its last or its next header.  This stops two simultaneous
  *        first mounters, and a mount that was wrongly assumed dead.
+ * mmp.8  A mount stores its group in the cluster before it writes a header.  So
+ *        any node can follow the only mount of a volume, while the cluster runs.
  */
 
 #include <sys/random.h>
@@ -136,6 +138,13 @@ set_mark(struct gfs *fs, struct log_mark *m)
 	*jindex_mark(fs->journals[fs->jid]) = *m;
 }
 
+/* mmp.8.  Stores the number, or with 0 returns the stored one. */
+static uint64_t
+cluster_group(struct gfs *fs, uint64_t number)
+{
+	return fs->lmops->group != NULL ? fs->lmops->group(fs->lm, number) : 0;
+}
+
 /* The newest header of each journal. */
 struct heads {
 	struct log_header *h;
@@ -239,6 +248,7 @@ static int
 check_groups(struct gfs *fs, const struct heads *v, char *why, size_t whylen)
 {
 	const struct log_header *last = NULL, *h;
+	uint64_t stored = cluster_group(fs, 0);
 	struct log_mark m;
 	unsigned i;
 	int error;
@@ -248,7 +258,7 @@ check_groups(struct gfs *fs, const struct heads *v, char *why, size_t whylen)
 		if (h->mark.session == 0 || machine() == 0 || /* mmp.5 */
 		    h->mark.table != table_sum(fs))	      /* mmp.6 */
 			continue;
-		if (!ours(v, h->mark.group)) {
+		if (h->mark.group != stored && !ours(v, h->mark.group)) {
 			if (in_use(h))
 				return refuse(fs, h, false, why, whylen);
 			continue;
@@ -264,6 +274,8 @@ check_groups(struct gfs *fs, const struct heads *v, char *why, size_t whylen)
 	for (i = 0; i < v->n; i++)
 		add_group(&m, &v->h[i].mark);
 	set_mark(fs, &m);
+	if (m.group != stored)
+		(void)cluster_group(fs, m.group);
 	return 0;
 }
 
@@ -317,6 +329,8 @@ mmp_join(struct gfs *fs, const struct log_mark *theirs)
 	add_group(&m, theirs);
 	add_group(&m, &h.mark);
 	set_mark(fs, &m);
+	if (theirs->session == 0)
+		(void)cluster_group(fs, m.group);
 	return 0;
 }
 

@@ -26,6 +26,7 @@
 #include <stdio.h>
 #include <unistd.h>
 
+#include "base/buf.h"
 #include "libclusterd/clusterd.h"
 #include "libgfs/env/env_host.h"
 #include "lock_cluster.h"
@@ -64,6 +65,9 @@ struct lm {
 	bool withdrawn; /* L4 */
 	bool inquorate;
 	struct writes *writes;
+	char key[CL_KEY_MAX + 1]; /* of cluster_group() */
+	uint64_t group;
+	bool group_pending;
 	int error;
 	char why[256];
 };
@@ -433,6 +437,7 @@ cluster_mount(struct lm **out, const char *table, const struct lm_up *up,
 		lm_free(lm);
 		return EINVAL;
 	}
+	snprintf(lm->key, sizeof(lm->key), "clusterd.gfs/%s", name);
 	cl_on_lost(lm->cl, got_lost, lm);
 	lm->ev = event_new(o->event_base, cl_fd(lm->cl), EV_READ | EV_PERSIST,
 	    readable, lm);
@@ -654,6 +659,39 @@ cluster_all_look(struct lm *lm)
 }
 
 static void
+got_group(void *arg, int error, const char *why, const struct cl_kv_entry *e)
+{
+	struct lm *lm = arg;
+	struct rbuf r;
+
+	if (error == 0 && e != NULL) {
+		rbuf_init(&r, e->data, e->len);
+		lm->group = rbuf_u64(&r);
+	}
+	lm->group_pending = false;
+	env_wake_all(lm->env, &lm->wq);
+}
+
+/* A failure only makes multi-mount protection stricter (mmp.8). */
+static uint64_t
+cluster_group(struct lm *lm, uint64_t number)
+{
+	uint64_t value = htobe64(number);
+
+	lm->group = 0;
+	if (number == 0)
+		lm->group_pending =
+		    cl_kv_get(lm->cl, lm->key, 0, got_group, lm) == 0;
+	else
+		lm->group_pending =
+		    cl_kv_put(lm->cl, lm->key, &value, sizeof(value), 0, 0,
+			got_group, lm) == 0;
+	while (lm->group_pending && !lm->dead)
+		env_wait(lm->env, &lm->wq, UINT64_MAX);
+	return lm->group;
+}
+
+static void
 got_plock(void *arg, int error, const struct cl_plock *found)
 {
 	struct asked *a = arg;
@@ -727,4 +765,5 @@ const struct lm_ops lm_cluster = {
 	.plock_cancel = cluster_plock_cancel,
 	.all_look = cluster_all_look,
 	.stuck = cluster_stuck,
+	.group = cluster_group,
 };

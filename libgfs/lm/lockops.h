@@ -164,6 +164,11 @@ struct lm_ops {
 	bool	(*all_look)(struct lm *);
 	/* After withdraw: its process cannot end.  NULL: there are no others. */
 	void	(*stuck)(struct lm *, const char *why);
+	/*
+	 * Stores a number for the volume's next mounts, or with 0 returns the stored
+	 * one, or 0 (fiber context).  NULL: nothing is stored.
+	 */
+	uint64_t (*group)(struct lm *, uint64_t number);
 };
 
 extern const struct lm_ops lm_none, lm_cluster;

@@ -81,13 +81,6 @@ sed "s|$O/sbin/||; s|$D/volume|/dev/sdb|" "$D/cluster.yaml"
 for n in alpha beta gamma; do
 	start_clusterd $n || fail "$n does not start"
 done
-say "Once, all nodes mount the volume together, so that it knows them after a crash."
-for n in alpha beta gamma; do
-	types $n "mount -t gfs $(cat "$D/loop") /srv/data" || fail "no volume"
-done
-for n in alpha beta gamma; do
-	types $n "umount /srv/data" || fail "the volume stays mounted"
-done
 for n in alpha beta gamma; do
 	start_pacemaker $n || fail "pacemaker does not start on $n"
 done

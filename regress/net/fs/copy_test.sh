@@ -69,6 +69,22 @@ refused_cleanup() {
 	return "$found"
 }
 
+# A resource manager mounts the volume on one node at a time.
+atf_test_case successor cleanup
+successor_head() { needs 240 mkfs.gfs2 losetup; }
+successor_body() {
+	up copy-next -n 3 --size 100
+	quorate
+	atf_check -o ignore -e ignore "$L" mount alpha
+	# shellcheck disable=SC2016
+	atf_check "$L" sh alpha -- sh -c 'seq 40 >/srv/data/f; sync /srv/data/f'
+	atf_check -o ignore "$L" kill alpha
+	atf_check -o ignore -e ignore "$L" mount beta
+	files beta
+}
+successor_cleanup() { cleanup; }
+
 atf_init_test_cases() {
 	atf_add_test_case refused
+	atf_add_test_case successor
 }
