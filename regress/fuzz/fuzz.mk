@@ -8,6 +8,7 @@
 FUZZ_SECONDS	?= 60
 FUZZ_TARGETS	:= datagram peer ordered client msg conf confmsg store ondisk corosync \
 		   clmsg fence journal qdevice qdisk witness words metadata capture provider rings
+FUZZ_TARGETS	+= $(if $(HAVE_QB),channel)
 TARGETS		?= $(FUZZ_TARGETS)
 
 # The additional sources and libraries of each target.
@@ -43,6 +44,8 @@ FUZZ_SRCS_corosync := $(RINGS_SRCS) \
 		   $(patsubst %,clusterd/base/%.c,address hello ipc log loop msg) \
 		   $(FUZZ_CONF)
 FUZZ_LIBS_corosync := $(LOOP_LIBS)
+FUZZ_SRCS_channel := clusterd/corosync/channel.c $(patsubst %,clusterd/base/%.c,buf log loop)
+FUZZ_LIBS_channel := $(LOOP_LIBS) -lqb
 FUZZ_LIBS_conf	:= -lyaml
 FUZZ_LIBS_metadata := -lexpat
 

@@ -25,6 +25,7 @@ corpus_body() {
 		t=${t%_fuzz.c}
 		case $t in
 		conf)	replays conf $SRC/regress/conf/golden ;;
+		channel) [ ! -x $O/sbin/clusterd-corosync ] || replays $t ;;
 		*)	replays $t ;;
 		esac
 	done
