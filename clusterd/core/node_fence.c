@@ -124,7 +124,8 @@ node_fence_event(struct node *n, const struct event *ev)
 void
 node_fence_halt(struct node *n)
 {
-	fencing_halt(n->fencing, &n->bus);
+	fencing_halt(n->fencing, "fencing has changed in cluster.yaml",
+	    &n->bus);
 }
 
 void

@@ -432,14 +432,8 @@ fencing_stop_agents(struct fencing *f, struct bus *bus)
 		/* Begun again later.  A claim stays valid within its view. */
 		if (v->run.on || (!f->primary && v->start_at == UINT64_MAX))
 			v->start_at = bus->now;
-		run_cancel(f, v, bus);
-		if (run_stay_off(f, v->node, bus))
-			bus_event(bus, EVK_FENCE, EVL_WARN,
-			    "fence: node %u may stay off, because this "
-			    "node lost the quorum while it switched "
-			    "that one on again; switch it on by hand",
-			    v->node);
 	}
+	fencing_halt(f, "this node lost the quorum", bus);
 }
 
 static void

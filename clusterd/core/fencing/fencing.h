@@ -65,10 +65,10 @@ bool	 fencing_distrusts(const struct fencing *, unsigned device);
 /* EV_PAST, as for the history (fence_history.h): the disk remembers that, too. */
 void	 fencing_loaded(struct fencing *, const void *, size_t, struct bus *);
 /*
- * All members go by another configuration from this place of the order on: ends what
- * runs, before that; then each fence that is not over begins anew.
+ * Cancels this node's agents.  A change of configuration calls it first, and then
+ * fencing_revised(), which restarts each unfinished fence.
  */
-void	 fencing_halt(struct fencing *, struct bus *);
+void	 fencing_halt(struct fencing *, const char *cause, struct bus *);
 /* Before that, if nodes have come or gone: they have other places. */
 void	 fencing_move(struct fencing *, const struct node_remap *);
 void	 fencing_revised(struct fencing *, struct bus *);

@@ -25,7 +25,7 @@
 #include "fencing_internal.h"
 
 void
-fencing_halt(struct fencing *f, struct bus *bus)
+fencing_halt(struct fencing *f, const char *cause, struct bus *bus)
 {
 	struct victim *v;
 
@@ -33,10 +33,9 @@ fencing_halt(struct fencing *f, struct bus *bus)
 		run_cancel(f, v, bus);
 		if (run_stay_off(f, v->node, bus))
 			bus_event(bus, EVK_FENCE, EVL_WARN,
-			    "fence: node %u may stay off, because fencing has "
-			    "changed in cluster.yaml while that node was "
-			    "switched on again; switch it on by hand",
-			    v->node);
+			    "fence: node %u may stay off, because %s while that "
+			    "node was switched on again; switch it on by hand",
+			    v->node, cause);
 	}
 }
 
