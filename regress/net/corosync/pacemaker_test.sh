@@ -267,6 +267,19 @@ crash_body() {
 	fenced "$host"
 }
 
+# The node is gone and back at once.  pacemaker must not keep trusting it.
+with_pacemaker engine_restart
+engine_restart_body() {
+	machines pcmk-engine -n 3 --no-fs --serve
+	cluster clusterd
+	on "$host" "pkill -KILL -f '^clusterd: engine'" || fail "no engine"
+	within 90 grep -x "$host" "$D/fenced" || fail "$host is not fenced"
+	within 90 moved || fail "the service does not move"
+	settled 2 "$other"
+	returns clusterd 3
+	fenced "$host"
+}
+
 with_pacemaker leave
 leave_body() {
 	machines pcmk-leave -n 3 --no-fs --serve

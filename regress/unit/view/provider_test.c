@@ -10,7 +10,9 @@
 #include <errno.h>
 
 #include "core/common/version.h"
+#include "core/fencing/fencing_internal.h"
 #include "core/link/beat.h"
+#include "core/view/member_internal.h"
 #include "regress/rig/core/advised.h"
 
 #define PAIR  (BIT(0) | BIT(1))
@@ -262,6 +264,84 @@ ATF_TC_BODY(view_change_keeps_agents, tc)
 	advised_report(s, rest & ~BIT(executor), VERDICT_YES, rest);
 	advised_settle(s, rest, ADVISED_TIMEOUT);
 	ATF_CHECK_EQ(0, s->m[executor].cancels);
+	site_free(s);
+}
+
+/* The view change has spent the lease, so its end cannot report the cut. */
+ATF_TC_WITHOUT_HEAD(cut_in_view_change);
+ATF_TC_BODY(cut_in_view_change, tc)
+{
+	struct site *s = advised_up(7);
+	unsigned executor = hanging_fence(s, 7);
+	unsigned second = executor == 5 ? 4 : 5;
+	unsigned rest = (BIT(6) - 1) & ~BIT(second);
+	uint64_t until = s->now + 2 * SECOND;
+
+	advised_report(s, rest, VERDICT_YES, rest);
+	advised_report(s, BIT(executor), VERDICT_NONE, 0);
+	site_off(s, BIT(second));
+	while (lease_held(s->m[executor].node->lease) && s->now < until)
+		advised_run(s, 100);
+	ATF_REQUIRE(!lease_held(s->m[executor].node->lease));
+	advised_split(s, BIT(0) | BIT(executor));
+	advised_run(s, 2 * s->m[0].conf->failure_timeout_us);
+	ATF_CHECK(site_primary(s, executor));
+	ATF_CHECK_EQ(1, s->m[executor].cancels);
+	site_free(s);
+}
+
+static bool
+has_claimed(const struct site *s)
+{
+	const struct fencing *f = s->m[0].node->fencing;
+
+	return f->n == 1 && f->v[0].start_at == UINT64_MAX;
+}
+
+/* A second claim could run the same attempt twice. */
+ATF_TC_WITHOUT_HEAD(claim_survives_cut);
+ATF_TC_BODY(claim_survives_cut, tc)
+{
+	struct site *s = advised_up(5);
+	unsigned rest = BIT(4) - 1;
+	uint64_t until = s->now + 5 * SECOND;
+
+	advised_join(s, rest | BIT(4));
+	advised_report(s, rest, VERDICT_YES, rest);
+	site_off(s, BIT(4));
+	while (!has_claimed(s) && s->now < until)
+		advised_run(s, 100);
+	advised_split(s, BIT(0));
+	advised_run(s, 2 * s->m[0].conf->failure_timeout_us);
+	ATF_CHECK(!lease_held(s->m[0].node->lease));
+	ATF_CHECK(has_claimed(s));
+	ATF_CHECK_EQ(0, s->m[0].fences);
+	advised_split(s, 0);
+	advised_run(s, 3 * SECOND);
+	ATF_CHECK_EQ(1, advised_damage(s));
+	site_free(s);
+}
+
+/*
+ * Two waits in a row delay the view without quorum.  The watchdog's grace has
+ * run since the lease ended, so no time is left to wait for stragglers.
+ */
+ATF_TC_WITHOUT_HEAD(late_view);
+ATF_TC_BODY(late_view, tc)
+{
+	struct site *s = advised_up(5);
+	uint64_t cut = s->now;
+
+	advised_report(s, BIT(1), VERDICT_NONE, 0);
+	advised_split(s, PAIR);
+	advised_run(s, ADVISED_TIMEOUT - 2 * SECOND);
+	advised_report(s, BIT(1), VERDICT_NO, PAIR);
+	s->m[0].side = 2;
+	advised_run(s, ADVISED_TIMEOUT / 2);
+	ATF_REQUIRE(site_primary(s, 1));
+	advised_run(s, ADVISED_TIMEOUT);
+	ATF_REQUIRE(!site_primary(s, 1));
+	ATF_CHECK(s->m[1].node->member->quorum_until <= cut);
 	site_free(s);
 }
 
@@ -571,6 +651,9 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, isolated_executor);
 	ATF_TP_ADD_TC(tp, executor_without_report);
 	ATF_TP_ADD_TC(tp, view_change_keeps_agents);
+	ATF_TP_ADD_TC(tp, cut_in_view_change);
+	ATF_TP_ADD_TC(tp, claim_survives_cut);
+	ATF_TP_ADD_TC(tp, late_view);
 	ATF_TP_ADD_TC(tp, switch_reboots);
 	ATF_TP_ADD_TC(tp, round_waits);
 	ATF_TP_ADD_TC(tp, engine_judged_as_ever);

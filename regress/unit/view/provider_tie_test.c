@@ -379,6 +379,51 @@ ATF_TC_BODY(votes_stay, tc)
 	site_free(s);
 }
 
+/* The file that each next view applies; the site has no transactions. */
+static const struct conf *picked;
+
+const struct conf *wrap_picked(const struct conf_commit *,
+    const struct view *) __asm__("__wrap_conf_commit_picked");
+
+const struct conf *
+wrap_picked(const struct conf_commit *commit, const struct view *view)
+{
+	return picked;
+}
+
+/* The split interrupts a reload, which the view of the half would complete. */
+ATF_TC_WITHOUT_HEAD(tie_during_reload);
+ATF_TC_BODY(tie_during_reload, tc)
+{
+	enum {
+		HARMLESS,
+		OTHER_VOTES,
+		NO_PROVIDER,
+		KINDS
+	};
+
+	for (unsigned kind = 0; kind < KINDS; kind++) {
+		struct site *s = advised_up(4);
+		struct conf_provider provider = s->m[2].conf->provider;
+		struct conf *c = site_conf(s, FOUR);
+
+		if (kind != NO_PROVIDER)
+			c->provider = provider;
+		c->nodes[0].votes = kind == OTHER_VOTES ? 3 : 1;
+		picked = c;
+		s->fences_fail = true;
+		advised_split(s, LOW);
+		tell_both_yes(s);
+		advised_run(s, 2 * SECOND);
+		if (kind == HARMLESS)
+			advised_settle(s, HIGH, 0);
+		else
+			advised_refused(s, HIGH, ADVICE_TIE_BARRED);
+		picked = NULL;
+		site_free(s);
+	}
+}
+
 ATF_TP_ADD_TCS(tp)
 {
 	ATF_TP_ADD_TC(tp, half_lives);
@@ -397,5 +442,6 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, new_disk);
 	ATF_TP_ADD_TC(tp, reload_refused);
 	ATF_TP_ADD_TC(tp, votes_stay);
+	ATF_TP_ADD_TC(tp, tie_during_reload);
 	return atf_no_error();
 }
