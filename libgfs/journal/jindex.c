@@ -18,6 +18,7 @@
 #include <errno.h>
 #include <stdio.h>
 
+#include "journal_file.h"
 #include "mmp.h"
 
 #define JOURNAL_MIN (8ull << 20)
@@ -266,4 +267,63 @@ jindex_free(struct gfs *fs)
 		jindex_close(fs->journals[--fs->njournals]);
 	free(fs->journals);
 	fs->journals = NULL;
+}
+
+static void
+keep_first_line(void *arg, const char *line)
+{
+	struct journal_file *f = arg;
+
+	if (f->why[0] == '\0')
+		strlcpy(f->why, line, sizeof(f->why));
+}
+
+/* J1 */
+static int
+take_extents(const struct journal_file *f, struct journal *j)
+{
+	const struct extent *e;
+	int error = 0;
+
+	for (size_t i = 0; i < f->nextents && error == 0; i++) {
+		e = &f->extents[i];
+		if (e->blkno == 0 ||
+		    e->len > (JOURNAL_MAX >> f->bshift) - j->nblocks ||
+		    !dev_has(f->dev, e->blkno, e->len, f->bshift))
+			return EUCLEAN;
+		error = add_extent(j, j->nblocks, e);
+		j->nblocks += (uint32_t)e->len;
+	}
+	if (error == 0 && j->nblocks < JOURNAL_MIN >> f->bshift)
+		return EUCLEAN;
+	return error;
+}
+
+/* recovery.c uses no more of a mount than its device, block size and log. */
+int
+journal_file_read(struct journal_file *f, bool replay)
+{
+	struct gfs *fs = calloc(1, sizeof(*fs));
+	struct ginode inode = { .addr = f->inode };
+	struct journal j = { .ip = &inode, .jid = f->jid };
+	bool replayed;
+	int error = fs == NULL ? ENOMEM : take_extents(f, &j);
+
+	f->why[0] = '\0';
+	if (error == 0) {
+		fs->env = f->env;
+		fs->dev = f->dev;
+		fs->bshift = f->bshift;
+		fs->bsize = 1U << f->bshift;
+		fs->logfn = keep_first_line;
+		fs->logarg = f;
+		error = recovery_head(fs, &j, &f->head);
+	}
+	if (error == 0 && replay) {
+		jindex_keep_head(&j, &f->head);
+		error = recovery_replay_open(fs, &j, f->jid, &replayed);
+	}
+	free(j.ext);
+	free(fs);
+	return error;
 }

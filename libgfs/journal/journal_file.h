@@ -1,0 +1,30 @@
+/* SPDX-License-Identifier: ISC */
+/* Copyright (c) 2026 The clusterd authors */
+
+/* Reads and replays one journal without a mount; jindex.c. */
+
+#ifndef GFS_JOURNAL_FILE_H
+#define GFS_JOURNAL_FILE_H
+
+#include "libgfs/common/fs.h"
+
+struct journal_file {
+	struct env		*env;
+	struct dev		*dev;		/* an overlay, for a replay */
+	unsigned		 bshift, jid;
+	uint64_t		 inode;		/* for messages */
+	const struct extent	*extents;	/* the whole file, in order */
+	size_t			 nextents;
+	/* Results. */
+	struct log_header	 head;		/* before any replay */
+	char			 why[256];	/* on failure; may be empty */
+};
+
+/*
+ * In a fiber: finds the head; with replay, also replays the journal if the head
+ * is dirty.  EUCLEAN: the extents are no journal, no head exists, or the log is
+ * unsound; nothing was written then.  Other errors are not damage.
+ */
+int	 journal_file_read(struct journal_file *, bool replay);
+
+#endif /* GFS_JOURNAL_FILE_H */
