@@ -33,6 +33,7 @@ enum glock_type {
 enum {
 	GLN_MOUNT = 0, GLN_LIVE, GLN_FREEZE, GLN_RENAME, GLN_CONTROL, GLN_MOUNTED,
 	GLN_JOURNALS = 32,	/* not the kernel's: jindex_add.c */
+	GLN_SCRUB = 40,		/* not the kernel's: scrub_lend.c */
 	GLN_MAPPED = 48,	/* not the kernel's: shutdown.c */
 	GLN_UNCHECKED = 64	/* plus a journal's number; A5 there */
 };
@@ -114,6 +115,7 @@ struct glock {
 	bool			 lingers:1;	/* delayed, and nobody has come since */
 	bool			 unlogged:1;	/* written to without a commit */
 	bool			 unshared:1;	/* in EX since the inode was made */
+	bool			 changed:1;	/* held in EX, or left: scrub_lend.c */
 	bool			 on_lru:1, on_work:1, on_timer:1;
 	uint8_t			 refused;	/* glock_absent.c: a bit for each state */
 	uint8_t			 hasty;		/* so many demands more: no delay */

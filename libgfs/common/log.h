@@ -64,6 +64,11 @@ bool	 log_owed(const struct glock *);
  */
 int	 log_clean_glock(struct glock *, uint32_t lhflags);
 /*
+ * Writes home what the log has committed under this lock; needs no holder.
+ * *home: no metadata of the lock differs from the device afterwards.
+ */
+int	 log_write_home(struct glock *, bool *home);
+/*
  * fn is called at the very commit that carries the buffer, with the block as it
  * is in the log now; bh->data may hold younger changes (free in both = free):
  * rgrp.c refreshes its clones here.  fn must not block.

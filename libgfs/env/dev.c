@@ -213,6 +213,18 @@ dev_has_fua(const struct dev *d)
 	return d->fua;
 }
 
+bool
+dev_identify(const struct dev *d, uint64_t id[2])
+{
+	struct stat st;
+
+	if (d->overlay != NULL || fstat(d->fd, &st) == -1)
+		return false;
+	id[0] = S_ISBLK(st.st_mode) ? st.st_rdev : st.st_dev;
+	id[1] = S_ISBLK(st.st_mode) ? 0 : st.st_ino;
+	return true;
+}
+
 void
 dev_set_traits(struct dev *d, unsigned direct_unit, bool fua)
 {

@@ -65,6 +65,7 @@ grant(struct glock *gl, struct gholder *gh)
 	gh->queued = false;
 	gh->granted = true;
 	gl->admitting += (gh->flags & GLF_ADMITS) != 0;
+	gl->changed |= gh->state == GLS_EX && (gh->flags & GLF_BESIDE) == 0;
 	env_wake_all(gl->fs->env, &gh->wq);
 }
 
@@ -302,6 +303,7 @@ request(struct glock *gl)
 	int error;
 
 	set_state(gl, true, false);
+	gl->changed |= gl->target == GLS_UN || gl->target == GLS_DF;
 	if (gl->target == GLS_UN && !gl->lm.exists) {
 		gl->lm.mode = LM_NL;
 		settle(gl, 0);

@@ -12,6 +12,14 @@
 #include "libgfs/format/bitmap.h"
 #include "ops.h"
 
+/*
+ * The spare word of an rgrp's value block: 1 + the index of the block that a scrub
+ * watches.  Freeing that block changes the word to RGRP_WATCH_FREED.  The kernel and
+ * earlier versions zero the word with each change of the rgrp.
+ */
+#define RGRP_LVB_WATCH		28
+#define RGRP_WATCH_FREED	UINT32_MAX
+
 /* One bitmap block of an rgrp. */
 struct rgrp_bits {
 	struct bh	*bh;		/* a reference while loaded */

@@ -311,7 +311,7 @@ rgrp_expect(const struct rgrp_hold *h, struct ginode *ip, uint64_t blkno,
 	return 0;
 }
 
-/* The header and the value block, from hdr. */
+/* The header and the value block, from hdr; RGRP_LVB_WATCH stays. */
 static void
 write_header(struct rgrp *rg)
 {
@@ -330,7 +330,6 @@ write_header(struct rgrp *rg)
 	od_put32(lvb + 12, rg->hdr.dinodes);
 	od_put64(lvb + 16, rg->hdr.igeneration);
 	od_put32(lvb + 24, rg->unlinked);
-	od_put32(lvb + 28, 0);
 }
 
 static uint8_t *
@@ -600,6 +599,8 @@ free_one(struct rgrp *rg, uint64_t blkno, unsigned from)
 		return EIO;
 	}
 	bm_set(real_bits(bi), i - bi->start, GFS2_BLKST_FREE);
+	if (od_get32(rg->gl->lm.lvb + RGRP_LVB_WATCH) == i + 1)
+		od_put32(rg->gl->lm.lvb + RGRP_LVB_WATCH, RGRP_WATCH_FREED);
 	bi->pending++;
 	rg->pending++;
 	rg->hdr.free++;

@@ -557,6 +557,21 @@ write_logged(struct glock *gl)
 }
 
 int
+log_write_home(struct glock *gl, bool *home)
+{
+	const struct bh *bh;
+	int error = gl->nail > 0 ? write_logged(gl) : 0;
+
+	*home = gl->nlog == 0;
+	if (gl->nail > 0)
+		LIST_FOREACH(bh, &gl->bufs, gl_entry)
+			if (bh->bd != NULL &&
+			    (bh->flags & (BH_DIRTY | BH_WRITING)) != 0)
+				*home = false;
+	return error;
+}
+
+int
 log_clean_glock(struct glock *gl, uint32_t lhflags)
 {
 	struct gfs *fs = gl->fs;
