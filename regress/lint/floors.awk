@@ -31,7 +31,7 @@ BEGIN {
 	order("clusterd", "metrics", base lib "shell/ui shell/health")
 	order("fence", ".", base config)
 	order("libgfs", "env format lm common glock journal inode ops volume " \
-	    "tools fuse cmd", base lib)
+	    "tools check fuse cmd", base lib)
 	order("shell", "ui health import cmd .", base config lib)
 	# Exceptions.
 }
