@@ -15,6 +15,7 @@
 #include "cache.h"
 #include "libgfs/env/dev.h"
 #include "shutdown.h"
+#include "gate.h"
 #include "gfs.h"
 #include "glock.h"
 #include "log.h"
@@ -34,6 +35,8 @@ struct glockd;	/* glock_work.c: demotion and hold timers */
 struct jindex_add;	/* jindex_add.c */
 struct trimmer;	/* trim.c */
 struct quota;	/* quota.c */
+struct quota_claim;	/* quota_limit.c */
+struct freeze;	/* freeze.c */
 struct size_watch;	/* size_watch.c */
 struct lender;	/* scrub_lend.c */
 
@@ -154,6 +157,7 @@ struct gfs {
 	struct trimmer		*trimmer;
 	struct quota		*quota;		/* NULL: nobody counts */
 	struct recover		*recover;
+	struct freeze		*freeze;	/* NULL: not mounted completely */
 	struct lender		*lender;	/* NULL: no scrub has run here */
 	void			(*logfn)(void *, const char *);	/* or NULL */
 	void			*logarg;
@@ -176,6 +180,7 @@ struct gfs {
 	int64_t			 statfs_total[3];  /* master file, last read */
 	struct state		 state;		/* stats.c */
 	struct ending		 ending;	/* shutdown.c */
+	struct gate		 gate;
 
 	/* held for the whole mount */
 	struct gholder		 gh_mount, gh_live, gh_sb, gh_journal, gh_jinode,
@@ -264,18 +269,25 @@ int	 bmap_resume_truncate(struct ginode *);
 struct rgrp_hold {
 	struct gholder	 gh;
 	struct rgrp	*rg;
+	struct quota_claim *claim;	/* ends with the hold; or NULL */
 };
 int	 rgrp_init(struct gfs *);		/* reads rindex */
 /* What glops.c calls; gl->object is the rgrp, or NULL. */
 int	 rgrp_instantiate(struct glock *);
 void	 rgrp_inval(struct glock *);	/* before cache_inval(): lets go of it */
 void	 rgrp_destroy(struct gfs *);
-/* An rgrp with at least n free blocks, near goal; outside a transaction. */
+/*
+ * An rgrp with at least n free blocks for the inode, near its goal; outside a
+ * transaction.  EDQUOT: they would exceed a limit of its owner or group.
+ */
 int	 rgrp_reserve(struct gfs *, struct ginode *near, unsigned n,
 	    struct rgrp_hold *);
 /* The same; may_shrink: the caller will ask for less, rather than wait for a fence. */
 int	 rgrp_reserve_part(struct gfs *, struct ginode *near, unsigned n,
 	    bool may_shrink, struct rgrp_hold *);
+/* rgrp_reserve() for a caller that has made its own quota claim. */
+int	 rgrp_reserve_claimed(struct gfs *, struct ginode *near, unsigned n,
+	    struct rgrp_hold *);
 void	 rgrp_release(struct rgrp_hold *);
 /* Blocks of log space that allocating from this hold may need. */
 unsigned rgrp_log_blocks(const struct rgrp_hold *, unsigned nblocks);
@@ -303,6 +315,10 @@ void	 statfs_stop(struct gfs *);		/* before log_stop() */
 int	 statfs_sync(struct gfs *);
 /* A mount has died: its change file is taken over soon.  Any context. */
 void	 statfs_look(struct gfs *);
+/* quota_work() has something to do.  Any context. */
+void	 statfs_wake(struct gfs *);
+/* For a freeze: moves all statfs and quota changes into the common files. */
+void	 statfs_settle(struct gfs *);
 /* The note that a walk for orphans is owed; set in a transaction of its own. */
 bool	 statfs_has_orphans(const struct gfs *);
 void	 statfs_note_orphans(struct gfs *, bool owed);
@@ -358,6 +374,15 @@ int	 trim_start(struct gfs *);
 void	 trim_stop(struct gfs *);
 /* What glops.c calls before an rgrp's lock goes, and its log is clean. */
 void	 trim_leave(struct glock *);
+
+/*
+ * freeze.c.  Start as the last step of a mount.  Stop first; that waits for the
+ * end of another node's freeze.
+ */
+int	 freeze_start(struct gfs *);
+void	 freeze_stop(struct gfs *);
+/* Ends a freeze that this mount has asked for.  Any context. */
+void	 freeze_cancel(struct gfs *);
 
 /*
  * recover_ctl.c: who replays whose journal, by the kernel's control and

@@ -19,8 +19,11 @@
 struct gfs;
 struct ginode;
 
-/* Is it kept how much users and groups have?  quota.c */
-enum gfs_quota { GFS_QUOTA_AS_BEFORE = 0, GFS_QUOTA_ACCOUNT, GFS_QUOTA_OFF };
+/* Is the usage of users and groups counted, and are their limits enforced? */
+enum gfs_quota {
+	GFS_QUOTA_AS_BEFORE = 0, GFS_QUOTA_ACCOUNT, GFS_QUOTA_OFF,
+	GFS_QUOTA_ON, GFS_QUOTA_QUIET	/* enforced; quiet: nothing is logged */
+};
 
 #define GFS_CACHE	(256 * 1024 * 1024UL)
 
@@ -302,6 +305,33 @@ void	 gfs_give_up(struct gfs *, const char *device, uint64_t disk_us);
  */
 int	 gfs_trim(struct gfs *, uint64_t start, uint64_t len, uint64_t minlen,
 	    uint64_t *trimmed);
+
+/* The quota of a user or group, in bytes.  A limit of 0 is none. */
+struct gfs_usage {
+	uint32_t	 id;
+	bool		 group;
+	uint64_t	 used, warn, limit;
+};
+/* For the id and kind in *u.  EPERM: the caller may not see that quota. */
+int	 gfs_quota_get(struct gfs *, struct gfs_usage *u);
+/* The first of that kind from the id on that has usage or a limit; or ENOENT. */
+int	 gfs_quota_next(struct gfs *, struct gfs_usage *);
+#define GFS_QUOTA_WARN	1
+#define GFS_QUOTA_LIMIT	2
+/* Sets the fields that mask names.  ESRCH: this mount does not count usage. */
+int	 gfs_quota_set(struct gfs *, const struct gfs_usage *, unsigned mask);
+bool	 gfs_quota_enforced(const struct gfs *);
+
+/*
+ * Stops all writes to the device on all nodes, for limit_us from this call at
+ * most.  *id identifies the freeze.  On failure why holds a sentence.
+ */
+int	 gfs_freeze(struct gfs *, uint64_t limit_us, uint64_t *id, char *why,
+	    size_t whylen);
+/* Ends this mount's freeze (id 0: any).  0 only if no node wrote since it began. */
+int	 gfs_thaw(struct gfs *, uint64_t id, char *why, size_t whylen);
+/* Do changes wait for the end of a freeze? */
+bool	 gfs_frozen(const struct gfs *);
 
 /* For status: a line of text per fact ("journal", "locks", ...). */
 bool	 gfs_withdrawn(const struct gfs *, const char **why);

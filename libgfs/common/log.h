@@ -18,6 +18,7 @@
 #define LHF_NORMAL	0x00000002u
 #define LHF_SYNC	0x00000004u
 #define LHF_SHUTDOWN	0x00000008u
+#define LHF_FREEZE	0x00000010u
 #define LHF_RECOVERY	0x00000020u
 #define LHF_RGRP_DEMOTE	0x00002000u
 #define LHF_INODE_DEMOTE 0x00004000u
@@ -26,6 +27,12 @@
 int	 log_start(struct gfs *);
 /* Empties everything and writes the UNMOUNT header. */
 int	 log_stop(struct gfs *);
+/*
+ * The same with the FREEZE flag, when no change is under way.  The log then
+ * writes nothing until log_thaw(), which writes an ordinary header.
+ */
+int	 log_freeze(struct gfs *);
+int	 log_thaw(struct gfs *);
 
 /*
  * Reserves room for blocks metadata/jdata images and revokes.  May wait for a
@@ -95,6 +102,9 @@ int	 recovery_replay(struct gfs *, unsigned jid, bool *replayed);
 struct journal;
 struct log_header;
 int	 recovery_head(struct gfs *, const struct journal *,
+	    struct log_header *);
+/* The same, found sooner if the block from is not far before it. */
+int	 recovery_head_from(struct gfs *, const struct journal *, uint32_t from,
 	    struct log_header *);
 /* recovery_replay() for a journal of jindex_open(). */
 int	 recovery_replay_open(struct gfs *, struct journal *, unsigned jid,

@@ -65,6 +65,7 @@ struct fiber {
 	bool stopped;
 	bool halfway;
 	bool refusable;
+	unsigned changes;
 	void (*fn)(void *);
 	void *arg;
 	void *local;
@@ -363,6 +364,7 @@ env_spawn(struct env *env, void (*fn)(void *), void *arg, const char *name)
 	f->wq = NULL;
 	f->timed = f->timedout = f->done = false;
 	f->stopped = f->halfway = f->refusable = false;
+	f->changes = 0;
 	TAILQ_INSERT_TAIL(&env->all, f, all);
 	env->alive++;
 	make_runnable(env, f);
@@ -502,6 +504,13 @@ env_set_refusable(bool on)
 
 	self->current->refusable = on;
 	return was;
+}
+
+unsigned *
+env_changes(void)
+{
+	ASSERT(self != NULL && self->current != NULL);
+	return &self->current->changes;
 }
 
 uint64_t

@@ -104,6 +104,8 @@ bool	 env_halfway(bool);		/* returns what it was */
 /* absent.2 of glock_absent.c; false at the start.  The setter returns the old value. */
 bool	 env_refusable(void);
 bool	 env_set_refusable(bool);
+/* For gate.c: the depth of the fiber's nested changes; 0 at the start. */
+unsigned *env_changes(void);
 uint64_t env_now(struct env *);		/* anywhere */
 uint64_t env_wall_ns(struct env *);	/* anywhere */
 void	 env_yield(struct env *);

@@ -89,7 +89,9 @@ struct lm_range {
 
 /* A fault of the mount; fault_report.h. */
 #define LM_FAULTS 16
-enum lm_fault_kind { LM_WAITS = 0, LM_RECOVERY, LM_LOST, LM_DAMAGED };
+enum lm_fault_kind {
+	LM_WAITS = 0, LM_RECOVERY, LM_LOST, LM_DAMAGED, LM_FROZEN
+};
 struct lm_fault {
 	enum lm_fault_kind kind;
 	uint64_t	 inode;		/* or 0 */

@@ -1,0 +1,43 @@
+/* SPDX-License-Identifier: ISC */
+/* Copyright (c) 2026 The clusterd authors */
+
+/* The gate at which changes wait while the volume is frozen.  See gate.c. */
+
+#ifndef GFS_GATE_H
+#define GFS_GATE_H
+
+#include "libgfs/env/env.h"
+
+struct gfs;
+struct ginode;
+
+enum gate_state {
+	GATE_OPEN = 0,
+	GATE_CLOSING,	/* changes finish, and mapped pages are written back */
+	GATE_CLOSED,	/* only the freezing fiber changes the volume */
+	GATE_FROZEN	/* the journal is clean, or about to be */
+};
+
+struct gate {
+	enum gate_state	 state;		/* set by freeze.c */
+	unsigned	 inside;	/* fibers */
+	uint64_t	 since, until;	/* us: of the freeze */
+	char		 asker[24];	/* the host that has asked for it */
+	struct waitq	 wq;		/* the state has changed */
+};
+
+/*
+ * Begins a change, before its first glock; ip is the file whose contents or
+ * attributes change, or NULL.  Waits while the volume is frozen.  Returns 0,
+ * EINTR, or the error of fs_writable().  Calls may nest.
+ */
+int	 gate_enter(struct gfs *, const struct ginode *ip);
+/* The same for work that can be put off: false instead of a wait or an error. */
+bool	 gate_try(struct gfs *);
+void	 gate_leave(struct gfs *);
+/* Waits as gate_enter() does, but does not enter.  0, EINTR or EIO. */
+int	 gate_await(struct gfs *, const struct ginode *ip);
+/* Would that wait? */
+bool	 gate_blocks(const struct gfs *, const struct ginode *ip);
+
+#endif /* GFS_GATE_H */
