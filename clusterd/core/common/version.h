@@ -66,6 +66,8 @@
 #define FEATURE_PROVIDER UINT64_C(262144)
 /* Nodes search for deadlocks among the owners of locks (dlm_deadlock.c). */
 #define FEATURE_DEADLOCK UINT64_C(1048576)
+/* A leave or a fence retains the directory entries that stay valid (dlm_prune.c). */
+#define FEATURE_PRUNE	UINT64_C(2097152)
 /* Links may have TIPC addresses (base/transport.h). */
 #define FEATURE_TIPC	UINT64_C(4194304)
 /* Feature bits we have, in views, too. */
@@ -73,7 +75,8 @@
 			    FEATURE_UPKEEP | FEATURE_EARLY | FEATURE_PROVIDER | \
 			    FEATURE_LATE | FEATURE_HEIRS | FEATURE_PACE | \
 			    FEATURE_PLOCK | FEATURE_REVISE | FEATURE_ASK | \
-			    FEATURE_TIPC | FEATURE_SIGNED | FEATURE_REFIT)
+			    FEATURE_TIPC | FEATURE_SIGNED | FEATURE_REFIT | \
+			    FEATURE_PRUNE)
 #ifdef WIRE_NEXT
 #define WIRE_VERSION	2
 #define FEATURE_PAD	UINT64_C(2)

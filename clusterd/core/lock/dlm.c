@@ -235,9 +235,8 @@ on_message(struct dlm *d, const struct note *n)
 		return;
 	}
 	if (type != DM_LEFT && epoch < ls->epoch) {
-		/* A name that its master gave up, in a directory that stays. */
-		if (type == DM_REMOVE && ls->kept)
-			ls_dispatch(ls, n->node, n->data, n->len);
+		if (type == DM_REMOVE)
+			dir_late_remove(ls, n->node, n->data, n->len);
 		return;
 	}
 	/* We have not come to its leave yet, nor perhaps to its join. */
@@ -263,6 +262,7 @@ on_view(struct dlm *d, const struct view *v)
 	struct late *l;
 
 	d->bequeaths = (v->features & FEATURE_BEQUEST) != 0;
+	d->prunes = (v->features & FEATURE_PRUNE) != 0;
 	TAILQ_FOREACH(ls, &d->spaces, entry) {
 		recover_await_none(ls);
 		STAILQ_FOREACH(l, &ls->late, entry)

@@ -218,11 +218,39 @@ dir_accepts(const struct dlm_ls *ls, uint16_t from, const struct dlm_msg *m)
 	return node == ls->dlm->self;
 }
 
+static void
+on_remove(struct dlm_ls *ls, uint16_t from, const struct dlm_msg *m)
+{
+	struct dir *d = dir_find(ls, m->name, m->namelen);
+
+	if (d != NULL && d->master == from)
+		dir_free(ls, d);
+}
+
+/*
+ * A DM_REMOVE of an earlier epoch, for a directory that is retained.  The name
+ * may have another keeper by now.  The sender's DM_NAMES arrive after it.
+ */
+void
+dir_late_remove(struct dlm_ls *ls, uint16_t node, const uint8_t *data,
+    size_t len)
+{
+	struct dlm_msg m;
+	struct rbuf r;
+
+	if (!ls->kept && ls->nformer == 0)
+		return;
+	rbuf_init(&r, data, len);
+	if (dlm_wire_get(&r, &m))
+		on_remove(ls, node, &m);
+	else
+		ls->dlm->nrejects++;
+}
+
 void
 dir_message(struct dlm_ls *ls, uint16_t node, const struct dlm_msg *in)
 {
 	struct dlm_msg m = *in;
-	struct dir *d;
 
 	if (m.type != DM_MASTER && m.type != DM_FORWARD &&
 	    !dir_accepts(ls, node, &m)) {
@@ -247,9 +275,7 @@ dir_message(struct dlm_ls *ls, uint16_t node, const struct dlm_msg *in)
 		on_master(ls, node, &m);
 		break;
 	case DM_REMOVE:
-		d = dir_find(ls, m.name, m.namelen);
-		if (d != NULL && d->master == node)
-			dir_free(ls, d);
+		on_remove(ls, node, &m);
 		break;
 	default:
 		break;

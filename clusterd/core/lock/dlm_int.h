@@ -14,6 +14,7 @@
  *	dlm_owner.c	owners of locks; answers to a deadlock search
  *	dlm_deadlock.c	the coordinator of that search
  *	dlm_recover.c	stages of recovery
+ *	dlm_prune.c	the directory after a leave or a fence
  *	dlm_commit.c	the last stage: new masters take over
  *	dlm_space.c	lockspaces come, stop, run and go
  *	dlm_rsb.c	resources, locks, users and their containers
@@ -227,6 +228,10 @@ struct dlm_ls {
 	uint16_t	 keepers[LS_MEMBERS_MAX];
 	bool		 kept;		/* the directory, in this recovery */
 	bool		 retell;	/* ... but for names that move to a joiner */
+	/* The keepers of the epoch before, if this recovery prunes. */
+	unsigned	 nformer;
+	uint16_t	 former[LS_MEMBERS_MAX];
+	struct dir	*nextdir;	/* of that walk, in LW_CLEAR */
 	/* Members that use second keepers since the last ordinary recovery. */
 	unsigned	 nclaimers;
 	uint16_t	 claimers[LS_MEMBERS_MAX];
@@ -262,6 +267,7 @@ struct dlm_ls {
 	uint64_t	 nrsbs;
 	/* Where bounded work goes on: the last resource handled. */
 	bool		 begun;
+	struct rsb	*cursor;	/* NULL once it is freed */
 	uint64_t	 cursor_hash;
 	uint8_t		 cursor_name[DLM_NAME_MAX];
 	uint8_t		 cursor_len;
@@ -291,6 +297,7 @@ struct dlm {
 	uint32_t	 nextgone;	/* key of the next one */
 	uint64_t	 moved;		/* DLM_NAMES_MOVED, but in tests */
 	bool		 bequeaths;	/* all nodes of the view know DM_LEFT */
+	bool		 prunes;	/* ... and have FEATURE_PRUNE */
 	unsigned	 step;		/* DLM_STEP, but in tests */
 	unsigned	 left;		/* work that this call may still do */
 	uint64_t	 looked;	/* locks that grants have looked at */
@@ -361,6 +368,8 @@ bool	 dir_accepts(const struct dlm_ls *, uint16_t from,
 void	 dir_denied(struct dlm_ls *, uint16_t node, const uint8_t *name,
 	    size_t len);
 void	 dir_forget(struct dlm_ls *, const struct rsb *);
+void	 dir_late_remove(struct dlm_ls *, uint16_t node, const uint8_t *,
+	    size_t len);
 
 /* dlm_proc.c */
 void	 proc_request(struct dlm *, struct dlm_ls *, const struct note *);

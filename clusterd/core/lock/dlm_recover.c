@@ -20,7 +20,8 @@
  *		operation under way is given to its master again, and then
  *		the messages of those who were faster are handled.
  *
- * In an early epoch no master changes, and dlm_absent.c does stage DIR.
+ * In an early epoch no master changes, and dlm_absent.c does stage DIR.  After a
+ * leave or a fence, dlm_prune.c retains most of the directory.
  *
  * What a holder says about a lock with an operation under way is the least it
  * may still rely on: the dead master may have granted the operation, and have
@@ -323,7 +324,7 @@ forget(struct dlm_ls *ls)
 static void
 step_clear(struct dlm_ls *ls)
 {
-	if (!ls->kept && !forget(ls))
+	if (!ls->kept && !(ls->nformer > 0 ? prune_step(ls) : forget(ls)))
 		return;
 	vote(ls);
 	unpark_recovery(ls);
@@ -362,7 +363,7 @@ step_names(struct dlm_ls *ls)
 			end_stage(ls);
 			return;
 		}
-		if (r->master == ls->dlm->self)
+		if (r->master == ls->dlm->self && prune_must_send(ls, r))
 			recover_send_name(ls, r);
 	}
 }

@@ -56,6 +56,11 @@ void	 recover_send_name(struct dlm_ls *, const struct rsb *);
 /* dlm_absent.c */
 bool	 absent_step(struct dlm_ls *);	/* true: LW_ABSENT is over */
 
+/* dlm_prune.c */
+void	 prune_begin(struct dlm_ls *, bool complete);	/* at each new epoch */
+bool	 prune_step(struct dlm_ls *);	/* true: LW_CLEAR is over */
+bool	 prune_must_send(const struct dlm_ls *, const struct rsb *);
+
 /* dlm_commit.c */
 void	 recover_run(struct dlm_ls *);	/* starts stage RUN */
 bool	 recover_commit(struct dlm_ls *);	/* true: all is committed */

@@ -108,18 +108,20 @@ dlm_hash(uint32_t lsid, const uint8_t *name, size_t len)
 }
 
 /*
- * The member with the greatest weight for this name.  When a member comes or
- * goes, only the names that it wins or had won change their directory node.
+ * The node with the greatest weight for this name, of n nodes or, if n is 0, of
+ * all members.  When a member comes or goes, only the names that it wins or had
+ * won change their directory node.
  */
 static uint16_t
-heaviest(const struct dlm_ls *ls, uint64_t hash, bool keepers, uint16_t except)
+heaviest(const struct dlm_ls *ls, uint64_t hash, const uint16_t *nodes,
+    unsigned n, uint16_t except)
 {
-	unsigned i, n = keepers ? ls->nkeepers : ls->nmembers;
 	uint16_t node = 0, one;
 	uint64_t best = 0, w;
+	unsigned i;
 
-	for (i = 0; i < n; i++) {
-		one = keepers ? ls->keepers[i] : ls->members[i].node;
+	for (i = 0; i < (n > 0 ? n : ls->nmembers); i++) {
+		one = n > 0 ? nodes[i] : ls->members[i].node;
 		/* The successor of another node must be present. */
 		if (except != 0 && (one == except || ls_absent(ls, one)))
 			continue;
@@ -135,13 +137,20 @@ heaviest(const struct dlm_ls *ls, uint64_t hash, bool keepers, uint16_t except)
 uint16_t
 dlm_keeper(const struct dlm_ls *ls, uint64_t hash)
 {
-	return heaviest(ls, hash, ls->nkeepers > 0, 0);
+	return heaviest(ls, hash, ls->keepers, ls->nkeepers, 0);
+}
+
+uint16_t
+dlm_former_keeper(const struct dlm_ls *ls, uint64_t hash)
+{
+	return heaviest(ls, hash, ls->former, ls->nformer, 0);
 }
 
 uint16_t
 dlm_second_keeper(const struct dlm_ls *ls, uint64_t hash)
 {
-	return heaviest(ls, hash, ls->nkeepers > 0, dlm_keeper(ls, hash));
+	return heaviest(ls, hash, ls->keepers, ls->nkeepers,
+	    dlm_keeper(ls, hash));
 }
 
 uint16_t
@@ -152,7 +161,7 @@ dlm_dirnode(const struct dlm_ls *ls, uint64_t hash)
 	if (!ls_absent(ls, node))
 		return node;
 	node = dlm_second_keeper(ls, hash);
-	return node != 0 ? node : heaviest(ls, hash, false, 0);
+	return node != 0 ? node : heaviest(ls, hash, NULL, 0, 0);
 }
 
 /* RB_FIND wants a tree it could change; a copy of the root will do. */
@@ -199,6 +208,8 @@ rsb_after(struct dlm_ls *ls)
 
 	if (!ls->begun) {
 		r = RB_MIN(rsb_tree, &ls->rsbs);
+	} else if (ls->cursor != NULL) {
+		r = RB_NEXT(rsb_tree, &ls->rsbs, ls->cursor);
 	} else {
 		key.hash = ls->cursor_hash;
 		key.name = ls->cursor_name;
@@ -209,6 +220,7 @@ rsb_after(struct dlm_ls *ls)
 	}
 	if (r != NULL) {
 		ls->begun = true;
+		ls->cursor = r;
 		ls->cursor_hash = r->hash;
 		ls->cursor_len = r->namelen;
 		memcpy(ls->cursor_name, r->name, r->namelen);
@@ -231,6 +243,8 @@ void
 rsb_free(struct dlm_ls *ls, struct rsb *r)
 {
 	ASSERT(rsb_empty(r));
+	if (ls->cursor == r)
+		ls->cursor = NULL;
 	RB_REMOVE(rsb_tree, &ls->rsbs, r);
 	ls->nrsbs--;
 	free(r->lvb);
@@ -277,6 +291,8 @@ dir_set(struct dlm_ls *ls, const uint8_t *name, size_t len, uint16_t master)
 void
 dir_free(struct dlm_ls *ls, struct dir *d)
 {
+	if (ls->nextdir == d)
+		ls->nextdir = RB_NEXT(dir_tree, &ls->dirs, d);
 	RB_REMOVE(dir_tree, &ls->dirs, d);
 	free(d);
 }

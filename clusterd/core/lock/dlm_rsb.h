@@ -19,6 +19,8 @@ uint64_t dlm_hash(uint32_t lsid, const uint8_t *name, size_t len);
 /* The name's keeper, even if it is absent; and its second keeper, or 0. */
 uint16_t dlm_keeper(const struct dlm_ls *, uint64_t hash);
 uint16_t dlm_second_keeper(const struct dlm_ls *, uint64_t hash);
+/* Its keeper before this recovery, if the recovery prunes. */
+uint16_t dlm_former_keeper(const struct dlm_ls *, uint64_t hash);
 /* The member that answers lookups: the keeper, or its stand-in. */
 uint16_t dlm_dirnode(const struct dlm_ls *, uint64_t hash);
 struct rsb *rsb_find(const struct dlm_ls *, const uint8_t *name, size_t len);

@@ -94,8 +94,8 @@ space_old_step(struct dlm_ls *ls)
 			continue;
 		if (p->data[0] == DM_LEFT)
 			recover_left(ls, p->node, p->data, p->len);
-		else if (p->data[0] == DM_REMOVE && ls->kept)
-			ls_dispatch(ls, p->node, p->data, p->len);
+		else if (p->data[0] == DM_REMOVE)
+			dir_late_remove(ls, p->node, p->data, p->len);
 		parked_free(ls, p);
 	}
 	return true;
@@ -155,6 +155,7 @@ static void
 stop(struct dlm *d, struct dlm_ls *ls, const struct ls_event *ev)
 {
 	bool ran = ls != NULL && ls->stage == LSS_RUN;
+	bool was_early = ls != NULL && ls->nabsent > 0;
 
 	if (ls == NULL)
 		ls = space_new(d, ev);
@@ -162,6 +163,7 @@ stop(struct dlm *d, struct dlm_ls *ls, const struct ls_event *ev)
 		stop_early(ls, ev);
 	else
 		stop_ordinary(ls, ev, ran);
+	prune_begin(ls, ran || was_early);
 	if (!ls->kept)
 		ls->nkeepers = 0;
 	ls->retell = false;
