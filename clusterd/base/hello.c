@@ -22,5 +22,6 @@ hello_get(const void *data, size_t len, struct hello *h)
 	h->version = rbuf_u32(&r);
 	rbuf_str(&r, h->program, sizeof(h->program));
 	h->pid = rbuf_u32(&r);
+	h->options = rbuf_left(&r) >= sizeof(uint32_t) ? rbuf_u32(&r) : 0;
 	return !r.err;
 }

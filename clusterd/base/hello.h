@@ -8,10 +8,14 @@
 
 #include "buf.h"
 
+/* An option: the client reads M_AST_BATCH, and wants to send M_LOCK_BATCH. */
+#define HELLO_BATCHES	0x01u
+
 struct hello {
 	uint32_t version;	/* of the client protocol */
 	char	 program[33];
 	uint32_t pid;		/* as claimed by the client */
+	uint32_t options;	/* 0 unless the client has appended them */
 };
 
 /* Initialises w with a greeting of our protocol version. */

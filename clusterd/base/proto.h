@@ -189,7 +189,8 @@ enum msg_type {
 				   provider_report_put() */
 
 	/* client -> engine; msg.id is echoed in every answer */
-	M_HELLO = 1000,		/* u32 version; str program; u32 pid */
+	M_HELLO = 1000,		/* u32 version; str program; u32 pid; u32 options,
+				   if any (hello.h) */
 	M_SHOW,			/* str what; str arg              [observer] */
 	M_COMMAND,		/* str cmd; str arg               [admin] */
 	M_WATCH_VIEWS,		/* -                              [observer] */
@@ -255,7 +256,7 @@ enum msg_type {
 				   age; str cause }; no answer    [root] */
 	M_LS_OPTIONS,		/* u32 lsid; u32 options (LS_*); no answer */
 	M_LOCK_BATCH,		/* n x { u32 type; blob request }; M_RESULT if
-				   n is 0                         [a mount] */
+				   n is 0 (lock_batch.h) */
 	M_LS_RELEASE,		/* u32 force; str name            [admin] */
 	M_LS_PURGE,		/* u32 pid, 0: all; str name      [admin] */
 	M_LS_OWNER,		/* u32 lsid; u64 owner of the requests that follow,
@@ -314,9 +315,11 @@ enum msg_type {
 	M_LEASE,		/* u64 us: for so long after it asked the program may
 				   rely on what it owns; u8 with 0: nor for as long as
 				   it was told before; u64 us: it is never longer */
-	M_PLOCK_DONE		/* u32 errno; u8 0 or, of what is in the way,
+	M_PLOCK_DONE,		/* u32 errno; u8 0 or, of what is in the way,
 				   1 shared, 2 exclusive; u16 node; u32 pid;
 				   u64 start; u64 end */
+	M_AST_BATCH		/* n x { u32 type; blob M_AST or M_BAST }; with
+				   n 0 it accepts HELLO_BATCHES */
 };
 
 /* Of M_PLOCK, and in the order. */
@@ -333,9 +336,7 @@ enum pl_type {
 /* Before the name of a lockspace of the kernel: the one that has the same members. */
 #define KERNEL_SPACE "dlm:"
 
-#define LOCK_BATCH_MAX	64
-#define LOCK_BATCH_TAKES(type)						\
-	((type) == M_LOCK || (type) == M_CONVERT || (type) == M_UNLOCK)
+#define LOCK_BATCH_MAX	64	/* messages of an M_LOCK_BATCH or M_AST_BATCH */
 
 /* Options of M_LS_OPTIONS. */
 #define LS_FAIL_ABSENT	0x01	/* EHOSTDOWN instead of waiting for a fence */

@@ -16,7 +16,9 @@
  *   K6  a client in a kept place looks, gives orders, or is a mount;
  *   K7  no client waits for slow readers for ever, and no mount at all: what it
  *       has said goes on with CONTROL_PACE bytes in a second;
- *   K8  no client keeps a right that it had by a group which is not named any more.
+ *   K8  no client keeps a right that it had by a group which is not named any more;
+ *   K9  a client's batch is sent before any later message, before we close the
+ *       client, and before the engine sleeps.
  *
  *   accepted: a place, or a kept one, or none: refused when it has greeted
  *   any -we close it-> told why, and forgotten once it has read that
@@ -32,6 +34,7 @@
 #include "base/kernel_spaces.h"
 #include "base/ipc.h"
 #include "base/hello.h"
+#include "base/lock_batch.h"
 #include "base/log.h"
 #include "base/proto.h"
 
@@ -40,6 +43,8 @@ enum {
 };
 
 #define TAKEN_US 250000 /* who is full says so often that it takes something */
+
+static void send_batch(struct client *);
 
 static int
 client_cmp(const struct client *a, const struct client *b)
@@ -131,6 +136,8 @@ unlist(struct client *cl)
 static void
 client_free(struct client *cl)
 {
+	ASSERT(cl->batched == 0); /* K9 */
+	wbuf_free(&cl->batch);
 	unlist(cl);
 	place_leave(cl);
 	RB_REMOVE(client_tree, &cl->control->clients, cl);
@@ -146,6 +153,7 @@ client_free(struct client *cl)
 static void
 client_lost(struct client *cl, const char *why)
 {
+	send_batch(cl);
 	if (cl->dead)
 		return;
 	cl->dead = true;
@@ -164,6 +172,7 @@ client_end(struct client *cl, const char *why)
 	struct control *c = cl->control;
 	struct wbuf w;
 
+	send_batch(cl);
 	ipc_drain(cl->ipc, 0);
 	ipc_forget(cl->ipc);
 	wbuf_init(&w, 1024);
@@ -314,6 +323,7 @@ send_result(struct client *cl, uint32_t msgid, uint32_t error, const char *text)
 {
 	struct wbuf w;
 
+	send_batch(cl);
 	wbuf_init(&w, 256);
 	wbuf_u32(&w, error);
 	wbuf_str(&w, text);
@@ -366,6 +376,10 @@ greeting_ok(struct client *cl, const struct msg *m)
 		if (cl->program[i] < ' ' || cl->program[i] > '~')
 			cl->program[i] = '?';
 	cl->greeted = true;
+	cl->batches = (h.options & HELLO_BATCHES) != 0 &&
+	    (cl->rights & RIGHT_USE) != 0 && cl->place != PLACE_NONE;
+	if (cl->batches)
+		(void)ipc_send(cl->ipc, M_AST_BATCH, 0, NULL, 0, -1);
 	return true;
 }
 
@@ -384,46 +398,24 @@ give(struct client *cl, const struct msg *m)
 	c->input(c->arg, &ev);
 }
 
-/* Checks all of an M_LOCK_BATCH, so that none of a malformed one is served. */
-static bool
-batch_ok(const struct msg *m)
-{
-	struct rbuf r;
-	uint32_t type;
-	size_t len;
-
-	rbuf_init(&r, m->data, m->len);
-	for (unsigned n = 0; n < LOCK_BATCH_MAX && rbuf_left(&r) > 0; n++) {
-		type = rbuf_u32(&r);
-		(void)rbuf_blob(&r, &len, MSG_MAX);
-		if (!LOCK_BATCH_TAKES(type))
-			return false;
-	}
-	return rbuf_done(&r);
-}
-
 /* Any request may close the client, which frees the message too. */
 static void
 give_batch(struct client *cl, const struct msg *batch)
 {
 	struct control *c = cl->control;
-	struct msg m = { .fd = -1 };
 	uint64_t id = cl->id;
 	struct rbuf r;
+	struct msg m;
 
-	if (!batch_ok(batch)) {
+	if (!lock_batch_open(&r, batch)) {
 		malformed(cl, "malformed batch of lock requests");
 		return;
 	}
 	if (batch->len == 0)
 		send_result(cl, batch->id, 0, "");
-	rbuf_init(&r, batch->data, batch->len);
-	while (rbuf_left(&r) > 0 && (cl = find(c, id)) != NULL && !cl->dead &&
-	    cl->place != PLACE_NONE) {
-		m.type = rbuf_u32(&r);
-		m.data = rbuf_blob(&r, &m.len, MSG_MAX);
+	while ((cl = find(c, id)) != NULL && !cl->dead &&
+	    cl->place != PLACE_NONE && lock_batch_next(&r, &m))
 		give(cl, &m);
-	}
 }
 
 static void
@@ -452,7 +444,7 @@ client_message(void *arg, const struct msg *m)
 		ipc_pause(cl->ipc, true);
 		c->keep(c->arg, cl->id, ipc_fd(cl->ipc));
 	} else if (!cl->dead && m->type == M_LOCK_BATCH &&
-	    cl->holder.state == HOLDER_MOUNT) {
+	    (cl->batches || cl->holder.state == HOLDER_MOUNT)) {
 		give_batch(cl, m);
 	} else if (!cl->dead) {
 		give(cl, m);
@@ -544,6 +536,7 @@ control_client_new(struct listener *l, int fd)
 		return;
 	}
 	cl->control = c;
+	wbuf_init(&cl->batch, MSG_MAX - MSG_HDR_LEN);
 	cl->id = ++c->last_id;
 	cl->uid = cred.uid;
 	cl->pid = (uint32_t)cred.pid;
@@ -577,10 +570,11 @@ control_client_new(struct listener *l, int fd)
 	control_reap(c);
 }
 
-/* Only to have another turn of the loop. */
+/* Another turn of the loop; control_flush() may have lost clients. */
 static void
 soon(void *arg)
 {
+	control_reap(arg);
 }
 
 struct control *
@@ -601,6 +595,7 @@ control_new(struct loop *loop, void (*input)(void *, struct event *), void *arg)
 	TAILQ_INIT(&c->kept);
 	TAILQ_INIT(&c->none);
 	TAILQ_INIT(&c->slowed);
+	TAILQ_INIT(&c->batching);
 	c->soon = loop_timer_new(loop, soon, c);
 	c->pace = loop_timer_new(loop, pace, c);
 	c->again = loop_timer_new(loop, control_accept_again, c);
@@ -632,26 +627,24 @@ has_too_much(const struct control *c, const struct client *cl)
 	    ipc_queued(cl->ipc) > CONTROL_QUEUE_HIGH;
 }
 
-void
-control_send(struct control *c, const struct action *act)
+/* False: the client is lost. */
+static bool
+send_packet(struct client *cl, const struct msg *m, struct share *rest)
 {
-	struct client *cl = find(c, act->client);
+	struct control *c = cl->control;
 	size_t waits;
 
-	if (cl == NULL || cl->dead || cl->place == PLACE_NONE)
-		return;
 	if (!has_too_much(c, cl) &&
-	    ipc_send_rest(cl->ipc, act->msgtype, act->msgid, act->data,
-		act->len, act->rest) == 0) {
-		holder_reply(&cl->holder, act->msgtype, act->data, act->len);
+	    ipc_send_rest(cl->ipc, m->type, m->id, m->data, m->len, rest) ==
+		0) {
 		if (!cl->full && ipc_queued(cl->ipc) > CONTROL_ROOM_HIGH)
 			note_room(cl, true);
-		return;
+		return true;
 	}
 	waits = ipc_queued(cl->ipc);
 	if (waits <= CONTROL_QUEUE_HIGH) {
 		client_lost(cl, NULL);
-		return;
+		return false;
 	}
 	c->stats.overflow++;
 	client_lost(cl, "it did not read its messages");
@@ -660,6 +653,63 @@ control_send(struct control *c, const struct action *act)
 			  "wait to be read, and the client does not read",
 		    (unsigned long long)cl->id, cl->program, cl->pid, cl->uid,
 		    waits / 1024);
+	return false;
+}
+
+static void
+send_batch(struct client *cl)
+{
+	struct msg m = { .type = M_AST_BATCH,
+		.data = cl->batch.data,
+		.len = cl->batch.len };
+	struct rbuf r;
+
+	if (cl->batched == 0)
+		return;
+	cl->batched = 0;
+	TAILQ_REMOVE(&cl->control->batching, cl, batch_entry);
+	if (cl->batch.err) {
+		client_lost(cl, "clusterd is out of memory");
+	} else if (send_packet(cl, &m, NULL)) {
+		rbuf_init(&r, m.data, m.len);
+		while (lock_batch_next(&r, &m)) /* holder.2 */
+			holder_reply(&cl->holder, m.type, m.data, m.len);
+	}
+	wbuf_reset(&cl->batch);
+}
+
+void
+control_send(struct control *c, const struct action *act)
+{
+	struct client *cl = find(c, act->client);
+	struct msg m = { .type = act->msgtype,
+		.id = act->msgid,
+		.data = act->data,
+		.len = act->len };
+
+	if (cl == NULL || cl->dead || cl->place == PLACE_NONE)
+		return;
+	if (cl->batches && lock_batch_takes(M_AST_BATCH, m.type) &&
+	    act->rest == NULL) {
+		lock_batch_put(&cl->batch, m.type, m.data, m.len);
+		if (++cl->batched == 1)
+			TAILQ_INSERT_TAIL(&c->batching, cl, batch_entry);
+		else if (cl->batched == LOCK_BATCH_MAX)
+			send_batch(cl);
+		return;
+	}
+	send_batch(cl);
+	if (!cl->dead && send_packet(cl, &m, act->rest))
+		holder_reply(&cl->holder, m.type, m.data, m.len);
+}
+
+void
+control_flush(struct control *c)
+{
+	while (!TAILQ_EMPTY(&c->batching))
+		send_batch(TAILQ_FIRST(&c->batching));
+	if (!TAILQ_EMPTY(&c->dead) || !TAILQ_EMPTY(&c->room))
+		loop_timer_set(c->soon, 0);
 }
 
 void

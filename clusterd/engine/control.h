@@ -66,6 +66,8 @@ void	 control_listen(struct control *, int fd, bool observe);
 void	 control_groups(struct control *, uint32_t admin, uint32_t observer);
 /* Unknown numbers are ignored: the client may just have gone. */
 void	 control_send(struct control *, const struct action *);
+/* Sends the completions and callbacks that control_send() has collected. */
+void	 control_flush(struct control *);
 /* The core closed it: no EV_CLIENT_CLOSE follows, but EV_LET_GO may. */
 void	 control_close(struct control *, uint64_t client, const char *why);
 /* We close it: EV_CLIENT_CLOSE follows at control_reap(). */

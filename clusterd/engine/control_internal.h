@@ -23,6 +23,7 @@ struct client {
 	TAILQ_ENTRY(client) deferred_entry;
 	TAILQ_ENTRY(client) odd_entry; /* in the list kept or none */
 	TAILQ_ENTRY(client) slow_entry;
+	TAILQ_ENTRY(client) batch_entry;
 	struct control *control;
 	struct ipc *ipc;
 	uint64_t id;
@@ -36,6 +37,9 @@ struct client {
 	bool deferred;	     /* a read-only request is deferred */
 	bool closed;	     /* by the core, which waits for EV_LET_GO */
 	bool slowed;	     /* not read, because receivers are slow */
+	bool batches;	     /* it reads M_AST_BATCH */
+	unsigned batched;    /* messages in batch, not sent yet */
+	struct wbuf batch;
 	uint64_t slow_until; /* the core's limit for throttling */
 	uint64_t resume_at;  /* reading resumes by then */
 	uint64_t told;
@@ -66,6 +70,7 @@ struct control {
 	struct client_list kept;     /* in reserved places, oldest first */
 	struct client_list none;
 	struct client_list slowed;
+	struct client_list batching; /* with a batch that is not sent yet */
 	unsigned nkept, nnone;
 	size_t queued; /* bytes for all clients */
 	struct loop_timer *soon;

@@ -20,7 +20,8 @@
  *
  * A turn of the loop handles everything that is ready.  What the core has to
  * say to other nodes is put off to the end of the turn, so that the messages
- * of many clients, and the answers to many datagrams, share datagrams.
+ * of many clients, and the answers to many datagrams, share datagrams.  Likewise
+ * the completions of a client's locks share a packet.
  */
 
 #include <errno.h>
@@ -68,6 +69,7 @@ struct engine engine;
 static void NORETURN
 leave(int status)
 {
+	control_flush(engine.control);
 	ipc_drain(engine.parent, FLUSH_MS);
 	_exit(status);
 }
@@ -342,6 +344,8 @@ flush(void)
 		.stop = engine.stop,
 		.scarce = memory_scarce(engine.now) };
 
+	/* Waiting clients first: the step below is for the other nodes. */
+	control_flush(engine.control);
 	if (engine.flush_due || engine.stop > STOP_US ||
 	    ev.scarce != engine.scarce) {
 		engine.scarce = ev.scarce;
@@ -378,6 +382,7 @@ turn_ends(void *arg)
 	breathe();
 	control_turn(engine.control);
 	flush();
+	control_flush(engine.control);
 	memory_trim(engine.now);
 	qdevice_link_view(engine.qdevice, engine.node);
 	watchdog_link_send(engine.parent, engine.node);

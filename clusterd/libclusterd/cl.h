@@ -168,7 +168,10 @@ struct cl {
 	struct cl_lease		 lease;
 	struct wbuf		 batch;		/* of M_LOCK_BATCH, not sent yet */
 	unsigned		 batched;	/* requests in it */
-	void			(*batch_begun)(void *);	/* NULL: no batches */
+	bool			 batches;	/* the daemon has accepted HELLO_BATCHES */
+	unsigned		 batch_depth;	/* of cl_batch_begin() */
+	struct rbuf		 asts;		/* the rest of an M_AST_BATCH in chan.in */
+	void			(*batch_begun)(void *);	/* of a mount, or NULL */
 	void			*batch_arg;
 };
 

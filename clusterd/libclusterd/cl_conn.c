@@ -6,6 +6,9 @@
  * descriptor that callers poll is an epoll instance over the socket and an
  * event counter, so that it becomes readable also when queued output can go
  * out or when a synchronous call put messages aside.
+ *
+ * No call returns in the middle of an M_AST_BATCH, because the descriptor would
+ * not show the rest: cl_dispatch() finishes it, and cl_await() puts it aside.
  */
 
 #include <sys/epoll.h>
@@ -20,6 +23,7 @@
 #include <unistd.h>
 
 #include "base/hello.h"
+#include "base/lock_batch.h"
 #include "cl.h"
 
 #define CL_QUEUE_MAX (4u << 20) /* bytes of requests not yet sent */
@@ -66,6 +70,26 @@ lost(struct cl *cl, const char *why)
 	strlcpy(cl->why, why, sizeof(cl->why));
 }
 
+/* Makes cl_fd() readable. */
+static int
+wake_up(struct cl *cl)
+{
+	uint64_t one = 1;
+
+	cl->woken = true;
+	if (write(cl->wake, &one, sizeof(one)) == -1 && errno != EAGAIN)
+		return errno;
+	return 0;
+}
+
+/* The socket stays open: its end would say that the locks are unused. */
+static void
+give_up(struct cl *cl, const char *why)
+{
+	lost(cl, why);
+	(void)wake_up(cl);
+}
+
 /* Only cl_dispatch() tells, and after all that was said before. */
 static void
 tell_lost(struct cl *cl)
@@ -87,30 +111,55 @@ cl_mount_flush(struct cl *cl)
 	if (cl->batched == 0)
 		return;
 	cl->chan.queue_max = SIZE_MAX;
-	/* A gap in the requests would leave locks waiting for ever. */
+	/*
+	 * A gap in the requests would leave locks waiting for ever.  If the
+	 * daemon has gone, receive() reports that after its last messages.
+	 */
 	if (cl->batch.err ||
-	    msg_send(&cl->chan, M_LOCK_BATCH, 0, cl->batch.data, cl->batch.len,
-		-1) == -1)
-		cl_interrupt(cl);
+	    (msg_send(&cl->chan, M_LOCK_BATCH, 0, cl->batch.data, cl->batch.len,
+		 -1) == -1 &&
+		errno != EPIPE && errno != ECONNRESET))
+		give_up(cl, "lock requests could not be sent");
 	cl->chan.queue_max = max;
 	cl->batched = 0;
 	wbuf_reset(&cl->batch);
 	update_poll(cl);
 }
 
+/* A request waits for others only while more are expected at once. */
+static bool
+collects(const struct cl *cl)
+{
+	return cl->batch_begun != NULL ||
+	    (cl->batches && (cl->batch_depth > 0 || rbuf_left(&cl->asts) > 0));
+}
+
 static bool
 add_to_batch(struct cl *cl, uint32_t type, const struct wbuf *w)
 {
-	if (cl->batch_begun == NULL || cl->dead || w->err ||
-	    !LOCK_BATCH_TAKES(type) || cl->chan.queued > CL_QUEUE_MAX / 2)
+	if ((!collects(cl) && cl->batched == 0) || cl->dead || w->err ||
+	    !lock_batch_takes(M_LOCK_BATCH, type) ||
+	    cl->chan.queued > CL_QUEUE_MAX / 2)
 		return false;
-	wbuf_u32(&cl->batch, type);
-	wbuf_blob(&cl->batch, w->data, w->len);
-	if (++cl->batched == 1)
-		cl->batch_begun(cl->batch_arg);
-	else if (cl->batched == LOCK_BATCH_MAX)
+	lock_batch_put(&cl->batch, type, w->data, w->len);
+	if (++cl->batched == LOCK_BATCH_MAX || !collects(cl))
 		cl_mount_flush(cl);
+	else if (cl->batched == 1 && cl->batch_begun != NULL)
+		cl->batch_begun(cl->batch_arg);
 	return true;
+}
+
+void
+cl_batch_begin(struct cl *cl)
+{
+	cl->batch_depth++;
+}
+
+void
+cl_batch_end(struct cl *cl)
+{
+	if (cl->batch_depth > 0 && --cl->batch_depth == 0)
+		cl_mount_flush(cl);
 }
 
 /* An earlier daemon refuses the empty batch. */
@@ -204,6 +253,7 @@ greet(struct cl *cl)
 	int error;
 
 	hello_put(&w, "libclusterd", (uint32_t)getpid());
+	wbuf_u32(&w, HELLO_BATCHES);
 	error = cl_send(cl, M_HELLO, id, &w);
 	if (error == 0)
 		error = cl_await(cl, id, cl_now_ms() + CL_HELLO_MS, &m);
@@ -390,9 +440,9 @@ is_goodbye(struct cl *cl, const struct msg *m)
 	return true;
 }
 
-/* 1: *m is a message; 0: nothing now; -1: the daemon has gone. */
+/* 1: *m is a packet; 0: nothing now; -1: the daemon has gone. */
 static int
-receive(struct cl *cl, struct msg *m)
+receive_packet(struct cl *cl, struct msg *m)
 {
 	int n;
 
@@ -418,6 +468,23 @@ receive(struct cl *cl, struct msg *m)
 	return -1;
 }
 
+/* The same for one message, which may be part of a batch. */
+static int
+receive(struct cl *cl, struct msg *m)
+{
+	int n;
+
+	while (!lock_batch_next(&cl->asts, m)) {
+		n = receive_packet(cl, m);
+		if (n != 1 || m->type != M_AST_BATCH)
+			return n;
+		cl->batches = true;
+		if (!lock_batch_open(&cl->asts, m))
+			give_up(cl, "clusterd sent a malformed batch");
+	}
+	return 1;
+}
+
 int
 cl_dispatch(struct cl *cl)
 {
@@ -432,13 +499,15 @@ cl_dispatch(struct cl *cl)
 	cl_group_go_on(cl);
 	cl_level_go_on(cl);
 	/* Bounded, so that a caller's other descriptors get their turn. */
-	for (turn = 0; turn < CL_TURN_MAX; turn++) {
+	for (turn = 0; turn < CL_TURN_MAX || rbuf_left(&cl->asts) > 0; turn++) {
 		/* What a callback's synchronous call put aside is older. */
 		handle_deferred(cl);
 		n = receive(cl, &m);
 		if (n != 1)
 			break;
 		handle(cl, &m);
+		if (!collects(cl))
+			cl_mount_flush(cl);
 	}
 	update_poll(cl);
 	tell_lost(cl);
@@ -449,7 +518,6 @@ static int
 defer(struct cl *cl, const struct msg *m)
 {
 	struct cl_deferred *d = malloc(sizeof(*d) + m->len);
-	uint64_t one = 1;
 
 	if (d == NULL)
 		return ENOMEM;
@@ -458,10 +526,7 @@ defer(struct cl *cl, const struct msg *m)
 	d->len = m->len;
 	memcpy(d->data, m->data, m->len);
 	STAILQ_INSERT_TAIL(&cl->deferred, d, entry);
-	cl->woken = true;
-	if (write(cl->wake, &one, sizeof(one)) == -1 && errno != EAGAIN)
-		return errno;
-	return 0;
+	return wake_up(cl);
 }
 
 int
@@ -481,7 +546,7 @@ cl_await(struct cl *cl, uint32_t id, int64_t deadline_ms, struct msg *m)
 		if (n == 1 && (error = defer(cl, m)) != 0)
 			return error;
 		left = deadline_ms - cl_now_ms();
-		if (left <= 0)
+		if (left <= 0 && rbuf_left(&cl->asts) == 0)
 			return ETIMEDOUT;
 		if (n == 1)
 			continue;

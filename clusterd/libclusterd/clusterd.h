@@ -315,6 +315,12 @@ int	 cl_unlock(struct cl_lock *, unsigned flags, const uint8_t *lvb);
 /* EINVAL: nothing is under way. */
 int	 cl_cancel(struct cl_lock *);
 /*
+ * Lock, convert and unlock requests between these calls share packets.  The
+ * pairs nest.  End the batch before waiting for one of its completions.
+ */
+void	 cl_batch_begin(struct cl *);
+void	 cl_batch_end(struct cl *);
+/*
  * Ends the request or conversion that is under way with ETIMEDOUT, unless it
  * completes within us microseconds.  EINVAL: neither is under way.
  */

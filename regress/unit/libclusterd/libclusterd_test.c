@@ -15,6 +15,7 @@
 #include <unistd.h>
 
 #include "libclusterd/clusterd.h"
+#include "base/hello.h"
 #include "regress/rig/core/fake_daemon.h"
 
 /* --- greetings ------------------------------------------------------------ */
@@ -44,6 +45,7 @@ answer_greeting(struct msgchan *chan, void *arg)
 	a->version = rbuf_u32(&r);
 	rbuf_str(&r, a->program, sizeof(a->program));
 	a->pid = rbuf_u32(&r);
+	ATF_REQUIRE_EQ(HELLO_BATCHES, rbuf_u32(&r));
 	ATF_REQUIRE(rbuf_done(&r));
 	if (a->close)
 		msgchan_close(chan);
