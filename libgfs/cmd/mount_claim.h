@@ -8,7 +8,7 @@
 #ifndef GFS_MOUNT_CLAIM_H
 #define GFS_MOUNT_CLAIM_H
 
-#include "mount_lockfile.h"
+#include "libgfs/tools/mount_lockfile.h"
 #include "mount_opts.h"
 
 #define MOUNT_THERE	-2

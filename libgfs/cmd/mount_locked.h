@@ -15,7 +15,7 @@
 #define GFS_MOUNT_LOCKED_H
 
 #include "libgfs/fuse/locked.h"
-#include "mount_lockfile.h"
+#include "libgfs/tools/mount_lockfile.h"
 
 /*
  * Creates an empty list for the mount with that device number.  NULL if /run is

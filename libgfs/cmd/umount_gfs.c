@@ -24,7 +24,7 @@
 #include "base/std_fds.h"
 #include "base/procfs.h"
 #include "mount_claim.h"
-#include "mount_lockfile.h"
+#include "libgfs/tools/mount_lockfile.h"
 #include "mount_tab.h"
 
 /* Exit codes of umount(8). */
