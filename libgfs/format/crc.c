@@ -3,7 +3,8 @@
 
 /*
  * The two checksums of the format, a byte at a time over constant tables:
- * what they cover is one block per log flush, one rgrp header, one name.
+ * what they cover is one block per log flush, one rgrp header, one name.  A log
+ * header ends in zeroes, which are skipped: a new journal is all headers.
  */
 
 #include "ondisk.h"
@@ -112,8 +113,43 @@ od_crc32(const void *data, size_t len)
 	return ~crc_run(crc32_table, ~0u, data, len);
 }
 
+/* The product of two polynomials modulo that of crc32c; bit 31 is x^0. */
+static uint32_t
+crc32c_multiply(uint32_t a, uint32_t b)
+{
+	uint32_t product = 0;
+
+	for (; a != 0; a <<= 1) {
+		product ^= b & -(a >> 31);
+		b = b >> 1 ^ (0x82f63b78u & -(b & 1));
+	}
+	return product;
+}
+
 uint32_t
 od_crc32c(const void *data, size_t len)
 {
-	return crc_run(crc32c_table, ~0u, data, len);
+	/* A run of n zero bytes multiplies the checksum by x^(8n). */
+	static const struct {
+		size_t n;
+		uint32_t factor;
+	} runs[] = { { 2048, 0x0d65762a }, { 1024, 0xe4172b16 },
+		{ 512, 0x74c360a4 }, { 256, 0x88e56f72 }, { 128, 0xb8fdb1e7 },
+		{ 64, 0xb82be955 } };
+	static const uint8_t zeroes[2048];
+	const uint8_t *p = data;
+	bool skipped[NITEMS(runs)];
+	uint32_t crc;
+
+	for (size_t i = 0; i < NITEMS(runs); i++) {
+		skipped[i] = len >= runs[i].n &&
+		    memcmp(p + len - runs[i].n, zeroes, runs[i].n) == 0;
+		if (skipped[i])
+			len -= runs[i].n;
+	}
+	crc = crc_run(crc32c_table, ~0u, p, len);
+	for (size_t i = 0; i < NITEMS(runs); i++)
+		if (skipped[i])
+			crc = crc32c_multiply(runs[i].factor, crc);
+	return crc;
 }
