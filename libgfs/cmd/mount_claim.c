@@ -201,9 +201,10 @@ try_hold(struct hold *hold, const struct stat *st, const char *dir, bool alone,
     struct hold_record *w)
 {
 	*w = (struct hold_record){ .pid = 0 };
-	if (!hold_take(hold, st))
+	if (!hold_take(hold, st)) {
 		(void)hold_read(hold, w);
-	else if (!alone && (w->pid = locked_user(hold, dir)) != 0)
+		w->tool = hold_tool(hold);
+	} else if (!alone && (w->pid = locked_user(hold, dir)) != 0)
 		w->state = HOLD_LOCKED;
 	else {
 		hold_begin(hold);
@@ -240,6 +241,13 @@ await_hold(struct hold *hold, const struct stat *st, const struct mount_opts *o,
 		if ((w.state != HOLD_LOCKED || waited % LOCKED_MS == 0) &&
 		    try_hold(hold, st, o->dir, alone, &w))
 			return 0;
+		if (w.tool != 0) {
+			snprintf(why, len,
+			    "%s: mkfs.gfs, gfs tune or fsck.gfs is working on "
+			    "it, as process %d: let it finish",
+			    device, w.tool);
+			return -1;
+		}
 		/* clusterd(8) says so, and tries again. */
 		if ((o->again || o->configured) && w.state == HOLD_LOCKED) {
 			snprintf(why, len,
@@ -289,7 +297,7 @@ claim(int *fd, const struct mount_opts *o, bool alone, struct hold *hold,
 	    strerror(errno),
 	    errno != EBUSY ?
 		"" :
-		" (fsck.gfs2 is running, or it is mounted where this command "
+		" (a tool is working on it, or it is mounted where this command "
 		"cannot see it)");
 	return -1;
 }

@@ -15,7 +15,7 @@
 
 /*
  * Claims the volume that fd is open on, for as long as the descriptor that comes
- * back is open, here or in a child: a block device so that mkfs.gfs2, fsck.gfs2
+ * back is open, here or in a child: a block device so that mkfs, fsck
  * and the kernel respect it, a file by flock(2).  hold is taken with it.
  *
  * Refused where the volume is mounted already, by us or the kernel; a mount that

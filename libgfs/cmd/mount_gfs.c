@@ -50,7 +50,7 @@
 #include "mount_opts.h"
 #include "mount_users.h"
 #include "libgfs/env/aio_queue.h"
-#include "libgfs/format/ondisk.h"
+#include "libgfs/format/layout.h"
 #include "libgfs/common/stats.h"
 #include "libgfs/volume/in_memory.h"
 
@@ -246,9 +246,7 @@ volume_proto(int fd, char *proto, size_t protolen, char *why, size_t whylen)
 		strlcpy(proto, sb.lockproto, protolen);
 	dev_free(buf);
 	if (strncmp(proto, "fsck_", 5) == 0) {
-		snprintf(why, whylen,
-		    "fsck.gfs2 is running on the volume, or was interrupted: "
-		    "let it finish");
+		snprintf(why, whylen, SB_MARKED_TEXT);
 		ok = false;
 	}
 	return ok;
@@ -265,7 +263,7 @@ choose_proto(const struct mount_opts *o, char *proto, size_t len)
 	if (o->socket[0] == '\0' || strcmp(proto, "lock_nolock") != 0)
 		return true;
 	warnx("%s is a local volume (lock_nolock): mount it without socket=, "
-	      "or, while it is mounted nowhere, share it: tunegfs2 -o "
+	      "or, while it is mounted nowhere, share it: gfs tune -o "
 	      "lockproto=lock_dlm -o locktable=CLUSTER:NAME %s",
 	    o->device, o->device);
 	return false;
@@ -690,7 +688,7 @@ attempt(const struct mount_opts *o)
 {
 	struct hold_record word;
 	struct hold hold;
-	char why[1024], proto[64];
+	char why[1024], proto[64], was[64], now[64];
 	int fd, pipefd[2], code;
 	bool shared;
 	pid_t pid;
@@ -702,6 +700,7 @@ attempt(const struct mount_opts *o)
 		warnx("%s", why);
 		return EX_FAIL;
 	}
+	strlcpy(was, proto, sizeof(was));
 	if (!choose_proto(o, proto, sizeof(proto)))
 		return EX_FAIL;
 	if (o->fake)
@@ -713,6 +712,15 @@ attempt(const struct mount_opts *o)
 	if (fd == -1) {
 		sanitize_text(why);
 		warnx("%s", why);
+		return EX_FAIL;
+	}
+	/* A tool may have come first while the claim waited. */
+	if (!volume_proto(fd, now, sizeof(now), why, sizeof(why)) ||
+	    strcmp(was, now) != 0) {
+		warnx("the superblock has changed while this mount waited: "
+		      "mount again");
+		hold_close(&hold, true);
+		close(fd);
 		return EX_FAIL;
 	}
 	/* Without that line the next mount would not look for programs with locks. */

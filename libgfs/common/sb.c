@@ -9,6 +9,7 @@
 #include <errno.h>
 #include <stdio.h>
 
+#include "libgfs/format/layout.h"
 #include "fs.h"
 
 /* What follows from the size of a block. */
@@ -96,6 +97,10 @@ check(struct gfs *fs, char *why, size_t len)
 		    "with sectors of %u",
 		    sb->bsize, dev_sector(fs->dev));
 		return EINVAL;
+	}
+	if (strncmp(sb->lockproto, "fsck_", 5) == 0) {
+		snprintf(why, len, SB_MARKED_TEXT);
+		return EBUSY;
 	}
 	if (!known_proto(sb->lockproto)) {
 		snprintf(why, len,

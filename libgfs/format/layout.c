@@ -38,12 +38,13 @@ layout_rgrp(struct rindex *ri, uint32_t bsize, uint64_t addr, uint64_t len)
 	uint64_t space = (uint64_t)(bsize - OD_RGRP_SIZE) * GFS2_NBBY;
 	uint32_t bits = 1;
 
-	for (; space < len - bits; bits++)
+	/* Another bitmap block must describe more blocks than it takes. */
+	for (; space + GFS2_NBBY <= len - bits - 1; bits++)
 		space += (uint64_t)(bsize - OD_META_SIZE) * GFS2_NBBY;
 	ri->addr = addr;
 	ri->length = bits;
 	ri->data0 = addr + bits;
-	ri->data = (uint32_t)(len - bits) / GFS2_NBBY * GFS2_NBBY;
+	ri->data = (uint32_t)MIN(len - bits, space) / GFS2_NBBY * GFS2_NBBY;
 	ri->bitbytes = ri->data / GFS2_NBBY;
 }
 

@@ -11,6 +11,11 @@
 
 #include "ondisk.h"
 
+/* For a superblock whose lock protocol begins with "fsck_". */
+#define SB_MARKED_TEXT							\
+	"mkfs.gfs, gfs tune or fsck.gfs is running on the volume, or was " \
+	"interrupted: let it finish, or run fsck.gfs"
+
 /* Fills the first OD_SB_SIZE bytes of the superblock. */
 void	 sb_encode(const struct sb *, uint8_t *block);
 /* The geometry of a resource group of len blocks, with header and bitmaps. */

@@ -19,4 +19,24 @@ struct gfs_ctl_grow {
 };
 #define GFS_CTL_GROW	_IOR('G', 1, struct gfs_ctl_grow)
 
+/* The mount writes a log header, so that the guard can recognise its device. */
+struct gfs_ctl_sign {
+	char		 table[64];	/* of the mount */
+	uint8_t		 answer[32];	/* device_check.c */
+	uint32_t	 journal;
+	uint32_t	 unused;
+};
+#define GFS_CTL_SIGN	_IOR('G', 2, struct gfs_ctl_sign)
+
+/* The extents of a regular file, in bytes; neighbours are not always joined. */
+struct gfs_ctl_map {
+	uint64_t	 next;		/* where to go on; 0 at start and end */
+	uint32_t	 n;
+	uint32_t	 stuffed;	/* the only extent is in the dinode */
+	struct gfs_ctl_extent {
+		uint64_t offset, address, length;
+	}		 extents[128];
+};
+#define GFS_CTL_MAP	_IOWR('G', 3, struct gfs_ctl_map)
+
 #endif /* GFS_CTL_H */

@@ -14,6 +14,7 @@
 #include "ctl.h"
 #include "fuse_req.h"
 #include "libgfs/common/rights.h"
+#include "libgfs/journal/mmp.h"
 
 struct request {
 	fuse_req_t req;
@@ -42,6 +43,75 @@ grow(const struct request *r)
 	g.error = gfs_grow(host(r->req)->fs, &g.added, g.why, sizeof(g.why));
 	fuse_reply_ioctl(r->req, 0, &g, sizeof(g));
 	return 0;
+}
+
+static int
+sign(const struct request *r)
+{
+	struct gfs *fs = host(r->req)->fs;
+	struct gfs_ctl_sign s = { .journal = fs->jid };
+	int error;
+
+	if (r->out_size < sizeof(s))
+		return EINVAL;
+	if (!is_admin())
+		return EPERM;
+	strlcpy(s.table, fs->table, sizeof(s.table));
+	error = device_check_sign(fs, s.answer);
+	if (error == 0)
+		fuse_reply_ioctl(r->req, 0, &s, sizeof(s));
+	return error;
+}
+
+/* Holes count as steps too, so one call holds the lock only briefly. */
+static int
+map_locked(struct ginode *ip, uint64_t from, struct gfs_ctl_map *m)
+{
+	unsigned shift = ip->fs->bshift;
+	uint64_t lblk = from >> shift, end = (uint64_t)INT64_MAX >> shift;
+	struct extent e;
+	int error;
+
+	if (ip->height == 0) {
+		m->n = m->stuffed = from == 0 && ip->size > 0;
+		m->extents[0].address = (ip->addr << shift) + OD_DINODE_SIZE;
+		m->extents[0].length = ip->size;
+		return 0;
+	}
+	for (size_t i = 0; i < NITEMS(m->extents) && lblk < end; i++) {
+		error = bmap_map(ip, lblk, end - lblk, false, &e);
+		if (error != 0)
+			return error;
+		if (e.blkno != 0)
+			m->extents[m->n++] =
+			    (struct gfs_ctl_extent){ lblk << shift,
+				    e.blkno << shift, e.len << shift };
+		lblk += e.len;
+	}
+	m->next = lblk < end ? lblk << shift : 0;
+	return 0;
+}
+
+static int
+map(const struct request *r)
+{
+	struct gfs_ctl_map m = { 0 };
+	struct ginode *ip = r->n->ip;
+	struct gholder gh;
+	uint64_t from;
+	int error;
+
+	if (r->in_size < sizeof(m) || r->out_size < sizeof(m))
+		return EINVAL;
+	memcpy(&from, r->in, sizeof(from));
+	error = inode_lock(ip, GLS_SH, 0, &gh);
+	if (error != 0)
+		return error;
+	error = S_ISREG(ip->mode) ? map_locked(ip, from, &m) : EISDIR;
+	glock_release(&gh);
+	if (error == 0)
+		fuse_reply_ioctl(r->req, 0, &m, sizeof(m));
+	return error;
 }
 
 /* fstrim(8) */
@@ -168,6 +238,8 @@ static const struct {
 	int (*fn)(const struct request *);
 } calls[] = {
 	{ GFS_CTL_GROW, grow },
+	{ GFS_CTL_SIGN, sign },
+	{ GFS_CTL_MAP, map },
 	{ FITRIM, trim },
 	{ FS_IOC_GETFLAGS, get_flags },
 	{ FS_IOC_SETFLAGS, set_flags },

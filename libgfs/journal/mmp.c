@@ -170,6 +170,24 @@ ours(const struct heads *v, uint64_t group)
 	return false;
 }
 
+const struct log_header *
+mmp_foreign(struct log_header *heads, unsigned n, const char *table,
+    uint64_t stored)
+{
+	const struct heads v = { heads, n };
+
+	if (machine() == 0) /* mmp.5 */
+		return NULL;
+	for (const struct log_header *h = heads; h < heads + n; h++)
+		if (in_use(h) &&
+		    h->mark.table ==
+			od_crc32(table, strlen(table)) && /* mmp.6 */
+		    h->mark.group != stored &&
+		    !ours(&v, h->mark.group))
+			return h;
+	return NULL;
+}
+
 /* Sanitizes text from the disk for terminals and logs. */
 static void
 printable(char *dst, size_t size, const char *src)
@@ -253,16 +271,15 @@ check_groups(struct gfs *fs, const struct heads *v, char *why, size_t whylen)
 	unsigned i;
 	int error;
 
+	h = mmp_foreign(v->h, v->n, fs->table, stored);
+	if (h != NULL)
+		return refuse(fs, h, false, why, whylen);
 	for (i = 0; i < v->n; i++) {
 		h = &v->h[i];
-		if (h->mark.session == 0 || machine() == 0 || /* mmp.5 */
-		    h->mark.table != table_sum(fs))	      /* mmp.6 */
+		if (h->mark.session == 0 || machine() == 0 ||
+		    h->mark.table != table_sum(fs) ||
+		    (h->mark.group != stored && !ours(v, h->mark.group)))
 			continue;
-		if (h->mark.group != stored && !ours(v, h->mark.group)) {
-			if (in_use(h))
-				return refuse(fs, h, false, why, whylen);
-			continue;
-		}
 		if (last == NULL || h->sec > last->sec)
 			last = h;
 	}

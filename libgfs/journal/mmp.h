@@ -20,6 +20,12 @@ extern uint32_t mmp_machine_id;
  * EBUSY and a message if another cluster uses the volume.
  */
 int	 mmp_first(struct gfs *, char *why, size_t whylen);
+/*
+ * mmp.1: the head, of n, that shows another cluster; or NULL.  stored is the
+ * group that our cluster knows.
+ */
+const struct log_header *mmp_foreign(struct log_header *, unsigned n,
+	    const char *table, uint64_t stored);
 /* Is the journal being written, regardless of its lock?  May take seconds. */
 bool	 mmp_journal_active(struct gfs *, unsigned jid);
 /* For later mounters.  theirs is the result of device_check_join(). */
@@ -54,6 +60,14 @@ int	 device_check_sizes(struct gfs *, uint64_t size, char *why,
 	    size_t whylen);
 /* For glops.c: answers another node's check. */
 int	 device_check_answer(struct glock *);
+
+/* The same answer, of LM_LVB_LEN bytes, for a tool on this node. */
+int	 device_check_sign(struct gfs *, uint8_t *answer);
+/*
+ * For such a tool, after mount_inspect().  0: the mount with this journal uses
+ * our device; ENXIO: its header is not there; else there is no verdict.
+ */
+int	 device_check_verify(struct gfs *, unsigned jid, const uint8_t *answer);
 
 /* log.c: forces out a log header, and returns its position. */
 int	 log_sign(struct gfs *, uint64_t *seq, uint32_t *blkno);

@@ -330,7 +330,7 @@ check_table(const struct lm *lm, const char *table, char *why, size_t whylen)
 	if (colon == NULL || colon == table || colon[1] == '\0') {
 		snprintf(why, whylen,
 		    "the volume's lock table \"%s\" is not "
-		    "CLUSTER:NAME: set it with tunegfs2 -o locktable=%s:NAME",
+		    "CLUSTER:NAME: set it with gfs tune -o locktable=%s:NAME",
 		    table, cluster);
 		return NULL;
 	}
@@ -339,7 +339,7 @@ check_table(const struct lm *lm, const char *table, char *why, size_t whylen)
 		snprintf(why, whylen,
 		    "the volume belongs to cluster \"%.*s\", this node is in "
 		    "cluster \"%s\": to move the volume, unmount it on every "
-		    "node, then: tunegfs2 -o locktable=%s:%s DEVICE",
+		    "node, then: gfs tune -o locktable=%s:%s DEVICE",
 		    (int)len, table, cluster, cluster, colon + 1);
 		return NULL;
 	}
@@ -437,7 +437,7 @@ cluster_mount(struct lm **out, const char *table, const struct lm_up *up,
 		lm_free(lm);
 		return EINVAL;
 	}
-	snprintf(lm->key, sizeof(lm->key), "clusterd.gfs/%s", name);
+	snprintf(lm->key, sizeof(lm->key), LM_GROUP_KEY "%s", name);
 	cl_on_lost(lm->cl, got_lost, lm);
 	lm->ev = event_new(o->event_base, cl_fd(lm->cl), EV_READ | EV_PERSIST,
 	    readable, lm);
@@ -642,9 +642,6 @@ find_features(void *arg, const struct cl_field *f, unsigned n)
 	return true;
 }
 
-/* A feature of clusterd-protocol(7) that the first version lacks: it did not look. */
-#define LATER UINT64_C(4096)
-
 static bool
 cluster_all_look(struct lm *lm)
 {
@@ -655,7 +652,7 @@ cluster_all_look(struct lm *lm)
 		return false;
 	/* What came with the answer waits for cl_dispatch(), and nothing else may come. */
 	event_active(lm->ev, EV_READ, 0);
-	return (features & LATER) != 0;
+	return (features & LM_FEATURE_LATER) != 0;
 }
 
 static void

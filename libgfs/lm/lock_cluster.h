@@ -11,6 +11,11 @@
 
 #include "base/compat.h"
 
+/* With a volume's name, the key of its group (mmp.8). */
+#define LM_GROUP_KEY	"clusterd.gfs/"
+/* A feature of clusterd-protocol(7) that the first version lacks. */
+#define LM_FEATURE_LATER UINT64_C(4096)
+
 struct lm_cluster_opts {
 	void		*event_base;	/* struct event_base * of the env */
 	const char	*socket;	/* of clusterd; NULL: the usual one */

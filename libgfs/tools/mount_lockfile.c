@@ -55,6 +55,27 @@ hold_take(struct hold *h, const struct stat *volume)
 	}
 }
 
+/* A record lock is independent of flock(2), and names its process. */
+void
+hold_as_tool(const struct hold *h)
+{
+	struct flock fl = { .l_type = F_WRLCK };
+
+	if (h->fd != -1)
+		(void)fcntl(h->fd, F_SETLK, &fl);
+}
+
+int
+hold_tool(const struct hold *h)
+{
+	struct flock fl = { .l_type = F_WRLCK };
+
+	if (h->fd == -1 || fcntl(h->fd, F_GETLK, &fl) == -1 ||
+	    fl.l_type == F_UNLCK)
+		return 0;
+	return fl.l_pid;
+}
+
 void
 hold_begin(const struct hold *h)
 {

@@ -25,6 +25,7 @@ struct hold_record {
 	int		 pid;
 	bool		 again;	/* remounted by clusterd(8) */
 	dev_t		 dev;	/* from HOLD_SERVES on; 0: unknown */
+	int		 tool;	/* set by the caller: hold_tool() */
 };
 
 /*
@@ -33,6 +34,12 @@ struct hold_record {
  * returns true with h->fd -1.
  */
 bool	 hold_take(struct hold *, const struct stat *volume);
+/*
+ * After hold_take(): marks the lock as that of a tool (guard.h), and leaves the
+ * contents alone.  hold_tool() returns the pid of such a tool, or 0.
+ */
+void	 hold_as_tool(const struct hold *);
+int	 hold_tool(const struct hold *);
 /* Discards what the previous mount has left in the file. */
 void	 hold_begin(const struct hold *);
 /* Opens the file of an existing mount, if any. */

@@ -78,28 +78,33 @@ answer_decode(struct answer *a, const uint8_t lvb[LM_LVB_LEN])
 }
 
 /*
- * Runs before the lock leaves this node.  The value block stays empty if the
- * mount has no journal, because it is stopping or still joining.
+ * The answer stays empty if the mount has no journal, because it is stopping or
+ * still joining.
  */
 int
-device_check_answer(struct glock *gl)
+device_check_sign(struct gfs *fs, uint8_t *answer)
 {
-	struct gfs *fs = gl->fs;
 	struct answer a;
 	int error;
 
-	memset(gl->lm.lvb, 0, sizeof(gl->lm.lvb));
-	if (fs->log == NULL || gl->number != fs->jid)
-		return 0;
+	memset(answer, 0, LM_LVB_LEN);
 	error = log_sign(fs, &a.seq, &a.blkno);
-	if (error == ESHUTDOWN)
-		return 0;
 	if (error != 0)
-		return error;
+		return error == ESHUTDOWN ? 0 : error;
 	a.session = jindex_mark(fs->journals[fs->jid])->session;
 	a.size = dev_measure(fs->dev);
-	answer_encode(gl->lm.lvb, &a);
+	answer_encode(answer, &a);
 	return 0;
+}
+
+/* Runs before the lock leaves this node. */
+int
+device_check_answer(struct glock *gl)
+{
+	memset(gl->lm.lvb, 0, sizeof(gl->lm.lvb));
+	if (gl->number != gl->fs->jid)
+		return 0;
+	return device_check_sign(gl->fs, gl->lm.lvb);
 }
 
 /* device_check.5: requests the lock again as soon as it is contended. */
@@ -277,6 +282,20 @@ find_header(struct gfs *fs, unsigned jid, const struct answer *a,
 	    (error == 0 && (h->seq <= a->seq || h->mark.session != a->session)))
 		error = ENXIO;
 	return error;
+}
+
+/* A journal that is missing or has no header may be damaged. */
+int
+device_check_verify(struct gfs *fs, unsigned jid, const uint8_t *answer)
+{
+	struct log_header h;
+	struct answer a;
+	int error;
+
+	if (!answer_decode(&a, answer) || jid >= fs->njournals)
+		return ENODATA;
+	error = recovery_head(fs, fs->journals[jid], &h);
+	return error != 0 ? error : find_header(fs, jid, &a, &h);
 }
 
 /* device_check.5 */

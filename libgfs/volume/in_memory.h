@@ -3,7 +3,7 @@
 
 /*
  * Mounts and replays whose writes go to an overlay (dev_overlay()); mount.c.
- * All three run in a fiber, and return 0, or an errno and a sentence in why.
+ * All run in a fiber, and return 0, or an errno and a sentence in why.
  */
 
 #ifndef GFS_IN_MEMORY_H
@@ -28,6 +28,14 @@ int	 mount_dev(struct env *, struct dev *, const struct gfs_mount *,
 int	 mount_in_memory(struct env *, const struct gfs_mount *, struct gfs **,
 	    char *why, size_t whylen);
 bool	 mount_is_shared(struct gfs *);
+
+/*
+ * Opens the master directory and the journals, without locks or a replay.  If
+ * any journal could be opened, the result is set even with an error; it ends
+ * with gfs_unmount().
+ */
+int	 mount_inspect(struct env *, struct dev *, struct gfs **, char *why,
+	    size_t whylen);
 
 /* The outcome for one journal. */
 struct replayed {

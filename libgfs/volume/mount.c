@@ -101,6 +101,7 @@ static int
 first_locks(struct mounting *m)
 {
 	struct gfs *fs = m->fs;
+	const struct sb was = fs->sb;
 	int error;
 
 	error = glock_lock(fs, GL_NONDISK, GLN_UNCHECKED + fs->jid, GLS_SH,
@@ -114,8 +115,16 @@ first_locks(struct mounting *m)
 		error = glock_lock(fs, GL_META, 0, GLS_SH, 0, &fs->gh_sb);
 	if (error != 0)
 		return say(m, error, "mount locks");
-	/* tunegfs2 may have been at it since we looked without the lock. */
-	return say(m, sb_read(fs, m->why, m->whylen), "superblock");
+	/* A tool may have changed it, so that this is the wrong lock space. */
+	error = say(m, sb_read(fs, m->why, m->whylen), "superblock");
+	if (error != 0 ||
+	    (strcmp(was.locktable, fs->sb.locktable) == 0 &&
+		strcmp(was.lockproto, fs->sb.lockproto) == 0 &&
+		was.bsize == fs->sb.bsize))
+		return error;
+	snprintf(m->why, m->whylen,
+	    "the superblock has changed while this mount waited: mount again");
+	return ESTALE;
 }
 
 static int
@@ -831,6 +840,49 @@ as_damage(const struct gfs *fs, int error)
 	return error;
 }
 
+static int
+open_jindex(struct mounting *m)
+{
+	struct gfs *fs = m->fs;
+	int error;
+
+	error = open_device(m);
+	if (error == 0)
+		error = join(m);
+	if (error == 0)
+		error =
+		    say(m, inode_get(fs, fs->sb.master.addr, 0, &fs->master),
+			"master directory");
+	if (error == 0)
+		error = find(m, fs->master, "jindex", &fs->jindex);
+	return error;
+}
+
+int
+mount_inspect(struct env *env, struct dev *dev, struct gfs **out, char *why,
+    size_t whylen)
+{
+	const struct gfs_mount opts = { .readonly = true,
+		.lm = &lm_none,
+		.cache_bytes = 1 };
+	struct mounting m = { .opts = &opts, .dev = dev, .whylen = whylen };
+	int error;
+
+	m.why = why;
+	*out = NULL;
+	error = new_fs(&m, env);
+	if (error != 0)
+		return error;
+	error = open_jindex(&m);
+	if (error == 0)
+		error = jindex_load(m.fs, why, whylen);
+	if (m.fs->njournals > 0)
+		*out = m.fs;
+	else
+		tear_down(m.fs);
+	return error;
+}
+
 /*
  * Damage withdraws a mount, and a replay may add journals; so each journal gets
  * a new mount.  *named is the number of journals in jindex.
@@ -846,15 +898,7 @@ replay_alone(struct mounting *m, struct env *env, struct replayed *r,
 	if (error != 0)
 		return error;
 	fs = m->fs;
-	error = open_device(m);
-	if (error == 0)
-		error = join(m);
-	if (error == 0)
-		error =
-		    say(m, inode_get(fs, fs->sb.master.addr, 0, &fs->master),
-			"master directory");
-	if (error == 0)
-		error = find(m, fs->master, "jindex", &fs->jindex);
+	error = open_jindex(m);
 	if (error == 0) {
 		r->error = jindex_open(fs, r->jid, &j, m->why, m->whylen);
 		if (!fs->jindex->known)

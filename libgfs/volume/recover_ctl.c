@@ -46,7 +46,7 @@
 
 #include "libgfs/common/fs.h"
 
-#define GEN_DISABLED   UINT32_MAX /* an operator forbade mounting */
+#define GEN_DISABLED   UINT32_MAX /* set by tools/guard_cluster.c */
 #define ENTER_PAUSE_US 15000
 #define BUSY_PAUSE_US  20000
 #define FAIL_PAUSE_US  1000000
@@ -374,8 +374,8 @@ recover_enter(struct gfs *fs, bool *first, char *why, size_t whylen)
 	} while (error == EAGAIN);
 	if (error == EPERM) {
 		snprintf(why, whylen,
-		    "mounting is disabled in the whole "
-		    "cluster");
+		    "mkfs.gfs, gfs tune or fsck.gfs is working on the volume: "
+		    "let it finish; clustershell -c lockspaces names its node");
 		return error;
 	}
 	if (error != 0) {
