@@ -10,6 +10,8 @@ $(call prog,regress/bench/stalls,regress/bench/stalls.c,)
 $(call prog,regress/bench/pingpong,regress/bench/pingpong.c,)
 $(call prog,regress/bench/creates,regress/bench/creates.c,)
 $(call prog,regress/bench/files,regress/bench/files.c,)
+# For bench-dlm, which also runs it with the library of an earlier release.
+$(call prog,regress/bench/lockload,regress/bench/lockload.c,$(O)/lib/libclusterd.so.0)
 # Only bench-vm builds this program, because it needs liburing.
 $(call prog,regress/bench/thinfuse,regress/bench/thinfuse.c,-luring)
 SKIPPED += $(O)/regress/bench/thinfuse
@@ -25,6 +27,10 @@ bench-vm: product $(O)/regress/bench/thinfuse
 # FILES=10000, REPS=1, MEMFS=PROGRAM.
 bench-fs: all
 	@sh regress/bench/bench-fs.sh $(O)
+# PARTS="lab recovery guests", REPS=5; PEERS: the folder with dlmbench.c.
+.PHONY: bench-dlm
+bench-dlm: product $(O)/regress/bench/lockload
+	@sh regress/bench/bench-dlm.sh $(O)
 # RATE=50000, SECONDS_EACH=10.
 bench-capture: all
 	@sh regress/bench/bench-capture.sh $(O)
