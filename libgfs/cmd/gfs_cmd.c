@@ -25,6 +25,11 @@ static const struct command {
 	const char *arguments;
 } commands[] = {
 	{ "grow", cmd_grow, "directory | device" },
+	{ "info", cmd_info, "directory | device" },
+	{ "map", cmd_map, "file" },
+	{ "tune", cmd_tune,
+	    "[-l] [-L cluster:name] [-o lockproto=protocol,locktable=table]\n"
+	    "                [-r format] [-U uuid] [--alone] [--socket path] device" },
 };
 
 static const char *running; /* NULL: no subcommand was recognised */
@@ -51,6 +56,13 @@ cmd_usage(void)
 {
 	fputs(synopsis(), stderr);
 	exit(1);
+}
+
+void
+cmd_help(void)
+{
+	fputs(synopsis(), stdout);
+	exit(fflush(stdout) == 0 ? 0 : 1);
 }
 
 int
@@ -105,6 +117,8 @@ main(int argc, char **argv)
 	/* Under a name of gfs2-utils, the program is one subcommand. */
 	if (strcmp(getprogname(), "gfs2_grow") == 0)
 		name = "grow";
+	else if (strcmp(getprogname(), "tunegfs2") == 0)
+		name = "tune";
 	else if (argc > 1 && name[0] != '-') {
 		argc--;
 		argv++;

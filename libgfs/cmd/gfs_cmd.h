@@ -13,9 +13,16 @@
 #include "base/compat.h"
 
 int	 cmd_grow(int argc, char **argv);
+int	 cmd_info(int argc, char **argv);
+int	 cmd_map(int argc, char **argv);
+int	 cmd_tune(int argc, char **argv);
 
 /* Prints the synopsis of the running subcommand, and exits with 1. */
 void	 cmd_usage(void) NORETURN;
+/* The same on standard output, with 0. */
+void	 cmd_help(void) NORETURN;
+/* gfs_info.c: prints the superblock, or all; returns the exit status. */
+int	 cmd_show(const char *device, bool all);
 /*
  * Opens a directory, or the mount point of a device.  Exits with a message if
  * there is none; verb completes "mount the volume to ... it".

@@ -28,9 +28,10 @@ struct guard_opts {
 	const char	*socket;	/* of clusterd; NULL: the usual one */
 	/*
 	 * NULL, or a lock table that the volume is known by.  It is guarded if
-	 * the superblock is damaged or names no cluster.
+	 * the superblock is damaged.
 	 */
 	const char	*table;
+	bool		 fresh;		/* table is only the volume's future name */
 	bool		 readonly;	/* guard.3 does not apply */
 	bool		 alone;		/* --alone: see guard.3 */
 };
@@ -48,7 +49,10 @@ int	 guard_fd(const struct guard *);
  * lockproto begins with "fsck_" if a tool was interrupted.
  */
 const struct sb *guard_sb(const struct guard *);
-/* guard.4: makes the volume unmountable, then permits writes. */
+/*
+ * guard.4: makes the volume unmountable, then permits writes.  EBUSY: somebody
+ * has written to it since guard_open(); it is unchanged.
+ */
 int	 guard_begin(struct guard *, char *why, size_t whylen);
 /*
  * Flushes, writes the superblock with "lock_" in place of "fsck_", and flushes.
@@ -58,5 +62,13 @@ int	 guard_end(struct guard *, const struct sb *, char *why, size_t whylen);
 /* Why a write has failed with this error: the lost cluster, or strerror(). */
 const char *guard_strerror(const struct guard *, int error);
 void	 guard_close(struct guard *);	/* NULL is allowed */
+
+/*
+ * mount_inspect() of a device that a tool may have marked; needs no guard.  If
+ * the superblock is valid, *sb has it, else its bsize is 0.
+ */
+struct gfs;
+int	 guard_inspect(struct env *, struct dev *, struct sb *, struct gfs **,
+	    char *why, size_t whylen);
 
 #endif /* GFS_GUARD_H */

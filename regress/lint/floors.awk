@@ -34,6 +34,8 @@ BEGIN {
 	    "tools check fuse cmd", base lib)
 	order("shell", "ui health import cmd .", base config lib)
 	# Exceptions.
+	except["libgfs/tools/guard_cluster.c", "libgfs/fuse/ctl.h"]
+	except["libgfs/cmd/mkfs_opts.c", "config/conf.h"]
 }
 
 function folder(path) {

@@ -1,0 +1,162 @@
+/* SPDX-License-Identifier: ISC */
+/* Copyright (c) 2026 The clusterd authors */
+
+/*
+ * gfs info: shows a volume as it is on the device.  It takes no lock and writes
+ * nothing, so the volume may be mounted.
+ */
+
+#include <err.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+
+#include "base/procfs.h"
+#include "base/sanitize.h"
+#include "libgfs/common/fs.h"
+#include "libgfs/tools/guard.h"
+#include "libgfs/tools/sb_text.h"
+#include "gfs_cmd.h"
+
+struct show {
+	const char *device;
+	bool all;
+};
+
+/* Scripts read these lines of tunegfs2 -l. */
+static void
+print_sb(const struct sb *sb)
+{
+	printf("File system volume name: %s\n", sb_safe_text(sb->locktable).s);
+	printf("File system UUID: %s\n", sb_uuid_text(sb).s);
+	printf("File system magic number: 0x%X\n", GFS2_MAGIC);
+	printf("File system format version: %u\n", sb->fs_format);
+	printf("Block size: %u\nBlock shift: %u\n", sb->bsize, sb->bshift);
+	printf("Root inode: %llu\nMaster inode: %llu\n",
+	    (unsigned long long)sb->root.addr,
+	    (unsigned long long)sb->master.addr);
+	printf("Lock protocol: %s\n", sb_safe_text(sb->lockproto).s);
+	printf("Lock table: %s\n", sb_safe_text(sb->locktable).s);
+}
+
+static int
+print_journal(struct gfs *fs, unsigned jid)
+{
+	const struct journal *j = fs->journals[jid];
+	const char *state = "in use, or awaits replay";
+	struct log_header h;
+	int error = recovery_head(fs, j, &h);
+
+	printf("Journal %u: %u MB, ", jid,
+	    jindex_blocks(j) >> (20 - fs->bshift));
+	if (error != 0) {
+		printf("%s\n", error == EUCLEAN ? "damaged" : strerror(error));
+		return error;
+	}
+	if (h.flags & GFS2_LOG_HEAD_FLUSH_FREEZE)
+		state = "frozen";
+	else if (h.flags & GFS2_LOG_HEAD_RECOVERY)
+		state = "replayed";
+	else if (h.flags & GFS2_LOG_HEAD_UNMOUNT)
+		state = "clean";
+	if (h.sec == 0 && (h.flags & GFS2_LOG_HEAD_UNMOUNT))
+		printf("never used\n");
+	else
+		printf("%s; last used by %s\n", state, sb_writer_text(&h).s);
+	return 0;
+}
+
+static int
+print_groups(struct gfs *fs)
+{
+	struct gholder gh;
+	int error = gfs_lookup(fs->master, "rindex", &fs->rindex);
+
+	if (error == 0)
+		error = inode_lock(fs->rindex, GLS_SH, 0, &gh);
+	if (error != 0)
+		return error;
+	printf("Resource groups: %llu\n",
+	    (unsigned long long)(fs->rindex->size / OD_RINDEX_SIZE));
+	glock_release(&gh);
+	return 0;
+}
+
+static int
+print_rest(struct gfs *fs)
+{
+	int error = print_groups(fs), failed;
+
+	printf("Device size: %llu MB\n",
+	    (unsigned long long)(dev_size(fs->dev) >> 20));
+	for (unsigned jid = 0; jid < fs->njournals; jid++)
+		if ((failed = print_journal(fs, jid)) != 0)
+			error = failed;
+	return error;
+}
+
+static int
+show(struct tool *t, void *arg)
+{
+	const struct show *s = arg;
+	char why[GUARD_WHY] = "";
+	struct dev *dev;
+	struct gfs *fs;
+	struct sb sb;
+	int rest, error = dev_open(t->env, s->device, -1, true, &dev);
+
+	if (error != 0) {
+		warnx("%s: %s", s->device, strerror(error));
+		return 1;
+	}
+	error = guard_inspect(t->env, dev, &sb, &fs, why, sizeof(why));
+	if (sb.bsize != 0) {
+		print_sb(&sb);
+		error = s->all ? error : 0;
+	}
+	if (s->all && fs != NULL && (rest = print_rest(fs)) != 0 &&
+	    error == 0) {
+		error = rest;
+		snprintf(why, sizeof(why), "cannot read a system file: %s",
+		    strerror(error));
+	}
+	if (fs != NULL)
+		(void)gfs_unmount(fs);
+	dev_close(dev);
+	sanitize_text(why);
+	if (error != 0)
+		warnx("%s: %s%s", s->device, why,
+		    sb.bsize != 0 ? "; run fsck.gfs" : "");
+	return error != 0;
+}
+
+int
+cmd_show(const char *device, bool all)
+{
+	struct show s = { device, all };
+	struct stat st;
+
+	if (stat(device, &st) == 0 && !S_ISBLK(st.st_mode) &&
+	    !S_ISREG(st.st_mode))
+		errx(1, "%s: not a block device or a file", device);
+	return tool_run(show, &s, 1);
+}
+
+int
+cmd_info(int argc, char **argv)
+{
+	struct procfs_mount m = { 0 };
+	static char source[PATH_MAX];
+	struct procfs_file f;
+
+	if (argc != 2 || argv[1][0] == '-')
+		cmd_usage();
+	if (!procfs_stat(AT_FDCWD, argv[1], &f) || !f.is_dir)
+		return cmd_show(argv[1], true);
+	while (procfs_next_mount(&m))
+		if (m.volume != 0 && m.dev == f.dev)
+			strlcpy(source, m.source, sizeof(source));
+	if (source[0] == '\0')
+		errx(1, "%s: not a directory of a GFS2 volume", argv[1]);
+	return cmd_show(source, true);
+}

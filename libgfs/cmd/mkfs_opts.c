@@ -1,0 +1,248 @@
+/* SPDX-License-Identifier: ISC */
+/* Copyright (c) 2026 The clusterd authors */
+
+/* See mkfs_opts.h.  The short options and their limits are mkfs.gfs2's. */
+
+#include <sys/stat.h>
+
+#include <err.h>
+#include <getopt.h>
+#include <limits.h>
+#include <sodium.h>
+
+#include "base/usage.h"
+#include "config/conf.h"
+#include "libgfs/tools/sb_text.h"
+#include "mkfs_opts.h"
+
+#define CONF_FILE "/etc/cluster/cluster.yaml"
+
+static const char synopsis[] =
+    "usage: mkfs.gfs [-DKOq] [-b bytes] [-c MB] [-J MB] [-j journals] [-o options]\n"
+    "                [-p lock_dlm | lock_nolock] [-r MB] [-t cluster:name] [-U uuid]\n"
+    "                [--alone] [--config file] [--socket path]\n"
+    "                device | name [blocks]\n"
+    "options of -o: align=0|1, format=1801|1802, sunit=bytes, swidth=bytes\n";
+
+static void NORETURN
+usage(bool asked)
+{
+	fputs(synopsis, asked ? stdout : stderr);
+	exit(asked && fflush(stdout) == 0 ? 0 : MKFS_FAILED);
+}
+
+static void
+check(const char *text, const char *wrong)
+{
+	if (wrong != NULL)
+		errx(MKFS_FAILED, "\"%s\": %s", text, wrong);
+}
+
+static uint64_t
+number(const char *what, const char *text, long long min, long long max)
+{
+	const char *wrong;
+	long long n = strtonum(text, min, max, &wrong);
+
+	if (wrong != NULL)
+		errx(MKFS_FAILED,
+		    "\"%s\": %s must be a number from %lld to %lld", text, what,
+		    min, max);
+	return (uint64_t)n;
+}
+
+static void
+extended(struct mkfs_opts *o, char *list)
+{
+	char *value, *key;
+
+	while ((value = strsep(&list, ",")) != NULL) {
+		key = strsep(&value, "=");
+		if (strcmp(key, "help") == 0)
+			usage(true);
+		if (strcmp(key, "align") == 0)
+			o->align =
+			    value == NULL || number(key, value, 0, 1) != 0;
+		else if (value != NULL && strcmp(key, "format") == 0)
+			check(value, sb_set_format(&o->m.sb, value));
+		else if (value != NULL && strcmp(key, "sunit") == 0)
+			o->unit = number(key, value, 0, 1 << 28);
+		else if (value != NULL && strcmp(key, "swidth") == 0)
+			o->width = number(key, value, 0, 1 << 28);
+		else
+			check(key,
+			    "-o takes align=, format=, sunit= and swidth=");
+	}
+}
+
+static bool
+same_device(const char *a, const char *b)
+{
+	struct stat x, y;
+
+	if (stat(a, &x) == -1 || stat(b, &y) == -1)
+		return false;
+	if (S_ISBLK(x.st_mode))
+		return S_ISBLK(y.st_mode) && x.st_rdev == y.st_rdev;
+	return x.st_dev == y.st_dev && x.st_ino == y.st_ino;
+}
+
+/* The operand is a volume's name or its device. */
+static void
+from_config(struct mkfs_opts *o, const char *file)
+{
+	static struct conf_errors errs;
+	static char device[CONF_PATH_LEN];
+	const char *operand = o->guard.device;
+	const struct conf_fs *fs = NULL;
+	char *text = NULL;
+	struct conf *c;
+	size_t len = 0;
+
+	if (sodium_init() == -1)
+		errx(MKFS_FAILED, "libsodium cannot be used");
+	c = conf_load(file, &errs, &text, &len);
+	freezero(text, len);
+	for (unsigned i = 0; c != NULL && i < c->nfs; i++)
+		if (strcmp(c->fs[i].name, operand) == 0 ||
+		    (fs == NULL && same_device(c->fs[i].device, operand)))
+			fs = &c->fs[i];
+	if (fs == NULL)
+		errx(MKFS_FAILED,
+		    "%s: no lock table is given, and %s %s: use -t CLUSTER:NAME, "
+		    "or -p lock_nolock for a local volume",
+		    operand, file,
+		    c == NULL ? "cannot be used (see clusterd -n)" :
+				"has no such volume");
+	if (strchr(operand, '/') == NULL && !same_device(fs->device, operand) &&
+	    same_device(operand, operand) && !same_device(fs->mount, operand))
+		errx(MKFS_FAILED,
+		    "%s is both a volume of %s and a file here: name the device",
+		    operand, file);
+	strlcpy(device, fs->device, sizeof(device));
+	o->guard.device = device;
+	snprintf(o->m.sb.locktable, sizeof(o->m.sb.locktable), "%.32s:%.30s",
+	    c->cluster, fs->name);
+	if (o->m.journals == 0)
+		o->m.journals = c->nnodes;
+	conf_free(c);
+}
+
+/* Version 4, with random bits. */
+static void
+new_uuid(uint8_t uuid[16])
+{
+	arc4random_buf(uuid, 16);
+	uuid[6] = (uuid[6] & 0x0f) | 0x40;
+	uuid[8] = (uuid[8] & 0x3f) | 0x80;
+}
+
+static void
+option(struct mkfs_opts *o, int ch)
+{
+	struct mkfs *m = &o->m;
+
+	switch (ch) {
+	case 'b':
+		m->sb.bsize = (uint32_t)number("the block size", optarg,
+		    OD_BSIZE_MIN, OD_BSIZE_MAX);
+		if ((m->sb.bsize & (m->sb.bsize - 1)) != 0)
+			check(optarg, "the block size must be a power of two");
+		break;
+	case 'c':
+		m->quota_bytes = number("-c, in MB,", optarg, 1, 64) << 20;
+		break;
+	case 'D':
+		o->debug = true;
+		break;
+	case 'J':
+		m->journal_bytes = number("-J, in MB,", optarg, 8, 1024) << 20;
+		break;
+	case 'j':
+		m->journals = (unsigned)number("-j", optarg, 1, 1024);
+		break;
+	case 'K':
+		o->discard = false;
+		break;
+	case 'O':
+		o->confirm = false;
+		break;
+	case 'o':
+		extended(o, optarg);
+		break;
+	case 'p':
+		check(optarg, sb_set_proto(&m->sb, optarg));
+		break;
+	case 'q':
+		o->quiet = true;
+		break;
+	case 'r':
+		m->group_bytes = number("-r, in MB,", optarg, 32, 2048) << 20;
+		break;
+	case 'U':
+		check(optarg, sb_set_uuid(&m->sb, optarg));
+		break;
+	case 'V':
+		printf("%s %s\n", getprogname(), VERSION);
+		exit(fflush(stdout) == 0 ? 0 : MKFS_FAILED);
+	case 'A':
+		o->guard.alone = true;
+		break;
+	case 'S':
+		o->guard.socket = optarg;
+		break;
+	default:
+		usage(ch == 'h');
+	}
+}
+
+void
+mkfs_opts_parse(struct mkfs_opts *o, int argc, char **argv)
+{
+	static const struct option longs[] = { { "alone", no_argument, NULL,
+						   'A' },
+		{ "config", required_argument, NULL, 'C' },
+		{ "socket", required_argument, NULL, 'S' }, { 0 } };
+	const char *table = NULL, *config = CONF_FILE;
+	struct sb *sb = &o->m.sb;
+	int ch;
+
+	handle_version(getprogname(), argc, argv);
+	handle_help(synopsis, "mkfs.gfs", argc, argv);
+	*o = (struct mkfs_opts){ .align = true,
+		.discard = true,
+		.confirm = true };
+	*sb = (struct sb){ .fs_format = 1802,
+		.multihost = GFS2_FORMAT_MULTI,
+		.lockproto = "lock_dlm" };
+	o->m.quota_bytes = 1 << 20;
+	o->m.group_bytes = 256 << 20;
+	new_uuid(sb->uuid);
+	while ((ch = getopt_long(argc, argv, "b:c:DhJ:j:KOo:p:qr:t:U:V", longs,
+		    NULL)) != -1) {
+		if (ch == 't')
+			table = optarg;
+		else if (ch == 'C')
+			config = optarg;
+		else
+			option(o, ch);
+	}
+	if (argc - optind < 1 || argc - optind > 2)
+		usage(false);
+	o->guard.device = argv[optind];
+	if (argc - optind == 2)
+		o->m.blocks = number("the number of blocks", argv[optind + 1],
+		    1, LLONG_MAX);
+	if ((o->unit == 0) != (o->width == 0) ||
+	    (o->unit != 0 && o->width % o->unit != 0))
+		errx(MKFS_FAILED,
+		    "-o needs both sunit= and swidth=, a multiple of sunit");
+	if (table == NULL && strcmp(sb->lockproto, "lock_dlm") == 0)
+		from_config(o, config);
+	if (table == NULL)
+		table = sb->locktable;
+	check(table, sb_set_table(sb, table));
+	o->m.journals = MAX(o->m.journals, 1u);
+	o->guard.table = sb->locktable;
+	o->guard.fresh = true;
+}

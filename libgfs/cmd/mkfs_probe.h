@@ -1,0 +1,23 @@
+/* SPDX-License-Identifier: ISC */
+/* Copyright (c) 2026 The clusterd authors */
+
+/* What libblkid knows of a device: its contents and its topology. */
+
+#ifndef GFS_MKFS_PROBE_H
+#define GFS_MKFS_PROBE_H
+
+#include "libgfs/env/dev.h"
+
+struct probe {
+	char		 contents[80];	/* a phrase; "": the device is blank */
+	bool		 is_file;
+	/* Bytes; 0 if unknown. */
+	unsigned long	 physical_sector, minimum_io, optimal_io;
+};
+
+/* Both run in a fiber, and return 0 or an errno; dev is open on the path. */
+int	 probe_device(const char *path, struct dev *, struct probe *);
+/* Zeroes the start of the device and all signatures, and flushes. */
+int	 probe_wipe(const char *path, struct dev *);
+
+#endif /* GFS_MKFS_PROBE_H */

@@ -1,0 +1,425 @@
+/* SPDX-License-Identifier: ISC */
+/* Copyright (c) 2026 The clusterd authors */
+
+/*
+ * See guard.h.  An idle mount writes nothing and a reader leaves no mark, so
+ * watching the disk proves nothing: the guard asks this machine and the cluster.
+ *
+ * guard.1  The tool claims the device on this machine, as a mount does, and
+ *     also the loop devices and the file that have the same blocks.
+ * guard.2  The volume's lock space must have no other member, unless the device
+ *     is proved to be a copy of the one that the members use.  The tool then
+ *     holds the lock space to its end, and writes no more if it loses it.  The
+ *     marks in the journals show a mount under another lock table.
+ * guard.3  Writing to a shared volume needs --alone if its cluster cannot be
+ *     asked, or if the journals show a user that the cluster may not know.
+ *     --alone overrides no other rule.
+ * guard.4  Before the first write, "lock_" becomes "fsck_" in the superblock,
+ *     which stops every later mount.  If the superblock or a journal's head has
+ *     changed since the other checks, the tool undoes that and stops.
+ * guard.5  A journal that was written in the last seconds is watched, and the
+ *     volume is in use if its head moves.
+ */
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <unistd.h>
+
+#include "base/sanitize.h"
+#include "libgfs/format/layout.h"
+#include "libgfs/journal/mmp.h"
+#include "libgfs/volume/in_memory.h"
+#include "guard_int.h"
+#include "sb_text.h"
+
+#define PROTO_AT offsetof(struct gfs2_sb, sb_lockproto)
+#define ALONE	 "if no machine has the volume mounted, add --alone"
+
+enum {
+	PREFIX_LEN = 5, /* of "lock_" and "fsck_" */
+	RECENT_S = 10,	/* as for mmp.3 */
+	WATCH_US = 2200000
+};
+
+int
+guard_say(struct guard *g, int error, const char *fmt, ...)
+{
+	char text[GUARD_WHY]; /* an argument may be g->why */
+	va_list ap;
+
+	va_start(ap, fmt);
+	vsnprintf(text, sizeof(text), fmt, ap);
+	va_end(ap);
+	sanitize_text(text);
+	strlcpy(g->why, text, g->whylen);
+	return error;
+}
+
+/* A device that is too short has no superblock. */
+static int
+read_sb(struct dev *dev, uint8_t *p, struct sb *sb)
+{
+	int error = 0;
+
+	if (dev_size(dev) >= OD_SB_OFFSET + DEV_ALIGN)
+		error = dev_read(dev, OD_SB_OFFSET, p, DEV_ALIGN);
+	if (error != 0 || sb_decode(sb, p, DEV_ALIGN) != OD_OK)
+		memset(sb, 0, sizeof(*sb));
+	return error;
+}
+
+/* Writes only the superblock's own block: a group header may follow it. */
+static int
+write_sb(struct dev *dev, uint8_t *p, uint32_t bsize, const char *prefix)
+{
+	int error;
+
+	memcpy(p + PROTO_AT, prefix, PREFIX_LEN);
+	error = dev_write(dev, OD_SB_OFFSET, p, MAX(bsize, dev_sector(dev)));
+	return error != 0 ? error : dev_flush(dev);
+}
+
+static bool
+has_prefix(const struct sb *sb, const char *prefix)
+{
+	return strncmp(sb->lockproto, prefix, PREFIX_LEN) == 0;
+}
+
+int
+guard_inspect(struct env *env, struct dev *dev, struct sb *sb, struct gfs **fs,
+    char *why, size_t whylen)
+{
+	uint8_t *p = dev_alloc(DEV_ALIGN);
+	struct dev *overlay = NULL;
+	int error;
+
+	*fs = NULL;
+	sb->bsize = 0;
+	error = p == NULL ? ENOMEM : read_sb(dev, p, sb);
+	if (error == 0)
+		error = dev_overlay(dev, DEV_ALIGN, &overlay);
+	if (error == 0 && has_prefix(sb, "fsck_"))
+		error = write_sb(overlay, p, sb->bsize, "lock_");
+	if (error == 0)
+		error = mount_inspect(env, overlay, fs, why, whylen);
+	else
+		snprintf(why, whylen, "cannot read the superblock: %s",
+		    strerror(error));
+	dev_close(overlay);
+	dev_free(p);
+	return error;
+}
+
+/* Damage hides heads; guard.1 and guard.2 do not depend on them. */
+static int
+read_heads(struct guard *g, struct log_header **heads, unsigned *n)
+{
+	char why[GUARD_WHY];
+	struct gfs *fs;
+	struct sb sb;
+
+	*heads = NULL;
+	*n = 0;
+	(void)guard_inspect(g->tool->env, g->dev, &sb, &fs, why, sizeof(why));
+	if (fs == NULL)
+		return 0;
+	*heads = calloc(fs->njournals, sizeof(**heads));
+	for (; *heads != NULL && *n < fs->njournals; (*n)++)
+		if (recovery_head(fs, fs->journals[*n], &(*heads)[*n]) != 0)
+			(*heads)[*n] =
+			    (struct log_header){ .flags =
+						     GFS2_LOG_HEAD_UNMOUNT };
+	(void)gfs_unmount(fs);
+	return *heads == NULL ? guard_say(g, ENOMEM, "out of memory") : 0;
+}
+
+/* guard.4, guard.5 */
+static int
+check_unmoved(struct guard *g)
+{
+	struct log_header *now;
+	unsigned n;
+	int error = read_heads(g, &now, &n);
+
+	for (unsigned i = 0; error == 0 && i < MIN(n, g->nheads); i++)
+		if (now[i].seq != g->heads[i].seq)
+			error = guard_say(g, EBUSY,
+			    "the volume is in use: journal %u has just been "
+			    "written by %s; unmount the volume there",
+			    i, sb_writer_text(&now[i]).s);
+	free(now);
+	return error;
+}
+
+/* The journal of a frozen volume is clean, but in use. */
+static bool
+is_dirty(const struct log_header *h)
+{
+	return (h->flags & GFS2_LOG_HEAD_UNMOUNT) == 0 ||
+	    (h->flags & GFS2_LOG_HEAD_FLUSH_FREEZE) != 0;
+}
+
+/* guard.5 */
+static int
+watch(struct guard *g)
+{
+	uint64_t wall = env_wall_ns(g->tool->env) / 1000000000;
+
+	for (unsigned i = 0; i < g->nheads; i++) {
+		if (!is_dirty(&g->heads[i]) ||
+		    g->heads[i].sec + RECENT_S <= wall)
+			continue;
+		env_sleep(g->tool->env, WATCH_US);
+		return check_unmoved(g);
+	}
+	return 0;
+}
+
+/* NULL if no journal was ever used. */
+static const struct log_header *
+newest(const struct guard *g)
+{
+	const struct log_header *last = NULL;
+
+	for (const struct log_header *h = g->heads; h < g->heads + g->nheads;
+	     h++)
+		if (h->sec > (last != NULL ? last->sec : 0))
+			last = h;
+	return last;
+}
+
+/* guard.3.  g->why says why the cluster cannot be asked. */
+static int
+refuse_unasked(struct guard *g)
+{
+	const struct log_header *h = newest(g);
+
+	return guard_say(g, ENOTCONN,
+	    "other machines may have the volume mounted%s%s%s, and %s; " ALONE,
+	    h != NULL ? " (its last writer was " : "",
+	    h != NULL ? sb_writer_text(h).s : "", h != NULL ? ")" : "", g->why);
+}
+
+/* guard.3.  The kernel's gfs2 writes no marks, and may use another manager. */
+static int
+check_strangers(struct guard *g, const char *table, uint64_t group)
+{
+	const struct log_header *h =
+	    mmp_foreign(g->heads, g->nheads, table, group);
+
+	if (h != NULL)
+		return guard_say(g, ENOTCONN,
+		    "another cluster with the lock table %s has the volume in "
+		    "use, or crashed with it: its last writer was %s; " ALONE,
+		    table, sb_writer_text(h).s);
+	for (h = g->heads; h < g->heads + g->nheads; h++)
+		if (h->mark.session == 0 && (is_dirty(h) || h == newest(g)))
+			return guard_say(g, ENOTCONN,
+			    "journal %u was last written by the kernel's gfs2, "
+			    "an old mount.gfs or a lock_nolock mount (%s), which "
+			    "clusterd may not know of; " ALONE,
+			    (unsigned)(h - g->heads), sb_writer_text(h).s);
+	return 0;
+}
+
+/* guard.2, guard.3, guard.5 */
+static int
+check_others(struct guard *g)
+{
+	const struct guard_opts *o = &g->opts;
+	bool valid = g->sb.bsize != 0;
+	const char *table = valid ? g->sb.locktable : o->table;
+	bool shared = valid ? strstr(g->sb.lockproto, "_nolock") == NULL :
+			      table != NULL && !o->fresh;
+	uint64_t group = 0;
+	int asked, error;
+
+	asked = guard_hold(g, table != NULL ? table : "", &group);
+	if (asked != 0 && asked != ENOTCONN)
+		return asked;
+	error = read_heads(g, &g->heads, &g->nheads);
+	for (unsigned i = 0; error == 0 && i < g->nheads; i++) {
+		const struct log_header *h = &g->heads[i];
+
+		if (is_dirty(h) && h->mark.session != 0 &&
+		    h->mark.table != od_crc32(table, strlen(table)))
+			error = guard_other_table(g, &h->mark);
+	}
+	if (error == 0)
+		error = watch(g);
+	if (error == 0 && g->unclaimed[0] != '\0')
+		error = guard_say(g, EBUSY, "%s", g->unclaimed);
+	if (error != 0 || !shared || o->readonly || o->alone || g->copy)
+		return error;
+	return asked != 0 ? refuse_unasked(g) :
+			    check_strangers(g, table, group);
+}
+
+static int
+open_device(struct guard *g)
+{
+	int flags = (g->opts.readonly ? O_RDONLY : O_RDWR) | O_CLOEXEC;
+	struct stat st;
+	int error;
+
+	/* Opening a FIFO, a tape or a watchdog has effects. */
+	if (stat(g->opts.device, &st) == 0 && !S_ISREG(st.st_mode) &&
+	    !S_ISBLK(st.st_mode))
+		return guard_say(g, ENOTBLK, "not a block device or a file");
+	g->fd = open(g->opts.device, flags | O_DIRECT);
+	if (g->fd == -1 && errno == EINVAL)
+		g->fd = open(g->opts.device, flags);
+	error = g->fd == -1 ?
+	    errno :
+	    dev_open(g->tool->env, NULL, g->fd, g->opts.readonly, &g->dev);
+	if (error != 0)
+		return guard_say(g, error, "%s", strerror(error));
+	dev_permit(g->dev, false);
+	return 0;
+}
+
+int
+guard_open(struct tool *tool, const struct guard_opts *opts, struct guard **out,
+    char *why, size_t whylen)
+{
+	struct guard *g = calloc(1, sizeof(*g));
+	int error;
+
+	*out = NULL;
+	if (g == NULL || (g->sb_bytes = dev_alloc(DEV_ALIGN)) == NULL) {
+		free(g);
+		snprintf(why, whylen, "out of memory");
+		return ENOMEM;
+	}
+	g->tool = tool;
+	g->opts = *opts;
+	g->fd = -1;
+	g->why = why;
+	g->whylen = whylen;
+	error = open_device(g);
+	if (error == 0)
+		error = guard_claim(g);
+	if (error == 0 && (error = read_sb(g->dev, g->sb_bytes, &g->sb)) != 0)
+		guard_say(g, error, "cannot read the superblock: %s",
+		    strerror(error));
+	if (error == 0)
+		error = check_others(g);
+	if (error == 0)
+		*out = g;
+	else
+		guard_close(g);
+	return error;
+}
+
+struct dev *
+guard_dev(const struct guard *g)
+{
+	return g->dev;
+}
+
+int
+guard_fd(const struct guard *g)
+{
+	return g->fd;
+}
+
+const struct sb *
+guard_sb(const struct guard *g)
+{
+	return g->sb.bsize != 0 ? &g->sb : NULL;
+}
+
+const char *
+guard_strerror(const struct guard *g, int error)
+{
+	return g->lost[0] != '\0' ? g->lost : strerror(error);
+}
+
+/* guard.4 */
+static int
+mark(struct guard *g, uint8_t *p)
+{
+	struct sb sb;
+	int error = read_sb(g->dev, p, &sb);
+
+	if (error != 0)
+		return error;
+	if (memcmp(p, g->sb_bytes, OD_SB_SIZE) != 0)
+		return guard_say(g, EBUSY,
+		    "another program has just changed the superblock: try again");
+	guard_poll(g);
+	if (g->lost[0] != '\0')
+		return ENOTCONN;
+	dev_permit(g->dev, true);
+	if (!has_prefix(&sb, "lock_"))
+		return check_unmoved(g);
+	error = write_sb(g->dev, p, sb.bsize, "fsck_");
+	if (error == 0 && (error = check_unmoved(g)) != 0)
+		(void)write_sb(g->dev, p, sb.bsize, "lock_");
+	return error;
+}
+
+int
+guard_begin(struct guard *g, char *why, size_t whylen)
+{
+	uint8_t *p = dev_alloc(DEV_ALIGN);
+	int error;
+
+	g->why = why;
+	g->whylen = whylen;
+	why[0] = '\0';
+	error = p == NULL ? ENOMEM : mark(g, p);
+	dev_free(p);
+	if (error == 0)
+		return 0;
+	dev_permit(g->dev, false);
+	if (why[0] != '\0')
+		return error;
+	return guard_say(g, error, "cannot begin to write: %s",
+	    guard_strerror(g, error));
+}
+
+int
+guard_end(struct guard *g, const struct sb *new, char *why, size_t whylen)
+{
+	uint8_t *p = dev_alloc(DEV_ALIGN);
+	struct sb sb;
+	int error = p == NULL ? ENOMEM : dev_flush(g->dev);
+
+	g->why = why;
+	g->whylen = whylen;
+	if (error == 0)
+		error = read_sb(g->dev, p, &sb);
+	if (error == 0 && new != NULL) {
+		sb = *new;
+		memset(p, 0, sb.bsize);
+		sb_encode(&sb, p);
+	}
+	guard_poll(g);
+	if (error == 0)
+		error = sb.bsize == 0 ? EUCLEAN :
+					write_sb(g->dev, p, sb.bsize, "lock_");
+	dev_free(p);
+	dev_permit(g->dev, false);
+	if (error == 0)
+		return 0;
+	return guard_say(g, error, "cannot write the superblock: %s",
+	    guard_strerror(g, error));
+}
+
+void
+guard_close(struct guard *g)
+{
+	if (g == NULL)
+		return;
+	guard_leave(g);
+	dev_close(g->dev);
+	if (g->fd != -1)
+		close(g->fd);
+	guard_unclaim(g);
+	dev_free(g->sb_bytes);
+	free(g->heads);
+	free(g);
+}

@@ -1,0 +1,62 @@
+/* SPDX-License-Identifier: ISC */
+/* Copyright (c) 2026 The clusterd authors */
+
+/* What the three files of the guard share; guard.c has the rules. */
+
+#ifndef GFS_GUARD_INT_H
+#define GFS_GUARD_INT_H
+
+#include "guard.h"
+#include "mount_lockfile.h"
+
+/* The device, and loop devices and files with the same blocks. */
+#define GUARD_PATHS	16
+
+struct guard_cluster;
+
+struct guard {
+	struct tool	*tool;
+	struct guard_opts opts;
+	int		 fd;
+	struct dev	*dev;
+	struct sb	 sb;		/* bsize 0: not valid */
+	uint8_t		*sb_bytes;	/* DEV_ALIGN of them, as first read */
+	struct log_header *heads;	/* seq 0: unreadable */
+	unsigned	 nheads;
+	char		*why;		/* of the call under way */
+	size_t		 whylen;
+
+	/* guard_local.c */
+	struct claim {
+		struct hold hold;
+		int	 fd;
+	}		 claims[GUARD_PATHS];
+	unsigned	 nclaims;
+	char		 unclaimed[GUARD_WHY];	/* why a claim failed, or "" */
+
+	/* guard_cluster.c */
+	struct guard_cluster *cluster;
+	bool		 copy;		/* of a volume that the members use */
+	char		 lost[320];	/* why no write is permitted, or "" */
+};
+
+/* Puts the sentence into g->why, and returns the error. */
+int	 guard_say(struct guard *, int error, const char *fmt, ...)
+	    PRINTF_LIKE(3, 4);
+
+/* guard.1.  A claim that fails for an unknown reason only sets g->unclaimed. */
+int	 guard_claim(struct guard *);
+void	 guard_unclaim(struct guard *);
+
+/*
+ * guard.2.  ENOTCONN: there is no daemon, or it has no quorum, or its cluster
+ * is not that of the table.  *group is the group that the cluster knows (mmp.8).
+ */
+int	 guard_hold(struct guard *, const char *table, uint64_t *group);
+/* Refuses if this mark comes from a mount under another table than ours. */
+int	 guard_other_table(struct guard *, const struct log_mark *);
+/* Returns when g->lost is up to date. */
+void	 guard_poll(struct guard *);
+void	 guard_leave(struct guard *);
+
+#endif /* GFS_GUARD_INT_H */
