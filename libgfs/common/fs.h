@@ -119,7 +119,6 @@ struct gfs {
 	char			 table[64];	/* cluster:name in use */
 	bool			 readonly;
 	bool			 withdrawn;
-	bool			 damaged;	/* withdrawn by fs_corrupt() */
 	char			 withdraw_why[256];
 	bool			 noatime, nodiratime, strictatime;
 	bool			 sync, dirsync;	/* every change, or of names, at once */
@@ -158,7 +157,7 @@ struct gfs {
 	struct quota		*quota;		/* NULL: nobody counts */
 	struct recover		*recover;
 	struct freeze		*freeze;	/* NULL: not mounted completely */
-	struct lender		*lender;	/* NULL: no scrub has run here */
+	struct lender		*lender;	/* NULL: no scrub runs here */
 	void			(*logfn)(void *, const char *);	/* or NULL */
 	void			*logarg;
 	size_t			 cache_bytes;
@@ -331,17 +330,12 @@ void	 statfs_change(struct gfs *, int64_t total, int64_t free,
  * there is a cache or a lock, fills in sb and every size derived from it.
  */
 int	 sb_read(struct gfs *, char *why, size_t whylen);
-enum { JOURNALS_MAX = 1024 };
 int	 jindex_load(struct gfs *, char *why, size_t whylen);
 /* Where block n of the journal is on the device. */
 uint64_t jindex_map(const struct journal *, uint32_t n);
 uint32_t jindex_blocks(const struct journal *);
 uint64_t jindex_inode(const struct journal *);	/* address of its dinode */
 void	 jindex_free(struct gfs *);	/* also after a failed load */
-/* One journal, apart from fs->journals; ENOENT: jindex does not name it. */
-int	 jindex_open(struct gfs *, unsigned jid, struct journal **, char *why,
-	    size_t whylen);
-void	 jindex_close(struct journal *);
 
 /*
  * jindex_add.c: journals for members that have none.  Start when the volume may be

@@ -39,4 +39,7 @@ struct gfs_ctl_map {
 };
 #define GFS_CTL_MAP	_IOWR('G', 3, struct gfs_ctl_map)
 
+/* volume/scrub_lend.h */
+#define GFS_CTL_SCRUB	_IOWR('G', 10, struct scrub_call)
+
 #endif /* GFS_CTL_H */

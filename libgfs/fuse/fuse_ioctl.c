@@ -15,12 +15,14 @@
 #include "fuse_req.h"
 #include "libgfs/common/rights.h"
 #include "libgfs/journal/mmp.h"
+#include "libgfs/volume/scrub_lend.h"
 
 struct request {
 	fuse_req_t req;
 	struct fnode *n;
 	const void *in;
 	size_t in_size, out_size;
+	uint64_t fh;
 };
 
 static bool
@@ -111,6 +113,23 @@ map(const struct request *r)
 	glock_release(&gh);
 	if (error == 0)
 		fuse_reply_ioctl(r->req, 0, &m, sizeof(m));
+	return error;
+}
+
+static int
+scrub(const struct request *r)
+{
+	struct scrub_call c;
+	int error;
+
+	if (r->in_size < sizeof(c) || r->out_size < sizeof(c))
+		return EINVAL;
+	if (!is_admin())
+		return EPERM;
+	memcpy(&c, r->in, sizeof(c));
+	error = scrub_serve(host(r->req)->fs, r->fh, &c);
+	if (error == 0)
+		fuse_reply_ioctl(r->req, 0, &c, sizeof(c));
 	return error;
 }
 
@@ -240,6 +259,7 @@ static const struct {
 	{ GFS_CTL_GROW, grow },
 	{ GFS_CTL_SIGN, sign },
 	{ GFS_CTL_MAP, map },
+	{ GFS_CTL_SCRUB, scrub },
 	{ FITRIM, trim },
 	{ FS_IOC_GETFLAGS, get_flags },
 	{ FS_IOC_SETFLAGS, set_flags },
@@ -253,7 +273,7 @@ fuse_op_ioctl(fuse_req_t req, fuse_ino_t ino, int cmd, void *arg,
     size_t out_size)
 {
 	const struct request r = { req, fnode_of(host(req), ino), in, in_size,
-		out_size };
+		out_size, fi->fh };
 	int error = ENOTTY;
 
 	for (size_t i = 0; i < NITEMS(calls); i++)

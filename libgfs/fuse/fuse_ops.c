@@ -19,6 +19,7 @@
 
 #include "fuse_dirplus.h"
 #include "libgfs/common/rights.h"
+#include "libgfs/volume/scrub_lend.h"
 
 static struct gfs_cred
 cred(fuse_req_t req)
@@ -616,6 +617,7 @@ op_release(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
 
 	fuse_locks_release(req, n, fi->fh);
 	listing_end(&h->listings, fi->fh);
+	scrub_leave(h->fs, fi->fh);
 	closed(h, n, fi);
 	fuse_reply_err(req, 0);
 }

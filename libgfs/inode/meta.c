@@ -21,7 +21,6 @@ fs_corrupt(struct gfs *fs, uint64_t blkno, const char *fmt, ...)
 	va_start(ap, fmt);
 	vsnprintf(what, sizeof(what), fmt, ap);
 	va_end(ap);
-	fs->damaged |= !fs->withdrawn;
 	gfs_withdraw(fs, "block %llu is damaged: %s", (unsigned long long)blkno,
 	    what);
 	return EIO;

@@ -21,6 +21,10 @@
 #include "journal_file.h"
 #include "mmp.h"
 
+enum {
+	JOURNALS_MAX = 1024
+};
+
 #define JOURNAL_MIN (8ull << 20)
 #define JOURNAL_MAX (1ull << 30)
 
@@ -173,7 +177,7 @@ load_locked(struct gfs *fs, struct journal *j, char *why, size_t whylen)
 	return map_journal(fs, j, why, whylen);
 }
 
-void
+static void
 jindex_close(struct journal *j)
 {
 	inode_put(j->ip);
@@ -181,7 +185,8 @@ jindex_close(struct journal *j)
 	free(j);
 }
 
-int
+/* ENOENT: jindex does not name this journal. */
+static int
 jindex_open(struct gfs *fs, unsigned jid, struct journal **out, char *why,
     size_t whylen)
 {

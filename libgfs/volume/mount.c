@@ -13,6 +13,7 @@
 
 #include "libgfs/journal/mmp.h"
 #include "in_memory.h"
+#include "scrub_lend.h"
 
 #define JOURNAL_US 60000000 /* another mount makes a journal */
 #define LOOK_US	   50000
@@ -753,7 +754,7 @@ mount_steps(struct mounting *m, struct env *env, struct gfs **out)
 	return 0;
 }
 
-int
+static int
 mount_dev(struct env *env, struct dev *dev, const struct gfs_mount *opts,
     struct gfs **out, char *why, size_t whylen)
 {
@@ -821,25 +822,6 @@ mount_is_shared(struct gfs *fs)
 	return fs->lmops->clustered(fs->lm);
 }
 
-static void
-keep_first_line(void *arg, const char *line)
-{
-	struct mounting *m = arg;
-
-	if (m->why[0] == '\0')
-		strlcpy(m->why, line, m->whylen);
-}
-
-/* Maps the ways in which a mount reports damage to EUCLEAN. */
-static int
-as_damage(const struct gfs *fs, int error)
-{
-	if (error == ESTALE || error == ELOOP || error == ENOTDIR ||
-	    (error != 0 && fs->damaged))
-		return EUCLEAN;
-	return error;
-}
-
 static int
 open_jindex(struct mounting *m)
 {
@@ -883,74 +865,13 @@ mount_inspect(struct env *env, struct dev *dev, struct gfs **out, char *why,
 	return error;
 }
 
-/*
- * Damage withdraws a mount, and a replay may add journals; so each journal gets
- * a new mount.  *named is the number of journals in jindex.
- */
-static int
-replay_alone(struct mounting *m, struct env *env, struct replayed *r,
-    uint32_t *named)
-{
-	struct journal *j = NULL;
-	struct gfs *fs;
-	int error = new_fs(m, env);
-
-	if (error != 0)
-		return error;
-	fs = m->fs;
-	error = open_jindex(m);
-	if (error == 0) {
-		r->error = jindex_open(fs, r->jid, &j, m->why, m->whylen);
-		if (!fs->jindex->known)
-			error = say(m, r->error, "jindex");
-		*named = MAX(fs->jindex->entries, 2u) - 2;
-	}
-	if (j != NULL) {
-		r->error = recovery_replay_open(fs, j, r->jid, &r->dirty);
-		jindex_close(j);
-	}
-	r->error = as_damage(fs, r->error);
-	error = error == ENOENT ? EUCLEAN : as_damage(fs, error);
-	tear_down(fs);
-	dev_permit(m->dev, true);
-	return error;
-}
-
-int
-mount_replay_all(struct env *env, struct dev *dev,
-    void (*fn)(void *, const struct replayed *), void *arg, char *why,
-    size_t whylen)
-{
-	struct mounting m = { .dev = dev, .whylen = whylen };
-	const struct gfs_mount opts = { .readonly = true,
-		.lm = &lm_none,
-		.cache_bytes = 1, /* the minimum */
-		.log = keep_first_line,
-		.log_arg = &m };
-	uint32_t named = 1, found = 0;
-	struct replayed r;
-	int error = 0;
-
-	m.opts = &opts;
-	m.why = why;
-	for (unsigned jid = 0;
-	     error == 0 && found < named && jid < JOURNALS_MAX; jid++) {
-		r = (struct replayed){ .jid = jid, .why = why };
-		error = replay_alone(&m, env, &r, &named);
-		if (error == 0 && r.error != ENOENT) {
-			found++;
-			fn(arg, &r);
-		}
-	}
-	return error;
-}
-
 int
 gfs_unmount(struct gfs *fs)
 {
 	int error;
 
 	gfs_ending(fs);
+	scrub_leave(fs, 0);
 	error = stop(fs);
 	shutdown_leave(fs, error == 0);
 	tear_down(fs);

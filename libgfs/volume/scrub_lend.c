@@ -268,8 +268,12 @@ begin(struct gfs *fs, uint64_t owner, struct scrub_call *c)
 	struct lender *l;
 	int error = EAGAIN;
 
-	if (!dev_identify(fs->dev, c->number))
+	if (!dev_identify(fs->dev, &c->number[BEGIN_DEVICE]))
 		return EMEDIUMTYPE;
+	c->number[BEGIN_BSIZE] = fs->bsize;
+	c->number[BEGIN_ROOT] = fs->root->addr;
+	c->number[BEGIN_MASTER] = fs->master->addr;
+	c->number[BEGIN_RINDEX] = fs->rindex->addr;
 	l = calloc(1, sizeof(*l));
 	if (l == NULL)
 		return ENOMEM;

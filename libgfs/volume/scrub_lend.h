@@ -18,7 +18,7 @@ enum { SCRUB_LOANS = 64 };
 enum scrub_op {
 	/*
 	 * EBUSY: a scrub runs on some node.  EMEDIUMTYPE: the mount has replayed
-	 * its journals in memory.  Sets number[0] and [1] by dev_identify().
+	 * its journals in memory.  Sets the numbers of enum scrub_begin.
 	 */
 	SCRUB_BEGIN,
 	/*
@@ -32,6 +32,11 @@ enum scrub_op {
 	SCRUB_WATCH, SCRUB_UNWATCH,
 	/* For the log; and for `health`, about inode number[0] or none. */
 	SCRUB_LOG, SCRUB_DAMAGED
+};
+
+enum scrub_begin {
+	BEGIN_DEVICE,	/* two numbers of dev_identify() */
+	BEGIN_BSIZE = 2, BEGIN_ROOT, BEGIN_MASTER, BEGIN_RINDEX
 };
 
 enum scrub_watch {
