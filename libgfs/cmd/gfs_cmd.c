@@ -27,6 +27,8 @@ static const struct command {
 	{ "grow", cmd_grow, "directory | device" },
 	{ "info", cmd_info, "directory | device" },
 	{ "map", cmd_map, "file" },
+	{ "scrub", cmd_scrub,
+	    "[-v] [-m megabytes] [-p percent] directory | device" },
 	{ "tune", cmd_tune,
 	    "[-l] [-L cluster:name] [-o lockproto=protocol,locktable=table]\n"
 	    "                [-r format] [-U uuid] [--alone] [--socket path] device" },

@@ -15,6 +15,7 @@
 int	 cmd_grow(int argc, char **argv);
 int	 cmd_info(int argc, char **argv);
 int	 cmd_map(int argc, char **argv);
+int	 cmd_scrub(int argc, char **argv);
 int	 cmd_tune(int argc, char **argv);
 
 /* Prints the synopsis of the running subcommand, and exits with 1. */
