@@ -51,14 +51,13 @@ shell_do(struct shell *sh, const struct command *cmd)
 		return cmd_import(sh, cmd);
 	case V_NEW:
 		return cmd_new(sh, cmd);
+	case V_LOCK:
+		return cmd_lock(sh, NULL);
 	default:
 		break;
 	}
 	if (shell_connect(sh) != EX_DONE)
-		return shell_error(sh, EX_NO_DAEMON, "E_NO_DAEMON",
-		    "cannot reach clusterd at %s: %s",
-		    sh->socket == NULL ? CL_SOCKET : sh->socket,
-		    shell_no_daemon(sh->error));
+		return shell_unreachable(sh);
 	if (sh->json)
 		shell_refresh(sh);
 	switch (cmd->verb) {
@@ -78,6 +77,8 @@ shell_do(struct shell *sh, const struct command *cmd)
 	case V_STANDBY_FORCE:
 	case V_RESUME:
 		return cmd_standby(sh, cmd);
+	case V_PURGE:
+		return cmd_purge(sh, cmd);
 	case V_WHY:
 		return cmd_why(sh, cmd);
 	case V_EVENTS:
@@ -273,7 +274,9 @@ main(int argc, char **argv)
 	color_init();
 	if ((commands != NULL) + (file != NULL) + (optind != argc) > 1)
 		usage();
-	if (optind != argc)
+	if (optind != argc && strcmp(argv[optind], "lock") == 0)
+		ex = cmd_lock(&sh, argv + optind);
+	else if (optind != argc)
 		ex = run_words(&sh, argv + optind, (unsigned)(argc - optind));
 	else if (commands != NULL)
 		ex = shell_run(&sh, commands);

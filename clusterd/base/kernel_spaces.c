@@ -8,6 +8,9 @@
 #include "log.h"
 #include "writes.h"
 
+/* In the place of a client, so that an earlier clusterd is bound, too. */
+#define PERSISTENT UINT64_MAX
+
 struct space {
 	_Atomic uint64_t client; /* 0: free; written last */
 	char name[72];
@@ -28,29 +31,48 @@ kspaces_open(const char *path)
 	return page != NULL;
 }
 
-unsigned
-kspaces_names(char *names, size_t size)
+static bool
+is_used(const struct space *s, bool persistent)
+{
+	uint64_t client = atomic_load(&s->client);
+
+	return client != 0 && (client == PERSISTENT) == persistent;
+}
+
+static unsigned
+list(bool persistent, char *names, size_t size)
 {
 	unsigned i, n = 0;
 
 	if (size > 0)
 		names[0] = '\0';
 	for (i = 0; page != NULL && i < KSPACES_MAX; i++) {
-		if (atomic_load(&page->space[i].client) == 0)
+		if (!is_used(&page->space[i], persistent))
 			continue;
-		if (n++ > 0)
+		if (n++ > 0 && size > 0)
 			(void)strlcat(names, ", ", size);
-		(void)strlcat(names, page->space[i].name, size);
+		if (size > 0)
+			(void)strlcat(names, page->space[i].name, size);
 	}
 	return n;
 }
 
 unsigned
+kspaces_names(char *names, size_t size)
+{
+	return list(false, names, size);
+}
+
+unsigned
+kspaces_persistent(char *names, size_t size)
+{
+	return list(true, names, size);
+}
+
+unsigned
 kspaces_count(void)
 {
-	char names[1];
-
-	return kspaces_names(names, sizeof(names));
+	return list(false, NULL, 0);
 }
 
 int
@@ -68,14 +90,40 @@ kspaces_add(const char *name, uint64_t client)
 	return ENOSPC;
 }
 
-void
-kspaces_drop(const char *name)
+static void
+drop(const char *name, bool persistent)
 {
 	struct space *s;
 
 	for (s = page->space; s < page->space + KSPACES_MAX; s++)
-		if (atomic_load(&s->client) != 0 && strcmp(s->name, name) == 0)
+		if (is_used(s, persistent) && strcmp(s->name, name) == 0)
 			atomic_store(&s->client, 0);
+}
+
+void
+kspaces_drop(const char *name)
+{
+	drop(name, false);
+}
+
+/*
+ * The engine fills the page from its end, and clusterd-kdlm from its start.  They
+ * do not meet: a cluster has KSPACES_MAX lockspaces, and the kernel's take two.
+ */
+void
+kspaces_set_persistent(const char *name, bool persistent)
+{
+	struct space *s = page->space + KSPACES_MAX - 1;
+
+	if (!persistent) {
+		drop(name, true);
+		return;
+	}
+	while (atomic_load(&s->client) != 0)
+		if (s-- == page->space)
+			fatalx("lockspace %s: no room in the record", name);
+	(void)strlcpy(s->name, name, sizeof(s->name));
+	atomic_store(&s->client, PERSISTENT);
 }
 
 void

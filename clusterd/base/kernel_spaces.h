@@ -22,6 +22,10 @@
  * kernel_spaces.6  While one is recorded, every incarnation of this machine may
  *     still write: no disk fence is acknowledged, and without an engine the
  *     watchdog is not fed, reopened or disarmed.
+ *
+ * A persistent lock protects something that outlives processes, too, such as an
+ * active logical volume.  So the engine records the lockspaces that have one, and
+ * the same rules hold, except that clusterd-kdlm has no part in them.
  */
 
 #ifndef KERNEL_SPACES_H
@@ -42,5 +46,10 @@ int	 kspaces_add(const char *name, uint64_t client);
 void	 kspaces_drop(const char *name);
 /* Called when a client disconnects; fatal under kernel_spaces.2. */
 void	 kspaces_closed(uint64_t client);
+
+/* The functions above ignore the lockspaces with persistent locks. */
+void	 kspaces_set_persistent(const char *name, bool);
+/* As kspaces_names(); size may be 0. */
+unsigned kspaces_persistent(char *names, size_t size);
 
 #endif /* KERNEL_SPACES_H */

@@ -261,6 +261,8 @@ enum msg_type {
 	M_LS_PURGE,		/* u32 pid, 0: all; str name      [admin] */
 	M_LS_OWNER,		/* u32 lsid; u64 owner of the requests that follow,
 				   0: none; no answer */
+	M_AWAIT_CLOSED,		/* - : what follows is read when the connections that
+				   are closed by now have been handled; no answer */
 
 	/* engine -> client */
 	M_WELCOME = 2000,	/* u32 version; u16 node; str cluster; u8 rights;
@@ -344,8 +346,8 @@ enum pl_type {
 
 /* Flags of M_LS_JOIN. */
 #define LS_OPEN_KEEP	 0x01	/* this node stays a member until M_LS_RELEASE */
-#define LS_OPEN_EXCL	 0x02	/* only if it is not kept and has no orphans here */
-#define LS_OPEN_EXISTING 0x04	/* only if it is kept or has orphans here */
+#define LS_OPEN_EXCL	 0x02	/* only unless it is kept or has persistent locks here */
+#define LS_OPEN_EXISTING 0x04	/* only if it is, or has */
 #define LS_OPEN_MODE	 0x08	/* the mode restricts who may join */
 #define LS_OPEN_FLAGS	 0x0f
 

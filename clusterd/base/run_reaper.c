@@ -54,14 +54,22 @@ children(pid_t *pids, size_t max)
 	return n;
 }
 
-/* Kills all descendants; we are their subreaper, so orphans become children. */
-static void
-end_children(void)
+void
+reaper_signal_children(int sig)
 {
 	pid_t pids[CHILDREN];
+	size_t i, n = children(pids, CHILDREN);
+
+	for (i = 0; i < n; i++)
+		kill(pids[i], sig);
+}
+
+/* We are their subreaper, so orphans become children. */
+void
+reaper_end_children(void)
+{
 	int wait_ms = 1;
 	siginfo_t si;
-	size_t i, n;
 
 	for (;;) {
 		do {
@@ -70,9 +78,7 @@ end_children(void)
 			    errno != EINTR)
 				return;
 		} while (si.si_pid != 0);
-		n = children(pids, CHILDREN);
-		for (i = 0; i < n; i++)
-			kill(pids[i], SIGKILL);
+		reaper_signal_children(SIGKILL);
 		(void)poll(NULL, 0, wait_ms);
 		wait_ms = MIN(2 * wait_ms, 100);
 	}
@@ -284,7 +290,7 @@ run_reaper(const struct reaper_args *k)
 	/* cgroup.kill is atomic, so forking does not escape it. */
 	if (k->kill != -1)
 		(void)!write(KILL_FD, "1", 1);
-	end_children();
+	reaper_end_children();
 	_exit(0);
 }
 

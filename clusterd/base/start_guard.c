@@ -50,6 +50,14 @@ start_guard_check(const char *path, struct writes_page **writes,
 		    what);
 		return false;
 	}
+	if (kspaces_persistent(what, sizeof(what)) > 0) {
+		snprintf(why, size,
+		    "an earlier clusterd had persistent locks in %s, and what "
+		    "they protect may still be in use: restart this machine; "
+		    "its node comes back then",
+		    what);
+		return false;
+	}
 	if (writes_all_over(*writes, clock_boot_us(), what, sizeof(what)))
 		return true;
 	snprintf(why, size,

@@ -189,6 +189,7 @@ maint_stays(struct maint *u)
 	u->stop = US_SPACES;
 	u->tick_at = u->quorum_at = u->n->now;
 	client_retire(u->n->client, stops, &u->n->bus); /* maintenance_stop.2 */
+	lspace_release_all(u->n->lspace, &u->n->bus);
 	return true;
 }
 

@@ -155,6 +155,9 @@ void	 node_provider_note(struct node *, const struct note *);
 /* node_route.c */
 void	 node_store(struct node *);
 void	 node_begin_leave(struct node *, const char *);
+
+/* node_orphans.c */
+void	 node_orphans_request(struct node *, const struct note *);
 void	 node_device_done(struct node *, const struct event *);
 void	 node_drain(struct node *);
 /* node_fence.c: fencing, with the tests and the history */

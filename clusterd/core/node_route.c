@@ -220,6 +220,10 @@ handle_request(struct node *n, const struct note *note)
 	case M_LS_LEAVE:
 		lspace_note(n->lspace, note, b);
 		break;
+	case M_LS_RELEASE:
+	case M_LS_PURGE:
+		node_orphans_request(n, note);
+		break;
 	case M_LEASE_ASK:
 		node_grant_lease(n, note);
 		break;
@@ -270,6 +274,7 @@ node_begin_leave(struct node *n, const char *why)
 	n->leave_deadline =
 	    n->bus.now + LEAVE_LIMIT_US + n->conf->failure_timeout_us / 2;
 	client_close_all(n->client, "the node leaves", &n->bus);
+	lspace_release_all(n->lspace, &n->bus);
 }
 
 static void
@@ -459,6 +464,7 @@ route(struct node *n, const struct note *note)
 		/* FALLTHROUGH */
 	case NOTE_UNFENCED:
 	case NOTE_LS_STAGE:
+	case NOTE_LS_BOUND:
 	case NOTE_MOUNT_ENDED:
 		lspace_note(n->lspace, note, b);
 		break;

@@ -34,6 +34,7 @@ static const struct {
 	{ "fence-history", show_fence_history, NULL, false },
 	{ "fence-plan", show_fence_plan, NULL, true },
 	{ "lockspaces", NULL, show_lockspaces, false },
+	{ "persistent", NULL, show_persistent, false },
 	{ "locks", NULL, show_locks, false },
 	{ "locks-waiting", NULL, show_locks_waiting, false },
 	{ "locks-on", NULL, show_locks_on, false },

@@ -9,6 +9,7 @@
 
 #include <stdio.h>
 
+#include "core/lock/dlm_orphan.h"
 #include "node_internal.h"
 #include "show_row.h"
 
@@ -100,7 +101,13 @@ lockspace_row(struct show *s, char members[LIST])
 	const struct ls_info *ls = &s->ls;
 	char activity[256];
 	uint64_t lost = show_activity(nd, ls, activity, sizeof(activity));
+	struct orphan_counts c;
+	char rights[32] = "";
 
+	orphan_count(nd->dlm, ls->lsid, &c);
+	if (ls->rights.set)
+		snprintf(rights, sizeof(rights), "%u:%u %04o", ls->rights.uid,
+		    ls->rights.gid, ls->rights.mode);
 	members_text(nd, ls, members, LIST);
 	ROW(s,
 	    {
@@ -120,6 +127,10 @@ lockspace_row(struct show *s, char members[LIST])
 		{ "early", TRUTH(show_runs_early(nd, ls)) },
 		{ "waiting_for_lost", NUM(lost) },
 		{ "activity", STR(activity) },
+		{ "kept", NUM(ls->kept) },
+		{ "persistent", NUM(c.persistent) },
+		{ "orphans", NUM(c.orphans) },
+		{ "rights", STR(rights) },
 	    });
 }
 
@@ -148,6 +159,25 @@ show_lockspaces(struct show *s)
 	lockspace_row(s, members);
 	s->place.lsid = 0;
 	s->at++;
+	return true;
+}
+
+/* The lockspaces that bind this machine; cheap, since `status` asks for them. */
+bool
+show_persistent(struct show *s)
+{
+	struct orphan_counts c;
+
+	if (!lspace_info(s->nd->lspace, (unsigned)s->at++, &s->ls))
+		return false;
+	orphan_count(s->nd->dlm, s->ls.lsid, &c);
+	if (c.persistent > 0)
+		ROW(s,
+		    {
+			{ "lockspace", STR(s->ls.name) },
+			{ "persistent", NUM(c.persistent) },
+			{ "orphans", NUM(c.orphans) },
+		    });
 	return true;
 }
 
@@ -202,8 +232,13 @@ lock_row(struct show *s, const struct dlm_lock_info *l)
 {
 	const char *name = lockspace_name(s, l->lsid); /* sets s->ls */
 	uint16_t lost = l->deferred ? s->ls.waits_for : 0;
-	char resource[256];
+	char resource[256], persistent[32] = "";
 
+	if (l->orphan)
+		snprintf(persistent, sizeof(persistent), "orphan of %u",
+		    l->left_by);
+	else if (l->persistent)
+		strlcpy(persistent, "yes", sizeof(persistent));
 	resource_text(l->name, l->namelen, resource, sizeof(resource));
 	ROW(s,
 	    {
@@ -216,6 +251,7 @@ lock_row(struct show *s, const struct dlm_lock_info *l)
 		{ "client", NUM(l->client) },
 		{ "lkid", NUM(l->lkid) },
 		{ "waits_for", STR(show_node_or(s->nd, lost, "")) },
+		{ "persistent", STR(persistent) },
 	    });
 }
 

@@ -166,6 +166,7 @@ bool	 show_channels(struct show *);
 bool	 show_levels(struct show *);
 bool	 show_barriers(struct show *);
 bool	 show_kv(struct show *);
+bool	 show_persistent(struct show *);
 bool	 show_ports(struct show *);
 
 #endif /* CORE_SHOW_ROW_H */

@@ -229,7 +229,7 @@ pause_or_read(struct client *cl)
 {
 	if (!cl->dead && cl->place != PLACE_NONE)
 		ipc_pause(cl->ipc,
-		    cl->control->held || cl->slowed ||
+		    cl->control->held || cl->slowed || cl->awaits ||
 			cl->holder.state == HOLDER_ASKED);
 }
 
@@ -243,6 +243,48 @@ control_hold(struct control *c, bool hold)
 	c->held = hold;
 	RB_FOREACH(cl, client_tree, &c->clients)
 		pause_or_read(cl);
+}
+
+/*
+ * M_AWAIT_CLOSED.  A program that has seen another one exit expects to find its
+ * orphans, but our loop may serve the two connections in either order.
+ */
+static void
+await_closed(struct client *cl)
+{
+	struct control *c = cl->control;
+	struct client *other;
+
+	if ((cl->rights & RIGHT_ADMIN) == 0)
+		return;
+	RB_FOREACH(other, client_tree, &c->clients) {
+		if (other->holder.state != HOLDER_TRACKED ||
+		    other->place == PLACE_NONE ||
+		    holder_open(ipc_fd(other->ipc)))
+			continue;
+		other->hung_up = cl->awaits = true;
+		other->awaits = false;
+		pause_or_read(other);
+	}
+	/* Two closed connections must not wait for each other. */
+	cl->awaits = cl->awaits && !cl->hung_up;
+	c->awaiting |= cl->awaits;
+	pause_or_read(cl);
+}
+
+static void
+resume_awaiting(struct control *c)
+{
+	struct client *cl;
+
+	RB_FOREACH(cl, client_tree, &c->clients)
+		if (cl->hung_up && cl->place != PLACE_NONE)
+			return;
+	c->awaiting = false;
+	RB_FOREACH(cl, client_tree, &c->clients) {
+		cl->awaits = false;
+		pause_or_read(cl);
+	}
 }
 
 /* --- those who write more than others read ---------------------------------- */
@@ -352,6 +394,8 @@ may_ask(struct client *cl, uint32_t type)
 	case M_SHOW:
 	case M_COMMAND:
 	case M_WATCH_VIEWS:
+	case M_AWAIT_CLOSED:
+	case M_LS_PURGE:
 		/* The one that was quiet for longest goes first. */
 		place_leave(cl);
 		place_take(cl, PLACE_KEPT);
@@ -443,6 +487,8 @@ client_message(void *arg, const struct msg *m)
 	    holder_defer(&cl->holder, m)) {
 		ipc_pause(cl->ipc, true);
 		c->keep(c->arg, cl->id, ipc_fd(cl->ipc));
+	} else if (!cl->dead && m->type == M_AWAIT_CLOSED) {
+		await_closed(cl);
 	} else if (!cl->dead && m->type == M_LOCK_BATCH &&
 	    (cl->batches || cl->holder.state == HOLDER_MOUNT)) {
 		give_batch(cl, m);
@@ -526,6 +572,7 @@ control_client_new(struct listener *l, int fd)
 {
 	struct control *c = l->control;
 	struct event ev = { .type = EV_CLIENT_OPEN };
+	uint32_t gids[GROUPS_MAX + 1];
 	struct ucred cred;
 	socklen_t len = sizeof(cred);
 	struct client *cl;
@@ -566,6 +613,8 @@ control_client_new(struct listener *l, int fd)
 	ev.rights = cl->rights;
 	ev.uid = cl->uid;
 	ev.pid = cl->pid;
+	ev.data = (const uint8_t *)gids;
+	ev.len = control_peer_groups(fd, &cred, gids) * sizeof(gids[0]);
 	c->input(c->arg, &ev);
 	control_reap(c);
 }
@@ -848,6 +897,8 @@ control_turn(struct control *c)
 	struct client *cl;
 	unsigned i;
 
+	if (c->awaiting)
+		resume_awaiting(c);
 	for (i = 0; i < CONTROL_LOOKS; i++) {
 		cl = TAILQ_FIRST(&c->deferred);
 		if (cl == NULL)

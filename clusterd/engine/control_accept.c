@@ -12,27 +12,32 @@
 #include "control_internal.h"
 
 enum {
-	GROUPS_MAX = 1024,
 	ACCEPT_BATCH = 16
 };
 
 #define ACCEPT_PAUSE_US 1000000 /* after running out of descriptors */
 
+size_t
+control_peer_groups(int fd, const struct ucred *cred,
+    uint32_t gids[GROUPS_MAX + 1])
+{
+	socklen_t len = GROUPS_MAX * sizeof(gids[0]);
+
+	gids[0] = cred->gid;
+	if (getsockopt(fd, SOL_SOCKET, SO_PEERGROUPS, gids + 1, &len) == -1)
+		return 1;
+	return 1 + len / sizeof(gids[0]);
+}
+
 static bool
 in_group(int fd, const struct ucred *cred, uint32_t gid)
 {
-	gid_t groups[GROUPS_MAX];
-	socklen_t len = sizeof(groups);
-	size_t i;
+	uint32_t gids[GROUPS_MAX + 1];
 
 	if (gid == UINT32_MAX)
 		return false;
-	if (cred->gid == gid)
-		return true;
-	if (getsockopt(fd, SOL_SOCKET, SO_PEERGROUPS, groups, &len) == -1)
-		return false;
-	for (i = 0; i < len / sizeof(groups[0]); i++)
-		if (groups[i] == gid)
+	for (size_t i = control_peer_groups(fd, cred, gids); i > 0; i--)
+		if (gids[i - 1] == gid)
 			return true;
 	return false;
 }

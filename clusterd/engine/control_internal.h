@@ -40,6 +40,8 @@ struct client {
 	bool batches;	     /* it reads M_AST_BATCH */
 	unsigned batched;    /* messages in batch, not sent yet */
 	struct wbuf batch;
+	bool hung_up;	     /* its end is closed, and others wait for ours */
+	bool awaits;	     /* not read while a client is hung_up */
 	uint64_t slow_until; /* the core's limit for throttling */
 	uint64_t resume_at;  /* reading resumes by then */
 	uint64_t told;
@@ -72,6 +74,7 @@ struct control {
 	struct client_list slowed;
 	struct client_list batching; /* with a batch that is not sent yet */
 	unsigned nkept, nnone;
+	bool awaiting; /* some client awaits */
 	size_t queued; /* bytes for all clients */
 	struct loop_timer *soon;
 	struct loop_timer *pace;
@@ -94,6 +97,10 @@ bool	 control_may_log(struct control *);
 void	 control_client_new(struct listener *, int fd);
 
 /* control_accept.c */
+enum { GROUPS_MAX = 1024 };
+/* Fills gids with the peer's groups, the primary first; returns their number. */
+size_t	 control_peer_groups(int fd, const struct ucred *,
+	    uint32_t gids[GROUPS_MAX + 1]);
 unsigned control_rights(const struct control *, const struct listener *, int fd,
 	    const struct ucred *);
 void	 control_accept_again(void *control);

@@ -39,6 +39,7 @@
 #include "fence_link.h"
 #include "fence_pending.h"
 #include "base/ipc.h"
+#include "base/kernel_spaces.h"
 #include "base/log.h"
 #include "memory.h"
 #include "net.h"
@@ -210,6 +211,9 @@ act_on(struct action *act)
 		break;
 	case ACT_MOUNT_PID:
 		mount_pid(act);
+		break;
+	case ACT_BIND:
+		kspaces_set_persistent((const char *)act->data, act->code != 0);
 		break;
 	case ACT_STOPPED:
 		net_flush(engine.net);

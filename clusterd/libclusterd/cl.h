@@ -24,18 +24,33 @@ struct cl_lock {
 	uint32_t		 lkid;		/* our number */
 	bool			 busy;		/* a request is in flight */
 	bool			 unlocking;	/* ... which is an unlock */
+	bool			 granted;	/* it has been */
+	bool			 timed_out;	/* the request in flight */
+	bool			 abandoned;	/* ... was its first: no more callbacks */
+	uint64_t		 deadline;	/* of that request, us; or 0 */
+	RB_ENTRY(cl_lock)	 by_deadline;
 	void			(*ast)(void *, const struct cl_ast *);
 	void			(*bast)(void *, enum cl_mode);
 	void			*arg;
 };
 
 RB_HEAD(cl_lock_tree, cl_lock);
+RB_HEAD(cl_deadlines, cl_lock);
+
+/* cl_timeout.c */
+struct cl_timeouts {
+	int			 timer;		/* or -1: not needed yet */
+	uint64_t		 armed;		/* or 0 */
+	struct cl_deadlines	 locks;
+};
 
 struct cl_lockspace {
 	LIST_ENTRY(cl_lockspace) entry;
 	struct cl		*cl;
 	uint32_t		 lsid;		/* our number */
 	unsigned		 lvblen;
+	unsigned		 options;
+	bool			 flagged;	/* its join had flags */
 	bool			 joined;	/* done() was called */
 	bool			 ending;	/* leaving, or failed */
 	uint32_t		 next_lkid;
@@ -166,6 +181,7 @@ struct cl {
 	void			(*views)(void *, const struct cl_view *);
 	void			*views_arg;
 	struct cl_lease		 lease;
+	struct cl_timeouts	 timeouts;
 	struct wbuf		 batch;		/* of M_LOCK_BATCH, not sent yet */
 	unsigned		 batched;	/* requests in it */
 	bool			 batches;	/* the daemon has accepted HELLO_BATCHES */
@@ -215,6 +231,9 @@ bool	 cl_lease_message(struct cl *, const struct msg *);
 /* What is due; and the connection has ended. */
 void	 cl_lease_go_on(struct cl *);
 void	 cl_lease_end(struct cl *);
+/* Ends the lock requests whose time-out has come. */
+void	 cl_timeout_go_on(struct cl *);
+void	 cl_timeout_stop(struct cl_lock *);
 /* There may be room again: what could not be sent goes now. */
 void	 cl_group_go_on(struct cl *);
 void	 cl_level_go_on(struct cl *);

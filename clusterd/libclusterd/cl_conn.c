@@ -300,7 +300,7 @@ cl_adopt(int fd, struct cl **out)
 	}
 	msgchan_init(&cl->chan, fd, CL_QUEUE_MAX);
 	wbuf_init(&cl->batch, MSG_MAX - MSG_HDR_LEN);
-	cl->lease.timer = -1;
+	cl->lease.timer = cl->timeouts.timer = -1;
 	STAILQ_INIT(&cl->deferred);
 	LIST_INIT(&cl->lockspaces);
 	LIST_INIT(&cl->groups);
@@ -358,6 +358,8 @@ cl_close(struct cl *cl)
 		close(cl->wake);
 	if (cl->lease.timer != -1)
 		close(cl->lease.timer);
+	if (cl->timeouts.timer != -1)
+		close(cl->timeouts.timer);
 	free(cl);
 }
 
@@ -509,6 +511,8 @@ cl_dispatch(struct cl *cl)
 		if (!collects(cl))
 			cl_mount_flush(cl);
 	}
+	/* Last, so that a grant that has arrived wins. */
+	cl_timeout_go_on(cl);
 	update_poll(cl);
 	tell_lost(cl);
 	return cl->dead ? ENOTCONN : 0;

@@ -33,6 +33,7 @@ ls_find(struct cl *cl, uint32_t lsid)
 static void
 lock_free(struct cl_lock *l)
 {
+	cl_timeout_stop(l);
 	RB_REMOVE(cl_lock_tree, &l->ls->locks, l);
 	free(l);
 }
@@ -60,13 +61,21 @@ int
 cl_lockspace_join(struct cl *cl, const char *name, unsigned lvblen,
     const struct cl_lockspace_ops *ops, void *arg, struct cl_lockspace **out)
 {
+	return cl_lockspace_open(cl, name, lvblen, 0, 0, ops, arg, out);
+}
+
+int
+cl_lockspace_open(struct cl *cl, const char *name, unsigned lvblen,
+    unsigned flags, unsigned mode, const struct cl_lockspace_ops *ops,
+    void *arg, struct cl_lockspace **out)
+{
 	struct cl_lockspace *ls;
 	struct wbuf w;
 	int error;
 
 	*out = NULL;
 	if (name[0] == '\0' || strlen(name) > CL_NAME_MAX ||
-	    lvblen > CL_LVB_LEN)
+	    lvblen > CL_LVB_LEN || (flags & ~(unsigned)LS_OPEN_FLAGS) != 0)
 		return EINVAL;
 	ls = calloc(1, sizeof(*ls));
 	if (ls == NULL)
@@ -74,6 +83,7 @@ cl_lockspace_join(struct cl *cl, const char *name, unsigned lvblen,
 	ls->cl = cl;
 	ls->lsid = cl_new_id(cl);
 	ls->lvblen = lvblen;
+	ls->flagged = flags != 0;
 	ls->ops = *ops;
 	ls->arg = arg;
 	RB_INIT(&ls->locks);
@@ -83,6 +93,10 @@ cl_lockspace_join(struct cl *cl, const char *name, unsigned lvblen,
 	wbuf_u32(&w, ls->lsid);
 	wbuf_u8(&w, (uint8_t)lvblen);
 	wbuf_str(&w, name);
+	if (flags != 0) {
+		wbuf_u8(&w, (uint8_t)flags);
+		wbuf_u16(&w, (uint16_t)(mode & 0777));
+	}
 	error = cl_send(cl, M_LS_JOIN, ls->lsid, &w);
 	if (error != 0) {
 		ls_free(ls);
@@ -106,19 +120,62 @@ cl_lockspace_leave(struct cl_lockspace *ls)
 	return error;
 }
 
+/* The next request sees the end of each program that has exited by now. */
+static int
+await_closed(struct cl *cl)
+{
+	struct wbuf w;
+
+	wbuf_init(&w, 0);
+	return cl_send(cl, M_AWAIT_CLOSED, 0, &w);
+}
+
+static int
+ask_by_name(struct cl *cl, uint32_t type, const char *name, uint32_t number,
+    cl_done_fn done, void *arg)
+{
+	struct wbuf w;
+	int error;
+
+	if (name[0] == '\0' || strlen(name) > CL_NAME_MAX)
+		return EINVAL;
+	error = await_closed(cl);
+	if (error != 0)
+		return error;
+	wbuf_init(&w, 256);
+	wbuf_u32(&w, number);
+	wbuf_str(&w, name);
+	return cl_ask(cl, type, &w, done, arg);
+}
+
+int
+cl_lockspace_release(struct cl *cl, const char *name, bool force,
+    cl_done_fn done, void *arg)
+{
+	return ask_by_name(cl, M_LS_RELEASE, name, force, done, arg);
+}
+
+int
+cl_lockspace_purge(struct cl *cl, const char *name, uint32_t pid,
+    cl_done_fn done, void *arg)
+{
+	return ask_by_name(cl, M_LS_PURGE, name, pid, done, arg);
+}
+
 /* An older daemon refuses the message, and its lockspaces behave as before. */
 int
 cl_lockspace_options(struct cl_lockspace *ls, unsigned options)
 {
 	struct wbuf w;
 
-	if ((options & ~CL_LS_FAIL_ABSENT) != 0)
+	if ((options & ~(CL_LS_FAIL_ABSENT | CL_LS_PERSISTENT)) != 0)
 		return EINVAL;
 	if (!ls->cl->dead && (ls->ending || !ls->joined))
 		return ls->ending ? ENOENT : EAGAIN;
 	wbuf_init(&w, 16);
 	wbuf_u32(&w, ls->lsid);
-	wbuf_u32(&w, options != 0 ? LS_FAIL_ABSENT : 0);
+	wbuf_u32(&w, options);
+	ls->options = options;
 	return cl_send(ls->cl, M_LS_OPTIONS, 0, &w);
 }
 
@@ -157,11 +214,15 @@ cl_lock(struct cl_lockspace *ls, const void *name, size_t namelen,
 	*out = NULL;
 	if (namelen > CL_NAME_MAX || mode > CL_EX || ast == NULL)
 		return EINVAL;
-	if ((flags & CL_LKF_PERSISTENT) != 0)
+	if ((flags & CL_LKF_PERSISTENT) != 0 &&
+	    (ls->options & CL_LS_PERSISTENT) == 0)
 		return EOPNOTSUPP;
 	/* The daemon would refuse it without a completion. */
 	if (!ls->cl->dead && (ls->ending || !ls->joined))
 		return ls->ending ? ENOENT : EAGAIN;
+	error = (flags & CL_LKF_ORPHAN) != 0 ? await_closed(ls->cl) : 0;
+	if (error != 0)
+		return error;
 	l = calloc(1, sizeof(*l));
 	if (l == NULL)
 		return ENOMEM;
@@ -235,9 +296,11 @@ cl_unlock(struct cl_lock *l, unsigned flags, const uint8_t *lvb)
 	wbuf_u32(&w, flags);
 	put_lvb(&w, lvb);
 	error = cl_send(l->ls->cl, M_UNLOCK, 0, &w);
-	if (error == 0)
-		l->busy = l->unlocking = true;
-	return error;
+	if (error != 0)
+		return error;
+	cl_timeout_stop(l);
+	l->busy = l->unlocking = true;
+	return 0;
 }
 
 int
@@ -276,7 +339,16 @@ got_ast(struct cl_lockspace *ls, struct rbuf *r)
 		rbuf_bytes(r, ast.lvb, sizeof(ast.lvb));
 	if (!rbuf_done(r) || l == NULL || ast.mode > CL_EX)
 		return;
-	l->busy = l->unlocking = false;
+	if (l->abandoned) {
+		if (ast.unlocked)
+			lock_free(l);
+		return;
+	}
+	if (l->timed_out && ast.status == ECANCELED)
+		ast.status = ETIMEDOUT;
+	cl_timeout_stop(l);
+	l->busy = l->unlocking = l->timed_out = false;
+	l->granted = true;
 	if (ast.unlocked) {
 		/* The callback may make a new lock, not use this one. */
 		void (*fn)(void *, const struct cl_ast *) = l->ast;
@@ -295,7 +367,8 @@ got_bast(struct cl_lockspace *ls, struct rbuf *r)
 	struct cl_lock *l = lock_find(ls, rbuf_u32(r));
 	enum cl_mode mode = rbuf_u8(r);
 
-	if (rbuf_done(r) && l != NULL && l->bast != NULL && mode <= CL_EX)
+	if (rbuf_done(r) && l != NULL && l->bast != NULL && !l->abandoned &&
+	    mode <= CL_EX)
 		l->bast(l->arg, mode);
 }
 
@@ -357,12 +430,30 @@ got_left(struct cl_lockspace *ls, struct rbuf *r)
 		left(arg);
 }
 
+/* An older daemon takes a join with flags for a malformed one. */
+static bool
+got_result(struct cl *cl, const struct msg *m)
+{
+	struct cl_lockspace *ls = ls_find(cl, m->id);
+
+	if (ls == NULL || !ls->flagged || ls->joined || ls->ending)
+		return false;
+	ls->ending = true;
+	if (ls->ops.failed != NULL)
+		ls->ops.failed(ls->arg, EPROTONOSUPPORT,
+		    "this clusterd is older than the program, and cannot keep "
+		    "or restrict a lockspace: upgrade it");
+	return true;
+}
+
 bool
 cl_lock_message(struct cl *cl, const struct msg *m)
 {
 	struct cl_lockspace *ls;
 	struct rbuf r;
 
+	if (m->type == M_RESULT)
+		return got_result(cl, m);
 	if (m->type < M_LS_PREP || m->type > M_BAST)
 		return false;
 	rbuf_init(&r, m->data, m->len);

@@ -242,7 +242,7 @@ int	 cl_lockspace_join(struct cl *, const char *name, unsigned lvblen,
 /* Unlocks what is held, or orphans it if persistent; freed after left(). */
 int	 cl_lockspace_leave(struct cl_lockspace *);
 
-/* A lockspace exists on a node while it is kept there, or has orphans there. */
+/* A lockspace exists on a node while it is kept there, or has persistent locks. */
 #define CL_OPEN_KEEP		0x01u	/* until cl_lockspace_release() */
 #define CL_OPEN_EXCL		0x02u	/* EEXIST if it exists on this node */
 #define CL_OPEN_EXISTING	0x04u	/* ENOENT unless it does */

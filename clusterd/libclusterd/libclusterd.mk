@@ -2,7 +2,7 @@
 CL_SRCS := clusterd/libclusterd/cl_conn.c clusterd/libclusterd/cl_member.c \
 	clusterd/libclusterd/cl_group.c clusterd/libclusterd/cl_state.c \
 	clusterd/libclusterd/cl_lock.c clusterd/libclusterd/cl_lease.c \
-	clusterd/libclusterd/cl_plock.c \
+	clusterd/libclusterd/cl_plock.c clusterd/libclusterd/cl_timeout.c \
 	clusterd/libclusterd/cl_fence.c clusterd/libclusterd/cl_show.c \
 	clusterd/libclusterd/cl_ask.c clusterd/libclusterd/cl_event.c \
 	clusterd/libclusterd/cl_level.c clusterd/libclusterd/cl_kv.c \

@@ -13,6 +13,7 @@
 #include <sys/reboot.h>
 
 #include <errno.h>
+#include <fcntl.h>
 #include <limits.h>
 #include <signal.h>
 #include <stdio.h>
@@ -25,6 +26,7 @@
 #include "base/supervise.h"
 #include "config/conf_finding.h"
 #include "kdlm_child.h"
+#include "selffence/watchdog.h"
 
 #define CHECK_US  UINT64_C(5000000)
 #define LOG_US	  UINT64_C(10000000) /* between two log lines */
@@ -88,16 +90,9 @@ child(const void *arg, int fd)
 
 /* kernel_spaces.4.  Only once: the reboot may take a moment. */
 static void
-reboot_machine(struct kdlm_child *k, const char *why)
+reboot_now(struct kdlm_child *k, bool ours)
 {
-	char names[256];
-
-	if (k->lost || kspaces_names(names, sizeof(names)) == 0)
-		return;
 	k->lost = true;
-	log_warnx("kernel: this machine is restarted, because %s while the "
-		  "kernel uses the lockspaces %s",
-	    why, names);
 	/* An engine that has not noticed still sends valid keepalives. */
 	watchdog_feed_starve(k->watchdog);
 	if (k->trigger != -1) {
@@ -109,10 +104,23 @@ reboot_machine(struct kdlm_child *k, const char *why)
 	 * A fallback, since it waits for device drivers.  Lockspaces left by an
 	 * earlier daemon are only logged: the operator decides.
 	 */
-	if (k->proc.started != 0 && reboot(RB_AUTOBOOT) == -1)
+	if (ours && reboot(RB_AUTOBOOT) == -1)
 		log_warn("kernel: reboot");
 	log_warnx("kernel: this machine cannot restart itself: restart it, or "
 		  "have it fenced");
+}
+
+static void
+reboot_machine(struct kdlm_child *k, const char *why)
+{
+	char names[256];
+
+	if (k->lost || kspaces_names(names, sizeof(names)) == 0)
+		return;
+	log_warnx("kernel: this machine is restarted, because %s while the "
+		  "kernel uses the lockspaces %s",
+	    why, names);
+	reboot_now(k, k->proc.started != 0);
 }
 
 /* Runs from M_KERNEL_READY on. */
@@ -228,10 +236,22 @@ kdlm_child_progress(struct kdlm_child *k, char *text, size_t size)
 }
 
 void
-kdlm_child_lost(struct kdlm_child *k)
+kdlm_child_lost(struct kdlm_child *k, bool served)
 {
+	char names[256], path[PATH_MAX];
+
 	terminate(k);
 	reboot_machine(k, "the engine has ended");
+	if (k->lost || !served || kspaces_persistent(names, sizeof(names)) == 0)
+		return;
+	log_warnx("this machine is restarted, because the engine has ended "
+		  "with persistent locks in %s",
+	    names);
+	snprintf(path, sizeof(path), "%s/proc/sysrq-trigger",
+	    watchdog_system()->root);
+	if (k->trigger == -1)
+		k->trigger = open(path, O_WRONLY | O_CLOEXEC);
+	reboot_now(k, true);
 }
 
 bool

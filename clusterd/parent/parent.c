@@ -362,7 +362,7 @@ engine_end(void *arg, const char *how)
 	rundir_repair();
 	link_sockets_end(parent.links);
 	remount_end(parent.remount);
-	kdlm_child_lost(parent.kdlm);
+	kdlm_child_lost(parent.kdlm, parent.was_ready);
 	conf_cmd_end(parent.file);
 	parent.engine_wait = 0;
 	if (parent.evicted)

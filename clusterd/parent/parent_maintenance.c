@@ -15,6 +15,7 @@
 #include <unistd.h>
 
 #include "base/file.h"
+#include "base/kernel_spaces.h"
 #include "base/log.h"
 #include "base/standby.h"
 #include "base/procfs.h"
@@ -273,11 +274,20 @@ static void
 searcher(const void *arg, int fd)
 {
 	struct rbuf r = *(const struct rbuf *)arg;
-	char text[STANDBY_TEXT];
+	char text[STANDBY_TEXT] = "", names[64];
+	size_t len;
 
 	if (proc_keep(fd, fd, -1) == -1)
 		_exit(1);
-	volume_users(&r, text, sizeof(text));
+	if (kspaces_persistent(names, sizeof(names)) > 0)
+		(void)snprintf(text, sizeof(text),
+		    "persistent locks in %s (a stop waits for them; see: "
+		    "locks), ",
+		    names);
+	len = strlen(text);
+	volume_users(&r, text + len, sizeof(text) - len);
+	if (len > 0 && text[len] == '\0')
+		text[len - 2] = '\0';
 	_exit(write(PROC_FD, text, strlen(text) + 1) == -1);
 }
 

@@ -9,6 +9,7 @@
 #include <signal.h>
 #include <stdio.h>
 
+#include "base/kernel_spaces.h"
 #include "base/log.h"
 #include "base/proto.h"
 #include "gateway_child.h"
@@ -22,6 +23,7 @@
 #define STOP_POLL_US   UINT64_C(1000000)
 #define STOP_IDLE_US   UINT64_C(30000000) /* limit for an idle mount */
 #define STOP_ENGINE_US UINT64_C(5000000)
+#define STOP_LOG_US    UINT64_C(10000000) /* between two log lines */
 #define STOP_FENCE_US  UINT64_C(2000000)
 /* Requested repeatedly from the service manager; covers all of the above. */
 #define STOP_EXTEND_US UINT64_C(60000000)
@@ -93,13 +95,41 @@ stop_next(void)
 	}
 }
 
+/* kernel_spaces.5.  Without an engine nobody can release persistent locks. */
+static bool
+in_use(void)
+{
+	return mounts_count(parent.mounts) > 0 ||
+	    kdlm_child_busy(parent.kdlm) ||
+	    (parent.state == CHILD_UP && kspaces_persistent(NULL, 0) > 0);
+}
+
+static void
+persistent_progress(char *text, size_t size)
+{
+	static uint64_t logged;
+	uint64_t now = clock_boot_us();
+	char names[256];
+
+	if (kspaces_persistent(names, sizeof(names)) == 0)
+		return;
+	snprintf(text, size,
+	    "waiting for the persistent locks in %s: have their programs "
+	    "unlock them; for orphans: clustershell purge LOCKSPACE",
+	    names);
+	if (logged != 0 && now - logged < STOP_LOG_US)
+		return;
+	logged = now;
+	log_info("%s", text);
+}
+
 /* Called when the last mount, agent or lock holder is gone. */
 void
 parent_advance(void *arg)
 {
 	bool down = parent.state == CHILD_DOWN;
 
-	if (mounts_count(parent.mounts) > 0 || kdlm_child_busy(parent.kdlm) ||
+	if (in_use() ||
 	    (down &&
 		(lock_holders_count(parent.programs) > 0 || parent.fence.busy)))
 		return;
@@ -121,6 +151,7 @@ wait_for_mounts(void)
 
 	mounts_tend(parent.mounts, STOP_IDLE_US, text, sizeof(text));
 	kdlm_child_progress(parent.kdlm, text, sizeof(text));
+	persistent_progress(text, sizeof(text));
 	snprintf(state, sizeof(state), "EXTEND_TIMEOUT_USEC=%llu\nSTATUS=%s",
 	    (unsigned long long)STOP_EXTEND_US, text);
 	proc_notify(state);
@@ -155,10 +186,12 @@ stop_now(void)
 void
 parent_stop_timeout(void *arg)
 {
-	if (parent.stopping == STOP_MOUNTS)
-		wait_for_mounts();
-	else
+	if (parent.stopping != STOP_MOUNTS)
 		stop_now();
+	else if (parent.state == CHILD_UP && !in_use())
+		stop_next(); /* no event marks the last persistent lock's end */
+	else
+		wait_for_mounts();
 }
 
 void
@@ -175,7 +208,7 @@ parent_stop(void)
 	/* A teardown in progress continues the stop when it completes. */
 	if (parent.state == CHILD_DOWN)
 		return;
-	if (mounts_count(parent.mounts) > 0 || kdlm_child_busy(parent.kdlm)) {
+	if (in_use()) {
 		mounts_signal(parent.mounts, SIGTERM, "the daemon stops");
 		wait_for_mounts();
 	} else

@@ -120,6 +120,8 @@ log_answer(uint8_t verdict)
 		log_warnx("%srefused, because %s: restart this machine", head,
 		    kspaces_count() > 0 ?
 			"the kernel uses lockspaces, and writes by itself" :
+			kspaces_persistent(NULL, 0) > 0 ?
+			"persistent locks protect something that may still write" :
 			"a mount did not record its writes, or is still "
 			"running");
 		break;
@@ -151,7 +153,7 @@ judge(const struct writes_page *page)
 	 * engine exit may be dead, and clusterd-kdlm may have added to it
 	 * since.
 	 */
-	if (kspaces_count() > 0)
+	if (kspaces_count() + kspaces_persistent(NULL, 0) > 0)
 		doubt |= WRITES_UNSEEN;
 	if (doubt & WRITES_CACHED)
 		return DISKFENCE_CACHED;

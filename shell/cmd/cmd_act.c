@@ -70,6 +70,17 @@ confirmed(struct shell *sh, const char *warning, const char *node)
 }
 
 int
+shell_confirm(struct shell *sh, const char *warning, const char *word)
+{
+	if (confirmed(sh, warning, word))
+		return EX_DONE;
+	return shell_error(sh, EX_UNCONFIRMED, "E_UNCONFIRMED", "%s%s",
+	    sh->interactive ? "refused: the answer was not " :
+			      "refused: this command needs --yes",
+	    sh->interactive ? word : "");
+}
+
+int
 cmd_act(struct shell *sh, const struct command *cmd)
 {
 	char text[1024], arg[544], programs[512];
@@ -103,11 +114,9 @@ cmd_act(struct shell *sh, const struct command *cmd)
 	    cmd->verb == V_UNBLOCK  ? "unblock" :
 	    cmd->verb == V_OVERRIDE ? "override" :
 				      arg;
-	if (acts[i].warning != NULL && !confirmed(sh, acts[i].warning, again))
-		return shell_error(sh, EX_UNCONFIRMED, "E_UNCONFIRMED", "%s%s",
-		    sh->interactive ? "refused: the answer was not " :
-				      "refused: this command needs --yes",
-		    sh->interactive ? again : "");
+	if (acts[i].warning != NULL &&
+	    shell_confirm(sh, acts[i].warning, again) != EX_DONE)
+		return EX_UNCONFIRMED;
 	if ((cmd->verb == V_RELOAD || cmd->verb == V_TRIAL ||
 		cmd->verb == V_ROLLBACK) &&
 	    sh->interactive && !sh->yes && !config_agreed(sh, cmd))

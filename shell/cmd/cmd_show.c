@@ -159,8 +159,33 @@ links_line(struct shell *sh, unsigned long long up, unsigned long long total)
 }
 
 static void
+persistent_lines(FILE *out, const struct table *t)
+{
+	const struct cl_field *f;
+	uint64_t orphans;
+	unsigned n;
+
+	for (unsigned i = 0; i < table_rows(t); i++) {
+		f = table_get(t, i, &n);
+		orphans = field_num(f, n, "orphans");
+		text_colored(out, orphans > 0 ? COLOR_WARNING : COLOR_NONE,
+		    "  %-10s  %s: %llu lock%s, %llu orphaned%s%s",
+		    i == 0 ? "persistent" : "", field_str(f, n, "lockspace"),
+		    (unsigned long long)field_num(f, n, "persistent"),
+		    field_num(f, n, "persistent") == 1 ? "" : "s",
+		    (unsigned long long)orphans,
+		    orphans > 0 ? "; to free them: purge " : "",
+		    orphans > 0 ? field_str(f, n, "lockspace") : "");
+	}
+	text_line(out,
+	    "              a stop of clusterd waits for them; its failure "
+	    "restarts this machine");
+}
+
+static void
 status_text(struct shell *sh, const struct cl_field *f, unsigned n,
-    const struct table *gateway, const struct table *provider)
+    const struct table *gateway, const struct table *provider,
+    const struct table *persistent)
 {
 	FILE *out = sh->out;
 	uint64_t pending = field_num(f, n, "fence_pending");
@@ -200,6 +225,8 @@ status_text(struct shell *sh, const struct cl_field *f, unsigned n,
 	    (unsigned long long)field_num(f, n, "locks"),
 	    blocked != 0 ? "; " : "", stopped ? "BLOCKED: " : "",
 	    field_str(f, n, "blocked_text"));
+	if (persistent != NULL)
+		persistent_lines(out, persistent);
 	text_line(out, "  fs          %llu mounted here%s%s",
 	    (unsigned long long)field_num(f, n, "mounts"),
 	    field_str(f, n, "mounts_text")[0] != '\0' ? "; " : "",
@@ -220,8 +247,8 @@ int
 cmd_status(struct shell *sh, const struct command *cmd)
 {
 	const struct cl_field *f;
-	struct json_member more[2];
-	struct table *t, *gateway, *provider;
+	struct json_member more[3];
+	struct table *t, *gateway, *provider, *persistent;
 	unsigned n, nmore = 0;
 	int ex;
 
@@ -234,12 +261,17 @@ cmd_status(struct shell *sh, const struct command *cmd)
 	provider = cmd_ask_rows(sh, "provider");
 	if (provider != NULL)
 		more[nmore++] = (struct json_member){ "provider", provider };
+	persistent = cmd_ask_rows(sh, "persistent");
+	if (persistent != NULL)
+		more[nmore++] =
+		    (struct json_member){ "persistent", persistent };
 	if (sh->json)
 		json_members(sh->out, sh, "status", t, more, nmore);
 	else if (table_rows(t) == 1) {
 		f = table_get(t, 0, &n);
-		status_text(sh, f, n, gateway, provider);
+		status_text(sh, f, n, gateway, provider, persistent);
 	}
+	table_free(persistent);
 	table_free(provider);
 	table_free(gateway);
 	table_free(t);

@@ -72,6 +72,7 @@ void	 node_stalled(struct health *);
 void	 fence_manual(struct health *);
 void	 fence_failed(struct health *);
 void	 lockspace_blocked(struct health *);
+void	 lockspace_orphans(struct health *);
 void	 fs_missing(struct health *);
 void	 fs_silent(struct health *);
 void	 fs_withdrawn(struct health *);

@@ -540,6 +540,23 @@ lockspace_blocked(struct health *h)
 }
 
 void
+lockspace_orphans(struct health *h)
+{
+	struct row r;
+
+	for (unsigned i = 0; row_at(h, A_LOCKSPACES, i, &r); i++)
+		if (num(&r, "orphans") > 0)
+			health_report(h, str(&r, "lockspace"), 0,
+			    "explain LOCKSPACE_ORPHANS",
+			    "lockspace %s has %llu orphan%s on this node: "
+			    "other locks and a stop of clusterd wait until "
+			    "they are adopted or purged",
+			    str(&r, "lockspace"),
+			    (unsigned long long)num(&r, "orphans"),
+			    num(&r, "orphans") == 1 ? "" : "s");
+}
+
+void
 key_file(struct health *h)
 {
 	struct row r;

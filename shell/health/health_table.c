@@ -219,6 +219,14 @@ static const struct condition table[] = {
 	      "files in /mnt/data. Move or remove them, then \"umount "
 	      "/mnt\".",
 		"From the next boot on, services wait for the volume." } },
+	{ "LOCKSPACE_ORPHANS", SEV_WARNING, lockspace_orphans,
+	    "A program has ended and left persistent locks, which stay "
+	    "granted. While this node has any, a stop of clusterd waits, and "
+	    "a failure of clusterd restarts the machine.",
+	    { "The program, such as lvmlockd, crashed or was killed." },
+	    { "Start the program again, so that it adopts its locks.",
+		"Or stop all use of what they protect on this node, then: "
+		"\"purge LOCKSPACE\". \"locks\" lists them." } },
 	{ "NODE_FENCED", SEV_WARNING, node_fenced,
 	    "A node was fenced and has not rejoined. The other nodes continue "
 	    "without it.",

@@ -26,7 +26,8 @@ static const struct {
 	{ "lockspaces",
 	    "lockspace state since_us ?waits_for locks waiting members" },
 	{ "locks",
-	    "lockspace resource granted requested since_us master ?waits_for" },
+	    "lockspace resource granted requested since_us master ?waits_for "
+	    "?persistent" },
 	{ "plocks",
 	    "lockspace inode call mode start end waits node pid since_us "
 	    "?waits_for" },

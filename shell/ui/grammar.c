@@ -204,6 +204,22 @@ static const struct token t_locks[] = { END(V_SHOW, "locks"),
 	    V_SHOW, "locks" },
 	LAST };
 
+static const struct token t_purge_end[] = { END(V_PURGE, NULL), LAST };
+static const struct token t_purge_of[] = { END(V_PURGE, NULL),
+	{ T_PID, "PID", "only the orphans that this process left", t_purge_end,
+	    V_PURGE, NULL },
+	LAST };
+static const struct token t_purge[] = { { T_SPACE, "LOCKSPACE",
+					    "the lockspace with the orphans",
+					    t_purge_of, V_PURGE, NULL },
+	LAST };
+
+static const struct token t_lock[] = { END(V_LOCK, NULL),
+	{ T_REST, "NAME -- COMMAND",
+	    "first: --shared, --try, --wait TIME, --at-least TIME", t_lock,
+	    V_LOCK, NULL },
+	LAST };
+
 static const struct token t_plocks_of[] = { END(V_SHOW, "plocks"), LAST };
 static const struct token t_plocks[] = { END(V_SHOW, "plocks"),
 	{ T_SPACE, "LOCKSPACE", "only the locks of this lockspace", t_plocks_of,
@@ -432,6 +448,10 @@ static const struct token t_main[] = { { T_WORD, "status",
 	    "list lockspaces, their members and recovery state", t_lockspaces,
 	    V_SHOW, "lockspaces" },
 	{ T_WORD, "locks", "list this node's locks", t_locks, V_SHOW, "locks" },
+	{ T_WORD, "purge", "unlock the orphans of a lockspace on this node",
+	    t_purge, V_NONE, NULL },
+	{ T_WORD, "lock", "run a command under a cluster-wide lock", t_lock,
+	    V_LOCK, NULL },
 	{ T_WORD, "plocks", "list file locks, by process", t_plocks, V_SHOW,
 	    "plocks" },
 	{ T_WORD, "fence", "show pending and finished fences, or fence a node",
@@ -541,10 +561,13 @@ match_value(const struct token *table, const char *word)
 			return t;
 		if (is_name(t))
 			return word[0] == '-' ? NULL : t;
-		if (t->type != T_NUMBER && t->type != T_VOTES)
+		if (t->type == T_VOTES)
+			(void)strtonum(word, 0, 255, &error);
+		else if (t->type == T_NUMBER || t->type == T_PID)
+			(void)strtonum(word, 1,
+			    t->type == T_PID ? INT32_MAX : 1000000, &error);
+		else
 			continue;
-		(void)strtonum(word, t->type == T_VOTES ? 0 : 1,
-		    t->type == T_VOTES ? 255 : 1000000, &error);
 		if (error == NULL)
 			return t;
 	}
@@ -589,8 +612,8 @@ take(const struct token *t, const char *word, struct command *cmd)
 		    sizeof(cmd->arg));
 	} else if (is_name(t))
 		strlcpy(cmd->arg, word, sizeof(cmd->arg));
-	else if (t->type == T_NUMBER || t->type == T_VOTES)
-		cmd->number = (unsigned)strtonum(word, 0, 1000000, NULL);
+	else if (t->type == T_NUMBER || t->type == T_VOTES || t->type == T_PID)
+		cmd->number = (unsigned)strtonum(word, 0, INT32_MAX, NULL);
 	else if (t->type == T_FLAG)
 		cmd->follow = true;
 }

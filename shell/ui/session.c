@@ -97,6 +97,15 @@ shell_connect(struct shell *sh)
 	return EX_NO_DAEMON;
 }
 
+int
+shell_unreachable(struct shell *sh)
+{
+	return shell_error(sh, EX_NO_DAEMON, "E_NO_DAEMON",
+	    "cannot reach clusterd at %s: %s",
+	    sh->socket == NULL ? CL_SOCKET : sh->socket,
+	    shell_no_daemon(sh->error));
+}
+
 const char *
 shell_no_daemon(int error)
 {

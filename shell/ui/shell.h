@@ -51,6 +51,8 @@ void	 shell_refresh(struct shell *);
 /* Says an error as text on stderr, or as a JSON object; returns exit. */
 int	 shell_error(struct shell *, int exit, const char *code,
 	    const char *fmt, ...) PRINTF_LIKE(4, 5);
+/* Reports that shell_connect() has failed; returns EX_NO_DAEMON. */
+int	 shell_unreachable(struct shell *);
 /* Why there is no connection, and what to do about it. */
 const char *shell_no_daemon(int error);
 /* The same for an errno of libclusterd, with the daemon's sentence if any. */
@@ -79,7 +81,7 @@ enum verb {
 	V_STANDBY, V_STANDBY_FORCE, V_RESUME, V_STOP,
 	V_EXPECTED, V_VOTES, V_SET, V_RESET, V_UNBLOCK, V_OVERRIDE,
 	V_FENCES, V_FENCE_TEST, V_FENCE_PAST, V_FS,
-	V_HEALTH, V_EXPLAIN, V_WHY, V_WATCH, V_CAPTURE, V_REPORT,
+	V_HEALTH, V_EXPLAIN, V_WHY, V_WATCH, V_CAPTURE, V_REPORT, V_LOCK, V_PURGE,
 	V_RELOAD, V_TRIAL, V_KEEP, V_CONFIG, V_ROLLBACK, V_KEY_ADD, V_KEY_USE, V_KEY_DROP, V_KEY_ABSENT, V_KEY_ABORT
 };
 
@@ -87,6 +89,7 @@ enum token_type {
 	T_END = 0, T_WORD, T_NODE, T_NAME, T_NUMBER, T_VOTES, T_FLAG,
 	/* As T_WORD and T_NODE, and one after the other they are the argument. */
 	T_VALUE, T_NODES,
+	T_PID,		/* a process id */
 	T_LOST,		/* a node that is not up */
 	T_SPACE,	/* the name of a lockspace */
 	T_FS,		/* of a mounted volume */
@@ -176,9 +179,14 @@ bool	 cmd_names_node(struct shell *, char *const *words, unsigned n,
 int	 cmd_status(struct shell *, const struct command *);
 int	 cmd_events(struct shell *, const struct command *);
 int	 cmd_act(struct shell *, const struct command *);
+/* Needs --yes, or the word typed again; EX_DONE, or it reports the refusal. */
+int	 shell_confirm(struct shell *, const char *warning, const char *word);
 int	 cmd_wait(struct shell *, const struct command *);
 /* Asks without reporting an error; NULL: there is no row. */
 struct table *cmd_ask_rows(struct shell *, const char *what);
+/* cmd_lock.c.  words: the shell's own arguments; NULL: a line was split. */
+int	 cmd_lock(struct shell *, char *const *words);
+int	 cmd_purge(struct shell *, const struct command *);
 /* cmd_gateway.c */
 void	 gateway_line(FILE *, const struct table *);
 bool	 gateway_listens(struct shell *, char *why, size_t);

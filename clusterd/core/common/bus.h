@@ -116,9 +116,13 @@ enum note_type {
 	NOTE_LS,
 	/* dlm -> lspace: lsid, epoch(seq), code = stage done here */
 	NOTE_LS_STAGE,
+	/* dlm -> lspace: lsid; ok: this node has persistent locks there, or else it
+	   has none any more */
+	NOTE_LS_BOUND,
 
-	/* client.c -> module: client, msgtype, msgid, data (rights checked);
-	   ok: an administrator asks; M_LS_JOIN: code = process of the mount that this client is, or 0 */
+	/* client.c -> module: client, msgtype, msgid, data (rights checked); uid, pid;
+	   ok: an administrator asks; M_LS_JOIN, M_LS_OPTIONS: code = process of the mount
+	   that this client is, or 0; ref = seq group ids (uint32_t), the primary first */
 	NOTE_REQUEST,
 	/* client.c -> all: client has gone; ok: its locks stay until lspace says
 	   more, because it is a mount, or (code 1) a program that may still act
@@ -194,6 +198,7 @@ struct note {
 	uint32_t		 lsid;
 	uint64_t		 client;
 	uint32_t		 msgtype, msgid;
+	uint32_t		 uid, pid;
 	const void		*ref;	/* owned by the sender, valid while routed */
 	size_t			 len;
 	uint8_t			 data[];

@@ -22,7 +22,8 @@ enum event_type {
 	EV_START = 1,	/* once, first */
 	EV_TIMER,	/* node_deadline() has come */
 	EV_PACKET,	/* link, at, data: one datagram, as received */
-	EV_CLIENT_OPEN,	/* client, rights, uid, pid */
+	EV_CLIENT_OPEN,	/* client, rights, uid, pid; data: its group ids as
+			   uint32_t, the primary first */
 	EV_CLIENT_DATA,	/* client, msgtype, msgid, data */
 	EV_CLIENT_CLOSE, /* client, held: what it has locked stays so until
 			    EV_LET_GO, because it may still act on it; unaware: we
@@ -170,7 +171,10 @@ enum action_type {
 	ACT_REVISE,
 	ACT_MAINT,	/* data: M_MAINT */
 	/* The last one that was checked, or is being checked, will not be in force. */
-	ACT_REVISE_DROP
+	ACT_REVISE_DROP,
+	/* data = lockspace NUL; code 1: it binds this machine from here on
+	   (base/kernel_spaces.h); 0: not any more */
+	ACT_BIND
 };
 
 enum revise_how {

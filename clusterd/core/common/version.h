@@ -64,6 +64,8 @@
 #define FEATURE_EARLY	UINT64_C(131072)
 /* Members follow a membership provider's advice (member_provider.c). */
 #define FEATURE_PROVIDER UINT64_C(262144)
+/* Lockspaces have an owner, a group and a mode (lspace_keep.c). */
+#define FEATURE_RIGHTS	UINT64_C(524288)
 /* Nodes search for deadlocks among the owners of locks (dlm_deadlock.c). */
 #define FEATURE_DEADLOCK UINT64_C(1048576)
 /* A leave or a fence retains the directory entries that stay valid (dlm_prune.c). */
@@ -74,6 +76,7 @@
 #define FEATURES	(FEATURES_FIRST | FEATURE_BEQUEST | FEATURE_EVIDENCE | \
 			    FEATURE_UPKEEP | FEATURE_EARLY | FEATURE_PROVIDER | \
 			    FEATURE_LATE | FEATURE_HEIRS | FEATURE_PACE | \
+			    FEATURE_RIGHTS | \
 			    FEATURE_PLOCK | FEATURE_REVISE | FEATURE_ASK | \
 			    FEATURE_TIPC | FEATURE_SIGNED | FEATURE_REFIT | \
 			    FEATURE_PRUNE)

@@ -342,8 +342,8 @@ busy(const struct dlm *d)
 	return false;
 }
 
-static void
-enter(struct dlm *d, struct bus *b)
+void
+dlm_enter(struct dlm *d, struct bus *b)
 {
 	d->b = b;
 	d->now = b->now;
@@ -353,7 +353,7 @@ enter(struct dlm *d, struct bus *b)
 void
 dlm_note(struct dlm *d, const struct note *n, struct bus *b)
 {
-	enter(d, b);
+	dlm_enter(d, b);
 	switch (n->type) {
 	case NOTE_MESSAGE:
 		if (n->chan == CHAN_DLM)
@@ -379,7 +379,7 @@ dlm_request(struct dlm *d, uint32_t lsid, const struct note *n, struct bus *b)
 {
 	struct dlm_ls *ls = ls_find(d, lsid);
 
-	enter(d, b);
+	dlm_enter(d, b);
 	if (ls == NULL)
 		bus_client_result(b, n->client, n->msgid, ENOENT,
 		    "lock request: no such lockspace here");
@@ -391,7 +391,7 @@ dlm_request(struct dlm *d, uint32_t lsid, const struct note *n, struct bus *b)
 void
 dlm_timer(struct dlm *d, struct bus *b)
 {
-	enter(d, b);
+	dlm_enter(d, b);
 	work(d);
 	d->b = NULL;
 }
@@ -496,19 +496,21 @@ dlm_check(const struct dlm *d)
 	struct dlm_ls *ls;
 	struct lock *lk;
 	struct user *u;
-	uint32_t n, nops;
+	uint32_t n, nops, npersistent;
 
 	TAILQ_FOREACH(ls, &d->spaces, entry)
 		check_ls(ls);
 	RB_FOREACH(u, user_tree, &users) {
-		n = nops = 0;
+		n = nops = npersistent = 0;
 		lkids = u->locks;
 		RB_FOREACH(lk, lock_lkids, &lkids) {
 			ASSERT(lk->user == u); /* D6 */
 			n++;
+			npersistent += lk->persistent && !u->purged;
 			if (lk->op != OP_NONE)
 				nops++;
 		}
 		ASSERT(n == u->nlocks && nops == u->nops); /* D4 */
+		ASSERT(npersistent == u->npersistent);	   /* D4 */
 	}
 }

@@ -43,6 +43,9 @@ struct dlm_lock_info {
 	int		 requested;	/* mode, or -1 when nothing is asked */
 	uint64_t	 since;		/* us: granted or asked */
 	bool		 deferred;	/* it waits for an absent member */
+	bool		 persistent;
+	bool		 orphan;
+	uint32_t	 left_by;	/* the process that left the orphan */
 };
 
 #endif /* CORE_DLM_H */

@@ -13,6 +13,7 @@
  *	dlm_absent.c	operations while a lost member is not fenced
  *	dlm_owner.c	owners of locks; answers to a deadlock search
  *	dlm_deadlock.c	the coordinator of that search
+ *	dlm_orphan.c	persistent locks, and what becomes of them
  *	dlm_recover.c	stages of recovery
  *	dlm_prune.c	the directory after a leave or a fence
  *	dlm_commit.c	the last stage: new masters take over
@@ -27,6 +28,7 @@
 #include "dlm_mode.h"
 #include "dlm_absent.h"
 #include "dlm_batch.h"
+#include "dlm_orphan.h"
 #include "dlm_rsb.h"
 #include "dlm_wire.h"
 
@@ -95,6 +97,8 @@ struct lock {
 	int8_t		 highbast;	/* highest mode told to the holder */
 	uint8_t		 seen;		/* bit per mode that it was looked at for,
 					   since it came into its list */
+	uint8_t		 basted;	/* bit per mode that was in its way since
+					   its last grant; for an adopter */
 	uint8_t		 sbflags;
 	uint8_t		 status;	/* enum dlm_status of operation seq */
 	bool		 sent : 1;	/* op was given to the master */
@@ -112,6 +116,7 @@ struct lock {
 	bool		 bequest : 1;	/* its master left, and told it the value */
 	bool		 lvblast : 1;	/* ... which nobody can have changed since */
 	bool		 untold : 1;	/* DLM_UNTOLD */
+	bool		 persistent : 1; /* it outlives its client */
 	bool		 deferred : 1;	/* op needs an absent node in `epoch` */
 };
 
@@ -125,7 +130,11 @@ struct user {
 	uint64_t	 client;
 	uint32_t	 lsid;		/* the client's number */
 	bool		 fail_absent;	/* it has set LS_FAIL_ABSENT */
-	bool		 gone;		/* what is left is being unlocked */
+	bool		 may_persist;	/* ... LS_PERSISTENT, */
+	bool		 root;		/* as this user */
+	uint32_t	 pid;		/* and process */
+	bool		 purged;	/* gone, and its orphans go, too */
+	bool		 gone;		/* all but orphans is being unlocked */
 	bool		 scanned;	/* ... every lock has been told to */
 	uint64_t	 owner;		/* of its next requests, or 0 */
 	uint64_t	 scan;		/* next lkid to look at */
@@ -133,6 +142,7 @@ struct user {
 	struct lock_lkids locks;
 	uint32_t	 nlocks;
 	uint32_t	 nops;
+	uint32_t	 npersistent;	/* 0 once it is purged */
 };
 
 RB_HEAD(user_tree, user);
@@ -263,6 +273,7 @@ struct dlm_ls {
 	size_t		 parkedlen;
 	struct late_list late;
 	uint64_t	 nlocks;	/* of our clients */
+	uint64_t	 npersistent;	/* the sum over its users */
 	uint64_t	 nremote;
 	uint64_t	 nrsbs;
 	/* Where bounded work goes on: the last resource handled. */
@@ -394,6 +405,7 @@ void	 space_park(struct dlm_ls *, uint16_t node, uint64_t epoch,
 	    const uint8_t *, size_t len);
 
 /* dlm.c */
+void	 dlm_enter(struct dlm *, struct bus *);	/* first in each entry point */
 bool	 dlm_spend(struct dlm *);	/* false: the rest is for later calls */
 struct dlm_ls *ls_find(const struct dlm *, uint32_t lsid);
 /* Operations may be given to masters, and messages be handled. */

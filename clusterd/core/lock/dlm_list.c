@@ -61,6 +61,9 @@ describe(const struct lock *lk, uint32_t lsid, struct dlm_lock_info *info)
 	if (lk->op == OP_REQUEST || lk->op == OP_CONVERT)
 		info->requested = (uint8_t)lk->rq;
 	info->since = lk->since;
+	info->persistent = lk->persistent;
+	info->orphan = orphan_is(lk);
+	info->left_by = info->orphan ? lk->user->pid : 0;
 }
 
 /* The lockspace with this id, or the next higher one. */

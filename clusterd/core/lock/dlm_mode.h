@@ -37,6 +37,9 @@ enum dlm_flag {
 	DLM_F_FORCEUNLOCK	= 0x00020000
 };
 
+/* The holder's node takes these off a request: masters refuse them. */
+#define DLM_F_LOCAL ((uint32_t)(DLM_F_PERSISTENT | DLM_F_ORPHAN))
+
 enum dlm_sbflag {
 	DLM_SBF_DEMOTED		= 0x01,	/* lost its old mode in a conversion */
 	DLM_SBF_VALNOTVALID	= 0x02,	/* the value block lost a write */

@@ -44,6 +44,7 @@ proc_bast(struct dlm_ls *ls, struct lock *lk, int mode)
 {
 	struct wbuf w;
 
+	lk->basted |= (uint8_t)(1 << mode);
 	/* Told before it gave way: no longer true. */
 	if (lk->user->gone || dlm_compat(lk->gr, mode))
 		return;
@@ -137,6 +138,8 @@ proc_done(struct dlm_ls *ls, struct lock *lk, enum dlm_status status)
 			memcpy(lock_lvb(lk), zeros, DLM_LVB_MAX);
 		lvb = lk->lvb;
 	}
+	if (status == DST_GRANTED)
+		lk->basted = 0;
 	op_end(ls, lk);
 	lk->lvbdirty = false;
 	if (!u->gone && ls->dlm->b != NULL)
@@ -361,6 +364,25 @@ parse(const struct note *n, struct args *a)
 	return rbuf_done(&r);
 }
 
+/* The master does not repeat the blocking callbacks that the orphan has had. */
+static void
+req_adopt(struct dlm_ls *ls, struct user *u, const struct args *a)
+{
+	struct lock *lk;
+	int error;
+
+	lk = orphan_adopt(u, a->lkid, a->name, a->namelen, a->mode, &error);
+	if (lk == NULL) {
+		client_ast(ls->dlm, u, a->lkid, error, NULL, true, NULL);
+		return;
+	}
+	orphan_set_persistent(lk, (a->flags & DLM_F_PERSISTENT) != 0);
+	client_ast(ls->dlm, u, a->lkid, 0, lk, false, NULL);
+	for (int mode = DLM_EX; mode > DLM_NL; mode--)
+		if ((lk->basted >> mode & 1) != 0)
+			proc_bast(ls, lk, mode);
+}
+
 static void
 req_lock(struct dlm_ls *ls, struct user *u, const struct args *a)
 {
@@ -369,7 +391,9 @@ req_lock(struct dlm_ls *ls, struct user *u, const struct args *a)
 	struct rsb *r;
 	int error;
 
-	error = dlm_check_lock(a->mode, a->flags);
+	error = dlm_check_lock(a->mode, a->flags & ~DLM_F_LOCAL);
+	if (error == 0)
+		error = orphan_check_flags(u, a->flags);
 	if (error == 0 &&
 	    (a->namelen > DLM_NAME_MAX ||
 		((a->flags & DLM_F_VALBLK) && ls->lvblen == 0)))
@@ -381,11 +405,16 @@ req_lock(struct dlm_ls *ls, struct user *u, const struct args *a)
 		client_ast(d, u, a->lkid, error, NULL, true, NULL);
 		return;
 	}
+	if ((a->flags & DLM_F_ORPHAN) != 0) {
+		req_adopt(ls, u, a);
+		return;
+	}
 	r = rsb_get(ls, a->name, a->namelen);
 	lk = lock_new(ls, r, d->self, ++d->nextid);
 	lk->lkid = a->lkid;
 	user_add(u, lk);
-	lk->flags = a->flags;
+	orphan_set_persistent(lk, (a->flags & DLM_F_PERSISTENT) != 0);
+	lk->flags = a->flags & ~DLM_F_LOCAL;
 	lk->rq = (int8_t)a->mode;
 	op_begin(ls, lk, OP_REQUEST);
 	push(ls, lk);
@@ -405,8 +434,12 @@ take_lvb(struct lock *lk, const struct args *a, bool writes)
 static void
 req_convert(struct dlm_ls *ls, struct lock *lk, const struct args *a)
 {
-	int error = dlm_check_convert(lk->gr, a->mode, a->flags);
+	int error = dlm_check_convert(lk->gr, a->mode, a->flags & ~DLM_F_LOCAL);
 
+	if (error == 0)
+		error = orphan_check_flags(lk->user, a->flags);
+	if (error == 0 && (a->flags & DLM_F_ORPHAN) != 0)
+		error = EINVAL;
 	if (error == 0 && (a->flags & DLM_F_VALBLK) &&
 	    (!a->haslvb || ls->lvblen == 0))
 		error = EINVAL;
@@ -416,7 +449,8 @@ req_convert(struct dlm_ls *ls, struct lock *lk, const struct args *a)
 		client_ast(ls->dlm, lk->user, a->lkid, error, lk, false, NULL);
 		return;
 	}
-	lk->flags = a->flags;
+	orphan_set_persistent(lk, (a->flags & DLM_F_PERSISTENT) != 0);
+	lk->flags = a->flags & ~DLM_F_LOCAL;
 	lk->rq = (int8_t)a->mode;
 	lk->sbflags = 0;
 	take_lvb(lk, a, dlm_lvb_act(lk->gr, a->mode) == LVB_WRITE);
@@ -433,6 +467,7 @@ unlock(struct dlm_ls *ls, struct lock *lk, uint32_t flags)
 	if (lk->op == OP_CONVERT && lk->lvbdirty &&
 	    (flags & DLM_F_IVVALBLK) == 0)
 		flags |= DLM_F_VALBLK;
+	orphan_set_persistent(lk, false);
 	lk->flags = flags;
 	/* It may stand in a queue of ours until the end of a recovery. */
 	if (lk->place != NULL)
@@ -525,6 +560,10 @@ proc_request(struct dlm *d, struct dlm_ls *ls, const struct note *n)
 	}
 	if (n->msgtype == M_LS_OPTIONS) {
 		u->fail_absent = (a.flags & LS_FAIL_ABSENT) != 0;
+		/* The locks of a mount go with its journal (U2). */
+		u->may_persist = (a.flags & LS_PERSISTENT) != 0 && n->code == 0;
+		u->root = n->uid == 0;
+		u->pid = n->pid;
 		return;
 	}
 	if (n->msgtype == M_LS_OWNER) {
@@ -767,6 +806,10 @@ proc_purge(struct dlm *d)
 			d->left--;
 			if (lk->op == OP_UNLOCK)
 				continue;
+			if (orphan_is(lk)) { /* dlm_orphan.1 */
+				req_cancel(u->ls, lk);
+				continue;
+			}
 			/* The last one frees the user. */
 			if (u->nlocks == 1) {
 				unlock(u->ls, lk,

@@ -340,6 +340,8 @@ lock_free(struct dlm_ls *ls, struct lock *lk)
 		lk->user->nops--;
 	}
 	if (lk->user != NULL) {
+		if (lk->persistent)
+			orphan_set_persistent(lk, false);
 		RB_REMOVE(lock_lkids, &lk->user->locks, lk);
 		lk->user->nlocks--;
 	}

@@ -644,6 +644,8 @@ on_ordered(struct lspace *l, const struct note *n, struct bus *b)
 		on_leave(l, n, &o, b);
 	else if (o.op == LO_MOUNT)
 		on_mount(l, n, &o, b);
+	else if (o.op == LO_RIGHTS)
+		rights_ordered(l, &o);
 	else
 		on_stage(l, n, &o, b);
 }
@@ -700,6 +702,15 @@ on_stage_done(const struct note *n, struct bus *b)
 }
 
 static void
+on_bound(struct lspace *l, const struct note *n, struct bus *b)
+{
+	struct space *sp = space_find(l, n->lsid);
+
+	if (sp != NULL)
+		keep_set(l, sp, sp->kept, n->ok, b);
+}
+
+static void
 dispatch(struct lspace *l, const struct note *n, struct bus *b)
 {
 	switch (n->type) {
@@ -733,6 +744,9 @@ dispatch(struct lspace *l, const struct note *n, struct bus *b)
 		break;
 	case NOTE_LS_STAGE:
 		on_stage_done(n, b);
+		break;
+	case NOTE_LS_BOUND:
+		on_bound(l, n, b);
 		break;
 	case NOTE_REQUEST:
 		lspace_client_request(l, n, b);

@@ -31,6 +31,13 @@ struct ls_member {
 	uint32_t	 slot;		/* from 1; lowest free at join; kept */
 };
 
+/* Who may join, besides root: as for reading and writing a file. */
+struct ls_rights {
+	bool		 set;		/* false: every client may */
+	uint32_t	 uid, gid;
+	uint16_t	 mode;
+};
+
 /* What lspace tells dlm (and the node's clients of that lockspace). */
 enum ls_event_type {
 	LSE_STOP = 1,	/* stop granting: recovery to epoch has begun */
@@ -67,9 +74,12 @@ void	 lspace_free(struct lspace *);
 /* True: nobody here joins a lockspace before NOTE_UNFENCED. */
 void	 lspace_bar(struct lspace *, bool);
 /* NOTE_VIEW, NOTE_QUORUM, NOTE_LEASE, NOTE_ORDERED, NOTE_SNAP_*, NOTE_FENCED,
-   NOTE_LS_STAGE, NOTE_REQUEST (M_LS_JOIN, M_LS_LEAVE, M_LS_OPTIONS),
+   NOTE_LS_STAGE, NOTE_LS_BOUND, NOTE_REQUEST (M_LS_JOIN, M_LS_LEAVE, M_LS_OPTIONS),
    NOTE_CLIENT_GONE, NOTE_MOUNT_ENDED. */
 void	 lspace_note(struct lspace *, const struct note *, struct bus *);
+/* Undoes one LS_OPEN_KEEP; or all of them, because the node stops. */
+void	 lspace_release(struct lspace *, uint32_t lsid, struct bus *);
+void	 lspace_release_all(struct lspace *, struct bus *);
 /* Does this incarnation have, or may it have had, a lockspace? (fencing) */
 bool	 lspace_used_by(const struct lspace *, uint16_t node, uint64_t inc);
 /* Is a program or mount of this node in one?  It does nothing while it waits. */
@@ -98,6 +108,8 @@ struct ls_info {
 	uint32_t	 generation;
 	uint64_t	 since;		/* us: stage entered */
 	bool		 joined;	/* here */
+	uint32_t	 kept;		/* here, so many times */
+	struct ls_rights rights;
 	uint16_t	 waits_for;	/* node being fenced, or 0 */
 	bool		 cut;		/* ... that was cut off from the disks only */
 	bool		 early;		/* it grants, although stage is LSS_FENCE */

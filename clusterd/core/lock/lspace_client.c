@@ -14,6 +14,10 @@
  *
  *	IN -client gone, its program not-> HELD -let go, or ended-> LEAVING
  *
+ * A join may outlive its client (lspace_keep.c):
+ *
+ *	IN, HELD -it leaves, the node must stay-> KEPT -no longer-> LEAVING
+ *
  * A mount (U1 to U4 of lspace.c) may have to wait before, too, and everybody while
  * the node may not write to the disks (U7):
  *
@@ -116,8 +120,8 @@ attach_count(const struct lspace *l, uint64_t client)
  * in the order.  But not what a mount held when it ended: its journal has to be
  * replayed first (U2).
  */
-static void
-leave(struct attach *a, struct lspace *l, struct bus *b)
+void
+lspace_client_leave(struct attach *a, struct lspace *l, struct bus *b)
 {
 	struct ls_order o = {
 		.op = LO_LEAVE,
@@ -128,18 +132,29 @@ leave(struct attach *a, struct lspace *l, struct bus *b)
 	struct space *sp = space_find(l, a->lsid);
 	bool keep = a->pid != 0 && a->gone;
 
-	a->state = AS_LEAVING;
-	if (sp != NULL && !keep)
+	if (sp != NULL && !keep && a->state != AS_KEPT)
 		space_emit(l, sp, LSE_DROP, a, b);
-	lspace_order_send(b, &o);
+	a->state = AS_LEAVING;
+	if (sp == NULL || !keep_needs(l, sp)) {
+		lspace_order_send(b, &o);
+		return;
+	}
+	if (!a->evicted)
+		send_lsid(b, a, M_LS_LEFT, a->msgid);
+	keep_take(l, a);
 }
 
 static struct attach *
 attach_new(struct lspace *l, const struct note *n, const struct ls_order *o)
 {
-	struct attach *a = calloc(1, sizeof(*a));
+	size_t groups = (size_t)n->seq * sizeof(uint32_t);
+	struct attach *a = calloc(1, sizeof(*a) + groups);
 
 	ASSERT(a != NULL);
+	a->uid = n->uid;
+	a->ngroups = (unsigned)n->seq;
+	if (groups > 0)
+		memcpy(a->groups, n->ref, groups);
 	a->client = n->client;
 	a->client_lsid = o->client_lsid;
 	a->msgid = n->msgid;
@@ -200,13 +215,16 @@ hold_off(struct lspace *l, struct attach *a)
 static bool
 evict_programs(struct lspace *l, const char *name, struct bus *b)
 {
+	struct space *sp = space_named(l, name);
 	bool any = false;
 	struct attach *a, *next;
 
+	if (sp != NULL)
+		keep_set(l, sp, 0, sp->bound, b);
 	TAILQ_FOREACH_SAFE(a, &l->attached, entry, next) {
 		if (a->pid != 0 || strcmp(a->name, name) != 0)
 			continue;
-		if (a->state == AS_LEAVING || a->state == AS_HELD) {
+		if (a->state > AS_IN) {
 			any = true;
 			continue;
 		}
@@ -284,14 +302,23 @@ static void
 req_join(struct lspace *l, const struct note *n, struct bus *b)
 {
 	struct ls_order o = { .op = LO_JOIN, .client = n->client };
+	uint16_t mode = 0;
+	uint8_t flags = 0;
 	struct attach *a;
 	struct rbuf r;
+	char why[256];
+	int error;
 
 	rbuf_init(&r, n->data, n->len);
 	o.client_lsid = rbuf_u32(&r);
 	o.lvblen = rbuf_u8(&r);
 	rbuf_str(&r, o.name, sizeof(o.name));
-	if (!rbuf_done(&r) || o.name[0] == '\0' || o.lvblen > LS_LVB_MAX) {
+	if (rbuf_left(&r) > 0 && n->code == 0) {
+		flags = rbuf_u8(&r);
+		mode = rbuf_u16(&r);
+	}
+	if (!rbuf_done(&r) || o.name[0] == '\0' || o.lvblen > LS_LVB_MAX ||
+	    (flags & ~LS_OPEN_FLAGS) != 0 || mode > 0777) {
 		bus_client_result(b, n->client, n->msgid, EINVAL,
 		    "lockspace: malformed join");
 		return;
@@ -318,7 +345,13 @@ req_join(struct lspace *l, const struct note *n, struct bus *b)
 		return;
 	}
 	a = attach_new(l, n, &o);
-	if (a->pid != 0)
+	a->flags = flags;
+	a->mode = mode;
+	error = keep_check(l, a, n->ok, why, sizeof(why));
+	if (error != 0) {
+		send_failed(b, a->client, a->client_lsid, a->msgid, error, why);
+		attach_free(l, a);
+	} else if (a->pid != 0)
 		join_mount(l, a, b);
 	else if (!may_join(l, a))
 		hold_off(l, a);
@@ -350,7 +383,7 @@ req_leave(struct lspace *l, const struct note *n, struct bus *b)
 	a->msgid = n->msgid;
 	a->evicted = a->back = false;
 	if (a->state == AS_IN || a->state == AS_HELD) {
-		leave(a, l, b);
+		lspace_client_leave(a, l, b);
 	} else if (a->state == AS_WAITING) {
 		send_lsid(b, a, M_LS_LEFT, n->msgid);
 		attach_free(l, a);
@@ -420,7 +453,7 @@ lspace_client_gone(struct lspace *l, uint64_t client, bool held, struct bus *b)
 		else if (!a->ended && (a->pid != 0 || held))
 			hold(a, b);
 		else
-			leave(a, l, b);
+			lspace_client_leave(a, l, b);
 	}
 }
 
@@ -435,7 +468,7 @@ lspace_client_ended(struct lspace *l, uint64_t client, uint32_t pid,
 			continue;
 		a->ended = true;
 		if (a->state == AS_HELD)
-			leave(a, l, b);
+			lspace_client_leave(a, l, b);
 	}
 }
 
@@ -476,6 +509,7 @@ lspace_client_joined(struct lspace *l, const struct ls_order *o,
     struct space *sp, int error, const char *why, struct bus *b)
 {
 	struct attach *a = attach_find(l, o->client, o->client_lsid);
+	char denied[256];
 
 	/* Nobody else can have removed it. */
 	ASSERT(a != NULL && a->lsid == 0);
@@ -489,13 +523,21 @@ lspace_client_joined(struct lspace *l, const struct ls_order *o,
 		return;
 	}
 	a->lsid = sp->lsid;
+	if (a->state != AS_LEAVING &&
+	    rights_check(sp, a, denied, sizeof(denied)) != 0) {
+		send_failed(b, a->client, a->client_lsid, a->msgid, EACCES,
+		    denied);
+		a->evicted = true;
+		a->state = AS_LEAVING;
+	}
 	if (a->state != AS_LEAVING)
 		a->back = a->pid != 0 && slot_was_left(l, sp);
 	if (a->state == AS_LEAVING || a->back) {
-		leave(a, l, b);
+		lspace_client_leave(a, l, b);
 		return;
 	}
 	a->state = AS_IN;
+	keep_joined(l, sp, a, b);
 	lspace_clients_mounts(l, b);
 	if (sp->stage == LSS_RUN)
 		send_done(l, sp, a, b);

@@ -7,6 +7,7 @@
  *	lspace.c	the replicated machine: members and stages
  *	lspace_view.c	what views and fences do to it
  *	lspace_client.c	what this node's clients ask and are told
+ *	lspace_keep.c	kept lockspaces, and rights
  *	lspace_query.c	read-only access, and the invariants
  *	lspace_snap.c	ordered messages and snapshots as bytes
  */
@@ -36,7 +37,7 @@ struct loss {
 	bool		 mount;	/* as in struct part */
 };
 
-/* One lockspace; everything but since is the same on every node. */
+/* One lockspace; all before `since` is the same on every node. */
 struct space {
 	TAILQ_ENTRY(space) entry;
 	uint32_t	 lsid;
@@ -53,8 +54,12 @@ struct space {
 	/* The node that left slot i + 1 since it last ran, or 0; not in
 	   snapshots: whoever needs one has no mount yet. */
 	uint16_t	 left[LS_PEOPLE_MAX];
+	struct ls_rights rights;
 	uint64_t	 since;		/* stage entered, us */
 	uint64_t	 began;		/* recovery, us */
+	struct ls_rights known;		/* asked for here, or of an earlier view */
+	uint32_t	 kept;		/* joins with LS_OPEN_KEEP, less releases */
+	bool		 bound;		/* this node has persistent locks in it */
 };
 
 TAILQ_HEAD(space_list, space);
@@ -73,6 +78,7 @@ enum attach_state {
 	AS_JOINING,
 	AS_IN,
 	AS_HELD,	/* it is out, and may still rely on locks */
+	AS_KEPT,	/* it has left, and its join keeps this node a member */
 	AS_LEAVING
 };
 
@@ -86,12 +92,17 @@ struct attach {
 	enum attach_state state;
 	bool		 gone;		/* the client; leave once joined */
 	bool		 ended;		/* it relies on nothing any more */
-	bool		 evicted;	/* a mount took its place; it was told */
+	bool		 evicted;	/* its join was taken away; it was told */
 	bool		 back;		/* a mount that leaves to join anew (U4) */
 	bool		 fail_absent;	/* it has set LS_FAIL_ABSENT */
 	uint8_t		 lvblen;
 	uint32_t	 lsid;		/* 0 while joining */
 	char		 name[LS_NAME_MAX + 1];
+	uint8_t		 flags;		/* LS_OPEN_* */
+	uint16_t	 mode;
+	uint32_t	 uid;		/* of the client */
+	unsigned	 ngroups;
+	uint32_t	 groups[];	/* the primary first */
 };
 
 TAILQ_HEAD(attach_list, attach);
@@ -106,6 +117,7 @@ struct lspace {
 	/* Replicated. */
 	bool		 told;		/* all members of the view know U6 */
 	bool		 may_run_early;	/* ... and have FEATURE_EARLY */
+	bool		 shares_rights;	/* ... and FEATURE_RIGHTS */
 	bool		 tied;		/* view_tied() */
 	uint32_t	 last_lsid;
 	uint64_t	 last_epoch;
@@ -119,12 +131,13 @@ struct lspace {
 	struct suspect	 suspects[CONF_NODES_MAX];
 	/* Ours. */
 	bool		 barred;	/* U7 */
+	uint32_t	 last_placeholder;
 	unsigned	 nattached;
 	unsigned	 nwaiting;	/* of them */
 	struct attach_list attached;
 };
 
-enum ls_op { LO_JOIN = 1, LO_LEAVE, LO_STAGE, LO_MOUNT };
+enum ls_op { LO_JOIN = 1, LO_LEAVE, LO_STAGE, LO_MOUNT, LO_RIGHTS };
 
 /* An ordered message. */
 struct ls_order {
@@ -136,6 +149,7 @@ struct ls_order {
 	uint32_t	 lsid;		/* all but JOIN */
 	uint64_t	 epoch;		/* STAGE */
 	uint8_t		 stage;
+	struct ls_rights rights;	/* RIGHTS */
 };
 
 /* lspace.c */
@@ -170,6 +184,7 @@ void	 lspace_fenced(struct lspace *, uint16_t node, uint64_t inc,
 /* lspace_client.c */
 void	 lspace_client_request(struct lspace *, const struct note *,
 	    struct bus *);
+void	 lspace_client_leave(struct attach *, struct lspace *, struct bus *);
 /* held: a program that may still act on its locks. */
 void	 lspace_client_gone(struct lspace *, uint64_t client, bool held,
 	    struct bus *);
@@ -194,6 +209,24 @@ void	 lspace_clients_prep(struct lspace *, struct space *, bool lost,
 	    struct bus *);
 void	 lspace_clients_slots(struct lspace *, struct space *, struct bus *);
 void	 lspace_clients_done(struct lspace *, struct space *, struct bus *);
+
+/* lspace_keep.c.  The checks return 0, or an errno with a sentence in why. */
+int	 rights_check(const struct space *, const struct attach *, char *why,
+	    size_t size);
+const struct ls_rights *rights_of(const struct space *);
+void	 rights_ordered(struct lspace *, const struct ls_order *);
+void	 rights_view(struct lspace *, struct bus *);
+/* The flags and the rights of a join that is asked for. */
+int	 keep_check(const struct lspace *, const struct attach *, bool admin,
+	    char *why, size_t size);
+void	 keep_joined(struct lspace *, struct space *, const struct attach *,
+	    struct bus *);
+/* Must the next client that leaves hand its join over, by keep_take()? */
+bool	 keep_needs(const struct lspace *, const struct space *);
+void	 keep_take(struct lspace *, struct attach *);
+/* Sets both fields; the placeholder leaves if neither holds it. */
+void	 keep_set(struct lspace *, struct space *, uint32_t kept, bool bound,
+	    struct bus *);
 
 /* lspace_snap.c */
 void	 lspace_order_send(struct bus *, const struct ls_order *);

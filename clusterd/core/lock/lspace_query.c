@@ -119,6 +119,8 @@ lspace_info(const struct lspace *l, unsigned i, struct ls_info *info)
 	info->generation = sp->generation;
 	info->since = sp->since;
 	info->joined = space_self(l, sp) != NULL;
+	info->kept = sp->kept;
+	info->rights = *rights_of(sp);
 	info->waits_for = space_waits_for(l, sp, &info->cut);
 	info->nmembers = sp->nparts;
 	for (k = 0; k < sp->nparts; k++)

@@ -11,6 +11,24 @@
 
 #include "lspace_int.h"
 
+static void
+put_rights(struct wbuf *w, const struct ls_rights *rights)
+{
+	wbuf_u8(w, rights->set);
+	wbuf_u32(w, rights->uid);
+	wbuf_u32(w, rights->gid);
+	wbuf_u16(w, rights->mode);
+}
+
+static void
+get_rights(struct rbuf *r, struct ls_rights *rights)
+{
+	rights->set = rbuf_u8(r) != 0;
+	rights->uid = rbuf_u32(r);
+	rights->gid = rbuf_u32(r);
+	rights->mode = rbuf_u16(r);
+}
+
 void
 lspace_order_send(struct bus *b, const struct ls_order *o)
 {
@@ -28,6 +46,8 @@ lspace_order_send(struct bus *b, const struct ls_order *o)
 	if (o->op == LO_STAGE) {
 		wbuf_u64(&w, o->epoch);
 		wbuf_u8(&w, o->stage);
+	} else if (o->op == LO_RIGHTS) {
+		put_rights(&w, &o->rights);
 	} else {
 		wbuf_u64(&w, o->client);
 		wbuf_u32(&w, o->client_lsid);
@@ -48,7 +68,7 @@ lspace_order_parse(const void *data, size_t len, struct ls_order *o)
 	memset(o, 0, sizeof(*o));
 	rbuf_init(&r, data, len);
 	op = rbuf_u8(&r);
-	if (op < LO_JOIN || op > LO_MOUNT)
+	if (op < LO_JOIN || op > LO_RIGHTS)
 		return false;
 	o->op = (enum ls_op)op;
 	if (o->op == LO_JOIN) {
@@ -60,6 +80,8 @@ lspace_order_parse(const void *data, size_t len, struct ls_order *o)
 	if (o->op == LO_STAGE) {
 		o->epoch = rbuf_u64(&r);
 		o->stage = rbuf_u8(&r);
+	} else if (o->op == LO_RIGHTS) {
+		get_rights(&r, &o->rights);
 	} else {
 		o->client = rbuf_u64(&r);
 		o->client_lsid = rbuf_u32(&r);
@@ -278,6 +300,9 @@ lspace_snap_give(const struct lspace *l, struct bus *b)
 	if (l->may_run_early)
 		TAILQ_FOREACH(sp, &l->spaces, entry)
 			wbuf_u8(&w, sp->early);
+	if (l->shares_rights)
+		TAILQ_FOREACH(sp, &l->spaces, entry)
+			put_rights(&w, &sp->rights);
 	ASSERT(!w.err);
 	n = bus_note(b, NOTE_SNAP, w.data, w.len);
 	n->service = SVC_LSPACE;
@@ -312,5 +337,8 @@ lspace_snap_load(struct lspace *l, const void *data, size_t len)
 	if (rbuf_left(&r) > 0)
 		TAILQ_FOREACH(sp, &l->spaces, entry)
 			sp->early = rbuf_u8(&r) != 0;
+	if (rbuf_left(&r) > 0)
+		TAILQ_FOREACH(sp, &l->spaces, entry)
+			get_rights(&r, &sp->rights);
 	return rbuf_done(&r) && snap_sound(l);
 }

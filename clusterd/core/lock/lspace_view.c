@@ -216,6 +216,8 @@ lspace_view(struct lspace *l, const struct view *v, struct bus *b)
 	}
 	l->told = (v->features & FEATURE_EVIDENCE) != 0;
 	l->may_run_early = (v->features & EARLY_NEEDS) == EARLY_NEEDS;
+	l->shares_rights =
+	    l->may_run_early && (v->features & FEATURE_RIGHTS) != 0;
 	l->tied = view_tied(v);
 	/* A fresh one waits for the snapshot, which has all of this. */
 	if (me == NULL || me->fresh)
@@ -231,6 +233,7 @@ lspace_view(struct lspace *l, const struct view *v, struct bus *b)
 		if (sp->stage == LSS_FENCE)
 			space_advance(l, sp, b);
 	lspace_clients_mounts(l, b);
+	rights_view(l, b);
 }
 
 /* Older incarnations of a node had ended before this one began. */

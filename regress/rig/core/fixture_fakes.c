@@ -333,6 +333,16 @@ lspace_stage(const struct lspace *ls, uint32_t lsid, uint64_t epoch)
 	return LSS_STOP;
 }
 
+void
+lspace_release_all(struct lspace *ls, struct bus *bus)
+{
+}
+
+void
+node_orphans_request(struct node *n, const struct note *note)
+{
+}
+
 bool
 lspace_frozen(const struct lspace *ls)
 {

@@ -1,0 +1,217 @@
+#! /usr/bin/env atf-sh
+# SPDX-License-Identifier: ISC
+# Copyright (c) 2026 The clusterd authors
+#
+# Proves persistent locks, orphans, kept lockspaces, rights and time-outs with real
+# daemons.  A persistent lock lets clusterd restart its machine, so every node is a
+# harmless one of the lab: the restart ends only the node's PID namespace.
+
+SRC=@SRC@
+O=@O@
+# shellcheck source=/dev/null
+. "$SRC/regress/rig/net/labs.sh"
+
+SOCKET=/run/clusterd/control.sock
+LOCKER=$O/regress/rig/net/locker
+
+begins() {
+	up "orphans$$" -n 3 --no-fs --fencing manual
+	for n in alpha beta gamma; do
+		atf_check "$L" harmless $n
+		atf_check -o not-inline:"$(readlink /proc/self/ns/pid)\n" \
+		    "$L" sh $n -- readlink /proc/self/ns/pid
+		atf_check "$L" sh $n -- test ! -f /proc/sysrq-trigger
+	done
+	quorate
+}
+
+# gives OUTCOMES NODE STEP...: runs locker, as the user of $AS if that is set.
+gives() {
+	want=$1 n=$2
+	shift 2
+	# shellcheck disable=SC2086
+	got=$("$L" sh "$n" -- ${AS:+setpriv $AS} "$LOCKER" $SOCKET "$@" 2>&1 | xargs)
+	[ "$got" = "$want" ] || atf_fail "$n: $*: $got, not $want"
+}
+
+# behind FILE NODE STEP...: runs locker in the background, with its output in FILE.
+behind() {
+	file=$1 n=$2
+	shift 2
+	"$L" sh "$n" -- setsid -f "$LOCKER" $SOCKET "$@" </dev/null >"$file" 2>&1
+}
+
+# signals NODE SIGNAL parent|engine
+signals() {
+	pid=$(cat "$D/$1/run/clusterd.pid")
+	[ "$3" = parent ] || pid=$("$L" sh "$1" -- pgrep -P "$pid" -f '^clusterd: engine')
+	[ -n "$pid" ] || atf_fail "$1 has no $3"
+	# A restart of the node may kill this command.
+	"$L" sh "$1" -- sh -c "kill -$2 $pid" || :
+}
+
+has_said() {
+	[ "$(xargs <"$1")" = "$2" ]
+}
+
+# said FILE OUTCOMES
+said() {
+	eventually 30 has_said "$@" || atf_fail "$1: $(cat "$1"), not $2"
+}
+
+passes() {
+	cs "$1" "$2" --json >answer && jq -en "inputs | .data | $3" answer
+}
+
+# shows NODE COMMAND FILTER: waits until the rows satisfy FILTER.
+shows() {
+	eventually 30 passes "$@" || atf_fail "not on $1: $3: $(cat answer)"
+}
+
+atf_test_case adopted cleanup
+adopted_head() {
+	atf_set descr "an orphan excludes others until it is adopted or purged"
+	needs 180
+}
+adopted_body() {
+	begins
+	gives "ok ok ok ok" alpha open,vg lock,lv,EX,p lock,plain,EX lock,two,PR,p
+	gives "ok EAGAIN ok ENOENT" beta open,vg lock,lv,PR,n lock,plain,EX lock,lv,EX,o
+	shows alpha locks 'length == 2 and all(.persistent | test("^orphan of [1-9]"))'
+	pid=$(jq -r '.data[0].persistent | ltrimstr("orphan of ")' answer)
+	atf_check -o match:'persistent  vg: 2 locks, 2 orphaned; to free them: purge vg' \
+	    "$L" sh alpha -- "$CS" status
+	atf_check -o match:'LOCKSPACE_ORPHANS' "$L" sh alpha -- "$CS" why lock
+	atf_check -s exit:107 -o ignore -e match:'persistent locks in vg' \
+	    "$L" sh beta -- "$CS" node alpha standby
+
+	# The adopter hears of a request that came while the lock was an orphan.
+	behind waiter beta open,vg lock,lv,PR
+	shows beta locks 'any(.requested == "PR")'
+	gives "ok EAGAIN ENOENT ok ok" alpha open,vg,e lock,lv,PR,o lock,none,EX,o lock,lv,EX,op bast
+	atf_check -o inline:'ok\n' cat waiter
+	# Without the flag an adopted lock ends with its program.
+	gives "ok ok" alpha open,vg,e lock,lv,EX,o
+	said waiter "ok ok"
+
+	# Only the latest request counts, and a leave orphans like an exit.
+	gives "ok ok ok ok ok ok" alpha open,vg lock,no,EX,p convert,-,PR lock,yes,NL convert,-,EX,p leave
+	shows alpha locks 'map(.resource) | sort == ["two", "yes"]'
+	atf_check -s exit:107 -e match:'needs --yes' "$L" sh alpha -- "$CS" purge vg
+	atf_check -s exit:105 -e match:'in no lockspace' "$L" sh alpha -- "$CS" --yes purge other
+	atf_check -o match:'^1 orphan purged' "$L" sh alpha -- "$CS" --yes purge vg "$pid"
+	gives "ok ok EAGAIN" beta open,vg lock,two,EX lock,yes,EX,n
+	gives "ok" alpha purge,vg,0
+	shows alpha lockspaces 'all(.joined | not)'
+
+	# The engine must not answer the adopter before it has seen the exit.
+	behind adopter alpha open,vg,k hold
+	said adopter "ok holds"
+	# shellcheck disable=SC2016
+	atf_check -o save:raced "$L" sh alpha -- sh -c \
+	    'for i in $(seq 20); do "$0" "$1" open,vg lock,r,EX,p; "$0" "$1" open,vg lock,r,EX,o unlock; done' \
+	    "$LOCKER" $SOCKET
+	atf_check -o inline:'ok\n' sort -u raced
+
+	# A stop waits for the purge, and is clean then.
+	gives "ok ok" alpha open,vg lock,lv,EX,p
+	signals alpha TERM parent
+	says alpha "waiting for the persistent locks in vg"
+	gives "ok EAGAIN" beta open,vg lock,lv,EX,n
+	atf_check -o match:'^1 orphan purged' "$L" sh alpha -- "$CS" --yes purge vg
+	says alpha "has left cleanly"
+	gives "ok ok" beta open,vg lock,lv,EX
+	atf_check -s exit:1 grep -q 'machine is restarted' "$D/alpha/log"
+}
+adopted_cleanup() { cleanup; }
+
+is_off() {
+	! "$L" sh "$1" -- true
+}
+
+atf_test_case bound cleanup
+bound_head() {
+	atf_set descr "with a persistent lock the end of the engine restarts the machine, and only a fence frees the lock"
+	needs 180
+}
+bound_body() {
+	begins
+	# A lock that was persistent binds nothing any more.
+	gives "ok ok ok" alpha open,vg,k lock,lv,EX,p unlock
+	from=$(lines alpha)
+	signals alpha KILL engine
+	says alpha "engine: in service" "$from"
+	quorate
+
+	gives "ok ok" alpha open,vg lock,lv,EX,p
+	behind waiter beta open,vg lock,lv,EX
+	shows beta locks 'any(.requested == "EX")'
+	signals alpha KILL engine
+	says alpha "this machine is restarted, because the engine has ended with persistent locks in vg"
+	eventually 30 is_off alpha || atf_fail "alpha still runs"
+	shows beta fence 'any(.node == "alpha" and .state != "done")'
+	atf_check -o inline:'ok\n' cat waiter
+	atf_check -o ignore "$L" sh beta -- "$CS" --yes fence confirm alpha
+	said waiter "ok ok"
+
+	# If the parent dies too, nobody restarts it; no later engine may vouch for it.
+	atf_check -o ignore -e ignore "$L" start alpha
+	quorate
+	gives "ok ok" gamma open,vg lock,lv,EX,p
+	signals gamma KILL parent
+	shows beta fence 'any(.node == "gamma" and .state != "done")'
+	"$L" boot gamma >/dev/null 2>&1 || :
+	says gamma "an earlier clusterd had persistent locks in vg.*restart this machine"
+	atf_check "$L" sh gamma -- true
+}
+bound_cleanup() { cleanup; }
+
+atf_test_case kept cleanup
+kept_head() {
+	atf_set descr "a kept lockspace lasts until its release; rights hold on all nodes; requests time out"
+	needs 180 setpriv
+}
+kept_body() {
+	begins
+	gives ENOENT alpha open,vg,e
+	gives ok alpha open,vg,kx,600
+	gives "EEXIST ok ok" alpha open,vg,kx open,vg,e open,vg,k
+	gives "ENOENT ok" beta open,vg,e open,vg,kx
+	shows alpha lockspaces '.[0] | .joined and .kept == 2 and .rights == "0:0 0600"'
+	gives "ok ok ok ok EBUSY" alpha open,vg lock,lv,EX,p leave release,vg release,vg
+	gives "ok ENOENT ok ok" alpha release,vg,f open,vg,e open,vg,kx release,vg
+	gives ENOENT alpha release,vg
+	gives "ok ok" gamma open,vg lock,lv,EX
+
+	cp "$LOCKER" "$D/locker"
+	LOCKER=$D/locker
+	for n in alpha gamma; do
+		atf_check "$L" sh $n -- chmod 666 $SOCKET
+	done
+	owner="--reuid 4001 --regid 5001 --clear-groups"
+	AS=$owner gives "EACCES EPERM EPERM EPERM" gamma open,vg open,mine,k purge,vg,0 release,vg
+	AS=$owner gives "ok EPERM EPERM" gamma open,mine lock,lv,EX,p lock,lv,EX,o
+	gives ok beta open,mine,k
+	AS=$owner gives ok alpha open,mine,,660
+	shows gamma lockspaces 'any(.rights == "4001:5001 0660")'
+	AS="--reuid 4002 --regid 5002 --groups 5001" gives ok gamma open,mine
+	AS="--reuid 4002 --regid 5002 --clear-groups" gives EACCES gamma open,mine,,666
+
+	behind holder beta open,vg lock,lv,PR hold
+	said holder "ok ok holds"
+	# A request that stayed in the queue would keep the later PR waiting.
+	gives "ok ETIMEDOUT ok ETIMEDOUT ok" alpha open,vg lock,lv,EX,,50 lock,lv,PR,,50000 convert,-,EX,,50 unlock
+	# The master is lost, so it cannot answer a cancel.
+	behind late alpha open,vg "await,$PWD/go" lock,lv,EX,,50
+	said late ok
+	atf_check -o ignore "$L" kill beta
+	touch go
+	said late "ok ok ETIMEDOUT"
+}
+kept_cleanup() { cleanup; }
+
+atf_init_test_cases() {
+	atf_add_test_case adopted
+	atf_add_test_case bound
+	atf_add_test_case kept
+}

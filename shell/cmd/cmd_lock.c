@@ -1,0 +1,268 @@
+/* SPDX-License-Identifier: ISC */
+/* Copyright (c) 2026 The clusterd authors */
+
+/*
+ * `lock` gets a lock and has lock_run.c run a command under it; it uses only
+ * requests that every clusterd knows.  `purge` unlocks orphans.
+ */
+
+#include <errno.h>
+#include <poll.h>
+#include <unistd.h>
+
+#include "libclusterd/cl.h"
+#include "lock_run.h"
+
+/* No volume can have this name. */
+#define LOCKSPACE "clustershell:lock"
+
+enum {
+	ANSWER_MS =
+	    5000, /* for --try and purge: a cluster that works answers */
+	TIME_MAX = 1000000000
+};
+
+static const char synopsis[] = "lock [--shared] [--try | --wait TIME] "
+			       "[--at-least TIME] NAME -- COMMAND ...";
+
+/* Dispatches once; 0, ENOTCONN, or ETIMEDOUT.  A deadline of -1 is none. */
+static int
+dispatch(struct cl *cl, int64_t deadline_ms)
+{
+	struct pollfd p = { .fd = cl_fd(cl), .events = POLLIN };
+	int64_t left =
+	    deadline_ms == -1 ? INT32_MAX : deadline_ms - cl_now_ms();
+
+	if (left <= 0)
+		return ETIMEDOUT;
+	(void)poll(&p, 1, (int)MIN(left, INT32_MAX));
+	return cl_dispatch(cl);
+}
+
+static bool
+parse_time(const char *text, int64_t *ms)
+{
+	static const struct {
+		const char *name;
+		int64_t ms;
+	} units[] = { { "", 1000 }, { "ms", 1 }, { "s", 1000 }, { "m", 60000 },
+		{ "h", 3600000 } };
+	size_t digits = text == NULL ? 0 : strspn(text, "0123456789");
+	long long n = digits == 0 ? -1 : strtoll(text, NULL, 10);
+
+	for (unsigned i = 0; n >= 0 && n <= TIME_MAX && i < NITEMS(units); i++)
+		if (strcmp(text + digits, units[i].name) == 0) {
+			*ms = n * units[i].ms;
+			return true;
+		}
+	return false;
+}
+
+/* Returns NULL, or the fault.  The words end with NULL. */
+static const char *
+parse(struct lock_job *job, char *const *w)
+{
+	unsigned limits = 0;
+	bool valid = true;
+
+	for (; *w != NULL && w[0][0] == '-' && strcmp(*w, "--") != 0; w++) {
+		if (strcmp(*w, "--shared") == 0) {
+			job->mode = CL_PR;
+		} else if (strcmp(*w, "--try") == 0) {
+			job->wait_ms = 0;
+			limits++;
+		} else if (strcmp(*w, "--wait") == 0) {
+			valid = parse_time(*++w, &job->wait_ms);
+			limits++;
+		} else if (strcmp(*w, "--at-least") == 0) {
+			valid = parse_time(*++w, &job->hold_ms);
+		} else {
+			return "unknown option";
+		}
+		if (!valid)
+			return "TIME is a whole number, such as 500ms, 30s, "
+			       "10m or 2h";
+	}
+	if (limits > 1)
+		return "give only one --try or --wait";
+	if (*w == NULL || strcmp(*w, "--") == 0)
+		return "NAME is missing";
+	if (w[0][0] == '\0' || strlen(*w) > CL_NAME_MAX)
+		return "NAME must have 1 to 64 bytes";
+	if (w[1] == NULL || strcmp(w[1], "--") != 0 || w[2] == NULL)
+		return "-- and a command must follow NAME";
+	job->name = *w;
+	job->argv = w + 2;
+	return NULL;
+}
+
+static void
+completed(void *arg, const struct cl_ast *ast)
+{
+	struct lock_job *job = arg;
+
+	job->error = ast->status;
+	job->granted = !ast->unlocked;
+	if (ast->unlocked)
+		job->lock = NULL;
+}
+
+/* Also called after each recovery. */
+static void
+joined(void *arg, uint32_t slot, uint32_t generation,
+    const struct cl_slot *slots, unsigned n)
+{
+	struct lock_job *job = arg;
+
+	if (job->joined)
+		return;
+	job->joined = true;
+	job->error = cl_lock(job->space, job->name, strlen(job->name),
+	    job->mode, job->wait_ms == 0 ? CL_LKF_NOQUEUE : 0, completed, NULL,
+	    job, &job->lock);
+}
+
+static void
+failed(void *arg, int error, const char *why)
+{
+	struct lock_job *job = arg;
+
+	job->error = error;
+	(void)strlcpy(job->why, why, sizeof(job->why));
+}
+
+static void
+lost(void *arg, const char *why)
+{
+	failed(arg, ENOTCONN, why);
+}
+
+/* clusterd kills after half a failure timeout, but only a part of the job. */
+static bool
+note_grace(void *arg, const struct cl_field *f, unsigned n)
+{
+	struct lock_job *job = arg;
+
+	if (strcmp(field_str(f, n, "timer"), "failure_timeout") == 0)
+		job->grace_ms = (int64_t)(field_num(f, n, "us") / 4000);
+	return true;
+}
+
+static void
+acquire(struct lock_job *job)
+{
+	static const struct cl_lockspace_ops ops = { .done = joined,
+		.failed = failed };
+	struct cl *cl = job->sh->cl;
+	int64_t deadline = -1;
+
+	if (job->wait_ms != -1)
+		deadline = cl_now_ms() +
+		    (job->wait_ms == 0 ? ANSWER_MS : job->wait_ms);
+	cl_on_lost(cl, lost, job);
+	(void)cl_show(cl, "timers", "", note_grace, job);
+	job->error =
+	    cl_lockspace_join(cl, LOCKSPACE, 0, &ops, job, &job->space);
+	while (job->error == 0 && !job->granted)
+		if (dispatch(cl, deadline) == ETIMEDOUT)
+			job->error = ETIMEDOUT;
+}
+
+static int
+not_acquired(struct lock_job *job)
+{
+	struct shell *sh = job->sh;
+	bool busy = job->error == EAGAIN && job->why[0] == '\0';
+	const char *cause = "another command holds it; see: why lock";
+
+	if (!busy && job->error != ETIMEDOUT)
+		return shell_cl_error(sh, job->error, job->why);
+	/* cron would mail the normal outcome on all nodes but one. */
+	if (busy && !sh->json && !isatty(STDERR_FILENO))
+		return EX_TRY_AGAIN;
+	if (!busy) {
+		shell_refresh(sh);
+		cause = !sh->quorate ?
+		    "this node has no quorum; see: quorum" :
+		    "the time is over: it is held, or a fence is pending; "
+		    "see: why lock";
+	}
+	return shell_error(sh, EX_TRY_AGAIN, "E_TRY_AGAIN",
+	    "lock %s: the command was not started, because %s", job->name,
+	    cause);
+}
+
+int
+cmd_lock(struct shell *sh, char *const *words)
+{
+	struct lock_job job = { .sh = sh, .mode = CL_EX, .wait_ms = -1 };
+	const char *fault = words == NULL ?
+	    "give it as the arguments of clustershell, so that the words of "
+	    "its command stay as they are" :
+	    parse(&job, words + 1);
+
+	if (fault != NULL)
+		return shell_error(sh, EX_BAD_USAGE, "E_USAGE",
+		    "lock: %s; usage: %s", fault, synopsis);
+	if (shell_connect(sh) != EX_DONE)
+		return shell_unreachable(sh);
+	acquire(&job);
+	return job.error == 0 ? lock_run(&job) : not_acquired(&job);
+}
+
+struct answer {
+	bool came;
+	int error;
+	char text[512];
+};
+
+static void
+answered(void *arg, int error, const char *text)
+{
+	struct answer *a = arg;
+
+	a->came = true;
+	a->error = error;
+	(void)strlcpy(a->text, text, sizeof(a->text));
+}
+
+int
+cmd_purge(struct shell *sh, const struct command *cmd)
+{
+	/* Static: a late answer may come during another command. */
+	static struct answer a;
+	int64_t deadline;
+	int error;
+
+	error = shell_confirm(sh,
+	    "only if nothing on this node uses what the orphans protect: "
+	    "other nodes get these locks",
+	    cmd->arg);
+	if (error != EX_DONE)
+		return error;
+	a = (struct answer){ .came = false };
+	deadline = cl_now_ms() + ANSWER_MS;
+	error = cl_lockspace_purge(sh->cl, cmd->arg, cmd->number, answered, &a);
+	while (error == 0 && !a.came)
+		error = dispatch(sh->cl, deadline);
+	if (a.came)
+		error = a.error;
+	if (error == ENOENT || error == EINVAL)
+		return shell_error(sh, EX_NO_OBJECT, "E_NO_OBJECT",
+		    "this node is in no lockspace \"%s\"; see: lockspaces",
+		    cmd->arg);
+	if (error != 0)
+		return shell_cl_error(sh, error,
+		    error != EPROTONOSUPPORT ?
+			a.text :
+			"this clusterd is an earlier version, which has no "
+			"orphans");
+	if (!sh->json) {
+		text_line(sh->out, "%s", a.text);
+		return EX_DONE;
+	}
+	(void)fputs("{\"api\":1,\"command\":\"purge\",\"result\":", sh->out);
+	json_string(sh->out, a.text);
+	(void)fputs("}\n", sh->out);
+	return EX_DONE;
+}

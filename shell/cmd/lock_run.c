@@ -1,0 +1,295 @@
+/* SPDX-License-Identifier: ISC */
+/* Copyright (c) 2026 The clusterd authors */
+
+/*
+ * Runs a command so that it never outlives its lock.  The lock lasts while any
+ * process has the connection open, and three kinds of process have:
+ *
+ *	the shell	forwards signals, and waits for the keeper
+ *	the keeper	waits for all descendants, then unlocks
+ *	the command	inherits it, and may close it
+ *
+ * lock_run.1  The shell and the keeper are subreapers, and exit only when they
+ *     have no descendant.  Each covers the death of the other.
+ * lock_run.2  If both are killed, the kernel kills the command, and descendants
+ *     that have the connection keep the lock.
+ * lock_run.3  When clusterd goes, the keeper ends all descendants before it
+ *     closes the connection; clusterd waits for that (holder.4).
+ * lock_run.4  The command stays in the shell's process group, so the terminal and
+ *     job control treat them alike.  The keeper has a group of its own: a job
+ *     that is stopped or killed as a whole leaves the keeper running.
+ */
+
+#include <sys/prctl.h>
+#include <sys/signalfd.h>
+#include <sys/wait.h>
+
+#include <errno.h>
+#include <fcntl.h>
+#include <poll.h>
+#include <signal.h>
+#include <unistd.h>
+
+#include "base/run_reaper.h"
+#include "libclusterd/cl.h"
+#include "lock_run.h"
+
+enum {
+	UNLOCK_MS = 2000, /* without quorum no answer comes */
+	HIGH_FD = 10,	  /* scripts redirect lower ones */
+	EX_NOT_RUN = 126,
+	EX_NOT_FOUND = 127,
+	EX_SIGNAL = 128
+};
+
+struct keeper {
+	struct lock_job *job;
+	sigset_t mask; /* the caller's, for the command */
+	int signals;   /* a signalfd */
+	pid_t command; /* 0 after its exit */
+	int status;    /* its exit code */
+	int64_t hold_until;
+};
+
+static int
+exit_code(int status)
+{
+	return WIFEXITED(status) ? WEXITSTATUS(status) :
+				   EX_SIGNAL + WTERMSIG(status);
+}
+
+static int
+cannot(const struct lock_job *job, int ex, int error)
+{
+	return shell_error(job->sh, ex, "E_FAILED",
+	    "lock %s: %s cannot be started: %s", job->name, job->argv[0],
+	    strerror(error));
+}
+
+/* An errno goes to report, which exec closes. */
+static void NORETURN
+exec_command(const struct keeper *k, pid_t keeper, int report)
+{
+	int error;
+
+	(void)prctl(PR_SET_PDEATHSIG, SIGKILL, 0, 0, 0); /* lock_run.2 */
+	if (getppid() != keeper)
+		_exit(EX_NOT_RUN);
+	(void)sigprocmask(SIG_SETMASK, &k->mask, NULL);
+	if (fcntl(k->job->sh->cl->chan.fd, F_DUPFD, HIGH_FD) != -1)
+		execvp(k->job->argv[0], k->job->argv);
+	error = errno;
+	(void)!write(report, &error, sizeof(error));
+	_exit(error == ENOENT ? EX_NOT_FOUND : EX_NOT_RUN);
+}
+
+/* Does not wait for the exec: the child may be stopped before it. */
+static int
+start_command(struct keeper *k)
+{
+	pid_t self = getpid();
+	int report[2];
+
+	if (pipe2(report, O_CLOEXEC | O_NONBLOCK) == -1)
+		return -1;
+	k->command = fork();
+	if (k->command == 0)
+		exec_command(k, self, report[1]);
+	return k->command == -1 ? -1 : report[0];
+}
+
+/* Returns false when no descendant is left. */
+static bool
+reap(struct keeper *k)
+{
+	int status;
+	pid_t pid;
+
+	while ((pid = waitpid(-1, &status, WNOHANG)) > 0) {
+		if (pid != k->command)
+			continue;
+		k->status = exit_code(status);
+		k->command = 0;
+	}
+	return pid == 0;
+}
+
+/* The value of a forwarded signal says that the terminal has sent it. */
+static void
+take_signal(struct keeper *k)
+{
+	struct signalfd_siginfo si;
+	int sig;
+
+	if (read(k->signals, &si, sizeof(si)) != sizeof(si) ||
+	    si.ssi_signo == SIGCHLD)
+		return;
+	sig = (int)si.ssi_signo;
+	if (sig != SIGUSR1 && sig != SIGUSR2)
+		k->hold_until = 0;
+	if (k->command == 0)
+		reaper_signal_children(sig);
+	else if (si.ssi_int == 0)
+		(void)kill(k->command, sig);
+}
+
+/* Waits for one event, or until the deadline; -1 is none. */
+static void
+await_event(struct keeper *k, int64_t deadline)
+{
+	struct cl *cl = k->job->sh->cl;
+	struct pollfd p[] = { { .fd = k->signals, .events = POLLIN },
+		{ .fd = k->job->error == 0 ? cl_fd(cl) : -1,
+		    .events = POLLIN } };
+	int64_t left = deadline == -1 ? INT32_MAX : deadline - cl_now_ms();
+
+	if (poll(p, NITEMS(p), (int)MAX(0, MIN(left, INT32_MAX))) <= 0)
+		return;
+	if (p[0].revents != 0)
+		take_signal(k);
+	if (p[1].revents != 0)
+		(void)cl_dispatch(cl);
+}
+
+/* lock_run.3 */
+static int
+end_job(struct keeper *k)
+{
+	int64_t deadline = cl_now_ms() + k->job->grace_ms;
+
+	reaper_signal_children(SIGTERM);
+	reaper_signal_children(SIGCONT);
+	while (reap(k) && cl_now_ms() < deadline)
+		await_event(k, deadline);
+	reaper_end_children();
+	return shell_error(k->job->sh, EX_NO_DAEMON, "E_NO_DAEMON",
+	    "lock %s: the command was terminated, because its lock ends: %s",
+	    k->job->name, k->job->why);
+}
+
+/* Waiting for the answer lets a --try that follows succeed on any node. */
+static void
+unlock(struct keeper *k)
+{
+	struct lock_job *job = k->job;
+	int64_t deadline = cl_now_ms() + UNLOCK_MS;
+
+	if (job->error != 0 || cl_unlock(job->lock, 0, NULL) != 0)
+		return;
+	while (job->error == 0 && job->granted && cl_now_ms() < deadline)
+		await_event(k, deadline);
+}
+
+static int
+keep(struct keeper *k)
+{
+	struct lock_job *job = k->job;
+	int report, error;
+
+	k->hold_until = cl_now_ms() + job->hold_ms;
+	(void)prctl(PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0);
+	/* A kill by the shell's name spares the keeper. */
+	(void)prctl(PR_SET_NAME, "lock-keeper", 0, 0, 0);
+	report = start_command(k);
+	if (report == -1)
+		return cannot(job, EX_NOT_RUN, errno);
+	(void)setpgid(0, 0); /* lock_run.4 */
+	while (reap(k)) {
+		if (job->error != 0)
+			return end_job(k);
+		await_event(k, -1);
+	}
+	/* Another node may be able to run it. */
+	if (read(report, &error, sizeof(error)) == sizeof(error)) {
+		k->hold_until = 0;
+		(void)cannot(job, k->status, error);
+	}
+	while (job->error == 0 && cl_now_ms() < k->hold_until)
+		await_event(k, k->hold_until);
+	unlock(k);
+	return k->status;
+}
+
+/* A calling script stops at ^C only if its child dies of that signal. */
+static void
+die_of_interrupt(void)
+{
+	sigset_t set;
+
+	sigemptyset(&set);
+	sigaddset(&set, SIGINT);
+	(void)raise(SIGINT);
+	(void)sigprocmask(SIG_UNBLOCK, &set, NULL);
+}
+
+static int
+await_keeper(const struct lock_job *job, pid_t keeper, const sigset_t *set)
+{
+	bool interrupted = false;
+	union sigval typed;
+	siginfo_t si;
+	int status = 0;
+
+	while (waitpid(keeper, &status, WNOHANG) == 0) {
+		if (sigwaitinfo(set, &si) == -1 || si.si_signo == SIGCHLD)
+			continue;
+		interrupted |= si.si_signo == SIGINT;
+		/* A hangup may go to the session leader alone. */
+		typed.sival_int =
+		    si.si_code == SI_KERNEL && si.si_signo != SIGHUP;
+		(void)sigqueue(keeper, si.si_signo, typed);
+	}
+	if (WIFSIGNALED(status)) {
+		reaper_end_children(); /* lock_run.1 */
+		return shell_error(job->sh, exit_code(status), "E_FAILED",
+		    "lock %s: the command was killed, because the process that "
+		    "kept its lock got signal %d",
+		    job->name, WTERMSIG(status));
+	}
+	if (interrupted && exit_code(status) == EX_SIGNAL + SIGINT)
+		die_of_interrupt();
+	return exit_code(status);
+}
+
+/* Those to forward, unless they are ignored, as under nohup(1). */
+static void
+handled_signals(sigset_t *set)
+{
+	static const int forwarded[] = { SIGHUP, SIGINT, SIGQUIT, SIGTERM,
+		SIGUSR1, SIGUSR2 };
+	struct sigaction sa;
+
+	sigemptyset(set);
+	sigaddset(set, SIGCHLD);
+	for (unsigned i = 0; i < NITEMS(forwarded); i++)
+		if (sigaction(forwarded[i], NULL, &sa) == 0 &&
+		    sa.sa_handler != SIG_IGN)
+			sigaddset(set, forwarded[i]);
+}
+
+int
+lock_run(struct lock_job *job)
+{
+	struct keeper k = { .job = job };
+	sigset_t set, all;
+	pid_t keeper;
+	int ex;
+
+	(void)signal(SIGCHLD, SIG_DFL);
+	handled_signals(&set);
+	(void)sigprocmask(SIG_BLOCK, &set, &k.mask);
+	(void)prctl(PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0);
+	(void)fflush(NULL);
+	k.signals = signalfd(-1, &set, SFD_CLOEXEC | SFD_NONBLOCK);
+	keeper = k.signals == -1 ? -1 : fork();
+	if (keeper == -1)
+		return cannot(job, EX_NOT_RUN, errno);
+	if (keeper != 0)
+		return await_keeper(job, keeper, &set);
+	/* Neither the terminal nor a closed pipe may stop or end the keeper. */
+	sigfillset(&all);
+	(void)sigprocmask(SIG_BLOCK, &all, NULL);
+	ex = keep(&k);
+	(void)fflush(NULL);
+	_exit(ex);
+}
