@@ -84,6 +84,8 @@ ast(void *arg, const struct cl_ast *a)
 	s->p->asts++;
 	if (a->unlocked)
 		s->p->locks[s->i] = NULL;
+	else if (a->mode == CL_EX)
+		(void)cl_unlock(s->p->locks[s->i], 0, NULL);
 }
 
 static void
@@ -457,6 +459,7 @@ connection(int fd)
 
 	ASSERT(cl != NULL);
 	msgchan_init(&cl->chan, fd, 4 << 20);
+	wbuf_init(&cl->batch, MSG_MAX - MSG_HDR_LEN);
 	STAILQ_INIT(&cl->deferred);
 	LIST_INIT(&cl->lockspaces);
 	LIST_INIT(&cl->groups);

@@ -17,7 +17,7 @@ FUZZ_CONF	:= $(filter clusterd/config/conf% $(addprefix clusterd/base/,address.c
 		   transport.c watchdog_rules.c),$(CORE_SRCS))
 FUZZ_CORE	:= datagram peer ordered client qdevice
 $(foreach t,$(FUZZ_CORE),$(eval FUZZ_SRCS_$(t) := $(FUZZ_RIG) $(CORE_SRCS)))
-FUZZ_SRCS_msg	:= $(FUZZ_RIG) $(CORE_SRCS) clusterd/base/msg.c
+FUZZ_SRCS_msg	:= $(FUZZ_RIG) $(CORE_SRCS) clusterd/base/msg.c clusterd/base/lock_batch.c
 FUZZ_SRCS_conf	:= $(CONF_SRCS) $(FUZZ_CONF) clusterd/base/log.c
 FUZZ_SRCS_confmsg := $(FUZZ_CONF) clusterd/base/log.c
 FUZZ_SRCS_store	:= $(FUZZ_RIG) $(CORE_SRCS) clusterd/shared/store.c clusterd/base/file.c clusterd/base/keyfile.c

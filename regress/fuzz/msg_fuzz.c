@@ -4,7 +4,8 @@
 /*
  * Packets of a local socket (clusterd/base/msg.c): any bytes, with any number of
  * descriptors.  Input: records as in rig.h; op & 3 descriptors go with the
- * bytes.  No descriptor may be left open, whatever was said.
+ * bytes.  No descriptor may be left open, whatever was said.  A batch of lock
+ * messages is accepted whole or not at all.
  */
 
 #include <sys/socket.h>
@@ -14,7 +15,8 @@
 #include <unistd.h>
 
 #include "fuzz.h"
-#include "base/msg.h"
+#include "base/lock_batch.h"
+#include "base/proto.h"
 #include "regress/rig/core/rig.h"
 
 #define FDS_MAX 3
@@ -55,6 +57,28 @@ lowest_free(void)
 	return fd;
 }
 
+/* Packing the messages of a valid batch again gives the same bytes. */
+static void
+check_batch(struct msg batch, uint32_t type)
+{
+	unsigned n = 0;
+	struct rbuf r;
+	struct wbuf w;
+	struct msg m;
+	bool valid;
+
+	batch.type = type;
+	valid = lock_batch_open(&r, &batch);
+	wbuf_init(&w, MSG_MAX);
+	while (lock_batch_next(&r, &m)) {
+		ASSERT(++n <= LOCK_BATCH_MAX && lock_batch_takes(type, m.type));
+		lock_batch_put(&w, m.type, m.data, m.len);
+	}
+	ASSERT(w.len == (valid ? batch.len : 0));
+	ASSERT(w.len == 0 || memcmp(w.data, batch.data, w.len) == 0);
+	wbuf_free(&w);
+}
+
 int
 LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
 {
@@ -78,6 +102,8 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
 			ASSERT(
 			    memcmp(m.data, op.data + MSG_HDR_LEN, m.len) == 0);
 			ASSERT(m.fd == -1 || (op.op & 3) == 1);
+			check_batch(m, M_LOCK_BATCH);
+			check_batch(m, M_AST_BATCH);
 			if (m.fd != -1)
 				close(m.fd);
 		}

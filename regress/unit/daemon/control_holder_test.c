@@ -4,7 +4,8 @@
 /*
  * Tests that a program's first join, and all later requests, wait until the
  * parent has a copy of its connection (holder.1), and that the core learns
- * whether a disconnected program may still rely on locks.
+ * whether a disconnected program may still rely on locks, also if its lock
+ * messages travel in batches.
  */
 
 #include <sys/socket.h>
@@ -17,6 +18,7 @@
 
 #include "engine/control.h"
 #include "base/hello.h"
+#include "base/lock_batch.h"
 #include "base/log.h"
 #include "base/proto.h"
 
@@ -25,6 +27,7 @@ static struct control *control;
 static char seen[256]; /* by the core */
 static uint64_t client;
 static int copy = -1;
+static uint32_t options; /* of the greeting */
 
 static void
 input(void *arg, struct event *ev)
@@ -100,6 +103,8 @@ program(void)
 	strlcpy(sun.sun_path, "control", sizeof(sun.sun_path));
 	ATF_REQUIRE_EQ(0, connect(fd, (struct sockaddr *)&sun, sizeof(sun)));
 	hello_put(&w, "test", 1);
+	if (options != 0)
+		wbuf_u32(&w, options);
 	packet(fd, M_HELLO, &w);
 	wbuf_free(&w);
 	wbuf_init(&w, 256);
@@ -204,8 +209,122 @@ ATF_TC_BODY(refused, tc)
 	SEEN("gone ");
 }
 
+/* The core sends a message; as an M_AST it ends a lock of lockspace 1. */
+static void
+tell(uint32_t type)
+{
+	static const uint8_t over[16] = { [3] = 1, [14] = AST_OVER };
+	struct actions acts;
+	struct action *act;
+
+	actions_init(&acts);
+	act = actions_add(&acts, ACT_CLIENT_SEND, over, sizeof(over));
+	act->client = client;
+	act->msgtype = type;
+	control_send(control, act);
+	actions_clear(&acts);
+}
+
+/* The next packet has this type and, if it is a batch, n messages. */
+static void
+expect(struct msgchan *chan, uint32_t type, unsigned n)
+{
+	struct rbuf r;
+	struct msg m;
+
+	ATF_REQUIRE_EQ(1, msg_recv(chan, &m));
+	ATF_REQUIRE_EQ(type, m.type);
+	if (type != M_AST_BATCH)
+		return;
+	ATF_REQUIRE(lock_batch_open(&r, &m));
+	for (; n > 0; n--)
+		ATF_REQUIRE(lock_batch_next(&r, &m));
+	ATF_REQUIRE(rbuf_done(&r));
+}
+
+/* Returns a program that has requested one lock. */
+static struct msgchan *
+tracked(uint32_t offer, struct holder_slot *slot)
+{
+	static struct msgchan chan;
+
+	setup();
+	options = offer;
+	msgchan_init(&chan, program(), 0);
+	SEEN("hello keep ");
+	control_kept(control, client, slot, "");
+	SEEN("join lock ");
+	return &chan;
+}
+
+ATF_TC_WITHOUT_HEAD(batches);
+ATF_TC_BODY(batches, tc)
+{
+	struct holder_slot slot = { .used = 1 };
+	struct msgchan *chan = tracked(HELLO_BATCHES, &slot);
+	struct wbuf w;
+
+	expect(chan, M_AST_BATCH, 0);
+	wbuf_init(&w, 256);
+	for (unsigned i = 0; i < 3; i++)
+		lock_batch_put(&w, M_LOCK, "\0\0\0\1", 4);
+	packet(chan->fd, M_LOCK_BATCH, &w);
+	wbuf_free(&w);
+	SEEN("lock lock lock ");
+	ATF_REQUIRE_EQ(4, slot.locks);
+	/* holder.2: a lock counts until the client was told of its end. */
+	tell(M_AST);
+	tell(M_AST);
+	ATF_REQUIRE_EQ(4, slot.locks);
+	control_flush(control);
+	ATF_REQUIRE_EQ(2, slot.locks);
+	expect(chan, M_AST_BATCH, 2);
+	/* K9 */
+	for (unsigned i = 0; i < LOCK_BATCH_MAX + 1; i++)
+		tell(M_BAST);
+	tell(M_LS_PREP);
+	tell(M_AST);
+	control_drop(control, client, "the test wants it");
+	control_reap(control);
+	SEEN("held ");
+	expect(chan, M_AST_BATCH, LOCK_BATCH_MAX);
+	expect(chan, M_AST_BATCH, 1);
+	expect(chan, M_LS_PREP, 0);
+	expect(chan, M_AST_BATCH, 1);
+	expect(chan, M_CLOSED, 0);
+}
+
+ATF_TC_WITHOUT_HEAD(earlier_library);
+ATF_TC_BODY(earlier_library, tc)
+{
+	struct holder_slot slot = { .used = 1 };
+	struct msgchan *chan = tracked(0, &slot);
+
+	tell(M_AST);
+	expect(chan, M_AST, 0);
+}
+
+/* K4 holds for batches, and the loss is reported without a further event. */
+ATF_TC_WITHOUT_HEAD(batches_unread);
+ATF_TC_BODY(batches_unread, tc)
+{
+	struct holder_slot slot = { .used = 1 };
+
+	(void)tracked(HELLO_BATCHES, &slot);
+	for (unsigned n = 0; control_stats(control)->overflow == 0; n++) {
+		ATF_REQUIRE(n < CONTROL_QUEUE_MAX / 16);
+		tell(M_BAST);
+		if (n % 10 == 0)
+			control_flush(control);
+	}
+	SEEN("held ");
+}
+
 ATF_TP_ADD_TCS(tp)
 {
+	ATF_TP_ADD_TC(tp, batches);
+	ATF_TP_ADD_TC(tp, earlier_library);
+	ATF_TP_ADD_TC(tp, batches_unread);
 	ATF_TP_ADD_TC(tp, holder);
 	ATF_TP_ADD_TC(tp, refused);
 	return atf_no_error();

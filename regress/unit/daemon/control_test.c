@@ -877,7 +877,7 @@ ATF_TC_BODY(batches, tc)
 	until(&ndata, before + 1);
 	ATF_REQUIRE(ndata == before + 1 && is_closed(fd));
 	react = NULL;
-	/* Only a mount sends batches; the core refuses the unknown type. */
+	/* This program has not offered batches; the core refuses the type. */
 	fd = dial("control");
 	hello(fd);
 	batch(fd, 3, M_LOCK, 0);
