@@ -338,6 +338,7 @@ cl_close(struct cl *cl)
 
 	if (cl == NULL)
 		return;
+	cl_mount_flush(cl);
 	cl_group_free_all(cl);
 	cl_lock_free_all(cl);
 	cl_event_free_all(cl);

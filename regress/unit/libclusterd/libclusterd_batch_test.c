@@ -199,9 +199,21 @@ unlock_at_once(struct cl_lock *l)
 	ATF_REQUIRE(fake_readable(chan.fd));
 }
 
+/* What a callback does before it blocks or exits. */
+static void
+unlock_and_send(struct cl_lock *l)
+{
+	unlock(l);
+	cl_batch_begin(program);
+	cl_batch_end(program);
+	ATF_REQUIRE(fake_readable(chan.fd));
+}
+
 ATF_TC_WITHOUT_HEAD(callbacks);
 ATF_TC_BODY(callbacks, tc)
 {
+	struct msg m;
+
 	begin_program(true);
 	react = unlock_all_but_tenth;
 	grant(0, 10, 0);
@@ -213,6 +225,10 @@ ATF_TC_BODY(callbacks, tc)
 	react = unlock_at_once;
 	grant(15, 16, 0);
 	ATF_REQUIRE(cl_dispatch(program) == 0 && granted == 16);
+	fake_expect(&chan, M_UNLOCK, &m);
+	react = unlock_and_send;
+	grant(16, 20, 0);
+	ATF_REQUIRE(cl_dispatch(program) == 0 && granted == 20);
 	fake_close(program, &chan);
 }
 
@@ -230,7 +246,11 @@ ATF_TC_BODY(begin_and_end, tc)
 	ATF_REQUIRE(!fake_readable(chan.fd));
 	cl_batch_end(program);
 	expect_unlocks(2);
-	fake_close(program, &chan);
+	cl_batch_begin(program);
+	unlock(locks[2]);
+	cl_close(program);
+	fake_expect(&chan, M_LOCK_BATCH, &m);
+	msgchan_close(&chan);
 
 	begin_program(false);
 	cl_batch_begin(program);
