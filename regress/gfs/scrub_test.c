@@ -1,0 +1,527 @@
+/* SPDX-License-Identifier: ISC */
+/* Copyright (c) 2026 The clusterd authors */
+
+/*
+ * The rules of check/scrub.c, each against the worst writer: one that acts at
+ * exactly the wrong moment of every pass.  Node 0 scrubs, node 1 writes, and the
+ * volume is sound.  Times are simulated.  scrub_seeds_test has random writers
+ * and real damage.
+ */
+
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <stdio.h>
+#include <unistd.h>
+
+#include "libgfs/inode/rgrp.h"
+#include "regress/rig/gfs/pair.h"
+#include "regress/rig/gfs/scrubber.h"
+
+enum {
+	BSIZE = 4096,
+	SECOND_US = 1000000,
+	EARLY = 0,
+	LATE = 1
+};
+
+static struct scrubber scrubber;
+/* A pass visits the late ones in a later batch than the early ones. */
+static struct ginode *files[2], *dirs[2];
+static uint64_t block; /* the second one of a file */
+static unsigned owner; /* of that block, or of the name */
+static unsigned home;  /* the owner at the start of each pass */
+static unsigned moves_left;
+static void (*move)(void);
+static bool stop, running;
+
+static struct ginode *
+make_dir(const char *name)
+{
+	struct ginode *ip;
+
+	ATF_REQUIRE_EQ(0,
+	    gfs_create(pair.root[1], name, S_IFDIR | 0700, 0, 0, NULL, NULL,
+		true, &ip));
+	return ip;
+}
+
+static void
+populate(void)
+{
+	char name[16];
+
+	dirs[EARLY] = make_dir("early");
+	files[EARLY] = pair_file(pair.root[1], "a", BSIZE, 1);
+	for (unsigned i = 0; i < SCRUB_LOANS; i++) {
+		(void)snprintf(name, sizeof(name), "%u", i);
+		gfs_iput(pair_file(pair.root[1], name, 0, 0));
+	}
+	dirs[LATE] = make_dir("late");
+	files[LATE] = pair_file(pair.root[1], "b", BSIZE, 1);
+	ATF_REQUIRE(dirs[LATE]->addr > files[EARLY]->addr + SCRUB_LOANS);
+	scrubber = (struct scrubber){ .fs = pair.fs[0],
+		.fd = open(PAIR_IMG, O_RDONLY) };
+}
+
+static void
+finish(void)
+{
+	for (unsigned i = 0; i < 2; i++) {
+		gfs_iput(files[i]);
+		gfs_iput(dirs[i]);
+	}
+	close(scrubber.fd);
+}
+
+static void
+no_alarm(void)
+{
+	ATF_REQUIRE_EQ(0, scrubber_run(&scrubber));
+	ATF_REQUIRE_MSG(scrubber.result.damaged == 0, "inode %ju: %s",
+	    (uintmax_t)scrubber.first.inode, scrubber.first.what);
+}
+
+static void
+sound_after(unsigned passes)
+{
+	no_alarm();
+	ATF_REQUIRE_EQ(0, scrubber.result.skipped);
+	ATF_REQUIRE_EQ(0, scrubber.result.undecided);
+	ATF_REQUIRE_EQ_MSG(passes, scrubber.result.passes, "%u passes",
+	    scrubber.result.passes);
+}
+
+static bool
+lends(const struct scrub_call *c, const struct ginode *ip)
+{
+	for (unsigned i = 0; c->op == SCRUB_LEND_INODES && i < c->n; i++)
+		if (c->number[i] == ip->addr)
+			return true;
+	return false;
+}
+
+/* S8; and the scrubbing node's own changes are only in its cache. */
+static void
+quiet_body(void)
+{
+	unsigned locks;
+
+	populate();
+	gfs_iput(pair_file(pair.root[0], "mine", PAIR_MAX, 1));
+	locks = pair.fs[0]->nglocks;
+	sound_after(1);
+	ATF_REQUIRE(scrubber.result.inodes > SCRUB_LOANS);
+	env_sleep(vol_env(), SECOND_US);
+	ATF_REQUIRE(pair.fs[0]->nglocks < locks + SCRUB_LOANS / 2);
+	finish();
+}
+PAIR_CASE(quiet)
+
+static void
+second_scrub(void)
+{
+	struct scrubber other = { .fd = scrubber.fd };
+
+	for (unsigned node = 0; node < 2; node++) {
+		other.fs = pair.fs[node];
+		ATF_REQUIRE_EQ(EBUSY, scrubber_run(&other));
+	}
+}
+
+/* S8 */
+static void
+one_at_a_time_body(void)
+{
+	populate();
+	scrubber.on_pass = second_scrub;
+	sound_after(1);
+	scrubber.on_pass = NULL;
+	scrubber.fs = pair.fs[1];
+	sound_after(1);
+
+	vol_copy(PAIR_IMG, "copy.img");
+	close(scrubber.fd);
+	scrubber.fd = open("copy.img", O_RDONLY);
+	ATF_REQUIRE_EQ(ENXIO, scrubber_run(&scrubber));
+	finish();
+}
+PAIR_CASE(one_at_a_time)
+
+/* Gives a file its second block, at this address unless that is 0. */
+static uint64_t
+give_block(struct ginode *ip, uint64_t wanted)
+{
+	struct extent e;
+	struct gholder gh;
+	size_t put;
+
+	ATF_REQUIRE_EQ(0, inode_lock(ip, GLS_EX, 0, &gh));
+	if (wanted != 0)
+		ip->goal = wanted;
+	glock_release(&gh);
+	ATF_REQUIRE_EQ(0, gfs_write(ip, "x", 1, BSIZE, false, &put));
+	ATF_REQUIRE_EQ(0, inode_lock(ip, GLS_SH, 0, &gh));
+	ATF_REQUIRE_EQ(0, bmap_map(ip, 1, 1, false, &e));
+	glock_release(&gh);
+	ATF_REQUIRE(wanted == 0 || e.blkno == wanted);
+	return e.blkno;
+}
+
+static void
+move_block(void)
+{
+	const struct stat st = { .st_size = BSIZE };
+
+	ATF_REQUIRE_EQ(0, gfs_setattr(files[owner], &st, GFS_SET_SIZE));
+	ATF_REQUIRE_EQ(0, log_flush(pair.fs[1], LHF_NORMAL));
+	owner = !owner;
+	(void)give_block(files[owner], block);
+}
+
+/* As the first versions and the kernel do it. */
+static void
+move_block_and_zero_word(void)
+{
+	move_block();
+	od_put32(rgrp_of(pair.fs[1], block)->gl->lm.lvb + RGRP_LVB_WATCH, 0);
+}
+
+static void
+move_name(void)
+{
+	ATF_REQUIRE_EQ(0, gfs_rename(dirs[owner], "f", dirs[!owner], "f", 0));
+	owner = !owner;
+}
+
+static void
+move_between_batches(const struct scrub_call *c)
+{
+	if (c->n > 1 && lends(c, dirs[LATE]) && moves_left > 0) {
+		ATF_REQUIRE(lends(c, files[LATE]));
+		moves_left--;
+		move();
+	}
+}
+
+static void
+move_back(void)
+{
+	if (owner != home)
+		move();
+}
+
+/* From EARLY, each pass sees the block or name twice; from LATE, never. */
+static void
+chase(void (*fn)(void), unsigned from, unsigned moves)
+{
+	move = fn;
+	moves_left = moves;
+	owner = home = from;
+	if (fn == move_name)
+		gfs_iput(pair_file(dirs[from], "f", 0, 0));
+	else
+		block = give_block(files[from], 0);
+	scrubber.on_call = move_between_batches;
+	scrubber.on_pass = move_back;
+}
+
+/* S2 */
+static void
+seen_twice_body(void)
+{
+	populate();
+	chase(move_block, EARLY, UINT_MAX);
+	no_alarm();
+	ATF_REQUIRE_EQ(5, scrubber.result.passes);
+	ATF_REQUIRE_EQ(1, scrubber.result.undecided);
+	finish();
+}
+PAIR_CASE(seen_twice)
+
+/* S3: the third pass agrees, and so decides. */
+static void
+cleared_body(void)
+{
+	populate();
+	chase(move_block, EARLY, 2);
+	sound_after(3);
+	finish();
+}
+PAIR_CASE(cleared)
+
+/* S4 */
+static void
+never_seen_body(void)
+{
+	populate();
+	chase(move_block, LATE, UINT_MAX);
+	sound_after(3);
+	finish();
+}
+PAIR_CASE(never_seen)
+
+/* S5 */
+static void
+old_writer_body(void)
+{
+	populate();
+	chase(move_block_and_zero_word, LATE, UINT_MAX);
+	no_alarm();
+	ATF_REQUIRE_EQ(1, scrubber.result.undecided);
+	finish();
+}
+PAIR_CASE(old_writer)
+
+/* A recovery may bring back an older copy of the value block. */
+static void
+move_block_and_recover(void)
+{
+	uint8_t *word = rgrp_of(pair.fs[1], block)->gl->lm.lvb + RGRP_LVB_WATCH;
+
+	move_block();
+	od_put32(word,
+	    (uint32_t)(block - rgrp_of(pair.fs[1], block)->ri.data0 + 1));
+	pair.fs[0]->generation++;
+}
+
+/* S5 */
+static void
+recovery_body(void)
+{
+	populate();
+	chase(move_block_and_recover, LATE, UINT_MAX);
+	no_alarm();
+	ATF_REQUIRE_EQ(1, scrubber.result.undecided);
+	finish();
+}
+PAIR_CASE(recovery)
+
+/* S6 */
+static void
+renamed_body(void)
+{
+	populate();
+	for (unsigned from = EARLY; from <= LATE; from++) {
+		chase(move_name, from, UINT_MAX);
+		no_alarm();
+		ATF_REQUIRE_EQ(1, scrubber.result.undecided);
+		ATF_REQUIRE_EQ(0, gfs_unlink(dirs[from], "f"));
+	}
+	finish();
+}
+PAIR_CASE(renamed)
+
+/* After the pass has read the bitmap, the dinode's block becomes file data. */
+static void
+reuse_dinode(const struct scrub_call *c)
+{
+	if (c->op != SCRUB_LEND_INODES || c->n == 1 || !lends(c, dirs[EARLY]))
+		return;
+	scrubber.on_call = NULL;
+	ATF_REQUIRE_EQ(0, gfs_unlink(dirs[LATE], "f"));
+	env_sleep(vol_env(), SECOND_US);
+	ATF_REQUIRE_EQ(0, log_flush(pair.fs[1], LHF_NORMAL));
+	(void)give_block(files[LATE], block);
+	ATF_REQUIRE_EQ(0, gfs_fsync(files[LATE], false));
+}
+
+/* S1 */
+static void
+freed_dinode_body(void)
+{
+	struct ginode *ip;
+
+	populate();
+	ip = pair_file(dirs[LATE], "f", 0, 0);
+	block = ip->addr;
+	gfs_iput(ip);
+	scrubber.on_call = reuse_dinode;
+	sound_after(2);
+	finish();
+}
+PAIR_CASE(freed_dinode)
+
+static struct ginode *busy[2]; /* a file and a directory */
+static uint64_t longest_wait;
+
+/* The scrub stands still, as after SIGSTOP, until the writer is through. */
+static void
+change_before_return(const struct scrub_call *c)
+{
+	static bool lent[2];
+	const struct stat st = { .st_mode = 0700 };
+	uint64_t began = env_now(vol_env());
+
+	for (unsigned i = 0; i < 2; i++) {
+		if (c->op == SCRUB_RETURN && lent[i])
+			ATF_REQUIRE_EQ(0,
+			    gfs_setattr(busy[i], &st, GFS_SET_MODE));
+		lent[i] =
+		    c->op != SCRUB_RETURN && (lent[i] || lends(c, busy[i]));
+	}
+	longest_wait = MAX(longest_wait, env_now(vol_env()) - began);
+}
+
+/* S7, S5: the file's blocks and the directory's names are not reported. */
+static void
+always_broken_body(void)
+{
+	populate();
+	gfs_iput(pair_file(dirs[LATE], "f", 0, 0));
+	scrubber.on_call = change_before_return;
+	for (unsigned node = 0; node < 2; node++) {
+		busy[0] = pair_find(pair.root[node], "b");
+		busy[1] = pair_find(pair.root[node], "late");
+		longest_wait = 0;
+		no_alarm();
+		ATF_REQUIRE_EQ(2, scrubber.result.skipped);
+		ATF_REQUIRE(scrubber.result.undecided > 0);
+		ATF_REQUIRE(longest_wait > SECOND_US / 10);
+		ATF_REQUIRE(longest_wait < SECOND_US / 2);
+		gfs_iput(busy[0]);
+		gfs_iput(busy[1]);
+	}
+	finish();
+}
+PAIR_CASE(always_broken)
+
+static void
+hammer(void *arg)
+{
+	while (!stop) {
+		ATF_REQUIRE_EQ(0, pair_write(arg, BSIZE, 2));
+		env_sleep(vol_env(), 200);
+	}
+	running = false;
+}
+
+static void
+slow_reader(const struct scrub_call *c)
+{
+	if (c->op == SCRUB_RETURN)
+		env_sleep(vol_env(), 5000);
+}
+
+/* S7: a large file that is always being written is still checked. */
+static void
+kept_body(void)
+{
+	struct ginode *ip;
+	size_t put;
+
+	populate();
+	for (uint64_t i = 1; i < 80; i++)
+		ATF_REQUIRE_EQ(0,
+		    gfs_write(files[LATE], "x", 1, i << 21, false, &put));
+	scrubber.on_call = slow_reader;
+	for (unsigned node = 0; node < 2; node++) {
+		ip = pair_find(pair.root[node], "b");
+		stop = false;
+		running = env_spawn(vol_env(), hammer, ip, "hammer") != NULL;
+		sound_after(1);
+		for (stop = true; running;)
+			env_sleep(vol_env(), 1000);
+		gfs_iput(ip);
+	}
+	finish();
+}
+PAIR_CASE(kept)
+
+static void
+grow_under_the_pass(const struct scrub_call *c)
+{
+	const uint64_t size = 64 << 20;
+	uint64_t added;
+	char why[256];
+
+	if (c->n == 1 || !lends(c, dirs[LATE]))
+		return;
+	scrubber.on_call = NULL;
+	ATF_REQUIRE(truncate(PAIR_IMG, 2 * (off_t)size) == 0);
+	ATF_REQUIRE_EQ(0, gfs_grow(pair.fs[1], &added, why, sizeof(why)));
+	(void)give_block(files[LATE], size / BSIZE + 100);
+}
+
+static void
+growing_body(void)
+{
+	populate();
+	scrubber.on_call = grow_under_the_pass;
+	no_alarm();
+	ATF_REQUIRE(scrubber.on_call == NULL);
+	ATF_REQUIRE_EQ(0, scrubber.result.undecided);
+	finish();
+}
+PAIR_CASE(growing)
+
+static struct gfs *third;
+
+static void
+mount_third(void *arg)
+{
+	static struct simlm_opts opts;
+	const struct gfs_mount gm = { .device = PAIR_IMG,
+		.fd = -1,
+		.lm = &lm_sim,
+		.lm_opts = &opts };
+	char why[256];
+
+	opts = (struct simlm_opts){ pair.lm, 3 };
+	ATF_REQUIRE_EQ_MSG(0,
+	    gfs_mount(vol_env(), &gm, &third, why, sizeof(why)), "%s", why);
+}
+
+/* S8: a node gets a new journal, and locks its new change files for good. */
+static void
+new_journal_body(void)
+{
+	populate();
+	scrubber.on_call = slow_reader;
+	ATF_REQUIRE(env_spawn(vol_env(), mount_third, NULL, "mount") != NULL);
+	while (third == NULL)
+		no_alarm();
+	sound_after(1);
+	vol_unmount(third);
+	finish();
+}
+PAIR_CASE(new_journal)
+
+static void
+throttled_body(void)
+{
+	uint64_t began, took[2];
+
+	populate();
+	sound_after(1);
+	scrubber.on_call = slow_reader;
+	for (unsigned i = 0; i < 2; i++) {
+		scrubber.percent = i == 0 ? 100 : 10;
+		env_sleep(vol_env(), SECOND_US);
+		began = env_now(vol_env());
+		sound_after(1);
+		took[i] = env_now(vol_env()) - began;
+	}
+	ATF_REQUIRE(took[1] > 6 * took[0] && took[1] < 12 * took[0]);
+	finish();
+}
+PAIR_CASE(throttled)
+
+ATF_TP_ADD_TCS(tp)
+{
+	ATF_TP_ADD_TC(tp, quiet);
+	ATF_TP_ADD_TC(tp, one_at_a_time);
+	ATF_TP_ADD_TC(tp, seen_twice);
+	ATF_TP_ADD_TC(tp, cleared);
+	ATF_TP_ADD_TC(tp, never_seen);
+	ATF_TP_ADD_TC(tp, old_writer);
+	ATF_TP_ADD_TC(tp, recovery);
+	ATF_TP_ADD_TC(tp, renamed);
+	ATF_TP_ADD_TC(tp, freed_dinode);
+	ATF_TP_ADD_TC(tp, always_broken);
+	ATF_TP_ADD_TC(tp, kept);
+	ATF_TP_ADD_TC(tp, growing);
+	ATF_TP_ADD_TC(tp, new_journal);
+	ATF_TP_ADD_TC(tp, throttled);
+	return atf_no_error();
+}
