@@ -81,6 +81,8 @@ shell_do(struct shell *sh, const struct command *cmd)
 		return cmd_purge(sh, cmd);
 	case V_WHY:
 		return cmd_why(sh, cmd);
+	case V_WAITING:
+		return cmd_waiting(sh, cmd);
 	case V_EVENTS:
 	case V_LOG:
 		return cmd_events(sh, cmd);
@@ -102,6 +104,7 @@ only_looks(const struct command *cmd)
 	case V_CONFIG:
 	case V_HEALTH:
 	case V_WHY:
+	case V_WAITING:
 		return true;
 	case V_EVENTS:
 	case V_LOG:

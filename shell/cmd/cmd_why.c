@@ -160,12 +160,31 @@ why_lock(struct shell *sh, const struct table *now, const struct table *past)
 	int error = ENOMEM;
 
 	if (waits != NULL && unknown != NULL)
-		error = lock_waits(sh, waits, unknown);
+		error = lock_waits(sh, NULL, waits, unknown);
 	if (error == 0 && sh->json)
 		json_members(sh->out, sh, "why", now, more, NITEMS(more));
 	else if (error == 0)
 		print_lock(sh->out, now, past, table_rows(waits) > 0,
 		    table_rows(unknown) > 0);
+	table_free(waits);
+	table_free(unknown);
+	return error == 0 ? EX_DONE : shell_cl_error(sh, error, "");
+}
+
+int
+cmd_waiting(struct shell *sh, const struct command *cmd)
+{
+	struct table *waits = table_new(), *unknown = table_new();
+	const struct json_member more = { "unknown", unknown };
+	int error = ENOMEM;
+
+	if (waits != NULL && unknown != NULL)
+		error = lock_waits(sh, cmd->arg, waits, unknown);
+	if (error == 0 && sh->json)
+		json_members(sh->out, sh, "locks-waiting", waits, &more, 1);
+	else if (error == 0 && table_rows(waits) == 0)
+		text_line(sh->out, "no request waits%s",
+		    table_rows(unknown) > 0 ? " on the nodes that answer" : "");
 	table_free(waits);
 	table_free(unknown);
 	return error == 0 ? EX_DONE : shell_cl_error(sh, error, "");

@@ -2,9 +2,9 @@
 /* Copyright (c) 2026 The clusterd authors */
 
 /*
- * Lists, for `why lock`, the programs that wait for locks and those that block
- * them.  Each node is asked for its own locks.  The file locks of a node that
- * does not answer come from the copies on other nodes.
+ * Lists, for `why lock` and `locks --waiting`, the programs that wait for locks
+ * and those that block them.  Each node is asked for its own locks.  The file
+ * locks of a node that does not answer come from the copies on other nodes.
  */
 
 #include <errno.h>
@@ -14,8 +14,10 @@
 #include "shell/ui/shell.h"
 
 enum {
-	WAITERS_MAX = 50, /* the longest waiting */
+	WAITERS_WHY = 50, /* the longest waiting */
+	WAITERS_MAX = 1000,
 	HOLDERS_MAX = 16, /* of each */
+	MOUNT_WAIT_US = 1000000,
 	SEARCH_S = 5,
 	TEXT = ROW_TEXT_MAX + 1
 };
@@ -37,6 +39,7 @@ struct lock {
 	char held[8], wanted[8]; /* modes, or "" */
 	char lost[33];		 /* it waits for this node's fence, or "" */
 	uint64_t inode, start, end, pid, client, since;
+	uint64_t file; /* the inode, also of a mount's lock; or UNKNOWN */
 	/* From name_program(). */
 	bool named;
 	char command[32], path[TEXT], open_in[TEXT];
@@ -51,7 +54,10 @@ struct survey {
 	struct shell *sh;
 	struct site sites[CL_NODES_MAX];
 	unsigned nsites;
+	const char *only; /* `locks --waiting`: a lockspace or ""; else NULL */
 	struct locks files, waiting;
+	struct locks
+	    resources; /* all locks on the resources asked for so far */
 	struct table *waits, *unknown;
 	FILE *out; /* NULL: no text */
 	bool denied;
@@ -89,9 +95,9 @@ number(const struct cl_field *f, unsigned n, const char *name)
 /* Queries. */
 
 static void
-note_unknown(struct survey *s, const struct site *at, const char *why)
+note_unknown(struct survey *s, const char *node, const char *why)
 {
-	const struct cl_field f[] = { text_cell("node", at->name),
+	const struct cl_field f[] = { text_cell("node", node),
 		text_cell("text", why) };
 
 	(void)table_row(s->unknown, f, NITEMS(f));
@@ -138,13 +144,13 @@ list(struct survey *s, struct site *at, const char *what, const char *arg,
 	if (error == 0) {
 		if (!at->cut && strchr(cl_show_end(s->sh->cl), ';') != NULL) {
 			at->cut = true;
-			note_unknown(s, at,
+			note_unknown(s, at->name,
 			    "it has more locks than fit in one reply");
 		}
 		return t;
 	}
 	if (!at->silent)
-		note_unknown(s, at, reason(s, error));
+		note_unknown(s, at->name, reason(s, error));
 	at->silent = true;
 	table_free(t);
 	return NULL;
@@ -180,6 +186,17 @@ take_mode(char mode[8], const char *text)
 	strlcpy(mode, strcmp(text, "-") == 0 ? "" : text, 8);
 }
 
+/* A mount's locks of the types 2 and 5 are named after an inode. */
+static uint64_t
+glock_inode(const struct lock *l)
+{
+	if (mount_point(l->site, l->space) == NULL ||
+	    (l->resource[0] != '2' && l->resource[0] != '5') ||
+	    l->resource[1] != ':')
+		return UNKNOWN;
+	return strtoull(l->resource + 2, NULL, 16);
+}
+
 /* Decodes a row of "locks" or "plocks". */
 static struct lock
 lock_of(struct site *at, const struct cl_field *f, unsigned n)
@@ -205,6 +222,7 @@ lock_of(struct site *at, const struct cl_field *f, unsigned n)
 		take_mode(field_num(f, n, "waits") != 0 ? l.wanted : l.held,
 		    field_str(f, n, "mode"));
 	}
+	l.file = l.inode == UNKNOWN ? glock_inode(&l) : l.inode;
 	return l;
 }
 
@@ -250,6 +268,19 @@ has(const struct locks *ls, const struct lock *l)
 	return false;
 }
 
+/* Mounts wait all the time, so only their long waits are worth a line. */
+static bool
+is_listed(const struct survey *s, const struct lock *l)
+{
+	if (l->wanted[0] == '\0' ||
+	    (s->only != NULL && s->only[0] != '\0' &&
+		strcmp(s->only, l->space) != 0))
+		return false;
+	if (l->inode != UNKNOWN || mount_point(l->site, l->space) == NULL)
+		return true;
+	return s->only != NULL && l->since >= MOUNT_WAIT_US;
+}
+
 static void
 take_files(struct survey *s, const struct site *from, const struct table *t)
 {
@@ -267,12 +298,11 @@ take_files(struct survey *s, const struct site *from, const struct table *t)
 		if (at != from && has(&s->files, &l))
 			continue;
 		add(&s->files, &l);
-		if (l.wanted[0] != '\0')
+		if (is_listed(s, &l))
 			add(&s->waiting, &l);
 	}
 }
 
-/* Skips mounts, which wait all the time; `why fs` reports their long waits. */
 static void
 take_waiting(struct survey *s, struct site *at, const struct table *t)
 {
@@ -283,7 +313,7 @@ take_waiting(struct survey *s, struct site *at, const struct table *t)
 	for (unsigned i = 0; t != NULL && i < table_rows(t); i++) {
 		f = table_get(t, i, &n);
 		l = lock_of(at, f, n);
-		if (l.wanted[0] != '\0' && mount_point(at, l.space) == NULL)
+		if (is_listed(s, &l))
 			add(&s->waiting, &l);
 	}
 }
@@ -309,9 +339,9 @@ ask_all(struct survey *s)
 	}
 }
 
-/* All locks on the resource that w waits for. */
+/* Fetches the locks on the resource that w waits for, once for each resource. */
 static void
-ask_resource(struct survey *s, const struct lock *w, struct locks *found)
+ask_resource(struct survey *s, const struct lock *w)
 {
 	const struct cl_field *f;
 	struct table *t;
@@ -319,6 +349,9 @@ ask_resource(struct survey *s, const struct lock *w, struct locks *found)
 	char arg[128];
 	unsigned n;
 
+	for (const struct lock *before = s->waiting.v; before < w; before++)
+		if (same_object(before, w))
+			return;
 	strlcpy(arg, w->space, sizeof(arg));
 	strlcat(arg, " ", sizeof(arg));
 	strlcat(arg, w->resource, sizeof(arg));
@@ -328,7 +361,7 @@ ask_resource(struct survey *s, const struct lock *w, struct locks *found)
 			f = table_get(t, i, &n);
 			l = lock_of(at, f, n);
 			if (same_object(&l, w))
-				add(found, &l);
+				add(&s->resources, &l);
 		}
 		table_free(t);
 	}
@@ -353,7 +386,7 @@ search_local(struct survey *s, struct lock *l)
 		s->search_ends = time(NULL) + SEARCH_S;
 	if (file != NULL && dir != NULL && time(NULL) < s->search_ends) {
 		const struct cl_field row[] = { text_cell("mount", dir),
-			number_cell("inode", l->inode) };
+			number_cell("inode", l->file) };
 
 		if (table_row(file, row, NITEMS(row)))
 			found = fs_with_users(s->sh, file);
@@ -377,32 +410,30 @@ search_local(struct survey *s, struct lock *l)
 	table_free(file);
 }
 
+/* Asks by the lock's client, or else by its process and file. */
 static void
-name_program(struct survey *s, struct lock *l)
+ask_program(struct survey *s, struct lock *l, bool by_client)
 {
-	struct table *t;
+	struct table *t = table_new();
 	const struct cl_field *f;
 	char arg[128];
 	unsigned n;
 	int error;
 
-	if (l->named || s->denied || l->site->nameless || l->site->silent)
-		return;
-	l->named = true;
-	if (l->inode == UNKNOWN)
+	if (by_client)
 		snprintf(arg, sizeof(arg), "%llu",
 		    (unsigned long long)l->client);
 	else
 		snprintf(arg, sizeof(arg), "%llu %llu %s",
-		    (unsigned long long)l->pid, (unsigned long long)l->inode,
+		    (unsigned long long)l->pid, (unsigned long long)l->file,
 		    l->space);
-	t = table_new();
 	error = ask(s, l->site, SHOW_PROGRAM, arg, t);
 	if (error == 0 && table_rows(t) == 1) {
 		f = table_get(t, 0, &n);
 		l->pid = field_num(f, n, "pid");
-		strlcpy(l->command, field_str(f, n, "command"),
-		    sizeof(l->command));
+		if (l->command[0] == '\0')
+			strlcpy(l->command, field_str(f, n, "command"),
+			    sizeof(l->command));
 		strlcpy(l->path, field_str(f, n, "path"), sizeof(l->path));
 		strlcpy(l->open_in, field_str(f, n, "open_in"),
 		    sizeof(l->open_in));
@@ -410,13 +441,32 @@ name_program(struct survey *s, struct lock *l)
 		s->denied = true;
 	} else {
 		l->site->nameless = true;
-		note_unknown(s, l->site,
+		note_unknown(s, l->site->name,
 		    error == ENOENT ?
 			"the names of its programs, because that node or this "
 			"one runs an earlier clusterd" :
 			reason(s, error));
 	}
 	table_free(t);
+}
+
+static bool
+names_programs(const struct survey *s, const struct site *at)
+{
+	return !s->denied && !at->nameless && !at->silent;
+}
+
+/* A mount's lock on an inode has both a client and a file. */
+static void
+name_program(struct survey *s, struct lock *l)
+{
+	if (l->named)
+		return;
+	l->named = true;
+	if (l->inode == UNKNOWN && names_programs(s, l->site))
+		ask_program(s, l, true);
+	if (l->file != UNKNOWN && names_programs(s, l->site))
+		ask_program(s, l, false);
 }
 
 /* Conflicts. */
@@ -492,12 +542,14 @@ format_object(char *text, size_t size, const struct lock *l, const char *mode,
 {
 	char bytes[80] = "", file[TEXT];
 
-	if (l->inode == UNKNOWN) {
+	if (l->file == UNKNOWN) {
 		snprintf(text, size, "%s of lockspace %s in mode %s",
 		    l->resource, l->space, mode);
 		return;
 	}
-	if (l->end < INT64_MAX)
+	if (l->inode == UNKNOWN)
+		snprintf(bytes, sizeof(bytes), ", %.40s", l->resource);
+	else if (l->end < INT64_MAX)
 		snprintf(bytes, sizeof(bytes), ", bytes %llu-%llu",
 		    (unsigned long long)l->start, (unsigned long long)l->end);
 	else if (l->start > 0)
@@ -505,7 +557,7 @@ format_object(char *text, size_t size, const struct lock *l, const char *mode,
 		    (unsigned long long)l->start);
 	if (strlcpy(file, path, sizeof(file)) == 0)
 		snprintf(file, sizeof(file), "inode %llu of %s",
-		    (unsigned long long)l->inode, l->space);
+		    (unsigned long long)l->file, l->space);
 	snprintf(text, size, "%s (%s, %s%s)", file, l->call, mode, bytes);
 }
 
@@ -537,9 +589,10 @@ print_lock_line(const struct survey *s, const struct lock *l, bool waiter,
 			"is ahead in the queue for",
 	    what, since);
 	if (l->open_in[0] != '\0')
-		text_line(s->out,
-		    "    that process has ended or closed the file; on %s the "
-		    "file is open in: %s",
+		text_line(s->out, "    %son %s the file is open in: %s",
+		    l->inode == UNKNOWN ?
+			"" :
+			"that process has ended or closed the file; ",
 		    l->site->name, l->open_in);
 }
 
@@ -553,7 +606,7 @@ add_pair(struct survey *s, const struct lock *w, const struct lock *h,
 	const struct lock *o = h == NULL ? &no_holder : h;
 	const struct cl_field f[] = { text_cell("lockspace", w->space),
 		text_cell("call", w->call), text_cell("resource", w->resource),
-		number_cell("inode", w->inode), text_cell("path", path),
+		number_cell("inode", w->file), text_cell("path", path),
 		text_cell("waiter_node", w->site->name),
 		number_cell("waiter_pid", w->pid),
 		text_cell("waiter_command", w->command),
@@ -565,7 +618,8 @@ add_pair(struct survey *s, const struct lock *w, const struct lock *h,
 		text_cell("holder_mode", o->held),
 		number_cell("holder_since_us", o->since),
 		text_cell("open_in", o->open_in),
-		text_cell("waits_for", w->lost) };
+		text_cell("waits_for", w->lost),
+		text_cell("waiter_open_in", w->open_in) };
 
 	(void)table_row(s->waits, f, NITEMS(f));
 }
@@ -587,7 +641,7 @@ explain_wait(struct survey *s, struct lock *w, const struct locks *others)
 				more++;
 		}
 	name_program(s, w);
-	if (w->inode != UNKNOWN && w->path[0] == '\0')
+	if (w->file != UNKNOWN && w->path[0] == '\0')
 		search_local(s, w);
 	path = w->path;
 	for (i = 0; i < n; i++) {
@@ -630,26 +684,28 @@ longest_first(const void *a, const void *b)
 static void
 explain_all(struct survey *s)
 {
-	struct locks others;
+	unsigned i, most = s->only == NULL ? WAITERS_WHY : WAITERS_MAX;
 	struct lock *w;
-	unsigned i;
+	char rest[80];
 
 	if (s->waiting.n > 0)
 		qsort(s->waiting.v, s->waiting.n, sizeof(*w), longest_first);
-	for (i = 0;
-	     i < MIN(s->waiting.n, (unsigned)WAITERS_MAX) && !interrupt_seen();
-	     i++) {
+	for (i = 0; i < MIN(s->waiting.n, most) && !interrupt_seen(); i++) {
 		w = &s->waiting.v[i];
-		others = (struct locks){ 0 };
 		if (w->inode == UNKNOWN)
-			ask_resource(s, w, &others);
-		explain_wait(s, w, w->inode == UNKNOWN ? &others : &s->files);
-		free(others.v);
+			ask_resource(s, w);
+		explain_wait(s, w,
+		    w->inode == UNKNOWN ? &s->resources : &s->files);
 	}
-	if (s->out != NULL && i < s->waiting.n)
-		text_line(s->out,
-		    "%u more requests wait; see: @all plocks, @all locks",
-		    s->waiting.n - i);
+	if (i == s->waiting.n)
+		return;
+	snprintf(rest, sizeof(rest),
+	    "%u more requests wait; see: @all plocks, @all locks",
+	    s->waiting.n - i);
+	if (s->out != NULL)
+		text_line(s->out, "%s", rest);
+	else
+		note_unknown(s, "", rest);
 }
 
 static void
@@ -683,9 +739,11 @@ take_site(void *arg, const struct cl_field *f, unsigned n)
 }
 
 int
-lock_waits(struct shell *sh, struct table *waits, struct table *unknown)
+lock_waits(struct shell *sh, const char *only, struct table *waits,
+    struct table *unknown)
 {
 	struct survey s = { .sh = sh,
+		.only = only,
 		.waits = waits,
 		.unknown = unknown,
 		.out = sh->json ? NULL : sh->out };
@@ -707,5 +765,6 @@ lock_waits(struct shell *sh, struct table *waits, struct table *unknown)
 		table_free(s.sites[i].fs);
 	free(s.files.v);
 	free(s.waiting.v);
+	free(s.resources.v);
 	return error;
 }

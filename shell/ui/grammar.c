@@ -198,8 +198,15 @@ static const struct token t_fs[] = { END(V_FS, "fs"),
 static const struct token t_quit[] = { END(V_QUIT, NULL), LAST };
 static const struct token t_version[] = { END(V_VERSION, NULL), LAST };
 
+static const struct token t_waiting_in[] = { END(V_WAITING, NULL), LAST };
+static const struct token t_waiting[] = { END(V_WAITING, NULL),
+	{ T_SPACE, "LOCKSPACE", "only the waits in this lockspace",
+	    t_waiting_in, V_WAITING, NULL },
+	LAST };
 static const struct token t_locks_of[] = { END(V_SHOW, "locks"), LAST };
 static const struct token t_locks[] = { END(V_SHOW, "locks"),
+	{ T_FLAG, "--waiting", "which program waits for which, on all nodes",
+	    t_waiting, V_WAITING, NULL },
 	{ T_SPACE, "LOCKSPACE", "only the locks of this lockspace", t_locks_of,
 	    V_SHOW, "locks" },
 	LAST };

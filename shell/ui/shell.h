@@ -81,7 +81,7 @@ enum verb {
 	V_STANDBY, V_STANDBY_FORCE, V_RESUME, V_STOP,
 	V_EXPECTED, V_VOTES, V_SET, V_RESET, V_UNBLOCK, V_OVERRIDE,
 	V_FENCES, V_FENCE_TEST, V_FENCE_PAST, V_FS,
-	V_HEALTH, V_EXPLAIN, V_WHY, V_WATCH, V_CAPTURE, V_REPORT, V_LOCK, V_PURGE,
+	V_HEALTH, V_EXPLAIN, V_WHY, V_WAITING, V_WATCH, V_CAPTURE, V_REPORT, V_LOCK, V_PURGE,
 	V_RELOAD, V_TRIAL, V_KEEP, V_CONFIG, V_ROLLBACK, V_KEY_ADD, V_KEY_USE, V_KEY_DROP, V_KEY_ABSENT, V_KEY_ABORT
 };
 
@@ -200,11 +200,14 @@ bool	 node_has_users(struct shell *, const char *node, char *text, size_t);
 int	 cmd_health(struct shell *);
 int	 cmd_explain(struct shell *, const char *code);
 int	 cmd_why(struct shell *, const struct command *);
+int	 cmd_waiting(struct shell *, const struct command *);
 /*
  * lock_waits.c: a row in waits for each waiter and holder, and one in unknown for what a
  * node does not tell; without --json it prints them, too.  0, or an error of libclusterd.
+ * only: a lockspace, or "" for all; NULL: the short list of `why lock`, without mounts.
  */
-int	 lock_waits(struct shell *, struct table *waits, struct table *unknown);
+int	 lock_waits(struct shell *, const char *only, struct table *waits,
+	    struct table *unknown);
 /* cmd_capture.c, cmd_report.c: with their own words. */
 int	 cmd_report(struct shell *, char *const *words, unsigned n);
 int	 cmd_capture(struct shell *, char *const *words, unsigned n);

@@ -37,6 +37,8 @@ static const struct {
 	{ "node alpha leave", V_LEAVE, NULL, "alpha", 0, false },
 	{ "health", V_HEALTH, "health", "", 0, false },
 	{ "explain", V_EXPLAIN, NULL, "", 0, false },
+	{ "locks --waiting", V_WAITING, NULL, "", 0, true },
+	{ "locks --waiting db", V_WAITING, NULL, "db", 0, true },
 	{ "why fs", V_WHY, "fs", "", 0, false },
 	{ "why config", V_WHY, "config", "", 0, false },
 	{ "watch nodes", V_SHOW, "nodes", "", 0, false },
