@@ -279,6 +279,25 @@ show_order(struct decode *d, unsigned type, struct rbuf *r)
 }
 
 static bool
+show_search(struct decode *d, struct rbuf *r)
+{
+	static const char *const kinds[] = { "wake", "ask_names", "names",
+		"ask_queues", "queues", "ask_owners", "owners", "victim" };
+	unsigned kind = rbuf_u8(r);
+	uint32_t number = rbuf_u32(r);
+
+	if (r->err || kind < SK_WAKE || kind > SK_VICTIM)
+		return false;
+	rows_begin(d->rows, ROW_LOCK, "SEARCH");
+	rows_word(d->rows, "kind", kinds[kind - SK_WAKE]);
+	rows_num(d->rows, "number", number);
+	if (rbuf_left(r) > 0)
+		rows_num(d->rows, "bytes", rbuf_left(r));
+	rows_end(d->rows);
+	return true;
+}
+
+static bool
 print_lock_line(struct decode *d, struct rbuf *r)
 {
 	static const char *const names[DM_MAX] = { [DM_REQUEST] = "REQUEST",
@@ -295,7 +314,9 @@ print_lock_line(struct decode *d, struct rbuf *r)
 		[DM_NAMES] = "NAMES",
 		[DM_LOCKS] = "LOCKS",
 		[DM_END] = "END",
-		[DM_LEFT] = "LEFT" };
+		[DM_LEFT] = "LEFT",
+		[DM_CLAIM] = "CLAIM",
+		[DM_NOTED] = "NOTED" };
 	static const char *const answers[DST_MAX] = { [DST_GRANTED] = "granted",
 		[DST_QUEUED] = "queued",
 		[DST_AGAIN] = "again",
@@ -303,11 +324,14 @@ print_lock_line(struct decode *d, struct rbuf *r)
 		[DST_CANCELED] = "cancelled",
 		[DST_UNLOCKED] = "unlocked",
 		[DST_NOLOCK] = "no_such_lock",
-		[DST_RETRY] = "not_the_master" };
+		[DST_RETRY] = "not_the_master",
+		[DST_LOST] = "needs_lost_node" };
 	struct dlm_msg m;
 
 	if (!dlm_wire_get(r, &m))
 		return false;
+	if (m.type == DM_SEARCH)
+		return show_search(d, r);
 	rows_begin(d->rows, ROW_LOCK, names[m.type]);
 	rows_num(d->rows, "lockspace", m.lsid);
 	if (m.name != NULL)

@@ -181,28 +181,6 @@ show_persistent(struct show *s)
 	return true;
 }
 
-/* Makes names readable; gfs2's "       2           183f5" is 2:183f5. */
-static void
-resource_text(const uint8_t *name, unsigned len, char *text, size_t size)
-{
-	size_t at = 0;
-	unsigned i;
-
-	for (i = 0; i < len && at + 5 < size; i++) {
-		if (name[i] == ' ' || name[i] == '\0') {
-			if (at > 0 && text[at - 1] != ':')
-				text[at++] = ':';
-		} else if (name[i] > ' ' && name[i] < 0x7f)
-			text[at++] = (char)name[i];
-		else
-			at += (size_t)snprintf(text + at, size - at, "\\x%02x",
-			    name[i]);
-	}
-	while (at > 0 && text[at - 1] == ':')
-		at--;
-	text[at] = '\0';
-}
-
 static const char *
 mode_name(int mode)
 {
@@ -239,7 +217,7 @@ lock_row(struct show *s, const struct dlm_lock_info *l)
 		    l->left_by);
 	else if (l->persistent)
 		strlcpy(persistent, "yes", sizeof(persistent));
-	resource_text(l->name, l->namelen, resource, sizeof(resource));
+	dlm_list_name(l->name, l->namelen, resource, sizeof(resource));
 	ROW(s,
 	    {
 		{ "lockspace", STR(name) },
@@ -299,7 +277,7 @@ show_locks_on(struct show *s)
 		s->place.id = UINT64_MAX - 1;
 		return true;
 	}
-	resource_text(l.name, l.namelen, resource, sizeof(resource));
+	dlm_list_name(l.name, l.namelen, resource, sizeof(resource));
 	strlcat(both, resource, sizeof(both));
 	if (strcmp(s->arg, both) == 0)
 		lock_row(s, &l);

@@ -36,6 +36,7 @@
 #include <limits.h>
 
 #include "base/proto.h"
+#include "dlm_deadlock.h"
 #include "dlm_recover.h"
 #include "core/view/member.h"
 #include "core/common/version.h"
@@ -54,6 +55,7 @@ dlm_new(uint16_t self, uint64_t inc)
 	TAILQ_INIT(&d->spaces);
 	TAILQ_INIT(&d->dying);
 	RB_INIT(&d->users);
+	d->deadlock = deadlock_new();
 	wbuf_init(&d->w, DLM_WIRE_MAX);
 	return d;
 }
@@ -76,6 +78,7 @@ dlm_free(struct dlm *d)
 			continue;
 	while ((u = RB_MIN(user_tree, &d->users)) != NULL)
 		user_free(d, u);
+	deadlock_free(d->deadlock);
 	wbuf_free(&d->w);
 	free(d);
 }
@@ -227,6 +230,10 @@ on_message(struct dlm *d, const struct note *n)
 		d->nrejects++;
 		return;
 	}
+	if (type == DM_SEARCH) {
+		deadlock_message(d, n->node, epoch, &r);
+		return;
+	}
 	ls = ls_find(d, lsid);
 	if (ls == NULL || n->node == d->self)
 		return;
@@ -261,6 +268,7 @@ on_view(struct dlm *d, const struct view *v)
 	struct dlm_ls *ls;
 	struct late *l;
 
+	deadlock_view(d, v);
 	d->bequeaths = (v->features & FEATURE_BEQUEST) != 0;
 	d->prunes = (v->features & FEATURE_PRUNE) != 0;
 	TAILQ_FOREACH(ls, &d->spaces, entry) {
@@ -393,13 +401,15 @@ dlm_timer(struct dlm *d, struct bus *b)
 {
 	dlm_enter(d, b);
 	work(d);
+	d->left = d->step;
+	deadlock_timer(d);
 	d->b = NULL;
 }
 
 uint64_t
 dlm_deadline(const struct dlm *d)
 {
-	return busy(d) ? d->now : UINT64_MAX;
+	return busy(d) ? d->now : deadlock_deadline(d);
 }
 
 bool

@@ -387,6 +387,7 @@ void	 proc_request(struct dlm *, struct dlm_ls *, const struct note *);
 void	 proc_message(struct dlm_ls *, uint16_t node, const struct dlm_msg *);
 /* The end of a local lock's operation; frees the lock when it is over. */
 void	 proc_done(struct dlm_ls *, struct lock *, enum dlm_status);
+void	 proc_cancel(struct dlm_ls *, struct lock *);	/* may free the lock */
 /* Grants a downward conversion without the master. */
 void	 proc_grant_down(struct dlm_ls *, struct lock *);
 void	 proc_bast(struct dlm_ls *, struct lock *, int mode);

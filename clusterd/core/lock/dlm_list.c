@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: ISC */
 /* Copyright (c) 2026 The clusterd authors */
 
+#include <stdio.h>
+
 #include "dlm_int.h"
 #include "dlm_list.h"
 
@@ -45,6 +47,27 @@ dlm_list_waiting_absent(const struct dlm *d, uint32_t lsid)
 	TAILQ_FOREACH(lk, &ls->ops, inflight)
 		n += absent_deferred(ls, lk);
 	return n;
+}
+
+void
+dlm_list_name(const uint8_t *name, unsigned len, char *text, size_t size)
+{
+	size_t at = 0;
+	unsigned i;
+
+	for (i = 0; i < len && at + 5 < size; i++) {
+		if (name[i] == ' ' || name[i] == '\0') {
+			if (at > 0 && text[at - 1] != ':')
+				text[at++] = ':';
+		} else if (name[i] > ' ' && name[i] < 0x7f)
+			text[at++] = (char)name[i];
+		else
+			at += (size_t)snprintf(text + at, size - at, "\\x%02x",
+			    name[i]);
+	}
+	while (at > 0 && text[at - 1] == ':')
+		at--;
+	text[at] = '\0';
 }
 
 static void

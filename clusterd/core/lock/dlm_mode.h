@@ -26,7 +26,7 @@ enum dlm_flag {
 	DLM_F_CONVDEADLK	= 0x00000040,	/* demote rather than EDEADLK */
 	DLM_F_PERSISTENT	= 0x00000080,
 	DLM_F_NODLCKWT		= 0x00000100,	/* never EDEADLK: bast instead */
-	DLM_F_NODLCKBLK		= 0x00000200,	/* accepted, no effect */
+	DLM_F_NODLCKBLK		= 0x00000200,	/* in no cycle of owners */
 	DLM_F_EXPEDITE		= 0x00000400,	/* NL at once */
 	DLM_F_NOQUEUEBAST	= 0x00000800,	/* bast also when NOQUEUE fails */
 	DLM_F_HEADQUE		= 0x00001000,	/* to the head of the queue */

@@ -15,7 +15,7 @@
 #include <errno.h>
 
 #include "base/proto.h"
-#include "dlm_int.h"
+#include "dlm_deadlock.h"
 
 /* The one completion of an operation. */
 static void
@@ -66,6 +66,8 @@ op_end(struct dlm_ls *ls, struct lock *lk)
 	TAILQ_REMOVE(&ls->ops, lk, inflight);
 	lk->user->nops--;
 	lk->op = OP_NONE;
+	if (lk->owned != NULL)
+		owner_end_wait(lk->owned);
 	lk->sent = lk->cancel = lk->cancelled = lk->deferred = false;
 }
 
@@ -79,6 +81,8 @@ op_begin(struct dlm_ls *ls, struct lock *lk, enum lock_op op)
 	lk->since = ls->dlm->b->now;
 	lk->user->nops++;
 	TAILQ_INSERT_TAIL(&ls->ops, lk, inflight);
+	if (op != OP_UNLOCK)
+		owner_assign(ls, lk);
 	/* The walk that sends everything again may be at its end already. */
 	if (ls->work == LW_OPS && ls->nextop == NULL)
 		ls->nextop = lk;
@@ -129,6 +133,8 @@ proc_done(struct dlm_ls *ls, struct lock *lk, enum dlm_status status)
 	bool over =
 	    status == DST_UNLOCKED || status == DST_NOLOCK || lk->gr == DLM_IV;
 
+	if (status == DST_CANCELED && lk->owned != NULL && lk->owned->victim)
+		status = DST_DEADLOCK;
 	if (status == DST_GRANTED && lk->lvbread) {
 		/* As the master, the resource's own; else it came with the
 		   answer. */
@@ -377,6 +383,8 @@ req_adopt(struct dlm_ls *ls, struct user *u, const struct args *a)
 		return;
 	}
 	orphan_set_persistent(lk, (a->flags & DLM_F_PERSISTENT) != 0);
+	lk->since = ls->dlm->b->now;
+	owner_assign(ls, lk);
 	client_ast(ls->dlm, u, a->lkid, 0, lk, false, NULL);
 	for (int mode = DLM_EX; mode > DLM_NL; mode--)
 		if ((lk->basted >> mode & 1) != 0)
@@ -483,8 +491,8 @@ unlock(struct dlm_ls *ls, struct lock *lk, uint32_t flags)
 }
 
 /* What is granted or gone meanwhile has nothing to cancel. */
-static void
-req_cancel(struct dlm_ls *ls, struct lock *lk)
+void
+proc_cancel(struct dlm_ls *ls, struct lock *lk)
 {
 	struct rsb *r = lk->rsb;
 
@@ -523,7 +531,7 @@ req_unlock(struct dlm_ls *ls, struct lock *lk, const struct note *n,
 		return;
 	}
 	if (a->flags & DLM_F_CANCEL) {
-		req_cancel(ls, lk);
+		proc_cancel(ls, lk);
 		return;
 	}
 	take_lvb(lk, a, lk->gr >= DLM_PW);
@@ -579,7 +587,7 @@ proc_request(struct dlm *d, struct dlm_ls *ls, const struct note *n)
 	else if (lk == NULL)
 		req_none(d, u, n, &a);
 	else if (n->msgtype == M_CANCEL)
-		req_cancel(ls, lk);
+		proc_cancel(ls, lk);
 	else if (n->msgtype == M_UNLOCK)
 		req_unlock(ls, lk, n, &a);
 	else if (lk->op != OP_NONE)
@@ -807,7 +815,7 @@ proc_purge(struct dlm *d)
 			if (lk->op == OP_UNLOCK)
 				continue;
 			if (orphan_is(lk)) { /* dlm_orphan.1 */
-				req_cancel(u->ls, lk);
+				proc_cancel(u->ls, lk);
 				continue;
 			}
 			/* The last one frees the user. */

@@ -8,7 +8,7 @@
  * resize, and no choice of names makes them slow.
  */
 
-#include "dlm_int.h"
+#include "dlm_deadlock.h"
 
 /* Any total order that is the same everywhere will do. */
 static int
@@ -345,6 +345,7 @@ lock_free(struct dlm_ls *ls, struct lock *lk)
 		RB_REMOVE(lock_lkids, &lk->user->locks, lk);
 		lk->user->nlocks--;
 	}
+	owner_forget(lk);
 	if (r->lookup == lk)
 		r->lookup = NULL;
 	queue_leave(lk);

@@ -40,7 +40,7 @@ enum dlm_msg_type {
 	DM_CLAIM,	/* keeper -> second keeper: I will master name; id */
 	DM_NOTED,	/* second keeper -> keeper: claim id is on record */
 	/* FEATURE_DEADLOCK */
-	DM_SEARCH,	/* of no lockspace: see dlm_deadlock.h */
+	DM_SEARCH,	/* of no lockspace: see enum search_kind */
 	DM_MAX
 };
 
@@ -65,6 +65,29 @@ enum dlm_status {
 	DST_LOST,		/* it depends on an absent member; not queued */
 	DST_MAX
 };
+
+/*
+ * A DM_SEARCH has lockspace 0 and the epoch of the coordinator's view, then
+ * u8 kind, u32 number of the search, and the fields below.  REF is u32 lsid;
+ * u64 the lockspace's epoch; u64 id; u32 seq.  A mode travels as mode + 1.
+ */
+enum search_kind {
+	SK_WAKE = 1,	/* - : an owner of this node has an old wait */
+	SK_ASK_NAMES,	/* u8 from the beginning */
+	SK_NAMES,	/* u8 more follow; n x { u32 lsid; u16 master; name } */
+	SK_ASK_QUEUES,	/* n x { u32 lsid; name } */
+	SK_QUEUES,	/* for the first of those: { u64 epoch; u8 locks are left
+			   out; u16 n; n x { u16 node; u64 id; u32 seq; u8 granted;
+			   u8 requested; u32 flags } }, the queues first, in order */
+	SK_ASK_OWNERS,	/* n x { REF; u8 granted; u8 requested } */
+	SK_OWNERS,	/* for each: { u8 OWNER_*; u64 owner; u64 client;
+			   u64 us: age of the wait } */
+	SK_VICTIM	/* REF; str cycle */
+};
+
+#define OWNER_SAME	0x01	/* the lock is as its master reported it */
+#define OWNER_WAITS	0x02	/* its owner waits for the request */
+#define OWNER_HOLDS	0x04	/* its owner keeps the granted mode meanwhile */
 
 struct dlm_msg {
 	enum dlm_msg_type type;

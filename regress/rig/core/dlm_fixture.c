@@ -135,6 +135,7 @@ take_note(struct fx *fx, unsigned node, const struct note *n)
 		fx->node[node].voted_epoch = n->seq;
 		break;
 	case NOTE_EVENT:
+		strlcpy(fx->event, (const char *)n->data, sizeof(fx->event));
 		break;
 	default:
 		atf_tc_fail("note %d of the lock manager", (int)n->type);
@@ -229,6 +230,10 @@ new_view(struct fx *fx)
 		e = calloc(1, sizeof(*e));
 		ATF_REQUIRE(e != NULL);
 		e->view = true;
+		e->ev.epoch = fx->epoch;
+		for (uint16_t m = 1; m <= FX_NODES; m++)
+			if (fx->node[m].up && !fx->node[m].cut)
+				e->members[e->ev.nmembers++].node = m;
 		STAILQ_INSERT_TAIL(&fx->node[i].events, e, entry);
 	}
 }
@@ -440,7 +445,7 @@ choices(struct fx *fx, struct choice *c)
 		for (j = 1; j <= FX_NODES; j++)
 			if (!STAILQ_EMPTY(&fx->net[j][i]))
 				c[n++] = (struct choice){ i, j };
-		if (dlm_deadline(fx->node[i].d) != UINT64_MAX)
+		if (dlm_deadline(fx->node[i].d) <= fx->now)
 			c[n++] = (struct choice){ i, FX_NODES + 1 };
 	}
 	return n;
@@ -451,10 +456,12 @@ deliver_event(struct fx *fx, unsigned node)
 {
 	struct fx_node *fn = &fx->node[node];
 	struct fx_event *e = STAILQ_FIRST(&fn->events);
-	struct view view = { .features = fx->features };
+	struct view view = { .features = fx->features, .epoch = e->ev.epoch };
 	struct note *n;
 
 	STAILQ_REMOVE_HEAD(&fn->events, entry);
+	for (; view.n < e->ev.nmembers; view.n++)
+		view.members[view.n].node = e->members[view.n].node;
 	e->ev.members = e->members;
 	e->ev.lost = e->lost;
 	n = calloc(1, sizeof(*n));
@@ -827,6 +834,18 @@ fx_fail_absent(struct fx *fx, unsigned node, uint64_t client)
 	wbuf_u32(&w, FX_LSID);
 	wbuf_u32(&w, LS_FAIL_ABSENT);
 	request(fx, node, client, M_LS_OPTIONS, &w);
+	wbuf_free(&w);
+}
+
+void
+fx_owner(struct fx *fx, unsigned node, uint64_t client, uint64_t owner)
+{
+	struct wbuf w;
+
+	wbuf_init(&w, 16);
+	wbuf_u32(&w, FX_LSID);
+	wbuf_u64(&w, owner);
+	request(fx, node, client, M_LS_OWNER, &w);
 	wbuf_free(&w);
 }
 

@@ -60,7 +60,7 @@ STAILQ_HEAD(fx_queue, fx_msg);
 
 struct fx_event {
 	STAILQ_ENTRY(fx_event) entry;
-	bool		 view;		/* a new view, and no ev */
+	bool		 view;		/* a new view: ev has epoch and members */
 	struct ls_event	 ev;
 	struct ls_member members[FX_NODES], lost[FX_NODES];
 };
@@ -107,6 +107,7 @@ struct fx {
 	size_t		 most;		/* bytes said in one call */
 	bool		 bulk;		/* completions are only counted */
 	uint64_t	 bulk_asts, bulk_basts;
+	char		 event[512];	/* the last one */
 	uint32_t	 nextlkid;
 	uint64_t	 floor;		/* of the next new lock */
 	bool		 marked;
@@ -157,6 +158,7 @@ void	 fx_unlock(struct fx *, struct fx_lock *, uint32_t flags,
 	    const uint8_t *lvb);
 void	 fx_cancel(struct fx *, struct fx_lock *);
 void	 fx_fail_absent(struct fx *, unsigned node, uint64_t client);
+void	 fx_owner(struct fx *, unsigned node, uint64_t client, uint64_t owner);
 void	 fx_client_gone(struct fx *, unsigned node, uint64_t client);
 void	 fx_name(unsigned res, char name[16]);
 /* Everything of every node is gone: locks, resources, directory, users. */

@@ -103,6 +103,10 @@ ask(struct rig *r)
 	} asks[] = { { 2, M_CONVERT, 14,
 			 { 0, 0, 0, 1, 0, 0, 0, 1, 5, 0, 0, 0, 4, 0 } },
 		{ 2, M_UNLOCK, 13, { 0, 0, 0, 1, 0, 0, 0, 2 } },
+		/* An owner waits for itself. */
+		{ 2, M_LS_OWNER, 12, { [3] = 1, [11] = 7 } },
+		{ 2, M_LOCK, 18, { [3] = 1, [7] = 8, 5, [16] = 1, 'x' } },
+		{ 2, M_LOCK, 18, { [3] = 1, [7] = 9, 5, [16] = 1, 'x' } },
 		{ 1, M_GROUP_SEND, 10, { 0, 0, 0, 1, 0, 0, 0, 2, 'h', 'i' } },
 		{ 3, M_DGRAM_SEND, 9, "\0\0\7\0\0\0\2hi" },
 		{ 3, M_KV_GET, 5, "\0\0\2k1" } };
@@ -168,6 +172,7 @@ ATF_TC_BODY(cluster, tc)
 		"order ADD: service keys, .*bytes [0-9]+$",
 		"lock (LOOKUP|REQUEST): .* \"common\", lock [0-9]+, mode PR$",
 		"lock REPLY: .*answer granted$", "lock END: lockspace",
+		"lock SEARCH: kind names, number 1, bytes 1$",
 		"datagram DATA: number [0-9]+, port 7",
 		"datagram ANSWER: number [0-9]+, taken yes$",
 		"probe PROBE: ", "probe PROBED: " };
@@ -181,6 +186,7 @@ ATF_TC_BODY(cluster, tc)
 	r = rig_new_sniffed(RIG_THIRD | RIG_GROUPS | RIG_LOCKS | RIG_SERVICES,
 	    sniff, &v);
 	ask(r);
+	rig_run(r, 500 * RIG_MS);
 	order_key(r);
 	no_key(&v, r);
 	/*
