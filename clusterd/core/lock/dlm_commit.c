@@ -270,7 +270,8 @@ commit_step_resources(struct dlm_ls *ls)
 		}
 		if (!commit(ls, r))
 			return;
-		if (r->master == ls->dlm->self) {
+		/* Without waiters there is no grant and no callback. */
+		if (r->master == ls->dlm->self && !RB_EMPTY(&r->places)) {
 			r->regrant = true;
 			grant_pending(ls, r);
 		}

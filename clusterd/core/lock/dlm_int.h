@@ -73,6 +73,10 @@ RB_HEAD(place_tree, place);
  */
 struct lock {
 	RB_ENTRY(lock)	 byid;		/* (node, id) */
+	/* The keys share a cache line with their trees' links. */
+	uint64_t	 id;		/* by the holder's node, never reused */
+	uint16_t	 node;
+	uint32_t	 lkid;		/* the client's */
 	RB_ENTRY(lock)	 bylkid;	/* of user */
 	TAILQ_ENTRY(lock) queue;	/* of rsb */
 	TAILQ_ENTRY(lock) inflight;	/* of lockspace, while op */
@@ -80,16 +84,13 @@ struct lock {
 	struct user	*user;
 	struct place	*place;		/* while it converts or waits */
 	struct owned	*owned;		/* NULL: it has no owner */
-	uint64_t	 id;		/* by the holder's node, never reused */
 	uint64_t	 since;
 	uint64_t	 epoch;		/* of the lockspace when op was sent, or
 					   when its holder was heard last */
 	uint8_t		*lvb;		/* NULL: value blocks were never used */
 	uint32_t	 lvbseq;	/* age of lvb */
-	uint32_t	 lkid;		/* the client's */
 	uint32_t	 seq;		/* of the last operation begun */
 	uint32_t	 flags;		/* of that operation */
-	uint16_t	 node;
 	uint8_t		 at;		/* enum lock_at */
 	uint8_t		 op;		/* enum lock_op; holder's side */
 	int8_t		 gr;		/* granted */
@@ -279,6 +280,7 @@ struct dlm_ls {
 	/* Where bounded work goes on: the last resource handled. */
 	bool		 begun;
 	struct rsb	*cursor;	/* NULL once it is freed */
+	unsigned	 fetched;	/* resources behind it that are prefetched */
 	uint64_t	 cursor_hash;
 	uint8_t		 cursor_name[DLM_NAME_MAX];
 	uint8_t		 cursor_len;

@@ -438,31 +438,31 @@ recover_describe(const struct lock *lk, struct dlm_msg *m)
 	}
 }
 
-static void
-purge_one(struct dlm_ls *ls, struct lock *lk)
-{
-	struct rsb *r = lk->rsb;
-
-	if (lk->user != NULL || !ls_gone(ls, lk->node))
-		return;
-	if (lk->gr >= DLM_PW)
-		r->notvalid = r->unknown = true;
-	lock_free(ls, lk);
-	ls->npurged++;
-}
-
-/* Drops the locks of members that went; what a writer left is not valid. */
+/*
+ * Drops the locks of members that went; what a writer left is not valid.  The
+ * locks of a node are adjacent in their tree.  False: there is more.
+ */
 static bool
-purge(struct dlm_ls *ls, struct rsb *r)
+purge(struct dlm_ls *ls)
 {
-	static const struct leg legs[] = {
-		{ AT_COPY, purge_one },
-		{ AT_GRANTED, purge_one },
-		{ AT_CONVERT, purge_one },
-		{ AT_WAIT, purge_one },
-	};
+	struct lock *lk, *next;
 
-	return recover_walk(ls, r, legs, NITEMS(legs));
+	for (lk = lock_first(ls, 0); lk != NULL; lk = next) {
+		if (lk->node == ls->dlm->self || !ls_gone(ls, lk->node)) {
+			if (lk->node == UINT16_MAX)
+				break;
+			next = lock_first(ls, lk->node + 1);
+			continue;
+		}
+		if (!dlm_spend(ls->dlm))
+			return false;
+		next = RB_NEXT(lock_ids, &ls->locks, lk);
+		if (lk->gr >= DLM_PW)
+			lk->rsb->notvalid = lk->rsb->unknown = true;
+		lock_free(ls, lk);
+		ls->npurged++;
+	}
+	return true;
 }
 
 /*
@@ -545,22 +545,22 @@ remaster(struct dlm_ls *ls, struct rsb *r)
 static void
 step_locks(struct dlm_ls *ls)
 {
-	bool over = true;
 	struct rsb *r;
+	bool over;
 
 	if (ls->kept) {
 		end_stage(ls);
 		return;
 	}
+	over = purge(ls);
 	while (over && dlm_spend(ls->dlm)) {
 		r = recover_next_rsb(ls);
 		if (r == NULL) {
 			end_stage(ls);
 			return;
 		}
-		if (r->master == ls->dlm->self)
-			over = purge(ls, r);
-		else if (r->master != 0 && ls_gone(ls, r->master))
+		if (r->master != 0 && r->master != ls->dlm->self &&
+		    ls_gone(ls, r->master))
 			over = remaster(ls, r);
 	}
 }

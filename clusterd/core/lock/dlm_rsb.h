@@ -33,6 +33,7 @@ struct dir *dir_find(const struct dlm_ls *, const uint8_t *name, size_t len);
 void	 dir_set(struct dlm_ls *, const uint8_t *name, size_t len, uint16_t);
 void	 dir_free(struct dlm_ls *, struct dir *);
 struct lock *lock_find(const struct dlm_ls *, uint16_t node, uint64_t id);
+struct lock *lock_first(struct dlm_ls *, uint16_t node);
 struct lock *lock_new(struct dlm_ls *, struct rsb *, uint16_t node,
 	    uint64_t id);
 void	 lock_free(struct dlm_ls *, struct lock *);
