@@ -177,9 +177,9 @@ static const struct condition table[] = {
 		"To find an inode's path once the volume responds: find "
 		"MOUNT -xdev -inum NUMBER." } },
 	{ "FS_DAMAGED", SEV_ERROR, fs_damaged,
-	    "A mount on this node has found damaged metadata. Calls that need "
-	    "this metadata fail; other files work. The condition lasts until "
-	    "the volume is unmounted.",
+	    "A mount or \"gfs scrub\" on this node has found damaged metadata. "
+	    "Calls that need this metadata fail; other files work. The "
+	    "condition lasts until the volume is unmounted.",
 	    { "The disk has returned wrong data.",
 		"Something outside the cluster has written to the disk." },
 	    { "Copy the files that you need, unmount the volume on all "
