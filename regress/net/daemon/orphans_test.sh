@@ -119,8 +119,9 @@ adopted_body() {
 	says alpha "waiting for the persistent locks in vg"
 	gives "ok EAGAIN" beta open,vg lock,lv,EX,n
 	atf_check -o match:'^1 orphan purged' "$L" sh alpha -- "$CS" --yes purge vg
-	says alpha "has left cleanly"
+	says alpha "engine: ended: left the cluster"
 	gives "ok ok" beta open,vg lock,lv,EX
+	shows beta nodes 'any(.node == "alpha" and .state == "absent" and .fence == null)'
 	atf_check -s exit:1 grep -q 'machine is restarted' "$D/alpha/log"
 }
 adopted_cleanup() { cleanup; }

@@ -6,7 +6,7 @@
 terminal.py COLUMNS PROGRAM [ARG...] <session
     Each line of the session is one step:
     see TEXT    waits until the program has printed it, after what was seen last
-    type TEXT   types it; ^C, ^D, ^I and ^U in it are the keys
+    type TEXT   types it; ^C, ^D, ^I, ^U and ^Z in it are the keys
     enter TEXT  the same, then Enter, and waits until the program has taken the line
     run COMMAND runs a command of the shell beside it
     not TEXT    what was printed since the last step of see does not have it
@@ -23,7 +23,7 @@ import sys
 import termios
 import time
 
-KEYS = {"^C": "\x03", "^D": "\x04", "^I": "\t", "^U": "\x15"}
+KEYS = {"^C": "\x03", "^D": "\x04", "^I": "\t", "^U": "\x15", "^Z": "\x1a"}
 TIMEOUT = 30.0
 
 

@@ -1,0 +1,307 @@
+#! /usr/bin/env atf-sh
+# SPDX-License-Identifier: ISC
+# Copyright (c) 2026 The clusterd authors
+#
+# Proves that "clustershell lock" runs a command under a lock of the cluster, and that no
+# process of the command outlives the lock.  Each process of a job has a flock(2) on the
+# file "alive", so a successor can tell whether one is left.
+# shellcheck disable=SC2016
+
+SRC=@SRC@
+O=@O@
+# shellcheck source=/dev/null
+. "$SRC/regress/rig/net/daemons.sh"
+
+CS=$O/bin/clustershell
+S1="$CS -s r1/control.sock"
+S2="$CS -s r2/control.sock"
+
+# The job closes the connection, ignores SIGTERM, and forks a process of another session.
+# With "returns" its first process exits.
+write_job() {
+	cat >job <<-'END'
+		#!/bin/bash
+		for fd in {3..30}; do eval "exec $fd>&-"; done
+		exec 9>alive
+		flock 9
+		trap 'echo term >>signals' TERM
+		setsid bash -c 'trap "" TERM; echo $$ >stray; while [ ! -e end ]; do sleep 0.05; done' &
+		echo $PPID >keeper
+		[ "$1" != returns ] || exit 7
+		while [ ! -e end ]; do sleep 0.05; done
+	END
+	chmod 755 job
+}
+
+# runs [ARGUMENT]: starts the job on node 1; "shell" is its clustershell.
+runs() {
+	rm -f stray keeper end signals
+	$S1 lock job -- ./job "$@" 2>errors &
+	shell=$!
+	eventually 30 test -s stray -a -s keeper || atf_fail "the job does not start"
+}
+
+# Starts a successor on node 2, which fails if a process of the job is left.
+follows() {
+	$S2 lock job -- flock -n alive true &
+	successor=$!
+	eventually 30 waits || atf_fail "the successor does not wait"
+}
+
+waits() {
+	[ "$(ask 2 locks '.data[].requested')" = EX ]
+}
+
+# ends PROCESS STATUS
+ends() {
+	status=0
+	wait "$1" || status=$?
+	atf_check_equal "$2" "$status"
+}
+
+is_held() {
+	atf_check -s exit:75 "$CS" -s r2/control.sock lock --try job -- true
+}
+
+ended() {
+	touch end
+	stop_all
+}
+
+atf_test_case basics cleanup
+basics_head() {
+	atf_set descr "arguments, exit codes, modes and limits"
+	head
+}
+# shellcheck disable=SC2086
+basics_body() {
+	setup 2
+	atf_check -o inline:'<a  b><><*><;x><--wide><$HOME>' \
+	    $S1 lock 'my job' -- printf '<%s>' 'a  b' '' '*' ';x' --wide '$HOME'
+	atf_check -o inline:'40\n' $S1 lock many -- sh -c 'echo $#' sh $(seq 40)
+	echo input | $S1 lock job -- cat >copy || atf_fail "cat failed"
+	atf_check -o inline:'input\n' cat copy
+	atf_check -s exit:3 $S1 lock job -- sh -c 'exit 3'
+	atf_check -s exit:143 $S1 lock job -- sh -c 'kill $$'
+	atf_check -s exit:127 -e match:'nosuch cannot be started: No such file' \
+	    $S1 lock --at-least 1h job -- ./nosuch
+	atf_check -s exit:126 -e match:'cannot be started: Permission denied' $S1 lock job -- ./c.yaml
+	for words in "" job "job --" "-- true" "job true" "--wait" "--wait 1x job -- true" \
+	    "--try --wait 1 job -- true" "--wait 99999999999999999999 job -- true" \
+	    "--now job -- true" "$(printf %065d 0) -- true"; do
+		atf_check -s exit:64 -e match:'usage: lock' $S1 lock $words
+	done
+	atf_check -s exit:64 -e match:'as the arguments of clustershell' $S1 -c 'lock job -- true'
+	atf_check -s exit:69 -e match:'cannot reach' "$CS" -s none lock job -- true
+	atf_check -s exit:77 -e match:'not permitted' "$CS" -s r1/observe.sock lock job -- true
+
+	atf_check $S1 lock --shared job -- $S2 lock --shared --try job -- true
+	atf_check -s exit:75 $S1 lock --shared job -- $S2 lock --try job -- touch ran
+	atf_check -s exit:75 -o match:'E_TRY_AGAIN.*another command holds it' \
+	    $S1 lock job -- $S2 --json lock --shared --try job -- touch ran
+	atf_check -s exit:75 -e match:'the time is over' \
+	    $S1 lock job -- $S2 lock --wait 200ms job -- touch ran
+	atf_check $S1 lock job -- $S2 lock --try other -- true
+
+	# The lock outlasts a short command, until a signal.
+	$S1 lock --at-least 1h job -- sh -c 'echo $$ >short; exit 5' &
+	shell=$!
+	eventually 30 test -s short || atf_fail "the command does not start"
+	gone "$(cat short)"
+	is_held
+	kill $shell
+	ends $shell 5
+	atf_check $S2 lock --try --at-least 10ms job -- true
+
+	kill -9 "$(engine 2)" "$(cat pid2)"
+	eventually 30 has_no_quorum || atf_fail "node 1 keeps its quorum"
+	atf_check -s exit:75 -e match:'no quorum' $S1 lock --wait 200ms job -- touch ran
+	atf_check -s exit:75 -e match:'no quorum' $S1 lock --try job -- touch ran
+	atf_check test ! -e ran
+}
+basics_cleanup() { ended; }
+
+has_no_quorum() {
+	[ "$(ask 1 status '.data[0].quorate')" = false ]
+}
+
+atf_test_case outlives cleanup
+outlives_head() {
+	atf_set descr "whichever process is killed, the job ends before its lock"
+	head
+}
+outlives_body() {
+	setup 3
+	write_job
+
+	# A process in the background keeps the lock.
+	runs returns
+	is_held
+	touch end
+	ends $shell 7
+
+	# The shell forwards a signal, and its death changes nothing.
+	runs
+	follows
+	kill $shell
+	eventually 30 test -s signals || atf_fail "the command got no signal"
+	kill -9 $shell
+	ends $shell 137
+	is_held
+	touch end
+	ends $successor 0
+
+	runs
+	follows
+	kill -9 "$(cat keeper)"
+	ends $successor 0
+	ends $shell 137
+	atf_check -o match:'the command was killed' cat errors
+
+	# Both: the command dies, and its child has the connection.
+	rm -f stray keeper
+	$S1 lock job -- sh -c 'exec 9>alive; flock 9; echo $$ >command; echo $PPID >keeper
+	    sh -c "while [ ! -e end ]; do sleep 0.05; done"; :' &
+	shell=$!
+	eventually 30 has_child || atf_fail "the command does not start"
+	follows
+	kill -STOP $shell
+	kill -9 "$(cat keeper)" $shell
+	eventually 30 is_dead "$(cat command)" || atf_fail "the command survives"
+	is_held
+	touch end
+	ends $successor 0
+
+	# The engine dies while the job is stopped.
+	runs
+	follows
+	kill -STOP $shell "$(cat stray)"
+	kill -9 "$(engine 1)"
+	ends $successor 0
+	kill -CONT $shell 2>/dev/null || :
+
+	members 1 3
+	runs
+	follows
+	kill "$(cat pid1)"
+	ends $successor 0
+
+	# All of clusterd dies; the operator confirms only when the shell has ended.
+	gone "$(cat pid1)"
+	: >log1
+	start 1
+	members 1 3
+	runs
+	kill -9 "$(cat pid1)" "$(engine 1)"
+	ends $shell 69
+	atf_check -o match:'the command was terminated, because its lock ends' cat errors
+	atf_check flock -n alive true
+}
+outlives_cleanup() { ended; }
+
+has_child() {
+	[ -s keeper ] && pgrep -P "$(cat command)" -x sh
+}
+
+is_dead() {
+	! grep -q '^State:.[^Z]' "/proc/$1/status"
+}
+
+atf_test_case cut_off cleanup
+cut_off_head() {
+	atf_set descr "a node that is cut off keeps the lock until its job has ended"
+	head
+}
+cut_off_body() {
+	setup 3
+	write_job
+	runs
+	follows
+	daemon="$(cat pid1) $(engine 1) $(beat 1)"
+	# shellcheck disable=SC2086
+	kill -STOP $daemon
+	members 2 2
+	atf_check -s exit:75 -e match:'fence is pending' \
+	    "$CS" -s r2/control.sock lock --wait 200ms job -- true
+	atf_check kill -0 $successor
+	# The node learns that it was excluded, and returns as a new incarnation.
+	# shellcheck disable=SC2086
+	kill -CONT $daemon
+	ends $successor 0
+}
+cut_off_cleanup() { ended; }
+
+atf_test_case terminal cleanup
+terminal_head() {
+	atf_set descr "the command reads the terminal, and job control works"
+	head
+}
+terminal_body() {
+	setup 1
+	cat >reads <<-'END'
+		trap 'echo int >>signals' INT
+		echo $$ >command
+		echo "st"arted
+		until read -r line; do echo "aga"in; done
+		echo "got $line"
+	END
+	PS1='ready> ' TERM=dumb python3 "$SRC/regress/rig/net/terminal.py" 100 \
+	    bash --norc --noprofile +o history -i >screen 2>&1 <<-END || { cat screen; atf_fail "see above"; }
+		see ready>
+		enter $S1 lock job -- sh reads
+		see started
+		type ^C
+		see again
+		type ^Z
+		see Stopped
+		run timeout 30 sh -c 'until grep -q "^State:.T" /proc/\$(cat command)/status; do sleep 0.02; done'
+		enter $S1 lock --try job -- true; echo "status \$?"
+		see another command holds it
+		see status 75
+		enter fg
+		see sh reads
+		enter hello
+		see got hello
+		see ready>
+		enter for i in 1 2; do $S1 lock job -- sh -c 'echo "ru"ns; exec cat'; echo "ne"xt; done
+		see runs
+		type ^C
+		see ready>
+		enter $S1 lock --try job -- true; exit
+	END
+	atf_check -o inline:'int\n' cat signals
+	atf_check -o not-match:next cat screen
+}
+terminal_cleanup() { ended; }
+
+atf_test_case earlier_daemon cleanup
+earlier_daemon_head() {
+	atf_set descr "the first release serves locks, and refuses what is new with a reason"
+	head 900
+}
+earlier_daemon_body() {
+	# shellcheck source=/dev/null
+	. "$SRC/regress/rig/net/old.sh"
+	old first
+	# shellcheck disable=SC2034
+	C=$OLD/sbin/clusterd
+	setup 2
+	write_job
+	runs
+	follows
+	touch end
+	ends $successor 0
+	atf_check -s exit:1 -e match:'earlier version' "$CS" -s r1/control.sock --yes purge vg
+	atf_check -o inline:'EPROTONOSUPPORT\nok\nEOPNOTSUPP\nEPROTONOSUPPORT\nok\nETIMEDOUT\n' \
+	    "$O/regress/rig/net/locker" r1/control.sock open,vg,k open,vg lock,lv,EX,o release,vg \
+	    lock,lv,EX lock,lv,EX,,20
+}
+earlier_daemon_cleanup() { ended; }
+
+atf_init_test_cases() {
+	atf_add_test_case basics
+	atf_add_test_case outlives
+	atf_add_test_case cut_off
+	atf_add_test_case terminal
+	atf_add_test_case earlier_daemon
+}
