@@ -24,11 +24,17 @@ static const struct command {
 	int (*run)(int, char **);
 	const char *arguments;
 } commands[] = {
+	{ "freeze", cmd_freeze, "[-t time] directory [-- command ...]" },
 	{ "grow", cmd_grow, "directory | device" },
 	{ "info", cmd_info, "directory | device" },
 	{ "map", cmd_map, "file" },
+	{ "quota", cmd_quota, "get [-n] [-u user | -g group] directory" },
+	{ "quota", cmd_quota, "list [-n] directory" },
+	{ "quota", cmd_quota,
+	    "set -u user | -g group [-l limit] [-w level] directory" },
 	{ "scrub", cmd_scrub,
 	    "[-v] [-m megabytes] [-p percent] directory | device" },
+	{ "thaw", cmd_thaw, "directory" },
 	{ "tune", cmd_tune,
 	    "[-l] [-L cluster:name] [-o lockproto=protocol,locktable=table]\n"
 	    "                [-r format] [-U uuid] [--alone] [--socket path] device" },

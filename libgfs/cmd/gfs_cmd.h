@@ -12,10 +12,13 @@
 
 #include "base/compat.h"
 
+int	 cmd_freeze(int argc, char **argv);
 int	 cmd_grow(int argc, char **argv);
 int	 cmd_info(int argc, char **argv);
 int	 cmd_map(int argc, char **argv);
+int	 cmd_quota(int argc, char **argv);
 int	 cmd_scrub(int argc, char **argv);
+int	 cmd_thaw(int argc, char **argv);
 int	 cmd_tune(int argc, char **argv);
 
 /* Prints the synopsis of the running subcommand, and exits with 1. */

@@ -497,9 +497,7 @@ run_worker(const struct mount_opts *o, int fd, const struct hold *hold,
 		.nodiratime = o->nodiratime,
 		.strictatime = o->strictatime,
 		.discard = o->discard,
-		.quota = o->quota ? GFS_QUOTA_ACCOUNT :
-		    o->noquota	  ? GFS_QUOTA_OFF :
-				    GFS_QUOTA_AS_BEFORE,
+		.quota = o->quota,
 		.table = o->locktable,
 		.cache_bytes = cache_size(o),
 		.commit_us = o->commit_us,

@@ -40,10 +40,7 @@ static const struct {
 	{ "statfs_quantum=", NULL },
 	{ "statfs_percent=", NULL },
 	{ "quota_quantum=", NULL },
-	{ "quota",
-	    "quota limits are not enforced; quota=account tracks usage" },
-	{ "quota=",
-	    "quota limits are not enforced; quota=account tracks usage" },
+	{ "quota=", "the value must be on, quiet, account or off" },
 	{ "data=", "the value must be ordered or writeback" },
 	{ "errors=", "an error stops only this mount, never the machine" },
 	{ "suiddir", "a new file is always owned by its creator" },
@@ -199,6 +196,25 @@ time_option(struct mount_opts *o, const char *word)
 	return true;
 }
 
+static bool
+quota_option(struct mount_opts *o, const char *word)
+{
+	static const struct {
+		const char *word;
+		enum gfs_quota how;
+	} words[] = { { "quota", GFS_QUOTA_ON }, { "quota=on", GFS_QUOTA_ON },
+		{ "quota=quiet", GFS_QUOTA_QUIET },
+		{ "quota=account", GFS_QUOTA_ACCOUNT },
+		{ "quota=off", GFS_QUOTA_OFF }, { "noquota", GFS_QUOTA_OFF } };
+
+	for (size_t i = 0; i < NITEMS(words); i++)
+		if (strcmp(word, words[i].word) == 0) {
+			o->quota = words[i].how;
+			return true;
+		}
+	return false;
+}
+
 /* Whether it is an option of gfs2; *ok: and does no harm. */
 static bool
 gfs2_option(const char *word, bool *ok)
@@ -264,20 +280,13 @@ one_option(struct mount_opts *o, char *word)
 		o->no_poll = word[0] == 'n';
 	else if (strcmp(word, "discard") == 0)
 		o->discard = true;
-	else if (strcmp(word, "quota=account") == 0) {
-		o->quota = true;
-		o->noquota = false;
-	} else if (strcmp(word, "quota=off") == 0 ||
-	    strcmp(word, "noquota") == 0) {
-		o->quota = false;
-		o->noquota = true;
-	} else if (strcmp(word, "nodiscard") == 0)
+	else if (strcmp(word, "nodiscard") == 0)
 		o->discard = false;
 	else if (strcmp(word, MOUNT_CONFIGURED) == 0)
 		o->configured = true;
 	else if (strcmp(word, "foreground") == 0)
 		o->foreground = true;
-	else if (time_option(o, word))
+	else if (time_option(o, word) || quota_option(o, word))
 		return true;
 	else if (listed(word, kernel, NITEMS(kernel)))
 		return to_kernel(o, word);

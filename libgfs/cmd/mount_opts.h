@@ -8,7 +8,7 @@
 #ifndef GFS_MOUNT_OPTS_H
 #define GFS_MOUNT_OPTS_H
 
-#include "base/compat.h"
+#include "libgfs/common/gfs.h"
 
 #define MOUNT_USER	"_gfs"	/* who serves a volume */
 #define MOUNT_CACHE_MIN	4	/* MB */
@@ -36,7 +36,7 @@ struct mount_opts {
 	bool		 sync, dirsync;
 	bool		 noatime, nodiratime, strictatime;
 	bool		 discard;
-	bool		 quota, noquota;	/* neither: as it was before */
+	enum gfs_quota	 quota;
 	bool		 no_poll;
 	bool		 no_names;	/* lookupcache=none */
 	bool		 localflocks;	/* locks of programs hold on this node */

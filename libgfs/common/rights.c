@@ -70,8 +70,8 @@ capable(struct rights_cred *w, const struct perms *p, unsigned cap)
 	    (cap == CAP_FOWNER || is_mapped(w->gids, w->ngids, p->gid));
 }
 
-static bool
-in_group(struct rights_cred *w, uint32_t gid)
+bool
+rights_in_group(struct rights_cred *w, uint32_t gid)
 {
 	if (gid == w->gid)
 		return true;
@@ -101,7 +101,7 @@ acl_allows(struct rights_cred *w, const struct perms *p, unsigned want)
 		if (e->tag == ACL_T_USER && e->id == w->uid)
 			return (want & ~(e->perm & mask)) == 0;
 		if ((e->tag != ACL_T_OWNING_GROUP && e->tag != ACL_T_GROUP) ||
-		    !in_group(w, e->tag == ACL_T_GROUP ? e->id : p->gid))
+		    !rights_in_group(w, e->tag == ACL_T_GROUP ? e->id : p->gid))
 			continue;
 		member = true;
 		if ((want & ~(unsigned)e->perm) == 0)
@@ -121,7 +121,7 @@ allowed(struct rights_cred *w, const struct perms *p, unsigned want)
 	else if (p->acl != NULL && (bits & S_IRWXG) != 0)
 		return acl_allows(w, p, want);
 	/* Load the caller's groups only if they affect the result. */
-	else if (((bits ^ bits >> 3) & want) != 0 && in_group(w, p->gid))
+	else if (((bits ^ bits >> 3) & want) != 0 && rights_in_group(w, p->gid))
 		bits >>= 3;
 	return (want & ~bits) == 0;
 }
@@ -174,7 +174,7 @@ may_chown(struct rights_cred *w, const struct perms *p, unsigned mask,
 	    !capable(w, p, CAP_CHOWN))
 		return false;
 	return (mask & GFS_SET_GID) == 0 ||
-	    (own && (st->st_gid == p->gid || in_group(w, st->st_gid))) ||
+	    (own && (st->st_gid == p->gid || rights_in_group(w, st->st_gid))) ||
 	    capable(w, p, CAP_CHOWN);
 }
 
@@ -226,7 +226,7 @@ rights_mode(struct rights_cred *w, const struct perms *p, unsigned mask,
 	uint32_t mode = st->st_mode & ALLPERMS;
 	uint32_t gid = mask & GFS_SET_GID ? st->st_gid : p->gid;
 
-	if ((mode & S_ISGID) != 0 && !in_group(w, gid) &&
+	if ((mode & S_ISGID) != 0 && !rights_in_group(w, gid) &&
 	    !capable(w, p, CAP_FSETID))
 		mode &= ~(uint32_t)S_ISGID;
 	return mode;
@@ -247,7 +247,7 @@ rights_setid_cleared(struct rights_cred *w, const struct perms *p,
 		return 0;
 	/* Without S_IXGRP, S_ISGID grants no privilege. */
 	if ((lost & S_ISGID) != 0 && (p->mode & S_IXGRP) == 0 &&
-	    (in_group(w, p->gid) || capable(w, p, CAP_FSETID)))
+	    (rights_in_group(w, p->gid) || capable(w, p, CAP_FSETID)))
 		lost &= ~(uint32_t)S_ISGID;
 	return lost;
 }

@@ -62,6 +62,7 @@ uint32_t rights_mode(struct rights_cred *, const struct perms *,
 uint32_t rights_setid_cleared(struct rights_cred *, const struct perms *,
 	    unsigned mask);
 
+bool	 rights_in_group(struct rights_cred *, uint32_t gid);
 /* Is the caller the owner, or does it have CAP_FOWNER? */
 bool	 rights_is_owner(struct rights_cred *, const struct perms *);
 /* May the caller change user.* attributes?  0, EACCES or EPERM. */

@@ -42,4 +42,26 @@ struct gfs_ctl_map {
 /* volume/scrub_lend.h */
 #define GFS_CTL_SCRUB	_IOWR('G', 10, struct scrub_call)
 
+/* See struct gfs_usage. */
+struct gfs_ctl_quota {
+	uint64_t	 used, warn, limit;	/* bytes */
+	uint32_t	 id;
+	uint32_t	 flags;		/* CTL_QUOTA_* */
+	int32_t		 error;		/* an errno, or 0 */
+	uint32_t	 enforced;	/* by this mount */
+};
+enum { CTL_QUOTA_GROUP = 1, CTL_QUOTA_WARN = 2, CTL_QUOTA_LIMIT = 4 };
+#define GFS_CTL_QUOTA_GET	_IOWR('G', 20, struct gfs_ctl_quota)
+#define GFS_CTL_QUOTA_NEXT	_IOWR('G', 21, struct gfs_ctl_quota)
+#define GFS_CTL_QUOTA_SET	_IOWR('G', 22, struct gfs_ctl_quota)
+
+struct gfs_ctl_freeze {
+	uint64_t	 id;		/* to a thaw, 0 is any freeze */
+	uint32_t	 seconds;	/* the time limit */
+	int32_t		 error;		/* an errno, or 0 */
+	char		 why[496];	/* the error message */
+};
+#define GFS_CTL_FREEZE	_IOWR('G', 23, struct gfs_ctl_freeze)
+#define GFS_CTL_THAW	_IOWR('G', 24, struct gfs_ctl_freeze)
+
 #endif /* GFS_CTL_H */

@@ -23,6 +23,7 @@ struct request {
 	const void *in;
 	size_t in_size, out_size;
 	uint64_t fh;
+	unsigned cmd;
 };
 
 static bool
@@ -59,7 +60,7 @@ sign(const struct request *r)
 	if (!is_admin())
 		return EPERM;
 	strlcpy(s.table, fs->table, sizeof(s.table));
-	error = device_check_sign(fs, s.answer);
+	error = gfs_frozen(fs) ? EBUSY : device_check_sign(fs, s.answer);
 	if (error == 0)
 		fuse_reply_ioctl(r->req, 0, &s, sizeof(s));
 	return error;
@@ -131,6 +132,63 @@ scrub(const struct request *r)
 	if (error == 0)
 		fuse_reply_ioctl(r->req, 0, &c, sizeof(c));
 	return error;
+}
+
+/* quota_limit.c checks the caller's rights. */
+static int
+quota(const struct request *r)
+{
+	struct gfs *fs = host(r->req)->fs;
+	struct gfs_ctl_quota q;
+	struct gfs_usage u;
+
+	if (r->in_size < sizeof(q) || r->out_size < sizeof(q))
+		return EINVAL;
+	memcpy(&q, r->in, sizeof(q));
+	u = (struct gfs_usage){ .id = q.id,
+		.group = (q.flags & CTL_QUOTA_GROUP) != 0,
+		.warn = q.warn,
+		.limit = q.limit };
+	if (r->cmd == GFS_CTL_QUOTA_GET)
+		q.error = gfs_quota_get(fs, &u);
+	else if (r->cmd == GFS_CTL_QUOTA_NEXT)
+		q.error = gfs_quota_next(fs, &u);
+	else
+		q.error = gfs_quota_set(fs, &u,
+		    ((q.flags & CTL_QUOTA_WARN) != 0 ? GFS_QUOTA_WARN : 0) |
+			((q.flags & CTL_QUOTA_LIMIT) != 0 ? GFS_QUOTA_LIMIT :
+							    0));
+	q.id = u.id;
+	q.used = u.used;
+	q.warn = u.warn;
+	q.limit = u.limit;
+	q.enforced = gfs_quota_enforced(fs);
+	fuse_reply_ioctl(r->req, 0, &q, sizeof(q));
+	return 0;
+}
+
+static int
+freeze(const struct request *r)
+{
+	struct fuse_host *h = host(r->req);
+	struct gfs_ctl_freeze f;
+
+	if (r->in_size < sizeof(f) || r->out_size < sizeof(f))
+		return EINVAL;
+	if (!is_admin())
+		return EPERM;
+	memcpy(&f, r->in, sizeof(f));
+	if (r->cmd == GFS_CTL_THAW) {
+		f.error = gfs_thaw(h->fs, f.id, f.why, sizeof(f.why));
+	} else {
+		/* The pages of a local volume are not lent, so gate.3 fails. */
+		if (h->alone && !gfs_frozen(h->fs))
+			fuse_pages_save(h);
+		f.error = gfs_freeze(h->fs, f.seconds * UINT64_C(1000000),
+		    &f.id, f.why, sizeof(f.why));
+	}
+	fuse_reply_ioctl(r->req, 0, &f, sizeof(f));
+	return 0;
 }
 
 /* fstrim(8) */
@@ -260,6 +318,11 @@ static const struct {
 	{ GFS_CTL_SIGN, sign },
 	{ GFS_CTL_MAP, map },
 	{ GFS_CTL_SCRUB, scrub },
+	{ GFS_CTL_QUOTA_GET, quota },
+	{ GFS_CTL_QUOTA_NEXT, quota },
+	{ GFS_CTL_QUOTA_SET, quota },
+	{ GFS_CTL_FREEZE, freeze },
+	{ GFS_CTL_THAW, freeze },
 	{ FITRIM, trim },
 	{ FS_IOC_GETFLAGS, get_flags },
 	{ FS_IOC_SETFLAGS, set_flags },
@@ -273,7 +336,7 @@ fuse_op_ioctl(fuse_req_t req, fuse_ino_t ino, int cmd, void *arg,
     size_t out_size)
 {
 	const struct request r = { req, fnode_of(host(req), ino), in, in_size,
-		out_size, fi->fh };
+		out_size, fi->fh, (unsigned)cmd };
 	int error = ENOTTY;
 
 	for (size_t i = 0; i < NITEMS(calls); i++)

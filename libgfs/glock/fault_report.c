@@ -30,6 +30,7 @@ static const struct {
 	[LM_DAMAGED] = { "damaged",
 	    "unmount the volume on all nodes and run fsck.gfs2", UINT64_MAX,
 	    (LM_FAULTS - 2) / 2 },
+	[LM_FROZEN] = { NULL, NULL, 0, 1 }, /* not logged: it was asked for */
 };
 
 static void
@@ -37,6 +38,8 @@ log_new(struct gfs *fs, const struct lm_fault *t)
 {
 	char file[32] = "";
 
+	if (kinds[t->kind].fact == NULL)
+		return;
 	if (t->inode != 0)
 		snprintf(file, sizeof(file),
 		    "inode %llu: ", (unsigned long long)t->inode);
@@ -62,7 +65,7 @@ add(struct gfs *fs, const struct lm_fault *t)
 		ts->last[i] = now;
 		return;
 	}
-	if (same_kind < kinds[t->kind].limit) {
+	if (same_kind < kinds[t->kind].limit && ts->n < LM_FAULTS) {
 		ts->last[ts->n] = now;
 		ts->list[ts->n++] = *t;
 	} else if (now >= ts->unlogged)
@@ -153,7 +156,7 @@ gfs_call_waits(struct gfs *fs, const struct fiber *fiber, uint64_t inode,
 	const struct glock *gl;
 	char process[32] = "";
 
-	if (waits_us < STUCK_US)
+	if (waits_us < STUCK_US || gfs_frozen(fs))
 		return;
 	gl = awaited(fs, fiber);
 	/* A lookup is addressed to the directory, but may wait for the file. */
@@ -184,6 +187,21 @@ check_recovery(struct gfs *fs, uint64_t now)
 		add(fs, &t);
 }
 
+static void
+check_frozen(struct gfs *fs, uint64_t now)
+{
+	const struct gate *g = &fs->gate;
+	struct lm_fault t = { .kind = LM_FROZEN, .since = g->since };
+
+	if (!gfs_frozen(fs))
+		return;
+	snprintf(t.cause, sizeof(t.cause),
+	    "by gfs freeze on %s, for %llu s more at most", g->asker,
+	    (unsigned long long)((g->until - MIN(now, g->until)) / SECOND_US) +
+		1);
+	add(fs, &t);
+}
+
 static bool
 is_current(const struct troubles *ts, unsigned i, uint64_t now)
 {
@@ -201,6 +219,7 @@ fault_collect(struct gfs *fs, struct lm_state *s)
 	unsigned n = 0;
 
 	check_recovery(fs, now);
+	check_frozen(fs, now);
 	for (unsigned i = 0; i < ts->n; i++)
 		if (is_current(ts, i, now)) {
 			ts->last[n] = ts->last[i];

@@ -287,8 +287,10 @@ inode_locked(struct ginode *ip, enum glock_state state)
 	/* T1 of bmap_trunc.c */
 	if (error == 0 && state == GLS_EX &&
 	    (ip->diskflags & GFS2_DIF_TRUNC_IN_PROG) != 0 &&
-	    fs_writable(ip->fs) == 0 && ip->fs->log != NULL)
+	    ip->fs->log != NULL && gate_try(ip->fs)) {
 		error = bmap_resume_truncate(ip);
+		gate_leave(ip->fs);
+	}
 	if (error == 0 && ip->eattr != 0 && !ip->ea.known)
 		ea_cache_load(ip);
 	return error;
@@ -326,6 +328,26 @@ inode_lock(struct ginode *ip, enum glock_state state, unsigned flags,
 	if (error != 0)
 		glock_release(gh);
 	return error;
+}
+
+int
+inode_begin(struct ginode *ip, struct gholder *gh)
+{
+	int error = gate_enter(ip->fs, ip);
+
+	if (error != 0)
+		return error;
+	error = inode_lock(ip, GLS_EX, 0, gh);
+	if (error != 0)
+		gate_leave(ip->fs);
+	return error;
+}
+
+void
+inode_end(struct ginode *ip, struct gholder *gh)
+{
+	glock_release(gh);
+	gate_leave(ip->fs);
 }
 
 int

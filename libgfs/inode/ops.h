@@ -9,6 +9,8 @@
 #ifndef GFS_OPS_H
 #define GFS_OPS_H
 
+#include <errno.h>
+
 #include "libgfs/common/damage.h"
 #include "libgfs/format/dirent.h"
 #include "libgfs/common/fs.h"
@@ -46,6 +48,13 @@ static inline bool
 inode_jdata(const struct ginode *ip)
 {
 	return (ip->diskflags & GFS2_DIF_JDATA) != 0;
+}
+
+/* The volume is full, or a quota. */
+static inline bool
+no_room(int error)
+{
+	return error == ENOSPC || error == EDQUOT;
 }
 
 /* Bytes that fit behind the dinode. */
@@ -95,6 +104,9 @@ int	 inode_await(struct ginode *);
  * unless iopen_safe().  On error the caller releases the lock.
  */
 int	 inode_locked(struct ginode *, enum glock_state);
+/* gate_enter() and inode_lock() in EX, for a change of this inode alone. */
+int	 inode_begin(struct ginode *, struct gholder *);
+void	 inode_end(struct ginode *, struct gholder *);
 /* In the table: no reference is taken; else NULL. */
 struct ginode *inode_find(struct gfs *, uint64_t addr);
 /* Freed: out of the table, of no more use to anybody. */
@@ -259,7 +271,7 @@ int	 file_unstuff(struct ginode *);
 int	 file_write_zeroes(struct ginode *, uint64_t off, uint64_t len,
 	    uint64_t *done);
 
-/* In transactions of its own; adds to *put, which is less than len on a full volume. */
+/* In transactions of its own; adds to *put, also before an error. */
 int	 file_write_some(struct ginode *, const uint8_t *, size_t len,
 	    uint64_t off, size_t *put);
 /* In transactions of its own, as gfs_write(): all of it or an error. */

@@ -21,6 +21,7 @@
 
 #include <errno.h>
 
+#include "quota.h"
 #include "rgrp.h"
 
 #define UNLINKED_SCAN 64 /* dinodes in one step of the walk */
@@ -39,7 +40,9 @@ rgrp_release(struct rgrp_hold *h)
 	if (h->rg == NULL)
 		return;
 	glock_release(&h->gh);
+	quota_release(h->claim);
 	h->rg = NULL;
+	h->claim = NULL;
 }
 
 bool
@@ -245,9 +248,9 @@ reserve_once(struct gfs *fs, struct ginode *near, unsigned n,
 	return error;
 }
 
-int
-rgrp_reserve_part(struct gfs *fs, struct ginode *near, unsigned n,
-    bool may_shrink, struct rgrp_hold *h)
+static int
+reserve(struct gfs *fs, struct ginode *near, unsigned n, bool may_shrink,
+    struct rgrp_hold *h)
 {
 	bool nested;
 	int error;
@@ -258,6 +261,31 @@ rgrp_reserve_part(struct gfs *fs, struct ginode *near, unsigned n,
 		if (error == EHOSTDOWN && may_shrink)
 			error = ENOSPC;
 	} while (glock_retry(fs, nested, &error));
+	return error;
+}
+
+int
+rgrp_reserve_claimed(struct gfs *fs, struct ginode *near, unsigned n,
+    struct rgrp_hold *h)
+{
+	return reserve(fs, near, n, false, h);
+}
+
+int
+rgrp_reserve_part(struct gfs *fs, struct ginode *near, unsigned n,
+    bool may_shrink, struct rgrp_hold *h)
+{
+	struct quota_claim *claim;
+	int error =
+	    quota_claim(near, near->uid, near->gid, n, may_shrink, &claim);
+
+	memset(h, 0, sizeof(*h));
+	if (error == 0)
+		error = reserve(fs, near, n, may_shrink, h);
+	if (error == 0)
+		h->claim = claim;
+	else
+		quota_release(claim);
 	return error;
 }
 

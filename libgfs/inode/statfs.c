@@ -24,6 +24,7 @@
 #include <errno.h>
 #include <stdio.h>
 
+#include "quota.h"
 #include "rgrp.h"
 
 #define SYNC_US 30000000
@@ -41,6 +42,7 @@ enum {
 struct statfs_fiber {
 	struct fiber *fiber;
 	bool stop, running;
+	bool quota;	 /* quota_work() is due */
 	bool look;	 /* at the change files of others */
 	uint32_t looked; /* gfs.generation when that was done last */
 	bool orphans;	 /* as in our change file */
@@ -203,16 +205,18 @@ void
 statfs_note_orphans(struct gfs *fs, bool owed)
 {
 	struct statfs_fiber *sf = fs->statfs_fiber;
-	struct bh *bh;
+	struct bh *bh = NULL;
 
-	if (sf->orphans == owed || inode_bh(fs->statfs_local, &bh) != 0)
+	if (sf == NULL || sf->orphans == owed || !gate_try(fs))
 		return;
-	if (trans_begin(fs, 1, 0) == 0) {
+	if (inode_bh(fs->statfs_local, &bh) == 0 &&
+	    trans_begin(fs, 1, 0) == 0) {
 		trans_add_meta(bh);
 		bh->data[ORPHANS_AT] = sf->orphans = owed;
 		(void)trans_close(fs, 0);
 	}
 	cache_put(bh);
+	gate_leave(fs);
 }
 
 /* Numbers from the disk may be anything; these cannot make a sum overflow. */
@@ -282,6 +286,8 @@ collect_one(struct gfs *fs, unsigned jid, bool *moved)
 		glock_release(&gh);
 	}
 	inode_put(ip);
+	if (error == 0)
+		quota_take_over(fs, jid);
 	return error;
 }
 
@@ -324,6 +330,31 @@ statfs_look(struct gfs *fs)
 		return;
 	fs->statfs_fiber->look = true;
 	env_wake_all(fs->env, &fs->statfs_fiber->wq);
+}
+
+void
+statfs_wake(struct gfs *fs)
+{
+	if (fs->statfs_fiber == NULL)
+		return;
+	fs->statfs_fiber->quota = true;
+	env_wake_all(fs->env, &fs->statfs_fiber->wq);
+}
+
+/* A change that stays in its file is no damage, so errors are ignored. */
+void
+statfs_settle(struct gfs *fs)
+{
+	const struct statfs_fiber *sf = fs->statfs_fiber;
+	bool moved = false;
+
+	if ((sf->look || sf->looked != fs->generation) && !fs->recovering)
+		(void)collect(fs, &moved);
+	/* The quota file may grow, which changes the free space. */
+	while ((quota_sync(fs) == ETIMEDOUT ||
+		   sync_flags(fs, GLF_NOCACHE, true) == ETIMEDOUT) &&
+	    env_now(fs->env) < fs->gate.until)
+		continue;
 }
 
 /* Adds up the headers of n rgrps as they are on the device. */
@@ -397,6 +428,21 @@ statfs_watch(struct gfs *fs)
 	env_wake_all(fs->env, &sf->wq);
 }
 
+/* Does the work for which the fiber was woken. */
+static void
+attend(struct gfs *fs, struct statfs_fiber *sf)
+{
+	bool quota = sf->quota;
+
+	sf->quota = false;
+	if (gate_enter(fs, NULL) != 0)
+		return;
+	collect_if_due(fs, sf);
+	if (quota)
+		quota_work(fs);
+	gate_leave(fs);
+}
+
 static void
 statfs_main(void *arg)
 {
@@ -406,28 +452,32 @@ statfs_main(void *arg)
 
 	(void)env_set_refusable(true);
 	for (;;) {
-		bool last = sf->stop;
+		bool last = sf->stop, due;
 		struct statvfs st;
 
 		env_halfway(false);
-		collect_if_due(fs, sf);
+		attend(fs, sf);
 		if (last)
 			break;
 		if (sf->read && !sf->stop)
 			(void)gfs_statfs(fs, &st);
 		sf->read = false;
-		if (sf->stop ||
+		if (sf->stop || sf->quota ||
 		    env_wait(fs->env, &sf->wq,
 			MIN(sf->last + sf->period, quotas)) != ETIMEDOUT)
 			continue;
+		due = env_now(fs->env) >= quotas;
 		/* What fails now is still in the change file. */
-		(void)statfs_sync(fs);
+		if (gate_enter(fs, NULL) == 0) {
+			(void)statfs_sync(fs);
+			if (due)
+				(void)quota_sync(fs);
+			gate_leave(fs);
+		}
 		sf->last = env_now(fs->env);
 		sf->period = fs->withdrawn ? SYNC_US : period(fs);
-		if (sf->last < quotas)
-			continue;
-		(void)quota_sync(fs);
-		quotas = env_now(fs->env) + SYNC_US;
+		if (due)
+			quotas = sf->last + SYNC_US;
 	}
 	sf->running = false;
 	env_wake_all(fs->env, &sf->idle);
@@ -477,6 +527,7 @@ statfs_start(struct gfs *fs)
 	waitq_init(&sf->wq);
 	waitq_init(&sf->idle);
 	sf->look = true;
+	sf->quota = fs->quota != NULL;
 	sf->grant = fs->rindex->gl->grant_gen;
 	fs->statfs_fiber = sf;
 	error = read_all(fs, sf);

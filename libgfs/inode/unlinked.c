@@ -27,7 +27,7 @@
  *     files that are open elsewhere: their writers may be waiting in the same way;
  * U8  a deleter does not wait for a lost node's fence: it leaves the inode, whole
  *     or partly freed as after a crash, in the queue.  Once it has lost its
- *     contents, no node opens it again.
+ *     contents, no node opens it again.  A freeze postpones it in the same way.
  *
  * One fiber tries what could not be done at once; its queue is bounded, and
  * what does not fit is left to U4.
@@ -172,6 +172,8 @@ delete_orphan(struct ginode *ip, struct unlinked *ul)
 
 	if (ip->gone || ip->deleting || ip->opens > 0)
 		return EBUSY;
+	if (!gate_try(ip->fs))
+		return ip->fs->withdrawn ? EIO : EHOSTDOWN; /* U8 */
 	/* Whoever is here has done what he was asked for. */
 	halfway = env_halfway(false);
 	refusable = env_set_refusable(true);
@@ -211,6 +213,7 @@ delete_orphan(struct ginode *ip, struct unlinked *ul)
 	env_wake_all(ip->fs->env, &ip->fs->verdicts);
 	(void)env_set_refusable(refusable);
 	env_halfway(halfway);
+	gate_leave(ip->fs);
 	return error;
 }
 

@@ -23,7 +23,9 @@
  *	L9  free log space always covers the open compound, the reservations
  *	    of its transactions and LOG_KEEP blocks;
  *	L10 log space is used again only after the header that frees it is on
- *	    the disk.
+ *	    the disk;
+ *	L11 a frozen log is empty and has a clean head; no transaction that logs
+ *	    a block begins, and no header is written, before that of the thaw.
  *
  * A buffer: clean -> open (pinned) -> sealed (pinned) -> AIL1 (dirty)
  *	-> AIL2 (clean) -> out of the log; from any AIL back to open.
@@ -148,7 +150,7 @@ flush_header(struct logstate *ls, uint32_t flags)
 		env_wait(ls->fs->env, &ls->wq_flush, UINT64_MAX);
 	if (ls->fs->withdrawn)
 		return EIO;
-	return flush_once(ls, flags);
+	return ls->frozen ? 0 : flush_once(ls, flags); /* L11 */
 }
 
 /* Nothing runs between the end of the flush and the look at its place. */
@@ -308,6 +310,47 @@ drain(struct logstate *ls)
 	    error == 0 && (ail_sort(ls) != NULL || !compound_empty(ls->open)));
 	if (error == 0)
 		error = cache_write_ordered(ls->fs);
+	return error;
+}
+
+static bool
+is_empty(const struct logstate *ls)
+{
+	return !ls->flushing && ls->ail_total == 0 && ls->open->active == 0 &&
+	    compound_empty(ls->open);
+}
+
+/* Demotions go on meanwhile; once the tail has passed, they need no revokes. */
+int
+log_freeze(struct gfs *fs)
+{
+	struct logstate *ls = fs->log;
+	int error;
+
+	if (ls == NULL)
+		return 0;
+	do {
+		error = drain(ls);
+		if (error == 0 && !is_empty(ls))
+			error = flush_header(ls, LHF_NORMAL);
+	} while (error == 0 && !is_empty(ls));
+	if (error != 0)
+		return error;
+	ls->frozen = true;
+	return flush_once(ls, LHF_UNMOUNT | LHF_FREEZE);
+}
+
+int
+log_thaw(struct gfs *fs)
+{
+	struct logstate *ls = fs->log;
+	int error;
+
+	if (ls == NULL || !ls->frozen)
+		return 0;
+	error = fs->withdrawn ? EIO : flush_once(ls, LHF_NORMAL);
+	ls->frozen = false;
+	wake_everybody(ls);
 	return error;
 }
 

@@ -89,6 +89,7 @@ struct logstate {
 	bool			 space_wanted;
 	bool			 kicked;
 	bool			 stopping;
+	bool			 frozen;	/* L11 */
 	bool			 logd_alive;
 	uint32_t		 flush_flags;	/* asked for by waiters */
 	uint64_t		 ail_total;	/* buffers on any AIL */

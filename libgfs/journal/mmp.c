@@ -31,6 +31,7 @@
  *        first mounters, and a mount that was wrongly assumed dead.
  * mmp.8  A mount stores its group in the cluster before it writes a header.  So
  *        any node can follow the only mount of a volume, while the cluster runs.
+ * mmp.9  The clean header of a frozen mount counts as unclean.
  */
 
 #include <sys/random.h>
@@ -154,7 +155,8 @@ struct heads {
 static bool
 in_use(const struct log_header *h)
 {
-	return h->mark.session != 0 && !(h->flags & GFS2_LOG_HEAD_UNMOUNT);
+	return h->mark.session != 0 &&
+	    (h->flags & (LHF_UNMOUNT | LHF_FREEZE)) != LHF_UNMOUNT; /* mmp.9 */
 }
 
 /* Whether this machine was ever in the group. */

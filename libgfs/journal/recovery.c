@@ -66,11 +66,11 @@ read_blocks(struct gfs *fs, const struct journal *j, uint32_t first, uint32_t n,
  * be full of headers, so the long checksum is left out unless full is set.
  */
 static int
-search_head(struct gfs *fs, const struct journal *j, bool full,
+search_head(struct gfs *fs, const struct journal *j, uint32_t from, bool full,
     struct log_header *out, bool *found)
 {
 	uint32_t n = jindex_blocks(j), chunk = CHUNK_BYTES >> fs->bshift;
-	uint32_t first, i, got;
+	uint32_t seen, first, i, got;
 	struct log_header h;
 	uint8_t *buf, *p;
 	enum od_error e;
@@ -80,8 +80,9 @@ search_head(struct gfs *fs, const struct journal *j, bool full,
 	buf = dev_alloc(CHUNK_BYTES);
 	if (buf == NULL)
 		return ENOMEM;
-	for (first = 0; first < n; first += got) {
-		got = MIN(chunk, n - first);
+	for (seen = 0; seen < n; seen += got) {
+		first = (from + seen) % n;
+		got = MIN(chunk, n - MAX(first, seen));
 		error = read_blocks(fs, j, first, got, buf);
 		if (error != 0)
 			break;
@@ -119,16 +120,23 @@ confirmed(struct gfs *fs, const struct journal *j, struct log_header *h)
 int
 recovery_head(struct gfs *fs, const struct journal *j, struct log_header *out)
 {
+	return recovery_head_from(fs, j, 0, out);
+}
+
+int
+recovery_head_from(struct gfs *fs, const struct journal *j, uint32_t from,
+    struct log_header *out)
+{
 	bool found;
 	int error;
 
-	error = search_head(fs, j, false, out, &found);
+	error = search_head(fs, j, from, false, out, &found);
 	if (error != 0)
 		return error;
 	if (found && confirmed(fs, j, out))
 		return 0;
 	/* A torn header, most likely the last one: look at all of them. */
-	error = search_head(fs, j, true, out, &found);
+	error = search_head(fs, j, from, true, out, &found);
 	if (error == 0 && !found) {
 		gfs_log(fs, "journal at inode %llu holds no valid log header",
 		    (unsigned long long)jindex_inode(j));
@@ -349,6 +357,14 @@ recovery_replay_open(struct gfs *fs, struct journal *j, unsigned jid,
 		if (error != 0)
 			return error;
 	}
+	/*
+	 * The head of a mount that died frozen counts as in use (mmp.9).  No
+	 * freeze is in force while this node mounts (freeze.2).
+	 */
+	if ((head.flags & (LHF_UNMOUNT | LHF_FREEZE)) ==
+		(LHF_UNMOUNT | LHF_FREEZE) &&
+	    !fs->readonly && fs->gh_mount.gl != NULL)
+		return clean_header(fs, j, jid, &head);
 	if (head.flags & GFS2_LOG_HEAD_UNMOUNT)
 		return 0;
 	error = replay_dirty(fs, j, jid, &head);

@@ -100,7 +100,7 @@ too_dirty(const struct gfs *fs)
  * and look again at everything, for the compound may be another by then.
  */
 static int
-wait_for_room(struct logstate *ls, unsigned cost)
+wait_for_room(struct logstate *ls, unsigned blocks, unsigned cost)
 {
 	struct gfs *fs = ls->fs;
 	struct compound *c;
@@ -111,7 +111,7 @@ wait_for_room(struct logstate *ls, unsigned cost)
 			return EIO;
 		if (ls->stopping)
 			return EROFS;
-		if (ls->sealing) {
+		if (ls->sealing || (ls->frozen && blocks > 0)) { /* L11 */
 			env_wait(fs->env, &ls->wq_gate, UINT64_MAX);
 			continue;
 		}
@@ -147,7 +147,7 @@ trans_begin(struct gfs *fs, unsigned blocks, unsigned revokes)
 		return ENOMEM;
 	/* Every long change of the volume is a loop of transactions. */
 	(void)env_pace(fs->env);
-	error = wait_for_room(ls, cost);
+	error = wait_for_room(ls, blocks, cost);
 	if (error != 0) {
 		free(tr);
 		return error;

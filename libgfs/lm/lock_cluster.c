@@ -585,7 +585,8 @@ send_troubles(struct lm *lm, const struct lm_state *st)
 	static const char *const kinds[] = { [LM_WAITS] = "waits",
 		[LM_RECOVERY] = "recovery",
 		[LM_LOST] = "lost",
-		[LM_DAMAGED] = "damaged" };
+		[LM_DAMAGED] = "damaged",
+		[LM_FROZEN] = "frozen" };
 	struct cl_mount_trouble list[LM_FAULTS];
 	const struct lm_fault *t = st->troubles;
 

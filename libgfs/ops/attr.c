@@ -24,7 +24,7 @@
 
 #include <errno.h>
 
-#include "libgfs/inode/ops.h"
+#include "libgfs/inode/quota.h"
 #include "libgfs/common/size_watch.h"
 #include "xattr.h"
 
@@ -320,11 +320,27 @@ set_values(struct ginode *ip, void *arg)
 	set_fields(ip, v->st, v->mask);
 }
 
+/* Claims the inode's blocks for its new owner or group. */
+static int
+claim_blocks(struct ginode *ip, const struct stat *st, unsigned mask,
+    struct quota_claim **claim)
+{
+	bool user = (mask & GFS_SET_UID) != 0 && st->st_uid != ip->uid;
+	bool group = (mask & GFS_SET_GID) != 0 && st->st_gid != ip->gid;
+
+	*claim = NULL;
+	if (!user && !group)
+		return 0;
+	return quota_claim(ip, user ? st->st_uid : QUOTA_NOBODY,
+	    group ? st->st_gid : QUOTA_NOBODY, ip->blocks, false, claim);
+}
+
 static int
 set_others(struct ginode *ip, const struct stat *st, unsigned mask)
 {
 	const unsigned owners = GFS_SET_UID | GFS_SET_GID;
 	struct values v = { st, mask & ~owners };
+	struct quota_claim *claim;
 	int error;
 
 	if ((mask & GFS_SET_MODE) != 0 &&
@@ -336,12 +352,16 @@ set_others(struct ginode *ip, const struct stat *st, unsigned mask)
 		if (error != 0 || mask == 0)
 			return error;
 	}
-	error = trans_begin(ip->fs,
-	    TR_DINODE + ((mask & owners) != 0 ? 2 * TR_QUOTA : 0), 0);
-	if (error != 0)
-		return error;
-	set_fields(ip, st, mask);
-	return trans_close(ip->fs, inode_update(ip));
+	error = claim_blocks(ip, st, mask, &claim);
+	if (error == 0)
+		error = trans_begin(ip->fs,
+		    TR_DINODE + ((mask & owners) != 0 ? 2 * TR_QUOTA : 0), 0);
+	if (error == 0) {
+		set_fields(ip, st, mask);
+		error = trans_close(ip->fs, inode_update(ip));
+	}
+	quota_release(claim);
+	return error;
 }
 
 /* A1; and what the change does to the mode, which nobody asked for. */
@@ -387,9 +407,7 @@ gfs_setattr(struct ginode *ip, const struct stat *values, unsigned mask)
 	struct gholder gh;
 	int error;
 
-	error = fs_writable(ip->fs);
-	if (error == 0)
-		error = inode_lock(ip, GLS_EX, 0, &gh);
+	error = inode_begin(ip, &gh);
 	if (error != 0)
 		return error;
 	if ((mask & GFS_SET_GROW) != 0 && st.st_size <= (off_t)ip->size)
@@ -411,7 +429,7 @@ gfs_setattr(struct ginode *ip, const struct stat *values, unsigned mask)
 		if ((mask & GFS_SET_SIZE) != 0)
 			error = fs_halfway(ip->fs, error);
 	}
-	glock_release(&gh);
+	inode_end(ip, &gh);
 	return error;
 }
 
@@ -441,10 +459,8 @@ gfs_end_setid(struct ginode *ip, bool may_write)
 	struct gholder gh;
 	struct perms p;
 	uint32_t lost = 0;
-	int error = fs_writable(ip->fs);
+	int error = inode_begin(ip, &gh);
 
-	if (error == 0)
-		error = inode_lock(ip, GLS_EX, 0, &gh);
 	if (error != 0)
 		return error;
 	p = perms_of(ip);
@@ -455,7 +471,7 @@ gfs_end_setid(struct ginode *ip, bool may_write)
 	st.st_mode = ip->mode & ~lost;
 	if (lost != 0)
 		error = set_others(ip, &st, GFS_SET_MODE);
-	glock_release(&gh);
+	inode_end(ip, &gh);
 	return error;
 }
 

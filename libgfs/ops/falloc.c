@@ -11,7 +11,7 @@
  *           file run.  If the file lost blocks meanwhile, the scan restarts.
  * falloc.2  The size changes last, when all blocks exist.  A crash or a signal
  *           leaves blocks past the end, which no reader sees and the next
- *           truncation frees.  On ENOSPC they are freed at once.
+ *           truncation frees.  Without room they are freed at once.
  * falloc.3  A block past the end may hold data from a mount that died before it
  *           committed the new size.  So the block is zeroed before the file
  *           grows over it, unless this mount has zeroed it and no mount has
@@ -239,7 +239,7 @@ alloc_pass(struct request *r)
 	error = keep_stuffed(r, &stays);
 	if (error == 0 && !stays) {
 		error = alloc_blocks(r);
-		if (error == ENOSPC)
+		if (no_room(error))
 			free_past_end(r);
 		r->done = r->pos >= r->end;
 	} else {
@@ -323,7 +323,7 @@ one_pass(struct request *r, int mode)
 	uint64_t size;
 	int error;
 
-	error = inode_lock(r->ip, GLS_EX, 0, &gh);
+	error = inode_begin(r->ip, &gh);
 	if (error != 0)
 		return error;
 	size = r->ip->size;
@@ -333,7 +333,7 @@ one_pass(struct request *r, int mode)
 	if (error == 0)
 		error = mode & FALLOC_FL_PUNCH_HOLE ? punch(r) : alloc_pass(r);
 	size_watch_announce(r->ip, size);
-	glock_release(&gh);
+	inode_end(r->ip, &gh);
 	return error;
 }
 

@@ -150,7 +150,8 @@ gfs_atime_due(const struct ginode *ip)
 	struct timespec now = inode_now(fs);
 
 	if (fs->noatime || (fs->nodiratime && inode_is(ip, S_IFDIR)) ||
-	    fs_writable(fs) != 0 || (ip->diskflags & GFS2_DIF_NOATIME) != 0 ||
+	    fs_writable(fs) != 0 || gfs_frozen(fs) ||
+	    (ip->diskflags & GFS2_DIF_NOATIME) != 0 ||
 	    (ip->gl->state != GLS_EX && !fs->strictatime &&
 		fs->lmops->clustered(fs->lm)) ||
 	    now.tv_sec == ip->atime.tv_sec)
@@ -169,14 +170,16 @@ inode_accessed(struct ginode *ip)
 	    fs->strictatime && ip->gl->lent == GLS_UN ? 0 : GLF_TRY;
 	struct gholder gh;
 
-	if (!gfs_atime_due(ip) || inode_lock(ip, GLS_EX, flags, &gh) != 0)
+	if (!gfs_atime_due(ip) || !gate_try(fs))
 		return;
 	/* Another reader may have been faster. */
-	if (gfs_atime_due(ip) && trans_begin(fs, TR_DINODE, 0) == 0) {
+	if (inode_lock(ip, GLS_EX, flags, &gh) == 0 && gfs_atime_due(ip) &&
+	    trans_begin(fs, TR_DINODE, 0) == 0) {
 		ip->atime = inode_now(fs);
 		(void)trans_close(fs, inode_update_times(ip));
 	}
 	glock_release(&gh);
+	gate_leave(fs);
 }
 
 /* Lets go of gh. */
@@ -530,7 +533,7 @@ write_new(struct ginode *ip, struct piece *pc, uint64_t nblocks)
 	for (;; nblocks /= 2) {
 		need = bmap_need(ip, pc->lblk, nblocks);
 		error = rgrp_reserve_part(fs, ip, need, nblocks > 1, &h);
-		if (error != ENOSPC || nblocks == 1)
+		if (!no_room(error) || nblocks == 1)
 			break;
 	}
 	if (error != 0) {
@@ -685,8 +688,7 @@ file_write_some(struct ginode *ip, const uint8_t *buf, size_t len, uint64_t off,
 		pc.off = off + *put;
 		error = write_piece(ip, &pc);
 		if (error != 0)
-			/* A short write, as write(2) knows it. */
-			return *put > 0 && error == ENOSPC ? 0 : error;
+			return error;
 		*put += pc.len;
 	}
 	return 0;
@@ -696,9 +698,8 @@ int
 file_write(struct ginode *ip, const uint8_t *p, size_t len, uint64_t off)
 {
 	size_t put = 0;
-	int error = file_write_some(ip, p, len, off, &put);
 
-	return error == 0 && put < len ? ENOSPC : error;
+	return file_write_some(ip, p, len, off, &put);
 }
 
 /*

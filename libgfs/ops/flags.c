@@ -132,12 +132,10 @@ gfs_setflags(struct ginode *ip, uint32_t fsflags)
 		known |= map[i].fsflag;
 	if ((fsflags & ~known) != 0)
 		return EOPNOTSUPP;
-	error = fs_writable(ip->fs);
-	if (error == 0)
-		error = inode_lock(ip, GLS_EX, 0, &gh);
+	error = inode_begin(ip, &gh);
 	if (error != 0)
 		return error;
 	error = set_locked(ip, fsflags);
-	glock_release(&gh);
+	inode_end(ip, &gh);
 	return error;
 }

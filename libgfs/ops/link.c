@@ -70,9 +70,7 @@ link_once(struct ginode *ip, struct ginode *dir, const char *name)
 	struct dname n;
 	int error;
 
-	error = fs_writable(ip->fs);
-	if (error == 0)
-		error = dname_init(&n, name);
+	error = dname_init(&n, name);
 	if (error == 0 && ip == dir)
 		error = EPERM;
 	if (error == 0)
@@ -98,12 +96,15 @@ int
 gfs_link(struct ginode *ip, struct ginode *dir, const char *name)
 {
 	bool nested;
-	int error;
+	int error = gate_enter(ip->fs, NULL);
 
+	if (error != 0)
+		return error;
 	do {
 		nested = env_set_refusable(true);
 		error = link_once(ip, dir, name);
 	} while (glock_retry(ip->fs, nested, &error));
+	gate_leave(ip->fs);
 	return error;
 }
 
@@ -194,9 +195,7 @@ remove_once(struct ginode *dir, const char *name, bool rmdir)
 	unsigned type;
 	int error;
 
-	error = fs_writable(dir->fs);
-	if (error == 0)
-		error = dname_init(&n, name);
+	error = dname_init(&n, name);
 	if (error == 0 && dname_is_dot(&n))
 		error = !rmdir ? EISDIR : n.len == 1 ? EINVAL : ENOTEMPTY;
 	if (error == 0)
@@ -223,12 +222,15 @@ static int
 remove_entry(struct ginode *dir, const char *name, bool rmdir)
 {
 	bool nested;
-	int error;
+	int error = gate_enter(dir->fs, NULL);
 
+	if (error != 0)
+		return error;
 	do {
 		nested = env_set_refusable(true);
 		error = remove_once(dir, name, rmdir);
 	} while (glock_retry(dir->fs, nested, &error));
+	gate_leave(dir->fs);
 	return error;
 }
 

@@ -37,6 +37,8 @@
  *     node that waits for this file, and the kernel does not identify the
  *     holder.  We assume that deadlock, and abandon mmap_lease.5, if a call has
  *     waited for DEADLOCK_US with no writeback or truncation of the file.
+ * mmap_lease.11  While the volume is frozen, a file that is open for writing
+ *     gets no first fill, since a store could follow (gate.3).
  */
 
 #include <errno.h>
@@ -390,17 +392,24 @@ int
 mmap_lease_fill(struct mmap_lease *p, struct span *s, void *buf, size_t len,
     uint64_t off, size_t *got)
 {
+	struct gfs *fs = p->ip->fs;
+	bool entered;
 	int error;
 
 	*s = span_of(p, off, len);
 	s->waits = true;
 	TAILQ_INSERT_TAIL(&p->fills, s, entry);
-	error = pass_gates(p, s);
+	while ((error = pass_gates(p, s)) == 0 && p->writers > 0 &&
+	    gate_blocks(fs, p->ip) && (error = gate_await(fs, p->ip)) == 0)
+		continue; /* mmap_lease.11 */
 	s->waits = false;
 	if (error != 0)
 		return error;
+	entered = p->writers > 0 && gate_try(fs);
 	error = gfs_lend(p->ip, p->writers > 0, buf, len, off,
 	    got); /* mmap_lease.1 */
+	if (entered)
+		gate_leave(fs);
 	if (error == 0 && off > p->ip->size)
 		error = fill_past_end(p, len);
 	if (error == 0)

@@ -17,7 +17,7 @@
 #include <dirent.h>
 #include <errno.h>
 
-#include "libgfs/inode/ops.h"
+#include "libgfs/inode/quota.h"
 #include "xattr.h"
 
 enum {
@@ -179,22 +179,32 @@ struct newinode {
 	uint32_t asked; /* mode with the umask */
 };
 
+/* A set-group-id directory gives its own group to new inodes. */
+static struct gfs_cred
+new_owner(const struct ginode *dir, const struct newinode *ni)
+{
+	struct gfs_cred owner = { 0, 0 };
+
+	if (ni->cred != NULL)
+		owner = *ni->cred;
+	if (dir->mode & S_ISGID)
+		owner.gid = dir->gid;
+	return owner;
+}
+
 static void
 fill_inode(struct ginode *ip, const struct ginode *dir,
     const struct newinode *ni, const struct xattr_new *x)
 {
+	struct gfs_cred owner = new_owner(dir, ni);
 	bool isdir = S_ISDIR(ni->mode);
 
 	ip->mode = attr_new_mode(dir, ni->mode) & ~(uint32_t)ACCESSPERMS;
 	ip->mode |= x->perms;
-	ip->uid = ni->cred != NULL ? ni->cred->uid : 0;
-	ip->gid = ni->cred != NULL ? ni->cred->gid : 0;
-	/* The directory asks for its own group, for what is below as well. */
-	if (dir->mode & S_ISGID) {
-		ip->gid = dir->gid;
-		if (isdir)
-			ip->mode |= S_ISGID;
-	}
+	ip->uid = owner.uid;
+	ip->gid = owner.gid;
+	if (isdir)
+		ip->mode |= dir->mode & S_ISGID;
 	ip->nlink = ni->name == NULL ? 0 : isdir ? 2 : 1;
 	ip->nameless = ni->name == NULL;
 	ip->major = ni->major;
@@ -312,14 +322,14 @@ static int
 place(struct ginode *dir, bool is_dir, unsigned n, struct rgrp_hold *h,
     struct gholder *gh, uint64_t *last, struct ginode **out)
 {
-	int error = rgrp_reserve(dir->fs, dir, n, h);
+	int error = rgrp_reserve_claimed(dir->fs, dir, n, h);
 
 	while (error == 0 &&
 	    (error = pick(dir, is_dir, h, gh, last, out)) == EHOSTDOWN) {
 		/* Asking for more than this rgrp has leads to another. */
 		n = rgrp_available(h) + 1;
 		rgrp_release(h);
-		error = rgrp_reserve(dir->fs, dir, n, h);
+		error = rgrp_reserve_claimed(dir->fs, dir, n, h);
 		if (error == ENOSPC)
 			return EHOSTDOWN;
 	}
@@ -355,16 +365,22 @@ create_new(struct ginode *dir, const struct newinode *ni, uint64_t *last,
 	struct gholder gh;
 	struct rgrp_hold h = { .rg = NULL };
 	struct xattr_new x;
+	struct gfs_cred owner = new_owner(dir, ni);
+	struct quota_claim *claim = NULL;
 	struct ginode *ip = NULL;
+	unsigned n = 1;
 	int error;
 
 	error = xattr_inherit(dir, ni->asked, &x);
 	if (error == 0 && ni->name != NULL)
 		error = dir_make_room(dir, ni->name);
+	if (error == 0) {
+		n += ea_new_blocks(dir->fs->bsize, x.items, x.n);
+		error =
+		    quota_claim(dir, owner.uid, owner.gid, n, false, &claim);
+	}
 	if (error == 0)
-		error = place(dir, S_ISDIR(ni->mode),
-		    1 + ea_new_blocks(dir->fs->bsize, x.items, x.n), &h, &gh,
-		    last, &ip);
+		error = place(dir, S_ISDIR(ni->mode), n, &h, &gh, last, &ip);
 	if (error == 0) {
 		ask_next(dir, &h, ip->addr);
 		error = make(ip, dir, ni, &x, &h);
@@ -376,6 +392,7 @@ create_new(struct ginode *dir, const struct newinode *ni, uint64_t *last,
 		}
 	}
 	rgrp_release(&h);
+	quota_release(claim);
 	xattr_new_free(&x);
 	if (error == 0)
 		*out = ip;
@@ -467,23 +484,26 @@ create(struct ginode *dir, const struct newinode *ni, struct ginode **out)
 	uint64_t last = 0;
 	unsigned tries;
 	bool nested;
-	int error = EAGAIN;
+	int error = gate_enter(dir->fs, NULL);
 
+	if (error != 0)
+		return error;
 	/* While the cluster stands, locks that were asked for ahead cannot be tried. */
 	for (tries = 0; tries < CREATE_TRIES; tries += !gfs_stands(dir->fs)) {
 		do {
 			nested = env_set_refusable(true);
 			error = create_once(dir, ni, &last, out);
 		} while (glock_retry(dir->fs, nested, &error));
+		if (error == EAGAIN && env_stopped())
+			error = EINTR;
 		if (error != EAGAIN)
 			break;
-		if (env_stopped())
-			return EINTR;
 		/* Somebody gives a former inode's lock back meanwhile. */
 		env_sleep(dir->fs->env, 1000);
 		if (tries >= QUICK_TRIES && last != 0)
 			await_block(dir->fs, last);
 	}
+	gate_leave(dir->fs);
 	return error;
 }
 

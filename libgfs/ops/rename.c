@@ -514,6 +514,8 @@ gfs_rename(struct ginode *odir, const char *oname, struct ginode *ndir,
 		error = dname_init(&r.nname, nname);
 	if (error == 0 && (dname_is_dot(&r.oname) || dname_is_dot(&r.nname)))
 		error = EBUSY;
+	if (error == 0)
+		error = gate_enter(r.fs, NULL);
 	if (error != 0)
 		return error;
 	do {
@@ -524,5 +526,6 @@ gfs_rename(struct ginode *odir, const char *oname, struct ginode *ndir,
 		gfs_closed(r.white);
 		inode_put(r.white);
 	}
+	gate_leave(r.fs);
 	return error;
 }

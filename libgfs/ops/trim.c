@@ -9,7 +9,8 @@
  *         freed it is on the disk, so no crash can restore its owner.
  * trim.2  The discard holds the rgrp's glock in EX, with no other local holder.
  *         So it completes before any node can reallocate the block.
- * trim.3  Discards are advisory: a failure only turns the option off.
+ * trim.3  Discards are advisory: a failure only turns the option off.  They are
+ *         dropped if an rgrp's glock must go while the volume is frozen.
  */
 
 #include <errno.h>
@@ -90,6 +91,7 @@ static void
 discard_freed(struct rgrp *rg)
 {
 	struct gfs *fs = rg->fs;
+	bool entered = gate_try(fs);
 	struct rgrp_bits *bi;
 	uint64_t done = 0;
 	int error = 0;
@@ -97,7 +99,7 @@ discard_freed(struct rgrp *rg)
 	for (bi = rg->bits; bi < rg->bits + rg->nbits; bi++) {
 		if (bi->freed == NULL)
 			continue;
-		if (fs->discard && !fs->withdrawn)
+		if (fs->discard && entered && !fs->withdrawn)
 			error = discard_runs(rg, bi,
 			    (struct range){ bi->freed, GFS2_BLKST_USED, 0,
 				bi->nblocks, 1 },
@@ -112,6 +114,8 @@ discard_freed(struct rgrp *rg)
 			    strerror(error));
 		}
 	}
+	if (entered)
+		gate_leave(fs);
 }
 
 static bool
@@ -145,7 +149,7 @@ discard_pending(struct gfs *fs)
 
 	for (i = 0; i < fs->rgrps->n && !fs->trimmer->stop; i++) {
 		rg = fs->rgrps->byindex[i];
-		if (!has_freed(rg))
+		if (!has_freed(rg) || gate_await(fs, NULL) != 0)
 			continue;
 		if (rgrp_lock(rg, GLS_EX, GLF_TRY, &gh) != 0) {
 			all = false;
@@ -309,8 +313,10 @@ gfs_trim(struct gfs *fs, uint64_t start, uint64_t len, uint64_t minlen,
 		if (env_stopped())
 			error = EINTR;
 		else if (from < rg->ri.data0 + rg->ri.data &&
-		    end > rg->ri.data0)
+		    end > rg->ri.data0 && (error = gate_enter(fs, NULL)) == 0) {
 			error = trim_rgrp(rg, from, end, min, &blocks);
+			gate_leave(fs);
+		}
 	}
 	*trimmed = blocks << fs->bshift;
 	return error;

@@ -8,6 +8,7 @@
  * write.1  A write that must not be short allocates its blocks before it
  *          changes a byte, or is undone.  So ENOSPC preserves the contents, the
  *          size, and the blocks that fallocate(2) has reserved past the end.
+ *          EDQUOT is treated in the same way.
  * write.2  A direct write has reached the device when it returns.  New blocks
  *          and a new size need a commit as well.
  */
@@ -82,11 +83,12 @@ static int
 write_or_undo(struct ginode *ip, struct gfs_write *w, uint64_t off)
 {
 	uint64_t size = ip->size;
-	int error = file_write_some(ip, w->buf, w->len, off, &w->put);
+	int cause = file_write_some(ip, w->buf, w->len, off, &w->put);
+	int error = 0;
 
-	if (error != 0 || w->put == w->len ||
+	if (!no_room(cause) || w->put == 0 ||
 	    w->may_be_short(w, off + w->len > size))
-		return error;
+		return cause;
 	if (off < size)
 		error = free_range(ip,
 		    (struct range){ off >> ip->fs->bshift,
@@ -94,7 +96,7 @@ write_or_undo(struct ginode *ip, struct gfs_write *w, uint64_t off)
 	if (error == 0 && ip->size > size)
 		error = bmap_truncate(ip, size);
 	w->put = 0;
-	return error != 0 ? error : ENOSPC;
+	return error != 0 ? error : cause;
 }
 
 /* Opens a range at lblk, unless the last range ends there. */
@@ -147,7 +149,7 @@ fill_and_write(struct ginode *ip, struct gfs_write *w, uint64_t off)
 	int error = fill_holes(ip, off, off + w->len, &f);
 
 	if (error == 0 ||
-	    (error == ENOSPC && w->may_be_short(w, off + w->len > ip->size))) {
+	    (no_room(error) && w->may_be_short(w, off + w->len > ip->size))) {
 		error = file_write_some(ip, w->buf, w->len, off, &w->put);
 	} else {
 		/*
@@ -189,9 +191,7 @@ write_locked(struct ginode *ip, struct gfs_write *w)
 	uint64_t size, off;
 	int error;
 
-	error = fs_writable(ip->fs);
-	if (error == 0)
-		error = inode_lock(ip, GLS_EX, 0, &gh);
+	error = inode_lock(ip, GLS_EX, 0, &gh);
 	if (error != 0)
 		return error;
 	size = ip->size;
@@ -207,6 +207,9 @@ write_locked(struct ginode *ip, struct gfs_write *w)
 		error = w->may_be_short != NULL ?
 		    write_whole(ip, w, off) :
 		    file_write_some(ip, w->buf, w->len, off, &w->put);
+	/* A short write, as write(2) knows it. */
+	if (no_room(error) && w->put > 0)
+		error = 0;
 	if (error == 0 && w->direct)
 		readahead_written_direct(ip, off, w->put);
 	else if (error == 0)
@@ -233,8 +236,8 @@ write_through(struct ginode *ip)
 	return error;
 }
 
-int
-gfs_write_as(struct ginode *ip, struct gfs_write *w)
+static int
+write_and_sync(struct ginode *ip, struct gfs_write *w)
 {
 	int error, synced = 0;
 
@@ -263,6 +266,19 @@ gfs_write_as(struct ginode *ip, struct gfs_write *w)
 }
 
 int
+gfs_write_as(struct ginode *ip, struct gfs_write *w)
+{
+	int error = gate_enter(ip->fs, ip);
+
+	w->put = 0;
+	if (error != 0)
+		return error;
+	error = write_and_sync(ip, w);
+	gate_leave(ip->fs);
+	return error;
+}
+
+int
 gfs_write(struct ginode *ip, const void *buf, size_t len, uint64_t off,
     bool append, size_t *put)
 {
@@ -276,20 +292,19 @@ gfs_write(struct ginode *ip, const void *buf, size_t len, uint64_t off,
 	return error;
 }
 
-int
-gfs_write_back(struct ginode *ip, const void *buf, size_t len, uint64_t off)
+static int
+write_back(struct ginode *ip, const void *buf, size_t len, uint64_t off)
 {
 	struct gholder gh;
-	int error = fs_writable(ip->fs);
+	int error;
 
-	if (error == 0 && ip->watch != NULL && ip->gl->lent != GLS_EX)
+	if (ip->watch != NULL && ip->gl->lent != GLS_EX)
 		gfs_log(ip->fs,
 		    "inode %llu: the kernel wrote back pages of a mapping "
 		    "after their lock was released, which may overwrite newer "
 		    "data from other nodes; use Linux 6.16 or later",
 		    (unsigned long long)ip->addr);
-	if (error == 0)
-		error = inode_lock(ip, GLS_EX, 0, &gh);
+	error = inode_lock(ip, GLS_EX, 0, &gh);
 	if (error != 0)
 		return error;
 	if ((ip->diskflags & (GFS2_DIF_IMMUTABLE | GFS2_DIF_APPENDONLY)) != 0)
@@ -298,5 +313,21 @@ gfs_write_back(struct ginode *ip, const void *buf, size_t len, uint64_t off)
 		error = file_write(ip, buf,
 		    (size_t)MIN((uint64_t)len, ip->size - off), off);
 	glock_release(&gh);
+	return error;
+}
+
+int
+gfs_write_back(struct ginode *ip, const void *buf, size_t len, uint64_t off)
+{
+	void *caller = env_caller();
+	int error = gate_enter(ip->fs, ip);
+
+	if (error != 0)
+		return error;
+	/* quota_limit.5: a refusal would lose the data. */
+	env_set_caller(NULL);
+	error = write_back(ip, buf, len, off);
+	env_set_caller(caller);
+	gate_leave(ip->fs);
 	return error;
 }

@@ -320,7 +320,7 @@ set(struct ginode *ip, const char *name, const void *value, size_t size,
 	    ea_value_blocks(ip->fs->bsize, &it) < 0)
 		error = ERANGE;
 	if (error == 0)
-		error = inode_lock(ip, GLS_EX, 0, &gh);
+		error = inode_begin(ip, &gh);
 	if (error != 0)
 		return error;
 	if (value != NULL || !same_name(&it.name, &caps_name) ||
@@ -332,7 +332,7 @@ set(struct ginode *ip, const char *name, const void *value, size_t size,
 		error = set_acl(ip, &it);
 	else if (error == 0)
 		error = ea_set(ip, &it, NULL, NULL);
-	glock_release(&gh);
+	inode_end(ip, &gh);
 	return error;
 }
 

@@ -19,6 +19,7 @@
 
 #include <errno.h>
 
+#include "libgfs/inode/quota.h"
 #include "libgfs/inode/rgrp.h"
 #include "libgfs/journal/cache_int.h"
 #include "libgfs/journal/mmp.h"
@@ -135,7 +136,7 @@ zero_hole(struct ginode *ip, uint64_t lblk, uint64_t *n)
 	struct rgrp_hold h;
 	int error;
 
-	error = rgrp_reserve(fs, ip, bmap_need(ip, lblk, 1), &h);
+	error = rgrp_reserve_claimed(fs, ip, bmap_need(ip, lblk, 1), &h);
 	if (error != 0)
 		return error;
 	error = rgrp_set_aside(&h, ip->goal, RUN_MIN, bmap_need(ip, lblk, *n),
@@ -153,6 +154,20 @@ zero_hole(struct ginode *ip, uint64_t lblk, uint64_t *n)
 		error = link_run(ip, &h, &run, lblk, (unsigned)*n);
 	rgrp_release(&h);
 	return error;
+}
+
+/* EAGAIN: a quota has no room for the whole run. */
+static int
+zero_claimed(struct ginode *ip, uint64_t lblk, uint64_t *n)
+{
+	struct quota_claim *claim;
+	int error = quota_claim(ip, ip->uid, ip->gid, bmap_need(ip, lblk, *n),
+	    true, &claim);
+
+	if (error == 0)
+		error = zero_hole(ip, lblk, n);
+	quota_release(claim);
+	return error == EDQUOT ? EAGAIN : error;
 }
 
 int
@@ -173,7 +188,7 @@ zero_some(struct ginode *ip, uint64_t off, uint64_t len, uint64_t *done)
 		error = EAGAIN;
 	if (error == 0)
 		error = ext.blkno != 0 ? zero_mapped(ip, &ext) :
-					 zero_hole(ip, lblk, &ext.len);
+					 zero_claimed(ip, lblk, &ext.len);
 	if (error == EAGAIN)
 		return file_write_zeroes(ip, off, len, done);
 	*done = error == 0 ? ext.len << fs->bshift : 0;

@@ -32,6 +32,7 @@
 #include <errno.h>
 #include <stdio.h>
 
+#include "libgfs/glock/glock_work.h"
 #include "libgfs/journal/mmp.h"
 
 enum {
@@ -79,7 +80,7 @@ answer_decode(struct answer *a, const uint8_t lvb[LM_LVB_LEN])
 
 /*
  * The answer stays empty if the mount has no journal, because it is stopping or
- * still joining.
+ * still joining.  A frozen mount answers after the thaw.
  */
 int
 device_check_sign(struct gfs *fs, uint8_t *answer)
@@ -88,7 +89,11 @@ device_check_sign(struct gfs *fs, uint8_t *answer)
 	int error;
 
 	memset(answer, 0, LM_LVB_LEN);
-	error = log_sign(fs, &a.seq, &a.blkno);
+	error = fs->log == NULL ? ESHUTDOWN : gate_enter(fs, NULL);
+	if (error == 0) {
+		error = log_sign(fs, &a.seq, &a.blkno);
+		gate_leave(fs);
+	}
 	if (error != 0)
 		return error == ESHUTDOWN ? 0 : error;
 	a.session = jindex_mark(fs->journals[fs->jid])->session;
@@ -101,10 +106,15 @@ device_check_sign(struct gfs *fs, uint8_t *answer)
 int
 device_check_answer(struct glock *gl)
 {
+	int error;
+
 	memset(gl->lm.lvb, 0, sizeof(gl->lm.lvb));
 	if (gl->number != gl->fs->jid)
 		return 0;
-	return device_check_sign(gl->fs, gl->lm.lvb);
+	glock_work_waits(gl->fs, true);
+	error = device_check_sign(gl->fs, gl->lm.lvb);
+	glock_work_waits(gl->fs, false);
+	return error;
 }
 
 /* device_check.5: requests the lock again as soon as it is contended. */

@@ -216,18 +216,14 @@ check_other_nodes(struct gfs *fs, char *why, size_t whylen)
 	return device_check_sizes(fs, dev_measure(fs->dev), why, whylen);
 }
 
-int
-gfs_grow(struct gfs *fs, uint64_t *added, char *why, size_t whylen)
+static int
+grow(struct gfs *fs, uint64_t *added, char *why, size_t whylen)
 {
 	struct gholder gh;
 	uint64_t n = 1;
 	int error;
 
-	*added = 0;
-	why[0] = '\0';
-	error = fs_writable(fs);
-	if (error == 0)
-		error = check_other_nodes(fs, why, whylen);
+	error = check_other_nodes(fs, why, whylen);
 	while (error == 0 && n > 0) {
 		error = inode_lock(fs->rindex, GLS_EX, 0, &gh);
 		if (error != 0)
@@ -245,6 +241,20 @@ gfs_grow(struct gfs *fs, uint64_t *added, char *why, size_t whylen)
 		if (error == 0)
 			error = statfs_sync(fs);
 		stats_grown(fs);
+	}
+	return error;
+}
+
+int
+gfs_grow(struct gfs *fs, uint64_t *added, char *why, size_t whylen)
+{
+	int error = gate_enter(fs, NULL);
+
+	*added = 0;
+	why[0] = '\0';
+	if (error == 0) {
+		error = grow(fs, added, why, whylen);
+		gate_leave(fs);
 	}
 	if (error != 0 && why[0] == '\0')
 		snprintf(why, whylen, "%s",

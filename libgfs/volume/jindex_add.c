@@ -282,8 +282,10 @@ static int
 attempt(struct gfs *fs, bool make, char *why, size_t whylen)
 {
 	struct gholder gh;
-	int error, made;
+	int made, error = gate_enter(fs, NULL);
 
+	if (error != 0)
+		return error;
 	gholder_init(&gh);
 	error = glock_lock(fs, GL_NONDISK, GLN_JOURNALS, GLS_EX, 0, &gh);
 	if (error == 0)
@@ -300,6 +302,7 @@ attempt(struct gfs *fs, bool make, char *why, size_t whylen)
 	}
 	env_halfway(false);
 	glock_release(&gh);
+	gate_leave(fs);
 	return error;
 }
 

@@ -11,6 +11,7 @@
 #include <errno.h>
 #include <stdio.h>
 
+#include "libgfs/inode/quota.h"
 #include "libgfs/journal/mmp.h"
 #include "in_memory.h"
 #include "scrub_lend.h"
@@ -557,10 +558,7 @@ start(struct mounting *m)
 	struct statvfs st;
 	int error;
 
-	error = glock_lock(fs, GL_NONDISK, GLN_FREEZE, GLS_SH,
-	    GLF_NOEXP | GLF_EXACT, &fs->gh_freeze);
-	if (error == 0)
-		error = rgrp_init(fs);
+	error = rgrp_init(fs);
 	if (error != 0)
 		return say(m, error, "resource groups");
 	if (!fs->readonly) {
@@ -664,6 +662,7 @@ stop(struct gfs *fs)
 {
 	int error;
 
+	freeze_stop(fs);
 	if (fs->log == NULL)
 		return 0;
 	device_check_stop(fs);
@@ -744,12 +743,15 @@ mount_steps(struct mounting *m, struct env *env, struct gfs **out)
 		error = start(m);
 	if (error == 0)
 		error = read_root(m);
+	if (error == 0)
+		error = say(m, freeze_start(fs), "starting");
 	if (error != 0) {
 		stop(fs);
 		tear_down(fs);
 		return error;
 	}
 	glock_release(&fs->gh_mount);
+	quota_notice(fs);
 	*out = fs;
 	return 0;
 }

@@ -404,7 +404,7 @@ refusals_body() {
 		atf_check -o match:"${o%%=*}" cat out
 	done
 	# Those of the kernel's gfs2: refused with their reason, or without effect.
-	for o in quota=on errors=panic suiddir meta; do
+	for o in quota=yes errors=panic suiddir meta; do
 		"$MOUNT" image mnt -o "$o" >out 2>&1
 		rc=$?
 		[ $rc -eq 1 ] || atf_fail "-o $o: exit code $rc"

@@ -32,7 +32,8 @@ accepted_body() {
 	    ignore_local_fs localflocks localcaching debug nodebug upgrade nosuiddir \
 	    data=writeback data=ordered discard nodiscard commit=30 errors=withdraw \
 	    statfs_quantum=0 statfs_percent=10 quota_quantum=60 barrier nobarrier \
-	    rgrplvb norgrplvb loccookie noloccookie quota=account quota=off noquota; do
+	    rgrplvb norgrplvb loccookie noloccookie quota=account quota=off noquota \
+	    quota quota=on quota=quiet; do
 		atf_check "$O/sbin/mount.gfs" -f -o $option image mnt
 		all=$all,$option
 	done
@@ -63,9 +64,7 @@ refused_head() { needs; }
 refused_body() {
 	start
 	stop
-	for option in quota quota=on quota=quiet; do
-		refuses $option 'limits are not enforced; quota=account'
-	done
+	refuses quota=yes 'must be on, quiet, account or off'
 	for option in errors=panic errors=deactivate; do
 		refuses $option 'stops only this mount, never the machine'
 	done

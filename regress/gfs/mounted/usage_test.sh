@@ -32,8 +32,6 @@ account_head() { needs gfs2_edit setpriv; }
 account_body() {
 	start
 	stop
-	atf_check -s not-exit:0 -e match:'limits are not enforced; quota=account' \
-	    "$O/sbin/mount.gfs" -o quota=on image mnt
 	atf_check "$O/sbin/mount.gfs" -o quota=account image mnt
 	head -c 400000 /dev/zero >mnt/f
 	chown 1234:4321 mnt/f

@@ -1,0 +1,136 @@
+/* SPDX-License-Identifier: ISC */
+/* Copyright (c) 2026 The clusterd authors */
+
+/*
+ * gfs freeze and gfs thaw.  The mount keeps the time limit, so a freeze ends
+ * even if this program is killed or stopped.  Nothing is printed while the
+ * volume is frozen, because the output may go to a file on it.
+ */
+
+#include <sys/wait.h>
+
+#include <err.h>
+#include <errno.h>
+#include <signal.h>
+#include <spawn.h>
+#include <unistd.h>
+
+#include "gfs_cmd.h"
+#include "libgfs/fuse/ctl.h"
+
+enum {
+	LIMIT_S = 60,
+	LIMIT_MAX_S = 24 * 60 * 60
+};
+
+static volatile sig_atomic_t child;
+
+static uint32_t
+parse_time(const char *text)
+{
+	char *end;
+	unsigned long n = strtoul(text, &end, 10);
+	unsigned unit = *end == 'h' ? 3600 : *end == 'm' ? 60 : 1;
+
+	end += unit > 1 || *end == 's';
+	if (*text == '-' || *end != '\0' || n == 0 || n > LIMIT_MAX_S / unit)
+		errx(1,
+		    "\"%s\" is not a time from 1s to 24h; write it like 90s or "
+		    "5m",
+		    text);
+	return (uint32_t)n * unit;
+}
+
+static int
+thaw(int fd, const char *dir, uint64_t id)
+{
+	struct gfs_ctl_freeze f = { .id = id };
+
+	cmd_ioctl(fd, dir, GFS_CTL_THAW, &f);
+	if (f.error == 0)
+		return 0;
+	warnx("%s: %.*s%s", dir, (int)sizeof(f.why), f.why,
+	    f.error == EBUSY ? "" : "; do not trust a copy that relies on it");
+	return 1;
+}
+
+static void
+forward(int sig)
+{
+	if (child > 0)
+		(void)kill(child, sig);
+}
+
+/* Returns 0 and the status as a shell has it, or an errno. */
+static int
+run(char **argv, int *code)
+{
+	static const int signals[] = { SIGHUP, SIGINT, SIGQUIT, SIGTERM };
+	const struct sigaction sa = { .sa_handler = forward };
+	posix_spawnattr_t attr;
+	sigset_t all, old;
+	int error, status;
+	pid_t pid;
+
+	/* No signal may get lost before the child is known. */
+	sigfillset(&all);
+	sigprocmask(SIG_BLOCK, &all, &old);
+	(void)signal(SIGCHLD, SIG_DFL);
+	posix_spawnattr_init(&attr);
+	posix_spawnattr_setsigmask(&attr, &old);
+	posix_spawnattr_setflags(&attr, POSIX_SPAWN_SETSIGMASK);
+	error = posix_spawnp(&pid, argv[0], NULL, &attr, argv, environ);
+	posix_spawnattr_destroy(&attr);
+	child = error == 0 ? pid : 0;
+	for (size_t i = 0; i < NITEMS(signals); i++)
+		sigaction(signals[i], &sa, NULL);
+	sigprocmask(SIG_SETMASK, &old, NULL);
+	if (error != 0)
+		return error;
+	while (waitpid(pid, &status, 0) == -1)
+		if (errno != EINTR)
+			return errno;
+	child = 0;
+	*code =
+	    WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status);
+	return 0;
+}
+
+int
+cmd_freeze(int argc, char **argv)
+{
+	struct gfs_ctl_freeze f = { .seconds = LIMIT_S };
+	int ch, fd, error, code = 127;
+	const char *dir;
+
+	while ((ch = getopt(argc, argv, "+t:")) != -1) {
+		if (ch != 't')
+			cmd_usage();
+		f.seconds = parse_time(optarg);
+	}
+	argc -= optind;
+	argv += optind;
+	if (argc != 1 && (argc < 3 || strcmp(argv[1], "--") != 0))
+		cmd_usage();
+	dir = argv[0];
+	fd = cmd_open_mounted(dir, "freeze");
+	cmd_ioctl(fd, dir, GFS_CTL_FREEZE, &f);
+	if (f.error != 0)
+		errx(1, "%s: not frozen: %.*s", dir, (int)sizeof(f.why), f.why);
+	if (argc == 1)
+		return 0;
+	error = run(argv + 2, &code);
+	if (thaw(fd, dir, f.id) != 0)
+		code = 1;
+	if (error != 0)
+		warnx("%s: %s", argv[2], strerror(error));
+	return code;
+}
+
+int
+cmd_thaw(int argc, char **argv)
+{
+	if (getopt(argc, argv, "") != -1 || argc - optind != 1)
+		cmd_usage();
+	return thaw(cmd_open_mounted(argv[optind], "thaw"), argv[optind], 0);
+}

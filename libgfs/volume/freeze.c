@@ -1,0 +1,646 @@
+/* SPDX-License-Identifier: ISC */
+/* Copyright (c) 2026 The clusterd authors */
+
+/*
+ * Freezes a volume on all nodes, for a snapshot of its disk.  Every mount holds
+ * GLN_WRITING in SH, and one mount, the asker, requests it in EX.  Each mount
+ * then closes its gate (gate.c), leaves a clean journal, releases the lock, and
+ * requests it again.  The asker does so last.  One fiber plays both parts.
+ *
+ * freeze.1  The asker holds GLN_FREEZER, which excludes other askers.  Its
+ *     value block gives the others the time limit.
+ * freeze.2  The asker holds the mount lock.  So no node is mounting, which
+ *     would make the members write (device_check.c).
+ * freeze.3  Earlier versions cannot freeze.  They hold the kernel's GLN_FREEZE,
+ *     which this version does not, so the asker detects them and refuses.
+ * freeze.4  The grant of EX is parked until the journal of a dead node has been
+ *     replayed, which a frozen mount may do.  The freeze begins only if the
+ *     heads of all journals are then clean.
+ * freeze.5  The asker keeps the time limit.  If it dies, its locks go.  If it
+ *     hangs, the others thaw GRACE_US after the limit, without the lock.
+ * freeze.6  A mount's first write after a thaw is a log header.  So if no head
+ *     has moved when the asker thaws, no node has written.  No clock decides.
+ * freeze.7  An unmount waits for the end of another node's freeze.  It ends a
+ *     freeze of its own mount, whose result nobody could ask for afterwards.
+ */
+
+#include <errno.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <unistd.h>
+
+#include "base/sanitize.h"
+#include "libgfs/glock/glock_work.h"
+#include "libgfs/inode/ops.h"
+
+enum {
+	GRACE_US = 5000000,   /* freeze.5 */
+	SETTLED_US = 1000000, /* a thaw has reached this node by then */
+	SLICE_US = 100000,    /* between two looks at the time and the flags */
+	POLL_US = 10000,
+	TRIES = 30, /* of a lock that may be just on its way back */
+	DRAINS = 20,
+	LVB_HOST = 12 /* the value block: id, limit in ms, host name */
+};
+
+/* A caller of gfs_freeze() or gfs_thaw() that waits for the fiber. */
+struct request {
+	char *why;
+	size_t whylen;
+	int error;
+	bool done;
+};
+
+struct freeze {
+	struct gfs *fs;
+	struct glock *writing; /* the fiber waits in its queue wq */
+	struct glock *terms;   /* freeze.1 */
+	struct waitq wq;       /* other fibers wait here */
+	char host[256];	       /* read before the sandbox forbids that */
+	bool stop, running;
+	bool yields;   /* to another node's freeze, */
+	uint64_t seen; /* which has this id */
+	/* A freeze of this mount. */
+	bool asked, held;
+	bool end;     /* it is to end */
+	bool expired; /* the last one has ended at its limit */
+	uint64_t id, until;
+	struct request *request; /* or NULL */
+	struct gholder gh_terms, gh_mount;
+	unsigned nheads;
+	struct {
+		uint64_t seq;
+		uint32_t blkno;
+	} heads[LM_SLOTS_MAX];
+};
+
+static const struct glock_ops glops_terms = { .lvb = true };
+
+static uint64_t
+now(const struct freeze *fz)
+{
+	return env_now(fz->fs->env);
+}
+
+/* Why a wait with this deadline must end, or 0. */
+static int
+interrupted(const struct freeze *fz, uint64_t until)
+{
+	if (fz->fs->withdrawn)
+		return EIO;
+	if (fz->end || fz->stop)
+		return ECANCELED;
+	return now(fz) < until ? 0 : ETIMEDOUT;
+}
+
+/* A request that stayed in the queue would block other nodes. */
+static void
+give_up(struct glock *gl, unsigned flags)
+{
+	struct gfs *fs = gl->fs;
+
+	if (!fs->withdrawn && gl->busy && gl->target != GLS_UN)
+		(void)fs->lmops->cancel(fs->lm, &gl->lm);
+	if ((flags & GLF_NOCACHE) != 0) {
+		glock_demand(gl, GLS_UN);
+		glock_run(gl);
+	}
+}
+
+/* Outlasts recoveries.  EAGAIN: with GLF_TRY, another node keeps the lock. */
+static int
+take(struct freeze *fz, unsigned number, enum glock_state state, unsigned flags,
+    uint64_t until, struct gholder *gh)
+{
+	struct gfs *fs = fz->fs;
+	unsigned tries = 0;
+	struct glock *gl;
+	int error = glock_get(fs, GL_NONDISK, number, &gl);
+
+	if (error != 0)
+		return error;
+	while ((error = glock_acquire_until(gl, state, flags,
+		    MIN(until, now(fz) + SLICE_US), gh)) != 0) {
+		tries += error == EAGAIN && !gl->busy && !fs->recovering;
+		if (error == EHOSTDOWN || (error == EAGAIN && tries < TRIES))
+			env_sleep(fs->env, POLL_US);
+		else if (error != ETIMEDOUT)
+			break;
+		error = interrupted(fz, until);
+		if (error != 0)
+			break;
+	}
+	if (error != 0)
+		give_up(gl, flags);
+	glock_put(gl);
+	return error;
+}
+
+/* This mount's gate and journal. */
+
+/* gate.3.  Returns whether any file still has writable pages. */
+static bool
+recall_pages(struct gfs *fs)
+{
+	struct glock *gl;
+	bool any = false;
+
+	RB_FOREACH(gl, glock_tree, &fs->glocks)
+		if (gl->type == GL_INODE && gl->lent == GLS_EX) {
+			(void)gl->ops->recall(gl);
+			any = true;
+		}
+	if (any)
+		env_wake_all(fs->env, &fs->gate.wq);
+	return any;
+}
+
+/* Waits until this fiber is alone inside the gate. */
+static int
+await_changes(struct freeze *fz)
+{
+	struct gfs *fs = fz->fs;
+	int error;
+
+	while ((error = interrupted(fz, fs->gate.until)) == 0 &&
+	    (recall_pages(fs) || fs->gate.inside > 1))
+		env_sleep(fs->env, POLL_US);
+	return error;
+}
+
+static int
+finish_changes(struct freeze *fz)
+{
+	struct gfs *fs = fz->fs;
+	int error = await_changes(fz);
+
+	if (error != 0)
+		return error;
+	for (unsigned i = 0; i < DRAINS &&
+	     interrupted(fz, fs->gate.until) == 0 && unlinked_drain(fs);
+	     i++)
+		continue;
+	fs->gate.state = GATE_CLOSED;
+	error = await_changes(fz);
+	if (error != 0)
+		return error;
+	/* No replay will start the walk for files that are open and unlinked. */
+	statfs_note_orphans(fs, true);
+	statfs_settle(fs);
+	return interrupted(fz, fs->gate.until); /* gate.5 */
+}
+
+/* The caller has set gate.until, and calls thaw_here() in any case. */
+static int
+freeze_here(struct freeze *fz)
+{
+	struct gfs *fs = fz->fs;
+	int error = 0;
+
+	fs->gate.state = GATE_CLOSING;
+	fs->gate.since = now(fz);
+	if (gate_try(fs)) {
+		error = finish_changes(fz);
+		gate_leave(fs);
+	}
+	if (error != 0)
+		return error;
+	fs->gate.state = GATE_FROZEN;
+	return log_freeze(fs);
+}
+
+static void
+thaw_here(struct gfs *fs)
+{
+	if (fs->gate.state == GATE_OPEN)
+		return;
+	/* freeze.6; a failure withdraws the mount. */
+	if (fs->gate.state == GATE_FROZEN)
+		(void)log_thaw(fs);
+	fs->gate.state = GATE_OPEN;
+	env_wake_all(fs->env, &fs->gate.wq);
+	statfs_note_orphans(fs, false);
+}
+
+/* Another node's freeze. */
+
+/* freeze.1.  Returns whether the time of that freeze is still running. */
+static bool
+read_terms(struct freeze *fz, uint64_t until)
+{
+	const uint8_t *lvb = fz->terms->lm.lvb;
+	struct gate *g = &fz->fs->gate;
+	struct gholder gh;
+
+	gholder_init(&gh);
+	if (take(fz, GLN_FREEZER, GLS_SH, GLF_NOEXP | GLF_NOCACHE, until,
+		&gh) != 0)
+		return false;
+	if (od_get64(lvb) != 0 && od_get64(lvb) != fz->seen) {
+		fz->seen = od_get64(lvb);
+		g->until =
+		    now(fz) + od_get32(lvb + 8) * UINT64_C(1000) + GRACE_US;
+		snprintf(g->asker, sizeof(g->asker), "%.*s",
+		    LM_LVB_LEN - LVB_HOST, (const char *)lvb + LVB_HOST);
+		sanitize_text(g->asker);
+	}
+	glock_release(&gh);
+	return now(fz) < g->until;
+}
+
+/* Waits for GLN_WRITING in SH, and thaws then or by freeze.5. */
+static void
+regain(struct freeze *fz)
+{
+	struct gfs *fs = fz->fs;
+	int error;
+
+	while (!fs->withdrawn &&
+	    (error = glock_acquire_until(fz->writing, GLS_SH,
+		 GLF_NOEXP | GLF_EXACT, now(fz) + SLICE_US, &fs->gh_freeze)) !=
+		0) {
+		if (error != ETIMEDOUT)
+			env_sleep(fs->env, SLICE_US);
+		/* The next freeze may have begun before the lock came back. */
+		if (gfs_frozen(fs) && now(fz) >= fs->gate.until &&
+		    !read_terms(fz, now(fz) + SLICE_US)) {
+			gfs_log(fs,
+			    "thawed, because %s has not ended its freeze at "
+			    "the time limit: see clustershell -c health there",
+			    fs->gate.asker);
+			thaw_here(fs);
+		}
+		if (fz->stop && !gfs_frozen(fs)) {
+			give_up(fz->writing, 0);
+			break;
+		}
+	}
+	thaw_here(fs);
+}
+
+/* A mount that cannot freeze releases the lock too: freeze.4 tells the asker. */
+static void
+yield(struct freeze *fz)
+{
+	struct gfs *fs = fz->fs;
+
+	fz->yields = true;
+	if (read_terms(fz, UINT64_MAX) && freeze_here(fz) != 0)
+		thaw_here(fs);
+	/* An unmount that came first keeps the lock until its journal is clean. */
+	if (!fz->stop || gfs_frozen(fs)) {
+		glock_release(&fs->gh_freeze);
+		regain(fz);
+	}
+	fz->yields = false;
+}
+
+/* This mount's freeze. */
+
+static int PRINTF_LIKE(3, 4)
+    explain(struct request *r, int error, const char *fmt, ...)
+{
+	va_list ap;
+
+	if (r == NULL || r->why[0] != '\0')
+		return error;
+	va_start(ap, fmt);
+	vsnprintf(r->why, r->whylen, fmt, ap);
+	va_end(ap);
+	return error;
+}
+
+static const char *
+cause_of(const struct gfs *fs, int error)
+{
+	if (fs->withdrawn)
+		return fs->withdraw_why;
+	if (error == ECANCELED)
+		return "the mount is stopping";
+	if (error != ETIMEDOUT && error != EHOSTDOWN)
+		return strerror(error);
+	if (gfs_inquorate(fs))
+		return "this node has no quorum: see clustershell -c status";
+	if (fs->recovering || gfs_absent(fs))
+		return "a lost node awaits its fence or recovery: see "
+		       "clustershell -c status";
+	return "a mount has not finished its changes within the time limit: "
+	       "raise the limit, or see clustershell -c health on every node";
+}
+
+static void
+answer(struct freeze *fz, int error)
+{
+	struct request *r = fz->request;
+
+	if (r == NULL)
+		return;
+	if (error != 0)
+		r->error = explain(r, error, "%s", cause_of(fz->fs, error));
+	r->done = true;
+	fz->request = NULL;
+	env_wake_all(fz->fs->env, &fz->wq);
+}
+
+enum heads {
+	HEADS_FIND,  /* before the freeze, which shortens the search in it */
+	HEADS_CLEAN, /* freeze.4 */
+	HEADS_SAME   /* freeze.6 */
+};
+
+static int
+read_heads(struct freeze *fz, enum heads want)
+{
+	struct gfs *fs = fz->fs;
+	struct log_header h;
+	char why[256];
+	int error = 0;
+
+	if (want != HEADS_SAME) {
+		error = jindex_load(fs, why, sizeof(why));
+		fz->nheads = MIN(fs->njournals, (unsigned)LM_SLOTS_MAX);
+	}
+	for (unsigned i = 0; error == 0 && i < fz->nheads; i++) {
+		error = recovery_head_from(fs, fs->journals[i],
+		    fz->heads[i].blkno, &h);
+		if (error != 0)
+			return explain(fz->request, error,
+			    "journal %u cannot be read: %s", i,
+			    strerror(error));
+		if (want == HEADS_CLEAN && (h.flags & LHF_UNMOUNT) == 0)
+			return explain(fz->request, EBUSY,
+			    "journal %u is not clean, because its mount could "
+			    "not freeze: see that mount's log, and try again",
+			    i);
+		if (want == HEADS_SAME && h.seq != fz->heads[i].seq)
+			return explain(fz->request, ETIME,
+			    "the node with journal %u has thawed early, at the "
+			    "time limit",
+			    i);
+		fz->heads[i].seq = h.seq;
+		fz->heads[i].blkno = h.blkno;
+	}
+	return error;
+}
+
+/* freeze.1, freeze.2, freeze.3 */
+static int
+exclude_others(struct freeze *fz)
+{
+	const unsigned try = GLF_TRY | GLF_NOCACHE;
+	struct gholder gh;
+	int error;
+
+	error = take(fz, GLN_FREEZER, GLS_EX, try | GLF_NOEXP, fz->until,
+	    &fz->gh_terms);
+	if (error == EAGAIN)
+		return explain(fz->request, EBUSY,
+		    "another node is freezing the volume: try again later");
+	if (error == 0)
+		error = read_heads(fz, HEADS_FIND);
+	if (error == 0)
+		error = take(fz, GLN_MOUNT, GLS_EX, GLF_NOEXP | GLF_NOCACHE,
+		    fz->until, &fz->gh_mount);
+	gholder_init(&gh);
+	if (error == 0)
+		error = take(fz, GLN_FREEZE, GLS_EX, try, fz->until, &gh);
+	glock_release(&gh);
+	if (error == EAGAIN)
+		return explain(fz->request, EOPNOTSUPP,
+		    "a node has the volume mounted with a version of mount.gfs "
+		    "that cannot freeze: update that node, or unmount it there");
+	return error;
+}
+
+/* freeze.1.  The conversion to SH publishes the value block. */
+static int
+write_terms(struct freeze *fz)
+{
+	uint8_t *lvb = fz->terms->lm.lvb;
+	struct gate *g = &fz->fs->gate;
+
+	strlcpy(g->asker, fz->host, sizeof(g->asker));
+	g->until = fz->until;
+	od_put64(lvb, fz->id);
+	od_put32(lvb + 8,
+	    (uint32_t)((fz->until - MIN(now(fz), fz->until)) / 1000));
+	memcpy(lvb + LVB_HOST, fz->host, LM_LVB_LEN - LVB_HOST);
+	fz->gh_terms.flags &= ~(unsigned)GLF_NOCACHE;
+	glock_release(&fz->gh_terms);
+	return take(fz, GLN_FREEZER, GLS_SH,
+	    GLF_NOEXP | GLF_EXACT | GLF_NOCACHE, fz->until, &fz->gh_terms);
+}
+
+static int
+freeze_all(struct freeze *fz)
+{
+	struct gfs *fs = fz->fs;
+	int error = exclude_others(fz);
+
+	if (error == 0)
+		error = interrupted(fz, fz->until);
+	if (error == 0)
+		error = write_terms(fz);
+	if (error != 0)
+		return error;
+	glock_release(&fs->gh_freeze);
+	error = take(fz, GLN_WRITING, GLS_EX, 0, fz->until, &fs->gh_freeze);
+	if (error == 0)
+		error = freeze_here(fz);
+	if (error == 0)
+		error = read_heads(fz, HEADS_CLEAN);
+	return error != 0 ? error : interrupted(fz, fz->until);
+}
+
+/* Keeps the volume frozen.  Returns the result for gfs_thaw(). */
+static int
+hold(struct freeze *fz)
+{
+	struct gfs *fs = fz->fs;
+	int error;
+
+	gfs_log(fs, "frozen on all nodes");
+	fz->held = true;
+	answer(fz, 0);
+	while ((error = interrupted(fz, fz->until)) == 0)
+		(void)env_wait(fs->env, &fz->writing->wq, fz->until);
+	fz->held = false;
+	fz->expired = error == ETIMEDOUT;
+	if (fz->request != NULL && !fs->withdrawn)
+		error = read_heads(fz, HEADS_SAME);
+	gfs_log(fs, "thawed%s", fz->expired ? " at the time limit" : "");
+	return fs->withdrawn ? EIO : error;
+}
+
+static void
+ask(struct freeze *fz)
+{
+	struct gfs *fs = fz->fs;
+	int error = freeze_all(fz);
+
+	if (error == 0)
+		error = hold(fz);
+	if (fs->gh_freeze.state == GLS_EX)
+		glock_release(&fs->gh_freeze);
+	thaw_here(fs);
+	glock_release(&fz->gh_mount);
+	glock_release(&fz->gh_terms);
+	fz->asked = fz->end = false;
+	answer(fz, error);
+	if (fs->gh_freeze.gl == NULL)
+		regain(fz);
+}
+
+static void
+freeze_main(void *arg)
+{
+	struct freeze *fz = arg;
+	struct gfs *fs = fz->fs;
+
+	(void)env_set_refusable(true);
+	while (!fz->stop && !fs->withdrawn) {
+		if (fz->asked)
+			ask(fz);
+		else if (fz->writing->demand)
+			yield(fz);
+		else
+			(void)env_wait(fs->env, &fz->writing->wq, UINT64_MAX);
+	}
+	answer(fz, ECANCELED);
+	fz->running = false;
+	env_wake_all(fs->env, &fz->wq);
+}
+
+/* The callers' side. */
+
+/* Hands a request to the fiber.  A caller that leaves early ends the freeze. */
+static int
+submit(struct freeze *fz, struct request *r, uint64_t until)
+{
+	struct gfs *fs = fz->fs;
+	int error = 0;
+
+	fz->request = r;
+	env_wake_all(fs->env, &fz->writing->wq);
+	while (!r->done && error == 0)
+		error =
+		    env_stopped() ? EINTR : env_wait(fs->env, &fz->wq, until);
+	if (r->done)
+		return r->error;
+	fz->request = NULL;
+	freeze_cancel(fs);
+	return explain(r, error, "%s", cause_of(fs, error));
+}
+
+int
+gfs_freeze(struct gfs *fs, uint64_t limit_us, uint64_t *id, char *why,
+    size_t whylen)
+{
+	struct request r = { .why = why, .whylen = whylen };
+	struct freeze *fz = fs->freeze;
+	uint64_t began = env_now(fs->env);
+
+	why[0] = '\0';
+	if (limit_us == 0 || limit_us / 1000 > UINT32_MAX)
+		return explain(&r, EINVAL, "the time limit is out of range");
+	while (fz->yields && now(fz) < began + SETTLED_US)
+		env_sleep(fs->env, POLL_US);
+	if (!fz->running || fz->stop)
+		return explain(&r, EIO, "%s", cause_of(fs, ECANCELED));
+	if (fz->yields || fz->asked)
+		return explain(&r, EBUSY,
+		    "%s has a freeze in progress: wait for its end",
+		    fz->asked ? "this node" : fs->gate.asker);
+	fz->asked = true;
+	fz->expired = false;
+	fz->until = began + limit_us;
+	*id = fz->id = MAX(env_wall_ns(fs->env) / 1000 * LM_SLOTS_MAX + fs->jid,
+	    fz->id + LM_SLOTS_MAX);
+	return submit(fz, &r, fz->until + SETTLED_US);
+}
+
+int
+gfs_thaw(struct gfs *fs, uint64_t id, char *why, size_t whylen)
+{
+	struct request r = { .why = why, .whylen = whylen };
+	struct freeze *fz = fs->freeze;
+
+	why[0] = '\0';
+	if (fs->withdrawn)
+		return explain(&r, EIO, "%s", cause_of(fs, EIO));
+	if (fz->held && !fz->end && (id == 0 || id == fz->id)) {
+		fz->end = true;
+		return submit(fz, &r, UINT64_MAX);
+	}
+	if (id == 0 && fz->yields && gfs_frozen(fs))
+		return explain(&r, EBUSY,
+		    "%s has frozen the volume: run gfs thaw there",
+		    fs->gate.asker);
+	if (fz->expired && (id == 0 || id == fz->id))
+		return explain(&r, ETIME,
+		    "the freeze has ended at its time limit");
+	return explain(&r, ENOENT, "%s",
+	    id == 0 ? "this node has not frozen the volume" :
+		      "the freeze has ended already");
+}
+
+void
+freeze_cancel(struct gfs *fs)
+{
+	struct freeze *fz = fs->freeze;
+
+	if (fz == NULL || !fz->asked)
+		return;
+	fz->end = true;
+	env_wake_all(fs->env, &fz->writing->wq);
+}
+
+int
+freeze_start(struct gfs *fs)
+{
+	struct freeze *fz = calloc(1, sizeof(*fz));
+	int error;
+
+	if (fz == NULL)
+		return ENOMEM;
+	fs->freeze = fz;
+	fz->fs = fs;
+	(void)gethostname(fz->host, sizeof(fz->host) - 1);
+	fz->host[strcspn(fz->host, ".")] = '\0';
+	waitq_init(&fz->wq);
+	waitq_init(&fs->gate.wq);
+	error = glock_get(fs, GL_NONDISK, GLN_FREEZER, &fz->terms);
+	if (error == 0) {
+		fz->terms->ops = &glops_terms;
+		error = glock_get(fs, GL_NONDISK, GLN_WRITING, &fz->writing);
+	}
+	if (error == 0)
+		error = glock_acquire(fz->writing, GLS_SH,
+		    GLF_NOEXP | GLF_EXACT, &fs->gh_freeze);
+	if (error != 0)
+		return error;
+	fz->running = env_spawn(fs->env, freeze_main, fz, "freeze") != NULL;
+	return fz->running ? 0 : ENOMEM;
+}
+
+/* freeze.7 */
+void
+freeze_stop(struct gfs *fs)
+{
+	struct freeze *fz = fs->freeze;
+
+	if (fz == NULL)
+		return;
+	fz->stop = true;
+	if (gfs_frozen(fs) && fz->yields && !fs->withdrawn)
+		gfs_log(fs, "the unmount waits until %s thaws the volume",
+		    fs->gate.asker);
+	while (fz->running) {
+		env_wake_all(fs->env, &fz->writing->wq);
+		(void)env_wait(fs->env, &fz->wq, UINT64_MAX);
+	}
+	glock_put(fz->writing);
+	glock_put(fz->terms);
+	fs->freeze = NULL;
+	free(fz);
+}
