@@ -10,6 +10,7 @@ $(call archive,clusterd/libcore.a,$(CORE_SRCS))
 $(call prog,sbin/mount.clusterd,clusterd/parent/mount_clusterd.c clusterd/parent/cover.c clusterd/base/log.c clusterd/base/procfs.c $(CONF_SRCS),$(O)/clusterd/libcore.a -lsodium -lyaml)
 INSTALL_SBIN += $(O)/sbin/mount.clusterd
 include clusterd/libclusterd/libclusterd.mk
+include clusterd/libdlm/libdlm.mk
 include clusterd/kdlm/kdlm.mk
 include clusterd/corosync/rings.mk clusterd/corosync/corosync.mk
 include clusterd/capture/capture.mk

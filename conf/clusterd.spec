@@ -12,6 +12,8 @@
 %bcond_without provider
 # A provider needs its libraries only where the service that it asks is installed.
 %global __requires_exclude_from ^%{_sbindir}/clusterd-provider-.*$
+# Our libdlm is private: it must not satisfy a dependency on the system's.
+%global __provides_exclude_from ^%{_libdir}/clusterd/.*$
 
 Name:		clusterd
 Version:	0.1.0
@@ -71,6 +73,15 @@ Requires:	libclusterd0%{?_isa} = %{version}-%{release}
 %description -n libclusterd-devel
 The headers of libclusterd, and the manuals of its functions.
 
+%package libdlm
+Summary:	libdlm for lvmlockd and others, without the kernel's DLM
+Requires:	clusterd = %{version}-%{release}
+
+%description libdlm
+Programs that are linked with libdlm, such as lvmlockd, run unmodified on the
+lock manager of clusterd.  The libraries are in a private directory, and the
+command clusterd-libdlm selects them.
+
 %prep
 %setup -q
 
@@ -89,7 +100,7 @@ export CFLAGS="%{optflags}"
 # libgfs has no header, and no program in the packages loads it.
 rm %{buildroot}%{_libdir}/libgfs.so.0
 # Before 4.17, rpm finds the dependencies of executable files only.
-chmod 755 %{buildroot}%{_libdir}/libclusterd.so.0
+chmod 755 %{buildroot}%{_libdir}/libclusterd.so.0 %{buildroot}%{_libdir}/clusterd/*
 
 # Nothing is enabled, started or restarted: the operator decides when.
 %post
@@ -112,6 +123,9 @@ if [ "$1" -eq 0 ]; then
 	[ ! -d /run/systemd/system ] || systemctl daemon-reload || :
 fi
 
+%preun libdlm
+[ "$1" -ne 0 ] || systemctl --no-reload --quiet disable clusterd-lvmlockd.service || :
+
 %post -n libclusterd0 -p /sbin/ldconfig
 
 %postun -n libclusterd0 -p /sbin/ldconfig
@@ -130,6 +144,15 @@ fi
 %{_prefix}/lib/udev/rules.d/*
 %{_datadir}/bash-completion
 %{_mandir}/man[578]/*
+%exclude %{_sbindir}/clusterd-libdlm
+%exclude %{_prefix}/lib/systemd/system/clusterd-lvmlockd.service
+%exclude %{_mandir}/man8/clusterd-libdlm.8*
+
+%files libdlm
+%{_libdir}/clusterd
+%{_sbindir}/clusterd-libdlm
+%{_prefix}/lib/systemd/system/clusterd-lvmlockd.service
+%{_mandir}/man8/clusterd-libdlm.8*
 
 %files -n libclusterd0
 %license LICENSE

@@ -9,6 +9,8 @@ tmpfilesdir	?= $(prefix)/lib/tmpfiles.d
 udevdir		?= $(prefix)/lib/udev/rules.d
 docdir		?= $(prefix)/share/doc/clusterd
 completionsdir	?= $(prefix)/share/bash-completion/completions
+# Our libdlm must stay out of the search path of ld.so(8).
+pkglibdir	?= $(libdir)/clusterd
 # mount(8) and umount(8) search for their helpers only here.
 helperdir	?= /sbin
 # firewalld reads services from these two folders only.
@@ -35,12 +37,15 @@ product: $(INSTALL_SBIN) $(INSTALL_BIN) $(INSTALL_LIB)
 install: product
 	$(INSTALL) -d $(addprefix $(DESTDIR),$(sbindir) $(bindir) $(libdir)/pkgconfig \
 	    $(includedir) $(unitdir) $(sysusersdir) $(tmpfilesdir) $(udevdir) $(docdir) $(completionsdir) \
-	    $(generatordir) $(firewalldir) $(sysconfdir)/cluster \
+	    $(generatordir) $(firewalldir) $(pkglibdir) $(sysconfdir)/cluster \
 	    $(addprefix $(mandir)/man,3 5 7 8))
 	$(INSTALL) -m 755 $(INSTALL_SBIN) $(DESTDIR)$(sbindir)
 	$(INSTALL) -m 755 $(INSTALL_BIN) $(DESTDIR)$(bindir)
-	$(INSTALL) -m 644 $(INSTALL_LIB) $(DESTDIR)$(libdir)
+	$(INSTALL) -m 644 $(filter %.so.0,$(INSTALL_LIB)) $(DESTDIR)$(libdir)
 	ln -sf libclusterd.so.0 $(DESTDIR)$(libdir)/libclusterd.so
+	$(INSTALL) -m 644 $(filter %.so.3,$(INSTALL_LIB)) $(DESTDIR)$(pkglibdir)
+	$(INSTALL) -m 755 $(filter %/clusterd-libdlm,$(INSTALL_LIB)) $(DESTDIR)$(pkglibdir)
+	ln -sfr $(DESTDIR)$(pkglibdir)/clusterd-libdlm $(DESTDIR)$(sbindir)/clusterd-libdlm
 	$(INSTALL) -m 644 $(INSTALL_HDR) $(DESTDIR)$(includedir)
 	$(INSTALL) -m 644 README.md CHANGES.md $(INSTALL_CONF) $(DESTDIR)$(docdir)
 	$(INSTALL) -m 644 $(wildcard conf/*.xml) $(DESTDIR)$(firewalldir)

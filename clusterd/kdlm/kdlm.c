@@ -160,8 +160,8 @@ guard_failed(void *arg, int error, const char *why)
 		return;
 	}
 	log_warnx("lockspace %s: refused, because %s", t->name,
-	    error == EPROTO ? "mount.gfs has a volume of this name mounted on "
-			      "another node: unmount it there first" :
+	    error == EPROTO ? "mount.gfs or a program on clusterd's libdlm "
+			      "uses this name: unmount or release it first" :
 			      why);
 	refuse(t->name, error);
 	t->over = t->parts = true;

@@ -26,6 +26,7 @@ BEGIN {
 	    "shared state engine selffence reload parent .")
 	order("clusterd", "libclusterd", base)
 	order("clusterd", "kdlm", base config lib)
+	order("clusterd", "libdlm", base lib "clusterd/core/lock")
 	order("clusterd", "provider", base config)
 	order("clusterd", "corosync", base config "clusterd/shared")
 	order("clusterd", "metrics", base lib "shell/ui shell/health")

@@ -22,6 +22,9 @@ installed_body() {
 	    share/man/man8/fence_pacemaker.8 lib/firewalld/services/clusterd.xml; do
 		atf_check test -s root/usr/$f
 	done
+	# Only clusterd-libdlm finds our libdlm.
+	atf_check -o inline:'root/usr/lib/clusterd\nroot/usr/lib/clusterd\n' \
+	    find root -name 'libdlm*' -printf '%h\n'
 	atf_check -o match:"^Version:.${version%%+*}\$" cat $SRC/conf/clusterd.spec
 	export PKG_CONFIG_LIBDIR=$root/usr/lib/pkgconfig PKG_CONFIG_SYSROOT_DIR=$root
 	cat >x.c <<-EOF

@@ -19,13 +19,13 @@ case ${1:-} in
 deb)
 	install="dpkg -i $top/build/deb/*.deb"
 	upgrade=$install
-	remove="dpkg -r clusterd libclusterd0 libclusterd-dev"
+	remove="dpkg -r clusterd clusterd-libdlm libclusterd0 libclusterd-dev"
 	list="dpkg -L clusterd"
 	;;
 rpm)
 	install="rpm -i --nodeps $top/build/rpm/*.rpm"
 	upgrade="rpm --reinstall --nodeps $top/build/rpm/*.rpm"
-	remove="rpm -e clusterd libclusterd0 libclusterd-devel"
+	remove="rpm -e clusterd clusterd-libdlm libclusterd0 libclusterd-devel"
 	list="rpm -ql clusterd"
 	;;
 *)
@@ -113,6 +113,19 @@ start() {
 	on alpha 'echo hello >/srv/data/file'
 }
 
+# No volume group is started, so no persistent lock binds the machine.
+libdlm() {
+	on alpha 'if ldconfig -p | grep clusterd/libdlm; then exit 1; fi'
+	command -v lvmlockd >/dev/null || return 0
+	# shellcheck disable=SC2016 # the node expands it
+	on alpha 'systemctl enable --now clusterd-lvmlockd
+	    pid=$(systemctl show -p MainPID --value clusterd-lvmlockd)
+	    grep clusterd/libdlm_lt.so.3 /proc/$pid/maps
+	    grep -x demo /proc/$pid/root/sys/kernel/config/dlm/cluster/cluster_name
+	    lvmlockctl --info
+	    systemctl disable --now clusterd-lvmlockd'
+}
+
 upgrade() {
 	on gamma "exec 3</srv/data/file
 	    before=\$(systemctl show -p MainPID clusterd)
@@ -138,7 +151,7 @@ removal() {
 
 trap '"$lab" down' EXIT
 trap 'exit 130' INT TERM
-for step in machines installation firewall start upgrade removal; do
+for step in machines installation firewall start libdlm upgrade removal; do
 	echo "== $step"
 	$step
 done

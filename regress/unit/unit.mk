@@ -1,6 +1,7 @@
 # Unit tests, in a folder for each part of the product.
 $(call archive,regress/unit/shell.a,$(call sources,shell/*))
 $(call archive,regress/unit/kdlm.a,$(call sources,clusterd/kdlm,kdlm.c main.c))
+$(call archive,regress/unit/libdlm.a,$(LIBDLM_SRCS) clusterd/libdlm/threads.c)
 
 SRCS_engine_test := clusterd/shared/heap.c
 SRCS_memory_test := clusterd/shared/heap.c
@@ -15,5 +16,6 @@ LDFLAGS_gateway_test := $(GATEWAY_LIBS) $(TEST_LIBS)
 
 $(call tests,regress/unit/shell,$(O)/regress/unit/shell.a $(TEST_LIBS))
 $(call tests,regress/unit/kdlm,$(O)/regress/unit/kdlm.a $(TEST_LIBS))
-$(call tests,$(filter-out %/shell %/kdlm,$(wildcard regress/unit/*)),\
+$(call tests,regress/unit/libdlm,$(O)/regress/unit/libdlm.a $(TEST_LIBS))
+$(call tests,$(filter-out %/shell %/kdlm %/libdlm,$(wildcard regress/unit/*)),\
     $(TEST_LIBS))
