@@ -9,6 +9,7 @@ $(call tests,regress/gfs,$(O)/regress/rig/gfs.a $(O)/regress/gfs/mount.a \
     $(GFS_TOOL_LIBS))
 $(foreach p,differ setidrace,\
     $(call prog,regress/gfs/mounted/$(p),regress/gfs/mounted/$(p).c,))
+$(call prog,regress/gfs/mounted/guarded,regress/gfs/mounted/guarded.c,$(GFS_TOOL_LIBS))
 
 # Tests find this script beside themselves, wherever the build is.
 $(filter $(O)/regress/gfs/%,$(TESTS)): | $(O)/regress/interop/kernel-gfs2

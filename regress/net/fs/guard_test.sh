@@ -1,0 +1,244 @@
+#! /usr/bin/env atf-sh
+# SPDX-License-Identifier: ISC
+# Copyright (c) 2026 The clusterd authors
+#
+# Proves that mkfs.gfs and gfs tune refuse a volume that any node has mounted,
+# and name the node; that they accept a copy of it; and that no mount starts
+# while a tool runs.  gfs/mounted/mkfs_test.sh has the users on one machine.
+
+SRC=@SRC@
+O=@O@
+# shellcheck source=/dev/null
+. "$SRC/regress/rig/net/labs.sh"
+# shellcheck source=/dev/null
+. "$SRC/regress/rig/net/old.sh"
+
+SOCKET=/run/clusterd/control.sock
+UUID=01234567-89ab-cdef-0123-456789abcdef
+
+# start LAB OPTION...: sets V to the volume.
+start() {
+	up "$@" --size 64 --links 1
+	quorate
+	V=$(cat "$D/loop")
+}
+
+on() {
+	node=$1
+	shift
+	"$L" sh "$node" -- "$@"
+}
+
+# tunes NODE DEVICE OPTION...
+tunes() {
+	node=$1
+	shift
+	atf_check "$L" sh "$node" -- "$O/sbin/gfs" tune -U $UUID "$@"
+}
+
+# refuses NODE TEXT DEVICE OPTION...
+refuses() {
+	node=$1 text=$2
+	shift 2
+	atf_check -s exit:1 -e "match:$text" \
+	    "$L" sh "$node" -- "$O/sbin/gfs" tune -L demo:wrong "$@"
+	atf_check -o match:'^Lock protocol: lock_dlm' -o not-match:wrong \
+	    "$O/sbin/gfs" tune -l "$1"
+}
+
+# mount_fails NODE TEXT [BUILD]
+mount_fails() {
+	atf_check -s exit:32 -e "match:$2" "$L" sh "$1" -- \
+	    "${3:-$O}/sbin/mount.gfs" "$V" /srv/data -o socket=$SOCKET
+}
+
+# tool NODE: starts guarded.c there, and waits until it has the volume.
+tool() {
+	rm -f begin write tool.out
+	on "$1" env -C "$PWD" "$O/regress/gfs/mounted/guarded" "$V" $SOCKET \
+	    >tool.out 2>&1 &
+	job=$!
+	eventually 60 grep -x open tool.out || atf_fail "$(cat tool.out)"
+}
+
+tool_begins() {
+	touch begin
+	eventually 60 grep -x begun tool.out || atf_fail "$(cat tool.out)"
+}
+
+lab_and_copies() {
+	cleanup
+	found=$?
+	detach copy.img || found=1
+	return "$found"
+}
+
+atf_test_case mounted cleanup
+mounted_head() { needs 240 mkfs.gfs2 fsck.gfs2 losetup; }
+mounted_body() {
+	start guard-mounted -n 2 --fencing manual
+	atf_check -o match:'"demo:data"' "$L" sh beta -- \
+	    "$O/sbin/mkfs.gfs" -O --config "$D/cluster.yaml" data
+	atf_check -o ignore -e ignore "$L" mount alpha
+	atf_check "$L" sh alpha -- sh -c 'echo kept >/srv/data/f; sync /srv/data/f'
+	refuses beta 'demo:data is in use on alpha: unmount it there$' "$V" --alone
+	atf_check -s exit:255 -e match:'in use on alpha' "$L" sh beta -- \
+	    "$O/sbin/mkfs.gfs" -O -p lock_nolock "$V"
+	# A copy is accepted, beside the mount and on another node.
+	cp --sparse=always "$D/volume.img" copy.img
+	tunes alpha "$PWD/copy.img"
+	tunes beta "$PWD/copy.img"
+	atf_check -o inline:'kept\n' "$L" sh alpha -- cat /srv/data/f
+	atf_check "$L" umount alpha
+	# Mounts and other tools fail while a tool runs, also before it writes.
+	tool beta
+	mount_fails alpha 'is working on the volume'
+	tool_begins
+	mount_fails alpha 'is running on the volume'
+	touch write
+	wait "$job" || atf_fail "$(cat tool.out)"
+	tunes alpha "$V"
+	atf_check -o ignore -e ignore fsck.gfs2 -n "$V"
+}
+mounted_cleanup() { lab_and_copies; }
+
+atf_test_case hidden cleanup
+hidden_head() { needs 400 mkfs.gfs2 losetup; }
+hidden_body() {
+	start guard-hidden -n 3 --fencing manual
+	# A reader leaves no mark, and cannot prove that a device is a copy.
+	atf_check "$L" sh alpha -- "$O/sbin/mount.gfs" "$V" /srv/data -o socket=$SOCKET,ro
+	refuses beta 'in use on alpha' "$V" --alone
+	atf_check -o ignore -e ignore "$L" mount gamma
+	refuses beta 'in use on alpha, gamma' "$V"
+	# A second path on a member: only the mount can tell that it is its disk.
+	atf_check "$L" sh gamma -- mount -t tmpfs none /sys/block
+	refuses gamma 'in use on alpha, gamma: unmount it there$' "$D/volume.img"
+	# A copy that is mounted under another name.
+	cp --sparse=always "$D/volume.img" copy.img
+	copy=$(losetup --find --show copy.img) || atf_skip "no loop device"
+	atf_check "$L" sh beta -- \
+	    "$O/sbin/mount.gfs" "$copy" /srv/data -o socket=$SOCKET,locktable=demo:snap
+	refuses gamma 'demo:snap is in use on beta' "$copy" --alone
+	atf_check "$L" umount beta
+	# Without a superblock, the name that mkfs.gfs is given counts.
+	dd if=/dev/zero of="$V" bs=4096 seek=16 count=1 oflag=direct status=none
+	atf_check -s exit:255 -e match:'in use on alpha, gamma' "$L" sh beta -- \
+	    "$O/sbin/mkfs.gfs" -O -t demo:data "$V"
+}
+hidden_cleanup() { lab_and_copies; }
+
+atf_test_case lost cleanup
+lost_head() { needs 400 mkfs.gfs2 losetup; }
+lost_body() {
+	start guard-lost -n 3 --fencing manual
+	atf_check -o ignore -e ignore "$L" mount gamma
+	atf_check -o ignore "$L" kill gamma
+	says alpha 'gamma: lost'
+	refuses alpha 'node gamma is lost and not fenced' "$V" --alone
+	atf_check -o ignore -e ignore "$L" sh alpha -- "$CS" --yes -c "fence confirm gamma"
+	# The cluster knows the group of the dirty journal.
+	eventually 60 on alpha "$O/sbin/gfs" tune -U $UUID "$V" ||
+	    atf_fail "the volume stays refused"
+	# A mount by another path takes the lock space from a tool.
+	tool beta
+	refuses alpha 'in use on beta.*let its' "$V"
+	on beta "$O/sbin/mount.gfs" "$V" /srv/data -o socket=$SOCKET 2>mount.err &&
+	    atf_fail "it has mounted"
+	cp --sparse=always "$D/volume.img" copy.img
+	on beta "$O/sbin/mount.gfs" "$PWD/copy.img" /srv/data -o socket=$SOCKET &
+	says beta 'waits to mount the volume'
+	touch begin
+	wait "$job" && atf_fail "the tool went on"
+	atf_check -o match:'lock on the volume is lost' cat tool.out
+	wait $! || atf_fail "the copy was not mounted"
+	atf_check "$L" umount beta
+	# The daemon ends while the tool writes.
+	tool beta
+	tool_begins
+	atf_check "$L" sh beta -- pkill -KILL -x clusterd
+	eventually 60 sh -c "! $L sh beta -- pgrep -x clusterd" ||
+	    atf_fail "clusterd does not end"
+	says alpha 'beta: lost'
+	touch write
+	wait "$job" && atf_fail "the tool went on"
+	atf_check -o match:'lock on the volume is lost' cat tool.out
+	atf_check -o match:fsck_dlm "$O/sbin/gfs" tune -l "$V"
+	# Neither node can ask its cluster now.
+	atf_check -s exit:255 -e match:'cannot be asked.*--alone' "$L" sh beta -- \
+	    "$O/sbin/mkfs.gfs" -O -t demo:data "$V"
+	eventually 60 sh -c "$L sh alpha -- $CS --json -c status | grep '\"quorate\": *false'" ||
+	    atf_fail "alpha keeps its quorum"
+	atf_check -s exit:255 -e match:'quorum' "$L" sh alpha -- \
+	    "$O/sbin/mkfs.gfs" -O -t demo:data "$V"
+}
+lost_cleanup() { lab_and_copies; }
+
+# A cluster from a copy of the configuration has the volume, or had it.
+atf_test_case stranger cleanup
+stranger_head() { needs 240 mkfs.gfs2 losetup; }
+stranger_body() {
+	start guard-one -n 1 --fencing manual
+	atf_check -o ignore -e ignore env LAB=guard-two "$L" up -n 1 --fencing manual --no-fs
+	atf_check -o ignore env LAB=guard-two "$L" wait quorate 30
+	# Its own loop device hides the mount, as another machine would.
+	cp --sparse=always "$D/volume.img" copy.img
+	atf_check env LAB=guard-two "$L" sh alpha -- \
+	    "$O/sbin/mount.gfs" "$PWD/copy.img" /srv/data -o socket=$SOCKET
+	atf_check dd if=copy.img of="$V" bs=1M count=20 oflag=direct status=none
+	refuses alpha 'another cluster.*last writer was machine .*--alone' "$V"
+	atf_check "$L" sh alpha -- "$O/sbin/mount.gfs" "$V" /srv/data -o lockproto=lock_nolock
+	atf_check "$L" sh alpha -- touch /srv/data/f
+	atf_check "$L" umount alpha
+	refuses alpha "journal 0 was last written by the kernel's.*--alone" "$V"
+	tunes alpha "$V" --alone
+	atf_check -o ignore -e ignore "$L" mount alpha
+	atf_check "$L" umount alpha
+	tunes alpha "$V" -L other:data
+	refuses alpha 'belongs to cluster "other".*--alone' "$V"
+}
+stranger_cleanup() {
+	LAB=guard-two "$L" down
+	lab_and_copies
+}
+
+# earlier RELEASE: its mounts are seen, and cannot start beside a tool; and the
+# tools work with its daemon.
+earlier() {
+	old "$1"
+	up "guard-$1" -n 2 --size 64 --links 1 --fencing manual --no-start
+	version alpha "$1"
+	for n in alpha beta; do
+		atf_check -o ignore -e ignore "$L" start $n
+	done
+	quorate beta
+	V=$(cat "$D/loop")
+	tool beta
+	mount_fails alpha 'mounting is disabled' "$OLD"
+	touch begin write
+	wait "$job" || atf_fail "$(cat tool.out)"
+	atf_check -o ignore -e ignore "$L" mount alpha
+	refuses beta 'in use on alpha' "$V" --alone
+	refuses alpha 'mounted on this machine' "$V" --alone
+	atf_check "$L" umount alpha
+	atf_check -o ignore -e ignore "$L" mount beta
+	refuses alpha 'in use on beta' "$V" --alone
+	atf_check "$L" umount beta
+	tunes alpha "$V"
+}
+
+atf_test_case first cleanup
+first_head() { needs 900 mkfs.gfs2 losetup; }
+first_body() { earlier first; }
+first_cleanup() { cleanup; }
+
+atf_test_case second cleanup
+second_head() { needs 900 mkfs.gfs2 losetup; }
+second_body() { earlier second; }
+second_cleanup() { cleanup; }
+
+atf_init_test_cases() {
+	for name in mounted hidden lost stranger first second; do
+		atf_add_test_case $name
+	done
+}
