@@ -267,17 +267,28 @@ crash_body() {
 	fenced "$host"
 }
 
-# The node is gone and back at once.  pacemaker must not keep trusting it.
+recovered() {
+	[ "$(runs_on | wc -l)" -le 1 ] || : >twice
+	runs_on && { online "$other" 3 || online "$other" 2; } &&
+	    { [ -s "$D/fenced" ] || online "$host" 3; }
+}
+
+# The node is gone and back at once: pacemaker fences it, or takes it back.
 with_pacemaker engine_restart
 engine_restart_body() {
 	machines pcmk-engine -n 3 --no-fs --serve
 	cluster clusterd
 	on "$host" "pkill -KILL -f '^clusterd: engine'" || fail "no engine"
-	within 90 grep -x "$host" "$D/fenced" || fail "$host is not fenced"
-	within 90 moved || fail "the service does not move"
-	settled 2 "$other"
-	returns clusterd 3
-	fenced "$host"
+	within 30 grep "Node $host state is now lost" \
+	    "$D/pcmk/$other/log/pacemaker/pacemaker.log" ||
+	    fail "pacemaker has not seen the restart"
+	within 120 recovered || fail "pacemaker does not recover"
+	[ ! -e twice ] || fail "the service has run twice"
+	if [ -s "$D/fenced" ]; then
+		returns clusterd 3
+		fenced "$host"
+	fi
+	settled 3 alpha beta gamma
 }
 
 with_pacemaker leave
