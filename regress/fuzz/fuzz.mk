@@ -8,14 +8,14 @@
 FUZZ_SECONDS	?= 60
 FUZZ_TARGETS	:= datagram peer ordered client msg conf confmsg store ondisk corosync \
 		   clmsg fence journal qdevice qdisk witness words metadata capture provider rings
-FUZZ_TARGETS	+= $(if $(HAVE_QB),channel)
+FUZZ_TARGETS	+= deadlock $(if $(HAVE_QB),channel)
 TARGETS		?= $(FUZZ_TARGETS)
 
 # The additional sources and libraries of each target.
 FUZZ_RIG	:= regress/rig/core/rig.c clusterd/base/log.c
 FUZZ_CONF	:= $(filter clusterd/config/conf% $(addprefix clusterd/base/,address.c buf.c \
 		   transport.c watchdog_rules.c),$(CORE_SRCS))
-FUZZ_CORE	:= datagram peer ordered client qdevice
+FUZZ_CORE	:= datagram peer ordered client qdevice deadlock
 $(foreach t,$(FUZZ_CORE),$(eval FUZZ_SRCS_$(t) := $(FUZZ_RIG) $(CORE_SRCS)))
 FUZZ_SRCS_msg	:= $(FUZZ_RIG) $(CORE_SRCS) clusterd/base/msg.c clusterd/base/lock_batch.c
 FUZZ_SRCS_conf	:= $(CONF_SRCS) $(FUZZ_CONF) clusterd/base/log.c

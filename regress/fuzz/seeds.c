@@ -17,6 +17,7 @@
 
 #include "core/view/qdevice.h"
 #include "core/link/link_int.h"
+#include "core/lock/dlm_wire.h"
 #include "core/order/order_internal.h"
 #include "regress/rig/core/rig.h"
 
@@ -474,6 +475,43 @@ asks(void)
 		    says[i].len);
 }
 
+/* A member's answers that show a cycle, and a coordinator's questions. */
+static void
+searches(void)
+{
+	static const struct {
+		uint8_t kind, len, data[80];
+	} says[] = { { SK_NAMES, 9, "\0\0\0\0\1\0\2\1y" },
+		/* A conversion, a request and a holder, all of node 2. */
+		{ SK_QUEUES, 71,
+		    { [10] = 3,
+			[12] = 2,
+			[25] = 4,
+			6,
+			[32] = 2,
+			[46] = 6,
+			[52] = 2,
+			[65] = 4 } },
+		{ SK_OWNERS, 75,
+		    { 5, [8] = 1, [25] = 7, [33] = 2, [47] = 9, [50] = 7,
+			[58] = 1, [72] = 8 } },
+		{ SK_ASK_NAMES, 1, "\1" }, { SK_ASK_QUEUES, 6, "\0\0\0\1\1x" },
+		{ SK_ASK_OWNERS, 26,
+		    { [3] = 1, [11] = 2, [19] = 1, [24] = 4 } },
+		{ SK_VICTIM, 27,
+		    { [3] = 1, [11] = 2, [19] = 1, [25] = 1, 'c' } },
+		{ SK_WAKE, 0, "" } };
+	struct wbuf w;
+
+	wbuf_init(&w, SEED_MAX);
+	for (unsigned i = 0; i < NITEMS(says); i++) {
+		rig_put(&w, says[i].kind, 0, says[i].data, says[i].len);
+		rig_put(&w, 0, 0, "", 0);
+	}
+	save("deadlock", "search", &w);
+	wbuf_free(&w);
+}
+
 static void
 configuration(const char *path)
 {
@@ -641,6 +679,7 @@ main(int argc, char *argv[])
 	beats();
 	relays();
 	asks();
+	searches();
 	state();
 	blocks("before", 20, true, false);
 	blocks("asked", 40, false, false);

@@ -62,13 +62,16 @@ early_draw(struct sim *s)
 unsigned
 early_resources(const struct sim *s)
 {
+	if (world_is(s, WORLD_OWNERS))
+		return 4;
 	return world_is(s, WORLD_EARLY) && s->seed % 3 != 0 ? SIM_RESOURCES : 4;
 }
 
 bool
 early_only_locks(const struct sim *s)
 {
-	return world_is(s, WORLD_EARLY) && s->seed % 11 != 0;
+	return world_is(s, WORLD_OWNERS) ||
+	    (world_is(s, WORLD_EARLY) && s->seed % 11 != 0);
 }
 
 bool

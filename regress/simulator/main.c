@@ -19,7 +19,7 @@
 
 struct sums {
 	uint64_t runs, failed, steps, packets, views, grants, messages, kills;
-	uint64_t basts, values, owners, usec;
+	uint64_t basts, values, owners, victims, usec;
 	uint64_t detect, settle, stale; /* the longest, us */
 };
 
@@ -36,6 +36,7 @@ add_up(struct sums *t, const struct sim *s)
 	t->basts += s->basts;
 	t->values += s->values;
 	t->owners += s->owners;
+	t->victims += s->victims;
 	t->usec += s->now;
 	t->detect = s->detect_us;
 	t->settle = s->settle_us;
@@ -56,6 +57,7 @@ sums_add(struct sums *t, const struct sums *one)
 	t->basts += one->basts;
 	t->values += one->values;
 	t->owners += one->owners;
+	t->victims += one->victims;
 	t->usec += one->usec;
 	t->detect = MAX(t->detect, one->detect);
 	t->settle = MAX(t->settle, one->settle);
@@ -188,13 +190,13 @@ run_many(const struct sim *proto, uint64_t count, unsigned jobs,
 	    (double)t.stale / 1e3);
 	printf("%llu seeds passed, %llu failed: %.0f simulated s, %llu steps, "
 	       "%llu datagrams, %llu views, %llu grants, %llu values, "
-	       "%llu messages, %llu fences, %llu owners\n",
+	       "%llu messages, %llu fences, %llu owners, %llu victims\n",
 	    (unsigned long long)t.runs, (unsigned long long)t.failed,
 	    (double)t.usec / 1e6, (unsigned long long)t.steps,
 	    (unsigned long long)t.packets, (unsigned long long)t.views,
 	    (unsigned long long)t.grants, (unsigned long long)t.values,
 	    (unsigned long long)t.messages, (unsigned long long)t.kills,
-	    (unsigned long long)t.owners);
+	    (unsigned long long)t.owners, (unsigned long long)t.victims);
 	return t.failed == 0 && t.runs == count ? 0 : 1;
 }
 

@@ -74,7 +74,7 @@ service_open(struct sim *s, unsigned node, struct sim_client *c)
 {
 	struct sim_service *v;
 
-	if (s->race)
+	if (s->race || world_is(s, WORLD_OWNERS))
 		return;
 	v = calloc(1, sizeof(*v));
 	ASSERT(v != NULL);

@@ -46,6 +46,16 @@ sim-soak-any: $(O)/regress/sim
 sim-soak-early: $(O)/regress/sim
 	$(O)/regress/sim -w -W any,early -s $(FIRST) -j $(JOBS) -k -c $(SEEDS)
 
+# sim-soak-locks: short runs in which owners deadlock.  Each set of options begins
+# with its twentieths of SEEDS.
+.PHONY: sim-soak-locks
+sim-soak-locks: $(O)/regress/sim
+	@status=0; for p in '13 -n 3 -W owners' '3 -n 3 -W owners,early' \
+	    '3 -n 3 -w -W any,owners' '1 -n 4 -W owners,twospaces,hot'; do \
+		$(O)/regress/sim $${p#* } -T 2 -s $(FIRST) -j $(JOBS) -k \
+		    -c $$((($(SEEDS) * $${p%% *} + 19) / 20)) || status=1; \
+	done; exit $$status
+
 # sim-soak-admin: three nodes and a random administrator.
 sim-soak-admin: $(O)/regress/sim
 	$(O)/regress/sim -W revise -n 3 -s $(FIRST) -j $(JOBS) -k -c $(SEEDS)

@@ -116,6 +116,17 @@ slow_fences_body() {
 	    $SIM -W early -n 3 -T 1 -v
 }
 
+# Owners deadlock, and the search ends their cycles.
+atf_test_case deadlocks
+deadlocks_body() {
+	seeds 1 100 -W owners -n 3 -T 2
+	seeds 1 30 -W owners,early -n 3 -T 2
+	seeds 1 30 -w -W any,owners -n 3 -T 2
+	[ -z "$remaining" ] || return 0
+	atf_check -o match:' [1-9][0-9]* victims$' \
+	    $SIM -W owners,twospaces -n 4 -T 2 -c 3
+}
+
 # All members change over to another cluster.yaml, together or not at all.
 atf_test_case change_over
 change_over_body() {
@@ -254,6 +265,7 @@ atf_init_test_cases() {
 	atf_add_test_case kernels
 	atf_add_test_case rings
 	atf_add_test_case slow_fences
+	atf_add_test_case deadlocks
 	atf_add_test_case change_over
 	atf_add_test_case provider
 	atf_add_test_case stops

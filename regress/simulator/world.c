@@ -7,7 +7,7 @@
  * turns it on.
  */
 
-#include "sim.h"
+#include "owners.h"
 
 #define SLEW (1000000 / 12) /* ppm */
 
@@ -96,6 +96,8 @@ static const struct {
 	[WORLD_EARLY] = { "early", false },
 	/* Each node has a membership provider that lies, lags and dies. */
 	[WORLD_PROVIDER] = { "provider", false },
+	/* Clients name owners, and deadlock (owners.c). */
+	[WORLD_OWNERS] = { "owners", false },
 };
 
 const char *
@@ -319,6 +321,7 @@ world_heard(struct sim *s, const struct sim_event *e)
 void
 world_stepped(struct sim *s, unsigned i)
 {
+	chk_owners_step(s);
 	if (i == s->seed % s->n && chance(s, WORLD_SLOWNODE, 300))
 		node_pause(s, i, draw(s, WORLD_SLOWNODE, 1 * MS, 50 * MS));
 }
@@ -339,6 +342,7 @@ world_traced(struct sim *s, unsigned i, const char *line)
 	bool fences = strstr(line, "must be fenced") != NULL;
 	struct sim_event *e;
 
+	chk_owners_line(s, i, line);
 	if (!world_is(s, WORLD_HOT) ||
 	    (strstr(line, "lockspace ") == NULL &&
 		strstr(line, "view ") == NULL && strstr(line, "fence") == NULL))
