@@ -14,13 +14,14 @@ O=@O@
 SOCKET=/run/clusterd/control.sock
 LOCKER=$O/regress/rig/net/locker
 
+# begins [NODES]
 begins() {
-	up "orphans$$" -n 3 --no-fs --fencing manual
-	for n in alpha beta gamma; do
-		atf_check "$L" harmless $n
+	up "orphans$$" -n "${1:-3}" --no-fs --fencing manual
+	for n in $(lab nodes); do
+		atf_check "$L" harmless "$n"
 		atf_check -o not-inline:"$(readlink /proc/self/ns/pid)\n" \
-		    "$L" sh $n -- readlink /proc/self/ns/pid
-		atf_check "$L" sh $n -- test ! -f /proc/sysrq-trigger
+		    "$L" sh "$n" -- readlink /proc/self/ns/pid
+		atf_check "$L" sh "$n" -- test ! -f /proc/sysrq-trigger
 	done
 	quorate
 }
@@ -104,17 +105,8 @@ adopted_body() {
 	gives "ok" alpha purge,vg,0
 	shows alpha lockspaces 'all(.joined | not)'
 
-	# The engine must not answer the adopter before it has seen the exit.
-	behind adopter alpha open,vg,k hold
-	said adopter "ok holds"
-	# shellcheck disable=SC2016
-	atf_check -o save:raced "$L" sh alpha -- sh -c \
-	    'for i in $(seq 20); do "$0" "$1" open,vg lock,r,EX,p; "$0" "$1" open,vg lock,r,EX,o unlock; done' \
-	    "$LOCKER" $SOCKET
-	atf_check -o inline:'ok\n' sort -u raced
-
-	# A stop waits for the purge, and is clean then.
-	gives "ok ok" alpha open,vg lock,lv,EX,p
+	# A stop waits for the purge, and is clean then, although the lockspace is kept.
+	gives "ok ok" alpha open,vg,k lock,lv,EX,p
 	signals alpha TERM parent
 	says alpha "waiting for the persistent locks in vg"
 	gives "ok EAGAIN" beta open,vg lock,lv,EX,n
@@ -125,6 +117,39 @@ adopted_body() {
 	atf_check -s exit:1 grep -q 'machine is restarted' "$D/alpha/log"
 }
 adopted_cleanup() { cleanup; }
+
+has_one_locker() {
+	[ "$("$L" sh alpha -- ps -C locker -o stat= | grep -vc Z)" = 1 ]
+}
+
+atf_test_case overtaken cleanup
+overtaken_head() {
+	atf_set descr "an adoption sees an exit that the engine has not read yet; a purge works in steps"
+	needs 180 ps
+}
+overtaken_body() {
+	begins 1
+	behind owner alpha open,vg lock,lv,EX,p "await,$PWD/exit"
+	behind adopter alpha open,vg "await,$PWD/first" options "await,$PWD/adopt" lock,lv,EX,os
+	said owner "ok ok"
+	said adopter ok
+	# The adopter's connection becomes readable before the owner's.
+	signals alpha STOP engine
+	touch first
+	said adopter "ok ok ok"
+	touch exit
+	eventually 30 has_one_locker || atf_fail "the owner does not exit"
+	touch adopt
+	said adopter "ok ok ok ok sent"
+	signals alpha CONT engine
+	said adopter "ok ok ok ok sent ok"
+
+	# shellcheck disable=SC2046
+	atf_check -o ignore "$L" sh alpha -- "$LOCKER" $SOCKET open,vg,k $(seq -f lock,%g,EX,p 2500)
+	atf_check -o match:'^2500 orphans purged' "$L" sh alpha -- "$CS" --yes purge vg
+	shows alpha lockspaces '.[0] | .joined and .locks == 0 and .persistent == 0'
+}
+overtaken_cleanup() { cleanup; }
 
 is_off() {
 	! "$L" sh "$1" -- true
@@ -213,6 +238,7 @@ kept_cleanup() { cleanup; }
 
 atf_init_test_cases() {
 	atf_add_test_case adopted
+	atf_add_test_case overtaken
 	atf_add_test_case bound
 	atf_add_test_case kept
 }

@@ -6,11 +6,13 @@
  * prints the outcome of each step: "ok" or the name of an errno.
  *
  *   open,LOCKSPACE,FLAGS[,MODE]	k keep, x exclusive, e existing; MODE in octal
- *   lock,NAME,MODE,FLAGS[,MS]		p persistent, o orphan, n no queue; a time-out
+ *   lock,NAME,MODE,FLAGS[,MS]		p persistent, o orphan, n no queue,
+ *					s say "sent"; a time-out
  *   convert,-,MODE,FLAGS[,MS]		of the last lock
  *   release,LOCKSPACE,FLAGS		f force
  *   purge,LOCKSPACE,PID
  *   unlock, leave
+ *   options				a request that has no answer
  *   bast				waits for a blocking callback
  *   await,FILE			waits until it exists
  *   hold				prints "holds", and waits for a signal
@@ -120,6 +122,8 @@ request(char *const *f)
 	else
 		error = cl_lock(ls, f[1], strlen(f[1]), mode, flags, completed,
 		    blocking, NULL, &lock);
+	if (error == 0 && strchr(f[3], 's') != NULL)
+		puts("sent");
 	if (error == 0 && f[4][0] != '\0')
 		error = cl_lock_timeout(lock, strtoull(f[4], NULL, 10) * 1000);
 	return error;
@@ -142,6 +146,10 @@ begin(char *const *f)
 	if (strcmp(f[0], "purge") == 0)
 		return cl_lockspace_purge(cl, f[1],
 		    (uint32_t)strtoul(f[2], NULL, 10), ended, NULL);
+	if (strcmp(f[0], "options") == 0) {
+		outcome = 0;
+		return cl_lockspace_options(ls, CL_LS_PERSISTENT);
+	}
 	if (strcmp(f[0], "bast") == 0) {
 		while (!blocks)
 			dispatch();

@@ -78,6 +78,25 @@ ATF_TC_BODY(names, tc)
 	ATF_CHECK_EQ(KSPACES_MAX, kspaces_names(text, sizeof(text)));
 }
 
+/* The two kinds do not see or drop each other, even under one name. */
+ATF_TC_WITHOUT_HEAD(persistent);
+ATF_TC_BODY(persistent, tc)
+{
+	char text[64];
+
+	begin();
+	kspaces_set_persistent("data", true);
+	ATF_CHECK_EQ(0, kspaces_count());
+	ATF_CHECK_EQ(0, kspaces_add("data", 7));
+	kspaces_drop("data");
+	ATF_CHECK_EQ(1, kspaces_persistent(text, sizeof(text)));
+	ATF_CHECK_STREQ("data", text);
+	ATF_CHECK_EQ(0, kspaces_add("data", 7));
+	kspaces_set_persistent("data", false);
+	ATF_CHECK_EQ(0, kspaces_persistent(NULL, 0));
+	ATF_CHECK_EQ(1, kspaces_count());
+}
+
 ATF_TC_WITHOUT_HEAD(machine_restarts);
 ATF_TC_BODY(machine_restarts, tc)
 {
@@ -98,6 +117,7 @@ ATF_TP_ADD_TCS(tp)
 {
 	ATF_TP_ADD_TC(tp, closed);
 	ATF_TP_ADD_TC(tp, names);
+	ATF_TP_ADD_TC(tp, persistent);
 	ATF_TP_ADD_TC(tp, machine_restarts);
 	return atf_no_error();
 }

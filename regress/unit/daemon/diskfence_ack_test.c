@@ -208,6 +208,17 @@ ATF_TC_BODY(kernel, tc)
 	expect(DISKFENCE_UNTRACKED);
 }
 
+/* What a persistent lock protects is not tracked either. */
+ATF_TC_WITHOUT_HEAD(persistent_locks);
+ATF_TC_BODY(persistent_locks, tc)
+{
+	begin();
+	ATF_REQUIRE(kspaces_open("./control.sock"));
+	kspaces_set_persistent("vg", true);
+	ATF_CHECK(!diskfence_ack_clean(t.page));
+	expect(DISKFENCE_UNTRACKED);
+}
+
 ATF_TC_WITHOUT_HEAD(kernel_has_left);
 ATF_TC_BODY(kernel_has_left, tc)
 {
@@ -371,6 +382,7 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, untracked);
 	ATF_TP_ADD_TC(tp, still_mounted);
 	ATF_TP_ADD_TC(tp, kernel);
+	ATF_TP_ADD_TC(tp, persistent_locks);
 	ATF_TP_ADD_TC(tp, kernel_has_left);
 	ATF_TP_ADD_TC(tp, no_records);
 	ATF_TP_ADD_TC(tp, restarted);
