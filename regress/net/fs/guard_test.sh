@@ -209,7 +209,7 @@ earlier() {
 	up "guard-$1" -n 2 --size 64 --links 1 --fencing manual --no-start
 	version alpha "$1"
 	for n in alpha beta; do
-		atf_check -o ignore -e ignore "$L" start $n
+		atf_check -o ignore -e ignore "$L" boot $n
 	done
 	quorate beta
 	V=$(cat "$D/loop")
