@@ -47,7 +47,6 @@ BuildRequires:	pkgconfig(libquorum)
 Requires:	util-linux
 Requires(post):	/usr/bin/systemd-sysusers
 Requires(post):	/usr/bin/systemd-tmpfiles
-Recommends:	gfs2-utils
 Recommends:	(fence-agents-all or fence-agents)
 
 %description
@@ -56,8 +55,8 @@ machine dies, the others agree on the loss, switch the machine off (fence it),
 recover its locks, replay its journal, and go on.  No kernel modules are needed.
 
 This package has the daemon clusterd, clustershell to see and change a cluster,
-and mount.gfs for the volumes.  The service starts when it has a configuration
-and is enabled.
+and mkfs.gfs, mount.gfs, fsck.gfs and gfs for the volumes.  The service starts
+when it has a configuration and is enabled.
 
 %package -n libclusterd0
 Summary:	Library for programs that use clusterd

@@ -31,6 +31,10 @@ bench-fs: all
 .PHONY: bench-dlm
 bench-dlm: product $(O)/regress/bench/lockload
 	@sh regress/bench/bench-dlm.sh $(O)
+# GB=4096, FILES=200000, REPS=3, ROWS="mkfs empty files scrub".
+.PHONY: bench-volume
+bench-volume: product $(O)/regress/rig/net/fsload
+	@python3 regress/bench/bench-volume.py $(O)
 # RATE=50000, SECONDS_EACH=10.
 bench-capture: all
 	@sh regress/bench/bench-capture.sh $(O)

@@ -104,7 +104,7 @@ take_volume(struct import *im, struct foreign *f)
 	(void)strlcpy(fs->name, name, sizeof(fs->name));
 	c->nfs++;
 	import_note(im, NOTE_TODO, f->line,
-	    "the volume's lock table must be %s:%s (tunegfs2 -l DEVICE shows "
+	    "the volume's lock table must be %s:%s (gfs tune -l DEVICE shows "
 	    "it); add  auto: true  to have it mounted, once the old cluster is "
 	    "retired",
 	    c->cluster, fs->name);

@@ -53,7 +53,7 @@ import_cluster(struct import *im, const char *name, unsigned line)
 	if (strcmp(to, name) != 0)
 		import_note(im, NOTE_TODO, line,
 		    "the name of the cluster is %s now; while a volume is "
-		    "mounted nowhere, update it: tunegfs2 -o locktable=%s:NAME "
+		    "mounted nowhere, update it: gfs tune -o locktable=%s:NAME "
 		    "DEVICE",
 		    to, to);
 }

@@ -241,7 +241,8 @@ is_command(const char *line, const char *s)
 	static const char *const after[] = { "type: ", "see: ", "run: " };
 	static const char *const begins[] = { "clusterd -", "clustershell ",
 		"systemctl ", "journalctl ", "mount -", "mount /", "umount ",
-		"mount.gfs ", "mkfs.gfs2 ", "fsck.gfs2 ", "gfs grow ", "scp " };
+		"mount.gfs ", "mkfs.gfs ", "gfs tune ", "fsck.gfs2 ",
+		"gfs grow ", "scp " };
 	size_t i, len;
 
 	for (i = 0; i < NITEMS(after); i++) {

@@ -1,5 +1,5 @@
 # To do:
-#   line 2: the name of the cluster is foo01 now; while a volume is mounted nowhere, update it: tunegfs2 -o locktable=foo01:NAME DEVICE
+#   line 2: the name of the cluster is foo01 now; while a volume is mounted nowhere, update it: gfs tune -o locktable=foo01:NAME DEVICE
 #   line 6: initialize the quorum disk after the old cluster has stopped: clusterd -q init
 #   line 7: quorumd.heuristic: write  heuristics: [{run: [/usr/bin/ping, -c1, -w1, ADDRESS]}], in quorum.device
 #   line 29: rm: clusterd starts no services: pacemaker does, see clusterd-pacemaker(7)

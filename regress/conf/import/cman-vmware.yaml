@@ -1,5 +1,5 @@
 # To do:
-#   line 2: the name of the cluster is servicetest now; while a volume is mounted nowhere, update it: tunegfs2 -o locktable=servicetest:NAME DEVICE
+#   line 2: the name of the cluster is servicetest now; while a volume is mounted nowhere, update it: gfs tune -o locktable=servicetest:NAME DEVICE
 #   line 22: passwd of device node01 is not copied: write it into /etc/cluster/secrets/node01.password, for root only, on every node
 #   line 23: passwd of device node02 is not copied: write it into /etc/cluster/secrets/node02.password, for root only, on every node
 # Notes:

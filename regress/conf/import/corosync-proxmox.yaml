@@ -2,7 +2,7 @@
 #   line 7: link 1 is left out, as node tre has no address of its own there: add one for every node
 #   line 7: the file has no fence devices, so an operator confirms each loss; if pacemaker runs, use fence_pacemaker, as in clusterd-pacemaker(7); else write devices, as in clusterd-fencing(7)
 #   line 14: node tre: no routable address was found for link 0: write one in place of address-of-tre
-#   line 38: the name of the cluster is testcluster now; while a volume is mounted nowhere, update it: tunegfs2 -o locktable=testcluster:NAME DEVICE
+#   line 38: the name of the cluster is testcluster now; while a volume is mounted nowhere, update it: gfs tune -o locktable=testcluster:NAME DEVICE
 # Notes:
 #   line 7: a node counts as lost after 3650 ms, as with a default token of 3000 ms; without membership.failure_timeout, after 700 ms
 #   line 29: wait_for_all defaults to on in clusterd, but to off in corosync: see quorum.wait_for_all in cluster.yaml(5)

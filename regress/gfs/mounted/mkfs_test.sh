@@ -272,16 +272,23 @@ in_use_cleanup() {
 }
 
 # The kernel's O_EXCL counts also where its mount cannot be seen.
-atf_test_case kernel_has_it
+atf_test_case kernel_has_it cleanup
 kernel_has_it_head() { needs; }
 kernel_has_it_body() {
 	command -v linux.uml >/dev/null || atf_skip "linux.uml is not installed"
-	fresh 20M
+	# The guest may not see the build.
+	start 40M
+	cp "$GFS" mnt
+	stop
+	cat >line <<-'EOF'
+	cp $MNT/gfs /run; tune="/run/gfs tune -L x $(findmnt -no SOURCE $MNT)"
+	! $tune 2>&1 && ! unshare -m sh -c "umount $MNT && $tune" 2>&1
+	EOF
 	atf_check -o match:'mounted on this machine, on /run/gfs2' \
 	    -o match:'in use on this machine' -e ignore \
-	    "$SRC/regress/interop/kernel-gfs2" image \
-	    "d=\$(findmnt -no SOURCE \$MNT); ! $TUNE -L x \$d 2>&1 && cd \$MNT && umount -l \$MNT && ! $TUNE -L x \$d 2>&1"
+	    "$SRC/regress/interop/kernel-gfs2" image "$(cat line)"
 }
+kernel_has_it_cleanup() { leave "$PWD"; }
 
 # Large sectors, and the discard of a thin device.
 atf_test_case device cleanup

@@ -177,8 +177,7 @@ volume_body() {
 	typed mount.gfs.8 "s,/dev/vd,$PWD/vd,; s,/mnt,$PWD/mnt," >lines
 	{
 		echo "mkdir -p mnt /srv/data"
-		# mkfs.gfs2 asks for confirmation.
-		grep -e mkfs -e /srv/data lines | sed 's/^mkfs/echo y | &/'
+		grep -e mkfs -e /srv/data lines
 		echo "cd /srv/data; echo old >file; sync file; setfacl -m u:1:r file"
 		grep setfattr lines
 		echo "cd $PWD; cp --sparse=always vdb vdc"
