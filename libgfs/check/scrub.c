@@ -129,7 +129,6 @@ static int
 visit_alone(struct scrub *s, struct visit v)
 {
 	const struct dinode *di = &s->walk.di;
-	struct dinode first = { 0 };
 	int error;
 
 	s->limit = s->o->part;
@@ -137,16 +136,13 @@ visit_alone(struct scrub *s, struct visit v)
 		error = scrub_attempt(s, part_step, &v);
 		if (error != 0 || s->found)
 			return error;
-		if (v.part.from == 0)
-			first = *di;
-		if (di->num.formal != first.num.formal)
-			return 0;
-		/* A directory's parts are slots of its hash table. */
-		if (di->depth != first.depth)
+		if (!claim_fits(&v.part, di))
 			return ETIMEDOUT;
 		for (size_t i = 0; i < s->nfacts; i++)
 			count_fact(s, &s->facts[i], v.part);
 		v.part.from = s->walk.next;
+		v.part.formal = di->num.formal;
+		v.part.depth = di->depth;
 	} while (v.part.from != 0);
 	return 0;
 }
@@ -275,11 +271,13 @@ visit_group(struct scrub *s, struct group_visit *v, struct batch *b)
 	}
 	i = walk_group_dinode(bm, 0);
 	while (i < bm->ri.data && error == 0) {
-		for (b->n = 0; b->n < SCRUB_LOANS && i < bm->ri.data;
-		     i = walk_group_dinode(bm, i + 1))
-			b->visits[b->n++] = (struct visit){ { bm->ri.data0 + i,
-								0 },
-				bm_get(bm->bits, i) == GFS2_BLKST_UNLINKED };
+		for (b->n = 0; b->n < SCRUB_LOANS && i < bm->ri.data; b->n++) {
+			b->visits[b->n] =
+			    (struct visit){ .part.inode = bm->ri.data0 + i,
+				    .unlinked = bm_get(bm->bits, i) ==
+					GFS2_BLKST_UNLINKED };
+			i = walk_group_dinode(bm, i + 1);
+		}
 		error = visit_batch(s, b);
 	}
 	return error;

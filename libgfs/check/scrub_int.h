@@ -43,7 +43,17 @@ struct fact {
 /* A part of an inode. */
 struct claim {
 	uint64_t	 inode, from;
+	/* Unless from is 0: it is valid only for this inode and hash table. */
+	uint64_t	 formal;
+	uint16_t	 depth;
 };
+
+static inline bool
+claim_fits(const struct claim *c, const struct dinode *di)
+{
+	return c->from == 0 ||
+	    (c->formal == di->num.formal && c->depth == di->depth);
+}
 
 /* The block that an entry leads to. */
 struct target {

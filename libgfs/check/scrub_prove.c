@@ -42,7 +42,7 @@ read_target(struct scrub *s, uint64_t addr, struct target *t)
 	const struct dinode *di = &s->walk.di;
 	const struct fact *last;
 	bool exists = false;
-	int error = scrub_examine(s, (struct claim){ addr, 0 });
+	int error = scrub_examine(s, (struct claim){ .inode = addr });
 
 	if (error == 0)
 		error = scrub_confirm(s, &exists);

@@ -252,13 +252,25 @@ scrub_walk(struct scrub *s, struct claim c, const uint8_t *dinode)
 	return w->error;
 }
 
+static void
+forget_walk(struct scrub *s)
+{
+	s->found = s->found && s->damage.inode != s->walk.di.num.addr;
+	s->nfacts = 0;
+	s->walk.next = 0;
+}
+
 int
 scrub_examine(struct scrub *s, struct claim c)
 {
 	int error = borrow(s, SCRUB_LEND_INODES, c.inode, s->keep);
 
 	s->nfacts = 0;
-	return error != 0 ? error : scrub_walk(s, c, NULL);
+	if (error == 0)
+		error = scrub_walk(s, c, NULL);
+	if (error == 0 && !claim_fits(&c, &s->walk.di))
+		forget_walk(s);
+	return error;
 }
 
 /* No node can allocate or free a dinode while its lock is lent. */
@@ -271,9 +283,7 @@ scrub_confirm(struct scrub *s, bool *exists)
 
 	*exists = state == GFS2_BLKST_DINODE || state == GFS2_BLKST_UNLINKED;
 	if (!*exists) {
-		s->found = s->found && s->damage.inode != di->num.addr;
-		s->nfacts = 0;
-		s->walk.next = 0;
+		forget_walk(s);
 	} else if ((state == GFS2_BLKST_UNLINKED) != (di->nlink == 0)) {
 		scrub_found(s, SCRUB_BAD_STATE, di->num.addr, di->num.addr,
 		    "the inode has %u links, but the bitmap calls it %s",

@@ -126,6 +126,9 @@ take(struct lender *l, struct loan *o, bool keep, uint64_t deadline)
 	enum glock_state state =
 	    keep && o->gl->state == GLS_EX ? GLS_EX : GLS_SH;
 
+	/* Local readers queue behind this request. */
+	if (state == GLS_EX)
+		deadline = MIN(deadline, env_now(l->fs->env) + KEEP_US);
 	if (glock_acquire_until(o->gl, state, GLF_SKIP, deadline, &o->gh) != 0)
 		return;
 	o->granted = true;

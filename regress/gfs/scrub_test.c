@@ -105,13 +105,16 @@ lends(const struct scrub_call *c, const struct ginode *ip)
 static void
 quiet_body(void)
 {
+	uint64_t inodes;
 	unsigned locks;
 
 	populate();
-	gfs_iput(pair_file(pair.root[0], "mine", PAIR_MAX, 1));
 	locks = pair.fs[0]->nglocks;
 	sound_after(1);
-	ATF_REQUIRE(scrubber.result.inodes > SCRUB_LOANS);
+	inodes = scrubber.result.inodes;
+	gfs_iput(pair_file(pair.root[0], "mine", PAIR_MAX, 1));
+	sound_after(1);
+	ATF_REQUIRE_EQ(inodes + 1, scrubber.result.inodes);
 	env_sleep(vol_env(), SECOND_US);
 	ATF_REQUIRE(pair.fs[0]->nglocks < locks + SCRUB_LOANS / 2);
 	finish();
@@ -429,6 +432,91 @@ kept_body(void)
 PAIR_CASE(kept)
 
 static void
+add_names_until_depth(unsigned depth)
+{
+	static struct rnd r;
+	char name[256];
+
+	while (dirs[LATE]->depth < depth) {
+		(void)snprintf(name, sizeof(name), "%0255u", rnd_u32(&r));
+		ATF_REQUIRE_EQ(0, gfs_link(files[EARLY], dirs[LATE], name));
+	}
+}
+
+static void
+double_between_parts(const struct scrub_call *c)
+{
+	static unsigned parts;
+
+	if (c->n == 1 && lends(c, dirs[LATE]) && ++parts == 3)
+		add_names_until_depth(dirs[LATE]->depth + 1U);
+}
+
+/* S7: in a larger hash table, the next part would begin amid a leaf's slots. */
+static void
+table_doubles_body(void)
+{
+	populate();
+	add_names_until_depth(9);
+	scrubber.part = 1;
+	sound_after(1);
+	scrubber.on_call = double_between_parts;
+	no_alarm();
+	ATF_REQUIRE_EQ(10, dirs[LATE]->depth);
+	ATF_REQUIRE_EQ(0, scrubber.result.undecided);
+	finish();
+}
+PAIR_CASE(table_doubles)
+
+static void
+slow_holder(void *arg)
+{
+	struct gholder gh;
+
+	ATF_REQUIRE_EQ(0, inode_lock(arg, GLS_EX, GLF_BESIDE, &gh));
+	while (!stop)
+		env_sleep(vol_env(), 1000);
+	glock_release(&gh);
+	running = false;
+}
+
+static void
+time_reader(void *arg)
+{
+	uint64_t began = env_now(vol_env());
+	struct stat st;
+
+	ATF_REQUIRE_EQ(0, gfs_getattr(arg, &st));
+	longest_wait = env_now(vol_env()) - began;
+}
+
+/* S7: a request to keep a lock, behind a slow direct write, is in a reader's way. */
+static void
+queued_body(void)
+{
+	struct scrub_call c = { .op = SCRUB_BEGIN };
+	struct ginode *ip;
+
+	populate();
+	ip = pair_find(pair.root[0], "b");
+	running = env_spawn(vol_env(), slow_holder, ip, "holder") != NULL;
+	env_sleep(vol_env(), SECOND_US);
+	ATF_REQUIRE_EQ(0, scrub_serve(pair.fs[0], 1, &c));
+	c = (struct scrub_call){ .op = SCRUB_LEND_INODES };
+	ATF_REQUIRE_EQ(0, scrub_serve(pair.fs[0], 1, &c));
+	c = (struct scrub_call){ SCRUB_LEND_INODES, 1, .keep = true,
+		.number = { ip->addr } };
+	ATF_REQUIRE(env_spawn(vol_env(), time_reader, ip, "reader") != NULL);
+	ATF_REQUIRE_EQ(0, scrub_serve(pair.fs[0], 1, &c));
+	for (stop = true; running;)
+		env_sleep(vol_env(), 1000);
+	ATF_REQUIRE(longest_wait < SECOND_US / 2);
+	gfs_iput(ip);
+	finish(); /* The unmount ends the scrub. */
+}
+PAIR_CASE(queued)
+
+static void
 grow_under_the_pass(const struct scrub_call *c)
 {
 	const uint64_t size = 64 << 20;
@@ -520,6 +608,8 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, freed_dinode);
 	ATF_TP_ADD_TC(tp, always_broken);
 	ATF_TP_ADD_TC(tp, kept);
+	ATF_TP_ADD_TC(tp, table_doubles);
+	ATF_TP_ADD_TC(tp, queued);
 	ATF_TP_ADD_TC(tp, growing);
 	ATF_TP_ADD_TC(tp, new_journal);
 	ATF_TP_ADD_TC(tp, throttled);
