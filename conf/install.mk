@@ -18,7 +18,7 @@ firewalldir	?= $(if $(filter /usr,$(prefix)),/usr/lib,$(sysconfdir))/firewalld/s
 
 INSTALL_MAN	:= $(wildcard man/*.[3578])
 # The other files of conf/ are installed as examples.
-INSTALL_CONF	:= $(filter-out %.mk %.pc %.service %.sysusers %.tmpfiles %.rules %.bash %.generator \
+INSTALL_CONF	:= $(filter-out %.mk %.pc %.service %.timer %.sysusers %.tmpfiles %.rules %.bash %.generator \
 		   %.spec %.xml,$(wildcard conf/*))
 HELPERS		:= mount.gfs umount.gfs umount.fuse.gfs mount.fuse.gfs mount.clusterd
 # GFS2=yes: mount -t gfs2 is mount.gfs, too.
@@ -55,7 +55,7 @@ install: product
 	    ln -sf mount.gfs.8 $(DESTDIR)$(mandir)/man8/$$p.8 || exit 1; done
 	ln -sf ../man7/clusterd-pacemaker.7 $(DESTDIR)$(mandir)/man8/fence_pacemaker.8
 	$(call here,conf/clusterd.pc,$(libdir)/pkgconfig/clusterd.pc)
-	$(foreach u,$(notdir $(wildcard conf/*.service)),$(call here,conf/$u,$(unitdir)/$u) &&) :
+	$(foreach u,$(notdir $(wildcard conf/*.service conf/*.timer)),$(call here,conf/$u,$(unitdir)/$u) &&) :
 	$(call here,conf/clusterd.generator,$(generatordir)/clusterd-generator)
 	chmod 755 $(DESTDIR)$(generatordir)/clusterd-generator
 	$(INSTALL) -m 644 conf/clusterd.sysusers $(DESTDIR)$(sysusersdir)/clusterd.conf

@@ -481,7 +481,9 @@ read_only_dirty_body() {
 	kill -KILL "$(worker)"
 	wait_unlocked
 	umount -l mnt
-	refused 'journal 0 is dirty and the mount is read-only' image mnt -o spectator
+	do_mount -o spectator
+	atf_check -o inline:'x\n' cat mnt/x
+	do_umount
 	do_mount
 	atf_check -o inline:'x\n' cat mnt/x
 	do_umount

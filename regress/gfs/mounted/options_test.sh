@@ -147,6 +147,13 @@ comma_body() {
 }
 comma_cleanup() { leave "$PWD"; }
 
+# The file is only in the journal.  Unmounts.
+shows_synced() {
+	atf_check -o inline:'synced\n' cat mnt/f
+	atf_check -s exit:1 -e match:'Read-only' touch mnt/g
+	atf_check "$O/sbin/umount.gfs" mnt
+}
+
 atf_test_case ro_replays cleanup
 ro_replays_head() { needs; }
 ro_replays_body() {
@@ -156,8 +163,8 @@ ro_replays_body() {
 	crash
 	sum=$(cksum image)
 	for option in spectator norecovery; do
-		atf_check -s exit:32 -e match:'journal 0 is dirty' \
-		    "$O/sbin/mount.gfs" -o $option image mnt
+		atf_check "$O/sbin/mount.gfs" -o $option image mnt
+		shows_synced
 	done
 	atf_check_equal "$sum" "$(cksum image)"
 	atf_check "$O/sbin/mount.gfs" -o ro image mnt
@@ -183,6 +190,32 @@ protected_body() {
 }
 protected_cleanup() {
 	leave "$PWD"
+	detach image
+}
+
+atf_test_case protected_dirty cleanup
+protected_dirty_head() { needs losetup; }
+protected_dirty_body() {
+	start 100M commit=3600
+	echo synced >mnt/f
+	sync mnt/f
+	crash
+	sum=$(cksum image)
+	mkdir ro
+	atf_check mount --bind -o ro . ro
+	atf_check "$O/sbin/mount.gfs" -o ro ro/image mnt
+	shows_synced
+	chmod 444 image
+	atf_check "$O/sbin/mount.gfs" -o ro image mnt
+	shows_synced
+	losetup --find --show -r image >loop || atf_skip "there is no loop device"
+	atf_check -e match:'write-protected' "$O/sbin/mount.gfs" "$(cat loop)" mnt
+	shows_synced
+	atf_check_equal "$sum" "$(cksum image)"
+}
+protected_dirty_cleanup() {
+	leave "$PWD"
+	umount -l ro 2>/dev/null || :
 	detach image
 }
 
@@ -262,6 +295,7 @@ atf_init_test_cases() {
 	atf_add_test_case comma
 	atf_add_test_case ro_replays
 	atf_add_test_case protected
+	atf_add_test_case protected_dirty
 	atf_add_test_case synchronous
 	atf_add_test_case still_used
 	atf_add_test_case nopoll

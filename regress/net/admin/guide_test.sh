@@ -298,6 +298,13 @@ volume() {
 	example
 	soon gamma "[ \$(df -m --output=size /srv/data | tail -n 1) -gt 300 ]"
 
+	section="Scrub a volume in use"
+	example
+	said "/srv/data: no damage"
+	must alpha 'systemctl start gfs-scrub@srv-data.service'
+	soon alpha 'journalctl -u gfs-scrub@srv-data | grep "/srv/data: no damage"'
+	must alpha 'systemctl disable --now gfs-scrub@srv-data.timer'
+
 	section="Check a volume"
 	example
 	said "alpha: none beta: none gamma: none"
