@@ -16,6 +16,7 @@
  *	dlm_orphan.c	persistent locks, and what becomes of them
  *	dlm_recover.c	stages of recovery
  *	dlm_prune.c	the directory after a leave or a fence
+ *	dlm_prefetch.c	hints to the processor's cache in a recovery
  *	dlm_commit.c	the last stage: new masters take over
  *	dlm_space.c	lockspaces come, stop, run and go
  *	dlm_rsb.c	resources, locks, users and their containers
@@ -151,6 +152,10 @@ RB_HEAD(user_tree, user);
 struct rsb {
 	RB_ENTRY(rsb)	 entry;		/* (hash, name) */
 	uint64_t	 hash;
+	/* A recovery reads these of every resource: one cache line. */
+	uint16_t	 master;	/* 0: not known */
+	uint16_t	 remaster;	/* new master once recovery is complete */
+	bool		 rebuilt;	/* we are its new master */
 	STAILQ_ENTRY(rsb) more;		/* while unfinished */
 	struct lock_list q[AT_MAX];
 	struct place_tree places;	/* of those that convert or wait */
@@ -159,8 +164,6 @@ struct rsb {
 	uint64_t	 claim;		/* id of our unanswered DM_CLAIM, or 0 */
 	uint8_t		*lvb;		/* lazily; lvblen bytes */
 	uint32_t	 lvbseq;
-	uint16_t	 master;	/* 0: not known */
-	uint16_t	 remaster;	/* new master once recovery is complete */
 	struct lock	*unseen;	/* where tell() went on to, or NULL */
 	uint32_t	 told;		/* epoch of seen and highbast, its low part */
 	uint32_t	 renews;	/* the one for which they are being cleared, */
@@ -175,7 +178,6 @@ struct rsb {
 					   never written: a writer died, or it
 					   was rebuilt by who never read it */
 	bool		 fromhead;	/* ... and from which end it had come */
-	bool		 rebuilt;	/* we are its new master */
 	bool		 regrant;	/* first grant pass after recovery */
 	bool		 unfinished;	/* ... or another, put off in the middle */
 	bool		 pushing;	/* ... or operations that its master is
@@ -279,11 +281,11 @@ struct dlm_ls {
 	uint64_t	 nrsbs;
 	/* Where bounded work goes on: the last resource handled. */
 	bool		 begun;
-	struct rsb	*cursor;	/* NULL once it is freed */
-	unsigned	 fetched;	/* resources behind it that are prefetched */
+	struct rsb	*cursor;	/* NULL once it is freed: its key follows */
 	uint64_t	 cursor_hash;
 	uint8_t		 cursor_name[DLM_NAME_MAX];
 	uint8_t		 cursor_len;
+	unsigned	 fetched;	/* resources after it that are prefetched */
 	/* ... in the middle of one, before its lock `unseen`: the next call
 	   begins with it. */
 	struct rsb	*midway;

@@ -613,7 +613,9 @@ on_locks(struct dlm_ls *ls, uint16_t from, struct rbuf *rb)
 	uint16_t keeper;
 	uint64_t hash;
 
-	while (rbuf_left(rb) > 0) {
+	for (unsigned fetched = 0; rbuf_left(rb) > 0; fetched--) {
+		if (fetched == 0)
+			fetched = prefetch_locks(ls, from, *rb);
 		memset(&m, 0, sizeof(m));
 		if (!dlm_wire_lock(rb, &m)) {
 			ls->dlm->nrejects++;

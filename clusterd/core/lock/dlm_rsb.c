@@ -10,8 +10,6 @@
 
 #include "dlm_deadlock.h"
 
-#define PREFETCH_MAX 128 /* resources at a time */
-
 /* Any total order that is the same everywhere will do. */
 static int
 name_cmp(uint64_t ha, const uint8_t *a, size_t alen, uint64_t hb,
@@ -199,65 +197,6 @@ rsb_get(struct dlm_ls *ls, const uint8_t *name, size_t len)
 	return r;
 }
 
-/* Recovery visits the locks of these resources. */
-static bool
-changes_master(const struct dlm_ls *ls, const struct rsb *r)
-{
-	return ls->work != LW_NAMES && (r->rebuilt || ls_gone(ls, r->master));
-}
-
-/*
- * The order of the tree is random in memory, so a walk would wait for one cache
- * miss after the other.  A pass over a subtree, level by level, lets the misses
- * overlap.  Returns the size of the subtree, or 0 if it is too large.
- */
-static unsigned
-prefetch_subtree(const struct dlm_ls *ls, const struct rsb *root)
-{
-	const struct rsb *found[PREFETCH_MAX] = { root }, *r;
-	const struct lock *lk;
-	unsigned i, n = 1;
-
-	for (i = 0; i < n; i++) {
-		if (n + 2 > NITEMS(found))
-			return 0;
-		r = found[i];
-		if (RB_LEFT(r, entry) != NULL)
-			__builtin_prefetch(found[n++] = RB_LEFT(r, entry));
-		if (RB_RIGHT(r, entry) != NULL)
-			__builtin_prefetch(found[n++] = RB_RIGHT(r, entry));
-		__builtin_prefetch(&r->q[AT_WAIT]);
-		__builtin_prefetch(&r->master);
-		__builtin_prefetch(r + 1);
-	}
-	for (i = 0; i < n; i++) {
-		r = found[i];
-		if (ls->work != LW_ABSENT && !changes_master(ls, r))
-			continue;
-		lk = TAILQ_FIRST(
-		    &r->q[TAILQ_EMPTY(&r->q[AT_COPY]) ? AT_GRANTED : AT_COPY]);
-		if (lk == NULL)
-			continue;
-		__builtin_prefetch(&lk->id);
-		__builtin_prefetch(&lk->queue);
-		__builtin_prefetch(&lk->gr);
-	}
-	return n;
-}
-
-/* RB_NEXT, which prefetches the subtrees that it enters. */
-static struct rsb *
-rsb_next(struct dlm_ls *ls, struct rsb *r)
-{
-	const struct rsb *root = RB_RIGHT(r, entry);
-
-	for (; ls->fetched == 0 && root != NULL; root = RB_LEFT(root, entry))
-		ls->fetched = prefetch_subtree(ls, root);
-	if (ls->fetched > 0)
-		ls->fetched--;
-	return RB_NEXT(rsb_tree, &ls->rsbs, r);
-}
-
 /*
  * The resource after the last one handled, which may be gone by now, and
  * moves the cursor there.
@@ -270,7 +209,8 @@ rsb_after(struct dlm_ls *ls)
 	if (!ls->begun) {
 		r = RB_MIN(rsb_tree, &ls->rsbs);
 	} else if (ls->cursor != NULL) {
-		r = rsb_next(ls, ls->cursor);
+		prefetch_after(ls, ls->cursor);
+		r = RB_NEXT(rsb_tree, &ls->rsbs, ls->cursor);
 	} else {
 		key.hash = ls->cursor_hash;
 		key.name = ls->cursor_name;
@@ -282,9 +222,6 @@ rsb_after(struct dlm_ls *ls)
 	if (r != NULL) {
 		ls->begun = true;
 		ls->cursor = r;
-		ls->cursor_hash = r->hash;
-		ls->cursor_len = r->namelen;
-		memcpy(ls->cursor_name, r->name, r->namelen);
 	}
 	return r;
 }
@@ -304,8 +241,12 @@ void
 rsb_free(struct dlm_ls *ls, struct rsb *r)
 {
 	ASSERT(rsb_empty(r));
-	if (ls->cursor == r)
+	if (ls->cursor == r) {
 		ls->cursor = NULL;
+		ls->cursor_hash = r->hash;
+		ls->cursor_len = r->namelen;
+		memcpy(ls->cursor_name, r->name, r->namelen);
+	}
 	RB_REMOVE(rsb_tree, &ls->rsbs, r);
 	ls->nrsbs--;
 	free(r->lvb);

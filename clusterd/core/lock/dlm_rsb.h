@@ -46,4 +46,9 @@ struct user *user_get(struct dlm *, struct dlm_ls *, uint64_t client,
 void	 user_add(struct user *, struct lock *);
 void	 user_free(struct dlm *, struct user *);
 
+/* dlm_prefetch.c */
+void	 prefetch_after(struct dlm_ls *, const struct rsb *);
+/* For the next records of a DM_LOCKS; returns how many it has covered. */
+unsigned prefetch_locks(const struct dlm_ls *, uint16_t from, struct rbuf);
+
 #endif /* CORE_DLM_RSB_H */
