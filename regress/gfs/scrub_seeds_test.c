@@ -14,6 +14,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <linux/fs.h>
 #include <stdio.h>
 #include <unistd.h>
 
@@ -323,7 +324,7 @@ change_file(struct node *n, struct ginode *ip, const struct place *to)
 	static const char value[2 * BSIZE];
 	struct stat st = { .st_size = rnd_below(&n->rnd, 2) * (off_t)FAR };
 
-	switch (rnd_below(&n->rnd, 7)) {
+	switch (rnd_below(&n->rnd, 9)) {
 	case 0:
 		(void)gfs_setattr(ip, &st, GFS_SET_SIZE);
 		break;
@@ -336,6 +337,15 @@ change_file(struct node *n, struct ginode *ip, const struct place *to)
 		break;
 	case 3:
 		(void)gfs_fsync(ip, false);
+		break;
+	case 4:
+		(void)gfs_fallocate(ip,
+		    FALLOC_FL_KEEP_SIZE |
+			(st.st_size == 0 ? FALLOC_FL_PUNCH_HOLE : 0),
+		    rnd_below(&n->rnd, 4) * (uint64_t)FAR, 8ULL * BSIZE);
+		break;
+	case 5:
+		(void)gfs_setflags(ip, FS_JOURNAL_DATA_FL);
 		break;
 	default:
 		(void)write_at(ip, rnd_below(&n->rnd, 4) * (uint64_t)FAR,
