@@ -327,11 +327,16 @@ show_plocks_wanted(struct show *s)
 	return next_plock(s, true);
 }
 
-/* Completes a row; st is the mount's own report, or NULL. */
+/* Completes a row; m is a mount that reports its state, or NULL. */
 static void
-fs_state(struct show *s, const char *device,
-    const struct client_mount_state *st)
+fs_state(struct show *s, const char *device, const struct client_mount *m)
 {
+	const struct client_mount_state *st = m != NULL ? &m->state : NULL;
+	const char *frozen = "";
+
+	for (unsigned i = 0; m != NULL && i < m->troubles.n; i++)
+		if (strcmp(m->troubles.list[i].kind, "frozen") == 0)
+			frozen = m->troubles.list[i].cause;
 	ADD(s, { { "device", STR(device) } });
 	if (st != NULL && st->told != 0)
 		ROW(s,
@@ -342,6 +347,7 @@ fs_state(struct show *s, const char *device,
 			{ "waiting", NUM(st->waiting) },
 			{ "waits_us", NUM(st->waits) },
 			{ "disk_silent_us", NUM(st->silent) },
+			{ "frozen", STR(frozen) },
 		    });
 	else
 		ROW(s,
@@ -352,6 +358,7 @@ fs_state(struct show *s, const char *device,
 			{ "waiting", NOTHING },
 			{ "waits_us", NOTHING },
 			{ "disk_silent_us", NOTHING },
+			{ "frozen", NOTHING },
 		    });
 }
 
@@ -375,7 +382,7 @@ show_fs(struct show *s)
 			{ "since_us", NUM(ago(s, m->since)) },
 			{ "driver", STR(driver_name(false)) },
 		    });
-		fs_state(s, m->state.device, &m->state);
+		fs_state(s, m->state.device, m);
 		return true;
 	}
 	fs = show_kernel_mount(s->nd, (unsigned)s->at++ - n, &since);

@@ -92,7 +92,10 @@ status_disk(const struct node *nd, struct advice *a)
 	if (a->next[0] == '\0' && client_fault(nd->client, 0, nd->now, &t) &&
 	    strcmp(t.trouble.kind, "hidden") != 0)
 		snprintf(a->next, sizeof(a->next),
-		    "the mount of %s has a fault; see: health", t.fs);
+		    strcmp(t.trouble.kind, "frozen") == 0 ?
+			"volume %s is frozen; see: health" :
+			"the mount of %s has a fault; see: health",
+		    t.fs);
 	for (i = 0; i < n; i++)
 		if (m[i].state.silent != 0)
 			snprintf(a->next, sizeof(a->next),

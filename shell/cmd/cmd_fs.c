@@ -235,6 +235,9 @@ text_waits(FILE *out, const struct cl_field *f, unsigned n)
 	text_duration(waits, sizeof(waits), field_num(f, n, "waits_us"));
 	text_duration(silent, sizeof(silent),
 	    field_num(f, n, "disk_silent_us"));
+	if (field_str(f, n, "frozen")[0] != '\0')
+		text_colored(out, COLOR_WARNING, "  %s is frozen %s",
+		    field_str(f, n, "mount"), field_str(f, n, "frozen"));
 	if (field_num(f, n, "waiting") != 0)
 		text_colored(out, COLOR_WARNING,
 		    "  %s: %llu system calls are blocked, the longest for %s",

@@ -80,6 +80,7 @@ void	 fs_dead(struct health *);
 void	 fs_hidden(struct health *);
 void	 fs_unresponsive(struct health *);
 void	 fs_recovery(struct health *);
+void	 fs_frozen(struct health *);
 void	 fs_stuck(struct health *);
 void	 fs_damaged(struct health *);
 void	 fs_stores_lost(struct health *);

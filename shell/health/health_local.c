@@ -159,6 +159,13 @@ fs_recovery(struct health *h)
 	report_faults(h, "recovery", "gets no locks", "fence; events");
 }
 
+void
+fs_frozen(struct health *h)
+{
+	report_faults(h, "frozen", "is frozen",
+	    "wait, or run gfs thaw on that node");
+}
+
 /* A mount of an earlier version reports only how long calls have waited. */
 void
 fs_stuck(struct health *h)
@@ -170,7 +177,7 @@ fs_stuck(struct health *h)
 
 	report_faults(h, "waits", "has a blocked call", next);
 	for (i = 0; row_at(h, A_FS, i, &fs); i++) {
-		reported = false;
+		reported = str(&fs, "frozen")[0] != '\0';
 		for (k = 0; !reported && next_fault(h, "waits", &k, &r);)
 			reported = is(&r, "mount", str(&fs, "mount"));
 		if (!reported && num(&fs, "waits_us") >= STUCK_US)

@@ -210,6 +210,14 @@ static const struct condition table[] = {
 		"A node has just joined, and the ring is still forming." },
 	    { "Find the node with \"@all why gateway\", and repair its "
 	      "gateway." } },
+	{ "FS_FROZEN", SEV_WARNING, fs_frozen,
+	    "A volume is frozen, so calls that change it wait on all nodes. "
+	    "The message names the node that has asked for the freeze, and "
+	    "the time that is left.",
+	    { "A backup is taking a snapshot of the disk with \"gfs freeze\"." },
+	    { "Wait: the freeze ends by itself at its time limit.",
+		"To end it sooner, run \"gfs thaw MOUNT\" on that node. A "
+		"snapshot that is not finished by then is useless." } },
 	{ "FS_HIDDEN", SEV_WARNING, fs_hidden,
 	    "A mount hides files in the directory beneath it. Under systemd, "
 	    "services do not wait for that volume.",

@@ -257,6 +257,13 @@ static const struct {
 	{ "FS_STUCK", BETA,
 	    { { A_FS, "fs=data|mount=/srv/data|waits_us=10000000" } },
 	    "/srv/data has a blocked call", "other nodes", 10000000 },
+	{ "FS_FROZEN", BETA,
+	    { { A_FAULTS,
+		  "fs=data|mount=/srv/data|since_us=7|"
+		  "kind=frozen|cause=by alpha" },
+		{ A_FS,
+		    "fs=data|mount=/srv/data|waits_us=10000000|frozen=by alpha" } },
+	    "/srv/data is frozen: by alpha", "gfs thaw", 7 },
 	{ "FS_DAMAGED", BETA,
 	    { { A_FAULTS,
 		"fs=data|mount=/srv/data|since_us=7|"
