@@ -3,7 +3,8 @@
 # Copyright (c) 2026 The clusterd authors
 #
 # Tests that the kernel's gfs2 (user-mode Linux) and mount.gfs continue each
-# other's quota accounting, without an option.
+# other's quota accounting, without an option; that each enforces the limits of
+# the other; and the command gfs quota.
 
 SRC=@SRC@
 O=@O@
@@ -76,7 +77,95 @@ with_the_kernel_body() {
 }
 with_the_kernel_cleanup() { leave "$PWD"; }
 
+AS_USER='setpriv --reuid=1234 --regid=4321 --clear-groups'
+
+# refused COMMAND: as the user, in the volume.
+refused() {
+	atf_check -s not-exit:0 -e match:'Disk quota exceeded' \
+	    sh -c "cd mnt && $AS_USER $1"
+}
+
+atf_test_case limits cleanup
+limits_head() { needs setpriv fallocate python3; }
+limits_body() {
+	gfs=$O/sbin/gfs
+	start 40M
+	atf_check -s exit:1 -e match:'does not count usage: .*fsck.gfs --quota' \
+	    "$gfs" quota set -u 1234 -l 1M mnt
+	stop
+	atf_check "$O/sbin/mount.gfs" -o quota=on image mnt
+	cp "$gfs" mnt/gfs
+	chmod 777 mnt
+	atf_check "$gfs" quota set -u 1234 -l 1M -w 512k mnt
+	atf_check "$gfs" quota set -g root -w 1T mnt
+	refused 'fallocate -l 2M f'
+	refused 'dd if=/dev/zero of=f bs=2M count=1 oflag=direct'
+	refused 'dd if=/dev/zero of=f bs=64k count=32'
+	atf_check -o match:'^user +1234 +10[0-2][0-9] +512 +1024 ' \
+	    -o match:'^group +4321 +10[0-2][0-9] +0 +0 +ok$' \
+	    sh -c "cd mnt && $AS_USER ./gfs quota get ."
+	for verb in 'get -u 0' 'get -g 0' list 'set -u 1234 -l none'; do
+		atf_check -s exit:1 -e match:'only root may' \
+		    sh -c "cd mnt && $AS_USER ./gfs quota $verb ."
+	done
+	# Stores into a mapping pass the limit.
+	truncate -s 3M mnt/f
+	atf_check sh -c "cd mnt && $AS_USER /usr/bin/python3 -c \"import mmap, os
+m = mmap.mmap(os.open('f', os.O_RDWR), 0)
+m[2 << 20:] = bytes(1 << 20)
+m.flush()\""
+	refused 'mkdir d'
+	atf_check -o match:'^user +1234 +20[0-9][0-9] +512 +1024 +full$' \
+	    -o match:'^group +root +[0-9]+ +1073741824 +0 +ok$' "$gfs" quota list mnt
+	atf_check sh -c "cd mnt && $AS_USER sh -c 'rm f && head -c 900000 /dev/zero >g'"
+	# So does root, unless a container has taken its capability.
+	if setpriv -d | grep -q '^Capability bounding set:.*sys_resource'; then
+		atf_check fallocate -l 2M mnt/g
+		atf_check truncate -s 900000 mnt/g
+	fi
+	for size in 100 1.5G -1M 1Q 9999999P; do
+		atf_check -s exit:1 -e match:size "$gfs" quota set -u 1 -l "$size" mnt
+	done
+	atf_check -s exit:1 -e match:'there is no user' "$gfs" quota get -u 'no one' mnt
+	atf_check -s exit:1 -e match:'^usage: gfs quota' "$gfs" quota set -l 1M mnt
+	stop
+	atf_check "$O/sbin/mount.gfs" -o ro image mnt
+	atf_check -o match:' 512 +1024 +warning$' -e match:'does not enforce' \
+	    "$gfs" quota get -u 1234 mnt
+	stop
+}
+limits_cleanup() { leave "$PWD"; }
+
+atf_test_case kernel_limits cleanup
+kernel_limits_head() { needs setpriv; }
+kernel_limits_body() {
+	command -v linux.uml >/dev/null || atf_skip "linux.uml is not installed"
+	start 40M quota=on
+	chmod 777 mnt
+	atf_check "$O/sbin/gfs" quota set -u 1234 -l 1M mnt
+	# Q_SETQUOTA for a group; the limits are in KB.
+	cat >mnt/set.py <<-EOF
+	import ctypes, struct, sys
+	limits = struct.pack("8QI4x", 2048, 1536, 0, 0, 0, 0, 0, 0, 1)
+	sys.exit(ctypes.CDLL(None).quotactl(0x80000801, b"/dev/ubdb", 77, limits))
+	EOF
+	stop
+	atf_check -o match:'Disk quota exceeded' -e ignore "$SRC/regress/interop/kernel-gfs2" image \
+	    "mount -o remount,quota=on \$MNT && cd \$MNT && python3 set.py && ! $AS_USER dd if=/dev/zero of=f bs=64k count=32 2>&1"
+	check_clean
+	atf_check "$O/sbin/mount.gfs" -o quota=on image mnt
+	atf_check -o match:'^user +1234 +(9[0-9][0-9]|10[0-2][0-9]) +0 +1024 ' \
+	    -o match:'^group +77 +0 +1536 +2048 ' "$O/sbin/gfs" quota list -n mnt
+	AS_USER='setpriv --reuid=5 --regid=77 --clear-groups'
+	refused 'dd if=/dev/zero of=g bs=64k count=64'
+	atf_check -o match:'^20[0-4][0-9]' du -k mnt/g
+	stop
+}
+kernel_limits_cleanup() { leave "$PWD"; }
+
 atf_init_test_cases() {
+	atf_add_test_case limits
+	atf_add_test_case kernel_limits
 	atf_add_test_case account
 	atf_add_test_case with_the_kernel
 }
