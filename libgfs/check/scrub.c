@@ -7,29 +7,34 @@
  * proofs are reported.  A block changes its owner only by being free, and a
  * dinode never moves.
  *
- * The first pass keeps two keyed sums for each group: owned against used blocks,
- * and entries against links.  Groups that disagree get a map in the second pass,
- * which yields suspects.  Later passes track some of those (scrub_prove.c).
+ * The first pass keeps two keyed sums for each group: owned against used
+ * blocks, and entries against links.  Groups that disagree get a map in the
+ * second pass, which yields suspects.  Later passes track some of those
+ * (scrub_prove.c).
  *
- * S1  One inode or group is exact under its lock.  Before a walk counts as proof,
- *     the bitmap must confirm that the block is still a dinode.
+ * S1  One inode or group is exact under its lock.  Before a walk counts as
+ *     proof, the bitmap must confirm that the block is still a dinode.
  * S2  A block that was seen twice may have moved.  It is damage only if two
  *     pointers lead to it while both inodes are locked.  Likewise for a free
  *     block and its owner, and for an entry and its target.
  * S3  A used block without an owner may have moved to an inode that was visited
  *     already.  One pass in which a block agrees clears it for good; but
  *     repetition proves nothing, because short-lived files reuse their blocks.
- * S4  So one such block in each group is watched through the group's value block.
- *     It has leaked if no node has freed it during a whole pass without an owner.
- * S5  No leak is proved after a recovery, a skipped or damaged inode, or a change
- *     of the group by an earlier version.  Suspects that remain after MAP_PASSES
- *     are undecided, which is no alarm.
- * S6  A count of names is wrong if the inode's generation and ctime were the same
- *     before and after the pass: link, unlink and rename all set the ctime.
- * S7  What was read under a broken loan is discarded.  From the third try on the
- *     mount keeps the lock for a moment, and large inodes go in smaller parts.
+ * S4  So one such block in each group is watched through the group's value
+ *     block.  It has leaked if no node has freed it during a whole pass without
+ *     an owner.
+ * S5  No leak is proved after a recovery, a skipped or damaged inode, or a
+ *     change of the group by an earlier version.  Suspects that remain after
+ *     MAP_PASSES are undecided, which is no alarm.
+ * S6  A count of names is wrong if the inode's generation and ctime were the
+ *     same before and after the pass: link, unlink and rename all set the
+ *     ctime.
+ * S7  What was read under a broken loan is discarded.  From the third try on
+ *     the mount keeps the lock for a moment, and large inodes go in smaller
+ *     parts.
  * S8  The change files of the nodes are locked for good, and are walked without
- *     a lock.  One scrub runs at a time, because there is one watch for a group.
+ *     a lock.  One scrub runs at a time, because there is one watch for a
+ *     group.
  */
 
 #include <sys/stat.h>

@@ -31,7 +31,7 @@ struct scrub_result {
 	uint64_t	 damaged;	/* findings */
 	/* Of the last pass. */
 	uint64_t	 inodes;
-	uint64_t	 skipped;	/* inodes and groups that were too busy */
+	uint64_t	 skipped;	/* inodes and groups; too busy */
 	uint32_t	 undecided;	/* groups with suspects */
 };
 
@@ -45,7 +45,7 @@ struct scrub_ops {
 
 struct scrub_options {
 	struct env	*env;
-	struct dev	*dev;		/* the mount's device, opened again */
+	struct dev	*dev;		/* the mount's, opened again */
 	const struct scrub_ops *ops;
 	void		*arg;
 	unsigned	 percent;	/* of the time that it works, 1 to 100 */

@@ -24,7 +24,7 @@ enum {
 };
 
 struct scrub_group {
-	uint64_t	 block_sum, name_sum;	/* of this pass; 0: they agree */
+	uint64_t	 block_sum, name_sum;	/* of this pass; 0: sound */
 	uint8_t		*cells;		/* NULL: no map */
 	uint16_t	*names;		/* name_sum by block */
 	unsigned	 age;		/* passes with a map */

@@ -109,7 +109,7 @@ is_suspect(const struct scrub_group *sg, uint32_t i, enum suspect_kind kind)
 	    ((cell & CELL_OWNERS) == 0) == (kind == SUSPECT_LEAK);
 }
 
-/* Draws TRACKED suspects at random; of leaks, the first that is still in use. */
+/* Draws suspects at random; of leaks, the first that is still in use. */
 static int
 track_group(struct scrub *s, uint32_t g, enum suspect_kind kind)
 {

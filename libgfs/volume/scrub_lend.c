@@ -119,7 +119,7 @@ is_change_file(const struct lender *l, uint64_t addr)
 	return false;
 }
 
-/* A kept lock excludes direct writers too, which would keep its dinode pinned. */
+/* A kept lock also excludes direct writers, which keep its dinode pinned. */
 static void
 take(struct lender *l, struct loan *o, bool keep, uint64_t deadline)
 {

@@ -17,8 +17,8 @@ enum { SCRUB_LOANS = 64 };
 
 enum scrub_op {
 	/*
-	 * EBUSY: a scrub runs on some node.  EMEDIUMTYPE: the mount has replayed
-	 * its journals in memory.  Sets the numbers of enum scrub_begin.
+	 * EBUSY: a scrub runs on some node.  EMEDIUMTYPE: the journals were
+	 * replayed in memory.  Sets the numbers of enum scrub_begin.
 	 */
 	SCRUB_BEGIN,
 	/*

@@ -2,9 +2,9 @@
 /* Copyright (c) 2026 The clusterd authors */
 
 /*
- * A scrub beside three random writers, whose nodes may die, raises no alarm on a
- * sound volume.  On a volume with one planted damage it reports that damage and
- * nothing else; if the writers leave it undecided, the next scrub does.
+ * A scrub beside three random writers, whose nodes may die, raises no alarm on
+ * a sound volume.  On a volume with one planted damage it reports that damage
+ * and nothing else; if the writers leave it undecided, the next scrub does.
  *
  * SEED is the first seed, ROUNDS their number.  Each seed starts from the same
  * image, which is in memory.

@@ -3,9 +3,9 @@
 
 /*
  * The rules of check/scrub.c, each against the worst writer: one that acts at
- * exactly the wrong moment of every pass.  Node 0 scrubs, node 1 writes, and the
- * volume is sound.  Times are simulated.  scrub_seeds_test has random writers
- * and real damage.
+ * exactly the wrong moment of every pass.  Node 0 scrubs, node 1 writes, and
+ * the volume is sound.  Times are simulated.  scrub_seeds_test has random
+ * writers and real damage.
  */
 
 #include <errno.h>
@@ -490,7 +490,7 @@ time_reader(void *arg)
 	longest_wait = env_now(vol_env()) - began;
 }
 
-/* S7: a request to keep a lock, behind a slow direct write, is in a reader's way. */
+/* S7: a request to keep a lock, behind a slow write, delays a reader. */
 static void
 queued_body(void)
 {
