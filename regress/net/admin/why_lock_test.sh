@@ -3,7 +3,8 @@
 # Copyright (c) 2026 The clusterd authors
 #
 # Proves that "why lock" names waiter, holder, path and time on every node, that observers
-# get no names from other nodes, and that a lost node is shown as unknown.
+# get no names from other nodes, and that a lost node is shown as unknown; and that
+# "locks --waiting" shows the same, and a mount that waits for another.
 
 SRC=@SRC@
 O=@O@
@@ -81,6 +82,25 @@ named_body() {
 	    -o match:"^  flock .pid [0-9]+. on beta holds $dir/whole .flock, write., for [0-9]" \
 	    -o not-match:'lockspace data: runs' "$L" sh gamma -- "$CS" why lock
 
+	atf_check -o inline:'4\n' sh -c \
+	    "$L sh gamma -- $CS --json locks --waiting | jq '.data | length'"
+
+	# A stopped mount keeps the lock of a file that it has written.
+	atf_check "$L" sh alpha -- touch /srv/data/stuck
+	behind beta sh -c "exec 8>>/srv/data/stuck && echo x >&8 && touch $PWD/written && exec sleep 600"
+	eventually 30 test -e written || atf_fail "beta does not write: $(cat programs)"
+	mount=$(cs beta fs --json | jq '.data[0].pid')
+	atf_check "$L" sh beta -- kill -STOP "$mount"
+	behind alpha cat /srv/data/stuck
+	has gamma "locks --waiting data" ".path == \"/srv/data/stuck\" and .inode > 0 and
+	    .waiter_node == \"alpha\" and .waiter_command == \"mount.gfs\" and
+	    .holder_pid == $mount and .holder_mode == \"EX\" and (.open_in | test(\"^sleep\"))"
+	atf_check -o match:'^mount.gfs .pid [0-9]+. on alpha waits for /srv/data/stuck ' \
+	    -o match:'^    on beta the file is open in: sleep' -o not-match:works \
+	    "$L" sh gamma -- "$CS" locks --waiting data
+	atf_check -o not-match:stuck "$L" sh gamma -- "$CS" why lock
+	atf_check "$L" sh beta -- kill -CONT "$mount"
+
 	observer gamma >seen
 	atf_check -o match:'pid [0-9]+ on beta holds inode [0-9]+ of data' \
 	    -o match:'client [0-9]+ on beta holds work' -o match:'only administrators' \
@@ -92,6 +112,8 @@ named_body() {
 	has alpha "why lock" '.resource == "work" and .holder_node == null and .waits_for == "beta"'
 	atf_check -o match:'^unknown on beta: ' -o match:'beta is lost, and the request waits' \
 	    -o match:'fence confirm beta' "$L" sh alpha -- "$CS" why lock
+	atf_check -o inline:'"beta"\n' sh -c \
+	    "$L sh alpha -- $CS --json locks --waiting | jq '.unknown[].node'"
 }
 named_cleanup() { cleanup; }
 
