@@ -85,7 +85,7 @@ optional() {
 	check:apt-get)
 		echo acl ansible-core attr checkpolicy ctdb curl dlm-controld \
 		    dmsetup fence-agents fence-virt gdbmtool ipmitool iputils-ping \
-		    libcap2-bin liblmdb0 logrotate lvm2-lockd openipmi \
+		    libcap2-bin libdlm-dev liblmdb0 logrotate lvm2-lockd openipmi \
 		    pacemaker pacemaker-cli-utils psmisc resource-agents \
 		    rrdtool rsync sbd snmp snmpsim sqlite3 strace tcpdump \
 		    tdb-tools

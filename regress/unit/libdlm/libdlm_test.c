@@ -66,6 +66,13 @@ run_open(struct msgchan *chan, void *arg)
 	((struct space *)arg)->ls = dlm_open_lockspace("test");
 }
 
+/* At exit the library would wait for an answer to its last question. */
+static void
+hang_up(void)
+{
+	(void)shutdown(space.chan.fd, SHUT_RDWR);
+}
+
 static void
 open_space(struct space *s)
 {
@@ -76,6 +83,7 @@ open_space(struct space *s)
 	struct msg m;
 
 	ATF_REQUIRE_EQ(0, setenv("CLUSTERD_SOCKET", FAKE_SOCKET, 1));
+	ATF_REQUIRE_EQ(0, atexit(hang_up));
 	part = fake_run(NULL, run_open, s);
 	fake_accept(listener, &s->chan);
 	close(listener);
