@@ -48,7 +48,7 @@ struct scrub_options {
 	struct dev	*dev;		/* the mount's, opened again */
 	const struct scrub_ops *ops;
 	void		*arg;
-	unsigned	 percent;	/* of the time that it works, 1 to 100 */
+	unsigned	 percent;	/* of the time at work, from 1 */
 	size_t		 memory;	/* bytes for the maps of groups */
 	unsigned	 part;		/* most blocks read under one loan */
 	uint64_t	 seed;

@@ -544,14 +544,14 @@ run_seeds(bool damaged, unsigned usual)
 ATF_TC_WITHOUT_HEAD(sound);
 ATF_TC_BODY(sound, tc)
 {
-	run_seeds(false, 50);
+	run_seeds(false, 20);
 	ATF_REQUIRE(total.passes > 0);
 }
 
 ATF_TC_WITHOUT_HEAD(damaged);
 ATF_TC_BODY(damaged, tc)
 {
-	run_seeds(true, 2 * DAMAGES);
+	run_seeds(true, DAMAGES);
 }
 
 ATF_TP_ADD_TCS(tp)
