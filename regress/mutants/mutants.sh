@@ -151,6 +151,7 @@ one() {
 	ports/*)	options='-W fabric -r -T 20' ;;
 	reserve/*)	options='-W reserve -p split -n 3 -T 20' ;;
 	kernel/*)	options='-W kernel' ;;
+	orphans/*)	options='-W orphans -n 3 -T 3' ;;
 	early/*)	options='-W early -n 3 -p split -T 5' ;;
 	owners/*)	options='-W owners -n 3 -T 2' ;;
 	spaces/*)	options='-W owners,twospaces -n 4 -T 2' ;;

@@ -11,7 +11,7 @@
 
 #include "base/hello.h"
 #include "base/proto.h"
-#include "sim.h"
+#include "orphans.h"
 
 static void
 tell(struct sim *s, unsigned node, uint32_t type, struct wbuf *w)
@@ -96,6 +96,7 @@ operator_acts(struct sim *s)
 			clients_dead(s, target);
 			own_off(s, target);
 			kernels_power_off(s, target);
+			orphans_power_off(s, target);
 			/* Who was only cut off from the disks waits for no word. */
 			if (s->phase != PH_FAULTS && s->now / SEC % 4 == 0) {
 				s->op_fenced[target] = true;

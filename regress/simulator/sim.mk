@@ -46,12 +46,12 @@ sim-soak-any: $(O)/regress/sim
 sim-soak-early: $(O)/regress/sim
 	$(O)/regress/sim -w -W any,early -s $(FIRST) -j $(JOBS) -k -c $(SEEDS)
 
-# sim-soak-locks: short runs in which owners deadlock.  Each set of options begins
-# with its twentieths of SEEDS.
+# sim-soak-locks: short runs in which owners deadlock, and programs leave orphans.
+# Each set of options begins with its twentieths of SEEDS.
 .PHONY: sim-soak-locks
 sim-soak-locks: $(O)/regress/sim
-	@status=0; for p in '13 -n 3 -W owners' '3 -n 3 -W owners,early' \
-	    '3 -n 3 -w -W any,owners' '1 -n 4 -W owners,twospaces,hot'; do \
+	@status=0; for p in '13 -n 3 -W owners,orphans' '3 -n 3 -W owners,orphans,early' \
+	    '3 -n 3 -w -W any,owners,orphans' '1 -n 4 -W owners,orphans,twospaces,hot'; do \
 		$(O)/regress/sim $${p#* } -T 2 -s $(FIRST) -j $(JOBS) -k \
 		    -c $$((($(SEEDS) * $${p%% *} + 19) / 20)) || status=1; \
 	done; exit $$status

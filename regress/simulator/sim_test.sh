@@ -95,6 +95,13 @@ kernels_body() {
 	seeds 1 10 -g -w -W kernel,hot
 }
 
+# Programs leave persistent locks, and their successors adopt or purge them.
+atf_test_case orphans
+orphans_body() {
+	seeds 1 20 -W orphans -n 3 -T 3
+	seeds 1 10 -w -W any,orphans -n 3 -T 3
+}
+
 # Each machine runs the rings of clusterd-corosync.
 atf_test_case rings
 rings_body() {
@@ -263,6 +270,7 @@ atf_init_test_cases() {
 	atf_add_test_case disk_fence
 	atf_add_test_case disk_keys
 	atf_add_test_case kernels
+	atf_add_test_case orphans
 	atf_add_test_case rings
 	atf_add_test_case slow_fences
 	atf_add_test_case deadlocks

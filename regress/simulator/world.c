@@ -98,6 +98,8 @@ static const struct {
 	[WORLD_PROVIDER] = { "provider", false },
 	/* Clients name owners, and deadlock (owners.c). */
 	[WORLD_OWNERS] = { "owners", false },
+	/* Programs leave, adopt and purge persistent locks (orphans.c). */
+	[WORLD_ORPHANS] = { "orphans", false },
 };
 
 const char *

@@ -239,19 +239,20 @@ terminal_head() {
 terminal_body() {
 	setup 1
 	cat >reads <<-'END'
-		trap 'echo int >>signals' INT
-		echo $$ >command
-		echo "st"arted
-		until read -r line; do echo "aga"in; done
-		echo "got $line"
+		import os, signal
+		signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGINT])
+		open("command", "w").write(str(os.getpid()))
+		print("started")
+		print("interrupted by", signal.sigwaitinfo([signal.SIGINT]).si_pid)
+		print("got", input(), "and", len(signal.sigpending()), "more")
 	END
 	PS1='ready> ' TERM=dumb python3 "$SRC/regress/rig/net/terminal.py" 100 \
 	    bash --norc --noprofile +o history -i >screen 2>&1 <<-END || { cat screen; atf_fail "see above"; }
 		see ready>
-		enter $S1 lock job -- sh reads
+		enter $S1 lock job -- python3 reads
 		see started
 		type ^C
-		see again
+		see interrupted by 0
 		type ^Z
 		see Stopped
 		run timeout 30 sh -c 'until grep -q "^State:.T" /proc/\$(cat command)/status; do sleep 0.02; done'
@@ -259,9 +260,9 @@ terminal_body() {
 		see another command holds it
 		see status 75
 		enter fg
-		see sh reads
+		see python3 reads
 		enter hello
-		see got hello
+		see got hello and 0 more
 		see ready>
 		enter for i in 1 2; do $S1 lock job -- sh -c 'echo "ru"ns; exec cat'; echo "ne"xt; done
 		see runs
@@ -269,7 +270,6 @@ terminal_body() {
 		see ready>
 		enter $S1 lock --try job -- true; exit
 	END
-	atf_check -o inline:'int\n' cat signals
 	atf_check -o not-match:next cat screen
 }
 terminal_cleanup() { ended; }
