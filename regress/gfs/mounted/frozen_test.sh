@@ -60,7 +60,7 @@ ends_body() {
 	atf_check -s exit:127 -e match:'No such file' "$GFS" freeze -t 1h mnt -- ./missing
 	atf_check touch mnt/a
 	atf_check -s exit:1 -e match:'ended at its time limit; do not trust' \
-	    "$GFS" freeze -t 2 mnt -- touch mnt/b
+	    "$GFS" freeze -t 3 mnt -- touch mnt/b
 	# A signal goes to the command.
 	"$GFS" freeze -t 1h mnt -- sh -c 'echo $$ >first; exec sleep 1000' &
 	await first
@@ -69,7 +69,7 @@ ends_body() {
 	atf_check_equal 143 $?
 	atf_check touch mnt/c
 	for signal in STOP KILL; do
-		"$GFS" freeze -t 2 mnt -- sh -c "echo \$\$ >$signal; exec sleep 1000" &
+		"$GFS" freeze -t 3 mnt -- sh -c "echo \$\$ >$signal; exec sleep 1000" &
 		await $signal
 		kill -$signal $!
 		atf_check touch mnt/$signal

@@ -305,6 +305,9 @@ volume() {
 	soon alpha 'journalctl -u gfs-scrub@srv-data | grep "/srv/data: no damage"'
 	must alpha 'systemctl disable --now gfs-scrub@srv-data.timer'
 
+	# The next section mounts the volume again, with this option.
+	must alpha "sed -i 's/auto: true/&, options: quota=on/' $CONF && clustershell reload"
+
 	section="Check a volume"
 	example
 	said "alpha: none beta: none gamma: none"
@@ -313,9 +316,17 @@ volume() {
 	said "complete"
 	app "$NODES" "stop start"
 
+	section="Limit the space of users"
+	example
+	said "user nobody 0 8192 10240 ok"
+	must gamma "install -o nobody /dev/null /srv/data/big &&
+	    setpriv --reuid=nobody fallocate -l 11M /srv/data/big 2>&1 | grep 'quota exceeded'"
+
 	section="Back up a volume"
 	example
 	must alpha 'tar -xOf /var/backups/data.tar ./last | grep unsynced'
+	example
+	must alpha 'fsck.gfs2 -n /var/backups/data.img && rm /var/backups/data.img'
 	must gamma 'echo synced >/srv/data/last && sync /srv/data/last'
 	cp --sparse=always "$D/disk.img" "$D/snap.img"
 	snap=$(losetup --find --show "$D/snap.img") || fail "no free loop device"
