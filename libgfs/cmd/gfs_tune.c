@@ -6,6 +6,7 @@
 #include <err.h>
 #include <errno.h>
 #include <getopt.h>
+#include <signal.h>
 #include <stdio.h>
 
 #include "libgfs/format/layout.h"
@@ -57,6 +58,7 @@ tune(struct tool *tool, void *arg)
 	const char *wrong = NULL;
 	struct guard *g;
 	struct sb sb;
+	sigset_t all;
 
 	if (guard_open(tool, &t->guard, &g, why, sizeof(why)) != 0)
 		wrong = why;
@@ -66,6 +68,9 @@ tune(struct tool *tool, void *arg)
 		sb = *guard_sb(g);
 		wrong = change(t, &sb);
 	}
+	/* An interruption from here on would leave the volume marked. */
+	sigfillset(&all);
+	sigprocmask(SIG_BLOCK, &all, NULL);
 	if (wrong == NULL &&
 	    (guard_begin(g, why, sizeof(why)) != 0 ||
 		guard_end(g, &sb, why, sizeof(why)) != 0))

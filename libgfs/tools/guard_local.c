@@ -64,6 +64,11 @@ take_hold(struct guard *g, struct hold *h, const struct stat *st,
 		    "%s is in use by mkfs.gfs, gfs tune or fsck.gfs on this "
 		    "machine, as process %d: let it finish",
 		    subject, w.tool);
+	if (w.pid == 0)
+		return guard_say(g, EBUSY,
+		    "%s is being mounted on this machine, or a tool in a "
+		    "container has it: try again",
+		    subject);
 	return guard_say(g, EBUSY,
 	    "%s is mounted on this machine by process %d, in another mount "
 	    "namespace or after umount -l: unmount it there, or stop its users",

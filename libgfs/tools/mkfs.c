@@ -369,7 +369,8 @@ mkfs_plan(struct mkfs *m)
 		most -= stripe;
 	/* The last block stays unused, as with mkfs.gfs2. */
 	space = m->blocks - at - m->journals * jlen - 1;
-	n = (space + most - 1) / most;
+	/* Each group needs one stripe at least. */
+	n = MIN((space + most - 1) / most, space / (stripe + m->unit));
 	stripes = (space - n * m->unit) / stripe;
 	m->ngroups = (size_t)(m->journals + n);
 	m->groups = calloc(m->ngroups, sizeof(*m->groups));

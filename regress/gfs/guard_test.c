@@ -362,6 +362,39 @@ ATF_TC_BODY(geometry, tc)
 	}
 }
 
+/* Also where a stripe is larger than a group, or nearly fills the device. */
+ATF_TC_WITHOUT_HEAD(plans);
+ATF_TC_BODY(plans, tc)
+{
+	struct rnd r = { 1 };
+	unsigned fitting = 0;
+
+	for (int i = 0; i < 300; i++) {
+		struct mkfs m = { .sb.bsize = 4096,
+			.blocks = 1 + rnd_below(&r, 200000),
+			.journals = 1 + rnd_below(&r, 3),
+			.journal_bytes = 8 * MB,
+			.quota_bytes = MB,
+			.group_bytes = 32 * MB,
+			.unit = rnd_below(&r, 3) };
+		uint64_t end = OD_SB_OFFSET / 4096 + 1;
+		int error;
+
+		m.width = m.unit << rnd_below(&r, 16);
+		error = mkfs_plan(&m);
+		ATF_REQUIRE(error == 0 || error == ENOSPC);
+		for (size_t g = 0; error == 0 && g < m.ngroups; g++) {
+			ATF_REQUIRE(
+			    m.groups[g].addr >= end && m.groups[g].data > 0);
+			end = m.groups[g].data0 + m.groups[g].data;
+			ATF_REQUIRE(end <= m.blocks);
+		}
+		fitting += error == 0;
+		free(m.groups);
+	}
+	ATF_REQUIRE(fitting > 200);
+}
+
 ATF_TC_WITHOUT_HEAD(zero_tails);
 ATF_TC_BODY(zero_tails, tc)
 {
@@ -384,6 +417,7 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, alone);
 	ATF_TP_ADD_TC(tp, built);
 	ATF_TP_ADD_TC(tp, geometry);
+	ATF_TP_ADD_TC(tp, plans);
 	ATF_TP_ADD_TC(tp, zero_tails);
 	return atf_no_error();
 }

@@ -59,7 +59,7 @@ in_guests last_lost_while_mounting "the same, and no node is left to replay the 
     kdlm_mounts "killed reset" last
 
 in_guests guard "gfs tune refuses a volume that the kernel of another node has mounted" \
-    kdlm_guard "refused alone clean"
+    kdlm_guard "blocked refused alone clean"
 in_guests faults "mounts in a loop, a gfs2 that withdraws, and a link that is cut" \
     kdlm_faults "remounted withdrawn fenced kept clean"
 in_guests three_share "three kernels share a volume, and lvmlockd a volume group; one dies" \
