@@ -23,6 +23,8 @@ INSTALL_CONF	:= $(filter-out %.mk %.pc %.service %.timer %.sysusers %.tmpfiles %
 HELPERS		:= mount.gfs umount.gfs umount.fuse.gfs mount.fuse.gfs mount.clusterd
 # GFS2=yes: mount -t gfs2 is mount.gfs, too.
 HELPERS		+= $(if $(filter yes,$(GFS2)),mount.gfs2)
+# These links, too, unless gfs2-utils has its programs there.
+OLD_NAMES	:= gfs2_grow=gfs tunegfs2=gfs mkfs.gfs2=mkfs.gfs
 
 # $(call here,FILE,TO): installs FILE with this installation's paths
 # substituted.
@@ -64,8 +66,8 @@ install: product
 	$(INSTALL) -m 644 conf/clusterd-dlm.rules $(DESTDIR)$(udevdir)/51-clusterd-dlm.rules
 ifeq ($(GFS2),yes)
 	ln -sf mount.gfs $(DESTDIR)$(sbindir)/mount.gfs2
-	# Do not replace the gfs2_grow of gfs2-utils.
-	[ -e $(DESTDIR)$(sbindir)/gfs2_grow ] || ln -s gfs $(DESTDIR)$(sbindir)/gfs2_grow
+	for p in $(OLD_NAMES); do [ -e $(DESTDIR)$(sbindir)/$${p%=*} ] || \
+	    ln -sf $${p#*=} $(DESTDIR)$(sbindir)/$${p%=*} || exit 1; done
 endif
 ifeq ($(filter /sbin /usr/sbin $(helperdir),$(sbindir)),)
 	$(INSTALL) -d $(DESTDIR)$(helperdir)
@@ -86,8 +88,9 @@ uninstall:
 	    $(MAKE) -s install DESTDIR=$$t \
 	    $(foreach v,$(BUILT),$v="$(addprefix $$e/,$(notdir $($v)))") \
 	    GFS2=$$([ ! -h $(DESTDIR)$(sbindir)/mount.gfs2 ] || echo yes) && \
-	    { [ $(DESTDIR)$(sbindir)/gfs2_grow -ef $(DESTDIR)$(sbindir)/gfs ] || \
-	        rm -f $$t$(sbindir)/gfs2_grow; } && \
+	    for p in $(OLD_NAMES); do \
+	        [ $(DESTDIR)$(sbindir)/$${p%=*} -ef $(DESTDIR)$(sbindir)/$${p#*=} ] || \
+	        rm -f $$t$(sbindir)/$${p%=*}; done && \
 	    (cd $$t && find . ! -type d) | sed 's/^\.//' | \
 	    while read -r f; do rm -f "$(DESTDIR)$$f"; done
 	for p in $(OPTIONAL_SBIN); do rm -f "$(DESTDIR)$(sbindir)/$$p"; done

@@ -4,10 +4,10 @@
 #
 #   build    the compiler and the libraries
 #   gateway  libqb, for clusterd-corosync; clients: the headers of corosync
-#   run      build, gateway, mkfs.gfs2, and the users of the engine and of mounts
+#   run      build, gateway, and the users of the engine and of mounts
 #   demo     run, and the tools of the lab
 #   kyua     build, kyua and ATF
-#   test     demo and kyua
+#   test     demo, kyua, and gfs2-utils as a judge
 #   lint     kyua, and the checkers of sources and manuals
 #   check    test, lint, and the programs that the suite runs beside clusterd
 #   providers, scsi, kernels, bench, fuzz, model, format, deb, rpm, systems, recipes, vm, qemu
@@ -42,7 +42,6 @@ build sodium.h sodium libsodium-dev libsodium-devel libsodium-devel
 build yaml.h yaml libyaml-dev libyaml-devel libyaml-devel
 run mount - mount util-linux util-linux
 run useradd - passwd shadow-utils shadow
-demo mkfs.gfs2 - gfs2-utils gfs2-utils gfs2-utils
 lab ip - iproute2 iproute iproute2
 lab jq - jq jq jq
 lab nft - nftables nftables nftables
@@ -64,13 +63,13 @@ vm qemu-img - qemu-utils qemu-img qemu-tools
 # them is skipped, and reports the reason.
 optional() {
 	case $1:$manager in
-	run:*) echo gfs2-utils ;;
+	qemu:* | vm:*) echo gfs2-utils ;;
 	gateway:apt-get) echo libqb-dev ;;
 	gateway:*) echo libqb-devel ;;
 	clients:apt-get)
 		echo libcfg-dev libcmap-dev libcpg-dev libquorum-dev \
 		    libvotequorum-dev ;;
-	test:*) echo e2fsprogs git kmod python3 socat ;;
+	test:*) echo e2fsprogs gfs2-utils git kmod python3 socat ;;
 	format:apt-get) echo clang-format ;;
 	format:dnf) echo clang-tools-extra ;;
 	format:zypper) echo clang-tools ;;
@@ -94,7 +93,7 @@ optional() {
 	check:*)
 		echo acl ansible-core attr checkpolicy curl ipmitool \
 		    logrotate psmisc rrdtool rsync strace tcpdump tdb-tools ;;
-	bench:apt-get) echo corosync corosync-qdevice corosync-qnetd ;;
+	bench:apt-get) echo corosync corosync-qdevice corosync-qnetd strace time ;;
 	providers:apt-get)
 		echo cluster-glue-dev heartbeat iputils-ping libglib2.0-dev \
 		    libheartbeat2-dev ;;
@@ -280,7 +279,7 @@ require() {
 	fi
 	echo "$1: $manager install $(echo "$parts" | column 2)"
 	[ "$manager" != dnf ] || echo "Enterprise Linux needs the" \
-	    "repositories CRB and EPEL, and Resilient Storage for gfs2-utils."
+	    "repositories CRB and EPEL."
 	exit 1
 } >&2
 

@@ -89,14 +89,14 @@ managers_body() {
 	for m in apt-get:libyaml-dev zypper:libyaml-devel dnf:libyaml-devel; do
 		system "${m%:*}" 0
 		deps || atf_fail "$m: $(said)"
-		atf_check -o inline:"gfs2-utils\nlibqb-${m##*-}\n${m#*:}\n" \
+		atf_check -o inline:"libqb-${m##*-}\n${m#*:}\n" \
 		    grep -vx epel-release installed
 		mv calls first
 		deps || atf_fail "$m, again: $(said)"
 		atf_check test ! -s out -a ! -e calls
 	done
 	has first ' epel-release$'
-	has first ' --enablerepo=crb gfs2-utils'
+	has first ' --enablerepo=crb libqb-devel'
 }
 
 atf_test_case unavailable

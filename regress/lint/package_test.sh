@@ -53,6 +53,8 @@ local_body() {
 	atf_check test -s root/etc/firewalld/services/clusterd-witness.xml
 	atf_check test root/usr/local/sbin/mount.gfs2 -ef root/usr/local/sbin/mount.gfs
 	atf_check test root/usr/local/sbin/gfs2_grow -ef root/usr/local/sbin/gfs
+	atf_check -o match:'^usage: gfs tune' root/usr/local/sbin/tunegfs2 -h
+	atf_check -o match:'^usage: mkfs.gfs' root/usr/local/sbin/mkfs.gfs2 -h
 	atf_check -o match:'^ExecStart=/usr/local/sbin/clusterd -d$' \
 	    -o match:'^ExecReload=/usr/local/bin/clustershell' cat root/usr/local/lib/systemd/system/clusterd.service
 	atf_check -o ignore make -s -C $SRC O=$O uninstall DESTDIR=$root
