@@ -15,6 +15,7 @@
 
 #define clock_boot_us	test_boot_us
 #define clock_steady_us test_boot_us
+#define control_flush	test_flush_clients
 #define control_hold	test_hold
 #define control_reap	test_reap
 #define loop_awake	test_awake
@@ -86,6 +87,11 @@ void
 test_hold(struct control *c, bool hold)
 {
 	w.held = hold;
+}
+
+void
+test_flush_clients(struct control *c)
+{
 }
 
 void
