@@ -302,10 +302,14 @@ msg_recv(struct msgchan *c, struct msg *m)
 	m->fd = -1;
 	if (c->fd == -1)
 		return 0;
+	errno = 0;
 	if (c->guard != NULL && c->guard->warns(c->fd)) {
 		errno = EBADMSG;
 		return -1;
 	}
+	/* The guard has seen no packet; one that comes now is not checked. */
+	if (errno == EAGAIN)
+		return -1;
 	do {
 		n = recvmsg(c->fd, &mh, MSG_CMSG_CLOEXEC | MSG_DONTWAIT);
 	} while (n == -1 && errno == EINTR);

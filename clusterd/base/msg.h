@@ -38,7 +38,7 @@ struct msg_out {
 
 /* How to treat a connection on which descriptors may come that must not. */
 struct msg_guard {
-	bool	(*warns)(int fd);	/* there is one in the next packet */
+	bool	(*warns)(int fd);	/* in the next packet; EAGAIN: no packet */
 	void	(*close)(int fd);
 };
 

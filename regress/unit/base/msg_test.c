@@ -275,8 +275,35 @@ ATF_TC_BODY(peer_gone, tc)
 	ATF_CHECK_EQ(EPIPE, errno);
 }
 
+static bool
+sees_no_packet(int fd)
+{
+	errno = EAGAIN;
+	return false;
+}
+
+/* A packet that arrives after the guard has looked waits for the next look. */
+ATF_TC_WITHOUT_HEAD(guard_race);
+ATF_TC_BODY(guard_race, tc)
+{
+	static const struct msg_guard guard = { .warns = sees_no_packet };
+	static struct msgchan from, to;
+	struct msg m;
+	int fds[2];
+
+	ATF_REQUIRE_EQ(0, socketpair(AF_UNIX, SOCK_SEQPACKET, 0, fds));
+	msgchan_init(&from, fds[0], 0);
+	msgchan_init(&to, fds[1], 0);
+	ATF_REQUIRE_EQ(0, msg_send(&from, 1, 0, NULL, 0, -1));
+	to.guard = &guard;
+	ATF_REQUIRE_ERRNO(EAGAIN, msg_recv(&to, &m) == -1);
+	to.guard = NULL;
+	ATF_REQUIRE_EQ(1, msg_recv(&to, &m));
+}
+
 ATF_TP_ADD_TCS(tp)
 {
+	ATF_TP_ADD_TC(tp, guard_race);
 	ATF_TP_ADD_TC(tp, round_trip);
 	ATF_TP_ADD_TC(tp, too_large);
 	ATF_TP_ADD_TC(tp, descriptor);
