@@ -1,10 +1,19 @@
 /* SPDX-License-Identifier: ISC */
 /* Copyright (c) 2026 The clusterd authors */
 
+/*
+ * libevent's precise timers cost a timerfd_settime(2) in every turn: 8 % of an
+ * engine that serves one lock at a time.  So the loop has its own timerfd, and
+ * sets it only when the first deadline changes.  Timers that are due run after
+ * the descriptors of their turn.
+ */
+
 #include <sys/time.h>
+#include <sys/timerfd.h>
 
 #include <event2/event.h>
 #include <time.h>
+#include <unistd.h>
 
 #include "log.h"
 #include "loop.h"
@@ -14,6 +23,10 @@ struct loop {
 	bool stop;
 	void (*between)(void);
 	uint64_t awake;
+	TAILQ_HEAD(, loop_timer) timers; /* by deadline */
+	int timerfd;
+	struct event *expiry; /* of timerfd */
+	uint64_t armed;	      /* its deadline, or 0 */
 };
 
 struct loop_io {
@@ -26,6 +39,8 @@ struct loop_io {
 };
 
 struct loop_timer {
+	TAILQ_ENTRY(loop_timer) entry;
+	uint64_t deadline; /* CLOCK_MONOTONIC; 0: not in the list */
 	struct loop *loop;
 	struct event *ev;
 	void (*fn)(void *);
@@ -38,6 +53,54 @@ struct loop_signal {
 	void *arg;
 };
 
+static uint64_t clock_us(clockid_t);
+
+static void
+expired(evutil_socket_t fd, short what, void *arg)
+{
+	uint64_t now = clock_us(CLOCK_MONOTONIC);
+	struct loop *l = arg;
+	struct loop_timer *t;
+
+	l->armed = 0;
+	while ((t = TAILQ_FIRST(&l->timers)) != NULL && t->deadline <= now) {
+		loop_timer_stop(t);
+		event_active(t->ev, EV_TIMEOUT, 1);
+	}
+}
+
+/* Setting the timerfd also clears its last expiry. */
+static void
+arm(struct loop *l)
+{
+	const struct loop_timer *t = TAILQ_FIRST(&l->timers);
+	struct itimerspec when = { 0 };
+	uint64_t now, left;
+
+	if (t == NULL) {
+		event_del(l->expiry);
+		l->armed = 0;
+		return;
+	}
+	if (t->deadline == l->armed)
+		return;
+	l->armed = t->deadline;
+	now = clock_us(CLOCK_MONOTONIC);
+	left = t->deadline > now ? t->deadline - now : 0;
+	when.it_value.tv_sec = (time_t)(left / 1000000);
+	when.it_value.tv_nsec = (long)(left % 1000000) * 1000 + 1;
+	if (timerfd_settime(l->timerfd, 0, &when, NULL) == -1 ||
+	    event_add(l->expiry, NULL) == -1)
+		fatal("loop: cannot set a timer");
+}
+
+static int
+turn(struct loop *l)
+{
+	arm(l);
+	return event_base_loop(l->base, EVLOOP_ONCE);
+}
+
 struct loop *
 loop_new(void)
 {
@@ -48,18 +111,20 @@ loop_new(void)
 	cfg = event_config_new();
 	if (l == NULL || cfg == NULL)
 		goto fail;
-	/*
-	 * Timers in microseconds, by a timerfd that exists from the start:
-	 * the engine cannot open anything later.
-	 */
-	event_config_set_flag(cfg, EVENT_BASE_FLAG_PRECISE_TIMER);
 	event_config_set_flag(cfg, EVENT_BASE_FLAG_NOLOCK);
 	event_config_set_flag(cfg, EVENT_BASE_FLAG_IGNORE_ENV);
 	l->base = event_base_new_with_config(cfg);
 	event_config_free(cfg);
-	if (l->base != NULL)
+	TAILQ_INIT(&l->timers);
+	/* It exists from the start: the engine cannot open anything later. */
+	l->timerfd = timerfd_create(CLOCK_MONOTONIC, TFD_CLOEXEC);
+	if (l->base != NULL && l->timerfd != -1)
+		l->expiry = event_new(l->base, l->timerfd, EV_READ | EV_PERSIST,
+		    expired, l);
+	if (l->expiry != NULL)
 		return l;
-	cfg = NULL;
+	loop_free(l);
+	return NULL;
 fail:
 	if (cfg != NULL)
 		event_config_free(cfg);
@@ -72,7 +137,12 @@ loop_free(struct loop *l)
 {
 	if (l == NULL)
 		return;
-	event_base_free(l->base);
+	if (l->expiry != NULL)
+		event_free(l->expiry);
+	if (l->base != NULL)
+		event_base_free(l->base);
+	if (l->timerfd != -1)
+		close(l->timerfd);
 	free(l);
 }
 
@@ -80,7 +150,7 @@ void
 loop_run(struct loop *l, void (*after)(void *), void *arg)
 {
 	l->stop = false;
-	while (!l->stop && event_base_loop(l->base, EVLOOP_ONCE) == 0) {
+	while (!l->stop && turn(l) == 0) {
 		if (after != NULL)
 			after(arg);
 		l->awake = 0;
@@ -109,7 +179,7 @@ wake(struct loop *l)
 void
 loop_once(struct loop *l)
 {
-	event_base_loop(l->base, EVLOOP_ONCE);
+	(void)turn(l);
 }
 
 void
@@ -217,19 +287,33 @@ loop_timer_new(struct loop *l, void (*fn)(void *), void *arg)
 void
 loop_timer_set(struct loop_timer *t, uint64_t after_us)
 {
-	struct timeval tv;
+	static const struct timeval next_turn;
+	struct loop_timer *later;
 
-	/* A week is for ever, and keeps the arithmetic of libevent safe. */
-	after_us = MIN(after_us, UINT64_C(7) * 86400 * 1000000);
-	tv.tv_sec = (time_t)(after_us / 1000000);
-	tv.tv_usec = (suseconds_t)(after_us % 1000000);
-	if (event_add(t->ev, &tv) == -1)
-		fatalx("loop: cannot set a timer");
+	loop_timer_stop(t);
+	if (after_us == 0) {
+		if (event_add(t->ev, &next_turn) == -1)
+			fatalx("loop: cannot set a timer");
+		return;
+	}
+	/* A week is for ever, and keeps the arithmetic safe. */
+	t->deadline = clock_us(CLOCK_MONOTONIC) +
+	    MIN(after_us, UINT64_C(7) * 86400 * 1000000);
+	TAILQ_FOREACH(later, &t->loop->timers, entry)
+		if (later->deadline > t->deadline)
+			break;
+	if (later != NULL)
+		TAILQ_INSERT_BEFORE(later, t, entry);
+	else
+		TAILQ_INSERT_TAIL(&t->loop->timers, t, entry);
 }
 
 void
 loop_timer_stop(struct loop_timer *t)
 {
+	if (t->deadline != 0)
+		TAILQ_REMOVE(&t->loop->timers, t, entry);
+	t->deadline = 0;
 	event_del(t->ev);
 }
 
@@ -238,6 +322,7 @@ loop_timer_free(struct loop_timer *t)
 {
 	if (t == NULL)
 		return;
+	loop_timer_stop(t);
 	event_free(t->ev);
 	free(t);
 }
