@@ -621,7 +621,14 @@ kill_at_steps(unsigned count)
 ATF_TC_WITHOUT_HEAD(deaths);
 ATF_TC_BODY(deaths, tc)
 {
-	kill_at_steps(vol_rounds(3));
+	for (unsigned i = 0; i < NODES; i++)
+		run(freeze_and_die, vol_seed(1) + i, 150);
+}
+
+ATF_TC_WITHOUT_HEAD(many_deaths);
+ATF_TC_BODY(many_deaths, tc)
+{
+	kill_at_steps(vol_rounds(12));
 }
 
 /* A snapshot has the same heads as a volume whose nodes all died frozen. */
@@ -897,6 +904,7 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, busy);
 	ATF_TP_ADD_TC(tp, local);
 	ATF_TP_ADD_TC(tp, deaths);
+	ATF_TP_ADD_TC(tp, many_deaths);
 	ATF_TP_ADD_TC(tp, other_cluster);
 	ATF_TP_ADD_TC(tp, expires);
 	ATF_TP_ADD_TC(tp, asker_hangs);
