@@ -208,6 +208,29 @@ TOOL_TC(changed)
 	return 0;
 }
 
+static int
+join_late(struct lm **lm, const char *table, const struct lm_up *up, void *arg,
+    void *lm_opts, char *text, size_t len)
+{
+	stranger_writes(OD_SB_OFFSET + offsetof(struct gfs2_sb, sb_locktable),
+	    "x", 1);
+	return lm_none.mount(lm, table, up, arg, lm_opts, text, len);
+}
+
+/* A tool renames the volume after a mount has read the superblock. */
+TOOL_TC(renamed)
+{
+	struct lm_ops late = lm_none;
+	const struct gfs_mount m = { .device = "image", .fd = -1, .lm = &late };
+	struct gfs *fs;
+
+	make(t, 12, "lock_nolock");
+	late.mount = join_late;
+	ATF_REQUIRE_EQ(ESTALE, gfs_mount(t->env, &m, &fs, why, sizeof(why)));
+	ATF_REQUIRE_MATCH("superblock has changed", why);
+	return 0;
+}
+
 static bool logging;
 
 static void
@@ -414,6 +437,7 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, order);
 	ATF_TP_ADD_TC(tp, marked);
 	ATF_TP_ADD_TC(tp, changed);
+	ATF_TP_ADD_TC(tp, renamed);
 	ATF_TP_ADD_TC(tp, alone);
 	ATF_TP_ADD_TC(tp, built);
 	ATF_TP_ADD_TC(tp, geometry);

@@ -271,22 +271,32 @@ in_use_cleanup() {
 	detach image
 }
 
-# The kernel's O_EXCL counts also where its mount cannot be seen.
+# The kernel's claim counts also where its mount cannot be seen, and so does that
+# of the device mapper, whose stripes mkfs.gfs follows.
 atf_test_case kernel_has_it cleanup
-kernel_has_it_head() { needs; }
+kernel_has_it_head() { needs linux.uml dmsetup; }
 kernel_has_it_body() {
-	command -v linux.uml >/dev/null || atf_skip "linux.uml is not installed"
 	# The guest may not see the build.
-	start 40M
-	cp "$GFS" mnt
-	stop
-	cat >line <<-'EOF'
-	cp $MNT/gfs /run; tune="/run/gfs tune -L x $(findmnt -no SOURCE $MNT)"
-	! $tune 2>&1 && ! unshare -m sh -c "umount $MNT && $tune" 2>&1
+	start 60M
+	cp "$GFS" "$O/sbin/mkfs.gfs" mnt
+	cat >mnt/script <<-'EOF'
+	PATH=$PATH:/run
+	cp $MNT/*gfs /run
+	disk=$(findmnt -no SOURCE $MNT)
+	gfs tune -L x $disk
+	unshare -m sh -c "umount $MNT && gfs tune -L x $disk"
+	modules=/usr/lib/uml/modules/$(uname -r)/kernel/drivers
+	insmod $modules/block/brd.ko rd_nr=2 rd_size=16384
+	insmod $modules/md/dm-mod.ko
+	dmsetup --noudevsync create s --table "0 65536 striped 2 128 /dev/ram0 0 /dev/ram1 0"
+	mkfs.gfs -O -p lock_nolock /dev/ram0
+	mkfs.gfs -D -p lock_nolock /dev/dm-0
 	EOF
+	stop
 	atf_check -o match:'mounted on this machine, on /run/gfs2' \
-	    -o match:'in use on this machine' -e ignore \
-	    "$SRC/regress/interop/kernel-gfs2" image "$(cat line)"
+	    -o match:'ubd.*in use on this machine' -o match:'ram0: .*in use on this' \
+	    -o match:'unit 16, width 32 blocks' -o match:'group 1: at 2128,' -e ignore \
+	    "$SRC/regress/interop/kernel-gfs2" image "sh \$MNT/script 2>&1"
 }
 kernel_has_it_cleanup() { leave "$PWD"; }
 
