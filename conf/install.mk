@@ -24,7 +24,7 @@ HELPERS		:= mount.gfs umount.gfs umount.fuse.gfs mount.fuse.gfs mount.clusterd
 # GFS2=yes: mount -t gfs2 is mount.gfs, too.
 HELPERS		+= $(if $(filter yes,$(GFS2)),mount.gfs2)
 # These links, too, unless gfs2-utils has its programs there.
-OLD_NAMES	:= gfs2_grow=gfs tunegfs2=gfs mkfs.gfs2=mkfs.gfs
+OLD_NAMES	:= gfs2_grow=gfs tunegfs2=gfs mkfs.gfs2=mkfs.gfs fsck.gfs2=fsck.gfs
 
 # $(call here,FILE,TO): installs FILE with this installation's paths
 # substituted.

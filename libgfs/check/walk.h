@@ -141,6 +141,8 @@ struct walk {
 	uint64_t	 blocks;	/* reported in this part, and the dinode */
 	uint32_t	 entries, subdirs;
 	struct inum	 parent;	/* from ".."; 0 if there is none */
+	uint64_t	 parent_in;	/* the block with that entry */
+	unsigned	 parent_off;
 	unsigned	 damaged;	/* 1 << class, for each one reported */
 
 	/* Private. */

@@ -56,8 +56,11 @@ take(struct walk *w, uint64_t in, const struct dent *d)
 	if ((w->dots & len) != 0)
 		return "a name occurs twice";
 	w->dots |= len;
-	if (len == 2)
+	if (len == 2) {
 		w->parent = d->h.num;
+		w->parent_in = in;
+		w->parent_off = d->off;
+	}
 	if (d->h.type != DT_DIR)
 		return "\".\" or \"..\" is not a directory";
 	if (len == 1 &&

@@ -88,6 +88,7 @@ probe_device(const char *path, struct dev *dev, struct probe *p)
 
 	*p = (struct probe){ .is_file = false };
 	error = start == NULL ? ENOMEM : look(path, &s, p);
+	p->recognized = error == 0 && s.what[0] != '\0';
 	if (error == 0 && dev_size(dev) >= START)
 		error = dev_read(dev, 0, start, START);
 	/* A quorum disk, for example, has no signature that libblkid knows. */

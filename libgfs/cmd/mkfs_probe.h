@@ -10,6 +10,7 @@
 
 struct probe {
 	char		 contents[80];	/* a phrase; "": the device is blank */
+	bool		 recognized;	/* the contents have a signature */
 	bool		 is_file;
 	/* Bytes; 0 if unknown. */
 	unsigned long	 physical_sector, minimum_io, optimal_io;

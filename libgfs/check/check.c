@@ -1,0 +1,235 @@
+/* SPDX-License-Identifier: ISC */
+/* Copyright (c) 2026 The clusterd authors */
+
+/*
+ * The order of a check.  Checking and repairing are the same work on an overlay:
+ * a volume is sound if that work finds nothing to change.
+ *
+ * check.1  A round that has found damage is followed by another, which knows only
+ *          the overlay.  A plan counts only if such a round finds nothing.
+ * check.2  Pass 1 keeps two keyed sums for each resource group.  Blocks that
+ *          inodes own cancel blocks in use, and names cancel links.  Only a group
+ *          whose sums are not 0 gets an exact map.
+ * check.3  A name whose address and generation match a sound dinode outranks the
+ *          bitmap.  No block is allocated before every such inode is adopted and
+ *          all bitmaps are right.
+ * check.4  A dinode without a name in a lost bitmap may be a deleted file, or
+ *          older than the volume.  It is kept only on request, and only if no
+ *          other inode has any of its blocks.
+ * check.5  A read error or a short device is not damage, and ends the check.  The
+ *          user must agree to a plan that loses over 1 % of the inodes, or a
+ *          journal that may be dirty.
+ * check.6  Only what the kernel refuses, or what misleads a mount, is damage.
+ *          See also walk.4.
+ * check.7  No pointer is cleared in a block that has two owners, since it may be
+ *          right for the other one.
+ */
+
+#include "check_int.h"
+
+enum {
+	REPAIRS = 3, /* rounds, before the one that must find nothing */
+	STEPS = 40   /* in a round; each begins with a sweep */
+};
+
+static bool
+mend_groups(struct check *c)
+{
+	bool any = false;
+
+	for (uint32_t g = 0; g < c->vol.ngroups; g++)
+		any |= c->tally[g].damaged;
+	/* The header may be fine, and the rindex wrong. */
+	if (any && !c->surveyed) {
+		check_survey(c);
+		return true;
+	}
+	for (uint32_t g = 0; g < c->vol.ngroups; g++)
+		if (c->tally[g].damaged)
+			check_mend_group(c, g);
+	return any;
+}
+
+static bool
+changes(struct check *c, void (*stage)(struct check *))
+{
+	uint64_t before = c->changes;
+
+	stage(c);
+	check_flush(c);
+	return c->changes != before;
+}
+
+static void
+mend(struct check *c)
+{
+	check_make_system(c);
+	check_mend_inodes(c);
+	check_rebuild_directories(c);
+}
+
+/* Returns true if the sweep's results are out of date, and work may be left. */
+static bool
+step(struct check *c)
+{
+	c->adopted = false;
+	check_pass1(c);
+	if (mend_groups(c) || changes(c, check_anchor))
+		return true;
+	check_entries(c);
+	if (!c->adopted)
+		check_bitmaps(c);
+	if (!c->adopted)
+		check_loose_leaves(c);
+	/* check.3, check.7 */
+	return c->adopted || changes(c, check_salvage) ||
+	    changes(c, check_unshare) || changes(c, mend) ||
+	    changes(c, check_links) || changes(c, check_loops) ||
+	    changes(c, check_quota);
+}
+
+static void
+totals(struct check *c)
+{
+	struct check_result *res = c->run->res;
+
+	res->inodes = res->blocks = 0;
+	for (uint32_t g = 0; g < c->vol.ngroups; g++) {
+		res->inodes += c->tally[g].dinodes;
+		res->blocks += c->vol.groups[g].data;
+		/* Never call a volume sound against the evidence of the sums. */
+		if (res->findings == c->found_before &&
+		    (c->tally[g].blocks != 0 || c->tally[g].names != 0) &&
+		    !c->recounted)
+			check_found(c, 0,
+			    "resource group at block %" PRIu64 ": it disagrees "
+			    "with the files; no repair is known",
+			    c->vol.groups[g].addr);
+	}
+	res->free_blocks = check_free_blocks(c);
+}
+
+static void
+run_round(struct check *c)
+{
+	struct check_result *res = c->run->res;
+	struct block b = { 0 };
+	unsigned steps = 0;
+
+	check_superblock(c);
+	if (c->error == 0)
+		check_journals(c);
+	res->skipped =
+	    c->run->opts->quick && res->findings == 0 && res->replayed == 0;
+	res->sb = c->sb;
+	if (c->error != 0 || res->skipped)
+		return;
+	check_system_files(c);
+	check_rindex(c);
+	while (c->error == 0 && steps++ < STEPS && step(c))
+		continue;
+	if (steps > STEPS)
+		check_found(c, 0, "the repairs do not come to an end");
+	if (c->error != 0)
+		return;
+	totals(c);
+	check_statfs(c);
+	if (c->sb_changed) {
+		sb_encode(&c->sb, b.b);
+		check_write(c, OD_SB_OFFSET >> c->vol.bshift, &b);
+	}
+	res->sb = c->sb;
+}
+
+static void
+check_clear(struct check *c)
+{
+	struct map *maps[] = { &c->journals, &c->hurt, &c->usage, &c->shared };
+
+	for (size_t i = 0; i < NITEMS(maps); i++)
+		map_free(maps[i]);
+	for (size_t i = 0; i < c->pending.n; i++)
+		free((void *)(uintptr_t)c->pending.v[i].e.name);
+	walk_group_free(&c->group);
+	free(c->vol.groups);
+	free(c->tally);
+	free(c->rindex.v);
+	free(c->unlisted.v);
+	free(c->loose.v);
+	free(c->sys.v);
+	free(c->dirs.v);
+	free(c->pending.v);
+	memset(c, 0, sizeof(*c));
+}
+
+/* check.5.  The count of statfs limits the evidence, which may be debris. */
+static void
+weigh(const struct check_run *run, struct check_result *res)
+{
+	uint64_t lost = run->bad_dinodes + res->salvageable;
+
+	if (run->expected >= 0)
+		lost = MIN(lost,
+		    (uint64_t)MAX(run->expected - (int64_t)res->inodes, 0));
+	res->lost_inodes = MAX(lost, run->unnamed.used);
+	res->drastic = res->lost_journal ||
+	    res->lost_inodes * 100 > res->inodes + res->lost_inodes;
+}
+
+/* check.1 */
+static void
+plan(struct check *c, struct check_run *run, struct env *env, struct dev *dev)
+{
+	struct check_result *res = run->res;
+
+	check_forget(run);
+	dev_close(res->plan);
+	*res = (struct check_result){ 0 };
+	run->expected = -1;
+	run->bad_dinodes = 0;
+	check_clear(c);
+	c->run = run;
+	if (!check_ok(c, dev_overlay(dev, run->opts->memory, &res->plan)))
+		return;
+	for (unsigned i = 0; i <= REPAIRS && !res->sound && c->error == 0;
+	     i++) {
+		check_clear(c);
+		c->run = run;
+		c->vol.env = env;
+		c->vol.dev = res->plan;
+		arc4random_buf(c->key, sizeof(c->key));
+		c->found_before = res->findings;
+		run_round(c);
+		res->sound = res->findings == c->found_before && !c->recounted;
+	}
+}
+
+int
+check_volume(struct env *env, struct dev *dev, const struct check_opts *given,
+    struct check_result *res)
+{
+	struct check_opts opts = *given;
+	struct check_run run = { .opts = &opts, .res = res };
+	struct check c = { 0 };
+	int error;
+
+	if (opts.memory == 0)
+		opts.memory = CHECK_MEMORY;
+	*res = (struct check_result){ 0 };
+	/* Each restart distrusts one more journal. */
+	do
+		plan(&c, &run, env, dev);
+	while (c.error == ERESTART);
+	weigh(&run, res);
+	check_report(&c);
+	error = c.error;
+	check_clear(&c);
+	check_forget(&run);
+	map_free(&run.distrusted);
+	if (error != 0) {
+		dev_close(res->plan);
+		res->plan = NULL;
+		res->sound = false;
+	}
+	return error;
+}

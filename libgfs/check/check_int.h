@@ -1,0 +1,276 @@
+/* SPDX-License-Identifier: ISC */
+/* Copyright (c) 2026 The clusterd authors */
+
+/*
+ * Shared by the files of the checker.  The first error stays in check.error.
+ * From then on reads return zeroes and writes do nothing, so only loops need to
+ * test it.
+ */
+
+#ifndef GFS_CHECK_INT_H
+#define GFS_CHECK_INT_H
+
+#include <sys/stat.h>
+
+#include <dirent.h>
+#include <errno.h>
+#include <inttypes.h>
+#include <stdio.h>
+
+#include "libgfs/tools/build.h"
+#include "check.h"
+#include "walk_int.h"
+
+/* A growing array; a zeroed one is empty. */
+#define VEC(type)	struct { type *v; size_t n, max; }
+#define PUSH(c, vec, ...) do {						\
+	if (check_grow(c, (void *)&(vec).v, &(vec).max, (vec).n,	\
+	    sizeof(*(vec).v)))						\
+		(vec).v[(vec).n++] = __VA_ARGS__;			\
+} while (0)
+#define SORT(vec, cmp) do {						\
+	if ((vec).n > 1)						\
+		qsort((vec).v, (vec).n, sizeof(*(vec).v), cmp);		\
+} while (0)
+
+struct block {
+	_Alignas(DEV_ALIGN) uint8_t b[OD_BSIZE_MAX];
+};
+
+struct addrs {
+	uint64_t	*v;
+	size_t		 n, max;
+};
+
+/* What a sweep has learned of one resource group. */
+struct tally {
+	uint64_t	 blocks, names;	/* check.2: 0 if all agrees */
+	uint32_t	 free, dinodes, unlinked;
+	bool		 damaged;	/* its header or bitmap */
+	bool		 lost;		/* a part of its bitmap was */
+	bool		 odd_blocks, odd_names;	/* it needs an exact map */
+	bool		 chosen;	/* for the current exact map */
+	bool		 shared;	/* it has blocks with two owners */
+	uint8_t		*claims;	/* check_blocks.c */
+};
+
+struct dirinfo {
+	uint64_t	 addr;
+	struct inum	 parent;	/* by ".." */
+};
+
+/* An entry for the next rebuild of a directory. */
+struct pending {
+	uint64_t	 dir;
+	struct build_entry e;		/* its name is allocated */
+	unsigned	 rank;		/* among equal names, the lowest stays */
+};
+enum { RANK_SYSTEM, RANK_DIRECTORY, RANK_FOUND };
+
+/* The system files; each journal adds JOURNAL_FILES more. */
+enum role {
+	SYS_MASTER, SYS_JINDEX, SYS_PER_NODE, SYS_RINDEX, SYS_STATFS, SYS_INUM,
+	SYS_QUOTA, SYS_JOURNAL, SYS_INUM_RANGE, SYS_STATFS_CHANGE,
+	SYS_QUOTA_CHANGE, SYS_ROLES,
+	JOURNAL_FILES = SYS_ROLES - SYS_JOURNAL
+};
+
+struct sysfile {
+	enum role	 role;
+	char		 name[32];
+	struct inum	 num;		/* addr 0: missing */
+	uint64_t	 size;
+	bool		 named;		/* its directory has the entry */
+	const char	*damage;	/* NULL: it can stay */
+};
+
+/* Bits of check.hurt beside those of walk.damaged. */
+enum {
+	HURT_GOAL = 1 << 8,
+	HURT_TREE = 1 << WALK_BAD_POINTER | 1 << WALK_BAD_DIRECTORY
+};
+
+struct finding {
+	uint64_t	 inode;
+	char		*name;		/* of an entry in that inode, or NULL */
+	char		*text;
+};
+
+/* What lasts from one round to the next. */
+struct check_run {
+	const struct check_opts *opts;
+	struct check_result *res;
+	VEC(struct finding) findings;
+	uint64_t	 unlisted;	/* findings beyond the limit */
+	unsigned	 sweeps;
+	struct map	 distrusted;	/* journals with blocks of other files */
+	struct map	 unnamed;	/* inodes of removed entries */
+	uint64_t	 bad_dinodes;
+	int64_t		 expected;	/* inodes, by statfs; -1: unknown */
+};
+
+/* One round. */
+struct check {
+	struct check_run *run;
+	int		 error;		/* ERESTART: begin with a new overlay */
+	struct walk_volume vol;
+	struct builder	 builder;
+	struct sb	 sb;
+	bool		 sb_changed;
+	uint64_t	 key[2];
+	uint64_t	 changes;	/* writes */
+	uint64_t	 found_before;	/* findings of earlier rounds */
+
+	/* check_groups.c */
+	struct tally	*tally;
+	VEC(struct rindex) rindex;	/* the sound entries of that file */
+	bool		 rindex_whole, surveyed;
+	struct addrs	 unlisted;	/* dinodes in lost bitmaps */
+	struct addrs	 loose;		/* leaves without an owner */
+	struct walk_group group;	/* of check_state() */
+	uint32_t	 loaded;	/* its index + 1, or 0 */
+	bool		 dirty;
+	uint64_t	 goal;		/* of the allocator */
+
+	/* check_system.c */
+	VEC(struct sysfile) sys;
+	struct map	 journals;	/* by inode: enum journal_state */
+	struct statfs_change statfs, settled;	/* with changes, and without */
+	bool		 anchored;
+	uint64_t	 old_root;	/* if it is destroyed */
+
+	/* Of the last sweep. */
+	VEC(struct dirinfo) dirs;	/* ascending, then adopted ones */
+	struct map	 hurt;		/* by inode */
+	struct map	 usage;		/* by quota record + 1 */
+	bool		 count_usage;
+	bool		 recount, recounted;	/* the quota file: due, done */
+
+	struct map	 shared;	/* blocks with two owners */
+	VEC(struct pending) pending;
+	bool		 adopted;	/* check.3 */
+	bool		 bitmaps_right;	/* later corrections follow from repairs */
+};
+
+enum journal_state { JOURNAL_CONTIGUOUS = 1, JOURNAL_SCATTERED, JOURNAL_UNSOUND };
+
+/* check_io.c */
+void	 check_fail(struct check *, int error, const char *fmt, ...)
+	    PRINTF_LIKE(3, 4);
+/* Records an error of the device or of memory; returns true if there is none. */
+bool	 check_ok(struct check *, int error);
+bool	 check_grow(struct check *, void *array, size_t *max, size_t n,
+	    size_t size);
+/* Never NULL. */
+uint64_t *check_slot(struct check *, struct map *, uint64_t key);
+/* The keys in ascending order; the caller frees them. */
+struct addrs check_keys(struct check *, const struct map *);
+/* For arrays whose elements begin with a uint64_t. */
+int	 check_by_addr(const void *, const void *);
+void	 check_read(struct check *, uint64_t blkno, struct block *);
+void	 check_write(struct check *, uint64_t blkno, const struct block *);
+void	 check_set_pointer(struct check *, uint64_t in, unsigned off,
+	    uint64_t value);
+/* False if the block is no dinode. */
+bool	 check_dinode(struct check *, uint64_t addr, struct dinode *);
+void	 check_put_dinode(struct check *, const struct dinode *);
+/* Calls fn for n blocks, until it returns true; returns that block, or 0. */
+uint64_t check_scan(struct check *, uint64_t from, uint64_t n,
+	    bool (*fn)(struct check *, uint64_t, const uint8_t *, void *), void *);
+/* Walks one inode; only the results in the struct remain usable. */
+struct walk check_walk(struct check *, uint64_t addr, const struct walk_ops *,
+	    void *arg);
+/*
+ * Calls fn for each mapped block of a file below its size, or for a stuffed
+ * file's bytes with blkno 0.  Returns walk.damaged.
+ */
+typedef void check_data_fn(struct check *, uint64_t lblk, uint64_t blkno,
+	    const uint8_t *, void *);
+unsigned check_data(struct check *, uint64_t addr, check_data_fn *, void *);
+/* The dinode that an entry of this name leads to; false if there is none. */
+bool	 check_lookup(struct check *, uint64_t dir, const char *name,
+	    struct dinode *);
+
+/* check_report.c.  inode 0: the volume.  The text is "damage; remedy". */
+void	 check_found(struct check *, uint64_t inode, const char *fmt, ...)
+	    PRINTF_LIKE(3, 4);
+void	 check_found_entry(struct check *, uint64_t dir, const struct dent *,
+	    const char *fmt, ...) PRINTF_LIKE(4, 5);
+/* The same for a fact that is no damage. */
+void	 check_note(struct check *, const char *fmt, ...) PRINTF_LIKE(2, 3);
+void	 check_report(struct check *);
+void	 check_forget(struct check_run *);
+
+/* check_sweep.c.  The callbacks run in several fibers, and must not write. */
+struct sweep_ops {
+	void	(*group)(struct check *, uint32_t, const struct walk_group *);
+	void	(*dinode)(struct walk *, uint64_t addr, const uint8_t *,
+		    unsigned state);
+	struct walk_ops walk;
+	bool	 chosen_only;
+};
+/* walk.arg is the checker, and sweep_arg() returns arg. */
+void	 check_sweep(struct check *, const struct sweep_ops *, void *arg);
+void	*sweep_arg(struct walk *);
+void	 check_pass1(struct check *);
+uint64_t check_hurt(const struct check *, uint64_t addr);
+struct dirinfo *check_dir(const struct check *, uint64_t addr);
+
+/* check_layout.c */
+void	 check_superblock(struct check *);
+/* Loads the rindex, and sets the groups. */
+void	 check_rindex(struct check *);
+/* Sets the groups from their headers and the rindex. */
+void	 check_survey(struct check *);
+
+/* check_groups.c */
+struct walk_group *check_group(struct check *, uint32_t);
+/* Writes the group that check_group() has loaded, if it has changed. */
+void	 check_flush(struct check *);
+void	 check_mend_group(struct check *, uint32_t);
+unsigned check_state(struct check *, uint64_t blkno);
+void	 check_set_state(struct check *, uint64_t blkno, unsigned state);
+/* check.3: the name of this dinode outranks the bitmap. */
+void	 check_adopt(struct check *, uint64_t addr);
+/* Frees a dinode; the next sweep frees its blocks. */
+void	 check_drop(struct check *, uint64_t addr);
+int	 check_take(void *check, uint64_t *n, uint64_t *blkno);
+struct inum check_new_inode(struct check *);
+uint64_t check_free_blocks(struct check *);
+
+/* check_system.c */
+void	 check_journals(struct check *);
+void	 check_system_files(struct check *);
+/* Reports a system file, which is then made anew. */
+void	 check_unsound(struct check *, struct sysfile *, const char *damage);
+/* Marks the roots and the system files in the bitmaps, or frees them. */
+void	 check_anchor(struct check *);
+void	 check_make_system(struct check *);
+void	 check_statfs(struct check *);
+/* check_quota.c */
+void	 check_quota(struct check *);
+
+/* check_blocks.c */
+void	 check_bitmaps(struct check *);
+void	 check_salvage(struct check *);
+void	 check_unshare(struct check *);
+
+/* check_names.c */
+void	 check_entries(struct check *);
+void	 check_links(struct check *);
+void	 check_loops(struct check *);
+
+/* check_mend.c */
+void	 check_mend_inodes(struct check *);
+/* Removes one pointer of an inode, and reports the loss. */
+void	 check_cut(struct check *, const struct dinode *, const struct walk_ref *,
+	    const char *why);
+void	 check_add_entry(struct check *, uint64_t dir, const struct build_entry *,
+	    unsigned rank);
+/* A new, empty directory; parent NULL: it is its own. */
+struct inum check_mkdir(struct check *, const struct inum *parent, uint32_t mode,
+	    uint32_t flags);
+void	 check_loose_leaves(struct check *);
+void	 check_rebuild_directories(struct check *);
+
+#endif /* GFS_CHECK_INT_H */

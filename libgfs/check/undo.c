@@ -1,0 +1,312 @@
+/* SPDX-License-Identifier: ISC */
+/* Copyright (c) 2026 The clusterd authors */
+
+/*
+ * undo.1  The undo file is complete and synced before the device's first write.
+ * undo.2  While any other block is being written, the superblock says "fsck_", or
+ *         is none, so nothing mounts the volume.
+ * undo.3  A file is applied only if each of its sectors has its old or its new
+ *         contents on the device.  A mount changes the block behind its journal's
+ *         head, which is in every plan.
+ * undo.4  Dinodes are written after the blocks that they lead to, and the clean
+ *         header of a replayed journal last.  So a check can also continue an
+ *         interrupted repair without the undo file.
+ *
+ * The file has a magic string, and then records; one of length 0 is the last.  A
+ * record is, in big-endian: offset (8 bytes), length (4), the old contents, a
+ * crc32 of each new sector (4 each), and a crc32 of all that (4).
+ */
+
+#include <errno.h>
+#include <fcntl.h>
+#include <libgen.h>
+#include <limits.h>
+#include <stdio.h>
+#include <unistd.h>
+
+#include "libgfs/format/layout.h"
+#include "undo.h"
+
+#define MAGIC	 "fsck.gfs undo 1\n"
+#define PROTO_AT offsetof(struct gfs2_sb, sb_lockproto)
+
+enum {
+	SECTOR = 512,
+	CHUNK = 1 << 20,
+	HEAD = 12,
+	RECORD_MAX = HEAD + CHUNK + CHUNK / SECTOR * 4 + 4,
+	PREFIX = 5 /* "lock_" or "fsck_" */
+};
+
+enum phase {
+	PHASE_BLOCKS,
+	PHASE_DINODES,
+	PHASE_HEADS,
+	PHASES
+};
+
+struct buffers {
+	uint8_t *data; /* CHUNK bytes, for the device */
+	uint8_t *record;
+};
+
+static int
+buffers_new(struct buffers *b)
+{
+	b->data = dev_alloc(CHUNK);
+	b->record = malloc(RECORD_MAX);
+	return b->data == NULL || b->record == NULL ? ENOMEM : 0;
+}
+
+static void
+buffers_free(struct buffers *b)
+{
+	dev_free(b->data);
+	free(b->record);
+}
+
+/* Without the last checksum. */
+static size_t
+record_size(size_t len)
+{
+	return HEAD + len + len / SECTOR * 4;
+}
+
+/* The superblock's sum is the same with "lock_" and "fsck_". */
+static uint32_t
+sector_sum(uint64_t off, const uint8_t *p)
+{
+	uint8_t copy[SECTOR];
+
+	memcpy(copy, p, sizeof(copy));
+	if (off == OD_SB_OFFSET)
+		memset(copy + PROTO_AT, 0, PREFIX);
+	return od_crc32(copy, sizeof(copy));
+}
+
+static int
+save_range(FILE *f, struct dev *dev, struct dev *plan, uint64_t off, size_t len,
+    const struct buffers *b)
+{
+	size_t size = record_size(len);
+	int error = len == 0 ? 0 : dev_read(dev, off, b->data, len);
+
+	if (error != 0)
+		return error;
+	od_put64(b->record, off);
+	od_put32(b->record + 8, (uint32_t)len);
+	memcpy(b->record + HEAD, b->data, len);
+	if (len > 0 && (error = dev_read(plan, off, b->data, len)) != 0)
+		return error;
+	for (size_t i = 0; i < len; i += SECTOR)
+		od_put32(b->record + HEAD + len + i / SECTOR * 4,
+		    sector_sum(off + i, b->data + i));
+	od_put32(b->record + size, od_crc32(b->record, size));
+	return fwrite(b->record, size + 4, 1, f) == 1 ? 0 : errno;
+}
+
+static int
+save_all(FILE *f, struct dev *dev, const struct check_result *res)
+{
+	struct buffers b;
+	size_t len = res->sb.bsize;
+	int error = buffers_new(&b);
+
+	/* undo.2 changes the superblock even if the plan does not. */
+	if (error == 0)
+		error = dev_read(res->plan, OD_SB_OFFSET, b.data, len);
+	if (error == 0)
+		error = dev_write(res->plan, OD_SB_OFFSET, b.data, len);
+	if (error == 0 && fputs(MAGIC, f) == EOF)
+		error = errno;
+	for (uint64_t off = 0;
+	     error == 0 && dev_next_change(res->plan, &off, &len, CHUNK);
+	     off += len)
+		error = save_range(f, dev, res->plan, off, len, &b);
+	if (error == 0)
+		error = save_range(f, dev, res->plan, 0, 0, &b);
+	if (error == 0 && (fflush(f) == EOF || fsync(fileno(f)) == -1))
+		error = errno;
+	buffers_free(&b);
+	return error;
+}
+
+/* undo.1.  The file has users' data: mkstemp(3) makes it private. */
+int
+undo_save(const char *path, struct dev *dev, const struct check_result *res)
+{
+	char tmp[PATH_MAX];
+	FILE *f;
+	int fd, error;
+
+	if (snprintf(tmp, sizeof(tmp), "%s.XXXXXX", path) >= (int)sizeof(tmp))
+		return ENAMETOOLONG;
+	fd = mkostemp(tmp, O_CLOEXEC);
+	if (fd == -1)
+		return errno;
+	f = fdopen(fd, "w");
+	error = f == NULL ? ENOMEM : save_all(f, dev, res);
+	if ((f != NULL ? fclose(f) : close(fd)) != 0 && error == 0)
+		error = errno;
+	if (error == 0 && rename(tmp, path) == -1)
+		error = errno;
+	if (error != 0) {
+		(void)unlink(tmp);
+		return error;
+	}
+	fd = open(dirname(tmp), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	error = fd == -1 || fsync(fd) == -1 ? errno : 0;
+	if (fd != -1)
+		close(fd);
+	return error;
+}
+
+/* undo.4 */
+static enum phase
+phase_of(const uint8_t *p)
+{
+	if (meta_check(p, GFS2_METATYPE_LH) == OD_OK &&
+	    (od_get32(p + offsetof(struct gfs2_log_header, lh_flags)) &
+		GFS2_LOG_HEAD_RECOVERY) != 0)
+		return PHASE_HEADS;
+	return meta_check(p, GFS2_METATYPE_DI) == OD_OK ? PHASE_DINODES :
+							  PHASE_BLOCKS;
+}
+
+/* Writes the overlay's blocks of one phase, except the superblock, and flushes. */
+static int
+write_phase(struct dev *dev, struct dev *from, uint32_t bsize, enum phase phase,
+    uint8_t *buf)
+{
+	size_t len, first;
+	int error = 0;
+
+	for (uint64_t off = OD_SB_OFFSET + bsize;
+	     error == 0 && dev_next_change(from, &off, &len, CHUNK);
+	     off += len) {
+		error = dev_read(from, off, buf, len);
+		for (size_t i = 0; i < len && error == 0; i += bsize) {
+			for (first = i; i < len &&
+			     (phase == PHASES || phase_of(buf + i) == phase);)
+				i += bsize;
+			if (i > first)
+				error = dev_write(dev, off + first, buf + first,
+				    i - first);
+		}
+	}
+	return error != 0 ? error : dev_flush(dev);
+}
+
+/* Copies the superblock; with mark, it says "fsck_".  Then flushes. */
+static int
+write_superblock(struct dev *dev, struct dev *from, uint32_t bsize, bool mark,
+    uint8_t *buf)
+{
+	int error = dev_read(from, OD_SB_OFFSET, buf, bsize);
+
+	if (mark)
+		memcpy(buf + PROTO_AT, "fsck_", PREFIX);
+	if (error == 0)
+		error = dev_write(dev, OD_SB_OFFSET, buf, bsize);
+	return error != 0 ? error : dev_flush(dev);
+}
+
+int
+undo_commit(struct dev *dev, const struct check_result *res)
+{
+	uint8_t *buf = dev_alloc(CHUNK);
+	uint32_t bsize = res->sb.bsize;
+	int error = buf == NULL ?
+	    ENOMEM :
+	    write_superblock(dev, res->plan, bsize, true, buf);
+
+	for (enum phase p = PHASE_BLOCKS; p < PHASES && error == 0; p++)
+		error = write_phase(dev, res->plan, bsize, p, buf);
+	if (error == 0)
+		error = write_superblock(dev, res->plan, bsize, false, buf);
+	dev_free(buf);
+	return error;
+}
+
+/* undo.3.  Sets *len; the old contents go to the overlay. */
+static int
+load_range(FILE *f, struct dev *dev, struct dev *old, size_t *len,
+    const struct buffers *b)
+{
+	const uint8_t *was = b->record + HEAD;
+	uint64_t off;
+	uint32_t sum;
+	size_t size;
+	int error;
+
+	if (fread(b->record, HEAD, 1, f) != 1)
+		return EBADMSG;
+	off = od_get64(b->record);
+	*len = od_get32(b->record + 8);
+	size = record_size(*len);
+	if (*len > CHUNK || *len % SECTOR != 0 || off % SECTOR != 0 ||
+	    fread(b->record + HEAD, size + 4 - HEAD, 1, f) != 1 ||
+	    od_get32(b->record + size) != od_crc32(b->record, size))
+		return EBADMSG;
+	if (*len == 0)
+		return 0;
+	if (off > dev_size(dev) || *len > dev_size(dev) - off)
+		return ESTALE;
+	if ((error = dev_read(dev, off, b->data, *len)) != 0)
+		return error;
+	for (size_t i = 0; i < *len; i += SECTOR) {
+		sum = sector_sum(off + i, b->data + i);
+		if (sum != od_get32(was + *len + i / SECTOR * 4) &&
+		    sum != sector_sum(off + i, was + i))
+			return ESTALE;
+	}
+	memcpy(b->data, was, *len);
+	return dev_write(old, off, b->data, *len);
+}
+
+int
+undo_load(const char *path, struct dev *dev, struct dev **old)
+{
+	char magic[sizeof(MAGIC) - 1];
+	FILE *f = fopen(path, "re");
+	struct buffers b;
+	size_t len = 1;
+	int error;
+
+	*old = NULL;
+	if (f == NULL)
+		return errno;
+	error = buffers_new(&b);
+	if (error == 0)
+		error = dev_overlay(dev, CHECK_MEMORY, old);
+	if (error == 0 &&
+	    (fread(magic, sizeof(magic), 1, f) != 1 ||
+		memcmp(magic, MAGIC, sizeof(magic)) != 0))
+		error = EBADMSG;
+	while (error == 0 && len > 0)
+		error = load_range(f, dev, *old, &len, &b);
+	if (error != 0) {
+		dev_close(*old);
+		*old = NULL;
+	}
+	buffers_free(&b);
+	(void)fclose(f);
+	return error;
+}
+
+/* The unit is the smallest that the device takes: the old superblock may be none. */
+int
+undo_restore(struct dev *dev, struct dev *old)
+{
+	uint8_t *buf = dev_alloc(CHUNK);
+	uint32_t unit = dev_sector(dev);
+	int error =
+	    buf == NULL ? ENOMEM : write_superblock(dev, dev, unit, true, buf);
+
+	if (error == 0)
+		error = write_phase(dev, old, unit, PHASES, buf);
+	if (error == 0)
+		error = write_superblock(dev, old, unit, false, buf);
+	dev_free(buf);
+	return error;
+}

@@ -1,0 +1,531 @@
+/* SPDX-License-Identifier: ISC */
+/* Copyright (c) 2026 The clusterd authors */
+
+/*
+ * fsck.gfs(8): options, the decision to write a plan, and the exit status.
+ * libgfs/check/ does the work.
+ */
+
+#include <sys/stat.h>
+
+#include <err.h>
+#include <errno.h>
+#include <getopt.h>
+#include <inttypes.h>
+#include <limits.h>
+#include <locale.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <unistd.h>
+
+#include "base/std_fds.h"
+#include "base/usage.h"
+#include "libgfs/check/undo.h"
+#include "libgfs/tools/guard.h"
+#include "libgfs/tools/sb_text.h"
+#include "mkfs_probe.h"
+
+#define UNDO_DIR "/var/lib/clusterd"
+
+/* As in fsck(8). */
+enum status {
+	FSCK_AGAIN = -1, /* no exit status: open the device again */
+	FSCK_CLEAN = 0,
+	FSCK_REPAIRED = 1,
+	FSCK_DAMAGED = 4,
+	FSCK_FAILED = 8,
+	FSCK_USAGE = 16,
+	FSCK_CANCELED = 32
+};
+
+enum {
+	BAR = 40,
+	MEMORY_MAX_MB = 1 << 20
+};
+
+struct fsck {
+	struct guard_opts guard;
+	struct check_opts check;
+	int mode; /* 'n', 'p', 'y', or 0 to ask */
+	bool force, quiet, bar, lose, undo, no_undo;
+	bool resumed; /* an interrupted repair has been undone */
+	const char *undo_file;
+	char path[PATH_MAX], table[GFS2_LOCKNAME_LEN];
+	unsigned shown; /* of the progress bar; 0: none is on the screen */
+	struct tool *tool;
+	struct guard *g;
+	char why[GUARD_WHY];
+};
+
+static const char synopsis[] =
+    "usage: fsck.gfs [-n | -p | -y] [-Cfq] [-m megabytes] [--alone] [--lose]\n"
+    "                [--quota] [--salvage] [--socket path] [--table table]\n"
+    "                [--no-undo | --undo-file file] device\n"
+    "       fsck.gfs --undo [-n] [--alone] [--undo-file file] device\n";
+
+static void
+clear_bar(struct fsck *f)
+{
+	if (f->shown != 0)
+		fprintf(stderr, "\r%*s\r", BAR + 20, "");
+	f->shown = 0;
+}
+
+static void
+show_progress(void *arg, unsigned sweep, uint32_t done, uint32_t groups)
+{
+	struct fsck *f = arg;
+	unsigned percent = (unsigned)((uint64_t)done * 100 / groups);
+	char bar[BAR + 1] = "";
+
+	if (f->shown == sweep * 101 + percent)
+		return;
+	f->shown = sweep * 101 + percent;
+	memset(bar, '=', percent * BAR / 100);
+	fprintf(stderr, "\rsweep %u [%-*s] %3u%%", sweep, BAR, bar, percent);
+}
+
+static void
+show_line(void *arg, const char *line)
+{
+	clear_bar(arg);
+	puts(line);
+}
+
+static enum status PRINTF_LIKE(3, 4)
+    say(const struct fsck *f, enum status status, const char *fmt, ...)
+{
+	FILE *to = status == FSCK_FAILED ? stderr : stdout;
+	va_list ap;
+
+	if (f->quiet && status == FSCK_CLEAN)
+		return status;
+	(void)fflush(stdout);
+	fprintf(to, "%s%s: ", to == stderr ? "fsck.gfs: " : "",
+	    f->guard.device);
+	va_start(ap, fmt);
+	vfprintf(to, fmt, ap);
+	va_end(ap);
+	fputc('\n', to);
+	return status;
+}
+
+static const char *
+undo_path(struct fsck *f, const struct sb *sb)
+{
+	if (f->undo_file != NULL)
+		return f->undo_file;
+	(void)snprintf(f->path, sizeof(f->path), UNDO_DIR "/fsck-%s.undo",
+	    sb_uuid_text(sb).s);
+	return f->path;
+}
+
+static const char *
+undo_strerror(int error)
+{
+	if (error == ESTALE)
+		return "the volume has changed since that repair, or is another one";
+	return error == EBADMSG ? "the file is damaged" : strerror(error);
+}
+
+static enum status
+write_failed(struct fsck *f, int error)
+{
+	return say(f, FSCK_FAILED,
+	    "cannot write: %s; run fsck.gfs again before "
+	    "the volume is mounted",
+	    guard_strerror(f->g, error));
+}
+
+static enum status
+restore(struct fsck *f, struct dev *old)
+{
+	int error = guard_begin(f->g, f->why, sizeof(f->why));
+
+	if (error != 0)
+		return say(f, FSCK_FAILED, "%s", f->why);
+	error = undo_restore(guard_dev(f->g), old);
+	return error != 0 ? write_failed(f, error) : FSCK_CLEAN;
+}
+
+static enum status
+undo(struct fsck *f)
+{
+	const struct sb *sb = guard_sb(f->g);
+	enum status status;
+	struct dev *old;
+	const char *path;
+	int error;
+
+	if (sb == NULL && f->undo_file == NULL)
+		return say(f, FSCK_FAILED,
+		    "no superblock names the undo file: "
+		    "give --undo-file");
+	path = undo_path(f, sb);
+	error = undo_load(path, guard_dev(f->g), &old);
+	if (error != 0)
+		return say(f, FSCK_FAILED, "cannot undo %s: %s", path,
+		    undo_strerror(error));
+	status = f->mode == 'n' ? FSCK_CLEAN : restore(f, old);
+	dev_close(old);
+	if (status != FSCK_CLEAN)
+		return status;
+	return say(f, status,
+	    f->mode == 'n' ? "the repair can be undone" :
+			     "the repair is undone");
+}
+
+static enum status
+commit(struct fsck *f, const struct check_result *res)
+{
+	struct dev *dev = guard_dev(f->g);
+	const char *path = undo_path(f, &res->sb);
+	/* A replay alone can be repeated, and must not replace an undo file. */
+	bool save = !f->no_undo && (res->findings > 0 || res->recounted);
+	int error;
+
+	if (save && f->undo_file == NULL)
+		(void)mkdir(UNDO_DIR, S_IRWXU);
+	if (save && (error = undo_save(path, dev, res)) != 0)
+		return say(f, FSCK_FAILED,
+		    "cannot save the undo file %s: %s; nothing "
+		    "was changed; give --undo-file or --no-undo",
+		    path, strerror(error));
+	if (guard_begin(f->g, f->why, sizeof(f->why)) != 0)
+		return say(f, FSCK_FAILED, "%s", f->why);
+	if ((error = undo_commit(dev, res)) != 0)
+		return write_failed(f, error);
+	if (res->findings == 0)
+		return say(f, FSCK_CLEAN, "no damage; %s",
+		    res->recounted ? "the quota file is written" :
+				     "the journals are replayed");
+	if (!save)
+		return say(f, FSCK_REPAIRED, "repaired");
+	return say(f, FSCK_REPAIRED,
+	    "repaired; until the next mount, --undo "
+	    "restores it from %s",
+	    path);
+}
+
+static bool
+agreed(void)
+{
+	char answer[16];
+
+	(void)fflush(stdout);
+	fputs("Write these changes? [y/n] ", stderr);
+	return fgets(answer, sizeof(answer), stdin) != NULL &&
+	    (strcasecmp(answer, "y\n") == 0 ||
+		strcasecmp(answer, "yes\n") == 0);
+}
+
+static void
+tell_losses(const struct fsck *f, const struct check_result *res)
+{
+	if (res->salvageable > 0)
+		(void)say(f, FSCK_DAMAGED,
+		    "%" PRIu64 " inodes have neither a name nor a "
+		    "bitmap, and may be deleted files; --salvage keeps them",
+		    res->salvageable);
+	if (res->lost_inodes > 0)
+		(void)say(f, FSCK_DAMAGED,
+		    "the repair loses %" PRIu64 " of %" PRIu64 " inodes",
+		    res->lost_inodes, res->lost_inodes + res->inodes);
+	if (res->lost_journal)
+		(void)say(f, FSCK_DAMAGED,
+		    "the repair loses a journal, and with it the last "
+		    "changes of its node unless that node had unmounted");
+}
+
+static enum status
+decide(struct fsck *f, const struct check_result *res)
+{
+	bool loses =
+	    res->losses > 0 || res->lost_inodes > 0 || res->salvageable > 0;
+
+	if (res->skipped)
+		return say(f, FSCK_CLEAN,
+		    "all journals are clean; -f checks anyway");
+	if (res->findings == 0 &&
+	    ((res->replayed == 0 && !res->recounted) || f->mode == 'n' ||
+		(f->mode == 'p' && !res->recounted)))
+		return say(f, FSCK_CLEAN,
+		    "no damage; %" PRIu64 " inodes, %" PRIu64 " of %" PRIu64
+		    " blocks in use",
+		    res->inodes, res->blocks - res->free_blocks, res->blocks);
+	tell_losses(f, res);
+	if (!res->sound)
+		return say(f, FSCK_DAMAGED,
+		    "damaged, and the repairs above do not make it "
+		    "sound; nothing was changed; mount it read-only and copy the files");
+	if (f->mode == 'n' || (res->drastic && !f->lose) ||
+	    (f->mode == 'p' && loses))
+		return say(f, FSCK_DAMAGED,
+		    "damaged; nothing was changed; fsck.gfs -y%s "
+		    "makes the repairs above",
+		    res->drastic ? " --lose" : "");
+	if (f->mode == 0 && !agreed())
+		return say(f, FSCK_CANCELED, "nothing was changed");
+	return commit(f, res);
+}
+
+/* A device that now has other contents may still have remains of a volume. */
+static bool
+has_other_contents(struct fsck *f)
+{
+	struct probe p;
+
+	if (probe_device(f->guard.device, guard_dev(f->g), &p) != 0 ||
+	    !p.recognized || strcmp(p.contents, "gfs2") == 0)
+		return false;
+	(void)say(f, FSCK_FAILED,
+	    "it holds %s; if that is wrong, remove the "
+	    "signature with wipefs(8)",
+	    p.contents);
+	return true;
+}
+
+static enum status
+check(struct fsck *f, struct dev *dev)
+{
+	struct check_result res;
+	enum status status;
+	int error;
+
+	if (guard_sb(f->g) == NULL && has_other_contents(f))
+		return FSCK_FAILED;
+	error = check_volume(f->tool->env, dev, &f->check, &res);
+	clear_bar(f);
+	if (error == EMEDIUMTYPE)
+		return say(f, FSCK_FAILED,
+		    "%s; if it is a GFS2 volume, give its lock "
+		    "table with --table CLUSTER:NAME, or --table none",
+		    res.why);
+	if (error != 0)
+		return say(f, FSCK_FAILED, "%s; nothing was changed", res.why);
+	status = decide(f, &res);
+	dev_close(res.plan);
+	return status;
+}
+
+/* An interrupted repair is undone first, so that the check sees what it saw. */
+static enum status
+resume_and_check(struct fsck *f)
+{
+	const struct sb *sb = guard_sb(f->g);
+	struct dev *old = NULL;
+	enum status status;
+	const char *path;
+	int error;
+
+	if (sb == NULL || strncmp(sb->lockproto, "fsck_", 5) != 0 || f->resumed)
+		return check(f, guard_dev(f->g));
+	path = undo_path(f, sb);
+	error = undo_load(path, guard_dev(f->g), &old);
+	if (error != 0) {
+		(void)say(f, FSCK_DAMAGED,
+		    "a tool was interrupted, and %s cannot undo its "
+		    "work: %s; checking the volume as it is",
+		    path, undo_strerror(error));
+		return check(f, guard_dev(f->g));
+	}
+	/* The superblock that comes back may be the destroyed one. */
+	strlcpy(f->table,
+	    strcmp(sb->lockproto, "fsck_dlm") == 0 ? sb->locktable : "",
+	    sizeof(f->table));
+	if (f->check.table == NULL)
+		f->check.table = f->table;
+	if (f->guard.table == NULL && f->table[0] != '\0')
+		f->guard.table = f->table;
+	f->resumed = true;
+	(void)say(f, FSCK_DAMAGED, "a repair was interrupted; %s",
+	    f->mode == 'n' ? "checking the state before it" :
+			     "undoing it first");
+	status = f->mode == 'n' ? check(f, old) : restore(f, old);
+	dev_close(old);
+	if (status == FSCK_CLEAN)
+		return f->mode == 'n' ? say(f, FSCK_DAMAGED,
+					    "it cannot be mounted "
+					    "before fsck.gfs -y has run") :
+					FSCK_AGAIN;
+	return status;
+}
+
+/* At boot, other nodes may be using a shared volume. */
+static bool
+is_shared(struct env *env, const char *path)
+{
+	uint8_t *p = dev_alloc(DEV_ALIGN);
+	struct dev *dev = NULL;
+	struct stat st;
+	struct sb sb;
+	bool shared = p != NULL && stat(path, &st) == 0 &&
+	    (S_ISREG(st.st_mode) || S_ISBLK(st.st_mode)) &&
+	    dev_open(env, path, -1, true, &dev) == 0 &&
+	    dev_read(dev, OD_SB_OFFSET, p, DEV_ALIGN) == 0 &&
+	    sb_decode(&sb, p, DEV_ALIGN) == OD_OK &&
+	    strstr(sb.lockproto, "_dlm") != NULL;
+
+	dev_close(dev);
+	dev_free(p);
+	return shared;
+}
+
+static int
+run(struct tool *tool, void *arg)
+{
+	struct fsck *f = arg;
+	enum status status = FSCK_AGAIN;
+
+	f->tool = tool;
+	if (f->mode == 'p' && is_shared(tool->env, f->guard.device))
+		return say(f, FSCK_CLEAN, "shared volume, not checked with -p");
+	while (status == FSCK_AGAIN) {
+		if (guard_open(tool, &f->guard, &f->g, f->why,
+			sizeof(f->why)) != 0)
+			return say(f, FSCK_FAILED, "%s", f->why);
+		status = f->undo ? undo(f) : resume_and_check(f);
+		guard_close(f->g);
+	}
+	return status;
+}
+
+static NORETURN void
+usage(void)
+{
+	fputs(synopsis, stderr);
+	exit(FSCK_USAGE);
+}
+
+static void
+set_table(struct fsck *f, const char *table)
+{
+	struct sb sb = { .lockproto = "lock_dlm" };
+	const char *bad;
+
+	f->check.table = "";
+	if (strcmp(table, "none") == 0)
+		return;
+	if ((bad = sb_set_table(&sb, table)) != NULL)
+		errx(FSCK_USAGE, "--table: %s", bad);
+	f->check.table = f->guard.table = table;
+}
+
+static void
+take_option(struct fsck *f, int ch)
+{
+	const char *bad;
+
+	switch (ch) {
+	case 'a':
+	case 'n':
+	case 'p':
+	case 'y':
+		ch = ch == 'a' ? 'p' : ch;
+		if (f->mode != 0 && f->mode != ch)
+			errx(FSCK_USAGE, "give only one of -n, -p and -y");
+		f->mode = ch;
+		break;
+	case 'C':
+		f->bar = true;
+		break;
+	case 'f':
+		f->force = true;
+		break;
+	case 'm':
+		f->check.memory =
+		    (size_t)strtonum(optarg, 1,
+			(long long)MIN((size_t)MEMORY_MAX_MB, SIZE_MAX >> 20),
+			&bad)
+		    << 20;
+		if (bad != NULL)
+			errx(FSCK_USAGE, "-m: the number of megabytes is %s",
+			    bad);
+		break;
+	case 'q':
+		f->quiet = true;
+		break;
+	case 'h':
+		fputs(synopsis, stdout);
+		exit(FSCK_CLEAN);
+	case 'V':
+		printf("fsck.gfs %s\n", VERSION);
+		exit(FSCK_CLEAN);
+	case 'r': /* fsck(8): ask */
+	case 'v': /* fsck.gfs2 */
+		break;
+	case 'A':
+		f->guard.alone = true;
+		break;
+	case 'F':
+		f->undo_file = optarg;
+		break;
+	case 'G':
+		f->check.salvage = true;
+		break;
+	case 'L':
+		f->lose = true;
+		break;
+	case 'N':
+		f->no_undo = true;
+		break;
+	case 'Q':
+		f->check.quota = true;
+		break;
+	case 'S':
+		f->guard.socket = optarg;
+		break;
+	case 'T':
+		set_table(f, optarg);
+		break;
+	case 'U':
+		f->undo = true;
+		break;
+	default:
+		usage();
+	}
+}
+
+int
+main(int argc, char **argv)
+{
+	static const struct option options[] = {
+		{ "alone", no_argument, NULL, 'A' },
+		{ "lose", no_argument, NULL, 'L' },
+		{ "no-undo", no_argument, NULL, 'N' },
+		{ "quota", no_argument, NULL, 'Q' },
+		{ "salvage", no_argument, NULL, 'G' },
+		{ "socket", required_argument, NULL, 'S' },
+		{ "table", required_argument, NULL, 'T' },
+		{ "undo", no_argument, NULL, 'U' },
+		{ "undo-file", required_argument, NULL, 'F' },
+		{ NULL, 0, NULL, 0 },
+	};
+	static struct fsck f = { .check = { .line = show_line, .arg = &f } };
+	int ch, status;
+
+	std_fds();
+	(void)setlocale(LC_CTYPE, "");
+	handle_version("fsck.gfs", argc, argv);
+	handle_help(synopsis, "fsck.gfs", argc, argv);
+	while ((ch = getopt_long(argc, argv, "aCfhm:npqrVvy", options, NULL)) !=
+	    -1)
+		take_option(&f, ch);
+	if (argc - optind != 1 ||
+	    (f.no_undo && (f.undo || f.undo_file != NULL)) ||
+	    (f.undo && f.mode == 'p'))
+		usage();
+	if (f.mode == 0 && !f.undo && !isatty(STDIN_FILENO))
+		f.mode = 'n';
+	if (f.bar || (!f.quiet && f.mode != 'p' && isatty(STDERR_FILENO)))
+		f.check.progress = show_progress;
+	f.guard.device = argv[optind];
+	f.guard.readonly = f.mode == 'n';
+	f.check.quick = f.mode == 'p' && !f.force && !f.check.quota;
+	status = tool_run(run, &f, FSCK_FAILED);
+	if (fflush(stdout) == EOF || ferror(stdout)) {
+		warnx("cannot write the report");
+		status |= FSCK_FAILED;
+	}
+	return status;
+}
