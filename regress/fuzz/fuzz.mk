@@ -8,6 +8,7 @@
 FUZZ_SECONDS	?= 60
 FUZZ_TARGETS	:= datagram peer ordered client msg conf confmsg store ondisk corosync \
 		   clmsg fence journal qdevice qdisk witness words metadata capture provider rings
+FUZZ_TARGETS	+= volume
 FUZZ_TARGETS	+= deadlock $(if $(HAVE_QB),channel)
 TARGETS		?= $(FUZZ_TARGETS)
 
@@ -25,6 +26,11 @@ FUZZ_SRCS_ondisk := libgfs/format/ondisk.c libgfs/format/dirent.c libgfs/format/
 		   clusterd/base/buf.c clusterd/base/log.c
 FUZZ_SRCS_journal := $(FUZZ_RIG) $(CORE_SRCS) libgfs/format/ondisk.c libgfs/format/crc.c \
 		   libgfs/journal/replay.c
+FUZZ_SRCS_volume := $(GFS_SRCS) $(wildcard libgfs/check/check*.c libgfs/check/walk*.c) \
+		   libgfs/check/map.c libgfs/tools/build.c libgfs/tools/mkfs.c \
+		   regress/rig/gfs/env_sim.c regress/rig/gfs/sample.c $(CL_SRCS) \
+		   clusterd/base/log.c
+FUZZ_LIBS_volume := -levent_core -lpthread
 FUZZ_SRCS_clmsg	:= $(FUZZ_RIG) $(sort $(CL_SRCS) $(CORE_SRCS))
 FUZZ_SRCS_words	:= clusterd/shared/words.c clusterd/base/keyring.c clusterd/base/buf.c clusterd/base/log.c
 FUZZ_SRCS_witness := $(FUZZ_RIG) $(CORE_SRCS) $(WITNESS_SRCS) clusterd/base/frames.c

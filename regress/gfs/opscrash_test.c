@@ -208,6 +208,7 @@ crashes(unsigned bsize, uint64_t seed, unsigned rounds)
 		vol_run(until_power_cut, &c);
 		plug_lose_some(&c.plug, &c.r);
 		close(c.plug.fd);
+		vol_check(IMG);
 		vol_run(after_power_cut, &c);
 		vol_fsck(IMG);
 		compared += c.compared;
@@ -317,6 +318,7 @@ ATF_TC_BODY(cut_while_cutting, tc)
 		c.plug.countdown = 5 * i;
 		c.seed = i;
 		vol_run(cut_file, &c);
+		vol_check(IMG);
 		vol_run(cut_resume, &c);
 		vol_fsck(IMG);
 	}

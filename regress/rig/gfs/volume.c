@@ -58,6 +58,7 @@ void
 vol_fsck(const char *path)
 {
 	sh("fsck.gfs2 -n %s", path);
+	vol_check(path);
 }
 
 void

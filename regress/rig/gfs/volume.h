@@ -13,6 +13,7 @@
 #include <atf-c.h>
 
 #include "libgfs/common/gfs.h"
+#include "volume_check.h"
 
 /* A sparse file with a file system; journals of 8 MiB. */
 void	 vol_make(const char *path, unsigned mib, unsigned bsize,
@@ -20,7 +21,7 @@ void	 vol_make(const char *path, unsigned mib, unsigned bsize,
 /* The same, with every byte of the free space set. */
 void	 vol_make_filled(const char *path, unsigned mib, unsigned bsize,
 	    uint8_t byte);
-/* Fails the test unless fsck.gfs2 -n finds nothing. */
+/* Fails the test unless fsck.gfs2 -n and our checker find nothing. */
 void	 vol_fsck(const char *path);
 void	 vol_copy(const char *from, const char *to);
 

@@ -1,0 +1,121 @@
+#! /usr/bin/env atf-sh
+# SPDX-License-Identifier: ISC
+# Copyright (c) 2026 The clusterd authors
+#
+# Tests the program fsck.gfs: its options, exit codes and refusals.  The repairs
+# themselves are in repair_test.c and repair_blocks_test.c.
+
+SRC=@SRC@
+O=@O@
+# shellcheck source=regress/gfs/mounted/alone.sh
+. "$SRC/regress/gfs/mounted/alone.sh"
+
+# No test may ask this machine's own clusterd, or write to its directory.
+FSCK="$O/sbin/fsck.gfs --socket no-daemon --undo-file undo"
+
+# says STATUS TEXT OPTION...
+says() {
+	status=$1 text=$2
+	shift 2
+	[ "$status" -eq 8 ] || [ "$status" -eq 16 ] && where=-e || where=-o
+	[ $where = -e ] && other=-o || other=-e
+	# shellcheck disable=SC2086
+	atf_check -s "exit:$status" $where "match:$text" $other ignore \
+	    $FSCK "$@" image </dev/null
+}
+
+zero() {
+	atf_check dd if=/dev/zero of=image bs=4096 seek="$1" count=1 conv=notrunc status=none
+}
+
+unchanged() {
+	atf_check cmp image before
+}
+
+# The inode of the file "dir/lost" is destroyed.
+damaged() {
+	start 40M
+	mkdir mnt/dir
+	echo kept >mnt/dir/kept
+	echo lost >mnt/dir/lost
+	inode=$(stat -c %i mnt/dir/lost)
+	says 8 'mounted|in use' -y
+	stop
+	says 0 'no damage' -n
+	zero "$inode"
+	cp image before
+}
+
+atf_test_case repair cleanup
+repair_head() { needs; }
+repair_body() {
+	damaged
+	atf_check "$O/sbin/mount.gfs" -o ro image mnt
+	atf_check -s exit:1 -e match:'needs cleaning' cat mnt/dir/lost
+	atf_check umount -i mnt
+	wait_free
+	says 4 '^/dir/lost: its inode is destroyed' -n
+	says 4 'fsck.gfs -y --lose makes the repairs'
+	says 4 'loses 1 of 15 inodes' -y
+	says 0 'all journals are clean' -p
+	says 4 'nothing was changed' -p -f --lose
+	says 8 'cannot save the undo file' -y --lose --undo-file missing/undo
+	says 16 'only one of' -n -y
+	# shellcheck disable=SC2086
+	atf_check -s exit:4 -o ignore -e match:'sweep 1 \[=+\] 100%' $FSCK -n -C image
+	unchanged
+
+	says 1 'repaired' -y --lose
+	atf_check -o inline:'600\n' stat -c %a undo
+	says 0 'can be undone' --undo -n
+	says 0 'is undone' --undo
+	unchanged
+
+	# The last write of a repair turns fsck_ back into lock_.
+	says 1 'repaired' -y --lose
+	printf fsck_ | dd of=image bs=1 seek=65632 conv=notrunc status=none
+	atf_check -s not-exit:0 -e match:fsck.gfs "$O/sbin/mount.gfs" image mnt
+	says 4 'checking the state before it' -n
+	says 1 'undoing it first' -y --lose
+	check_clean
+	atf_check "$O/sbin/mount.gfs" image mnt
+	atf_check -o inline:'kept\n' ls mnt/dir
+	stop
+	says 8 'has changed since' --undo
+	truncate -s -1 undo
+	says 8 'cannot undo' --undo
+}
+repair_cleanup() { leave .; }
+
+atf_test_case superblock
+superblock_head() { atf_set require.progs mkswap; }
+superblock_body() {
+	truncate -s 40M image
+	says 8 'not a GFS2 volume' -n --table none
+	atf_check "$O/sbin/mkfs.gfs" --socket no-daemon --alone -q -t demo:data -j 1 -J 8 image
+	says 0 'shared volume' -p -f
+	says 8 'add --alone' -y
+	zero 16
+	cp image before
+	says 8 'give its lock table' -y
+	says 16 'CLUSTER:NAME' -y --table data
+	says 8 'add --alone' -y --table demo:data
+	unchanged
+	says 1 'superblock: wrong magic' -y --table demo:data --alone
+	atf_check -o match:demo:data "$O/sbin/gfs" info image
+
+	# The next run needs no table after an interruption.
+	printf fsck_ | dd of=image bs=1 seek=65632 conv=notrunc status=none
+	says 1 'undoing it first' -y --alone
+	atf_check -o match:demo:data "$O/sbin/gfs" info image
+	says 0 'is undone' --undo --alone
+	unchanged
+
+	atf_check -o ignore -e ignore mkswap image
+	says 8 'it holds swap' -y --table none
+}
+
+atf_init_test_cases() {
+	atf_add_test_case repair
+	atf_add_test_case superblock
+}
