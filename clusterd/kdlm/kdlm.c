@@ -498,7 +498,7 @@ withdrawn(const char *table)
 {
 	log_warnx(
 	    "volume %s: gfs2 withdrew on this node after an error; the other "
-	    "nodes continue: see dmesg, reboot this machine, and run fsck.gfs2 "
+	    "nodes continue: see dmesg, reboot this machine, and run fsck.gfs "
 	    "when no node has it mounted",
 	    table);
 	kernel_withdraw(table);

@@ -28,7 +28,7 @@ static const struct {
 	    "remove the cause, then write the file again", 3600 * SECOND_US,
 	    (LM_FAULTS - 2) / 2 },
 	[LM_DAMAGED] = { "damaged",
-	    "unmount the volume on all nodes and run fsck.gfs2", UINT64_MAX,
+	    "unmount the volume on all nodes and run fsck.gfs", UINT64_MAX,
 	    (LM_FAULTS - 2) / 2 },
 	[LM_FROZEN] = { NULL, NULL, 0, 1 }, /* not logged: it was asked for */
 };

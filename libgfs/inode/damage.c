@@ -152,7 +152,7 @@ damage_found(struct glock *gl, uint64_t blkno, const char *fmt, ...)
 	colon = path[0] != '\0' ? ": " : "";
 	if (fatal(gl))
 		return fs_corrupt(fs, blkno,
-		    "%s%s%s; unmount the volume on all nodes and run fsck.gfs2",
+		    "%s%s%s; unmount the volume on all nodes and run fsck.gfs",
 		    path, colon, what);
 	fault_report(fs, LM_DAMAGED, inode, "%s%sblock %llu: %s", path, colon,
 	    (unsigned long long)blkno, what);

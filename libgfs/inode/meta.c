@@ -34,7 +34,7 @@ fs_halfway(struct gfs *fs, int error)
 	else if (error == EUCLEAN)
 		gfs_withdraw(fs,
 		    "an operation found damage halfway; unmount the volume "
-		    "on all nodes and run fsck.gfs2");
+		    "on all nodes and run fsck.gfs");
 	else
 		return error;
 	return EIO;

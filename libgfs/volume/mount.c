@@ -285,7 +285,7 @@ check_uses(struct mounting *m)
 		if (count_uses(fs, own[i]) > 1) {
 			snprintf(m->why, m->whylen,
 			    "the volume is damaged: inode %llu serves as two "
-			    "system files: run fsck.gfs2",
+			    "system files: run fsck.gfs",
 			    (unsigned long long)own[i]);
 			return EUCLEAN;
 		}
@@ -350,7 +350,7 @@ not_replayed(struct mounting *m, unsigned jid, int error)
 	else if (error != 0 && m->why[0] == '\0')
 		snprintf(m->why, m->whylen,
 		    "journal %u cannot be replayed: "
-		    "%s; run fsck.gfs2 on the unmounted volume",
+		    "%s; run fsck.gfs on the unmounted volume",
 		    jid, fs->withdrawn ? fs->withdraw_why : strerror(error));
 	return error;
 }

@@ -448,7 +448,7 @@ meet_halfway(void *arg)
 	trans_end(fs);
 	ATF_REQUIRE(gfs_withdrawn(fs, &why));
 	ATF_CHECK_MSG(strstr(why, "/top/file: ") != NULL &&
-		strstr(why, "fsck.gfs2") != NULL,
+		strstr(why, "fsck.gfs") != NULL,
 	    "%s", why);
 	glock_release(&gh);
 	glock_release(&root_gh);

@@ -123,7 +123,7 @@ fs_withdrawn(struct health *h)
 {
 	report_faults(h, "withdrawn", "has withdrawn",
 	    "remove the cause (for damage: unmount on all nodes, run "
-	    "fsck.gfs2), then mount it again");
+	    "fsck.gfs), then mount it again");
 }
 
 void
@@ -190,7 +190,7 @@ void
 fs_damaged(struct health *h)
 {
 	report_faults(h, "damaged", "is damaged",
-	    "unmount the volume on all nodes, then run fsck.gfs2");
+	    "unmount the volume on all nodes, then run fsck.gfs");
 }
 
 void

@@ -132,7 +132,7 @@ static const struct condition table[] = {
 	    { "The mount has found damage on the volume.",
 		"A disk read or write has failed." },
 	    { "The message gives the reason. For damage, unmount the "
-	      "volume on all nodes and run fsck.gfs2(8).",
+	      "volume on all nodes and run fsck.gfs(8).",
 		"Then mount the volume again. Unmounting also clears this "
 		"condition." } },
 	{ "FS_DEAD", SEV_ERROR, fs_dead,
@@ -183,7 +183,7 @@ static const struct condition table[] = {
 	    { "The disk has returned wrong data.",
 		"Something outside the cluster has written to the disk." },
 	    { "Copy the files that you need, unmount the volume on all "
-	      "nodes, and run fsck.gfs2(8).",
+	      "nodes, and run fsck.gfs(8).",
 		"To find an inode's path: find MOUNT -xdev -inum NUMBER." } },
 	{ "FS_STORES_LOST", SEV_ERROR, fs_stores_lost,
 	    "Changes to a shared memory mapping could not be written to the "

@@ -241,7 +241,7 @@ is_command(const char *line, const char *s)
 	static const char *const after[] = { "type: ", "see: ", "run: " };
 	static const char *const begins[] = { "clusterd -", "clustershell ",
 		"systemctl ", "journalctl ", "mount -", "mount /", "umount ",
-		"mount.gfs ", "mkfs.gfs ", "gfs tune ", "fsck.gfs2 ",
+		"mount.gfs ", "mkfs.gfs ", "gfs tune ", "fsck.gfs ",
 		"gfs grow ", "scp " };
 	size_t i, len;
 

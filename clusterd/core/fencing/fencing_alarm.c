@@ -157,7 +157,7 @@ alarm(const struct victim *v, struct bus *bus)
 	bus_event(bus, EVK_FENCE, EVL_WARN,
 	    "fence: node %u: its locks were given to others, and its writes "
 	    "since then may be lost, or have damaged the volume: compare its "
-	    "files, check the volume with fsck.gfs2, and find out why the "
+	    "files, check the volume with fsck.gfs, and find out why the "
 	    "device reported success",
 	    v->node);
 	if (v->vague)

@@ -313,7 +313,7 @@ volume() {
 	said "alpha: none beta: none gamma: none"
 	must "$NODES" '! pgrep -x mount.gfs'
 	example
-	said "complete"
+	said "/dev/sdb: no damage"
 	app "$NODES" "stop start"
 
 	section="Limit the space of users"

@@ -229,7 +229,7 @@ ATF_TC_BODY(who_lives_is_an_alarm, tc)
 		ATF_CHECK(strstr(fi.text, "IT LIVES") != NULL);
 		ATF_CHECK_EQ(1, fixture_told(fx, i, "ALARM: node3 LIVES"));
 		ATF_CHECK_EQ(1,
-		    fixture_told(fx, i, "check the volume with fsck.gfs2"));
+		    fixture_told(fx, i, "check the volume with fsck.gfs"));
 	}
 	fixture_free(fx);
 }
