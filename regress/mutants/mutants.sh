@@ -154,7 +154,6 @@ one() {
 	orphans/*)	options='-W orphans -n 3 -T 3' ;;
 	early/*)	options='-W early -n 3 -p split -T 5' ;;
 	owners/*)	options='-W owners -n 3 -T 2' ;;
-	spaces/*)	options='-W owners,twospaces -n 4 -T 2' ;;
 	files/*)	options='-W files' ;;
 	ranges/*)	options='-W files,early -n 3 -T 1' ;;
 	ties/*)		options='-r -T 12 -W provider' ;;

@@ -134,6 +134,8 @@ take_note(struct fx *fx, unsigned node, const struct note *n)
 		fx->node[node].voted = (enum ls_stage)n->code;
 		fx->node[node].voted_epoch = n->seq;
 		break;
+	case NOTE_LS_BOUND:
+		break;
 	case NOTE_EVENT:
 		strlcpy(fx->event, (const char *)n->data, sizeof(fx->event));
 		break;
@@ -159,12 +161,13 @@ collect(struct fx *fx, unsigned node)
 		free(n);
 	}
 	while ((act = actions_take(&fn->out)) != NULL) {
-		ATF_REQUIRE_EQ(ACT_CLIENT_SEND, act->type);
+		ATF_REQUIRE(
+		    act->type == ACT_CLIENT_SEND || act->type == ACT_BIND);
 		if (act->msgtype == M_AST) {
 			got_ast(fx, node, act);
 		} else if (act->msgtype == M_BAST) {
 			got_bast(fx, node, act);
-		} else {
+		} else if (act->type != ACT_BIND) {
 			struct rbuf r;
 
 			ATF_REQUIRE_EQ(M_RESULT, act->msgtype);
@@ -826,15 +829,21 @@ fx_cancel(struct fx *fx, struct fx_lock *l)
 }
 
 void
-fx_fail_absent(struct fx *fx, unsigned node, uint64_t client)
+fx_options(struct fx *fx, unsigned node, uint64_t client, uint32_t options)
 {
 	struct wbuf w;
 
 	wbuf_init(&w, 16);
 	wbuf_u32(&w, FX_LSID);
-	wbuf_u32(&w, LS_FAIL_ABSENT);
+	wbuf_u32(&w, options);
 	request(fx, node, client, M_LS_OPTIONS, &w);
 	wbuf_free(&w);
+}
+
+void
+fx_fail_absent(struct fx *fx, unsigned node, uint64_t client)
+{
+	fx_options(fx, node, client, LS_FAIL_ABSENT);
 }
 
 void

@@ -157,6 +157,7 @@ void	 fx_convert(struct fx *, struct fx_lock *, int mode, uint32_t flags,
 void	 fx_unlock(struct fx *, struct fx_lock *, uint32_t flags,
 	    const uint8_t *lvb);
 void	 fx_cancel(struct fx *, struct fx_lock *);
+void	 fx_options(struct fx *, unsigned node, uint64_t client, uint32_t options);
 void	 fx_fail_absent(struct fx *, unsigned node, uint64_t client);
 void	 fx_owner(struct fx *, unsigned node, uint64_t client, uint64_t owner);
 void	 fx_client_gone(struct fx *, unsigned node, uint64_t client);

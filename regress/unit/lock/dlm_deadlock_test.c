@@ -10,6 +10,7 @@
 #include <atf-c.h>
 #include <errno.h>
 
+#include "base/proto.h"
 #include "core/common/version.h"
 #include "core/lock/dlm_deadlock.h"
 #include "regress/rig/core/dlm_fixture.h"
@@ -228,6 +229,30 @@ ATF_TC_BODY(exempt, tc)
 	require_none();
 }
 
+/* Owner 1 still waits on node 4.  Its orphan is in a cycle only once adopted. */
+ATF_TC_WITHOUT_HEAD(orphan);
+ATF_TC_BODY(orphan, tc)
+{
+	const uint32_t adopt = DLM_F_ORPHAN | DLM_F_PERSISTENT;
+	struct fx_lock *l;
+
+	begin();
+	fx_options(&fx, 2, 1, LS_PERSISTENT);
+	(void)ask(2, 1, 0, DLM_EX, DLM_F_PERSISTENT);
+	(void)ask(3, 2, 1, DLM_EX, 0);
+	(void)ask(4, 1, 1, DLM_EX, 0);
+	l = ask(3, 2, 0, DLM_EX, 0);
+	fx_client_gone(&fx, 2, 1);
+	require_none();
+	fx_options(&fx, 2, NOBODY, LS_PERSISTENT);
+	ATF_REQUIRE_EQ(DLM_EX, ask(2, NOBODY, 0, DLM_EX, adopt)->held);
+	require_none();
+	fx_client_gone(&fx, 2, NOBODY);
+	fx_options(&fx, 2, 1, LS_PERSISTENT);
+	(void)ask(2, 1, 0, DLM_EX, adopt);
+	require_victim(l);
+}
+
 /* Neither programs without owners nor views with an old node cause a message. */
 ATF_TC_WITHOUT_HEAD(silent);
 ATF_TC_BODY(silent, tc)
@@ -431,6 +456,7 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, one_owner);
 	ATF_TP_ADD_TC(tp, bystander);
 	ATF_TP_ADD_TC(tp, exempt);
+	ATF_TP_ADD_TC(tp, orphan);
 	ATF_TP_ADD_TC(tp, silent);
 	ATF_TP_ADD_TC(tp, ended_between_rounds);
 	ATF_TP_ADD_TC(tp, late_verdict);
