@@ -236,7 +236,9 @@ check_others(struct guard *g)
 	uint64_t group = 0;
 	int asked, error;
 
-	asked = guard_hold(g, table != NULL ? table : "", &group);
+	if (table == NULL)
+		table = "";
+	asked = guard_hold(g, table, &group);
 	if (asked != 0 && asked != ENOTCONN)
 		return asked;
 	error = read_heads(g, &g->heads, &g->nheads);

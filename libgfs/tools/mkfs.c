@@ -316,6 +316,7 @@ mkfs_write(struct mkfs *m, struct env *env, struct dev *dev)
 		.names = calloc(dinodes, sizeof(*r.names)) };
 	int error = ENOMEM;
 
+	ASSERT(m->journals > 0);
 	if (dev != NULL)
 		r.b.now = (int64_t)(env_wall_ns(env) / 1000000000);
 	if (r.used != NULL && r.dinodes != NULL && r.names != NULL)
