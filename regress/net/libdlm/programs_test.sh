@@ -64,6 +64,11 @@ locks_body() {
 	wait $first
 	gives "ok EAGAIN ETIMEDOUT ok" beta open ls lock held $PR $NOQUEUE \
 	    timeout held 5 flood 3000
+	# Only the library without threads returns the status.
+	gives "ok ok" beta open ls try held
+	atf_check -o match:'^try: EAGAIN$' $L sh beta -- $RUN env \
+	    ASAN_OPTIONS=verify_asan_link_order=0 LD_PRELOAD=libdlm_lt.so.3 \
+	    $CLIENT open ls try held
 	touch counted
 	wait $holder
 	atf_check -o match:'^400 value: ok$' cat holder

@@ -7,6 +7,7 @@
  *
  *   create NAME MODE | excl NAME | open NAME | release | purge PID | thread
  *   lock NAME MODE FLAGS    waits; the flags are a number
+ *   try NAME                the same without a queue; ignores the status block
  *   timeout NAME CS         requests EX for so many centiseconds
  *   owned NAME XID          requests EX for that transaction
  *   count THREADS ROUNDS    adds 1 to a value block, each time under EX
@@ -207,6 +208,12 @@ run(const char *command)
 		name = word();
 		mode = number();
 		return lock_wait(&lksb, name, mode, number());
+	}
+	if (strcmp(command, "try") == 0) {
+		name = word();
+		return result(dlm_ls_lock_wait(ls, DLM_EX, &lksb, DLM_F_NOQUEUE,
+				  name, strlen(name), 0, NULL, NULL, NULL),
+		    NULL);
 	}
 	if (strcmp(command, "timeout") == 0 || strcmp(command, "owned") == 0)
 		return lock_extended(command[0] == 't');

@@ -549,6 +549,28 @@ ATF_TC_BODY(forks, tc)
 	close_busy();
 }
 
+/* The daemon must have read the unlock before the connection closes. */
+ATF_TC_WITHOUT_HEAD(exits);
+ATF_TC_BODY(exits, tc)
+{
+	struct lock l = { 0 };
+	struct msg m;
+	pid_t pid;
+
+	open_space(&space);
+	granted(&l, DLM_EX, 0);
+	pid = fork();
+	if (pid == 0) {
+		msgchan_close(&space.chan);
+		exit(dlm_ls_unlock(space.ls, l.lksb.sb_lkid, 0, &l.lksb, NULL));
+	}
+	ATF_REQUIRE_EQ(0, dlm_close_lockspace(space.ls));
+	expect(M_UNLOCK);
+	fake_expect(&space.chan, M_SHOW, &m);
+	fake_result(&space.chan, m.id, 0, "");
+	ATF_REQUIRE_EQ(pid, waitpid(pid, NULL, 0));
+}
+
 ATF_TP_ADD_TCS(tp)
 {
 	ATF_TP_ADD_TC(tp, arguments);
@@ -563,5 +585,6 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, daemon_lost);
 	ATF_TP_ADD_TC(tp, close_ends_waits);
 	ATF_TP_ADD_TC(tp, forks);
+	ATF_TP_ADD_TC(tp, exits);
 	return atf_no_error();
 }
