@@ -34,8 +34,8 @@ set_readable(int fd, bool *is, bool readable)
 	*is = readable;
 }
 
-static void
-wake_waiters(struct handle *h)
+void
+handle_wake(struct handle *h)
 {
 	pthread_cond_broadcast(&h->changed);
 	if (h->polling)
@@ -82,7 +82,7 @@ handle_read(struct handle *h)
 		handle_lose(h, ENOTCONN,
 		    "clusterd has closed the connection; stop using the locks, "
 		    "and open the lockspace again when clusterd runs");
-	wake_waiters(h);
+	handle_wake(h);
 }
 
 /* Returns when the handle may have changed.  One thread polls for all. */
@@ -153,7 +153,7 @@ deliver_one(struct handle *h, const struct event *e)
 		w->status = e->status;
 		w->done = true;
 	}
-	wake_waiters(h);
+	handle_wake(h);
 }
 
 static bool
@@ -186,7 +186,7 @@ deliver(struct handle *h, const bool *done)
 	send_packed(h);
 	h->depth--;
 	if (e != NULL)
-		wake_waiters(h);
+		handle_wake(h);
 	return true;
 }
 
@@ -346,7 +346,9 @@ handle_connect(struct cl **cl)
 	if (error == 0)
 		return 0;
 	errno = error;
-	syslog(LOG_ERR, "libdlm: cannot connect to clusterd: %m; start it");
+	syslog(LOG_ERR, "libdlm: cannot connect to clusterd: %m; %s",
+	    error == EACCES ? "see control.admin_group in cluster.yaml(5)" :
+			      "check that it runs");
 	return error == ENOENT || error == ECONNREFUSED ? ENOTCONN : error;
 }
 
@@ -422,7 +424,7 @@ handle_close(dlm_lshandle_t number)
 	finish_requests(h);
 	h->number = 0;
 	h->over = EBADF;
-	wake_waiters(h);
+	handle_wake(h);
 	if (h->has_thread && pthread_equal(h->thread, pthread_self())) {
 		pthread_detach(h->thread);
 	} else if (h->has_thread) {

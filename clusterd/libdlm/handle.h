@@ -98,6 +98,8 @@ int	 handle_close(dlm_lshandle_t);
 /* Takes the messages that have arrived, and queues their events. */
 void	 handle_read(struct handle *);
 void	 handle_lose(struct handle *, int error, const char *why);
+/* Makes the threads that wait look at the handle again. */
+void	 handle_wake(struct handle *);
 /* Appends a zeroed event; without memory, ends the handle and returns NULL. */
 struct event *handle_event(struct handle *);
 /* Waits for a flag that handle_read() sets, and runs no callback. */

@@ -423,6 +423,7 @@ wait_for_queue(const struct lock *l, struct dlm_lksb *lksb)
 	e->lkid = l->lkid;
 	e->status = l->status;
 	e->waiters = &w;
+	handle_wake(l->h);
 	// NOLINTNEXTLINE(clang-analyzer-core.StackAddressEscape)
 	return wait_for(l->h, &w);
 }

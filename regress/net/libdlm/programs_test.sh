@@ -61,7 +61,7 @@ locks_body() {
 	client alpha open ls count 4 50 >first &
 	first=$!
 	gives "ok ok ok" beta create ls 0600 thread count 4 50
-	wait $first
+	wait $first || atf_fail "$(xargs <first)"
 	gives "ok EAGAIN ETIMEDOUT ok" beta open ls lock held $PR $NOQUEUE \
 	    timeout held 5 flood 3000
 	# Only the library without threads returns the status.
@@ -70,7 +70,7 @@ locks_body() {
 	    ASAN_OPTIONS=verify_asan_link_order=0 LD_PRELOAD=libdlm_lt.so.3 \
 	    $CLIENT open ls try held
 	touch counted
-	wait $holder
+	wait $holder || atf_fail "$(xargs <holder)"
 	atf_check -o match:'^400 value: ok$' cat holder
 	gives "ok ok ok ok" beta open ls lock held $EX 0 purge -1 lock held $EX 0
 	gives ok alpha default
@@ -82,7 +82,7 @@ locks_body() {
 	reaches one 2
 	reaches two 2
 	touch both
-	wait $one $two
+	wait $one && wait $two || atf_fail "$(cat one two | xargs)"
 	atf_check -o inline:'owned: EDEADLK\n' grep -hv ': ok$' one two
 }
 locks_cleanup() { cleanup; }

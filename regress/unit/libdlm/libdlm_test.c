@@ -347,6 +347,7 @@ ATF_TC_WITHOUT_HEAD(late_cancel);
 ATF_TC_BODY(late_cancel, tc)
 {
 	struct lock l = { .flags = LKF_CANCEL };
+	struct fake_part *part;
 
 	open_space(&space);
 	granted(&l, DLM_NL, 0);
@@ -356,6 +357,17 @@ ATF_TC_BODY(late_cancel, tc)
 	run_unlock_wait(NULL, &l);
 	ATF_REQUIRE_EQ(EAGAIN, l.lksb.sb_status);
 	ATF_REQUIRE(!fake_readable(space.chan.fd));
+
+	/* No message wakes the thread that must deliver this result. */
+	ATF_REQUIRE_EQ(0, dlm_ls_pthread_init(space.ls));
+	l.flags = 0;
+	part = fake_run(NULL, run_lock_wait, &l);
+	l.id = expect(M_LOCK);
+	send_ast(&l, 0, DLM_EX, false);
+	fake_join(part);
+	l.flags = LKF_CANCEL;
+	run_unlock_wait(NULL, &l);
+	ATF_REQUIRE(l.result == 0 && l.lksb.sb_status == 0);
 }
 
 /* The conversion reads a completion, which must still wake the program. */
