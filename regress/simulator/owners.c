@@ -4,9 +4,9 @@
 /*
  * The world "owners": most clients name an owner, and release nothing while
  * they wait, so they deadlock.  Some owners span nodes.  The oracles see all
- * masters' queues at one instant, and take the owners from the clients.  To keep
- * runs cheap, clients only lock, and slowly; nodes have one link, heartbeats
- * are not fast, and the phase WORK is short.
+ * masters' queues at one instant, and take the owners from the clients.  To
+ * keep runs cheap, clients only lock, and slowly; nodes have one link,
+ * heartbeats are not fast, and the phase WORK is short.
  *
  * INV_VICTIM  A request that the search cancels has been in a cycle.
  * INV_LIVE_CYCLE  Without faults, no cycle lasts two seconds.

@@ -15,7 +15,8 @@ void	 owners_announce(struct sim *, unsigned node, struct sim_client *);
 bool	 owners_blocked(struct sim *, unsigned node, const struct sim_client *,
 	    const struct sim_lock *);
 /* Moves a new lock to another resource, and returns further flags for it. */
-void	 owners_resource(struct sim *, const struct sim_client *, struct sim_lock *);
+void	 owners_resource(struct sim *, const struct sim_client *,
+	    struct sim_lock *);
 uint32_t owners_flags(struct sim *);
 /* A node has made a step, or has traced a line. */
 void	 chk_owners_step(struct sim *);

@@ -339,7 +339,7 @@ ask_all(struct survey *s)
 	}
 }
 
-/* Fetches the locks on the resource that w waits for, once for each resource. */
+/* Fetches the locks on w's resource, unless an earlier waiter has done so. */
 static void
 ask_resource(struct survey *s, const struct lock *w)
 {

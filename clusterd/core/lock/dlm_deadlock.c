@@ -447,7 +447,7 @@ link_owner(struct search *s, const struct record *l, uint64_t scope,
 		edge(s, v, vertex(s, l, WAIT));
 }
 
-/* The request cannot be granted beside this mode, in its alternate mode either. */
+/* This mode conflicts with the request, and with its alternate mode. */
 static bool
 excludes(int mode, const struct record *l)
 {

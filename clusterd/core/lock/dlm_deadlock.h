@@ -19,7 +19,7 @@ struct owned {
 	struct lock	*lk;
 	uint64_t	 owner;
 	bool		 waits;
-	bool		 victim;	/* a search has cancelled the operation */
+	bool		 victim;	/* a search has cancelled its op */
 };
 
 struct search;
@@ -29,7 +29,7 @@ struct deadlock {
 	/* The view; no members if it lacks FEATURE_DEADLOCK. */
 	uint64_t	 epoch;
 	unsigned	 nmembers;
-	uint16_t	 members[CONF_NODES_MAX];	/* the first coordinates */
+	uint16_t	 members[CONF_NODES_MAX];	/* ascending */
 	TAILQ_HEAD(, owned) waits;	/* the oldest first */
 	uint64_t	 next_wake;
 	struct note_list own;		/* messages to this node itself */
@@ -45,7 +45,7 @@ struct deadlock {
 	struct search	*search;	/* or NULL */
 	uint32_t	 nsearches;
 	uint64_t	 next_search;
-	bool		 warned;	/* of an incomplete search, in this view */
+	bool		 warned;	/* of a limit, in this view */
 };
 
 /* dlm_owner.c */

@@ -20,7 +20,8 @@ uint64_t dlm_list_waiting(const struct dlm *, uint32_t lsid);
 uint64_t dlm_list_waiting_absent(const struct dlm *, uint32_t lsid);
 
 /* Makes names readable; gfs2's "       2           183f5" is 2:183f5. */
-void	 dlm_list_name(const uint8_t *name, unsigned len, char *text, size_t size);
+void	 dlm_list_name(const uint8_t *name, unsigned len, char *text,
+	    size_t size);
 
 /* A listing's cursor; starts zeroed. */
 struct dlm_cursor {

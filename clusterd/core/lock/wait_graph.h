@@ -26,7 +26,7 @@ void	 wait_graph_block(struct wait_graph *, uint32_t vertex, bool blocked);
  * the first WG_DONE prepare the graph; later calls continue a search.
  */
 enum wait_graph_state wait_graph_step(struct wait_graph *, unsigned most);
-/* Begins the search for a shortest cycle through a vertex, even a blocked one. */
+/* Begins to search a shortest cycle through a vertex, even a blocked one. */
 void	 wait_graph_search(struct wait_graph *, uint32_t vertex);
 /* After WG_CYCLE: its vertices in order, from the one that was searched. */
 const uint32_t *wait_graph_cycle(struct wait_graph *, uint32_t *n);

@@ -229,7 +229,7 @@ ATF_TC_BODY(exempt, tc)
 	require_none();
 }
 
-/* Owner 1 still waits on node 4.  Its orphan is in a cycle only once adopted. */
+/* Owner 1 still waits on node 4.  Its orphan counts only once adopted. */
 ATF_TC_WITHOUT_HEAD(orphan);
 ATF_TC_BODY(orphan, tc)
 {
@@ -253,7 +253,7 @@ ATF_TC_BODY(orphan, tc)
 	require_victim(l);
 }
 
-/* Neither programs without owners nor views with an old node cause a message. */
+/* Programs without owners, and views with an old node, cause no message. */
 ATF_TC_WITHOUT_HEAD(silent);
 ATF_TC_BODY(silent, tc)
 {
