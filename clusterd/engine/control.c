@@ -39,7 +39,9 @@
 #include "base/proto.h"
 
 enum {
-	LOGS_PER_SECOND = 5
+	LOGS_PER_SECOND = 5,
+	STRIDE = 8,	  /* requests of a small batch that go on together */
+	STRIDE_BELOW = 32 /* a larger batch outweighs its round trip */
 };
 
 #define TAKEN_US 250000 /* who is full says so often that it takes something */
@@ -442,6 +444,22 @@ give(struct client *cl, const struct msg *m)
 	c->input(c->arg, &ev);
 }
 
+/*
+ * A program that sends its next requests when the completions arrive would take
+ * turns with us and with the master, and only one would work at a time.  So the
+ * results of a small batch leave in parts.
+ */
+static bool
+goes_in_parts(const struct client *cl, struct rbuf requests)
+{
+	unsigned n = 0;
+	struct msg m;
+
+	while (n < STRIDE_BELOW && lock_batch_next(&requests, &m))
+		n++;
+	return n < STRIDE_BELOW && cl->holder.state != HOLDER_MOUNT;
+}
+
 /* Any request may close the client, which frees the message too. */
 static void
 give_batch(struct client *cl, const struct msg *batch)
@@ -450,6 +468,8 @@ give_batch(struct client *cl, const struct msg *batch)
 	uint64_t id = cl->id;
 	struct rbuf r;
 	struct msg m;
+	unsigned n = 0;
+	bool in_parts;
 
 	if (!lock_batch_open(&r, batch)) {
 		malformed(cl, "malformed batch of lock requests");
@@ -457,9 +477,25 @@ give_batch(struct client *cl, const struct msg *batch)
 	}
 	if (batch->len == 0)
 		send_result(cl, batch->id, 0, "");
+	in_parts = goes_in_parts(cl, r);
 	while ((cl = find(c, id)) != NULL && !cl->dead &&
-	    cl->place != PLACE_NONE && lock_batch_next(&r, &m))
+	    cl->place != PLACE_NONE && lock_batch_next(&r, &m)) {
 		give(cl, &m);
+		if (in_parts && ++n % STRIDE == 0)
+			c->input(c->arg, &(struct event){ .type = EV_FLUSH });
+	}
+}
+
+/* A client's first request of a turn is often its only one: do not delay it. */
+static void
+answer_first(struct control *c, uint64_t id)
+{
+	struct client *cl = find(c, id);
+
+	if (cl == NULL || cl->turn == c->turn)
+		return;
+	cl->turn = c->turn;
+	send_batch(cl);
 }
 
 static void
@@ -496,6 +532,7 @@ client_message(void *arg, const struct msg *m)
 		give(cl, m);
 		if (is_to_many(m->type))
 			slow_down(c, id, m->len);
+		answer_first(c, id);
 	}
 	control_reap(c);
 }
@@ -899,6 +936,7 @@ control_turn(struct control *c)
 
 	if (c->awaiting)
 		resume_awaiting(c);
+	c->turn++;
 	for (i = 0; i < CONTROL_LOOKS; i++) {
 		cl = TAILQ_FIRST(&c->deferred);
 		if (cl == NULL)

@@ -44,6 +44,7 @@ struct control_stats {
 /*
  * input receives EV_CLIENT_OPEN, _DATA, _ROOM, _CLOSE, EV_LET_GO with
  * time fields zero, never while control_send() or control_close() runs.
+ * EV_FLUSH asks it to send what would wait for the end of the turn.
  */
 struct control *control_new(struct loop *, void (*input)(void *arg,
 	    struct event *), void *arg);

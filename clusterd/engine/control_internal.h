@@ -45,6 +45,7 @@ struct client {
 	uint64_t slow_until; /* the core's limit for throttling */
 	uint64_t resume_at;  /* reading resumes by then */
 	uint64_t told;
+	uint64_t turn; /* of its last single request */
 	struct holder holder;
 	char program[33];
 	char why[200]; /* if dead: why we closed it */
@@ -83,6 +84,7 @@ struct control {
 	struct loop_timer *again; /* resumes accepting */
 	const struct msg_guard *guard;
 	bool held; /* no client is read */
+	uint64_t turn; /* of the loop */
 	uint64_t last_id;
 	uint32_t admin, observer;
 	struct control_stats stats;

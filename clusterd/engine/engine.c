@@ -518,7 +518,10 @@ static void
 client_input(void *arg, struct event *ev)
 {
 	ev->more = true;
-	engine_input(ev);
+	if (ev->type == EV_FLUSH)
+		flush();
+	else
+		engine_input(ev);
 }
 
 static void

@@ -32,6 +32,10 @@ static uint32_t options; /* of the greeting */
 static void
 input(void *arg, struct event *ev)
 {
+	if (ev->type == EV_FLUSH) {
+		strlcat(seen, "flush ", sizeof(seen));
+		return;
+	}
 	client = ev->client;
 	if (ev->type == EV_CLIENT_DATA)
 		strlcat(seen,
@@ -266,18 +270,18 @@ ATF_TC_BODY(batches, tc)
 
 	expect(chan, M_AST_BATCH, 0);
 	wbuf_init(&w, 256);
-	for (unsigned i = 0; i < 3; i++)
+	for (unsigned i = 0; i < 9; i++)
 		lock_batch_put(&w, M_LOCK, "\0\0\0\1", 4);
 	packet(chan->fd, M_LOCK_BATCH, &w);
 	wbuf_free(&w);
-	SEEN("lock lock lock ");
-	ATF_REQUIRE_EQ(4, slot.locks);
+	SEEN("lock lock lock lock lock lock lock lock flush lock ");
+	ATF_REQUIRE_EQ(10, slot.locks);
 	/* holder.2: a lock counts until the client was told of its end. */
 	tell(M_AST);
 	tell(M_AST);
-	ATF_REQUIRE_EQ(4, slot.locks);
+	ATF_REQUIRE_EQ(10, slot.locks);
 	control_flush(control);
-	ATF_REQUIRE_EQ(2, slot.locks);
+	ATF_REQUIRE_EQ(8, slot.locks);
 	expect(chan, M_AST_BATCH, 2);
 	/* K9 */
 	for (unsigned i = 0; i < LOCK_BATCH_MAX + 1; i++)
