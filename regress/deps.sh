@@ -93,7 +93,8 @@ optional() {
 	check:*)
 		echo acl ansible-core attr checkpolicy curl ipmitool \
 		    logrotate psmisc rrdtool rsync strace tcpdump tdb-tools ;;
-	bench:apt-get) echo corosync corosync-qdevice corosync-qnetd strace time ;;
+	bench:apt-get)
+		echo corosync corosync-qdevice corosync-qnetd libdlm-dev strace time ;;
 	providers:apt-get)
 		echo cluster-glue-dev heartbeat iputils-ping libglib2.0-dev \
 		    libheartbeat2-dev ;;

@@ -10,7 +10,7 @@
 # medians, and goes to stdout and BUILD/bench/dlm.txt; each sample goes to
 # dlm.samples there.
 #   PARTS         (lab recovery guests)
-#   REPS          samples of each rate (5); a recovery has at most 3
+#   REPS          samples of each rate (9); a recovery has at most 3
 #   SECONDS_EACH  duration of a sample (1)
 #   LOCKS         locks of all nodes in a recovery (500000)
 #   DETECT        membership.detect (normal); a busy host needs wan
@@ -22,7 +22,7 @@ set -u
 build=$(cd "$1" && pwd) || exit 1
 top=$(cd "$(dirname "$0")/../.." && pwd)
 out=$build/bench
-export REPS="${REPS:-5}" SECONDS_EACH="${SECONDS_EACH:-1}"
+export REPS="${REPS:-9}" SECONDS_EACH="${SECONDS_EACH:-1}"
 PARTS=${PARTS:-lab recovery guests} LOCKS=${LOCKS:-500000} BASE=${BASE:-}
 PEERS=${PEERS:-$top/../shared/peers}
 name=${LAB:-dlm$$}

@@ -27,7 +27,7 @@ bench-vm: product $(O)/regress/bench/thinfuse
 # FILES=10000, REPS=1, MEMFS=PROGRAM.
 bench-fs: all
 	@sh regress/bench/bench-fs.sh $(O)
-# PARTS="lab recovery guests", REPS=5; PEERS: the folder with dlmbench.c.
+# PARTS="lab recovery guests", REPS=3; PEERS: the folder with dlmbench.c.
 .PHONY: bench-dlm
 bench-dlm: product $(O)/regress/bench/lockload
 	@sh regress/bench/bench-dlm.sh $(O)
