@@ -17,6 +17,7 @@
 #   make transcript      reconfigure a cluster while all nodes write
 #   make transcript-vm   qemu guests go on while a lost node waits for its fence
 #   make transcript-pacemaker  pacemaker moves a service and its volume, without corosync
+#   make transcript-lvm  lvmlockd shares a volume group between guests without a dlm module
 #   make bench-pacemaker pacemaker's failover and libcpg, compared with corosync
 #   make bench-cluster   compare with corosync (NODES="2 3 5 8")
 #   make bench-fence     time to fence a lost node, compared with the bare tools
@@ -24,6 +25,7 @@
 #   make bench-fs        compare with other file systems and the raw device
 #   make bench-vm        direct I/O, qcow2 and pgbench beside ext4, on a real disk
 #   make bench-locks     fcntl(2) locks on a volume that two nodes use
+#   make bench-dlm       the lock manager, compared with 294c9d13 and the kernel's dlm
 #   make bench-reload    latency of administrative commands with 16 nodes
 #   make soak            three nodes under load, with repeated faults (MINUTES=10)
 #   make soak-fence      ... with link cuts (CUTS=50 DRIVER=agent|disk|scsi|watchdog)
@@ -83,7 +85,7 @@ NEEDS	:= $(call wants,run,deps check-recipes) \
 	   $(call wants,demo,demo transcript) \
 	   $(call wants,kyua,mutants) \
 	   $(call wants,test,check-fast mutants-mounted gfs-soak) \
-	   $(call wants,check,%-pacemaker check check-full check-rest check-kernel soak% bench-fence bench-kernel) \
+	   $(call wants,check,%-pacemaker check check-full check-rest check-kernel soak% transcript-lvm bench-fence bench-kernel) \
 	   $(call wants,bench,$(filter-out bench-vm,$(filter bench-%,$(MAKECMDGOALS)))) \
 	   $(call wants,providers,check-providers) \
 	   $(call wants,vm,bench-vm) \

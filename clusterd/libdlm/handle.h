@@ -64,7 +64,7 @@ struct handle {
 	int		 lost;		/* why clusterd takes no request */
 	int		 over;		/* why nothing is delivered any more */
 	bool		 joined, leaving;
-	int		 fd;		/* the program polls this epoll instance */
+	int		 fd;		/* epoll; the program polls it */
 	int		 ready_fd;	/* in fd; readable while ready is set */
 	int		 kick_fd;	/* wakes the thread that polls */
 	bool		 ready, kicked, polling;
