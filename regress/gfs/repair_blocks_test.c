@@ -133,10 +133,26 @@ damage(const struct kind *k, enum wreck_way way)
 	wreck.opts.table = "";
 }
 
+/* A mount that refuses the volume must name the next step. */
+static void
+try_mount(void *arg)
+{
+	struct gfs_mount m = { WRECK_IMG, -1, .readonly = true,
+		.lm = &lm_none };
+	struct gfs *fs;
+	char why[512];
+
+	if (gfs_mount(vol_env(), &m, &fs, why, sizeof(why)) == 0)
+		(void)gfs_unmount(fs);
+	else
+		ATF_CHECK_MSG(strstr(why, "run fsck.gfs") != NULL, "%s", why);
+}
+
 static unsigned
 repair(const struct kind *k, enum wreck_way way)
 {
 	damage(k, way);
+	vol_run(try_mount, NULL);
 	wreck_repair();
 	ATF_REQUIRE_EQ((k->flags & SILENT) == 0, wreck.res.findings > 0);
 	ATF_REQUIRE_EQ((k->flags & DRASTIC) != 0, wreck.res.lost_journal);
