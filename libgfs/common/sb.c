@@ -48,7 +48,7 @@ explain(enum od_error e, const struct sb *sb, char *why, size_t len)
 	case OD_TYPE:
 		snprintf(why, len,
 		    "not a GFS2 volume: no superblock at byte "
-		    "%u (%s)",
+		    "%u (%s); if it was one, run fsck.gfs",
 		    (unsigned)OD_SB_OFFSET, od_strerror(e));
 		break;
 	case OD_FORMAT:
@@ -71,7 +71,8 @@ explain(enum od_error e, const struct sb *sb, char *why, size_t len)
 		    (unsigned)OD_BSIZE_MAX);
 		break;
 	default:
-		snprintf(why, len, "superblock: %s", od_strerror(e));
+		snprintf(why, len, "superblock: %s; run fsck.gfs",
+		    od_strerror(e));
 		break;
 	}
 }

@@ -151,9 +151,7 @@ damage_found(struct glock *gl, uint64_t blkno, const char *fmt, ...)
 		path = cached_path(fs, inode, buf);
 	colon = path[0] != '\0' ? ": " : "";
 	if (fatal(gl))
-		return fs_corrupt(fs, blkno,
-		    "%s%s%s; unmount the volume on all nodes and run fsck.gfs",
-		    path, colon, what);
+		return fs_corrupt(fs, blkno, "%s%s%s", path, colon, what);
 	fault_report(fs, LM_DAMAGED, inode, "%s%sblock %llu: %s", path, colon,
 	    (unsigned long long)blkno, what);
 	return EUCLEAN;

@@ -21,8 +21,10 @@ fs_corrupt(struct gfs *fs, uint64_t blkno, const char *fmt, ...)
 	va_start(ap, fmt);
 	vsnprintf(what, sizeof(what), fmt, ap);
 	va_end(ap);
-	gfs_withdraw(fs, "block %llu is damaged: %s", (unsigned long long)blkno,
-	    what);
+	gfs_withdraw(fs,
+	    "block %llu is damaged: %.160s; unmount the volume on all nodes "
+	    "and run fsck.gfs",
+	    (unsigned long long)blkno, what);
 	return EIO;
 }
 

@@ -215,11 +215,13 @@ rindex_entry(struct gfs *fs, unsigned i, const struct rindex *ri)
 			    "rindex: entry %u was moved", i);
 		return 0;
 	}
-	if (!dev_has(fs->dev, ri->data0, ri->data, fs->bshift))
-		return fs_corrupt(fs, ri->addr,
+	if (!dev_has(fs->dev, ri->data0, ri->data, fs->bshift)) {
+		gfs_withdraw(fs,
 		    "rindex: entry %u ends beyond the device: if it was grown "
 		    "on another node, rescan the device on this one",
 		    i);
+		return EIO;
+	}
 	if (i > 0 &&
 	    ri->addr <
 		rs->byindex[i - 1]->ri.data0 + rs->byindex[i - 1]->ri.data)

@@ -710,6 +710,20 @@ new_fs(struct mounting *m, struct env *env)
 	return 0;
 }
 
+/* A step that has met damage may report only its errno. */
+static void
+name_next_step(struct mounting *m, int error)
+{
+	const struct gfs *fs = m->fs;
+
+	if (strstr(m->why, "fsck.gfs") != NULL)
+		return;
+	if (fs->withdrawn && strstr(fs->withdraw_why, "fsck.gfs") != NULL)
+		strlcpy(m->why, fs->withdraw_why, m->whylen);
+	else if (fs->master != NULL && (error == EUCLEAN || error == ENOENT))
+		strlcat(m->why, "; run fsck.gfs", m->whylen);
+}
+
 static int
 mount_steps(struct mounting *m, struct env *env, struct gfs **out)
 {
@@ -746,6 +760,7 @@ mount_steps(struct mounting *m, struct env *env, struct gfs **out)
 	if (error == 0)
 		error = say(m, freeze_start(fs), "starting");
 	if (error != 0) {
+		name_next_step(m, error);
 		stop(fs);
 		tear_down(fs);
 		return error;

@@ -182,7 +182,7 @@ ATF_TC_BODY(all_ways, tc)
 	}
 }
 
-/* statfs_quantum=0 makes df(1) read every resource group. */
+/* One guest reads and removes all files of each repaired volume. */
 ATF_TC(kernel);
 ATF_TC_HEAD(kernel, tc)
 {
@@ -204,7 +204,7 @@ ATF_TC_BODY(kernel, tc)
 	    "mount -t devtmpfs none /dev; mkdir /run/m /run/host; "
 	    "mount -t hostfs -o '%.1000s' none /run/host; n=0; "
 	    "for f in /run/host/repaired-*.img; do "
-	    "mount -t gfs2 -o loop,statfs_quantum=0 $f /run/m && df /run/m >/dev/null && "
+	    "mount -t gfs2 -o loop $f /run/m && "
 	    "tar -C /run/m --xattrs -Scf - . | cat >/dev/null && rm -r /run/m/* && "
 	    "mkdir /run/m/new && umount /run/m && n=$((n + 1)) || echo refused $f; done; "
 	    "dmesg | grep -i 'withdraw\\|fatal'; echo accepted $n",

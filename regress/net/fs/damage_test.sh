@@ -56,7 +56,7 @@ dinode_body() {
 	for n in $(lab nodes); do
 		eventually 60 has "$n" 'length == 1 and (.[0] | .code == "FS_DAMAGED" and
 		    (.text | test("/a/b/c/bad: block '"$inode"': ")) and
-		    (.next | test("fsck.gfs2")))' || atf_fail "$n: $(cs "$n" health)"
+		    (.next | test("fsck.gfs")))' || atf_fail "$n: $(cs "$n" health)"
 	done
 
 	each umount

@@ -230,7 +230,7 @@ static const struct {
 	    { { A_FAULTS,
 		"fs=data|mount=/srv/data|since_us=7|"
 		"kind=withdrawn|cause=bad block" } },
-	    "/srv/data has withdrawn: bad block", "fsck.gfs2", 7 },
+	    "/srv/data has withdrawn: bad block", "fsck.gfs", 7 },
 	{ "FS_DEAD", BETA,
 	    { { A_FAULTS,
 		"fs=data|mount=/srv/data|since_us=7|"
@@ -268,7 +268,7 @@ static const struct {
 	    { { A_FAULTS,
 		"fs=data|mount=/srv/data|since_us=7|"
 		"kind=damaged|inode=9|cause=height" } },
-	    "inode 9 of /srv/data is damaged: height", "fsck.gfs2", 7 },
+	    "inode 9 of /srv/data is damaged: height", "fsck.gfs", 7 },
 	{ "FS_STORES_LOST", BETA,
 	    { { A_FAULTS,
 		"fs=data|mount=/srv/data|since_us=7|"
