@@ -155,9 +155,16 @@ fill_slot(struct sim *s, unsigned node, const struct sim_client *c,
 	return l->master != NULL && l->master->at != AT_COPY;
 }
 
-/* The locks that their clients have not changed since `before`. */
+/* A grant that the client has not heard of yet is new, too. */
+static bool
+is_old(const struct sim *s, const struct slot *l)
+{
+	return l->k->since + CYCLE_MAX <= s->now &&
+	    (l->k->state == LK_HELD || l->master->place != NULL);
+}
+
 static unsigned
-find_slots(struct sim *s, uint64_t before, struct slot *slots)
+find_slots(struct sim *s, bool only_old, struct slot *slots)
 {
 	struct sim_client *c;
 	unsigned n = 0;
@@ -167,8 +174,8 @@ find_slots(struct sim *s, uint64_t before, struct slot *slots)
 		for (unsigned j = 0; j < SIM_LOCKS; j++) {
 			slots[n].k = &c->locks[j];
 			n += c->locks[j].state != LK_FREE &&
-			    c->locks[j].since <= before &&
-			    fill_slot(s, i / SIM_CLIENTS, c, &slots[n]);
+			    fill_slot(s, i / SIM_CLIENTS, c, &slots[n]) &&
+			    (!only_old || is_old(s, &slots[n]));
 		}
 	}
 	return n;
@@ -272,7 +279,7 @@ chk_owners_step(struct sim *s)
 		    dlm_of(s, (int)i)->deadlock->search != NULL;
 	if (!searching)
 		return;
-	n = find_slots(s, s->now, slots);
+	n = find_slots(s, false, slots);
 	found = in_cycles(slots, n);
 	for (i = 0; i < n; i++)
 		slots[i].k->in_cycle |= (found >> i & 1) != 0;
@@ -340,7 +347,7 @@ chk_live_owners(struct sim *s)
 		s->searchable_since = s->now;
 	if (s->now - s->searchable_since < CYCLE_MAX)
 		return;
-	n = find_slots(s, s->now - CYCLE_MAX, slots);
+	n = find_slots(s, true, slots);
 	found = in_cycles(slots, n);
 	for (i = 0; i < n; i++)
 		if ((found >> i & 1) != 0)
