@@ -107,8 +107,9 @@ kspaces_drop(const char *name)
 }
 
 /*
- * The engine fills the page from its end, and clusterd-kdlm from its start.  They
- * do not meet: a cluster has KSPACES_MAX lockspaces, and the kernel's take two.
+ * The engine fills the page from its end, and clusterd-kdlm from its start.
+ * They do not meet: a cluster has at most KSPACES_MAX lockspaces, and each of
+ * the kernel's takes two.
  */
 void
 kspaces_set_persistent(const char *name, bool persistent)

@@ -24,8 +24,8 @@
  *     watchdog is not fed, reopened or disarmed.
  *
  * A persistent lock protects something that outlives processes, too, such as an
- * active logical volume.  So the engine records the lockspaces that have one, and
- * the same rules hold, except that clusterd-kdlm has no part in them.
+ * active logical volume.  So the engine records the lockspaces that have one,
+ * and the same rules hold, except that clusterd-kdlm has no part in them.
  */
 
 #ifndef KERNEL_SPACES_H

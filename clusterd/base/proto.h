@@ -15,6 +15,7 @@
 #define PROTO_H
 
 #include "proto_fence.h"
+#include "proto_lock.h"
 
 #define PROTO_VERSION	1	/* of the client protocol */
 
@@ -323,40 +324,6 @@ enum msg_type {
 	M_AST_BATCH		/* n x { u32 type; blob M_AST or M_BAST }; with
 				   n 0 it accepts HELLO_BATCHES */
 };
-
-/* Of M_PLOCK, and in the order. */
-#define PL_EXCLUSIVE	0x01
-#define PL_WAITS	0x02	/* if it cannot be had now */
-
-enum pl_type {
-	PL_LOCK = 1,
-	PL_UNLOCK,
-	PL_TEST,	/* who would be in the way? */
-	PL_CANCEL	/* a request: in the order only */
-};
-
-/* Before the name of a lockspace of the kernel: the one that has the same members. */
-#define KERNEL_SPACE "dlm:"
-
-#define LOCK_BATCH_MAX	64	/* messages of an M_LOCK_BATCH or M_AST_BATCH */
-
-/* Options of M_LS_OPTIONS. */
-#define LS_FAIL_ABSENT	0x01	/* EHOSTDOWN instead of waiting for a fence */
-#define LS_PERSISTENT	0x80	/* persistent locks, and adoption of orphans */
-
-/* Flags of M_LS_JOIN. */
-#define LS_OPEN_KEEP	 0x01	/* this node stays a member until M_LS_RELEASE */
-#define LS_OPEN_EXCL	 0x02	/* only unless it is kept or has persistent locks here */
-#define LS_OPEN_EXISTING 0x04	/* only if it is, or has */
-#define LS_OPEN_MODE	 0x08	/* the mode restricts who may join */
-#define LS_OPEN_FLAGS	 0x0f
-
-/* Of M_LS_OWNER: an owner that no other connection can name. */
-#define OWNER_CONNECTION UINT64_MAX
-
-/* How M_AST says that there is no lock: it ended now, or was not there before. */
-#define AST_OVER	1
-#define AST_NONE	2
 
 /* The group of clusterd-corosync; only root may join it. */
 #define GATEWAY_GROUP	"clusterd.corosync"

@@ -33,8 +33,9 @@ struct reaper_args {
 /* The main function of the forked reaper. */
 void	 run_reaper(const struct reaper_args *) NORETURN;
 
-/* For any subreaper with one thread.  The second kills and reaps all descendants. */
+/* For any subreaper with one thread. */
 void	 reaper_signal_children(int sig);
+/* Kills and reaps all descendants. */
 void	 reaper_end_children(void);
 
 #endif /* RUN_REAPER_H */

@@ -378,6 +378,14 @@ handle_lease(struct node *n, const struct note *note)
 	client_note(n->client, note, &n->bus);
 }
 
+static void
+handle_lspace(struct node *n, const struct note *note)
+{
+	if (note->type == NOTE_FENCED)
+		unfence_note(n->unfence, note, &n->bus);
+	lspace_note(n->lspace, note, &n->bus);
+}
+
 /* plock must resend its locks before dlm ends the stage (plock.2). */
 static void
 handle_lockspace(struct node *n, const struct note *note)
@@ -460,13 +468,11 @@ route(struct node *n, const struct note *note)
 		handle_synced(n, note);
 		break;
 	case NOTE_FENCED:
-		unfence_note(n->unfence, note, b);
-		/* FALLTHROUGH */
 	case NOTE_UNFENCED:
 	case NOTE_LS_STAGE:
 	case NOTE_LS_BOUND:
 	case NOTE_MOUNT_ENDED:
-		lspace_note(n->lspace, note, b);
+		handle_lspace(n, note);
 		break;
 	case NOTE_LS:
 		handle_lockspace(n, note);

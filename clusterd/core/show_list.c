@@ -162,7 +162,7 @@ show_lockspaces(struct show *s)
 	return true;
 }
 
-/* The lockspaces that bind this machine; cheap, since `status` asks for them. */
+/* The lockspaces that bind this machine; cheap enough for `status`. */
 bool
 show_persistent(struct show *s)
 {

@@ -100,7 +100,7 @@ void	 control_client_new(struct listener *, int fd);
 
 /* control_accept.c */
 enum { GROUPS_MAX = 1024 };
-/* Fills gids with the peer's groups, the primary first; returns their number. */
+/* Gets the peer's groups, the primary first; returns their number. */
 size_t	 control_peer_groups(int fd, const struct ucred *,
 	    uint32_t gids[GROUPS_MAX + 1]);
 unsigned control_rights(const struct control *, const struct listener *, int fd,

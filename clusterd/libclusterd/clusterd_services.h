@@ -189,4 +189,53 @@ int	 cl_plock(struct cl_lockspace *, enum cl_plock_what,
 /* It need not wait any more: done is called soon, maybe with success. */
 int	 cl_plock_cancel(struct cl_lockspace *, uint32_t id);
 
+/* ---- mounts: cl_fence.c ------------------------------------------------ */
+
+/*
+ * A mount tells the daemon its process: the daemon's parent stops it when the
+ * node leaves the cluster, before the node may come back.
+ */
+int	 cl_mount_register(struct cl *, const char *fsname, int pid,
+	    const char *dir);
+
+/* A line about the registered mount, for the events of this node. */
+int	 cl_mount_say(struct cl *, const char *line);
+/* It cannot end, and may still write: this node goes out of service, to be fenced. */
+int	 cl_mount_stuck(struct cl *, const char *why);
+
+/* What the daemon shows of the registered mount. */
+struct cl_mount_state {
+	const char	*device;
+	uint64_t	 size, free;	/* bytes */
+	uint32_t	 journal;	/* its number */
+	uint32_t	 waiting;	/* calls of programs that take long */
+	uint64_t	 waits_us;	/* the longest of them */
+	uint64_t	 silent_us;	/* the disk has not answered for so long, or 0 */
+	/* Files that this node and others take from each other. */
+	unsigned	 nturns;
+	struct cl_mount_turns {
+		uint64_t inode;
+		uint32_t rate;		/* times a second */
+	}		 turns[8];
+};
+int	 cl_mount_state(struct cl *, const struct cl_mount_state *);
+
+/* A fault of the registered mount, for `health`. */
+struct cl_mount_trouble {
+	const char	*kind;		/* "waits", "recovery", "lost", "damaged" */
+	uint64_t	 inode;		/* or 0 */
+	uint64_t	 age_us;
+	const char	*cause;
+};
+#define CL_TROUBLES_MAX	16
+/* Replaces the earlier list.  again: the next one follows within a second or two. */
+int	 cl_mount_troubles(struct cl *, const struct cl_mount_trouble *,
+	    unsigned n, bool again);
+/*
+ * From now on lock requests are collected until cl_mount_flush() or any other
+ * request.  begun() is called for the first one.  An earlier daemon refuses.
+ */
+int	 cl_mount_batch(struct cl *, void (*begun)(void *), void *arg);
+void	 cl_mount_flush(struct cl *);
+
 #endif /* CLUSTERD_SERVICES_H */

@@ -33,8 +33,8 @@ bool	 kdlm_child_busy(const struct kdlm_child *);
 /* Call every second while busy.  Replaces text if lockspaces are in use. */
 void	 kdlm_child_progress(struct kdlm_child *, char *text, size_t size);
 /*
- * After the engine's exit: reboots if the kernel uses lockspaces; or if there are
- * persistent locks, and an engine of this daemon has served.
+ * After the engine's exit: reboots if the kernel uses lockspaces; or if there
+ * are persistent locks, and an engine of this daemon has served.
  */
 void	 kdlm_child_lost(struct kdlm_child *, bool served);
 /* For clusterd -n: reports why kernel lockspaces cannot be used here. */

@@ -121,7 +121,7 @@ log_answer(uint8_t verdict)
 		    kspaces_count() > 0 ?
 			"the kernel uses lockspaces, and writes by itself" :
 			kspaces_persistent(NULL, 0) > 0 ?
-			"persistent locks protect something that may still write" :
+			"persistent locks may still be in use" :
 			"a mount did not record its writes, or is still "
 			"running");
 		break;

@@ -130,7 +130,7 @@ check_claim(struct sim *s, unsigned node, unsigned resource)
 		if (i != node &&
 		    !chk_compatible(c->relied, m[i].claims[resource].relied))
 			sim_fail(s, INV_ORPHAN,
-			    "resource %u: n%u relies on mode %d, and n%u on %d%s",
+			    "resource %u: n%u relies on %d, n%u on %d%s",
 			    resource, s->nodes[node].id, c->relied,
 			    s->nodes[i].id, m[i].claims[resource].relied,
 			    m[i].claims[resource].state == CS_ORPHAN ?

@@ -11,7 +11,7 @@
 void	 orphans_draw(struct sim *);
 void	 orphans_boot(struct sim *, unsigned node);
 void	 orphans_event(struct sim *, const struct sim_event *);
-/* ACT_BIND, a message, or the end of a connection; false: for another client. */
+/* ACT_BIND, a message or a close; false: it is for another client. */
 bool	 orphans_deliver(struct sim *, unsigned node, const struct action *);
 /* False: the daemon cannot stop yet, and node_stop() follows when it can. */
 bool	 orphans_stop(struct sim *, unsigned node);

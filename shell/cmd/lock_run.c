@@ -15,9 +15,9 @@
  *     that have the connection keep the lock.
  * lock_run.3  When clusterd goes, the keeper ends all descendants before it
  *     closes the connection; clusterd waits for that (holder.4).
- * lock_run.4  The command stays in the shell's process group, so the terminal and
- *     job control treat them alike.  The keeper has a group of its own: a job
- *     that is stopped or killed as a whole leaves the keeper running.
+ * lock_run.4  The command stays in the shell's process group, so the terminal
+ *     and job control treat them alike.  The keeper has a group of its own: a
+ *     job that is stopped or killed as a whole leaves the keeper running.
  */
 
 #include <sys/prctl.h>

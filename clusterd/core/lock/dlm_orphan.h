@@ -10,13 +10,14 @@
 
 /* This node's locks in one lockspace. */
 struct orphan_counts {
-	uint64_t	 live;		/* locks of clients that are still there */
+	uint64_t	 live;		/* of clients that are still there */
 	uint64_t	 persistent;	/* including the orphans */
 	uint64_t	 orphans;
 };
 
-void	 orphan_count(const struct dlm *, uint32_t lsid, struct orphan_counts *);
-/* Unlocks the orphans of a process, or all if pid is 0; returns their number. */
+void	 orphan_count(const struct dlm *, uint32_t lsid,
+	    struct orphan_counts *);
+/* Unlocks the orphans of a process, or all for pid 0; returns the count. */
 uint64_t orphan_purge(struct dlm *, uint32_t lsid, uint32_t pid, struct bus *);
 
 /* The rest is for the lock manager's own files. */

@@ -57,7 +57,7 @@ has_said() {
 
 # said FILE OUTCOMES
 said() {
-	eventually 30 has_said "$@" || atf_fail "$1: $(cat "$1"), not $2"
+	eventually 30 has_said "$@" || atf_fail "$1: $(xargs <"$1"), not $2"
 }
 
 passes() {

@@ -5,7 +5,7 @@
  * locker SOCKET STEP...: a client of the lock manager, for orphans_test.sh.  It
  * prints the outcome of each step: "ok" or the name of an errno.
  *
- *   open,LOCKSPACE,FLAGS[,MODE]	k keep, x exclusive, e existing; MODE in octal
+ *   open,LOCKSPACE,FLAGS[,MODE]	k keep, x exclusive, e existing; octal
  *   lock,NAME,MODE,FLAGS[,MS]		p persistent, o orphan, n no queue,
  *					s say "sent"; a time-out
  *   convert,-,MODE,FLAGS[,MS]		of the last lock
