@@ -2,9 +2,9 @@
 /* Copyright (c) 2026 The clusterd authors */
 
 /*
- * Proves that lock requests go out in batches and in their order, and one by one
- * to a daemon that knows no batches; and that no part of a batch of completions
- * is left where poll(2) does not see it.
+ * Proves that lock requests go out in batches and in their order, and one by
+ * one to a daemon that knows no batches; and that no part of a batch of
+ * completions is left where poll(2) does not see it.
  */
 
 #include <atf-c.h>
