@@ -181,7 +181,7 @@ freeze(const struct request *r)
 	if (r->cmd == GFS_CTL_THAW) {
 		f.error = gfs_thaw(h->fs, f.id, f.why, sizeof(f.why));
 	} else {
-		/* The pages of a local volume are not lent, so gate.3 fails. */
+		/* gate.3 sees only the pages of a shared volume. */
 		if (h->alone && !gfs_frozen(h->fs))
 			fuse_pages_save(h);
 		f.error = gfs_freeze(h->fs, f.seconds * UINT64_C(1000000),

@@ -279,9 +279,11 @@ read_block(struct ginode *ip, uint32_t b, struct bh **bh)
 
 	if (error != 0)
 		return error;
-	if (ext.blkno == 0)
-		return damage_found(ip->gl, ip->addr,
+	if (ext.blkno == 0) {
+		(void)damage_found(ip->gl, ip->addr,
 		    "quota changes: block %u is missing", b);
+		return ip->fs->withdrawn ? EIO : EUCLEAN;
+	}
 	if (b % 64 == 0)
 		cache_readahead(ip->gl, ext.blkno, (unsigned)MIN(ext.len, 64u),
 		    0);
@@ -332,7 +334,7 @@ quota_take_over(struct gfs *fs, unsigned jid)
 		struct bh *bh = NULL;
 
 		error = read_block(ip, b, &bh);
-		if (error == 0 && bh != NULL)
+		if (error == 0)
 			error = take_block(fs, bh);
 		cache_put(bh);
 	}

@@ -448,7 +448,7 @@ statfs_main(void *arg)
 {
 	struct gfs *fs = arg;
 	struct statfs_fiber *sf = fs->statfs_fiber;
-	uint64_t quotas = env_now(fs->env) + SYNC_US;
+	uint64_t quotas = env_now(fs->env) + SYNC_US, next;
 
 	(void)env_set_refusable(true);
 	for (;;) {
@@ -462,9 +462,9 @@ statfs_main(void *arg)
 		if (sf->read && !sf->stop)
 			(void)gfs_statfs(fs, &st);
 		sf->read = false;
-		if (sf->stop || sf->quota ||
-		    env_wait(fs->env, &sf->wq,
-			MIN(sf->last + sf->period, quotas)) != ETIMEDOUT)
+		next = MIN(sf->last + sf->period, quotas);
+		if (sf->stop || (sf->quota && env_now(fs->env) < next) ||
+		    env_wait(fs->env, &sf->wq, next) != ETIMEDOUT)
 			continue;
 		due = env_now(fs->env) >= quotas;
 		/* What fails now is still in the change file. */
