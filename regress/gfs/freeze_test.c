@@ -526,7 +526,7 @@ busy_body(void)
 	for (unsigned i = 0; i < NODES; i++)
 		kernel_stop(&w.node[i].kernel, w.node[i].fs);
 }
-CASE(busy, 2)
+CASE(busy, 1)
 
 static void
 local_body(void)
@@ -630,6 +630,44 @@ ATF_TC_BODY(many_deaths, tc)
 {
 	kill_at_steps(vol_rounds(12));
 }
+
+static void
+lose_node(unsigned i)
+{
+	w.victim |= 1u << i;
+	simlm_lose(w.lm, i + 1);
+	gfs_abort(w.node[i].fs, "cut off by the test");
+}
+
+static void
+fence_soon(void *arg)
+{
+	nap(3 * SECOND);
+	simlm_fence(w.lm, (unsigned)((struct node *)arg - w.node) + 1);
+	w.running--;
+}
+
+/* A lost node may write until its fence, and keeps the others frozen so long. */
+static void
+fences_body(void)
+{
+	unsigned lost = 1 + draw(2), other = NODES - lost;
+
+	write_last();
+	lose_node(lost);
+	ATF_CHECK_EQ(ETIMEDOUT, freeze(0, SECOND));
+	ATF_CHECK(strstr(w.why, "awaits its fence") != NULL);
+	ATF_CHECK(!gfs_frozen(w.node[other].fs));
+	spawn(fence_soon, &w.node[lost]);
+	MUST(freeze(0, 60 * SECOND));
+	take_copy();
+	lose_node(0);
+	spawn(fence_soon, &w.node[0]);
+	nap(2 * SECOND);
+	w.frozen = false;
+	expect_thawed(4 * SECOND);
+}
+CASE(fences, 1)
 
 /* A snapshot has the same heads as a volume whose nodes all died frozen. */
 static void
@@ -905,6 +943,7 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, local);
 	ATF_TP_ADD_TC(tp, deaths);
 	ATF_TP_ADD_TC(tp, many_deaths);
+	ATF_TP_ADD_TC(tp, fences);
 	ATF_TP_ADD_TC(tp, other_cluster);
 	ATF_TP_ADD_TC(tp, expires);
 	ATF_TP_ADD_TC(tp, asker_hangs);

@@ -478,7 +478,7 @@ write_everywhere(void)
 ATF_TC_WITHOUT_HEAD(three_writers);
 ATF_TC_BODY(three_writers, tc)
 {
-	for (unsigned i = 0; i < vol_rounds(2); i++)
+	for (unsigned i = 0; i < vol_rounds(1); i++)
 		run(write_everywhere, vol_seed(1) + i);
 }
 

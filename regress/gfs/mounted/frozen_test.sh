@@ -44,6 +44,7 @@ copy_body() {
 	stop
 	mv copy image
 	check_clean
+	atf_check -o ignore -e ignore "$O/sbin/fsck.gfs" -n image
 	atf_check "$O/sbin/mount.gfs" image mnt
 	atf_check -o inline:'unsynced\n' cat mnt/file
 	atf_check -o inline:stored head -c 6 mnt/mapped

@@ -92,7 +92,10 @@ limits_body() {
 	start 40M
 	atf_check -s exit:1 -e match:'does not count usage: .*fsck.gfs --quota' \
 	    "$gfs" quota set -u 1234 -l 1M mnt
+	touch mnt/earlier
+	chown 99 mnt/earlier
 	stop
+	atf_check -s ignore -o ignore -e ignore "$O/sbin/fsck.gfs" -y --no-undo --quota image
 	atf_check "$O/sbin/mount.gfs" -o quota=on image mnt
 	cp "$gfs" mnt/gfs
 	chmod 777 mnt
@@ -116,7 +119,7 @@ m[2 << 20:] = bytes(1 << 20)
 m.flush()\""
 	refused 'mkdir d'
 	atf_check -o match:'^user +1234 +20[0-9][0-9] +512 +1024 +full$' \
-	    -o match:'^group +root +[0-9]+ +1073741824 +0 +ok$' "$gfs" quota list mnt
+	    -o match:'^user +99 +4 ' -o match:'^group +root +[0-9]+ +1073741824 +0 +ok$' "$gfs" quota list mnt
 	atf_check sh -c "cd mnt && $AS_USER sh -c 'rm f && head -c 900000 /dev/zero >g'"
 	# So does root, unless a container has taken its capability.
 	if setpriv -d | grep -q '^Capability bounding set:.*sys_resource'; then

@@ -28,9 +28,9 @@ cluster() {
 	done
 }
 
-# finish [NODE...]
+# finish [NODES]
 finish() {
-	for n in ${*:-$NODES}; do
+	for n in ${1:-$NODES}; do
 		lab umount $n || atf_fail "$n cannot unmount"
 	done
 	atf_check -o ignore -e ignore fsck.gfs2 -n $D/volume.img
