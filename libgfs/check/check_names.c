@@ -406,8 +406,9 @@ settle(struct names *n)
 	struct check *c = n->c;
 	struct node *node;
 
-	for (struct doubt *d = n->doubts.v; d < n->doubts.v + n->doubts.n;
-	     d++) {
+	for (size_t i = 0; i < n->doubts.n; i++) {
+		const struct doubt *d = &n->doubts.v[i];
+
 		node = node_of(n, d->target);
 		if (node->names > 0 || is_top(c, d->target)) {
 			remove_entry(c, d->dir.addr, d->in, d->off,

@@ -133,7 +133,9 @@ differences(const struct map *a, const struct map *b, bool missing)
 	const uint64_t *other;
 	size_t n = 0;
 
-	for (const struct map_slot *s = a->slots; s < a->slots + a->size; s++) {
+	for (size_t i = 0; i < a->size; i++) {
+		const struct map_slot *s = &a->slots[i];
+
 		other = s->key != 0 ? map_find(b, s->key) : NULL;
 		n += other == NULL ? s->value != 0 :
 				     !missing && *other != s->value;

@@ -33,10 +33,12 @@ static const struct {
 	[SYS_STATFS] = { "statfs", .size = OD_STATFS_SIZE },
 	[SYS_INUM] = { "inum", .size = BUILD_INUM_SIZE },
 	[SYS_QUOTA] = { "quota", .format = GFS2_FORMAT_QU },
-	[SYS_JOURNAL] = { "journal", SYS_JINDEX },
-	[SYS_INUM_RANGE] = { "inum_range", SYS_PER_NODE, OD_INUM_RANGE_SIZE },
-	[SYS_STATFS_CHANGE] = { "statfs_change", SYS_PER_NODE, OD_STATFS_SIZE },
-	[SYS_QUOTA_CHANGE] = { "quota_change", SYS_PER_NODE },
+	[SYS_JOURNAL] = { "journal", .dir = SYS_JINDEX },
+	[SYS_INUM_RANGE] = { "inum_range", SYS_PER_NODE,
+	    .size = OD_INUM_RANGE_SIZE },
+	[SYS_STATFS_CHANGE] = { "statfs_change", SYS_PER_NODE,
+	    .size = OD_STATFS_SIZE },
+	[SYS_QUOTA_CHANGE] = { "quota_change", .dir = SYS_PER_NODE },
 };
 
 struct finder {

@@ -606,6 +606,7 @@ power_cuts(unsigned stride)
 		wreck.names_hit = true;
 		wreck_repair();
 		wreck_judge();
+		ATF_REQUIRE(wreck.sample.files[SAMPLE_BIG].placed);
 		wreck_reset(DAMAGED);
 	}
 	ATF_REQUIRE(n > 8);
