@@ -53,8 +53,10 @@ mend_groups(struct check *c)
 static bool
 changes(struct check *c, void (*stage)(struct check *))
 {
-	uint64_t before = c->changes;
+	uint64_t before;
 
+	check_flush(c);
+	before = c->changes;
 	stage(c);
 	check_flush(c);
 	return c->changes != before;
@@ -154,6 +156,7 @@ check_clear(struct check *c)
 	free(c->vol.groups);
 	free(c->tally);
 	free(c->rindex.v);
+	free(c->guessed.v);
 	free(c->unlisted.v);
 	free(c->loose.v);
 	free(c->sys.v);

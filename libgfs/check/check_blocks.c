@@ -20,7 +20,9 @@ enum claim {
 	CLAIM_DINODE,
 	CLAIM_MASK = 7,
 	CLAIM_TWICE = 8,
-	CLAIM_SETTLED = 16 /* in check.shared: the best owner has been seen */
+	/* In check.shared. */
+	CLAIM_SETTLED = 16, /* the best owner has been seen */
+	CLAIM_WAS_FREE = 32 /* its only owner may have a wrong pointer */
 };
 
 enum {
@@ -96,6 +98,16 @@ report(struct check *c, uint32_t index, uint32_t n, const char *what)
 		    c->vol.groups[index].addr, what, n);
 }
 
+/* check_unshare() will look for the block's owners. */
+static void
+suspect(struct check *c, uint32_t index, uint32_t i, unsigned value)
+{
+	if (c->shared.used > c->run->opts->memory / SHARED_BYTES)
+		return;
+	*check_slot(c, &c->shared, c->vol.groups[index].data0 + i) = value;
+	c->tally[index].shared = true;
+}
+
 static void
 correct_bitmap(struct check *c, uint32_t index, bool leaves)
 {
@@ -106,13 +118,12 @@ correct_bitmap(struct check *c, uint32_t index, bool leaves)
 
 	for (uint32_t i = 0; g != NULL && i < g->ri.data && c->error == 0;
 	     i++) {
-		if ((t->claims[i] & CLAIM_TWICE) != 0 &&
-		    c->shared.used < c->run->opts->memory / SHARED_BYTES) {
-			*check_slot(c, &c->shared, g->ri.data0 + i) =
-			    t->claims[i] & CLAIM_MASK;
-			t->shared = true;
-		}
 		is = bm_get(g->bits, i);
+		if ((t->claims[i] & CLAIM_TWICE) != 0)
+			suspect(c, index, i, t->claims[i] & CLAIM_MASK);
+		else if (is == GFS2_BLKST_FREE && !t->mended &&
+		    t->claims[i] != CLAIM_NONE && t->claims[i] <= CLAIM_DATA)
+			suspect(c, index, i, CLAIM_WAS_FREE);
 		want = t->claims[i] == CLAIM_NONE ? GFS2_BLKST_FREE :
 						    GFS2_BLKST_USED;
 		if (is == want || (t->claims[i] & CLAIM_MASK) == CLAIM_DINODE)
@@ -240,7 +251,7 @@ find_sharer(struct walk *w, uint64_t addr, const uint8_t *p, unsigned state)
 
 struct sharer {
 	struct check *c;
-	uint64_t kept, copied, first;
+	uint64_t kept, copied, was_free, first;
 };
 
 /* Returns the block that the inode has from now on, or 0. */
@@ -255,13 +266,17 @@ unshare_block(struct walk *w, const struct walk_ref *ref, uint64_t *best)
 
 	if (s->first == 0)
 		s->first = ref->blkno;
+	if (*best == CLAIM_WAS_FREE) {
+		s->was_free++;
+		return ref->blkno;
+	}
 	if (*best == mine) {
 		*best |= CLAIM_SETTLED;
 		s->kept += mine < CLAIM_META_HURT || ref->kind >= WALK_EA_LIST;
 		return ref->blkno;
 	}
 	/* A directory is rebuilt in new blocks, and needs no copy. */
-	if (((*best & CLAIM_MASK) >= CLAIM_META_HURT &&
+	if (((*best & CLAIM_MASK) >= CLAIM_META &&
 		mine < (*best & CLAIM_MASK)) ||
 	    (S_ISDIR(w->di.mode) && ref->kind < WALK_EA_LIST)) {
 		check_cut(c, &w->di, ref, "another inode owns the block");
@@ -321,6 +336,12 @@ check_unshare(struct check *c)
 			    "a journal has blocks of another file");
 		s = (struct sharer){ .c = c };
 		(void)check_walk(c, owners.v[i], &ops, &s);
+		if (s.was_free > 0)
+			check_found(c, owners.v[i],
+			    "%" PRIu64 " of its blocks were free in "
+			    "the bitmap, so its contents may be a deleted file's; keep them",
+			    s.was_free);
+		c->run->res->losses += s.was_free + s.kept + s.copied > 0;
 		if (s.kept + s.copied == 0)
 			continue;
 		check_found(c, owners.v[i],
@@ -328,7 +349,6 @@ check_unshare(struct check *c)
 		    ", have two owners, so its contents may be another file's; %s",
 		    s.kept + s.copied, s.first,
 		    s.copied > 0 ? "copy them" : "keep them");
-		c->run->res->losses++;
 	}
 	check_rebuild_directories(c);
 	free(owners.v);

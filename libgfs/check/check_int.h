@@ -47,6 +47,7 @@ struct tally {
 	uint64_t	 blocks, names;	/* check.2: 0 if all agrees */
 	uint32_t	 free, dinodes, unlinked;
 	bool		 damaged;	/* its header or bitmap */
+	bool		 mended;	/* it was damaged in an earlier sweep */
 	bool		 lost;		/* a part of its bitmap was */
 	bool		 odd_blocks, odd_names;	/* it needs an exact map */
 	bool		 chosen;	/* for the current exact map */
@@ -124,6 +125,7 @@ struct check {
 	/* check_groups.c */
 	struct tally	*tally;
 	VEC(struct rindex) rindex;	/* the sound entries of that file */
+	VEC(struct rindex) guessed;	/* groups without header and entry */
 	bool		 rindex_whole, surveyed;
 	struct addrs	 unlisted;	/* dinodes in lost bitmaps */
 	struct addrs	 loose;		/* leaves without an owner */
@@ -148,6 +150,7 @@ struct check {
 
 	struct map	 shared;	/* blocks with two owners */
 	VEC(struct pending) pending;
+	size_t		 pending_bytes;
 	bool		 adopted;	/* check.3 */
 	bool		 bitmaps_right;	/* later corrections follow from repairs */
 };
@@ -222,6 +225,9 @@ void	 check_superblock(struct check *);
 void	 check_rindex(struct check *);
 /* Sets the groups from their headers and the rindex. */
 void	 check_survey(struct check *);
+
+/* A file uses this block: fails if a guessed group has its header there. */
+void	 check_guess(struct check *, uint64_t blkno);
 
 /* check_groups.c */
 struct walk_group *check_group(struct check *, uint32_t);

@@ -116,7 +116,7 @@ check_superblock(struct check *c)
 		    "file system format %u is not supported: "
 		    "only 1801 and 1802 are",
 		    sb->fs_format);
-	else if (od != OD_OK && od != OD_ADDR)
+	else if (od != OD_OK)
 		new_superblock(c, od_strerror(od));
 	else if (strcmp(sb->lockproto, "lock_dlm") != 0 &&
 	    strcmp(sb->lockproto, "lock_nolock") != 0)
@@ -195,8 +195,13 @@ take_header(struct survey *s, uint64_t addr)
 static bool
 is_header(struct check *c, uint64_t blkno, const uint8_t *p, void *arg)
 {
+	struct rgrp_hdr h;
 	uint32_t skip;
 
+	if (rgrp_decode(&h, p) == OD_OK && h.data0 == 0)
+		check_fail(c, EINVAL,
+		    "the resource groups are lost from the rindex, and "
+		    "their headers are too old to describe them: use fsck.gfs2");
 	return describes(p, c->vol.bsize, blkno, arg, &skip);
 }
 
@@ -204,6 +209,27 @@ static bool
 is_bitmap(struct check *c, uint64_t blkno, const uint8_t *p, void *arg)
 {
 	return (meta_check(p, GFS2_METATYPE_RB) == OD_OK) == *(bool *)arg;
+}
+
+static bool
+is_dinode(struct check *c, uint64_t blkno, const uint8_t *p, void *arg)
+{
+	struct dinode di;
+
+	return dinode_decode(&di, p, c->vol.bsize, blkno, c->vol.max_height) ==
+	    OD_OK &&
+	    di.nlink > 0;
+}
+
+void
+check_guess(struct check *c, uint64_t blkno)
+{
+	for (size_t i = 0; i < c->guessed.n; i++)
+		if (blkno - c->guessed.v[i].addr < c->guessed.v[i].length)
+			check_fail(c, EINVAL,
+			    "a resource group is lost, and block %" PRIu64
+			    ", where its header should be, belongs to a file",
+			    blkno);
 }
 
 /* Fills a gap with groups of about its neighbours' size. */
@@ -236,6 +262,9 @@ guess(struct survey *s, uint64_t from, uint64_t to, uint64_t usual)
 			ri.bitbytes = (uint32_t)(size - ri.length) / GFS2_NBBY;
 			ri.data = ri.bitbytes * GFS2_NBBY;
 		}
+		PUSH(c, c->guessed, ri);
+		check_guess(c,
+		    check_scan(c, ri.addr, ri.length, is_dinode, NULL));
 		take(s, &ri);
 	}
 	s->end = to;
@@ -330,6 +359,7 @@ check_survey(struct check *c)
 		.end = (OD_SB_OFFSET >> c->vol.bshift) + 1 };
 	bool same;
 
+	c->guessed.n = 0;
 	while (c->error == 0 && s.groups.n < GROUPS_MAX && next_group(&s))
 		continue;
 	same = c->rindex_whole && s.groups.n == c->rindex.n;
@@ -402,6 +432,7 @@ check_rindex(struct check *c)
 		return;
 	c->vol.ngroups = 0;
 	c->surveyed = false;
+	c->guessed.n = 0;
 	if (c->sys.v[SYS_RINDEX].num.addr != 0)
 		load_rindex(c, &c->sys.v[SYS_RINDEX]);
 	for (size_t i = 0; i < c->rindex.n; i++)

@@ -11,7 +11,8 @@
 #include "check_int.h"
 
 enum {
-	SPARE_BLOCKS = 16
+	SPARE_BLOCKS = 16,
+	PENDING_MIN = 16 << 20 /* bytes, whatever the limit */
 };
 
 void
@@ -23,12 +24,24 @@ check_add_entry(struct check *c, uint64_t dir, const struct build_entry *e,
 	size_t n = c->pending.n;
 
 	p.e.name = name;
-	if (name != NULL)
+	if (c->pending_bytes > MAX(c->run->opts->memory, (size_t)PENDING_MIN))
+		check_fail(c, E2BIG,
+		    "the names to rebuild need more memory: raise the limit with -m");
+	if (name != NULL && c->error == 0)
 		PUSH(c, c->pending, p);
-	if (c->pending.n == n) {
+	if (c->pending.n > n) {
+		c->pending_bytes += sizeof(p) + e->len;
+	} else {
 		free(name);
 		(void)check_ok(c, ENOMEM);
 	}
+}
+
+static void
+forget(struct check *c, const struct pending *p)
+{
+	c->pending_bytes -= sizeof(*p) + p->e.len;
+	free((void *)(uintptr_t)p->e.name);
 }
 
 /* Any pending entry causes a rebuild. */
@@ -289,7 +302,7 @@ rebuild(struct check *c, uint64_t addr, size_t first)
 	const struct pending *p;
 	bool later, deleted;
 
-	if (!S_ISDIR(w.di.mode))
+	if (!S_ISDIR(w.di.mode) || c->error != 0)
 		return;
 	later = w.blocks > 1 + k.kept &&
 	    check_free_blocks(c) < 2 * w.blocks + SPARE_BLOCKS;
@@ -313,7 +326,7 @@ rebuild(struct check *c, uint64_t addr, size_t first)
 	}
 	free(list.v);
 	while (!later && c->pending.n > first)
-		free((void *)(uintptr_t)c->pending.v[--c->pending.n].e.name);
+		forget(c, &c->pending.v[--c->pending.n]);
 }
 
 void
@@ -330,7 +343,7 @@ check_rebuild_directories(struct check *c)
 		for (first = c->pending.n; i < todo.n && todo.v[i].dir == dir;
 		     i++) {
 			check_add_entry(c, dir, &todo.v[i].e, todo.v[i].rank);
-			free((void *)(uintptr_t)todo.v[i].e.name);
+			forget(c, &todo.v[i]);
 		}
 		rebuild(c, dir, first);
 	}

@@ -286,7 +286,7 @@ note_taken(struct walk *w, uint64_t in, const struct dent *d)
 	(void)check_slot(n->c, &n->taken, (uint64_t)d->h.hash + 1);
 }
 
-/* A user may have given the name to a file. */
+/* A user may have taken the name, and must not get other users' files. */
 static void
 open_lost_found(struct names *n)
 {
@@ -296,7 +296,9 @@ open_lost_found(struct names *n)
 	struct dinode di;
 
 	for (unsigned i = 1; check_lookup(c, c->sb.root.addr, name, &di); i++) {
-		if (S_ISDIR(di.mode) && !is_top(c, di.num.addr)) {
+		if (S_ISDIR(di.mode) && di.uid == 0 &&
+		    (di.mode & (S_IRWXG | S_IRWXO)) == 0 &&
+		    !is_top(c, di.num.addr)) {
 			n->lost_found = di.num;
 			(void)check_walk(c, di.num.addr, &ops, n);
 			return;

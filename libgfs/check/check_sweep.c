@@ -210,6 +210,12 @@ sum_entry(struct walk *w, uint64_t in, const struct dent *d)
 }
 
 static void
+note_damage(struct walk *w, const struct walk_damage *d)
+{
+	check_guess(w->arg, d->blkno);
+}
+
+static void
 sum_dinode(struct walk *w, uint64_t addr, const uint8_t *p, unsigned state)
 {
 	struct check *c = w->arg;
@@ -250,12 +256,12 @@ void
 check_pass1(struct check *c)
 {
 	static const struct sweep_ops ops = { sum_group, sum_dinode,
-		.walk = { .blocks = sum_blocks, .entry = sum_entry } };
+		.walk = { sum_blocks, sum_entry, note_damage } };
 	struct tally *t, *end = c->tally + c->vol.ngroups;
 
 	check_flush(c);
 	for (t = c->tally; t < end; t++)
-		*t = (struct tally){ .lost = t->lost };
+		*t = (struct tally){ .mended = t->mended, .lost = t->lost };
 	c->dirs.n = 0;
 	map_free(&c->hurt);
 	map_free(&c->usage);

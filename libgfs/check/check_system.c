@@ -493,7 +493,7 @@ check_anchor(struct check *c)
 	root = find_root(c);
 	if (root == 0) {
 		check_found(c, 0,
-		    "the root directory is destroyed; make a new one");
+		    "the root directory is destroyed; make a new one, with mode 0700");
 		c->run->res->losses++;
 		c->old_root = c->sb.root.addr;
 		c->sb.root = (struct inum){ 0 };
@@ -607,7 +607,7 @@ check_make_system(struct check *c)
 		s->named = true;
 	}
 	if (c->sb.root.addr == 0) {
-		c->sb.root = check_mkdir(c, NULL, 0755, 0);
+		c->sb.root = check_mkdir(c, NULL, 0700, 0);
 		c->sb_changed = true;
 		move_entries(c, c->old_root, c->sb.root.addr);
 	}

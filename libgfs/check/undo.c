@@ -135,7 +135,7 @@ save_all(FILE *f, struct dev *dev, const struct check_result *res)
 int
 undo_save(const char *path, struct dev *dev, const struct check_result *res)
 {
-	char tmp[PATH_MAX];
+	char tmp[PATH_MAX], previous[PATH_MAX];
 	FILE *f;
 	int fd, error;
 
@@ -147,6 +147,10 @@ undo_save(const char *path, struct dev *dev, const struct check_result *res)
 	f = fdopen(fd, "w");
 	error = f == NULL ? ENOMEM : save_all(f, dev, res);
 	if ((f != NULL ? fclose(f) : close(fd)) != 0 && error == 0)
+		error = errno;
+	(void)snprintf(previous, sizeof(previous), "%s.old", path);
+	if (error == 0 && access(path, F_OK) == 0 &&
+	    rename(path, previous) == -1)
 		error = errno;
 	if (error == 0 && rename(tmp, path) == -1)
 		error = errno;
@@ -197,15 +201,18 @@ write_phase(struct dev *dev, struct dev *from, uint32_t bsize, enum phase phase,
 	return error != 0 ? error : dev_flush(dev);
 }
 
-/* Copies the superblock; with mark, it says "fsck_".  Then flushes. */
+/*
+ * Copies the superblock, with this prefix unless it is NULL, and flushes.  An
+ * overlay that has not changed the superblock shows the device's mark.
+ */
 static int
-write_superblock(struct dev *dev, struct dev *from, uint32_t bsize, bool mark,
-    uint8_t *buf)
+write_superblock(struct dev *dev, struct dev *from, uint32_t bsize,
+    const char *prefix, uint8_t *buf)
 {
 	int error = dev_read(from, OD_SB_OFFSET, buf, bsize);
 
-	if (mark)
-		memcpy(buf + PROTO_AT, "fsck_", PREFIX);
+	if (prefix != NULL)
+		memcpy(buf + PROTO_AT, prefix, PREFIX);
 	if (error == 0)
 		error = dev_write(dev, OD_SB_OFFSET, buf, bsize);
 	return error != 0 ? error : dev_flush(dev);
@@ -218,12 +225,12 @@ undo_commit(struct dev *dev, const struct check_result *res)
 	uint32_t bsize = res->sb.bsize;
 	int error = buf == NULL ?
 	    ENOMEM :
-	    write_superblock(dev, res->plan, bsize, true, buf);
+	    write_superblock(dev, res->plan, bsize, "fsck_", buf);
 
 	for (enum phase p = PHASE_BLOCKS; p < PHASES && error == 0; p++)
 		error = write_phase(dev, res->plan, bsize, p, buf);
 	if (error == 0)
-		error = write_superblock(dev, res->plan, bsize, false, buf);
+		error = write_superblock(dev, res->plan, bsize, "lock_", buf);
 	dev_free(buf);
 	return error;
 }
@@ -296,17 +303,18 @@ undo_load(const char *path, struct dev *dev, struct dev **old)
 
 /* The unit is the smallest that the device takes: the old superblock may be none. */
 int
-undo_restore(struct dev *dev, struct dev *old)
+undo_restore(struct dev *dev, struct dev *old, bool unmark)
 {
 	uint8_t *buf = dev_alloc(CHUNK);
 	uint32_t unit = dev_sector(dev);
-	int error =
-	    buf == NULL ? ENOMEM : write_superblock(dev, dev, unit, true, buf);
+	int error = buf == NULL ?
+	    ENOMEM :
+	    write_superblock(dev, dev, unit, "fsck_", buf);
 
 	if (error == 0)
 		error = write_phase(dev, old, unit, PHASES, buf);
-	if (error == 0)
-		error = write_superblock(dev, old, unit, false, buf);
+	if (error == 0 && unmark)
+		error = write_superblock(dev, old, unit, NULL, buf);
 	dev_free(buf);
 	return error;
 }

@@ -11,7 +11,7 @@
 
 #include "check.h"
 
-/* Saves what the plan will overwrite, and syncs the file and its directory. */
+/* Saves what the plan will overwrite, durably.  An earlier file gets ".old". */
 int	 undo_save(const char *path, struct dev *, const struct check_result *);
 /* Writes the plan. */
 int	 undo_commit(struct dev *, const struct check_result *);
@@ -21,7 +21,7 @@ int	 undo_commit(struct dev *, const struct check_result *);
  * volume has changed since.
  */
 int	 undo_load(const char *path, struct dev *, struct dev **old);
-/* Writes that overlay. */
-int	 undo_restore(struct dev *, struct dev *old);
+/* Writes that overlay.  Without unmark, the superblock keeps mounts away. */
+int	 undo_restore(struct dev *, struct dev *old, bool unmark);
 
 #endif /* GFS_UNDO_H */

@@ -29,7 +29,6 @@
 
 /* As in fsck(8). */
 enum status {
-	FSCK_AGAIN = -1, /* no exit status: open the device again */
 	FSCK_CLEAN = 0,
 	FSCK_REPAIRED = 1,
 	FSCK_DAMAGED = 4,
@@ -48,9 +47,9 @@ struct fsck {
 	struct check_opts check;
 	int mode; /* 'n', 'p', 'y', or 0 to ask */
 	bool force, quiet, bar, lose, undo, no_undo;
-	bool resumed; /* an interrupted repair has been undone */
+	struct dev *old; /* the state before an interrupted repair, or NULL */
 	const char *undo_file;
-	char path[PATH_MAX], table[GFS2_LOCKNAME_LEN];
+	char path[PATH_MAX];
 	unsigned shown; /* of the progress bar; 0: none is on the screen */
 	struct tool *tool;
 	struct guard *g;
@@ -138,13 +137,13 @@ write_failed(struct fsck *f, int error)
 }
 
 static enum status
-restore(struct fsck *f, struct dev *old)
+restore(struct fsck *f, struct dev *old, bool unmark)
 {
 	int error = guard_begin(f->g, f->why, sizeof(f->why));
 
 	if (error != 0)
 		return say(f, FSCK_FAILED, "%s", f->why);
-	error = undo_restore(guard_dev(f->g), old);
+	error = undo_restore(guard_dev(f->g), old, unmark);
 	return error != 0 ? write_failed(f, error) : FSCK_CLEAN;
 }
 
@@ -166,7 +165,7 @@ undo(struct fsck *f)
 	if (error != 0)
 		return say(f, FSCK_FAILED, "cannot undo %s: %s", path,
 		    undo_strerror(error));
-	status = f->mode == 'n' ? FSCK_CLEAN : restore(f, old);
+	status = f->mode == 'n' ? FSCK_CLEAN : restore(f, old, true);
 	dev_close(old);
 	if (status != FSCK_CLEAN)
 		return status;
@@ -184,18 +183,25 @@ commit(struct fsck *f, const struct check_result *res)
 	bool save = !f->no_undo && (res->findings > 0 || res->recounted);
 	int error;
 
+	/* The guard has read no journal, and cannot verify the lock table. */
+	if (guard_sb(f->g) == NULL && !f->guard.alone)
+		return say(f, FSCK_FAILED,
+		    "without a superblock, other machines' mounts "
+		    "cannot be ruled out; if no machine has the volume mounted, add --alone");
+	if (f->old != NULL && restore(f, f->old, false) != FSCK_CLEAN)
+		return FSCK_FAILED;
 	if (save && f->undo_file == NULL)
 		(void)mkdir(UNDO_DIR, S_IRWXU);
-	if (save && (error = undo_save(path, dev, res)) != 0)
+	if (save &&
+	    (error = undo_save(path, f->old != NULL ? f->old : dev, res)) != 0)
 		return say(f, FSCK_FAILED,
-		    "cannot save the undo file %s: %s; nothing "
-		    "was changed; give --undo-file or --no-undo",
+		    "cannot save the undo file %s: %s; give --undo-file or --no-undo",
 		    path, strerror(error));
-	if (guard_begin(f->g, f->why, sizeof(f->why)) != 0)
+	if (f->old == NULL && guard_begin(f->g, f->why, sizeof(f->why)) != 0)
 		return say(f, FSCK_FAILED, "%s", f->why);
 	if ((error = undo_commit(dev, res)) != 0)
 		return write_failed(f, error);
-	if (res->findings == 0)
+	if (res->findings == 0 && f->old == NULL)
 		return say(f, FSCK_CLEAN, "no damage; %s",
 		    res->recounted ? "the quota file is written" :
 				     "the journals are replayed");
@@ -246,7 +252,7 @@ decide(struct fsck *f, const struct check_result *res)
 	if (res->skipped)
 		return say(f, FSCK_CLEAN,
 		    "all journals are clean; -f checks anyway");
-	if (res->findings == 0 &&
+	if (res->findings == 0 && f->old == NULL &&
 	    ((res->replayed == 0 && !res->recounted) || f->mode == 'n' ||
 		(f->mode == 'p' && !res->recounted)))
 		return say(f, FSCK_CLEAN,
@@ -265,7 +271,10 @@ decide(struct fsck *f, const struct check_result *res)
 		    "makes the repairs above",
 		    res->drastic ? " --lose" : "");
 	if (f->mode == 0 && !agreed())
-		return say(f, FSCK_CANCELED, "nothing was changed");
+		return say(f,
+		    res->findings > 0 ? FSCK_CANCELED | FSCK_DAMAGED :
+					FSCK_CANCELED,
+		    "nothing was changed");
 	return commit(f, res);
 }
 
@@ -308,46 +317,43 @@ check(struct fsck *f, struct dev *dev)
 	return status;
 }
 
-/* An interrupted repair is undone first, so that the check sees what it saw. */
+/*
+ * After an interrupted repair, the check sees the state before it.  Mounts stay
+ * blocked until a new plan has been written.
+ */
 static enum status
 resume_and_check(struct fsck *f)
 {
 	const struct sb *sb = guard_sb(f->g);
-	struct dev *old = NULL;
 	enum status status;
 	const char *path;
 	int error;
 
-	if (sb == NULL || strncmp(sb->lockproto, "fsck_", 5) != 0 || f->resumed)
+	if (sb == NULL || strncmp(sb->lockproto, "fsck_", 5) != 0)
 		return check(f, guard_dev(f->g));
 	path = undo_path(f, sb);
-	error = undo_load(path, guard_dev(f->g), &old);
-	if (error != 0) {
+	error = undo_load(path, guard_dev(f->g), &f->old);
+	if (error == ENOENT || error == ESTALE || error == EBADMSG) {
 		(void)say(f, FSCK_DAMAGED,
-		    "a tool was interrupted, and %s cannot undo its "
-		    "work: %s; checking the volume as it is",
+		    "a tool was interrupted, and %s cannot undo its work: %s; "
+		    "checking the volume as it is",
 		    path, undo_strerror(error));
 		return check(f, guard_dev(f->g));
 	}
+	if (error != 0)
+		return say(f, FSCK_FAILED,
+		    "a repair was interrupted, and %s "
+		    "cannot be compared with the device: %s",
+		    path, strerror(error));
 	/* The superblock that comes back may be the destroyed one. */
-	strlcpy(f->table,
-	    strcmp(sb->lockproto, "fsck_dlm") == 0 ? sb->locktable : "",
-	    sizeof(f->table));
 	if (f->check.table == NULL)
-		f->check.table = f->table;
-	if (f->guard.table == NULL && f->table[0] != '\0')
-		f->guard.table = f->table;
-	f->resumed = true;
-	(void)say(f, FSCK_DAMAGED, "a repair was interrupted; %s",
-	    f->mode == 'n' ? "checking the state before it" :
-			     "undoing it first");
-	status = f->mode == 'n' ? check(f, old) : restore(f, old);
-	dev_close(old);
-	if (status == FSCK_CLEAN)
-		return f->mode == 'n' ? say(f, FSCK_DAMAGED,
-					    "it cannot be mounted "
-					    "before fsck.gfs -y has run") :
-					FSCK_AGAIN;
+		f->check.table =
+		    strcmp(sb->lockproto, "fsck_dlm") == 0 ? sb->locktable : "";
+	f->check.quick = false;
+	(void)say(f, FSCK_DAMAGED,
+	    "a repair was interrupted; checking the state before it");
+	status = check(f, f->old);
+	dev_close(f->old);
 	return status;
 }
 
@@ -375,18 +381,15 @@ static int
 run(struct tool *tool, void *arg)
 {
 	struct fsck *f = arg;
-	enum status status = FSCK_AGAIN;
+	enum status status;
 
 	f->tool = tool;
 	if (f->mode == 'p' && is_shared(tool->env, f->guard.device))
 		return say(f, FSCK_CLEAN, "shared volume, not checked with -p");
-	while (status == FSCK_AGAIN) {
-		if (guard_open(tool, &f->guard, &f->g, f->why,
-			sizeof(f->why)) != 0)
-			return say(f, FSCK_FAILED, "%s", f->why);
-		status = f->undo ? undo(f) : resume_and_check(f);
-		guard_close(f->g);
-	}
+	if (guard_open(tool, &f->guard, &f->g, f->why, sizeof(f->why)) != 0)
+		return say(f, FSCK_FAILED, "%s", f->why);
+	status = f->undo ? undo(f) : resume_and_check(f);
+	guard_close(f->g);
 	return status;
 }
 

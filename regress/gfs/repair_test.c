@@ -158,6 +158,7 @@ owners(void)
 {
 	uint64_t indirect = wreck_block(FILE_(BIG), WALK_INDIRECT, 0);
 	uint64_t data = wreck_block(FILE_(BIG), WALK_DATA, 0);
+	uint8_t b[BSIZE];
 
 	wreck_hit(FILE_(MID));
 	wreck_set(FILE_(MID), OD_DINODE_SIZE + 8, 8, data);
@@ -184,6 +185,19 @@ owners(void)
 	WRECK_DINODE(FILE_(BIG), di_height, 3);
 	wreck_set(indirect, OD_META_SIZE, 8, indirect);
 	repairs("the inode uses the block twice");
+	/* A file's data may look like metadata, as in an image of a volume. */
+	wreck_hit(FILE_(BIG));
+	wreck_hit(FILE_(MID));
+	wreck_read(indirect, b);
+	wreck_write(wreck_block(FILE_(MID), WALK_DATA, 1), b);
+	wreck_set(FILE_(BIG), OD_DINODE_SIZE + 50 * 8, 8,
+	    wreck_block(FILE_(MID), WALK_DATA, 1));
+	wreck_repair();
+	ATF_REQUIRE(strstr(wreck.report, "a hole") == NULL);
+	wreck_reset(WRECK_BASE);
+	wreck_hit(FILE_(MID));
+	wreck_set(FILE_(MID), OD_DINODE_SIZE, 8, data + 5000);
+	repairs("/dir/mid: 1 of its blocks were free in the bitmap");
 	/* The lost attribute may have been an ACL. */
 	wreck_destroy(WRECK_ZERO, wreck_block(FILE_(ATTR), WALK_EA, 0), 1, 0);
 	wreck_repair();
@@ -255,6 +269,20 @@ ATF_TC_BODY(wrong_fields_second_opinion, tc)
 	fields(false);
 }
 
+static void
+squat(void *arg)
+{
+	struct gfs *fs = vol_mount(WRECK_IMG);
+	struct ginode *root = gfs_root(fs), *ip;
+
+	ATF_REQUIRE_EQ(0,
+	    gfs_create(root, "lost+found", S_IFDIR | 0700, 0, 0, NULL,
+		&(struct gfs_cred){ 1000, 1000 }, true, &ip));
+	gfs_iput(ip);
+	gfs_iput(root);
+	vol_unmount(fs);
+}
+
 /* check.4, check.5 */
 ATF_TC_WITHOUT_HEAD(losses);
 ATF_TC_BODY(losses, tc)
@@ -280,6 +308,12 @@ ATF_TC_BODY(losses, tc)
 	wreck_repair();
 	ATF_REQUIRE_EQ(1, wreck.res.lost_inodes);
 	ATF_REQUIRE_EQ(FILES, wreck_judge());
+
+	wreck_reset(WRECK_BASE);
+	vol_run(squat, NULL);
+	wreck_destroy(WRECK_ZERO, DIR_(DEEP), 1, 0);
+	ATF_REQUIRE_EQ(0, wreck_check());
+	wreck_expect("/lost+found.1/#");
 }
 
 static int
@@ -326,6 +360,30 @@ ATF_TC_BODY(not_damage, tc)
 	ATF_REQUIRE_EQ(ENXIO, wreck_check());
 	ATF_REQUIRE_EQ(0, ftruncate(wreck.fd, 10 << 20));
 	ATF_REQUIRE_EQ(ENXIO, wreck_check());
+}
+
+/* A repair must not invent resource groups on top of files. */
+ATF_TC_WITHOUT_HEAD(unknown_groups);
+ATF_TC_BODY(unknown_groups, tc)
+{
+	const struct rindex *last;
+
+	wreck_make(BSIZE, 64, 7);
+	for (unsigned g = 0; g < wreck.ngroups; g++)
+		wreck_set(wreck.groups[g].addr,
+		    offsetof(struct gfs2_rgrp, rg_crc), 4, 0);
+	ATF_REQUIRE(wreck_check() == 0 && wreck.res.findings == 0);
+	wreck_destroy(WRECK_ZERO, wreck_system(NULL, "rindex"), 1, 0);
+	ATF_REQUIRE(wreck_check() == EINVAL &&
+	    strstr(wreck.res.why, "too old") != NULL);
+
+	wreck_reset(WRECK_BASE);
+	last = &wreck.groups[wreck.ngroups - 1];
+	wreck_destroy(WRECK_ZERO, wreck_system(NULL, "rindex"), 1, 0);
+	wreck_destroy(WRECK_ZERO, last->addr, last->length, 0);
+	wreck_set(FILE_(MID), OD_DINODE_SIZE, 8, last->addr + 1);
+	ATF_REQUIRE(wreck_check() == EINVAL &&
+	    strstr(wreck.res.why, "belongs to a file") != NULL);
 }
 
 /* Leaves a synced file only in the journal, and a deleted file that is open. */
@@ -531,7 +589,7 @@ undo_until_cut(void *arg)
 	ATF_REQUIRE_EQ(0, dev_open(vol_env(), NULL, wreck.fd, false, &dev));
 	if ((*error = undo_load(WRECK_UNDO, dev, &old)) == 0) {
 		plug_in(&plug, dev);
-		ATF_REQUIRE_EQ(undo_restore(dev, old) != 0, plug.dead);
+		ATF_REQUIRE_EQ(undo_restore(dev, old, true) != 0, plug.dead);
 	}
 	dev_close(old);
 	dev_close(dev);
@@ -635,6 +693,7 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, wrong_fields_second_opinion);
 	ATF_TP_ADD_TC(tp, losses);
 	ATF_TP_ADD_TC(tp, not_damage);
+	ATF_TP_ADD_TC(tp, unknown_groups);
 	ATF_TP_ADD_TC(tp, dirty_journal);
 	ATF_TP_ADD_TC(tp, full_volume);
 	ATF_TP_ADD_TC(tp, grown_volume);

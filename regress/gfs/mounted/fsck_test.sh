@@ -76,7 +76,10 @@ repair_body() {
 	printf fsck_ | dd of=image bs=1 seek=65632 conv=notrunc status=none
 	atf_check -s not-exit:0 -e match:fsck.gfs "$O/sbin/mount.gfs" image mnt
 	says 4 'checking the state before it' -n
-	says 1 'undoing it first' -y --lose
+	says 4 'nothing was changed' -p
+	atf_check -s not-exit:0 -e match:fsck.gfs "$O/sbin/mount.gfs" image mnt
+	says 1 'state before it' -y --lose
+	atf_check test -s undo.old
 	check_clean
 	atf_check "$O/sbin/mount.gfs" image mnt
 	atf_check -o inline:'kept\n' ls mnt/dir
@@ -84,6 +87,23 @@ repair_body() {
 	says 8 'has changed since' --undo
 	truncate -s -1 undo
 	says 8 'cannot undo' --undo
+
+	# Without an undo file, too, the volume must end up mountable.
+	atf_check -o match:'quota file is written' \
+	    "$O/sbin/fsck.gfs" --socket no-daemon -y --no-undo --quota image
+	atf_check "$O/sbin/mount.gfs" image mnt
+	echo synced >mnt/dir/new
+	atf_check sync mnt/dir/new
+	cp image dirty
+	stop
+	mv dirty image
+	cp undo before
+	says 0 'journals are replayed' -y
+	atf_check cmp undo before
+	check_clean
+	atf_check "$O/sbin/mount.gfs" -o ro image mnt
+	atf_check -o inline:'synced\n' cat mnt/dir/new
+	stop
 }
 repair_cleanup() { leave .; }
 
@@ -100,13 +120,14 @@ superblock_body() {
 	says 8 'give its lock table' -y
 	says 16 'CLUSTER:NAME' -y --table data
 	says 8 'add --alone' -y --table demo:data
+	says 8 'add --alone' -y --table none
 	unchanged
 	says 1 'superblock: wrong magic' -y --table demo:data --alone
 	atf_check -o match:demo:data "$O/sbin/gfs" info image
 
 	# The next run needs no table after an interruption.
 	printf fsck_ | dd of=image bs=1 seek=65632 conv=notrunc status=none
-	says 1 'undoing it first' -y --alone
+	says 1 'state before it' -y --alone
 	atf_check -o match:demo:data "$O/sbin/gfs" info image
 	says 0 'is undone' --undo --alone
 	unchanged
