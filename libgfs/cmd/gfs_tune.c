@@ -145,6 +145,7 @@ cmd_tune(int argc, char **argv)
 	if (argc - optind != 1 || (!list && !changes))
 		cmd_usage();
 	t.guard.device = argv[optind];
+	t.guard.fresh = true; /* tune() refuses a device without a superblock */
 	if (changes && tool_run(tune, &t, 1) != 0)
 		return 1;
 	return list ? cmd_show(t.guard.device, false) : 0;

@@ -12,7 +12,8 @@
  *     holds the lock space to its end, and writes no more if it loses it.  The
  *     marks in the journals show a mount under another lock table.
  * guard.3  Writing to a shared volume needs --alone if its cluster cannot be
- *     asked, or if the journals show a user that the cluster may not know.
+ *     asked, if the journals show a user that the cluster may not know, or if
+ *     damage hides them.  A volume without a superblock may be a shared one.
  *     --alone overrides no other rule.
  * guard.4  Before the first write, "lock_" becomes "fsck_" in the superblock,
  *     which stops every later mount.  If the superblock or a journal's head has
@@ -35,6 +36,7 @@
 #include "sb_text.h"
 
 #define PROTO_AT offsetof(struct gfs2_sb, sb_lockproto)
+#define TABLE_AT offsetof(struct gfs2_sb, sb_locktable)
 #define ALONE	 "if no machine has the volume mounted, add --alone"
 
 enum {
@@ -57,15 +59,17 @@ guard_say(struct guard *g, int error, const char *fmt, ...)
 	return error;
 }
 
-/* A device that is too short has no superblock. */
+/* A device that is too short has none; one without its root is still valid. */
 static int
 read_sb(struct dev *dev, uint8_t *p, struct sb *sb)
 {
+	enum od_error e;
 	int error = 0;
 
 	if (dev_size(dev) >= OD_SB_OFFSET + DEV_ALIGN)
 		error = dev_read(dev, OD_SB_OFFSET, p, DEV_ALIGN);
-	if (error != 0 || sb_decode(sb, p, DEV_ALIGN) != OD_OK)
+	e = sb_decode(sb, p, DEV_ALIGN);
+	if (error != 0 || (e != OD_OK && e != OD_ADDR))
 		memset(sb, 0, sizeof(*sb));
 	return error;
 }
@@ -224,6 +228,27 @@ check_strangers(struct guard *g, const char *table, uint64_t group)
 	return 0;
 }
 
+/* guard.2, for the tables in the journals and in a damaged superblock. */
+static int
+check_other_tables(struct guard *g, const char *table)
+{
+	const char *left = (const char *)g->sb_bytes + TABLE_AT;
+	uint32_t own = od_crc32(table, strlen(table)), sum;
+	size_t len = strnlen(left, GFS2_LOCKNAME_LEN);
+	int error = 0;
+
+	sum = od_crc32(left, len);
+	if (sum != own && memchr(left, ':', len) != NULL)
+		error = guard_other_table(g, sum);
+	for (unsigned i = 0; error == 0 && i < g->nheads; i++) {
+		const struct log_header *h = &g->heads[i];
+
+		if (is_dirty(h) && h->mark.session != 0 && h->mark.table != own)
+			error = guard_other_table(g, h->mark.table);
+	}
+	return error;
+}
+
 /* guard.2, guard.3, guard.5 */
 static int
 check_others(struct guard *g)
@@ -231,8 +256,8 @@ check_others(struct guard *g)
 	const struct guard_opts *o = &g->opts;
 	bool valid = g->sb.bsize != 0;
 	const char *table = valid ? g->sb.locktable : o->table;
-	bool shared = valid ? strstr(g->sb.lockproto, "_nolock") == NULL :
-			      table != NULL && !o->fresh;
+	bool shared =
+	    valid ? strstr(g->sb.lockproto, "_nolock") == NULL : !o->fresh;
 	uint64_t group = 0;
 	int asked, error;
 
@@ -242,19 +267,19 @@ check_others(struct guard *g)
 	if (asked != 0 && asked != ENOTCONN)
 		return asked;
 	error = read_heads(g, &g->heads, &g->nheads);
-	for (unsigned i = 0; error == 0 && i < g->nheads; i++) {
-		const struct log_header *h = &g->heads[i];
-
-		if (is_dirty(h) && h->mark.session != 0 &&
-		    h->mark.table != od_crc32(table, strlen(table)))
-			error = guard_other_table(g, &h->mark);
-	}
+	if (error == 0)
+		error = check_other_tables(g, table);
 	if (error == 0)
 		error = watch(g);
 	if (error == 0 && g->unclaimed[0] != '\0')
 		error = guard_say(g, EBUSY, "%s", g->unclaimed);
 	if (error != 0 || !shared || o->readonly || o->alone || g->copy)
 		return error;
+	if (!valid || (asked == 0 && g->nheads == 0))
+		return guard_say(g, ENOTCONN,
+		    "%s, so the volume's users cannot be found; " ALONE,
+		    valid ? "damage hides the journals" :
+			    "there is no valid GFS2 superblock");
 	return asked != 0 ? refuse_unasked(g) :
 			    check_strangers(g, table, group);
 }

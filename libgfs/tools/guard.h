@@ -31,7 +31,7 @@ struct guard_opts {
 	 * the superblock is damaged.
 	 */
 	const char	*table;
-	bool		 fresh;		/* table is only the volume's future name */
+	bool		 fresh;		/* a blank device is expected, too */
 	bool		 readonly;	/* guard.3 does not apply */
 	bool		 alone;		/* --alone: see guard.3 */
 };

@@ -574,10 +574,10 @@ table_row(void *arg, const struct cl_field *f, unsigned n)
 }
 
 int
-guard_other_table(struct guard *g, const struct log_mark *m)
+guard_other_table(struct guard *g, uint32_t sum)
 {
 	char why[GUARD_WHY];
-	struct search s = { .sum = m->table };
+	struct search s = { .sum = sum };
 	int error;
 
 	/* Without a daemon, guard.3 needs the reason that guard_hold() gave. */

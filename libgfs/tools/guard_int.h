@@ -53,8 +53,8 @@ void	 guard_unclaim(struct guard *);
  * is not that of the table.  *group is the group that the cluster knows (mmp.8).
  */
 int	 guard_hold(struct guard *, const char *table, uint64_t *group);
-/* Refuses if this mark comes from a mount under another table than ours. */
-int	 guard_other_table(struct guard *, const struct log_mark *);
+/* Refuses if the device is mounted under the table with this od_crc32(). */
+int	 guard_other_table(struct guard *, uint32_t sum);
 /* Returns when g->lost is up to date. */
 void	 guard_poll(struct guard *);
 void	 guard_leave(struct guard *);

@@ -21,7 +21,9 @@
 
 #define MB ((uint64_t)1 << 20)
 
-static struct guard_opts opts = { .device = "image", .socket = "no-daemon" };
+static struct guard_opts opts = { .device = "image",
+	.socket = "no-daemon",
+	.fresh = true };
 static char why[GUARD_WHY];
 static struct mkfs made;
 static char trace[4096]; /* S, s: superblock; w: other writes; f: flush */
@@ -263,11 +265,17 @@ TOOL_TC(alone)
 	logging = false;
 	while (env_fibers(t->env) > 1)
 		env_sleep(t->env, 10000);
-	/* Without a superblock, only a tool that knows the volume is stopped. */
-	stranger_writes(OD_SB_OFFSET, "gone", 4);
+	/* A superblock without its root still names a cluster. */
 	opts.alone = false;
-	opts.table = "demo:data";
-	refused(t, ENOTCONN, "--alone");
+	stranger_writes(OD_SB_OFFSET + offsetof(struct gfs2_sb, sb_root_dir),
+	    (uint8_t[16]){ 0 }, 16);
+	refused(t, ENOTCONN, "no-daemon.*--alone");
+	/* Without a superblock, only mkfs.gfs goes on. */
+	stranger_writes(OD_SB_OFFSET, "gone", 4);
+	opts.fresh = false;
+	refused(t, ENOTCONN, "no valid GFS2 superblock.*--alone");
+	opts.table = "demo:typo";
+	refused(t, ENOTCONN, "no valid GFS2 superblock.*--alone");
 	opts.fresh = true;
 	guard_close(opened(t));
 	return 0;

@@ -2,9 +2,9 @@
 # SPDX-License-Identifier: ISC
 # Copyright (c) 2026 The clusterd authors
 #
-# Proves that mkfs.gfs and gfs tune refuse a volume that any node has mounted,
-# and name the node; that they accept a copy of it; and that no mount starts
-# while a tool runs.  gfs/mounted/mkfs_test.sh has the users on one machine.
+# Proves that mkfs.gfs, gfs tune and fsck.gfs refuse a volume that any node has
+# mounted, and name the node; that they accept a copy of it; and that no mount
+# starts while a tool runs.  gfs/mounted/mkfs_test.sh has the users on one machine.
 
 SRC=@SRC@
 O=@O@
@@ -82,6 +82,8 @@ mounted_body() {
 	atf_check -o ignore -e ignore "$L" mount alpha
 	atf_check "$L" sh alpha -- sh -c 'echo kept >/srv/data/f; sync /srv/data/f'
 	refuses beta 'demo:data is in use on alpha: unmount it there$' "$V" --alone
+	atf_check -s exit:8 -o ignore -e match:'in use on alpha' "$L" sh beta -- \
+	    "$O/sbin/fsck.gfs" -y "$V"
 	atf_check -s exit:255 -e match:'in use on alpha' "$L" sh beta -- \
 	    "$O/sbin/mkfs.gfs" -O -p lock_nolock "$V"
 	# A copy is accepted, beside the mount and on another node.
@@ -121,10 +123,26 @@ hidden_body() {
 	    "$O/sbin/mount.gfs" "$copy" /srv/data -o socket=$SOCKET,locktable=demo:snap
 	refuses gamma 'demo:snap is in use on beta' "$copy" --alone
 	atf_check "$L" umount beta
+	# A damaged superblock may still name its lock table.
+	dd if="$V" bs=4096 skip=16 count=1 iflag=direct status=none >sb
+	for damage in 88 0; do
+		dd if=/dev/zero of=sb bs=1 seek=$damage count=8 conv=notrunc status=none
+		dd if=sb of="$V" bs=4096 seek=16 oflag=direct status=none
+		atf_check -s exit:255 -e match:'in use on alpha, gamma' "$L" sh beta -- \
+		    "$O/sbin/mkfs.gfs" -O -p lock_nolock "$V"
+		atf_check -s exit:8 -o ignore -e match:'in use on alpha, gamma' \
+		    "$L" sh beta -- "$O/sbin/fsck.gfs" -y "$V"
+	done
 	# Without a superblock, the name that mkfs.gfs is given counts.
 	dd if=/dev/zero of="$V" bs=4096 seek=16 count=1 oflag=direct status=none
 	atf_check -s exit:255 -e match:'in use on alpha, gamma' "$L" sh beta -- \
 	    "$O/sbin/mkfs.gfs" -O -t demo:data "$V"
+	# Another machine would not see the claim of the loop device.
+	atf_check "$L" sh beta -- mount -t tmpfs none /sys/block
+	for table in none demo:typo; do
+		atf_check -s exit:8 -o ignore -e match:'add --alone' \
+		    "$L" sh beta -- "$O/sbin/fsck.gfs" -y --table $table "$D/volume.img"
+	done
 }
 hidden_cleanup() { lab_and_copies; }
 
