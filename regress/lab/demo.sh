@@ -67,8 +67,8 @@ trap finish EXIT
 trap 'exit 130' INT TERM
 
 say "three machines on one: namespaces, two links each, one shared disk"
-"$lab" up -n 3 || fail "the lab did not come up"
-say "mkfs.gfs2 -p lock_dlm -t demo:data -j 3 made the volume"
+"$lab" up -n 3 --own-mkfs || fail "the lab did not come up"
+say "mkfs.gfs -t demo:data -j 3 made the volume"
 for n in alpha beta gamma; do
 	on $n "$O/bin/clustershell" -c "wait quorum 20" || fail "$n is not quorate"
 	say "$n is quorate"
@@ -216,7 +216,7 @@ for n in alpha beta gamma; do
 	"$lab" umount $n || fail "$n cannot unmount"
 done
 say "unmounted everywhere"
-fsck.gfs2 -n "$(cat "$dir/loop")" >"$dir/fsck.log" 2>&1 ||
-    { cat "$dir/fsck.log"; fail "fsck.gfs2 found something"; }
-say "fsck.gfs2 -n: clean"
+on alpha "$O/sbin/fsck.gfs" -n "$(cat "$dir/loop")" >"$dir/fsck.log" 2>&1 ||
+    { cat "$dir/fsck.log"; fail "fsck.gfs found something"; }
+say "fsck.gfs -n: clean"
 say "all is well"

@@ -181,15 +181,15 @@ volume_body() {
 		echo "cd /srv/data; echo old >file; sync file; setfacl -m u:1:r file"
 		grep setfattr lines
 		echo "cd $PWD; cp --sparse=always vdb vdc"
-		grep snap lines
-		echo "cat mnt/file; umount mnt /srv/data"
+		grep snap lines | sed 's|$|; cat mnt/file; umount.gfs mnt|'
+		echo "umount /srv/data"
 		echo "while pgrep -x mount.gfs; do sleep 0.1; done"
 		sed -n '/nolock/,$ { p; /^umount/q }' lines
 	} >page
 	types alpha
 	atf_check -o match:'^old$' cat said.alpha
 	# Two of the lines need an SELinux policy: see gfs/mounted/selinux_test.
-	[ $(grep -c . lines) -eq 8 ] || atf_fail "other lines: $(cat lines)"
+	[ $(grep -c . lines) -eq 10 ] || atf_fail "other lines: $(cat lines)"
 }
 volume_cleanup() { cleanup; }
 
