@@ -24,6 +24,7 @@
 #   make bench-kernel    the kernel's gfs2 on clusterd and on corosync (slow)
 #   make bench-fs        compare with other file systems and the raw device
 #   make bench-vm        direct I/O, qcow2 and pgbench beside ext4, on a real disk
+#   make bench-volume    mkfs.gfs, fsck.gfs and gfs scrub, compared with gfs2-utils
 #   make bench-locks     fcntl(2) locks on a volume that two nodes use
 #   make bench-dlm       the lock manager, compared with 294c9d13 and the kernel's dlm
 #   make bench-reload    latency of administrative commands with 16 nodes
@@ -287,7 +288,8 @@ transcript: all
 	@sh regress/lab/transcript.sh $(O)
 
 demo:
-	@+$(MAKE) $(PARALLEL) $(addprefix $(O)/,bin/clustershell sbin/clusterd sbin/mount.gfs sbin/umount.fuse.gfs)
+	@+$(MAKE) $(PARALLEL) $(addprefix $(O)/,bin/clustershell sbin/clusterd sbin/mount.gfs sbin/umount.fuse.gfs \
+	    sbin/mkfs.gfs sbin/fsck.gfs)
 	@sh regress/lab/demo.sh $(O)
 
 lint: all
