@@ -193,6 +193,7 @@ ATF_TC_BODY(kernel, tc)
 	static char out[16384];
 	char want[32], line[2048];
 
+	wreck.alone = true; /* all_ways asks fsck.gfs2 */
 	prepare(4096, 64);
 	for (unsigned i = 0; i < nkinds * WRECK_WAYS; i++) {
 		repair(&kinds[i / WRECK_WAYS], i % WRECK_WAYS);
@@ -201,7 +202,7 @@ ATF_TC_BODY(kernel, tc)
 	ATF_REQUIRE_EQ(0, sh_status(out, sizeof(out), "printf %%s \"$PWD\""));
 	(void)snprintf(line, sizeof(line),
 	    "insmod /usr/lib/uml/modules/$(uname -r)/kernel/drivers/block/loop.ko; "
-	    "mount -t devtmpfs none /dev; mkdir /run/m /run/host; "
+	    "dmesg -n 1; mount -t devtmpfs none /dev; mkdir /run/m /run/host; "
 	    "mount -t hostfs -o '%.1000s' none /run/host; n=0; "
 	    "for f in /run/host/repaired-*.img; do "
 	    "mount -t gfs2 -o loop $f /run/m && "
@@ -213,7 +214,10 @@ ATF_TC_BODY(kernel, tc)
 	    "UML_TIMEOUT=1500", line, out, sizeof(out));
 	(void)snprintf(want, sizeof(want), "accepted %u\n",
 	    nkinds * WRECK_WAYS);
-	ATF_REQUIRE_MSG(strncmp(out, want, strlen(want)) == 0, "%s", out);
+	ATF_REQUIRE_MSG(strstr(out, want) != NULL &&
+		strstr(out, "withdraw") == NULL &&
+		strstr(out, "fatal") == NULL && strstr(out, "tar:") == NULL,
+	    "%s", out);
 	/* The kernel has freed every file that the repair had left. */
 	for (unsigned i = 0; i < nkinds * WRECK_WAYS; i++) {
 		(void)snprintf(want, sizeof(want), "repaired-%u.img", i);
