@@ -181,11 +181,15 @@ freeze(const struct request *r)
 	if (r->cmd == GFS_CTL_THAW) {
 		f.error = gfs_thaw(h->fs, f.id, f.why, sizeof(f.why));
 	} else {
+		uint64_t until =
+		    env_now(h->env) + f.seconds * UINT64_C(1000000);
+
 		/* gate.3 sees only the pages of a shared volume. */
 		if (h->alone && !gfs_frozen(h->fs))
 			fuse_pages_save(h);
-		f.error = gfs_freeze(h->fs, f.seconds * UINT64_C(1000000),
-		    &f.id, f.why, sizeof(f.why));
+		f.error =
+		    gfs_freeze(h->fs, until - MIN(env_now(h->env), until - 1),
+			&f.id, f.why, sizeof(f.why));
 	}
 	fuse_reply_ioctl(r->req, 0, &f, sizeof(f));
 	return 0;

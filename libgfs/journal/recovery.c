@@ -358,13 +358,16 @@ recovery_replay_open(struct gfs *fs, struct journal *j, unsigned jid,
 			return error;
 	}
 	/*
-	 * The head of a mount that died frozen counts as in use (mmp.9).  No
-	 * freeze is in force while this node mounts (freeze.2).
+	 * The head of a mount that died frozen counts as in use (mmp.9).  If this
+	 * mount is frozen too, it comes back after the thaw (freeze.8).
 	 */
 	if ((head.flags & (LHF_UNMOUNT | LHF_FREEZE)) ==
 		(LHF_UNMOUNT | LHF_FREEZE) &&
-	    !fs->readonly && fs->gh_mount.gl != NULL)
-		return clean_header(fs, j, jid, &head);
+	    gate_try(fs)) {
+		error = clean_header(fs, j, jid, &head);
+		gate_leave(fs);
+		return error;
+	}
 	if (head.flags & GFS2_LOG_HEAD_UNMOUNT)
 		return 0;
 	error = replay_dirty(fs, j, jid, &head);

@@ -22,6 +22,8 @@
  *     has moved when the asker thaws, no node has written.  No clock decides.
  * freeze.7  An unmount waits for the end of another node's freeze.  It ends a
  *     freeze of its own mount, whose result nobody could ask for afterwards.
+ * freeze.8  The head of a mount that dies frozen needs no replay, but counts as
+ *     in use (mmp.9).  The survivors replace it after the thaw.
  */
 
 #include <errno.h>
@@ -253,6 +255,7 @@ static void
 regain(struct freeze *fz)
 {
 	struct gfs *fs = fz->fs;
+	uint64_t look = now(fz) + SETTLED_US;
 	int error;
 
 	while (!fs->withdrawn &&
@@ -262,8 +265,11 @@ regain(struct freeze *fz)
 		if (error != ETIMEDOUT)
 			env_sleep(fs->env, SLICE_US);
 		/* The next freeze may have begun before the lock came back. */
-		if (gfs_frozen(fs) && now(fz) >= fs->gate.until &&
-		    !read_terms(fz, now(fz) + SLICE_US)) {
+		if (gfs_frozen(fs) && now(fz) >= MIN(look, fs->gate.until)) {
+			(void)read_terms(fz, now(fz) + SLICE_US);
+			look = now(fz) + SETTLED_US;
+		}
+		if (gfs_frozen(fs) && now(fz) >= fs->gate.until) {
 			gfs_log(fs,
 			    "thawed, because %s has not ended its freeze at "
 			    "the time limit: see clustershell -c health there",
@@ -491,6 +497,27 @@ ask(struct freeze *fz)
 		regain(fz);
 }
 
+/* Takes part in one freeze, and applies freeze.8. */
+static void
+take_part(struct freeze *fz)
+{
+	struct gfs *fs = fz->fs;
+	uint32_t generation = fs->generation;
+	uint64_t slots = fs->slots;
+	bool replayed;
+
+	if (fz->asked)
+		ask(fz);
+	else
+		yield(fz);
+	if (fs->generation == generation || fs->readonly)
+		return;
+	/* The journal of a living mount is locked. */
+	for (unsigned jid = 0; jid < LM_SLOTS_MAX && !fs->withdrawn; jid++)
+		if ((slots >> jid & 1) != 0 && jid != fs->jid)
+			(void)recover_journal(fs, jid, &replayed);
+}
+
 static void
 freeze_main(void *arg)
 {
@@ -499,10 +526,8 @@ freeze_main(void *arg)
 
 	(void)env_set_refusable(true);
 	while (!fz->stop && !fs->withdrawn) {
-		if (fz->asked)
-			ask(fz);
-		else if (fz->writing->demand)
-			yield(fz);
+		if (fz->asked || fz->writing->demand)
+			take_part(fz);
 		else
 			(void)env_wait(fs->env, &fz->writing->wq, UINT64_MAX);
 	}
@@ -543,6 +568,11 @@ gfs_freeze(struct gfs *fs, uint64_t limit_us, uint64_t *id, char *why,
 	why[0] = '\0';
 	if (limit_us == 0 || limit_us / 1000 > UINT32_MAX)
 		return explain(&r, EINVAL, "the time limit is out of range");
+	/* Its journals may have been replayed in memory only. */
+	if (fs->readonly && !fs->lmops->clustered(fs->lm))
+		return explain(&r, EROFS,
+		    "this read-only mount takes no cluster locks, so it cannot "
+		    "stop a writer: freeze the volume where it is written");
 	while (fz->yields && now(fz) < began + SETTLED_US)
 		env_sleep(fs->env, POLL_US);
 	if (!fz->running || fz->stop)

@@ -534,6 +534,9 @@ local_body(void)
 	for (unsigned i = 0; i < NODES; i++)
 		down(i);
 	w.local = true;
+	MUST(try_up(0, true));
+	ATF_CHECK_EQ(EROFS, freeze(0, SECOND));
+	down(0);
 	up(0);
 	for (unsigned i = 0; i < 4; i++)
 		spawn(program, &w.node[0]);
@@ -916,6 +919,7 @@ static void
 orphans_body(void)
 {
 	struct ginode *ip[2];
+	struct log_header h;
 	fsblkcnt_t before;
 
 	MUST(freeze(0, 60 * SECOND));
@@ -934,6 +938,10 @@ orphans_body(void)
 	MUST(thaw(0));
 	nap(40 * SECOND);
 	ATF_CHECK_EQ(before, vol_free(w.node[0].fs));
+	/* freeze.8 */
+	ATF_REQUIRE_EQ(0,
+	    recovery_head(w.node[0].fs, w.node[0].fs->journals[2], &h));
+	ATF_CHECK_EQ(LHF_UNMOUNT, h.flags & (LHF_UNMOUNT | LHF_FREEZE));
 }
 CASE(orphans, 1)
 
