@@ -2,8 +2,8 @@
 /* Copyright (c) 2026 The clusterd authors */
 
 /*
- * See mkfs_probe.h.  libblkid only reads, through a descriptor without O_DIRECT;
- * all writes go through dev.c, and so need the guard's permit.
+ * See mkfs_probe.h.  libblkid only reads, through a descriptor without
+ * O_DIRECT; all writes go through dev.c, and so need the guard's permit.
  */
 
 #include <sys/stat.h>

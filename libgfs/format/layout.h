@@ -2,8 +2,8 @@
 /* Copyright (c) 2026 The clusterd authors */
 
 /*
- * The contents of new structures, for mkfs.gfs, fsck.gfs, and a mount that grows
- * its volume.  Pure.
+ * The contents of new structures, for mkfs.gfs, fsck.gfs, and a mount that
+ * grows its volume.  Pure.
  */
 
 #ifndef GFS_LAYOUT_H

@@ -3,8 +3,8 @@
 
 /*
  * Writes files and directories straight to a device that is not mounted; system
- * files get the form that mkfs.gfs2 gives them.  layout.h has the superblock and
- * the resource groups.
+ * files get the form that mkfs.gfs2 gives them.  layout.h has the superblock
+ * and the resource groups.
  *
  * The caller owns the bitmaps: it allocates each dinode, and take() gives all
  * other blocks.  Nothing is read or flushed.  The functions run in a fiber, and

@@ -3,7 +3,8 @@
 
 /*
  * See guard.h.  An idle mount writes nothing and a reader leaves no mark, so
- * watching the disk proves nothing: the guard asks this machine and the cluster.
+ * watching the disk proves nothing: the guard asks this machine and the
+ * cluster.
  *
  * guard.1  The tool claims the device on this machine, as a mount does, and
  *     also the loop devices and the file that have the same blocks.

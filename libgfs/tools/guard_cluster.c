@@ -3,17 +3,18 @@
 
 /*
  * guard.2: the users of a volume in the cluster.  The tool is a program in the
- * volume's lock space, so after a loss of its node nobody gets the volume before
- * the fence.
+ * volume's lock space, so after a loss of its node nobody gets the volume
+ * before the fence.
  *
  * A tool that is the only member takes "mounted" and "live" in EX, and writes
- * the generation that disables mounting into "control" (recover_ctl.c).  It then
- * converts "mounted" to PR.  So a mount of any version fails at once, instead of
- * waiting and then going on under a lock table that may have changed.
+ * the generation that disables mounting into "control" (recover_ctl.c).  It
+ * then converts "mounted" to PR.  So a mount of any version fails at once,
+ * instead of waiting and then going on under a lock table that may have
+ * changed.
  *
- * With other members, the device is a copy if TRIES headers in a row that one of
- * them writes are missing on it (device_check.c).  A program cannot join beside
- * a mount of its own node, so that mount is asked by ioctl(2).
+ * With other members, the device is a copy if TRIES headers in a row that one
+ * of them writes are missing on it (device_check.c).  A program cannot join
+ * beside a mount of its own node, so that mount is asked by ioctl(2).
  */
 
 #include <errno.h>

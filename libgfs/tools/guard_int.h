@@ -50,7 +50,8 @@ void	 guard_unclaim(struct guard *);
 
 /*
  * guard.2.  ENOTCONN: there is no daemon, or it has no quorum, or its cluster
- * is not that of the table.  *group is the group that the cluster knows (mmp.8).
+ * is not that of the table.  *group is the group that the cluster knows
+ * (mmp.8).
  */
 int	 guard_hold(struct guard *, const char *table, uint64_t *group);
 /* Refuses if the device is mounted under the table with this od_crc32(). */

@@ -307,7 +307,7 @@ write_groups(const struct run *r, struct env *env)
 int
 mkfs_write(struct mkfs *m, struct env *env, struct dev *dev)
 {
-	/* Four for each journal, the master directory with its files, the root. */
+	/* Four for each journal, the master with its files, and the root. */
 	size_t dinodes = (size_t)4 * m->journals + MASTER_FILES + 2;
 	struct run r = { .m = m,
 		.b = { dev, m->sb.bsize, 0, take, &r },

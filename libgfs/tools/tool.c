@@ -36,7 +36,7 @@ tool_run(int (*fn)(struct tool *, void *), void *arg, int failure)
 	struct job j = { .fn = fn, .arg = arg, .result = failure };
 	struct event_base *base = event_base_new();
 
-	/* Neither a closed pager nor the daemon's end may cut the work short. */
+	/* A closed pager or the daemon's end must not cut the work short. */
 	signal(SIGPIPE, SIG_IGN);
 	j.tool.event_base = base;
 	j.tool.env = base != NULL ? env_host_new(base, IO_THREADS) : NULL;

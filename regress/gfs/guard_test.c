@@ -3,8 +3,8 @@
 
 /*
  * Proves the guard's rules that need no daemon, the order of the writes of
- * mkfs.gfs, and that libgfs reads what the builder writes.  net/fs/guard_test.sh
- * has the cluster.
+ * mkfs.gfs, and that libgfs reads what the builder writes.
+ * net/fs/guard_test.sh has the cluster.
  */
 
 #include <dirent.h>
