@@ -346,21 +346,6 @@ void	 jindex_add_wake(struct gfs *);
 void	 jindex_add_stop(struct gfs *);
 
 /*
- * quota.c.  Start: quota_change is held in EX.  Sync: what this node has counted goes
- * to the common file.  Stop after log_stop().
- */
-int	 quota_start(struct gfs *, enum gfs_quota);
-int	 quota_sync(struct gfs *);
-void	 quota_stop(struct gfs *);
-/*
- * In a transaction with TR_QUOTA blocks for it, which rgrp_log_blocks() counts: the
- * inode has so many blocks more.
- */
-void	 quota_charge(const struct ginode *, int64_t blocks);
-/* It gets another owner or group now; twice that room. */
-void	 quota_move(const struct ginode *, uint32_t uid, uint32_t gid);
-
-/*
  * trim.c: with fs->discard, the device hears of blocks that were freed.  Start when
  * the volume may be written; stop after log_stop(), which frees the last ones.
  */

@@ -32,7 +32,7 @@ struct gate {
  * EINTR, or the error of fs_writable().  Calls may nest.
  */
 int	 gate_enter(struct gfs *, const struct ginode *ip);
-/* The same for work that can be put off: false instead of a wait or an error. */
+/* The same for work that can be put off: false instead of a wait or error. */
 bool	 gate_try(struct gfs *);
 void	 gate_leave(struct gfs *);
 /* Waits as gate_enter() does, but does not enter.  0, EINTR or EIO. */

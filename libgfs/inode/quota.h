@@ -28,7 +28,7 @@ struct quota_change {
 
 struct quota {
 	RB_HEAD(quota_changes, quota_change) changes;
-	struct bh	**bh;		/* the change file's blocks, referenced */
+	struct bh	**bh;		/* the file's blocks, referenced */
 	uint32_t	 nbh;
 	uint32_t	 per_block;	/* slots */
 	uint8_t		*used;		/* by slot */
@@ -48,12 +48,25 @@ quota_number(const uint8_t *p)
 	return MAX(MIN((int64_t)od_get64(p), QUOTA_MAX), -QUOTA_MAX);
 }
 
-/* quota.c.  This node's first change for this record or a later one, or NULL. */
+/* quota.c.  Start with quota_change held in EX; stop after log_stop(). */
+int	 quota_start(struct gfs *, enum gfs_quota);
+void	 quota_stop(struct gfs *);
+/* Adds this node's changes to the quota file, if its glock comes soon. */
+int	 quota_sync(struct gfs *);
+/*
+ * The inode has so many blocks more.  In a transaction with TR_QUOTA blocks for
+ * that, which rgrp_log_blocks() counts.
+ */
+void	 quota_charge(const struct ginode *, int64_t blocks);
+/* The inode gets another owner or group now; this needs twice that room. */
+void	 quota_move(const struct ginode *, uint32_t uid, uint32_t gid);
+/* This node's first change for this record or a later one, or NULL. */
 struct quota_change *quota_change_from(struct gfs *, uint64_t record);
 /* quota_sync() that waits for the quota file's glock. */
 int	 quota_settle(struct gfs *);
 /* Under that glock in EX: reads a record, and allocates its blocks. */
-int	 quota_prepare(struct gfs *, uint64_t record, uint8_t buf[QUOTA_RECORD]);
+int	 quota_prepare(struct gfs *, uint64_t record,
+	    uint8_t buf[QUOTA_RECORD]);
 /* Takes over the changes of a journal that belongs to no mount. */
 void	 quota_take_over(struct gfs *, unsigned jid);
 
@@ -69,7 +82,7 @@ int64_t	 quota_slack(const struct gfs *, int64_t limit);
 int	 quota_claim(const struct ginode *, uint32_t uid, uint32_t gid,
 	    uint64_t n, bool may_shrink, struct quota_claim **);
 void	 quota_release(struct quota_claim *);
-/* For the statfs fiber, after statfs_wake(): settles the changes that are due. */
+/* For the statfs fiber, after statfs_wake(): settles what is due. */
 void	 quota_work(struct gfs *);
 /* After the mount: logs if the volume has limits that are not enforced. */
 void	 quota_notice(struct gfs *);

@@ -186,7 +186,7 @@ finish_changes(struct freeze *fz)
 	error = await_changes(fz);
 	if (error != 0)
 		return error;
-	/* No replay will start the walk for files that are open and unlinked. */
+	/* No replay will start the walk for open, unlinked files. */
 	statfs_note_orphans(fs, true);
 	statfs_settle(fs);
 	return interrupted(fz, fs->gate.until); /* gate.5 */
@@ -284,7 +284,7 @@ regain(struct freeze *fz)
 	thaw_here(fs);
 }
 
-/* A mount that cannot freeze releases the lock too: freeze.4 tells the asker. */
+/* A mount that cannot freeze releases the lock too; freeze.4 notices. */
 static void
 yield(struct freeze *fz)
 {
@@ -293,7 +293,7 @@ yield(struct freeze *fz)
 	fz->yields = true;
 	if (read_terms(fz, UINT64_MAX) && freeze_here(fz) != 0)
 		thaw_here(fs);
-	/* An unmount that came first keeps the lock until its journal is clean. */
+	/* An unmount that came first keeps the lock to its end. */
 	if (!fz->stop || gfs_frozen(fs)) {
 		glock_release(&fs->gh_freeze);
 		regain(fz);

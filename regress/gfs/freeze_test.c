@@ -4,8 +4,8 @@
 /*
  * Tests the freeze with three simulated mounts, on which programs make every
  * kind of change.  No write may begin or end while the volume is frozen, a copy
- * must be clean and complete, and all programs must continue afterwards; also if
- * a node dies at any step.  SEED and ROUNDS select the runs.
+ * must be clean and complete, and all programs must continue afterwards; also
+ * if a node dies at any step.  SEED and ROUNDS select the runs.
  */
 
 #include <linux/fs.h>
@@ -650,7 +650,7 @@ fence_soon(void *arg)
 	w.running--;
 }
 
-/* A lost node may write until its fence, and keeps the others frozen so long. */
+/* A lost node delays a freeze until its fence, and a lost asker the thaw. */
 static void
 fences_body(void)
 {

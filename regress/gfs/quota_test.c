@@ -12,7 +12,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "libgfs/inode/ops.h"
+#include "libgfs/inode/quota.h"
 #include "regress/rig/gfs/lock_sim.h"
 #include "regress/rig/gfs/powercut.h"
 
