@@ -364,12 +364,13 @@ is_shared(struct env *env, const char *path)
 	uint8_t *p = dev_alloc(DEV_ALIGN);
 	struct dev *dev = NULL;
 	struct stat st;
+	enum od_error e;
 	struct sb sb;
 	bool shared = p != NULL && stat(path, &st) == 0 &&
 	    (S_ISREG(st.st_mode) || S_ISBLK(st.st_mode)) &&
 	    dev_open(env, path, -1, true, &dev) == 0 &&
 	    dev_read(dev, OD_SB_OFFSET, p, DEV_ALIGN) == 0 &&
-	    sb_decode(&sb, p, DEV_ALIGN) == OD_OK &&
+	    ((e = sb_decode(&sb, p, DEV_ALIGN)) == OD_OK || e == OD_ADDR) &&
 	    strstr(sb.lockproto, "_dlm") != NULL;
 
 	dev_close(dev);

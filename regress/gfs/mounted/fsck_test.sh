@@ -115,9 +115,12 @@ superblock_body() {
 	atf_check "$O/sbin/mkfs.gfs" --socket no-daemon --alone -q -t demo:data -j 1 -J 8 image
 	says 0 'shared volume' -p -f
 	says 8 'add --alone' -y
+	# Also without the address of its root.
+	dd if=/dev/zero of=image bs=1 seek=65624 count=8 conv=notrunc status=none
+	says 0 'shared volume' -p -f
 	zero 16
 	cp image before
-	says 8 'give its lock table' -y
+	says 8 'give its lock table' -y --alone
 	says 16 'CLUSTER:NAME' -y --table data
 	says 8 'add --alone' -y --table demo:data
 	says 8 'add --alone' -y --table none
@@ -133,7 +136,7 @@ superblock_body() {
 	unchanged
 
 	atf_check -o ignore -e ignore mkswap image
-	says 8 'it holds swap' -y --table none
+	says 8 'it holds swap' -y --table none --alone
 }
 
 atf_init_test_cases() {
