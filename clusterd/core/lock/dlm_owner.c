@@ -41,19 +41,6 @@ deadlock_free(struct deadlock *dl)
 	free(dl);
 }
 
-void
-deadlock_view(struct dlm *d, const struct view *v)
-{
-	struct deadlock *dl = d->deadlock;
-
-	search_free(dl);
-	dl->epoch = v->epoch;
-	dl->nmembers = (v->features & FEATURE_DEADLOCK) != 0 ? v->n : 0;
-	for (unsigned i = 0; i < dl->nmembers; i++)
-		dl->members[i] = v->members[i].node;
-	dl->warned = false;
-}
-
 /* Owners. */
 
 void
@@ -303,7 +290,10 @@ cancel_victim(struct dlm *d, struct rbuf *r)
 	return true;
 }
 
-/* The coordinator may be in a view that this node is about to enter. */
+/*
+ * The coordinator may be in a view that this node is about to enter.  An answer
+ * could be dropped until then, if the session with it is new.
+ */
 static bool
 on_question(struct dlm *d, uint16_t node, enum search_kind kind, uint64_t epoch,
     uint32_t number, struct rbuf *r)
@@ -320,7 +310,8 @@ on_question(struct dlm *d, uint16_t node, enum search_kind kind, uint64_t epoch,
 		dl->asked.next = TAILQ_FIRST(&dl->waits);
 		dl->asked.victims = 0;
 	}
-	if (epoch != dl->asked.epoch || number != dl->asked.number)
+	if (epoch != dl->epoch || epoch != dl->asked.epoch ||
+	    number != dl->asked.number)
 		return true;
 	if (kind == SK_VICTIM)
 		return cancel_victim(d, r);
@@ -366,6 +357,25 @@ deadlock_message(struct dlm *d, uint16_t node, uint64_t epoch, struct rbuf *r)
 		break;
 	}
 	d->nrejects += !ok;
+}
+
+/* Also answers a first question that came before the view. */
+void
+deadlock_view(struct dlm *d, const struct view *v)
+{
+	struct deadlock *dl = d->deadlock;
+
+	search_free(dl);
+	dl->epoch = v->epoch;
+	dl->nmembers = (v->features & FEATURE_DEADLOCK) != 0 ? v->n : 0;
+	for (unsigned i = 0; i < dl->nmembers; i++)
+		dl->members[i] = v->members[i].node;
+	dl->warned = false;
+	if (dl->nmembers == 0 || dl->asked.number == 0 ||
+	    dl->asked.epoch != dl->epoch)
+		return;
+	put_names(d, deadlock_begin(d, SK_NAMES, dl->epoch, dl->asked.number));
+	deadlock_send(d, dl->members[0]);
 }
 
 /* Timers. */

@@ -369,6 +369,26 @@ ATF_TC_BODY(recoveries, tc)
 	}
 }
 
+/* Node 2 gets the first question before the view, and answers after it. */
+ATF_TC_WITHOUT_HEAD(question_before_view);
+ATF_TC_BODY(question_before_view, tc)
+{
+	struct fx_lock *l;
+
+	begin();
+	(void)ask(1, 1, 0, DLM_EX, 0);
+	l = ask(1, 1, 0, DLM_EX, 0);
+	fx_kill(&fx, 4);
+	fx_fence(&fx);
+	fx_give(&fx, 1, FX_EVENT);
+	fx.now += DEADLOCK_AGE;
+	while (!under_way(1, 2, SK_ASK_NAMES))
+		fx_give(&fx, 1, FX_TIMER);
+	fx_give(&fx, 2, 1);
+	ATF_REQUIRE(!under_way(2, 1, SK_NAMES));
+	require_victim(l);
+}
+
 /* One holder's conversion needs the absent reader: refused, or deferred. */
 ATF_TC_WITHOUT_HEAD(before_the_fence);
 ATF_TC_BODY(before_the_fence, tc)
@@ -461,6 +481,7 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, ended_between_rounds);
 	ATF_TP_ADD_TC(tp, late_verdict);
 	ATF_TP_ADD_TC(tp, recoveries);
+	ATF_TP_ADD_TC(tp, question_before_view);
 	ATF_TP_ADD_TC(tp, before_the_fence);
 	ATF_TP_ADD_TC(tp, many_cycles);
 	ATF_TP_ADD_TC(tp, limits);
