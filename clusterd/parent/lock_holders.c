@@ -82,6 +82,23 @@ struct victim {
 /*
  * Only the client's own user: it could have passed its socket to any process.
  */
+static bool
+has_children(pid_t pid)
+{
+	char path[64];
+	bool any;
+	FILE *f;
+
+	snprintf(path, sizeof(path), "/proc/%d/task/%d/children", (int)pid,
+	    (int)pid);
+	f = fopen(path, "re");
+	if (f == NULL)
+		return false;
+	any = fgetc(f) != EOF;
+	fclose(f);
+	return any;
+}
+
 static void
 kill_one(void *arg, pid_t pid, int pidfd)
 {
@@ -101,6 +118,11 @@ kill_one(void *arg, pid_t pid, int pidfd)
 		name[strcspn(name, "\n")] = '\0';
 	if (f != NULL)
 		fclose(f);
+	/* Its descendants rely on the lock, and may not have the socket. */
+	if (strcmp(name, HOLDER_KEEPER) == 0 && has_children(pid)) {
+		(void)pidfd_send_signal(pidfd, SIGCONT, NULL, 0);
+		return;
+	}
 	log_warnx("killing process %d (%s): it may rely on locks of the "
 		  "cluster, and has not closed its connection since the node "
 		  "went out of service",

@@ -30,6 +30,7 @@
 #include <signal.h>
 #include <unistd.h>
 
+#include "base/holder.h"
 #include "base/run_reaper.h"
 #include "libclusterd/cl.h"
 #include "lock_run.h"
@@ -188,8 +189,8 @@ keep(struct keeper *k)
 
 	k->hold_until = cl_now_ms() + job->hold_ms;
 	(void)prctl(PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0);
-	/* A kill by the shell's name spares the keeper. */
-	(void)prctl(PR_SET_NAME, "lock-keeper", 0, 0, 0);
+	/* clusterd spares this name (holder.4). */
+	(void)prctl(PR_SET_NAME, HOLDER_KEEPER, 0, 0, 0);
 	report = start_command(k);
 	if (report == -1)
 		return cannot(job, EX_NOT_RUN, errno);

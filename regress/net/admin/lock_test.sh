@@ -63,8 +63,10 @@ is_held() {
 	atf_check -s exit:75 "$CS" -s r2/control.sock lock --try job -- true
 }
 
+# A failed case may leave the stray process, even stopped.
 ended() {
 	touch end
+	[ ! -s stray ] || flock -n alive true || kill -9 "$(cat stray)"
 	stop_all
 }
 
@@ -172,10 +174,10 @@ outlives_body() {
 	touch end
 	ends $successor 0
 
-	# The engine dies while the job is stopped.
+	# The engine dies while all are stopped, so clusterd's time limit is over first.
 	runs
 	follows
-	kill -STOP $shell "$(cat stray)"
+	kill -STOP $shell "$(cat keeper)" "$(cat stray)"
 	kill -9 "$(engine 1)"
 	ends $successor 0
 	kill -CONT $shell 2>/dev/null || :

@@ -177,7 +177,8 @@ bound_body() {
 	eventually 30 is_off alpha || atf_fail "alpha still runs"
 	shows beta fence 'any(.node == "alpha" and .state != "done")'
 	atf_check -o inline:'ok\n' cat waiter
-	atf_check -o ignore "$L" sh beta -- "$CS" --yes fence confirm alpha
+	# It is refused while beta has heard alpha recently.
+	eventually 30 cs beta "fence confirm alpha" --yes || atf_fail "no fence of alpha"
 	said waiter "ok ok"
 
 	# If the parent dies too, nobody restarts it; no later engine may vouch for it.
