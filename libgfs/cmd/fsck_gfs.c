@@ -183,11 +183,6 @@ commit(struct fsck *f, const struct check_result *res)
 	bool save = !f->no_undo && (res->findings > 0 || res->recounted);
 	int error;
 
-	/* The guard has read no journal, and cannot verify the lock table. */
-	if (guard_sb(f->g) == NULL && !f->guard.alone)
-		return say(f, FSCK_FAILED,
-		    "without a superblock, other machines' mounts "
-		    "cannot be ruled out; if no machine has the volume mounted, add --alone");
 	if (f->old != NULL && restore(f, f->old, false) != FSCK_CLEAN)
 		return FSCK_FAILED;
 	if (save && f->undo_file == NULL)
