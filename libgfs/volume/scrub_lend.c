@@ -33,7 +33,7 @@ enum {
 struct loan {
 	struct glock *gl; /* NULL: a change file, which needs no lock */
 	bool granted;
-	bool foreign; /* the mount did not have the lock before */
+	bool foreign; /* the mount did not have the lock, or it was leaving */
 	struct gholder gh;
 	uint64_t until; /* of gh */
 };
@@ -180,7 +180,7 @@ add_loan(struct lender *l, enum glock_type type, uint64_t number)
 	/* Taking a lock again would mend its earlier loan. */
 	for (const struct loan *p = l->loans; p < o; p++)
 		o->granted |= p->gl == o->gl && p->granted;
-	o->foreign = o->gl->state == GLS_UN && !o->gl->busy;
+	o->foreign = o->gl->demand || (o->gl->state == GLS_UN && !o->gl->busy);
 	glock_ask(l->fs, type, number, GLS_SH, 0);
 	return 0;
 }
@@ -230,7 +230,7 @@ end_loans(struct lender *l)
 	return mask;
 }
 
-/* S4.  The word stays behind afterwards, where it has no effect. */
+/* S4.  The cached lock keeps the value block; an old word has no effect. */
 static int
 watch(struct gfs *fs, struct scrub_call *c)
 {
@@ -263,6 +263,22 @@ watch(struct gfs *fs, struct scrub_call *c)
 		c->result = WATCH_FREED;
 	glock_release(&gh);
 	return 0;
+}
+
+/* If this node kept these locks and were lost, none could allocate there. */
+static void
+end_watches(struct gfs *fs)
+{
+	struct glock *gl;
+
+	for (unsigned i = 0; i < fs->rgrps->n; i++) {
+		gl = fs->rgrps->byindex[i]->gl;
+		if (gl->state != GLS_UN &&
+		    od_get32(gl->lm.lvb + RGRP_LVB_WATCH) != 0) {
+			glock_demand(gl, GLS_UN);
+			glock_run(gl);
+		}
+	}
 }
 
 static int
@@ -366,6 +382,7 @@ scrub_leave(struct gfs *fs, uint64_t owner)
 	while (l->serving)
 		(void)env_wait(fs->env, &l->wq, UINT64_MAX);
 	(void)end_loans(l);
+	end_watches(fs);
 	l->stop = true;
 	env_wake_all(fs->env, &l->wq);
 	while (l->running)

@@ -432,15 +432,20 @@ kept_body(void)
 PAIR_CASE(kept)
 
 static void
-add_names_until_depth(unsigned depth)
+add_name(void)
 {
 	static struct rnd r;
 	char name[256];
 
-	while (dirs[LATE]->depth < depth) {
-		(void)snprintf(name, sizeof(name), "%0255u", rnd_u32(&r));
-		ATF_REQUIRE_EQ(0, gfs_link(files[EARLY], dirs[LATE], name));
-	}
+	(void)snprintf(name, sizeof(name), "%0255u", rnd_u32(&r));
+	ATF_REQUIRE_EQ(0, gfs_link(files[EARLY], dirs[LATE], name));
+}
+
+static void
+add_names_until_depth(unsigned depth)
+{
+	while (dirs[LATE]->depth < depth)
+		add_name();
 }
 
 static void
@@ -467,6 +472,137 @@ table_doubles_body(void)
 	finish();
 }
 PAIR_CASE(table_doubles)
+
+static struct rnd shapes;
+static unsigned reshaped;
+
+/* The offsets reach a tree of height 3.  Half of them need only height 2. */
+static void
+reshape_file(void)
+{
+	const unsigned span = rnd_below(&shapes, 2) == 0 ? 400 : 1200;
+	const uint64_t off = (uint64_t)rnd_below(&shapes, span) << 21;
+	const struct stat st = { .st_size = (off_t)off };
+	size_t put;
+
+	if (rnd_below(&shapes, 16) == 0)
+		ATF_REQUIRE_EQ(0, gfs_setattr(files[LATE], &st, GFS_SET_SIZE));
+	else
+		ATF_REQUIRE_EQ(0,
+		    gfs_write(files[LATE], "x", 1, off, false, &put));
+}
+
+static void
+reshape_between_parts(const struct scrub_call *c)
+{
+	if (c->n == 1 && lends(c, files[LATE])) {
+		reshape_file();
+		reshaped++;
+	}
+	for (unsigned i = 0; i < 20 && c->n == 1 && lends(c, dirs[LATE]); i++)
+		add_name();
+}
+
+/* S7: between parts, leaves split, and a file shrinks or gains height. */
+static void
+reshaped_body(void)
+{
+	uint64_t blocks;
+	size_t put;
+
+	populate();
+	shapes = (struct rnd){ vol_seed(1) };
+	for (uint64_t i = 1; i < 30; i++)
+		ATF_REQUIRE_EQ(0,
+		    gfs_write(files[LATE], "x", 1, i << 24, false, &put));
+	while (dirs[LATE]->blocks < 70)
+		add_name();
+	blocks = dirs[LATE]->blocks;
+	scrubber.part = 4;
+	scrubber.on_call = reshape_between_parts;
+	no_alarm();
+	ATF_REQUIRE(scrubber.result.passes > 2 && reshaped > 10);
+	ATF_REQUIRE(dirs[LATE]->blocks > blocks);
+	ATF_REQUIRE_EQ(3, files[LATE]->height);
+	scrubber.on_call = NULL;
+	sound_after(1);
+	finish();
+}
+PAIR_CASE(reshaped)
+
+/* If node 0 were lost, a lock that it has kept would block node 1. */
+static void
+not_kept(enum glock_type type, uint64_t number)
+{
+	const struct glock *gl;
+
+	env_sleep(vol_env(), SECOND_US);
+	gl = glock_find(pair.fs[0], type, number);
+	ATF_REQUIRE(gl == NULL || gl->state == GLS_UN);
+}
+
+/* The next part asks for the lock while it is still leaving. */
+static void
+parts_leave_body(void)
+{
+	size_t put;
+
+	populate();
+	for (uint64_t i = 1; i < 4; i++)
+		ATF_REQUIRE_EQ(0,
+		    gfs_write(files[LATE], "x", 1, i << 21, false, &put));
+	scrubber.part = 1;
+	sound_after(1);
+	not_kept(GL_INODE, files[LATE]->addr);
+	finish();
+}
+PAIR_CASE(parts_leave)
+
+static void
+watch_leaves_body(void)
+{
+	populate();
+	chase(move_block, LATE, 2);
+	sound_after(3);
+	not_kept(GL_RGRP, rgrp_of(pair.fs[0], block)->ri.addr);
+	finish();
+}
+PAIR_CASE(watch_leaves)
+
+static uint64_t freeze_id;
+
+static void
+move_back_and_freeze(void)
+{
+	char why[256];
+
+	move_back();
+	if (scrubber.result.passes == 2)
+		ATF_REQUIRE_EQ_MSG(0,
+		    gfs_freeze(pair.fs[1], 60ULL * SECOND_US, &freeze_id, why,
+			sizeof(why)),
+		    "%s", why);
+}
+
+/* The third pass sets a watch in a frozen volume.  A write fails the thaw. */
+static void
+frozen_body(void)
+{
+	char why[256];
+
+	populate();
+	chase(move_block, LATE, 2);
+	scrubber.on_pass = move_back_and_freeze;
+	sound_after(3);
+	scrubber.on_pass = NULL;
+	scrubber.fs = pair.fs[1];
+	sound_after(1);
+	ATF_REQUIRE(gfs_frozen(pair.fs[0]));
+	ATF_REQUIRE_EQ_MSG(0, gfs_thaw(pair.fs[1], freeze_id, why, sizeof(why)),
+	    "%s", why);
+	finish();
+}
+PAIR_CASE(frozen)
 
 static void
 slow_holder(void *arg)
@@ -609,6 +745,10 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, always_broken);
 	ATF_TP_ADD_TC(tp, kept);
 	ATF_TP_ADD_TC(tp, table_doubles);
+	ATF_TP_ADD_TC(tp, reshaped);
+	ATF_TP_ADD_TC(tp, parts_leave);
+	ATF_TP_ADD_TC(tp, watch_leaves);
+	ATF_TP_ADD_TC(tp, frozen);
 	ATF_TP_ADD_TC(tp, queued);
 	ATF_TP_ADD_TC(tp, growing);
 	ATF_TP_ADD_TC(tp, new_journal);
