@@ -37,10 +37,7 @@
  *     group.
  */
 
-#include <sys/stat.h>
-
 #include <errno.h>
-#include <stdio.h>
 
 #include "libgfs/format/bitmap.h"
 #include "scrub_int.h"
@@ -122,11 +119,10 @@ static int
 part_step(struct scrub *s, void *arg)
 {
 	const struct visit *v = arg;
-	bool exists;
 	int error = scrub_examine(s, v->part);
 
 	if (error == 0 && needs_confirming(s, 0, v->unlinked))
-		error = scrub_confirm(s, &exists);
+		error = scrub_confirm(s);
 	return error;
 }
 

@@ -127,8 +127,8 @@ int	 scrub_state(struct scrub *, uint64_t blkno, unsigned *state);
 int	 scrub_walk(struct scrub *, struct claim, const uint8_t *dinode);
 /* Borrows the lock, and replaces the facts with those of this part. */
 int	 scrub_examine(struct scrub *, struct claim);
-/* S1, after scrub_examine(): *exists, or else forgets the walk's results. */
-int	 scrub_confirm(struct scrub *, bool *exists);
+/* S1, after scrub_examine(): forgets the walk unless it is of a dinode. */
+int	 scrub_confirm(struct scrub *);
 
 /* scrub_prove.c */
 /* Before a pass: chooses the suspects to track. */

@@ -41,11 +41,10 @@ read_target(struct scrub *s, uint64_t addr, struct target *t)
 {
 	const struct dinode *di = &s->walk.di;
 	const struct fact *last;
-	bool exists = false;
 	int error = scrub_examine(s, (struct claim){ .inode = addr });
 
 	if (error == 0)
-		error = scrub_confirm(s, &exists);
+		error = scrub_confirm(s);
 	*t = (struct target){ 0, 0, di->ctime, di->ctime_nsec };
 	last = s->nfacts > 0 ? &s->facts[s->nfacts - 1] : NULL;
 	if (last != NULL && last->kind == FACT_LINKS) {
@@ -159,13 +158,12 @@ owners_step(struct scrub *s, void *arg)
 	const struct fact *f;
 	uint64_t owner = 0, pointer = 0, place;
 	unsigned state = GFS2_BLKST_USED;
-	bool exists;
 	int error = 0;
 
 	for (unsigned c = 0; c < t->nclaims && error == 0; c++) {
 		error = scrub_examine(s, t->claims[c]);
 		if (error == 0)
-			error = scrub_confirm(s, &exists);
+			error = scrub_confirm(s);
 		for (size_t i = 0; i < s->nfacts; i++) {
 			f = &s->facts[i];
 			if (f->kind != FACT_BLOCKS || t->addr - f->addr >= f->n)
@@ -196,13 +194,12 @@ entry_step(struct scrub *s, void *arg)
 {
 	const struct suspect *t = arg;
 	struct target now;
-	bool exists;
 	int error = read_target(s, t->addr, &now);
 
 	if (error == 0)
 		error = scrub_examine(s, t->claims[0]);
 	if (error == 0)
-		error = scrub_confirm(s, &exists);
+		error = scrub_confirm(s);
 	for (size_t i = 0; i < s->nfacts && error == 0; i++)
 		if (s->facts[i].kind == FACT_ENTRY &&
 		    s->facts[i].addr == t->addr &&

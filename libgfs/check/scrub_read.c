@@ -275,14 +275,13 @@ scrub_examine(struct scrub *s, struct claim c)
 
 /* No node can allocate or free a dinode while its lock is lent. */
 int
-scrub_confirm(struct scrub *s, bool *exists)
+scrub_confirm(struct scrub *s)
 {
 	const struct dinode *di = &s->walk.di;
 	unsigned state = GFS2_BLKST_FREE;
 	int error = scrub_state(s, di->num.addr, &state);
 
-	*exists = state == GFS2_BLKST_DINODE || state == GFS2_BLKST_UNLINKED;
-	if (!*exists) {
+	if (state != GFS2_BLKST_DINODE && state != GFS2_BLKST_UNLINKED) {
 		forget_walk(s);
 	} else if ((state == GFS2_BLKST_UNLINKED) != (di->nlink == 0)) {
 		scrub_found(s, SCRUB_BAD_STATE, di->num.addr, di->num.addr,

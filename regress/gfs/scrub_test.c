@@ -473,7 +473,7 @@ table_doubles_body(void)
 }
 PAIR_CASE(table_doubles)
 
-static struct rnd shapes;
+static struct rnd shapes = { 1 };
 static unsigned reshaped;
 
 /* The offsets reach a tree of height 3.  Half of them need only height 2. */
@@ -511,7 +511,6 @@ reshaped_body(void)
 	size_t put;
 
 	populate();
-	shapes = (struct rnd){ vol_seed(1) };
 	for (uint64_t i = 1; i < 30; i++)
 		ATF_REQUIRE_EQ(0,
 		    gfs_write(files[LATE], "x", 1, i << 24, false, &put));
