@@ -116,7 +116,7 @@ check_superblock(struct check *c)
 		    "file system format %u is not supported: "
 		    "only 1801 and 1802 are",
 		    sb->fs_format);
-	else if (od != OD_OK)
+	else if (od != OD_OK && od != OD_ADDR)
 		new_superblock(c, od_strerror(od));
 	else if (strcmp(sb->lockproto, "lock_dlm") != 0 &&
 	    strcmp(sb->lockproto, "lock_nolock") != 0)
