@@ -2,7 +2,7 @@
 /* Copyright (c) 2026 The clusterd authors */
 
 /*
- * Time-outs of lock requests.  The daemon knows nothing of them.  A cancel
+ * Timeouts of lock requests.  The daemon knows nothing of them.  A cancel
  * needs the master, which may be lost, so a new lock ends at once for the
  * program and is unlocked in the background.  A conversion is cancelled and
  * waits for the answer, because only the master knows which mode the lock has.

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 /* Copyright (c) 2026 The clusterd authors */
 
-/* What libblkid knows of a device: its contents and its topology. */
+/* Reads a device's signatures and topology with libblkid. */
 
 #ifndef GFS_MKFS_PROBE_H
 #define GFS_MKFS_PROBE_H

@@ -398,7 +398,7 @@ check_copy(void *arg)
 	vol_unmount(fs);
 }
 
-/* What the copy must have; nothing of it is synced. */
+/* The contents that the copy must have; none of them is synced. */
 static void
 write_last(void)
 {

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 /* Copyright (c) 2026 The clusterd authors */
 
-/* What cmd_lock.c and lock_run.c share. */
+/* Declarations shared by cmd_lock.c and lock_run.c. */
 
 #ifndef LOCK_RUN_H
 #define LOCK_RUN_H

@@ -582,8 +582,8 @@ print_next_steps(const struct wizard *m)
 		text_line(out, "  clusterd -q init -f %s/cluster.yaml",
 		    m->folder);
 	if (c->nfs > 0)
-		text_line(out, "  mkfs.gfs -t %s:data -j %u %s",
-		    c->cluster, 2 * c->nnodes, c->fs[0].device);
+		text_line(out, "  mkfs.gfs -t %s:data -j %u %s", c->cluster,
+		    2 * c->nnodes, c->fs[0].device);
 	text_line(out,
 	    "  copy all that is in %s to /etc/cluster on each node, with scp "
 	    "-rp",

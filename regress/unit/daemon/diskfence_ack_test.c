@@ -208,7 +208,7 @@ ATF_TC_BODY(kernel, tc)
 	expect(DISKFENCE_UNTRACKED);
 }
 
-/* What a persistent lock protects is not tracked either. */
+/* Writes under a persistent lock are not tracked either. */
 ATF_TC_WITHOUT_HEAD(persistent_locks);
 ATF_TC_BODY(persistent_locks, tc)
 {
