@@ -2,27 +2,27 @@
 /* Copyright (c) 2026 The clusterd authors */
 
 /*
- * The order of a check.  Checking and repairing are the same work on an overlay:
- * a volume is sound if that work finds nothing to change.
+ * The order of a check.  Checking and repairing are the same work on an
+ * overlay: a volume is sound if that work finds nothing to change.
  *
- * check.1  A round that has found damage is followed by another, which knows only
- *          the overlay.  A plan counts only if such a round finds nothing.
+ * check.1  A round that has found damage is followed by another, which knows
+ *          only the overlay.  A plan counts only if such a round finds nothing.
  * check.2  Pass 1 keeps two keyed sums for each resource group.  Blocks that
- *          inodes own cancel blocks in use, and names cancel links.  Only a group
- *          whose sums are not 0 gets an exact map.
- * check.3  A name whose address and generation match a sound dinode outranks the
- *          bitmap.  No block is allocated before every such inode is adopted and
- *          all bitmaps are right.
+ *          inodes own cancel blocks in use, and names cancel links.  Only a
+ *          group whose sums are not 0 gets an exact map.
+ * check.3  A name whose address and generation match a sound dinode outranks
+ *          the bitmap.  No block is allocated before every such inode is
+ *          adopted and all bitmaps are right.
  * check.4  A dinode without a name in a lost bitmap may be a deleted file, or
  *          older than the volume.  It is kept only on request, and only if no
  *          other inode has any of its blocks.
- * check.5  A read error or a short device is not damage, and ends the check.  The
- *          user must agree to a plan that loses over 1 % of the inodes, or a
- *          journal that may be dirty.
+ * check.5  A read error or a short device is not damage, and ends the check.
+ *          The user must agree to a plan that loses over 1 % of the inodes, or
+ *          a journal that may be dirty.
  * check.6  Only what the kernel refuses, or what misleads a mount, is damage.
  *          See also walk.4.
- * check.7  No pointer is cleared in a block that has two owners, since it may be
- *          right for the other one.
+ * check.7  No pointer is cleared in a block that has two owners, since it may
+ *          be right for the other one.
  */
 
 #include "check_int.h"
@@ -99,7 +99,7 @@ totals(struct check *c)
 	for (uint32_t g = 0; g < c->vol.ngroups; g++) {
 		res->inodes += c->tally[g].dinodes;
 		res->blocks += c->vol.groups[g].data;
-		/* Never call a volume sound against the evidence of the sums. */
+		/* A volume is never sound while its sums disagree. */
 		if (res->findings == c->found_before &&
 		    (c->tally[g].blocks != 0 || c->tally[g].names != 0) &&
 		    !c->recounted)

@@ -3,8 +3,8 @@
 
 /*
  * The checker of fsck.gfs.  It replays, checks and repairs a volume on an
- * overlay, and only reads the device; undo.h writes the result.  check.c has the
- * rules.
+ * overlay, and only reads the device; undo.h writes the result.  check.c has
+ * the rules.
  */
 
 #ifndef GFS_CHECK_H
@@ -16,7 +16,7 @@
 #define CHECK_MEMORY	((size_t)256 << 20)
 
 struct check_opts {
-	size_t		 memory;	/* bytes for exact maps; 0: CHECK_MEMORY */
+	size_t		 memory;	/* bytes of maps; 0: CHECK_MEMORY */
 	/* For a new superblock: NULL for none, "" for lock_nolock. */
 	const char	*table;
 	bool		 salvage;	/* check.4 */
@@ -24,8 +24,8 @@ struct check_opts {
 	bool		 quick;		/* stop if all journals are clean */
 	/* Each may be NULL.  A line has no control characters. */
 	void		(*line)(void *arg, const char *);
-	void		(*progress)(void *arg, unsigned sweep, uint32_t groups_done,
-			    uint32_t groups);
+	void		(*progress)(void *arg, unsigned sweep,
+			    uint32_t groups_done, uint32_t groups);
 	void		*arg;
 };
 

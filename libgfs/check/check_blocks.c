@@ -2,9 +2,9 @@
 /* Copyright (c) 2026 The clusterd authors */
 
 /*
- * Makes the bitmaps from the blocks' owners, and gives each block one owner.  An
- * exact map has a byte for each block: the best claim to it, and whether there
- * is another.
+ * Makes the bitmaps from the blocks' owners, and gives each block one owner.
+ * An exact map has a byte for each block: the best claim to it, and whether
+ * there is another.
  */
 
 #include "libgfs/format/bitmap.h"

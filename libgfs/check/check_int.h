@@ -42,7 +42,7 @@ struct addrs {
 	size_t		 n, max;
 };
 
-/* What a sweep has learned of one resource group. */
+/* A sweep's results for one resource group. */
 struct tally {
 	uint64_t	 blocks, names;	/* check.2: 0 if all agrees */
 	uint32_t	 free, dinodes, unlinked;
@@ -64,7 +64,7 @@ struct dirinfo {
 struct pending {
 	uint64_t	 dir;
 	struct build_entry e;		/* its name is allocated */
-	unsigned	 rank;		/* among equal names, the lowest stays */
+	unsigned	 rank;		/* of equal names the lowest stays */
 };
 enum { RANK_SYSTEM, RANK_DIRECTORY, RANK_FOUND };
 
@@ -97,14 +97,14 @@ struct finding {
 	char		*text;
 };
 
-/* What lasts from one round to the next. */
+/* The state that lasts from one round to the next. */
 struct check_run {
 	const struct check_opts *opts;
 	struct check_result *res;
 	VEC(struct finding) findings;
 	uint64_t	 unlisted;	/* findings beyond the limit */
 	unsigned	 sweeps;
-	struct map	 distrusted;	/* journals with blocks of other files */
+	struct map	 distrusted;	/* journals with foreign blocks */
 	struct map	 unnamed;	/* inodes of removed entries */
 	uint64_t	 bad_dinodes;
 	int64_t		 expected;	/* inodes, by statfs; -1: unknown */
@@ -152,15 +152,21 @@ struct check {
 	VEC(struct pending) pending;
 	size_t		 pending_bytes;
 	bool		 adopted;	/* check.3 */
-	bool		 bitmaps_right;	/* later corrections follow from repairs */
+	bool		 bitmaps_right;	/* only repairs change them now */
 };
 
-enum journal_state { JOURNAL_CONTIGUOUS = 1, JOURNAL_SCATTERED, JOURNAL_UNSOUND };
+enum journal_state {
+	JOURNAL_CONTIGUOUS = 1,
+	JOURNAL_SCATTERED,
+	JOURNAL_UNSOUND
+};
 
 /* check_io.c */
 void	 check_fail(struct check *, int error, const char *fmt, ...)
 	    PRINTF_LIKE(3, 4);
-/* Records an error of the device or of memory; returns true if there is none. */
+/*
+ * Records an error of the device or of memory; returns true if there is none.
+ */
 bool	 check_ok(struct check *, int error);
 bool	 check_grow(struct check *, void *array, size_t *max, size_t n,
 	    size_t size);
@@ -179,7 +185,8 @@ bool	 check_dinode(struct check *, uint64_t addr, struct dinode *);
 void	 check_put_dinode(struct check *, const struct dinode *);
 /* Calls fn for n blocks, until it returns true; returns that block, or 0. */
 uint64_t check_scan(struct check *, uint64_t from, uint64_t n,
-	    bool (*fn)(struct check *, uint64_t, const uint8_t *, void *), void *);
+	    bool (*fn)(struct check *, uint64_t, const uint8_t *, void *),
+	    void *);
 /* Walks one inode; only the results in the struct remain usable. */
 struct walk check_walk(struct check *, uint64_t addr, const struct walk_ops *,
 	    void *arg);
@@ -269,13 +276,13 @@ void	 check_loops(struct check *);
 /* check_mend.c */
 void	 check_mend_inodes(struct check *);
 /* Removes one pointer of an inode, and reports the loss. */
-void	 check_cut(struct check *, const struct dinode *, const struct walk_ref *,
-	    const char *why);
-void	 check_add_entry(struct check *, uint64_t dir, const struct build_entry *,
-	    unsigned rank);
+void	 check_cut(struct check *, const struct dinode *,
+	    const struct walk_ref *, const char *why);
+void	 check_add_entry(struct check *, uint64_t dir,
+	    const struct build_entry *, unsigned rank);
 /* A new, empty directory; parent NULL: it is its own. */
-struct inum check_mkdir(struct check *, const struct inum *parent, uint32_t mode,
-	    uint32_t flags);
+struct inum check_mkdir(struct check *, const struct inum *parent,
+	    uint32_t mode, uint32_t flags);
 void	 check_loose_leaves(struct check *);
 void	 check_rebuild_directories(struct check *);
 

@@ -271,7 +271,9 @@ guess(struct survey *s, uint64_t from, uint64_t to, uint64_t usual)
 	s->hint = 0;
 }
 
-/* Neither the rindex nor rg_skip leads to a header.  False: no group is left. */
+/*
+ * Neither the rindex nor rg_skip leads to a header.  False: no group is left.
+ */
 static bool
 search(struct survey *s, const struct rindex *entry, uint64_t total)
 {

@@ -2,9 +2,10 @@
 /* Copyright (c) 2026 The clusterd authors */
 
 /*
- * Repairs the damage within one inode.  A bad pointer becomes a hole.  A directory
- * is built anew from its sound entries, in new blocks, so that the old ones stay
- * intact until the dinode is written.  The next sweep frees what is left over.
+ * Repairs the damage within one inode.  A bad pointer becomes a hole.  A
+ * directory is built anew from its sound entries, in new blocks, so that the
+ * old ones stay intact until the dinode is written.  The next sweep frees what
+ * is left over.
  */
 
 #include "libgfs/inode/ea.h"

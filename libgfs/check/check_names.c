@@ -2,10 +2,10 @@
 /* Copyright (c) 2026 The clusterd authors */
 
 /*
- * Compares names with inodes.  An exact map lists the inodes of some groups whose
- * sums disagree; a walk of all directories then finds the entries that lead into
- * those groups.  check_entries() deals with entries that match no inode.
- * check_links() counts the rest, once all directories are sound.
+ * Compares names with inodes.  An exact map lists the inodes of some groups
+ * whose sums disagree; a walk of all directories then finds the entries that
+ * lead into those groups.  check_entries() deals with entries that match no
+ * inode.  check_links() counts the rest, once all directories are sound.
  */
 
 #include "check_int.h"
@@ -197,7 +197,9 @@ is_replaced(const struct check *c, uint64_t dir, const struct dent *d)
 	return false;
 }
 
-/* check.3.  A free dinode without links was deleted: two witnesses against one. */
+/*
+ * check.3.  A free dinode without links was deleted: two witnesses against one.
+ */
 static void
 match_entry(struct walk *w, uint64_t in, const struct dent *d)
 {

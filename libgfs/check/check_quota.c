@@ -3,8 +3,8 @@
 
 /*
  * Compares the quota file with the usage that pass 1 has counted, or writes it
- * anew.  The kernel does not count what root writes, so a difference is no damage.
- * The maps are indexed by the number of the record plus 1.
+ * anew.  The kernel does not count what root writes, so a difference is no
+ * damage.  The maps are indexed by the number of the record plus 1.
  */
 
 #include "check_int.h"

@@ -2,8 +2,8 @@
 /* Copyright (c) 2026 The clusterd authors */
 
 /*
- * Collects findings, and prints them at the end with the paths that their inodes
- * have in the repaired volume.
+ * Collects findings, and prints them at the end with the paths that their
+ * inodes have in the repaired volume.
  */
 
 #include <limits.h>

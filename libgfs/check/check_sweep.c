@@ -50,7 +50,7 @@ read_window(struct worker *me, struct worker *from)
 	uint32_t first = from->next, n = 0;
 	uint64_t blkno = g->ri.data0 + first;
 
-	/* The group's owner may reuse its bitmap as soon as this fiber waits. */
+	/* The group's owner may reuse its bitmap once this fiber waits. */
 	while (from->next < from->end &&
 	    from->next - first < (unsigned)WINDOW >> shift &&
 	    from->next - first - n <= (unsigned)GAP >> shift) {

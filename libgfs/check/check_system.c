@@ -2,9 +2,9 @@
 /* Copyright (c) 2026 The clusterd authors */
 
 /*
- * Finds the system files, replays the journals, and makes what is missing.  A file
- * is found by its name or, if a directory is damaged, by its contents.  Only the
- * state after all replays is judged.
+ * Finds the system files, replays the journals, and makes what is missing.  A
+ * file is found by its name or, if a directory is damaged, by its contents.
+ * Only the state after all replays is judged.
  */
 
 #include "libgfs/journal/journal_file.h"
@@ -620,7 +620,7 @@ agrees(const struct statfs_change *a, const struct statfs_change *b)
 	    a->dinodes == b->dinodes;
 }
 
-/* fsck.gfs2 leaves the changes beside a new total, so either sum may be right. */
+/* fsck.gfs2 keeps the changes beside a new total: either sum may be right. */
 void
 check_statfs(struct check *c)
 {

@@ -31,7 +31,7 @@ struct scrub_group {
 	bool		 sound;
 };
 
-/* What a walk has seen.  It counts only if the walk's loans did not break. */
+/* A walk's results, valid only if the walk's loans did not break. */
 struct fact {
 	uint64_t	 addr;
 	/* FACT_BLOCKS: the place of the first pointer.  Else identity(). */

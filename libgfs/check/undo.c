@@ -6,14 +6,14 @@
  * undo.2  While any other block is being written, the superblock says "fsck_", or
  *         is none, so nothing mounts the volume.
  * undo.3  A file is applied only if each of its sectors has its old or its new
- *         contents on the device.  A mount changes the block behind its journal's
- *         head, which is in every plan.
+ *         contents on the device.  A mount changes the block behind its
+ *         journal's head, which is in every plan.
  * undo.4  Dinodes are written after the blocks that they lead to, and the clean
  *         header of a replayed journal last.  So a check can also continue an
  *         interrupted repair without the undo file.
  *
- * The file has a magic string, and then records; one of length 0 is the last.  A
- * record is, in big-endian: offset (8 bytes), length (4), the old contents, a
+ * The file has a magic string, and then records; one of length 0 is the last.
+ * A record is, in big-endian: offset (8 bytes), length (4), the old contents, a
  * crc32 of each new sector (4 each), and a crc32 of all that (4).
  */
 
@@ -177,7 +177,9 @@ phase_of(const uint8_t *p)
 							  PHASE_BLOCKS;
 }
 
-/* Writes the overlay's blocks of one phase, except the superblock, and flushes. */
+/*
+ * Writes the overlay's blocks of one phase, except the superblock, and flushes.
+ */
 static int
 write_phase(struct dev *dev, struct dev *from, uint32_t bsize, enum phase phase,
     uint8_t *buf)
@@ -301,7 +303,10 @@ undo_load(const char *path, struct dev *dev, struct dev **old)
 	return error;
 }
 
-/* The unit is the smallest that the device takes: the old superblock may be none. */
+/*
+ * The unit is the smallest that the device takes: the old superblock may be
+ * none.
+ */
 int
 undo_restore(struct dev *dev, struct dev *old, bool unmark)
 {

@@ -241,7 +241,7 @@ descend(struct walk *w, const struct node *node)
 			ref = pointer(node, at[k],
 			    last ? WALK_TABLE : WALK_INDIRECT);
 			ref.data = blocks + ((size_t)k << w->vol->bshift);
-			/* A part ends before a block that it has not reported. */
+			/* A part ends before an unreported block. */
 			if (!dir && ref.lblk > node->lblk &&
 			    walk_pause(w, ref.lblk))
 				return;

@@ -28,7 +28,9 @@ struct walk_volume {
 	struct dev	*dev;
 	uint32_t	 bsize;
 	unsigned	 bshift, max_height;
-	/* Ascending.  Without groups, a pointer only has to be on the device. */
+	/*
+	 * Ascending.  Without groups, a pointer only has to be on the device.
+	 */
 	struct rindex	*groups;
 	uint32_t	 ngroups;
 };
@@ -48,7 +50,9 @@ struct walk_group {
 	uint8_t		*bits;		/* for bm_get(), from ri.data0 on */
 	uint32_t	 count[4];	/* of bits, by state */
 	bool		 bad_header;	/* not a header, or another group's */
-	/* The bits of unreadable bitmap blocks are 0.  All are in this range. */
+	/*
+	 * The bits of unreadable bitmap blocks are 0.  All are in this range.
+	 */
 	uint32_t	 lost_from, lost_to;
 	const char	*damage;	/* the worst, as a phrase; or NULL */
 	size_t		 size;		/* allocated */
@@ -79,8 +83,8 @@ struct walk_ref {
 	uint64_t	 blkno;
 	uint32_t	 len;		/* above 1 only for data */
 	uint64_t	 in;		/* the block with the first pointer */
-	unsigned	 off;		/* of that pointer; 0 for a table's leaf */
-	uint64_t	 lblk, span;	/* the file's blocks below the pointer */
+	unsigned	 off;		/* of that pointer; 0: table's leaf */
+	uint64_t	 lblk, span;	/* file blocks below the pointer */
 	const uint8_t	*data;		/* the block, if it is metadata */
 	bool		 skip;		/* set it to skip what is below */
 };
@@ -135,10 +139,12 @@ struct walk {
 	/* Callbacks may set it; the walk ends and returns it. */
 	int		 error;
 
-	/* Results; di is set before any callback but that for WALK_BAD_DINODE. */
+	/*
+	 * Results; di is set before any callback but that for WALK_BAD_DINODE.
+	 */
 	struct dinode	 di;
 	uint64_t	 next;		/* 0: the inode is finished */
-	uint64_t	 blocks;	/* reported in this part, and the dinode */
+	uint64_t	 blocks;	/* of this part, plus the dinode */
 	uint32_t	 entries, subdirs;
 	struct inum	 parent;	/* from ".."; 0 if there is none */
 	uint64_t	 parent_in;	/* the block with that entry */

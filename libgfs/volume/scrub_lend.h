@@ -2,7 +2,7 @@
 /* Copyright (c) 2026 The clusterd authors */
 
 /*
- * What a mount does for a scrub (check/scrub.c), which reads the device itself.
+ * A mount's services to a scrub (check/scrub.c), which reads the device itself.
  * gfs(8) sends these calls by ioctl(2); tests make them directly.
  */
 

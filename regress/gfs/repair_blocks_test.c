@@ -3,9 +3,9 @@
 
 /*
  * Proves that after any kind of block is zeroed, scrambled or overwritten by
- * another, the repair gives a volume that fsck.gfs2 and the kernel accept, in which
- * every file whose own blocks were spared is whole.  The case "figures" prints
- * the table of clusterd-figures(7).
+ * another, the repair gives a volume that fsck.gfs2 and the kernel accept, in
+ * which every file whose own blocks were spared is whole.  The case "figures"
+ * prints the table of clusterd-figures(7).
  */
 
 #include <stdio.h>
@@ -80,7 +80,9 @@ system_kinds(void)
 	    0);
 	add("journal's dinode", j0, j1, DRASTIC);
 	add_pair("journal's indirect block", j0, j1, WALK_INDIRECT, DRASTIC);
-	/* fsck.gfs2 rejects a journal with zeroes in block 0; no mount minds. */
+	/*
+	 * fsck.gfs2 rejects a journal with zeroes in block 0; no mount minds.
+	 */
 	add("log header", wreck_block(j1, WALK_DATA, 5),
 	    wreck_block(j0, WALK_DATA, 6), SILENT);
 	add("statfs", wreck_system(NULL, "statfs"), 0, 0);

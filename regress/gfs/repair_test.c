@@ -3,8 +3,8 @@
 
 /*
  * Proves the repairs of blocks that are well-formed but wrong, the rules of
- * check.c, and that a power cut at any write of a repair or of its undoing harms
- * nothing (undo.c).  repair_blocks_test destroys whole blocks.
+ * check.c, and that a power cut at any write of a repair or of its undoing
+ * harms nothing (undo.c).  repair_blocks_test destroys whole blocks.
  */
 
 #include <dirent.h>

@@ -3,7 +3,8 @@
 
 /*
  * For tests of repairs: a volume of mkfs.gfs2 with the tree of sample.h, a map
- * of its blocks, ways to damage it, and the judges.  Call all outside of fibers.
+ * of its blocks, ways to damage it, and the judges.  Call all outside of
+ * fibers.
  */
 
 #ifndef REGRESS_WRECK_H
@@ -32,7 +33,7 @@ struct wreck {
 	struct rnd	 rnd;
 	int		 fd;		/* of WRECK_IMG */
 	struct check_opts opts;
-	struct check_result res;	/* of the last check; without its plan */
+	struct check_result res;	/* of the last check; has no plan */
 	char		 report[16384];
 };
 extern struct wreck wreck;
@@ -56,7 +57,8 @@ void	 wreck_set(uint64_t blkno, size_t off, size_t size, uint64_t value);
 	offsetof(struct gfs2_dinode, field),				\
 	sizeof(((struct gfs2_dinode *)NULL)->field), value)
 /* Destroys n blocks, and notes their owners.  from: what is misplaced there. */
-void	 wreck_destroy(enum wreck_way, uint64_t blkno, uint64_t n, uint64_t from);
+void	 wreck_destroy(enum wreck_way, uint64_t blkno, uint64_t n,
+	    uint64_t from);
 void	 wreck_hit(uint64_t inode);
 
 /* Checks WRECK_IMG; returns the errno. */
