@@ -34,7 +34,7 @@ check_ok(struct check *c, int error)
 		    "no space for the plan: set TMPDIR, or raise the limit with -m");
 	else if (error != 0)
 		check_fail(c, error,
-		    "cannot read the device: %s; mend the disk or its path, or "
+		    "cannot read the device: %s; fix the disk or its path, or "
 		    "copy it to another disk, and check again",
 		    strerror(error));
 	return c->error == 0;

@@ -414,7 +414,7 @@ exclude_others(struct freeze *fz)
 	if (error == EAGAIN)
 		return explain(fz->request, EOPNOTSUPP,
 		    "a node has the volume mounted with a version of mount.gfs "
-		    "that cannot freeze: update that node, or unmount it there");
+		    "that cannot freeze: upgrade that node, or unmount it there");
 	return error;
 }
 

@@ -184,8 +184,8 @@ not_acquired(struct lock_job *job)
 		shell_refresh(sh);
 		cause = !sh->quorate ?
 		    "this node has no quorum; see: quorum" :
-		    "the time is over: it is held, or a fence is pending; "
-		    "see: why lock";
+		    "the timeout expired: the lock is held, or a fence is "
+		    "pending; see: why lock";
 	}
 	return shell_error(sh, EX_TRY_AGAIN, "E_TRY_AGAIN",
 	    "lock %s: the command was not started, because %s", job->name,

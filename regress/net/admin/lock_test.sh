@@ -101,7 +101,7 @@ basics_body() {
 	atf_check -s exit:75 $S1 lock --shared job -- $S2 lock --try job -- touch ran
 	atf_check -s exit:75 -o match:'E_TRY_AGAIN.*another command holds it' \
 	    $S1 lock job -- $S2 --json lock --shared --try job -- touch ran
-	atf_check -s exit:75 -e match:'the time is over' \
+	atf_check -s exit:75 -e match:'the timeout expired' \
 	    $S1 lock job -- $S2 lock --wait 200ms job -- touch ran
 	atf_check $S1 lock job -- $S2 lock --try other -- true
 
