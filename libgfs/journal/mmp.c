@@ -29,8 +29,10 @@
  * mmp.7  A mount withdraws before it writes if it finds a foreign header in the
  *        place of its last or its next header.  This stops two simultaneous
  *        first mounters, and a mount that was wrongly assumed dead.
- * mmp.8  A mount stores its group in the cluster before it writes a header.  So
- *        any node can follow the only mount of a volume, while the cluster runs.
+ * mmp.8  A mount stores its group in the cluster before it writes a header, so
+ *        any node can follow the only mount of a volume.  The number must stand
+ *        for this cluster alone: a group gets a new one when all its journals
+ *        are clean, and a joiner stores none that it found in use.
  * mmp.9  The clean header of a frozen mount counts as unclean.
  */
 
@@ -269,6 +271,7 @@ check_groups(struct gfs *fs, const struct heads *v, char *why, size_t whylen)
 {
 	const struct log_header *last = NULL, *h;
 	uint64_t stored = cluster_group(fs, 0);
+	bool crashed = false;
 	struct log_mark m;
 	unsigned i;
 	int error;
@@ -284,6 +287,7 @@ check_groups(struct gfs *fs, const struct heads *v, char *why, size_t whylen)
 			continue;
 		if (last == NULL || h->sec > last->sec)
 			last = h;
+		crashed |= in_use(h);
 	}
 	error = watch(fs, v, why, whylen);
 	if (error != 0)
@@ -292,6 +296,8 @@ check_groups(struct gfs *fs, const struct heads *v, char *why, size_t whylen)
 	m.group = last != NULL ? last->mark.group : random_id();
 	for (i = 0; i < v->n; i++)
 		add_group(&m, &v->h[i].mark);
+	if (!crashed)
+		m.group = random_id(); /* mmp.8 */
 	set_mark(fs, &m);
 	if (m.group != stored)
 		(void)cluster_group(fs, m.group);
@@ -348,7 +354,7 @@ mmp_join(struct gfs *fs, const struct log_mark *theirs)
 	add_group(&m, theirs);
 	add_group(&m, &h.mark);
 	set_mark(fs, &m);
-	if (theirs->session == 0)
+	if (theirs->session == 0 && !fs->readonly && !in_use(&h))
 		(void)cluster_group(fs, m.group);
 	return 0;
 }

@@ -220,6 +220,13 @@ check_strangers(struct guard *g, const char *table, uint64_t group)
 		    "use, or crashed with it: its last writer was %s; " ALONE,
 		    table, sb_writer_text(h).s);
 	for (h = g->heads; h < g->heads + g->nheads; h++)
+		if (h->mark.session != 0 && is_dirty(h) &&
+		    h->mark.table != od_crc32(table, strlen(table)))
+			return guard_say(g, ENOTCONN,
+			    "the volume is in use under another lock table, or "
+			    "such a mount crashed: its last writer was %s; " ALONE,
+			    sb_writer_text(h).s);
+	for (h = g->heads; h < g->heads + g->nheads; h++)
 		if (h->mark.session == 0 && (is_dirty(h) || h == newest(g)))
 			return guard_say(g, ENOTCONN,
 			    "journal %u was last written by the kernel's gfs2, "
@@ -274,7 +281,7 @@ check_others(struct guard *g)
 		error = watch(g);
 	if (error == 0 && g->unclaimed[0] != '\0')
 		error = guard_say(g, EBUSY, "%s", g->unclaimed);
-	if (error != 0 || !shared || o->readonly || o->alone || g->copy)
+	if (error != 0 || !shared || o->readonly || o->alone)
 		return error;
 	if (!valid || (asked == 0 && g->nheads == 0))
 		return guard_say(g, ENOTCONN,

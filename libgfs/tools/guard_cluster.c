@@ -550,10 +550,10 @@ guard_hold(struct guard *g, const char *table, uint64_t *group)
 		    (int)(colon - table), table, cluster);
 	strlcpy(g->cluster->own.name, colon + 1, sizeof(g->cluster->own.name));
 	error = visit(&g->cluster->own, true);
-	g->copy = error == ENXIO;
-	if (error == 0)
-		*group = stored_group(&g->cluster->own);
-	return g->copy ? 0 : error;
+	if (error != 0 && error != ENXIO) /* ENXIO: a copy */
+		return error;
+	*group = stored_group(&g->cluster->own);
+	return 0;
 }
 
 struct search {

@@ -36,7 +36,6 @@ struct guard {
 
 	/* guard_cluster.c */
 	struct guard_cluster *cluster;
-	bool		 copy;		/* of a volume that the members use */
 	char		 lost[320];	/* why no write is permitted, or "" */
 };
 

@@ -205,6 +205,17 @@ stranger_body() {
 	    "$O/sbin/mount.gfs" "$PWD/copy.img" /srv/data -o socket=$SOCKET
 	atf_check dd if=copy.img of="$V" bs=1M count=20 oflag=direct status=none
 	refuses alpha 'another cluster.*last writer was machine .*--alone' "$V"
+	# Beside its own volume, that cluster takes ours for a copy.
+	atf_check "$L" sh alpha -- "$O/sbin/mount.gfs" "$V" /srv/data -o lockproto=lock_nolock
+	atf_check "$L" umount alpha
+	for table in data snap; do
+		atf_check "$L" sh alpha -- "$O/sbin/mount.gfs" "$V" /srv/data \
+		    -o socket=$SOCKET,locktable=demo:$table
+		dd if="$V" of=$table.img bs=1M iflag=direct conv=sparse status=none
+		atf_check "$L" umount alpha
+		atf_check -s exit:1 -e match:'another .*--alone' env LAB=guard-two \
+		    "$L" sh alpha -- "$O/sbin/gfs" tune -U $UUID "$PWD/$table.img"
+	done
 	atf_check "$L" sh alpha -- "$O/sbin/mount.gfs" "$V" /srv/data -o lockproto=lock_nolock
 	atf_check "$L" sh alpha -- touch /srv/data/f
 	atf_check "$L" umount alpha
