@@ -339,14 +339,16 @@ check_unshare(struct check *c)
 		if (s.was_free > 0)
 			check_found(c, owners.v[i],
 			    "%" PRIu64 " of its blocks were free in "
-			    "the bitmap, so its contents may be a deleted file's; keep them",
+			    "the bitmap, so its contents may be a "
+			    "deleted file's; keep them",
 			    s.was_free);
 		c->run->res->losses += s.was_free + s.kept + s.copied > 0;
 		if (s.kept + s.copied == 0)
 			continue;
 		check_found(c, owners.v[i],
 		    "%" PRIu64 " of its blocks, such as %" PRIu64
-		    ", have two owners, so its contents may be another file's; %s",
+		    ", have two owners, so its contents may "
+		    "be another file's; %s",
 		    s.kept + s.copied, s.first,
 		    s.copied > 0 ? "copy them" : "keep them");
 	}

@@ -114,10 +114,11 @@ struct check_run {
 struct check {
 	struct check_run *run;
 	int		 error;		/* ERESTART: begin with a new overlay */
+	bool		 sb_changed;
+	bool		 anchored;	/* by check_anchor() */
 	struct walk_volume vol;
 	struct builder	 builder;
 	struct sb	 sb;
-	bool		 sb_changed;
 	uint64_t	 key[2];
 	uint64_t	 changes;	/* writes */
 	uint64_t	 found_before;	/* findings of earlier rounds */
@@ -138,7 +139,6 @@ struct check {
 	VEC(struct sysfile) sys;
 	struct map	 journals;	/* by inode: enum journal_state */
 	struct statfs_change statfs, settled;	/* with changes, and without */
-	bool		 anchored;
 	uint64_t	 old_root;	/* if it is destroyed */
 
 	/* Of the last sweep. */

@@ -31,7 +31,8 @@ check_ok(struct check *c, int error)
 		check_fail(c, error, "out of memory: lower the limit with -m");
 	else if (error == ENOSPC)
 		check_fail(c, error,
-		    "no space for the plan: set TMPDIR, or raise the limit with -m");
+		    "no space for the plan: set TMPDIR, or "
+		    "raise the limit with -m");
 	else if (error != 0)
 		check_fail(c, error,
 		    "cannot read the device: %s; fix the disk or its path, or "
@@ -49,8 +50,10 @@ check_grow(struct check *c, void *array, size_t *max, size_t n, size_t size)
 		return true;
 	memcpy((void *)&v, array, sizeof(v));
 	v = reallocarray(v, n + n / 2 + 16, size);
-	if (v == NULL)
-		return check_ok(c, ENOMEM);
+	if (v == NULL) {
+		(void)check_ok(c, ENOMEM);
+		return false;
+	}
 	memcpy(array, (void *)&v, sizeof(v));
 	*max = n + n / 2 + 16;
 	return true;

@@ -201,7 +201,8 @@ is_header(struct check *c, uint64_t blkno, const uint8_t *p, void *arg)
 	if (rgrp_decode(&h, p) == OD_OK && h.data0 == 0)
 		check_fail(c, EINVAL,
 		    "the resource groups are lost from the rindex, and "
-		    "their headers are too old to describe them: use fsck.gfs2");
+		    "their headers are too old to describe "
+		    "them: use fsck.gfs2");
 	return describes(p, c->vol.bsize, blkno, arg, &skip);
 }
 

@@ -27,7 +27,8 @@ check_add_entry(struct check *c, uint64_t dir, const struct build_entry *e,
 	p.e.name = name;
 	if (c->pending_bytes > MAX(c->run->opts->memory, (size_t)PENDING_MIN))
 		check_fail(c, E2BIG,
-		    "the names to rebuild need more memory: raise the limit with -m");
+		    "the names to rebuild need more memory: "
+		    "raise the limit with -m");
 	if (name != NULL && c->error == 0)
 		PUSH(c, c->pending, p);
 	if (c->pending.n > n) {
@@ -176,7 +177,8 @@ check_mend_inodes(struct check *c)
 			continue;
 		if ((check_hurt(c, hurt.v[i]) & HURT_GOAL) != 0) {
 			check_found(c, hurt.v[i],
-			    "its goal for new blocks is outside the volume; reset it");
+			    "its goal for new blocks is outside "
+			    "the volume; reset it");
 			w.di.goal_meta = w.di.goal_data = hurt.v[i];
 		}
 		w.di.blocks = w.blocks;

@@ -126,7 +126,7 @@ write_records(struct check *c, const struct records *r)
 	map_free(&blocks);
 }
 
-/* How many records of "a" have another value in "b"; missing: only absent ones. */
+/* Counts the records of "a" that differ in "b"; missing: only absent ones. */
 static size_t
 differences(const struct map *a, const struct map *b, bool missing)
 {
@@ -162,7 +162,8 @@ check_quota(struct check *c)
 	    differences(&r.field[VALUE], &c->usage, true);
 	if (c->recount) {
 		check_note(c,
-		    "quota: the usage of %zu users and groups was wrong; count it anew",
+		    "quota: the usage of %zu users and groups "
+		    "was wrong; count it anew",
 		    wrong);
 		map_free(&r.field[VALUE]);
 		r.field[VALUE] = c->usage;
@@ -172,7 +173,8 @@ check_quota(struct check *c)
 		c->recounted = res->recounted = true;
 	} else if (wrong > 0) {
 		check_note(c,
-		    "quota: the usage of %zu users and groups is wrong, which is "
+		    "quota: the usage of %zu users and "
+		    "groups is wrong, which is "
 		    "no damage; --quota counts it anew",
 		    wrong);
 	}

@@ -493,7 +493,8 @@ check_anchor(struct check *c)
 	root = find_root(c);
 	if (root == 0) {
 		check_found(c, 0,
-		    "the root directory is destroyed; make a new one, with mode 0700");
+		    "the root directory is destroyed; make a "
+		    "new one, with mode 0700");
 		c->run->res->losses++;
 		c->old_root = c->sb.root.addr;
 		c->sb.root = (struct inum){ 0 };

@@ -169,7 +169,7 @@ chain(struct walk *w, const struct slots *s, uint64_t blkno, const uint8_t *p)
 		if (od != OD_OK || lf.depth > w->di.depth ||
 		    (ref.off == 0 &&
 			(s->n != 1u << (w->di.depth - lf.depth) ||
-			    s->first % s->n != 0)))
+			    (s->first & (s->n - 1)) != 0)))
 			bad(w, ref.blkno,
 			    od != OD_OK ?
 				od_strerror(od) :

@@ -123,7 +123,8 @@ static const char *
 undo_strerror(int error)
 {
 	if (error == ESTALE)
-		return "the volume has changed since that repair, or is another one";
+		return "the volume has changed since that "
+		       "repair, or is another one";
 	return error == EBADMSG ? "the file is damaged" : strerror(error);
 }
 
@@ -190,7 +191,8 @@ commit(struct fsck *f, const struct check_result *res)
 	if (save &&
 	    (error = undo_save(path, f->old != NULL ? f->old : dev, res)) != 0)
 		return say(f, FSCK_FAILED,
-		    "cannot save the undo file %s: %s; give --undo-file or --no-undo",
+		    "cannot save the undo file %s: %s; give "
+		    "--undo-file or --no-undo",
 		    path, strerror(error));
 	if (f->old == NULL && guard_begin(f->g, f->why, sizeof(f->why)) != 0)
 		return say(f, FSCK_FAILED, "%s", f->why);
@@ -258,7 +260,8 @@ decide(struct fsck *f, const struct check_result *res)
 	if (!res->sound)
 		return say(f, FSCK_DAMAGED,
 		    "damaged, and the repairs above do not make it "
-		    "sound; nothing was changed; mount it read-only and copy the files");
+		    "sound; nothing was changed; mount it "
+		    "read-only and copy the files");
 	if (f->mode == 'n' || (res->drastic && !f->lose) ||
 	    (f->mode == 'p' && loses))
 		return say(f, FSCK_DAMAGED,

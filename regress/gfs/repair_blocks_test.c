@@ -203,13 +203,16 @@ ATF_TC_BODY(kernel, tc)
 	}
 	ATF_REQUIRE_EQ(0, sh_status(out, sizeof(out), "printf %%s \"$PWD\""));
 	(void)snprintf(line, sizeof(line),
-	    "insmod /usr/lib/uml/modules/$(uname -r)/kernel/drivers/block/loop.ko; "
+	    "insmod /usr/lib/uml/modules/$(uname "
+	    "-r)/kernel/drivers/block/loop.ko; "
 	    "dmesg -n 1; mount -t devtmpfs none /dev; mkdir /run/m /run/host; "
 	    "mount -t hostfs -o '%.1000s' none /run/host; n=0; "
 	    "for f in /run/host/repaired-*.img; do "
 	    "mount -t gfs2 -o loop $f /run/m && "
-	    "tar -C /run/m --xattrs -Scf - . | cat >/dev/null && rm -r /run/m/* && "
-	    "mkdir /run/m/new && umount /run/m && n=$((n + 1)) || echo refused $f; done; "
+	    "tar -C /run/m --xattrs -Scf - . | cat "
+	    ">/dev/null && rm -r /run/m/* && "
+	    "mkdir /run/m/new && umount /run/m && n=$((n + 1)) "
+	    "|| echo refused $f; done; "
 	    "dmesg | grep -i 'withdraw\\|fatal'; echo accepted $n",
 	    out);
 	sh_kernel(atf_tc_get_config_var(tc, "srcdir"), WRECK_BASE,
@@ -234,10 +237,13 @@ ATF_TC_BODY(written_by_kernel, tc)
 	static const char work[] =
 	    "cd $MNT; mkdir -p d/e gone; cd d; "
 	    "for i in $(seq 300); do echo $i >f$i; : >../gone/f$i; done; "
-	    "ln f1 e/link; ln -s f2 sym; mkfifo fifo; mv f3 e; fallocate -n -l 3M f4; "
+	    "ln f1 e/link; ln -s f2 sym; mkfifo fifo; mv f3 "
+	    "e; fallocate -n -l 3M f4; "
 	    "truncate -s 9G f5; echo end >>f5; chattr +j f6; seq 30000 >f6; "
-	    "for i in 1 2 3; do setfattr -n user.$i -v $(printf %0$((i * 2500))d 0) f7 f8; done; "
-	    "setfattr -x user.2 f7; exec 3<f6 4<f8; rm -r f6 f8 ../gone; truncate -s 9 f4; "
+	    "for i in 1 2 3; do setfattr -n user.$i -v $(printf "
+	    "%0$((i * 2500))d 0) f7 f8; done; "
+	    "setfattr -x user.2 f7; exec 3<f6 4<f8; rm -r f6 f8 "
+	    "../gone; truncate -s 9 f4; "
 	    "sync . f4";
 	char out[4096];
 

@@ -124,6 +124,7 @@ counts(void)
 static void
 names(void)
 {
+	static const uint8_t evil[7] NONSTRING = "\033[2J\n\\\377";
 	uint8_t b[BSIZE];
 	struct dent d;
 
@@ -145,7 +146,7 @@ names(void)
 	repairs("the directory is its own ancestor");
 
 	d = entry_of(ROOT, "symlink", b);
-	memcpy(b + d.off + OD_DIRENT_SIZE, "\033[2J\n\\\377", 7);
+	memcpy(b + d.off + OD_DIRENT_SIZE, evil, sizeof(evil));
 	d.h.hash = od_crc32(d.name, 7);
 	dirent_encode(&d.h, b + d.off);
 	wreck_write(ROOT, b);

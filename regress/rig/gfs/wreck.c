@@ -188,7 +188,8 @@ wreck_make(unsigned bsize, unsigned files, unsigned bits)
 	uint64_t addr = OD_SB_OFFSET / bsize + 1;
 
 	need_program("mkfs.gfs2");
-	sh("rm -f %s && truncate -s 120M %s && mkfs.gfs2 -O -q -K -p lock_nolock "
+	sh("rm -f %s && truncate -s 120M %s && mkfs.gfs2 "
+	   "-O -q -K -p lock_nolock "
 	   "-b %u -j 2 -J 8 -r 32 %s",
 	    WRECK_BASE, WRECK_BASE, bsize, WRECK_BASE);
 	pin_journals(WRECK_BASE, vol_seed(0));
