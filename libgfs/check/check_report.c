@@ -165,7 +165,9 @@ path_of(const struct paths *p, uint64_t inode, char buf[PATH_MAX])
 	while (inode != sb->root.addr &&
 	    (index = map_find(&p->wanted, inode)) != NULL && *index != 0) {
 		link = &p->links.v[*index - 1];
-		len = link->name != NULL ? strlen(link->name) : PATH_MAX;
+		if (link->name == NULL)
+			break;
+		len = strlen(link->name);
 		if (len + 1 + sizeof(top) > (size_t)(at - buf))
 			break;
 		at = memcpy(at - len, link->name, len);
@@ -176,7 +178,9 @@ path_of(const struct paths *p, uint64_t inode, char buf[PATH_MAX])
 		(void)snprintf(top, sizeof(top), "(system)");
 	else if (inode != sb->root.addr)
 		(void)snprintf(top, sizeof(top), "(inode %" PRIu64 ")", inode);
-	return memcpy(at - strlen(top), top, strlen(top));
+	for (len = strlen(top); len > 0; len--)
+		*--at = top[len - 1];
+	return at;
 }
 
 void
