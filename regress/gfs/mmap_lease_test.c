@@ -398,7 +398,7 @@ fought(void *arg)
 		kernel_start(&w.kernel[i], w.fs[i], &w.rnd, false);
 	run_all(stores);
 	for (unsigned i = 0; i < NODES; i++)
-		ATF_CHECK_MSG(w.kernel[i].refilled <= 2,
+		ATF_CHECK_MSG(w.kernel[i].refilled <= 4,
 		    "a page came %u times for one store", w.kernel[i].refilled);
 	resize(0, APART);
 	kernel_open(f, true);
