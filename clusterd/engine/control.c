@@ -46,8 +46,6 @@ enum {
 
 #define TAKEN_US 250000 /* who is full says so often that it takes something */
 
-static void send_batch(struct client *);
-
 static int
 client_cmp(const struct client *a, const struct client *b)
 {
@@ -78,8 +76,8 @@ control_may_log(struct control *c)
 	return false;
 }
 
-static struct client *
-find(struct control *c, uint64_t id)
+struct client *
+control_find(struct control *c, uint64_t id)
 {
 	struct client key = { .id = id };
 
@@ -152,10 +150,10 @@ client_free(struct client *cl)
  * Marks it for control_reap(); its descriptor stays until then.  why: we close
  * it, and it is to be told so; NULL: it has gone.
  */
-static void
-client_lost(struct client *cl, const char *why)
+void
+control_client_lost(struct client *cl, const char *why)
 {
-	send_batch(cl);
+	control_send_batch(cl);
 	if (cl->dead)
 		return;
 	cl->dead = true;
@@ -174,7 +172,7 @@ client_end(struct client *cl, const char *why)
 	struct control *c = cl->control;
 	struct wbuf w;
 
-	send_batch(cl);
+	control_send_batch(cl);
 	ipc_drain(cl->ipc, 0);
 	ipc_forget(cl->ipc);
 	wbuf_init(&w, 1024);
@@ -194,8 +192,8 @@ client_end(struct client *cl, const char *why)
 }
 
 /* The core is told by control_reap(). */
-static void
-note_room(struct client *cl, bool full)
+void
+control_note_room(struct client *cl, bool full)
 {
 	cl->full = full;
 	cl->told = clock_boot_us();
@@ -220,9 +218,9 @@ client_took(void *arg)
 	if (!cl->full)
 		return;
 	if (ipc_queued(cl->ipc) <= CONTROL_ROOM_LOW)
-		note_room(cl, false);
+		control_note_room(cl, false);
 	else if (clock_boot_us() - cl->told > TAKEN_US)
-		note_room(cl, true);
+		control_note_room(cl, true);
 	control_reap(c);
 }
 
@@ -327,7 +325,7 @@ pace(void *arg)
 static void
 slow_down(struct control *c, uint64_t id, size_t len)
 {
-	struct client *cl = find(c, id);
+	struct client *cl = control_find(c, id);
 	uint64_t now = clock_boot_us();
 
 	if (cl == NULL || cl->dead || cl->slowed || cl->place == PLACE_NONE ||
@@ -343,7 +341,7 @@ slow_down(struct control *c, uint64_t id, size_t len)
 void
 control_wait(struct control *c, uint64_t client, uint64_t us)
 {
-	struct client *cl = find(c, client);
+	struct client *cl = control_find(c, client);
 
 	if (cl != NULL)
 		cl->slow_until = clock_boot_us() + us;
@@ -359,7 +357,7 @@ malformed(struct client *cl, const char *what)
 		log_warnx("client %llu (%s, pid %u, uid %u): closed: %s",
 		    (unsigned long long)cl->id, cl->greeted ? cl->program : "?",
 		    cl->pid, cl->uid, what);
-	client_lost(cl, what);
+	control_client_lost(cl, what);
 }
 
 static void
@@ -367,7 +365,7 @@ send_result(struct client *cl, uint32_t msgid, uint32_t error, const char *text)
 {
 	struct wbuf w;
 
-	send_batch(cl);
+	control_send_batch(cl);
 	wbuf_init(&w, 256);
 	wbuf_u32(&w, error);
 	wbuf_str(&w, text);
@@ -478,7 +476,7 @@ give_batch(struct client *cl, const struct msg *batch)
 	if (batch->len == 0)
 		send_result(cl, batch->id, 0, "");
 	in_parts = goes_in_parts(cl, r);
-	while ((cl = find(c, id)) != NULL && !cl->dead &&
+	while ((cl = control_find(c, id)) != NULL && !cl->dead &&
 	    cl->place != PLACE_NONE && lock_batch_next(&r, &m)) {
 		give(cl, &m);
 		if (in_parts && ++n % STRIDE == 0)
@@ -490,12 +488,12 @@ give_batch(struct client *cl, const struct msg *batch)
 static void
 answer_first(struct control *c, uint64_t id)
 {
-	struct client *cl = find(c, id);
+	struct client *cl = control_find(c, id);
 
 	if (cl == NULL || cl->turn == c->turn)
 		return;
 	cl->turn = c->turn;
-	send_batch(cl);
+	control_send_batch(cl);
 }
 
 static void
@@ -516,7 +514,7 @@ client_message(void *arg, const struct msg *m)
 		return;
 	} else if (cl->place == PLACE_KEPT && !may_ask(cl, m->type)) {
 		refuse(cl, m->id);
-		client_lost(cl,
+		control_client_lost(cl,
 		    "the last connections are reserved for administrators and mounts");
 	}
 	if (!cl->dead && c->keep != NULL && (cl->rights & RIGHT_USE) != 0 &&
@@ -546,7 +544,7 @@ client_gone(void *arg, int error)
 	if (error == EBADMSG)
 		malformed(cl, "malformed message");
 	else
-		client_lost(cl, NULL);
+		control_client_lost(cl, NULL);
 	control_reap(c);
 }
 
@@ -598,7 +596,7 @@ find_place(struct control *c, uint32_t uid, bool admin)
 			if (!cl->dead)
 				break;
 		if (cl != NULL)
-			client_lost(cl,
+			control_client_lost(cl,
 			    "its reserved connection is needed for another administrator");
 	}
 	return PLACE_KEPT;
@@ -706,102 +704,10 @@ control_guard(struct control *c, const struct msg_guard *guard)
 }
 
 /* K4.  Who has little may have it, whatever others do. */
-static bool
-has_too_much(const struct control *c, const struct client *cl)
-{
-	return c->queued > CONTROL_ALL_MAX &&
-	    ipc_queued(cl->ipc) > CONTROL_QUEUE_HIGH;
-}
-
-/* False: the client is lost. */
-static bool
-send_packet(struct client *cl, const struct msg *m, struct share *rest)
-{
-	struct control *c = cl->control;
-	size_t waits;
-
-	if (!has_too_much(c, cl) &&
-	    ipc_send_rest(cl->ipc, m->type, m->id, m->data, m->len, rest) ==
-		0) {
-		if (!cl->full && ipc_queued(cl->ipc) > CONTROL_ROOM_HIGH)
-			note_room(cl, true);
-		return true;
-	}
-	waits = ipc_queued(cl->ipc);
-	if (waits <= CONTROL_QUEUE_HIGH) {
-		client_lost(cl, NULL);
-		return false;
-	}
-	c->stats.overflow++;
-	client_lost(cl, "it did not read its messages");
-	if (control_may_log(c))
-		log_warnx("client %llu (%s, pid %u, uid %u): closed: %zu kB "
-			  "wait to be read, and the client does not read",
-		    (unsigned long long)cl->id, cl->program, cl->pid, cl->uid,
-		    waits / 1024);
-	return false;
-}
-
-static void
-send_batch(struct client *cl)
-{
-	struct msg m = { .type = M_AST_BATCH,
-		.data = cl->batch.data,
-		.len = cl->batch.len };
-	struct rbuf r;
-
-	if (cl->batched == 0)
-		return;
-	cl->batched = 0;
-	TAILQ_REMOVE(&cl->control->batching, cl, batch_entry);
-	if (cl->batch.err) {
-		client_lost(cl, "clusterd is out of memory");
-	} else if (send_packet(cl, &m, NULL)) {
-		rbuf_init(&r, m.data, m.len);
-		while (lock_batch_next(&r, &m)) /* holder.2 */
-			holder_reply(&cl->holder, m.type, m.data, m.len);
-	}
-	wbuf_reset(&cl->batch);
-}
-
-void
-control_send(struct control *c, const struct action *act)
-{
-	struct client *cl = find(c, act->client);
-	struct msg m = { .type = act->msgtype,
-		.id = act->msgid,
-		.data = act->data,
-		.len = act->len };
-
-	if (cl == NULL || cl->dead || cl->place == PLACE_NONE)
-		return;
-	if (cl->batches && lock_batch_takes(M_AST_BATCH, m.type) &&
-	    act->rest == NULL) {
-		lock_batch_put(&cl->batch, m.type, m.data, m.len);
-		if (++cl->batched == 1)
-			TAILQ_INSERT_TAIL(&c->batching, cl, batch_entry);
-		else if (cl->batched == LOCK_BATCH_MAX)
-			send_batch(cl);
-		return;
-	}
-	send_batch(cl);
-	if (!cl->dead && send_packet(cl, &m, act->rest))
-		holder_reply(&cl->holder, m.type, m.data, m.len);
-}
-
-void
-control_flush(struct control *c)
-{
-	while (!TAILQ_EMPTY(&c->batching))
-		send_batch(TAILQ_FIRST(&c->batching));
-	if (!TAILQ_EMPTY(&c->dead) || !TAILQ_EMPTY(&c->room))
-		loop_timer_set(c->soon, 0);
-}
-
 void
 control_close(struct control *c, uint64_t client, const char *why)
 {
-	struct client *cl = find(c, client);
+	struct client *cl = control_find(c, client);
 
 	if (cl == NULL || cl->place == PLACE_NONE)
 		return;
@@ -809,7 +715,7 @@ control_close(struct control *c, uint64_t client, const char *why)
 	    cl->program, why);
 	cl->closed = cl->holder.state == HOLDER_TRACKED;
 	if (cl->closed)
-		client_lost(cl, why);
+		control_client_lost(cl, why);
 	else
 		client_end(cl, why);
 }
@@ -817,13 +723,13 @@ control_close(struct control *c, uint64_t client, const char *why)
 void
 control_drop(struct control *c, uint64_t client, const char *why)
 {
-	struct client *cl = find(c, client);
+	struct client *cl = control_find(c, client);
 
 	if (cl == NULL || cl->place == PLACE_NONE)
 		return;
 	log_warnx("client %llu (%s, pid %u, uid %u): closed: %s",
 	    (unsigned long long)cl->id, cl->program, cl->pid, cl->uid, why);
-	client_lost(cl, why);
+	control_client_lost(cl, why);
 }
 
 /* One that was refused is nobody's business but ours. */
@@ -873,7 +779,7 @@ control_reap(struct control *c)
 void
 control_mount(struct control *c, uint64_t client)
 {
-	struct client *cl = find(c, client);
+	struct client *cl = control_find(c, client);
 
 	if (cl != NULL && cl->holder.state == HOLDER_NONE)
 		cl->holder.state = HOLDER_MOUNT;
@@ -908,7 +814,7 @@ void
 control_kept(struct control *c, uint64_t client, struct holder_slot *slot,
     const char *why)
 {
-	struct client *cl = find(c, client);
+	struct client *cl = control_find(c, client);
 	struct msg m;
 
 	if (cl == NULL || cl->dead || cl->holder.state != HOLDER_ASKED) {
@@ -922,7 +828,7 @@ control_kept(struct control *c, uint64_t client, struct holder_slot *slot,
 	} else
 		refuse_join(cl, why);
 	/* Unless it went with its join. */
-	cl = find(c, client);
+	cl = control_find(c, client);
 	if (cl != NULL)
 		pause_or_read(cl);
 	control_reap(c);
