@@ -203,7 +203,7 @@ int	 cl_mount_say(struct cl *, const char *line);
 /* It cannot end, and may still write: this node goes out of service, to be fenced. */
 int	 cl_mount_stuck(struct cl *, const char *why);
 
-/* What the daemon shows of the registered mount. */
+/* The state that the daemon shows for the registered mount. */
 struct cl_mount_state {
 	const char	*device;
 	uint64_t	 size, free;	/* bytes */

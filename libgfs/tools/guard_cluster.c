@@ -46,7 +46,7 @@ struct request {
 	uint8_t lvb[CL_LVB_LEN];
 };
 
-/* What the daemon shows of a lock space, and our membership. */
+/* A lock space as the daemon shows it, and our membership. */
 struct space {
 	struct guard *g;
 	char name[CL_NAME_MAX + 1];

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 /* Copyright (c) 2026 The clusterd authors */
 
-/* What the three files of the guard share; guard.c has the rules. */
+/* The state that the guard's three files share; guard.c has the rules. */
 
 #ifndef GFS_GUARD_INT_H
 #define GFS_GUARD_INT_H

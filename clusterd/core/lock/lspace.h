@@ -31,7 +31,7 @@ struct ls_member {
 	uint32_t	 slot;		/* from 1; lowest free at join; kept */
 };
 
-/* Who may join, besides root: as for reading and writing a file. */
+/* A user other than root needs read and write permission to join. */
 struct ls_rights {
 	bool		 set;		/* false: every client may */
 	uint32_t	 uid, gid;
