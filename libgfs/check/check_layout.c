@@ -104,7 +104,8 @@ check_superblock(struct check *c)
 	if (c->error != 0)
 		return;
 	od = sb_decode(sb, b.b, sizeof(b));
-	if (od == OD_OK && strncmp(sb->lockproto, "fsck_", PREFIX) == 0) {
+	if ((od == OD_OK || od == OD_ADDR) &&
+	    strncmp(sb->lockproto, "fsck_", PREFIX) == 0) {
 		memcpy(sb->lockproto, "lock_", PREFIX);
 		c->sb_changed = true;
 		check_found(c, 0,

@@ -249,8 +249,21 @@ find_all(struct check *c)
 struct journal_map {
 	struct check *c;
 	VEC(struct extent) extents;
-	uint64_t blocks;
+	uint64_t blocks; /* before the first hole */
+	bool hole;
+	bool longer;	 /* a log header lies past the end of the file */
+	uint64_t origin; /* of is_log_header(): block number minus position */
 };
+
+static bool
+is_log_header(struct check *c, uint64_t blkno, const uint8_t *p, void *arg)
+{
+	const struct journal_map *m = arg;
+	struct log_header h;
+
+	return lh_decode(&h, p, c->vol.bsize, (uint32_t)(blkno - m->origin)) ==
+	    OD_OK;
+}
 
 static void
 add_extent(struct walk *w, struct walk_ref *ref)
@@ -258,17 +271,80 @@ add_extent(struct walk *w, struct walk_ref *ref)
 	struct journal_map *m = w->arg;
 	struct extent *last =
 	    m->extents.n > 0 ? &m->extents.v[m->extents.n - 1] : NULL;
-	uint64_t len =
-	    MIN(ref->len, (w->di.size >> w->vol->bshift) - m->blocks);
+	uint64_t from = MAX(ref->lblk, w->di.size >> w->vol->bshift);
 
-	if (ref->kind != WALK_DATA || ref->lblk != m->blocks || len == 0)
+	if (ref->kind != WALK_DATA)
 		return;
-	m->blocks += len;
+	m->origin = ref->blkno - ref->lblk;
+	if (!m->longer && from < ref->lblk + ref->len)
+		m->longer =
+		    check_scan(m->c, m->origin + from,
+			ref->lblk + ref->len - from, is_log_header, m) != 0;
+	m->hole |= ref->lblk != m->blocks;
+	if (m->hole)
+		return;
+	m->blocks += ref->len;
 	if (last != NULL && last->blkno + last->len == ref->blkno)
-		last->len += len;
+		last->len += ref->len;
 	else
 		PUSH(m->c, m->extents,
-		    (struct extent){ ref->blkno, len, false });
+		    (struct extent){ ref->blkno, ref->len, false });
+}
+
+static int
+read_journal(const struct journal_map *m, struct journal_file *f, bool replay)
+{
+	f->extents = m->extents.v;
+	f->nextents = m->extents.n;
+	return journal_file_read(f, replay);
+}
+
+/*
+ * Maps a journal; returns false if its length is unknown.  The tree outranks
+ * the size only if the count of blocks confirms it: a lost last pointer leaves
+ * no hole.  Blocks past a possible size belong to the log only if one is a
+ * header, or if the active log wraps and so leads through them.
+ */
+static bool
+map_journal(struct journal_map *m, struct journal_file *f)
+{
+	static const struct walk_ops ops = { .blocks = add_extent };
+	struct walk w = check_walk(m->c, f->inode, &ops, m);
+	uint64_t blocks = w.di.size >> f->bshift;
+	bool whole = !m->hole && w.blocks == w.di.blocks;
+	int error;
+
+	if ((w.damaged & HURT_TREE) != 0 || m->c->error != 0)
+		return false;
+	if (m->longer || blocks > m->blocks || w.di.size < JOURNAL_MIN ||
+	    blocks << f->bshift != w.di.size)
+		return whole;
+	if (whole && blocks < m->blocks) {
+		error = read_journal(m, f, false);
+		if (error != EUCLEAN && check_ok(m->c, error) &&
+		    (f->head.flags & GFS2_LOG_HEAD_UNMOUNT) == 0 &&
+		    f->head.tail > f->head.blkno)
+			return true;
+	}
+	for (; m->blocks > blocks; m->blocks--)
+		if (--m->extents.v[m->extents.n - 1].len == 0)
+			m->extents.n--;
+	return true;
+}
+
+static void
+correct_size(struct check *c, struct sysfile *s, uint64_t size)
+{
+	struct dinode di;
+
+	if (!check_dinode(c, s->num.addr, &di) || di.size == size)
+		return;
+	check_found(c, 0,
+	    "%s: its size is %" PRIu64 " bytes, but its blocks hold %" PRIu64
+	    "; correct it",
+	    s->name, di.size, size);
+	s->size = di.size = size;
+	check_put_dinode(c, &di);
 }
 
 /* The block behind the head shows a later mount, so undo.c must get it. */
@@ -285,26 +361,24 @@ touch_next(struct check *c, const struct journal_map *m, uint64_t lblk)
 }
 
 static enum journal_state
-replay(struct check *c, const struct sysfile *s, unsigned jid)
+replay(struct check *c, struct sysfile *s, unsigned jid)
 {
-	static const struct walk_ops ops = { .blocks = add_extent };
 	struct journal_map m = { .c = c };
 	struct journal_file f = { c->vol.env, c->vol.dev, c->vol.bshift, jid,
 		.inode = s->num.addr };
 	bool dirty;
 	int error = EUCLEAN;
 
-	if ((check_walk(c, s->num.addr, &ops, &m).damaged & HURT_TREE) == 0 &&
-	    m.blocks << c->vol.bshift == s->size && s->size >= JOURNAL_MIN &&
+	if (map_journal(&m, &f) &&
 	    (c->found_before > 0 ||
 		map_find(&c->run->distrusted, s->num.addr) == NULL) &&
-	    c->error == 0) {
-		f.extents = m.extents.v;
-		f.nextents = m.extents.n;
-		error = journal_file_read(&f, true);
-	}
+	    c->error == 0)
+		error = read_journal(&m, &f, true);
 	if (error != EUCLEAN && check_ok(c, error)) {
-		dirty = (f.head.flags & GFS2_LOG_HEAD_UNMOUNT) == 0;
+		correct_size(c, s, m.blocks << c->vol.bshift);
+		/* The replay also puts a clean header behind a frozen one. */
+		dirty = (f.head.flags & GFS2_LOG_HEAD_UNMOUNT) == 0 ||
+		    (f.head.flags & GFS2_LOG_HEAD_FLUSH_FREEZE) != 0;
 		c->run->res->replayed += dirty;
 		if (dirty)
 			check_note(c,

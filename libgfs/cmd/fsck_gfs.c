@@ -148,12 +148,31 @@ restore(struct fsck *f, struct dev *old, bool unmark)
 	return error != 0 ? write_failed(f, error) : FSCK_CLEAN;
 }
 
+static bool
+read_superblock(struct dev *dev, struct sb *sb)
+{
+	uint8_t *p = dev_alloc(DEV_ALIGN);
+	enum od_error e = OD_SHORT;
+
+	if (p != NULL && dev_read(dev, OD_SB_OFFSET, p, DEV_ALIGN) == 0)
+		e = sb_decode(sb, p, DEV_ALIGN);
+	dev_free(p);
+	return e == OD_OK || e == OD_ADDR;
+}
+
+static bool
+blocks_mounts(const struct sb *sb)
+{
+	return strncmp(sb->lockproto, "fsck_", 5) == 0;
+}
+
 static enum status
 undo(struct fsck *f)
 {
 	const struct sb *sb = guard_sb(f->g);
 	enum status status;
 	struct dev *old;
+	struct sb restored;
 	const char *path;
 	int error;
 
@@ -167,6 +186,11 @@ undo(struct fsck *f)
 		return say(f, FSCK_FAILED, "cannot undo %s: %s", path,
 		    undo_strerror(error));
 	status = f->mode == 'n' ? FSCK_CLEAN : restore(f, old, true);
+	if (f->mode != 'n' && status == FSCK_CLEAN &&
+	    read_superblock(old, &restored) && blocks_mounts(&restored))
+		status = say(f, FSCK_DAMAGED,
+		    "the repair is undone, but mounts stay blocked: a tool was "
+		    "interrupted before that repair; run fsck.gfs -y");
 	dev_close(old);
 	if (status != FSCK_CLEAN)
 		return status;
@@ -327,7 +351,7 @@ resume_and_check(struct fsck *f)
 	const char *path;
 	int error;
 
-	if (sb == NULL || strncmp(sb->lockproto, "fsck_", 5) != 0)
+	if (sb == NULL || !blocks_mounts(sb))
 		return check(f, guard_dev(f->g));
 	path = undo_path(f, sb);
 	error = undo_load(path, guard_dev(f->g), &f->old);
@@ -357,22 +381,16 @@ resume_and_check(struct fsck *f)
 
 /* At boot, other nodes may be using a shared volume. */
 static bool
-is_shared(struct env *env, const char *path)
+is_shared(struct env *env, const char *path, struct sb *sb)
 {
-	uint8_t *p = dev_alloc(DEV_ALIGN);
 	struct dev *dev = NULL;
 	struct stat st;
-	enum od_error e;
-	struct sb sb;
-	bool shared = p != NULL && stat(path, &st) == 0 &&
+	bool shared = stat(path, &st) == 0 &&
 	    (S_ISREG(st.st_mode) || S_ISBLK(st.st_mode)) &&
 	    dev_open(env, path, -1, true, &dev) == 0 &&
-	    dev_read(dev, OD_SB_OFFSET, p, DEV_ALIGN) == 0 &&
-	    ((e = sb_decode(&sb, p, DEV_ALIGN)) == OD_OK || e == OD_ADDR) &&
-	    strstr(sb.lockproto, "_dlm") != NULL;
+	    read_superblock(dev, sb) && strstr(sb->lockproto, "_dlm") != NULL;
 
 	dev_close(dev);
-	dev_free(p);
 	return shared;
 }
 
@@ -381,10 +399,18 @@ run(struct tool *tool, void *arg)
 {
 	struct fsck *f = arg;
 	enum status status;
+	struct sb sb;
 
 	f->tool = tool;
-	if (f->mode == 'p' && is_shared(tool->env, f->guard.device))
+	if (f->mode == 'p' && is_shared(tool->env, f->guard.device, &sb)) {
+		/* Another node may be repairing, and the boot must go on. */
+		if (blocks_mounts(&sb))
+			(void)say(f, FSCK_DAMAGED,
+			    "mounts are blocked: a tool is running or was "
+			    "interrupted; if no node runs one, run "
+			    "fsck.gfs -y");
 		return say(f, FSCK_CLEAN, "shared volume, not checked with -p");
+	}
 	if (guard_open(tool, &f->guard, &f->g, f->why, sizeof(f->why)) != 0)
 		return say(f, FSCK_FAILED, "%s", f->why);
 	status = f->undo ? undo(f) : resume_and_check(f);

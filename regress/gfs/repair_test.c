@@ -25,7 +25,8 @@
 
 enum {
 	BSIZE = 1024, /* the root is still linear */
-	FILES = 120
+	FILES = 120,
+	LONG_JOURNAL = 9 * 1024 /* blocks */
 };
 
 static struct dinode
@@ -451,6 +452,101 @@ ATF_TC_BODY(dirty_journal, tc)
 	wreck_judge();
 }
 
+/* Fills journal0 with clean headers; the one at "head" is the newest. */
+static void
+place_head(uint32_t head, uint32_t flags)
+{
+	uint64_t journal = wreck_system("jindex", "journal0");
+	uint64_t first = wreck_block(journal, WALK_DATA, 0);
+	uint32_t n = (uint32_t)(dinode_at(journal).size / BSIZE);
+	uint8_t b[BSIZE];
+
+	for (uint32_t i = 0; i < n; i++) {
+		lh_encode(&(struct log_header){ .seq = i <= head ? n + i : i,
+			      .flags = GFS2_LOG_HEAD_UNMOUNT |
+				  (i == head ? flags : 0),
+			      .tail = i,
+			      .blkno = i },
+		    b, BSIZE, 0);
+		wreck_write(first + i, b);
+	}
+}
+
+/* Like make_dirty(); the log begins behind this block of LONG_JOURNAL. */
+static uint64_t
+make_dirty_at(uint32_t head)
+{
+	wreck.alone = true;
+	wreck.journal_mb = LONG_JOURNAL * BSIZE >> 20;
+	wreck_make(BSIZE, 64, 7);
+	vol_run(move_big, NULL);
+	place_head(head, 0);
+	vol_run(crash, NULL);
+	wreck_reset(DAMAGED);
+	return wreck_system("jindex", "journal0");
+}
+
+static void
+replays_with_size(uint64_t journal, uint64_t size)
+{
+	wreck_reset(DAMAGED);
+	WRECK_DINODE(journal, di_size, size);
+	wreck_repair();
+	ATF_REQUIRE(wreck.res.replayed == 1 && !wreck.res.drastic);
+	wreck_expect("journal0: its size is");
+	ATF_REQUIRE_EQ((uint64_t)LONG_JOURNAL * BSIZE, dinode_at(journal).size);
+	wreck_judge();
+}
+
+ATF_TC_WITHOUT_HEAD(journal_shrunk);
+ATF_TC_BODY(journal_shrunk, tc)
+{
+	uint64_t journal = make_dirty_at(LONG_JOURNAL - 5);
+	uint64_t last = wreck_block(journal, WALK_DATA, LONG_JOURNAL - 1);
+	uint64_t size = (uint64_t)(LONG_JOURNAL - 1) * BSIZE;
+	uint8_t b[BSIZE];
+
+	/* The log wraps within a transaction. */
+	wreck_read(last, b);
+	ATF_REQUIRE(meta_check(b, GFS2_METATYPE_LH) != OD_OK);
+	replays_with_size(journal, 8 << 20);
+	replays_with_size(journal, size);
+
+	/* A block past the end that no log has used is not damage. */
+	place_head(5, 0);
+	wreck_destroy(WRECK_ZERO, last, 1, 0);
+	WRECK_DINODE(journal, di_size, size);
+	ATF_REQUIRE(wreck_check() == 0 && wreck.res.findings == 0);
+}
+
+ATF_TC_WITHOUT_HEAD(journal_grown);
+ATF_TC_BODY(journal_grown, tc)
+{
+	uint64_t journal = make_dirty_at(5);
+	unsigned each = (BSIZE - OD_META_SIZE) / 8;
+
+	replays_with_size(journal, 16 << 20);
+	replays_with_size(journal, (9 << 20) + 1);
+	replays_with_size(journal, 0);
+
+	/* If the last pointer is lost, the size is right and the map is not. */
+	wreck_reset(DAMAGED);
+	wreck_set(wreck_block(journal, WALK_INDIRECT,
+		      (LONG_JOURNAL - 1) / each),
+	    OD_META_SIZE + (LONG_JOURNAL - 1) % each * 8, 8, 0);
+	ATF_REQUIRE(wreck_check() == 0 && wreck.res.lost_journal);
+}
+
+ATF_TC_WITHOUT_HEAD(frozen_journal);
+ATF_TC_BODY(frozen_journal, tc)
+{
+	wreck_make(BSIZE, 64, 7);
+	place_head(5, GFS2_LOG_HEAD_FLUSH_FREEZE);
+	wreck_repair();
+	ATF_REQUIRE(wreck.res.findings == 0 && wreck.res.replayed == 1);
+	ATF_REQUIRE(wreck_check() == 0 && wreck.res.replayed == 0);
+}
+
 static void
 fill_up(void *arg)
 {
@@ -696,6 +792,9 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, not_damage);
 	ATF_TP_ADD_TC(tp, unknown_groups);
 	ATF_TP_ADD_TC(tp, dirty_journal);
+	ATF_TP_ADD_TC(tp, journal_shrunk);
+	ATF_TP_ADD_TC(tp, journal_grown);
+	ATF_TP_ADD_TC(tp, frozen_journal);
 	ATF_TP_ADD_TC(tp, full_volume);
 	ATF_TP_ADD_TC(tp, grown_volume);
 	ATF_TP_ADD_TC(tp, quota);

@@ -139,7 +139,41 @@ superblock_body() {
 	says 8 'it holds swap' -y --table none --alone
 }
 
+# A shared volume, as an interrupted tool leaves it.
+marked() {
+	truncate -s 40M image
+	atf_check "$O/sbin/mkfs.gfs" --socket no-daemon --alone -q -t demo:data -j 1 -J 8 image
+	printf fsck_ | dd of=image bs=1 seek=65632 conv=notrunc status=none
+}
+
+atf_test_case marked_boot
+marked_boot_body() {
+	marked
+	says 0 'a tool is running or was interrupted' -p -q
+}
+
+atf_test_case marked_undo
+marked_undo_body() {
+	marked
+	cp image before
+	says 1 'allow them' -y --alone
+	says 0 'can be undone' --undo -n
+	says 4 'mounts stay blocked' --undo --alone
+	unchanged
+}
+
+atf_test_case marked_rootless
+marked_rootless_body() {
+	marked
+	dd if=/dev/zero of=image bs=1 seek=65624 count=8 conv=notrunc status=none
+	says 1 'does not lead to the root' -y --alone
+	says 0 'no damage' -n
+}
+
 atf_init_test_cases() {
 	atf_add_test_case repair
 	atf_add_test_case superblock
+	atf_add_test_case marked_boot
+	atf_add_test_case marked_undo
+	atf_add_test_case marked_rootless
 }

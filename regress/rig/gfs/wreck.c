@@ -190,9 +190,11 @@ wreck_make(unsigned bsize, unsigned files, unsigned bits)
 	need_program("mkfs.gfs2");
 	sh("rm -f %s && truncate -s 120M %s && mkfs.gfs2 "
 	   "-O -q -K -p lock_nolock "
-	   "-b %u -j 2 -J 8 -r 32 %s",
-	    WRECK_BASE, WRECK_BASE, bsize, WRECK_BASE);
-	pin_journals(WRECK_BASE, vol_seed(0));
+	   "-b %u -j 2 -J %u -r 32 %s",
+	    WRECK_BASE, WRECK_BASE, bsize, MAX(wreck.journal_mb, 8u),
+	    WRECK_BASE);
+	if (wreck.journal_mb == 0)
+		pin_journals(WRECK_BASE, vol_seed(0));
 	vol_run(fill, (unsigned[]){ bsize, files, bits });
 	wreck.rnd.s = vol_seed(0);
 	wreck_reset(WRECK_BASE);

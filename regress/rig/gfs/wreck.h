@@ -30,6 +30,7 @@ struct wreck {
 	struct map	 hit;		/* inodes that have lost a block */
 	bool		 names_hit;	/* files may lose their paths */
 	bool		 alone;		/* spare the time of fsck.gfs2 */
+	unsigned	 journal_mb;	/* 0: 8, with pinned heads */
 	struct rnd	 rnd;
 	int		 fd;		/* of WRECK_IMG */
 	struct check_opts opts;
