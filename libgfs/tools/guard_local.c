@@ -8,6 +8,7 @@
  */
 
 #include <sys/file.h>
+#include <sys/statfs.h>
 
 #include <errno.h>
 #include <fcntl.h>
@@ -30,8 +31,20 @@ same(const struct stat *a, const struct stat *b)
 	return a->st_dev == b->st_dev && a->st_ino == b->st_ino;
 }
 
+/* A mount without a server stays to protect its folder, as in standby. */
+static bool
+is_dead(const struct procfs_mount *m)
+{
+	struct statfs sf;
+
+	return (m->volume & VOLUME_FUSE) != 0 && statfs(m->dir, &sf) == -1 &&
+	    errno == ENOTCONN;
+}
+
+/* held: we have the hold file, so only a mount of the first version can live. */
 static int
-check_mounts(struct guard *g, const struct stat *volume, const char *subject)
+check_mounts(struct guard *g, const struct stat *volume, const char *subject,
+    bool held)
 {
 	struct procfs_mount m = { 0 };
 	struct stat st;
@@ -39,7 +52,8 @@ check_mounts(struct guard *g, const struct stat *volume, const char *subject)
 
 	while (procfs_next_mount(&m))
 		if (error == 0 && m.source[0] == '/' &&
-		    stat(m.source, &st) == 0 && same(volume, &st))
+		    stat(m.source, &st) == 0 && same(volume, &st) &&
+		    !(held && is_dead(&m)))
 			error = guard_say(g, EBUSY,
 			    "%s is mounted on this machine, on %s: unmount it",
 			    subject, m.dir);
@@ -102,12 +116,12 @@ claim(struct guard *g, const char *path, const struct stat *st, bool alias)
 	if (g->nclaims == GUARD_PATHS)
 		return guard_say(g, EBUSY,
 		    "the file has too many loop devices: detach them");
-	error = check_mounts(g, st, subject);
-	if (error == 0)
-		error = take_hold(g, &c->hold, st, subject);
-	if (error != 0)
-		return error;
-	g->nclaims++;
+	error = take_hold(g, &c->hold, st, subject);
+	c->fd = -1;
+	g->nclaims += error == 0;
+	/* The mount table gives the better message. */
+	if (check_mounts(g, st, subject, error == 0) != 0 || error != 0)
+		return EBUSY;
 	for (int i = 1; (c->fd = open_exclusive(path, st)) == -1; i++) {
 		if (errno != EBUSY)
 			return alias ?
