@@ -8,7 +8,7 @@
 
 SRC=@SRC@
 O=@O@
-CLEAN=9d9bd115
+CLEAN=ff61f296
 OLDEST=532
 
 # newer PATTERN: the matching files that are not in the list.
