@@ -818,6 +818,31 @@ ATF_TC_BODY(names, tc)
 	on_volume(named, NULL);
 }
 
+/* dentry_lease.1 */
+static void
+renamed_in_transit(void *arg)
+{
+	struct ginode *dir;
+	uint32_t epoch;
+
+	dirs_up();
+	dir = n.dir[0][0];
+	env_sleep(vol_env(), 200000000); /* longer than any backoff */
+	for (unsigned i = 0; i < 40; i++)
+		lookup(0, 0);
+	epoch = gfs_names_epoch(dir);
+	ATF_REQUIRE(gfs_name_life(dir, epoch) > 0);
+	ATF_REQUIRE_EQ(0, gfs_rename(dir, "name", dir, "other", 0));
+	ATF_CHECK_EQ(0, gfs_name_life(dir, epoch));
+	dirs_down();
+}
+
+ATF_TC_WITHOUT_HEAD(late_name);
+ATF_TC_BODY(late_name, tc)
+{
+	on_volume(renamed_in_transit, NULL);
+}
+
 /*
  * Node 1 repeatedly looks up the names in all directories, and node 0 renames
  * them.  Returns how many renames had to wait.
@@ -922,6 +947,7 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, whole_records);
 	ATF_TP_ADD_TC(tp, few_waits);
 	ATF_TP_ADD_TC(tp, names);
+	ATF_TP_ADD_TC(tp, late_name);
 	ATF_TP_ADD_TC(tp, mappings);
 	ATF_TP_ADD_TC(tp, with_copies);
 	ATF_TP_ADD_TC(tp, late_size);
