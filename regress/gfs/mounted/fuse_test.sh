@@ -455,7 +455,7 @@ once_body() {
 	# Whoever else has it is named, as far as that is known.
 	flock -F image sleep 60 &
 	pid=$!
-	refused2 image 'cannot be claimed.*fsck.gfs'
+	refused2 image 'cannot be claimed.*a tool is working'
 	kill $pid
 	# The tools of the volume and the kernel know of it, too.
 	dev=$(losetup -f --show image) || atf_skip "there is no loop device"
