@@ -335,9 +335,7 @@ handle_client_gone(struct node *n, const struct note *note)
 {
 	struct bus *b = &n->bus;
 
-	/* lspace releases a mount's locks. */
-	if (!note->ok)
-		dlm_note(n->dlm, note, b);
+	dlm_note(n->dlm, note, b);
 	plock_note(n->plock, note, b);
 	lspace_note(n->lspace, note, b);
 	services_note(n, note);

@@ -144,15 +144,22 @@ fill_slot(struct sim *s, unsigned node, const struct sim_client *c,
 	l->own = u == NULL ? NULL : user_lock(u, l->k->lkid);
 	if (l->own == NULL || l->own->op == OP_UNLOCK)
 		return false;
-	d = dlm_of(s, node_index(s, l->own->rsb->master));
-	ls = d == NULL ? NULL : ls_find(d, u->ls->lsid);
-	if (ls == NULL || ls->epoch != u->ls->epoch)
-		return false;
-	l->master = lock_find(ls, l->own->node, l->own->id);
-	l->lsid = ls->lsid;
+	l->lsid = u->ls->lsid;
 	l->client = c->id;
 	l->owner = owner_of(c);
-	return l->master != NULL && l->master->at != AT_COPY;
+	/* The master's first reply, which names it, may be under way. */
+	for (unsigned i = 0; i < s->n; i++) {
+		d = dlm_of(s, (int)i);
+		ls = d == NULL ? NULL : ls_find(d, l->lsid);
+		if (ls == NULL || ls->epoch != u->ls->epoch ||
+		    (l->own->rsb->master != 0 &&
+			l->own->rsb->master != d->self))
+			continue;
+		l->master = lock_find(ls, l->own->node, l->own->id);
+		if (l->master != NULL && l->master->at != AT_COPY)
+			return true;
+	}
+	return false;
 }
 
 /* A grant that the client has not heard of yet is new, too. */

@@ -280,11 +280,15 @@ on_view(struct dlm *d, const struct view *v)
 
 /* The locks go in steps, since there may be very many. */
 static void
-on_client_gone(struct dlm *d, uint64_t client)
+on_client_gone(struct dlm *d, uint64_t client, bool held)
 {
-	struct user *u;
+	struct user *u = user_next(d, client, 0);
 
-	while ((u = user_next(d, client, 0)) != NULL)
+	/* lspace releases these locks later, whatever their owner waits for. */
+	for (; held && u != NULL && u->client == client;
+	     u = RB_NEXT(user_tree, &d->users, u))
+		u->ownerless = true;
+	while (!held && (u = user_next(d, client, 0)) != NULL)
 		proc_user_gone(d, u);
 }
 
@@ -374,7 +378,7 @@ dlm_note(struct dlm *d, const struct note *n, struct bus *b)
 		space_event(d, n->ref);
 		break;
 	case NOTE_CLIENT_GONE:
-		on_client_gone(d, n->client);
+		on_client_gone(d, n->client, n->ok);
 		break;
 	default:
 		break;

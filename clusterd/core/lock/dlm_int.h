@@ -139,6 +139,7 @@ struct user {
 	bool		 purged;	/* gone, and its orphans go, too */
 	bool		 gone;		/* all but orphans is being unlocked */
 	bool		 scanned;	/* ... every lock has been told to */
+	bool		 ownerless;	/* its connection has closed */
 	uint64_t	 owner;		/* of its next requests, or 0 */
 	uint64_t	 scan;		/* next lkid to look at */
 	struct dlm_ls	*ls;

@@ -217,7 +217,9 @@ get_lock(struct dlm *d, struct rbuf *r, uint32_t *seq)
 	if (ls == NULL || !ls_open(ls) || ls->epoch != epoch)
 		return NULL;
 	lk = lock_find(ls, d->self, id);
-	return lk == NULL || lk->user == NULL || lk->user->gone ? NULL : lk;
+	if (lk == NULL || lk->user == NULL)
+		return NULL;
+	return lk->user->gone || lk->user->ownerless ? NULL : lk;
 }
 
 static bool
