@@ -41,7 +41,7 @@ is_dead(const struct procfs_mount *m)
 	    errno == ENOTCONN;
 }
 
-/* held: we have the hold file, so only a mount of the first version can live. */
+/* held: we have the hold file, which mounts of the first version ignore. */
 static int
 check_mounts(struct guard *g, const struct stat *volume, const char *subject,
     bool held)
