@@ -42,6 +42,8 @@ void	 gfs_ending(struct gfs *);
 
 /* For glock.c, while the mount is stranded: fails this glock's waiters. */
 void	 shutdown_refuse(struct glock *);
+/* For mount.c, before the background fibers stop: shutdown.5. */
+void	 shutdown_await_recovery(struct gfs *);
 /*
  * For mount.c, after the log has stopped.  If the journal is clean, applies
  * shutdown.1, then waits for quorum or shutdown.4.

@@ -889,6 +889,7 @@ gfs_unmount(struct gfs *fs)
 
 	gfs_ending(fs);
 	scrub_leave(fs, 0);
+	shutdown_await_recovery(fs);
 	error = stop(fs);
 	shutdown_leave(fs, error == 0);
 	tear_down(fs);

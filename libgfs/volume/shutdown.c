@@ -20,6 +20,9 @@
  *     volume is as consistent as after a crash at that point.
  * shutdown.4  A stranded mount with a clean journal exits without releasing its
  *     locks.  The other nodes free them once its process is gone.
+ * shutdown.5  An unmount first waits for a running recovery, for at most
+ *     BLOCKED_US.  Only then can it add its own and the failed node's changes
+ *     to the statfs and quota files; fsck.gfs2 reports changes that remain.
  */
 
 #include <errno.h>
@@ -249,6 +252,17 @@ gfs_ending(struct gfs *fs)
 	e->begun = true;
 	e->had_quorum = e->had_locks = env_now(fs->env);
 	e->watching = env_spawn(fs->env, watch, fs, "ending") != NULL;
+}
+
+void
+shutdown_await_recovery(struct gfs *fs)
+{
+	uint64_t deadline = env_now(fs->env) + BLOCKED_US;
+
+	while (fs->log != NULL && fs->recovering && !fs->withdrawn &&
+	    !fs->ending.stranded && !gfs_inquorate(fs) &&
+	    env_now(fs->env) < deadline)
+		env_sleep(fs->env, POLL_US);
 }
 
 void

@@ -3,7 +3,8 @@
 
 /*
  * Tests that an unmount stops the background fibers and cleans its journal
- * while a recovery is blocked, also after those fibers have run transactions.
+ * while a recovery is blocked, also after those fibers have run transactions,
+ * and that it leaves exact counters if the recovery is only slow.
  */
 
 #include "libgfs/inode/rgrp.h"
@@ -77,8 +78,23 @@ after_orphan_scan_body(void)
 }
 PAIR_CASE(after_orphan_scan)
 
+/* pair_run() ends with fsck.gfs2, which compares the statfs master file. */
+static void
+slow_replay_body(void)
+{
+	gfs_iput(pair_file(pair.root[0], "ours", PAIR_MAX, 1));
+	block_recovery();
+	ATF_REQUIRE(env_spawn(vol_env(), unmount, NULL, "unmount") != NULL);
+	env_sleep(vol_env(), MINUTE_US / 6);
+	pair_deliver();
+	env_sleep(vol_env(), MINUTE_US);
+	ATF_REQUIRE_MSG(pair.fs[0] == NULL, "the unmount has not finished");
+}
+PAIR_CASE(slow_replay)
+
 ATF_TP_ADD_TCS(tp)
 {
+	ATF_TP_ADD_TC(tp, slow_replay);
 	ATF_TP_ADD_TC(tp, after_statfs_sync);
 	ATF_TP_ADD_TC(tp, after_orphan_scan);
 	return atf_no_error();
