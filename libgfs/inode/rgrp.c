@@ -460,13 +460,13 @@ rgrp_instantiate(struct glock *gl)
 }
 
 int
-rgrp_lock(struct rgrp *rg, enum glock_state state, unsigned flags,
-    struct gholder *gh)
+rgrp_lock_until(struct rgrp *rg, enum glock_state state, unsigned flags,
+    uint64_t deadline, struct gholder *gh)
 {
 	int error;
 
 	gholder_init(gh);
-	error = glock_acquire(rg->gl, state, flags, gh);
+	error = glock_acquire_until(rg->gl, state, flags, deadline, gh);
 	if (error != 0)
 		return error;
 	if (!rg->loaded)
@@ -474,6 +474,13 @@ rgrp_lock(struct rgrp *rg, enum glock_state state, unsigned flags,
 	if (error != 0)
 		glock_release(gh);
 	return error;
+}
+
+int
+rgrp_lock(struct rgrp *rg, enum glock_state state, unsigned flags,
+    struct gholder *gh)
+{
+	return rgrp_lock_until(rg, state, flags, UINT64_MAX, gh);
 }
 
 /* For handles and orphans, which say nothing about their block today. */

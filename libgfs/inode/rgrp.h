@@ -93,6 +93,8 @@ int	 rgrp_fresh(struct gfs *);
 /* The lock, with everything loaded. */
 int	 rgrp_lock(struct rgrp *, enum glock_state, unsigned flags,
 	    struct gholder *);
+int	 rgrp_lock_until(struct rgrp *, enum glock_state, unsigned flags,
+	    uint64_t deadline, struct gholder *);
 /*
  * The flags for a walk over all rgrps.  If this node kept their locks and were
  * lost, no other node could allocate before its fence.

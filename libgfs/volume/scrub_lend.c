@@ -245,9 +245,10 @@ watch(struct gfs *fs, struct scrub_call *c)
 	rg = rgrp_of(fs, c->number[0]);
 	if (error != 0 || rg == NULL)
 		return error;
-	error = rgrp_lock(rg, start ? GLS_EX : GLS_SH, 0, &gh);
+	error = rgrp_lock_until(rg, start ? GLS_EX : GLS_SH, 0,
+	    env_now(fs->env) + WAIT_US, &gh);
 	if (error != 0)
-		return error == EUCLEAN ? 0 : error;
+		return error == EUCLEAN || error == ETIMEDOUT ? 0 : error;
 	i = (uint32_t)(c->number[0] - rg->ri.data0);
 	bi = rgrp_bits_of(rg, i);
 	if (start)

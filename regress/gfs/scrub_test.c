@@ -652,6 +652,36 @@ queued_body(void)
 PAIR_CASE(queued)
 
 static void
+deliver_late(void *arg)
+{
+	env_sleep(vol_env(), 30 * SECOND_US);
+	pair_deliver();
+	running = false;
+}
+
+/* S4: a mount that hangs with the group leaves its block undecided. */
+static void
+watch_times_out_body(void)
+{
+	struct scrub_call c = { .op = SCRUB_BEGIN };
+
+	populate();
+	ATF_REQUIRE_EQ(0, rgrp_fresh(pair.fs[0]));
+	ATF_REQUIRE_EQ(0, scrub_serve(pair.fs[0], 1, &c));
+	pair_delay(GL_RGRP, rgrp_of(pair.fs[0], files[LATE]->addr)->ri.addr);
+	running = env_spawn(vol_env(), deliver_late, NULL, "late") != NULL;
+	c = (struct scrub_call){ SCRUB_WATCH, 1,
+		.number = { files[LATE]->addr } };
+	ATF_REQUIRE_EQ(0, scrub_serve(pair.fs[0], 1, &c));
+	ATF_REQUIRE_MSG(running, "the call has waited for the lock");
+	ATF_REQUIRE_EQ(WATCH_UNKNOWN, c.result);
+	while (running)
+		env_sleep(vol_env(), SECOND_US);
+	finish();
+}
+PAIR_CASE(watch_times_out)
+
+static void
 grow_under_the_pass(const struct scrub_call *c)
 {
 	const uint64_t size = 64 << 20;
@@ -749,6 +779,7 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, watch_leaves);
 	ATF_TP_ADD_TC(tp, frozen);
 	ATF_TP_ADD_TC(tp, queued);
+	ATF_TP_ADD_TC(tp, watch_times_out);
 	ATF_TP_ADD_TC(tp, growing);
 	ATF_TP_ADD_TC(tp, new_journal);
 	ATF_TP_ADD_TC(tp, throttled);
