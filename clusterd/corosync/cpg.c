@@ -15,6 +15,9 @@
  * cpg.3  No list has more entries than the arrays of libcpg.
  * cpg.4  The parts of a message add up to its length: the receivers' libcpg
  *        copies them without a check.
+ * cpg.5  A split message reaches all members or none.  A change of the group
+ *        after its first part discards the rest, on all nodes alike.  So the
+ *        reply to the last part waits for that part's delivery.
  */
 
 #include <errno.h>
@@ -69,7 +72,14 @@ struct membership {
 	/* Of a message that libcpg has split: */
 	uint32_t whole, missing; /* bytes */
 	bool part_flying;
-	bool interrupted; /* the group has changed since the first part */
+	bool last_sent; /* and its request is held */
+	bool delivered; /* the latest part */
+};
+
+/* cpg.5: a split message whose group is unchanged since its first part. */
+struct assembly {
+	LIST_ENTRY(assembly) entry;
+	struct ring_member from;
 };
 
 struct cpg_iterator {
@@ -80,6 +90,7 @@ struct cpg_iterator {
 };
 
 static LIST_HEAD(, membership) memberships;
+static LIST_HEAD(, assembly) assemblies;
 
 static bool
 get_name(const struct wire_name *from, struct ring_name *to)
@@ -179,6 +190,40 @@ membership_free(struct membership *m)
 	free(m);
 }
 
+/* cpg.5.  A NULL group stands for all groups. */
+static void
+discard_assemblies(const struct ring_name *group)
+{
+	struct assembly *a, *next;
+
+	LIST_FOREACH_SAFE(a, &assemblies, entry, next) {
+		if (group != NULL && ring_name_cmp(&a->from.group, group) != 0)
+			continue;
+		LIST_REMOVE(a, entry);
+		free(a);
+	}
+}
+
+/* cpg.5.  Returns false if the part is discarded. */
+static bool
+assemble(const struct ring_message *msg)
+{
+	struct assembly *a;
+
+	LIST_FOREACH(a, &assemblies, entry)
+		if (a->from.node == msg->from.node &&
+		    a->from.pid == msg->from.pid &&
+		    ring_name_cmp(&a->from.group, &msg->from.group) == 0)
+			return true;
+	if (msg->part != PART_FIRST)
+		return false;
+	a = malloc(sizeof(*a));
+	ASSERT(a != NULL);
+	a->from = msg->from;
+	LIST_INSERT_HEAD(&assemblies, a, entry);
+	return true;
+}
+
 static void
 send_change(const struct ring_member *changed, unsigned n, enum ring_reason why)
 {
@@ -203,7 +248,6 @@ send_change(const struct ring_member *changed, unsigned n, enum ring_reason why)
 	LIST_FOREACH(m, &memberships, entry) {
 		if (!receives(m, &changed->group))
 			continue;
-		m->interrupted = true;
 		send_event(m->client, EVENT_CHANGE, &e, sizeof(e), lists,
 		    (e.members + n) * sizeof(lists[0]));
 		if (m->wants_ring)
@@ -222,6 +266,7 @@ cpg_changed(void *arg, const struct ring_member *changed, unsigned n,
 		own = find(&changed->group, changed->pid);
 	if (own != NULL && why == RING_JOINED && own->state == JOINING)
 		own->state = JOINED;
+	discard_assemblies(&changed->group);
 	send_change(changed, n, why);
 	if (own == NULL)
 		return;
@@ -241,9 +286,11 @@ cpg_message(void *arg, const struct ring_message *msg)
 		uint32_t fields[5][2];
 	} e;
 	unsigned n = 0;
+	bool delivered;
 
 	if (msg->len > MESSAGE_MAX)
 		return;
+	delivered = msg->part == 0 || assemble(msg);
 	CLEAR(e);
 	put_name(&e.group, &msg->from.group);
 	if (msg->part != 0)
@@ -254,7 +301,7 @@ cpg_message(void *arg, const struct ring_message *msg)
 	if (msg->part != 0)
 		e.fields[n++][0] = msg->part;
 	LIST_FOREACH(m, &memberships, entry)
-		if (receives(m, &msg->from.group))
+		if (delivered && receives(m, &msg->from.group))
 			send_event(m->client,
 			    msg->part != 0 ? EVENT_PART : EVENT_MESSAGE, &e,
 			    offsetof(struct message_event, fields) +
@@ -264,7 +311,7 @@ cpg_message(void *arg, const struct ring_message *msg)
 	    (m = find(&msg->from.group, msg->from.pid)) == NULL)
 		return;
 	m->part_flying = false;
-	m->interrupted &= msg->part != PART_FIRST;
+	m->delivered = delivered;
 	channel_retry();
 }
 
@@ -398,13 +445,16 @@ send_part(struct client *c, struct rbuf *r)
 		return CS_ERR_NOT_EXIST;
 	if (m->part_flying)
 		return REPLY_HOLD;
+	if (m->last_sent) { /* cpg.5 */
+		m->last_sent = false;
+		return m->delivered ? CS_OK : CS_ERR_INTERRUPT;
+	}
 	missing = q.part == PART_FIRST ? q.whole : m->missing;
 	if (q.part < PART_FIRST || q.part > PART_LAST || missing == 0 ||
 	    q.len > missing || (q.part == PART_LAST) != (q.len == missing) ||
 	    (q.part != PART_FIRST && q.whole != m->whole)) /* cpg.4 */
 		return CS_ERR_INVALID_PARAM;
-	/* A new member lacks the earlier parts. */
-	if (q.part != PART_FIRST && m->interrupted)
+	if (q.part != PART_FIRST && !m->delivered)
 		return CS_ERR_INTERRUPT;
 	msg = (struct ring_message){ .part = (uint8_t)q.part,
 		.whole = q.whole,
@@ -414,7 +464,8 @@ send_part(struct client *c, struct rbuf *r)
 	m->whole = q.whole;
 	m->missing = missing - q.len;
 	m->part_flying = true;
-	return CS_OK;
+	m->last_sent = q.part == PART_LAST;
+	return m->last_sent ? REPLY_HOLD : CS_OK;
 }
 
 static enum cs_error
@@ -510,6 +561,7 @@ cpg_free(void)
 
 	LIST_FOREACH_SAFE(m, &memberships, entry, next)
 		membership_free(m);
+	discard_assemblies(NULL);
 }
 
 /* 9 to 11 are the zero-copy calls, which map a file of the client. */

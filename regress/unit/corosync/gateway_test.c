@@ -641,6 +641,40 @@ ATF_TC_BODY(during_a_change, tc)
 	expect_numbered(second, sent);
 }
 
+/* The join is ordered after the first part, and before the last one. */
+ATF_TC_WITHOUT_HEAD(join_between_parts);
+ATF_TC_BODY(join_between_parts, tc)
+{
+	qb_ipcc_connection_t *sender, *joiner;
+
+	start();
+	sender = member(1);
+	ATF_REQUIRE_EQ(OK, send_part(sender, 1, 4, 10));
+	expect_event(sender, 17);
+	begin_change();
+	joiner = client("cpg");
+	ATF_REQUIRE_EQ(OK, join(joiner, 2));
+	begin(12);
+	put32(8, 62);
+	put32(32, 10);
+	put32(40, 6);
+	put32(48, 3);
+	ATF_REQUIRE(qb_ipcc_send(sender, out, 62) > 0);
+	ATF_REQUIRE_EQ(OK, call32(joiner, 4, 0));
+	msgchan_close(&engine);
+	ATF_REQUIRE_EQ(INTERRUPT, reply(sender));
+
+	/* No member gets the last part. */
+	ATF_REQUIRE(send_numbered(sender, 7, 4) > 0);
+	do {
+		ATF_REQUIRE(
+		    qb_ipcc_event_recv(sender, in, sizeof(in), WAIT_MS) > 0);
+		ATF_REQUIRE(get32(0) != 17);
+	} while (get32(0) != 5);
+	ATF_REQUIRE_EQ(OK, send_part(sender, 1, 4, 10));
+	ATF_REQUIRE_EQ(OK, send_part(sender, 3, 6, 10));
+}
+
 ATF_TC_WITHOUT_HEAD(veto);
 ATF_TC_BODY(veto, tc)
 {
@@ -689,6 +723,7 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, slow_reader);
 	ATF_TP_ADD_TC(tp, many_slow_readers);
 	ATF_TP_ADD_TC(tp, during_a_change);
+	ATF_TP_ADD_TC(tp, join_between_parts);
 	ATF_TP_ADD_TC(tp, veto);
 	ATF_TP_ADD_TC(tp, socket_in_use);
 	return atf_no_error();
