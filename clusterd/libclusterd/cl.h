@@ -25,6 +25,7 @@ struct cl_lock {
 	bool			 busy;		/* a request is in flight */
 	bool			 unlocking;	/* ... which is an unlock */
 	bool			 granted;	/* it has been */
+	bool			 adopting;	/* the request is for an orphan */
 	bool			 timed_out;	/* the request in flight */
 	bool			 abandoned;	/* ... was its first: no more callbacks */
 	uint64_t		 deadline;	/* of that request, us; or 0 */

@@ -231,6 +231,7 @@ cl_lock(struct cl_lockspace *ls, const void *name, size_t namelen,
 	l->bast = bast;
 	l->arg = arg;
 	l->busy = true;
+	l->adopting = (flags & CL_LKF_ORPHAN) != 0;
 	/* The numbers wrap after 2^32 locks; one may still be in use. */
 	do
 		l->lkid = ++ls->next_lkid;
@@ -347,7 +348,7 @@ got_ast(struct cl_lockspace *ls, struct rbuf *r)
 	if (l->timed_out && ast.status == ECANCELED)
 		ast.status = ETIMEDOUT;
 	cl_timeout_stop(l);
-	l->busy = l->unlocking = l->timed_out = false;
+	l->busy = l->unlocking = l->adopting = l->timed_out = false;
 	l->granted = true;
 	if (ast.unlocked) {
 		/* The callback may make a new lock, not use this one. */

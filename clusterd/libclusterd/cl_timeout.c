@@ -6,6 +6,8 @@
  * needs the master, which may be lost, so a new lock ends at once for the
  * program and is unlocked in the background.  A conversion is cancelled and
  * waits for the answer, because only the master knows which mode the lock has.
+ * An adoption never times out: the unlock would free the orphan, while the
+ * program believes that the orphan still exists.
  */
 
 #include <sys/epoll.h>
@@ -89,6 +91,8 @@ cl_lock_timeout(struct cl_lock *l, uint64_t us)
 		return ENOTCONN;
 	if (!l->busy || l->unlocking)
 		return EINVAL;
+	if (l->adopting)
+		return 0;
 	error = t->timer == -1 ? open_timer(cl) : 0;
 	if (error != 0)
 		return error;

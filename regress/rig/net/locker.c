@@ -7,7 +7,8 @@
  *
  *   open,LOCKSPACE,FLAGS[,MODE]	k keep, x exclusive, e existing; octal
  *   lock,NAME,MODE,FLAGS[,MS]		p persistent, o orphan, n no queue,
- *					s say "sent"; a time-out
+ *					s say "sent", d dispatch once after
+ *					the timeout of MS
  *   convert,-,MODE,FLAGS[,MS]		of the last lock
  *   release,LOCKSPACE,FLAGS		f force
  *   purge,LOCKSPACE,PID
@@ -126,6 +127,11 @@ request(char *const *f)
 		puts("sent");
 	if (error == 0 && f[4][0] != '\0')
 		error = cl_lock_timeout(lock, strtoull(f[4], NULL, 10) * 1000);
+	if (error == 0 && strchr(f[3], 'd') != NULL) {
+		(void)poll(NULL, 0, (int)strtol(f[4], NULL, 10) + 1);
+		error = cl_dispatch(cl);
+		puts("dispatched");
+	}
 	return error;
 }
 
