@@ -40,6 +40,7 @@ struct lock {
 	char lost[33];		 /* it waits for this node's fence, or "" */
 	uint64_t inode, start, end, pid, client, since;
 	uint64_t file; /* the inode, also of a mount's lock; or UNKNOWN */
+	bool orphan;   /* pid has left it */
 	/* From name_program(). */
 	bool named;
 	char command[32], path[TEXT], open_in[TEXT];
@@ -208,7 +209,13 @@ lock_of(struct site *at, const struct cl_field *f, unsigned n)
 		.pid = number(f, n, "pid"),
 		.client = number(f, n, "client"),
 		.since = number(f, n, "since_us") };
+	static const char orphan[] = "orphan of ";
+	const char *persistent = field_str(f, n, "persistent");
 
+	if (strncmp(persistent, orphan, strlen(orphan)) == 0) {
+		l.orphan = l.named = true;
+		l.pid = strtoull(persistent + strlen(orphan), NULL, 10);
+	}
 	strlcpy(l.space, field_str(f, n, "lockspace"), sizeof(l.space));
 	strlcpy(l.lost, field_str(f, n, "waits_for"), sizeof(l.lost));
 	if (l.inode == UNKNOWN) {
@@ -525,7 +532,10 @@ in_the_way(const struct lock *h, const struct lock *w, enum cause cause)
 static void
 format_program(char *text, size_t size, const struct lock *l)
 {
-	if (l->command[0] != '\0')
+	if (l->orphan)
+		snprintf(text, size, "an orphan of pid %llu on %s",
+		    (unsigned long long)l->pid, l->site->name);
+	else if (l->command[0] != '\0')
 		snprintf(text, size, "%s (pid %llu) on %s", l->command,
 		    (unsigned long long)l->pid, l->site->name);
 	else if (l->pid != UNKNOWN)
@@ -588,6 +598,9 @@ print_lock_line(const struct survey *s, const struct lock *l, bool waiter,
 		holds ? "holds" :
 			"is ahead in the queue for",
 	    what, since);
+	if (l->orphan)
+		text_line(s->out, "    to free it, on %s: purge %s %llu",
+		    l->site->name, l->space, (unsigned long long)l->pid);
 	if (l->open_in[0] != '\0')
 		text_line(s->out, "    %son %s the file is open in: %s",
 		    l->inode == UNKNOWN ?
@@ -604,8 +617,9 @@ add_pair(struct survey *s, const struct lock *w, const struct lock *h,
 	static const struct lock no_holder = { .pid = UNKNOWN,
 		.since = UNKNOWN };
 	const struct lock *o = h == NULL ? &no_holder : h;
-	const struct cl_field f[] = { text_cell("lockspace", w->space),
-		text_cell("call", w->call), text_cell("resource", w->resource),
+	const struct cl_field f[] = {
+		text_cell("lockspace", w->space), text_cell("call", w->call),
+		text_cell("resource", w->resource),
 		number_cell("inode", w->file), text_cell("path", path),
 		text_cell("waiter_node", w->site->name),
 		number_cell("waiter_pid", w->pid),
@@ -619,7 +633,9 @@ add_pair(struct survey *s, const struct lock *w, const struct lock *h,
 		number_cell("holder_since_us", o->since),
 		text_cell("open_in", o->open_in),
 		text_cell("waits_for", w->lost),
-		text_cell("waiter_open_in", w->open_in) };
+		text_cell("waiter_open_in", w->open_in),
+		{ .name = "holder_orphan", .type = CL_F_BOOL, .num = o->orphan }
+	};
 
 	(void)table_row(s->waits, f, NITEMS(f));
 }

@@ -89,6 +89,9 @@ adopted_body() {
 	# The adopter hears of a request that came while the lock was an orphan.
 	behind waiter beta open,vg lock,lv,PR
 	shows beta locks 'any(.requested == "PR")'
+	atf_check -o match:"an orphan of pid $pid on alpha holds lv " -o match:"on alpha: purge vg $pid\$" \
+	    "$L" sh gamma -- "$CS" locks --waiting
+	shows gamma "locks --waiting" ".[0] | .holder_orphan and .holder_pid == $pid"
 	gives "ok EAGAIN ENOENT ok ok" alpha open,vg,e lock,lv,PR,o lock,none,EX,o lock,lv,EX,op bast
 	atf_check -o inline:'ok\n' cat waiter
 	# Without the flag an adopted lock ends with its program.
@@ -143,6 +146,18 @@ overtaken_body() {
 	said adopter "ok ok ok ok sent"
 	signals alpha CONT engine
 	said adopter "ok ok ok ok sent ok"
+
+	# An adoption that timed out would unlock the orphan.
+	gives "ok ok" alpha open,vg lock,slow,EX,p
+	behind late alpha open,vg "await,$PWD/now" lock,slow,EX,opsd,0
+	said late ok
+	signals alpha STOP engine
+	touch now
+	said late "ok ok sent dispatched"
+	signals alpha CONT engine
+	said late "ok ok sent dispatched ok"
+	gives "ok EAGAIN" alpha open,vg lock,slow,EX,n
+	gives ok alpha purge,vg,0
 
 	# shellcheck disable=SC2046
 	atf_check -o ignore "$L" sh alpha -- "$LOCKER" $SOCKET open,vg,k $(seq -f lock,%g,EX,p 2500)
