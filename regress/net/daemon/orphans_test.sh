@@ -208,6 +208,36 @@ bound_body() {
 }
 bound_cleanup() { cleanup; }
 
+atf_test_case stops cleanup
+stops_head() {
+	atf_set descr "an orphan survives a reload, and node leave and cluster stop wait for its purge"
+	needs 180
+}
+stops_body() {
+	begins
+	gives "ok ok" gamma open,vg lock,lv,EX,p
+	echo "log: {level: debug}" >>"$D/cluster.yaml"
+	atf_check -o ignore "$L" sh alpha -- "$CS" reload
+	gives "ok EAGAIN" beta open,vg lock,lv,EX,n
+
+	cs alpha "node gamma leave" --yes >leave 2>&1 &
+	says gamma "waiting for the persistent locks in vg"
+	gives "ok EAGAIN" beta open,vg lock,lv,EX,n
+	atf_check -o match:'^1 orphan purged' "$L" sh gamma -- "$CS" --yes purge vg
+	says gamma "engine: ended: left the cluster"
+	wait $! || atf_fail "node leave: $(cat leave)"
+
+	gives "ok ok" beta open,vg lock,lv,EX,p
+	cs alpha "cluster stop" --yes >stop 2>&1 &
+	says beta "waiting for the persistent locks in vg"
+	shows beta locks 'any(.granted == "EX")'
+	atf_check -o ignore "$L" sh alpha -- pgrep -f '^clusterd: engine'
+	atf_check -o match:'^1 orphan purged' "$L" sh beta -- "$CS" --yes purge vg
+	wait $! || atf_fail "cluster stop: $(cat stop)"
+	atf_check -s exit:1 grep -q 'machine is restarted' "$D"/*/log
+}
+stops_cleanup() { cleanup; }
+
 atf_test_case kept cleanup
 kept_head() {
 	atf_set descr "a kept lockspace lasts until its release; rights hold on all nodes; requests time out"
@@ -256,5 +286,6 @@ atf_init_test_cases() {
 	atf_add_test_case adopted
 	atf_add_test_case overtaken
 	atf_add_test_case bound
+	atf_add_test_case stops
 	atf_add_test_case kept
 }

@@ -104,6 +104,32 @@ mounted_body() {
 }
 mounted_cleanup() { lab_and_copies; }
 
+atf_test_case repair cleanup
+repair_head() { needs 240 mkfs.gfs2 fsck.gfs2 losetup; }
+repair_body() {
+	start guard-repair -n 2 --fencing manual
+	atf_check -o ignore -e ignore "$L" mount alpha
+	atf_check "$L" sh alpha -- sh -c 'cd /srv/data && echo kept >kept && : >lost'
+	inode=$(on alpha stat -c %i /srv/data/lost) || atf_fail "no inode"
+	atf_check -e ignore "$L" umount alpha
+	atf_check dd if=/dev/zero of="$V" bs=4096 seek="$inode" count=1 \
+	    oflag=direct status=none
+	# The cluster vouches for the volume, so the repair needs no --alone.
+	for step in '1 -y --lose' '0 --undo' '4 -n' '1 -y --lose'; do
+		# shellcheck disable=SC2086
+		atf_check -s "exit:${step%% *}" -o ignore "$L" sh beta -- \
+		    "$O/sbin/fsck.gfs" --undo-file "$PWD/undo" ${step#* } "$V"
+	done
+	atf_check -o ignore -e ignore fsck.gfs2 -n "$V"
+	for node in alpha beta; do
+		atf_check -o ignore -e ignore "$L" mount $node
+		atf_check -o inline:'kept\n' "$L" sh $node -- sh -c 'cat /srv/data/*'
+	done
+	atf_check -s exit:8 -o ignore -e match:'in use on alpha|mounted on this machine' \
+	    "$L" sh beta -- "$O/sbin/fsck.gfs" --undo-file "$PWD/undo" --undo "$V"
+}
+repair_cleanup() { cleanup; }
+
 atf_test_case hidden cleanup
 hidden_head() { needs 400 mkfs.gfs2 losetup; }
 hidden_body() {
@@ -267,7 +293,7 @@ second_body() { earlier second; }
 second_cleanup() { cleanup; }
 
 atf_init_test_cases() {
-	for name in mounted hidden lost stranger first second; do
+	for name in mounted repair hidden lost stranger first second; do
 		atf_add_test_case $name
 	done
 }
