@@ -32,9 +32,15 @@ holders() {
 	find /proc/[0-9]*/fd -lname "$PWD/image" 2>/dev/null | cut -d / -f 3 | sort -nu
 }
 
+# A mount closes its lock file after the image; the tools refuse until then.
+in_use() {
+	lockfile=/run/mount.gfs/$(stat -c %Hd:%Ld-%i image)
+	find /proc/[0-9]*/fd -lname "$PWD/image" -o -lname "$lockfile" 2>/dev/null | grep -q .
+}
+
 wait_free() {
 	i=0
-	while [ -n "$(holders)" ]; do
+	while in_use; do
 		i=$((i + 1))
 		# Detaches the copies in namespaces that other tests have made.
 		[ $i -ne 20 ] || { rmdir mnt 2>/dev/null && mkdir mnt; } || :

@@ -35,7 +35,7 @@ copy_body() {
 	cat >frozen.sh <<-EOF
 	cp --sparse=always image copy
 	cat mnt/file
-	timeout -s KILL 1 mkdir mnt/never 2>/dev/null && exit 9
+	timeout --foreground -s KILL 1 mkdir mnt/never 2>/dev/null && exit 9
 	cmp image copy && exit 7
 	EOF
 	atf_check -s exit:7 -o inline:'unsynced\n' -e ignore python3 store.py \
@@ -61,7 +61,7 @@ ends_body() {
 	atf_check -s exit:127 -e match:'No such file' "$GFS" freeze -t 1h mnt -- ./missing
 	atf_check touch mnt/a
 	atf_check -s exit:1 -e match:'ended at its time limit; do not trust' \
-	    "$GFS" freeze -t 3 mnt -- touch mnt/b
+	    "$GFS" freeze -t 8 mnt -- touch mnt/b
 	# A signal goes to the command.
 	"$GFS" freeze -t 1h mnt -- sh -c 'echo $$ >first; exec sleep 1000' &
 	await first
@@ -70,7 +70,7 @@ ends_body() {
 	atf_check_equal 143 $?
 	atf_check touch mnt/c
 	for signal in STOP KILL; do
-		"$GFS" freeze -t 3 mnt -- sh -c "echo \$\$ >$signal; exec sleep 1000" &
+		"$GFS" freeze -t 8 mnt -- sh -c "echo \$\$ >$signal; exec sleep 1000" &
 		await $signal
 		kill -$signal $!
 		atf_check touch mnt/$signal

@@ -453,8 +453,10 @@ once_body() {
 	atf_check umount -i mnt
 	wait_unlocked
 	# Whoever else has it is named, as far as that is known.
-	flock -F image sleep 60 &
+	mkfifo locked
+	flock -F image sh -c ': >locked; exec sleep 60' &
 	pid=$!
+	cat locked
 	refused2 image 'cannot be claimed.*a tool is working'
 	kill $pid
 	# The tools of the volume and the kernel know of it, too.

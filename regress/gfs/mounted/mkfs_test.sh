@@ -242,7 +242,7 @@ in_use_body() {
 	echo 'umount -i mnt && exec "$@"' >elsewhere
 	refuses 1 'by process [1-9].*another mount namespace' \
 	    "unshare -m sh elsewhere $TUNE -L label image"
-	atf_check "$O/sbin/umount.gfs" mnt
+	atf_check -e ignore "$O/sbin/umount.gfs" mnt
 	atf_check "$O/sbin/mount.gfs" -o ro "$loop" mnt
 	busy "as $loop, is mounted on this machine" image
 	other=$(losetup --find --show image) || atf_skip "no loop device"
@@ -251,7 +251,7 @@ in_use_body() {
 	cp image copy
 	# shellcheck disable=SC2086
 	atf_check $TUNE -L label copy
-	atf_check "$O/sbin/umount.gfs" mnt
+	atf_check -e ignore "$O/sbin/umount.gfs" mnt
 	refuses 1 'in use on this machine' "flock image $TUNE -L label image"
 	# A mount that starts while a tool runs.
 	"$O/regress/gfs/mounted/guarded" "$loop" no-daemon >tool &

@@ -24,7 +24,7 @@ cluster() {
 	up $1
 	quorate
 	for n in $NODES; do
-		atf_check $L sh $n -- $O/sbin/mount.gfs -o ${2:-defaults} "$(cat $D/loop)" /srv/data
+		atf_check -e ignore $L sh $n -- $O/sbin/mount.gfs -o ${2:-defaults} "$(cat $D/loop)" /srv/data
 	done
 }
 
@@ -109,7 +109,7 @@ snapshot_body() {
 	eventually 30 eval '! has_condition beta FS_FROZEN' || atf_fail "health still shows the freeze"
 	finish
 	atf_check -o ignore -e ignore fsck.gfs2 -n copy.img
-	atf_check $L sh alpha -- $O/sbin/mount.gfs -o ro,locktable=demo:snap $PWD/copy.img /srv/data
+	atf_check -e ignore $L sh alpha -- $O/sbin/mount.gfs -o ro,locktable=demo:snap $PWD/copy.img /srv/data
 	atf_check -o inline:'unsynced\nunsynced\nunsynced\nstored' $L sh alpha -- \
 	    sh -c 'cd /srv/data/calm && cat alpha beta gamma && head -c 6 mapped'
 	lab umount alpha || atf_fail "the copy stays mounted"

@@ -256,8 +256,11 @@ not_wanted_body() {
 	lab boot alpha
 	eventually 20 lab sh alpha -- $CS -c status >/dev/null ||
 	    atf_fail "alpha does not answer"
-	atf_check -s exit:124 -e match:'still waiting' $L sh alpha -- timeout -s INT 7 \
-	    $O/sbin/mount.gfs $(cat $D/loop) /srv/data
+	$L sh alpha -- timeout -s INT 120 $O/sbin/mount.gfs $(cat $D/loop) /srv/data 2>said &
+	eventually 60 grep -q 'still waiting' said || atf_fail "the mount is silent"
+	atf_check $L sh alpha -- pkill -ALRM -x timeout
+	wait $!
+	atf_check_equal 124 $?
 	eventually 20 sh -c "! $L sh alpha -- pgrep -x mount.gfs" ||
 	    atf_fail "a mount goes on that nobody waits for"
 	lab boot beta
