@@ -14,32 +14,15 @@
 #include "libgfs/inode/quota.h"
 #include "libgfs/journal/mmp.h"
 #include "in_memory.h"
+#include "mounting.h"
 #include "scrub_lend.h"
-
-#define JOURNAL_US 60000000 /* another mount makes a journal */
-#define LOOK_US	   50000
-#define WAY_US	   1000000 /* a writer may take our journal's lock */
 
 enum {
 	OVERLAY_BYTES = 64 * 1024 * 1024 /* more goes to a scratch file */
 };
 
-struct mounting {
-	struct gfs *fs;
-	const struct gfs_mount *opts;
-	struct dev *dev;     /* NULL: opts names the device */
-	struct dev *overlay; /* for mount_in_memory(), or NULL */
-	char *why;
-	size_t whylen;
-	bool first;
-	bool writer;   /* a member that writes has confirmed our device */
-	bool replayed; /* a journal was dirty */
-	struct gholder unchecked; /* jindex_add.5 */
-};
-
-/* For failures without a sentence of their own. */
-static int
-say(struct mounting *m, int error, const char *what)
+int
+mount_say(struct mounting *m, int error, const char *what)
 {
 	if (error != 0 && m->why[0] == '\0')
 		snprintf(m->why, m->whylen, "%s: %s", what,
@@ -60,10 +43,11 @@ open_device(struct mounting *m)
 		error =
 		    dev_open(fs->env, o->device, o->fd, o->readonly, &fs->dev);
 	if (error != 0)
-		return say(m, error, o->device == NULL ? "device" : o->device);
+		return mount_say(m, error,
+		    o->device == NULL ? "device" : o->device);
 	error = sb_read(fs, m->why, m->whylen);
 	if (error != 0)
-		return say(m, error, "superblock");
+		return mount_say(m, error, "superblock");
 	if (o->table != NULL && o->table[0] != '\0')
 		strlcpy(fs->table, o->table, sizeof(fs->table));
 	else
@@ -84,15 +68,15 @@ join(struct mounting *m)
 	if (error == 0)
 		error = cache_init(fs, m->opts->cache_bytes);
 	if (error != 0)
-		return say(m, error, "starting");
+		return mount_say(m, error, "starting");
 	error = fs->lmops->mount(&fs->lm, fs->table, &glock_upcalls, fs,
 	    m->opts->lm_opts, m->why, m->whylen);
 	if (error != 0)
-		return say(m, error, "joining the lock space");
+		return mount_say(m, error, "joining the lock space");
 	return recover_enter(fs, &m->first, m->why, m->whylen);
 }
 
-static int
+int
 mount_lock(struct gfs *fs)
 {
 	return glock_lock(fs, GL_NONDISK, GLN_MOUNT, GLS_EX,
@@ -116,9 +100,9 @@ first_locks(struct mounting *m)
 	if (error == 0)
 		error = glock_lock(fs, GL_META, 0, GLS_SH, 0, &fs->gh_sb);
 	if (error != 0)
-		return say(m, error, "mount locks");
+		return mount_say(m, error, "mount locks");
 	/* A tool may have changed it, so that this is the wrong lock space. */
-	error = say(m, sb_read(fs, m->why, m->whylen), "superblock");
+	error = mount_say(m, sb_read(fs, m->why, m->whylen), "superblock");
 	if (error != 0 ||
 	    (strcmp(was.locktable, fs->sb.locktable) == 0 &&
 		strcmp(was.lockproto, fs->sb.lockproto) == 0 &&
@@ -133,7 +117,7 @@ static int
 find(struct mounting *m, struct ginode *dir, const char *name,
     struct ginode **ip)
 {
-	return say(m, gfs_lookup(dir, name, ip), name);
+	return mount_say(m, gfs_lookup(dir, name, ip), name);
 }
 
 static int
@@ -145,71 +129,6 @@ find_numbered(struct mounting *m, const char *stem, struct ginode **ip)
 	return find(m, m->fs->per_node, name, ip);
 }
 
-/* Nodes that have mounted meanwhile may have new journals, which device_check.c reads. */
-static int
-lock_again(struct mounting *m)
-{
-	int error = mount_lock(m->fs);
-
-	return error != 0 ? error : jindex_load(m->fs, m->why, m->whylen);
-}
-
-/*
- * Another member makes it (jindex_add.c).  That member may still be mounting, so
- * the mount lock is free meanwhile.
- */
-static int
-await_journal(struct mounting *m)
-{
-	struct gfs *fs = m->fs;
-	uint64_t end = env_now(fs->env) + JOURNAL_US;
-	struct log_mark theirs;
-	int error;
-
-	/* On a copy of the volume the journal would never appear. */
-	error = device_check_join(fs, &theirs, m->why, m->whylen);
-	if (error != 0)
-		return error;
-	gfs_log(fs,
-	    "no journal is free: waiting until another node creates one");
-	glock_release(&m->unchecked);
-	glock_release(&fs->gh_mount);
-	while (
-	    error == 0 && fs->jid >= fs->njournals && env_now(fs->env) < end) {
-		env_sleep(fs->env, LOOK_US);
-		error = jindex_load(fs, m->why, m->whylen);
-	}
-	return error != 0 ? error : lock_again(m);
-}
-
-static int
-find_journal(struct mounting *m)
-{
-	struct gfs *fs = m->fs;
-	int error;
-
-	error = jindex_load(fs, m->why, m->whylen);
-	if (error == 0 && !m->first && fs->jid >= fs->njournals)
-		error = await_journal(m);
-	if (error != 0)
-		return say(m, error, "jindex");
-	if (fs->jid < fs->njournals)
-		return 0;
-	snprintf(m->why, m->whylen,
-	    m->first ?
-		"the volume has %u journals, and none for this node: mount "
-		"it on another node first, which then creates one" :
-		"the volume has %u journals, and none for this node; the "
-		"mount of another node should have created one: its log says "
-		"why not (all nodes need this version of clusterd, and the "
-		"volume %u MB)",
-	    fs->njournals,
-	    (unsigned)(((uint64_t)jindex_blocks(fs->journals[0])
-			   << fs->bshift) >>
-		20));
-	return EUSERS;
-}
-
 /* The hidden tree below the master directory. */
 static int
 system_files(struct mounting *m)
@@ -218,11 +137,12 @@ system_files(struct mounting *m)
 	int error;
 
 	/* After fsck.gfs2 the superblock's formal numbers may be stale. */
-	error = say(m, inode_get(fs, fs->sb.master.addr, 0, &fs->master),
+	error = mount_say(m, inode_get(fs, fs->sb.master.addr, 0, &fs->master),
 	    "master directory");
 	if (error == 0)
-		error = say(m, inode_get(fs, fs->sb.root.addr, 0, &fs->root),
-		    "root directory");
+		error =
+		    mount_say(m, inode_get(fs, fs->sb.root.addr, 0, &fs->root),
+			"root directory");
 	if (error == 0)
 		error = find(m, fs->master, "jindex", &fs->jindex);
 	if (error == 0)
@@ -231,23 +151,7 @@ system_files(struct mounting *m)
 		error = find(m, fs->master, "per_node", &fs->per_node);
 	if (error == 0)
 		error = find(m, fs->master, "statfs", &fs->statfs_master);
-	return error != 0 ? error : find_journal(m);
-}
-
-static int
-own_journal(struct mounting *m)
-{
-	struct gfs *fs = m->fs;
-	int error;
-
-	error = glock_lock(fs, GL_JOURNAL, fs->jid, GLS_EX,
-	    GLF_NOEXP | (fs->readonly ? GLF_NOCACHE : 0), &fs->gh_journal);
-	if (error == 0)
-		error = glock_lock(fs, GL_INODE,
-		    jindex_inode(fs->journals[fs->jid]), GLS_SH,
-		    GLF_NOEXP | GLF_EXACT | GLF_NOCACHE | GLF_SKIP,
-		    &fs->gh_jinode);
-	return say(m, error, "our journal");
+	return error != 0 ? error : mount_find_journal(m);
 }
 
 /* How often this inode serves the file system itself. */
@@ -311,226 +215,7 @@ own_files(struct mounting *m)
 	if (error == 0)
 		error = glock_acquire(fs->quota_change->gl, GLS_EX, 0,
 		    &fs->gh_quota);
-	return say(m, error, "our per-node files");
-}
-
-/*
- * Before anything is written: nobody else may have the volume, and those who
- * share our locks must have the same device.
- */
-static int
-right_disk(struct mounting *m)
-{
-	struct gfs *fs = m->fs;
-	struct log_mark theirs;
-	int error;
-
-	if (!fs->lmops->clustered(fs->lm))
-		return 0;
-	if (m->first)
-		return say(m, mmp_first(fs, m->why, m->whylen), "journals");
-	error = device_check_join(fs, &theirs, m->why, m->whylen);
-	m->writer = theirs.session != 0;
-	if (error == 0)
-		error = mmp_join(fs, &theirs);
-	return say(m, error, "comparing the device with that of others");
-}
-
-static int
-not_replayed(struct mounting *m, unsigned jid, int error)
-{
-	struct gfs *fs = m->fs;
-
-	if (error == EROFS)
-		snprintf(m->why, m->whylen,
-		    "journal %u is dirty and the mount is read-only, like "
-		    "those of the other nodes: mount the volume read-write "
-		    "on one node, or unmount it on the others",
-		    jid);
-	else if (error != 0 && m->why[0] == '\0')
-		snprintf(m->why, m->whylen,
-		    "journal %u cannot be replayed: "
-		    "%s; run fsck.gfs on the unmounted volume",
-		    jid, fs->withdrawn ? fs->withdraw_why : strerror(error));
-	return error;
-}
-
-/* One journal at mount. */
-static int
-replay_one(struct mounting *m, unsigned jid)
-{
-	struct gfs *fs = m->fs;
-	bool replayed = false;
-	int error;
-
-	if (jid == fs->jid) {
-		error = recovery_replay(fs, jid, &replayed);
-		if (error == 0 && replayed)
-			gfs_log(fs, "journal %u: replayed", jid);
-	} else {
-		error = recover_journal(fs, jid, &replayed);
-	}
-	m->replayed |= replayed;
-	return not_replayed(m, jid, error);
-}
-
-static int
-replay_own(struct mounting *m)
-{
-	return replay_one(m, m->fs->jid);
-}
-
-static int
-replay_dead(struct mounting *m)
-{
-	unsigned jid = 0;
-	bool dirty;
-	int error = recover_await(m->fs, &dirty, &jid);
-
-	m->replayed |= dirty;
-	return not_replayed(m, jid, error);
-}
-
-/*
- * A read-only mount repeats the step while a writer lives, which will replay.  The
- * writer needs our journal's lock for that, and other mounts need the mount lock.
- */
-static int
-with_writer(struct mounting *m, int (*step)(struct mounting *))
-{
-	struct gfs *fs = m->fs;
-	uint64_t end = env_now(fs->env) + JOURNAL_US;
-	int error;
-
-	while ((error = step(m)) == EROFS && fs->readonly && m->writer &&
-	    env_now(fs->env) < end) {
-		m->why[0] = '\0';
-		glock_release(&fs->gh_jinode);
-		glock_release(&fs->gh_journal);
-		glock_release(&fs->gh_mount);
-		env_sleep(fs->env, WAY_US);
-		error = say(m, lock_again(m), "mount locks");
-		if (error == 0)
-			error = own_journal(m);
-		if (error == 0)
-			error = right_disk(m);
-		if (error != 0)
-			break;
-	}
-	return error;
-}
-
-/*
- * EAGAIN: another node has the lock, and the journal is dirty with the mark of a
- * mount that would have answered device_check_join().  Earlier versions write no marks.
- */
-static int
-replay_unowned(struct mounting *m, unsigned jid)
-{
-	struct log_header h;
-	int error;
-
-	/* Its writer is ending, or belongs to another cluster. */
-	if (jid < m->fs->njournals && mmp_journal_active(m->fs, jid))
-		return 0;
-	error = replay_one(m, jid);
-	if (error != EAGAIN)
-		return error;
-	m->why[0] = '\0';
-	if (jid >= m->fs->njournals)
-		return EAGAIN;
-	error = recovery_head(m->fs, m->fs->journals[jid], &h);
-	if (error != 0)
-		return not_replayed(m, jid, error);
-	return h.mark.session != 0 && (h.flags & GFS2_LOG_HEAD_UNMOUNT) == 0 ?
-	    EAGAIN :
-	    0;
-}
-
-/* R8 of recover_ctl.c.  The number behind the last journal finds new ones (R6). */
-static int
-replay_others(struct mounting *m)
-{
-	struct gfs *fs = m->fs;
-	uint64_t end = env_now(fs->env) + JOURNAL_US;
-	unsigned jid = 0;
-	int error = 0;
-
-	while (error == 0 && !m->writer && jid <= fs->njournals) {
-		error = jid == fs->jid ? 0 : replay_unowned(m, jid);
-		if (error != EAGAIN) {
-			jid++;
-		} else if (env_now(fs->env) < end) {
-			env_sleep(fs->env, WAY_US);
-			error = right_disk(m);
-		} else {
-			snprintf(m->why, m->whylen,
-			    "journal %u is dirty, and its lock is held by a node "
-			    "that does not write to it: unmount any copy of the "
-			    "volume that is mounted as %s",
-			    jid, fs->table);
-			error = EBUSY;
-		}
-	}
-	return error;
-}
-
-/* Our own journal, then those of dead members (R7 of recover_ctl.c). */
-static int
-replay_joining(struct mounting *m)
-{
-	int error = with_writer(m, replay_own);
-
-	if (error == 0)
-		error = say(m, recover_start(m->fs), "starting");
-	if (error == 0)
-		error = with_writer(m, replay_dead);
-	return error != 0 ? error : replay_others(m);
-}
-
-/*
- * A node that writes to the volume must first replay this dirty journal, which
- * changes one of the two blocks of recovery_passed().
- */
-static int
-watch_head(struct mounting *m, unsigned jid)
-{
-	struct gfs *fs = m->fs;
-	const struct journal *j = fs->journals[jid];
-	struct log_header h;
-	int error;
-
-	m->why[0] = '\0';
-	error = recovery_head(fs, j, &h);
-	if (error == 0)
-		error = dev_watch(m->overlay,
-		    jindex_map(j, (h.blkno + 1) % jindex_blocks(j))
-			<< fs->bshift,
-		    fs->bsize);
-	if (error == 0)
-		error = dev_watch(m->overlay,
-		    jindex_map(j, h.blkno) << fs->bshift, fs->bsize);
-	return error != 0 ? say(m, error, "journals") : EROFS;
-}
-
-static int
-replay(struct mounting *m)
-{
-	struct gfs *fs = m->fs;
-	int error = 0;
-
-	if (!m->first)
-		return replay_joining(m);
-	for (unsigned i = 0; i < fs->njournals && error == 0; i++) {
-		error = replay_one(m, i);
-		if (error == EROFS && m->overlay != NULL)
-			error = watch_head(m, i);
-	}
-	if (error == 0)
-		error = say(m, recover_first_done(fs), "first mounter");
-	if (error == 0)
-		error = say(m, recover_start(fs), "starting");
-	return error;
+	return mount_say(m, error, "our per-node files");
 }
 
 /*
@@ -548,7 +233,7 @@ read_again(struct mounting *m)
 	glock_release(&gh);
 	if (error == 0)
 		error = jindex_load(fs, m->why, m->whylen);
-	return say(m, error, "master directory");
+	return mount_say(m, error, "master directory");
 }
 
 static int
@@ -560,23 +245,23 @@ start(struct mounting *m)
 
 	error = rgrp_init(fs);
 	if (error != 0)
-		return say(m, error, "resource groups");
+		return mount_say(m, error, "resource groups");
 	if (!fs->readonly) {
-		error = say(m, log_start(fs), "starting the journal");
+		error = mount_say(m, log_start(fs), "starting the journal");
 		if (error == 0)
-			error = say(m, device_check_start(fs),
+			error = mount_say(m, device_check_start(fs),
 			    "starting the journal");
 		if (error == 0)
-			error =
-			    say(m, quota_start(fs, m->opts->quota), "quota");
+			error = mount_say(m, quota_start(fs, m->opts->quota),
+			    "quota");
 		if (error == 0)
-			error = say(m, statfs_start(fs), "statfs");
+			error = mount_say(m, statfs_start(fs), "statfs");
 		if (error == 0)
-			error = say(m, unlinked_start(fs), "starting");
+			error = mount_say(m, unlinked_start(fs), "starting");
 		if (error == 0)
-			error = say(m, jindex_add_start(fs), "starting");
+			error = mount_say(m, jindex_add_start(fs), "starting");
 		if (error == 0)
-			error = say(m, trim_start(fs), "starting");
+			error = mount_say(m, trim_start(fs), "starting");
 		if (error == 0 && m->replayed)
 			unlinked_scan(fs);
 	} else {
@@ -594,7 +279,7 @@ read_root(struct mounting *m)
 	int error = inode_lock(m->fs->root, GLS_SH, GLF_NOCACHE, &gh);
 
 	glock_release(&gh);
-	return say(m, error, "root directory");
+	return mount_say(m, error, "root directory");
 }
 
 static void
@@ -744,11 +429,11 @@ mount_steps(struct mounting *m, struct env *env, struct gfs **out)
 		error = system_files(m);
 	glock_release(&m->unchecked);
 	if (error == 0)
-		error = own_journal(m);
+		error = mount_own_journal(m);
 	if (error == 0)
-		error = right_disk(m);
+		error = mount_check_disk(m);
 	if (error == 0)
-		error = replay(m);
+		error = mount_replay(m);
 	if (error == 0)
 		error = read_again(m);
 	if (error == 0)
@@ -758,7 +443,7 @@ mount_steps(struct mounting *m, struct env *env, struct gfs **out)
 	if (error == 0)
 		error = read_root(m);
 	if (error == 0)
-		error = say(m, freeze_start(fs), "starting");
+		error = mount_say(m, freeze_start(fs), "starting");
 	if (error != 0) {
 		name_next_step(m, error);
 		stop(fs);
@@ -849,9 +534,9 @@ open_jindex(struct mounting *m)
 	if (error == 0)
 		error = join(m);
 	if (error == 0)
-		error =
-		    say(m, inode_get(fs, fs->sb.master.addr, 0, &fs->master),
-			"master directory");
+		error = mount_say(m,
+		    inode_get(fs, fs->sb.master.addr, 0, &fs->master),
+		    "master directory");
 	if (error == 0)
 		error = find(m, fs->master, "jindex", &fs->jindex);
 	return error;
