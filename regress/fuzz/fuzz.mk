@@ -8,7 +8,7 @@
 FUZZ_SECONDS	?= 60
 FUZZ_TARGETS	:= datagram peer ordered client msg conf confmsg store ondisk corosync \
 		   clmsg fence journal qdevice qdisk witness words metadata capture provider rings
-FUZZ_TARGETS	+= volume
+FUZZ_TARGETS	+= volume tipc
 FUZZ_TARGETS	+= deadlock $(if $(HAVE_QB),channel)
 TARGETS		?= $(FUZZ_TARGETS)
 
@@ -43,6 +43,7 @@ FUZZ_SRCS_capture := $(FUZZ_RIG) $(CORE_SRCS) $(CAPTURE_SRCS)
 FUZZ_SRCS_metadata := clusterd/base/metadata.c clusterd/base/log.c
 FUZZ_SRCS_provider := $(FUZZ_SRCS_confmsg) clusterd/config/provider_report.c \
 		   clusterd/base/gateway_status.c
+FUZZ_SRCS_tipc	:= clusterd/shared/tipc_bearers.c clusterd/base/log.c
 FUZZ_SRCS_rings	:= $(RINGS_SRCS) $(addprefix clusterd/base/,buf.c hello.c log.c)
 FUZZ_LIBS	:= -lsodium
 FUZZ_SRCS_corosync := $(RINGS_SRCS) \
