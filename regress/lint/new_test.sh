@@ -8,7 +8,7 @@
 
 SRC=@SRC@
 O=@O@
-CLEAN=ff61f296
+CLEAN=582bc330
 OLDEST=532
 
 # newer PATTERN: the matching files that are not in the list.
