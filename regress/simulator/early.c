@@ -64,6 +64,8 @@ early_resources(const struct sim *s)
 {
 	if (world_is(s, WORLD_OWNERS))
 		return 4;
+	if (world_is(s, WORLD_INTERRUPT))
+		return SIM_RESOURCES;
 	return world_is(s, WORLD_EARLY) && s->seed % 3 != 0 ? SIM_RESOURCES : 4;
 }
 

@@ -67,6 +67,22 @@ command(struct sim *s, unsigned node, const char *cmd, unsigned target)
 	operator_orders(s, node, cmd, s->conf->nodes[target].name);
 }
 
+/* The operator has switched the machine off: programs outlive an engine. */
+void
+operator_confirms(struct sim *s, unsigned node, unsigned victim)
+{
+	clients_dead(s, victim);
+	own_off(s, victim);
+	kernels_power_off(s, victim);
+	orphans_power_off(s, victim);
+	/* A node that was only cut off from the disks may take no confirmation. */
+	if (s->phase != PH_FAULTS && s->now / SEC % 4 == 0) {
+		s->op_fenced[victim] = true;
+		command(s, node, "fence", victim);
+	} else
+		command(s, node, "fence-confirm", victim);
+}
+
 void
 operator_next(struct sim *s)
 {
@@ -92,17 +108,7 @@ operator_acts(struct sim *s)
 		target = (target + 1) % s->n;
 		needed = s->conf->nodes[target].nlevels == 0;
 		if (!node_on(s, target) && (needed || sim_chance(s, 300))) {
-			/* He has seen to it: programs outlive an engine. */
-			clients_dead(s, target);
-			own_off(s, target);
-			kernels_power_off(s, target);
-			orphans_power_off(s, target);
-			/* Who was only cut off from the disks waits for no word. */
-			if (s->phase != PH_FAULTS && s->now / SEC % 4 == 0) {
-				s->op_fenced[target] = true;
-				command(s, at, "fence", target);
-			} else
-				command(s, at, "fence-confirm", target);
+			operator_confirms(s, at, target);
 			return;
 		}
 	}

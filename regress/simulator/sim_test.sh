@@ -102,6 +102,13 @@ orphans_body() {
 	seeds 1 10 -w -W any,orphans -n 3 -T 3
 }
 
+# Nodes are paused and cut off just as a fence, join or leave completes.
+atf_test_case interrupted
+interrupted_body() {
+	seeds 1 50 -W interrupt -n 3
+	seeds 1 10 -w -W any,interrupt -n 4
+}
+
 # Each machine runs the rings of clusterd-corosync.
 atf_test_case rings
 rings_body() {
@@ -271,6 +278,7 @@ atf_init_test_cases() {
 	atf_add_test_case disk_keys
 	atf_add_test_case kernels
 	atf_add_test_case orphans
+	atf_add_test_case interrupted
 	atf_add_test_case rings
 	atf_add_test_case slow_fences
 	atf_add_test_case deadlocks

@@ -8,6 +8,7 @@
  */
 
 #include "owners.h"
+#include "recovery.h"
 
 #define SLEW (1000000 / 12) /* ppm */
 
@@ -100,6 +101,8 @@ static const struct {
 	[WORLD_OWNERS] = { "owners", false },
 	/* Programs leave, adopt and purge persistent locks (orphans.c). */
 	[WORLD_ORPHANS] = { "orphans", false },
+	/* Nodes are paused and cut off as a fence, join or leave completes. */
+	[WORLD_INTERRUPT] = { "interrupt", false },
 };
 
 const char *
@@ -324,6 +327,7 @@ void
 world_stepped(struct sim *s, unsigned i)
 {
 	chk_owners_step(s);
+	chk_recovery_step(s, i);
 	if (i == s->seed % s->n && chance(s, WORLD_SLOWNODE, 300))
 		node_pause(s, i, draw(s, WORLD_SLOWNODE, 1 * MS, 50 * MS));
 }
@@ -345,6 +349,7 @@ world_traced(struct sim *s, unsigned i, const char *line)
 	struct sim_event *e;
 
 	chk_owners_line(s, i, line);
+	interrupt_traced(s, i, line);
 	if (!world_is(s, WORLD_HOT) ||
 	    (strstr(line, "lockspace ") == NULL &&
 		strstr(line, "view ") == NULL && strstr(line, "fence") == NULL))

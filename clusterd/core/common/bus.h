@@ -114,7 +114,7 @@ enum note_type {
 	NOTE_FENCE_OVER,
 	/* lspace -> dlm: ref = const struct ls_event */
 	NOTE_LS,
-	/* dlm -> lspace: lsid, epoch(seq), code = stage done here */
+	/* dlm -> lspace: lsid, epoch(seq), code = stage done here, or LS_RESTART */
 	NOTE_LS_STAGE,
 	/* dlm -> lspace: lsid; ok: this node has persistent locks there, or else it
 	   has none any more */

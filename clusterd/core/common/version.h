@@ -68,10 +68,12 @@
 #define FEATURE_RIGHTS	UINT64_C(524288)
 /* Nodes search for deadlocks among the owners of locks (dlm_deadlock.c). */
 #define FEATURE_DEADLOCK UINT64_C(1048576)
-/* A leave or a fence retains the directory entries that stay valid (dlm_prune.c). */
-#define FEATURE_PRUNE	UINT64_C(2097152)
+/* Bit 21 is never set: a node that has it would prune without FEATURE_AGREE. */
 /* Links may have TIPC addresses (base/transport.h). */
 #define FEATURE_TIPC	UINT64_C(4194304)
+/* Members compare their plans of a recovery (dlm_plan.c), and may prune the directory.
+   A new master keeps a resource for the requests that waited for it. */
+#define FEATURE_AGREE	UINT64_C(8388608)
 /* Feature bits we have, in views, too. */
 #define FEATURES	(FEATURES_FIRST | FEATURE_BEQUEST | FEATURE_EVIDENCE | \
 			    FEATURE_UPKEEP | FEATURE_EARLY | FEATURE_PROVIDER | \
@@ -79,7 +81,7 @@
 			    FEATURE_RIGHTS | FEATURE_DEADLOCK | \
 			    FEATURE_PLOCK | FEATURE_REVISE | FEATURE_ASK | \
 			    FEATURE_TIPC | FEATURE_SIGNED | FEATURE_REFIT | \
-			    FEATURE_PRUNE)
+			    FEATURE_AGREE)
 #ifdef WIRE_NEXT
 #define WIRE_VERSION	2
 #define FEATURE_PAD	UINT64_C(2)

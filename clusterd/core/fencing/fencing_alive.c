@@ -122,6 +122,11 @@ alive_timeout(const struct fencing *f)
 	return silence(f) + 2 * f->conf->failure_timeout_us;
 }
 
+/*
+ * The reports are replicated state, and decide on the last messages of a primary
+ * view.  A node may deliver those after a view without quorum, which the other
+ * members have not seen.  So only a primary view discards the reports.
+ */
 void
 alive_new_view(struct fencing *f, const struct bus *bus)
 {
@@ -130,7 +135,8 @@ alive_new_view(struct fencing *f, const struct bus *bus)
 
 	for (i = 0; i < f->n; i++) {
 		v = &f->v[i];
-		v->heard_by = v->lives_by = v->answered = 0;
+		if (f->primary)
+			v->heard_by = v->lives_by = v->answered = 0;
 		v->said = 0;
 		if (v->run.held_until != 0) {
 			v->run.held_until = bus->now + alive_timeout(f);

@@ -269,8 +269,11 @@ on_view(struct dlm *d, const struct view *v)
 	struct late *l;
 
 	deadlock_view(d, v);
-	d->bequeaths = (v->features & FEATURE_BEQUEST) != 0;
-	d->prunes = (v->features & FEATURE_PRUNE) != 0;
+	/* The last primary view may still deliver messages after this one. */
+	if (v->primary) {
+		d->bequeaths = (v->features & FEATURE_BEQUEST) != 0;
+		d->agrees = (v->features & FEATURE_AGREE) != 0;
+	}
 	TAILQ_FOREACH(ls, &d->spaces, entry) {
 		recover_await_none(ls);
 		STAILQ_FOREACH(l, &ls->late, entry)

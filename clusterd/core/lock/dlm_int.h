@@ -15,6 +15,7 @@
  *	dlm_deadlock.c	the coordinator of that search
  *	dlm_orphan.c	persistent locks, and what becomes of them
  *	dlm_recover.c	stages of recovery
+ *	dlm_plan.c	members compare their kinds of recovery
  *	dlm_prune.c	the directory after a leave or a fence
  *	dlm_prefetch.c	hints to the processor's cache in a recovery
  *	dlm_commit.c	the last stage: new masters take over
@@ -31,6 +32,7 @@
 #include "dlm_batch.h"
 #include "dlm_master.h"
 #include "dlm_orphan.h"
+#include "dlm_plan.h"
 #include "dlm_rsb.h"
 #include "dlm_wire.h"
 
@@ -231,6 +233,7 @@ struct dlm_ls {
 	enum ls_stage	 stage;
 	enum ls_work	 work;
 	bool		 ran;		/* since we joined */
+	struct plan	 plan;
 	bool		 frozen;	/* the view is not primary */
 	bool		 dead;		/* left; being freed in steps */
 	bool		 leaves;	/* ... after its holders were told */
@@ -314,7 +317,7 @@ struct dlm {
 	uint32_t	 nextgone;	/* key of the next one */
 	uint64_t	 moved;		/* DLM_NAMES_MOVED, but in tests */
 	bool		 bequeaths;	/* all nodes of the view know DM_LEFT */
-	bool		 prunes;	/* ... and have FEATURE_PRUNE */
+	bool		 agrees;	/* ... and have FEATURE_AGREE */
 	unsigned	 step;		/* DLM_STEP, but in tests */
 	unsigned	 left;		/* work that this call may still do */
 	uint64_t	 looked;	/* locks that grants have looked at */

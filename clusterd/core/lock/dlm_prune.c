@@ -2,14 +2,14 @@
 /* Copyright (c) 2026 The clusterd authors */
 
 /*
- * The directory after a leave or a fence (FEATURE_PRUNE).  All members become
+ * The directory after a leave or a fence (FEATURE_AGREE).  All members become
  * keepers, as in a full rebuild, but most names keep their keeper.  Their
  * entries stay, and masters send only the other names.
  *
  *	P1	A recovery prunes only if the epoch before it ran or was early.
  *		The directory is then complete, no rebuild is half done, and no
- *		member is new, so all members decide alike.  A recovery that is
- *		interrupted is followed by a full one.
+ *		member is new.  A recovery that is interrupted is followed by a
+ *		full one.  It runs only if all members prune (dlm_plan.c).
  *	P2	An entry stays if this node was and is the name's keeper, and
  *		the master is still a member.  So the entries of stand-ins and
  *		second keepers go.
@@ -31,7 +31,7 @@ prune_begin(struct dlm_ls *ls, bool complete)
 {
 	ls->nformer = 0;
 	ls->nextdir = NULL;
-	if (!complete || !ls->anygone || !ls->dlm->prunes)
+	if (!complete || !ls->anygone || !ls->dlm->agrees)
 		return;
 	ls->nformer = ls->nkeepers;
 	memcpy(ls->former, ls->keepers, sizeof(ls->former));

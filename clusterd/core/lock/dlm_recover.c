@@ -21,7 +21,8 @@
  *		the messages of those who were faster are handled.
  *
  * In an early epoch no master changes, and dlm_absent.c does stage DIR.  After a
- * leave or a fence, dlm_prune.c retains most of the directory.
+ * leave or a fence, dlm_prune.c retains most of the directory.  No member runs
+ * unless all have made the same choice (dlm_plan.c).
  *
  * What a holder says about a lock with an operation under way is the least it
  * may still rely on: the dead master may have granted the operation, and have
@@ -185,12 +186,16 @@ hear_keeper(struct dlm_ls *ls, uint16_t node, uint64_t id)
 
 	if ((id & END_CLAIMS) != 0)
 		claim_add_member(ls, node);
-	if ((id & END_KEPT) == 0)
+	for (i = 0; i < ls->nkeepers && ls->keepers[i] != node; i++)
+		continue;
+	/* dlm_plan.2 */
+	if ((id & END_KEPT) != 0 ? !ls->kept && !ls->plan.joins :
+				   i < ls->nkeepers)
+		ls->plan.differs = node;
+	if ((id & END_KEPT) == 0 || ls->plan.differs != 0)
 		return;
 	ls->kept = true;
 	ls->nnames += id & ~(END_KEPT | END_KEEPER | END_CLAIMS);
-	for (i = 0; i < ls->nkeepers && ls->keepers[i] != node; i++)
-		continue;
 	if ((id & END_KEEPER) != 0 && i == ls->nkeepers)
 		ls->keepers[ls->nkeepers++] = node;
 }
@@ -216,6 +221,10 @@ recover_check_ended(struct dlm_ls *ls)
 		    ((ls->part[k].ended >> i & 1) == 0 ||
 			ls->part[k].got[i] != ls->part[k].want[i]))
 			return;
+	if (ls->plan.differs != 0) {
+		plan_restart(ls);
+		return;
+	}
 	if (k == 0)
 		choose_keepers(ls);
 	vote(ls);
@@ -240,6 +249,8 @@ end_stage(struct dlm_ls *ls)
 	}
 	if (ls->stage == LSS_DIR && ls->claims)
 		m.id |= END_CLAIMS;
+	if (ls->stage != LSS_DIR)
+		m.id = plan_digest(ls);
 	for (i = 0; i < ls->nmembers; i++) {
 		if (ls->members[i].node == ls->dlm->self)
 			continue;
@@ -660,6 +671,8 @@ recover_message(struct dlm_ls *ls, uint16_t node, const struct dlm_msg *m,
 		k = m->mode == 0 ? 0 : 1;
 		if (k == 0)
 			hear_keeper(ls, node, m->id);
+		else if (m->id != plan_digest(ls)) /* dlm_plan.1 */
+			ls->plan.differs = node;
 		ls->part[k].ended |= UINT64_C(1) << i;
 		ls->part[k].want[i] = m->seq;
 		recover_check_ended(ls);

@@ -159,6 +159,8 @@ stop(struct dlm *d, struct dlm_ls *ls, const struct ls_event *ev)
 
 	if (ls == NULL)
 		ls = space_new(d, ev);
+	ls->plan.joins = ls->epoch == 0;
+	ls->plan.differs = 0;
 	if (ev->early)
 		stop_early(ls, ev);
 	else
@@ -202,6 +204,9 @@ run(struct dlm_ls *ls, const struct ls_event *ev)
 		return;
 	ls->stage = LSS_RUN;
 	ls->ran = true;
+	ls->plan.reset = false;
+	if (ls->nabsent == 0)
+		ls->plan.ordinary_run = ls->epoch;
 	recover_run(ls);
 	go_on(ls);
 }

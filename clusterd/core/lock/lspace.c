@@ -616,11 +616,12 @@ on_stage(struct lspace *l, const struct note *n, const struct ls_order *o,
 	struct space *sp = space_find(l, o->lsid);
 	struct part *p;
 
-	if (sp == NULL || sp->epoch != o->epoch ||
-	    (uint8_t)sp->stage != o->stage)
+	if (sp == NULL || sp->epoch != o->epoch)
 		return;
 	p = space_part(sp, n->node, n->inc);
-	if (p == NULL)
+	if (p != NULL && o->stage == LS_RESTART) /* dlm_plan.3 */
+		space_recover(l, sp, false, "its members' plans differ", b);
+	if (p == NULL || (uint8_t)sp->stage != o->stage)
 		return;
 	p->done = true;
 	space_advance(l, sp, b);

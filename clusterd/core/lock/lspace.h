@@ -25,6 +25,9 @@ enum ls_stage {
 	LSS_RUN		/* granting */
 };
 
+/* In the place of a stage that a member has done: it needs a new epoch. */
+#define LS_RESTART	0x80
+
 struct ls_member {
 	uint16_t	 node;
 	uint64_t	 inc;

@@ -11,6 +11,8 @@
 #include "dlm_fixture.h"
 #include "base/proto.h"
 
+static void new_view(struct fx *);
+
 void
 fx_name(unsigned res, char name[16])
 {
@@ -130,7 +132,18 @@ take_note(struct fx *fx, unsigned node, const struct note *n)
 		STAILQ_INSERT_TAIL(&fx->net[node][n->node], m, entry);
 		fx->messages++;
 		break;
+	case NOTE_PEER_RESET:
+		fx->restarts++;
+		new_view(fx);
+		fx_recover(fx);
+		break;
 	case NOTE_LS_STAGE:
+		if (n->code == LS_RESTART && n->seq == fx->epoch) {
+			fx->restarts++;
+			fx->early = false;
+			fx_recover(fx);
+			break;
+		}
 		fx->node[node].voted = (enum ls_stage)n->code;
 		fx->node[node].voted_epoch = n->seq;
 		break;
@@ -459,7 +472,9 @@ deliver_event(struct fx *fx, unsigned node)
 {
 	struct fx_node *fn = &fx->node[node];
 	struct fx_event *e = STAILQ_FIRST(&fn->events);
-	struct view view = { .features = fx->features, .epoch = e->ev.epoch };
+	struct view view = { .features = fx->features,
+		.epoch = e->ev.epoch,
+		.primary = true };
 	struct note *n;
 
 	STAILQ_REMOVE_HEAD(&fn->events, entry);

@@ -103,6 +103,7 @@ struct fx {
 	uint64_t	 now;
 	uint64_t	 lastinc;
 	uint64_t	 messages;
+	unsigned	 restarts;	/* epochs that a member has asked for */
 	size_t		 longest;	/* message, bytes */
 	size_t		 most;		/* bytes said in one call */
 	bool		 bulk;		/* completions are only counted */

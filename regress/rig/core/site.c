@@ -392,6 +392,18 @@ site_plug(struct site *s, unsigned mask, bool plugged)
 }
 
 void
+site_drop(struct site *s, unsigned machine)
+{
+	struct delivery *p, *next;
+
+	LIST_FOREACH_SAFE(p, &s->deliveries, entry, next)
+		if (p->to == machine && p->ev.type == EV_PACKET) {
+			LIST_REMOVE(p, entry);
+			free(p);
+		}
+}
+
+void
 site_reload(struct site *s, unsigned mask)
 {
 	struct event ev = { .type = EV_FLUSH };

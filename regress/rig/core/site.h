@@ -71,6 +71,8 @@ void	 site_boot(struct site *, unsigned mask);
 void	 site_off(struct site *, unsigned mask);
 void	 site_wipe(struct site *, unsigned mask);	/* local disks */
 void	 site_plug(struct site *, unsigned mask, bool plugged);
+/* Loses the datagrams that are on their way to the machine. */
+void	 site_drop(struct site *, unsigned machine);
 /* Switches these machines to their conf together, as a reload does. */
 void	 site_reload(struct site *, unsigned mask);
 /* Gives an event to a running machine. */

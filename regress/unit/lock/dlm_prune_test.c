@@ -142,7 +142,7 @@ ATF_TC_WITHOUT_HEAD(older_member);
 ATF_TC_BODY(older_member, tc)
 {
 	begin(3, 0);
-	fx.features &= ~FEATURE_PRUNE;
+	fx.features &= ~FEATURE_AGREE;
 	fx_kill(&fx, 3);
 	fx_fence(&fx);
 	ATF_CHECK_EQ(0, require_exact_directory());

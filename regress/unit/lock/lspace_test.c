@@ -70,6 +70,35 @@ ATF_TC_BODY(join_and_leave, tc)
 	end();
 }
 
+/* Two members find that their plans differ, and all begin one new epoch. */
+ATF_TC_WITHOUT_HEAD(plans_differ);
+ATF_TC_BODY(plans_differ, tc)
+{
+	struct note n = { .type = NOTE_LS_STAGE, .code = LS_RESTART };
+	struct ls_info info;
+
+	begin(3);
+	join(1, 5, 70, 32, "vol");
+	settle();
+	SAID(1, "STOP1 dir locks RUN");
+	w.node[2].vote = false;
+	join(2, 5, 70, 32, "vol");
+	settle();
+	SAID(1, "STOP2");
+	ATF_REQUIRE(lspace_info(w.node[1].l, 0, &info));
+	n.lsid = info.lsid;
+	n.seq = info.epoch;
+	w.node[2].vote = true;
+	for (unsigned node = 1; node <= 2; node++) {
+		lspace_note(w.node[node].l, &n, &w.node[node].bus);
+		collect(node);
+	}
+	settle();
+	SAID(1, "STOP2 dir locks RUN");
+	same_state();
+	end();
+}
+
 ATF_TC_WITHOUT_HEAD(refused_joins);
 ATF_TC_BODY(refused_joins, tc)
 {
@@ -459,6 +488,7 @@ ATF_TC_BODY(garbage, tc)
 ATF_TP_ADD_TCS(tp)
 {
 	ATF_TP_ADD_TC(tp, join_and_leave);
+	ATF_TP_ADD_TC(tp, plans_differ);
 	ATF_TP_ADD_TC(tp, refused_joins);
 	ATF_TP_ADD_TC(tp, fence_first);
 	ATF_TP_ADD_TC(tp, no_fence_needed);
