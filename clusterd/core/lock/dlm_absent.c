@@ -101,7 +101,7 @@ only_releases(const struct lock *lk)
 void
 absent_defer(struct dlm_ls *ls, struct lock *lk)
 {
-	lk->deferred = true;
+	lk->deferred = lk->rsb->deferred = true;
 	lk->epoch = ls->epoch;
 	lk->sent = lk->cancelled = false;
 	if (lk->gr == DLM_IV)

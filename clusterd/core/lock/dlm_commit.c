@@ -28,7 +28,8 @@ hear(struct testimony *t, const struct lock *lk)
 {
 	t->left = t->left || lk->lvblast;
 	/* Our own new requests know no value. */
-	if (!lk->untold && (lk->user == NULL || lk->op != OP_REQUEST))
+	if (!lk->untold &&
+	    (lk->user == NULL || lk->op != OP_REQUEST || lk->returns))
 		t->untold = false;
 	if (lk->lvb == NULL)
 		return;
@@ -94,7 +95,7 @@ take_over(struct dlm_ls *ls, struct lock *lk)
 		adopt(lk);
 	hear(&ls->heard, lk);
 	if (lk->user == NULL) {
-		if (lk->gr == DLM_IV && lk->rq == DLM_IV)
+		if (lk->gr == DLM_IV && lk->rq == DLM_IV && !lk->returns)
 			lock_free(ls, lk);
 		return;
 	}
@@ -141,8 +142,9 @@ follow_one(struct dlm_ls *ls, struct lock *lk)
 {
 	lk->bequest = lk->lvblast = false;
 	if (lk->gr == DLM_IV)
-		lk->exposed = false;
-	if (lk->op == OP_UNLOCK && (lk->gr == DLM_IV || lk->dropped))
+		lk->exposed = lk->returns;
+	if (lk->op == OP_UNLOCK && !lk->returns &&
+	    (lk->gr == DLM_IV || lk->dropped))
 		proc_done(ls, lk, DST_UNLOCKED);
 	else
 		lk->dropped = false;
@@ -186,6 +188,7 @@ commit(struct dlm_ls *ls, struct rsb *r)
 			return false;
 	}
 	r->remaster = 0;
+	r->deferred = false;
 	return true;
 }
 

@@ -121,6 +121,7 @@ struct lock {
 	bool		 bequest : 1;	/* its master left, and told it the value */
 	bool		 lvblast : 1;	/* ... which nobody can have changed since */
 	bool		 untold : 1;	/* DLM_UNTOLD */
+	bool		 returns : 1;	/* DLM_RETURNS */
 	bool		 persistent : 1; /* it outlives its client */
 	bool		 deferred : 1;	/* op needs an absent node in `epoch` */
 };
@@ -160,6 +161,7 @@ struct rsb {
 	uint16_t	 master;	/* 0: not known */
 	uint16_t	 remaster;	/* new master once recovery is complete */
 	bool		 rebuilt;	/* we are its new master */
+	bool		 deferred;	/* an operation of ours was */
 	STAILQ_ENTRY(rsb) more;		/* while unfinished */
 	struct lock_list q[AT_MAX];
 	struct place_tree places;	/* of those that convert or wait */

@@ -278,7 +278,10 @@ master_new(struct dlm_ls *ls, struct rsb *r, uint16_t node,
 {
 	struct lock *lk = lock_find(ls, node, m->id);
 
-	if (lk != NULL) {
+	/* It has only kept the resource for this request (dlm_recover.c). */
+	if (lk != NULL && lk->returns && lk->rsb == r) {
+		lock_free(ls, lk);
+	} else if (lk != NULL) {
 		if (lk->seq == m->seq && lk->rsb == r)
 			repeat(ls, lk);
 		else

@@ -691,7 +691,8 @@ give_back(struct dlm_ls *ls, uint16_t node, const struct dlm_msg *in)
  * replaced it and was sent gets a reply of its own.
  */
 static void
-on_lost(struct dlm_ls *ls, struct lock *lk, const struct dlm_msg *m)
+on_lost(struct dlm_ls *ls, struct lock *lk, uint16_t node,
+    const struct dlm_msg *m)
 {
 	struct rsb *r = lk->rsb;
 	bool looked_up = r->lookup == lk;
@@ -702,6 +703,9 @@ on_lost(struct dlm_ls *ls, struct lock *lk, const struct dlm_msg *m)
 	}
 	if (looked_up)
 		r->lookup = NULL;
+	/* The directory node has forwarded the lookup to the master. */
+	if (looked_up && r->master == 0 && node != dlm_dirnode(ls, r->hash))
+		r->master = node;
 	if (lk->op == OP_UNLOCK ? looked_up && !lk->sent :
 				  lk->op != OP_NONE && lk->seq == m->seq)
 		absent_defer(ls, lk);
@@ -723,7 +727,7 @@ on_reply(struct dlm_ls *ls, uint16_t node, const struct dlm_msg *m)
 		return;
 	}
 	if (m->status == DST_LOST) {
-		on_lost(ls, lk, m);
+		on_lost(ls, lk, node, m);
 		return;
 	}
 	r = lk->rsb;

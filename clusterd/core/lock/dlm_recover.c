@@ -30,6 +30,11 @@
  * unlock counts as done, one between PR and CW leaves CR, as does one whose
  * alternate mode gives something up, and one that may be demoted leaves NL.
  *
+ * A request that waits is sent again only after RUN.  By then the resource could
+ * have gone with its last lock, and the request would read valid zeros in the
+ * place of a lost value.  So in LOCKS it is announced to the resource's master,
+ * where a lock without a mode keeps the resource until the request arrives.
+ *
  * clusterd-protocol(7), section 9.4.
  */
 
@@ -427,7 +432,7 @@ recover_describe(const struct lock *lk, struct dlm_msg *m)
 		m->lvbseq++;
 		m->sbflags = 0;
 	}
-	m->flags |= recover_knows_last(lk);
+	m->flags |= recover_knows_last(lk) | (lk->returns ? DLM_RETURNS : 0);
 	if (lk->op == OP_UNLOCK) {
 		m->mode = DLM_IV;
 	} else if (lk->op == OP_CONVERT && dlm_down(lk->gr, lk->rq)) {
@@ -506,16 +511,28 @@ claim_for_keeper(struct dlm_ls *ls, const struct lock *lk)
 }
 
 /*
- * Requests start from nothing once we run, but one that was granted without our
- * knowledge may have the last value.
+ * Is lk a request that must be announced?  There is no need if the master has
+ * left, and has said that the value was never written.
  */
+static bool
+will_return(const struct dlm_ls *ls, const struct lock *lk)
+{
+	return ls->dlm->agrees && lk->op == OP_REQUEST &&
+	    (lk->bequest || recover_knows_last(lk) == 0);
+}
+
+/* A request that was granted without our knowledge may have the last value. */
 static void
 give_to_new(struct dlm_ls *ls, struct lock *lk)
 {
 	struct rsb *r = lk->rsb;
 	struct dlm_msg m;
 
-	if (lk->user == NULL || (lk->gr == DLM_IV && !lk->lvblast))
+	if (lk->user == NULL)
+		return;
+	lk->returns = will_return(ls, lk);
+	lk->exposed |= lk->returns;
+	if (lk->gr == DLM_IV && !lk->lvblast && !lk->returns)
 		return;
 	if (r->remaster == 0) {
 		r->remaster = dlm_dirnode(ls, r->hash);
@@ -530,7 +547,20 @@ give_to_new(struct dlm_ls *ls, struct lock *lk)
 	ls->nrebuilt++;
 }
 
-/* The master went: our locks go to the name's directory node. */
+/* The master lives, but has not queued the request before the fence (A4). */
+static void
+announce_deferred(struct dlm_ls *ls, struct lock *lk)
+{
+	struct dlm_msg m;
+
+	if (!lk->deferred || !will_return(ls, lk))
+		return;
+	lk->returns = lk->exposed = true;
+	recover_describe(lk, &m);
+	dlm_wire_put_lock(recover_batch(ls, lk->rsb->master, DM_LOCKS), &m);
+}
+
+/* The master went, or may have: our locks go to the name's directory node. */
 static bool
 remaster(struct dlm_ls *ls, struct rsb *r)
 {
@@ -556,6 +586,7 @@ remaster(struct dlm_ls *ls, struct rsb *r)
 static void
 step_locks(struct dlm_ls *ls)
 {
+	static const struct leg deferred = { AT_COPY, announce_deferred };
 	struct rsb *r;
 	bool over;
 
@@ -570,10 +601,33 @@ step_locks(struct dlm_ls *ls)
 			end_stage(ls);
 			return;
 		}
-		if (r->master != 0 && r->master != ls->dlm->self &&
-		    ls_gone(ls, r->master))
+		if (r->master == ls->dlm->self)
+			continue;
+		if (r->master == 0 ? ls->anylost : ls_gone(ls, r->master))
 			over = remaster(ls, r);
+		else if (r->deferred && r->master != 0)
+			over = recover_walk(ls, r, &deferred, 1);
 	}
+}
+
+static bool
+is_announcement(const struct dlm_msg *m)
+{
+	return m->mode == DLM_IV && (m->flags & DLM_RETURNS) != 0;
+}
+
+/* False unless m announces a request for a resource that we master already. */
+static bool
+keep_for_request(struct dlm_ls *ls, uint16_t from, const struct dlm_msg *m)
+{
+	struct rsb *r;
+
+	r = is_announcement(m) ? rsb_find(ls, m->name, m->namelen) : NULL;
+	if (r == NULL || r->master != ls->dlm->self)
+		return false;
+	if (lock_find(ls, from, m->id) == NULL)
+		lock_new(ls, r, from, m->id)->returns = true;
+	return true;
 }
 
 /* A holder's description becomes the master's copy of the lock. */
@@ -605,6 +659,7 @@ on_lock(struct dlm_ls *ls, uint16_t from, const struct dlm_msg *m)
 	lk->gr = m->mode;
 	lk->lvblast = (m->flags & DLM_LAST) != 0;
 	lk->untold = (m->flags & DLM_UNTOLD) != 0;
+	lk->returns = is_announcement(m);
 	lk->lvbgood = (m->flags & DLM_F_VALBLK) != 0;
 	lk->lvbbad = (m->sbflags & DLM_SBF_VALNOTVALID) != 0;
 	lk->demoted = (m->sbflags & DLM_SBF_DEMOTED) != 0;
@@ -632,6 +687,8 @@ on_locks(struct dlm_ls *ls, uint16_t from, struct rbuf *rb)
 			ls->dlm->nrejects++;
 			return;
 		}
+		if (keep_for_request(ls, from, &m))
+			continue;
 		hash = dlm_hash(ls->lsid, m.name, m.namelen);
 		keeper = dlm_dirnode(ls, hash);
 		if (keeper == ls->dlm->self) {

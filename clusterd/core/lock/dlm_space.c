@@ -476,16 +476,15 @@ writer(struct dlm_ls *ls, struct rsb *r)
 	return NULL;
 }
 
-/* Those who hold it, one after the other; NULL: the first. */
+/* The lock after lk on any of the resource's lists; NULL: the first. */
 static struct lock *
 next_heir(const struct rsb *r, const struct lock *lk)
 {
-	struct lock *next;
+	struct lock *next = lk == NULL ? NULL : TAILQ_NEXT(lk, queue);
 
-	next =
-	    lk == NULL ? TAILQ_FIRST(&r->q[AT_GRANTED]) : TAILQ_NEXT(lk, queue);
-	if (next == NULL && (lk == NULL || lk->at == AT_GRANTED))
-		next = TAILQ_FIRST(&r->q[AT_CONVERT]);
+	for (unsigned at = lk == NULL ? 0 : lk->at + 1U;
+	     next == NULL && at < AT_MAX; at++)
+		next = TAILQ_FIRST(&r->q[at]);
 	return next;
 }
 

@@ -51,6 +51,8 @@ enum dlm_msg_type {
 #define DLM_LAST	0x80000000u
 /* it is being unlocked, and the master that left said nothing of it. */
 #define DLM_UNTOLD	0x40000000u
+/* With FEATURE_AGREE: it is a request, and its holder will send it again. */
+#define DLM_RETURNS	0x20000000u
 
 /* What became of an operation. */
 enum dlm_status {

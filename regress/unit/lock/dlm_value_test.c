@@ -7,6 +7,7 @@
  */
 
 #include <errno.h>
+#include <stdio.h>
 
 #include <atf-c.h>
 
@@ -345,8 +346,150 @@ ATF_TC_BODY(older_nodes, tc)
 	fx_free(&fx);
 }
 
+/* Node 1 holds EX and has written 7.  Returns its lock. */
+static struct fx_lock *
+hold_value(unsigned res, unsigned master)
+{
+	uint8_t b[DLM_LVB_MAX] = { 7 };
+	struct fx_lock *first, *writer;
+
+	first = fx_lock(&fx, master, 9, res, DLM_NL, 0);
+	fx_drain(&fx);
+	writer = fx_lock(&fx, 1, 1, res, DLM_EX, 0);
+	fx_drain(&fx);
+	fx_convert(&fx, writer, DLM_EX, DLM_F_VALBLK, b);
+	fx_unlock(&fx, first, 0, NULL);
+	fx_drain(&fx);
+	return writer;
+}
+
+static void
+require_invalid(const struct fx_lock *l)
+{
+	ATF_REQUIRE_MSG(l->held == DLM_PR && l->haslvb &&
+		l->sbflags == DLM_SBF_VALNOTVALID,
+	    "res%u: mode %d, value %u, flags %#x", l->res, l->held, l->lvb[0],
+	    l->sbflags);
+}
+
+/* The resource goes with its last lock. */
+static void
+end_empty(void)
+{
+	for (unsigned node = 2; node <= NODES; node++)
+		fx_client_gone(&fx, node, 2);
+	fx_drain(&fx);
+	fx_require_empty(&fx);
+	fx_free(&fx);
+}
+
+/*
+ * The only holder is lost while node 2 waits.  The runs vary the keeper, the
+ * master, the early epoch, and whether the request comes before the loss.
+ */
+ATF_TC_WITHOUT_HEAD(waiter_after_loss);
+ATF_TC_BODY(waiter_after_loss, tc)
+{
+	struct fx_lock *waiter, *later;
+	unsigned res, master;
+	bool before;
+
+	for (unsigned run = 0; run < 8 * 8; run++) {
+		res = run / 8;
+		master = run & 1 ? 1 : 3;
+		/* A request that no master has seen comes after the value. */
+		before = (run & 2) != 0 || (run & 5) == 0;
+		fx_init(&fx, NODES);
+		fx_seed(&fx, run);
+		fx.early_runs = run & 4;
+		(void)hold_value(res, master);
+		if (!before)
+			fx_kill(&fx, 1);
+		fx_drain(&fx);
+		waiter = fx_lock(&fx, 2, 2, res, DLM_PR, DLM_F_VALBLK);
+		fx_drain(&fx);
+		if (before)
+			fx_kill(&fx, 1);
+		fx_drain(&fx);
+		fx_fence(&fx);
+		fx_drain(&fx);
+		printf("run %u\n", run);
+		require_invalid(waiter);
+		later = fx_lock(&fx, 4, 2, res, DLM_PR, DLM_F_VALBLK);
+		fx_drain(&fx);
+		require_invalid(later);
+		end_empty();
+	}
+}
+
+/* Another node's short lock passes the waiter, or the waiter gives up. */
+ATF_TC_WITHOUT_HEAD(waiter_is_late);
+ATF_TC_BODY(waiter_is_late, tc)
+{
+	struct fx_lock *waiter, *first;
+
+	for (unsigned run = 0; run < 8 * 3; run++) {
+		fx_init(&fx, NODES);
+		(void)hold_value(run / 3, 1);
+		waiter = fx_lock(&fx, 2, 2, run / 3, DLM_PR, DLM_F_VALBLK);
+		fx_drain(&fx);
+		fx_kill(&fx, 1);
+		fx_fence(&fx);
+		fx_freeze(&fx, 2, true);
+		fx_drain(&fx);
+		first = fx_lock(&fx, 4, 2, run / 3, DLM_PR, DLM_F_VALBLK);
+		fx_drain(&fx);
+		/* Otherwise the frozen node is the new master. */
+		if (!first->pending) {
+			require_invalid(first);
+			fx_unlock(&fx, first, 0, NULL);
+			fx_drain(&fx);
+		}
+		if (run % 3 == 1)
+			fx_cancel(&fx, waiter);
+		else if (run % 3 == 2)
+			fx_unlock(&fx, waiter, DLM_F_FORCEUNLOCK, NULL);
+		fx_thaw(&fx);
+		fx_drain(&fx);
+		if (run % 3 == 0)
+			require_invalid(waiter);
+		end_empty();
+	}
+}
+
+/* The writer is the master, and leaves: with its unlock, or still holding EX. */
+ATF_TC_WITHOUT_HEAD(waiter_after_leave);
+ATF_TC_BODY(waiter_after_leave, tc)
+{
+	uint8_t b[DLM_LVB_MAX] = { 8 };
+	struct fx_lock *waiter, *writer;
+
+	for (unsigned run = 0; run < 8 * 2; run++) {
+		fx_init(&fx, NODES);
+		writer = hold_value(run / 2, 1);
+		waiter = fx_lock(&fx, 2, 2, run / 2, DLM_PR, DLM_F_VALBLK);
+		fx_drain(&fx);
+		if (run % 2 == 0)
+			fx_unlock(&fx, writer, DLM_F_VALBLK, b);
+		fx_leave(&fx, 1);
+		fx_give(&fx, 2, FX_EVENT); /* the grant comes too late */
+		fx_drain(&fx);
+		if (run % 2 == 0)
+			ATF_REQUIRE_MSG(waiter->held == DLM_PR &&
+				waiter->lvb[0] == 8 && waiter->sbflags == 0,
+			    "value %u, flags %#x", waiter->lvb[0],
+			    waiter->sbflags);
+		else
+			require_invalid(waiter);
+		end_empty();
+	}
+}
+
 ATF_TP_ADD_TCS(tp)
 {
+	ATF_TP_ADD_TC(tp, waiter_after_loss);
+	ATF_TP_ADD_TC(tp, waiter_is_late);
+	ATF_TP_ADD_TC(tp, waiter_after_leave);
 	ATF_TP_ADD_TC(tp, counters);
 	ATF_TP_ADD_TC(tp, never_written);
 	ATF_TP_ADD_TC(tp, many_holders);
