@@ -264,6 +264,7 @@ enum msg_type {
 				   0: none; no answer */
 	M_AWAIT_CLOSED,		/* - : what follows is read when the connections that
 				   are closed by now have been handled; no answer */
+	M_UNLOCK_ONLY,		/* - : from now on all but M_UNLOCK is refused */
 
 	/* engine -> client */
 	M_WELCOME = 2000,	/* u32 version; u16 node; str cluster; u8 rights;

@@ -18,7 +18,9 @@
  *       has said goes on with CONTROL_PACE bytes in a second;
  *   K8  no client keeps a right that it had by a group which is not named any more;
  *   K9  a client's batch is sent before any later message, before we close the
- *       client, and before the engine sleeps.
+ *       client, and before the engine sleeps;
+ *   K10 after M_UNLOCK_ONLY no request but M_UNLOCK has an effect, so a program of
+ *       any user may inherit the connection.
  *
  *   accepted: a place, or a kept one, or none: refused when it has greeted
  *   any -we close it-> told why, and forgotten once it has read that
@@ -517,8 +519,14 @@ client_message(void *arg, const struct msg *m)
 		control_client_lost(cl,
 		    "the last connections are reserved for administrators and mounts");
 	}
-	if (!cl->dead && c->keep != NULL && (cl->rights & RIGHT_USE) != 0 &&
-	    holder_defer(&cl->holder, m)) {
+	if (!cl->dead && cl->unlocks_only && m->type != M_UNLOCK) {
+		send_result(cl, m->id, EPERM,
+		    "this connection only keeps its locks: open another one");
+	} else if (!cl->dead && m->type == M_UNLOCK_ONLY) {
+		cl->unlocks_only = true;
+		send_result(cl, m->id, 0, "");
+	} else if (!cl->dead && c->keep != NULL &&
+	    (cl->rights & RIGHT_USE) != 0 && holder_defer(&cl->holder, m)) {
 		ipc_pause(cl->ipc, true);
 		c->keep(c->arg, cl->id, ipc_fd(cl->ipc));
 	} else if (!cl->dead && m->type == M_AWAIT_CLOSED) {

@@ -31,6 +31,7 @@ struct client {
 	uint32_t uid, pid;
 	enum place place;
 	bool greeted;
+	bool unlocks_only; /* K10 */
 	bool dead;
 	bool full;	     /* backpressure: its queue is full */
 	bool full_changed;   /* the core has not seen a change of full */

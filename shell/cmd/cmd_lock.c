@@ -2,8 +2,8 @@
 /* Copyright (c) 2026 The clusterd authors */
 
 /*
- * `lock` gets a lock and has lock_run.c run a command under it; it uses only
- * requests that every clusterd knows.  `purge` unlocks orphans.
+ * `lock` gets a lock and has lock_run.c run a command under it; it works with
+ * every version of clusterd.  `purge` unlocks orphans.
  */
 
 #include <errno.h>
@@ -168,6 +168,28 @@ acquire(struct lock_job *job)
 			job->error = ETIMEDOUT;
 }
 
+static void
+note_answer(void *arg, int error, const char *text)
+{
+	*(bool *)arg = true;
+}
+
+/*
+ * The command inherits the connection, and may run as another user.  An earlier
+ * daemon refuses the request, and the lock needs the descriptor all the same.
+ */
+static void
+give_up_rights(struct lock_job *job)
+{
+	static bool came;
+	struct wbuf w;
+
+	wbuf_init(&w, 1);
+	job->error = cl_ask(job->sh->cl, M_UNLOCK_ONLY, &w, note_answer, &came);
+	while (job->error == 0 && !came)
+		(void)dispatch(job->sh->cl, -1);
+}
+
 static int
 not_acquired(struct lock_job *job)
 {
@@ -207,6 +229,8 @@ cmd_lock(struct shell *sh, char *const *words)
 	if (shell_connect(sh) != EX_DONE)
 		return shell_unreachable(sh);
 	acquire(&job);
+	if (job.error == 0)
+		give_up_rights(&job);
 	return job.error == 0 ? lock_run(&job) : not_acquired(&job);
 }
 

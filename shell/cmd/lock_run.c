@@ -7,7 +7,7 @@
  *
  *	the shell	forwards signals, and waits for the keeper
  *	the keeper	waits for all descendants, then unlocks
- *	the command	inherits it, and may close it
+ *	the command	inherits it without rights (K10), and may close it
  *
  * lock_run.1  The shell and the keeper are subreapers, and exit only when they
  *     have no descendant.  Each covers the death of the other.
@@ -16,8 +16,10 @@
  * lock_run.3  When clusterd goes, the keeper ends all descendants before it
  *     closes the connection; clusterd waits for that (holder.4).
  * lock_run.4  The command stays in the shell's process group, so the terminal
- *     and job control treat them alike.  The keeper has a group of its own: a
- *     job that is stopped or killed as a whole leaves the keeper running.
+ *     and job control treat them alike.  The keeper has a session of its own: a
+ *     job that is stopped or killed as a whole leaves the keeper running.  In
+ *     the caller's session, the command's exit could orphan the caller's process
+ *     group, and the kernel would send SIGHUP to that group.
  */
 
 #include <sys/prctl.h>
@@ -194,7 +196,7 @@ keep(struct keeper *k)
 	report = start_command(k);
 	if (report == -1)
 		return cannot(job, EX_NOT_RUN, errno);
-	(void)setpgid(0, 0); /* lock_run.4 */
+	(void)setsid(); /* lock_run.4 */
 	while (reap(k)) {
 		if (job->error != 0)
 			return end_job(k);

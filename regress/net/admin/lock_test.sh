@@ -276,6 +276,60 @@ terminal_body() {
 }
 terminal_cleanup() { ended; }
 
+atf_test_case rights cleanup
+rights_head() {
+	atf_set descr "the descriptor that the command inherits has no rights"
+	head
+}
+rights_body() {
+	setup 2
+	# Sends M_SHOW, M_COMMAND, M_LS_PURGE and a batch, with the keeper stopped.
+	cat >asks.py <<-'END'
+		import atexit, os, signal, socket, struct, time
+		def text(s): return struct.pack(">H", len(s)) + s.encode()
+		keeper = os.getppid()
+		atexit.register(os.kill, keeper, signal.SIGCONT)
+		os.kill(keeper, signal.SIGSTOP)
+		while "State:\tT" not in open(f"/proc/{keeper}/status").read(): time.sleep(0.01)
+		fd = next(n for n in range(10, 64) if "socket:" in os.path.realpath(f"/proc/self/fd/{n}"))
+		s = socket.socket(fileno=fd)
+		s.settimeout(60)
+		for kind, body in ((1001, text("nodes") + text("")), (1002, text("node-leave") + text("n2")),
+		        (1041, bytes(4) + text("clustershell:lock")), (1039, b"")):
+		    s.send(struct.pack(">4I", kind, 99, 0, 0) + body)
+		    reply = s.recv(65536)
+		    print(struct.unpack(">I", reply[:4])[0], struct.unpack(">I", reply[16:20])[0])
+	END
+	# Each reply is M_RESULT with EPERM.
+	atf_check -o inline:'2001 1\n2001 1\n2001 1\n2001 1\n' \
+	    "$CS" -s r1/control.sock lock job -- python3 asks.py
+	atf_check "$CS" -s r2/control.sock lock --try job -- true
+}
+rights_cleanup() { ended; }
+
+atf_test_case own_session cleanup
+own_session_head() {
+	atf_set descr "the end of a command signals no stopped process of a calling script"
+	head
+}
+own_session_body() {
+	setup 2
+	cat >caller <<-END
+		sleep 600 >/dev/null 2>&1 &
+		echo \$! >worker
+		kill -STOP \$!
+		until grep -q '^State:.T' /proc/\$!/status; do sleep 0.02; done
+		$S1 lock job -- sh -c 'until [ "\$(ps -o pgid= \$PPID)" -eq \$PPID ]; do sleep 0.02; done' &&
+		    grep '^State:' /proc/\$!/status
+		kill -9 \$!
+	END
+	atf_check -o match:stopped -e ignore env --default-signal=HUP setsid -w sh caller
+}
+own_session_cleanup() {
+	[ ! -s worker ] || ! grep -qs '^State:.T' "/proc/$(cat worker)/status" || kill -9 "$(cat worker)"
+	ended
+}
+
 atf_test_case earlier_daemon cleanup
 earlier_daemon_head() {
 	atf_set descr "the first release serves locks, and refuses what is new with a reason"
@@ -305,5 +359,7 @@ atf_init_test_cases() {
 	atf_add_test_case outlives
 	atf_add_test_case cut_off
 	atf_add_test_case terminal
+	atf_add_test_case rights
+	atf_add_test_case own_session
 	atf_add_test_case earlier_daemon
 }
