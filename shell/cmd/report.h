@@ -8,7 +8,7 @@
  * report.1  No folder is copied.  The key, reload.secret and password files are
  *           never members; only password files are read, for report.3.
  * report.2  No configuration file is copied.  A valid one is printed from its
- *           parsed form: without comments, without arguments of heuristics, and
+ *           parsed form: without comments, without arguments of programs, and
  *           with only those device options that are known to be harmless.  Of
  *           an invalid one only the keys remain.
  * report.3  The values that report.2 withholds, and the passwords in files, are

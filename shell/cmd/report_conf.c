@@ -45,6 +45,18 @@ note_password_file(struct archive_out *a, const char *path)
 	wbuf_free(&w);
 }
 
+/* The first one is the program's path. */
+static void
+withhold_arguments(struct archive_out *a, char args[][CONF_ARG_LEN], unsigned n)
+{
+	for (unsigned i = 1; i < n; i++) {
+		/* Numbers and addresses also occur in harmless text. */
+		if (args[i][strspn(args[i], "0123456789.:")] != '\0')
+			report_secret(a, args[i], CONF_ARG_LEN);
+		strlcpy(args[i], "hidden", CONF_ARG_LEN);
+	}
+}
+
 static void
 withhold(struct archive_out *a, struct conf *c)
 {
@@ -64,15 +76,9 @@ withhold(struct archive_out *a, struct conf *c)
 		}
 	for (i = 0; i < c->qdevice.nheuristics; i++) {
 		h = &c->qdevice.heuristics[i];
-		for (j = 1; j < h->nargs; j++) {
-			/* Numbers and addresses also occur in harmless text. */
-			if (h->args[j][strspn(h->args[j], "0123456789.:")] !=
-			    '\0')
-				report_secret(a, h->args[j],
-				    sizeof(h->args[j]));
-			strlcpy(h->args[j], "hidden", sizeof(h->args[j]));
-		}
+		withhold_arguments(a, h->args, h->nargs);
 	}
+	withhold_arguments(a, c->provider.args, c->provider.nargs);
 }
 
 static bool

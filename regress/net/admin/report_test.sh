@@ -102,6 +102,15 @@ archive_body() {
 	screen 50 health
 	atf_check -o match:'^ +next: ' cat screen
 
+	# The arguments of programs may be passwords.
+	cat c.yaml - >programs.yaml <<-END
+	membership: {provider: {run: [/usr/bin/true, --password, Geheim-provider]}}
+	quorum: {device: {path: /dev/null, heuristics: [{run: [/usr/bin/true, Geheim-test]}]}}
+	END
+	atf_check -o ignore $O/bin/clustershell -s none report -f programs.yaml programs.tar
+	unpacked programs.tar
+	atf_check -o inline:'2\n' grep -c '/usr/bin/true.*hidden' in/cluster.yaml
+
 	# The daemon is down, as it would be with these invalid files.
 	for wrong in 's/^cluster:/clutser:/' 's/pin: /pin: [/' 's/pin: .*/password:Geheim-no-space/' \
 	    's/pin: /pin: \&anchor /' 's/pin: .*/token: "open/' 's/pin: .*/pin: {a,Geheim-key: 1}/'; do
