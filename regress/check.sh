@@ -78,6 +78,18 @@ rest() {
 	lane rest-alone 1 $alone
 }
 
+# report_failures RESULTS: the output of each failed case.  kyua would also print
+# the environment, which may have secrets, and people paste this into reports.
+report_failures() {
+	kyua report --verbose --results-filter=failed,broken -r "$1" |
+	    awk -v again="kyua debug -k $here/Kyuafile --build-root=$build/regress" '
+		/^===> / { shown = /^===> [^ ]*_test:[^ ]*$/ }
+		/^(Metadata:|Start time:)/ { skip = 1 }
+		/^(===> |Standard (output|error):)/ { skip = 0 }
+		shown && !skip
+		shown && /^===> / { print "To repeat: " again " " $2 }'
+}
+
 lanes='*'
 case $part in
 check | full | fast) rm -f "$build"/kyua*.db "$build"/kyua*.log ;;
@@ -108,7 +120,7 @@ if [ "$part" != sum ]; then
 		grep -- '->  skipped' "$log" | sed 's/^/  /'
 	fi
 	[ "$failed" -eq 0 ] || for results in "$build"/kyua-$lanes.db; do
-		kyua report --verbose --results-filter=failed,broken -r "$results"
+		report_failures "$results"
 	done
 fi
 grep '^lane ' "$log"

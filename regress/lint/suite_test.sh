@@ -20,7 +20,7 @@ program() {
 		echo '#! /usr/bin/env atf-sh'
 		for c; do
 			echo "atf_test_case $c"
-			echo "${c}_body() { [ $c != bad ] || atf_fail x; }"
+			echo "${c}_body() { [ $c != bad ] || { echo its output; atf_fail x; }; }"
 		done
 		echo 'atf_init_test_cases() {'
 		printf 'atf_add_test_case %s\n' "$@"
@@ -65,7 +65,10 @@ parts_body() {
 atf_test_case failures
 failures_body() {
 	tree bad
-	ends 1 '3 passed, 1 failed, 0 skipped' sh "$SRC/.ci/run"
+	ends 1 '3 passed, 1 failed, 0 skipped' env TOKEN=Geheim sh "$SRC/.ci/run"
+	atf_check -o match:'^its output' -o not-match:Geheim cat out
+	atf_check -s exit:1 -o match:'^its output' -e ignore \
+	    sh -c "$(sed -n 's/^To repeat: //p' out)"
 	echo unit/a_test:renamed >regress/full-only
 	ends 1 '0 passed, 1 failed, 0 skipped' sh regress/check.sh build rest
 	# The results of an earlier run do not count when the build fails.

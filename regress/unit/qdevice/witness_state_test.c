@@ -315,6 +315,7 @@ ATF_TC_WITHOUT_HEAD(file);
 ATF_TC_BODY(file, tc)
 {
 	struct stat st;
+	uint8_t byte;
 	int fd;
 
 	setup();
@@ -333,7 +334,9 @@ ATF_TC_BODY(file, tc)
 	/* Damaged: another uuid, nothing in it, and the old one is kept. */
 	fd = open("state", O_RDWR);
 	ATF_REQUIRE(fd != -1);
-	ATF_REQUIRE_EQ(1, pwrite(fd, "X", 1, 60));
+	ATF_REQUIRE_EQ(1, pread(fd, &byte, 1, 60));
+	byte ^= 1;
+	ATF_REQUIRE_EQ(1, pwrite(fd, &byte, 1, 60));
 	close(fd);
 	ATF_CHECK_EQ(WITNESS_DAMAGED,
 	    witness_file_load("state", &other, "demo"));
