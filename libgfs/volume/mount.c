@@ -359,7 +359,7 @@ stop(struct gfs *fs)
 	trim_stop(fs);
 	quota_stop(fs);
 	glock_resume(fs);
-	return error;
+	return error == 0 && fs->withdrawn ? EIO : error; /* trim.4 */
 }
 
 static int
