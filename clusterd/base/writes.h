@@ -8,7 +8,8 @@
  *
  * A write that failed, or whose completion was not seen, may still reach the
  * disk: a lost path can delay it for minutes.  Until the machine reboots, its
- * journal must not be replayed, and this node must not rejoin.
+ * journal must not be replayed, and this node must not rejoin.  Discards and
+ * commands to write zeroes count as writes.
  *
  * writes.1  A mount records each write before it starts, and clears the record
  *           only if the write succeeded, never left this machine, or was
@@ -57,9 +58,13 @@
 static inline bool
 write_is_over(int error)
 {
-	/* EBADE is a reservation conflict. */
+	/*
+	 * EBADE is a reservation conflict.  With EBUSY, the kernel could not
+	 * drop its cached pages before a discard.
+	 */
 	static const int over[] = { 0, EPERM, EROFS, EINVAL, EBADF, EFAULT,
-		ENOMEM, ENOSPC, EREMOTEIO, ENODATA, EILSEQ, EOPNOTSUPP, EBADE };
+		ENOMEM, ENOSPC, EREMOTEIO, ENODATA, EILSEQ, EOPNOTSUPP, EBADE,
+		EBUSY };
 
 	for (unsigned i = 0; i < NITEMS(over); i++)
 		if (error == over[i])

@@ -32,6 +32,7 @@
 #include <ucontext.h>
 #include <unistd.h>
 
+#include "base/writes.h"
 #include "env.h"
 
 #ifdef SANITIZED
@@ -630,11 +631,13 @@ env_permit(struct env *env, int fd, bool on)
 void
 env_io_done(struct env *env, struct iobatch *b, int error)
 {
-	/* The first error is the one that explains the others. */
+	/* The first error explains the others, but must not hide a doubt. */
+	bool doubt = !write_is_over(error) && write_is_over(b->error);
+
 	ASSERT(b->pending > 0);
-	if (error != 0 && b->error == 0)
+	if (b->error == 0 || doubt)
 		b->error = error;
-	if (--b->pending == 0)
+	if (--b->pending == 0 || doubt)
 		env_wake_all(env, &b->done);
 }
 

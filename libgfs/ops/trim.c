@@ -9,12 +9,15 @@
  *         freed it is on the disk, so no crash can restore its owner.
  * trim.2  The discard holds the rgrp's glock in EX, with no other local holder.
  *         So it completes before any node can reallocate the block.
- * trim.3  Discards are advisory: a failure only turns the option off.  They are
+ * trim.3  Discards are advisory: a refusal only turns the option off.  They are
  *         dropped if an rgrp's glock must go while the volume is frozen.
+ * trim.4  A discard with any other error may still reach the disk (writes.1).
+ *         The mount withdraws at once, and so keeps the glock until its fence.
  */
 
 #include <errno.h>
 
+#include "base/writes.h"
 #include "libgfs/inode/rgrp.h"
 
 enum {
@@ -37,6 +40,20 @@ struct range {
 	unsigned state;
 	uint32_t from, to, min;
 };
+
+/* trim.4.  The other discards of the batch may take minutes to fail. */
+static int
+await_discards(struct gfs *fs, struct iobatch *b)
+{
+	while (b->pending > 0 && write_is_over(b->error))
+		(void)env_wait(fs->env, &b->done, UINT64_MAX);
+	if (!write_is_over(b->error))
+		gfs_withdraw(fs,
+		    "a discard failed (%s), and may still reach the disk; "
+		    "check the paths to the disk",
+		    strerror(b->error));
+	return env_io_wait(fs->env, b);
+}
 
 static int
 discard_runs(struct rgrp *rg, const struct rgrp_bits *bi, struct range r,
@@ -64,7 +81,7 @@ discard_runs(struct rgrp *rg, const struct rgrp_bits *bi, struct range r,
 			*done += n;
 			sent++;
 		}
-		error = env_io_wait(fs->env, &b);
+		error = await_discards(fs, &b);
 	}
 	return error;
 }
@@ -106,7 +123,7 @@ discard_freed(struct rgrp *rg)
 			    &done);
 		free(bi->freed);
 		bi->freed = NULL;
-		if (error != 0 && fs->discard) {
+		if (error != 0 && fs->discard && !fs->withdrawn) {
 			fs->discard = false; /* trim.3 */
 			gfs_log(fs,
 			    "a discard failed (%s): the option discard is "
