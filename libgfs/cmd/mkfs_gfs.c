@@ -12,6 +12,7 @@
 #include <stdio.h>
 
 #include "base/std_fds.h"
+#include "base/writes.h"
 #include "libgfs/tools/sb_text.h"
 #include "mkfs_opts.h"
 #include "mkfs_probe.h"
@@ -121,6 +122,26 @@ ask(const char *device, const char *contents)
 	return ECANCELED;
 }
 
+/*
+ * The start must stay zero.  A device may refuse, but a discard in doubt could
+ * still erase the new volume.
+ */
+static int
+discard_volume(struct dev *dev, uint64_t end)
+{
+	int error = 0;
+
+	for (uint64_t at = 1 << 20; error == 0 && at < end; at += DISCARD_STEP)
+		error =
+		    dev_discard(dev, at, (size_t)MIN(end - at, DISCARD_STEP));
+	if (write_is_over(error))
+		return 0;
+	warnx("a discard failed, and may still reach the disk: check the paths "
+	      "to the disk, and reboot before you try again; -K sends no "
+	      "discards");
+	return error;
+}
+
 static int
 write_volume(struct tool *t, struct mkfs_opts *o, struct guard *g)
 {
@@ -131,12 +152,8 @@ write_volume(struct tool *t, struct mkfs_opts *o, struct guard *g)
 	if (error != 0)
 		return error;
 	error = probe_wipe(o->guard.device, dev);
-	/* A device need not support this, and the start must stay zero. */
-	for (uint64_t at = 1 << 20; error == 0 && o->discard && at < end;
-	     at += DISCARD_STEP)
-		if (dev_discard(dev, at, (size_t)MIN(end - at, DISCARD_STEP)) !=
-		    0)
-			break;
+	if (error == 0 && o->discard)
+		error = discard_volume(dev, end);
 	if (error == 0)
 		error = mkfs_write(&o->m, t->env, dev);
 	if (error == 0)
