@@ -17,13 +17,18 @@
  *	H3  batches and fibers are touched by the loop's thread alone;
  *	H4  where notes are kept, a write is noted before it is submitted, and
  *	    not taken back when it failed (writes.1);
- *	H5  a write that is still queued when the permit is withdrawn fails.
+ *	H5  a write that is still queued when the permit is withdrawn fails;
+ *	H6  a failed command to write zeroes is reported, since it may still
+ *	    reach the disk.  For ZERO_RANGE, Linux before 6.12 may repeat it
+ *	    with plain writes and report success.  PUNCH_HOLE sends the same
+ *	    command without that retry, but lets a thin disk unmap the range.
  */
 
 #include <sys/eventfd.h>
 #include <sys/ioctl.h>
 #include <sys/mman.h>
 #include <sys/uio.h>
+#include <sys/utsname.h>
 
 #include <errno.h>
 #include <event2/event.h>
@@ -68,6 +73,7 @@ struct host {
 
 	unsigned started; /* helpers that have a number */
 	struct write_guard guard;
+	bool zero_hides_errors; /* H6; set before the first request */
 
 	struct reqq spare; /* the loop's thread only */
 	unsigned nspare;
@@ -95,6 +101,15 @@ host_wall(struct env *env)
 	return (uint64_t)ts.tv_sec * 1000000000 + (uint64_t)ts.tv_nsec;
 }
 
+static int
+clear_range(const struct req *r, int mode)
+{
+	if (fallocate(r->fd, mode | FALLOC_FL_KEEP_SIZE, (off_t)r->off,
+		(off_t)r->len) == -1)
+		return errno;
+	return 0;
+}
+
 /* A device, or a plain file. */
 static int
 discard(const struct req *r)
@@ -103,12 +118,7 @@ discard(const struct req *r)
 
 	if (ioctl(r->fd, BLKDISCARD, range) == 0)
 		return 0;
-	if (errno != ENOTTY)
-		return errno;
-	return fallocate(r->fd, FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE,
-		   (off_t)r->off, (off_t)r->len) == -1 ?
-	    errno :
-	    0;
+	return errno == ENOTTY ? clear_range(r, FALLOC_FL_PUNCH_HOLE) : errno;
 }
 
 /*
@@ -116,16 +126,18 @@ discard(const struct req *r)
  * an image on a file system without ZERO_RANGE needs the loop.
  */
 static int
-zero(const struct req *r)
+zero(const struct host *h, const struct req *r)
 {
 	static _Alignas(4096) uint8_t zeroes[256 * 1024];
+	int error = EOPNOTSUPP;
 	ssize_t n;
 
-	if (fallocate(r->fd, FALLOC_FL_ZERO_RANGE | FALLOC_FL_KEEP_SIZE,
-		(off_t)r->off, (off_t)r->len) == 0)
-		return 0;
-	if (errno != EOPNOTSUPP)
-		return errno;
+	if (h->zero_hides_errors) /* H6 */
+		error = clear_range(r, FALLOC_FL_PUNCH_HOLE);
+	if (error == EOPNOTSUPP)
+		error = clear_range(r, FALLOC_FL_ZERO_RANGE);
+	if (error != EOPNOTSUPP)
+		return error;
 	for (size_t put = 0; put < r->len; put += (size_t)n) {
 		n = pwrite(r->fd, zeroes, MIN(r->len - put, sizeof(zeroes)),
 		    (off_t)(r->off + put));
@@ -137,7 +149,7 @@ zero(const struct req *r)
 
 /* Moves all bytes of one request; a short write is continued. */
 static int
-transfer(const struct req *r)
+transfer(const struct host *h, const struct req *r)
 {
 	struct iovec iov;
 	size_t put = 0;
@@ -148,7 +160,7 @@ transfer(const struct req *r)
 	if (r->op == IO_DISCARD)
 		return discard(r);
 	if (r->op == IO_ZERO)
-		return zero(r);
+		return zero(h, r);
 	while (put < r->len) {
 		iov.iov_base = (uint8_t *)r->buf + put;
 		iov.iov_len = r->len - put;
@@ -177,14 +189,14 @@ transfer_noted(struct host *h, unsigned me, const struct req *r)
 	int error;
 
 	if (r->op == IO_READ || r->op == IO_FLUSH)
-		return transfer(r);
+		return transfer(h, r);
 	if (r->fd == atomic_load(&h->guard.barred))
 		return EIO;
 	if (w == NULL)
-		return transfer(r);
+		return transfer(h, r);
 	atomic_store(&w->since[me], clock_us(CLOCK_BOOTTIME));
-	error = transfer(r);
-	if (!write_is_over(error) && error != EOPNOTSUPP)
+	error = transfer(h, r);
+	if (!write_is_over(error))
 		atomic_fetch_add(&w->failed, 1);
 	atomic_store(&w->since[me], 0);
 	return error;
@@ -499,7 +511,10 @@ void
 env_host_aio(struct env *env, bool nowait)
 {
 	struct host *h = env_host(env);
+	struct utsname u;
 
+	h->zero_hides_errors =
+	    uname(&u) == -1 || strverscmp(u.release, "6.12") < 0;
 	if (h->aio == NULL)
 		h->aio = aio_queue_new(h->efd, nowait, &h->guard, on_aio, env);
 }

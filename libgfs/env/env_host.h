@@ -20,8 +20,9 @@
 int	 env_host_note(struct env *, const char *socket, bool cached,
 	    struct writes **);
 /*
- * Sends reads and writes through aio_queue.c, if the kernel has AIO.  For block
- * devices.  nowait: the loop's thread may submit the small ones itself.
+ * Call for a block device, before the first request.  Reads and writes then go
+ * through aio_queue.c, if the kernel has AIO.  nowait: the loop's thread may
+ * submit the small ones itself.
  */
 void	 env_host_aio(struct env *, bool nowait);
 /* Runs the event loop.  It may busy-poll for poll_us after an event. */

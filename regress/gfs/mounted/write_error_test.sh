@@ -16,14 +16,16 @@ case_head() {
 	atf_set timeout 60
 }
 
-# A volume of $1 on a loop device of its own, mounted at mnt.
+# A volume of $1 on a loop device of its own, mounted at mnt.  The other
+# arguments are a command that runs mount.gfs.
 start() {
 	[ -c /dev/fuse ] || atf_skip "there is no /dev/fuse"
 	truncate -s "$1" image
 	atf_check -o ignore mkfs.gfs2 -O -q -p lock_nolock -j 1 -J 8 image
 	losetup -f --show image >loop || atf_skip "there is no loop device"
 	mkdir mnt
-	atf_check "$MOUNT" "$(cat loop)" mnt
+	shift
+	atf_check "$@" "$MOUNT" "$(cat loop)" mnt
 }
 
 leave() {
@@ -68,7 +70,37 @@ truncated_body() {
 }
 truncated_cleanup() { leave; }
 
+# A late discard would erase the new volume.
+atf_test_case mkfs_discard cleanup
+mkfs_discard_head() { case_head; }
+mkfs_discard_body() {
+	truncate -s 64M image
+	losetup -f --show image >loop || atf_skip "there is no loop device"
+	set -- @O@/regress/rig/net/fail_discards @O@/sbin/mkfs.gfs -Oq \
+	    -p lock_nolock -J 8
+	atf_check -s not-exit:0 -o ignore -e match:'may still reach the disk' \
+	    "$@" "$(cat loop)"
+	atf_check -o ignore "$@" -K "$(cat loop)"
+}
+mkfs_discard_cleanup() { leave; }
+
+# An old kernel gets PUNCH_HOLE, which never hides a failed command.
+atf_test_case old_zeroing cleanup
+old_zeroing_head() { case_head; }
+old_zeroing_body() {
+	start 64M setarch --uname-2.6
+	atf_check dd if=/dev/urandom of=mnt/f bs=1M count=20 conv=fsync status=none
+	before=$(du -m image | cut -f 1)
+	atf_check fallocate -z -l 20M mnt/f
+	atf_check sh -c 'dd if=mnt/f bs=1M iflag=direct status=none |
+	    cmp -n 20M - /dev/zero'
+	atf_check test "$(du -m image | cut -f 1)" -lt $((before - 15))
+}
+old_zeroing_cleanup() { leave; }
+
 atf_init_test_cases() {
+	atf_add_test_case mkfs_discard
+	atf_add_test_case old_zeroing
 	atf_add_test_case refused
 	atf_add_test_case truncated
 }
