@@ -310,6 +310,7 @@ int	 gfs_trim(struct gfs *, uint64_t start, uint64_t len, uint64_t minlen,
 struct gfs_usage {
 	uint32_t	 id;
 	bool		 group;
+	bool		 miscounted;	/* used is too low until a recount */
 	uint64_t	 used, warn, limit;
 };
 /* For the id and kind in *u.  EPERM: the caller may not see that quota. */

@@ -50,7 +50,10 @@ struct gfs_ctl_quota {
 	int32_t		 error;		/* an errno, or 0 */
 	uint32_t	 enforced;	/* by this mount */
 };
-enum { CTL_QUOTA_GROUP = 1, CTL_QUOTA_WARN = 2, CTL_QUOTA_LIMIT = 4 };
+enum {
+	CTL_QUOTA_GROUP = 1, CTL_QUOTA_WARN = 2, CTL_QUOTA_LIMIT = 4,
+	CTL_QUOTA_MISCOUNTED = 8	/* in replies */
+};
 #define GFS_CTL_QUOTA_GET	_IOWR('G', 20, struct gfs_ctl_quota)
 #define GFS_CTL_QUOTA_NEXT	_IOWR('G', 21, struct gfs_ctl_quota)
 #define GFS_CTL_QUOTA_SET	_IOWR('G', 22, struct gfs_ctl_quota)

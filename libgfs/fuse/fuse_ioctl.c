@@ -159,6 +159,8 @@ quota(const struct request *r)
 			((q.flags & CTL_QUOTA_LIMIT) != 0 ? GFS_QUOTA_LIMIT :
 							    0));
 	q.id = u.id;
+	q.flags &= ~(uint32_t)CTL_QUOTA_MISCOUNTED;
+	q.flags |= u.miscounted ? CTL_QUOTA_MISCOUNTED : 0;
 	q.used = u.used;
 	q.warn = u.warn;
 	q.limit = u.limit;
