@@ -16,8 +16,9 @@
 
 struct args {
 	struct gfs_ctl_quota q;
-	bool named;   /* -u or -g */
-	bool numeric; /* -n */
+	bool named;	 /* -u or -g */
+	bool numeric;	 /* -n */
+	bool miscounted; /* one of the printed rows */
 	const char *dir;
 	int fd;
 };
@@ -135,7 +136,7 @@ kb(uint64_t bytes)
 }
 
 static void
-print_row(const struct args *a)
+print_row(struct args *a)
 {
 	const struct gfs_ctl_quota *q = &a->q;
 	bool group = (q->flags & CTL_QUOTA_GROUP) != 0;
@@ -145,6 +146,10 @@ print_row(const struct args *a)
 	char number[16];
 
 	(void)snprintf(number, sizeof(number), "%u", (unsigned)q->id);
+	if ((q->flags & CTL_QUOTA_MISCOUNTED) != 0) {
+		a->miscounted = true;
+		state = "recount";
+	}
 	if (q->warn != 0 && q->used > q->warn)
 		state = "warning";
 	if (q->limit != 0 && q->used >= q->limit)
@@ -208,6 +213,11 @@ cmd_quota(int argc, char **argv)
 			continue;
 		parse(&a, argc - 1, argv + 1, verbs[i].options);
 		verbs[i].run(&a);
+		if (a.miscounted)
+			warnx("%s: usage has been negative, because files were "
+			      "not counted: unmount the volume on all nodes, "
+			      "and recount with fsck.gfs -y --quota",
+			    a.dir);
 		if (a.q.enforced == 0)
 			warnx("%s: this mount does not enforce limits; the "
 			      "mount option quota=on does that",

@@ -11,7 +11,9 @@
 /* A record of the quota file, in bytes.  Record 2 * id is a user's. */
 enum {
 	QUOTA_RECORD = 88,
-	QUOTA_AT_LIMIT = 0, QUOTA_AT_WARN = 8, QUOTA_AT_VALUE = 16
+	QUOTA_AT_LIMIT = 0, QUOTA_AT_WARN = 8, QUOTA_AT_VALUE = 16,
+	/* In reserved space: 1 if a negative value was raised to 0. */
+	QUOTA_AT_MISCOUNTED = 24
 };
 
 /* Blocks; numbers from the disk are cut off here, so that no sum overflows. */

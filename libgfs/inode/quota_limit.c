@@ -17,7 +17,12 @@
  *     for their end, so concurrent callers add nothing to that bound.
  * quota_limit.4  Before a refusal, files that were just removed are freed.
  * quota_limit.5  System files, callers with CAP_SYS_RESOURCE, and work without
- *     a caller, such as the writeback of mapped pages, are never refused.
+ *     a caller, such as the writeback of mapped pages, are never refused.  But
+ *     an owner at the limit gets no further holes for a mapping.
+ * quota_limit.6  Usage is negative while another node has not reported the
+ *     blocks that this node has freed; quota_limit.2 bounds that.  Any lower
+ *     usage comes from blocks that were never counted.  A claim raises it to 0,
+ *     and marks the record.  fsck.gfs --quota writes records without the mark.
  */
 
 #include <linux/capability.h>
@@ -48,6 +53,7 @@ struct account {
 	int64_t limit, warn; /* 0: none */
 	int64_t used;	     /* includes the change */
 	int64_t change;
+	bool marked; /* quota_limit.6 */
 };
 
 /* From best to worst. */
@@ -55,7 +61,8 @@ enum verdict {
 	V_FITS,
 	V_WAIT, /* quota_limit.3 */
 	V_OVER,
-	V_SETTLE /* quota_limit.2 */
+	V_SETTLE,  /* quota_limit.2 */
+	V_NEGATIVE /* quota_limit.6 */
 };
 
 static uint64_t
@@ -90,7 +97,7 @@ read_accounts(struct gfs *fs, struct account *a, unsigned n)
 	int error = 0;
 
 	for (unsigned i = 0; error == 0 && i < n; i++) {
-		uint8_t buf[QUOTA_AT_VALUE + 8] = { 0 };
+		uint8_t buf[QUOTA_AT_MISCOUNTED + 1] = { 0 };
 
 		if (a[i].record < RECORDS)
 			error = file_read(fs->quota_file, buf, sizeof(buf),
@@ -98,6 +105,7 @@ read_accounts(struct gfs *fs, struct account *a, unsigned n)
 		a[i].limit = MAX(quota_number(buf + QUOTA_AT_LIMIT), 0);
 		a[i].warn = MAX(quota_number(buf + QUOTA_AT_WARN), 0);
 		a[i].used = quota_number(buf + QUOTA_AT_VALUE);
+		a[i].marked = buf[QUOTA_AT_MISCOUNTED] != 0;
 	}
 	for (unsigned i = 0; error == 0 && i < n; i++) {
 		c = change_of(fs, a[i].record);
@@ -119,6 +127,60 @@ look(struct gfs *fs, struct account *a, unsigned n)
 	return error;
 }
 
+/* quota_limit.6.  Without a limit, the other nodes' changes have no bound. */
+static bool
+is_negative(const struct gfs *fs, const struct account *a)
+{
+	if (!fs->lmops->clustered(fs->lm))
+		return a->used < 0;
+	return a->limit != 0 &&
+	    -a->used > MAX(a->limit / 100, (int64_t)SLACK_MIN >> fs->bshift);
+}
+
+/* Under the quota file's glock in EX. */
+static int
+raise_to_zero(struct gfs *fs, struct account *a)
+{
+	uint8_t buf[QUOTA_RECORD];
+	int error = read_accounts(fs, a, 1);
+
+	if (error != 0 || a->limit == 0 || !is_negative(fs, a))
+		return error;
+	error = quota_prepare(fs, a->record, buf);
+	if (error == 0)
+		error = trans_begin(fs, 2 + TR_DINODE, 0);
+	if (error != 0)
+		return error;
+	gfs_log(fs,
+	    "quota: the usage of %s %llu was negative, because files were not "
+	    "counted: unmount the volume on all nodes, and recount with "
+	    "fsck.gfs -y --quota",
+	    a->record % 2 == 0 ? "user" : "group",
+	    (unsigned long long)a->record / 2);
+	od_put64(buf + QUOTA_AT_VALUE, (uint64_t)-a->change);
+	buf[QUOTA_AT_MISCOUNTED] = 1;
+	return trans_close(fs,
+	    file_overwrite(fs->quota_file, buf, sizeof(buf),
+		a->record * QUOTA_RECORD));
+}
+
+/* quota_limit.6, for a user's and a group's account. */
+static int
+drop_credit(struct gfs *fs, struct account *a)
+{
+	struct gholder gh;
+	int error = quota_settle(fs);
+
+	if (error == 0)
+		error = inode_lock(fs->quota_file, GLS_EX, GLF_NOCACHE, &gh);
+	if (error != 0)
+		return error;
+	for (unsigned i = 0; error == 0 && i < 2; i++)
+		error = raise_to_zero(fs, &a[i]);
+	glock_release(&gh);
+	return error;
+}
+
 /* Enforcement. */
 
 static enum verdict
@@ -129,6 +191,8 @@ judge(struct gfs *fs, const struct account *a, int64_t n)
 
 	if (a->limit == 0)
 		return V_FITS;
+	if (is_negative(fs, a))
+		return V_NEGATIVE;
 	slack = quota_slack(fs, a->limit);
 	if (llabs(a->change) > slack)
 		return V_SETTLE;
@@ -235,6 +299,8 @@ quota_claim(const struct ginode *ip, uint32_t uid, uint32_t gid, uint64_t count,
 			error = env_wait(fs->env, &fs->quota->wq, UINT64_MAX);
 		else if (v == V_SETTLE)
 			error = quota_settle(fs);
+		else if (v == V_NEGATIVE)
+			error = drop_credit(fs, a);
 		else if (may_shrink)
 			error = EDQUOT;
 		else if (drains++ == DRAINS || !unlinked_drain(fs))
@@ -346,6 +412,7 @@ static void
 to_bytes(const struct gfs *fs, const struct account *a, struct gfs_usage *u)
 {
 	u->id = (uint32_t)(a->record / 2);
+	u->miscounted = a->marked || is_negative(fs, a);
 	u->used = (uint64_t)MAX(a->used, 0) << fs->bshift;
 	u->warn = (uint64_t)a->warn << fs->bshift;
 	u->limit = (uint64_t)a->limit << fs->bshift;

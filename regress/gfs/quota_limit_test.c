@@ -427,6 +427,60 @@ dead_node_body(void)
 }
 CASE(dead_node)
 
+static bool
+is_miscounted(unsigned node)
+{
+	struct gfs_usage u = { .id = USER };
+
+	ATF_REQUIRE_EQ(0, gfs_quota_get(w.fs[node], &u));
+	return u.miscounted;
+}
+
+/* A file from before the accounting is removed. */
+static void
+negative_body(void)
+{
+	struct ginode *ip;
+	uint64_t off = 0;
+	size_t put;
+
+	down(0);
+	up(0, GFS_QUOTA_OFF);
+	gfs_iput(new_file(0, "old", 20 * MB));
+	down(0);
+	limit(1, false, 4 * MB);
+	ATF_REQUIRE_EQ(0, gfs_unlink(w.root[1], "old"));
+	env_sleep(vol_env(), 1000000);
+	ATF_CHECK(is_miscounted(2));
+	ip = new_file(2, "new", 0);
+	while (gfs_write(ip, data, WRITE, off, false, &put) == 0)
+		off += put;
+	ATF_CHECK_MSG(off > 3 * MB && off <= 4 * MB, "%llu KB were written",
+	    (unsigned long long)(off / KB));
+	ATF_CHECK_EQ(ip->blocks * BLOCK, used(1, false));
+	ATF_CHECK(is_miscounted(1));
+	ATF_CHECK(strstr(w.log, "recount with fsck.gfs") != NULL);
+	gfs_iput(ip);
+}
+CASE(negative)
+
+/* One node frees blocks that another node has not reported yet. */
+static void
+unreported_body(void)
+{
+	limit(0, false, 4 * MB);
+	gfs_iput(new_file(0, "f", 100 * KB));
+	ATF_REQUIRE_EQ(0, gfs_unlink(w.root[1], "f"));
+	env_sleep(vol_env(), 1000000);
+	ATF_REQUIRE_EQ(0, quota_settle(w.fs[1]));
+	gfs_iput(new_file(2, "g", 0));
+	ATF_CHECK(!is_miscounted(2));
+	for (unsigned i = 0; i < NODES; i++)
+		ATF_REQUIRE_EQ(0, quota_settle(w.fs[i]));
+	ATF_CHECK_EQ(BLOCK, used(0, false));
+}
+CASE(unreported)
+
 /* Writers on three nodes. */
 
 static void
@@ -604,6 +658,8 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, exempt);
 	ATF_TP_ADD_TC(tp, removed);
 	ATF_TP_ADD_TC(tp, dead_node);
+	ATF_TP_ADD_TC(tp, negative);
+	ATF_TP_ADD_TC(tp, unreported);
 	ATF_TP_ADD_TC(tp, three_writers);
 	ATF_TP_ADD_TC(tp, one_node);
 	ATF_TP_ADD_TC(tp, unlimited);

@@ -139,6 +139,32 @@ m.flush()\""
 }
 limits_cleanup() { leave "$PWD"; }
 
+atf_test_case negative cleanup
+negative_head() { needs setpriv; }
+negative_body() {
+	gfs=$O/sbin/gfs
+	start 40M
+	chmod 777 mnt
+	atf_check sh -c "cd mnt && $AS_USER sh -c 'head -c 900K /dev/zero >old'"
+	stop
+	atf_check "$O/sbin/mount.gfs" -o quota=on image mnt
+	atf_check "$gfs" quota set -g 4321 -l 1M mnt
+	rm mnt/old
+	stop
+	atf_check "$O/sbin/mount.gfs" -o quota=on image mnt
+	atf_check -o match:'^user +1234 +0 .* recount$' -o match:'^user +root .* ok$' \
+	    -e match:'recount with fsck.gfs' "$gfs" quota list mnt
+	refused 'dd if=/dev/zero of=new bs=64k count=20'
+	atf_check -o match:'^group +4321 +10[0-2][0-9] ' -e match:'recount with' \
+	    "$gfs" quota get -g 4321 mnt
+	stop
+	atf_check -s ignore -o ignore -e ignore "$O/sbin/fsck.gfs" -y --no-undo --quota image
+	atf_check "$O/sbin/mount.gfs" -o quota=on image mnt
+	atf_check -o not-match:recount "$gfs" quota list mnt
+	stop
+}
+negative_cleanup() { leave "$PWD"; }
+
 atf_test_case kernel_limits cleanup
 kernel_limits_head() { needs setpriv; }
 kernel_limits_body() {
@@ -168,6 +194,7 @@ kernel_limits_cleanup() { leave "$PWD"; }
 
 atf_init_test_cases() {
 	atf_add_test_case limits
+	atf_add_test_case negative
 	atf_add_test_case kernel_limits
 	atf_add_test_case account
 	atf_add_test_case with_the_kernel
