@@ -322,6 +322,8 @@ int	 gfs_quota_next(struct gfs *, struct gfs_usage *);
 /* Sets the fields that mask names.  ESRCH: this mount does not count usage. */
 int	 gfs_quota_set(struct gfs *, const struct gfs_usage *, unsigned mask);
 bool	 gfs_quota_enforced(const struct gfs *);
+/* EDQUOT if the range has a hole, and the file's owner has no room to fill it. */
+int	 gfs_quota_may_map(struct ginode *, uint64_t off, size_t len);
 
 /*
  * Stops all writes to the device on all nodes, for limit_us from this call at
