@@ -319,6 +319,52 @@ quota_release(struct quota_claim *c)
 	free(c);
 }
 
+static int
+find_hole(struct ginode *ip, uint64_t off, uint64_t end, bool *found)
+{
+	struct extent ext = { .len = 0 };
+	unsigned shift = ip->fs->bshift;
+	struct gholder gh;
+	int error = inode_lock(ip, GLS_SH, 0, &gh);
+
+	*found = false;
+	if (error != 0)
+		return error;
+	end = ip->height > 0 ? MIN(end, ip->size) : 0;
+	for (; error == 0 && !*found && off < end; off += ext.len << shift) {
+		error = bmap_map(ip, off >> shift,
+		    ((end - 1) >> shift) - (off >> shift) + 1, false, &ext);
+		*found = error == 0 && ext.blkno == 0;
+	}
+	glock_release(&gh);
+	return error;
+}
+
+/*
+ * quota_limit.5.  This writes nothing, since the volume may be frozen.  The
+ * owner is the one last seen, so that most calls need no glock of the inode.
+ */
+int
+gfs_quota_may_map(struct ginode *ip, uint64_t off, size_t len)
+{
+	struct account a[2] = { { .record = record_of(ip->uid, false) },
+		{ .record = record_of(ip->gid, true) } };
+	bool full = false, hole = false;
+	int error;
+
+	if (!gfs_quota_enforced(ip->fs) || env_caller() == NULL)
+		return 0;
+	error = look(ip->fs, a, 2);
+	for (unsigned i = 0; error == 0 && i < 2; i++)
+		full |= a[i].limit != 0 && a[i].used >= a[i].limit;
+	if (full)
+		error = find_hole(ip, off, off + len, &hole);
+	if (!hole || is_exempt())
+		return error;
+	complain(ip->fs, a, 1, true);
+	return EDQUOT;
+}
+
 /* quota_limit.2, for changes that no further claim follows. */
 void
 quota_work(struct gfs *fs)
