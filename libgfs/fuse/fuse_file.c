@@ -52,6 +52,17 @@ read_direct(fuse_req_t req, struct fnode *n, size_t size, uint64_t off)
 		dev_free(buf);
 }
 
+/*
+ * The kernel never reports a store, so a quota can only refuse the page.  On a
+ * local volume read(2) fills pages too: there the file must have had a store.
+ */
+static bool
+may_get_stores(const struct fnode *n, const struct fuse_file_info *fi)
+{
+	return (fi->fh & FH_MAPPABLE) != 0 && fi->lock_owner == 0 &&
+	    (n->pages != NULL || n->written > 0);
+}
+
 void
 fuse_op_read(fuse_req_t req, fuse_ino_t ino, size_t size, off_t off,
     struct fuse_file_info *fi)
@@ -72,6 +83,8 @@ fuse_op_read(fuse_req_t req, fuse_ino_t ino, size_t size, off_t off,
 	}
 	/* On a local volume the kernel caches all other replies: direct.9. */
 	error = n->pages == NULL ? gfs_await_direct(n->ip) : 0;
+	if (error == 0 && may_get_stores(n, fi))
+		error = gfs_quota_may_map(n->ip, (uint64_t)off, size);
 	if (error == 0)
 		error = fill ?
 		    EAGAIN :

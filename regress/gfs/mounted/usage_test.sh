@@ -165,6 +165,18 @@ negative_body() {
 }
 negative_cleanup() { leave "$PWD"; }
 
+atf_test_case mapped cleanup
+mapped_head() { needs setpriv python3; }
+mapped_body() {
+	start 60M quota=on
+	chmod 777 mnt
+	atf_check "$O/sbin/gfs" quota set -u 1234 -l 1M mnt
+	atf_check sh -c "cd mnt && $AS_USER /usr/bin/python3 -" \
+	    <"$SRC/regress/rig/net/mapped_quota.py"
+	stop
+}
+mapped_cleanup() { leave "$PWD"; }
+
 atf_test_case kernel_limits cleanup
 kernel_limits_head() { needs setpriv; }
 kernel_limits_body() {
@@ -195,6 +207,7 @@ kernel_limits_cleanup() { leave "$PWD"; }
 atf_init_test_cases() {
 	atf_add_test_case limits
 	atf_add_test_case negative
+	atf_add_test_case mapped
 	atf_add_test_case kernel_limits
 	atf_add_test_case account
 	atf_add_test_case with_the_kernel

@@ -206,9 +206,22 @@ quota_body() {
 }
 quota_cleanup() { cleanup; }
 
+atf_test_case mapped_quota cleanup
+mapped_quota_head() { needs 240 mkfs.gfs2 fsck.gfs2 setpriv python3; }
+mapped_quota_body() {
+	needs_mappings
+	cluster fz-mapped quota=on
+	on alpha "chmod 777 . && $GFS quota set -u 1234 -l 1M ." || atf_fail "no limit"
+	on beta "setpriv --reuid=1234 --regid=1234 --clear-groups /usr/bin/python3 -" \
+	    <$SRC/regress/rig/net/mapped_quota.py || atf_fail "the limit does not hold"
+	finish
+}
+mapped_quota_cleanup() { cleanup; }
+
 atf_init_test_cases() {
 	atf_add_test_case snapshot
 	atf_add_test_case failures
 	atf_add_test_case old_mount
 	atf_add_test_case quota
+	atf_add_test_case mapped_quota
 }
