@@ -74,11 +74,8 @@ may_set(const struct ginode *ip, uint32_t changed, uint32_t fsflags)
 	if (w != NULL && (changed & guards) != 0 &&
 	    !rights_capable(w, NULL, CAP_LINUX_IMMUTABLE))
 		return EPERM;
-	/*
-	 * No other flag may change while the inode stays immutable or
-	 * append-only.
-	 */
-	return (fsflags_of(ip) & fsflags & guards) != 0 ? EPERM : 0;
+	/* As on ext4, no other flag changes while the inode stays immutable. */
+	return (fsflags_of(ip) & fsflags & FS_IMMUTABLE_FL) != 0 ? EPERM : 0;
 }
 
 /*

@@ -56,6 +56,16 @@ guards_body() {
 	atf_check touch mnt/f
 	refused rm -f mnt/f
 	atf_check -o inline:'text\nmore\nend\n' cat mnt/f
+	# The other flags of an append-only file can change.
+	atf_check chattr +SA mnt/f
+	atf_check chattr +i mnt/f
+	flags mnt/f SiaA
+	refused sh -c 'echo more >>mnt/f'
+	refused chattr -A mnt/f
+	atf_check chattr -i mnt/f
+	refused truncate -s 1 mnt/f
+	atf_check chattr -SA mnt/f
+	flags mnt/f a
 	atf_check chattr -a mnt/f
 
 	atf_check chattr +a mnt/d
