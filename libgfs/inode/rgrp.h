@@ -116,6 +116,11 @@ rgrp_search_bits(const struct rgrp_bits *bi)
 uint32_t rgrp_find_run(const struct rgrp *, const struct rgrp_bits *,
 	    const uint8_t *bits, unsigned state, uint32_t from, uint32_t to,
 	    uint32_t *n);
+/*
+ * ENOSPC if the volume is sure to have fewer than n free blocks, else 0 or the
+ * error of a glock.  It reserves nothing.  The caller holds no rgrp.
+ */
+int	 rgrp_check_room(struct gfs *, uint64_t n);
 /* Sets aside min to max blocks, the first free ones from goal on; or EAGAIN. */
 int	 rgrp_set_aside(struct rgrp_hold *, uint64_t goal, unsigned min,
 	    unsigned max, struct rgrp_aside *);

@@ -296,6 +296,52 @@ rgrp_reserve(struct gfs *fs, struct ginode *near, unsigned n,
 	return rgrp_reserve_part(fs, near, n, false, h);
 }
 
+/* Stops at n.  EHOSTDOWN: a lost node keeps an rgrp. */
+static int
+count_free(struct gfs *fs, uint64_t n, uint64_t *sum)
+{
+	struct rgrp_hold h;
+	struct rgrp *rg;
+	int error = rgrp_fresh(fs);
+
+	*sum = 0;
+	for (unsigned i = 0; error == 0 && *sum < n && i < fs->rgrps->n; i++) {
+		rg = fs->rgrps->byindex[i];
+		memset(&h, 0, sizeof(h));
+		error = try_rgrp(rg, 0, rgrp_visit(rg), &h);
+		if (error == 0)
+			*sum += rg->hdr.free;
+		else if (error == ENOSPC || error == EUCLEAN)
+			error = 0;
+		rgrp_release(&h);
+	}
+	return error;
+}
+
+/* The counters of statfs(2) lag behind, so only the rgrps can refuse. */
+int
+rgrp_check_room(struct gfs *fs, uint64_t n)
+{
+	bool nested, more = true;
+	struct statvfs st;
+	uint64_t sum = 0;
+	int error = gfs_statfs(fs, &st);
+
+	if (error != 0 || n <= st.f_bfree)
+		return error;
+	nested = env_set_refusable(true);
+	error = count_free(fs, n, &sum);
+	for (unsigned i = 0; error == 0 && sum < n && more && i < DRAINS; i++) {
+		more = unlinked_drain(fs);
+		error = count_free(fs, n, &sum);
+	}
+	(void)env_set_refusable(nested);
+	/* Only the volume's size bounds the blocks that a lost node keeps. */
+	if (error == EHOSTDOWN || (error == 0 && unlinked_postponed(fs)))
+		return sum < n && n > st.f_blocks ? ENOSPC : 0;
+	return error == 0 && sum < n ? ENOSPC : error;
+}
+
 int
 rgrp_hold_block(struct gfs *fs, uint64_t blkno, struct rgrp_hold *h)
 {

@@ -11,26 +11,36 @@
  *           file run.  If the file lost blocks meanwhile, the scan restarts.
  * falloc.2  The size changes last, when all blocks exist.  A crash or a signal
  *           leaves blocks past the end, which no reader sees and the next
- *           truncation frees.  Without room they are freed at once.
+ *           truncation frees.  Without room, those that the call has added are
+ *           freed at once.
  * falloc.3  A block past the end may hold data from a mount that died before it
  *           committed the new size.  So the block is zeroed before the file
  *           grows over it, unless this mount has zeroed it and no mount has
  *           left since.
  * falloc.4  Zeroes in the cache are written out continuously.  A commit writes
  *           all dirty data, so writers of other files would wait for them.
+ * falloc.5  A call whose holes exceed the free space or a quota fails before it
+ *           zeroes anything, which would fill a thin disk for nothing.
  */
 
 #include <errno.h>
 #include <fcntl.h>
 #include <linux/falloc.h>
 
-#include "libgfs/inode/ops.h"
+#include "libgfs/inode/quota.h"
+#include "libgfs/inode/rgrp.h"
 #include "libgfs/common/size_watch.h"
 #include "zero.h"
 
 enum {
 	PASS_BYTES = 32 << 20, /* falloc.1: written in one pass */
-	DIRTY_BYTES = 4 << 20  /* falloc.4: limit per file */
+	DIRTY_BYTES = 4 << 20, /* falloc.4: limit per file */
+	SMALL_BYTES = 1 << 20  /* falloc.5: such a call just tries */
+};
+
+/* Logical blocks. */
+struct range {
+	uint64_t from, end;
 };
 
 /* One fallocate(2).  It holds no lock between passes. */
@@ -38,10 +48,12 @@ struct request {
 	struct ginode *ip;
 	uint64_t off, end;
 	uint64_t pos;	 /* done so far */
-	uint64_t blocks; /* of the file, after the last pass */
+	uint64_t blocks; /* of the file, after the last pass; or 0 */
 	bool keep_size;	 /* FALLOC_FL_KEEP_SIZE */
 	bool overwrite;	 /* zero the existing data too */
 	bool done;
+	struct range *added; /* falloc.2: the holes filled past the end */
+	size_t nadded;
 };
 
 static uint64_t
@@ -158,6 +170,22 @@ keep_stuffed(struct request *r, bool *stays)
 	return trans_close(ip->fs, error);
 }
 
+/* falloc.2.  Without memory, the blocks stay until the next truncation. */
+static void
+note_added(struct request *r, uint64_t from, uint64_t end)
+{
+	struct range *v = r->added;
+
+	if (end << r->ip->fs->bshift <= r->ip->size)
+		return;
+	if (r->nadded > 0 && v[r->nadded - 1].end == from) {
+		v[r->nadded - 1].end = end;
+	} else if ((v = reallocarray(v, r->nadded + 1, sizeof(*v))) != NULL) {
+		v[r->nadded++] = (struct range){ from, end };
+		r->added = v;
+	}
+}
+
 /* Allocates blocks for the holes, up to PASS_BYTES. */
 static int
 alloc_blocks(struct request *r)
@@ -195,6 +223,8 @@ alloc_blocks(struct request *r)
 			return error;
 		r->pos += n;
 		written += n;
+		if (ext.blkno == 0)
+			note_added(r, lblk, round_up(fs, r->pos) >> fs->bshift);
 	}
 	return 0;
 }
@@ -213,16 +243,47 @@ may_change(const struct ginode *ip, int mode)
 	return 0;
 }
 
-/* falloc.2: frees the blocks past the end that this request may have added. */
+/* falloc.2.  The file may have grown over some of the blocks meanwhile. */
 static void
-free_past_end(const struct request *r)
+free_added(const struct request *r)
 {
 	const struct gfs *fs = r->ip->fs;
-	uint64_t from = round_up(fs, MAX(r->off, r->ip->size)) >> fs->bshift;
-	uint64_t end = round_up(fs, r->pos) >> fs->bshift;
+	uint64_t from, eof = round_up(fs, r->ip->size) >> fs->bshift;
 
-	if (bmap_check_range(r->ip, from, end) == 0)
-		(void)bmap_free_range(r->ip, from, end);
+	for (size_t i = 0; i < r->nadded; i++) {
+		from = MAX(r->added[i].from, eof);
+		if (bmap_check_range(r->ip, from, r->added[i].end) != 0 ||
+		    bmap_free_range(r->ip, from, r->added[i].end) != 0)
+			return;
+	}
+}
+
+/* falloc.5 */
+static int
+check_room(const struct request *r)
+{
+	struct ginode *ip = r->ip;
+	struct gfs *fs = ip->fs;
+	uint64_t end = round_up(fs, r->end) >> fs->bshift, need = 0;
+	struct quota_claim *claim;
+	struct extent ext;
+	int error;
+
+	env_halfway(false);
+	for (uint64_t at = r->off >> fs->bshift; at < end; at += ext.len) {
+		(void)env_pace(fs->env);
+		error = bmap_map(ip, at, end - at, false, &ext);
+		if (error != 0)
+			return error;
+		/* Only a long hole is sure to lack its indirect blocks. */
+		if (ext.blkno == 0)
+			need += ext.len + (ext.len - 1) / fs->inptrs;
+	}
+	if (need == 0)
+		return 0;
+	error = quota_claim(ip, ip->uid, ip->gid, need, false, &claim);
+	quota_release(claim);
+	return error != 0 ? error : rgrp_check_room(fs, need);
 }
 
 /* One pass of allocation, under the file's glock. */
@@ -236,11 +297,17 @@ alloc_pass(struct request *r)
 	/* falloc.1.  Zeroing never restarts: it could destroy newer data. */
 	if (ip->blocks < r->blocks && !r->overwrite)
 		r->pos = r->off;
+	/* The blocks may be another call's by now. */
+	if (ip->blocks < r->blocks)
+		r->nadded = 0;
 	error = keep_stuffed(r, &stays);
+	if (error == 0 && !stays && r->blocks == 0 &&
+	    r->end - r->off > SMALL_BYTES)
+		error = check_room(r);
 	if (error == 0 && !stays) {
 		error = alloc_blocks(r);
 		if (no_room(error))
-			free_past_end(r);
+			free_added(r);
 		r->done = r->pos >= r->end;
 	} else {
 		r->done = true;
@@ -370,6 +437,7 @@ gfs_fallocate(struct ginode *ip, int mode, uint64_t off, uint64_t len)
 		error = one_pass(&r, mode);
 		env_yield(fs->env);
 	}
+	free(r.added);
 	return error;
 }
 

@@ -280,14 +280,47 @@ full_body(void)
 	fsblkcnt_t before = vol_free(ip->fs);
 
 	ATF_REQUIRE_EQ(ENOSPC, gfs_fallocate(ip, 0, 0, 100 * MIB));
-	ATF_REQUIRE(ip->size == 0 && disk.bytes[IO_ZERO] > 30 * MIB);
-	ATF_REQUIRE(vol_free(ip->fs) + 2 >= before);
+	ATF_REQUIRE_EQ(ENOSPC, gfs_fallocate(ip, 0, 0, before * BLOCK));
+	ATF_REQUIRE(ip->size == 0 && disk.bytes[IO_ZERO] == 0);
+	ATF_REQUIRE_EQ(before, vol_free(ip->fs));
 	expect_nothing_aside();
 	/* Nearly all of the free space can be allocated. */
 	ATF_REQUIRE_EQ(0, gfs_fallocate(ip, 0, 0, (before - 40) * BLOCK));
+	/* Only holes count. */
+	ATF_REQUIRE_EQ(0, gfs_fallocate(ip, 0, 0, (before - 39) * BLOCK));
 	gfs_iput(ip);
 }
 PAIR_CASE(full)
+
+/* The counters of statfs(2) show too little space, and then too much. */
+static void
+stale_counters_body(void)
+{
+	const int64_t wrong = 100 * MIB / BLOCK;
+	struct ginode *ip = new_file(0, "f");
+	struct extent ext;
+	uint64_t blocks;
+
+	ip->fs->statfs_delta[1] -= wrong;
+	for (unsigned i = 0; i < 2; i++)
+		ATF_REQUIRE_EQ(0,
+		    gfs_fallocate(ip, FALLOC_FL_KEEP_SIZE, 8 * MIB * i,
+			4 * MIB));
+	ip->fs->statfs_delta[1] += 2 * wrong;
+	blocks = ip->blocks;
+	ATF_REQUIRE_EQ(ENOSPC, gfs_fallocate(ip, 0, 0, 56 * MIB));
+	ip->fs->statfs_delta[1] -= wrong;
+	ATF_REQUIRE(disk.bytes[IO_ZERO] > 30 * MIB);
+	/* The earlier reservations stay, and the last indirect block. */
+	ATF_CHECK(ip->blocks == blocks || ip->blocks == blocks + 1);
+	for (uint64_t at = 0; at < 16 * MIB / BLOCK; at++) {
+		ATF_REQUIRE_EQ(0, bmap_map(ip, at, 1, false, &ext));
+		ATF_REQUIRE_EQ(at / (4 * MIB / BLOCK) % 2 == 0, ext.blkno != 0);
+	}
+	expect_nothing_aside();
+	gfs_iput(ip);
+}
+PAIR_CASE(stale_counters)
 
 static void
 interrupted_body(void)
@@ -482,6 +515,7 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, shared_device);
 	ATF_TP_ADD_TC(tp, other_node);
 	ATF_TP_ADD_TC(tp, full);
+	ATF_TP_ADD_TC(tp, stale_counters);
 	ATF_TP_ADD_TC(tp, interrupted);
 	ATF_TP_ADD_TC(tp, failed);
 	ATF_TP_ADD_TC(tp, withdrawn);
