@@ -67,7 +67,8 @@ static const int volume[] = { SCMP_SYS(pread64), SCMP_SYS(preadv),
 	SCMP_SYS(preadv2), SCMP_SYS(pwrite64), SCMP_SYS(pwritev),
 	SCMP_SYS(pwritev2), SCMP_SYS(fdatasync), SCMP_SYS(newfstatat),
 	SCMP_SYS(fallocate), SCMP_SYS(sched_yield), SCMP_SYS(io_submit),
-	SCMP_SYS(io_getevents), SCMP_SYS(io_destroy) };
+	SCMP_SYS(io_getevents), SCMP_SYS(io_destroy), SCMP_SYS(fadvise64),
+	SCMP_SYS(fadvise64_64), SCMP_SYS(arm_fadvise64_64) };
 
 /* Of configfs, in the ways in which C libraries ask for that. */
 static const int folders[] = { SCMP_SYS(mkdir), SCMP_SYS(mkdirat),

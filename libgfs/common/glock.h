@@ -34,7 +34,7 @@ enum {
 	GLN_MOUNT = 0, GLN_LIVE, GLN_FREEZE, GLN_RENAME, GLN_CONTROL, GLN_MOUNTED,
 	GLN_JOURNALS = 32,	/* not the kernel's: jindex_add.c */
 	GLN_SCRUB = 40,		/* not the kernel's: scrub_lend.c */
-	GLN_WRITING = 44, GLN_FREEZER,	/* not the kernel's: freeze.c */
+	GLN_WRITING = 44, GLN_FREEZER, GLN_CACHED, /* not the kernel's: freeze.c */
 	GLN_MAPPED = 48,	/* not the kernel's: shutdown.c */
 	GLN_UNCHECKED = 64	/* plus a journal's number; A5 there */
 };
