@@ -358,6 +358,16 @@ dev_discard(struct dev *d, uint64_t off, size_t len)
 	return one(d, IO_DISCARD, off, NULL, len);
 }
 
+int
+dev_uncache(struct dev *d)
+{
+	struct iobatch b;
+
+	iobatch_init(&b);
+	env_submit(d->env, d->fd, IO_UNCACHE, 0, NULL, 0, &b);
+	return env_io_wait(d->env, &b);
+}
+
 void
 dev_permit(struct dev *d, bool on)
 {

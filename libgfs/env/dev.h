@@ -52,6 +52,8 @@ int	 dev_write(struct dev *, uint64_t off, const void *buf, size_t len);
 int	 dev_discard(struct dev *, uint64_t off, size_t len);
 /* Everything written so far is on stable storage when this returns 0. */
 int	 dev_flush(struct dev *);
+/* Drops the pages of the device that other programs left in the kernel's cache. */
+int	 dev_uncache(struct dev *);
 /* Written and stable, alone (the log header). */
 int	 dev_write_fua(struct dev *, uint64_t off, const void *buf, size_t len);
 /* Part of a batch; wait with env_io_wait(). A refused write counts as EIO. */

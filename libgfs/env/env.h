@@ -37,10 +37,12 @@ struct iobatch {
 
 /*
  * IO_ZERO and IO_DISCARD have no buffer.  IO_ZERO is a write of zeroes; after
- * IO_DISCARD the range may read as anything.
+ * IO_DISCARD the range may read as anything.  IO_UNCACHE is for dev_uncache(),
+ * and never reaches the disk.
  */
 enum io_op {
-	IO_READ = 0, IO_WRITE, IO_FLUSH, IO_WRITE_FUA, IO_ZERO, IO_DISCARD
+	IO_READ = 0, IO_WRITE, IO_FLUSH, IO_WRITE_FUA, IO_ZERO, IO_DISCARD,
+	IO_UNCACHE
 };
 
 /* What a host provides; all calls come from the loop's thread. */

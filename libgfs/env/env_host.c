@@ -157,6 +157,8 @@ transfer(const struct host *h, const struct req *r)
 
 	if (r->op == IO_FLUSH)
 		return fdatasync(r->fd) == -1 ? errno : 0;
+	if (r->op == IO_UNCACHE)
+		return posix_fadvise(r->fd, 0, 0, POSIX_FADV_DONTNEED);
 	if (r->op == IO_DISCARD)
 		return discard(r);
 	if (r->op == IO_ZERO)
@@ -188,7 +190,7 @@ transfer_noted(struct host *h, unsigned me, const struct req *r)
 	struct writes *w = atomic_load(&h->guard.writes);
 	int error;
 
-	if (r->op == IO_READ || r->op == IO_FLUSH)
+	if (r->op == IO_READ || r->op == IO_FLUSH || r->op == IO_UNCACHE)
 		return transfer(h, r);
 	if (r->fd == atomic_load(&h->guard.barred))
 		return EIO;
@@ -221,7 +223,8 @@ helper(void *arg)
 		if (r == NULL)
 			break;
 		STAILQ_REMOVE_HEAD(&h->todo, entry);
-		h->since[me] = clock_us(CLOCK_MONOTONIC);
+		if (r->op != IO_UNCACHE)
+			h->since[me] = clock_us(CLOCK_MONOTONIC);
 		pthread_mutex_unlock(&h->lock);
 		r->error = transfer_noted(h, me, r);
 		pthread_mutex_lock(&h->lock);

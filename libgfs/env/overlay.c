@@ -362,6 +362,7 @@ overlay_submit(struct overlay *o, enum io_op op, uint64_t off, void *buf,
 		break;
 	case IO_FLUSH:
 	case IO_DISCARD:
+	case IO_UNCACHE:
 		break;
 	}
 	env_io_done(o->env, b, error);

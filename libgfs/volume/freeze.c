@@ -24,6 +24,10 @@
  *     freeze of its own mount, whose result nobody could ask for afterwards.
  * freeze.8  The head of a mount that dies frozen needs no replay, but counts as
  *     in use (mmp.9).  The survivors replace it after the thaw.
+ * freeze.9  The mount's descriptor keeps the device's page cache, whose old
+ *     blocks would get into a copy.  So each frozen mount has GLN_CACHED in SH,
+ *     and drops that cache when it loses the lock.  The asker requests the lock
+ *     in EX after the last write.
  */
 
 #include <errno.h>
@@ -57,6 +61,7 @@ struct freeze {
 	struct gfs *fs;
 	struct glock *writing; /* the fiber waits in its queue wq */
 	struct glock *terms;   /* freeze.1 */
+	struct glock *cached;  /* freeze.9 */
 	struct waitq wq;       /* other fibers wait here */
 	char host[256];	       /* read before the sandbox forbids that */
 	bool stop, running;
@@ -76,7 +81,21 @@ struct freeze {
 	} heads[LM_SLOTS_MAX];
 };
 
+/* freeze.9 */
+static void
+drop_cache(struct glock *gl, bool data_only)
+{
+	int error = dev_uncache(gl->fs->dev);
+
+	if (error != 0)
+		gfs_log(gl->fs,
+		    "cannot drop the device's page cache (%s): copy the frozen "
+		    "disk with direct I/O",
+		    strerror(error));
+}
+
 static const struct glock_ops glops_terms = { .lvb = true };
+static const struct glock_ops glops_cached = { .inval = drop_cache };
 
 static uint64_t
 now(const struct freeze *fz)
@@ -135,6 +154,23 @@ take(struct freeze *fz, unsigned number, enum glock_state state, unsigned flags,
 	if (error != 0)
 		give_up(gl, flags);
 	glock_put(gl);
+	return error;
+}
+
+/* freeze.9.  The drop here serves the asker, and askers of earlier versions. */
+static int
+pass_cached(struct freeze *fz, enum glock_state state)
+{
+	struct gholder gh;
+	int error;
+
+	gholder_init(&gh);
+	error = take(fz, GLN_CACHED, state,
+	    GLF_NOEXP | GLF_EXACT | (state == GLS_EX ? GLF_NOCACHE : 0),
+	    fz->fs->gate.until, &gh);
+	if (error == 0)
+		drop_cache(fz->cached, false);
+	glock_release(&gh);
 	return error;
 }
 
@@ -265,6 +301,9 @@ regain(struct freeze *fz)
 		if (error != ETIMEDOUT)
 			env_sleep(fs->env, SLICE_US);
 		/* The next freeze may have begun before the lock came back. */
+		if (gfs_frozen(fs) && fz->cached->state == GLS_UN)
+			glock_ask(fs, GL_NONDISK, GLN_CACHED, GLS_SH,
+			    GLF_NOEXP);
 		if (gfs_frozen(fs) && now(fz) >= MIN(look, fs->gate.until)) {
 			(void)read_terms(fz, now(fz) + SLICE_US);
 			look = now(fz) + SETTLED_US;
@@ -291,7 +330,8 @@ yield(struct freeze *fz)
 	struct gfs *fs = fz->fs;
 
 	fz->yields = true;
-	if (read_terms(fz, UINT64_MAX) && freeze_here(fz) != 0)
+	if (read_terms(fz, UINT64_MAX) &&
+	    (pass_cached(fz, GLS_SH) != 0 || freeze_here(fz) != 0))
 		thaw_here(fs);
 	/* An unmount that came first keeps the lock to its end. */
 	if (!fz->stop || gfs_frozen(fs)) {
@@ -455,6 +495,8 @@ freeze_all(struct freeze *fz)
 		error = freeze_here(fz);
 	if (error == 0)
 		error = read_heads(fz, HEADS_CLEAN);
+	if (error == 0)
+		error = pass_cached(fz, GLS_EX);
 	return error != 0 ? error : interrupted(fz, fz->until);
 }
 
@@ -642,6 +684,10 @@ freeze_start(struct gfs *fs)
 	error = glock_get(fs, GL_NONDISK, GLN_FREEZER, &fz->terms);
 	if (error == 0) {
 		fz->terms->ops = &glops_terms;
+		error = glock_get(fs, GL_NONDISK, GLN_CACHED, &fz->cached);
+	}
+	if (error == 0) {
+		fz->cached->ops = &glops_cached;
 		error = glock_get(fs, GL_NONDISK, GLN_WRITING, &fz->writing);
 	}
 	if (error == 0)
@@ -670,6 +716,7 @@ freeze_stop(struct gfs *fs)
 		(void)env_wait(fs->env, &fz->wq, UINT64_MAX);
 	}
 	glock_put(fz->writing);
+	glock_put(fz->cached);
 	glock_put(fz->terms);
 	fs->freeze = NULL;
 	free(fz);

@@ -205,6 +205,10 @@ sim_submit(struct env *env, int fd, enum io_op op, uint64_t off, void *buf,
 	struct late *l;
 	uint64_t id = s->id++;
 
+	if (op == IO_UNCACHE) {
+		env_io_done(env, b, 0);
+		return;
+	}
 	if (s->tracer != NULL)
 		s->tracer(s->tracer_arg, id, false, op, off, buf, len);
 	if (s->max_us == 0) {
