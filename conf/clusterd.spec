@@ -136,6 +136,7 @@ fi
 %{_bindir}/*
 %{_sbindir}/*
 %{_prefix}/lib/firewalld
+%{_prefix}/lib/ocf
 %{_prefix}/lib/systemd/system/*
 %{_prefix}/lib/systemd/system-generators
 %{_prefix}/lib/sysusers.d/*

@@ -13,13 +13,15 @@ completionsdir	?= $(prefix)/share/bash-completion/completions
 pkglibdir	?= $(libdir)/clusterd
 # mount(8) and umount(8) search for their helpers only here.
 helperdir	?= /sbin
+# pacemaker searches for resource agents only here.
+ocfdir		?= /usr/lib/ocf/resource.d
 # firewalld reads services from these two folders only.
 firewalldir	?= $(if $(filter /usr,$(prefix)),/usr/lib,$(sysconfdir))/firewalld/services
 
 INSTALL_MAN	:= $(wildcard man/*.[3578])
 # The other files of conf/ are installed as examples.
 INSTALL_CONF	:= $(filter-out %.mk %.pc %.service %.timer %.sysusers %.tmpfiles %.rules %.bash %.generator \
-		   %.spec %.xml,$(wildcard conf/*))
+		   %.sh %.spec %.xml,$(wildcard conf/*))
 HELPERS		:= mount.gfs umount.gfs umount.fuse.gfs mount.fuse.gfs mount.clusterd
 # GFS2=yes: mount -t gfs2 is mount.gfs, too.
 HELPERS		+= $(if $(filter yes,$(GFS2)),mount.gfs2)
@@ -39,7 +41,7 @@ product: $(INSTALL_SBIN) $(INSTALL_BIN) $(INSTALL_LIB)
 install: product
 	$(INSTALL) -d $(addprefix $(DESTDIR),$(sbindir) $(bindir) $(libdir)/pkgconfig \
 	    $(includedir) $(unitdir) $(sysusersdir) $(tmpfilesdir) $(udevdir) $(docdir) $(completionsdir) \
-	    $(generatordir) $(firewalldir) $(pkglibdir) $(sysconfdir)/cluster \
+	    $(generatordir) $(firewalldir) $(pkglibdir) $(ocfdir)/clusterd $(sysconfdir)/cluster \
 	    $(addprefix $(mandir)/man,3 5 7 8))
 	$(INSTALL) -m 755 $(INSTALL_SBIN) $(DESTDIR)$(sbindir)
 	$(INSTALL) -m 755 $(INSTALL_BIN) $(DESTDIR)$(bindir)
@@ -56,10 +58,13 @@ install: product
 	for p in mount.fuse.gfs umount.fuse.gfs umount.gfs; do \
 	    ln -sf mount.gfs.8 $(DESTDIR)$(mandir)/man8/$$p.8 || exit 1; done
 	ln -sf ../man7/clusterd-pacemaker.7 $(DESTDIR)$(mandir)/man8/fence_pacemaker.8
+	ln -sf clusterd-pacemaker.7 $(DESTDIR)$(mandir)/man7/ocf_clusterd_Volume.7
 	$(call here,conf/clusterd.pc,$(libdir)/pkgconfig/clusterd.pc)
 	$(foreach u,$(notdir $(wildcard conf/*.service conf/*.timer)),$(call here,conf/$u,$(unitdir)/$u) &&) :
 	$(call here,conf/clusterd.generator,$(generatordir)/clusterd-generator)
 	chmod 755 $(DESTDIR)$(generatordir)/clusterd-generator
+	$(call here,conf/ocf-volume.sh,$(ocfdir)/clusterd/Volume)
+	chmod 755 $(DESTDIR)$(ocfdir)/clusterd/Volume
 	$(INSTALL) -m 644 conf/clusterd.sysusers $(DESTDIR)$(sysusersdir)/clusterd.conf
 	$(INSTALL) -m 644 conf/clusterd.tmpfiles $(DESTDIR)$(tmpfilesdir)/clusterd.conf
 	$(INSTALL) -m 644 conf/clustershell.bash $(DESTDIR)$(completionsdir)/clustershell

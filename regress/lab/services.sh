@@ -7,6 +7,8 @@
 # pacemaker fences with the lab's power switch, and logs each fence in D/fenced.
 # Its resource "service" is a file, which shows from outside where it runs.
 
+OCF=/usr/lib/ocf/resource.d
+
 # within SECONDS COMMAND...: polls until the command succeeds.
 within() {
 	_end=$(($(date +%s) + $1))
@@ -53,9 +55,26 @@ dummy() {
 	EOF
 }
 
-# pacemaker_files RESOURCES: writes the first CIB, and the fence agent.
+# volume_resource [MONITOR-INTERVAL]: prints the lab's volume as a resource.
+volume_resource() {
+	cat <<-EOF
+	<primitive id="volume" class="ocf" provider="clusterd" type="Volume">
+	<instance_attributes id="v">
+	$(pairs v device="$(cat "$D/loop")" directory=/srv/data)
+	</instance_attributes><operations>
+	<op id="v-start" name="start" interval="0" timeout="180s"/>
+	<op id="v-stop" name="stop" interval="0" timeout="120s"/>
+	<op id="v-monitor" name="monitor" interval="${1:-10s}" timeout="60s"/>
+	</operations></primitive>
+	EOF
+}
+
+# pacemaker_files RESOURCES: writes the first CIB, and the agents.
 pacemaker_files() {
-	mkdir -p "$D/pcmk/sbin"
+	mkdir -p "$D/pcmk/sbin" "$D/pcmk/ocf/clusterd"
+	sed "s|/usr/sbin/|$O/sbin/|" "${L%/*}/../../conf/ocf-volume.sh" \
+	    >"$D/pcmk/ocf/clusterd/Volume"
+	chmod 755 "$D/pcmk/ocf/clusterd/Volume"
 	: >"$D/fenced"
 	cat >"$D/pcmk/sbin/fence_lab" <<-EOF
 	#!/bin/sh
@@ -96,6 +115,7 @@ prepare() {
 	    mount --bind $_own/lib /var/lib/pacemaker &&
 	    mount --bind $_own/corosync /var/lib/corosync &&
 	    mount --bind $_own/log /var/log &&
+	    { [ ! -d $OCF ] || mount -t overlay agents -o lowerdir=$D/pcmk/ocf:$OCF $OCF; } &&
 	    mount -t overlay agents -o lowerdir=$D/pcmk/sbin:/usr/sbin /usr/sbin && : >/run/prepared"
 }
 

@@ -50,10 +50,7 @@ write_service() {
 	chmod 755 "$D/counter"
 	cat <<-EOF
 	<group id="service">
-	<primitive id="volume" class="ocf" provider="heartbeat" type="Filesystem">
-	<instance_attributes id="v">
-	$(pairs v device="$(cat "$D/loop")" directory=/srv/data fstype=fuse.gfs run_fsck=no)
-	</instance_attributes></primitive>
+	$(volume_resource)
 	<primitive id="counter" class="ocf" provider="heartbeat" type="anything">
 	<instance_attributes id="c">$(pairs c binfile="$D/counter")</instance_attributes>
 	</primitive></group>

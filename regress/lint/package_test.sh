@@ -22,6 +22,8 @@ installed_body() {
 	    share/man/man8/fence_pacemaker.8 lib/firewalld/services/clusterd.xml; do
 		atf_check test -s root/usr/$f
 	done
+	atf_check -o match:"name=\"Volume\" version=\"${version%%+*}" \
+	    root/usr/lib/ocf/resource.d/clusterd/Volume meta-data
 	# Only clusterd-libdlm finds our libdlm.
 	atf_check -o inline:'root/usr/lib/clusterd\nroot/usr/lib/clusterd\n' \
 	    find root -name 'libdlm*' -printf '%h\n'
@@ -50,6 +52,7 @@ local_body() {
 	atf_check -o ignore make -s -C $SRC O=$O install DESTDIR=$root GFS2=yes
 	atf_check -o inline:'/usr/local/sbin/mount.gfs\n' readlink root/sbin/mount.gfs
 	atf_check -o inline:'/usr/local/sbin/mount.gfs2\n' readlink root/sbin/mount.gfs2
+	atf_check grep -q ':/usr/local/sbin/:' root/usr/lib/ocf/resource.d/clusterd/Volume
 	atf_check test -s root/etc/firewalld/services/clusterd-witness.xml
 	atf_check test root/usr/local/sbin/mount.gfs2 -ef root/usr/local/sbin/mount.gfs
 	atf_check test root/usr/local/sbin/gfs2_grow -ef root/usr/local/sbin/gfs

@@ -83,6 +83,7 @@ installation() {
 	    ls /usr/share/doc/clusterd/README.md*
 	    ls /usr/share/doc/clusterd/CHANGES.md*
 	    test -e /usr/share/man/man8/umount.gfs.8.gz
+	    /usr/lib/ocf/resource.d/clusterd/Volume meta-data | grep name=.Volume
 	    test -e /usr/lib/firewalld/services/clusterd-witness.xml'
 	on alpha "if $list | grep -E '^/(lib|s?bin)/'; then exit 1; fi"
 	cat >"$dir/x.c" <<-EOF

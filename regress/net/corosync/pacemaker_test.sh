@@ -130,6 +130,32 @@ two_nodes_body() {
 	fenced "$host"
 }
 
+# mounted NODE: the volume answers there.
+mounted() {
+	on "$1" "stat -f /srv/data && grep ' /srv/data fuse' /proc/mounts"
+}
+
+# pacemaker replaces a killed mount, and stops a busy one without a fence.
+with_pacemaker cloned_volume
+cloned_volume_body() {
+	machines pcmk-clone -n 3 --size 100 --serve
+	pacemaker_files "$(dummy)<clone id=\"volumes\">$(volume_resource 2s)</clone>"
+	cluster clusterd
+	for n in alpha beta gamma; do
+		within 60 mounted $n || fail "no volume on $n"
+	done
+	on beta "echo synced >/srv/data/file && sync /srv/data/file /srv/data &&
+	    pkill -KILL -x mount.gfs" || fail "no write"
+	within 90 grep "Result of stop operation for volume" \
+	    "$D/pcmk/beta/log/pacemaker/pacemaker.log" || fail "the dead mount is not stopped"
+	within 90 on beta "grep synced /srv/data/file" || fail "beta does not mount again"
+	on gamma "cd /srv/data && setsid -f sleep 600 >/dev/null 2>&1" || fail "no program"
+	on alpha "crm_resource -r volumes --meta -p target-role -v Stopped &&
+	    crm_resource --wait" || fail "the clone does not stop"
+	each on "! grep ' /srv/data ' /proc/mounts && ! pgrep -x mount.gfs"
+	fenced
+}
+
 no_quorum() {
 	cs "$1" quorum --json | jq -en 'inputs | .data[0].quorate | not'
 }
