@@ -32,6 +32,7 @@ struct conf_node {
 	char		 full_name[CONF_FULL_NAME_MAX + 1]; /* "": none */
 	uint16_t	 id;		/* 1..65535, never 0 */
 	uint8_t		 votes;		/* 0..255, default 1 */
+	uint16_t	 position;	/* 0: see conf_position() */
 	unsigned	 nlinks;
 	char		 links[CONF_LINKS_MAX][CONF_ADDR_LEN]; /* numeric */
 	/* Fence levels, tried in order; all devices of a level must succeed. */
@@ -215,6 +216,7 @@ struct conf {
 
 	enum conf_serve	 serve;
 	uint64_t	 serve_timeout_us;	/* 0: see conf_serve_timeout() */
+	char		 serve_name[CONF_PATH_LEN]; /* "": the cluster's name */
 
 	enum conf_side	 lockspaces;		/* of programs; user: no others */
 

@@ -35,6 +35,22 @@ check_ids(struct check *k, const struct conf_node *n, const struct conf_node *m)
 	end(k);
 }
 
+/* fence_scsi would give both nodes one key, and fence them together. */
+static void
+check_positions(struct check *k, const struct conf_node *n,
+    const struct conf_node *m)
+{
+	if (n->position == 0 || n->position != m->position)
+		return;
+	begin(k, "E022", "nodes.%s.position", n->name);
+	other(k, "nodes.%s.position", m->name);
+	text(k, "nodes.%s.position is %u, already used by nodes.%s", n->name,
+	    n->position, m->name);
+	fix(k,
+	    "remove the key from the newer node, which then gets a free one");
+	end(k);
+}
+
 static int
 lower(char ch)
 {
@@ -163,6 +179,7 @@ check_nodes(struct check *k)
 	for (i = 0; i < c->nnodes; i++) {
 		for (j = 0; j < i; j++) {
 			check_ids(k, &c->nodes[i], &c->nodes[j]);
+			check_positions(k, &c->nodes[i], &c->nodes[j]);
 			check_addresses(k, &c->nodes[i], &c->nodes[j]);
 		}
 		for (j = 0; j < c->nnodes; j++)

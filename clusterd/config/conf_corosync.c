@@ -16,6 +16,7 @@
 #include <stdio.h>
 
 #include "conf_finding.h"
+#include "conf_serve.h"
 #include "foreign.h"
 
 enum {
@@ -254,6 +255,31 @@ check_ids(struct check *k, const struct corosync *o, const char *path)
 	}
 }
 
+/* See conf_serve.h. */
+static void
+check_order(struct check *k, const struct corosync *o, const char *path)
+{
+	const struct conf_node *n;
+	const struct peer *p;
+
+	for (n = k->c->nodes; n < k->c->nodes + k->c->nnodes; n++) {
+		p = peer_of(o, n);
+		if (p == NULL || n->position != 0 ||
+		    conf_position(k->c, n) == (unsigned)(p - o->nodes) + 1)
+			continue;
+		begin(k, "W111", "nodes.%s", n->name);
+		text(k,
+		    "node %s has another position in %s: fence_scsi would give "
+		    "it another key",
+		    n->name, path);
+		fix(k,
+		    "write  position: %td, or remove that file if pacemaker "
+		    "has left corosync already",
+		    p - o->nodes + 1);
+		end(k);
+	}
+}
+
 void
 conf_corosync(struct check *k, const char *path)
 {
@@ -263,9 +289,10 @@ conf_corosync(struct check *k, const char *path)
 		free(o);
 		return;
 	}
-	if (k->c->serve == SERVE_COROSYNC)
+	if (k->c->serve == SERVE_COROSYNC) {
 		check_ids(k, o, path);
-	else {
+		check_order(k, o, path);
+	} else {
 		check_nodes(k, o, path);
 		check_votes(k, o, path);
 		check_halves(k, o, path);

@@ -11,6 +11,7 @@
 #include "config/conf_same.h"
 #include "config/conf_confirm.h"
 #include "config/conf_links.h"
+#include "config/conf_serve.h"
 #include "core/common/version.h"
 #include "node_internal.h"
 
@@ -38,7 +39,7 @@ is_live(const char *path)
 	static const char *const live[] = { "nodes", "transport.mode",
 		"transport.links", "transport.mtu", "transport.relay",
 		"transport.dscp", "membership", "fencing", "filesystems", "log",
-		"control", "metrics", "serve", "serve_timeout" };
+		"control", "metrics", "serve", "serve_name", "serve_timeout" };
 	unsigned i;
 
 	for (i = 0; i < NITEMS(live); i++)
@@ -334,7 +335,8 @@ node_conf_applicable(const struct node *n, const struct conf *now, char *why,
 		    size);
 		return false;
 	}
-	return !ends_half(n, now, why, size) &&
+	return !conf_moves_keys(n->conf, now, why, size) &&
+	    !ends_half(n, now, why, size) &&
 	    !node_conf_reuses(n, now, why, size) &&
 	    node_conf_reachable(n, now, why, size);
 }

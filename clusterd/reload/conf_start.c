@@ -9,6 +9,7 @@
 #include "base/log.h"
 #include "base/transport.h"
 #include "config/conf_confirm.h"
+#include "config/conf_serve.h"
 #include "setup.h"
 #include "revisions.h"
 #include "signature.h"
@@ -63,7 +64,7 @@ conf_start_choose(struct parent_setup *s, const char *statedir)
 	struct conf_start *c = &s->start;
 	const struct kept *last;
 	struct revisions kept;
-	char state[512];
+	char state[512], why[512];
 
 	/* Only a revision can be a trial; an editor may have kept its lines. */
 	s->conflen = trial_len(s->conftext, s->conflen);
@@ -79,6 +80,8 @@ conf_start_choose(struct parent_setup *s, const char *statedir)
 	}
 	if (!conf_same_meaning(s->conf, c->spare.conf) &&
 	    !is_behind(&kept, s->conf)) {
+		if (conf_moves_keys(c->spare.conf, s->conf, why, sizeof(why)))
+			warnx("%s: %s", s->conffile, why);
 		c->tentative = true;
 		c->last.epoch = last->epoch;
 		c->last.number = last->agreed;

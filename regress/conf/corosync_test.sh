@@ -62,6 +62,9 @@ compared_body() {
 	check -e match:"W111.*beta has the id 2 here, but is beta with the id 7"
 	theirs "" 1 alpha.example.org beta gamma >etc/corosync.conf
 	check -e match:"W111.*is alpha.example.org"
+	theirs "" 1 alpha gamma beta |
+	    sed 's/0\.2$/0.x/; s/0\.3$/0.2/; s/0\.x$/0.3/' >etc/corosync.conf
+	check -e match:"W111.*beta has another position" -e match:"position: 3"
 	mv plain.yaml cluster.yaml
 	theirs "" 1 alpha beta >etc/corosync.conf
 	check -e match:"W100.*node gamma is in this file, but not in /etc"

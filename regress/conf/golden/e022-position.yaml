@@ -1,0 +1,6 @@
+cluster: demo
+nodes:
+  alpha: {id: 1, links: [10.0.0.1], position: 2}
+  beta: {id: 2, links: [10.0.0.2]}
+  gamma: {id: 3, links: [10.0.0.3], position: 2}
+fencing: manual
