@@ -14,6 +14,7 @@
 #include <stdio.h>
 
 #include "base/log.h"
+#include "config/conf_serve.h"
 #include "service_internal.h"
 
 enum {
@@ -214,13 +215,24 @@ static void PRINTF_LIKE(4, 5) publish(uint8_t type, const void *value,
 #define U32(n)	TYPE_U32, &(uint32_t){ n }, 4
 #define U64(n)	TYPE_U64, &(uint64_t){ n }, 8
 
+/*
+ * pacemaker and dlm_controld read nodelist.node.N up to the first gap, so N
+ * only follows the order of the positions.  fence_scsi takes the number from
+ * the first key under nodelist that ends in NUMBER.name and has the node's name.
+ */
 static void
-publish_node(unsigned i)
+publish_node(const struct conf_node *node)
 {
-	const struct conf_node *node = &gateway.conf->nodes[i];
+	const struct conf *c = gateway.conf;
+	unsigned position = conf_position(c, node), i = 0;
 	struct sockaddr_storage ss;
 	const char *address;
 
+	for (unsigned other = 0; other < c->nnodes; other++)
+		i += conf_position(c, &c->nodes[other]) < position;
+	if (i != position - 1)
+		publish(TEXT(conf_full_name(node)), "nodelist.key.%u.name",
+		    position - 1);
 	publish(U32(node->id), "nodelist.node.%u.nodeid", i);
 	publish(TEXT(conf_full_name(node)), "nodelist.node.%u.name", i);
 	publish(U32(votes_of(node)), "nodelist.node.%u.quorum_votes", i);
@@ -242,12 +254,12 @@ cmap_publish(void)
 
 	round_now++;
 	for (unsigned i = 0; i < gateway.conf->nnodes; i++)
-		publish_node(i);
+		publish_node(&gateway.conf->nodes[i]);
 	publish(TEXT("corosync_votequorum"), "quorum.provider");
 	publish(U8(gateway.votes.two_node), "quorum.two_node");
 	publish(U32(gateway.self), "runtime.votequorum.this_node_id");
 	publish(U8(gateway.votes.two_node), "runtime.votequorum.two_node");
-	publish(TEXT(gateway.conf->cluster), "totem.cluster_name");
+	publish(TEXT(conf_serve_name(gateway.conf)), "totem.cluster_name");
 	publish(U64(gateway.conf_version), "totem.config_version");
 	publish(TEXT("none"), "totem.rrp_mode");
 	publish(TEXT("clusterd"), "totem.transport");

@@ -60,6 +60,8 @@ write_nodes(FILE *out, const struct conf *c)
 			fputs(", full_name: ", out);
 			put_text(out, n->full_name);
 		}
+		if (n->position != 0)
+			fprintf(out, ", position: %u", n->position);
 		fputs("}\n", out);
 	}
 }
@@ -232,6 +234,11 @@ conf_write(FILE *out, const struct conf *c)
 	fputs("cluster: ", out);
 	put_text(out, c->cluster);
 	fputs("\n", out);
+	if (c->serve_name[0] != '\0') {
+		fputs("serve_name: ", out);
+		put_text(out, c->serve_name);
+		fputs("\n", out);
+	}
 	write_nodes(out, c);
 	write_transport(out, c);
 	if (c->detect == DETECT_NORMAL && c->failure_timeout_us != 700000) {

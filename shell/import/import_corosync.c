@@ -5,6 +5,7 @@
 
 #include <sys/socket.h>
 
+#include "config/conf_field.h"
 #include "import.h"
 
 /* The defaults of corosync 3.1. */
@@ -159,6 +160,34 @@ take_families(struct import *im, struct foreign *file)
 	}
 }
 
+/*
+ * See config/conf_serve.h.  With a gap in the ids, a node that is added later
+ * could come before the others.
+ */
+static void
+keep_scsi_keys(struct import *im, const struct foreign *name)
+{
+	struct conf *c = im->c;
+	bool counted = true;
+
+	for (unsigned i = 0; i < c->nnodes; i++)
+		counted &= c->nodes[i].id == i + 1;
+	for (unsigned i = 0; !counted && i < c->nnodes; i++)
+		c->nodes[i].position = (uint16_t)(i + 1);
+	if (!counted)
+		import_note(im, NOTE_INFO, im->line,
+		    "each node keeps its position in the nodelist: pacemaker's "
+		    "fence_scsi makes the node's key from it");
+	if (name == NULL || strcmp(name->value, c->cluster) == 0 ||
+	    !conf_line_shape.ok(name->value) ||
+	    strlen(name->value) >= sizeof(c->serve_name))
+		return;
+	(void)strlcpy(c->serve_name, name->value, sizeof(c->serve_name));
+	import_note(im, NOTE_INFO, name->line,
+	    "serve_name keeps the old name for pacemaker: its fence_scsi makes "
+	    "all keys from it");
+}
+
 void
 import_corosync(struct import *im, struct foreign *file)
 {
@@ -180,6 +209,7 @@ import_corosync(struct import *im, struct foreign *file)
 	    (f = foreign_section(file, "totem", f)) != NULL)
 		take_members(im, f);
 	import_nodes(im);
+	keep_scsi_keys(im, name);
 	im->c->fence_manual = true;
 	import_note(im, NOTE_TODO, im->line,
 	    "the file has no fence devices, so an operator confirms each loss; "

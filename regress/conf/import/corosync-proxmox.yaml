@@ -4,8 +4,10 @@
 #   line 14: node tre: no routable address was found for link 0: write one in place of address-of-tre
 #   line 38: the name of the cluster is testcluster now; while a volume is mounted nowhere, update it: gfs tune -o locktable=testcluster:NAME DEVICE
 # Notes:
+#   line 7: each node keeps its position in the nodelist: pacemaker's fence_scsi makes the node's key from it
 #   line 7: a node counts as lost after 3650 ms, as with a default token of 3000 ms; without membership.failure_timeout, after 700 ms
 #   line 29: wait_for_all defaults to on in clusterd, but to off in corosync: see quorum.wait_for_all in cluster.yaml(5)
+#   line 38: serve_name keeps the old name for pacemaker: its fence_scsi makes all keys from it
 # Not needed (with source line numbers):
 #   the log goes to syslog, or to standard error: logging.to_syslog (3)
 #   quorum is built in: quorum.provider (30)
@@ -14,10 +16,11 @@
 #   everything is encrypted, with the key in /etc/cluster/key: totem.secauth (42)
 #   there is one protocol: totem.version (43)
 cluster: testcluster
+serve_name: TestCluster
 nodes:
-  due: {id: 2, links: [10.10.10.2]}
-  tre: {id: 3, links: [address-of-tre]}
-  uno: {id: 1, links: [10.10.10.1], votes: 2}
+  due: {id: 2, links: [10.10.10.2], position: 1}
+  tre: {id: 3, links: [address-of-tre], position: 2}
+  uno: {id: 1, links: [10.10.10.1], votes: 2, position: 3}
 membership: {failure_timeout: 3650ms}
 quorum:
   last_man_standing: true
