@@ -11,11 +11,14 @@
  * undo.4  Dinodes are written after the blocks that they lead to, and the clean
  *         header of a replayed journal last.  So a check can also continue an
  *         interrupted repair without the undo file.
+ * undo.5  A new undo file displaces only undo files and empty files.
  *
  * The file has a magic string, and then records; one of length 0 is the last.
  * A record is, in big-endian: offset (8 bytes), length (4), the old contents, a
  * crc32 of each new sector (4 each), and a crc32 of all that (4).
  */
+
+#include <sys/stat.h>
 
 #include <errno.h>
 #include <fcntl.h>
@@ -28,6 +31,7 @@
 #include "undo.h"
 
 #define MAGIC	 "fsck.gfs undo 1\n"
+#define OLD	 ".old"
 #define PROTO_AT offsetof(struct gfs2_sb, sb_lockproto)
 
 enum {
@@ -131,6 +135,46 @@ save_all(FILE *f, struct dev *dev, const struct check_result *res)
 	return error;
 }
 
+static bool
+read_magic(FILE *f)
+{
+	char magic[sizeof(MAGIC) - 1];
+
+	return fread(magic, sizeof(magic), 1, f) == 1 &&
+	    memcmp(magic, MAGIC, sizeof(magic)) == 0;
+}
+
+/* undo.5.  A script may have reserved the name with mktemp(1). */
+static bool
+is_replaceable(const char *path)
+{
+	struct stat st;
+	FILE *f;
+	bool ours;
+
+	if (lstat(path, &st) == -1)
+		return true;
+	if (!S_ISREG(st.st_mode) || st.st_size == 0)
+		return S_ISREG(st.st_mode);
+	if ((f = fopen(path, "re")) == NULL)
+		return false;
+	ours = read_magic(f);
+	(void)fclose(f);
+	return ours;
+}
+
+const char *
+undo_find_obstacle(const char *path)
+{
+	char previous[PATH_MAX];
+
+	if (!is_replaceable(path))
+		return "";
+	(void)snprintf(previous, sizeof(previous), "%s" OLD, path);
+	return access(path, F_OK) == -1 || is_replaceable(previous) ? NULL :
+								      OLD;
+}
+
 /* undo.1.  The file has users' data: mkstemp(3) makes it private. */
 int
 undo_save(const char *path, struct dev *dev, const struct check_result *res)
@@ -141,6 +185,8 @@ undo_save(const char *path, struct dev *dev, const struct check_result *res)
 
 	if (snprintf(tmp, sizeof(tmp), "%s.XXXXXX", path) >= (int)sizeof(tmp))
 		return ENAMETOOLONG;
+	if (undo_find_obstacle(path) != NULL)
+		return EEXIST;
 	fd = mkostemp(tmp, O_CLOEXEC);
 	if (fd == -1)
 		return errno;
@@ -148,7 +194,7 @@ undo_save(const char *path, struct dev *dev, const struct check_result *res)
 	error = f == NULL ? ENOMEM : save_all(f, dev, res);
 	if ((f != NULL ? fclose(f) : close(fd)) != 0 && error == 0)
 		error = errno;
-	(void)snprintf(previous, sizeof(previous), "%s.old", path);
+	(void)snprintf(previous, sizeof(previous), "%s" OLD, path);
 	if (error == 0 && access(path, F_OK) == 0 &&
 	    rename(path, previous) == -1)
 		error = errno;
@@ -276,7 +322,6 @@ load_range(FILE *f, struct dev *dev, struct dev *old, size_t *len,
 int
 undo_load(const char *path, struct dev *dev, struct dev **old)
 {
-	char magic[sizeof(MAGIC) - 1];
 	FILE *f = fopen(path, "re");
 	struct buffers b;
 	size_t len = 1;
@@ -288,9 +333,7 @@ undo_load(const char *path, struct dev *dev, struct dev **old)
 	error = buffers_new(&b);
 	if (error == 0)
 		error = dev_overlay(dev, CHECK_MEMORY, old);
-	if (error == 0 &&
-	    (fread(magic, sizeof(magic), 1, f) != 1 ||
-		memcmp(magic, MAGIC, sizeof(magic)) != 0))
+	if (error == 0 && !read_magic(f))
 		error = EBADMSG;
 	while (error == 0 && len > 0)
 		error = load_range(f, dev, *old, &len, &b);

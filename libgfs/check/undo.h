@@ -11,7 +11,15 @@
 
 #include "check.h"
 
-/* Saves what the plan will overwrite, durably.  An earlier file gets ".old". */
+/*
+ * NULL if an undo file may be saved under the path.  Otherwise the suffix, ""
+ * or ".old", under which something else would be displaced.
+ */
+const char *undo_find_obstacle(const char *path);
+/*
+ * Saves what the plan will overwrite, durably.  An earlier file gets ".old".
+ * EEXIST: there is an obstacle.
+ */
 int	 undo_save(const char *path, struct dev *, const struct check_result *);
 /* Writes the plan. */
 int	 undo_commit(struct dev *, const struct check_result *);
