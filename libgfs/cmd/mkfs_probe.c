@@ -46,14 +46,39 @@ describe(blkid_probe pr, struct signature *s)
 		s->offset = strtoull(offset, NULL, 10);
 }
 
-/* The first signature, and the topology if p is not NULL. */
+/*
+ * Finds a signature, and prefers any other to that of gfs2: a partition table
+ * or a file system can be written without erasing our superblock.  remains:
+ * also a signature with a wrong checksum, or the backup of an erased GPT.
+ */
+static int
+find_signature(blkid_probe pr, bool remains, struct signature *s)
+{
+	int rc = 0;
+
+	blkid_reset_probe(pr);
+	blkid_probe_set_partitions_flags(pr,
+	    BLKID_PARTS_MAGIC | (remains ? BLKID_PARTS_FORCE_GPT : 0));
+	blkid_probe_set_superblocks_flags(pr,
+	    BLKID_SUBLKS_TYPE | BLKID_SUBLKS_MAGIC |
+		(remains ? BLKID_SUBLKS_BADCSUM : 0));
+	while ((s->what[0] == '\0' || strcmp(s->what, "gfs2") == 0) &&
+	    (rc = blkid_do_probe(pr)) == 0)
+		describe(pr, s);
+	return rc;
+}
+
+/*
+ * One signature, and the topology if p is not NULL.  Remains do not count beside
+ * a volume, because mkfs.gfs2 leaves them at the end of the disk.
+ */
 static int
 look(const char *path, struct signature *s, struct probe *p)
 {
 	blkid_probe pr = blkid_new_probe_from_filename(path);
 	blkid_topology t;
 	struct stat st;
-	int rc = 0;
+	int rc;
 
 	*s = (struct signature){ .placed = false };
 	if (pr == NULL)
@@ -61,12 +86,9 @@ look(const char *path, struct signature *s, struct probe *p)
 	/* Another node may have written since this one last read. */
 	(void)posix_fadvise(blkid_probe_get_fd(pr), 0, 0, POSIX_FADV_DONTNEED);
 	blkid_probe_enable_partitions(pr, 1);
-	blkid_probe_set_partitions_flags(pr,
-	    BLKID_PARTS_MAGIC | BLKID_PARTS_FORCE_GPT);
-	blkid_probe_set_superblocks_flags(pr,
-	    BLKID_SUBLKS_TYPE | BLKID_SUBLKS_MAGIC | BLKID_SUBLKS_BADCSUM);
-	while (s->what[0] == '\0' && (rc = blkid_do_probe(pr)) == 0)
-		describe(pr, s);
+	rc = find_signature(pr, false, s);
+	if (s->what[0] == '\0')
+		rc = find_signature(pr, true, s);
 	if (p != NULL && fstat(blkid_probe_get_fd(pr), &st) == 0)
 		p->is_file = S_ISREG(st.st_mode);
 	if (p != NULL && !p->is_file &&
@@ -76,7 +98,7 @@ look(const char *path, struct signature *s, struct probe *p)
 		p->optimal_io = blkid_topology_get_optimal_io_size(t);
 	}
 	blkid_free_probe(pr);
-	return rc < 0 ? EIO : 0;
+	return rc < 0 && s->what[0] == '\0' ? EIO : 0;
 }
 
 int
