@@ -310,8 +310,8 @@ has_other_contents(struct fsck *f)
 	    !p.recognized || strcmp(p.contents, "gfs2") == 0)
 		return false;
 	(void)say(f, FSCK_FAILED,
-	    "it holds %s; if that is wrong, remove the "
-	    "signature with wipefs(8)",
+	    "it holds %s, which a repair would overwrite; if that signature is "
+	    "stale, remove it alone with wipefs --offset",
 	    p.contents);
 	return true;
 }
@@ -323,7 +323,7 @@ check(struct fsck *f, struct dev *dev)
 	enum status status;
 	int error;
 
-	if (guard_sb(f->g) == NULL && has_other_contents(f))
+	if (has_other_contents(f))
 		return FSCK_FAILED;
 	error = check_volume(f->tool->env, dev, &f->check, &res);
 	clear_bar(f);
@@ -399,9 +399,16 @@ run(struct tool *tool, void *arg)
 {
 	struct fsck *f = arg;
 	enum status status;
+	const char *suffix;
 	struct sb sb;
 
 	f->tool = tool;
+	if (f->undo_file != NULL && !f->undo && f->mode != 'n' &&
+	    (suffix = undo_find_obstacle(f->undo_file)) != NULL)
+		return say(f, FSCK_FAILED,
+		    "%s%s exists and is not an undo file; give --undo-file "
+		    "another file name, or use --no-undo",
+		    f->undo_file, suffix);
 	if (f->mode == 'p' && is_shared(tool->env, f->guard.device, &sb)) {
 		/* Another node may be repairing, and the boot must go on. */
 		if (blocks_mounts(&sb))
