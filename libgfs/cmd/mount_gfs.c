@@ -156,11 +156,11 @@ probe(const char *device, char *why, size_t len)
 			snprintf(why, len, "%s holds %s, not GFS2", device,
 			    type);
 			ok = false;
-		} else if (type == NULL &&
-		    blkid_probe_lookup_value(pr, "PTTYPE", &type, NULL) == 0) {
+		} else if (blkid_probe_lookup_value(pr, "PTTYPE", &type,
+			       NULL) == 0) {
 			snprintf(why, len,
 			    "%s holds a partition table (%s): "
-			    "name the partition",
+			    "name the partition, or remove a stale table with wipefs --offset",
 			    device, type);
 			ok = false;
 		}
