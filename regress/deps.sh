@@ -83,7 +83,7 @@ optional() {
 		command -v poweroff >/dev/null || echo systemd-sysv ;;
 	check:apt-get)
 		echo acl ansible-core attr checkpolicy ctdb curl dlm-controld \
-		    dmsetup fence-agents fence-virt gdbmtool ipmitool iputils-ping \
+		    dmsetup fdisk fence-agents fence-virt gdbmtool ipmitool iputils-ping \
 		    libcap2-bin libdlm-dev liblmdb0 logrotate lvm2-lockd openipmi \
 		    pacemaker pacemaker-cli-utils psmisc resource-agents \
 		    rrdtool rsync sbd snmp snmpsim sqlite3 strace tcpdump \
