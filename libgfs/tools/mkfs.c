@@ -207,6 +207,18 @@ write_counters(struct run *r, const struct inum *inum,
 }
 
 static int
+make_root(struct run *r)
+{
+	const struct build_entry dots[] = { { ".", 1, DT_DIR, r->root },
+		{ "..", 2, DT_DIR, r->root } };
+	struct dinode d;
+
+	build_dinode(&r->b, &d, &r->root, S_IFDIR | 0755,
+	    r->m->root_jdata ? GFS2_DIF_INHERIT_JDATA : 0);
+	return build_entries(&r->b, &d, dots, NITEMS(dots));
+}
+
+static int
 make_files(struct run *r)
 {
 	struct build_entry e[MASTER_FILES], root = { 0 };
@@ -228,7 +240,7 @@ make_files(struct run *r)
 		error = new_entry(r, &root, DT_DIR, "", -1);
 	r->root = root.num;
 	if (error == 0)
-		error = build_dir(&r->b, &r->root, &r->root, false, NULL, 0);
+		error = make_root(r);
 	if (error == 0)
 		error = build_dir(&r->b, &r->master, &r->master, true, e,
 		    NITEMS(e));

@@ -17,6 +17,7 @@ struct mkfs {
 	unsigned	 journals;
 	uint64_t	 journal_bytes, quota_bytes, group_bytes;
 	uint64_t	 unit, width;	/* of a stripe, in blocks; or 0 */
+	bool		 root_jdata;	/* as chattr +j on the root */
 	/* From mkfs_plan(); free() it. */
 	struct rindex	*groups;
 	size_t		 ngroups;
