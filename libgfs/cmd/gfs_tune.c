@@ -8,6 +8,7 @@
 #include <getopt.h>
 #include <signal.h>
 #include <stdio.h>
+#include <sysexits.h>
 
 #include "libgfs/format/layout.h"
 #include "libgfs/tools/guard.h"
@@ -56,6 +57,7 @@ tune(struct tool *tool, void *arg)
 {
 	const struct tune *t = arg;
 	const char *wrong = NULL;
+	int status = EX_IOERR;
 	struct guard *g;
 	struct sb sb;
 	sigset_t all;
@@ -66,7 +68,8 @@ tune(struct tool *tool, void *arg)
 		wrong = "not a GFS2 volume, or its superblock is damaged";
 	else {
 		sb = *guard_sb(g);
-		wrong = change(t, &sb);
+		if ((wrong = change(t, &sb)) != NULL)
+			status = EX_DATAERR;
 	}
 	/* An interruption from here on would leave the volume marked. */
 	sigfillset(&all);
@@ -78,7 +81,7 @@ tune(struct tool *tool, void *arg)
 	if (wrong != NULL)
 		warnx("%s: %s", t->guard.device, wrong);
 	guard_close(g);
-	return wrong != NULL;
+	return wrong != NULL ? status : 0;
 }
 
 static void
@@ -98,6 +101,13 @@ mount_options(struct tune *t, char *list)
 	}
 }
 
+/* Scripts that call tunegfs2 expect its statuses; gfs(8) has only 1. */
+static int
+map_status(int status)
+{
+	return strcmp(getprogname(), "tunegfs2") == 0 ? status : 1;
+}
+
 int
 cmd_tune(int argc, char **argv)
 {
@@ -106,7 +116,7 @@ cmd_tune(int argc, char **argv)
 		{ "socket", required_argument, NULL, 'S' }, { 0 } };
 	struct tune t = { .proto = NULL };
 	bool list = false, changes = false;
-	int ch;
+	int ch, status;
 
 	while (
 	    (ch = getopt_long(argc, argv, "hL:lo:r:U:V", longs, NULL)) != -1) {
@@ -146,7 +156,7 @@ cmd_tune(int argc, char **argv)
 		cmd_usage();
 	t.guard.device = argv[optind];
 	t.guard.fresh = true; /* tune() refuses a device without a superblock */
-	if (changes && tool_run(tune, &t, 1) != 0)
-		return 1;
+	if (changes && (status = tool_run(tune, &t, 1)) != 0)
+		return map_status(status);
 	return list ? cmd_show(t.guard.device, false) : 0;
 }

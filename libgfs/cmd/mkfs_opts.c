@@ -22,7 +22,8 @@ static const char synopsis[] =
     "                [-p lock_dlm | lock_nolock] [-r MB] [-t cluster:name] [-U uuid]\n"
     "                [--alone] [--config file] [--socket path]\n"
     "                device | name [blocks]\n"
-    "options of -o: align=0|1, format=1801|1802, sunit=bytes, swidth=bytes\n";
+    "options of -o: align=0|1, format=1801|1802, root_inherit_jdata,\n"
+    "               sunit=bytes, swidth=bytes\n";
 
 static void NORETURN
 usage(bool asked)
@@ -63,6 +64,9 @@ extended(struct mkfs_opts *o, char *list)
 		if (strcmp(key, "align") == 0)
 			o->align =
 			    value == NULL || number(key, value, 0, 1) != 0;
+		else if (strcmp(key, "root_inherit_jdata") == 0)
+			o->m.root_jdata =
+			    value == NULL || number(key, value, 0, 1) != 0;
 		else if (value != NULL && strcmp(key, "format") == 0)
 			check(value, sb_set_format(&o->m.sb, value));
 		else if (value != NULL && strcmp(key, "sunit") == 0)
@@ -71,7 +75,7 @@ extended(struct mkfs_opts *o, char *list)
 			o->width = number(key, value, 0, 1 << 28);
 		else
 			check(key,
-			    "-o takes align=, format=, sunit= and swidth=");
+			    "-o takes align=, format=, root_inherit_jdata, sunit= and swidth=");
 	}
 }
 

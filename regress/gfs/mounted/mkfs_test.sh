@@ -173,6 +173,9 @@ tune_body() {
 	atf_check -o file:list "$GFS" tune -l image
 	refuses 1 'add --alone' "$TUNE -L demo:new image"
 	refuses 1 'cannot go back' "$TUNE --alone -r 1801 image"
+	refuses 1 1801 "$TUNE --alone -r 0 image"
+	refuses 65 1801 "./tunegfs2 --socket no-daemon --alone -r 0 image"
+	refuses 74 missing "./tunegfs2 --socket no-daemon -r 1802 missing"
 	# Only fsck.gfs may remove the mark of a repair.
 	printf fsck_ | dd of=image bs=1 seek=65632 conv=notrunc status=none
 	refuses 1 'run fsck.gfs' "$TUNE --alone -o lockproto=lock_dlm image"
@@ -184,6 +187,24 @@ tune_body() {
 	refuses 1 'not a GFS2 volume' "$TUNE -L a:b image"
 	refuses 1 'not a GFS2 volume' "$GFS info image"
 }
+
+atf_test_case root_jdata cleanup
+root_jdata_head() { needs lsattr; }
+root_jdata_body() {
+	[ -c /dev/fuse ] || atf_skip "there is no /dev/fuse"
+	mkdir mnt
+	for pair in root_inherit_jdata:j root_inherit_jdata=1:j root_inherit_jdata=0:; do
+		fresh 40M -o "${pair%:*}"
+		atf_check "$O/sbin/mount.gfs" image mnt
+		echo data >mnt/file
+		atf_check -o inline:"${pair#*:}" sh -c 'lsattr mnt/file | tr -cd j'
+		atf_check "$O/sbin/umount.gfs" mnt
+		atf_check -o ignore -e ignore fsck.gfs2 -n image
+		atf_check -o ignore "$O/sbin/fsck.gfs" -n image
+	done
+	refuses 255 'from 0 to 1' "$MKFS -O -p lock_nolock -o root_inherit_jdata=2 image"
+}
+root_jdata_cleanup() { leave .; }
 
 atf_test_case map cleanup
 map_head() { needs fallocate python3; }
@@ -320,7 +341,7 @@ device_cleanup() { detach image; }
 
 atf_init_test_cases() {
 	for name in layout layouts kernel_mounts bad_options signatures \
-	    by_name tune map in_use kernel_has_it device; do
+	    by_name tune root_jdata map in_use kernel_has_it device; do
 		atf_add_test_case $name
 	done
 }
