@@ -541,7 +541,7 @@ main(int argc, char **argv)
 
 	std_fds();
 	(void)setlocale(LC_CTYPE, "");
-	handle_version("fsck.gfs", argc, argv);
+	handle_version(getprogname(), argc, argv);
 	handle_help(synopsis, "fsck.gfs", argc, argv);
 	while ((ch = getopt_long(argc, argv, "aCfhm:npqrVvy", options, NULL)) !=
 	    -1)
