@@ -14,6 +14,10 @@
 %global __requires_exclude_from ^%{_sbindir}/clusterd-provider-.*$
 # Our libdlm is private: it must not satisfy a dependency on the system's.
 %global __provides_exclude_from ^%{_libdir}/clusterd/.*$
+# fsck(8) runs fsck.gfs2 for a volume.  No package owns our link, so gfs2-utils
+# replaces it.
+%global checker %{_sbindir}/fsck.gfs2
+%global link_checker [ -e %{checker} ] || ln -sf fsck.gfs %{checker} || :
 
 Name:		clusterd
 Version:	0.1.0
@@ -98,14 +102,20 @@ export CFLAGS="%{optflags}"
     sysconfdir=%{_sysconfdir} docdir=%{_docdir}/%{name}
 # libgfs has no header, and no program in the packages loads it.
 rm %{buildroot}%{_libdir}/libgfs.so.0
+# gfs2-utils owns this name; see link_checker.
+rm %{buildroot}%{_sbindir}/fsck.gfs2
 # Before 4.17, rpm finds the dependencies of executable files only.
 chmod 755 %{buildroot}%{_libdir}/libclusterd.so.0 %{buildroot}%{_libdir}/clusterd/*
 
 # Nothing is enabled, started or restarted: the operator decides when.
 %post
+%{link_checker}
 systemd-sysusers clusterd.conf || :
 systemd-tmpfiles --create clusterd.conf || :
 [ ! -d /run/systemd/system ] || systemctl daemon-reload || :
+
+%triggerpostun -- gfs2-utils
+%{link_checker}
 
 %preun
 if [ "$1" -eq 0 ]; then
@@ -113,6 +123,7 @@ if [ "$1" -eq 0 ]; then
 	[ ! -d /run/systemd/system ] || systemctl stop $units || :
 	systemctl --no-reload --quiet disable $units || :
 	%{_sbindir}/mount.clusterd -u || :
+	[ "$(readlink %{checker})" != fsck.gfs ] || rm %{checker}
 fi
 
 # The configuration, the keys and /var/lib/clusterd stay.

@@ -22,11 +22,17 @@ INSTALL_MAN	:= $(wildcard man/*.[3578])
 # The other files of conf/ are installed as examples.
 INSTALL_CONF	:= $(filter-out %.mk %.pc %.service %.timer %.sysusers %.tmpfiles %.rules %.bash %.generator \
 		   %.sh %.spec %.xml,$(wildcard conf/*))
-HELPERS		:= mount.gfs umount.gfs umount.fuse.gfs mount.fuse.gfs mount.clusterd
+HELPERS		:= mount.gfs umount.gfs umount.fuse.gfs mount.fuse.gfs mount.clusterd fsck.gfs fsck.fuse.gfs
 # GFS2=yes: mount -t gfs2 is mount.gfs, too.
 HELPERS		+= $(if $(filter yes,$(GFS2)),mount.gfs2)
 # These links, too, unless gfs2-utils has its programs there.
 OLD_NAMES	:= gfs2_grow=gfs tunegfs2=gfs mkfs.gfs2=mkfs.gfs fsck.gfs2=fsck.gfs
+# fsck(8) takes the type gfs2 from libblkid, and succeeds if it finds no checker.
+# So this link is made wherever gfs2-utils is absent, and in the folder where
+# gfs2-utils would replace it.  The packages make it in their scripts.
+OWN_SBIN	:= $(filter /sbin /usr/sbin $(helperdir),$(sbindir))
+CHECKER		:= $(or $(OWN_SBIN),$(helperdir))/fsck.gfs2
+CHECKER_TARGET	:= $(if $(OWN_SBIN),,$(sbindir)/)fsck.gfs
 
 # $(call here,FILE,TO): installs FILE with this installation's paths
 # substituted.
@@ -46,6 +52,7 @@ install: product
 	$(INSTALL) -m 755 $(INSTALL_SBIN) $(DESTDIR)$(sbindir)
 	$(INSTALL) -m 755 $(INSTALL_BIN) $(DESTDIR)$(bindir)
 	$(INSTALL) -m 644 $(filter %.so.0,$(INSTALL_LIB)) $(DESTDIR)$(libdir)
+	ln -sf fsck.gfs $(DESTDIR)$(sbindir)/fsck.fuse.gfs
 	ln -sf libclusterd.so.0 $(DESTDIR)$(libdir)/libclusterd.so
 	$(INSTALL) -m 644 $(filter %.so.3,$(INSTALL_LIB)) $(DESTDIR)$(pkglibdir)
 	$(INSTALL) -m 755 $(filter %/clusterd-libdlm,$(INSTALL_LIB)) $(DESTDIR)$(pkglibdir)
@@ -57,6 +64,7 @@ install: product
 	    $(INSTALL) -m 644 $$p $(DESTDIR)$(mandir)/man$${p##*.} || exit 1; done
 	for p in mount.fuse.gfs umount.fuse.gfs umount.gfs; do \
 	    ln -sf mount.gfs.8 $(DESTDIR)$(mandir)/man8/$$p.8 || exit 1; done
+	ln -sf fsck.gfs.8 $(DESTDIR)$(mandir)/man8/fsck.fuse.gfs.8
 	ln -sf ../man7/clusterd-pacemaker.7 $(DESTDIR)$(mandir)/man8/fence_pacemaker.8
 	ln -sf clusterd-pacemaker.7 $(DESTDIR)$(mandir)/man7/ocf_clusterd_Volume.7
 	$(call here,conf/clusterd.pc,$(libdir)/pkgconfig/clusterd.pc)
@@ -74,11 +82,14 @@ ifeq ($(GFS2),yes)
 	for p in $(OLD_NAMES); do [ -e $(DESTDIR)$(sbindir)/$${p%=*} ] || \
 	    ln -sf $${p#*=} $(DESTDIR)$(sbindir)/$${p%=*} || exit 1; done
 endif
-ifeq ($(filter /sbin /usr/sbin $(helperdir),$(sbindir)),)
+ifeq ($(OWN_SBIN),)
 	$(INSTALL) -d $(DESTDIR)$(helperdir)
 	for p in $(HELPERS); do \
 	    ln -sf $(sbindir)/$$p $(DESTDIR)$(helperdir)/$$p || exit 1; done
 endif
+	for p in $(CHECKER) /sbin/fsck.gfs2 /usr/sbin/fsck.gfs2; do \
+	    [ ! -e $(DESTDIR)$$p ] || exit 0; done; \
+	    ln -sf $(CHECKER_TARGET) $(DESTDIR)$(CHECKER)
 	[ -n "$(DESTDIR)" ] || ldconfig
 
 # The same files, found by installing them elsewhere; their folders stay.  Empty files
@@ -96,6 +107,8 @@ uninstall:
 	    for p in $(OLD_NAMES); do \
 	        [ $(DESTDIR)$(sbindir)/$${p%=*} -ef $(DESTDIR)$(sbindir)/$${p#*=} ] || \
 	        rm -f $$t$(sbindir)/$${p%=*}; done && \
+	    { [ "$$(readlink $(DESTDIR)$(CHECKER))" = $(CHECKER_TARGET) ] || \
+	        rm -f $$t$(CHECKER); } && \
 	    (cd $$t && find . ! -type d) | sed 's/^\.//' | \
 	    while read -r f; do rm -f "$(DESTDIR)$$f"; done
 	for p in $(OPTIONAL_SBIN); do rm -f "$(DESTDIR)$(sbindir)/$$p"; done

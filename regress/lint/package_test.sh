@@ -69,7 +69,39 @@ local_body() {
 	atf_check -o inline:'theirs\n' cat root/usr/local/sbin/gfs2_grow
 }
 
+# fsck(8) reaches our checker, and the one of gfs2-utils is never touched.
+atf_test_case checker
+checker_head() { atf_set require.progs fsck; }
+checker_body() {
+	make="make -s -C $SRC O=$O DESTDIR=$PWD/root"
+	front="env PATH=$PWD/root/usr/sbin FSTAB_FILE=$PWD/fstab $(command -v fsck) -T"
+	atf_check -o ignore $make install prefix=/usr
+	truncate -s 40M image
+	atf_check root/usr/sbin/mkfs.gfs --socket no-daemon -q -p lock_nolock -J 8 image
+	atf_check dd if=/dev/zero of=image bs=4096 seek=17 count=1 conv=notrunc status=none
+	for type in none gfs gfs2 fuse.gfs auto; do
+		[ $type = none ] || echo "$PWD/image /srv/data $type defaults 0 2" >fstab
+		touch fstab
+		atf_check -s exit:4 -o match:damaged $front -n $PWD/image
+	done
+	atf_check -o ignore $make uninstall prefix=/usr
+
+	mkdir root/sbin
+	for pair in /usr:usr/sbin /usr:sbin /usr/local:usr/sbin /usr/local:sbin; do
+		theirs=root/${pair#*:}/fsck.gfs2
+		echo theirs >$theirs
+		atf_check -o ignore $make install prefix=${pair%:*}
+		atf_check -o inline:"$theirs\n" find root -name fsck.gfs2
+		atf_check -o ignore $make uninstall prefix=${pair%:*}
+		atf_check -o inline:'theirs\n' cat $theirs
+		rm $theirs
+	done
+	atf_check -o ignore $make install
+	atf_check -o inline:'/usr/local/sbin/fsck.gfs\n' readlink root/sbin/fsck.gfs2
+}
+
 atf_init_test_cases() {
+	atf_add_test_case checker
 	atf_add_test_case installed
 	atf_add_test_case local
 }

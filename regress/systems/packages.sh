@@ -6,6 +6,7 @@
 # machines with systemd and firewalld.  The installation starts nothing; the
 # firewalld services open the ports; an upgrade leaves the daemon and the
 # mounts running; the removal stops both, and keeps configuration and state.
+# gfs2-utils can come and go beside them.
 
 set -u
 
@@ -15,18 +16,23 @@ export LAB="${LAB:-packages}"
 dir=${LABROOT:-/tmp/clusterd-lab}/$LAB
 nodes="alpha beta gamma"
 
-case ${1:-} in
+kind=${1:-}
+case $kind in
 deb)
 	install="dpkg -i $top/build/deb/*.deb"
 	upgrade=$install
 	remove="dpkg -r clusterd clusterd-libdlm libclusterd0 libclusterd-dev"
 	list="dpkg -L clusterd"
+	add_utils="dpkg -i /tmp/utils.deb"
+	drop_utils="dpkg -P --force-depends gfs2-utils"
 	;;
 rpm)
 	install="rpm -i --nodeps $top/build/rpm/*.rpm"
 	upgrade="rpm --reinstall --nodeps $top/build/rpm/*.rpm"
 	remove="rpm -e clusterd clusterd-libdlm libclusterd0 libclusterd-devel"
 	list="rpm -ql clusterd"
+	add_utils="rpm -i /tmp/noarch/gfs2-utils-*.rpm"
+	drop_utils="rpm -e gfs2-utils"
 	;;
 *)
 	echo "usage: packages.sh deb|rpm" >&2
@@ -71,6 +77,49 @@ machines() {
 	on "$nodes" "mknod /dev/sdb b $(stat -c '0x%t 0x%T' "$disk")
 	    userdel _clusterd; userdel _gfs; rm -f /usr/sbin/policy-rc.d"
 	soon "$nodes" 'systemctl is-system-running | grep -E "running|degraded"'
+}
+
+# Makes a package with the name and the checker's path of gfs2-utils.
+make_utils() {
+	cat >"$dir/control" <<-EOF
+	Package: gfs2-utils
+	Version: 99
+	Architecture: all
+	Maintainer: none
+	Description: only fsck.gfs2
+	EOF
+	cat >"$dir/utils.spec" <<-EOF
+	Name: gfs2-utils
+	Version: 99
+	Release: 1
+	Summary: only fsck.gfs2
+	License: ISC
+	BuildArch: noarch
+	%description
+	%install
+	cp -r /tmp/utils/usr %{buildroot}
+	%files
+	/usr/sbin/fsck.gfs2
+	EOF
+	on beta "mkdir -p /tmp/utils/usr/sbin /tmp/utils/DEBIAN
+	    echo theirs >/tmp/utils/usr/sbin/fsck.gfs2
+	    cp $dir/control /tmp/utils/DEBIAN
+	    dpkg -P --force-depends gfs2-utils
+	    if [ $kind = deb ]; then dpkg-deb -b /tmp/utils /tmp/utils.deb
+	    else rpmbuild -bb --quiet --define '_rpmdir /tmp' $dir/utils.spec; fi"
+}
+
+# fsck.gfs2 is ours exactly while gfs2-utils is absent, in any order of steps.
+checker() {
+	ours="test /usr/sbin/fsck.gfs2 -ef /usr/sbin/fsck.gfs"
+	theirs="grep -qx theirs /usr/sbin/fsck.gfs2"
+	make_utils
+	on beta "$install; $ours; $upgrade; $ours
+	    $add_utils; $theirs; fsck.gfs --version; $upgrade; $theirs
+	    $drop_utils; $ours
+	    $remove; test ! -h /usr/sbin/fsck.gfs2
+	    $add_utils; $install; $theirs; $remove; $theirs
+	    $drop_utils; test ! -h /usr/sbin/fsck.gfs2"
 }
 
 installation() {
@@ -152,7 +201,7 @@ removal() {
 
 trap '"$lab" down' EXIT
 trap 'exit 130' INT TERM
-for step in machines installation firewall start libdlm upgrade removal; do
+for step in machines checker installation firewall start libdlm upgrade removal; do
 	echo "== $step"
 	$step
 done
