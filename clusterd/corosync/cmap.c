@@ -218,7 +218,7 @@ static void PRINTF_LIKE(4, 5) publish(uint8_t type, const void *value,
 /*
  * pacemaker and dlm_controld read nodelist.node.N up to the first gap, so N
  * only follows the order of the positions.  fence_scsi takes the number from
- * the first key under nodelist that ends in NUMBER.name and has the node's name.
+ * the first key under nodelist that ends in NUMBER.name and names the node.
  */
 static void
 publish_node(const struct conf_node *node)

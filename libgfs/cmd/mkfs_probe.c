@@ -69,8 +69,8 @@ find_signature(blkid_probe pr, bool remains, struct signature *s)
 }
 
 /*
- * One signature, and the topology if p is not NULL.  Remains do not count beside
- * a volume, because mkfs.gfs2 leaves them at the end of the disk.
+ * One signature, and the topology if p is not NULL.  Remains do not count
+ * beside a volume, because mkfs.gfs2 leaves them at the end of the disk.
  */
 static int
 look(const char *path, struct signature *s, struct probe *p)

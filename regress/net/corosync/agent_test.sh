@@ -193,6 +193,21 @@ hung_body() {
 	atf_check -o inline:'kept\n' "$L" sh alpha -- cat $dir/file
 }
 
+# The mount of a frozen volume does not exit by itself.
+with_lab frozen
+frozen_body() {
+	shared agent-frozen
+	agent 0 alpha start
+	agent 0 beta start
+	run alpha "echo kept >$dir/file"
+	run beta "$O/sbin/gfs freeze -t 200s $dir"
+	agent 0 alpha monitor
+	agent 0 alpha stop CRM_meta_timeout=30000
+	atf_check grep -q 'killing process' said
+	stopped alpha
+	run beta "$O/sbin/gfs thaw $dir; grep kept $dir/file"
+}
+
 # A local volume stays mounted after a failed write.
 with_lab withdrawn
 withdrawn_body() {
