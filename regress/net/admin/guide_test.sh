@@ -122,6 +122,7 @@ machines() {
 	atf_check -o ignore mkfs.gfs2 -O -p lock_dlm -t demo:data -j 3 -J 8 -r 32 "$D/disk.img"
 	disk=$(losetup --find --show "$D/disk.img") || atf_skip "no free loop device"
 	atf_check -o ignore make -s -C "$SRC" O="$O" install DESTDIR="$D/new" prefix=/usr
+	rm "$D/new/usr/sbin/fsck.gfs2" # the nodes have gfs2-utils
 	awk '/^```/ { on = /yaml/; next } on' "$SRC/README.md" >cluster.yaml
 	echo "membership: {failure_timeout: 2s}" >>cluster.yaml
 	(umask 077; head -c 32 /dev/urandom >key; head -c 32 /dev/urandom >reload.secret)
