@@ -41,11 +41,17 @@ relied_on(const void *arg, uint16_t node, uint64_t inc)
 	return lspace_relied_on(((const struct node *)arg)->lspace, node, inc);
 }
 
+static bool
+may_run(const void *arg, uint16_t node, uint64_t inc)
+{
+	return lspace_may_run(((const struct node *)arg)->lspace, node, inc);
+}
+
 bool
 node_fence_new(struct node *n, uint64_t watchdog_us)
 {
-	n->fencing =
-	    fencing_new(n->conf, n->self, n->inc, used_by, relied_on, n);
+	n->fencing = fencing_new(n->conf, n->self, n->inc, used_by, relied_on,
+	    may_run, n);
 	n->devices = devices_new(n->conf, n->self, n->inc);
 	n->history = history_new(n->self);
 	n->unfence = unfence_new(n->conf, n->self, used_by, fence_pending, n);
@@ -69,13 +75,19 @@ node_fence_stored(const struct node *n, struct member_stored *s)
 	for (i = 0; fencing_info(n->fencing, i, &fi); i++) {
 		for (k = 0; k < s->n && s->members[k].node != fi.node; k++)
 			;
-		if (fi.state == FS_DONE || k < s->n || s->n == CONF_NODES_MAX)
+		if ((fi.state == FS_DONE && !fi.cut) || k == CONF_NODES_MAX)
 			continue;
-		memset(&s->members[k], 0, sizeof(s->members[k]));
+		/* Of a node's victims, the newest one is stored. */
+		if (k < s->n &&
+		    (!s->members[k].victim || s->members[k].inc > fi.inc))
+			continue;
+		if (k == s->n || s->members[k].inc != fi.inc)
+			memset(&s->members[k], 0, sizeof(s->members[k]));
 		s->members[k].node = fi.node;
 		s->members[k].inc = fi.inc;
 		s->members[k].victim = true;
-		s->n++;
+		s->members[k].cut = fi.cut;
+		s->n = MAX(s->n, k + 1);
 	}
 	/* Until the first primary view, the codes from the state file stay. */
 	for (k = 0; k < s->n; k++)
@@ -85,9 +97,21 @@ node_fence_stored(const struct node *n, struct member_stored *s)
 				s->members[k].inc, s->members[k].victim);
 }
 
+/* The next FLUSH names the victims, so that the quorum device records them. */
+static void
+pass_victims(struct node *n)
+{
+	struct member_stored s = *member_get_stored(n->member);
+
+	node_fence_stored(n, &s);
+	member_victims(n->member, &s);
+}
+
 void
 node_fence_note(struct node *n, const struct note *note)
 {
+	if (note->type == NOTE_WEDGE)
+		pass_victims(n);
 	fencing_note(n->fencing, note, &n->bus);
 	member_armed(n->member, fencing_least_armed(n->fencing));
 	devices_note(n->devices, note, &n->bus);

@@ -70,6 +70,7 @@ void	 quorum_wait_all(struct health *);
 void	 node_lost(struct health *);
 void	 node_stalled(struct health *);
 void	 fence_manual(struct health *);
+void	 fence_cut_off(struct health *);
 void	 fence_failed(struct health *);
 void	 lockspace_blocked(struct health *);
 void	 lockspace_orphans(struct health *);

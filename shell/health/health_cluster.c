@@ -369,6 +369,25 @@ fence_failed(struct health *h)
 	}
 }
 
+void
+fence_cut_off(struct health *h)
+{
+	struct row r;
+	char next[255];
+	unsigned i;
+
+	for (i = 0; row_at(h, A_FENCE, i, &r); i++) {
+		if (!is(&r, "state", "cut off"))
+			continue;
+		confirm_advice(h, str(&r, "node"), "let it rejoin, or ", next,
+		    sizeof(next));
+		health_report(h, str(&r, "node"), num(&r, "done_us"), next,
+		    "%s is cut off from the disks, but its programs may still "
+		    "run: %s",
+		    str(&r, "node"), str(&r, "now"));
+	}
+}
+
 /* A truncated list of targets is assumed to include every node. */
 static bool
 is_target(const struct health *h, const char *node)

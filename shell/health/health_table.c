@@ -235,6 +235,17 @@ static const struct condition table[] = {
 	    { "Start the program again, so that it adopts its locks.",
 		"Or stop all use of what they protect on this node, then: "
 		"\"purge LOCKSPACE\". \"locks\" lists them." } },
+	{ "FENCE_CUT_OFF", SEV_WARNING, fence_cut_off,
+	    "A lost node is cut off from the shared disks, but is not known to "
+	    "be off. Volumes have recovered. Programs wait for the locks that "
+	    "programs on that node may hold.",
+	    { "The node has only a storage fence, such as fence_scsi.",
+		"Its later fence levels fail, or have not finished yet." },
+	    { "Repair the node or its network, so that it rejoins.",
+		"Or switch the node off by hand, verify that it is off, "
+		"and type \"fence confirm\" with its name.",
+		"Add a level that switches the node off: see "
+		"clusterd-fencing(7)." } },
 	{ "NODE_FENCED", SEV_WARNING, node_fenced,
 	    "A node was fenced and has not rejoined. The other nodes continue "
 	    "without it.",

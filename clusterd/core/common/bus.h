@@ -106,7 +106,7 @@ enum note_type {
 	NOTE_SYNCED,
 
 	/* fencing -> lspace: node, inc is fenced (or proved harmless), in the
-	   total order; code: enum evidence */
+	   total order; code: enum evidence.  Another one may follow EVID_FABRIC */
 	NOTE_FENCED,
 	/* unfence -> lspace: this node may write to the shared disks */
 	NOTE_UNFENCED,

@@ -74,11 +74,13 @@
 /* Members compare their plans of a recovery (dlm_plan.c), and may prune the directory.
    A new master keeps a resource for the requests that waited for it. */
 #define FEATURE_AGREE	UINT64_C(8388608)
+/* A victim that is only cut off from the disks stays on record (fencing_cut.c). */
+#define FEATURE_CUT	UINT64_C(16777216)
 /* Feature bits we have, in views, too. */
 #define FEATURES	(FEATURES_FIRST | FEATURE_BEQUEST | FEATURE_EVIDENCE | \
 			    FEATURE_UPKEEP | FEATURE_EARLY | FEATURE_PROVIDER | \
 			    FEATURE_LATE | FEATURE_HEIRS | FEATURE_PACE | \
-			    FEATURE_RIGHTS | FEATURE_DEADLOCK | \
+			    FEATURE_RIGHTS | FEATURE_DEADLOCK | FEATURE_CUT | \
 			    FEATURE_PLOCK | FEATURE_REVISE | FEATURE_ASK | \
 			    FEATURE_TIPC | FEATURE_SIGNED | FEATURE_REFIT | \
 			    FEATURE_AGREE)

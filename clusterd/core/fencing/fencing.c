@@ -16,6 +16,8 @@
  *   PENDING -FM_RESULT ok->    DONE(POWER, AGENT, FABRIC, QUIET, WATCHDOG)
  *   PENDING -FM_RESULT failed-> PENDING, next attempt: each level `tries`
  *                              times, then the next level, then a pause
+ *   PENDING -FM_RESULT, FABRIC, programs may run-> cut off (fencing_cut.c):
+ *                              PENDING at the next level, or MANUAL
  *   PENDING, MANUAL -FM_CONFIRM-> DONE(MANUAL)
  *   PENDING, MANUAL -newer incarnation in a view-> DONE(REJOIN)
  *   DONE -FM_LIVES-> DONE, and an alarm on every member (fencing_alarm.c)
@@ -30,8 +32,10 @@
  *       primary view that the victim's incarnation is not in, and right after
  *       every member of that view has acknowledged the claim to start it;
  *   F3  at most one entry of an incarnation; a done one never changes, but an
- *	 operator's order to fence makes a new one in its place;
- *   F4  NOTE_FENCED is said once per entry, at the same point of the order;
+ *	 operator's order to fence makes a new one in its place, and
+ *	 fencing_cut.2 may reopen it;
+ *   F4  NOTE_FENCED is said once per entry, at the same point of the order,
+ *	 and before that whenever the entry becomes cut off;
  *   F5  an agent that runs for a settled entry is cancelled.
  *
  * clusterd-protocol(7), section 8.2.
@@ -47,7 +51,8 @@
 struct fencing *
 fencing_new(const struct conf *conf, uint16_t self, uint64_t inc,
     bool (*used)(const void *, uint16_t, uint64_t),
-    const char *(*relied_on)(const void *, uint16_t, uint64_t), const void *arg)
+    const char *(*relied_on)(const void *, uint16_t, uint64_t),
+    bool (*may_run)(const void *, uint16_t, uint64_t), const void *arg)
 {
 	struct fencing *f = calloc(1, sizeof(*f));
 
@@ -58,6 +63,7 @@ fencing_new(const struct conf *conf, uint16_t self, uint64_t inc,
 	f->inc = inc;
 	f->used = used;
 	f->relied_on = relied_on;
+	f->may_run = may_run;
 	f->used_arg = arg;
 	return f;
 }
@@ -172,18 +178,24 @@ fencing_add(struct fencing *f, uint16_t node, uint64_t inc, struct bus *bus)
 	return v;
 }
 
-static void
-tell_fenced(struct victim *v, enum evidence e, struct bus *bus)
+void
+fencing_tell(const struct victim *v, enum evidence e, struct bus *bus)
 {
 	struct note *n;
 
-	if (v->told) /* F4 */
-		return;
-	v->told = true;
 	n = bus_note_next(bus, NOTE_FENCED);
 	n->node = v->node;
 	n->inc = v->inc;
 	n->code = e;
+}
+
+static void
+tell_fenced(struct victim *v, enum evidence e, struct bus *bus)
+{
+	if (v->told) /* F4 */
+		return;
+	v->told = true;
+	fencing_tell(v, e, bus);
 }
 
 void
@@ -394,6 +406,7 @@ view_lost(struct fencing *f, const struct view *view, bool back,
 		v = fencing_add(f, view->lost[i].node, view->lost[i].inc, bus);
 		v->startup = view->scratch || back;
 		open_entry(f, v, must_be_fenced(f, view, v->node, v->inc), bus);
+		cut_recall(f, v, bus);
 	}
 }
 
@@ -455,6 +468,7 @@ new_view(struct fencing *f, const struct view *view, struct bus *bus)
 		alarm_downgrade(f);
 		fencing_agree(f, bus);
 		fencing_count_all(f, bus);
+		cut_view(f, bus);
 		review(f, back, bus);
 		view_lost(f, view, back, bus);
 	}
@@ -535,9 +549,31 @@ tell_operator(struct fencing *f, const struct victim *v, struct bus *bus)
 	    fencing_name(f, v->node, name), v->text,
 	    fence_cancel_due(f, v) ?
 		"it is back, and is left alone" :
+		v->state == FS_MANUAL ?
+		"switch it off by hand, then type \"fence confirm\" with "
+		"its name" :
 		"its devices are tried again until it is off or "
 		"back: \"fence\" shows what is done");
 	cmd_answer(f, v->node, FM_REQUEST, EIO, said, bus);
+}
+
+/* The attempt is over, and the entry is not done. */
+static void
+next_attempt(struct fencing *f, struct victim *v, bool cut, struct bus *bus)
+{
+	unsigned rounds = fencing_rounds(f, v);
+	unsigned tries = MAX(f->conf->fence_tries, 1u);
+
+	/* A level that has succeeded needs no further tries. */
+	v->attempt += cut ? tries - v->attempt % tries : 1;
+	if (rounds == 0 || (cut && rounds == tries))
+		v->state = FS_MANUAL;
+	if (rounds == 0 || v->attempt % rounds == 0)
+		v->nag_at = bus->now;
+	if (rounds != 0 && v->attempt % rounds == 0)
+		tell_operator(f, v, bus);
+	if (!fence_cancel_now(f, v, bus))
+		fencing_assign(f, v, bus);
 }
 
 static void
@@ -547,8 +583,7 @@ got_result(struct fencing *f, struct victim *v, struct rbuf *r, struct bus *bus)
 	bool ok = rbuf_u8(r) != 0;
 	unsigned flag = rbuf_u8(r);
 	char text[FENCING_TEXT];
-	unsigned rounds;
-	bool late;
+	bool late, cut;
 
 	rbuf_str(r, text, sizeof(text));
 	if (!rbuf_done(r) || v == NULL || v->state == FS_DONE)
@@ -557,12 +592,19 @@ got_result(struct fencing *f, struct victim *v, struct rbuf *r, struct bus *bus)
 		fence_cancel_received(f, v, attempt, bus);
 		return;
 	}
+	if (flag == RESULT_CUT_ONLY) {
+		ok = cut_known(f);
+		flag = EVID_FABRIC;
+	}
 	/* Others may be at it still, and take a success (fencing_conf.c). */
 	late = v->state != FS_PENDING || attempt != fencing_number(v);
 	if (late && (!ok || (f->view.features & FEATURE_REVISE) == 0))
 		return;
 	v->run.on &= late;
-	if (ok && !refuted(f, v, evidence_of(f, flag), text)) {
+	cut = ok && flag == EVID_FABRIC && cut_known(f) && cut_may_run(f, v);
+	if (cut)
+		cut_received(f, v, text, bus);
+	else if (ok && !refuted(f, v, evidence_of(f, flag), text)) {
 		fencing_finish(f, v, evidence_of(f, flag), text, bus);
 		run_switch_on(f, v, bus);
 		return;
@@ -570,20 +612,11 @@ got_result(struct fencing *f, struct victim *v, struct rbuf *r, struct bus *bus)
 	if (late)
 		return;
 	strlcpy(v->text, text, sizeof(v->text));
-	rounds = fencing_rounds(f, v);
-	v->attempt++;
-	bus_event(bus, EVK_FENCE, EVL_WARN,
-	    "fence: node %u: attempt %u failed, because %s", v->node,
-	    v->attempt, text);
-	if (rounds == 0) {
-		v->state = FS_MANUAL;
-		v->nag_at = bus->now;
-	} else if (v->attempt % rounds == 0) {
-		v->nag_at = bus->now;
-		tell_operator(f, v, bus);
-	}
-	if (!fence_cancel_now(f, v, bus))
-		fencing_assign(f, v, bus);
+	if (!cut)
+		bus_event(bus, EVK_FENCE, EVL_WARN,
+		    "fence: node %u: attempt %u failed, because %s", v->node,
+		    v->attempt + 1, text);
+	next_attempt(f, v, cut, bus);
 }
 
 /*
@@ -609,6 +642,8 @@ got_request(struct fencing *f, uint16_t node, uint16_t by, struct bus *bus)
 	if (v != NULL) {
 		v->requested = true;
 		v->asked_by = by;
+		if (cut_known(f))
+			cut_resume(f, v, bus);
 		/* What runs, or waits for its result, is not started twice. */
 		if (v->state == FS_PENDING && v->start_at != UINT64_MAX)
 			v->start_at = bus->now;

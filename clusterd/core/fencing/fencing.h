@@ -27,11 +27,12 @@ enum fencing_state {
 struct fencing;
 
 /* used(arg, node, inc): may this incarnation hold anything shared?  relied_on():
-   the lockspace in which its programs may rely on locks without a disk, or NULL. */
+   the lockspace in which its programs may rely on locks without a disk, or NULL.
+   may_run(): can there be such a lockspace, now or later? */
 struct fencing *fencing_new(const struct conf *, uint16_t self, uint64_t inc,
 	    bool (*used)(const void *, uint16_t, uint64_t),
 	    const char *(*relied_on)(const void *, uint16_t, uint64_t),
-	    const void *arg);
+	    bool (*may_run)(const void *, uint16_t, uint64_t), const void *arg);
 void	 fencing_free(struct fencing *);
 /* NOTE_VIEW, NOTE_WEDGE, NOTE_LEASE, NOTE_SYNCED, NOTE_ORDERED, NOTE_SNAP_WANT,
    NOTE_SNAP_LOAD, NOTE_PEER_*, NOTE_REQUEST (M_COMMAND), NOTE_CLIENT_GONE. */
@@ -50,7 +51,7 @@ uint64_t fencing_armed(const struct fencing *, uint16_t node, uint64_t inc);
 /* For the state file: how long that member or victim takes to be reset; 0: no proof. */
 uint8_t	 fencing_reset_code(const struct fencing *, uint16_t node, uint64_t inc,
 	    bool victim);
-/* Before the first note: takes those codes back. */
+/* Before the first note: takes those codes back, and which victims are cut off. */
 void	 fencing_recall(struct fencing *, const struct member_stored *);
 /* What lets this life's watchdog be fed, with its lease and whether a program of it is
    in a lockspace; local time, us. */
@@ -83,7 +84,10 @@ struct fencing_info {
 	uint16_t	 node;
 	uint64_t	 inc;
 	enum fencing_state state;
-	enum evidence	 evidence;	/* when done */
+	const char	*state_name;	/* of state, or "cut off" */
+	enum evidence	 evidence;	/* when done, or cut off */
+	bool		 cut;		/* from the disks, and its programs may run */
+	bool		 blocks;	/* not done; if cut, a lockspace waits for it */
 	bool		 harmless;	/* done at once: it used nothing shared */
 	bool		 lives;		/* heard again after it was done */
 	bool		 requested;	/* an operator wanted it */
@@ -92,7 +96,7 @@ struct fencing_info {
 	unsigned	 level;		/* from 1; 0: it has none */
 	uint16_t	 executor;	/* node id, 0: none yet */
 	uint64_t	 since;		/* us: here, lost */
-	uint64_t	 done;		/* us: here, when done */
+	uint64_t	 done;		/* us: here, when done or cut off */
 	char		 text[128];	/* last word of a device, or why */
 };
 bool	 fencing_info(const struct fencing *, unsigned i,

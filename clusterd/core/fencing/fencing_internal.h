@@ -31,6 +31,12 @@ enum fence_msg {
 	FM_ARMED	/* u64 us: a watchdog resets the machine of who says so */
 };
 
+/*
+ * The evidence of an FM_RESULT that is not ok: the storage is fenced, but a lockspace
+ * waits for the victim's programs.  Earlier releases read a failed attempt.
+ */
+#define RESULT_CUT_ONLY	(0x80 | EVID_FABRIC)
+
 /* What a member hears of the machine of a victim. */
 enum hears_word {
 	HEARS_NOTHING = 0,
@@ -61,7 +67,7 @@ struct victim {
 	enum evidence	 evidence;
 	bool requested; /* by the operator: no rejoin averts it */
 	bool startup;	/* not there when quorum came (back) */
-	bool told;	/* NOTE_FENCED was said */
+	bool told;	/* its last NOTE_FENCED was said */
 	bool lives;	/* it was heard again after that */
 	bool vague;	/* a view without the feature had it done */
 	/* Of this configuration: its attempts have numbers from there on. */
@@ -125,6 +131,7 @@ struct fence_recalled {
 	uint16_t	 node;
 	uint64_t	 inc;
 	uint8_t		 code;		/* fencing_reset_code() */
+	bool		 cut;
 };
 
 /* A client that waits for the end of its command. */
@@ -141,6 +148,7 @@ struct fencing {
 	uint64_t		 inc;
 	bool			(*used)(const void *, uint16_t, uint64_t);
 	const char		*(*relied_on)(const void *, uint16_t, uint64_t);
+	bool			(*may_run)(const void *, uint16_t, uint64_t);
 	const void		*used_arg;
 
 	bool			 has_state;
@@ -191,6 +199,13 @@ evidence_is_off(enum evidence e)
 	return e == EVID_POWER || e == EVID_AGENT || e == EVID_WATCHDOG;
 }
 
+/* See fencing_cut.c. */
+static inline bool
+victim_is_cut(const struct victim *v)
+{
+	return v->state != FS_DONE && v->evidence == EVID_FABRIC;
+}
+
 #define FENCING_NAME	(CONF_NAME_MAX + 1)
 
 /* fencing.c */
@@ -201,6 +216,8 @@ struct victim *fencing_find(struct fencing *, uint16_t node, uint64_t inc);
 void	 fencing_finish(struct fencing *, struct victim *, enum evidence,
 	    const char *text, struct bus *);
 void	 fencing_order(struct bus *, const struct wbuf *);
+/* NOTE_FENCED */
+void	 fencing_tell(const struct victim *, enum evidence, struct bus *);
 /* A later life of its node is in the view. */
 bool	 fencing_is_back(const struct fencing *, const struct victim *);
 /* Who runs the devices for this attempt: the members but the victim's node, in
@@ -246,6 +263,21 @@ void	 fence_cancel_send(struct fencing *, struct bus *);
 /* FM_RESULT with the class REJOIN */
 void	 fence_cancel_received(struct fencing *, struct victim *, unsigned attempt,
 	    struct bus *);
+
+/* fencing_cut.c: victims that have lost their disks, and may run */
+/* Has the view FEATURE_CUT? */
+bool	 cut_known(const struct fencing *);
+/* May programs of the victim rely on locks while its machine runs? */
+bool	 cut_may_run(const struct fencing *, const struct victim *);
+/* A storage level has succeeded, and both of the above are true. */
+void	 cut_received(struct fencing *, struct victim *, const char *text,
+	    struct bus *);
+/* Starts the devices again, if the entry has some and waits for the operator. */
+void	 cut_resume(struct fencing *, struct victim *, struct bus *);
+/* A primary view begins: adapts the entries to its features. */
+void	 cut_view(struct fencing *, struct bus *);
+/* For each new entry of a view. */
+void	 cut_recall(const struct fencing *, struct victim *, struct bus *);
 
 /* fencing_table.c */
 void	 fencing_give_snapshot(const struct fencing *, struct bus *);

@@ -148,6 +148,7 @@ fencing_recall(struct fencing *f, const struct member_stored *s)
 		f->recalled[i].node = s->members[i].node;
 		f->recalled[i].inc = s->members[i].inc;
 		f->recalled[i].code = s->members[i].reset;
+		f->recalled[i].cut = s->members[i].cut;
 		members += !s->members[i].victim;
 	}
 	f->nrecalled = members > 1 ? s->n : 0;

@@ -11,8 +11,8 @@
  * its agent has no way to ask it.  It is made a failure here, before the
  * others hear of it: they believe what is ordered.
  *
- * Who is only cut off from the disks goes on: that is no success while programs
- * there may rely on locks, which the others would get.
+ * A node that is only cut off from the disks runs on.  While programs there may
+ * rely on locks, the result is not ok, but RESULT_CUT_ONLY (fencing_cut.c).
  *
  * And a machine that is off is silent: while somebody hears it (fencing_alive.c),
  * the success waits, and becomes a failure in the end.
@@ -341,6 +341,24 @@ count_sleep(const struct fencing *f, struct fence_run *r, const struct bus *bus)
 	r->seen_at = bus->now;
 }
 
+/* A mount can do no harm without its disk, a program can. */
+static bool
+still_relies(const struct fencing *f, struct victim *v)
+{
+	const char *name;
+
+	if (v->run.evidence != EVID_FABRIC)
+		return false;
+	name = f->relied_on(f->used_arg, v->node, v->inc);
+	if (name == NULL)
+		return false;
+	snprintf(v->run.text, sizeof(v->run.text),
+	    "it is cut off from the disks, but a program there may rely on "
+	    "locks of %s",
+	    name);
+	return true;
+}
+
 /*
  * The devices of its level are done.  A machine that is off says nothing, once
  * what was on its way has come: a device may be wired to another one.  Who was
@@ -372,7 +390,10 @@ judge(struct fencing *f, struct victim *v, struct bus *bus)
 	if (who == 0) {
 		v->run.on = false;
 		v->run.held_until = 0;
-		send_result(f, v, true, bus);
+		if (still_relies(f, v))
+			run_result(v, false, RESULT_CUT_ONLY, v->run.text, bus);
+		else
+			send_result(f, v, true, bus);
 		return;
 	}
 	fencing_name(f, who, name);
@@ -438,8 +459,10 @@ nag(struct fencing *f, struct victim *v, struct bus *bus)
 	    "fence: node %u waits for the operator, because %s; make sure that "
 	    "the node is off, then type: fence confirm %s",
 	    v->node,
-	    v->state == FS_MANUAL ? "it has no fence device" :
-				    "its devices fail",
+	    victim_is_cut(v) ?
+		"it is cut off from the disks, but its programs may run" :
+		v->state == FS_MANUAL ? "it has no fence device" :
+					"its devices fail",
 	    fencing_name(f, v->node, name));
 }
 
@@ -518,24 +541,6 @@ together(enum evidence before, enum fence_proof proof)
 	return e;
 }
 
-/* A mount can do no harm without its disk, a program can. */
-static bool
-still_relies(const struct fencing *f, struct victim *v)
-{
-	const char *name;
-
-	if (v->run.evidence != EVID_FABRIC)
-		return false;
-	name = f->relied_on(f->used_arg, v->node, v->inc);
-	if (name == NULL)
-		return false;
-	snprintf(v->run.text, sizeof(v->run.text),
-	    "it is cut off from the disks, but a program there may rely on "
-	    "locks of %s",
-	    name);
-	return true;
-}
-
 static void
 device_done(struct fencing *f, struct victim *v, unsigned k, bool ok,
     enum fence_proof proof, const char *text, struct bus *bus)
@@ -571,10 +576,6 @@ device_done(struct fencing *f, struct victim *v, unsigned k, bool ok,
 		    "no device of the level can switch the "
 		    "node off",
 		    sizeof(v->run.text));
-		fail(f, v, bus);
-		return;
-	}
-	if (still_relies(f, v)) {
 		fail(f, v, bus);
 		return;
 	}

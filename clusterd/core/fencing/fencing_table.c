@@ -164,7 +164,12 @@ fencing_info(const struct fencing *f, unsigned i, struct fencing_info *fi)
 	fi->node = v->node;
 	fi->inc = v->inc;
 	fi->state = v->state;
+	fi->state_name =
+	    victim_is_cut(v) ? "cut off" : fencing_state_name(v->state);
 	fi->evidence = v->evidence;
+	fi->cut = v->evidence == EVID_FABRIC && cut_may_run(f, v);
+	fi->blocks = v->state != FS_DONE &&
+	    (!fi->cut || f->relied_on(f->used_arg, v->node, v->inc) != NULL);
 	fi->harmless = v->state == FS_DONE && v->evidence == EVID_HARMLESS;
 	fi->attempt = v->attempt;
 	fi->executor = v->executor;

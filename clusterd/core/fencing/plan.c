@@ -104,6 +104,10 @@ plan_now(const struct fencing *f, unsigned i, uint64_t now, char *text,
 	struct plan_step s;
 
 	ASSERT(i < f->n);
+	if (victim_is_cut(v) && v->state == FS_MANUAL) {
+		snprintf(text, size, "no fence device can switch it off");
+		return;
+	}
 	if (v->state != FS_PENDING || n == 0) {
 		snprintf(text, size, "%s",
 		    v->text[0] != '\0' ? v->text : "it has no fence device");
@@ -113,7 +117,9 @@ plan_now(const struct fencing *f, unsigned i, uint64_t now, char *text,
 	if (v->start_at > now && v->start_at != UINT64_MAX)
 		snprintf(when, sizeof(when), "in %llu s",
 		    (unsigned long long)(v->start_at - now + 999999) / 1000000);
-	if (v->attempt > 0)
+	if (victim_is_cut(v) && v->attempt > 0)
+		snprintf(failed, sizeof(failed), "; last result: %s", v->text);
+	else if (v->attempt > 0)
 		snprintf(failed, sizeof(failed),
 		    "; failed %u time%s, because %s", v->attempt,
 		    v->attempt == 1 ? "" : "s", v->text);

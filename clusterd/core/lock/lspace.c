@@ -55,6 +55,8 @@
  *	U8	Who may have begun to use a lockspace when nobody saw it, and was then
  *		cut off from the disks, still keeps programs waiting in all of
  *		theirs: until it is back, or switched off.  Mounts go on.
+ *	U9	With FEATURE_CUT, a fence that only cuts a node off from the disks
+ *		ends only the losses of its mounts.  Another NOTE_FENCED follows.
  *
  * Invariants, tested by lspace_check():
  *	L1	Epochs never fall, and no lockspace has one above last_epoch.
@@ -210,9 +212,13 @@ space_waits_for(const struct lspace *l, const struct space *sp, bool *cut)
 	*cut = false;
 	if (sp->stage != LSS_FENCE && !sp->early)
 		return 0;
-	for (i = 0; i < sp->nlost; i++)
-		if (!sp->lost[i].fenced)
-			return sp->lost[i].who.node;
+	for (i = 0; i < sp->nlost; i++) {
+		if (sp->lost[i].fenced)
+			continue;
+		*cut = sp->lost[i].who.inc <=
+		    lspace_fenced_inc(l, sp->lost[i].who.node);
+		return sp->lost[i].who.node;
+	}
 	s = space_suspect(l, sp);
 	*cut = s != NULL && s->cut;
 	return s == NULL ? 0 : s->node;
@@ -227,8 +233,7 @@ say_waits(const struct lspace *l, const struct space *sp, struct bus *b)
 	bus_event(b, EVK_LOCKSPACE, EVL_WARN,
 	    "lockspace %s: waits, because node %u %s", sp->name, node,
 	    cut ? "is cut off from the disks, but its programs may still rely "
-		  "on locks: start it again, or switch it off and type fence, "
-		  "with its name" :
+		  "on locks: start it again, or switch it off; see: fence" :
 		  "is lost and not fenced");
 }
 

@@ -91,6 +91,10 @@ bool	 lspace_holds(const struct lspace *);
    machine goes on; NULL: it was in those of mounts only, if any. (fencing) */
 const char *lspace_relied_on(const struct lspace *, uint16_t node,
 	    uint64_t inc);
+/* Is there such a lockspace, or may there be one later? (fencing) */
+bool	 lspace_may_run(const struct lspace *, uint16_t node, uint64_t inc);
+/* Does a lockspace of mounts, or of the kernel, wait for a fence? */
+bool	 lspace_volume_waits(const struct lspace *);
 /* The client's lsid -> the cluster's, joined and owned by client; or 0. */
 uint32_t lspace_of_client(const struct lspace *, uint64_t client,
 	    uint32_t lsid);

@@ -118,13 +118,14 @@ struct lspace {
 	bool		 told;		/* all members of the view know U6 */
 	bool		 may_run_early;	/* ... and have FEATURE_EARLY */
 	bool		 shares_rights;	/* ... and FEATURE_RIGHTS */
+	bool		 knows_cut;	/* all have FEATURE_CUT */
 	bool		 tied;		/* view_tied() */
 	uint32_t	 last_lsid;
 	uint64_t	 last_epoch;
 	unsigned	 nspaces;
 	struct space_list spaces;
-	/* The newest incarnation of a node known to be fenced; an operator
-	   may have one fenced before a view loses it. */
+	/* The newest incarnation of a node known to be fenced, or cut off; an
+	   operator may have one fenced before a view loses it. */
 	unsigned	 nfenced;
 	struct suspect	 fenced[CONF_NODES_MAX];
 	unsigned	 nsuspects;
@@ -177,6 +178,8 @@ void	 space_emit(struct lspace *, struct space *, enum ls_event_type,
 
 /* lspace_view.c */
 void	 lspace_view(struct lspace *, const struct view *, struct bus *);
+/* The node's incarnation in fenced[], or 0. */
+uint64_t lspace_fenced_inc(const struct lspace *, uint16_t node);
 void	 lspace_freeze(struct lspace *, bool frozen, struct bus *);
 void	 lspace_fenced(struct lspace *, uint16_t node, uint64_t inc,
 	    enum evidence, struct bus *);

@@ -6,6 +6,7 @@
  * check of their invariants.
  */
 
+#include "base/proto.h"
 #include "lspace_int.h"
 
 bool
@@ -66,6 +67,34 @@ lspace_relied_on(const struct lspace *l, uint16_t node, uint64_t inc)
 				if (!space_only_mounts(sp))
 					return sp->name;
 	return NULL;
+}
+
+bool
+lspace_may_run(const struct lspace *l, uint16_t node, uint64_t inc)
+{
+	const struct suspect *s;
+
+	for (s = l->suspects; s < &l->suspects[l->nsuspects]; s++)
+		if (s->node == node && s->inc <= inc)
+			return true;
+	return lspace_relied_on(l, node, inc) != NULL;
+}
+
+bool
+lspace_volume_waits(const struct lspace *l)
+{
+	const struct space *sp;
+	bool volume;
+
+	TAILQ_FOREACH(sp, &l->spaces, entry) {
+		volume =
+		    strncmp(sp->name, KERNEL_SPACE, strlen(KERNEL_SPACE)) == 0;
+		for (unsigned i = 0; i < sp->nparts; i++)
+			volume |= sp->parts[i].mount;
+		if (volume && space_unfenced(l, sp))
+			return true;
+	}
+	return false;
 }
 
 uint32_t

@@ -28,8 +28,8 @@ left_clean(const struct view *v, const struct ls_member *m)
 	return false;
 }
 
-static uint64_t
-fenced_inc(const struct lspace *l, uint16_t node)
+uint64_t
+lspace_fenced_inc(const struct lspace *l, uint16_t node)
 {
 	unsigned i;
 
@@ -74,7 +74,7 @@ take_losses(const struct lspace *l, struct space *sp, const struct view *v,
 		ids[n++] = p->who.node;
 		sp->lost[sp->nlost].who = p->who;
 		sp->lost[sp->nlost].fenced = left_clean(v, &p->who) ||
-		    p->who.inc <= fenced_inc(l, p->who.node);
+		    p->who.inc <= lspace_fenced_inc(l, p->who.node);
 		sp->lost[sp->nlost].mount = p->mount;
 		sp->nlost++;
 		space_remove(sp, p);
@@ -140,7 +140,7 @@ take_suspects(struct lspace *l, const struct view *v)
 		return false;
 	for (i = 0; i < v->nlost; i++) {
 		if (v->lost[i].clean || l->nsuspects == CONF_NODES_MAX ||
-		    v->lost[i].inc <= fenced_inc(l, v->lost[i].node))
+		    v->lost[i].inc <= lspace_fenced_inc(l, v->lost[i].node))
 			continue;
 		l->suspects[l->nsuspects].node = v->lost[i].node;
 		l->suspects[l->nsuspects].inc = v->lost[i].inc;
@@ -168,17 +168,22 @@ drop_back(struct lspace *l, const struct view *v)
 
 /*
  * U6: somebody keeps no record of mounts, nor gives it to who joins.  He would wait
- * for who is cut off, too, whose fence is over.
+ * for who is cut off, too, whose fence is over.  After a view with FEATURE_CUT it
+ * is not over, and all lockspaces wait for such a suspect again: true then.
  */
-static void
-forget_mounts(struct lspace *l)
+static bool
+forget_mounts(struct lspace *l, bool pending)
 {
 	struct space *sp;
+	bool again = false;
 	unsigned i, k;
 
-	for (i = k = 0; i < l->nsuspects; i++)
+	for (i = k = 0; i < l->nsuspects; i++) {
+		again |= pending && l->suspects[i].cut;
+		l->suspects[i].cut &= !pending;
 		if (!l->suspects[i].cut)
 			l->suspects[k++] = l->suspects[i];
+	}
 	l->nsuspects = k;
 	TAILQ_FOREACH(sp, &l->spaces, entry) {
 		for (i = 0; i < sp->nparts; i++)
@@ -186,6 +191,7 @@ forget_mounts(struct lspace *l)
 		for (i = 0; i < sp->nlost; i++)
 			sp->lost[i].mount = false;
 	}
+	return again;
 }
 
 /* Without quorum nobody knows what the others grant. */
@@ -208,7 +214,7 @@ lspace_view(struct lspace *l, const struct view *v, struct bus *b)
 {
 	const struct view_member *me = view_find(v, l->self);
 	struct space *sp, *next;
-	bool suspected;
+	bool suspected, knew_cut = l->knows_cut;
 
 	if (!v->primary) {
 		lspace_freeze(l, true, b);
@@ -218,14 +224,14 @@ lspace_view(struct lspace *l, const struct view *v, struct bus *b)
 	l->may_run_early = (v->features & EARLY_NEEDS) == EARLY_NEEDS;
 	l->shares_rights =
 	    l->may_run_early && (v->features & FEATURE_RIGHTS) != 0;
+	l->knows_cut = (v->features & FEATURE_CUT) != 0;
 	l->tied = view_tied(v);
 	/* A fresh one waits for the snapshot, which has all of this. */
 	if (me == NULL || me->fresh)
 		return;
-	if (!l->told)
-		forget_mounts(l);
 	drop_back(l, v);
-	suspected = take_suspects(l, v);
+	suspected = !l->told && forget_mounts(l, knew_cut);
+	suspected |= take_suspects(l, v);
 	TAILQ_FOREACH_SAFE(sp, &l->spaces, entry, next)
 		view_space(l, sp, v, suspected, b);
 	/* Who is alone has not begun anew, and may have waited for them. */
@@ -241,6 +247,7 @@ void
 lspace_fenced(struct lspace *l, uint16_t node, uint64_t inc, enum evidence e,
     struct bus *b)
 {
+	bool mounts_only = e == EVID_FABRIC && l->knows_cut; /* U9 */
 	struct space *sp, *next;
 	unsigned i, k;
 
@@ -257,7 +264,8 @@ lspace_fenced(struct lspace *l, uint16_t node, uint64_t inc, enum evidence e,
 	TAILQ_FOREACH_SAFE(sp, &l->spaces, entry, next) {
 		for (i = 0; i < sp->nlost; i++)
 			if (sp->lost[i].who.node == node &&
-			    sp->lost[i].who.inc <= inc)
+			    sp->lost[i].who.inc <= inc &&
+			    (sp->lost[i].mount || !mounts_only))
 				sp->lost[i].fenced = true;
 		if (sp->early && !space_unfenced(l, sp))
 			space_recover(l, sp, true, "the lost nodes are fenced",

@@ -120,7 +120,9 @@ struct member_stored {
 		uint64_t inc;
 		bool	 clean;		/* it left with goodbye */
 		bool	 victim;	/* not a member: its fence is due */
-		bool	 left;		/* ... from this very view, for good:
+		bool	 cut;		/* a victim, cut off from the disks;
+					   stored only if whole */
+		bool	 left;		/* clean, from this very view, for good:
 					   it will not vote for the next */
 		uint8_t	 reset;		/* fencing_reset_code() */
 	}		 members[CONF_NODES_MAX];
@@ -232,6 +234,8 @@ uint64_t member_step_limit(const struct conf *);
 uint64_t member_left(const struct member *);
 /* For NOTE_STORE: what must be made durable now. */
 const struct member_stored *member_get_stored(const struct member *);
+/* Takes the victims of what would be stored now, for the next FLUSH. */
+void	 member_victims(struct member *, const struct member_stored *);
 void	 member_check(const struct member *);
 
 #endif /* CORE_MEMBER_H */

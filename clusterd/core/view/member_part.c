@@ -135,9 +135,22 @@ part_pends(const struct member *m, struct prim_list *l)
 	}
 }
 
-static void
-fill_flush(const struct member *m, struct flush *f)
+void
+member_victims(struct member *m, const struct member_stored *s)
 {
+	m->victims.n = 0;
+	for (unsigned i = 0; i < s->n; i++) {
+		if (s->members[i].victim && !s->members[i].clean)
+			set_add(&m->victims, s->members[i].node,
+			    s->members[i].inc);
+	}
+}
+
+static void
+fill_flush(struct member *m, struct flush *f)
+{
+	const struct peer *coord = member_peer(m, m->coord);
+
 	memset(f, 0, sizeof(*f));
 	f->prim = m->prim;
 	part_pends(m, &f->pends);
@@ -146,6 +159,10 @@ fill_flush(const struct member *m, struct flush *f)
 	f->base.epoch = m->stored.prim_epoch;
 	f->base.leader = m->stored.prim_leader;
 	member_base(m, &f->basemembers);
+	/* An earlier release would list them as lost once more. */
+	if (((coord == NULL ? m->features : coord->features) & FEATURE_CUT) !=
+	    0)
+		set_add_victims(&f->basemembers, &m->victims);
 	f->whole = m->stored.whole;
 	f->elect = m->stored.elect;
 	f->attempts = m->stored.attempts;
@@ -464,10 +481,27 @@ say_view(const struct member *m, struct bus *bus)
 		say_lost(m, i, bus);
 }
 
+/* Of several incarnations, the newest one is stored; none beside a member. */
+static void
+store_victim(struct member_stored *s, uint16_t node, uint64_t inc)
+{
+	unsigned k;
+
+	for (k = 0; k < s->n && s->members[k].node != node; k++)
+		;
+	if (k == CONF_NODES_MAX || (k < s->n && !s->members[k].victim))
+		return;
+	s->members[k].node = node;
+	s->members[k].inc = MAX(s->members[k].inc, inc);
+	s->members[k].victim = true;
+	s->n = MAX(s->n, k + 1);
+}
+
 /*
  * Until the fence table knows this view, whoever was with us before and did not
  * say goodbye may wait for its fence: should we stop now, it must not be
- * forgotten.  Who enters without the table keeps them until it is here.
+ * forgotten.  Nor must the view's losses, which only others may have known.
+ * Who enters without the table keeps them until it is here.
  */
 static void
 store_members(struct member *m)
@@ -484,12 +518,13 @@ store_members(struct member *m)
 		s->members[s->n++].inc = v->members[i].inc;
 	}
 	for (i = 0; i < old.n; i++) {
-		if (old.members[i].clean || s->n == CONF_NODES_MAX ||
-		    view_find(v, old.members[i].node) != NULL)
-			continue;
-		s->members[s->n].node = old.members[i].node;
-		s->members[s->n].inc = old.members[i].inc;
-		s->members[s->n++].victim = true;
+		if (!old.members[i].clean)
+			store_victim(s, old.members[i].node,
+			    old.members[i].inc);
+	}
+	for (i = 0; i < v->nlost; i++) {
+		if (!v->lost[i].clean)
+			store_victim(s, v->lost[i].node, v->lost[i].inc);
 	}
 }
 

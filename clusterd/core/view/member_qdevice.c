@@ -115,25 +115,36 @@ device_told(struct member *m)
 		memset(&rd->memory.since, 0, sizeof(rd->memory.since));
 }
 
-/* Who was in the base, as whoever tells of it knows. */
+/*
+ * Who was in the base, as whoever tells of it knows, and the victims of each of
+ * them.  If none had the base's state, each node that the device knew before may
+ * still wait for its fence.
+ */
 static void
 base_members(const struct round *rd, const struct prim_id *base,
     struct device_memory *dm)
 {
+	bool whole = false;
 	unsigned i;
 
 	if (prim_eq(&rd->memory.base, base)) {
 		dm->basemembers = rd->memory.basemembers;
 		dm->elect = rd->memory.elect;
 	}
-	for (i = 0; i < rd->members.n; i++) {
+	for (i = 0; i < rd->members.n && !whole; i++) {
 		if (!prim_eq(&rd->flush[i].base, base))
 			continue;
 		dm->basemembers = rd->flush[i].basemembers;
 		dm->elect = rd->flush[i].elect;
-		if (rd->flush[i].whole)
-			return;
+		whole = rd->flush[i].whole;
 	}
+	for (i = 0; i < rd->members.n; i++) {
+		if (prim_eq(&rd->flush[i].base, base))
+			set_add_victims(&dm->basemembers,
+			    &rd->flush[i].basemembers);
+	}
+	if (!whole)
+		set_add_victims(&dm->basemembers, &rd->memory.basemembers);
 }
 
 void

@@ -199,33 +199,50 @@ follows(const struct flush *f, const struct prim_id *prim)
 	return prim_eq(&f->prim, prim) || prims_have(&f->pends, prim);
 }
 
-/* Who of the base view is missing now, and whether anybody saw it leave. */
+/* Has any member seen that incarnation leave? */
+static bool
+left_clean(const struct round *rd, const struct node_inc *who)
+{
+	const struct node_set *s;
+	bool clean = who->clean;
+
+	for (unsigned i = 0; i < rd->members.n; i++) {
+		s = &rd->flush[i].basemembers;
+		for (unsigned k = 0; k < s->n; k++)
+			clean |= s->v[k].clean && s->v[k].node == who->node &&
+			    s->v[k].inc == who->inc;
+	}
+	return clean;
+}
+
+/*
+ * Who of the base view is missing now.  Its victims count only in a view from
+ * scratch: otherwise the fence table has them.  If several memories name a node,
+ * its newest unclean incarnation is lost.
+ */
 static void
 list_lost(const struct round *rd, const struct node_set *base, struct view *v)
 {
-	const struct node_set *s;
-	unsigned i, j, k;
+	const struct node_inc *who;
+	unsigned k;
+	bool clean;
 
-	for (i = 0; i < base->n; i++) {
-		if (set_has(&rd->members, base->v[i].node, base->v[i].inc))
+	for (who = base->v; who < base->v + base->n; who++) {
+		if (set_has(&rd->members, who->node, who->inc) ||
+		    (who->victim && !v->scratch))
 			continue;
 		for (k = 0; k < v->nlost; k++) {
-			if (v->lost[k].node == base->v[i].node)
+			if (v->lost[k].node == who->node)
 				break;
 		}
-		if (k < v->nlost || k == CONF_NODES_MAX)
+		clean = left_clean(rd, who);
+		if (k == CONF_NODES_MAX ||
+		    (k < v->nlost && (clean || v->lost[k].inc >= who->inc)))
 			continue;
-		v->nlost++;
-		v->lost[k].node = base->v[i].node;
-		v->lost[k].inc = base->v[i].inc;
-		v->lost[k].clean = false;
-		for (j = 0; j < rd->members.n; j++) {
-			s = &rd->flush[j].basemembers;
-			for (unsigned x = 0; x < s->n; x++)
-				v->lost[k].clean |= s->v[x].clean &&
-				    s->v[x].node == base->v[i].node &&
-				    s->v[x].inc == base->v[i].inc;
-		}
+		v->nlost = MAX(v->nlost, k + 1);
+		v->lost[k].node = who->node;
+		v->lost[k].inc = who->inc;
+		v->lost[k].clean = clean;
 	}
 }
 
@@ -250,9 +267,9 @@ best_memory(const struct round *rd, bool whole)
 }
 
 /*
- * Nobody has state: the last one to have been in a primary view leads.  If it
- * had not been told yet who waited for a fence, the last one who knew is asked,
- * too.
+ * Nobody has state: the last one to have been in a primary view leads.  It may
+ * not know every victim.  So each memory counts that is as new as the newest one
+ * with the fence table.
  */
 static void
 decide_scratch(const struct round *rd, struct install *in)
@@ -268,8 +285,11 @@ decide_scratch(const struct round *rd, struct install *in)
 	}
 	list_lost(rd, &rd->flush[best].basemembers, v);
 	knew = best_memory(rd, true);
-	if (!rd->flush[best].whole && knew < CONF_NODES_MAX)
-		list_lost(rd, &rd->flush[knew].basemembers, v);
+	for (i = 0; i < v->n; i++) {
+		if (knew == CONF_NODES_MAX ||
+		    prim_cmp(&rd->flush[i].base, &rd->flush[knew].base) >= 0)
+			list_lost(rd, &rd->flush[i].basemembers, v);
+	}
 	in->cut = v->epoch << SCRATCH_SHIFT;
 }
 
@@ -338,14 +358,18 @@ decide_state(const struct round *rd, const struct prim_id *prim,
 	list_lost(rd, &one_of(rd, prim)->basemembers, v);
 }
 
-/* The device may know of a later view than any of them was in. */
+/*
+ * The device may know of a later view than any of them was in, or of victims
+ * that the leader of a view from scratch had not been told yet.
+ */
 static void
 list_known(const struct round *rd, struct view *v)
 {
 	unsigned best = best_memory(rd, false);
 
 	if (rd->told && v->primary &&
-	    prim_cmp(&rd->memory.base, &rd->flush[best].base) > 0)
+	    (prim_cmp(&rd->memory.base, &rd->flush[best].base) > 0 ||
+		(v->scratch && !rd->flush[best].whole)))
 		list_lost(rd, &rd->memory.basemembers, v);
 }
 

@@ -56,6 +56,26 @@ set_add(struct node_set *s, uint16_t node, uint64_t inc)
 	return &s->v[i];
 }
 
+void
+set_add_victims(struct node_set *s, const struct node_set *from)
+{
+	const struct node_inc *v;
+	unsigned i;
+
+	for (v = from->v; v < from->v + from->n; v++) {
+		for (i = 0; i < s->n && s->v[i].node != v->node; i++)
+			;
+		if (v->clean || i == CONF_NODES_MAX)
+			continue;
+		if (i == s->n) {
+			set_add(s, v->node, v->inc)->victim = true;
+		} else if (s->v[i].victim && s->v[i].inc < v->inc) {
+			s->v[i].inc = v->inc;
+			s->v[i].clean = false;
+		}
+	}
+}
+
 bool
 set_eq(const struct node_set *a, const struct node_set *b)
 {
@@ -508,25 +528,43 @@ install_free(struct install *in)
 	free(in);
 }
 
+/* Writes the entries that are cut off, or the others; returns their number. */
+static unsigned
+put_stored_members(const struct member_stored *s, bool cut, struct wbuf *w)
+{
+	unsigned i, n = 0;
+
+	for (i = 0; i < s->n; i++) {
+		if (s->members[i].cut != cut)
+			continue;
+		wbuf_u16(w, s->members[i].node);
+		wbuf_u64(w, s->members[i].inc);
+		wbuf_u8(w,
+		    (uint8_t)(s->members[i].clean | s->members[i].victim << 1 |
+			s->members[i].left << 2 | s->members[i].reset << 3));
+		n++;
+	}
+	return n;
+}
+
+/*
+ * The entries that are cut off come last, and the byte of `whole` counts them.
+ * Earlier releases only compare that byte with 0, and fence those nodes again.
+ */
 void
 member_stored_encode(const struct member_stored *s, struct wbuf *w)
 {
 	bool options = s->elect.opt.given != 0;
-	unsigned i;
+	unsigned ncut;
 
 	wbuf_u16(w, STORED_VERSION);
 	wbuf_u64(w, s->epoch);
 	wbuf_u64(w, s->prim_epoch);
 	wbuf_u16(w, s->prim_leader);
 	wbuf_u32(w, s->n);
-	for (i = 0; i < s->n; i++) {
-		wbuf_u16(w, s->members[i].node);
-		wbuf_u64(w, s->members[i].inc);
-		wbuf_u8(w,
-		    (uint8_t)(s->members[i].clean | s->members[i].victim << 1 |
-			s->members[i].left << 2 | s->members[i].reset << 3));
-	}
-	wbuf_u8(w, s->whole);
+	(void)put_stored_members(s, false, w);
+	ncut = put_stored_members(s, true, w);
+	wbuf_u8(w, (uint8_t)(s->whole ? 1 + ncut : 0));
 	electorate_put(w, &s->elect);
 	put_attempts(w, &s->attempts);
 	put_prim(w, &s->since);
@@ -573,7 +611,10 @@ member_stored_decode(struct member_stored *s, const void *data, size_t len)
 		for (unsigned k = 0; k < i; k++)
 			r.err |= s->members[k].node == s->members[i].node;
 	}
-	s->whole = rbuf_u8(&r) != 0;
+	flags = rbuf_u8(&r);
+	s->whole = flags != 0;
+	for (i = 1; i < flags && i <= s->n; i++)
+		s->members[s->n - i].cut = s->members[s->n - i].victim;
 	electorate_get(&r, &s->elect);
 	get_attempts(&r, &s->attempts);
 	get_prim(&r, &s->since);

@@ -20,6 +20,14 @@ relied_on(const void *arg, uint16_t node, uint64_t inc)
 	return ((const struct rig *)arg)->relied_on;
 }
 
+static bool
+may_run(const void *arg, uint16_t node, uint64_t inc)
+{
+	const struct rig *r = arg;
+
+	return r->relied_on != NULL || r->suspect;
+}
+
 static void take(struct rig *, uint16_t self, struct bus *);
 
 void
@@ -212,7 +220,7 @@ rig_new(uint64_t features)
 		cn->levels[0].ndevices = cn->levels[1].ndevices = 1;
 		cn->levels[1].devices[0] = 1;
 		r->f[i] = fencing_new(r->conf, (uint16_t)i, UINT64_C(10) + i,
-		    always_used, relied_on, r);
+		    always_used, relied_on, may_run, r);
 		ATF_REQUIRE(r->f[i] != NULL);
 	}
 	view(r, 0x1e, 0, features);

@@ -18,7 +18,7 @@
 #define NODES  4
 #define SECOND UINT64_C(1000000)
 #define WALL   UINT64_C(1700000000) /* wall clock when now was 0 */
-#define OLD    (FEATURES & ~(FEATURE_EVIDENCE | FEATURE_REVISE))
+#define OLD    (FEATURES & ~(FEATURE_EVIDENCE | FEATURE_REVISE | FEATURE_CUT))
 
 /* A request to a fence device, and the node that sent it. */
 struct asked {
@@ -45,6 +45,7 @@ struct rig {
 	unsigned results;
 	/* a lockspace that a program on the lost node uses */
 	const char *relied_on;
+	bool suspect; /* its programs may use any lockspace */
 };
 
 /* Creates a rig with a first view of all nodes. */

@@ -316,6 +316,18 @@ lspace_relied_on(const struct lspace *ls, uint16_t node, uint64_t inc)
 	return NULL;
 }
 
+bool
+lspace_may_run(const struct lspace *ls, uint16_t node, uint64_t inc)
+{
+	return false;
+}
+
+bool
+lspace_volume_waits(const struct lspace *ls)
+{
+	return false;
+}
+
 uint32_t
 lspace_of_client(const struct lspace *ls, uint64_t client, uint32_t lsid)
 {

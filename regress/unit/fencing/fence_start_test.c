@@ -46,7 +46,8 @@ static unsigned
 started_devices(const struct conf *conf, int down, enum note_type before,
     uint64_t later)
 {
-	struct fencing *f = fencing_new(conf, 1, 10, always_used, NULL, NULL);
+	struct fencing *f =
+	    fencing_new(conf, 1, 10, always_used, NULL, NULL, NULL);
 	struct note n = { .type = NOTE_VIEW };
 	struct actions out;
 	struct action *act;
@@ -135,7 +136,7 @@ static unsigned
 soon(const struct conf *conf, uint16_t self, bool others_heard, bool used)
 {
 	struct fencing *f = fencing_new(conf, self, 9 + self,
-	    used ? always_used : never_used, NULL, NULL);
+	    used ? always_used : never_used, NULL, NULL, NULL);
 	struct note n = { .type = NOTE_VIEW };
 	struct actions out;
 	struct action *act;
