@@ -61,7 +61,8 @@ stop_order(struct maint *u, char *why, size_t size)
 	struct fencing_info f;
 
 	for (unsigned i = 0; fencing_info(n->fencing, i, &f); i++) {
-		if (f.state == FS_DONE)
+		if (f.state == FS_DONE ||
+		    (f.cut && !lspace_volume_waits(n->lspace)))
 			continue;
 		(void)snprintf(why, size,
 		    "nothing was stopped, because the fence of %s is pending, "

@@ -149,7 +149,7 @@ node_conf_reuses(const struct node *n, const struct conf *now, char *why,
 	for (i = 0; fencing_info(n->fencing, i, &f); i++) {
 		cn = conf_node(now, f.node);
 		was = names_of(n->conf, f.node);
-		if (f.state == FS_DONE || cn == NULL ||
+		if ((f.state == FS_DONE && !f.cut) || cn == NULL ||
 		    (was != NULL && strcmp(was, cn->name) == 0))
 			continue;
 		snprintf(why, size,

@@ -200,7 +200,7 @@ node_state(const struct node *nd, uint16_t id)
 			return "leaving";
 		return link_stalled(nd->link, id) ? "stalled" : "up";
 	}
-	if (fence_of(nd, id, &info) && info.state != FS_DONE)
+	if (fence_of(nd, id, &info) && info.blocks)
 		return "lost";
 	if (member_held_until(nd->member, id) != 0)
 		return "held";
@@ -271,7 +271,7 @@ show_node(struct show *s, const struct conf_node *cn)
 		{ "links_up", NUM(up) },
 		{ "links", NUM(total) },
 		{ "incarnation", ID(m == NULL ? NONE : m->inc) },
-		{ "fence", STR(fence ? fencing_state_name(info.state) : NULL) },
+		{ "fence", STR(fence ? info.state_name : NULL) },
 		{ "protocol", NUM(speaks ? version : NONE) },
 		{ "features", NUM(speaks ? features & WIRE_FEATURES : NONE) },
 		{ "cipher", STR(speaks ? cipher : NULL) },

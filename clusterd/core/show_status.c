@@ -257,17 +257,22 @@ status_fencing(struct show *s, struct advice *a)
 	for (i = 0; fencing_info(s->nd->fencing, i, &f); i++) {
 		if (f.state == FS_DONE)
 			continue;
-		if (pending++ > 0)
-			continue;
-		first = f;
-		at = i;
+		if (first.node == 0 || (f.blocks && !first.blocks)) {
+			first = f;
+			at = i;
+		}
+		pending += f.blocks;
 	}
 	name = show_victim(s->nd, first.node, number);
-	if (pending > 0) {
+	if (first.node != 0)
 		plan_now(s->nd->fencing, at, s->nd->now, now, sizeof(now));
+	if (first.cut)
+		snprintf(text, sizeof(text),
+		    "%s is cut off from the disks, but not known to be off: %s",
+		    name, now);
+	else if (pending > 0)
 		snprintf(text, sizeof(text), "%s is being fenced (%s): %s",
-		    name, fencing_state_name(first.state), now);
-	}
+		    name, first.state_name, now);
 	/* Never advise this for a member: it is working. */
 	if (pending > 0 && (first.state == FS_MANUAL || first.attempt > 0) &&
 	    (v == NULL || view_find(v, first.node) == NULL))

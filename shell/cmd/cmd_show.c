@@ -218,7 +218,9 @@ status_text(struct shell *sh, const struct cl_field *f, unsigned n,
 	    field_num(f, n, "links_total"));
 	text_colored(out, pending != 0 ? COLOR_ERROR : COLOR_NONE,
 	    "  fencing     %s",
-	    pending != 0 ? field_str(f, n, "fence_text") : "nothing pending");
+	    field_str(f, n, "fence_text")[0] != '\0' ?
+		field_str(f, n, "fence_text") :
+		"nothing pending");
 	text_colored(out, blocked != 0 ? COLOR_ERROR : COLOR_NONE,
 	    "  lockspaces  %llu joined here, %llu locks%s%s%s",
 	    (unsigned long long)field_num(f, n, "lockspaces"),

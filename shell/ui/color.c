@@ -64,6 +64,7 @@ color_of(const char *field, const char *text)
 		{ "state", "waits for fencing", COLOR_ERROR },
 		{ "state", "absent", COLOR_WARNING },
 		{ "state", "fenced", COLOR_WARNING },
+		{ "state", "cut off", COLOR_WARNING },
 		{ "state", "held", COLOR_WARNING },
 		{ "state", "narrow", COLOR_WARNING },
 		{ "quorate", "no", COLOR_ERROR },
