@@ -164,6 +164,13 @@ fence(struct site *s, unsigned i, const struct action *a)
 		return;
 	p = post(s, i, EV_FENCE_DONE, NULL, 0);
 	p->ev.req = a->req;
+	if (strcmp(s->m[i].node->conf->devices[a->device].agent,
+		"fence_port") == 0) {
+		s->port_fences++;
+		p->ev.ok = !s->ports_fail;
+		p->ev.verified = FENCE_FABRIC;
+		return;
+	}
 	p->ev.ok = !s->fences_fail;
 	p->ev.verified = FENCE_PROVEN;
 	if (p->ev.ok)

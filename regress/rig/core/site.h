@@ -52,6 +52,9 @@ struct site {
 	unsigned	 loss;		/* of datagrams, permille */
 	bool		 fences_fail;
 	bool		 fences_hang;
+	/* Devices with the agent "fence_port" only cut off the disks. */
+	bool		 ports_fail;
+	unsigned	 port_fences;	/* number started */
 	bool		 unfences;	/* lockspaces need this to start */
 	uint64_t	 slow_read;	/* delay of PAST_REMOVED, us */
 	/* Called after each step of a machine. */
