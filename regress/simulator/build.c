@@ -4,7 +4,7 @@
 /*
  * The builds of the core that a node may run: this one, the version after it
  * (core/common/version.h), whose names begin with next_ in this program, and
- * one that is told to lack what the first version did not have.
+ * two that are told to lack what an earlier version did not have.
  *
  * INV_WIRE  a view has the features that the builds of all its members have,
  *	no more and no less; and nobody is sent a frame that it does not know.
@@ -40,6 +40,11 @@ const struct build build_this = { "this", WIRE_FEATURES, node_new, node_free,
 static const struct build build_first = { "first", FEATURES_FIRST, node_new,
 	node_free, node_step, node_deadline, node_check, node_get_view,
 	node_over, node_get_load, node_refused, node_skipped,
+	node_get_last_view, node_view_is, node_lease, node_refused_key,
+	node_ring, node_agreed, node_keepalives, node_knows_reset };
+static const struct build build_third = { "third", WIRE_FEATURES & ~FEATURE_CUT,
+	node_new, node_free, node_step, node_deadline, node_check,
+	node_get_view, node_over, node_get_load, node_refused, node_skipped,
 	node_get_last_view, node_view_is, node_lease, node_refused_key,
 	node_ring, node_agreed, node_keepalives, node_knows_reset };
 const struct build build_next = { "next", WIRE_FEATURES | 2, next_node_new,
@@ -112,6 +117,9 @@ build_pick(struct sim *s, unsigned node)
 	const struct build *was = n->build;
 
 	n->build = &build_this;
+	if (!s->mixed && world_is(s, WORLD_STORAGE) && s->seed % 4 == 0 &&
+	    rng_below(&s->grng, 100) < 30)
+		n->build = &build_third;
 	if (!s->mixed)
 		return;
 	if (rng_below(&s->grng, 100) < upgraded[s->seed % 4])

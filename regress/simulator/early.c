@@ -72,7 +72,7 @@ early_resources(const struct sim *s)
 bool
 early_only_locks(const struct sim *s)
 {
-	return world_is(s, WORLD_OWNERS) ||
+	return world_is(s, WORLD_OWNERS) || world_is(s, WORLD_STORAGE) ||
 	    (world_is(s, WORLD_EARLY) && s->seed % 11 != 0);
 }
 
@@ -81,7 +81,8 @@ early_keeps_locks(const struct sim *s, unsigned node)
 {
 	unsigned other, cut = 0;
 
-	if (!world_is(s, WORLD_EARLY) || s->calm)
+	if ((!world_is(s, WORLD_EARLY) && !world_is(s, WORLD_STORAGE)) ||
+	    s->calm)
 		return false;
 	for (other = 0; other < s->n; other++)
 		cut += other != node &&

@@ -151,10 +151,10 @@ chk_mounts(struct sim *s, const struct sim_client *c, const struct sim_lock *k)
 	const struct dead *d;
 	unsigned node, i, j;
 
-	if (!s->with_mounts)
-		return;
-	for (node = 0; &s->nodes[node].clients[0] != c; node++)
+	for (node = 0; node < s->n && !mount_is(s, node, c); node++)
 		continue;
+	if (node == s->n)
+		return;
 	for (i = 0; i < DEAD_MAX; i++) {
 		d = &s->mounts->dead[i];
 		for (j = 0; d->id != 0 && j < SIM_LOCKS; j++) {

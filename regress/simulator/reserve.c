@@ -21,7 +21,7 @@
  */
 
 #include "base/proto.h"
-#include "sim.h"
+#include "storage.h"
 
 enum step {
 	RS_DONE = 0, /* an agent has finished */
@@ -70,11 +70,12 @@ void
 reserve_draw(struct sim *s, struct conf *c)
 {
 	struct conf_device *d = &c->devices[c->ndevices];
-	bool alone;
+	bool alone, storage = world_is(s, WORLD_STORAGE);
 	unsigned i;
 
-	if (!world_is(s, WORLD_RESERVE) || s->race || s->with_mounts ||
-	    c->ndevices == SIM_DEVICES_MAX)
+	if (c->ndevices == SIM_DEVICES_MAX ||
+	    (!storage &&
+		(!world_is(s, WORLD_RESERVE) || s->race || s->with_mounts)))
 		return;
 	s->reserve = calloc(1, sizeof(*s->reserve));
 	ASSERT(s->reserve != NULL);
@@ -91,7 +92,8 @@ reserve_draw(struct sim *s, struct conf *c)
 		level_add(&c->nodes[i], (uint16_t)c->ndevices, alone);
 	}
 	c->ndevices++;
-	(void)plan(s, RS_LOSE, between(s, 1, 8) * SEC);
+	if (!storage)
+		(void)plan(s, RS_LOSE, between(s, 1, 8) * SEC);
 }
 
 void
@@ -182,6 +184,7 @@ off(struct sim *s, unsigned i, unsigned victim, struct event *ev)
 	r->n[victim].key = false;
 	if (ev->verified == FENCE_FABRIC)
 		r->n[victim].fenced = s->nodes[victim].inc;
+	storage_cut(s, victim);
 	return true;
 }
 
@@ -341,6 +344,10 @@ repair(struct sim *s)
 void
 reserve_event(struct sim *s, const struct sim_event *e)
 {
+	if (e->what >= STORAGE_STEPS) {
+		storage_event(s, e);
+		return;
+	}
 	switch ((enum step)e->what) {
 	case RS_DONE:
 		done(s, e);

@@ -56,6 +56,15 @@ sim-soak-locks: $(O)/regress/sim
 		    -c $$((($(SEEDS) * $${p%% *} + 19) / 20)) || status=1; \
 	done; exit $$status
 
+# sim-soak-storage: storage fences whose victim runs on, and restarts of the others.
+# Each set of options begins with its twentieths of SEEDS.
+.PHONY: sim-soak-storage
+sim-soak-storage: $(O)/regress/sim
+	@status=0; for p in '8 -n 3' '7 -n 2' '3 -r' '1 -n 3 -w' '1 -n 4'; do \
+		$(O)/regress/sim -W storage $${p#* } -T 10 -s $(FIRST) -j $(JOBS) -k \
+		    -c $$((($(SEEDS) * $${p%% *} + 19) / 20)) || status=1; \
+	done; exit $$status
+
 # sim-soak-admin: three nodes and a random administrator.
 sim-soak-admin: $(O)/regress/sim
 	$(O)/regress/sim -W revise -n 3 -s $(FIRST) -j $(JOBS) -k -c $(SEEDS)

@@ -88,6 +88,15 @@ disk_keys_body() {
 	seeds 1 10 -g -w -W reserve
 }
 
+# A node without its key runs on, while the others restart again and again.
+atf_test_case storage
+storage_body() {
+	seeds 1 40 -W storage -n 3 -T 10
+	seeds 1 40 -W storage -n 2 -T 10
+	seeds 1 20 -W storage -r -T 10
+	seeds 1 10 -W storage -w -n 3 -T 10
+}
+
 # Machines have a DLM of their own, which goes on when processes end.
 atf_test_case kernels
 kernels_body() {
@@ -276,6 +285,7 @@ atf_init_test_cases() {
 	atf_add_test_case ports
 	atf_add_test_case disk_fence
 	atf_add_test_case disk_keys
+	atf_add_test_case storage
 	atf_add_test_case kernels
 	atf_add_test_case orphans
 	atf_add_test_case interrupted

@@ -103,6 +103,8 @@ static const struct {
 	[WORLD_ORPHANS] = { "orphans", false },
 	/* Nodes are paused and cut off as a fence, join or leave completes. */
 	[WORLD_INTERRUPT] = { "interrupt", false },
+	/* A node without its key runs on, and the others restart (storage.c). */
+	[WORLD_STORAGE] = { "storage", false },
 };
 
 const char *
@@ -188,6 +190,10 @@ worlds_draw(struct sim *s)
 	/* Only nodes with a mount use second keepers. */
 	if (world_is(s, WORLD_EARLY) && s->seed % 5 < 3)
 		s->with_mounts = true;
+	if (world_is(s, WORLD_STORAGE)) {
+		s->with_mounts = true;
+		s->worlds |= UINT64_C(1) << WORLD_TWOSPACES;
+	}
 	for (w = 0; w < WORLDS; w++) {
 		sim_generator(s, 12, 1, w, &s->wrng[w]);
 		if (world_is(s, w))

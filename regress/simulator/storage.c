@@ -1,0 +1,112 @@
+/* SPDX-License-Identifier: ISC */
+/* Copyright (c) 2026 The clusterd authors */
+
+/*
+ * The world "storage": a node loses its network and its key (reserve.c), and
+ * runs on while the other nodes restart again and again.  The first client of
+ * each node is a mount, which ends when the key is removed.  The others are
+ * programs in a second lockspace, and keep their locks on the isolated node.
+ * Power switches, where they exist, usually fail.
+ *
+ * INV_LOCK_EXCLUDE sees two holders if a program gets the locks of the isolated
+ * node, or if a mount gets them before the key is removed.
+ */
+
+#include "client.h"
+#include "storage.h"
+
+enum step {
+	SS_ISOLATE = STORAGE_STEPS,
+	SS_RESTART, /* node: the isolated one, which is spared */
+	SS_BOOT,
+	SS_REBOOT /* life: the one that has lost its key */
+};
+
+static uint64_t
+draw(struct sim *s, uint64_t lo, uint64_t hi)
+{
+	return lo + rng_below(&s->wrng[WORLD_STORAGE], hi - lo + 1);
+}
+
+static void
+plan(struct sim *s, enum step step, unsigned node, uint64_t in)
+{
+	struct sim_event *e = heap_add(&s->heap, s->now + in, SE_RESERVE);
+
+	e->what = (int)step;
+	e->node = node;
+	e->life = s->nodes[node].life;
+}
+
+void
+storage_draw(struct sim *s)
+{
+	if (!world_is(s, WORLD_STORAGE))
+		return;
+	s->profile.fence_fail = 900;
+	s->profile.fence_late = 0;
+	s->profile.every *= 4;
+	s->profile.op_every = draw(s, 20 * MS, 80 * MS);
+	plan(s, SS_ISOLATE, (unsigned)draw(s, 0, s->n - 1),
+	    draw(s, 1500 * MS, 2500 * MS));
+}
+
+void
+storage_cut(struct sim *s, unsigned node)
+{
+	if (!world_is(s, WORLD_STORAGE))
+		return;
+	sim_trace(s, "n%u has lost its key", s->nodes[node].id);
+	client_kill(s, node, 0);
+	locks_forget(s, &s->nodes[node].clients[0]);
+	mounts_off(s, node);
+	/* With two_node it may stay a member, and needs a restart (unfence.5). */
+	if (s->race)
+		plan(s, SS_REBOOT, node, s->until - MIN(s->now, s->until));
+}
+
+/* A clean stop, a crash of the engine or a power cut; of all, or of some. */
+static void
+restart_survivors(struct sim *s, unsigned victim)
+{
+	uint64_t how = draw(s, 0, 2);
+	bool all = draw(s, 0, 3) != 0;
+
+	for (unsigned i = 0; i < s->n; i++) {
+		if (i == victim || !node_on(s, i) ||
+		    (!all && draw(s, 0, 1) == 0))
+			continue;
+		if (how == 0)
+			node_stop(s, i);
+		else if (how == 1)
+			node_kill(s, i);
+		else
+			node_crash(s, i, "a power cut");
+		plan(s, SS_BOOT, i, draw(s, 100 * MS, 400 * MS));
+	}
+}
+
+void
+storage_event(struct sim *s, const struct sim_event *e)
+{
+	if (s->phase != PH_FAULTS && e->what != SS_REBOOT)
+		return;
+	switch ((enum step)e->what) {
+	case SS_REBOOT:
+		if (s->nodes[e->node].life == e->life)
+			node_crash(s, e->node, "the operator restarts it");
+		break;
+	case SS_ISOLATE:
+		sim_trace(s, "n%u loses its network", s->nodes[e->node].id);
+		fault_cut_off(s, e->node, s->until);
+		plan(s, SS_RESTART, e->node, draw(s, 300 * MS, 2 * SEC));
+		break;
+	case SS_RESTART:
+		restart_survivors(s, e->node);
+		plan(s, SS_RESTART, e->node, draw(s, 300 * MS, 3 * SEC));
+		break;
+	case SS_BOOT:
+		node_later(s, e->node, 0);
+		break;
+	}
+}

@@ -1,0 +1,20 @@
+/* SPDX-License-Identifier: ISC */
+/* Copyright (c) 2026 The clusterd authors */
+
+/* The world "storage"; see storage.c. */
+
+#ifndef SIM_STORAGE_H
+#define SIM_STORAGE_H
+
+#include "sim.h"
+
+/* Steps of SE_RESERVE from this number on belong to storage_event(). */
+#define STORAGE_STEPS 100
+
+/* Call after the profile is drawn. */
+void	 storage_draw(struct sim *);
+void	 storage_event(struct sim *, const struct sim_event *);
+/* A fence has removed the node's key. */
+void	 storage_cut(struct sim *, unsigned node);
+
+#endif /* SIM_STORAGE_H */
