@@ -43,6 +43,7 @@
 #   make sim-soak-early  ... with fences that take seconds (SEEDS=30000)
 #   make sim-soak-provider  ... with a membership provider (SEEDS=20000)
 #   make sim-soak-rings  ... with the gateway for corosync's clients (SEEDS=10000)
+#   make sim-soak-storage  ... with storage fences and restarts (SEEDS=5000)
 #   make sim-soak-64     ... with 17 to 64 nodes, a few runs each (slow)
 #   make sim-soak-small  ... with a core that is built with tiny limits
 #   make sim-detect      failure detection times with 2 to 64 nodes

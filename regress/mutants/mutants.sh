@@ -150,6 +150,7 @@ one() {
 	duel/*)		options='-W diskfence -r -T 20' ;;
 	ports/*)	options='-W fabric -r -T 20' ;;
 	reserve/*)	options='-W reserve -p split -n 3 -T 20' ;;
+	storage/*)	options='-W storage -n 3 -T 10' ;;
 	kernel/*)	options='-W kernel' ;;
 	orphans/*)	options='-W orphans -n 3 -T 3' ;;
 	early/*)	options='-W early -n 3 -p split -T 5' ;;
