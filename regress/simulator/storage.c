@@ -60,7 +60,7 @@ storage_cut(struct sim *s, unsigned node)
 	client_kill(s, node, 0);
 	locks_forget(s, &s->nodes[node].clients[0]);
 	mounts_off(s, node);
-	/* With two_node it may stay a member, and needs a restart (unfence.5). */
+	/* With two_node it may stay a member, and must restart (unfence.5). */
 	if (s->race)
 		plan(s, SS_REBOOT, node, s->until - MIN(s->now, s->until));
 }

@@ -103,7 +103,7 @@ static const struct {
 	[WORLD_ORPHANS] = { "orphans", false },
 	/* Nodes are paused and cut off as a fence, join or leave completes. */
 	[WORLD_INTERRUPT] = { "interrupt", false },
-	/* A node without its key runs on, and the others restart (storage.c). */
+	/* A node without its key runs on; the others restart (storage.c). */
 	[WORLD_STORAGE] = { "storage", false },
 };
 

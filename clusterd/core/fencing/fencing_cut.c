@@ -107,8 +107,8 @@ reopen_entry(struct fencing *f, struct victim *v, struct bus *bus)
 }
 
 /*
- * fencing_cut.1.  The first version takes a storage fence for a power switch, so
- * no device is started again while it is a member.
+ * fencing_cut.1.  The first version takes a storage fence for a power switch,
+ * so no device is started again while it is a member.
  */
 static void
 downgrade_entry(struct fencing *f, struct victim *v, struct bus *bus)

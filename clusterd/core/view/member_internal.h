@@ -65,8 +65,7 @@ struct peer {
 	bool		 known;		/* st is of this session */
 	bool		 hears_us;	/* as st says: in our incarnation */
 	bool		 told;		/* it has our present status */
-	uint64_t	 inc;		/* of the session, or the last one */
-	uint64_t	 features;	/* ... the same */
+	uint64_t	 inc, features;	/* of the session, or the last one */
 	bool		 torn;		/* our session broke since we are in prim
 					   together: a new view is due */
 	uint64_t	 avoid_until;
@@ -267,7 +266,6 @@ bool	 prim_eq(const struct prim_id *, const struct prim_id *);
 bool	 set_has(const struct node_set *, uint16_t node, uint64_t inc);
 /* A new entry, neither clean nor victim. */
 struct node_inc *set_add(struct node_set *, uint16_t node, uint64_t inc);
-/* Adds the other set's unclean entries as victims; a node's newest one counts. */
 void	 set_add_victims(struct node_set *, const struct node_set *);
 bool	 set_eq(const struct node_set *, const struct node_set *);
 bool	 prims_have(const struct prim_list *, const struct prim_id *);

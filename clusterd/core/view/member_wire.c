@@ -56,6 +56,7 @@ set_add(struct node_set *s, uint16_t node, uint64_t inc)
 	return &s->v[i];
 }
 
+/* Adds the unclean entries of from as victims; a node's newest one counts. */
 void
 set_add_victims(struct node_set *s, const struct node_set *from)
 {

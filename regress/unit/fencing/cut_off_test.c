@@ -452,9 +452,9 @@ ATF_TC_BODY(upgrade_reopens, tc)
 static unsigned watched; /* the machine whose state file is watched */
 static uint64_t old_base;
 
-/* Cuts the power of all machines when the watched one has entered a new view. */
+/* Unplugs all machines when the watched one has entered a new view. */
 static void
-cut_power_at_entry(struct site *s, unsigned machine)
+unplug_at_entry(struct site *s, unsigned machine)
 {
 	if (machine == watched &&
 	    member_get_stored(s->m[machine].node->member)->prim_epoch >
@@ -469,7 +469,7 @@ enter_without_table(struct site *s, unsigned machines)
 	site_boot(s, machines);
 	watched = 1;
 	old_base = member_get_stored(s->m[1].node->member)->prim_epoch;
-	s->oracle = cut_power_at_entry;
+	s->oracle = unplug_at_entry;
 	while (!s->m[1].unplugged) {
 		SITE_REQUIRE(s, s->now < 10 * PATIENCE);
 		site_run(s, 10);
@@ -495,7 +495,7 @@ ATF_TC_BODY(survivor_missed_the_fence, tc)
 	SITE_REQUIRE(s, site_settle(s, BIT(0) | rest, PATIENCE));
 	lose_victim(s, BIT(0) | rest);
 	enter_without_table(s, OTHERS | rest);
-	/* Its own file suffices, although only the others knew of the victim. */
+	/* Its own file suffices, although only others knew of the victim. */
 	file = s->m[1].state;
 	ATF_REQUIRE(member_stored_decode(&st, file->data, file->len));
 	ATF_CHECK(st.n == 5 && st.members[4].node == s->m[VICTIM].id);
