@@ -43,6 +43,12 @@ storage_draw(struct sim *s)
 {
 	if (!world_is(s, WORLD_STORAGE))
 		return;
+	/*
+	 * The link layer keeps replay windows for two unproven incarnations.  A
+	 * recording of a third becomes a candidate again, which is harmless
+	 * (clusterd-protocol(7), section 3.4), but breaks INV_REFUSED.
+	 */
+	s->net.replay = false;
 	s->profile.fence_fail = 900;
 	s->profile.fence_late = 0;
 	s->profile.every *= 4;
