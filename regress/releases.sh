@@ -14,3 +14,4 @@ atf_fail() { exit 0; }
 cd "$O" || exit 1
 old first
 old second
+old third

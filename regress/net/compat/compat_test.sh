@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: ISC
 # Copyright (c) 2026 The clusterd authors
 #
-# Proves that nodes of both earlier releases and of this version form one
+# Proves that nodes of the earlier releases and of this version form one
 # cluster with one volume, whichever node leads or dies.  A node is upgraded
 # with its existing state and files while the others work.
 
@@ -17,6 +17,7 @@ head() { needs 480 mkfs.gfs2 fsck.gfs2; }
 mixed() {
 	case $* in *first* | *old*) old first ;; esac
 	case $* in *second*) old second ;; esac
+	case $* in *third*) old third ;; esac
 	up $1 -n 3 --no-start
 	version alpha $2
 	version beta $3
@@ -221,7 +222,17 @@ second_replays_head() { head; }
 second_replays_body() { replayed_by c-replays new second; }
 second_replays_cleanup() { cleanup; }
 
-# All three versions at once; then nodes are upgraded by one release at a time,
+atf_test_case third_dies cleanup
+third_dies_head() { head; }
+third_dies_body() { replayed_by c-third third new; }
+third_dies_cleanup() { cleanup; }
+
+atf_test_case third_replays cleanup
+third_replays_head() { head; }
+third_replays_body() { replayed_by c-replays3 new third; }
+third_replays_cleanup() { cleanup; }
+
+# Three versions at once; then nodes are upgraded by one release at a time,
 # and one is downgraded.
 atf_test_case three cleanup
 three_head() { head; }
@@ -232,8 +243,10 @@ three_body() {
 		more $n 20
 	done
 	becomes gamma second alpha beta
-	becomes beta new alpha gamma
+	old third
+	becomes beta third alpha gamma
 	becomes alpha second beta gamma
+	becomes alpha third beta gamma
 	becomes gamma new alpha beta
 	sound
 	atf_check -s exit:1 grep -hE 'malformed|reset|refused|assert' $D/*/log
@@ -263,12 +276,11 @@ serves() {
 	atf_check $L sh $2 -- flock -w 30 /srv/data/lock true
 }
 
-atf_test_case services cleanup
-services_head() { needs 480 mkfs.gfs2 flock; }
-services_body() {
-	old second
-	up c-services -n 3 --no-start
-	version alpha second
+# services RELEASE
+services() {
+	old $1
+	up c-services-$1 -n 3 --no-start
+	version alpha $1
 	for n in alpha beta gamma; do
 		cp $D/cluster.yaml $D/$n/cluster.yaml
 		lab boot $n
@@ -282,15 +294,22 @@ services_body() {
 	serves alpha beta 20s
 	serves beta alpha 30s
 }
+
+atf_test_case services cleanup
+services_head() { needs 480 mkfs.gfs2 flock; }
+services_body() { services second; }
 services_cleanup() { cleanup; }
 
+atf_test_case services_third cleanup
+services_third_head() { needs 480 mkfs.gfs2 flock; }
+services_third_body() { services third; }
+services_third_cleanup() { cleanup; }
+
 # A mount and its node's daemon are upgraded separately, in either order.
-atf_test_case programs cleanup
-programs_head() { head; }
-programs_body() {
-	mixed c-programs second new new
+programs() {
+	mixed c-programs-$1 $1 new new
 	version alpha new
-	version beta second
+	version beta $1
 	begin alpha beta gamma
 	for n in alpha beta gamma; do
 		more $n 20
@@ -298,7 +317,16 @@ programs_body() {
 	done
 	sound
 }
+
+atf_test_case programs cleanup
+programs_head() { head; }
+programs_body() { programs second; }
 programs_cleanup() { cleanup; }
+
+atf_test_case programs_third cleanup
+programs_third_head() { head; }
+programs_third_body() { programs third; }
+programs_third_cleanup() { cleanup; }
 
 atf_init_test_cases() {
 	atf_add_test_case slot
@@ -309,7 +337,11 @@ atf_init_test_cases() {
 	atf_add_test_case new_dies
 	atf_add_test_case second_dies
 	atf_add_test_case second_replays
+	atf_add_test_case third_dies
+	atf_add_test_case third_replays
 	atf_add_test_case three
 	atf_add_test_case services
+	atf_add_test_case services_third
 	atf_add_test_case programs
+	atf_add_test_case programs_third
 }

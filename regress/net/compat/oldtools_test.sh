@@ -244,7 +244,8 @@ taken() {
 options() {
 	old $1
 	# Every configuration that was valid still is, with the same meaning.
-	for f in $OLDSRC/regress/conf/*.yaml $OLDSRC/conf/*.yaml; do
+	for f in $OLDSRC/regress/conf/*.yaml $OLDSRC/regress/conf/*/*.yaml \
+	    $OLDSRC/conf/*.yaml; do
 		$OLD/sbin/clusterd -n -v -f $f >was 2>/dev/null || continue
 		$O/sbin/clusterd -n -v -f $f >is 2>&1 ||
 		    atf_fail "no configuration any more: $f: $(cat is)"
@@ -277,7 +278,9 @@ options() {
 	taken sbin/mount.gfs -f -o lockproto=lock_dlm,locktable=a:b,socket=$s \
 	    $PWD/volume $PWD/dir
 	# Every exported symbol still exists, also for dlsym(3).
-	for l in libclusterd.so.0 libgfs.so.0; do
+	libraries="libclusterd.so.0 libgfs.so.0"
+	[ $1 != third ] || libraries="$libraries libdlm.so.3 libdlm_lt.so.3"
+	for l in $libraries; do
 		for w in old new; do
 			nm -D --defined-only $(of $w)/lib/$l | awk '{ print $3 }' |
 			    sort >names.$w
@@ -315,27 +318,29 @@ known() {
 	! grep -qE "invalid option -- '${2#-}'|unrecognized option '$2'" said
 }
 
-# flags PROGRAM SOURCE: PROGRAM accepts every flag in that source of the
+# flags PROGRAM SOURCE...: PROGRAM accepts every flag in those sources of the
 # release.
 flags() {
-	set -- $1 $({
-		sed -n 's/.*getopt[_a-z]*(argc, argv, "+\?\([^"]*\)".*/\1/p' $OLDSRC/$2 |
-		    grep -o '[A-Za-z]' | sed 's/^/-/'
-		sed -n 's/.*{ "\([a-z-]*\)", [a-z]*_argument.*/--\1/p' $OLDSRC/$2
-	})
 	program=$1
 	shift
+	(cd $OLDSRC && cat "$@") >source || atf_fail "no source of $program"
+	set -- $({
+		sed -n -e 's/.*getopt[_a-z]*(argc, argv, "+\?\([^"]*\)".*/\1/p' \
+		    -e 's/^#define MOUNT_GFS_FLAGS[^"]*"\([^"]*\)".*/\1/p' source |
+		    grep -o '[A-Za-z]' | sed 's/^/-/'
+		sed -n 's/.*{ "\([a-z-]*\)", [a-z]*_argument.*/--\1/p' source
+	})
 	[ $# -gt 2 ] || atf_fail "hardly any flag of $program: $*"
-	! known $program -9 || atf_fail "$program does not name a wrong flag: $(cat said)"
+	! known "$program" -9 || atf_fail "$program does not name a wrong flag: $(cat said)"
 	for flag; do
-		known $program $flag || atf_fail "$program has lost $flag: $(cat said)"
+		known "$program" $flag || atf_fail "$program has lost $flag: $(cat said)"
 	done
 }
 
 # mount_options VERSION: prints the options in the release's source that VERSION
 # accepts.
 mount_options() {
-	for word in $(grep -oE '"[a-z_]+=?[a-z]*"' $OLDSRC/libgfs/mount_opts.c |
+	for word in $(grep -oE '"[a-z_]+=?[a-z]*"' $OLDSRC/$cmd/mount_opts.c |
 	    tr -d '"' | sed 's/=$//' | sort -u); do
 		for o in $word $word=16; do
 			! $(of $1)/sbin/mount.gfs -f -o $o $PWD/volume $PWD/dir \
@@ -350,11 +355,11 @@ keys() {
 	    /^\t\{ "[a-z]/ { print table, $2 }' $1/clusterd/config/conf_field.c
 }
 
-atf_test_case names
-names_head() { needs 480 make mkfs.gfs2; }
-names_body() {
-	old second
-	commands second >was
+names() {
+	old $1
+	cmd=libgfs kdlm=kdlm.c
+	[ $1 = second ] || cmd=libgfs/cmd kdlm=main.c
+	commands $1 >was
 	commands new >is
 	kept_all commands
 	$OLD/bin/clustershell -c explain | grep -oE '^[A-Z_]+ \([a-z]+\)' >was
@@ -369,19 +374,42 @@ names_body() {
 	truncate -s 64M volume
 	atf_check -o ignore mkfs.gfs2 -O -q -p lock_nolock -J 8 volume
 	mkdir dir
-	mount_options second >was
+	mount_options $1 >was
 	mount_options new >is
 	kept_all "mount options"
 
 	flags sbin/clusterd clusterd/clusterd.c
 	flags sbin/clusterd-capture clusterd/capture/capture.c
-	flags sbin/clusterd-kdlm clusterd/kdlm/kdlm.c
+	flags sbin/clusterd-kdlm clusterd/kdlm/$kdlm
 	flags sbin/clusterd-metrics clusterd/metrics/metrics.c
-	flags sbin/mount.gfs libgfs/mount_opts.c
-	flags sbin/umount.gfs libgfs/umount_gfs.c
+	flags sbin/mount.gfs $cmd/mount_opts.c \
+	    $(cd $OLDSRC && grep -rl 'define MOUNT_GFS_FLAGS' clusterd libgfs)
+	flags sbin/umount.gfs $cmd/umount_gfs.c
 	flags bin/clustershell shell/clustershell.c
 	flags bin/clusterbench regress/bench/clusterbench.c
+	[ $1 != second ] || return 0
+
+	flags sbin/mkfs.gfs $cmd/mkfs_opts.c
+	flags sbin/fsck.gfs $cmd/fsck_gfs.c
+	flags "sbin/gfs tune" $cmd/gfs_tune.c
+	flags "sbin/gfs scrub" $cmd/gfs_scrub.c
+	flags sbin/mount.clusterd clusterd/parent/mount_clusterd.c
+	for w in old new; do
+		(cd $(of $w) && ls bin sbin) >programs.$w
+		$(of $w)/sbin/gfs 2>&1 | grep -oE 'gfs [a-z]+( [a-z]+)?' >>programs.$w
+	done
+	mv programs.old was
+	mv programs.new is
+	kept_all "programs and subcommands"
 }
+
+atf_test_case names
+names_head() { needs 480 make mkfs.gfs2; }
+names_body() { names second; }
+
+atf_test_case names_third
+names_third_head() { needs 480 make mkfs.gfs2; }
+names_third_body() { names third; }
 
 # metrics NODE: prints every family with its type, and every series with its
 # label names.  Series of clusterd_health are omitted: they exist only during a
@@ -393,13 +421,11 @@ metrics() {
 }
 
 # The second release added metrics, and answers about a volume.
-atf_test_case volume cleanup
-volume_head() { needs 480 mkfs.gfs2 python3 flock; }
-volume_body() {
-	old second
-	up o-volume -n 2 --no-start
+volume() {
+	old $1
+	up o-volume-$1 -n 2 --no-start
 	echo "metrics: {listen: /run/clusterd/metrics}" >>$D/cluster.yaml
-	version alpha second
+	version alpha $1
 	for n in alpha beta; do
 		lab boot $n
 	done
@@ -423,12 +449,21 @@ volume_body() {
 		kept_all "fields ($pair)"
 	done
 }
+
+atf_test_case volume cleanup
+volume_head() { needs 480 mkfs.gfs2 python3 flock; }
+volume_body() { volume second; }
 volume_cleanup() { cleanup; }
+
+atf_test_case volume_third cleanup
+volume_third_head() { needs 480 mkfs.gfs2 python3 flock; }
+volume_third_body() { volume third; }
+volume_third_cleanup() { cleanup; }
 
 # Each of these runs against each release.
 both="shells orders quorum_disk witness options"
 for name in $both; do
-	for release in first second; do
+	for release in first second third; do
 		atf_test_case ${name}_$release cleanup
 		eval "${name}_${release}_head() { head; }
 		    ${name}_${release}_body() { $name $release; }
@@ -440,7 +475,10 @@ atf_init_test_cases() {
 	for name in $both; do
 		atf_add_test_case ${name}_first
 		atf_add_test_case ${name}_second
+		atf_add_test_case ${name}_third
 	done
 	atf_add_test_case names
+	atf_add_test_case names_third
 	atf_add_test_case volume
+	atf_add_test_case volume_third
 }

@@ -2,10 +2,12 @@
 # SPDX-License-Identifier: ISC
 # Copyright (c) 2026 The clusterd authors
 #
-# Proves that this version reads what daemons of the second release have stored:
+# Proves that this version reads what the second and third release have stored:
 # the fence and event histories, configuration revisions, the list of a node's
 # incarnations, the disk fence slots, and the record of failed writes to the
-# quorum disk.  Real daemons of that release write each of them.
+# quorum disk; and of the third also signatures, removed nodes, standby, the
+# gateway's ring number and the undo file of fsck.gfs.  Real programs of those
+# releases write each of them.
 
 # shellcheck disable=SC1091,SC2086
 SRC=@SRC@
@@ -18,14 +20,16 @@ conf() {
 	demo 3 "device: {path: $PWD/disk.img, timeout: 1s}"
 }
 
-# begin LAB [OPTION]: three nodes of the second release.
+# begin LAB [OPTION]: three nodes of $release.
 begin() {
-	old second
+	old $release
 	atf_check -o ignore -e ignore $OLD/sbin/clusterd -q init -f cluster.yaml
-	up "$@" -f cluster.yaml --no-start
+	lab=$1-$release
+	shift
+	up $lab "$@" -f cluster.yaml --no-start
 	for n in alpha beta gamma; do
 		cp cluster.yaml $D/$n/cluster.yaml
-		version $n second
+		version $n $release
 		lab boot $n
 	done
 	whole
@@ -79,7 +83,7 @@ rows() {
 
 # still NODE COMMAND FILE: each row of the file is in the answer, with all its fields.
 still() {
-	[ -s $3 ] || atf_fail "$2: the second release has shown nothing"
+	[ -s $3 ] || atf_fail "$2: the $release release has shown nothing"
 	rows new $1 "$2" >now
 	atf_check -o empty jq -c --slurpfile now now \
 	    'select(. as $row | any($now[]; . + $row == .) | not)' $3
@@ -90,9 +94,7 @@ fenced() {
 	says $1 "fence: gamma is fenced.*quiet" $2
 }
 
-atf_test_case histories cleanup
-histories_head() { needs 480 mkfs.gfs2; }
-histories_body() {
+histories() {
 	fencing stored-past
 	lab cut gamma
 	fenced alpha 0
@@ -100,9 +102,9 @@ histories_body() {
 	whole
 	echo "log: {level: debug}" >>$D/alpha/cluster.yaml
 	atf_check -o match:"on all 3 nodes" $L sh alpha -- $OLD/bin/clustershell -c reload
-	rows second alpha "fence history" >fences
-	rows second alpha "events 1000" >events
-	rows second alpha "config history" >revisions
+	rows $release alpha "fence history" >fences
+	rows $release alpha "events 1000" >events
+	rows $release alpha "config history" >revisions
 	atf_check -o match:gamma cat fences
 	atf_check -o inline:'2\n' grep -c . revisions
 
@@ -124,13 +126,10 @@ histories_body() {
 		atf_check cmp cluster.yaml $D/$n/cluster.yaml
 	done
 }
-histories_cleanup() { cleanup; }
 
-atf_test_case disk_fence cleanup
-disk_fence_head() { needs 480 mkfs.gfs2; }
-disk_fence_body() {
+disk_fence() {
 	fencing stored-fence
-	# The second release writes the fence request.  It names an incarnation
+	# The release writes the fence request.  It names an incarnation
 	# that this version knows only from the file "lives".
 	lab sh gamma -- pkill -KILL -f '^clusterd: qdevice|sbin/clusterd -d'
 	lab cut gamma
@@ -143,14 +142,13 @@ disk_fence_body() {
 	lab heal gamma
 	whole
 
-	# This version writes the request, and the second release acknowledges
-	# it.
+	# This version writes the request, and the release acknowledges it.
 	upgrade alpha
 	whole
 	upgrade beta
 	whole
 	ends gamma
-	version gamma second
+	version gamma $release
 	lab boot gamma
 	whole
 	lab sh gamma -- mountpoint -q /srv/data || lab mount gamma ||
@@ -161,12 +159,11 @@ disk_fence_body() {
 
 	# Both versions read the slot of a stopped node.
 	ends gamma
-	for v in second new; do
+	for v in $release new; do
 		atf_check -e ignore -o match:"3 +gamma +has ended, and (is harmless|cannot write)" \
 		    "$(of $v)/sbin/clusterd" -q show -f cluster.yaml
 	done
 }
-disk_fence_cleanup() { cleanup; }
 
 # A node uses a spare block only if its record shows a failed write to its own
 # block.  The first spare of id 61 is block 125.
@@ -176,9 +173,7 @@ spare_is_used() {
 
 # A file size limit makes alpha's writes to the quorum disk fail.  The high ids
 # put the blocks beyond that limit, and the node's other files stay below it.
-atf_test_case failed_writes cleanup
-failed_writes_head() { needs 480 prlimit; }
-failed_writes_body() {
+failed_writes() {
 	conf
 	sed -i 's/id: /id: 6/' cluster.yaml
 	begin stored-writes --no-fs
@@ -188,17 +183,126 @@ failed_writes_body() {
 	ends gamma
 	says alpha "quorum device: without a vote, because .*File too large"
 	ends alpha
-	! spare_is_used || atf_fail "the second release has written a spare block"
+	! spare_is_used || atf_fail "the $release release has written a spare block"
 	# Alone, alpha is the coordinator, which writes.
 	ends beta
 	version alpha new
 	lab boot alpha
 	eventually 30 spare_is_used || atf_fail "the failed write is forgotten"
 }
-failed_writes_cleanup() { cleanup; }
+
+# Beta and gamma accept a volume that only alpha's file has, by its signature.
+# Gamma is down then, and gets the signature from the others' files.
+signatures() {
+	conf
+	begin stored-signed --no-fs
+	(umask 077; dd if=/dev/urandom of=reload.secret bs=32 count=1 status=none)
+	for n in alpha beta gamma; do
+		cp -p reload.secret $D/$n
+	done
+	ends gamma
+	echo "filesystems: {one: {device: /dev/one, mount: /srv/one}}" >>$D/alpha/cluster.yaml
+	atf_check -o match:"in force on all" $L sh alpha -- $OLD/bin/clustershell -c reload
+	upgrade alpha
+	upgrade beta
+	version gamma new
+	lab boot gamma
+	whole
+	atf_check cmp $D/alpha/cluster.yaml $D/gamma/cluster.yaml
+}
+
+# shows NODE COMMAND PATTERN [OPTION]: soon.
+shows() {
+	eventually 30 sh -c "$L sh $1 -- $CS ${4:-} -c '$2' 2>&1 | grep -q -- '$3'" ||
+	    atf_fail "$2 on $1 lacks \"$3\": $(cs $1 "$2" 2>&1)"
+}
+
+# Each upgraded node runs alone, and so has only its own files.
+removed() {
+	conf
+	begin stored-removed --no-fs
+	ends gamma
+	sed -i '/^  gamma:/d' $D/alpha/cluster.yaml
+	atf_check -o ignore $L sh alpha -- $OLD/bin/clustershell --yes -c reload
+	lab boot gamma
+	shows gamma status 'was removed'
+	ends alpha
+	ends beta
+	upgrade gamma
+	shows gamma status 'was removed'
+	ends gamma
+	version alpha new
+	lab boot alpha
+	lab boot beta
+	is alpha .quorate
+	ends beta
+	now=$(lines alpha)
+	lab boot gamma
+	says alpha 'gamma: kept out, because it was removed' $now
+}
+
+standby() {
+	conf
+	begin stored-standby --no-fs
+	atf_check -o match:'gamma is in standby' \
+	    $L sh alpha -- $OLD/bin/clustershell --yes -c 'node gamma standby'
+	ends gamma
+	ends beta
+	upgrade alpha
+	shows alpha 'node gamma' '"standby": *"away"' --json
+}
+
+# Prints the number of the last ring in alpha's log.
+last_ring() {
+	sed -n 's/.*: ring \([0-9][0-9]*\).*/\1/p' $D/alpha/log | tail -n 1
+}
+
+# pacemaker ignores a ring whose number is not above the last one.
+ring() {
+	old $release
+	[ -x $OLD/sbin/clusterd-corosync ] || atf_skip "built without libqb"
+	conf
+	echo "serve: corosync" >>cluster.yaml
+	begin stored-ring --no-fs
+	says alpha "ring [0-9]+: nodes.*, quorate"
+	for n in gamma beta alpha; do
+		ends $n
+	done
+	was=$(last_ring) now=$(lines alpha)
+	version alpha new
+	lab boot alpha
+	says alpha "gateway: ring [0-9]+ of 1 node" $now
+	atf_check test "$(last_ring)" -gt "$was"
+}
+
+# The release repairs the link count of the root, and this version undoes that.
+undo() {
+	old $release
+	truncate -s 64M image
+	atf_check -o ignore $OLD/sbin/mkfs.gfs -O -q -p lock_nolock -b 4096 -J 8 image
+	root=$(od -An -tu8 --endian=big -j $((65536 + 88)) -N 8 image)
+	printf '\0\0\0\7' | dd of=image bs=1 seek=$((root * 4096 + 52)) conv=notrunc status=none
+	cp image before
+	set -- --socket none --undo-file undo
+	atf_check -s exit:1 -o ignore $OLD/sbin/fsck.gfs "$@" -y image
+	atf_check -o ignore $O/sbin/fsck.gfs "$@" -n image
+	atf_check -o match:'is undone' $O/sbin/fsck.gfs "$@" --undo image
+	atf_check cmp image before
+}
+
+# Each word is a case, as NAME or NAME_third; the first form uses the second release.
+cases="histories disk_fence failed_writes histories_third disk_fence_third
+    failed_writes_third signatures_third removed_third standby_third ring_third undo_third"
+for c in $cases; do
+	case $c in *_third) release=third ;; *) release=second ;; esac
+	atf_test_case $c cleanup
+	eval "${c}_head() { needs 480 mkfs.gfs2 prlimit; }
+	    ${c}_body() { release=$release; ${c%_third}; }
+	    ${c}_cleanup() { cleanup; }"
+done
 
 atf_init_test_cases() {
-	atf_add_test_case histories
-	atf_add_test_case disk_fence
-	atf_add_test_case failed_writes
+	for c in $cases; do
+		atf_add_test_case $c
+	done
 }

@@ -3,13 +3,14 @@
 #
 # For tests that mix this version with the releases, whose programs, data and
 # protocols every later version must support.  Source it after labs.sh.  The
-# releases are called "first" and "second", and this version "new".
+# releases are called "first", "second" and "third", and this version "new".
 
 # commit_of RELEASE
 commit_of() {
 	case $1 in
 	first) echo 52bb8a3 ;;
 	second) echo 294c9d13 ;;
+	third) echo 582bc330 ;;
 	esac
 }
 
@@ -31,8 +32,11 @@ history() {
 # build_old RELEASE: builds it from the git history, without its tests and
 # without optimisation, unless OLD_CFLAGS is set.
 build_old() {
-	metrics=
-	[ "$1" = first ] || metrics=build/sbin/clusterd-metrics
+	case $1 in
+	first) later= ;;
+	second) later=build/sbin/clusterd-metrics ;;
+	*) later=product ;;
+	esac
 	rm -rf "$OLDSRC" &&
 	    mkdir -p "$OLDSRC" &&
 	    history -c tar.umask=022 archive "$commit" | tar -x -C "$OLDSRC" &&
@@ -41,7 +45,7 @@ build_old() {
 	        CFLAGS="${OLD_CFLAGS:--O0 -pipe}" \
 	        build/sbin/clusterd build/bin/clustershell build/sbin/mount.gfs \
 	        build/lib/libclusterd.so.0 build/lib/libgfs.so.0 \
-	        build/bin/clusterbench $metrics) &&
+	        build/bin/clusterbench $later) &&
 	    touch "$OLDSRC/built"
 }
 
