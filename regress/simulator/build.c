@@ -42,9 +42,11 @@ static const struct build build_first = { "first", FEATURES_FIRST, node_new,
 	node_over, node_get_load, node_refused, node_skipped,
 	node_get_last_view, node_view_is, node_lease, node_refused_key,
 	node_ring, node_agreed, node_keepalives, node_knows_reset };
-static const struct build build_third = { "third", WIRE_FEATURES & ~FEATURE_CUT,
-	node_new, node_free, node_step, node_deadline, node_check,
-	node_get_view, node_over, node_get_load, node_refused, node_skipped,
+/* 582bc330 has no bit of a view from FEATURE_AGREE on. */
+static const struct build build_third = { "third",
+	WIRE_FEATURES & ~((UINT64_C(1) << 32) - FEATURE_AGREE), node_new,
+	node_free, node_step, node_deadline, node_check, node_get_view,
+	node_over, node_get_load, node_refused, node_skipped,
 	node_get_last_view, node_view_is, node_lease, node_refused_key,
 	node_ring, node_agreed, node_keepalives, node_knows_reset };
 const struct build build_next = { "next", WIRE_FEATURES | 2, next_node_new,
@@ -117,7 +119,8 @@ build_pick(struct sim *s, unsigned node)
 	const struct build *was = n->build;
 
 	n->build = &build_this;
-	if (!s->mixed && world_is(s, WORLD_STORAGE) && s->seed % 4 == 0 &&
+	if (!s->mixed && s->seed % 4 == 0 &&
+	    (world_is(s, WORLD_STORAGE) || world_is(s, WORLD_INTERRUPT)) &&
 	    rng_below(&s->grng, 100) < 30)
 		n->build = &build_third;
 	if (!s->mixed)
