@@ -16,6 +16,7 @@
 #include "base/procfs.h"
 #include "base/std_fds.h"
 #include "base/usage.h"
+#include "base/volume_id.h"
 #include "gfs_cmd.h"
 
 /* A subcommand with several forms has a row for each. */
@@ -73,23 +74,31 @@ cmd_help(void)
 	exit(fflush(stdout) == 0 ? 0 : 1);
 }
 
+const char *
+cmd_resolve(const char *arg)
+{
+	static char path[PATH_MAX];
+	char why[VOLUME_WHY];
+
+	if (volume_resolve(arg, path, why) != 0)
+		errx(1, "%s", why);
+	return path;
+}
+
 int
 cmd_open_mounted(const char *arg, const char *verb)
 {
-	char *device = realpath(arg, NULL), *source, *dir = NULL;
+	const char *device = cmd_resolve(arg);
 	struct procfs_mount m = { 0 };
+	char *dir = NULL;
 	int fd;
 
-	while (device != NULL && procfs_next_mount(&m)) {
-		if (dir != NULL || (m.volume & VOLUME_FUSE) == 0)
-			continue;
-		source = realpath(m.source, NULL);
-		if (source != NULL && strcmp(source, device) == 0)
+	while (procfs_next_mount(&m))
+		if (dir == NULL && (m.volume & VOLUME_FUSE) != 0 &&
+		    volume_same_device(m.source, device))
 			dir = strdup(m.dir);
-		free(source);
-	}
-	free(device);
-	fd = open(dir != NULL ? dir : arg, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	fd = open(dir != NULL ? dir : device,
+	    O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	if (fd == -1 && errno == ENOTDIR)
 		errx(1, "%s: not mounted here: mount the volume to %s it", arg,
 		    verb);

@@ -152,7 +152,7 @@ cmd_info(int argc, char **argv)
 	if (argc != 2 || argv[1][0] == '-')
 		cmd_usage();
 	if (!procfs_stat(AT_FDCWD, argv[1], &f) || !f.is_dir)
-		return cmd_show(argv[1], true);
+		return cmd_show(cmd_resolve(argv[1]), true);
 	while (procfs_next_mount(&m))
 		if (m.volume != 0 && m.dev == f.dev)
 			strlcpy(source, m.source, sizeof(source));

@@ -31,6 +31,7 @@
 #include "base/log.h"
 #include "base/memlimit.h"
 #include "base/usage.h"
+#include "base/volume_id.h"
 #include "base/std_fds.h"
 #include "libgfs/env/dev.h"
 #include "libgfs/common/glock.h"
@@ -786,6 +787,7 @@ avoid_oom_killer(void)
 int
 main(int argc, char **argv)
 {
+	static char device[PATH_MAX], why[VOLUME_WHY];
 	struct mount_opts o;
 	unsigned long flags;
 	int code;
@@ -805,6 +807,9 @@ main(int argc, char **argv)
 		return 0;
 	if (!check_dir(o.dir))
 		return EX_FAIL;
+	if (volume_resolve(o.device, device, why) != 0)
+		errx(EX_FAIL, "%s", why);
+	o.device = device;
 	heed_protection(&o);
 	code = attempt(&o);
 	return code == EX_DIRTY ? replay_first(&o) : code;

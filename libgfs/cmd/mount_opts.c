@@ -10,6 +10,7 @@
 
 #include "base/hold_file.h"
 #include "base/usage.h"
+#include "base/volume_id.h"
 #include "mount_opts.h"
 
 /* Options that mount(8) and fstab(5) use and that need nothing from us. */
@@ -400,8 +401,9 @@ mount_opts_parse(struct mount_opts *o, int argc, char **argv)
 	if (o->again)
 		o->foreground = false;
 	/* What begins with / stays: /dev/mapper has better names than /dev. */
-	o->device =
-	    argv[optind][0] == '/' ? NULL : realpath(argv[optind], device);
+	o->device = argv[optind][0] == '/' || volume_is_tag(argv[optind]) ?
+	    NULL :
+	    realpath(argv[optind], device);
 	if (o->device == NULL)
 		o->device = argv[optind];
 	if (realpath(argv[optind + 1], o->dir) == NULL &&
