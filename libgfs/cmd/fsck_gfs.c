@@ -20,6 +20,7 @@
 
 #include "base/std_fds.h"
 #include "base/usage.h"
+#include "base/volume_id.h"
 #include "libgfs/check/undo.h"
 #include "libgfs/tools/guard.h"
 #include "libgfs/tools/sb_text.h"
@@ -537,6 +538,7 @@ main(int argc, char **argv)
 		{ NULL, 0, NULL, 0 },
 	};
 	static struct fsck f = { .check = { .line = show_line, .arg = &f } };
+	static char device[PATH_MAX], unresolved[VOLUME_WHY];
 	int ch, status;
 
 	std_fds();
@@ -554,7 +556,9 @@ main(int argc, char **argv)
 		f.mode = 'n';
 	if (f.bar || (!f.quiet && f.mode != 'p' && isatty(STDERR_FILENO)))
 		f.check.progress = show_progress;
-	f.guard.device = argv[optind];
+	if (volume_resolve(argv[optind], device, unresolved) != 0)
+		errx(FSCK_FAILED, "%s", unresolved);
+	f.guard.device = device;
 	f.guard.readonly = f.mode == 'n';
 	f.check.quick = f.mode == 'p' && !f.force && !f.check.quota;
 	status = tool_run(run, &f, FSCK_FAILED);

@@ -154,7 +154,7 @@ cmd_tune(int argc, char **argv)
 	}
 	if (argc - optind != 1 || (!list && !changes))
 		cmd_usage();
-	t.guard.device = argv[optind];
+	t.guard.device = cmd_resolve(argv[optind]);
 	t.guard.fresh = true; /* tune() refuses a device without a superblock */
 	if (changes && (status = tool_run(tune, &t, 1)) != 0)
 		return map_status(status);
