@@ -65,6 +65,7 @@
 #endif
 #define FUSE_REQUEST_FLAGS2_AT	(offsetof(struct fuse_init_in, flags) + 4)
 #define FUSE_FLAGS2_ALLOW_MMAP	(1U << 4)	/* Linux 6.6 */
+#define FUSE_FLAGS2_HAS_SYNCFS	(1U << 12)	/* FUSE 7.47 */
 
 #if FUSE_KERNEL_MINOR_VERSION < 37		/* Linux 6.1 */
 #define FUSE_TMPFILE 51

@@ -17,6 +17,7 @@
 #include "base/std_fds.h"
 #include "base/usage.h"
 #include "base/volume_id.h"
+#include "libgfs/fuse/ctl.h"
 #include "gfs_cmd.h"
 
 /* A subcommand with several forms has a row for each. */
@@ -35,6 +36,7 @@ static const struct command {
 	    "set -u user | -g group [-l limit] [-w level] directory" },
 	{ "scrub", cmd_scrub,
 	    "[-v] [-m megabytes] [-p percent] directory | device" },
+	{ "sync", cmd_sync, "directory | device" },
 	{ "thaw", cmd_thaw, "directory" },
 	{ "tune", cmd_tune,
 	    "[-l] [-L cluster:name] [-o lockproto=protocol,locktable=table]\n"
@@ -111,7 +113,8 @@ cmd_open_mounted(const char *arg, const char *verb)
 void
 cmd_ioctl(int fd, const char *arg, unsigned long request, void *data)
 {
-	if (ioctl(fd, request, data) != -1)
+	if (ioctl(fd, request, data) != -1 ||
+	    (request == GFS_CTL_SYNC && errno == EROFS))
 		return;
 	if (errno == ENOTTY || errno == EINVAL || errno == EOPNOTSUPP)
 		errx(1, "%s: not mounted with this version of mount.gfs%s", arg,

@@ -18,6 +18,7 @@ int	 cmd_info(int argc, char **argv);
 int	 cmd_map(int argc, char **argv);
 int	 cmd_quota(int argc, char **argv);
 int	 cmd_scrub(int argc, char **argv);
+int	 cmd_sync(int argc, char **argv);
 int	 cmd_thaw(int argc, char **argv);
 int	 cmd_tune(int argc, char **argv);
 

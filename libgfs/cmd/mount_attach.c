@@ -34,7 +34,6 @@ static const struct {
 	{ "noexec", MOUNT_ATTR_NOEXEC, 0 },
 	{ "symfollow", 0, MOUNT_ATTR_NOSYMFOLLOW },
 	{ "nosymfollow", MOUNT_ATTR_NOSYMFOLLOW, 0 },
-	{ "nodiratime", MOUNT_ATTR_NODIRATIME, 0 },
 };
 
 static bool
@@ -57,19 +56,33 @@ set(int fs, const char *key, const char *value)
 		   value, 0) == 0;
 }
 
+static bool
+set_channel(int fs, const char *source, int fuse)
+{
+	char fd[16];
+
+	snprintf(fd, sizeof(fd), "%d", fuse);
+	return set(fs, "source", source) && set(fs, "fd", fd) &&
+	    set(fs, "rootmode", "40000") && set(fs, "user_id", "0") &&
+	    set(fs, "group_id", "0");
+}
+
 /* Creates the FUSE superblock, and collects the per-mount options in *attr. */
 static bool
 configure(int fs, const struct mount_opts *o, int fuse, unsigned *attr)
 {
-	char fd[16], list[sizeof(o->fuse)], *rest = list, *option;
+	char list[sizeof(o->fuse)], *rest = list, *option;
 
 	*attr = MOUNT_ATTR_NOSUID | MOUNT_ATTR_NODEV;
 	if (o->readonly)
 		*attr |= MOUNT_ATTR_RDONLY;
-	snprintf(fd, sizeof(fd), "%d", fuse);
-	if (!set(fs, "source", o->device) || !set(fs, "subtype", "gfs") ||
-	    !set(fs, "fd", fd) || !set(fs, "rootmode", "40000") ||
-	    !set(fs, "user_id", "0") || !set(fs, "group_id", "0") ||
+	/* The server keeps the access times; mount(8) repeats these flags. */
+	if (o->noatime || o->strictatime)
+		*attr |=
+		    o->noatime ? MOUNT_ATTR_NOATIME : MOUNT_ATTR_STRICTATIME;
+	if (o->nodiratime)
+		*attr |= MOUNT_ATTR_NODIRATIME;
+	if (!set_channel(fs, o->device, fuse) || !set(fs, "subtype", "gfs") ||
 	    !set(fs, "max_read", "1048576") ||
 	    (o->readonly && !set(fs, "ro", NULL)))
 		return false;
@@ -129,6 +142,22 @@ mount_make(const struct mount_opts *o, int fuse, char *why, size_t len)
 		    strerror(errno));
 	if (fs != -1)
 		close(fs);
+	return mount;
+}
+
+int
+mount_make_empty(int device, int fuse)
+{
+	int fs = fsopen("fuseblk", FSOPEN_CLOEXEC), mount = -1;
+	char source[32];
+
+	if (fs == -1)
+		return -1;
+	snprintf(source, sizeof(source), "/proc/self/fd/%d", device);
+	if (set_channel(fs, source, fuse) &&
+	    fsconfig(fs, FSCONFIG_CMD_CREATE, NULL, NULL, 0) == 0)
+		mount = fsmount(fs, FSMOUNT_CLOEXEC, 0);
+	close(fs);
 	return mount;
 }
 

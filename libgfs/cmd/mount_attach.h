@@ -19,6 +19,8 @@ int	 mount_channel(char *why, size_t len);
  */
 int	 mount_make(const struct mount_opts *, int fuse, char *why,
 	    size_t len);
+/* The same for mount_sync.h, of the type fuseblk; or -1 with errno. */
+int	 mount_make_empty(int device, int fuse);
 /*
  * Attaches the mount to o->dir, and always closes the descriptor.  A dead mount
  * there is replaced atomically.  Before Linux 6.5 the dead mount stays beneath

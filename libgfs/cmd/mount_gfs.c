@@ -23,6 +23,7 @@
 #include <fcntl.h>
 #include <linux/fs.h>
 #include <poll.h>
+#include <pwd.h>
 #include <signal.h>
 #include <stdio.h>
 #include <unistd.h>
@@ -47,6 +48,7 @@
 #include "mount_claim.h"
 #include "mount_privdrop.h"
 #include "mount_locked.h"
+#include "mount_sync.h"
 #include "mount_tab.h"
 #include "mount_opts.h"
 #include "mount_users.h"
@@ -287,6 +289,20 @@ teller_lost(void *arg)
 		gfs_abort(w->fs, "its process " NOTIFIER_NAME " has ended");
 }
 
+static int
+attach(struct worker *w, int mount, char *why, size_t len)
+{
+	int error;
+
+	if (mount_attach(mount, w->o, why, len) == -1)
+		return -1;
+	if (!w->o->readonly && (error = mount_catch_sync(&w->host)) != 0)
+		log_info("%s: sync(2) has no effect on this volume, because "
+			 "no loop device can be used (%s): use gfs sync",
+		    w->o->dir, strerror(error));
+	return 0;
+}
+
 /* Makes the file system, and lets the kernel and us agree about it. */
 static int
 begin(struct worker *w, char *why, size_t len)
@@ -328,7 +344,7 @@ begin(struct worker *w, char *why, size_t len)
 			 "programs that need it require Linux 6.6 or later",
 		    w->o->dir);
 	if (!w->host.ended)
-		return mount_attach(mount, w->o, why, len);
+		return attach(w, mount, why, len);
 	snprintf(why, len, "asked to stop before it was mounted");
 	close(mount);
 	return -1;
@@ -789,13 +805,12 @@ main(int argc, char **argv)
 {
 	static char device[PATH_MAX], why[VOLUME_WHY];
 	struct mount_opts o;
-	unsigned long flags;
 	int code;
 
 	std_fds();
 	handle_version(getprogname(), argc, argv);
-	if (argc > 3 && mount_is_remount(argc, argv, &flags))
-		return mount_remount(argv, flags);
+	if ((code = mount_remount(argc, argv)) != -1)
+		return code;
 	/* Who ignores it, and starts us, would have us lose how children end. */
 	signal(SIGCHLD, SIG_DFL);
 	if (!mount_opts_parse(&o, argc, argv))
@@ -810,6 +825,10 @@ main(int argc, char **argv)
 	if (volume_resolve(o.device, device, why) != 0)
 		errx(EX_FAIL, "%s", why);
 	o.device = device;
+	if (strcmp(o.user, MOUNT_USER) != 0 && getpwnam(o.user) == NULL)
+		warnx("option user: there is no user %s, so the server stays "
+		      "root: create the user, and mount again",
+		    o.user);
 	heed_protection(&o);
 	code = attempt(&o);
 	return code == EX_DIRTY ? replay_first(&o) : code;

@@ -14,11 +14,11 @@
 #include "mount_opts.h"
 
 /* Options that mount(8) and fstab(5) use and that need nothing from us. */
-static const char *const ignored[] = { "rw", "defaults", "auto", "noauto",
-	"nouser", "nousers", "noowner", "nogroup", "_netdev", "nofail",
-	"lazytime", "nolazytime", "mand", "nomand", "iversion", "noiversion",
-	"silent", "loud", "seclabel", "data=ordered", "acl", "noacl",
-	"localcaching", "errors=withdraw" };
+static const char *const ignored[] = { "defaults", "auto", "noauto", "nouser",
+	"nousers", "noowner", "nogroup", "_netdev", "nofail", "lazytime",
+	"nolazytime", "mand", "nomand", "iversion", "noiversion", "silent",
+	"loud", "seclabel", "data=ordered", "acl", "noacl", "localcaching",
+	"errors=withdraw" };
 
 /* Options of the kernel's gfs2.  Those without a sentence change nothing here. */
 static const struct {
@@ -82,6 +82,7 @@ listed(const char *word, const char *const *list, size_t n)
 static bool
 store(char *dst, size_t size, const char *key, const char *value)
 {
+	memset(dst, 0, size); /* a remount compares all bytes */
 	if (*value != '\0' && strlcpy(dst, value, size) < size)
 		return true;
 	warnx("option %s: its value is %s", key,
@@ -270,8 +271,8 @@ one_option(struct mount_opts *o, char *word)
 	if (strcmp(word, "sync") == 0 || strcmp(word, "async") == 0)
 		o->sync = word[0] == 's';
 	o->dirsync |= strcmp(word, "dirsync") == 0;
-	if (strcmp(word, "ro") == 0)
-		o->readonly = true;
+	if (strcmp(word, "ro") == 0 || strcmp(word, "rw") == 0)
+		o->readonly = word[1] == 'o' || o->spectator;
 	else if (strcmp(word, "spectator") == 0 ||
 	    strcmp(word, "norecovery") == 0)
 		o->readonly = o->spectator = true;
@@ -324,8 +325,8 @@ next_word(char **list)
 	return NULL;
 }
 
-static bool
-option_list(struct mount_opts *o, const char *text)
+bool
+mount_opts_add(struct mount_opts *o, const char *text)
 {
 	char *copy, *list, *word;
 	bool ok = true;
@@ -353,6 +354,17 @@ usage(void)
 	fputs(synopsis, stderr);
 }
 
+void
+mount_opts_init(struct mount_opts *o)
+{
+	memset(o, 0, sizeof(*o));
+	strlcpy(o->user, MOUNT_USER, sizeof(o->user));
+	o->commit_us = 1000000;
+	/* The default of a local file system; nosuid, nodev take it back. */
+	strlcpy(o->fuse, "allow_other,default_permissions,suid,dev",
+	    sizeof(o->fuse));
+}
+
 bool
 mount_opts_parse(struct mount_opts *o, int argc, char **argv)
 {
@@ -360,11 +372,7 @@ mount_opts_parse(struct mount_opts *o, int argc, char **argv)
 	int ch;
 
 	handle_help(synopsis, "mount.gfs", argc, argv);
-	memset(o, 0, sizeof(*o));
-	strlcpy(o->user, MOUNT_USER, sizeof(o->user));
-	/* The default of a local file system; nosuid, nodev take it back. */
-	strlcpy(o->fuse, "allow_other,default_permissions,suid,dev",
-	    sizeof(o->fuse));
+	mount_opts_init(o);
 	/* mount(8) puts the two names before the options. */
 	while ((ch = getopt(argc, argv, MOUNT_GFS_FLAGS)) != -1) {
 		switch (ch) {
@@ -385,7 +393,7 @@ mount_opts_parse(struct mount_opts *o, int argc, char **argv)
 			o->verbose = true;
 			break;
 		case 'o':
-			if (!option_list(o, optarg))
+			if (!mount_opts_add(o, optarg))
 				return false;
 			break;
 		default:

@@ -44,7 +44,7 @@ struct mount_opts {
 	char		 locktable[64];
 	char		 socket[108];
 	char		 user[33];
-	uint64_t	 commit_us;	/* 0: default */
+	uint64_t	 commit_us;
 	size_t		 cache;		/* bytes; 0: by the memory that there is */
 	uint64_t	 disk_us;	/* disk_timeout; 0: none */
 	char		 fuse[512];	/* options handed to the kernel */
@@ -52,6 +52,10 @@ struct mount_opts {
 	char		 tab[512];	/* ",x-y,_netdev": umount(8) wants them */
 };
 
+/* Sets the defaults. */
+void	 mount_opts_init(struct mount_opts *);
+/* Applies a list as after -o.  On failure prints a sentence. */
+bool	 mount_opts_add(struct mount_opts *, const char *list);
 /* Fills in o. On failure prints a sentence and returns false. */
 bool	 mount_opts_parse(struct mount_opts *o, int argc, char **argv);
 

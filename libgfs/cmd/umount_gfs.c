@@ -24,6 +24,7 @@
 #include "base/std_fds.h"
 #include "base/procfs.h"
 #include "mount_claim.h"
+#include "mount_flags.h"
 #include "libgfs/tools/mount_lockfile.h"
 #include "mount_tab.h"
 
@@ -176,6 +177,19 @@ await_pages(const char *dir)
 	nanosleep(&pause, NULL);
 }
 
+/* Keeps the other flags, such as nosuid.  Returns an exit code. */
+static int
+make_readonly(const char *dir)
+{
+	char *shown = mount_shown_options(dir);
+	bool ok = mount_set_flags(dir, mount_parse_flags(shown) | MS_RDONLY);
+
+	free(shown);
+	if (ok)
+		warnx("%s: in use: read-only now", dir);
+	return ok ? 0 : EX_FAIL;
+}
+
 /* Returns an exit code, and sets *there if dir is still mounted. */
 static int
 detach(const char *dir, const struct options *o, bool *there)
@@ -185,11 +199,8 @@ detach(const char *dir, const struct options *o, bool *there)
 
 	*there = true;
 	if (umount2(dir, flags | UMOUNT_NOFOLLOW) == -1) {
-		if (errno == EBUSY && o->readonly &&
-		    mount(NULL, dir, NULL, MS_REMOUNT | MS_RDONLY, NULL) == 0) {
-			warnx("%s: in use: read-only now", dir);
-			return 0;
-		}
+		if (errno == EBUSY && o->readonly)
+			return make_readonly(dir);
 		warnx("%s: %s%s", dir,
 		    errno == EBUSY ? "target is busy" : strerror(errno),
 		    errno == EBUSY ?

@@ -67,4 +67,7 @@ struct gfs_ctl_freeze {
 #define GFS_CTL_FREEZE	_IOWR('G', 23, struct gfs_ctl_freeze)
 #define GFS_CTL_THAW	_IOWR('G', 24, struct gfs_ctl_freeze)
 
+/* Does what syncfs(2) does.  EROFS: the server cannot write. */
+#define GFS_CTL_SYNC	_IO('G', 30)
+
 #endif /* GFS_CTL_H */

@@ -32,6 +32,7 @@
 #include "libgfs/env/env_host.h"
 #include "fuse_caller.h"
 #include "fuse_cache.h"
+#include "fuse_pages.h"
 
 enum {
 	LOAD_MAX = 128 << 20, /* F2: bytes */
@@ -192,7 +193,7 @@ subjects(const struct fuse_buf *b, uint64_t id[2])
 }
 
 static void
-refuse(struct fuse_host *h, uint64_t unique, int error)
+reply_status(struct fuse_host *h, uint64_t unique, int error)
 {
 	struct fuse_out_header out = { sizeof(out), -error, unique };
 
@@ -200,9 +201,24 @@ refuse(struct fuse_host *h, uint64_t unique, int error)
 	(void)!write(fuse_session_fd(h->se), &out, sizeof(out));
 }
 
+/* The kernel does not wait for the writeback of a FUSE mount's mapped pages. */
+int
+fuse_host_sync(struct fuse_host *h)
+{
+	int error;
+
+	h->parked++;
+	fuse_pages_save(h);
+	error = gfs_sync(h->fs);
+	h->parked--;
+	env_wake_all(h->env, &h->wq);
+	return error;
+}
+
 static void
 process(struct request *r)
 {
+	const struct fuse_in_header *in = r->buf.mem;
 	struct fuse_host *h = r->host;
 	struct fnode *n[2] = { NULL, NULL };
 	uint64_t id[2];
@@ -220,10 +236,12 @@ process(struct request *r)
 	subjects(&r->buf, id);
 	for (unsigned i = 0; i < NITEMS(id) && error == 0 && id[i] != 0; i++)
 		error = fnode_pin(h, id[i], &n[i]);
-	if (error == 0)
-		fuse_session_process_buf(h->se, &r->buf);
+	if (error != 0)
+		reply_status(h, r->caller.unique, error);
+	else if (in->opcode == FUSE_SYNCFS) /* unknown to most of libfuse */
+		reply_status(h, r->caller.unique, fuse_host_sync(h));
 	else
-		refuse(h, r->caller.unique, error);
+		fuse_session_process_buf(h->se, &r->buf);
 	fnode_unpin(h, n[0]);
 	fnode_unpin(h, n[1]);
 	fuse_waits_remove(&h->waits, &r->waiting);
@@ -231,17 +249,16 @@ process(struct request *r)
 	fuse_caller_free(&r->caller);
 }
 
-/* Whether the INIT request offers MAP_SHARED for files with direct I/O. */
-static bool
-offers_mmap(const struct fuse_buf *b)
+/* A word of the INIT request; 0 if this kernel's request is shorter. */
+static uint32_t
+read_offer(const struct fuse_buf *b, size_t at)
 {
-	const size_t at =
-	    sizeof(struct fuse_in_header) + FUSE_REQUEST_FLAGS2_AT;
-	uint32_t flags2 = 0;
+	uint32_t word = 0;
 
-	if (b->size >= at + sizeof(flags2))
-		memcpy(&flags2, (const char *)b->mem + at, sizeof(flags2));
-	return (flags2 & FUSE_FLAGS2_ALLOW_MMAP) != 0;
+	at += sizeof(struct fuse_in_header);
+	if (b->size >= at + sizeof(word))
+		memcpy(&word, (const char *)b->mem + at, sizeof(word));
+	return word;
 }
 
 /*
@@ -257,9 +274,12 @@ negotiate(struct fuse_host *h, const struct fuse_buf *b)
 		struct fuse_init_out out;
 	} msg = { 0 };
 	int fd = fuse_session_fd(h->se), channel, ends[2];
+	uint32_t flags2 = read_offer(b, FUSE_REQUEST_FLAGS2_AT);
 	ssize_t n = -1;
 
-	h->no_mmap = !h->alone && !offers_mmap(b);
+	h->minor = read_offer(b, offsetof(struct fuse_init_in, minor));
+	h->no_mmap = !h->alone && (flags2 & FUSE_FLAGS2_ALLOW_MMAP) == 0;
+	h->gets_syncfs = (flags2 & FUSE_FLAGS2_HAS_SYNCFS) != 0;
 	if (pipe2(ends, O_CLOEXEC | O_NONBLOCK) == -1)
 		return false;
 	channel = fcntl(fd, F_DUPFD_CLOEXEC, 0);

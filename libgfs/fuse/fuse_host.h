@@ -35,6 +35,8 @@ struct fuse_host {
 	bool			 finishing;	/* it will end */
 	bool			 no_names;	/* the kernel keeps none if it is shared */
 	bool			 no_mmap;	/* the kernel refuses MAP_SHARED */
+	bool			 gets_syncfs;	/* the kernel sends FUSE_SYNCFS */
+	unsigned		 minor;		/* the kernel's version of FUSE */
 	struct notifier		 teller;
 	struct mmap_lease_kernel	 kernel;	/* fuse_pages.c */
 	struct locked		*locked;	/* mount_locked.h; or NULL */
@@ -75,6 +77,9 @@ void	 fuse_host_end(struct fuse_host *);
  * the volume is withdrawn and requests hang; the process can only exit.
  */
 bool	 fuse_host_stop(struct fuse_host *);
+
+/* In a fiber: brings all changes to stable storage.  Returns 0 or an errno. */
+int	 fuse_host_sync(struct fuse_host *);
 
 /* What a file is called that open(2) makes with O_TMPFILE. */
 #define FUSE_NAMELESS	"/"

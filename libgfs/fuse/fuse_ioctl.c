@@ -197,6 +197,17 @@ freeze(const struct request *r)
 	return 0;
 }
 
+static int
+sync_volume(const struct request *r)
+{
+	struct fuse_host *h = host(r->req);
+	int error = h->fs->readonly ? EROFS : fuse_host_sync(h);
+
+	if (error == 0)
+		fuse_reply_ioctl(r->req, 0, NULL, 0);
+	return error;
+}
+
 /* fstrim(8) */
 static int
 trim(const struct request *r)
@@ -329,6 +340,7 @@ static const struct {
 	{ GFS_CTL_QUOTA_SET, quota },
 	{ GFS_CTL_FREEZE, freeze },
 	{ GFS_CTL_THAW, freeze },
+	{ GFS_CTL_SYNC, sync_volume },
 	{ FITRIM, trim },
 	{ FS_IOC_GETFLAGS, get_flags },
 	{ FS_IOC_SETFLAGS, set_flags },
