@@ -231,6 +231,26 @@ await_volume(const char *source, const char *mount)
 	return 0;
 }
 
+/* The daemon mounts, so only the options for mount(8) itself are harmless. */
+static void
+refuse_options(char *list)
+{
+	static const char harmless[] =
+	    ",,rw,defaults,auto,noauto,nofail,_netdev,";
+	char word[32];
+
+	for (const char *p; (p = strsep(&list, ",")) != NULL;) {
+		snprintf(word, sizeof(word), ",%s,", p);
+		if (strstr(harmless, word) == NULL &&
+		    strncasecmp(p, "x-", 2) != 0)
+			errx(EX_FAIL,
+			    "option %s has no effect with the type clusterd: "
+			    "write options in cluster.yaml, and remount with "
+			    "mount -o remount DIR",
+			    p);
+	}
+}
+
 int
 main(int argc, char **argv)
 {
@@ -240,9 +260,13 @@ main(int argc, char **argv)
 	std_fds();
 	handle_version("mount.clusterd", argc, argv);
 	handle_help(synopsis, "mount.clusterd", argc, argv);
-	/* mount(8) passes source and folder first; its options are ignored. */
-	if (argc >= 3 && argv[1][0] != '-')
+	/* mount(8) passes source and folder first. */
+	if (argc >= 3 && argv[1][0] != '-') {
+		for (int i = 3; i + 1 < argc; i++)
+			if (strcmp(argv[i], "-o") == 0)
+				refuse_options(argv[i + 1]);
 		return await_volume(argv[1], argv[2]);
+	}
 	while ((ch = getopt(argc, argv, "cf:g:u")) != -1) {
 		if (ch == '?' || (ch != 'f' && action != 0))
 			usage();
