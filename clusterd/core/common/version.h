@@ -76,6 +76,8 @@
 #define FEATURE_AGREE	UINT64_C(8388608)
 /* A victim that is only cut off from the disks stays on record (fencing_cut.c). */
 #define FEATURE_CUT	UINT64_C(16777216)
+/* The device of a volume may be UUID= or LABEL= (base/volume_id.h). */
+#define FEATURE_TAGS	UINT64_C(33554432)
 /* Feature bits we have, in views, too. */
 #define FEATURES	(FEATURES_FIRST | FEATURE_BEQUEST | FEATURE_EVIDENCE | \
 			    FEATURE_UPKEEP | FEATURE_EARLY | FEATURE_PROVIDER | \
@@ -83,7 +85,7 @@
 			    FEATURE_RIGHTS | FEATURE_DEADLOCK | FEATURE_CUT | \
 			    FEATURE_PLOCK | FEATURE_REVISE | FEATURE_ASK | \
 			    FEATURE_TIPC | FEATURE_SIGNED | FEATURE_REFIT | \
-			    FEATURE_AGREE)
+			    FEATURE_AGREE | FEATURE_TAGS)
 #ifdef WIRE_NEXT
 #define WIRE_VERSION	2
 #define FEATURE_PAD	UINT64_C(2)
