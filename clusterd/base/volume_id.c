@@ -167,3 +167,12 @@ volume_same_device(const char *a, const char *b)
 		return S_ISBLK(y.st_mode) && x.st_rdev == y.st_rdev;
 	return x.st_dev == y.st_dev && x.st_ino == y.st_ino;
 }
+
+bool
+volume_names_device(const char *name, const char *device)
+{
+	char path[PATH_MAX], why[VOLUME_WHY];
+
+	return volume_resolve(name, path, why) == 0 &&
+	    volume_same_device(path, device);
+}

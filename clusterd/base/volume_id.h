@@ -41,5 +41,7 @@ int	 volume_resolve(const char *name, char path[PATH_MAX],
 	    char why[VOLUME_WHY]);
 /* Do both paths lead to one block device, or to one file? */
 bool	 volume_same_device(const char *, const char *);
+/* The same for a name that may be a tag. */
+bool	 volume_names_device(const char *name, const char *device);
 
 #endif /* VOLUME_ID_H */

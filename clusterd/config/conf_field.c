@@ -106,6 +106,27 @@ mount_options_ok(const char *s)
 	return conf_text_ok(s) && strchr(s, ' ') == NULL;
 }
 
+static bool
+volume_device_ok(const char *s)
+{
+	static const char form[] = "01234567-0123-0123-0123-0123456789ab";
+
+	if (strncmp(s, "LABEL=", 6) == 0)
+		return s[6] != '\0' && conf_text_ok(s);
+	if (strncmp(s, "UUID=", 5) != 0)
+		return conf_path_ok(s);
+	s += 5;
+	for (const char *p = form; *p != '\0'; p++, s++)
+		if (*s == '\0' ||
+		    strchr(*p == '-' ? "-" : "0123456789abcdefABCDEF", *s) ==
+			NULL)
+			return false;
+	return *s == '\0';
+}
+
+static const struct shape volume_device_shape = { volume_device_ok, "E008",
+	"an absolute path, or UUID= or LABEL= with a value that blkid shows",
+	NULL };
 static const struct shape mount_shape = { mount_options_ok, "E008",
 	"mount options with commas and no blanks; not lockproto, locktable, "
 	"socket, foreground, remount, bind or move",
@@ -379,7 +400,7 @@ static const struct field fencing_fields[] = {
 
 static const struct field fs_fields[] = {
 	{ "", NAME(conf_fs, name, fsname_shape) },
-	{ "device", TEXT(conf_fs, device, conf_path_shape),
+	{ "device", TEXT(conf_fs, device, volume_device_shape),
 	    .example = "device: /dev/DISK" },
 	{ "mount", TEXT(conf_fs, mount, conf_path_shape),
 	    .example = "mount: /srv/data" },

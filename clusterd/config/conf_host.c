@@ -13,6 +13,7 @@
 #include <sys/sysmacros.h>
 
 #include <errno.h>
+#include <fnmatch.h>
 #include <grp.h>
 #include <limits.h>
 #include <pwd.h>
@@ -406,6 +407,29 @@ check_group(struct check *k, const char *key, const char *name)
 	end(k);
 }
 
+/* The kernel assigns these names in the order in which it finds the disks. */
+static void
+check_volume(struct check *k, const struct conf_fs *fs)
+{
+	static const char *const unstable[] = { "/dev/sd[a-z]*",
+		"/dev/vd[a-z]*", "/dev/xvd[a-z]*", "/dev/nvme[0-9]*",
+		"/dev/dm-[0-9]*" };
+
+	for (size_t i = 0; i < NITEMS(unstable); i++) {
+		if (fnmatch(unstable[i], fs->device, FNM_PATHNAME) != 0)
+			continue;
+		begin(k, "W107", "filesystems.%s.device", fs->name);
+		text(k,
+		    "%s can be another disk after a boot, or on another node",
+		    fs->device);
+		fix(k,
+		    "write a link of /dev/disk/by-id, or UUID= with the value "
+		    "that  gfs info %s  shows",
+		    fs->device);
+		end(k);
+	}
+}
+
 bool
 conf_host_provider(const struct conf_provider *p, char path[PATH_MAX],
     char *why, size_t size)
@@ -474,6 +498,8 @@ check_host(const struct conf *c, uint64_t until,
 	check_group(&k, "admin_group", c->admin_group);
 	check_group(&k, "observer_group", c->observer_group);
 	check_provider(&k);
+	for (i = 0; i < c->nfs; i++)
+		check_volume(&k, &c->fs[i]);
 	conf_corosync(&k, "/etc/corosync/corosync.conf");
 }
 

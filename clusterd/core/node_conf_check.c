@@ -252,6 +252,15 @@ node_conf_can(const struct conf *old, const struct conf *now, char *why,
 	return why[0] == '\0';
 }
 
+static bool
+has_tag(const struct conf *c)
+{
+	for (unsigned i = 0; i < c->nfs; i++)
+		if (c->fs[i].device[0] != '/')
+			return true;
+	return false;
+}
+
 /* A half would lose quorum in its next view (member_provider.10). */
 static bool
 ends_half(const struct node *n, const struct conf *now, char *why, size_t size)
@@ -294,6 +303,8 @@ node_conf_applicable(const struct node *n, const struct conf *now, char *why,
 	if (v != NULL && (v->features & FEATURE_TIPC) == 0 &&
 	    conf_tipc_link(now) != -1)
 		add(&p, "links over TIPC", "");
+	if (v != NULL && (v->features & FEATURE_TAGS) == 0 && has_tag(now))
+		add(&p, "UUID= or LABEL= as a device", "");
 	if (keys[0] != '\0') {
 		snprintf(why, size,
 		    "%s: a member runs a version of clusterd that cannot "

@@ -23,6 +23,7 @@
 #include "base/proc.h"
 #include "base/procfs.h"
 #include "remount.h"
+#include "remount_command.h"
 
 #define FIRST_US UINT64_C(2000000) /* lets the node join first */
 #define POLL_US	 UINT64_C(1000000)
@@ -217,45 +218,6 @@ remount_exited(struct remount *rm, const char *dir)
 		drop(rm, e);
 }
 
-struct command {
-	const struct entry *e;
-	const char *device;
-};
-
-static void
-child(const void *arg, int fd)
-{
-	static const char path[] = "PATH=/usr/sbin:/usr/bin:/sbin:/bin";
-	const struct command *c = arg;
-	const char *again[] = { MOUNTS_PROGRAM, "-r", "-o", c->e->options,
-		c->device, c->e->dir, NULL };
-	/* -i: skip the helper mount.gfs2, which may be mount.gfs. */
-	const char *mount[] = { "mount", "-i", "-t", "gfs2", "-o",
-		c->e->options, c->device, c->e->dir, NULL };
-	const char *umount[] = { "umount", c->e->dir, NULL };
-	const char *first[] = { MOUNTS_PROGRAM, "-o", c->e->options, c->device,
-		c->e->dir, NULL };
-	const char **argv = c->e->device[0] == '\0' ? again :
-	    !c->e->kernel			    ? first :
-	    c->e->unmount			    ? umount :
-						      mount;
-	const char *envp[] = { path, NULL };
-	sigset_t none;
-	int null;
-
-	null = open("/dev/null", O_RDWR);
-	if (null == -1 || dup2(null, 0) == -1 || dup2(null, 1) == -1 ||
-	    dup2(fd, 2) == -1)
-		_exit(127);
-	closefrom(3);
-	signal(SIGPIPE, SIG_DFL);
-	sigemptyset(&none);
-	sigprocmask(SIG_SETMASK, &none, NULL);
-	execve(c->e->program, (char *const *)(uintptr_t)argv,
-	    (char *const *)(uintptr_t)envp);
-	_exit(127);
-}
-
 static void
 failed(struct remount *rm, struct entry *e, const char *why)
 {
@@ -289,11 +251,50 @@ settle(struct remount *rm, struct entry *e)
 		rm->report(rm->arg, MOUNT_SETTLED, e->fs, e->dir, "");
 }
 
+/* Was it mounted for auto: true?  Earlier versions passed only the socket. */
+static bool
+is_configured(const struct remount *rm, const struct entry *e)
+{
+	size_t len = strlen(rm->own), socket = len - sizeof(MOUNT_CONFIGURED);
+
+	return strncmp(e->options, rm->own, len) == 0 ||
+	    (strlen(e->options) == socket &&
+		strncmp(e->options, rm->own, socket) == 0);
+}
+
+/* The entry of the configuration that the mount is for, or NULL. */
+static const struct conf_fs *
+find_configured(const struct remount *rm, const struct entry *e)
+{
+	const struct conf *c = rm->set->conf;
+	char dir[PATH_MAX];
+
+	if (e->device[0] == '\0' && !is_configured(rm, e))
+		return NULL;
+	for (const struct conf_fs *fs = c->fs; fs < c->fs + c->nfs; fs++) {
+		if (!cover_wanted(fs))
+			continue;
+		cover_resolve(fs->mount, dir);
+		if (strcmp(dir, e->dir) == 0)
+			return fs;
+	}
+	return NULL;
+}
+
 static void
 start(struct remount *rm, struct entry *e, const char *device)
 {
-	struct command c = { e, device };
+	struct remount_command c = { .set = rm->set,
+		.action = e->device[0] == '\0' ? REMOUNT_AGAIN : REMOUNT_FIRST,
+		.program = e->program,
+		.options = e->options,
+		.dir = e->dir,
+		.fs = find_configured(rm, e),
+		.name = e->fs,
+		.device = device };
 
+	if (e->kernel)
+		c.action = e->unmount ? REMOUNT_UNMOUNT : REMOUNT_KERNEL;
 	if (e->device[0] != '\0' && !e->unmount && cover_untrusted(e->dir)) {
 		failed(rm, e,
 		    "the path has a symbolic link that root does not own: "
@@ -302,7 +303,7 @@ start(struct remount *rm, struct entry *e, const char *device)
 	}
 	if (e->why[0] == '\0' && !e->unmount)
 		rm->report(rm->arg, MOUNT_MISSING, e->fs, e->dir, "");
-	e->pid = proc_fork(&e->out, child, &c);
+	e->pid = proc_fork(&e->out, remount_run_command, &c);
 	if (e->pid == -1) {
 		e->pid = 0;
 		failed(rm, e, strerror(errno));
@@ -358,17 +359,6 @@ set_options(const struct remount *rm, struct entry *e, const struct conf_fs *fs)
 	snprintf(e->options, sizeof(e->options), "%s%s%s",
 	    fs->driver == SIDE_KERNEL ? "defaults" : rm->own,
 	    fs->options[0] != '\0' ? "," : "", fs->options);
-}
-
-/* Was it mounted for auto: true?  Earlier versions passed only the socket. */
-static bool
-is_configured(const struct remount *rm, const struct entry *e)
-{
-	size_t len = strlen(rm->own), socket = len - sizeof(MOUNT_CONFIGURED);
-
-	return strncmp(e->options, rm->own, len) == 0 ||
-	    (strlen(e->options) == socket &&
-		strncmp(e->options, rm->own, socket) == 0);
 }
 
 static struct entry *

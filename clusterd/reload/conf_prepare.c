@@ -29,6 +29,7 @@
 #include "base/proto.h"
 #include "base/procfs.h"
 #include "conf_prepare.h"
+#include "base/volume_id.h"
 #include "config/conf_host.h"
 #include "config/conf_links.h"
 #include "config/conf_listen.h"
@@ -153,25 +154,27 @@ check_new_watchdog(const struct conf *old, const struct conf *now,
 	w->ok = false;
 }
 
-/* A mounted volume must keep its device, driver and mount point. */
+/* A mounted volume must keep its disk, driver and mount point. */
 static void
 check_mounts(const struct conf *old, const struct conf *now,
     struct revision_msg *w)
 {
 	const struct conf_fs *fs, *n;
+	struct procfs_volume m;
 
 	for (fs = old->fs; w->ok && fs < old->fs + old->nfs; fs++) {
 		for (n = now->fs;
 		     n < now->fs + now->nfs && strcmp(n->name, fs->name) != 0;
 		     n++)
 			;
-		if (n < now->fs + now->nfs && n->driver == fs->driver &&
-		    strcmp(n->device, fs->device) == 0 &&
-		    strcmp(n->mount, fs->mount) == 0)
-			continue;
 		if (!procfs_find_volume(fs->mount,
 			fs->driver == SIDE_KERNEL ? VOLUME_KERNEL : VOLUME_GFS,
-			NULL))
+			&m))
+			continue;
+		if (n < now->fs + now->nfs && n->driver == fs->driver &&
+		    strcmp(n->mount, fs->mount) == 0 &&
+		    (strcmp(n->device, fs->device) == 0 ||
+			volume_names_device(n->device, m.source)))
 			continue;
 		snprintf(w->why, sizeof(w->why),
 		    "filesystems.%.64s is mounted: first type  umount %.256s",

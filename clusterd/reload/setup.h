@@ -25,6 +25,7 @@ struct parent_setup {
 	struct proc_opts opts;
 	bool verbose;			  /* -v overrides the configuration */
 	char		*rundir;	  /* absolute */
+	char		*statedir;	  /* absolute */
 	gid_t		 admin, observer; /* (gid_t)-1: none */
 	struct store	*store;
 	uint32_t	 gateway_members; /* its clients' group memberships */

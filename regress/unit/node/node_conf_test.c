@@ -901,6 +901,26 @@ ATF_TC_BODY(tipc_needs_new_members, tc)
 	drop(c);
 }
 
+ATF_TC_WITHOUT_HEAD(tags_need_new_members);
+ATF_TC_BODY(tags_need_new_members, tc)
+{
+	struct fix *fx = fixture_new(3);
+	struct conf *c = copy(fixture_conf(fx));
+	struct conf_fs *fs = &c->fs[c->nfs++];
+
+	fixture_node(fx, 3)->lacks = FEATURE_TAGS;
+	fixture_begin(fx);
+	strlcpy(fs->device, "/dev/sdb", sizeof(fs->device));
+	check_applicable("", fx, c);
+	strlcpy(fs->device, "LABEL=demo:data", sizeof(fs->device));
+	check_applicable("LABEL= as a device: a member runs a version", fx, c);
+	fixture_crash(fx, 3);
+	fixture_settle(fx, BIT(1) | BIT(2));
+	check_applicable("", fx, c);
+	fixture_free(fx);
+	drop(c);
+}
+
 /* The watchdog was removed from the file, but node 3 still has it armed. */
 ATF_TC_WITHOUT_HEAD(timers_stay_while_armed);
 ATF_TC_BODY(timers_stay_while_armed, tc)
@@ -957,6 +977,7 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, refused_keys);
 	ATF_TP_ADD_TC(tp, disk_needs_new_members);
 	ATF_TP_ADD_TC(tp, tipc_needs_new_members);
+	ATF_TP_ADD_TC(tp, tags_need_new_members);
 	ATF_TP_ADD_TC(tp, timers_stay_while_armed);
 	return atf_no_error();
 }
