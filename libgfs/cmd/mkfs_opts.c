@@ -3,19 +3,19 @@
 
 /* See mkfs_opts.h.  The short options and their limits are mkfs.gfs2's. */
 
-#include <sys/stat.h>
-
 #include <err.h>
 #include <getopt.h>
 #include <limits.h>
 #include <sodium.h>
+#include <unistd.h>
 
 #include "base/usage.h"
-#include "config/conf.h"
+#include "config/conf_volume.h"
 #include "libgfs/tools/sb_text.h"
 #include "mkfs_opts.h"
 
 #define CONF_FILE "/etc/cluster/cluster.yaml"
+#define STATE_DIR "/var/lib/clusterd"
 
 static const char synopsis[] =
     "usage: mkfs.gfs [-DKOq] [-b bytes] [-c MB] [-J MB] [-j journals] [-o options]\n"
@@ -79,24 +79,22 @@ extended(struct mkfs_opts *o, char *list)
 	}
 }
 
-static bool
-same_device(const char *a, const char *b)
+/* The new volume keeps the tag by which its entry finds it. */
+static void
+keep_tag(struct sb *sb, const char *tag)
 {
-	struct stat x, y;
-
-	if (stat(a, &x) == -1 || stat(b, &y) == -1)
-		return false;
-	if (S_ISBLK(x.st_mode))
-		return S_ISBLK(y.st_mode) && x.st_rdev == y.st_rdev;
-	return x.st_dev == y.st_dev && x.st_ino == y.st_ino;
+	if (strncmp(tag, "UUID=", 5) == 0)
+		check(tag, sb_set_uuid(sb, tag + 5));
+	else if (strncmp(tag, "LABEL=", 6) == 0)
+		check(tag, sb_set_table(sb, tag + 6));
 }
 
 /* The operand is a volume's name or its device. */
 static void
-from_config(struct mkfs_opts *o, const char *file)
+from_config(struct mkfs_opts *o, const char *file, bool uuid_given)
 {
 	static struct conf_errors errs;
-	static char device[CONF_PATH_LEN];
+	static char device[PATH_MAX], why[VOLUME_WHY];
 	const char *operand = o->guard.device;
 	const struct conf_fs *fs = NULL;
 	char *text = NULL;
@@ -109,7 +107,8 @@ from_config(struct mkfs_opts *o, const char *file)
 	freezero(text, len);
 	for (unsigned i = 0; c != NULL && i < c->nfs; i++)
 		if (strcmp(c->fs[i].name, operand) == 0 ||
-		    (fs == NULL && same_device(c->fs[i].device, operand)))
+		    (fs == NULL && access(operand, F_OK) == 0 &&
+			volume_names_device(c->fs[i].device, operand)))
 			fs = &c->fs[i];
 	if (fs == NULL)
 		errx(MKFS_FAILED,
@@ -118,15 +117,22 @@ from_config(struct mkfs_opts *o, const char *file)
 		    operand, file,
 		    c == NULL ? "cannot be used (see clusterd -n)" :
 				"has no such volume");
-	if (strchr(operand, '/') == NULL && !same_device(fs->device, operand) &&
-	    same_device(operand, operand) && !same_device(fs->mount, operand))
+	if (strchr(operand, '/') == NULL &&
+	    !volume_names_device(fs->device, operand) &&
+	    access(operand, F_OK) == 0 &&
+	    !volume_same_device(fs->mount, operand))
 		errx(MKFS_FAILED,
 		    "%s is both a volume of %s and a file here: name the device",
 		    operand, file);
-	strlcpy(device, fs->device, sizeof(device));
+	if (!conf_volume_find(c, fs, STATE_DIR, VOLUME_TO_FORMAT, device, why))
+		errx(MKFS_FAILED,
+		    "%s\nTo choose the disk yourself: mkfs.gfs -t %s:%s -j %u DEVICE",
+		    why, c->cluster, fs->name, c->nnodes);
 	o->guard.device = device;
 	snprintf(o->m.sb.locktable, sizeof(o->m.sb.locktable), "%.32s:%.30s",
 	    c->cluster, fs->name);
+	if (!uuid_given || strncmp(fs->device, "UUID=", 5) != 0)
+		keep_tag(&o->m.sb, fs->device);
 	if (o->m.journals == 0)
 		o->m.journals = c->nnodes;
 	conf_free(c);
@@ -207,8 +213,10 @@ mkfs_opts_parse(struct mkfs_opts *o, int argc, char **argv)
 						   'A' },
 		{ "config", required_argument, NULL, 'C' },
 		{ "socket", required_argument, NULL, 'S' }, { 0 } };
+	static char device[PATH_MAX], why[VOLUME_WHY];
 	const char *table = NULL, *config = CONF_FILE;
 	struct sb *sb = &o->m.sb;
+	bool uuid_given = false;
 	int ch;
 
 	handle_version(getprogname(), argc, argv);
@@ -224,6 +232,7 @@ mkfs_opts_parse(struct mkfs_opts *o, int argc, char **argv)
 	new_uuid(sb->uuid);
 	while ((ch = getopt_long(argc, argv, "b:c:DhJ:j:KOo:p:qr:t:U:V", longs,
 		    NULL)) != -1) {
+		uuid_given |= ch == 'U';
 		if (ch == 't')
 			table = optarg;
 		else if (ch == 'C')
@@ -233,7 +242,9 @@ mkfs_opts_parse(struct mkfs_opts *o, int argc, char **argv)
 	}
 	if (argc - optind < 1 || argc - optind > 2)
 		usage(false);
-	o->guard.device = argv[optind];
+	if (volume_resolve(argv[optind], device, why) != 0)
+		errx(MKFS_FAILED, "%s", why);
+	o->guard.device = device;
 	if (argc - optind == 2)
 		o->m.blocks = number("the number of blocks", argv[optind + 1],
 		    1, LLONG_MAX);
@@ -242,7 +253,7 @@ mkfs_opts_parse(struct mkfs_opts *o, int argc, char **argv)
 		errx(MKFS_FAILED,
 		    "-o needs both sunit= and swidth=, a multiple of sunit");
 	if (table == NULL && strcmp(sb->lockproto, "lock_dlm") == 0)
-		from_config(o, config);
+		from_config(o, config, uuid_given);
 	if (table == NULL)
 		table = sb->locktable;
 	check(table, sb_set_table(sb, table));
