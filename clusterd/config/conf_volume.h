@@ -13,8 +13,8 @@
  *     identifies the volume; otherwise its name in the lock table does.
  * conf_volume.4  Any volume is accepted if there is no record for the entry's
  *     present device.
- * conf_volume.5  A successor of the recorded volume has its UUID, or the entry's
- *     name.  It is accepted unless another disk has the recorded volume.
+ * conf_volume.5  A successor of the recorded volume has its UUID, or the
+ *     entry's name.  It is accepted unless another disk has the recorded one.
  *
  * These functions read disks, so the parent calls them only in a child.
  */
