@@ -419,7 +419,7 @@ refusals_body() {
 	do_mount -o rw,noatime,_netdev,nofail,nosuid,nodev,x-systemd.automount
 	atf_check -o match:'nosuid.*nodev' grep "$M fuse" /proc/mounts
 	# ... with what it finds in the table, for mount -o remount,ro.
-	again="rw,nosuid,nodev,relatime,user_id=0,max_read=1048576,remount"
+	again="rw,nosuid,nodev,noatime,user_id=0,max_read=1048576,remount"
 	atf_check "$MOUNT" image mnt -o "$again,ro"
 	atf_check -s not-exit:0 -e match:'Read-only' touch mnt/x
 	atf_check "$MOUNT" image mnt -o "$again"
