@@ -83,7 +83,8 @@ machines() {
 	for n in $NODES; do
 		i=$((i + 1))
 		ip -n "cl-$LAB-$n" addr add "10.0.0.$i/24" dev eth0
-		lab sh "$n" -- cp -a "$(cat loop)" /dev/sdb
+		lab sh "$n" -- sh -c "cp -a $(cat loop) /dev/sdb && mkdir -p /dev/disk/by-id &&
+		    ln -s ../../sdb /dev/disk/by-id/wwn-0x5000c500a1b2c3d4"
 		eventually 60 "$L" sh "$n" -- systemctl is-system-running ||
 		    atf_fail "$n: $(lab sh "$n" -- systemctl --failed)"
 	done
