@@ -140,6 +140,7 @@ machines() {
 	soon "$NODES delta" 'systemctl is-system-running | grep -E "running|degraded"'
 	must "$NODES delta" "cp -r $D/new/usr / && rm -rf /etc/cluster && mkdir /etc/cluster &&
 	    mknod /dev/sdb b $(stat -c '0x%t 0x%T' "$disk") &&
+	    mkdir -p /dev/disk/by-id && ln -s ../../sdb /dev/disk/by-id/wwn-0x5000c500a1b2c3d4 &&
 	    cp $D/app.service /etc/systemd/system &&
 	    systemd-sysusers && systemctl daemon-reload"
 	must "$NODES" "nft 'add table inet filter; add chain inet filter input {
