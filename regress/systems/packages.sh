@@ -75,6 +75,7 @@ machines() {
 	echo "membership: {detect: wan}" >>"$dir/cluster.yaml"
 	(umask 077; head -c 32 /dev/urandom >"$dir/key")
 	on "$nodes" "mknod /dev/sdb b $(stat -c '0x%t 0x%T' "$disk")
+	    mkdir -p /dev/disk/by-id; ln -sf ../../sdb /dev/disk/by-id/wwn-0x5000c500a1b2c3d4
 	    userdel _clusterd; userdel _gfs; rm -f /usr/sbin/policy-rc.d"
 	soon "$nodes" 'systemctl is-system-running | grep -E "running|degraded"'
 }
