@@ -102,6 +102,7 @@ void
 absent_defer(struct dlm_ls *ls, struct lock *lk)
 {
 	lk->deferred = lk->rsb->deferred = true;
+	lk->returns = lk->op == OP_REQUEST;
 	lk->epoch = ls->epoch;
 	lk->sent = lk->cancelled = false;
 	if (lk->gr == DLM_IV)

@@ -188,7 +188,7 @@ commit(struct dlm_ls *ls, struct rsb *r)
 			return false;
 	}
 	r->remaster = 0;
-	r->deferred = false;
+	r->deferred &= ls->nabsent > 0;
 	return true;
 }
 

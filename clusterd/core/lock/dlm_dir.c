@@ -138,7 +138,7 @@ lookup(struct dlm_ls *ls, uint16_t node, struct dlm_msg *m)
 		d = NULL;
 	}
 	if (left_to_absent(ls, d, m->name, m->namelen)) {
-		master_reply_lost(ls, node, m);
+		master_reply_lost(ls, node, m, false);
 		return;
 	}
 	if (d != NULL && d->master != node) {

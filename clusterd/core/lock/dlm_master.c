@@ -50,10 +50,20 @@ reply_none(struct dlm_ls *ls, uint16_t node, const struct dlm_msg *about,
 	ls_send(ls, node, &m);
 }
 
+/* The mode NL tells that the sender is the master, not only the directory. */
 void
-master_reply_lost(struct dlm_ls *ls, uint16_t node, const struct dlm_msg *m)
+master_reply_lost(struct dlm_ls *ls, uint16_t node, const struct dlm_msg *about,
+    bool master)
 {
-	reply_none(ls, node, m, DST_LOST);
+	struct dlm_msg m = {
+		.type = DM_REPLY,
+		.id = about->id,
+		.seq = about->seq,
+		.status = DST_LOST,
+		.mode = master && ls->dlm->agrees ? DLM_NL : DLM_IV,
+	};
+
+	ls_send(ls, node, &m);
 }
 
 /*
@@ -295,7 +305,7 @@ master_new(struct dlm_ls *ls, struct rsb *r, uint16_t node,
 		return;
 	}
 	if (absent_conflicts(ls, r, NULL, m->mode, m->flags)) {
-		master_reply_lost(ls, node, m);
+		master_reply_lost(ls, node, m, true);
 		return;
 	}
 	if (ls->nremote >= DLM_REMOTE_LOCKS) {
@@ -347,7 +357,7 @@ on_convert(struct dlm_ls *ls, uint16_t node, const struct dlm_msg *m)
 		return;
 	}
 	if (absent_conflicts(ls, lk->rsb, lk, m->mode, m->flags)) {
-		master_reply_lost(ls, node, m);
+		master_reply_lost(ls, node, m, true);
 		return;
 	}
 	lk->seq = m->seq;

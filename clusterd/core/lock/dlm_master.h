@@ -36,7 +36,7 @@ void	 master_message(struct dlm_ls *, uint16_t node,
 	    const struct dlm_msg *);
 /* Replies DST_LOST to the operation of this message. */
 void	 master_reply_lost(struct dlm_ls *, uint16_t node,
-	    const struct dlm_msg *);
+	    const struct dlm_msg *, bool master);
 /* Frees the resource when nothing is left on it. */
 void	 master_reap(struct dlm_ls *, struct rsb *);
 

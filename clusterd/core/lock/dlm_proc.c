@@ -304,6 +304,10 @@ proc_push_all(struct dlm_ls *ls, struct rsb *r)
 		    (absent_deferred(ls, lk) && !lk->cancel) ||
 		    (lk->sent && lk->cancel == lk->cancelled && !ours))
 			continue;
+		/* The answer brings us back; until then no step makes progress. */
+		if (r->master == 0 && !lk->deferred &&
+		    (r->lookup != NULL || claim_pending(ls, r)))
+			continue;
 		if (!dlm_spend(ls->dlm)) {
 			r->pushing = true;
 			grant_later(ls, r);
@@ -703,8 +707,7 @@ on_lost(struct dlm_ls *ls, struct lock *lk, uint16_t node,
 	}
 	if (looked_up)
 		r->lookup = NULL;
-	/* The directory node has forwarded the lookup to the master. */
-	if (looked_up && r->master == 0 && node != dlm_dirnode(ls, r->hash))
+	if (looked_up && r->master == 0 && m->mode == DLM_NL)
 		r->master = node;
 	if (lk->op == OP_UNLOCK ? looked_up && !lk->sent :
 				  lk->op != OP_NONE && lk->seq == m->seq)

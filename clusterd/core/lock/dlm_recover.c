@@ -512,13 +512,16 @@ claim_for_keeper(struct dlm_ls *ls, const struct lock *lk)
 
 /*
  * Is lk a request that must be announced?  There is no need if the master has
- * left, and has said that the value was never written.
+ * left, and has said that the value was never written.  An interrupted recovery
+ * may have announced a request that is being unlocked now.
  */
 static bool
 will_return(const struct dlm_ls *ls, const struct lock *lk)
 {
-	return ls->dlm->agrees && lk->op == OP_REQUEST &&
-	    (lk->bequest || recover_knows_last(lk) == 0);
+	if (!ls->dlm->agrees || lk->gr != DLM_IV)
+		return false;
+	return lk->op == OP_UNLOCK ? lk->returns :
+				     lk->bequest || recover_knows_last(lk) == 0;
 }
 
 /* A request that was granted without our knowledge may have the last value. */
@@ -553,9 +556,9 @@ announce_deferred(struct dlm_ls *ls, struct lock *lk)
 {
 	struct dlm_msg m;
 
-	if (!lk->deferred || !will_return(ls, lk))
+	if (!lk->returns || !will_return(ls, lk))
 		return;
-	lk->returns = lk->exposed = true;
+	lk->exposed = true;
 	recover_describe(lk, &m);
 	dlm_wire_put_lock(recover_batch(ls, lk->rsb->master, DM_LOCKS), &m);
 }
@@ -696,7 +699,7 @@ on_locks(struct dlm_ls *ls, uint16_t from, struct rbuf *rb)
 		} else if (claim_used_by(ls, keeper) &&
 		    dlm_second_keeper(ls, hash) == ls->dlm->self) {
 			dir_set(ls, m.name, m.namelen, keeper);
-		} else {
+		} else if (!is_announcement(&m)) {
 			ls->dlm->nrejects++;
 			return;
 		}

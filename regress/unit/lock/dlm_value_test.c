@@ -422,6 +422,45 @@ ATF_TC_BODY(waiter_after_loss, tc)
 	}
 }
 
+/*
+ * The request is deferred at a present master.  The fence may give the name to
+ * node 5, and may interrupt a thaw or another early epoch at any step.
+ */
+ATF_TC_WITHOUT_HEAD(waiter_deferred);
+ATF_TC_BODY(waiter_deferred, tc)
+{
+	struct fx_lock *waiter;
+
+	for (unsigned run = 0; run < 24 * 16; run++) {
+		fx_init(&fx, NODES);
+		fx_move(&fx, 0);
+		(void)hold_value(run % 24, 3);
+		fx_up(&fx, 5);
+		fx_drain(&fx);
+		fx.early_runs = true;
+		fx_kill(&fx, 1);
+		fx_drain(&fx);
+		waiter = fx_lock(&fx, 2, 2, run % 24, DLM_PR, DLM_F_VALBLK);
+		fx_drain(&fx);
+		fx_small(&fx, 1);
+		if (run / 24 % 2 == 0) {
+			fx_freeze(&fx, 2, true);
+			fx_thaw(&fx);
+		} else {
+			fx_recover(&fx);
+			while (fx.stage != LSS_RUN)
+				ATF_REQUIRE(fx_step(&fx));
+		}
+		for (unsigned i = 0; i < run / 48; i++)
+			(void)fx_step(&fx);
+		fx_fence(&fx);
+		fx_drain(&fx);
+		printf("run %u\n", run);
+		require_invalid(waiter);
+		end_empty();
+	}
+}
+
 /* Another node's short lock passes the waiter, or the waiter gives up. */
 ATF_TC_WITHOUT_HEAD(waiter_is_late);
 ATF_TC_BODY(waiter_is_late, tc)
@@ -488,6 +527,7 @@ ATF_TC_BODY(waiter_after_leave, tc)
 ATF_TP_ADD_TCS(tp)
 {
 	ATF_TP_ADD_TC(tp, waiter_after_loss);
+	ATF_TP_ADD_TC(tp, waiter_deferred);
 	ATF_TP_ADD_TC(tp, waiter_is_late);
 	ATF_TP_ADD_TC(tp, waiter_after_leave);
 	ATF_TP_ADD_TC(tp, counters);
