@@ -141,7 +141,7 @@ damage_volume(void)
 	} way = rnd_below(&trial.rnd, WAYS);
 	enum aged_target target = rnd_below(&trial.rnd, AGED_TARGETS);
 	uint32_t bsize = aged.mkfs.sb.bsize, bit;
-	uint64_t off = choose_block(target) * bsize, end;
+	uint64_t off = choose_block(target) * bsize, before, end;
 	uint32_t n =
 	    1 + rnd_below(&trial.rnd, 1u << rnd_below(&trial.rnd, RANGE_BITS));
 	uint8_t now[SECTOR] = { 0 };
@@ -160,7 +160,8 @@ damage_volume(void)
 	}
 	/* The range includes a sector of the block. */
 	off += (uint64_t)rnd_below(&trial.rnd, bsize / SECTOR) * SECTOR;
-	off -= MIN(off, (uint64_t)rnd_below(&trial.rnd, n) * SECTOR);
+	before = (uint64_t)rnd_below(&trial.rnd, n) * SECTOR;
+	off -= MIN(off, before);
 	end = MIN(off + (uint64_t)n * SECTOR, aged.bytes);
 	fprintf(trial.out,
 	    "%s %u sectors from byte %" PRIu64 " of block %" PRIu64 " (%s)\n",
