@@ -17,12 +17,15 @@
  *          older than the volume.  It is kept only on request, and only if no
  *          other inode has any of its blocks.
  * check.5  A read error or a short device is not damage, and ends the check.
- *          The user must agree to a plan that loses over 1 % of the inodes, or
- *          a journal that may be dirty.
+ *          The user must agree to a plan that loses over 1 % of the inodes or of
+ *          the bytes in use, or a journal that may be dirty.
  * check.6  Only what the kernel refuses, or what misleads a mount, is damage.
  *          See also walk.4.
  * check.7  No pointer is cleared in a block that has two owners, since it may
  *          be right for the other one.
+ * check.8  A plan that repairs damage is compared with the volume as its sound
+ *          journals leave it.  Each name and byte that was reachable there and
+ *          is not in the plan is a loss, whichever repair has caused it.
  */
 
 #include "check_int.h"
@@ -76,7 +79,8 @@ step(struct check *c)
 {
 	c->adopted = false;
 	check_pass1(c);
-	if (mend_groups(c) || changes(c, check_anchor))
+	if (mend_groups(c) || changes(c, check_mend_heights) ||
+	    changes(c, check_anchor))
 		return true;
 	check_entries(c);
 	if (!c->adopted)
@@ -170,12 +174,18 @@ static void
 weigh(const struct check_run *run, struct check_result *res)
 {
 	uint64_t lost = run->bad_dinodes + res->salvageable;
+	uint64_t used = (res->blocks - res->free_blocks) * res->sb.bsize;
 
 	if (run->expected >= 0)
 		lost = MIN(lost,
 		    (uint64_t)MAX(run->expected - (int64_t)res->inodes, 0));
 	res->lost_inodes = MAX(lost, run->unnamed.used);
+	/* Only its blocks show the size of a destroyed inode. */
+	if (res->lost_inodes > 0)
+		res->lost_bytes = run->unlisted_bytes +
+		    MAX(res->lost_bytes, run->leaked * res->sb.bsize);
 	res->drastic = res->lost_journal ||
+	    res->lost_bytes > (used + res->lost_bytes) / 100 ||
 	    res->lost_inodes * 100 > res->inodes + res->lost_inodes;
 }
 
@@ -189,7 +199,7 @@ plan(struct check *c, struct check_run *run, struct env *env, struct dev *dev)
 	dev_close(res->plan);
 	*res = (struct check_result){ 0 };
 	run->expected = -1;
-	run->bad_dinodes = 0;
+	run->bad_dinodes = run->leaked = run->unlisted_bytes = 0;
 	check_clear(c);
 	c->run = run;
 	if (!check_ok(c, dev_overlay(dev, run->opts->memory, &res->plan)))
@@ -205,6 +215,34 @@ plan(struct check *c, struct check_run *run, struct env *env, struct dev *dev)
 		run_round(c);
 		res->sound = res->findings == c->found_before && !c->recounted;
 	}
+}
+
+/* check.8.  The second replay spares a sound volume the memory for a copy. */
+static void
+compare(struct check *c, struct dev *dev)
+{
+	struct check_opts opts = *c->run->opts;
+	struct check_result res = { 0 };
+	struct check_run run = { &opts, &res,
+		.distrusted = c->run->distrusted };
+	struct check old = { .run = &run, .vol.env = c->vol.env };
+
+	opts.line = NULL;
+	opts.progress = NULL;
+	if (!check_ok(c, dev_overlay(dev, opts.memory, &res.plan)))
+		return;
+	old.vol.dev = res.plan;
+	check_superblock(&old);
+	if (old.error == 0)
+		check_journals(&old);
+	if (old.error == 0)
+		check_compare(&old, c);
+	if (old.error != 0)
+		check_fail(c, old.error, "%s", res.why);
+	c->run->distrusted = run.distrusted;
+	check_clear(&old);
+	check_forget(&run);
+	dev_close(res.plan);
 }
 
 int
@@ -223,6 +261,8 @@ check_volume(struct env *env, struct dev *dev, const struct check_opts *given,
 	do
 		plan(&c, &run, env, dev);
 	while (c.error == ERESTART);
+	if (c.error == 0 && res->sound && res->findings > 0)
+		compare(&c, dev);
 	weigh(&run, res);
 	check_report(&c);
 	error = c.error;

@@ -40,6 +40,7 @@ struct check_result {
 	uint64_t	 findings;	/* damage */
 	uint64_t	 losses;	/* findings that cost users' data */
 	uint64_t	 lost_inodes;
+	uint64_t	 lost_bytes;	/* of files, at most */
 	uint64_t	 salvageable;	/* inodes that the option would keep */
 	bool		 lost_journal;	/* it may have been dirty */
 	bool		 drastic;	/* check.5: the user must agree */

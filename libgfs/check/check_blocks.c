@@ -143,6 +143,7 @@ correct_bitmap(struct check *c, uint32_t index, bool leaves)
 		}
 	}
 	c->run->bad_dinodes += destroyed;
+	c->run->leaked += c->bitmaps_right ? 0 : leaked;
 	if (c->bitmaps_right || t->lost)
 		return;
 	report(c, index, leaked, "in use that no inode owns; free them");
@@ -222,6 +223,11 @@ check_salvage(struct check *c)
 			continue;
 		if (!c->run->opts->salvage) {
 			c->run->res->salvageable++;
+			c->run->unlisted_bytes += check_stored(c, &w.di);
+			check_lose(c, 0, NULL, 0,
+			    "(inode %" PRIu64 "): it has neither a name nor a "
+			    "bitmap; the repair loses its %" PRIu64 " bytes",
+			    addr, w.di.size);
 			continue;
 		}
 		s.take = true;

@@ -93,7 +93,7 @@ enum {
 
 struct finding {
 	uint64_t	 inode;
-	char		*name;		/* of an entry in that inode, or NULL */
+	char		*name;		/* a path from that inode on, or NULL */
 	char		*text;
 };
 
@@ -107,6 +107,8 @@ struct check_run {
 	struct map	 distrusted;	/* journals with foreign blocks */
 	struct map	 unnamed;	/* inodes of removed entries */
 	uint64_t	 bad_dinodes;
+	uint64_t	 leaked;	/* blocks in use without an owner */
+	uint64_t	 unlisted_bytes;	/* of check_result.salvageable */
 	int64_t		 expected;	/* inodes, by statfs; -1: unknown */
 };
 
@@ -183,6 +185,9 @@ void	 check_set_pointer(struct check *, uint64_t in, unsigned off,
 /* False if the block is no dinode. */
 bool	 check_dinode(struct check *, uint64_t addr, struct dinode *);
 void	 check_put_dinode(struct check *, const struct dinode *);
+void	 check_set_height(struct check *, uint64_t addr, unsigned height);
+/* The bytes of a file without its holes, at most. */
+uint64_t check_stored(const struct check *, const struct dinode *);
 /* Calls fn for n blocks, until it returns true; returns that block, or 0. */
 uint64_t check_scan(struct check *, uint64_t from, uint64_t n,
 	    bool (*fn)(struct check *, uint64_t, const uint8_t *, void *),
@@ -208,6 +213,11 @@ void	 check_found_entry(struct check *, uint64_t dir, const struct dent *,
 	    const char *fmt, ...) PRINTF_LIKE(4, 5);
 /* The same for a fact that is no damage. */
 void	 check_note(struct check *, const char *fmt, ...) PRINTF_LIKE(2, 3);
+/* A loss of that many bytes; path is NULL, or leads on from the inode. */
+void	 check_lose(struct check *, uint64_t inode, const char *path,
+	    uint64_t bytes, const char *fmt, ...) PRINTF_LIKE(5, 6);
+/* Allocates "dir/name" in printable form; dir may be NULL.  NULL: an error. */
+char	*check_path(struct check *, const char *dir, const struct dent *);
 void	 check_report(struct check *);
 void	 check_forget(struct check_run *);
 
@@ -269,11 +279,16 @@ void	 check_salvage(struct check *);
 void	 check_unshare(struct check *);
 
 /* check_names.c */
+bool	 check_is_system(const struct check *, uint64_t addr);
 void	 check_entries(struct check *);
 void	 check_links(struct check *);
 void	 check_loops(struct check *);
 
+/* check_loss.c */
+void	 check_compare(struct check *old, struct check *plan);
+
 /* check_mend.c */
+void	 check_mend_heights(struct check *);
 void	 check_mend_inodes(struct check *);
 /* Removes one pointer of an inode, and reports the loss. */
 void	 check_cut(struct check *, const struct dinode *,

@@ -144,6 +144,26 @@ check_put_dinode(struct check *c, const struct dinode *di)
 	check_write(c, di->num.addr, &b);
 }
 
+void
+check_set_height(struct check *c, uint64_t addr, unsigned height)
+{
+	struct block b;
+
+	check_read(c, addr, &b);
+	od_put16(b.b + offsetof(struct gfs2_dinode, di_height),
+	    (uint16_t)height);
+	check_write(c, addr, &b);
+}
+
+uint64_t
+check_stored(const struct check *c, const struct dinode *di)
+{
+	uint64_t blocks =
+	    MIN(di->blocks, dev_size(c->vol.dev) >> c->vol.bshift);
+
+	return MIN(di->size, blocks << c->vol.bshift);
+}
+
 uint64_t
 check_scan(struct check *c, uint64_t from, uint64_t n,
     bool (*fn)(struct check *, uint64_t, const uint8_t *, void *), void *arg)

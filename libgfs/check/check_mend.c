@@ -136,6 +136,65 @@ check_cut(struct check *c, const struct dinode *di, const struct walk_ref *ref,
 	}
 }
 
+static void
+stop_walk(struct walk *w, const struct walk_damage *d)
+{
+	w->error = ECANCELED;
+}
+
+/* Do the tree, the size and the count of blocks agree with this height? */
+static bool
+confirms_height(struct check *c, uint64_t addr, struct block *b,
+    unsigned height)
+{
+	static const struct walk_ops ops = { .damage = stop_walk };
+	struct walk w = { &c->vol, &ops, .arg = c };
+	uint64_t room = (c->vol.bsize - OD_DINODE_SIZE) / 8, need;
+	int error;
+
+	od_put16(b->b + offsetof(struct gfs2_dinode, di_height),
+	    (uint16_t)height);
+	error = walk_inode(&w, addr, b->b);
+	walk_free(&w);
+	if (error == ECANCELED || !check_ok(c, error) || w.di.nlink == 0)
+		return false;
+	need = (w.di.size + c->vol.bsize - 1) >> c->vol.bshift;
+	for (unsigned h = 1; h < height && room < need; h++)
+		room *= (c->vol.bsize - OD_META_SIZE) / 8;
+	return room >= need;
+}
+
+/*
+ * With a wrong height, all of a file's blocks look lost.  A sound tree is never
+ * made lower: then the count is the more likely damage.
+ */
+void
+check_mend_heights(struct check *c)
+{
+	struct addrs hurt = check_keys(c, &c->hurt);
+	unsigned was, height;
+	struct block b;
+
+	for (size_t i = 0; i < hurt.n && !c->bitmaps_right; i++) {
+		check_read(c, hurt.v[i], &b);
+		was = od_get16(b.b + offsetof(struct gfs2_dinode, di_height));
+		height = (check_hurt(c, hurt.v[i]) &
+			     (HURT_TREE | 1 << WALK_BAD_DINODE)) != 0 ?
+		    0 :
+		    was;
+		while (height <= c->vol.max_height &&
+		    !confirms_height(c, hurt.v[i], &b, height))
+			height++;
+		if (height == was || height > c->vol.max_height)
+			continue;
+		check_found(c, hurt.v[i],
+		    "its height is %u, but its size and its blocks confirm %u; correct it",
+		    was, height);
+		check_set_height(c, hurt.v[i], height);
+	}
+	free(hurt.v);
+}
+
 struct mender {
 	struct check *c;
 	bool told; /* of the directory's damage */
@@ -149,6 +208,14 @@ mend_damage(struct walk *w, const struct walk_damage *d)
 	if (d->class == WALK_BAD_ATTRIBUTE ||
 	    (d->class == WALK_BAD_POINTER && !S_ISDIR(w->di.mode))) {
 		check_cut(m->c, &w->di, d->ref, d->what);
+	} else if (d->class == WALK_BAD_BLOCK_COUNT &&
+	    w->blocks < w->di.blocks && m->c->run->leaked > 0) {
+		check_found(m->c, w->di.num.addr,
+		    "it counts %" PRIu64
+		    " blocks, but its pointers lead only to %" PRIu64
+		    "; free the others",
+		    w->di.blocks, w->blocks);
+		m->c->run->res->losses++;
 	} else if (d->class == WALK_BAD_BLOCK_COUNT ||
 	    d->class == WALK_BAD_LINK_COUNT) {
 		check_found(m->c, w->di.num.addr, "%s; correct it", d->what);

@@ -172,8 +172,8 @@ compare(struct check *c, const struct walk_ops *ops,
 	map_free(&n.taken);
 }
 
-static bool
-is_system_file(const struct check *c, uint64_t addr)
+bool
+check_is_system(const struct check *c, uint64_t addr)
 {
 	for (size_t i = 0; i < c->sys.n; i++)
 		if (c->sys.v[i].num.addr == addr && c->sys.v[i].damage == NULL)
@@ -213,8 +213,8 @@ match_entry(struct walk *w, uint64_t in, const struct dent *d)
 	if (!c->tally[walk_group_of(&c->vol, addr)].chosen)
 		return;
 	node = node_of(n, addr);
-	if (node != NULL && node->system && is_system_file(c, addr) &&
-	    !is_system_file(c, dir)) {
+	if (node != NULL && node->system && check_is_system(c, addr) &&
+	    !check_is_system(c, dir)) {
 		remove_entry(c, dir, in, d->off, "it leads to a system file");
 		return;
 	}

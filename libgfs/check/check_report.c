@@ -43,8 +43,25 @@ escape(const struct dent *d)
 	return strndup(out, (size_t)(p - out));
 }
 
+char *
+check_path(struct check *c, const char *dir, const struct dent *d)
+{
+	char *name = escape(d), *path = name;
+	size_t len = dir != NULL ? strlen(dir) : 0;
+
+	/* A path that is too long loses its start. */
+	if (name != NULL && dir != NULL) {
+		if (asprintf(&path, "%s%s/%s", len > PATH_MAX ? "..." : "",
+			dir + (len - MIN(len, (size_t)PATH_MAX)), name) == -1)
+			path = NULL;
+		free(name);
+	}
+	(void)check_ok(c, path == NULL ? ENOMEM : 0);
+	return path;
+}
+
 static void PRINTF_LIKE(4, 0) add(struct check *c, uint64_t inode,
-    const struct dent *d, const char *fmt, va_list ap)
+    const char *name, const char *fmt, va_list ap)
 {
 	struct check_run *run = c->run;
 	struct finding f = { .inode = inode };
@@ -59,8 +76,8 @@ static void PRINTF_LIKE(4, 0) add(struct check *c, uint64_t inode,
 	}
 	(void)vsnprintf(text, sizeof(text), fmt, ap);
 	f.text = strdup(text);
-	f.name = d != NULL ? escape(d) : NULL;
-	if (f.text != NULL && (d == NULL || f.name != NULL))
+	f.name = name != NULL ? strdup(name) : NULL;
+	if (f.text != NULL && (name == NULL || f.name != NULL))
 		PUSH(c, run->findings, f);
 	if (run->findings.n == n) {
 		free(f.text);
@@ -84,11 +101,27 @@ void
 check_found_entry(struct check *c, uint64_t dir, const struct dent *d,
     const char *fmt, ...)
 {
+	char *name = check_path(c, NULL, d);
 	va_list ap;
 
 	c->run->res->findings++;
 	va_start(ap, fmt);
-	add(c, dir, d, fmt, ap);
+	add(c, dir, name, fmt, ap);
+	va_end(ap);
+	free(name);
+}
+
+void
+check_lose(struct check *c, uint64_t inode, const char *path, uint64_t bytes,
+    const char *fmt, ...)
+{
+	struct check_result *res = c->run->res;
+	va_list ap;
+
+	res->losses++;
+	res->lost_bytes += MIN(bytes, dev_size(c->vol.dev) - res->lost_bytes);
+	va_start(ap, fmt);
+	add(c, inode, path, fmt, ap);
 	va_end(ap);
 }
 
@@ -187,7 +220,7 @@ void
 check_report(struct check *c)
 {
 	const struct check_run *run = c->run;
-	char path[PATH_MAX], line[PATH_MAX + ESCAPED_MAX + TEXT_MAX + 8];
+	char path[PATH_MAX], line[2 * PATH_MAX + ESCAPED_MAX + TEXT_MAX + 16];
 	struct paths p = { .c = c };
 	const char *where;
 

@@ -229,6 +229,9 @@ sum_dinode(struct walk *w, uint64_t addr, const uint8_t *p, unsigned state)
 	hurt = w->damaged;
 	if (hurt == 1 << WALK_BAD_DINODE) {
 		t->odd_blocks = true;
+		/* Only its height may be wrong. */
+		if (meta_check(p, GFS2_METATYPE_DI) == OD_OK)
+			*check_slot(c, &c->hurt, addr) = hurt;
 		return;
 	}
 	if (di->goal_meta > last->data0 + last->data)

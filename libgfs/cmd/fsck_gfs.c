@@ -46,7 +46,8 @@ enum {
 struct fsck {
 	struct guard_opts guard;
 	struct check_opts check;
-	int mode; /* 'n', 'p', 'y', or 0 to ask */
+	int mode;	 /* 'n', 'p', 'y', or 0 to ask */
+	bool unattended; /* mode is 'n' for lack of a terminal */
 	bool force, quiet, bar, lose, undo, no_undo;
 	struct dev *old; /* the state before an interrupted repair, or NULL */
 	const char *undo_file;
@@ -259,6 +260,10 @@ tell_losses(const struct fsck *f, const struct check_result *res)
 		(void)say(f, FSCK_DAMAGED,
 		    "the repair loses %" PRIu64 " of %" PRIu64 " inodes",
 		    res->lost_inodes, res->lost_inodes + res->inodes);
+	if (res->lost_bytes > 0)
+		(void)say(f, FSCK_DAMAGED,
+		    "the repair loses up to %" PRIu64 " bytes of files",
+		    res->lost_bytes);
 	if (res->lost_journal)
 		(void)say(f, FSCK_DAMAGED,
 		    "the repair loses a journal, and with it the last "
@@ -274,13 +279,21 @@ decide(struct fsck *f, const struct check_result *res)
 	if (res->skipped)
 		return say(f, FSCK_CLEAN,
 		    "all journals are clean; -f checks anyway");
+	if (f->unattended && f->check.quota && res->findings == 0 &&
+	    f->old == NULL)
+		return say(f, FSCK_FAILED,
+		    "nothing was written, since there is no terminal to ask; "
+		    "add -y to store the new count");
 	if (res->findings == 0 && f->old == NULL &&
 	    ((res->replayed == 0 && !res->recounted) || f->mode == 'n' ||
 		(f->mode == 'p' && !res->recounted)))
 		return say(f, FSCK_CLEAN,
 		    "no damage; %" PRIu64 " inodes, %" PRIu64 " of %" PRIu64
-		    " blocks in use",
-		    res->inodes, res->blocks - res->free_blocks, res->blocks);
+		    " blocks in use%s",
+		    res->inodes, res->blocks - res->free_blocks, res->blocks,
+		    res->replayed > 0 || res->recounted ?
+			"; nothing was written" :
+			"");
 	tell_losses(f, res);
 	if (!res->sound)
 		return say(f, FSCK_DAMAGED,
@@ -290,9 +303,11 @@ decide(struct fsck *f, const struct check_result *res)
 	if (f->mode == 'n' || (res->drastic && !f->lose) ||
 	    (f->mode == 'p' && loses))
 		return say(f, FSCK_DAMAGED,
-		    "damaged; nothing was changed; fsck.gfs -y%s "
+		    "damaged; nothing was changed; fsck.gfs -y%s%s%s "
 		    "makes the repairs above",
-		    res->drastic ? " --lose" : "");
+		    res->drastic ? " --lose" : "",
+		    f->check.quota ? " --quota" : "",
+		    f->check.salvage ? " --salvage" : "");
 	if (f->mode == 0 && !agreed())
 		return say(f,
 		    res->findings > 0 ? FSCK_CANCELED | FSCK_DAMAGED :
@@ -417,6 +432,9 @@ run(struct tool *tool, void *arg)
 			    "mounts are blocked: a tool is running or was "
 			    "interrupted; if no node runs one, run "
 			    "fsck.gfs -y");
+		if (f->check.quota)
+			return say(f, FSCK_FAILED,
+			    "nothing was counted, since -p skips a shared volume; use -y");
 		return say(f, FSCK_CLEAN, "shared volume, not checked with -p");
 	}
 	if (guard_open(tool, &f->guard, &f->g, f->why, sizeof(f->why)) != 0)
@@ -552,7 +570,8 @@ main(int argc, char **argv)
 	    (f.no_undo && (f.undo || f.undo_file != NULL)) ||
 	    (f.undo && f.mode == 'p'))
 		usage();
-	if (f.mode == 0 && !f.undo && !isatty(STDIN_FILENO))
+	f.unattended = f.mode == 0 && !f.undo && !isatty(STDIN_FILENO);
+	if (f.unattended)
 		f.mode = 'n';
 	if (f.bar || (!f.quiet && f.mode != 'p' && isatty(STDERR_FILENO)))
 		f.check.progress = show_progress;

@@ -11,8 +11,9 @@
  * - The report also names a file that has lost pointers to a zeroed range.
  * - fsck.gfs -p would have stopped at each of these losses.
  *
- * The log counts among the blocks of the files that its replay changes.  At most
- * 5 % of the repairs may be refused.
+ * The log counts among the blocks of the files that its replay changes, and the
+ * report of a lost journal names those files.  At most 5 % of the repairs may
+ * be refused.
  *
  * REPAIR_SEEDS=FIRST-LAST replaces the seeds.  REPAIR_IMAGE=FILE saves the
  * damaged volume, and prints each report.
@@ -114,8 +115,9 @@ damage_sector(uint64_t off, const uint8_t *now, bool zeroed)
 	trial.log_hit |= map_find(&aged.journal, off / bsize) != NULL;
 	if (owner != NULL)
 		*map_add(&trial.hit, *owner) |= zeroed ? 1 : 2;
+	/* A replay may restore the pointers, but not the data. */
 	if (owner != NULL && zeroed && pointers != NULL &&
-	    map_find(&aged.logged, *owner) == NULL)
+	    (aged.traits & 1 << AGED_CRASHED) == 0)
 		(void)map_add(&trial.cut, *owner);
 }
 
@@ -220,6 +222,14 @@ is_below_damage(const struct aged_file *f)
 	return false;
 }
 
+static bool
+needs_replay(const struct aged_file *f)
+{
+	return map_find(&aged.logged, f->ino) != NULL ||
+	    (f != &aged.files[AGED_ROOT] &&
+		needs_replay(&aged.files[f->parent]));
+}
+
 /* By any of its paths, or by its number. */
 static bool
 is_reported(const struct aged_file *f)
@@ -253,6 +263,8 @@ judge_file(const struct aged_file *f)
 	if (f->placed || (f->whole && is_below_damage(f)) ||
 	    (is_hit(f) && !cut))
 		return UNNOTICED;
+	if (res->lost_journal && needs_replay(f))
+		return ADMITTED;
 	if (is_reported(f) && stops)
 		return cut ? REPAIRED : ADMITTED;
 	fprintf(trial.out, "HARM: %s (inode %" PRIu64 ") is %s%s\n", f->path,

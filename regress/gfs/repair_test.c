@@ -185,6 +185,7 @@ owners(void)
 	    "make bytes 2048 to 3071 a hole");
 	wreck_hit(FILE_(BIG));
 	WRECK_DINODE(FILE_(BIG), di_height, 3);
+	WRECK_DINODE(FILE_(BIG), di_blocks, 3); /* or it confirms the height */
 	wreck_set(indirect, OD_META_SIZE, 8, indirect);
 	repairs("the inode uses the block twice");
 	/* A file's data may look like metadata, as in an image of a volume. */

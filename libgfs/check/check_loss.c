@@ -1,0 +1,288 @@
+/* SPDX-License-Identifier: ISC */
+/* Copyright (c) 2026 The clusterd authors */
+
+/*
+ * Compares a plan with the volume before the repair (check.8).  That state has
+ * its journals replayed, and no resource groups: a wrong layout must not hide a
+ * file.  An inode reads as before unless the plan has changed one of its blocks,
+ * and can only be lost through a name in a changed directory.  So one sweep
+ * finds all inodes that need a comparison.
+ */
+
+#include "check_int.h"
+
+/* Data blocks of a file. */
+struct run {
+	uint64_t lblk, blkno, len;
+};
+
+struct runs {
+	struct check *c;
+	VEC(struct run) list;
+};
+
+/* A directory that the plan loses; its path begins at comparison.top. */
+struct gone {
+	uint64_t addr;
+	char *path;
+};
+
+struct comparison {
+	struct check *old, *plan;
+	struct map changed; /* the plan's inodes with a changed block */
+	struct map names;   /* hashes of the plan's entries in top */
+	struct map seen;    /* lost inodes */
+	uint64_t top;	    /* the plan's directory that is being compared */
+	VEC(struct gone) gone;
+	const char *path;   /* of the directory that is being walked, or NULL */
+	bool names_missing; /* a directory has fewer entries than it counted */
+};
+
+/* The plan also writes blocks with their old contents, as the replay does. */
+static bool
+same_contents(const struct comparison *m, uint64_t was, uint64_t is)
+{
+	struct block a, b;
+
+	check_read(m->old, was, &a);
+	check_read(m->plan, is, &b);
+	return memcmp(a.b, b.b, m->plan->vol.bsize) == 0;
+}
+
+/* Counts the blocks of a range that the plan has changed. */
+static uint64_t
+count_changed(const struct comparison *m, uint64_t blkno, uint64_t len)
+{
+	const struct walk_volume *v = &m->plan->vol;
+	uint64_t off = blkno << v->bshift, n = 0, at;
+	size_t size;
+
+	while (dev_next_change(v->dev, &off, &size, v->bsize) &&
+	    (at = off >> v->bshift) < blkno + len) {
+		n += !same_contents(m, at, at);
+		off = (at + 1) << v->bshift;
+	}
+	return n;
+}
+
+static void
+note_changed_blocks(struct walk *w, struct walk_ref *ref)
+{
+	struct comparison *m = sweep_arg(w);
+
+	if (map_find(&m->changed, w->di.num.addr) == NULL &&
+	    count_changed(m, ref->blkno, ref->len) > 0)
+		(void)check_slot(m->plan, &m->changed, w->di.num.addr);
+}
+
+static void
+note_changed_inode(struct walk *w, uint64_t addr, const uint8_t *p,
+    unsigned state)
+{
+	struct comparison *m = sweep_arg(w);
+
+	if (check_is_system(m->plan, addr))
+		return;
+	if (count_changed(m, addr, 1) > 0)
+		(void)check_slot(m->plan, &m->changed, addr);
+	else
+		(void)check_ok(m->plan, walk_inode(w, addr, p));
+}
+
+static void
+add_run(struct walk *w, struct walk_ref *ref)
+{
+	struct runs *r = w->arg;
+	uint64_t end = (w->di.size + w->vol->bsize - 1) >> w->vol->bshift;
+
+	if (ref->kind == WALK_DATA && ref->lblk < end)
+		PUSH(r->c, r->list,
+		    (struct run){ ref->lblk, ref->blkno,
+			MIN(ref->len, end - ref->lblk) });
+}
+
+/* Counts the blocks of the old runs that read the same in the plan. */
+static uint64_t
+count_kept(const struct comparison *m, const struct runs *old,
+    const struct runs *plan)
+{
+	uint64_t kept = 0, from, to, was, is;
+
+	for (size_t i = 0, k = 0; i < old->list.n && k < plan->list.n;) {
+		const struct run *a = &old->list.v[i], *b = &plan->list.v[k];
+
+		from = MAX(a->lblk, b->lblk);
+		to = MIN(a->lblk + a->len, b->lblk + b->len);
+		was = a->blkno + (from - a->lblk);
+		is = b->blkno + (from - b->lblk);
+		if (from < to && was == is)
+			kept += to - from - count_changed(m, is, to - from);
+		for (; from < to && was != is; from++)
+			kept += same_contents(m, was++, is++);
+		i += a->lblk + a->len == to;
+		k += b->lblk + b->len == to;
+	}
+	return kept;
+}
+
+/*
+ * Damage may have taken pointers before the plan did; the old count of blocks
+ * still includes their blocks.
+ */
+static void
+compare_file(struct comparison *m, const struct dinode *was,
+    const struct dinode *is)
+{
+	static const struct walk_ops ops = { .blocks = add_run };
+	struct runs old = { .c = m->old }, plan = { .c = m->plan };
+	uint64_t addr = is->num.addr, mapped = 0, kept, found, lost;
+	unsigned shift = m->plan->vol.bshift;
+
+	if (was->height != is->height)
+		check_set_height(m->old, addr, is->height);
+	found = check_walk(m->old, addr, &ops, &old).blocks;
+	(void)check_walk(m->plan, addr, &ops, &plan);
+	for (size_t i = 0; i < old.list.n; i++)
+		mapped += old.list.v[i].len;
+	kept = count_kept(m, &old, &plan);
+	lost = mapped - kept + (was->blocks - MIN(was->blocks, found));
+	lost = MIN(MIN(lost, (was->size >> shift) + 1) << shift,
+	    was->size - MIN(was->size, kept << shift));
+	if (lost > 0 && is->height > 0)
+		check_lose(m->plan, addr, NULL, lost,
+		    "the repair loses up to %" PRIu64 " of its %" PRIu64
+		    " bytes",
+		    lost, was->size);
+	if (is->nlink < was->nlink && m->names_missing)
+		check_lose(m->plan, addr, NULL, 0,
+		    "the repair loses %u of its %u names",
+		    was->nlink - is->nlink, was->nlink);
+	free(old.list.v);
+	free(plan.list.v);
+}
+
+static uint64_t
+hash_entry(const struct dent *d)
+{
+	return map_mix(map_mix(d->h.num.addr) ^ d->h.hash) | 1;
+}
+
+static void
+note_name(struct walk *w, uint64_t in, const struct dent *d)
+{
+	struct comparison *m = w->arg;
+
+	(void)check_slot(m->plan, &m->names, hash_entry(d));
+}
+
+static bool
+survives(struct check *plan, const struct inum *num)
+{
+	struct dinode di;
+
+	return check_dinode(plan, num->addr, &di) &&
+	    di.num.formal == num->formal &&
+	    check_state(plan, num->addr) == GFS2_BLKST_DINODE;
+}
+
+/* Returns true if the entries of a directory are lost with it. */
+static bool
+lose_name(struct comparison *m, const char *path, const struct dinode *di)
+{
+	bool first;
+
+	if (survives(m->plan, &di->num)) {
+		check_lose(m->plan, m->top, path, 0,
+		    "the repair loses this name, but keeps inode %" PRIu64,
+		    di->num.addr);
+		return false;
+	}
+	first = (*check_slot(m->plan, &m->seen, di->num.addr))++ == 0;
+	(void)check_slot(m->plan, &m->plan->run->unnamed, di->num.addr);
+	check_lose(m->plan, m->top, path, first ? check_stored(m->plan, di) : 0,
+	    "the repair loses this %s of %" PRIu64 " bytes",
+	    S_ISDIR(di->mode) ? "directory" : "file", di->size);
+	return first && S_ISDIR(di->mode);
+}
+
+/* A name that led to no sound inode is a finding already. */
+static void
+compare_entry(struct walk *w, uint64_t in, const struct dent *d)
+{
+	struct comparison *m = w->arg;
+	size_t n = m->gone.n;
+	struct dinode di;
+	char *path;
+
+	if ((m->path == NULL && map_find(&m->names, hash_entry(d)) != NULL) ||
+	    !check_dinode(m->old, d->h.num.addr, &di) ||
+	    di.num.formal != d->h.num.formal || di.nlink == 0 ||
+	    (path = check_path(m->plan, m->path, d)) == NULL)
+		return;
+	if (lose_name(m, path, &di))
+		PUSH(m->plan, m->gone, (struct gone){ di.num.addr, path });
+	if (m->gone.n == n)
+		free(path);
+}
+
+static void
+compare_directory(struct comparison *m, uint64_t was, uint64_t is)
+{
+	static const struct walk_ops note = { .entry = note_name };
+	static const struct walk_ops compare = { .entry = compare_entry };
+	struct gone g = { .addr = was };
+	struct walk w;
+
+	m->top = is;
+	(void)check_walk(m->plan, is, &note, m);
+	for (;; g = m->gone.v[--m->gone.n]) {
+		m->path = g.path;
+		w = check_walk(m->old, g.addr, &compare, m);
+		m->names_missing |=
+		    (w.damaged & HURT_TREE) != 0 && w.entries < w.di.entries;
+		free(g.path);
+		if (m->gone.n == 0)
+			break;
+	}
+	map_free(&m->names);
+}
+
+static void
+compare_inodes(struct comparison *m, const struct addrs *inodes, bool dirs)
+{
+	struct dinode was, is;
+
+	for (size_t i = 0; i < inodes->n; i++) {
+		if (!check_dinode(m->plan, inodes->v[i], &is) ||
+		    S_ISDIR(is.mode) != dirs ||
+		    !check_dinode(m->old, inodes->v[i], &was) ||
+		    was.num.formal != is.num.formal || was.nlink == 0)
+			continue;
+		if (dirs)
+			compare_directory(m, inodes->v[i], inodes->v[i]);
+		else
+			compare_file(m, &was, &is);
+	}
+}
+
+void
+check_compare(struct check *old, struct check *plan)
+{
+	static const struct sweep_ops ops = { NULL, note_changed_inode,
+		.walk = { .blocks = note_changed_blocks } };
+	struct comparison m = { .old = old, .plan = plan };
+	struct addrs changed;
+	struct dinode root;
+
+	check_sweep(plan, &ops, &m);
+	changed = check_keys(plan, &m.changed);
+	if (check_dinode(old, old->sb.root.addr, &root) && S_ISDIR(root.mode) &&
+	    !survives(plan, &root.num))
+		compare_directory(&m, root.num.addr, plan->sb.root.addr);
+	compare_inodes(&m, &changed, true);
+	compare_inodes(&m, &changed, false);
+	free(changed.v);
+	free(m.gone.v);
+	map_free(&m.changed);
+	map_free(&m.seen);
+}
