@@ -26,6 +26,9 @@
  * check.8  A plan that repairs damage is compared with the volume as its sound
  *          journals leave it.  Each name and byte that was reachable there and
  *          is not in the plan is a loss, whichever repair has caused it.
+ * check.9  A bitmap that lacks blocks in use may be stale, and so may the names.
+ *          check.4 also covers the free dinodes of its group: those that are
+ *          newer than the header, or all if statfs misses inodes.
  */
 
 #include "check_int.h"

@@ -142,6 +142,7 @@ correct_bitmap(struct check *c, uint32_t index, bool leaves)
 			run = 0;
 		}
 	}
+	t->stale |= unmarked > 0 && !c->bitmaps_right;
 	c->run->bad_dinodes += destroyed;
 	c->run->leaked += c->bitmaps_right ? 0 : leaked;
 	if (c->bitmaps_right || t->lost)
@@ -212,22 +213,27 @@ check_salvage(struct check *c)
 	struct walk w;
 	uint64_t addr;
 
+	check_search_stale(c);
 	for (size_t i = 0; i < c->unlisted.n; i++) {
 		addr = c->unlisted.v[i];
-		s = (struct salvage){ .c = c };
-		if (check_state(c, addr) != GFS2_BLKST_FREE)
+		if (check_state(c, addr) >= GFS2_BLKST_UNLINKED)
 			continue;
+		s = (struct salvage){ c, false,
+			check_state(c, addr) != GFS2_BLKST_FREE };
 		w = check_walk(c, addr, &ops, &s);
-		if (s.conflict || w.di.nlink == 0 ||
-		    (w.di.flags & GFS2_DIF_SYSTEM) != 0)
+		if (w.di.nlink == 0 || (w.di.flags & GFS2_DIF_SYSTEM) != 0)
 			continue;
-		if (!c->run->opts->salvage) {
-			c->run->res->salvageable++;
+		if (s.conflict || !c->run->opts->salvage) {
+			c->run->res->salvageable += !s.conflict;
 			c->run->unlisted_bytes += check_stored(c, &w.di);
 			check_lose(c, 0, NULL, 0,
 			    "(inode %" PRIu64 "): it has neither a name nor a "
-			    "bitmap; the repair loses its %" PRIu64 " bytes",
-			    addr, w.di.size);
+			    "bitmap%s; the repair loses its %" PRIu64 " bytes",
+			    addr,
+			    s.conflict ?
+				", and another inode has some of its blocks" :
+				"",
+			    w.di.size);
 			continue;
 		}
 		s.take = true;

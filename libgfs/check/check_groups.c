@@ -91,7 +91,7 @@ check_mend_group(struct check *c, uint32_t index)
 	    "resource group at block %" PRIu64 ": %s; rebuild it "
 	    "from the files",
 	    g->ri.addr, g->damage);
-	c->tally[index].mended = true;
+	c->tally[index].mended = c->tally[index].stale = true;
 	c->tally[index].lost = g->lost_to > 0;
 	(void)check_scan(c, g->ri.data0 + g->lost_from,
 	    (g->bad_header ? g->ri.data : g->lost_to) - g->lost_from,
@@ -99,6 +99,59 @@ check_mend_group(struct check *c, uint32_t index)
 	g->hdr.igeneration = MAX(g->hdr.igeneration, 1u);
 	c->dirty = true;
 	check_flush(c);
+}
+
+struct stale {
+	uint64_t generation; /* the group's next one, by its header */
+	int64_t made;	     /* the time of mkfs */
+	bool missing;	     /* statfs counts more inodes than the bitmaps */
+};
+
+static bool
+note_forgotten(struct check *c, uint64_t blkno, const uint8_t *p, void *arg)
+{
+	const struct stale *s = arg;
+	struct dinode di;
+
+	if (dinode_decode(&di, p, c->vol.bsize, blkno, c->vol.max_height) !=
+		OD_OK ||
+	    di.ctime < s->made)
+		return false;
+	if (di.num.formal >= c->group.hdr.igeneration &&
+	    di.num.formal < INT64_MAX) {
+		c->group.hdr.igeneration = di.num.formal + 1;
+		c->dirty = true;
+	}
+	if (di.nlink > 0 && (s->missing || di.num.formal >= s->generation) &&
+	    check_state(c, blkno) < GFS2_BLKST_UNLINKED)
+		PUSH(c, c->unlisted, blkno);
+	return false;
+}
+
+void
+check_search_stale(struct check *c)
+{
+	const struct walk_group *g;
+	struct stale s = { 0 };
+	struct dinode di;
+	int64_t listed = 0;
+
+	check_flush(c);
+	for (uint32_t i = 0; i < c->vol.ngroups; i++)
+		listed += c->tally[i].dinodes;
+	s.missing = c->run->expected > listed;
+	for (uint32_t i = 0; i < c->vol.ngroups; i++) {
+		if (!c->tally[i].stale || c->tally[i].lost ||
+		    (g = check_group(c, i)) == NULL)
+			continue;
+		c->tally[i].stale = false;
+		/* No mount writes this file. */
+		if (check_dinode(c, c->sys.v[SYS_INUM].num.addr, &di))
+			s.made = di.mtime;
+		s.generation = g->hdr.igeneration;
+		(void)check_scan(c, g->ri.data0, g->ri.data, note_forgotten,
+		    &s);
+	}
 }
 
 unsigned
@@ -137,7 +190,7 @@ check_adopt(struct check *c, uint64_t addr)
 		check_found(c, addr,
 		    "the bitmap does not list its dinode; correct the bitmap");
 	check_set_state(c, addr, GFS2_BLKST_DINODE);
-	c->adopted = true;
+	c->adopted = c->tally[walk_group_of(&c->vol, addr)].stale = true;
 	if (S_ISDIR(di.mode))
 		PUSH(c, c->dirs, (struct dirinfo){ .addr = addr });
 }

@@ -49,6 +49,7 @@ struct tally {
 	bool		 damaged;	/* its header or bitmap */
 	bool		 mended;	/* it was damaged in an earlier sweep */
 	bool		 lost;		/* a part of its bitmap was */
+	bool		 stale;		/* its bitmap lacked blocks in use */
 	bool		 odd_blocks, odd_names;	/* it needs an exact map */
 	bool		 chosen;	/* for the current exact map */
 	bool		 shared;	/* it has blocks with two owners */
@@ -251,6 +252,8 @@ struct walk_group *check_group(struct check *, uint32_t);
 /* Writes the group that check_group() has loaded, if it has changed. */
 void	 check_flush(struct check *);
 void	 check_mend_group(struct check *, uint32_t);
+/* check.9: adds to check.unlisted. */
+void	 check_search_stale(struct check *);
 unsigned check_state(struct check *, uint64_t blkno);
 void	 check_set_state(struct check *, uint64_t blkno, unsigned state);
 /* check.3: the name of this dinode outranks the bitmap. */

@@ -264,7 +264,9 @@ check_pass1(struct check *c)
 
 	check_flush(c);
 	for (t = c->tally; t < end; t++)
-		*t = (struct tally){ .mended = t->mended, .lost = t->lost };
+		*t = (struct tally){ .mended = t->mended,
+			.lost = t->lost,
+			.stale = t->stale };
 	c->dirs.n = 0;
 	map_free(&c->hurt);
 	map_free(&c->usage);
