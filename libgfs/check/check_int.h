@@ -118,6 +118,7 @@ struct check {
 	struct check_run *run;
 	int		 error;		/* ERESTART: begin with a new overlay */
 	bool		 sb_changed;
+	bool		 interrupted;	/* a tool has left its mark */
 	bool		 anchored;	/* by check_anchor() */
 	struct walk_volume vol;
 	struct builder	 builder;
@@ -161,7 +162,8 @@ struct check {
 enum journal_state {
 	JOURNAL_CONTIGUOUS = 1,
 	JOURNAL_SCATTERED,
-	JOURNAL_UNSOUND
+	JOURNAL_DISORDERED,	/* replayed, but the kernel may take another head */
+	JOURNAL_UNSOUND		/* plus its enum journal_fault */
 };
 
 /* check_io.c */

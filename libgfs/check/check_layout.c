@@ -107,7 +107,7 @@ check_superblock(struct check *c)
 	if ((od == OD_OK || od == OD_ADDR) &&
 	    strncmp(sb->lockproto, "fsck_", PREFIX) == 0) {
 		memcpy(sb->lockproto, "lock_", PREFIX);
-		c->sb_changed = true;
+		c->sb_changed = c->interrupted = true;
 		check_found(c, 0,
 		    "superblock: an interrupted tool has blocked "
 		    "all mounts; allow them");

@@ -360,12 +360,12 @@ touch_next(struct check *c, const struct journal_map *m, uint64_t lblk)
 	check_write(c, e->blkno + lblk, &b);
 }
 
-static enum journal_state
+static unsigned
 replay(struct check *c, struct sysfile *s, unsigned jid)
 {
 	struct journal_map m = { .c = c };
 	struct journal_file f = { c->vol.env, c->vol.dev, c->vol.bshift, jid,
-		.inode = s->num.addr };
+		.inode = s->num.addr, .interrupted = c->interrupted };
 	bool dirty;
 	int error = EUCLEAN;
 
@@ -387,7 +387,8 @@ replay(struct check *c, struct sysfile *s, unsigned jid)
 		touch_next(c, &m, (uint64_t)f.head.blkno + 1 + dirty);
 	}
 	free(m.extents.v);
-	return error != 0   ? JOURNAL_UNSOUND :
+	return error != 0   ? JOURNAL_UNSOUND + (unsigned)f.fault :
+	    f.disordered    ? JOURNAL_DISORDERED :
 	    m.extents.n > 1 ? JOURNAL_SCATTERED :
 			      JOURNAL_CONTIGUOUS;
 }
@@ -406,12 +407,35 @@ check_unsound(struct check *c, struct sysfile *s, const char *damage)
 	c->run->res->losses += s->role == SYS_QUOTA;
 }
 
+static void
+report_journal(struct check *c, struct sysfile *s, uint64_t state)
+{
+	static const char *const faults[] = {
+		[JOURNAL_FAULT_DAMAGED] = "it cannot be replayed",
+		[JOURNAL_FAULT_RIVALS] =
+		    "it has two heads, one by number and one by time",
+		[JOURNAL_FAULT_STALE] = "the volume is newer than its log, "
+					"so the end of the log is lost",
+		[JOURNAL_FAULT_SUSPECT] =
+		    "files have changed after its last "
+		    "header, so the end of the log is lost (if instead a clock "
+		    "was wrong, mount the volume to replay the log)",
+	};
+
+	if (state >= JOURNAL_UNSOUND) {
+		check_unsound(c, s, faults[state - JOURNAL_UNSOUND]);
+		return;
+	}
+	s->damage = "its headers are out of order";
+	check_found(c, 0, "%s: %s; make it anew", s->name, s->damage);
+}
+
 /* A replay may change the directories, and add a journal. */
 void
 check_journals(struct check *c)
 {
 	struct sysfile *s;
-	enum journal_state state;
+	uint64_t state;
 	unsigned before;
 
 	do {
@@ -432,9 +456,9 @@ check_journals(struct check *c)
 		if (s->num.addr == 0)
 			check_unsound(c, s, "it is missing or destroyed");
 		else if (s->role == SYS_JOURNAL &&
-		    *check_slot(c, &c->journals, s->num.addr) ==
-			JOURNAL_UNSOUND)
-			check_unsound(c, s, "it cannot be replayed");
+		    (state = *check_slot(c, &c->journals, s->num.addr)) >=
+			JOURNAL_DISORDERED)
+			report_journal(c, s, state);
 		else if (!s->named && s->role == SYS_MASTER)
 			check_found(c, 0,
 			    "superblock: it does not lead to the master "

@@ -311,7 +311,6 @@ journal_file_read(struct journal_file *f, bool replay)
 	struct gfs *fs = calloc(1, sizeof(*fs));
 	struct ginode inode = { .addr = f->inode };
 	struct journal j = { .ip = &inode, .jid = f->jid };
-	bool replayed;
 	int error = fs == NULL ? ENOMEM : take_extents(f, &j);
 
 	f->why[0] = '\0';
@@ -322,11 +321,7 @@ journal_file_read(struct journal_file *f, bool replay)
 		fs->bsize = 1U << f->bshift;
 		fs->logfn = keep_first_line;
 		fs->logarg = f;
-		error = recovery_head(fs, &j, &f->head);
-	}
-	if (error == 0 && replay) {
-		jindex_keep_head(&j, &f->head);
-		error = recovery_replay_open(fs, &j, f->jid, &replayed);
+		error = recovery_read_file(fs, &j, f, replay);
 	}
 	free(j.ext);
 	free(fs);

@@ -8,6 +8,14 @@
 
 #include "libgfs/common/fs.h"
 
+/* The reason for EUCLEAN. */
+enum journal_fault {
+	JOURNAL_FAULT_DAMAGED,
+	JOURNAL_FAULT_RIVALS,	/* R7 of recovery.c */
+	JOURNAL_FAULT_STALE,	/* stale.2 */
+	JOURNAL_FAULT_SUSPECT	/* stale.5 */
+};
+
 struct journal_file {
 	struct env		*env;
 	struct dev		*dev;		/* an overlay, for a replay */
@@ -15,7 +23,10 @@ struct journal_file {
 	uint64_t		 inode;		/* for messages */
 	const struct extent	*extents;	/* the whole file, in order */
 	size_t			 nextents;
+	bool			 interrupted;	/* a repair was; stale.4 */
 	/* Results. */
+	enum journal_fault	 fault;
+	bool			 disordered;	/* R7 of recovery.c */
 	struct log_header	 head;		/* before any replay */
 	char			 why[256];	/* on failure; may be empty */
 };
@@ -26,5 +37,9 @@ struct journal_file {
  * unsound; nothing was written then.  Other errors are not damage.
  */
 int	 journal_file_read(struct journal_file *, bool replay);
+/* The part of that in recovery.c. */
+struct journal;
+int	 recovery_read_file(struct gfs *, const struct journal *,
+	    struct journal_file *, bool replay);
 
 #endif /* GFS_JOURNAL_FILE_H */

@@ -20,10 +20,16 @@
  *	    memory is bounded by the size of the journal;
  *	R5  a mount whose replay could not write or flush goes no further: the
  *	    write may land when another node has replayed the journal and gone
- *	    on, and the flush may have lost what this mount itself had written.
+ *	    on, and the flush may have lost what this mount itself had written;
+ *	R6  every writer numbers its headers consecutively, so a gap in the
+ *	    active log means that the disk shows older contents there;
+ *	R7  the numbers in a sound journal rise up to the head, fall once, and
+ *	    stay below the first one.  In any other journal the highest number
+ *	    is the head only if no header has a later time;
+ *	R8  a log that is older than the volume is not replayed (stale.c).
  *
  * Transitions: find head -> (clean: done) -> scan tail..head -> resolve
- *	-> write home -> flush -> clean header
+ *	-> compare with home -> write home -> flush -> clean header
  */
 
 #include <errno.h>
@@ -32,7 +38,17 @@
 #include "recovery_int.h"
 
 enum {
-	CHUNK_BYTES = 1024 * 1024
+	CHUNK_BYTES = 1024 * 1024,
+	BEHIND_BYTES = 64 * 1024 /* the least that a search reads past a fall */
+};
+
+/* The headers that a search has seen. */
+struct search {
+	struct log_header head; /* with the highest number */
+	uint64_t first, last;	/* numbers */
+	uint64_t latest;	/* time */
+	bool found, fallen;
+	bool disordered; /* R7 */
 };
 
 /*
@@ -60,27 +76,50 @@ read_blocks(struct gfs *fs, const struct journal *j, uint32_t first, uint32_t n,
 	return env_io_wait(fs->env, &batch);
 }
 
+static uint64_t
+header_time(const struct log_header *h)
+{
+	return h->sec * 1000000000 + h->nsec;
+}
+
+static void
+note_header(struct search *s, const struct log_header *h)
+{
+	if (!s->found)
+		s->first = h->seq;
+	if (s->fallen && (h->seq < s->last || h->seq > s->first))
+		s->disordered = true;
+	s->fallen |= h->seq < s->last;
+	if (h->seq >= s->head.seq)
+		s->head = *h;
+	s->last = h->seq;
+	s->latest = MAX(s->latest, header_time(h));
+	s->found = true;
+}
+
 /*
  * The head is the header with the highest sequence number.  Sequence numbers
- * grow along the log, so the first smaller one marks the wrap.  A journal may
- * be full of headers, so the long checksum is left out unless full is set.
+ * grow along the log, so the first smaller one marks the wrap, unless it is a
+ * stale sector.  The quick search ends soon after that header, and leaves out
+ * the long checksum; the full search reads the whole journal.
  */
 static int
 search_head(struct gfs *fs, const struct journal *j, uint32_t from, bool full,
-    struct log_header *out, bool *found)
+    struct search *s)
 {
 	uint32_t n = jindex_blocks(j), chunk = CHUNK_BYTES >> fs->bshift;
-	uint32_t seen, first, i, got;
+	uint32_t seen, first, i, got, behind = 0;
 	struct log_header h;
 	uint8_t *buf, *p;
 	enum od_error e;
 	int error = 0;
 
-	*found = false;
+	memset(s, 0, sizeof(*s));
 	buf = dev_alloc(CHUNK_BYTES);
 	if (buf == NULL)
 		return ENOMEM;
-	for (seen = 0; seen < n; seen += got) {
+	for (seen = 0; seen < n && (full || behind < BEHIND_BYTES);
+	     seen += got) {
 		first = (from + seen) % n;
 		got = MIN(chunk, n - MAX(first, seen));
 		error = read_blocks(fs, j, first, got, buf);
@@ -90,15 +129,11 @@ search_head(struct gfs *fs, const struct journal *j, uint32_t from, bool full,
 			p = buf + ((size_t)i << fs->bshift);
 			e = full ? lh_decode(&h, p, fs->bsize, first + i) :
 				   lh_peek(&h, p, first + i);
-			if (e != OD_OK)
-				continue;
-			if (*found && h.seq < out->seq)
-				goto done;
-			*out = h;
-			*found = true;
+			if (e == OD_OK)
+				note_header(s, &h);
+			behind += s->fallen ? fs->bsize : 0;
 		}
 	}
-done:
 	dev_free(buf);
 	return error;
 }
@@ -123,25 +158,45 @@ recovery_head(struct gfs *fs, const struct journal *j, struct log_header *out)
 	return recovery_head_from(fs, j, 0, out);
 }
 
-int
-recovery_head_from(struct gfs *fs, const struct journal *j, uint32_t from,
-    struct log_header *out)
+/* With sure set, a dirty head comes from the full search. */
+static int
+find_head(struct gfs *fs, const struct journal *j, uint32_t from, bool sure,
+    struct search *s)
 {
-	bool found;
 	int error;
 
-	error = search_head(fs, j, from, false, out, &found);
+	error = search_head(fs, j, from, false, s);
 	if (error != 0)
 		return error;
-	if (found && confirmed(fs, j, out))
+	if (s->found && !s->disordered &&
+	    (!sure || (s->head.flags & GFS2_LOG_HEAD_UNMOUNT) != 0) &&
+	    confirmed(fs, j, &s->head))
 		return 0;
 	/* A torn header, most likely the last one: look at all of them. */
-	error = search_head(fs, j, from, true, out, &found);
-	if (error == 0 && !found) {
+	error = search_head(fs, j, from, true, s);
+	if (error == 0 && !s->found) {
 		gfs_log(fs, "journal at inode %llu holds no valid log header",
 		    (unsigned long long)jindex_inode(j));
 		return EUCLEAN;
 	}
+	if (error == 0 && s->disordered && s->latest > header_time(&s->head)) {
+		gfs_log(fs,
+		    "journal at inode %llu has two heads, one by number and one "
+		    "by time; unmount the volume on all nodes and run fsck.gfs",
+		    (unsigned long long)jindex_inode(j));
+		return EUCLEAN;
+	}
+	return error;
+}
+
+int
+recovery_head_from(struct gfs *fs, const struct journal *j, uint32_t from,
+    struct log_header *out)
+{
+	struct search s;
+	int error = find_head(fs, j, from, false, &s);
+
+	*out = s.head;
 	return error;
 }
 
@@ -303,9 +358,15 @@ clean_header(struct gfs *fs, const struct journal *j, unsigned jid,
 
 static int
 replay_dirty(struct gfs *fs, const struct journal *j, unsigned jid,
-    const struct log_header *head)
+    const struct search *s, struct journal_file *file)
 {
-	struct replay r = { .fs = fs, .j = j, .jid = jid };
+	const struct log_header *head = &s->head;
+	struct replay r = { .fs = fs,
+		.j = j,
+		.jid = jid,
+		.seq = head->seq,
+		.file = file,
+		.latest = s->latest };
 	int error;
 
 	if (!dev_permitted(fs->dev)) {
@@ -328,8 +389,10 @@ replay_dirty(struct gfs *fs, const struct journal *j, unsigned jid,
 	error = r.win == NULL ? ENOMEM : replay_scan(&r);
 	if (error == 0) {
 		replay_resolve(&r);
-		error = write_home(&r);
+		error = stale_check(&r);
 	}
+	if (error == 0)
+		error = write_home(&r);
 	/* R3: stable before anything says that it is. */
 	if (error == 0)
 		error = replay_flush(fs);
@@ -344,33 +407,26 @@ replay_dirty(struct gfs *fs, const struct journal *j, unsigned jid,
 	return error;
 }
 
-int
-recovery_replay_open(struct gfs *fs, struct journal *j, unsigned jid,
-    bool *replayed)
+static int
+replay_found(struct gfs *fs, const struct journal *j, unsigned jid,
+    const struct search *s, struct journal_file *file, bool *replayed)
 {
-	struct log_header head;
 	int error;
 
-	*replayed = false;
-	if (!jindex_take_head(j, &head)) {
-		error = recovery_head(fs, j, &head);
-		if (error != 0)
-			return error;
-	}
 	/*
 	 * The head of a mount that died frozen counts as in use (mmp.9).  If this
 	 * mount is frozen too, it comes back after the thaw (freeze.8).
 	 */
-	if ((head.flags & (LHF_UNMOUNT | LHF_FREEZE)) ==
+	if ((s->head.flags & (LHF_UNMOUNT | LHF_FREEZE)) ==
 		(LHF_UNMOUNT | LHF_FREEZE) &&
 	    gate_try(fs)) {
-		error = clean_header(fs, j, jid, &head);
+		error = clean_header(fs, j, jid, &s->head);
 		gate_leave(fs);
 		return error;
 	}
-	if (head.flags & GFS2_LOG_HEAD_UNMOUNT)
+	if (s->head.flags & GFS2_LOG_HEAD_UNMOUNT)
 		return 0;
-	error = replay_dirty(fs, j, jid, &head);
+	error = replay_dirty(fs, j, jid, s, file);
 	if (error != 0) {
 		gfs_log(fs, "journal %u: not replayed: %s", jid,
 		    strerror(error));
@@ -378,6 +434,37 @@ recovery_replay_open(struct gfs *fs, struct journal *j, unsigned jid,
 	}
 	*replayed = true;
 	return 0;
+}
+
+int
+recovery_replay_open(struct gfs *fs, struct journal *j, unsigned jid,
+    bool *replayed)
+{
+	struct search s = { .found = false };
+	int error = 0;
+
+	*replayed = false;
+	if (!jindex_take_head(j, &s.head))
+		error = recovery_head(fs, j, &s.head);
+	return error != 0 ? error :
+			    replay_found(fs, j, jid, &s, NULL, replayed);
+}
+
+int
+recovery_read_file(struct gfs *fs, const struct journal *j,
+    struct journal_file *f, bool replay)
+{
+	struct search s;
+	bool replayed;
+	int error = find_head(fs, j, 0, true, &s);
+
+	f->head = s.head;
+	f->disordered = s.disordered;
+	f->fault = error != 0 && s.disordered ? JOURNAL_FAULT_RIVALS :
+						JOURNAL_FAULT_DAMAGED;
+	if (error != 0 || !replay)
+		return error;
+	return replay_found(fs, j, f->jid, &s, f, &replayed);
 }
 
 int

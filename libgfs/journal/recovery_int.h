@@ -10,6 +10,13 @@
 #define GFS_RECOVERY_INT_H
 
 #include "cache_int.h"
+#include "journal_file.h"
+
+/* Of two versions with the same type and id, the later one counts more. */
+struct version {
+	uint32_t		 type;		/* GFS2_METATYPE_*; 0: unknown */
+	uint64_t		 id, count;
+};
 
 /* One image in the active log. pos counts blocks from the tail. */
 struct item {
@@ -18,6 +25,7 @@ struct item {
 	bool			 jdata;
 	bool			 escaped;
 	bool			 skip;
+	struct version		 version;
 };
 
 /* What the log says last about one block. */
@@ -36,6 +44,9 @@ struct replay {
 	unsigned		 jid;
 	uint32_t		 tail;		/* journal block of position 0 */
 	uint32_t		 len;		/* the head's position */
+	uint64_t		 seq;		/* the head's number */
+	struct journal_file	*file;		/* NULL: a mount replays */
+	uint64_t		 latest;	/* time of any header, in ns */
 	struct words		 blocks;
 	struct item		*items;		/* in log order */
 	uint32_t		 nitems, cap;
@@ -52,5 +63,11 @@ int	 replay_block(struct replay *, uint32_t pos, const uint8_t **);
 int	 replay_scan(struct replay *);		/* fills items and blocks */
 void	 replay_resolve(struct replay *);	/* sets skip, R2 */
 void	 replay_free(struct replay *);
+
+/* stale.c */
+struct version stale_version(const struct gfs *, const uint8_t *block,
+	    uint64_t blkno);
+/* After replay_resolve().  EUCLEAN: the log must not be replayed. */
+int	 stale_check(struct replay *);
 
 #endif /* GFS_RECOVERY_INT_H */

@@ -115,6 +115,7 @@ scan_images(struct replay *r, uint32_t pos, const struct log_desc *d)
 		if (od_get32(p) != GFS2_MAGIC)
 			return corrupt(r, first[i].pos,
 			    "the image of a metadata block has no magic number");
+		first[i].version = stale_version(fs, p, first[i].blkno);
 	}
 	return 0;
 }
@@ -161,6 +162,7 @@ replay_scan(struct replay *r)
 	struct log_desc d;
 	const uint8_t *p;
 	uint32_t pos = 0, n = jindex_blocks(r->j);
+	uint64_t next = 0; /* the number of the next header; 0: any */
 	enum od_error e;
 	int error;
 
@@ -172,6 +174,9 @@ replay_scan(struct replay *r)
 			e = lh_decode(&h, p, fs->bsize, (r->tail + pos) % n);
 			if (e != OD_OK)
 				return corrupt(r, pos, "damaged log header");
+			if (next != 0 && h.seq != next)
+				break;
+			next = h.seq + 1;
 			pos++;
 			continue;
 		}
@@ -189,6 +194,9 @@ replay_scan(struct replay *r)
 			return error;
 		pos += d.length;
 	}
+	/* R6 */
+	if (pos < r->len || (next != 0 && next != r->seq))
+		return corrupt(r, pos, "the log header is out of sequence");
 	return 0;
 }
 

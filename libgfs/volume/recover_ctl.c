@@ -520,7 +520,9 @@ replay_failed(struct recover *r, unsigned jid, int error)
 	r->said |= bit(jid);
 	gfs_log(r->fs, "journal %u: cannot be replayed here: %s%s", jid,
 	    strerror(error),
-	    error != EROFS ?
+	    error == EUCLEAN ?
+		"; programs wait: unmount the volume on all nodes and run fsck.gfs" :
+		error != EROFS ?
 		"" :
 		"; programs wait until a node that has the volume mounted "
 		"read-write replays it: if there is none, mount it on another node");

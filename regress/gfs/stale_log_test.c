@@ -1,0 +1,477 @@
+/* SPDX-License-Identifier: ISC */
+/* Copyright (c) 2026 The clusterd authors */
+
+/*
+ * Proves that a log which is older than its volume is not replayed, and that a
+ * sound log is replayed whatever lies behind its head or in its home blocks
+ * (stale.c; R6 and R7 of recovery.c).
+ */
+
+#include <linux/fs.h>
+
+#include <errno.h>
+#include <stdio.h>
+#include <unistd.h>
+
+#include "libgfs/common/fs.h"
+#include "regress/rig/gfs/wreck.h"
+#include "regress/rig/sh.h"
+
+#define OK(call) ATF_REQUIRE_EQ(0, (call))
+#define CRASHED	 "crashed.img"
+#define DAMAGED	 "damaged.img"
+#define HOUR_US	 3600000000u
+
+enum {
+	BSIZE = 4096,
+	JOURNAL = (8 << 20) / BSIZE,
+	FILES = 20,
+	SIZE = 9000
+};
+
+static struct gfs *fs;
+static uint64_t journal; /* its first block */
+static uint32_t middle;	 /* the head at some time during a mount */
+static unsigned hours;	 /* of the clock at the next mount */
+
+static struct log_header
+header_at(uint32_t at)
+{
+	struct log_header h;
+	uint8_t b[BSIZE];
+
+	wreck_read(journal + at % JOURNAL, b);
+	if (lh_decode(&h, b, BSIZE, at % JOURNAL) != OD_OK)
+		h.seq = 0;
+	return h;
+}
+
+static struct log_header
+newest_header(void)
+{
+	struct log_header head = { 0 };
+
+	for (uint32_t at = 0; at < JOURNAL; at++)
+		if (header_at(at).seq > head.seq)
+			head = header_at(at);
+	return head;
+}
+
+static void
+put_header(const struct log_header *h)
+{
+	uint8_t b[BSIZE];
+
+	lh_encode(h, b, BSIZE, 0);
+	wreck_write(journal + h->blkno, b);
+}
+
+/* Zeroes the journal behind one header, through another. */
+static void
+cut_log(uint32_t kept, uint32_t last)
+{
+	while (kept != last) {
+		kept = (kept + 1) % JOURNAL;
+		wreck_destroy(WRECK_ZERO, journal + kept, 1, 0);
+	}
+}
+
+static void
+make_volume(void)
+{
+	wreck.alone = true;
+	wreck_make(BSIZE, 64, 7);
+	journal = wreck_block(wreck_system("jindex", "journal0"), WALK_DATA, 0);
+}
+
+/* The simulated clock starts anew with each run. */
+static void
+mount_later(void)
+{
+	env_sleep(vol_env(), ++hours * (uint64_t)HOUR_US);
+	fs = vol_mount(WRECK_IMG);
+}
+
+static struct ginode *
+open_file(const char *stem, unsigned n)
+{
+	struct ginode *root = gfs_root(fs), *ip;
+	char name[32];
+
+	(void)snprintf(name, sizeof(name), "%s%u", stem, n);
+	if (gfs_lookup(root, name, &ip) != 0)
+		OK(gfs_create(root, name, S_IFREG | 0600, 0, 0, NULL, NULL,
+		    true, &ip));
+	gfs_iput(root);
+	return ip;
+}
+
+/* Appends to each file, with one commit for each. */
+static void
+append_files(const char *stem)
+{
+	static const uint8_t data[SIZE] = { 1 };
+	struct ginode *ip;
+	size_t put;
+
+	env_sleep(vol_env(), 1000);
+	for (unsigned i = 0; i < FILES; i++) {
+		ip = open_file(stem, i);
+		OK(gfs_write(ip, data, SIZE, 0, true, &put));
+		OK(gfs_fsync(ip, false));
+		gfs_iput(ip);
+	}
+}
+
+struct expected {
+	const char *stem;
+	uint64_t size;
+};
+
+static void
+compare_files(void *arg)
+{
+	const struct expected *e = arg;
+	struct ginode *ip;
+	struct stat st;
+
+	mount_later();
+	for (unsigned i = 0; i < FILES; i++) {
+		ip = open_file(e->stem, i);
+		OK(gfs_getattr(ip, &st));
+		ATF_REQUIRE_EQ_MSG(e->size, (uint64_t)st.st_size,
+		    "%s%u has %jd bytes", e->stem, i, (intmax_t)st.st_size);
+		gfs_iput(ip);
+	}
+	vol_unmount(fs);
+}
+
+static void
+expect_files(const char *stem, unsigned appends)
+{
+	vol_run(compare_files,
+	    &(struct expected){ stem, (uint64_t)appends * SIZE });
+}
+
+static void
+refuse_mount(void *arg)
+{
+	char why[256];
+
+	ATF_REQUIRE_EQ(EUCLEAN,
+	    vol_try_mount(WRECK_IMG, &fs, why, sizeof(why)));
+	ATF_REQUIRE_MSG(strstr(why, "fsck.gfs") != NULL, "%s", why);
+}
+
+/* The files "a", and then the files that arg names; the volume ends clean. */
+static void
+work_twice(void *arg)
+{
+	mount_later();
+	append_files("a");
+	middle = newest_header().blkno;
+	append_files(arg);
+	vol_unmount(fs);
+}
+
+static void
+expect_lost_journal(const char *text)
+{
+	wreck_repair();
+	ATF_REQUIRE(wreck.res.replayed == 0 && wreck.res.drastic);
+	wreck_expect(text);
+	wreck_judge();
+}
+
+ATF_TC_WITHOUT_HEAD(lost_creations);
+ATF_TC_BODY(lost_creations, tc)
+{
+	make_volume();
+	vol_run(work_twice, (char[]){ "b" });
+	cut_log(middle, newest_header().blkno);
+	vol_copy(WRECK_IMG, DAMAGED);
+	vol_run(refuse_mount, NULL);
+	sh("cmp %s %s", WRECK_IMG, DAMAGED);
+	expect_lost_journal("journal0: the volume is newer than its log");
+	expect_files("a", 1);
+	expect_files("b", 1);
+}
+
+/* The end of the log shows its earlier contents, as after a crash. */
+ATF_TC_WITHOUT_HEAD(reverted_end);
+ATF_TC_BODY(reverted_end, tc)
+{
+	uint32_t last;
+
+	make_volume();
+	vol_run(work_twice, (char[]){ "b" });
+	last = newest_header().blkno;
+	ATF_REQUIRE(middle < last);
+	sh("dd if=%s of=%s bs=%d skip=%ju seek=%ju count=%u conv=notrunc",
+	    WRECK_BASE, WRECK_IMG, BSIZE, (uintmax_t)journal + middle + 1,
+	    (uintmax_t)journal + middle + 1, last - middle);
+	vol_run(refuse_mount, NULL);
+	expect_lost_journal("journal0: the volume is newer than its log");
+	expect_files("b", 1);
+}
+
+/* stale.5 */
+ATF_TC_WITHOUT_HEAD(lost_appends);
+ATF_TC_BODY(lost_appends, tc)
+{
+	make_volume();
+	vol_run(work_twice, (char[]){ "a" });
+	cut_log(middle, newest_header().blkno);
+	expect_lost_journal("mount the volume to replay the log");
+	expect_files("a", 2);
+}
+
+static void
+work_and_crash(void *arg)
+{
+	mount_later();
+	append_files(arg);
+	vol_copy(WRECK_IMG, CRASHED);
+	vol_unmount(fs);
+}
+
+static void
+crash_after(const char *stem)
+{
+	vol_run(work_and_crash, (void *)(uintptr_t)stem);
+	wreck_reset(CRASHED);
+}
+
+/* Both the checker and a mount replay WRECK_IMG. */
+static void
+expect_replay(const char *stem, unsigned appends)
+{
+	vol_copy(WRECK_IMG, DAMAGED);
+	expect_files(stem, appends);
+	wreck_reset(DAMAGED);
+	wreck_repair();
+	ATF_REQUIRE(wreck.res.replayed == 1 && wreck.res.findings == 0);
+	expect_files(stem, appends);
+}
+
+/* Laps the journal with data: zeroes, and future headers for every position. */
+static void
+log_images(void *arg)
+{
+	struct rgrp_hdr h;
+	uint8_t b[BSIZE];
+	struct ginode *ip;
+	size_t put;
+
+	mount_later();
+	ip = open_file("logged", 0);
+	OK(gfs_setflags(ip, FS_JOURNAL_DATA_FL));
+	for (uint32_t i = 0; i < 2 * JOURNAL; i++) {
+		memset(b, 0, sizeof(b));
+		if (i % 4 == 0) {
+			lh_encode(&(struct log_header){ .seq = 1ull << 40,
+				      .blkno = (middle + i % 128) % JOURNAL },
+			    b, BSIZE, 0);
+		} else if (i % 4 == 1) {
+			wreck_read(wreck_group(ip->addr)->addr, b);
+			ATF_REQUIRE_EQ(OD_OK, rgrp_decode(&h, b));
+			h.igeneration += 1000 - i % 999;
+			rgrp_encode(&h, b);
+		}
+		OK(gfs_write(ip, b, BSIZE, (uint64_t)(i % 128) * BSIZE, false,
+		    &put));
+		if (i % 128 < 127)
+			continue;
+		OK(gfs_fsync(ip, false));
+		middle = newest_header().blkno;
+	}
+	gfs_iput(ip);
+	append_files("a");
+	vol_copy(WRECK_IMG, CRASHED);
+	vol_unmount(fs);
+}
+
+ATF_TC_WITHOUT_HEAD(journaled_images);
+ATF_TC_BODY(journaled_images, tc)
+{
+	uint32_t head;
+
+	make_volume();
+	vol_run(log_images, NULL);
+	wreck_reset(CRASHED);
+	expect_replay("a", 1);
+
+	/* A torn commit of zeroes: its descriptor and its header are missing. */
+	wreck_reset(CRASHED);
+	head = newest_header().blkno;
+	cut_log(head, (head + 100) % JOURNAL);
+	expect_replay("a", 1);
+}
+
+static void
+work_once(void *arg)
+{
+	mount_later();
+	append_files("a");
+	vol_unmount(fs);
+}
+
+static void
+find_first_file(void *arg)
+{
+	struct ginode *ip;
+
+	fs = vol_mount(WRECK_IMG);
+	ip = open_file("a", 0);
+	*(uint64_t *)arg = ip->addr;
+	gfs_iput(ip);
+	vol_unmount(fs);
+}
+
+/* stale.3: another node's clock was ahead, and zeroes lie behind the head. */
+ATF_TC_WITHOUT_HEAD(wrong_clock);
+ATF_TC_BODY(wrong_clock, tc)
+{
+	uint64_t inode;
+	uint32_t head;
+
+	make_volume();
+	vol_run(work_once, NULL);
+	vol_run(find_first_file, &inode);
+	WRECK_DINODE(inode, di_ctime, 4000000000u);
+	crash_after("a");
+	head = newest_header().blkno;
+	cut_log(head, (head + 1) % JOURNAL);
+	expect_replay("a", 2);
+}
+
+/* stale.4 */
+ATF_TC_WITHOUT_HEAD(foreign_group);
+ATF_TC_BODY(foreign_group, tc)
+{
+	struct rgrp_hdr h;
+	uint8_t b[BSIZE];
+
+	make_volume();
+	crash_after("a");
+	for (unsigned g = 0; g < wreck.ngroups; g++) {
+		wreck_read(wreck.groups[g].addr, b);
+		ATF_REQUIRE_EQ(OD_OK, rgrp_decode(&h, b));
+		h.igeneration += 1000;
+		rgrp_encode(&h, b);
+		wreck_write(wreck.groups[g].addr, b);
+	}
+	wreck_repair();
+	ATF_REQUIRE(wreck.res.replayed == 1 && !wreck.res.drastic);
+	expect_files("a", 1);
+
+	/* A counter without a checksum proves nothing, even to a mount. */
+	wreck_reset(CRASHED);
+	for (unsigned g = 0; g < wreck.ngroups; g++)
+		wreck_set(wreck.groups[g].addr,
+		    offsetof(struct gfs2_rgrp, rg_igeneration), 1, 1);
+	expect_files("a", 1);
+}
+
+/* stale.4: a repair has written a later group and root, but not the files. */
+ATF_TC_WITHOUT_HEAD(interrupted_repair);
+ATF_TC_BODY(interrupted_repair, tc)
+{
+	uint64_t addr;
+	struct rgrp_hdr h;
+	uint8_t b[BSIZE];
+
+	make_volume();
+	crash_after("a");
+	addr = wreck_group(wreck.sb.root.addr)->addr;
+	wreck_read(addr, b);
+	ATF_REQUIRE_EQ(OD_OK, rgrp_decode(&h, b));
+	h.igeneration += 1000;
+	rgrp_encode(&h, b);
+	wreck_write(addr, b);
+	WRECK_DINODE(wreck.sb.root.addr, di_ctime, 4000000000u);
+	ATF_REQUIRE(wreck_check() == 0 && wreck.res.replayed == 0);
+	wreck_set(OD_SB_OFFSET / BSIZE, offsetof(struct gfs2_sb, sb_lockproto),
+	    4, od_get32("fsck"));
+	wreck_repair();
+	ATF_REQUIRE(wreck.res.replayed == 1 && !wreck.res.drastic);
+	expect_files("a", 1);
+}
+
+/* Gives a block of the journal the header that an earlier lap left there. */
+static void
+revert_block(uint32_t at)
+{
+	put_header(&(struct log_header){ .seq = 1,
+	    .flags = GFS2_LOG_HEAD_UNMOUNT,
+	    .blkno = at % JOURNAL });
+}
+
+/* R7: a stale sector before the active log does not end the search. */
+ATF_TC_WITHOUT_HEAD(stale_sector);
+ATF_TC_BODY(stale_sector, tc)
+{
+	uint32_t start;
+
+	make_volume();
+	start = newest_header().blkno;
+	vol_run(work_once, NULL);
+	crash_after("b");
+	ATF_REQUIRE(start < newest_header().blkno);
+	revert_block(start + 1);
+	vol_copy(WRECK_IMG, DAMAGED);
+	expect_files("b", 1);
+	wreck_reset(DAMAGED);
+	wreck_repair();
+	ATF_REQUIRE(wreck.res.replayed == 1 && !wreck.res.drastic);
+	wreck_expect("journal0: its headers are out of order");
+	expect_files("b", 1);
+}
+
+/* R6: older headers have replaced the first commit of the active log. */
+ATF_TC_WITHOUT_HEAD(missing_commit);
+ATF_TC_BODY(missing_commit, tc)
+{
+	uint32_t at;
+
+	make_volume();
+	crash_after("a");
+	at = newest_header().tail;
+	while (header_at(at).seq == 0)
+		revert_block(at++);
+	vol_run(refuse_mount, NULL);
+	expect_lost_journal("journal0: it cannot be replayed");
+}
+
+/* R7: a header of an earlier volume has a higher number. */
+ATF_TC_WITHOUT_HEAD(rival_heads);
+ATF_TC_BODY(rival_heads, tc)
+{
+	struct log_header h;
+
+	make_volume();
+	crash_after("a");
+	h = newest_header();
+	h.blkno = (h.blkno + 10) % JOURNAL;
+	h.seq += 5;
+	h.sec -= 1000;
+	h.flags = GFS2_LOG_HEAD_UNMOUNT;
+	put_header(&h);
+	vol_run(refuse_mount, NULL);
+	expect_lost_journal("journal0: it has two heads");
+}
+
+ATF_TP_ADD_TCS(tp)
+{
+	ATF_TP_ADD_TC(tp, lost_creations);
+	ATF_TP_ADD_TC(tp, reverted_end);
+	ATF_TP_ADD_TC(tp, lost_appends);
+	ATF_TP_ADD_TC(tp, journaled_images);
+	ATF_TP_ADD_TC(tp, wrong_clock);
+	ATF_TP_ADD_TC(tp, foreign_group);
+	ATF_TP_ADD_TC(tp, interrupted_repair);
+	ATF_TP_ADD_TC(tp, stale_sector);
+	ATF_TP_ADD_TC(tp, missing_commit);
+	ATF_TP_ADD_TC(tp, rival_heads);
+	return atf_no_error();
+}
