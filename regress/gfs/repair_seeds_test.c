@@ -9,6 +9,7 @@
  * - A file whose own blocks were spared is whole, or the report names it.
  * - It has its path, unless a directory above it was damaged.
  * - The report also names a file that has lost pointers to a zeroed range.
+ * - It names a damaged file that a mount could still read, if that is lost.
  * - fsck.gfs -p would have stopped at each of these losses.
  *
  * The log counts among the blocks of the files that its replay changes, and the
@@ -57,6 +58,7 @@ static struct trial {
 	struct map hit;	     /* inodes with a damaged block */
 	struct map cut;	     /* inodes with zeroed pointers */
 	bool log_hit, refused;
+	bool readable[AGED_FILES]; /* at its path, before the repair */
 	struct check_result res;
 	FILE *out; /* the damage, the report and the harm */
 	char *text;
@@ -260,13 +262,14 @@ judge_file(const struct aged_file *f)
 	bool cut = map_find(&trial.cut, f->ino) != NULL && *how == 1 &&
 	    !is_below_damage(f);
 
-	if (f->placed || (f->whole && is_below_damage(f)) ||
-	    (is_hit(f) && !cut))
+	if (f->placed ||
+	    (!trial.readable[f - aged.files] &&
+		((f->whole && is_below_damage(f)) || (is_hit(f) && !cut))))
 		return UNNOTICED;
 	if (res->lost_journal && needs_replay(f))
 		return ADMITTED;
 	if (is_reported(f) && stops)
-		return cut ? REPAIRED : ADMITTED;
+		return is_hit(f) ? REPAIRED : ADMITTED;
 	fprintf(trial.out, "HARM: %s (inode %" PRIu64 ") is %s%s\n", f->path,
 	    f->ino, f->whole ? "moved" : "lost or changed",
 	    stops ? "" : ", even with -p");
@@ -310,6 +313,9 @@ try_seed(unsigned seed)
 	if (image != NULL)
 		sh("cp --sparse=always /proc/%d/fd/%d %s", getpid(), aged.fd,
 		    image);
+	(void)aged_survey(&aged);
+	for (unsigned i = 0; i < aged.nfiles; i++)
+		trial.readable[i] = aged.files[i].placed;
 	vol_run(repair_volume, NULL);
 	verdict = judge_repair();
 	ATF_REQUIRE_EQ(0, fclose(trial.out));

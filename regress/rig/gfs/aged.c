@@ -7,6 +7,7 @@
 
 #include <linux/fs.h>
 
+#include <fcntl.h>
 #include <limits.h>
 #include <stdio.h>
 #include <unistd.h>
@@ -110,7 +111,6 @@ mount_disk(int fd, bool readonly)
 	if (gfs_mount(vol_env(), &m, &fs, why, sizeof(why)) == 0)
 		return fs;
 	ATF_REQUIRE_MSG(readonly, "mount: %s", why);
-	fprintf(stderr, "mount: %s\n", why);
 	return NULL;
 }
 
@@ -567,13 +567,19 @@ static void
 survey_volume(void *arg)
 {
 	struct survey *s = arg;
-	struct gfs *fs = mount_disk(s->a->fd, true);
+	struct gfs *fs;
+	char path[64];
+	int fd;
 
-	if (fs == NULL)
-		return;
-	s->mounted = true;
-	visit_volume(s->a, fs, false);
-	(void)gfs_unmount(fs);
+	/* Without the right to write, the mount replays in memory. */
+	(void)snprintf(path, sizeof(path), "/proc/self/fd/%d", s->a->fd);
+	ATF_REQUIRE((fd = open(path, O_RDONLY | O_CLOEXEC)) != -1);
+	if ((fs = mount_disk(fd, true)) != NULL) {
+		s->mounted = true;
+		visit_volume(s->a, fs, false);
+		(void)gfs_unmount(fs);
+	}
+	close(fd);
 }
 
 bool
