@@ -181,7 +181,8 @@ weigh(const struct check_run *run, struct check_result *res)
 
 	if (run->expected >= 0)
 		lost = MIN(lost,
-		    (uint64_t)MAX(run->expected - (int64_t)res->inodes, 0));
+		    (uint64_t)MAX(run->expected - (int64_t)res->inodes,
+			(int64_t)run->forgotten));
 	res->lost_inodes = MAX(lost, run->unnamed.used);
 	/* Only its blocks show the size of a destroyed inode. */
 	if (res->lost_inodes > 0)
@@ -202,7 +203,8 @@ plan(struct check *c, struct check_run *run, struct env *env, struct dev *dev)
 	dev_close(res->plan);
 	*res = (struct check_result){ 0 };
 	run->expected = -1;
-	run->bad_dinodes = run->leaked = run->unlisted_bytes = 0;
+	run->bad_dinodes = run->leaked = run->unlisted_bytes = run->forgotten =
+	    0;
 	check_clear(c);
 	c->run = run;
 	if (!check_ok(c, dev_overlay(dev, run->opts->memory, &res->plan)))

@@ -225,6 +225,7 @@ check_salvage(struct check *c)
 			continue;
 		if (s.conflict || !c->run->opts->salvage) {
 			c->run->res->salvageable += !s.conflict;
+			c->run->bad_dinodes += s.conflict;
 			c->run->unlisted_bytes += check_stored(c, &w.di);
 			check_lose(c, 0, NULL, 0,
 			    "(inode %" PRIu64 "): it has neither a name nor a "

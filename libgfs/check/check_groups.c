@@ -112,18 +112,21 @@ note_forgotten(struct check *c, uint64_t blkno, const uint8_t *p, void *arg)
 {
 	const struct stale *s = arg;
 	struct dinode di;
+	bool newer;
 
 	if (dinode_decode(&di, p, c->vol.bsize, blkno, c->vol.max_height) !=
-		OD_OK ||
-	    di.ctime < s->made)
+	    OD_OK)
 		return false;
 	if (di.num.formal >= c->group.hdr.igeneration &&
 	    di.num.formal < INT64_MAX) {
 		c->group.hdr.igeneration = di.num.formal + 1;
 		c->dirty = true;
 	}
-	if (di.nlink > 0 && (s->missing || di.num.formal >= s->generation) &&
-	    check_state(c, blkno) < GFS2_BLKST_UNLINKED)
+	if (di.nlink == 0 || check_state(c, blkno) >= GFS2_BLKST_UNLINKED)
+		return false;
+	newer = di.num.formal >= s->generation && di.ctime >= s->made;
+	c->run->forgotten += newer;
+	if (newer || s->missing)
 		PUSH(c, c->unlisted, blkno);
 	return false;
 }

@@ -110,6 +110,7 @@ struct check_run {
 	uint64_t	 bad_dinodes;
 	uint64_t	 leaked;	/* blocks in use without an owner */
 	uint64_t	 unlisted_bytes;	/* of check_result.salvageable */
+	uint64_t	 forgotten;	/* check.9: newer than their header */
 	int64_t		 expected;	/* inodes, by statfs; -1: unknown */
 };
 

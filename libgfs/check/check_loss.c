@@ -35,6 +35,7 @@ struct comparison {
 	uint64_t top;	    /* the plan's directory that is being compared */
 	VEC(struct gone) gone;
 	const char *path;   /* of the directory that is being walked, or NULL */
+	uint64_t sound;	    /* its sound entries, without the dots */
 	bool names_missing; /* a directory has fewer entries than it counted */
 };
 
@@ -214,6 +215,7 @@ compare_entry(struct walk *w, uint64_t in, const struct dent *d)
 	struct dinode di;
 	char *path;
 
+	m->sound++;
 	if ((m->path == NULL && map_find(&m->names, hash_entry(d)) != NULL) ||
 	    !check_dinode(m->old, d->h.num.addr, &di) ||
 	    di.num.formal != d->h.num.formal || di.nlink == 0 ||
@@ -237,9 +239,9 @@ compare_directory(struct comparison *m, uint64_t was, uint64_t is)
 	(void)check_walk(m->plan, is, &note, m);
 	for (;; g = m->gone.v[--m->gone.n]) {
 		m->path = g.path;
+		m->sound = 0;
 		w = check_walk(m->old, g.addr, &compare, m);
-		m->names_missing |=
-		    (w.damaged & HURT_TREE) != 0 && w.entries < w.di.entries;
+		m->names_missing |= m->sound + 2 < w.di.entries;
 		free(g.path);
 		if (m->gone.n == 0)
 			break;

@@ -15,6 +15,8 @@
 
 enum {
 	FINDINGS_MAX = 100000,
+	LINES_MAX =
+	    2 * FINDINGS_MAX, /* so that findings never hide all losses */
 	TEXT_MAX = 256,
 	ESCAPED_MAX = 4 * GFS2_FNAMESIZE + 1
 };
@@ -60,7 +62,7 @@ check_path(struct check *c, const char *dir, const struct dent *d)
 	return path;
 }
 
-static void PRINTF_LIKE(4, 0) add(struct check *c, uint64_t inode,
+static void PRINTF_LIKE(5, 0) add(struct check *c, size_t limit, uint64_t inode,
     const char *name, const char *fmt, va_list ap)
 {
 	struct check_run *run = c->run;
@@ -70,7 +72,7 @@ static void PRINTF_LIKE(4, 0) add(struct check *c, uint64_t inode,
 
 	if (c->error != 0)
 		return; /* it may rest on a failed read */
-	if (n == FINDINGS_MAX || run->opts->line == NULL) {
+	if (n >= limit || run->opts->line == NULL) {
 		run->unlisted++;
 		return;
 	}
@@ -93,7 +95,7 @@ check_found(struct check *c, uint64_t inode, const char *fmt, ...)
 
 	c->run->res->findings++;
 	va_start(ap, fmt);
-	add(c, inode, NULL, fmt, ap);
+	add(c, FINDINGS_MAX, inode, NULL, fmt, ap);
 	va_end(ap);
 }
 
@@ -106,7 +108,7 @@ check_found_entry(struct check *c, uint64_t dir, const struct dent *d,
 
 	c->run->res->findings++;
 	va_start(ap, fmt);
-	add(c, dir, name, fmt, ap);
+	add(c, FINDINGS_MAX, dir, name, fmt, ap);
 	va_end(ap);
 	free(name);
 }
@@ -121,7 +123,7 @@ check_lose(struct check *c, uint64_t inode, const char *path, uint64_t bytes,
 	res->losses++;
 	res->lost_bytes += MIN(bytes, dev_size(c->vol.dev) - res->lost_bytes);
 	va_start(ap, fmt);
-	add(c, inode, path, fmt, ap);
+	add(c, LINES_MAX, inode, path, fmt, ap);
 	va_end(ap);
 }
 
@@ -131,7 +133,7 @@ check_note(struct check *c, const char *fmt, ...)
 	va_list ap;
 
 	va_start(ap, fmt);
-	add(c, 0, NULL, fmt, ap);
+	add(c, FINDINGS_MAX, 0, NULL, fmt, ap);
 	va_end(ap);
 }
 

@@ -2,6 +2,7 @@
 $(call archive,regress/gfs/mount.a,$(MOUNT_GFS_SRCS))
 
 LDFLAGS_fault_test := -Xlinker --wrap=malloc -Xlinker --wrap=calloc -Xlinker --wrap=aligned_alloc
+LDFLAGS_repair_loss_test := -Xlinker --wrap=check_loops
 LDFLAGS_coherence_test := -Xlinker --wrap=cache_patch
 $(O)/regress/gfs/lockers_test.o: ALL_CPPFLAGS += $(FUSE_CFLAGS)
 

@@ -146,6 +146,40 @@ marked() {
 	printf fsck_ | dd of=image bs=1 seek=65632 conv=notrunc status=none
 }
 
+# A count that was asked for is stored, or the command fails.
+atf_test_case recount
+recount_body() {
+	truncate -s 40M image
+	atf_check "$O/sbin/mkfs.gfs" --socket no-daemon -q -p lock_nolock -J 8 image
+	cp image before
+	says 8 'nothing was written.*add -y' --quota
+	says 0 'nothing was written' -n --quota
+	unchanged
+	says 0 'quota file is written' -y --quota
+	atf_check -o ignore -e ignore "$O/sbin/mkfs.gfs" --socket no-daemon --alone -O -q \
+	    -t demo:data -j 1 -J 8 image
+	says 8 'nothing was counted' -p --quota
+}
+
+# One sector of a large file's pointers is zeroed.
+atf_test_case lost_bytes cleanup
+lost_bytes_head() { needs; }
+lost_bytes_body() {
+	start 40M
+	atf_check dd if=/dev/zero of=mnt/large bs=4096 count=200 status=none
+	inode=$(stat -c %i mnt/large)
+	stop
+	atf_check dd if=/dev/zero of=image bs=512 seek=$((inode * 8 + 1)) count=1 conv=notrunc \
+	    status=none
+	cp image before
+	says 4 '^/large: the repair loses up to 262144 of its 819200 bytes' -p -f --lose
+	says 4 'fsck.gfs -y --lose makes the repairs' -y
+	unchanged
+	says 1 'loses up to 262144 bytes of files' -y --lose
+	check_clean
+}
+lost_bytes_cleanup() { leave .; }
+
 atf_test_case marked_boot
 marked_boot_body() {
 	marked
@@ -173,6 +207,8 @@ marked_rootless_body() {
 atf_init_test_cases() {
 	atf_add_test_case repair
 	atf_add_test_case superblock
+	atf_add_test_case recount
+	atf_add_test_case lost_bytes
 	atf_add_test_case marked_boot
 	atf_add_test_case marked_undo
 	atf_add_test_case marked_rootless
