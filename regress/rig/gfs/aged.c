@@ -180,6 +180,8 @@ work(struct gfs *fs, unsigned steps)
 		dirs[i] = open_name(dirs[(i - 1) / 3], name, S_IFDIR | 0755);
 	}
 	for (unsigned how; steps > 0; steps--) {
+		/* The simulated clock moves only while all fibers wait. */
+		env_sleep(vol_env(), 1000);
 		dir = dirs[choose_name(name)];
 		to = dirs[choose_name(other)];
 		if ((how = rnd_below(&rnd, 20)) < 3) {
