@@ -19,6 +19,7 @@ struct check_opts {
 	size_t		 memory;	/* bytes of maps; 0: CHECK_MEMORY */
 	/* For a new superblock: NULL for none, "" for lock_nolock. */
 	const char	*table;
+	uint64_t	 group;		/* chain.5: a header's byte, or 0 */
 	bool		 salvage;	/* check.4 */
 	bool		 quota;		/* count the usage anew */
 	bool		 quick;		/* stop if all journals are clean */

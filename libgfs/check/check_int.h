@@ -144,6 +144,8 @@ struct check {
 	VEC(struct sysfile) sys;
 	struct map	 journals;	/* by inode: enum journal_state */
 	struct statfs_change statfs, settled;	/* with changes, and without */
+	bool		 remains;	/* lost bitmaps cover an earlier volume */
+	uint64_t	 ours_end;	/* of our system files and root there */
 	uint64_t	 old_root;	/* if it is destroyed */
 
 	/* Of the last sweep. */
@@ -240,12 +242,18 @@ void	 check_pass1(struct check *);
 uint64_t check_hurt(const struct check *, uint64_t addr);
 struct dirinfo *check_dir(const struct check *, uint64_t addr);
 
-/* check_layout.c */
+/* check_super.c */
 void	 check_superblock(struct check *);
+
+/* check_layout.c */
 /* Loads the rindex, and sets the groups. */
 void	 check_rindex(struct check *);
 /* Sets the groups from their headers and the rindex. */
 void	 check_survey(struct check *);
+/* The same, before the system files are known. */
+void	 check_survey_early(struct check *);
+/* After that and a sweep: does this rindex agree with the sound groups? */
+bool	 check_rindex_fits(struct check *, const struct dinode *);
 
 /* A file uses this block: fails if a guessed group has its header there. */
 void	 check_guess(struct check *, uint64_t blkno);

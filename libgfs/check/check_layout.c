@@ -2,147 +2,34 @@
 /* Copyright (c) 2026 The clusterd authors */
 
 /*
- * Finds the block size and the resource groups.  Three witnesses say where a
- * group is: its entry in the rindex, its own header, and rg_skip in the header
- * before.  A sound volume needs only the first; the survey uses all three.
+ * Finds the resource groups.  Three witnesses say where a group is: its entry in
+ * the rindex, its own header, and rg_skip in the header before.  A sound volume
+ * needs only the first; the survey uses all three.
+ *
+ * layout.1  A header may be of an earlier volume.  It overrules a possible entry
+ *           only if the names confirm it; check_chain.c judges those behind a gap.
+ * layout.2  Lost groups get the size of their neighbours.  A header that no
+ *           witness has placed goes only on zeroes or bitmaps that no named inode
+ *           owns.
+ * layout.3  A layout that leaves out a sound inode with a name is wrong.
  */
 
-#include "check_int.h"
-
-/* In bytes. */
-#define PADDING	   ((uint64_t)4 << 20) /* between groups; less than a group */
-#define GROUP_MAX  ((uint64_t)2 << 30)
-#define SEARCH_MAX (4 * GROUP_MAX)
+#include "check_layout.h"
 
 enum {
-	GROUPS_MAX = 1 << 22,
-	PREFIX = 5 /* "lock_" or "fsck_" */
+	GROUPS_MAX = 1 << 22
 };
-
-/* Only a header with a checksum describes its group. */
-static bool
-describes(const uint8_t *p, uint32_t bsize, uint64_t addr, struct rindex *ri,
-    uint32_t *skip)
-{
-	uint8_t entry[OD_RINDEX_SIZE];
-	struct rgrp_hdr h;
-
-	if (rgrp_decode(&h, p) != OD_OK || h.data0 <= addr ||
-	    h.data0 - addr > UINT32_MAX)
-		return false;
-	*skip = h.skip;
-	rindex_encode(&(struct rindex){ addr, (uint32_t)(h.data0 - addr),
-			  h.data0, h.data, h.bitbytes },
-	    entry);
-	return rindex_decode(ri, entry, sizeof(entry), bsize) == OD_OK;
-}
-
-/* A header fits its own address for one block size only. */
-static bool
-shows_block_size(struct check *c, uint64_t sector, const uint8_t *p, void *arg)
-{
-	uint64_t off = sector * OD_BSIZE_MIN;
-	struct rindex ri;
-	uint32_t skip;
-
-	for (uint32_t size = OD_BSIZE_MIN; size <= OD_BSIZE_MAX; size *= 2)
-		if (off % size == 0 &&
-		    describes(p, size, off / size, &ri, &skip))
-			c->sb.bsize = size;
-	return c->sb.bsize != 0;
-}
-
-/* The survey and the search for system files supply the two directories. */
-static void
-new_superblock(struct check *c, const char *damage)
-{
-	const char *table = c->run->opts->table;
-	uint64_t size = MIN(dev_size(c->vol.dev), SEARCH_MAX);
-
-	if (table == NULL) {
-		check_fail(c, EMEDIUMTYPE, "no usable GFS2 superblock (%s)",
-		    damage);
-		return;
-	}
-	c->sb =
-	    (struct sb){ .fs_format = 1802, .multihost = GFS2_FORMAT_MULTI };
-	(void)check_scan(c, OD_SB_OFFSET / OD_BSIZE_MIN,
-	    (size - OD_SB_OFFSET) / DEV_ALIGN * (DEV_ALIGN / OD_BSIZE_MIN),
-	    shows_block_size, NULL);
-	if (c->sb.bsize == 0) {
-		check_fail(c, EINVAL,
-		    "not a GFS2 volume: it has neither a "
-		    "superblock nor a resource group");
-		return;
-	}
-	c->sb.bshift = (unsigned)__builtin_ctz(c->sb.bsize);
-	strlcpy(c->sb.lockproto, *table != '\0' ? "lock_dlm" : "lock_nolock",
-	    sizeof(c->sb.lockproto));
-	strlcpy(c->sb.locktable, table, sizeof(c->sb.locktable));
-	arc4random_buf(c->sb.uuid, sizeof(c->sb.uuid));
-	c->sb_changed = true;
-	check_found(c, 0,
-	    "superblock: %s; make a new one, with format 1802 and a "
-	    "new UUID",
-	    damage);
-}
-
-void
-check_superblock(struct check *c)
-{
-	struct sb *sb = &c->sb;
-	struct block b;
-	enum od_error od;
-
-	walk_volume_init(&c->vol, c->vol.env, c->vol.dev, OD_BSIZE_MIN);
-	if (dev_size(c->vol.dev) < OD_SB_OFFSET + sizeof(b))
-		check_fail(c, EINVAL,
-		    "not a GFS2 volume: the device is too small");
-	else
-		(void)check_ok(c,
-		    dev_read(c->vol.dev, OD_SB_OFFSET, b.b, sizeof(b)));
-	if (c->error != 0)
-		return;
-	od = sb_decode(sb, b.b, sizeof(b));
-	if ((od == OD_OK || od == OD_ADDR) &&
-	    strncmp(sb->lockproto, "fsck_", PREFIX) == 0) {
-		memcpy(sb->lockproto, "lock_", PREFIX);
-		c->sb_changed = c->interrupted = true;
-		check_found(c, 0,
-		    "superblock: an interrupted tool has blocked "
-		    "all mounts; allow them");
-	}
-	if (od == OD_FORMAT && sb->fs_format > 1000 && sb->fs_format < 2000)
-		check_fail(c, EINVAL,
-		    "file system format %u is not supported: "
-		    "only 1801 and 1802 are",
-		    sb->fs_format);
-	else if (od != OD_OK && od != OD_ADDR)
-		new_superblock(c, od_strerror(od));
-	else if (strcmp(sb->lockproto, "lock_dlm") != 0 &&
-	    strcmp(sb->lockproto, "lock_nolock") != 0)
-		new_superblock(c, "unknown lock protocol");
-	if (c->error == 0 && sb->bsize < dev_sector(c->vol.dev))
-		check_fail(c, EINVAL,
-		    "the volume has blocks of %u bytes, but the "
-		    "device has sectors of %u: copy it to a file",
-		    sb->bsize, dev_sector(c->vol.dev));
-	if (c->error != 0)
-		return;
-	walk_volume_init(&c->vol, c->vol.env, c->vol.dev, sb->bsize);
-	c->builder = (struct builder){ c->vol.dev, sb->bsize,
-		(int64_t)(env_wall_ns(c->vol.env) / 1000000000), check_take,
-		c };
-}
 
 struct survey {
 	struct check *c;
+	struct reach reach;
 	VEC(struct rindex) groups;
 	size_t entry;	 /* the next one of the rindex */
 	uint64_t end;	 /* of the last group */
 	uint64_t hint;	 /* the next group by rg_skip, or 0 */
 	uint64_t blocks; /* of data so far */
 	bool open;	 /* no header says that the last group is the last */
+	bool grown;	 /* the headers lead beyond the rindex and statfs */
 };
 
 static uint64_t
@@ -179,32 +66,14 @@ static bool
 take_header(struct survey *s, uint64_t addr)
 {
 	struct rindex ri;
-	struct block b;
 	uint32_t skip;
 
-	if (addr == 0 || addr >= device_blocks(s->c))
-		return false;
-	check_read(s->c, addr, &b);
-	if (!describes(b.b, s->c->vol.bsize, addr, &ri, &skip))
+	if (!check_header(s->c, addr, &ri, &skip))
 		return false;
 	take(s, &ri);
 	s->open = skip != 0;
 	s->hint = addr + skip >= s->end ? addr + skip : 0;
 	return true;
-}
-
-static bool
-is_header(struct check *c, uint64_t blkno, const uint8_t *p, void *arg)
-{
-	struct rgrp_hdr h;
-	uint32_t skip;
-
-	if (rgrp_decode(&h, p) == OD_OK && h.data0 == 0)
-		check_fail(c, EINVAL,
-		    "the resource groups are lost from the rindex, and "
-		    "their headers are too old to describe "
-		    "them: use fsck.gfs2");
-	return describes(p, c->vol.bsize, blkno, arg, &skip);
 }
 
 static bool
@@ -230,44 +99,108 @@ check_guess(struct check *c, uint64_t blkno)
 		if (blkno - c->guessed.v[i].addr < c->guessed.v[i].length)
 			check_fail(c, EINVAL,
 			    "a resource group is lost, and block %" PRIu64
-			    ", where its header should be, belongs to a file",
+			    ", where its header should be, belongs to a file: " CHECK_NO_LAYOUT,
 			    blkno);
 }
 
-/* Fills a gap with groups of about its neighbours' size. */
-static void
-guess(struct survey *s, uint64_t from, uint64_t to, uint64_t usual)
+static uint64_t
+last_size(const struct survey *s)
+{
+	return s->groups.n > 0 ? s->end - s->groups.v[s->groups.n - 1].addr : 0;
+}
+
+static bool
+is_written(struct check *c, uint64_t blkno, const uint8_t *p, void *arg)
+{
+	return meta_check(p, GFS2_METATYPE_RB) != OD_OK &&
+	    (p[0] != 0 || memcmp(p, p + 1, c->vol.bsize - 1) != 0);
+}
+
+/* layout.2.  A place for a header, at most slack blocks from wish; or 0. */
+static uint64_t
+place_header(struct survey *s, uint64_t wish, uint64_t slack, uint32_t length)
 {
 	struct check *c = s->c;
-	uint64_t n, size, end;
+	uint64_t at =
+	    check_scan(c, wish - slack, 2 * slack, is_bitmap, &(bool){ true });
+
+	if (at != 0 && !check_reaches(&s->reach, at - 1, at + 1))
+		return at - 1;
+	for (uint64_t i = 0; i < 2 * slack; i++) {
+		at = i < slack ? wish - i : wish + i - slack + 1;
+		if (!check_reaches(&s->reach, at, at + length) &&
+		    check_scan(c, at, length, is_written, NULL) == 0)
+			return at;
+	}
+	return 0;
+}
+
+/*
+ * The end of a lost group.  mkfs puts the small groups of the journals first,
+ * so the groups of the usual size are counted from the end of the gap.
+ */
+static uint64_t
+guess_end(struct survey *s, uint64_t from, uint64_t to, uint64_t usual)
+{
+	struct check *c = s->c;
+	uint64_t padding = CHECK_PADDING >> c->vol.bshift, at;
 	struct rindex ri;
 
-	/* After growing, rg_skip may be wrong by a few blocks. */
-	end = check_scan(c, s->end + 1, MIN(from + GFS2_NBBY, to - 1) - s->end,
-	    is_bitmap, &(bool){ true });
-	if (end != 0)
-		from = end - 1;
-	if (s->groups.n > 0)
-		usual = MAX(usual, s->end - s->groups.v[s->groups.n - 1].addr);
-	usual = MAX(usual, PADDING >> c->vol.bshift);
-	n = MAX((to - from + usual / 2) / usual, 1u);
-	size = (to - from) / n;
-	for (; n > 0 && size > 2 * (uint64_t)GFS2_NBBY && c->error == 0;
-	     n--, from += size) {
-		layout_rgrp(&ri, c->vol.bsize, from, size);
-		/* Surviving bitmaps show where the data began. */
-		end = check_scan(c, from + 1, MIN(ri.length + 1u, size - 1),
+	layout_rgrp(&ri, c->vol.bsize, 0, usual);
+	for (uint64_t n = (to - MIN(to, from + padding)) / usual; n > 0; n--) {
+		at = place_header(s, to - n * usual,
+		    MIN((n + 1) * GFS2_NBBY, padding / 4), ri.length);
+		if (at != 0)
+			return at;
+		if (to - (n - 1) * usual - from > CHECK_GROUP_MAX >>
+		    c->vol.bshift)
+			return to - n * usual;
+	}
+	return to;
+}
+
+/* Makes up one group.  Surviving bitmaps show where its data began. */
+static void
+guess_group(struct survey *s, uint64_t from, uint64_t to)
+{
+	struct check *c = s->c;
+	uint64_t first, end = 0;
+	struct rindex ri;
+
+	layout_rgrp(&ri, c->vol.bsize, from, to - from);
+	first = check_scan(c, MAX(s->end, from - GFS2_NBBY) + 1,
+	    MIN(ri.length + 2 * (uint64_t)GFS2_NBBY, to - from - 1), is_bitmap,
+	    &(bool){ true });
+	if (first != 0)
+		end = check_scan(c, first, MIN(ri.length + 1u, to - first),
 		    is_bitmap, &(bool){ false });
-		if (end == ri.data0 + 1) {
-			ri.length++;
-			ri.data0++;
-			ri.bitbytes = (uint32_t)(size - ri.length) / GFS2_NBBY;
-			ri.data = ri.bitbytes * GFS2_NBBY;
-		}
-		PUSH(c, c->guessed, ri);
-		check_guess(c,
-		    check_scan(c, ri.addr, ri.length, is_dinode, NULL));
-		take(s, &ri);
+	/* After growing, rg_skip may be wrong by a few blocks. */
+	if (first != 0 && first <= from + GFS2_NBBY && end != ri.data0 &&
+	    s->groups.n > 0)
+		layout_rgrp(&ri, c->vol.bsize, first - 1, to - first + 1);
+	if (end == ri.data0 + 1) {
+		ri.length++;
+		ri.data0++;
+		ri.bitbytes = (uint32_t)(to - ri.data0) / GFS2_NBBY;
+		ri.data = ri.bitbytes * GFS2_NBBY;
+	}
+	PUSH(c, c->guessed, ri);
+	check_guess(c, check_scan(c, ri.addr, ri.length, is_dinode, NULL));
+	take(s, &ri);
+}
+
+/* Fills a gap with groups; next is the size of the group behind it, or 0. */
+static void
+guess(struct survey *s, uint64_t from, uint64_t to, uint64_t next)
+{
+	struct check *c = s->c;
+	uint64_t usual = MAX(next, last_size(s)), end;
+
+	usual = MAX(usual, CHECK_PADDING >> c->vol.bshift);
+	for (; to - from > 2 * (uint64_t)GFS2_NBBY && c->error == 0;
+	     from = end) {
+		end = guess_end(s, from, to, usual);
+		guess_group(s, from, end);
 	}
 	s->end = to;
 	s->hint = 0;
@@ -280,34 +213,75 @@ static bool
 search(struct survey *s, const struct rindex *entry, uint64_t total)
 {
 	struct check *c = s->c;
-	uint64_t padding = PADDING >> c->vol.bshift, next;
+	uint64_t padding = CHECK_PADDING >> c->vol.bshift, next;
 	uint64_t from = s->hint != 0 ? s->hint : s->end;
 	uint64_t to = entry != NULL ? entry->addr : device_blocks(c);
+	uint64_t left = total - s->blocks, end = to;
 	bool last =
 	    entry == NULL && s->hint == 0 && (!s->open || c->rindex_whole);
 	struct rindex ri = { 0 };
+	uint32_t skip = 0;
 
 	need_blocks(c, s->hint != 0 ? MAX(to, from + 1) : to);
 	if (c->error != 0 || from >= to)
 		return false;
+	if (entry == NULL && total > s->blocks && left < to - from)
+		end =
+		    MIN(to, from + left + left / c->vol.bsize / 3 + GFS2_NBBY);
 	/* Growing may leave rg_skip 0 in the group that was the last. */
-	next = check_scan(c, s->end,
-	    MIN(to - s->end, last ? padding : SEARCH_MAX >> c->vol.bshift),
-	    is_header, &ri);
+	next = check_choose(&s->reach,
+	    &(struct gap){ from, last_size(s), s->end,
+		MIN(to,
+		    s->end +
+			(last ? padding : CHECK_SEARCH_MAX >> c->vol.bshift)),
+		end });
 	if (next == 0 && last)
 		return false;
-	if (next != 0)
-		to = next;
-	else if (entry != NULL)
+	to = next != 0 ? next : end;
+	if (!check_header(c, next, &ri, &skip) && entry != NULL)
 		ri = *entry;
-	else if (total > s->blocks && total - s->blocks < to - from)
-		to = MIN(to,
-		    from + (total - s->blocks) +
-			(total - s->blocks) / c->vol.bsize / 3 + GFS2_NBBY);
 	if (to > from && to - from >= (s->hint != 0 ? padding / 4 : padding))
-		guess(s, from, to, ri.data);
+		guess(s, from, to, skip != 0 ? skip : ri.length + ri.data);
 	s->end = to;
 	return next != 0 ? take_header(s, next) : entry != NULL;
+}
+
+/* layout.1 */
+static void
+take_entry(struct survey *s, const struct rindex *e)
+{
+	bool possible = e->data0 == e->addr + e->length;
+	struct rindex ri;
+	uint32_t skip;
+
+	s->entry++;
+	if (possible && check_header(s->c, e->addr, &ri, &skip) &&
+	    (ri.data0 != e->data0 || ri.data != e->data)) {
+		if (check_score(&s->reach, &ri) <= 0) {
+			take(s, e);
+			return;
+		}
+		s->entry = s->c->rindex.n;
+		s->grown = true;
+	}
+	if (!take_header(s, e->addr) && !take_header(s, s->hint) && possible)
+		take(s, e);
+}
+
+/* Has growing put a group behind this end of a volume? */
+static bool
+has_successor(struct check *c, uint64_t end)
+{
+	struct rindex ri;
+	uint32_t skip;
+
+	if (device_blocks(c) - MIN(end, device_blocks(c)) < CHECK_PADDING >>
+	    c->vol.bshift)
+		return false;
+	for (uint64_t at = end; at < end + GFS2_NBBY; at++)
+		if (check_header(c, at, &ri, &skip))
+			return true;
+	return false;
 }
 
 static bool
@@ -320,17 +294,18 @@ next_group(struct survey *s)
 	while (s->entry < c->rindex.n && c->rindex.v[s->entry].addr < s->end)
 		s->entry++;
 	e = s->entry < c->rindex.n ? &c->rindex.v[s->entry] : NULL;
-	/* An unfinished growth leaves headers behind the last group. */
-	if (e == NULL && s->groups.n > 0 &&
-	    (c->rindex_whole ? s->blocks >= total : s->blocks == total))
-		return false;
+	/* An unfinished growth leaves headers behind the last group, but no file. */
+	if (e == NULL && s->groups.n > 0 && !s->grown &&
+	    (c->rindex_whole ? s->blocks >= total : s->blocks == total)) {
+		s->grown = has_successor(c, s->end) &&
+		    check_reaches(&s->reach, s->end, UINT64_MAX);
+		if (!s->grown)
+			return false;
+	}
 	if (e != NULL &&
 	    (c->rindex_whole || e->addr <= s->hint ||
-		e->addr - s->end < PADDING >> c->vol.bshift)) {
-		s->entry++;
-		if (!take_header(s, e->addr) && !take_header(s, s->hint) &&
-		    e->data0 == e->addr + e->length)
-			take(s, e);
+		e->addr - s->end < CHECK_PADDING >> c->vol.bshift)) {
+		take_entry(s, e);
 		return true;
 	}
 	return take_header(s, s->hint) || search(s, e, total);
@@ -355,15 +330,30 @@ set_groups(struct check *c, const struct rindex *groups, size_t n)
 	}
 }
 
-void
-check_survey(struct check *c)
+/* layout.3 */
+static void
+verify_layout(struct check *c, const struct reach *r)
+{
+	for (size_t i = 0; i < r->inodes.n; i++)
+		if (!walk_in_volume(&c->vol, r->inodes.v[i]))
+			check_fail(c, EINVAL,
+			    "the resource groups that were found leave out the "
+			    "sound inode %" PRIu64 ": " CHECK_NO_LAYOUT,
+			    r->inodes.v[i]);
+}
+
+/* Sets the groups; returns true if they are those of the rindex. */
+static bool
+survey(struct check *c, bool final)
 {
 	struct survey s = { .c = c,
+		.reach = { c },
 		.open = true,
 		.end = (OD_SB_OFFSET >> c->vol.bshift) + 1 };
 	bool same;
 
 	c->guessed.n = 0;
+	c->vol.ngroups = 0;
 	while (c->error == 0 && s.groups.n < GROUPS_MAX && next_group(&s))
 		continue;
 	same = c->rindex_whole && s.groups.n == c->rindex.n;
@@ -371,12 +361,24 @@ check_survey(struct check *c)
 		same = s.groups.v[i].addr == c->rindex.v[i].addr &&
 		    s.groups.v[i].data0 == c->rindex.v[i].data0 &&
 		    s.groups.v[i].data == c->rindex.v[i].data;
-	if (!same && c->rindex_whole)
+	/* Groups that add up to the total of statfs need no further proof. */
+	if (final && !same && s.blocks != (uint64_t)c->statfs.total)
+		check_reach(&s.reach);
+	set_groups(c, same ? c->rindex.v : s.groups.v, s.groups.n);
+	if (final && !same)
+		verify_layout(c, &s.reach);
+	check_reach_free(&s.reach);
+	free(s.groups.v);
+	return same;
+}
+
+void
+check_survey(struct check *c)
+{
+	if (!survey(c, true) && c->rindex_whole)
 		check_unsound(c, &c->sys.v[SYS_RINDEX],
 		    "it contradicts the resource groups");
-	set_groups(c, same ? c->rindex.v : s.groups.v, s.groups.n);
 	c->surveyed = true;
-	free(s.groups.v);
 }
 
 struct bytes {
@@ -397,11 +399,11 @@ copy_block(struct check *c, uint64_t lblk, uint64_t blkno, const uint8_t *p,
 
 /* Keeps the entries that are possible and ascending. */
 static void
-load_rindex(struct check *c, struct sysfile *f)
+load_rindex(struct check *c, uint64_t addr, uint64_t size)
 {
 	uint64_t end = (OD_SB_OFFSET >> c->vol.bshift) + 1;
 	struct bytes file = { NULL,
-		MIN(f->size,
+		MIN(size,
 		    MIN(device_blocks(c) / GFS2_NBBY, (uint64_t)GROUPS_MAX) *
 			OD_RINDEX_SIZE) };
 	struct rindex ri;
@@ -411,7 +413,7 @@ load_rindex(struct check *c, struct sysfile *f)
 		free(file.p);
 		return;
 	}
-	(void)check_data(c, f->num.addr, copy_block, &file);
+	(void)check_data(c, addr, copy_block, &file);
 	for (size_t off = 0; off < file.len; off += OD_RINDEX_SIZE)
 		if (rindex_decode(&ri, file.p + off, file.len - off,
 			c->vol.bsize) == OD_OK &&
@@ -421,14 +423,51 @@ load_rindex(struct check *c, struct sysfile *f)
 		}
 	free(file.p);
 	c->rindex_whole =
-	    c->rindex.n > 0 && c->rindex.n * OD_RINDEX_SIZE == f->size;
-	if (!c->rindex_whole)
-		check_unsound(c, f, "it has impossible entries");
+	    c->rindex.n > 0 && c->rindex.n * OD_RINDEX_SIZE == size;
+}
+
+static void
+forget_rindex(struct check *c)
+{
+	c->rindex.n = 0;
+	c->rindex_whole = false;
+}
+
+void
+check_survey_early(struct check *c)
+{
+	struct dinode di;
+
+	if (check_lookup(c, c->sb.master.addr, "rindex", &di))
+		load_rindex(c, di.num.addr, di.size);
+	(void)survey(c, false);
+	forget_rindex(c);
+}
+
+bool
+check_rindex_fits(struct check *c, const struct dinode *di)
+{
+	const struct rindex *e, *g;
+	bool fits = true;
+	uint32_t index;
+
+	load_rindex(c, di->num.addr, di->size);
+	for (size_t i = 0; i < c->rindex.n; i++) {
+		e = &c->rindex.v[i];
+		index = walk_group_of(&c->vol, e->data0);
+		if (index == WALK_NO_GROUP || c->tally[index].lost)
+			continue;
+		g = &c->vol.groups[index];
+		fits &= g->addr == e->addr && g->data == e->data;
+	}
+	forget_rindex(c);
+	return fits;
 }
 
 void
 check_rindex(struct check *c)
 {
+	struct sysfile *f = &c->sys.v[SYS_RINDEX];
 	const struct rindex *last;
 	int64_t blocks = 0;
 
@@ -437,13 +476,16 @@ check_rindex(struct check *c)
 	c->vol.ngroups = 0;
 	c->surveyed = false;
 	c->guessed.n = 0;
-	if (c->sys.v[SYS_RINDEX].num.addr != 0)
-		load_rindex(c, &c->sys.v[SYS_RINDEX]);
+	if (f->num.addr != 0)
+		load_rindex(c, f->num.addr, f->size);
+	if (!c->rindex_whole)
+		check_unsound(c, f, "it has impossible entries");
 	for (size_t i = 0; i < c->rindex.n; i++)
 		blocks += c->rindex.v[i].data;
 	last = c->rindex_whole ? &c->rindex.v[c->rindex.n - 1] : NULL;
 	if (last == NULL || blocks < c->statfs.total ||
-	    last->data0 + last->data > device_blocks(c))
+	    last->data0 + last->data > device_blocks(c) ||
+	    has_successor(c, last->data0 + last->data))
 		check_survey(c);
 	else
 		set_groups(c, c->rindex.v, c->rindex.n);

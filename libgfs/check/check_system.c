@@ -15,7 +15,8 @@
 #define CHANGES_MAX (64 * MB)
 
 enum {
-	JOURNALS_MAX = 1024,			     /* as in jindex.c */
+	BEHIND_RINDEX = 4,   /* blocks: the quota file and the root */
+	JOURNALS_MAX = 1024, /* as in jindex.c */
 	ORPHANS_AT = OD_DINODE_SIZE + OD_STATFS_SIZE /* see statfs.c */
 };
 
@@ -74,6 +75,32 @@ note_lost(struct check *c, uint32_t index, const struct walk_group *g)
 	c->tally[index].lost = g->lost_to > 0;
 }
 
+/*
+ * A header or a rindex of another layout shows that the lost bitmaps cover an
+ * earlier volume.  Then only those files are ours that mkfs has put around a
+ * rindex which fits.
+ */
+static void
+drop_remains(struct finder *f)
+{
+	struct check *c = f->c;
+	struct dinode di;
+
+	for (size_t i = f->listed; i < f->found.n; i++) {
+		if ((!check_lookup(c, f->found.v[i], "rindex", &di) &&
+			!check_dinode(c, f->found.v[i], &di)) ||
+		    di.payload_format != GFS2_FORMAT_RI)
+			continue;
+		if (!check_rindex_fits(c, &di))
+			c->remains = true;
+		else if (c->ours_end == 0)
+			c->ours_end = di.num.addr + di.blocks + BEHIND_RINDEX;
+	}
+	while (
+	    f->found.n > f->listed && f->found.v[f->found.n - 1] >= c->ours_end)
+		f->found.n--;
+}
+
 static void
 search(struct finder *f)
 {
@@ -85,7 +112,7 @@ search(struct finder *f)
 	if (f->searched)
 		return;
 	f->searched = true;
-	check_survey(c);
+	check_survey_early(c);
 	check_sweep(c, &ops, f);
 	SORT(f->found, check_by_addr);
 	f->listed = f->found.n;
@@ -93,6 +120,7 @@ search(struct finder *f)
 		if (c->tally[i].lost && (g = check_group(c, i)) != NULL)
 			(void)check_scan(c, g->ri.data0 + g->lost_from,
 			    g->lost_to - g->lost_from, is_system, f);
+	drop_remains(f);
 	/* These groups are only a guess, made without the rindex. */
 	c->vol.ngroups = 0;
 }
@@ -557,7 +585,8 @@ find_root(struct check *c)
 		    is_root(c, c->dirs.v[i].addr, true))
 			return c->dirs.v[i].addr;
 	for (size_t i = 0; addr == 0 && i < c->unlisted.n; i++)
-		if (is_root(c, c->unlisted.v[i], true))
+		if ((!c->remains || c->unlisted.v[i] < c->ours_end) &&
+		    is_root(c, c->unlisted.v[i], true))
 			return c->unlisted.v[i];
 	for (size_t i = 0; i < c->sys.n; i++)
 		if (c->sys.v[i].num.addr == addr)

@@ -61,7 +61,7 @@ struct fsck {
 static const char synopsis[] =
     "usage: fsck.gfs [-n | -p | -y] [-Cfq] [-m megabytes] [--alone] [--lose]\n"
     "                [--quota] [--salvage] [--socket path] [--table table]\n"
-    "                [--no-undo | --undo-file file] device\n"
+    "                [--group byte] [--no-undo | --undo-file file] device\n"
     "       fsck.gfs --undo [-n] [--alone] [--undo-file file] device\n";
 
 static void
@@ -517,6 +517,11 @@ take_option(struct fsck *f, int ch)
 	case 'G':
 		f->check.salvage = true;
 		break;
+	case 'H':
+		f->check.group = (uint64_t)strtonum(optarg, 1, LLONG_MAX, &bad);
+		if (bad != NULL)
+			errx(FSCK_USAGE, "--group: the byte is %s", bad);
+		break;
 	case 'L':
 		f->lose = true;
 		break;
@@ -545,6 +550,7 @@ main(int argc, char **argv)
 {
 	static const struct option options[] = {
 		{ "alone", no_argument, NULL, 'A' },
+		{ "group", required_argument, NULL, 'H' },
 		{ "lose", no_argument, NULL, 'L' },
 		{ "no-undo", no_argument, NULL, 'N' },
 		{ "quota", no_argument, NULL, 'Q' },
