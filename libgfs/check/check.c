@@ -220,6 +220,10 @@ plan(struct check *c, struct check_run *run, struct env *env, struct dev *dev)
 		run_round(c);
 		res->sound = res->findings == c->found_before && !c->recounted;
 	}
+	if (c->error == 0 && run->doubtful && !run->wary && res->findings > 0) {
+		run->wary = true;
+		c->error = ERESTART;
+	}
 }
 
 /* check.8.  The second replay spares a sound volume the memory for a copy. */
@@ -228,8 +232,8 @@ compare(struct check *c, struct dev *dev)
 {
 	struct check_opts opts = *c->run->opts;
 	struct check_result res = { 0 };
-	struct check_run run = { &opts, &res,
-		.distrusted = c->run->distrusted };
+	struct check_run run = { &opts, &res, .distrusted = c->run->distrusted,
+		.wary = c->run->wary };
 	struct check old = { .run = &run, .vol.env = c->vol.env };
 
 	opts.line = NULL;
@@ -241,7 +245,7 @@ compare(struct check *c, struct dev *dev)
 	if (old.error == 0)
 		check_journals(&old);
 	if (old.error == 0)
-		check_compare(&old, c);
+		check_compare(dev, &old, c);
 	if (old.error != 0)
 		check_fail(c, old.error, "%s", res.why);
 	c->run->distrusted = run.distrusted;
@@ -262,7 +266,7 @@ check_volume(struct env *env, struct dev *dev, const struct check_opts *given,
 	if (opts.memory == 0)
 		opts.memory = CHECK_MEMORY;
 	*res = (struct check_result){ 0 };
-	/* Each restart distrusts one more journal. */
+	/* Each restart distrusts one more journal, or all doubtful ones. */
 	do
 		plan(&c, &run, env, dev);
 	while (c.error == ERESTART);

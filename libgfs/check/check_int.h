@@ -106,6 +106,8 @@ struct check_run {
 	uint64_t	 unlisted;	/* findings beyond the limit */
 	unsigned	 sweeps;
 	struct map	 distrusted;	/* journals with foreign blocks */
+	bool		 doubtful, wary;	/* stale.6 */
+	uint64_t	 latest;	/* ns: of the replayed journals' headers */
 	struct map	 unnamed;	/* inodes of removed entries */
 	uint64_t	 bad_dinodes;
 	uint64_t	 leaked;	/* blocks in use without an owner */
@@ -299,7 +301,7 @@ void	 check_links(struct check *);
 void	 check_loops(struct check *);
 
 /* check_loss.c */
-void	 check_compare(struct check *old, struct check *plan);
+void	 check_compare(struct dev *, struct check *old, struct check *plan);
 
 /* check_mend.c */
 void	 check_mend_heights(struct check *);

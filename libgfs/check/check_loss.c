@@ -267,8 +267,48 @@ compare_inodes(struct comparison *m, const struct addrs *inodes, bool dirs)
 	}
 }
 
+static uint64_t
+change_time(const struct dinode *di)
+{
+	return (uint64_t)di->ctime * 1000000000 + di->ctime_nsec;
+}
+
+/*
+ * Only the replay of a sound journal is no loss.  A clock may have been wrong, so
+ * an overwritten dinode that is newer than the log does not prevent the replay.
+ */
+static void
+compare_replay(struct dev *dev, struct check *old, struct check *plan)
+{
+	const struct walk_volume *v = &old->vol;
+	struct dinode was, is;
+	struct block b;
+	uint64_t addr;
+	size_t len;
+
+	for (uint64_t off = 0; old->run->latest != 0 &&
+	     dev_next_change(v->dev, &off, &len, v->bsize);
+	     off += len) {
+		addr = off >> v->bshift;
+		if (!check_ok(plan,
+			dev_read(dev, addr << v->bshift, b.b, v->bsize)))
+			return;
+		if (dinode_decode(&was, b.b, v->bsize, addr, v->max_height) !=
+			OD_OK ||
+		    was.nlink == 0 || change_time(&was) <= old->run->latest ||
+		    (check_dinode(old, addr, &is) &&
+			change_time(&is) >= change_time(&was)))
+			continue;
+		check_lose(plan, 0, NULL, check_stored(plan, &was),
+		    "(inode %" PRIu64
+		    "): it has changed after the last header of the "
+		    "log; the replay loses this version of %" PRIu64 " bytes",
+		    addr, was.size);
+	}
+}
+
 void
-check_compare(struct check *old, struct check *plan)
+check_compare(struct dev *dev, struct check *old, struct check *plan)
 {
 	static const struct sweep_ops ops = { NULL, note_changed_inode,
 		.walk = { .blocks = note_changed_blocks } };
@@ -276,6 +316,7 @@ check_compare(struct check *old, struct check *plan)
 	struct addrs changed;
 	struct dinode root;
 
+	compare_replay(dev, old, plan);
 	check_sweep(plan, &ops, &m);
 	changed = check_keys(plan, &m.changed);
 	if (check_dinode(old, old->sb.root.addr, &root) && S_ISDIR(root.mode) &&

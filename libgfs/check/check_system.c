@@ -393,7 +393,8 @@ replay(struct check *c, struct sysfile *s, unsigned jid)
 {
 	struct journal_map m = { .c = c };
 	struct journal_file f = { c->vol.env, c->vol.dev, c->vol.bshift, jid,
-		.inode = s->num.addr, .interrupted = c->interrupted };
+		.inode = s->num.addr, .interrupted = c->interrupted,
+		.wary = c->run->wary };
 	bool dirty;
 	int error = EUCLEAN;
 
@@ -408,6 +409,8 @@ replay(struct check *c, struct sysfile *s, unsigned jid)
 		dirty = (f.head.flags & GFS2_LOG_HEAD_UNMOUNT) == 0 ||
 		    (f.head.flags & GFS2_LOG_HEAD_FLUSH_FREEZE) != 0;
 		c->run->res->replayed += dirty;
+		c->run->doubtful |= f.doubtful;
+		c->run->latest = MAX(c->run->latest, f.latest);
 		if (dirty)
 			check_note(c,
 			    "%s: its node has not unmounted; replay it",

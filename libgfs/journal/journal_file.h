@@ -24,7 +24,10 @@ struct journal_file {
 	const struct extent	*extents;	/* the whole file, in order */
 	size_t			 nextents;
 	bool			 interrupted;	/* a repair was; stale.4 */
+	bool			 wary;		/* stale.6 */
 	/* Results. */
+	bool			 doubtful;	/* replayed only if not wary */
+	uint64_t		 latest;	/* ns: of a replayed log's headers */
 	enum journal_fault	 fault;
 	bool			 disordered;	/* R7 of recovery.c */
 	struct log_header	 head;		/* before any replay */

@@ -31,6 +31,9 @@
  *          leaves the decision to the user if three signs agree: the block behind
  *          the head is no metadata, a file has changed after the journal's last
  *          header, and no image is newer than its home.  A mount replays that log.
+ * stale.6  The block behind the head may also be torn, or of the last lap.  If a
+ *          replay leaves a damaged volume, the checker starts again, and that
+ *          damage takes the place of this sign.
  */
 
 #include <errno.h>
@@ -125,6 +128,7 @@ judge_for_checker(struct replay *r, const struct signs *s)
 	const uint8_t *behind;
 	int error;
 
+	f->latest = r->latest;
 	if (f->interrupted && (s->needed || s->absent))
 		return 0;
 	if (s->overtaken && (s->later || !s->needed)) {
@@ -134,7 +138,8 @@ judge_for_checker(struct replay *r, const struct signs *s)
 	if (!s->later || s->needed)
 		return 0;
 	error = replay_block(r, r->len + 1, &behind);
-	if (error != 0 || od_get32(behind) == GFS2_MAGIC)
+	f->doubtful = true;
+	if (error != 0 || (od_get32(behind) == GFS2_MAGIC && !f->wary))
 		return error;
 	f->fault = JOURNAL_FAULT_SUSPECT;
 	return EUCLEAN;

@@ -226,6 +226,18 @@ ATF_TC_BODY(lost_appends, tc)
 	expect_files("a", 2);
 }
 
+/* stale.6: the zeroes begin within the block behind the head. */
+ATF_TC_WITHOUT_HEAD(damage_after_replay);
+ATF_TC_BODY(damage_after_replay, tc)
+{
+	make_volume();
+	vol_run(work_twice, (char[]){ "a" });
+	cut_log((middle + 1) % JOURNAL, newest_header().blkno);
+	wreck_set(wreck_system(NULL, "statfs"), OD_DINODE_SIZE, 8, 1);
+	expect_lost_journal("mount the volume to replay the log");
+	expect_files("a", 2);
+}
+
 static void
 work_and_crash(void *arg)
 {
@@ -343,6 +355,14 @@ ATF_TC_BODY(wrong_clock, tc)
 	head = newest_header().blkno;
 	cut_log(head, (head + 1) % JOURNAL);
 	expect_replay("a", 2);
+
+	/* On a damaged volume, the same replay may be a loss. */
+	wreck_reset(CRASHED);
+	wreck_set(wreck_system(NULL, "inum"), 0, 4, 0);
+	wreck_repair();
+	ATF_REQUIRE(wreck.res.replayed == 1 && wreck.res.losses == 1);
+	wreck_expect("the replay loses this version");
+	expect_files("a", 2);
 }
 
 /* stale.4 */
@@ -466,6 +486,7 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, lost_creations);
 	ATF_TP_ADD_TC(tp, reverted_end);
 	ATF_TP_ADD_TC(tp, lost_appends);
+	ATF_TP_ADD_TC(tp, damage_after_replay);
 	ATF_TP_ADD_TC(tp, journaled_images);
 	ATF_TP_ADD_TC(tp, wrong_clock);
 	ATF_TP_ADD_TC(tp, foreign_group);
