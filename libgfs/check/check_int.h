@@ -304,6 +304,8 @@ void	 check_loops(struct check *);
 void	 check_compare(struct dev *, struct check *old, struct check *plan);
 
 /* check_mend.c */
+/* Returns true if it has corrected the height.  damaged: as in struct walk. */
+bool	 check_mend_height(struct check *, uint64_t addr, uint64_t damaged);
 void	 check_mend_heights(struct check *);
 void	 check_mend_inodes(struct check *);
 /* Removes one pointer of an inode, and reports the loss. */

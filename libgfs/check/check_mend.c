@@ -168,30 +168,35 @@ confirms_height(struct check *c, uint64_t addr, struct block *b,
  * With a wrong height, all of a file's blocks look lost.  A sound tree is never
  * made lower: then the count is the more likely damage.
  */
+bool
+check_mend_height(struct check *c, uint64_t addr, uint64_t damaged)
+{
+	unsigned was, height = 0;
+	struct block b;
+
+	check_read(c, addr, &b);
+	was = od_get16(b.b + offsetof(struct gfs2_dinode, di_height));
+	if ((damaged & (HURT_TREE | 1 << WALK_BAD_DINODE)) == 0)
+		height = was;
+	while (height <= c->vol.max_height &&
+	    !confirms_height(c, addr, &b, height))
+		height++;
+	if (height == was || height > c->vol.max_height)
+		return false;
+	check_found(c, addr,
+	    "its height is %u, but its size and its blocks confirm %u; correct it",
+	    was, height);
+	check_set_height(c, addr, height);
+	return true;
+}
+
 void
 check_mend_heights(struct check *c)
 {
 	struct addrs hurt = check_keys(c, &c->hurt);
-	unsigned was, height;
-	struct block b;
 
-	for (size_t i = 0; i < hurt.n && !c->bitmaps_right; i++) {
-		check_read(c, hurt.v[i], &b);
-		was = od_get16(b.b + offsetof(struct gfs2_dinode, di_height));
-		height = (check_hurt(c, hurt.v[i]) &
-			     (HURT_TREE | 1 << WALK_BAD_DINODE)) != 0 ?
-		    0 :
-		    was;
-		while (height <= c->vol.max_height &&
-		    !confirms_height(c, hurt.v[i], &b, height))
-			height++;
-		if (height == was || height > c->vol.max_height)
-			continue;
-		check_found(c, hurt.v[i],
-		    "its height is %u, but its size and its blocks confirm %u; correct it",
-		    was, height);
-		check_set_height(c, hurt.v[i], height);
-	}
+	for (size_t i = 0; i < hurt.n && !c->bitmaps_right; i++)
+		(void)check_mend_height(c, hurt.v[i], check_hurt(c, hurt.v[i]));
 	free(hurt.v);
 }
 

@@ -342,6 +342,11 @@ map_journal(struct journal_map *m, struct journal_file *f)
 	bool whole = !m->hole && w.blocks == w.di.blocks;
 	int error;
 
+	if (w.damaged != 0 && check_mend_height(m->c, f->inode, w.damaged)) {
+		free(m->extents.v);
+		*m = (struct journal_map){ .c = m->c };
+		return map_journal(m, f);
+	}
 	if ((w.damaged & HURT_TREE) != 0 || m->c->error != 0)
 		return false;
 	if (m->longer || blocks > m->blocks || w.di.size < JOURNAL_MIN ||

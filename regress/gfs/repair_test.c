@@ -442,8 +442,18 @@ ATF_TC_BODY(dirty_journal, tc)
 	ATF_REQUIRE(wreck.res.replayed == 1 && !wreck.res.drastic);
 	wreck_judge();
 
-	/* A journal that leads into a file must not be replayed from there. */
+	/* A wrong height is no reason to lose the log. */
 	wreck.alone = true;
+	for (unsigned height = 1; height <= 3; height += 2) {
+		wreck_reset(DAMAGED);
+		WRECK_DINODE(wreck_system("jindex", "journal0"), di_height,
+		    height);
+		wreck_repair();
+		ATF_REQUIRE(wreck.res.replayed == 1 && !wreck.res.drastic);
+		wreck_judge();
+	}
+
+	/* A journal that leads into a file must not be replayed from there. */
 	wreck_reset(DAMAGED);
 	wreck_set(wreck_block(wreck_system("jindex", "journal1"), WALK_INDIRECT,
 		      0),
