@@ -175,7 +175,7 @@ check_quota(struct check *c)
 		check_note(c,
 		    "quota: the usage of %zu users and "
 		    "groups is wrong, which is "
-		    "no damage; --quota counts it anew",
+		    "no damage; -y --quota counts it anew",
 		    wrong);
 	}
 	for (size_t i = 0; i < FIELDS; i++)

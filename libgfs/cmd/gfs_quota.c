@@ -111,7 +111,7 @@ ask(struct args *a, unsigned long request)
 	if (a->q.error == ESRCH)
 		errx(1,
 		    "%s: this mount does not count usage: unmount the volume "
-		    "on all nodes, run fsck.gfs --quota, and mount it with "
+		    "on all nodes, run fsck.gfs -y --quota, and mount it with "
 		    "quota=on",
 		    a->dir);
 	if (a->q.error == ERANGE)

@@ -90,7 +90,7 @@ limits_head() { needs setpriv fallocate python3; }
 limits_body() {
 	gfs=$O/sbin/gfs
 	start 40M
-	atf_check -s exit:1 -e match:'does not count usage: .*fsck.gfs --quota' \
+	atf_check -s exit:1 -e match:'does not count usage: .*fsck.gfs -y --quota' \
 	    "$gfs" quota set -u 1234 -l 1M mnt
 	touch mnt/earlier
 	chown 99 mnt/earlier
