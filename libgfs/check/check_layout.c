@@ -136,8 +136,8 @@ place_header(struct survey *s, uint64_t wish, uint64_t slack, uint32_t length)
 }
 
 /*
- * The end of a lost group.  mkfs puts the small groups of the journals first,
- * so the groups of the usual size are counted from the end of the gap.
+ * The end of a lost group.  mkfs begins with groups that just hold a journal, so
+ * the groups of the usual size are counted from the end of the gap.
  */
 static uint64_t
 guess_end(struct survey *s, uint64_t from, uint64_t to, uint64_t usual)
@@ -145,8 +145,16 @@ guess_end(struct survey *s, uint64_t from, uint64_t to, uint64_t usual)
 	struct check *c = s->c;
 	uint64_t padding = CHECK_PADDING >> c->vol.bshift, at;
 	struct rindex ri;
+	struct dinode di;
 
 	layout_rgrp(&ri, c->vol.bsize, 0, usual);
+	at = check_scan(c, from, MIN(padding / 4, to - from), is_dinode, NULL);
+	if (check_dinode(c, at, &di) && (di.flags & GFS2_DIF_SYSTEM) != 0 &&
+	    di.blocks > padding && di.blocks < to - at &&
+	    to - at - di.blocks > padding &&
+	    (at = place_header(s, at + (di.blocks + 3) / GFS2_NBBY * GFS2_NBBY,
+		 GFS2_NBBY, 1)) != 0)
+		return at;
 	for (uint64_t n = (to - MIN(to, from + padding)) / usual; n > 0; n--) {
 		at = place_header(s, to - n * usual,
 		    MIN((n + 1) * GFS2_NBBY, padding / 4), ri.length);

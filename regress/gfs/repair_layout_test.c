@@ -257,6 +257,31 @@ ATF_TC_BODY(earlier_under_empty, tc)
 	lose_each_header(1);
 }
 
+static void
+make_random_volume(struct rnd *rnd, char tag)
+{
+	make_volume(
+	    (struct volume){ 12 - rnd_below(rnd, 5) / 3, 1 + rnd_below(rnd, 3),
+		8 + 4 * rnd_below(rnd, 3), 32 + 16 * rnd_below(rnd, 3),
+		160 + 20 * rnd_below(rnd, 3), .tag = tag });
+}
+
+ATF_TC_WITHOUT_HEAD(random_layouts);
+ATF_TC_BODY(random_layouts, tc)
+{
+	uint64_t first = vol_seed(1);
+
+	for (uint64_t seed = first; seed < first + vol_rounds(2); seed++) {
+		struct rnd rnd = { map_mix(seed) };
+
+		fprintf(stderr, "seed %" PRIu64 "\n", seed);
+		(void)unlink(WRECK_BASE);
+		make_random_volume(&rnd, 'o');
+		make_random_volume(&rnd, 'n');
+		lose_each_header(1 + rnd_below(&rnd, 2));
+	}
+}
+
 /* layout.1: a stale sector shows the first header of the earlier volume. */
 ATF_TC_WITHOUT_HEAD(earlier_first_header);
 ATF_TC_BODY(earlier_first_header, tc)
@@ -450,6 +475,7 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, earlier_larger_groups);
 	ATF_TP_ADD_TC(tp, earlier_smaller_groups);
 	ATF_TP_ADD_TC(tp, earlier_under_empty);
+	ATF_TP_ADD_TC(tp, random_layouts);
 	ATF_TP_ADD_TC(tp, earlier_first_header);
 	ATF_TP_ADD_TC(tp, earlier_without_superblock);
 	ATF_TP_ADD_TC(tp, rival_chains);

@@ -10,10 +10,12 @@
 #include <linux/fs.h>
 
 #include <errno.h>
+#include <fcntl.h>
 #include <stdio.h>
 #include <unistd.h>
 
-#include "libgfs/common/fs.h"
+#include "libgfs/journal/log_int.h"
+#include "regress/rig/gfs/pair.h"
 #include "regress/rig/gfs/wreck.h"
 #include "regress/rig/sh.h"
 
@@ -481,6 +483,82 @@ ATF_TC_BODY(rival_heads, tc)
 	expect_lost_journal("journal0: it has two heads");
 }
 
+static void
+keep_line(void *arg, const char *line)
+{
+	strlcat(wreck.report, line, sizeof(wreck.report));
+}
+
+static void
+die_with_stale_log(void *arg)
+{
+	struct ginode *ip;
+	uint32_t last;
+
+	pair_up();
+	fs = pair.fs[0];
+	journal = jindex_map(fs->journals[fs->jid], 0);
+	append_files("a");
+	middle = newest_header().blkno;
+	ip = open_file("b", 0);
+	OK(gfs_fsync(ip, false));
+	gfs_iput(ip);
+	OK(ail_write(fs->log, SIZE_MAX));
+	last = newest_header().blkno;
+	cut_log(middle, last);
+	pair.fs[1]->logfn = keep_line;
+	pair_kill(0);
+	pair_bury(0);
+	env_sleep(vol_env(), 3000000);
+	ATF_REQUIRE(pair.fs[1]->recovering);
+	ATF_REQUIRE_EQ(middle, newest_header().blkno);
+	wreck_expect("the volume is newer than its log");
+	wreck_expect(
+	    "programs wait: unmount the volume on all nodes and run fsck");
+	pair_bury(1);
+	pair_down();
+}
+
+ATF_TC_WITHOUT_HEAD(survivor);
+ATF_TC_BODY(survivor, tc)
+{
+	vol_make(PAIR_IMG, 64, BSIZE, 2);
+	wreck.sb.bsize = BSIZE;
+	ATF_REQUIRE((wreck.fd = open(PAIR_IMG, O_RDWR | O_CLOEXEC)) != -1);
+	vol_run(die_with_stale_log, NULL);
+}
+
+/* The kernel's log is replayed when it is sound, and refused when it is stale. */
+ATF_TC_WITHOUT_HEAD(kernel_log);
+ATF_TC_BODY(kernel_log, tc)
+{
+	static const char work[] =
+	    "cd $MNT; for s in a b; do for i in $(seq 0 19); do "
+	    "head -c 9000 /dev/zero > $s$i; sync $s$i; done; done";
+	struct log_header last, h;
+	char out[4096];
+
+	need_program("linux.uml");
+	make_volume();
+	sh_kernel(atf_tc_get_config_var(tc, "srcdir"), WRECK_IMG,
+	    "KEEP_DIRTY=1", work, out, sizeof(out));
+	vol_copy(WRECK_IMG, CRASHED);
+	expect_replay("b", 1);
+
+	/* All is home, and the second half of the kernel's commits is lost. */
+	wreck_reset(CRASHED);
+	last = newest_header();
+	wreck_repair();
+	h = last;
+	for (uint32_t at = last.blkno + JOURNAL;
+	     h.seq == 0 || h.seq > last.seq - FILES;)
+		h = header_at(--at);
+	cut_log(h.blkno, newest_header().blkno);
+	vol_run(refuse_mount, NULL);
+	expect_lost_journal("journal0: the volume is newer than its log");
+	expect_files("b", 1);
+}
+
 ATF_TP_ADD_TCS(tp)
 {
 	ATF_TP_ADD_TC(tp, lost_creations);
@@ -494,5 +572,7 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, stale_sector);
 	ATF_TP_ADD_TC(tp, missing_commit);
 	ATF_TP_ADD_TC(tp, rival_heads);
+	ATF_TP_ADD_TC(tp, survivor);
+	ATF_TP_ADD_TC(tp, kernel_log);
 	return atf_no_error();
 }
