@@ -17,8 +17,8 @@
  *          older than the volume.  It is kept only on request, and only if no
  *          other inode has any of its blocks.
  * check.5  A read error or a short device is not damage, and ends the check.
- *          The user must agree to a plan that loses over 1 % of the inodes or of
- *          the bytes in use, or a journal that may be dirty.
+ *          The user must agree to a plan that loses over 1 % of the inodes or
+ *          of the bytes in use, or a journal that may be dirty.
  * check.6  Only what the kernel refuses, or what misleads a mount, is damage.
  *          See also walk.4.
  * check.7  No pointer is cleared in a block that has two owners, since it may
@@ -26,9 +26,9 @@
  * check.8  A plan that repairs damage is compared with the volume as its sound
  *          journals leave it.  Each name and byte that was reachable there and
  *          is not in the plan is a loss, whichever repair has caused it.
- * check.9  A bitmap that lacks blocks in use may be stale, and so may the names.
- *          check.4 also covers the free dinodes of its group: those that are
- *          newer than the header, or all if statfs misses inodes.
+ * check.9  A bitmap that lacks blocks in use may be stale, and so may the
+ *          names.  check.4 also covers the free dinodes of its group: those
+ *          that are newer than the header, or all if statfs misses inodes.
  */
 
 #include "check_int.h"

@@ -107,11 +107,11 @@ struct check_run {
 	unsigned	 sweeps;
 	struct map	 distrusted;	/* journals with foreign blocks */
 	bool		 doubtful, wary;	/* stale.6 */
-	uint64_t	 latest;	/* ns: of the replayed journals' headers */
+	uint64_t	 latest;	/* ns: last header of the replays */
 	struct map	 unnamed;	/* inodes of removed entries */
 	uint64_t	 bad_dinodes;
 	uint64_t	 leaked;	/* blocks in use without an owner */
-	uint64_t	 unlisted_bytes;	/* of check_result.salvageable */
+	uint64_t	 unlisted_bytes;	/* check.4: not kept */
 	uint64_t	 forgotten;	/* check.9: newer than their header */
 	int64_t		 expected;	/* inodes, by statfs; -1: unknown */
 };

@@ -4,9 +4,9 @@
 /*
  * Compares a plan with the volume before the repair (check.8).  That state has
  * its journals replayed, and no resource groups: a wrong layout must not hide a
- * file.  An inode reads as before unless the plan has changed one of its blocks,
- * and can only be lost through a name in a changed directory.  So one sweep
- * finds all inodes that need a comparison.
+ * file.  An inode reads as before unless the plan has changed one of its
+ * blocks, and can only be lost through a name in a changed directory.  So one
+ * sweep finds all inodes that need a comparison.
  */
 
 #include "check_int.h"
@@ -274,8 +274,9 @@ change_time(const struct dinode *di)
 }
 
 /*
- * Only the replay of a sound journal is no loss.  A clock may have been wrong, so
- * an overwritten dinode that is newer than the log does not prevent the replay.
+ * Only the replay of a sound journal is no loss.  A clock may have been wrong,
+ * so an overwritten dinode that is newer than the log does not prevent the
+ * replay.
  */
 static void
 compare_replay(struct dev *dev, struct check *old, struct check *plan)

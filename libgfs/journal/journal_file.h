@@ -27,7 +27,7 @@ struct journal_file {
 	bool			 wary;		/* stale.6 */
 	/* Results. */
 	bool			 doubtful;	/* replayed only if not wary */
-	uint64_t		 latest;	/* ns: of a replayed log's headers */
+	uint64_t		 latest;	/* ns: its last header */
 	enum journal_fault	 fault;
 	bool			 disordered;	/* R7 of recovery.c */
 	struct log_header	 head;		/* before any replay */

@@ -31,8 +31,8 @@
  *          leaves the decision to the user if three signs agree: the block behind
  *          the head is no metadata, a file has changed after the journal's last
  *          header, and no image is newer than its home.  A mount replays that log.
- * stale.6  The block behind the head may also be torn, or of the last lap.  If a
- *          replay leaves a damaged volume, the checker starts again, and that
+ * stale.6  The block behind the head may also be torn, or of the last lap.  If
+ *          a replay leaves a damaged volume, the checker starts again, and that
  *          damage takes the place of this sign.
  */
 

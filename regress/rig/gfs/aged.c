@@ -402,8 +402,7 @@ map_blocks(struct walk *w, struct walk_ref *ref)
 		map_block(w, ref->blkno + i,
 		    ref->kind == WALK_DATA ? AGED_DATA : AGED_TREE);
 	if (ref->kind == WALK_DATA || ref->kind == WALK_INDIRECT)
-		*map_add(&m->a->pointers, ref->in) =
-		    ref->in == w->di.num.addr ? OD_DINODE_SIZE : OD_META_SIZE;
+		(void)map_add(&m->a->pointers, ref->in);
 }
 
 static void map_inode(struct mapper *, uint64_t addr);

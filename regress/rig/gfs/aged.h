@@ -2,9 +2,9 @@
 /* Copyright (c) 2026 The clusterd authors */
 
 /*
- * A small volume with a random history, in memory, and a record of its files and
- * of the owners of its blocks.  The seed decides all.  Call these outside of
- * fibers.
+ * A small volume with a random history, in memory, and a record of its files
+ * and of the owners of its blocks.  The seed decides all.  Call these outside
+ * of fibers.
  */
 
 #ifndef REGRESS_AGED_H
@@ -18,7 +18,7 @@
 enum aged_trait {
 	AGED_GROWN,	/* by gfs_grow(), between two mounts */
 	AGED_CRASHED,	/* its journal is dirty */
-	AGED_REUSED,	/* an earlier volume was on the disk, and not discarded */
+	AGED_REUSED,	/* the disk has remains of an earlier volume */
 	AGED_NESTED,	/* a file is the image of another volume */
 	AGED_TRAITS
 };
@@ -52,7 +52,7 @@ struct aged {
 	struct aged_file files[AGED_FILES];
 	unsigned	 nfiles;
 	struct map	 owners;	/* block -> user's inode */
-	struct map	 pointers;	/* block -> offset of a file's pointers */
+	struct map	 pointers;	/* blocks with a file's pointers */
 	struct map	 journal;	/* blocks of journal0 */
 	struct map	 logged;	/* inodes that the replay changes */
 	struct aged_blocks {
