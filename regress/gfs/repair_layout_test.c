@@ -191,6 +191,8 @@ expect_all_files(void)
 	struct census c = { 0 };
 
 	wreck_repair();
+	ATF_REQUIRE_MSG(wreck.res.blocks >= now.m.blocks - now.m.blocks / 100,
+	    "the volume has shrunk to %" PRIu64 " blocks", wreck.res.blocks);
 	vol_check(WRECK_IMG);
 	vol_run(count_volume, &c);
 	ATF_REQUIRE_MSG(c.foreign == 0 &&
