@@ -27,7 +27,7 @@ FUZZ_SRCS_ondisk := libgfs/format/ondisk.c libgfs/format/dirent.c libgfs/format/
 FUZZ_SRCS_journal := $(FUZZ_RIG) $(CORE_SRCS) libgfs/format/ondisk.c libgfs/format/crc.c \
 		   libgfs/journal/replay.c
 FUZZ_SRCS_volume := $(GFS_SRCS) $(wildcard libgfs/check/check*.c libgfs/check/walk*.c) \
-		   libgfs/check/map.c libgfs/tools/build.c libgfs/tools/mkfs.c \
+		   libgfs/check/map.c libgfs/tools/build.c libgfs/tools/mkfs.c libgfs/tools/sb_text.c \
 		   regress/rig/gfs/env_sim.c regress/rig/gfs/sample.c $(CL_SRCS) \
 		   clusterd/base/log.c
 FUZZ_LIBS_volume := -levent_core -lpthread
