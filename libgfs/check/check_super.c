@@ -18,7 +18,6 @@ enum {
 /* The first header of a resource group, and one with another block size. */
 struct sizes {
 	uint64_t off[2];
-	struct rindex first;
 	uint32_t bsize[2];
 };
 
@@ -39,7 +38,6 @@ shows_block_size(struct check *c, uint64_t sector, const uint8_t *p, void *arg)
 		    check_describes(p, size, off / size, &ri, &skip)) {
 			s->off[rival] = off;
 			s->bsize[rival] = size;
-			s->first = ri;
 			return true;
 		}
 	return false;
@@ -72,21 +70,19 @@ read_dinode(struct check *c, uint32_t bsize, uint64_t addr, struct dinode *di)
 }
 
 /*
- * The system files overwrite the start of an earlier volume, so a first header
- * that they follow needs no second opinion.  Returns 0 if there is no header.
+ * Only the first group's header needs no second opinion.  A later one may be of
+ * an earlier volume, even with a system file behind it: a journal leaves the
+ * last blocks of its group unwritten.  Returns 0 if there is no header.
  */
 static uint32_t
 find_block_size(struct check *c)
 {
 	struct sizes s = { 0 };
-	struct dinode di;
 
 	scan_sizes(c, MAX(c->run->opts->group, (uint64_t)OD_SB_OFFSET),
 	    CHECK_SEARCH_MAX, &s);
 	if (s.bsize[0] == 0 || c->run->opts->group != 0 ||
-	    s.off[0] < CHECK_PADDING ||
-	    (read_dinode(c, s.bsize[0], s.first.data0, &di) &&
-		(di.flags & GFS2_DIF_SYSTEM) != 0))
+	    s.off[0] < CHECK_PADDING)
 		return s.bsize[0];
 	scan_sizes(c, s.off[0], CHECK_GROUP_MAX, &s);
 	if (s.bsize[1] != 0)

@@ -368,6 +368,19 @@ ATF_TC_BODY(rival_block_sizes, tc)
 	ATF_REQUIRE_EQ(4096, wreck.res.sb.bsize);
 }
 
+/* The earlier volume's second group begins behind this volume's journal. */
+ATF_TC_WITHOUT_HEAD(rival_with_system_file);
+ATF_TC_BODY(rival_with_system_file, tc)
+{
+	make_volume((struct volume){ 11, 2, 9, 32, 200, .tag = 'o' });
+	make_volume((struct volume){ 12, 1, 9, 32, 200, .tag = 'n' });
+	zero_start(now.m.groups[0].addr + 1);
+	wreck.opts.table = "";
+	ATF_REQUIRE(wreck_check() != 0);
+	ATF_REQUIRE_MSG(strstr(wreck.res.why, "--group") != NULL, "%s",
+	    wreck.res.why);
+}
+
 /* chain.2 */
 ATF_TC_WITHOUT_HEAD(earlier_without_superblock);
 ATF_TC_BODY(earlier_without_superblock, tc)
@@ -483,6 +496,7 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, rival_chains);
 	ATF_TP_ADD_TC(tp, overwritten_chain);
 	ATF_TP_ADD_TC(tp, rival_block_sizes);
+	ATF_TP_ADD_TC(tp, rival_with_system_file);
 	ATF_TP_ADD_TC(tp, zeroed_start);
 	ATF_TP_ADD_TC(tp, forgotten_growth);
 	ATF_TP_ADD_TC(tp, inode_left_out);
