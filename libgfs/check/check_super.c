@@ -4,15 +4,16 @@
 /*
  * Reads the superblock, or makes a new one.  A damaged superblock belongs to
  * this volume if it still leads to the master or the root directory, and then
- * keeps each field that is possible.  Otherwise the headers of the resource
- * groups show the block size.
+ * keeps each field that is possible.  Otherwise the headers of the first
+ * journal or of the resource groups show the block size.
  */
 
 #include "libgfs/tools/sb_text.h"
 #include "check_layout.h"
 
 enum {
-	PREFIX = 5 /* "lock_" or "fsck_" */
+	FIRST_JOURNAL = 8 << 20, /* it ends behind this byte */
+	PREFIX = 5		 /* "lock_" or "fsck_" */
 };
 
 /* The first header of a resource group, and one with another block size. */
@@ -69,20 +70,41 @@ read_dinode(struct check *c, uint32_t bsize, uint64_t addr, struct dinode *di)
 	return found;
 }
 
+/* The log has copies of other blocks, but its headers know their place. */
+static bool
+note_log_header(struct check *c, uint64_t sector, const uint8_t *p, void *arg)
+{
+	const size_t position = offsetof(struct gfs2_log_header, lh_blkno);
+	uint64_t off = sector * OD_BSIZE_MIN;
+	struct log_header h;
+
+	for (uint32_t size = OD_BSIZE_MIN; size <= OD_BSIZE_MAX; size *= 2)
+		if (off % size == 0 &&
+		    lh_decode(&h, p, size, od_get32(p + position)) == OD_OK &&
+		    h.addr == off / size)
+			*(uint32_t *)arg = size;
+	return false;
+}
+
 /*
- * Only the first group's header needs no second opinion.  A later one may be of
- * an earlier volume, even with a system file behind it: a journal leaves the
- * last blocks of its group unwritten.  Returns 0 if there is no header.
+ * The first journal has overwritten the start of any earlier volume, so its
+ * headers decide.  The header of a group needs a second opinion: it may be a
+ * copy in the log, or of an earlier volume.  Returns 0 if there is no header.
  */
 static uint32_t
 find_block_size(struct check *c)
 {
+	uint64_t group = c->run->opts->group;
 	struct sizes s = { 0 };
+	uint32_t bsize = 0;
 
-	scan_sizes(c, MAX(c->run->opts->group, (uint64_t)OD_SB_OFFSET),
-	    CHECK_SEARCH_MAX, &s);
-	if (s.bsize[0] == 0 || c->run->opts->group != 0 ||
-	    s.off[0] < CHECK_PADDING)
+	if (group == 0 && dev_size(c->vol.dev) >= FIRST_JOURNAL)
+		(void)check_scan(c, 0, FIRST_JOURNAL / OD_BSIZE_MIN,
+		    note_log_header, &bsize);
+	if (bsize != 0)
+		return bsize;
+	scan_sizes(c, MAX(group, (uint64_t)OD_SB_OFFSET), CHECK_SEARCH_MAX, &s);
+	if (s.bsize[0] == 0 || group != 0)
 		return s.bsize[0];
 	scan_sizes(c, s.off[0], CHECK_GROUP_MAX, &s);
 	if (s.bsize[1] != 0)

@@ -375,7 +375,10 @@ ATF_TC_BODY(rival_with_system_file, tc)
 	make_volume((struct volume){ 11, 2, 9, 32, 200, .tag = 'o' });
 	make_volume((struct volume){ 12, 1, 9, 32, 200, .tag = 'n' });
 	zero_start(now.m.groups[0].addr + 1);
-	wreck.opts.table = "";
+	ATF_REQUIRE(wreck_check() == 0 && wreck.res.sb.bsize == 4096);
+
+	/* Only the headers of the log have decided that. */
+	zero_start(8 * MB / 4096);
 	ATF_REQUIRE(wreck_check() != 0);
 	ATF_REQUIRE_MSG(strstr(wreck.res.why, "--group") != NULL, "%s",
 	    wreck.res.why);
