@@ -424,8 +424,8 @@ replay(struct check *c, struct sysfile *s, unsigned jid)
 	}
 	free(m.extents.v);
 	return error != 0   ? JOURNAL_UNSOUND + (unsigned)f.fault :
-	    f.disordered    ? JOURNAL_DISORDERED :
 	    m.extents.n > 1 ? JOURNAL_SCATTERED :
+	    f.disordered    ? JOURNAL_DISORDERED :
 			      JOURNAL_CONTIGUOUS;
 }
 
