@@ -3,21 +3,22 @@
 
 /*
  * Tells the group headers of this volume from those that an earlier volume has
- * left in free blocks.  Headers carry no UUID, but rg_skip joins them to chains.
- * The first of these rules that applies chooses the header behind a gap.
+ * left in free blocks.  Headers carry no UUID, but rg_skip joins them to
+ * chains.  The first of these rules that applies chooses the header behind a
+ * gap.
  *
  * chain.1  The names decide.  A bitmap of this volume lists the inodes that the
  *          names lead to, and their blocks.  It lists no other inode, unless a
  *          directory is damaged.
- * chain.2  The journals and system files precede all users' inodes, and overwrite
- *          the start of an earlier volume.  So a chain that begins with them is
- *          foreign if a user's inode lies before it.  Otherwise it is taken,
- *          unless a rival lists an inode that changed later.
- * chain.3  The other groups have equal sizes.  So a header is taken if the gap is
- *          a multiple of its group, or of the group before the gap.
- * chain.4  A chain is foreign if a rival's header has overwritten a block that it
- *          uses.  A chain without a rival is taken, and so is the first of chains
- *          that list no inode.
+ * chain.2  The journals and system files precede all users' inodes, and
+ *          overwrite the start of an earlier volume.  So a chain that begins
+ *          with them is foreign if a user's inode lies before it.  Otherwise it
+ *          is taken, unless a rival lists an inode that changed later.
+ * chain.3  The other groups have equal sizes.  So a header is taken if the gap
+ *          is a multiple of its group, or of the group before the gap.
+ * chain.4  A chain is foreign if a rival's header has overwritten a block that
+ *          it uses.  A chain without a rival is taken, and so is the first of
+ *          chains that list no inode.
  * chain.5  Otherwise the check stops, and the user chooses.
  */
 

@@ -146,8 +146,8 @@ struct check {
 	VEC(struct sysfile) sys;
 	struct map	 journals;	/* by inode: enum journal_state */
 	struct statfs_change statfs, settled;	/* with changes, and without */
-	bool		 remains;	/* lost bitmaps cover an earlier volume */
-	uint64_t	 ours_end;	/* of our system files and root there */
+	bool		 remains;	/* of an earlier volume were seen */
+	uint64_t	 ours_end;	/* of our system files, before those */
 	uint64_t	 old_root;	/* if it is destroyed */
 
 	/* Of the last sweep. */
@@ -167,7 +167,7 @@ struct check {
 enum journal_state {
 	JOURNAL_CONTIGUOUS = 1,
 	JOURNAL_SCATTERED,
-	JOURNAL_DISORDERED,	/* replayed, but the kernel may take another head */
+	JOURNAL_DISORDERED,	/* the kernel may take another head */
 	JOURNAL_UNSOUND		/* plus its enum journal_fault */
 };
 

@@ -2,15 +2,16 @@
 /* Copyright (c) 2026 The clusterd authors */
 
 /*
- * Finds the resource groups.  Three witnesses say where a group is: its entry in
- * the rindex, its own header, and rg_skip in the header before.  A sound volume
- * needs only the first; the survey uses all three.
+ * Finds the resource groups.  Three witnesses say where a group is: its entry
+ * in the rindex, its own header, and rg_skip in the header before.  A sound
+ * volume needs only the first; the survey uses all three.
  *
- * layout.1  A header may be of an earlier volume.  It overrules a possible entry
- *           only if the names confirm it; check_chain.c judges those behind a gap.
+ * layout.1  A header may be of an earlier volume.  It overrules a possible
+ *           entry only if the names confirm it; check_chain.c judges those
+ *           behind a gap.
  * layout.2  Lost groups get the size of their neighbours.  A header that no
- *           witness has placed goes only on zeroes or bitmaps that no named inode
- *           owns.
+ *           witness has placed goes only on zeroes or bitmaps that no named
+ *           inode owns.
  * layout.3  A layout that leaves out a sound inode with a name is wrong.
  */
 
@@ -99,7 +100,8 @@ check_guess(struct check *c, uint64_t blkno)
 		if (blkno - c->guessed.v[i].addr < c->guessed.v[i].length)
 			check_fail(c, EINVAL,
 			    "a resource group is lost, and block %" PRIu64
-			    ", where its header should be, belongs to a file: " CHECK_NO_LAYOUT,
+			    ", where its header should be, "
+			    "belongs to a file: " CHECK_NO_LAYOUT,
 			    blkno);
 }
 
@@ -136,8 +138,8 @@ place_header(struct survey *s, uint64_t wish, uint64_t slack, uint32_t length)
 }
 
 /*
- * The end of a lost group.  mkfs begins with groups that just hold a journal, so
- * the groups of the usual size are counted from the end of the gap.
+ * The end of a lost group.  mkfs begins with groups that just hold a journal,
+ * so the groups of the usual size are counted from the end of the gap.
  */
 static uint64_t
 guess_end(struct survey *s, uint64_t from, uint64_t to, uint64_t usual)
@@ -302,7 +304,7 @@ next_group(struct survey *s)
 	while (s->entry < c->rindex.n && c->rindex.v[s->entry].addr < s->end)
 		s->entry++;
 	e = s->entry < c->rindex.n ? &c->rindex.v[s->entry] : NULL;
-	/* An unfinished growth leaves headers behind the last group, but no file. */
+	/* An unfinished growth leaves headers behind the end, but no file. */
 	if (e == NULL && s->groups.n > 0 && !s->grown &&
 	    (c->rindex_whole ? s->blocks >= total : s->blocks == total)) {
 		s->grown = has_successor(c, s->end) &&

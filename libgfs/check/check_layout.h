@@ -15,13 +15,14 @@
 
 /* The remedy if no layout is found. */
 #define CHECK_NO_LAYOUT \
-	"try fsck.gfs2 on a copy of the device, or restore the volume from a backup"
+	"try fsck.gfs2 on a copy of the device, " \
+	"or restore the volume from a backup"
 
 struct reach_run {
 	uint64_t	 from, to;
 };
 
-/* The inodes that names lead to, and their blocks.  Set c, and zero the rest. */
+/* The inodes that names lead to, and their blocks.  Zero all but c. */
 struct reach {
 	struct check	*c;
 	bool		 known;		/* check_reach() has filled the rest */

@@ -8,19 +8,21 @@
  * stale.1  Take an image that the replay would write (R2 of recovery.c).  In a
  *          sound journal its home block has no later version.  This node writes
  *          a version home only after the header that commits it (L5 of log.c),
- *          so a torn commit has written nothing.  Another node changes the block
- *          only after a committed revoke (L7), and an interrupted replay has
- *          written only images of this log.  The kernel has the same rules.
+ *          so a torn commit has written nothing.  Another node changes the
+ *          block only after a committed revoke (L7), and an interrupted replay
+ *          has written only images of this log.  The kernel has the same rules.
  * stale.2  Only the header of a resource group tells a later version from an
  *          earlier one: its counter of inode generations never falls.  So a
  *          higher counter at home proves that the log is stale, and a mount
  *          refuses the log.  No file ever owns that block, so reused blocks and
- *          images of volumes cannot imitate it.  Journaled data is not compared.
- *          Both headers need their checksum, which excludes flipped bits.
- * stale.3  All else can happen to a sound journal.  A new dinode's home may hold
- *          any bytes.  A change time may come from a clock that was ahead.  The
- *          block behind the head may hold zeroes, as journaled data of the last
- *          lap or of a torn commit.  The checker uses these signs only as below.
+ *          images of volumes cannot imitate it.  Journaled data is not
+ *          compared.  Both headers need their checksum, which excludes flipped
+ *          bits.
+ * stale.3  All else can happen to a sound journal.  A new dinode's home may
+ *          hold any bytes.  A change time may come from a clock that was ahead.
+ *          The block behind the head may hold zeroes, as journaled data of the
+ *          last lap or of a torn commit.  The checker uses these signs only as
+ *          below.
  * stale.4  Two things break stale.1, and the checker allows for both.  An
  *          interrupted repair has written later versions before the clean
  *          header.  A damaged disk may show the group header of an earlier
@@ -28,9 +30,10 @@
  *          home, unless a file's change time confirms stale.2.  After an
  *          interrupted repair it replays such a log in any case.
  * stale.5  If the lost part created no inode, there is no proof.  The checker
- *          leaves the decision to the user if three signs agree: the block behind
- *          the head is no metadata, a file has changed after the journal's last
- *          header, and no image is newer than its home.  A mount replays that log.
+ *          leaves the decision to the user if three signs agree: the block
+ *          behind the head is no metadata, a file has changed after the
+ *          journal's last header, and no image is newer than its home.  A mount
+ *          replays that log.
  * stale.6  The block behind the head may also be torn, or of the last lap.  If
  *          a replay leaves a damaged volume, the checker starts again, and that
  *          damage takes the place of this sign.

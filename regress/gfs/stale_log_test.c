@@ -315,7 +315,7 @@ ATF_TC_BODY(journaled_images, tc)
 	wreck_reset(CRASHED);
 	expect_replay("a", 1);
 
-	/* A torn commit of zeroes: its descriptor and its header are missing. */
+	/* A torn commit of zeroes, without its descriptor and header. */
 	wreck_reset(CRASHED);
 	head = newest_header().blkno;
 	cut_log(head, (head + 100) % JOURNAL);
@@ -528,7 +528,7 @@ ATF_TC_BODY(survivor, tc)
 	vol_run(die_with_stale_log, NULL);
 }
 
-/* The kernel's log is replayed when it is sound, and refused when it is stale. */
+/* The kernel's log is replayed if it is sound, and refused if it is stale. */
 ATF_TC_WITHOUT_HEAD(kernel_log);
 ATF_TC_BODY(kernel_log, tc)
 {
