@@ -220,20 +220,19 @@ plan(struct check *c, struct check_run *run, struct env *env, struct dev *dev)
 		run_round(c);
 		res->sound = res->findings == c->found_before && !c->recounted;
 	}
-	if (c->error == 0 && run->doubtful && !run->wary && res->findings > 0) {
-		run->wary = true;
-		c->error = ERESTART;
-	}
 }
 
-/* check.8.  The second replay spares a sound volume the memory for a copy. */
+/*
+ * check.8.  The second replay spares a sound volume the memory for a copy.  It
+ * leaves out the doubtful journals.
+ */
 static void
 compare(struct check *c, struct dev *dev)
 {
 	struct check_opts opts = *c->run->opts;
 	struct check_result res = { 0 };
 	struct check_run run = { &opts, &res, .distrusted = c->run->distrusted,
-		.wary = c->run->wary };
+		.wary = c->run->doubtful, .trial = true };
 	struct check old = { .run = &run, .vol.env = c->vol.env };
 
 	opts.line = NULL;
@@ -254,6 +253,41 @@ compare(struct check *c, struct dev *dev)
 	dev_close(res.plan);
 }
 
+static void
+plan_and_compare(struct check *c, struct check_run *run, struct env *env,
+    struct dev *dev)
+{
+	const struct check_result *res = run->res;
+
+	/* Each restart distrusts one more journal. */
+	do
+		plan(c, run, env, dev);
+	while (c->error == ERESTART);
+	if (c->error == 0 && res->sound && !run->trial &&
+	    (res->findings > 0 || run->data_logged))
+		compare(c, dev);
+}
+
+/* stale.6.  A trial counts the findings without the doubtful replays. */
+static void
+choose_plan(struct check *c, struct check_run *run, struct env *env,
+    struct dev *dev)
+{
+	uint64_t with_replay;
+
+	plan_and_compare(c, run, env, dev);
+	with_replay = run->res->findings;
+	if (c->error != 0 || !run->doubtful || with_replay == 0)
+		return;
+	run->wary = run->trial = true;
+	plan_and_compare(c, run, env, dev);
+	if (c->error != 0)
+		return;
+	run->wary = run->files_lost || run->res->findings < with_replay;
+	run->trial = false;
+	plan_and_compare(c, run, env, dev);
+}
+
 int
 check_volume(struct env *env, struct dev *dev, const struct check_opts *given,
     struct check_result *res)
@@ -266,12 +300,7 @@ check_volume(struct env *env, struct dev *dev, const struct check_opts *given,
 	if (opts.memory == 0)
 		opts.memory = CHECK_MEMORY;
 	*res = (struct check_result){ 0 };
-	/* Each restart distrusts one more journal, or all doubtful ones. */
-	do
-		plan(&c, &run, env, dev);
-	while (c.error == ERESTART);
-	if (c.error == 0 && res->sound && res->findings > 0)
-		compare(&c, dev);
+	choose_plan(&c, &run, env, dev);
 	weigh(&run, res);
 	check_report(&c);
 	error = c.error;

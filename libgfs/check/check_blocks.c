@@ -214,9 +214,11 @@ check_salvage(struct check *c)
 	uint64_t addr;
 
 	check_search_stale(c);
+	SORT(c->unlisted, check_by_addr);
 	for (size_t i = 0; i < c->unlisted.n; i++) {
 		addr = c->unlisted.v[i];
-		if (check_state(c, addr) >= GFS2_BLKST_UNLINKED)
+		if ((i > 0 && addr == c->unlisted.v[i - 1]) ||
+		    check_state(c, addr) >= GFS2_BLKST_UNLINKED)
 			continue;
 		s = (struct salvage){ c, false,
 			check_state(c, addr) != GFS2_BLKST_FREE };

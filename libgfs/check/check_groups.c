@@ -104,7 +104,7 @@ check_mend_group(struct check *c, uint32_t index)
 struct stale {
 	uint64_t generation; /* the group's next one, by its header */
 	int64_t made;	     /* the time of mkfs */
-	bool missing;	     /* statfs counts more inodes than the bitmaps */
+	bool missing;	     /* statfs is lost, or counts more inodes */
 };
 
 static bool
@@ -142,10 +142,9 @@ check_search_stale(struct check *c)
 	check_flush(c);
 	for (uint32_t i = 0; i < c->vol.ngroups; i++)
 		listed += c->tally[i].dinodes;
-	s.missing = c->run->expected > listed;
+	s.missing = c->run->expected < 0 || c->run->expected > listed;
 	for (uint32_t i = 0; i < c->vol.ngroups; i++) {
-		if (!c->tally[i].stale || c->tally[i].lost ||
-		    (g = check_group(c, i)) == NULL)
+		if (!c->tally[i].stale || (g = check_group(c, i)) == NULL)
 			continue;
 		c->tally[i].stale = false;
 		/* No mount writes this file. */

@@ -107,6 +107,9 @@ struct check_run {
 	unsigned	 sweeps;
 	struct map	 distrusted;	/* journals with foreign blocks */
 	bool		 doubtful, wary;	/* stale.6 */
+	bool		 trial;		/* wary, but the journal stays */
+	bool		 files_lost;	/* the comparison has found some */
+	bool		 data_logged;	/* a replay has written plain data */
 	uint64_t	 latest;	/* ns: last header of the replays */
 	struct map	 unnamed;	/* inodes of removed entries */
 	uint64_t	 bad_dinodes;
@@ -301,6 +304,9 @@ void	 check_links(struct check *);
 void	 check_loops(struct check *);
 
 /* check_loss.c */
+/* Has the overlay changed data that no sound log contains? */
+bool	 check_logs_data(struct dev *, const struct walk *,
+	    const struct walk_ref *);
 void	 check_compare(struct dev *, struct check *old, struct check *plan);
 
 /* check_mend.c */

@@ -28,6 +28,7 @@ struct gone {
 };
 
 struct comparison {
+	struct dev *dev; /* below both */
 	struct check *old, *plan;
 	struct map changed; /* the plan's inodes with a changed block */
 	struct map names;   /* hashes of the plan's entries in top */
@@ -66,11 +67,50 @@ count_changed(const struct comparison *m, uint64_t blkno, uint64_t len)
 	return n;
 }
 
+bool
+check_logs_data(struct dev *overlay, const struct walk *w,
+    const struct walk_ref *ref)
+{
+	uint64_t off = ref->blkno << w->vol->bshift;
+	size_t len;
+
+	return ref->kind == WALK_DATA &&
+	    (w->di.flags & (GFS2_DIF_JDATA | GFS2_DIF_SYSTEM)) == 0 &&
+	    dev_next_change(overlay, &off, &len, w->vol->bsize) &&
+	    off >> w->vol->bshift < ref->blkno + ref->len;
+}
+
+/* The log is stale, or one of its addresses is wrong: they have no checksum. */
+static void
+compare_logged_data(struct comparison *m, const struct walk *w,
+    const struct walk_ref *ref)
+{
+	const struct walk_volume *v = w->vol;
+	struct block was, is;
+
+	for (uint64_t i = 0; i < ref->len; i++) {
+		check_read(m->old, ref->blkno + i, &is);
+		if (od_get32(is.b) != GFS2_MAGIC ||
+		    !check_ok(m->plan,
+			dev_read(m->dev, (ref->blkno + i) << v->bshift, was.b,
+			    v->bsize)) ||
+		    memcmp(was.b, is.b, v->bsize) == 0)
+			continue;
+		m->plan->run->res->findings++;
+		check_lose(m->plan, w->di.num.addr, NULL, v->bsize,
+		    "the log puts metadata into its data; the replay loses %u bytes from byte %" PRIu64
+		    " on",
+		    v->bsize, (ref->lblk + i) << v->bshift);
+	}
+}
+
 static void
 note_changed_blocks(struct walk *w, struct walk_ref *ref)
 {
 	struct comparison *m = sweep_arg(w);
 
+	if (check_logs_data(m->old->vol.dev, w, ref))
+		compare_logged_data(m, w, ref);
 	if (map_find(&m->changed, w->di.num.addr) == NULL &&
 	    count_changed(m, ref->blkno, ref->len) > 0)
 		(void)check_slot(m->plan, &m->changed, w->di.num.addr);
@@ -86,8 +126,7 @@ note_changed_inode(struct walk *w, uint64_t addr, const uint8_t *p,
 		return;
 	if (count_changed(m, addr, 1) > 0)
 		(void)check_slot(m->plan, &m->changed, addr);
-	else
-		(void)check_ok(m->plan, walk_inode(w, addr, p));
+	(void)check_ok(m->plan, walk_inode(w, addr, p));
 }
 
 static void
@@ -198,6 +237,7 @@ lose_name(struct comparison *m, const char *path, const struct dinode *di)
 		    di->num.addr);
 		return false;
 	}
+	m->plan->run->files_lost = true;
 	first = (*check_slot(m->plan, &m->seen, di->num.addr))++ == 0;
 	(void)check_slot(m->plan, &m->plan->run->unnamed, di->num.addr);
 	check_lose(m->plan, m->top, path, first ? check_stored(m->plan, di) : 0,
@@ -279,15 +319,15 @@ change_time(const struct dinode *di)
  * replay.
  */
 static void
-compare_replay(struct dev *dev, struct check *old, struct check *plan)
+compare_replay(struct dev *dev, struct check *plan)
 {
-	const struct walk_volume *v = &old->vol;
+	const struct walk_volume *v = &plan->vol;
 	struct dinode was, is;
 	struct block b;
 	uint64_t addr;
 	size_t len;
 
-	for (uint64_t off = 0; old->run->latest != 0 &&
+	for (uint64_t off = 0; plan->run->latest != 0 &&
 	     dev_next_change(v->dev, &off, &len, v->bsize);
 	     off += len) {
 		addr = off >> v->bshift;
@@ -296,8 +336,8 @@ compare_replay(struct dev *dev, struct check *old, struct check *plan)
 			return;
 		if (dinode_decode(&was, b.b, v->bsize, addr, v->max_height) !=
 			OD_OK ||
-		    was.nlink == 0 || change_time(&was) <= old->run->latest ||
-		    (check_dinode(old, addr, &is) &&
+		    was.nlink == 0 || change_time(&was) <= plan->run->latest ||
+		    (check_dinode(plan, addr, &is) &&
 			change_time(&is) >= change_time(&was)))
 			continue;
 		check_lose(plan, 0, NULL, check_stored(plan, &was),
@@ -313,11 +353,11 @@ check_compare(struct dev *dev, struct check *old, struct check *plan)
 {
 	static const struct sweep_ops ops = { NULL, note_changed_inode,
 		.walk = { .blocks = note_changed_blocks } };
-	struct comparison m = { .old = old, .plan = plan };
+	struct comparison m = { .dev = dev, .old = old, .plan = plan };
 	struct addrs changed;
 	struct dinode root;
 
-	compare_replay(dev, old, plan);
+	compare_replay(dev, plan);
 	check_sweep(plan, &ops, &m);
 	changed = check_keys(plan, &m.changed);
 	if (check_dinode(old, old->sb.root.addr, &root) && S_ISDIR(root.mode) &&

@@ -196,6 +196,8 @@ sum_blocks(struct walk *w, struct walk_ref *ref)
 {
 	struct check *c = w->arg;
 
+	if (c->run->res->replayed > 0 && check_logs_data(c->vol.dev, w, ref))
+		c->run->data_logged = true;
 	tally_of(c, ref->blkno)->blocks +=
 	    keyed(c, ref->blkno + ref->len) - keyed(c, ref->blkno);
 }

@@ -418,10 +418,15 @@ replay(struct check *c, struct sysfile *s, unsigned jid)
 		c->run->latest = MAX(c->run->latest, f.latest);
 		if (dirty)
 			check_note(c,
-			    "%s: its node has not unmounted; replay it",
-			    s->name);
+			    "%s: its node has not unmounted; replay it%s",
+			    s->name,
+			    f.doubtful ?
+				", which undoes later changes of files unless a clock was wrong" :
+				"");
 		touch_next(c, &m, (uint64_t)f.head.blkno + 1 + dirty);
 	}
+	if (c->run->trial && f.fault == JOURNAL_FAULT_SUSPECT)
+		error = 0;
 	free(m.extents.v);
 	return error != 0   ? JOURNAL_UNSOUND + (unsigned)f.fault :
 	    m.extents.n > 1 ? JOURNAL_SCATTERED :

@@ -273,8 +273,8 @@ tell_losses(const struct fsck *f, const struct check_result *res)
 static enum status
 decide(struct fsck *f, const struct check_result *res)
 {
-	bool loses =
-	    res->losses > 0 || res->lost_inodes > 0 || res->salvageable > 0;
+	bool loses = res->losses > 0 || res->lost_inodes > 0 ||
+	    res->salvageable > 0 || res->lost_journal;
 
 	if (res->skipped)
 		return say(f, FSCK_CLEAN,

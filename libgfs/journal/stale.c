@@ -35,8 +35,9 @@
  *          journal's last header, and no image is newer than its home.  A mount
  *          replays that log.
  * stale.6  The block behind the head may also be torn, or of the last lap.  If
- *          a replay leaves a damaged volume, the checker starts again, and that
- *          damage takes the place of this sign.
+ *          a replay leaves a damaged volume, the checker also plans without it.
+ *          Fewer findings, or files that the replay removes, then take the
+ *          place of this sign.
  */
 
 #include <errno.h>
@@ -134,7 +135,7 @@ judge_for_checker(struct replay *r, const struct signs *s)
 	f->latest = r->latest;
 	if (f->interrupted && (s->needed || s->absent))
 		return 0;
-	if (s->overtaken && (s->later || !s->needed)) {
+	if (s->overtaken && (s->later || (!s->needed && !f->interrupted))) {
 		f->fault = JOURNAL_FAULT_STALE;
 		return EUCLEAN;
 	}

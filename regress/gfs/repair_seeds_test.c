@@ -117,9 +117,7 @@ damage_sector(uint64_t off, const uint8_t *now, bool zeroed)
 	trial.log_hit |= map_find(&aged.journal, off / bsize) != NULL;
 	if (owner != NULL)
 		*map_add(&trial.hit, *owner) |= zeroed ? 1 : 2;
-	/* A replay may restore the pointers, but not the data. */
-	if (owner != NULL && zeroed && pointers != NULL &&
-	    (aged.traits & 1 << AGED_CRASHED) == 0)
+	if (owner != NULL && zeroed && pointers != NULL)
 		(void)map_add(&trial.cut, *owner);
 }
 
@@ -259,8 +257,9 @@ judge_file(const struct aged_file *f)
 	const uint64_t *how = map_find(&trial.hit, f->ino);
 	bool stops = res->losses > 0 || res->lost_inodes > 0 ||
 	    res->salvageable > 0 || res->drastic;
+	/* A replay may restore the pointers, but not the data. */
 	bool cut = map_find(&trial.cut, f->ino) != NULL && *how == 1 &&
-	    !is_below_damage(f);
+	    res->replayed == 0 && !is_below_damage(f);
 
 	if (f->placed ||
 	    (!trial.readable[f - aged.files] &&

@@ -228,14 +228,33 @@ ATF_TC_BODY(lost_appends, tc)
 	expect_files("a", 2);
 }
 
+static void
+work_and_remove(void *arg)
+{
+	static const char *const names[] = { "big", "big2", "attr", "attr2",
+		"list", "list2" };
+	struct ginode *root;
+
+	mount_later();
+	append_files("a");
+	middle = newest_header().blkno;
+	append_files("a");
+	root = gfs_root(fs);
+	for (unsigned i = 0; i < NITEMS(names); i++) {
+		OK(gfs_unlink(root, names[i]));
+		wreck_hit(wreck.sample.files[SAMPLE_BIG + i].ino);
+	}
+	gfs_iput(root);
+	vol_unmount(fs);
+}
+
 /* stale.6: the zeroes begin within the block behind the head. */
 ATF_TC_WITHOUT_HEAD(damage_after_replay);
 ATF_TC_BODY(damage_after_replay, tc)
 {
 	make_volume();
-	vol_run(work_twice, (char[]){ "a" });
+	vol_run(work_and_remove, NULL);
 	cut_log((middle + 1) % JOURNAL, newest_header().blkno);
-	wreck_set(wreck_system(NULL, "statfs"), OD_DINODE_SIZE, 8, 1);
 	expect_lost_journal("mount the volume to replay the log");
 	expect_files("a", 2);
 }
@@ -322,6 +341,27 @@ ATF_TC_BODY(journaled_images, tc)
 	expect_replay("a", 1);
 }
 
+/* One image is aimed at a file's data; a later one reaches its home. */
+ATF_TC_WITHOUT_HEAD(wrong_address);
+ATF_TC_BODY(wrong_address, tc)
+{
+	uint8_t b[BSIZE];
+	uint32_t at;
+
+	make_volume();
+	crash_after("a");
+	at = newest_header().tail;
+	do
+		wreck_read(journal + at++ % JOURNAL, b);
+	while (meta_check(b, GFS2_METATYPE_LD) != OD_OK ||
+	    od_get32(b + OD_META_SIZE) != GFS2_LOG_DESC_METADATA);
+	wreck_set(journal + (at - 1) % JOURNAL, OD_LD_SIZE, 8,
+	    wreck_block(wreck.sample.files[SAMPLE_MID].ino, WALK_DATA, 1));
+	ATF_REQUIRE(wreck_check() == 0 && wreck.res.findings == 1 &&
+	    wreck.res.losses == 1);
+	wreck_expect("/dir/mid: the log puts metadata into its data");
+}
+
 static void
 work_once(void *arg)
 {
@@ -365,6 +405,40 @@ ATF_TC_BODY(wrong_clock, tc)
 	ATF_REQUIRE(wreck.res.replayed == 1 && wreck.res.losses == 1);
 	wreck_expect("the replay loses this version");
 	expect_files("a", 2);
+}
+
+static void
+append_once(void *arg)
+{
+	struct ginode *ip;
+	size_t put;
+
+	mount_later();
+	ip = open_file("a", 0);
+	OK(gfs_write(ip, "x", 1, 0, true, &put));
+	OK(gfs_fsync(ip, false));
+	vol_copy(WRECK_IMG, CRASHED);
+	gfs_iput(ip);
+	vol_unmount(fs);
+}
+
+/* stale.6: a clock was ahead, and the replay has not caused the damage. */
+ATF_TC_WITHOUT_HEAD(damage_elsewhere);
+ATF_TC_BODY(damage_elsewhere, tc)
+{
+	uint64_t inode;
+
+	make_volume();
+	vol_run(work_once, NULL);
+	vol_run(find_first_file, &inode);
+	WRECK_DINODE(inode, di_ctime, 4000000000u);
+	vol_run(append_once, NULL);
+	wreck_reset(CRASHED);
+	ATF_REQUIRE(wreck_check() == 0 && wreck.res.findings == 0);
+	wreck_expect("undoes later changes of files");
+	wreck_set(wreck_system(NULL, "inum"), 0, 4, 0);
+	ATF_REQUIRE(wreck_check() == 0 && wreck.res.replayed == 1 &&
+	    !wreck.res.lost_journal);
 }
 
 /* stale.4 */
@@ -565,6 +639,8 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, reverted_end);
 	ATF_TP_ADD_TC(tp, lost_appends);
 	ATF_TP_ADD_TC(tp, damage_after_replay);
+	ATF_TP_ADD_TC(tp, damage_elsewhere);
+	ATF_TP_ADD_TC(tp, wrong_address);
 	ATF_TP_ADD_TC(tp, journaled_images);
 	ATF_TP_ADD_TC(tp, wrong_clock);
 	ATF_TP_ADD_TC(tp, foreign_group);

@@ -180,6 +180,16 @@ lost_bytes_body() {
 }
 lost_bytes_cleanup() { leave .; }
 
+atf_test_case lost_journal
+lost_journal_body() {
+	truncate -s 40M image
+	atf_check "$O/sbin/mkfs.gfs" --socket no-daemon -q -p lock_nolock -J 8 image
+	zero 18
+	cp image before
+	says 4 'loses a journal' -p --lose
+	unchanged
+}
+
 atf_test_case marked_boot
 marked_boot_body() {
 	marked
@@ -209,6 +219,7 @@ atf_init_test_cases() {
 	atf_add_test_case superblock
 	atf_add_test_case recount
 	atf_add_test_case lost_bytes
+	atf_add_test_case lost_journal
 	atf_add_test_case marked_boot
 	atf_add_test_case marked_undo
 	atf_add_test_case marked_rootless
