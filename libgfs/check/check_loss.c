@@ -336,7 +336,8 @@ compare_replay(struct dev *dev, struct check *plan)
 			return;
 		if (dinode_decode(&was, b.b, v->bsize, addr, v->max_height) !=
 			OD_OK ||
-		    was.nlink == 0 || change_time(&was) <= plan->run->latest ||
+		    was.nlink == 0 || (was.flags & GFS2_DIF_SYSTEM) != 0 ||
+		    change_time(&was) <= plan->run->latest ||
 		    (check_dinode(plan, addr, &is) &&
 			change_time(&is) >= change_time(&was)))
 			continue;
