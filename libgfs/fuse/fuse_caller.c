@@ -251,6 +251,33 @@ fuse_task_state(int proc, uint32_t task)
 	return state;
 }
 
+/* 0 if the task or the field is missing. */
+static uint64_t
+read_status_number(int proc, uint32_t task, const char *name)
+{
+	char *text = task == 0 ? NULL : read_task_file(proc, task, "status");
+	const char *p = text == NULL ? "" : field(text, name);
+	uint64_t v;
+
+	if (!number(&p, 10, &v))
+		v = 0;
+	free(text);
+	return v;
+}
+
+uint32_t
+fuse_task_process(int proc, uint32_t task)
+{
+	return (uint32_t)read_status_number(proc, task, "\nTgid:");
+}
+
+/* An exiting task detaches its table of descriptors before it closes them. */
+bool
+fuse_task_may_be_exiting(int proc, uint32_t task)
+{
+	return read_status_number(proc, task, "\nFDSize:") == 0;
+}
+
 uint64_t
 fuse_task_cpu_us(int proc, uint32_t task)
 {

@@ -8,12 +8,15 @@
 
 #include "libgfs/common/rights.h"
 
+struct fuse_turn;
+
 struct fuse_caller {
 	struct rights_cred	 who;		/* first: it is cast */
 	int			 proc;
 	uint32_t		 task;		/* 0: not visible here */
 	uint64_t		 node;		/* the request's node id */
 	uint64_t		 unique;	/* the request's id */
+	struct fuse_turn	*turn;		/* fuse_order.h */
 };
 
 /* As root: opens a /proc that shows every process; -1 on error. */
@@ -27,6 +30,10 @@ bool	 fuse_caller_killed(const struct fuse_caller *);
 
 /* The state letter of ps(1); 'X' if exited, '\0' if not visible. */
 char	 fuse_task_state(int proc, uint32_t task);
+/* The id of the task's process; 0 if exited or not visible. */
+uint32_t fuse_task_process(int proc, uint32_t task);
+/* Is the task exiting, or not visible?  Signals no longer reach such a task. */
+bool	 fuse_task_may_be_exiting(int proc, uint32_t task);
 /* The task's CPU time in us; 0 if unknown. */
 uint64_t fuse_task_cpu_us(int proc, uint32_t task);
 

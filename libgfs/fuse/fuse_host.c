@@ -55,6 +55,7 @@ struct request {
 	struct fuse_host *host;
 	struct fuse_caller caller;
 	struct fuse_waiting waiting;
+	struct fuse_turn turn;
 	void *large; /* returned to the pool, or NULL */
 	struct fuse_buf buf;
 	char small[];
@@ -227,6 +228,7 @@ process(struct request *r)
 	translate(&r->buf);
 	/* Whatever it does, it does for whom the kernel names. */
 	fuse_caller_init(&r->caller, h->proc, r->buf.mem, r->buf.size);
+	r->caller.turn = &r->turn;
 	env_set_caller(&r->caller.who);
 	r->waiting.caller = &r->caller;
 	r->waiting.unique = r->caller.unique;
@@ -303,7 +305,8 @@ start(struct request *r)
 {
 	struct fuse_host *h = r->host;
 
-	if (env_fibers(h->env) >= h->fibers_max &&
+	/* Fibers that await a write must not keep it from starting. */
+	if (env_fibers(h->env) - h->order.waiters >= h->fibers_max &&
 	    (r->job.kind == JOB_OTHER || r->job.kind == JOB_READ ||
 		r->job.kind == JOB_WRITE))
 		return false;
@@ -330,6 +333,7 @@ finish(struct request *r)
 	struct fuse_host *h = r->host;
 	struct request *next = request_of(fuse_queue_done(&h->queue, &r->job));
 
+	fuse_order_remove(h, &r->turn);
 	if (next != NULL)
 		next->waiting.fiber = r->waiting.fiber;
 	if (r->large != NULL)
@@ -416,6 +420,7 @@ dispatch(struct request *r)
 	struct request *other;
 
 	h->inflight++;
+	fuse_order_add(h, &r->turn, r->buf.mem, r->buf.size);
 	other = request_of(
 	    fuse_queue_add(&h->queue, &r->job, r->buf.mem, r->buf.size));
 	if (other != NULL && !start(other)) {

@@ -15,6 +15,7 @@
 #include "libgfs/ops/listing.h"
 #include "fuse_buffer.h"
 #include "fuse_node.h"
+#include "fuse_order.h"
 #include "fuse_queue.h"
 #include "fuse_wait.h"
 #include "fuse_notify.h"
@@ -47,6 +48,7 @@ struct fuse_host {
 	unsigned		 writers;	/* files that are open for writing */
 	uint64_t		 collected;	/* fuse_pages.c: steps of progress */
 	struct fuse_queue	 queue;
+	struct fuse_order	 order;
 	size_t			 load_max;	/* F2 */
 	struct event		*tick;
 	unsigned		 pause_ticks, idle_ticks;

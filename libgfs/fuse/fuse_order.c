@@ -1,0 +1,218 @@
+/* SPDX-License-Identifier: ISC */
+/* Copyright (c) 2026 The clusterd authors */
+
+/*
+ * Keeps the writes of a lock's owner ahead of the calls of the next owner.  A
+ * program can unlock, close or exit while its asynchronous writes, or those of
+ * its other threads, wait in the mount.  Requests are read in the order in
+ * which they were sent, but do not finish in that order.  Here a write is a
+ * WRITE, a truncation, a fallocate(2) or a copy, from its arrival to its reply.
+ * Writeback is no write: mmap_lease.c keeps mappings coherent.
+ *
+ * fuse_order.1  A request waits for earlier WRITEs to the same bytes
+ *     (fuse_file.c).  This serves the locks that the kernel keeps, of which the
+ *     mount learns nothing.
+ * fuse_order.2  A cluster lock is released or weakened only after the earlier
+ *     writes of the requesting process, to any file, and after those through
+ *     the same open file (fuse_locks.c).  If either process is unknown, each
+ *     write to the locked file counts, and each with the same lock owner.  The
+ *     lock owner alone is too coarse: the next process often inherits the
+ *     number of one that has exited.
+ * fuse_order.3  An open file's locks belong to all processes that share it, but
+ *     RELEASE names none.  So a FLUSH counts as a write through that open file
+ *     until the writes of its process have finished.
+ * fuse_order.4  Requests wait only for earlier ones, so there is no cycle.
+ */
+
+#include <linux/fuse.h>
+
+#include "fuse_caller.h"
+#include "fuse_host.h"
+
+enum {
+	COPY_FILE_RANGE_64 = 53, /* an opcode of Linux 6.18 */
+	SEARCH_MAX = 1024, /* behind more writes, a request waits regardless */
+	TASK_US = 1000000  /* a task's id may be reused later */
+};
+
+static int
+compare_turns(const struct fuse_turn *a, const struct fuse_turn *b)
+{
+	if (a->node != b->node)
+		return a->node < b->node ? -1 : 1;
+	return (a->number > b->number) - (a->number < b->number);
+}
+
+RB_GENERATE_INTERNAL(fuse_turns, fuse_turn, entry, compare_turns, UNUSED static)
+
+static uint32_t
+find_process(struct fuse_host *h, uint32_t task)
+{
+	struct fuse_task *t = &h->order.tasks[task % NITEMS(h->order.tasks)];
+	uint64_t now = env_now(h->env);
+
+	if (t->task != task || now >= t->until)
+		*t = (struct fuse_task){ task, fuse_task_process(h->proc, task),
+			now + TASK_US };
+	return t->process;
+}
+
+/* True for a write. */
+static bool
+parse_request(struct fuse_turn *t, const void *msg, size_t len)
+{
+	struct {
+		struct fuse_in_header h;
+		union {
+			struct fuse_write_in write;
+			struct fuse_setattr_in setattr;
+			struct fuse_fallocate_in fallocate;
+			struct fuse_copy_file_range_in copy;
+			struct fuse_flush_in flush;
+			struct fuse_release_in release;
+			struct fuse_lk_in lock;
+		};
+	} in = { 0 };
+
+	memcpy(&in, msg, MIN(len, sizeof(in)));
+	t->node = in.h.nodeid;
+	t->task = in.h.pid;
+	switch (in.h.opcode) {
+	case FUSE_WRITE:
+		t->fh = in.write.fh;
+		t->owner = in.write.lock_owner;
+		t->off = in.write.offset;
+		t->end = t->off + in.write.size;
+		return (in.write.write_flags & FUSE_WRITE_CACHE) == 0;
+	case FUSE_SETATTR:
+		t->fh = in.setattr.fh;
+		t->owner = in.setattr.lock_owner;
+		return (in.setattr.valid & FATTR_SIZE) != 0;
+	case FUSE_FALLOCATE:
+		t->fh = in.fallocate.fh;
+		return true;
+	case FUSE_COPY_FILE_RANGE:
+	case COPY_FILE_RANGE_64:
+		t->node = in.copy.nodeid_out;
+		t->fh = in.copy.fh_out;
+		return true;
+	case FUSE_FLUSH:
+		t->fh = in.flush.fh;
+		t->owner = in.flush.lock_owner;
+		return false;
+	case FUSE_RELEASE:
+		t->fh = in.release.fh;
+		return false;
+	case FUSE_SETLK:
+	case FUSE_SETLKW:
+		t->fh = in.lock.fh;
+		t->owner = in.lock.owner;
+		return false;
+	default:
+		return false;
+	}
+}
+
+/* The process is found now, since the thread may exit before the write ends. */
+static void
+list_write(struct fuse_host *h, struct fuse_turn *t)
+{
+	if (h->locks && t->process == 0)
+		t->process = find_process(h, t->task);
+	t->listed = true;
+	RB_INSERT(fuse_turns, &h->order.writes, t);
+}
+
+void
+fuse_order_add(struct fuse_host *h, struct fuse_turn *t, const void *msg,
+    size_t len)
+{
+	*t = (struct fuse_turn){ .number = ++h->order.arrivals };
+	waitq_init(&t->wq);
+	if (!parse_request(t, msg, len))
+		return;
+	t->arrived = env_now(h->env);
+	list_write(h, t);
+}
+
+void
+fuse_order_remove(struct fuse_host *h, struct fuse_turn *t)
+{
+	if (!t->listed)
+		return;
+	t->listed = false;
+	RB_REMOVE(fuse_turns, &h->order.writes, t);
+	env_wake_all(h->env, &t->wq);
+}
+
+static struct fuse_turn *
+current_turn(void)
+{
+	const struct fuse_caller *c = env_caller();
+
+	return c->turn;
+}
+
+/* Returns the latest, so that a write's end wakes only the next in a chain. */
+struct fuse_turn *
+fuse_order_overlapping(struct fuse_host *h, uint64_t node, uint64_t off,
+    uint64_t len)
+{
+	struct fuse_turn key = { .node = node,
+		.number = current_turn()->number };
+	struct fuse_turn *w = RB_NFIND(fuse_turns, &h->order.writes, &key);
+	uint64_t end = off + MIN(len, UINT64_MAX - off);
+
+	w = w != NULL ? RB_PREV(fuse_turns, &h->order.writes, w) :
+			RB_MAX(fuse_turns, &h->order.writes);
+	for (unsigned seen = 0; w != NULL && w->node == node; seen++) {
+		if ((w->off < end && off < w->end) ||
+		    (seen >= SEARCH_MAX && w->end > 0))
+			return w;
+		w = RB_PREV(fuse_turns, &h->order.writes, w);
+	}
+	return NULL;
+}
+
+/* fuse_order.2 */
+static bool
+may_share_process(const struct fuse_turn *a, const struct fuse_turn *b)
+{
+	if (a->process != 0 && b->process != 0)
+		return a->process == b->process;
+	return a->node == b->node || (a->owner != 0 && a->owner == b->owner);
+}
+
+struct fuse_turn *
+fuse_order_own(struct fuse_host *h, unsigned mask)
+{
+	struct fuse_turn *t = current_turn(), *w;
+
+	if (t->process == 0 && !RB_EMPTY(&h->order.writes))
+		t->process = find_process(h, t->task);
+	RB_FOREACH_REVERSE(w, fuse_turns, &h->order.writes) {
+		if (w->number >= t->number) /* fuse_order.4 */
+			continue;
+		if (((mask & OWN_FILE) != 0 && w->fh == t->fh) ||
+		    ((mask & OWN_PROCESS) != 0 && may_share_process(w, t)))
+			return w;
+	}
+	return NULL;
+}
+
+void
+fuse_order_wait(struct fuse_host *h, struct fuse_turn *write)
+{
+	h->order.waiters++;
+	(void)env_wait(h->env, &write->wq, env_now(h->env) + ORDER_POLL_US);
+	h->order.waiters--;
+}
+
+struct fuse_turn *
+fuse_order_hold(struct fuse_host *h)
+{
+	struct fuse_turn *t = current_turn();
+
+	list_write(h, t);
+	return t;
+}
