@@ -23,6 +23,41 @@ enum {
 	COPY_MAX = 16 << 20 /* bytes that one request copies */
 };
 
+/*
+ * The exceptions to fuse_order.1.  A frozen volume stays readable, unless the
+ * writer has exited, and so may have left a lock to the reader.  A write on a
+ * shared volume waits for the writeback of its pages, which the kernel holds
+ * back during a truncation.
+ */
+static bool
+may_overtake(const struct fuse_host *h, const struct fnode *n,
+    enum fuse_access access, const struct fuse_turn *write)
+{
+	char state;
+
+	if (access == ACCESS_TRUNCATE)
+		return mmap_lease_may_be_dirty(n->pages);
+	if (access != ACCESS_READ || !gfs_frozen(h->fs))
+		return false;
+	state = fuse_task_state(h->proc, write->task);
+	return state != 'X' && state != 'Z';
+}
+
+int
+fuse_await_writes(struct fuse_host *h, const struct fnode *n,
+    enum fuse_access access, uint64_t off, uint64_t len)
+{
+	struct fuse_turn *w;
+
+	while ((w = fuse_order_overlapping(h, n->key, off, len)) != NULL &&
+	    !may_overtake(h, n, access, w)) {
+		if (env_stopped())
+			return EINTR;
+		fuse_order_wait(h, w);
+	}
+	return 0;
+}
+
 static void
 reply_shown(void *req, const struct iovec *iov, int n)
 {
@@ -77,6 +112,14 @@ fuse_op_read(fuse_req_t req, fuse_ino_t ino, size_t size, off_t off,
 
 	fuse_direct_over(req, n->ip);
 	size = MIN(size, (size_t)READ_MAX);
+	/* A write on a shared volume may wait for the pages of a fill. */
+	error = fill ?
+	    0 :
+	    fuse_await_writes(host(req), n, ACCESS_READ, (uint64_t)off, size);
+	if (error != 0) {
+		fuse_reply_err(req, error);
+		return;
+	}
 	if ((fi->flags & O_DIRECT) != 0 && fi->lock_owner != 0) {
 		read_direct(req, n, size, (uint64_t)off);
 		return;
@@ -137,8 +180,14 @@ changed(fuse_req_t req, struct fnode *n, int error)
 
 /* On a local volume, the kernel's offset for an append is correct. */
 static int
-write_node(struct fnode *n, struct mmap_lease_write *pw)
+write_node(struct fuse_host *h, struct fnode *n, struct mmap_lease_write *pw)
 {
+	int error = fuse_await_writes(h, n, ACCESS_WRITE, pw->w.off, pw->w.len);
+
+	if (error != 0) {
+		pw->w.append = false; /* for mmap_lease_replied() */
+		return error;
+	}
 	if (n->pages != NULL)
 		return mmap_lease_write(n->pages, pw);
 	pw->w.append = false;
@@ -209,7 +258,7 @@ fuse_op_write(fuse_req_t req, fuse_ino_t ino, const char *buf, size_t size,
 	if (pw.w.off + size > cached)
 		fuse_resized(req, ino);
 	fuse_direct_begins(req, n->ip, pw.w.off);
-	error = write_node(n, &pw);
+	error = write_node(host(req), n, &pw);
 	if (pw.w.put < size)
 		n->changer = 0;
 	/*
@@ -238,36 +287,42 @@ fuse_op_fallocate(fuse_req_t req, fuse_ino_t ino, int mode, off_t off,
 
 	fuse_direct_over(req, n->ip);
 	fuse_resized(req, ino);
-	error = n->pages != NULL ?
-	    mmap_lease_fallocate(n->pages, mode, (uint64_t)off, (uint64_t)len) :
-	    gfs_fallocate(n->ip, mode, (uint64_t)off, (uint64_t)len);
+	error = fuse_await_writes(host(req), n, ACCESS_WRITE, (uint64_t)off,
+	    (uint64_t)len);
+	if (error == 0 && n->pages != NULL)
+		error = mmap_lease_fallocate(n->pages, mode, (uint64_t)off,
+		    (uint64_t)len);
+	else if (error == 0)
+		error =
+		    gfs_fallocate(n->ip, mode, (uint64_t)off, (uint64_t)len);
 	changed(req, n, error);
 	fuse_reply_err(req, error);
 }
 
 /* Copies at most COPY_MAX bytes; the program retries for the rest. */
 static int
-copy_some(struct ginode *from, uint64_t off, struct fnode *to, uint64_t at,
-    size_t len, size_t *done)
+copy_some(struct fuse_host *h, struct fnode *from, uint64_t off,
+    struct fnode *to, uint64_t at, size_t len, size_t *done)
 {
 	struct mmap_lease_write pw = { .w.put = 1 };
 	size_t got = 1;
 	char *buf = malloc(READ_MAX);
-	int error = 0;
+	int error;
 
 	*done = 0;
 	if (buf == NULL)
 		return ENOMEM;
 	len = MIN(len, (size_t)COPY_MAX);
+	error = fuse_await_writes(h, from, ACCESS_WRITE, off, len);
 	while (error == 0 && *done < len && pw.w.put > 0) {
-		error = gfs_read(from, buf, MIN(len - *done, (size_t)READ_MAX),
-		    off + *done, &got);
+		error = gfs_read(from->ip, buf,
+		    MIN(len - *done, (size_t)READ_MAX), off + *done, &got);
 		if (error != 0 || got == 0)
 			break;
 		pw.w = (struct gfs_write){ .buf = buf,
 			.len = got,
 			.off = at + *done };
-		error = write_node(to, &pw);
+		error = write_node(h, to, &pw);
 		*done += pw.w.put;
 	}
 	free(buf);
@@ -302,7 +357,7 @@ fuse_op_copy(fuse_req_t req, fuse_ino_t from, off_t off,
 	}
 	fuse_direct_over(req, inode(req, to));
 	fuse_resized(req, to);
-	error = copy_some(inode(req, from), (uint64_t)off,
+	error = copy_some(host(req), fnode_of(host(req), from), (uint64_t)off,
 	    fnode_of(host(req), to), (uint64_t)at, len, &done);
 	changed(req, fnode_of(host(req), to), error);
 	/* Data that may not be on the disk is not reported as written. */
@@ -318,14 +373,18 @@ void
 fuse_op_lseek(fuse_req_t req, fuse_ino_t ino, off_t off, int whence,
     struct fuse_file_info *fi)
 {
+	struct fnode *n = fnode_of(host(req), ino);
 	uint64_t at = 0;
 	int error = EINVAL;
 
-	fuse_direct_over(req, inode(req, ino));
-	fuse_pages_collect(host(req), fnode_of(host(req), ino), true);
+	fuse_direct_over(req, n->ip);
+	fuse_pages_collect(host(req), n, true);
 	if (whence == SEEK_DATA || whence == SEEK_HOLE)
-		error = gfs_seek(inode(req, ino), (uint64_t)off,
-		    whence == SEEK_DATA, &at);
+		error = fuse_await_writes(host(req), n, ACCESS_READ,
+		    (uint64_t)off, UINT64_MAX);
+	if (error == 0)
+		error =
+		    gfs_seek(n->ip, (uint64_t)off, whence == SEEK_DATA, &at);
 	if (error != 0)
 		fuse_reply_err(req, error);
 	else

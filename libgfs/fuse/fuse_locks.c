@@ -15,6 +15,13 @@
  * The kernel may reuse an open file's number before it sends RELEASE, and does
  * not show which kind of owner a number stands for.  So RELEASE spares the
  * bytes that the same number has requested through other open files.
+ *
+ * A lock outlasts its owner's writes (fuse_order.2).  The call that releases it
+ * waits for them too, so that the lock is free when the call returns.  But the
+ * kernel lets nobody kill a task that waits for FLUSH.  So if the writes stall
+ * and the owner is dying, FLUSH gets its reply and the lock stays, abandoned.
+ * The next process may inherit the owner's number; it then gets an alias, so
+ * that the lock manager sees the conflict.
  */
 
 #include <sys/file.h>
@@ -29,6 +36,8 @@
 
 enum {
 	WAITERS_MAX = 4096, /* blocked lock requests */
+	HOLDS_MAX = 256,    /* fuse_order.3; each has a fiber */
+	STALL_US = 1000000, /* the age of a write that has stalled */
 	POLL_US = 200,
 	CLOSE_CPU_US = 1000 /* more than the rest of a close(2) needs */
 };
@@ -36,14 +45,22 @@ enum {
 /* RELEASE follows FLUSH within this time, unless the caller gets no CPU. */
 #define RELEASE_US 500000
 
+enum {
+	HAD_SHARED = 1,
+	HAD_EXCLUSIVE = 2
+};
+
 /* A possible lock owner. */
 struct locker {
 	SLIST_ENTRY(locker) entry;
-	uint64_t owner;
+	uint64_t number; /* the kernel's */
+	uint64_t owner;	 /* the lock manager's: number, or its alias */
 	uint64_t fh;
 	uint64_t start, end; /* covers all its requests */
 	bool whole;
-	bool released; /* its unlock is in flight */
+	unsigned had;	/* the modes that it was granted */
+	bool released;	/* its unlock is in flight, or it is abandoned */
+	bool abandoned; /* its unlock waits for writes */
 };
 
 static bool
@@ -56,6 +73,7 @@ add_locker(const struct fuse_host *h, struct fnode *n, const struct locker *key)
 		    l->whole == key->whole) {
 			l->start = MIN(l->start, key->start);
 			l->end = MAX(l->end, key->end);
+			l->had |= key->had;
 			return true;
 		}
 	l = malloc(sizeof(*l));
@@ -68,6 +86,57 @@ add_locker(const struct fuse_host *h, struct fnode *n, const struct locker *key)
 	return true;
 }
 
+static bool
+is_abandoned(const struct fnode *n, uint64_t owner)
+{
+	const struct locker *l;
+
+	SLIST_FOREACH(l, &n->lockers, entry)
+		if (l->abandoned && !l->whole && l->owner == owner)
+			return true;
+	return false;
+}
+
+/* For fcntl(2).  The kernel scrambles its numbers, so the next one is free. */
+static uint64_t
+find_owner(const struct fnode *n, uint64_t number)
+{
+	const struct locker *l;
+
+	SLIST_FOREACH(l, &n->lockers, entry)
+		if (!l->released && !l->whole && l->number == number)
+			return l->owner;
+	while (is_abandoned(n, number))
+		number++;
+	return number;
+}
+
+/* fuse_order.2.  0, or EINTR if the caller was killed. */
+static int
+await_writes(struct fuse_host *h)
+{
+	struct fuse_turn *w;
+
+	while ((w = fuse_order_own(h, OWN_PROCESS | OWN_FILE)) != NULL) {
+		if (env_stopped())
+			return EINTR;
+		fuse_order_wait(h, w);
+	}
+	return 0;
+}
+
+/* Cannot be interrupted, but a stopping mount interrupts the writes. */
+static void
+outlast_writes(struct fuse_host *h, unsigned mask)
+{
+	struct fuse_turn *w;
+
+	while ((w = fuse_order_own(h, mask)) != NULL) {
+		fuse_waits_self(&h->waits)->for_program = true;
+		fuse_order_wait(h, w);
+	}
+}
+
 static void
 signalled(void *arg)
 {
@@ -76,10 +145,9 @@ signalled(void *arg)
 
 /* Sends a request to the lock manager and waits; a signal cancels it. */
 static int
-request(fuse_req_t req, struct fnode *n, enum lm_plock what,
+request(struct fuse_host *h, struct fnode *n, enum lm_plock what,
     struct gfs_plock *pl)
 {
-	struct fuse_host *h = host(req);
 	struct fuse_waiting *w = fuse_waits_self(&h->waits);
 	bool waits = what == LM_PLOCK_WAIT;
 	int error;
@@ -99,22 +167,22 @@ request(fuse_req_t req, struct fnode *n, enum lm_plock what,
 
 /* Retries after a conflict, since a close(2) may be about to free the lock. */
 static int
-request_after_closes(fuse_req_t req, struct fnode *n, enum lm_plock what,
+request_after_closes(struct fuse_host *h, struct fnode *n, enum lm_plock what,
     struct gfs_plock *pl)
 {
 	const struct lm_range range = pl->range;
 	bool none = what == LM_PLOCK_WAIT || plock_close_none(n->ip);
-	int error = request(req, n, what, pl);
+	int error = request(h, n, what, pl);
 
 	if (none || (what == LM_PLOCK_TEST ? !pl->found : error != EAGAIN))
 		return error;
 	plock_close_await(n->ip);
 	pl->range = range;
-	return request(req, n, what, pl);
+	return request(h, n, what, pl);
 }
 
 static void
-unlock_range(fuse_req_t req, struct fnode *n, const struct locker *key,
+unlock_range(struct fuse_host *h, struct fnode *n, const struct locker *key,
     uint64_t start, uint64_t end)
 {
 	struct gfs_plock pl = { .range = { .owner = key->owner,
@@ -126,8 +194,8 @@ unlock_range(fuse_req_t req, struct fnode *n, const struct locker *key,
 	 * ENOLCK is backpressure from the lock manager.  Any other error means
 	 * that the mount has stopped or the caller was killed.
 	 */
-	while (request(req, n, LM_PLOCK_UNLOCK, &pl) == ENOLCK)
-		env_sleep(host(req)->env, 10000);
+	while (request(h, n, LM_PLOCK_UNLOCK, &pl) == ENOLCK)
+		env_sleep(h->env, 10000);
 }
 
 static void
@@ -158,6 +226,18 @@ drop_owner(const struct fuse_host *h, struct fnode *n, const struct locker *key)
 		any = true;
 	}
 	return any;
+}
+
+/* The first record of this owner that is not released, or NULL. */
+static struct locker *
+find_locker(const struct fnode *n, const struct locker *key)
+{
+	struct locker *l;
+
+	SLIST_FOREACH(l, &n->lockers, entry)
+		if (!l->released && same_owner(l, key))
+			break;
+	return l;
 }
 
 static struct locker *
@@ -219,16 +299,71 @@ await_release(struct fuse_host *h, struct fnode *n, struct plock_close *c)
 		continue;
 }
 
+/*
+ * False if FLUSH must be answered before the writes have finished.  Only a
+ * process that loses its own locks waits for a stalled write: the close of one
+ * descriptor may not even release the locks of its open file.
+ */
+static bool
+await_writes_in_flush(struct fuse_host *h, unsigned mask, bool owns)
+{
+	const struct fuse_caller *c = env_caller();
+	struct fuse_turn *w;
+
+	while ((w = fuse_order_own(h, mask)) != NULL) {
+		if (env_now(h->env) >= w->arrived + STALL_US &&
+		    ((!owns && h->order.holds < HOLDS_MAX) || env_stopped() ||
+			fuse_task_may_be_exiting(c->proc, c->task)))
+			return false;
+		fuse_order_wait(h, w);
+	}
+	return true;
+}
+
+/* Replies to FLUSH now, and keeps the locks until the writes have finished. */
+static void
+flush_late(fuse_req_t req, struct fnode *n, const struct locker *key,
+    unsigned mask, int error)
+{
+	struct fuse_host *h = host(req);
+	struct fuse_turn *hold = fuse_order_hold(h);
+	struct locker *l = find_locker(n, key);
+
+	/* One record stands for all, and no RELEASE may take it. */
+	if (l != NULL) {
+		l->released = l->abandoned = true;
+		l->fh = 0;
+		(void)drop_owner(h, n, key);
+	}
+	fuse_reply_err(req, error);
+	h->order.holds++;
+	outlast_writes(h, mask);
+	h->order.holds--;
+	fuse_order_remove(h, hold);
+	if (l != NULL) {
+		unlock_range(h, n, key, 0, UINT64_MAX);
+		drop(h, n, l);
+		plock_close_wake(n->ip);
+	}
+}
+
 void
 fuse_locks_flush(fuse_req_t req, struct fnode *n,
     const struct fuse_file_info *fi, int error)
 {
-	const struct locker key = { .owner = fi->lock_owner };
+	const struct locker key = { .owner = find_owner(n, fi->lock_owner) };
+	bool owns = find_locker(n, &key) != NULL;
+	unsigned mask = OWN_PROCESS | (owns ? OWN_FILE : 0);
 	struct fuse_host *h = host(req);
 	struct plock_close *c;
 
+	if ((owns || locker_of(n, fi->fh) != NULL) &&
+	    !await_writes_in_flush(h, mask, owns)) {
+		flush_late(req, n, &key, mask, error);
+		return;
+	}
 	if (drop_owner(h, n, &key))
-		unlock_range(req, n, &key, 0, UINT64_MAX);
+		unlock_range(h, n, &key, 0, UINT64_MAX);
 	if (locker_of(n, fi->fh) == NULL) {
 		fuse_reply_err(req, gfs_withdrawn(h->fs, NULL) ? EIO : error);
 		return;
@@ -242,7 +377,7 @@ fuse_locks_flush(fuse_req_t req, struct fnode *n,
 }
 
 static void
-unlock_released(fuse_req_t req, struct fnode *n, const struct locker *key)
+unlock_released(struct fuse_host *h, struct fnode *n, const struct locker *key)
 {
 	uint64_t start = UINT64_MAX, end = 0; /* the range to spare */
 	const struct locker *l;
@@ -253,24 +388,31 @@ unlock_released(fuse_req_t req, struct fnode *n, const struct locker *key)
 			end = MAX(end, l->end);
 		}
 	if (start > end) {
-		unlock_range(req, n, key, 0, UINT64_MAX);
+		unlock_range(h, n, key, 0, UINT64_MAX);
 		return;
 	}
 	if (start > 0)
-		unlock_range(req, n, key, 0, start - 1);
+		unlock_range(h, n, key, 0, start - 1);
 	if (end < INT64_MAX)
-		unlock_range(req, n, key, end + 1, UINT64_MAX);
+		unlock_range(h, n, key, end + 1, UINT64_MAX);
 }
 
 void
 fuse_locks_release(fuse_req_t req, struct fnode *n, uint64_t fh)
 {
+	struct fuse_host *h = host(req);
 	struct locker *l;
 
+	if (locker_of(n, fh) != NULL && fuse_order_own(h, OWN_FILE) != NULL) {
+		SLIST_FOREACH(l, &n->lockers, entry)
+			if (l->fh == fh)
+				l->released = l->abandoned = true;
+		outlast_writes(h, OWN_FILE); /* fuse_order.3 */
+	}
 	while ((l = locker_of(n, fh)) != NULL) {
 		l->released = true;
-		unlock_released(req, n, l);
-		drop(host(req), n, l);
+		unlock_released(h, n, l);
+		drop(h, n, l);
 		plock_close_wake(n->ip);
 	}
 }
@@ -288,18 +430,38 @@ fuse_locks_free(struct fnode *n)
 
 /* A full unlock drops the owner's records; a concurrent lock adds a new one. */
 static int
-unlock(fuse_req_t req, struct fnode *n, struct gfs_plock *pl,
+unlock(struct fuse_host *h, struct fnode *n, struct gfs_plock *pl,
     const struct locker *key)
 {
 	bool all = pl->range.start == 0 && pl->range.end == UINT64_MAX;
 	int error;
 
 	if (all)
-		(void)drop_owner(host(req), n, key);
-	error = request(req, n, LM_PLOCK_UNLOCK, pl);
+		(void)drop_owner(h, n, key);
+	error = request(h, n, LM_PLOCK_UNLOCK, pl);
 	if (error != 0)
-		(void)add_locker(host(req), n, key);
+		(void)add_locker(h, n, key);
 	return error;
+}
+
+/*
+ * Can the request take a lock from its owner, or weaken it?  flock(2) releases
+ * the old lock in each conversion.
+ */
+static bool
+may_release(const struct fnode *n, enum lm_plock what, const struct lm_range *r)
+{
+	unsigned lost = r->exclusive ? 0 : HAD_EXCLUSIVE;
+	const struct locker *l;
+
+	if (r->exclusive && r->whole)
+		lost = HAD_SHARED;
+	SLIST_FOREACH(l, &n->lockers, entry)
+		if (l->owner == r->owner && l->whole == r->whole &&
+		    l->start <= r->end && r->start <= l->end &&
+		    (what == LM_PLOCK_UNLOCK || (l->had & lost) != 0))
+			return true;
+	return false;
 }
 
 /*
@@ -311,7 +473,8 @@ static int
 set(fuse_req_t req, struct fnode *n, enum lm_plock what, struct gfs_plock *pl,
     const struct fuse_file_info *fi)
 {
-	struct locker key = { .owner = pl->range.owner,
+	struct locker key = { .number = fi->lock_owner,
+		.owner = pl->range.owner,
 		.fh = fi->fh,
 		.start = pl->range.start,
 		.end = pl->range.end,
@@ -319,8 +482,10 @@ set(fuse_req_t req, struct fnode *n, enum lm_plock what, struct gfs_plock *pl,
 	struct fuse_host *h = host(req);
 	int error;
 
+	if (may_release(n, what, &pl->range) && await_writes(h) != 0)
+		return EINTR;
 	if (what == LM_PLOCK_UNLOCK)
-		return unlock(req, n, pl, &key);
+		return unlock(h, n, pl, &key);
 	/*
 	 * This lock must not overtake the unlock of the number's previous
 	 * owner.
@@ -332,9 +497,10 @@ set(fuse_req_t req, struct fnode *n, enum lm_plock what, struct gfs_plock *pl,
 	}
 	if (!add_locker(h, n, &key))
 		return ENOLCK;
-	error = request_after_closes(req, n, what, pl);
+	error = request_after_closes(h, n, what, pl);
+	key.had = pl->range.exclusive ? HAD_EXCLUSIVE : HAD_SHARED;
 	if ((error == 0 || error == EINTR) && !add_locker(h, n, &key)) {
-		unlock_range(req, n, &key, 0, UINT64_MAX);
+		unlock_range(h, n, &key, 0, UINT64_MAX);
 		error = ENOLCK;
 	}
 	return error;
@@ -362,8 +528,8 @@ fuse_op_getlk(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi,
 	struct gfs_plock pl;
 	int error;
 
-	from_flock(&pl, lock, fi->lock_owner);
-	error = request_after_closes(req, n, LM_PLOCK_TEST, &pl);
+	from_flock(&pl, lock, find_owner(n, fi->lock_owner));
+	error = request_after_closes(host(req), n, LM_PLOCK_TEST, &pl);
 	if (error != 0) {
 		fuse_reply_err(req, error);
 		return;
@@ -387,7 +553,7 @@ fuse_op_setlk(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi,
 	struct fnode *n = fnode_of(host(req), ino);
 	struct gfs_plock pl;
 
-	from_flock(&pl, lock, fi->lock_owner);
+	from_flock(&pl, lock, find_owner(n, fi->lock_owner));
 	fuse_reply_err(req,
 	    set(req, n,
 		lock->l_type == F_UNLCK ? LM_PLOCK_UNLOCK :

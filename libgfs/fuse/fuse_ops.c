@@ -285,7 +285,11 @@ op_setattr(fuse_req_t req, fuse_ino_t ino, struct stat *attr, int to_set,
 	/* A later write-back of earlier stores would change the time again. */
 	if ((mask & GFS_SET_MTIME) != 0 && !truncates)
 		fuse_pages_collect(host(req), n, true);
-	if (truncates && n->pages != NULL)
+	if (truncates &&
+	    fuse_await_writes(host(req), n, ACCESS_TRUNCATE,
+		(uint64_t)attr->st_size, UINT64_MAX) != 0)
+		error = EINTR;
+	else if (truncates && n->pages != NULL)
 		error = mmap_lease_truncate(n->pages, attr, mask);
 	else if (mask != 0)
 		error = gfs_setattr(n->ip, attr, mask);

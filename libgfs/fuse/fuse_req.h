@@ -47,6 +47,15 @@ void	 fuse_op_readdirplus(fuse_req_t, fuse_ino_t, size_t, off_t,
 	    struct fuse_file_info *);
 
 /* fuse_file.c */
+enum fuse_access {
+	ACCESS_READ,
+	ACCESS_WRITE,
+	ACCESS_TRUNCATE
+};
+
+/* fuse_order.1: waits for earlier writes to these bytes.  0 or EINTR. */
+int	 fuse_await_writes(struct fuse_host *, const struct fnode *,
+	    enum fuse_access, uint64_t off, uint64_t len);
 void	 fuse_resized(fuse_req_t, fuse_ino_t);
 /* Could this size change be the kernel's truncation after a failed write? */
 bool	 fuse_may_truncate(fuse_req_t, fuse_ino_t);

@@ -2,13 +2,14 @@
 /* Copyright (c) 2026 The clusterd authors */
 
 /*
- * Tests fuse_locks.c and fuse_wait.c with request orders that a kernel rarely
- * produces.  This file has stubs for libfuse, /proc and the lock manager.
+ * Tests fuse_locks.c, fuse_order.c and fuse_wait.c with request orders that a
+ * kernel rarely produces.  This file has stubs for libfuse, /proc and the lock manager.
  */
 
 #include <atf-c.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <linux/fuse.h>
 
 #include "libgfs/ops/plock_close.h"
 #include "libgfs/fuse/fuse_caller.h"
@@ -29,6 +30,8 @@ struct fuse_req {
 	struct flock lock;
 	int sleep;
 	bool write_back;
+	uint32_t task; /* 0: TASK */
+	struct fuse_turn turn;
 	struct fuse_caller caller;
 	struct fuse_waiting waiting;
 	int error;
@@ -41,6 +44,8 @@ static struct {
 	bool blocked;	 /* the lock manager is blocked */
 	bool closing;	 /* the glock of plock_close.c is held */
 	char state;	 /* of TASK */
+	bool exiting;	 /* all tasks */
+	uint64_t owner;	 /* of the last request to the lock manager */
 	unsigned checks; /* checks of its signals */
 	bool done;
 } t;
@@ -97,6 +102,19 @@ char
 fuse_task_state(int proc, uint32_t task)
 {
 	return t.state;
+}
+
+/* Tasks 0 to 9 are threads of one process, and so on. */
+uint32_t
+fuse_task_process(int proc, uint32_t task)
+{
+	return task / 10 + 1;
+}
+
+bool
+fuse_task_may_be_exiting(int proc, uint32_t task)
+{
+	return t.exiting;
 }
 
 uint64_t
@@ -183,7 +201,8 @@ gfs_plock_signal(struct gfs_plock *pl)
 int
 gfs_plock(struct ginode *ip, enum lm_plock what, struct gfs_plock *pl)
 {
-	for (unsigned i = 0; i < BYTES; i++) {
+	t.owner = pl->range.owner;
+	for (unsigned i = 0; i < BYTES && t.owner == OWNER; i++) {
 		if (i < pl->range.start || i > pl->range.end)
 			continue;
 		t.locked &= ~(1U << i);
@@ -203,18 +222,33 @@ serve(void *arg)
 	struct fuse_req *r = arg;
 
 	r->caller.task = TASK;
+	r->caller.turn = &r->turn;
 	env_set_caller(&r->caller);
 	r->waiting.caller = &r->caller;
 	r->waiting.write_back = r->write_back;
 	fuse_waits_add(&h.waits, &r->waiting);
 	r->op(r);
+	fuse_order_remove(&h, &r->turn);
 	fuse_waits_remove(&h.waits, &r->waiting);
 	env_wake_all(h.env, &h.wq);
+}
+
+/* WRITE and FLUSH both begin with the file handle. */
+static void
+arrive(struct fuse_turn *turn, uint32_t opcode, uint32_t task, uint64_t fh)
+{
+	struct {
+		struct fuse_in_header h;
+		struct fuse_write_in write;
+	} in = { { .opcode = opcode, .nodeid = 1, .pid = task }, { .fh = fh } };
+
+	fuse_order_add(&h, turn, &in, sizeof(in));
 }
 
 static void
 begin(struct fuse_req *r)
 {
+	arrive(&r->turn, FUSE_FLUSH, r->task != 0 ? r->task : TASK, r->fi.fh);
 	r->error = -1;
 	r->waiting.fiber = env_spawn(h.env, serve, r, "request");
 	ATF_REQUIRE(r->waiting.fiber != NULL);
@@ -305,6 +339,64 @@ slow_close_body(void)
 	call(release(1));
 }
 
+/* The next process inherits the number of an owner whose write has stalled. */
+static void
+inherited_body(void)
+{
+	struct fuse_req flush = { .op = op_flush,
+		.fi = { .fh = 1, .lock_owner = OWNER } };
+	struct fuse_req next = setlk(3, 0, 0);
+	struct fuse_turn write;
+	uint64_t alias;
+
+	call(setlk(1, 0, 0));
+	arrive(&write, FUSE_WRITE, TASK + 1, 2);
+	begin(&flush);
+	env_sleep(h.env, 10 * (uint64_t)SECOND);
+	ATF_REQUIRE_EQ_MSG(-1, flush.error, "close(2) has not waited");
+	t.exiting = true;
+	env_sleep(h.env, SECOND);
+	ATF_REQUIRE_EQ(0, flush.error);
+	call(release(1));
+
+	next.task = 10 * TASK;
+	call(next);
+	alias = t.owner;
+	ATF_REQUIRE(alias != OWNER && t.locked == 0xff);
+	fuse_order_remove(&h, &write);
+	env_sleep(h.env, SECOND);
+	ATF_REQUIRE_EQ(0, t.locked);
+
+	/* The alias lasts as long as its locks. */
+	next.op = op_flush;
+	call(next);
+	ATF_REQUIRE(t.owner == alias && SLIST_EMPTY(&node.lockers));
+}
+
+/* An open file's number is reused while its lock waits for a closer's write. */
+static void
+reopened_body(void)
+{
+	struct fuse_req flush = { .op = op_flush, .fi.fh = 1 };
+	struct fuse_req last = release(1);
+	struct fuse_turn write;
+
+	call(setlk(1, 0, 0));
+	arrive(&write, FUSE_WRITE, TASK, 2);
+	begin(&flush);
+	env_sleep(h.env, 2 * (uint64_t)SECOND);
+	ATF_REQUIRE_EQ(0, flush.error);
+	begin(&last);
+	env_sleep(h.env, SECOND);
+	call(setlk(3, 0, 0));
+	ATF_REQUIRE(t.owner != OWNER && t.locked == 0xff);
+	fuse_order_remove(&h, &write);
+	env_sleep(h.env, SECOND);
+	ATF_REQUIRE_EQ(0, t.locked);
+	call(release(3));
+	ATF_REQUIRE(SLIST_EMPTY(&node.lockers));
+}
+
 /* The last request plays a write-back. */
 static void
 waits_body(void)
@@ -351,6 +443,7 @@ run(void (*body)(void))
 	h.env = env_sim_new();
 	ATF_REQUIRE(h.env != NULL);
 	env_sim_preempt(h.env, 2);
+	h.locks = true;
 	waitq_init(&h.wq);
 	ATF_REQUIRE(
 	    env_spawn(h.env, main_fiber, (void *)&body, "main") != NULL);
@@ -371,6 +464,18 @@ ATF_TC_BODY(slow_close, tc)
 	run(slow_close_body);
 }
 
+ATF_TC_WITHOUT_HEAD(inherited);
+ATF_TC_BODY(inherited, tc)
+{
+	run(inherited_body);
+}
+
+ATF_TC_WITHOUT_HEAD(reopened);
+ATF_TC_BODY(reopened, tc)
+{
+	run(reopened_body);
+}
+
 ATF_TC_WITHOUT_HEAD(waits);
 ATF_TC_BODY(waits, tc)
 {
@@ -381,6 +486,8 @@ ATF_TP_ADD_TCS(tp)
 {
 	ATF_TP_ADD_TC(tp, late_release);
 	ATF_TP_ADD_TC(tp, slow_close);
+	ATF_TP_ADD_TC(tp, inherited);
+	ATF_TP_ADD_TC(tp, reopened);
 	ATF_TP_ADD_TC(tp, waits);
 	return atf_no_error();
 }
