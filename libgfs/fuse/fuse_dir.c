@@ -51,7 +51,7 @@ fuse_op_readdir(fuse_req_t req, fuse_ino_t ino, size_t size, off_t off,
 	if (fi->fh & FH_UNCHECKED)
 		error = gfs_access(inode(req, ino), MAY_READ);
 	if (error != 0) {
-		fuse_reply_err(req, error);
+		reply_error(req, error);
 		return;
 	}
 	b.buf = malloc(MAX(b.size, (size_t)1));
@@ -64,7 +64,7 @@ fuse_op_readdir(fuse_req_t req, fuse_ino_t ino, size_t size, off_t off,
 	error = listing_read(&host(req)->listings, fi->fh, b.dir, (uint64_t)off,
 	    add_entry, &b);
 	if (error != 0 && b.used == 0)
-		fuse_reply_err(req, error);
+		reply_error(req, error);
 	else
 		fuse_reply_buf(req, b.buf, b.used);
 	free(b.buf);
@@ -182,7 +182,7 @@ answer(struct plusbuf *b, fuse_ino_t dir)
 		for (size_t i = 0; i < b->n; i++)
 			if (b->v[i].ip != NULL)
 				gfs_iput(b->v[i].ip);
-		fuse_reply_err(b->req, ENOMEM);
+		reply_error(b->req, ENOMEM);
 		return;
 	}
 	for (size_t i = 0; i < b->n; i++) {
@@ -217,7 +217,7 @@ fuse_op_readdirplus(fuse_req_t req, fuse_ino_t ino, size_t size, off_t off,
 	if (error == 0 && b.failed)
 		error = ENOMEM;
 	if (error != 0 && b.n == 0)
-		fuse_reply_err(req, error);
+		reply_error(req, error);
 	else
 		answer(&b, ino);
 	for (size_t i = 0; i < b.n; i++)

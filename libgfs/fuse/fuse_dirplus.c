@@ -215,7 +215,7 @@ fuse_dirplus_shared(fuse_req_t req, fuse_ino_t ino, size_t size, off_t off,
 	if (error == 0 || l->n > 0)
 		error = answer(&r, ino, with_inodes);
 	if (error != 0)
-		fuse_reply_err(req, error);
+		reply_error(req, error);
 	listed_release(l);
 	for (size_t i = 0; i < l->n; i++)
 		free((void *)(uintptr_t)l->v[i].de.name);

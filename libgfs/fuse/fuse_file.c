@@ -78,7 +78,7 @@ read_direct(fuse_req_t req, struct fnode *n, size_t size, uint64_t off)
 	if (error == 0 && n->pages != NULL)
 		(void)mmap_lease_push_size(n->pages, false);
 	if (error != 0)
-		fuse_reply_err(req, error);
+		reply_error(req, error);
 	else
 		fuse_reply_buf(req, buf, got);
 	if (pooled && buf != NULL)
@@ -117,7 +117,7 @@ fuse_op_read(fuse_req_t req, fuse_ino_t ino, size_t size, off_t off,
 	    0 :
 	    fuse_await_writes(host(req), n, ACCESS_READ, (uint64_t)off, size);
 	if (error != 0) {
-		fuse_reply_err(req, error);
+		reply_error(req, error);
 		return;
 	}
 	if ((fi->flags & O_DIRECT) != 0 && fi->lock_owner != 0) {
@@ -136,7 +136,7 @@ fuse_op_read(fuse_req_t req, fuse_ino_t ino, size_t size, off_t off,
 		return;
 	buf = error == EAGAIN ? malloc(MAX(size, (size_t)1)) : NULL;
 	if (buf == NULL) {
-		fuse_reply_err(req, error == EAGAIN ? ENOMEM : error);
+		reply_error(req, error == EAGAIN ? ENOMEM : error);
 		return;
 	}
 	error = fill ?
@@ -145,7 +145,7 @@ fuse_op_read(fuse_req_t req, fuse_ino_t ino, size_t size, off_t off,
 	if (error == 0 && !fill && n->pages != NULL)
 		(void)mmap_lease_push_size(n->pages, false);
 	if (error != 0)
-		fuse_reply_err(req, error);
+		reply_error(req, error);
 	else
 		fuse_reply_buf(req, buf, got);
 	if (fill)
@@ -209,7 +209,7 @@ write_back(fuse_req_t req, struct fnode *n, const char *buf, size_t size,
 	gfs_stores_lost(n->ip, error);
 	n->lost = error;
 	n->lost_upto = host(req)->nopened;
-	fuse_reply_err(req, error);
+	reply_error(req, error);
 }
 
 /*
@@ -271,7 +271,7 @@ fuse_op_write(fuse_req_t req, fuse_ino_t ino, const char *buf, size_t size,
 	changed(req, n, error);
 	/* After a partial write, report the count instead of the error. */
 	if (error != 0 && pw.w.put == 0)
-		fuse_reply_err(req, error);
+		reply_error(req, error);
 	else
 		fuse_reply_write(req, pw.w.put);
 	if (n->pages != NULL)
@@ -296,7 +296,7 @@ fuse_op_fallocate(fuse_req_t req, fuse_ino_t ino, int mode, off_t off,
 		error =
 		    gfs_fallocate(n->ip, mode, (uint64_t)off, (uint64_t)len);
 	changed(req, n, error);
-	fuse_reply_err(req, error);
+	reply_error(req, error);
 }
 
 /* Copies at most COPY_MAX bytes; the program retries for the rest. */
@@ -364,7 +364,7 @@ fuse_op_copy(fuse_req_t req, fuse_ino_t from, off_t off,
 	if (error == 0 && done > 0 && (fo->flags & O_DSYNC) != 0)
 		error = gfs_fsync(inode(req, to), false);
 	if (error != 0)
-		fuse_reply_err(req, error);
+		reply_error(req, error);
 	else
 		fuse_reply_write(req, done);
 }
@@ -386,7 +386,7 @@ fuse_op_lseek(fuse_req_t req, fuse_ino_t ino, off_t off, int whence,
 		error =
 		    gfs_seek(n->ip, (uint64_t)off, whence == SEEK_DATA, &at);
 	if (error != 0)
-		fuse_reply_err(req, error);
+		reply_error(req, error);
 	else
 		fuse_reply_lseek(req, (off_t)at);
 }
@@ -415,5 +415,5 @@ fuse_op_fsync(fuse_req_t req, fuse_ino_t ino, int datasync,
 	fuse_direct_over(req, n->ip);
 	if (n->pages != NULL)
 		mmap_lease_call_ended(n->pages);
-	fuse_reply_err(req, gfs_fsync(n->ip, datasync != 0));
+	reply_error(req, gfs_fsync(n->ip, datasync != 0));
 }

@@ -335,7 +335,7 @@ flush_late(fuse_req_t req, struct fnode *n, const struct locker *key,
 		l->fh = 0;
 		(void)drop_owner(h, n, key);
 	}
-	fuse_reply_err(req, error);
+	reply_error(req, error);
 	h->order.holds++;
 	outlast_writes(h, mask);
 	h->order.holds--;
@@ -365,11 +365,11 @@ fuse_locks_flush(fuse_req_t req, struct fnode *n,
 	if (drop_owner(h, n, &key))
 		unlock_range(h, n, &key, 0, UINT64_MAX);
 	if (locker_of(n, fi->fh) == NULL) {
-		fuse_reply_err(req, gfs_withdrawn(h->fs, NULL) ? EIO : error);
+		reply_error(req, gfs_withdrawn(h->fs, NULL) ? EIO : error);
 		return;
 	}
 	c = plock_close_begin(n->ip);
-	fuse_reply_err(req, gfs_withdrawn(h->fs, NULL) ? EIO : error);
+	reply_error(req, gfs_withdrawn(h->fs, NULL) ? EIO : error);
 	if (c != NULL) {
 		await_release(h, n, c);
 		plock_close_end(c);
@@ -531,7 +531,7 @@ fuse_op_getlk(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi,
 	from_flock(&pl, lock, find_owner(n, fi->lock_owner));
 	error = request_after_closes(host(req), n, LM_PLOCK_TEST, &pl);
 	if (error != 0) {
-		fuse_reply_err(req, error);
+		reply_error(req, error);
 		return;
 	}
 	lock->l_type = F_UNLCK;
@@ -554,7 +554,7 @@ fuse_op_setlk(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi,
 	struct gfs_plock pl;
 
 	from_flock(&pl, lock, find_owner(n, fi->lock_owner));
-	fuse_reply_err(req,
+	reply_error(req,
 	    set(req, n,
 		lock->l_type == F_UNLCK ? LM_PLOCK_UNLOCK :
 		    sleep		? LM_PLOCK_WAIT :
@@ -572,7 +572,7 @@ fuse_op_flock(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi, int op)
 				    .exclusive = (op & LOCK_EX) != 0,
 				    .end = UINT64_MAX } };
 
-	fuse_reply_err(req,
+	reply_error(req,
 	    set(req, n,
 		(op & LOCK_UN) != 0	? LM_PLOCK_UNLOCK :
 		    (op & LOCK_NB) != 0 ? LM_PLOCK_TRY :

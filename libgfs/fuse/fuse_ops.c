@@ -120,7 +120,7 @@ reply_entry(fuse_req_t req, int error, fuse_ino_t in, const char *name,
 	if (error == 0)
 		n = fuse_found(req, in, name, ip, lookup, &e, &error);
 	if (error != 0) {
-		fuse_reply_err(req, error);
+		reply_error(req, error);
 		return;
 	}
 	/* A caller that was killed meanwhile does not count the lookup. */
@@ -149,7 +149,7 @@ lookup_dots(fuse_req_t req, fuse_ino_t id, bool parent)
 	if (error == 0)
 		n = found(req, 0, NULL, parent ? 0 : id, ip, false, &e, &error);
 	if (error != 0)
-		fuse_reply_err(req, error);
+		reply_error(req, error);
 	else if (fuse_reply_entry(req, &e) != 0)
 		fnode_forget(h, n, 1);
 }
@@ -230,7 +230,7 @@ reply_attr(fuse_req_t req, int error, struct fnode *n,
 	if (error == 0 && answer == ATTR_LEASE_OTHER)
 		mmap_lease_size_replied(n->ip, truncated);
 	if (error != 0)
-		fuse_reply_err(req, error);
+		reply_error(req, error);
 	else if (answer == ATTR_LEASE_ASKED && n->pages != NULL &&
 	    mmap_lease_size(n->pages))
 		fuse_reply_attr(req, &st, 0);
@@ -311,7 +311,7 @@ op_readlink(fuse_req_t req, fuse_ino_t ino)
 
 	error = gfs_readlink(inode(req, ino), buf, sizeof(buf));
 	if (error != 0)
-		fuse_reply_err(req, error);
+		reply_error(req, error);
 	else
 		fuse_reply_readlink(req, buf);
 }
@@ -367,7 +367,7 @@ op_unlink(fuse_req_t req, fuse_ino_t parent, const char *name)
 	if (error == 0)
 		statahead_used(&host(req)->ahead, inode(req, parent), true);
 	fuse_cache_renamed(host(req));
-	fuse_reply_err(req, error);
+	reply_error(req, error);
 }
 
 static void
@@ -376,7 +376,7 @@ op_rmdir(fuse_req_t req, fuse_ino_t parent, const char *name)
 	int error = gfs_rmdir(inode(req, parent), name);
 
 	fuse_cache_renamed(host(req));
-	fuse_reply_err(req, error);
+	reply_error(req, error);
 }
 
 static void
@@ -406,7 +406,7 @@ op_rename(fuse_req_t req, fuse_ino_t parent, const char *name,
 	(void)fuse_cache_twin(h, to);
 	(void)fuse_cache_twin(h, from);
 	fuse_cache_renamed(h);
-	fuse_reply_err(req, error);
+	reply_error(req, error);
 }
 
 static void
@@ -551,7 +551,7 @@ op_open(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
 	if (error == 0)
 		error = opened(h, n, fi);
 	if (error != 0)
-		fuse_reply_err(req, error);
+		reply_error(req, error);
 	else if (fuse_open_reply(req, fi) != 0)
 		closed(h, n, fi);
 }
@@ -606,7 +606,7 @@ op_create(fuse_req_t req, fuse_ino_t parent, const char *name, mode_t mode,
 		gfs_iput(nameless);
 	}
 	if (error != 0) {
-		fuse_reply_err(req, error);
+		reply_error(req, error);
 	} else if (fuse_create_reply(req, &e, fi) != 0) {
 		closed(h, n, fi);
 		fnode_forget(h, n, 1);
@@ -640,7 +640,7 @@ op_opendir(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
 		error = opened(h, n, fi);
 	fuse_cache_opendir(h, n, fi);
 	if (error != 0)
-		fuse_reply_err(req, error);
+		reply_error(req, error);
 	else if (fuse_reply_open(req, fi) != 0)
 		closed(h, n, fi);
 }
@@ -654,7 +654,7 @@ op_statfs(fuse_req_t req, fuse_ino_t ino)
 	memset(&st, 0, sizeof(st));
 	error = gfs_statfs(host(req)->fs, &st);
 	if (error != 0)
-		fuse_reply_err(req, error);
+		reply_error(req, error);
 	else
 		fuse_reply_statfs(req, &st);
 }

@@ -26,6 +26,14 @@ host(fuse_req_t req)
 	return fuse_req_userdata(req);
 }
 
+/* Replaces fuse_reply_err() wherever the error can be EINTR or ESTALE. */
+static inline void
+reply_error(fuse_req_t req, int error)
+{
+	fuse_reply_err(req, fuse_final_error(host(req),
+	    (uint32_t)fuse_req_ctx(req)->pid, error));
+}
+
 static inline struct ginode *
 inode(fuse_req_t req, fuse_ino_t ino)
 {

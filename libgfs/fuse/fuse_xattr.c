@@ -38,7 +38,7 @@ answer(fuse_req_t req, fuse_ino_t ino, const char *name, size_t size)
 	if (name != NULL && strncmp(name, ACL_PREFIX, strlen(ACL_PREFIX)) == 0)
 		attr_lease_acl(&fnode_of(host(req), ino)->lease);
 	if (error != 0)
-		fuse_reply_err(req, error);
+		reply_error(req, error);
 	else if (size == 0)
 		fuse_reply_xattr(req, len);
 	else
@@ -62,7 +62,7 @@ static void
 reply_set(fuse_req_t req, fuse_ino_t ino, int error)
 {
 	fuse_cache_set(host(req), fnode_of(host(req), ino));
-	fuse_reply_err(req, error);
+	reply_error(req, error);
 }
 
 void

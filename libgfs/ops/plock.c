@@ -61,7 +61,9 @@ wait_for(struct gfs_plock *pl, struct call *c)
 		}
 		env_wait(c->env, &c->wq, UINT64_MAX);
 	}
-	return c->error == ECANCELED ? EINTR : c->error;
+	if (c->error != ECANCELED)
+		return c->error;
+	return pl->signalled ? EINTR : EIO;
 }
 
 /* An unlock must reach the lock manager, even under backpressure. */

@@ -417,9 +417,10 @@ waits_body(void)
 	ATF_CHECK_EQ(-1, r[0].error);
 	ATF_CHECK_EQ(NITEMS(r) - 30, fuse_waits_long(&h.waits, &longest));
 	ATF_CHECK_MSG(t.checks > 0 && t.checks <= 8, "%u looks", t.checks);
+	h.ended = true;
 	fuse_waits_interrupt_all(&h.waits);
 	env_sleep(h.env, SECOND);
-	ATF_CHECK_EQ(EINTR, r[0].error);
+	ATF_CHECK_EQ(ENOTCONN, r[0].error);
 	t.blocked = false;
 	env_sleep(h.env, SECOND);
 	ATF_CHECK_EQ(0, last->error);

@@ -3,7 +3,7 @@
 # Copyright (c) 2026 The clusterd authors
 #
 # Proves that a mount without quorum can be escaped: programs can be killed, df
-# answers, umount returns, and no data is lost.
+# answers, umount returns, no data is lost, and a stop gives real errors.
 
 # Names have no spaces here, and labs.sh uses O.
 # shellcheck disable=SC1091,SC2034,SC2086
@@ -46,6 +46,55 @@ os.stat("/srv/data/kept")'
 }
 killable_cleanup() { cleanup; }
 
+# No signal is sent, so EINTR would be wrong, and the kernel's errno 512 too.
+atf_test_case stopped cleanup
+stopped_head() { needs 120 python3; }
+stopped_body() {
+	up noquorum-stop -n 2
+	quorate
+	for n in alpha beta; do
+		lab mount $n || atf_fail "$n cannot mount"
+	done
+	cat >calls.py <<-'END'
+	import errno, fcntl, os, sys, threading, time
+	os.chdir("/srv/data")
+	fd = {name: os.open(name, os.O_RDWR) for name in "abcde"}
+	calls = [lambda: fcntl.flock(fd["a"], fcntl.LOCK_EX), lambda: fcntl.lockf(fd["a"], fcntl.LOCK_EX),
+	    lambda: os.write(fd["b"], b"x"), lambda: os.read(fd["c"], 1), lambda: os.ftruncate(fd["d"], 9),
+	    lambda: os.getxattr(fd["e"], "user.x"), lambda: os.rename("dir/f", "dir/g"),
+	    lambda: os.listdir("dir"), lambda: os.stat("a")]
+	def run(call):
+	    try:
+	        call()
+	    except OSError as e:
+	        os.write(1, f"{errno.errorcode.get(e.errno, e.errno)}\n".encode())
+	print("open", flush=True)
+	sys.stdin.readline()
+	threads = [threading.Thread(target=run, args=[call]) for call in calls]
+	for t in threads:
+	    t.start()
+	    while "State:\tR" in open(f"/proc/self/task/{t.native_id}/status").read():
+	        time.sleep(0.01)
+	print("waiting", flush=True)
+	END
+	lab sh beta -- sh -c 'cd /srv/data; mkdir dir; touch a b c d e dir/f'
+	mkfifo go
+	lab sh alpha -- python3 "$PWD/calls.py" <go >said &
+	exec 9>go
+	eventually 30 grep -q open said || atf_fail "the program does not start"
+	lab sh beta -- sh -c 'cd /srv/data; touch a b c d e dir/h'
+	lab kill beta
+	eventually 30 sh -c "$L log alpha | grep -q quorum:.absent" || atf_fail "alpha has quorum"
+	echo >&9
+	eventually 30 grep -q waiting said || atf_fail "the calls do not start"
+	# shellcheck disable=SC2016
+	lab sh alpha -- sh -c 'kill $(cat /run/clusterd/clusterd.pid)'
+	wait $!
+	[ "$(grep -cxE 'ENOTCONN|EIO|ECONNABORTED' said)" -eq 9 ] || atf_fail "$(xargs <said)"
+}
+stopped_cleanup() { cleanup; }
+
 atf_init_test_cases() {
+	atf_add_test_case stopped
 	atf_add_test_case killable
 }
