@@ -239,7 +239,8 @@ process(struct request *r)
 	for (unsigned i = 0; i < NITEMS(id) && error == 0 && id[i] != 0; i++)
 		error = fnode_pin(h, id[i], &n[i]);
 	if (error != 0)
-		reply_status(h, r->caller.unique, error);
+		reply_status(h, r->caller.unique,
+		    fuse_final_error(h, r->caller.task, error));
 	else if (in->opcode == FUSE_SYNCFS) /* unknown to most of libfuse */
 		reply_status(h, r->caller.unique, fuse_host_sync(h));
 	else

@@ -361,5 +361,5 @@ fuse_op_ioctl(fuse_req_t req, fuse_ino_t ino, int cmd, void *arg,
 		if (calls[i].cmd == (unsigned)cmd)
 			error = calls[i].fn(&r);
 	if (error != 0)
-		fuse_reply_err(req, error);
+		reply_error(req, error);
 }
