@@ -11,7 +11,8 @@
  *  F1  Requests that wait never keep others from being read: what ends their wait may
  *      stand behind them in the kernel's queue.  fuse_queue.c limits their fibers.
  *  F2  Reading pauses only to keep pace with the disk, when the load exceeds load_max.  If
- *      the disk is idle meanwhile, or after PAUSE_TICKS, the load is written off.
+ *      the disk and the fibers are idle meanwhile, or after PAUSE_TICKS, the load is
+ *      written off.
  *  F3  The nodes that a request is about are awake, and stay, while it is served.
  *  F4  The data of a WRITE is received at the start of a page, and a direct write keeps
  *      that buffer, so the device can use it.  Only in a crowd are small ones copied.
@@ -495,8 +496,9 @@ tick(evutil_socket_t fd, short what, void *arg)
 
 	start_starved(h);
 	if (!h->reading && !h->ended) {
-		h->idle_ticks =
-		    env_host_owed(h->env) == 0 ? h->idle_ticks + 1 : 0;
+		h->idle_ticks++;
+		if (env_host_owed(h->env) > 0 || env_runnable(h->env))
+			h->idle_ticks = 0;
 		if (h->idle_ticks >= IDLE_TICKS ||
 		    ++h->pause_ticks >= PAUSE_TICKS)
 			fuse_queue_write_off(&h->queue);
