@@ -17,6 +17,7 @@ struct fuse_caller {
 	uint64_t		 node;		/* the request's node id */
 	uint64_t		 unique;	/* the request's id */
 	struct fuse_turn	*turn;		/* fuse_order.h */
+	bool			 renamed;	/* its entry may be outdated */
 };
 
 /* As root: opens a /proc that shows every process; -1 on error. */

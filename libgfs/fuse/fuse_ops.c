@@ -17,6 +17,7 @@
 #include <fcntl.h>
 #include <stdio.h>
 
+#include "fuse_caller.h"
 #include "fuse_dirplus.h"
 #include "libgfs/common/rights.h"
 #include "libgfs/volume/scrub_lend.h"
@@ -73,6 +74,7 @@ found(fuse_req_t req, fuse_ino_t in, const char *name, uint64_t id,
 	struct fnode *n, *dir = in != 0 ? fnode_of(h, in) : NULL;
 	uint32_t epoch = dir != NULL ? gfs_names_epoch(dir->ip) : 0;
 	uint32_t task = (uint32_t)fuse_req_ctx(req)->pid;
+	const struct fuse_caller *caller = env_caller();
 
 	memset(e, 0, sizeof(*e));
 	*error = gfs_getattr(ip, &e->attr);
@@ -96,7 +98,7 @@ found(fuse_req_t req, fuse_ino_t in, const char *name, uint64_t id,
 		answer = n->nlookup == 1 ? ATTR_LEASE_NEW : ATTR_LEASE_ASKED;
 	e->attr_timeout = fuse_cache_attr(h, n, answer);
 	/* fuse_node.4: who could not take it shall look again. */
-	if (dir != NULL && n->task == 0)
+	if (dir != NULL && n->task == 0 && !caller->renamed)
 		e->entry_timeout = fuse_cache_name(h, dir, epoch);
 	return n;
 }
@@ -165,7 +167,7 @@ op_lookup(fuse_req_t req, fuse_ino_t parent, const char *name)
 		lookup_dots(req, parent, name[1] == '.');
 		return;
 	}
-	error = gfs_lookup(inode(req, parent), name, &ip);
+	error = fuse_retry_lookup(req, inode(req, parent), name, &ip);
 	if (error == 0 && !host(req)->alone)
 		statahead_found(&host(req)->ahead, inode(req, parent), name,
 		    ip);
@@ -249,6 +251,20 @@ op_getattr(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
 	reply_attr(req, 0, n, ATTR_LEASE_ASKED, false);
 }
 
+static int
+truncate_node(struct fuse_host *h, struct fnode *n, const struct stat *attr,
+    unsigned mask)
+{
+	int error = fuse_await_writes(h, n, ACCESS_TRUNCATE,
+	    (uint64_t)attr->st_size, UINT64_MAX);
+
+	if (error != 0)
+		return error;
+	if (n->pages != NULL)
+		return mmap_lease_truncate(n->pages, attr, mask);
+	return mask != 0 ? gfs_setattr(n->ip, attr, mask) : 0;
+}
+
 static void
 op_setattr(fuse_req_t req, fuse_ino_t ino, struct stat *attr, int to_set,
     struct fuse_file_info *fi)
@@ -285,12 +301,8 @@ op_setattr(fuse_req_t req, fuse_ino_t ino, struct stat *attr, int to_set,
 	/* A later write-back of earlier stores would change the time again. */
 	if ((mask & GFS_SET_MTIME) != 0 && !truncates)
 		fuse_pages_collect(host(req), n, true);
-	if (truncates &&
-	    fuse_await_writes(host(req), n, ACCESS_TRUNCATE,
-		(uint64_t)attr->st_size, UINT64_MAX) != 0)
-		error = EINTR;
-	else if (truncates && n->pages != NULL)
-		error = mmap_lease_truncate(n->pages, attr, mask);
+	if (truncates)
+		error = truncate_node(host(req), n, attr, mask);
 	else if (mask != 0)
 		error = gfs_setattr(n->ip, attr, mask);
 	else if (to_set == 0) /* the kernel leaves the set-id bits to us */
@@ -545,6 +557,7 @@ op_open(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
 	int error;
 
 	fi->fh = ++h->nopened;
+	fuse_retry_end(req);
 	error = gfs_access(n->ip, needs(fi->flags));
 	if (error == 0 && (fi->flags & FOR_EXECVE) != 0)
 		error = may_start(req, n);
@@ -556,19 +569,61 @@ op_open(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
 		closed(h, n, fi);
 }
 
-/* open(2) with O_TMPFILE.  again: a second reference. */
+/* fuse_retry.2: the kernel skips its check, as if the file were new. */
 static int
-make_nameless(fuse_req_t req, fuse_ino_t parent, mode_t mode,
-    struct ginode **ip, struct ginode **again)
+check_existing(struct ginode *ip, int flags)
 {
-	struct gfs_cred c = cred(req);
-	uint32_t m = (uint32_t)(mode & 07777) | S_IFREG |
-	    GFS_UMASK(fuse_req_ctx(req)->umask);
+	const struct gfs_told unjudged = { .other = true };
+	struct stat st;
+
+	gfs_peek(ip, &st);
+	if (!S_ISREG(st.st_mode))
+		return S_ISDIR(st.st_mode) ? EISDIR : ESTALE;
+	gfs_told_also(ip, &unjudged); /* A2 of attr.c does not hold */
+	return gfs_access(ip, needs(flags));
+}
+
+/* fuse_retry.2: the kernel skips O_TRUNC too.  Updates the reply. */
+static int
+truncate_existing(struct fuse_host *h, struct fnode *n,
+    struct fuse_entry_param *e)
+{
+	const struct stat empty = { .st_size = 0 };
 	int error;
 
-	error = gfs_tmpfile(inode(req, parent), m, &c, ip);
+	e->entry_timeout = 0; /* dentry_lease.1 */
+	fuse_pages_collect(h, n, false);
+	error = truncate_node(h, n, &empty, GFS_SET_SIZE);
 	if (error == 0)
-		*again = gfs_ihold(*ip);
+		error = gfs_getattr(n->ip, &e->attr);
+	if (error == 0)
+		mmap_lease_size_replied(n->ip, false);
+	fuse_cache_changed(h, n);
+	return error;
+}
+
+/* Sends the reply, unless it returns an error. */
+static int
+open_created(fuse_req_t req, fuse_ino_t parent, const char *name,
+    struct ginode *ip, bool truncates, struct fuse_file_info *fi)
+{
+	struct fuse_host *h = host(req);
+	struct fuse_entry_param e;
+	struct fnode *n;
+	int error;
+
+	n = fuse_found(req, parent, name, gfs_ihold(ip), false, &e, &error);
+	if (n == NULL)
+		return error;
+	error = opened(h, n, fi);
+	if (error == 0) {
+		if (truncates)
+			error = truncate_existing(h, n, &e);
+		if (error == 0 && fuse_create_reply(req, &e, fi) == 0)
+			return 0;
+		closed(h, n, fi);
+	}
+	fnode_forget(h, n, 1);
 	return error;
 }
 
@@ -576,41 +631,33 @@ static void
 op_create(fuse_req_t req, fuse_ino_t parent, const char *name, mode_t mode,
     struct fuse_file_info *fi)
 {
-	struct fuse_host *h = host(req);
-	struct fuse_entry_param e;
-	struct ginode *ip = NULL, *nameless = NULL;
-	struct fnode *n = NULL;
+	uint32_t m = (uint32_t)(mode & 07777) | S_IFREG |
+	    GFS_UMASK(fuse_req_ctx(req)->umask);
+	struct gfs_cred c = cred(req);
+	struct ginode *ip = NULL;
+	bool existed = false;
 	int error;
 
-	fi->fh = ++h->nopened;
+	fi->fh = ++host(req)->nopened;
 	if (strcmp(name, FUSE_NAMELESS) == 0)
-		error = make_nameless(req, parent, mode, &ip, &nameless);
+		error = gfs_tmpfile(inode(req, parent), m, &c, &ip);
 	else
-		error = make(req, parent, name, (mode & 07777) | S_IFREG, 0,
-		    NULL, &ip);
-	/*
-	 * Another node was faster.  ESTALE makes the kernel look the name up
-	 * again and open what is there, with permissions and O_TRUNC.
-	 */
-	if (error == EEXIST && (fi->flags & O_EXCL) == 0)
-		error = ESTALE;
-	if (error == 0)
-		n = fuse_found(req, parent, name, ip, false, &e, &error);
-	if (error == 0) {
-		error = opened(h, n, fi);
-		if (error != 0)
-			fnode_forget(h, n, 1);
-	}
-	if (nameless != NULL) {
-		gfs_closed(nameless);
-		gfs_iput(nameless);
-	}
+		error = fuse_retry_create(req, inode(req, parent), name, m,
+		    (fi->flags & O_EXCL) != 0, &ip, &existed);
 	if (error != 0) {
 		reply_error(req, error);
-	} else if (fuse_create_reply(req, &e, fi) != 0) {
-		closed(h, n, fi);
-		fnode_forget(h, n, 1);
+		return;
 	}
+	fuse_retry_end(req);
+	if (existed)
+		error = check_existing(ip, fi->flags);
+	if (error == 0)
+		error = open_created(req, parent, name, ip,
+		    existed && (fi->flags & O_TRUNC) != 0, fi);
+	if (error != 0)
+		reply_error(req, error);
+	gfs_closed(ip);
+	gfs_iput(ip);
 }
 
 static void

@@ -95,6 +95,19 @@ int	 fuse_open_reply(fuse_req_t, const struct fuse_file_info *);
 int	 fuse_create_reply(fuse_req_t, const struct fuse_entry_param *,
 	    const struct fuse_file_info *);
 
+/* fuse_retry.c: call when a task gets ESTALE, and when it opens a file. */
+void	 fuse_retry_begin(uint32_t task);
+void	 fuse_retry_end(fuse_req_t);
+/* Replaces gfs_lookup(). */
+int	 fuse_retry_lookup(fuse_req_t, struct ginode *dir, const char *name,
+	    struct ginode **);
+/*
+ * Creates a regular file, or sets *existed and finds a file of any type.  The
+ * inode is referenced and open: call gfs_closed() and gfs_iput().
+ */
+int	 fuse_retry_create(fuse_req_t, struct ginode *dir, const char *name,
+	    uint32_t mode, bool exclusive, struct ginode **, bool *existed);
+
 /* fuse_xattr.c */
 void	 fuse_op_getxattr(fuse_req_t, fuse_ino_t, const char *, size_t);
 void	 fuse_op_listxattr(fuse_req_t, fuse_ino_t, size_t);

@@ -150,6 +150,8 @@ fuse_waits_interrupt_all(struct fuse_waits *ws)
 int
 fuse_final_error(const struct fuse_host *h, uint32_t task, int error)
 {
+	if (error == ESTALE)
+		fuse_retry_begin(task);
 	return error == EINTR && h->ended ? ENOTCONN : error;
 }
 

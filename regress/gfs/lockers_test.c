@@ -123,6 +123,11 @@ fuse_task_cpu_us(int proc, uint32_t task)
 	return 1;
 }
 
+void
+fuse_retry_begin(uint32_t task)
+{
+}
+
 uint64_t
 gfs_ino(const struct ginode *ip)
 {
