@@ -98,6 +98,28 @@ may_get_stores(const struct fnode *n, const struct fuse_file_info *fi)
 	    (n->pages != NULL || n->written > 0);
 }
 
+static void
+fill_pages(fuse_req_t req, struct fnode *n, char *buf, size_t size,
+    uint64_t off)
+{
+	const struct fuse_caller *c = env_caller();
+	struct fuse_host *h = host(req);
+	struct span span;
+	size_t got = 0;
+	int error = mmap_lease_fill(n->pages, &span, buf, size, off, &got);
+	bool lowers = error == 0 && got < size && size <= h->kernel.page &&
+	    gfs_told(n->ip).most > off + got;
+	uint64_t ran = lowers ? fuse_task_cpu_us(c->proc, c->task) : 0;
+
+	if (error != 0)
+		reply_error(req, error);
+	else
+		fuse_reply_buf(req, buf, got);
+	if (lowers)
+		fuse_pages_await_reader(h, n, ran);
+	mmap_lease_filled(n->pages, &span);
+}
+
 void
 fuse_op_read(fuse_req_t req, fuse_ino_t ino, size_t size, off_t off,
     struct fuse_file_info *fi)
@@ -105,7 +127,6 @@ fuse_op_read(fuse_req_t req, fuse_ino_t ino, size_t size, off_t off,
 	struct fnode *n = fnode_of(host(req), ino);
 	/* A program's read has a lock owner; a page fill has none. */
 	bool fill = n->pages != NULL && fi->lock_owner == 0;
-	struct span span;
 	size_t got = 0;
 	char *buf;
 	int error;
@@ -139,17 +160,18 @@ fuse_op_read(fuse_req_t req, fuse_ino_t ino, size_t size, off_t off,
 		reply_error(req, error == EAGAIN ? ENOMEM : error);
 		return;
 	}
-	error = fill ?
-	    mmap_lease_fill(n->pages, &span, buf, size, (uint64_t)off, &got) :
-	    gfs_read(n->ip, buf, size, (uint64_t)off, &got);
-	if (error == 0 && !fill && n->pages != NULL)
+	if (fill) {
+		fill_pages(req, n, buf, size, (uint64_t)off);
+		free(buf);
+		return;
+	}
+	error = gfs_read(n->ip, buf, size, (uint64_t)off, &got);
+	if (error == 0 && n->pages != NULL)
 		(void)mmap_lease_push_size(n->pages, false);
 	if (error != 0)
 		reply_error(req, error);
 	else
 		fuse_reply_buf(req, buf, got);
-	if (fill)
-		mmap_lease_filled(n->pages, &span);
 	free(buf);
 }
 

@@ -522,8 +522,10 @@ fnode_requested(struct fuse_host *h, const struct fuse_caller *c)
 	if (o->task != 0 && o->task == c->task)
 		decide_offer(h, o, fnode_of(h, o->key), fnode_of(h, c->node));
 	n = fnode_of(h, c->node);
-	if (n != NULL)
-		n->asker = c->task;
+	if (n == NULL)
+		return;
+	n->asker = c->task;
+	n->requests++;
 }
 
 void

@@ -27,6 +27,7 @@ struct fnode {
 	uint64_t	 calm;		/* us: earliest time for an offer */
 	uint32_t	 task;		/* target of an open offer, or 0 */
 	uint32_t	 asker;		/* task of the last request */
+	unsigned	 requests;	/* all so far */
 	unsigned	 pins;		/* requests that refer to it */
 	unsigned	 opens;		/* open files and directories */
 	unsigned	 writers;	/* those open for writing */

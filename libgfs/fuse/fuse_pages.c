@@ -20,7 +20,9 @@ enum {
 	FINISH_ROUNDS = 60, /* limit, if programs keep storing */
 	WIDTH = 16,	    /* initial number of parallel files */
 	WIDTH_MAX = 1024,   /* each needs a notifier thread */
-	WIDEN_US = 100000
+	WIDEN_US = 100000,
+	TASK_POLL_US = 1000,
+	TASK_WAIT_US = 100000
 };
 
 /* A writeback of all mapped files. */
@@ -77,6 +79,29 @@ task_state(void *arg, uint32_t task, uint64_t *ran)
 	return TASK_BUSY;
 }
 
+/*
+ * The request does not show it.  But a task that waits for a request of its own
+ * sleeps interruptibly until it has sent FUSE_INTERRUPT, and a task that waits
+ * for a page of read-ahead sleeps uninterruptibly.
+ */
+static bool
+reads_ahead(void *arg)
+{
+	const struct fuse_caller *c = env_caller();
+	struct fuse_host *h = arg;
+	uint64_t deadline = env_now(h->env) + TASK_WAIT_US;
+	char state = fuse_task_state(h->proc, c->task);
+
+	while (state == 'R' && env_now(h->env) < deadline) {
+		env_sleep(h->env, TASK_POLL_US);
+		state = fuse_task_state(h->proc, c->task);
+	}
+	if (state != 'D')
+		return false;
+	fuse_host_settle(h);
+	return !fuse_waits_self(&h->waits)->interrupted;
+}
+
 static void
 settle(void *arg)
 {
@@ -108,6 +133,7 @@ fuse_pages_init(struct fuse_host *h, struct fuse_conn_info *conn)
 		.settle = settle,
 		.barrier = conn->proto_minor < NO_COPIES ? barrier : NULL,
 		.call_waits = call_waits,
+		.reads_ahead = reads_ahead,
 		.task = task_state,
 		.pin = pin,
 		.page = (size_t)sysconf(_SC_PAGESIZE) };
@@ -130,6 +156,26 @@ fuse_pages_open(struct fuse_host *h, struct fnode *n, bool writer)
 		return ENOMEM;
 	error = mmap_lease_opened(n->pages);
 	return error == 0 && writer ? mmap_lease_open_writer(n->pages) : error;
+}
+
+/* For a task that is not visible, the next request suggests that it has run. */
+void
+fuse_pages_await_reader(struct fuse_host *h, const struct fnode *n,
+    uint64_t ran)
+{
+	const struct fuse_caller *c = env_caller();
+	uint64_t deadline = env_now(h->env) + TASK_WAIT_US;
+	unsigned requests = n->requests;
+	char state;
+
+	while (env_now(h->env) < deadline) {
+		state = fuse_task_state(h->proc, c->task);
+		if (state == '\0' ? n->requests != requests :
+				    state != 'R' ||
+			    fuse_task_cpu_us(h->proc, c->task) != ran)
+			return;
+		env_sleep(h->env, TASK_POLL_US);
+	}
 }
 
 bool

@@ -86,7 +86,7 @@ fuse_waits_add(struct fuse_waits *ws, struct fuse_waiting *w)
 {
 	w->since = env_now(ws->env);
 	w->signalled = NULL;
-	w->for_program = false;
+	w->for_program = w->interrupted = false;
 	TAILQ_INSERT_TAIL(&ws->all, w, entry);
 	ws->came++;
 	if (!ws->awake)
@@ -162,6 +162,7 @@ fuse_waits_signal(struct fuse_waits *ws, uint64_t unique)
 
 	TAILQ_FOREACH(w, &ws->all, entry)
 		if (w->unique == unique) {
+			w->interrupted = true;
 			if (w->signalled != NULL)
 				w->signalled(w->arg);
 			if (fuse_caller_killed(w->caller))

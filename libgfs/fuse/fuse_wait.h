@@ -20,6 +20,7 @@ struct fuse_waiting {
 	void			(*signalled)(void *); /* on any signal */
 	void			*arg;
 	bool			 for_program;	/* waits for a plock */
+	bool			 interrupted;	/* got FUSE_INTERRUPT */
 	bool			 write_back;	/* never interrupted */
 };
 

@@ -39,6 +39,12 @@
  *     waited for DEADLOCK_US with no writeback or truncation of the file.
  * mmap_lease.11  While the volume is frozen, a file that is open for writing
  *     gets no first fill, since a store could follow (gate.3).
+ * mmap_lease.12  Only a short fill lowers a cached size that is too large.  The
+ *     kernel ignores that if a notification has crossed the request, and then
+ *     takes the zeroes after the end for data.  So short read-ahead that had to
+ *     wait is refused, and the kernel asks again, page by page.  The glock
+ *     stays until it has asked for the last page, or has paused for REFILL_US.
+ *     No other fill can be refused: the program would get the error.
  */
 
 #include <errno.h>
@@ -48,6 +54,8 @@
 
 enum {
 	HOLD_US = 3000,
+	REFILL_US = 100000, /* mmap_lease.12: for each page */
+	REFILL_MAX_US = 500000,
 	GRACE_US = 1000, /* mmap_lease.4: first stall timeout */
 	GRACE_DOUBLED = 12,
 	DEADLOCK_US = 1000000
@@ -221,9 +229,8 @@ await_fills(struct mmap_lease *p, const struct span *gate)
 static void
 await_use(struct mmap_lease *p)
 {
-	while (p->recalling && p->filled &&
-	    env_now(p->env) < p->filled_at + HOLD_US)
-		env_wait(p->env, NULL, p->filled_at + HOLD_US);
+	while (p->recalling && p->filled && env_now(p->env) < p->hold_until)
+		env_wait(p->env, &p->wq, p->hold_until);
 }
 
 static int
@@ -334,12 +341,30 @@ mmap_lease_recall(struct mmap_lease *p)
 
 /* Requests from the kernel. */
 
+/* mmap_lease.12: does the kernel ask again for a page that was refused? */
+static bool
+is_refill(const struct mmap_lease *p, const struct span *s)
+{
+	return p->filled && p->refill.off < p->refill.end &&
+	    overlap(s, &p->refill) && env_now(p->env) < p->hold_until;
+}
+
+/* mmap_lease.12: a recall serves such a fill first, since it would cross it. */
+static bool
+is_last_page(const struct mmap_lease *p, const struct span *s)
+{
+	return p->recalling && p->filled &&
+	    s->end - s->off == p->kernel->page && s->end > p->ip->size &&
+	    p->ip->told.most > p->ip->size &&
+	    env_now(p->env) < p->hold_until + REFILL_US;
+}
+
 /* mmap_lease.3.  No fill passes a gate whose pages are gone: it opens soon. */
 static int
 pass_gates(struct mmap_lease *p, struct span *s)
 {
 	uint64_t drop = p->drops, seen = p->written, deadline = UINT64_MAX;
-	bool pass = false;
+	bool pass = is_refill(p, s) || is_last_page(p, s);
 
 	if (overlap(s, &p->dropping))
 		deadline = env_now(p->env) + p->grace;
@@ -388,16 +413,55 @@ fill_past_end(struct mmap_lease *p, size_t len)
 	return 0;
 }
 
+/* mmap_lease.12, for a short fill; once, so the other node's wait is bounded. */
+static bool
+should_refuse(struct mmap_lease *p, const struct span *s)
+{
+	if (p->ip->told.most <= p->ip->size || (p->filled && p->refill.end > 0))
+		return false;
+	if (s->end - s->off > p->kernel->page)
+		return true;
+	return p->kernel->reads_ahead != NULL && p->kernel->reads_ahead(p->arg);
+}
+
+/*
+ * mmap_lease.9, mmap_lease.12: sets how long the pages stay after this fill.
+ */
+static void
+hold_pages(struct mmap_lease *p, const struct span *s, bool refused)
+{
+	struct span *refill = &p->refill;
+	uint64_t now = env_now(p->env);
+
+	if (!p->filled)
+		refill->off = refill->end = 0;
+	if (refused) {
+		*refill = span_of(p, MAX(s->off, p->ip->size), 1);
+		refill->off = s->off;
+		p->refill_until = now + REFILL_MAX_US;
+	} else if (is_refill(p, s)) {
+		refill->off = s->end;
+	} else if (p->filled) {
+		return;
+	}
+	p->filled = true;
+	p->hold_until = refill->off < refill->end ?
+	    MIN(now + REFILL_US, p->refill_until) :
+	    now + HOLD_US;
+}
+
 int
 mmap_lease_fill(struct mmap_lease *p, struct span *s, void *buf, size_t len,
     uint64_t off, size_t *got)
 {
 	struct gfs *fs = p->ip->fs;
-	bool entered;
+	bool entered, waits;
 	int error;
 
 	*s = span_of(p, off, len);
 	s->waits = true;
+	waits = !gfs_steady(p->ip) || overlaps_any(&p->gates, s, true) ||
+	    (p->writers > 0 && !p->filled);
 	TAILQ_INSERT_TAIL(&p->fills, s, entry);
 	while ((error = pass_gates(p, s)) == 0 && p->writers > 0 &&
 	    gate_blocks(fs, p->ip) && (error = gate_await(fs, p->ip)) == 0)
@@ -410,16 +474,18 @@ mmap_lease_fill(struct mmap_lease *p, struct span *s, void *buf, size_t len,
 	    got); /* mmap_lease.1 */
 	if (entered)
 		gate_leave(fs);
+	if (error == 0 && waits && *got < len && should_refuse(p, s)) {
+		hold_pages(p, s, true);
+		return EAGAIN; /* mmap_lease.12 */
+	}
 	if (error == 0 && off > p->ip->size)
 		error = fill_past_end(p, len);
 	if (error == 0)
 		error = size_before_fill(p); /* mmap_lease.7 */
 	if (error == 0 && *got < len)
 		size_reported(p, off + *got);
-	if (error == 0 && !p->filled) {
-		p->filled = true;
-		p->filled_at = env_now(p->env);
-	}
+	if (error == 0)
+		hold_pages(p, s, false);
 	return error;
 }
 

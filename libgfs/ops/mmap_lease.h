@@ -51,6 +51,8 @@ struct mmap_lease_kernel {
 	/* A fiber of this module starts or exits; the lease must outlive it. */
 	void	(*pin)(void *arg, uint64_t id, bool begins);
 	size_t	 page;		/* bytes */
+	/* Is the current fill certainly read-ahead?  May block; may be NULL. */
+	bool	(*reads_ahead)(void *arg);
 };
 
 struct mmap_lease;

@@ -44,7 +44,9 @@ struct mmap_lease {
 	struct waitq	 wq;
 	struct spans	 fills, gates;
 	bool		 filled;	/* the kernel may have pages */
-	uint64_t	 filled_at;	/* us: time of the first fill */
+	uint64_t	 hold_until;	/* us: mmap_lease.9 */
+	struct span	 refill;	/* mmap_lease.12: pages still to come */
+	uint64_t	 refill_until;	/* us: its time limit */
 	bool		 recalling;
 
 	/* One fiber at a time may drop pages. */

@@ -34,6 +34,7 @@
 
 enum {
 	REPAIR_US = 4000,
+	RECALL_POLL_US = 1000,
 	LATE_US = 400000
 };
 
@@ -142,6 +143,17 @@ repair(void *arg)
 	mmap_lease_done(p);
 }
 
+static bool
+is_filling(const struct mmap_lease *p, uint64_t off)
+{
+	const struct span *s;
+
+	TAILQ_FOREACH(s, &p->fills, entry)
+		if (s->off <= off && off < s->end)
+			return true;
+	return false;
+}
+
 int
 size_raise(struct mmap_lease *p, uint64_t size, bool drop_replies)
 {
@@ -150,7 +162,7 @@ size_raise(struct mmap_lease *p, uint64_t size, bool drop_replies)
 	uint64_t sure = in_doubt(p, size) ? p->ip->sized.said : size;
 	int error;
 
-	if (drop_replies && !p->filled && TAILQ_EMPTY(&p->fills))
+	if (drop_replies && !p->filled && !is_filling(p, size - 1))
 		flags |= GROW_NO_PAGES;
 	if (size == 0)
 		return 0;
@@ -201,7 +213,11 @@ size_before_fill(struct mmap_lease *p)
 static void
 raise_announced(struct size_watch *w, uint64_t size)
 {
-	(void)size_raise((struct mmap_lease *)w, size, true);
+	struct mmap_lease *p = (struct mmap_lease *)w;
+
+	/* mmap_lease.12: a needless notification could cross a fill. */
+	if (size > p->ip->told.least)
+		(void)size_raise(p, size, true);
 }
 
 static void
@@ -241,6 +257,24 @@ size_init(struct mmap_lease *p)
 	gfs_peek(p->ip, &p->last);
 }
 
+/*
+ * mmap_lease.12: the recall of a file of one page could cross the fill that
+ * follows an open.  True if the open has waited, and needs the glock again.
+ */
+static bool
+await_recall(struct mmap_lease *p)
+{
+	uint64_t deadline = env_now(p->env) + LATE_US;
+
+	if (!p->recalling || p->ip->size > p->kernel->page ||
+	    p->ip->told.most <= p->ip->size)
+		return false;
+	while (env_now(p->env) < deadline &&
+	    (p->recalling || (p->ip->valid && !gfs_steady(p->ip))))
+		env_sleep(p->env, RECALL_POLL_US);
+	return true;
+}
+
 int
 mmap_lease_opened(struct mmap_lease *p)
 {
@@ -249,7 +283,8 @@ mmap_lease_opened(struct mmap_lease *p)
 	int error;
 
 	/* size_watch.1: a demotion in progress would miss this open. */
-	if (p->watch.watching == NULL && (!ip->valid || ip->gl->demoting)) {
+	if (await_recall(p) ||
+	    (p->watch.watching == NULL && (!ip->valid || ip->gl->demoting))) {
 		error = inode_lock(ip, GLS_SH, 0, &gh);
 		if (error != 0)
 			return error;

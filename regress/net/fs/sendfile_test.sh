@@ -1,0 +1,76 @@
+#! /usr/bin/env atf-sh
+# SPDX-License-Identifier: ISC
+# Copyright (c) 2026 The clusterd authors
+#
+# Proves that sendfile(2) sends no zeroes from past the end of a file that
+# another node has shortened, although the kernel ignores the end of its first
+# read.
+
+SRC=@SRC@
+O=@O@
+# shellcheck source=regress/rig/net/labs.sh
+. "$SRC/regress/rig/net/labs.sh"
+
+# shorten FROM TO
+shorten() {
+	up "sendfile-$1" -n 2 --detect wan --size 128
+	quorate
+	for n in alpha beta; do
+		lab mount $n || atf_fail "$n cannot mount"
+	done
+	cat >send.py <<-'END'
+	import os, signal, socket, sys, time
+	def start(call):
+	    pid = os.fork()
+	    if pid == 0:
+	        call()
+	        os._exit(0)
+	    while "State:\tR" in open(f"/proc/{pid}/status").read():
+	        time.sleep(0.01)
+	    return pid
+	def send():
+	    out, back = socket.socketpair()
+	    data = back.recv(os.sendfile(out.fileno(), fd, 0, 65536), socket.MSG_WAITALL)
+	    print(len(data), data.count(0), flush=True)
+	fd = os.open("/srv/data/page", os.O_RDWR | os.O_CREAT)
+	os.write(fd, b"x" * int(sys.argv[1]))
+	print("open", flush=True)
+	sys.stdin.readline()
+	sender = start(send)
+	# After even a failed write, the kernel distrusts the sizes of earlier requests.
+	writer = start(lambda: os.pwrite(fd, b"x", 1 << 20))
+	os.kill(writer, signal.SIGKILL)
+	while "FDSize:\t0" not in open(f"/proc/{writer}/status").read():
+	    time.sleep(0.01)
+	print("crossed", flush=True)
+	os.waitpid(sender, 0)
+	END
+	mkfifo go
+	lab sh alpha -- python3 "$PWD/send.py" "$1" <go >said &
+	exec 9>go
+	eventually 30 grep -q open said || atf_fail "the program does not start"
+	atf_check "$L" sh beta -- truncate -s "$2" /srv/data/page
+	server=$(lab sh beta -- pgrep -n -x mount.gfs)
+	lab sh beta -- kill -STOP "$server"
+	echo >&9
+	eventually 30 grep -q crossed said || atf_fail "the writer does not exit"
+	lab sh beta -- kill -CONT "$server"
+	wait $!
+	atf_check -o inline:"$2 0\n" tail -n 1 said
+}
+
+atf_test_case pages cleanup
+pages_head() { needs 120 python3 pgrep; }
+pages_body() { shorten 60000 10000; }
+pages_cleanup() { cleanup; }
+
+# Read-ahead of one page looks like a read that must not fail.
+atf_test_case one_page cleanup
+one_page_head() { needs 120 python3 pgrep; }
+one_page_body() { shorten 4000 100; }
+one_page_cleanup() { cleanup; }
+
+atf_init_test_cases() {
+	atf_add_test_case pages
+	atf_add_test_case one_page
+}
