@@ -63,10 +63,10 @@ int	 replay_block(struct replay *, uint32_t pos, const uint8_t **);
 int	 replay_scan(struct replay *);		/* fills items and blocks */
 void	 replay_resolve(struct replay *);	/* sets skip, R2 */
 void	 replay_free(struct replay *);
+struct version replay_decode_version(const struct gfs *, const uint8_t *block,
+	    uint64_t blkno);
 
 /* stale.c */
-struct version stale_version(const struct gfs *, const uint8_t *block,
-	    uint64_t blkno);
 /* After replay_resolve().  EUCLEAN: the log must not be replayed. */
 int	 stale_check(struct replay *);
 

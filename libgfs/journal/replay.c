@@ -77,6 +77,22 @@ add_item(struct replay *r, const struct item *it)
 	return 0;
 }
 
+struct version
+replay_decode_version(const struct gfs *fs, const uint8_t *p, uint64_t blkno)
+{
+	struct rgrp_hdr h;
+	struct dinode di;
+
+	if (rgrp_decode(&h, p) == OD_OK && h.data0 > blkno)
+		return (
+		    struct version){ GFS2_METATYPE_RG, h.data0, h.igeneration };
+	if (dinode_decode(&di, p, fs->bsize, blkno, GFS2_MAX_META_HEIGHT) ==
+	    OD_OK)
+		return (struct version){ GFS2_METATYPE_DI, di.num.formal,
+			(uint64_t)di.ctime * 1000000000 + di.ctime_nsec };
+	return (struct version){ 0 };
+}
+
 /* A group of images: the descriptor first, for it names their homes. */
 static int
 scan_images(struct replay *r, uint32_t pos, const struct log_desc *d)
@@ -115,7 +131,7 @@ scan_images(struct replay *r, uint32_t pos, const struct log_desc *d)
 		if (od_get32(p) != GFS2_MAGIC)
 			return corrupt(r, first[i].pos,
 			    "the image of a metadata block has no magic number");
-		first[i].version = stale_version(fs, p, first[i].blkno);
+		first[i].version = replay_decode_version(fs, p, first[i].blkno);
 	}
 	return 0;
 }

@@ -56,28 +56,12 @@ struct signs {
 	bool absent;	/* another thing is in the place of an image */
 };
 
-struct version
-stale_version(const struct gfs *fs, const uint8_t *p, uint64_t blkno)
-{
-	struct rgrp_hdr h;
-	struct dinode di;
-
-	if (rgrp_decode(&h, p) == OD_OK && h.data0 > blkno)
-		return (
-		    struct version){ GFS2_METATYPE_RG, h.data0, h.igeneration };
-	if (dinode_decode(&di, p, fs->bsize, blkno, GFS2_MAX_META_HEIGHT) ==
-	    OD_OK)
-		return (struct version){ GFS2_METATYPE_DI, di.num.formal,
-			(uint64_t)di.ctime * 1000000000 + di.ctime_nsec };
-	return (struct version){ 0 };
-}
-
 static void
 compare_home(const struct replay *r, const struct item *it, const uint8_t *p,
     struct signs *s)
 {
 	const struct version *image = &it->version;
-	struct version home = stale_version(r->fs, p, it->blkno);
+	struct version home = replay_decode_version(r->fs, p, it->blkno);
 
 	if (home.type != image->type || home.id != image->id)
 		s->absent = true;
