@@ -117,9 +117,11 @@ ask(struct args *a, unsigned long request)
 	if (a->q.error == ERANGE)
 		errx(1, "%s: the size is too large: for no limit, write none",
 		    a->dir);
-	if (a->q.error != 0 && a->q.error != ENOENT)
+	if (a->q.error == ENOENT && request == GFS_CTL_QUOTA_NEXT)
+		return false;
+	if (a->q.error != 0)
 		errx(1, "%s: %s", a->dir, strerror(a->q.error));
-	return a->q.error == 0;
+	return true;
 }
 
 static void
