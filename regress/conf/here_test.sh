@@ -103,6 +103,26 @@ virtual_body() {
 	atf_check -e not-match:W103 unshare -m sh on guest
 }
 
+atf_test_case volume
+volume_head() {
+	atf_set descr "a disk's name that can change at a boot gets a warning"
+}
+volume_body() {
+	for device in sdb vdc1 nvme0n1 dm-3 mapper/data disk/by-id/wwn-0x1; do
+		cat >cluster.yaml <<-EOF
+		cluster: demo
+		nodes: {alpha: {id: 1, links: [127.0.0.1]}}
+		fencing: manual
+		filesystems: {data: {device: /dev/$device, mount: /srv/data}}
+		EOF
+		case $device in
+		*/*) want=not-match:W107 ;;
+		*) want="match:W107: /dev/$device can be another disk" ;;
+		esac
+		atf_check -e "$want" $O/sbin/clusterd -n -f cluster.yaml
+	done
+}
+
 atf_test_case watchdog
 watchdog_head() {
 	atf_set descr "the timeouts and the faults of a watchdog are reported"
@@ -165,6 +185,7 @@ atf_init_test_cases() {
 	atf_add_test_case machine
 	atf_add_test_case witness
 	atf_add_test_case virtual
+	atf_add_test_case volume
 	atf_add_test_case watchdog
 	atf_add_test_case manuals
 }

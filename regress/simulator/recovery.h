@@ -10,7 +10,7 @@
 
 /* interrupt.c */
 void	 interrupt_draw(struct sim *);
-bool	 interrupt_holds(const struct sim *, unsigned node);	/* no boot yet */
+bool	 interrupt_holds(const struct sim *, unsigned node); /* no boot */
 void	 interrupt_traced(struct sim *, unsigned node, const char *line);
 void	 interrupt_event(struct sim *, const struct sim_event *);
 

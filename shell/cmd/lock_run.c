@@ -18,8 +18,8 @@
  * lock_run.4  The command stays in the shell's process group, so the terminal
  *     and job control treat them alike.  The keeper has a session of its own: a
  *     job that is stopped or killed as a whole leaves the keeper running.  In
- *     the caller's session, the command's exit could orphan the caller's process
- *     group, and the kernel would send SIGHUP to that group.
+ *     the caller's session, the command's exit could orphan the caller's
+ *     process group, and the kernel would send SIGHUP to that group.
  */
 
 #include <sys/prctl.h>

@@ -123,9 +123,9 @@ alive_timeout(const struct fencing *f)
 }
 
 /*
- * The reports are replicated state, and decide on the last messages of a primary
- * view.  A node may deliver those after a view without quorum, which the other
- * members have not seen.  So only a primary view discards the reports.
+ * The reports are replicated state, and decide on the last messages of a
+ * primary view.  A node may deliver those after a view without quorum, which
+ * the other members have not seen.  So only a primary view discards them.
  */
 void
 alive_new_view(struct fencing *f, const struct bus *bus)

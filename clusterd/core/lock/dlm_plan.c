@@ -5,13 +5,14 @@
  * The plan of a recovery is what a member retains of the directory, and which
  * members it takes for keepers, claimers and absent.  Each member derives its
  * plan from the epochs that it has seen.  If two plans differed, one member
- * would discard entries that the other does not send again, and a name would get
- * two masters.  So the members compare their plans before they run.
+ * would discard entries that the other does not send again, and a name would
+ * get two masters.  So the members compare their plans before they run.
  *
  * dlm_plan.1  With FEATURE_AGREE, the DM_END of stage LOCKS has a digest of the
  *     sender's plan.  Without the feature no member prunes.
- * dlm_plan.2  In every view, the DM_END of stage DIR tells whether the sender has
- *     kept its directory.  Only a member in its first epoch follows the others.
+ * dlm_plan.2  In every view, the DM_END of stage DIR tells whether the sender
+ *     has kept its directory.  Only a member in its first epoch follows the
+ *     others.
  * dlm_plan.3  A member that sees another plan does not finish its stage, and
  *     causes a new epoch.  That one follows an interrupted recovery, and so
  *     rebuilds the whole directory.
@@ -33,8 +34,8 @@ hash_nodes(uint32_t role, const uint16_t *nodes, unsigned n)
 }
 
 /*
- * The plan is final after stage DIR.  The last ordinary run also decides whether
- * an early epoch keeps the table of file locks (plock_epoch.1).
+ * The plan is final after stage DIR.  The last ordinary run also decides
+ * whether an early epoch keeps the table of file locks (plock_epoch.1).
  */
 uint64_t
 plan_digest(const struct dlm_ls *ls)
@@ -52,8 +53,8 @@ plan_digest(const struct dlm_ls *ls)
 }
 
 /*
- * dlm_plan.3.  Beside an earlier version only a view can begin the new epoch.  A
- * view stops all lockspaces, so this one causes no second view.
+ * dlm_plan.3.  Beside an earlier version only a view can begin the new epoch.
+ * A view stops all lockspaces, so this one causes no second view.
  */
 void
 plan_restart(struct dlm_ls *ls)

@@ -12,13 +12,13 @@ STEP = 1 << 18
 STEPS = 128
 
 
-def store(fd, step):
+def store(fd: int, step: int) -> None:
     with mmap.mmap(fd, STEP, offset=step * STEP) as m:
         m[:] = b"x" * STEP
         m.flush()
 
 
-def fill(name, reopen):
+def fill(name: str, reopen: bool) -> int:
     """Returns how a child has ended that stores into every step of the file."""
     pid = os.fork()
     if pid == 0:

@@ -496,7 +496,7 @@ ATF_TC_BODY(waiter_is_late, tc)
 	}
 }
 
-/* The writer is the master, and leaves: with its unlock, or still holding EX. */
+/* The writer is the master, and leaves: after its unlock, or holding EX. */
 ATF_TC_WITHOUT_HEAD(waiter_after_leave);
 ATF_TC_BODY(waiter_after_leave, tc)
 {
