@@ -32,8 +32,8 @@ void	 fuse_pages_finish(struct fuse_host *);
 void	 fuse_pages_withdrawn(struct fuse_host *);
 
 /*
- * mmap_lease.12: the task applies the size from a single page when it next runs,
- * so no invalidation may come earlier.  ran is its CPU time before the reply.
+ * mmap_lease.12: waits until the task has applied the size from a single page,
+ * so that no invalidation comes first.  ran is its CPU time before the reply.
  */
 void	 fuse_pages_await_reader(struct fuse_host *, const struct fnode *,
 	    uint64_t ran);

@@ -413,7 +413,7 @@ fill_past_end(struct mmap_lease *p, size_t len)
 	return 0;
 }
 
-/* mmap_lease.12, for a short fill; once, so the other node's wait is bounded. */
+/* mmap_lease.12, for a short fill.  Only once, to bound other nodes' wait. */
 static bool
 should_refuse(struct mmap_lease *p, const struct span *s)
 {

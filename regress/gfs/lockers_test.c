@@ -3,7 +3,8 @@
 
 /*
  * Tests fuse_locks.c, fuse_order.c and fuse_wait.c with request orders that a
- * kernel rarely produces.  This file has stubs for libfuse, /proc and the lock manager.
+ * kernel rarely produces.  This file has stubs for libfuse, /proc and the lock
+ * manager.
  */
 
 #include <atf-c.h>
@@ -28,13 +29,13 @@ struct fuse_req {
 	void (*op)(struct fuse_req *);
 	struct fuse_file_info fi;
 	struct flock lock;
-	int sleep;
-	bool write_back;
-	uint32_t task; /* 0: TASK */
 	struct fuse_turn turn;
 	struct fuse_caller caller;
 	struct fuse_waiting waiting;
+	int sleep;
 	int error;
+	uint32_t task; /* 0: TASK */
+	bool write_back;
 };
 
 static struct fuse_host h;
