@@ -265,10 +265,20 @@ read_status_number(int proc, uint32_t task, const char *name)
 	return v;
 }
 
+/* Before Linux 5.12 the workers of io_uring are no threads of their process. */
 uint32_t
 fuse_task_process(int proc, uint32_t task)
 {
-	return (uint32_t)read_status_number(proc, task, "\nTgid:");
+	char *text = task == 0 ? NULL : read_task_file(proc, task, "status");
+	const char *p = text == NULL ? "" : field(text, "\nTgid:");
+	uint64_t v;
+
+	if (text == NULL || !number(&p, 10, &v) ||
+	    strstr(text, "Name:\tio_wqe_worker") == text ||
+	    strstr(text, "Name:\tio_uring-sq") == text)
+		v = 0;
+	free(text);
+	return (uint32_t)v;
 }
 
 /* An exiting task detaches its table of descriptors before it closes them. */

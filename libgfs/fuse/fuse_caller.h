@@ -31,7 +31,7 @@ bool	 fuse_caller_killed(const struct fuse_caller *);
 
 /* The state letter of ps(1); 'X' if exited, '\0' if not visible. */
 char	 fuse_task_state(int proc, uint32_t task);
-/* The id of the task's process; 0 if exited or not visible. */
+/* The id of the task's process; 0 if that is unknown. */
 uint32_t fuse_task_process(int proc, uint32_t task);
 /* Is the task exiting, or not visible?  Signals no longer reach such a task. */
 bool	 fuse_task_may_be_exiting(int proc, uint32_t task);

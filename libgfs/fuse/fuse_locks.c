@@ -154,6 +154,9 @@ request(struct fuse_host *h, struct fnode *n, enum lm_plock what,
 
 	if (waits && h->lock_waiters >= WAITERS_MAX)
 		return ENOLCK;
+	/* The kernel reports one signal, perhaps during an earlier wait. */
+	if (waits && w->interrupted)
+		return EINTR;
 	w->signalled = signalled;
 	w->arg = pl;
 	w->for_program = waits;

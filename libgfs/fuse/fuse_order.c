@@ -14,10 +14,10 @@
  *     mount learns nothing.
  * fuse_order.2  A cluster lock is released or weakened only after the earlier
  *     writes of the requesting process, to any file, and after those through
- *     the same open file (fuse_locks.c).  If either process is unknown, each
- *     write to the locked file counts, and each with the same lock owner.  The
- *     lock owner alone is too coarse: the next process often inherits the
- *     number of one that has exited.
+ *     the same open file (fuse_locks.c).  An unknown process may be any.  The
+ *     kernel's lock owner cannot replace the process: an OFD lock has another
+ *     number than the writes, and the next process often inherits the number of
+ *     one that has exited.
  * fuse_order.3  An open file's locks belong to all processes that share it, but
  *     RELEASE names none.  So a FLUSH counts as a write through that open file
  *     until the writes of its process have finished.
@@ -80,13 +80,11 @@ parse_request(struct fuse_turn *t, const void *msg, size_t len)
 	switch (in.h.opcode) {
 	case FUSE_WRITE:
 		t->fh = in.write.fh;
-		t->owner = in.write.lock_owner;
 		t->off = in.write.offset;
 		t->end = t->off + in.write.size;
 		return (in.write.write_flags & FUSE_WRITE_CACHE) == 0;
 	case FUSE_SETATTR:
 		t->fh = in.setattr.fh;
-		t->owner = in.setattr.lock_owner;
 		return (in.setattr.valid & FATTR_SIZE) != 0;
 	case FUSE_FALLOCATE:
 		t->fh = in.fallocate.fh;
@@ -98,7 +96,6 @@ parse_request(struct fuse_turn *t, const void *msg, size_t len)
 		return true;
 	case FUSE_FLUSH:
 		t->fh = in.flush.fh;
-		t->owner = in.flush.lock_owner;
 		return false;
 	case FUSE_RELEASE:
 		t->fh = in.release.fh;
@@ -106,7 +103,6 @@ parse_request(struct fuse_turn *t, const void *msg, size_t len)
 	case FUSE_SETLK:
 	case FUSE_SETLKW:
 		t->fh = in.lock.fh;
-		t->owner = in.lock.owner;
 		return false;
 	default:
 		return false;
@@ -178,9 +174,7 @@ fuse_order_overlapping(struct fuse_host *h, uint64_t node, uint64_t off,
 static bool
 may_share_process(const struct fuse_turn *a, const struct fuse_turn *b)
 {
-	if (a->process != 0 && b->process != 0)
-		return a->process == b->process;
-	return a->node == b->node || (a->owner != 0 && a->owner == b->owner);
+	return a->process == 0 || b->process == 0 || a->process == b->process;
 }
 
 struct fuse_turn *

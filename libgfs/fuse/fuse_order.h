@@ -17,7 +17,6 @@ struct fuse_turn {
 	uint64_t	 number;
 	uint64_t	 arrived;	/* us */
 	uint64_t	 node, fh;
-	uint64_t	 owner;		/* the kernel's lock owner, or 0 */
 	uint64_t	 off, end;	/* the bytes of a WRITE */
 	uint32_t	 task, process;	/* 0: unknown */
 	bool		 listed;	/* among the writes */

@@ -105,11 +105,11 @@ fuse_task_state(int proc, uint32_t task)
 	return t.state;
 }
 
-/* Tasks 0 to 9 are threads of one process, and so on. */
+/* Tasks 0 to 9 are threads of one process, and so on.  Task 0 is unknown. */
 uint32_t
 fuse_task_process(int proc, uint32_t task)
 {
-	return task / 10 + 1;
+	return task == 0 ? 0 : task / 10 + 1;
 }
 
 bool
@@ -403,6 +403,50 @@ reopened_body(void)
 	ATF_REQUIRE(SLIST_EMPTY(&node.lockers));
 }
 
+/* A write of an unknown process, to another file, may be the owner's. */
+static void
+unknown_body(void)
+{
+	struct fuse_req un = setlk(1, 0, 0);
+	struct {
+		struct fuse_in_header h;
+		struct fuse_write_in write;
+	} in = { { .opcode = FUSE_WRITE, .nodeid = 2 }, { .fh = 2 } };
+	struct fuse_turn write;
+
+	call(setlk(1, 0, 0));
+	fuse_order_add(&h, &write, &in, sizeof(in));
+	un.lock.l_type = F_UNLCK;
+	begin(&un);
+	env_sleep(h.env, SECOND);
+	ATF_REQUIRE(un.error == -1 && t.locked == 0xff);
+	fuse_order_remove(&h, &write);
+	env_sleep(h.env, SECOND);
+	ATF_REQUIRE(un.error == 0 && t.locked == 0);
+}
+
+/* A signal arrives while F_SETLKW waits for writes, before a conflict. */
+static void
+signalled_body(void)
+{
+	struct fuse_req down = setlk(1, 0, 0);
+	struct fuse_turn write;
+
+	call(setlk(1, 0, 1));
+	arrive(&write, FUSE_WRITE, TASK, 1);
+	down.lock.l_type = F_RDLCK;
+	down.sleep = 1;
+	begin(&down);
+	env_sleep(h.env, SECOND);
+	down.waiting.interrupted = true;
+	t.blocked = true;
+	fuse_order_remove(&h, &write);
+	env_sleep(h.env, SECOND);
+	ATF_REQUIRE_EQ(EINTR, down.error);
+	t.blocked = false;
+	call(release(1));
+}
+
 /* The last request plays a write-back. */
 static void
 waits_body(void)
@@ -483,6 +527,18 @@ ATF_TC_BODY(reopened, tc)
 	run(reopened_body);
 }
 
+ATF_TC_WITHOUT_HEAD(unknown);
+ATF_TC_BODY(unknown, tc)
+{
+	run(unknown_body);
+}
+
+ATF_TC_WITHOUT_HEAD(signalled);
+ATF_TC_BODY(signalled, tc)
+{
+	run(signalled_body);
+}
+
 ATF_TC_WITHOUT_HEAD(waits);
 ATF_TC_BODY(waits, tc)
 {
@@ -495,6 +551,8 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, slow_close);
 	ATF_TP_ADD_TC(tp, inherited);
 	ATF_TP_ADD_TC(tp, reopened);
+	ATF_TP_ADD_TC(tp, unknown);
+	ATF_TP_ADD_TC(tp, signalled);
 	ATF_TP_ADD_TC(tp, waits);
 	return atf_no_error();
 }
