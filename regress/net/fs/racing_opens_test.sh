@@ -13,7 +13,7 @@ O=@O@
 # play NODE ROLE ROUNDS
 play() {
 	"$L" sh "$1" -- sh -c "cd /srv/data/d &&
-	    exec python3 $SRC/regress/rig/net/racing_opens.py $2 $1 $3 5<&0 </dev/null" \
+	    O=$O exec python3 $SRC/regress/rig/net/racing_opens.py $2 $1 $3 5<&0 </dev/null" \
 	    <"/proc/$(cat "$D/beta/pid")/root/srv/data/d" >"$1.out"
 }
 
@@ -23,8 +23,7 @@ start() {
 	for n in alpha beta gamma; do
 		lab mount $n || atf_fail "$n cannot mount"
 	done
-	atf_check "$L" sh alpha -- sh -c \
-	    'cd /srv/data && mkdir -m 777 d && echo kept >d/secret && chmod 644 d/secret'
+	atf_check "$L" sh alpha -- mkdir -m 777 /srv/data/d
 }
 
 # race ROLE ROUNDS RIVAL: alpha has the role, and the two others are its rivals.
@@ -41,7 +40,6 @@ race() {
 	wait $first || atf_fail "a call fails on beta"
 	wait $second || atf_fail "a call fails on gamma"
 	[ $status -eq 0 ] || atf_fail "a call fails on alpha"
-	atf_check -o inline:'kept\n' "$L" sh beta -- cat /srv/data/d/secret
 }
 
 atf_test_case create cleanup
@@ -60,19 +58,16 @@ replaced_body() {
 }
 replaced_cleanup() { cleanup; }
 
-atf_test_case truncate cleanup
-truncate_head() { needs 300 python3; }
-truncate_body() { race truncate 25 flicker; }
-truncate_cleanup() { cleanup; }
-
-atf_test_case rights cleanup
-rights_head() { needs 300 python3; }
-rights_body() { race intrude 25 expose; }
-rights_cleanup() { cleanup; }
+atf_test_case existing cleanup
+existing_head() { needs 300 python3; }
+existing_body() {
+	start existing
+	play alpha existing 1 || atf_fail "an open of the existing file is wrong"
+}
+existing_cleanup() { cleanup; }
 
 atf_init_test_cases() {
 	atf_add_test_case create
 	atf_add_test_case replaced
-	atf_add_test_case truncate
-	atf_add_test_case rights
+	atf_add_test_case existing
 }

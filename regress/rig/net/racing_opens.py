@@ -11,7 +11,9 @@ import ctypes
 import errno
 import itertools
 import os
+import pathlib
 import select
+import subprocess
 import sys
 import time
 from concurrent.futures import ThreadPoolExecutor
@@ -27,7 +29,7 @@ removed: list[int] = []
 
 def is_stale(fd: int) -> bool:
     try:
-        os.stat(fd)
+        os.close(os.open(f"/proc/self/fd/{fd}", os.O_RDONLY))
     except OSError as e:
         return e.errno == errno.ESTALE
     return False
@@ -36,9 +38,9 @@ def is_stale(fd: int) -> bool:
 def begin_retry() -> None:
     """After any ESTALE the mount takes the next open for a second attempt."""
     if not removed:
-        os.mkdir("gone")
+        os.close(os.open("gone", os.O_CREAT, 0o644, dir_fd=OTHER))
         removed.append(os.open("gone", os.O_PATH))
-        os.rmdir("gone", dir_fd=OTHER)
+        os.unlink("gone", dir_fd=OTHER)
     while not is_stale(removed[0]):
         time.sleep(0.01)
 
@@ -54,37 +56,55 @@ def create() -> None:
     remove()
 
 
-def flicker() -> None:
-    with open(NAME, "wb") as f:
-        f.write(b"whole")
-    os.rename(NAME, "x")
-    remove()
+def start(run: Callable[[], object]) -> int:
+    """Forks, and returns when the child waits.  Its status is the errno of run()."""
+    pid = os.fork()
+    if pid == 0:
+        try:
+            run()
+        except OSError as e:
+            os._exit(e.errno or 1)
+        os._exit(0)
+    for _ in range(5):
+        time.sleep(0.01)
+        while "State:\tR" in pathlib.Path(f"/proc/{pid}/status").read_text(encoding="ascii"):
+            time.sleep(0.01)
+    return pid
 
 
-def truncate() -> None:
-    begin_retry()
-    fd = os.open("x", os.O_CREAT | os.O_RDWR | os.O_TRUNC)
-    assert os.lseek(fd, 0, os.SEEK_END) == 0 and os.pread(fd, 1, 0) == b""
-    os.close(fd)
-    remove()
+def lose_race(user: int, flags: int) -> tuple[int, bytes]:
+    """Root's file gets the name between the LOOKUP and the CREATE of a second attempt.
 
-
-def expose() -> None:
-    """Root's file gets the name for a moment."""
-    with contextlib.suppress(FileExistsError):
-        os.link("secret", "x")
-    remove()
-
-
-def intrude() -> None:
-    os.setresuid(NOBODY, NOBODY, NOBODY)
-    for flags in (os.O_RDWR, os.O_RDONLY | os.O_TRUNC):
+    A freeze holds both calls, and the round is repeated until the link is first.
+    Returns the errno of the open, and the contents of that file.
+    """
+    def retry() -> None:
+        os.setresuid(user, user, user)
         begin_retry()
-        with contextlib.suppress(PermissionError):
-            fd = os.open("x", os.O_CREAT | flags)
-            assert os.fstat(fd).st_uid == NOBODY
-            os.close(fd)
-        remove()
+        os.open("x", os.O_CREAT | flags)
+
+    gfs = os.environ["O"] + "/sbin/gfs"
+    begin_retry()
+    for mount in itertools.cycle(("..", f"/dev/fd/{OTHER}/..")):  # one of them thaws first
+        pathlib.Path("secret").write_bytes(b"kept")
+        os.chmod("secret", 0o644)
+        subprocess.run([gfs, "freeze", "-t", "10m", mount], check=True, pass_fds=[OTHER])
+        pids = start(retry), start(lambda: os.link("secret", "x", src_dir_fd=OTHER, dst_dir_fd=OTHER))
+        subprocess.run([gfs, "thaw", mount], check=True, pass_fds=[OTHER])
+        opened, linked = (os.WEXITSTATUS(os.waitpid(pid, 0)[1]) for pid in pids)
+        os.unlink("x")
+        if linked == 0:
+            break
+    return opened, pathlib.Path("secret").read_bytes()
+
+
+def existing() -> None:
+    assert lose_race(0, os.O_WRONLY) == (0, b"kept")
+    assert lose_race(0, os.O_WRONLY | os.O_TRUNC) == (0, b"")
+    assert lose_race(0, os.O_WRONLY | os.O_EXCL) == (errno.EEXIST, b"kept")
+    assert lose_race(NOBODY, os.O_RDONLY) == (0, b"kept")
+    assert lose_race(NOBODY, os.O_RDWR) == (errno.EACCES, b"kept")
+    assert lose_race(NOBODY, os.O_RDONLY | os.O_TRUNC) == (errno.EACCES, b"kept")
 
 
 def hold_opens(name: str) -> int:
@@ -111,7 +131,7 @@ def overtaken() -> None:
 
 
 def main() -> None:
-    roles: list[Callable[[], None]] = [create, flicker, truncate, expose, intrude, overtaken]
+    roles: list[Callable[[], None]] = [create, existing, overtaken]
     role = next(r for r in roles if r.__name__ == sys.argv[1])
     role()
     print("begun", flush=True)
