@@ -57,7 +57,7 @@ page_cache_body() {
 page_cache_cleanup() {
 	cleanup
 	found=$?
-	detach disk
+	detach disk || :
 	return "$found"
 }
 

@@ -89,7 +89,7 @@ stopped_body() {
 	eventually 30 grep -q waiting said || atf_fail "the calls do not start"
 	# shellcheck disable=SC2016
 	lab sh alpha -- sh -c 'kill $(cat /run/clusterd/clusterd.pid)'
-	wait $!
+	wait $! || :
 	[ "$(grep -cxE 'ENOTCONN|EIO|ECONNABORTED' said)" -eq 9 ] || atf_fail "$(xargs <said)"
 }
 stopped_cleanup() { cleanup; }

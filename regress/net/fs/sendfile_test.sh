@@ -55,7 +55,7 @@ shorten() {
 	echo >&9
 	eventually 30 grep -q crossed said || atf_fail "the writer does not exit"
 	lab sh beta -- kill -CONT "$server"
-	wait $!
+	wait $! || atf_fail "$(cat said)"
 	atf_check -o inline:"$2 0\n" tail -n 1 said
 }
 
