@@ -100,7 +100,8 @@
  * that (from the leaver, about this very X) may count as if it had not been
  * in E(X): it is in no set that wins or blocks any more, and both sides of E6
  * only grow stricter for those who do not know.  If all have left, none has
- * gone on, and all count again.
+ * gone on, and all count again.  A set whose only votes are the device's
+ * cannot exclude that case, so it needs a majority of all votes.
  *
  * With E7 the line from a view that took effect can end, if all who entered it
  * have lost their disks since.  None of them goes on, for they are all here,
@@ -353,6 +354,9 @@ electorate_wins(const struct electorate *e, const struct vote_nodes *present,
 	}
 	memset(t, 0, sizeof(*t));
 	t->votes = votes_in(e, &here);
+	if (vote_has(&here, VOTER_DEVICE) &&
+	    t->votes == electorate_votes(e) - node_votes(e))
+		gone.n = 0;
 	t->expected = e->expected - votes_in(e, &gone);
 	t->needed = t->expected / 2 + 1;
 	if (e->two_node)

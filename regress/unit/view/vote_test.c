@@ -712,6 +712,22 @@ wins(const struct electorate *e, const char *present, const char *left)
 	return electorate_wins(e, &p, &l, &t);
 }
 
+/* E6: both voters have left, but node 1 has heard that only of one. */
+ATF_TC_WITHOUT_HEAD(device_after_all_left);
+ATF_TC_BODY(device_after_all_left, tc)
+{
+	struct conf *c = make_conf("011");
+	struct electorate e;
+
+	c->quorum.device_votes = 2;
+	c->quorum.tie = TIE_HIGHEST;
+	electorate_conf(c, &e);
+	ATF_CHECK(wins(&e, "23", "23"));
+	ATF_CHECK(!wins(&e, "10", "2"));
+	ATF_CHECK(wins(&e, "130", "2"));
+	conf_free(c);
+}
+
 /* "0" is the device, which counts like a node and is none. */
 ATF_TC_WITHOUT_HEAD(device_is_a_voter);
 ATF_TC_BODY(device_is_a_voter, tc)
@@ -768,6 +784,7 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, wishes);
 	ATF_TP_ADD_TC(tp, merge);
 	ATF_TP_ADD_TC(tp, bytes);
+	ATF_TP_ADD_TC(tp, device_after_all_left);
 	ATF_TP_ADD_TC(tp, device_is_a_voter);
 	ATF_TP_ADD_TC(tp, options);
 	ATF_TP_ADD_TC(tp, option_device);
