@@ -12,6 +12,7 @@
 
 #include <atf-c.h>
 
+#include "core/common/version.h"
 #include "core/lock/dlm_list.h"
 #include "regress/rig/core/dlm_fixture.h"
 #include "regress/rig/core/dlm_random.h"
@@ -23,12 +24,15 @@
 
 static struct fx fx;
 
+static uint64_t lacking; /* features that an earlier release does not have */
+
 static void
 start(unsigned nodes, unsigned claimers)
 {
 	unsigned i;
 
 	fx_init(&fx, nodes);
+	fx.features &= ~lacking;
 	fx.early_runs = true;
 	fx.claimers = claimers;
 	fx_recover(&fx);
@@ -539,6 +543,9 @@ value_for_waiter(int held, unsigned sbflags)
 ATF_TC_WITHOUT_HEAD(value_kept);
 ATF_TC_BODY(value_kept, tc)
 {
+	value_for_waiter(DLM_EX, DLM_SBF_VALNOTVALID);
+	value_for_waiter(DLM_PR, 0);
+	lacking = FEATURE_AGREE;
 	value_for_waiter(DLM_EX, DLM_SBF_VALNOTVALID);
 	value_for_waiter(DLM_PR, 0);
 }
