@@ -251,7 +251,7 @@ fuse_task_state(int proc, uint32_t task)
 	return state;
 }
 
-/* 0 if the task or the field is missing. */
+/* 0 if the task or the field is missing, or the task is a kernel's worker. */
 static uint64_t
 read_status_number(int proc, uint32_t task, const char *name)
 {
@@ -259,26 +259,19 @@ read_status_number(int proc, uint32_t task, const char *name)
 	const char *p = text == NULL ? "" : field(text, name);
 	uint64_t v;
 
-	if (!number(&p, 10, &v))
-		v = 0;
-	free(text);
-	return v;
-}
-
-/* Before Linux 5.12 the workers of io_uring are no threads of their process. */
-uint32_t
-fuse_task_process(int proc, uint32_t task)
-{
-	char *text = task == 0 ? NULL : read_task_file(proc, task, "status");
-	const char *p = text == NULL ? "" : field(text, "\nTgid:");
-	uint64_t v;
-
+	/* Before Linux 5.12 io_uring's workers are no threads of a process. */
 	if (text == NULL || !number(&p, 10, &v) ||
 	    strstr(text, "Name:\tio_wqe_worker") == text ||
 	    strstr(text, "Name:\tio_uring-sq") == text)
 		v = 0;
 	free(text);
-	return (uint32_t)v;
+	return v;
+}
+
+uint32_t
+fuse_task_process(int proc, uint32_t task)
+{
+	return (uint32_t)read_status_number(proc, task, "\nTgid:");
 }
 
 /* An exiting task detaches its table of descriptors before it closes them. */
