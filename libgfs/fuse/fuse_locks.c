@@ -17,8 +17,8 @@
  * bytes that the same number has requested through other open files.
  *
  * A lock outlasts its owner's writes (fuse_order.2).  The call that releases it
- * waits for them too, so that the lock is free when the call returns.  But the
- * kernel lets nobody kill a task that waits for FLUSH.  So if the writes stall
+ * waits for them too, so that the lock is free when the call returns.  But a
+ * task that waits for FLUSH cannot be killed.  So if the writes stall
  * and the owner is dying, FLUSH gets its reply and the lock stays, abandoned.
  * The next process may inherit the owner's number; it then gets an alias, so
  * that the lock manager sees the conflict.

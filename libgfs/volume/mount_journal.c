@@ -99,8 +99,8 @@ mount_own_journal(struct mounting *m)
 }
 
 /*
- * Before anything is written: nobody else may have the volume, and those who
- * share our locks must have the same device.
+ * Checks before the first write that no other cluster uses the volume, and that
+ * the mounts which share our locks have the same device.
  */
 int
 mount_check_disk(struct mounting *m)

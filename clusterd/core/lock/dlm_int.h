@@ -161,7 +161,7 @@ struct rsb {
 	uint16_t	 master;	/* 0: not known */
 	uint16_t	 remaster;	/* new master once recovery is complete */
 	bool		 rebuilt;	/* we are its new master */
-	bool		 deferred;	/* an operation of ours was */
+	bool		 deferred;	/* one of our locks was deferred */
 	STAILQ_ENTRY(rsb) more;		/* while unfinished */
 	struct lock_list q[AT_MAX];
 	struct place_tree places;	/* of those that convert or wait */

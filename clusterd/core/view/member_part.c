@@ -501,7 +501,7 @@ store_victim(struct member_stored *s, uint16_t node, uint64_t inc)
  * Until the fence table knows this view, whoever was with us before and did not
  * say goodbye may wait for its fence: should we stop now, it must not be
  * forgotten.  Nor must the view's losses, which only others may have known.
- * Who enters without the table keeps them until it is here.
+ * A node that enters without the table keeps them until it has the table.
  */
 static void
 store_members(struct member *m)

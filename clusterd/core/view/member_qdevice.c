@@ -116,8 +116,8 @@ device_told(struct member *m)
 }
 
 /*
- * Who was in the base, as whoever tells of it knows, and the victims of each of
- * them.  If none had the base's state, each node that the device knew before may
+ * Collects the members of the base and their victims from the nodes that report
+ * that base.  If none had its state, each node that the device knew before may
  * still wait for its fence.
  */
 static void

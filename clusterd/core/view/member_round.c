@@ -216,9 +216,9 @@ left_clean(const struct round *rd, const struct node_inc *who)
 }
 
 /*
- * Who of the base view is missing now.  Its victims count only in a view from
- * scratch: otherwise the fence table has them.  If several memories name a node,
- * its newest unclean incarnation is lost.
+ * Lists the members of the base view that are missing now.  Its victims count
+ * only in a view from scratch: otherwise the fence table has them.  If several
+ * memories name a node, its newest unclean incarnation is lost.
  */
 static void
 list_lost(const struct round *rd, const struct node_set *base, struct view *v)
