@@ -8,7 +8,7 @@
 
 SRC=@SRC@
 O=@O@
-CLEAN=d9ce95d7
+CLEAN=88556b67
 OLDEST=532
 
 # newer PATTERN: the matching files that are not in the list.
