@@ -77,6 +77,7 @@
 #   make bench-kernel    the kernel's gfs2 on clusterd and on corosync (slow)
 #   make bench-fs        compare with other file systems and the raw device
 #   make bench-vm        direct I/O, qcow2 and pgbench beside ext4, on a real disk
+#   make bench-san       round trips on a slow array of up to 50 TB, beside ext4 and XFS
 #   make bench-volume    mkfs.gfs, fsck.gfs and gfs scrub, compared with gfs2-utils
 #   make bench-locks     fcntl(2) locks on a volume that two nodes use
 #   make bench-dlm       the lock manager, compared with 294c9d13 and the kernel's dlm
@@ -113,9 +114,10 @@ NEEDS	:= $(call wants,run,deps check-recipes) \
 	   $(call wants,kyua,mutants) \
 	   $(call wants,test,check-fast mutants-mounted gfs-soak) \
 	   $(call wants,check,%-pacemaker check check-full check-rest check-san check-repeat check-kernel soak% transcript-lvm bench-fence bench-kernel) \
-	   $(call wants,bench,$(filter-out bench-vm,$(filter bench-%,$(MAKECMDGOALS)))) \
+	   $(call wants,bench,$(filter-out bench-vm bench-san,$(filter bench-%,$(MAKECMDGOALS)))) \
 	   $(call wants,providers,check-providers) \
 	   $(call wants,vm,bench-vm) \
+	   $(call wants,array,bench-san) \
 	   $(call wants,qemu,transcript-vm) \
 	   $(call wants,scsi,deps-scsi check-scsi) \
 	   $(call wants,kernels,check-kernels) \

@@ -10,7 +10,7 @@
 #   test     demo, kyua, and gfs2-utils as a judge
 #   lint     kyua, and the checkers of sources and manuals
 #   check    test, lint, and the programs that the suite runs beside clusterd
-#   providers, scsi, kernels, bench, fuzz, model, format, deb, rpm, systems, recipes, vm, qemu
+#   providers, scsi, kernels, bench, fuzz, model, format, deb, rpm, systems, recipes, vm, qemu, array
 #            the tools of one make target each
 #
 # deps.sh -l: prints the linker flag of each missing library.
@@ -54,6 +54,9 @@ kyua kyua - kyua kyua kyua
 qemu python3 - python3 python3 python3
 qemu qemu-img - qemu-utils qemu-img qemu-tools
 qemu qemu-system-x86_64 - qemu-system-x86 qemu-system-x86 qemu-x86
+array mkfs.ext4 - e2fsprogs e2fsprogs e2fsprogs
+array mkfs.xfs - xfsprogs xfsprogs xfsprogs
+array rsync - rsync rsync rsync
 vm fio - fio fio fio
 vm liburing.h uring liburing-dev liburing-devel liburing-devel
 vm mkfs.ext4 - e2fsprogs e2fsprogs e2fsprogs
@@ -131,7 +134,7 @@ expand() {
 	build | clients | format | gateway | guest | lab) set -- ;;
 	fuzz | model) set -- build ;;
 	run | deb | kyua | rpm) set -- build gateway ;;
-	demo | qemu | vm) set -- run lab ;;
+	array | demo | qemu | vm) set -- run lab ;;
 	test) set -- run lab kyua ;;
 	lint) set -- kyua format deb ;;
 	check) set -- test lint guest bench clients rpm model ;;

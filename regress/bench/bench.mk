@@ -12,6 +12,8 @@ $(call prog,regress/bench/creates,regress/bench/creates.c,)
 $(call prog,regress/bench/files,regress/bench/files.c,)
 # For bench-dlm, which also runs it with the library of an earlier release.
 $(call prog,regress/bench/lockload,regress/bench/lockload.c,$(O)/lib/libclusterd.so.0)
+# For bench-san.
+$(call prog,regress/bench/sanload,regress/bench/sanload.c,$(GFS_TOOL_LIBS))
 # Only bench-vm builds this program, because it needs liburing.
 $(call prog,regress/bench/thinfuse,regress/bench/thinfuse.c,-luring)
 SKIPPED += $(O)/regress/bench/thinfuse
@@ -24,6 +26,10 @@ bench-pacemaker: product
 # ROWS="read1 dsync", SECONDS_EACH=1, REPS=9, BASE=294c9d13.
 bench-vm: product $(O)/regress/bench/thinfuse
 	@sh regress/bench/bench-vm.sh $(O)
+# ROWS="du fill", SYSTEMS=ours, DELAY=5000.
+.PHONY: bench-san
+bench-san: product $(O)/regress/bench/sanload $(O)/regress/rig/net/array
+	@sh regress/bench/bench-san.sh $(O)
 # FILES=10000, REPS=1, MEMFS=PROGRAM.
 bench-fs: all
 	@sh regress/bench/bench-fs.sh $(O)

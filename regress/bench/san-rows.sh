@@ -1,0 +1,177 @@
+# shellcheck shell=sh disable=SC2034,SC2154 # bench-san.sh has the variables
+# SPDX-License-Identifier: ISC
+# Copyright (c) 2026 The clusterd authors
+#
+# The rows of bench-san.sh, with their aims.  Each row makes the files that it needs.
+
+SYNC='touch . && sync -f . && sync .'
+MIB='-b 1048576'
+
+# need FILE LINE: runs the line unless the file exists, and empties the cache.
+need() {
+	run "[ -e $1 ] || { $2; }"
+	drop_cache
+}
+need_tree() { need tree "tar xf $W/tree.tar"; }
+need_big() { need big "sanload -n 256 $MIB append big"; }
+# 4 GiB and a hole at the end, so that a seek has to read the whole map.
+need_image() { need image 'fallocate -l 4G image && truncate -s +1G image'; }
+
+run_on_both() {
+	run "$1" &
+	run "$2" beta && wait $!
+}
+
+# 3,200 reads at depth 32 from the bare device: 100 trips show that they overlap.
+row_disk() { ! is_ours || count '' run "sanload -n 3200 direct $dev"; }
+
+# A tree of 2,000 files in 209 folders, 24 MiB.
+row_untar() { run 'rm -rf tree'; drop_cache; count '' run "tar xf $W/tree.tar && $SYNC"; }
+row_find() { need_tree; count 'trips<=ext4/4' run 'find tree >/dev/null'; }
+row_du() { need_tree; count 'trips<=1.1*ext4' run 'du -s tree >/dev/null'; }
+row_du8() { need_tree; count '' run 'ls -d tree/* | xargs -P8 -n1 du -s >/dev/null'; }
+row_ls() { need_tree; count 'trips<=1.1*ext4' run 'ls -lR tree >/dev/null'; }
+row_tar() { need_tree; count 'trips<=ext4/4' run 'tar cf - tree | cat >/dev/null'; }
+row_rsync() { need_tree; count 'trips<=1500' run 'rsync -a tree /srv/copy && rm -r /srv/copy'; }
+row_rm() { need_tree; count 'trips<=1.1*ext4' run "rm -r tree && $SYNC"; }
+row_bigdir() {
+	need cur 'mkdir cur && sanload -n 10000 link cur/m'
+	count 'trips<=60' run 'ls -f cur >/dev/null'
+}
+
+# A file of 256 MiB.
+row_seq() { need_big; count 'trips<=120' run 'sanload -n 2048 -b 131072 read big'; }
+row_seq64() { need_big; count 'reads<=2500' run 'sanload -p 64 -n 256 -b 16384 read big'; }
+row_random() { need_big; count '' run 'sanload -p 32 -n 100 -r read big'; }
+row_cp() { need_big; count '' run 'cp big copy && sync copy'; run 'rm copy'; }
+# One of four files of 16 MiB that grew side by side.
+row_grown() { need g0 'sanload -n 2048 -b 8192 grow g'; count 'reads<=60' run 'cat g0 >/dev/null'; }
+# 1 GiB in 16 files, for the second time.  The aim needs 20 GB of memory.
+row_hot() {
+	need hot0 "sanload -p 16 -n 64 $MIB append hot%"
+	run 'cat hot* >/dev/null'
+	count 'reads<=20' run 'cat hot* >/dev/null'
+	run "rm hot* && $SYNC"
+}
+
+# repeat AIM COUNT WORK: one step of the work makes the files; COUNT steps are measured.
+repeat() { run "sanload $3"; count "$1" run "sanload -n $2 $3"; }
+row_mail1() { repeat 'trips<=500' 50 'mail box'; }
+row_mail32() { repeat '' 10 '-p 32 mail box%'; }
+row_spool32() { repeat '' 10 '-p 32 mail spool'; }
+row_append16() { repeat '' 20 '-p 16 -s append log%'; }
+row_onelog16() { repeat '' 20 '-p 16 -s append log'; }
+
+# O_DIRECT at depth 32: writes into holes, alone and among reads.
+row_fill() {
+	need thin 'truncate -s 2G thin'
+	count 'trips<=1.3*ext4' run 'sanload -n 1600 -b 65536 -w 100 direct thin'
+	run 'rm thin'
+}
+row_guest() {
+	run "sanload -n 64 $MIB append vm && truncate -s 2G vm"
+	count 'trips<=180' run 'sanload -n 3200 -w 20 direct vm'
+	run 'rm vm'
+}
+row_seekhole() { need_image; count 'trips<=40' run 'sanload seek image'; }
+
+# watch_guest FILE LINE [NODE]: the longest synced write to the file, in trips,
+# while the line runs.
+watch_guest() {
+	rm -f "$W/succeeded"
+	{ sleep 0.2; run "$2" "${3:-}"; : >"$W/succeeded"; } | run "sanload -s -n $DELAY watch $1" &&
+	    [ -e "$W/succeeded" ]
+}
+row_waits() {
+	is_ours || return 0
+	need_big
+	need_image
+	for node in alpha beta; do
+		row=seek-$node
+		count 'wait<=100' watch_guest image 'sanload seek image' $node
+		row=copy-$node
+		count 'wait<=100' watch_guest big 'cat big >/dev/null' $node
+	done
+	drop_cache
+	row=rm-other
+	count 'wait<=100' watch_guest big "rm image && sleep 1 && $SYNC"
+}
+row_truncate() {
+	need_image
+	count 'trips<=100' run 'truncate -s 0 image && sync image && rm image'
+}
+
+# Two nodes: a tree that the other node has just written, and one shared folder.
+row_peer() {
+	is_ours || return 0
+	run "mkdir peer && tar xf $W/tree.tar -C peer" beta
+	count 'trips<=500' run 'du -s peer >/dev/null'
+}
+row_twodir() {
+	is_ours || return 0
+	run 'mkdir two'
+	count '' run_on_both 'sanload -n 1000 create two/a' 'sanload -n 1000 create two/b'
+}
+row_twomail() {
+	is_ours || return 0
+	run 'sanload mail one'
+	count '' run_on_both 'sanload -n 25 mail one' 'sanload -n 25 mail one'
+}
+
+# Switches alpha off, and writes to its file from beta.  Prints the replay's size.
+lose_node() {
+	lab kill alpha
+	run 'sanload append crash/f.0' beta
+	sed -n 's/.*replayed [0-9]* of \([0-9]*\) blocks.*/images=\1/p' "$D/beta/log"
+}
+# 20,000 new files fill two thirds of our journal.
+row_replay() {
+	drop_cache
+	run 'mkdir crash && sanload -n 20000 create crash/f && sync crash'
+	if is_ours; then
+		count 'trips<=150' lose_node
+		size=used
+	else
+		run 'sanload crash .'
+		unmount_on alpha
+		count '' mount_on alpha
+	fi
+}
+
+# 8 TB, of which 7 are full: an old file grows, and is then read 2,000 times.
+row_aged() {
+	is_ours || return 0
+	mount_on alpha
+	run "sanload $MIB append old"
+	unmount_on alpha
+	sanload -n 7000 age "$dev" || fail "cannot fill the volume"
+	mount_on alpha
+	row=aged-grow
+	count 'trips<=200' run 'sanload append old'
+	row=aged-read
+	count 'reads<=60' run 'sanload -n 2000 -b 100 read old'
+}
+
+# An empty volume of 50 TB.
+row_huge() {
+	[ "$system" != ext4 ] || return 0
+	row=mount50T
+	count 'trips<xfs' mount_on alpha
+	row=df+create
+	count '' run "df . >/dev/null && sanload $MIB append first"
+	if is_ours; then
+		row=join50T
+		count 'trips<=500' mount_on beta
+		unmount_on beta
+	fi
+	unmount_on alpha
+}
+# Its journal of 1 GB is as full as the mount lets it become.
+row_recovery() {
+	is_ours || return 0
+	mount_on alpha
+	mount_on beta
+	run 'mkdir crash && sanload -s -n 26000 create crash/f'
+	count 'trips<=500' lose_node
+	size=used
+}
