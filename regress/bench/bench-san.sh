@@ -43,7 +43,7 @@ lab() { "$top/regress/lab/lab" "$@"; }
 is_ours() { [ "$system" = ours ]; }
 
 # on NODE LINE: runs a line of the shell, which must succeed.
-on() { lab sh "$1" -- sh -c "$2" || fail "$row on $system: $2"; }
+on() { lab sh "$1" -- timeout -s KILL 600 sh -c "$2" || fail "$row on $system: $2"; }
 # run LINE [NODE]: the same in the mount point.
 run() { on "${2:-alpha}" "cd $dir && $1"; }
 
@@ -82,8 +82,9 @@ make_disks() {
 	for ARRAY in "$W/ext4" "$W/xfs" "$W/ours"; do
 		array_up $((size * 1024)) alpha beta || fail "the array does not start"
 	done
+	# The third node only votes.
 	{
-		lab up -n 2 --detect wan --no-fs --disk "$dev $(readlink "$ARRAY/beta")" &&
+		lab up -n 3 --detect wan --no-fs --disk "$dev $(readlink "$ARRAY/beta")" &&
 		    ln -s "$dev" "$D/volume" && lab wait quorate 60
 	} >/dev/null || fail "the lab does not start"
 	for name in $SYSTEMS; do
