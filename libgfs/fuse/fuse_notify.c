@@ -271,7 +271,6 @@ notifier_main(int proc, bool (*guard)(void *), void *arg)
 	/* The notifier must outlive the mount. */
 	(void)signal(SIGTERM, SIG_IGN);
 	(void)signal(SIGINT, SIG_IGN);
-	(void)prctl(PR_SET_NAME, NOTIFIER_NAME);
 	close_others(self.mount, self.channel, proc);
 	self.unreadable =
 	    mmap(NULL, 1, PROT_NONE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
@@ -326,6 +325,21 @@ channel_like(int fuse)
 	return -1;
 }
 
+/* The child may first run after the mount is ready, and must not look like it. */
+static pid_t
+fork_named(void)
+{
+	char name[16];
+	pid_t pid;
+
+	(void)prctl(PR_GET_NAME, name);
+	(void)prctl(PR_SET_NAME, NOTIFIER_NAME);
+	pid = fork();
+	if (pid != 0)
+		(void)prctl(PR_SET_NAME, name);
+	return pid;
+}
+
 int
 notifier_start(struct notifier *t, struct env *env, struct event_base *base,
     int fuse, int proc, bool (*guard)(void *), void (*lost)(void *), void *arg)
@@ -343,7 +357,7 @@ notifier_start(struct notifier *t, struct env *env, struct event_base *base,
 	self.mount = pair[1];
 	self.channel = channel_like(fuse);
 	if (self.channel != -1)
-		pid = fork();
+		pid = fork_named();
 	if (pid == 0)
 		notifier_main(proc, guard, arg);
 	error = pid == -1 ? errno : ENOMEM;
