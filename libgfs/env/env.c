@@ -46,7 +46,9 @@ enum {
 #else
 	STACK_SIZE = 128 * 1024,
 #endif
-	POOL_MAX = 64,
+	POOL_MAX = 1024,
+	POOL_IDLE = 64, /* stacks that stay when unused for POOL_US */
+	POOL_US = 1000000,
 	/* A guard splits a mapping, and a process may have 65530 by default. */
 	GUARDED_MAX = 8192,
 	SLICE = 1024 /* switches until the host gets its turn */
@@ -403,8 +405,22 @@ fiber_finish(struct env *env, struct fiber *f)
 		fiber_free(f);
 		return;
 	}
+	f->deadline = env->slice_end + POOL_US;
 	TAILQ_INSERT_HEAD(&env->pool, f, entry);
 	env->pooled++;
+}
+
+static void
+trim_pool(struct env *env, uint64_t now)
+{
+	struct fiber *f;
+
+	while (env->pooled > POOL_IDLE &&
+	    (f = TAILQ_LAST(&env->pool, fiberq))->deadline <= now) {
+		TAILQ_REMOVE(&env->pool, f, entry);
+		env->pooled--;
+		fiber_free(f);
+	}
 }
 
 /* Wakes whose deadline has come, in the order of E3. */
@@ -443,6 +459,7 @@ env_run(struct env *env)
 		now = env_now(env);
 		expire(env, now);
 	}
+	trim_pool(env, now);
 	self = outer;
 	env->running = false;
 	rearm(env);

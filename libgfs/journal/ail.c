@@ -19,24 +19,23 @@ is_home(const struct bh *bh)
 	return !(bh->flags & (BH_DIRTY | BH_WRITING | BH_PINNED));
 }
 
+/* Each commit calls this, so it stops at the first buffer that is not home. */
 struct compound *
 ail_sort(struct logstate *ls)
 {
-	struct compound *c, *oldest = NULL;
-	struct bd *bd, *next;
+	struct compound *c;
+	struct bd *bd;
 
 	TAILQ_FOREACH(c, &ls->committed, entry) {
-		TAILQ_FOREACH_SAFE(bd, &c->ail1, ail_entry, next) {
+		while ((bd = TAILQ_FIRST(&c->ail1)) != NULL) {
 			if (!is_home(bd->bh))
-				continue;
+				return c;
 			TAILQ_REMOVE(&c->ail1, bd, ail_entry);
 			bd->home = true;
 			TAILQ_INSERT_TAIL(&c->ail2, bd, ail_entry);
 		}
-		if (oldest == NULL && !TAILQ_EMPTY(&c->ail1))
-			oldest = c;
 	}
-	return oldest;
+	return NULL;
 }
 
 /* Pinned ones are left out by cache_writeback() (L5); they move later. */
@@ -62,6 +61,8 @@ ail_write(struct logstate *ls, size_t max)
 		TAILQ_FOREACH(bd, &c->ail1, ail_entry) {
 			if (n == max)
 				break;
+			if (is_home(bd->bh))
+				continue;
 			cache_hold(bd->bh);
 			v[n++] = bd->bh;
 		}

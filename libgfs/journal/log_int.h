@@ -137,7 +137,7 @@ struct compound *compound_new(uint64_t number);
 int	 log_write_flush(struct logstate *, uint32_t flags);
 
 /* ail.c */
-/* Moves what is home to ail2; returns the oldest compound not home, or NULL. */
+/* Returns the oldest compound that is not home, or NULL; older ones have no ail1. */
 struct compound *ail_sort(struct logstate *);
 /* Writes home up to max buffers of the oldest compounds, and waits. */
 int	 ail_write(struct logstate *, size_t max);

@@ -212,6 +212,45 @@ ATF_TC_BODY(many_fibers, tc)
 	env_free(env);
 }
 
+static unsigned
+count_mappings(void)
+{
+	FILE *f = fopen("/proc/self/maps", "re");
+	unsigned n = 0;
+	int c;
+
+	ATF_REQUIRE(f != NULL);
+	while ((c = getc(f)) != EOF)
+		n += c == '\n';
+	(void)fclose(f);
+	return n;
+}
+
+static void
+sleep_long(void *arg)
+{
+	env_sleep(env_self(), 2000000);
+}
+
+/* Stacks stay for the next burst of requests, but not while the mount is idle. */
+ATF_TC_WITHOUT_HEAD(stack_pool);
+ATF_TC_BODY(stack_pool, tc)
+{
+	struct env *env = env_sim_new();
+	unsigned before = count_mappings();
+	struct script s;
+
+	script_init(&s, env);
+	for (int i = 0; i < 500; i++)
+		ATF_REQUIRE(env_spawn(env, local_fiber, &s, "local") != NULL);
+	env_sim_run(env, NULL);
+	ATF_CHECK(count_mappings() >= before + 500);
+	ATF_REQUIRE(env_spawn(env, sleep_long, NULL, "sleeper") != NULL);
+	env_sim_run(env, NULL);
+	ATF_CHECK(count_mappings() < before + 250);
+	env_free(env);
+}
+
 /* Each may be a request that waits: more than there could be stacks with guard pages. */
 ATF_TC_WITHOUT_HEAD(crowd);
 ATF_TC_BODY(crowd, tc)
@@ -672,6 +711,7 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, deadlines);
 	ATF_TP_ADD_TC(tp, wake_before_deadline);
 	ATF_TP_ADD_TC(tp, many_fibers);
+	ATF_TP_ADD_TC(tp, stack_pool);
 	ATF_TP_ADD_TC(tp, crowd);
 	ATF_TP_ADD_TC(tp, device_sim);
 	ATF_TP_ADD_TC(tp, device_readonly);
