@@ -29,7 +29,9 @@
  *	    overtakes the search also causes disorder, so two searches must agree;
  *	R8  a log that is older than the volume is not replayed (stale.c);
  *	R9  images with a wrong checksum (log_sum.h) are reported and replayed:
- *	    most of them are right, and the rest of the log depends on them.
+ *	    most of them are right, and the rest of the log depends on them;
+ *	R10 a search may begin at any header.  In a large journal it begins at
+ *	    the highest of some samples, if these are in the order of R7.
  *
  * Transitions: find head -> (clean: done) -> scan tail..head -> resolve
  *	-> compare with home -> write home -> flush -> clean header
@@ -41,7 +43,9 @@
 #include "recovery_int.h"
 
 enum {
-	CHUNK_BYTES = 1024 * 1024,
+	REQUEST_BYTES = 1024 * 1024,
+	WINDOW_REQUESTS = 16, /* in flight */
+	SAMPLE_BYTES = 64 * 1024,
 	BEHIND_BYTES = 64 * 1024 /* the least that a search reads past a fall */
 };
 
@@ -54,28 +58,43 @@ struct search {
 	bool disordered; /* R7 */
 };
 
-/*
- * Reads n blocks of the journal from block first on (no wrap) into buf, in as
- * few requests as the extents allow.
- */
+/* The blocks that are read, or written home, at one time. */
+static uint32_t
+window_blocks(const struct gfs *fs, const struct journal *j)
+{
+	uint32_t request = REQUEST_BYTES >> fs->bshift;
+
+	return MIN(MAX(jindex_blocks(j) / 16, request),
+	    WINDOW_REQUESTS * request);
+}
+
+/* Starts to read n blocks of the journal from block first on, without a wrap. */
+static void
+submit_reads(struct gfs *fs, const struct journal *j, uint32_t first,
+    uint32_t n, uint8_t *buf, struct iobatch *batch)
+{
+	uint32_t i, k;
+	uint64_t at;
+
+	for (i = 0; i < n; i += k) {
+		at = jindex_map(j, first + i);
+		for (k = 1; i + k < n && k << fs->bshift < REQUEST_BYTES; k++)
+			if (jindex_map(j, first + i + k) != at + k)
+				break;
+		dev_submit(fs->dev, IO_READ, at << fs->bshift,
+		    buf + ((size_t)i << fs->bshift), (size_t)k << fs->bshift,
+		    batch);
+	}
+}
+
 static int
 read_blocks(struct gfs *fs, const struct journal *j, uint32_t first, uint32_t n,
     uint8_t *buf)
 {
 	struct iobatch batch;
-	uint32_t i, k;
-	uint64_t at;
 
 	iobatch_init(&batch);
-	for (i = 0; i < n; i += k) {
-		at = jindex_map(j, first + i);
-		for (k = 1; i + k < n; k++)
-			if (jindex_map(j, first + i + k) != at + k)
-				break;
-		dev_submit(fs->dev, IO_READ, at << fs->bshift,
-		    buf + ((size_t)i << fs->bshift), (size_t)k << fs->bshift,
-		    &batch);
-	}
+	submit_reads(fs, j, first, n, buf, &batch);
 	return env_io_wait(fs->env, &batch);
 }
 
@@ -100,6 +119,34 @@ note_header(struct search *s, const struct log_header *h)
 	s->found = true;
 }
 
+/* R10: one sample for each 8 MiB.  Returns the block at which to begin. */
+static uint32_t
+estimate_head(struct gfs *fs, const struct journal *j)
+{
+	uint32_t step = 8 * REQUEST_BYTES >> fs->bshift;
+	uint32_t n = jindex_blocks(j) / step, len = SAMPLE_BYTES >> fs->bshift;
+	uint8_t *buf = n > 2 ? dev_alloc((size_t)n * SAMPLE_BYTES) : NULL;
+	struct search s = { .found = false };
+	struct iobatch batch;
+	struct log_header h;
+
+	if (buf == NULL)
+		return 0;
+	iobatch_init(&batch);
+	for (uint32_t i = 0; i < n; i++)
+		submit_reads(fs, j, i * step, len,
+		    buf + (size_t)i * SAMPLE_BYTES, &batch);
+	if (env_io_wait(fs->env, &batch) != 0)
+		n = 0;
+	for (uint32_t i = 0; i < n * len; i++)
+		if (lh_peek(&h, buf + ((size_t)i << fs->bshift),
+			i / len * step + i % len) == OD_OK)
+			note_header(&s, &h);
+	dev_free(buf);
+	return s.disordered || s.latest > header_time(&s.head) ? 0 :
+								 s.head.blkno;
+}
+
 /*
  * The head is the header with the highest sequence number.  Sequence numbers
  * grow along the log, so the first smaller one marks the wrap, unless it is a
@@ -110,7 +157,7 @@ static int
 search_head(struct gfs *fs, const struct journal *j, uint32_t from, bool full,
     struct search *s)
 {
-	uint32_t n = jindex_blocks(j), chunk = CHUNK_BYTES >> fs->bshift;
+	uint32_t n = jindex_blocks(j), window = window_blocks(fs, j);
 	uint32_t seen, first, i, got, behind = 0;
 	struct log_header h;
 	uint8_t *buf, *p;
@@ -118,13 +165,15 @@ search_head(struct gfs *fs, const struct journal *j, uint32_t from, bool full,
 	int error = 0;
 
 	memset(s, 0, sizeof(*s));
-	buf = dev_alloc(CHUNK_BYTES);
+	buf = dev_alloc((size_t)window << fs->bshift);
 	if (buf == NULL)
 		return ENOMEM;
 	for (seen = 0; seen < n && (full || behind < BEHIND_BYTES);
 	     seen += got) {
 		first = (from + seen) % n;
-		got = MIN(chunk, n - MAX(first, seen));
+		/* The head is mostly near, so the reads begin small. */
+		got = MIN(window, seen + (REQUEST_BYTES >> fs->bshift));
+		got = MIN(got, n - MAX(first, seen));
 		error = read_blocks(fs, j, first, got, buf);
 		if (error != 0)
 			break;
@@ -158,7 +207,7 @@ confirmed(struct gfs *fs, const struct journal *j, struct log_header *h)
 int
 recovery_head(struct gfs *fs, const struct journal *j, struct log_header *out)
 {
-	return recovery_head_from(fs, j, 0, out);
+	return recovery_head_from(fs, j, estimate_head(fs, j), out);
 }
 
 /* R7 */
@@ -249,23 +298,22 @@ int
 replay_block(struct replay *r, uint32_t pos, const uint8_t **out)
 {
 	struct gfs *fs = r->fs;
-	uint32_t n = jindex_blocks(r->j), blk = (r->tail + pos) % n;
+	uint32_t n = jindex_blocks(r->j), blk = (r->tail + pos) % n, len;
 	int error;
 
 	if (r->win_len == 0 || blk < r->win_first ||
 	    blk >= r->win_first + r->win_len) {
 		r->win_len = 0;
 		r->win_first = blk;
-		error = read_blocks(fs, r->j, blk,
-		    MIN((uint32_t)(CHUNK_BYTES >> fs->bshift), n - blk),
-		    r->win);
+		len = MIN(window_blocks(fs, r->j), n - blk);
+		len = MIN(len, pos < r->len ? r->len - pos : 1);
+		error = read_blocks(fs, r->j, blk, len, r->win);
 		if (error != 0) {
 			gfs_log(fs, "journal %u: cannot read block %u: %s",
 			    r->jid, blk, strerror(error));
 			return error;
 		}
-		r->win_len =
-		    MIN((uint32_t)(CHUNK_BYTES >> fs->bshift), n - blk);
+		r->win_len = len;
 	}
 	*out = r->win + ((size_t)(blk - r->win_first) << fs->bshift);
 	return 0;
@@ -292,50 +340,88 @@ replay_flush(struct gfs *fs)
 	return error;
 }
 
-/*
- * Writes the images that count, in log order.  Each comes from the window,
- * so the requests of a window are waited for before it moves on.
- */
+static int
+compare_blocks(const void *va, const void *vb)
+{
+	const uint64_t *a = va, *b = vb;
+
+	return (*a > *b) - (*a < *b);
+}
+
+/* Images on their way home, in address order. */
+struct images {
+	uint64_t *homes;
+	uint8_t *data;
+	size_t n;
+};
+
+static int
+copy_image(struct replay *r, const struct item *it, struct images *v)
+{
+	struct gfs *fs = r->fs;
+	const uint64_t *home =
+	    bsearch(&it->blkno, v->homes, v->n, sizeof(*home), compare_blocks);
+	uint8_t *q = v->data + ((size_t)(home - v->homes) << fs->bshift);
+	const uint8_t *p;
+	int error = replay_block(r, it->pos, &p);
+
+	if (error != 0)
+		return error;
+	memcpy(q, p, fs->bsize);
+	if (it->escaped)
+		od_put32(q, GFS2_MAGIC);
+	if (it->garbled && r->file != NULL && r->file->garbled != NULL)
+		r->file->garbled(r->file->arg, it->blkno);
+	r->written++;
+	return 0;
+}
+
+/* Neighbours on the disk go out in one request. */
+static int
+write_images(struct gfs *fs, const struct images *v)
+{
+	struct iobatch batch;
+	size_t i, k;
+	int error;
+
+	iobatch_init(&batch);
+	for (i = 0; i < v->n; i += k) {
+		for (k = 1; i + k < v->n && k << fs->bshift < REQUEST_BYTES;
+		     k++)
+			if (v->homes[i + k] != v->homes[i] + k)
+				break;
+		dev_submit(fs->dev, IO_WRITE, v->homes[i] << fs->bshift,
+		    v->data + (i << fs->bshift), k << fs->bshift, &batch);
+	}
+	error = env_io_wait(fs->env, &batch);
+	for (i = 0; i < v->n; i++)
+		cache_patch(fs, v->homes[i], v->data + (i << fs->bshift));
+	return replay_wrote(fs, error);
+}
+
+/* Writes the images that count, a window at a time; each block has one (R2). */
 static int
 write_home(struct replay *r)
 {
 	struct gfs *fs = r->fs;
-	struct iobatch batch;
-	const struct item *it;
-	const uint8_t *p;
-	uint32_t i, from, used = 0, max = CHUNK_BYTES >> fs->bshift;
-	uint8_t *copies, *q;
-	int error = 0;
+	size_t max = window_blocks(fs, r->j), i = 0, end;
+	struct images v = { .homes = calloc(max, sizeof(*v.homes)),
+		.data = dev_alloc(max << fs->bshift) };
+	int error = v.homes == NULL || v.data == NULL ? ENOMEM : 0;
 
-	copies = dev_alloc(CHUNK_BYTES);
-	if (copies == NULL)
-		return ENOMEM;
-	iobatch_init(&batch);
-	for (i = from = 0; i < r->nitems && error == 0; i++) {
-		it = &r->items[i];
-		if (it->skip)
-			continue;
-		error = replay_block(r, it->pos, &p);
-		if (error != 0)
-			break;
-		q = copies + ((size_t)used << fs->bshift);
-		memcpy(q, p, fs->bsize);
-		if (it->escaped)
-			od_put32(q, GFS2_MAGIC);
-		dev_submit(fs->dev, IO_WRITE, it->blkno << fs->bshift, q,
-		    fs->bsize, &batch);
-		cache_patch(fs, it->blkno, q);
-		if (it->garbled && r->file != NULL && r->file->garbled != NULL)
-			r->file->garbled(r->file->arg, it->blkno);
-		r->written++;
-		if (++used == max) {
-			error = env_io_wait(fs->env, &batch);
-			used = 0;
-		}
+	while (i < r->nitems && error == 0) {
+		for (v.n = 0, end = i; v.n < max && end < r->nitems; end++)
+			if (!r->items[end].skip)
+				v.homes[v.n++] = r->items[end].blkno;
+		qsort(v.homes, v.n, sizeof(*v.homes), compare_blocks);
+		for (; i < end && error == 0; i++)
+			if (!r->items[i].skip)
+				error = copy_image(r, &r->items[i], &v);
+		if (error == 0)
+			error = write_images(fs, &v);
 	}
-	if (env_io_wait(fs->env, &batch) != 0)
-		error = replay_wrote(fs, batch.error);
-	dev_free(copies);
+	free(v.homes);
+	dev_free(v.data);
 	return error;
 }
 
@@ -404,7 +490,7 @@ replay_dirty(struct gfs *fs, const struct journal *j, unsigned jid,
 	r.len =
 	    (head->blkno + jindex_blocks(j) - head->tail) % jindex_blocks(j);
 	RB_INIT(&r.blocks);
-	r.win = dev_alloc(CHUNK_BYTES);
+	r.win = dev_alloc((size_t)window_blocks(fs, j) << fs->bshift);
 	error = r.win == NULL ? ENOMEM : replay_scan(&r);
 	if (error == 0) {
 		replay_resolve(&r);

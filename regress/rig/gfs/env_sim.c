@@ -45,6 +45,7 @@ struct late {
 struct sim {
 	uint64_t now;
 	unsigned max_us;
+	bool fixed; /* every request takes max_us */
 	unsigned preempt_one_in;
 	bool again; /* env_run() stopped early */
 	uint64_t seed;
@@ -223,7 +224,7 @@ sim_submit(struct env *env, int fd, enum io_op op, uint64_t off, void *buf,
 	l->due = s->judge != NULL && sim_random(s) % 2 == 0;
 	if (!l->due)
 		l->error = carry_out(s, &rq);
-	l->at = s->now + 1 + sim_random(s) % s->max_us;
+	l->at = s->now + (s->fixed ? s->max_us : 1 + sim_random(s) % s->max_us);
 	late_insert(s, l);
 }
 
@@ -285,6 +286,16 @@ env_sim_latency(struct env *env, unsigned max_us, uint64_t seed)
 
 	s->max_us = max_us;
 	s->seed = seed;
+	s->fixed = false;
+}
+
+void
+env_sim_fixed(struct env *env, unsigned us)
+{
+	struct sim *s = env_host(env);
+
+	s->max_us = us;
+	s->fixed = true;
 }
 
 void

@@ -24,5 +24,7 @@ struct sim_fate {
 typedef struct sim_fate (*env_sim_judge)(void *arg, int fd, enum io_op,
 	    uint64_t off, size_t len);
 void	 env_sim_disk(struct env *, env_sim_judge, void *arg);
+/* Every request takes this long, so virtual time counts round trips. */
+void	 env_sim_fixed(struct env *, unsigned us);
 
 #endif /* GFS_ENV_SIM_H */
