@@ -25,22 +25,43 @@ of_file(const char *path)
 						  UINT64_MAX;
 }
 
-/* The lowest limit of our cgroup and its ancestors. */
+/* The lowest limit of a cgroup and its ancestors. */
+static uint64_t
+read_lowest(const char *tree, const char *group, const char *file)
+{
+	uint64_t least = UINT64_MAX, bytes;
+	char path[1200];
+
+	for (int n = (int)strlen(group); n >= 0; n--) {
+		if (group[n] != '/' && group[n] != '\0')
+			continue;
+		snprintf(path, sizeof(path), "/sys/fs/cgroup%s%.*s/memory.%s",
+		    tree, n, group, file);
+		bytes = of_file(path);
+		least = MIN(least, bytes);
+	}
+	return least;
+}
+
 static uint64_t
 of_groups(void)
 {
-	char group[1024], path[1200], *slash;
-	uint64_t least = UINT64_MAX, bytes;
+	FILE *f = procfs_open(0, "cgroup");
+	uint64_t max = UINT64_MAX, high = UINT64_MAX, v1 = UINT64_MAX;
+	char line[1100], group[1024];
 
-	(void)procfs_cgroup(group, sizeof(group));
-	while ((slash = strrchr(group, '/')) != NULL) {
-		snprintf(path, sizeof(path), "/sys/fs/cgroup%s/memory.max",
-		    group);
-		bytes = of_file(path);
-		least = MIN(least, bytes);
-		*slash = '\0';
+	if (f == NULL)
+		return UINT64_MAX;
+	while (fgets(line, sizeof(line), f) != NULL) {
+		if (sscanf(line, "0::%1023[^\n]", group) == 1) {
+			max = read_lowest("", group, "max");
+			high = read_lowest("", group, "high");
+		} else if (sscanf(line, "%*[0-9]:memory:%1023[^\n]", group) ==
+		    1)
+			v1 = read_lowest("/memory", group, "limit_in_bytes");
 	}
-	return least;
+	(void)fclose(f);
+	return MIN(MIN(max, high), v1);
 }
 
 static uint64_t

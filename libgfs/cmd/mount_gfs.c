@@ -31,7 +31,6 @@
 #include "base/sanitize.h"
 #include "base/fuse_abort.h"
 #include "base/log.h"
-#include "base/memlimit.h"
 #include "base/usage.h"
 #include "base/volume_id.h"
 #include "base/std_fds.h"
@@ -50,6 +49,7 @@
 #include "mount_claim.h"
 #include "mount_privdrop.h"
 #include "mount_locked.h"
+#include "mount_memory.h"
 #include "mount_multipath.h"
 #include "mount_sync.h"
 #include "mount_tab.h"
@@ -431,6 +431,9 @@ serve(struct worker *w)
 
 	if (w->fs == NULL)
 		return EX_FAIL;
+	if (w->o->cache == 0)
+		log_info("%s: the cache may grow to %zu MB", w->o->dir,
+		    gfs_grow_cache(w->fs, memory_claim_cache()) >> 20);
 	if (begin(w, why, sizeof(why)) == -1) {
 		report(w, EX_FAIL, why);
 		code = EX_FAIL;
@@ -538,19 +541,6 @@ asker_gone(evutil_socket_t status, short what, void *arg)
 	terminate(SIGTERM, 0, w);
 }
 
-/* Inodes with their locks, and copies on their way to the disk, need as much again. */
-static size_t
-cache_size(const struct mount_opts *o)
-{
-	struct memlimit r = memlimit_get();
-	uint64_t eighth = MIN(MIN(r.size, r.data), r.resident) / 8;
-
-	if (o->cache != 0)
-		return o->cache;
-	return (
-	    size_t)MAX(MIN(eighth, GFS_CACHE), (uint64_t)MOUNT_CACHE_MIN << 20);
-}
-
 static int
 run_worker(const struct mount_opts *o, int fd, const struct hold *hold,
     const char *proto, int fuse, int status)
@@ -571,7 +561,7 @@ run_worker(const struct mount_opts *o, int fd, const struct hold *hold,
 		.discard = o->discard,
 		.quota = o->quota,
 		.table = o->locktable,
-		.cache_bytes = cache_size(o),
+		.cache_bytes = o->cache != 0 ? o->cache : memory_base_cache(),
 		.commit_us = o->commit_us,
 		.log = gfs_line,
 		.log_arg = &w,

@@ -53,6 +53,11 @@ struct gfs_mount {
  */
 int	 gfs_mount(struct env *, const struct gfs_mount *, struct gfs **,
 	    char *why, size_t whylen);
+/*
+ * Lets the cache grow to this size, and returns its limit.  The limits for dirty
+ * data and for locks still follow from cache_bytes.
+ */
+size_t	 gfs_grow_cache(struct gfs *, size_t bytes);
 /* Flushes, leaves a clean journal, leaves the lockspace, frees. */
 int	 gfs_unmount(struct gfs *);
 /* Stops all I/O at once, without a clean journal; frees nothing. */

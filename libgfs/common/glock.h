@@ -130,6 +130,7 @@ struct glock {
 	uint64_t		 used_at;	/* us; a holder has left */
 	uint64_t		 keep_until;	/* us; it stays in SH at least */
 	uint64_t		 grant_gen;	/* grows with every grant */
+	uint64_t		 flushed_gen;	/* at the last fsync: F8 of file.c */
 	uint64_t		 owed;		/* a compound: log_owed() */
 	TAILQ_HEAD(, gholder)	 holders;	/* granted */
 	TAILQ_HEAD(, gholder)	 waiters;	/* first come first served */

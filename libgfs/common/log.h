@@ -63,6 +63,8 @@ bool	 trans_active(struct gfs *);	/* this fiber is inside one */
 
 /* Everything that ended before is durable when this returns 0. */
 int	 log_flush(struct gfs *, uint32_t lhflags);
+/* Would log_flush() now wait for a commit that has not begun? */
+bool	 log_has_changes(const struct gfs *);
 /* Does a change under this lock, other than of times, await its commit? */
 bool	 log_owed(const struct glock *);
 /*

@@ -46,6 +46,38 @@ bucket_of(const struct cache *c, uint64_t blkno)
 	return &c->buckets[(blkno + offset) & (((size_t)1 << c->bits) - 1)];
 }
 
+/* Sets the limit, and moves the buffers to a hash table that suits it. */
+static int
+set_limit(struct cache *c, size_t maxbufs)
+{
+	struct bucket *old = c->buckets, *table;
+	size_t nold = old == NULL ? 0 : (size_t)1 << c->bits;
+	unsigned bits = BITS_MIN;
+	struct bh *bh, *next;
+
+	while (bits < BITS_MAX && maxbufs > (size_t)1 << bits)
+		bits++;
+	table = calloc((size_t)1 << bits, sizeof(*table));
+	if (table == NULL)
+		return ENOMEM;
+	c->buckets = table;
+	c->bits = bits;
+	c->maxbufs = maxbufs;
+	for (size_t i = 0; i < nold; i++)
+		LIST_FOREACH_SAFE(bh, &old[i], hashed, next)
+			LIST_INSERT_HEAD(bucket_of(c, bh->blkno), bh, hashed);
+	free(old);
+	return 0;
+}
+
+size_t
+gfs_grow_cache(struct gfs *fs, size_t bytes)
+{
+	if (bytes >> fs->bshift > fs->cache->maxbufs)
+		(void)set_limit(fs->cache, bytes >> fs->bshift);
+	return fs->cache->maxbufs << fs->bshift;
+}
+
 int
 cache_init(struct gfs *fs, size_t max_bytes)
 {
@@ -56,12 +88,8 @@ cache_init(struct gfs *fs, size_t max_bytes)
 	c->fs = fs;
 	if (max_bytes == 0)
 		max_bytes = GFS_CACHE;
-	c->maxbufs = MAX(max_bytes / fs->bsize, (size_t)64);
-	c->bits = BITS_MIN;
-	while (c->bits < BITS_MAX && c->maxbufs > (size_t)1 << c->bits)
-		c->bits++;
-	c->buckets = calloc((size_t)1 << c->bits, sizeof(*c->buckets));
-	if (c->buckets == NULL) {
+	c->basebufs = MAX(max_bytes / fs->bsize, (size_t)64);
+	if (set_limit(c, c->basebufs) != 0) {
 		free(c);
 		return ENOMEM;
 	}

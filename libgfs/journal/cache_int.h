@@ -24,6 +24,7 @@ struct cache {
 	struct bhq		 ordered;	/* dirty file data, oldest first */
 	size_t			 nbufs;
 	size_t			 maxbufs;	/* a wish: busy buffers exceed it */
+	size_t			 basebufs;	/* ... without gfs_grow_cache() */
 	size_t			 nordered;
 	unsigned		 readers;	/* read-ahead fibers alive */
 	struct waitq		 idle;		/* readers became 0 */
@@ -36,6 +37,13 @@ struct cache {
 	bool			 flushing;	/* W4 of writeback.c */
 	struct waitq		 flush_ended;
 };
+
+/* The limits for dirty and logged buffers are shares of this number. */
+static inline size_t
+cache_base_limit(const struct cache *c)
+{
+	return MIN(c->maxbufs, c->basebufs);
+}
 
 /* The buffer, without a reference, or NULL. */
 struct bh *cache_find(struct cache *, uint64_t blkno);

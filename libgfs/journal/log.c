@@ -83,6 +83,12 @@ compound_empty(const struct compound *c)
 	return c->nmeta == 0 && c->njdata == 0 && c->nrevokes == 0;
 }
 
+bool
+log_has_changes(const struct gfs *fs)
+{
+	return fs->log != NULL && !compound_empty(fs->log->open);
+}
+
 /* Waiters look at fs->withdrawn themselves. */
 static void
 wake_everybody(struct logstate *ls)
@@ -116,7 +122,7 @@ int
 log_flush(struct gfs *fs, uint32_t lhflags)
 {
 	struct logstate *ls = fs->log;
-	uint64_t want;
+	uint64_t want, written;
 	int error = 0;
 
 	if (fs->withdrawn)
@@ -124,6 +130,7 @@ log_flush(struct gfs *fs, uint32_t lhflags)
 	if (ls == NULL)
 		return 0;
 	ASSERT(!trans_active(fs));
+	written = fs->cache->written;
 	want = ls->open->number;
 	if (compound_empty(ls->open))
 		want--;
@@ -137,7 +144,7 @@ log_flush(struct gfs *fs, uint32_t lhflags)
 			error = flush_once(ls, 0);
 	}
 	/* Data that was written in place, without a transaction. */
-	if (error == 0)
+	if (error == 0 && fs->cache->flushed < written)
 		error = cache_flush_device(fs);
 	return error;
 }
@@ -198,7 +205,7 @@ make_space(struct logstate *ls)
 static bool
 ail_too_big(const struct logstate *ls)
 {
-	return ls->ail_total > ls->fs->cache->maxbufs / 2 &&
+	return ls->ail_total > cache_base_limit(ls->fs->cache) / 2 &&
 	    ls->ail_total > 256;
 }
 

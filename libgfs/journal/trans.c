@@ -89,7 +89,8 @@ trans_active(struct gfs *fs)
 static bool
 too_dirty(const struct gfs *fs)
 {
-	size_t max = fs->cache->maxbufs, logged = MAX(max, (size_t)1024);
+	size_t max = cache_base_limit(fs->cache),
+	       logged = MAX(max, (size_t)1024);
 
 	return fs->cache->nordered > max / 2 ||
 	    fs->log->open->nmeta > logged / 4 || fs->log->ail_total > logged;

@@ -20,7 +20,12 @@
  * F6  fdatasync commits only if the log owes the file more than its times, or
  *     if the file is stuffed.  Otherwise it writes the dirty blocks, and waits
  *     for a flush of the device that begins afterwards.  The glock records the
- *     debt, and a glock leaves EX only after a commit.
+ *     debt, and a glock leaves EX only after a commit;
+ * F7  an fsync that commits takes along all earlier changes of the mount.  If
+ *     there are any, the commit also writes the file's data (L2 of log.c);
+ * F8  fsync flushes the device if the mount has written since the last flush
+ *     began, and once for each grant of the glock: its last holder may have
+ *     written, and failed before its flush.
  */
 
 #include <errno.h>
@@ -702,24 +707,23 @@ file_write(struct ginode *ip, const uint8_t *p, size_t len, uint64_t off)
 	return file_write_some(ip, p, len, off, &put);
 }
 
-/*
- * Commits if asked to.  The device is flushed in any case: another node may
- * have written, and failed before its flush.
- */
+/* Commits if asked to, and flushes all writes that have ended. */
 static int
 make_durable(struct gfs *fs, bool commit)
 {
-	if (fs_writable(fs) == EROFS)
-		return 0;
+	int error = fs_writable(fs);
+
+	if (error != 0)
+		return error == EROFS ? 0 : error;
 	if (!commit || fs->log == NULL)
-		return cache_flush_all(fs);
-	fs->cache->written++;
+		return cache_flush_device(fs);
 	return log_flush(fs, LHF_NORMAL);
 }
 
 int
 gfs_fsync(struct ginode *ip, bool datasync)
 {
+	struct glock *gl = ip->gl;
 	struct gholder gh;
 	bool commit;
 	int error;
@@ -731,7 +735,14 @@ gfs_fsync(struct ginode *ip, bool datasync)
 	/* F6 */
 	commit = !datasync || !inode_is(ip, S_IFREG) || ip->height == 0 ||
 	    log_owed(ip->gl);
-	error = commit ? cache_write_data(ip->gl) : cache_write_blocks(ip->gl);
+	if (!commit)
+		error = cache_write_blocks(gl);
+	else if (!log_has_changes(ip->fs)) /* F7: no yield until log_flush() */
+		error = cache_write_data(gl);
+	/* F8 */
+	if (gl->flushed_gen != gl->grant_gen)
+		ip->fs->cache->written++;
+	gl->flushed_gen = gl->grant_gen;
 	glock_release(&gh);
 	return error != 0 ? error : make_durable(ip->fs, commit);
 }
@@ -742,5 +753,6 @@ gfs_sync(struct gfs *fs)
 	/* F5: no commit may be due that would take it along. */
 	int error = fs_writable(fs) == 0 ? cache_write_ordered(fs) : 0;
 
+	fs->cache->written++; /* F8 */
 	return error != 0 ? error : make_durable(fs, true);
 }

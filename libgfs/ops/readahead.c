@@ -17,6 +17,7 @@
  */
 
 #include "libgfs/inode/ops.h"
+#include "libgfs/journal/cache_int.h"
 
 enum {
 	WINDOW = 8 << 20, /* bytes ahead of a reader */
@@ -101,7 +102,7 @@ readahead_read(struct ginode *ip, uint64_t off, size_t len)
 
 	if (st == NULL)
 		return;
-	if (ip->size > ip->fs->cache_bytes / 2)
+	if (ip->size >> ip->fs->bshift > ip->fs->cache->maxbufs / 2)
 		old = behind(ip, st, STEP);
 	new = ahead_of(ip, st);
 	each_run(ip, old.from, old.to, RELEASE);

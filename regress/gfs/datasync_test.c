@@ -2,7 +2,7 @@
 /* Copyright (c) 2026 The clusterd authors */
 
 /*
- * Tests F6 of libgfs/ops/file.c with two simulated mounts: fdatasync after an
+ * Tests F6 to F8 of libgfs/ops/file.c with two simulated mounts: fdatasync after an
  * overwrite costs one write and one flush, and a power cut loses nothing that
  * fdatasync has confirmed.
  */
@@ -136,8 +136,11 @@ join(void)
 }
 
 static void
-sync_main(void *ip)
+sync_main(void *arg)
 {
+	struct ginode *ip = arg;
+
+	cache_wrote_direct(ip->gl);
 	ATF_REQUIRE_EQ(0, gfs_fsync(ip, true));
 	running--;
 }
@@ -157,6 +160,53 @@ shared_flush_body(void)
 	gfs_iput(ip);
 }
 CASE(shared_flush)
+
+/* F8 */
+static void
+clean_file_body(void)
+{
+	struct ginode *ip = pair_file(pair.root[0], "f", PAIR_MAX, 1), *there;
+
+	ATF_REQUIRE_EQ(0, gfs_fsync(ip, false));
+	start_counting(ip->fs);
+	ATF_REQUIRE_EQ(0, gfs_fsync(ip, false));
+	ATF_REQUIRE_EQ(0, gfs_fsync(ip, true));
+	expect_requests(0, 0, 0);
+
+	there = pair_find(pair.root[1], "f");
+	ATF_REQUIRE_EQ(0, put_block(there, 0, 2));
+	ATF_REQUIRE_EQ(0, cache_write_data(there->gl));
+	ATF_REQUIRE_EQ(0, gfs_sync(ip->fs));
+	pair_kill(1);
+	gfs_iput(there);
+	pair_bury(1);
+	env_sleep(vol_env(), 5000000); /* the recovery ends */
+	ATF_REQUIRE_EQ(0, log_flush(ip->fs, LHF_NORMAL));
+	start_counting(ip->fs);
+	ATF_REQUIRE_EQ(0, gfs_fsync(ip, true));
+	ATF_REQUIRE_EQ(0, gfs_fsync(ip, true));
+	expect_requests(0, 1, 0);
+	gfs_iput(ip);
+}
+CASE(clean_file)
+
+/* F7: users sync one directory to save everything. */
+static void
+earlier_changes_body(void)
+{
+	struct ginode *ip = pair_file(pair.root[0], "f", 0, 0);
+
+	ATF_REQUIRE_EQ(0, gfs_fsync(pair.root[0], false));
+	ATF_REQUIRE_EQ(0, pair_write(ip, PAIR_MAX, 7));
+	ATF_REQUIRE_EQ(0, gfs_fsync(pair.root[0], false));
+	pair_kill(0);
+	gfs_iput(ip);
+	pair_bury(0);
+	ip = pair_find(pair.root[1], "f");
+	pair_expect(ip, PAIR_MAX, 7);
+	gfs_iput(ip);
+}
+CASE(earlier_changes)
 
 static int
 fail_flush(void *arg, enum io_op op, uint64_t off, const void *data, size_t len)
@@ -476,6 +526,8 @@ ATF_TP_ADD_TCS(tp)
 {
 	ATF_TP_ADD_TC(tp, one_write);
 	ATF_TP_ADD_TC(tp, shared_flush);
+	ATF_TP_ADD_TC(tp, clean_file);
+	ATF_TP_ADD_TC(tp, earlier_changes);
 	ATF_TP_ADD_TC(tp, failed_flush);
 	ATF_TP_ADD_TC(tp, commits);
 	ATF_TP_ADD_TC(tp, commit_in_flight);

@@ -97,6 +97,49 @@ pruned_body() {
 }
 pruned_cleanup() { leave "$PWD"; }
 
+# mount_limited NAME MB: mounts a new volume where the cgroup's limit seems to be MB.
+mount_limited() {
+	for file in memory.max memory/memory.limit_in_bytes; do
+		echo $(($2 << 20)) >/sys/fs/cgroup/$file
+	done
+	mkdir "$1" && cd "$1" && start 200M
+	atf_check fallocate -l 140M mnt/file
+	cd ..
+}
+
+# is_cached NAME: does a second pass over its file read nothing from the disk?
+is_cached() (
+	cd "$1" && cat mnt/file >/dev/null || exit
+	dd if=mnt/file iflag=nocache count=0 status=none # the kernel's copy
+	for pid in $(holders); do set -- "$@" "/proc/$pid/io"; done
+	shift
+	before=$(awk '/^rchar/ { n += $2 } END { print int(n / 2 ^ 20) }' "$@")
+	cat mnt/file >/dev/null
+	awk -v mb="$before" '/^rchar/ { n += $2 } END { exit n / 2 ^ 20 > mb + 20 }' "$@"
+)
+
+# A file of 140 MB needs a cache of 280 MB, which is a sixteenth of 4480 MB.
+atf_test_case shares cleanup
+shares_head() { needs fallocate; }
+shares_body() {
+	awk '/^MemTotal/ { exit $2 < 4800 * 1024 }' /proc/meminfo ||
+	    atf_skip "the machine has less than 4800 MB"
+	mkdir -p /run/mount.gfs
+	atf_check mount -t tmpfs own /run/mount.gfs
+	atf_check mount -t tmpfs own /sys/fs/cgroup
+	mkdir /sys/fs/cgroup/memory
+	mount_limited small 4000
+	! is_cached small || atf_fail "the cache ignores the limit"
+	mount_limited first 4800
+	is_cached first || atf_fail "the cache does not grow"
+	mount_limited second 4800
+	! is_cached second || atf_fail "two mounts have the same share"
+	cd first && stop && cd ..
+	mount_limited third 4800
+	is_cached third || atf_fail "an unmount does not free the share"
+}
+shares_cleanup() { for d in small first second third; do leave "$PWD/$d"; done; }
+
 locks_of() {
 	cs "$1" lockspaces --json | jq '.data[0].locks'
 }
@@ -152,5 +195,6 @@ atf_init_test_cases() {
 	atf_add_test_case limited
 	atf_add_test_case released
 	atf_add_test_case pruned
+	atf_add_test_case shares
 	atf_add_test_case asleep
 }
