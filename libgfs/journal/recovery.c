@@ -175,6 +175,11 @@ search_head(struct gfs *fs, const struct journal *j, uint32_t from, bool full,
 		got = MIN(window, seen + (REQUEST_BYTES >> fs->bshift));
 		got = MIN(got, n - MAX(first, seen));
 		error = read_blocks(fs, j, first, got, buf);
+		/* The search may end before the bad sector. */
+		if (error != 0 && got << fs->bshift > REQUEST_BYTES) {
+			got = window = REQUEST_BYTES >> fs->bshift;
+			error = read_blocks(fs, j, first, got, buf);
+		}
 		if (error != 0)
 			break;
 		for (i = 0; i < got; i++) {

@@ -310,6 +310,9 @@ trans_add(struct bh *bh, bool jdata)
 		    (unsigned long long)bh->blkno);
 		return;
 	}
+	/* next_logged() finds it before the file's cached data. */
+	LIST_REMOVE(bh, gl_entry);
+	LIST_INSERT_HEAD(&bh->gl->bufs, bh, gl_entry);
 	if (bd == NULL) {
 		bd = calloc(1, sizeof(*bd));
 		if (bd == NULL) {
@@ -497,6 +500,19 @@ log_on_commit_image(struct bh *bh, void (*fn)(struct bh *, const uint8_t *))
 	bh->bd->fn_image = fn;
 }
 
+/* Iterates over the lock's buffers on an AIL; *left begins as their number. */
+static struct bh *
+next_logged(const struct glock *gl, struct bh *bh, unsigned *left)
+{
+	if ((*left)-- == 0)
+		return NULL;
+	do
+		bh = bh == NULL ? LIST_FIRST(&gl->bufs) :
+				  LIST_NEXT(bh, gl_entry);
+	while (bh != NULL && (bh->bd == NULL || bh->bd->ail == NULL));
+	return bh;
+}
+
 /*
  * The revokes that let a lock go: its images are home, and no replay may put
  * them over what another node writes next.
@@ -505,20 +521,17 @@ static int
 revoke_logged(struct glock *gl)
 {
 	struct gfs *fs = gl->fs;
-	struct bh *bh;
-	unsigned left = MIN(gl->nail, fs->ldptrs * 4u);
+	struct bh *bh = NULL;
+	unsigned left = MIN(gl->nail, fs->ldptrs * 4u), logged;
 	int error;
 
 	error = trans_begin(fs, 0, left);
 	if (error != 0)
 		return error;
-	LIST_FOREACH(bh, &gl->bufs, gl_entry) {
-		struct bd *bd = bh->bd;
-
-		if (left == 0)
-			break;
+	logged = gl->nail;
+	while (left > 0 && (bh = next_logged(gl, bh, &logged)) != NULL) {
 		/* Pinned again, or not home yet: the next round takes it. */
-		if (bd == NULL || bd->ail == NULL || bd->open || bd->sealed ||
+		if (bh->bd->open || bh->bd->sealed ||
 		    (bh->flags & (BH_DIRTY | BH_WRITING)))
 			continue;
 		bd_drop(bh);
@@ -535,18 +548,16 @@ static int
 write_logged(struct glock *gl)
 {
 	struct gfs *fs = gl->fs;
-	struct bh **v, *bh;
-	size_t n = 0, i, max = gl->nail;
+	struct bh **v, *bh = NULL;
+	unsigned logged = gl->nail;
+	size_t n = 0, i;
 	int error;
 
-	v = calloc(MAX(max, (size_t)1), sizeof(struct bh *));
+	v = calloc(MAX(logged, 1u), sizeof(struct bh *));
 	if (v == NULL)
 		return ENOMEM;
-	LIST_FOREACH(bh, &gl->bufs, gl_entry) {
-		if (n == max)
-			break;
-		if (bh->bd == NULL || bh->bd->ail == NULL ||
-		    !(bh->flags & (BH_DIRTY | BH_WRITING)))
+	while ((bh = next_logged(gl, bh, &logged)) != NULL) {
+		if (!(bh->flags & (BH_DIRTY | BH_WRITING)))
 			continue;
 		cache_hold(bh);
 		v[n++] = bh;
@@ -561,15 +572,14 @@ write_logged(struct glock *gl)
 int
 log_write_home(struct glock *gl, bool *home)
 {
-	const struct bh *bh;
+	struct bh *bh = NULL;
 	int error = gl->nail > 0 ? write_logged(gl) : 0;
+	unsigned logged = gl->nail;
 
 	*home = gl->nlog == 0;
-	if (gl->nail > 0)
-		LIST_FOREACH(bh, &gl->bufs, gl_entry)
-			if (bh->bd != NULL &&
-			    (bh->flags & (BH_DIRTY | BH_WRITING)) != 0)
-				*home = false;
+	while ((bh = next_logged(gl, bh, &logged)) != NULL)
+		if (bh->flags & (BH_DIRTY | BH_WRITING))
+			*home = false;
 	return error;
 }
 

@@ -381,6 +381,55 @@ commit_in_flight_body(void)
 }
 CASE(commit_in_flight)
 
+static void
+chmod_main(void *ip)
+{
+	struct stat st = { .st_mode = 0600 };
+
+	ATF_REQUIRE_EQ(0, gfs_setattr(ip, &st, GFS_SET_MODE));
+	running--;
+}
+
+/* F7: a call logs the dinode between the seal and the writes of the data. */
+static void
+overtaken_body(void)
+{
+	struct ginode *ip = prepare(STUFFED, "f");
+
+	ATF_REQUIRE_EQ(0, pair_write(ip, 99, 2));
+	gfs_iput(pair_file(pair.root[0], "other", 0, 0));
+	spawn(chmod_main, ip);
+	ATF_REQUIRE_EQ(0, gfs_fsync(ip, false));
+	join();
+	pair_kill(0);
+	gfs_iput(ip);
+	pair_bury(0);
+	ip = pair_find(pair.root[1], "f");
+	pair_expect(ip, 99, 2);
+	gfs_iput(ip);
+}
+CASE(overtaken)
+
+/* F7: without changes for the log, no commit comes that writes the data. */
+static void
+overwritten_body(void)
+{
+	struct ginode *ip = pair_file(pair.root[0], "f", PAIR_MAX, 1);
+	struct extent ext;
+	struct bh *bh;
+
+	ATF_REQUIRE_EQ(0, gfs_fsync(ip, false));
+	ATF_REQUIRE_EQ(0, bmap_map(ip, 0, 1, false, &ext));
+	ATF_REQUIRE_EQ(0, cache_read(ip->gl, ext.blkno, BH_DATA, &bh));
+	cache_dirty_data(bh);
+	cache_put(bh);
+	start_counting(ip->fs);
+	ATF_REQUIRE_EQ(0, gfs_fsync(ip, false));
+	expect_requests(1, 1, 0);
+	gfs_iput(ip);
+}
+CASE(overwritten)
+
 /*
  * Power cuts.  Several callers on both nodes write blocks of the same files.
  * Each write stores the next value of its block, so every byte must lie between
@@ -531,6 +580,8 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, failed_flush);
 	ATF_TP_ADD_TC(tp, commits);
 	ATF_TP_ADD_TC(tp, commit_in_flight);
+	ATF_TP_ADD_TC(tp, overtaken);
+	ATF_TP_ADD_TC(tp, overwritten);
 	ATF_TP_ADD_TC(tp, power_cuts);
 	return atf_no_error();
 }

@@ -6,6 +6,7 @@
  * of a replay.  The journals are large enough for R10 of recovery.c.
  */
 
+#include <errno.h>
 #include <stdio.h>
 
 #include "libgfs/journal/log_int.h"
@@ -126,6 +127,30 @@ search_body(void *arg)
 }
 CASE(search, 32)
 
+static int
+fail_sector(void *arg, enum io_op op, uint64_t off, const void *data,
+    size_t len)
+{
+	const uint64_t *bad = arg;
+
+	return op == IO_READ && *bad - off < len ? ENODATA : 0;
+}
+
+/* The second read of the search has the head, and a bad sector one MiB later. */
+static void
+bad_sector_body(void *arg)
+{
+	struct gfs *fs = vol_mount(PAIR_IMG);
+	uint64_t bad = jindex_map(fs->journals[0], 700) << fs->bshift;
+
+	while (fs->log->head < 300)
+		commit_files(fs, 1);
+	dev_set_hook(fs->dev, fail_sector, &bad);
+	expect_head(fs);
+	vol_unmount(fs);
+}
+CASE(bad_sector, 32)
+
 static void
 replay_body(void *arg)
 {
@@ -157,6 +182,7 @@ ATF_TP_ADD_TCS(tp)
 {
 	ATF_TP_ADD_TC(tp, commit);
 	ATF_TP_ADD_TC(tp, search);
+	ATF_TP_ADD_TC(tp, bad_sector);
 	ATF_TP_ADD_TC(tp, replay);
 	return atf_no_error();
 }
