@@ -27,7 +27,7 @@ usable_memory(void)
 	    MIN(r.resident, (uint64_t)SIZE_MAX));
 }
 
-/* Inodes with their locks, and copies on their way to the disk, need as much again. */
+/* Inodes, locks and the copies for the disk need as much again. */
 size_t
 memory_base_cache(void)
 {

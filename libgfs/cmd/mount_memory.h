@@ -10,7 +10,7 @@
 
 /* The size that every mount gets; it also limits dirty data and locks. */
 size_t	 memory_base_cache(void);
-/* Claims a share of the memory until this process exits; returns bytes, or 0. */
+/* Claims a share of the memory until the process exits; returns bytes or 0. */
 size_t	 memory_claim_cache(void);
 
 #endif /* GFS_MOUNT_MEMORY_H */

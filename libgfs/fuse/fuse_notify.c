@@ -325,7 +325,7 @@ channel_like(int fuse)
 	return -1;
 }
 
-/* The child may first run after the mount is ready, and must not look like it. */
+/* The child needs its own name even before it first runs. */
 static pid_t
 fork_named(void)
 {

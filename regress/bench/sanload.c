@@ -190,7 +190,7 @@ deliver_mails(void)
 	}
 }
 
-/* Each write goes to a new place in the second GiB; reads use the first 64 MiB. */
+/* Writes go to new places in the second GiB; reads use the first 64 MiB. */
 static void
 submit_request(aio_context_t ctx, int fd, long i)
 {

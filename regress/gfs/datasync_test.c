@@ -2,9 +2,9 @@
 /* Copyright (c) 2026 The clusterd authors */
 
 /*
- * Tests F6 to F8 of libgfs/ops/file.c with two simulated mounts: fdatasync after an
- * overwrite costs one write and one flush, and a power cut loses nothing that
- * fdatasync has confirmed.
+ * Tests F6 to F8 of libgfs/ops/file.c with two simulated mounts: fdatasync
+ * after an overwrite costs one write and one flush, and a power cut loses
+ * nothing that fdatasync has confirmed.
  */
 
 #include <errno.h>

@@ -136,7 +136,7 @@ fail_sector(void *arg, enum io_op op, uint64_t off, const void *data,
 	return op == IO_READ && *bad - off < len ? ENODATA : 0;
 }
 
-/* The second read of the search has the head, and a bad sector one MiB later. */
+/* The search's second read has the head, and a bad sector one MiB later. */
 static void
 bad_sector_body(void *arg)
 {
