@@ -63,8 +63,19 @@ bm_run(const uint8_t *bits, uint32_t i, uint32_t max, unsigned state)
 void
 bm_count(const uint8_t *bits, uint32_t nblocks, uint32_t count[4])
 {
-	uint32_t i;
+	uint32_t i = 0;
 
-	for (i = 0; i < nblocks; i++)
+	/* Most of a large volume is in long runs of one state. */
+	for (; nblocks - i >= 32; i += 32) {
+		uint64_t word;
+
+		memcpy(&word, bits + i / 4, sizeof(word));
+		if (word == (word & 3) * (UINT64_MAX / 3))
+			count[word & 3] += 32;
+		else
+			for (unsigned k = 0; k < 32; k++, word >>= 2)
+				count[word & 3]++;
+	}
+	for (; i < nblocks; i++)
 		count[bm_get(bits, i)]++;
 }

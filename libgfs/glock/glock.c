@@ -107,6 +107,8 @@ glock_get(struct gfs *fs, enum glock_type type, uint64_t number,
 	LIST_INIT(&gl->bufs);
 	RB_INSERT(glock_tree, &fs->glocks, gl);
 	fs->nglocks++;
+	if (type == GL_RGRP)
+		fs->glockd->rgrps++;
 	glock_trim(fs);
 	*out = gl;
 	return 0;
@@ -151,6 +153,8 @@ glock_free(struct glock *gl)
 		TAILQ_REMOVE(&gd->timers, gl, timer);
 	RB_REMOVE(glock_tree, &fs->glocks, gl);
 	fs->nglocks--;
+	if (gl->type == GL_RGRP)
+		gd->rgrps--;
 	free(gl);
 }
 
@@ -158,9 +162,12 @@ glock_free(struct glock *gl)
 void
 glock_trim(struct gfs *fs)
 {
+	/* Each rgrp has a glock for the whole mount: 4096 for a terabyte. */
+	unsigned max =
+	    MIN(fs->glocks_max + fs->glockd->rgrps, (unsigned)GLOCK_MOST);
 	struct glock *gl;
 
-	for (unsigned i = 0; i < 2 && fs->nglocks > fs->glocks_max; i++) {
+	for (unsigned i = 0; i < 2 && fs->nglocks > max; i++) {
 		gl = TAILQ_FIRST(&fs->glock_lru);
 		if (gl == NULL)
 			return;

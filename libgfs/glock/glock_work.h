@@ -30,6 +30,7 @@ struct glockd {
 	unsigned		 workers;
 	unsigned		 waiting;	/* W7 */
 	unsigned		 nbusy;		/* glocks busy or demoting; callers in fence */
+	unsigned		 rgrps;		/* glocks of that type */
 	/* glock_absent.c */
 	struct waitq		 fence;
 	bool			 refusals;	/* since the last recovery */

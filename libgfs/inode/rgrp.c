@@ -259,6 +259,7 @@ rindex_read(struct gfs *fs)
 			return error;
 		if (got == 0 || got % OD_RINDEX_SIZE != 0)
 			return EIO;
+		readahead_read(ip, off, got);
 		for (at = 0; at < got; at += OD_RINDEX_SIZE) {
 			od = rindex_decode(&ri, buf + at, OD_RINDEX_SIZE,
 			    fs->bsize);
