@@ -11,8 +11,8 @@
  * R1  while loaded, hdr and the bitmaps agree: free counts the blocks in
  *     state free, dinodes those in states dinode and unlinked;
  * R2  pending <= hdr.free, and what may be allocated is their difference;
- * R3  loaded implies that the rgrp's lock is held in SH or better: it is
- *     cleared, with the clones and the buffers, when the lock goes;
+ * R3  loaded implies current, and current implies the lock in SH or better: both
+ *     are cleared, with the clones and the buffers, when the lock goes;
  * R4  the known rgrps are the first ones of the rindex.  Allocating and freeing
  *     read the rest first.  Checking a pointer never waits for that, because
  *     transactions and recovery check pointers too: while the rindex may have
@@ -189,6 +189,7 @@ rgrp_insert(struct rgrp *rg)
 	if (grown == NULL)
 		return ENOMEM;
 	rs->byindex = grown;
+	rs->recent_max = MAX(rs->recent_max, (size_t)rg->nbits);
 	rg->index = rs->n;
 	rs->byindex[rs->n++] = rg;
 	RB_INSERT(rgrp_tree, &rs->tree, rg);
@@ -332,6 +333,8 @@ rgrp_init(struct gfs *fs)
 	if (fs->rgrps == NULL)
 		return ENOMEM;
 	RB_INIT(&fs->rgrps->tree);
+	TAILQ_INIT(&fs->rgrps->recent);
+	fs->rgrps->recent_max = fs->cache_bytes / 8 >> fs->bshift;
 	waitq_init(&fs->rgrps->zeroed);
 	fs->rgrps->grant_gen = UINT64_MAX;
 	error = rgrp_fresh(fs);
@@ -359,23 +362,6 @@ rgrp_destroy(struct gfs *fs)
 	fs->rgrps = NULL;
 }
 
-static void
-bits_drop(struct rgrp *rg)
-{
-	unsigned i;
-
-	for (i = 0; i < rg->nbits; i++) {
-		cache_put(rg->bits[i].bh);
-		rg->bits[i].bh = NULL;
-		free(rg->bits[i].clone);
-		rg->bits[i].clone = NULL;
-		free(rg->bits[i].freed);
-		rg->bits[i].freed = NULL;
-		rg->bits[i].pending = 0;
-	}
-	rg->pending = 0;
-}
-
 /* R3 */
 void
 rgrp_inval(struct glock *gl)
@@ -384,16 +370,15 @@ rgrp_inval(struct glock *gl)
 
 	if (rg == NULL)
 		return;
-	bits_drop(rg);
-	rg->loaded = false;
+	rgrp_cache_drop(rg);
+	rg->current = false;
 	rg->lost = env_now(rg->fs->env);
 }
 
 /* R1, on what the disk says. */
 static int
-verify(struct rgrp *rg)
+verify(struct rgrp *rg, struct rgrp_hdr *h)
 {
-	struct rgrp_hdr *h = &rg->hdr;
 	uint32_t count[4] = { 0, 0, 0, 0 };
 	unsigned i;
 
@@ -411,6 +396,10 @@ verify(struct rgrp *rg)
 		return damage_found(rg->gl, rg->ri.addr,
 		    "rgrp: header counts %u free blocks, its bitmaps %u",
 		    h->free, count[GFS2_BLKST_FREE]);
+	if (rg->current && h->free != rg->hdr.free) /* rgrp_cache.4 */
+		return damage_found(rg->gl, rg->ri.addr,
+		    "rgrp: header counts %u free blocks, but %u when last used",
+		    h->free, rg->hdr.free);
 	/* No decision rests on these fields; the next write corrects them. */
 	h->dinodes = count[GFS2_BLKST_DINODE] + count[GFS2_BLKST_UNLINKED];
 	h->data0 = rg->ri.data0;
@@ -423,32 +412,34 @@ verify(struct rgrp *rg)
 static int
 load(struct rgrp *rg)
 {
+	struct rgrp_hdr hdr;
 	enum od_error od;
 	unsigned i;
 	int error = 0;
 
 	/* All bitmap blocks lie together: one request for the disk. */
-	bits_drop(rg);
+	rgrp_cache_drop(rg);
 	cache_readahead(rg->gl, rg->ri.addr, rg->nbits, 0);
 	for (i = 0; i < rg->nbits && error == 0; i++)
 		error = cache_read_meta(rg->gl, rg->ri.addr + i,
 		    i == 0 ? GFS2_METATYPE_RG : GFS2_METATYPE_RB,
 		    &rg->bits[i].bh);
 	if (error == 0) {
-		od = rgrp_decode(&rg->hdr, rg->bits[0].bh->data);
+		od = rgrp_decode(&hdr, rg->bits[0].bh->data);
 		if (od != OD_OK)
 			error = damage_found(rg->gl, rg->ri.addr, "rgrp: %s",
 			    od_strerror(od));
 		else
-			error = verify(rg);
+			error = verify(rg, &hdr);
 	}
 	if (error != 0) {
-		bits_drop(rg);
+		rgrp_cache_drop(rg);
 		return error;
 	}
-	rg->check = rg->unlinked != 0;
-	rg->loaded = true;
-	rg->seen = true;
+	if (!rg->current)
+		rg->check = rg->unlinked != 0;
+	rg->hdr = hdr;
+	rg->loaded = rg->current = rg->seen = true;
 	return 0;
 }
 
@@ -466,6 +457,7 @@ rgrp_lock_until(struct rgrp *rg, enum glock_state state, unsigned flags,
 {
 	int error;
 
+	rgrp_cache_shrink(rg->fs->rgrps);
 	gholder_init(gh);
 	error = glock_acquire_until(rg->gl, state, flags, deadline, gh);
 	if (error != 0)
@@ -474,6 +466,8 @@ rgrp_lock_until(struct rgrp *rg, enum glock_state state, unsigned flags,
 		error = load(rg);
 	if (error != 0)
 		glock_release(gh);
+	else
+		rgrp_cache_touch(rg);
 	return error;
 }
 

@@ -2,8 +2,8 @@
 /* Copyright (c) 2026 The clusterd authors */
 
 /*
- * Resource groups as rgrp.c (index, reading, locks) and rgrp_alloc.c
- * (allocating, freeing) share them.
+ * Resource groups as rgrp.c (index, reading, locks), rgrp_alloc.c
+ * (allocating, freeing) and the other rgrp_*.c share them.
  */
 
 #ifndef GFS_RGRP_H
@@ -49,7 +49,10 @@ struct rgrp {
 	struct glock	*gl;
 	struct rindex	 ri;
 	unsigned	 index;		/* position on the volume */
-	bool		 loaded;	/* what follows is current */
+	bool		 current;	/* hdr and unlinked are: rgrp_cache.3 */
+	bool		 loaded;	/* so is all that follows */
+	bool		 recent;	/* on rgrps.recent */
+	TAILQ_ENTRY(rgrp) entry;
 	bool		 check;		/* look for unlinked dinodes once */
 	/* hdr was current once, and is what we know while another has it. */
 	bool		 seen;
@@ -73,6 +76,9 @@ struct rgrps {
 	uint64_t	 grant_gen;	/* of the rindex lock when it was read */
 	unsigned	 zero_next, zero_turn;	/* tickets of zero.4 */
 	struct waitq	 zeroed;
+	TAILQ_HEAD(, rgrp) recent;	/* rgrp_cache.1; least recent first */
+	size_t		 nrecent, recent_max;	/* their bitmap blocks */
+	uint64_t	 unloads;	/* so far */
 };
 
 int	 rgrp_cmp(const struct rgrp *, const struct rgrp *);
@@ -134,5 +140,15 @@ void	 rgrp_set_trimmed(struct rgrp *);
 void	 trim_note(struct rgrp *, struct rgrp_bits *, uint32_t i);
 /* The bitmap block that describes block i of the data area. */
 struct rgrp_bits *rgrp_bits_of(struct rgrp *, uint32_t i);
+
+/* rgrp_cache.c.  A holder uses the loaded rgrp. */
+void	 rgrp_cache_touch(struct rgrp *);
+/* Unloads the rgrps beyond the limit.  Never blocks. */
+void	 rgrp_cache_shrink(struct rgrps *);
+/* A clone or the pending discards have ended, so the rgrp may be unloaded. */
+void	 rgrp_cache_settle(struct rgrp *);
+/* Releases the bitmaps unconditionally. */
+void	 rgrp_cache_drop(struct rgrp *);
+bool	 rgrp_has_discards(const struct rgrp *);
 
 #endif /* GFS_RGRP_H */

@@ -117,7 +117,7 @@ try_rgrp(struct rgrp *rg, unsigned n, unsigned flags, struct rgrp_hold *h)
 	int error;
 
 	/* What we know of an rgrp that is ours needs no lock to be told. */
-	if (rg->loaded && rg->gl->state == GLS_EX && !rg->check &&
+	if (rg->current && rg->gl->state == GLS_EX && !rg->check &&
 	    rg->hdr.free - rg->pending < n)
 		return ENOSPC;
 	error = rgrp_lock(rg, GLS_EX, flags, &h->gh);
@@ -666,6 +666,7 @@ committed(struct bh *bh, const uint8_t *image)
 	if (bi->pending == 0) {
 		free(bi->clone);
 		bi->clone = NULL;
+		rgrp_cache_settle(rg);
 	}
 }
 

@@ -133,19 +133,9 @@ discard_freed(struct rgrp *rg)
 			    strerror(error));
 		}
 	}
+	rgrp_cache_settle(rg);
 	if (entered)
 		gate_leave(fs);
-}
-
-static bool
-has_freed(const struct rgrp *rg)
-{
-	unsigned i;
-
-	for (i = 0; i < rg->nbits; i++)
-		if (rg->bits[i].freed != NULL)
-			return true;
-	return false;
 }
 
 void
@@ -153,7 +143,7 @@ trim_leave(struct glock *gl)
 {
 	struct rgrp *rg = gl->object;
 
-	if (rg != NULL && has_freed(rg))
+	if (rg != NULL && rgrp_has_discards(rg))
 		discard_freed(rg);
 }
 
@@ -168,7 +158,7 @@ discard_pending(struct gfs *fs)
 
 	for (i = 0; i < fs->rgrps->n && !fs->trimmer->stop; i++) {
 		rg = fs->rgrps->byindex[i];
-		if (!has_freed(rg) || gate_await(fs, NULL) != 0)
+		if (!rgrp_has_discards(rg) || gate_await(fs, NULL) != 0)
 			continue;
 		if (rgrp_lock(rg, GLS_EX, GLF_TRY, &gh) != 0) {
 			all = false;

@@ -43,7 +43,7 @@ enum {
 static uint64_t
 space_in(const struct rgrp *rg)
 {
-	if (!rg->loaded || rg->gl->state != GLS_EX ||
+	if (!rg->current || rg->gl->state != GLS_EX ||
 	    (rg->hdr.flags & GFS2_RGF_NOALLOC) != 0)
 		return 0;
 	return (uint64_t)rg->hdr.free << rg->fs->bshift;
@@ -66,7 +66,7 @@ reserve_space(struct gfs *fs)
 	     i < MIN(fs->rgrps->n, (unsigned)RESERVE_TRIES) && space < need;
 	     i++) {
 		rg = fs->rgrps->byindex[e->next_rgrp++ % fs->rgrps->n];
-		if ((rg->loaded && rg->gl->state == GLS_EX) ||
+		if ((rg->current && rg->gl->state == GLS_EX) ||
 		    rgrp_lock(rg, GLS_EX, GLF_TRY, &gh) != 0)
 			continue;
 		space += space_in(rg);
