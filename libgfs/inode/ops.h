@@ -312,11 +312,5 @@ bool	 unlinked_drain(struct gfs *);
 /* Will a removed file be freed after a lost node's fence? */
 bool	 unlinked_postponed(const struct gfs *);
 bool	 unlinked_emptied(const struct ginode *);
-/* Queues the next few unlinked dinodes of the volume; ENOENT: the walk is over. */
-struct rgrp_walk {
-	unsigned	 rgrp;
-	uint32_t	 block;		/* counted from its first data block */
-};
-int	 rgrp_scan(struct gfs *, struct rgrp_walk *);
 
 #endif /* GFS_OPS_H */

@@ -81,6 +81,16 @@ struct rgrps {
 	uint64_t	 unloads;	/* so far */
 };
 
+enum { RGRP_BATCH = 64 };	/* rgrps that are loaded together */
+
+/* A walk over the rgrps in ascending order; zeroed at its start. */
+struct rgrp_walk {
+	unsigned	 rgrp;		/* its position */
+	uint32_t	 block;		/* counted from its first data block */
+	unsigned	 from, to;	/* the batch of rgrp_peek() */
+	uint64_t	 known;		/* a bit for each rgrp of the batch */
+};
+
 int	 rgrp_cmp(const struct rgrp *, const struct rgrp *);
 RB_PROTOTYPE(rgrp_tree, rgrp, node, rgrp_cmp)
 
@@ -109,7 +119,13 @@ int	 rgrp_lock_until(struct rgrp *, enum glock_state, unsigned flags,
 static inline unsigned
 rgrp_visit(const struct rgrp *rg)
 {
-	return rg->gl->state == GLS_UN ? GLF_NOCACHE : 0;
+	const struct glock *gl = rg->gl;
+	const struct gholder *gh = TAILQ_FIRST(&gl->holders);
+
+	if (gl->state == GLS_UN || (gl->demand && gl->demote == GLS_UN))
+		return GLF_NOCACHE;
+	/* Another walk may have brought the lock here. */
+	return gh != NULL ? gh->flags & GLF_NOCACHE : 0;
 }
 static inline const uint8_t *
 rgrp_search_bits(const struct rgrp_bits *bi)
@@ -128,6 +144,8 @@ uint32_t rgrp_find_run(const struct rgrp *, const struct rgrp_bits *,
  * error of a glock.  It reserves nothing.  The caller holds no rgrp.
  */
 int	 rgrp_check_room(struct gfs *, uint64_t n);
+/* Queues the next few unlinked dinodes of the volume; ENOENT: the walk is over. */
+int	 rgrp_scan(struct gfs *, struct rgrp_walk *);
 /* Sets aside min to max blocks, the first free ones from goal on; or EAGAIN. */
 int	 rgrp_set_aside(struct rgrp_hold *, uint64_t goal, unsigned min,
 	    unsigned max, struct rgrp_aside *);
@@ -150,5 +168,14 @@ void	 rgrp_cache_settle(struct rgrp *);
 /* Releases the bitmaps unconditionally. */
 void	 rgrp_cache_drop(struct rgrp *);
 bool	 rgrp_has_discards(const struct rgrp *);
+
+/* rgrp_batch.c.  Calls fn for up to RGRP_BATCH rgrps at once, and waits. */
+void	 rgrp_batch(struct gfs *, struct rgrp *const *, unsigned n,
+	    void (*fn)(struct rgrp *, void *), void *arg);
+/*
+ * True if hdr and unlinked of the walk's rgrp were current at some time during
+ * the walk.  Reads a batch of the rgrps before end, and keeps no new lock.
+ */
+bool	 rgrp_peek(struct gfs *, struct rgrp_walk *, unsigned end);
 
 #endif /* GFS_RGRP_H */

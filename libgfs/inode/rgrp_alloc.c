@@ -26,6 +26,7 @@
 
 #define UNLINKED_SCAN 64 /* dinodes in one step of the walk */
 #define DRAINS	      20 /* times that a writer waits for files to be freed */
+#define NEARBY	      16 /* rgrps that a search tries one by one */
 #define MEMORY_US     10000000 /* how long another node's rgrp is as we know it */
 
 unsigned
@@ -99,12 +100,16 @@ rgrp_scan(struct gfs *fs, struct rgrp_walk *w)
 	if (w->rgrp >= fs->rgrps->n)
 		return ENOENT;
 	rg = fs->rgrps->byindex[w->rgrp];
-	error = rgrp_lock(rg, GLS_SH, rgrp_visit(rg), &gh);
+	gholder_init(&gh);
+	if (!rgrp_peek(fs, w, fs->rgrps->n) || rg->unlinked > 0)
+		error = rgrp_lock(rg, GLS_SH, rgrp_visit(rg), &gh);
 	if (error == EINTR || error == EHOSTDOWN)
 		return error;
 	/* An rgrp that cannot be read is left out. */
-	if (error != 0 || scan_unlinked(rg, &w->block, true))
-		*w = (struct rgrp_walk){ w->rgrp + 1, 0 };
+	if (error != 0 || scan_unlinked(rg, &w->block, true)) {
+		w->rgrp++;
+		w->block = 0;
+	}
 	glock_release(&gh);
 	return error;
 }
@@ -139,8 +144,13 @@ try_rgrp(struct rgrp *rg, unsigned n, unsigned flags, struct rgrp_hold *h)
  * are ours by preference, any that is not locked, any that no other node has
  * taken from us lately, any that had room when we saw it last, any at all, and
  * any once more after a commit.
+ *
+ * Our own rgrps are tried close behind the file's goal, and then from this node's
+ * last allocation on, in steps that grow to cross a full region.  The passes from
+ * PASS_TRY on omit no rgrp.
  */
 enum pass {
+	PASS_GOAL,
 	PASS_NEAR,
 	PASS_TRY,
 	PASS_WAIT,
@@ -194,6 +204,57 @@ disk_reads(struct gfs *fs)
 	return reads && !fs->withdrawn;
 }
 
+struct search {
+	unsigned n;
+	unsigned flags;
+	bool found;
+};
+
+/* A full rgrp stays locked, so that the next search knows it without a read. */
+static void
+probe(struct rgrp *rg, void *arg)
+{
+	struct search *s = arg;
+	unsigned visit = rgrp_visit(rg);
+	struct gholder gh;
+	int error = rgrp_lock(rg, GLS_EX, s->flags, &gh);
+
+	if (error == EAGAIN)
+		rg->refused = env_now(rg->fs->env);
+	if (error == EIO)
+		rg->unreadable = env_now(rg->fs->env);
+	if (error == 0 && rg->hdr.free >= s->n) {
+		/* The other nodes need rgrps with room, too. */
+		gh.flags |= s->found ? visit : 0;
+		s->found = true;
+	}
+	glock_release(&gh);
+}
+
+static bool
+needs_probe(const struct rgrp *rg)
+{
+	return !(rg->current && rg->gl->state == GLS_EX) &&
+	    !lately(rg->fs, rg->unreadable);
+}
+
+/* Loads a batch of the left rgrps from index at on; returns how many it passed. */
+static unsigned
+load_ahead(struct gfs *fs, unsigned at, unsigned left, enum pass pass,
+    struct search s)
+{
+	struct rgrp *v[RGRP_BATCH];
+	unsigned i, n = 0;
+
+	for (i = 0; i < left && n < RGRP_BATCH; i++) {
+		v[n] = fs->rgrps->byindex[(at + i) % fs->rgrps->n];
+		if (needs_probe(v[n]) && eligible(v[n], s.n, pass))
+			n++;
+	}
+	rgrp_batch(fs, v, n, probe, &s);
+	return i;
+}
+
 /*
  * EHOSTDOWN: no space, except perhaps in an rgrp that a lost node keeps.  EIO:
  * likewise in an outage.  An rgrp counts as full if it is unreadable both before
@@ -205,12 +266,22 @@ try_all(struct gfs *fs, unsigned start, unsigned n, enum pass pass,
 {
 	struct rgrps *rs = fs->rgrps;
 	unsigned flags = pass <= PASS_TRY ? GLF_TRY : 0, i;
+	unsigned probes = 0, ahead = 0;
 	struct rgrp *rg;
 	int error, result = ENOSPC;
 	bool bad;
 
-	for (i = 0; i < rs->n; i++) {
+	if (pass == PASS_NEAR)
+		start = rs->next;
+	for (i = 0; i < rs->n && (pass != PASS_GOAL || i < NEARBY); i++) {
+		if (i % RGRP_BATCH == RGRP_BATCH - 1)
+			(void)env_pace(fs->env);
 		rg = rs->byindex[(start + i) % rs->n];
+		if (pass >= PASS_TRY && i >= ahead && needs_probe(rg) &&
+		    eligible(rg, n, pass) && ++probes > NEARBY)
+			ahead = i +
+			    load_ahead(fs, rg->index, rs->n - i, pass,
+				(struct search){ n, flags, false });
 		if (!eligible(rg, n, pass))
 			continue;
 		bad =
@@ -228,6 +299,8 @@ try_all(struct gfs *fs, unsigned start, unsigned n, enum pass pass,
 		if (error == EHOSTDOWN)
 			result = error;
 		rg->refused = env_now(fs->env);
+		if (pass == PASS_NEAR)
+			i += i / NEARBY;
 	}
 	return result;
 }
@@ -265,7 +338,7 @@ reserve_once(struct gfs *fs, struct ginode *near, unsigned n,
 		return error;
 	rg = near != NULL && near->goal != 0 ? rgrp_of(fs, near->goal) : NULL;
 	start = rg != NULL ? rg->index : fs->rgrps->next;
-	for (pass = PASS_NEAR; pass < PASS_END; pass++) {
+	for (pass = PASS_GOAL; pass < PASS_END; pass++) {
 		error = pass == PASS_FLUSHED ? try_flushed(fs, start, n, h) :
 					       try_all(fs, start, n, pass, h);
 		if (!found_none(error))
@@ -328,16 +401,18 @@ rgrp_reserve(struct gfs *fs, struct ginode *near, unsigned n,
 static int
 count_free(struct gfs *fs, uint64_t n, uint64_t *sum)
 {
+	struct rgrp_walk w = { 0 };
 	struct rgrp_hold h;
 	struct rgrp *rg;
 	int error = rgrp_fresh(fs);
 
 	*sum = 0;
-	for (unsigned i = 0; error == 0 && *sum < n && i < fs->rgrps->n; i++) {
-		rg = fs->rgrps->byindex[i];
+	for (; error == 0 && *sum < n && w.rgrp < fs->rgrps->n; w.rgrp++) {
+		rg = fs->rgrps->byindex[w.rgrp];
 		memset(&h, 0, sizeof(h));
-		error = try_rgrp(rg, 0, rgrp_visit(rg), &h);
-		if (error == 0)
+		if (!rgrp_peek(fs, &w, fs->rgrps->n) || rg->unlinked > 0)
+			error = try_rgrp(rg, 0, rgrp_visit(rg), &h);
+		if (error == 0 && (rg->hdr.flags & GFS2_RGF_NOALLOC) == 0)
 			*sum += rg->hdr.free;
 		else if (error == ENOSPC || error == EUCLEAN)
 			error = 0;

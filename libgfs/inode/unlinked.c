@@ -36,7 +36,7 @@
 #include <errno.h>
 
 #include "ea.h"
-#include "ops.h"
+#include "rgrp.h"
 
 #define QUEUE_MAX   1024
 #define RETRY_US    20000

@@ -30,7 +30,7 @@
 
 enum {
 	READAHEAD_MAX = 1024 * 1024, /* bytes of one request */
-	READERS_MAX = 32,
+	READERS_MAX = 256,
 	BITS_MIN = 12, /* of a bucket's number */
 	BITS_MAX = 23,
 	INVAL_TURN = 1024, /* buffers dropped before other fibers may run */

@@ -236,6 +236,12 @@ trim_stop(struct gfs *fs)
 	free(t);
 }
 
+static bool
+needs_trim(const struct rgrp *rg)
+{
+	return rg->hdr.free > 0 && (rg->hdr.flags & GFS2_RGF_TRIMMED) == 0;
+}
+
 /* Discards the free blocks of this rgrp between from and to. */
 static int
 trim_rgrp(struct rgrp *rg, uint64_t from, uint64_t to, uint32_t min,
@@ -251,7 +257,7 @@ trim_rgrp(struct rgrp *rg, uint64_t from, uint64_t to, uint32_t min,
 	error = rgrp_lock(rg, GLS_EX, rgrp_visit(rg), &gh);
 	if (error != 0)
 		return error;
-	if (rg->hdr.flags & GFS2_RGF_TRIMMED) {
+	if (!needs_trim(rg)) {
 		glock_release(&gh);
 		return 0;
 	}
@@ -297,7 +303,8 @@ gfs_trim(struct gfs *fs, uint64_t start, uint64_t len, uint64_t minlen,
 	uint64_t from, blocks = 0;
 	struct rgrp *rg;
 	uint32_t min;
-	unsigned i;
+	struct rgrp_walk w = { 0 };
+	unsigned i, last = 0;
 	int error;
 
 	*trimmed = 0;
@@ -316,13 +323,16 @@ gfs_trim(struct gfs *fs, uint64_t start, uint64_t len, uint64_t minlen,
 	for (i = 0; i < DRAINS && unlinked_drain(fs); i++)
 		continue;
 	error = log_flush(fs, LHF_NORMAL);
-	for (i = 0; error == 0 && i < fs->rgrps->n; i++) {
+	while (last < fs->rgrps->n && end > fs->rgrps->byindex[last]->ri.data0)
+		last++;
+	for (; error == 0 && w.rgrp < last; w.rgrp++) {
 		(void)env_pace(fs->env);
-		rg = fs->rgrps->byindex[i];
+		rg = fs->rgrps->byindex[w.rgrp];
 		if (env_stopped())
 			error = EINTR;
 		else if (from < rg->ri.data0 + rg->ri.data &&
-		    end > rg->ri.data0 && (error = gate_enter(fs, NULL)) == 0) {
+		    (!rgrp_peek(fs, &w, last) || needs_trim(rg)) &&
+		    (error = gate_enter(fs, NULL)) == 0) {
 			error = trim_rgrp(rg, from, end, min, &blocks);
 			gate_leave(fs);
 		}
