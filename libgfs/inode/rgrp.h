@@ -64,6 +64,8 @@ struct rgrp {
 	uint32_t	 pending;	/* sum over bits */
 	LIST_HEAD(, rgrp_aside) aside;
 	uint32_t	 naside;	/* blocks on that list */
+	struct rgrp_window *windows;	/* rgrp_window.c; oldest first */
+	unsigned	 nwindows;
 	unsigned	 nbits;
 	struct rgrp_bits *bits;
 };
@@ -177,5 +179,20 @@ void	 rgrp_batch(struct gfs *, struct rgrp *const *, unsigned n,
  * the walk.  Reads a batch of the rgrps before end, and keeps no new lock.
  */
 bool	 rgrp_peek(struct gfs *, struct rgrp_walk *, unsigned end);
+
+/*
+ * rgrp_window.c.  Finds up to *n free blocks in a row, from the goal on and then
+ * around, and sets *i, counted from data0.  With an owner, an inode's number, it
+ * avoids the windows of other files.  NULL: no block is free.
+ */
+#define RGRP_ANYWHERE	0		/* as owner: ignores the windows */
+#define RGRP_NO_FILE	UINT64_MAX	/* avoids all windows */
+struct rgrp_bits *rgrp_find_free(struct rgrp *, uint64_t owner, uint64_t goal,
+	    unsigned *n, uint32_t *i);
+/* The file has got n blocks from i on; its goal and count do not show that yet. */
+void	 rgrp_window_note(struct rgrp *, const struct ginode *, uint32_t i,
+	    unsigned n);
+/* Ends the windows that overlap these blocks. */
+void	 rgrp_window_clear(struct rgrp *, uint32_t i, unsigned n);
 
 #endif /* GFS_RGRP_H */

@@ -550,35 +550,6 @@ rgrp_find_run(const struct rgrp *rg, const struct rgrp_bits *bi,
 	return BM_NONE;
 }
 
-/*
- * Finds up to *n free blocks in a row, from the goal on and then around.
- * Sets *i, counted from data0.
- */
-static struct rgrp_bits *
-find_free(struct rgrp *rg, uint64_t goal, unsigned *n, uint32_t *i)
-{
-	struct rgrp_bits *bi;
-	uint32_t from = 0, at;
-	unsigned first, k;
-
-	if (goal >= rg->ri.data0 && goal - rg->ri.data0 < rg->ri.data)
-		from = (uint32_t)(goal - rg->ri.data0);
-	bi = rgrp_bits_of(rg, from);
-	first = (unsigned)(bi - rg->bits);
-	from -= bi->start;
-	/* The first block is searched twice: its end, and last its start. */
-	for (k = 0; k <= rg->nbits; k++, from = 0) {
-		bi = &rg->bits[(first + k) % rg->nbits];
-		at = rgrp_find_run(rg, bi, rgrp_search_bits(bi),
-		    GFS2_BLKST_FREE, from, bi->nblocks, n);
-		if (at == BM_NONE)
-			continue;
-		*i = bi->start + at;
-		return bi;
-	}
-	return NULL;
-}
-
 /* A7 */
 int
 rgrp_set_aside(struct rgrp_hold *h, uint64_t goal, unsigned min, unsigned max,
@@ -589,7 +560,8 @@ rgrp_set_aside(struct rgrp_hold *h, uint64_t goal, unsigned min, unsigned max,
 
 	a->n = MIN(max, rgrp_available(h));
 	if ((rg->naside > 0 && rg->gl->demand) ||
-	    find_free(rg, goal, &a->n, &i) == NULL || a->n < min)
+	    rgrp_find_free(rg, RGRP_ANYWHERE, goal, &a->n, &i) == NULL ||
+	    a->n < min)
 		return EAGAIN;
 	a->rg = rg;
 	a->blkno = rg->ri.data0 + i;
@@ -605,6 +577,8 @@ rgrp_hold_aside(const struct rgrp_aside *a, struct rgrp_hold *h)
 	int error = rgrp_lock(a->rg, GLS_EX, 0, &h->gh);
 
 	h->rg = error == 0 ? a->rg : NULL;
+	/* rgrp_window.3 */
+	rgrp_window_clear(a->rg, (uint32_t)(a->blkno - a->rg->ri.data0), a->n);
 	return error;
 }
 
@@ -642,7 +616,8 @@ rgrp_alloc_blocks(struct rgrp_hold *h, struct ginode *ip, uint64_t goal,
 	uint32_t i;
 
 	ASSERT(trans_active(rg->fs));
-	bi = find_free(rg, goal, n, &i);
+	bi = rgrp_find_free(rg, ip != NULL ? ip->addr : RGRP_NO_FILE, goal, n,
+	    &i);
 	if (bi == NULL)
 		return ENOSPC;
 	set_state(bi, i, *n, GFS2_BLKST_USED);
@@ -650,6 +625,7 @@ rgrp_alloc_blocks(struct rgrp_hold *h, struct ginode *ip, uint64_t goal,
 	write_header(rg);
 	*blkno = rg->ri.data0 + i;
 	if (ip != NULL) {
+		rgrp_window_note(rg, ip, i, *n);
 		ip->goal = *blkno + *n - 1;
 		ip->blocks += *n;
 		quota_charge(ip, *n);
@@ -662,12 +638,14 @@ int
 rgrp_pick_dinode(struct rgrp_hold *h, uint64_t goal, uint64_t avoid,
     uint64_t *blkno)
 {
+	/* rgrp_window.2: repeated picks must reach every free block. */
+	uint64_t owner = avoid == 0 ? RGRP_NO_FILE : RGRP_ANYWHERE;
 	unsigned tries, n;
 	uint32_t i;
 
 	for (tries = 0; tries < 2; tries++) {
 		n = 1;
-		if (find_free(h->rg, goal, &n, &i) == NULL)
+		if (rgrp_find_free(h->rg, owner, goal, &n, &i) == NULL)
 			return ENOSPC;
 		*blkno = h->rg->ri.data0 + i;
 		if (*blkno != avoid)
@@ -688,7 +666,7 @@ rgrp_alloc_dinode(struct rgrp_hold *h, struct ginode *dir, uint64_t *blkno,
 
 	ASSERT(trans_active(rg->fs));
 	/* From the block that was picked: it is free, so it is found. */
-	bi = find_free(rg, *blkno, &n, &i);
+	bi = rgrp_find_free(rg, RGRP_ANYWHERE, *blkno, &n, &i);
 	if (bi == NULL)
 		return ENOSPC;
 	*blkno = rg->ri.data0 + i;

@@ -64,7 +64,9 @@ rgrp_cache_drop(struct rgrp *rg)
 		rg->bits[i].freed = NULL;
 		rg->bits[i].pending = 0;
 	}
-	rg->pending = 0;
+	free(rg->windows);
+	rg->windows = NULL;
+	rg->nwindows = rg->pending = 0;
 	rg->loaded = false;
 }
 
