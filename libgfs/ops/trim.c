@@ -36,7 +36,7 @@ struct trimmer {
 
 /* The part of one bitmap to discard, relative to the bitmap's start. */
 struct range {
-	const uint8_t *bits;
+	const uint8_t *bits; /* NULL: where the allocator searches */
 	unsigned state;
 	uint32_t from, to, min;
 };
@@ -69,10 +69,14 @@ discard_runs(struct rgrp *rg, const struct rgrp_bits *bi, struct range r,
 	int error = 0;
 
 	while (error == 0 && i < r.to) {
+		/* A commit during the last batch may have freed the clone. */
+		const uint8_t *bits =
+		    r.bits != NULL ? r.bits : rgrp_search_bits(bi);
+
 		iobatch_init(&b);
 		for (sent = 0; sent < BATCH && i < r.to; i += n) {
 			n = UINT32_MAX;
-			i = rgrp_find_run(rg, bi, r.bits, r.state, i, r.to, &n);
+			i = rgrp_find_run(rg, bi, bits, r.state, i, r.to, &n);
 			if (i == BM_NONE)
 				break;
 			if (n < r.min)
@@ -263,7 +267,6 @@ trim_rgrp(struct rgrp *rg, uint64_t from, uint64_t to, uint32_t min,
 	}
 	for (bi = rg->bits; error == 0 && bi < rg->bits + rg->nbits; bi++) {
 		start = rg->ri.data0 + bi->start;
-		r.bits = rgrp_search_bits(bi);
 		r.from = (uint32_t)(MIN(MAX(from, start), start + bi->nblocks) -
 		    start);
 		r.to = (uint32_t)(MIN(MAX(to, start), start + bi->nblocks) -
