@@ -12,6 +12,7 @@
 #include <stdio.h>
 #include <unistd.h>
 
+#include "regress/rig/gfs/unload.h"
 #include "regress/rig/gfs/volume.h"
 
 #define IMG "vol.img"
@@ -185,6 +186,8 @@ all_at_once(void *arg)
 	unsigned i;
 
 	all->fs = vol_mount(IMG);
+	if (all->fs->bsize == 4096)
+		unload_always(all->fs);
 	waitq_init(&all->wq);
 	env_sim_latency(vol_env(), 2000, all->r.s);
 	make_dir(all->fs, "left");

@@ -17,6 +17,7 @@
 #include "libgfs/journal/cache_int.h"
 #include "libgfs/common/fs.h"
 #include "regress/rig/gfs/powercut.h"
+#include "regress/rig/gfs/unload.h"
 #include "regress/rig/gfs/volume.h"
 
 #define BASE "base.img"
@@ -89,6 +90,8 @@ until_power_cut(void *arg)
 	/* held.3: a log header is then a plain write and a flush. */
 	if (c->plug.countdown % 2 == 0)
 		held_enable(fs, 0);
+	if (c->plug.countdown % 3 != 0)
+		unload_always(fs);
 	plug_in(&c->plug, fs->dev);
 	if (c->latency) {
 		env_sim_latency(vol_env(), 3000, c->r.s);
@@ -114,6 +117,7 @@ until_power_cut(void *arg)
 		model_step(&c->m, fs, &c->r);
 		moment(c);
 	}
+	ATF_REQUIRE(i < 100 || fs->rgrps->recent_max + fs->rgrps->unloads > 0);
 	gfs_abort(fs, "power cut");
 	c->plug.dead = true;
 	syncer_stop(&syncer);

@@ -22,6 +22,7 @@
 #include "libgfs/inode/rgrp.h"
 #include "regress/rig/gfs/lock_sim.h"
 #include "regress/rig/gfs/scrubber.h"
+#include "regress/rig/gfs/unload.h"
 #include "regress/rig/gfs/volume.h"
 
 enum {
@@ -432,6 +433,7 @@ start_nodes(void)
 		    gfs_mount(vol_env(), &gm, &nodes[i].fs, why, sizeof(why)),
 		    "seed %ju: %s", (uintmax_t)seed, why);
 	}
+	unload_always(nodes[seed % NODES].fs);
 	stop = false;
 	for (unsigned i = 0; i < NODES; i++)
 		nodes[i].writing =

@@ -84,6 +84,7 @@ pair_up(void)
 		.lm = &counting,
 		.commit_us = pair.commit_us,
 		.sync = pair.sync,
+		.cache_bytes = pair.cache_bytes,
 		.log = log_line };
 	char why[256];
 

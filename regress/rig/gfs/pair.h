@@ -23,6 +23,7 @@ struct pair {
 	unsigned	 given[2];	/* unlock requests */
 	bool		 sync;		/* mount option, for pair_up() */
 	uint64_t	 commit_us;	/* likewise */
+	size_t		 cache_bytes;	/* likewise */
 };
 extern struct pair pair;
 
