@@ -30,7 +30,7 @@ struct rgrp_window {
 	uint32_t from, to;
 };
 
-/* The end of another file's window at block i; else 0, and *n ends before any. */
+/* The end of another file's window at i; else 0, and *n ends before any. */
 static uint32_t
 foreign_end(const struct rgrp *rg, uint64_t owner, uint32_t i, uint32_t *n)
 {
@@ -101,7 +101,7 @@ rgrp_find_free(struct rgrp *rg, uint64_t owner, uint64_t goal, unsigned *n,
 		from = (uint32_t)(goal - rg->ri.data0);
 	first = (unsigned)(rgrp_bits_of(rg, from) - rg->bits);
 	do {
-		/* The first block is searched twice: its end, and last its start. */
+		/* The last round searches the part before the goal. */
 		for (unsigned k = 0; k <= rg->nbits; k++) {
 			bi = &rg->bits[(first + k) % rg->nbits];
 			*i = find_in(rg, bi, owner, k == 0 ? from : bi->start,

@@ -92,7 +92,8 @@ zero_mapped(struct ginode *ip, const struct extent *ext)
 
 /*
  * Maps n blocks from lblk on.  The allocator takes data and indirect blocks in
- * ascending order from the goal, so all come from the zeroed run (rgrp_window.3).
+ * ascending order from the goal, so all come from the zeroed run.  No window
+ * diverts it (rgrp_window.3).
  */
 static int
 link_run(struct ginode *ip, struct rgrp_hold *h, const struct rgrp_aside *run,

@@ -89,7 +89,7 @@ run(void (*body)(void))
 		run(name##_body);                                              \
 	}
 
-/* Marks all blocks as used, except in groups [from, to).  No node has a group. */
+/* Fills all groups outside [from, to), which no node may have locked. */
 static void
 fill_except(unsigned from, unsigned to)
 {
