@@ -397,6 +397,8 @@ verify(struct rgrp *rg, struct rgrp_hdr *h)
 		    "rgrp: header counts %u free blocks, its bitmaps %u",
 		    h->free, count[GFS2_BLKST_FREE]);
 	if (rg->current && h->free != rg->hdr.free) /* rgrp_cache.4 */
+		rg->outdated = true;
+	if (rg->outdated)
 		return damage_found(rg->gl, rg->ri.addr,
 		    "rgrp: header counts %u free blocks, but %u when last used",
 		    h->free, rg->hdr.free);
@@ -432,6 +434,7 @@ load(struct rgrp *rg)
 		else
 			error = verify(rg, &hdr);
 	}
+	rg->failed = error != 0;
 	if (error != 0) {
 		rgrp_cache_drop(rg);
 		return error;

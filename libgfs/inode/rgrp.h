@@ -51,6 +51,8 @@ struct rgrp {
 	unsigned	 index;		/* position on the volume */
 	bool		 current;	/* hdr and unlinked are: rgrp_cache.3 */
 	bool		 loaded;	/* so is all that follows */
+	bool		 failed;	/* the last load has */
+	bool		 outdated;	/* on the disk: rgrp_cache.4 */
 	bool		 recent;	/* on rgrps.recent */
 	TAILQ_ENTRY(rgrp) entry;
 	bool		 check;		/* look for unlinked dinodes once */

@@ -206,18 +206,20 @@ disk_reads(struct gfs *fs)
 
 struct search {
 	unsigned n;
-	unsigned flags;
 	bool found;
 };
 
-/* A full rgrp stays locked, so that the next search knows it without a read. */
+/*
+ * Never waits for another node, since the search may not need this rgrp.  A full
+ * rgrp stays locked, so that the next search knows it without a read.
+ */
 static void
 probe(struct rgrp *rg, void *arg)
 {
 	struct search *s = arg;
 	unsigned visit = rgrp_visit(rg);
 	struct gholder gh;
-	int error = rgrp_lock(rg, GLS_EX, s->flags, &gh);
+	int error = rgrp_lock(rg, GLS_EX, GLF_TRY, &gh);
 
 	if (error == EAGAIN)
 		rg->refused = env_now(rg->fs->env);
@@ -281,7 +283,7 @@ try_all(struct gfs *fs, unsigned start, unsigned n, enum pass pass,
 		    eligible(rg, n, pass) && ++probes > NEARBY)
 			ahead = i +
 			    load_ahead(fs, rg->index, rs->n - i, pass,
-				(struct search){ n, flags, false });
+				(struct search){ n, false });
 		if (!eligible(rg, n, pass))
 			continue;
 		bad =

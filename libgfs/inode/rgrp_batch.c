@@ -65,7 +65,8 @@ peek_one(struct rgrp *rg, void *arg)
 	struct gholder gh;
 
 	gholder_init(&gh);
-	if (rg->current || rgrp_lock(rg, GLS_SH, rgrp_visit(rg), &gh) == 0)
+	if ((rg->current && !rg->failed) ||
+	    rgrp_lock(rg, GLS_SH, rgrp_visit(rg), &gh) == 0)
 		w->known |= (uint64_t)1 << (rg->index - w->from);
 	glock_release(&gh);
 }

@@ -20,7 +20,8 @@
  *     until the glock leaves.  Only clean buffers are dropped: the next load
  *     finds a logged or unwritten block in the cache (C2 and C4 of cache.c).
  * rgrp_cache.4  That load checks the bitmaps again, and their free blocks
- *     against hdr.  If the disk has lost a write, the rgrp counts as damaged.
+ *     against hdr.  If the disk has lost a write, the rgrp counts as damaged
+ *     until the unmount.  Other nodes cannot detect that loss.
  *
  * Transitions: unknown -> loaded <-> only current; any -> unknown (R3).
  */

@@ -256,6 +256,7 @@ trim_rgrp(struct rgrp *rg, uint64_t from, uint64_t to, uint32_t min,
 	struct gholder gh;
 	struct range r = { .state = GFS2_BLKST_FREE, .min = min };
 	uint64_t start;
+	bool hidden;
 	int error;
 
 	error = rgrp_lock(rg, GLS_EX, rgrp_visit(rg), &gh);
@@ -265,6 +266,8 @@ trim_rgrp(struct rgrp *rg, uint64_t from, uint64_t to, uint32_t min,
 		glock_release(&gh);
 		return 0;
 	}
+	/* A commit may release such blocks after the scan has passed them. */
+	hidden = rg->pending + rg->naside > 0;
 	for (bi = rg->bits; error == 0 && bi < rg->bits + rg->nbits; bi++) {
 		start = rg->ri.data0 + bi->start;
 		r.from = (uint32_t)(MIN(MAX(from, start), start + bi->nblocks) -
@@ -275,7 +278,7 @@ trim_rgrp(struct rgrp *rg, uint64_t from, uint64_t to, uint32_t min,
 	}
 	/* The whole rgrp was discarded: skip it until a block is freed. */
 	if (error == 0 && min <= 1 && from <= rg->ri.data0 &&
-	    to >= rg->ri.data0 + rg->ri.data && rg->pending + rg->naside == 0) {
+	    to >= rg->ri.data0 + rg->ri.data && !hidden) {
 		error = trans_begin(fs, LOG_BLOCKS, 0);
 		if (error == 0) {
 			rgrp_set_trimmed(rg);

@@ -43,7 +43,7 @@ enum {
 static uint64_t
 space_in(const struct rgrp *rg)
 {
-	if (!rg->current || rg->gl->state != GLS_EX ||
+	if (!rg->current || rg->failed || rg->gl->state != GLS_EX ||
 	    (rg->hdr.flags & GFS2_RGF_NOALLOC) != 0)
 		return 0;
 	return (uint64_t)rg->hdr.free << rg->fs->bshift;

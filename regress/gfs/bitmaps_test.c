@@ -169,8 +169,11 @@ lost_write_body(void)
 	ATF_REQUIRE(unloads());
 	ATF_REQUIRE_EQ(0, dev_write(fs->dev, rg->ri.addr * BLOCK, old, BLOCK));
 	vol_damaged = true;
-	for (int i = 0; i < 2; i++)
-		ATF_REQUIRE_EQ(EUCLEAN, rgrp_hold_block(fs, rg->ri.data0, &h));
+	ATF_REQUIRE_EQ(EUCLEAN, rgrp_hold_block(fs, rg->ri.data0, &h));
+	ATF_CHECK(!rgrp_peek(fs, &(struct rgrp_walk){ .rgrp = rg->index },
+	    rg->index + 1));
+	rgrp_inval(rg->gl); /* as when the glock leaves */
+	ATF_REQUIRE_EQ(EUCLEAN, rgrp_hold_block(fs, rg->ri.data0, &h));
 }
 CASE(lost_write, 32, false)
 
@@ -278,6 +281,7 @@ commit_in_trim_body(void)
 	ATF_REQUIRE_EQ(0, gfs_trim(fs, 0, UINT64_MAX, 0, &bytes));
 	ATF_REQUIRE_MSG(bytes / BLOCK <= vol_free(fs),
 	    "used blocks were discarded");
+	ATF_CHECK((rg->hdr.flags & GFS2_RGF_TRIMMED) == 0);
 }
 CASE(commit_in_trim, 32, false)
 
