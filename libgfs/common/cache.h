@@ -76,6 +76,7 @@ struct stream {
 	uint64_t	 len;		/* in order so far */
 	uint64_t	 ahead;		/* read ahead up to here */
 	uint64_t	 behind;	/* left behind up to here */
+	uint64_t	 read_at;	/* us; 0: it does not read ahead */
 };
 /*
  * Somebody has read or written len bytes of this lock's file from off on.  Returns the

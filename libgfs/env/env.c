@@ -68,6 +68,7 @@ struct fiber {
 	bool stopped;
 	bool halfway;
 	bool refusable;
+	bool quiet;
 	unsigned changes;
 	void (*fn)(void *);
 	void *arg;
@@ -387,7 +388,7 @@ env_spawn(struct env *env, void (*fn)(void *), void *arg, const char *name)
 	f->caller = NULL;
 	f->wq = NULL;
 	f->timed = f->timedout = f->done = false;
-	f->stopped = f->halfway = f->refusable = false;
+	f->stopped = f->halfway = f->refusable = f->quiet = false;
 	f->changes = 0;
 	TAILQ_INSERT_TAIL(&env->all, f, all);
 	env->alive++;
@@ -526,6 +527,22 @@ env_halfway(bool on)
 	ASSERT(self != NULL && self->current != NULL);
 	was = self->current->halfway;
 	self->current->halfway = on;
+	return was;
+}
+
+bool
+env_quiet(void)
+{
+	return self != NULL && self->current != NULL && self->current->quiet;
+}
+
+bool
+env_set_quiet(bool on)
+{
+	bool was = env_quiet();
+
+	ASSERT(self != NULL && self->current != NULL);
+	self->current->quiet = on;
 	return was;
 }
 

@@ -108,6 +108,9 @@ bool	 env_halfway(bool);		/* returns what it was */
 /* absent.2 of glock_absent.c; false at the start.  The setter returns the old value. */
 bool	 env_refusable(void);
 bool	 env_set_refusable(bool);
+/* damage.6: the fiber reads ahead.  The same conventions; the getter anywhere. */
+bool	 env_quiet(void);
+bool	 env_set_quiet(bool);
 /* For gate.c: the depth of the fiber's nested changes; 0 at the start. */
 unsigned *env_changes(void);
 uint64_t env_now(struct env *);		/* anywhere */

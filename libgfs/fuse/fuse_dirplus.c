@@ -2,7 +2,8 @@
 /* Copyright (c) 2026 The clusterd authors */
 
 /*
- * READDIRPLUS on a shared volume, which saves ls -l a request per file.
+ * READDIRPLUS, which saves ls -l a request per file.  On a local volume, each
+ * reply has all inodes.  The rules below are for shared volumes.
  *
  * The kernel applies the entries of a reply one by one, and waits if another
  * task is looking up the same name.  Until it reaches an entry, the inode
@@ -19,11 +20,13 @@
  * fuse_dirplus.5  No reply has inodes until this kernel has returned a marker.
  */
 
+#include <dirent.h>
 #include <errno.h>
 #include <linux/fuse.h>
 #include <stddef.h>
 
 #include "fuse_dirplus.h"
+#include "libgfs/common/fs.h"
 #include "libgfs/ops/listed.h"
 
 enum {
@@ -91,16 +94,18 @@ reaches_marker(const struct listed *l)
 	return strcmp(name, ".") != 0 && strcmp(name, "..") != 0;
 }
 
-/* fuse_dirplus.2; does not block.  Returns the entry's node, or NULL. */
+/* fuse_dirplus.2; blocks only on a local volume.  Returns the node, or NULL. */
 static struct fnode *
 describe(struct reply *r, fuse_ino_t dir, struct listed_entry *le,
     struct fuse_entry_param *e)
 {
 	int error;
 
-	if (le->ip == NULL ||
-	    fnode_next_twin(host(r->req), fnode_key(le->ip), NULL) != NULL ||
-	    !listed_hold(le))
+	if (le->ip == NULL || !le->ip->valid)
+		return NULL;
+	if (r->held &&
+	    (fnode_next_twin(host(r->req), fnode_key(le->ip), NULL) != NULL ||
+		!listed_hold(le)))
 		return NULL;
 	return fuse_found(r->req, dir, le->de.name, gfs_ihold(le->ip), true, e,
 	    &error);
@@ -114,11 +119,11 @@ encode(struct reply *r, fuse_ino_t dir, char *buf, struct fnode **nodes)
 	struct listed *l = &r->listed;
 	struct fuse_entry_param e;
 	size_t used = 0, at;
-	bool last;
+	bool alone = host(r->req)->alone, last;
 
 	for (size_t i = 0; i < l->n; i++) {
-		last = i == l->n - 1;
-		if (r->held && !last)
+		last = !alone && i == l->n - 1;
+		if (alone || (r->held && !last))
 			nodes[i] = describe(r, dir, &l->v[i], &e);
 		if (nodes[i] == NULL)
 			e = (struct fuse_entry_param){ .ino =
@@ -173,7 +178,7 @@ answer(struct reply *r, fuse_ino_t dir, bool with_inodes)
 	r->held = with_inodes && reaches_marker(l) &&
 	    fuse_cache_name(h, fnode_of(h, dir), l->epoch) > 0 &&
 	    listed_hold_dir(l);
-	if (r->held || (!proven && reaches_marker(l)))
+	if (r->held || (!proven && !h->alone && reaches_marker(l)))
 		r->marker = MARKER_MIN + markers++ % MARKER_IDS;
 	/* The kernel does not count the lookups if the caller was killed. */
 	if (fuse_reply_buf(r->req, buf, encode(r, dir, buf, nodes)) != 0)
@@ -187,29 +192,35 @@ answer(struct reply *r, fuse_ino_t dir, bool with_inodes)
 }
 
 void
-fuse_dirplus_shared(fuse_req_t req, fuse_ino_t ino, size_t size, off_t off,
+fuse_dirplus(fuse_req_t req, fuse_ino_t ino, size_t size, off_t off,
     uint64_t handle)
 {
 	struct fuse_host *h = host(req);
 	struct reply r = { .req = req,
-		.size =
-		    MIN(size, (size_t)(off == 0 ? FIRST_BYTES : REPLY_BYTES)) };
+		.size = MIN(size,
+		    (size_t)(off == 0 && !h->alone ? FIRST_BYTES :
+						     REPLY_BYTES)) };
 	struct listed *l = &r.listed;
+	pid_t task = fuse_req_ctx(req)->pid;
+	unsigned files = 0;
 	bool with_inodes;
 	int error;
 
 	l->dir = inode(req, ino);
 	l->epoch = gfs_names_epoch(l->dir);
-	statahead_list(&h->ahead, l->dir, off == 0);
+	l->with_dirs = h->alone;
 	error = listing_read(&h->listings, handle, l->dir, (uint64_t)off,
 	    keep_entry, &r);
 	/* fuse_dirplus.1 */
-	with_inodes = proven && statahead_visiting(&h->ahead, l->dir);
-	if (with_inodes)
+	with_inodes = l->n > 0 &&
+	    statahead_list(&h->ahead, task, l->dir, handle, (uint64_t)off) &&
+	    proven && !h->alone;
+	if (with_inodes || h->alone) {
+		for (size_t i = 0; i < l->n; i++)
+			files += l->v[i].de.type != DT_DIR;
+		statahead_shown(&h->ahead, task, l->dir, (uint64_t)off, files);
 		listed_load(l);
-	for (size_t i = 0; i < l->n; i++)
-		if (l->v[i].ip == NULL || !gfs_steady(l->v[i].ip))
-			statahead_add(&h->ahead, l->dir, &l->v[i].de);
+	}
 	if (error == 0 && r.failed)
 		error = ENOMEM;
 	if (error == 0 || l->n > 0)

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 /* Copyright (c) 2026 The clusterd authors */
 
-/* READDIRPLUS on a shared volume.  See fuse_dirplus.c. */
+/* READDIRPLUS.  See fuse_dirplus.c. */
 
 #ifndef GFS_FUSE_DIRPLUS_H
 #define GFS_FUSE_DIRPLUS_H
@@ -9,8 +9,7 @@
 #include "fuse_req.h"
 
 /* Serves the request, after the access check. */
-void	 fuse_dirplus_shared(fuse_req_t, fuse_ino_t, size_t, off_t,
-	    uint64_t handle);
+void	 fuse_dirplus(fuse_req_t, fuse_ino_t, size_t, off_t, uint64_t handle);
 /* The kernel has sent FORGET for an id without a node. */
 void	 fuse_dirplus_forgotten(uint64_t id);
 

@@ -142,6 +142,9 @@ fuse_op_read(fuse_req_t req, fuse_ino_t ino, size_t size, off_t off,
 		read_direct(req, n, size, (uint64_t)off);
 		return;
 	}
+	if (off == 0)
+		statahead_read(&host(req)->ahead, fuse_req_ctx(req)->pid,
+		    n->ip);
 	/* On a local volume the kernel caches all other replies: direct.9. */
 	error = n->pages == NULL ? gfs_await_direct(n->ip) : 0;
 	if (error == 0 && may_get_stores(n, fi))

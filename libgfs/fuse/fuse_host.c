@@ -577,6 +577,7 @@ fuse_host_start(struct fuse_host *h, struct env *env, struct event_base *base,
 	h->locks = locks;
 	waitq_init(&h->wq);
 	h->ahead.ended = &h->wq;
+	h->ahead.listings = &h->listings;
 	if (!alone)
 		gfs_on_loss(fs, &fuse_cache_loss, h);
 	TAILQ_INIT(&h->inval_queue);

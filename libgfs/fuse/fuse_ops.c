@@ -168,9 +168,9 @@ op_lookup(fuse_req_t req, fuse_ino_t parent, const char *name)
 		return;
 	}
 	error = fuse_retry_lookup(req, inode(req, parent), name, &ip);
-	if (error == 0 && !host(req)->alone)
-		statahead_found(&host(req)->ahead, inode(req, parent), name,
-		    ip);
+	if (error == 0)
+		statahead_found(&host(req)->ahead, fuse_req_ctx(req)->pid,
+		    inode(req, parent), name, ip);
 	if (error == ENOENT)
 		none.entry_timeout =
 		    fuse_cache_name(host(req), fnode_of(host(req), parent),
@@ -377,7 +377,8 @@ op_unlink(fuse_req_t req, fuse_ino_t parent, const char *name)
 	int error = gfs_unlink(inode(req, parent), name);
 
 	if (error == 0)
-		statahead_used(&host(req)->ahead, inode(req, parent), true);
+		statahead_removed(&host(req)->ahead, fuse_req_ctx(req)->pid,
+		    inode(req, parent));
 	fuse_cache_renamed(host(req));
 	reply_error(req, error);
 }

@@ -19,6 +19,8 @@
  * damage.5  A failed read fails its call with EIO, and the next call reads the
  *           block again.  For metadata in a transaction, and in fs_halfway(),
  *           it withdraws the mount.  So do EBADE and a write in doubt.
+ * damage.6  A fiber that reads ahead reports nothing, and never withdraws.  The
+ *           call that needs the block finds the fault again.
  */
 
 #include <errno.h>
@@ -146,7 +148,7 @@ damage_found(struct glock *gl, uint64_t blkno, const char *fmt, ...)
 	if (fs->withdrawn)
 		return EIO;
 	/* The search for the path is too slow for every failing call. */
-	if (!fatal(gl) && !fault_is_new(fs, LM_DAMAGED, inode))
+	if (env_quiet() || (!fatal(gl) && !fault_is_new(fs, LM_DAMAGED, inode)))
 		return EUCLEAN;
 	va_start(ap, fmt);
 	vsnprintf(what, sizeof(what), fmt, ap);
@@ -181,6 +183,8 @@ report_disk(struct glock *gl, enum lm_fault_kind kind, uint64_t blkno,
 int
 disk_read_failed(struct glock *gl, uint64_t blkno, int error)
 {
+	if (env_quiet())
+		return EIO;
 	if (error == EBADE)
 		gfs_disk_failed(gl->fs, "read from the device", error);
 	if (!gl->fs->withdrawn)

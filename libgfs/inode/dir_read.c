@@ -14,11 +14,13 @@
 
 #include <errno.h>
 
+#include "libgfs/journal/cache_int.h"
 #include "ops.h"
 
 #define COOKIE_LOW   31
 #define ITEMS_MAX    (1u << 20)
 #define ITEMS_GROWTH 64u
+#define LEAVES_AHEAD 32u
 
 struct item {
 	uint64_t key;
@@ -153,6 +155,27 @@ load_chain(struct ginode *dip, uint32_t slot, struct items *its, uint32_t *len)
 	return error;
 }
 
+void
+dir_leaves_ahead(struct ginode *dip, uint32_t slot)
+{
+	bool quiet = env_set_quiet(true);
+	uint64_t leaf, last = 0;
+	unsigned n = 0;
+
+	/* dir_table_get() also fails at the end of the table. */
+	while ((dip->diskflags & GFS2_DIF_EXHASH) != 0 && n < LEAVES_AHEAD &&
+	    dir_table_get(dip, slot++, &leaf) == 0) {
+		if (leaf == last)
+			continue;
+		if (!rgrp_block_ok(dip->fs, leaf) ||
+		    (n++ == 0 && cache_find(dip->fs->cache, leaf) != NULL))
+			break;
+		cache_readahead(dip->gl, leaf, 1, 0);
+		last = leaf;
+	}
+	(void)env_set_quiet(quiet);
+}
+
 /* From the slot of the cookie on; earlier ones cannot hold its hash. */
 static int
 read_hashed(struct ginode *dip, uint64_t cookie,
@@ -168,6 +191,7 @@ read_hashed(struct ginode *dip, uint64_t cookie,
 	slots = 1u << dip->depth;
 	slot = (uint32_t)(cookie >> COOKIE_LOW) >> (32 - dip->depth);
 	while (slot < slots && more && error == 0) {
+		dir_leaves_ahead(dip, slot);
 		error = load_chain(dip, slot, its, &len);
 		if (error == 0) {
 			items_emit(its, cookie, fn, arg, &more);

@@ -226,6 +226,8 @@ ea_cache_load(struct ginode *ip)
 	}
 	/* damage.5 */
 	m.known = m.error != EIO && error != EIO;
+	if (env_quiet() && (m.error == EUCLEAN || error == EUCLEAN))
+		m.known = false; /* damage.6 */
 	m.caps |= !m.known;
 	/* Another fiber may have loaded the same meanwhile. */
 	ea_cache_drop(ip);

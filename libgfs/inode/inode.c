@@ -176,10 +176,17 @@ inode_found(struct ginode *dir, const struct dir_entry *de, struct ginode **out)
 	error = get(fs, de->num.addr, de->num.formal, iopen, &ip);
 	if (error != 0)
 		return error;
+	/* fetch.4 */
+	if (iopen && !ip->known && iopen_has_name(ip) &&
+	    (error = iopen_hold(ip)) != 0) {
+		inode_put(ip);
+		return error;
+	}
 	if (!iopen) {
 		iopen_found(ip, dir);
 		/* iopen.4 */
-		fs->sought[ip->addr % NITEMS(fs->sought)] = ip->addr;
+		if (!env_quiet())
+			fs->sought[ip->addr % NITEMS(fs->sought)] = ip->addr;
 	}
 	*out = ip;
 	return 0;

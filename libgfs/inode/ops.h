@@ -224,6 +224,8 @@ int	 dir_retarget(struct ginode *, const struct dname *,
 	    const struct inum *, uint32_t mode);
 /* The records "." and ".." of a new directory, in its dinode's buffer. */
 void	 dir_init(struct ginode *, struct bh *, const struct inum *parent);
+/* If the leaf of this slot is not cached, starts to read it and the next ones. */
+void	 dir_leaves_ahead(struct ginode *, uint32_t slot);
 /* Frees leaves and hash table of a directory nobody can reach any more. */
 int	 dir_dealloc(struct ginode *);
 
@@ -260,6 +262,8 @@ int	 file_zero_tail(struct ginode *, uint64_t off);
 void	 readahead_read(struct ginode *, uint64_t off, size_t len);
 void	 readahead_written(struct ginode *, uint64_t off, size_t len);
 void	 readahead_written_direct(struct ginode *, uint64_t off, size_t len);
+/* Reads the first len bytes ahead, and waits for the first block. */
+void	 readahead_start(struct ginode *, uint64_t len);
 /* Sets the times for an overwrite of blocks, in a transaction of its own. */
 int	 file_touch(struct ginode *);
 /* A stuffed file gets blocks, in a transaction of its own. */

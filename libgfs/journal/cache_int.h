@@ -14,7 +14,7 @@
 LIST_HEAD(bucket, bh);
 TAILQ_HEAD(bhq, bh);
 
-enum { STREAMS = 32 };
+enum { STREAMS = 256 };
 
 struct cache {
 	struct gfs		*fs;

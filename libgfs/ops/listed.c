@@ -2,11 +2,10 @@
 /* Copyright (c) 2026 The clusterd authors */
 
 /*
- * Provides the inodes for a reply to READDIRPLUS on a shared volume.
+ * Provides the inodes for a reply to READDIRPLUS.
  *
- * listed.1  The glocks of all entries are requested at once, and several
- *     fibers read the inodes.  The glocks of the next AHEAD parts are requested
- *     too, so that the lock manager works while the program does.
+ * listed.1  The inodes are loaded only if the directory has not changed since
+ *     its names were read.
  * listed.2  A listing does not depend on the files' glocks, which a lost node
  *     may hold.  So loading stops when no glock has arrived for WAIT_US.
  * listed.3  The glocks of the directory and the files are held until the kernel
@@ -17,103 +16,27 @@
 
 #include <dirent.h>
 
-#include "libgfs/inode/ops.h"
+#include "fetch.h"
 #include "listed.h"
 
 enum {
-	LOADERS = 32,
-	AHEAD = 2,
 	WAIT_US = 50000
 };
-
-/* A lookup reports the entries that point to the wrong inodes. */
-static bool
-is_file(const struct ginode *dir, const struct gfs_dirent *de)
-{
-	return de->type != DT_DIR && de->ino != dir->addr &&
-	    de->ino != dir->fs->sb.root.addr && !mount_has(dir->fs, de->ino);
-}
-
-struct ahead {
-	const struct ginode *dir;
-	size_t left;
-};
-
-static bool
-request_ahead(void *arg, const struct gfs_dirent *de)
-{
-	struct ahead *a = arg;
-
-	if (is_file(a->dir, de))
-		glock_ask(a->dir->fs, GL_INODE, de->ino, GLS_SH, 0);
-	return --a->left > 0;
-}
-
-/* listed.1 */
-static void
-request_locks(struct listed *l)
-{
-	struct listed_entry *e;
-	struct dir_entry de;
-	struct gholder gh;
-
-	if (inode_lock(l->dir, GLS_SH, GLF_TRY, &gh) != 0)
-		return;
-	for (e = l->v; e < l->v + l->n && l->dir->names.epoch == l->epoch;
-	     e++) {
-		de = (struct dir_entry){ .num.addr = e->de.ino,
-			.num.formal = e->de.gen,
-			.type = e->de.type };
-		if (is_file(l->dir, &e->de) &&
-		    inode_found(l->dir, &de, &e->ip) == 0)
-			glock_ask(l->dir->fs, GL_INODE, e->de.ino, GLS_SH, 0);
-	}
-	glock_release(&gh);
-}
-
-/* listed.2 */
-static void
-loader(void *arg)
-{
-	struct listed *l = arg;
-	struct env *env = l->dir->fs->env;
-	struct ginode *ip;
-	struct gholder gh;
-
-	while (l->next < l->n && env_now(env) < l->deadline) {
-		ip = l->v[l->next++].ip;
-		gholder_init(&gh);
-		if (ip == NULL ||
-		    glock_acquire_until(ip->gl, GLS_SH, GLF_REFUSABLE,
-			l->deadline, &gh) != 0)
-			continue;
-		(void)inode_locked(ip, GLS_SH);
-		glock_release(&gh);
-		l->deadline = env_now(env) + WAIT_US;
-	}
-	if (--l->loaders == 0)
-		env_wake_all(env, &l->loaded);
-}
 
 void
 listed_load(struct listed *l)
 {
-	struct env *env = l->dir->fs->env;
-	struct ahead a = { l->dir, AHEAD * l->n };
+	struct fetch f = { .state = GLS_SH, .patience = WAIT_US };
+	struct gholder gh;
 
-	/* statahead.4 */
-	if (l->n == 0 || gfs_stands(l->dir->fs))
+	if (l->n == 0 || fetch_halted(l->dir->fs) ||
+	    inode_lock(l->dir, GLS_SH, GLF_TRY, &gh) != 0)
 		return;
-	request_locks(l);
-	(void)gfs_readdir(l->dir, l->v[l->n - 1].de.next, request_ahead, &a);
-	waitq_init(&l->loaded);
-	l->deadline = env_now(env) + WAIT_US;
-	l->loaders = 1;
-	for (size_t i = 1; i < MIN(l->n, (size_t)LOADERS); i++)
-		l->loaders += env_spawn(env, loader, l, "listed") != NULL;
-	loader(l);
-	while (l->loaders > 0)
-		(void)env_wait(env, &l->loaded, UINT64_MAX);
+	for (size_t i = 0; i < l->n && l->dir->names.epoch == l->epoch; i++)
+		if (l->with_dirs || l->v[i].de.type != DT_DIR)
+			l->v[i].ip = fetch_add(&f, l->dir, &l->v[i].de, false);
+	glock_release(&gh);
+	fetch_run(&f);
 }
 
 /* listed.3 */

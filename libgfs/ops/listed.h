@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 /* Copyright (c) 2026 The clusterd authors */
 
-/* The inodes of one part of a listing on a shared volume.  See listed.c. */
+/* The inodes of one part of a listing.  See listed.c. */
 
 #ifndef GFS_LISTED_H
 #define GFS_LISTED_H
@@ -15,20 +15,17 @@ struct listed_entry {
 	struct gholder	 gh;
 };
 
-/* Starts zeroed; the caller sets the first four fields. */
+/* Starts zeroed; the caller sets the first five fields. */
 struct listed {
 	struct ginode	*dir;
 	uint32_t	 epoch;		/* gfs_names_epoch() before the read */
 	struct listed_entry *v;
 	size_t		 n;
+	bool		 with_dirs;	/* subdirectories are loaded too */
 	struct gholder	 gh;		/* of dir */
-	size_t		 next;		/* entry to load */
-	unsigned	 loaders;
-	uint64_t	 deadline;	/* us: listed.2 */
-	struct waitq	 loaded;
 };
 
-/* Locks and reads the entries' inodes, except for directories. */
+/* Locks and reads the entries' inodes. */
 void	 listed_load(struct listed *);
 /* listed.3; neither call blocks.  False: not available. */
 bool	 listed_hold_dir(struct listed *);

@@ -141,16 +141,21 @@ in_snapshot(const struct listing *l, uint64_t cookie)
 	    bsearch(&alone, l->cookies, l->n, sizeof(alone), by_value) != NULL;
 }
 
+bool
+listing_omits(struct listings *ls, uint64_t handle, const struct gfs_dirent *de)
+{
+	const struct listing *l = find(ls, handle);
+
+	return l != NULL && l->cookies != NULL && !in_snapshot(l, de->next);
+}
+
 /* Finds the snapshot each time: it may be evicted while the read blocks. */
 static bool
 filter_entry(void *arg, const struct gfs_dirent *de)
 {
 	const struct filter *f = arg;
-	const struct listing *l = find(f->ls, f->handle);
 
-	if (l != NULL && l->cookies != NULL && !in_snapshot(l, de->next))
-		return true;
-	return f->fn(f->arg, de);
+	return listing_omits(f->ls, f->handle, de) || f->fn(f->arg, de);
 }
 
 int

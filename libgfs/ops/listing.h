@@ -28,6 +28,9 @@ struct listings {
 int	 listing_read(struct listings *, uint64_t handle, struct ginode *dir,
 	    uint64_t cookie, bool (*fn)(void *, const struct gfs_dirent *),
 	    void *);
+/* Is this entry newer than the snapshot of that handle? */
+bool	 listing_omits(struct listings *, uint64_t handle,
+	    const struct gfs_dirent *);
 /* Call when the directory is closed. */
 void	 listing_end(struct listings *, uint64_t handle);
 void	 listings_free(struct listings *);

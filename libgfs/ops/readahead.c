@@ -14,12 +14,14 @@
  *     frequent use.
  * readahead.4  So do the whole blocks of a direct write that used the cache.
  *     They also go to the device without another copy.
+ * readahead.5  The windows of all recent readers share a quarter of the cache.
  */
 
 #include "libgfs/inode/ops.h"
 #include "libgfs/journal/cache_int.h"
 
 enum {
+	RECENT_US = 1000000,
 	WINDOW = 8 << 20, /* bytes ahead of a reader */
 	STEP = 1 << 20	  /* bytes released at a time */
 };
@@ -53,6 +55,19 @@ struct range {
 	uint64_t from, to;
 };
 
+/* readahead.5 */
+static uint64_t
+share(const struct gfs *fs, const struct stream *st)
+{
+	const struct stream *v = fs->cache->streams;
+	unsigned n = 1;
+
+	for (size_t i = 0; i < STREAMS; i++)
+		n += &v[i] != st && v[i].read_at != 0 &&
+		    st->read_at - v[i].read_at < RECENT_US;
+	return fs->cache_bytes / 4 / n;
+}
+
 /* readahead.1: refills when half of the window is left. */
 static struct range
 ahead_of(const struct ginode *ip, struct stream *st)
@@ -61,9 +76,10 @@ ahead_of(const struct ginode *ip, struct stream *st)
 	uint64_t window = MIN(4 * st->len, (uint64_t)WINDOW);
 	struct range r = { 0, 0 };
 
-	/* The windows of several readers must fit into the cache together. */
-	window =
-	    MIN(window, MAX((uint64_t)fs->cache_bytes / 32, (uint64_t)STEP));
+	st->read_at = st->next < ip->size ? env_now(fs->env) : 0;
+	if (st->next >= ip->size || st->ahead > st->next + window / 2)
+		return r;
+	window = MIN(window, share(fs, st));
 	if (st->ahead > st->next + window / 2)
 		return r;
 	r.from = MAX(st->next, st->ahead) >> fs->bshift;
@@ -107,6 +123,20 @@ readahead_read(struct ginode *ip, uint64_t off, size_t len)
 	new = ahead_of(ip, st);
 	each_run(ip, old.from, old.to, RELEASE);
 	each_run(ip, new.from, new.to, READ_AHEAD);
+}
+
+/* The wait limits the reads that a prefetch has in flight. */
+void
+readahead_start(struct ginode *ip, uint64_t len)
+{
+	uint8_t byte;
+	size_t got;
+
+	if (ip->height > 0 && ip->size > 0)
+		each_run(ip, 0,
+		    ((MIN(len, ip->size) - 1) >> ip->fs->bshift) + 1,
+		    READ_AHEAD);
+	(void)file_read(ip, &byte, 1, 0, &got);
 }
 
 void

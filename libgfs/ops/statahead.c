@@ -2,112 +2,175 @@
 /* Copyright (c) 2026 The clusterd authors */
 
 /*
- * Prefetches inodes on a shared volume.  Programs such as ls -l, find and rm -r
- * read a directory and then visit its entries one by one, and each visit would
- * wait for a glock and a disk read.  So reader fibers load both into the cache
- * for the remaining entries of the directory listed last.
+ * Prefetches inodes.  Programs such as du, tar and rm -r list a directory and
+ * visit its entries one by one, and each visit would wait for a glock and a
+ * disk read.  So each such task gets a fiber, which reads the same directories
+ * and their subdirectories, and passes the entries to fetch.c.
  *
- * statahead.1  Each entry is fetched once, and at most LEAD entries are fetched
- *     for each one that a program has used.
+ * statahead.1  Each entry is fetched once per listing and kind of use.  A task
+ *     earns credit for LEAD entries with each use of that kind.  So ls and find
+ *     lock no file, whatever other tasks do.
  * statahead.2  Glocks are taken in EX only if most entries that are looked up
  *     are then removed.
- * statahead.3  A reader takes only the entries' glocks from other nodes.  So it
- *     runs only while this node has the directory's glock, and it resolves each
- *     name again.
+ * statahead.3  Only the glocks of the entries of a task's current directory are
+ *     taken from other nodes.  So a directory is read only while this node has
+ *     its glock.  Elsewhere glocks are tried, and a refusal pauses the tries.
  * statahead.4  No lock is requested while locking is blocked, since a lock that
  *     is being converted is unusable.
  * statahead.5  Programs such as git and make know the names without listing
  *     them.  A directory counts as listed after consecutive cache misses on
  *     1/SHARE of its inodes, under at least MISSES names: polling one file must
  *     not trigger a prefetch.
- * statahead.6  A reader requests WAVE locks at a time, so the lock manager and
- *     the other nodes wake up once per batch.
+ * statahead.6  Credit comes in steps, so that reads and lock requests form
+ *     batches.
+ * statahead.7  The entries that await their use are limited, or the cache would
+ *     evict them first.
  */
 
 #include <dirent.h>
 
 #include "statahead.h"
-#include "libgfs/inode/ops.h"
+#include "fetch.h"
 
 enum {
 	USED_MIN = 2, /* entries used before prefetch starts */
 	LEAD = 8,
-	WAVE = 32,
+	STEP = 64,     /* statahead.6: uses */
+	BATCH = 256,   /* entries */
+	WINDOW = 1024, /* statahead.7: entries */
+	DIRS_MAX = 1024,
 	MISSES = 16,
+	SHARE = 64,
 	PAUSE_US = 1000000,
-	SHARE = 64
+	IDLE_US = 10000000
 };
 
-static void
-reset(struct statahead *a)
+/* The kinds of use, in the order of their batches. */
+enum use {
+	REMOVE,
+	READ,
+	STAT,
+	STAT_DIR,
+	LIST,
+	USES
+};
+
+struct cursor {
+	uint64_t cookie; /* 0: nothing to fetch */
+	unsigned ahead;	 /* fetched, and not used yet */
+	unsigned used;
+};
+
+struct dir {
+	TAILQ_ENTRY(dir) entry;
+	uint64_t addr, handle;
+	struct ginode *ip; /* a reference, until the task gets there */
+	bool listed;
+	uint64_t at;	/* us: the fetch of ip, or the last miss */
+	uint64_t names; /* statahead.5: bitmap of name hashes */
+	unsigned misses;
+	struct cursor cursor[USES];
+};
+
+struct statahead_task {
+	struct statahead *ahead;
+	struct gfs *fs;
+	pid_t pid;
+	struct fiber *fiber;
+	struct waitq wq;
+	TAILQ_HEAD(dirs, dir) dirs; /* the current directory first */
+	unsigned ndirs;
+	struct dir *scanned;	 /* must not be evicted */
+	uint64_t at, shy_until;	 /* us: the last call; statahead.3 */
+	unsigned found, removed; /* statahead.2: recent files */
+	bool earned;		 /* since the last round */
+	struct account {
+		unsigned credit;
+		unsigned uses; /* since the last step */
+		unsigned step;
+	} account[USES];
+};
+
+struct batch {
+	struct statahead_task *task;
+	enum use use;
+	struct ginode *dir;
+	unsigned left; /* entries that the scan may still pass */
+	struct fetch fetch;
+};
+
+static struct dir *
+dir_find(const struct statahead_task *t, uint64_t addr)
 {
-	free(a->list);
-	a->list = NULL;
-	a->dir = a->len = a->size = a->next = 0;
-	a->nlisted = a->nread = a->found = a->removed = 0;
+	struct dir *d;
+
+	TAILQ_FOREACH(d, &t->dirs, entry)
+		if (d->addr == addr)
+			break;
+	return d;
 }
 
-void
-statahead_list(struct statahead *a, const struct ginode *dir, bool first)
+/* Returns a record that is on no list, or NULL. */
+static struct dir *
+dir_new(struct statahead_task *t, uint64_t addr)
 {
-	if (first || a->dir != dir->addr)
-		reset(a);
-	a->dir = dir->addr;
-}
+	struct dir *d;
 
-static bool
-is_cached(struct gfs *fs, uint64_t ino, enum glock_state state)
-{
-	const struct ginode *ip = inode_find(fs, ino);
-
-	return ip != NULL && ip->valid &&
-	    (ip->gl->state == GLS_EX || ip->gl->state == state);
-}
-
-/* More glocks would be evicted before their use. */
-static bool
-full(const struct statahead *a, const struct ginode *dir)
-{
-	return a->nlisted >= gfs_inodes_max(dir->fs) / 2;
-}
-
-void
-statahead_add(struct statahead *a, const struct ginode *dir,
-    const struct gfs_dirent *de)
-{
-	size_t len = strlen(de->name) + 1, size = 2 * a->size + 4096;
-	char *more;
-
-	if (a->dir != dir->addr || is_cached(dir->fs, de->ino, GLS_EX) ||
-	    strcmp(de->name, ".") == 0 || strcmp(de->name, "..") == 0)
-		return;
-	if (a->next == a->len)
-		a->next = a->len = a->nlisted = 0;
-	if (full(a, dir))
-		return;
-	if (a->len + len > a->size) {
-		more = realloc(a->list, size);
-		if (more == NULL)
-			return;
-		a->list = more;
-		a->size = size;
+	if (t->ndirs < DIRS_MAX) {
+		d = malloc(sizeof(*d));
+		t->ndirs += d != NULL;
+	} else {
+		TAILQ_FOREACH_REVERSE(d, &t->dirs, dirs, entry)
+			if (d->ip == NULL && d != t->scanned)
+				break;
+		if (d != NULL)
+			TAILQ_REMOVE(&t->dirs, d, entry);
 	}
-	memcpy(a->list + a->len, de->name, len);
-	a->len += len;
-	a->nlisted++;
+	if (d != NULL)
+		*d = (struct dir){ .addr = addr, .at = env_now(t->fs->env) };
+	return d;
 }
 
-static bool
-lock_once(struct gfs *fs, enum glock_type type, uint64_t ino,
-    enum glock_state state)
+/* Cookie 0 would count as an access. */
+static void
+dir_rewind(struct dir *d, const struct ginode *ip, uint64_t cookie)
 {
-	struct gholder gh;
+	for (enum use u = 0; u < USES; u++) {
+		d->cursor[u].used = 0;
+		d->cursor[u].cookie = u < STAT_DIR || ip->nlink > 2 ?
+		    MAX(cookie, (uint64_t)1) :
+		    0;
+	}
+}
 
-	gholder_init(&gh);
-	if (glock_lock(fs, type, ino, state, GLF_SKIP, &gh) != 0)
-		return false;
-	glock_release(&gh);
-	return true;
+/* Adds a fetched subdirectory behind its parent and its earlier siblings. */
+static void
+descend(struct statahead_task *t, struct ginode *ip)
+{
+	struct dir *d, *new, *after = NULL;
+
+	if (!ip->valid || dir_find(t, ip->addr) != NULL)
+		return;
+	new = dir_new(t, ip->addr);
+	if (new == NULL)
+		return;
+	new->ip = gfs_ihold(ip);
+	dir_rewind(new, ip, 0);
+	TAILQ_FOREACH(d, &t->dirs, entry)
+		if (d->addr == ip->found_in ||
+		    (d->ip != NULL && d->ip->found_in == ip->found_in))
+			after = d;
+	if (after != NULL)
+		TAILQ_INSERT_AFTER(&t->dirs, after, new, entry);
+	else
+		TAILQ_INSERT_TAIL(&t->dirs, new, entry);
+}
+
+/* statahead.2 */
+static bool
+removes(const struct statahead_task *t)
+{
+	return t->removed > 0 && 2 * t->removed >= t->found;
 }
 
 /* statahead.3 */
@@ -118,188 +181,382 @@ is_held(const struct glock *gl)
 	    (!gl->demand || gl->delayed);
 }
 
-/* statahead.3: resolves the name; 0 on failure. */
-static uint64_t
-resolve(struct ginode *dir, const char *name, struct dir_entry *de)
-{
-	struct gholder gh;
-	struct dname n;
-	int error;
-
-	if (dname_init(&n, name) != 0 || inode_lock(dir, GLS_SH, 0, &gh) != 0)
-		return 0;
-	error = dir_search(dir, &n, de);
-	glock_release(&gh);
-	return error == 0 ? de->num.addr : 0;
-}
-
-struct target {
-	char name[GFS2_FNAMESIZE + 1];
-	struct dir_entry de; /* address 0: skip this entry */
-};
-
-/* statahead.6 */
-static void
-request_locks(struct ginode *dir, struct target *w, enum glock_state state)
-{
-	struct gfs *fs = dir->fs;
-	uint64_t ino = is_held(dir->gl) ? resolve(dir, w->name, &w->de) : 0;
-
-	if (ino == 0 || is_cached(fs, ino, state) || mount_has(fs, ino) ||
-	    gfs_stands(fs)) {
-		w->de.num.addr = 0;
-		return;
-	}
-	glock_ask(fs, GL_INODE, ino, state, 0);
-	if (w->de.type == DT_DIR)
-		glock_ask(fs, GL_IOPEN, ino, GLS_SH, 0);
-}
-
-static void
-fetch(struct ginode *dir, const struct target *w, enum glock_state state)
-{
-	uint64_t ino = w->de.num.addr;
-	struct gfs *fs = dir->fs;
-	struct ginode *ip;
-	struct stat st;
-
-	if (ino == 0 || gfs_stands(fs) ||
-	    !lock_once(fs, GL_INODE, ino, state) ||
-	    (w->de.type == DT_DIR && !lock_once(fs, GL_IOPEN, ino, GLS_SH)))
-		return;
-	if (!is_held(dir->gl) || gfs_lookup(dir, w->name, &ip) != 0)
-		return;
-	(void)gfs_getattr(ip, &st);
-	gfs_iput(ip);
-}
-
-/* statahead.1, statahead.3, statahead.4 */
 static bool
-due(const struct statahead *a, const struct ginode *dir)
+is_current(const struct statahead_task *t, const struct dir *d)
 {
-	size_t used = MAX(a->found, a->removed);
+	return d == TAILQ_FIRST(&t->dirs) && d->listed;
+}
 
-	return a->dir == dir->addr && a->next < a->len && used >= USED_MIN &&
-	    a->nread < LEAD * used && is_held(dir->gl) && !gfs_stands(dir->fs);
+/* statahead.7.  A task may visit its current directory in any order. */
+static size_t
+window(const struct gfs *fs, enum use u, bool current)
+{
+	size_t n = MIN(fs->cache_bytes / 4 / FETCH_DATA + 1, (size_t)WINDOW);
+
+	if (u == LIST)
+		return DIRS_MAX / 8;
+	return current && u != READ ? gfs_inodes_max(fs) / 4 : n;
+}
+
+/* statahead.1 to statahead.3.  The current directory has a reserve. */
+static bool
+due(const struct statahead_task *t, const struct dir *d, enum use u)
+{
+	const struct account *a = &t->account[u];
+	bool current = is_current(t, d);
+
+	if (d->cursor[u].cookie == 0 || u == (removes(t) ? STAT : REMOVE) ||
+	    d->cursor[u].ahead >= window(t->fs, u, current))
+		return false;
+	if (current && u != LIST)
+		return a->credit > 0;
+	return u != STAT_DIR && a->credit > (current ? 0 : 2 * a->step) &&
+	    t->at >= t->shy_until;
+}
+
+static bool
+add_entry(void *arg, const struct gfs_dirent *de)
+{
+	struct batch *b = arg;
+	struct statahead_task *t = b->task;
+	struct cursor *c = &t->scanned->cursor[b->use];
+	unsigned *credit = &t->account[b->use].credit;
+
+	c->cookie = de->next;
+	if ((de->type == DT_DIR) == (b->use >= STAT_DIR) &&
+	    !listing_omits(t->ahead->listings, t->scanned->handle, de) &&
+	    (b->use == LIST ? dir_find(t, de->ino) == NULL :
+			      !fetch_is_cached(&b->fetch, t->fs, de->ino)) &&
+	    fetch_add(&b->fetch, b->dir, de,
+		b->use == LIST || !is_current(t, t->scanned)) != NULL) {
+		c->ahead++;
+		--*credit;
+	} else if (b->left == 1) {
+		--*credit; /* limits the scan of a large, cached directory */
+	}
+	b->left = *credit > 0 ? b->left - 1 : 0;
+	return b->left > 0;
+}
+
+/* The last reference may free an inode, which must report its errors. */
+static void
+release(struct ginode *ip)
+{
+	(void)env_set_quiet(false);
+	gfs_iput(ip);
+	(void)env_set_quiet(true);
+}
+
+/* Adds the next entries of d to the batch.  False: none was due. */
+static bool
+scan(struct batch *b, struct dir *d)
+{
+	struct statahead_task *t = b->task;
+	struct cursor *c = &d->cursor[b->use];
+
+	if (!due(t, d, b->use) || fetch_halted(t->fs))
+		return false;
+	b->dir = inode_find(t->fs, d->addr);
+	if (b->dir == NULL || !is_held(b->dir->gl))
+		return false;
+	t->scanned = d;
+	b->left = BATCH;
+	(void)gfs_readdir(gfs_ihold(b->dir), c->cookie, add_entry, b);
+	if (b->left > 0)
+		c->cookie = 0;
+	release(b->dir);
+	t->scanned = NULL;
+	return true;
+}
+
+/* Fetches for the current directory, or for all.  False: nothing was due. */
+static bool
+run_batch(struct batch *b, bool all)
+{
+	struct statahead_task *t = b->task;
+	struct fetch *f = &b->fetch;
+	bool scanned = false;
+	size_t ahead = 0;
+	struct dir *d;
+
+	f->n = 0;
+	f->refused = false;
+	f->state = b->use == REMOVE ? GLS_EX : GLS_SH;
+	f->contents = b->use == READ || b->use == LIST;
+	TAILQ_FOREACH(d, &t->dirs, entry) {
+		scanned |= scan(b, d);
+		if (d->cursor[b->use].used == 0)
+			ahead += d->cursor[b->use].ahead;
+		if (!all || f->n >= BATCH ||
+		    ahead >= window(t->fs, b->use, false))
+			break;
+	}
+	fetch_run(f);
+	if (f->refused)
+		t->shy_until = env_now(t->fs->env) + PAUSE_US;
+	for (size_t i = 0; i < f->n; i++) {
+		if (b->use == LIST)
+			descend(t, f->v[i].ip);
+		release(f->v[i].ip);
+	}
+	return scanned;
+}
+
+/* Drops the subdirectories that were removed, or that the task has skipped. */
+static void
+expire(struct statahead_task *t, bool all)
+{
+	struct dirs old = TAILQ_HEAD_INITIALIZER(old);
+	uint64_t now = env_now(t->fs->env);
+	struct dir *d, *next;
+
+	TAILQ_FOREACH_SAFE(d, &t->dirs, entry, next)
+		if (all ||
+		    (d->ip != NULL &&
+			(d->ip->nlink == 0 || now - d->at > IDLE_US))) {
+			TAILQ_REMOVE(&t->dirs, d, entry);
+			TAILQ_INSERT_TAIL(&old, d, entry);
+			t->ndirs--;
+		}
+	TAILQ_FOREACH_SAFE(d, &old, entry, next) {
+		if (d->ip != NULL)
+			release(d->ip);
+		free(d);
+	}
 }
 
 static void
-reader(void *arg)
+task_main(void *arg)
 {
-	struct statahead_reader *r = arg;
-	struct statahead *a = r->ahead;
-	struct target wave[WAVE];
-	enum glock_state state;
-	size_t n;
+	struct statahead_task *t = arg;
+	struct batch b = { .task = t, .fetch.patience = PAUSE_US };
+	struct statahead *a = t->ahead;
+	struct env *env = t->fs->env;
+	uint64_t tick = t->at + PAUSE_US;
+	bool more = false, all = false;
 
 	(void)env_set_refusable(true);
-	while (due(a, r->dir) && !env_stopped()) {
-		for (n = 0; n < WAVE && due(a, r->dir); n++, a->nread++)
-			a->next += strlcpy(wave[n].name, a->list + a->next,
-				       sizeof(wave[n].name)) +
-			    1;
-		/* statahead.2 */
-		state = a->removed > 0 && 2 * a->removed >= a->found ? GLS_EX :
-								       GLS_SH;
-		for (size_t i = 0; i < n; i++)
-			request_locks(r->dir, &wave[i], state);
-		for (size_t i = 0; i < n && !env_stopped(); i++)
-			fetch(r->dir, &wave[i], state);
+	(void)env_set_quiet(true);
+	while (!fetch_halted(t->fs) && env_now(env) - t->at < IDLE_US) {
+		all = t->earned || (all && more); /* statahead.6 */
+		t->earned = more = false;
+		for (b.use = 0; b.use < USES; b.use++)
+			if (t->account[b.use].credit > 0)
+				more |= run_batch(&b, all);
+		if (env_now(env) >= tick) {
+			expire(t, false);
+			tick = env_now(env) + PAUSE_US;
+		} else if (more) {
+			(void)env_pace(env);
+		} else {
+			(void)env_wait(env, &t->wq, tick);
+		}
 	}
-	gfs_iput(r->dir);
-	r->fiber = NULL;
+	for (size_t i = 0; i < NITEMS(a->tasks); i++)
+		if (a->tasks[i] == t)
+			a->tasks[i] = NULL;
+	expire(t, true);
+	free(t);
 	a->running--;
-	env_wake_all(env_self(), a->ended);
+	env_wake_all(env, a->ended);
 }
 
-static bool
-listed(void *arg, const struct gfs_dirent *de)
+/* A new task replaces the one that was quiet the longest. */
+static struct statahead_task *
+task_of(struct statahead *a, struct gfs *fs, pid_t pid, bool create)
 {
-	struct statahead_reader *r = arg;
+	struct statahead_task *t, **slot = a->tasks;
 
-	statahead_add(r->ahead, r->dir, de);
-	return r->ahead->dir == r->dir->addr && !full(r->ahead, r->dir);
-}
-
-/* statahead.5.  Starts at cookie 1, because cookie 0 counts as an access. */
-static void
-lister(void *arg)
-{
-	struct statahead_reader *r = arg;
-
-	if (is_held(r->dir->gl))
-		(void)gfs_readdir(r->dir, 1, listed, r);
-	reader(r);
-}
-
-static bool
-start(struct statahead *a, struct ginode *dir, void (*fn)(void *))
-{
-	struct statahead_reader *r = a->readers;
-
-	if (a->running == STATAHEAD_READERS)
-		return false;
-	while (r->fiber != NULL)
-		r++;
-	r->fiber = env_spawn(dir->fs->env, fn, r, "ahead");
-	if (r->fiber == NULL)
-		return false;
-	r->ahead = a;
-	r->dir = gfs_ihold(dir);
+	for (size_t i = 0; i < NITEMS(a->tasks); i++) {
+		t = a->tasks[i];
+		if (t != NULL && t->pid == pid) {
+			t->at = env_now(fs->env);
+			return t;
+		}
+		if (*slot != NULL && (t == NULL || t->at < (*slot)->at))
+			slot = &a->tasks[i];
+	}
+	t = create ? malloc(sizeof(*t)) : NULL;
+	if (t == NULL)
+		return NULL;
+	*t = (struct statahead_task){ .ahead = a,
+		.fs = fs,
+		.pid = pid,
+		.at = env_now(fs->env),
+		.fiber = env_spawn(fs->env, task_main, t, "ahead") };
+	if (t->fiber == NULL) {
+		free(t);
+		return NULL;
+	}
+	waitq_init(&t->wq);
+	TAILQ_INIT(&t->dirs);
+	if (*slot != NULL)
+		env_stop(fs->env, (*slot)->fiber);
 	a->running++;
+	return *slot = t;
+}
+
+/* Makes a directory the current one.  NULL: it has no record. */
+static struct dir *
+enter(struct statahead_task *t, uint64_t addr, bool create)
+{
+	struct dir *d = t != NULL ? dir_find(t, addr) : NULL;
+
+	if (d != NULL)
+		TAILQ_REMOVE(&t->dirs, d, entry);
+	else if (t != NULL && create)
+		d = dir_new(t, addr);
+	if (d != NULL)
+		TAILQ_INSERT_HEAD(&t->dirs, d, entry);
+	return d;
+}
+
+/* statahead.1, statahead.6 */
+static void
+earn(struct statahead_task *t, enum use u, unsigned n)
+{
+	struct account *a = &t->account[u];
+
+	a->uses += n;
+	if (a->uses < MAX(a->step, (unsigned)USED_MIN))
+		return;
+	a->credit = MIN(a->credit + LEAD * a->uses, 2U * WINDOW);
+	a->step = MIN(a->step + a->uses, (unsigned)STEP);
+	a->uses = 0;
+	t->earned = true;
+}
+
+/* The task has used n entries of a directory.  False: they are not listed. */
+static bool
+count(struct statahead_task *t, uint64_t addr, enum use u, unsigned n)
+{
+	struct dir *d = enter(t, addr, false);
+
+	if (d == NULL || !d->listed)
+		return false;
+	d->cursor[u].used += n;
+	d->cursor[u].ahead -= MIN(d->cursor[u].ahead, n);
+	earn(t, u, n);
+	if (t->earned || due(t, d, u))
+		env_wake_all(t->fs->env, &t->wq);
 	return true;
+}
+
+/* statahead.2 */
+static void
+remember(struct statahead_task *t, unsigned *counter)
+{
+	if (++*counter < STEP)
+		return;
+	t->found /= 2;
+	t->removed /= 2;
+}
+
+bool
+statahead_list(struct statahead *a, pid_t pid, struct ginode *dir,
+    uint64_t handle, uint64_t cookie)
+{
+	struct statahead_task *t = task_of(a, dir->fs, pid, true);
+	struct dir *d;
+
+	if (t == NULL)
+		return false;
+	if (cookie == 0 && !count(t, dir->found_in, LIST, 1))
+		earn(t, LIST, 1);
+	d = enter(t, dir->addr, true);
+	if (d == NULL)
+		return false;
+	if (d->ip == dir) {
+		gfs_iput(dir); /* the caller has another reference */
+		d->ip = NULL;
+	}
+	if (cookie == 0 || !d->listed)
+		dir_rewind(d, dir, cookie);
+	d->listed = true;
+	d->handle = handle;
+	env_wake_all(t->fs->env, &t->wq);
+	/* Another thread may have begun this listing. */
+	for (size_t i = 0; i < NITEMS(a->tasks) && cookie != 0; i++) {
+		d = a->tasks[i] != NULL ? TAILQ_FIRST(&a->tasks[i]->dirs) :
+					  NULL;
+		if (d != NULL && d->handle == handle &&
+		    d->cursor[STAT].used >= USED_MIN)
+			return d->cursor[REMOVE].used == 0;
+	}
+	return false;
+}
+
+/* The kernel asks for the attributes of each first part, even for ls. */
+void
+statahead_shown(struct statahead *a, pid_t pid, struct ginode *dir,
+    uint64_t cookie, unsigned n)
+{
+	struct statahead_task *t = task_of(a, dir->fs, pid, false);
+
+	if (t != NULL && (cookie != 0 || t->account[LIST].step > 0))
+		(void)count(t, dir->addr, STAT, n);
 }
 
 /* statahead.5: counts a miss.  True if there are enough. */
 static bool
-missed(struct statahead_misses *m, const struct ginode *dir, const char *name)
+missed(struct dir *d, const struct ginode *dir, const char *name)
 {
 	uint64_t now = env_now(dir->fs->env);
 
-	if (m->dir != dir->addr || now - m->at > PAUSE_US)
-		*m = (struct statahead_misses){ .dir = dir->addr };
-	m->at = now;
-	m->names |= UINT64_C(1) << od_crc32(name, strlen(name)) % 64;
-	return ++m->n >= dir->entries / SHARE &&
-	    __builtin_popcountll(m->names) >= MISSES;
-}
-
-void
-statahead_found(struct statahead *a, struct ginode *dir, const char *name,
-    const struct ginode *ip)
-{
-	if (a->dir != dir->addr && !ip->valid &&
+	if (now - d->at > PAUSE_US)
+		d->names = d->misses = 0;
+	d->at = now;
+	d->names |= UINT64_C(1) << od_crc32(name, strlen(name)) % 64;
+	return ++d->misses >= dir->entries / SHARE &&
 	    dir->entries <= gfs_inodes_max(dir->fs) / 2 &&
-	    missed(&a->misses, dir, name)) {
-		statahead_list(a, dir, true);
-		a->found = a->misses.n;
-		a->misses.dir = 0;
-		(void)start(a, dir, lister);
-	}
-	statahead_used(a, dir, false);
+	    __builtin_popcountll(d->names) >= MISSES;
 }
 
 void
-statahead_used(struct statahead *a, struct ginode *dir, bool removed)
+statahead_found(struct statahead *a, pid_t pid, struct ginode *dir,
+    const char *name, const struct ginode *ip)
 {
-	if (a->dir != dir->addr)
+	struct statahead_task *t = task_of(a, dir->fs, pid, !ip->valid);
+	/* iopen.3 tells the type of an inode that was never read. */
+	bool is_dir = ip->known ? gfs_is_dir(ip) : ip->iopen != NULL;
+	enum use u = is_dir ? STAT_DIR : STAT;
+	struct dir *d;
+
+	/* A cached directory may be just a part of a path. */
+	if (t == NULL || (is_dir && ip->valid))
 		return;
-	*(removed ? &a->removed : &a->found) += 1;
-	if (due(a, dir))
-		(void)start(a, dir, reader);
+	if (!is_dir)
+		remember(t, &t->found);
+	if (count(t, dir->addr, u, 1) || ip->valid)
+		return;
+	d = enter(t, dir->addr, true);
+	if (d != NULL && missed(d, dir, name)) {
+		dir_rewind(d, dir, 0);
+		d->listed = true;
+		(void)count(t, dir->addr, u, d->misses);
+	}
 }
 
-bool
-statahead_visiting(const struct statahead *a, const struct ginode *dir)
+void
+statahead_read(struct statahead *a, pid_t pid, const struct ginode *ip)
 {
-	return a->dir == dir->addr && a->found >= USED_MIN && a->removed == 0;
+	(void)count(task_of(a, ip->fs, pid, false), ip->found_in, READ, 1);
+}
+
+void
+statahead_removed(struct statahead *a, pid_t pid, const struct ginode *dir)
+{
+	struct statahead_task *t = task_of(a, dir->fs, pid, false);
+
+	if (t != NULL)
+		remember(t, &t->removed);
+	(void)count(t, dir->addr, REMOVE, 1);
 }
 
 void
 statahead_stop(struct statahead *a, struct env *env)
 {
-	reset(a);
-	for (size_t i = 0; i < STATAHEAD_READERS; i++)
-		if (a->readers[i].fiber != NULL)
-			env_stop(env, a->readers[i].fiber);
+	for (size_t i = 0; i < NITEMS(a->tasks); i++)
+		if (a->tasks[i] != NULL)
+			env_stop(env, a->tasks[i]->fiber);
 }

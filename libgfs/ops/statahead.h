@@ -1,54 +1,38 @@
 /* SPDX-License-Identifier: ISC */
 /* Copyright (c) 2026 The clusterd authors */
 
-/* Prefetches the inodes of a directory.  See statahead.c. */
+/* Prefetches the inodes of the trees that tasks walk.  See statahead.c. */
 
 #ifndef GFS_STATAHEAD_H
 #define GFS_STATAHEAD_H
 
 #include "libgfs/env/env.h"
-#include "libgfs/common/gfs.h"
+#include "listing.h"
 
-enum {
-	STATAHEAD_READERS = 32
-};
-
-/* Starts zeroed, except for the field "ended". */
+/* Starts zeroed, except for the last two fields. */
 struct statahead {
-	uint64_t	 dir;		/* inode number */
-	char		*list;		/* NUL-terminated names */
-	size_t		 len, size;	/* bytes */
-	size_t		 next;		/* offset of the next to fetch */
-	size_t		 nlisted, nread;
-	size_t		 found, removed;	/* since the listing */
-	struct statahead_misses {		/* statahead.5 */
-		uint64_t	 dir;
-		uint64_t	 names;		/* bitmap of name hashes */
-		uint64_t	 at;		/* us: the last miss */
-		uint32_t	 n;
-	} misses;
-	struct statahead_reader {
-		struct statahead	*ahead;
-		struct ginode	*dir;
-		struct fiber	*fiber;		/* NULL: not running */
-	} readers[STATAHEAD_READERS];
-	unsigned	 running;
-	struct waitq	*ended;		/* woken when a reader exits */
+	struct statahead_task *tasks[32];
+	unsigned	 running;	/* fibers */
+	struct waitq	*ended;		/* woken when a fiber exits */
+	struct listings	*listings;
 };
 
-/* Records that a part of dir is being listed, then each name in that part. */
-void	 statahead_list(struct statahead *, const struct ginode *dir,
-	    bool first);
-void	 statahead_add(struct statahead *, const struct ginode *dir,
-	    const struct gfs_dirent *);
-/* Counts a lookup or a removal in dir. */
-void	 statahead_used(struct statahead *, struct ginode *dir, bool removed);
-/* Counts a lookup, and applies statahead.5. */
-void	 statahead_found(struct statahead *, struct ginode *dir,
+/*
+ * No function blocks.  The task has listed a part of dir, from this cookie on.
+ * Returns true if a task is looking up those entries without removing them.
+ */
+bool	 statahead_list(struct statahead *, pid_t, struct ginode *dir,
+	    uint64_t handle, uint64_t cookie);
+/* The reply to that listing has the attributes of n files. */
+void	 statahead_shown(struct statahead *, pid_t, struct ginode *dir,
+	    uint64_t cookie, unsigned n);
+/* The task has looked up this inode, and has not locked it yet. */
+void	 statahead_found(struct statahead *, pid_t, struct ginode *dir,
 	    const char *name, const struct ginode *);
-/* Is a program looking up the listed entries, without removing them? */
-bool	 statahead_visiting(const struct statahead *, const struct ginode *dir);
-/* Discards the list, and interrupts the readers. */
+/* The task reads the start of this file. */
+void	 statahead_read(struct statahead *, pid_t, const struct ginode *);
+void	 statahead_removed(struct statahead *, pid_t, const struct ginode *dir);
+/* Interrupts all fibers. */
 void	 statahead_stop(struct statahead *, struct env *);
 
 #endif /* GFS_STATAHEAD_H */

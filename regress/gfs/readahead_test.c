@@ -86,6 +86,7 @@ begin(void)
 
 	w.fs = vol_mount(IMG);
 	w.fs->cache_bytes = CACHE_MIB * MIB;
+	w.fs->cache->maxbufs = CACHE_MIB * MIB / BLOCK;
 	root = gfs_root(w.fs);
 	ATF_REQUIRE_EQ(0,
 	    gfs_create(root, "f", S_IFREG | 0600, 0, 0, NULL, NULL, false,
@@ -250,6 +251,26 @@ far_ahead_body(void)
 }
 CASE(far_ahead)
 
+/* readahead.5: 64 readers take turns, and each stops halfway. */
+static void
+many_readers_body(void)
+{
+	const uint64_t part = LARGE_MIB * MIB / 64;
+	uint8_t piece[BLOCK];
+	size_t got;
+
+	put_all(LARGE_MIB * MIB);
+	end();
+	begin();
+	for (uint64_t off = 0; off < part / 2; off += BLOCK)
+		for (uint64_t i = 0; i < 64; i++)
+			ATF_REQUIRE_EQ(0,
+			    gfs_read(w.ip, piece, BLOCK, i * part + off, &got));
+	ATF_CHECK_MSG(w.reads < 64 * 12, "%u requests", w.reads);
+	ATF_CHECK(w.read <= (LARGE_MIB / 2 + CACHE_MIB / 4) * MIB);
+}
+CASE(many_readers)
+
 /* Bytes just behind the writer are changed while the disk is slow. */
 static void
 stable_during_write_body(void)
@@ -280,6 +301,7 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, large_file_passes);
 	ATF_TP_ADD_TC(tp, small_file_stays);
 	ATF_TP_ADD_TC(tp, far_ahead);
+	ATF_TP_ADD_TC(tp, many_readers);
 	ATF_TP_ADD_TC(tp, stable_during_write);
 	return atf_no_error();
 }

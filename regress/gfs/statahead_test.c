@@ -23,9 +23,12 @@
 
 enum {
 	NODES = 2,
+	TASK = 7,
 	FILES = 200,
 	CALL_US = 600 /* between two calls of a program */
 };
+
+static struct listings listings;
 
 static struct world {
 	struct simlm *lm;
@@ -83,6 +86,7 @@ mounted(void *arg)
 	w.lm = simlm_new(vol_env(), vol_seed(1), 100);
 	waitq_init(&w.wq);
 	w.ahead.ended = &w.wq;
+	w.ahead.listings = &listings;
 	for (unsigned i = 0; i < NODES; i++) {
 		w.opts[i] = (struct simlm_opts){ w.lm, i + 1 };
 		gm.lm_opts = &w.opts[i];
@@ -127,7 +131,6 @@ on_volume(void (*body)(void))
 static bool
 note(void *arg, const struct gfs_dirent *de)
 {
-	statahead_add(&w.ahead, w.dir[1], de);
 	if (de->name[0] != '.') {
 		strlcpy(w.listed[w.nlisted].name, de->name,
 		    sizeof(w.listed[0].name));
@@ -143,7 +146,7 @@ list(void)
 	for (unsigned i = 0; i < FILES; i++)
 		make(0, i, 0);
 	env_sleep(vol_env(), 10000000);
-	statahead_list(&w.ahead, w.dir[1], true);
+	(void)statahead_list(&w.ahead, TASK, w.dir[1], 1, 0);
 	ATF_REQUIRE_EQ(0, gfs_readdir(w.dir[1], 0, note, NULL));
 	ATF_REQUIRE_EQ(FILES, w.nlisted);
 }
@@ -159,12 +162,12 @@ go_through(unsigned n, enum glock_state wanted)
 	for (unsigned i = 0; i < n; i++) {
 		had += state(1, w.listed[i].ino) == wanted;
 		ATF_REQUIRE_EQ(0, gfs_lookup(w.dir[1], w.listed[i].name, &ip));
-		statahead_found(&w.ahead, w.dir[1], w.listed[i].name, ip);
+		statahead_found(&w.ahead, TASK, w.dir[1], w.listed[i].name, ip);
 		ATF_REQUIRE_EQ(0, gfs_getattr(ip, &st));
 		if (wanted == GLS_EX) {
 			ATF_REQUIRE_EQ(0,
 			    gfs_unlink(w.dir[1], w.listed[i].name));
-			statahead_used(&w.ahead, w.dir[1], true);
+			statahead_removed(&w.ahead, TASK, w.dir[1]);
 		}
 		gfs_iput(ip);
 		env_sleep(vol_env(), CALL_US);
@@ -253,7 +256,7 @@ polled_body(void)
 
 		ATF_REQUIRE_EQ(0, gfs_write(ip, "x", 1, 0, false, &put));
 		ATF_REQUIRE_EQ(0, gfs_lookup(w.dir[1], "0", &seen));
-		statahead_found(&w.ahead, w.dir[1], "0", seen);
+		statahead_found(&w.ahead, TASK, w.dir[1], "0", seen);
 		ATF_REQUIRE_EQ(0, gfs_getattr(seen, &st));
 		gfs_iput(seen);
 		env_sleep(vol_env(), 100000);
@@ -272,17 +275,17 @@ replaced_body(void)
 	list();
 	for (unsigned i = 0; i < FILES; i++)
 		ATF_REQUIRE_EQ(0, gfs_unlink(w.dir[0], w.listed[i].name));
-	env_sleep(vol_env(), 10000000);
+	env_sleep(vol_env(), 6000000);
 	for (unsigned i = 0; i < FILES; i++)
 		make(0, i, 8192);
 	for (unsigned i = 0; i < FILES; i++)
-		statahead_used(&w.ahead, w.dir[1], false);
+		statahead_shown(&w.ahead, TASK, w.dir[1], 1, 1);
 	env_sleep(vol_env(), 1000000);
 	ATF_CHECK_EQ(GLS_EX, w.dir[0]->gl->state);
 	ATF_REQUIRE_EQ(0, gfs_getattr(w.dir[1], &st));
-	statahead_used(&w.ahead, w.dir[1], false);
+	statahead_shown(&w.ahead, TASK, w.dir[1], 1, 1);
 	env_sleep(vol_env(), 1000000);
-	ATF_CHECK_EQ(FILES, w.ahead.nread);
+	ATF_CHECK_MSG(count(1, GLS_SH) > 0, "the prefetch has not resumed");
 	ATF_CHECK_MSG(count(1, GLS_SH) < FILES / 2, "locks of blocks of data");
 }
 CASE(replaced)
@@ -306,7 +309,7 @@ recovery_body(void)
 	last = make(1, FILES, 8192);
 	w.fs[1]->recovering = true;
 	for (unsigned i = 0; i < FILES; i++)
-		statahead_used(&w.ahead, w.dir[1], true);
+		statahead_removed(&w.ahead, TASK, w.dir[1]);
 	env_sleep(vol_env(), 1000000);
 	ATF_CHECK_EQ(FILES, count(0, GLS_EX));
 	w.fs[1]->recovering = false;
@@ -406,10 +409,8 @@ enum {
 struct lister {
 	uint64_t handle, cookie;
 	unsigned limit;
-	uint8_t seen[2 * MANY];
+	uint8_t seen[2 * MANY + 1];
 };
-
-static struct listings listings;
 
 static bool
 take(void *arg, const struct gfs_dirent *de)
@@ -448,6 +449,7 @@ filled_meanwhile_body(void)
 {
 	static struct lister l[LISTINGS + 1], again = { .handle = 1 };
 	unsigned gone = 0;
+	uint64_t last;
 	char name[16];
 
 	for (unsigned i = 0; i < MANY - 1; i++)
@@ -465,6 +467,15 @@ filled_meanwhile_body(void)
 		part(&l[i], PART);
 	for (unsigned i = MANY; i < 2 * MANY; i++)
 		make(0, i, 0);
+	/* The prefetch leaves the omitted files to their writer. */
+	last = make(0, 2 * MANY, 0);
+	ATF_REQUIRE_EQ(0, gfs_getattr(w.dir[1], &(struct stat){ 0 }));
+	(void)statahead_list(&w.ahead, TASK, w.dir[1], l[0].handle, 0);
+	for (unsigned i = 0; i < 2; i++) {
+		statahead_shown(&w.ahead, TASK, w.dir[1], 1, MANY);
+		env_sleep(vol_env(), 1000000);
+	}
+	ATF_CHECK_EQ(GLS_EX, state(0, last));
 	while (l[0].seen[gone] != 0)
 		gone++;
 	(void)snprintf(name, sizeof(name), "%u", gone);
