@@ -14,6 +14,8 @@
  *     or while locking is blocked (statahead.4).  A freeze ends the prefetch.
  * fetch.4  fetch_add() waits for no other node, so a directory gets its iopen
  *     lock (iopen.3) from the loader, or from a lookup that comes first.
+ * fetch.5  The loaders release the inodes that the caller does not need.  Else
+ *     the caller would have to free, one by one, the files removed meanwhile.
  */
 
 #include <dirent.h>
@@ -26,6 +28,7 @@ enum {
 };
 
 struct loader {
+	struct gfs *fs;
 	struct fetch *fetch;
 	struct fiber *fiber; /* NULL: not running */
 };
@@ -106,18 +109,35 @@ load(struct fetch *f, const struct fetch_item *it)
 	f->deadline = env_now(ip->fs->env) + f->patience;
 }
 
+/* The last reference may free the inode, which must report its errors. */
+void
+fetch_put(struct ginode **ip)
+{
+	bool quiet = env_set_quiet(false);
+
+	if (*ip != NULL)
+		gfs_iput(*ip);
+	*ip = NULL;
+	(void)env_set_quiet(quiet);
+}
+
 static void
 loader(void *arg)
 {
 	struct loader *l = arg;
 	struct fetch *f = l->fetch;
-	struct gfs *fs = f->v[0].ip->fs;
+	struct gfs *fs = l->fs;
+	struct fetch_item *it;
 
 	(void)env_set_refusable(true);
 	(void)env_set_quiet(f->quiet);
 	while (f->next < f->n && env_now(fs->env) < f->deadline &&
-	    !fetch_halted(fs))
-		load(f, &f->v[f->next++]);
+	    !fetch_halted(fs)) {
+		it = &f->v[f->next++];
+		load(f, it);
+		if (f->releases)
+			fetch_put(&it->ip);
+	}
 	l->fiber = NULL;
 	if (--f->running == 0)
 		env_wake_all(fs->env, &f->done);
@@ -140,6 +160,7 @@ fetch_run(struct fetch *f)
 		ip = f->v[i].ip;
 		if (n > 0 && fetch_is_cached(f, ip->fs, ip->addr))
 			continue;
+		v[n].fs = ip->fs;
 		v[n].fetch = f;
 		v[n].fiber = env_spawn(env, loader, &v[n], "fetch");
 		f->running += v[n++].fiber != NULL;

@@ -13,13 +13,14 @@ enum {
 	FETCH_DATA = 64 << 10	/* bytes of each file */
 };
 
-/* Starts zeroed; the caller sets the first three fields. */
+/* Starts zeroed; the caller sets the first four fields. */
 struct fetch {
 	enum glock_state state;
 	bool		 contents;	/* also the first data or leaves */
+	bool		 releases;	/* fetch.5 */
 	uint64_t	 patience;	/* us: fetch.2 */
 	struct fetch_item {
-		struct ginode	*ip;	/* the caller releases it */
+		struct ginode	*ip;	/* a reference, or NULL */
 		bool		 is_dir;
 		bool		 try;	/* takes no glock from another node */
 	} v[FETCH_MAX];
@@ -38,6 +39,8 @@ struct ginode *fetch_add(struct fetch *, struct ginode *dir,
 	    const struct gfs_dirent *, bool try);
 /* Loads the inodes, and waits.  The caller holds no glock. */
 void	 fetch_run(struct fetch *);
+/* Releases a reference, if any, and clears the pointer. */
+void	 fetch_put(struct ginode **);
 /* fetch.3, for the running fiber. */
 bool	 fetch_halted(const struct gfs *);
 

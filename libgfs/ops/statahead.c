@@ -238,15 +238,6 @@ add_entry(void *arg, const struct gfs_dirent *de)
 	return b->left > 0;
 }
 
-/* The last reference may free an inode, which must report its errors. */
-static void
-release(struct ginode *ip)
-{
-	(void)env_set_quiet(false);
-	gfs_iput(ip);
-	(void)env_set_quiet(true);
-}
-
 /* Adds the next entries of d to the batch.  False: none was due. */
 static bool
 scan(struct batch *b, struct dir *d)
@@ -264,7 +255,7 @@ scan(struct batch *b, struct dir *d)
 	(void)gfs_readdir(gfs_ihold(b->dir), c->cookie, add_entry, b);
 	if (b->left > 0)
 		c->cookie = 0;
-	release(b->dir);
+	fetch_put(&b->dir);
 	t->scanned = NULL;
 	return true;
 }
@@ -281,6 +272,7 @@ run_batch(struct batch *b, bool all)
 
 	f->n = 0;
 	f->refused = false;
+	f->releases = b->use != LIST;
 	f->state = b->use == REMOVE ? GLS_EX : GLS_SH;
 	f->contents = b->use == READ || b->use == LIST;
 	TAILQ_FOREACH(d, &t->dirs, entry) {
@@ -297,7 +289,7 @@ run_batch(struct batch *b, bool all)
 	for (size_t i = 0; i < f->n; i++) {
 		if (b->use == LIST)
 			descend(t, f->v[i].ip);
-		release(f->v[i].ip);
+		fetch_put(&f->v[i].ip);
 	}
 	return scanned;
 }
@@ -319,8 +311,7 @@ expire(struct statahead_task *t, bool all)
 			t->ndirs--;
 		}
 	TAILQ_FOREACH_SAFE(d, &old, entry, next) {
-		if (d->ip != NULL)
-			release(d->ip);
+		fetch_put(&d->ip);
 		free(d);
 	}
 }

@@ -265,6 +265,7 @@ ends_body(void)
 	pair_delay(GL_INODE, files[0]);
 	gfs_iput(start());
 	ATF_CHECK_EQ(WIDTH - 1, held(0, GLS_SH));
+	ATF_CHECK(inode_find(pair.fs[0], files[1]) == NULL); /* fetch.5 */
 	stop();
 
 	gfs_iput(start());
