@@ -176,7 +176,10 @@ inode_found(struct ginode *dir, const struct dir_entry *de, struct ginode **out)
 	error = get(fs, de->num.addr, de->num.formal, iopen, &ip);
 	if (error != 0)
 		return error;
-	/* fetch.4 */
+	/* fetch.4.  The directory's glock may have been away since. */
+	if (iopen && !ip->known && ip->found_at != 0 &&
+	    ip->found_in == dir->addr)
+		iopen_found(ip, dir);
 	if (iopen && !ip->known && iopen_has_name(ip) &&
 	    (error = iopen_hold(ip)) != 0) {
 		inode_put(ip);

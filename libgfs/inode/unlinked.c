@@ -232,10 +232,10 @@ unlinked_delete(struct ginode *ip)
 		return;
 	ul->deleting++;
 	error = delete_orphan(ip, ul);
-	if (error == EAGAIN || error == EINTR)
+	if (error == EAGAIN)
 		unlinked_queue(ip->fs, ip->addr, RETRY_US);
-	if ((error == EHOSTDOWN || error == EIO) &&
-	    enqueue(ip->fs, ip->addr, 0) == NULL)
+	if ((error == EHOSTDOWN || error == EIO || error == EINTR) &&
+	    enqueue(ip->fs, ip->addr, error == EINTR ? RETRY_US : 0) == NULL)
 		unlinked_scan(ip->fs);
 	ul->deleting--;
 	env_wake_all(ip->fs->env, &ul->idle);

@@ -9,7 +9,8 @@
  *     nodes wake up once per batch.  A block is read only while its entry still
  *     exists (iopen.1).
  * fetch.2  A lost node may hold a glock.  So the wait for each is limited, and
- *     a batch ends when no inode has arrived for that long.
+ *     a batch ends when no inode has arrived for that long.  The wait for a
+ *     directory's iopen lock ends only with a refusal or env_stop().
  * fetch.3  No load starts after env_stop() of the caller, on a withdrawn mount,
  *     or while locking is blocked (statahead.4).  A freeze ends the prefetch.
  * fetch.4  fetch_add() waits for no other node, so a directory gets its iopen
