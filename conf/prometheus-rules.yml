@@ -66,3 +66,33 @@ groups:
     annotations:
       summary: "{{ $labels.peer }} was silent for more than half the time after which it is lost"
       description: "Find what stops it, or choose a slower membership.detect: cluster.yaml(5)"
+  - alert: ClusterdVolumeSpace
+    expr: clusterd_fs_free_bytes / clusterd_fs_size_bytes < 0.05
+    for: 10m
+    labels: {severity: warning}
+    annotations:
+      summary: "Less than 5% of {{ $labels.fs }} is free"
+      description: "Remove files, or enlarge the disk and run: gfs grow"
+  - alert: ClusterdVolumeBlocked
+    expr: clusterd_fs_blocked_seconds > 60
+    for: 1m
+    labels: {severity: critical}
+    annotations:
+      summary: "A call to {{ $labels.fs }} on {{ $labels.instance }} has waited for over a minute"
+      description: "See for what: clustershell -c 'why fs'"
+  - alert: ClusterdSlowDisk
+    expr: >-
+      rate(clusterd_fs_disk_request_seconds_total[5m]) / rate(clusterd_fs_disk_requests_total[5m]) > 0.05
+      and rate(clusterd_fs_call_disk_seconds_sum[5m]) > 0.2
+    for: 15m
+    labels: {severity: warning}
+    annotations:
+      summary: "The disk of {{ $labels.fs }} takes over 50 ms for a request of {{ $labels.instance }}"
+      description: "Compare the nodes, then check the array and the paths: clustershell top"
+  - alert: ClusterdVolumeContended
+    expr: rate(clusterd_fs_call_lock_seconds_sum[5m]) > 0.3 and rate(clusterd_fs_moves_total[5m]) > 5
+    for: 15m
+    labels: {severity: warning}
+    annotations:
+      summary: "Programs on {{ $labels.instance }} wait for files of {{ $labels.fs }} that other nodes use"
+      description: "See which files: clustershell top"

@@ -69,6 +69,8 @@ shell_do(struct shell *sh, const struct command *cmd)
 		return cmd_fence(sh, cmd);
 	case V_FS:
 		return cmd_fs(sh, cmd);
+	case V_TOP:
+		return cmd_top(sh, cmd);
 	case V_CONFIG:
 		return cmd_config(sh, cmd);
 	case V_STATUS:
@@ -101,6 +103,7 @@ only_looks(const struct command *cmd)
 	case V_FENCES:
 	case V_FENCE_PAST:
 	case V_FS:
+	case V_TOP:
 	case V_CONFIG:
 	case V_HEALTH:
 	case V_WHY:
@@ -157,6 +160,9 @@ run_words(struct shell *sh, char *const *words, unsigned n)
 		return cmd_capture(sh, words, n);
 	if (cmd.verb == V_REPORT && cmd.every == 0 && cmd.at[0] == '\0')
 		return cmd_report(sh, words, n);
+	if (cmd.verb == V_TOP && cmd.every == 0 && !sh->json &&
+	    watch_lines() > 0)
+		cmd.every = 1;
 	return run_command(sh, &cmd);
 }
 

@@ -24,6 +24,10 @@
  * M_RELOAD.  Its argument is "CLIENT", or "PID INODE LOCKSPACE" for the lock of a file.
  */
 #define SHOW_PROGRAM	"lock-program"
+/* A daemon that answers this question accepts M_MOUNT_LOAD. */
+#define SHOW_LOAD	"fs-load"
+/* The answer has paths only for administrators. */
+#define SHOW_MOVES	"fs-moves"
 
 #define PARENT_QUEUE	(8 * 1024 * 1024)	/* bytes waiting for a child */
 #define ENGINE_QUEUE	(4 * 1024 * 1024)	/* bytes waiting for the parent */
@@ -266,6 +270,8 @@ enum msg_type {
 	M_AWAIT_CLOSED,		/* - : what follows is read when the connections that
 				   are closed by now have been handled; no answer */
 	M_UNLOCK_ONLY,		/* - : from now on all but M_UNLOCK is refused */
+	M_MOUNT_LOAD,		/* fs_load_put(), of this client's mount; no answer
+				                                  [root] */
 
 	/* engine -> client */
 	M_WELCOME = 2000,	/* u32 version; u16 node; str cluster; u8 rights;

@@ -10,6 +10,7 @@
 #ifndef CORE_CLIENT_H
 #define CORE_CLIENT_H
 
+#include "base/fs_load.h"
 #include "core/common/node_remap.h"
 #include "core/view/member.h"
 #include "mount_faults.h"
@@ -71,6 +72,8 @@ struct client_mount {
 	bool	 ended;		/* the process; its last words may still come */
 	struct client_mount_state state;
 	struct mount_fault_list troubles;
+	bool	 has_load;	/* an earlier mount.gfs reports none */
+	struct fs_load load;
 };
 unsigned client_mounts(const struct client_layer *,
 	    const struct client_mount **);

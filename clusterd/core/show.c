@@ -44,6 +44,10 @@ static const struct {
 	{ "fs", NULL, show_fs, true },
 	{ "fs-files", NULL, show_fs_files, false },
 	{ "fs-troubles", NULL, show_fs_faults, false },
+	{ SHOW_LOAD, show_fs_load, NULL, false },
+	{ SHOW_MOVES, show_fs_moves, NULL, false },
+	{ "fs-counters", show_fs_counters, NULL, false },
+	{ "fs-latency", show_fs_latency, NULL, false },
 	{ "events", NULL, show_events, false },
 	{ "groups", NULL, show_groups, false },
 	{ "channels", NULL, show_channels, false },
@@ -154,6 +158,7 @@ show_request(const struct node *nd, const struct note *ask, struct bus *bus)
 	struct show s = { .nd = nd,
 		.bus = bus,
 		.client = ask->client,
+		.admin = ask->ok,
 		.msgid = ask->msgid };
 	char what[64];
 	struct rbuf r;

@@ -15,9 +15,9 @@
  *     loop cannot fill the stream.
  * show_remote.3  Whatever the other node sends, a client gets only valid rows,
  *     and no more than from its own node.
- * show_remote.4  Only an administrator gets an answer to SHOW_PROGRAM.  The
- *     asking node vouches for that with a byte that versions without the check
- *     do not send.
+ * show_remote.4  Only an administrator gets an answer to SHOW_PROGRAM, and the
+ *     paths of SHOW_MOVES.  The asking node vouches for that with a byte that
+ *     versions without the check do not send.
  *
  * clusterd-protocol(7), section 10.2.
  */
@@ -37,7 +37,7 @@
 
 /* Messages of CHAN_CLIENT, beside those of dgram.c: u8 type; u64 id; then: */
 enum ask_msg {
-	AM_ASK = 3, /* str what; str arg; for SHOW_PROGRAM: u8 1 */
+	AM_ASK = 3, /* str what; str arg; u8 1 if show_remote.4 applies */
 	AM_MORE,    /* send the next piece */
 	AM_STOP,    /* cancel the query */
 	AM_ROWS,    /* blobs: rows */
@@ -255,6 +255,12 @@ is_program(const char *what)
 	return strcmp(what, SHOW_PROGRAM) == 0;
 }
 
+static bool
+has_paths(const char *what)
+{
+	return is_program(what) || strcmp(what, SHOW_MOVES) == 0;
+}
+
 /* The asking side. */
 
 /* The client can accept the next piece. */
@@ -426,7 +432,7 @@ show_remote_request(struct asks *as, const struct note *note)
 	begin(&w, 512, AM_ASK, a->number);
 	wbuf_str(&w, question);
 	wbuf_str(&w, arg);
-	if (is_program(question))
+	if (a->admin && has_paths(question))
 		wbuf_u8(&w, 1);
 	send_msg(as, a->node, &w);
 	return true;
@@ -583,7 +589,9 @@ receive_query(struct asks *as, uint16_t node, uint64_t number, struct rbuf *r)
 	ASSERT(s != NULL);
 	rbuf_str(r, s->what, sizeof(s->what));
 	rbuf_str(r, s->arg, sizeof(s->arg));
-	program = is_program(s->what) && rbuf_u8(r) == 1; /* show_remote.4 */
+	/* show_remote.4 */
+	s->admin = has_paths(s->what) && rbuf_left(r) > 0 && rbuf_u8(r) == 1;
+	program = s->admin && is_program(s->what);
 	s->nd = as->n;
 	if (find(as, node, number, true) != NULL) {
 		free(s);

@@ -36,6 +36,7 @@ struct show {
 	char		 what[32];
 	char		 arg[128];
 	bool		 narrowed;	/* it must match something */
+	bool		 admin;		/* the asker may see paths */
 	struct wbuf	*sink;		/* takes the rows, as blobs; NULL: client */
 	struct wbuf	 row;
 	unsigned	 nfields;
@@ -135,6 +136,11 @@ void	 show_fence_tests(struct show *);
 void	 show_fence_devices(struct show *);
 void	 show_fence_history(struct show *);
 void	 show_fence_plan(struct show *);
+/* show_load.c */
+void	 show_fs_load(struct show *);
+void	 show_fs_moves(struct show *);
+void	 show_fs_counters(struct show *);
+void	 show_fs_latency(struct show *);
 /* show_status.c, show_timers.c */
 void	 show_status(struct show *);
 void	 show_timers(struct show *);

@@ -213,6 +213,10 @@ int	 cl_await(struct cl *, uint32_t id, int64_t deadline_ms,
  */
 int	 cl_result(const struct msg *, char *text, size_t textlen);
 int64_t	 cl_now_ms(void);
+/* cl_show() with another timeout.  cl_dispatch() discards a late answer. */
+int	 cl_show_within(struct cl *, int timeout_ms, const char *what,
+	    const char *arg,
+	    bool (*row)(void *, const struct cl_field *, unsigned), void *);
 /*
  * cl_ask.c: sends a request, frees w, and has done called with its result.
  * EAGAIN when more than the daemon would take is under way.

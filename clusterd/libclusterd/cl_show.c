@@ -78,6 +78,13 @@ int
 cl_show(struct cl *cl, const char *what, const char *arg,
     bool (*row)(void *, const struct cl_field *, unsigned), void *rowarg)
 {
+	return cl_show_within(cl, SHOW_MS, what, arg, row, rowarg);
+}
+
+int
+cl_show_within(struct cl *cl, int timeout_ms, const char *what, const char *arg,
+    bool (*row)(void *, const struct cl_field *, unsigned), void *rowarg)
+{
 	struct cl_field fields[CL_FIELDS_MAX];
 	uint32_t id = cl_new_id(cl);
 	bool more = true;
@@ -93,7 +100,7 @@ cl_show(struct cl *cl, const char *what, const char *arg,
 	wbuf_str(&w, arg);
 	error = cl_send(cl, M_SHOW, id, &w);
 	while (error == 0) {
-		error = cl_await(cl, id, cl_now_ms() + SHOW_MS, &m);
+		error = cl_await(cl, id, cl_now_ms() + timeout_ms, &m);
 		if (error != 0)
 			break;
 		if (m.type == M_RESULT)

@@ -15,6 +15,10 @@ answers_question(unsigned q)
 		return "fs";
 	case Q_HISTORY:
 		return "fence-history";
+	case Q_COUNTERS:
+		return "fs-counters";
+	case Q_LATENCY:
+		return "fs-latency";
 	default:
 		return health_table_name((enum answer)q);
 	}
@@ -40,15 +44,6 @@ word(const char *name, const char *text)
 	return f;
 }
 
-static struct cl_field
-number(const char *name, uint64_t num)
-{
-	struct cl_field f = { .type = CL_F_U64, .num = num };
-
-	strlcpy(f.name, name, sizeof(f.name));
-	return f;
-}
-
 /* Parses one peer's counts: "key 3, replay 12". */
 static void
 split_rejected(struct table *t, const char *peer, const char *text)
@@ -66,7 +61,7 @@ split_rejected(struct table *t, const char *peer, const char *text)
 		*space = '\0';
 		f[0] = word("peer", peer);
 		f[1] = word("reason", one);
-		f[2] = number("packets", strtoull(space + 1, &end, 10));
+		f[2] = number_field("packets", strtoull(space + 1, &end, 10));
 		/* Skip a truncated entry. */
 		if (end != space + 1 && *end == '\0')
 			(void)table_row(t, f, NITEMS(f));
@@ -113,7 +108,7 @@ count_fences(struct answers *a, struct count *c, const char *target,
 	}
 	row[0] = word("target", target);
 	row[1] = word("result", result);
-	row[2] = number("times", times);
+	row[2] = number_field("times", times);
 	(void)table_row(a->t[Q_FENCED], row, NITEMS(row));
 }
 
@@ -156,8 +151,8 @@ answers_complete(struct answers *a, const char *down, struct count *c)
 
 	for (i = Q_ASKED; i < Q_MAX; i++)
 		a->t[i] = table_new();
-	f[0] = number("up", down == NULL);
-	f[1] = number("health", (uint64_t)conditions(a, down));
+	f[0] = number_field("up", down == NULL);
+	f[1] = number_field("health", (uint64_t)conditions(a, down));
 	f[2] = word("version", VERSION);
 	(void)table_row(a->t[Q_SELF], f, NITEMS(f));
 	rejected(a);

@@ -15,7 +15,7 @@ struct count;
 
 /* Continues enum answer (shell/health/health.h). */
 enum {
-	Q_FS = A_MAX, Q_HISTORY,
+	Q_FS = A_MAX, Q_HISTORY, Q_COUNTERS, Q_LATENCY,
 	Q_ASKED,		/* the tables before this are queried */
 	Q_SELF = Q_ASKED,	/* one row: up, health, version */
 	Q_FOUND,		/* conditions that hold */

@@ -109,6 +109,33 @@ is_there(const struct page *p, const char *series)
 }
 
 static void
+put_seconds(struct wbuf *w, const char *series, uint64_t us)
+{
+	put(w, "%s %llu.%06llu\n", series, (unsigned long long)us / 1000000,
+	    (unsigned long long)us % 1000000);
+}
+
+/* labels: "{...}".  Each field after sum is a bucket, named by its bound. */
+static void
+histogram(struct page *p, const char *name, const char *labels,
+    const struct cl_field *sum, const struct cl_field *last)
+{
+	char series[SERIES_MAX];
+
+	if (snprintf(series, sizeof(series), "%s_sum%s", name, labels) >=
+		SERIES_MAX ||
+	    is_there(p, series))
+		return;
+	for (const struct cl_field *x = sum + 1; x <= last; x++)
+		put(p->out, "%s_bucket%.*s,le=\"%s\"} %llu\n", name,
+		    (int)strlen(labels) - 1, labels, x->name,
+		    (unsigned long long)x->num);
+	put(p->out, "%s_count%s %llu\n", name, labels,
+	    (unsigned long long)last->num);
+	put_seconds(p->out, series, sum->num);
+}
+
+static void
 sample(struct page *p, const struct family *f, const struct cl_field *row,
     unsigned n)
 {
@@ -132,9 +159,13 @@ sample(struct page *p, const struct family *f, const struct cl_field *row,
 		v = strcmp(x->str, f->word) != 0;
 		break;
 	case V_SECONDS:
-		put(p->out, "%s %llu.%06llu\n", series,
-		    (unsigned long long)v / 1000000,
-		    (unsigned long long)v % 1000000);
+		put_seconds(p->out, series, v);
+		return;
+	case V_SECONDS_TOTAL:
+		put_seconds(p->out, series, count_at(p->count, series, v));
+		return;
+	case V_HISTOGRAM:
+		histogram(p, f->name, series + strlen(f->name), x, row + n - 1);
 		return;
 	case V_PERMILLE:
 		put(p->out, "%s %llu.%03llu\n", series,
@@ -177,13 +208,14 @@ is_wanted(const struct page *p, const struct family *f,
 static void
 head(struct page *p, const struct family *f)
 {
-	bool counter = f->value == V_COUNTER;
+	bool counter = f->value == V_COUNTER || f->value == V_SECONDS_TOTAL;
+	const char *type = f->value == V_HISTOGRAM ? "histogram" : "gauge";
 	int n = (int)strlen(f->name);
 
 	if (counter && p->open)
 		n -= (int)strlen("_total");
 	put(p->out, "# HELP %.*s %s\n# TYPE %.*s %s\n", n, f->name, f->help, n,
-	    f->name, counter ? "counter" : "gauge");
+	    f->name, counter ? "counter" : type);
 	p->family = p->out->len - 1;
 }
 

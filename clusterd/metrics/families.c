@@ -45,6 +45,23 @@
 		}                                                              \
 	}
 
+#define VOLUME(name_, from_, value_, field_, help_)                            \
+	{                                                                      \
+		.name = (name_), .help = (help_), .from = (from_),             \
+		.value = (value_), .field = (field_), .labels = {              \
+			{ "fs", "fs", NULL }                                   \
+		}                                                              \
+	}
+
+#define LATENCY(name_, part_, help_)                                           \
+	{                                                                      \
+		.name = (name_), .help = (help_), .from = Q_LATENCY,           \
+		.value = V_HISTOGRAM, .field = "sum_us", .where = "part",      \
+		.is = (part_), .labels = {                                     \
+			{ "fs", "fs", NULL }                                   \
+		}                                                              \
+	}
+
 static const struct family table[] = {
 	{ .name = "clusterd_up",
 	    .help = "1 if clusterd responds; if 0, only health is reported.",
@@ -209,6 +226,31 @@ static const struct family table[] = {
 	    .from = Q_FS,
 	    .value = V_ONE,
 	    .labels = { { "fs", "fs", NULL } } },
+	VOLUME("clusterd_fs_size_bytes", Q_FS, V_NUMBER, "size_bytes",
+	    "The size of the volume."),
+	VOLUME("clusterd_fs_free_bytes", Q_FS, V_NUMBER, "free_bytes",
+	    "The free space of the volume."),
+	VOLUME("clusterd_fs_read_bytes_total", Q_COUNTERS, V_COUNTER,
+	    "read_bytes", "Bytes that programs have read."),
+	VOLUME("clusterd_fs_written_bytes_total", Q_COUNTERS, V_COUNTER,
+	    "written_bytes", "Bytes that programs have written."),
+	VOLUME("clusterd_fs_blocked_calls", Q_FS, V_NUMBER, "waiting",
+	    "Calls that have been waiting for a second or more."),
+	VOLUME("clusterd_fs_blocked_seconds", Q_FS, V_SECONDS, "waits_us",
+	    "The age of the oldest blocked call, or 0."),
+	VOLUME("clusterd_fs_disk_requests_total", Q_COUNTERS, V_COUNTER,
+	    "requests", "Requests that the mount has sent to the disk."),
+	VOLUME("clusterd_fs_disk_request_seconds_total", Q_COUNTERS,
+	    V_SECONDS_TOTAL, "request_us",
+	    "The time of all disk requests, including pending ones."),
+	VOLUME("clusterd_fs_moves_total", Q_COUNTERS, V_COUNTER, "moves",
+	    "How often other nodes asked for a file that this node held."),
+	LATENCY("clusterd_fs_call_seconds", "call",
+	    "Histogram of the duration of finished calls."),
+	LATENCY("clusterd_fs_call_disk_seconds", "disk",
+	    "Histogram of each finished call's wait for the disk."),
+	LATENCY("clusterd_fs_call_lock_seconds", "lock",
+	    "Histogram of each finished call's wait for locks."),
 	{ .name = "clusterd_lockspaces",
 	    .help = "Lockspaces that programs and mounts of this node use.",
 	    .from = A_STATUS,

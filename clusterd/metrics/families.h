@@ -18,6 +18,8 @@ enum value {
 	V_NUMBER,
 	V_COUNTER,	/* only grows; its name ends in _total */
 	V_SECONDS,	/* the field is in us */
+	V_SECONDS_TOTAL, /* both of the above */
+	V_HISTOGRAM,	/* the field is the sum in us; the buckets follow it */
 	V_PERMILLE,	/* the field is in thousandths */
 	V_IS,		/* 1 if the field equals word, else 0 */
 	V_IS_NOT

@@ -417,6 +417,7 @@ tell(struct worker *w)
 	statfs_watch(w->fs);
 	gfs_regain_locks(w->fs);
 	tell_oldest(w, owed);
+	fuse_load_report(&w->host, w->o->dir);
 	gfs_tell(w->fs, w->o->device, n, longest, owed);
 	if (w->o->disk_us != 0 && owed >= w->o->disk_us)
 		gfs_give_up(w->fs, w->o->device, w->o->disk_us);

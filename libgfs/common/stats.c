@@ -8,6 +8,7 @@
 
 #define PERIOD_US UINT64_C(5000000) /* for measuring rates */
 #define RATE_MIN  5		    /* fewest handovers a second to report */
+#define MOVES_MIN 3 /* a single handover can take two requests */
 #define SILENT_US UINT64_C(5000000)
 
 void
@@ -16,6 +17,7 @@ stats_contended(struct gfs *fs, uint64_t file)
 	struct state *st = &fs->state;
 	unsigned i, least = 0;
 
+	st->moves++;
 	for (i = 0; i < STATS_FILES; i++) {
 		if (st->contended[i].file == file) {
 			st->contended[i].n++;
@@ -26,7 +28,7 @@ stats_contended(struct gfs *fs, uint64_t file)
 	}
 	/* Inheriting the evicted count lets a new file reach the top. */
 	st->contended[least].file = file;
-	st->contended[least].n++;
+	st->contended[least].inherited = st->contended[least].n++;
 }
 
 /* Lists the contended files of the last period, most handovers first. */
@@ -40,17 +42,24 @@ list_contended(struct state *st, struct lm_state *s, uint64_t now)
 		memcpy(s->turns, st->sent.turns, sizeof(s->turns));
 		return;
 	}
-	while (s->nturns < LM_TURNS) {
+	for (i = 0; i < STATS_FILES; i++)
+		st->contended[i].n -= st->contended[i].inherited;
+	memset(st->moved, 0, sizeof(st->moved));
+	for (unsigned k = 0; k < LM_TURNS; k++) {
 		for (most = i = 0; i < STATS_FILES; i++)
 			if (st->contended[i].n > st->contended[most].n)
 				most = i;
 		rate = (unsigned)(st->contended[most].n * UINT64_C(1000000) /
 		    (now - st->since));
-		if (rate < RATE_MIN)
+		if (st->contended[most].n < MOVES_MIN)
 			break;
+		st->contended[most].n = 0;
+		st->moved[k].file = st->contended[most].file;
+		st->moved[k].rate = MAX(rate, 1U);
+		if (rate < RATE_MIN)
+			continue;
 		s->turns[s->nturns].file = st->contended[most].file;
 		s->turns[s->nturns++].rate = rate;
-		st->contended[most].n = 0;
 	}
 	memset(st->contended, 0, sizeof(st->contended));
 	st->since = now;

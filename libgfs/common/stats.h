@@ -19,7 +19,13 @@ struct state {
 	struct {
 		uint64_t	 file;	/* 0: none */
 		unsigned	 n;
+		unsigned	 inherited; /* of n, from evicted files */
 	}		 contended[STATS_FILES];
+	struct {
+		uint64_t	 file;	/* 0: none */
+		unsigned	 rate;	/* handovers a second, at least 1 */
+	}		 moved[LM_TURNS]; /* most often, in the last period */
+	uint64_t	 moves;		/* the total of all files */
 	uint64_t	 since;		/* us: start of the period */
 	bool		 silent;	/* an unresponsive disk was logged */
 	struct lm_state	 sent;

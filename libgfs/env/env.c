@@ -34,6 +34,7 @@
 
 #include "base/writes.h"
 #include "env.h"
+#include "meter.h"
 
 #ifdef SANITIZED
 #include <sanitizer/asan_interface.h>
@@ -74,6 +75,7 @@ struct fiber {
 	void *arg;
 	void *local;
 	void *caller;
+	struct meter_account *account; /* or NULL */
 	const char *name;
 	ucontext_t ctx; /* where its stack begins */
 	jmp_buf here;	/* where it goes on */
@@ -97,6 +99,7 @@ struct env {
 	struct fiberq all;
 	struct timers timers;
 	struct fiber *current;
+	struct meter meter;
 #ifdef SANITIZED
 	ucontext_t loop; /* where a fiber switches back to */
 #else
@@ -386,6 +389,7 @@ env_spawn(struct env *env, void (*fn)(void *), void *arg, const char *name)
 	f->name = name;
 	f->local = NULL;
 	f->caller = NULL;
+	f->account = NULL;
 	f->wq = NULL;
 	f->timed = f->timedout = f->done = false;
 	f->stopped = f->halfway = f->refusable = f->quiet = false;
@@ -449,15 +453,21 @@ env_run(struct env *env)
 	env->running = true;
 	self = env;
 	env->slice_end = now + ENV_SLICE_US;
+	meter_advance(&env->meter, now);
 	expire(env, now);
 	while (left-- > 0 && now < env->slice_end &&
 	    (f = TAILQ_FIRST(&env->run)) != NULL) {
 		TAILQ_REMOVE(&env->run, f, entry);
+		if (f->account != NULL)
+			meter_charge(&env->meter, f->account);
 		switch_in(env, f);
+		now = env_now(env);
+		meter_advance(&env->meter, now);
+		if (f->account != NULL)
+			f->account->from = env->meter.clocks;
 		if (f->done)
 			fiber_finish(env, f);
 		/* Fibers that keep yielding must not starve the deadlines. */
-		now = env_now(env);
 		expire(env, now);
 	}
 	trim_pool(env, now);
@@ -631,6 +641,36 @@ env_wait(struct env *env, struct waitq *wq, uint64_t deadline_us)
 	}
 	switch_out(env, f);
 	return f->timedout ? ETIMEDOUT : 0;
+}
+
+int
+env_wait_lock(struct env *env, struct waitq *wq, uint64_t deadline_us,
+    bool remote)
+{
+	struct meter_account *a = env->current->account;
+	bool marks = remote && a != NULL && !a->remote;
+	int error;
+
+	if (marks)
+		a->remote = true;
+	env->meter.lock_waiters++;
+	error = env_wait(env, wq, deadline_us);
+	env->meter.lock_waiters--;
+	if (marks)
+		a->remote = false;
+	return error;
+}
+
+struct meter *
+env_meter(struct env *env)
+{
+	return &env->meter;
+}
+
+void
+env_set_account(struct env *env, struct meter_account *a)
+{
+	env->current->account = a;
 }
 
 void

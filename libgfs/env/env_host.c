@@ -44,6 +44,7 @@
 
 #include "env_host.h"
 #include "aio_queue.h"
+#include "meter.h"
 
 enum {
 	HELPERS_MAX = WRITES_ASYNC,
@@ -282,6 +283,7 @@ host_submit(struct env *env, int fd, enum io_op op, uint64_t off, void *buf,
 	r->buf = buf;
 	r->len = len;
 	h->pending++;
+	meter_disk(env_meter(env), host_now(env), h->pending);
 	if (h->aio == NULL || !suits_aio(h, op)) {
 		to_helpers(h, r);
 		return;
@@ -314,6 +316,7 @@ report(struct env *env, struct req *r, int error)
 	struct host *h = env_host(env);
 
 	h->pending--;
+	meter_disk(env_meter(env), host_now(env), h->pending);
 	env_io_done(env, r->batch, error);
 	if (h->nspare < FREE_MAX) {
 		STAILQ_INSERT_HEAD(&h->spare, r, entry);

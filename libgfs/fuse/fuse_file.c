@@ -59,8 +59,26 @@ fuse_await_writes(struct fuse_host *h, const struct fnode *n,
 }
 
 static void
+reply_read(fuse_req_t req, const void *buf, size_t len)
+{
+	host(req)->load.report.total[LOAD_READ] += len;
+	fuse_reply_buf(req, buf, len);
+}
+
+static void
+reply_written(fuse_req_t req, size_t len)
+{
+	host(req)->load.report.total[LOAD_WRITTEN] += len;
+	fuse_reply_write(req, len);
+}
+
+static void
 reply_shown(void *req, const struct iovec *iov, int n)
 {
+	struct fs_load *l = &host(req)->load.report;
+
+	for (int i = 0; i < n; i++)
+		l->total[LOAD_READ] += iov[i].iov_len;
 	fuse_reply_iov(req, iov, n);
 }
 
@@ -80,7 +98,7 @@ read_direct(fuse_req_t req, struct fnode *n, size_t size, uint64_t off)
 	if (error != 0)
 		reply_error(req, error);
 	else
-		fuse_reply_buf(req, buf, got);
+		reply_read(req, buf, got);
 	if (pooled && buf != NULL)
 		fuse_buffer_put(pool, buf, size);
 	else
@@ -113,7 +131,7 @@ fill_pages(fuse_req_t req, struct fnode *n, uint64_t file, char *buf,
 	if (error != 0)
 		reply_error(req, error);
 	else
-		fuse_reply_buf(req, buf, got);
+		reply_read(req, buf, got);
 	mmap_lease_filled(n->pages, &span);
 }
 
@@ -172,7 +190,7 @@ fuse_op_read(fuse_req_t req, fuse_ino_t ino, size_t size, off_t off,
 	if (error != 0)
 		reply_error(req, error);
 	else
-		fuse_reply_buf(req, buf, got);
+		reply_read(req, buf, got);
 	free(buf);
 }
 
@@ -226,7 +244,7 @@ write_back(fuse_req_t req, struct fnode *n, const char *buf, size_t size,
 	    fuse_pages_write_back(host(req), n, buf, size, (uint64_t)off);
 
 	if (error == 0) {
-		fuse_reply_write(req, size);
+		reply_written(req, size);
 		return;
 	}
 	gfs_stores_lost(n->ip, error);
@@ -296,7 +314,7 @@ fuse_op_write(fuse_req_t req, fuse_ino_t ino, const char *buf, size_t size,
 	if (error != 0 && pw.w.put == 0)
 		reply_error(req, error);
 	else
-		fuse_reply_write(req, pw.w.put);
+		reply_written(req, pw.w.put);
 	if (n->pages != NULL)
 		mmap_lease_replied(n->pages, &pw);
 }
@@ -389,7 +407,7 @@ fuse_op_copy(fuse_req_t req, fuse_ino_t from, off_t off,
 	if (error != 0)
 		reply_error(req, error);
 	else
-		fuse_reply_write(req, done);
+		reply_written(req, done);
 }
 
 void

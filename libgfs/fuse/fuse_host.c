@@ -235,6 +235,7 @@ process(struct request *r)
 	r->waiting.unique = r->caller.unique;
 	r->waiting.write_back = r->job.kind == JOB_WRITE_BACK;
 	fuse_waits_add(&h->waits, &r->waiting);
+	fuse_load_begin(h, &r->waiting, in->opcode);
 	fnode_requested(h, &r->caller);
 	subjects(&r->buf, id);
 	for (unsigned i = 0; i < NITEMS(id) && error == 0 && id[i] != 0; i++)
@@ -248,6 +249,7 @@ process(struct request *r)
 		fuse_session_process_buf(h->se, &r->buf);
 	fnode_unpin(h, n[0]);
 	fnode_unpin(h, n[1]);
+	fuse_load_end(h, &r->waiting);
 	fuse_waits_remove(&h->waits, &r->waiting);
 	env_set_caller(NULL);
 	fuse_caller_free(&r->caller);

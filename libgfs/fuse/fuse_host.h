@@ -14,6 +14,7 @@
 #include "libgfs/ops/statahead.h"
 #include "libgfs/ops/listing.h"
 #include "fuse_buffer.h"
+#include "fuse_load.h"
 #include "fuse_node.h"
 #include "fuse_order.h"
 #include "fuse_queue.h"
@@ -57,6 +58,7 @@ struct fuse_host {
 	STAILQ_HEAD(, request)	 starved;	/* should run, but have no fiber */
 	uint64_t		 nopened;	/* a number for each open file */
 	struct fuse_waits	 waits;
+	struct fuse_load	 load;
 	struct statahead	 ahead;
 	struct listings		 listings;
 	struct waitq		 wq;		/* live, ended, inflight changed */
@@ -92,6 +94,14 @@ int	 fuse_host_sync(struct fuse_host *);
  * behind one of its lane that has begun and not ended (fuse_queue.c).
  */
 void	 fuse_host_settle(struct fuse_host *);
+
+/* fuse_path.c: the kernel has found the node in this directory, or with 0 in none. */
+void	 fuse_path_set(struct fuse_host *, struct fnode *, uint64_t parent,
+	    const char *name);
+void	 fuse_path_renamed(struct fuse_host *, uint64_t from, const char *name,
+	    uint64_t to, const char *newname, bool exchange);
+/* Fills in the path of the file's inode, if known.  dir is the mount point. */
+void	 fuse_path_get(struct fuse_host *, const char *dir, struct load_file *);
 
 /* fuse_locks.c: the node is no more. */
 void	 fuse_locks_free(struct fnode *);

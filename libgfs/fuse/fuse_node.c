@@ -536,6 +536,8 @@ fnode_moved(struct fuse_host *h, const struct fnode *from, const char *name,
 	struct fnode *there = named(ns, old);
 	struct fnode *back = exchange ? named(ns, new) : NULL;
 
+	fuse_path_renamed(h, fnode_id(h, from), name, fnode_id(h, to), newname,
+	    exchange);
 	set_name(ns, there, new);
 	set_name(ns, back, old);
 	if (there != NULL)
@@ -639,6 +641,7 @@ fnode_free(struct fuse_host *h, struct fnode *n)
 		ns->last = NULL;
 	fuse_locks_free(n);
 	free(n->again);
+	free(n->link);
 	free(n);
 	if (++ns->freed == FREED_MANY)
 		env_wake_all(h->env, &ns->wq);

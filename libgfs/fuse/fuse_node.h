@@ -44,6 +44,7 @@ struct fnode {
 	TAILQ_ENTRY(fnode) inval_entry;	/* in fuse_host.inval_queue */
 	SLIST_HEAD(, locker) lockers;	/* fuse_locks.c */
 	uint32_t	*again;		/* tasks that retry execve(2) */
+	struct fnode_link *link;	/* fuse_path.c; or NULL */
 };
 
 TAILQ_HEAD(fnode_list, fnode);
@@ -63,6 +64,8 @@ struct fuse_nodes {
 	struct fnode_list	 awake, asleep;
 	RB_HEAD(fnode_names, fnode) names;	/* directories, if shared */
 	struct fnode_offer	 offers[256];	/* hashed by task */
+	uint64_t		 found[64];	/* fuse_path.c: last keys */
+	unsigned		 nfound;
 	size_t			 nawake, nasleep;
 	size_t			 freed;		/* since the last trim */
 	struct waitq		 wq;		/* wakes the reclaim fiber */

@@ -92,6 +92,7 @@ found(fuse_req_t req, fuse_ino_t in, const char *name, uint64_t id,
 		return NULL;
 	}
 	e->ino = fnode_id(h, n);
+	fuse_path_set(h, n, in, name);
 	if (!lookup && dir != NULL && n->nlookup > 1)
 		mmap_lease_size_replied(n->ip, false);
 	if (!fuse_cache_twin(h, n) && lookup)

@@ -6,7 +6,7 @@
 #ifndef GFS_FUSE_WAIT_H
 #define GFS_FUSE_WAIT_H
 
-#include "libgfs/env/env.h"
+#include "libgfs/env/meter.h"
 
 struct fuse_caller;
 struct fuse_host;
@@ -22,6 +22,8 @@ struct fuse_waiting {
 	bool			 for_program;	/* waits for a plock */
 	bool			 interrupted;	/* got FUSE_INTERRUPT */
 	bool			 write_back;	/* never interrupted */
+	bool			 counted;	/* by fuse_load.c, with: */
+	struct meter_account	 account;
 };
 
 struct fuse_waits {

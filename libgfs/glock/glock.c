@@ -14,6 +14,7 @@
 
 #include <errno.h>
 
+#include "libgfs/env/meter.h"
 #include "glock_work.h"
 #include "libgfs/common/size_watch.h"
 
@@ -307,7 +308,8 @@ acquire_once(struct glock *gl, enum glock_state state, unsigned flags,
 	while (gh->queued) {
 		error = env_stopped() ?
 		    EINTR :
-		    env_wait(gl->fs->env, &gh->wq, deadline);
+		    env_wait_lock(gl->fs->env, &gh->wq, deadline,
+			gl->busy || gl->demand || TAILQ_EMPTY(&gl->holders));
 		if (error != 0 && gh->queued) {
 			dequeue(gh);
 			return error;

@@ -23,6 +23,7 @@
 
 #include <errno.h>
 
+#include "libgfs/env/meter.h"
 #include "glock_work.h"
 
 enum {
@@ -65,8 +66,8 @@ glock_await_fence(struct gfs *fs, uint64_t deadline)
 		return ETIMEDOUT;
 	/* glock_drop_all() must wait: the caller will ask again. */
 	gd->nbusy++;
-	(void)env_wait(fs->env, &gd->fence,
-	    MIN(deadline, env_now(fs->env) + RETRY_US));
+	(void)env_wait_lock(fs->env, &gd->fence,
+	    MIN(deadline, env_now(fs->env) + RETRY_US), true);
 	if (--gd->nbusy == 0)
 		env_wake_all(fs->env, &gd->idle);
 	return 0;

@@ -27,6 +27,7 @@
 #include <unistd.h>
 
 #include "base/buf.h"
+#include "base/proto.h"
 #include "libclusterd/clusterd.h"
 #include "libgfs/env/env_host.h"
 #include "lock_cluster.h"
@@ -64,6 +65,7 @@ struct lm {
 	bool joined, left, dead;
 	bool withdrawn; /* L4 */
 	bool inquorate;
+	bool takes_load; /* the daemon knows M_MOUNT_LOAD */
 	struct writes *writes;
 	char key[CL_KEY_MAX + 1]; /* of cluster_group() */
 	uint64_t group;
@@ -346,6 +348,18 @@ check_table(const struct lm *lm, const char *table, char *why, size_t whylen)
 	return colon + 1;
 }
 
+static bool
+skip_rows(void *arg, const struct cl_field *f, unsigned n)
+{
+	return false;
+}
+
+struct cl *
+lm_load_receiver(const struct lm *lm)
+{
+	return lm->takes_load && !lm->dead ? lm->cl : NULL;
+}
+
 static int
 join(struct lm *lm, const char *name, const struct lm_cluster_opts *o,
     char *why, size_t whylen)
@@ -376,6 +390,7 @@ join(struct lm *lm, const char *name, const struct lm_cluster_opts *o,
 	lm->flush = evtimer_new(o->event_base, flush_batch, lm);
 	if (lm->flush != NULL)
 		(void)cl_mount_batch(lm->cl, batch_begun, lm);
+	lm->takes_load = cl_show(lm->cl, SHOW_LOAD, "", skip_rows, NULL) == 0;
 	/* Without it a mount that stands still says less. */
 	(void)cl_watch_views(lm->cl, got_view, lm);
 	/* L4 */

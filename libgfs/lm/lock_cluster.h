@@ -26,4 +26,8 @@ struct lm_cluster_opts {
 /* lm_ops.has_machine for a struct cl; false also if the daemon cannot tell. */
 bool	 lm_view_has_machine(void *cl, uint32_t machine);
 
+struct lm;
+/* The connection to clusterd, or NULL if that does not accept M_MOUNT_LOAD. */
+struct cl *lm_load_receiver(const struct lm *);
+
 #endif /* GFS_LOCK_CLUSTER_H */

@@ -21,6 +21,7 @@
 
 #include "regress/rig/gfs/disk_stub.h"
 #include "libgfs/env/env_host.h"
+#include "libgfs/env/meter.h"
 
 /* What a group of fibers leaves behind: letters in the order of events. */
 struct script {
@@ -705,6 +706,41 @@ ATF_TC_BODY(seeded_order, tc)
 	ATF_CHECK(strcmp(a, "abcdefghijklmnop") != 0);
 }
 
+/* Each wait has its own decimal digit in the account. */
+static void
+wait_metered(void *account)
+{
+	struct env *env = env_self();
+
+	env_set_account(env, account);
+	env_sleep(env, 1);
+	(void)env_wait_lock(env, NULL, env_now(env) + 10, false);
+	meter_disk(env_meter(env), env_now(env), 1);
+	(void)env_wait_lock(env, NULL, env_now(env) + 100, true);
+	(void)env_wait_lock(env, NULL, env_now(env) + 1000, false);
+	meter_disk(env_meter(env), env_now(env), 2);
+	env_sleep(env, 10000);
+	env_set_account(env, NULL);
+	env_sleep(env, 100000);
+}
+
+/* meter.1 to meter.3 */
+ATF_TC_WITHOUT_HEAD(metered);
+ATF_TC_BODY(metered, tc)
+{
+	struct meter_account account = { 0 };
+	struct env *env = env_sim_new();
+	bool done = false;
+
+	ATF_REQUIRE(env_spawn(env, wait_metered, &account, "call") != NULL);
+	env_sim_run(env, &done);
+	ATF_CHECK_EQ(110, account.lock_us);
+	ATF_CHECK_EQ(11000, account.disk_us);
+	ATF_CHECK_EQ(2, env_meter(env)->requests);
+	ATF_CHECK_EQ(221100, env_meter(env)->request_us);
+	env_free(env);
+}
+
 ATF_TP_ADD_TCS(tp)
 {
 	ATF_TP_ADD_TC(tp, wait_and_wake);
@@ -721,5 +757,6 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, host_early_timers);
 	ATF_TP_ADD_TC(tp, host_polls);
 	ATF_TP_ADD_TC(tp, seeded_order);
+	ATF_TP_ADD_TC(tp, metered);
 	return atf_no_error();
 }

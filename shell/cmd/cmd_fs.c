@@ -192,16 +192,6 @@ find_users(const char *mount, uint64_t inode, struct users *u, bool *patient)
 		*patient = find_near(&s, u);
 }
 
-static struct cl_field
-text_field(const char *name, const char *text)
-{
-	struct cl_field f = { .type = text[0] == '\0' ? CL_F_NULL : CL_F_STR };
-
-	strlcpy(f.name, name, sizeof(f.name));
-	strlcpy(f.str, text, sizeof(f.str));
-	return f;
-}
-
 struct table *
 fs_with_users(const struct shell *sh, const struct table *files)
 {

@@ -11,6 +11,7 @@
 #include <errno.h>
 
 #include "shell/health/health.h"
+#include "load.h"
 
 #define EVENTS 12 /* the last ones */
 #define CAUSES 6
@@ -113,19 +114,50 @@ print_past(FILE *out, const struct table *past)
 }
 
 static void
+print_cause(FILE *out, const struct cl_field *f, unsigned n)
+{
+	const char *subject = field_str(f, n, "subject");
+
+	text_line(out, "%s: %s%s%s on %s: %s; see: top", field_str(f, n, "fs"),
+	    field_str(f, n, "cause"), subject[0] == '\0' ? "" : " ", subject,
+	    field_str(f, n, "nodes"), field_str(f, n, "text"));
+}
+
+/* slow: the causes of load.h, or NULL. */
+static void
 print(FILE *out, const char *subject, const struct table *now,
-    const struct table *past)
+    const struct table *slow, const struct table *past)
 {
 	const struct cl_field *f;
-	unsigned i, n;
+	unsigned i, n, causes = slow == NULL ? 0 : table_rows(slow);
 
-	if (table_rows(now) == 0)
+	if (table_rows(now) + causes == 0)
 		text_line(out, "%s: nothing is wrong now", subject);
 	for (i = 0; i < table_rows(now); i++) {
 		f = table_get(now, i, &n);
 		health_line(out, f, n);
 	}
+	for (i = 0; i < causes; i++) {
+		f = table_get(slow, i, &n);
+		print_cause(out, f, n);
+	}
 	print_past(out, past);
+}
+
+static int
+why_fs(struct shell *sh, const struct table *now, const struct table *past)
+{
+	struct load l;
+	int error = load_ask(sh, "", LOAD_TIMEOUT_MS, &l);
+	const struct json_member more[] = { { "events", past },
+		{ "slow", l.causes }, { "unknown", l.unknown } };
+
+	if (error == 0 && sh->json)
+		json_members(sh->out, sh, "why", now, more, NITEMS(more));
+	else if (error == 0)
+		print(sh->out, "fs", now, l.causes, past);
+	load_free(&l);
+	return error == 0 ? EX_DONE : shell_cl_error(sh, error, "");
 }
 
 static void
@@ -230,11 +262,13 @@ cmd_why(struct shell *sh, const struct command *cmd)
 		ex = shell_error(sh, EX_FAILED, "E_MEMORY", "out of memory");
 	else if (strcmp(cmd->what, "lock") == 0)
 		ex = why_lock(sh, now, past);
+	else if (strcmp(cmd->what, "fs") == 0)
+		ex = why_fs(sh, now, past);
 	else if (sh->json)
 		json_tables(sh->out, sh, "why", now, "events", past);
 	else
 		print(sh->out, cmd->arg[0] != '\0' ? cmd->arg : cmd->what, now,
-		    past);
+		    NULL, past);
 	table_free(past);
 	table_free(now);
 	health_free(&h);

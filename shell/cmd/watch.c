@@ -27,6 +27,15 @@ screen(struct winsize *ws)
 	    ws->ws_col > 0;
 }
 
+unsigned
+watch_lines(void)
+{
+	struct winsize ws;
+
+	/* The heading takes two lines, and draw() keeps two free. */
+	return screen(&ws) ? (unsigned)MAX(ws.ws_row - 4, 1) : 0;
+}
+
 /* The width of the first len bytes, without colour sequences. */
 static size_t
 columns(const char *line, size_t len)

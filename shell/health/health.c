@@ -8,7 +8,7 @@
 #include "health_check.h"
 
 static struct cl_field
-text_field(const char *name, const char *text)
+word_field(const char *name, const char *text)
 {
 	struct cl_field f = { .type = CL_F_STR };
 
@@ -46,14 +46,14 @@ health_report(struct health *h, const char *subject, uint64_t since,
 	vsnprintf(text, sizeof(text), fmt, ap);
 	va_end(ap);
 	shorten(text, sizeof(f[0].str));
-	f[0] = text_field("code", h->now->code);
-	f[1] = text_field("severity", health_severity(h->now->severity));
-	f[2] = text_field("subject", subject);
-	f[3] = text_field("since_us", "");
+	f[0] = word_field("code", h->now->code);
+	f[1] = word_field("severity", health_severity(h->now->severity));
+	f[2] = word_field("subject", subject);
+	f[3] = word_field("since_us", "");
 	f[3].type = since == 0 ? CL_F_NULL : CL_F_U64;
 	f[3].num = since;
-	f[4] = text_field("text", text);
-	f[5] = text_field("next", next);
+	f[4] = word_field("text", text);
+	f[5] = word_field("next", next);
 	(void)table_row(h->found, f, NITEMS(f));
 }
 

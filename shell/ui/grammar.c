@@ -195,6 +195,9 @@ static const struct token t_nodes[] = { END(V_SHOW, "nodes"), LAST };
 static const struct token t_fs_of[] = { END(V_FS, "fs"), LAST };
 static const struct token t_fs[] = { END(V_FS, "fs"),
 	{ T_FS, "NAME", "only this volume", t_fs_of, V_FS, "fs" }, LAST };
+static const struct token t_top_of[] = { END(V_TOP, NULL), LAST };
+static const struct token t_top[] = { END(V_TOP, NULL),
+	{ T_FS, "NAME", "only this volume", t_top_of, V_TOP, NULL }, LAST };
 static const struct token t_mount_end[] = { END(V_MOUNT, NULL), LAST };
 static const struct token t_mount[] = {
 	{ T_FS, "NAME", "the volume's name", t_mount_end, V_MOUNT, NULL }, LAST
@@ -383,7 +386,7 @@ static const struct token t_why[] = { { T_WORD, "quorum",
 	    "fence" },
 	{ T_WORD, "lock", "which program waits for a lock, and which holds it",
 	    t_why_lock, V_WHY, "lock" },
-	{ T_WORD, "fs", "a volume is blocked", t_why_fs, V_WHY, "fs" },
+	{ T_WORD, "fs", "a volume is blocked or slow", t_why_fs, V_WHY, "fs" },
 	{ T_WORD, "gateway", "corosync's clients have no ring or no quorum",
 	    t_why_gateway, V_WHY, "gateway" },
 	{ T_WORD, "provider", "the membership provider is silent or disagrees",
@@ -477,6 +480,8 @@ static const struct token t_main[] = { { T_WORD, "status",
 	    t_fence, V_FENCES, "fence" },
 	{ T_WORD, "fs", "list the file systems mounted on this node", t_fs,
 	    V_FS, "fs" },
+	{ T_WORD, "top", "show the volumes' load, latency and contended files",
+	    t_top, V_TOP, NULL },
 	{ T_WORD, "mount", "mount a volume of cluster.yaml on this node",
 	    t_mount, V_NONE, NULL },
 	{ T_WORD, "umount", "unmount a volume on this node", t_umount, V_NONE,

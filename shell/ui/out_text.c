@@ -92,6 +92,25 @@ table_get(const struct table *t, unsigned row, unsigned *n)
 	return t->rows[row].fields;
 }
 
+struct cl_field
+text_field(const char *name, const char *text)
+{
+	struct cl_field f = { .type = text[0] == '\0' ? CL_F_NULL : CL_F_STR };
+
+	strlcpy(f.name, name, sizeof(f.name));
+	strlcpy(f.str, text, sizeof(f.str));
+	return f;
+}
+
+struct cl_field
+number_field(const char *name, uint64_t num)
+{
+	struct cl_field f = { .type = CL_F_U64, .num = num };
+
+	strlcpy(f.name, name, sizeof(f.name));
+	return f;
+}
+
 const struct cl_field *
 field(const struct cl_field *f, unsigned n, const char *name)
 {
@@ -345,8 +364,7 @@ text_colored(FILE *out, enum color color, const char *fmt, ...)
 	va_end(ap);
 }
 
-/* As df -h. */
-static void
+void
 text_bytes(char *dst, size_t size, uint64_t bytes)
 {
 	static const char units[] = "BKMGTPE";

@@ -83,7 +83,7 @@ enum verb {
 	V_STANDBY, V_STANDBY_FORCE, V_RESUME, V_STOP,
 	V_MOUNT, V_UMOUNT, V_UMOUNT_FORCE,
 	V_EXPECTED, V_VOTES, V_SET, V_RESET, V_UNBLOCK, V_OVERRIDE,
-	V_FENCES, V_FENCE_TEST, V_FENCE_PAST, V_FS,
+	V_FENCES, V_FENCE_TEST, V_FENCE_PAST, V_FS, V_TOP,
 	V_HEALTH, V_EXPLAIN, V_WHY, V_WAITING, V_WATCH, V_CAPTURE, V_REPORT, V_LOCK, V_PURGE,
 	V_RELOAD, V_TRIAL, V_KEEP, V_CONFIG, V_ROLLBACK, V_KEY_ADD, V_KEY_USE, V_KEY_DROP, V_KEY_ABSENT, V_KEY_ABORT
 };
@@ -160,6 +160,8 @@ int	 shell_show(struct shell *, const char *what, const char *arg,
 int	 cmd_at(struct shell *, const struct command *);
 /* watch.c: until ^C */
 int	 cmd_watch(struct shell *, const struct command *);
+/* The lines that `watch` has for an answer; 0: it cannot move the cursor. */
+unsigned watch_lines(void);
 
 struct table;
 /* cmd_show.c, cmd_act.c, cmd_config.c, cmd_fence.c: exit codes. */
@@ -169,6 +171,7 @@ int	 cmd_ask(struct shell *, const char *what, const char *arg,
 	    struct table **t);
 int	 cmd_fence(struct shell *, const struct command *);
 int	 cmd_fs(struct shell *, const struct command *);
+int	 cmd_top(struct shell *, const struct command *);
 /* Copies rows that have a mount and an inode, and adds path and programs if known. */
 struct table *fs_with_users(const struct shell *, const struct table *);
 int	 cmd_config(struct shell *, const struct command *);
@@ -223,6 +226,9 @@ bool	 table_row(void *table, const struct cl_field *, unsigned n);
 unsigned table_rows(const struct table *);
 const struct cl_field *table_get(const struct table *, unsigned row,
 	    unsigned *n);
+/* New fields; an empty text is null. */
+struct cl_field text_field(const char *name, const char *text);
+struct cl_field number_field(const char *name, uint64_t);
 /* A field by name, or NULL. */
 const struct cl_field *field(const struct cl_field *, unsigned n,
 	    const char *name);
@@ -258,12 +264,19 @@ void	 shell_table(const struct shell *, const char *what, const struct table *);
 unsigned text_rune(const char *);
 /* Copies with '?' for each byte that text_rune() refuses. */
 void	 text_clean(char *dst, size_t size, const char *src);
+/*
+ * fit.c: writes clean text of at most so many columns; a longer one loses its
+ * beginning.  Returns the columns used.
+ */
+unsigned text_fit(FILE *, const char *, unsigned columns);
 /* Formats, cleans, and writes one line; several where a terminal is too narrow. */
 void	 text_line(FILE *, const char *fmt, ...) PRINTF_LIKE(2, 3);
 /* The same with a tint. */
 void	 text_colored(FILE *, enum color, const char *fmt, ...) PRINTF_LIKE(3, 4);
 /* "12.4s", "0.21ms"; size of dst 16 at least. */
 void	 text_duration(char *dst, size_t size, uint64_t us);
+/* As df -h. */
+void	 text_bytes(char *dst, size_t size, uint64_t bytes);
 void	 text_time(char *dst, size_t size, uint64_t wall_us);
 
 void	 json_table(FILE *, const struct shell *, const char *command,

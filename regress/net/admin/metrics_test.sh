@@ -102,7 +102,8 @@ documented_body() {
 	    sort >manual
 	atf_check diff served manual
 	for f in prometheus-rules.yml grafana.json; do
-		grep -oE 'clusterd_[a-z_]+' "$SRC/conf/$f" | sort -u >used
+		grep -oE 'clusterd_[a-z_]+' "$SRC/conf/$f" |
+		    sed -E 's/_seconds_(bucket|count|sum)$/_seconds/' | sort -u >used
 		[ "$(wc -l <used)" -ge 8 ] || atf_fail "$f uses hardly anything"
 		atf_check comm -13 served used
 	done

@@ -104,13 +104,15 @@ def check(lines: list[str], is_open: bool) -> None:
                 bad.append(f"{family}: a second time")
             kinds[family] = ""
         elif line.startswith("# TYPE ") and len(words) == 4:
-            if words[2] != family or words[3] not in ("gauge", "counter"):
+            if words[2] != family or words[3] not in ("gauge", "counter", "histogram"):
                 bad.append(f"not the type of {family}: {line}")
             kinds[family] = words[3]
         elif not (found := SAMPLE.fullmatch(line)):
             bad.append(f"neither a comment nor a sample: {line}")
         else:
             name = found[1].removesuffix("_total") if is_open else found[1]
+            if kinds.get(family) == "histogram":
+                name = re.sub(r"_(bucket|count|sum)$", "", name)
             counter = found[1].endswith("_total")
             if name != family or counter != (kinds.get(family) == "counter"):
                 bad.append(f"not of {family}, {kinds.get(family)}: {line}")
@@ -118,7 +120,7 @@ def check(lines: list[str], is_open: bool) -> None:
                 bad.append(f"twice: {line}")
             series.add(found[1] + found[2])
             float(found[3])
-            if re.search(r"_(ms|us|milli|micro|percent|minutes)", name):
+            if re.search(r"_([mu]s(_|$)|milli|micro|percent|minutes)", name):
                 bad.append(f"no base unit: {name}")
     if not series:
         bad.append("nothing is there")

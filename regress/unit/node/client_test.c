@@ -172,6 +172,7 @@ ATF_TC_BODY(rights, tc)
 		{ M_MOUNT_STATE, RIGHT_ROOT },
 		{ M_MOUNT_STUCK, RIGHT_ROOT },
 		{ M_MOUNT_TROUBLES, RIGHT_ROOT },
+		{ M_MOUNT_LOAD, RIGHT_ROOT },
 	};
 	struct note *n;
 	unsigned i, r;

@@ -40,6 +40,8 @@ static const struct {
 	{ "locks --waiting", V_WAITING, NULL, "", 0, true },
 	{ "locks --waiting db", V_WAITING, NULL, "db", 0, true },
 	{ "why fs", V_WHY, "fs", "", 0, false },
+	{ "top", V_TOP, NULL, "", 0, false },
+	{ "top data", V_TOP, NULL, "data", 0, false },
 	{ "why config", V_WHY, "config", "", 0, false },
 	{ "watch nodes", V_SHOW, "nodes", "", 0, false },
 	{ "@beta nodes", V_SHOW, "nodes", "", 0, false },
