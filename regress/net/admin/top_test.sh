@@ -87,6 +87,7 @@ slow_disk_body() {
 
 	# Two writers also wait for each other, but only because of the disk.
 	atf_check "$L" array beta delay any 60000
+	atf_check "$L" sh beta -- sh -c 'echo >>/srv/data/own && sync /srv/data/own'
 	writer beta /srv/data/own yes
 	writer beta /srv/data/own2 yes
 	shows top '.files == [] and on("alpha").waits_for == null and (on("beta") |
