@@ -292,6 +292,11 @@ int	 file_append(struct ginode *, const uint8_t *, size_t len, size_t spare);
 
 /* direct.c: all of the write or an error; EAGAIN: it must use the cache. */
 int	 direct_write(struct ginode *, const struct gfs_write *);
+/*
+ * fill.c: allocates the holes of a write below the size, and caches their data.
+ * *all: the range had no block.  EAGAIN: the write needs the glock alone.
+ */
+int	 fill_beside(struct ginode *, const struct gfs_write *, bool *all);
 
 /*
  * falloc.c: before the file grows over bytes that are not written, zeroes the blocks

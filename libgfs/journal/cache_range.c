@@ -3,7 +3,7 @@
 
 /*
  * Keeps the block cache coherent with transfers that bypass it.  The caller
- * holds the file's glock, so that no fiber can dirty a block meanwhile.
+ * holds the file's glock, so that no fiber can dirty these blocks meanwhile.
  */
 
 #include <errno.h>

@@ -5,11 +5,12 @@
  * O_DIRECT: whole sectors move between the caller's memory and the device.
  *
  * direct.1  A file that is stuffed or journaled uses the cache.  So does a
- *     write that needs a new block or a new size, or that must obey a set-id
- *     bit, a capability or a flag: the cache hides the old contents of new
- *     blocks (F2 of file.c).
+ *     write that needs a new size, or that must obey a set-id bit, a capability
+ *     or a flag.  Data for holes also passes through the cache, which hides the
+ *     old contents of new blocks (fill.c).
  * direct.2  A writer holds the glock in EX, but beside readers and other direct
- *     writers.  All that allocates, frees or dirties blocks holds it alone.
+ *     writers.  Except in fill.c, all that allocates, frees or dirties blocks
+ *     holds it alone.
  * direct.3  The holder stays until the device has answered, even if the caller
  *     is killed.  So truncation and demotion wait for the transfer.
  * direct.4  Dirty buffers of the range are written before the transfer.  They
@@ -194,14 +195,17 @@ static int
 touch(struct ginode *ip)
 {
 	struct timespec now = inode_now(ip->fs);
+	struct bh *dinode = NULL;
 	int error;
 
 	if (ip->gl->unlogged && same_tick(&now, &ip->mtime) &&
 	    same_tick(&now, &ip->ctime))
 		return 0;
-	error = inode_preread(ip);
+	/* If F5 of file.c had to read the dinode, a fill could log it first. */
+	error = inode_bh(ip, &dinode);
 	if (error == 0)
 		error = file_touch(ip);
+	cache_put(dinode);
 	ip->gl->unlogged |= error == 0;
 	return error;
 }
@@ -246,7 +250,28 @@ write_planned(struct ginode *ip, enum io_op op, const struct gfs_write *w,
 	return fs->withdrawn ? EIO : error;
 }
 
-/* direct.7 */
+/*
+ * Mapping the range again writes the new blocks (direct.4).  If some blocks
+ * existed, the whole range is then overwritten.
+ */
+static int
+write_holes(struct ginode *ip, enum io_op op, const struct gfs_write *w)
+{
+	struct plan p = { .run = NULL };
+	bool all = false;
+	int error = fill_beside(ip, w, &all);
+
+	if (error == 0)
+		error = plan_make(ip, op, w->len, w->off, &p);
+	if (error == 0 && all)
+		drop_buffers(ip->fs, &p);
+	else if (error == 0)
+		error = write_planned(ip, op, w, &p);
+	plan_free(&p);
+	return ip->fs->withdrawn ? EIO : error;
+}
+
+/* direct.7.  The commit of a new block also makes its first data durable. */
 static int
 make_durable(struct ginode *ip, enum io_op op, bool data_only)
 {
@@ -282,6 +307,8 @@ direct_write(struct ginode *ip, const struct gfs_write *w)
 		    EAGAIN;
 	if (error == 0)
 		error = write_planned(ip, op, w, &p);
+	else if (error == EAGAIN && gh.granted && is_overwrite(ip, w))
+		error = write_holes(ip, op, w);
 	glock_release(&gh); /* direct.3 */
 	ip->direct_writers--;
 	plan_free(&p);
