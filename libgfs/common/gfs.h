@@ -258,6 +258,9 @@ int	 gfs_write_as(struct ginode *, struct gfs_write *);
 int	 gfs_fallocate(struct ginode *, int mode, uint64_t off, uint64_t len);
 /* Where data, or a hole, begins from off on; the end counts as a hole. */
 int	 gfs_seek(struct ginode *, uint64_t off, bool data, uint64_t *out);
+/* The same, but holes beyond about 50 batches of reads count as data. */
+int	 gfs_seek_briefly(struct ginode *, uint64_t off, bool data,
+	    uint64_t *out);
 int	 gfs_fsync(struct ginode *, bool datasync);
 int	 gfs_sync(struct gfs *);
 

@@ -12,12 +12,21 @@
  * B1  a file of height h maps bmap_capacity(h) blocks, and no pointer lies
  *     beyond the blocks that its bitmap state calls used;
  * B2  every pointer that comes from the disk is checked to lie in the data
- *     area of an rgrp before it is followed or handed out.
+ *     area of an rgrp before it is followed or handed out;
+ * B3  indirect blocks are read ahead in batches.  A batch skips invalid pointers
+ *     and reports nothing.  A walk requests each block ahead only once, because
+ *     a full cache may drop the block before its use.
  */
 
 #include <errno.h>
 
+#include "libgfs/journal/cache_int.h"
 #include "ops.h"
+
+enum {
+	AHEAD_MAX = 128, /* B3: indirect blocks in a batch */
+	AHEAD_GROWTH = 4
+};
 
 unsigned
 bmap_nptrs(const struct gfs *fs, unsigned level)
@@ -162,6 +171,58 @@ map_cached(const struct ginode *ip, uint64_t lblk, uint64_t maxlen,
 	return true;
 }
 
+static bool
+child_cached(const struct bh *bh, unsigned level, unsigned idx)
+{
+	uint64_t ptr = od_get64(bh->data + bmap_ptr_off(level, idx));
+
+	return cache_find(bh->fs->cache, ptr) != NULL;
+}
+
+/* B3 */
+unsigned
+bmap_ahead(struct ginode *ip, const struct bh *bh, unsigned level, unsigned idx,
+    uint64_t last)
+{
+	size_t left = MIN(ip->fs->cache->maxbufs / 4, (size_t)AHEAD_MAX);
+	uint64_t ptr;
+
+	last = MIN(last, (uint64_t)bmap_nptrs(ip->fs, level) - 1);
+	if (idx == last || child_cached(bh, level, idx))
+		return 0;
+	for (unsigned n = 0;; n++, idx = idx < last ? idx + 1 : idx - 1) {
+		ptr = od_get64(bh->data + bmap_ptr_off(level, idx));
+		if (ptr_ok(ip, ptr, 1)) {
+			cache_readahead(ip->gl, ptr, 1, 0);
+			/* The cache limits the reads in flight. */
+			if (!child_cached(bh, level, idx))
+				return n - (n > 0);
+			left--;
+		}
+		if (idx == last || left == 0)
+			return n;
+	}
+}
+
+/*
+ * B3 for a caller that enters a leaf at its first block.  The batch grows with
+ * the cached leaves just before, which random access and a full cache lack.
+ */
+static void
+leaves_ahead(struct ginode *ip, const struct bh *bh, unsigned level,
+    unsigned idx)
+{
+	unsigned n = 0;
+
+	if (child_cached(bh, level, idx))
+		return;
+	while (n < MIN(idx, (unsigned)AHEAD_MAX) &&
+	    child_cached(bh, level, idx - n - 1))
+		n++;
+	if (n > 1)
+		(void)bmap_ahead(ip, bh, level, idx, idx + n * AHEAD_GROWTH);
+}
+
 static int
 map(struct ginode *ip, uint64_t lblk, uint64_t maxlen, struct extent *ext)
 {
@@ -198,6 +259,8 @@ map(struct ginode *ip, uint64_t lblk, uint64_t maxlen, struct extent *ext)
 		error = bmap_check_ptr(ip, bh->blkno, ptr);
 		if (error != 0)
 			break;
+		if (level + 2 == mp.height && mp.idx[level + 1] == 0)
+			leaves_ahead(ip, bh, level, mp.idx[level]);
 		error = cache_read_meta(ip->gl, ptr, GFS2_METATYPE_IN, &next);
 		if (error != 0)
 			break;

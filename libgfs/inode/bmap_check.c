@@ -108,6 +108,7 @@ walk(struct check *c, uint64_t blkno, unsigned level, uint64_t lblk,
 {
 	struct ginode *ip = c->ip;
 	struct gfs *fs = ip->fs;
+	unsigned unread = 0; /* B3 of bmap.c: the next batch starts here */
 	struct bh *bh;
 	uint64_t ptr;
 	int error;
@@ -123,6 +124,10 @@ walk(struct check *c, uint64_t blkno, unsigned level, uint64_t lblk,
 		ptr = od_get64(bh->data + bmap_ptr_off(level, i));
 		if (ptr == 0 || lblk + span <= c->from)
 			continue;
+		if (span > 1 && i >= unread)
+			unread = i + 1 +
+			    bmap_ahead(ip, bh, level, i,
+				i + (c->end - 1 - lblk) / span);
 		error = collect(c, blkno, ptr);
 		if (error == 0 && span > 1)
 			error =

@@ -187,7 +187,7 @@ strip_block(struct strip *s, struct bh *bh, unsigned level, struct edges e)
 	struct gfs *fs = s->ip->fs;
 	unsigned low = e.first ? s->first.idx[level] : 0;
 	unsigned end = e.last ? s->last.idx[level] + 1 : bmap_nptrs(fs, level);
-	unsigned i;
+	unsigned i, requested = end; /* B3 of bmap.c: from here on */
 	struct clear_ptr c = { .bh = bh };
 	struct edges below;
 	struct bh *child;
@@ -202,6 +202,8 @@ strip_block(struct strip *s, struct bh *bh, unsigned level, struct edges e)
 		ptr = od_get64(bh->data + c.off);
 		if (ptr == 0)
 			continue;
+		if (i < requested)
+			requested = i - bmap_ahead(s->ip, bh, level, i, low);
 		error = bmap_check_ptr(s->ip, bh->blkno, ptr);
 		if (error == 0)
 			error = check_way(s, level, ptr);

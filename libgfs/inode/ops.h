@@ -181,6 +181,12 @@ unsigned bmap_ptr_off(unsigned level, unsigned idx);
 unsigned bmap_need(const struct ginode *, uint64_t lblk, uint64_t n);
 /* A pointer read from disk: 0, or the error of damage_found(). */
 int	 bmap_check_ptr(struct ginode *, uint64_t in, uint64_t ptr);
+/*
+ * If the indirect block of pointer idx is not cached, starts to read it and its
+ * siblings up or down to pointer last.  Returns how many siblings it has passed.
+ */
+unsigned bmap_ahead(struct ginode *, const struct bh *, unsigned level,
+	    unsigned idx, uint64_t last);
 int	 bmap_alloc(struct ginode *, uint64_t lblk, uint64_t maxlen,
 	    struct extent *);
 /* bmap_cache.c.  Without memory, the file gets no table. */

@@ -2,7 +2,7 @@
 /* Copyright (c) 2026 The clusterd authors */
 
 /*
- * fallocate(2), SEEK_DATA and SEEK_HOLE.
+ * fallocate(2).
  *
  * The format has no unwritten extents, so new blocks are filled with zeroes
  * (zero.c).  That takes long for a large file, so:
@@ -439,42 +439,5 @@ gfs_fallocate(struct ginode *ip, int mode, uint64_t off, uint64_t len)
 		env_yield(fs->env);
 	}
 	free(r.added);
-	return error;
-}
-
-int
-gfs_seek(struct ginode *ip, uint64_t off, bool data, uint64_t *out)
-{
-	struct gfs *fs = ip->fs;
-	struct gholder gh;
-	struct extent ext;
-	uint64_t lblk = off >> fs->bshift, n;
-	int error;
-
-	error = inode_lock(ip, GLS_SH, 0, &gh);
-	if (error != 0)
-		return error;
-	*out = off;
-	n = (ip->size + fs->bsize - 1) >> fs->bshift;
-	if (off >= ip->size)
-		error = ENXIO;
-	/* A stuffed file or a non-regular file has no holes. */
-	else if (ip->height == 0 || !inode_is(ip, S_IFREG))
-		*out = data ? off : ip->size;
-	else
-		for (;;) {
-			if (lblk >= n) {
-				*out = ip->size;
-				error = data ? ENXIO : 0;
-				break;
-			}
-			error = bmap_map(ip, lblk, n - lblk, false, &ext);
-			if (error != 0 || (ext.blkno != 0) == data)
-				break;
-			lblk += ext.len;
-			*out = lblk << fs->bshift;
-			(void)env_pace(fs->env);
-		}
-	glock_release(&gh);
 	return error;
 }
