@@ -32,6 +32,7 @@ struct bd;	/* a buffer's membership in the log, log.c */
 #define BH_ORDERED	0x0200	/* on the list of dirty file data */
 #define BH_BEHIND	0x0400	/* file data that goes when it is home */
 #define BH_UNLOGGED	0x0800	/* a dinode that is BH_DATA until it is logged */
+#define BH_STUFFED	0x8000	/* a dinode whose file data was used: idle.3 */
 
 struct bh {
 	LIST_ENTRY(bh)	 hashed;	/* in the cache, by blkno */

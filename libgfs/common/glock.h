@@ -121,6 +121,7 @@ struct glock {
 	uint8_t			 refused;	/* glock_absent.c: a bit for each state */
 	uint8_t			 hasty;		/* so many demands more: no delay */
 	uint8_t			 vain;		/* ... after the next delay in vain */
+	uint8_t			 needed_in;	/* a round of idle.c */
 	uint16_t		 req_flags;	/* GLF_* of the request in flight */
 	uint16_t		 admitting;	/* holders with GLF_ADMITS */
 	STAILQ_ENTRY(glock)	 work;		/* to be demoted, glock_work.c */
@@ -197,6 +198,8 @@ int	 glock_await_fence(struct gfs *, uint64_t deadline_us);
 void	 glock_recovered(struct gfs *);
 /* The host calls it once a second, in any context. */
 void	 gfs_regain_locks(struct gfs *);
+/* idle.c; likewise. */
+void	 gfs_release_idle(struct gfs *);
 
 /* Unmount: gives back every lock held in EX, waits for all that is under way. */
 void	 glock_drop_all(struct gfs *);

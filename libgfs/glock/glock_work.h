@@ -35,6 +35,11 @@ struct glockd {
 	struct waitq		 fence;
 	bool			 refusals;	/* since the last recovery */
 	unsigned		 rootless;	/* seconds without the root's glock */
+	/* idle.c */
+	uint8_t			 round;
+	uint64_t		 round_at;	/* us; not before */
+	enum glock_type		 next_type;	/* the round continues at this glock */
+	uint64_t		 next_number;
 	/* log_settle.c */
 	uint64_t		 burst_began;	/* us */
 	unsigned		 burst;		/* locks cleaned since */

@@ -185,6 +185,8 @@ inode_found(struct ginode *dir, const struct dir_entry *de, struct ginode **out)
 		inode_put(ip);
 		return error;
 	}
+	if (ip->found_at == 0)
+		ip->found_in = dir->addr; /* idle.4 */
 	if (!iopen) {
 		iopen_found(ip, dir);
 		/* iopen.4 */

@@ -93,6 +93,7 @@ read_stuffed(struct ginode *ip, void *buf, size_t len, uint64_t off)
 	error = inode_bh(ip, &bh);
 	if (error != 0)
 		return error;
+	bh->flags |= BH_STUFFED;
 	memcpy(buf, bh->data + OD_DINODE_SIZE + off, len);
 	cache_put(bh);
 	return 0;
@@ -339,6 +340,8 @@ write_stuffed(struct ginode *ip, const uint8_t *p, size_t len, uint64_t off)
 	if (error != 0)
 		return error;
 	error = inode_bh(ip, &bh);
+	if (error == 0)
+		bh->flags |= BH_STUFFED;
 	if (error == 0 && unlogged(ip, off + len)) {
 		memcpy(bh->data + OD_DINODE_SIZE + off, p, len);
 		error = inode_written_over(ip);

@@ -60,8 +60,12 @@ reserve_space(struct gfs *fs)
 
 	if (need == 0 || gfs_stands(fs) || rgrp_fresh(fs) != 0)
 		return;
-	for (unsigned i = 0; i < fs->rgrps->n && space < need; i++)
-		space += space_in(fs->rgrps->byindex[i]);
+	for (unsigned i = 0; i < fs->rgrps->n && space < need; i++) {
+		rg = fs->rgrps->byindex[i];
+		space += space_in(rg);
+		if (space_in(rg) > 0)
+			rg->gl->used_at = env_now(fs->env); /* idle.2 */
+	}
 	for (unsigned i = 0;
 	     i < MIN(fs->rgrps->n, (unsigned)RESERVE_TRIES) && space < need;
 	     i++) {
