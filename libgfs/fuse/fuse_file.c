@@ -423,9 +423,8 @@ fuse_op_lseek(fuse_req_t req, fuse_ino_t ino, off_t off, int whence,
 	if (whence == SEEK_DATA || whence == SEEK_HOLE)
 		error = fuse_await_writes(host(req), n, ACCESS_READ,
 		    (uint64_t)off, UINT64_MAX);
-	/* seek.3, if the file is open for reading and writing. */
-	if (error == 0)
-		error = (n->mappable > 0 ? gfs_seek_briefly : gfs_seek)(n->ip,
+	if (error == 0) /* seek.3 */
+		error = (n->writers > 0 ? gfs_seek_briefly : gfs_seek)(n->ip,
 		    (uint64_t)off, whence == SEEK_DATA, &at);
 	if (error != 0)
 		reply_error(req, error);
