@@ -73,6 +73,11 @@ bool	 log_owed(const struct glock *);
  */
 int	 log_clean_glock(struct glock *, uint32_t lhflags);
 /*
+ * Does a part of that early if the log has many blocks of the lock, because a
+ * demotion stops all users of the file.  Needs no holder.
+ */
+void	 log_limit_glock(struct glock *);
+/*
  * Writes home what the log has committed under this lock; needs no holder.
  * *home: no metadata of the lock differs from the device afterwards.
  */

@@ -583,6 +583,23 @@ log_write_home(struct glock *gl, bool *home)
 	return error;
 }
 
+/* The revokes go with the next commit.  A failed write has withdrawn (W3). */
+void
+log_limit_glock(struct glock *gl)
+{
+	enum {
+		LOGGED_MAX = 4096
+	};
+
+	if (gl->nail <= gl->nlog + LOGGED_MAX || gl->limiting ||
+	    !gl->fs->lmops->clustered(gl->fs->lm))
+		return;
+	gl->limiting = true;
+	if (write_logged(gl) == 0)
+		(void)revoke_logged(gl);
+	gl->limiting = false;
+}
+
 int
 log_clean_glock(struct glock *gl, uint32_t lhflags)
 {

@@ -274,6 +274,8 @@ gfs_write_as(struct ginode *ip, struct gfs_write *w)
 	if (error != 0)
 		return error;
 	error = write_and_sync(ip, w);
+	if (error == 0)
+		log_limit_glock(ip->gl);
 	gate_leave(ip->fs);
 	return error;
 }

@@ -173,6 +173,7 @@ block_count_body(void)
 	for (; name[0] <= 'e'; name[0]++) {
 		make_image(name, name[0] == 'a' ? size - BLOCK : size, 0);
 		ip = pair_find(pair.root[0], name);
+		ATF_REQUIRE_EQ(1, seek(ip, 1, true)); /* reads the size */
 		if (name[0] <= 'b')
 			ATF_REQUIRE_EQ(0,
 			    gfs_fallocate(ip, FALLOC_FL_KEEP_SIZE, ip->size,
@@ -338,21 +339,35 @@ CASE(removal)
 static void
 scattered_body(void)
 {
+	enum {
+		LEAVES = 5000
+	};
 	struct gfs_write w = { .buf = mem, .len = BLOCK, .direct = true };
 	struct ginode *ip, *other;
 
 	make_image("vm", BLOCK, 32 * GIB);
 	ip = cold("vm");
-	for (; w.off < ip->size; w.off += LEAF)
+	for (; w.off < 32 * GIB; w.off += LEAF)
 		ATF_REQUIRE_EQ(0, gfs_write_as(ip, &w));
-	other = pair_find(pair.root[1], "vm");
 	began = env_now(vol_env());
 	reads = w.off = 0;
+	other = pair_find(pair.root[1], "vm");
 	ATF_REQUIRE_EQ(BLOCK, seek(other, 0, false));
 	ATF_REQUIRE_EQ(0, gfs_write_as(ip, &w));
 	at_most("hand-over", 70, 10);
-	gfs_iput(other);
+
+	/* Revoked and newly logged indirect blocks survive a crash. */
+	for (unsigned i = 0; i < 2 * LEAVES; i++) {
+		w.off = i % LEAVES * LEAF + (1 + i / LEAVES) * BLOCK;
+		ATF_REQUIRE_EQ(0, gfs_write_as(ip, &w));
+	}
+	ATF_REQUIRE_EQ(0, gfs_fsync(ip, true));
+	pair_kill(0);
 	gfs_iput(ip);
+	pair_bury(0);
+	for (uint64_t at = 0; at < LEAVES * LEAF; at += LEAF)
+		ATF_REQUIRE_EQ(at + 3 * BLOCK, seek(other, at, false));
+	gfs_iput(other);
 }
 
 ATF_TC_WITHOUT_HEAD(scattered);
