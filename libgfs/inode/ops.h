@@ -302,7 +302,7 @@ int	 direct_write(struct ginode *, const struct gfs_write *);
  * fill.c: allocates the holes of a write below the size, and caches their data.
  * *all: the range had no block.  EAGAIN: the write needs the glock alone.
  */
-int	 fill_beside(struct ginode *, const struct gfs_write *, bool *all);
+int	 direct_fill(struct ginode *, const struct gfs_write *, bool *all);
 
 /*
  * falloc.c: before the file grows over bytes that are not written, zeroes the blocks

@@ -259,7 +259,7 @@ write_holes(struct ginode *ip, enum io_op op, const struct gfs_write *w)
 {
 	struct plan p = { .run = NULL };
 	bool all = false;
-	int error = fill_beside(ip, w, &all);
+	int error = direct_fill(ip, w, &all);
 
 	if (error == 0)
 		error = plan_make(ip, op, w->len, w->off, &p);

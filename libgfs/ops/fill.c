@@ -105,7 +105,7 @@ allocate(const struct fill *f)
 }
 
 int
-fill_beside(struct ginode *ip, const struct gfs_write *w, bool *all)
+direct_fill(struct ginode *ip, const struct gfs_write *w, bool *all)
 {
 	struct gfs *fs = ip->fs;
 	struct fill f = { .ip = ip,

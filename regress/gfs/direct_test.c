@@ -591,7 +591,10 @@ odd_requests_body(void)
 	ATF_REQUIRE_EQ(4 * BLOCK, ip->size);
 	expect_cached(ip, 8 * BLOCK, BLOCK);
 	expect(ip, DIRECT, 4 * BLOCK, 4 * BLOCK, 0);
-	expect_cached(ip, 3 * BLOCK, 2 * BLOCK);
+	/* A block and a hole: fill.2 leaves the block to a transfer. */
+	ATF_REQUIRE_EQ(0, put(ip, DIRECT, 3 * BLOCK, 2 * BLOCK, 4));
+	ATF_REQUIRE(disk.in_place > 0 && ip->gl->ndirty == 0);
+	expect(ip, DIRECT, 3 * BLOCK, 2 * BLOCK, 4);
 	dev_set_traits(ip->fs->dev, BLOCK, true);
 	expect_cached(ip, SECTOR, SECTOR);
 
