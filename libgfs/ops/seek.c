@@ -2,15 +2,15 @@
 /* Copyright (c) 2026 The clusterd authors */
 
 /*
- * SEEK_DATA and SEEK_HOLE.  A search reads 515 indirect blocks for each GiB, and
+ * SEEK_DATA and SEEK_HOLE.  A search reads 515 indirect blocks per GiB, and
  * must not stop the file's writers for that long.
  *
  * seek.1  The glock is released between parts of about eight batches of reads.
  *     Each part advances, even if another node has taken the cache away.
  * seek.2  A tree with no pointer past the file's last block is a subset of the
  *     complete tree.  If both have as many blocks, the file has no hole.
- * seek.3  The kernel holds its inode lock during the whole call, and this node's
- *     writes and syncs need that lock.  So a brief search ends after BRIEF_PARTS,
+ * seek.3  The kernel holds its inode lock for the whole call, and this node's
+ *     writes and syncs need that lock.  So a brief search has BRIEF_PARTS,
  *     and counts the rest as data, which lseek(2) allows.  Data is never
  *     reported as a hole.
  */
@@ -100,7 +100,7 @@ charge(struct search *s, uint64_t blkno)
 }
 
 /*
- * Advances s->at within the pointer block that maps it; each pointer covers span
+ * Advances s->at within the pointer block that maps it; a pointer covers span
  * blocks.  The height of the tree bounds the recursion.
  */
 static int

@@ -15,7 +15,7 @@
  * idle.5  Nothing is released by the only mount, or while locks are known to be
  *     unavailable, or while the array refuses writes.
  *
- * A round visits all glocks, a bounded number at each call.  It marks the groups
+ * A round visits all glocks, a bounded number per call.  It marks the groups
  * and directories that files need, and a mark lasts through the next round.
  */
 

@@ -2,7 +2,7 @@
 /* Copyright (c) 2026 The clusterd authors */
 
 /*
- * Tests the rules of libgfs/ops/fill.c: direct writes into holes overlap, change
+ * Tests libgfs/ops/fill.c: direct writes into holes overlap, change
  * nothing without room, and never show old contents, neither to concurrent
  * readers nor after a power cut.  SEED and ROUNDS select the random runs.
  */
@@ -153,7 +153,7 @@ greedy_main(void *arg)
 	running--;
 }
 
-/* fill.3: a write is whole or changes nothing, and the last blocks are usable. */
+/* fill.3: a write is whole or changes nothing, and all space is usable. */
 static void
 exhaust(void *arg)
 {

@@ -2,7 +2,7 @@
 /* Copyright (c) 2026 The clusterd authors */
 
 /*
- * Tests libgfs/volume/idle.c: the old locks of a lost node stop no survivor, and
+ * Tests libgfs/volume/idle.c: a lost node's old locks stop no survivor, and
  * open files and cached data keep the locks that they need.
  */
 
