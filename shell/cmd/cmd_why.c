@@ -7,6 +7,7 @@
  * for quorum.
  */
 
+#include <limits.h>
 #include <ctype.h>
 #include <errno.h>
 
@@ -118,9 +119,12 @@ print_cause(FILE *out, const struct cl_field *f, unsigned n)
 {
 	const char *subject = field_str(f, n, "subject");
 
-	text_line(out, "%s: %s%s%s on %s: %s; see: top", field_str(f, n, "fs"),
-	    field_str(f, n, "cause"), subject[0] == '\0' ? "" : " ", subject,
-	    field_str(f, n, "nodes"), field_str(f, n, "text"));
+	(void)text_fit(out, field_str(f, n, "fs"), UINT_MAX);
+	fprintf(out, ": %s%s", field_str(f, n, "cause"),
+	    subject[0] == '\0' ? "" : " ");
+	(void)text_fit(out, subject, UINT_MAX);
+	text_line(out, " on %s: %s; see: top", field_str(f, n, "nodes"),
+	    field_str(f, n, "text"));
 }
 
 /* slow: the causes of load.h, or NULL. */
@@ -144,6 +148,22 @@ print(FILE *out, const char *subject, const struct table *now,
 	print_past(out, past);
 }
 
+static void
+print_silent(FILE *out, const struct table *unknown)
+{
+	const struct cl_field *f;
+	unsigned n;
+
+	for (unsigned i = 0; i < table_rows(unknown); i++) {
+		f = table_get(unknown, i, &n);
+		if (field_is(f, n, "state", "silent") ||
+		    field_is(f, n, "state", "stalled"))
+			text_line(out,
+			    "fs: not checked on %s, which does not answer",
+			    field_str(f, n, "node"));
+	}
+}
+
 static int
 why_fs(struct shell *sh, const struct table *now, const struct table *past)
 {
@@ -156,6 +176,8 @@ why_fs(struct shell *sh, const struct table *now, const struct table *past)
 		json_members(sh->out, sh, "why", now, more, NITEMS(more));
 	else if (error == 0)
 		print(sh->out, "fs", now, l.causes, past);
+	if (error == 0 && !sh->json)
+		print_silent(sh->out, l.unknown);
 	load_free(&l);
 	return error == 0 ? EX_DONE : shell_cl_error(sh, error, "");
 }

@@ -126,6 +126,9 @@ add_mount(struct survey *s, const struct cl_field *f, unsigned n)
 	row[n + 1] = text_field("waits_for", what);
 	(void)table_row(s->load->mounts, row, n + 2);
 
+	if (field_is(f, n, "state", "unresponsive"))
+		add_cause(s, "no figures", fs, s->node, "",
+		    "mount.gfs does not respond");
 	/* A slow disk also delays each handover of a lock. */
 	if (has_slow_disk(f, n) || strcmp(what, "disk") == 0) {
 		text_duration(time, sizeof(time),

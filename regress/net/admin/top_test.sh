@@ -144,6 +144,7 @@ contended_file_body() {
 	atf_check "$L" sh gamma -- mv $dir/log "$dir/$name"
 	shows top '.files[0].path | startswith("...") and endswith("\u001b[2J\n\ufffd\u202e.1")'
 	prints top ' \.\.\.[^?]+\?\[2J\?\?\?\.1 +beta gamma$'
+	prints 'why fs' '\?\[2J\?\?\?\.1 on beta gamma: '
 	touch over
 	wait
 
@@ -168,6 +169,7 @@ no_figures_body() {
 	prints top '^gamma +no figures: absent$'
 	atf_check "$L" sh beta -- pkill -STOP -x mount.gfs
 	prints top '^beta +no figures: mount.gfs does not respond$'
+	prints 'why fs' '^data: no figures on beta: mount.gfs does not respond'
 	atf_check "$L" sh beta -- pkill -CONT -x mount.gfs
 	atf_check "$L" sh beta -- pkill -STOP -f 'clusterd: engine'
 	shows top 'on("alpha").state == "ok" and
