@@ -186,13 +186,13 @@ inode_found(struct ginode *dir, const struct dir_entry *de, struct ginode **out)
 		return error;
 	}
 	if (ip->found_at == 0)
-		ip->found_in = dir->addr; /* idle.4 */
-	if (!iopen) {
-		iopen_found(ip, dir);
-		/* iopen.4 */
-		if (!env_quiet())
-			fs->sought[ip->addr % NITEMS(fs->sought)] = ip->addr;
-	}
+		if (!iopen) {
+			iopen_found(ip, dir);
+			/* iopen.4 */
+			if (!env_quiet())
+				fs->sought[ip->addr % NITEMS(fs->sought)] =
+				    ip->addr;
+		}
 	*out = ip;
 	return 0;
 }

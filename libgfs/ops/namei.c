@@ -64,7 +64,10 @@ namei_find(struct ginode *dir, const struct dname *name, struct ginode **out,
 		    "system file",
 		    (unsigned long long)de.num.addr);
 	*type = de.type;
-	return inode_found(dir, &de, out);
+	error = inode_found(dir, &de, out);
+	if (error == 0 && !dname_is_dot(name))
+		(*out)->found_in = dir->addr; /* idle.4 */
+	return error;
 }
 
 static int
@@ -285,6 +288,7 @@ make(struct ginode *ip, struct ginode *dir, const struct newinode *ni,
 		if (S_ISDIR(ni->mode))
 			dir->nlink++;
 		error = dir_add(dir, ni->name, &num, ni->mode);
+		ip->found_in = dir->addr; /* idle.4 */
 		if (!S_ISDIR(ni->mode))
 			iopen_found(ip, dir);
 	}

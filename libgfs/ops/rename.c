@@ -307,8 +307,11 @@ finish(struct rename *r)
 	inode_touch(r->ip, false);
 	inode_named(r->ip);
 	dentry_lease_moved(r->odir, r->ndir);
-	if (r->exchange)
+	r->ip->found_in = r->ndir->addr; /* idle.4 */
+	if (r->exchange) {
 		dentry_lease_moved(r->ndir, r->odir);
+		r->target->found_in = r->odir->addr;
+	}
 	error = inode_update(r->ip);
 	if (error == 0)
 		error = inode_update(r->odir);

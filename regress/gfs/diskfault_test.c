@@ -326,7 +326,8 @@ mount_synced(struct ginode **dir, struct ginode **ip)
 	fs = vol_mount(IMG);
 	*dir = gfs_root(fs);
 	*ip = make(*dir, "f", S_IFREG | 0600, SIZE);
-	ATF_REQUIRE_EQ(0, gfs_fsync(*ip, false));
+	/* The file's first fsync has to flush all the same (F8 of file.c). */
+	ATF_REQUIRE_EQ(0, gfs_sync(fs));
 	dev_set_hook(fs->dev, hook, NULL);
 	return fs;
 }

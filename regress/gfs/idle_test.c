@@ -36,8 +36,7 @@ directory(struct ginode *in, const char *name)
 
 	ATF_REQUIRE_EQ(0,
 	    gfs_create(in, name, S_IFDIR | 0700, 0, 0, NULL, NULL, true, &ip));
-	gfs_iput(ip);
-	return pair_find(in, name);
+	return ip;
 }
 
 /* idle.1.  Node 1 has made an image, and has listed a directory of node 0. */
@@ -96,7 +95,8 @@ reread_body(void)
 
 		path[1] = directory(path[0], name);
 		path[2] = directory(path[1], name);
-		path[3] = pair_file(path[2], name, size, 1);
+		path[3] = pair_file(path[0], "new", size, 1);
+		ATF_REQUIRE_EQ(0, gfs_rename(path[0], "new", path[2], name, 0));
 		if (i >= 2) {
 			ATF_REQUIRE_EQ(0, log_clean_glock(path[3]->gl, 0));
 			cache_inval(path[3]->gl, false);
