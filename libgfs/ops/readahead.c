@@ -10,8 +10,9 @@
  *     cache.  A short file waits for the commit, since it may be removed by
  *     then.
  * readahead.3  Those blocks leave the cache, as do the blocks behind the reader
- *     of a file larger than half the cache.  They would evict blocks in
- *     frequent use.
+ *     of a file larger than half the cache's base size.  They would evict
+ *     blocks in frequent use, or need fresh memory.  From its second pass on, a
+ *     file may also fill the part of the cache beyond that size.
  * readahead.4  So do the whole blocks of a direct write that used the cache.
  *     They also go to the device without another copy.
  * readahead.5  The windows of all recent readers share a quarter of the cache.
@@ -110,6 +111,17 @@ stream_of(struct ginode *ip, uint64_t off, size_t len)
 					     cache_stream(ip->gl, off, len);
 }
 
+/* readahead.3 */
+static bool
+may_stay(const struct ginode *ip)
+{
+	const struct cache *c = ip->fs->cache;
+	size_t half = cache_base_limit(c) / 2;
+
+	return ip->size >> ip->fs->bshift <=
+	    (ip->streamed ? c->maxbufs - half : half);
+}
+
 void
 readahead_read(struct ginode *ip, uint64_t off, size_t len)
 {
@@ -118,8 +130,9 @@ readahead_read(struct ginode *ip, uint64_t off, size_t len)
 
 	if (st == NULL)
 		return;
-	if (ip->size >> ip->fs->bshift > ip->fs->cache->maxbufs / 2)
+	if (!may_stay(ip))
 		old = behind(ip, st, STEP);
+	ip->streamed |= st->next >= ip->size && st->len > STEP;
 	new = ahead_of(ip, st);
 	each_run(ip, old.from, old.to, RELEASE);
 	each_run(ip, new.from, new.to, READ_AHEAD);

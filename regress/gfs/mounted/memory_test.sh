@@ -107,10 +107,13 @@ mount_limited() {
 	cd ..
 }
 
-# is_cached NAME: does a second pass over its file read nothing from the disk?
+# is_cached NAME: does a third pass over its file read nothing from the disk?
 is_cached() (
-	cd "$1" && cat mnt/file >/dev/null || exit
-	dd if=mnt/file iflag=nocache count=0 status=none # the kernel's copy
+	cd "$1" || exit
+	for _ in 1 2; do
+		cat mnt/file >/dev/null
+		dd if=mnt/file iflag=nocache count=0 status=none # the kernel's copy
+	done
 	for pid in $(holders); do set -- "$@" "/proc/$pid/io"; done
 	shift
 	before=$(awk '/^rchar/ { n += $2 } END { print int(n / 2 ^ 20) }' "$@")
@@ -118,7 +121,7 @@ is_cached() (
 	awk -v mb="$before" '/^rchar/ { n += $2 } END { exit n / 2 ^ 20 > mb + 20 }' "$@"
 )
 
-# A file of 140 MB needs a cache of 280 MB, which is a sixteenth of 4480 MB.
+# A file of 140 MB needs a cache of 268 MB, which is a sixteenth of 4288 MB.
 atf_test_case shares cleanup
 shares_head() { needs fallocate; }
 shares_body() {
