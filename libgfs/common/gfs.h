@@ -216,8 +216,8 @@ bool	 gfs_times_overtaken(struct ginode *);
 void	 gfs_unhurried(struct ginode *);
 
 /*
- * gfs_read() without a copy: fn is shown the bytes, once, and must not wait.  It is not
- * called after an error; EAGAIN: this is a case for gfs_read().
+ * gfs_read() without a copy: fn is shown the bytes, once, with the file locked.  It is
+ * not called after an error; EAGAIN: this is a case for gfs_read().
  */
 struct iovec;
 int	 gfs_show(struct ginode *, size_t len, uint64_t off,

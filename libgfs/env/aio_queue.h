@@ -21,6 +21,7 @@ struct req {
 	void		*buf;
 	size_t		 len;
 	int		 error;
+	const struct iovec *iov;	/* H7: a message of len pieces */
 };
 STAILQ_HEAD(reqq, req);
 

@@ -21,7 +21,9 @@
  *	H6  a failed command to write zeroes is reported, since it may still
  *	    reach the disk.  For ZERO_RANGE, Linux before 6.12 may repeat it
  *	    with plain writes and report success.  PUNCH_HOLE sends the same
- *	    command without that retry, but lets a thin disk unmap the range.
+ *	    command without that retry, but lets a thin disk unmap the range;
+ *	H7  a helper also sends a large message, but only while most helpers are
+ *	    idle.  So a message never waits for the disk.
  */
 
 #include <sys/eventfd.h>
@@ -78,6 +80,7 @@ struct host {
 
 	struct reqq spare; /* the loop's thread only */
 	unsigned nspare;
+	unsigned at_helpers;   /* requests and messages */
 	struct aio_queue *aio; /* or NULL */
 	struct event *submitter;
 	unsigned pending;     /* requests that are not answered */
@@ -224,10 +227,13 @@ helper(void *arg)
 		if (r == NULL)
 			break;
 		STAILQ_REMOVE_HEAD(&h->todo, entry);
-		if (r->op != IO_UNCACHE)
+		if (r->op != IO_UNCACHE && r->iov == NULL)
 			h->since[me] = clock_us(CLOCK_MONOTONIC);
 		pthread_mutex_unlock(&h->lock);
-		r->error = transfer_noted(h, me, r);
+		if (r->iov != NULL)
+			(void)!writev(r->fd, r->iov, (int)r->len);
+		else
+			r->error = transfer_noted(h, me, r);
 		pthread_mutex_lock(&h->lock);
 		h->since[me] = 0;
 		first = STAILQ_EMPTY(&h->done);
@@ -248,10 +254,28 @@ helper(void *arg)
 static void
 to_helpers(struct host *h, struct req *r)
 {
+	h->at_helpers++;
 	pthread_mutex_lock(&h->lock);
 	STAILQ_INSERT_TAIL(&h->todo, r, entry);
 	pthread_cond_signal(&h->cond);
 	pthread_mutex_unlock(&h->lock);
+}
+
+/* H7 */
+bool
+env_host_send(struct env *env, int fd, const struct iovec *iov, size_t n)
+{
+	struct host *h = env_host(env);
+	struct iobatch batch;
+	struct req r = { .batch = &batch, .fd = fd, .iov = iov, .len = n };
+
+	if (h->at_helpers >= h->nthreads / 2)
+		return false;
+	iobatch_init(&batch);
+	batch.pending++;
+	to_helpers(h, &r);
+	(void)env_io_wait(env, &batch);
+	return true;
 }
 
 /* Under load a flush is faster in the kernel's worker, else in a helper. */
@@ -355,7 +379,11 @@ reap(struct env *env)
 	pthread_mutex_unlock(&h->lock);
 	while ((r = STAILQ_FIRST(&done)) != NULL) {
 		STAILQ_REMOVE_HEAD(&done, entry);
-		report(env, r, r->error);
+		h->at_helpers--;
+		if (r->iov != NULL)
+			env_io_done(env, r->batch, 0);
+		else
+			report(env, r, r->error);
 	}
 	reap_aio(h);
 }

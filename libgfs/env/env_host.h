@@ -29,6 +29,12 @@ void	 env_host_aio(struct env *, bool nowait);
 void	 env_host_loop(struct env *, uint64_t poll_us);
 /* While it polls, the loop calls fn to check for requests.  fn may be NULL. */
 void	 env_host_poll(struct env *, void (*fn)(void *), void *arg);
+/*
+ * writev(2) in a helper thread, to a descriptor that never blocks; the fiber
+ * waits, and errors are ignored.  False: too many helpers are busy.
+ */
+struct iovec;
+bool	 env_host_send(struct env *, int fd, const struct iovec *, size_t n);
 /* How long the disk has had a request outstanding, in us; 0 if it has none. */
 uint64_t env_host_owed(struct env *);
 /*

@@ -12,14 +12,18 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <linux/fuse.h>
 #include <unistd.h>
 
 #include "fuse_caller.h"
 #include "fuse_req.h"
 #include "libgfs/common/fault_report.h"
 #include "libgfs/env/dev.h"
+#include "libgfs/env/env_host.h"
 
 enum {
+	SEND_MIN = 256 << 10, /* bytes of a reply that is worth a thread */
+	SEND_PIECES = 512,
 	COPY_MAX = 16 << 20 /* bytes that one request copies */
 };
 
@@ -80,6 +84,35 @@ reply_shown(void *req, const struct iovec *iov, int n)
 	for (int i = 0; i < n; i++)
 		l->total[LOAD_READ] += iov[i].iov_len;
 	fuse_reply_iov(req, iov, n);
+}
+
+/*
+ * Lets a thread copy a large reply while other requests wait.  That reply may
+ * follow later ones, so the kernel must not cache it.
+ */
+static void
+reply_uncached(void *req, const struct iovec *iov, int n)
+{
+	const struct fuse_caller *c = env_caller();
+	struct fuse_host *h = host(req);
+	struct fuse_out_header out = { .len = sizeof(out),
+		.unique = c->unique };
+	struct iovec all[SEND_PIECES];
+
+	ASSERT(n < SEND_PIECES);
+	all[0] = (struct iovec){ &out, sizeof(out) };
+	for (int i = 0; i < n; i++) {
+		all[i + 1] = iov[i];
+		out.len += (uint32_t)iov[i].iov_len;
+	}
+	if (h->inflight < 2 || out.len < SEND_MIN ||
+	    !env_host_send(h->env, fuse_session_fd(h->se), all,
+		(size_t)n + 1)) {
+		reply_shown(req, iov, n);
+		return;
+	}
+	h->load.report.total[LOAD_READ] += out.len - sizeof(out);
+	fuse_reply_none(req);
 }
 
 /* The device reads into the buffer of the reply. */
@@ -170,7 +203,9 @@ fuse_op_read(fuse_req_t req, fuse_ino_t ino, size_t size, off_t off,
 	if (error == 0)
 		error = fill ?
 		    EAGAIN :
-		    gfs_show(n->ip, size, (uint64_t)off, reply_shown, req);
+		    gfs_show(n->ip, size, (uint64_t)off,
+			fi->lock_owner != 0 ? reply_uncached : reply_shown,
+			req);
 	if (error == 0)
 		return;
 	buf = error == EAGAIN ? malloc(MAX(size, (size_t)1)) : NULL;

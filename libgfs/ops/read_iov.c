@@ -3,8 +3,8 @@
 
 /*
  * Zero-copy large reads: a callback receives pointers into the block cache.
- * The blocks cannot change meanwhile, since the inode's glock is held and the
- * callback does not block.
+ * The blocks cannot change meanwhile, since the inode's glock is held; a direct
+ * write beside it only drops them from the cache.
  */
 
 #include <sys/uio.h>

@@ -122,7 +122,29 @@ held_back_body() {
 }
 held_back_cleanup() { cleanup; }
 
+# Four programs compare the file.  True once helper threads have sent 8 MB.
+threads_have_replied() {
+	atf_check "$L" sh alpha -- sh -c "seq 4 | xargs -P 4 -I{} \
+	    sh -c 'dd if=/srv/data/file bs=1000000 status=none | cmp - $PWD/file'"
+	# shellcheck disable=SC2016 # for the node's shell
+	lab sh alpha -- sh -c 'server=$(pgrep -nx mount.gfs); cd /proc/$server/task &&
+	    for task in *; do [ $task = $server ] || cat $task/io; done' |
+	    awk '$1 == "wchar:" { n += $2 } END { exit n < 8e6 }'
+}
+
+atf_test_case large_replies cleanup
+large_replies_head() { needs 300 mkfs.gfs2; }
+large_replies_body() {
+	[ -e /proc/self/io ] || atf_skip "the kernel does not count writes"
+	two data-replies
+	seq 3000000 >file
+	atf_check "$L" sh beta -- cp "$PWD/file" /srv/data/file
+	eventually 100 threads_have_replied || atf_fail "only the loop replies"
+}
+large_replies_cleanup() { cleanup; }
+
 atf_init_test_cases() {
+	atf_add_test_case large_replies
 	atf_add_test_case alone
 	atf_add_test_case shared
 	atf_add_test_case records
