@@ -416,7 +416,9 @@ tell(struct worker *w)
 		    "map dm-%d lacks queue_if_no_path", map);
 	statfs_watch(w->fs);
 	gfs_regain_locks(w->fs);
-	gfs_release_idle(w->fs);
+	/* A lock that a lost node masters returns only after the fence. */
+	if (!lm_has_lost_member(w->fs->lm))
+		gfs_release_idle(w->fs);
 	tell_oldest(w, owed);
 	fuse_load_report(&w->host, w->o->dir);
 	gfs_tell(w->fs, w->o->device, n, longest, owed);

@@ -65,6 +65,8 @@ struct lm {
 	bool joined, left, dead;
 	bool withdrawn; /* L4 */
 	bool inquorate;
+	uint32_t nodes[LM_SLOTS_MAX]; /* of the last recovery; 0: unused */
+	bool member_lost;
 	bool takes_load; /* the daemon knows M_MOUNT_LOAD */
 	struct writes *writes;
 	char key[CL_KEY_MAX + 1]; /* of cluster_group() */
@@ -176,6 +178,9 @@ got_done(void *arg, uint32_t our_slot, uint32_t generation,
 		if (gone & (uint64_t)1 << i)
 			got_slot(lm, 0, i + 1);
 	lm->slots = now;
+	for (unsigned i = 0; i < LM_SLOTS_MAX; i++)
+		lm->nodes[i] = i < n ? slots[i].node : 0;
+	lm->member_lost = false;
 	lm->preparing = false;
 	lm->reported = 0;
 	/* If this fails, or the engine is old, requests wait for each fence. */
@@ -243,6 +248,16 @@ got_view(void *arg, const struct cl_view *v)
 	struct lm *lm = arg;
 
 	lm->inquorate = !v->quorate;
+	for (unsigned k = 0; k < v->nleft; k++)
+		for (unsigned i = 0; i < LM_SLOTS_MAX; i++)
+			lm->member_lost |=
+			    lm->nodes[i] == v->left[k].member.node;
+}
+
+bool
+lm_has_lost_member(const struct lm *lm)
+{
+	return lm->member_lost;
 }
 
 static bool

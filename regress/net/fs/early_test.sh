@@ -82,6 +82,24 @@ young_body() {
 }
 young_cleanup() { cleanup; }
 
+# Alpha masters the lock of a directory that beta leaves idle after the loss.
+atf_test_case idle cleanup
+idle_head() { early_head; }
+idle_body() {
+	up early-idle -n 3 --size 256 --fencing manual
+	groups
+	quorate
+	mounts beta alpha
+	at alpha "mkdir moved"
+	at beta "chmod 700 moved && df ."
+	lose_alpha
+	sleep 32 # the time after which idle locks are released
+	at beta "chmod 750 moved"
+	confirm
+	clean beta
+}
+idle_cleanup() { cleanup; }
+
 root_shared() {
 	cs beta locks --json | jq -en --arg name "2:$(printf %x "$1")" \
 	    'inputs | any(.data[]; .resource == $name and .granted == "PR")' >/dev/null
@@ -168,6 +186,7 @@ shutdown_cleanup() { cleanup; }
 atf_init_test_cases() {
 	atf_add_test_case work
 	atf_add_test_case young
+	atf_add_test_case idle
 	atf_add_test_case root
 	atf_add_test_case unused
 	atf_add_test_case unmount
