@@ -34,6 +34,7 @@
 #include "base/usage.h"
 #include "base/volume_id.h"
 #include "base/std_fds.h"
+#include "libgfs/common/fs.h"
 #include "libgfs/env/dev.h"
 #include "libgfs/common/glock.h"
 #include "libgfs/common/held.h"

@@ -185,14 +185,12 @@ inode_found(struct ginode *dir, const struct dir_entry *de, struct ginode **out)
 		inode_put(ip);
 		return error;
 	}
-	if (ip->found_at == 0)
-		if (!iopen) {
-			iopen_found(ip, dir);
-			/* iopen.4 */
-			if (!env_quiet())
-				fs->sought[ip->addr % NITEMS(fs->sought)] =
-				    ip->addr;
-		}
+	if (!iopen) {
+		iopen_found(ip, dir);
+		/* iopen.4 */
+		if (!env_quiet())
+			fs->sought[ip->addr % NITEMS(fs->sought)] = ip->addr;
+	}
 	*out = ip;
 	return 0;
 }
