@@ -49,6 +49,9 @@ restarted_body() {
 	eventually 30 there || atf_fail "not all nodes use all disks"
 	kill -9 "$(cat pid3)"
 	gone "$(cat pid3)"
+	# Commands are refused during the change of the view.
+	members 1 2
+	members 2 2
 	# With another key no peer hears n3.
 	(umask 077; command head -c 32 /dev/urandom >key)
 	start 3
