@@ -80,7 +80,6 @@ struct ginode {
 	unsigned		 refs;		/* in-core references */
 	unsigned		 opens;		/* open files of users */
 	unsigned		 direct_writers; /* direct.9 */
-	bool			 streamed;	/* to its end: readahead.3 */
 	bool			 overtaken;	/* by gfs_getattr(): direct.9 */
 	bool			 valid;		/* the fields below are current */
 	bool			 deleting;	/* being freed by this node */

@@ -118,6 +118,7 @@ struct glock {
 	bool			 unshared:1;	/* in EX since the inode was made */
 	bool			 changed:1;	/* held in EX, or left: scrub_lend.c */
 	bool			 limiting:1;	/* log_limit_glock() runs */
+	bool			 streamed:1;	/* to its end: readahead.3 */
 	bool			 on_lru:1, on_work:1, on_timer:1;
 	uint8_t			 refused;	/* glock_absent.c: a bit for each state */
 	uint8_t			 hasty;		/* so many demands more: no delay */

@@ -119,7 +119,7 @@ may_stay(const struct ginode *ip)
 	size_t half = cache_base_limit(c) / 2;
 
 	return ip->size >> ip->fs->bshift <=
-	    (ip->streamed ? c->maxbufs - half : half);
+	    (ip->gl->streamed ? c->maxbufs - half : half);
 }
 
 void
@@ -132,7 +132,7 @@ readahead_read(struct ginode *ip, uint64_t off, size_t len)
 		return;
 	if (!may_stay(ip))
 		old = behind(ip, st, STEP);
-	ip->streamed |= st->next >= ip->size && st->len > STEP;
+	ip->gl->streamed |= st->next >= ip->size && st->len > STEP;
 	new = ahead_of(ip, st);
 	each_run(ip, old.from, old.to, RELEASE);
 	each_run(ip, new.from, new.to, READ_AHEAD);
