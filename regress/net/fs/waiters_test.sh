@@ -25,6 +25,12 @@ reaches() {
 	eventually 60 grep -qx "$1" said || atf_fail "stands before \"$1\": $(tr '\n' ' ' <said)"
 }
 
+# Unused stacks stay for a second.
+is_small() {
+	kb=$(lab sh beta -- sed -n 's/^VmData:\(.*\)kB/\1/p' "/proc/$(server beta)/status")
+	[ "$kb" -lt 250000 ]
+}
+
 atf_test_case others_go_on cleanup
 others_go_on_head() { needs 300 python3 pgrep; }
 others_go_on_body() {
@@ -52,8 +58,7 @@ others_go_on_body() {
 		reaches "$step"
 	done
 	if ! grep -q __asan_init "$O/sbin/mount.gfs"; then
-		kb=$(lab sh beta -- sed -n 's/^VmData:\(.*\)kB/\1/p' "/proc/$(server beta)/status")
-		[ "$kb" -lt 250000 ] || atf_fail "the mount has $kb kB of address space"
+		eventually 20 is_small || atf_fail "the mount has $kb kB of address space"
 	fi
 	lab sh alpha -- kill -CONT "$stopped"
 	reaches "done"
