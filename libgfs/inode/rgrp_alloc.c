@@ -260,7 +260,7 @@ load_ahead(struct gfs *fs, unsigned at, unsigned left, enum pass pass,
 /*
  * EHOSTDOWN: no space, except perhaps in an rgrp that a lost node keeps.  EIO:
  * likewise in an outage.  An rgrp counts as full if it is unreadable both before
- * and after a successful read of the superblock.
+ * and after a successful read of the superblock, unless it had room when last read.
  */
 static int
 try_all(struct gfs *fs, unsigned start, unsigned n, enum pass pass,
@@ -291,7 +291,8 @@ try_all(struct gfs *fs, unsigned start, unsigned n, enum pass pass,
 		error = try_rgrp(rg, n, flags, h);
 		if (error == EIO && !fs->withdrawn) {
 			rg->unreadable = env_now(fs->env);
-			if (pass == PASS_FLUSHED && result == ENOSPC && !bad)
+			if (pass == PASS_FLUSHED && result == ENOSPC &&
+			    (!bad || (rg->seen && rg->hdr.free >= n)))
 				result = EIO;
 			continue;
 		}
