@@ -25,7 +25,10 @@
  *	L10 log space is used again only after the header that frees it is on
  *	    the disk;
  *	L11 a frozen log is empty and has a clean head; no transaction that logs
- *	    a block begins, and no header is written, before that of the thaw.
+ *	    a block begins, and no header is written, before that of the thaw;
+ *	L12 an unlogged dinode (F5 of file.c) that is logged during a flush is
+ *	    no longer among its file data, so the callers of that flush also wait
+ *	    for the next one.
  *
  * A buffer: clean -> open (pinned) -> sealed (pinned) -> AIL1 (dirty)
  *	-> AIL2 (clean) -> out of the log; from any AIL back to open.
@@ -135,7 +138,8 @@ log_flush(struct gfs *fs, uint32_t lhflags)
 	if (compound_empty(ls->open))
 		want--;
 	ls->flush_flags |= lhflags;
-	while (ls->done < want && error == 0) {
+	/* L12 */
+	while (ls->done < want + (ls->moved_to > want) && error == 0) {
 		if (fs->withdrawn)
 			return EIO;
 		if (ls->flushing)

@@ -82,6 +82,7 @@ struct logstate {
 	struct compound		*sealed;	/* in flight, or NULL */
 	struct compoundq	 committed;	/* oldest first */
 	uint64_t		 done;		/* number of the last committed */
+	uint64_t		 moved_to;	/* L12: the last such compound */
 
 	bool			 sealing;	/* no new transactions */
 	bool			 flushing;

@@ -301,6 +301,8 @@ trans_add(struct bh *bh, bool jdata)
 
 	ASSERT(bh->flags & BH_UPTODATE);
 	tr->changed = true;
+	if ((bh->flags & BH_ORDERED) && fs->log->sealed != NULL)
+		fs->log->moved_to = c->number; /* L12 */
 	/* Its image will have what was changed without the log. */
 	if (bh->flags & BH_UNLOGGED)
 		bh->flags &= ~(BH_UNLOGGED | BH_DATA | BH_DIRTY);

@@ -22,9 +22,9 @@
  *     for a flush of the device that begins afterwards.  The glock records the
  *     debt, and a glock leaves EX only after a commit;
  * F7  an fsync that commits takes along all earlier changes of the mount.  If
- *     there are any, the commit also writes the file's data (L2 of log.c), so
- *     nothing yields between that test and log_flush().  A dinode under F5 is
- *     written first, since another call could move it into a later commit;
+ *     the log has any, the commit writes all dirty data (L2, L12 of log.c), so
+ *     nothing yields between that test and log_flush().  Otherwise fsync writes
+ *     that data itself: overwrites under F5 leave nothing in the log;
  * F8  fsync flushes the device if the mount has written since the last flush
  *     began, and once for each grant of the glock: its last holder may have
  *     written, and failed before its flush.
@@ -742,8 +742,8 @@ gfs_fsync(struct ginode *ip, bool datasync)
 	    log_owed(ip->gl);
 	if (!commit)
 		error = cache_write_blocks(gl);
-	else if (gl->unlogged || !log_has_changes(ip->fs)) /* F7 */
-		error = cache_write_data(gl);
+	else if (!log_has_changes(ip->fs)) /* F7 */
+		error = cache_write_ordered(ip->fs);
 	/* F8 */
 	if (gl->flushed_gen != gl->grant_gen)
 		ip->fs->cache->written++;

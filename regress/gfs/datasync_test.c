@@ -208,6 +208,28 @@ earlier_changes_body(void)
 }
 CASE(earlier_changes)
 
+/* F7: after its lock was idle, a file is overwritten without the log (F5). */
+static void
+earlier_overwrite_body(void)
+{
+	struct ginode *ip = pair_file(pair.root[0], "f", PAIR_MAX, 1);
+
+	ATF_REQUIRE_EQ(0, gfs_fsync(ip, false));
+	for (unsigned i = 0; i < 30; i++) {
+		gfs_release_idle(ip->fs);
+		env_sleep(vol_env(), 1000000);
+	}
+	ATF_REQUIRE_EQ(0, pair_write(ip, PAIR_MAX, 7));
+	ATF_REQUIRE_EQ(0, gfs_fsync(pair.root[0], false));
+	pair_kill(0);
+	gfs_iput(ip);
+	pair_bury(0);
+	ip = pair_find(pair.root[1], "f");
+	pair_expect(ip, PAIR_MAX, 7);
+	gfs_iput(ip);
+}
+CASE(earlier_overwrite)
+
 static int
 fail_flush(void *arg, enum io_op op, uint64_t off, const void *data, size_t len)
 {
@@ -390,16 +412,16 @@ chmod_main(void *ip)
 	running--;
 }
 
-/* F7: a call logs the dinode between the seal and the writes of the data. */
+/* L12: a call logs the dinode between the seal and the writes of the data. */
 static void
-overtaken_body(void)
+overtake(bool sync_directory)
 {
 	struct ginode *ip = prepare(STUFFED, "f");
 
 	ATF_REQUIRE_EQ(0, pair_write(ip, 99, 2));
 	gfs_iput(pair_file(pair.root[0], "other", 0, 0));
 	spawn(chmod_main, ip);
-	ATF_REQUIRE_EQ(0, gfs_fsync(ip, false));
+	ATF_REQUIRE_EQ(0, gfs_fsync(sync_directory ? pair.root[0] : ip, false));
 	join();
 	pair_kill(0);
 	gfs_iput(ip);
@@ -408,7 +430,20 @@ overtaken_body(void)
 	pair_expect(ip, 99, 2);
 	gfs_iput(ip);
 }
+
+static void
+overtaken_body(void)
+{
+	overtake(false);
+}
 CASE(overtaken)
+
+static void
+other_overtaken_body(void)
+{
+	overtake(true);
+}
+CASE(other_overtaken)
 
 /* F7: without changes for the log, no commit comes that writes the data. */
 static void
@@ -577,10 +612,12 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, shared_flush);
 	ATF_TP_ADD_TC(tp, clean_file);
 	ATF_TP_ADD_TC(tp, earlier_changes);
+	ATF_TP_ADD_TC(tp, earlier_overwrite);
 	ATF_TP_ADD_TC(tp, failed_flush);
 	ATF_TP_ADD_TC(tp, commits);
 	ATF_TP_ADD_TC(tp, commit_in_flight);
 	ATF_TP_ADD_TC(tp, overtaken);
+	ATF_TP_ADD_TC(tp, other_overtaken);
 	ATF_TP_ADD_TC(tp, overwritten);
 	ATF_TP_ADD_TC(tp, power_cuts);
 	return atf_no_error();
