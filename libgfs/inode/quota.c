@@ -181,7 +181,7 @@ sync_record(struct gfs *fs, uint64_t record)
 	struct ginode *ip = fs->quota_file;
 	struct quota_change key = { .record = record }, *c;
 	uint8_t buf[QUOTA_RECORD];
-	int64_t value;
+	int64_t moved, value;
 	int error;
 
 	error = quota_prepare(fs, record, buf);
@@ -191,15 +191,17 @@ sync_record(struct gfs *fs, uint64_t record)
 		return error;
 	c = RB_FIND(quota_changes, &fs->quota->changes, &key);
 	if (c != NULL) {
+		/* Others may change or free c while the block is read again. */
+		moved = c->blocks;
 		/*
 		 * May be negative until the allocating node syncs its change.
 		 */
-		value = quota_number(buf + QUOTA_AT_VALUE) + c->blocks;
+		value = quota_number(buf + QUOTA_AT_VALUE) + moved;
 		od_put64(buf + QUOTA_AT_VALUE, (uint64_t)value);
 		error = file_overwrite(ip, buf, QUOTA_RECORD,
 		    record * QUOTA_RECORD);
 		if (error == 0)
-			add(fs, record, -c->blocks);
+			add(fs, record, -moved);
 	}
 	return trans_close(fs, error);
 }

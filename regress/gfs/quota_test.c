@@ -13,6 +13,7 @@
 #include <unistd.h>
 
 #include "libgfs/inode/quota.h"
+#include "libgfs/journal/cache_int.h"
 #include "regress/rig/gfs/lock_sim.h"
 #include "regress/rig/gfs/powercut.h"
 
@@ -284,10 +285,47 @@ ATF_TC_BODY(power_cut, tc)
 	}
 }
 
+static void
+change_main(void *arg)
+{
+	struct gfs **fs = arg;
+
+	for (unsigned i = 0; i < 60; i++)
+		one(*fs);
+	*fs = NULL;
+}
+
+/* Without a cache, a sync reads the record's block again in its transaction. */
+static void
+beside_sync_main(void *arg)
+{
+	struct gfs *fs = up(IMG, 0, GFS_QUOTA_ACCOUNT), *changing = fs;
+
+	env_sim_latency(vol_env(), 200, r.s);
+	fs->cache->maxbufs = 0;
+	ATF_REQUIRE(
+	    env_spawn(vol_env(), change_main, &changing, "change") != NULL);
+	while (changing != NULL) {
+		ATF_REQUIRE_EQ(0, quota_sync(fs));
+		env_sleep(vol_env(), 100);
+	}
+	compare(fs);
+	vol_unmount(fs);
+}
+
+ATF_TC_WITHOUT_HEAD(beside_sync);
+ATF_TC_BODY(beside_sync, tc)
+{
+	r.s = vol_seed(1);
+	vol_make(IMG, 40, 1024, 1);
+	vol_run(beside_sync_main, NULL);
+}
+
 ATF_TP_ADD_TCS(tp)
 {
 	ATF_TP_ADD_TC(tp, records);
 	ATF_TP_ADD_TC(tp, two_nodes);
 	ATF_TP_ADD_TC(tp, power_cut);
+	ATF_TP_ADD_TC(tp, beside_sync);
 	return atf_no_error();
 }
