@@ -26,7 +26,12 @@
  *
  * View changes are those of view.pml, without state: any members that win the
  * vote, at any time.  Omitting its other rules (stale nodes, the newest view)
- * only allows more views.
+ * only allows more views.  Nodes 1 and 2 may also enter a view without quorum
+ * that lacks node 0.  Nobody waits before such a view, and it needs no epoch.
+ * A node in it acts like one that takes no step, so only BUG 10 models it.
+ *
+ * A node grants only to members of its view (L8).  A second check shows the
+ * gain: a grant to a node outside the view never delays the next view.
  *
  * Not modelled, and why that hides nothing:
  * - Grants to nodes 1 and 2: they rely on a view as soon as it is formed.
@@ -35,8 +40,9 @@
  * - Vote changes other than a clean leave, quorum devices, override, two_node.
  *
  * NODES=2: without node 2.  LEAVES=1: node 2 may leave for good, and gives up
- * its vote.  BUG=n plants a bug.  Bounds: epochs up to EMAX, which is 2 or 3,
- * and RESTARTS in all.
+ * its vote.  OLD has a bit for each node that grants to all peers, as earlier
+ * releases do.  BUG=n plants a bug.  Bounds: epochs up to EMAX, which is 2 or
+ * 3, and RESTARTS in all.
  */
 
 #ifndef NODES
@@ -53,6 +59,9 @@
 #endif
 #ifndef TIE
 #define TIE 1
+#endif
+#ifndef OLD
+#define OLD 0
 #endif
 #ifndef BUG
 #define BUG 0
@@ -83,11 +92,13 @@
 #define READY	2
 #define STEADY	3
 #define LEFT	4
+#define MINOR	5	/* in a view without quorum */
 
 typedef node {
 	byte promised;	/* epoch, on disk */
 	byte prim;	/* primary view; 0: none in this incarnation */
 	byte phase;
+	bit minor;	/* its last view had no quorum */
 
 	/* Of nodes 1 and 2.  By the clock of node 0: */
 	byte echo;	/* age of the last heartbeat read; LENGTH: none */
@@ -146,6 +157,10 @@ inline check() {
 #define VOUCHES(i) (n[i].prim != 0 && (n[i].phase == STEADY || \
 	(BUG == 7 && n[i].phase != LEFT)))
 
+/* L8 */
+#define MEMBER(i) HAS(v[n[i].prim].alive, 0)
+#define GRANTS(i) (VOUCHES(i) && (MEMBER(i) || HAS(OLD, i) || BUG == 11))
+
 /* Node i reads a heartbeat that node 0 has just sent. */
 inline heed(i) {
 	n[i].echo = 0;
@@ -155,7 +170,8 @@ inline heed(i) {
 
 /* Node i sends a heartbeat with a grant to node 0. */
 inline say(i) {
-	n[i].said[n[i].prim] = n[i].said[n[i].prim] | BIT(n[i].echo);
+	n[i].said[n[i].prim] = n[i].said[n[i].prim] |
+	    (USEFUL(n[i].prim) -> BIT(n[i].echo) : 0);
 	n[i].gave = MIN(n[i].gave, n[i].read);
 	printf("%d gives its word for %d\n", i, n[i].prim)
 }
@@ -254,8 +270,11 @@ inline decide(x, m) {
 #define INSTALLS(i) (n[i].phase == WEDGED && HAS(v[n[i].promised].alive, i))
 
 /* L3, L4, L5: every grant that node 0 may hold has expired. */
+/* BUG 10 waits only for grants to members of the node's last view. */
+#define IGNORES(i) (BUG == 10 && (n[i].minor || \
+	(n[i].prim != 0 && !MEMBER(i))))
 #define SILENT(i) (BUG == 3 || HAS(v[n[i].promised].members, 0) || \
-	(n[i].gave >= WAIT && \
+	((n[i].gave >= WAIT || IGNORES(i)) && \
 	(BUG == 4 || n[i].born >= WAIT) && \
 	(BUG == 5 || !HAS(know, i) || n[i].heard >= WAIT)))
 
@@ -271,8 +290,18 @@ inline agree(i) {
 inline enter(i) {
 	n[i].prim = n[i].promised;
 	n[i].phase = STEADY;
+	n[i].minor = 0;
 	printf("%d enters %d\n", i, n[i].prim)
 }
+
+inline lose_quorum(i) {
+	n[i].phase = MINOR;
+	n[i].minor = 1;
+	printf("%d enters a view without quorum\n", i)
+}
+
+/* Node i would wait for a node that is not in its view. */
+#define DELAYED(i) (n[i].phase == STEADY && !MEMBER(i) && n[i].gave < WAIT)
 
 inline restart(i) {
 	printf("%d restarts\n", i);
@@ -326,9 +355,13 @@ inline clean(i) {
 /* Node 1 or 2. */
 #define PEER(i) \
 	:: d_step { n[i].echo != 0 || n[i].read != 0 -> heed(i) } \
-	:: d_step { VOUCHES(i) && USEFUL(n[i].prim) && n[i].echo < LENGTH && \
-		(!HAS(n[i].said[n[i].prim], n[i].echo) || \
+	:: d_step { GRANTS(i) && n[i].echo < LENGTH && \
+		((USEFUL(n[i].prim) && \
+		!HAS(n[i].said[n[i].prim], n[i].echo)) || \
 		n[i].gave > n[i].read) -> say(i) } \
+	:: d_step { !HAS(OLD, i) && DELAYED(i) -> \
+		assert(BUG != 0 && BUG != 11) } \
+	:: d_step { BUG == 10 && n[i].phase == STEADY -> lose_quorum(i) } \
 	HEARS(i, 1) \
 	HEARS(i, 2) \
 	HEARS(i, 3) \
