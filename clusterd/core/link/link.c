@@ -812,11 +812,15 @@ link_stalled(const struct link_layer *l, uint16_t node)
 }
 
 void
-link_vouch(struct link_layer *l, uint64_t epoch, bool ask, uint64_t now)
+link_vouch(struct link_layer *l, const struct link_view *v, bool ask,
+    uint64_t now)
 {
+	uint64_t epoch = v == NULL ? 0 : v->epoch;
 	bool news = (epoch != 0 && epoch != l->vouch) || (ask && !l->ask);
 	unsigned i;
 
+	if (v != NULL && epoch != l->vouch)
+		l->view = *v;
 	l->vouch = epoch;
 	l->ask = ask;
 	for (i = 0; news && i < l->npeers; i++) {

@@ -59,11 +59,20 @@ void	 link_standing(struct link_layer *,
 	    void (*ask)(const void *arg, struct standing *), const void *arg);
 void	 link_check(const struct link_layer *);
 
+struct link_view {
+	uint64_t	 epoch;
+	unsigned	 n;
+	struct {
+		uint16_t node;
+		uint64_t inc;
+	}		 members[CONF_NODES_MAX];
+};
 /*
- * For leases (lease.c).  From now on our beats vouch for that view (0: for
- * none), and ask for an answer at once; one goes out when there is news.
+ * For leases (lease.c).  From now on our beats to its members vouch for that view
+ * (NULL: for none), and ask for an answer at once; one goes out when there is news.
  */
-void	 link_vouch(struct link_layer *, uint64_t epoch, bool ask, uint64_t now);
+void	 link_vouch(struct link_layer *, const struct link_view *, bool ask,
+	    uint64_t now);
 /*
  * When we sent the newest beat that the incarnation had when it vouched for
  * that view; 0: it has not.

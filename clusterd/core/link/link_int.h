@@ -169,6 +169,7 @@ struct link_layer {
 	bool		 moved;		/* link_moved(); not all have yet */
 	uint64_t	 mute;		/* us; link_mute() since then; 0: not */
 	uint64_t	 vouch;		/* for this view, in our beats; 0: none */
+	struct link_view view;		/* ... and its members */
 	bool		 ask;		/* for an answer to them at once */
 	uint64_t	 stood;		/* as link_paused_at() says */
 	uint64_t	 deadline;	/* as last computed */

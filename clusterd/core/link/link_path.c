@@ -231,6 +231,17 @@ path_beat(struct link_layer *l, struct peer *p, unsigned link,
 		relay_found(l, p);
 }
 
+/* Only a running member of our view gets a grant (L8 of lease.c). */
+static bool
+may_grant(const struct link_layer *l, const struct peer *p)
+{
+	for (unsigned i = 0; i < l->view.n; i++)
+		if (l->view.members[i].node == p->id)
+			return l->view.members[i].inc == p->cur.inc &&
+			    p->gone < p->cur.inc;
+	return false;
+}
+
 void
 path_put_beat(struct link_layer *l, struct peer *p, unsigned link, uint64_t now)
 {
@@ -249,8 +260,7 @@ path_put_beat(struct link_layer *l, struct peer *p, unsigned link, uint64_t now)
 	if (path->echo != 0 && now - path->echo_came < 60000000) {
 		b.echo = path->echo;
 		b.echo_age = (uint32_t)(now - path->echo_came);
-		/* Nothing is promised to who has ended. */
-		b.vouch = p->gone < p->cur.inc ? l->vouch : 0;
+		b.vouch = may_grant(l, p) ? l->vouch : 0;
 	}
 	if (l->ask)
 		b.flags |= WIRE_BEAT_ASK;

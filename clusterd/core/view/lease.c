@@ -16,7 +16,9 @@
  * The other side: before it says READY for a primary view it waits until
  * whatever it has promised to those who are not in it has run out.  Who has
  * been silent for the failure timeout has no promise left, so the usual loss
- * costs no time.
+ * costs no time.  Nor does a join, because only members get promises (L8).  The
+ * wait must not skip nodes outside the current view instead: that view may be
+ * one without quorum, which was entered without a wait.
  *
  * Why it works.  Let X hold the lease in view V, and let W be the first
  * primary view after V that takes effect.  X is not in W, or it would have
@@ -60,7 +62,8 @@
  *   L5  nor, then, of the end of somebody else who is left out;
  *   L6  programs may rely on what they own for at most LENGTH after a moment at
  *       which it is held;
- *   L7  and not before programs of earlier lives have ceased to.
+ *   L7  and not before programs of earlier lives have ceased to;
+ *   L8  a beat vouches for a view only to an incarnation in that view.
  *
  * clusterd-protocol(7), section 6.10.
  */
@@ -79,6 +82,9 @@ struct lease {
 		uint16_t node; /* 0: free */
 		uint64_t inc, at;
 	} left[CONF_NODES_MAX]; /* ends we heard of, up to this life */
+
+	/* The view below, for the link layer. */
+	struct link_view grantees;
 
 	struct view view; /* epoch 0: none */
 	bool vouching;	  /* steady in it */
@@ -244,10 +250,10 @@ lease_until(const struct lease *l)
 	return l->told ? l->until : 0;
 }
 
-uint64_t
+const struct link_view *
 lease_vouches(const struct lease *l)
 {
-	return l->vouching ? l->view.epoch : 0;
+	return l->vouching ? &l->grantees : NULL;
 }
 
 bool
@@ -396,6 +402,18 @@ vouch(struct lease *l, const struct view *v, struct bus *bus)
 	clear(l, bus);
 }
 
+static void
+set_view(struct lease *l, const struct view *v)
+{
+	l->view = *v;
+	l->grantees.epoch = v->epoch;
+	l->grantees.n = v->n;
+	for (unsigned i = 0; i < v->n; i++) {
+		l->grantees.members[i].node = v->members[i].node;
+		l->grantees.members[i].inc = v->members[i].inc;
+	}
+}
+
 void
 lease_note(struct lease *l, const struct note *note, struct bus *bus)
 {
@@ -408,7 +426,7 @@ lease_note(struct lease *l, const struct note *note, struct bus *bus)
 		vouch(l, note->ref, bus);
 		break;
 	case NOTE_VIEW:
-		l->view = *(const struct view *)note->ref;
+		set_view(l, note->ref);
 		l->vouching = l->view.primary && !l->view.passing;
 		l->spent = l->view.passing;
 		l->until = 0;

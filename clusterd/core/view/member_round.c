@@ -28,6 +28,9 @@
 #define SCRATCH_SHIFT 32
 
 #define REFUSALS 12 /* in a row, until we go on without that node */
+/* Most refusals come from a node that is one message behind. */
+#define QUICK_TRIES 2
+#define QUICK_US    UINT64_C(10000)
 
 uint64_t
 member_step_limit(const struct conf *conf)
@@ -544,6 +547,11 @@ round_nack(struct member *m, const struct note *note, struct rbuf *r,
 	    round_index(&m->round, note, epoch) < 0)
 		return;
 	m->stored_floor = MAX(m->stored_floor, promised);
+	/* The nodes that accepted the proposal grant no locks meanwhile. */
+	if (m->round.attempt < QUICK_TRIES) {
+		round_abort(m, MIN(QUICK_US, m->conf->heartbeat_us / 2), bus);
+		return;
+	}
 	/*
 	 * Who keeps refusing sees the world differently for longer than it
 	 * takes statuses to travel: go on without it for a while.

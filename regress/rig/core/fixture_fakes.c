@@ -184,10 +184,11 @@ link_goodbye(struct link_layer *l, struct bus *bus)
  * as we ran; but not for one in which we slept until it gave us up.
  */
 void
-link_vouch(struct link_layer *l, uint64_t epoch, bool ask, uint64_t now)
+link_vouch(struct link_layer *l, const struct link_view *v, bool ask,
+    uint64_t now)
 {
 	if (now - l->ran > FAKE_DETECT)
-		l->over = epoch;
+		l->over = v == NULL ? 0 : v->epoch;
 	l->ran = now;
 }
 

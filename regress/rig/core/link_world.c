@@ -315,3 +315,12 @@ world_connected(void)
 	ATF_REQUIRE_EQ(1, w->told[1].up);
 	return w;
 }
+
+void
+world_vouch(struct world *w, unsigned i, uint64_t epoch)
+{
+	struct link_view v = { epoch, 2,
+		{ { 1, w->inc[0] }, { 2, w->inc[1] } } };
+
+	link_vouch(w->l[i], epoch == 0 ? NULL : &v, false, w->bus[i].now);
+}

@@ -73,6 +73,8 @@ void	 world_start(struct world *, unsigned i, uint64_t inc,
 /* Both nodes started, and their session up. */
 struct world *world_connected(void);
 struct conf *world_conf(const char *cluster);
+/* Node i vouches for a view of both nodes; epoch 0: for none. */
+void	 world_vouch(struct world *, unsigned i, uint64_t epoch);
 /* Lets time pass: datagrams arrive, timers are served. */
 void	 world_run(struct world *, uint64_t us);
 /* A datagram of node `from` goes to the network. */

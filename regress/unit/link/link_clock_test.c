@@ -21,7 +21,7 @@ begin(void)
 	struct world *w = world_connected();
 
 	w->nostamps = true;
-	link_vouch(w->l[1], VIEW, false, w->bus[1].now);
+	world_vouch(w, 1, VIEW);
 	world_run(w, SEC);
 	return w;
 }
@@ -54,7 +54,7 @@ pause_node(struct world *w, uint64_t us)
 	ATF_REQUIRE(relies(w));
 	w->asleep[0] = true;
 	world_run(w, w->conf[0]->failure_timeout_us);
-	link_vouch(w->l[1], 0, false, w->bus[1].now);
+	world_vouch(w, 1, 0);
 	world_run(w, us - w->conf[0]->failure_timeout_us);
 	w->behind[0] += us;
 	w->asleep[0] = false;
@@ -81,7 +81,7 @@ ATF_TC_BODY(queued_heartbeats, tc)
 	read_one(w);
 	ATF_CHECK(!relies(w));
 	/* New grants count, and a second pause is detected too. */
-	link_vouch(w->l[1], VIEW, false, w->bus[1].now);
+	world_vouch(w, 1, VIEW);
 	world_run(w, SEC);
 	pause_node(w, 2 * SEC);
 	read_one(w);
@@ -175,7 +175,7 @@ ATF_TC_BODY(reordered_grant, tc)
 				old = d;
 	}
 	STAILQ_REMOVE(&w->path, old, datagram, entry);
-	link_vouch(w->l[1], 0, false, w->bus[1].now);
+	world_vouch(w, 1, 0);
 	world_run(w, 2 * w->conf[0]->heartbeat_us);
 	p->vouched = 0;
 	world_packet(w, 0, old->link, old->data, old->len);
@@ -228,8 +228,37 @@ ATF_TC_BODY(slewed_is_no_alarm, tc)
 	world_free(w);
 }
 
+/* L8 of lease.c: no other node or incarnation gets a grant. */
+ATF_TC_WITHOUT_HEAD(only_members_get_grants);
+ATF_TC_BODY(only_members_get_grants, tc)
+{
+	struct world *w = world_connected();
+	struct link_view v = { VIEW, 2,
+		{ { 2, w->inc[1] }, { 1, w->inc[0] - 1 } } };
+	uint64_t inc, promised;
+
+	for (; v.n > 0; v.n--, v.epoch++) {
+		link_vouch(w->l[1], &v, false, w->bus[1].now);
+		world_run(w, SEC);
+		ATF_CHECK_EQ(0, link_vouched(w->l[0], 2, w->inc[1], v.epoch));
+		ATF_CHECK_EQ(0, link_promised(w->l[1], 1, &inc));
+	}
+	world_vouch(w, 1, v.epoch);
+	world_run(w, SEC);
+	ATF_CHECK(link_vouched(w->l[0], 2, w->inc[1], v.epoch) != 0);
+	promised = link_promised(w->l[1], 1, &inc);
+	ATF_CHECK(promised != 0);
+	/* A view without the node neither renews nor forgets that grant. */
+	v.epoch++;
+	link_vouch(w->l[1], &v, false, w->bus[1].now);
+	world_run(w, SEC);
+	ATF_CHECK_EQ(promised, link_promised(w->l[1], 1, &inc));
+	world_free(w);
+}
+
 ATF_TP_ADD_TCS(tp)
 {
+	ATF_TP_ADD_TC(tp, only_members_get_grants);
 	ATF_TP_ADD_TC(tp, queued_heartbeats);
 	ATF_TP_ADD_TC(tp, lost_heartbeats);
 	ATF_TP_ADD_TC(tp, an_answer_comes_first);

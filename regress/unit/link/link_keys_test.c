@@ -243,14 +243,14 @@ ATF_TC_BODY(met_by_the_new, tc)
 	ATF_CHECK_EQ(1, w->told[0].up);
 	tell(w, 0, ring(true, true, 0), true);
 	tell(w, 1, ring(true, true, 0), true);
-	link_vouch(w->l[0], 5, false, w->now);
-	link_vouch(w->l[1], 5, false, w->now);
+	world_vouch(w, 0, 5);
+	world_vouch(w, 1, 5);
 	from = w->nkept;
 	world_run(w, 300000);
 	ATF_CHECK_EQ(0, sent(w, 0, from, 1) + sent(w, 1, from, 1));
 	ATF_CHECK(sent(w, 0, from, 0) > 0);
 	/* One sees a later view, in which the new one is used. */
-	link_vouch(w->l[1], 6, false, w->now);
+	world_vouch(w, 1, 6);
 	tell(w, 1, ring(true, true, 1), true);
 	world_run(w, 300000);
 	from = w->nkept;

@@ -131,7 +131,7 @@ ATF_TC_BODY(a_majority_holds_it, tc)
 	len = lease_length(w.conf);
 	ATF_CHECK(len < w.conf->failure_timeout_us);
 	ATF_CHECK(!held_at(at));
-	ATF_CHECK_EQ(EPOCH, lease_vouches(w.l));
+	ATF_CHECK_EQ(EPOCH, lease_vouches(w.l)->epoch);
 	ATF_CHECK(lease_asks(w.l, at));
 	/* The newest of two words is enough, to its end and not beyond. */
 	w.link.vouched[2] = at;
@@ -193,7 +193,7 @@ ATF_TC_BODY(ready_ends_it, tc)
 	ATF_CHECK(held_at(w.bus.now + 1));
 	give(NOTE_WEDGE);
 	ATF_CHECK(lease_held(w.l));
-	ATF_CHECK_EQ(0, lease_vouches(w.l));
+	ATF_CHECK(lease_vouches(w.l) == NULL);
 	w.v.epoch = EPOCH + 1;
 	give(NOTE_VOUCH);
 	ATF_CHECK_EQ(EPOCH + 1, w.cleared);
