@@ -14,7 +14,7 @@
 /* Message names by type: first[] starts at 1, more[] at `from`. */
 struct type_names {
 	const char *service;
-	const char *first[10];
+	const char *first[11];
 	unsigned from;
 	const char *more[3];
 };
@@ -22,7 +22,7 @@ struct type_names {
 static const struct type_names services[SVC_MAX] = {
 	[SVC_FENCE] = { "fence",
 	    { "RESULT", "REQUEST", "CONFIRM", "LEAVE", "CLAIM", "LIVES",
-		"HEARD", "DOUBT", "ARMED", "CANCELLED" },
+		"HEARD", "DOUBT", "ARMED", "CANCELLED", "IDLE" },
 	    32, { "TEST", "TESTED", "PAST" } },
 	[SVC_LSPACE] = { "lockspaces",
 	    { "JOIN", "LEAVE", "STAGE", "MOUNT", "RIGHTS" }, 64,

@@ -439,6 +439,7 @@ route(struct node *n, const struct note *note)
 		order_note(n->order, note, b);
 		break;
 	case NOTE_PEER_RUNS:
+	case NOTE_FENCE_RUNS:
 	case NOTE_FLUSHED:
 	case NOTE_TRIMMED:
 	case NOTE_CLEAR:

@@ -52,7 +52,8 @@ enum note_type {
 	NOTE_PEER_AWAITED,
 	/* link -> fencing: node, ok: something of its machine comes, be it its
 	   beat process, or nothing does any more; code 1, of removal: the node is not
-	   configured */
+	   configured; code 2: a later incarnation answers, and gets its session
+	   when the present one has timed out */
 	NOTE_PEER_HEARD,
 	/* link -> removal: node is not configured, and has sent a datagram */
 	NOTE_STRANGER,
@@ -108,6 +109,9 @@ enum note_type {
 	/* fencing -> lspace: node, inc is fenced (or proved harmless), in the
 	   total order; code: enum evidence.  Another one may follow EVID_FABRIC */
 	NOTE_FENCED,
+	/* fencing -> member: a device runs against node, inc; seq: admit no later
+	   incarnation before then; 0: the attempt is over */
+	NOTE_FENCE_RUNS,
 	/* unfence -> lspace: this node may write to the shared disks */
 	NOTE_UNFENCED,
 	/* fencing -> history: data = struct fence_record: a fence has come to its end */

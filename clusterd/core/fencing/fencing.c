@@ -23,7 +23,8 @@
  *   DONE -FM_LIVES-> DONE, and an alarm on every member (fencing_alarm.c)
  *
  * What an operator wants fenced is not spared for a newer incarnation, unless every
- * level has failed by then (fencing_cancel.c).
+ * level has failed by then (fencing_cancel.c).  Any other fence takes turns with the
+ * admission of a newer incarnation (fencing_successor.c).
  *
  * Invariants:
  *   F1  the table is the same on all members with state, but for times, and for
@@ -281,6 +282,7 @@ fencing_appoint(const struct fencing *f, struct victim *v)
 	const struct view_member *vm =
 	    fencing_turn(f, v->node, fencing_number(v));
 
+	successor_end_attempt(v);
 	v->executor = 0;
 	v->exec_inc = 0;
 	if (vm == NULL || v->state != FS_PENDING)
@@ -566,6 +568,7 @@ next_attempt(struct fencing *f, struct victim *v, bool cut, struct bus *bus)
 	unsigned rounds = fencing_rounds(f, v);
 	unsigned tries = MAX(f->conf->fence_tries, 1u);
 
+	v->successor.delay_until = 0; /* fencing_successor.1 */
 	/* A level that has succeeded needs no further tries. */
 	v->attempt += cut ? tries - v->attempt % tries : 1;
 	if (rounds == 0 || (cut && rounds == tries))
@@ -665,12 +668,31 @@ got_request(struct fencing *f, uint16_t node, uint16_t by, struct bus *bus)
 }
 
 static void
+got_claim(struct fencing *f, struct victim *v, unsigned type, struct rbuf *r,
+    const struct note *note, struct bus *bus)
+{
+	unsigned attempt = rbuf_u32(r);
+	bool current;
+
+	if (!rbuf_done(r) || v == NULL)
+		return;
+	current = attempt == fencing_number(v) && note->node == v->executor &&
+	    note->inc == v->exec_inc;
+	if (current && type == FM_IDLE)
+		successor_end_attempt(v);
+	else if (current)
+		successor_start_attempt(f, v, bus);
+	if (type == FM_CLAIM && note->node == f->self && note->inc == f->inc)
+		run_claimed(f, v, attempt, bus);
+}
+
+static void
 ordered(struct fencing *f, const struct note *note, struct bus *bus)
 {
 	static const char leave[] = "the operator wants this node to leave";
 	struct victim *v;
 	struct rbuf r;
-	unsigned type, attempt;
+	unsigned type;
 	uint16_t node;
 	uint64_t inc;
 
@@ -693,10 +715,8 @@ ordered(struct fencing *f, const struct note *note, struct bus *bus)
 		got_confirm(f, v, node, &r, bus);
 		break;
 	case FM_CLAIM:
-		attempt = rbuf_u32(&r);
-		if (rbuf_done(&r) && v != NULL && note->node == f->self &&
-		    note->inc == f->inc)
-			run_claimed(f, v, attempt, bus);
+	case FM_IDLE:
+		got_claim(f, v, type, &r, note, bus);
 		break;
 	case FM_LIVES:
 		if (rbuf_done(&r) && v != NULL && v->state == FS_DONE)
@@ -747,6 +767,10 @@ session(struct fencing *f, const struct note *note, struct bus *bus)
 	}
 	if (i < 0)
 		return;
+	if (note->type == NOTE_PEER_HEARD && note->code == 2) {
+		f->successor_until[i] = bus->now + f->conf->failure_timeout_us;
+		return;
+	}
 	if (note->type == NOTE_PEER_HEARD) {
 		alive_set_peer(f, i, note->ok, bus);
 		if (!note->ok)
@@ -755,6 +779,7 @@ session(struct fencing *f, const struct note *note, struct bus *bus)
 	}
 	if (note->type == NOTE_PEER_UP) {
 		f->session[i] = note->inc;
+		f->successor_until[i] = 0;
 		alarm_heard(f, note->node, note->inc, bus);
 	} else if (f->session[i] == note->inc)
 		f->session[i] = 0;

@@ -84,6 +84,7 @@ fencing_move(struct fencing *f, const struct node_remap *p)
 	node_remap_move(p, f->newest, sizeof(f->newest[0]));
 	node_remap_move(p, f->met, sizeof(f->met[0]));
 	node_remap_move(p, f->restarts, sizeof(f->restarts[0]));
+	node_remap_move(p, f->successor_until, sizeof(f->successor_until[0]));
 	node_remap_move(p, f->armed, sizeof(f->armed[0]));
 	for (v = f->v; v < f->v + f->n; v++) {
 		v->heard_by = node_remap_bits(p, v->heard_by);

@@ -8,6 +8,7 @@
 
 #include "fencing.h"
 #include "fencing_msg.h"
+#include "fencing_successor.h"
 
 #define FENCING_TEXT	128
 #define FENCING_NAG_US	UINT64_C(60000000) /* between two reminders */
@@ -29,7 +30,9 @@ enum fence_msg {
 			   when, us since 1970.  About no victim: what was said
 			   then; "": it is believed again */
 	FM_ARMED,	/* u64 us: a watchdog resets the machine of who says so */
-	FM_CANCELLED	/* the sender has cancelled the operator's request */
+	FM_CANCELLED,	/* the sender has cancelled the operator's request */
+	FM_IDLE		/* u32 attempt: its executor has claimed it, but runs no
+			   device; in a view with FEATURE_ADMIT */
 };
 
 /*
@@ -97,6 +100,7 @@ struct victim {
 	uint64_t	 start_at;	/* if we are the executor */
 	uint64_t	 nag_at;	/* remind the operator */
 	struct fence_run run;
+	struct fence_successor successor;
 	uint32_t	 on_req[CONF_LEVEL_DEVS_MAX]; /* it is switched on again */
 };
 
@@ -172,6 +176,8 @@ struct fencing {
 	uint64_t		 met[CONF_NODES_MAX];	/* and when: wall clock, us */
 	/* Its engine has ended, and its daemon starts another; also by index. */
 	uint64_t		 restarts[CONF_NODES_MAX];
+	/* Until then a later incarnation without a session counts as heard. */
+	uint64_t		 successor_until[CONF_NODES_MAX];
 
 	unsigned		 n;
 	struct victim		 v[FENCING_VICTIMS_MAX];	/* oldest first */
@@ -367,6 +373,8 @@ void	 run_claimed(struct fencing *, struct victim *, unsigned attempt,
 /* Orders the result of its attempt; flag: the evidence, as it travels. */
 void	 run_result(const struct victim *, bool ok, uint8_t flag, const char *text,
 	    struct bus *);
+/* Orders FM_CLAIM or FM_IDLE for its attempt. */
+void	 run_announce(const struct victim *, enum fence_msg, struct bus *);
 void	 run_start_due(struct fencing *, struct bus *);
 /* That node is not heard any more, and may be lost soon. */
 void	 run_soon(const struct fencing *, uint16_t node, struct bus *);

@@ -269,6 +269,20 @@ ours(const struct fencing *f, const struct victim *v)
 	    !fence_cancel_due(f, v);
 }
 
+void
+run_announce(const struct victim *v, enum fence_msg type, struct bus *bus)
+{
+	struct wbuf w;
+
+	wbuf_init(&w, 64);
+	wbuf_u8(&w, (uint8_t)type);
+	wbuf_u16(&w, v->node);
+	wbuf_u64(&w, v->inc);
+	wbuf_u32(&w, fencing_number(v));
+	fencing_order(bus, &w);
+	wbuf_free(&w);
+}
+
 /*
  * A node that was cut off or asleep may not know yet that the others have
  * gone on, and that the victim is back.  So the start itself goes through the
@@ -277,16 +291,8 @@ ours(const struct fencing *f, const struct victim *v)
 static void
 claim(struct victim *v, struct bus *bus)
 {
-	struct wbuf w;
-
 	v->start_at = UINT64_MAX;
-	wbuf_init(&w, 64);
-	wbuf_u8(&w, FM_CLAIM);
-	wbuf_u16(&w, v->node);
-	wbuf_u64(&w, v->inc);
-	wbuf_u32(&w, fencing_number(v));
-	fencing_order(bus, &w);
-	wbuf_free(&w);
+	run_announce(v, FM_CLAIM, bus);
 }
 
 void
@@ -475,7 +481,9 @@ run_start_due(struct fencing *f, struct bus *bus)
 		reset_poll(f, &f->v[i], bus);
 		judge(f, &f->v[i], bus);
 		end_by_watchdog(f, &f->v[i], bus);
-		if (f->v[i].start_at <= bus->now && ours(f, &f->v[i]))
+		successor_update(f, &f->v[i], bus);
+		if (successor_start_at(&f->v[i]) <= bus->now &&
+		    ours(f, &f->v[i]))
 			claim(&f->v[i], bus);
 		if (f->v[i].state != FS_DONE)
 			nag(f, &f->v[i], bus);
@@ -512,7 +520,7 @@ fencing_deadline(const struct fencing *f)
 		    v->state == FS_PENDING && v->executor == f->self &&
 		    v->exec_inc == f->inc && !in_view(f, v) &&
 		    !fence_cancel_due(f, v))
-			d = MIN(d, v->start_at);
+			d = MIN(d, successor_start_at(v));
 	}
 	return d;
 }

@@ -47,6 +47,15 @@ note_gone(struct peer *p, int code, const char *why, struct bus *bus)
 	n->code = code;
 }
 
+static void
+note_successor(const struct peer *p, struct bus *bus)
+{
+	struct note *n = bus_note(bus, NOTE_PEER_HEARD, NULL, 0);
+
+	n->node = p->id;
+	n->code = 2;
+}
+
 /* What a message costs, and so many of its bytes, in units of work (bus.h). */
 #define TAKE_WORK  2
 #define TAKE_BYTES 128
@@ -530,6 +539,7 @@ session_datagram(struct link_layer *l, struct peer *p, struct life *life,
 	if (proven && life == &p->cand && older_lives(l, p, bus->now)) {
 		if (life->waits_since == 0)
 			life->waits_since = bus->now;
+		note_successor(p, bus);
 		proven = false;
 	} else if (proven && life == &p->cand) {
 		promote(p, bus);

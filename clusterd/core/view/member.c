@@ -610,6 +610,8 @@ next_look(const struct member *m)
 			d = MIN(d, p->refused_until);
 		if (p->up && p->held_until > m->now)
 			d = MIN(d, p->held_until);
+		if (p->up && p->fence_until > m->now)
+			d = MIN(d, p->fence_until);
 	}
 	return d;
 }
@@ -671,6 +673,12 @@ take_note(struct member *m, const struct note *note, struct bus *bus)
 			return false;
 		p->stalled = !note->ok;
 		p->runs_at = bus->now;
+		break;
+	case NOTE_FENCE_RUNS:
+		if (p == NULL)
+			return false;
+		p->fence_until = note->seq;
+		p->fence_inc = note->inc;
 		break;
 	case NOTE_PEER_AWAITED:
 		if (p != NULL)

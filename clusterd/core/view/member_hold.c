@@ -5,7 +5,8 @@
  * Nodes that come and go.  Each loss costs the others a view, a fence and a
  * recovery, so one that is lost again and again is held back, each time for
  * twice as long: we do not say that we hear it, and so it fits in no set with
- * us (member_graph.c), for us and for all others alike.
+ * us (member_graph.c), for us and for all others alike.  So is a node against
+ * whose last incarnation a device runs (fencing_successor.c).
  *
  * When all links fail and come back, as with a switch that reboots, the first
  * majority would exclude the members that are a moment behind.  So it waits for them.
@@ -69,7 +70,9 @@ hold_heard(struct member *m, struct peer *p, struct bus *bus)
 bool
 member_held(const struct member *m, const struct peer *p, uint64_t now)
 {
-	return p->up && now < p->held_until && m->have_view &&
+	bool fenced = now < p->fence_until && p->inc > p->fence_inc;
+
+	return p->up && (now < p->held_until || fenced) && m->have_view &&
 	    m->view.primary && view_find(&m->view, p->node) == NULL; /* H1 */
 }
 
@@ -106,6 +109,7 @@ member_held_until(const struct member *m, uint16_t node)
 
 	for (i = 0; i < m->npeers; i++) {
 		if (m->peers[i].node == node &&
+		    m->peers[i].held_until > m->now &&
 		    member_held(m, &m->peers[i], m->now))
 			return m->peers[i].held_until;
 	}

@@ -72,7 +72,7 @@ struct peer {
 	unsigned	 losses;	/* in a row, without a goodbye */
 	uint64_t	 lost_inc;	/* of the last one; 0: none */
 	uint64_t	 up_at;		/* its last session */
-	uint64_t	 held_until;
+	uint64_t	 held_until, fence_until, fence_inc; /* member_held() */
 	bool		 stalled;	/* its machine is heard, its engine not */
 	uint64_t	 runs_at;	/* ... and since when it is again */
 	uint64_t	 listed_until;	/* as last sent in NOTE_PEER_LISTED */

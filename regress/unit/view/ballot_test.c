@@ -490,6 +490,7 @@ ATF_TC_BODY(two_node_is_set, tc)
 	fixture_node(fx, 2)->norestart = true;
 	fixture_crash(fx, 2);
 	fixture_settle(fx, BIT(1));
+	fixture_run(fx, SECOND); /* until its fence is over */
 	fixture_start(fx, 2);
 	fixture_settle(fx, BIT(1) | BIT(2));
 	order(fx, 2, "quorum-reset", "", 0, "2 are needed");

@@ -375,6 +375,7 @@ ATF_TC_BODY(two_nodes_one_dies, tc)
 	fixture_settle(fx, BIT(1) | BIT(2));
 	fixture_crash(fx, 1);
 	fixture_settle(fx, BIT(2));
+	fixture_run(fx, SECOND); /* until its fence is over */
 	fixture_start(fx, 1);
 	fixture_settle(fx, BIT(1) | BIT(2));
 	ATF_CHECK_EQ(0, fixture_node(fx, 2)->deaths);
