@@ -204,6 +204,37 @@ show_epoch(struct decode *d, const char *message, struct rbuf *r)
 }
 
 static bool
+show_force(struct decode *d, struct rbuf *r)
+{
+	uint64_t epoch = rbuf_u64(r);
+	bool override = rbuf_u8(r) != 0;
+
+	if (!rbuf_done(r))
+		return false;
+	rows_begin(d->rows, ROW_VIEW, "FORCE");
+	rows_num(d->rows, "epoch", epoch);
+	rows_flag(d->rows, "override", override);
+	rows_end(d->rows);
+	return true;
+}
+
+static bool
+show_forced(struct decode *d, struct rbuf *r)
+{
+	bool accepted = rbuf_u8(r) != 0;
+	char text[MM_FORCED_TEXT];
+
+	rbuf_str(r, text, sizeof(text));
+	if (!rbuf_done(r))
+		return false;
+	rows_begin(d->rows, ROW_VIEW, "FORCED");
+	rows_flag(d->rows, "accepted", accepted);
+	rows_text(d->rows, "result", text, strlen(text));
+	rows_end(d->rows);
+	return true;
+}
+
+static bool
 show_view(struct decode *d, unsigned type, struct rbuf *r)
 {
 	switch (type) {
@@ -221,6 +252,10 @@ show_view(struct decode *d, unsigned type, struct rbuf *r)
 		return show_epoch(d, "READY", r);
 	case MM_COMMIT:
 		return show_epoch(d, "COMMIT", r);
+	case MM_FORCE:
+		return show_force(d, r);
+	case MM_FORCED:
+		return show_forced(d, r);
 	default:
 		return false;
 	}

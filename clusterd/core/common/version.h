@@ -84,6 +84,8 @@
 #define FEATURE_FS_NODES UINT64_C(134217728)
 /* Members admit no node while a device runs against it (fencing_successor.c). */
 #define FEATURE_ADMIT	UINT64_C(1073741824)
+/* Standby is ordered (maintenance_cmd.c); the leader takes unblock and override. */
+#define FEATURE_COMMANDS UINT64_C(536870912)
 /* Feature bits we have, in views, too. */
 #define FEATURES	(FEATURES_FIRST | FEATURE_BEQUEST | FEATURE_EVIDENCE | \
 			    FEATURE_UPKEEP | FEATURE_EARLY | FEATURE_PROVIDER | \
@@ -92,7 +94,8 @@
 			    FEATURE_PLOCK | FEATURE_REVISE | FEATURE_ASK | \
 			    FEATURE_TIPC | FEATURE_SIGNED | FEATURE_REFIT | \
 			    FEATURE_AGREE | FEATURE_TAGS | FEATURE_CANCEL | \
-			    FEATURE_FS_NODES | FEATURE_ADMIT)
+			    FEATURE_FS_NODES | FEATURE_ADMIT | \
+			    FEATURE_COMMANDS)
 #ifdef WIRE_NEXT
 #define WIRE_VERSION	2
 #define FEATURE_PAD	UINT64_C(2)

@@ -494,6 +494,7 @@ peer_down(struct member *m, struct peer *p, const struct note *note, bool clean,
 	bus_event(bus, EVK_NODE, EVL_WARN, "node %u: lost, because %s", p->node,
 	    why);
 	round_peer_lost(m, p->node, bus);
+	vote_fail_command(m, p->node, bus);
 }
 
 static void
@@ -567,6 +568,12 @@ message(struct member *m, const struct note *note, struct bus *bus)
 		break;
 	case MM_COMMIT:
 		part_commit(m, note, &r, bus);
+		break;
+	case MM_FORCE:
+		vote_take_command(m, note, &r, bus);
+		break;
+	case MM_FORCED:
+		vote_take_result(m, note, &r, bus);
 		break;
 	default:
 		/* A newer peer may say more; what we lack we do not need. */

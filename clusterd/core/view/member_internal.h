@@ -8,6 +8,7 @@
 
 #include "member_msg.h"
 #include "member_provider.h"
+#include "member_vote.h"
 #include "qdevice.h"
 #include "conf_commit.h"
 #include "core/common/rng.h"
@@ -147,13 +148,6 @@ struct round {
 	char		 cause[CAUSE_LEN];
 };
 
-/* What an operator vouches for in a view without quorum. */
-enum vote_force {
-	FORCE_NONE = 0,
-	FORCE_UNBLOCK,	/* not to wait for all: those who are missing are off */
-	FORCE_OVERRIDE	/* to go on without a majority: the same */
-};
-
 /* What the answers to a proposal say about votes. */
 struct ballot {
 	struct electorate elect;	/* to be won */
@@ -254,6 +248,7 @@ struct member {
 	bool			 reelect;	/* the electorate should change */
 	struct vote_wish	 wish;		/* to be in the next view */
 	enum vote_force		 force;
+	struct passed_command	 passed;
 	struct provider		 provider;
 	struct wbuf		 said;		/* last status sent */
 	struct member_stored	 stored;
@@ -323,8 +318,6 @@ void	 vote_add_attempt(struct attempt_list *, const struct view *);
 void	 vote_attempt(struct member *, const struct view *, struct bus *);
 /* It is in that primary view now, and forgets attempts. */
 void	 vote_enter(struct member *, const struct view *);
-/* M_COMMAND quorum-unblock, quorum-override. */
-void	 vote_command(struct member *, const struct note *, struct bus *);
 void	 vote_status(struct member *, uint16_t node, uint64_t inc,
 	    const struct status *);
 

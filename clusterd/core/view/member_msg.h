@@ -14,8 +14,12 @@ enum member_msg {
 	MM_FLUSH,	/* the sender is wedged; its state */
 	MM_INSTALL,	/* coordinator: the next view */
 	MM_READY,	/* the sender can install it */
-	MM_COMMIT	/* coordinator: all are ready, install it */
+	MM_COMMIT,	/* coordinator: all are ready, install it */
+	MM_FORCE,	/* to the coordinator: quorum unblock, or override */
+	MM_FORCED	/* coordinator: the result of that command */
 };
+
+#define MM_FORCED_TEXT 256 /* bytes, with the NUL */
 
 enum nack_why {
 	NACK_PROMISED = 1, /* a later epoch is promised */

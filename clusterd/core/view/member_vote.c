@@ -399,12 +399,6 @@ refuse(const struct member *m, enum vote_force force, char *why, size_t size)
 		    conf_node(m->conf, m->peers[i].node)->name);
 		return why;
 	}
-	if (m->want_coord != m->self) {
-		snprintf(why, size,
-		    "node %s leads this view: run the command there",
-		    conf_node(m->conf, m->want_coord)->name);
-		return why;
-	}
 	if (force == FORCE_UNBLOCK && !m->view.waits &&
 	    m->view.advice != ADVICE_VETO)
 		return "this view does not wait for all nodes; see: quorum";
@@ -414,34 +408,137 @@ refuse(const struct member *m, enum vote_force force, char *why, size_t size)
 	return NULL;
 }
 
-void
-vote_command(struct member *m, const struct note *note, struct bus *bus)
+/* Runs the command of the operator on that node; returns 0 or an errno. */
+static int
+force_quorum(struct member *m, enum vote_force force, uint16_t node, char *text,
+    size_t size, struct bus *bus)
 {
-	const struct command *c = note->ref;
-	enum vote_force force =
-	    c->type == CMD_OVERRIDE ? FORCE_OVERRIDE : FORCE_UNBLOCK;
 	char why[128];
 	const char *no = refuse(m, force, why, sizeof(why));
 
 	if (no != NULL) {
-		bus_client_result(bus, note->client, note->msgid, EBUSY, "%s",
-		    no);
-		return;
+		strlcpy(text, no, size);
+		return EBUSY;
+	}
+	if (m->want_coord != m->self) {
+		snprintf(text, size,
+		    "node %s leads this view: run the command there",
+		    conf_node(m->conf, m->want_coord)->name);
+		return EBUSY;
 	}
 	m->force = force;
 	m->cause[0] = '\0';
 	member_set_cause(m,
-	    "the operator on node %u confirms that the others are off",
-	    m->self);
+	    "the operator on node %u confirms that the others are off", node);
 	bus_event(bus, EVK_QUORUM, EVL_WARN,
 	    "quorum: %s, because the operator on node %u confirms that all "
 	    "nodes that are not heard are off",
 	    force == FORCE_OVERRIDE ? "overridden without a majority" :
 		m->view.waits	    ? "no longer waits for all nodes" :
 				      "the provider's veto is lifted",
-	    m->self);
-	bus_client_result(bus, note->client, note->msgid, 0,
+	    node);
+	strlcpy(text,
 	    "forming a view, because you confirmed that the others are off; "
 	    "locks and journals of lost nodes are recovered when these nodes "
-	    "are fenced or confirmed; see: quorum, fence");
+	    "are fenced or confirmed; see: quorum, fence",
+	    size);
+	return 0;
+}
+
+/* Both nodes check the command: each may hear a node that the other does not. */
+static bool
+pass_command(struct member *m, enum vote_force force, const struct note *note,
+    struct bus *bus)
+{
+	const struct peer *p = member_peer(m, m->want_coord);
+	char why[128];
+	struct wbuf w;
+
+	if (p == NULL || !p->up || m->passed.node != 0 ||
+	    (m->view.features & FEATURE_COMMANDS) == 0 ||
+	    refuse(m, force, why, sizeof(why)) != NULL)
+		return false;
+	m->passed =
+	    (struct passed_command){ p->node, note->client, note->msgid };
+	wbuf_init(&w, 16);
+	wbuf_u8(&w, MM_FORCE);
+	wbuf_u64(&w, m->view.epoch);
+	wbuf_u8(&w, force == FORCE_OVERRIDE);
+	member_send(bus, p->node, &w);
+	wbuf_free(&w);
+	return true;
+}
+
+void
+vote_command(struct member *m, const struct note *note, struct bus *bus)
+{
+	const struct command *c = note->ref;
+	enum vote_force force =
+	    c->type == CMD_OVERRIDE ? FORCE_OVERRIDE : FORCE_UNBLOCK;
+	char text[MM_FORCED_TEXT];
+	int error;
+
+	if (pass_command(m, force, note, bus))
+		return;
+	error = force_quorum(m, force, m->self, text, sizeof(text), bus);
+	bus_client_result(bus, note->client, note->msgid, error, "%s", text);
+}
+
+void
+vote_take_command(struct member *m, const struct note *note, struct rbuf *r,
+    struct bus *bus)
+{
+	uint64_t epoch = rbuf_u64(r);
+	enum vote_force force =
+	    rbuf_u8(r) != 0 ? FORCE_OVERRIDE : FORCE_UNBLOCK;
+	char text[MM_FORCED_TEXT] =
+	    "nothing has changed, because a new view was formed first; see: "
+	    "quorum";
+	int error = EBUSY;
+	struct wbuf w;
+
+	if (!rbuf_done(r))
+		return;
+	/* The operator's confirmation is about the nodes outside that view. */
+	if (epoch == m->view.epoch && view_has(&m->view, note->node, note->inc))
+		error =
+		    force_quorum(m, force, note->node, text, sizeof(text), bus);
+	wbuf_init(&w, 2 * sizeof(text));
+	wbuf_u8(&w, MM_FORCED);
+	wbuf_u8(&w, error == 0);
+	wbuf_str(&w, text);
+	member_send(bus, note->node, &w);
+	wbuf_free(&w);
+}
+
+static void
+answer_command(struct member *m, uint16_t node, int error, const char *text,
+    struct bus *bus)
+{
+	if (m->passed.node != node)
+		return;
+	m->passed.node = 0;
+	bus_client_result(bus, m->passed.client, m->passed.msgid, error, "%s",
+	    text);
+}
+
+void
+vote_take_result(struct member *m, const struct note *note, struct rbuf *r,
+    struct bus *bus)
+{
+	int error = rbuf_u8(r) != 0 ? 0 : EBUSY;
+	char text[MM_FORCED_TEXT];
+
+	rbuf_str(r, text, sizeof(text));
+	if (rbuf_done(r))
+		answer_command(m, note->node, error, text, bus);
+}
+
+void
+vote_fail_command(struct member *m, uint16_t node, struct bus *bus)
+{
+	answer_command(m, node, EAGAIN,
+	    "the result is unknown, because the leader was lost before it "
+	    "answered; see: quorum",
+	    bus);
 }

@@ -13,6 +13,8 @@
 
 #include <atf-c.h>
 
+#include "core/common/version.h"
+#include "core/view/member_msg.h"
 #include "regress/rig/core/fixture.h"
 
 #define EVERYBODY5 (BIT(1) | BIT(2) | BIT(3) | BIT(4) | BIT(5))
@@ -517,7 +519,6 @@ ATF_TC_BODY(override, tc)
 	ATF_CHECK(!primary(fx, 1));
 	order(fx, 1, "quorum-expected", "2", ERR_AGAIN,
 	    "not in a quorate view");
-	order(fx, 2, "quorum-override", "", ERR_BUSY, "node1 leads");
 	order(fx, 1, "quorum-unblock", "", ERR_BUSY, "does not wait");
 	order(fx, 1, "quorum-override", "", 0, "because you confirmed");
 	fixture_settle(fx, BIT(1) | BIT(2));
@@ -580,6 +581,102 @@ ATF_TC_BODY(unblock, tc)
 	fixture_free(fx);
 }
 
+/* Nodes 1 to 3 of five have started, and wait for the others. */
+static struct fix *
+start_three(uint64_t leader_lacks)
+{
+	struct fix *fx = fixture_new(5);
+
+	fixture_conf(fx)->quorum.wait_for_all = true;
+	fixture_node(fx, 1)->lacks = leader_lacks;
+	for (uint16_t id = 1; id <= 3; id++)
+		fixture_start(fx, id);
+	fixture_run(fx, 3 * SECOND);
+	ATF_REQUIRE(!primary(fx, 1));
+	return fx;
+}
+
+ATF_TC_WITHOUT_HEAD(any_member_forces);
+ATF_TC_BODY(any_member_forces, tc)
+{
+	for (unsigned i = 0; i < 6; i++) {
+		struct fix *fx = start_three(0);
+
+		order(fx, (uint16_t)(1 + i / 2),
+		    i % 2 == 0 ? "quorum-unblock" : "quorum-override", "", 0,
+		    "because you confirmed");
+		fixture_settle(fx, BIT(1) | BIT(2) | BIT(3));
+		ATF_CHECK_EQ(i % 2 == 0 ? 5 : 3, expected(fx, 2));
+		fixture_free(fx);
+	}
+}
+
+ATF_TC_WITHOUT_HEAD(earlier_leader_is_named);
+ATF_TC_BODY(earlier_leader_is_named, tc)
+{
+	struct fix *fx = start_three(FEATURE_COMMANDS);
+
+	order(fx, 2, "quorum-unblock", "", ERR_BUSY, "node1 leads");
+	fixture_free(fx);
+}
+
+/* Node 4 runs, and only the leader or only the operator's node hears it. */
+ATF_TC_WITHOUT_HEAD(both_nodes_check);
+ATF_TC_BODY(both_nodes_check, tc)
+{
+	for (uint16_t hears = 1; hears <= 2; hears++) {
+		struct fix *fx = start_three(0);
+
+		fixture_cut(fx, 4, 3);
+		fixture_cut(fx, 4, (uint16_t)(3 - hears));
+		fixture_start(fx, 4);
+		fixture_run(fx, 3 * SECOND);
+		order(fx, 2, "quorum-override", "", ERR_BUSY, "node4 is heard");
+		ATF_CHECK(!primary(fx, 1));
+		fixture_free(fx);
+	}
+}
+
+ATF_TC_WITHOUT_HEAD(leader_is_lost);
+ATF_TC_BODY(leader_is_lost, tc)
+{
+	struct fix *fx = start_three(0);
+
+	fixture_crash(fx, 1);
+	fixture_command(fx, 3, "quorum-override", "");
+	fixture_run(fx, 5 * SECOND);
+	ATF_CHECK_EQ(ERR_AGAIN, fixture_node(fx, 3)->result);
+	ATF_CHECK(!primary(fx, 2));
+	order(fx, 3, "quorum-override", "", 0, "because you confirmed");
+	fixture_free(fx);
+}
+
+/* A command that was given in an earlier view confirms nothing. */
+ATF_TC_WITHOUT_HEAD(late_command);
+ATF_TC_BODY(late_command, tc)
+{
+	for (unsigned age = 0; age <= 1; age++) {
+		struct fix *fx = start_three(0);
+		struct node *n = fixture_node(fx, 1)->node;
+		struct note *note;
+		struct wbuf w;
+
+		wbuf_init(&w, 16);
+		wbuf_u8(&w, MM_FORCE);
+		wbuf_u64(&w, member_view(n->member)->epoch - age);
+		wbuf_u8(&w, true);
+		note = bus_note(&n->bus, NOTE_MESSAGE, w.data, w.len);
+		note->chan = CHAN_MEMBER;
+		note->node = 2;
+		note->inc = fixture_node(fx, 2)->inc;
+		wbuf_free(&w);
+		fixture_open(fx, 1, 77);
+		fixture_run(fx, 3 * SECOND);
+		ATF_CHECK_EQ(age == 0, primary(fx, 1));
+		fixture_free(fx);
+	}
+}
+
 /* Everything at once, and one view of all when it is calm. */
 ATF_TC_WITHOUT_HEAD(chaos);
 ATF_TC_BODY(chaos, tc)
@@ -622,6 +719,11 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, override);
 	ATF_TP_ADD_TC(tp, override_is_refused_while_heard);
 	ATF_TP_ADD_TC(tp, unblock);
+	ATF_TP_ADD_TC(tp, any_member_forces);
+	ATF_TP_ADD_TC(tp, earlier_leader_is_named);
+	ATF_TP_ADD_TC(tp, both_nodes_check);
+	ATF_TP_ADD_TC(tp, leader_is_lost);
+	ATF_TP_ADD_TC(tp, late_command);
 	ATF_TP_ADD_TC(tp, chaos);
 	return atf_no_error();
 }
