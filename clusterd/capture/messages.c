@@ -37,8 +37,9 @@ static const struct type_names services[SVC_MAX] = {
 	    { NULL } },
 	[SVC_KV] = { "kv", { "PUT", "DELETE", "GET", "GONE", "PASS" }, 0,
 	    { NULL } },
-	[SVC_QUORUM] = { "quorum", { "EXPECTED", "VOTES", "RESET", "OPTION" },
-	    64, { "TEXT", "SAYS" } },
+	[SVC_QUORUM] = { "quorum",
+	    { "EXPECTED", "VOTES", "RESET", "OPTION", "STANDBY" }, 64,
+	    { "TEXT", "SAYS" } },
 	[SVC_KEYS] = { "keys",
 	    { "ADD", "USE", "DROP", "ABORT", "HAVE", "QUIET" }, 0, { NULL } },
 };

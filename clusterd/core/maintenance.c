@@ -193,6 +193,7 @@ maint_session(struct maint *u, const struct note *note)
 	p->state_sent = p->stop_sent = false;
 	p->settled = 0;
 	p->machine = 0;
+	p->device = MD_UNKNOWN;
 	p->restart[0] = p->missing[0] = '\0';
 	u->due = true;
 	p->supported = (note->seq & FEATURE_UPKEEP) != 0;
@@ -224,6 +225,7 @@ state_received(struct maint *u, struct maint_peer *p, uint64_t settled,
 	standby_get(r, &t);
 	now.machine = rbuf_left(r) >= sizeof(uint32_t) ? rbuf_u32(r) : 0;
 	get_missing(r, &now);
+	now.device = rbuf_left(r) > 0 ? rbuf_u8(r) : MD_UNKNOWN;
 	if (r->err)
 		return;
 	*p = now;
@@ -328,6 +330,7 @@ send_updates(struct maint *u)
 			/* Earlier versions ignore the rest. */
 			wbuf_u32(&w, u->n->machine);
 			wbuf_str(&w, me->missing);
+			wbuf_u8(&w, (uint8_t)me->device);
 			maint_send(u, p->node, &w);
 		}
 		if (!p->stop_sent && u->stop != US_NO)
@@ -351,6 +354,23 @@ notify_late(struct maint *u)
 	maint_to_parent(u, &w);
 }
 
+static void
+watch_device(struct maint *u)
+{
+	enum maint_device state;
+	struct maint_peer *me;
+	struct device_info d;
+
+	if (u->n->conf->quorum.device_votes == 0)
+		return;
+	member_device(u->n->member, &d);
+	state = d.works && !d.blank ? MD_WORKS : MD_FAILS;
+	me = maint_peer(u, u->n->self);
+	if (me->device != state)
+		changed(u);
+	me->device = state;
+}
+
 bool
 maint_step(struct maint *u)
 {
@@ -368,6 +388,7 @@ maint_step(struct maint *u)
 	if (u->sees_stop)
 		maint_mounts(u);
 	notify_late(u);
+	watch_device(u);
 	users_expire(u);
 	over = stop_step(u);
 	if (u->due)

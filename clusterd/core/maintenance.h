@@ -3,8 +3,8 @@
 
 /*
  * Planned maintenance: standby, the stop of all nodes, and the versions that
- * nodes run.  Nodes exchange this state over their sessions, outside the total
- * order, so earlier versions are not affected.
+ * nodes run.  Nodes exchange this state over their sessions, so earlier versions
+ * are not affected.  Only a standby that must keep quorum uses the total order.
  */
 
 #ifndef CORE_MAINTENANCE_H
@@ -22,6 +22,8 @@ struct maint *maint_new(struct node *);
 void	 maint_session(struct maint *, const struct note *);
 /* NOTE_MESSAGE on CHAN_CLIENT; false: the message is for another module. */
 bool	 maint_message(struct maint *, const struct note *);
+/* NOTE_ORDERED of SVC_QUORUM; false: the message is for another module. */
+bool	 maint_ordered(struct maint *, const struct note *);
 /* EV_MAINT */
 void	 maint_event(struct maint *, const struct event *);
 void	 maint_command(struct maint *, const struct note *,

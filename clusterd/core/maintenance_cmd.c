@@ -1,14 +1,24 @@
 /* SPDX-License-Identifier: ISC */
 /* Copyright (c) 2026 The clusterd authors */
 
-/* The operator's maintenance commands, and the checks that precede them. */
+/*
+ * The operator's maintenance commands, and the checks that precede them.
+ *
+ * maintenance_cmd.1  An ordered standby request takes effect only if no view
+ *     and no other such request has taken effect since its sender counted the
+ *     votes.  All members decide that alike.  Otherwise the sender counts
+ *     again.
+ *
+ * clusterd-protocol(7), section 10.3.
+ */
 
 #include <errno.h>
 #include <stdio.h>
 
+#include "core/common/version.h"
 #include "maintenance_internal.h"
 
-#define USERS_US UINT64_C(10000000) /* longer than a parent's search */
+#define ANSWER_US UINT64_C(10000000) /* longer than a parent's search */
 
 void
 maint_answer(struct maint *u, struct maint_waiter *w, int error,
@@ -90,8 +100,11 @@ users_expire(struct maint *u)
 	for (w = u->waiters; w < u->waiters + MAINT_WAITERS; w++)
 		if (w->client != 0 && w->until <= u->n->now)
 			maint_answer(u, w, ETIME,
-			    "the node has not reported which programs use its "
-			    "volumes; see: nodes");
+			    w->ordered ?
+				"the members have not answered, so the standby "
+				"may still take effect; see: status, nodes" :
+				"the node has not reported which programs use "
+				"its volumes; see: nodes");
 }
 
 /* Commands: each returns 0 or an errno with a sentence, or WAITS. */
@@ -125,7 +138,7 @@ ask_users(struct maint *u, struct maint_waiter *w, char *text, size_t size)
 		return 0;
 	}
 	w->number = ++u->numbers;
-	w->until = u->n->now + USERS_US;
+	w->until = u->n->now + ANSWER_US;
 	maint_begin(&out, UM_USERS, w->number);
 	maint_send(u, w->node, &out);
 	return WAITS;
@@ -163,57 +176,79 @@ maint_take_volume_result(struct maint *u, struct rbuf *r)
 			maint_answer(u, w, error, text);
 }
 
-/* Other nodes in standby may go down at any time, too. */
+/*
+ * Any of these nodes may coordinate the next view, and must reach the device
+ * then.  For a node that does not report on the device, our own result counts.
+ */
+static bool
+device_will_vote(struct maint *u, const struct vote_nodes *nodes)
+{
+	const struct maint_peer *p;
+
+	for (unsigned i = 0; i < nodes->n; i++) {
+		p = maint_peer(u, nodes->v[i]);
+		if (p == NULL || p->device == MD_UNKNOWN)
+			p = maint_peer(u, u->n->self);
+		if (p->device != MD_WORKS)
+			return false;
+	}
+	return nodes->n > 0;
+}
+
+/*
+ * Counts the votes of the next view.  Other nodes in standby may go down at any
+ * time, too.
+ */
 static int
-quorum_without(const struct maint *u, uint16_t node, char *text, size_t size)
+quorum_without(struct maint *u, uint16_t node, char *text, size_t size)
 {
 	const struct view *v = member_view(u->n->member);
-	struct vote_nodes all, stay = { .n = 0 }, gone = { .n = 0 };
-	struct tally t;
+	struct vote_nodes stay = { .n = 0 }, gone = { .n = 0 };
+	const struct view_member *m;
+	const char *device = "";
 	bool others = false, wins;
+	struct tally t;
 
-	view_voters(v, &all);
-	for (unsigned i = 0; i < all.n; i++) {
-		if (all.v[i] != node && !standby_find(&u->table, all.v[i]).on)
-			vote_add(&stay, all.v[i]);
-		else
-			others = others || all.v[i] != node;
+	for (m = v->members; m < v->members + v->n; m++) {
+		if (m->node == node)
+			continue;
+		if (standby_find(&u->table, m->node).on)
+			others = true;
+		else if (m->node == u->n->self ||
+		    member_session(u->n->member, m->node) == m->inc)
+			vote_add(&stay, m->node);
 	}
+	if (v->device && device_will_vote(u, &stay))
+		vote_add(&stay, VOTER_DEVICE);
+	else if (electorate_voter(&v->elect, VOTER_DEVICE) != NULL)
+		device = "; the quorum device would not vote";
 	wins = electorate_wins(&v->elect, &stay, &gone, &t);
+	if (wins)
+		t.needed = MIN(t.needed, t.votes);
 	(void)snprintf(text, size,
-	    "quorum %s if %s %s down: %u of %u votes stay, %u %s needed",
+	    "quorum %s if %s %s down: %u of %u votes stay, %u %s needed%s",
 	    wins ? "survives" : "is lost", maint_name(u, node),
 	    others ? "and the other nodes in standby go" : "goes", t.votes,
-	    t.expected, wins ? MIN(t.needed, t.votes) : t.needed,
-	    (wins ? MIN(t.needed, t.votes) : t.needed) == 1 ? "is" : "are");
+	    t.expected, t.needed, t.needed == 1 ? "is" : "are", device);
 	return wins ? 0 : EBUSY;
 }
 
-static int
-set_standby(struct maint *u, uint16_t node, bool on, char *text, size_t size)
+/* A table with the node's next entry. */
+static void
+make_entry(const struct maint *u, uint16_t node, bool on,
+    struct standby_table *t)
 {
-	struct standby_table t = { .n = 1 };
-	const char *name = maint_name(u, node);
-
-	t.v[0] = standby_find(&u->table, node);
-	if (on && is_old(u, node)) {
-		(void)snprintf(text, size,
-		    "%s runs an earlier clusterd, which has no standby; type: "
-		    "node %s leave",
-		    name, name);
-		return EOPNOTSUPP;
-	}
-	if (t.v[0].on == on) {
-		(void)snprintf(text, size, "%s is %s", name,
-		    on ? "in standby already" :
-			 "not in standby: nothing has changed");
-		return 0;
-	}
+	t->n = 1;
+	t->v[0] = standby_find(&u->table, node);
 	/* The time outranks entries that only absent nodes still have. */
-	t.v[0].serial = MAX(t.v[0].serial + 1, u->n->bus.wall);
-	t.v[0].on = on;
-	t.v[0].name = maint_name_hash(u, node);
-	maint_merge(u, &t);
+	t->v[0].serial = MAX(t->v[0].serial + 1, u->n->bus.wall);
+	t->v[0].on = on;
+	t->v[0].name = maint_name_hash(u, node);
+}
+
+static void
+describe_change(const char *name, bool on, char *text, size_t size)
+{
 	if (on)
 		(void)snprintf(text, size,
 		    "%s is in standby, also after a reboot, until: node %s "
@@ -222,7 +257,72 @@ set_standby(struct maint *u, uint16_t node, bool on, char *text, size_t size)
 	else
 		(void)snprintf(text, size,
 		    "%s has left standby, and mounts its volumes again", name);
+}
+
+static int
+set_standby(struct maint *u, uint16_t node, bool on, char *text, size_t size)
+{
+	const char *name = maint_name(u, node);
+	struct standby_table t;
+
+	if (on && is_old(u, node)) {
+		(void)snprintf(text, size,
+		    "%s runs an earlier clusterd, which has no standby; type: "
+		    "node %s leave",
+		    name, name);
+		return EOPNOTSUPP;
+	}
+	if (standby_find(&u->table, node).on == on) {
+		(void)snprintf(text, size, "%s is %s", name,
+		    on ? "in standby already" :
+			 "not in standby: nothing has changed");
+		return 0;
+	}
+	make_entry(u, node, on, &t);
+	maint_merge(u, &t);
+	describe_change(name, on, text, size);
 	return 0;
+}
+
+static struct maint_decided *
+get_decided(struct maint *u)
+{
+	uint64_t epoch = member_get_stored(u->n->member)->prim_epoch;
+
+	if (u->decided.epoch != epoch)
+		u->decided = (struct maint_decided){ .epoch = epoch };
+	return &u->decided;
+}
+
+/* Puts the node in standby if quorum survives without it. */
+static int
+order_standby(struct maint *u, struct maint_waiter *w, char *text, size_t size)
+{
+	const struct maint_decided *d = get_decided(u);
+	struct standby_table t;
+	struct wbuf out;
+
+	if (quorum_without(u, w->node, text, size) != 0)
+		return EBUSY;
+	if ((member_view(u->n->member)->features & FEATURE_COMMANDS) == 0 ||
+	    is_old(u, w->node) || standby_find(&u->table, w->node).on)
+		return set_standby(u, w->node, true, text, size);
+	w->ordered = true;
+	w->number = ++u->numbers;
+	w->until = MIN(w->until, u->n->now + ANSWER_US);
+	make_entry(u, w->node, true, &t);
+	wbuf_init(&out, 64);
+	wbuf_u8(&out, MAINT_ORDERED_STANDBY);
+	wbuf_u64(&out, w->number);
+	/* A node that has just joined may not have the others' tables yet. */
+	wbuf_u64(&out, member_synced(u->n->member) ? d->epoch : 0);
+	wbuf_u32(&out, d->count);
+	standby_put(&out, &t);
+	ASSERT(!out.err);
+	bus_note(&u->n->bus, NOTE_ORDER, out.data, out.len)->service =
+	    SVC_QUORUM;
+	wbuf_free(&out);
+	return WAITS;
 }
 
 static int
@@ -262,6 +362,8 @@ run(struct maint *u, const struct command *c, struct maint_waiter *w,
 		return pass_volume_command(u, c, w);
 	if (c->type == CMD_WITHOUT)
 		return quorum_without(u, c->node, text, size);
+	if (c->type == CMD_STANDBY_CHECKED)
+		return order_standby(u, w, text, size);
 	if (c->type != CMD_STOP)
 		return set_standby(u, c->node, c->type == CMD_STANDBY, text,
 		    size);
@@ -284,4 +386,48 @@ maint_command(struct maint *u, const struct note *note, const struct command *c)
 		*slot = w;
 	else
 		maint_answer(u, &w, error, text);
+}
+
+bool
+maint_ordered(struct maint *u, const struct note *note)
+{
+	struct command c = { .type = CMD_STANDBY_CHECKED };
+	struct maint_decided seen, *d;
+	struct maint_waiter *w;
+	struct standby_table t;
+	uint64_t number;
+	char text[512];
+	struct rbuf r;
+	bool current;
+	int error = 0;
+
+	rbuf_init(&r, note->data, note->len);
+	if (rbuf_u8(&r) != MAINT_ORDERED_STANDBY)
+		return false;
+	number = rbuf_u64(&r);
+	seen.epoch = rbuf_u64(&r);
+	seen.count = rbuf_u32(&r);
+	standby_get(&r, &t);
+	d = get_decided(u);
+	/* maintenance_cmd.1 */
+	current =
+	    rbuf_done(&r) && seen.epoch == d->epoch && seen.count == d->count;
+	if (current) {
+		d->count++;
+		maint_merge(u, &t);
+	}
+	for (w = u->waiters; w < u->waiters + MAINT_WAITERS; w++) {
+		if (note->node != u->n->self || w->client == 0 ||
+		    w->number != number)
+			continue;
+		c.node = w->node;
+		(void)strlcpy(c.name, maint_name(u, c.node), sizeof(c.name));
+		if (current)
+			describe_change(c.name, true, text, sizeof(text));
+		else
+			error = run(u, &c, w, text, sizeof(text));
+		if (error != WAITS)
+			maint_answer(u, w, error, text);
+	}
+	return true;
 }

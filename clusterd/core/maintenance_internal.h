@@ -20,7 +20,7 @@ enum maint_msg {
 	/*
 	 * u64: serial of the sender's own entry that it has completed; str
 	 * version; str pending restarts; table; optionally u32 machine or 0,
-	 * and str missing volumes
+	 * str missing volumes, and u8 enum maint_device
 	 */
 	UM_STATE = 16,
 	UM_USERS,	/* u64: query id; which programs use your volumes? */
@@ -32,6 +32,25 @@ enum maint_msg {
 	UM_STOP
 };
 
+/*
+ * The ordered message, of SVC_QUORUM: u8 type; u64 number of the sender's
+ * waiter; u64 epoch and u32 count, as in struct maint_decided; a table.
+ */
+#define MAINT_ORDERED_STANDBY 5
+
+/* Does the quorum device answer a node?  These numbers are sent. */
+enum maint_device {
+	MD_UNKNOWN = 0,
+	MD_WORKS,
+	MD_FAILS
+};
+
+/* How many ordered standby requests have succeeded in a primary view. */
+struct maint_decided {
+	uint64_t epoch;
+	uint32_t count;
+};
+
 /* A configured node, including this one. */
 struct maint_peer {
 	uint16_t node;		/* 0: the slot is free */
@@ -40,6 +59,7 @@ struct maint_peer {
 	bool	 state_sent, stop_sent;
 	uint64_t settled;
 	uint32_t machine;
+	enum maint_device device;
 	char	 version[STANDBY_VERSION];
 	char	 restart[STANDBY_TEXT];
 	char	 missing[STANDBY_TEXT];	/* names of volumes, with commas */
@@ -57,6 +77,7 @@ struct maint_waiter {
 	uint32_t msgid;
 	uint16_t node;		/* the queried node; 0: cluster stop */
 	uint64_t number, until;
+	bool	 ordered;	/* it waits for MAINT_ORDERED_STANDBY */
 };
 
 enum maint_stop {
@@ -74,6 +95,7 @@ struct maint {
 	bool			 loaded;	/* the parent sent its table */
 	struct maint_waiter	 waiters[MAINT_WAITERS];
 	uint64_t		 numbers;
+	struct maint_decided	 decided;
 	enum maint_stop	 stop;
 	bool			 sees_stop; /* a connected peer is stopping */
 	bool			 late;		/* the last MAINT_LATE */

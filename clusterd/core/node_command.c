@@ -48,6 +48,7 @@ node_command(struct node *n, const struct note *note)
 		keys_request(n->keys, &order, &n->bus);
 		break;
 	case CMD_STANDBY:
+	case CMD_STANDBY_CHECKED:
 	case CMD_RESUME:
 	case CMD_USERS:
 	case CMD_WITHOUT:

@@ -162,7 +162,8 @@ handle_service(struct node *n, const struct note *note)
 			lspace_note(n->lspace, note, b);
 		break;
 	case SVC_QUORUM:
-		if (!conf_commit_ordered(n->conf_commit, note, b))
+		if (!conf_commit_ordered(n->conf_commit, note, b) &&
+		    !maint_ordered(n->maint, note))
 			quorum_note(n->quorum, note, b);
 		break;
 	default:

@@ -17,12 +17,18 @@ enum {
 	TEXT = 512
 };
 
+static bool
+is_unknown(int error, const char *text)
+{
+	return error == EINVAL && strstr(text, "unknown command") != NULL;
+}
+
 static int
 failed(struct shell *sh, int error, const char *text)
 {
 	if (error == ENOENT)
 		return shell_error(sh, EX_NO_OBJECT, "E_NO_OBJECT", "%s", text);
-	if (error == EINVAL && strstr(text, "unknown command") != NULL)
+	if (is_unknown(error, text))
 		text = "the clusterd of this node is an earlier version, which "
 		       "has no standby: type the command on an upgraded node";
 	return shell_cl_error(sh, error, text);
@@ -90,6 +96,21 @@ settle(struct shell *sh, const char *node)
 	    node);
 }
 
+/* Either reason may be NULL. */
+static int
+refuse(struct shell *sh, const char *node, const char *quorum,
+    const char *programs)
+{
+	return shell_error(sh, EX_UNCONFIRMED, "E_UNCONFIRMED",
+	    "refused: %s%s%s; %s, or type: node %s standby --force",
+	    quorum != NULL ? quorum : "",
+	    quorum != NULL && programs != NULL ? "; " : "",
+	    programs != NULL ? programs : "",
+	    quorum != NULL ? "bring more votes into service" :
+			     "stop the programs",
+	    node);
+}
+
 /* Reports what standby would cost, and refuses any cost without --force. */
 static int
 check(struct shell *sh, const struct command *cmd, char *quorum, char *programs)
@@ -114,12 +135,24 @@ check(struct shell *sh, const struct command *cmd, char *quorum, char *programs)
 	}
 	if (cmd->verb == V_STANDBY_FORCE || (lost == 0 && used == 0))
 		return EX_DONE;
-	return shell_error(sh, EX_UNCONFIRMED, "E_UNCONFIRMED",
-	    "refused: %s%s%s; %s, or type: node %s standby --force",
-	    lost != 0 ? quorum : "", lost != 0 && used != 0 ? "; " : "",
-	    used != 0 ? programs : "",
-	    lost != 0 ? "bring more votes into service" : "stop the programs",
-	    cmd->arg);
+	return refuse(sh, cmd->arg, lost != 0 ? quorum : NULL,
+	    used != 0 ? programs : NULL);
+}
+
+/* Without --force the daemon counts the votes again, if its version can. */
+static int
+send_change(struct shell *sh, const struct command *cmd, const char *name,
+    char *text)
+{
+	int error;
+
+	if (cmd->verb == V_STANDBY) {
+		error = cl_command(sh->cl, "node-standby-checked", cmd->arg,
+		    text, TEXT, ASK_MS);
+		if (!is_unknown(error, text))
+			return error;
+	}
+	return cl_command(sh->cl, name, cmd->arg, text, TEXT, ASK_MS);
 }
 
 int
@@ -134,7 +167,9 @@ cmd_standby(struct shell *sh, const struct command *cmd)
 		ex = check(sh, cmd, quorum, programs);
 	if (ex != EX_DONE)
 		return ex;
-	error = cl_command(sh->cl, name, cmd->arg, text, sizeof(text), ASK_MS);
+	error = send_change(sh, cmd, name, text);
+	if (error == EBUSY)
+		return refuse(sh, cmd->arg, text, NULL);
 	ex = error != 0 ? failed(sh, error, text) : settle(sh, cmd->arg);
 	if (ex != EX_DONE)
 		return ex;

@@ -108,6 +108,7 @@ static const struct {
 	{ "fence-test", CMD_FENCE_TEST, get_name },
 	{ "node-leave", CMD_LEAVE, get_node },
 	{ "node-standby", CMD_STANDBY, get_node },
+	{ "node-standby-checked", CMD_STANDBY_CHECKED, get_node },
 	{ "node-resume", CMD_RESUME, get_node },
 	{ "node-users", CMD_USERS, get_node },
 	{ "node-without", CMD_WITHOUT, get_node },

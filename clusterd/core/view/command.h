@@ -22,7 +22,8 @@ enum command_type {
 	/* CMD_KEY_DROP: absent */
 	CMD_KEY_ADD, CMD_KEY_USE, CMD_KEY_DROP, CMD_KEY_ABORT,
 	/* node; CMD_STOP: nothing */
-	CMD_STANDBY, CMD_RESUME, CMD_USERS, CMD_WITHOUT, CMD_STOP,
+	CMD_STANDBY, CMD_STANDBY_CHECKED, CMD_RESUME, CMD_USERS, CMD_WITHOUT,
+	CMD_STOP,
 	/* name: a volume; in the order of enum volume_command */
 	CMD_MOUNT, CMD_UMOUNT, CMD_UMOUNT_FORCE,
 	CMD_RELOAD,

@@ -16,6 +16,7 @@ enum quorum_msg {
 	QM_VOTES,		/* u16 node; u32 votes */
 	QM_RESET,		/* - */
 	QM_OPTION		/* options, of which one is given */
+	/* 5 is MAINT_ORDERED_STANDBY. */
 };
 
 struct quorum_order {

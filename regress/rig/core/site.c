@@ -516,8 +516,9 @@ site_settle(struct site *s, unsigned mask, uint64_t us)
 	return settled(s, mask);
 }
 
-uint32_t
-site_command(struct site *s, unsigned machine, const char *cmd, const char *arg)
+void
+site_send_command(struct site *s, unsigned machine, const char *cmd,
+    const char *arg)
 {
 	struct event ev = { .type = EV_CLIENT_OPEN,
 		.client = ++s->now,
@@ -541,6 +542,12 @@ site_command(struct site *s, unsigned machine, const char *cmd, const char *arg)
 		step(s, machine, machine, &ev);
 		wbuf_free(&w[k]);
 	}
+}
+
+uint32_t
+site_command(struct site *s, unsigned machine, const char *cmd, const char *arg)
+{
+	site_send_command(s, machine, cmd, arg);
 	site_run(s, 100 * MS);
 	return s->m[machine].error;
 }

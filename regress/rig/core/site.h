@@ -84,6 +84,9 @@ void	 site_run(struct site *, uint64_t us);
 /* Waits up to us for a synced primary view of exactly these machines. */
 bool	 site_settle(struct site *, unsigned mask, uint64_t us);
 bool	 site_primary(const struct site *, unsigned machine);
+/* Starts a command; the machine's error is UINT32_MAX until the result. */
+void	 site_send_command(struct site *, unsigned machine, const char *cmd,
+	    const char *arg);
 /* Runs an operator's command and returns its error number. */
 uint32_t site_command(struct site *, unsigned machine, const char *cmd,
 	    const char *arg);
