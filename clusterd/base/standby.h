@@ -33,7 +33,7 @@ enum maint_ipc {
 	/*
 	 * From the engine: table.  From the parent: the stored table; u8 mounts
 	 * are still running; str version; str programs that need a restart; str
-	 * missing volumes.
+	 * missing volumes; str why the table cannot be stored.
 	 */
 	MAINT_STATE = 1,
 	/*

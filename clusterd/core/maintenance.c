@@ -194,7 +194,7 @@ maint_session(struct maint *u, const struct note *note)
 	p->settled = 0;
 	p->machine = 0;
 	p->device = MD_UNKNOWN;
-	p->restart[0] = p->missing[0] = '\0';
+	p->restart[0] = p->missing[0] = p->unsaved[0] = '\0';
 	u->due = true;
 	p->supported = (note->seq & FEATURE_UPKEEP) != 0;
 	if (!p->supported)
@@ -205,11 +205,11 @@ maint_session(struct maint *u, const struct note *note)
 }
 
 static void
-get_missing(struct rbuf *r, struct maint_peer *p)
+get_optional(struct rbuf *r, char text[STANDBY_TEXT])
 {
-	p->missing[0] = '\0';
+	text[0] = '\0';
 	if (rbuf_left(r) > 0)
-		rbuf_str(r, p->missing, sizeof(p->missing));
+		rbuf_str(r, text, STANDBY_TEXT);
 }
 
 static void
@@ -224,8 +224,9 @@ state_received(struct maint *u, struct maint_peer *p, uint64_t settled,
 	rbuf_str(r, now.restart, sizeof(now.restart));
 	standby_get(r, &t);
 	now.machine = rbuf_left(r) >= sizeof(uint32_t) ? rbuf_u32(r) : 0;
-	get_missing(r, &now);
+	get_optional(r, now.missing);
 	now.device = rbuf_left(r) > 0 ? rbuf_u8(r) : MD_UNKNOWN;
+	get_optional(r, now.unsaved);
 	if (r->err)
 		return;
 	*p = now;
@@ -270,7 +271,8 @@ parent_state(struct maint *u, struct rbuf *r)
 	busy = rbuf_u8(r) != 0;
 	rbuf_str(r, me->version, sizeof(me->version));
 	rbuf_str(r, me->restart, sizeof(me->restart));
-	get_missing(r, me);
+	get_optional(r, me->missing);
+	get_optional(r, me->unsaved);
 	if (!rbuf_done(r))
 		return;
 	me->settled = busy ? 0 : standby_find(&t, me->node).serial;
@@ -331,6 +333,7 @@ send_updates(struct maint *u)
 			wbuf_u32(&w, u->n->machine);
 			wbuf_str(&w, me->missing);
 			wbuf_u8(&w, (uint8_t)me->device);
+			wbuf_str(&w, me->unsaved);
 			maint_send(u, p->node, &w);
 		}
 		if (!p->stop_sent && u->stop != US_NO)
@@ -433,5 +436,7 @@ maint_info(const struct maint *u, uint16_t node, struct maint_info *info)
 			info->restart = p->restart;
 		if (heard && p->missing[0] != '\0')
 			info->missing = p->missing;
+		if (heard && p->unsaved[0] != '\0')
+			info->unsaved = p->unsaved;
 	}
 }

@@ -44,6 +44,7 @@ struct maint_info {
 	const char	*version;	/* NULL: unknown */
 	const char	*restart;	/* programs to restart, or NULL */
 	const char	*missing;	/* its missing volumes, or NULL */
+	const char	*unsaved;	/* its failed write, or NULL */
 };
 void	 maint_info(const struct maint *, uint16_t node, struct maint_info *);
 /* A sentence for `status`; false if the cluster is not stopping. */

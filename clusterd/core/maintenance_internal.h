@@ -20,7 +20,8 @@ enum maint_msg {
 	/*
 	 * u64: serial of the sender's own entry that it has completed; str
 	 * version; str pending restarts; table; optionally u32 machine or 0,
-	 * str missing volumes, and u8 enum maint_device
+	 * str missing volumes, u8 enum maint_device, and str why the table
+	 * cannot be stored
 	 */
 	UM_STATE = 16,
 	UM_USERS,	/* u64: query id; which programs use your volumes? */
@@ -63,6 +64,7 @@ struct maint_peer {
 	char	 version[STANDBY_VERSION];
 	char	 restart[STANDBY_TEXT];
 	char	 missing[STANDBY_TEXT];	/* names of volumes, with commas */
+	char	 unsaved[STANDBY_TEXT];	/* why it cannot store the table */
 	/*
 	 * Incarnations of that node, or 0: the one that must stop, the one that
 	 * has reported its mounts stopped, and the one that has stored our

@@ -284,6 +284,7 @@ show_node(struct show *s, const struct conf_node *cn)
 		{ "machine",
 		    ID(m == NULL || ui.machine == 0 ? NONE : ui.machine) },
 		{ "missing_fs", STR(ui.missing) },
+		{ "standby_error", STR(ui.unsaved) },
 	    });
 }
 

@@ -227,7 +227,12 @@ status_planned(const struct node *nd, struct advice *a)
 	    maint_stop_text(nd->maint, a->next, sizeof(a->next)))
 		return;
 	maint_info(nd->maint, nd->self, &ui);
-	if (ui.standby)
+	if (ui.unsaved != NULL)
+		snprintf(a->next, sizeof(a->next),
+		    "free space in the state directory, or repair its disk: "
+		    "this node cannot record standby: %s",
+		    ui.unsaved);
+	else if (ui.standby)
 		snprintf(a->next, sizeof(a->next),
 		    "this node is in standby; after the maintenance, type: "
 		    "node %s resume",

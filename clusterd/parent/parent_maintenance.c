@@ -60,7 +60,8 @@ struct parent_maint {
 	struct ipc *(*engine)(void);
 	char path[PATH_MAX];
 	struct standby_table table, saved;
-	bool unsaved, fails;
+	bool unsaved;
+	char error[STANDBY_TEXT]; /* of the last write, or empty */
 	bool on, stops;
 	bool late;	  /* for a cluster stop: like standby, but not stored */
 	struct wbuf sent; /* the last MAINT_STATE to this engine */
@@ -168,19 +169,23 @@ load(struct parent_maint *up)
 static void
 save(struct parent_maint *up)
 {
+	bool failed = up->error[0] != '\0';
 	struct wbuf w;
 
 	wbuf_init(&w, STANDBY_BYTES + 1);
 	wbuf_u8(&w, FORMAT);
 	standby_put(&w, &up->table);
 	up->unsaved = w.err || file_replace(up->path, w.data, w.len) == -1;
-	if (!up->unsaved)
+	up->error[0] = '\0';
+	if (up->unsaved)
+		(void)snprintf(up->error, sizeof(up->error), "%.160s: %s",
+		    up->path, strerror(errno));
+	else
 		up->saved = up->table;
-	else if (!up->fails)
-		log_warn("%s: cannot record standby, retrying; check free "
-			 "space and permissions",
-		    up->path);
-	up->fails = up->unsaved;
+	if (up->unsaved && !failed)
+		log_warnx("cannot record standby, retrying: %s; check free "
+			  "space and permissions",
+		    up->error);
 	wbuf_free(&w);
 }
 
@@ -344,6 +349,7 @@ update(void *arg)
 	wbuf_str(&w, up->restart);
 	volumes_list_missing(up->volumes, missing, sizeof(missing));
 	wbuf_str(&w, missing);
+	wbuf_str(&w, up->error);
 	if (!wbuf_equal(&w, &up->sent))
 		to_engine(up, &w);
 	wbuf_free(&up->sent);

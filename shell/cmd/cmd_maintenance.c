@@ -62,14 +62,34 @@ cluster_has_users(struct shell *sh, char *text, size_t size)
 	return text[0] != '\0';
 }
 
+struct progress {
+	bool settled;
+	char error[TEXT]; /* of the node's last write of the standby state */
+};
+
 static bool
-note_settled(void *arg, const struct cl_field *f, unsigned n)
+note_progress(void *arg, const struct cl_field *f, unsigned n)
 {
 	const char *standby = field_str(f, n, "standby");
+	struct progress *p = arg;
 
-	*(bool *)arg =
+	p->settled =
 	    strcmp(standby, "entering") != 0 && strcmp(standby, "leaving") != 0;
+	(void)strlcpy(p->error, field_str(f, n, "standby_error"), TEXT);
 	return true;
+}
+
+static int
+report_unsaved(struct shell *sh, const char *node, const char *error)
+{
+	char text[3 * TEXT];
+
+	(void)snprintf(text, sizeof(text),
+	    "%s carries out the change, but cannot record it for its next "
+	    "start: %s; free space there, or repair that disk: clusterd retries "
+	    "the write",
+	    node, error);
+	return shell_cl_error(sh, EIO, text);
 }
 
 /* Waits until the node has stored the change and, for standby, unmounted. */
@@ -77,16 +97,18 @@ static int
 settle(struct shell *sh, const char *node)
 {
 	const struct timespec pause = { .tv_nsec = 50000000 };
-	bool settled = false;
+	struct progress p = { .settled = false };
 	int error;
 
 	for (int i = 0; i < SETTLE_S * 20 && !interrupt_seen(); i++) {
-		error = cl_show(sh->cl, "nodes", node, note_settled, &settled);
+		error = cl_show(sh->cl, "nodes", node, note_progress, &p);
 		/* The node was given by its number. */
-		if (error == ENOENT || (error == 0 && settled))
+		if (error == ENOENT || (error == 0 && p.settled))
 			return EX_DONE;
 		if (error != 0)
 			return shell_cl_error(sh, error, "");
+		if (p.error[0] != '\0')
+			return report_unsaved(sh, node, p.error);
 		(void)nanosleep(&pause, NULL);
 	}
 	return shell_error(sh, EX_TIMEOUT, "E_TIMEOUT",

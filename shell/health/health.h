@@ -122,5 +122,6 @@ void	 key_file(struct health *);
 void	 key_change(struct health *);
 void	 peer_version(struct health *);
 void	 restart_pending(struct health *);
+void	 standby_unsaved(struct health *);
 
 #endif /* HEALTH_H */

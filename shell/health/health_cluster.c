@@ -317,6 +317,20 @@ restart_pending(struct health *h)
 	}
 }
 
+void
+standby_unsaved(struct health *h)
+{
+	struct row r;
+	unsigned i;
+
+	for (i = 0; row_at(h, A_NODES, i, &r); i++)
+		if (str(&r, "standby_error")[0] != '\0')
+			health_report(h, str(&r, "node"), 0,
+			    "free space there, or repair that disk",
+			    "%s cannot record standby: %s", str(&r, "node"),
+			    str(&r, "standby_error"));
+}
+
 /* Fencing. */
 
 /* Never advises switching off a member: it may be working. */

@@ -474,6 +474,13 @@ static const struct condition table[] = {
 	    { "Continue with \"key use\" and \"key drop\"; \"key\" "
 	      "shows which nodes are behind.",
 		"Before \"key use\", \"key abort\" cancels the change." } },
+	{ "STANDBY_UNSAVED", SEV_WARNING, standby_unsaved,
+	    "A node cannot record which nodes are in standby. After a restart "
+	    "it uses its old record until it hears another node.",
+	    { "The file system of its state directory is full or read-only, "
+	      "or its disk has failed." },
+	    { "Free space, or repair the disk. clusterd retries the write "
+	      "every second." } },
 	{ "RESTART_PENDING", SEV_WARNING, restart_pending,
 	    "A node's clusterd or mount is running a program that an upgrade "
 	    "has replaced.",

@@ -146,6 +146,26 @@ standby_body() {
 }
 standby_cleanup() { cleanup; }
 
+atf_test_case unsaved cleanup
+unsaved_head() { needs 300 mkfs.gfs2; }
+unsaved_body() {
+	three unsaved
+	# No file can replace a directory.
+	for change in standby resume; do
+		rm -f "$D/beta/state/standby"
+		atf_check mkdir "$D/beta/state/standby"
+		atf_check -s not-exit:0 -o ignore -e match:'cannot record it.*standby: Is a directory' \
+		    "$L" sh alpha -- "$CS" -c "node beta $change"
+		shows gamma health 'any(.data[]; .code == "STANDBY_UNSAVED" and .subject == "beta")'
+		shows beta status '.data[0].next | test("cannot record standby")'
+		atf_check rmdir "$D/beta/state/standby"
+		healthy alpha
+		atf_check test -s "$D/beta/state/standby"
+	done
+	mounted beta
+}
+unsaved_cleanup() { cleanup; }
+
 atf_test_case stop cleanup
 stop_head() { needs 300 mkfs.gfs2 python3; }
 stop_body() {
@@ -227,6 +247,7 @@ upgrade_cleanup() { cleanup; }
 
 atf_init_test_cases() {
 	atf_add_test_case standby
+	atf_add_test_case unsaved
 	atf_add_test_case stop
 	atf_add_test_case upgrade
 }

@@ -248,6 +248,8 @@ static const struct {
 	    "/d was unmounted", "mount data", 0 },
 	{ "FS_PEER_MISSING", BETA "|missing_fs=data", { { .row = NULL } },
 	    "beta has not mounted data", "@beta health", 0 },
+	{ "STANDBY_UNSAVED", BETA "|standby_error=full", { { .row = NULL } },
+	    "beta cannot record standby: full", "free space", 0 },
 	{ "FS_REMOUNTED", BETA,
 	    { { A_FAULTS, "fs=data|mount=/d|kind=remounted|cause=EROFS" } },
 	    "disk error: EROFS", "kernel log", 0 },
