@@ -163,7 +163,8 @@ enum msg_type {
 
 	/* qdevice -> parent */
 	M_DISKFENCE_REQUEST = 310,	/* u64 incarnation; u8 no later one is there;
-				   u64 nonce: end it, then M_DISKFENCE_ANSWER */
+				   u64 nonce; u16 sender; u64 its epoch: end it, then
+				   M_DISKFENCE_ANSWER */
 
 	/* qdevice <-> its opener */
 	M_QDISK_OPEN = 320,	/* u8 to be written, too */

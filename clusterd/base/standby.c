@@ -60,3 +60,21 @@ standby_get(struct rbuf *r, struct standby_table *t)
 		(void)standby_merge(t, &e);
 	}
 }
+
+void
+fence_notice_put(struct wbuf *w, const struct fence_notice *f)
+{
+	wbuf_u16(w, f->from);
+	wbuf_u64(w, f->epoch);
+	wbuf_u8(w, f->acknowledged);
+}
+
+void
+fence_notice_get(struct rbuf *r, struct fence_notice *f)
+{
+	f->from = rbuf_u16(r);
+	f->epoch = rbuf_u64(r);
+	f->acknowledged = rbuf_u8(r) != 0;
+	if (!rbuf_done(r))
+		f->from = 0;
+}

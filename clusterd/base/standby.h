@@ -47,7 +47,15 @@ enum maint_ipc {
 	 * u64 request number.  From the engine: u8 enum volume_command; str
 	 * name.  From the parent: u32 errno; str text.
 	 */
-	MAINT_VOLUME
+	MAINT_VOLUME,
+	MAINT_FENCED	/* from the parent: a struct fence_notice */
+};
+
+/* The last request of a disk fence that this node has answered. */
+struct fence_notice {
+	uint16_t from;		/* its sender; 0: there was none */
+	uint64_t epoch;		/* of the sender's primary view */
+	bool	 acknowledged;	/* false: refused */
 };
 
 enum volume_command { VOLUME_MOUNT, VOLUME_UNMOUNT, VOLUME_UNMOUNT_FORCE };
@@ -59,5 +67,8 @@ bool	 standby_merge(struct standby_table *, const struct standby_entry *);
 void	 standby_put(struct wbuf *, const struct standby_table *);
 /* Sets the reader's error if the table is malformed. */
 void	 standby_get(struct rbuf *, struct standby_table *);
+void	 fence_notice_put(struct wbuf *, const struct fence_notice *);
+/* Reads all remaining bytes.  If they are malformed, from is 0. */
+void	 fence_notice_get(struct rbuf *, struct fence_notice *);
 
 #endif /* STANDBY_H */

@@ -301,6 +301,8 @@ maint_event(struct maint *u, const struct event *ev)
 		parent_state(u, &r);
 	if (type == MAINT_VOLUME)
 		maint_take_volume_result(u, &r);
+	if (type == MAINT_FENCED)
+		fence_notice_get(&r, &u->fence);
 	if (type != MAINT_USERS)
 		return;
 	asker = rbuf_u16(&r);
@@ -439,4 +441,31 @@ maint_info(const struct maint *u, uint16_t node, struct maint_info *info)
 		if (heard && p->unsaved[0] != '\0')
 			info->unsaved = p->unsaved;
 	}
+}
+
+/*
+ * The notice is obsolete once this node has been in a later primary view, or
+ * hears a node that knows the sender's view.
+ */
+bool
+maint_fence_text(const struct maint *u, char *text, size_t size)
+{
+	const struct member *m = u->n->member;
+	const struct fence_notice *f = &u->fence;
+	const char *name = maint_name(u, f->from);
+	bool primary;
+
+	if (f->from == 0 || member_served(m) ||
+	    member_get_stored(m)->prim_epoch > f->epoch ||
+	    member_peer_base(m, &primary) >= f->epoch)
+		return false;
+	(void)snprintf(text, size,
+	    "%s %s, and may be using the volumes: repair the network, or start "
+	    "%s; this node then rejoins",
+	    name,
+	    f->acknowledged ? "has fenced this node" :
+			      "has requested a disk fence that this node had "
+			      "to refuse (see the log)",
+	    name);
+	return true;
 }

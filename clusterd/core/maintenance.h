@@ -3,8 +3,9 @@
 
 /*
  * Planned maintenance: standby, the stop of all nodes, and the versions that
- * nodes run.  Nodes exchange this state over their sessions, so earlier versions
- * are not affected.  Only a standby that must keep quorum uses the total order.
+ * nodes run.  Nodes exchange this state over their sessions, so earlier
+ * versions are not affected.  Only a standby that must keep quorum uses the
+ * total order.
  */
 
 #ifndef CORE_MAINTENANCE_H
@@ -49,5 +50,7 @@ struct maint_info {
 void	 maint_info(const struct maint *, uint16_t node, struct maint_info *);
 /* A sentence for `status`; false if the cluster is not stopping. */
 bool	 maint_stop_text(const struct maint *, char *text, size_t size);
+/* The same; false unless this node is out after a disk fence. */
+bool	 maint_fence_text(const struct maint *, char *text, size_t size);
 
 #endif /* CORE_MAINTENANCE_H */

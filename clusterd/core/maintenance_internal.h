@@ -98,6 +98,7 @@ struct maint {
 	struct maint_waiter	 waiters[MAINT_WAITERS];
 	uint64_t		 numbers;
 	struct maint_decided	 decided;
+	struct fence_notice	 fence;
 	enum maint_stop	 stop;
 	bool			 sees_stop; /* a connected peer is stopping */
 	bool			 late;		/* the last MAINT_LATE */

@@ -393,6 +393,8 @@ show_restore(const struct node *nd, const struct quorum_info *q, char *text,
 		removal_next(nd->removal, text, size);
 		return;
 	}
+	if (maint_fence_text(nd->maint, text, size))
+		return;
 	if (!q->quorate && show_unreached(nd, raw, sizeof(raw))) {
 		show_firewall(nd, raw, text, size);
 		return;

@@ -412,6 +412,12 @@ send_qdevice(uint32_t type, const void *data, size_t len)
 }
 
 static void
+note_fence(const struct fence_notice *f)
+{
+	parent_maint_note_fence(parent.maint, f);
+}
+
+static void
 new_quiet(void)
 {
 	const struct parent_setup *s = parent.set;
@@ -419,7 +425,7 @@ new_quiet(void)
 	parent.diskfence = diskfence_ack_new(send_qdevice,
 	    qdisk_fences(s->conf) ? incarnations_open(s->store->path, s->self) :
 				    NULL,
-	    end_engine);
+	    end_engine, note_fence);
 }
 
 /* A text that came between two engines counts as if the daemon had started with it. */

@@ -1,7 +1,10 @@
 /* SPDX-License-Identifier: ISC */
 /* Copyright (c) 2026 The clusterd authors */
 
-/* The file STATE/standby is u8 1, then the table as in base/standby.h. */
+/*
+ * The file STATE/standby is u8 1, then the table as in base/standby.h.  The
+ * file STATE/fenced is u8 1, then a fence notice.
+ */
 
 #include <sys/socket.h>
 #include <sys/stat.h>
@@ -58,7 +61,9 @@ struct parent_maint {
 	struct mounts *mounts;
 	struct volumes *volumes;
 	struct ipc *(*engine)(void);
-	char path[PATH_MAX];
+	char path[PATH_MAX], fence_path[PATH_MAX];
+	struct fence_notice fence;
+	bool fence_sent; /* to this engine */
 	struct standby_table table, saved;
 	bool unsaved;
 	char error[STANDBY_TEXT]; /* of the last write, or empty */
@@ -186,6 +191,54 @@ save(struct parent_maint *up)
 		log_warnx("cannot record standby, retrying: %s; check free "
 			  "space and permissions",
 		    up->error);
+	wbuf_free(&w);
+}
+
+static void
+load_fence(struct parent_maint *up)
+{
+	int fd = open(up->fence_path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
+	uint8_t data[32];
+	struct rbuf r;
+	ssize_t n;
+
+	if (fd == -1)
+		return;
+	n = read(fd, data, sizeof(data));
+	close(fd);
+	rbuf_init(&r, data, n > 0 ? (size_t)n : 0);
+	if (rbuf_u8(&r) == FORMAT)
+		fence_notice_get(&r, &up->fence);
+}
+
+static void
+send_fence(struct parent_maint *up)
+{
+	struct wbuf w;
+
+	wbuf_init(&w, 32);
+	wbuf_u8(&w, MAINT_FENCED);
+	fence_notice_put(&w, &up->fence);
+	to_engine(up, &w);
+	up->fence_sent = true;
+	wbuf_free(&w);
+}
+
+void
+parent_maint_note_fence(struct parent_maint *up, const struct fence_notice *f)
+{
+	struct wbuf w;
+
+	up->fence = *f;
+	up->fence_sent = false;
+	loop_timer_set(up->timer, BUSY_US);
+	wbuf_init(&w, 32);
+	wbuf_u8(&w, FORMAT);
+	fence_notice_put(&w, f);
+	if (file_replace(up->fence_path, w.data, w.len) == -1)
+		log_warn(
+		    "%s: after a restart, status will not report the fence",
+		    up->fence_path);
 	wbuf_free(&w);
 }
 
@@ -336,6 +389,8 @@ update(void *arg)
 	busy = is_busy(up);
 	loop_timer_set(up->timer, busy && !up->unsaved ? BUSY_US : POLL_US);
 	reap_searches(up);
+	if (!up->fence_sent)
+		send_fence(up);
 	if (up->unsaved)
 		save(up);
 	(void)strlcpy(up->restart, is_outdated(up, getpid()) ? "clusterd" : "",
@@ -404,7 +459,7 @@ parent_maint_message(struct parent_maint *up, const struct msg *m)
 void
 parent_maint_begin(struct parent_maint *up)
 {
-	up->late = false;
+	up->late = up->fence_sent = false;
 	wbuf_free(&up->sent);
 	wbuf_init(&up->sent, 1);
 	update(up);
@@ -434,7 +489,10 @@ parent_maint_new(struct loop *loop, const struct parent_setup *set,
 	wbuf_init(&up->sent, 1);
 	(void)snprintf(up->path, sizeof(up->path), "%.*s/standby",
 	    (int)(strrchr(state, '/') - state), state);
+	(void)snprintf(up->fence_path, sizeof(up->fence_path), "%.*s/fenced",
+	    (int)(strrchr(state, '/') - state), state);
 	load(up);
+	load_fence(up);
 	up->saved = up->table;
 	apply_standby(up);
 	return up;

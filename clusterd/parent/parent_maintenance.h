@@ -15,6 +15,7 @@
 #include "parent.h"
 #include "volumes.h"
 
+struct fence_notice;
 struct parent_maint;
 
 /* All arguments are borrowed; engine() is the channel, or NULL.  Never NULL. */
@@ -26,6 +27,9 @@ void	 parent_maint_free(struct parent_maint *);
 void	 parent_maint_begin(struct parent_maint *);
 /* Handles M_MAINT.  True for MAINT_STOPPING, which the caller handles. */
 bool	 parent_maint_message(struct parent_maint *, const struct msg *);
+/* Stores the notice, and passes it to this and each later engine. */
+void	 parent_maint_note_fence(struct parent_maint *,
+	    const struct fence_notice *);
 /* The daemon is stopping, and terminates the mounts itself. */
 void	 parent_maint_stop(struct parent_maint *);
 

@@ -383,7 +383,8 @@ hear(struct diskfence *p, uint16_t from, const struct diskfence_request *o)
 		memmove(&p->heard[0], &p->heard[1],
 		    --p->nheard * sizeof(p->heard[0]));
 	}
-	p->heard[p->nheard++] = *o;
+	p->heard[p->nheard] = *o;
+	p->heard[p->nheard++].from = from;
 	p->untold++;
 }
 

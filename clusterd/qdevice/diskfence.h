@@ -64,6 +64,7 @@ struct diskfence_request {
 	bool		 newest;	/* no later one may exist */
 	uint64_t	 nonce;
 	uint64_t	 epoch;		/* of the sender's primary view */
+	uint16_t	 from;		/* the sender; set by the victim */
 };
 
 /* These numbers are stored on disk.  An unknown one is a refusal. */

@@ -68,6 +68,8 @@ send_request(struct diskfence_run *r, const struct diskfence_request *o)
 	wbuf_u64(&w, o->inc);
 	wbuf_u8(&w, o->newest);
 	wbuf_u64(&w, o->nonce);
+	wbuf_u16(&w, o->from);
+	wbuf_u64(&w, o->epoch);
 	send_to(r->parent, M_DISKFENCE_REQUEST, &w);
 	wbuf_free(&w);
 }

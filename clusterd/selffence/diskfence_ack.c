@@ -12,12 +12,13 @@ struct diskfence_ack {
 	diskfence_ack_send *send;
 	struct incarnations *record;
 	void (*end)(const char *why);
+	diskfence_ack_notify *notify;
 	struct diskfence_record incs;
 };
 
 struct diskfence_ack *
 diskfence_ack_new(diskfence_ack_send *send, struct incarnations *record,
-    void (*end)(const char *why))
+    void (*end)(const char *why), diskfence_ack_notify *notify)
 {
 	struct diskfence_ack *q = calloc(1, sizeof(*q));
 
@@ -26,6 +27,7 @@ diskfence_ack_new(diskfence_ack_send *send, struct incarnations *record,
 	q->send = send;
 	q->record = record;
 	q->end = end;
+	q->notify = notify;
 	return q;
 }
 
@@ -129,6 +131,19 @@ log_answer(uint8_t verdict)
 }
 
 static void
+notify_answer(const struct diskfence_ack *q, const struct diskfence_answer *a)
+{
+	const struct diskfence_request *o;
+
+	for (unsigned i = 0; i < q->incs.nwaits; i++) {
+		o = &q->incs.wait[i].order;
+		if (o->nonce == a->nonce)
+			q->notify(&(struct fence_notice){ o->from, o->epoch,
+			    a->verdict == DISKFENCE_SAFE });
+	}
+}
+
+static void
 answer(struct diskfence_ack *q)
 {
 	struct diskfence_answer a;
@@ -140,6 +155,7 @@ answer(struct diskfence_ack *q)
 		wbuf_u64(&w, a.nonce);
 		wbuf_u8(&w, a.verdict);
 		tell(q, M_DISKFENCE_ANSWER, &w);
+		notify_answer(q, &a);
 	}
 }
 
@@ -234,6 +250,8 @@ diskfence_ack_request(struct diskfence_ack *q, const struct msg *m)
 	o.inc = rbuf_u64(&r);
 	o.newest = rbuf_u8(&r) != 0;
 	o.nonce = rbuf_u64(&r);
+	o.from = rbuf_u16(&r);
+	o.epoch = rbuf_u64(&r);
 	if (!rbuf_done(&r)) {
 		log_warnx("qdevice: malformed order");
 		return;

@@ -11,6 +11,7 @@
 #define DISKFENCE_ACK_H
 
 #include "base/msg.h"
+#include "base/standby.h"
 #include "base/writes.h"
 #include "incarnations.h"
 
@@ -22,9 +23,13 @@ struct diskfence_ack;
 /* Sends a message to the qdevice process, if one runs. */
 typedef void diskfence_ack_send(uint32_t type, const void *, size_t);
 
+/* Called after each answer has been sent. */
+typedef void diskfence_ack_notify(const struct fence_notice *);
+
 /* Owns the incarnations, which may be NULL.  end must kill the engine. */
 struct diskfence_ack *diskfence_ack_new(diskfence_ack_send *,
-	    struct incarnations *, void (*end)(const char *why));
+	    struct incarnations *, void (*end)(const char *why),
+	    diskfence_ack_notify *);
 void	 diskfence_ack_free(struct diskfence_ack *);	/* accepts NULL */
 /* A reload added a disk fence: records this and all later incarnations. */
 void	 diskfence_ack_record(struct diskfence_ack *, const char *state,

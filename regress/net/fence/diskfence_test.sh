@@ -109,6 +109,15 @@ back() {
 	volume_clean
 }
 
+# knows_fence: gamma names the node that fenced it, and offers no override.
+knows_fence() {
+	eventually 60 sh -c "$L sh gamma -- $CS -c status | grep -E '(alpha|beta) has fenced this node'" ||
+	    atf_fail "gamma does not report its fence"
+	for command in status quorum health; do
+		atf_check -s ignore -o not-match:override $L sh gamma -- $CS -c $command
+	done
+}
+
 # passed_over WHY: the disk fence of gamma fails with WHY, and level 2 is tried.
 passed_over() {
 	says alpha "fence: gamma.*device quiet.*$1" $now
@@ -131,6 +140,19 @@ cut_body() {
 	more alpha 20
 	more beta 20
 	all_on
+	knows_fence
+	atf_check $L sh gamma -- pkill -F /run/clusterd/clusterd.pid
+	eventually 60 $L sh gamma -- test ! -e /run/clusterd/clusterd.pid ||
+	    atf_fail "clusterd on gamma does not end"
+	lab boot gamma
+	knows_fence
+	lab heal gamma
+	quorate
+	atf_check -o not-match:'has fenced' $L sh gamma -- $CS -c status
+	lab mount gamma || atf_fail "gamma cannot mount"
+	now=$(lines alpha)
+	lab cut gamma
+	says alpha "fence: gamma is fenced.*quiet" $now
 	back
 	atf_check -o match:"3 +gamma +takes part" -e ignore $Q show -f cluster.yaml
 }

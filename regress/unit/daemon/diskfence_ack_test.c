@@ -62,13 +62,24 @@ end(const char *why)
 	t.ended++;
 }
 
+/* Each answer is on its way before its notice. */
+static void
+notify(const struct fence_notice *f)
+{
+	ATF_CHECK(t.answers > 0);
+	ATF_CHECK_EQ(2, f->from);
+	ATF_CHECK_EQ(9, f->epoch);
+	ATF_CHECK_EQ(t.answer.verdict == DISKFENCE_SAFE, f->acknowledged);
+}
+
 static void
 begin(void)
 {
 	memset(&t, 0, sizeof(t));
 	t.page = writes_open("./control.sock");
 	ATF_REQUIRE(t.page != NULL);
-	t.ack = diskfence_ack_new(sent, incarnations_open("./state", 3), end);
+	t.ack = diskfence_ack_new(sent, incarnations_open("./state", 3), end,
+	    notify);
 	diskfence_ack_begin(t.ack, t.page, 70, true);
 	ATF_CHECK_EQ(t.incarnation, 70);
 }
@@ -83,6 +94,8 @@ request(uint64_t incarnation, uint64_t nonce)
 	wbuf_u64(&w, incarnation);
 	wbuf_u8(&w, false);
 	wbuf_u64(&w, nonce);
+	wbuf_u16(&w, 2);
+	wbuf_u64(&w, 9);
 	m.data = w.data;
 	m.len = w.len;
 	diskfence_ack_request(t.ack, &m);
@@ -238,7 +251,7 @@ ATF_TC_BODY(no_records, tc)
 	(void)unlink("..writes"); /* the hard link, for this odd path */
 	ATF_CHECK(!writes_renew(&t.page, "./control.sock"));
 	diskfence_ack_free(t.ack);
-	t.ack = diskfence_ack_new(sent, NULL, end);
+	t.ack = diskfence_ack_new(sent, NULL, end, notify);
 	diskfence_ack_begin(t.ack, t.page, 70, false);
 	expect(DISKFENCE_UNTRACKED);
 }
@@ -248,8 +261,8 @@ static void
 restart(uint16_t node, enum diskfence_verdict verdict)
 {
 	diskfence_ack_free(t.ack);
-	t.ack =
-	    diskfence_ack_new(sent, incarnations_open("./state", node), end);
+	t.ack = diskfence_ack_new(sent, incarnations_open("./state", node), end,
+	    notify);
 	t.answers = 0;
 	t.over = 0;
 	request(70, 9);

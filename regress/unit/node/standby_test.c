@@ -4,6 +4,7 @@
 /*
  * Tests that a standby without --force keeps quorum: it counts the votes of the
  * next view, and simultaneous requests succeed only while votes are to spare.
+ * Also tests how long a node reports its disk fence.
  */
 
 #include <errno.h>
@@ -154,11 +155,56 @@ ATF_TC_BODY(device_fails, tc)
 	}
 }
 
+/* Passes the parent's notice of a fence by machine 0 to a new engine. */
+static bool
+reports_fence(struct site *s, unsigned machine, uint64_t epoch)
+{
+	const struct fence_notice f = { 1, epoch, true };
+	struct event ev = { .type = EV_MAINT };
+	char text[256];
+	struct wbuf w;
+
+	wbuf_init(&w, 32);
+	wbuf_u8(&w, MAINT_FENCED);
+	fence_notice_put(&w, &f);
+	ev.data = w.data;
+	ev.len = w.len;
+	site_event(s, machine, &ev);
+	wbuf_free(&w);
+	return maint_fence_text(s->m[machine].node->maint, text, sizeof(text));
+}
+
+ATF_TC_WITHOUT_HEAD(fence_notice_expires);
+ATF_TC_BODY(fence_notice_expires, tc)
+{
+	struct site *s = start_site(1, 5, false);
+	uint64_t epoch;
+
+	site_off(s, BIT(4));
+	SITE_REQUIRE(s, site_settle(s, 15, 10 * SECOND));
+	epoch = member_view(s->m[0].node->member)->epoch;
+	site_off(s, 15);
+	site_boot(s, BIT(4));
+	site_run(s, 3 * SECOND);
+	ATF_CHECK(reports_fence(s, 4, epoch));
+	site_boot(s, BIT(1));
+	site_run(s, 3 * SECOND);
+	ATF_CHECK_MSG(!reports_fence(s, 4, epoch), "a peer knows that view");
+	site_boot(s, BIT(0) | BIT(2) | BIT(3));
+	SITE_REQUIRE(s, site_settle(s, 31, 10 * SECOND));
+	site_off(s, 31);
+	site_boot(s, BIT(4));
+	site_run(s, 3 * SECOND);
+	ATF_CHECK_MSG(!reports_fence(s, 4, epoch), "it has rejoined since");
+	site_free(s);
+}
+
 ATF_TP_ADD_TCS(tp)
 {
 	ATF_TP_ADD_TC(tp, all_at_once);
 	ATF_TP_ADD_TC(tp, view_comes_first);
 	ATF_TP_ADD_TC(tp, earlier_member);
 	ATF_TP_ADD_TC(tp, device_fails);
+	ATF_TP_ADD_TC(tp, fence_notice_expires);
 	return atf_no_error();
 }
