@@ -12,7 +12,9 @@
  *                      boots alone behind a broken cable must not believe
  *                      itself the cluster (and fence the others).  But for a
  *                      node that was alone in the last view, if the quorum
- *                      device says so, too.
+ *                      device says so, too.  A node that was fenced is
+ *                      awaited like any other: an override may have made it
+ *                      primary since, and no node here would know.
  *   two_node           with two voters one is enough.  The tie is broken by
  *                      fencing, which is why it implies wait_for_all and is
  *                      refused by the configuration check without fencing.

@@ -677,6 +677,62 @@ ATF_TC_BODY(late_command, tc)
 	}
 }
 
+/* Node 3 is fenced and stays off.  Later nodes 1 and 2 lose power, too. */
+static struct fix *
+fence_then_stop(void)
+{
+	struct fix *fx = fixture_new(3);
+
+	fixture_conf(fx)->quorum.wait_for_all = true;
+	for (uint16_t id = 1; id <= 3; id++)
+		fixture_node(fx, id)->norestart = true;
+	fixture_node(fx, 3)->used = true;
+	fixture_begin(fx);
+	fixture_crash(fx, 3);
+	fixture_settle(fx, BIT(1) | BIT(2));
+	fixture_run(fx, 10 * SECOND);
+	ATF_REQUIRE_EQ(1, fixture_node(fx, 3)->fenced);
+	fixture_crash(fx, 1);
+	fixture_crash(fx, 2);
+	return fx;
+}
+
+/*
+ * Nodes 1 and 2 start in the same state whether node 3 is still off or was
+ * overridden, so they must wait in both cases.
+ */
+ATF_TC_WITHOUT_HEAD(fenced_node_is_awaited);
+ATF_TC_BODY(fenced_node_is_awaited, tc)
+{
+	struct fix *fx = fence_then_stop();
+
+	fixture_split(fx, BIT(3));
+	fixture_start(fx, 3);
+	fixture_run(fx, 3 * SECOND);
+	order(fx, 3, "quorum-override", "", 0, "because you confirmed");
+	fixture_run(fx, 60 * SECOND);
+	fixture_start(fx, 1);
+	fixture_start(fx, 2);
+	fixture_run(fx, 10 * SECOND);
+	ATF_CHECK(primary(fx, 3) && !primary(fx, 1));
+	fixture_free(fx);
+}
+
+ATF_TC_WITHOUT_HEAD(fence_is_not_repeated);
+ATF_TC_BODY(fence_is_not_repeated, tc)
+{
+	struct fix *fx = fence_then_stop();
+
+	fixture_start(fx, 1);
+	fixture_start(fx, 2);
+	fixture_run(fx, 3 * SECOND);
+	order(fx, 2, "quorum-unblock", "", 0, "because you confirmed");
+	fixture_settle(fx, BIT(1) | BIT(2));
+	fixture_run(fx, 60 * SECOND);
+	ATF_CHECK_EQ(1, fixture_node(fx, 3)->fenced);
+	fixture_free(fx);
+}
+
 /* Everything at once, and one view of all when it is calm. */
 ATF_TC_WITHOUT_HEAD(chaos);
 ATF_TC_BODY(chaos, tc)
@@ -724,6 +780,8 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, both_nodes_check);
 	ATF_TP_ADD_TC(tp, leader_is_lost);
 	ATF_TP_ADD_TC(tp, late_command);
+	ATF_TP_ADD_TC(tp, fenced_node_is_awaited);
+	ATF_TP_ADD_TC(tp, fence_is_not_repeated);
 	ATF_TP_ADD_TC(tp, chaos);
 	return atf_no_error();
 }
