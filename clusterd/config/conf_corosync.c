@@ -7,7 +7,7 @@
  * nodes that the other needs (clusterd-pacemaker(7)).  Only these keys are
  * read, and differences are warnings:
  *
- * 	nodelist { node { name  nodeid  ring0_addr  quorum_votes } .. }
+ * 	nodelist { node { name  nodeid  ringN_addr  quorum_votes } .. }
  * 	quorum { two_node  device { votes } }
  *
  * A file with a single node is the package's default, and is ignored.
@@ -15,18 +15,20 @@
 
 #include <stdio.h>
 
+#include "base/address.h"
 #include "conf_finding.h"
 #include "conf_serve.h"
 #include "foreign.h"
 
 enum {
 	WORD = 256,
+	RINGS = 8,
 	FILE_MAX = 1024 * 1024
 };
 
 struct peer {
 	char name[WORD];
-	char addr[WORD];
+	char addr[RINGS][WORD]; /* "": no such ring */
 	unsigned votes;
 	unsigned long id;
 };
@@ -45,13 +47,18 @@ take_nodes(struct corosync *o, struct foreign *list)
 	struct foreign *node = NULL;
 	const char *votes;
 	struct peer *p;
+	char key[16];
 
 	while ((node = foreign_section(list, "node", node)) != NULL) {
 		if (o->nnodes == CONF_NODES_MAX)
 			return false;
 		p = &o->nodes[o->nnodes++];
 		(void)strlcpy(p->name, foreign_value(node, "name"), WORD);
-		(void)strlcpy(p->addr, foreign_value(node, "ring0_addr"), WORD);
+		for (unsigned i = 0; i < RINGS; i++) {
+			(void)snprintf(key, sizeof(key), "ring%u_addr", i);
+			(void)strlcpy(p->addr[i], foreign_value(node, key),
+			    WORD);
+		}
 		p->id = strtoul(foreign_value(node, "nodeid"), NULL, 10);
 		votes = foreign_value(node, "quorum_votes");
 		p->votes =
@@ -100,7 +107,7 @@ read_file(struct corosync *o, const char *path)
 static const char *
 called(const struct peer *p)
 {
-	return p->name[0] != '\0' ? p->name : p->addr;
+	return p->name[0] != '\0' ? p->name : p->addr[0];
 }
 
 /* Nodes match by name or by address. */
@@ -112,7 +119,7 @@ same(const struct conf_node *n, const struct peer *p)
 	if (strcmp(conf_full_name(n), called(p)) == 0)
 		return true;
 	for (i = 0; i < n->nlinks; i++) {
-		if (strcmp(n->links[i], p->addr) == 0)
+		if (strcmp(n->links[i], p->addr[0]) == 0)
 			return true;
 	}
 	return false;
@@ -198,6 +205,68 @@ check_names(struct check *k, const struct corosync *o, const char *path)
 		    n->name, called(p), path);
 		fix(k, "write  full_name: %.200s", called(p));
 		end(k);
+	}
+}
+
+/* A host name may stand for any link.  IPv6 has several spellings. */
+static bool
+may_be_link(const struct conf_node *n, const char *addr)
+{
+	struct sockaddr_storage theirs, ours;
+	socklen_t len;
+
+	if (!net_address(addr, 0, &theirs, &len))
+		return true;
+	for (unsigned i = 0; i < n->nlinks; i++)
+		if (net_address(n->links[i], 0, &ours, &len) &&
+		    memcmp(&ours, &theirs, len) == 0)
+			return true;
+	return false;
+}
+
+/* Returns an address that corosync has for the node and we lack, or NULL. */
+static const char *
+find_other_network(const struct conf_node *n, const struct peer *p)
+{
+	const char *last = NULL;
+	unsigned rings = 0;
+
+	for (unsigned i = 0; i < RINGS; i++) {
+		if (p->addr[i][0] == '\0')
+			continue;
+		last = p->addr[i];
+		rings++;
+		if (!may_be_link(n, last))
+			return last;
+	}
+	return rings > n->nlinks ? last : NULL;
+}
+
+/* corosync gives no verdict on a split that it does not see. */
+static void
+check_networks(struct check *k, const struct corosync *o, const char *path)
+{
+	const struct conf_node *n;
+	const struct peer *p;
+	const char *addr;
+
+	if (k->c->qdevice.kind != QDEVICE_NONE)
+		return;
+	for (n = k->c->nodes; n < k->c->nodes + k->c->nnodes; n++) {
+		p = peer_of(o, n);
+		addr = p == NULL ? NULL : find_other_network(n, p);
+		if (addr == NULL)
+			continue;
+		begin(k, "W109", "nodes.%s", n->name);
+		text(k,
+		    "%s has a network that this file lacks (%.64s): if only "
+		    "our links fail, the provider cannot choose a side",
+		    path, addr);
+		fix(k,
+		    "add that network to the links of each node, or add a "
+		    "witness as quorum.device");
+		end(k);
+		return;
 	}
 }
 
@@ -297,7 +366,9 @@ conf_corosync(struct check *k, const char *path)
 		check_votes(k, o, path);
 		check_halves(k, o, path);
 	}
-	if (k->c->provider.kind == PROVIDER_COROSYNC)
+	if (k->c->provider.kind == PROVIDER_COROSYNC) {
 		check_names(k, o, path);
+		check_networks(k, o, path);
+	}
 	free(o);
 }

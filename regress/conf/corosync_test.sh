@@ -102,7 +102,31 @@ provider_body() {
 	    ./clusterd -n -f cluster.yaml
 }
 
+atf_test_case networks
+networks_head() { compared_head; }
+networks_body() {
+	mkdir etc
+	cp $SRC/regress/conf/golden/ok-provider.yaml cluster.yaml
+	theirs "" 1 alpha beta >same.conf
+	cp same.conf etc/corosync.conf
+	check -e not-match:W109
+	sed 's/10\.0\.0\.\(.\)/node\1.example/' same.conf >etc/corosync.conf
+	check -e not-match:W109
+	sed 's/.*ring0_addr.*/&\n ring2_addr: other.example/' same.conf >etc/corosync.conf
+	check -e match:'W109.*lacks \(other.example\)'
+	sed 's/10\.0\.0/10.7.0/' same.conf >etc/corosync.conf
+	check -e match:'W109.*lacks \(10.7.0.1\)' -e match:witness
+	# Each remedy ends the warning.
+	echo 'quorum: {device: {witness: 10.0.0.9}}' >>cluster.yaml
+	check -e not-match:W109
+	sed 's/10\.0\.0\.\(.\)/&, "fd00::\1"/' \
+	    $SRC/regress/conf/golden/ok-provider.yaml >cluster.yaml
+	sed 's/10\.0\.0\./FD00:0::/' same.conf >etc/corosync.conf
+	check -e not-match:W109
+}
+
 atf_init_test_cases() {
+	atf_add_test_case networks
 	atf_add_test_case provider
 	atf_add_test_case compared
 }
