@@ -8,6 +8,7 @@
  */
 
 #include "conf_field.h"
+#include "provider_report.h"
 #include "conf_links.h"
 #include "conf_listen.h"
 
@@ -284,7 +285,7 @@ static const struct field membership_fields[] = {
 	/* Twice the maximum is still a valid timeout of a watchdog. */
 	{ "provider_timeout",
 	    TIME(conf, provider.timeout_us, 1000000, 240000000),
-	    .preset = 45000000, .optional = true },
+	    .preset = CONF_PROVIDER_US, .optional = true },
 	{ .name = NULL },
 };
 

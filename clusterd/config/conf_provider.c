@@ -11,6 +11,7 @@
  */
 
 #include "conf_finding.h"
+#include "provider_report.h"
 
 const struct conf_node *
 conf_provider_node(const struct conf *c, const char *name)
@@ -37,6 +38,15 @@ conf_provider_eq(const struct conf_provider *a, const struct conf_provider *b)
 		if (strcmp(a->args[i], b->args[i]) != 0)
 			return false;
 	return a->kind == b->kind && a->nargs == b->nargs;
+}
+
+/* A report only shortens the default, on which conf_loss() relies. */
+uint64_t
+conf_provider_timeout(const struct conf *c, uint32_t reported_ms)
+{
+	if (reported_ms == 0 || c->provider.timeout_us != CONF_PROVIDER_US)
+		return c->provider.timeout_us;
+	return MIN(reported_ms * UINT64_C(1000), CONF_PROVIDER_US);
 }
 
 /* The key of the section quorum that decides ties, or NULL. */

@@ -47,6 +47,21 @@ verdict_of(const char *s)
 	return strcmp(s, "-") == 0 ? VERDICT_UNDECIDED : VERDICT_NONE;
 }
 
+/* No name of a node contains "=". */
+static bool
+take_timeout(const char *word, struct provider_report *r)
+{
+	size_t n = strlen(PROVIDER_TIMEOUT_WORD);
+	const char *error = NULL;
+	long long ms;
+
+	if (strncmp(word, PROVIDER_TIMEOUT_WORD, n) != 0)
+		return false;
+	ms = strtonum(word + n, 1, INT32_MAX, &error);
+	r->timeout_ms = (uint32_t)ms;
+	return error == NULL;
+}
+
 void
 provider_report_parse(const struct conf *c, const char *line, size_t len,
     struct provider_report *r)
@@ -66,6 +81,8 @@ provider_report_parse(const struct conf *c, const char *line, size_t len,
 		return;
 	}
 	while (next_token(&line, end, &t)) {
+		if (take_timeout(t.text, r))
+			continue;
 		node = conf_provider_node(c, t.text);
 		if (node != NULL) {
 			listed[node - c->nodes] = true;
@@ -86,6 +103,7 @@ void
 provider_report_put(struct wbuf *w, const struct provider_report *r)
 {
 	wbuf_u8(w, (uint8_t)r->verdict);
+	wbuf_u32(w, r->timeout_ms);
 	wbuf_u32(w, r->n);
 	for (unsigned i = 0; i < r->n; i++)
 		wbuf_u16(w, r->members[i]);
@@ -102,6 +120,7 @@ provider_report_get(struct rbuf *b, struct provider_report *r)
 	if (verdict > VERDICT_YES)
 		return false;
 	r->verdict = (enum provider_verdict)verdict;
+	r->timeout_ms = rbuf_u32(b);
 	r->n = rbuf_count(b, CONF_NODES_MAX);
 	for (unsigned i = 0; i < r->n; i++) {
 		r->members[i] = rbuf_u16(b);

@@ -21,6 +21,10 @@
 #define PROVIDER_REPEAT_US	UINT64_C(500000)
 /* A report expires this long after its arrival. */
 #define PROVIDER_EXPIRY_US	UINT64_C(2000000)
+/* The default of membership.provider_timeout. */
+#define CONF_PROVIDER_US	UINT64_C(45000000)
+/* The optional word of a report that sets timeout_ms. */
+#define PROVIDER_TIMEOUT_WORD	"timeout="
 /* Bytes of a line: enough for the longest names of all nodes. */
 #define PROVIDER_LINE_MAX	16384
 
@@ -33,6 +37,7 @@ enum provider_verdict {
 
 struct provider_report {
 	enum provider_verdict verdict;
+	uint32_t	 timeout_ms;	/* it decides in this time; 0: none */
 	unsigned	 n;
 	uint16_t	 members[CONF_NODES_MAX];	/* node ids */
 	/* For display only: why there is no report, or an unknown name. */
@@ -45,6 +50,8 @@ struct provider_report {
  */
 void	 provider_report_parse(const struct conf *, const char *line,
 	    size_t len, struct provider_report *);
+/* provider_timeout in us, given the timeout_ms of the last report. */
+uint64_t conf_provider_timeout(const struct conf *, uint32_t reported_ms);
 /* The payload of M_PROVIDER.  False: the bytes are malformed. */
 void	 provider_report_put(struct wbuf *, const struct provider_report *);
 bool	 provider_report_get(struct rbuf *, struct provider_report *);

@@ -178,7 +178,7 @@ show_provider(struct show *s)
 		{ "differs_us",
 		    NUM(p.valid ? ago(s, nd->provider_log.differs) : NONE) },
 		{ "waits_for", STR(awaited) },
-		{ "timeout_us", NUM(c->provider.timeout_us) },
+		{ "timeout_us", NUM(conf_provider_timeout(c, r->timeout_ms)) },
 		{ "breaks_ties", TRUTH(conf_provider_ties(c)) },
 		{ "why", STR(why) },
 	    });

@@ -46,6 +46,8 @@ show_timers(struct show *s)
 {
 	const struct conf *c = s->nd->conf;
 	struct conf usual = { .nnodes = 0 };
+	struct provider_info p;
+	uint64_t wait;
 
 	conf_profile(&usual, c->detect);
 	given(s, "heartbeat", c->heartbeat_us, usual.heartbeat_us,
@@ -58,8 +60,12 @@ show_timers(struct show *s)
 	    "the others wait this long, or failure_timeout if that is longer, "
 	    "for an engine that does not run while its machine answers, and "
 	    "for an engine that takes no data");
+	member_provider(s->nd->member, s->nd->now, &p);
+	wait = conf_provider_timeout(c, p.report->timeout_ms);
 	if (c->provider.kind != PROVIDER_NONE)
-		timer(s, "provider_timeout", c->provider.timeout_us, "the file",
+		timer(s, "provider_timeout", wait,
+		    wait == c->provider.timeout_us ? "the file" :
+						     "the provider",
 		    "a silent node that the provider lists is lost after this "
 		    "long");
 	timer(s, "link_down", link_patience(s->nd->link),

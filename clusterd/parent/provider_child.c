@@ -382,6 +382,8 @@ make_command(const struct parent_setup *set, struct wbuf *w)
 	add_argument(w, conf_provider_name(&c->provider));
 	for (unsigned i = 1; i < c->provider.nargs; i++)
 		add_argument(w, c->provider.args[i]);
+	if (c->provider.kind == PROVIDER_COROSYNC)
+		add_argument(w, "-t");
 	if (c->provider.kind != PROVIDER_TIPC)
 		return;
 	(void)snprintf(text, sizeof(text), "%u", c->port);

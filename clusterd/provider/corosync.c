@@ -8,6 +8,8 @@
  *     callbacks of libvotequorum would report new members before a quorum
  *     device has voted on them.
  * corosync.2  A report is repeated only after corosync has answered a call.
+ * corosync.3  Only with -t does a report have a timeout.  A daemon that has run
+ *     since before an upgrade would take that word for a member.
  */
 
 #include <corosync/cmap.h>
@@ -17,6 +19,11 @@
 
 #include "base/usage.h"
 #include "output.h"
+
+enum {
+	SYNC_TIMEOUT_MS = 30000, /* the default of corosync-qdevice */
+	MARGIN_MS = 2000	 /* to install the new ring, and to report it */
+};
 
 static cmap_handle_t cmap;
 static struct output report;
@@ -73,6 +80,31 @@ add_member(uint32_t id)
 	output_member(&report, name);
 }
 
+/*
+ * Returns the time in which corosync decides after a failure, or 0 if that is
+ * unknown.  A reload of corosync may change it.
+ */
+static uint32_t
+read_timeout(void)
+{
+	uint32_t token, consensus, sync = 0;
+	char *model;
+
+	if (cmap_get_uint32(cmap, "runtime.config.totem.token", &token) !=
+		CS_OK ||
+	    cmap_get_uint32(cmap, "runtime.config.totem.consensus",
+		&consensus) != CS_OK)
+		return 0;
+	if (cmap_get_string(cmap, "quorum.device.model", &model) == CS_OK) {
+		free(model);
+		if (cmap_get_uint32(cmap, "quorum.device.sync_timeout",
+			&sync) != CS_OK)
+			sync = SYNC_TIMEOUT_MS;
+	}
+	return (uint32_t)MIN((uint64_t)token + consensus + sync + MARGIN_MS,
+	    INT32_MAX);
+}
+
 /* corosync.1 */
 static void
 changed(quorum_handle_t quorum, uint32_t quorate, uint64_t ring, uint32_t n,
@@ -104,6 +136,8 @@ main(int argc, char *argv[])
 	check(quorum_fd_get(quorum, &fd), "quorum_fd_get");
 	check(quorum_trackstart(quorum, CS_TRACK_CHANGES), "quorum_trackstart");
 	for (;;) {
+		if (argc > 1 && strcmp(argv[1], "-t") == 0) /* corosync.3 */
+			report.timeout_ms = read_timeout();
 		check(quorum_dispatch(quorum, CS_DISPATCH_ALL),
 		    "quorum_dispatch");
 		output_print(&report);

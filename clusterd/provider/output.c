@@ -29,10 +29,14 @@ output_print(const struct output *o)
 	static const char *const verdicts[] = { [VERDICT_UNDECIDED] = "-",
 		[VERDICT_NO] = "no",
 		[VERDICT_YES] = "yes" };
+	char timeout[32] = "";
 
 	if (o->verdict == VERDICT_NONE)
 		return;
-	if (printf("%s%s\n", verdicts[o->verdict], o->members) < 0 ||
+	if (o->timeout_ms != 0)
+		(void)snprintf(timeout, sizeof(timeout),
+		    " " PROVIDER_TIMEOUT_WORD "%u", o->timeout_ms);
+	if (printf("%s%s%s\n", verdicts[o->verdict], timeout, o->members) < 0 ||
 	    fflush(stdout) == EOF)
 		err(1, "standard output");
 }

@@ -17,7 +17,9 @@
 
 struct output {
 	enum provider_verdict verdict;	/* VERDICT_NONE: nothing to print */
-	char		 members[PROVIDER_LINE_MAX - sizeof("yes\n")];
+	uint32_t	 timeout_ms;	/* 0: not printed */
+	char		 members[PROVIDER_LINE_MAX -
+			    sizeof("yes " PROVIDER_TIMEOUT_WORD "2147483647\n")];
 };
 
 /* Starts a new report, without members. */

@@ -44,16 +44,20 @@ ATF_TC_BODY(lines, tc)
 		enum provider_verdict verdict;
 		uint16_t members[2];
 		const char *fault;
+		uint32_t timeout_ms;
 	} cases[] = {
-		{ "yes a b", VERDICT_YES, { 3, 7 }, "" },
-		{ " no\tA.Example a \r", VERDICT_NO, { 7 }, "" },
-		{ "- 10.0.0.2", VERDICT_UNDECIDED, { 3 }, "" },
-		{ "yes", VERDICT_YES, { 0 }, "" },
-		{ "yes a c d", VERDICT_UNDECIDED, { 7 }, "\"c\"" },
-		{ "no 7 b", VERDICT_UNDECIDED, { 3 }, "\"7\"" },
-		{ "yes a\033 b", VERDICT_UNDECIDED, { 3 }, "\"a?\"" },
-		{ "yesterday a", VERDICT_NONE, { 0 }, "\"yesterday\"" },
-		{ "", VERDICT_NONE, { 0 }, "not with yes" },
+		{ "yes a b", VERDICT_YES, { 3, 7 }, "", 0 },
+		{ " no\tA.Example a \r", VERDICT_NO, { 7 }, "", 0 },
+		{ "- 10.0.0.2", VERDICT_UNDECIDED, { 3 }, "", 0 },
+		{ "yes", VERDICT_YES, { 0 }, "", 0 },
+		{ "yes a c d", VERDICT_UNDECIDED, { 7 }, "\"c\"", 0 },
+		{ "no 7 b", VERDICT_UNDECIDED, { 3 }, "\"7\"", 0 },
+		{ "yes a\033 b", VERDICT_UNDECIDED, { 3 }, "\"a?\"", 0 },
+		{ "yesterday a", VERDICT_NONE, { 0 }, "\"yesterday\"", 0 },
+		{ "", VERDICT_NONE, { 0 }, "not with yes", 0 },
+		{ "yes timeout=8000 a", VERDICT_YES, { 7 }, "", 8000 },
+		{ "no timeout=8s a", VERDICT_UNDECIDED, { 7 }, "=8s", 0 },
+		{ "no timeout=4294967297", VERDICT_UNDECIDED, { 0 }, "=4", 0 },
 	};
 	struct conf *c = parse("corosync", AGENT);
 	struct provider_report r;
@@ -63,6 +67,7 @@ ATF_TC_BODY(lines, tc)
 		provider_report_parse(c, cases[i].line, strlen(cases[i].line),
 		    &r);
 		ATF_CHECK_MSG(r.verdict == cases[i].verdict &&
+			r.timeout_ms == cases[i].timeout_ms &&
 			r.members[0] == cases[i].members[0] &&
 			r.members[1] == cases[i].members[1] &&
 			strstr(r.fault, cases[i].fault) != NULL &&

@@ -44,6 +44,7 @@ round_trip(const struct provider_report *r)
 	rbuf_init(&b, w.data, w.len);
 	ASSERT(!w.err && provider_report_get(&b, &back));
 	ASSERT(back.verdict == r->verdict && back.n == r->n &&
+	    back.timeout_ms == r->timeout_ms &&
 	    memcmp(back.members, r->members, sizeof(r->members)) == 0 &&
 	    strcmp(back.fault, r->fault) == 0);
 	wbuf_free(&w);

@@ -45,7 +45,7 @@ enum note_type {
 	   any more, although its machine answers */
 	NOTE_PEER_RUNS,
 	/* member -> link: node; seq: the provider lists it until then; 0: it does
-	   not */
+	   not; code: timeout_ms of its report */
 	NOTE_PEER_LISTED,
 	/* link -> member: node; ok: it is silent, and keeps its session because it
 	   is listed; or else it is heard again */

@@ -675,7 +675,7 @@ link_note(struct link_layer *l, const struct note *n, struct bus *bus)
 		return;
 	due_touch(l, p);
 	if (n->type == NOTE_PEER_LISTED)
-		await_listed(l, p, n->seq, bus);
+		await_listed(l, p, n, bus);
 	if (n->type == NOTE_PEER_RESET) {
 		snprintf(why, sizeof(why), "%.*s", (int)n->len,
 		    (const char *)n->data);

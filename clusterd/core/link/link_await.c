@@ -18,9 +18,12 @@
  * link_await.3  The time in which a listed peer is silent does not count as
  *     time in which it refuses data, up to provider_timeout.
  *
+ * The provider's report can shorten the default of provider_timeout.
+ *
  * clusterd-protocol(7), section 6.14.
  */
 
+#include "config/provider_report.h"
 #include "link_int.h"
 
 /* link_await.2 */
@@ -36,7 +39,8 @@ silent_since(const struct link_layer *l, const struct peer *p)
 static uint64_t
 timeout_at(const struct link_layer *l, const struct peer *p)
 {
-	return silent_since(l, p) + l->conf->provider.timeout_us;
+	return silent_since(l, p) +
+	    conf_provider_timeout(l->conf, p->listed_ms);
 }
 
 /* link_await.3 */
@@ -47,7 +51,7 @@ excuses_data(const struct link_layer *l, const struct peer *p, uint64_t now)
 
 	/* The stall limit may be as short as failure_timeout. */
 	return now - p->last_heard >= l->conf->failure_timeout_us / 2 &&
-	    now - since < l->conf->provider.timeout_us;
+	    now - since < conf_provider_timeout(l->conf, p->listed_ms);
 }
 
 /* Until then its silence is no loss. */
@@ -74,10 +78,11 @@ silent_ms(const struct peer *p, const struct bus *bus)
 }
 
 void
-await_listed(struct link_layer *l, struct peer *p, uint64_t until,
+await_listed(struct link_layer *l, struct peer *p, const struct note *n,
     struct bus *bus)
 {
-	p->listed_until = until;
+	p->listed_until = n->seq;
+	p->listed_ms = (uint32_t)n->code;
 	if (p->awaited)
 		p->fail_at = MAX(bus->now, await_end(l, p));
 }

@@ -91,6 +91,7 @@ struct peer {
 	uint64_t	 fail_at;	/* silence until then ends the session */
 	bool		 stalled;	/* only its beat process is heard */
 	uint64_t	 listed_until;	/* us; by the provider; link_await.c */
+	uint32_t	 listed_ms;	/* the timeout in that report */
 	bool		 awaited;	/* it would be lost if it were not listed */
 	uint64_t	 await_began;	/* us; the silence of the last await */
 	uint64_t	 await_ended;	/* us; 0: none has, in this session */
@@ -230,7 +231,7 @@ void	 link_tell_runs(const struct peer *, bool runs, struct bus *);
 
 /* link_await.c */
 /* NOTE_PEER_LISTED */
-void	 await_listed(struct link_layer *, struct peer *, uint64_t until,
+void	 await_listed(struct link_layer *, struct peer *, const struct note *,
 	    struct bus *);
 /* Before silence is judged: postpones the loss of a listed peer. */
 void	 await_timer(struct link_layer *, struct peer *, struct bus *);

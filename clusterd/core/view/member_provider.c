@@ -129,6 +129,7 @@ notify_links(struct member *m, struct bus *bus)
 		n = bus_note(bus, NOTE_PEER_LISTED, NULL, 0);
 		n->node = p->node;
 		n->seq = p->listed_until = until;
+		n->code = (int)m->provider.report.timeout_ms;
 	}
 }
 

@@ -144,6 +144,13 @@ atf_test_case two_nodes cleanup
 two_nodes_head() { corosync_head; }
 two_nodes_body() {
 	both_stacks provcs3 2 ffsplit
+	# token, consensus, sync_timeout, and the margin of 2 s.
+	atf_check -o match:'"timeout_us": *38600000' \
+	    "$L" sh alpha -- "$CS" --json provider
+	atf_check "$L" sh alpha -- \
+	    corosync-cmapctl -s quorum.device.sync_timeout u32 20000
+	eventually 60 sh -c "$L sh alpha -- $CS --json provider |
+	    grep '\"timeout_us\": *28600000'" || atf_fail "sync_timeout is ignored"
 	split alpha beta
 	appends beta
 	powered 'off on'

@@ -14,6 +14,7 @@ enum {
 static struct provider_report reports[SITE_MACHINES];
 static uint64_t repeat_at;
 static unsigned all;
+static uint32_t timeout_ms;
 
 struct site *
 advised_new(unsigned n, struct conf **conf)
@@ -23,7 +24,7 @@ advised_new(unsigned n, struct conf **conf)
 
 	s->unfences = true;
 	all = BIT(n) - 1;
-	repeat_at = 0;
+	repeat_at = timeout_ms = 0;
 	advised_hang(all);
 	c = site_conf(s, all);
 	c->provider.kind = PROVIDER_COROSYNC;
@@ -68,7 +69,8 @@ void
 advised_report(struct site *s, unsigned mask, enum provider_verdict verdict,
     unsigned listed)
 {
-	struct provider_report r = { .verdict = verdict };
+	struct provider_report r = { .verdict = verdict,
+		.timeout_ms = timeout_ms };
 	unsigned i;
 
 	EACH(i, listed)
@@ -78,6 +80,12 @@ advised_report(struct site *s, unsigned mask, enum provider_verdict verdict,
 		reports[i] = r;
 		deliver(s, i);
 	}
+}
+
+void
+advised_timeout(uint32_t ms)
+{
+	timeout_ms = ms;
 }
 
 void

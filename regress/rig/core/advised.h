@@ -21,6 +21,8 @@ struct site *advised_up(unsigned n);
 /* The providers of these machines report this now, and repeat it. */
 void	 advised_report(struct site *, unsigned mask, enum provider_verdict,
 	    unsigned listed);
+/* Later calls of advised_report() report this timeout. */
+void	 advised_timeout(uint32_t ms);
 /* The providers of these machines hang. */
 void	 advised_hang(unsigned mask);
 /* Separates these machines from the others; 0 repairs the network. */

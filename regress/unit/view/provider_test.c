@@ -116,6 +116,34 @@ ATF_TC_BODY(wait_ends, tc)
 	site_free(s);
 }
 
+/* The report's timeout shortens the default, and no other provider_timeout. */
+ATF_TC_WITHOUT_HEAD(reported_timeout);
+ATF_TC_BODY(reported_timeout, tc)
+{
+	static const struct {
+		uint64_t file;
+		uint32_t reported_ms;
+		uint64_t wait;
+	} cases[] = { { CONF_PROVIDER_US, 8000, 8 * SECOND },
+		{ CONF_PROVIDER_US, 0, CONF_PROVIDER_US },
+		{ CONF_PROVIDER_US, INT32_MAX, CONF_PROVIDER_US },
+		{ ADVISED_TIMEOUT, 8000, ADVISED_TIMEOUT } };
+
+	for (size_t i = 0; i < NITEMS(cases); i++) {
+		struct conf *c;
+		struct site *s = advised_new(3, &c);
+
+		c->provider.timeout_us = cases[i].file;
+		advised_timeout(cases[i].reported_ms);
+		advised_boot(s);
+		advised_split(s, THIRD);
+		advised_run(s, cases[i].wait - 200 * MS);
+		ATF_CHECK_EQ(1, awaited(s, 0));
+		advised_settle(s, PAIR, 400 * MS);
+		site_free(s);
+	}
+}
+
 /* Fencing would take the session for proof that the machine still runs. */
 ATF_TC_WITHOUT_HEAD(view_ends_wait);
 ATF_TC_BODY(view_ends_wait, tc)
@@ -644,6 +672,7 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, heard_peer_stays);
 	ATF_TP_ADD_TC(tp, cut_costs_nothing);
 	ATF_TP_ADD_TC(tp, wait_ends);
+	ATF_TP_ADD_TC(tp, reported_timeout);
 	ATF_TP_ADD_TC(tp, view_ends_wait);
 	ATF_TP_ADD_TC(tp, coordinator_waits);
 	ATF_TP_ADD_TC(tp, coordinator_waits_alone);
