@@ -2,6 +2,11 @@
 # disk lets exactly one node continue.  That node fences the other through its
 # BMC or, if the BMC does not respond, with a disk fence.
 #
+# A node without a carrier on any link lets the other ask the disk first.  For
+# failures beyond the cable, add a test to the device, such as
+# "heuristics: [{run: [/usr/bin/ping, -c1, -W1, 10.1.0.1]}]" with your router:
+# a node that fails the test does not ask.
+#
 # The quorum disk is a shared partition of at least 2 MiB; initialize it once
 # with "clusterd -q init".  Without a shared disk:
 # - Use a third machine, which need not be a node, as a witness.  Run

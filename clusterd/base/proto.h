@@ -154,6 +154,8 @@ enum msg_type {
 				   one at a time */
 	M_QDEVICE_DONE,		/* u32 req; u8 last; u8 ok; bytes of EV_QDEVICE:
 				   as many pieces as it takes */
+	M_QDEVICE_CARRIER,	/* for each link: str our address; str a peer's.
+				   The answer: u8 some link has a carrier */
 
 	/* the same: fences through a quorum disk, with M_FENCE_CANCEL and
 	   M_FENCE_DONE as above */

@@ -390,6 +390,8 @@ turn_ends(void *arg)
 	control_flush(engine.control);
 	memory_trim(engine.now);
 	qdevice_link_view(engine.qdevice, engine.node);
+	qdevice_link_carrier(engine.qdevice, engine.conf, engine.self,
+	    engine.heard_at, engine.now);
 	watchdog_link_send(engine.parent, engine.node);
 	arm_timer();
 	rest();
@@ -409,6 +411,7 @@ packet(void *arg, unsigned link, uint64_t at, const uint8_t *data, size_t len)
 
 	engine.arrived[link] = at != 0 ? at : UINT64_MAX;
 	engine_input(&ev);
+	engine.heard_at = engine.now;
 }
 
 /* E1.  Of those whose moment nobody knows, as many as can have waited. */

@@ -25,6 +25,7 @@ struct engine {
 	struct writes_page *writes; /* the mounts' writes in flight */
 	struct holders_page *holders;
 	uint32_t machine; /* machine_number() */
+	uint16_t self;
 	struct node *node; /* NULL until M_START */
 
 	struct wbuf conf_bytes;
@@ -46,6 +47,7 @@ struct engine {
 	uint64_t rested;    /* when the loop was last idle */
 	uint64_t turned;    /* the end of the last iteration */
 	uint64_t last_read; /* when the links were last read */
+	uint64_t heard_at;  /* when the last datagram was read */
 	uint64_t stop;	    /* longest unreported gap between reads */
 	uint64_t arrived[CONF_LINKS_MAX]; /* us: arrival of the last datagram */
 };

@@ -55,7 +55,7 @@ start(struct rbuf *r)
 	const char *name;
 	unsigned link;
 
-	nc.self = rbuf_u16(r);
+	engine.self = nc.self = rbuf_u16(r);
 	nc.incarnation = rbuf_u64(r);
 	nc.stored = rbuf_blob(r, &nc.storedlen, STORE_BLOB_MAX);
 	nc.watchdog_us = rbuf_u64(r);

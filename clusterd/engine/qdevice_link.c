@@ -35,6 +35,8 @@ struct qdevice_link {
 	bool looks;	       /* that timer is set */
 	struct node_view view; /* the newest one seen, */
 	uint64_t epoch;	       /* and that of the newest primary one */
+	bool carrier_asked;
+	uint64_t carrier_at; /* us; of the last question */
 };
 
 static void
@@ -122,6 +124,32 @@ qdevice_link_view(struct qdevice_link *l, const struct node *node)
 	tell_epoch(l);
 }
 
+void
+qdevice_link_carrier(struct qdevice_link *l, const struct conf *conf,
+    uint16_t self, uint64_t heard_at, uint64_t now)
+{
+	const struct conf_node *ours, *theirs;
+	struct wbuf w;
+
+	if (l->ipc == NULL || l->carrier_asked || !l->view.primary ||
+	    l->view.n < 2 ||
+	    now < MAX(heard_at, l->carrier_at) + conf->failure_timeout_us / 4)
+		return;
+	ours = conf_node(conf, self);
+	theirs = conf_node(conf, l->view.members[l->view.members[0] == self]);
+	if (ours == NULL || theirs == NULL)
+		return;
+	wbuf_init(&w, MSG_MAX);
+	for (unsigned i = 0; i < MIN(ours->nlinks, theirs->nlinks); i++) {
+		wbuf_str(&w, ours->links[i]);
+		wbuf_str(&w, theirs->links[i]);
+	}
+	l->carrier_at = now;
+	l->carrier_asked =
+	    ipc_send(l->ipc, M_QDEVICE_CARRIER, 0, w.data, w.len, -1) == 0;
+	wbuf_free(&w);
+}
+
 /* --- the process ---------------------------------------------------------------- */
 
 static void
@@ -131,6 +159,7 @@ lost(void *arg, int error)
 
 	ipc_free(l->ipc);
 	l->ipc = NULL;
+	l->carrier_asked = false;
 	fence_pending_fail_all(&l->ipc, "the qdevice process is gone");
 	wbuf_reset(&l->answer);
 	if (l->asked)
@@ -173,6 +202,22 @@ take_piece(struct qdevice_link *l, const struct msg *m)
 }
 
 static void
+take_carrier(struct qdevice_link *l, const struct msg *m)
+{
+	struct event ev = { .type = EV_CARRIER };
+	struct rbuf r;
+
+	rbuf_init(&r, m->data, m->len);
+	ev.ok = rbuf_u8(&r) != 0;
+	if (!rbuf_done(&r) || !l->carrier_asked) {
+		broken(l, m);
+		return;
+	}
+	l->carrier_asked = false;
+	l->input(&ev);
+}
+
+static void
 message(void *arg, const struct msg *m)
 {
 	struct qdevice_link *l = arg;
@@ -180,7 +225,9 @@ message(void *arg, const struct msg *m)
 	if (m->type == M_FENCE_DONE && m->fd == -1) {
 		if (!fence_pending_done(&l->ipc, m))
 			log_warnx("qdevice: malformed M_FENCE_DONE");
-	} else if (m->type != M_QDEVICE_DONE || m->fd != -1)
+	} else if (m->type == M_QDEVICE_CARRIER && m->fd == -1)
+		take_carrier(l, m);
+	else if (m->type != M_QDEVICE_DONE || m->fd != -1)
 		broken(l, m);
 	else
 		take_piece(l, m);

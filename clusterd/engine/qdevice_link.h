@@ -17,8 +17,8 @@
 
 struct qdevice_link;
 
-/* input is called with each EV_QDEVICE and EV_FENCE_TESTED, from the
-   loop only.  writes: the notes of this machine's mounts, or NULL. */
+/* input is called with each EV_QDEVICE, EV_CARRIER and EV_FENCE_TESTED, from
+   the loop only.  writes: the notes of this machine's mounts, or NULL. */
 struct qdevice_link *qdevice_link_new(struct loop *,
 	    void (*input)(struct event *), const struct writes_page *writes);
 /* The process is new; fd is consumed.  -1: there is none. */
@@ -34,5 +34,11 @@ bool	 qdevice_link_fence(struct qdevice_link *, const struct conf *,
 	    const struct node *, const struct action *, bool late);
 /* Tells the process of each primary view; as often as one likes. */
 void	 qdevice_link_view(struct qdevice_link *, const struct node *);
+/*
+ * Asks for the carrier if the view has peers, and the last datagram arrived at
+ * heard_at, long enough ago for the answer to precede their loss.
+ */
+void	 qdevice_link_carrier(struct qdevice_link *, const struct conf *,
+	    uint16_t self, uint64_t heard_at, uint64_t now);
 
 #endif /* QDEVICE_LINK_H */

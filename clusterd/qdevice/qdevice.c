@@ -17,6 +17,7 @@
 #include <unistd.h>
 
 #include "base/child.h"
+#include "carrier.h"
 #include "config/conf_pipe.h"
 #include "heuristics.h"
 #include "base/keyring.h"
@@ -37,6 +38,7 @@ static struct {
 	struct ipc *parent;
 	struct ipc *engine; /* NULL until there is one */
 	int opener, pill_openers[DISKFENCE_DISKS];
+	int netlink;
 	struct heuristics *heuristics; /* NULL: there are none */
 	struct wbuf conf_bytes;
 	struct conf *conf;
@@ -149,13 +151,35 @@ engine_request(const struct msg *m)
 }
 
 static void
+report_carrier(const struct msg *m)
+{
+	char ours[CONF_ADDR_LEN], theirs[CONF_ADDR_LEN];
+	uint8_t found = 0;
+	struct rbuf r;
+
+	rbuf_init(&r, m->data, m->len);
+	while (found == 0 && rbuf_left(&r) > 0) {
+		rbuf_str(&r, ours, sizeof(ours));
+		rbuf_str(&r, theirs, sizeof(theirs));
+		if (r.err)
+			fatalx("engine: malformed M_QDEVICE_CARRIER");
+		found = carrier_detect(self.netlink, ours, theirs);
+	}
+	if (ipc_send(self.engine, M_QDEVICE_CARRIER, 0, &found, 1, -1) == -1)
+		engine_lost(NULL, errno);
+}
+
+static void
 engine_message(void *arg, const struct msg *m)
 {
 	if (m->fd == -1 && diskfence_run_message(self.pills, m))
 		return;
-	if (m->type != M_QDEVICE_REQUEST || m->fd != -1)
+	if (m->type == M_QDEVICE_CARRIER && m->fd == -1)
+		report_carrier(m);
+	else if (m->type == M_QDEVICE_REQUEST && m->fd == -1)
+		engine_request(m);
+	else
 		fatalx("engine: unexpected message %u", m->type);
-	engine_request(m);
 }
 
 static void
@@ -284,6 +308,10 @@ enter_service(uint16_t node, int notes)
 	open_store(node, notes);
 	open_pills(node);
 	proc_drop(self.opts->user, self.opts->empty);
+	/* Opened without privileges, the socket can change nothing. */
+	self.netlink = carrier_open();
+	if (self.netlink == -1)
+		log_warn("cannot read the carrier of the links: netlink");
 	if (sandbox_qdevice(network) == -1)
 		fatal("seccomp");
 }

@@ -103,6 +103,8 @@ static const struct {
 	[WORLD_ORPHANS] = { "orphans", false },
 	/* Nodes are paused and cut off as a fence, join or leave completes. */
 	[WORLD_INTERRUPT] = { "interrupt", false },
+	/* A node that reaches no other node finds no carrier. */
+	[WORLD_CARRIER] = { "carrier", true },
 	/* A node without its key runs on; the others restart (storage.c). */
 	[WORLD_STORAGE] = { "storage", false },
 };

@@ -31,7 +31,7 @@ enum world {
 	WORLD_WATCHDOG, WORLD_FILES, WORLD_RESERVE, WORLD_REVISE,
 	WORLD_ASK, WORLD_KERNEL, WORLD_EARLY,
 	WORLD_PROVIDER, WORLD_OWNERS,
-	WORLD_ORPHANS, WORLD_STORAGE, WORLD_INTERRUPT,
+	WORLD_ORPHANS, WORLD_STORAGE, WORLD_INTERRUPT, WORLD_CARRIER,
 	WORLDS
 };
 
@@ -70,6 +70,8 @@ bool	 world_flaps(const struct sim *, unsigned from, unsigned to);
 uint64_t world_delay(struct sim *);
 bool	 world_drops(const struct sim *, unsigned from, unsigned to);
 void	 world_apart(struct sim *);
+/* Does the node find no carrier on its links? */
+bool	 world_unplugs(const struct sim *, unsigned node);
 
 /*
  * Disks with a node's state: extra delay in us; the effects of a write, a crash

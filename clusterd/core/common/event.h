@@ -64,6 +64,8 @@ enum event_type {
 	EV_GATEWAY,	/* data: M_GATEWAY_STATUS */
 	EV_MAINT,	/* data: M_MAINT */
 	EV_PROVIDER,	/* data: struct provider_report, as it is in memory */
+	EV_CARRIER,	/* ok: some link has a carrier; repeated while no peer is
+			   heard, if there is a quorum device */
 	EV_REVISED /* req; ok: what that ACT_REVISE said is on the disk, or
 			   data = why not */
 };

@@ -432,6 +432,10 @@ evaluate(struct member *m, struct bus *bus)
 		m->act_at = UINT64_MAX;
 		return;
 	}
+	if (device_yields(m, bus)) {
+		m->act_at = m->yield_until;
+		return;
+	}
 	at = MAX(bus->now + gather_time(m), m->retry_at);
 	m->act_at = MIN(m->act_at, at);
 	if (m->act_at <= bus->now)

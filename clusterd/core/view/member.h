@@ -194,6 +194,8 @@ void	 member_note(struct member *, const struct note *, struct bus *);
 void	 member_report(struct member *, const void *report, struct bus *);
 void	 member_provider(const struct member *, uint64_t now,
 	    struct provider_info *);
+/* EV_CARRIER */
+void	 member_carrier(struct member *, bool found, uint64_t now);
 /* NOTE_LEASE */
 void	 member_leased(struct member *, bool held, uint64_t now);
 /* Could the provider make this node and its present peers a primary half? */

@@ -9,6 +9,7 @@
 #include "member_msg.h"
 #include "member_provider.h"
 #include "member_vote.h"
+#include "member_qdevice.h"
 #include "qdevice.h"
 #include "conf_commit.h"
 #include "core/common/rng.h"
@@ -245,6 +246,9 @@ struct member {
 	uint64_t		 device_since;	/* since then, us */
 	uint64_t		 device_at;	/* asked again then */
 	uint64_t		 device_pause;
+	uint64_t		 unplugged_until; /* no link has a carrier */
+	uint64_t		 yield_view;	/* device_yields() in this one, */
+	uint64_t		 yield_until;	/* until then */
 	bool			 reelect;	/* the electorate should change */
 	struct vote_wish	 wish;		/* to be in the next view */
 	enum vote_force		 force;
@@ -323,31 +327,6 @@ void	 vote_status(struct member *, uint16_t node, uint64_t inc,
 
 /* Does its memory reach back to that view?  since: where it begins (E5). */
 bool	 vote_remembers(const struct prim_id *since, const struct prim_id *);
-
-/* member_qdevice.c */
-/* READY for a view, or in it: what the device knows of it is to be found there. */
-void	 device_ready(struct member *, const struct view *);
-void	 device_entered(struct member *);
-/* Has the device a vote on what comes after that view? (E5, E8) */
-bool	 device_able(const struct round *, const struct prim_id *);
-/* Do the device and a member agree that the base had that member alone? */
-bool	 device_names_one(const struct round *, const struct prim_id *base);
-/* Everybody has answered: is the device to be waited for? */
-bool	 device_awaited(struct member *, struct bus *);
-/* Takes its answer, if it is there. */
-void	 device_told(struct member *);
-/* What it is to remember from then on. */
-void	 device_memorize(const struct round *, const struct ballot *,
-	    const struct view *, struct device_memory *);
-/* The view as decided, to be recorded by it. */
-void	 device_view(struct member *, const struct ballot *,
-	    const struct view *, struct bus *);
-/* A view that it should have been asked about is formed once more. */
-void	 device_missed(struct member *, struct bus *);
-/* The configuration has another one now, or none. */
-void	 device_other(struct member *, struct bus *);
-/* It has answered, or time has gone by: the round goes on, or ends. */
-void	 round_device(struct member *, struct bus *);
 
 /* member_part.c */
 void	 part_pends(const struct member *, struct prim_list *);

@@ -15,14 +15,24 @@
  * It is asked before it is known whether it is needed: nothing stalls for it,
  * and a device that is wanted one day has been written to since long.
  *
+ * member_qdevice.1  A node without a carrier lets its peers ask first.  It only
+ *     starts its round later, once in a view, so it still wins if they are dead.
+ * member_qdevice.2  That delay ends when a peer is heard, so no member waits for
+ *     a coordinator that delays.
+ * member_qdevice.3  An armed watchdog leaves time for the delay and for two
+ *     requests that take the device's whole timeout.
+ *
  * clusterd-protocol(7), sections 6.7 and 6.11.
  */
 
+#include "base/watchdog_rules.h"
 #include "member_internal.h"
 
 /* Between two views that are formed for the device's sake alone. */
 #define PAUSE_MIN_US UINT64_C(500000)
 #define PAUSE_MAX_US UINT64_C(8000000)
+/* For a peer to store its state during a round. */
+#define STORE_US UINT64_C(500000)
 
 /* E8: somebody is here who remembers the last view that it was told. */
 static bool
@@ -59,6 +69,67 @@ device_names_one(const struct round *rd, const struct prim_id *base)
 			return prim_eq(&rd->flush[i].base, base);
 	}
 	return false;
+}
+
+/* The engine repeats the report while it matters. */
+void
+member_carrier(struct member *m, bool found, uint64_t now)
+{
+	m->unplugged_until = found ? 0 : now + m->conf->failure_timeout_us;
+}
+
+/* Are all peers lost, and does the device decide whether this node goes on? */
+static bool
+races_alone(const struct member *m)
+{
+	static const struct vote_nodes none;
+	struct vote_nodes here = { .n = 0 };
+	struct tally t;
+
+	if (!m->view.primary || m->view.n == 1)
+		return false;
+	for (unsigned i = 0; i < m->npeers; i++)
+		if (m->peers[i].up) /* member_qdevice.2 */
+			return false;
+	vote_add(&here, m->self);
+	if (electorate_wins(&m->view.elect, &here, &none, &t))
+		return false;
+	vote_add(&here, VOTER_DEVICE);
+	return electorate_wins(&m->view.elect, &here, &none, &t);
+}
+
+/*
+ * A peer notices the loss up to a heartbeat later, and then writes and reads the
+ * device twice.  conf_loss() includes a whole failure timeout, but the lease
+ * covers more than half of that.
+ */
+static uint64_t
+yield_time(const struct member *m)
+{
+	const struct conf *c = m->conf;
+	uint64_t us = MIN(STORE_US + 4 * m->device.took, c->qdevice.timeout_us);
+	uint64_t grace = wdrule_grace(m->armed);
+
+	if (m->armed != 0) /* member_qdevice.3 */
+		us = MIN(us, grace - MIN(grace, conf_loss(c)));
+	return c->failure_timeout_us / 2 + us;
+}
+
+/* member_qdevice.1 */
+bool
+device_yields(struct member *m, struct bus *bus)
+{
+	if (!races_alone(m))
+		return false;
+	if (m->yield_view != m->view.epoch && bus->now < m->unplugged_until) {
+		m->yield_view = m->view.epoch;
+		m->yield_until = bus->now + yield_time(m);
+		bus_event(bus, EVK_QUORUM, EVL_WARN,
+		    "quorum device: the other nodes have %llu ms to ask first, "
+		    "because no link of this node has a carrier",
+		    (unsigned long long)(yield_time(m) / 1000));
+	}
+	return m->yield_view == m->view.epoch && bus->now < m->yield_until;
 }
 
 /* With a view that has its votes without the device everybody waits. */

@@ -1,0 +1,234 @@
+/* SPDX-License-Identifier: ISC */
+/* Copyright (c) 2026 The clusterd authors */
+
+/*
+ * A link has a carrier if the kernel has a route to the peer, and the route's
+ * interface has a carrier.  A VLAN also needs the carrier of its parent, which
+ * the kernel copies up to a second late.  A bond or a bridge needs that of one
+ * port, and the ports of guests (tun, veth) do not count: they would keep a
+ * bridge up without its cable.
+ *
+ * These requests wait while a driver holds the kernel's lock of the interfaces,
+ * so neither the engine nor the parent makes them.
+ */
+
+#include <sys/socket.h>
+
+#include <arpa/inet.h>
+#include <errno.h>
+#include <linux/if.h>
+#include <linux/rtnetlink.h>
+
+#include "base/buf.h"
+#include "carrier.h"
+
+enum {
+	INTERFACES_MAX = 8192,
+	LAYERS_MAX = 6,
+	ANSWER_MAX = 32768 /* the kernel's limit for a datagram of a dump */
+};
+
+struct interface {
+	uint32_t index, master, parent; /* 0: none */
+	bool up, guest;
+};
+
+struct answer {
+	uint32_t route; /* its interface */
+	unsigned n;
+	struct interface v[INTERFACES_MAX];
+};
+
+int
+carrier_open(void)
+{
+	return socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC, NETLINK_ROUTE);
+}
+
+/* Splits the rest of a message or attribute off r, and skips its padding. */
+static bool
+take_body(struct rbuf *r, size_t len, size_t head, struct rbuf *body)
+{
+	if (r->err || len < head || len - head > rbuf_left(r))
+		return false;
+	rbuf_init(body, rbuf_take(r, len - head), len - head);
+	(void)rbuf_take(r, MIN(RTA_ALIGN(len) - len, rbuf_left(r)));
+	return true;
+}
+
+static bool
+find_attribute(struct rbuf r, unsigned type, struct rbuf *value)
+{
+	struct rtattr a = { 0 };
+
+	do {
+		rbuf_bytes(&r, &a, sizeof(a));
+		if (!take_body(&r, a.rta_len, sizeof(a), value))
+			return false;
+	} while ((a.rta_type & (unsigned)NLA_TYPE_MASK) != type);
+	return true;
+}
+
+static uint32_t
+find_index(struct rbuf r, unsigned type)
+{
+	uint32_t index = 0;
+	struct rbuf value;
+
+	if (find_attribute(r, type, &value))
+		rbuf_bytes(&value, &index, sizeof(index));
+	return index;
+}
+
+static void
+take_interface(struct rbuf r, struct interface *f)
+{
+	struct ifinfomsg head = { 0 };
+	struct rbuf info, value;
+	char kind[16] = "";
+
+	rbuf_bytes(&r, &head, sizeof(head));
+	if (find_attribute(r, IFLA_LINKINFO, &info) &&
+	    find_attribute(info, IFLA_INFO_KIND, &value))
+		rbuf_bytes(&value, kind,
+		    MIN(rbuf_left(&value), sizeof(kind) - 1));
+	f->index = (uint32_t)head.ifi_index;
+	f->up = (head.ifi_flags & IFF_LOWER_UP) != 0;
+	f->guest = strcmp(kind, "tun") == 0 || strcmp(kind, "veth") == 0;
+	f->master = find_index(r, IFLA_MASTER);
+	/* The link of a veth is its other end. */
+	f->parent = f->guest || find_attribute(r, IFLA_LINK_NETNSID, &value) ?
+	    0 :
+	    find_index(r, IFLA_LINK);
+}
+
+/* Returns EINPROGRESS if more messages follow. */
+static int
+take_message(unsigned type, struct rbuf r, struct answer *a)
+{
+	int error = 0;
+
+	switch (type) {
+	case RTM_NEWLINK:
+		if (a->n < INTERFACES_MAX)
+			take_interface(r, &a->v[a->n++]);
+		return EINPROGRESS;
+	case RTM_NEWROUTE:
+		(void)rbuf_take(&r, sizeof(struct rtmsg));
+		a->route = find_index(r, RTA_OIF);
+		return 0;
+	default: /* NLMSG_ERROR, NLMSG_DONE */
+		rbuf_bytes(&r, &error, sizeof(error));
+		return -error;
+	}
+}
+
+/* Sends a request, and reads its answer; returns 0 or an error number. */
+static int
+ask_kernel(int fd, struct nlmsghdr *request, struct answer *a)
+{
+	static uint8_t bytes[ANSWER_MAX];
+	static uint32_t seq;
+	int error = EINPROGRESS;
+	struct rbuf r, body;
+	struct nlmsghdr h;
+	ssize_t n;
+
+	request->nlmsg_seq = ++seq;
+	if (send(fd, request, request->nlmsg_len, 0) == -1)
+		return errno;
+	rbuf_init(&r, bytes, 0);
+	while (error == EINPROGRESS) {
+		if (rbuf_left(&r) == 0) {
+			n = recv(fd, bytes, sizeof(bytes), MSG_DONTWAIT);
+			if (n == -1)
+				return errno;
+			rbuf_init(&r, bytes, (size_t)n);
+		}
+		rbuf_bytes(&r, &h, sizeof(h));
+		if (r.err || !take_body(&r, h.nlmsg_len, sizeof(h), &body))
+			return EBADMSG;
+		if (h.nlmsg_seq == seq)
+			error = take_message(h.nlmsg_type, body, a);
+	}
+	return error;
+}
+
+static int
+ask_route(int fd, const char *ours, const char *theirs, struct answer *a)
+{
+	uint8_t family = strchr(ours, ':') != NULL ? AF_INET6 : AF_INET;
+	uint8_t bits = family == AF_INET6 ? 128 : 32;
+	/* IPv4 uses the first 4 bytes of each address. */
+	struct {
+		struct nlmsghdr head;
+		struct rtmsg route;
+		struct {
+			struct rtattr head;
+			uint8_t bytes[16];
+		} from, to;
+	} q = { .head = { .nlmsg_len = sizeof(q),
+		    .nlmsg_type = RTM_GETROUTE,
+		    .nlmsg_flags = NLM_F_REQUEST },
+		.route = { .rtm_family = family,
+		    .rtm_dst_len = bits,
+		    .rtm_src_len = bits },
+		.from.head = { sizeof(q.from), RTA_SRC },
+		.to.head = { sizeof(q.to), RTA_DST } };
+
+	if (inet_pton(family, ours, q.from.bytes) != 1 ||
+	    inet_pton(family, theirs, q.to.bytes) != 1)
+		return EAFNOSUPPORT;
+	return ask_kernel(fd, &q.head, a);
+}
+
+static int
+ask_interfaces(int fd, struct answer *a)
+{
+	struct {
+		struct nlmsghdr head;
+		struct ifinfomsg all;
+	} q = { .head = { .nlmsg_len = sizeof(q),
+		    .nlmsg_type = RTM_GETLINK,
+		    .nlmsg_flags = NLM_F_REQUEST | NLM_F_DUMP } };
+
+	a->n = 0;
+	return ask_kernel(fd, &q.head, a);
+}
+
+static bool
+/* NOLINTNEXTLINE(misc-no-recursion): at most LAYERS_MAX deep */
+has_carrier(const struct answer *a, uint32_t index, unsigned layer)
+{
+	const struct interface *f, *end = a->v + a->n;
+	bool has_ports = false;
+
+	for (f = a->v; f < end && f->index != index; f++)
+		;
+	if (f == end || layer == LAYERS_MAX)
+		return true;
+	if (!f->up)
+		return false;
+	if (f->parent != 0)
+		return has_carrier(a, f->parent, layer + 1);
+	for (f = a->v; f < end; f++) {
+		if (f->master != index || f->guest)
+			continue;
+		if (has_carrier(a, f->index, layer + 1))
+			return true;
+		has_ports = true;
+	}
+	return !has_ports;
+}
+
+bool
+carrier_detect(int fd, const char *ours, const char *theirs)
+{
+	static struct answer a;
+	int error = ask_route(fd, ours, theirs, &a);
+
+	/* A network manager removes the address when the carrier is lost. */
+	if (error != 0)
+		return error != ENETUNREACH && error != EHOSTUNREACH;
+	return ask_interfaces(fd, &a) != 0 || has_carrier(&a, a.route, 0);
+}
