@@ -52,14 +52,16 @@ static bool
 take_timeout(const char *word, struct provider_report *r)
 {
 	size_t n = strlen(PROVIDER_TIMEOUT_WORD);
-	const char *error = NULL;
-	long long ms;
+	uint64_t ms = 0;
 
 	if (strncmp(word, PROVIDER_TIMEOUT_WORD, n) != 0)
 		return false;
-	ms = strtonum(word + n, 1, INT32_MAX, &error);
+	for (word += n; *word >= '0' && *word <= '9' && ms <= INT32_MAX; word++)
+		ms = 10 * ms + (uint64_t)(*word - '0');
+	if (*word != '\0' || ms == 0 || ms > INT32_MAX)
+		return false;
 	r->timeout_ms = (uint32_t)ms;
-	return error == NULL;
+	return true;
 }
 
 void
