@@ -61,7 +61,7 @@ sixteen_body() {
 	atf_check -o match:10.99.0.16 $L sh pi -- ip addr
 	lab down
 	nothing_left
-	atf_check -s exit:1 -e match:'2 to 16' $L up -n 17
+	atf_check -s exit:1 -e match:'2 to 64' $L up -n 65
 	nothing_left
 }
 sixteen_cleanup() { cleanup; }
