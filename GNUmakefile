@@ -53,6 +53,7 @@
 #   make sim-soak-provider ... with a membership provider (SEEDS=20000)
 #   make sim-soak-rings  ... with the gateway for corosync's clients (SEEDS=10000)
 #   make sim-soak-storage ... with storage fences and restarts (SEEDS=5000)
+#   make sim-soak-sick   ... with one node whose network is bad (SEEDS=5000)
 #   make sim-soak-64     ... with 17 to 64 nodes, a few runs each (slow)
 #   make sim-soak-small  ... with a core that is built with tiny limits
 #   make sim-soak-locks  ... with deadlocks and orphans (SEEDS=20000)

@@ -51,6 +51,16 @@ groups:
     annotations:
       summary: "Link {{ $labels.link }} from {{ $labels.instance }} to {{ $labels.peer }} is down"
       description: "Others carry on; see for how long: clustershell -c links"
+  - alert: ClusterdLinkImpaired
+    expr: >-
+      (clusterd_link_loss_ratio > 0.125 or clusterd_link_rtt_seconds
+      > on (instance) group_left () clusterd_failure_timeout_seconds / 8)
+      and clusterd_link_up == 1
+    for: 2m
+    labels: {severity: warning}
+    annotations:
+      summary: "Link {{ $labels.link }} from {{ $labels.peer }} to {{ $labels.instance }} is lossy or slow"
+      description: "Find the node with bad figures to all peers: clustershell -c '@all links'"
   - alert: ClusterdFenceDevice
     expr: clusterd_fence_device_usable_nodes < clusterd_fence_device_tested_nodes
     for: 10m

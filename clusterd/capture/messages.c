@@ -134,7 +134,8 @@ show_propose(struct decode *d, struct rbuf *r)
 static bool
 show_nack(struct decode *d, struct rbuf *r)
 {
-	static const char *const names[] = { "promised", "wait", "hears" };
+	static const char *const names[] = { "promised", "wait", "hears",
+		"omits" };
 	uint64_t epoch = rbuf_u64(r), promised = rbuf_u64(r);
 	unsigned why = rbuf_u8(r);
 

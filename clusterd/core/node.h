@@ -94,6 +94,7 @@ struct node_view {
 	bool		 device;	/* it has the votes of the quorum device */
 	unsigned	 held;		/* nodes that are held back now */
 	bool		 unsettled;	/* there will be another view */
+	bool		 poor;		/* a peer may yet be found sick */
 	uint64_t	 left;		/* it has stopped, and gave its vote up
 					   in the view of this epoch; 0: no */
 };

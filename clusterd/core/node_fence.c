@@ -47,9 +47,25 @@ may_run(const void *arg, uint16_t node, uint64_t inc)
 	return lspace_may_run(((const struct node *)arg)->lspace, node, inc);
 }
 
+/* Would this return end a fence that no device completes? */
+static bool
+return_ends_fence(const void *arg, uint16_t node, uint64_t inc)
+{
+	const struct node *n = arg;
+	struct fencing_info fi;
+
+	for (unsigned i = 0; fencing_info(n->fencing, i, &fi); i++) {
+		if (fi.node == node && fi.inc < inc && fi.blocks &&
+		    !fi.requested && (fi.state != FS_PENDING || fi.attempt > 0))
+			return true;
+	}
+	return false;
+}
+
 bool
 node_fence_new(struct node *n, uint64_t watchdog_us)
 {
+	member_watch_fences(n->member, return_ends_fence, n);
 	n->fencing = fencing_new(n->conf, n->self, n->inc, used_by, relied_on,
 	    may_run, n);
 	n->devices = devices_new(n->conf, n->self, n->inc);

@@ -404,8 +404,6 @@ handle_leave(struct node *n, const struct note *note)
 static void
 route(struct node *n, const struct note *note)
 {
-	struct bus *b = &n->bus;
-
 	switch (note->type) {
 	case NOTE_PEER_UP:
 	case NOTE_PEER_DOWN:
@@ -429,7 +427,7 @@ route(struct node *n, const struct note *note)
 	case NOTE_PEER_RESET:
 	case NOTE_PEER_LISTED:
 	case NOTE_KEYS:
-		link_note(n->link, note, b);
+		link_note(n->link, note, &n->bus);
 		break;
 	case NOTE_WEDGE:
 		handle_wedge(n, note);
@@ -437,10 +435,11 @@ route(struct node *n, const struct note *note)
 	case NOTE_TRIM:
 	case NOTE_ORDER:
 	case NOTE_SNAP:
-		order_note(n->order, note, b);
+		order_note(n->order, note, &n->bus);
 		break;
 	case NOTE_PEER_RUNS:
 	case NOTE_FENCE_RUNS:
+	case NOTE_PEER_QUALITY:
 	case NOTE_FLUSHED:
 	case NOTE_TRIMMED:
 	case NOTE_CLEAR:
@@ -448,7 +447,7 @@ route(struct node *n, const struct note *note)
 	case NOTE_CONF:
 	case NOTE_VOTE_WISH:
 	case NOTE_FITS:
-		member_note(n->member, note, b);
+		member_note(n->member, note, &n->bus);
 		break;
 	case NOTE_PEER_AWAITED:
 	case NOTE_VOUCH:

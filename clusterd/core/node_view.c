@@ -35,6 +35,7 @@ fill_view(const struct node *n, const struct view *v, struct node_view *nv)
 	nv->device = v->device;
 	nv->held = member_nheld(n->member);
 	nv->unsettled = member_unsettled(n->member);
+	nv->poor = member_has_poor_peer(n->member);
 	for (i = 0; i < v->n; i++) {
 		nv->members[i] = v->members[i].node;
 		nv->incs[i] = v->members[i].inc;
@@ -94,6 +95,7 @@ node_view_is(const struct node *n, const struct node_view *nv)
 	    nv->primary == v->primary && nv->text == text_name(n) &&
 	    nv->synced == (v->primary && member_synced(n->member)) &&
 	    nv->held == member_nheld(n->member) &&
+	    nv->poor == member_has_poor_peer(n->member) &&
 	    nv->unsettled == member_unsettled(n->member);
 }
 

@@ -116,6 +116,7 @@ show_link(struct show *s, const struct conf_node *peer, unsigned l)
 		{ "datagram_max", NUM(info.datagram) },
 		{ "transport", STR(transport_of(peer->links[l])->name) },
 		{ "rejected", STR(rejects) },
+		{ "quality", STR(info.quality) },
 	    });
 }
 
@@ -136,7 +137,8 @@ show_relay(struct show *s, const struct conf_node *peer)
 		{ "loss_permille", NOTHING }, { "heard_us", NOTHING },
 		{ "flaps", NOTHING }, { "carries", TRUTH(true) },
 		{ "mode", NOTHING }, { "datagram_max", NOTHING },
-		{ "transport", NOTHING }, { "rejected", STR("") } });
+		{ "transport", NOTHING }, { "rejected", STR("") },
+		{ "quality", NOTHING } });
 }
 
 void
@@ -163,7 +165,8 @@ show_links(struct show *s)
 		{ "loss_permille", NOTHING }, { "heard_us", NOTHING },
 		{ "flaps", NOTHING }, { "carries", NOTHING },
 		{ "mode", NOTHING }, { "datagram_max", NOTHING },
-		{ "transport", NOTHING }, { "rejected", STR(rejects) } });
+		{ "transport", NOTHING }, { "rejected", STR(rejects) },
+		{ "quality", NOTHING } });
 }
 
 /* Nodes and quorum. */

@@ -155,6 +155,7 @@ one() {
 	orphans/*)	options='-W orphans -n 3 -T 3' ;;
 	early/*)	options='-W early -n 3 -p split -T 5' ;;
 	interrupt/*)	options='-W interrupt -n 3' ;;
+	sick/*)		options='-W sick' ;;
 	owners/*)	options='-W owners -n 3 -T 2' ;;
 	files/*)	options='-W files' ;;
 	ranges/*)	options='-W files,early -n 3 -T 1' ;;

@@ -65,6 +65,11 @@ sim-soak-storage: $(O)/regress/sim
 		    -c $$((($(SEEDS) * $${p%% *} + 19) / 20)) || status=1; \
 	done; exit $$status
 
+# sim-soak-sick: one node with a bad network.
+.PHONY: sim-soak-sick
+sim-soak-sick: $(O)/regress/sim
+	$(O)/regress/sim -W sick -s $(FIRST) -j $(JOBS) -k -c $(SEEDS)
+
 # sim-soak-admin: three nodes and a random administrator.
 sim-soak-admin: $(O)/regress/sim
 	$(O)/regress/sim -W revise -n 3 -s $(FIRST) -j $(JOBS) -k -c $(SEEDS)

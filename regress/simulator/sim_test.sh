@@ -118,6 +118,11 @@ interrupted_body() {
 	seeds 1 10 -w -W any,interrupt -n 4
 }
 
+atf_test_case sick_node
+sick_node_body() {
+	seeds 1 100 -W sick
+}
+
 # Each machine runs the rings of clusterd-corosync.
 atf_test_case rings
 rings_body() {
@@ -289,6 +294,7 @@ atf_init_test_cases() {
 	atf_add_test_case kernels
 	atf_add_test_case orphans
 	atf_add_test_case interrupted
+	atf_add_test_case sick_node
 	atf_add_test_case rings
 	atf_add_test_case slow_fences
 	atf_add_test_case deadlocks

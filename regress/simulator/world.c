@@ -9,6 +9,7 @@
 
 #include "owners.h"
 #include "recovery.h"
+#include "sick.h"
 
 #define SLEW (1000000 / 12) /* ppm */
 
@@ -107,6 +108,8 @@ static const struct {
 	[WORLD_CARRIER] = { "carrier", true },
 	/* A node without its key runs on; the others restart (storage.c). */
 	[WORLD_STORAGE] = { "storage", false },
+	/* The network of one node is bad for the whole run (sick.c). */
+	[WORLD_SICK] = { "sick", false },
 };
 
 const char *
@@ -192,6 +195,9 @@ worlds_draw(struct sim *s)
 	/* Only nodes with a mount use second keepers. */
 	if (world_is(s, WORLD_EARLY) && s->seed % 5 < 3)
 		s->with_mounts = true;
+	/* The votes decide whether a sick node may go. */
+	if (world_is(s, WORLD_SICK))
+		s->off[ST_OPTIONS] = true;
 	if (world_is(s, WORLD_STORAGE)) {
 		s->with_mounts = true;
 		s->worlds |= UINT64_C(1) << WORLD_TWOSPACES;
@@ -358,6 +364,7 @@ world_traced(struct sim *s, unsigned i, const char *line)
 
 	chk_owners_line(s, i, line);
 	interrupt_traced(s, i, line);
+	sick_traced(s, i, line);
 	if (!world_is(s, WORLD_HOT) ||
 	    (strstr(line, "lockspace ") == NULL &&
 		strstr(line, "view ") == NULL && strstr(line, "fence") == NULL))

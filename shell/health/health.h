@@ -115,6 +115,7 @@ void	 fence_device(struct health *);
 void	 fence_untested(struct health *);
 void	 link_down(struct health *);
 void	 link_narrow(struct health *);
+void	 link_impaired(struct health *);
 void	 engine_late(struct health *);
 void	 config_error(struct health *);
 void	 config_drift(struct health *);

@@ -237,8 +237,8 @@ node_held(struct health *h)
 	for (i = 0; peer_at(h, i, &r); i++)
 		if (is(&r, "state", "held"))
 			health_report(h, str(&r, "node"), 0, "events",
-			    "%s was lost repeatedly: the other nodes delay its "
-			    "next join",
+			    "%s was lost repeatedly or has bad links: the other "
+			    "nodes delay its next join",
 			    str(&r, "node"));
 }
 
@@ -491,9 +491,10 @@ link_name(const struct row *r, char *name, size_t size)
 		    (unsigned long long)num(r, "link"));
 }
 
-/* One message per link, for all affected peers. */
+/* One message per link, for all affected peers; a state only for members. */
 static void
-links_in(struct health *h, const char *state, const char *what)
+links_in(struct health *h, const char *field, const char *value,
+    const char *what)
 {
 	struct names peers;
 	struct row r;
@@ -508,9 +509,9 @@ links_in(struct health *h, const char *state, const char *what)
 		since = 0;
 		for (i = 0; row_at(h, A_LINKS, i, &r); i++) {
 			more = more || num(&r, "link") > link;
-			if (num(&r, "link") != link ||
-			    !is(&r, "state", state) ||
-			    !node_up(h, str(&r, "peer")))
+			if (num(&r, "link") != link || !is(&r, field, value) ||
+			    (strcmp(field, "state") == 0 &&
+				!node_up(h, str(&r, "peer"))))
 				continue;
 			link_name(&r, name, sizeof(name));
 			tipc = is(&r, "transport", "tipc");
@@ -528,13 +529,20 @@ links_in(struct health *h, const char *state, const char *what)
 void
 link_down(struct health *h)
 {
-	links_in(h, "down", "is down to");
+	links_in(h, "state", "down", "is down to");
 }
 
 void
 link_narrow(struct health *h)
 {
-	links_in(h, "narrow", "drops large datagrams to");
+	links_in(h, "state", "narrow", "drops large datagrams to");
+}
+
+void
+link_impaired(struct health *h)
+{
+	links_in(h, "quality", "poor", "is too lossy or too slow to work with");
+	links_in(h, "quality", "impaired", "loses or delays datagrams from");
 }
 
 /* Lockspaces and the cluster key. */

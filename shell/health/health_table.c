@@ -336,12 +336,14 @@ static const struct condition table[] = {
 	    { "See why it was fenced: \"fence history\".",
 		"Fix the fault, then start the node." } },
 	{ "NODE_HELD", SEV_WARNING, node_held,
-	    "A node repeatedly joins and is lost. The other nodes delay its "
-	    "next join, longer each time.",
+	    "A node repeatedly joins and is lost, or its links to most members "
+	    "are bad. The other nodes delay its next join, longer each time.",
 	    { "Its links fail under load, or its machine pauses at "
-	      "times." },
+	      "times.",
+		"Its cable, port or interface loses or delays datagrams." },
 	    { "Check its losses in \"events\", and its \"links\".",
-		"It is admitted automatically after the delay." } },
+		"It is admitted automatically when its links work and the "
+		"delay is over." } },
 	{ "NODE_ABSENT", SEV_WARNING, node_absent,
 	    "A node of cluster.yaml(5) is not a member. It left cleanly, held "
 	    "no locks, or has not been seen since this node started.",
@@ -441,6 +443,18 @@ static const struct condition table[] = {
 	    { "A tunnel or a switch on the path has a smaller MTU." },
 	    { "Give all interfaces and switches of the link the same "
 	      "MTU." } },
+	{ "LINK_IMPAIRED", SEV_WARNING, link_impaired,
+	    "A link loses over an eighth of the heartbeats or most large "
+	    "datagrams, or its round trip exceeds an eighth of "
+	    "failure_timeout. Locks are slow on all nodes, unless another "
+	    "link carries them.",
+	    { "A cable, a port or an interface is faulty or overloaded.",
+		"The nodes are too far apart for membership.detect." },
+	    { "Compare \"links\" on all nodes: the faulty node has bad "
+	      "figures to all of its peers.",
+		"Read that node's error counters: ip -s link.",
+		"For distant nodes, choose a slower membership.detect in "
+		"cluster.yaml(5)." } },
 	{ "ENGINE_LATE", SEV_WARNING, engine_late,
 	    "In the last few minutes clusterd was unable to poll its links "
 	    "for at least a third of failure_timeout. After the full timeout "

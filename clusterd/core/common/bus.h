@@ -44,6 +44,8 @@ enum note_type {
 	/* link -> member: node; ok: its engine runs again, or else it does not
 	   any more, although its machine answers */
 	NOTE_PEER_RUNS,
+	/* link -> member: node; code: enum peer_quality */
+	NOTE_PEER_QUALITY,
 	/* member -> link: node; seq: the provider lists it until then; 0: it does
 	   not; code: timeout_ms of its report */
 	NOTE_PEER_LISTED,
@@ -164,6 +166,14 @@ enum note_type {
 	/* any -> event ring and log: code = enum ev_level, data = text;
 	   kind in msgtype (enum ev_kind) */
 	NOTE_EVENT
+};
+
+/* The best path to a peer, in both directions; link_quality.c. */
+enum peer_quality {
+	QUALITY_SILENT = 0,
+	QUALITY_POOR,	/* it loses or delays too much to work over it */
+	QUALITY_FAIR,
+	QUALITY_CLEAN
 };
 
 enum ev_kind {

@@ -82,10 +82,12 @@
 #define FEATURE_CANCEL	UINT64_C(67108864)
 /* An entry of filesystems may name its nodes. */
 #define FEATURE_FS_NODES UINT64_C(134217728)
-/* Members admit no node while a device runs against it (fencing_successor.c). */
-#define FEATURE_ADMIT	UINT64_C(1073741824)
+/* Nodes rate their paths, and members omit a sick node (member_sick.c). */
+#define FEATURE_SICK	UINT64_C(268435456)
 /* Standby is ordered (maintenance_cmd.c); the leader takes unblock and override. */
 #define FEATURE_COMMANDS UINT64_C(536870912)
+/* Members admit no node while a device runs against it (fencing_successor.c). */
+#define FEATURE_ADMIT	UINT64_C(1073741824)
 /* Feature bits we have, in views, too. */
 #define FEATURES	(FEATURES_FIRST | FEATURE_BEQUEST | FEATURE_EVIDENCE | \
 			    FEATURE_UPKEEP | FEATURE_EARLY | FEATURE_PROVIDER | \
@@ -94,8 +96,8 @@
 			    FEATURE_PLOCK | FEATURE_REVISE | FEATURE_ASK | \
 			    FEATURE_TIPC | FEATURE_SIGNED | FEATURE_REFIT | \
 			    FEATURE_AGREE | FEATURE_TAGS | FEATURE_CANCEL | \
-			    FEATURE_FS_NODES | FEATURE_ADMIT | \
-			    FEATURE_COMMANDS)
+			    FEATURE_FS_NODES | FEATURE_SICK | \
+			    FEATURE_COMMANDS | FEATURE_ADMIT)
 #ifdef WIRE_NEXT
 #define WIRE_VERSION	2
 #define FEATURE_PAD	UINT64_C(2)

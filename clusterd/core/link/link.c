@@ -42,6 +42,7 @@
  * a peer's beat process says.  link_due.c: what is due to whom.  link_relay.c:
  * the path over a third node.  link_clock.c: their clocks beside ours.
  * link_await.c: silent peers that a membership provider lists.
+ * link_quality.c: paths that lose or delay too much.
  *
  * clusterd-protocol(7), sections 2.7 and 4.
  */
@@ -301,6 +302,7 @@ peer_timer(struct link_layer *l, struct peer *p, struct bus *bus)
 		session_take(l, p, bus);
 	path_expire(l, p, bus);
 	relay_watch(l, p, bus);
+	quality_update(l, p, bus);
 	await_timer(l, p, bus);
 	if (p->up && p->fail_at <= bus->now)
 		peer_silent(l, p, bus);
@@ -741,6 +743,7 @@ link_get(const struct link_layer *l, uint16_t node, unsigned link,
 	    p->called_at - p->calls_since >= 2 * l->conf->heartbeat_us;
 	info->rtt_us = path->rtt;
 	info->loss_permille = path->loss * 1000 / 65536;
+	info->quality = path->up ? quality_get_name(path) : NULL;
 	info->last_heard = path->last_heard;
 	info->flaps = path->flaps;
 	info->datagram = mtu_limit(p, link);

@@ -96,6 +96,7 @@ struct link_info {
 	bool		 narrow;	/* heartbeats pass, data does not */
 	uint64_t	 rtt_us;	/* smoothed; 0: unknown */
 	unsigned	 loss_permille;	/* of heartbeats, recent */
+	const char	*quality;	/* good, impaired, poor; NULL if down */
 	uint64_t	 last_heard;	/* us; 0: never */
 	uint64_t	 flaps;
 	bool		 deaf;		/* the peer calls, and has no answer of ours */

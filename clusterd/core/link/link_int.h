@@ -8,6 +8,7 @@
 
 #include "core/common/keys_status.h"
 #include "link.h"
+#include "link_quality.h"
 #include "core/common/rng.h"
 #include "seal.h"
 #include "stream.h"
@@ -49,6 +50,7 @@ struct path {
 	uint64_t	 rtt;		/* smoothed; 0: unknown */
 	unsigned	 loss;		/* smoothed, in 1/65536 */
 	struct path_mtu	 mtu;
+	struct path_quality quality;
 };
 
 /* An incarnation of a peer, as we know it. */
@@ -95,6 +97,7 @@ struct peer {
 	bool		 awaited;	/* it would be lost if it were not listed */
 	uint64_t	 await_began;	/* us; the silence of the last await */
 	uint64_t	 await_ended;	/* us; 0: none has, in this session */
+	enum peer_quality quality;	/* as NOTE_PEER_QUALITY told */
 	bool		 machine;	/* some path is up; as NOTE_PEER_HEARD told */
 	uint64_t	 runs_since;	/* us; it stalled before, or we did */
 	uint64_t	 came;		/* us; anything of its machine, on any path */
@@ -172,6 +175,7 @@ struct link_layer {
 	uint64_t	 vouch;		/* for this view, in our beats; 0: none */
 	struct link_view view;		/* ... and its members */
 	bool		 ask;		/* for an answer to them at once */
+	uint64_t	 test_until, stuck_until; /* we test paths; ask all to */
 	uint64_t	 stood;		/* as link_paused_at() says */
 	uint64_t	 deadline;	/* as last computed */
 	uint64_t	 last_step;

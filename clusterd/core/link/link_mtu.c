@@ -250,6 +250,7 @@ mtu_frame(struct link_layer *l, struct peer *p, unsigned link, uint8_t type,
 	if (type == WF_PROBED) {
 		if (!wire_get_probed(body, &a))
 			return false;
+		quality_take_answer(l, &p->paths[link], &a);
 		answered(l, p, link, &a, bus);
 		return true;
 	}

@@ -140,7 +140,7 @@ path_expire(struct link_layer *l, struct peer *p, struct bus *bus)
 }
 
 /* Gaps in the numbers of the peer's beats are beats that were lost. */
-static void
+static unsigned
 count_loss(struct path *path, uint32_t seq)
 {
 	uint32_t gap, i;
@@ -148,13 +148,14 @@ count_loss(struct path *path, uint32_t seq)
 	if (path->seen_seq == 0 || seq <= path->seen_seq) {
 		if (path->seen_seq == 0)
 			path->seen_seq = seq;
-		return;
+		return 0;
 	}
 	gap = MIN(seq - path->seen_seq, UINT32_C(64));
 	for (i = 1; i < gap; i++)
 		path->loss += (65536 - path->loss) / 32;
 	path->loss -= path->loss / 32;
 	path->seen_seq = seq;
+	return gap - 1;
 }
 
 /*
@@ -216,17 +217,17 @@ path_beat(struct link_layer *l, struct peer *p, unsigned link,
 {
 	struct path *path = &p->paths[link];
 	bool before = relay_passes_on(l, p, l->last_step);
-	unsigned i;
+	unsigned i, lost = count_loss(path, b->seq);
 
 	for (i = 0; i < l->conf->nlinks; i++)
 		p->paths[i].heard_there = b->heard >> i & 1;
-	count_loss(path, b->seq);
 	path->echo = b->sent;
 	path->echo_came = l->at;
 	path->echo_read = l->last_step;
 	clock_compare(l, p, b, bus);
 	vouched(l, p, b);
 	measure(l, path, b);
+	quality_take_beat(l, p, path, b, lost);
 	if (!before && relay_passes_on(l, p, l->last_step))
 		relay_found(l, p);
 }
@@ -248,7 +249,8 @@ path_put_beat(struct link_layer *l, struct peer *p, unsigned link, uint64_t now)
 	struct path *path = &p->paths[link];
 	struct wire_beat b = { .seq = ++path->sent_seq,
 		.sent = MAX(now, l->stood),
-		.life = p->cur.inc };
+		.life = p->cur.inc,
+		.flags = quality_get_flags(l, p, path) };
 	bool doubt = relay_wanted(l, p, now);
 	unsigned i;
 
@@ -270,19 +272,25 @@ path_put_beat(struct link_layer *l, struct peer *p, unsigned link, uint64_t now)
 	wire_put_beat(&l->plain, &b);
 }
 
-/* The best link that works both ways, narrow or not; -1: none. */
+/* The best link that works both ways, narrow or not, a poor one last; or -1. */
 static int
 best_of(const struct link_layer *l, const struct peer *p, bool narrow)
 {
 	const struct path *path;
+	int poor = -1;
 	unsigned i;
 
 	for (i = 0; i < l->conf->nlinks; i++) {
 		path = &p->paths[l->order[i]];
-		if (path->up && path->heard_there && path->mtu.narrow == narrow)
+		if (!path->up || !path->heard_there ||
+		    path->mtu.narrow != narrow)
+			continue;
+		if (!quality_is_poor(path))
 			return l->order[i];
+		if (poor < 0)
+			poor = l->order[i];
 	}
-	return -1;
+	return poor;
 }
 
 unsigned

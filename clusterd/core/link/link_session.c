@@ -183,6 +183,7 @@ session_beat_link(struct link_layer *l, struct peer *p, unsigned link,
 	if (p->cand.nonce != 0)
 		send_hello(l, p, &p->cand, link, bus);
 	if (p->up) {
+		quality_send_test(l, p, link, bus);
 		link_begin(l, p, p->cur.nonce);
 		path_put_beat(l, p, link, bus->now);
 		put_pad(l, p);
@@ -245,7 +246,7 @@ tell_twins(const struct link_layer *l, struct peer *p, struct bus *bus)
 
 /* The newer life proved itself: there is no older one any more. */
 static void
-promote(struct peer *p, struct bus *bus)
+promote(const struct link_layer *l, struct peer *p, struct bus *bus)
 {
 	unsigned i;
 
@@ -268,6 +269,7 @@ promote(struct peer *p, struct bus *bus)
 	for (i = 0; i <= LINK_RELAY; i++) {
 		p->paths[i].seen_seq = 0;
 		p->paths[i].echo = 0;
+		quality_restart(l, &p->paths[i]);
 	}
 }
 
@@ -542,7 +544,7 @@ session_datagram(struct link_layer *l, struct peer *p, struct life *life,
 		note_successor(p, bus);
 		proven = false;
 	} else if (proven && life == &p->cand) {
-		promote(p, bus);
+		promote(l, p, bus);
 		life = &p->cur;
 		link_heard(l, p, link, bus);
 	}

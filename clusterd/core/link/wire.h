@@ -104,6 +104,10 @@ struct wire_beat {
 };
 
 #define WIRE_BEAT_ASK	0x01		/* an answer is wanted at once */
+/* With FEATURE_SICK; link_quality.c. */
+#define WIRE_BEAT_POOR	0x02		/* the sender rates this path as poor */
+#define WIRE_BEAT_CLEAN	0x04		/* ... or as clean */
+#define WIRE_BEAT_TEST	0x08		/* all nodes should test their paths */
 
 struct wire_data {
 	uint64_t	 segment;	/* from 1, consecutive in a session */

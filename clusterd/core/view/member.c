@@ -280,6 +280,7 @@ fill_status(const struct member *m, struct status *st)
 	st->base.epoch = m->stored.prim_epoch;
 	st->base.leader = m->stored.prim_leader;
 	member_base(m, &st->members);
+	sick_list_accused(m, &st->accused);
 }
 
 /* Tells everybody who does not know yet. */
@@ -287,7 +288,8 @@ static void
 publish(struct member *m, struct bus *bus)
 {
 	struct status st;
-	struct wbuf w;
+	struct wbuf w, old; /* old: as earlier releases read it */
+	size_t oldlen;
 	bool changed;
 	unsigned i;
 
@@ -297,14 +299,19 @@ publish(struct member *m, struct bus *bus)
 	fill_status(m, &st);
 	wbuf_init(&w, MEMBER_MSG_MAX);
 	put_status(&w, &st);
+	oldlen = w.len;
+	put_accused(&w, &st.accused);
 	ASSERT(!w.err);
+	old = w;
+	old.len = oldlen;
 	changed =
 	    w.len != m->said.len || memcmp(w.data, m->said.data, w.len) != 0;
 	for (i = 0; i < m->npeers; i++) {
 		if (!m->peers[i].up || (m->peers[i].told && !changed))
 			continue;
 		m->peers[i].told = true;
-		member_send(bus, m->peers[i].node, &w);
+		member_send(bus, m->peers[i].node,
+		    (m->peers[i].features & FEATURE_SICK) != 0 ? &w : &old);
 	}
 	wbuf_free(&m->said);
 	m->said = w;
@@ -329,6 +336,9 @@ gather_time(struct member *m)
 	for (i = 0; i < m->view.n; i++) {
 		vm = &m->view.members[i];
 		p = member_peer(m, vm->node);
+		/* It should not join a lockspace first, and need a fence. */
+		if (p != NULL && p->up && p->sick)
+			return 0;
 		if (p != NULL && (!p->up || p->inc != vm->inc))
 			return LOSS_DELAY_US;
 	}
@@ -405,6 +415,7 @@ evaluate(struct member *m, struct bus *bus)
 
 	if (!m->started || m->stopped || m->phase == PH_APPLY)
 		return;
+	sick_update(m, bus);
 	member_survey(m, bus->now);
 	if (bus->now < m->quiet_until || discovering(m, bus->now))
 		return;
@@ -538,6 +549,7 @@ got_status(struct member *m, const struct note *note, struct rbuf *r,
 		m->retry_at = bus->now;
 	}
 	member_learn(m, p, &st);
+	round_peer_promised(m, p->node, st.promised, bus);
 	if (st.leaving) {
 		member_set_cause(m, "node %u leaves", p->node);
 		vote_status(m, p->node, p->inc, &st);
@@ -690,6 +702,10 @@ take_note(struct member *m, const struct note *note, struct bus *bus)
 			return false;
 		p->fence_until = note->seq;
 		p->fence_inc = note->inc;
+		break;
+	case NOTE_PEER_QUALITY:
+		if (p != NULL)
+			p->quality = (enum peer_quality)note->code;
 		break;
 	case NOTE_PEER_AWAITED:
 		if (p != NULL)

@@ -220,6 +220,12 @@ const struct view *member_view(const struct member *);	/* NULL: none yet */
 bool	 member_synced(const struct member *);
 /* A change is under way, or our primary view is torn and must be formed anew. */
 bool	 member_unsettled(const struct member *);
+/* A sick incarnation is admitted if the function says that this ends a fence. */
+void	 member_watch_fences(struct member *,
+	    bool (*)(const void *arg, uint16_t node, uint64_t inc),
+	    const void *arg);
+/* A node may be found sick until its paths have recovered. */
+bool	 member_has_poor_peer(const struct member *);
 /* The incarnation of a peer we have a session with; 0: none. */
 uint64_t member_session(const struct member *, uint16_t node);
 /*

@@ -50,13 +50,12 @@ better(const struct candidate *a, const struct candidate *b)
 	return a->node < b->node;
 }
 
-/* Could the peer be in a view with us at all? */
-static bool
-eligible(const struct member *m, const struct peer *p, uint64_t now)
+bool
+member_is_eligible(const struct member *m, const struct peer *p, uint64_t now)
 {
 	return p->up && p->known && !p->st.leaving && now >= p->avoid_until &&
 	    now >= p->refused_until && !member_held(m, p, now) && p->hears_us &&
-	    !p->awaited && member_fits(m, p);
+	    !p->awaited && !p->sick && member_fits(m, p);
 }
 
 static uint64_t
@@ -66,7 +65,7 @@ all_eligible(const struct member *m, uint64_t now)
 	unsigned i;
 
 	for (i = 0; i < m->npeers; i++) {
-		if (eligible(m, &m->peers[i], now))
+		if (member_is_eligible(m, &m->peers[i], now))
 			fit |= UINT64_C(1) << i;
 	}
 	return fit;
@@ -167,7 +166,7 @@ graph_check(const struct member *m)
 
 /*
  * Bit k of adj[i]: candidates i and k fit; each fits itself.  Towards
- * ourselves eligible() has looked already.
+ * ourselves all_eligible() has looked already.
  */
 static void
 connect(const struct member *m, const struct candidate *c, unsigned n,
@@ -292,7 +291,8 @@ member_survey(struct member *m, uint64_t now)
 	memset(&m->want, 0, sizeof(m->want));
 	for (i = 0; i < q.n; i++) {
 		set_add(&m->want, c[q.v[i]].node, c[q.v[i]].inc);
-		if (q.v[i] != top && better(&c[q.v[i]], &c[top]))
+		/* A sick node leaves the round to the others. */
+		if ((top == 0 && m->sick) || better(&c[q.v[i]], &c[top]))
 			top = q.v[i];
 	}
 	m->want_coord = c[top].node;

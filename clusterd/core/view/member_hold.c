@@ -7,6 +7,7 @@
  * twice as long: we do not say that we hear it, and so it fits in no set with
  * us (member_graph.c), for us and for all others alike.  So is a node against
  * whose last incarnation a device runs (fencing_successor.c).
+ * A sick node (member_sick.c) is held back until some time after it has recovered.
  *
  * When all links fail and come back, as with a switch that reboots, the first
  * majority would exclude the members that are a moment behind.  So it waits for them.
@@ -44,21 +45,56 @@ hold_lost(const struct member *m, struct peer *p, bool clean)
 	/* Who was lost, and ends when it hears so, costs nobody anything more. */
 	if (!clean && !again)
 		p->losses++;
+	if (clean)
+		p->held_until = 0;
 	p->lost_inc = p->inc;
+}
+
+static uint64_t
+get_hold_time(const struct member *m, unsigned doubled)
+{
+	return MIN(m->conf->failure_timeout_us << MIN(doubled, DOUBLED_MOST),
+	    HOLD_MAX);
+}
+
+/*
+ * A restart resets a node's ratings, so the absence of accusations proves no
+ * recovery.  The delay begins when a path is clean, or all is forgotten.
+ */
+void
+hold_sick(const struct member *m, struct peer *p, bool needed)
+{
+	bool member = view_has(&m->view, p->node, p->inc), was = p->suspect;
+	bool recent = p->sick_at != 0 &&
+	    m->now - p->sick_at < FORGET * m->conf->failure_timeout_us;
+
+	p->suspect = p->sick ||
+	    (recent && !member && !needed && p->quality != QUALITY_CLEAN);
+	if (!recent)
+		p->expulsions = 0;
+	if (p->sick)
+		p->sick_at = m->now;
+	if (p->sick && member && p->expelled_inc != p->inc) {
+		p->expelled_inc = p->inc;
+		p->expulsions++;
+	}
+	if (p->suspect || was)
+		p->held_until = m->now + get_hold_time(m, p->expulsions);
+	/* A node that then needs a fence again must not cause a loop. */
+	if (was && needed && p->expulsions <= 1)
+		p->held_until = 0;
 }
 
 void
 hold_heard(struct member *m, struct peer *p, struct bus *bus)
 {
-	uint64_t hold = m->conf->failure_timeout_us;
+	uint64_t hold;
 
 	p->up_at = m->now;
-	p->held_until = 0;
 	if (p->losses < FREE_LOSSES)
 		return;
-	hold <<= MIN(p->losses - FREE_LOSSES, DOUBLED_MOST);
-	hold = MIN(hold, HOLD_MAX);
-	p->held_until = m->now + hold;
+	hold = get_hold_time(m, p->losses - FREE_LOSSES);
+	p->held_until = MAX(p->held_until, m->now + hold);
 	if (member_held(m, p, m->now))
 		bus_event(bus, EVK_NODE, EVL_WARN,
 		    "node %u: held back for %llu ms, because it was lost %u "

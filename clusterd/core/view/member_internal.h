@@ -8,8 +8,9 @@
 
 #include "member_msg.h"
 #include "member_provider.h"
-#include "member_vote.h"
 #include "member_qdevice.h"
+#include "member_sick.h"
+#include "member_vote.h"
 #include "qdevice.h"
 #include "conf_commit.h"
 #include "core/common/rng.h"
@@ -58,6 +59,7 @@ struct status {
 	struct node_set	 hears;		/* sessions that never broke */
 	struct prim_id	 base;		/* last primary view, also of past lives */
 	struct node_set	 members;	/* of base */
+	struct vote_nodes accused;	/* member_sick.c */
 };
 
 struct peer {
@@ -75,6 +77,12 @@ struct peer {
 	uint64_t	 lost_inc;	/* of the last one; 0: none */
 	uint64_t	 up_at;		/* its last session */
 	uint64_t	 held_until, fence_until, fence_inc; /* member_held() */
+	enum peer_quality quality;
+	bool		 sick;
+	bool		 suspect;	/* sick, or not known to have recovered */
+	uint64_t	 sick_at;	/* it last was; 0: never */
+	unsigned	 expulsions;	/* for that reason, in a row */
+	uint64_t	 expelled_inc;	/* of the last one */
 	bool		 stalled;	/* its machine is heard, its engine not */
 	uint64_t	 runs_at;	/* ... and since when it is again */
 	uint64_t	 listed_until;	/* as last sent in NOTE_PEER_LISTED */
@@ -192,6 +200,11 @@ struct member {
 	const struct conf_commit	*conf_commit;	/* or NULL */
 	bool			 started, stopped;
 	bool			 barred;	/* member_bar() */
+	bool			 sick;		/* most members accuse us */
+	uint64_t		 sick_view;	/* that was last reported in it */
+	uint64_t		 proposed_at;	/* first in this view; or 0 */
+	bool			(*ends_fence)(const void *, uint16_t, uint64_t);
+	const void		*ends_fence_arg;
 	uint64_t		 quiet_until;	/* in no view before */
 	uint64_t		 start_at;	/* discovery ends, */
 	uint64_t		 defer_until;	/* or by member_defer() */
@@ -269,6 +282,8 @@ void	 set_add_victims(struct node_set *, const struct node_set *);
 bool	 set_eq(const struct node_set *, const struct node_set *);
 bool	 prims_have(const struct prim_list *, const struct prim_id *);
 void	 put_status(struct wbuf *, const struct status *);
+/* The end of a status, in sessions with FEATURE_SICK. */
+void	 put_accused(struct wbuf *, const struct vote_nodes *);
 bool	 get_status(struct rbuf *, struct status *);
 void	 put_set(struct wbuf *, const struct node_set *);
 void	 get_set(struct rbuf *, struct node_set *);
@@ -283,6 +298,9 @@ void	 install_free(struct install *);
 
 /* member_graph.c: whom to form a view with, and who should do it */
 void	 member_survey(struct member *, uint64_t now);
+/* Could the peer be in a view with us at all? */
+bool	 member_is_eligible(const struct member *, const struct peer *,
+	    uint64_t now);
 /* Takes the peer's status: the next survey looks at what it changes. */
 void	 member_learn(struct member *, struct peer *, const struct status *);
 /* Another incarnation, or none, of a peer is known: who hears whom changes. */
@@ -295,6 +313,8 @@ bool	 member_needs(const struct member *, uint64_t now);
 /* member_hold.c: who comes and goes.  clean: it said goodbye. */
 void	 hold_lost(const struct member *, struct peer *, bool clean);
 void	 hold_heard(struct member *, struct peer *, struct bus *);
+/* It is sick, or has been.  needed: its return would end a fence. */
+void	 hold_sick(const struct member *, struct peer *, bool needed);
 /* It has a session, and yet we do not want it in our view for a while. */
 bool	 member_held(const struct member *, const struct peer *, uint64_t now);
 unsigned hold_count(const struct member *);
@@ -353,6 +373,9 @@ void	 round_flush(struct member *, const struct note *, struct rbuf *,
 void	 round_nack(struct member *, const struct note *, struct rbuf *,
 	    struct bus *);
 void	 round_ready(struct member *, const struct note *, struct rbuf *,
+	    struct bus *);
+/* The peer has promised that epoch. */
+void	 round_peer_promised(struct member *, uint16_t node, uint64_t epoch,
 	    struct bus *);
 void	 round_peer_lost(struct member *, uint16_t node, struct bus *);
 /* Everybody has answered to the proposal, and the device need not. */

@@ -24,7 +24,8 @@ enum member_msg {
 enum nack_why {
 	NACK_PROMISED = 1, /* a later epoch is promised */
 	NACK_WAIT,	/* busy, or another node should coordinate */
-	NACK_HEARS	/* the sender does not hear a proposed member */
+	NACK_HEARS,	/* the sender does not hear a proposed member */
+	NACK_OMITS	/* the sender still hears a member that is omitted */
 };
 
 #endif /* CORE_MEMBER_MSG_H */

@@ -111,6 +111,10 @@ part_propose(struct member *m, const struct note *note, struct rbuf *r,
 		nack(m, note->node, epoch, NACK_WAIT, bus);
 		return;
 	}
+	if (sick_disputes(m, &s, bus->now)) {
+		nack(m, note->node, epoch, NACK_OMITS, bus);
+		return;
+	}
 	if (note->node != m->self)
 		round_abort(m, 0, bus);
 	member_use_epoch(m, epoch, bus);
@@ -577,6 +581,7 @@ enter(struct member *m, struct bus *bus)
 	strlcpy(m->view.cause, in->cause, sizeof(m->view.cause));
 	m->view.passing = STAILQ_NEXT(in, entry) != NULL || m->next != NULL;
 	m->have_view = true;
+	m->proposed_at = 0;
 	m->reelect = false;
 	m->force = FORCE_NONE;
 	/*

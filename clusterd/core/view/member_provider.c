@@ -151,7 +151,7 @@ static bool
 any_awaited(const struct member *m)
 {
 	for (unsigned i = 0; i < m->npeers; i++)
-		if (m->peers[i].awaited)
+		if (m->peers[i].awaited && !m->peers[i].sick)
 			return true;
 	return false;
 }

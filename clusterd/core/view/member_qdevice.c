@@ -15,10 +15,11 @@
  * It is asked before it is known whether it is needed: nothing stalls for it,
  * and a device that is wanted one day has been written to since long.
  *
- * member_qdevice.1  A node without a carrier lets its peers ask first.  It only
+ * member_qdevice.1  A node lets its peers ask first if it has no carrier, or has
+ *     lost several peers and has none left: it is probably the sick one.  It only
  *     starts its round later, once in a view, so it still wins if they are dead.
- * member_qdevice.2  That delay ends when a peer is heard, so no member waits for
- *     a coordinator that delays.
+ * member_qdevice.2  That delay ends when a peer fits again, so no member waits
+ *     for a coordinator that delays.
  * member_qdevice.3  An armed watchdog leaves time for the delay and for two
  *     requests that take the device's whole timeout.
  *
@@ -78,7 +79,29 @@ member_carrier(struct member *m, bool found, uint64_t now)
 	m->unplugged_until = found ? 0 : now + m->conf->failure_timeout_us;
 }
 
-/* Are all peers lost, and does the device decide whether this node goes on? */
+static bool
+hears_peer(const struct member *m)
+{
+	for (unsigned i = 0; i < m->npeers; i++)
+		if (m->peers[i].up)
+			return true;
+	return false;
+}
+
+/* The other members of the view that have not said goodbye. */
+static unsigned
+count_rivals(const struct member *m)
+{
+	const struct member_stored *s = &m->stored;
+	unsigned n = 0;
+
+	for (unsigned i = 0; i < s->n; i++)
+		n += s->members[i].node != m->self && !s->members[i].clean &&
+		    !s->members[i].victim;
+	return n;
+}
+
+/* Would this node go on alone, and does the device decide whether it does? */
 static bool
 races_alone(const struct member *m)
 {
@@ -86,11 +109,8 @@ races_alone(const struct member *m)
 	struct vote_nodes here = { .n = 0 };
 	struct tally t;
 
-	if (!m->view.primary || m->view.n == 1)
-		return false;
-	for (unsigned i = 0; i < m->npeers; i++)
-		if (m->peers[i].up) /* member_qdevice.2 */
-			return false;
+	if (!m->view.primary || m->view.n == 1 || m->want.n > 1)
+		return false; /* member_qdevice.2 */
 	vote_add(&here, m->self);
 	if (electorate_wins(&m->view.elect, &here, &none, &t))
 		return false;
@@ -104,10 +124,11 @@ races_alone(const struct member *m)
  * covers more than half of that.
  */
 static uint64_t
-yield_time(const struct member *m)
+yield_time(const struct member *m, uint64_t more)
 {
 	const struct conf *c = m->conf;
-	uint64_t us = MIN(STORE_US + 4 * m->device.took, c->qdevice.timeout_us);
+	uint64_t us =
+	    more + MIN(STORE_US + 4 * m->device.took, c->qdevice.timeout_us);
 	uint64_t grace = wdrule_grace(m->armed);
 
 	if (m->armed != 0) /* member_qdevice.3 */
@@ -119,15 +140,24 @@ yield_time(const struct member *m)
 bool
 device_yields(struct member *m, struct bus *bus)
 {
+	bool unplugged = bus->now < m->unplugged_until && !hears_peer(m);
+	bool several = count_rivals(m) > 1;
+
 	if (!races_alone(m))
 		return false;
-	if (m->yield_view != m->view.epoch && bus->now < m->unplugged_until) {
+	if (m->yield_view != m->view.epoch && (unplugged || several)) {
 		m->yield_view = m->view.epoch;
-		m->yield_until = bus->now + yield_time(m);
+		m->yield_until = bus->now +
+		    yield_time(m,
+			unplugged ?
+			    0 :
+			    DISPUTE_TIMEOUTS * m->conf->failure_timeout_us);
 		bus_event(bus, EVK_QUORUM, EVL_WARN,
 		    "quorum device: the other nodes have %llu ms to ask first, "
-		    "because no link of this node has a carrier",
-		    (unsigned long long)(yield_time(m) / 1000));
+		    "because %s",
+		    (unsigned long long)((m->yield_until - bus->now) / 1000),
+		    unplugged ? "no link of this node has a carrier" :
+				"this node has lost them all at once");
 	}
 	return m->yield_view == m->view.epoch && bus->now < m->yield_until;
 }

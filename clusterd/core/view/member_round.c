@@ -556,7 +556,8 @@ round_nack(struct member *m, const struct note *note, struct rbuf *r,
 	 * Who keeps refusing sees the world differently for longer than it
 	 * takes statuses to travel: go on without it for a while.
 	 */
-	if (p != NULL && why != NACK_PROMISED && ++p->refusals >= REFUSALS) {
+	if (p != NULL && why != NACK_PROMISED && why != NACK_OMITS &&
+	    ++p->refusals >= REFUSALS) {
 		p->refusals = 0;
 		p->refused_until = bus->now + step_limit(m);
 	}
@@ -612,6 +613,19 @@ round_peer_lost(struct member *m, uint16_t node, struct bus *bus)
 			round_abort(m, 0, bus);
 			return;
 		}
+	}
+}
+
+/* It will not answer this round any more, and is not to blame for that. */
+void
+round_peer_promised(struct member *m, uint16_t node, uint64_t epoch,
+    struct bus *bus)
+{
+	const struct round *rd = &m->round;
+
+	for (unsigned i = 0; epoch > rd->epoch && i < rd->members.n; i++) {
+		if (rd->members.v[i].node == node && !rd->answered[i])
+			round_abort(m, m->conf->heartbeat_us / 2, bus);
 	}
 }
 

@@ -229,6 +229,16 @@ put_status(struct wbuf *w, const struct status *st)
 	put_set(w, &st->members);
 }
 
+void
+put_accused(struct wbuf *w, const struct vote_nodes *accused)
+{
+	if (accused->n == 0)
+		return;
+	wbuf_u32(w, accused->n);
+	for (unsigned i = 0; i < accused->n; i++)
+		wbuf_u16(w, accused->v[i]);
+}
+
 bool
 get_status(struct rbuf *r, struct status *st)
 {
@@ -252,6 +262,10 @@ get_status(struct rbuf *r, struct status *st)
 	get_set(r, &st->hears);
 	get_prim(r, &st->base);
 	get_set(r, &st->members);
+	if (rbuf_left(r) > 0)
+		st->accused.n = rbuf_count(r, CONF_NODES_MAX);
+	for (unsigned i = 0; i < st->accused.n; i++)
+		st->accused.v[i] = rbuf_u16(r);
 	return rbuf_done(r);
 }
 

@@ -149,6 +149,9 @@ send_datagram(struct site *s, unsigned i, unsigned source,
 	if (s->m[i].unplugged || s->m[to].unplugged ||
 	    s->m[i].side != s->m[to].side || site_draw(s, 1000) < s->loss)
 		return;
+	if (s->m[to].loss > 0 && (s->m[to].spared & BIT(i)) == 0 &&
+	    site_draw(s, 1000) < s->m[to].loss)
+		return;
 	p = post(s, to, EV_PACKET, a->data, a->len);
 	p->at += site_draw(s, MS);
 	p->from = i;
@@ -550,4 +553,45 @@ site_command(struct site *s, unsigned machine, const char *cmd, const char *arg)
 	site_send_command(s, machine, cmd, arg);
 	site_run(s, 100 * MS);
 	return s->m[machine].error;
+}
+
+static void
+send_request(struct site *s, unsigned at, uint64_t client, uint32_t type,
+    struct wbuf *w)
+{
+	struct event ev = { .type = EV_CLIENT_DATA,
+		.client = client,
+		.msgtype = type,
+		.data = w->data,
+		.len = w->len };
+
+	site_event(s, at, &ev);
+	wbuf_free(w);
+}
+
+void
+site_join(struct site *s, unsigned at, const char *name, bool mount)
+{
+	struct event ev = { .type = EV_CLIENT_OPEN,
+		.client = ++s->now,
+		.pid = 1,
+		.rights = RIGHT_OBSERVE | RIGHT_USE | RIGHT_ROOT };
+	struct wbuf w;
+
+	site_event(s, at, &ev);
+	hello_put(&w, "test", 1);
+	send_request(s, at, ev.client, M_HELLO, &w);
+	if (mount) {
+		wbuf_init(&w, 256);
+		wbuf_u32(&w, 100);
+		wbuf_str(&w, name);
+		wbuf_str(&w, "/mnt");
+		send_request(s, at, ev.client, M_MOUNT, &w);
+	}
+	wbuf_init(&w, 256);
+	wbuf_u32(&w, 1);
+	wbuf_u8(&w, 32);
+	wbuf_str(&w, name);
+	send_request(s, at, ev.client, M_LS_JOIN, &w);
+	site_run(s, 100 * MS);
 }

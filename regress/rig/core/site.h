@@ -32,6 +32,8 @@ struct machine {
 	struct node	*node;		/* NULL: not running */
 	uint64_t	 restart_at;	/* after an engine exit; else 0 */
 	bool		 unplugged;
+	unsigned	 loss;		/* of what it receives, permille */
+	unsigned	 spared;	/* senders that this loss spares */
 	unsigned	 side;		/* it reaches only this side */
 	bool		 no_disk;	/* cannot reach the quorum disk */
 	struct action	*state;		/* its last ACT_STORE */
@@ -87,6 +89,9 @@ bool	 site_primary(const struct site *, unsigned machine);
 /* Starts a command; the machine's error is UINT32_MAX until the result. */
 void	 site_send_command(struct site *, unsigned machine, const char *cmd,
 	    const char *arg);
+/* A new client, a mount or a program, joins the lockspace. */
+void	 site_join(struct site *, unsigned machine, const char *name,
+	    bool mount);
 /* Runs an operator's command and returns its error number. */
 uint32_t site_command(struct site *, unsigned machine, const char *cmd,
 	    const char *arg);

@@ -45,52 +45,10 @@ configure(struct site *s, unsigned machines, bool switches)
 }
 
 static void
-request(struct site *s, unsigned at, uint64_t client, uint32_t type,
-    struct wbuf *w)
-{
-	struct event ev = { .type = EV_CLIENT_DATA,
-		.client = client,
-		.msgtype = type,
-		.data = w->data,
-		.len = w->len };
-
-	site_event(s, at, &ev);
-	wbuf_free(w);
-}
-
-/* A new client joins the lockspace, as a mount or as a program. */
-static void
-join(struct site *s, unsigned at, const char *name, bool mount)
-{
-	struct event ev = { .type = EV_CLIENT_OPEN,
-		.client = ++s->now,
-		.pid = 1,
-		.rights = RIGHT_OBSERVE | RIGHT_USE | RIGHT_ROOT };
-	struct wbuf w;
-
-	site_event(s, at, &ev);
-	hello_put(&w, "test", 1);
-	request(s, at, ev.client, M_HELLO, &w);
-	if (mount) {
-		wbuf_init(&w, 256);
-		wbuf_u32(&w, 100);
-		wbuf_str(&w, name);
-		wbuf_str(&w, "/mnt");
-		request(s, at, ev.client, M_MOUNT, &w);
-	}
-	wbuf_init(&w, 256);
-	wbuf_u32(&w, 1);
-	wbuf_u8(&w, 32);
-	wbuf_str(&w, name);
-	request(s, at, ev.client, M_LS_JOIN, &w);
-	site_run(s, 100 * MS);
-}
-
-static void
 join_both(struct site *s, unsigned at)
 {
-	join(s, at, "vol", true);
-	join(s, at, "jobs", false);
+	site_join(s, at, "vol", true);
+	site_join(s, at, "jobs", false);
 }
 
 /* Has the lockspace recovered, so that it grants the victim's locks? */
@@ -227,7 +185,7 @@ ATF_TC_BODY(mounts_only, tc)
 
 	start(s, OTHERS | BIT(VICTIM), OTHERS | BIT(VICTIM));
 	join_both(s, 0);
-	join(s, VICTIM, "vol", true);
+	site_join(s, VICTIM, "vol", true);
 	site_plug(s, BIT(VICTIM), false);
 	site_run(s, 5 * SECOND);
 	ATF_CHECK_EQ(FS_DONE, entry(s, 0).state);
@@ -332,7 +290,7 @@ ATF_TC_BODY(two_node, tc)
 	c->quorum.two_node = true;
 	conf_hash(c);
 	start(s, BIT(0) | BIT(VICTIM), BIT(0) | BIT(VICTIM));
-	join(s, 0, "vol", true);
+	site_join(s, 0, "vol", true);
 	site_off(s, BIT(VICTIM));
 	site_run(s, 5 * SECOND);
 	ATF_CHECK(is_cut(s, 0) && runs(s, 0, "vol"));
@@ -340,7 +298,7 @@ ATF_TC_BODY(two_node, tc)
 	(void)site_command(s, 0, "fence", "m2");
 	site_run(s, 5 * SECOND);
 	ATF_CHECK_EQ(0, s->m[0].error);
-	join(s, 0, "jobs", false);
+	site_join(s, 0, "jobs", false);
 	EXPECT(s, 0, true, false);
 	ATF_CHECK_EQ(0, site_command(s, 0, "fence-confirm", "m2"));
 	EXPECT(s, 0, true, true);

@@ -282,6 +282,21 @@ ATF_TC_BODY(delivered, tc)
 	survives(false);
 }
 
+/* A full segment and a short one fit into a datagram, but not a relayed one. */
+ATF_TC_WITHOUT_HEAD(room_for_the_header);
+ATF_TC_BODY(room_for_the_header, tc)
+{
+	struct three *t = three_new();
+
+	t->cut[0][2] = t->cut[2][0] = true;
+	run(t, 3000000);
+	ATF_REQUIRE_EQ(2, link_relay(t->l[0], 3));
+	message(t, 0, 2, WIRE_SEGMENT_MAX + 40);
+	run(t, 4 * LATENCY);
+	ATF_CHECK_EQ(1, t->messages[2]);
+	three_free(t);
+}
+
 /* Heartbeats pass between nodes 1 and 3, and nothing longer does. */
 ATF_TC_WITHOUT_HEAD(around_the_narrow);
 ATF_TC_BODY(around_the_narrow, tc)
@@ -677,6 +692,7 @@ ATF_TP_ADD_TCS(tp)
 {
 	ATF_TP_ADD_TC(tp, asker_is_answered_first);
 	ATF_TP_ADD_TC(tp, delivered);
+	ATF_TP_ADD_TC(tp, room_for_the_header);
 	ATF_TP_ADD_TC(tp, around_the_narrow);
 	ATF_TP_ADD_TC(tp, held_back);
 	ATF_TP_ADD_TC(tp, long_under_way);

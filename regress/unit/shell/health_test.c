@@ -225,6 +225,9 @@ static const struct {
 	    "link storage is down to beta", "links", 4 },
 	{ "LINK_NARROW", BETA, { { A_LINKS, "peer=beta|link=0|state=narrow" } },
 	    "link 0", "links", 0 },
+	{ "LINK_IMPAIRED", BETA,
+	    { { A_LINKS, "peer=beta|link=0|state=up|quality=impaired" } },
+	    "link 0 loses or delays datagrams from beta", "links", 0 },
 	{ "FS_SILENT", BETA,
 	    { { A_FS,
 		"fs=data|mount=/srv/data|device=/dev/sdb|"

@@ -1,0 +1,283 @@
+/* SPDX-License-Identifier: ISC */
+/* Copyright (c) 2026 The clusterd authors */
+
+/*
+ * Sick nodes: they are heard, but so badly that the other members wait for
+ * them.
+ *
+ * A node accuses a peer in its status if all paths to that peer are poor, and a
+ * path to another peer is clean (link_quality.c).  A node is sick if its
+ * accusers are most of the other members, or have quorum.  The search for the
+ * next view omits sick nodes, whatever their rank, and member_hold.c delays
+ * their return.
+ *
+ * A session can break before the accusations are in, and the sick end may then
+ * propose a view without the healthy end.  So a member refuses for a while to
+ * omit a member that it still hears.
+ *
+ * These rules only choose among the views that may be proposed.  Votes, leases
+ * and fences decide as they do without them.
+ *
+ * member_sick.1  Both rules apply only in a primary view with FEATURE_SICK.
+ * member_sick.2  No node is sick unless the other members have quorum by votes.
+ * member_sick.3  No node is sick if all paths are equally bad, or if only one
+ *     other member is left.
+ * member_sick.4  Refusals end DISPUTE_TIMEOUTS after the first proposal in a
+ *     view.
+ *
+ * clusterd-protocol(7), section 6.15.
+ */
+
+#include "member_internal.h"
+
+/* Sets of nodes are masks: a bit for each peer, and then one for this node. */
+static uint64_t
+get_bit(unsigned i)
+{
+	return UINT64_C(1) << i;
+}
+
+static unsigned
+count_bits(uint64_t set)
+{
+	unsigned n = 0;
+
+	for (; set != 0; set &= set - 1)
+		n++;
+	return n;
+}
+
+static uint16_t
+get_node(const struct member *m, unsigned i)
+{
+	return i < m->npeers ? m->peers[i].node : m->self;
+}
+
+static bool
+rules_apply(const struct member *m)
+{
+	return m->view.primary && (m->view.features & FEATURE_SICK) != 0;
+}
+
+void
+member_watch_fences(struct member *m,
+    bool (*ends_fence)(const void *, uint16_t, uint64_t), const void *arg)
+{
+	m->ends_fence = ends_fence;
+	m->ends_fence_arg = arg;
+}
+
+bool
+member_has_poor_peer(const struct member *m)
+{
+	for (unsigned i = 0; i < m->npeers; i++) {
+		if (m->peers[i].up && m->peers[i].quality == QUALITY_POOR)
+			return true;
+	}
+	return false;
+}
+
+void
+sick_list_accused(const struct member *m, struct vote_nodes *accused)
+{
+	const struct peer *p;
+	bool clean = false;
+
+	accused->n = 0;
+	for (p = m->peers; p < m->peers + m->npeers; p++) {
+		clean |= p->up && p->quality == QUALITY_CLEAN;
+		if (p->quality == QUALITY_POOR)
+			vote_add(accused, p->node);
+	}
+	if (!clean) /* member_sick.3 */
+		accused->n = 0;
+}
+
+static bool
+has_quorum(const struct member *m, uint64_t members, bool device)
+{
+	static const struct vote_nodes none;
+	struct vote_nodes voters = { .n = 0 };
+	struct tally t;
+
+	for (unsigned i = 0; i <= m->npeers; i++) {
+		if ((members & get_bit(i)) != 0)
+			vote_add(&voters, get_node(m, i));
+	}
+	if (device)
+		vote_add(&voters, VOTER_DEVICE);
+	return electorate_wins(&m->view.elect, &voters, &none, &t) &&
+	    t.rule != VOTE_TWO_NODE;
+}
+
+/* A lost session counts only beside an accusation: x may be dead. */
+static uint64_t
+find_accusers(const struct member *m, const struct vote_nodes *ours,
+    uint64_t others, unsigned x)
+{
+	uint16_t node = get_node(m, x);
+	uint64_t accusers = 0, lost = 0;
+	const struct peer *p;
+
+	if (vote_has(ours, node))
+		accusers = get_bit(m->npeers);
+	for (unsigned i = 0; i < m->npeers; i++) {
+		p = &m->peers[i];
+		if (vote_has(&p->st.accused, node))
+			accusers |= get_bit(i);
+		if (x < m->npeers ? (m->hears[i] & get_bit(x)) == 0 :
+				    !p->hears_us)
+			lost |= get_bit(i);
+	}
+	if ((accusers & others) == 0)
+		return 0;
+	return (view_find(&m->view, node) != NULL ? accusers | lost :
+						    accusers) &
+	    others;
+}
+
+/* 0 if node x is not sick.  A quorum of accusers outweighs any number. */
+static unsigned
+weigh_accusers(const struct member *m, const struct vote_nodes *ours,
+    uint64_t members, unsigned x)
+{
+	uint64_t others = members & ~get_bit(x);
+	uint64_t accusers = find_accusers(m, ours, others, x);
+	unsigned n = count_bits(accusers);
+
+	if (n < 2) /* member_sick.3 */
+		return 0;
+	/* With a tie breaker or unequal votes, the accusers may be sick. */
+	if (has_quorum(m, members & ~accusers, false))
+		return 0;
+	if (has_quorum(m, accusers, false))
+		return CONF_NODES_MAX + n;
+	return 2 * n > count_bits(others) ? n : 0;
+}
+
+/* The node gets one failure timeout in the view, to prove its restart. */
+static bool
+is_needed_for_fence(const struct member *m, const struct peer *p, uint64_t now)
+{
+	return p->up && m->ends_fence(m->ends_fence_arg, p->node, p->inc) &&
+	    (!view_has(&m->view, p->node, p->inc) || now < m->settled_at);
+}
+
+/* Takes out the most accused node first; its own accusations then end. */
+static uint64_t
+find_sick(const struct member *m, uint64_t now)
+{
+	uint64_t members = get_bit(m->npeers), sick = 0;
+	unsigned i, n, most, worst = 0;
+	struct vote_nodes ours;
+	const struct peer *p;
+
+	sick_list_accused(m, &ours);
+	most = ours.n;
+	for (i = 0; i < m->npeers; i++) {
+		p = &m->peers[i];
+		/* Accusations may waver while the view changes for them. */
+		if (p->sick && m->phase != PH_STEADY &&
+		    view_has(&m->view, p->node, p->inc))
+			sick |= get_bit(i);
+		if (!p->up || !p->known || p->st.leaving ||
+		    !view_has(&m->view, p->node, p->inc))
+			continue;
+		members |= get_bit(i);
+		most += p->st.accused.n;
+	}
+	while (most > 0) {
+		most = 0;
+		for (i = 0; i <= m->npeers; i++) {
+			if ((sick & get_bit(i)) != 0)
+				continue;
+			n = weigh_accusers(m, &ours, members & ~sick, i);
+			if (n == 0 ||
+			    (i < m->npeers &&
+				is_needed_for_fence(m, &m->peers[i], now)))
+				continue;
+			if (n > most ||
+			    (n == most && get_node(m, i) > get_node(m, worst)))
+				worst = i;
+			most = MAX(most, n);
+		}
+		if (most > 0)
+			sick |= get_bit(worst);
+	}
+	if (sick != 0 &&
+	    !has_quorum(m, members & ~sick, m->view.device && m->device.works))
+		return 0; /* member_sick.2 */
+	return sick;
+}
+
+static void
+report_sick(uint16_t node, struct bus *bus)
+{
+	bus_event(bus, EVK_NODE, EVL_WARN,
+	    "node %u: sick, because its links to most members lose or delay "
+	    "too many datagrams: it stays out of the view until they recover; "
+	    "check its network",
+	    node);
+}
+
+static void
+expel_member(struct member *m, uint16_t node, struct bus *bus)
+{
+	m->cause[0] = '\0';
+	member_set_cause(m, "node %u has bad links to most members", node);
+	round_peer_lost(m, node, bus);
+}
+
+void
+sick_update(struct member *m, struct bus *bus)
+{
+	uint64_t sick = rules_apply(m) ? find_sick(m, bus->now) : 0;
+	struct peer *p;
+	bool was;
+
+	for (p = m->peers; p < m->peers + m->npeers; p++, sick >>= 1) {
+		was = p->sick;
+		p->sick = (sick & 1) != 0;
+		if (p->sick && !p->suspect)
+			report_sick(p->node, bus);
+		if (p->sick || p->sick_at != 0)
+			hold_sick(m, p, is_needed_for_fence(m, p, bus->now));
+		if (p->sick && !was && p->up &&
+		    view_has(&m->view, p->node, p->inc))
+			expel_member(m, p->node, bus);
+	}
+	if (m->sick == (sick != 0))
+		return;
+	m->sick = sick != 0;
+	m->seen.valid = false;
+	if (!m->sick)
+		return;
+	if (m->sick_view != m->view.epoch)
+		report_sick(m->self, bus);
+	m->sick_view = m->view.epoch;
+	expel_member(m, m->self, bus);
+}
+
+bool
+sick_disputes(struct member *m, const struct node_set *proposed, uint64_t now)
+{
+	/* A wedged node has no lease, and so feeds no watchdog. */
+	uint64_t limit = m->armed != 0 ?
+	    member_step_limit(m->conf) :
+	    DISPUTE_TIMEOUTS * m->conf->failure_timeout_us;
+	const struct peer *p;
+
+	if (!rules_apply(m))
+		return false;
+	if (m->proposed_at == 0)
+		m->proposed_at = now;
+	for (p = m->peers; p < m->peers + m->npeers; p++) {
+		if (set_has(proposed, p->node, p->inc) ||
+		    !view_has(&m->view, p->node, p->inc) ||
+		    !member_is_eligible(m, p, now) || p->stalled ||
+		    p->quality < QUALITY_FAIR)
+			continue;
+		return now - m->proposed_at < limit; /* member_sick.4 */
+	}
+	return false;
+}

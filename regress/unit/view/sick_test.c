@@ -1,0 +1,226 @@
+/* SPDX-License-Identifier: ISC */
+/* Copyright (c) 2026 The clusterd authors */
+
+/*
+ * Proves when a node with a lossy link goes, stays and returns (member_sick.c).
+ * Machine 0 is the leader, and the lossy one.  The simulator's world "sick" has
+ * the other kinds of bad links.
+ */
+
+#include "core/common/version.h"
+#include "regress/rig/core/site.h"
+
+#define TIMEOUT (700 * MS)
+#define THREE	0x07
+#define FIVE	0x1f
+
+static struct site *
+start(uint64_t seed, unsigned configured, unsigned running)
+{
+	struct site *s = site_new(seed);
+
+	site_conf(s, configured);
+	site_boot(s, running);
+	SITE_REQUIRE(s, site_settle(s, running, 10 * SECOND));
+	site_run(s, 5 * SECOND);
+	return s;
+}
+
+static uint64_t
+get_epoch(const struct site *s, unsigned at)
+{
+	return member_view(s->m[at].node->member)->epoch;
+}
+
+static bool
+is_member(const struct site *s, unsigned at, unsigned machine)
+{
+	return view_find(member_view(s->m[at].node->member),
+		   s->m[machine].id) != NULL;
+}
+
+/* The machine stays in the view for a minute of this loss. */
+static void
+expect_tolerated(struct site *s, unsigned loss)
+{
+	unsigned deaths = s->m[0].deaths;
+
+	s->m[0].loss = loss;
+	for (unsigned i = 0; i < 60; i++) {
+		site_run(s, SECOND);
+		SITE_REQUIRE(s, is_member(s, 1, 0) && s->m[0].deaths == deaths);
+	}
+}
+
+/* Returns how long the machine waits for its return after the repair. */
+static uint64_t
+expel_and_repair(struct site *s, unsigned all, unsigned loss)
+{
+	uint64_t epoch, repaired;
+	unsigned i;
+
+	s->m[0].loss = loss;
+	SITE_REQUIRE(s, site_settle(s, all & ~BIT(0), 30 * TIMEOUT));
+	epoch = get_epoch(s, 1);
+	site_run(s, 20 * SECOND);
+	SITE_REQUIRE(s, get_epoch(s, 1) == epoch);
+	EACH(i, all & ~BIT(0))
+	SITE_REQUIRE(s, s->m[i].deaths == 0);
+	s->m[0].loss = 0;
+	repaired = s->now;
+	SITE_REQUIRE(s, site_settle(s, all, 30 * SECOND));
+	return s->now - repaired;
+}
+
+ATF_TC_WITHOUT_HEAD(leader_goes);
+ATF_TC_BODY(leader_goes, tc)
+{
+	static const unsigned losses[] = { 500, 850, 910, 990 };
+	struct site *s;
+	unsigned all;
+
+	for (unsigned i = 0; i < 4 * NITEMS(losses); i++) {
+		all = i / NITEMS(losses) % 2 == 0 ? THREE : FIVE;
+		s = start(i, all, all);
+		expel_and_repair(s, all, losses[i % NITEMS(losses)]);
+		site_free(s);
+	}
+}
+
+ATF_TC_WITHOUT_HEAD(delay_grows);
+ATF_TC_BODY(delay_grows, tc)
+{
+	struct site *s = start(1, THREE, THREE);
+	uint64_t first = expel_and_repair(s, THREE, 600);
+
+	expel_and_repair(s, THREE, 600);
+	SITE_REQUIRE(s, expel_and_repair(s, THREE, 600) > first + 4 * TIMEOUT);
+	site_free(s);
+}
+
+ATF_TC_WITHOUT_HEAD(moderate_loss);
+ATF_TC_BODY(moderate_loss, tc)
+{
+	struct site *s = start(1, THREE, THREE);
+	uint64_t epoch = get_epoch(s, 1);
+	struct link_info info;
+
+	link_get(s->m[0].node->link, 2, 0, &info);
+	ATF_CHECK_STREQ("good", info.quality);
+	expect_tolerated(s, 200);
+	ATF_CHECK_EQ(epoch, get_epoch(s, 1));
+	link_get(s->m[0].node->link, 2, 0, &info);
+	ATF_CHECK_STREQ("impaired", info.quality);
+	site_free(s);
+}
+
+/* member_sick.2 */
+ATF_TC_WITHOUT_HEAD(quorum_keeps_it);
+ATF_TC_BODY(quorum_keeps_it, tc)
+{
+	struct site *s = start(1, FIVE, THREE);
+
+	expect_tolerated(s, 400);
+	SITE_REQUIRE(s, site_primary(s, 1));
+	site_free(s);
+}
+
+ATF_TC_WITHOUT_HEAD(quorum_needs_it_back);
+ATF_TC_BODY(quorum_needs_it_back, tc)
+{
+	struct site *s = start(1, THREE, THREE);
+
+	s->m[0].loss = 450;
+	SITE_REQUIRE(s, site_settle(s, BIT(1) | BIT(2), 20 * SECOND));
+	site_run(s, 5 * SECOND);
+	site_off(s, BIT(2));
+	SITE_REQUIRE(s, site_settle(s, BIT(0) | BIT(1), 20 * SECOND));
+	expect_tolerated(s, 400);
+	site_free(s);
+}
+
+/* member_sick.1 */
+ATF_TC_WITHOUT_HEAD(earlier_release);
+ATF_TC_BODY(earlier_release, tc)
+{
+	struct site *s = site_new(1);
+
+	site_conf(s, FIVE);
+	s->m[4].lacks = FEATURE_SICK;
+	site_boot(s, FIVE);
+	SITE_REQUIRE(s, site_settle(s, FIVE, 10 * SECOND));
+	expect_tolerated(s, 400);
+	site_off(s, BIT(4));
+	SITE_REQUIRE(s, site_settle(s, BIT(1) | BIT(2) | BIT(3), 20 * SECOND));
+	site_free(s);
+}
+
+static bool
+is_fence_open(const struct site *s)
+{
+	struct fencing_info fi;
+
+	for (unsigned i = 0; fencing_info(s->m[1].node->fencing, i, &fi); i++)
+		if (fi.blocks)
+			return true;
+	return false;
+}
+
+ATF_TC_WITHOUT_HEAD(fence_needs_it_back);
+ATF_TC_BODY(fence_needs_it_back, tc)
+{
+	struct site *s = site_new(1);
+
+	s->unfences = s->fences_fail = true;
+	site_conf(s, THREE);
+	site_boot(s, THREE);
+	SITE_REQUIRE(s, site_settle(s, THREE, 10 * SECOND));
+	site_join(s, 0, "vol", true);
+	s->m[0].loss = 500;
+	while (is_member(s, 1, 0) && s->now < 60 * SECOND)
+		site_run(s, MS);
+	site_off(s, BIT(0));
+	site_run(s, 5 * SECOND);
+	SITE_REQUIRE(s, is_fence_open(s));
+	site_boot(s, BIT(0));
+	site_run(s, 10 * SECOND);
+	SITE_REQUIRE(s, !is_fence_open(s) && !is_member(s, 1, 0));
+	site_free(s);
+}
+
+/* The link between two sites is lossy.  Each node has two accusers. */
+ATF_TC_WITHOUT_HEAD(tie_breaker);
+ATF_TC_BODY(tie_breaker, tc)
+{
+	const unsigned outer = BIT(0) | BIT(3), inner = BIT(1) | BIT(2);
+	struct site *s = site_new(1);
+	struct conf *c = site_conf(s, outer | inner);
+	unsigned i;
+
+	c->quorum.tie = TIE_LOWEST;
+	conf_hash(c);
+	site_boot(s, outer | inner);
+	SITE_REQUIRE(s, site_settle(s, outer | inner, 10 * SECOND));
+	site_run(s, 5 * SECOND);
+	EACH(i, inner)
+	{
+		s->m[i].loss = 450;
+		s->m[i].spared = inner;
+	}
+	SITE_REQUIRE(s, site_settle(s, outer, 20 * SECOND));
+	SITE_REQUIRE(s, s->m[0].deaths + s->m[3].deaths == 0);
+	site_free(s);
+}
+
+ATF_TP_ADD_TCS(tp)
+{
+	ATF_TP_ADD_TC(tp, leader_goes);
+	ATF_TP_ADD_TC(tp, delay_grows);
+	ATF_TP_ADD_TC(tp, moderate_loss);
+	ATF_TP_ADD_TC(tp, quorum_keeps_it);
+	ATF_TP_ADD_TC(tp, quorum_needs_it_back);
+	ATF_TP_ADD_TC(tp, earlier_release);
+	ATF_TP_ADD_TC(tp, fence_needs_it_back);
+	ATF_TP_ADD_TC(tp, tie_breaker);
+	return atf_no_error();
+}
