@@ -12,7 +12,7 @@
 #
 #   NODES    sizes of the cluster ("3")
 #   REPS     how often each instant is measured (3)
-#   PHASES   of "start fail speed loss pause"
+#   PHASES   of "start fail speed loss pause sick join"; the last two have five nodes
 #   LOCK     a file to lock during each phase, so that other work can wait
 #   PEERS    where corosync_bench.sh and cpgbench.c are (regress/bench/peers)
 #
@@ -26,7 +26,7 @@ here=$(cd "$(dirname "$0")" && pwd)
 top=$(cd "$here/../.." && pwd)
 NODES=${NODES:-3}
 REPS=${REPS:-3}
-PHASES=${PHASES:-start fail speed loss pause}
+PHASES=${PHASES:-start fail speed loss pause sick join}
 PEERS=${PEERS:-$top/regress/bench/peers}
 export O LAB=${LAB:-bench$$}
 lab=$top/regress/lab/lab
@@ -39,7 +39,7 @@ clusters=$(wc -w <<<"$NODES")
 . "$top/regress/bench/common.sh"
 takes 0 "$PHASES" "start=$clusters * (3 + 8 * $REPS)" "fail=$clusters * (10 + 40 * $REPS)" \
     "speed=$clusters * (20 + 80 * $REPS)" "loss=$clusters * (100 + 55 * $REPS)" \
-    "pause=$clusters * 20"
+    "pause=$clusters * 20" "sick=270 * $REPS" "join=15 * $REPS"
 
 declare -A ours theirs		# "N key" -> values
 declare -A holder watcher	# node -> pid
@@ -94,7 +94,7 @@ nodes() {
 up() {
 	local n
 
-	"$lab" up -n "$N" --no-fs --fencing manual --no-start || exit 1
+	"$lab" up -n "$N" --no-fs --fencing manual --no-start "$@" || exit 1
 	for n in $(nodes); do
 		holder[$n]=$(cat "$dir/$n/pid")
 	done
@@ -385,6 +385,74 @@ phase_pause() {
 	down
 }
 
+# The healthy nodes that left, or saw a view without one of them, since T0.
+count_lost() {
+	local n
+
+	for n in $(others "$first"); do
+		awk -v t0="$1" -v least=$((N - 1)) '$1 >= t0 && ($2 == "disconnected" ||
+		    ($2 == "view" && substr($5, 3) + 0 < least)) { print; exit }' "$W/w.$n"
+	done | wc -l
+}
+
+# The leader's only link turns lossy, while another node sends a message every 5 ms.
+phase_sick() {
+	local r way p t0
+
+	for ((r = 0; r < REPS; r++)); do
+		for way in in out; do
+			for p in 50 90 99; do
+				up --links 1
+				boot_all
+				t0=$(now)
+				(enter "$last" timeout 30 "$cb" -j -s $SOCK -S -n 1500 -i 5000 latency) \
+				    >"$W/lat" 2>>"$W/err" &
+				sleep 1
+				"$lab" loss "$first" $p $way
+				wait $! || echo '{"max_us": 30e6}' >"$W/lat"
+				add ours "sick$p.$way" "$(jq '.max_us / 1000' "$W/lat")"
+				add ours sick.lost "$(count_lost "$t0")"
+				down
+			done
+		done
+	done
+}
+
+# Two nodes boot and join a lockspace with 10,000 locks, while the others cycle locks.
+phase_join() {
+	local r n t0 load=$O/regress/bench/lockload late="delta epsilon" probe
+	local -x LD_LIBRARY_PATH=$O/lib
+
+	for ((r = 0; r < REPS; r++)); do
+		up
+		boot_all
+		for n in $late; do
+			kill "$(pgrep --ns "${holder[$n]}" --nslist pid -o -f sbin/clusterd)"
+		done
+		await alpha "$(now)" view 3 >/dev/null || exit 1
+		for n in alpha beta; do
+			(enter $n "$load" hold $n 5000) >"$W/held.$n" 2>&1 &
+			until [ -s "$W/held.$n" ]; do sleep 0.1; done
+			grep -qx held "$W/held.$n" || { say "$(cat "$W/held.$n")"; exit 1; }
+			rm "$W/held.$n"
+		done
+		(enter gamma "$load" pause probe 1 6) >"$W/pause" 2>>"$W/err" &
+		probe=$!
+		sleep 1
+		t0=$(now)
+		for n in $late; do
+			"$lab" boot "$n"
+			sleep 0.2
+		done
+		for n in $late; do
+			await "$n" "$t0" quorate '*' >/dev/null || exit 1
+			(enter "$n" "$load" hold "$n" 1) >/dev/null 2>&1 &
+		done
+		wait $probe && add ours join "$(cat "$W/pause")"
+		down
+	done
+}
+
 # --- corosync ------------------------------------------------------------------
 
 peers_ready() {
@@ -483,10 +551,26 @@ peer_pause() {
 	:
 }
 
+peer_sick() {
+	local way p
+
+	corosync sick
+	for way in in out; do
+		for p in 50 90 99; do
+			add theirs "sick$p.$way" "$(three "sick loss=$p% $way:")"
+		done
+	done
+	add theirs sick.lost "$(three 'sick: healthy nodes')"
+}
+
+peer_join() {
+	:
+}
+
 # --- the table -------------------------------------------------------------------
 
 # key | what | unit | how it is judged | target | at which sizes ("" = never)
-# le: ours <= target; times_le, times_ge: against theirs; own_ge KEY: our own.
+# le: ours <= target; max_le: each sample; times_le, times_ge: against theirs; own_ge KEY: our own.
 rows='start|start -> all quorate|ms|le 1000|3
 rss|resident memory of the engine|MiB|le 16|3
 rss_after|the same, after the throughput rows|MiB|le 16|3
@@ -526,7 +610,15 @@ loss20.16384|20 % loss, 16 KiB|msgs/s|own_ge 0.05 loss0.16384|3
 loss1.views|views changed under 1 % loss||le 0|3
 loss5.views|views changed under 5 % loss||le 0|3
 loss20.views|views changed under 20 % loss||le 0|3
-pause|views changed by 20 stops of 300 ms, CPUs busy||le 0|3'
+pause|views changed by 20 stops of 300 ms, CPUs busy||le 0|3
+sick50.in|leader loses 50 % inbound: longest pause|ms|le 3500|5
+sick90.in|leader loses 90 % inbound: longest pause|ms|le 3500|5
+sick99.in|leader loses 99 % inbound: longest pause|ms|le 3500|5
+sick50.out|leader loses 50 % outbound: longest pause|ms|le 3500|5
+sick90.out|leader loses 90 % outbound: longest pause|ms|le 3500|5
+sick99.out|leader loses 99 % outbound: longest pause|ms|le 3500|5
+sick.lost|healthy nodes whose view lost a healthy node||max_le 0|5
+join|two nodes join, 10,000 locks: longest pause|ms|le 100|5'
 
 # Values to "median min max".
 stat() {
@@ -558,11 +650,12 @@ report() {
 		{nodes: $nodes, key: $key, what: $what, unit: $unit, ours: $us, corosync: $them,
 		 ratio: (if $them != null and $them.median > 0 then $us.median / $them.median else null end),
 		 target: (if $judge == "" then null
-			elif $j[0] == "le" then "<= \($j[1])"
+			elif $j[0] == "le" or $j[0] == "max_le" then "<= \($j[1])"
 			elif $j[0] == "times_le" then "<= \($j[1]) x corosync"
 			elif $j[0] == "times_ge" then ">= \($j[1]) x corosync"
 			else ">= \($j[1]) x own without loss" end),
 		 verdict: (if $judge == "" then null elif $per == null then "not judged"
+			elif $j[0] == "max_le" then (if $us.max <= ($j[1] | tonumber) then "MET" else "missed" end)
 			elif ($j[0] | endswith("le")) then (if $us.median <= ($j[1] | tonumber) * $per then "MET" else "missed" end)
 			else (if $us.median >= ($j[1] | tonumber) * $per then "MET" else "missed" end) end)}'
 	done <<<"$rows" >>"$out/cluster.json"
@@ -596,8 +689,12 @@ if peers_ready; then
 	skipped=-
 fi
 exec 9>"${LOCK:-$W/lock}"
-for N in $NODES; do
+for N in $(printf '%s\n' $NODES 5 | awk '!seen[$0]++'); do
 	for p in $PHASES; do
+		case $p in
+		sick | join) [ "$N" -eq 5 ] ;;
+		*) [[ " $NODES " == *" $N "* ]] ;;
+		esac || continue
 		say "N=$N: ours: $p"
 		flock 9
 		"phase_$p"

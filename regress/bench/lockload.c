@@ -7,6 +7,8 @@
  *
  * lockload cycle PREFIX COUNT SECONDS: locks and unlocks COUNT names, each with
  *	one request outstanding, and prints the pairs per second.
+ * lockload pause PREFIX COUNT SECONDS: the same, but prints the longest time
+ *	without a completion, in milliseconds.
  * lockload hold PREFIX COUNT: holds NL on COUNT names, and prints "held".  After
  *	the loss of a member, it prints "runs" and the UTC time of day, in
  *	milliseconds, at which a new lock was granted.
@@ -35,7 +37,7 @@ static struct cl_lockspace *ls;
 static const char *prefix;
 static bool joined, member_lost;
 static unsigned long completed, active;
-static int64_t end_us;
+static int64_t end_us, last_us, pause_us;
 
 static int64_t
 clock_us(clockid_t id)
@@ -78,6 +80,7 @@ static void
 on_cycle(void *arg, const struct cl_ast *a)
 {
 	struct slot *s = arg;
+	int64_t now_us;
 
 	require(a->status, "completion");
 	if (!a->unlocked) {
@@ -85,13 +88,18 @@ on_cycle(void *arg, const struct cl_ast *a)
 		return;
 	}
 	completed++;
-	if (clock_us(CLOCK_MONOTONIC) < end_us)
+	now_us = clock_us(CLOCK_MONOTONIC);
+	if (last_us != 0 && now_us - last_us > pause_us)
+		pause_us = now_us - last_us;
+	last_us = now_us;
+	if (now_us < end_us)
 		request(s, CL_EX, on_cycle);
 	else
 		active--;
 }
 
-static void
+/* Returns the pairs per second. */
+static double
 cycle(unsigned long count, double seconds)
 {
 	struct slot *slots = calloc(count, sizeof(*slots));
@@ -106,10 +114,9 @@ cycle(unsigned long count, double seconds)
 	}
 	while (active > 0)
 		turn();
-	printf("%.0f\n",
-	    (double)completed * 1e6 /
-		(double)(clock_us(CLOCK_MONOTONIC) - start_us));
 	free(slots);
+	return (double)completed * 1e6 /
+	    (double)(clock_us(CLOCK_MONOTONIC) - start_us);
 }
 
 static void
@@ -177,19 +184,22 @@ main(int argc, char **argv)
 		.done = on_done,
 		.failed = on_failed };
 	unsigned long count = argc > 3 ? strtoul(argv[3], NULL, 10) : 0;
-	bool cycles = argc == 5 && strcmp(argv[1], "cycle") == 0;
+	bool pauses = argc == 5 && strcmp(argv[1], "pause") == 0;
+	bool cycles = pauses || (argc == 5 && strcmp(argv[1], "cycle") == 0);
+	double rate;
 
 	if (count == 0 || !(cycles || strcmp(argv[1], "hold") == 0))
-		errx(64, "usage: lockload cycle|hold PREFIX COUNT [SECONDS]");
+		errx(64,
+		    "usage: lockload cycle|pause|hold PREFIX COUNT [SECONDS]");
 	prefix = argv[2];
 	(void)setvbuf(stdout, NULL, _IOLBF, 0);
 	require(cl_open(NULL, &cl), "cl_open");
 	require(cl_lockspace_join(cl, "bench", 0, &ops, NULL, &ls), "join");
 	while (!joined)
 		turn();
-	if (cycles)
-		cycle(count, strtod(argv[4], NULL));
-	else
+	if (!cycles)
 		hold(count);
+	rate = cycle(count, strtod(argv[4], NULL));
+	printf("%.0f\n", pauses ? (double)pause_us / 1000 : rate);
 	return 0;
 }

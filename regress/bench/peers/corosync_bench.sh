@@ -6,8 +6,8 @@
 # parses the rows.  corosync runs in a lab with one link, and has its default
 # timers.  The build is named by O, and the lab by LAB.
 #   -c CIPHER   (aes256)
-#   -p PHASES   of "start,idle,fail,rtt,tput,loss" (all)
-#   -r REPS     repetitions of start and fail (3)
+#   -p PHASES   of "start,idle,fail,rtt,tput,loss,sick" (all but the last)
+#   -r REPS     repetitions of start, fail and sick (3)
 #   -t REPS     repetitions of tput (3)
 #   -s SIZES    of the messages in tput ("64 1024 16384")
 #   -L SECONDS  duration of a sample in loss (3)
@@ -183,6 +183,35 @@ phase_loss() {
 	for n in $nodes; do
 		"$L" loss "$n" 0
 	done
+}
+
+# lose_at_first PERCENT in|out: a sample that does not finish counts as 30 s.
+lose_at_first() {
+	restart "$nodes"
+	t0=$(now)
+	on "$(tail -n 1 "$D/nodes")" timeout 30 "$client" rtt -s 64 -n 1500 -g 5000 >"$D/rtt" &
+	sleep 1
+	"$L" loss alpha "$1" "$2"
+	wait $! || echo "max=30000000" >"$D/rtt"
+	sed 's/.*max=//' "$D/rtt" | awk '{ print $1 / 1000 }' >>"$D/sick$1.$2"
+	for n in $(sed 1d "$D/nodes"); do
+		awk -v t0="$t0" -v least=$((count - 1)) '
+			$1 >= t0 && $2 == "quorum" && substr($4, 3) + 0 < least { print; exit }' \
+		    "$D/$n.events"
+	done | wc -l >>"$D/lost"
+	"$L" loss alpha 0
+}
+
+phase_sick() {
+	for way in in out; do
+		for percent in 50 90 99; do
+			for _ in $(seq "$reps"); do
+				lose_at_first $percent $way
+			done
+			echo "sick loss=$percent% $way: longest pause (ms): $(spread "sick$percent.$way")"
+		done
+	done
+	echo "sick: healthy nodes whose view lost a healthy node: $(spread lost)"
 }
 
 count=${1:?usage: corosync_bench.sh NODES [OPTION...]}

@@ -202,8 +202,9 @@ round_trips(size_t count, unsigned gap_us)
 			usleep(gap_us);
 	}
 	qsort(us, count, sizeof(*us), compare);
-	printf("rtt p50=%.1f p99=%.1f us size=%zu gap_us=%u\n", us[count / 2],
-	    us[count * 99 / 100], message.iov_len, gap_us);
+	printf("rtt p50=%.1f p99=%.1f us size=%zu gap_us=%u max=%.1f\n",
+	    us[count / 2], us[count * 99 / 100], message.iov_len, gap_us,
+	    us[count - 1]);
 	free(us);
 }
 
