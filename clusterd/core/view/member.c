@@ -34,7 +34,8 @@
  *   M6  no epoch is used that is not reserved on disk;
  *   M7  what is kept of the last look, its next moment, how many are held
  *	 back and who hears whom, is what looking again would find;
- *   M8  a view has exactly the features that all of its members have.
+ *   M8  a view has exactly the features that all of its members have;
+ *   M9  a member of our primary view that has no session is torn.
  *
  * clusterd-protocol(7), section 6.
  */
@@ -940,4 +941,7 @@ member_check(const struct member *m)
 	ASSERT(m->prim.epoch <= m->view.epoch);
 	ASSERT(!m->view.primary || m->prim.epoch == m->view.epoch);
 	ASSERT((m->view.features & ~m->features) == 0); /* M8 */
+	for (const struct peer *p = m->peers; p < m->peers + m->npeers; p++)
+		ASSERT(p->up || p->torn || !m->view.primary ||
+		    !view_has(&m->view, p->node, p->inc)); /* M9 */
 }

@@ -538,14 +538,15 @@ enter_primary(struct member *m, struct bus *bus)
 {
 	const struct view *v = &m->view;
 	const struct view_member *vm = view_find(v, m->self);
-	unsigned i;
+	struct peer *p;
 
 	m->prim.epoch = v->epoch;
 	m->prim.leader = v->leader;
 	m->synced = !vm->fresh;
 	m->joined = vm->joined;
-	for (i = 0; i < m->npeers; i++)
-		m->peers[i].torn = false;
+	/* M9: a session can have broken since the proposal. */
+	for (p = m->peers; p < m->peers + m->npeers; p++)
+		p->torn = !p->up && view_has(v, p->node, p->inc);
 	store_members(m);
 	vote_enter(m, v);
 	memset(&m->wish, 0, sizeof(m->wish));
