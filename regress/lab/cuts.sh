@@ -175,7 +175,7 @@ slow_cut() {
 	"$lab" heal "$1"
 }
 
-cut() {
+cut_links() {
 	draw 3
 	# shellcheck disable=SC2086
 	set -- $nodes $nodes
@@ -235,7 +235,7 @@ begin
 i=0
 end=$(($(date +%s) + ${MINUTES:-1440} * 60))
 while [ $i -lt "$cuts" ] && [ "$(date +%s)" -lt $end ]; do
-	cut
+	cut_links
 	i=$((i + 1))
 	draw 4
 	# Sometimes the next cut comes before the cluster has recovered.
