@@ -292,6 +292,24 @@ cover_put(const struct conf_fs *fs, bool systemd)
 	return mount_cover(dir, fs->driver == SIDE_KERNEL);
 }
 
+/* mount(2) can only mount on top, so a clone of that cover goes beneath. */
+void
+cover_put_beneath(const char *dir)
+{
+	int clone;
+
+	if (cover_outlasts_unmount(dir) || mount_cover(dir, false) == -1)
+		return;
+	clone = open_tree(AT_FDCWD, dir,
+	    AT_SYMLINK_NOFOLLOW | OPEN_TREE_CLONE | OPEN_TREE_CLOEXEC);
+	(void)umount2(dir, MNT_DETACH | UMOUNT_NOFOLLOW);
+	if (clone == -1)
+		return;
+	(void)move_mount(clone, "", AT_FDCWD, dir,
+	    MOVE_MOUNT_F_EMPTY_PATH | MOVE_MOUNT_BENEATH);
+	close(clone);
+}
+
 void
 cover_remove(const char *dir, bool systemd)
 {

@@ -38,6 +38,8 @@ enum cover_top cover_top(const char *dir);
 void	 cover_make_folders(const char *mount);
 /* Makes the folder and protects it; 0, or -1 with errno. */
 int	 cover_put(const struct conf_fs *, bool systemd);
+/* Keeps the folder protected when its dead volume is detached; Linux 6.5. */
+void	 cover_put_beneath(const char *dir);
 void	 cover_remove(const char *dir, bool systemd);
 /* Are there files in the folder, beneath our mounts? */
 bool	 cover_hides(const char *dir);

@@ -205,6 +205,9 @@ observe_volume(struct volumes *vs, struct volume *v)
 static void
 detach_dead_mounts(struct volumes *vs, const struct volume *v)
 {
+	if (volume_is_automatic(v) &&
+	    procfs_find_volume(v->dir, VOLUME_GFS, NULL))
+		cover_put_beneath(v->dir);
 	while (procfs_find_volume(v->dir, VOLUME_GFS, NULL) &&
 	    umount2(v->dir, MNT_DETACH | UMOUNT_NOFOLLOW) == 0)
 		vs->scan_at = 1;

@@ -1,0 +1,36 @@
+#! /usr/bin/env atf-sh
+# SPDX-License-Identifier: ISC
+# Copyright (c) 2026 The clusterd authors
+#
+# Proves that a program cannot write to the bare mount point while the daemon
+# unmounts a volume and mounts it again.
+
+SRC=@SRC@
+O=@O@
+# shellcheck source=/dev/null
+. "$SRC/regress/rig/net/volumes.sh"
+
+atf_test_case unmounts cleanup
+unmounts_head() { needs 300; }
+unmounts_body() {
+	printf '6.5\n%s\n' "$(uname -r)" | sort -C -V || atf_skip "needs Linux 6.5"
+	named cover
+	print_conf 1 "data: {device: $D/volume, mount: /srv/data, auto: true}" >cluster.yaml
+	up cover -n 1 -f cluster.yaml
+	soon alpha 'clustershell wait fs data'
+	lab sh alpha -- sh -c 'while :; do true >/srv/data/file; done' 2>/dev/null &
+	soon alpha 'test -e /srv/data/file'
+	for _ in $(seq 20); do
+		must alpha 'clustershell -c "umount data --force"'
+		must alpha '[ "$(grep " /srv/data " /proc/mounts | cut -d " " -f 1)" = clusterd-cover ]'
+		must alpha 'clustershell mount data'
+	done
+	must alpha '[ $(grep -c " /srv/data " /proc/mounts) = 1 ]'
+	must alpha 'mkdir /run/bare && mount --bind /srv /run/bare'
+	atf_check -o empty "$L" sh alpha -- ls -A /run/bare/data
+}
+unmounts_cleanup() { cleanup; }
+
+atf_init_test_cases() {
+	atf_add_test_case unmounts
+}
