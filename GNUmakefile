@@ -61,7 +61,7 @@
 #   make gfs-soak        the simulated file system over many seeds (SEEDS=1000)
 #
 # Soak tests:
-#   make soak            three nodes under load, with repeated faults (MINUTES=10)
+#   make soak            three nodes under load, with overlapping faults (MINUTES=10)
 #   make soak-fence      ... with link cuts (CUTS=50 DRIVER=agent|disk|scsi|watchdog)
 #   make soak-admin      random administration on nodes with systemd (MINUTES=10)
 #

@@ -1,4 +1,4 @@
-# Three nodes under load, and one fault after another; MINUTES=10 SEED=n FAULTS=disk.
+# Three nodes under load, and faults that overlap; MINUTES=10 ROUNDS=n SEED=n FAULTS=disk.
 # Here and in soak-fence, FENCE_SECONDS=20 delays each fence.
 .PHONY: soak
 soak: all

@@ -30,8 +30,12 @@ say() {
 	printf '%4d s  %s\n' $(($(date +%s) - began)) "$*"
 }
 
+# A check may fail while its output is redirected.
+exec 8>&1
+
 finish() {
 	rc=$?
+	exec >&8
 	trap - EXIT
 	trap '' INT TERM
 	# A disk fault may be in progress.
@@ -46,6 +50,7 @@ finish() {
 		cp "$dir/power.log" "$O/$LAB"
 		cp -r "$work" "$O/$LAB/work"
 		echo "seed $TEST_SEED; logs and diaries: $O/$LAB"
+		[ -z "${again:-}" ] || echo "to repeat the steps: $again"
 	fi
 	for n in $nodes; do
 		umount -l "$dir/$n/state" 2>/dev/null
@@ -57,7 +62,7 @@ finish() {
 }
 
 fail() {
-	say "FAILED: $*"
+	say "FAILED: $*" >&8
 	exit 1
 }
 
@@ -220,10 +225,8 @@ mark() {
 	waits=$nodes
 }
 
-# all_work [REPAIR]: waits until each node has recovered and makes progress, and
-# calls REPAIR, by default "back", for the others.  Of two lines in a diary, one
-# was written after fsync returned.
-# shellcheck disable=SC2120
+# all_work: waits until each node has recovered and makes progress, and repairs
+# the others.  Of two lines in a diary, one was written after fsync returned.
 all_work() {
 	timeout=$((120 * slower + 3 * FENCE_SECONDS))
 	limit=$(($(date +%s) + timeout)) round=0
@@ -240,7 +243,7 @@ all_work() {
 			for node in $all; do
 				goes_on "$node" && continue
 				waits="$waits $node"
-				[ $((round % slower)) != 0 ] || "${1:-back}" "$node"
+				[ $((round % slower)) != 0 ] || back "$node"
 			done
 			[ "$(date +%s)" -lt "$limit" ] ||
 			    fail "nothing gets done for $timeout s on$waits"
@@ -292,15 +295,16 @@ begin() {
 
 # The final check.
 
+# check_saved NODE [COUNT]: it reads the last COUNT files of each node, or all.
 check_saved() {
 	for n in $nodes; do
 		[ -s "$work/saved.$n" ] || fail "$n saved nothing at all"
-		on alpha sh -c "cd /srv/data/saved.$n && grep -H . *" 2>/dev/null |
-		    awk -F: '$1 == $2 { print $1 }' | sort >"$work/there"
-		sort -u "$work/saved.$n" | comm -23 - "$work/there" >"$work/lost.$n"
+		tail -n "${2:-+1}" "$work/saved.$n" | sort -u >"$work/wanted"
+		on "$1" sh -c "cd /srv/data/saved.$n && xargs grep -H . <$work/wanted" 2>/dev/null |
+		    awk -F: '$1 == $2 { print $1 }' | sort | comm -23 "$work/wanted" - >"$work/lost.$n"
 		[ ! -s "$work/lost.$n" ] ||
-		    fail "$n: $(wc -l <"$work/lost.$n") of $(wc -l <"$work/saved.$n") saved files are not on the volume"
-		say "$n: all $(wc -l <"$work/saved.$n") saved files are there"
+		    fail "$n: $(wc -l <"$work/lost.$n") of $(wc -l <"$work/wanted") saved files are not on the volume"
+		say "$n: all $(wc -l <"$work/wanted") saved files are there"
 	done
 }
 
@@ -329,7 +333,7 @@ judge() {
 		stop_load "$n"
 	done
 	[ ! -s "$work/wrong" ] || fail "$(cat "$work/wrong")"
-	check_saved
+	check_saved alpha
 	for n in $nodes; do
 		timeout $((600 * slower)) "$lab" sh "$n" -- "$O/regress/rig/net/fsload" verify /srv/data \
 		    "$work"/diary.* >"$work/verdict" 2>&1 ||

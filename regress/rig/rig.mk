@@ -1,7 +1,7 @@
 # Code that tests share: an archive for those of libgfs, and programs for the scripts.
 $(call archive,regress/rig/gfs.a,$(call sources,regress/rig regress/rig/gfs,disk_stub.c coh_model.c))
 
-$(foreach p,aio_write diskload fsload noise ranges replay,\
+$(foreach p,aio_write counter diskload fsload noise ranges replay,\
     $(call prog,regress/rig/net/$(p),regress/rig/net/$(p).c,))
 $(foreach p,as_kdlm as_kernel as_mount hoard locker owns setlife witness_peer works,\
     $(call prog,regress/rig/net/$(p),regress/rig/net/$(p).c clusterd/base/log.c,\
