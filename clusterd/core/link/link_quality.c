@@ -100,11 +100,14 @@ quality_is_poor(const struct path *path)
 	    (path->quality.rated & WIRE_BEAT_POOR) != 0;
 }
 
+/* An earlier release sends no ratings. */
 static bool
-is_clean(const struct link_layer *l, const struct path *path)
+is_clean(const struct link_layer *l, const struct peer *p,
+    const struct path *path)
 {
 	return is_clean_here(l, path) &&
-	    (path->quality.rated & WIRE_BEAT_CLEAN) != 0;
+	    ((path->quality.rated & WIRE_BEAT_CLEAN) != 0 ||
+		(p->cur.features & FEATURE_SICK) == 0);
 }
 
 /* One outage counts for too few heartbeats to reach IMPAIRED. */
@@ -213,10 +216,10 @@ rate_peer(const struct link_layer *l, const struct peer *p)
 {
 	const struct path *path = &p->paths[LINK_RELAY];
 	bool poor = quality_is_poor(path);
-	bool usable = is_alive(l, p, path) && is_clean(l, path);
+	bool usable = is_alive(l, p, path) && is_clean(l, p, path);
 
 	for (path = p->paths; path < p->paths + l->conf->nlinks; path++) {
-		if (has_recent_beat(l, path) && is_clean(l, path))
+		if (has_recent_beat(l, path) && is_clean(l, p, path))
 			return QUALITY_CLEAN;
 		if (quality_is_poor(path))
 			poor = true;
