@@ -71,7 +71,7 @@ provider_report_parse(const struct conf *c, const char *line, size_t len,
 	bool listed[CONF_NODES_MAX] = { false };
 	const char *end = line + len;
 	const struct conf_node *node;
-	struct token t;
+	struct token t = { .text = "" };
 
 	memset(r, 0, sizeof(*r));
 	(void)next_token(&line, end, &t);
