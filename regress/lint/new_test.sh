@@ -8,7 +8,7 @@
 
 SRC=@SRC@
 O=@O@
-CLEAN=88556b67
+CLEAN=9519b4ec
 OLDEST=532
 
 # newer PATTERN: the matching files that are not in the list.
