@@ -501,7 +501,7 @@ links_in(struct health *h, const char *field, const char *value,
 	char name[64];
 	uint64_t link, since;
 	unsigned i;
-	bool more = true, tipc = false;
+	bool more = true, tipc = false, by_state = strcmp(field, "state") == 0;
 
 	for (link = 0; more; link++) {
 		memset(&peers, 0, sizeof(peers));
@@ -510,12 +510,12 @@ links_in(struct health *h, const char *field, const char *value,
 		for (i = 0; row_at(h, A_LINKS, i, &r); i++) {
 			more = more || num(&r, "link") > link;
 			if (num(&r, "link") != link || !is(&r, field, value) ||
-			    (strcmp(field, "state") == 0 &&
-				!node_up(h, str(&r, "peer"))))
+			    (by_state && !node_up(h, str(&r, "peer"))))
 				continue;
 			link_name(&r, name, sizeof(name));
 			tipc = is(&r, "transport", "tipc");
-			since = MAX(since, num(&r, "heard_us"));
+			if (by_state)
+				since = MAX(since, num(&r, "heard_us"));
 			health_name_add(&peers, str(&r, "peer"));
 		}
 		health_names_end(&peers);

@@ -155,8 +155,8 @@ quality_take_beat(struct link_layer *l, struct peer *p, struct path *path,
 	count_trouble(l, path, b, lost);
 	/* link_quality.4 */
 	if (is_poor_here(path) || path->quality.clean_from == 0)
-		path->quality.clean_from = l->last_step +
-		    UINT64_C(2) * get_limit(l) * l->conf->heartbeat_us;
+		path->quality.clean_from =
+		    l->last_step + get_limit(l) * l->conf->heartbeat_us;
 }
 
 uint8_t

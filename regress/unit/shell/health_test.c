@@ -226,7 +226,7 @@ static const struct {
 	{ "LINK_NARROW", BETA, { { A_LINKS, "peer=beta|link=0|state=narrow" } },
 	    "link 0", "links", 0 },
 	{ "LINK_IMPAIRED", BETA,
-	    { { A_LINKS, "peer=beta|link=0|state=up|quality=impaired" } },
+	    { { A_LINKS, "peer=beta|link=0|quality=impaired|heard_us=4" } },
 	    "link 0 loses or delays datagrams from beta", "links", 0 },
 	{ "FS_SILENT", BETA,
 	    { { A_FS,
