@@ -24,8 +24,8 @@ on() {
 
 # installed LAB: starts two nodes that use the installed programs.
 installed() {
-	atf_check -o ignore make -s -C "$SRC" O="$O" install DESTDIR="$PWD/root" \
-	    prefix=/usr GFS2=yes
+	atf_check -o ignore env -u MAKEFLAGS make -s -C "$SRC" O="$O" install \
+	    DESTDIR="$PWD/root" prefix=/usr GFS2=yes
 	up "$1" -n 2
 	quorate
 	device=$(cat "$D/loop")
