@@ -187,6 +187,8 @@ killed_body() {
 	lab kill gamma
 	grows alpha
 	saved gamma 2
+	# alpha can go on before the replay, if gamma had no lock that it needs.
+	says alpha 'journal 2: replayed in'
 	lab sh alpha -- pkill -KILL python3
 	eventually 20 sh -c "! $L sh alpha -- pgrep python3" ||
 	    atf_fail "the program does not end"
