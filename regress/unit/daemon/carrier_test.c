@@ -12,13 +12,14 @@
 #include <atf-c.h>
 
 #include "qdevice/carrier.h"
+#include "regress/rig/sh.h"
 
 static int netlink;
 
 static bool
 run_shell(const char *line)
 {
-	return system(line) == 0; /* NOLINT(cert-env33-c): fixed commands */
+	return sh_status(NULL, 0, "%s", line) == 0;
 }
 
 /* eth has a carrier while its other end, cable, is up. */
