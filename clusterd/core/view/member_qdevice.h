@@ -25,7 +25,7 @@ bool	 device_yields(struct member *, struct bus *);
 bool	 device_awaited(struct member *, struct bus *);
 /* Takes its answer, if it is there. */
 void	 device_told(struct member *);
-/* What it is to remember from then on. */
+/* Fills in the record that the device must store for this view. */
 void	 device_memorize(const struct round *, const struct ballot *,
 	    const struct view *, struct device_memory *);
 /* The view as decided, to be recorded by it. */

@@ -15,7 +15,7 @@ struct node_set;
 void	 sick_list_accused(const struct member *, struct vote_nodes *);
 /* Decides which nodes are sick. */
 void	 sick_update(struct member *, struct bus *);
-/* Must this proposal be refused for now, because of a member that it omits? */
+/* True if the proposal omits a member that we hear; see member_sick.4. */
 bool	 sick_disputes(struct member *, const struct node_set *, uint64_t now);
 
 #endif /* CORE_MEMBER_SICK_H */

@@ -8,7 +8,7 @@
 
 #include "member.h"
 
-/* What an operator vouches for in a view without quorum. */
+/* The operator's confirmation in a view without quorum. */
 enum vote_force {
 	FORCE_NONE = 0,
 	FORCE_UNBLOCK,	/* not to wait for all: those who are missing are off */
