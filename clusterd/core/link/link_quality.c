@@ -40,11 +40,11 @@ get_limit(const struct link_layer *l)
 	return MISS * (count_timeout_beats(l) + 1);
 }
 
-/* The path may have been repaired; the next miss will show if not. */
+/* The path may have been repaired; the next misses will show if not. */
 static void
-suspend_score(const struct link_layer *l, struct score *s)
+suspend_score(struct score *s, unsigned level)
 {
-	s->level = MIN(s->level, get_limit(l) - 1);
+	s->level = MIN(s->level, level);
 	s->poor = false;
 }
 
@@ -59,14 +59,14 @@ add_score(const struct link_layer *l, struct score *s, unsigned misses,
 	s->poor = s->level >= limit || (s->poor && s->level > 0);
 	s->streak = misses > 0 ? 0 : s->streak + (credit > 0);
 	if (s->streak >= count_timeout_beats(l))
-		suspend_score(l, s);
+		suspend_score(s, limit - 2 * MISS);
 }
 
 void
 quality_restart(const struct link_layer *l, struct path *path)
 {
-	suspend_score(l, &path->quality.beats);
-	suspend_score(l, &path->quality.tests);
+	suspend_score(&path->quality.beats, get_limit(l) - 1);
+	suspend_score(&path->quality.tests, get_limit(l) - 1);
 	path->quality.test_at = 0;
 	path->quality.rated = 0;
 }

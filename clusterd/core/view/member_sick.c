@@ -24,6 +24,8 @@
  *     other member is left.
  * member_sick.4  Refusals end DISPUTE_TIMEOUTS after the first proposal in a
  *     view.
+ * member_sick.5  A verdict follows from the current statuses, so members that
+ *     hear each other well come to the same verdict.
  *
  * clusterd-protocol(7), section 6.15.
  */
@@ -81,16 +83,20 @@ void
 sick_list_accused(const struct member *m, struct vote_nodes *accused)
 {
 	const struct peer *p;
-	bool clean = false;
+	bool clean = false, member, poor, expelling;
 
 	accused->n = 0;
-	for (p = m->peers; p < m->peers + m->npeers; p++) {
+	for (p = m->peers; p < m->peers + m->npeers; p++)
 		clean |= p->up && p->quality == QUALITY_CLEAN;
-		if (p->quality == QUALITY_POOR)
+	for (p = m->peers; p < m->peers + m->npeers; p++) {
+		member = view_has(&m->view, p->node, p->inc);
+		/* The rating of a node that is gone may be old. */
+		poor = p->quality == QUALITY_POOR && (member || p->up);
+		/* Ratings may waver while the view changes for them. */
+		expelling = p->sick && member && m->phase != PH_STEADY;
+		if (expelling || (poor && clean)) /* member_sick.3 */
 			vote_add(accused, p->node);
 	}
-	if (!clean) /* member_sick.3 */
-		accused->n = 0;
 }
 
 static bool
@@ -123,6 +129,9 @@ find_accusers(const struct member *m, const struct vote_nodes *ours,
 		accusers = get_bit(m->npeers);
 	for (unsigned i = 0; i < m->npeers; i++) {
 		p = &m->peers[i];
+		/* The status of a poor peer may be old. */
+		if (x < m->npeers && p->quality == QUALITY_POOR)
+			continue;
 		if (vote_has(&p->st.accused, node))
 			accusers |= get_bit(i);
 		if (x < m->npeers ? (m->hears[i] & get_bit(x)) == 0 :
@@ -176,10 +185,6 @@ find_sick(const struct member *m, uint64_t now)
 	most = ours.n;
 	for (i = 0; i < m->npeers; i++) {
 		p = &m->peers[i];
-		/* Accusations may waver while the view changes for them. */
-		if (p->sick && m->phase != PH_STEADY &&
-		    view_has(&m->view, p->node, p->inc))
-			sick |= get_bit(i);
 		if (!p->up || !p->known || p->st.leaving ||
 		    !view_has(&m->view, p->node, p->inc))
 			continue;
