@@ -93,7 +93,9 @@ optional() {
 		    rrdtool rsync sbd snmp snmpsim sqlite3 strace tcpdump \
 		    tdb-tools
 		# Where each agent is a package, fence-agents lacks this one.
-		apt-cache pkgnames fence-agents-sbd ;;
+		apt-cache pkgnames fence-agents-sbd
+		# Debian 12 has promtool in the server's package.
+		apt-cache pkgnames promtool | grep -x promtool || echo prometheus ;;
 	check:*)
 		echo acl ansible-core attr checkpolicy curl ipmitool \
 		    logrotate psmisc rrdtool rsync strace tcpdump tdb-tools ;;
@@ -261,7 +263,7 @@ add_available() {
 disable_services() {
 	for p; do
 		case $p in
-		corosync* | ctdb | heartbeat | openipmi | pacemaker | sbd) ;;
+		corosync* | ctdb | heartbeat | openipmi | pacemaker | prometheus | sbd) ;;
 		dlm-controld) p=dlm ;;
 		lvm2-lockd) p="lvmlockd lvmlocks" ;;
 		open-iscsi) p="iscsid.socket iscsid open-iscsi" ;;
