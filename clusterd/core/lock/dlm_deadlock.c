@@ -18,6 +18,8 @@
  *		wait that closes a cycle is a victim and stays out.  So a victim
  *		is the youngest wait of a cycle that has no other victim.
  *	K3	A limit only leaves edges out, and so never causes a victim.
+ *	K4	After a search that had no room for all names, the next one
+ *		begins at a random place in each member's list.
  *
  * clusterd-protocol(7), section 9.6.
  */
@@ -25,6 +27,7 @@
 #include <stdio.h>
 
 #include "base/proto.h"
+#include "core/common/rng.h"
 #include "dlm_deadlock.h"
 #include "dlm_list.h"
 #include "dlm_recover.h"
@@ -91,6 +94,8 @@ struct peer {
 	STAILQ_HEAD(, resource) resources; /* not answered yet */
 	uint32_t locks;			   /* the same: the first, or NONE */
 	bool asked;
+	uint32_t names, skip; /* K4: received so far, and ignored */
+	uint32_t overflow;    /* the first that found no room, or 0 */
 };
 
 struct search {
@@ -157,11 +162,25 @@ search_free(struct deadlock *dl)
 	dl->search = NULL;
 }
 
+/* K4.  Half of these searches take the youngest waits. */
+static uint32_t
+choose_skip(struct dlm *d, const struct peer *p)
+{
+	uint32_t most = p->names - p->overflow / 2, skip;
+
+	if (p->skip > 0 || p->overflow == 0)
+		return 0;
+	skip = (uint32_t)rng_below(d->b->rng, 2 * (uint64_t)most);
+	return MIN(skip, most);
+}
+
 static void
 finish(struct dlm *d)
 {
 	struct deadlock *dl = d->deadlock;
 
+	for (unsigned i = 0; i < dl->nmembers; i++)
+		dl->skip[i] = choose_skip(d, &dl->search->peers[i]);
 	if (dl->search->incomplete && !dl->warned) {
 		dl->warned = true;
 		bus_event(d->b, EVK_LOCKSPACE, EVL_WARN,
@@ -272,6 +291,7 @@ search_wake(struct dlm *d)
 	for (unsigned i = 0; i < dl->nmembers; i++) {
 		STAILQ_INIT(&s->peers[i].resources);
 		s->peers[i].locks = NONE;
+		s->peers[i].skip = dl->skip[i];
 	}
 	dl->nsearches++;
 	begin_round(d, NAMES);
@@ -279,7 +299,7 @@ search_wake(struct dlm *d)
 
 /* The master may be unknown yet, or absent. */
 static bool
-take_name(struct dlm *d, struct rbuf *r)
+take_name(struct dlm *d, struct peer *p, struct rbuf *r)
 {
 	struct search *s = d->deadlock->search;
 	struct resource key = { .lsid = rbuf_u32(r) }, *res;
@@ -290,10 +310,14 @@ take_name(struct dlm *d, struct rbuf *r)
 		return false;
 	key.namelen = m.namelen;
 	memcpy(key.name, m.name, m.namelen);
-	if (master == NULL ||
-	    RB_FIND(resource_tree, &s->resources, &key) != NULL ||
-	    !admit(s, key.lsid, NAME_WEIGHT))
+	if (++p->names <= p->skip || master == NULL ||
+	    RB_FIND(resource_tree, &s->resources, &key) != NULL)
 		return true;
+	if (!admit(s, key.lsid, NAME_WEIGHT)) {
+		if (p->overflow == 0)
+			p->overflow = p->names;
+		return true;
+	}
 	res = malloc(sizeof(*res));
 	ASSERT(res != NULL);
 	*res = key;
@@ -393,7 +417,7 @@ search_answer(struct dlm *d, uint16_t node, enum search_kind kind,
 	ok = !r->err && (!more || rbuf_left(r) > 0);
 	while (ok && rbuf_left(r) > 0) {
 		bus_work(d->b, 1);
-		ok = s->phase == NAMES ? take_name(d, r) :
+		ok = s->phase == NAMES ? take_name(d, p, r) :
 		    s->phase == QUEUES ? take_queues(d, p, r) :
 					 take_owner(d, p, r);
 		ok = ok && !r->err;

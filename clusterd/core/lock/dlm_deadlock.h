@@ -45,6 +45,7 @@ struct deadlock {
 	struct search	*search;	/* or NULL */
 	uint32_t	 nsearches;
 	uint64_t	 next_search;
+	uint32_t	 skip[CONF_NODES_MAX]; /* names, in the next search */
 	bool		 warned;	/* of a limit, in this view */
 };
 

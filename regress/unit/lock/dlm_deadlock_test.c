@@ -462,12 +462,39 @@ ATF_TC_BODY(limits, tc)
 	large(4000);
 	ATF_REQUIRE_EQ(1, victims);
 	large(4200);
-	ATF_REQUIRE_EQ(0, victims);
-	ATF_REQUIRE(strstr(fx.event, "may miss a cycle") != NULL);
+	ATF_REQUIRE(victims <= 1);
+	ATF_REQUIRE(fx.node[1].d->deadlock->warned);
+}
+
+/* K4: more owners than one search examines wait in no cycle. */
+ATF_TC_WITHOUT_HEAD(behind_old_waits);
+ATF_TC_BODY(behind_old_waits, tc)
+{
+	const unsigned n = 5000;
+
+	begin();
+	fx.nextlkid = n;
+	fx.bulk = true;
+	fx_bulk(&fx, 3, 3, n, DLM_EX);
+	fx_drain(&fx);
+	fx_owner(&fx, 2, 4, 4);
+	fx_bulk(&fx, 2, 4, n, DLM_EX);
+	fx_drain(&fx);
+	fx.bulk = false;
+	(void)ask(2, 1, n, DLM_EX, 0);
+	(void)ask(3, 2, n + 1, DLM_EX, 0);
+	(void)ask(2, 1, n + 1, DLM_EX, 0);
+	(void)ask(3, 2, n, DLM_EX, 0);
+	for (unsigned i = 0; i < 20 && victims == 0; i++) {
+		fx.now += DEADLOCK_AGE;
+		fx_drain(&fx);
+	}
+	ATF_REQUIRE_EQ(1, victims);
 }
 
 ATF_TP_ADD_TCS(tp)
 {
+	ATF_TP_ADD_TC(tp, behind_old_waits);
 	ATF_TP_ADD_TC(tp, ring);
 	ATF_TP_ADD_TC(tp, queue_order);
 	ATF_TP_ADD_TC(tp, no_order);
