@@ -255,6 +255,10 @@ fail_time_line(const struct device_ask *a, struct wbuf *w)
 		return;
 	snprintf(text, sizeof(text), "%llu", (unsigned long long)a->fail_time);
 	line(w, "fail_time", text);
+	snprintf(text, sizeof(text), "%llu",
+	    (unsigned long long)(a->timeout_us / 1000000));
+	if (metadata_param(md, "clusterd_timeout") != NULL)
+		line(w, "clusterd_timeout", text);
 }
 
 bool

@@ -22,6 +22,7 @@ struct device_ask {
 					   nobody is lost, or nobody knows */
 	bool		 talks;		/* it tells all it can, and only then;
 					   device_talks() */
+	uint64_t	 timeout_us;	/* of this run */
 };
 
 /*

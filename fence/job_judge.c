@@ -54,7 +54,7 @@ agent_run(struct job *j, enum phase phase, uint64_t timeout_us, bool held,
 		phase == PHASE_OWN ? plug_state_own_node(j->r.device) :
 				     j->r.victim,
 		j->r.cluster, actions[phase], j->r.fail_time,
-		is_verbose(j, phase) };
+		is_verbose(j, phase), timeout_us };
 	const char *argv[] = { j->agent->path, NULL };
 	struct run_what what = { .argv = argv,
 		.timeout_us = timeout_us,

@@ -24,7 +24,7 @@ static struct conf_device device;
 static struct conf_node victim;
 static struct agent agent;
 static struct device_ask ask = { &device, &agent, &victim, "demo", "off", 0,
-	false };
+	false, 0 };
 static struct secrets secrets;
 static char why[512];
 
