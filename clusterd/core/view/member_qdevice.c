@@ -88,13 +88,26 @@ hears_peer(const struct member *m)
 	return false;
 }
 
+/* The device also votes for a joiner that has missed only the COMMIT. */
+static const struct view *
+get_contested_view(const struct member *m)
+{
+	const struct install *in = STAILQ_LAST(&m->chain, install, entry);
+
+	if (!m->view.primary && in != NULL && in->view.epoch > m->view.epoch)
+		return &in->view;
+	return &m->view;
+}
+
 /* The other members of the view that have not said goodbye. */
 static unsigned
-count_rivals(const struct member *m)
+count_rivals(const struct member *m, const struct view *v)
 {
 	const struct member_stored *s = &m->stored;
 	unsigned n = 0;
 
+	if (v != &m->view)
+		return v->n - 1;
 	for (unsigned i = 0; i < s->n; i++)
 		n += s->members[i].node != m->self && !s->members[i].clean &&
 		    !s->members[i].victim;
@@ -103,19 +116,19 @@ count_rivals(const struct member *m)
 
 /* Would this node go on alone, and does the device decide whether it does? */
 static bool
-races_alone(const struct member *m)
+races_alone(const struct member *m, const struct view *v)
 {
 	static const struct vote_nodes none;
 	struct vote_nodes here = { .n = 0 };
 	struct tally t;
 
-	if (!m->view.primary || m->view.n == 1 || m->want.n > 1)
+	if (!v->primary || v->n == 1 || m->want.n > 1)
 		return false; /* member_qdevice.2 */
 	vote_add(&here, m->self);
-	if (electorate_wins(&m->view.elect, &here, &none, &t))
+	if (electorate_wins(&v->elect, &here, &none, &t))
 		return false;
 	vote_add(&here, VOTER_DEVICE);
-	return electorate_wins(&m->view.elect, &here, &none, &t);
+	return electorate_wins(&v->elect, &here, &none, &t);
 }
 
 /*
@@ -141,12 +154,13 @@ bool
 device_yields(struct member *m, struct bus *bus)
 {
 	bool unplugged = bus->now < m->unplugged_until && !hears_peer(m);
-	bool several = count_rivals(m) > 1;
+	const struct view *v = get_contested_view(m);
+	bool several = count_rivals(m, v) > 1;
 
-	if (!races_alone(m))
+	if (!races_alone(m, v))
 		return false;
-	if (m->yield_view != m->view.epoch && (unplugged || several)) {
-		m->yield_view = m->view.epoch;
+	if (m->yield_view != v->epoch && (unplugged || several)) {
+		m->yield_view = v->epoch;
 		m->yield_until = bus->now +
 		    yield_time(m,
 			unplugged ?
@@ -159,7 +173,7 @@ device_yields(struct member *m, struct bus *bus)
 		    unplugged ? "no link of this node has a carrier" :
 				"this node has lost them all at once");
 	}
-	return m->yield_view == m->view.epoch && bus->now < m->yield_until;
+	return m->yield_view == v->epoch && bus->now < m->yield_until;
 }
 
 /* With a view that has its votes without the device everybody waits. */
