@@ -707,8 +707,13 @@ on_lost(struct dlm_ls *ls, struct lock *lk, uint16_t node,
 	}
 	if (looked_up)
 		r->lookup = NULL;
-	if (looked_up && r->master == 0 && m->mode == DLM_NL)
-		r->master = node;
+	/*
+	 * The directory's answer holds for all waiters, until the next epoch.
+	 * Without FEATURE_AGREE, a master's answer looks the same.
+	 */
+	if (looked_up && r->master == 0 &&
+	    (m->mode == DLM_NL || ls->dlm->agrees))
+		r->master = m->mode == DLM_NL ? node : ls->absent[0];
 	if (lk->op == OP_UNLOCK ? looked_up && !lk->sent :
 				  lk->op != OP_NONE && lk->seq == m->seq)
 		absent_defer(ls, lk);

@@ -673,8 +673,31 @@ ATF_TC_BODY(random_losses, tc)
 	random_runs(12, 60, RANDOM_EARLY);
 }
 
+/* One lookup defers all waiters; each further answer would walk them all. */
+ATF_TC_WITHOUT_HEAD(many_waiters);
+ATF_TC_BODY(many_waiters, tc)
+{
+	const unsigned n = 200;
+	unsigned res, steps = 0;
+	struct fx_lock *last = NULL;
+
+	start(3, MOUNTS);
+	res = kept_by(2, 1);
+	hold(3, WAITER, res, DLM_EX);
+	for (unsigned i = 0; i < n; i++)
+		last = ask(1, WAITER, res, DLM_PR, 0);
+	fx_cut_off(&fx, 3);
+	while (fx_step(&fx))
+		steps++;
+	ATF_REQUIRE_MSG(steps < n && last->pending, "%u steps", steps);
+	fence();
+	ATF_CHECK_EQ(DLM_PR, last->held);
+	finish();
+}
+
 ATF_TP_ADD_TCS(tp)
 {
+	ATF_TP_ADD_TC(tp, many_waiters);
 	ATF_TP_ADD_TC(tp, absent_reader);
 	ATF_TP_ADD_TC(tp, keepers_stay);
 	ATF_TP_ADD_TC(tp, second_view);
