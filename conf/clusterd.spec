@@ -163,13 +163,13 @@ fi
 %{_datadir}/bash-completion
 %{_mandir}/man[578]/*
 %exclude %{_sbindir}/clusterd-libdlm
-%exclude %{_prefix}/lib/systemd/system/clusterd-lvmlockd.service
+%exclude %{_prefix}/lib/systemd/system/clusterd-lvmlockd*.service
 %exclude %{_mandir}/man8/clusterd-libdlm.8*
 
 %files libdlm
 %{_libdir}/clusterd
 %{_sbindir}/clusterd-libdlm
-%{_prefix}/lib/systemd/system/clusterd-lvmlockd.service
+%{_prefix}/lib/systemd/system/clusterd-lvmlockd*.service
 %{_mandir}/man8/clusterd-libdlm.8*
 
 %files -n libclusterd0

@@ -337,4 +337,5 @@ if [ "$mode" = install ] && among run "$sets"; then
 		    useradd --system --user-group --no-create-home \
 		    --home-dir /nonexistent --shell /usr/sbin/nologin "$user"
 	done
+	groupadd --system --force cluster-jobs
 fi

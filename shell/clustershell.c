@@ -51,6 +51,10 @@ shell_do(struct shell *sh, const struct command *cmd)
 		return cmd_import(sh, cmd);
 	case V_NEW:
 		return cmd_new(sh, cmd);
+	case V_COROSYNC:
+		return cmd_export_corosync(sh, cmd);
+	case V_GATEWAY:
+		return cmd_gateway_run(sh);
 	case V_LOCK:
 		return cmd_lock(sh, NULL);
 	default:
@@ -79,6 +83,8 @@ shell_do(struct shell *sh, const struct command *cmd)
 	case V_STANDBY_FORCE:
 	case V_RESUME:
 		return cmd_standby(sh, cmd);
+	case V_JOBS:
+		return cmd_jobs(sh);
 	case V_PURGE:
 		return cmd_purge(sh, cmd);
 	case V_WHY:
@@ -108,6 +114,7 @@ only_looks(const struct command *cmd)
 	case V_HEALTH:
 	case V_WHY:
 	case V_WAITING:
+	case V_JOBS:
 		return true;
 	case V_EVENTS:
 	case V_LOG:

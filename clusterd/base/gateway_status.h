@@ -15,6 +15,9 @@
 #define GATEWAY_INSTALL \
 	"install the headers of libqb, then build and install clusterd again"
 
+/* The command by which corosync.service starts and stops the gateway. */
+#define GATEWAY_UNIT	"gateway-unit"
+
 /* Exit statuses. */
 #define GATEWAY_EXIT_BUSY	69	/* another program has a socket */
 #define GATEWAY_EXIT_ASKED	75	/* a client has requested the exit */
@@ -24,6 +27,7 @@ enum gateway_phase {
 	GATEWAY_ALONE,		/* a ring of one, without the engine */
 	GATEWAY_FORMING,	/* waits for other gateways, or for quorum */
 	GATEWAY_RING,		/* the ring is complete */
+	GATEWAY_OFF,		/* corosync.service is stopped */
 	GATEWAY_PHASES
 };
 

@@ -21,6 +21,18 @@ holder_defer(struct holder *h, const struct msg *m)
 	return true;
 }
 
+bool
+holder_take_job(struct holder *h, const struct msg *m)
+{
+	struct rbuf r;
+
+	rbuf_init(&r, m->data, m->len);
+	h->job.msgid = m->id;
+	h->job.grace_ms = rbuf_u32(&r);
+	h->job.movable = rbuf_u8(&r) != 0;
+	return !r.err && h->state == HOLDER_NONE;
+}
+
 void
 holder_resume(struct holder *h, struct holder_slot *slot, struct msg *m)
 {

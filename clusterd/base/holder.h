@@ -66,11 +66,19 @@ struct holder_space {
 	bool		 files;		/* one lock stands for all file locks */
 };
 
+/* From M_JOB. */
+struct holder_job {
+	uint32_t	 msgid;		/* 0: the client is no job */
+	uint32_t	 grace_ms;
+	bool		 movable;	/* standby ends it, too */
+};
+
 /* The engine's record of one client. */
 struct holder {
 	enum holder_state state;
 	struct holder_slot *slot;
 	struct holder_space space[HOLDER_SPACES];
+	struct holder_job job;
 	uint32_t	 joinid;
 	size_t		 joinlen;
 	uint8_t		 join[HOLDER_JOIN_MAX];
@@ -80,6 +88,8 @@ struct holder {
  * Returns true if the message is deferred until the parent answers M_PROGRAM.
  */
 bool	 holder_defer(struct holder *, const struct msg *);
+/* Takes M_JOB; false if it is malformed or comes after the join. */
+bool	 holder_take_job(struct holder *, const struct msg *);
 /* The parent has the socket: returns the deferred join in *m. */
 void	 holder_resume(struct holder *, struct holder_slot *, struct msg *m);
 /* Count locks by the messages to the core, and by those sent to the client. */

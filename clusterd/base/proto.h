@@ -69,6 +69,8 @@ enum msg_type {
 				   u8 last, bytes; from the engine, too */
 	M_RELOAD_ROW,	 /* u64 client; u32 msgid; bytes of M_ROW: a part of
 				   the answer to M_RELOAD */
+	M_JOBS_FD,		/* fd: listening socket for jobs */
+	M_ANSWER,		/* u64 client; u32 msgid; str: its M_RESULT, of success */
 
 	/* parent -> beat; M_CONF, M_LINK_FD, M_PAGE_FD as above */
 	M_BEAT_START = 50,	/* u16 node id; u64 incarnation */
@@ -112,8 +114,8 @@ enum msg_type {
 	M_RELOAD,  /* u64 client, 0: a signal; u32 msgid; u8 RELOAD_* of
 				   event.h; str what; str argument; str who: "": read cluster.yaml again,
 				   or a question about it; then M_RELOADED */
-	M_PROGRAM,		/* u64 client; fd: its connection: it will have
-				   locks (holder.h) */
+	M_PROGRAM,		/* u64 client; u32 id of its M_JOB, or 0; as M_JOB;
+				   fd: its connection: it will have locks (holder.h) */
 	M_FEED,			/* u64 lease; u64 clean: as in struct keepalives, by
 				   CLOCK_BOOTTIME */
 
@@ -275,6 +277,8 @@ enum msg_type {
 	M_UNLOCK_ONLY,		/* - : from now on all but M_UNLOCK is refused */
 	M_MOUNT_LOAD,		/* fs_load_put(), of this client's mount; no answer
 				                                  [root] */
+	M_JOB,			/* u32 ms of grace; u8 movable: before M_LS_JOIN; the
+				   answer comes when the job has to end */
 
 	/* engine -> client */
 	M_WELCOME = 2000,	/* u32 version; u16 node; str cluster; u8 rights;
@@ -377,5 +381,8 @@ enum field_type { FIELD_STR = 1, FIELD_U64, FIELD_BOOL, FIELD_NULL, FIELD_ID };
 #define RIGHT_USE	0x02	/* groups, lockspaces, locks */
 #define RIGHT_ADMIN	0x04	/* commands */
 #define RIGHT_ROOT	0x08	/* mounts */
+#define RIGHT_JOBS	0x10	/* locks of JOB_SPACE */
+
+#define CONTROL_CLIENTS_MAX 512
 
 #endif /* PROTO_H */

@@ -20,6 +20,13 @@ enum pl_type {
 /* Prefix of the lockspace that has the same members as one of the kernel. */
 #define KERNEL_SPACE "dlm:"
 
+/* The lockspace of `clustershell lock`.  No volume can have this name. */
+#define JOB_SPACE	"clustershell:lock"
+/* Members of this group may use that lockspace, through this socket. */
+#define JOB_GROUP	"cluster-jobs"
+#define JOB_SOCKET	"jobs.sock"
+#define JOB_GRACE_MAX	3600000	/* ms */
+
 #define LOCK_BATCH_MAX	64	/* messages of M_LOCK_BATCH or M_AST_BATCH */
 
 /* Options of M_LS_OPTIONS. */

@@ -54,7 +54,7 @@ children(pid_t *pids, size_t max)
 	return n;
 }
 
-void
+static void
 reaper_signal_children(int sig)
 {
 	pid_t pids[CHILDREN];

@@ -32,9 +32,6 @@ struct reaper_args {
 
 /* The main function of the forked reaper. */
 void	 run_reaper(const struct reaper_args *) NORETURN;
-
-/* For any subreaper with one thread. */
-void	 reaper_signal_children(int sig);
 /* Kills and reaps all descendants. */
 void	 reaper_end_children(void);
 

@@ -30,6 +30,7 @@ void	 client_event(struct client_layer *, const struct event *,
 void	 client_note(struct client_layer *, const struct note *, struct bus *);
 /* The node leaves: every client is closed and gone. */
 void	 client_close_all(struct client_layer *, const char *why, struct bus *);
+void	 client_close_gateways(struct client_layer *, struct bus *);
 void	 client_close(struct client_layer *, uint64_t client, const char *why,
 	    struct bus *);
 /* Closes every client that uses a service, now or later; questions and commands go

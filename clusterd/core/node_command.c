@@ -69,6 +69,9 @@ node_command(struct node *n, const struct note *note)
 	case CMD_KEEP:
 		node_reload(n, note->client, note->msgid, "config-confirm", "");
 		break;
+	case CMD_GATEWAY:
+		node_reload(n, note->client, note->msgid, GATEWAY_UNIT, c.name);
+		break;
 	case CMD_RELOAD:
 		node_reload(n, note->client, note->msgid, "", "");
 		break;

@@ -14,7 +14,11 @@ log_change(struct node *n, const struct gateway_status *was)
 	if (s->phase == GATEWAY_DOWN && s->why[0] != '\0')
 		bus_event(&n->bus, EVK_GROUP, EVL_WARN, "gateway: down: %s",
 		    s->why);
-	else if (s->phase == GATEWAY_DOWN && was->phase != GATEWAY_DOWN)
+	else if (s->phase == GATEWAY_OFF)
+		bus_event(&n->bus, EVK_GROUP, EVL_INFO, "gateway: off: %s",
+		    s->why);
+	else if (s->phase == GATEWAY_DOWN && was->phase != GATEWAY_DOWN &&
+	    was->phase != GATEWAY_OFF)
 		bus_event(&n->bus, EVK_GROUP, EVL_INFO, "gateway: stopped");
 	else if (s->phase == GATEWAY_ALONE || s->phase == GATEWAY_RING)
 		bus_event(&n->bus, EVK_GROUP, EVL_INFO,
@@ -40,7 +44,7 @@ void
 show_gateway(struct show *s)
 {
 	static const char *const states[GATEWAY_PHASES] = { "down", "alone",
-		"forming", "ring" };
+		"forming", "ring", "off" };
 	const struct node *nd = s->nd;
 	const struct gateway_status *g = &nd->gateway;
 	bool starts = g->phase == GATEWAY_DOWN && g->why[0] == '\0';

@@ -77,6 +77,10 @@ handle_view(struct node *n, const struct note *note)
 {
 	struct bus *b = &n->bus;
 
+	if (note->type == NOTE_OUTVOTED) {
+		client_close_gateways(n->client, b);
+		return;
+	}
 	conf_commit_note(n->conf_commit, note, b);
 	lease_note(n->lease, note, b);
 	order_note(n->order, note, b);
@@ -456,6 +460,7 @@ route(struct node *n, const struct note *note)
 		break;
 	case NOTE_VIEW:
 	case NOTE_QUORUM:
+	case NOTE_OUTVOTED:
 		handle_view(n, note);
 		break;
 	case NOTE_ORDERED:

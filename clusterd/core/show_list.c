@@ -171,7 +171,7 @@ show_persistent(struct show *s)
 	if (!lspace_info(s->nd->lspace, (unsigned)s->at++, &s->ls))
 		return false;
 	orphan_count(s->nd->dlm, s->ls.lsid, &c);
-	if (c.persistent > 0)
+	if (c.binding > 0)
 		ROW(s,
 		    {
 			{ "lockspace", STR(s->ls.name) },

@@ -450,3 +450,20 @@ show_status(struct show *s)
 	    { { "stop_us", NUM(MAX(nd->stop, nd->stop_before)) },
 		{ "next", STR(a.next) } });
 }
+
+void
+show_limits(struct show *s)
+{
+	ROW(s,
+	    {
+		{ "resource", STR("lockspaces") },
+		{ "used", NUM(lspace_count_needed(s->nd->lspace)) },
+		{ "limit", NUM(LS_MAX) },
+	    });
+	ROW(s,
+	    {
+		{ "resource", STR("connections") },
+		{ "used", NUM(client_count(s->nd->client)) },
+		{ "limit", NUM(CONTROL_CLIENTS_MAX) },
+	    });
+}

@@ -390,7 +390,7 @@ welcome(struct channel *ch)
 			channel_refuse(ch->fd, ENOMEM);
 			channel_fail(ch,
 			    "its buffers cannot be created: check the free "
-			    "space of /dev/shm");
+			    "space of /run");
 			return;
 		}
 	}

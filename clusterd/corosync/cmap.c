@@ -215,6 +215,16 @@ static void PRINTF_LIKE(4, 5) publish(uint8_t type, const void *value,
 #define U32(n)	TYPE_U32, &(uint32_t){ n }, 4
 #define U64(n)	TYPE_U64, &(uint64_t){ n }, 8
 
+/* `pcs quorum unblock` declares all other nodes fenced. */
+static bool
+has_joined(uint32_t node)
+{
+	return ring_has(gateway.votes.waits_for_all ?
+		rings_get_view(gateway.rings) :
+		&rings_ring(gateway.rings)->nodes,
+	    node);
+}
+
 /*
  * pacemaker and dlm_controld read nodelist.node.N up to the first gap, so N
  * only follows the order of the positions.  fence_scsi takes the number from
@@ -241,9 +251,7 @@ publish_node(const struct conf_node *node)
 		publish(TEXT(address), "nodelist.node.%u.ring%u_addr", i, l);
 	if (node->id == gateway.self)
 		publish(U32(i), "nodelist.local_node_pos");
-	publish(TEXT(ring_has(&rings_ring(gateway.rings)->nodes, node->id) ?
-			"joined" :
-			"left"),
+	publish(TEXT(has_joined(node->id) ? "joined" : "left"),
 	    "runtime.members.%u.status", node->id);
 }
 
@@ -259,6 +267,15 @@ cmap_publish(void)
 	publish(U8(gateway.votes.two_node), "quorum.two_node");
 	publish(U32(gateway.self), "runtime.votequorum.this_node_id");
 	publish(U8(gateway.votes.two_node), "runtime.votequorum.two_node");
+	publish(U8(gateway.votes.waits_for_all),
+	    "runtime.votequorum.wait_for_all_status");
+	/* sbd without a disk compares this with its watchdog's timeout. */
+	if (gateway.conf->quorum.device_votes > 0) {
+		publish(TEXT("clusterd"), "quorum.device.model");
+		publish(U32((
+			    uint32_t)(conf_serve_timeout(gateway.conf) / 1000)),
+		    "quorum.device.sync_timeout");
+	}
 	publish(TEXT(conf_serve_name(gateway.conf)), "totem.cluster_name");
 	publish(U64(gateway.conf_version), "totem.config_version");
 	publish(TEXT("none"), "totem.rrp_mode");
@@ -361,6 +378,11 @@ set(struct client *c, struct rbuf *r)
 
 	if (!take_name(r, name) || !TAKE(r, q))
 		return REPLY_SHORT;
+	if (c->cred.uid == 0 && strcmp(name, "quorum.cancel_wait_for_all") == 0)
+		return q.type == TYPE_U8 && rbuf_u8(r) != 0 &&
+			gateway.votes.waits_for_all ?
+		    votes_unblock(c) :
+		    CS_OK;
 	if (!may_change(c, name))
 		return CS_ERR_ACCESS;
 	if (!value_valid(q.type, q.len))

@@ -41,12 +41,15 @@ static struct {
 	uint32_t self;
 	struct engine_link *link;	/* NULL until M_GATEWAY_START */
 	struct gateway_status reported; /* to the parent */
+	bool stopping;
+	int exit_status;
 } me;
 
 static void
 request_connection(uint32_t id)
 {
-	if (ipc_send(me.parent, M_GATEWAY_ENGINE, id, NULL, 0, -1) == -1)
+	if (!me.stopping &&
+	    ipc_send(me.parent, M_GATEWAY_ENGINE, id, NULL, 0, -1) == -1)
 		fatal("gateway: parent");
 }
 
@@ -62,10 +65,25 @@ connect_queries(void)
 	request_connection(FOR_QUERIES);
 }
 
+static void NORETURN
+exit_now(void *arg)
+{
+	_exit(me.exit_status);
+}
+
+/* The other gateways keep their quorum if they learn that the stop is clean. */
+static void
+begin_stop(void)
+{
+	me.stopping = true;
+	loop_timer_set(loop_timer_new(me.loop, exit_now, NULL), RING_GATHER_US);
+}
+
 static void
 stop(void)
 {
-	_exit(GATEWAY_EXIT_ASKED);
+	me.exit_status = GATEWAY_EXIT_ASKED;
+	begin_stop();
 }
 
 static void
@@ -159,7 +177,10 @@ parent_message(void *arg, const struct msg *m)
 static void
 parent_lost(void *arg, int error)
 {
-	_exit(0);
+	if (me.link == NULL)
+		_exit(0);
+	begin_stop();
+	ipc_free(me.parent);
 }
 
 static void
@@ -167,9 +188,12 @@ end_of_turn(void *arg)
 {
 	if (me.link == NULL)
 		return;
+	if (me.stopping && rings_stop(engine_link_rings(me.link)))
+		exit_now(NULL);
 	engine_link_flush(me.link);
 	channel_flush();
-	report_status(false);
+	if (!me.stopping)
+		report_status(false);
 }
 
 void

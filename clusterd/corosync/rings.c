@@ -15,9 +15,11 @@
  * rings.2  A node that comes from another ring has left and joined.
  * rings.3  Each of our own records is delivered here once, in order.
  * rings.4  A ring gets quorum with all nodes of the engine's view, with a
- *          majority of the votes, or from the ring before; see keeps_quorum().
+ *          majority of the votes, the device's among them, or from the ring
+ *          before; see keeps_quorum().
  * rings.5  We are alone, without quorum, at most the timeout after the engine
- *          last had quorum and its lease.
+ *          last had quorum and its lease.  An engine that knows of a winner
+ *          closes our connection at once.
  * rings.6  Ring numbers grow, also across restarts.  The group's rings have
  *          even numbers and others odd ones, so that their ids differ.
  * rings.7  A member of the group that does not greet delays a ring for a
@@ -132,16 +134,18 @@ earns_quorum(const struct rings *r)
 		if (ring_has(&r->nodes, r->conf.nodes[i].id))
 			votes += r->conf.nodes[i].votes;
 	}
-	return covers(&r->nodes, &r->engine.view) || 2 * votes > all;
+	return covers(&r->nodes, &r->engine.view) ||
+	    2 * votes + r->conf.device > all;
 }
 
 /*
- * A ring that loses no node keeps its quorum.  Of two voters either keeps it:
- * a node that shuts down stops its gateway before its engine leaves the view.
+ * A ring keeps its quorum if it loses nodes only by clean stops.  Of two voters
+ * either keeps it: an earlier release does not announce its stop.
  */
 static bool
 keeps_quorum(const struct rings *r)
 {
+	struct ring_nodes needed = without(&r->ring.nodes, &r->stopped);
 	unsigned i, voters = 0, present = 0;
 
 	for (i = 0; i < r->conf.nnodes; i++) {
@@ -151,7 +155,7 @@ keeps_quorum(const struct rings *r)
 		present += ring_has(&r->nodes, r->conf.nodes[i].id);
 	}
 	return r->ring.quorate &&
-	    (covers(&r->nodes, &r->ring.nodes) || (voters == 2 && present > 0));
+	    (covers(&r->nodes, &needed) || (voters == 2 && present > 0));
 }
 
 /* New rings. */
@@ -186,6 +190,7 @@ install(struct rings *r, const struct ring *next, const struct ring_nodes *stay)
 
 	r->port->store(r->port_arg, next->number);
 	r->ring = *next;
+	r->stopped.n = 0;
 	log_ring(r);
 	r->ops->nodes(r->ops_arg, &joined, &left);
 	r->ops->quorum(r->ops_arg);
@@ -305,6 +310,15 @@ one_per_node(const struct gateway_id *all, unsigned nall,
 		ids[k] = all[i];
 	}
 	return n;
+}
+
+void
+rings_group_leave(struct rings *r, const struct gateway_id *id)
+{
+	const struct rings_peer *p = find_peer(r, id);
+
+	if (p != NULL && p->in_ring && !ring_has(&r->stopped, id->node))
+		r->stopped.id[r->stopped.n++] = id->node;
 }
 
 void

@@ -73,6 +73,7 @@ struct rings_conf {
 	struct {
 		uint32_t id, votes;
 	}		 nodes[RING_NODES_MAX];
+	uint32_t	 device;	/* votes that the quorum device casts */
 };
 
 /*
@@ -138,6 +139,12 @@ void	 rings_input(struct rings *, uint64_t now, uint32_t type, uint32_t id,
 	    const void *data, size_t len);
 void	 rings_disconnected(struct rings *, const char *why);
 
+/*
+ * For a clean stop.  Returns false until the other gateways know of it, or
+ * cannot be told.
+ */
+bool	 rings_stop(struct rings *);
+
 /* Call it after any other call, and at the time that it returns. */
 uint64_t rings_run(struct rings *, uint64_t now);
 
@@ -154,6 +161,8 @@ int	 rings_send(struct rings *, const struct ring_message *);
 int	 rings_kill(struct rings *, uint32_t node, const char *reason);
 
 const struct ring *rings_ring(const struct rings *);
+/* The engine's view, also without quorum. */
+const struct ring_nodes *rings_get_view(const struct rings *);
 /*
  * The members of a group, or with NULL of all groups, sorted by group, node and
  * pid.  They are valid until the next rings_input() or rings_run().  A group

@@ -105,6 +105,28 @@ rings_engine_run(struct rings *r)
 	return UINT64_MAX;
 }
 
+bool
+rings_stop(struct rings *r)
+{
+	struct wbuf w;
+
+	if (r->state == RINGS_ALONE || !r->engine.quorate)
+		return true;
+	if (!r->engine.leaving) {
+		r->engine.leaving = true;
+		wbuf_init(&w, 4);
+		wbuf_u32(&w, GROUP_ID);
+		request(r, M_GROUP_LEAVE, &w);
+	}
+	return false;
+}
+
+const struct ring_nodes *
+rings_get_view(const struct rings *r)
+{
+	return &r->engine.latest;
+}
+
 static void
 take_welcome(struct rings *r, struct rbuf *in)
 {
@@ -143,6 +165,7 @@ take_view(struct rings *r, struct rbuf *in)
 		return;
 	if (quorate)
 		r->engine.view = view;
+	r->engine.latest = view;
 	r->engine.quorate = quorate;
 	r->engine.ask_at = 0;
 	update_trust(r);
@@ -181,6 +204,21 @@ get_id(struct rbuf *in, struct gateway_id *id)
 {
 	id->node = rbuf_u16(in);
 	id->client = rbuf_u64(in);
+}
+
+static void
+take_group_change(struct rings *r, struct rbuf *in)
+{
+	struct gateway_id id;
+
+	(void)rbuf_u32(in);
+	for (unsigned n = rbuf_u16(in); n > 0 && !in->err; n--)
+		get_id(in, &id);
+	for (unsigned n = rbuf_u16(in); n > 0 && !in->err; n--) {
+		get_id(in, &id);
+		if (rbuf_u8(in) == GROUP_LEAVES)
+			rings_group_leave(r, &id);
+	}
 }
 
 static void
@@ -240,6 +278,10 @@ rings_input(struct rings *r, uint64_t now, uint32_t type, uint32_t id,
 		take_group_message(r, &in);
 	else if (type == M_GROUP_VIEW)
 		take_group_view(r, &in);
+	else if (type == M_GROUP_CHANGE)
+		take_group_change(r, &in);
+	else if (type == M_GROUP_LEFT)
+		rings_drop(r, "the gateway stops");
 	else if (type == M_LEASE)
 		take_lease(r, &in);
 	else if (type == M_VIEW)

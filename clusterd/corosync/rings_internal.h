@@ -43,6 +43,8 @@ struct rings_engine {
 	enum { ENGINE_NONE, ENGINE_GREETED, ENGINE_READY, ENGINE_JOINED } state;
 	uint64_t	 client;
 	struct ring_nodes view;		/* the last quorate one */
+	struct ring_nodes latest;
+	bool		 leaving;	/* after rings_stop() */
 	bool		 quorate;
 	bool		 asking, granted; /* the lease */
 	uint64_t	 asked_at, ask_at, lease_until;
@@ -70,6 +72,7 @@ struct rings {
 	struct rings_stream stream;
 	struct ring_nodes nodes;	/* of peers[], in the same order */
 	struct rings_peer peers[RING_NODES_MAX];
+	struct ring_nodes stopped;	/* have left our ring cleanly */
 	uint64_t	 entered_at;	/* we left RINGS_ALONE */
 	uint64_t	 gather_until, exclude_at;
 	bool		 hello_flying;
@@ -90,6 +93,8 @@ uint64_t rings_shared_since(const struct rings *, uint32_t node);
 void	 rings_drop(struct rings *, const char *why);
 /* The members are in the order of their joins. */
 void	 rings_group_view(struct rings *, const struct gateway_id *, unsigned);
+/* That member leaves of its own accord; the group's view follows. */
+void	 rings_group_leave(struct rings *, const struct gateway_id *);
 void	 rings_group_message(struct rings *, const struct gateway_id *,
 	    struct rbuf *);
 

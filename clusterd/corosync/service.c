@@ -331,6 +331,7 @@ service_rings_conf(struct rings_conf *rc)
 	memset(rc, 0, sizeof(*rc));
 	rc->self = gateway.self;
 	rc->timeout = conf_serve_timeout(conf);
+	rc->device = gateway.votes.device_casts ? gateway.votes.device : 0;
 	rc->nnodes = conf->nnodes;
 	for (unsigned i = 0; i < conf->nnodes; i++) {
 		rc->nodes[i].id = conf->nodes[i].id;

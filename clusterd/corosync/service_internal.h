@@ -100,7 +100,7 @@ extern const struct service_ops cpg_service, quorum_service,
 struct votes {
 	uint32_t	 expected, needed;
 	uint32_t	 flags;		/* of votequorum_getinfo(3) */
-	bool		 two_node;
+	bool		 two_node, waits_for_all, device_casts;
 	uint32_t	 device;	/* votes of the quorum device */
 	unsigned	 nnodes;
 	struct {
@@ -164,6 +164,8 @@ void	 quorum_send_state(void);
 void	 votes_from_conf(void);
 /* Asks the engine, and then replies to the client, which may be NULL. */
 void	 votes_refresh(struct client *);
+/* Ends the wait for all nodes, and then replies to the client. */
+enum cs_error votes_unblock(struct client *);
 uint32_t votes_of(const struct conf_node *);
 void	 votequorum_send_nodes(void);
 void	 votequorum_send_state(void);

@@ -19,7 +19,7 @@
 #include "base/log.h"
 #include "shm_folder.h"
 
-#define SHM	   "/dev/shm/"
+#define SHM	   "/run/" /* users clean /dev/shm out */
 #define PREFIX	   "clusterd-corosync."
 #define OPEN_FLAGS (O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC)
 
@@ -61,8 +61,7 @@ shm_folder_create(uid_t uid, char path[SHM_FOLDER_LEN])
 	(void)strlcpy(path, SHM PREFIX "XXXXXX", SHM_FOLDER_LEN);
 	/* fd stays open for its lock.  Others cannot list the folder. */
 	if (mkdtemp(path) == NULL || (fd = open(path, OPEN_FLAGS)) == -1 ||
-	    flock(fd, LOCK_EX) == -1 || symlinkat(".", fd, "dev") == -1 ||
-	    symlinkat(".", fd, "shm") == -1 ||
+	    flock(fd, LOCK_EX) == -1 || symlinkat(".", fd, "run") == -1 ||
 	    symlinkat(".", fd, path + strlen(SHM)) == -1 ||
 	    fchmod(fd, 0711) == -1 || fchown(fd, uid, (gid_t)-1) == -1)
 		fatal("gateway: cannot create %s", path);

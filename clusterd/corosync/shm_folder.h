@@ -2,7 +2,7 @@
 /* Copyright (c) 2026 The clusterd authors */
 
 /*
- * The folder in /dev/shm in which the gateway creates its clients' ring
+ * The folder in /run in which the gateway creates its clients' ring
  * buffers.  It is also the gateway's root directory.
  */
 

@@ -5,7 +5,7 @@
  * The service of libvotequorum.  It answers from a copy of the engine's votes,
  * because sbd probes the gateway with it and must not wait for the engine.
  *
- * votequorum.1  No request gives quorum to a ring that lacks it.
+ * votequorum.1  No change of votes gives quorum to a ring that lacks it.
  */
 
 #include <stdio.h>
@@ -197,7 +197,9 @@ quorum_row(void *arg, const struct query_row *row)
 	v->device = (uint32_t)query_number(row, "device_votes");
 	if (v->device != 0)
 		v->flags |= INFO_DEVICE;
-	if (query_number(row, "device_voting") != 0)
+	v->waits_for_all = query_number(row, "waits_for_all") != 0;
+	v->device_casts = query_number(row, "device_voting") != 0;
+	if (v->device_casts)
 		v->flags |= INFO_DEVICE_VOTES;
 	service_rings_conf(&rc);
 	rings_configure(gateway.rings, &rc);
@@ -280,6 +282,13 @@ votes_set(void *arg, int error, const char *text)
 		votes_refresh(arg);
 	else
 		finish_command(arg, "change votes", error, text);
+}
+
+enum cs_error
+votes_unblock(struct client *c)
+{
+	c->query = query_command("quorum-unblock", "", votes_set, c);
+	return REPLY_NONE;
 }
 
 static enum cs_error

@@ -525,8 +525,12 @@ client_message(void *arg, const struct msg *m)
 	} else if (!cl->dead && m->type == M_UNLOCK_ONLY) {
 		cl->unlocks_only = true;
 		send_result(cl, m->id, 0, "");
+	} else if (!cl->dead && m->type == M_JOB) {
+		if (!holder_take_job(&cl->holder, m))
+			malformed(cl, "malformed description of a job");
 	} else if (!cl->dead && c->keep != NULL &&
-	    (cl->rights & RIGHT_USE) != 0 && holder_defer(&cl->holder, m)) {
+	    (cl->rights & (RIGHT_USE | RIGHT_JOBS)) != 0 &&
+	    holder_defer(&cl->holder, m)) {
 		ipc_pause(cl->ipc, true);
 		c->keep(c->arg, cl->id, ipc_fd(cl->ipc));
 	} else if (!cl->dead && m->type == M_AWAIT_CLOSED) {
@@ -632,7 +636,7 @@ control_client_new(struct listener *l, int fd)
 	cl->pid = (uint32_t)cred.pid;
 	cl->rights = control_rights(c, l, fd, &cred);
 	cl->ipc = ipc_new(c->loop, fd, CONTROL_QUEUE_MAX,
-	    l->observe ? &observer_ops : &client_ops, cl);
+	    l->kind == SOCKET_OBSERVE ? &observer_ops : &client_ops, cl);
 	ipc_guard(cl->ipc, c->guard);
 	/* Who does not read answers is not asked for more questions. */
 	ipc_throttle(cl->ipc, CONTROL_QUEUE_HIGH);
@@ -791,6 +795,22 @@ control_mount(struct control *c, uint64_t client)
 
 	if (cl != NULL && cl->holder.state == HOLDER_NONE)
 		cl->holder.state = HOLDER_MOUNT;
+}
+
+void
+control_answer(struct control *c, uint64_t client, uint32_t msgid,
+    const char *text)
+{
+	struct client *cl = control_find(c, client);
+
+	if (cl != NULL && !cl->dead && cl->place != PLACE_NONE)
+		send_result(cl, msgid, 0, text);
+}
+
+const struct holder_job *
+control_get_job(struct control *c, uint64_t client)
+{
+	return &control_find(c, client)->holder.job;
 }
 
 void

@@ -15,8 +15,7 @@
 #include "base/holder.h"
 #include "base/loop.h"
 
-#define CONTROL_CLIENTS_MAX	512
-#define CONTROL_ROOT_KEPT	64	/* of them, for root alone */
+#define CONTROL_ROOT_KEPT	64	/* of CONTROL_CLIENTS_MAX, for root alone */
 #define CONTROL_PER_USER_MAX	64	/* root has no such limit */
 /* More, for administrators, who make room for each other, and mounts. */
 #define CONTROL_KEPT		32
@@ -31,6 +30,8 @@
    under the second. */
 #define CONTROL_ROOM_HIGH	(256 * 1024)
 #define CONTROL_ROOM_LOW	(64 * 1024)
+
+enum socket_kind { SOCKET_CONTROL, SOCKET_OBSERVE, SOCKET_JOBS, SOCKET_KINDS };
 
 struct control;
 struct msg_guard;
@@ -57,9 +58,14 @@ void	 control_number(struct control *, uint64_t incarnation);
 void	 control_guard(struct control *, const struct msg_guard *);
 /*
  * Owns the listening socket fd, which takes the place of an earlier one of its
- * kind. observe: its clients may only look.
+ * kind.
  */
-void	 control_listen(struct control *, int fd, bool observe);
+void	 control_listen(struct control *, int fd, enum socket_kind);
+/* Ends a request with success, if the client is still there. */
+void	 control_answer(struct control *, uint64_t client, uint32_t msgid,
+	    const char *text);
+/* For the keeper's callback. */
+const struct holder_job *control_get_job(struct control *, uint64_t client);
 /*
  * Members of the first group administer, ~0: only root does; those of the second one may
  * observe, ~0: everybody.  Clients that lose their right are closed.

@@ -46,8 +46,10 @@ unsigned
 control_rights(const struct control *c, const struct listener *l, int fd,
     const struct ucred *cred)
 {
-	if (l->observe)
+	if (l->kind == SOCKET_OBSERVE)
 		return RIGHT_OBSERVE;
+	if (l->kind == SOCKET_JOBS)
+		return RIGHT_OBSERVE | RIGHT_JOBS;
 	if (cred->uid == 0)
 		return RIGHT_OBSERVE | RIGHT_USE | RIGHT_ADMIN | RIGHT_ROOT;
 	if (in_group(fd, cred, c->admin))
@@ -102,11 +104,11 @@ accept_ready(void *arg, unsigned what)
 }
 
 void
-control_listen(struct control *c, int fd, bool observe)
+control_listen(struct control *c, int fd, enum socket_kind kind)
 {
 	struct listener *l = c->listeners;
 
-	while (l < &c->listeners[c->nlisteners] && l->observe != observe)
+	while (l < &c->listeners[c->nlisteners] && l->kind != kind)
 		l++;
 	ASSERT(l < &c->listeners[NITEMS(c->listeners)]);
 	if (l == &c->listeners[c->nlisteners])
@@ -118,7 +120,7 @@ control_listen(struct control *c, int fd, bool observe)
 	}
 	l->control = c;
 	l->fd = fd;
-	l->observe = observe;
+	l->kind = kind;
 	l->io = loop_io_new(c->loop, fd, LOOP_READ, accept_ready, l);
 }
 

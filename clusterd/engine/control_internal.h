@@ -59,7 +59,7 @@ struct listener {
 	struct control *control;
 	struct loop_io *io;
 	int fd;
-	bool observe;
+	enum socket_kind kind;
 };
 
 struct control {
@@ -80,7 +80,7 @@ struct control {
 	size_t queued; /* bytes for all clients */
 	struct loop_timer *soon;
 	struct loop_timer *pace;
-	struct listener listeners[2];
+	struct listener listeners[SOCKET_KINDS];
 	unsigned nlisteners;
 	struct loop_timer *again; /* resumes accepting */
 	const struct msg_guard *guard;

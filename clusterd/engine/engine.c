@@ -509,10 +509,14 @@ timer_due(void *arg)
 static void
 keep_program(void *arg, uint64_t client, int fd)
 {
+	const struct holder_job *job = control_get_job(engine.control, client);
 	struct wbuf w;
 
-	wbuf_init(&w, 16);
+	wbuf_init(&w, 32);
 	wbuf_u64(&w, client);
+	wbuf_u32(&w, job->msgid);
+	wbuf_u32(&w, job->grace_ms);
+	wbuf_u8(&w, job->movable);
 	if (ipc_send(engine.parent, M_PROGRAM, 0, w.data, w.len, dup(fd)) == -1)
 		fatal("parent");
 	wbuf_free(&w);

@@ -175,6 +175,19 @@ take_program(struct rbuf *r)
 }
 
 static void
+take_answer(struct rbuf *r)
+{
+	uint64_t client = rbuf_u64(r);
+	uint32_t msgid = rbuf_u32(r);
+	char text[256];
+
+	rbuf_str(r, text, sizeof(text));
+	if (!rbuf_done(r))
+		fatalx("parent: malformed M_ANSWER");
+	control_answer(engine.control, client, msgid, text);
+}
+
+static void
 take_let_go(struct rbuf *r)
 {
 	struct event ev = { .type = EV_LET_GO, .client = rbuf_u64(r) };
@@ -295,7 +308,8 @@ parent_message(void *arg, const struct msg *m)
 	struct rbuf r;
 	bool takes_fd = m->type == M_STATE_WRITER_FD || m->type == M_LINK_FD ||
 	    m->type == M_CONTROL_FD || m->type == M_OBSERVE_FD ||
-	    m->type == M_PEER_FD || m->type == M_PAGE_FD;
+	    m->type == M_JOBS_FD || m->type == M_PEER_FD ||
+	    m->type == M_PAGE_FD;
 
 	if ((m->fd != -1) != takes_fd && m->type != M_QUORUM)
 		fatalx("parent: message %u: descriptor %d", m->type, m->fd);
@@ -316,8 +330,13 @@ parent_message(void *arg, const struct msg *m)
 		link_socket(&r, m->fd);
 		break;
 	case M_CONTROL_FD:
+		control_listen(engine.control, m->fd, SOCKET_CONTROL);
+		break;
 	case M_OBSERVE_FD:
-		control_listen(engine.control, m->fd, m->type == M_OBSERVE_FD);
+		control_listen(engine.control, m->fd, SOCKET_OBSERVE);
+		break;
+	case M_JOBS_FD:
+		control_listen(engine.control, m->fd, SOCKET_JOBS);
 		break;
 	case M_GROUP_IDS:
 		take_groups(&r);
@@ -358,6 +377,9 @@ parent_message(void *arg, const struct msg *m)
 		break;
 	case M_PROGRAM_KEPT:
 		take_program(&r);
+		break;
+	case M_ANSWER:
+		take_answer(&r);
 		break;
 	case M_LET_GO:
 		take_let_go(&r);

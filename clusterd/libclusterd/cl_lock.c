@@ -436,11 +436,16 @@ static bool
 got_result(struct cl *cl, const struct msg *m)
 {
 	struct cl_lockspace *ls = ls_find(cl, m->id);
+	char why[512];
+	int error;
 
 	if (ls == NULL || !ls->flagged || ls->joined || ls->ending)
 		return false;
 	ls->ending = true;
-	if (ls->ops.failed != NULL)
+	error = cl_result(m, why, sizeof(why));
+	if (ls->ops.failed != NULL && error != EINVAL)
+		ls->ops.failed(ls->arg, error, why);
+	else if (ls->ops.failed != NULL)
 		ls->ops.failed(ls->arg, EPROTONOSUPPORT,
 		    "this clusterd is older than the program, and cannot keep "
 		    "or restrict a lockspace: upgrade it");

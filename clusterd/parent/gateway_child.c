@@ -11,6 +11,10 @@
  *       reload.  The client wants the node out of the ring.
  *   gateway_child.4  The next gateway starts only after the last one has
  *       exited, and so has released its sockets.
+ *   gateway_child.5  Once corosync.service has started the gateway, only that
+ *       unit starts it, until "serve" is removed.  The empty file
+ *       STATE/gateway-unit records this.  pacemaker would wait for a node that
+ *       has only a gateway.
  */
 
 #include <sys/wait.h>
@@ -21,6 +25,7 @@
 #include <stdio.h>
 #include <unistd.h>
 
+#include "base/file.h"
 #include "base/gateway_status.h"
 #include "base/log.h"
 #include "base/proto.h"
@@ -44,7 +49,10 @@ struct gateway_child {
 	bool in_service; /* from the first engine to the daemon's stop */
 	bool hung;	 /* killed by gateway_child.2 */
 	bool halted;	 /* gateway_child.3 */
-	bool unsent;	 /* the engine has older counts */
+	bool by_unit;	 /* gateway_child.5 */
+	bool unit_runs;
+	char record[PATH_MAX];
+	bool unsent; /* the engine has older counts */
 	/* Counts ticks, not time: the parent may have been stalled. */
 	uint64_t silent_us;
 };
@@ -52,7 +60,8 @@ struct gateway_child {
 static bool
 wanted(const struct gateway_child *g)
 {
-	return g->in_service && g->set->conf->serve == SERVE_COROSYNC;
+	return g->in_service && g->set->conf->serve == SERVE_COROSYNC &&
+	    (g->unit_runs || !g->by_unit);
 }
 
 static void
@@ -77,6 +86,16 @@ static void PRINTF_LIKE(2, 3)
 	va_start(ap, fmt);
 	(void)vsnprintf(g->status.why, sizeof(g->status.why), fmt, ap);
 	va_end(ap);
+	publish(g);
+}
+
+static void
+report_off(struct gateway_child *g)
+{
+	g->status = (struct gateway_status){ .phase = GATEWAY_OFF,
+		.why = "its unit is stopped; to start it, type: systemctl "
+		       "start corosync" };
+	g->set->gateway_members = 0;
 	publish(g);
 }
 
@@ -222,6 +241,11 @@ exited(void *arg, const char *how)
 	loop_timer_stop(g->tick);
 	if (!wanted(g))
 		return;
+	if (code == GATEWAY_EXIT_ASKED && g->by_unit) {
+		g->unit_runs = false;
+		report_off(g);
+		return;
+	}
 	if (code == GATEWAY_EXIT_ASKED) {
 		g->halted = true;
 		down(g,
@@ -249,13 +273,51 @@ terminate(struct gateway_child *g)
 		supervise_close(&g->proc);
 		loop_timer_set(g->tick, EXIT_US);
 	}
-	down(g, "%s", g->in_service ? "" : "clusterd stops");
+	if (g->in_service && g->by_unit)
+		report_off(g);
+	else
+		down(g, "%s", g->in_service ? "" : "clusterd stops");
+}
+
+/* gateway_child.5 */
+static void
+set_by_unit(struct gateway_child *g, bool by_unit)
+{
+	by_unit = by_unit && g->set->conf->serve == SERVE_COROSYNC;
+	if (by_unit != g->by_unit &&
+	    (by_unit ? file_replace(g->record, "", 0) : unlink(g->record)) ==
+		-1)
+		log_warn("gateway: the next daemon may not follow "
+			 "corosync.service: %s",
+		    g->record);
+	g->by_unit = by_unit;
+}
+
+void
+gateway_child_follow_unit(struct gateway_child *g, bool starts)
+{
+	set_by_unit(g, true);
+	g->unit_runs = starts;
+	if (!wanted(g))
+		terminate(g);
+	else if (g->status.phase == GATEWAY_OFF)
+		down(g, "%s", "");
+	gateway_child_retry(g);
+}
+
+bool
+gateway_child_runs(const struct gateway_child *g)
+{
+	return g->proc.pid != 0;
 }
 
 void
 gateway_child_begin(struct gateway_child *g)
 {
 	g->in_service = true;
+	set_by_unit(g, g->by_unit);
+	if (g->by_unit && !g->unit_runs)
+		report_off(g);
 	if (!wanted(g))
 		return;
 	publish(g);
@@ -273,6 +335,7 @@ gateway_child_retry(struct gateway_child *g)
 void
 gateway_child_conf(struct gateway_child *g)
 {
+	set_by_unit(g, g->by_unit);
 	if (g->in_service && !wanted(g))
 		terminate(g);
 	else if (g->proc.ipc != NULL)
@@ -300,9 +363,13 @@ gateway_child_new(struct loop *loop, struct parent_setup *set,
     struct supervised *engine)
 {
 	struct gateway_child *g = calloc(1, sizeof(*g));
+	const char *state = set->store->path;
 
 	if (g == NULL)
 		fatal("gateway");
+	(void)snprintf(g->record, sizeof(g->record), "%.*s/" GATEWAY_UNIT,
+	    (int)(strrchr(state, '/') - state), state);
+	g->by_unit = access(g->record, F_OK) == 0;
 	g->set = set;
 	g->engine = engine;
 	g->tick = loop_timer_new(loop, tick, g);

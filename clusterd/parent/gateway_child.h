@@ -26,6 +26,9 @@ void	 gateway_child_begin(struct gateway_child *);
 void	 gateway_child_conf(struct gateway_child *);
 /* An operator has typed reload: a gateway that is down is started at once. */
 void	 gateway_child_retry(struct gateway_child *);
+/* corosync.service starts or stops. */
+void	 gateway_child_follow_unit(struct gateway_child *, bool start);
+bool	 gateway_child_runs(const struct gateway_child *);
 /* The daemon stops. */
 void	 gateway_child_stop(struct gateway_child *);
 /* For clusterd -n: reports a program that is not installed. */

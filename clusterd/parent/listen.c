@@ -8,6 +8,7 @@
 #include <sys/stat.h>
 
 #include <errno.h>
+#include <grp.h>
 #include <stdio.h>
 #include <unistd.h>
 
@@ -32,7 +33,7 @@ struct listeners {
 	void (*opened)(void *, uint32_t, int);
 	void *arg;
 	struct loop_timer *check;
-	struct sock sock[2];
+	struct sock sock[3];
 };
 
 static void
@@ -116,6 +117,7 @@ listeners_new(struct loop *loop, const struct parent_setup *set,
     void (*opened)(void *, uint32_t, int), void *arg)
 {
 	struct listeners *d = calloc(1, sizeof(*d));
+	const struct group *jobs = getgrnam(JOB_GROUP);
 
 	if (d == NULL)
 		fatal("sockets for clients");
@@ -124,6 +126,9 @@ listeners_new(struct loop *loop, const struct parent_setup *set,
 	d->check = loop_timer_new(loop, check, d);
 	name(&d->sock[0], set->rundir, "control.sock", M_CONTROL_FD);
 	name(&d->sock[1], set->rundir, "observe.sock", M_OBSERVE_FD);
+	name(&d->sock[2], set->rundir, JOB_SOCKET, M_JOBS_FD);
+	d->sock[2].gid = jobs == NULL ? (gid_t)-1 : jobs->gr_gid;
+	d->sock[2].mode = jobs == NULL ? 0600 : 0660;
 	set_groups(d, set);
 	return d;
 }

@@ -12,7 +12,7 @@
 struct listeners;
 
 /*
- * opened gets each socket, and owns it; type is M_CONTROL_FD or M_OBSERVE_FD.
+ * opened gets each socket, and owns it; type is its message for the engine.
  */
 struct listeners *listeners_new(struct loop *, const struct parent_setup *,
 	    void (*opened)(void *arg, uint32_t type, int fd), void *arg);

@@ -17,11 +17,14 @@
 #include "conn_peer.h"
 #include "base/log.h"
 #include "lock_holders.h"
+#include "base/procfs.h"
+#include "base/proto.h"
 #include "base/writes.h"
 
 #define POLL_US	 UINT64_C(200000)   /* for an earlier daemon's clients */
 #define KILL_US	 UINT64_C(100000)   /* first interval between kills */
 #define KILL_MAX UINT64_C(10000000) /* longest interval */
+#define JOB_US	 UINT64_C(5000000)  /* after its grace, to kill and unlock */
 #define HUPS_MAX 64
 
 struct program {
@@ -33,6 +36,8 @@ struct program {
 	int pidfd;	 /* of that process; -1: unknown */
 	uint64_t killed; /* us: time of the last attempt; 0: none */
 	uint64_t wait;	 /* us until the next attempt */
+	struct holder_job job;
+	uint64_t ends_by; /* us; 0: the job was not told to end */
 };
 
 struct lock_holders {
@@ -45,6 +50,8 @@ struct lock_holders {
 	bool ending;
 	bool warned;	/* a failure of conn_peer() was logged */
 	uint64_t limit; /* us: remaining holders are killed then */
+	enum jobs_to_end jobs;
+	const char *jobs_why;
 	const struct lock_holders_ops *ops;
 	void *arg;
 };
@@ -79,26 +86,27 @@ struct victim {
 	unsigned n;
 };
 
-/*
- * Only the client's own user: it could have passed its socket to any process.
- */
+/* The keeper cannot signal a child of another user, as under sudo(8). */
 static bool
-has_children(pid_t pid)
+kill_children(pid_t pid)
 {
-	char path[64];
-	bool any;
+	char name[48], word[16];
+	bool any = false;
 	FILE *f;
 
-	snprintf(path, sizeof(path), "/proc/%d/task/%d/children", (int)pid,
-	    (int)pid);
-	f = fopen(path, "re");
-	if (f == NULL)
+	snprintf(name, sizeof(name), "task/%d/children", (int)pid);
+	if ((f = procfs_open(pid, name)) == NULL)
 		return false;
-	any = fgetc(f) != EOF;
+	for (; fscanf(f, "%15s", word) == 1; any = true)
+		if ((pid = (pid_t)strtol(word, NULL, 10)) > 1)
+			(void)kill(pid, SIGKILL);
 	fclose(f);
 	return any;
 }
 
+/*
+ * Only the client's own user: it could have passed its socket to any process.
+ */
 static void
 kill_one(void *arg, pid_t pid, int pidfd)
 {
@@ -119,7 +127,7 @@ kill_one(void *arg, pid_t pid, int pidfd)
 	if (f != NULL)
 		fclose(f);
 	/* Its descendants rely on the lock, and may not have the socket. */
-	if (strcmp(name, HOLDER_KEEPER) == 0 && has_children(pid)) {
+	if (strcmp(name, HOLDER_KEEPER) == 0 && kill_children(pid)) {
 		(void)pidfd_send_signal(pidfd, SIGCONT, NULL, 0);
 		return;
 	}
@@ -353,6 +361,61 @@ lock_holders_add(struct lock_holders *ps, uint64_t client, int fd)
 	if (ps->ending)
 		loop_timer_set(ps->timer, 0);
 	return (int)(slot - ps->page->slot);
+}
+
+static bool
+must_end(const struct lock_holders *ps, const struct holder_job *job)
+{
+	return job->msgid != 0 &&
+	    ps->jobs >= (job->movable ? END_MOVABLE_JOBS : END_ALL_JOBS);
+}
+
+int
+lock_holders_add_job(struct lock_holders *ps, uint64_t client, int fd,
+    const struct holder_job *job)
+{
+	int slot;
+
+	if (must_end(ps, job)) {
+		ps->ops->end_job(client, job->msgid, ps->jobs_why);
+		return fail(fd, ESHUTDOWN);
+	}
+	slot = lock_holders_add(ps, client, fd);
+	if (slot != -1)
+		LIST_FIRST(&ps->list)->job = *job;
+	return slot;
+}
+
+bool
+lock_holders_end_jobs(struct lock_holders *ps, enum jobs_to_end jobs,
+    const char *why)
+{
+	uint64_t now = clock_boot_us(), grace_ms;
+	bool waits = false;
+	struct program *p;
+
+	ps->jobs = jobs;
+	ps->jobs_why = why;
+	LIST_FOREACH(p, &ps->list, entry) {
+		grace_ms = MIN(p->job.grace_ms, (uint32_t)JOB_GRACE_MAX);
+		if (p->ends_by == 0 && must_end(ps, &p->job)) {
+			p->ends_by = now + grace_ms * 1000 + JOB_US;
+			ps->ops->end_job(p->client, p->job.msgid, why);
+		}
+		waits |= now < p->ends_by;
+	}
+	return waits;
+}
+
+bool
+lock_holders_is_movable(const struct lock_holders *ps, pid_t pid)
+{
+	const struct program *p;
+
+	LIST_FOREACH(p, &ps->list, entry)
+		if (p->pid == pid && p->job.movable)
+			return true;
+	return false;
 }
 
 /* holder.5 */

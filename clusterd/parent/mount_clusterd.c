@@ -37,7 +37,7 @@ enum {
 
 static const char synopsis[] =
     "usage: mount.clusterd cluster:name dir\n"
-    "       mount.clusterd [-f file] -c | -r | -u | -g unitdir";
+    "       mount.clusterd [-f file] -c | -r | -s | -u | -g unitdir";
 
 static void NORETURN
 usage(void)
@@ -156,7 +156,8 @@ is_witness(void)
 
 /*
  * Gets the mount points of the revision in force.  Those of the file count too
- * while no daemon runs, because the next one starts with the file.
+ * while no daemon runs, because the next one starts with the file.  "serve"
+ * counts from either.
  */
 static void
 find_mount_points(struct mount_points *points, const char *file, int action)
@@ -170,7 +171,9 @@ find_mount_points(struct mount_points *points, const char *file, int action)
 	if (action != 'u' && (absent || is_witness()))
 		return;
 	recorded = mount_points_read(points, file);
-	if (absent || (recorded && access(RUN_DIR "/clusterd.pid", F_OK) == 0))
+	if (absent ||
+	    (recorded && action != 's' &&
+		access(RUN_DIR "/clusterd.pid", F_OK) == 0))
 		return;
 	if (sodium_init() == -1)
 		errx(EX_FAIL, "libsodium cannot be used");
@@ -192,6 +195,8 @@ each_volume(const char *file, int action, const char *unitdir)
 	int status = 0;
 
 	find_mount_points(&points, file, action);
+	if (action == 's')
+		return !points.serves;
 	if (action == 'g' && points.n > 0 && chdir(unitdir) == -1)
 		err(EX_FAIL, "%s", unitdir);
 	for (fs = points.fs; fs < points.fs + points.n; fs++) {
@@ -279,7 +284,7 @@ main(int argc, char **argv)
 				refuse_options(argv[i + 1]);
 		return await_volume(argv[1], argv[2]);
 	}
-	while ((ch = getopt(argc, argv, "cf:g:ru")) != -1) {
+	while ((ch = getopt(argc, argv, "cf:g:rsu")) != -1) {
 		if (ch == '?' || (ch != 'f' && action != 0))
 			usage();
 		if (ch == 'f')

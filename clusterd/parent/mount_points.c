@@ -41,7 +41,7 @@ bool
 mount_points_equal(const struct mount_points *a, const struct mount_points *b)
 {
 	bool equal = a->n == b->n && a->node == b->node &&
-	    strcmp(a->cluster, b->cluster) == 0;
+	    a->serves == b->serves && strcmp(a->cluster, b->cluster) == 0;
 
 	for (unsigned i = 0; equal && i < a->n; i++)
 		equal = a->fs[i].driver == b->fs[i].driver &&
@@ -87,6 +87,7 @@ mount_points_add(struct mount_points *p, const struct conf *c)
 {
 	uint16_t node = p->node != 0 ? p->node : guess_node(c);
 
+	p->serves |= c->serve == SERVE_COROSYNC;
 	if (p->cluster[0] == '\0')
 		(void)strlcpy(p->cluster, c->cluster, sizeof(p->cluster));
 	for (const struct conf_fs *fs = c->fs; fs < c->fs + c->nfs; fs++)
@@ -121,7 +122,9 @@ mount_points_read(struct mount_points *p, const char *conffile)
 		(void)strlcpy(p->cluster, field[2], sizeof(p->cluster));
 	}
 	while (p->node != 0 && read_fields(f, line, field))
-		if (conf_fsname_ok(field[0]) && field[2][0] == '/')
+		if (strcmp(field[1], "serve") == 0)
+			p->serves = true;
+		else if (conf_fsname_ok(field[0]) && field[2][0] == '/')
 			add_point(p, field[0], strcmp(field[1], "kernel") == 0,
 			    field[2]);
 	(void)fclose(f);
@@ -131,12 +134,14 @@ mount_points_read(struct mount_points *p, const char *conffile)
 int
 mount_points_write(const struct mount_points *p, const char *conffile)
 {
-	char text[(NITEMS(p->fs) + 1) * LINE];
+	char text[(NITEMS(p->fs) + 2) * LINE];
 	int len = snprintf(text, LINE, "1 %u %s\n", p->node, p->cluster), saved;
 
 	for (const struct conf_fs *fs = p->fs; fs < p->fs + p->n; fs++)
 		len += snprintf(text + len, LINE, "%s %s %s\n", fs->name,
 		    fs->driver == SIDE_KERNEL ? "kernel" : "user", fs->mount);
+	if (p->serves)
+		len += snprintf(text + len, LINE, "- serve corosync\n");
 	if (file_replace(name_record(conffile), text, (size_t)len) == 0)
 		return 0;
 	/* cluster.yaml is a better source than an outdated record. */

@@ -9,6 +9,7 @@
  *   1 NODE-ID CLUSTER
  *   NAME user|kernel MOUNT-POINT
  *   ...
+ *   - serve corosync		if cluster.yaml has that
  */
 
 #ifndef MOUNT_POINTS_H
@@ -20,6 +21,7 @@
 struct mount_points {
 	uint16_t	 node;		/* 0: unknown */
 	char		 cluster[CONF_NAME_MAX + 1];
+	bool		 serves;
 	unsigned	 n;
 	struct conf_fs	 fs[2 * CONF_FS_MAX];
 };

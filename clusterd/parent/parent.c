@@ -37,6 +37,7 @@
 #include "state/state_writer.h"
 #include "link_sockets.h"
 #include "lock_program.h"
+#include "base/gateway_status.h"
 #include "base/log.h"
 #include "base/log_retry.h"
 #include "metrics_child.h"
@@ -243,8 +244,15 @@ static void
 engine_reload(const struct msg *m)
 {
 	struct word_reload w;
+	bool valid = words_reload(m, &w);
 
-	if (words_reload(m, &w) && w.what[0] == '\0')
+	if (valid && strcmp(w.what, GATEWAY_UNIT) == 0) {
+		gateway_child_follow_unit(parent.gateway,
+		    strcmp(w.arg, "start") == 0);
+		engine_answer(w.client, w.msgid, "");
+		return;
+	}
+	if (valid && w.what[0] == '\0')
 		gateway_child_retry(parent.gateway);
 	conf_cmd_message(parent.file, m);
 }
@@ -514,7 +522,8 @@ let_go(void *arg, uint64_t client)
 }
 
 static const struct lock_holders_ops lock_holders_ops = { .let_go = let_go,
-	.gone = parent_advance };
+	.gone = parent_advance,
+	.end_job = engine_answer };
 
 /* The engine may have exited first, and its SIGCHLD may still be pending. */
 static void
@@ -600,7 +609,7 @@ init(struct parent_setup *set)
 	parent.kdlm = kdlm_child_new(parent.loop, set, parent.volumes,
 	    parent.watchdog, parent_advance, NULL);
 	parent.maint = parent_maint_new(parent.loop, set, parent.mounts,
-	    parent.volumes, engine_channel);
+	    parent.volumes, parent.programs, engine_channel);
 	parent.metrics = metrics_child_new(parent.loop, set);
 	parent.provider = provider_child_new(parent.loop, set, &parent.engine);
 	parent.gateway = gateway_child_new(parent.loop, set, &parent.engine);

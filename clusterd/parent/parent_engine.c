@@ -47,18 +47,19 @@ engine_mount(const struct msg *m)
 void
 engine_program(const struct msg *m)
 {
+	struct holder_job job;
 	char why[128] = "";
 	uint64_t client;
 	struct wbuf w;
 	int place;
 
-	if (!words_client(m, &client)) {
+	if (!words_client(m, &client, &job)) {
 		log_warnx("engine: malformed program");
 		if (m->fd != -1)
 			close(m->fd);
 		return;
 	}
-	place = lock_holders_add(parent.programs, client, m->fd);
+	place = lock_holders_add_job(parent.programs, client, m->fd, &job);
 	if (place == -1)
 		(void)snprintf(why, sizeof(why),
 		    "the daemon cannot keep its connection: %s",
@@ -68,6 +69,18 @@ engine_program(const struct msg *m)
 	wbuf_u32(&w, (uint32_t)place);
 	wbuf_str(&w, why);
 	supervise_send_buf(&parent.engine, M_PROGRAM_KEPT, &w, -1);
+}
+
+void
+engine_answer(uint64_t client, uint32_t msgid, const char *text)
+{
+	struct wbuf w;
+
+	wbuf_init(&w, 256);
+	wbuf_u64(&w, client);
+	wbuf_u32(&w, msgid);
+	wbuf_str(&w, text);
+	supervise_send_buf(&parent.engine, M_ANSWER, &w, -1);
 }
 
 /* Writes the keys to the key file, if they are a valid successor. */

@@ -55,6 +55,7 @@ struct parent {
 	bool was_ready;
 	bool renew; /* apply changed settings before the next engine starts */
 	enum stopping stopping;
+	bool draining; /* STOP_MOUNTS still waits for jobs or the gateway */
 	bool asked; /* a signal requested the stop */
 	bool hurried; /* a second signal has followed */
 	int status;
@@ -79,6 +80,8 @@ void	 parent_reboot_end(void);
 /* parent_engine.c */
 void	 engine_mount(const struct msg *);
 void	 engine_program(const struct msg *);
+/* Ends a client's request with success. */
+void	 engine_answer(uint64_t client, uint32_t msgid, const char *text);
 void	 engine_keys(const struct msg *);
 
 #endif /* PARENT_INTERNAL_H */

@@ -60,6 +60,7 @@ struct parent_maint {
 	const struct parent_setup *set;
 	struct mounts *mounts;
 	struct volumes *volumes;
+	struct lock_holders *holders;
 	struct ipc *(*engine)(void);
 	char path[PATH_MAX], fence_path[PATH_MAX];
 	struct fence_notice fence;
@@ -68,6 +69,7 @@ struct parent_maint {
 	bool unsaved;
 	char error[STANDBY_TEXT]; /* of the last write, or empty */
 	bool on, stops;
+	bool draining;	  /* standby waits for jobs before it unmounts */
 	bool late;	  /* for a cluster stop: like standby, but not stored */
 	struct wbuf sent; /* the last MAINT_STATE to this engine */
 	struct search searches[SEARCHES];
@@ -246,16 +248,21 @@ static void
 apply_standby(struct parent_maint *up)
 {
 	bool on = up->late || standby_find(&up->table, up->set->self).on;
+	const char *why =
+	    up->late ? "the cluster stops" : "the node is in standby";
 
-	if (on == up->on || up->stops)
+	if (up->stops)
+		return;
+	up->draining = lock_holders_end_jobs(up->holders,
+	    on ? END_MOVABLE_JOBS : END_NO_JOBS, why);
+	if (on == up->on || up->draining)
 		return;
 	/* Mounting needs an engine, and the exit of all earlier mounts. */
 	if (!on && (mounts_count(up->mounts) > 0 || up->engine() == NULL))
 		return;
 	up->on = on;
 	if (on)
-		volumes_suspend(up->volumes,
-		    up->late ? "the cluster stops" : "the node is in standby");
+		volumes_suspend(up->volumes, why);
 	else
 		volumes_resume(up->volumes);
 }
@@ -267,7 +274,7 @@ is_busy(struct parent_maint *up)
 	char text[512];
 
 	if (!up->on || up->stops)
-		return up->on;
+		return up->on || up->draining;
 	if (mounts_count(up->mounts) > 0) {
 		mounts_tend(up->mounts, IDLE_US, text, sizeof(text));
 		return true;
@@ -331,10 +338,15 @@ reap_searches(struct parent_maint *up)
 	}
 }
 
+struct search_args {
+	struct rbuf dirs;
+	const struct lock_holders *holders;
+};
+
 static void
 searcher(const void *arg, int fd)
 {
-	struct rbuf r = *(const struct rbuf *)arg;
+	struct search_args a = *(const struct search_args *)arg;
 	char text[STANDBY_TEXT] = "", names[64];
 	size_t len;
 
@@ -346,7 +358,7 @@ searcher(const void *arg, int fd)
 		    "locks), ",
 		    names);
 	len = strlen(text);
-	volume_users(&r, text + len, sizeof(text) - len);
+	volume_users(&a.dirs, a.holders, text + len, sizeof(text) - len);
 	if (len > 0 && text[len] == '\0')
 		text[len - 2] = '\0';
 	_exit(write(PROC_FD, text, strlen(text) + 1) == -1);
@@ -364,7 +376,8 @@ search(struct parent_maint *up, struct rbuf *r)
 	while (s < up->searches + SEARCHES && s->pid != 0)
 		s++;
 	if (s < up->searches + SEARCHES)
-		pid = proc_fork(&s->fd, searcher, r);
+		pid = proc_fork(&s->fd, searcher,
+		    &(struct search_args){ *r, up->holders });
 	if (pid == -1) {
 		answer(up, asker, number, NULL);
 		return;
@@ -473,7 +486,8 @@ parent_maint_stop(struct parent_maint *up)
 
 struct parent_maint *
 parent_maint_new(struct loop *loop, const struct parent_setup *set,
-    struct mounts *mounts, struct volumes *volumes, struct ipc *(*engine)(void))
+    struct mounts *mounts, struct volumes *volumes,
+    struct lock_holders *holders, struct ipc *(*engine)(void))
 {
 	struct parent_maint *up = calloc(1, sizeof(*up));
 	const char *state = set->store->path;
@@ -484,6 +498,7 @@ parent_maint_new(struct loop *loop, const struct parent_setup *set,
 	up->set = set;
 	up->mounts = mounts;
 	up->volumes = volumes;
+	up->holders = holders;
 	up->engine = engine;
 	up->timer = loop_timer_new(loop, update, up);
 	wbuf_init(&up->sent, 1);

@@ -11,6 +11,7 @@
 #define PARENT_MAINTENANCE_H
 
 #include "base/ipc.h"
+#include "lock_holders.h"
 #include "mounts.h"
 #include "parent.h"
 #include "volumes.h"
@@ -21,7 +22,7 @@ struct parent_maint;
 /* All arguments are borrowed; engine() is the channel, or NULL.  Never NULL. */
 struct parent_maint *parent_maint_new(struct loop *,
 	    const struct parent_setup *, struct mounts *, struct volumes *,
-	    struct ipc *(*engine)(void));
+	    struct lock_holders *, struct ipc *(*engine)(void));
 void	 parent_maint_free(struct parent_maint *);
 /* Right after M_START. */
 void	 parent_maint_begin(struct parent_maint *);

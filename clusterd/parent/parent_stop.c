@@ -2,8 +2,9 @@
 /* Copyright (c) 2026 The clusterd authors */
 
 /*
- * The steps of a stop: first the mounts, then the engine, then the fence
- * process.  The same steps follow the exit of an engine (P2 of parent.c).
+ * The steps of a stop: jobs and the gateway, the mounts, the engine, and then
+ * the fence process.  The same steps follow the exit of an engine (P2 of
+ * parent.c).
  */
 
 #include <signal.h>
@@ -20,6 +21,7 @@
 #include "parent_maintenance.h"
 #include "selffence/diskfence_ack.h"
 
+#define STOP_DRAIN_US  UINT64_C(20000)
 #define STOP_POLL_US   UINT64_C(1000000)
 #define STOP_IDLE_US   UINT64_C(30000000) /* limit for an idle mount */
 #define STOP_ENGINE_US UINT64_C(5000000)
@@ -125,13 +127,38 @@ persistent_progress(char *text, size_t size)
 	log_info("%s", text);
 }
 
+/* True while jobs or the gateway end.  After them, it stops the mounts. */
+static bool
+drain_clients(void)
+{
+	static const char why[] = "the daemon stops";
+	char state[128];
+
+	if (!parent.draining)
+		return false;
+	parent.draining = parent.state == CHILD_UP && !parent.hurried &&
+	    (lock_holders_end_jobs(parent.programs, END_ALL_JOBS, why) ||
+		gateway_child_runs(parent.gateway));
+	if (!parent.draining) {
+		volumes_suspend(parent.volumes, why);
+		kdlm_child_stop(parent.kdlm);
+		return false;
+	}
+	snprintf(state, sizeof(state),
+	    "EXTEND_TIMEOUT_USEC=%llu\nSTATUS=waiting for jobs to end",
+	    (unsigned long long)STOP_EXTEND_US);
+	proc_notify(state);
+	loop_timer_set(parent.stop_limit, STOP_DRAIN_US);
+	return true;
+}
+
 /* Called when the last mount, agent or lock holder is gone. */
 void
 parent_advance(void *arg)
 {
 	bool down = parent.state == CHILD_DOWN;
 
-	if (in_use() ||
+	if (drain_clients() || in_use() ||
 	    (down &&
 		(lock_holders_count(parent.programs) > 0 || parent.fence.busy)))
 		return;
@@ -188,6 +215,8 @@ stop_now(void)
 void
 parent_stop_timeout(void *arg)
 {
+	if (drain_clients())
+		return;
 	if (parent.stopping != STOP_MOUNTS)
 		stop_now();
 	else if (parent.state == CHILD_UP && !in_use())
@@ -205,10 +234,9 @@ parent_stop(void)
 	loop_timer_stop(parent.fence.proc.timer);
 	gateway_child_stop(parent.gateway);
 	parent_maint_stop(parent.maint);
-	volumes_suspend(parent.volumes, "the daemon stops");
-	kdlm_child_stop(parent.kdlm);
+	parent.draining = true;
 	/* A teardown in progress continues the stop when it completes. */
-	if (parent.state == CHILD_DOWN)
+	if (drain_clients() || parent.state == CHILD_DOWN)
 		return;
 	if (in_use())
 		wait_for_mounts();

@@ -15,6 +15,8 @@ enum {
 };
 
 struct devices {
+	const struct lock_holders
+	    *holders; /* their movable jobs do not count */
 	bool dead;
 	size_t n;
 	dev_t dev[DEVICES_MAX];
@@ -44,6 +46,16 @@ add_device(struct devices *v, const char *dir)
 		v->dev[v->n++] = mount.dev;
 }
 
+static bool
+is_in_movable_job(const struct devices *v, pid_t pid)
+{
+	for (; v->holders != NULL && pid > 1;
+	     pid = (pid_t)procfs_number(pid, "status", "PPid:"))
+		if (lock_holders_is_movable(v->holders, pid))
+			return true;
+	return false;
+}
+
 static void
 list_users(struct devices *v, char *text, size_t size)
 {
@@ -60,6 +72,7 @@ list_users(struct devices *v, char *text, size_t size)
 		return;
 	while ((pid = procfs_next_pid(d)) != 0) {
 		if (!procfs_uses(pid, ways, is_on_device, v) ||
+		    is_in_movable_job(v, pid) ||
 		    !procfs_command(pid, name, sizeof(name)))
 			continue;
 		/* Any user can choose a name, and it reaches terminals. */
@@ -80,9 +93,10 @@ list_users(struct devices *v, char *text, size_t size)
 }
 
 void
-volume_users(struct rbuf *r, char *text, size_t size)
+volume_users(struct rbuf *r, const struct lock_holders *holders, char *text,
+    size_t size)
 {
-	struct devices v = { .n = 0 };
+	struct devices v = { .holders = holders };
 	char dir[PATH_MAX];
 
 	while (rbuf_left(r) > 0 && !r->err) {

@@ -11,9 +11,11 @@
 #define VOLUME_USERS_H
 
 #include "base/buf.h"
+#include "lock_holders.h"
 
 /* The reader has any number of mount points. */
-void	 volume_users(struct rbuf *, char *text, size_t size);
+void	 volume_users(struct rbuf *, const struct lock_holders *, char *text,
+	    size_t size);
 void	 volume_users_of(const char *dir, char *text, size_t size);
 /*
  * The users of earlier mounts on dir.  The file record keeps the device numbers

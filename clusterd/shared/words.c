@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 /* Copyright (c) 2026 The clusterd authors */
 
+#include "base/holder.h"
 #include "words.h"
 
 #include "base/proto.h"
@@ -19,12 +20,15 @@ words_end(const struct msg *m, struct word_end *w)
 }
 
 bool
-words_client(const struct msg *m, uint64_t *client)
+words_client(const struct msg *m, uint64_t *client, struct holder_job *job)
 {
 	struct rbuf r;
 
 	rbuf_init(&r, m->data, m->len);
 	*client = rbuf_u64(&r);
+	job->msgid = rbuf_u32(&r);
+	job->grace_ms = rbuf_u32(&r);
+	job->movable = rbuf_u8(&r) != 0;
 	return rbuf_done(&r);
 }
 

@@ -82,7 +82,9 @@ struct revision_msg {
 };
 
 /* False: malformed; what is in the result then counts for nothing. */
-bool	 words_client(const struct msg *, uint64_t *client); /* M_PROGRAM */
+/* M_PROGRAM */
+struct holder_job;
+bool	 words_client(const struct msg *, uint64_t *client, struct holder_job *);
 bool	 words_end(const struct msg *, struct word_end *);
 bool	 words_mount(const struct msg *, struct word_mount *);
 /* M_STORE: the state, 1 to max bytes inside the message; NULL: malformed. */

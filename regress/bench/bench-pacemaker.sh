@@ -8,7 +8,7 @@
 # corosync by default does not.  Prints medians, also to BUILD/bench/pacemaker.txt.
 #
 #   REPS          how often each row is measured (3)
-#   ROWS          of "cpg failover"
+#   ROWS          of "cpg job failover"
 #   SECONDS_EACH  the length of a measurement of throughput (2)
 #   STACKS        of "clusterd corosync token"
 #   PEERS         the folder with cpgbench.c (regress/bench/peers)
@@ -17,7 +17,7 @@ set -u
 
 O=$(cd "$1" && pwd) || exit 1
 top=$(cd "$(dirname "$0")/../.." && pwd)
-REPS=${REPS:-3} ROWS=${ROWS:-cpg failover} PEERS=${PEERS:-$top/regress/bench/peers}
+REPS=${REPS:-3} ROWS=${ROWS:-cpg job failover} PEERS=${PEERS:-$top/regress/bench/peers}
 STACKS=${STACKS:-clusterd corosync token}
 stacks=$(echo "$STACKS" | wc -w)
 LAB=${LAB:-benchpcmk}
@@ -32,7 +32,7 @@ values=$O/bench/pacemaker.values
 # shellcheck source=regress/bench/common.sh
 . "$top/regress/bench/common.sh"
 takes "8 * $stacks" "$ROWS" "cpg=2 * $REPS * (10 + 4 * ${SECONDS_EACH:-2})" \
-    "failover=$stacks * (10 + 40 * $REPS)"
+    "job=5 * $REPS" "failover=$stacks * (10 + 40 * $REPS)"
 
 die() {
 	echo "bench-pacemaker: ${stack:+$stack: }$*" >&2
@@ -121,6 +121,29 @@ failover() {
 	note "failover.$1" $(($(date -r "$D/$(runs_elsewhere)/run/service" +%s%3N) - t0))
 }
 
+has_two_waiting() {
+	on alpha "$O/bin/clustershell --json jobs" | jq -e '.data[0].waiting | test(" ")' && runs_on
+}
+
+# The command of clusterd-job@.service, with the file of pacemaker's resource.
+move_job() {
+	for n in $NODES; do
+		on "$n" "setsid -f $O/bin/clustershell lock --movable service -- \
+		    sh -c ': >/run/clusterd/service; exec sleep 600' >/dev/null 2>&1 </dev/null"
+	done
+	within 60 has_two_waiting || die "the job does not start"
+	victim=$(runs_on) t0=$(date +%s%3N)
+	"$L" kill "$victim"
+	within 90 runs_elsewhere || die "the job does not move"
+	note job $(($(date -r "$D/$(runs_elsewhere)/run/service" +%s%3N) - t0))
+	"$L" on "$victim"
+	start_stack "$victim"
+	for n in $NODES; do
+		within 60 on "$n" "! pkill -x clustershell && rm -f /run/clusterd/service"
+		within 60 all_quorate "$n" || die "$n has no quorum"
+	done
+}
+
 measure() {
 	"$L" up -n 3 --links 1 --no-fs --no-start --serve || exit 1
 	pacemaker_files "$(dummy)"
@@ -137,6 +160,9 @@ measure() {
 	case $ROWS:$stack in
 	*:token) ;;
 	*cpg*) [ ! -x "$client" ] || for _ in $(seq "$REPS"); do cpg; done ;;
+	esac
+	case $ROWS:$stack in
+	*job*:clusterd) for _ in $(seq "$REPS"); do move_job; done ;;
 	esac
 	case $ROWS in
 	*failover*)
@@ -162,6 +188,8 @@ report() {
 	}
 	function row(key, text, how, limit,   a, b, met) {
 		a = median("clusterd", key)
+		if (key == "job")
+			key = "failover.other"
 		b = median("corosync", key)
 		if (a == "-" || b == "-" || b == 0)
 			return
@@ -175,6 +203,7 @@ report() {
 		printf format, "", "clusterd", "corosync", "token 1s", "ratio", "target"
 		row("failover.other", "power lost -> resource runs elsewhere, ms", "<=", 0.25)
 		row("failover.dc", "the same, if the node was the controller, ms", "<=", 0.25)
+		row("job", "power lost -> job without pacemaker runs, ms", "<=", 0.166)
 		row("latency64", "libcpg, own delivery of 64 B, p50, us", "<=", 1)
 		row("latency16384", "libcpg, own delivery of 16 KiB, p50, us", "<=", 1)
 		row("rate64.beta", "libcpg, 64 B, one sender, messages/s", ">=", 1)

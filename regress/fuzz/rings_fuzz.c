@@ -229,7 +229,7 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
 	static const struct rings_port port = { request, closed, store,
 		log_line };
 	static const struct rings_conf conf = { 1, 1000000, 3,
-		{ { 1, 1 }, { 2, 1 }, { 3, 1 } } };
+		{ { 1, 1 }, { 2, 1 }, { 3, 1 } }, 0 };
 	struct world x = { .now = 1 };
 	struct rbuf in;
 	unsigned kind;

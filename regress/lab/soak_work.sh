@@ -8,7 +8,7 @@
 export LC_ALL=C
 rig=$O/regress/rig/net
 volumes="data more"
-counters="flock fcntl ofd"
+counters="flock fcntl ofd job"
 if command -v sqlite3 >/dev/null; then
 	counters="$counters sqlite"
 else
@@ -168,6 +168,8 @@ count() {
 		number=$(sh "$work/sql" "/srv/$volume/sqlite" 'begin immediate;
 		    insert into turns(filler) values(randomblob(500)) returning n; commit') &&
 		    echo "$number" >>"$diary"
+	elif [ "$1" = job ]; then
+		run_service
 	else
 		"$rig/counter" "$1" "/srv/$volume/$1" "$diary" 300
 	fi
@@ -180,6 +182,12 @@ count_under_cluster_lock() {
 		    "$rig/counter" none "$work/cluster" "$work/count.cluster.$node" 500 1
 		sleep 0.5
 	done
+}
+
+# Standby and stops end this job.  Only its lock protects the counter on the volume.
+run_service() {
+	"$bin/clustershell" lock --movable "$volume" -- \
+	    "$rig/counter" none "/srv/$volume/job" "$diary" 300 1
 }
 
 # A machine that has just booted has bare mount points.

@@ -161,6 +161,7 @@ one() {
 	ranges/*)	options='-W files,early -n 3 -T 1' ;;
 	ties/*)		options='-r -T 12 -W provider' ;;
 	rings/*)	options='-G -n 3 -p split' ;;
+	halves/*)	options='-G -n 4 -p split' ;;
 	revise/*)	options='-W revise' ;;
 	dog/*)		options='-W watchdog,long -p split -n 3 -T 40' ;;
 	stop/*)		options='-p stop -W programs' ;;

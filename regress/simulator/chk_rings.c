@@ -14,12 +14,17 @@
  *     the changes lead to the new nodes and members.  Its number is higher than
  *     any before on this machine, and is stored before it is reported.
  * INV_RING_QUORUM  Two disjoint rings are both quorate for at most the lease
- *     and the timeout, while both gateways run.
+ *     and the timeout, while both gateways run.  A gateway has no quorum once
+ *     its engine is outvoted.  A ring keeps its quorum if all nodes that it
+ *     loses have stopped cleanly.
  * INV_LIVE_RINGS  In the calm all gateways are in one quorate ring, and have
  *     delivered all their own records.
  */
 
+#include "core/node_internal.h"
 #include "gateway.h"
+
+#define REACT_US (100 * MS) /* for a gateway to read its socket */
 
 /* A gateway has gone from one ring to the next; with from 0, has entered it. */
 struct ring_record {
@@ -223,6 +228,20 @@ hash_state(struct gateway *g)
 }
 
 static void
+check_clean_stops(struct gateway *g, const struct ring *next)
+{
+	const struct ring_nodes *left = &g->seen.left;
+
+	if (!g->seen.ring.quorate || next->quorate || g->client == 0)
+		return;
+	for (unsigned i = 0; i < left->n; i++)
+		if (!same_key(&g->sim->gateways->g[left->id[i] - 1].stopped_in,
+			&g->seen.key))
+			return;
+	FAIL(g, INV_RING_QUORUM, "%u clean stops cost the quorum", left->n);
+}
+
+static void
 on_ring(void *arg)
 {
 	struct gateway *g = arg;
@@ -231,6 +250,7 @@ on_ring(void *arg)
 	const struct ring_record *first;
 
 	expect(g, g->seen.last >= SEEN_QUORUM, "a ring");
+	check_clean_stops(g, ring);
 	new.to.number = ring->number;
 	new.to.client = g->client == 0 ? ++g->sim->next_client :
 					 g->clients[ring->nodes.id[0] - 1];
@@ -323,6 +343,22 @@ disjoint(const struct ring_nodes *a, const struct ring_nodes *b)
 	return true;
 }
 
+/* The engine's message waits while it is paused or stores its state. */
+static void
+check_outvoted(struct gateway *g)
+{
+	const struct sim *s = g->sim;
+	const struct sim_node *n = &s->nodes[g->node];
+
+	if (!g->seen.ring.quorate || !node_on(s, g->node) || n->paused ||
+	    n->storing || !member_is_outvoted(n->core->member))
+		g->outvoted_at = 0;
+	else if (g->outvoted_at == 0)
+		g->outvoted_at = s->now;
+	else if (s->now > MAX(g->outvoted_at, g->runs_since) + REACT_US)
+		FAIL(g, INV_RING_QUORUM, "%s", "its engine is outvoted");
+}
+
 /* With two_node both sides of a cut have quorum until one is fenced. */
 void
 chk_rings_turn(struct gateway *g)
@@ -335,6 +371,7 @@ chk_rings_turn(struct gateway *g)
 	rings_status(g->rings, &status);
 	if (status.invalid > 0)
 		FAIL(g, INV_RING_FIFO, "%s", "a message was invalid");
+	check_outvoted(g);
 	if (!g->seen.ring.quorate || s->race)
 		return;
 	for (o = s->gateways->g; o < s->gateways->g + s->n; o++) {

@@ -114,8 +114,14 @@ early_is_patient(const struct sim *s, const struct sim_client *c)
 bool
 early_may_leave(struct sim *s)
 {
-	return !world_is(s, WORLD_EARLY) ||
+	return !world_is(s, WORLD_EARLY) || world_is(s, WORLD_JOBS) ||
 	    rng_below(&s->wrng[WORLD_EARLY], 40) == 0;
+}
+
+const char *
+early_get_space_name(const struct sim *s)
+{
+	return world_is(s, WORLD_JOBS) && !s->with_mounts ? JOB_SPACE : "vol";
 }
 
 /* The node's lockspace "vol" if it runs early, or NULL. */
@@ -127,7 +133,7 @@ early_space(const struct sim *s, unsigned node)
 	if (!node_on(s, node) || s->nodes[node].paused)
 		return NULL;
 	TAILQ_FOREACH(ls, &s->nodes[node].core->dlm->spaces, entry)
-		if (strcmp(ls->name, "vol") == 0)
+		if (strcmp(ls->name, early_get_space_name(s)) == 0)
 			return ls->nabsent > 0 && ls_open(ls) ? ls : NULL;
 	return NULL;
 }

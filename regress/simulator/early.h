@@ -28,5 +28,6 @@ void	 chk_live_early(struct sim *);
 /* done: an M_LS_DONE behind its lsid, which the daemon sent at that time. */
 void	 chk_slots_kept(struct sim *, unsigned node, const struct sim_client *,
 	    struct rbuf done, uint64_t at);
+const char *early_get_space_name(const struct sim *);
 
 #endif /* SIM_EARLY_H */

@@ -3,8 +3,8 @@
 
 /*
  * -G: the real rings of clusterd-corosync as a client of each core.  A gateway
- * reads and writes its socket with delays, hangs, exits and restarts.  It
- * outlives its engine, and runs during some of the engine's pauses.  Its
+ * reads and writes its socket with delays, hangs, stops, crashes and restarts.
+ * It outlives its engine, and runs during some of the engine's pauses.  Its
  * clients join and leave groups, send messages, and kill other gateways.
  *
  * In some runs the gateways learn of the last node by a reload, one by one, and
@@ -251,7 +251,7 @@ stop(struct gateway *g)
 	g->rings = NULL;
 	port_close(g);
 	memset(g->asked, 0, sizeof(g->asked));
-	g->backpressure = g->killed = false;
+	g->backpressure = g->killed = g->stopping = false;
 	g->hangs_until = 0;
 }
 
@@ -325,6 +325,14 @@ hang(struct gateway *g)
 	g->runs_since = g->hangs_until = g->sim->now + len;
 }
 
+/* Clean stops happen in half of the seeds. */
+static bool
+has_stopped(struct gateway *g)
+{
+	g->stopping |= g->sim->seed % 2 == 0 && fault(g, 500);
+	return g->stopping && rings_stop(g->rings);
+}
+
 void
 gateways_event(struct sim *s, const struct sim_event *e)
 {
@@ -344,6 +352,9 @@ gateways_event(struct sim *s, const struct sim_event *e)
 	} else if (g->killed || fault(g, 3000)) {
 		stop(g);
 		g->connect_at += fault(g, 3) ? draw(g, 0, 3 * SEC) : 0;
+	} else if (has_stopped(g)) {
+		stop(g);
+		g->connect_at += draw(g, 0, 3 * SEC);
 	} else if (fault(g, 1500)) {
 		hang(g);
 	} else {
@@ -430,6 +441,8 @@ gateways_deliver(struct sim *s, unsigned node, const struct action *a)
 
 	if (g == NULL || g->client == 0 || g->client != a->client)
 		return false;
+	if (a->type == ACT_CLIENT_SEND && a->msgtype == M_GROUP_LEFT)
+		g->stopped_in = g->seen.key;
 	post(&g->in, a->type == ACT_CLIENT_CLOSE ? 0 : a->msgtype, a->msgid,
 	    a->data, a->len);
 	wake(g, s->now + draw(g, 20, 500));

@@ -45,6 +45,9 @@ struct gateway {
 	uint64_t	 next_at, hangs_until, runs_since, connect_at;
 	bool		 knows_all;	/* it has read of the last node */
 	bool		 backpressure, killed;
+	bool		 stopping;	/* cleanly */
+	struct ring_key	 stopped_in;	/* the last ring that it left so */
+	uint64_t	 outvoted_at;	/* its engine, while it had quorum */
 	bool		 asked[GATEWAY_GROUPS][GATEWAY_PIDS];
 	uint32_t	 sent;		/* messages of this machine, ever */
 	uint64_t	 clients[SIM_NODES_MAX]; /* the last senders */

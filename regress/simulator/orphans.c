@@ -121,7 +121,7 @@ check_claim(struct sim *s, unsigned node, unsigned resource)
 	const struct machine *m = s->orphans->m;
 	const struct claim *c = &m[node].claims[resource];
 
-	if (c->protects && !m[node].bound)
+	if (c->protects && c->relied > DLM_NL && !m[node].bound)
 		sim_fail(s, INV_ORPHAN,
 		    "n%u has a persistent lock on resource %u, and is not "
 		    "bound",

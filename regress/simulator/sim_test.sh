@@ -138,6 +138,7 @@ atf_test_case slow_fences
 slow_fences_body() {
 	seeds 1 20 -W early
 	seeds 1 10 -w -W any,early
+	seeds 1 15 -W early,jobs -n 3
 	seeds 2 15 -W files,early -n 3 -T 1
 	[ -z "$remaining" ] || return 0
 	atf_check -o match:'locks that do not depend on it are granted' \

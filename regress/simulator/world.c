@@ -110,6 +110,8 @@ static const struct {
 	[WORLD_STORAGE] = { "storage", false },
 	/* The network of one node is bad for the whole run (sick.c). */
 	[WORLD_SICK] = { "sick", false },
+	/* With "early": the clients are jobs, and come and go before a fence. */
+	[WORLD_JOBS] = { "jobs", false },
 };
 
 const char *

@@ -1,8 +1,17 @@
 /* SPDX-License-Identifier: ISC */
 /* Copyright (c) 2026 The clusterd authors */
 
-/* The gateway for corosync's clients in `status`, `wait` and before a stop. */
+/*
+ * The gateway for corosync's clients in `status`, `wait` and before a stop, and
+ * as the process of corosync.service.
+ */
 
+#include <errno.h>
+#include <signal.h>
+#include <time.h>
+
+#include "base/gateway_status.h"
+#include "base/proc.h"
 #include "shell/ui/shell.h"
 
 void
@@ -16,6 +25,8 @@ gateway_line(FILE *out, const struct table *t)
 	if (strcmp(state, "down") == 0)
 		text_colored(out, COLOR_ERROR, "  gateway     DOWN: %s",
 		    field_str(f, n, "why"));
+	else if (strcmp(state, "off") == 0)
+		text_line(out, "  gateway     off: %s", field_str(f, n, "why"));
 	else if (strcmp(state, "starting") == 0)
 		text_colored(out, COLOR_WARNING, "  gateway     starting");
 	else
@@ -47,7 +58,7 @@ gateway_listens(struct shell *sh, char *why, size_t size)
 	f = table_get(t, 0, &n);
 	if (strcmp(field_str(f, n, "state"), "starting") == 0)
 		strlcpy(why, "it is still starting", size);
-	else if (strcmp(field_str(f, n, "state"), "down") == 0)
+	else if (field_str(f, n, "why")[0] != '\0')
 		strlcpy(why, field_str(f, n, "why"), size);
 	else
 		listens = true;
@@ -101,4 +112,62 @@ gateway_refuses_stop(struct shell *sh, const char *node)
 	}
 	table_free(t);
 	return ex;
+}
+
+/*
+ * Retries while the engine restarts.  An earlier daemon lacks the command, and
+ * starts its gateway by itself.
+ */
+static int
+switch_gateway(struct shell *sh, const char *how)
+{
+	static const struct timespec pause = { .tv_nsec = 100000000 };
+	char text[256] = "";
+	int error = ENOTCONN;
+
+	for (unsigned tries = 0; tries < 50 && error == ENOTCONN; tries++) {
+		if (tries > 0)
+			(void)nanosleep(&pause, NULL);
+		shell_refresh(sh); /* drops a dead connection */
+		if (shell_connect(sh) == EX_DONE)
+			error = cl_command(sh->cl, GATEWAY_UNIT, how, text,
+			    sizeof(text), 30000);
+	}
+	return error == 0 || error == EINVAL ? EX_DONE :
+					       shell_cl_error(sh, error, text);
+}
+
+static bool
+note_off(void *arg, const struct cl_field *f, unsigned n)
+{
+	*(bool *)arg = strcmp(field_str(f, n, "state"), "off") == 0;
+	return true;
+}
+
+/* Like corosync, it exits when a client has stopped the gateway. */
+int
+cmd_gateway_run(struct shell *sh)
+{
+	static const struct command wait = { .verb = V_WAIT,
+		.what = "gateway" };
+	static const struct timespec pause = { .tv_nsec = 250000000 };
+	bool off = false;
+	sigset_t stop;
+	int ex;
+
+	if (sh->interactive)
+		return shell_error(sh, EX_BAD_USAGE, "E_USAGE",
+		    "run-gateway is for systemd; type: systemctl start corosync");
+	sigemptyset(&stop);
+	sigaddset(&stop, SIGTERM);
+	(void)sigprocmask(SIG_BLOCK, &stop, NULL);
+	if ((ex = switch_gateway(sh, "start")) != EX_DONE)
+		return ex;
+	if ((ex = cmd_wait(sh, &wait)) == EX_DONE)
+		proc_notify("READY=1");
+	while (ex == EX_DONE && !off && sigtimedwait(&stop, NULL, &pause) == -1)
+		if (shell_connect(sh) == EX_DONE &&
+		    shell_show(sh, "gateway", "", note_off, &off) != 0)
+			shell_refresh(sh);
+	return switch_gateway(sh, "stop") == EX_DONE ? ex : EX_FAILED;
 }

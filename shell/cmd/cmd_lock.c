@@ -7,23 +7,24 @@
  */
 
 #include <errno.h>
+#include <limits.h>
 #include <poll.h>
 #include <unistd.h>
 
+#include "base/proc.h"
 #include "libclusterd/cl.h"
 #include "lock_run.h"
-
-/* No volume can have this name. */
-#define LOCKSPACE "clustershell:lock"
 
 enum {
 	ANSWER_MS =
 	    5000, /* for --try and purge: a cluster that works answers */
+	GRACE_MS = 10000,
 	TIME_MAX = 1000000000
 };
 
 static const char synopsis[] = "lock [--shared] [--try | --wait TIME] "
-			       "[--at-least TIME] NAME -- COMMAND ...";
+			       "[--at-least TIME] [--movable] [--grace TIME] "
+			       "[--signal-main] NAME -- COMMAND ...";
 
 /* Dispatches once; 0, ENOTCONN, or ETIMEDOUT.  A deadline of -1 is none. */
 static int
@@ -76,6 +77,12 @@ parse(struct lock_job *job, char *const *w)
 			limits++;
 		} else if (strcmp(*w, "--at-least") == 0) {
 			valid = parse_time(*++w, &job->hold_ms);
+		} else if (strcmp(*w, "--grace") == 0) {
+			valid = parse_time(*++w, &job->grace_ms);
+		} else if (strcmp(*w, "--movable") == 0) {
+			job->movable = true;
+		} else if (strcmp(*w, "--signal-main") == 0) {
+			job->signal_main = true;
 		} else {
 			return "unknown option";
 		}
@@ -83,6 +90,8 @@ parse(struct lock_job *job, char *const *w)
 			return "TIME is a whole number, such as 500ms, 30s, "
 			       "10m or 2h";
 	}
+	if (job->grace_ms > JOB_GRACE_MAX)
+		return "--grace is at most 1h";
 	if (limits > 1)
 		return "give only one --try or --wait";
 	if (*w == NULL || strcmp(*w, "--") == 0)
@@ -128,7 +137,8 @@ failed(void *arg, int error, const char *why)
 	struct lock_job *job = arg;
 
 	job->error = error;
-	(void)strlcpy(job->why, why, sizeof(job->why));
+	if (!job->must_end)
+		(void)strlcpy(job->why, why, sizeof(job->why));
 }
 
 static void
@@ -144,8 +154,42 @@ note_grace(void *arg, const struct cl_field *f, unsigned n)
 	struct lock_job *job = arg;
 
 	if (strcmp(field_str(f, n, "timer"), "failure_timeout") == 0)
-		job->grace_ms = (int64_t)(field_num(f, n, "us") / 4000);
+		job->hurry_ms = (int64_t)(field_num(f, n, "us") / 4000);
 	return true;
+}
+
+/* An earlier daemon refuses M_JOB, and ends a job by closing its socket. */
+static void
+note_end(void *arg, int error, const char *why)
+{
+	struct lock_job *job = arg;
+
+	if (error != 0)
+		return;
+	job->must_end = true;
+	(void)strlcpy(job->why, why, sizeof(job->why));
+}
+
+static int
+describe_job(struct lock_job *job)
+{
+	struct wbuf w;
+
+	wbuf_init(&w, 8);
+	wbuf_u32(&w, (uint32_t)job->grace_ms);
+	wbuf_u8(&w, job->movable);
+	return cl_ask(job->sh->cl, M_JOB, &w, note_end, job);
+}
+
+/* For systemctl status. */
+static void
+show_state(const struct lock_job *job, const char *state, const char *detail)
+{
+	char text[640];
+
+	snprintf(text, sizeof(text), "STATUS=%s%s", state, detail);
+	if (job->movable)
+		proc_notify(text);
 }
 
 static void
@@ -161,9 +205,12 @@ acquire(struct lock_job *job)
 		    (job->wait_ms == 0 ? ANSWER_MS : job->wait_ms);
 	cl_on_lost(cl, lost, job);
 	(void)cl_show(cl, "timers", "", note_grace, job);
-	job->error =
-	    cl_lockspace_join(cl, LOCKSPACE, 0, &ops, job, &job->space);
-	while (job->error == 0 && !job->granted)
+	job->error = describe_job(job);
+	if (job->error == 0)
+		job->error =
+		    cl_lockspace_join(cl, JOB_SPACE, 0, &ops, job, &job->space);
+	show_state(job, "waiting: ", "for the lock; see: clustershell jobs");
+	while (job->error == 0 && !job->granted && !job->must_end)
 		if (dispatch(cl, deadline) == ETIMEDOUT)
 			job->error = ETIMEDOUT;
 }
@@ -184,6 +231,7 @@ give_up_rights(struct lock_job *job)
 	static bool came;
 	struct wbuf w;
 
+	came = false;
 	wbuf_init(&w, 1);
 	job->error = cl_ask(job->sh->cl, M_UNLOCK_ONLY, &w, note_answer, &came);
 	while (job->error == 0 && !came)
@@ -197,6 +245,12 @@ not_acquired(struct lock_job *job)
 	bool busy = job->error == EAGAIN && job->why[0] == '\0';
 	const char *cause = "another command holds it; see: why lock";
 
+	if (job->must_end && !job->movable)
+		return shell_cl_error(sh, ENOTCONN, job->why);
+	if (job->must_end) {
+		busy = true;
+		cause = job->why;
+	}
 	if (!busy && job->error != ETIMEDOUT)
 		return shell_cl_error(sh, job->error, job->why);
 	/* cron would mail the normal outcome on all nodes but one. */
@@ -214,10 +268,65 @@ not_acquired(struct lock_job *job)
 	    cause);
 }
 
+/* A user who may not open the control socket tries the one for jobs. */
+static int
+connect_job(struct shell *sh)
+{
+	const char *path = sh->socket != NULL ? sh->socket : CL_SOCKET;
+	const char *slash = strrchr(path, '/');
+	char jobs[PATH_MAX];
+
+	if (access(path, W_OK) == 0 || errno != EACCES)
+		return shell_connect(sh);
+	snprintf(jobs, sizeof(jobs), "%.*s" JOB_SOCKET,
+	    slash == NULL ? 0 : (int)(slash + 1 - path), path);
+	sh->error = cl_open(jobs, &sh->cl);
+	if (sh->error != EACCES && sh->error != ENOENT)
+		return sh->error == 0 ? EX_DONE : EX_NO_DAEMON;
+	return shell_error(sh, EX_DENIED, "E_DENIED",
+	    "lock: not permitted for user %u: add the user to the group " JOB_GROUP,
+	    (unsigned)getuid());
+}
+
+/* Returns the exit code, or -1 if a service has to try again later. */
+static int
+try_job(struct lock_job *job)
+{
+	bool persists = job->movable && job->wait_ms == -1;
+	int ex = connect_job(job->sh);
+
+	if (ex == EX_NO_DAEMON && persists) {
+		show_state(job, "waiting: ", "clusterd does not answer");
+		return -1;
+	}
+	if (ex != EX_DONE)
+		return ex == EX_NO_DAEMON ? shell_unreachable(job->sh) : ex;
+	acquire(job);
+	if (job->error == 0 && !job->must_end)
+		give_up_rights(job);
+	if (job->error == 0 && !job->must_end) {
+		show_state(job, "running on this node", "");
+		ex = lock_run(job);
+		show_state(job, "ended on this node", "");
+		return ex;
+	}
+	if (!persists || (!job->must_end && job->error != ENOTCONN))
+		return not_acquired(job);
+	show_state(job, "waiting: ", job->why);
+	cl_close(job->sh->cl);
+	job->sh->cl = NULL;
+	return -1;
+}
+
 int
 cmd_lock(struct shell *sh, char *const *words)
 {
-	struct lock_job job = { .sh = sh, .mode = CL_EX, .wait_ms = -1 };
+	struct lock_job job = { .sh = sh,
+		.mode = CL_EX,
+		.wait_ms = -1,
+		.grace_ms = GRACE_MS };
+	struct lock_job attempt;
+	int ex;
 	const char *fault = words == NULL ?
 	    "give it as the arguments of clustershell, so that the words of "
 	    "its command stay as they are" :
@@ -226,12 +335,9 @@ cmd_lock(struct shell *sh, char *const *words)
 	if (fault != NULL)
 		return shell_error(sh, EX_BAD_USAGE, "E_USAGE",
 		    "lock: %s; usage: %s", fault, synopsis);
-	if (shell_connect(sh) != EX_DONE)
-		return shell_unreachable(sh);
-	acquire(&job);
-	if (job.error == 0)
-		give_up_rights(&job);
-	return job.error == 0 ? lock_run(&job) : not_acquired(&job);
+	for (attempt = job; (ex = try_job(&attempt)) == -1; attempt = job)
+		(void)sleep(1);
+	return ex;
 }
 
 struct answer {

@@ -112,9 +112,9 @@ settle(struct shell *sh, const char *node)
 		(void)nanosleep(&pause, NULL);
 	}
 	return shell_error(sh, EX_TIMEOUT, "E_TIMEOUT",
-	    "%s has not finished the change yet: a mount still writes or is "
-	    "busy, or the state directory is full; see: nodes, and the log "
-	    "there",
+	    "%s has not finished the change yet: a job still ends, a mount "
+	    "still writes or is busy, or the state directory is full; see: "
+	    "nodes, and the log there",
 	    node);
 }
 
@@ -182,7 +182,8 @@ cmd_standby(struct shell *sh, const struct command *cmd)
 {
 	const char *name =
 	    cmd->verb == V_RESUME ? "node-resume" : "node-standby";
-	char quorum[TEXT] = "", programs[TEXT] = "", text[TEXT];
+	char quorum[TEXT] = "", programs[TEXT] = "", jobs[TEXT] = "",
+	     text[TEXT];
 	int ex = EX_DONE, error;
 
 	if (cmd->verb != V_RESUME)
@@ -195,8 +196,14 @@ cmd_standby(struct shell *sh, const struct command *cmd)
 	ex = error != 0 ? failed(sh, error, text) : settle(sh, cmd->arg);
 	if (ex != EX_DONE)
 		return ex;
+	if (cmd->verb != V_RESUME)
+		jobs_list_names(sh, cmd->arg, jobs, sizeof(jobs));
 	if (!sh->json) {
 		text_line(sh->out, "%s", text);
+		if (jobs[0] != '\0')
+			text_line(sh->out,
+			    "jobs without lock --movable stay on %s: %s",
+			    cmd->arg, jobs);
 		return EX_DONE;
 	}
 	(void)fprintf(sh->out,
@@ -207,6 +214,8 @@ cmd_standby(struct shell *sh, const struct command *cmd)
 		json_string(sh->out, quorum);
 		(void)fputs(",\"programs\":", sh->out);
 		json_string(sh->out, programs);
+		(void)fputs(",\"jobs\":", sh->out);
+		json_string(sh->out, jobs);
 	}
 	(void)fputs("}\n", sh->out);
 	return EX_DONE;

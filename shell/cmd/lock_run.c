@@ -20,10 +20,15 @@
  *     job that is stopped or killed as a whole leaves the keeper running.  In
  *     the caller's session, the command's exit could orphan the caller's
  *     process group, and the kernel would send SIGHUP to that group.
+ * lock_run.5  A job is ended once: by SIGTERM, and after its grace time by
+ *     SIGKILL.  A failure of clusterd shortens that time.
+ * lock_run.6  The probe (lock_signal.c) starts between the fork and the exec of
+ *     the command, so it gets no signal that the command has missed.
  */
 
 #include <sys/prctl.h>
 #include <sys/signalfd.h>
+#include <sys/socket.h>
 #include <sys/wait.h>
 
 #include <errno.h>
@@ -47,11 +52,15 @@ enum {
 
 struct keeper {
 	struct lock_job *job;
-	sigset_t mask; /* the caller's, for the command */
-	int signals;   /* a signalfd */
-	pid_t command; /* 0 after its exit */
-	int status;    /* its exit code */
+	sigset_t mask;	    /* the caller's, for the command */
+	int signals;	    /* a signalfd */
+	pid_t command;	    /* 0 after its exit */
+	int status;	    /* its exit code */
+	pid_t shell, group; /* and its process group */
+	int gate[2];	    /* lock_run.6: the ends of shell and command */
+	sigset_t direct;    /* received, and not forwarded by the shell yet */
 	int64_t hold_until;
+	int64_t kill_at; /* -1: the job is not being ended */
 };
 
 static int
@@ -78,6 +87,9 @@ exec_command(const struct keeper *k, pid_t keeper, int report)
 	(void)prctl(PR_SET_PDEATHSIG, SIGKILL, 0, 0, 0); /* lock_run.2 */
 	if (getppid() != keeper)
 		_exit(EX_NOT_RUN);
+	(void)!read(k->gate[1], &error, 1);
+	if (k->job->movable)
+		(void)unsetenv("NOTIFY_SOCKET");
 	(void)sigprocmask(SIG_SETMASK, &k->mask, NULL);
 	if (fcntl(k->job->sh->cl->chan.fd, F_DUPFD, HIGH_FD) != -1)
 		execvp(k->job->argv[0], k->job->argv);
@@ -113,27 +125,62 @@ reap(struct keeper *k)
 			continue;
 		k->status = exit_code(status);
 		k->command = 0;
+		if (k->job->signal_main && k->kill_at != -1)
+			terminate_descendants(NO_GROUP);
 	}
 	return pid == 0;
 }
 
-/* The value of a forwarded signal says that the terminal has sent it. */
+/* lock_run.5 */
+static void
+end_job(struct keeper *k, int64_t grace_ms, pid_t signalled)
+{
+	int64_t deadline = cl_now_ms() + grace_ms;
+	bool begun = k->kill_at != -1;
+
+	k->kill_at = begun ? MIN(k->kill_at, deadline) : deadline;
+	if (begun)
+		return;
+	if (!k->job->signal_main || k->command == 0)
+		terminate_descendants(signalled);
+	else
+		signal_process(k->command, SIGTERM, signalled);
+}
+
+/*
+ * The shell forwards a signal as the value of SIGRTMIN, negated if its process
+ * group has got the signal too.  If the keeper has also got it, it went to all
+ * processes of a systemd unit.
+ */
 static void
 take_signal(struct keeper *k)
 {
 	struct signalfd_siginfo si;
+	pid_t signalled = NO_GROUP;
 	int sig;
 
 	if (read(k->signals, &si, sizeof(si)) != sizeof(si) ||
 	    si.ssi_signo == SIGCHLD)
 		return;
 	sig = (int)si.ssi_signo;
+	if (sig == SIGRTMIN) {
+		sig = abs(si.ssi_int);
+	} else if (getppid() == k->shell) {
+		sigaddset(&k->direct, sig);
+		return;
+	}
+	if (si.ssi_int < 0)
+		signalled =
+		    sigismember(&k->direct, sig) ? ALL_GROUPS : k->group;
+	sigdelset(&k->direct, sig);
 	if (sig != SIGUSR1 && sig != SIGUSR2)
 		k->hold_until = 0;
-	if (k->command == 0)
-		reaper_signal_children(sig);
-	else if (si.ssi_int == 0)
-		(void)kill(k->command, sig);
+	if (sig == SIGTERM && k->job->movable)
+		end_job(k, k->job->grace_ms, signalled);
+	else if (k->command == 0)
+		signal_children(sig, signalled);
+	else
+		signal_process(k->command, sig, signalled);
 }
 
 /* Waits for one event, or until the deadline; -1 is none. */
@@ -154,20 +201,33 @@ await_event(struct keeper *k, int64_t deadline)
 		(void)cl_dispatch(cl);
 }
 
-/* lock_run.3 */
-static int
-end_job(struct keeper *k)
+/* Returns true if clusterd has caused the end (lock_run.3). */
+static bool
+await_descendants(struct keeper *k)
 {
-	int64_t deadline = cl_now_ms() + k->job->grace_ms;
+	const struct lock_job *job = k->job;
+	bool ended = false;
 
-	reaper_signal_children(SIGTERM);
-	reaper_signal_children(SIGCONT);
-	while (reap(k) && cl_now_ms() < deadline)
-		await_event(k, deadline);
-	reaper_end_children();
-	return shell_error(k->job->sh, EX_NO_DAEMON, "E_NO_DAEMON",
-	    "lock %s: the command was terminated, because its lock ends: %s",
-	    k->job->name, k->job->why);
+	while (reap(k)) {
+		ended = job->error != 0 || job->must_end;
+		if (ended)
+			end_job(k,
+			    job->error != 0 ? job->hurry_ms : job->grace_ms,
+			    NO_GROUP);
+		if (k->kill_at == -1 || cl_now_ms() < k->kill_at) {
+			await_event(k, k->kill_at);
+			continue;
+		}
+		reaper_end_children();
+		if (job->error == 0)
+			k->status = shell_error(job->sh, EX_SIGNAL + SIGKILL,
+			    "E_FAILED",
+			    "lock %s: the job was killed, because it did not end "
+			    "within %lld ms of SIGTERM; --grace sets that time",
+			    job->name, (long long)job->grace_ms);
+		k->command = 0;
+	}
+	return ended;
 }
 
 /* Waiting for the answer lets a --try that follows succeed on any node. */
@@ -193,21 +253,25 @@ keep(struct keeper *k)
 	(void)prctl(PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0);
 	/* clusterd spares this name (holder.4). */
 	(void)prctl(PR_SET_NAME, HOLDER_KEEPER, 0, 0, 0);
+	close(k->gate[0]);
+	/* Otherwise a service would run on beyond the reach of its unit. */
+	if (job->movable)
+		(void)prctl(PR_SET_PDEATHSIG, SIGTERM, 0, 0, 0);
 	report = start_command(k);
 	if (report == -1)
 		return cannot(job, EX_NOT_RUN, errno);
 	(void)setsid(); /* lock_run.4 */
-	while (reap(k)) {
-		if (job->error != 0)
-			return end_job(k);
-		await_event(k, -1);
-	}
+	(void)shutdown(k->gate[1], SHUT_WR);
+	if (await_descendants(k))
+		k->status = shell_error(job->sh, EX_NO_DAEMON, "E_NO_DAEMON",
+		    "lock %s: the command was terminated, because its lock ends: %s",
+		    job->name, job->why);
 	/* Another node may be able to run it. */
 	if (read(report, &error, sizeof(error)) == sizeof(error)) {
 		k->hold_until = 0;
 		(void)cannot(job, k->status, error);
 	}
-	while (job->error == 0 && cl_now_ms() < k->hold_until)
+	while (job->error == 0 && !job->must_end && cl_now_ms() < k->hold_until)
 		await_event(k, k->hold_until);
 	unlock(k);
 	return k->status;
@@ -226,22 +290,30 @@ die_of_interrupt(void)
 }
 
 static int
-await_keeper(const struct lock_job *job, pid_t keeper, const sigset_t *set)
+await_keeper(const struct keeper *k, pid_t keeper, const sigset_t *set)
 {
+	const struct lock_job *job = k->job;
+	struct group_probe probe;
 	bool interrupted = false;
-	union sigval typed;
+	union sigval value;
 	siginfo_t si;
 	int status = 0;
 
+	close(k->gate[1]);
+	(void)!read(k->gate[0], &status, 1);
+	probe_start(&probe, job);
+	close(k->gate[0]);
 	while (waitpid(keeper, &status, WNOHANG) == 0) {
-		if (sigwaitinfo(set, &si) == -1 || si.si_signo == SIGCHLD)
+		if (sigwaitinfo(set, &si) == -1 || si.si_signo == SIGCHLD ||
+		    si.si_signo == SIGRTMIN)
 			continue;
 		interrupted |= si.si_signo == SIGINT;
-		/* A hangup may go to the session leader alone. */
-		typed.sival_int =
-		    si.si_code == SI_KERNEL && si.si_signo != SIGHUP;
-		(void)sigqueue(keeper, si.si_signo, typed);
+		value.sival_int = probe_has_signal(&probe, si.si_signo) ?
+		    -si.si_signo :
+		    si.si_signo;
+		(void)sigqueue(keeper, SIGRTMIN, value);
 	}
+	probe_stop(&probe);
 	if (WIFSIGNALED(status)) {
 		reaper_end_children(); /* lock_run.1 */
 		return shell_error(job->sh, exit_code(status), "E_FAILED",
@@ -264,6 +336,7 @@ handled_signals(sigset_t *set)
 
 	sigemptyset(set);
 	sigaddset(set, SIGCHLD);
+	sigaddset(set, SIGRTMIN);
 	for (unsigned i = 0; i < NITEMS(forwarded); i++)
 		if (sigaction(forwarded[i], NULL, &sa) == 0 &&
 		    sa.sa_handler != SIG_IGN)
@@ -273,7 +346,10 @@ handled_signals(sigset_t *set)
 int
 lock_run(struct lock_job *job)
 {
-	struct keeper k = { .job = job };
+	struct keeper k = { .job = job,
+		.shell = getpid(),
+		.group = getpgrp(),
+		.kill_at = -1 };
 	sigset_t set, all;
 	pid_t keeper;
 	int ex;
@@ -284,11 +360,12 @@ lock_run(struct lock_job *job)
 	(void)prctl(PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0);
 	(void)fflush(NULL);
 	k.signals = signalfd(-1, &set, SFD_CLOEXEC | SFD_NONBLOCK);
-	keeper = k.signals == -1 ? -1 : fork();
-	if (keeper == -1)
+	if (k.signals == -1 ||
+	    socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, k.gate) == -1 ||
+	    (keeper = fork()) == -1)
 		return cannot(job, EX_NOT_RUN, errno);
 	if (keeper != 0)
-		return await_keeper(job, keeper, &set);
+		return await_keeper(&k, keeper, &set);
 	/* Neither the terminal nor a closed pipe may stop or end the keeper. */
 	sigfillset(&all);
 	(void)sigprocmask(SIG_BLOCK, &all, NULL);

@@ -22,8 +22,8 @@ enum severity {
 /* The tables that are requested from the daemon. */
 enum answer {
 	A_STATUS = 0, A_NODES, A_QUORUM, A_LINKS, A_TIMERS, A_FENCE, A_DEVICES,
-	A_LOCKSPACES, A_KEY, A_FS, A_FAULTS, A_GATEWAY, A_PROVIDER, A_FILE,
-	A_MAX
+	A_LOCKSPACES, A_KEY, A_FS, A_FAULTS, A_GATEWAY, A_PROVIDER, A_LIMITS,
+	A_FILE, A_MAX
 };
 
 struct health {
@@ -97,6 +97,7 @@ void	 fs_writes_held(struct health *);
 void	 fs_no_queue(struct health *);
 void	 fs_full(struct health *);
 void	 fs_nearly_full(struct health *);
+void	 check_limits(struct health *);
 void	 gateway_down(struct health *);
 void	 gateway_ring(struct health *);
 void	 provider_wait(struct health *);

@@ -255,6 +255,20 @@ fs_stores_lost(struct health *h)
 }
 
 void
+check_limits(struct health *h)
+{
+	struct row r;
+
+	for (unsigned i = 0; row_at(h, A_LIMITS, i, &r); i++)
+		if (4 * num(&r, "used") > 3 * num(&r, "limit"))
+			health_report(h, str(&r, "resource"), 0,
+			    "explain LIMIT_NEAR", "%llu of %llu %s are taken",
+			    (unsigned long long)num(&r, "used"),
+			    (unsigned long long)num(&r, "limit"),
+			    str(&r, "resource"));
+}
+
+void
 gateway_down(struct health *h)
 {
 	struct row g;
@@ -271,7 +285,8 @@ gateway_ring(struct health *h)
 	struct row g, s;
 
 	if (!only_row(h, A_GATEWAY, &g) || is(&g, "state", "down") ||
-	    !only_row(h, A_STATUS, &s) || num(&s, "quorate") == 0)
+	    is(&g, "state", "off") || !only_row(h, A_STATUS, &s) ||
+	    num(&s, "quorate") == 0)
 		return;
 	if (!is(&g, "state", "ring"))
 		health_report(h, "", num(&g, "since_us"), "@all why gateway",

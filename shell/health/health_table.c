@@ -247,6 +247,7 @@ static const struct condition table[] = {
 	    "member or quorum. pacemaker may fence a node that is missing "
 	    "from the ring.",
 	    { "The gateway of another member is down or hangs.",
+		"corosync.service is stopped on another member.",
 		"A node has just joined, and the ring is still forming." },
 	    { "Find the node with \"@all why gateway\", and repair its "
 	      "gateway." } },
@@ -312,12 +313,21 @@ static const struct condition table[] = {
 	    { "Type \"umount\" and then \"mount\" with the volume's name." } },
 	{ "LOCKSPACE_ORPHANS", SEV_WARNING, lockspace_orphans,
 	    "A program has ended and left persistent locks, which stay "
-	    "granted. While this node has any, a stop of clusterd waits, and "
-	    "a failure of clusterd restarts the machine.",
+	    "granted. While this node has any above NL, a stop of clusterd "
+	    "waits, and a failure of clusterd restarts the machine.",
 	    { "The program, such as lvmlockd, crashed or was killed." },
 	    { "Start the program again, so that it adopts its locks.",
 		"Or stop all use of what they protect on this node, then: "
 		"\"purge LOCKSPACE\". \"locks\" lists them." } },
+	{ "LIMIT_NEAR", SEV_WARNING, check_limits,
+	    "Over three quarters of the cluster's lockspaces, or of this "
+	    "node's client connections, are taken. At the limit, new programs "
+	    "are refused.",
+	    { "Each volume and each shared volume group has a lockspace.",
+		"Jobs pile up behind a lock, each with a connection." },
+	    { "Find unused lockspaces with \"lockspaces\", and stop their "
+	      "programs or volume groups.",
+		"Find waiting jobs with \"jobs\", and start them with --try." } },
 	{ "FENCE_CUT_OFF", SEV_WARNING, fence_cut_off,
 	    "A lost node is cut off from the shared disks, but is not known to "
 	    "be off. Volumes have recovered. Programs wait for the locks that "

@@ -28,6 +28,7 @@ static const struct {
 	{ "locks",
 	    "lockspace resource granted requested since_us master ?waits_for "
 	    "?persistent" },
+	{ "jobs", "job node since_us waiting ?waits_for" },
 	{ "plocks",
 	    "lockspace inode call mode start end waits node pid since_us "
 	    "?waits_for" },

@@ -115,6 +115,11 @@ static const struct token t_new[] = { END(V_NEW, NULL),
 	{ T_FILE, "FOLDER", "write the files here, not to /etc/cluster",
 	    t_new_end, V_NEW, NULL },
 	LAST };
+static const struct token t_export_end[] = { END(V_COROSYNC, NULL), LAST };
+static const struct token t_export[] = { END(V_COROSYNC, NULL),
+	{ T_FILE, "FILE", "from this cluster.yaml", t_export_end, V_COROSYNC,
+	    NULL },
+	LAST };
 static const struct token t_keep[] = { END(V_KEEP, NULL), LAST };
 static const struct token t_config[] = {
 	{ T_WORD, "history", "list the last 50 revisions", t_history, V_CONFIG,
@@ -127,6 +132,8 @@ static const struct token t_config[] = {
 	    t_keep, V_KEEP, NULL },
 	{ T_WORD, "import", "convert a corosync or cman configuration",
 	    t_import, V_NONE, NULL },
+	{ T_WORD, "export", "print a corosync.conf, for pcs and crmsh",
+	    t_export, V_COROSYNC, NULL },
 	{ T_WORD, "new", "ask a few questions, write cluster.yaml and key",
 	    t_new, V_NEW, NULL },
 	LAST
@@ -238,9 +245,12 @@ static const struct token t_purge[] = { { T_SPACE, "LOCKSPACE",
 
 static const struct token t_lock[] = { END(V_LOCK, NULL),
 	{ T_REST, "NAME -- COMMAND",
-	    "first: --shared, --try, --wait TIME, --at-least TIME", t_lock,
+	    "options first, such as --try, --wait TIME, --movable", t_lock,
 	    V_LOCK, NULL },
 	LAST };
+
+static const struct token t_jobs[] = { END(V_JOBS, NULL), LAST };
+static const struct token t_gateway[] = { END(V_GATEWAY, NULL), LAST };
 
 static const struct token t_plocks_of[] = { END(V_SHOW, "plocks"), LAST };
 static const struct token t_plocks[] = { END(V_SHOW, "plocks"),
@@ -474,6 +484,8 @@ static const struct token t_main[] = { { T_WORD, "status",
 	    t_purge, V_NONE, NULL },
 	{ T_WORD, "lock", "run a command under a cluster-wide lock", t_lock,
 	    V_LOCK, NULL },
+	{ T_WORD, "jobs", "list the commands under locks, on all nodes", t_jobs,
+	    V_JOBS, NULL },
 	{ T_WORD, "plocks", "list file locks, by process", t_plocks, V_SHOW,
 	    "plocks" },
 	{ T_WORD, "fence", "show pending and finished fences, or fence a node",
@@ -501,6 +513,8 @@ static const struct token t_main[] = { { T_WORD, "status",
 	{ T_WORD, "quit", "leave the shell", t_quit, V_QUIT, NULL },
 	{ T_AT, "@NODE", "run a read-only command on NODE; @all: on each", t_at,
 	    V_NONE, NULL },
+	{ T_ALIAS, "run-gateway", "for corosync.service", t_gateway, V_GATEWAY,
+	    NULL },
 	{ T_ALIAS, "exit", "leave the shell", t_quit, V_QUIT, NULL }, LAST };
 
 /* The table's real end, as opposed to "the command may end here". */

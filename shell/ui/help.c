@@ -20,7 +20,7 @@ static const struct task {
 	{ "Recover from the loss of nodes", { "fence", "quorum" } },
 	{ "Inspect locks and the network",
 	    { "lockspaces", "locks", "plocks", "timers", "capture" } },
-	{ "Take and free locks", { "lock", "purge" } },
+	{ "Take and free locks", { "lock", "jobs", "purge" } },
 	{ "Inspect programs that use libclusterd",
 	    { "groups", "channels", "levels", "barriers", "kv", "ports" } },
 	{ "Use this shell", { NULL } },

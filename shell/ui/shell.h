@@ -81,7 +81,7 @@ enum verb {
 	V_NONE = 0, V_IMPORT, V_NEW, V_SHOW, V_STATUS, V_EVENTS, V_LOG, V_HELP, V_QUIT,
 	V_FENCE, V_CONFIRM, V_LEAVE, V_WAIT, V_VERSION,
 	V_STANDBY, V_STANDBY_FORCE, V_RESUME, V_STOP,
-	V_MOUNT, V_UMOUNT, V_UMOUNT_FORCE,
+	V_MOUNT, V_UMOUNT, V_UMOUNT_FORCE, V_JOBS, V_GATEWAY, V_COROSYNC,
 	V_EXPECTED, V_VOTES, V_SET, V_RESET, V_UNBLOCK, V_OVERRIDE,
 	V_FENCES, V_FENCE_TEST, V_FENCE_PAST, V_FS, V_TOP,
 	V_HEALTH, V_EXPLAIN, V_WHY, V_WAITING, V_WATCH, V_CAPTURE, V_REPORT, V_LOCK, V_PURGE,
@@ -176,7 +176,8 @@ int	 cmd_top(struct shell *, const struct command *);
 struct table *fs_with_users(const struct shell *, const struct table *);
 int	 cmd_config(struct shell *, const struct command *);
 bool	 config_agreed(struct shell *, const struct command *);
-/* import.c, cmd_new.c: without the daemon. */
+/* import.c, export_corosync.c, cmd_new.c: without the daemon. */
+int	 cmd_export_corosync(struct shell *, const struct command *);
 int	 cmd_import(struct shell *, const struct command *);
 int	 cmd_new(struct shell *, const struct command *);
 /* Is it `fence NODE` with a node that has the name of a later word? */
@@ -193,7 +194,12 @@ struct table *cmd_ask_rows(struct shell *, const char *what);
 /* cmd_lock.c.  words: the shell's own arguments; NULL: a line was split. */
 int	 cmd_lock(struct shell *, char *const *words);
 int	 cmd_purge(struct shell *, const struct command *);
+/* cmd_jobs.c */
+int	 cmd_jobs(struct shell *);
+/* The jobs that run or wait on that node, with blanks between. */
+void	 jobs_list_names(struct shell *, const char *node, char *text, size_t);
 /* cmd_gateway.c */
+int	 cmd_gateway_run(struct shell *);
 void	 gateway_line(FILE *, const struct table *);
 bool	 gateway_listens(struct shell *, char *why, size_t);
 /* Fails if programs use the gateway of that node; "": of any node. */

@@ -44,6 +44,8 @@ enum note_type {
 	/* link -> member: node; ok: its engine runs again, or else it does not
 	   any more, although its machine answers */
 	NOTE_PEER_RUNS,
+	/* member -> client: the quorum device has chosen other nodes */
+	NOTE_OUTVOTED,
 	/* link -> member: node; code: enum peer_quality */
 	NOTE_PEER_QUALITY,
 	/* member -> link: node; seq: the provider lists it until then; 0: it does
@@ -123,7 +125,7 @@ enum note_type {
 	/* dlm -> lspace: lsid, epoch(seq), code = stage done here, or LS_RESTART */
 	NOTE_LS_STAGE,
 	/* dlm -> lspace: lsid; ok: this node has persistent locks there, or else it
-	   has none any more */
+	   has none any more; code: none of them binds the machine */
 	NOTE_LS_BOUND,
 
 	/* client.c -> module: client, msgtype, msgid, data (rights checked); uid, pid;

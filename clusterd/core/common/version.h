@@ -88,6 +88,9 @@
 #define FEATURE_COMMANDS UINT64_C(536870912)
 /* Members admit no node while a device runs against it (fencing_successor.c). */
 #define FEATURE_ADMIT	UINT64_C(1073741824)
+/* Jobs start while a fence is pending (lspace.c, E4), and a coordinator reports that
+   the quorum device has chosen other nodes (member_qdevice.4). */
+#define FEATURE_FAILOVER UINT64_C(2147483648)
 /* Feature bits we have, in views, too. */
 #define FEATURES	(FEATURES_FIRST | FEATURE_BEQUEST | FEATURE_EVIDENCE | \
 			    FEATURE_UPKEEP | FEATURE_EARLY | FEATURE_PROVIDER | \
@@ -97,7 +100,7 @@
 			    FEATURE_TIPC | FEATURE_SIGNED | FEATURE_REFIT | \
 			    FEATURE_AGREE | FEATURE_TAGS | FEATURE_CANCEL | \
 			    FEATURE_FS_NODES | FEATURE_SICK | \
-			    FEATURE_COMMANDS | FEATURE_ADMIT)
+			    FEATURE_COMMANDS | FEATURE_ADMIT | FEATURE_FAILOVER)
 #ifdef WIRE_NEXT
 #define WIRE_VERSION	2
 #define FEATURE_PAD	UINT64_C(2)

@@ -20,7 +20,9 @@
  *		a DM_REMOVE may have followed an earlier claim.
  *
  * A claim costs a round trip where no message was needed, so only nodes that
- * are in the lockspace for a mount claim.  No member claims in an early epoch.
+ * are in the lockspace for a mount or for jobs claim.  No member claims in an
+ * early epoch.
+ *
  * An entry that outlives its resource only makes the name wait for the fence.
  *
  * clusterd-protocol(7), section 9.5.

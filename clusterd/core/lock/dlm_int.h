@@ -122,7 +122,7 @@ struct lock {
 	bool		 lvblast : 1;	/* ... which nobody can have changed since */
 	bool		 untold : 1;	/* DLM_UNTOLD */
 	bool		 returns : 1;	/* DLM_RETURNS */
-	bool		 persistent : 1; /* it outlives its client */
+	bool		 persistent : 1, binds : 1; /* dlm_orphan.c */
 	bool		 deferred : 1;	/* op needs an absent node in `epoch` */
 };
 
@@ -149,7 +149,7 @@ struct user {
 	struct lock_lkids locks;
 	uint32_t	 nlocks;
 	uint32_t	 nops;
-	uint32_t	 npersistent;	/* 0 once it is purged */
+	uint32_t	 npersistent, nbinding; /* 0 once it is purged */
 };
 
 RB_HEAD(user_tree, user);
@@ -283,7 +283,7 @@ struct dlm_ls {
 	size_t		 parkedlen;
 	struct late_list late;
 	uint64_t	 nlocks;	/* of our clients */
-	uint64_t	 npersistent;	/* the sum over its users */
+	uint64_t	 npersistent, nbinding; /* the sums over its users */
 	uint64_t	 nremote;
 	uint64_t	 nrsbs;
 	/* Where bounded work goes on: the last resource handled. */

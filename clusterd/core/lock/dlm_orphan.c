@@ -8,10 +8,10 @@
  *
  * dlm_orphan.1  An orphan stays granted until it is adopted or purged, or its
  *     node is fenced.  Its conversion is cancelled.
- * dlm_orphan.2  While a lockspace has a persistent lock here, it binds the
- *     machine (base/kernel_spaces.h), and this node stays a member
- *     (lspace_keep.c).  ACT_BIND precedes the first such request, and therefore
- *     its grant.
+ * dlm_orphan.2  While a lockspace has a persistent lock here, this node stays a
+ *     member (lspace_keep.c).  While such a lock holds or requests more than
+ *     NL, it binds the machine (base/kernel_spaces.h).  ACT_BIND precedes the
+ *     first such request, and therefore its grant.
  *
  * clusterd-protocol(7), section 9.1.
  */
@@ -20,47 +20,44 @@
 
 #include "dlm_int.h"
 
-/* dlm_orphan.2 */
+/* Changes the numbers of persistent and of binding locks (dlm_orphan.2). */
 static void
-announce(struct dlm_ls *ls, bool bound)
+count_locks(struct user *u, int persistent, int binding)
 {
+	struct dlm_ls *ls = u->ls;
+	bool had = ls->npersistent > 0, bound = ls->nbinding > 0;
 	struct bus *b = ls->dlm->b;
 	struct note *n;
 
+	u->npersistent += (uint32_t)persistent;
+	ls->npersistent += (uint64_t)persistent;
+	u->nbinding += (uint32_t)binding;
+	ls->nbinding += (uint64_t)binding;
 	/* Without a bus the whole node is being freed. */
 	if (b == NULL)
 		return;
-	actions_add(b->out, ACT_BIND, ls->name, strlen(ls->name) + 1)->code =
-	    bound;
+	if (bound != (ls->nbinding > 0))
+		actions_add(b->out, ACT_BIND, ls->name, strlen(ls->name) + 1)
+		    ->code = !bound;
+	else if (had == (ls->npersistent > 0))
+		return;
 	n = bus_note(b, NOTE_LS_BOUND, NULL, 0);
 	n->lsid = ls->lsid;
-	n->ok = bound;
-}
-
-static void
-uncount(struct user *u, uint32_t n)
-{
-	u->npersistent -= n;
-	u->ls->npersistent -= n;
-	if (u->ls->npersistent == 0)
-		announce(u->ls, false);
+	n->ok = ls->npersistent > 0;
+	n->code = ls->nbinding == 0;
 }
 
 void
 orphan_set_persistent(struct lock *lk, bool persistent)
 {
-	struct user *u = lk->user;
+	bool binds = persistent &&
+	    (lk->gr > DLM_NL || (lk->op != OP_NONE && lk->rq > DLM_NL));
 
-	if (lk->persistent == persistent)
-		return;
+	if ((persistent || lk->persistent) && !lk->user->purged)
+		count_locks(lk->user, persistent - lk->persistent,
+		    binds - lk->binds);
 	lk->persistent = persistent;
-	if (persistent) {
-		u->npersistent++;
-		if (u->ls->npersistent++ == 0)
-			announce(u->ls, true);
-	} else if (!u->purged) {
-		uncount(u, 1);
-	}
+	lk->binds = binds;
 }
 
 int
@@ -120,12 +117,14 @@ orphan_adopt(struct user *u, uint32_t lkid, const uint8_t *name, size_t namelen,
 	old = lk->user;
 	RB_REMOVE(lock_lkids, &old->locks, lk);
 	old->npersistent--;
+	old->nbinding -= lk->binds;
 	if (--old->nlocks == 0)
 		user_free(u->ls->dlm, old);
 	lk->lkid = lkid;
 	lk->sbflags = 0;
 	user_add(u, lk);
 	u->npersistent++;
+	u->nbinding += lk->binds;
 	return lk;
 }
 
@@ -143,7 +142,7 @@ orphan_purge(struct dlm *d, uint32_t lsid, uint32_t pid, struct bus *b)
 		    (pid != 0 && u->pid != pid))
 			continue;
 		n += u->npersistent;
-		uncount(u, u->npersistent);
+		count_locks(u, -(int)u->npersistent, -(int)u->nbinding);
 		u->purged = true;
 		d->ngone += u->scanned;
 		u->scanned = false;
@@ -165,6 +164,7 @@ orphan_count(const struct dlm *d, uint32_t lsid, struct orphan_counts *c)
 		if (u->ls->lsid != lsid)
 			continue;
 		c->persistent += u->npersistent;
+		c->binding += u->nbinding;
 		if (u->gone)
 			c->orphans += u->npersistent;
 		else

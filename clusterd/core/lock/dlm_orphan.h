@@ -12,6 +12,7 @@
 struct orphan_counts {
 	uint64_t	 live;		/* of clients that are still there */
 	uint64_t	 persistent;	/* including the orphans */
+	uint64_t	 binding;	/* of those: above NL */
 	uint64_t	 orphans;
 };
 
@@ -27,6 +28,7 @@ struct user;
 
 /* Checks CL_LKF_PERSISTENT and CL_LKF_ORPHAN of a request: 0 or an errno. */
 int	 orphan_check_flags(const struct user *, uint32_t flags);
+/* Also call it when an operation has begun or ended. */
 void	 orphan_set_persistent(struct lock *, bool);
 bool	 orphan_is(const struct lock *);
 /* Gives an orphan to the user as lkid; returns NULL with an errno in *error. */

@@ -147,6 +147,8 @@ proc_done(struct dlm_ls *ls, struct lock *lk, enum dlm_status status)
 	if (status == DST_GRANTED)
 		lk->basted = 0;
 	op_end(ls, lk);
+	if (lk->persistent)
+		orphan_set_persistent(lk, true);
 	lk->lvbdirty = false;
 	if (!u->gone && ls->dlm->b != NULL)
 		client_ast(ls->dlm, u, lk->lkid, status_errno(status), lk, over,
@@ -425,10 +427,10 @@ req_lock(struct dlm_ls *ls, struct user *u, const struct args *a)
 	lk = lock_new(ls, r, d->self, ++d->nextid);
 	lk->lkid = a->lkid;
 	user_add(u, lk);
-	orphan_set_persistent(lk, (a->flags & DLM_F_PERSISTENT) != 0);
 	lk->flags = a->flags & ~DLM_F_LOCAL;
 	lk->rq = (int8_t)a->mode;
 	op_begin(ls, lk, OP_REQUEST);
+	orphan_set_persistent(lk, (a->flags & DLM_F_PERSISTENT) != 0);
 	push(ls, lk);
 }
 
@@ -461,12 +463,12 @@ req_convert(struct dlm_ls *ls, struct lock *lk, const struct args *a)
 		client_ast(ls->dlm, lk->user, a->lkid, error, lk, false, NULL);
 		return;
 	}
-	orphan_set_persistent(lk, (a->flags & DLM_F_PERSISTENT) != 0);
 	lk->flags = a->flags & ~DLM_F_LOCAL;
 	lk->rq = (int8_t)a->mode;
 	lk->sbflags = 0;
 	take_lvb(lk, a, dlm_lvb_act(lk->gr, a->mode) == LVB_WRITE);
 	op_begin(ls, lk, OP_CONVERT);
+	orphan_set_persistent(lk, (a->flags & DLM_F_PERSISTENT) != 0);
 	push(ls, lk);
 }
 

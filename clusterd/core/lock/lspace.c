@@ -27,6 +27,9 @@
  *		SLOT and no DONE: a mount would replay the journal of a live node.
  *	E3	The last fence, a leave, or a view that does not allow an early
  *		epoch begins an ordinary recovery.  Joins wait for that.
+ *	E4	With FEATURE_FAILOVER, jobs come and go on the members of JOB_SPACE
+ *		meanwhile.  Its members do not change for that (lspace_keep.1), and
+ *		its DONE lists the absent too.
  *
  * A file system's lockspace hands journals from one owner to the next, so
  * that mounts (clients that have registered one) have rules of their own:
@@ -167,6 +170,29 @@ space_self(const struct lspace *l, struct space *sp)
 	return space_part(sp, l->self, l->inc);
 }
 
+/* E4 */
+bool
+space_runs_jobs(const struct lspace *l, const struct space *sp)
+{
+	return l->runs_jobs && strcmp(sp->name, JOB_SPACE) == 0;
+}
+
+/* E3, E4 */
+bool
+space_defers_join(const struct lspace *l, struct space *sp, uint16_t node,
+    uint64_t inc)
+{
+	return sp != NULL && sp->early &&
+	    (!space_runs_jobs(l, sp) || space_part(sp, node, inc) == NULL);
+}
+
+/* A job in each minute would displace all other events. */
+static enum ev_level
+get_routine_level(const struct space *sp)
+{
+	return strcmp(sp->name, JOB_SPACE) == 0 ? EVL_DEBUG : EVL_INFO;
+}
+
 /* Of mounts alone, as far as it is known (U6). */
 bool
 space_only_mounts(const struct space *sp)
@@ -278,7 +304,8 @@ space_emit(struct lspace *l, struct space *sp, enum ls_event_type type,
 	e->ev.nlost = sp->nlost;
 	e->ev.lost = e->lost;
 	e->ev.early = sp->early;
-	e->ev.claims = l->may_run_early && lspace_has_mount(l, sp);
+	e->ev.claims = space_runs_jobs(l, sp) ||
+	    (l->may_run_early && lspace_has_mount(l, sp));
 	if (a != NULL) {
 		e->ev.client = a->client;
 		e->ev.client_lsid = a->client_lsid;
@@ -320,6 +347,8 @@ run_early(struct lspace *l, struct space *sp, struct bus *b)
 	if (space_self(l, sp) == NULL)
 		return;
 	space_emit(l, sp, LSE_RUN, NULL, b);
+	if (space_runs_jobs(l, sp))
+		lspace_clients_done(l, sp, b);
 	bus_event(b, EVK_LOCKSPACE, EVL_WARN,
 	    "lockspace %s: waits, because node %u is lost and not fenced; "
 	    "locks that do not depend on it are granted",
@@ -339,7 +368,8 @@ run(struct lspace *l, struct space *sp, struct bus *b)
 		return;
 	space_emit(l, sp, LSE_RUN, NULL, b);
 	lspace_clients_done(l, sp, b);
-	bus_event(b, EVK_LOCKSPACE, EVL_INFO,
+	keep_set(l, sp, sp->kept, sp->bound, b); /* E4 is over */
+	bus_event(b, EVK_LOCKSPACE, lost ? EVL_INFO : get_routine_level(sp),
 	    "lockspace %s: runs with %u member%s after %llu ms, because %s",
 	    sp->name, sp->nparts, sp->nparts == 1 ? "" : "s",
 	    (unsigned long long)((b->now - sp->began) / 1000),
@@ -535,7 +565,7 @@ on_join(struct lspace *l, const struct note *n, const struct ls_order *o,
 	int error;
 
 	/* E3: its sender had not seen the loss, or had no state yet. */
-	if (sp != NULL && sp->early) {
+	if (space_defers_join(l, sp, n->node, n->inc)) {
 		if (ours)
 			lspace_client_join_later(l, o, b);
 		return;
@@ -587,7 +617,7 @@ on_leave(struct lspace *l, const struct note *n, const struct ls_order *o,
 	space_remove(sp, p);
 	if (ours) {
 		space_emit(l, sp, LSE_GONE, NULL, b);
-		bus_event(b, EVK_LOCKSPACE, EVL_INFO,
+		bus_event(b, EVK_LOCKSPACE, get_routine_level(sp),
 		    "lockspace %s: left, because its last client on this node "
 		    "left",
 		    sp->name);
@@ -712,8 +742,10 @@ on_bound(struct lspace *l, const struct note *n, struct bus *b)
 {
 	struct space *sp = space_find(l, n->lsid);
 
-	if (sp != NULL)
-		keep_set(l, sp, sp->kept, n->ok, b);
+	if (sp == NULL)
+		return;
+	sp->only_null = n->code != 0;
+	keep_set(l, sp, sp->kept, n->ok, b);
 }
 
 static void

@@ -102,6 +102,8 @@ uint32_t lspace_of_client(const struct lspace *, uint64_t client,
    same on all members at each place of the order. */
 enum ls_stage lspace_stage(const struct lspace *, uint32_t lsid,
 	    uint64_t epoch);
+/* The lockspaces that exist, and those that configured volumes still need. */
+unsigned lspace_count_needed(const struct lspace *);
 /* Nothing may be granted here, whatever the stage. */
 bool	 lspace_frozen(const struct lspace *);
 void	 lspace_check(const struct lspace *);

@@ -93,10 +93,14 @@ send_done(struct lspace *l, struct space *sp, const struct attach *a,
 	wbuf_u32(&w, a->client_lsid);
 	wbuf_u32(&w, self->who.slot);
 	wbuf_u32(&w, sp->generation);
-	wbuf_u16(&w, (uint16_t)sp->nparts);
+	wbuf_u16(&w, (uint16_t)(sp->nparts + sp->nlost));
 	for (i = 0; i < sp->nparts; i++) {
 		wbuf_u16(&w, sp->parts[i].who.node);
 		wbuf_u32(&w, sp->parts[i].who.slot);
+	}
+	for (i = 0; i < sp->nlost; i++) { /* E4 */
+		wbuf_u16(&w, sp->lost[i].who.node);
+		wbuf_u32(&w, sp->lost[i].who.slot);
 	}
 	bus_client_send(b, a->client, M_LS_DONE, 0, &w);
 	wbuf_free(&w);
@@ -246,11 +250,11 @@ evict_programs(struct lspace *l, const char *name, struct bus *b)
 static bool
 may_join(const struct lspace *l, const struct attach *a)
 {
-	const struct space *sp = space_named(l, a->name);
+	struct space *sp = space_named(l, a->name);
 	const struct attach *other;
 	unsigned i;
 
-	if (sp != NULL && sp->early)
+	if (space_defers_join(l, sp, l->self, l->inc))
 		return false;
 	if (l->barred || a->pid == 0)
 		return !l->barred;
@@ -524,8 +528,8 @@ lspace_client_joined(struct lspace *l, const struct ls_order *o,
 	}
 	a->lsid = sp->lsid;
 	if (a->state != AS_LEAVING &&
-	    rights_check(sp, a, denied, sizeof(denied)) != 0) {
-		send_failed(b, a->client, a->client_lsid, a->msgid, EACCES,
+	    (error = keep_admit(l, sp, a, denied, sizeof(denied))) != 0) {
+		send_failed(b, a->client, a->client_lsid, a->msgid, error,
 		    denied);
 		a->evicted = true;
 		a->state = AS_LEAVING;

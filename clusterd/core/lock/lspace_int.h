@@ -60,6 +60,7 @@ struct space {
 	struct ls_rights known;		/* asked for here, or of an earlier view */
 	uint32_t	 kept;		/* joins with LS_OPEN_KEEP, less releases */
 	bool		 bound;		/* this node has persistent locks in it */
+	bool		 only_null;	/* ... but none that binds the machine */
 };
 
 TAILQ_HEAD(space_list, space);
@@ -118,6 +119,7 @@ struct lspace {
 	bool		 told;		/* all members of the view know U6 */
 	bool		 may_run_early;	/* ... and have FEATURE_EARLY */
 	bool		 shares_rights;	/* ... and FEATURE_RIGHTS */
+	bool		 runs_jobs;	/* ... or FEATURE_FAILOVER */
 	bool		 knows_cut;	/* all have FEATURE_CUT */
 	bool		 tied;		/* view_tied() */
 	uint32_t	 last_lsid;
@@ -132,6 +134,7 @@ struct lspace {
 	struct suspect	 suspects[CONF_NODES_MAX];
 	/* Ours. */
 	bool		 barred;	/* U7 */
+	bool		 stopping;	/* after lspace_release_all() */
 	uint32_t	 last_placeholder;
 	unsigned	 nattached;
 	unsigned	 nwaiting;	/* of them */
@@ -164,6 +167,10 @@ void	 space_remove(struct space *, struct part *);
 /* Something lost may still do harm to it. */
 bool	 space_unfenced(const struct lspace *, const struct space *);
 bool	 space_only_mounts(const struct space *);
+bool	 space_runs_jobs(const struct lspace *, const struct space *);
+/* Must a join on that node wait for a fence?  The lockspace may be NULL. */
+bool	 space_defers_join(const struct lspace *, struct space *, uint16_t node,
+	    uint64_t inc);
 uint16_t space_waits_for(const struct lspace *, const struct space *,
 	    bool *cut);
 /* Begins a recovery under a higher epoch; then goes on as far as it may. */
@@ -222,6 +229,9 @@ void	 rights_view(struct lspace *, struct bus *);
 /* The flags and the rights of a join that is asked for. */
 int	 keep_check(const struct lspace *, const struct attach *, bool admin,
 	    char *why, size_t size);
+/* The rights and the room of a join that has been ordered. */
+int	 keep_admit(const struct lspace *, const struct space *,
+	    const struct attach *, char *why, size_t size);
 void	 keep_joined(struct lspace *, struct space *, const struct attach *,
 	    struct bus *);
 /* Must the next client that leaves hand its join over, by keep_take()? */

@@ -6,7 +6,8 @@
  *
  * lspace_keep.1  This node stays a member while the lockspace is kept
  *     (LS_OPEN_KEEP) or has persistent locks here.  A client that leaves then
- *     hands its join to a placeholder, so other nodes notice nothing.
+ *     hands its join to a placeholder, so other nodes notice nothing.  The same
+ *     holds for jobs while a fence is pending: a leave would block them all.
  * lspace_keep.2  The first rights in the order hold until the lockspace ends,
  *     except that root's replace those of another user.
  * lspace_keep.3  The joiner's own node checks the rights, when the client asks
@@ -14,6 +15,8 @@
  * lspace_keep.4  A view with a node that lacks FEATURE_RIGHTS has no replicated
  *     rights.  Each member goes on checking those that it knew, and sends them
  *     again in the next view with the feature.
+ * lspace_keep.5  A program gives a new lockspace up again if a configured
+ *     volume would find no room beside it.
  *
  * clusterd-protocol(7), section 8.3.
  */
@@ -112,10 +115,14 @@ rights_view(struct lspace *l, struct bus *b)
 
 /* ---- kept lockspaces -------------------------------------------------- */
 
+/* lspace_keep.1.  A node that stops gives its NL orphans up. */
 static bool
-stays(const struct space *sp)
+stays(const struct lspace *l, const struct space *sp)
 {
-	return sp->kept > 0 || sp->bound;
+	if (sp->kept > 0 || (sp->bound && !sp->only_null))
+		return true;
+	return !l->stopping &&
+	    (sp->bound || (sp->early && space_runs_jobs(l, sp)));
 }
 
 /* A join with LS_OPEN_KEEP counts from its request on. */
@@ -130,7 +137,7 @@ exists_here(const struct lspace *l, const struct attach *asker)
 		    (a->flags & LS_OPEN_KEEP) != 0 &&
 		    strcmp(a->name, asker->name) == 0)
 			return true;
-	return sp != NULL && stays(sp);
+	return sp != NULL && stays(l, sp);
 }
 
 int
@@ -156,6 +163,38 @@ keep_check(const struct lspace *l, const struct attach *a, bool admin,
 		return ENOENT;
 	}
 	return rights_check(space_named(l, a->name), a, why, size);
+}
+
+/* A volume of the kernel has two lockspaces. */
+unsigned
+lspace_count_needed(const struct lspace *l)
+{
+	const struct conf *c = l->conf;
+	unsigned n = l->nspaces;
+
+	for (const struct conf_fs *fs = c->fs; fs < c->fs + c->nfs; fs++)
+		if (space_named(l, fs->name) == NULL)
+			n += fs->driver == SIDE_KERNEL ? 2 : 1;
+	return n;
+}
+
+int
+keep_admit(const struct lspace *l, const struct space *sp,
+    const struct attach *a, char *why, size_t size)
+{
+	const char *volume = sp->name;
+
+	if (strncmp(volume, KERNEL_SPACE, strlen(KERNEL_SPACE)) == 0)
+		volume += strlen(KERNEL_SPACE);
+	if (sp->generation > 1 || sp->stage == LSS_RUN || a->pid != 0 ||
+	    conf_fs_byname(l->conf, volume) != NULL ||
+	    lspace_count_needed(l) <= LS_MAX)
+		return rights_check(sp, a, why, size);
+	(void)snprintf(why, size, /* lspace_keep.5 */
+	    "the cluster's %u lockspaces are in use, or reserved for its "
+	    "volumes: release one; see: lockspaces",
+	    LS_MAX);
+	return ENOSPC;
 }
 
 void
@@ -189,7 +228,7 @@ placeholder(const struct lspace *l, const struct space *sp)
 bool
 keep_needs(const struct lspace *l, const struct space *sp)
 {
-	return stays(sp) && placeholder(l, sp) == NULL;
+	return stays(l, sp) && placeholder(l, sp) == NULL;
 }
 
 /* lspace_keep.1.  An earlier placeholder may still be leaving. */
@@ -210,7 +249,7 @@ keep_set(struct lspace *l, struct space *sp, uint32_t kept, bool bound,
 
 	sp->kept = kept;
 	sp->bound = bound;
-	if (a != NULL && !stays(sp))
+	if (a != NULL && !stays(l, sp))
 		lspace_client_leave(a, l, b);
 }
 
@@ -228,6 +267,7 @@ lspace_release_all(struct lspace *l, struct bus *b)
 {
 	struct space *sp;
 
+	l->stopping = true;
 	TAILQ_FOREACH(sp, &l->spaces, entry)
 		keep_set(l, sp, 0, sp->bound, b);
 }

@@ -224,6 +224,8 @@ lspace_view(struct lspace *l, const struct view *v, struct bus *b)
 	l->may_run_early = (v->features & EARLY_NEEDS) == EARLY_NEEDS;
 	l->shares_rights =
 	    l->may_run_early && (v->features & FEATURE_RIGHTS) != 0;
+	l->runs_jobs =
+	    l->may_run_early && (v->features & FEATURE_FAILOVER) != 0;
 	l->knows_cut = (v->features & FEATURE_CUT) != 0;
 	l->tied = view_tied(v);
 	/* A fresh one waits for the snapshot, which has all of this. */

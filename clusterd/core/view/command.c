@@ -8,6 +8,7 @@
 
 #include <stdio.h>
 
+#include "base/gateway_status.h"
 #include "command.h"
 #include "core/common/names.h"
 
@@ -130,6 +131,7 @@ static const struct {
 	{ "config-rollback", CMD_ROLLBACK, get_name },
 	{ "reload-confirm", CMD_TRIAL, get_name },
 	{ "config-confirm", CMD_KEEP, NULL },
+	{ GATEWAY_UNIT, CMD_GATEWAY, get_name },
 };
 
 bool

@@ -266,6 +266,8 @@ fill_status(const struct member *m, struct status *st)
 	st->need = member_unsettled(m);
 	st->leaving = m->stopped;
 	st->left = member_left(m) != 0;
+	st->outvoted = m->outvoted_epoch == m->view.epoch &&
+	    (m->view.features & FEATURE_FAILOVER) != 0;
 	st->synced = m->synced;
 	st->joined = m->joined;
 	st->prim = m->prim;
@@ -767,10 +769,12 @@ take_note(struct member *m, const struct note *note, struct bus *bus)
 void
 member_note(struct member *m, const struct note *note, struct bus *bus)
 {
-	bool ours;
+	bool ours, outvoted = member_is_outvoted(m);
 
 	m->now = bus->now;
 	ours = take_note(m, note, bus);
+	if (!outvoted && member_is_outvoted(m))
+		bus_note(bus, NOTE_OUTVOTED, NULL, 0);
 	if (ours)
 		evaluate(m, bus);
 	if (ours && m->started)

@@ -236,6 +236,8 @@ bool	 member_whole(const struct member *, uint16_t node);
 void	 member_device(const struct member *, struct device_info *);
 /* Is the view primary by the votes of the quorum device, and not without? */
 bool	 member_needs_device(const struct member *);
+/* The view has no quorum, and the device has given its vote to other nodes. */
+bool	 member_is_outvoted(const struct member *);
 /* How long the proposal of a view waits for an answer, us. */
 uint64_t member_step_limit(const struct conf *);
 /* The primary view whose successor it will not vote for; 0: it may. */

@@ -60,6 +60,7 @@ struct status {
 	struct prim_id	 base;		/* last primary view, also of past lives */
 	struct node_set	 members;	/* of base */
 	struct vote_nodes accused;	/* member_sick.c */
+	bool		 outvoted;	/* member_qdevice.4 */
 };
 
 struct peer {
@@ -262,6 +263,7 @@ struct member {
 	uint64_t		 unplugged_until; /* no link has a carrier */
 	uint64_t		 yield_view;	/* device_yields() in this one, */
 	uint64_t		 yield_until;	/* until then */
+	uint64_t	 outvoted_epoch; /* member_qdevice.4 */
 	bool			 reelect;	/* the electorate should change */
 	struct vote_wish	 wish;		/* to be in the next view */
 	enum vote_force		 force;

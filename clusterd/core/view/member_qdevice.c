@@ -22,6 +22,9 @@
  *     for a coordinator that delays.
  * member_qdevice.3  An armed watchdog leaves time for the delay and for two
  *     requests that take the device's whole timeout.
+ * member_qdevice.4  A view without quorum is outvoted if the device has recorded a
+ *     later view than our last primary one, and that has none of our members.
+ *     The coordinator says so in its status.  Only gateways act on it.
  *
  * clusterd-protocol(7), sections 6.7 and 6.11.
  */
@@ -285,6 +288,31 @@ device_memorize(const struct round *rd, const struct ballot *b,
 		dm->since = dm->attempts.v[dm->attempts.n - 1].id;
 }
 
+/* member_qdevice.4 */
+static bool
+has_chosen_others(const struct member *m, const struct view *v)
+{
+	const struct device_memory *dm = &m->round.memory;
+
+	for (unsigned i = 0; i < v->n; i++)
+		if (vote_has(&dm->named, v->members[i].node))
+			return false;
+	return m->round.told && dm->attempts.n > 0 &&
+	    prim_cmp(&dm->attempts.v[dm->attempts.n - 1].id, &m->prim) > 0;
+}
+
+bool
+member_is_outvoted(const struct member *m)
+{
+	if (!m->have_view || m->view.primary)
+		return false;
+	for (const struct peer *p = m->peers; p < m->peers + m->npeers; p++)
+		if (p->st.outvoted && p->st.epoch == m->view.epoch &&
+		    p->st.leader == m->view.leader)
+			return true;
+	return m->outvoted_epoch == m->view.epoch;
+}
+
 void
 device_view(struct member *m, const struct ballot *b, const struct view *v,
     struct bus *bus)
@@ -295,6 +323,8 @@ device_view(struct member *m, const struct ballot *b, const struct view *v,
 
 	if (rd->told)
 		m->device_epoch = v->epoch;
+	if (!v->primary && has_chosen_others(m, v))
+		m->outvoted_epoch = v->epoch;
 	if (!v->primary || !v->device)
 		return;
 	rd->records = true;

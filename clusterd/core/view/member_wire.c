@@ -218,7 +218,7 @@ put_status(struct wbuf *w, const struct status *st)
 	wbuf_u64(w, st->promised);
 	wbuf_u8(w,
 	    (uint8_t)(st->primary | st->need << 1 | st->leaving << 2 |
-		st->synced << 3 | st->left << 4));
+		st->synced << 3 | st->left << 4 | st->outvoted << 5));
 	wbuf_u64(w, st->joined);
 	put_prim(w, &st->prim);
 	put_prims(w, &st->pends);
@@ -254,6 +254,7 @@ get_status(struct rbuf *r, struct status *st)
 	st->leaving = (flags & 4) != 0;
 	st->synced = (flags & 8) != 0;
 	st->left = (flags & 16) != 0;
+	st->outvoted = (flags & 32) != 0;
 	st->joined = get_epoch(r);
 	get_prim(r, &st->prim);
 	get_prims(r, &st->pends);

@@ -282,7 +282,31 @@ kept_body() {
 }
 kept_cleanup() { cleanup; }
 
+atf_test_case null_mode cleanup
+null_mode_head() {
+	atf_set descr "a refused conversion leaves an NL orphan, which binds no machine"
+	needs 180
+}
+null_mode_body() {
+	begins
+	behind holder alpha open,vg lock,lv,EX hold
+	said holder "ok ok holds"
+	for node in beta gamma; do
+		gives "ok ok EAGAIN" $node open,vg lock,lv,NL convert,-,EX,pn
+		shows $node lockspaces '.[0].orphans == 1'
+	done
+	gives "ok ok" beta open,vg lock,lv,NL,op
+	before=$(lines beta)
+	signals beta KILL engine
+	says beta 'engine: in service' "$before"
+	quorate beta
+	signals gamma TERM parent
+	says alpha 'gamma: .*clean leave'
+}
+null_mode_cleanup() { cleanup; }
+
 atf_init_test_cases() {
+	atf_add_test_case null_mode
 	atf_add_test_case adopted
 	atf_add_test_case overtaken
 	atf_add_test_case bound

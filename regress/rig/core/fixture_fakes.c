@@ -346,6 +346,12 @@ lspace_stage(const struct lspace *ls, uint32_t lsid, uint64_t epoch)
 	return LSS_STOP;
 }
 
+unsigned
+lspace_count_needed(const struct lspace *ls)
+{
+	return 0;
+}
+
 void
 lspace_release_all(struct lspace *ls, struct bus *bus)
 {

@@ -6,6 +6,8 @@
 #include "lspace_world.h"
 #include "base/proto.h"
 
+static struct conf no_volumes;
+
 struct lspace_world w;
 
 static void
@@ -207,7 +209,7 @@ start(unsigned node, bool member)
 
 	memset(in, 0, sizeof(*in));
 	in->inc = 10 * ++w.epoch;
-	in->l = lspace_new(NULL, (uint16_t)node, in->inc);
+	in->l = lspace_new(&no_volumes, (uint16_t)node, in->inc);
 	ATF_REQUIRE(in->l != NULL);
 	bus_init(&in->bus);
 	actions_init(&in->out);

@@ -79,7 +79,9 @@ dispatch(void)
 {
 	struct pollfd p = { .fd = cl_fd(cl), .events = POLLIN };
 
-	if (poll(&p, 1, 60000) != 1 || cl_dispatch(cl) != 0)
+	/* A refusal for lack of room also ends the connection. */
+	if (poll(&p, 1, 60000) != 1 ||
+	    (cl_dispatch(cl) != 0 && outcome != EUSERS))
 		errx(1, "clusterd is silent or gone");
 }
 

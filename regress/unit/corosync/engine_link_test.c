@@ -17,7 +17,7 @@
 #include "base/proto.h"
 #include "corosync/engine_link.h"
 
-static const struct rings_conf conf = { 1, 1000000, 1, { { 1, 1 } } };
+static const struct rings_conf conf = { 1, 1000000, 1, { { 1, 1 } }, 0 };
 static const struct rings_ops ops; /* no ring forms here */
 static unsigned connects;
 

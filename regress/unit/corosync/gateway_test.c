@@ -5,7 +5,7 @@
  * Tests the process clusterd-corosync from outside: its privileges, whom it
  * admits, its limits, and bad input.  The test is its parent, sometimes its
  * engine, and a client of libqb that builds requests at explicit offsets.  Each
- * case has its own network namespace and /dev/shm.
+ * case has its own network namespace and /run.
  */
 
 #include <atf-c.h>
@@ -91,7 +91,7 @@ isolate(void)
 	if (unshare(CLONE_NEWNET | CLONE_NEWNS) == -1)
 		atf_tc_skip("needs root, for namespaces");
 	ATF_REQUIRE(mount("", "/", "", MS_REC | MS_PRIVATE, NULL) == 0);
-	ATF_REQUIRE(mount("shm", "/dev/shm", "tmpfs", 0, NULL) == 0);
+	ATF_REQUIRE(mount("shm", "/run", "tmpfs", 0, NULL) == 0);
 }
 
 static void
@@ -323,11 +323,11 @@ ATF_TC_BODY(confined, tc)
 	ATF_REQUIRE(access(path, F_OK) == -1);
 
 	/* Other users cannot find the buffers, which soon lose their names. */
-	ATF_REQUIRE_EQ(6, count_files("/dev/shm/*/*-[012]-*"));
-	ATF_REQUIRE(glob("/dev/shm/*", 0, NULL, &g) == 0 && seteuid(USER) == 0);
+	ATF_REQUIRE_EQ(6, count_files("/run/*/*-[012]-*"));
+	ATF_REQUIRE(glob("/run/*", 0, NULL, &g) == 0 && seteuid(USER) == 0);
 	ATF_REQUIRE(opendir(g.gl_pathv[0]) == NULL && seteuid(0) == 0);
 	ATF_REQUIRE_EQ(OK, call32(c, 4, 0));
-	ATF_REQUIRE_EQ(0, count_files("/dev/shm/*/*-[012]-*"));
+	ATF_REQUIRE_EQ(0, count_files("/run/*/*-[012]-*"));
 
 	/* The next gateway removes the folder. */
 	msgchan_close(&parent);

@@ -314,7 +314,7 @@ on_kill(void *arg, uint32_t node, const char *reason)
 static struct rings_conf
 conf_of(uint32_t node)
 {
-	struct rings_conf conf = { node, TIMEOUT, nnodes, { { 0, 0 } } };
+	struct rings_conf conf = { node, TIMEOUT, nnodes, { { 0, 0 } }, 0 };
 	unsigned i;
 
 	for (i = 0; i < nnodes; i++) {

@@ -134,7 +134,7 @@ setup(void)
 	fd = socket(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
 	ATF_REQUIRE_EQ(0, bind(fd, (struct sockaddr *)&sun, sizeof(sun)));
 	ATF_REQUIRE_EQ(0, listen(fd, 8));
-	control_listen(control, fd, false);
+	control_listen(control, fd, SOCKET_CONTROL);
 }
 
 ATF_TC_WITHOUT_HEAD(holder);

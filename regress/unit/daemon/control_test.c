@@ -104,8 +104,8 @@ setup(void)
 	ATF_REQUIRE(loop != NULL);
 	control = control_new(loop, input, NULL);
 	ATF_REQUIRE(control != NULL);
-	control_listen(control, listener("control"), false);
-	control_listen(control, listener("observe"), true);
+	control_listen(control, listener("control"), SOCKET_CONTROL);
+	control_listen(control, listener("observe"), SOCKET_OBSERVE);
 }
 
 static int

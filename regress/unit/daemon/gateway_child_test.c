@@ -119,6 +119,7 @@ begin(void)
 	static const struct ipc_ops ops = { .message = engine_message };
 	static const struct supervise_row row = { .name = "engine",
 		.start = reap };
+	static struct store store = { .path = "./state" };
 	static char rundir[] = ".";
 	int pair[2];
 
@@ -131,6 +132,7 @@ begin(void)
 	t.set.conf->failure_timeout_us = t.set.conf->stall_timeout_us =
 	    STALL_US;
 	t.set.rundir = rundir;
+	t.set.store = &store;
 	supervise_init(&t.engine, t.loop, &row, NULL);
 	ATF_REQUIRE_EQ(0, proc_pair(pair));
 	t.engine.ipc = ipc_new(t.loop, pair[0], MSG_MAX, &ops, NULL);
@@ -200,8 +202,28 @@ ATF_TC_BODY(reloads, tc)
 	gateway_child_free(t.g);
 }
 
+/* gateway_child.5 */
+ATF_TC_WITHOUT_HEAD(unit);
+ATF_TC_BODY(unit, tc)
+{
+	atf_utils_create_file(GATEWAY_UNIT, "%s", "");
+	begin();
+	UNTIL(t.shown.phase == GATEWAY_OFF);
+	gateway_child_retry(t.g);
+	ATF_CHECK_EQ(0, t.starts);
+	gateway_child_follow_unit(t.g, true);
+	UNTIL(t.shown.phase == GATEWAY_RING);
+	gateway_child_follow_unit(t.g, false);
+	UNTIL(t.closed && t.shown.phase == GATEWAY_OFF);
+	t.set.conf->serve = SERVE_NONE;
+	gateway_child_conf(t.g);
+	ATF_CHECK(!atf_utils_file_exists(GATEWAY_UNIT));
+	gateway_child_free(t.g);
+}
+
 ATF_TP_ADD_TCS(tp)
 {
+	ATF_TP_ADD_TC(tp, unit);
 	ATF_TP_ADD_TC(tp, hangs);
 	ATF_TP_ADD_TC(tp, exits);
 	ATF_TP_ADD_TC(tp, reloads);

@@ -109,6 +109,27 @@ ATF_TC_BODY(clients_wait_for_fence, tc)
 	}
 }
 
+/* E4 */
+ATF_TC_WITHOUT_HEAD(jobs);
+ATF_TC_BODY(jobs, tc)
+{
+	uint64_t inc;
+
+	running(4, JOB_SPACE, false);
+	inc = lose_now(3);
+	clear_output();
+	join_as(1, CLIENT + 1, 0, 1, 32, JOB_SPACE);
+	join_as(4, CLIENT, 0, 1, 32, JOB_SPACE);
+	settle();
+	ATF_CHECK(strstr(w.node[1].told, "done3") != NULL);
+	TOLD(4, "");
+	SAID(2, "");
+	ATF_CHECK(runs_early(1));
+	fence_now(3, inc);
+	ATF_CHECK(strstr(w.node[4].told, "done3") != NULL);
+	end();
+}
+
 ATF_TC_WITHOUT_HEAD(older_mount_stops);
 ATF_TC_BODY(older_mount_stops, tc)
 {
@@ -257,6 +278,7 @@ ATF_TC_BODY(snapshot, tc)
 ATF_TP_ADD_TCS(tp)
 {
 	ATF_TP_ADD_TC(tp, clients_wait_for_fence);
+	ATF_TP_ADD_TC(tp, jobs);
 	ATF_TP_ADD_TC(tp, older_mount_stops);
 	ATF_TP_ADD_TC(tp, last_fence);
 	ATF_TP_ADD_TC(tp, leave_ends_it);

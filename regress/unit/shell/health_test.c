@@ -328,6 +328,9 @@ static const struct {
 		"fs=data|mount=/srv/data|since_us=7|"
 		"kind=lost|inode=9|cause=full" } },
 	    "inode 9 of /srv/data has lost writes", "write the file again", 7 },
+	{ "LIMIT_NEAR", BETA,
+	    { { A_LIMITS, "resource=lockspaces|used=49|limit=64" } },
+	    "49 of 64 lockspaces", "explain LIMIT_NEAR", 0 },
 	{ "GATEWAY_DOWN", BETA,
 	    { { A_GATEWAY, "state=down|since_us=7|why=corosync runs" } },
 	    "corosync runs", "why gateway", 7 },
