@@ -118,14 +118,18 @@ two_node_body() {
 		start_pacemaker $node || atf_fail "no pacemaker on $node"
 	done
 	within 120 online alpha 2 || atf_fail "pacemaker does not settle"
-	must alpha 'crm_attribute -n priority-fencing-delay -v 15s &&
-	    crm_resource -r service --meta -p priority -v 10 && crm_resource --wait'
-	holder=$(runs_on) || atf_fail "the service does not run"
+	# The other node must elect a controller, so clusterd's request would be first there.
+	holder=$(on alpha 'crmadmin -qD')
 	other=$(other_than "$holder")
+	must alpha "crm_attribute -n priority-fencing-delay -v 15s &&
+	    crm_resource -r service --meta -p priority -v 10 &&
+	    crm_resource --ban -r service -N $other && crm_resource --wait"
+	[ "$(runs_on)" = "$holder" ] || atf_fail "the service does not run on $holder"
 	echo 3 >"$D/power.slow"
 	lab cut beta
-	soon "$holder" "$CS nodes | grep '$other .*fenced'"
+	soon "$holder" "$CS events | grep '$other is fenced'"
 	atf_check -o inline:"$other\n" cat "$D/fenced"
+	says "$holder" 'fenced by pacemaker since'
 }
 two_node_cleanup() { cleanup; }
 

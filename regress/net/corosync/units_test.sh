@@ -104,7 +104,8 @@ tools_body() {
 	for node in gamma beta alpha; do lab kill $node; done
 	lab on alpha
 	lab on beta
-	soon alpha 'corosync-cmapctl runtime.members. | grep -c joined | grep -x 2 && crmadmin -qD'
+	soon alpha 'corosync-cmapctl runtime.members. | grep -c joined | grep -x 2 &&
+	    crm_mon -1 | grep "Current DC: [ab]"'
 	must alpha "pcs quorum unblock --force >$D/said 2>&1; cat $D/said"
 	atf_check -o match:'gamma confirmed' -o not-match:beta cat "$D/said"
 	soon beta 'corosync-quorumtool -s'
