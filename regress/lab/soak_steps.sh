@@ -98,7 +98,7 @@ step_exhaust() {
 	# shellcheck disable=SC2086
 	case $drawn in
 	0) say "$1: no room for the state"
-	   head -c 2M /dev/zero >"$dir/$1/state/fill" 2>/dev/null
+	   head -c 5M /dev/zero >"$dir/$1/state/fill" 2>/dev/null
 	   sleep 2
 	   rm -f "$dir/$1/state/fill"
 	   return ;;

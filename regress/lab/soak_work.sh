@@ -116,7 +116,8 @@ build_cluster() {
 		"$lab" kill "$node"
 		cp "$dir/cluster.yaml" "$dir/$node"
 		# A separate file system for the state, which can fill up.
-		mount -t tmpfs -o size=1m none "$dir/$node/state" || fail "no disk for $node"
+		# The histories of events and fences grow to 512 KiB each.
+		mount -t tmpfs -o size=4m none "$dir/$node/state" || fail "no disk for $node"
 	done
 	for node in $nodes; do
 		power start "$node"
