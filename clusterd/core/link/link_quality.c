@@ -210,6 +210,15 @@ is_alive(const struct link_layer *l, const struct peer *p,
 	return path->last_heard + path_patience(l) > p->came;
 }
 
+/* Misses are counted when the next heartbeat comes, which may take long. */
+static bool
+has_failed_near_limit(const struct link_layer *l, const struct peer *p,
+    const struct path *path)
+{
+	return path->seen_seq != 0 && !is_alive(l, p, path) &&
+	    path->quality.beats.level + 2 * MISS > get_limit(l);
+}
+
 /* link_quality.3.  A new relay has no scores, so only a clean one counts. */
 static enum peer_quality
 rate_peer(const struct link_layer *l, const struct peer *p)
@@ -221,7 +230,7 @@ rate_peer(const struct link_layer *l, const struct peer *p)
 	for (path = p->paths; path < p->paths + l->conf->nlinks; path++) {
 		if (has_recent_beat(l, path) && is_clean(l, p, path))
 			return QUALITY_CLEAN;
-		if (quality_is_poor(path))
+		if (quality_is_poor(path) || has_failed_near_limit(l, p, path))
 			poor = true;
 		else if (is_alive(l, p, path))
 			usable = true;

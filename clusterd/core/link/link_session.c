@@ -246,7 +246,7 @@ tell_twins(const struct link_layer *l, struct peer *p, struct bus *bus)
 
 /* The newer life proved itself: there is no older one any more. */
 static void
-promote(const struct link_layer *l, struct peer *p, struct bus *bus)
+promote(struct link_layer *l, struct peer *p, struct bus *bus)
 {
 	unsigned i;
 
@@ -271,6 +271,9 @@ promote(const struct link_layer *l, struct peer *p, struct bus *bus)
 		p->paths[i].echo = 0;
 		quality_restart(l, &p->paths[i]);
 	}
+	/* The first status must not accuse it with the last one's rating. */
+	if (p->quality == QUALITY_POOR)
+		quality_update(l, p, bus);
 }
 
 /*
