@@ -209,8 +209,7 @@ find_sick(const struct member *m, uint64_t now)
 		if (most > 0)
 			sick |= get_bit(worst);
 	}
-	if (sick != 0 &&
-	    !has_quorum(m, members & ~sick, m->view.device && m->device.works))
+	if (sick != 0 && !has_quorum(m, members & ~sick, m->device.works))
 		return 0; /* member_sick.2 */
 	return sick;
 }
