@@ -35,6 +35,7 @@ takes "8 * $stacks" "$ROWS" "cpg=2 * $REPS * (10 + 4 * ${SECONDS_EACH:-2})" \
     "job=5 * $REPS" "failover=$stacks * (10 + 40 * $REPS)"
 
 die() {
+	tail -n 15 "$D"/*/log 2>/dev/null
 	echo "bench-pacemaker: ${stack:+$stack: }$*" >&2
 	exit 1
 }
