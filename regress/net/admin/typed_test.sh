@@ -209,7 +209,9 @@ migration_body() {
 	block 'FROM COROSYNC' >corosync.conf
 	truncate -s 64M disk.img
 	mkfs.gfs2 -O -q -p lock_dlm -t old:name -j 1 -J 8 disk.img
-	typed clusterd-migration.7 "s,/etc/corosync/,,; s,/dev/sdb,--socket none disk.img," >typed.sh
+	# vgchange would act on the host's groups; job_units_test runs it on a node.
+	typed clusterd-migration.7 "s,/etc/corosync/,,; s,/dev/sdb,--socket none disk.img," |
+	    grep -v vgchange >typed.sh
 	PATH=$O/bin:$O/sbin:$PATH atf_check -o match:'old:name' -e ignore sh -ex typed.sh
 	atf_check -o match:'demo:data' tunegfs2 -l disk.img
 	atf_check -o match:'beta: .id: 2, links: .10.0.0.2' \
