@@ -37,6 +37,8 @@ read_health() {
 find_advice() {
 	while read -r line; do
 		advice=${line##*; next: } delay=15
+		# That fence test can only pass after the remedy in the text.
+		case $line in *"used by $1: "*"reboot that machine;"*) advice=reboot ;; esac
 		case $advice in
 		reboot)
 			[ -z "$(find "$dir/$1/state" -name rebooted -mmin -60)" ] || delay=1 ;;
