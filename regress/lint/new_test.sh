@@ -8,7 +8,7 @@
 
 SRC=@SRC@
 O=@O@
-CLEAN=9519b4ec
+CLEAN=c373e8b9
 OLDEST=532
 
 # newer PATTERN: the matching files that are not in the list.

@@ -17,7 +17,7 @@ begin() {
 	shift
 	up "jobs-$name" -n 3 --fencing manual --detect wan "$@"
 	for node in alpha beta gamma; do
-		soon $node 'clustershell --json status | jq -e ".data[0] | .quorate and .nodes_up == 3"'
+		soon $node 'clustershell --json status | jq -en "inputs | .data[0] | .quorate and .nodes_up == 3"'
 	done
 }
 
@@ -28,7 +28,7 @@ start() {
 
 # is_listed JOB NODE [WAITING]
 is_listed() {
-	soon beta "clustershell --json jobs | jq -e '.data[] | select(.job == \"$1\") |
+	soon beta "clustershell --json jobs | jq -en 'inputs | .data[] | select(.job == \"$1\") |
 	    (.node // \"\") == \"$2\" and (.waiting // \"\") == \"${3:-}\"'"
 }
 
