@@ -38,6 +38,8 @@ by_simulator() {
 	# Some rare executions are known only for nodes that wait for every fence.
 	[ -n "$by" ] || by=$(simulate -E -s "$first" -c 1)
 	# shellcheck disable=SC2086
+	[ -n "$by" ] || by=$(simulate -s "$first" -c 1 $until)
+	# shellcheck disable=SC2086
 	[ -n "$by" ] || by=$(simulate -s 1 -c "$count" $until)
 	echo "$by"
 }
