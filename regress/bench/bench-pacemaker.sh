@@ -123,7 +123,8 @@ failover() {
 }
 
 has_two_waiting() {
-	on alpha "$O/bin/clustershell --json jobs" | jq -e '.data[0].waiting | test(" ")' && runs_on
+	on alpha "$O/bin/clustershell --json jobs" |
+	    jq -en 'inputs.data[0].waiting | test(" ")' && runs_on
 }
 
 # The command of clusterd-job@.service, with the file of pacemaker's resource.

@@ -16,7 +16,8 @@
  * devices.2  Only the second failure in a row counts: the device may have been
  *            busy with another login.
  * devices.3  A device has the wrong plug if it reports a member off, and does
- *            so again after a node without power would have left the view.
+ *            so again for the same incarnation, which is still heard after a
+ *            node without power would have fallen silent.
  * devices.4  A node that was unfenced and has lost its write access reports
  *            that.  It does not restore the access (unfence.5).
  * devices.5  A node that cannot acknowledge a disk fence fails its own tests of
@@ -288,6 +289,7 @@ start(struct devices *d, struct test_run *run, unsigned pair, struct bus *bus)
 	run->req = ++d->req | UINT32_C(1) << 31;
 	run->pair = pair;
 	run->began = d->pos;
+	run->inc = m == NULL ? 0 : m->inc;
 	d->schedules[pair].due = UINT64_MAX;
 	if (d->conf->devices[p->device].driver == DRIVER_WATCHDOG) {
 		test_watchdog(d, run->req, m, bus);
@@ -361,6 +363,16 @@ lost_access(const struct devices *d, const struct pair *p)
 	    d->has_access(d->access_arg, p->device);
 }
 
+/* devices.3, for a test that has reported "off". */
+static bool
+has_wrong_plug(const struct devices *d, const struct test_run *run)
+{
+	const struct schedule *schedule = &d->schedules[run->pair];
+
+	return schedule->off_inc == run->inc && !schedule->silent &&
+	    view_has(&d->view, d->pairs[run->pair].target, run->inc);
+}
+
 void
 devices_tested(struct devices *d, uint32_t req, bool ok, enum fence_plug plug,
     const char *text, struct bus *bus)
@@ -387,8 +399,8 @@ devices_tested(struct devices *d, uint32_t req, bool ok, enum fence_plug plug,
 		return;
 	if (ok && plug == PLUG_OFF && d->synced && /* devices.3 */
 	    view_find(&d->view, d->pairs[d->runs[i].pair].target) != NULL) {
-		if (!schedule->off) {
-			schedule->off = true;
+		if (!has_wrong_plug(d, &d->runs[i])) {
+			schedule->off_inc = d->runs[i].inc;
 			schedule->due =
 			    bus->now + RETRY_US + d->conf->failure_timeout_us;
 			return;
@@ -397,7 +409,7 @@ devices_tested(struct devices *d, uint32_t req, bool ok, enum fence_plug plug,
 		schedule->failed_once = true;
 		text = wrong;
 	} else {
-		schedule->off = false;
+		schedule->off_inc = 0;
 	}
 	if (plug == PLUG_BUSY) {
 		schedule->due = bus->now + FENCE_US;
@@ -484,6 +496,11 @@ devices_note(struct devices *d, const struct note *note, struct bus *bus)
 	switch (note->type) {
 	case NOTE_VIEW:
 		new_view(d, note->ref);
+		break;
+	case NOTE_PEER_HEARD:
+		for (unsigned i = 0; note->code == 0 && i < d->npairs; i++)
+			if (d->pairs[i].target == note->node)
+				d->schedules[i].silent = !note->ok;
 		break;
 	case NOTE_WEDGE:
 		d->synced = false;

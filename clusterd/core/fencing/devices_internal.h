@@ -33,7 +33,8 @@ struct schedule {
 	uint64_t	 due;		/* UINT64_MAX: running, or never */
 	uint64_t	 asked;		/* when an operator requested a test */
 	bool		 failed_once; /* failed once, not yet reported */
-	bool		 off;		/* last reported a member off */
+	uint64_t	 off_inc;	/* the member last reported off, or 0 */
+	bool		 silent;	/* the target is not heard */
 	bool		 must_report;		/* report even if unchanged */
 	bool		 sent;		/* our report is not yet delivered */
 	struct result	 r;
@@ -43,6 +44,7 @@ struct schedule {
 struct test_run {
 	uint32_t	 req;		/* 0: none */
 	unsigned	 pair;
+	uint64_t	 inc;		/* of the target at its start, or 0 */
 	uint64_t	 began;		/* order position at its start */
 };
 

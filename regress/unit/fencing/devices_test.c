@@ -428,8 +428,59 @@ ATF_TC_BODY(off_and_not_gone, tc)
 	fixture_free(fx);
 }
 
+/* Node 2 has found node 1 off once, and repeats its test in 15 seconds. */
+static struct fix *
+start_with_one_off(void)
+{
+	struct fix *fx = with_devices(3, 0);
+
+	fixture_conf(fx)->failure_timeout_us = 12 * SECOND;
+	fixture_begin(fx);
+	fixture_node(fx, 2)->misled = true;
+	fixture_command(fx, 2, "fence-test", "zbmc");
+	fixture_run(fx, 2 * SECOND);
+	ATF_REQUIRE_EQ(1, fixture_node(fx, 2)->tests);
+	return fx;
+}
+
+/* Each of the two tests meets another power loss. */
+ATF_TC_WITHOUT_HEAD(off_twice);
+ATF_TC_BODY(off_twice, tc)
+{
+	struct fix *fx = start_with_one_off();
+
+	fixture_stop(fx, 1);
+	fixture_settle(fx, BIT(2) | BIT(3));
+	fixture_start(fx, 1);
+	fixture_settle(fx, BIT(1) | BIT(2) | BIT(3));
+	fixture_run(fx, 20 * SECOND);
+	ATF_CHECK_EQ(2, fixture_node(fx, 2)->tests);
+	ATF_CHECK_EQ(0, fixture_told(fx, 2, "cannot be used"));
+	fixture_free(fx);
+}
+
+/* A provider can keep a node without power in the view for much longer. */
+ATF_TC_WITHOUT_HEAD(off_and_silent);
+ATF_TC_BODY(off_and_silent, tc)
+{
+	struct fix *fx = start_with_one_off();
+	struct node *tester = fixture_node(fx, 2)->node;
+	struct note note = { .type = NOTE_PEER_HEARD, .node = 1 };
+
+	devices_note(tester->devices, &note, &tester->bus);
+	fixture_run(fx, 60 * SECOND);
+	ATF_CHECK_EQ(0, fixture_told(fx, 2, "cannot be used"));
+	note.ok = true;
+	devices_note(tester->devices, &note, &tester->bus);
+	fixture_run(fx, 20 * SECOND);
+	ATF_CHECK_EQ(1, fixture_told(fx, 2, "cannot be used"));
+	fixture_free(fx);
+}
+
 ATF_TP_ADD_TCS(tp)
 {
+	ATF_TP_ADD_TC(tp, off_twice);
+	ATF_TP_ADD_TC(tp, off_and_silent);
 	ATF_TP_ADD_TC(tp, plan);
 	ATF_TP_ADD_TC(tp, off_but_here);
 	ATF_TP_ADD_TC(tp, off_and_not_gone);
