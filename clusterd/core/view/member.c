@@ -389,14 +389,14 @@ coordinator_limit(const struct member *m)
  * it lives, but something in it, or between it and others, does not work.
  */
 static void
-discard_message(struct member *m, struct bus *bus)
+skip_hung_coordinator(struct member *m, struct bus *bus)
 {
 	struct peer *p = member_peer(m, m->want_coord);
 
 	if (p == NULL || m->need_since == UINT64_MAX ||
 	    bus->now < m->need_since + coordinator_limit(m))
 		return;
-	if (m->mute != 0) {
+	if (m->mute != 0 || sick_awaits_coordinator(m)) {
 		m->need_since += m->conf->heartbeat_us;
 		return;
 	}
@@ -435,7 +435,7 @@ evaluate(struct member *m, struct bus *bus)
 	}
 	if (m->need_since == UINT64_MAX)
 		m->need_since = bus->now;
-	discard_message(m, bus);
+	skip_hung_coordinator(m, bus);
 	if (m->want_coord != m->self) {
 		m->act_at = UINT64_MAX;
 		return;

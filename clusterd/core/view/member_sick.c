@@ -25,7 +25,8 @@
  * member_sick.4  Refusals end DISPUTE_TIMEOUTS after the first proposal in a
  *     view.
  * member_sick.5  A verdict follows from the current statuses, so members that
- *     hear each other well come to the same verdict.
+ *     hear each other well come to the same verdict, unless only some reach the
+ *     quorum device.  Then the coordinator's verdict decides.
  *
  * clusterd-protocol(7), section 6.15.
  */
@@ -177,6 +178,8 @@ static uint64_t
 find_sick(const struct member *m, uint64_t now)
 {
 	uint64_t members = get_bit(m->npeers), sick = 0;
+	bool device_votes =
+	    m->device.works && !m->device.blank && !m->device.write_failed;
 	unsigned i, n, most, worst = 0;
 	struct vote_nodes ours;
 	const struct peer *p;
@@ -209,7 +212,7 @@ find_sick(const struct member *m, uint64_t now)
 		if (most > 0)
 			sick |= get_bit(worst);
 	}
-	if (sick != 0 && !has_quorum(m, members & ~sick, m->device.works))
+	if (sick != 0 && !has_quorum(m, members & ~sick, device_votes))
 		return 0; /* member_sick.2 */
 	return sick;
 }
@@ -260,6 +263,16 @@ sick_update(struct member *m, struct bus *bus)
 		report_sick(m->self, bus);
 	m->sick_view = m->view.epoch;
 	expel_member(m, m->self, bus);
+}
+
+bool
+sick_awaits_coordinator(const struct member *m)
+{
+	bool sick = m->sick;
+
+	for (const struct peer *p = m->peers; p < m->peers + m->npeers; p++)
+		sick |= p->sick && view_has(&m->view, p->node, p->inc);
+	return sick && !member_unsettled(m); /* member_sick.5 */
 }
 
 bool

@@ -415,6 +415,7 @@ device_changed(struct device *d, struct bus *bus)
 	if (d->state != DEVICE_IDLE)
 		d->state = DEVICE_FAILED;
 	d->skip = d->known = d->answered = d->works = d->blank = false;
+	d->write_failed = false;
 	d->answered_at = d->took = 0;
 	d->why[0] = '\0';
 	d->poll_at = UINT64_MAX;
@@ -449,6 +450,8 @@ device_note(struct device *d, const struct note *note, struct bus *bus)
 		return;
 	}
 	d->poll_at = bus->now + POLL_US;
+	if (wrote)
+		d->write_failed = !note->ok;
 	l = calloc(1, sizeof(*l));
 	ASSERT(l != NULL);
 	if (!note->ok) {

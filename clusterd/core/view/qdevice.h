@@ -69,6 +69,7 @@ struct device {
 	uint64_t	 answered_at;	/* when it last could be read; 0: never */
 	uint64_t	 op_at;		/* us; the request under way began */
 	uint64_t	 took;		/* us; the last one that was answered */
+	bool		 write_failed;	/* as of the last write */
 	bool		 blank;		/* it remembers nothing for sure */
 	char		 why[DEVICE_WHY_MAX];
 };

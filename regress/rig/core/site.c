@@ -190,7 +190,7 @@ unfence(struct site *s, unsigned i, const struct action *a)
 }
 
 static void
-read_disk(struct site *s, unsigned i, uint32_t req)
+read_disk(struct site *s, unsigned i, uint32_t req, bool ok)
 {
 	static const uint8_t uuid[16] = { 1 };
 	const struct machine *m;
@@ -211,9 +211,9 @@ read_disk(struct site *s, unsigned i, uint32_t req)
 		wbuf_blob(&w, m->block->data + sizeof(uuid),
 		    m->block->len - sizeof(uuid));
 	}
-	p = post(s, i, EV_QDEVICE, w.data, s->m[i].no_disk ? 0 : w.len);
+	p = post(s, i, EV_QDEVICE, w.data, ok ? w.len : 0);
 	p->ev.req = req;
-	p->ev.ok = !s->m[i].no_disk;
+	p->ev.ok = ok;
 	wbuf_free(&w);
 }
 
@@ -273,9 +273,10 @@ act(struct site *s, unsigned i, unsigned source, struct action *a)
 		m->entries[m->nentries++] = a;
 		return true;
 	case ACT_QDEVICE:
-		if (a->len > 0 && !m->no_disk)
+		if (a->len > 0 && !m->no_disk && !s->disk_read_only)
 			replace(&m->block, a);
-		read_disk(s, i, a->req);
+		read_disk(s, i, a->req,
+		    !m->no_disk && (a->len == 0 || !s->disk_read_only));
 		return m->block == a;
 	case ACT_FENCE_START:
 		fence(s, i, a);

@@ -54,6 +54,7 @@ struct site {
 	unsigned	 loss;		/* of datagrams, permille */
 	bool		 fences_fail;
 	bool		 fences_hang;
+	bool		 disk_read_only; /* the quorum disk refuses writes */
 	/* Devices with the agent "fence_port" only cut off the disks. */
 	bool		 ports_fail;
 	unsigned	 port_fences;	/* number started */

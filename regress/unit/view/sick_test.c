@@ -8,6 +8,7 @@
  */
 
 #include "core/common/version.h"
+#include "core/view/member_internal.h"
 #include "regress/rig/core/site.h"
 
 #define TIMEOUT (700 * MS)
@@ -212,6 +213,59 @@ ATF_TC_BODY(tie_breaker, tc)
 	site_free(s);
 }
 
+/* Two of the three nodes have quorum only with the disk. */
+static struct site *
+start_with_disk(void)
+{
+	struct site *s = site_new(1);
+	struct conf *c = site_conf(s, THREE);
+
+	c->quorum.device_votes = 2;
+	c->qdevice.timeout_us = SECOND;
+	conf_hash(c);
+	site_boot(s, THREE);
+	SITE_REQUIRE(s, site_settle(s, THREE, 10 * SECOND));
+	site_run(s, 10 * SECOND);
+	return s;
+}
+
+/* Only machine 1 counts the disk, and so finds machine 2 sick. */
+ATF_TC_WITHOUT_HEAD(leader_lacks_disk);
+ATF_TC_BODY(leader_lacks_disk, tc)
+{
+	struct site *s = start_with_disk();
+
+	s->m[0].no_disk = true;
+	site_run(s, 10 * SECOND);
+	s->m[2].loss = 400;
+	for (unsigned i = 0; i < 600; i++) {
+		site_run(s, 100 * MS);
+		SITE_REQUIRE(s, is_member(s, 1, 0) && s->m[0].deaths == 0);
+	}
+	ATF_CHECK_EQ(0, member_peer(s->m[1].node->member, 1)->avoid_until);
+	site_free(s);
+}
+
+/* The first failed write shows that the disk cannot vote. */
+ATF_TC_WITHOUT_HEAD(read_only_disk);
+ATF_TC_BODY(read_only_disk, tc)
+{
+	struct site *s = start_with_disk();
+	unsigned losses = 0;
+	bool primary = true;
+
+	s->disk_read_only = true;
+	s->m[2].loss = 400;
+	for (unsigned i = 0; i < 120000; i++) {
+		site_run(s, MS);
+		losses +=
+		    primary && !member_view(s->m[0].node->member)->primary;
+		primary = member_view(s->m[0].node->member)->primary;
+	}
+	ATF_CHECK_MSG(primary && losses <= 1, "%u losses of quorum", losses);
+	site_free(s);
+}
+
 ATF_TP_ADD_TCS(tp)
 {
 	ATF_TP_ADD_TC(tp, leader_goes);
@@ -222,5 +276,7 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, earlier_release);
 	ATF_TP_ADD_TC(tp, fence_needs_it_back);
 	ATF_TP_ADD_TC(tp, tie_breaker);
+	ATF_TP_ADD_TC(tp, leader_lacks_disk);
+	ATF_TP_ADD_TC(tp, read_only_disk);
 	return atf_no_error();
 }
