@@ -29,7 +29,7 @@ install_job() {
 
 # find_holder NODE COUNT: waits until one node runs the job, and that many wait.
 find_holder() {
-	soon "$1" "clustershell --json jobs | jq -er '.data[] | select(.node and
+	soon "$1" "clustershell --json jobs | jq -enr 'inputs.data[] | select(.node and
 	    (.waiting | split(\" \") | length) == $2) | .node' >$D/holder"
 	holder=$(cat "$D/holder")
 }
@@ -136,7 +136,9 @@ lvm_body() {
 	global { use_lvmlockd = 1 activation = 0 }
 	devices { global_filter = [ "a|^$disk\$|", "r|.*|" ] use_devicesfile = 0 obtain_device_list_from_udev = 0 }
 	EOF
-	must_all "cp $D/lvm.conf /etc/lvm && systemctl start clusterd"
+	must_all "cp $D/lvm.conf /etc/lvm"
+	must beta 'systemctl start clusterd'
+	must gamma 'systemctl start clusterd'
 	follow_manual alpha clusterd-libdlm.8 'enable --now clusterd-lvmlockd'
 	must alpha "clustershell wait quorum && systemctl start lvmlocks && wipefs -aq $disk &&
 	    vgcreate -y --shared vg0 $disk && lvcreate -an -Zn -l 1 -n lv vg0"
@@ -147,10 +149,16 @@ lvm_body() {
 	must alpha 'systemctl start clusterd'
 	soon alpha 'lvmlockctl -i | grep "^LS dlm lvm_vg0" && vgs vg0'
 
-	# This stop kills lvmlockd, whose restart must not bring the daemon back.
-	must beta 'clustershell --yes node alpha leave'
-	soon alpha '! pgrep -x "clusterd|lvmlockd" && systemctl list-jobs | grep "No jobs" &&
-	    ! systemctl is-active clusterd clusterd-lvmlockd | grep activating'
+	# These stops bypass systemd.  No restart of lvmlockd may bring the daemon back.
+	for stop in 'clustershell --yes node alpha leave' 'pkill -o -x clusterd'; do
+		must alpha "$stop"
+		soon alpha '! pgrep -x "clusterd|lvmlockd" && systemctl list-jobs | grep "No jobs" &&
+		    ! systemctl is-active clusterd clusterd-lvmlockd | grep activating'
+		must alpha 'systemctl start clusterd'
+		soon alpha 'lvmlockctl -i | grep "^LS dlm lvm_vg0" && vgs vg0'
+		on alpha 'lvchange -aey vg0/lv' || :
+	done
+	must alpha 'systemctl stop clusterd'
 	follow_manual alpha clusterd-migration.7 'locktype none'
 	must alpha 'vgs --noheadings -o vg_attr vg0 | grep "wz--n-"'
 }
