@@ -11,6 +11,8 @@ SRC=@SRC@
 O=@O@
 # shellcheck source=/dev/null
 . "$SRC/regress/rig/net/machines.sh"
+# shellcheck source=/dev/null
+. "$SRC/regress/rig/net/old.sh"
 
 settled() {
 	within 120 online "$1" "$2" || must "$1" "crm_mon -1; echo pacemaker has not $2 nodes; false"
@@ -22,6 +24,11 @@ begin() {
 	[ -x "$O/sbin/clusterd-corosync" ] || atf_skip "built without libqb"
 	up_machines "$@" -n 3 --serve --fencing manual --detect wan
 	pacemaker_files "$(dummy)"
+	if [ -n "${OLDSRC:-}" ]; then
+		mv "$D/root.d" "$D/new.d"
+		atf_check -o ignore -e ignore env -u MAKEFLAGS make -s -C "$OLDSRC" -o product install \
+		    DESTDIR="$D/root.d" prefix=/usr
+	fi
 	install_product
 	must_all "cp $D/pcmk/sbin/* /usr/sbin && rm -f /var/lib/pacemaker/cib/*"
 }
@@ -59,6 +66,30 @@ order_body() {
 	soon beta "systemctl show -p ExecStart corosync | grep sbin/corosync"
 }
 order_cleanup() { cleanup; }
+
+# The packages replace the files while the alias of the earlier release is active.
+atf_test_case upgrade cleanup
+upgrade_head() { needs 2400 pacemakerd corosync systemctl make; }
+upgrade_body() {
+	[ -z "${PACEMAKER:-}" ] || old third
+	begin gw-upgrade --no-fs
+	must_all "install -o hacluster -m 600 $D/pcmk/cib.xml /var/lib/pacemaker/cib &&
+	    systemctl enable clusterd clusterd-corosync pacemaker && systemctl start pacemaker"
+	settled alpha 3
+	must_all "pid=\$(pidof pacemakerd) && cp -r --remove-destination $D/new.d/usr / &&
+	    systemd-sysusers && systemctl daemon-reload && systemctl is-active corosync && kill -0 \$pid"
+	must gamma 'systemctl restart corosync'
+	settled gamma 3
+	for node in alpha beta gamma; do
+		must $node 'systemctl restart clusterd'
+		settled $node 3
+	done
+	must alpha 'systemctl stop corosync && systemctl start pacemaker'
+	settled alpha 3
+	must_all '! pgrep -x corosync'
+	atf_check -o empty cat "$D/fenced"
+}
+upgrade_cleanup() { cleanup; }
 
 atf_test_case tools cleanup
 tools_head() { needs 1200 pacemakerd corosync systemctl make; }
@@ -114,5 +145,6 @@ tools_cleanup() { cleanup; }
 
 atf_init_test_cases() {
 	atf_add_test_case order
+	atf_add_test_case upgrade
 	atf_add_test_case tools
 }
