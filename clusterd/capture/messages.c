@@ -335,7 +335,7 @@ show_search(struct decode *d, struct rbuf *r)
 }
 
 static bool
-print_lock_line(struct decode *d, struct rbuf *r)
+show_lock(struct decode *d, struct rbuf *r)
 {
 	static const char *const names[DM_MAX] = { [DM_REQUEST] = "REQUEST",
 		[DM_LOOKUP] = "LOOKUP",
@@ -489,7 +489,7 @@ decode_message(struct decode *d, uint8_t chan, const uint8_t *data, size_t len)
 		ok = show_order(d, type, &body);
 		break;
 	case CHAN_DLM:
-		ok = print_lock_line(d, &r);
+		ok = show_lock(d, &r);
 		break;
 	case CHAN_CLIENT:
 		ok = type < 3 ? show_datagram(d, type, &body) :

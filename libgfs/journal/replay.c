@@ -21,7 +21,7 @@ RB_GENERATE_INTERNAL(words, lastword, node, word_cmp, UNUSED static)
 
 /* R4: at most one for each block that the active log names. */
 static struct lastword *
-kdlm_message_get(struct replay *r, uint64_t blkno)
+get_last_record(struct replay *r, uint64_t blkno)
 {
 	struct lastword key, *w;
 
@@ -70,7 +70,7 @@ add_item(struct replay *r, const struct item *it)
 		r->items = v;
 		r->cap = cap;
 	}
-	w = kdlm_message_get(r, it->blkno);
+	w = get_last_record(r, it->blkno);
 	if (w == NULL)
 		return ENOMEM;
 	w->image = it->pos + 1;
@@ -173,7 +173,7 @@ scan_revokes(struct replay *r, uint32_t pos, const struct log_desc *d)
 				    "not a continuation of revokes");
 			off = OD_META_SIZE;
 		}
-		w = kdlm_message_get(r, od_get64(p + off));
+		w = get_last_record(r, od_get64(p + off));
 		if (w == NULL)
 			return ENOMEM;
 		w->revoked = pos + 1;

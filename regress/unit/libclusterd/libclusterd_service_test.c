@@ -114,7 +114,7 @@ static const struct cl_event_ops event_ops = { .event = on_event,
 	.failed = on_failed };
 
 static void
-engine_send_event(uint32_t sid, unsigned flags)
+send_event(uint32_t sid, unsigned flags)
 {
 	struct wbuf w;
 
@@ -154,24 +154,24 @@ ATF_TC_BODY(events, tc)
 	rbuf_str(&r, text, sizeof(text));
 	ATF_CHECK_STREQ("disk", text);
 	ATF_CHECK(rbuf_done(&r));
-	engine_send_event(sid, EVENT_RETAIN);
+	send_event(sid, EVENT_RETAIN);
 	wbuf_init(&w, 16);
 	wbuf_u32(&w, sid);
 	say(M_EVENT_READY, 0, &w);
-	engine_send_event(sid, 0);
-	engine_send_event(sid + 1, 0);
+	send_event(sid, 0);
+	send_event(sid + 1, 0);
 	expect("77.3.12:disk.full=yes(old) ready 77.3.12:disk.full=yes ");
 	ATF_CHECK_EQ(0, cl_event_unsubscribe(s));
 	ATF_CHECK(asked(M_EVENT_UNSUBSCRIBE, &r) != sid);
 	ATF_CHECK_EQ(sid, rbuf_u32(&r));
-	engine_send_event(sid, 0);
+	send_event(sid, 0);
 	expect("");
 	/* One that is refused is gone. */
 	ATF_REQUIRE_EQ(0,
 	    cl_event_subscribe(cl, "news", "", 0, &event_ops, NULL, &s));
 	sid = asked(M_EVENT_SUBSCRIBE, &r);
 	say_result(sid, ENOSPC, "too many");
-	engine_send_event(sid, 0);
+	send_event(sid, 0);
 	expect("failed28 ");
 	teardown();
 }
