@@ -396,7 +396,7 @@ skip_hung_coordinator(struct member *m, struct bus *bus)
 	if (p == NULL || m->need_since == UINT64_MAX ||
 	    bus->now < m->need_since + coordinator_limit(m))
 		return;
-	if (m->mute != 0 || sick_awaits_coordinator(m)) {
+	if (m->mute != 0) {
 		m->need_since += m->conf->heartbeat_us;
 		return;
 	}

@@ -25,8 +25,8 @@
  * member_sick.4  Refusals end DISPUTE_TIMEOUTS after the first proposal in a
  *     view.
  * member_sick.5  A verdict follows from the current statuses, so members that
- *     hear each other well come to the same verdict, unless only some reach the
- *     quorum device.  Then the coordinator's verdict decides.
+ *     hear each other well come to the same verdict.  So a node that cannot
+ *     use the quorum device says that in its status, by accusing the device.
  *
  * clusterd-protocol(7), section 6.15.
  */
@@ -80,11 +80,21 @@ member_has_poor_peer(const struct member *m)
 	return false;
 }
 
+/* Only a coordinator writes, so a view with the device outdates a failed write. */
+static bool
+is_device_unusable(const struct member *m)
+{
+	const struct device *d = &m->device;
+
+	return device_exists(d) &&
+	    (!d->works || d->blank || (d->write_failed && !m->view.device));
+}
+
 void
 sick_list_accused(const struct member *m, struct vote_nodes *accused)
 {
 	const struct peer *p;
-	bool clean = false, member, poor, expelling;
+	bool clean = false, peer_accuses = false, member, poor, expelling;
 
 	accused->n = 0;
 	for (p = m->peers; p < m->peers + m->npeers; p++)
@@ -97,7 +107,12 @@ sick_list_accused(const struct member *m, struct vote_nodes *accused)
 		expelling = p->sick && member && m->phase != PH_STEADY;
 		if (expelling || (poor && clean)) /* member_sick.3 */
 			vote_add(accused, p->node);
+		peer_accuses |= p->up &&
+		    p->st.accused.n >
+			(vote_has(&p->st.accused, VOTER_DEVICE) ? 1u : 0u);
 	}
+	if ((accused->n > 0 || peer_accuses) && is_device_unusable(m))
+		vote_add(accused, VOTER_DEVICE);
 }
 
 static bool
@@ -173,13 +188,25 @@ is_needed_for_fence(const struct member *m, const struct peer *p, uint64_t now)
 	    (!view_has(&m->view, p->node, p->inc) || now < m->settled_at);
 }
 
+/* member_sick.5 */
+static bool
+all_reach_device(const struct member *m, const struct vote_nodes *ours,
+    uint64_t members)
+{
+	for (unsigned i = 0; i <= m->npeers; i++) {
+		if ((members & get_bit(i)) != 0 &&
+		    vote_has(i < m->npeers ? &m->peers[i].st.accused : ours,
+			VOTER_DEVICE))
+			return false;
+	}
+	return device_exists(&m->device);
+}
+
 /* Takes out the most accused node first; its own accusations then end. */
 static uint64_t
 find_sick(const struct member *m, uint64_t now)
 {
 	uint64_t members = get_bit(m->npeers), sick = 0;
-	bool device_votes =
-	    m->device.works && !m->device.blank && !m->device.write_failed;
 	unsigned i, n, most, worst = 0;
 	struct vote_nodes ours;
 	const struct peer *p;
@@ -212,7 +239,9 @@ find_sick(const struct member *m, uint64_t now)
 		if (most > 0)
 			sick |= get_bit(worst);
 	}
-	if (sick != 0 && !has_quorum(m, members & ~sick, device_votes))
+	if (sick != 0 &&
+	    !has_quorum(m, members & ~sick,
+		all_reach_device(m, &ours, members & ~sick)))
 		return 0; /* member_sick.2 */
 	return sick;
 }
@@ -263,16 +292,6 @@ sick_update(struct member *m, struct bus *bus)
 		report_sick(m->self, bus);
 	m->sick_view = m->view.epoch;
 	expel_member(m, m->self, bus);
-}
-
-bool
-sick_awaits_coordinator(const struct member *m)
-{
-	bool sick = m->sick;
-
-	for (const struct peer *p = m->peers; p < m->peers + m->npeers; p++)
-		sick |= p->sick && view_has(&m->view, p->node, p->inc);
-	return sick && !member_unsettled(m); /* member_sick.5 */
 }
 
 bool

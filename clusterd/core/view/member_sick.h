@@ -15,8 +15,6 @@ struct node_set;
 void	 sick_list_accused(const struct member *, struct vote_nodes *);
 /* Decides which nodes are sick. */
 void	 sick_update(struct member *, struct bus *);
-/* True if the view works, and has a member that this node finds sick. */
-bool	 sick_awaits_coordinator(const struct member *);
 /* True if the proposal omits a member that we hear; see member_sick.4. */
 bool	 sick_disputes(struct member *, const struct node_set *, uint64_t now);
 

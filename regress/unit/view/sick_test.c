@@ -8,7 +8,6 @@
  */
 
 #include "core/common/version.h"
-#include "core/view/member_internal.h"
 #include "regress/rig/core/site.h"
 
 #define TIMEOUT (700 * MS)
@@ -229,21 +228,26 @@ start_with_disk(void)
 	return s;
 }
 
-/* Only machine 1 counts the disk, and so finds machine 2 sick. */
-ATF_TC_WITHOUT_HEAD(leader_lacks_disk);
-ATF_TC_BODY(leader_lacks_disk, tc)
+/* member_sick.5: the healthy nodes agree, although only one reaches the disk. */
+ATF_TC_WITHOUT_HEAD(one_lacks_disk);
+ATF_TC_BODY(one_lacks_disk, tc)
 {
-	struct site *s = start_with_disk();
+	for (unsigned roles = 0; roles < 6; roles++) {
+		unsigned lossy = roles % 3, lacks = (lossy + 1 + roles / 3) % 3;
+		unsigned other = 3 - lossy - lacks;
+		struct site *s = start_with_disk();
 
-	s->m[0].no_disk = true;
-	site_run(s, 10 * SECOND);
-	s->m[2].loss = 400;
-	for (unsigned i = 0; i < 600; i++) {
-		site_run(s, 100 * MS);
-		SITE_REQUIRE(s, is_member(s, 1, 0) && s->m[0].deaths == 0);
+		s->m[lacks].no_disk = true;
+		site_run(s, 10 * SECOND);
+		s->m[lossy].loss = 400;
+		for (unsigned i = 0; i < 600; i++) {
+			site_run(s, 100 * MS);
+			SITE_REQUIRE(s,
+			    s->m[lacks].deaths + s->m[other].deaths == 0);
+			SITE_REQUIRE(s, is_member(s, other, lacks));
+		}
+		site_free(s);
 	}
-	ATF_CHECK_EQ(0, member_peer(s->m[1].node->member, 1)->avoid_until);
-	site_free(s);
 }
 
 /* The first failed write shows that the disk cannot vote. */
@@ -276,7 +280,7 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, earlier_release);
 	ATF_TP_ADD_TC(tp, fence_needs_it_back);
 	ATF_TP_ADD_TC(tp, tie_breaker);
-	ATF_TP_ADD_TC(tp, leader_lacks_disk);
+	ATF_TP_ADD_TC(tp, one_lacks_disk);
 	ATF_TP_ADD_TC(tp, read_only_disk);
 	return atf_no_error();
 }
