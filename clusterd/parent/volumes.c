@@ -491,6 +491,23 @@ volumes_reload(struct volumes *vs)
 	update_and_scan(vs);
 }
 
+/* By its name or else, while it is mounted, by the name in its lock table. */
+static struct volume *
+find_entry(const struct volumes *vs, const char *name)
+{
+	struct volume *v, *by_table = NULL;
+
+	TAILQ_FOREACH(v, &vs->list, link) {
+		if (v->entry.name[0] == '\0')
+			continue;
+		if (strcmp(v->entry.name, name) == 0)
+			return v;
+		if (v->worker != 0 && strcmp(v->table, name) == 0)
+			by_table = v;
+	}
+	return by_table;
+}
+
 void
 volumes_run_command(struct volumes *vs, struct rbuf *r)
 {
@@ -502,9 +519,7 @@ volumes_run_command(struct volumes *vs, struct rbuf *r)
 		log_warnx("engine: malformed command for a volume");
 		return;
 	}
-	TAILQ_FOREACH(v, &vs->list, link)
-		if (asked.fs[0] != '\0' && strcmp(v->entry.name, asked.fs) == 0)
-			break;
+	v = find_entry(vs, asked.fs);
 	if (v == NULL)
 		volume_answer(vs, &asked, ENOENT,
 		    "this node has no volume \"%s\"; see filesystems in "
