@@ -9,6 +9,7 @@
 
 #include <stdio.h>
 
+#include "base/duration.h"
 #include "base/spelling.h"
 #include "conf_yaml.h"
 
@@ -214,29 +215,19 @@ set_bool(struct walk *w, const struct field *f, const struct ynode *y,
 	    "write %s", v || like_yes ? "true" : "false");
 }
 
-static const struct {
-	const char *name;
-	uint64_t us;
-} units[] = {
-	{ "us", 1 },
-	{ "ms", 1000 },
-	{ "s", 1000000 },
-	{ "m", 60000000 },
-	{ "h", 3600000000 },
-};
-
 /* For messages: the largest unit that is exact, 0s for nothing. */
 static void
 format_duration(char *buf, size_t size, uint64_t us)
 {
-	size_t i = NITEMS(units) - 1;
+	size_t i = NITEMS(duration_units) - 1;
 
-	while (i > 0 && us % units[i].us != 0)
+	while (i > 0 && us % duration_units[i].us != 0)
 		i--;
 	if (us == 0)
 		i = 2;
 	(void)snprintf(buf, size, "%llu%s",
-	    (unsigned long long)(us / units[i].us), units[i].name);
+	    (unsigned long long)(us / duration_units[i].us),
+	    duration_units[i].name);
 }
 
 /* A text that is no duration: say which part is missing. */
@@ -261,7 +252,7 @@ no_duration(struct walk *w, const struct ynode *y, size_t ndigits)
 	}
 }
 
-/* The range is checked by division, since the product may not fit. */
+/* The file needs a unit, since many of its durations are milliseconds. */
 void
 set_duration(struct walk *w, const struct field *f, const struct ynode *y,
     void *obj)
@@ -269,21 +260,17 @@ set_duration(struct walk *w, const struct field *f, const struct ynode *y,
 	char path[YPATH_LEN], lo[32], hi[32];
 	const char *s;
 	uint64_t v = 0;
-	size_t i, n;
+	size_t n;
 
 	s = walk_scalar(w, y, "a duration such as 300ms");
 	if (s == NULL)
 		return;
 	n = strspn(s, "0123456789");
-	for (i = 0; i < NITEMS(units); i++) {
-		if (strcmp(s + n, units[i].name) == 0)
-			break;
-	}
-	if (i == NITEMS(units) || !digits(s, n, &v)) {
+	if (s[n] == '\0' || !digits(s, n, &v) || !duration_parse(s, &v)) {
 		no_duration(w, y, n);
 		return;
 	}
-	if (v > f->max / units[i].us || v * units[i].us < f->min) {
+	if (v > f->max || v < f->min) {
 		format_duration(lo, sizeof(lo), f->min);
 		format_duration(hi, sizeof(hi), f->max);
 		report_hint(report_add(w->r, "E007", y->at,
@@ -292,7 +279,7 @@ set_duration(struct walk *w, const struct field *f, const struct ynode *y,
 		    "write %s to %s", lo, hi);
 		return;
 	}
-	field_set(f, obj, v * units[i].us);
+	field_set(f, obj, v);
 }
 
 /* The enum has the order of the words. */

@@ -14,6 +14,7 @@
 #include <stdio.h>
 #include <time.h>
 
+#include "base/duration.h"
 #include "config/conf_pipe.h"
 #include "config/conf_confirm.h"
 #include "conf_rollback.h"
@@ -127,17 +128,6 @@ conf_rollback_restores(const struct parent_setup *s,
 	return memcmp(id, trial.before, TRIAL_ID) == 0;
 }
 
-static bool
-read_time(const char *s, unsigned *seconds)
-{
-	char unit[2] = "", more;
-
-	if (sscanf(s, "%6u%1[smh]%c", seconds, unit, &more) != 2)
-		return false;
-	*seconds *= unit[0] == 'h' ? 3600 : unit[0] == 'm' ? 60 : 1;
-	return *seconds >= TRIAL_SECONDS_MIN && *seconds <= TRIAL_SECONDS_MAX;
-}
-
 bool
 conf_rollback_begin(const struct parent_setup *s, const char *how_long,
     struct reload_file *f, char *why, size_t size)
@@ -146,9 +136,9 @@ conf_rollback_begin(const struct parent_setup *s, const char *how_long,
 	struct trial trial;
 	char path[64];
 	struct wbuf w;
-	unsigned seconds;
+	unsigned seconds = duration_parse_seconds(how_long, TRIAL_SECONDS_MAX);
 
-	if (!read_time(how_long, &seconds)) {
+	if (seconds < TRIAL_SECONDS_MIN) {
 		snprintf(why, size,
 		    "--confirm needs a time from %us to 24h, such as 60s; "
 		    "nothing was changed",

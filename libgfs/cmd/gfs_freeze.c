@@ -15,6 +15,7 @@
 #include <spawn.h>
 #include <unistd.h>
 
+#include "base/duration.h"
 #include "gfs_cmd.h"
 #include "libgfs/fuse/ctl.h"
 
@@ -28,17 +29,14 @@ static volatile sig_atomic_t child;
 static uint32_t
 parse_time(const char *text)
 {
-	char *end;
-	unsigned long n = strtoul(text, &end, 10);
-	unsigned unit = *end == 'h' ? 3600 : *end == 'm' ? 60 : 1;
+	unsigned seconds = duration_parse_seconds(text, LIMIT_MAX_S);
 
-	end += unit > 1 || *end == 's';
-	if (*text == '-' || *end != '\0' || n == 0 || n > LIMIT_MAX_S / unit)
+	if (seconds == 0)
 		errx(1,
 		    "\"%s\" is not a time from 1s to 24h; write it like 90s or "
 		    "5m",
 		    text);
-	return (uint32_t)n * unit;
+	return seconds;
 }
 
 static int

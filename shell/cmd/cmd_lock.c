@@ -11,6 +11,7 @@
 #include <poll.h>
 #include <unistd.h>
 
+#include "base/duration.h"
 #include "base/proc.h"
 #include "libclusterd/cl.h"
 #include "lock_run.h"
@@ -18,8 +19,7 @@
 enum {
 	ANSWER_MS =
 	    5000, /* for --try and purge: a cluster that works answers */
-	GRACE_MS = 10000,
-	TIME_MAX = 1000000000
+	GRACE_MS = 10000
 };
 
 static const char synopsis[] = "lock [--shared] [--try | --wait TIME] "
@@ -43,20 +43,12 @@ dispatch(struct cl *cl, int64_t deadline_ms)
 static bool
 parse_time(const char *text, int64_t *ms)
 {
-	static const struct {
-		const char *name;
-		int64_t ms;
-	} units[] = { { "", 1000 }, { "ms", 1 }, { "s", 1000 }, { "m", 60000 },
-		{ "h", 3600000 } };
-	size_t digits = text == NULL ? 0 : strspn(text, "0123456789");
-	long long n = digits == 0 ? -1 : strtoll(text, NULL, 10);
+	uint64_t us;
 
-	for (unsigned i = 0; n >= 0 && n <= TIME_MAX && i < NITEMS(units); i++)
-		if (strcmp(text + digits, units[i].name) == 0) {
-			*ms = n * units[i].ms;
-			return true;
-		}
-	return false;
+	if (text == NULL || !duration_parse(text, &us) || us > INT64_MAX)
+		return false;
+	*ms = (int64_t)((us + 999) / 1000);
+	return true;
 }
 
 /* Returns NULL, or the fault.  The words end with NULL. */

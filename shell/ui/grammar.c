@@ -8,8 +8,11 @@
 
 #include <errno.h>
 
+#include "base/duration.h"
 #include "base/spelling.h"
 #include "shell.h"
+
+#define SECONDS_MAX 1000000
 
 #define END(v, q)                                                              \
 	{                                                                      \
@@ -345,7 +348,7 @@ static const struct token t_log[] = { END(V_LOG, "events"),
 
 static const struct token t_wait_end[] = { END(V_WAIT, NULL), LAST };
 static const struct token t_wait_quorum[] = { END(V_WAIT, NULL),
-	{ T_NUMBER, "SECONDS", "give up after this many seconds (60)",
+	{ T_SECONDS, "SECONDS", "give up after this many seconds (60)",
 	    t_wait_end, V_WAIT, NULL },
 	LAST };
 static const struct token t_wait_fs[] = {
@@ -353,7 +356,7 @@ static const struct token t_wait_fs[] = {
 };
 static const struct token t_wait_served[] = { END(V_WAIT, "gateway"), LAST };
 static const struct token t_wait_gateway[] = { END(V_WAIT, "gateway"),
-	{ T_NUMBER, "SECONDS", "give up after this many seconds (60)",
+	{ T_SECONDS, "SECONDS", "give up after this many seconds (60)",
 	    t_wait_served, V_WAIT, "gateway" },
 	LAST };
 static const struct token t_wait[] = { { T_WORD, "quorum",
@@ -416,7 +419,7 @@ static const struct token t_watch_what[] = {
 static const struct token t_watch[] = {
 	{ T_COMMAND, "COMMAND", "a read-only command, run every 2 s", NULL,
 	    V_WATCH, NULL },
-	{ T_NUMBER, "SECONDS", "the interval between runs", t_watch_what,
+	{ T_SECONDS, "SECONDS", "the interval between runs", t_watch_what,
 	    V_WATCH, NULL },
 	LAST
 };
@@ -603,6 +606,9 @@ match_value(const struct token *table, const char *word)
 			return t;
 		if (is_name(t))
 			return word[0] == '-' ? NULL : t;
+		if (t->type == T_SECONDS &&
+		    duration_parse_seconds(word, SECONDS_MAX) != 0)
+			return t;
 		if (t->type == T_VOTES)
 			(void)strtonum(word, 0, 255, &error);
 		else if (t->type == T_NUMBER || t->type == T_PID)
@@ -633,8 +639,8 @@ static void
 take(const struct token *t, const char *word, struct command *cmd)
 {
 	if (t->verb == V_WATCH) {
-		cmd->every = t->type == T_NUMBER ?
-		    (unsigned)strtonum(word, 1, 1000000, NULL) :
+		cmd->every = t->type == T_SECONDS ?
+		    duration_parse_seconds(word, SECONDS_MAX) :
 		    2;
 		return;
 	}
@@ -656,6 +662,8 @@ take(const struct token *t, const char *word, struct command *cmd)
 		strlcpy(cmd->arg, word, sizeof(cmd->arg));
 	else if (t->type == T_NUMBER || t->type == T_VOTES || t->type == T_PID)
 		cmd->number = (unsigned)strtonum(word, 0, INT32_MAX, NULL);
+	else if (t->type == T_SECONDS)
+		cmd->number = duration_parse_seconds(word, SECONDS_MAX);
 	else if (t->type == T_FLAG)
 		cmd->follow = true;
 }

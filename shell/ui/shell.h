@@ -92,6 +92,7 @@ enum token_type {
 	T_END = 0, T_WORD, T_NODE, T_NAME, T_NUMBER, T_VOTES, T_FLAG,
 	/* As T_WORD and T_NODE, and one after the other they are the argument. */
 	T_VALUE, T_NODES,
+	T_SECONDS,	/* a duration of whole seconds */
 	T_PID,		/* a process id */
 	T_LOST,		/* a node that is not up */
 	T_SPACE,	/* the name of a lockspace */

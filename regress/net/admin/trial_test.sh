@@ -69,7 +69,7 @@ confirmed_body() {
 	advises alpha "edited on beta"
 	atf_check -s exit:1 -e match:"needs reload --confirm" $L sh beta -- $CS -c reload
 	atf_check -o match:"type  config confirm  within 60 s" \
-	    $L sh beta -- $CS -c "reload --confirm 60s"
+	    $L sh beta -- $CS -c "reload --confirm 60"
 	advises gamma "to keep it, type: config confirm"
 	# Another change has to wait.
 	sed 's/gamma:/other:/' next >$D/alpha/cluster.yaml

@@ -46,6 +46,8 @@ static const struct {
 	{ "watch nodes", V_SHOW, "nodes", "", 0, false },
 	{ "@beta nodes", V_SHOW, "nodes", "", 0, false },
 	{ "watch 9 @all status", V_STATUS, "status", "", 0, false },
+	{ "watch 9s status", V_STATUS, "status", "", 0, false },
+	{ "wait fs data 2m", V_WAIT, NULL, "data", 120, false },
 	{ "fs data", V_FS, "fs", "data", 0, false },
 	{ "watch 5 log 3", V_LOG, "events", "", 3, false },
 	{ "why node beta", V_WHY, "node", "beta", 0, false },
