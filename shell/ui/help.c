@@ -8,14 +8,15 @@
 /* Commands that are not named here appear under the last heading. */
 static const struct task {
 	const char *heading;
-	const char *words[9];
+	const char *words[32]; /* ends with NULL */
 } tasks[] = {
 	{ "Show the cluster's state",
 	    { "status", "health", "nodes", "links", "provider", "fs", "watch",
 		"@NODE" } },
 	{ "Find the cause of a fault",
-	    { "why", "explain", "events", "log", "report" } },
-	{ "Maintain, stop and start", { "node", "cluster", "wait" } },
+	    { "why", "top", "explain", "events", "log", "report" } },
+	{ "Maintain, stop and start",
+	    { "node", "cluster", "mount", "umount", "wait" } },
 	{ "Change the configuration", { "reload", "config", "key" } },
 	{ "Recover from the loss of nodes", { "fence", "quorum" } },
 	{ "Inspect locks and the network",
