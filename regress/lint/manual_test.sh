@@ -129,7 +129,20 @@ EOA
 	atf_check -o empty awk -f compare.awk section help
 }
 
+# Behind @NODE and without a daemon, a command is parsed and has no effect.
+atf_test_case examples
+examples_body() {
+	sed -n 's/\\-/-/g; s/ --yes//; s/^\.Dl alpha# clustershell \([a-z]\)/\1/p' \
+	    $SRC/man/clustershell.8 >examples
+	[ $(wc -l <examples) -ge 70 ] || atf_fail "too few examples were found"
+	while read -r words; do
+		$O/bin/clustershell -s nosuch.sock -c "@beta ${words#watch 5 }" >said 2>&1 || :
+		grep -qE 'cannot run remotely|cannot reach clusterd' said || atf_fail "$words: $(cat said)"
+	done <examples
+}
+
 atf_init_test_cases() {
+	atf_add_test_case examples
 	atf_add_test_case lint
 	atf_add_test_case references
 	atf_add_test_case citations
