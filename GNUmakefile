@@ -15,6 +15,7 @@
 # Building:
 #   make product         build only the programs and libraries that get installed
 #   make uninstall       remove; use the same variables
+#   make html            the manuals with links, in build/html
 #   make dist            source archive, build/clusterd-VERSION.tar.gz (needs git)
 #   make help            the common targets
 #   make help-all        this list
@@ -124,7 +125,7 @@ NEEDS	:= $(call wants,run,deps check-recipes) \
 	   $(call wants,kernels,check-kernels) \
 	   $(call wants,systems,check-systems) \
 	   $(call wants,format,format format-check) \
-	   $(filter lint fuzz model deb rpm,$(MAKECMDGOALS))
+	   $(filter lint fuzz model deb rpm html,$(MAKECMDGOALS))
 DEPS	= CC='$(CC)' CPPFLAGS='$(subst ','\'',$(CPPFLAGS))' CFLAGS='$(subst ','\'',$(CFLAGS))' \
 	  PKG_CONFIG='$(PKG_CONFIG)' sh regress/deps.sh
 DRY_RUN	:= $(strip $(foreach f,n q,$(findstring $f,$(firstword -$(MAKEFLAGS)))))

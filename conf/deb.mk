@@ -13,6 +13,7 @@ deb: $(DEB)/made
 	@ls $(DEB)/*.deb
 
 $(DEB)/made: $(INSTALL_SBIN) $(INSTALL_BIN) $(INSTALL_LIB) $(INSTALL_HDR) README.md CHANGES.md \
+    ARCHITECTURE.md \
     $(wildcard man/*.[3578] conf/* debian/* debian/*/*)
 	@command -v dh >/dev/null || { echo "make deb needs the package debhelper" >&2; exit 1; }
 	rm -rf $(DEB) && mkdir -p $(DEB_TREE)

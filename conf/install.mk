@@ -1,5 +1,6 @@
 # The installed files and their destinations.  Installing builds nothing else.
 include conf/deb.mk
+include conf/html.mk
 include conf/rpm.mk
 
 unitdir		?= $(prefix)/lib/systemd/system
@@ -59,7 +60,7 @@ install: product
 	$(INSTALL) -m 755 $(filter %/clusterd-libdlm,$(INSTALL_LIB)) $(DESTDIR)$(pkglibdir)
 	ln -sfr $(DESTDIR)$(pkglibdir)/clusterd-libdlm $(DESTDIR)$(sbindir)/clusterd-libdlm
 	$(INSTALL) -m 644 $(INSTALL_HDR) $(DESTDIR)$(includedir)
-	$(INSTALL) -m 644 README.md CHANGES.md $(INSTALL_CONF) $(DESTDIR)$(docdir)
+	$(INSTALL) -m 644 README.md ARCHITECTURE.md CHANGES.md $(INSTALL_CONF) $(DESTDIR)$(docdir)
 	$(INSTALL) -m 644 $(wildcard conf/*.xml) $(DESTDIR)$(firewalldir)
 	for p in $(INSTALL_MAN); do \
 	    $(INSTALL) -m 644 $$p $(DESTDIR)$(mandir)/man$${p##*.} || exit 1; done

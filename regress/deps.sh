@@ -10,7 +10,8 @@
 #   test     demo, kyua, and gfs2-utils as a judge
 #   lint     kyua, and the checkers of sources and manuals
 #   check    test, lint, and the programs that the suite runs beside clusterd
-#   providers, scsi, kernels, bench, fuzz, model, format, deb, rpm, systems, recipes, vm, qemu, array
+#   providers, scsi, kernels, bench, fuzz, model, format, deb, rpm, systems, recipes,
+#   vm, qemu, array, html
 #            the tools of one make target each
 #
 # deps.sh -l: prints the linker flag of each missing library.
@@ -57,6 +58,7 @@ qemu qemu-system-x86_64 - qemu-system-x86 qemu-system-x86 qemu-x86
 array mkfs.ext4 - e2fsprogs e2fsprogs e2fsprogs
 array mkfs.xfs - xfsprogs xfsprogs xfsprogs
 array rsync - rsync rsync rsync
+html mandoc - mandoc mandoc mandoc
 vm fio - fio fio fio
 vm liburing.h uring liburing-dev liburing-devel liburing-devel
 vm mkfs.ext4 - e2fsprogs e2fsprogs e2fsprogs
@@ -133,7 +135,7 @@ optional() {
 expand() {
 	echo "$1"
 	case $1 in
-	build | clients | format | gateway | guest | lab) set -- ;;
+	build | clients | format | gateway | guest | html | lab) set -- ;;
 	fuzz | model) set -- build ;;
 	run | deb | kyua | rpm) set -- build gateway ;;
 	array | demo | qemu | vm) set -- run lab ;;

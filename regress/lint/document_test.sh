@@ -9,7 +9,7 @@
 SRC=@SRC@
 O=@O@
 
-documents="README.md CONTRIBUTING.md CHANGES.md SECURITY.md"
+documents="README.md ARCHITECTURE.md CONTRIBUTING.md CHANGES.md SECURITY.md"
 
 # Names in the documents that are not there.
 missing_paths() {
@@ -80,7 +80,19 @@ systemd_body() {
 	    ./clusterd-wrong.service
 }
 
+atf_test_case html
+html_head() { atf_set require.progs mandoc; }
+html_body() {
+	atf_check -o ignore env -u MAKEFLAGS make -C "$SRC" O="$PWD/out" html
+	grep -oh 'href="[^"#:]*"' out/html/* | cut -d '"' -f 2 | sort -u >linked
+	(cd "$SRC/man" && printf '%s.html\n' *) | sort >pages
+	atf_check diff pages linked
+	atf_check grep -q 'href="cluster.yaml.5.html"' out/html/clusterd.8.html
+	atf_check -s exit:1 grep -rE 'debian.org/(cl_|cluster)' out/html
+}
+
 atf_init_test_cases() {
+	atf_add_test_case html
 	atf_add_test_case links
 	atf_add_test_case targets
 	atf_add_test_case configuration

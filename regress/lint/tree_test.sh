@@ -14,7 +14,7 @@ sources() {
 atf_test_case top_level
 top_level_head() { atf_set descr "only the agreed top-level names exist"; }
 top_level_body() {
-	ls $SRC | grep -vxE 'GNUmakefile|README.md|LICENSE|CHANGES.md|CONTRIBUTING.md|SECURITY.md|clusterd|libgfs|fence|shell|conf|debian|man|regress|build.*' >extra
+	ls $SRC | grep -vxE 'GNUmakefile|README.md|ARCHITECTURE.md|LICENSE|CHANGES.md|CONTRIBUTING.md|SECURITY.md|clusterd|libgfs|fence|shell|conf|debian|man|regress|build.*' >extra
 	atf_check -s exit:0 -o empty cat extra
 }
 
@@ -116,7 +116,7 @@ atf_test_case private_words
 private_words_head() { atf_set descr "no path of a development machine is in the tree"; }
 private_words_body() {
 	cd $SRC
-	grep -rnE '/wor[k]/|/tmp/promp[t]s' --include='*' clusterd libgfs fence shell conf man regress README.md CHANGES.md CONTRIBUTING.md GNUmakefile 2>/dev/null >$OLDPWD/bad
+	grep -rnE '/wor[k]/|/tmp/promp[t]s' --include='*' clusterd libgfs fence shell conf man regress README.md ARCHITECTURE.md CHANGES.md CONTRIBUTING.md GNUmakefile 2>/dev/null >$OLDPWD/bad
 	atf_check -s exit:0 -o empty cat $OLDPWD/bad
 }
 

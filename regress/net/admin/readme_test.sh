@@ -17,21 +17,22 @@ O=@O@
 NODES="alpha beta gamma"
 
 # written: prints "each COMMAND" or "alpha COMMAND" for each command of "Use
-# it", as the preceding text directs.  The configuration goes to a file in the
-# lab's directory.
+# it", as the preceding text directs.  The configuration and the answers to
+# `config new` go to files in the lab's directory.
 written() {
-	awk -v file="$D/written.yaml" '
+	awk -v file="$D/written.yaml" -v answers="$D/answers" '
 	/^## / { here = $0 == "## Use it" }
 	!here { next }
 	/^```/ {
 		code = !code
 		yaml = $0 == "```yaml"
 		if (yaml)
-			print "alpha cp " file " /etc/cluster/cluster.yaml"
+			print "alpha diff " file " /etc/cluster/cluster.yaml"
 		next
 	}
 	yaml { print >file; next }
-	code { print where, $0; next }
+	code { print where, $0 (/config new/ ? " <" answers : ""); next }
+	/^\| [A-Z]/ { split($0, cell, "`"); print cell[2] >answers }
 	/[Oo]n each/ { where = "each" }
 	/[Oo]n alpha/ { where = "alpha" }' "$SRC/README.md"
 }
