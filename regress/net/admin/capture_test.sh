@@ -120,11 +120,14 @@ file_body() {
 	atf_check -o match:'unreadable: reason damaged' \
 	    -e match:'^1 datagrams could not be read: 1 damaged$' $read -k key -r bent
 	(umask 077; head -c 32 /dev/urandom >other)
-	atf_check -o match:'unreadable: reason other key, generation 0' \
-	    -e match:'40 other key$' $read -k other -r packets
+	# With segmentation offload, a packet can hold several datagrams.
+	atf_check -o save:shown -e save:end $read -k other -r packets
+	datagrams=$(grep -c 'unreadable: reason other key, generation 0' shown)
+	[ "$datagrams" -ge 40 ] || atf_fail "only $datagrams datagrams"
+	atf_check grep -q ": $datagrams other key$" end
 	sed 's/^cluster: .*/cluster: elsewhere/' cluster.yaml >elsewhere.yaml
 	atf_check -o match:'\? 10.99.0.2 > 10.99.0.1 unreadable: reason other cluster' \
-	    -e match:'40 other cluster$' $CS capture -f elsewhere.yaml -k key -r packets
+	    -e match:": $datagrams other cluster$" $CS capture -f elsewhere.yaml -k key -r packets
 
 	# Truncated and invalid files.
 	head -c $(($(stat -c %s packets) - 20)) packets >short
