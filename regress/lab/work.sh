@@ -94,13 +94,14 @@ load() {
 }
 
 # A program that ignores faults: it keeps saving files, creates its directory if
-# that is missing, and records the files that sync has acknowledged.
+# that is missing, and records the files that sync has acknowledged.  It counts
+# by appending, so that no kill makes it use a name again.
 cat >"$work/saver" <<'EOF'
 echo $$ >/run/saver.pid
-i=$(cat $2.at 2>/dev/null || echo 0)
+i=$(cat $2.at 2>/dev/null | wc -l)
 while :; do
 	i=$((i + 1))
-	echo $i >$2.at
+	echo >>$2.at || exit
 	d=/srv/data/saved.$1
 	{ { [ -d $d ] || mkdir -p $d; } && echo $i >$d/$i && sync $d/$i $d && echo $i >>$2; } 2>/dev/null
 	sleep $3
