@@ -1,13 +1,13 @@
 # The daemon.  A folder uses only those before it; regress/lint/floors.awk has the order.
-CORE_SRCS := $(call sources,clusterd/core clusterd/core/*)
+CORE_SRCS := $(call sources,clusterd/core/*)
 include clusterd/base/base.mk clusterd/config/config.mk clusterd/qdevice/qdevice.mk
 
-DAEMON_SRCS := $(call sources,clusterd $(addprefix clusterd/,shared state engine \
+DAEMON_SRCS := $(call sources,clusterd $(addprefix clusterd/,privsep state engine \
 	       selffence reload parent),mount_clusterd.c) \
-	       $(PROC_SRCS) $(HOST_SRCS) $(QDEVICE_SRCS)
+	       $(PROC_SRCS) $(SOCKET_SRCS) $(HOST_SRCS) $(QDEVICE_SRCS)
 
 $(call archive,clusterd/libcore.a,$(CORE_SRCS))
-$(call prog,sbin/mount.clusterd,clusterd/parent/mount_clusterd.c clusterd/parent/cover.c clusterd/parent/mount_points.c clusterd/parent/volume_unit.c clusterd/base/file.c clusterd/base/log.c clusterd/base/procfs.c $(CONF_SRCS),$(O)/clusterd/libcore.a -lsodium -lyaml)
+$(call prog,sbin/mount.clusterd,clusterd/parent/mount_clusterd.c clusterd/parent/cover.c clusterd/parent/mount_points.c clusterd/parent/volume_unit.c clusterd/base/file.c clusterd/base/log.c clusterd/host/procfs.c $(CONF_SRCS),$(O)/clusterd/libcore.a -lsodium -lyaml)
 INSTALL_SBIN += $(O)/sbin/mount.clusterd
 include clusterd/libclusterd/libclusterd.mk
 include clusterd/libdlm/libdlm.mk

@@ -9,7 +9,7 @@
 
 #include "agents.h"
 #include "base/log.h"
-#include "base/run.h"
+#include "process/run.h"
 
 #define ASK_US UINT64_C(15000000)
 #define MUTE   3 /* timeouts in a row until we give up */

@@ -9,8 +9,8 @@
 #ifndef FENCE_AGENTS_H
 #define FENCE_AGENTS_H
 
-#include "base/metadata.h"
 #include "config/conf.h"
+#include "process/metadata.h"
 
 #define AGENT_OUTPUT	16384	/* bytes of output that are kept */
 

@@ -15,15 +15,15 @@
 #include <signal.h>
 #include <unistd.h>
 
-#include "base/child.h"
+#include "process/child.h"
 #include "config/conf_pipe.h"
 #include "job.h"
 #include "revision.h"
-#include "base/cgroup.h"
+#include "host/cgroup.h"
 #include "base/log.h"
 #include "base/log_retry.h"
-#include "base/proto.h"
-#include "base/run.h"
+#include "ipc/proto.h"
+#include "process/run.h"
 
 #define ALIVE_US UINT64_C(1000000)
 

@@ -34,7 +34,7 @@
 #include "job_internal.h"
 #include "plug_state.h"
 #include "base/log.h"
-#include "base/run.h"
+#include "process/run.h"
 
 #define SILENT_US UINT64_C(3000000) /* the engine is stalled */
 

@@ -19,8 +19,8 @@
 #ifndef FENCE_JOB_H
 #define FENCE_JOB_H
 
-#include "base/proto.h"
 #include "config/conf.h"
+#include "ipc/proto.h"
 
 struct loop;
 

@@ -8,8 +8,8 @@
 
 #include "agent_output.h"
 #include "agents.h"
-#include "base/run.h"
 #include "job.h"
+#include "process/run.h"
 
 enum phase {
 	PHASE_WAITS = 0,

@@ -17,7 +17,7 @@
 #define FENCE_PRESTART_H
 
 #include "agents.h"
-#include "base/run.h"
+#include "process/run.h"
 
 void	 prestart_init(struct loop *);
 /* The node may soon have to be fenced with this device. */

@@ -7,7 +7,7 @@
 #include "revision.h"
 #include "plug_state.h"
 #include "base/log.h"
-#include "base/run.h"
+#include "process/run.h"
 #include "config/conf_same.h"
 
 #define CHECK_US  UINT64_C(500000)

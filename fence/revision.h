@@ -15,8 +15,8 @@
 #ifndef FENCE_REVISION_H
 #define FENCE_REVISION_H
 
-#include "base/proto.h"
 #include "config/conf.h"
+#include "ipc/proto.h"
 
 struct loop;
 

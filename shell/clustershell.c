@@ -13,7 +13,7 @@
 
 #include "shell/ui/shell.h"
 #include "base/usage.h"
-#include "base/std_fds.h"
+#include "process/std_fds.h"
 
 static const char synopsis[] =
     "usage: clustershell [-s socket] [--json] [--wide] [--yes] [--keep-going]\n"

@@ -22,12 +22,12 @@
 #include <sysexits.h>
 #include <unistd.h>
 
-#include "base/keyfile.h"
+#include "ipc/keyfile.h"
 #include "base/log.h"
-#include "base/proc.h"
-#include "base/sandbox.h"
+#include "process/proc.h"
+#include "process/sandbox.h"
 #include "base/usage.h"
-#include "base/std_fds.h"
+#include "process/std_fds.h"
 #include "decode.h"
 #include "source.h"
 

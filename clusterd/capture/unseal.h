@@ -8,10 +8,10 @@
 #ifndef CAPTURE_UNSEAL_H
 #define CAPTURE_UNSEAL_H
 
-#include "base/keyring.h"
 #include "config/conf.h"
 #include "core/link/seal.h"
 #include "core/link/wire.h"
+#include "ipc/keyring.h"
 
 enum unsealed {
 	UNSEAL_OK = 0,

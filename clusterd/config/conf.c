@@ -15,8 +15,8 @@
 
 #include <sodium.h>
 
-#include "base/watchdog_rules.h"
 #include "conf_field.h"
+#include "ipc/watchdog_rules.h"
 
 /* Above any normal form that can come from a file within its limits. */
 #define PRINT_MAX (16 * 1024 * 1024)

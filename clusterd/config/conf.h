@@ -16,7 +16,7 @@
 #include "conf_errors.h"
 #include "conf_limits.h"
 
-/* Nodes that this machine's files have had; core/removal.c keeps them. */
+/* Nodes that this machine's files have had; core/node/removal.c keeps them. */
 struct conf_name {
 	uint16_t	 id;
 	char		 name[CONF_NAME_MAX + 1];
@@ -299,7 +299,7 @@ const struct conf_device *conf_watchdog(const struct conf *, uint16_t id);
    notice it, while they wait for the provider, and while the quorum device promises a
    view, and then records it. */
 uint64_t conf_loss(const struct conf *);
-/* The least timeout of one, us: see base/watchdog_rules.h.  Half of it is for such a loss, or for
+/* The least timeout of one, us: see ipc/watchdog_rules.h.  Half of it is for such a loss, or for
    a stall that the others forgive. */
 uint64_t conf_watchdog_least(const struct conf *);
 /* Compares host names, which ignore case. */

@@ -14,8 +14,8 @@
  *     quorate partition, and if its timeout meets watchdog_rules.h.
  */
 
-#include "base/watchdog_rules.h"
 #include "conf_finding.h"
+#include "ipc/watchdog_rules.h"
 
 /* Each device in a node's levels must have that node as a target. */
 static void

@@ -19,11 +19,11 @@
 #include <pwd.h>
 #include <unistd.h>
 
-#include "base/machine.h"
-#include "base/metadata.h"
-#include "base/proc.h"
+#include "host/machine.h"
+#include "process/metadata.h"
+#include "process/proc.h"
 #include "base/spelling.h"
-#include "base/run.h"
+#include "process/run.h"
 #include "conf_finding.h"
 #include "conf_host.h"
 

@@ -4,11 +4,11 @@
 /* Checks the options of volumes with the mount.gfs that would get them. */
 
 #include "base/loop.h"
-#include "base/mount_check.h"
-#include "base/proc.h"
-#include "base/run.h"
 #include "conf_finding.h"
 #include "conf_host.h"
+#include "ipc/mount_check.h"
+#include "process/proc.h"
+#include "process/run.h"
 
 #define CHECK_US UINT64_C(10000000)
 

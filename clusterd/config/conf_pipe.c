@@ -3,7 +3,7 @@
 
 #include "conf_pipe.h"
 #include "base/log.h"
-#include "base/proto.h"
+#include "ipc/proto.h"
 
 int
 conf_send(struct ipc *ipc, uint32_t type, struct wbuf *w)

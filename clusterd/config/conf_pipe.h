@@ -10,7 +10,7 @@
 #define CONF_PIPE_H
 
 #include "conf.h"
-#include "base/ipc.h"
+#include "ipc/ipc.h"
 
 #define CONF_PIPE_MAX	(4 * 1024 * 1024)	/* bytes, encoded */
 #define CONF_CHUNK	61440

@@ -22,8 +22,8 @@
 #ifndef CONF_VOLUME_H
 #define CONF_VOLUME_H
 
-#include "base/volume_id.h"
 #include "conf.h"
+#include "host/volume_id.h"
 
 enum volume_use {
 	VOLUME_TO_MOUNT,	/* records the volume */

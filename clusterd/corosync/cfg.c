@@ -14,8 +14,8 @@
 #include <netinet/in.h>
 
 #include "base/log.h"
-#include "base/proto.h"
 #include "channel.h"
+#include "ipc/proto.h"
 #include "query.h"
 #include "service_internal.h"
 

@@ -10,9 +10,9 @@
 #include <stdio.h>
 #include <unistd.h>
 
-#include "base/ipc.h"
 #include "base/log.h"
 #include "engine_link.h"
+#include "ipc/ipc.h"
 
 #define RETRY_US   50000
 #define QUEUE_MAX  (1u << 20) /* bytes; the rings send far less at a time */

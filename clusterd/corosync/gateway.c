@@ -13,18 +13,18 @@
 #include <sched.h>
 #include <unistd.h>
 
-#include "base/child.h"
-#include "base/gateway_status.h"
 #include "base/log.h"
-#include "base/proto.h"
-#include "base/sandbox.h"
 #include "channel.h"
 #include "config/conf_pipe.h"
 #include "engine_link.h"
 #include "gateway.h"
+#include "ipc/gateway_status.h"
+#include "ipc/proto.h"
 #include "listener.h"
+#include "process/child.h"
+#include "process/closer.h"
+#include "process/sandbox.h"
 #include "query.h"
-#include "shared/closer.h"
 #include "shm_folder.h"
 
 /* The ids of M_GATEWAY_ENGINE. */

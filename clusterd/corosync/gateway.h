@@ -6,7 +6,7 @@
 #ifndef GATEWAY_H
 #define GATEWAY_H
 
-#include "base/proc.h"
+#include "process/proc.h"
 
 /* Call as root, with the channel to the parent at PROC_FD. */
 void	 gateway_main(const struct proc_opts *) NORETURN;

@@ -18,10 +18,10 @@
 
 #include "base/log.h"
 #include "channel.h"
+#include "host/sockets.h"
 #include "listener.h"
+#include "process/closer.h"
 #include "service.h"
-#include "shared/closer.h"
-#include "shared/sockets.h"
 
 #define PAUSE_US 10000 /* after REFUSED_MAX refusals, or a failed accept */
 #define FORCED	 "/etc/libqb/force-filesystem-sockets"

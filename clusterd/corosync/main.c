@@ -6,10 +6,10 @@
 #include <err.h>
 #include <unistd.h>
 
-#include "base/gateway_status.h"
-#include "base/std_fds.h"
 #include "base/usage.h"
 #include "gateway.h"
+#include "ipc/gateway_status.h"
+#include "process/std_fds.h"
 
 static void NORETURN
 usage(void)

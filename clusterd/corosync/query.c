@@ -4,10 +4,10 @@
 #include <errno.h>
 #include <unistd.h>
 
-#include "base/gateway_status.h"
-#include "base/hello.h"
-#include "base/ipc.h"
 #include "base/log.h"
+#include "ipc/gateway_status.h"
+#include "ipc/hello.h"
+#include "ipc/ipc.h"
 #include "query.h"
 
 #define RETRY_US   UINT64_C(200000)

@@ -11,7 +11,7 @@
 #define QUERY_H
 
 #include "base/loop.h"
-#include "base/proto.h"
+#include "ipc/proto.h"
 
 struct query;
 

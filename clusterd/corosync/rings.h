@@ -101,7 +101,7 @@ struct rings_ops {
 
 /* For the system; all are required. */
 struct rings_port {
-	/* Sends a request of base/proto.h to the engine. */
+	/* Sends a request of ipc/proto.h to the engine. */
 	void	(*request)(void *, uint32_t type, uint32_t id,
 		    const struct wbuf *);
 	/* Closes the connection; rings_connected() reports the next one. */

@@ -12,8 +12,8 @@
 
 #include <stdio.h>
 
-#include "base/hello.h"
-#include "base/proto.h"
+#include "ipc/hello.h"
+#include "ipc/proto.h"
 #include "rings_internal.h"
 
 #define GROUP_ID    1

@@ -11,7 +11,7 @@
 #include <stdio.h>
 
 #include "base/log.h"
-#include "base/proto.h"
+#include "ipc/proto.h"
 #include "query.h"
 #include "service_internal.h"
 

@@ -17,11 +17,11 @@
 #include <errno.h>
 #include <unistd.h>
 
-#include "shared/clusterd.h"
+#include "privsep/clusterd.h"
 #include "core/link/beat.h"
 #include "base/log.h"
 #include "net.h"
-#include "base/proto.h"
+#include "ipc/proto.h"
 
 static struct {
 	struct loop *loop;

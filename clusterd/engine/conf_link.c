@@ -2,9 +2,9 @@
 /* Copyright (c) 2026 The clusterd authors */
 
 #include "base/log.h"
-#include "base/proto.h"
+#include "ipc/proto.h"
 #include "conf_link.h"
-#include "shared/ipc_conf.h"
+#include "privsep/ipc_conf.h"
 #include "core/view/conf_commit.h"
 
 static struct {

@@ -6,8 +6,8 @@
 #ifndef CONF_LINK_H
 #define CONF_LINK_H
 
-#include "base/ipc.h"
-#include "core/node.h"
+#include "core/node/node.h"
+#include "ipc/ipc.h"
 
 /* ACT_RELOAD, ACT_REVISE_CHECK, ACT_REVISE_DROP */
 void	 conf_link_send(struct ipc *parent, const struct action *);

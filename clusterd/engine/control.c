@@ -33,12 +33,12 @@
 #include <unistd.h>
 
 #include "control_internal.h"
-#include "base/kernel_spaces.h"
-#include "base/ipc.h"
-#include "base/hello.h"
-#include "base/lock_batch.h"
+#include "ipc/kernel_spaces.h"
+#include "ipc/ipc.h"
+#include "ipc/hello.h"
+#include "ipc/lock_batch.h"
 #include "base/log.h"
-#include "base/proto.h"
+#include "ipc/proto.h"
 
 enum {
 	LOGS_PER_SECOND = 5,

@@ -12,7 +12,7 @@
 #define CONTROL_H
 
 #include "core/common/event.h"
-#include "base/holder.h"
+#include "ipc/holder.h"
 #include "base/loop.h"
 
 #define CONTROL_ROOT_KEPT	64	/* of CONTROL_CLIENTS_MAX, for root alone */

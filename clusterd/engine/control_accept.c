@@ -6,10 +6,10 @@
 #include <errno.h>
 #include <unistd.h>
 
-#include "base/ipc.h"
 #include "base/log.h"
-#include "base/proto.h"
 #include "control_internal.h"
+#include "ipc/ipc.h"
+#include "ipc/proto.h"
 
 enum {
 	ACCEPT_BATCH = 16

@@ -3,11 +3,11 @@
 
 /* Sends messages to clients, singly or in batches (K4 and K9 of control.c). */
 
-#include "base/ipc.h"
-#include "base/lock_batch.h"
 #include "base/log.h"
-#include "base/proto.h"
 #include "control_internal.h"
+#include "ipc/ipc.h"
+#include "ipc/lock_batch.h"
+#include "ipc/proto.h"
 
 static bool
 has_too_much(const struct control *c, const struct client *cl)

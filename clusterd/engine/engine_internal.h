@@ -6,9 +6,9 @@
 #ifndef ENGINE_INTERNAL_H
 #define ENGINE_INTERNAL_H
 
-#include "base/ipc.h"
-#include "base/keyring.h"
-#include "core/node.h"
+#include "core/node/node.h"
+#include "ipc/ipc.h"
+#include "ipc/keyring.h"
 
 struct engine {
 	struct loop *loop;

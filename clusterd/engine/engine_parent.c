@@ -10,8 +10,6 @@
 #include <unistd.h>
 
 #include "base/log.h"
-#include "base/proto.h"
-#include "base/start_guard.h"
 #include "conf_link.h"
 #include "config/provider_report.h"
 #include "control.h"
@@ -19,10 +17,12 @@
 #include "engine_internal.h"
 #include "engine_send.h"
 #include "fence_link.h"
+#include "ipc/proto.h"
 #include "net.h"
+#include "privsep/clusterd.h"
+#include "process/start_guard.h"
 #include "qdevice_link.h"
-#include "shared/clusterd.h"
-#include "shared/store.h"
+#include "state/store.h"
 
 static void
 trace_line(void *arg, const char *line)

@@ -4,8 +4,8 @@
 #include <stdio.h>
 
 #include "base/log.h"
-#include "base/proto.h"
 #include "engine_send.h"
+#include "ipc/proto.h"
 
 void
 engine_send_bytes(struct ipc *parent, uint32_t type, const void *data,

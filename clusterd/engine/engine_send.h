@@ -6,8 +6,8 @@
 #ifndef ENGINE_SEND_H
 #define ENGINE_SEND_H
 
-#include "base/ipc.h"
 #include "core/common/event.h"
+#include "ipc/ipc.h"
 
 void	 engine_send_bytes(struct ipc *, uint32_t type, const void *, size_t);
 void	 engine_send_text(struct ipc *, uint32_t type, const char *, size_t);

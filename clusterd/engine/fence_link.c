@@ -3,11 +3,11 @@
 
 #include <unistd.h>
 
-#include "shared/clusterd.h"
+#include "privsep/clusterd.h"
 #include "fence_link.h"
 #include "fence_pending.h"
 #include "base/log.h"
-#include "base/proto.h"
+#include "ipc/proto.h"
 #include "config/conf_same.h"
 
 #define PING_US UINT64_C(1000000)

@@ -3,8 +3,8 @@
 
 #include "fence_pending.h"
 #include "base/log.h"
-#include "base/proto.h"
-#include "shared/words.h"
+#include "ipc/proto.h"
+#include "privsep/words.h"
 
 struct fence_pending {
 	TAILQ_ENTRY(fence_pending) entry;

@@ -14,8 +14,8 @@
 #ifndef FENCE_PENDING_H
 #define FENCE_PENDING_H
 
-#include "base/ipc.h"
 #include "core/common/event.h"
+#include "ipc/ipc.h"
 
 /* The other nodes may have excluded this one, and fenced in its place. */
 #define FENCE_PENDING_LATE "the disk with the state file was slow: the " \

@@ -12,8 +12,8 @@
 #include <unistd.h>
 
 #include "base/log.h"
-#include "base/memlimit.h"
-#include "shared/heap.h"
+#include "host/memlimit.h"
+#include "heap.h"
 #include "memory.h"
 
 #define MB	 ((uint64_t)1024 * 1024)

@@ -12,9 +12,9 @@
 #include <stdio.h>
 #include <unistd.h>
 
-#include "shared/clusterd.h"
+#include "privsep/clusterd.h"
 #include "base/log.h"
-#include "base/proto.h"
+#include "ipc/proto.h"
 #include "fence_pending.h"
 #include "qdevice_link.h"
 #include "qdevice/qdisk_format.h"

@@ -11,9 +11,9 @@
 #define QDEVICE_LINK_H
 
 #include "core/common/event.h"
-#include "core/node.h"
+#include "core/node/node.h"
 #include "base/loop.h"
-#include "base/writes.h"
+#include "ipc/writes.h"
 
 struct qdevice_link;
 

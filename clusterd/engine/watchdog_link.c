@@ -2,7 +2,7 @@
 /* Copyright (c) 2026 The clusterd authors */
 
 #include "base/log.h"
-#include "base/proto.h"
+#include "ipc/proto.h"
 #include "watchdog_link.h"
 
 #define STEP_US UINT64_C(50000) /* the least advance worth sending */

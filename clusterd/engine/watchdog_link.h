@@ -6,8 +6,8 @@
 #ifndef WATCHDOG_LINK_H
 #define WATCHDOG_LINK_H
 
-#include "base/ipc.h"
-#include "core/node.h"
+#include "core/node/node.h"
+#include "ipc/ipc.h"
 
 /* Call at least once per heartbeat. */
 void	 watchdog_link_send(struct ipc *parent, const struct node *);

@@ -8,7 +8,7 @@
 
 #include <sys/socket.h>
 
-#include "base/msg.h"
+#include "ipc/msg.h"
 
 #define IDLE_MS 1000
 

@@ -12,13 +12,13 @@
 #include <unistd.h>
 
 #include "base/log.h"
-#include "base/proc.h"
-#include "base/std_fds.h"
 #include "base/usage.h"
 #include "config/conf_links.h"
 #include "kdlm.h"
 #include "kernel.h"
 #include "libclusterd/cl.h"
+#include "process/proc.h"
+#include "process/std_fds.h"
 
 #define EXIT_UNIT 69 /* EX_UNAVAILABLE */
 

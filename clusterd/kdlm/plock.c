@@ -19,8 +19,8 @@
 
 #include <linux/dlm_plock.h>
 
-#include "base/deleg.h"
 #include "base/log.h"
+#include "ipc/deleg.h"
 #include "libclusterd/clusterd.h"
 #include "plock.h"
 

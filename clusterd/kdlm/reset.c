@@ -3,9 +3,9 @@
 
 #include <unistd.h>
 
-#include "base/kernel_spaces.h"
 #include "base/log.h"
-#include "base/reboot.h"
+#include "host/reboot.h"
+#include "ipc/kernel_spaces.h"
 #include "reset.h"
 
 static int trigger = -1;

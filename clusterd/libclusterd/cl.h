@@ -6,9 +6,9 @@
 #ifndef CL_H
 #define CL_H
 
-#include "base/msg.h"
-#include "base/proto.h"
 #include "clusterd.h"
+#include "ipc/msg.h"
+#include "ipc/proto.h"
 
 /* A message kept while a synchronous call waited for its own answer. */
 struct cl_deferred {

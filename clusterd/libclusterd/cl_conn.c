@@ -22,9 +22,9 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "base/hello.h"
-#include "base/lock_batch.h"
 #include "cl.h"
+#include "ipc/hello.h"
+#include "ipc/lock_batch.h"
 
 #define CL_QUEUE_MAX (4u << 20) /* bytes of requests not yet sent */
 #define CL_HELLO_MS  5000

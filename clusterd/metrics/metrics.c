@@ -19,10 +19,10 @@
 #include <unistd.h>
 
 #include "base/log.h"
-#include "base/proc.h"
-#include "base/sandbox.h"
+#include "process/proc.h"
+#include "process/sandbox.h"
 #include "base/usage.h"
-#include "base/std_fds.h"
+#include "process/std_fds.h"
 #include "count.h"
 #include "expose.h"
 #include "http.h"

@@ -1,5 +1,5 @@
 # clusterd-metrics: the state of the cluster for Prometheus.
 METRICS_SRCS := $(addprefix clusterd/metrics/,metrics.c http.c answers.c count.c expose.c families.c)
 METRICS_TEXT := $(call sources,shell/health) shell/ui/out_text.c shell/ui/color.c # the conditions are those of the shell
-$(call prog,sbin/clusterd-metrics,$(METRICS_SRCS) $(METRICS_TEXT) $(addprefix clusterd/base/,log.c proc.c sandbox.c),$(O)/clusterd/libclusterd.a $(O)/clusterd/libcore.a -levent_core -levent_extra -lseccomp -lsodium)
+$(call prog,sbin/clusterd-metrics,$(METRICS_SRCS) $(METRICS_TEXT) $(addprefix clusterd/,base/log.c process/proc.c process/sandbox.c),$(O)/clusterd/libclusterd.a $(O)/clusterd/libcore.a -levent_core -levent_extra -lseccomp -lsodium)
 INSTALL_SBIN += $(O)/sbin/clusterd-metrics

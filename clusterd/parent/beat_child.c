@@ -19,8 +19,8 @@
 #include "beat_child.h"
 #include "core/link/seal.h"
 #include "base/log.h"
-#include "base/proto.h"
-#include "base/supervise.h"
+#include "ipc/proto.h"
+#include "process/supervise.h"
 
 struct beat_child {
 	struct supervised proc;

@@ -22,7 +22,7 @@
 #include "base/compat_linux.h"
 #include "conn_peer.h"
 #include "base/log.h"
-#include "base/procfs.h"
+#include "host/procfs.h"
 
 static bool
 same_file(int a, int b)

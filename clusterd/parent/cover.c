@@ -13,8 +13,8 @@
 #include <unistd.h>
 
 #include "base/compat_linux.h"
-#include "base/procfs.h"
 #include "cover.h"
+#include "host/procfs.h"
 
 #define SOURCE "clusterd-cover"
 

@@ -25,7 +25,7 @@
 #include <stdio.h>
 #include <unistd.h>
 
-#include "base/fuse_abort.h"
+#include "host/fuse_abort.h"
 #include "volumes_internal.h"
 
 enum {

@@ -5,8 +5,8 @@
 
 #include "fence_child.h"
 #include "base/log.h"
-#include "base/proto.h"
-#include "base/run.h"
+#include "ipc/proto.h"
+#include "process/run.h"
 
 /* By then the agents of a hung process have been killed by their monitors. */
 #define IDLE_US (RUN_STILL_MS * UINT64_C(1000) + RUN_GRACE_US)

@@ -8,8 +8,8 @@
 #ifndef FENCE_CHILD_H
 #define FENCE_CHILD_H
 
-#include "base/supervise.h"
 #include "parent.h"
+#include "process/supervise.h"
 
 struct fence_child_ops {
 	void	(*started)(void *arg);	/* after each start */

@@ -26,14 +26,14 @@
 #include <unistd.h>
 
 #include "base/file.h"
-#include "base/gateway_status.h"
 #include "base/log.h"
-#include "base/proto.h"
 #include "config/conf_finding.h"
 #include "config/conf_pipe.h"
 #include "core/link/link.h"
 #include "gateway_child.h"
-#include "shared/sockets.h"
+#include "host/sockets.h"
+#include "ipc/gateway_status.h"
+#include "ipc/proto.h"
 
 #define TICK_US	 UINT64_C(250000)
 #define START_US UINT64_C(10000000) /* more time for the first answer */

@@ -10,9 +10,9 @@
 #ifndef GATEWAY_CHILD_H
 #define GATEWAY_CHILD_H
 
-#include "base/supervise.h"
 #include "config/conf.h"
 #include "parent.h"
+#include "process/supervise.h"
 
 struct gateway_child;
 

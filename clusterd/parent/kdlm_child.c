@@ -16,14 +16,14 @@
 #include <stdio.h>
 #include <unistd.h>
 
-#include "base/kernel_spaces.h"
 #include "base/log.h"
-#include "base/proto.h"
-#include "base/reboot.h"
-#include "base/run.h"
-#include "base/supervise.h"
 #include "config/conf_finding.h"
+#include "host/reboot.h"
+#include "ipc/kernel_spaces.h"
+#include "ipc/proto.h"
 #include "kdlm_child.h"
+#include "process/run.h"
+#include "process/supervise.h"
 #include "selffence/watchdog.h"
 
 #define CHECK_US  UINT64_C(5000000)

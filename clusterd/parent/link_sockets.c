@@ -15,8 +15,8 @@
 #include "base/log.h"
 #include "base/transport.h"
 #include "config/conf_confirm.h"
+#include "host/sockets.h"
 #include "link_sockets.h"
-#include "shared/sockets.h"
 
 #define RETRY_US UINT64_C(5000000)
 /* The heartbeat process holds the last engine's sockets a moment longer. */

@@ -14,9 +14,9 @@
 
 #include "listen.h"
 #include "base/log.h"
-#include "base/proto.h"
+#include "ipc/proto.h"
 #include "rundir.h"
-#include "shared/sockets.h"
+#include "host/sockets.h"
 
 #define CHECK_US UINT64_C(1000000)
 

@@ -13,13 +13,13 @@
 #include <unistd.h>
 
 #include "base/compat_linux.h"
-#include "shared/closer.h"
+#include "process/closer.h"
 #include "conn_peer.h"
 #include "base/log.h"
 #include "lock_holders.h"
-#include "base/procfs.h"
-#include "base/proto.h"
-#include "base/writes.h"
+#include "host/procfs.h"
+#include "ipc/proto.h"
+#include "ipc/writes.h"
 
 #define POLL_US	 UINT64_C(200000)   /* for an earlier daemon's clients */
 #define KILL_US	 UINT64_C(100000)   /* first interval between kills */

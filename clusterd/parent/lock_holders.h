@@ -9,8 +9,8 @@
 #ifndef LOCK_HOLDERS_H
 #define LOCK_HOLDERS_H
 
-#include "base/holder.h"
 #include "base/loop.h"
+#include "ipc/holder.h"
 
 #define LOCK_HOLDERS_USER_MAX 128 /* connections of a user other than root */
 

@@ -11,9 +11,9 @@
 #include <signal.h>
 #include <unistd.h>
 
-#include "base/helper.h"
-#include "base/proto.h"
-#include "base/procfs.h"
+#include "process/helper.h"
+#include "ipc/proto.h"
+#include "host/procfs.h"
 #include "lock_program.h"
 
 enum {

@@ -9,7 +9,7 @@
 #ifndef LOCK_PROGRAM_H
 #define LOCK_PROGRAM_H
 
-#include "base/ipc.h"
+#include "ipc/ipc.h"
 
 /* False: m is another message.  Answers later to engine(), unless NULL. */
 bool	 lock_program_message(struct loop *, struct ipc *(*engine)(void),

@@ -12,11 +12,11 @@
 #include <unistd.h>
 
 #include "base/log.h"
-#include "base/proto.h"
-#include "base/supervise.h"
 #include "config/conf_listen.h"
+#include "host/sockets.h"
+#include "ipc/proto.h"
 #include "metrics_child.h"
-#include "shared/sockets.h"
+#include "process/supervise.h"
 
 #define AGAIN_US UINT64_C(2000000)
 

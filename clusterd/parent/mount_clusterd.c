@@ -18,8 +18,8 @@
 #include <unistd.h>
 
 #include "base/usage.h"
-#include "base/std_fds.h"
-#include "shared/clusterd.h"
+#include "process/std_fds.h"
+#include "privsep/clusterd.h"
 #include "cover.h"
 #include "mount_points.h"
 #include "volume_unit.h"

@@ -11,10 +11,10 @@
 #include <unistd.h>
 
 #include "base/compat_linux.h"
-#include "base/hold_file.h"
 #include "base/log.h"
-#include "base/procfs.h"
-#include "base/writes.h"
+#include "host/procfs.h"
+#include "ipc/hold_file.h"
+#include "ipc/writes.h"
 #include "mounts.h"
 
 #define STALL_US UINT64_C(6000000)

@@ -27,7 +27,7 @@
 #include <unistd.h>
 
 #include "beat_child.h"
-#include "shared/closer.h"
+#include "process/closer.h"
 #include "reload/conf_cmd.h"
 #include "listen.h"
 #include "selffence/watchdog_feed.h"
@@ -37,22 +37,22 @@
 #include "state/state_writer.h"
 #include "link_sockets.h"
 #include "lock_program.h"
-#include "base/gateway_status.h"
+#include "ipc/gateway_status.h"
 #include "base/log.h"
 #include "base/log_retry.h"
 #include "metrics_child.h"
 #include "mounts.h"
 #include "parent_internal.h"
 #include "lock_holders.h"
-#include "base/proto.h"
+#include "ipc/proto.h"
 #include "provider_child.h"
 #include "qdevice/qdisk.h"
 #include "qdevice_child.h"
 #include "selffence/diskfence_ack.h"
 #include "rundir.h"
 #include "parent_maintenance.h"
-#include "shared/words.h"
-#include "base/writes.h"
+#include "privsep/words.h"
+#include "ipc/writes.h"
 
 struct parent parent;
 

@@ -7,14 +7,14 @@
 #include <stdio.h>
 #include <unistd.h>
 
-#include "base/keyfile.h"
+#include "ipc/keyfile.h"
 #include "base/log.h"
 #include "beat_child.h"
 #include "mounts.h"
 #include "parent_internal.h"
 #include "lock_holders.h"
 #include "qdevice_child.h"
-#include "shared/words.h"
+#include "privsep/words.h"
 
 void
 engine_mount(const struct msg *m)

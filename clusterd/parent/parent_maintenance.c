@@ -2,7 +2,7 @@
 /* Copyright (c) 2026 The clusterd authors */
 
 /*
- * The file STATE/standby is u8 1, then the table as in base/standby.h.  The
+ * The file STATE/standby is u8 1, then the table as in ipc/standby.h.  The
  * file STATE/fenced is u8 1, then a fence notice.
  */
 
@@ -18,11 +18,11 @@
 #include <unistd.h>
 
 #include "base/file.h"
-#include "base/kernel_spaces.h"
+#include "ipc/kernel_spaces.h"
 #include "base/log.h"
-#include "base/standby.h"
-#include "base/procfs.h"
-#include "base/proto.h"
+#include "ipc/standby.h"
+#include "host/procfs.h"
+#include "ipc/proto.h"
 #include "parent_maintenance.h"
 #include "volume_users.h"
 

@@ -19,15 +19,15 @@
 #include <stdio.h>
 #include <time.h>
 
-#include "base/down_note.h"
 #include "base/file.h"
 #include "base/log.h"
-#include "base/metadata.h"
-#include "base/proto.h"
-#include "base/reboot.h"
-#include "base/run.h"
-#include "base/writes.h"
+#include "host/reboot.h"
+#include "ipc/down_note.h"
+#include "ipc/proto.h"
+#include "ipc/writes.h"
 #include "parent_internal.h"
+#include "process/metadata.h"
+#include "process/run.h"
 #include "selffence/watchdog.h"
 #include "volume_unit.h"
 

@@ -10,10 +10,10 @@
 #include <signal.h>
 #include <stdio.h>
 
-#include "base/kernel_spaces.h"
 #include "base/log.h"
-#include "base/proto.h"
 #include "gateway_child.h"
+#include "ipc/kernel_spaces.h"
+#include "ipc/proto.h"
 #include "kdlm_child.h"
 #include "lock_holders.h"
 #include "mounts.h"

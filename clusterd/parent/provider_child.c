@@ -24,12 +24,12 @@
 #include <unistd.h>
 
 #include "base/log.h"
-#include "base/proto.h"
-#include "base/run.h"
-#include "base/run_reaper.h"
-#include "base/tail.h"
 #include "config/conf_host.h"
 #include "config/provider_report.h"
+#include "ipc/proto.h"
+#include "process/run.h"
+#include "process/run_reaper.h"
+#include "process/tail.h"
 #include "provider_child.h"
 
 #define PAUSE_US  UINT64_C(20000)

@@ -9,8 +9,8 @@
 #ifndef PROVIDER_CHILD_H
 #define PROVIDER_CHILD_H
 
-#include "base/supervise.h"
 #include "parent.h"
+#include "process/supervise.h"
 
 struct provider_child;
 

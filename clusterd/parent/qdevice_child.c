@@ -13,8 +13,8 @@
 #include <unistd.h>
 
 #include "base/log.h"
-#include "base/proto.h"
 #include "config/conf_same.h"
+#include "ipc/proto.h"
 #include "qdevice/qdisk.h"
 #include "qdevice_child.h"
 

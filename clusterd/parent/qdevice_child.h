@@ -10,8 +10,8 @@
 #ifndef QDEVICE_CHILD_H
 #define QDEVICE_CHILD_H
 
-#include "base/supervise.h"
 #include "parent.h"
+#include "process/supervise.h"
 
 struct qdevice_child {
 	struct supervised proc;

@@ -10,12 +10,12 @@
 #include <sysexits.h>
 #include <unistd.h>
 
-#include "base/kernel_spaces.h"
-#include "base/holder.h"
-#include "base/deleg.h"
+#include "ipc/kernel_spaces.h"
+#include "ipc/holder.h"
+#include "ipc/deleg.h"
 #include "base/log.h"
 #include "rundir.h"
-#include "base/writes.h"
+#include "ipc/writes.h"
 
 static struct {
 	char dir[256], empty[264], pid[256];

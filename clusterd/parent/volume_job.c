@@ -11,8 +11,8 @@
 #include <signal.h>
 #include <unistd.h>
 
-#include "base/proc.h"
 #include "config/conf_volume.h"
+#include "process/proc.h"
 #include "volume_unit.h"
 #include "volume_users.h"
 #include "volumes_internal.h"

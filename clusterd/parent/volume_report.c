@@ -5,7 +5,7 @@
 
 #include <stdarg.h>
 
-#include "base/proto.h"
+#include "ipc/proto.h"
 #include "volumes_internal.h"
 
 struct report {

@@ -6,7 +6,7 @@
 #include <errno.h>
 
 #include "base/file.h"
-#include "base/procfs.h"
+#include "host/procfs.h"
 #include "volume_users.h"
 
 enum {

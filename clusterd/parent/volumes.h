@@ -11,8 +11,8 @@
 #define VOLUMES_H
 
 #include "base/buf.h"
-#include "base/supervise.h"
 #include "mounts.h"
+#include "process/supervise.h"
 
 /* The file that requests a mount; takes the run folder and a volume's name. */
 #define VOLUME_REQUEST	"%s/wanted.%s"

@@ -23,10 +23,10 @@
 
 #include <sys/queue.h>
 
-#include "base/hold_file.h"
-#include "base/procfs.h"
-#include "base/standby.h"
 #include "cover.h"
+#include "host/procfs.h"
+#include "ipc/hold_file.h"
+#include "ipc/standby.h"
 #include "mount_points.h"
 #include "reload/setup.h"
 #include "volumes.h"

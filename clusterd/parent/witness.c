@@ -14,11 +14,11 @@
 #include <stdio.h>
 #include <unistd.h>
 
-#include "base/keyfile.h"
 #include "base/log.h"
 #include "base/log_retry.h"
-#include "base/proto.h"
-#include "base/supervise.h"
+#include "ipc/keyfile.h"
+#include "ipc/proto.h"
+#include "process/supervise.h"
 #include "witness.h"
 
 static struct {

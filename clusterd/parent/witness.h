@@ -11,8 +11,8 @@
 #ifndef WITNESS_H
 #define WITNESS_H
 
-#include "shared/clusterd.h"
-#include "base/keyring.h"
+#include "privsep/clusterd.h"
+#include "ipc/keyring.h"
 #include "qdevice/witness_file.h"
 
 struct witness_setup {

@@ -19,11 +19,11 @@
 #include <signal.h>
 #include <unistd.h>
 
-#include "base/ipc.h"
 #include "base/log.h"
-#include "base/proc.h"
-#include "base/proto.h"
 #include "disk_io.h"
+#include "ipc/ipc.h"
+#include "ipc/proto.h"
+#include "process/proc.h"
 
 #define OPENER_QUEUE 65536
 

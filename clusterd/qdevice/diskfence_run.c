@@ -6,8 +6,8 @@
 #include <stdio.h>
 
 #include "base/log.h"
-#include "base/proto.h"
 #include "diskfence_run.h"
+#include "ipc/proto.h"
 
 /* Interval of test writes: reads do not reveal a read-only disk. */
 #define PROOF_US UINT64_C(10000000)

@@ -9,8 +9,8 @@
 #ifndef DISKFENCE_RUN_H
 #define DISKFENCE_RUN_H
 
-#include "base/ipc.h"
 #include "base/loop.h"
+#include "ipc/ipc.h"
 #include "qdisk.h"
 
 struct diskfence_run;

@@ -19,13 +19,13 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "base/run.h"
-#include "base/helper.h"
+#include "process/run.h"
+#include "process/helper.h"
 #include "heuristics.h"
-#include "base/ipc.h"
+#include "ipc/ipc.h"
 #include "base/log.h"
-#include "base/proc.h"
-#include "base/proto.h"
+#include "process/proc.h"
+#include "ipc/proto.h"
 
 #define QUEUE	65536
 #define USER	"nobody"

@@ -17,12 +17,12 @@
 #include <stdio.h>
 #include <unistd.h>
 
-#include "base/helper.h"
-#include "base/ipc.h"
 #include "base/log.h"
-#include "base/proto.h"
 #include "config/conf.h"
 #include "disk_io.h"
+#include "ipc/ipc.h"
+#include "ipc/proto.h"
+#include "process/helper.h"
 #include "qdisk_format.h"
 
 #define OPENER_QUEUE 65536

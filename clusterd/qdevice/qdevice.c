@@ -16,18 +16,18 @@
 #include <errno.h>
 #include <unistd.h>
 
-#include "base/child.h"
+#include "process/child.h"
 #include "carrier.h"
 #include "config/conf_pipe.h"
 #include "heuristics.h"
-#include "base/keyring.h"
+#include "ipc/keyring.h"
 #include "base/log.h"
-#include "base/proto.h"
+#include "ipc/proto.h"
 #include "disk_io.h"
 #include "diskfence_run.h"
 #include "qdisk.h"
 #include "qdisk_format.h"
-#include "base/sandbox.h"
+#include "process/sandbox.h"
 #include "witness_client.h"
 
 #define PIECE	      60000 /* bytes of an answer in one message */

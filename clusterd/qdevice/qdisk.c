@@ -31,7 +31,7 @@
 #include <unistd.h>
 
 #include "base/log.h"
-#include "base/writes.h"
+#include "ipc/writes.h"
 #include "qdisk.h"
 #include "qdisk_format.h"
 

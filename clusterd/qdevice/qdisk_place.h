@@ -22,7 +22,7 @@
 #ifndef QDISK_PLACE_H
 #define QDISK_PLACE_H
 
-#include "base/writes.h"
+#include "ipc/writes.h"
 
 #define QDISK_PLACES	4
 #define QDISK_LATE_S	3600	/* the longest delay of a failed write */

@@ -12,7 +12,7 @@
 #ifndef WITNESS_CLIENT_H
 #define WITNESS_CLIENT_H
 
-#include "base/keyring.h"
+#include "ipc/keyring.h"
 #include "qdevice.h"
 
 extern const struct qdevice_ops witness_client_ops;

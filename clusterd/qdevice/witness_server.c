@@ -28,11 +28,11 @@
 #include <stdio.h>
 #include <unistd.h>
 
-#include "base/child.h"
+#include "process/child.h"
 #include "config/conf_pipe.h"
 #include "base/frames.h"
 #include "base/log.h"
-#include "base/proto.h"
+#include "ipc/proto.h"
 #include "witness_state.h"
 
 #define PROOF_US      UINT64_C(5000000) /* from the connection to the first ASK */

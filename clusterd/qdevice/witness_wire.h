@@ -26,7 +26,7 @@
 
 #include "base/buf.h"
 #include "config/conf.h"
-#include "base/keyring.h"
+#include "ipc/keyring.h"
 
 #define WITNESS_VERSION	1
 #define WITNESS_FEATURES 0u	/* bits that this version knows */

@@ -8,7 +8,7 @@
 #include <stdio.h>
 
 #include "base/log.h"
-#include "base/proto.h"
+#include "ipc/proto.h"
 #include "config/conf_diff.h"
 #include "config/conf_confirm.h"
 #include "core/common/event.h"
@@ -18,7 +18,7 @@
 #include "conf_cmd.h"
 #include "revisions.h"
 #include "conf_rollback.h"
-#include "shared/words.h"
+#include "privsep/words.h"
 
 #define ROWS_MAX 10000 /* of one answer */
 #define POLL_US	 UINT64_C(2000000)

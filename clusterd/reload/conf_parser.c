@@ -14,11 +14,11 @@
 #include <stdio.h>
 #include <unistd.h>
 
-#include "base/proc.h"
-#include "base/sandbox.h"
 #include "conf_parser.h"
 #include "config/conf_load.h"
 #include "config/conf_pipe.h"
+#include "process/proc.h"
+#include "process/sandbox.h"
 
 #define SILENT_MS 10000
 

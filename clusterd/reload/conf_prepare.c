@@ -23,21 +23,21 @@
 #include <stdio.h>
 #include <unistd.h>
 
-#include "base/gateway_status.h"
-#include "base/helper.h"
+#include "ipc/gateway_status.h"
+#include "process/helper.h"
 #include "base/log.h"
-#include "base/proto.h"
-#include "base/procfs.h"
+#include "ipc/proto.h"
+#include "host/procfs.h"
 #include "conf_prepare.h"
-#include "base/volume_id.h"
+#include "host/volume_id.h"
 #include "config/conf_host.h"
 #include "config/conf_links.h"
 #include "config/conf_listen.h"
 #include "config/conf_confirm.h"
 #include "config/conf_trust.h"
 #include "signature.h"
-#include "shared/link_host.h"
-#include "shared/sockets.h"
+#include "link_host.h"
+#include "host/sockets.h"
 #include "selffence/watchdog.h"
 
 #define DRAIN_MS 5000

@@ -10,7 +10,7 @@
 #ifndef CONF_PREPARE_H
 #define CONF_PREPARE_H
 
-#include "shared/ipc_conf.h"
+#include "privsep/ipc_conf.h"
 #include "setup.h"
 #include "reload.h"
 #include "revisions.h"

@@ -5,7 +5,7 @@
 #include <stdio.h>
 #include <unistd.h>
 
-#include "base/keyfile.h"
+#include "ipc/keyfile.h"
 #include "base/log.h"
 #include "base/transport.h"
 #include "config/conf_confirm.h"
@@ -13,7 +13,7 @@
 #include "setup.h"
 #include "revisions.h"
 #include "signature.h"
-#include "shared/sockets.h"
+#include "host/sockets.h"
 
 #define PROBE_US       UINT64_C(1500000) /* at least */
 #define PROBE_AFTER_US UINT64_C(3000000) /* doubles, four times */

@@ -11,9 +11,9 @@
 
 #include <stdio.h>
 
-#include "shared/clusterd.h"
+#include "privsep/clusterd.h"
 #include "config/conf_same.h"
-#include "core/node.h"
+#include "core/node/node.h"
 #include "reload.h"
 
 /* The first error; `clusterd -n` tells all of them. */

@@ -6,10 +6,10 @@
 #ifndef SETUP_H
 #define SETUP_H
 
-#include "shared/clusterd.h"
-#include "base/keyring.h"
+#include "privsep/clusterd.h"
+#include "ipc/keyring.h"
 #include "conf_start.h"
-#include "shared/store.h"
+#include "state/store.h"
 
 struct parent_setup {
 	struct conf	*conf;		/* owned; replaced whole by a reload */

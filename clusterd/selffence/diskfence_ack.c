@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: ISC */
 /* Copyright (c) 2026 The clusterd authors */
 
-#include "base/kernel_spaces.h"
+#include "ipc/kernel_spaces.h"
 #include "base/log.h"
 #include "base/loop.h"
-#include "base/proto.h"
+#include "ipc/proto.h"
 #include "qdevice/diskfence.h"
 #include "diskfence_ack.h"
 

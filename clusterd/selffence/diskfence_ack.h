@@ -10,10 +10,10 @@
 #ifndef DISKFENCE_ACK_H
 #define DISKFENCE_ACK_H
 
-#include "base/msg.h"
-#include "base/standby.h"
-#include "base/writes.h"
 #include "incarnations.h"
+#include "ipc/msg.h"
+#include "ipc/standby.h"
+#include "ipc/writes.h"
 
 /* The time that mounts get to finish their writes and exit. */
 #define DISKFENCE_ACK_DRAIN_US UINT64_C(1000000)

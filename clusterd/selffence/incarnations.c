@@ -13,9 +13,9 @@
 
 #include "base/file.h"
 #include "base/log.h"
-#include "base/machine.h"
-#include "base/writes.h"
+#include "host/machine.h"
 #include "incarnations.h"
+#include "ipc/writes.h"
 
 #define FORMAT	 1
 #define FILE_MAX 8192

@@ -23,9 +23,9 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "base/watchdog_rules.h"
+#include "ipc/watchdog_rules.h"
 #include "base/log.h"
-#include "base/machine.h"
+#include "host/machine.h"
 #include "config/conf_finding.h"
 #include "watchdog.h"
 

@@ -17,9 +17,9 @@
 #include <poll.h>
 #include <stdlib.h>
 
-#include "base/watchdog_rules.h"
+#include "ipc/watchdog_rules.h"
 #include "base/log.h"
-#include "base/proto.h"
+#include "ipc/proto.h"
 #include "watchdog_feed.h"
 
 struct watchdog_feed {

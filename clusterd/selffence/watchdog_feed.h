@@ -3,15 +3,15 @@
 
 /*
  * Runs the watchdog in the parent, if a fence level names one: arms it before
- * an engine starts, feeds it by base/watchdog_rules.h, and disarms it at a
+ * an engine starts, feeds it by ipc/watchdog_rules.h, and disarms it at a
  * clean stop.
  */
 
 #ifndef WATCHDOG_FEED_H
 #define WATCHDOG_FEED_H
 
-#include "base/ipc.h"
-#include "base/writes.h"
+#include "ipc/ipc.h"
+#include "ipc/writes.h"
 #include "watchdog.h"
 
 struct watchdog_feed;

@@ -16,13 +16,13 @@
 
 #include "history.h"
 #include "base/buf.h"
-#include "base/child.h"
+#include "process/child.h"
 #include "base/file.h"
-#include "base/ipc.h"
+#include "ipc/ipc.h"
 #include "base/log.h"
-#include "base/proc.h"
-#include "base/proto.h"
-#include "base/sandbox.h"
+#include "process/proc.h"
+#include "ipc/proto.h"
+#include "process/sandbox.h"
 #include "core/common/event.h"
 
 enum {

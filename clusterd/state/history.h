@@ -9,7 +9,7 @@
 #ifndef HISTORY_H
 #define HISTORY_H
 
-#include "base/proc.h"
+#include "process/proc.h"
 
 #define HISTORY_FILE_SLOTS	1024	/* of a file, at most */
 #define HISTORY_FILE_SLOT	512	/* bytes */

@@ -12,8 +12,8 @@
 #include <unistd.h>
 
 #include "base/log.h"
-#include "base/sandbox.h"
 #include "log_writer.h"
+#include "process/sandbox.h"
 
 #define LAST_MS 1000 /* at exit, for the last lines */
 

@@ -10,7 +10,7 @@
 #ifndef LOG_WRITER_H
 #define LOG_WRITER_H
 
-#include "base/proc.h"
+#include "process/proc.h"
 
 void	 log_writer_start(const struct proc_opts *);
 

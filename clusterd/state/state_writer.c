@@ -14,14 +14,14 @@
 #include <unistd.h>
 
 #include "history.h"
-#include "shared/clusterd.h"
+#include "privsep/clusterd.h"
 #include "state_writer.h"
 #include "base/log.h"
-#include "base/proto.h"
-#include "base/sandbox.h"
-#include "base/supervise.h"
+#include "ipc/proto.h"
+#include "process/sandbox.h"
+#include "process/supervise.h"
 #include "core/common/event.h"
-#include "shared/words.h"
+#include "privsep/words.h"
 
 #define RETRY_US UINT64_C(1000000)
 #define LAST_MS	 400

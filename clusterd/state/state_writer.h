@@ -12,8 +12,8 @@
 #define STATE_WRITER_H
 
 #include "base/loop.h"
-#include "base/proc.h"
-#include "shared/store.h"
+#include "process/proc.h"
+#include "store.h"
 
 struct state_writer;
 

@@ -18,12 +18,12 @@
 #include <stdio.h>
 #include <unistd.h>
 
-#include "base/std_fds.h"
 #include "base/usage.h"
 #include "libgfs/check/undo.h"
 #include "libgfs/tools/guard.h"
 #include "libgfs/tools/sb_text.h"
 #include "mkfs_probe.h"
+#include "process/std_fds.h"
 #include "volume_name.h"
 
 #define UNDO_DIR "/var/lib/clusterd"

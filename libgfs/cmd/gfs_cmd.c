@@ -14,10 +14,10 @@
 #include <fcntl.h>
 #include <unistd.h>
 
-#include "base/procfs.h"
-#include "base/std_fds.h"
+#include "host/procfs.h"
+#include "process/std_fds.h"
 #include "base/usage.h"
-#include "base/volume_id.h"
+#include "host/volume_id.h"
 #include "libgfs/fuse/ctl.h"
 #include "gfs_cmd.h"
 #include "volume_name.h"

@@ -11,7 +11,7 @@
 #include <fcntl.h>
 #include <stdio.h>
 
-#include "base/procfs.h"
+#include "host/procfs.h"
 #include "base/sanitize.h"
 #include "libgfs/common/fs.h"
 #include "libgfs/tools/guard.h"

@@ -14,7 +14,7 @@
 #include <stdio.h>
 #include <unistd.h>
 
-#include "base/procfs.h"
+#include "host/procfs.h"
 #include "libgfs/check/scrub.h"
 #include "libgfs/fuse/ctl.h"
 #include "libgfs/tools/tool.h"

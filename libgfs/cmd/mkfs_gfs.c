@@ -11,11 +11,11 @@
 #include <errno.h>
 #include <stdio.h>
 
-#include "base/std_fds.h"
-#include "base/writes.h"
+#include "ipc/writes.h"
 #include "libgfs/tools/sb_text.h"
 #include "mkfs_opts.h"
 #include "mkfs_probe.h"
+#include "process/std_fds.h"
 
 #define DISCARD_STEP ((uint64_t)1 << 30)
 #define STRIPE_MAX   (1ul << 28)

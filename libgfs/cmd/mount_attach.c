@@ -12,8 +12,8 @@
 #include <unistd.h>
 
 #include "base/compat_linux.h"
-#include "base/fuse_abort.h"
 #include "base/log.h"
+#include "host/fuse_abort.h"
 #include "mount_attach.h"
 #include "mount_claim.h"
 #include "mount_sync.h"

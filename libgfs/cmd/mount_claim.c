@@ -21,8 +21,8 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "base/fuse_abort.h"
-#include "base/procfs.h"
+#include "host/fuse_abort.h"
+#include "host/procfs.h"
 #include "mount_claim.h"
 #include "mount_locked.h"
 #include "mount_tab.h"

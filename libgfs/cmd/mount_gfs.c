@@ -29,11 +29,11 @@
 #include <unistd.h>
 
 #include "base/sanitize.h"
-#include "base/fuse_abort.h"
+#include "host/fuse_abort.h"
 #include "base/log.h"
 #include "base/usage.h"
-#include "base/volume_id.h"
-#include "base/std_fds.h"
+#include "host/volume_id.h"
+#include "process/std_fds.h"
 #include "libgfs/common/fs.h"
 #include "libgfs/env/dev.h"
 #include "libgfs/common/glock.h"

@@ -10,8 +10,8 @@
 #include <fcntl.h>
 #include <unistd.h>
 
-#include "base/hold_file.h"
-#include "base/memlimit.h"
+#include "host/memlimit.h"
+#include "ipc/hold_file.h"
 #include "libgfs/common/gfs.h"
 #include "mount_memory.h"
 #include "mount_opts.h"

@@ -8,7 +8,7 @@
 #include <err.h>
 #include <unistd.h>
 
-#include "base/hold_file.h"
+#include "ipc/hold_file.h"
 #include "mount_flags.h"
 #include "volume_name.h"
 

@@ -8,10 +8,10 @@
 #include <stdio.h>
 #include <unistd.h>
 
-#include "base/hold_file.h"
-#include "base/mount_check.h"
 #include "base/usage.h"
-#include "base/volume_id.h"
+#include "host/volume_id.h"
+#include "ipc/hold_file.h"
+#include "ipc/mount_check.h"
 #include "mount_opts.h"
 
 /* Options that mount(8) and fstab(5) use and that need nothing from us. */

@@ -15,8 +15,8 @@
 #include <unistd.h>
 
 #include "base/log.h"
-#include "base/sandbox.h"
 #include "mount_privdrop.h"
+#include "process/sandbox.h"
 
 #define ENGINE_USER "_clusterd"
 

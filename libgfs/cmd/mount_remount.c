@@ -15,7 +15,7 @@
 #include <stddef.h>
 #include <unistd.h>
 
-#include "base/procfs.h"
+#include "host/procfs.h"
 #include "libgfs/tools/mount_lockfile.h"
 #include "mount_flags.h"
 #include "mount_opts.h"

@@ -4,7 +4,7 @@
 #include <libmount/libmount.h>
 #include <stdio.h>
 
-#include "base/procfs.h"
+#include "host/procfs.h"
 #include "mount_tab.h"
 
 bool

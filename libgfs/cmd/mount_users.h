@@ -9,7 +9,7 @@
 #ifndef GFS_MOUNT_USERS_H
 #define GFS_MOUNT_USERS_H
 
-#include "base/procfs.h"
+#include "host/procfs.h"
 
 /* The device number of the mount that contains path; 0 if unknown. */
 dev_t	 users_device(int dirfd, const char *path);

@@ -22,8 +22,8 @@
 #include <unistd.h>
 
 #include "base/usage.h"
-#include "base/std_fds.h"
-#include "base/procfs.h"
+#include "process/std_fds.h"
+#include "host/procfs.h"
 #include "mount_claim.h"
 #include "mount_flags.h"
 #include "libgfs/tools/mount_lockfile.h"

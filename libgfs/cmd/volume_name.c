@@ -7,7 +7,7 @@
 #include <sodium.h>
 #include <unistd.h>
 
-#include "base/procfs.h"
+#include "host/procfs.h"
 #include "volume_name.h"
 
 static const struct conf *

@@ -13,7 +13,7 @@
 #include <sys/stat.h>
 #include <sys/statvfs.h>
 
-#include "base/hold_file.h"
+#include "ipc/hold_file.h"
 #include "libgfs/env/env.h"
 #include "libgfs/lm/lockops.h"
 

@@ -8,8 +8,8 @@
 
 #include <time.h>
 
-#include "base/writes.h"
 #include "env.h"
+#include "ipc/writes.h"
 
 /* One request of env_host.c to the disk. */
 struct req {

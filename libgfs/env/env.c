@@ -32,8 +32,8 @@
 #include <ucontext.h>
 #include <unistd.h>
 
-#include "base/writes.h"
 #include "env.h"
+#include "ipc/writes.h"
 #include "meter.h"
 
 #ifdef SANITIZED

@@ -8,8 +8,8 @@
 #ifndef GFS_ENV_HOST_H
 #define GFS_ENV_HOST_H
 
-#include "base/writes.h"
 #include "env.h"
+#include "ipc/writes.h"
 
 /*
  * Starts recording each write in flight in the shared page next to clusterd's

@@ -29,7 +29,7 @@
 #include <unistd.h>
 
 #include "base/compat_linux.h"
-#include "base/memlimit.h"
+#include "host/memlimit.h"
 #include "libgfs/env/env_host.h"
 #include "fuse_caller.h"
 #include "fuse_cache.h"

@@ -6,7 +6,7 @@
 #ifndef GFS_FUSE_LOAD_H
 #define GFS_FUSE_LOAD_H
 
-#include "base/fs_load.h"
+#include "ipc/fs_load.h"
 
 struct fuse_host;
 struct fuse_waiting;

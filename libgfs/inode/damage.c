@@ -27,7 +27,7 @@
 #include <stdarg.h>
 #include <stdio.h>
 
-#include "base/writes.h"
+#include "ipc/writes.h"
 #include "libgfs/glock/glock_work.h"
 #include "ops.h"
 

@@ -49,7 +49,7 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "base/machine.h"
+#include "host/machine.h"
 #include "log_int.h"
 #include "mmp.h"
 

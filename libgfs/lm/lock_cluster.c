@@ -27,7 +27,7 @@
 #include <unistd.h>
 
 #include "base/buf.h"
-#include "base/proto.h"
+#include "ipc/proto.h"
 #include "libclusterd/clusterd.h"
 #include "libgfs/env/env_host.h"
 #include "lock_cluster.h"

@@ -17,7 +17,7 @@
 
 #include <errno.h>
 
-#include "base/writes.h"
+#include "ipc/writes.h"
 #include "libgfs/inode/rgrp.h"
 
 enum {

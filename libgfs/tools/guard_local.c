@@ -16,8 +16,8 @@
 #include <signal.h>
 #include <unistd.h>
 
-#include "base/procfs.h"
 #include "guard_int.h"
+#include "host/procfs.h"
 
 enum {
 	TRIES = 20, /* udev opens a device briefly after each change */

@@ -13,7 +13,7 @@
 #include <sys/stat.h>
 
 #include "base/compat.h"
-#include "base/hold_file.h"
+#include "ipc/hold_file.h"
 
 struct hold {
 	int	 fd;	/* -1: no file */

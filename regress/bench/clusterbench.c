@@ -32,7 +32,7 @@
 #include "clusterd/base/compat.h"
 #include "clusterd/libclusterd/clusterd.h"
 #include "base/usage.h"
-#include "clusterd/base/std_fds.h"
+#include "process/std_fds.h"
 
 #define SAMPLES_MAX 1000000
 #define JOIN_US	    20000000 /* until the daemon answers, and the group is ours */

@@ -10,8 +10,8 @@
  */
 
 #include "fence/agent_output.h"
-#include "base/run.h"
-#include "base/tail.h"
+#include "process/run.h"
+#include "process/tail.h"
 #include "fuzz.h"
 
 static void

@@ -14,14 +14,14 @@ TARGETS		?= $(FUZZ_TARGETS)
 
 # The additional sources and libraries of each target.
 FUZZ_RIG	:= regress/rig/core/rig.c clusterd/base/log.c
-FUZZ_CONF	:= $(filter clusterd/config/conf% $(addprefix clusterd/base/,address.c buf.c \
-		   transport.c watchdog_rules.c),$(CORE_SRCS))
+FUZZ_CONF	:= $(filter clusterd/config/conf% $(addprefix clusterd/,base/address.c base/buf.c \
+		   base/transport.c ipc/watchdog_rules.c),$(CORE_SRCS))
 FUZZ_CORE	:= datagram peer ordered client qdevice deadlock
 $(foreach t,$(FUZZ_CORE),$(eval FUZZ_SRCS_$(t) := $(FUZZ_RIG) $(CORE_SRCS)))
-FUZZ_SRCS_msg	:= $(FUZZ_RIG) $(CORE_SRCS) clusterd/base/msg.c clusterd/base/lock_batch.c
+FUZZ_SRCS_msg	:= $(FUZZ_RIG) $(CORE_SRCS) clusterd/ipc/msg.c clusterd/ipc/lock_batch.c
 FUZZ_SRCS_conf	:= $(CONF_SRCS) $(FUZZ_CONF) clusterd/base/log.c
 FUZZ_SRCS_confmsg := $(FUZZ_CONF) clusterd/base/log.c
-FUZZ_SRCS_store	:= $(FUZZ_RIG) $(CORE_SRCS) clusterd/shared/store.c clusterd/base/file.c clusterd/base/keyfile.c
+FUZZ_SRCS_store	:= $(FUZZ_RIG) $(CORE_SRCS) clusterd/state/store.c clusterd/base/file.c clusterd/ipc/keyfile.c
 FUZZ_SRCS_ondisk := libgfs/format/ondisk.c libgfs/format/dirent.c libgfs/format/crc.c \
 		   clusterd/base/buf.c clusterd/base/log.c
 FUZZ_SRCS_journal := $(FUZZ_RIG) $(CORE_SRCS) libgfs/format/ondisk.c libgfs/format/crc.c \
@@ -32,23 +32,23 @@ FUZZ_SRCS_volume := $(GFS_SRCS) $(wildcard libgfs/check/check*.c libgfs/check/wa
 		   clusterd/base/log.c
 FUZZ_LIBS_volume := -levent_core -lpthread
 FUZZ_SRCS_clmsg	:= $(FUZZ_RIG) $(sort $(CL_SRCS) $(CORE_SRCS))
-FUZZ_SRCS_words	:= clusterd/shared/words.c clusterd/base/keyring.c clusterd/base/buf.c clusterd/base/log.c
+FUZZ_SRCS_words	:= clusterd/privsep/words.c clusterd/ipc/keyring.c clusterd/base/buf.c clusterd/base/log.c
 FUZZ_SRCS_witness := $(FUZZ_RIG) $(CORE_SRCS) $(WITNESS_SRCS) clusterd/base/frames.c
 FUZZ_SRCS_qdisk	:= clusterd/qdevice/qdisk_format.c clusterd/qdevice/qdisk_place.c clusterd/base/log.c \
 		   $(FUZZ_CONF) \
 		   clusterd/core/view/qdevice.c clusterd/core/common/bus.c clusterd/core/common/fanout.c clusterd/core/common/names.c
-FUZZ_SRCS_fence	:= fence/agent_output.c clusterd/base/tail.c clusterd/base/log.c \
+FUZZ_SRCS_fence	:= fence/agent_output.c clusterd/process/tail.c clusterd/base/log.c \
 		   $(FUZZ_CONF)
 FUZZ_SRCS_capture := $(FUZZ_RIG) $(CORE_SRCS) $(CAPTURE_SRCS)
-FUZZ_SRCS_metadata := clusterd/base/metadata.c clusterd/base/log.c
+FUZZ_SRCS_metadata := clusterd/process/metadata.c clusterd/base/log.c
 FUZZ_SRCS_provider := $(FUZZ_SRCS_confmsg) clusterd/config/provider_report.c \
-		   clusterd/base/gateway_status.c
-FUZZ_SRCS_tipc	:= clusterd/shared/tipc_bearers.c clusterd/base/log.c
-FUZZ_SRCS_rings	:= $(RINGS_SRCS) $(addprefix clusterd/base/,buf.c hello.c log.c)
+		   clusterd/ipc/gateway_status.c
+FUZZ_SRCS_tipc	:= clusterd/host/tipc_bearers.c clusterd/base/log.c
+FUZZ_SRCS_rings	:= $(RINGS_SRCS) $(addprefix clusterd/,base/buf.c ipc/hello.c base/log.c)
 FUZZ_LIBS	:= -lsodium
 FUZZ_SRCS_corosync := $(RINGS_SRCS) \
 		   $(patsubst %,clusterd/corosync/%.c,service cpg quorum votequorum cfg cmap query) \
-		   $(patsubst %,clusterd/base/%.c,address hello ipc log loop msg) \
+		   $(patsubst %,clusterd/%.c,base/address ipc/hello ipc/ipc base/log base/loop ipc/msg) \
 		   $(FUZZ_CONF)
 FUZZ_LIBS_corosync := $(LOOP_LIBS)
 FUZZ_SRCS_channel := clusterd/corosync/channel.c $(patsubst %,clusterd/base/%.c,buf log loop)

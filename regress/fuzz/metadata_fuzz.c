@@ -7,8 +7,8 @@
  * reason.
  */
 
-#include "base/metadata.h"
 #include "fuzz.h"
+#include "process/metadata.h"
 
 static void
 whole(const struct metadata_param *p)

@@ -2,7 +2,7 @@
 /* Copyright (c) 2026 The clusterd authors */
 
 /*
- * Packets of a local socket (clusterd/base/msg.c): any bytes, with any number of
+ * Packets of a local socket (clusterd/ipc/msg.c): any bytes, with any number of
  * descriptors.  Input: records as in rig.h; op & 3 descriptors go with the
  * bytes.  No descriptor may be left open, whatever was said.  A batch of lock
  * messages is accepted whole or not at all.
@@ -15,8 +15,8 @@
 #include <unistd.h>
 
 #include "fuzz.h"
-#include "base/lock_batch.h"
-#include "base/proto.h"
+#include "ipc/lock_batch.h"
+#include "ipc/proto.h"
 #include "regress/rig/core/rig.h"
 
 #define FDS_MAX 3

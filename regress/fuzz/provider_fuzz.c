@@ -9,9 +9,9 @@
 
 #include <stdio.h>
 
-#include "base/gateway_status.h"
 #include "config/provider_report.h"
 #include "fuzz.h"
+#include "ipc/gateway_status.h"
 
 static const struct conf *
 configuration(void)

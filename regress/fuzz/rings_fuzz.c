@@ -9,9 +9,9 @@
  * the members stay sorted, unique and within the ring.
  */
 
-#include "base/proto.h"
 #include "corosync/rings.h"
 #include "fuzz.h"
+#include "ipc/proto.h"
 
 struct world {
 	struct rings *rings;

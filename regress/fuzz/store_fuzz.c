@@ -21,9 +21,9 @@
 
 #include "core/view/member.h"
 #include "fuzz.h"
-#include "base/keyfile.h"
+#include "ipc/keyfile.h"
 #include "regress/rig/core/rig.h"
-#include "shared/store.h"
+#include "state/store.h"
 
 #define SUM_LEN 32
 

@@ -12,7 +12,7 @@
 #include <unistd.h>
 
 #include "fuzz.h"
-#include "shared/tipc_bearers.h"
+#include "host/tipc_bearers.h"
 
 static int pair[2];
 

@@ -10,8 +10,8 @@
 #include <string.h>
 
 #include "fuzz.h"
-#include "base/proto.h"
-#include "shared/words.h"
+#include "ipc/proto.h"
+#include "privsep/words.h"
 
 #define STORE_MAX 8192
 

@@ -18,17 +18,21 @@ function order(top, folders, below,    n, m, i, j, f, b) {
 }
 
 BEGIN {
-	base = "clusterd/base "
+	base = "clusterd/base clusterd/host clusterd/ipc clusterd/process "
 	config = "clusterd/config "
 	lib = "clusterd/libclusterd "
-	order("clusterd", "base config core/common core/link core/view core/order " \
-	    "core/fencing core/service core/lock core qdevice capture " \
-	    "shared state engine selffence reload parent .")
+	order("clusterd", "base host ipc process config core/common core/link core/view " \
+	    "core/order core/fencing core/service core/lock core/client core/node " \
+	    "core/maintenance core/show qdevice capture privsep state engine selffence " \
+	    "reload parent .")
+	# These three work on struct node, and are one layer.
+	may["clusterd/core/node", "clusterd/core/maintenance"]
+	may["clusterd/core/node", "clusterd/core/show"]
 	order("clusterd", "libclusterd", base)
 	order("clusterd", "kdlm", base config lib)
 	order("clusterd", "libdlm", base lib "clusterd/core/lock")
 	order("clusterd", "provider", base config)
-	order("clusterd", "corosync", base config "clusterd/shared")
+	order("clusterd", "corosync", base config)
 	order("clusterd", "metrics", base lib "shell/ui shell/health")
 	order("fence", ".", base config)
 	order("libgfs", "env format lm common glock journal inode ops volume " \

@@ -18,7 +18,7 @@
  *	before.
  */
 
-#include "core/node_internal.h"
+#include "core/node/node_internal.h"
 #include "sim.h"
 
 /*

@@ -17,7 +17,7 @@
 #include "core/fencing/fencing_internal.h"
 #include "core/lock/dlm_int.h"
 #include "core/lock/lspace_int.h"
-#include "core/node_internal.h"
+#include "core/node/node_internal.h"
 #include "recovery.h"
 
 /* That node's copy of ls, if it is a member that runs in the same epoch. */

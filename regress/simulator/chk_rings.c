@@ -21,7 +21,7 @@
  *     delivered all their own records.
  */
 
-#include "core/node_internal.h"
+#include "core/node/node_internal.h"
 #include "gateway.h"
 
 #define REACT_US (100 * MS) /* for a gateway to read its socket */

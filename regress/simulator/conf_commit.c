@@ -20,7 +20,7 @@
 
 #include <sodium.h>
 
-#include "base/proto.h"
+#include "ipc/proto.h"
 #include "config/conf_signature.h"
 #include "config/conf_confirm.h"
 #include "core/view/conf_commit.h"

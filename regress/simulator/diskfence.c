@@ -27,7 +27,7 @@
  *            the disks.
  */
 
-#include "base/proto.h"
+#include "ipc/proto.h"
 #include "qdevice/diskfence.h"
 #include "sim.h"
 

@@ -15,10 +15,10 @@
 
 #include <stdio.h>
 
-#include "base/proto.h"
 #include "client.h"
-#include "core/node_internal.h"
+#include "core/node/node_internal.h"
 #include "early.h"
+#include "ipc/proto.h"
 #include "regress/rig/core/absent_oracle.h"
 
 #define LSID	    1

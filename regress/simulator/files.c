@@ -5,7 +5,7 @@
  * Programs that lock files of a shared volume (-W files).  Each client of the
  * lockspace acts for two programs, which request range and whole-file locks,
  * blocking or not, cancel them and unlock.  The first client of a node handles
- * the files that its engine has delegated to it (base/deleg.h).
+ * the files that its engine has delegated to it (ipc/deleg.h).
  *
  * INV_FILE_EXCLUDE  The locks that programs rely on are compatible, byte by
  *     byte, across all nodes, whether running, paused, partitioned or excluded.
@@ -17,11 +17,11 @@
 
 #include <errno.h>
 
-#include "base/deleg.h"
-#include "base/proto.h"
 #include "client.h"
 #include "core/lock/range.h"
 #include "early.h"
+#include "ipc/deleg.h"
+#include "ipc/proto.h"
 
 #define LSID  1
 #define FLOCK (SIM_FILES - 1) /* this file is locked as a whole */

@@ -13,8 +13,8 @@
 
 #include <errno.h>
 
-#include "base/proto.h"
 #include "gateway.h"
+#include "ipc/proto.h"
 
 #define TICK (40 * MS)
 

@@ -9,7 +9,7 @@
  * cluster often loses its power, and an operator confirms that at once.
  */
 
-#include "core/node_internal.h"
+#include "core/node/node_internal.h"
 #include "recovery.h"
 
 enum step {

@@ -8,14 +8,14 @@
  * at any step; so may engines and machines.
  *
  * This file also plays the parent's and the engine's handling of the record of
- * lockspaces in use (base/kernel_spaces.h).  Not modelled: gfs2 mounts (see
+ * lockspaces in use (ipc/kernel_spaces.h).  Not modelled: gfs2 mounts (see
  * regress/unit/kdlm/kdlm_walk_test), and the lockspace that excludes mount.gfs.
  */
 
 #include <errno.h>
 
-#include "base/hello.h"
-#include "base/proto.h"
+#include "ipc/hello.h"
+#include "ipc/proto.h"
 #include "kdlm/message.h"
 #include "kernel.h"
 

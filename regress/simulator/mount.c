@@ -14,8 +14,8 @@
  *     block of libgfs, which is not modelled.
  */
 
-#include "base/proto.h"
 #include "client.h"
+#include "ipc/proto.h"
 
 #define DEAD_MAX 64 /* dead mounts remembered */
 

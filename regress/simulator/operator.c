@@ -9,8 +9,8 @@
  * node may die first.
  */
 
-#include "base/hello.h"
-#include "base/proto.h"
+#include "ipc/hello.h"
+#include "ipc/proto.h"
 #include "orphans.h"
 
 static void

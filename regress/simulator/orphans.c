@@ -18,10 +18,10 @@
 
 #include <errno.h>
 
-#include "base/hello.h"
-#include "base/proto.h"
 #include "core/common/version.h"
 #include "core/lock/dlm_mode.h"
+#include "ipc/hello.h"
+#include "ipc/proto.h"
 #include "orphans.h"
 
 enum {

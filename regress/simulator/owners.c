@@ -14,11 +14,11 @@
 
 #include <err.h>
 
-#include "base/proto.h"
 #include "client.h"
 #include "core/common/version.h"
 #include "core/lock/dlm_deadlock.h"
-#include "core/node_internal.h"
+#include "core/node/node_internal.h"
+#include "ipc/proto.h"
 #include "owners.h"
 
 #define LSID	  1

@@ -20,7 +20,7 @@
  * INV_KEY  A fenced incarnation that had used anything never regains its key.
  */
 
-#include "base/proto.h"
+#include "ipc/proto.h"
 #include "storage.h"
 
 enum step {

@@ -7,7 +7,7 @@
 #define SIM_SERVICE_H
 
 #include "client.h"
-#include "base/proto.h"
+#include "ipc/proto.h"
 
 #define GIVES_MAX SIM_GROUP_MAX
 #define EVENT_TOPICS 4

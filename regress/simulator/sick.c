@@ -17,7 +17,7 @@
  * No oracle demands that the sick node goes.
  */
 
-#include "core/node_internal.h"
+#include "core/node/node_internal.h"
 #include "sick.h"
 
 #define PAUSE_TIMEOUTS 5

@@ -9,7 +9,7 @@
  *     program of that incarnation relies on a lock.
  */
 
-#include "core/node_internal.h"
+#include "core/node/node_internal.h"
 #include "sim.h"
 
 static bool

@@ -2,7 +2,7 @@
 /* Copyright (c) 2026 The clusterd authors */
 
 /*
- * The world "watchdog": the real base/watchdog_rules.h, with a parent and a
+ * The world "watchdog": the real ipc/watchdog_rules.h, with a parent and a
  * hardware timer on each node.
  *
  * 	parent	checks -a keepalive is valid-> feeds -interval-> checks
@@ -17,7 +17,7 @@
  *            is in a lockspace, and none of its writes lands.
  */
 
-#include "base/watchdog_rules.h"
+#include "ipc/watchdog_rules.h"
 #include "sim.h"
 
 #define MOST_US (12 * SEC) /* runs are too short for longer timeouts */

@@ -3,8 +3,8 @@ $(call archive,regress/unit/shell.a,$(call sources,shell/*))
 $(call archive,regress/unit/kdlm.a,$(call sources,clusterd/kdlm,kdlm.c main.c))
 $(call archive,regress/unit/libdlm.a,$(LIBDLM_SRCS) clusterd/libdlm/threads.c)
 
-SRCS_engine_test := clusterd/shared/heap.c
-SRCS_memory_test := clusterd/shared/heap.c
+SRCS_engine_test := clusterd/engine/heap.c
+SRCS_memory_test := clusterd/engine/heap.c
 SRCS_engine_link_test := clusterd/corosync/engine_link.c
 LDFLAGS_conf_prepare_test := -Xlinker --wrap=procfs_find_volume
 LDFLAGS_gateway_child_test := -Xlinker --wrap=proc_beside -Xlinker --wrap=proc_spawn_program

@@ -12,7 +12,7 @@
 #include <signal.h>
 #include <spawn.h>
 
-#include "base/proc.h"
+#include "process/proc.h"
 #include "shell/ui/shell.h"
 
 static volatile pid_t running;

@@ -16,7 +16,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "base/procfs.h"
+#include "host/procfs.h"
 #include "shell/ui/shell.h"
 
 enum {

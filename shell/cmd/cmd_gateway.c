@@ -10,8 +10,8 @@
 #include <signal.h>
 #include <time.h>
 
-#include "base/gateway_status.h"
-#include "base/proc.h"
+#include "ipc/gateway_status.h"
+#include "process/proc.h"
 #include "shell/ui/shell.h"
 
 void

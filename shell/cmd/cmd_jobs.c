@@ -5,7 +5,7 @@
 
 #include <errno.h>
 
-#include "base/proto.h"
+#include "ipc/proto.h"
 #include "shell/ui/shell.h"
 
 enum {

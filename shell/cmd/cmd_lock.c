@@ -12,9 +12,9 @@
 #include <unistd.h>
 
 #include "base/duration.h"
-#include "base/proc.h"
 #include "libclusterd/cl.h"
 #include "lock_run.h"
+#include "process/proc.h"
 
 enum {
 	ANSWER_MS =

@@ -37,10 +37,10 @@
 #include <signal.h>
 #include <unistd.h>
 
-#include "base/holder.h"
-#include "base/run_reaper.h"
+#include "ipc/holder.h"
 #include "libclusterd/cl.h"
 #include "lock_run.h"
+#include "process/run_reaper.h"
 
 enum {
 	UNLOCK_MS = 2000, /* without quorum no answer comes */

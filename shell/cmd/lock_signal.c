@@ -18,7 +18,7 @@
 #include <signal.h>
 #include <unistd.h>
 
-#include "base/procfs.h"
+#include "host/procfs.h"
 #include "lock_run.h"
 
 /* systemd signals the processes of a unit one after the other. */

@@ -8,7 +8,7 @@
 
 #include <time.h>
 
-#include "base/proto.h"
+#include "ipc/proto.h"
 #include "shell/ui/shell.h"
 
 enum {

@@ -13,8 +13,8 @@
  * (for a second power supply).
  */
 
-#include "base/metadata.h"
 #include "import.h"
+#include "process/metadata.h"
 
 /* One <device> of a method, and the <fencedevice> that it refers to. */
 struct use {

@@ -8,7 +8,7 @@
 
 #include <stdio.h>
 
-#include "base/down_note.h"
+#include "ipc/down_note.h"
 #include "base/compat.h"
 #include "libclusterd/clusterd.h"
 

@@ -10,9 +10,9 @@
 #include <stdarg.h>
 #include <stdio.h>
 
-#include "base/proto.h"
 #include "bus.h"
 #include "fanout.h"
+#include "ipc/proto.h"
 #include "names.h"
 
 void

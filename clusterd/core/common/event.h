@@ -175,7 +175,7 @@ enum action_type {
 	/* The last one that was checked, or is being checked, will not be in force. */
 	ACT_REVISE_DROP,
 	/* data = lockspace NUL; code 1: it binds this machine from here on
-	   (base/kernel_spaces.h); 0: not any more */
+	   (ipc/kernel_spaces.h); 0: not any more */
 	ACT_BIND
 };
 

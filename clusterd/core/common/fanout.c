@@ -12,8 +12,8 @@
  *           and never for itself.
  */
 
-#include "base/proto.h"
 #include "fanout.h"
+#include "ipc/proto.h"
 
 /* Units of work for one client in one step. */
 #define BATCH_WORK 100

@@ -7,7 +7,7 @@
 #define KEYS_STATUS_H
 
 #include "config/conf.h"
-#include "base/keyring.h"
+#include "ipc/keyring.h"
 
 /* An incarnation that holds both keys, in memory and in its key file. */
 struct keys_holder {

@@ -7,8 +7,8 @@
  * that completes that id.
  */
 
-#include "base/proto.h"
 #include "bus.h"
+#include "ipc/proto.h"
 
 static void
 send_done(struct bus *b, const struct refused *q, uint32_t type,

@@ -76,7 +76,7 @@
 #define FEATURE_AGREE	UINT64_C(8388608)
 /* A victim that is only cut off from the disks stays on record (fencing_cut.c). */
 #define FEATURE_CUT	UINT64_C(16777216)
-/* The device of a volume may be UUID= or LABEL= (base/volume_id.h). */
+/* The device of a volume may be UUID= or LABEL= (host/volume_id.h). */
 #define FEATURE_TAGS	UINT64_C(33554432)
 /* Orders the cancellation of a fence request (fencing_cancel.3). */
 #define FEATURE_CANCEL	UINT64_C(67108864)

@@ -10,9 +10,9 @@
 #ifndef CORE_DEVICES_H
 #define CORE_DEVICES_H
 
-#include "base/proto.h"
 #include "core/common/node_remap.h"
 #include "core/view/member.h"
+#include "ipc/proto.h"
 
 #define DEVICES_PAIRS_MAX 4096	/* further pairs are not tested */
 #define DEVICES_TEXT	  128

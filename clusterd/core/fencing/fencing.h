@@ -10,8 +10,8 @@
 #ifndef CORE_FENCING_H
 #define CORE_FENCING_H
 
-#include "base/watchdog_rules.h"
-#include "base/proto.h"
+#include "ipc/watchdog_rules.h"
+#include "ipc/proto.h"
 #include "core/common/node_remap.h"
 #include "core/view/member.h"
 

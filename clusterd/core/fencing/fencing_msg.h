@@ -11,8 +11,8 @@
 #define CORE_FENCING_MSG_H
 
 #include "base/buf.h"
-#include "base/proto.h"
 #include "config/conf.h"
+#include "ipc/proto.h"
 
 enum fence_more {
 	FM_TEST = 32,	/* str what: all members test these devices */

@@ -10,8 +10,8 @@
 #ifndef CORE_UNFENCE_H
 #define CORE_UNFENCE_H
 
-#include "base/proto.h"
 #include "core/common/bus.h"
+#include "ipc/proto.h"
 
 struct unfence;
 

@@ -14,7 +14,7 @@
 #define CORE_BEAT_H
 
 #include "config/conf.h"
-#include "base/keyring.h"
+#include "ipc/keyring.h"
 #include "core/common/event.h"
 #include "seal.h"
 #include "wire.h"

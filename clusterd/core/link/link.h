@@ -11,7 +11,7 @@
 #define CORE_LINK_H
 
 #include "config/conf.h"
-#include "base/keyring.h"
+#include "ipc/keyring.h"
 #include "core/common/bus.h"
 
 /* A clock gains or loses at most one part in so many. */

@@ -4,7 +4,7 @@
 /*
  * Answers datagrams from nodes that are not in our configuration with
  * WF_REMOVED.  The answer goes to the datagram's source address and needs no
- * session.  core/removal.c decides what the receiver does with it.
+ * session.  core/node/removal.c decides what the receiver does with it.
  *
  * link_unknown.1  Only authentic datagrams are answered, at most twice per
  *     heartbeat interval for each node and link.

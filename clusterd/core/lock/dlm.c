@@ -35,7 +35,7 @@
 #include <errno.h>
 #include <limits.h>
 
-#include "base/proto.h"
+#include "ipc/proto.h"
 #include "dlm_deadlock.h"
 #include "dlm_recover.h"
 #include "core/view/member.h"

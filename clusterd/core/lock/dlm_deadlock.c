@@ -26,11 +26,11 @@
 
 #include <stdio.h>
 
-#include "base/proto.h"
 #include "core/common/rng.h"
 #include "dlm_deadlock.h"
 #include "dlm_list.h"
 #include "dlm_recover.h"
+#include "ipc/proto.h"
 #include "wait_graph.h"
 
 #define PAUSE	    100000  /* us between two searches */

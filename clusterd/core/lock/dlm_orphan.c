@@ -10,7 +10,7 @@
  *     node is fenced.  Its conversion is cancelled.
  * dlm_orphan.2  While a lockspace has a persistent lock here, this node stays a
  *     member (lspace_keep.c).  While such a lock holds or requests more than
- *     NL, it binds the machine (base/kernel_spaces.h).  ACT_BIND precedes the
+ *     NL, it binds the machine (ipc/kernel_spaces.h).  ACT_BIND precedes the
  *     first such request, and therefore its grant.
  *
  * clusterd-protocol(7), section 9.1.

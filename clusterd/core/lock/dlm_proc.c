@@ -14,8 +14,8 @@
 
 #include <errno.h>
 
-#include "base/proto.h"
 #include "dlm_deadlock.h"
+#include "ipc/proto.h"
 
 /* The one completion of an operation. */
 static void

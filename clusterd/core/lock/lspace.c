@@ -81,7 +81,7 @@
 #include <errno.h>
 #include <stdio.h>
 
-#include "base/proto.h"
+#include "ipc/proto.h"
 #include "lspace_int.h"
 
 struct lspace *

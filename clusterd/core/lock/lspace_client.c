@@ -28,7 +28,7 @@
 
 #include <errno.h>
 
-#include "base/proto.h"
+#include "ipc/proto.h"
 #include "lspace_int.h"
 
 static struct attach *

@@ -24,7 +24,7 @@
 #include <errno.h>
 #include <stdio.h>
 
-#include "base/proto.h"
+#include "ipc/proto.h"
 #include "lspace_int.h"
 
 #define PLACEHOLDER UINT64_MAX /* its number as a client */

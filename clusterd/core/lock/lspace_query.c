@@ -6,7 +6,7 @@
  * check of their invariants.
  */
 
-#include "base/proto.h"
+#include "ipc/proto.h"
 #include "lspace_int.h"
 
 bool

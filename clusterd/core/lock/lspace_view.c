@@ -9,7 +9,7 @@
 
 #include <stdio.h>
 
-#include "base/proto.h"
+#include "ipc/proto.h"
 #include "lspace_int.h"
 #include "core/common/names.h"
 #include "core/common/version.h"

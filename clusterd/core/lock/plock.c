@@ -39,8 +39,8 @@
 
 #include <errno.h>
 
-#include "base/proto.h"
 #include "core/common/version.h"
+#include "ipc/proto.h"
 #include "plock_int.h"
 
 struct plock *

@@ -3,7 +3,7 @@
 
 /*
  * Delegations.  A file that this node owns and only one client uses is
- * delegated to that client, if it supports this (base/deleg.h).  The client
+ * delegated to that client, if it supports this (ipc/deleg.h).  The client
  * then grants locks without asking.  This is safe in each case:
  *
  * - Another node requests the file.  Its request arrives in the order, and the
@@ -15,7 +15,7 @@
  * - The client exits or leaves.  Its files are recalled, and their locks are
  *   dropped with the rest.
  * - The engine exits.  The client cannot know at once and keeps granting, but
- *   the others wait until its machine has restarted (base/kernel_spaces.h).
+ *   the others wait until its machine has restarted (ipc/kernel_spaces.h).
  * - This node is lost.  The others treat the files that it owns as locked until
  *   its fence (plock_epoch.3).
  * - The client's requests and local grants could overtake each other: deleg.4.

@@ -15,9 +15,9 @@
 #ifndef CORE_PLOCK_INT_H
 #define CORE_PLOCK_INT_H
 
-#include "base/deleg.h"
-#include "base/proto.h"
 #include "core/order/order.h"
+#include "ipc/deleg.h"
+#include "ipc/proto.h"
 #include "plock.h"
 #include "range.h"
 

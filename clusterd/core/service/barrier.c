@@ -17,7 +17,7 @@
 
 #include <errno.h>
 
-#include "base/proto.h"
+#include "ipc/proto.h"
 #include "barrier.h"
 
 /* Ordered messages of SVC_BARRIER, after their head. */

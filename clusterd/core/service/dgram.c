@@ -18,8 +18,8 @@
 
 #include <errno.h>
 
-#include "base/proto.h"
 #include "dgram.h"
+#include "ipc/proto.h"
 
 /* Messages of CHAN_CLIENT. */
 enum dgram_msg {

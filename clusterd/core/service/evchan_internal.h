@@ -6,7 +6,7 @@
 #ifndef CORE_EVCHAN_INTERNAL_H
 #define CORE_EVCHAN_INTERNAL_H
 
-#include "base/proto.h"
+#include "ipc/proto.h"
 #include "evchan.h"
 #include "core/common/fanout.h"
 

@@ -6,7 +6,7 @@
 #ifndef CORE_GROUP_INTERNAL_H
 #define CORE_GROUP_INTERNAL_H
 
-#include "base/proto.h"
+#include "ipc/proto.h"
 #include "group.h"
 #include "core/common/fanout.h"
 

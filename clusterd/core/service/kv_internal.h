@@ -6,7 +6,7 @@
 #ifndef CORE_KV_INTERNAL_H
 #define CORE_KV_INTERNAL_H
 
-#include "base/proto.h"
+#include "ipc/proto.h"
 #include "kv.h"
 #include "core/common/fanout.h"
 

@@ -33,8 +33,8 @@
 
 #include <errno.h>
 
-#include "base/proto.h"
 #include "core/common/version.h"
+#include "ipc/proto.h"
 #include "levels.h"
 
 /* Ordered messages of SVC_LEVEL, after their head. */

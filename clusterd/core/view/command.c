@@ -8,9 +8,9 @@
 
 #include <stdio.h>
 
-#include "base/gateway_status.h"
 #include "command.h"
 #include "core/common/names.h"
+#include "ipc/gateway_status.h"
 
 static const char key_orders[] =
     "keys are changed with add, use, drop and abort";

@@ -14,7 +14,7 @@
 #include <errno.h>
 #include <stdio.h>
 
-#include "base/proto.h"
+#include "ipc/proto.h"
 #include "config/conf_confirm.h"
 #include "core/common/names.h"
 #include "core/common/version.h"

@@ -17,13 +17,13 @@
  *       view, and only who is not in it.  When that view has lost its quorum
  *       nobody is held any more;
  *   H2  only a node without quorum waits, and once for each loss of quorum;
- *   H3  the wait ends before a watchdog would end an engine (base/watchdog_rules.h), and
+ *   H3  the wait ends before a watchdog would end an engine (ipc/watchdog_rules.h), and
  *       before a node that does not wait passes the coordinator over.
  *
  * clusterd-protocol(7), section 6.3.
  */
 
-#include "base/watchdog_rules.h"
+#include "ipc/watchdog_rules.h"
 #include "member_internal.h"
 
 #define FREE_LOSSES  3 /* that cost nothing */

@@ -29,7 +29,7 @@
  * clusterd-protocol(7), sections 6.7 and 6.11.
  */
 
-#include "base/watchdog_rules.h"
+#include "ipc/watchdog_rules.h"
 #include "member_internal.h"
 
 /* Between two views that are formed for the device's sake alone. */

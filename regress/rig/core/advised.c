@@ -2,8 +2,8 @@
 /* Copyright (c) 2026 The clusterd authors */
 
 #include "advised.h"
-#include "base/hello.h"
-#include "base/proto.h"
+#include "ipc/hello.h"
+#include "ipc/proto.h"
 
 enum {
 	CLIENT = 1,

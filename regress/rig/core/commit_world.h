@@ -11,9 +11,9 @@
 
 #include <atf-c.h>
 
-#include "base/proto.h"
 #include "core/common/version.h"
 #include "core/view/conf_commit_internal.h"
+#include "ipc/proto.h"
 
 #define N	 3
 #define EPOCH	 7

@@ -9,7 +9,7 @@
 #include "core/view/member.h"
 #include "core/common/version.h"
 #include "dlm_fixture.h"
-#include "base/proto.h"
+#include "ipc/proto.h"
 
 static void new_view(struct fx *);
 

@@ -10,10 +10,10 @@
 #ifndef EVIDENCE_RIG_H
 #define EVIDENCE_RIG_H
 
-#include "base/proto.h"
 #include "core/common/version.h"
 #include "core/fencing/fencing.h"
 #include "core/view/command.h"
+#include "ipc/proto.h"
 
 #define NODES  4
 #define SECOND UINT64_C(1000000)

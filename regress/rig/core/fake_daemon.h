@@ -10,8 +10,8 @@
 #define FAKE_DAEMON_H
 
 #include "libclusterd/clusterd.h"
-#include "base/msg.h"
-#include "base/proto.h"
+#include "ipc/msg.h"
+#include "ipc/proto.h"
 
 #define FAKE_SOCKET	"fake.sock"
 #define FAKE_NODE	7	/* what fake_connect() says we are */

@@ -12,10 +12,10 @@
 #include <stdio.h>
 #include <unistd.h>
 
-#include "base/child.h"
 #include "config/conf_pipe.h"
 #include "config/conf_same.h"
 #include "fence_rig.h"
+#include "process/child.h"
 
 #define HEARD UINT64_C(1234567890) /* when the victim was last heard */
 

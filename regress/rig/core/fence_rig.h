@@ -6,8 +6,8 @@
 #ifndef FENCE_RIG_H
 #define FENCE_RIG_H
 
-#include "base/msg.h"
-#include "base/proto.h"
+#include "ipc/msg.h"
+#include "ipc/proto.h"
 
 #define SECOND	UINT64_C(1000000)
 

@@ -7,9 +7,9 @@
 
 #include <atf-c.h>
 
-#include "base/hello.h"
 #include "fixture.h"
 #include "fixture_internal.h"
+#include "ipc/hello.h"
 
 #define LATENCY (1 * MS)
 #define DETECT	(700 * MS) /* silence until a session is given up */

@@ -16,8 +16,8 @@
 #ifndef FIXTURE_H
 #define FIXTURE_H
 
-#include "core/node_internal.h"
-#include "base/proto.h"
+#include "core/node/node_internal.h"
+#include "ipc/proto.h"
 
 #define FIX_NODES	9
 #define FIX_LOG		4096

@@ -6,7 +6,7 @@
 #ifndef FIXTURE_FAKES_H
 #define FIXTURE_FAKES_H
 
-#include "core/node.h"
+#include "core/node/node.h"
 
 enum fake_packet { FAKE_UP = 1, FAKE_DOWN, FAKE_GONE, FAKE_DATA,
 	FAKE_RUNS };

@@ -4,7 +4,7 @@
 #include <stdio.h>
 
 #include "lspace_world.h"
-#include "base/proto.h"
+#include "ipc/proto.h"
 
 static struct conf no_volumes;
 

@@ -5,8 +5,8 @@
 
 #include <stdio.h>
 
-#include "base/hello.h"
 #include "core/link/wire.h"
+#include "ipc/hello.h"
 #include "rig.h"
 
 #define LATENCY_US   200

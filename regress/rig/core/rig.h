@@ -12,9 +12,9 @@
 #ifndef RIG_H
 #define RIG_H
 
-#include "core/node_internal.h"
+#include "core/node/node_internal.h"
 #include "core/link/seal.h"
-#include "base/proto.h"
+#include "ipc/proto.h"
 
 #define RIG_NODES	3
 #define RIG_MS		UINT64_C(1000)

@@ -3,8 +3,8 @@
 
 #include <stdio.h>
 
-#include "base/hello.h"
-#include "base/proto.h"
+#include "ipc/hello.h"
+#include "ipc/proto.h"
 #include "site.h"
 
 /* An event on its way to a machine. */

@@ -14,7 +14,7 @@
 
 #include <atf-c.h>
 
-#include "core/node_internal.h"
+#include "core/node/node_internal.h"
 
 #define SITE_MACHINES	10
 #define SITE_ENTRIES	128

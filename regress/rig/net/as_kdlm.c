@@ -23,11 +23,11 @@
 #include <stdio.h>
 #include <unistd.h>
 
-#include "base/kernel_spaces.h"
-#include "base/msg.h"
-#include "base/proc.h"
-#include "base/proto.h"
+#include "ipc/kernel_spaces.h"
+#include "ipc/msg.h"
+#include "ipc/proto.h"
 #include "libclusterd/clusterd.h"
+#include "process/proc.h"
 
 static volatile sig_atomic_t asked;
 static struct msgchan parent;

@@ -22,7 +22,7 @@
 
 #include <linux/dlm_plock.h>
 
-#include "base/deleg.h"
+#include "ipc/deleg.h"
 #include "kdlm/plock.h"
 #include "libclusterd/cl.h"
 

@@ -21,7 +21,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "base/child.h"
+#include "process/child.h"
 #include "selffence/watchdog.h"
 
 /* The linker's names for them. */

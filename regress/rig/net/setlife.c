@@ -11,7 +11,7 @@
 #include <err.h>
 #include <stdlib.h>
 
-#include "shared/store.h"
+#include "state/store.h"
 
 int
 main(int argc, char **argv)

@@ -18,7 +18,7 @@
 #include <unistd.h>
 
 #include "base/frames.h"
-#include "base/keyfile.h"
+#include "ipc/keyfile.h"
 #include "base/address.h"
 #include "qdevice/witness_wire.h"
 

@@ -12,8 +12,8 @@
 #include <stdlib.h>
 #include <time.h>
 
-#include "base/deleg.h"
 #include "core/lock/range.h"
+#include "ipc/deleg.h"
 
 #define SPACE	7
 #define FILE_NO 4711

@@ -11,8 +11,8 @@
 #include <atf-c.h>
 #include <unistd.h>
 
-#include "base/holder.h"
-#include "base/proto.h"
+#include "ipc/holder.h"
+#include "ipc/proto.h"
 
 static struct holder h;
 static struct holder_slot slot;

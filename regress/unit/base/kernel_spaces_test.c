@@ -15,8 +15,8 @@
 #include <stdio.h>
 #include <unistd.h>
 
-#include "base/kernel_spaces.h"
 #include "base/log.h"
+#include "ipc/kernel_spaces.h"
 
 /* Returns the exit status of a process that sees this client disconnect. */
 static int

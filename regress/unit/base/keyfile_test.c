@@ -14,7 +14,7 @@
 #include <stdio.h>
 #include <unistd.h>
 
-#include "base/keyfile.h"
+#include "ipc/keyfile.h"
 
 static struct keyring
 two_keys(void)

@@ -7,7 +7,7 @@
 
 #include <atf-c.h>
 
-#include "base/machine.h"
+#include "host/machine.h"
 
 ATF_TC_WITHOUT_HEAD(is_virtual);
 ATF_TC_BODY(is_virtual, tc)

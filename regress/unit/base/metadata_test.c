@@ -14,8 +14,8 @@
 #include <stdio.h>
 #include <unistd.h>
 
-#include "base/metadata.h"
-#include "base/run.h"
+#include "process/metadata.h"
+#include "process/run.h"
 
 #define SECOND UINT64_C(1000000)
 

@@ -14,7 +14,7 @@
 #include <fcntl.h>
 #include <unistd.h>
 
-#include "base/msg.h"
+#include "ipc/msg.h"
 
 struct pair {
 	struct msgchan a, b;

@@ -14,7 +14,7 @@
 
 #include <atf-c.h>
 
-#include "base/pidwatch.h"
+#include "process/pidwatch.h"
 
 static struct loop *loop;
 static unsigned nended;

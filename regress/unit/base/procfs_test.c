@@ -15,7 +15,7 @@
 #include <signal.h>
 #include <unistd.h>
 
-#include "base/procfs.h"
+#include "host/procfs.h"
 
 static bool
 is_same(void *arg, const struct procfs_file *f)

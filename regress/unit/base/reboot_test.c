@@ -13,7 +13,7 @@
 #include <sched.h>
 #include <unistd.h>
 
-#include "base/reboot.h"
+#include "host/reboot.h"
 
 #define TRIGGER "proc/sysrq-trigger"
 

@@ -20,7 +20,7 @@
 #include <stdio.h>
 #include <unistd.h>
 
-#include "base/run.h"
+#include "process/run.h"
 
 #define SECOND UINT64_C(1000000)
 

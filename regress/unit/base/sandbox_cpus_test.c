@@ -23,7 +23,7 @@ static int export_filter(scmp_filter_ctx);
 #define seccomp_arch_native() target
 #define seccomp_init	      init_for_target
 #define seccomp_load	      export_filter
-#include "base/sandbox.c" /* NOLINT(bugprone-suspicious-include) */
+#include "process/sandbox.c" /* NOLINT(bugprone-suspicious-include) */
 #undef seccomp_arch_native
 #undef seccomp_init
 

@@ -24,8 +24,8 @@
 #include <unistd.h>
 
 #include "base/log.h"
-#include "base/proc.h"
-#include "base/sandbox.h"
+#include "process/proc.h"
+#include "process/sandbox.h"
 
 /* Runs fn in a child in that sandbox; returns its wait status. */
 static int

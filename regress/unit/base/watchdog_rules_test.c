@@ -8,7 +8,7 @@
 
 #include <atf-c.h>
 
-#include "base/watchdog_rules.h"
+#include "ipc/watchdog_rules.h"
 
 #define S	UINT64_C(1000000)
 #define TIMEOUT (10 * S)

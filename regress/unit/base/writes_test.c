@@ -15,7 +15,7 @@
 
 #include <atf-c.h>
 
-#include "base/writes.h"
+#include "ipc/writes.h"
 
 #define SEC UINT64_C(1000000)
 #define NOW (1000 * SEC)

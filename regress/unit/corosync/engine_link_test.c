@@ -13,9 +13,9 @@
 
 #include <atf-c.h>
 
-#include "base/msg.h"
-#include "base/proto.h"
 #include "corosync/engine_link.h"
+#include "ipc/msg.h"
+#include "ipc/proto.h"
 
 static const struct rings_conf conf = { 1, 1000000, 1, { { 1, 1 } }, 0 };
 static const struct rings_ops ops; /* no ring forms here */

@@ -27,11 +27,11 @@
 #include <stdio.h>
 #include <unistd.h>
 
-#include "base/gateway_status.h"
-#include "base/proto.h"
 #include "config/conf_pipe.h"
 #include "corosync/gateway.h"
 #include "corosync/service.h"
+#include "ipc/gateway_status.h"
+#include "ipc/proto.h"
 
 #define MIB	((size_t)1 << 20)
 #define WAIT_MS 20000

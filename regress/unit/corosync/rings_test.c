@@ -14,8 +14,8 @@
 
 #include <atf-c.h>
 
-#include "base/proto.h"
 #include "corosync/rings_internal.h"
+#include "ipc/proto.h"
 
 #define MS	UINT64_C(1000)
 #define TIMEOUT (3000 * MS)

@@ -15,8 +15,8 @@
 #include <stdio.h>
 #include <unistd.h>
 
-#include "shared/closer.h"
-#include "base/msg.h"
+#include "process/closer.h"
+#include "ipc/msg.h"
 
 enum {
 	MANY = 50

@@ -11,7 +11,7 @@
 #include <stdio.h>
 
 #include "base/file.h"
-#include "base/proto.h"
+#include "ipc/proto.h"
 #include "reload/conf_cmd.h"
 #include "reload/reload.h"
 

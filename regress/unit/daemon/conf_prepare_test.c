@@ -16,9 +16,9 @@
 #include <unistd.h>
 
 #include "base/file.h"
-#include "base/proc.h"
-#include "base/proto.h"
-#include "base/procfs.h"
+#include "process/proc.h"
+#include "ipc/proto.h"
+#include "host/procfs.h"
 #include "reload/conf_prepare.h"
 
 #define FILE_NAME "cluster.yaml"

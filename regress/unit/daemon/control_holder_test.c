@@ -17,10 +17,10 @@
 #include <unistd.h>
 
 #include "engine/control.h"
-#include "base/hello.h"
-#include "base/lock_batch.h"
+#include "ipc/hello.h"
+#include "ipc/lock_batch.h"
 #include "base/log.h"
-#include "base/proto.h"
+#include "ipc/proto.h"
 
 static struct loop *loop;
 static struct control *control;

@@ -22,10 +22,10 @@
 #include <unistd.h>
 
 #include "engine/control.h"
-#include "base/hello.h"
+#include "ipc/hello.h"
 #include "base/log.h"
-#include "base/msg.h"
-#include "base/proto.h"
+#include "ipc/msg.h"
+#include "ipc/proto.h"
 
 #define SECOND UINT64_C(1000000)
 #define SEEN   2048

@@ -14,9 +14,9 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "base/kernel_spaces.h"
 #include "base/loop.h"
-#include "base/proto.h"
+#include "ipc/kernel_spaces.h"
+#include "ipc/proto.h"
 #include "qdevice/diskfence.h"
 #include "selffence/diskfence_ack.h"
 

@@ -14,7 +14,7 @@
 #include <unistd.h>
 
 #include "parent/fence_child.h"
-#include "base/proto.h"
+#include "ipc/proto.h"
 
 struct loop_timer {
 	void (*fn)(void *);

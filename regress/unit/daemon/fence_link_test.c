@@ -10,10 +10,10 @@
 
 #include <atf-c.h>
 
-#include "shared/clusterd.h"
+#include "privsep/clusterd.h"
 #include "engine/fence_link.h"
 #include "engine/fence_pending.h"
-#include "base/proto.h"
+#include "ipc/proto.h"
 #include "config/conf_same.h"
 
 static struct ipc {

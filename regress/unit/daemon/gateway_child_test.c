@@ -10,8 +10,8 @@
 #include <signal.h>
 #include <unistd.h>
 
-#include "base/gateway_status.h"
-#include "base/proto.h"
+#include "ipc/gateway_status.h"
+#include "ipc/proto.h"
 #include "parent/gateway_child.h"
 
 #define STALL_US UINT64_C(500000)

@@ -14,8 +14,8 @@
 #include <unistd.h>
 
 #include "state/history.h"
-#include "base/msg.h"
-#include "base/proto.h"
+#include "ipc/msg.h"
+#include "ipc/proto.h"
 #include "core/common/event.h"
 
 #define SLOTS 500 /* of the file "fences" */

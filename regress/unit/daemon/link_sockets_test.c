@@ -12,8 +12,8 @@
 
 #include <atf-c.h>
 
+#include "host/sockets.h"
 #include "parent/link_sockets.h"
-#include "shared/sockets.h"
 
 static char
     opened[256]; /* "10.0.0.1:0 :1 ": address, if newly bound, and link */

@@ -26,7 +26,7 @@
 #include "parent/conn_peer.h"
 #include "base/log.h"
 #include "parent/lock_holders.h"
-#include "base/writes.h"
+#include "ipc/writes.h"
 
 #define SECOND	  UINT64_C(1000000)
 #define LONG	  (1000 * SECOND)

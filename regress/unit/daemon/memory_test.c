@@ -19,7 +19,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "shared/heap.h"
+#include "engine/heap.h"
 #include "engine/memory.h"
 
 #define BLOCKS	  100000

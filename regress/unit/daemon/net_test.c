@@ -15,7 +15,7 @@
 
 #include "base/loop.h"
 #include "engine/net.h"
-#include "shared/sockets.h"
+#include "host/sockets.h"
 
 /* Cases run beside each other. */
 #define PORT ((uint16_t)(6000 + getpid() % 20000))

@@ -15,7 +15,7 @@
 #include <unistd.h>
 
 #include "base/file.h"
-#include "base/proc.h"
+#include "process/proc.h"
 #include "reload/conf_prepare.h"
 #include "config/conf_confirm.h"
 #include "reload/signature.h"

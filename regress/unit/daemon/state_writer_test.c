@@ -18,8 +18,8 @@
 #include <unistd.h>
 
 #include "state/state_writer.h"
-#include "base/msg.h"
-#include "base/proto.h"
+#include "ipc/msg.h"
+#include "ipc/proto.h"
 
 static const struct proc_opts opts = { .user = "nobody", .empty = "." };
 static int disk[2];

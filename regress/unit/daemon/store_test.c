@@ -18,7 +18,7 @@
 
 #include "core/view/member.h"
 #include "regress/rig/seed.h"
-#include "shared/store.h"
+#include "state/store.h"
 
 static struct store s;
 

@@ -12,8 +12,8 @@
 #include <signal.h>
 #include <unistd.h>
 
-#include "base/proto.h"
-#include "base/supervise.h"
+#include "ipc/proto.h"
+#include "process/supervise.h"
 
 #define SECOND UINT64_C(1000000)
 

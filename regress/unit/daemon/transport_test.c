@@ -14,9 +14,9 @@
 #include "config/conf_confirm.h"
 #include "config/conf_links.h"
 #include "engine/net.h"
-#include "shared/link_host.h"
-#include "shared/sockets.h"
-#include "shared/tipc_bearers.h"
+#include "host/sockets.h"
+#include "host/tipc_bearers.h"
+#include "reload/link_host.h"
 
 #ifdef WITHOUT_TIPC
 

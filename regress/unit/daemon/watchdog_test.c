@@ -21,8 +21,8 @@
 
 #include <atf-c.h>
 
-#include "base/watchdog_rules.h"
-#include "base/proto.h"
+#include "ipc/watchdog_rules.h"
+#include "ipc/proto.h"
 #include "selffence/watchdog_feed.h"
 
 #define PATH "/dev/watchdog"

@@ -16,7 +16,7 @@
 #include <stdio.h>
 #include <unistd.h>
 
-#include "base/cgroup.h"
+#include "host/cgroup.h"
 #include "regress/rig/core/fence_rig.h"
 #include "regress/rig/sh.h"
 

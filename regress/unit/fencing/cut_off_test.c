@@ -10,9 +10,9 @@
 
 #include <errno.h>
 
-#include "base/hello.h"
-#include "base/proto.h"
 #include "core/common/version.h"
+#include "ipc/hello.h"
+#include "ipc/proto.h"
 #include "regress/rig/core/site.h"
 
 #define VICTIM	 2 /* the machine; its name is m2 */

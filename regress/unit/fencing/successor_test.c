@@ -8,10 +8,10 @@
  * view.
  */
 
-#include "base/hello.h"
-#include "base/proto.h"
 #include "core/common/version.h"
 #include "core/fencing/fencing_internal.h"
+#include "ipc/hello.h"
+#include "ipc/proto.h"
 #include "regress/rig/core/site.h"
 
 #define SEEDS	8

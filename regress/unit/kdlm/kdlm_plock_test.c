@@ -16,7 +16,7 @@
 
 #include <linux/dlm_plock.h>
 
-#include "base/deleg.h"
+#include "ipc/deleg.h"
 #include "kdlm/plock.h"
 #include "libclusterd/clusterd.h"
 

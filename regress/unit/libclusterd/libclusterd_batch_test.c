@@ -11,7 +11,7 @@
 #include <errno.h>
 #include <poll.h>
 
-#include "base/lock_batch.h"
+#include "ipc/lock_batch.h"
 #include "libclusterd/cl.h"
 #include "regress/rig/core/fake_daemon.h"
 

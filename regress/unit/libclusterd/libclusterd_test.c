@@ -15,7 +15,7 @@
 #include <unistd.h>
 
 #include "libclusterd/clusterd.h"
-#include "base/hello.h"
+#include "ipc/hello.h"
 #include "regress/rig/core/fake_daemon.h"
 
 /* --- greetings ------------------------------------------------------------ */

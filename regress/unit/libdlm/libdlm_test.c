@@ -16,8 +16,8 @@
 #include <stdatomic.h>
 #include <unistd.h>
 
-#include "base/lock_batch.h"
 #include "core/lock/dlm_mode.h"
+#include "ipc/lock_batch.h"
 #include "libdlm/abi.h"
 #include "regress/rig/core/fake_daemon.h"
 

@@ -10,9 +10,9 @@
 #include <atf-c.h>
 #include <errno.h>
 
-#include "base/proto.h"
 #include "core/common/version.h"
 #include "core/lock/dlm_deadlock.h"
+#include "ipc/proto.h"
 #include "regress/rig/core/dlm_fixture.h"
 
 #define NOBODY 99

@@ -20,7 +20,7 @@
 #include <atf-c.h>
 
 #include "regress/rig/core/dlm_fixture.h"
-#include "base/proto.h"
+#include "ipc/proto.h"
 
 #define LOCKS 12
 

@@ -14,7 +14,7 @@
 #include <atf-c.h>
 
 #include "regress/rig/core/dlm_fixture.h"
-#include "base/proto.h"
+#include "ipc/proto.h"
 
 /* One step of a script: who does what, and what is seen after it. */
 enum act {

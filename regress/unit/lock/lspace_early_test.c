@@ -6,8 +6,8 @@
  * meanwhile.  The E labels are rules of lspace.c.
  */
 
-#include "base/proto.h"
 #include "core/common/version.h"
+#include "ipc/proto.h"
 #include "regress/rig/core/lspace_world.h"
 
 #define CLIENT 5

@@ -9,8 +9,8 @@
 
 #include <errno.h>
 
-#include "base/proto.h"
 #include "core/common/version.h"
+#include "ipc/proto.h"
 #include "regress/rig/core/lspace_world.h"
 
 /* Client 5 asks for "vol" with mode 0600, as an administrator. */

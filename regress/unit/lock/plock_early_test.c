@@ -11,13 +11,13 @@
 #include <atf-c.h>
 #include <errno.h>
 
-#include "base/deleg.h"
-#include "base/proto.h"
 #include "core/common/rng.h"
 #include "core/common/version.h"
 #include "core/lock/plock.h"
 #include "core/lock/range.h"
 #include "core/order/order.h"
+#include "ipc/deleg.h"
+#include "ipc/proto.h"
 
 #define NODES	 4
 #define PROGRAMS 2 /* of a node; each is a client */

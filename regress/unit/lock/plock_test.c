@@ -11,10 +11,10 @@
 #include <atf-c.h>
 #include <errno.h>
 
-#include "base/proto.h"
 #include "core/common/version.h"
 #include "core/lock/plock.h"
 #include "core/view/member.h"
+#include "ipc/proto.h"
 
 #define NODES	 2
 #define LSID	 1

@@ -8,18 +8,18 @@
  * locks.  Finally all are killed: each request must have had one answer, and
  * nothing may be locked.
  *
- * One client on each node uses delegations (base/deleg.h).
+ * One client on each node uses delegations (ipc/deleg.h).
  */
 
 #include <atf-c.h>
 #include <errno.h>
 
-#include "base/deleg.h"
-#include "base/proto.h"
 #include "core/common/rng.h"
 #include "core/common/version.h"
 #include "core/lock/plock.h"
 #include "core/view/member.h"
+#include "ipc/deleg.h"
+#include "ipc/proto.h"
 
 #define SEEDS	  2000
 #define STEPS	  600

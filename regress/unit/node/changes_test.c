@@ -11,7 +11,7 @@
 
 #include <atf-c.h>
 
-#include "core/changes.h"
+#include "core/client/changes.h"
 #include "core/common/rng.h"
 
 static struct conf *conf;

@@ -10,10 +10,10 @@
 #include <atf-c.h>
 #include <errno.h>
 
-#include "core/client.h"
+#include "core/client/client.h"
 #include "core/common/rng.h"
-#include "base/hello.h"
-#include "base/proto.h"
+#include "ipc/hello.h"
+#include "ipc/proto.h"
 
 static struct conf *conf;
 static struct client_layer *cl;

@@ -10,7 +10,7 @@
 #include <atf-c.h>
 #include <stdio.h>
 
-#include "core/events.h"
+#include "core/client/events.h"
 
 static struct actions out;
 static struct bus bus;

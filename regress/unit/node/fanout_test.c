@@ -11,7 +11,7 @@
 
 #include "core/common/fanout.h"
 #include "base/log.h"
-#include "base/proto.h"
+#include "ipc/proto.h"
 
 static struct fanout *fanout;
 static struct bus bus;

@@ -13,8 +13,8 @@
 #include <string.h>
 
 #include "core/common/names.h"
-#include "core/show_row.h"
-#include "base/proto.h"
+#include "core/show/show_row.h"
+#include "ipc/proto.h"
 
 /* Nodes 1 to n; the names are as long as they may be when long is set. */
 static struct conf *

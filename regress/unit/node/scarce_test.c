@@ -8,7 +8,7 @@
 
 #include <atf-c.h>
 
-#include "core/node_internal.h"
+#include "core/node/node_internal.h"
 #include "regress/rig/core/story.h"
 
 #define MOUNT 9

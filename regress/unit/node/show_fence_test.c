@@ -7,8 +7,8 @@
 #include <stdio.h>
 
 #include "core/fencing/devices_internal.h"
-#include "core/node_internal.h"
-#include "core/show_row.h"
+#include "core/node/node_internal.h"
+#include "core/show/show_row.h"
 
 #define SECOND UINT64_C(1000000)
 

@@ -9,8 +9,8 @@
 
 #include <errno.h>
 
-#include "base/standby.h"
 #include "core/common/version.h"
+#include "ipc/standby.h"
 #include "regress/rig/core/site.h"
 
 #define SEEDS 12

@@ -12,7 +12,7 @@
 
 #include "core/service/barrier.h"
 #include "core/service/levels.h"
-#include "base/proto.h"
+#include "ipc/proto.h"
 
 #define SELF 1
 #define INC  UINT64_C(77)

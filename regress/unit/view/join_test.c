@@ -6,8 +6,8 @@
  * of the running nodes, also while further nodes boot.
  */
 
-#include "base/hello.h"
-#include "base/proto.h"
+#include "ipc/hello.h"
+#include "ipc/proto.h"
 #include "regress/rig/core/site.h"
 
 #define SEEDS	40

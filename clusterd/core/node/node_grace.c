@@ -1,0 +1,60 @@
+/* SPDX-License-Identifier: ISC */
+/* Copyright (c) 2026 The clusterd authors */
+
+/*
+ * Leases for clients.  A client learns here how long it may rely on what it
+ * owns (lease.c); a lost client's entries are released after that time
+ * (kv_grace.c).
+ */
+
+#include "ipc/proto.h"
+#include "node_internal.h"
+
+/* Is a fence of this incarnation, or with node 0 any fence, pending? */
+static bool
+fences(const struct node *n, uint16_t node, uint64_t inc)
+{
+	struct fencing_info fi;
+	unsigned i;
+
+	for (i = 0; fencing_info(n->fencing, i, &fi); i++) {
+		if (fi.state != FS_DONE &&
+		    (node == 0 || (fi.node == node && fi.inc == inc)))
+			return true;
+	}
+	return false;
+}
+
+static bool
+awaited(const void *arg, const struct svc_client *owner)
+{
+	return fences(arg, owner->node, owner->inc);
+}
+
+void
+node_grant_lease(struct node *n, const struct note *request)
+{
+	struct lease_word lw;
+	struct wbuf w;
+
+	lease_delegate(n->lease, n->bus.now, fences(n, 0, 0), &lw);
+	wbuf_init(&w, 32);
+	wbuf_u64(&w, lw.left);
+	wbuf_u8(&w, !lw.over);
+	wbuf_u64(&w, lw.most);
+	bus_client_send(&n->bus, request->client, M_LEASE, request->msgid, &w);
+	wbuf_free(&w);
+}
+
+void
+node_grace_expire(struct node *n)
+{
+	kv_grace_expire(n->svc[SVC_KV], lease_wait(n->conf), awaited, n,
+	    &n->bus);
+}
+
+uint64_t
+node_grace_deadline(const struct node *n)
+{
+	return kv_grace_deadline(n->svc[SVC_KV], lease_wait(n->conf));
+}

@@ -1,0 +1,188 @@
+/* SPDX-License-Identifier: ISC */
+/* Copyright (c) 2026 The clusterd authors */
+
+/* The inside of a node: for node.c, and for show.c, which reads only. */
+
+#ifndef CORE_NODE_INTERNAL_H
+#define CORE_NODE_INTERNAL_H
+
+#include "ipc/gateway_status.h"
+#include "core/service/barrier.h"
+#include "core/show/show_remote.h"
+#include "core/client/client.h"
+#include "core/service/dgram.h"
+#include "core/lock/dlm.h"
+#include "core/service/evchan.h"
+#include "core/client/events.h"
+#include "core/fencing/devices.h"
+#include "core/fencing/fencing.h"
+#include "core/fencing/fence_history.h"
+#include "core/fencing/unfence.h"
+#include "core/service/group.h"
+#include "core/service/keys.h"
+#include "core/service/kv.h"
+#include "core/view/lease.h"
+#include "core/service/levels.h"
+#include "core/link/link.h"
+#include "core/lock/lspace.h"
+#include "core/lock/plock.h"
+#include "core/common/fanout.h"
+#include "core/view/member.h"
+#include "node.h"
+#include "core/order/order.h"
+#include "core/view/quorum.h"
+#include "removal.h"
+#include "core/view/conf_commit.h"
+#include "core/common/rng.h"
+#include "core/maintenance/maintenance.h"
+
+enum node_state {
+	NODE_NEW = 1,	/* until EV_START */
+	NODE_RUNNING,
+	NODE_LEAVING,	/* lockspaces are being left, then goodbye */
+	NODE_STOPPED,	/* said goodbye; every event is ignored */
+	NODE_DEAD	/* evicted; every event is ignored */
+};
+
+/* Those of the configuration, while others may still go by earlier ones. */
+struct node_timers {
+	bool both;
+	uint64_t at; /* they are in force; UINT64_MAX: not all members are there */
+	uint64_t heartbeat_us, failure_timeout_us, stall_timeout_us;
+};
+
+/* node_provider.c */
+struct provider_log {
+	uint64_t	 began;		/* the current window of events */
+	unsigned	 count;		/* events in that window */
+	uint64_t	 differs;	/* since then from the view; 0: it agrees */
+};
+
+struct node {
+	struct conf		*conf;		/* ours: it may change */
+	struct node_timers	 timers;
+	uint16_t		 self;
+	uint64_t		 inc;
+	uint32_t		 machine;
+	enum node_state		 state;
+	uint64_t		 leave_deadline;
+	uint64_t		 started;	/* us */
+	uint64_t		 now;		/* of the last step */
+	uint64_t		 next;		/* deadline, as node_deadline() tells */
+	uint64_t		 due;		/* the same, but never before now */
+	bool			 put_off;	/* something may wait for a flush */
+	bool			 mute;		/* what it says waits for its disk */
+	uint8_t			 scarce;	/* memory, as the shell says */
+	bool			 slow;		/* the shell wants the order held */
+	bool			 held;		/* it is, for that or a program */
+	uint64_t		 held_at;	/* ... or not any more, since then */
+	uint64_t		 paced_at;	/* it looked who writes too much */
+	struct rng		 rng;
+	struct bus		 bus;
+	struct link_layer	*link;
+	struct member		*member;
+	struct lease		*lease;
+	struct order		*order;
+	struct quorum		*quorum;
+	struct conf_commit		*conf_commit;	/* of cluster.yaml */
+	struct removal		*removal;
+	struct fencing		*fencing;
+	struct devices		*devices;
+	struct history		*history;	/* of fences */
+	struct unfence		*unfence;
+	struct lspace		*lspace;
+	struct svc		*svc[SVC_MAX];	/* services; others are NULL */
+	struct keys		*keys;		/* one of them */
+	struct dgrams		*dgrams;
+	struct asks		*asks;		/* to other nodes, and of them */
+	struct maint		*maint;
+	struct gateway_status	 gateway;	/* from the parent */
+	uint64_t		 gateway_since;
+	struct provider_log	 provider_log;
+	struct plock		*plock;
+	struct dlm		*dlm;
+	struct client_layer	*client;
+	struct events		*events;	/* what happened here */
+	struct fanout		*fanout;		/* what clients wait for */
+	uint64_t		 stop;		/* the longest time without a look at
+						   the links since stop_since, */
+	uint64_t		 stop_since, stop_before; /* and before */
+	void			(*trace)(void *arg, const char *line);
+	void			*trace_arg;
+};
+
+/* backlog.c: too much waits; the client has been told so. */
+bool	 backlog_refuses(struct node *, const struct note *);
+/*
+ * node_conf.c: goes by this one from here on, within a step and in a synced primary view.
+ * It is in force until there is another one, with all that it points to.  Another quorum
+ * device is none yet: that needs an EV_CONF, as ever, when there is a process for it.
+ * NULL: all members of the view go by the last one.
+ */
+void	 node_conf(struct node *, const struct conf *);
+/* Do we hear all members over a link whose addresses stay?  Else why names one. */
+bool	 node_conf_reachable(const struct node *, const struct conf *, char *why,
+	    size_t size);
+/* The same, and can the members and their watchdogs follow as they are now? */
+bool	 node_conf_applicable(const struct node *, const struct conf *, char *why,
+	    size_t size);
+/* Does it give the id of a node that awaits its fence to another node?  Then why. */
+bool	 node_conf_reuses(const struct node *, const struct conf *, char *why,
+	    size_t size);
+/* node_timers.c: after such a change; all members of the view go by it; then. */
+void	 node_timers_both(struct node *, const struct conf *old);
+void	 node_timers_all(struct node *);
+void	 node_timers_due(struct node *);
+uint64_t node_timers_deadline(const struct node *);
+/* EV_CONF: votes, and the section quorum. */
+void	 node_quorum_conf(struct node *, const struct conf *);
+/* node_reload.c: has the shell do something with cluster.yaml: "", read it again,
+   or a question; false: M_SHOW is about something else. */
+void	 node_reload(struct node *, uint64_t client, uint32_t msgid,
+	    const char *what, const char *arg);
+bool	 node_reload_show(struct node *, const struct note *);
+void	 node_reload_event(struct node *, const struct event *);
+/* Its link and membership are there; base: epoch of its last primary view. */
+void	 node_reload_begin(struct node *, const struct node_config *,
+	    const struct member_stored *);
+/* node_command.c: M_COMMAND */
+void	 node_command(struct node *, const struct note *);
+/* node_gateway.c: EV_GATEWAY */
+void	 node_gateway_event(struct node *, const struct event *);
+/* node_provider.c: EV_PROVIDER */
+void	 node_provider_event(struct node *, const struct event *);
+/* NOTE_PEER_AWAITED, NOTE_PEER_DOWN, NOTE_LEASE */
+void	 node_provider_note(struct node *, const struct note *);
+/* node_route.c */
+void	 node_store(struct node *);
+void	 node_begin_leave(struct node *, const char *);
+
+/* node_orphans.c */
+void	 node_orphans_request(struct node *, const struct note *);
+void	 node_device_done(struct node *, const struct event *);
+void	 node_drain(struct node *);
+/* node_fence.c: fencing, with the tests and the history */
+/* After the lockspaces; false: out of memory. */
+bool	 node_fence_new(struct node *, uint64_t watchdog_us);
+/* Adds the pending victims, and what is known of watchdogs. */
+void	 node_fence_stored(const struct node *, struct member_stored *);
+void	 node_fence_note(struct node *, const struct note *);
+void	 node_fence_event(struct node *, const struct event *);
+/* Another configuration: before, and from then on. */
+void	 node_fence_halt(struct node *);
+void	 node_fence_conf(struct node *, const struct conf *old);
+/* Between these, if nodes have come or gone. */
+void	 node_fence_move(struct node *, const struct node_remap *);
+/* node_grace.c: what programs own, and until when they may rely on that */
+void	 node_grant_lease(struct node *, const struct note *request);
+void	 node_grace_expire(struct node *);
+uint64_t node_grace_deadline(const struct node *);
+/* backpressure.c: programs that are slow, and the engine itself. */
+void	 backpressure_step(struct node *);
+uint64_t backpressure_deadline(const struct node *);
+void	 backpressure_note(struct node *, const struct note *);	/* on CHAN_PACE */
+void	 backpressure_stall(struct node *, uint64_t us);	/* the links were not looked at */
+/* show.c: answers M_SHOW with rows and a result. */
+void	 show_request(const struct node *, const struct note *, struct bus *);
+
+#endif /* CORE_NODE_INTERNAL_H */

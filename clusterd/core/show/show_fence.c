@@ -1,0 +1,327 @@
+/* SPDX-License-Identifier: ISC */
+/* Copyright (c) 2026 The clusterd authors */
+
+/*
+ * The show queries about fencing: victims, devices, tests, plan and history.
+ */
+
+#include <stdio.h>
+
+#include "core/fencing/plan.h"
+#include "core/node/node_internal.h"
+#include "show_row.h"
+
+void
+show_fence(struct show *s)
+{
+	const struct node *nd = s->nd;
+	struct fencing_info f;
+	const char *evidence;
+	char number[8], now[LONG], asked[64];
+	unsigned i;
+	bool done;
+
+	for (i = 0; fencing_info(nd->fencing, i, &f); i++) {
+		strlcpy(asked, f.requested ? "an operator" : "it was lost",
+		    sizeof(asked));
+		if (f.asked_by != 0)
+			snprintf(asked, sizeof(asked), "an operator on %s",
+			    show_name(nd, f.asked_by));
+		done = f.state == FS_DONE;
+		evidence =
+		    f.harmless ? "used nothing" : evidence_name(f.evidence);
+		now[0] = '\0';
+		if (!done)
+			plan_now(nd->fencing, i, nd->now, now, sizeof(now));
+		ROW(s,
+		    {
+			{ "node", STR(show_victim(nd, f.node, number)) },
+			{ "incarnation", ID(f.inc) },
+			{ "state", STR(f.state_name) },
+			{ "evidence", STR(done || f.cut ? evidence : NULL) },
+			{ "attempt", NUM(f.attempt) },
+			{ "level", NUM(f.level) },
+			{ "executor", STR(show_node_or(nd, f.executor, NULL)) },
+			{ "lost_us", NUM(ago(s, f.since)) },
+			{ "done_us", NUM(ago(s, done || f.cut ? f.done : 0)) },
+			{ "text", STR(f.text) },
+			{ "now", STR(done ? NULL : now) },
+			{ "asked", STR(asked) },
+		    });
+	}
+}
+
+/* Devices. */
+
+static void
+test_row(struct show *s, const struct device_test *t)
+{
+	const struct node *nd = s->nd;
+
+	ROW(s,
+	    {
+		{ "node", STR(show_name(nd, t->by)) },
+		{ "device", STR(nd->conf->devices[t->device].name) },
+		{ "target", STR(show_name(nd, t->target)) },
+		{ "ok", FIELD_BOOL, .num = t->known ? t->ok : NONE },
+		{ "plug", STR(t->known ? plug_name(t->plug) : NULL) },
+		{ "tested_us", NUM(ago(s, t->known ? t->when : 0)) },
+		{ "text", STR(t->text) },
+	    });
+}
+
+enum tests {
+	TESTS_ALL,
+	TESTS_OK,
+	TESTS_FAILED
+};
+
+/* Calls fn for each matching test, and returns their number. */
+static unsigned
+each_test(struct show *s, enum tests which,
+    void (*fn)(struct show *, const struct device_test *))
+{
+	const struct node *nd = s->nd;
+	struct device_test t;
+	unsigned who, i, n = 0;
+
+	for (who = 0; who < nd->conf->nnodes; who++)
+		for (i = 0; devices_get(nd->devices, who, i, nd->now, &t);
+		     i++) {
+			if (!devices_match(nd->conf, &t, s->arg) ||
+			    (which != TESTS_ALL &&
+				(which == TESTS_OK) != (t.known && t.ok)))
+				continue;
+			n++;
+			if (fn != NULL)
+				fn(s, &t);
+		}
+	return n;
+}
+
+/* A large cluster has more tests than an answer holds: failures go first. */
+void
+show_fence_tests(struct show *s)
+{
+	if (each_test(s, TESTS_ALL, NULL) <= SHOW_ROWS_MAX) {
+		(void)each_test(s, TESTS_ALL, test_row);
+		return;
+	}
+	(void)each_test(s, TESTS_FAILED, test_row);
+	(void)each_test(s, TESTS_OK, test_row);
+}
+
+/* The summary of all nodes' tests of one device. */
+struct device_sum {
+	uint64_t testers, users; /* a bit for each node, by conf index */
+	uint64_t proof;		 /* us: the last success; 0: none */
+	char failed[LONG];
+};
+
+static unsigned
+bits(uint64_t set)
+{
+	unsigned n;
+
+	for (n = 0; set != 0; set &= set - 1)
+		n++;
+	return n;
+}
+
+/* Adds one node's results to the summaries, in one pass. */
+static void
+sum_up(const struct node *nd, unsigned who, struct device_sum *sums)
+{
+	uint64_t bit = UINT64_C(1) << who;
+	struct device_sum *sum;
+	struct device_test t;
+	unsigned i;
+
+	for (i = 0; devices_get(nd->devices, who, i, nd->now, &t); i++) {
+		sum = &sums[t.device];
+		if (!t.known)
+			continue;
+		if ((sum->testers & bit) == 0)
+			sum->users |= bit;
+		sum->testers |= bit;
+		if (t.ok) {
+			sum->proof = MAX(sum->proof, t.when);
+			continue;
+		}
+		/* One reason per node is enough here. */
+		if ((sum->users & bit) != 0) {
+			strlcat(sum->failed, sum->failed[0] == '\0' ? "" : "; ",
+			    sizeof(sum->failed));
+			strlcat(sum->failed, show_name(nd, t.by),
+			    sizeof(sum->failed));
+			strlcat(sum->failed, ": ", sizeof(sum->failed));
+			strlcat(sum->failed, t.text, sizeof(sum->failed));
+		}
+		sum->users &= ~bit;
+	}
+}
+
+static void
+device_row(struct show *s, const struct conf_device *d,
+    const struct device_sum *sum)
+{
+	char targets[LIST];
+	unsigned k;
+
+	targets[0] = '\0';
+	for (k = 0; k < d->ntargets; k++) {
+		strlcat(targets, k == 0 ? "" : " ", sizeof(targets));
+		strlcat(targets, show_name(s->nd, d->targets[k].node),
+		    sizeof(targets));
+	}
+	ROW(s,
+	    {
+		{ "device", STR(d->name) },
+		{ "targets", STR(targets) },
+		{ "tested_by", NUM(bits(sum->testers)) },
+		{ "usable_by", NUM(bits(sum->users)) },
+		{ "proof_us", NUM(ago(s, sum->proof)) },
+		{ "failed", STR(sum->failed) },
+	    });
+}
+
+void
+show_fence_devices(struct show *s)
+{
+	const struct conf *c = s->nd->conf;
+	struct device_sum *sums = calloc(MAX(c->ndevices, 1u), sizeof(*sums));
+	unsigned i;
+
+	ASSERT(sums != NULL);
+	for (i = 0; i < c->nnodes; i++)
+		sum_up(s->nd, i, sums);
+	for (i = 0; i < c->ndevices; i++)
+		device_row(s, &c->devices[i], &sums[i]);
+	free(sums);
+}
+
+/* The plan. */
+
+/* One node's result for that device and target. */
+static void
+test_of(const struct node *nd, uint16_t by, uint16_t device, uint16_t target,
+    struct device_test *t)
+{
+	int who = conf_node_index(nd->conf, by);
+	unsigned i;
+
+	for (i = 0;
+	     who >= 0 && devices_get(nd->devices, (unsigned)who, i, nd->now, t);
+	     i++)
+		if (t->device == device && t->target == target)
+			return;
+	memset(t, 0, sizeof(*t));
+	t->text = "";
+}
+
+static void
+plan_row(struct show *s, uint16_t node, unsigned attempt,
+    const struct plan_step *step, unsigned i, uint64_t at)
+{
+	const struct node *nd = s->nd;
+	struct device_test t;
+
+	test_of(nd, step->by, step->devices[i], node, &t);
+	if (step->beside)
+		at = 0;
+	if (step->beside && t.text[0] == '\0')
+		t.text = "its time runs beside the earlier levels";
+	ROW(s,
+	    {
+		{ "step", NUM(attempt + 1) },
+		{ "level", NUM(step->level) },
+		{ "device", STR(nd->conf->devices[step->devices[i]].name) },
+		{ "asked_by", STR(show_node_or(nd, step->by, NULL)) },
+		{ "after_us", NUM(at) },
+		{ "takes_us", NUM(step->most_us) },
+		{ "tested",
+		    STR(!t.known ? "not yet" :
+			    t.ok ? "ok" :
+				   "FAILED") },
+		{ "text", STR(t.text) },
+	    });
+}
+
+/* Shows the worst case: each device fails after its whole timeout. */
+void
+show_fence_plan(struct show *s)
+{
+	const struct node *nd = s->nd;
+	const struct conf_node *cn = conf_node_byname(nd->conf, s->arg);
+	char text[LONG];
+	struct plan_step step;
+	unsigned i, k, n;
+	uint64_t at = 0;
+
+	if (cn == NULL)
+		return;
+	n = plan_steps(nd->fencing, cn->id);
+	for (i = 0; i < n; i++) {
+		plan_step(nd->fencing, cn->id, i, &step);
+		for (k = 0; k < step.ndevices; k++)
+			plan_row(s, cn->id, i, &step, k, at);
+		at += step.most_us;
+	}
+	snprintf(text, sizeof(text),
+	    "switch %s off by hand, make sure that it is off, then type: fence "
+	    "confirm %s%s",
+	    cn->name, cn->name,
+	    n == 0 ? "" : "; the devices are tried again meanwhile");
+	ROW(s,
+	    {
+		{ "step", NUM(n + 1) },
+		{ "level", NOTHING },
+		{ "device", STR("the operator") },
+		{ "asked_by", NOTHING },
+		{ "after_us", NUM(at) },
+		{ "takes_us", NOTHING },
+		{ "tested", NOTHING },
+		{ "text", STR(text) },
+	    });
+}
+
+/* The history. */
+
+static const char *
+result_of(const struct fence_record *p)
+{
+	return p->evidence == EVID_REJOIN ? "came back" :
+	    p->evidence == EVID_MANUAL	  ? "confirmed" :
+					    "fenced";
+}
+
+/* A numeric argument selects the last n entries. */
+void
+show_fence_history(struct show *s)
+{
+	const struct history *h = s->nd->history;
+	uint32_t last = 0;
+	unsigned i = 0, n = history_count(h);
+	const struct fence_record *p;
+
+	if (vote_number(s->arg, FENCE_HISTORY_MAX, &last) && last < n)
+		i = n - last;
+	for (; (p = history_at(h, i)) != NULL; i++) {
+		ROW(s,
+		    {
+			{ "time_us", NUM(p->wall) },
+			{ "node", STR(p->name) },
+			{ "incarnation", ID(p->inc) },
+			{ "asked", STR(p->asked) },
+			{ "result", STR(result_of(p)) },
+			{ "evidence",
+			    STR(evidence_name((enum evidence)p->evidence)) },
+			{ "device",
+			    STR(p->devices[0] == '\0' ? NULL : p->devices) },
+			{ "executor", STR(p->by[0] == '\0' ? NULL : p->by) },
+			{ "took_us", NUM(p->took_us) },
+			{ "failed", NUM(p->failed) },
+			{ "text", STR(p->text) },
+		    });
+	}
+}
