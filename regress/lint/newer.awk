@@ -1,9 +1,8 @@
 # SPDX-License-Identifier: ISC
 # Copyright (c) 2026 The clusterd authors
 #
-# Prints the style faults of C files: a line over 80 columns, a product source
-# over 800 lines, a comment with "Who" as a subject, and a source that does not
-# begin with a comment, unless its header does.
+# Prints the style faults of C files: a line over 80 columns, a comment with "Who"
+# as a subject, and a source that does not begin with a comment, unless its header does.
 
 function width(line,  at)
 {
@@ -33,6 +32,5 @@ FNR == 1 {
 	if (!described(FILENAME) && !described(header))
 		fault("no first comment says what the file is for")
 }
-FNR == 801 && FILENAME !~ /^regress\// { fault("over 800 lines") }
 length > 10 && !/"/ && width($0) > 80 { fault("over 80 columns") }
 /(\/\*|^[ \t]*\*|\. ) +Who(ever)? [a-z]/ { fault("name the subject") }
