@@ -23,7 +23,7 @@ struct candidate {
 };
 
 static void
-candidate(const struct candidate *o, const char *word)
+offer_word(const struct candidate *o, const char *word)
 {
 	char clean[300];
 
@@ -37,7 +37,7 @@ offer_row(void *arg, const struct cl_field *f, unsigned n)
 {
 	const struct candidate *o = arg;
 
-	candidate(o, field_str(f, n, o->column));
+	offer_word(o, field_str(f, n, o->column));
 	return true;
 }
 
@@ -60,10 +60,10 @@ add_nodes(const struct candidate *o, enum token_type type)
 		snprintf(there, sizeof(there), "%s%s", type == T_AT ? "@" : "",
 		    sh->nodes[i].name);
 		if (type != T_LOST || !sh->nodes[i].up)
-			candidate(o, there);
+			offer_word(o, there);
 	}
 	if (type == T_AT)
-		candidate(o, "@all");
+		offer_word(o, "@all");
 }
 
 static void
@@ -73,7 +73,7 @@ add_codes(const struct candidate *o)
 	unsigned i;
 
 	for (i = 0; (c = health_condition(i)) != NULL; i++)
-		candidate(o, c->code);
+		offer_word(o, c->code);
 }
 
 static void
@@ -83,7 +83,7 @@ add_token(struct candidate *o, const struct token *t)
 	case T_WORD:
 	case T_FLAG:
 	case T_VALUE:
-		candidate(o, t->word);
+		offer_word(o, t->word);
 		break;
 	case T_NODE:
 	case T_NODES:
@@ -139,14 +139,14 @@ candidates_list(struct shell *sh, const struct token *table, const char *begin,
 /* Completion for bash. */
 
 static void
-give_up(int sig)
+exit_on_alarm(int sig)
 {
 	(void)sig;
 	_exit(EX_DONE);
 }
 
 static void
-print(void *arg, const char *word)
+print_candidate(void *arg, const char *word)
 {
 	fprintf(arg, "%s\n", word);
 	/* The next query may block. */
@@ -161,7 +161,7 @@ add_options(const struct candidate *o)
 	unsigned i;
 
 	for (i = 0; i < NITEMS(options); i++)
-		candidate(o, options[i]);
+		offer_word(o, options[i]);
 }
 
 /* Skips options; returns false if an option's value is being typed. */
@@ -185,10 +185,10 @@ pass_options(struct shell *sh, char *const *words, unsigned n, unsigned *at)
 int
 candidates_print(struct shell *sh, const char *line)
 {
-	struct sigaction sa = { .sa_handler = give_up };
+	struct sigaction sa = { .sa_handler = exit_on_alarm };
 	struct candidate o = { .sh = sh,
 		.begin = "",
-		.fn = print,
+		.fn = print_candidate,
 		.arg = sh->out };
 	char copy[1024], *words[WORDS_MAX];
 	size_t len = strlcpy(copy, line, sizeof(copy));
@@ -210,7 +210,7 @@ candidates_print(struct shell *sh, const char *line)
 	if (shell_connect(sh) == EX_DONE)
 		shell_refresh(sh);
 	return candidates_list(sh, grammar_next(words + i, n - i), o.begin,
-		   print, sh->out) ?
+		   print_candidate, sh->out) ?
 	    EX_NO_FILE :
 	    EX_DONE;
 }

@@ -19,7 +19,7 @@ static volatile pid_t running;
 
 /* Forwards a terminating signal to the program. */
 static void
-pass_on(int sig)
+forward_signal(int sig)
 {
 	int saved = errno;
 
@@ -31,7 +31,8 @@ int
 cmd_capture(struct shell *sh, char *const *words, unsigned n)
 {
 	static const int signals[] = { SIGINT, SIGTERM, SIGHUP };
-	struct sigaction sa = { .sa_handler = pass_on }, old[NITEMS(signals)];
+	struct sigaction sa = { .sa_handler = forward_signal },
+			 old[NITEMS(signals)];
 	char path[PATH_MAX], json[] = "--json", *argv[WORDS_MAX + 2];
 	unsigned i, k = 0;
 	pid_t pid;

@@ -12,7 +12,7 @@
 #define TEST_MS 120000 /* the daemon times out earlier */
 
 static int
-print(struct shell *sh, const char *what, const struct table *t)
+print_table(struct shell *sh, const char *what, const struct table *t)
 {
 	if (sh->json)
 		json_table(sh->out, sh, what, t);
@@ -78,7 +78,7 @@ show_fences(struct shell *sh)
 
 /* The exit status: 1 if any test has failed. */
 static int
-verdict(const struct table *t)
+judge_tests(const struct table *t)
 {
 	const struct cl_field *f, *ok;
 	unsigned i, n;
@@ -108,10 +108,10 @@ test_devices(struct shell *sh, const struct command *cmd)
 	ex = cmd_ask(sh, cmd->what, cmd->arg, &t);
 	if (ex != EX_DONE)
 		return ex;
-	(void)print(sh, cmd->what, t);
+	(void)print_table(sh, cmd->what, t);
 	if (!sh->json)
 		text_line(sh->out, "%s", text);
-	ex = verdict(t);
+	ex = judge_tests(t);
 	table_free(t);
 	return ex;
 }
@@ -128,7 +128,7 @@ show_history(struct shell *sh, const struct command *cmd)
 	ex = cmd_ask(sh, cmd->what, count, &t);
 	if (ex != EX_DONE)
 		return ex;
-	ex = print(sh, cmd->what, t);
+	ex = print_table(sh, cmd->what, t);
 	table_free(t);
 	return ex;
 }

@@ -54,7 +54,7 @@ add_program(struct users *u, pid_t pid)
 
 /* Adds a directory and its parents to the search; destroys dir. */
 static void
-add_near(struct search *s, char *dir)
+add_search_dirs(struct search *s, char *dir)
 {
 	size_t len = strlen(s->mount);
 	unsigned i;
@@ -71,7 +71,7 @@ add_near(struct search *s, char *dir)
 
 /* Whether the file is the inode; if not, its directory joins the search. */
 static bool
-follow(void *arg, const struct procfs_file *f)
+match_open_file(void *arg, const struct procfs_file *f)
 {
 	struct search *s = arg;
 	char path[NAME_SIZE], *last;
@@ -88,13 +88,13 @@ follow(void *arg, const struct procfs_file *f)
 	last = strrchr(path, '/');
 	if (last != NULL && !f->is_dir)
 		*last = '\0';
-	add_near(s, path);
+	add_search_dirs(s, path);
 	return false;
 }
 
 /* Directory entries contain the inode number, so no file is locked. */
 static bool
-find_in(const struct search *s, const char *dir, char path[NAME_SIZE])
+search_dir(const struct search *s, const char *dir, char path[NAME_SIZE])
 {
 	struct dirent *e;
 	struct procfs_file f;
@@ -118,7 +118,7 @@ find_in(const struct search *s, const char *dir, char path[NAME_SIZE])
 
 /* May outlive the shell on a blocked volume, so it closes the shell's pipes. */
 static int
-searcher(const struct search *s, int answer)
+run_search(const struct search *s, int answer)
 {
 	char path[NAME_SIZE];
 	sigset_t none;
@@ -131,7 +131,7 @@ searcher(const struct search *s, int answer)
 	signal(SIGALRM, SIG_DFL);
 	alarm(SEARCH_S);
 	for (unsigned i = 0; i < s->nnear; i++)
-		if (find_in(s, s->near[i], path))
+		if (search_dir(s, s->near[i], path))
 			return write(STDIN_FILENO, path, strlen(path)) == -1;
 	return 1;
 }
@@ -141,7 +141,7 @@ searcher(const struct search *s, int answer)
  * does not.  Returns false on a timeout.
  */
 static bool
-find_near(const struct search *s, struct users *u)
+search_detached(const struct search *s, struct users *u)
 {
 	struct pollfd answer = { .events = POLLIN };
 	bool in_time;
@@ -153,7 +153,7 @@ find_near(const struct search *s, struct users *u)
 		return true;
 	pid = fork();
 	if (pid == 0)
-		_exit(fork() == 0 ? searcher(s, fd[1]) : 0);
+		_exit(fork() == 0 ? run_search(s, fd[1]) : 0);
 	close(fd[1]);
 	if (pid != -1)
 		(void)waitpid(pid, NULL, 0);
@@ -184,12 +184,12 @@ find_users(const char *mount, uint64_t inode, struct users *u, bool *patient)
 	strlcpy(s.near[0], mount, NAME_SIZE);
 	d = opendir("/proc");
 	while ((pid = procfs_next_pid(d)) != 0)
-		if (procfs_uses(pid, USES_CWD | USES_FDS, follow, &s))
+		if (procfs_uses(pid, USES_CWD | USES_FDS, match_open_file, &s))
 			add_program(u, pid);
 	if (d != NULL)
 		closedir(d);
 	if (u->path[0] == '\0' && *patient)
-		*patient = find_near(&s, u);
+		*patient = search_detached(&s, u);
 }
 
 struct table *

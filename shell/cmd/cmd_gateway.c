@@ -75,7 +75,7 @@ note_members(void *arg, const struct cl_field *f, unsigned n)
 
 /* A node that does not answer counts as unused. */
 static int
-refuse_used(struct shell *sh, const char *node)
+refuse_if_in_use(struct shell *sh, const char *node)
 {
 	char question[128];
 	bool used = false;
@@ -108,7 +108,7 @@ gateway_refuses_stop(struct shell *sh, const char *node)
 		    strcmp(node, field_str(f, n, "node")) == 0 ||
 		    strtonum(node, 1, UINT16_MAX, NULL) ==
 			(long long)field_num(f, n, "id"))
-			ex = refuse_used(sh, field_str(f, n, "node"));
+			ex = refuse_if_in_use(sh, field_str(f, n, "node"));
 	}
 	table_free(t);
 	return ex;

@@ -15,7 +15,7 @@
  * that has exited or is silent is an error.
  */
 static int
-ask(struct shell *sh, struct health *h, enum answer a)
+fetch_table(struct shell *sh, struct health *h, enum answer a)
 {
 	struct table *t = table_new();
 	int error;
@@ -37,7 +37,7 @@ ask(struct shell *sh, struct health *h, enum answer a)
 }
 
 static void
-ask_all(struct shell *sh, struct health *h)
+fetch_tables(struct shell *sh, struct health *h)
 {
 	int a, error = 0;
 
@@ -52,7 +52,8 @@ ask_all(struct shell *sh, struct health *h)
 	if (sh->json)
 		shell_refresh(sh);
 	for (a = 0; a < A_MAX && error == 0; a++)
-		error = sh->cl == NULL ? ENOTCONN : ask(sh, h, (enum answer)a);
+		error = sh->cl == NULL ? ENOTCONN :
+					 fetch_table(sh, h, (enum answer)a);
 	if (error == 0)
 		return;
 	snprintf(h->why, sizeof(h->why), "clusterd does not answer: %s",
@@ -69,7 +70,7 @@ health_ask(struct shell *sh, struct health *h)
 	if (h->found == NULL)
 		return SEV_UNKNOWN;
 	h->local = sh->at[0] == '\0';
-	ask_all(sh, h);
+	fetch_tables(sh, h);
 	return health_find(h);
 }
 
@@ -137,7 +138,7 @@ cmd_health(struct shell *sh)
 }
 
 static void
-part(struct table *t, const struct condition *c, const char *name,
+add_part_row(struct table *t, const struct condition *c, const char *name,
     const char *text)
 {
 	struct cl_field f[4] = { { .type = CL_F_STR, .name = "code" },
@@ -153,19 +154,19 @@ part(struct table *t, const struct condition *c, const char *name,
 }
 
 static void
-explain(struct table *t, const struct condition *c)
+explain_condition(struct table *t, const struct condition *c)
 {
 	unsigned i;
 
-	part(t, c, "meaning", c->means);
+	add_part_row(t, c, "meaning", c->means);
 	for (i = 0; i < HEALTH_LINES && c->causes[i] != NULL; i++)
-		part(t, c, "cause", c->causes[i]);
+		add_part_row(t, c, "cause", c->causes[i]);
 	for (i = 0; i < HEALTH_LINES && c->remedies[i] != NULL; i++)
-		part(t, c, "remedy", c->remedies[i]);
+		add_part_row(t, c, "remedy", c->remedies[i]);
 }
 
 static int
-unknown_code(struct shell *sh, const char *code)
+refuse_unknown_code(struct shell *sh, const char *code)
 {
 	const struct condition *c;
 	const char *near = NULL;
@@ -198,13 +199,13 @@ cmd_explain(struct shell *sh, const char *code)
 		return shell_error(sh, EX_FAILED, "E_MEMORY", "out of memory");
 	for (i = 0; (c = health_condition(i)) != NULL; i++) {
 		if (code[0] == '\0')
-			part(t, c, "meaning", c->means);
+			add_part_row(t, c, "meaning", c->means);
 		else if (strcasecmp(code, c->code) == 0)
-			explain(t, c);
+			explain_condition(t, c);
 	}
 	if (table_rows(t) == 0) {
 		table_free(t);
-		return unknown_code(sh, code);
+		return refuse_unknown_code(sh, code);
 	}
 	if (sh->json)
 		json_table(sh->out, sh, "explain", t);

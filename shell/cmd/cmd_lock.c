@@ -28,7 +28,7 @@ static const char synopsis[] = "lock [--shared] [--try | --wait TIME] "
 
 /* Dispatches once; 0, ENOTCONN, or ETIMEDOUT.  A deadline of -1 is none. */
 static int
-dispatch(struct cl *cl, int64_t deadline_ms)
+dispatch_once(struct cl *cl, int64_t deadline_ms)
 {
 	struct pollfd p = { .fd = cl_fd(cl), .events = POLLIN };
 	int64_t left =
@@ -53,7 +53,7 @@ parse_time(const char *text, int64_t *ms)
 
 /* Returns NULL, or the fault.  The words end with NULL. */
 static const char *
-parse(struct lock_job *job, char *const *w)
+parse_arguments(struct lock_job *job, char *const *w)
 {
 	unsigned limits = 0;
 	bool valid = true;
@@ -98,7 +98,7 @@ parse(struct lock_job *job, char *const *w)
 }
 
 static void
-completed(void *arg, const struct cl_ast *ast)
+on_lock_result(void *arg, const struct cl_ast *ast)
 {
 	struct lock_job *job = arg;
 
@@ -110,7 +110,7 @@ completed(void *arg, const struct cl_ast *ast)
 
 /* Also called after each recovery. */
 static void
-joined(void *arg, uint32_t slot, uint32_t generation,
+on_space_joined(void *arg, uint32_t slot, uint32_t generation,
     const struct cl_slot *slots, unsigned n)
 {
 	struct lock_job *job = arg;
@@ -119,12 +119,12 @@ joined(void *arg, uint32_t slot, uint32_t generation,
 		return;
 	job->joined = true;
 	job->error = cl_lock(job->space, job->name, strlen(job->name),
-	    job->mode, job->wait_ms == 0 ? CL_LKF_NOQUEUE : 0, completed, NULL,
-	    job, &job->lock);
+	    job->mode, job->wait_ms == 0 ? CL_LKF_NOQUEUE : 0, on_lock_result,
+	    NULL, job, &job->lock);
 }
 
 static void
-failed(void *arg, int error, const char *why)
+on_space_failed(void *arg, int error, const char *why)
 {
 	struct lock_job *job = arg;
 
@@ -134,9 +134,9 @@ failed(void *arg, int error, const char *why)
 }
 
 static void
-lost(void *arg, const char *why)
+on_daemon_lost(void *arg, const char *why)
 {
-	failed(arg, ENOTCONN, why);
+	on_space_failed(arg, ENOTCONN, why);
 }
 
 /* clusterd kills after half a failure timeout, but only a part of the job. */
@@ -185,17 +185,17 @@ show_state(const struct lock_job *job, const char *state, const char *detail)
 }
 
 static void
-acquire(struct lock_job *job)
+acquire_lock(struct lock_job *job)
 {
-	static const struct cl_lockspace_ops ops = { .done = joined,
-		.failed = failed };
+	static const struct cl_lockspace_ops ops = { .done = on_space_joined,
+		.failed = on_space_failed };
 	struct cl *cl = job->sh->cl;
 	int64_t deadline = -1;
 
 	if (job->wait_ms != -1)
 		deadline = cl_now_ms() +
 		    (job->wait_ms == 0 ? ANSWER_MS : job->wait_ms);
-	cl_on_lost(cl, lost, job);
+	cl_on_lost(cl, on_daemon_lost, job);
 	(void)cl_show(cl, "timers", "", note_grace, job);
 	job->error = describe_job(job);
 	if (job->error == 0)
@@ -203,7 +203,7 @@ acquire(struct lock_job *job)
 		    cl_lockspace_join(cl, JOB_SPACE, 0, &ops, job, &job->space);
 	show_state(job, "waiting: ", "for the lock; see: clustershell jobs");
 	while (job->error == 0 && !job->granted && !job->must_end)
-		if (dispatch(cl, deadline) == ETIMEDOUT)
+		if (dispatch_once(cl, deadline) == ETIMEDOUT)
 			job->error = ETIMEDOUT;
 }
 
@@ -227,11 +227,11 @@ give_up_rights(struct lock_job *job)
 	wbuf_init(&w, 1);
 	job->error = cl_ask(job->sh->cl, M_UNLOCK_ONLY, &w, note_answer, &came);
 	while (job->error == 0 && !came)
-		(void)dispatch(job->sh->cl, -1);
+		(void)dispatch_once(job->sh->cl, -1);
 }
 
 static int
-not_acquired(struct lock_job *job)
+report_no_lock(struct lock_job *job)
 {
 	struct shell *sh = job->sh;
 	bool busy = job->error == EAGAIN && job->why[0] == '\0';
@@ -293,7 +293,7 @@ try_job(struct lock_job *job)
 	}
 	if (ex != EX_DONE)
 		return ex == EX_NO_DAEMON ? shell_unreachable(job->sh) : ex;
-	acquire(job);
+	acquire_lock(job);
 	if (job->error == 0 && !job->must_end)
 		give_up_rights(job);
 	if (job->error == 0 && !job->must_end) {
@@ -303,7 +303,7 @@ try_job(struct lock_job *job)
 		return ex;
 	}
 	if (!persists || (!job->must_end && job->error != ENOTCONN))
-		return not_acquired(job);
+		return report_no_lock(job);
 	show_state(job, "waiting: ", job->why);
 	cl_close(job->sh->cl);
 	job->sh->cl = NULL;
@@ -322,7 +322,7 @@ cmd_lock(struct shell *sh, char *const *words)
 	const char *fault = words == NULL ?
 	    "give it as the arguments of clustershell, so that the words of "
 	    "its command stay as they are" :
-	    parse(&job, words + 1);
+	    parse_arguments(&job, words + 1);
 
 	if (fault != NULL)
 		return shell_error(sh, EX_BAD_USAGE, "E_USAGE",
@@ -339,7 +339,7 @@ struct answer {
 };
 
 static void
-answered(void *arg, int error, const char *text)
+on_answer(void *arg, int error, const char *text)
 {
 	struct answer *a = arg;
 
@@ -364,9 +364,10 @@ cmd_purge(struct shell *sh, const struct command *cmd)
 		return error;
 	a = (struct answer){ .came = false };
 	deadline = cl_now_ms() + ANSWER_MS;
-	error = cl_lockspace_purge(sh->cl, cmd->arg, cmd->number, answered, &a);
+	error =
+	    cl_lockspace_purge(sh->cl, cmd->arg, cmd->number, on_answer, &a);
 	while (error == 0 && !a.came)
-		error = dispatch(sh->cl, deadline);
+		error = dispatch_once(sh->cl, deadline);
 	if (a.came)
 		error = a.error;
 	if (error == ENOENT || error == EINVAL)

@@ -24,7 +24,7 @@ is_unknown(int error, const char *text)
 }
 
 static int
-failed(struct shell *sh, int error, const char *text)
+report_failure(struct shell *sh, int error, const char *text)
 {
 	if (error == ENOENT)
 		return shell_error(sh, EX_NO_OBJECT, "E_NO_OBJECT", "%s", text);
@@ -94,7 +94,7 @@ report_unsaved(struct shell *sh, const char *node, const char *error)
 
 /* Waits until the node has stored the change and, for standby, unmounted. */
 static int
-settle(struct shell *sh, const char *node)
+await_change(struct shell *sh, const char *node)
 {
 	const struct timespec pause = { .tv_nsec = 50000000 };
 	struct progress p = { .settled = false };
@@ -120,7 +120,7 @@ settle(struct shell *sh, const char *node)
 
 /* Either reason may be NULL. */
 static int
-refuse(struct shell *sh, const char *node, const char *quorum,
+refuse_standby(struct shell *sh, const char *node, const char *quorum,
     const char *programs)
 {
 	return shell_error(sh, EX_UNCONFIRMED, "E_UNCONFIRMED",
@@ -135,21 +135,22 @@ refuse(struct shell *sh, const char *node, const char *quorum,
 
 /* Reports what standby would cost, and refuses any cost without --force. */
 static int
-check(struct shell *sh, const struct command *cmd, char *quorum, char *programs)
+check_standby(struct shell *sh, const struct command *cmd, char *quorum,
+    char *programs)
 {
 	int lost, used;
 
 	lost =
 	    cl_command(sh->cl, "node-without", cmd->arg, quorum, TEXT, ASK_MS);
 	if (lost != 0 && lost != EBUSY)
-		return failed(sh, lost, quorum);
+		return report_failure(sh, lost, quorum);
 	used =
 	    cl_command(sh->cl, "node-users", cmd->arg, programs, TEXT, ASK_MS);
 	/* For an older node the command itself reports the reason. */
 	if (used == EOPNOTSUPP)
 		return EX_DONE;
 	if (used != 0 && used != EBUSY && used != ETIME)
-		return failed(sh, used, programs);
+		return report_failure(sh, used, programs);
 	if (!sh->json) {
 		text_line(sh->out, "%s", quorum);
 		text_line(sh->out, "%s", programs);
@@ -157,7 +158,7 @@ check(struct shell *sh, const struct command *cmd, char *quorum, char *programs)
 	}
 	if (cmd->verb == V_STANDBY_FORCE || (lost == 0 && used == 0))
 		return EX_DONE;
-	return refuse(sh, cmd->arg, lost != 0 ? quorum : NULL,
+	return refuse_standby(sh, cmd->arg, lost != 0 ? quorum : NULL,
 	    used != 0 ? programs : NULL);
 }
 
@@ -187,13 +188,14 @@ cmd_standby(struct shell *sh, const struct command *cmd)
 	int ex = EX_DONE, error;
 
 	if (cmd->verb != V_RESUME)
-		ex = check(sh, cmd, quorum, programs);
+		ex = check_standby(sh, cmd, quorum, programs);
 	if (ex != EX_DONE)
 		return ex;
 	error = send_change(sh, cmd, name, text);
 	if (error == EBUSY)
-		return refuse(sh, cmd->arg, text, NULL);
-	ex = error != 0 ? failed(sh, error, text) : settle(sh, cmd->arg);
+		return refuse_standby(sh, cmd->arg, text, NULL);
+	ex = error != 0 ? report_failure(sh, error, text) :
+			  await_change(sh, cmd->arg);
 	if (ex != EX_DONE)
 		return ex;
 	if (cmd->verb != V_RESUME)

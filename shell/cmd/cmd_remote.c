@@ -27,7 +27,7 @@ shell_show(struct shell *sh, const char *what, const char *arg,
 }
 
 static int
-ask(struct shell *sh, const struct command *cmd, const char *node)
+run_at_node(struct shell *sh, const struct command *cmd, const char *node)
 {
 	struct command there = *cmd;
 	int ex;
@@ -41,7 +41,8 @@ ask(struct shell *sh, const struct command *cmd, const char *node)
 
 /* Prints each node's name above its answer or error. */
 static int
-ask_all(struct shell *sh, const struct command *cmd, const struct table *nodes)
+run_at_all_nodes(struct shell *sh, const struct command *cmd,
+    const struct table *nodes)
 {
 	bool in_place = sh->in_place;
 	const struct cl_field *f;
@@ -55,7 +56,7 @@ ask_all(struct shell *sh, const struct command *cmd, const struct table *nodes)
 			fputc('\n', sh->out);
 		if (!sh->json)
 			text_line(sh->out, "%s:", field_str(f, n, "node"));
-		ex = ask(sh, cmd, field_str(f, n, "node"));
+		ex = run_at_node(sh, cmd, field_str(f, n, "node"));
 		if (first == EX_DONE)
 			first = ex;
 	}
@@ -69,13 +70,13 @@ cmd_at(struct shell *sh, const struct command *cmd)
 	struct table *nodes;
 	int ex;
 
-	/* Without a daemon there is no node list; ask() reports that. */
+	/* Without a daemon there is no node list; run_at_node() says so. */
 	if (strcmp(cmd->at, "all") != 0 || shell_connect(sh) != EX_DONE)
-		return ask(sh, cmd, cmd->at);
+		return run_at_node(sh, cmd, cmd->at);
 	ex = cmd_ask(sh, "nodes", "", &nodes);
 	if (ex != EX_DONE)
 		return ex;
-	ex = ask_all(sh, cmd, nodes);
+	ex = run_at_all_nodes(sh, cmd, nodes);
 	table_free(nodes);
 	return ex;
 }

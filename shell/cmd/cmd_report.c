@@ -48,7 +48,7 @@ struct places {
  * after a timeout.
  */
 static int
-output_of(int (*fn)(const void *), const void *arg, struct wbuf *w)
+collect_output(int (*fn)(const void *), const void *arg, struct wbuf *w)
 {
 	struct pollfd in = { .events = POLLIN };
 	time_t end = time(NULL) + TIMEOUT_S;
@@ -134,7 +134,7 @@ static void
 put_answers(struct archive_out *a, const char *name, const struct queries *iv)
 {
 	struct wbuf w;
-	int status = output_of(run_questions, iv, &w);
+	int status = collect_output(run_questions, iv, &w);
 
 	if (status != 0 && !iv->json)
 		report_missing(a, name, "%s",
@@ -303,7 +303,8 @@ put_revision(struct archive_out *a, const char *state)
 
 /* Appends the lines that have, or lack, one of the words; frees from. */
 static void
-filter(struct wbuf *from, const char *const *words, bool with, struct wbuf *to)
+filter_lines(struct wbuf *from, const char *const *words, bool with,
+    struct wbuf *to)
 {
 	const uint8_t *line, *nl;
 	size_t at, len;
@@ -373,7 +374,7 @@ put_file(struct archive_out *a, const char *name, const char *path,
 	wbuf_init(&all, REPORT_MEMBER_MAX);
 	wbuf_init(&some, REPORT_MEMBER_MAX);
 	(void)report_read(path, LOG_BYTES, &all);
-	filter(&all, words == NULL ? none : words, words != NULL, &some);
+	filter_lines(&all, words == NULL ? none : words, words != NULL, &some);
 	if (some.len == 0)
 		return false;
 	if (strncmp(name, "logs/", strlen("logs/")) == 0)
@@ -394,12 +395,12 @@ put_journal(struct archive_out *a, const char *name, const char *const *argv)
 	static const char *const unwanted[] = { "ommand line", NULL };
 	struct wbuf all, some;
 
-	if (output_of(run_program, argv, &all) != 0 || all.len == 0) {
+	if (collect_output(run_program, argv, &all) != 0 || all.len == 0) {
 		wbuf_free(&all);
 		return false;
 	}
 	wbuf_init(&some, REPORT_MEMBER_MAX);
-	filter(&all, unwanted, false, &some);
+	filter_lines(&all, unwanted, false, &some);
 	put_log(a, name, &some);
 	return true;
 }
@@ -473,7 +474,7 @@ put_readme(struct archive_out *a)
 }
 
 static void
-collect(struct shell *sh, struct archive_out *a, const char *conf)
+collect_report(struct shell *sh, struct archive_out *a, const char *conf)
 {
 	static const char *const volumes[] = { " fuse.gfs ", " fuseblk.gfs ",
 		" gfs2 ", NULL };
@@ -557,7 +558,7 @@ cmd_report(struct shell *sh, char *const *words, unsigned n)
 	if (error == 0) {
 		wbuf_init(&a.secrets, REPORT_MEMBER_MAX);
 		interrupt_catch();
-		collect(sh, &a, conf);
+		collect_report(sh, &a, conf);
 		error = report_close(&a);
 		if (interrupt_seen())
 			error = EINTR;

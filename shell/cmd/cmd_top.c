@@ -23,7 +23,7 @@ enum {
 
 /* A state of a node or a mount that has no figures. */
 static const char *
-explain(const char *state)
+explain_state(const char *state)
 {
 	static const char *const texts[][2] = {
 		{ "earlier", "runs an earlier release" },
@@ -50,7 +50,7 @@ put_state(FILE *out, const struct cl_field *f, unsigned n)
 {
 	put_padded(out, field_str(f, n, "node"), NODE_COLUMNS);
 	text_colored(out, COLOR_WARNING, " no figures: %.50s",
-	    explain(field_str(f, n, "state")));
+	    explain_state(field_str(f, n, "state")));
 }
 
 /* In milliseconds throughout, so that rows can be compared at a glance. */
@@ -116,7 +116,7 @@ put_file(FILE *out, const struct cl_field *f, unsigned n)
 
 /* Iterates over the rows of a volume; *i starts at 0. */
 static const struct cl_field *
-next_of(const struct table *t, const char *fs, unsigned *i, unsigned *n)
+next_volume_row(const struct table *t, const char *fs, unsigned *i, unsigned *n)
 {
 	const struct cl_field *f;
 
@@ -129,7 +129,7 @@ next_of(const struct table *t, const char *fs, unsigned *i, unsigned *n)
 }
 
 static uint64_t
-urgency(const struct cl_field *f, unsigned n)
+rate_urgency(const struct cl_field *f, unsigned n)
 {
 	return field_is(f, n, "state", "ok") ?
 	    field_num(f, n, "wait_permille") :
@@ -138,15 +138,15 @@ urgency(const struct cl_field *f, unsigned n)
 
 /* The number of the volume's mounts that a small screen prefers to this row. */
 static unsigned
-rank(const struct table *t, const char *fs, unsigned row)
+rank_mount(const struct table *t, const char *fs, unsigned row)
 {
 	unsigned n, before = 0;
 	const struct cl_field *f = table_get(t, row, &n);
-	uint64_t own = urgency(f, n);
+	uint64_t own = rate_urgency(f, n);
 
-	for (unsigned i = 0; (f = next_of(t, fs, &i, &n)) != NULL;)
-		before +=
-		    urgency(f, n) > own || (urgency(f, n) == own && i <= row);
+	for (unsigned i = 0; (f = next_volume_row(t, fs, &i, &n)) != NULL;)
+		before += rate_urgency(f, n) > own ||
+		    (rate_urgency(f, n) == own && i <= row);
 	return before;
 }
 
@@ -158,7 +158,7 @@ put_title(FILE *out, const struct table *mounts, const char *fs)
 	unsigned i = 0, n;
 
 	(void)text_fit(out, fs, LINE_COLUMNS / 2);
-	while ((f = next_of(mounts, fs, &i, &n)) != NULL &&
+	while ((f = next_volume_row(mounts, fs, &i, &n)) != NULL &&
 	    !field_is(f, n, "state", "ok"))
 		continue;
 	if (f != NULL) {
@@ -180,12 +180,12 @@ put_volume(FILE *out, const struct load *l, const char *fs, unsigned room)
 	unsigned i, n, files = 0, hidden = 0;
 	const struct cl_field *f;
 
-	for (i = 0; next_of(l->files, fs, &i, &n) != NULL;)
+	for (i = 0; next_volume_row(l->files, fs, &i, &n) != NULL;)
 		files++;
 	files = MIN(files, MIN(room / 3, (unsigned)FILES_SHOWN));
 	put_title(out, l->mounts, fs);
-	for (i = 0; (f = next_of(l->mounts, fs, &i, &n)) != NULL;)
-		if (rank(l->mounts, fs, i - 1) < room - files)
+	for (i = 0; (f = next_volume_row(l->mounts, fs, &i, &n)) != NULL;)
+		if (rank_mount(l->mounts, fs, i - 1) < room - files)
 			put_mount(out, f, n);
 		else
 			hidden++;
@@ -195,7 +195,7 @@ put_volume(FILE *out, const struct load *l, const char *fs, unsigned room)
 		fprintf(out, "\nMOVES/S  %-*s  BETWEEN\n", PATH_COLUMNS,
 		    "FILE");
 	for (i = 0; files > 0; files--) {
-		f = next_of(l->files, fs, &i, &n);
+		f = next_volume_row(l->files, fs, &i, &n);
 		put_file(out, f, n);
 	}
 }

@@ -65,7 +65,7 @@ names_node(const char *text, const char *node)
 }
 
 static bool
-asked_for(const struct question *q, const struct cl_field *f, unsigned n)
+is_relevant_row(const struct question *q, const struct cl_field *f, unsigned n)
 {
 	const char *text = field_str(f, n, q->field);
 	unsigned i;
@@ -82,7 +82,7 @@ asked_for(const struct question *q, const struct cl_field *f, unsigned n)
 
 /* Returns the last matching rows. */
 static struct table *
-some(const struct table *t, const struct question *q, unsigned last)
+select_last_rows(const struct table *t, const struct question *q, unsigned last)
 {
 	struct table *found = table_new();
 	const struct cl_field *f;
@@ -90,11 +90,11 @@ some(const struct table *t, const struct question *q, unsigned last)
 
 	for (i = 0; i < table_rows(t); i++) {
 		f = table_get(t, i, &n);
-		all += asked_for(q, f, n);
+		all += is_relevant_row(q, f, n);
 	}
 	for (i = 0; found != NULL && i < table_rows(t); i++) {
 		f = table_get(t, i, &n);
-		if (asked_for(q, f, n) && all-- <= last)
+		if (is_relevant_row(q, f, n) && all-- <= last)
 			(void)table_row(found, f, n);
 	}
 	return found;
@@ -129,7 +129,7 @@ print_cause(FILE *out, const struct cl_field *f, unsigned n)
 
 /* slow: the causes of load.h, or NULL. */
 static void
-print(FILE *out, const char *subject, const struct table *now,
+print_explanation(FILE *out, const char *subject, const struct table *now,
     const struct table *slow, const struct table *past)
 {
 	const struct cl_field *f;
@@ -175,7 +175,7 @@ why_fs(struct shell *sh, const struct table *now, const struct table *past)
 	if (error == 0 && sh->json)
 		json_members(sh->out, sh, "why", now, more, NITEMS(more));
 	else if (error == 0)
-		print(sh->out, "fs", now, l.causes, past);
+		print_explanation(sh->out, "fs", now, l.causes, past);
 	if (error == 0 && !sh->json)
 		print_silent(sh->out, l.unknown);
 	load_free(&l);
@@ -276,10 +276,11 @@ cmd_why(struct shell *sh, const struct command *cmd)
 	ex = cmd_ask(sh, "events", "", &t);
 	if (ex != EX_DONE)
 		return ex;
-	past = some(t, &kinds, EVENTS);
+	past = select_last_rows(t, &kinds, EVENTS);
 	table_free(t);
 	(void)health_ask(sh, &h);
-	now = h.found == NULL ? NULL : some(h.found, &codes, UINT32_MAX);
+	now = h.found == NULL ? NULL :
+				select_last_rows(h.found, &codes, UINT32_MAX);
 	if (past == NULL || now == NULL)
 		ex = shell_error(sh, EX_FAILED, "E_MEMORY", "out of memory");
 	else if (strcmp(cmd->what, "lock") == 0)
@@ -289,8 +290,9 @@ cmd_why(struct shell *sh, const struct command *cmd)
 	else if (sh->json)
 		json_tables(sh->out, sh, "why", now, "events", past);
 	else
-		print(sh->out, cmd->arg[0] != '\0' ? cmd->arg : cmd->what, now,
-		    NULL, past);
+		print_explanation(sh->out,
+		    cmd->arg[0] != '\0' ? cmd->arg : cmd->what, now, NULL,
+		    past);
 	table_free(past);
 	table_free(now);
 	health_free(&h);

@@ -34,7 +34,7 @@ struct survey {
 };
 
 static bool
-waits(const struct cl_field *f, unsigned n)
+is_waiting(const struct cl_field *f, unsigned n)
 {
 	return field_num(f, n, "wait_permille") >= WAIT_PERMILLE;
 }
@@ -42,13 +42,14 @@ waits(const struct cl_field *f, unsigned n)
 static bool
 has_slow_disk(const struct cl_field *f, unsigned n)
 {
-	return waits(f, n) && field_num(f, n, "request_us") >= SLOW_REQUEST_US;
+	return is_waiting(f, n) &&
+	    field_num(f, n, "request_us") >= SLOW_REQUEST_US;
 }
 
 static const char *
-waits_for(const struct cl_field *f, unsigned n)
+name_bottleneck(const struct cl_field *f, unsigned n)
 {
-	if (!waits(f, n))
+	if (!is_waiting(f, n))
 		return "";
 	if (field_num(f, n, "lock_us") > field_num(f, n, "disk_us"))
 		return "locks";
@@ -116,7 +117,7 @@ merge_files(struct survey *s, const char *fs)
 static void
 add_mount(struct survey *s, const struct cl_field *f, unsigned n)
 {
-	const char *fs = field_str(f, n, "fs"), *what = waits_for(f, n);
+	const char *fs = field_str(f, n, "fs"), *what = name_bottleneck(f, n);
 	struct file *file = merge_files(s, fs);
 	struct cl_field row[CL_FIELDS_MAX + 2];
 	char time[32], text[256];
@@ -178,8 +179,8 @@ ask_node(struct shell *sh, struct survey *s, bool self, int timeout_ms)
 
 /* Asks the node of a row of `nodes`, or notes why it has no figures. */
 static void
-visit(struct shell *sh, struct survey *s, const struct cl_field *f, unsigned n,
-    int timeout_ms)
+survey_node(struct shell *sh, struct survey *s, const struct cl_field *f,
+    unsigned n, int timeout_ms)
 {
 	const char *state = field_str(f, n, "state");
 	struct cl_field row[2];
@@ -202,7 +203,7 @@ visit(struct shell *sh, struct survey *s, const struct cl_field *f, unsigned n,
 }
 
 static int
-by_rate(const void *a, const void *b)
+compare_rates(const void *a, const void *b)
 {
 	const struct file *x = a, *y = b;
 
@@ -251,9 +252,9 @@ load_ask(struct shell *sh, const char *fs, int timeout_ms, struct load *l)
 		s->fs = fs;
 		for (unsigned i = 0; i < table_rows(nodes); i++) {
 			f = table_get(nodes, i, &n);
-			visit(sh, s, f, n, timeout_ms);
+			survey_node(sh, s, f, n, timeout_ms);
 		}
-		qsort(s->files, s->nfiles, sizeof(*s->files), by_rate);
+		qsort(s->files, s->nfiles, sizeof(*s->files), compare_rates);
 		for (unsigned i = 0; i < s->nfiles; i++)
 			add_file(s, &s->files[i]);
 		/* This discards late answers, and notices a lost connection. */

@@ -71,7 +71,7 @@ exit_code(int status)
 }
 
 static int
-cannot(const struct lock_job *job, int ex, int error)
+report_start_error(const struct lock_job *job, int ex, int error)
 {
 	return shell_error(job->sh, ex, "E_FAILED",
 	    "lock %s: %s cannot be started: %s", job->name, job->argv[0],
@@ -115,7 +115,7 @@ start_command(struct keeper *k)
 
 /* Returns false when no descendant is left. */
 static bool
-reap(struct keeper *k)
+reap_children(struct keeper *k)
 {
 	int status;
 	pid_t pid;
@@ -208,7 +208,7 @@ await_descendants(struct keeper *k)
 	const struct lock_job *job = k->job;
 	bool ended = false;
 
-	while (reap(k)) {
+	while (reap_children(k)) {
 		ended = job->error != 0 || job->must_end;
 		if (ended)
 			end_job(k,
@@ -232,7 +232,7 @@ await_descendants(struct keeper *k)
 
 /* Waiting for the answer lets a --try that follows succeed on any node. */
 static void
-unlock(struct keeper *k)
+release_lock(struct keeper *k)
 {
 	struct lock_job *job = k->job;
 	int64_t deadline = cl_now_ms() + UNLOCK_MS;
@@ -244,7 +244,7 @@ unlock(struct keeper *k)
 }
 
 static int
-keep(struct keeper *k)
+supervise_command(struct keeper *k)
 {
 	struct lock_job *job = k->job;
 	int report, error;
@@ -259,7 +259,7 @@ keep(struct keeper *k)
 		(void)prctl(PR_SET_PDEATHSIG, SIGTERM, 0, 0, 0);
 	report = start_command(k);
 	if (report == -1)
-		return cannot(job, EX_NOT_RUN, errno);
+		return report_start_error(job, EX_NOT_RUN, errno);
 	(void)setsid(); /* lock_run.4 */
 	(void)shutdown(k->gate[1], SHUT_WR);
 	if (await_descendants(k))
@@ -269,11 +269,11 @@ keep(struct keeper *k)
 	/* Another node may be able to run it. */
 	if (read(report, &error, sizeof(error)) == sizeof(error)) {
 		k->hold_until = 0;
-		(void)cannot(job, k->status, error);
+		(void)report_start_error(job, k->status, error);
 	}
 	while (job->error == 0 && !job->must_end && cl_now_ms() < k->hold_until)
 		await_event(k, k->hold_until);
-	unlock(k);
+	release_lock(k);
 	return k->status;
 }
 
@@ -363,13 +363,13 @@ lock_run(struct lock_job *job)
 	if (k.signals == -1 ||
 	    socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, k.gate) == -1 ||
 	    (keeper = fork()) == -1)
-		return cannot(job, EX_NOT_RUN, errno);
+		return report_start_error(job, EX_NOT_RUN, errno);
 	if (keeper != 0)
 		return await_keeper(&k, keeper, &set);
 	/* Neither the terminal nor a closed pipe may stop or end the keeper. */
 	sigfillset(&all);
 	(void)sigprocmask(SIG_BLOCK, &all, NULL);
-	ex = keep(&k);
+	ex = supervise_command(&k);
 	(void)fflush(NULL);
 	_exit(ex);
 }

@@ -11,7 +11,7 @@
 #include "lock_survey.h"
 
 static uint64_t
-number(const struct cl_field *f, unsigned n, const char *name)
+read_number(const struct cl_field *f, unsigned n, const char *name)
 {
 	const struct cl_field *x = field(f, n, name);
 
@@ -30,8 +30,8 @@ survey_note_unknown(struct survey *s, const char *node, const char *why)
 }
 
 static int
-ask(struct survey *s, const struct site *at, const char *what, const char *arg,
-    struct table *t)
+query_site(struct survey *s, const struct site *at, const char *what,
+    const char *arg, struct table *t)
 {
 	int error;
 
@@ -46,7 +46,7 @@ ask(struct survey *s, const struct site *at, const char *what, const char *arg,
 }
 
 static const char *
-reason(const struct survey *s, int error)
+describe_error(const struct survey *s, int error)
 {
 	const char *said = s->sh->cl == NULL ? "" : cl_show_end(s->sh->cl);
 
@@ -59,14 +59,14 @@ reason(const struct survey *s, int error)
  * Falls back to the whole list for an older daemon; NULL if there is no answer.
  */
 static struct table *
-list(struct survey *s, struct site *at, const char *what, const char *arg,
+fetch_list(struct survey *s, struct site *at, const char *what, const char *arg,
     const char *whole, const char *whole_arg)
 {
 	struct table *t = table_new();
-	int error = ask(s, at, what, arg, t);
+	int error = query_site(s, at, what, arg, t);
 
 	if (error == ENOENT)
-		error = ask(s, at, whole, whole_arg, t);
+		error = query_site(s, at, whole, whole_arg, t);
 	if (error == 0) {
 		if (!at->cut && strchr(cl_show_end(s->sh->cl), ';') != NULL) {
 			at->cut = true;
@@ -76,7 +76,7 @@ list(struct survey *s, struct site *at, const char *what, const char *arg,
 		return t;
 	}
 	if (!at->silent)
-		survey_note_unknown(s, at->name, reason(s, error));
+		survey_note_unknown(s, at->name, describe_error(s, error));
 	at->silent = true;
 	table_free(t);
 	return NULL;
@@ -125,15 +125,15 @@ glock_inode(const struct lock *l)
 
 /* Decodes a row of "locks" or "plocks". */
 static struct lock
-lock_of(struct site *at, const struct cl_field *f, unsigned n)
+decode_lock(struct site *at, const struct cl_field *f, unsigned n)
 {
 	struct lock l = { .site = at,
-		.inode = number(f, n, "inode"),
-		.start = number(f, n, "start"),
-		.end = number(f, n, "end"),
-		.pid = number(f, n, "pid"),
-		.client = number(f, n, "client"),
-		.since = number(f, n, "since_us") };
+		.inode = read_number(f, n, "inode"),
+		.start = read_number(f, n, "start"),
+		.end = read_number(f, n, "end"),
+		.pid = read_number(f, n, "pid"),
+		.client = read_number(f, n, "client"),
+		.since = read_number(f, n, "since_us") };
 	static const char orphan[] = "orphan of ";
 	const char *persistent = field_str(f, n, "persistent");
 
@@ -159,7 +159,7 @@ lock_of(struct site *at, const struct cl_field *f, unsigned n)
 }
 
 static void
-add(struct locks *ls, const struct lock *l)
+append_lock(struct locks *ls, const struct lock *l)
 {
 	struct lock *more;
 
@@ -192,7 +192,7 @@ same_lock(const struct lock *a, const struct lock *b)
 }
 
 static bool
-has(const struct locks *ls, const struct lock *l)
+has_lock(const struct locks *ls, const struct lock *l)
 {
 	for (unsigned i = 0; i < ls->n; i++)
 		if (same_lock(&ls->v[i], l))
@@ -226,12 +226,12 @@ take_files(struct survey *s, const struct site *from, const struct table *t)
 		at = site_named(s, field_str(f, n, "node"));
 		if (at == NULL || (at != from && !at->silent))
 			continue;
-		l = lock_of(at, f, n);
-		if (at != from && has(&s->files, &l))
+		l = decode_lock(at, f, n);
+		if (at != from && has_lock(&s->files, &l))
 			continue;
-		add(&s->files, &l);
+		append_lock(&s->files, &l);
 		if (is_listed(s, &l))
-			add(&s->waiting, &l);
+			append_lock(&s->waiting, &l);
 	}
 }
 
@@ -244,9 +244,9 @@ take_waiting(struct survey *s, struct site *at, const struct table *t)
 
 	for (unsigned i = 0; t != NULL && i < table_rows(t); i++) {
 		f = table_get(t, i, &n);
-		l = lock_of(at, f, n);
+		l = decode_lock(at, f, n);
 		if (is_listed(s, &l))
-			add(&s->waiting, &l);
+			append_lock(&s->waiting, &l);
 	}
 }
 
@@ -286,15 +286,15 @@ take_fence_wait(struct survey *s, struct site *at, unsigned volume)
 	strlcpy(l.space, field_str(f, n, "fs"), sizeof(l.space));
 	strlcpy(l.resource, "a file", sizeof(l.resource));
 	l.since = field_num(f, n, "waits_us");
-	l.pid = number(f, n, "pid");
+	l.pid = read_number(f, n, "pid");
 	l.inode = l.file = UNKNOWN;
 	if (field_num(f, n, "waiting") == 0 || !is_listed(s, &l))
 		return;
-	t = list(s, at, "lockspaces", "", "lockspaces", "");
+	t = fetch_list(s, at, "lockspaces", "", "lockspaces", "");
 	f = find_row(t, "lockspace", l.space, &n);
 	strlcpy(l.lost, field_str(f, n, "waits_for"), sizeof(l.lost));
 	table_free(t);
-	t = list(s, at, "fs-troubles", l.space, "fs", "");
+	t = fetch_list(s, at, "fs-troubles", l.space, "fs", "");
 	f = find_row(t, "kind", "waits", &n);
 	if ((pid = strstr(field_str(f, n, "cause"), process)) != NULL) {
 		l.pid = strtoull(pid + strlen(process), NULL, 10);
@@ -306,7 +306,7 @@ take_fence_wait(struct survey *s, struct site *at, unsigned volume)
 	}
 	table_free(t);
 	if (l.lost[0] != '\0')
-		add(&s->waiting, &l);
+		append_lock(&s->waiting, &l);
 }
 
 void
@@ -318,14 +318,14 @@ survey_ask_all(struct survey *s)
 
 	for (i = 0; i < n; i++) {
 		at = &s->sites[i];
-		at->fs = list(s, at, "fs", "", "fs", "");
-		t = list(s, at, "locks-waiting", "", "locks", "");
+		at->fs = fetch_list(s, at, "fs", "", "fs", "");
+		t = fetch_list(s, at, "locks-waiting", "", "locks", "");
 		take_waiting(s, at, t);
 		table_free(t);
 		for (unsigned k = 0; at->fs != NULL && k < table_rows(at->fs);
 		     k++)
 			take_fence_wait(s, at, k);
-		files[i] = list(s, at, "plocks-wanted", "", "plocks", "");
+		files[i] = fetch_list(s, at, "plocks-wanted", "", "plocks", "");
 	}
 	for (i = 0; i < n; i++) {
 		take_files(s, &s->sites[i], files[i]);
@@ -350,12 +350,12 @@ survey_ask_resource(struct survey *s, const struct lock *w)
 	strlcat(arg, " ", sizeof(arg));
 	strlcat(arg, w->resource, sizeof(arg));
 	for (struct site *at = s->sites; at < s->sites + s->nsites; at++) {
-		t = list(s, at, "locks-on", arg, "locks", w->space);
+		t = fetch_list(s, at, "locks-on", arg, "locks", w->space);
 		for (unsigned i = 0; t != NULL && i < table_rows(t); i++) {
 			f = table_get(t, i, &n);
-			l = lock_of(at, f, n);
+			l = decode_lock(at, f, n);
 			if (lock_same_object(&l, w))
-				add(&s->resources, &l);
+				append_lock(&s->resources, &l);
 		}
 		table_free(t);
 	}
@@ -421,7 +421,7 @@ ask_program(struct survey *s, struct lock *l, const char *volume)
 		snprintf(arg, sizeof(arg), "%llu %llu %s",
 		    (unsigned long long)l->pid, (unsigned long long)l->file,
 		    volume);
-	error = ask(s, l->site, SHOW_PROGRAM, arg, t);
+	error = query_site(s, l->site, SHOW_PROGRAM, arg, t);
 	if (error == 0 && table_rows(t) == 1) {
 		f = table_get(t, 0, &n);
 		l->pid = field_num(f, n, "pid");
@@ -439,7 +439,7 @@ ask_program(struct survey *s, struct lock *l, const char *volume)
 		    error == ENOENT ?
 			"the names of its programs, because that node or this "
 			"one runs an earlier clusterd" :
-			reason(s, error));
+			describe_error(s, error));
 	}
 	table_free(t);
 }

@@ -43,7 +43,7 @@ enum cause {
 };
 
 static bool
-in_the_way(const struct lock *h, const struct lock *w, enum cause cause)
+is_blocker(const struct lock *h, const struct lock *w, enum cause cause)
 {
 	bool own = h->site == w->site && h->pid == w->pid;
 
@@ -187,7 +187,7 @@ explain_wait(struct survey *s, struct lock *w, const struct locks *others)
 
 	for (int cause = 0; cause < CAUSES && n == 0; cause++)
 		for (i = 0; i < others->n; i++) {
-			if (!in_the_way(&others->v[i], w, (enum cause)cause))
+			if (!is_blocker(&others->v[i], w, (enum cause)cause))
 				continue;
 			if (n < HOLDERS_MAX)
 				holders[n++] = &others->v[i];
@@ -228,7 +228,7 @@ explain_wait(struct survey *s, struct lock *w, const struct locks *others)
 }
 
 static int
-longest_first(const void *a, const void *b)
+compare_wait_times(const void *a, const void *b)
 {
 	const struct lock *x = a, *y = b;
 
@@ -243,7 +243,8 @@ explain_all(struct survey *s)
 	char rest[80];
 
 	if (s->waiting.n > 0)
-		qsort(s->waiting.v, s->waiting.n, sizeof(*w), longest_first);
+		qsort(s->waiting.v, s->waiting.n, sizeof(*w),
+		    compare_wait_times);
 	for (i = 0; i < MIN(s->waiting.n, most) && !interrupt_seen(); i++) {
 		w = &s->waiting.v[i];
 		if (w->inode == UNKNOWN)

@@ -58,7 +58,7 @@ withhold_arguments(struct archive_out *a, char args[][CONF_ARG_LEN], unsigned n)
 }
 
 static void
-withhold(struct archive_out *a, struct conf *c)
+withhold_secrets(struct archive_out *a, struct conf *c)
 {
 	struct conf_heuristic *h;
 	struct conf_option *o;
@@ -104,7 +104,7 @@ word_length(const char *p, const char *end)
 
 /* Prints a line's structure; of one that may hold a secret, only the indent. */
 static void
-outline(struct archive_out *a, const char *p, const char *end, bool hidden,
+outline_line(struct archive_out *a, const char *p, const char *end, bool hidden,
     struct wbuf *w)
 {
 	size_t len;
@@ -143,7 +143,8 @@ print_invalid(struct archive_out *a, const char *text, size_t len,
 
 	for (i = 1; i <= 5000 && (line = conf_line(text, len, i, &n)) != NULL;
 	     i++)
-		outline(a, line, line + n, conf_line_hidden(text, len, i), w);
+		outline_line(a, line, line + n, conf_line_hidden(text, len, i),
+		    w);
 	report_printf(w,
 	    "# The file is invalid.  All words but known keys are shown as "
 	    "x.\n");
@@ -172,7 +173,7 @@ report_conf(struct archive_out *a, const char *name, const char *path)
 	wbuf_init(&w, REPORT_MEMBER_MAX);
 	c = conf_parse((const char *)text.data, text.len - 1, &errs);
 	if (c != NULL) {
-		withhold(a, c);
+		withhold_secrets(a, c);
 		conf_print(c, &w);
 	} else {
 		print_invalid(a, (const char *)text.data, text.len - 1, &errs,

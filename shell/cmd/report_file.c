@@ -95,7 +95,7 @@ report_read(const char *path, size_t max, struct wbuf *w)
 }
 
 static void
-put(struct archive_out *a, const void *data, size_t len)
+write_bytes(struct archive_out *a, const void *data, size_t len)
 {
 	const char *p = data;
 	ssize_t n;
@@ -129,10 +129,10 @@ report_put(struct archive_out *a, const char *name, struct wbuf *w)
 	for (unsigned i = 0; i < BLOCK; i++)
 		sum += (unsigned char)h[i];
 	snprintf(h + TAR_SUM, 7, "%06o", sum & 0777777);
-	put(a, h, BLOCK);
-	put(a, w->data, w->len);
+	write_bytes(a, h, BLOCK);
+	write_bytes(a, w->data, w->len);
 	memset(h, 0, BLOCK);
-	put(a, h, (BLOCK - w->len % BLOCK) % BLOCK);
+	write_bytes(a, h, (BLOCK - w->len % BLOCK) % BLOCK);
 	if (w->err)
 		report_missing(a, name, "its end, because it is too long");
 	wbuf_free(w);
@@ -170,7 +170,7 @@ report_close(struct archive_out *a)
 {
 	static const char end[2 * BLOCK];
 
-	put(a, end, sizeof(end));
+	write_bytes(a, end, sizeof(end));
 	if (close(a->fd) == -1 && a->error == 0)
 		a->error = errno;
 	return a->error;

@@ -17,7 +17,7 @@
 
 /* Gets the terminal's size; false if it cannot move the cursor. */
 static bool
-screen(struct winsize *ws)
+get_screen_size(struct winsize *ws)
 {
 	const char *term = getenv("TERM");
 
@@ -32,13 +32,13 @@ watch_lines(void)
 {
 	struct winsize ws;
 
-	/* The heading takes two lines, and draw() keeps two free. */
-	return screen(&ws) ? (unsigned)MAX(ws.ws_row - 4, 1) : 0;
+	/* The heading takes two lines, and draw_screen() keeps two free. */
+	return get_screen_size(&ws) ? (unsigned)MAX(ws.ws_row - 4, 1) : 0;
 }
 
 /* The width of the first len bytes, without colour sequences. */
 static size_t
-columns(const char *line, size_t len)
+count_columns(const char *line, size_t len)
 {
 	size_t i, n = 0;
 
@@ -54,7 +54,7 @@ columns(const char *line, size_t len)
 
 /* As many lines as fit, each with the rest of its row cleared. */
 static void
-draw(const char *text, const struct winsize *ws)
+draw_screen(const char *text, const struct winsize *ws)
 {
 	unsigned rows = ws->ws_row - 2U, takes;
 	size_t len;
@@ -62,7 +62,7 @@ draw(const char *text, const struct winsize *ws)
 	for (; *text != '\0'; text += len + (text[len] != '\0')) {
 		len = strcspn(text, "\n");
 		takes = 1 +
-		    (unsigned)(MAX(columns(text, len), (size_t)1) - 1) /
+		    (unsigned)(MAX(count_columns(text, len), (size_t)1) - 1) /
 			ws->ws_col;
 		if (takes > rows) {
 			fputs("..." ESC "K\n", stdout);
@@ -77,7 +77,7 @@ draw(const char *text, const struct winsize *ws)
 
 /* Runs the command once; false if out of memory. */
 static bool
-once(struct shell *sh, const struct command *cmd, bool first)
+show_command_once(struct shell *sh, const struct command *cmd, bool first)
 {
 	char *text = NULL, now[64];
 	struct timespec ts;
@@ -101,9 +101,9 @@ once(struct shell *sh, const struct command *cmd, bool first)
 	fclose(out);
 	if (interrupt_seen())
 		; /* The interrupted query has no answer. */
-	else if (!sh->json && screen(&ws)) {
+	else if (!sh->json && get_screen_size(&ws)) {
 		fputs(first ? ESC "H" ESC "2J" : ESC "H", stdout);
-		draw(text, &ws);
+		draw_screen(text, &ws);
 	} else
 		fputs(text, stdout);
 	fflush(stdout);
@@ -121,7 +121,7 @@ cmd_watch(struct shell *sh, const struct command *cmd)
 	fflush(out);
 	interrupt_catch();
 	sh->in_place = true;
-	while (!interrupt_seen() && once(sh, cmd, first)) {
+	while (!interrupt_seen() && show_command_once(sh, cmd, first)) {
 		first = false;
 		if (!interrupt_seen())
 			(void)nanosleep(&pause, NULL);

@@ -19,7 +19,7 @@ word_field(const char *name, const char *text)
 
 /* Drops whole clauses where it can, since half a command could do harm. */
 static void
-shorten(char *text, size_t size)
+shorten_text(char *text, size_t size)
 {
 	size_t at, last = size - sizeof(" ...");
 
@@ -45,7 +45,7 @@ health_report(struct health *h, const char *subject, uint64_t since,
 	va_start(ap, fmt);
 	vsnprintf(text, sizeof(text), fmt, ap);
 	va_end(ap);
-	shorten(text, sizeof(f[0].str));
+	shorten_text(text, sizeof(f[0].str));
 	f[0] = word_field("code", h->now->code);
 	f[1] = word_field("severity", health_severity(h->now->severity));
 	f[2] = word_field("subject", subject);

@@ -13,7 +13,7 @@
 /* Quorum. */
 
 static void
-no_quorum(struct health *h, bool waits_for_all)
+report_no_quorum(struct health *h, bool waits_for_all)
 {
 	struct row q;
 
@@ -28,13 +28,13 @@ no_quorum(struct health *h, bool waits_for_all)
 void
 quorum_lost(struct health *h)
 {
-	no_quorum(h, false);
+	report_no_quorum(h, false);
 }
 
 void
 quorum_wait_all(struct health *h)
 {
-	no_quorum(h, true);
+	report_no_quorum(h, true);
 }
 
 static bool
@@ -148,7 +148,7 @@ quorum_changed(struct health *h)
 
 /* Row i of the nodes; the local node's row is returned empty. */
 static bool
-peer_at(const struct health *h, unsigned i, struct row *r)
+get_peer_row(const struct health *h, unsigned i, struct row *r)
 {
 	if (!row_at(h, A_NODES, i, r))
 		return false;
@@ -158,7 +158,7 @@ peer_at(const struct health *h, unsigned i, struct row *r)
 }
 
 static bool
-node_up(const struct health *h, const char *name)
+is_node_up(const struct health *h, const char *name)
 {
 	struct row r;
 	unsigned i;
@@ -192,7 +192,7 @@ node_lost(struct health *h)
 	struct row r;
 	unsigned i;
 
-	for (i = 0; peer_at(h, i, &r); i++)
+	for (i = 0; get_peer_row(h, i, &r); i++)
 		if (is(&r, "state", "lost"))
 			health_report(h, str(&r, "node"),
 			    fence_time(h, str(&r, "node"), "lost_us"), "fence",
@@ -219,7 +219,7 @@ node_fenced(struct health *h)
 	struct row r;
 	unsigned i;
 
-	for (i = 0; peer_at(h, i, &r); i++)
+	for (i = 0; get_peer_row(h, i, &r); i++)
 		if (is(&r, "state", "fenced"))
 			health_report(h, str(&r, "node"),
 			    fence_time(h, str(&r, "node"), "done_us"),
@@ -234,7 +234,7 @@ node_held(struct health *h)
 	struct row r;
 	unsigned i;
 
-	for (i = 0; peer_at(h, i, &r); i++)
+	for (i = 0; get_peer_row(h, i, &r); i++)
 		if (is(&r, "state", "held"))
 			health_report(h, str(&r, "node"), 0, "events",
 			    "%s was lost repeatedly or has bad links: the other "
@@ -249,7 +249,7 @@ node_absent(struct health *h)
 	char next[255];
 	unsigned i;
 
-	for (i = 0; peer_at(h, i, &r); i++) {
+	for (i = 0; get_peer_row(h, i, &r); i++) {
 		snprintf(next, sizeof(next), "on %s: systemctl status clusterd",
 		    str(&r, "node"));
 		if (is(&r, "state", "absent") &&
@@ -281,7 +281,7 @@ peer_version(struct health *h)
 	for (i = 0; row_at(h, A_NODES, i, &r); i++)
 		if (num(&r, "self") != 0)
 			self = r;
-	for (i = 0; peer_at(h, i, &r); i++)
+	for (i = 0; get_peer_row(h, i, &r); i++)
 		if (is(&r, "state", "up") &&
 		    (num(&r, "protocol") < num(&self, "protocol") ||
 			(num(&self, "features") & ~num(&r, "features") &
@@ -338,7 +338,7 @@ static void
 confirm_advice(const struct health *h, const char *node, const char *first,
     char *next, size_t size)
 {
-	if (node_up(h, node))
+	if (is_node_up(h, node))
 		strlcpy(next, "fence", size);
 	else
 		snprintf(next, size,
@@ -493,7 +493,7 @@ link_name(const struct row *r, char *name, size_t size)
 
 /* One message per link, for all affected peers; a state only for members. */
 static void
-links_in(struct health *h, const char *field, const char *value,
+report_links(struct health *h, const char *field, const char *value,
     const char *what)
 {
 	struct names peers;
@@ -510,7 +510,7 @@ links_in(struct health *h, const char *field, const char *value,
 		for (i = 0; row_at(h, A_LINKS, i, &r); i++) {
 			more = more || num(&r, "link") > link;
 			if (num(&r, "link") != link || !is(&r, field, value) ||
-			    (by_state && !node_up(h, str(&r, "peer"))))
+			    (by_state && !is_node_up(h, str(&r, "peer"))))
 				continue;
 			link_name(&r, name, sizeof(name));
 			tipc = is(&r, "transport", "tipc");
@@ -529,20 +529,22 @@ links_in(struct health *h, const char *field, const char *value,
 void
 link_down(struct health *h)
 {
-	links_in(h, "state", "down", "is down to");
+	report_links(h, "state", "down", "is down to");
 }
 
 void
 link_narrow(struct health *h)
 {
-	links_in(h, "state", "narrow", "drops large datagrams to");
+	report_links(h, "state", "narrow", "drops large datagrams to");
 }
 
 void
 link_impaired(struct health *h)
 {
-	links_in(h, "quality", "poor", "is too lossy or too slow to work with");
-	links_in(h, "quality", "impaired", "loses or delays datagrams from");
+	report_links(h, "quality", "poor",
+	    "is too lossy or too slow to work with");
+	report_links(h, "quality", "impaired",
+	    "loses or delays datagrams from");
 }
 
 /* Lockspaces and the cluster key. */

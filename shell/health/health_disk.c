@@ -9,7 +9,7 @@
 #define ARRAY_NEXT "add space to the array, or make the disk writable"
 
 static const char *
-device_of(const struct health *h, const char *mount)
+find_mount_device(const struct health *h, const char *mount)
 {
 	struct row r;
 
@@ -31,8 +31,8 @@ report_disk(struct health *h, const char *kind, const char *fact,
 	while (next_fault(h, kind, &i, &r)) {
 		file_name(&r, name, sizeof(name));
 		health_report(h, str(&r, "fs"), num(&r, "since_us"), next,
-		    "disk %s %s %s: %s", device_of(h, str(&r, "mount")), fact,
-		    name, str(&r, "cause"));
+		    "disk %s %s %s: %s", find_mount_device(h, str(&r, "mount")),
+		    fact, name, str(&r, "cause"));
 	}
 }
 

@@ -97,7 +97,7 @@ next_line(struct wizard *m, char *line, size_t size)
 
 /* Prompts for one answer; returns an error message, or NULL. */
 static const char *
-answer(struct wizard *m, const char *question, char *line, size_t size)
+read_answer(struct wizard *m, const char *question, char *line, size_t size)
 {
 	const char *why = NULL;
 	size_t len;
@@ -127,14 +127,14 @@ answer(struct wizard *m, const char *question, char *line, size_t size)
 
 /* Repeats the question until take() returns no error.  A script has one try. */
 static bool
-ask(struct wizard *m, const char *question,
+ask_question(struct wizard *m, const char *question,
     const char *(*take)(struct wizard *, char *))
 {
 	const char *why;
 	char line[1024];
 
 	for (;;) {
-		why = answer(m, question, line, sizeof(line));
+		why = read_answer(m, question, line, sizeof(line));
 		if (why == NULL && !m->cancelled)
 			why = take(m, line);
 		explicit_bzero(line, sizeof(line));
@@ -221,7 +221,7 @@ ask_nodes(struct wizard *m)
 			"Node 1: its name, and its address on each network: " :
 			"Node %u (Enter: there are no more): ",
 		    before + 1);
-		if (!ask(m, question, take_node))
+		if (!ask_question(m, question, take_node))
 			return false;
 	} while (m->c->nnodes > before && m->c->nnodes < CONF_NODES_MAX);
 	return true;
@@ -365,19 +365,19 @@ ask_agent(struct wizard *m, const char *agent)
 	(void)strlcpy(s->name, agent, sizeof(s->name));
 	(void)snprintf(question, sizeof(question),
 	    "%.60s: the user for its devices (Enter: none): ", agent);
-	if (!ask(m, question, take_user))
+	if (!ask_question(m, question, take_user))
 		return false;
 	(void)snprintf(question, sizeof(question),
 	    "%.60s: the password, which is not shown (Enter: none): ", agent);
 	m->hidden = true;
-	if (!ask(m, question, take_password))
+	if (!ask_question(m, question, take_password))
 		return false;
 	m->hidden = false;
 	for (m->node = 0; m->node < m->c->nnodes; m->node++) {
 		(void)snprintf(question, sizeof(question),
 		    "%.60s: the device that switches %s off, and its plug: ",
 		    agent, m->c->nodes[m->node].name);
-		if (!ask(m, question, take_device))
+		if (!ask_question(m, question, take_device))
 			return false;
 	}
 	m->nsecrets += s->value[0] != '\0';
@@ -452,7 +452,7 @@ ask_fencing(struct wizard *m)
 		      "machines), or manual (by you).\n"
 		      "Name several to fall back on the next when one fails.\n",
 		    stdout);
-	if (!ask(m, "Fence (Enter: manual): ", take_fences))
+	if (!ask_question(m, "Fence (Enter: manual): ", take_fences))
 		return false;
 	if (m->c->fence_manual)
 		return true;
@@ -487,16 +487,18 @@ take_volume(struct wizard *m, char *line)
 }
 
 static bool
-ask_all(struct wizard *m)
+ask_all_questions(struct wizard *m)
 {
-	return ask(m, "Name of the cluster (Enter: demo): ", take_name) &&
+	return ask_question(m,
+		   "Name of the cluster (Enter: demo): ", take_name) &&
 	    ask_nodes(m) &&
-	    ask(m,
+	    ask_question(m,
 		"Quorum disk: 2 MiB that all nodes reach, for nothing else "
 		"(Enter: none): ",
 		take_quorum_disk) &&
 	    ask_fencing(m) &&
-	    ask(m, "Shared disk for a volume (Enter: none): ", take_volume);
+	    ask_question(m,
+		"Shared disk for a volume (Enter: none): ", take_volume);
 }
 
 static void
@@ -592,7 +594,7 @@ print_next_steps(const struct wizard *m)
 }
 
 static int
-make(struct wizard *m)
+run_wizard(struct wizard *m)
 {
 	char path[PATH_MAX];
 	const char *why;
@@ -603,7 +605,7 @@ make(struct wizard *m)
 		    "%s already exists, and was not changed; to write "
 		    "elsewhere: config new FOLDER",
 		    path);
-	if (!ask_all(m)) {
+	if (!ask_all_questions(m)) {
 		if (m->terminal)
 			text_line(stdout, "nothing was written");
 		return m->terminal ? EX_FAILED : EX_BAD_FILE;
@@ -635,7 +637,7 @@ cmd_new(struct shell *sh, const struct command *cmd)
 		m->sh = sh;
 		m->folder = cmd->arg[0] == '\0' ? "/etc/cluster" : cmd->arg;
 		m->terminal = isatty(STDIN_FILENO);
-		ex = make(m);
+		ex = run_wizard(m);
 	}
 	if (m != NULL) {
 		conf_free(m->c);

@@ -62,7 +62,7 @@ from_utf16(char *text, size_t *len)
 
 /* Returns the file's NUL-terminated contents, or NULL with errno set. */
 static char *
-load(const char *path, size_t *len)
+read_file(const char *path, size_t *len)
 {
 	FILE *f = fopen(path, "re");
 	char *text;
@@ -86,7 +86,7 @@ load(const char *path, size_t *len)
 
 /* Normalizes line ends and skips a byte order mark. */
 static char *
-plain_lines(char *text)
+normalize_lines(char *text)
 {
 	char *from, *to = text;
 
@@ -114,7 +114,7 @@ read_tree(char *text, size_t len, const char *code, bool *xml, char *why,
 		(void)snprintf(why, size, "it is not a text file");
 		return NULL;
 	}
-	tree = foreign_corosync(plain_lines(text), why, size);
+	tree = foreign_corosync(normalize_lines(text), why, size);
 	if (tree == NULL || foreign_section(tree, "totem", NULL) != NULL ||
 	    foreign_section(tree, "nodelist", NULL) != NULL)
 		return tree;
@@ -128,13 +128,13 @@ read_tree(char *text, size_t len, const char *code, bool *xml, char *why,
 
 /* Builds a path like "totem.interface.ttl", without the root and <cluster>. */
 static void
-path_of(const struct foreign *f, char *path, size_t size)
+format_path(const struct foreign *f, char *path, size_t size)
 {
 	char name[64];
 
 	if (f->up->up != NULL &&
 	    (f->up->up->up != NULL || strcmp(f->up->name, "cluster") != 0)) {
-		path_of(f->up, path, size);
+		format_path(f->up, path, size);
 		(void)strlcat(path, ".", size);
 	} else
 		path[0] = '\0';
@@ -156,7 +156,7 @@ write_unneeded(FILE *out, struct foreign *f, const char *why, unsigned n)
 	STAILQ_FOREACH(item, &f->items, entry) {
 		w = item->taken ? NULL : foreign_word(item->name);
 		if (w != NULL && strcmp(w->here, why) == 0) {
-			path_of(item, path, sizeof(path));
+			format_path(item, path, sizeof(path));
 			fprintf(out, "%s%s (%u)", n++ == 0 ? "" : ", ", path,
 			    item->line);
 			foreign_take(item);
@@ -179,7 +179,7 @@ note_unconsumed(struct import *im, struct foreign *f)
 		if (item->taken) {
 			note_unconsumed(im, item);
 		} else if (w == NULL || !w->idle) {
-			path_of(item, path, sizeof(path));
+			format_path(item, path, sizeof(path));
 			import_note(im, w == NULL ? NOTE_INFO : NOTE_TODO,
 			    item->line, "%s: %s", path,
 			    w == NULL ? "clusterd has no equivalent" : w->here);
@@ -203,7 +203,7 @@ first_unneeded(struct foreign *f)
 }
 
 static int
-by_line(const void *pa, const void *pb)
+compare_note_lines(const void *pa, const void *pb)
 {
 	const struct note_of *a = pa, *b = pb;
 
@@ -234,7 +234,8 @@ write_head(FILE *out, struct import *im, struct foreign *tree)
 
 	note_unconsumed(im, tree);
 	if (im->nnotes > 0)
-		qsort(im->notes, im->nnotes, sizeof(*im->notes), by_line);
+		qsort(im->notes, im->nnotes, sizeof(*im->notes),
+		    compare_note_lines);
 	todo = write_notes(out, im, true, "# To do:\n");
 	(void)write_notes(out, im, false, "# Notes:\n");
 	while ((w = first_unneeded(tree)) != NULL) {
@@ -247,7 +248,7 @@ write_head(FILE *out, struct import *im, struct foreign *tree)
 }
 
 static bool
-incomplete(const struct import *im)
+is_incomplete(const struct import *im)
 {
 	unsigned i;
 
@@ -285,7 +286,7 @@ check_result(struct import *im)
 }
 
 static void
-release(struct import *im, struct foreign *tree)
+free_import(struct import *im, struct foreign *tree)
 {
 	while (im->nnotes > 0)
 		free(im->notes[--im->nnotes].text);
@@ -296,7 +297,7 @@ release(struct import *im, struct foreign *tree)
 }
 
 static int
-convert(struct shell *sh, const char *path, struct foreign *tree, bool xml,
+convert_tree(struct shell *sh, const char *path, struct foreign *tree, bool xml,
     bool secrets)
 {
 	struct import *im = calloc(1, sizeof(*im));
@@ -311,13 +312,13 @@ convert(struct shell *sh, const char *path, struct foreign *tree, bool xml,
 	im->secrets = secrets;
 	(xml ? import_cman : import_corosync)(im, tree);
 	if (im->c->nnodes == 0) {
-		release(im, tree);
+		free_import(im, tree);
 		return shell_error(sh, EX_BAD_FILE, "E_FILE",
 		    "%s: it names no nodes, as they find each other by "
 		    "multicast; try: config new",
 		    path);
 	}
-	if (!incomplete(im))
+	if (!is_incomplete(im))
 		check_result(im);
 	todo = write_head(sh->out, im, tree);
 	conf_write(sh->out, im->c);
@@ -327,10 +328,11 @@ convert(struct shell *sh, const char *path, struct foreign *tree, bool xml,
 		    "clustershell: %u thing%s left to do: see the comments at "
 		    "the top of the output%s",
 		    todo, todo == 1 ? " is" : "s are",
-		    incomplete(im) ? "; until then clusterd refuses it" : "");
-	if (incomplete(im))
+		    is_incomplete(im) ? "; until then clusterd refuses it" :
+					"");
+	if (is_incomplete(im))
 		ex = EX_FAILED;
-	release(im, tree);
+	free_import(im, tree);
 	return ex;
 }
 
@@ -340,7 +342,7 @@ cmd_import(struct shell *sh, const struct command *cmd)
 	struct foreign *tree = NULL;
 	char why[256] = "it is not a text file";
 	size_t len = 0;
-	char *text = load(cmd->arg, &len);
+	char *text = read_file(cmd->arg, &len);
 	const char *code = NULL;
 	bool xml = false;
 
@@ -361,5 +363,5 @@ cmd_import(struct shell *sh, const struct command *cmd)
 		return shell_error(sh, EX_BAD_FILE, "E_FILE",
 		    "%s is neither a corosync.conf nor a cluster.conf: %s",
 		    cmd->arg, why);
-	return convert(sh, cmd->arg, tree, xml, cmd->follow);
+	return convert_tree(sh, cmd->arg, tree, xml, cmd->follow);
 }

@@ -37,7 +37,7 @@ is_option(const char *name)
 }
 
 static const char *
-either(const struct use *u, const char *name)
+get_attribute(const struct use *u, const char *name)
 {
 	const char *s = foreign_value(u->ref, name);
 	const char *def = foreign_value(u->def, name);
@@ -160,7 +160,7 @@ find_device(struct conf *c, const char *name)
 
 /* Finds a device to reuse.  Devices with per-node options are not shared. */
 static struct conf_device *
-shared(struct import *im, const struct use *u)
+find_shared_device(struct import *im, const struct use *u)
 {
 	struct conf *c = im->c;
 	unsigned i;
@@ -190,10 +190,10 @@ name_device(struct conf *c, const struct use *u, char name[CONF_NAME_MAX + 1])
 }
 
 static struct conf_device *
-device_for(struct import *im, const struct use *u)
+find_or_add_device(struct import *im, const struct use *u)
 {
 	struct conf *c = im->c;
-	struct conf_device *d = shared(im, u);
+	struct conf_device *d = find_shared_device(im, u);
 	char name[CONF_NAME_MAX + 1];
 
 	if (d != NULL)
@@ -227,12 +227,12 @@ is_manual_or_pcmk(const char *agent)
 static bool
 switches_off(struct import *im, const struct use *u)
 {
-	const char *action = either(u, "action");
+	const char *action = get_attribute(u, "action");
 
 	if (is_manual_or_pcmk(foreign_value(u->def, "agent")))
 		return false;
 	if (action[0] == '\0')
-		action = either(u, "option");
+		action = get_attribute(u, "option");
 	if (strcmp(action, "off") != 0)
 		im->c->fence_power_on = true;
 	return strcmp(action, "on") != 0;
@@ -243,7 +243,7 @@ static const char *
 take_use(struct import *im, const struct use *u)
 {
 	struct conf_level *l = &u->node->levels[u->node->nlevels];
-	const char *plug = either(u, "port");
+	const char *plug = get_attribute(u, "port");
 	char name[CONF_NAME_MAX + 1];
 	struct conf_device *d;
 	struct conf_target *t;
@@ -251,7 +251,7 @@ take_use(struct import *im, const struct use *u)
 	if (!switches_off(im, u))
 		return NULL;
 	if (plug[0] == '\0')
-		plug = either(u, "domain");
+		plug = get_attribute(u, "domain");
 	base_name(u, name);
 	if (!conf_agent_ok(foreign_value(u->def, "agent")))
 		return "its fencedevice has no agent";
@@ -259,7 +259,8 @@ take_use(struct import *im, const struct use *u)
 		return "its name has more than letters, digits, _ and -";
 	if (strlen(plug) > CONF_NAME_MAX || !conf_text_ok(plug))
 		return "the name of its plug is too long";
-	d = l->ndevices == CONF_LEVEL_DEVS_MAX ? NULL : device_for(im, u);
+	d = l->ndevices == CONF_LEVEL_DEVS_MAX ? NULL :
+						 find_or_add_device(im, u);
 	if (d == NULL)
 		return "there are too many devices";
 	t = &d->targets[d->ntargets++];
@@ -270,7 +271,7 @@ take_use(struct import *im, const struct use *u)
 }
 
 static struct foreign *
-by_name(struct foreign *cluster, const char *name)
+find_definition(struct foreign *cluster, const char *name)
 {
 	struct foreign *list = foreign_section(cluster, "fencedevices", NULL),
 		       *f = NULL;
@@ -297,7 +298,7 @@ take_method(struct import *im, struct foreign *cluster, struct conf_node *n,
 	(void)foreign_key(method, "name");
 	while ((u.ref = foreign_section(method, "device", u.ref)) != NULL) {
 		foreign_take(u.ref);
-		u.def = by_name(cluster, foreign_value(u.ref, "name"));
+		u.def = find_definition(cluster, foreign_value(u.ref, "name"));
 		why = u.def == NULL ? "no fencedevice has this name" :
 				      take_use(im, &u);
 		if (why == NULL)

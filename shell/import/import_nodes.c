@@ -62,7 +62,7 @@ static const int families[] = { AF_INET, AF_INET6 };
 
 /* Avoids getaddrinfo(), which reads 10.1 as 10.0.0.1. */
 static bool
-numeric(const char *host, char addr[CONF_ADDR_LEN])
+parse_address(const char *host, char addr[CONF_ADDR_LEN])
 {
 	uint8_t bytes[16];
 	size_t i;
@@ -75,7 +75,7 @@ numeric(const char *host, char addr[CONF_ADDR_LEN])
 }
 
 static bool
-loopback(const struct sockaddr *sa)
+is_loopback(const struct sockaddr *sa)
 {
 	const struct sockaddr_in *in = (const void *)sa;
 	const struct sockaddr_in6 *in6 = (const void *)sa;
@@ -101,7 +101,7 @@ resolve_host(const char *host, int family, char addr[CONF_ADDR_LEN])
 	    getaddrinfo(host, NULL, &hints, &list) != 0)
 		return false;
 	for (ai = list; !ok && ai != NULL; ai = ai->ai_next)
-		ok = !loopback(ai->ai_addr) &&
+		ok = !is_loopback(ai->ai_addr) &&
 		    getnameinfo(ai->ai_addr, ai->ai_addrlen, addr,
 			CONF_ADDR_LEN, NULL, 0, NI_NUMERICHOST) == 0 &&
 		    conf_addr_ok(addr);
@@ -112,7 +112,7 @@ resolve_host(const char *host, int family, char addr[CONF_ADDR_LEN])
 bool
 import_address(const char *host, char addr[CONF_ADDR_LEN])
 {
-	return numeric(host, addr) || resolve_host(host, AF_INET, addr) ||
+	return parse_address(host, addr) || resolve_host(host, AF_INET, addr) ||
 	    resolve_host(host, AF_INET6, addr);
 }
 
@@ -122,7 +122,7 @@ link_address(struct import *im, const char *host, char addr[CONF_ADDR_LEN],
 {
 	char other[CONF_ADDR_LEN];
 
-	if (numeric(host, addr))
+	if (parse_address(host, addr))
 		return true;
 	if (!resolve_host(host, im->families[0], addr))
 		return resolve_host(host, im->families[1], addr);
@@ -145,7 +145,7 @@ import_path(const char *path, char copy[CONF_PATH_LEN])
 }
 
 static uint64_t
-number(const char *s, uint64_t max, uint64_t otherwise)
+parse_number(const char *s, uint64_t max, uint64_t otherwise)
 {
 	const char *error;
 	long long v = strtonum(s, 0, (long long)max, &error);
@@ -179,7 +179,7 @@ import_node(struct import *im, const char *name, const char *id,
 	struct conf *c = im->c;
 	struct conf_node *n = &c->nodes[c->nnodes];
 	char addr[CONF_ADDR_LEN], called[CONF_NAME_MAX + 1];
-	bool nameless = name[0] == '\0' || numeric(name, addr);
+	bool nameless = name[0] == '\0' || parse_address(name, addr);
 
 	if (c->nnodes == CONF_NODES_MAX) {
 		import_note(im, NOTE_INFO, line,
@@ -191,7 +191,8 @@ import_node(struct import *im, const char *name, const char *id,
 		copy_name(called, sizeof(called), name, true);
 	if (nameless || conf_node_byname(c, called) != NULL)
 		(void)snprintf(called, sizeof(called), "node%u",
-		    (unsigned)number(id, CONF_QDEVICE_ID_MAX, c->nnodes + 1));
+		    (unsigned)parse_number(id, CONF_QDEVICE_ID_MAX,
+			c->nnodes + 1));
 	if (nameless)
 		import_note(im, NOTE_INFO, line,
 		    "the node has no name in the source; it is named %s",
@@ -200,8 +201,8 @@ import_node(struct import *im, const char *name, const char *id,
 	(void)strlcpy(n->name, called, sizeof(n->name));
 	if (!nameless && strcmp(called, name) != 0)
 		keep_name(im, n, name, line);
-	n->id = (uint16_t)number(id, UINT16_MAX, 0);
-	n->votes = (uint8_t)number(votes, UINT8_MAX, 1);
+	n->id = (uint16_t)parse_number(id, UINT16_MAX, 0);
+	n->votes = (uint8_t)parse_number(votes, UINT8_MAX, 1);
 	im->line = im->line == 0 ? line : im->line;
 	c->nnodes++;
 	return n;
@@ -226,7 +227,7 @@ import_link(struct import *im, struct conf_node *n, unsigned link,
 
 /* True if every node has an address on the link that no earlier link uses. */
 static bool
-usable(struct import *im, unsigned link)
+is_link_usable(struct import *im, unsigned link)
 {
 	const struct conf_node *n;
 	unsigned i;
@@ -253,7 +254,7 @@ join_links(struct import *im)
 	unsigned i, link, to = 0;
 
 	for (link = 0; link < im->links; link++) {
-		if (!usable(im, link))
+		if (!is_link_usable(im, link))
 			continue;
 		for (i = 0; i < c->nnodes && to < link; i++)
 			(void)strlcpy(c->nodes[i].links[to],
@@ -304,10 +305,10 @@ take_interface(struct import *im, struct foreign *f)
 
 	if (link[0] == '\0')
 		link = foreign_value(f, "ringnumber");
-	i = number(link, CONF_LINKS_MAX - 1, 0);
+	i = parse_number(link, CONF_LINKS_MAX - 1, 0);
 	im->c->links[i].priority =
-	    (uint8_t)number(foreign_value(f, "knet_link_priority"), UINT8_MAX,
-		0);
+	    (uint8_t)parse_number(foreign_value(f, "knet_link_priority"),
+		UINT8_MAX, 0);
 }
 
 void
@@ -325,13 +326,13 @@ import_totem(struct import *im, struct foreign *totem)
 }
 
 static uint64_t
-millis(struct import *im, const struct foreign *key, unsigned preset)
+parse_millis(struct import *im, const struct foreign *key, unsigned preset)
 {
 	uint64_t ms;
 
 	if (key == NULL)
 		return preset;
-	ms = number(key->value, UINT32_MAX, UINT64_MAX);
+	ms = parse_number(key->value, UINT32_MAX, UINT64_MAX);
 	if (ms != UINT64_MAX)
 		return ms;
 	import_note(im, NOTE_TODO, key->line,
@@ -351,8 +352,9 @@ import_timeout(struct import *im, const struct foreign *token,
 	unsigned line = token == NULL ? im->line : token->line;
 	unsigned long long usual = c->failure_timeout_us / 1000, there, here;
 
-	there = millis(im, token, token_ms) +
-	    millis(im, coefficient, coefficient_ms) * (MAX(c->nnodes, 2u) - 2);
+	there = parse_millis(im, token, token_ms) +
+	    parse_millis(im, coefficient, coefficient_ms) *
+		(MAX(c->nnodes, 2u) - 2);
 	here = MIN(MAX(there, usual), CONF_FAILURE_MAX / 1000);
 	c->failure_timeout_us = here * 1000;
 	if (here != there)
@@ -382,7 +384,7 @@ import_log(struct import *im, struct foreign *logging)
 }
 
 static unsigned
-votes(const struct conf *c, unsigned *voters)
+count_votes(const struct conf *c, unsigned *voters)
 {
 	unsigned i, sum = 0;
 
@@ -395,7 +397,7 @@ votes(const struct conf *c, unsigned *voters)
 }
 
 static void
-check_two(struct import *im, unsigned voters, unsigned line)
+check_two_node(struct import *im, unsigned voters, unsigned line)
 {
 	struct vote_options *q = &im->c->quorum;
 	const char *why = voters != 2 ? "there are not two nodes with votes" :
@@ -431,7 +433,7 @@ import_device_fits(struct import *im, struct foreign *device)
 {
 	unsigned voters;
 
-	if (votes(im->c, &voters) >= 2)
+	if (count_votes(im->c, &voters) >= 2)
 		return true;
 	foreign_take(device);
 	import_note(im, NOTE_INFO, device->line,
@@ -444,17 +446,17 @@ void
 import_device_votes(struct import *im, const char *votes)
 {
 	im->c->quorum.device_votes =
-	    (uint8_t)MAX(1u, number(votes, UINT8_MAX, UINT8_MAX));
+	    (uint8_t)MAX(1u, parse_number(votes, UINT8_MAX, UINT8_MAX));
 }
 
 void
 import_quorum(struct import *im, unsigned line)
 {
 	struct conf *c = im->c;
-	unsigned voters, sum = votes(c, &voters);
+	unsigned voters, sum = count_votes(c, &voters);
 
 	if (c->quorum.two_node)
-		check_two(im, voters, line);
+		check_two_node(im, voters, line);
 	if (c->qdevice.kind == QDEVICE_NONE || c->quorum.device_votes < sum)
 		return;
 	c->quorum.device_votes = (uint8_t)(sum - 1);

@@ -27,7 +27,7 @@ struct reader {
 };
 
 static void
-stop(struct reader *r, const char *why)
+stop_parser(struct reader *r, const char *why)
 {
 	if (r->error == NULL)
 		r->error = why;
@@ -46,7 +46,7 @@ element_start(void *arg, const char *name, const char **attr)
 	if (r->error != NULL)
 		return;
 	if (r->depth == 0 && strcmp(name, "cluster") != 0) {
-		stop(r,
+		stop_parser(r,
 		    strcmp(name, "cib") == 0 ?
 			"this is a pacemaker CIB: import its corosync.conf" :
 			"the first element is not <cluster>");
@@ -54,7 +54,7 @@ element_start(void *arg, const char *name, const char **attr)
 	}
 	r->items += 1 + attrs;
 	if (attrs > ATTRS_MAX || r->items > ITEMS_MAX) {
-		stop(r,
+		stop_parser(r,
 		    attrs > ATTRS_MAX ?
 			"this element has too many attributes" :
 			"it has too many elements and attributes; remove <rm> "
@@ -63,7 +63,7 @@ element_start(void *arg, const char *name, const char **attr)
 	}
 	f = ++r->depth > DEPTH ? NULL : foreign_add(r->in, name, NULL, line);
 	if (f == NULL) {
-		stop(r,
+		stop_parser(r,
 		    r->depth > DEPTH ? "elements are nested too deeply" :
 				       "out of memory");
 		return;
@@ -71,7 +71,7 @@ element_start(void *arg, const char *name, const char **attr)
 	r->in = f;
 	for (; attr[0] != NULL; attr += 2)
 		if (foreign_add(f, attr[0], attr[1], line) == NULL)
-			stop(r, "out of memory");
+			stop_parser(r, "out of memory");
 }
 
 static void
@@ -87,18 +87,19 @@ element_end(void *arg, const char *name)
 }
 
 static void
-entity(void *arg, const char *name, int is_parameter, const char *value,
+refuse_entity(void *arg, const char *name, int is_parameter, const char *value,
     int len, const char *base, const char *system, const char *public,
     const char *notation)
 {
-	stop(arg, "it declares entities");
+	stop_parser(arg, "it declares entities");
 }
 
 static void
-attlist(void *arg, const char *element, const char *name, const char *type,
-    const char *preset, int required)
+refuse_attlist(void *arg, const char *element, const char *name,
+    const char *type, const char *preset, int required)
 {
-	stop(arg, "it declares attributes; remove <!DOCTYPE> from a copy");
+	stop_parser(arg,
+	    "it declares attributes; remove <!DOCTYPE> from a copy");
 }
 
 struct foreign *
@@ -116,8 +117,8 @@ import_xml(const char *text, size_t len, const char *code, char *why,
 	} else {
 		XML_SetUserData(r.xml, &r);
 		XML_SetElementHandler(r.xml, element_start, element_end);
-		XML_SetEntityDeclHandler(r.xml, entity);
-		XML_SetAttlistDeclHandler(r.xml, attlist);
+		XML_SetEntityDeclHandler(r.xml, refuse_entity);
+		XML_SetAttlistDeclHandler(r.xml, refuse_attlist);
 		if (XML_Parse(r.xml, text, (int)len, XML_TRUE) !=
 			XML_STATUS_OK &&
 		    r.error == NULL)

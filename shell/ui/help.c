@@ -28,7 +28,7 @@ static const struct task {
 };
 
 static const struct token *
-command(const char *word)
+find_command(const char *word)
 {
 	const struct token *t;
 
@@ -61,7 +61,7 @@ list_commands(FILE *out)
 	for (i = 0; i < NITEMS(tasks); i++) {
 		fprintf(out, "%s:\n", tasks[i].heading);
 		for (w = tasks[i].words; *w != NULL; w++)
-			if ((t = command(*w)) != NULL)
+			if ((t = find_command(*w)) != NULL)
 				text_line(out, "  %-12s %s", t->word, t->help);
 	}
 	for (t = grammar_next(NULL, 0); !grammar_last(t); t++)
@@ -87,7 +87,7 @@ list_forms(FILE *out, const struct token *t, const char *words)
 void
 cmd_help(struct shell *sh, const char *topic)
 {
-	const struct token *t = command(topic);
+	const struct token *t = find_command(topic);
 
 	if (topic[0] == '\0')
 		list_commands(sh->out);

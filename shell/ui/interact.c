@@ -130,7 +130,7 @@ interrupt_or_line(char *line, size_t size)
 }
 
 static int
-run(struct shell *sh, const char *line)
+run_line(struct shell *sh, const char *line)
 {
 	int ex;
 
@@ -182,7 +182,7 @@ history_keep(const char *path, const char *line)
 }
 
 static void
-prompt(struct shell *sh, char *text, size_t size)
+format_prompt(struct shell *sh, char *text, size_t size)
 {
 	enum color color;
 
@@ -270,7 +270,7 @@ interact(struct shell *sh)
 	(void)sigaction(SIGWINCH, &sa, NULL);
 	while (!sh->quit) {
 		(void)shell_connect(sh);
-		prompt(sh, text, sizeof(text));
+		format_prompt(sh, text, sizeof(text));
 		line = ask_line(text);
 		if (line == NULL) {
 			putchar('\n');
@@ -278,7 +278,7 @@ interact(struct shell *sh)
 		}
 		if (*line != '\0') {
 			history_keep(history, line);
-			ex = run(sh, line);
+			ex = run_line(sh, line);
 		}
 		free(line);
 	}
