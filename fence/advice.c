@@ -18,7 +18,7 @@ static const struct vague {
 };
 
 static const struct vague *
-find(const char *cause)
+find_vague_error(const char *cause)
 {
 	for (size_t i = 0; i < NITEMS(all); i++)
 		if (strstr(cause, all[i].message) != NULL)
@@ -29,7 +29,7 @@ find(const char *cause)
 bool
 advice_vague(const char *cause)
 {
-	return find(cause) != NULL;
+	return find_vague_error(cause) != NULL;
 }
 
 const char *
@@ -51,7 +51,7 @@ advice_address(const struct conf_device *d)
 void
 advice_put(const struct conf_device *d, bool verbose, char *text, size_t size)
 {
-	const struct vague *v = find(text);
+	const struct vague *v = find_vague_error(text);
 
 	if (v != NULL)
 		snprintf(text, size, "%s %s: check %s; %s", v->fact,

@@ -15,7 +15,7 @@ enum {
 
 /* The length of the encoding of c at the start of text, or 0. */
 static size_t
-stands_for(const char *text, size_t len, unsigned char c)
+match_encoded_char(const char *text, size_t len, unsigned char c)
 {
 	char hex[3];
 
@@ -36,12 +36,13 @@ stands_for(const char *text, size_t len, unsigned char c)
 
 /* The length of the secret at the start of text, in any quoting; or 0. */
 static size_t
-is_here(const char *secret, const char *text, size_t len)
+match_secret(const char *secret, const char *text, size_t len)
 {
 	size_t at = 0, n;
 
 	for (; *secret != '\0'; secret++) {
-		n = stands_for(text + at, len - at, (unsigned char)*secret);
+		n = match_encoded_char(text + at, len - at,
+		    (unsigned char)*secret);
 		if (n == 0)
 			return 0;
 		at += n;
@@ -51,7 +52,7 @@ is_here(const char *secret, const char *text, size_t len)
 
 /* Maps both base64 alphabets to one; '\0' for other characters. */
 static char
-base64(char c)
+normalize_base64(char c)
 {
 	if (c == '-')
 		return '+';
@@ -67,14 +68,16 @@ mark_word(const char *code, const char *text, bool *marks, size_t len)
 	size_t n = strlen(code), i, k, from, to;
 
 	for (i = 0; i + n <= len; i++) {
-		for (k = 0; k < n && base64(text[i + k]) == code[k]; k++)
+		for (k = 0; k < n && normalize_base64(text[i + k]) == code[k];
+		     k++)
 			;
 		if (k < n)
 			continue;
-		for (from = i; from > 0 && base64(text[from - 1]) != '\0';)
+		for (from = i;
+		     from > 0 && normalize_base64(text[from - 1]) != '\0';)
 			from--;
-		for (to = i + n;
-		     to < len && (base64(text[to]) != '\0' || text[to] == '=');)
+		for (to = i + n; to < len &&
+		     (normalize_base64(text[to]) != '\0' || text[to] == '=');)
 			to++;
 		memset(marks + from, true, to - from);
 	}
@@ -116,28 +119,30 @@ mark_rest(const char *secret, const char *text, bool *marks, size_t len)
 {
 	size_t word = 0, at, here;
 
-	while (word < len && base64(text[word]) != '\0')
+	while (word < len && normalize_base64(text[word]) != '\0')
 		word++;
 	if (word >= LONG_WORD)
 		memset(marks, true, word);
 	for (; *secret != '\0'; secret++)
 		for (at = 0; at < MIN(len, (size_t)3); at++) {
 			/* Of "%2F", "2F" or "F" may be left. */
-			here = is_here(secret, text + at, len - at);
+			here = match_secret(secret, text + at, len - at);
 			if (here > 0 && (at == 0 || secret[1] != '\0'))
 				memset(marks, true, at + here);
 		}
 }
 
 static void
-mark(const char *secret, const char *text, bool *marks, size_t len, bool cut)
+mark_secret(const char *secret, const char *text, bool *marks, size_t len,
+    bool cut)
 {
 	size_t i;
 
 	if (secret[0] == '\0')
 		return;
 	for (i = 0; i < len; i++)
-		memset(marks + i, true, is_here(secret, text + i, len - i));
+		memset(marks + i, true,
+		    match_secret(secret, text + i, len - i));
 	mark_base64(secret, text, marks, len);
 	if (cut)
 		mark_rest(secret, text, marks, len);
@@ -155,7 +160,7 @@ agent_output_hide(const struct secrets *s, char *text, size_t len, bool cut)
 		return;
 	}
 	for (unsigned i = 0; i < s->n; i++)
-		mark(s->value[i], text, marks, len, cut);
+		mark_secret(s->value[i], text, marks, len, cut);
 	for (size_t i = 0; i < len; i++)
 		if (marks[i])
 			text[i] = '*';
@@ -164,7 +169,7 @@ agent_output_hide(const struct secrets *s, char *text, size_t len, bool cut)
 
 /* Trims whitespace, and replaces unprintable bytes by "?". */
 static const char *
-tidy(char *line)
+clean_line(char *line)
 {
 	size_t len = strlen(line);
 
@@ -193,7 +198,7 @@ agent_output_lines(const struct secrets *s, const char *out, size_t len,
 		if (copy[i] == '\0')
 			copy[i] = '?';
 	for (next = copy; (line = strsep(&next, "\r\n")) != NULL;) {
-		text = tidy(line);
+		text = clean_line(line);
 		if (text[0] != '\0')
 			fn(arg, text);
 	}
@@ -254,7 +259,7 @@ struct cause {
  * Rates the line, and returns the message in it.
  */
 static const char *
-weigh(const char *line, enum worth *worth)
+rate_line(const char *line, enum worth *worth)
 {
 	static const struct {
 		const char *has;
@@ -284,7 +289,7 @@ weigh(const char *line, enum worth *worth)
 
 /* Prefers the first error, which caused the others; else the last line. */
 static void
-consider(void *arg, const char *line)
+keep_best_cause(void *arg, const char *line)
 {
 	struct cause *c = arg;
 	const char *warning = strstr(line, "Warning: ");
@@ -295,7 +300,7 @@ consider(void *arg, const char *line)
 	c->source = warning > line && isalpha((unsigned char)warning[-1]) != 0;
 	if (source || c->source)
 		return;
-	line = weigh(line, &worth);
+	line = rate_line(line, &worth);
 	if (worth < c->worth || worth == WORTH_NOTHING ||
 	    (worth == WORTH_ERROR && c->worth == WORTH_ERROR))
 		return;
@@ -310,7 +315,7 @@ agent_output_cause(const struct secrets *s, const char *out, size_t len,
 	struct cause c = { text, size, WORTH_NOTHING, false };
 
 	text[0] = '\0';
-	agent_output_lines(s, out, len, cut, consider, &c);
+	agent_output_lines(s, out, len, cut, keep_best_cause, &c);
 }
 
 struct listed {
@@ -327,7 +332,7 @@ is_text(const struct listed *l, const char *text, size_t len)
 }
 
 static void
-look_up(void *arg, const char *line)
+match_listed_plug(void *arg, const char *line)
 {
 	struct listed *l = arg;
 	const char *comma = strchr(line, ',');
@@ -345,7 +350,7 @@ agent_output_list(const struct secrets *s, const char *out, size_t len,
 {
 	struct listed l = { .plug = plug, .len = strlen(plug) };
 
-	agent_output_lines(s, out, len, false, look_up, &l);
+	agent_output_lines(s, out, len, false, match_listed_plug, &l);
 	*found = l.found;
 	return l.lines;
 }

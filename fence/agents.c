@@ -84,7 +84,7 @@ on_metadata(void *arg, const struct run_result *r)
 }
 
 static void
-ask(struct agent *a, const struct conf_device *d)
+request_metadata(struct agent *a, const struct conf_device *d)
 {
 	metadata_free(a->md);
 	a->md = NULL;
@@ -102,7 +102,7 @@ ask(struct agent *a, const struct conf_device *d)
 }
 
 static struct agent *
-find(const struct conf_device *d)
+find_or_add_agent(const struct conf_device *d)
 {
 	struct agent *a;
 
@@ -126,7 +126,7 @@ find(const struct conf_device *d)
 const struct agent *
 agents_get(const struct conf_device *d, char *why, size_t whysize)
 {
-	struct agent *a = find(d);
+	struct agent *a = find_or_add_agent(d);
 	struct stat st;
 
 	if (!run_find(d->agent, a->path, sizeof(a->path), why, whysize))
@@ -138,7 +138,7 @@ agents_get(const struct conf_device *d, char *why, size_t whysize)
 	if (a->known && !a->asked->again && same_file(&st, &a->asked->st))
 		return a;
 	a->asked->st = st;
-	ask(a, d);
+	request_metadata(a, d);
 	return a;
 }
 

@@ -91,7 +91,7 @@ job_free(struct job *j)
 }
 
 static const char *
-result(const struct job *j, bool ok, uint8_t verdict)
+describe_result(const struct job *j, bool ok, uint8_t verdict)
 {
 	static const char *const proofs[] = {
 		[FENCE_UNPROVEN] = "reported off, but not proven",
@@ -122,7 +122,7 @@ job_done(struct job *j, bool ok, uint8_t verdict)
 	char line[sizeof(j->text) + 128];
 
 	agent_output_hide(&j->secrets, j->text, strlen(j->text), false);
-	snprintf(line, sizeof(line), "%s%s%s", result(j, ok, verdict),
+	snprintf(line, sizeof(line), "%s%s%s", describe_result(j, ok, verdict),
 	    j->text[0] != '\0' ? ": " : "", j->text);
 	/*
 	 * Successful tests are frequent, and the engine reports their results.
@@ -141,7 +141,7 @@ job_done(struct job *j, bool ok, uint8_t verdict)
 }
 
 static void
-failed(void *arg)
+fail_job(void *arg)
 {
 	job_done(arg, false, 0);
 }
@@ -157,7 +157,7 @@ answer_soon(struct job *j, void (*fn)(void *))
 }
 
 static void
-give_up(struct job *j)
+abandon_job(struct job *j)
 {
 	j->phase = PHASE_ENDS;
 	loop_timer_free(j->timer);
@@ -178,7 +178,7 @@ jobs_cancel(uint32_t req)
 			continue;
 		log_info("node %s: device %s: given up", j->r.victim->name,
 		    j->r.device->name);
-		give_up(j);
+		abandon_job(j);
 		jobs_serve();
 		return;
 	}
@@ -191,7 +191,7 @@ jobs_cancel_all(void)
 
 	prestart_stop();
 	TAILQ_FOREACH_SAFE(j, &jobs, entry, next)
-		give_up(j);
+		abandon_job(j);
 }
 
 void
@@ -231,7 +231,7 @@ jobs_drop(void)
 /* Scheduling. */
 
 static unsigned
-at_work(const struct conf_device *d)
+count_active_jobs(const struct conf_device *d)
 {
 	const struct job *j;
 	unsigned n = 0;
@@ -259,7 +259,7 @@ is_switched_on(const struct job *off)
 }
 
 static void
-nothing_to_ask(void *arg)
+skip_test(void *arg)
 {
 	job_done(arg, true, PLUG_UNKNOWN);
 }
@@ -331,9 +331,9 @@ begin_job(struct job *j)
 		job_no_metadata(j);
 		answer_soon(j, metadata_failed);
 	} else if (phase == PHASE_ENDS)
-		answer_soon(j, nothing_to_ask);
+		answer_soon(j, skip_test);
 	else if ((phase == PHASE_ON && !can_switch_on(j)) || !job_run(j, phase))
-		answer_soon(j, failed);
+		answer_soon(j, fail_job);
 	else if (phase == PHASE_OFF)
 		job_prepare_status(j);
 }
@@ -351,21 +351,21 @@ end_test(const struct conf_device *d)
 				"the device was needed for a fence" };
 
 			answer(&a);
-			give_up(j);
+			abandon_job(j);
 			return;
 		}
 }
 
 /* job.5 */
 static bool
-too_late(const struct job *j)
+is_stale_request(const struct job *j)
 {
 	return j->r.action == FENCE_OFF &&
 	    (j->since < awake || clock_boot_us() - heard > SILENT_US);
 }
 
 static void
-serve_one(struct job *j)
+serve_job(struct job *j)
 {
 	unsigned most;
 
@@ -373,20 +373,20 @@ serve_one(struct job *j)
 		loop_timer_set(j->timer, 0);
 	if (j->phase != PHASE_WAITS)
 		return;
-	if (too_late(j)) {
+	if (is_stale_request(j)) {
 		snprintf(j->text, sizeof(j->text),
 		    "not started: this node was stalled while the device was "
 		    "busy; the cluster decides again which node fences");
-		answer_soon(j, failed);
+		answer_soon(j, fail_job);
 		return;
 	}
 	if ((!j->agent->known && !j->hurries) ||
 	    (j->r.action == FENCE_OFF && is_switched_on(j)))
 		return;
 	most = MAX(j->r.device->at_once, 1u);
-	if (j->r.action == FENCE_OFF && at_work(j->r.device) >= most)
+	if (j->r.action == FENCE_OFF && count_active_jobs(j->r.device) >= most)
 		end_test(j->r.device);
-	if (at_work(j->r.device) < most)
+	if (count_active_jobs(j->r.device) < most)
 		begin_job(j);
 }
 
@@ -397,9 +397,9 @@ jobs_serve(void)
 
 	TAILQ_FOREACH(j, &jobs, entry)
 		if (j->r.action == FENCE_OFF || j->r.action == FENCE_UNFENCE)
-			serve_one(j);
+			serve_job(j);
 	TAILQ_FOREACH(j, &jobs, entry)
-		serve_one(j);
+		serve_job(j);
 }
 
 void
@@ -417,7 +417,7 @@ jobs_engine(void)
 
 /* Runs after half of the job's timeout, and when its time is up. */
 static void
-waited(void *arg)
+on_wait_timeout(void *arg)
 {
 	struct job *j = arg;
 	uint64_t now = clock_boot_us(), end = j->since + 2 * j->r.timeout_us;
@@ -455,15 +455,15 @@ jobs_new(const struct job_request *r)
 		    r->device->name);
 	if (++njobs > JOBS_MAX) {
 		snprintf(j->text, sizeof(j->text), "too many at once");
-		answer_soon(j, failed);
+		answer_soon(j, fail_job);
 		return;
 	}
 	j->agent = agents_get(r->device, j->text, sizeof(j->text));
 	if (j->agent == NULL) {
-		answer_soon(j, failed);
+		answer_soon(j, fail_job);
 		return;
 	}
-	j->timer = loop_timer_new(loop, waited, j);
+	j->timer = loop_timer_new(loop, on_wait_timeout, j);
 	loop_timer_set(j->timer, j->r.timeout_us / 2);
 	jobs_serve();
 }

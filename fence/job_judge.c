@@ -122,7 +122,7 @@ find_meaning(void *arg, const char *line)
 
 /* Replaces a vague error of fencing.py. */
 static void
-advise(struct job *j, const struct run_result *r)
+explain_vague_error(struct job *j, const struct run_result *r)
 {
 	const char *meaning = NULL;
 	bool verbose = is_verbose(j, j->phase);
@@ -138,7 +138,7 @@ advise(struct job *j, const struct run_result *r)
 }
 
 static void
-describe(struct job *j, const struct run_result *r)
+describe_failure(struct job *j, const struct run_result *r)
 {
 	char cause[400], how[128] = "";
 
@@ -162,7 +162,7 @@ describe(struct job *j, const struct run_result *r)
 	    how[0] != '\0' && cause[0] != '\0' ? "; it said: " : "");
 	strlcat(j->text, cause, sizeof(j->text));
 	if (!r->timeout && j->agent->library && advice_vague(cause))
-		advise(j, r);
+		explain_vague_error(j, r);
 }
 
 static void
@@ -183,7 +183,7 @@ log_output(const struct job *j, const struct run_result *r)
 /* Judging the results. */
 
 static bool
-ended(const struct run_result *r, int code)
+has_exit_code(const struct run_result *r, int code)
 {
 	return !r->timeout && !r->signaled && r->code == code;
 }
@@ -228,7 +228,7 @@ ask_again(struct job *j, unsigned most)
 }
 
 static void
-is_already(void *arg, const char *line)
+note_already_off(void *arg, const char *line)
 {
 	struct job *j = arg;
 
@@ -247,7 +247,7 @@ job_no_metadata(struct job *j)
 
 /* The metadata has arrived, or timed out. */
 static void
-learned(void *arg)
+end_metadata_wait(void *arg)
 {
 	struct job *j = arg;
 
@@ -260,7 +260,7 @@ learned(void *arg)
 }
 
 static void
-learn(struct job *j)
+await_metadata(struct job *j)
 {
 	char why[256];
 
@@ -272,23 +272,23 @@ learn(struct job *j)
 	/* An earlier query may have timed out. */
 	(void)agents_get(j->r.device, why, sizeof(why));
 	loop_timer_free(j->timer);
-	j->timer = loop_timer_new(j->loop, learned, j);
+	j->timer = loop_timer_new(j->loop, end_metadata_wait, j);
 	loop_timer_set(j->timer, j->agent->known ? 0 : LEARN_US);
 }
 
 static void
-off_done(struct job *j, const struct run_result *r)
+switch_off_done(struct job *j, const struct run_result *r)
 {
-	if (!ended(r, 0)) {
-		describe(j, r);
+	if (!has_exit_code(r, 0)) {
+		describe_failure(j, r);
 		job_done(j, false, 0);
 		return;
 	}
-	agent_output_lines(&j->secrets, r->out, r->outlen, r->cut, is_already,
-	    j);
+	agent_output_lines(&j->secrets, r->out, r->outlen, r->cut,
+	    note_already_off, j);
 	if (!j->already)
 		plug_state_set(&j->r, true);
-	learn(j);
+	await_metadata(j);
 }
 
 /* Decides what a successful "off" proves. */
@@ -311,9 +311,9 @@ judge_off(struct job *j)
 }
 
 static void
-own_done(struct job *j, const struct run_result *r)
+own_status_done(struct job *j, const struct run_result *r)
 {
-	if (r != NULL && ended(r, 0)) {
+	if (r != NULL && has_exit_code(r, 0)) {
 		job_done(j, true, FENCE_FABRIC);
 		return;
 	}
@@ -331,7 +331,7 @@ own_done(struct job *j, const struct run_result *r)
  * disks lost all keys, as some do at a restart; then our key is gone too.
  */
 static void
-cut_off(struct job *j)
+judge_fabric_fence(struct job *j)
 {
 	if (!j->already || j->listed ||
 	    (plug_state_was_on(&j->r) && !j->agent->reserves)) {
@@ -340,7 +340,7 @@ cut_off(struct job *j)
 	}
 	if (plug_state_was_on(&j->r)) {
 		if (plug_state_own_node(j->r.device) == NULL)
-			own_done(j, NULL);
+			own_status_done(j, NULL);
 		else
 			job_next(j, PHASE_OWN);
 		return;
@@ -354,11 +354,11 @@ cut_off(struct job *j)
 }
 
 static void
-proven(struct job *j)
+accept_off_status(struct job *j)
 {
 	/* The agent's file was replaced, and its new metadata is pending. */
 	if (!agent_kind_known(j->agent) && j->r.action == FENCE_OFF) {
-		learn(j);
+		await_metadata(j);
 		return;
 	}
 	if (!agent_kind_known(j->agent)) {
@@ -373,7 +373,7 @@ proven(struct job *j)
 		job_done(j, true,
 		    agent_cuts_off(j->agent) ? PLUG_CUT : PLUG_OFF);
 	} else if (agent_cuts_off(j->agent))
-		cut_off(j);
+		judge_fabric_fence(j);
 	else
 		job_done(j, true, FENCE_PROVEN);
 }
@@ -383,7 +383,7 @@ proven(struct job *j)
  * list a plug that we have not seen on.
  */
 static void
-reported_off(struct job *j, const struct run_result *r)
+verify_off_status(struct job *j, const struct run_result *r)
 {
 	j->on = false;
 	agent_output_cause(&j->secrets, r->out, r->outlen, r->cut, j->text,
@@ -392,17 +392,17 @@ reported_off(struct job *j, const struct run_result *r)
 	    (j->already || j->r.action == FENCE_TEST))
 		job_next(j, PHASE_LIST);
 	else
-		proven(j);
+		accept_off_status(j);
 }
 
 static void
 status_done(struct job *j, const struct run_result *r)
 {
-	if (ended(r, 2)) {
-		reported_off(j, r);
+	if (has_exit_code(r, 2)) {
+		verify_off_status(j, r);
 		return;
 	}
-	j->on = ended(r, 0);
+	j->on = has_exit_code(r, 0);
 	if (j->on)
 		plug_state_set(&j->r, true);
 	if (j->on && j->r.action == FENCE_OFF)
@@ -410,7 +410,7 @@ status_done(struct job *j, const struct run_result *r)
 		    "the agent reported off, but the device reports that the "
 		    "node is on");
 	else
-		describe(j, r);
+		describe_failure(j, r);
 	if (j->r.action == FENCE_OFF)
 		ask_again(j, r->timeout ? ASKS_HANGING : ASKS);
 	else if (j->on)
@@ -428,11 +428,11 @@ list_done(struct job *j, const struct run_result *r)
 	const char *plug = conf_device_plug(j->r.device, j->r.victim);
 	unsigned lines = 0;
 
-	if (ended(r, 0) && !r->cut && strpbrk(plug, ",:/") == NULL)
+	if (has_exit_code(r, 0) && !r->cut && strpbrk(plug, ",:/") == NULL)
 		lines = agent_output_list(&j->secrets, r->out, r->outlen, plug,
 		    &j->listed);
 	if (lines == 0 || j->listed) {
-		proven(j);
+		accept_off_status(j);
 		return;
 	}
 	snprintf(j->text, sizeof(j->text),
@@ -446,8 +446,8 @@ static void
 monitor_done(struct job *j, const struct run_result *r)
 {
 	/* On a device with one plug, monitor returns the status. */
-	if (!ended(r, 0) && !ended(r, 2)) {
-		describe(j, r);
+	if (!has_exit_code(r, 0) && !has_exit_code(r, 2)) {
+		describe_failure(j, r);
 		job_done(j, false, PLUG_UNKNOWN);
 	} else if (job_has(j, ACTION_STATUS))
 		job_next(j, PHASE_STATUS);
@@ -456,13 +456,13 @@ monitor_done(struct job *j, const struct run_result *r)
 }
 
 static void
-on_done(struct job *j, const struct run_result *r)
+switch_on_done(struct job *j, const struct run_result *r)
 {
-	if (!ended(r, 0))
-		describe(j, r);
+	if (!has_exit_code(r, 0))
+		describe_failure(j, r);
 	else if (j->r.action == FENCE_UNFENCE)
 		plug_state_own(&j->r);
-	job_done(j, ended(r, 0),
+	job_done(j, has_exit_code(r, 0),
 	    j->r.action == FENCE_UNFENCE ? FENCE_FABRIC : FENCE_UNPROVEN);
 }
 
@@ -504,12 +504,12 @@ static void
 run_done(void *arg, const struct run_result *r)
 {
 	static void (*const next_steps[])(struct job *,
-	    const struct run_result *) = { [PHASE_OFF] = off_done,
-		[PHASE_ON] = on_done,
+	    const struct run_result *) = { [PHASE_OFF] = switch_off_done,
+		[PHASE_ON] = switch_on_done,
 		[PHASE_MONITOR] = monitor_done,
 		[PHASE_STATUS] = status_done,
 		[PHASE_LIST] = list_done,
-		[PHASE_OWN] = own_done };
+		[PHASE_OWN] = own_status_done };
 	struct job *j = arg;
 
 	j->runs = false;

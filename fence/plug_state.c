@@ -16,7 +16,7 @@ struct plug {
 static LIST_HEAD(, plug) plugs = LIST_HEAD_INITIALIZER(plugs);
 
 static struct plug *
-get(const struct job_request *r)
+find_or_add_plug(const struct job_request *r)
 {
 	struct plug *s;
 
@@ -36,13 +36,13 @@ void
 plug_state_set(const struct job_request *r, bool on)
 {
 	if (r->inc != 0)
-		get(r)->inc = on ? r->inc : 0;
+		find_or_add_plug(r)->inc = on ? r->inc : 0;
 }
 
 bool
 plug_state_was_on(const struct job_request *r)
 {
-	uint64_t seen = get(r)->inc;
+	uint64_t seen = find_or_add_plug(r)->inc;
 
 	return seen != 0 && (r->inc == 0 || r->inc == seen);
 }
@@ -50,7 +50,7 @@ plug_state_was_on(const struct job_request *r)
 void
 plug_state_own(const struct job_request *r)
 {
-	get(r)->own = true;
+	find_or_add_plug(r)->own = true;
 }
 
 const struct conf_node *

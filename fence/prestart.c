@@ -32,7 +32,7 @@ prestart_init(struct loop *l)
 
 /* Also stops the run, unless a job has taken it. */
 static void
-forget(struct prestart *e)
+free_prestart(struct prestart *e)
 {
 	LIST_REMOVE(e, entry);
 	n--;
@@ -42,21 +42,21 @@ forget(struct prestart *e)
 }
 
 static void
-not_needed(void *arg)
+expire_prestart(void *arg)
 {
-	forget(arg);
+	free_prestart(arg);
 }
 
 /* The agent exited before its input ended, so it is not the expected kind. */
 static void
-ended(void *arg, const struct run_result *r)
+on_early_exit(void *arg, const struct run_result *r)
 {
-	forget(arg);
+	free_prestart(arg);
 }
 
 /* An agent counts "delay" from its process's start, not from its input. */
 static bool
-delays(const struct conf_device *d)
+has_delay_option(const struct conf_device *d)
 {
 	unsigned i;
 
@@ -94,7 +94,8 @@ prestart_start(const struct conf_device *d, const struct conf_node *node)
 		if (e->device == d && e->node == node)
 			return;
 	a = agents_get(d, why, sizeof(why));
-	if (n == PRESTARTS_MAX || a == NULL || !can_wait(a) || delays(d))
+	if (n == PRESTARTS_MAX || a == NULL || !can_wait(a) ||
+	    has_delay_option(d))
 		return;
 	e = calloc(1, sizeof(*e));
 	if (e == NULL)
@@ -105,14 +106,14 @@ prestart_start(const struct conf_device *d, const struct conf_node *node)
 	e->agent = a;
 	e->device = d;
 	e->node = node;
-	e->limit = loop_timer_new(loop, not_needed, e);
+	e->limit = loop_timer_new(loop, expire_prestart, e);
 	loop_timer_set(e->limit, WAITS_US);
 	LIST_INSERT_HEAD(&all, e, entry);
 	n++;
-	e->run = run_start(loop, &what, ended, e);
+	e->run = run_start(loop, &what, on_early_exit, e);
 	/* The normal start will report the error. */
 	if (e->run == NULL)
-		forget(e);
+		free_prestart(e);
 }
 
 struct run *
@@ -123,7 +124,7 @@ prestart_take(const struct conf_device *d, const struct agent *a,
 	struct prestart *e;
 	struct run *run;
 
-	if (delays(d))
+	if (has_delay_option(d))
 		return NULL;
 	LIST_FOREACH(e, &all, entry)
 		if (e->agent == a)
@@ -132,7 +133,7 @@ prestart_take(const struct conf_device *d, const struct agent *a,
 		return NULL;
 	run = e->run;
 	e->run = NULL;
-	forget(e);
+	free_prestart(e);
 	return run;
 }
 
@@ -151,5 +152,5 @@ void
 prestart_stop(void)
 {
 	while (!LIST_EMPTY(&all))
-		forget(LIST_FIRST(&all));
+		free_prestart(LIST_FIRST(&all));
 }

@@ -34,14 +34,14 @@ static struct {
 } offs[CONF_NODES_MAX];
 
 static void
-drop(struct waits *w)
+drop_waiting(struct waits *w)
 {
 	LIST_REMOVE(w, entry);
 	free(w);
 }
 
 static void
-refuse(const struct asked *a, const char *why)
+refuse_request(const struct asked *a, const char *why)
 {
 	const struct job_request r = { .req = a->req, .action = a->action };
 
@@ -50,7 +50,7 @@ refuse(const struct asked *a, const char *why)
 
 /* Only a broken engine names a node or device that is not configured. */
 static const struct conf_node *
-target(uint16_t node, uint16_t device)
+get_target_node(uint16_t node, uint16_t device)
 {
 	const struct conf_node *cn =
 	    conf == NULL ? NULL : conf_node(conf, node);
@@ -62,7 +62,7 @@ target(uint16_t node, uint16_t device)
 }
 
 static void
-begin(const struct asked *a)
+start_request(const struct asked *a)
 {
 	struct job_request r = { .req = a->req,
 		.action = a->action,
@@ -71,7 +71,7 @@ begin(const struct asked *a)
 		.inc = a->inc };
 	ptrdiff_t i;
 
-	r.victim = target(a->node, a->device);
+	r.victim = get_target_node(a->node, a->device);
 	r.device = &conf->devices[a->device];
 	r.cluster = conf->cluster;
 	i = r.victim - conf->nodes;
@@ -118,13 +118,13 @@ revision_resume(void)
 	for (unsigned i = 0; conf != NULL && i < conf->nnodes; i++)
 		if (clock_boot_us() < offs[i].recent_until &&
 		    on_is_harmless(&conf->nodes[i], offs[i].device))
-			begin(&(struct asked){ .action = FENCE_ON,
+			start_request(&(struct asked){ .action = FENCE_ON,
 			    .node = conf->nodes[i].id,
 			    .device = offs[i].device });
 }
 
 static void
-expire(void *arg)
+expire_waiting(void *arg)
 {
 	uint64_t now = clock_boot_us();
 	struct waits *w, *more;
@@ -132,9 +132,9 @@ expire(void *arg)
 	LIST_FOREACH_SAFE(w, &waiting, entry, more) {
 		if (now - w->since < WAITS_US)
 			continue;
-		refuse(&w->a,
+		refuse_request(&w->a,
 		    "this node did not receive the new cluster.yaml in time");
-		drop(w);
+		drop_waiting(w);
 	}
 	if (next != NULL || !LIST_EMPTY(&waiting))
 		loop_timer_set(timer, CHECK_US);
@@ -143,7 +143,7 @@ expire(void *arg)
 void
 revision_init(struct loop *loop)
 {
-	timer = loop_timer_new(loop, expire, NULL);
+	timer = loop_timer_new(loop, expire_waiting, NULL);
 }
 
 void
@@ -153,11 +153,12 @@ revision_ask(const struct asked *a)
 	struct waits *w;
 
 	if (ours && next == NULL) {
-		begin(a);
+		start_request(a);
 		return;
 	}
 	if (!ours && a->revision == before) { /* revision.1 */
-		refuse(a, "fencing has changed in cluster.yaml meanwhile");
+		refuse_request(a,
+		    "fencing has changed in cluster.yaml meanwhile");
 		return;
 	}
 	w = calloc(1, sizeof(*w));
@@ -176,7 +177,7 @@ revision_soon(uint16_t node, uint16_t device, uint64_t of)
 
 	if (next != NULL || (of != 0 && of != revision))
 		return;
-	cn = target(node, device);
+	cn = get_target_node(node, device);
 	prestart_start(&conf->devices[device], cn);
 }
 
@@ -187,7 +188,7 @@ revision_cancel(uint32_t req)
 
 	LIST_FOREACH(w, &waiting, entry)
 		if (w->a.req == req) {
-			drop(w);
+			drop_waiting(w);
 			return true;
 		}
 	return false;
@@ -197,7 +198,7 @@ void
 revision_cancel_all(void)
 {
 	while (!LIST_EMPTY(&waiting))
-		drop(LIST_FIRST(&waiting));
+		drop_waiting(LIST_FIRST(&waiting));
 }
 
 void
@@ -244,7 +245,7 @@ revision_turn(void)
 	LIST_FOREACH_SAFE(w, &waiting, entry, more) {
 		if (w->a.revision != 0 && w->a.revision != revision)
 			continue;
-		begin(&w->a);
-		drop(w);
+		start_request(&w->a);
+		drop_waiting(w);
 	}
 }
