@@ -51,7 +51,7 @@ static struct {
 } shutdown_request;
 
 static void
-ask(struct client *c)
+request_vote(struct client *c)
 {
 	struct {
 		struct header header;
@@ -139,13 +139,13 @@ try_shutdown(struct client *c, struct rbuf *r)
 	shutdown_request.flags = flags;
 	loop_timer_set(gateway.shutdown_timer, SHUTDOWN_US);
 	LIST_FOREACH(other, &gateway.clients[SERVICE_CFG], entry)
-		ask(other);
+		request_vote(other);
 	count_votes(false);
 	return REPLY_NONE;
 }
 
 static enum cs_error
-vote(struct client *c, struct rbuf *r)
+record_vote(struct client *c, struct rbuf *r)
 {
 	uint32_t yes;
 
@@ -164,7 +164,7 @@ track_start(struct client *c, struct rbuf *r)
 {
 	c->tracks = true;
 	if (shutdown_request.requester != NULL)
-		ask(c);
+		request_vote(c);
 	return CS_OK;
 }
 
@@ -257,7 +257,7 @@ get_local(struct client *c, struct rbuf *r)
 }
 
 static void
-link_row(void *arg, const struct query_row *row)
+take_link_row(void *arg, const struct query_row *row)
 {
 	struct node_status *s = ((struct client *)arg)->status;
 	const struct conf_node *node = find_node(s->node);
@@ -321,21 +321,21 @@ get_status(struct client *c, struct rbuf *r)
 		(void)strlcpy(l->to, node->links[i], sizeof(l->to));
 	}
 	c->status = s;
-	c->query = query_show("links", link_row, links_done, c);
+	c->query = query_show("links", take_link_row, links_done, c);
 	return REPLY_NONE;
 }
 
 static void
-reloaded(void *arg, int error, const char *text)
+on_reload_done(void *arg, int error, const char *text)
 {
 	cmap_reload_error(error == 0 ? NULL : text);
 	finish_command(arg, "reload", error, text);
 }
 
 static enum cs_error
-reload(struct client *c, struct rbuf *r)
+reload_conf(struct client *c, struct rbuf *r)
 {
-	c->query = query_command("reload", "", reloaded, c);
+	c->query = query_command("reload", "", on_reload_done, c);
 	return REPLY_NONE;
 }
 
@@ -350,10 +350,10 @@ reopen_log(struct client *c, struct rbuf *r)
 static const struct handler handlers[] = {
 	[2] = { kill_node, 8, true },
 	[3] = { try_shutdown, 9, true },
-	[4] = { vote, 13, false },
+	[4] = { record_vote, 13, false },
 	[5] = { get_addresses, 11, false },
 	[6] = { get_local, 12, false },
-	[7] = { reload, 14, true },
+	[7] = { reload_conf, 14, true },
 	[8] = { reopen_log, 15, false },
 	[9] = { get_status, 16, false },
 	[10] = { track_start, 2, false },

@@ -15,7 +15,7 @@
  *            name is removed at the first request.  So only the client that
  *            got the welcome can open it.
  * channel.2  Events arrive in order and without a gap, or the channel closes.
- * channel.3  A channel is freed only in sweep(), never under a service.
+ * channel.3  Only sweep_channels() frees a channel, never under a service.
  */
 
 #include <sys/socket.h>
@@ -113,7 +113,7 @@ channel_retry(void)
 }
 
 static void
-drop_first(struct channel *ch)
+drop_first_event(struct channel *ch)
 {
 	struct queued *q = STAILQ_FIRST(&ch->queue);
 
@@ -128,7 +128,7 @@ close_later(struct channel *ch)
 {
 	ch->closing = true;
 	while (!STAILQ_EMPTY(&ch->queue))
-		drop_first(ch);
+		drop_first_event(ch);
 	loop_io_want(ch->io, 0);
 	channel_retry();
 }
@@ -144,8 +144,8 @@ channel_fail(struct channel *ch, const char *why)
 }
 
 static bool
-put(qb_ringbuffer_t *rb, const void *head, size_t head_len, const void *tail,
-    size_t tail_len)
+write_chunk(qb_ringbuffer_t *rb, const void *head, size_t head_len,
+    const void *tail, size_t tail_len)
 {
 	uint8_t *p = qb_rb_chunk_alloc(rb, head_len + tail_len);
 
@@ -163,20 +163,20 @@ channel_reply(struct channel *ch, const void *head, size_t head_len,
     const void *tail, size_t tail_len)
 {
 	if (!ch->closing &&
-	    !put(ch->buffers[REPLIES], head, head_len, tail, tail_len))
+	    !write_chunk(ch->buffers[REPLIES], head, head_len, tail, tail_len))
 		channel_fail(ch, "it does not read its replies");
 }
 
 /* Moves queued events to the buffer.  True if at least one has fitted. */
 static bool
-refill(struct channel *ch)
+refill_events(struct channel *ch)
 {
 	size_t before = ch->unannounced;
 	const struct queued *q;
 
 	while ((q = STAILQ_FIRST(&ch->queue)) != NULL &&
-	    put(ch->buffers[EVENTS], q->data, q->len, NULL, 0)) {
-		drop_first(ch);
+	    write_chunk(ch->buffers[EVENTS], q->data, q->len, NULL, 0)) {
+		drop_first_event(ch);
 		ch->unannounced++;
 	}
 	return ch->unannounced != before;
@@ -189,7 +189,7 @@ poll_readers(void *arg)
 
 	me.poll_us = MIN(2 * me.poll_us, POLL_MAX_US);
 	LIST_FOREACH(ch, &me.channels, entry)
-		if (refill(ch))
+		if (refill_events(ch))
 			me.poll_us = POLL_MIN_US;
 	if (me.behind > 0)
 		loop_timer_set(me.poll, me.poll_us);
@@ -220,9 +220,9 @@ channel_event(struct channel *ch, const void *head, size_t head_len,
 
 	if (ch->closing || ch->buffers[EVENTS] == NULL)
 		return;
-	(void)refill(ch);
+	(void)refill_events(ch);
 	if (STAILQ_EMPTY(&ch->queue) &&
-	    put(ch->buffers[EVENTS], head, head_len, tail, tail_len)) {
+	    write_chunk(ch->buffers[EVENTS], head, head_len, tail, tail_len)) {
 		ch->unannounced++;
 		return;
 	}
@@ -246,7 +246,7 @@ channel_event(struct channel *ch, const void *head, size_t head_len,
 }
 
 static void
-announce(struct channel *ch)
+announce_events(struct channel *ch)
 {
 	static const uint8_t bytes[BYTES_BATCH];
 	ssize_t n;
@@ -275,7 +275,7 @@ channel_flush(void)
 	LIST_FOREACH(ch, &me.channels, entry)
 		if (ch->unannounced > 0 && !ch->socket_full && !ch->gone &&
 		    !ch->closing)
-			announce(ch);
+			announce_events(ch);
 }
 
 static void
@@ -366,7 +366,7 @@ channel_refuse(int fd, int error)
 }
 
 static void
-welcome(struct channel *ch)
+send_welcome(struct channel *ch)
 {
 	struct qb_welcome w;
 	uint8_t random[16];
@@ -410,20 +410,20 @@ read_hello(struct channel *ch)
 	if (n <= 0 || (ch->hello_len += (size_t)n) < sizeof(ch->hello))
 		return;
 	if (ch->hello.header.id == QB_IPC_MSG_AUTHENTICATE)
-		welcome(ch);
+		send_welcome(ch);
 	else
 		channel_fail(ch, "it does not use the protocol of libqb");
 }
 
 static void
-ready(void *arg, unsigned what)
+on_socket_ready(void *arg, unsigned what)
 {
 	struct channel *ch = arg;
 	uint8_t bytes[BYTES_BATCH];
 	ssize_t n;
 
 	if ((what & LOOP_WRITE) != 0)
-		announce(ch);
+		announce_events(ch);
 	if ((what & LOOP_READ) == 0)
 		return;
 	if (ch->hello_len < sizeof(ch->hello)) {
@@ -447,13 +447,13 @@ channel_open(int fd, enum service service, const struct ucred *cred)
 	ch->pid = cred->pid;
 	ch->fd = fd;
 	STAILQ_INIT(&ch->queue);
-	ch->io = loop_io_new(me.loop, fd, LOOP_READ, ready, ch);
+	ch->io = loop_io_new(me.loop, fd, LOOP_READ, on_socket_ready, ch);
 	LIST_INSERT_HEAD(&me.channels, ch, entry);
 	ch->client = service_open(ch, service, cred);
 }
 
 static void
-sweep(void *arg)
+sweep_channels(void *arg)
 {
 	struct channel *ch, *next;
 
@@ -476,6 +476,6 @@ channel_init(struct loop *loop, const char *folder)
 {
 	me.loop = loop;
 	me.folder = folder;
-	me.sweep = loop_timer_new(loop, sweep, NULL);
+	me.sweep = loop_timer_new(loop, sweep_channels, NULL);
 	me.poll = loop_timer_new(loop, poll_readers, NULL);
 }

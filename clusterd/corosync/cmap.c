@@ -87,7 +87,7 @@ has_prefix(const char *name, const char *prefix)
 
 /* The first key whose name is not less than this one, or NULL. */
 static struct key *
-key_from(const char *name)
+key_lower_bound(const char *name)
 {
 	struct key wanted;
 
@@ -98,7 +98,7 @@ key_from(const char *name)
 static struct key *
 key_find(const char *name)
 {
-	struct key *k = key_from(name);
+	struct key *k = key_lower_bound(name);
 
 	return k != NULL && strcmp(k->name, name) == 0 ? k : NULL;
 }
@@ -121,7 +121,7 @@ put_name(struct wire_name *to, const char *name)
 
 /* Either key may be NULL. */
 static void
-notify(const char *name, const struct key *old, const struct key *new)
+notify_trackers(const char *name, const struct key *old, const struct key *new)
 {
 	static uint8_t values[2 * (VALUE_MAX + 1)];
 	struct client *c;
@@ -171,7 +171,7 @@ key_free(struct key *k)
 static void
 key_delete(struct key *k)
 {
-	notify(k->name, k, NULL);
+	notify_trackers(k->name, k, NULL);
 	key_free(k);
 }
 
@@ -191,7 +191,7 @@ key_set(const char *name, uint8_t type, const void *value, size_t len,
 	k->len = type == TYPE_STRING ? strlen((char *)k->value) + 1 : len;
 	if (old == NULL || old->type != type || old->len != k->len ||
 	    memcmp(old->value, k->value, k->len) != 0)
-		notify(name, old, k);
+		notify_trackers(name, old, k);
 	if (old != NULL)
 		key_free(old);
 	RB_INSERT(keys, &keys, k);
@@ -296,7 +296,7 @@ cmap_reload_error(const char *text)
 }
 
 static bool
-admits(const char *kind, unsigned id)
+is_id_admitted(const char *kind, unsigned id)
 {
 	char name[NAME_SIZE];
 	const struct key *k;
@@ -309,7 +309,8 @@ admits(const char *kind, unsigned id)
 bool
 cmap_admits(const struct ucred *cred)
 {
-	return admits("uid", cred->uid) || admits("gid", cred->gid);
+	return is_id_admitted("uid", cred->uid) ||
+	    is_id_admitted("gid", cred->gid);
 }
 
 void
@@ -367,7 +368,7 @@ value_valid(uint8_t type, uint64_t len)
 }
 
 static enum cs_error
-set(struct client *c, struct rbuf *r)
+handle_set(struct client *c, struct rbuf *r)
 {
 	char name[NAME_SIZE];
 	const void *value;
@@ -399,7 +400,7 @@ set(struct client *c, struct rbuf *r)
 }
 
 static enum cs_error
-unset(struct client *c, struct rbuf *r)
+handle_delete(struct client *c, struct rbuf *r)
 {
 	char name[NAME_SIZE];
 	struct key *k;
@@ -416,7 +417,7 @@ unset(struct client *c, struct rbuf *r)
 
 /* A size of 0 asks only for the type and the length. */
 static enum cs_error
-get(struct client *c, struct rbuf *r)
+handle_get(struct client *c, struct rbuf *r)
 {
 	char name[NAME_SIZE];
 	const struct key *k;
@@ -440,7 +441,7 @@ get(struct client *c, struct rbuf *r)
 }
 
 static enum cs_error
-adjust(struct client *c, struct rbuf *r)
+handle_adjust(struct client *c, struct rbuf *r)
 {
 	char name[NAME_SIZE];
 	const struct key *k;
@@ -474,7 +475,7 @@ adjust(struct client *c, struct rbuf *r)
 }
 
 static enum cs_error
-iterate(struct client *c, struct rbuf *r)
+start_iteration(struct client *c, struct rbuf *r)
 {
 	struct cmap_iterator it = { .last = "" };
 
@@ -497,7 +498,7 @@ iterate_next(struct client *c, struct rbuf *r)
 
 	if (it == NULL)
 		return CS_ERR_BAD_HANDLE;
-	k = key_from(it->last[0] == '\0' ? it->prefix : it->last);
+	k = key_lower_bound(it->last[0] == '\0' ? it->prefix : it->last);
 	if (k != NULL && strcmp(k->name, it->last) == 0)
 		k = RB_NEXT(keys, &keys, k);
 	if (k == NULL || !has_prefix(k->name, it->prefix))
@@ -569,11 +570,11 @@ close_client(struct client *c)
 }
 
 static const struct handler handlers[] = {
-	[0] = { set, 0, false },
-	[1] = { unset, 1, false },
-	[2] = { get, 2, false },
-	[3] = { adjust, 3, false },
-	[4] = { iterate, 4, false },
+	[0] = { handle_set, 0, false },
+	[1] = { handle_delete, 1, false },
+	[2] = { handle_get, 2, false },
+	[3] = { handle_adjust, 3, false },
+	[4] = { start_iteration, 4, false },
 	[5] = { iterate_next, 5, false },
 	[6] = { iterator_finalize, 6, false },
 	[7] = { track_add, 7, false },

@@ -136,7 +136,7 @@ put_group(struct wire_member *to, const struct ring_name *group)
 
 /* cpg.1 */
 static bool
-receives(const struct membership *m, const struct ring_name *group)
+is_receiver(const struct membership *m, const struct ring_name *group)
 {
 	return m->client != NULL && m->state != JOINING &&
 	    ring_name_cmp(&m->group, group) == 0;
@@ -171,7 +171,7 @@ cpg_ring(void)
 }
 
 static struct membership *
-find(const struct ring_name *group, uint32_t pid)
+find_membership(const struct ring_name *group, uint32_t pid)
 {
 	struct membership *m;
 
@@ -206,7 +206,7 @@ discard_assemblies(const struct ring_name *group)
 
 /* cpg.5.  Returns false if the part is discarded. */
 static bool
-assemble(const struct ring_message *msg)
+track_assembly(const struct ring_message *msg)
 {
 	struct assembly *a;
 
@@ -246,7 +246,7 @@ send_change(const struct ring_member *changed, unsigned n, enum ring_reason why)
 	else
 		e.left = n;
 	LIST_FOREACH(m, &memberships, entry) {
-		if (!receives(m, &changed->group))
+		if (!is_receiver(m, &changed->group))
 			continue;
 		send_event(m->client, EVENT_CHANGE, &e, sizeof(e), lists,
 		    (e.members + n) * sizeof(lists[0]));
@@ -263,7 +263,7 @@ cpg_changed(void *arg, const struct ring_member *changed, unsigned n,
 	struct membership *own = NULL;
 
 	if (changed->node == gateway.self)
-		own = find(&changed->group, changed->pid);
+		own = find_membership(&changed->group, changed->pid);
 	if (own != NULL && why == RING_JOINED && own->state == JOINING)
 		own->state = JOINED;
 	discard_assemblies(&changed->group);
@@ -290,7 +290,7 @@ cpg_message(void *arg, const struct ring_message *msg)
 
 	if (msg->len > MESSAGE_MAX)
 		return;
-	delivered = msg->part == 0 || assemble(msg);
+	delivered = msg->part == 0 || track_assembly(msg);
 	CLEAR(e);
 	put_name(&e.group, &msg->from.group);
 	if (msg->part != 0)
@@ -301,14 +301,14 @@ cpg_message(void *arg, const struct ring_message *msg)
 	if (msg->part != 0)
 		e.fields[n++][0] = msg->part;
 	LIST_FOREACH(m, &memberships, entry)
-		if (delivered && receives(m, &msg->from.group))
+		if (delivered && is_receiver(m, &msg->from.group))
 			send_event(m->client,
 			    msg->part != 0 ? EVENT_PART : EVENT_MESSAGE, &e,
 			    offsetof(struct message_event, fields) +
 				n * sizeof(e.fields[0]),
 			    msg->data, msg->len);
 	if (msg->part == 0 || msg->from.node != gateway.self ||
-	    (m = find(&msg->from.group, msg->from.pid)) == NULL)
+	    (m = find_membership(&msg->from.group, msg->from.pid)) == NULL)
 		return;
 	m->part_flying = false;
 	m->delivered = delivered;
@@ -316,7 +316,7 @@ cpg_message(void *arg, const struct ring_message *msg)
 }
 
 static enum cs_error
-join(struct client *c, struct rbuf *r)
+join_group(struct client *c, struct rbuf *r)
 {
 	const struct ring_member *members;
 	struct ring_name group;
@@ -332,7 +332,8 @@ join(struct client *c, struct rbuf *r)
 		return REPLY_SHORT;
 	if (!get_name(&q.group, &group))
 		return CS_ERR_NAME_TOO_LONG;
-	m = c->membership != NULL ? c->membership : find(&group, q.pid);
+	m = c->membership != NULL ? c->membership :
+				    find_membership(&group, q.pid);
 	if (m != NULL)
 		return m->state == LEAVING ? REPLY_HOLD : CS_ERR_EXIST;
 	if (rings_members(gateway.rings, &group, &members) >= LIST_MAX ||
@@ -353,7 +354,7 @@ join(struct client *c, struct rbuf *r)
 
 /* A connection has one group, so the request's fields are not needed. */
 static enum cs_error
-leave(struct client *c, struct rbuf *r)
+leave_group(struct client *c, struct rbuf *r)
 {
 	struct membership *m = c->membership;
 
@@ -383,14 +384,14 @@ close_client(struct client *c)
 
 /* The process may join again before its socket's close has been seen. */
 static enum cs_error
-finalize(struct client *c, struct rbuf *r)
+finalize_client(struct client *c, struct rbuf *r)
 {
 	close_client(c);
 	return CS_OK;
 }
 
 static enum cs_error
-submit(struct client *c, struct rbuf *r, struct ring_message *msg)
+submit_message(struct client *c, struct rbuf *r, struct ring_message *msg)
 {
 	const struct membership *m = c->membership;
 
@@ -419,7 +420,7 @@ send_whole(struct client *c, struct rbuf *r)
 	if (!TAKE(r, q))
 		return REPLY_SHORT;
 	msg.len = q.len;
-	result = submit(c, r, &msg);
+	result = submit_message(c, r, &msg);
 	return result == CS_OK || result == CS_ERR_NOT_EXIST ? REPLY_NONE :
 							       result;
 }
@@ -459,7 +460,7 @@ send_part(struct client *c, struct rbuf *r)
 	msg = (struct ring_message){ .part = (uint8_t)q.part,
 		.whole = q.whole,
 		.len = q.len };
-	if ((result = submit(c, r, &msg)) != CS_OK)
+	if ((result = submit_message(c, r, &msg)) != CS_OK)
 		return result;
 	m->whole = q.whole;
 	m->missing = missing - q.len;
@@ -495,7 +496,7 @@ get_local(struct client *c, struct rbuf *r)
 }
 
 static enum cs_error
-iterate(struct client *c, struct rbuf *r)
+start_iteration(struct client *c, struct rbuf *r)
 {
 	struct cpg_iterator it = { .begun = false };
 	struct {
@@ -566,15 +567,15 @@ cpg_free(void)
 
 /* 9 to 11 are the zero-copy calls, which map a file of the client. */
 static const struct handler handlers[] = {
-	[0] = { join, 0, false },
-	[1] = { leave, 1, false },
+	[0] = { join_group, 0, false },
+	[1] = { leave_group, 1, false },
 	[2] = { send_whole, 2, false },
 	[3] = { get_members, 3, false },
 	[4] = { get_local, 7, false },
-	[5] = { iterate, 9, false },
+	[5] = { start_iteration, 9, false },
 	[6] = { iterate_next, 10, false },
 	[7] = { iterator_finalize, 11, false },
-	[8] = { finalize, 12, false },
+	[8] = { finalize_client, 12, false },
 	[12] = { send_part, 18, false },
 };
 

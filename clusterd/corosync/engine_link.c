@@ -64,7 +64,7 @@ store_number(void *arg, uint64_t number)
 
 /* The rings are not reentrant: engine_link_flush() reports a failure. */
 static void
-request(void *arg, uint32_t type, uint32_t id, const struct wbuf *w)
+send_request(void *arg, uint32_t type, uint32_t id, const struct wbuf *w)
 {
 	struct engine_link *l = arg;
 
@@ -74,7 +74,7 @@ request(void *arg, uint32_t type, uint32_t id, const struct wbuf *w)
 }
 
 static void
-disconnect(void *arg)
+disconnect_engine(void *arg)
 {
 	struct engine_link *l = arg;
 
@@ -94,7 +94,7 @@ log_line(void *arg, bool warning, const char *line)
 }
 
 static void
-lost(void *arg, int error)
+on_engine_lost(void *arg, int error)
 {
 	struct engine_link *l = arg;
 	char why[160] = "the engine has closed the connection";
@@ -103,12 +103,12 @@ lost(void *arg, int error)
 		(void)snprintf(why, sizeof(why),
 		    "the connection to the engine has failed: %s",
 		    strerror(error));
-	disconnect(l);
+	disconnect_engine(l);
 	rings_disconnected(l->rings, why);
 }
 
 static void
-received(void *arg, const struct msg *m)
+on_engine_message(void *arg, const struct msg *m)
 {
 	struct engine_link *l = arg;
 
@@ -124,7 +124,7 @@ engine_link_flush(struct engine_link *l)
 	uint64_t now = clock_steady_us(), at = rings_run(l->rings, now);
 
 	if (l->send_error != 0) {
-		lost(l, l->send_error);
+		on_engine_lost(l, l->send_error);
 		at = now;
 	}
 	/* A timer that fires too early is set again. */
@@ -135,7 +135,7 @@ engine_link_flush(struct engine_link *l)
 }
 
 static void
-expired(void *arg)
+on_rings_timer(void *arg)
 {
 	struct engine_link *l = arg;
 
@@ -144,7 +144,7 @@ expired(void *arg)
 }
 
 static void
-retry(void *arg)
+retry_connection(void *arg)
 {
 	const struct engine_link *l = arg;
 
@@ -154,7 +154,8 @@ retry(void *arg)
 void
 engine_link_adopt(struct engine_link *l, int fd)
 {
-	static const struct ipc_ops ops = { .message = received, .lost = lost };
+	static const struct ipc_ops ops = { .message = on_engine_message,
+		.lost = on_engine_lost };
 
 	if (l->ipc != NULL) {
 		if (fd != -1)
@@ -172,8 +173,8 @@ struct engine_link *
 engine_link_new(struct loop *loop, const struct rings_conf *conf, int number_fd,
     const struct rings_ops *ops, void (*connect)(void *), void *arg)
 {
-	static const struct rings_port port = { .request = request,
-		.close = disconnect,
+	static const struct rings_port port = { .request = send_request,
+		.close = disconnect_engine,
 		.store = store_number,
 		.log = log_line };
 	struct engine_link *l = calloc(1, sizeof(*l));
@@ -183,9 +184,9 @@ engine_link_new(struct loop *loop, const struct rings_conf *conf, int number_fd,
 	l->number_fd = number_fd;
 	l->connect = connect;
 	l->arg = arg;
-	l->timer = loop_timer_new(loop, expired, l);
+	l->timer = loop_timer_new(loop, on_rings_timer, l);
 	l->timer_at = UINT64_MAX;
-	l->retry = loop_timer_new(loop, retry, l);
+	l->retry = loop_timer_new(loop, retry_connection, l);
 	l->rings = rings_new(conf, load_number(number_fd), ops, arg, &port, l);
 	ASSERT(l->rings != NULL);
 	loop_timer_set(l->retry, 0);

@@ -80,7 +80,7 @@ begin_stop(void)
 }
 
 static void
-stop(void)
+stop_on_request(void)
 {
 	me.exit_status = GATEWAY_EXIT_ASKED;
 	begin_stop();
@@ -121,7 +121,7 @@ report_status(bool always)
 }
 
 static void
-start(const struct msg *m)
+start_gateway(const struct msg *m)
 {
 	struct rings_conf rc;
 	struct rbuf r;
@@ -135,7 +135,7 @@ start(const struct msg *m)
 	me.link = engine_link_new(me.loop, &rc, m->fd, &service_rings_ops,
 	    connect_rings, NULL);
 	query_init(me.loop, connect_queries, service_view);
-	service_start(me.loop, engine_link_rings(me.link), stop);
+	service_start(me.loop, engine_link_rings(me.link), stop_on_request);
 	listener_start(me.loop);
 }
 
@@ -161,7 +161,7 @@ parent_message(void *arg, const struct msg *m)
 	else if (m->type == M_VERBOSE && m->len == 1)
 		log_setverbose(m->data[0] != 0);
 	else if (m->type == M_GATEWAY_START)
-		start(m);
+		start_gateway(m);
 	else if (me.link == NULL)
 		fatalx("parent: message %u before the start", m->type);
 	else if (m->type == M_GATEWAY_PING)

@@ -51,22 +51,22 @@ static struct {
 } me;
 
 static void
-want_all(unsigned want)
+watch_sockets(unsigned want)
 {
 	for (unsigned i = 0; i < NSERVICES; i++)
 		loop_io_want(me.sockets[i].io, want);
 }
 
 static void
-resume(void *arg)
+resume_accepting(void *arg)
 {
-	want_all(LOOP_READ);
+	watch_sockets(LOOP_READ);
 }
 
 static void
 pause_accepting(void)
 {
-	want_all(0);
+	watch_sockets(0);
 	loop_timer_set(me.resume, PAUSE_US);
 }
 
@@ -82,7 +82,7 @@ send_refusal(void *arg, unsigned what)
 }
 
 static void
-refuse(int fd, int error)
+refuse_client(int fd, int error)
 {
 	struct refused *r = &me.refused[me.next];
 
@@ -97,7 +97,7 @@ refuse(int fd, int error)
 }
 
 static void
-accept_some(void *arg, unsigned what)
+accept_clients(void *arg, unsigned what)
 {
 	const struct listener *l = arg;
 	enum service service = (enum service)(l - me.sockets);
@@ -119,7 +119,7 @@ accept_some(void *arg, unsigned what)
 		if (error == 0)
 			channel_open(fd, service, &cred);
 		else
-			refuse(fd, error);
+			refuse_client(fd, error);
 	}
 }
 
@@ -160,8 +160,8 @@ void
 listener_start(struct loop *loop)
 {
 	me.loop = loop;
-	me.resume = loop_timer_new(loop, resume, NULL);
+	me.resume = loop_timer_new(loop, resume_accepting, NULL);
 	for (unsigned i = 0; i < NSERVICES; i++)
 		me.sockets[i].io = loop_io_new(loop, me.sockets[i].fd,
-		    LOOP_READ, accept_some, &me.sockets[i]);
+		    LOOP_READ, accept_clients, &me.sockets[i]);
 }

@@ -20,7 +20,7 @@ usage(void)
 }
 
 static void
-parse(struct proc_opts *o, int argc, char **argv)
+parse_options(struct proc_opts *o, int argc, char **argv)
 {
 	int ch;
 
@@ -57,6 +57,6 @@ main(int argc, char **argv, char **envp)
 		    "cluster.yaml has \"serve: corosync\"\n",
 	    GATEWAY_PROGRAM, argc, argv);
 	setproctitle_init(argc, argv, envp);
-	parse(&o, argc, argv);
+	parse_options(&o, argc, argv);
 	gateway_main(&o);
 }

@@ -46,7 +46,7 @@ query_cancel(struct query *q)
 }
 
 static void
-finish(struct query *q, int error, const char *text)
+finish_query(struct query *q, int error, const char *text)
 {
 	if (q->done != NULL)
 		q->done(q->arg, error, text);
@@ -54,18 +54,21 @@ finish(struct query *q, int error, const char *text)
 }
 
 static void
-expired(void *arg)
+on_query_timeout(void *arg)
 {
 	struct query *q = arg;
 
 	if (q->id == 0)
-		finish(q, ENOTCONN, "the engine is not running; see: status");
+		finish_query(q, ENOTCONN,
+		    "the engine is not running; see: status");
 	else
-		finish(q, ETIMEDOUT, "the engine does not answer; see: status");
+		finish_query(q, ETIMEDOUT,
+		    "the engine does not answer; see: status");
 }
 
 static struct query *
-start(uint32_t type, const char *name, const char *argument, uint64_t timeout)
+start_query(uint32_t type, const char *name, const char *argument,
+    uint64_t timeout)
 {
 	struct query *q = calloc(1, sizeof(*q));
 	struct wbuf w;
@@ -80,7 +83,7 @@ start(uint32_t type, const char *name, const char *argument, uint64_t timeout)
 	    ipc_send(me.ipc, type, me.last_id, w.data, w.len, -1) == 0)
 		q->id = me.last_id;
 	wbuf_free(&w);
-	q->timer = loop_timer_new(me.loop, expired, q);
+	q->timer = loop_timer_new(me.loop, on_query_timeout, q);
 	loop_timer_set(q->timer, q->id == 0 ? 0 : timeout);
 	LIST_INSERT_HEAD(&me.queries, q, entry);
 	return q;
@@ -90,7 +93,7 @@ struct query *
 query_show(const char *what, void (*row)(void *, const struct query_row *),
     void (*done)(void *, int, const char *), void *arg)
 {
-	struct query *q = start(M_SHOW, what, "", SHOW_US);
+	struct query *q = start_query(M_SHOW, what, "", SHOW_US);
 
 	q->row = row;
 	q->done = done;
@@ -102,7 +105,7 @@ struct query *
 query_command(const char *command, const char *argument,
     void (*done)(void *, int, const char *), void *arg)
 {
-	struct query *q = start(M_COMMAND, command, argument, COMMAND_US);
+	struct query *q = start_query(M_COMMAND, command, argument, COMMAND_US);
 
 	q->done = done;
 	q->arg = arg;
@@ -110,7 +113,7 @@ query_command(const char *command, const char *argument,
 }
 
 static void
-message(void *arg, const struct msg *m)
+on_engine_message(void *arg, const struct msg *m)
 {
 	struct query_row row = { .data = m->data, .len = m->len };
 	char text[1024];
@@ -132,12 +135,12 @@ message(void *arg, const struct msg *m)
 		rbuf_init(&r, m->data, m->len);
 		error = (int)rbuf_u32(&r);
 		rbuf_str(&r, text, sizeof(text));
-		finish(q, error, text);
+		finish_query(q, error, text);
 	}
 }
 
 static void
-lost(void *arg, int error)
+on_engine_lost(void *arg, int error)
 {
 	struct query *q;
 
@@ -153,7 +156,8 @@ lost(void *arg, int error)
 void
 query_adopt(int fd)
 {
-	static const struct ipc_ops ops = { .message = message, .lost = lost };
+	static const struct ipc_ops ops = { .message = on_engine_message,
+		.lost = on_engine_lost };
 	struct wbuf w;
 
 	ASSERT(me.ipc == NULL);
@@ -170,7 +174,7 @@ query_adopt(int fd)
 }
 
 static void
-retry(void *arg)
+retry_connection(void *arg)
 {
 	me.connect();
 }
@@ -181,7 +185,7 @@ query_init(struct loop *loop, void (*connect)(void), void (*view)(void))
 	me.loop = loop;
 	me.connect = connect;
 	me.view = view;
-	me.retry = loop_timer_new(loop, retry, NULL);
+	me.retry = loop_timer_new(loop, retry_connection, NULL);
 	loop_timer_set(me.retry, 0);
 }
 

@@ -69,7 +69,7 @@ ring_has(const struct ring_nodes *nodes, uint32_t node)
 }
 
 static bool
-covers(const struct ring_nodes *all, const struct ring_nodes *some)
+has_all_nodes(const struct ring_nodes *all, const struct ring_nodes *some)
 {
 	unsigned i;
 
@@ -80,7 +80,7 @@ covers(const struct ring_nodes *all, const struct ring_nodes *some)
 }
 
 static struct ring_nodes
-without(const struct ring_nodes *all, const struct ring_nodes *some)
+subtract_nodes(const struct ring_nodes *all, const struct ring_nodes *some)
 {
 	struct ring_nodes rest = { .n = 0 };
 	unsigned i;
@@ -134,7 +134,7 @@ earns_quorum(const struct rings *r)
 		if (ring_has(&r->nodes, r->conf.nodes[i].id))
 			votes += r->conf.nodes[i].votes;
 	}
-	return covers(&r->nodes, &r->engine.view) ||
+	return has_all_nodes(&r->nodes, &r->engine.view) ||
 	    2 * votes + r->conf.device > all;
 }
 
@@ -145,7 +145,7 @@ earns_quorum(const struct rings *r)
 static bool
 keeps_quorum(const struct rings *r)
 {
-	struct ring_nodes needed = without(&r->ring.nodes, &r->stopped);
+	struct ring_nodes needed = subtract_nodes(&r->ring.nodes, &r->stopped);
 	unsigned i, voters = 0, present = 0;
 
 	for (i = 0; i < r->conf.nnodes; i++) {
@@ -155,7 +155,7 @@ keeps_quorum(const struct rings *r)
 		present += ring_has(&r->nodes, r->conf.nodes[i].id);
 	}
 	return r->ring.quorate &&
-	    (covers(&r->nodes, &needed) || (voters == 2 && present > 0));
+	    (has_all_nodes(&r->nodes, &needed) || (voters == 2 && present > 0));
 }
 
 /* New rings. */
@@ -183,10 +183,11 @@ log_ring(struct rings *r)
 
 /* Quorum comes first: a client must not act on a loss with the old quorum. */
 static void
-install(struct rings *r, const struct ring *next, const struct ring_nodes *stay)
+install_ring(struct rings *r, const struct ring *next,
+    const struct ring_nodes *stay)
 {
-	struct ring_nodes left = without(&r->ring.nodes, stay);
-	struct ring_nodes joined = without(&next->nodes, stay);
+	struct ring_nodes left = subtract_nodes(&r->ring.nodes, stay);
+	struct ring_nodes joined = subtract_nodes(&next->nodes, stay);
 
 	r->port->store(r->port_arg, next->number);
 	r->ring = *next;
@@ -208,7 +209,7 @@ ring_of_one(uint32_t self, uint64_t last)
 }
 
 static void
-complete(struct rings *r)
+try_complete_ring(struct rings *r)
 {
 	struct ring next = { .nodes = r->nodes };
 	struct ring_nodes stay = { .n = 0 };
@@ -231,7 +232,7 @@ complete(struct rings *r)
 	}
 	r->state = RINGS_COMPLETE;
 	r->why[0] = '\0';
-	install(r, &next, &stay);
+	install_ring(r, &next, &stay);
 	for (p = r->peers; p < end; p++)
 		wbuf_free(&p->members);
 }
@@ -282,7 +283,7 @@ rings_disconnected(struct rings *r, const char *why)
 	if (r->state == RINGS_ALONE)
 		return;
 	r->state = RINGS_ALONE;
-	install(r, &next, &next.nodes);
+	install_ring(r, &next, &next.nodes);
 }
 
 void
@@ -296,7 +297,7 @@ rings_drop(struct rings *r, const char *why)
 
 /* Keeps the first member of each node, and sorts by node. */
 static unsigned
-one_per_node(const struct gateway_id *all, unsigned nall,
+pick_gateways(const struct gateway_id *all, unsigned nall,
     struct gateway_id *ids)
 {
 	unsigned i, k, n = 0;
@@ -325,7 +326,7 @@ void
 rings_group_view(struct rings *r, const struct gateway_id *all, unsigned nall)
 {
 	struct gateway_id ids[RING_NODES_MAX];
-	unsigned i, n = one_per_node(all, nall, ids);
+	unsigned i, n = pick_gateways(all, nall, ids);
 	bool same = n == r->nodes.n, ours = false;
 
 	for (i = 0; i < n; i++) {
@@ -401,7 +402,7 @@ take_hello(struct rings *r, struct rings_peer *p, struct rbuf *in)
 	wbuf_reset(&p->members);
 	wbuf_bytes(&p->members, in->data + from, in->off - from);
 	ASSERT(!p->members.err);
-	complete(r);
+	try_complete_ring(r);
 }
 
 /* rings.7: the ring forms again, of the peers that have greeted. */
@@ -487,7 +488,7 @@ wait_for_hellos(struct rings *r)
 
 /* Returns when it must be called again. */
 static uint64_t
-form(struct rings *r)
+form_ring(struct rings *r)
 {
 	const struct rings_peer *own = own_peer(r);
 	bool quorum = earns_quorum(r) || keeps_quorum(r);
@@ -503,8 +504,8 @@ form(struct rings *r)
 	if (r->hello_flying || r->stream.head != r->stream.sent)
 		return UINT64_MAX;
 	/* The gateways of the view's other nodes may be about to join. */
-	if (!covers(&r->nodes, &r->engine.view) && (!quorum || !own->in_ring) &&
-	    r->now < r->gather_until)
+	if (!has_all_nodes(&r->nodes, &r->engine.view) &&
+	    (!quorum || !own->in_ring) && r->now < r->gather_until)
 		return r->gather_until;
 	send_hello(r, quorum);
 	return UINT64_MAX;
@@ -520,7 +521,7 @@ alone_time(const struct rings *r)
 }
 
 static void
-time_out(struct rings *r)
+drop_on_timeout(struct rings *r)
 {
 	char why[100];
 
@@ -537,7 +538,7 @@ rings_run(struct rings *r, uint64_t now)
 
 	r->now = now;
 	if (now >= alone_time(r))
-		time_out(r);
+		drop_on_timeout(r);
 	next = rings_engine_run(r);
 	if (r->state == RINGS_ALONE) {
 		rings_stream_loop_back(r); /* rings.3 */
@@ -552,7 +553,7 @@ rings_run(struct rings *r, uint64_t now)
 	/* A throttled sender's data would delay its requests for the lease. */
 	if (rings_trusted(r))
 		rings_stream_send(r);
-	at = r->state == RINGS_FORMING ? form(r) : UINT64_MAX;
+	at = r->state == RINGS_FORMING ? form_ring(r) : UINT64_MAX;
 	return MIN(MIN(next, at), alone_time(r));
 }
 

@@ -21,7 +21,7 @@
 
 /* Frees w. */
 static void
-request(struct rings *r, uint32_t type, struct wbuf *w)
+send_request(struct rings *r, uint32_t type, struct wbuf *w)
 {
 	ASSERT(!w->err);
 	r->port->request(r->port_arg, type, GROUP_ID, w);
@@ -34,7 +34,7 @@ request_empty(struct rings *r, uint32_t type)
 	struct wbuf w;
 
 	wbuf_init(&w, 0);
-	request(r, type, &w);
+	send_request(r, type, &w);
 }
 
 void
@@ -45,7 +45,7 @@ rings_connected(struct rings *r, uint32_t pid)
 	ASSERT(r->engine.state == ENGINE_NONE);
 	r->engine.state = ENGINE_GREETED;
 	hello_put(&w, "clusterd-corosync", pid);
-	request(r, M_HELLO, &w);
+	send_request(r, M_HELLO, &w);
 }
 
 /* A ring that one gateway has seen must be known to every later view. */
@@ -61,7 +61,7 @@ rings_broadcast(struct rings *r, enum rings_msg type, const void *data,
 	wbuf_u8(&w, (uint8_t)type);
 	wbuf_bytes(&w, data, len);
 	wbuf_u8(&w, type == RM_DATA ? 0 : GROUP_SAFE);
-	request(r, M_GROUP_SEND, &w);
+	send_request(r, M_GROUP_SEND, &w);
 }
 
 bool
@@ -93,7 +93,7 @@ rings_engine_run(struct rings *r)
 		wbuf_init(&w, 64);
 		wbuf_u32(&w, GROUP_ID);
 		wbuf_str(&w, GATEWAY_GROUP);
-		request(r, M_GROUP_JOIN, &w);
+		send_request(r, M_GROUP_JOIN, &w);
 	}
 	if (!e->quorate || e->asking)
 		return UINT64_MAX;
@@ -116,7 +116,7 @@ rings_stop(struct rings *r)
 		r->engine.leaving = true;
 		wbuf_init(&w, 4);
 		wbuf_u32(&w, GROUP_ID);
-		request(r, M_GROUP_LEAVE, &w);
+		send_request(r, M_GROUP_LEAVE, &w);
 	}
 	return false;
 }

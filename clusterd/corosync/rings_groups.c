@@ -52,7 +52,7 @@ ring_member_get(struct rbuf *in, struct ring_member *m)
 
 /* The index of the first member that does not sort before m. */
 static unsigned
-position(const struct rings *r, const struct ring_member *m)
+find_position(const struct rings *r, const struct ring_member *m)
 {
 	unsigned low = 0, high = r->nmembers, middle;
 
@@ -67,7 +67,7 @@ position(const struct rings *r, const struct ring_member *m)
 }
 
 static unsigned
-count_on(const struct rings *r, uint32_t node)
+count_node_members(const struct rings *r, uint32_t node)
 {
 	unsigned i, n = 0;
 
@@ -77,7 +77,7 @@ count_on(const struct rings *r, uint32_t node)
 }
 
 static struct ring_member *
-append(struct rings *r)
+append_member(struct rings *r)
 {
 	if (r->nmembers == r->capacity) {
 		r->capacity = MAX(2 * r->capacity, 16U);
@@ -91,14 +91,14 @@ append(struct rings *r)
 void
 rings_member_joined(struct rings *r, const struct ring_member *m)
 {
-	unsigned i = position(r, m), behind = r->nmembers - i;
+	unsigned i = find_position(r, m), behind = r->nmembers - i;
 
 	if ((behind > 0 && member_cmp(&r->members[i], m) == 0) ||
-	    count_on(r, m->node) >= RING_LOCAL_MAX) {
+	    count_node_members(r, m->node) >= RING_LOCAL_MAX) {
 		rings_invalid(r, m->node, "a repeated or surplus join");
 		return;
 	}
-	(void)append(r);
+	(void)append_member(r);
 	memmove(&r->members[i + 1], &r->members[i], behind * sizeof(*m));
 	r->members[i] = *m;
 	r->ops->changed(r->ops_arg, m, 1, RING_JOINED);
@@ -108,7 +108,7 @@ void
 rings_member_left(struct rings *r, const struct ring_member *m,
     enum ring_reason reason)
 {
-	unsigned i = position(r, m);
+	unsigned i = find_position(r, m);
 
 	if (i == r->nmembers || member_cmp(&r->members[i], m) != 0) {
 		rings_invalid(r, m->node, "a leave without a join");
@@ -125,7 +125,7 @@ rings_members_put(const struct rings *r, struct wbuf *w)
 {
 	unsigned i;
 
-	wbuf_u32(w, count_on(r, r->conf.self));
+	wbuf_u32(w, count_node_members(r, r->conf.self));
 	for (i = 0; i < r->nmembers; i++)
 		if (r->members[i].node == r->conf.self)
 			ring_member_put(w, &r->members[i].group,
@@ -148,7 +148,7 @@ rings_members_skip(struct rbuf *in)
 
 /* Returns a copy of the members on these nodes, which the caller frees. */
 static struct ring_member *
-members_on(const struct rings *r, const struct ring_nodes *nodes, unsigned *n)
+copy_members(const struct rings *r, const struct ring_nodes *nodes, unsigned *n)
 {
 	struct ring_member *list = calloc(r->nmembers + 1, sizeof(*list));
 	unsigned i;
@@ -162,7 +162,7 @@ members_on(const struct rings *r, const struct ring_nodes *nodes, unsigned *n)
 
 /* Reports one change for each group, and frees the list. */
 static void
-report(struct rings *r, struct ring_member *list, unsigned n,
+report_changes(struct rings *r, struct ring_member *list, unsigned n,
     enum ring_reason reason)
 {
 	unsigned i, k;
@@ -180,13 +180,13 @@ void
 rings_nodes_down(struct rings *r, const struct ring_nodes *nodes)
 {
 	unsigned i, n, kept = 0;
-	struct ring_member *gone = members_on(r, nodes, &n);
+	struct ring_member *gone = copy_members(r, nodes, &n);
 
 	for (i = 0; i < r->nmembers; i++)
 		if (!ring_has(nodes, r->members[i].node))
 			r->members[kept++] = r->members[i];
 	r->nmembers = kept;
-	report(r, gone, n, RING_NODE_DOWN);
+	report_changes(r, gone, n, RING_NODE_DOWN);
 }
 
 void
@@ -202,15 +202,15 @@ rings_nodes_up(struct rings *r, const struct ring_nodes *nodes)
 			continue;
 		rbuf_init(&in, p->members.data, p->members.len);
 		for (n = rbuf_u32(&in); n > 0; n--) {
-			m = append(r);
+			m = append_member(r);
 			m->node = p->id.node;
 			ring_member_get(&in, m);
 		}
 	}
 	if (r->nmembers > 0)
 		qsort(r->members, r->nmembers, sizeof(*m), member_cmp);
-	m = members_on(r, nodes, &n);
-	report(r, m, n, RING_NODE_UP);
+	m = copy_members(r, nodes, &n);
+	report_changes(r, m, n, RING_NODE_UP);
 }
 
 unsigned
@@ -224,7 +224,7 @@ rings_members(const struct rings *r, const struct ring_name *group,
 	if (group == NULL || r->nmembers == 0)
 		return r->nmembers;
 	first.group = *group;
-	from = position(r, &first);
+	from = find_position(r, &first);
 	for (to = from; to < r->nmembers; to++)
 		if (ring_name_cmp(&r->members[to].group, group) != 0)
 			break;

@@ -188,7 +188,7 @@ deliver_kill(struct rings *r, uint32_t from, struct rbuf *in)
 
 /* A later version may append fields. */
 static void
-deliver(struct rings *r, uint32_t node, struct rbuf *in)
+deliver_record(struct rings *r, uint32_t node, struct rbuf *in)
 {
 	struct ring_message m = { .from.node = node };
 	unsigned type = rbuf_u8(in);
@@ -234,14 +234,14 @@ deliver_all(struct rings *r, uint32_t node, const uint8_t *data, size_t len,
 		if (*broken || size > rbuf_left(&in))  /* stream.1 */
 			break;
 		rbuf_init(&record, rbuf_take(&in, size), size);
-		deliver(r, node, &record);
+		deliver_record(r, node, &record);
 	}
 	return done;
 }
 
 /* Removes the first n bytes, and releases a large buffer once it is empty. */
 static void
-consume(struct wbuf *w, size_t n)
+consume_bytes(struct wbuf *w, size_t n)
 {
 	if (n == w->len && w->cap > (size_t)2 * RINGS_WINDOW) {
 		wbuf_free(w);
@@ -253,7 +253,7 @@ consume(struct wbuf *w, size_t n)
 
 /* stream.3: one of our pieces is back. */
 static void
-came_back(struct rings *r, size_t len)
+acknowledge_piece(struct rings *r, size_t len)
 {
 	struct rings_stream *s = &r->stream;
 	size_t back;
@@ -264,7 +264,7 @@ came_back(struct rings *r, size_t len)
 	while (s->head < back && record_end(s, s->head) <= back)
 		s->head = record_end(s, s->head);
 	if (s->head >= s->queue.len / 2) {
-		consume(&s->queue, s->head);
+		consume_bytes(&s->queue, s->head);
 		s->sent -= s->head;
 		s->head = 0;
 	}
@@ -278,7 +278,7 @@ rings_stream_receive(struct rings *r, struct rings_peer *p, struct rbuf *in)
 	const uint8_t *data = rbuf_take(in, len);
 
 	if (p->id.node == r->conf.self)
-		came_back(r, len);
+		acknowledge_piece(r, len);
 	if (p->broken)
 		return;
 	if (p->partial.len == 0) {
@@ -288,7 +288,7 @@ rings_stream_receive(struct rings *r, struct rings_peer *p, struct rbuf *in)
 		wbuf_bytes(&p->partial, data, len);
 		done = deliver_all(r, p->id.node, p->partial.data,
 		    p->partial.len, &p->broken);
-		consume(&p->partial, done);
+		consume_bytes(&p->partial, done);
 	}
 	ASSERT(!p->partial.err);
 	if (p->broken) {
@@ -313,7 +313,7 @@ loop_back(struct rings *r, size_t len)
 	ASSERT(!copy.err);
 	len = deliver_all(r, r->conf.self, copy.data, len, &broken);
 	wbuf_free(&copy);
-	consume(&s->queue, s->head + len);
+	consume_bytes(&s->queue, s->head + len);
 	s->head = s->sent = 0;
 	update_backpressure(r);
 }

@@ -221,7 +221,7 @@ iterator_finalize(struct client *c, struct rbuf *r)
 }
 
 static enum cs_error
-dispatch(struct client *c, struct rbuf *r)
+dispatch_request(struct client *c, struct rbuf *r)
 {
 	const struct service_ops *s = services[c->service];
 	const struct handler *h;
@@ -255,7 +255,7 @@ service_request(struct client *c, const void *data, size_t len)
 	if (c->query != NULL || c->vote == VOTE_REQUESTER) /* service.4 */
 		return false;
 	rbuf_init(&r, data, len);
-	result = dispatch(c, &r);
+	result = dispatch_request(c, &r);
 	/* A send has no reply that could carry an error. */
 	if (result == REPLY_SHORT)
 		channel_fail(c->channel, "it has sent a malformed request");

@@ -150,7 +150,7 @@ votequorum_send_state(void)
 static struct votes incoming;
 
 static void
-option_row(void *arg, const struct query_row *row)
+take_option_row(void *arg, const struct query_row *row)
 {
 	static const struct {
 		const char *name, *off;
@@ -181,7 +181,7 @@ option_row(void *arg, const struct query_row *row)
 }
 
 static void
-quorum_row(void *arg, const struct query_row *row)
+take_quorum_row(void *arg, const struct query_row *row)
 {
 	uint32_t before = gateway.votes.expected;
 	struct votes *v = &gateway.votes;
@@ -210,7 +210,7 @@ quorum_row(void *arg, const struct query_row *row)
 
 /* The client's command has succeeded, even if these queries have failed. */
 static void
-refreshed(void *arg, int error, const char *text)
+on_refresh_done(void *arg, int error, const char *text)
 {
 	if (arg != NULL)
 		finish_command(arg, "", 0, "");
@@ -221,8 +221,8 @@ votes_refresh(struct client *c)
 {
 	struct query *q;
 
-	(void)query_show("quorum-options", option_row, NULL, NULL);
-	q = query_show("quorum", quorum_row, refreshed, c);
+	(void)query_show("quorum-options", take_option_row, NULL, NULL);
+	q = query_show("quorum", take_quorum_row, on_refresh_done, c);
 	if (c != NULL)
 		c->query = q;
 }
@@ -276,7 +276,7 @@ get_info(struct client *c, struct rbuf *r)
 }
 
 static void
-votes_set(void *arg, int error, const char *text)
+on_votes_set(void *arg, int error, const char *text)
 {
 	if (error == 0)
 		votes_refresh(arg);
@@ -287,7 +287,7 @@ votes_set(void *arg, int error, const char *text)
 enum cs_error
 votes_unblock(struct client *c)
 {
-	c->query = query_command("quorum-unblock", "", votes_set, c);
+	c->query = query_command("quorum-unblock", "", on_votes_set, c);
 	return REPLY_NONE;
 }
 
@@ -303,7 +303,7 @@ change_votes(struct client *c, const char *command, const char *arg)
 			    (int)c->cred.pid);
 		return CS_ERR_ACCESS;
 	}
-	c->query = query_command(command, arg, votes_set, c);
+	c->query = query_command(command, arg, on_votes_set, c);
 	return REPLY_NONE;
 }
 
