@@ -89,7 +89,7 @@ parse_kind(const char *name)
 }
 
 static void
-parse(struct options *o, int argc, char *argv[])
+parse_options(struct options *o, int argc, char *argv[])
 {
 	static const struct option longs[] = {
 		{ "json", no_argument, NULL, 'j' },
@@ -142,7 +142,7 @@ parse(struct options *o, int argc, char *argv[])
 
 /* Drops the passwords of fence devices from memory. */
 static struct conf *
-without_secrets(struct conf *conf)
+drop_secrets(struct conf *conf)
 {
 	struct conf *rest;
 	struct wbuf w;
@@ -177,7 +177,7 @@ read_conf(const char *path)
 		    path);
 	freezero(text, len);
 	free(errs);
-	return without_secrets(conf);
+	return drop_secrets(conf);
 }
 
 static void
@@ -238,7 +238,7 @@ open_file(const char *path, const char *mode)
 }
 
 static void
-refuse_same(const struct options *o, FILE *in)
+refuse_same_file(const struct options *o, FILE *in)
 {
 	struct stat a, b;
 
@@ -264,7 +264,7 @@ drop_privileges(FILE *file)
 }
 
 static void
-start(struct capture *c)
+start_capture(struct capture *c)
 {
 	const struct options *o = c->o;
 	int link = o->link == NULL ? -1 : find_link(c->conf, o->link);
@@ -287,7 +287,7 @@ start(struct capture *c)
 	if (o->read != NULL) {
 		in = open_file(o->read, "re");
 		if (o->write != NULL)
-			refuse_same(o, in);
+			refuse_same_file(o, in);
 	} else {
 		c->source = source_live(c->conf, link, why, sizeof(why));
 		if (c->source == NULL)
@@ -319,7 +319,7 @@ start_file(struct capture *c)
 }
 
 static void
-take(struct capture *c, const struct taken *t)
+handle_packet(struct capture *c, const struct taken *t)
 {
 	uint64_t time = (uint64_t)t->head->ts.tv_sec * 1000000 +
 	    (uint64_t)t->head->ts.tv_usec;
@@ -344,7 +344,7 @@ take(struct capture *c, const struct taken *t)
 }
 
 static bool
-flushed(const struct capture *c)
+flush_output(const struct capture *c)
 {
 	if (c->dump != NULL &&
 	    (pcap_dump_flush(c->dump) == -1 || ferror(c->file)))
@@ -358,7 +358,7 @@ flushed(const struct capture *c)
 
 /* Returns the exit status. */
 static int
-run(struct capture *c)
+capture_packets(struct capture *c)
 {
 	struct taken taken;
 	int status = EX_OK;
@@ -367,10 +367,10 @@ run(struct capture *c)
 	while (!stopped && (c->o->count == 0 || c->packets < c->o->count)) {
 		switch (source_next(c->source, &taken, why, sizeof(why))) {
 		case SOURCE_PACKET:
-			take(c, &taken);
+			handle_packet(c, &taken);
 			break;
 		case SOURCE_NONE:
-			if (!flushed(c))
+			if (!flush_output(c))
 				return EX_IOERR;
 			source_wait(c->source);
 			break;
@@ -387,7 +387,8 @@ run(struct capture *c)
 }
 
 static void
-summary_json(const struct capture *c, uint64_t dropped, uint64_t unreadable)
+print_summary_json(const struct capture *c, uint64_t dropped,
+    uint64_t unreadable)
 {
 	printf("{\"packets\":%llu,\"unreadable\":%llu,\"others\":%llu,"
 	       "\"dropped\":%llu}\n",
@@ -397,7 +398,7 @@ summary_json(const struct capture *c, uint64_t dropped, uint64_t unreadable)
 
 /* Reports the counts, including packets that were not shown. */
 static void
-summary(const struct capture *c)
+print_summary(const struct capture *c)
 {
 	uint64_t dropped = source_dropped(c->source), unreadable = 0;
 	const uint64_t *n = c->decode->unreadable;
@@ -407,7 +408,7 @@ summary(const struct capture *c)
 	for (i = 0; i < UNSEAL_MAX; i++)
 		unreadable += n[i];
 	if (c->o->json && c->dump == NULL) {
-		summary_json(c, dropped, unreadable);
+		print_summary_json(c, dropped, unreadable);
 		return;
 	}
 	fprintf(stderr, "%llu packets %s\n", (unsigned long long)c->packets,
@@ -449,20 +450,20 @@ main(int argc, char *argv[])
 	handle_version("clusterd-capture", argc, argv);
 	handle_help(synopsis, "clusterd-capture", argc, argv);
 	log_init("clusterd-capture", true, false);
-	parse(&o, argc, argv);
+	parse_options(&o, argc, argv);
 	conf = read_conf(o.conf);
 	c.o = &o;
 	c.conf = conf;
 	rows_init(&c.rows, o.write == NULL ? stdout : NULL, o.json, o.kind);
-	start(&c);
+	start_capture(&c);
 	if (c.file != NULL)
 		start_file(&c);
 	sigaction(SIGINT, &sa, NULL);
 	sigaction(SIGTERM, &sa, NULL);
-	status = run(&c);
+	status = capture_packets(&c);
 	if (status != EX_IOERR) {
-		summary(&c);
-		if (!flushed(&c))
+		print_summary(&c);
+		if (!flush_output(&c))
 			status = EX_IOERR;
 	}
 	decode_free(c.decode);

@@ -73,7 +73,7 @@ decode_node(const struct decode *d, uint16_t id, char buf[16])
 
 /* NULL if a node is not configured, or memory is short. */
 static struct flow *
-flow_of(struct decode *d, uint16_t from, uint16_t to)
+get_flow(struct decode *d, uint16_t from, uint16_t to)
 {
 	int i = conf_node_index(d->conf, from);
 	int k = conf_node_index(d->conf, to);
@@ -86,8 +86,8 @@ flow_of(struct decode *d, uint16_t from, uint16_t to)
 }
 
 static void
-unreadable(struct decode *d, enum unsealed why, const struct wire_header *h,
-    size_t len)
+show_unreadable(struct decode *d, enum unsealed why,
+    const struct wire_header *h, size_t len)
 {
 	struct rows *r = d->rows;
 
@@ -154,7 +154,7 @@ show_beat(struct rows *r, struct rbuf *body)
 static bool
 show_data(struct decode *d, const struct context *a, struct rbuf *body)
 {
-	struct flow *f = flow_of(d, a->h->from, a->h->to);
+	struct flow *f = get_flow(d, a->h->from, a->h->to);
 	bool known, again = false, some = false;
 	const uint8_t *data;
 	struct wire_data w;
@@ -186,7 +186,7 @@ show_data(struct decode *d, const struct context *a, struct rbuf *body)
 static bool
 show_ack(struct decode *d, const struct context *a, struct rbuf *body)
 {
-	struct flow *f = flow_of(d, a->h->to, a->h->from);
+	struct flow *f = get_flow(d, a->h->to, a->h->from);
 	unsigned i, beyond = 0;
 	struct wire_ack w;
 	bool whole = true;
@@ -266,7 +266,8 @@ show_removed(struct rows *r, struct rbuf *body)
 	return true;
 }
 
-static void datagram(struct decode *, const uint8_t *, size_t, enum place);
+static void decode_datagram(struct decode *, const uint8_t *, size_t,
+    enum place);
 
 /* The relayed datagram is shown with its own sender and receiver. */
 static bool
@@ -285,7 +286,7 @@ show_relay(struct decode *d, const struct context *a, uint8_t type,
 	    decode_node(d, w.node, name));
 	rows_num(d->rows, "bytes", w.len);
 	rows_end(d->rows);
-	datagram(d, w.data, w.len, INNER);
+	decode_datagram(d, w.data, w.len, INNER);
 	d->rows->link = link;
 	d->rows->from = from;
 	d->rows->to = to;
@@ -370,7 +371,8 @@ set_names(struct decode *d, enum unsealed why, const struct wire_header *h,
 }
 
 static void
-datagram(struct decode *d, const uint8_t *data, size_t len, enum place place)
+decode_datagram(struct decode *d, const uint8_t *data, size_t len,
+    enum place place)
 {
 	uint8_t plain[WIRE_PLAIN_MAX], type;
 	struct context a = { .inner = place == INNER };
@@ -384,7 +386,7 @@ datagram(struct decode *d, const uint8_t *data, size_t len, enum place place)
 		why = UNSEAL_CUT;
 	set_names(d, len < WIRE_HEADER_LEN ? UNSEAL_FOREIGN : why, &h, &names);
 	if (why != UNSEAL_OK) {
-		unreadable(d, why, &h, len);
+		show_unreadable(d, why, &h, len);
 		return;
 	}
 	a.h = &h;
@@ -395,7 +397,7 @@ datagram(struct decode *d, const uint8_t *data, size_t len, enum place place)
 		if (!show_frame(d, &a, type, &body))
 			r.err = true;
 	if (r.err)
-		unreadable(d, UNSEAL_MALFORMED, &h, len);
+		show_unreadable(d, UNSEAL_MALFORMED, &h, len);
 }
 
 bool
@@ -424,10 +426,10 @@ decode_packet(struct decode *d, uint64_t time, const struct packet *p)
 	d->packet = p;
 	rows_packet(d->rows, time);
 	while ((one = unseal_first(data, left)) < left) {
-		datagram(d, data, one, FIRST);
+		decode_datagram(d, data, one, FIRST);
 		data += one;
 		left -= one;
 	}
-	datagram(d, data, left, LAST);
+	decode_datagram(d, data, left, LAST);
 	return d->rows->n > 0;
 }

@@ -36,7 +36,7 @@ flow_free(struct flow *f)
 }
 
 static void
-lose(struct flow *f)
+lose_sync(struct flow *f)
 {
 	stream_reset(f->in);
 	f->synced = false;
@@ -44,7 +44,7 @@ lose(struct flow *f)
 
 /* Starts with the segment after base. */
 static void
-begin(struct flow *f, uint64_t base)
+sync_after_segment(struct flow *f, uint64_t base)
 {
 	stream_reset(f->in);
 	f->synced = true;
@@ -62,13 +62,13 @@ flow_session(struct flow *f, uint64_t inc, const struct wire_preamble *pre)
 		return false;
 	f->inc = inc;
 	f->pre = *pre;
-	lose(f);
+	lose_sync(f);
 	return true;
 }
 
 /* True if the segment is whole messages; a chance match is unlikely. */
 static bool
-whole(const struct wire_data *d)
+has_whole_messages(const struct wire_data *d)
 {
 	struct rbuf r;
 
@@ -91,8 +91,9 @@ flow_data(struct flow *f, const struct wire_data *d)
 	if (!f->synced) {
 		if (d->segment != 1 && d->len == WIRE_SEGMENT_MAX)
 			return true;
-		begin(f,
-		    d->segment == 1 || whole(d) ? d->segment - 1 : d->segment);
+		sync_after_segment(f,
+		    d->segment == 1 || has_whole_messages(d) ? d->segment - 1 :
+							       d->segment);
 		if (f->base == d->segment)
 			return true;
 	}
@@ -100,7 +101,7 @@ flow_data(struct flow *f, const struct wire_data *d)
 		return false;
 	mine.segment -= f->base;
 	if (!stream_data(f->in, &mine, 0)) {
-		lose(f);
+		lose_sync(f);
 		return true;
 	}
 	stream_fill_ack(f->in, &a, sack);
@@ -113,6 +114,6 @@ flow_acked(struct flow *f, uint64_t next)
 {
 	if (!f->synced || next <= f->next)
 		return true;
-	lose(f);
+	lose_sync(f);
 	return false;
 }

@@ -45,17 +45,17 @@ static const struct type_names services[SVC_MAX] = {
 };
 
 static const char *
-name_of(const char *const *names, size_t n, unsigned place)
+look_up_name(const char *const *names, size_t n, unsigned place)
 {
 	return place >= n || names[place] == NULL ? "?" : names[place];
 }
 
 static const char *
-message_of(const struct type_names *s, unsigned type)
+get_message_name(const struct type_names *s, unsigned type)
 {
 	if (s->from != 0 && type >= s->from)
-		return name_of(s->more, NITEMS(s->more), type - s->from);
-	return name_of(s->first, NITEMS(s->first), type - 1);
+		return look_up_name(s->more, NITEMS(s->more), type - s->from);
+	return look_up_name(s->first, NITEMS(s->first), type - 1);
 }
 
 /* Shows a malformed or unknown message by type and size. */
@@ -75,7 +75,7 @@ struct list {
 };
 
 static void
-add(struct decode *d, struct list *l, uint16_t node)
+append_node(struct decode *d, struct list *l, uint16_t node)
 {
 	char buf[16];
 	int n = snprintf(l->text + l->len, sizeof(l->text) - l->len, "%s%s",
@@ -91,7 +91,7 @@ show_set(struct decode *d, const char *name, const struct node_set *set)
 	unsigned i;
 
 	for (i = 0; i < set->n; i++)
-		add(d, &l, set->v[i].node);
+		append_node(d, &l, set->v[i].node);
 	rows_text(d->rows, name, l.text, l.len);
 }
 
@@ -144,7 +144,8 @@ show_nack(struct decode *d, struct rbuf *r)
 	rows_begin(d->rows, ROW_VIEW, "NACK");
 	rows_num(d->rows, "epoch", epoch);
 	rows_num(d->rows, "promised", promised);
-	rows_word(d->rows, "reason", name_of(names, NITEMS(names), why - 1));
+	rows_word(d->rows, "reason",
+	    look_up_name(names, NITEMS(names), why - 1));
 	rows_end(d->rows);
 	return true;
 }
@@ -176,9 +177,9 @@ show_install(struct decode *d, struct rbuf *r)
 	if (in == NULL)
 		return false;
 	for (i = 0; i < in->view.n; i++)
-		add(d, &members, in->view.members[i].node);
+		append_node(d, &members, in->view.members[i].node);
 	for (i = 0; i < in->view.nlost; i++)
-		add(d, &lost, in->view.lost[i].node);
+		append_node(d, &lost, in->view.lost[i].node);
 	rows_begin(d->rows, ROW_VIEW, "INSTALL");
 	rows_num(d->rows, "epoch", in->view.epoch);
 	rows_word(d->rows, "leader", decode_node(d, in->view.leader, buf));
@@ -275,8 +276,9 @@ show_record(struct decode *d, const struct omsg *m)
 	char buf[16];
 
 	rows_begin(d->rows, ROW_ORDER,
-	    m->kind == OK_MSG || m->kind == OK_AGREED ? message_of(s, type) :
-							kinds[m->kind]);
+	    m->kind == OK_MSG || m->kind == OK_AGREED ?
+		get_message_name(s, type) :
+		kinds[m->kind]);
 	if (s->service != NULL)
 		rows_word(d->rows, "service", s->service);
 	if (m->pos != 0)

@@ -71,7 +71,7 @@ rows_packet(struct rows *r, uint64_t time)
 }
 
 static void
-put(struct rows *r, const char *s)
+put_text(struct rows *r, const char *s)
 {
 	wbuf_bytes(&r->line, s, strlen(s));
 }
@@ -105,10 +105,10 @@ put_time(struct rows *r)
 			    sizeof(r->date));
 	}
 	/* Text output omits the date. */
-	put(r, r->json ? r->date : strchr(r->date, 'T') + 1);
-	put(r, ".");
+	put_text(r, r->json ? r->date : strchr(r->date, 'T') + 1);
+	put_text(r, ".");
 	put_digits(r, r->time % 1000000, 6);
-	put(r, r->json ? "Z" : "");
+	put_text(r, r->json ? "Z" : "");
 }
 
 static void
@@ -116,56 +116,56 @@ put_quoted(struct rows *r, const char *s)
 {
 	size_t n;
 
-	put(r, "\"");
+	put_text(r, "\"");
 	while (*s != '\0') {
 		n = strcspn(s, "\"\\");
 		wbuf_bytes(&r->line, s, n);
 		s += n;
 		if (*s != '\0') {
-			put(r, "\\");
+			put_text(r, "\\");
 			wbuf_bytes(&r->line, s++, 1);
 		}
 	}
-	put(r, "\"");
+	put_text(r, "\"");
 }
 
 static void
 put_name(struct rows *r, const char *name)
 {
 	if (r->json) {
-		put(r, r->fields++ == 0 ? "{\"" : ",\"");
-		put(r, name);
-		put(r, "\":");
+		put_text(r, r->fields++ == 0 ? "{\"" : ",\"");
+		put_text(r, name);
+		put_text(r, "\":");
 		return;
 	}
-	put(r, r->fields++ == 0 ? ": " : ", ");
-	put(r, name);
-	put(r, " ");
+	put_text(r, r->fields++ == 0 ? ": " : ", ");
+	put_text(r, name);
+	put_text(r, " ");
 }
 
 static void
-head_json(struct rows *r)
+put_json_head(struct rows *r)
 {
 	put_name(r, "time");
-	put(r, "\"");
+	put_text(r, "\"");
 	put_time(r);
-	put(r, "\"");
+	put_text(r, "\"");
 	rows_word(r, "link", r->link);
 	rows_word(r, "from", r->from);
 	rows_word(r, "to", r->to);
 }
 
 static void
-head_text(struct rows *r)
+put_text_head(struct rows *r)
 {
 	put_time(r);
-	put(r, " ");
-	put(r, r->link);
-	put(r, " ");
-	put(r, r->from);
-	put(r, " > ");
-	put(r, r->to);
-	put(r, " ");
+	put_text(r, " ");
+	put_text(r, r->link);
+	put_text(r, " ");
+	put_text(r, r->from);
+	put_text(r, " > ");
+	put_text(r, r->to);
+	put_text(r, " ");
 }
 
 void
@@ -179,17 +179,17 @@ rows_begin(struct rows *r, enum row_kind kind, const char *message)
 	wbuf_reset(&r->line);
 	r->fields = 0;
 	if (r->json) {
-		head_json(r);
+		put_json_head(r);
 		rows_word(r, "kind", kinds[kind]);
 		if (message != NULL)
 			rows_word(r, "message", message);
 		return;
 	}
-	head_text(r);
-	put(r, kinds[kind]);
+	put_text_head(r);
+	put_text(r, kinds[kind]);
 	if (message != NULL) {
-		put(r, " ");
-		put(r, message);
+		put_text(r, " ");
+		put_text(r, message);
 	}
 }
 
@@ -208,9 +208,9 @@ rows_id(struct rows *r, const char *name, uint64_t v)
 	if (r->skip)
 		return;
 	put_name(r, name);
-	put(r, r->json ? "\"" : "");
+	put_text(r, r->json ? "\"" : "");
 	put_digits(r, v, 1);
-	put(r, r->json ? "\"" : "");
+	put_text(r, r->json ? "\"" : "");
 }
 
 void
@@ -220,11 +220,11 @@ rows_flag(struct rows *r, const char *name, bool on)
 		return;
 	if (r->json) {
 		put_name(r, name);
-		put(r, "true");
+		put_text(r, "true");
 		return;
 	}
-	put(r, r->fields++ == 0 ? ": " : ", ");
-	put(r, name);
+	put_text(r, r->fields++ == 0 ? ": " : ", ");
+	put_text(r, name);
 }
 
 void
@@ -236,7 +236,7 @@ rows_word(struct rows *r, const char *name, const char *word)
 	if (r->json)
 		put_quoted(r, word);
 	else
-		put(r, word);
+		put_text(r, word);
 }
 
 void
@@ -263,7 +263,7 @@ rows_end(struct rows *r)
 {
 	if (r->skip)
 		return;
-	put(r, r->json ? "}\n" : "\n");
+	put_text(r, r->json ? "}\n" : "\n");
 	ASSERT(!r->line.err);
 	fwrite(r->line.data, 1, r->line.len, r->out);
 }

@@ -235,7 +235,7 @@ is_late(const struct tap *t)
 
 /* True if the tap has a packet; otherwise *rc tells why not. */
 static bool
-peek(struct tap *t, int *rc)
+peek_packet(struct tap *t, int *rc)
 {
 	if (t->head != NULL)
 		return true;
@@ -258,7 +258,7 @@ source_next(struct source *s, struct taken *taken, char *why, size_t size)
 
 	for (t = s->taps; t < s->taps + s->n; t++) {
 		rc = 0;
-		if (peek(t, &rc)) {
+		if (peek_packet(t, &rc)) {
 			if (first == NULL || is_before(t->head, first->head))
 				first = t;
 		} else if (rc == PCAP_ERROR) {

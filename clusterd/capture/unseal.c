@@ -73,7 +73,7 @@ unseal_first(const uint8_t *data, size_t len)
 
 /* NULL if we have no cluster key of this generation. */
 static struct unseal_key *
-key_of(struct unseal *u, const struct wire_header *h)
+get_sender_key(struct unseal *u, const struct wire_header *h)
 {
 	const uint8_t *cluster_key = keyring_find(&u->ring, h->keyid);
 	int node = conf_node_index(u->conf, h->from);
@@ -115,7 +115,7 @@ unseal_open(struct unseal *u, const uint8_t *data, size_t len,
 		return UNSEAL_MALFORMED;
 	if (h->voice == WV_ENGINE_AES && !seal_aes_works())
 		return UNSEAL_CIPHER;
-	k = key_of(u, h);
+	k = get_sender_key(u, h);
 	if (k == NULL)
 		return UNSEAL_KEY;
 	if (!seal_open(&k->key, h->to, h->counter, data, WIRE_HEADER_LEN,
