@@ -35,7 +35,7 @@ answers_free(struct answers *a)
 }
 
 static struct cl_field
-word(const char *name, const char *text)
+make_text_field(const char *name, const char *text)
 {
 	struct cl_field f = { .type = CL_F_STR };
 
@@ -59,8 +59,8 @@ split_rejected(struct table *t, const char *peer, const char *text)
 		if (space == NULL)
 			continue;
 		*space = '\0';
-		f[0] = word("peer", peer);
-		f[1] = word("reason", one);
+		f[0] = make_text_field("peer", peer);
+		f[1] = make_text_field("reason", one);
 		f[2] = number_field("packets", strtoull(space + 1, &end, 10));
 		/* Skip a truncated entry. */
 		if (end != space + 1 && *end == '\0')
@@ -69,7 +69,7 @@ split_rejected(struct table *t, const char *peer, const char *text)
 }
 
 static void
-rejected(struct answers *a)
+add_rejected_rows(struct answers *a)
 {
 	const struct table *links = a->t[A_LINKS];
 	const struct cl_field *f;
@@ -106,14 +106,14 @@ count_fences(struct answers *a, struct count *c, const char *target,
 		    (unsigned long long)field_num(f, n, "time_us"));
 		times = count_once(c, series, event);
 	}
-	row[0] = word("target", target);
-	row[1] = word("result", result);
+	row[0] = make_text_field("target", target);
+	row[1] = make_text_field("result", result);
 	row[2] = number_field("times", times);
 	(void)table_row(a->t[Q_FENCED], row, NITEMS(row));
 }
 
 static void
-fenced(struct answers *a, struct count *c)
+add_fence_rows(struct answers *a, struct count *c)
 {
 	static const char *const results[] = { "fenced", "confirmed",
 		"came back" };
@@ -132,7 +132,7 @@ fenced(struct answers *a, struct count *c)
 
 /* Evaluates the conditions of `health`. */
 static int
-conditions(struct answers *a, const char *down)
+evaluate_health(struct answers *a, const char *down)
 {
 	struct health h = { .down = down };
 	unsigned i;
@@ -152,9 +152,9 @@ answers_complete(struct answers *a, const char *down, struct count *c)
 	for (i = Q_ASKED; i < Q_MAX; i++)
 		a->t[i] = table_new();
 	f[0] = number_field("up", down == NULL);
-	f[1] = number_field("health", (uint64_t)conditions(a, down));
-	f[2] = word("version", VERSION);
+	f[1] = number_field("health", (uint64_t)evaluate_health(a, down));
+	f[2] = make_text_field("version", VERSION);
 	(void)table_row(a->t[Q_SELF], f, NITEMS(f));
-	rejected(a);
-	fenced(a, c);
+	add_rejected_rows(a);
+	add_fence_rows(a, c);
 }

@@ -58,7 +58,7 @@ count_free(struct count *c)
 
 /* Finds or creates a series; NULL if there are too many. */
 static struct series *
-find(struct count *c, const char *name)
+get_series(struct count *c, const char *name)
 {
 	size_t len = strlen(name) + 1;
 	struct series *s = calloc(1, sizeof(*s) + len), *old;
@@ -79,7 +79,7 @@ find(struct count *c, const char *name)
 uint64_t
 count_at(struct count *c, const char *name, uint64_t value)
 {
-	struct series *s = find(c, name);
+	struct series *s = get_series(c, name);
 
 	if (s == NULL)
 		return value;
@@ -96,8 +96,8 @@ count_once(struct count *c, const char *name, const char *event)
 	struct series *s, *e;
 
 	(void)snprintf(both, sizeof(both), "%s %s", name, event);
-	s = find(c, name);
-	e = event[0] == '\0' ? NULL : find(c, both);
+	s = get_series(c, name);
+	e = event[0] == '\0' ? NULL : get_series(c, both);
 	if (s == NULL)
 		return 0;
 	if (e != NULL && e->last == 0) {

@@ -25,10 +25,10 @@ struct page {
 	size_t family; /* where its samples begin */
 };
 
-static void put(struct wbuf *, const char *, ...) PRINTF_LIKE(2, 3);
+static void put_format(struct wbuf *, const char *, ...) PRINTF_LIKE(2, 3);
 
 static void
-put(struct wbuf *w, const char *fmt, ...)
+put_format(struct wbuf *w, const char *fmt, ...)
 {
 	char line[SERIES_MAX + 256];
 	va_list ap;
@@ -69,7 +69,7 @@ add_label(char *to, size_t size, const char *name, const char *value)
 
 /* Builds the series name; false if the row lacks a label's field. */
 static bool
-series_of(const struct family *f, const struct cl_field *row, unsigned n,
+format_series(const struct family *f, const struct cl_field *row, unsigned n,
     char series[SERIES_MAX])
 {
 	const struct cl_field *x;
@@ -99,7 +99,7 @@ series_of(const struct family *f, const struct cl_field *row, unsigned n,
 
 /* expose.1 */
 static bool
-is_there(const struct page *p, const char *series)
+has_series(const struct page *p, const char *series)
 {
 	char line[SERIES_MAX + 2];
 	int n = snprintf(line, sizeof(line), "\n%s ", series);
@@ -111,32 +111,32 @@ is_there(const struct page *p, const char *series)
 static void
 put_seconds(struct wbuf *w, const char *series, uint64_t us)
 {
-	put(w, "%s %llu.%06llu\n", series, (unsigned long long)us / 1000000,
-	    (unsigned long long)us % 1000000);
+	put_format(w, "%s %llu.%06llu\n", series,
+	    (unsigned long long)us / 1000000, (unsigned long long)us % 1000000);
 }
 
 /* labels: "{...}".  Each field after sum is a bucket, named by its bound. */
 static void
-histogram(struct page *p, const char *name, const char *labels,
+put_histogram(struct page *p, const char *name, const char *labels,
     const struct cl_field *sum, const struct cl_field *last)
 {
 	char series[SERIES_MAX];
 
 	if (snprintf(series, sizeof(series), "%s_sum%s", name, labels) >=
 		SERIES_MAX ||
-	    is_there(p, series))
+	    has_series(p, series))
 		return;
 	for (const struct cl_field *x = sum + 1; x <= last; x++)
-		put(p->out, "%s_bucket%.*s,le=\"%s\"} %llu\n", name,
+		put_format(p->out, "%s_bucket%.*s,le=\"%s\"} %llu\n", name,
 		    (int)strlen(labels) - 1, labels, x->name,
 		    (unsigned long long)x->num);
-	put(p->out, "%s_count%s %llu\n", name, labels,
+	put_format(p->out, "%s_count%s %llu\n", name, labels,
 	    (unsigned long long)last->num);
 	put_seconds(p->out, series, sum->num);
 }
 
 static void
-sample(struct page *p, const struct family *f, const struct cl_field *row,
+put_sample(struct page *p, const struct family *f, const struct cl_field *row,
     unsigned n)
 {
 	const struct cl_field *x =
@@ -145,7 +145,7 @@ sample(struct page *p, const struct family *f, const struct cl_field *row,
 	uint64_t v;
 
 	if ((f->value != V_ONE && (x == NULL || x->type == CL_F_NULL)) ||
-	    !series_of(f, row, n, series) || is_there(p, series))
+	    !format_series(f, row, n, series) || has_series(p, series))
 		return;
 	v = x == NULL ? 1 : x->num;
 	switch (f->value) {
@@ -165,17 +165,18 @@ sample(struct page *p, const struct family *f, const struct cl_field *row,
 		put_seconds(p->out, series, count_at(p->count, series, v));
 		return;
 	case V_HISTOGRAM:
-		histogram(p, f->name, series + strlen(f->name), x, row + n - 1);
+		put_histogram(p, f->name, series + strlen(f->name), x,
+		    row + n - 1);
 		return;
 	case V_PERMILLE:
-		put(p->out, "%s %llu.%03llu\n", series,
+		put_format(p->out, "%s %llu.%03llu\n", series,
 		    (unsigned long long)v / 1000, (unsigned long long)v % 1000);
 		return;
 	case V_ONE:
 	case V_NUMBER:
 		break;
 	}
-	put(p->out, "%s %llu\n", series, (unsigned long long)v);
+	put_format(p->out, "%s %llu\n", series, (unsigned long long)v);
 }
 
 static bool
@@ -204,9 +205,9 @@ is_wanted(const struct page *p, const struct family *f,
 	    (!f->volumes || is_volume(p->a, field_str(row, n, "lockspace")));
 }
 
-/* No header line starts with a series name, so is_there() cannot match one. */
+/* No header line starts with a series name, so has_series() matches none. */
 static void
-head(struct page *p, const struct family *f)
+put_family_head(struct page *p, const struct family *f)
 {
 	bool counter = f->value == V_COUNTER || f->value == V_SECONDS_TOTAL;
 	const char *type = f->value == V_HISTOGRAM ? "histogram" : "gauge";
@@ -214,8 +215,8 @@ head(struct page *p, const struct family *f)
 
 	if (counter && p->open)
 		n -= (int)strlen("_total");
-	put(p->out, "# HELP %.*s %s\n# TYPE %.*s %s\n", n, f->name, f->help, n,
-	    f->name, counter ? "counter" : type);
+	put_format(p->out, "# HELP %.*s %s\n# TYPE %.*s %s\n", n, f->name,
+	    f->help, n, f->name, counter ? "counter" : type);
 	p->family = p->out->len - 1;
 }
 
@@ -230,16 +231,16 @@ expose(const struct answers *a, bool open, struct count *count,
 
 	for (i = 0; (f = family_at(i)) != NULL; last = f, i++) {
 		if (last == NULL || strcmp(last->name, f->name) != 0)
-			head(&p, f);
+			put_family_head(&p, f);
 		for (k = 0;
 		     a->t[f->from] != NULL && k < table_rows(a->t[f->from]);
 		     k++) {
 			row = table_get(a->t[f->from], k, &n);
 			if (is_wanted(&p, f, row, n))
-				sample(&p, f, row, n);
+				put_sample(&p, f, row, n);
 		}
 	}
 	if (open)
-		put(out, "# EOF\n");
+		put_format(out, "# EOF\n");
 	wbuf_u8(out, '\0');
 }

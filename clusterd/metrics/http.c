@@ -36,8 +36,8 @@ struct http {
 };
 
 static void
-answer(struct evhttp_request *r, int code, const char *reason, const char *type,
-    const char *text)
+send_reply(struct evhttp_request *r, int code, const char *reason,
+    const char *type, const char *text)
 {
 	struct evkeyvalq *out = evhttp_request_get_output_headers(r);
 	struct evbuffer *body = evbuffer_new();
@@ -54,7 +54,7 @@ answer(struct evhttp_request *r, int code, const char *reason, const char *type,
 }
 
 static bool
-wants_open(struct evhttp_request *r)
+wants_openmetrics(struct evhttp_request *r)
 {
 	const char *accept =
 	    evhttp_find_header(evhttp_request_get_input_headers(r), "Accept");
@@ -73,18 +73,18 @@ on_request(struct evhttp_request *r, void *arg)
 	bool open;
 
 	if (evhttp_request_get_command(r) != EVHTTP_REQ_GET) {
-		answer(r, HTTP_BADMETHOD, "Method Not Allowed", plain,
+		send_reply(r, HTTP_BADMETHOD, "Method Not Allowed", plain,
 		    "Only GET /metrics is supported\n");
 		return;
 	}
 	if (uri == NULL || strncmp(uri, "/metrics", 8) != 0 ||
 	    (uri[8] != '\0' && uri[8] != '?')) {
-		answer(r, HTTP_NOTFOUND, "Not Found", plain,
+		send_reply(r, HTTP_NOTFOUND, "Not Found", plain,
 		    "Not found; use /metrics\n");
 		return;
 	}
-	open = wants_open(r);
-	answer(r, HTTP_OK, "OK",
+	open = wants_openmetrics(r);
+	send_reply(r, HTTP_OK, "OK",
 	    open ?
 		"application/openmetrics-text; version=1.0.0; charset=utf-8" :
 		"text/plain; version=0.0.4; charset=utf-8",
@@ -92,7 +92,7 @@ on_request(struct evhttp_request *r, void *arg)
 }
 
 static void
-next_in(struct http *h, time_t seconds)
+schedule_rotation(struct http *h, time_t seconds)
 {
 	const struct timeval tv = { .tv_sec = seconds };
 
@@ -106,9 +106,9 @@ on_client(struct event_base *base, void *arg)
 	struct http *h = arg;
 
 	if (++h->clients >= CLIENTS_MAX)
-		next_in(h, 0);
+		schedule_rotation(h, 0);
 	else if (!evtimer_pending(h->next, NULL))
-		next_in(h, ROTATE_S);
+		schedule_rotation(h, ROTATE_S);
 	return NULL;
 }
 
@@ -134,7 +134,7 @@ stop_accepting(struct http *h)
 }
 
 static void
-begin(struct http *h)
+start_server(struct http *h)
 {
 	h->now = evhttp_new(h->base);
 	if (h->now == NULL)
@@ -154,7 +154,7 @@ begin(struct http *h)
 }
 
 static void
-next(evutil_socket_t fd, short what, void *arg)
+rotate_servers(evutil_socket_t fd, short what, void *arg)
 {
 	struct http *h = arg;
 
@@ -165,8 +165,8 @@ next(evutil_socket_t fd, short what, void *arg)
 		return;
 	stop_accepting(h);
 	h->before = h->now;
-	begin(h);
-	next_in(h, ROTATE_S);
+	start_server(h);
+	schedule_rotation(h, ROTATE_S);
 }
 
 struct http *
@@ -179,10 +179,10 @@ http_new(struct event_base *base, const char *(*page)(bool))
 	h->base = base;
 	h->page = page;
 	h->fd = -1;
-	h->next = evtimer_new(base, next, h);
+	h->next = evtimer_new(base, rotate_servers, h);
 	if (h->next == NULL)
 		fatalx("no memory");
-	begin(h);
+	start_server(h);
 	return h;
 }
 

@@ -103,7 +103,7 @@ connect_engine(void)
 }
 
 static void
-disconnect(void)
+disconnect_engine(void)
 {
 	cl_close(me.cl);
 	me.cl = NULL;
@@ -111,7 +111,7 @@ disconnect(void)
 
 /* Omits queries that the engine does not know or denies to observers. */
 static int
-ask(struct answers *a)
+query_engine(struct answers *a)
 {
 	const char *question;
 	int error = connect_engine();
@@ -133,14 +133,14 @@ ask(struct answers *a)
 			error = 0;
 	}
 	if (error != 0) {
-		disconnect();
+		disconnect_engine();
 		answers_free(a);
 	}
 	return error;
 }
 
 static const char *
-page(bool open)
+get_page(bool open)
 {
 	struct answers a = { .t = { NULL } };
 	bool had = me.cl != NULL;
@@ -149,10 +149,10 @@ page(bool open)
 
 	if (me.made && cl_now_ms() - me.made_at < FRESH_MS)
 		return (const char *)me.page[open].data;
-	error = ask(&a);
+	error = query_engine(&a);
 	/* The engine may have restarted since the last query. */
 	if (error != 0 && error != ETIMEDOUT && had)
-		error = ask(&a);
+		error = query_engine(&a);
 	answers_complete(&a,
 	    error == 0 ? NULL : "clusterd does not answer on this machine",
 	    me.count);
@@ -177,7 +177,7 @@ usage(void)
 }
 
 static void
-parse(struct proc_opts *o, int argc, char **argv)
+parse_options(struct proc_opts *o, int argc, char **argv)
 {
 	int ch;
 
@@ -223,7 +223,7 @@ main(int argc, char **argv, char **envp)
 		    "cluster.yaml has metrics.listen\n",
 	    "clusterd-metrics", argc, argv);
 	setproctitle_init(argc, argv, envp);
-	parse(&o, argc, argv);
+	parse_options(&o, argc, argv);
 	proc_child_init(ROLE_METRICS, &o);
 	event_set_log_callback(libevent_log);
 	base = event_base_new();
@@ -233,7 +233,7 @@ main(int argc, char **argv, char **envp)
 	wbuf_init(&me.page[0], PAGE_MAX);
 	wbuf_init(&me.page[1], PAGE_MAX);
 	me.count = count_new();
-	me.http = http_new(base, page);
+	me.http = http_new(base, get_page);
 	parent =
 	    event_new(base, PROC_FD, EV_READ | EV_PERSIST, on_parent, NULL);
 	if (parent == NULL || event_add(parent, NULL) == -1)
