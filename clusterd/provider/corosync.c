@@ -29,7 +29,7 @@ static cmap_handle_t cmap;
 static struct output report;
 
 static void
-check(cs_error_t error, const char *call)
+exit_on_error(cs_error_t error, const char *call)
 {
 	if (error == CS_ERR_LIBRARY)
 		errx(1, "corosync is not running: systemctl start corosync");
@@ -49,7 +49,7 @@ node_key(unsigned index, const char *key, char *value, size_t size)
 	error = cmap_get_string(cmap, path, &text);
 	if (error == CS_ERR_NOT_EXIST)
 		return false;
-	check(error, "cmap_get_string");
+	exit_on_error(error, "cmap_get_string");
 	(void)strlcpy(value, text, size);
 	free(text);
 	return true;
@@ -107,7 +107,8 @@ read_timeout(void)
 
 /* corosync.1 */
 static void
-changed(quorum_handle_t quorum, uint32_t quorate, uint64_t ring, uint32_t n,
+on_quorum_change(quorum_handle_t quorum, uint32_t quorate, uint64_t ring,
+    uint32_t n,
     uint32_t *ids) /* NOLINT(readability-non-const-parameter): their type */
 {
 	output_begin(&report, quorate != 0 ? VERDICT_YES : VERDICT_NO);
@@ -118,7 +119,7 @@ changed(quorum_handle_t quorum, uint32_t quorate, uint64_t ring, uint32_t n,
 int
 main(int argc, char *argv[])
 {
-	quorum_callbacks_t callbacks = { .quorum_notify_fn = changed };
+	quorum_callbacks_t callbacks = { .quorum_notify_fn = on_quorum_change };
 	quorum_handle_t quorum;
 	cs_error_t error;
 	uint32_t type;
@@ -126,19 +127,20 @@ main(int argc, char *argv[])
 
 	handle_version("clusterd-provider-corosync", argc, argv);
 	handle_help(OUTPUT_USAGE, "clusterd-interfaces", argc, argv);
-	check(cmap_initialize(&cmap), "cmap_initialize");
-	check(quorum_initialize(&quorum, &callbacks, &type),
+	exit_on_error(cmap_initialize(&cmap), "cmap_initialize");
+	exit_on_error(quorum_initialize(&quorum, &callbacks, &type),
 	    "quorum_initialize");
 	if (type != QUORUM_SET)
 		errx(1,
 		    "corosync counts no votes: add  quorum { provider: "
 		    "corosync_votequorum }  to corosync.conf");
-	check(quorum_fd_get(quorum, &fd), "quorum_fd_get");
-	check(quorum_trackstart(quorum, CS_TRACK_CHANGES), "quorum_trackstart");
+	exit_on_error(quorum_fd_get(quorum, &fd), "quorum_fd_get");
+	exit_on_error(quorum_trackstart(quorum, CS_TRACK_CHANGES),
+	    "quorum_trackstart");
 	for (;;) {
 		if (argc > 1 && strcmp(argv[1], "-t") == 0) /* corosync.3 */
 			report.timeout_ms = read_timeout();
-		check(quorum_dispatch(quorum, CS_DISPATCH_ALL),
+		exit_on_error(quorum_dispatch(quorum, CS_DISPATCH_ALL),
 		    "quorum_dispatch");
 		output_print(&report);
 		if (output_wait(fd))
@@ -146,6 +148,6 @@ main(int argc, char *argv[])
 		/* corosync.2.  "Try again" is an answer, too. */
 		error = quorum_getquorate(quorum, &quorate);
 		if (error != CS_ERR_TRY_AGAIN)
-			check(error, "quorum_getquorate");
+			exit_on_error(error, "quorum_getquorate");
 	}
 }

@@ -27,7 +27,7 @@ static struct output report;
 static enum provider_verdict last_verdict = VERDICT_UNDECIDED;
 
 static void
-changed(oc_ed_t event, void *cookie, size_t size, const void *data)
+on_membership(oc_ed_t event, void *cookie, size_t size, const void *data)
 {
 	const oc_ev_membership_t *m = data;
 
@@ -48,7 +48,7 @@ changed(oc_ed_t event, void *cookie, size_t size, const void *data)
 
 /* heartbeat.2.  Messages for this client are discarded, or they would queue. */
 static void
-probe(ll_cluster_t *hb)
+probe_heartbeat(ll_cluster_t *hb)
 {
 	const struct llc_ops *ops = hb->llc_ops;
 
@@ -70,7 +70,7 @@ main(int argc, char *argv[])
 	if (hb == NULL || hb->llc_ops->signon(hb, NULL) != HA_OK)
 		errx(1, "heartbeat is not running: systemctl start heartbeat");
 	if (oc_ev_register(&ccm) != 0 ||
-	    oc_ev_set_callback(ccm, OC_EV_MEMB_CLASS, changed, NULL) != 0)
+	    oc_ev_set_callback(ccm, OC_EV_MEMB_CLASS, on_membership, NULL) != 0)
 		errx(1,
 		    "heartbeat's ccm is not running: add  respawn hacluster "
 		    "/usr/libexec/heartbeat/ccm  to ha.cf");
@@ -80,7 +80,7 @@ main(int argc, char *argv[])
 		errx(1, "heartbeat's ccm refuses this client: see its log");
 	for (;;) {
 		if (!output_wait(fd))
-			probe(hb);
+			probe_heartbeat(hb);
 		else if (oc_ev_handle_event(ccm) != 0)
 			errx(1, "heartbeat's ccm has exited: see its log");
 		output_print(&report);

@@ -41,7 +41,7 @@ usage(void)
 }
 
 static uint32_t
-number(const char *text)
+parse_number(const char *text)
 {
 	const char *error;
 	long long n = strtonum(text, 1, UINT16_MAX, &error);
@@ -60,7 +60,7 @@ parse_nodes(char **args)
 		if (nnodes == NITEMS(nodes) || strchr(*args, '=') == NULL)
 			usage();
 		n = &nodes[nnodes++];
-		n->id = number(strsep(args, "="));
+		n->id = parse_number(strsep(args, "="));
 		n->name = *args;
 	}
 }
@@ -87,7 +87,7 @@ open_socket(int kind, uint32_t type, uint32_t instance)
 }
 
 static void
-subscribe(int fd, uint32_t type, uint32_t upper, uint32_t timeout)
+subscribe_service(int fd, uint32_t type, uint32_t upper, uint32_t timeout)
 {
 	const struct tipc_subscr s = { .seq = { type, 0, upper },
 		.timeout = timeout,
@@ -127,18 +127,18 @@ main(int argc, char *argv[])
 	handle_help(OUTPUT_USAGE, "clusterd-interfaces", argc, argv);
 	if (argc < 4)
 		usage();
-	type = TYPE_BASE + number(argv[1]);
+	type = TYPE_BASE + parse_number(argv[1]);
 	parse_nodes(argv + 3);
-	(void)open_socket(SOCK_RDM, type, number(argv[2]));
+	(void)open_socket(SOCK_RDM, type, parse_number(argv[2]));
 	fd = open_socket(SOCK_SEQPACKET, TIPC_TOP_SRV, TIPC_TOP_SRV);
-	subscribe(fd, type, UINT16_MAX, (uint32_t)TIPC_WAIT_FOREVER);
+	subscribe_service(fd, type, UINT16_MAX, (uint32_t)TIPC_WAIT_FOREVER);
 	for (;;) {
 		/*
 		 * A report is repeated only when the service answers: this
 		 * subscription matches no node, and expires at once.
 		 */
 		if (!output_wait(fd))
-			subscribe(fd, type, 0, 0);
+			subscribe_service(fd, type, 0, 0);
 		take_event(fd);
 	}
 }
