@@ -34,16 +34,6 @@ answers_free(struct answers *a)
 	memset(a, 0, sizeof(*a));
 }
 
-static struct cl_field
-make_text_field(const char *name, const char *text)
-{
-	struct cl_field f = { .type = CL_F_STR };
-
-	strlcpy(f.name, name, sizeof(f.name));
-	strlcpy(f.str, text, sizeof(f.str));
-	return f;
-}
-
 /* Parses one peer's counts: "key 3, replay 12". */
 static void
 split_rejected(struct table *t, const char *peer, const char *text)
@@ -59,8 +49,8 @@ split_rejected(struct table *t, const char *peer, const char *text)
 		if (space == NULL)
 			continue;
 		*space = '\0';
-		f[0] = make_text_field("peer", peer);
-		f[1] = make_text_field("reason", one);
+		f[0] = text_field("peer", peer);
+		f[1] = text_field("reason", one);
 		f[2] = number_field("packets", strtoull(space + 1, &end, 10));
 		/* Skip a truncated entry. */
 		if (end != space + 1 && *end == '\0')
@@ -106,8 +96,8 @@ count_fences(struct answers *a, struct count *c, const char *target,
 		    (unsigned long long)field_num(f, n, "time_us"));
 		times = count_once(c, series, event);
 	}
-	row[0] = make_text_field("target", target);
-	row[1] = make_text_field("result", result);
+	row[0] = text_field("target", target);
+	row[1] = text_field("result", result);
 	row[2] = number_field("times", times);
 	(void)table_row(a->t[Q_FENCED], row, NITEMS(row));
 }
@@ -153,7 +143,7 @@ answers_complete(struct answers *a, const char *down, struct count *c)
 		a->t[i] = table_new();
 	f[0] = number_field("up", down == NULL);
 	f[1] = number_field("health", (uint64_t)evaluate_health(a, down));
-	f[2] = make_text_field("version", VERSION);
+	f[2] = text_field("version", VERSION);
 	(void)table_row(a->t[Q_SELF], f, NITEMS(f));
 	add_rejected_rows(a);
 	add_fence_rows(a, c);

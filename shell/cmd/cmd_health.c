@@ -141,15 +141,10 @@ static void
 add_part_row(struct table *t, const struct condition *c, const char *name,
     const char *text)
 {
-	struct cl_field f[4] = { { .type = CL_F_STR, .name = "code" },
-		{ .type = CL_F_STR, .name = "severity" },
-		{ .type = CL_F_STR, .name = "part" },
-		{ .type = CL_F_STR, .name = "text" } };
+	struct cl_field f[] = { text_field("code", c->code),
+		text_field("severity", health_severity(c->severity)),
+		text_field("part", name), text_field("text", text) };
 
-	strlcpy(f[0].str, c->code, sizeof(f[0].str));
-	strlcpy(f[1].str, health_severity(c->severity), sizeof(f[1].str));
-	strlcpy(f[2].str, name, sizeof(f[2].str));
-	strlcpy(f[3].str, text, sizeof(f[3].str));
 	(void)table_row(t, f, NITEMS(f));
 }
 
