@@ -14,7 +14,7 @@ static struct {
 } retry;
 
 static void
-again(void *arg)
+retry_log(void *arg)
 {
 	if (log_again()) {
 		retry.wait = 0;
@@ -25,7 +25,7 @@ again(void *arg)
 }
 
 static void
-waits(void *arg)
+schedule_retry(void *arg)
 {
 	if (retry.wait != 0)
 		return;
@@ -34,7 +34,7 @@ waits(void *arg)
 }
 
 static void
-tend(void *arg)
+tend_log(void *arg)
 {
 	if (log_tend())
 		loop_timer_set(retry.tend, MOST_US);
@@ -43,9 +43,9 @@ tend(void *arg)
 void
 log_retry(struct loop *loop)
 {
-	retry.tend = loop_timer_new(loop, tend, NULL);
-	tend(NULL);
-	retry.again = loop_timer_new(loop, again, NULL);
+	retry.tend = loop_timer_new(loop, tend_log, NULL);
+	tend_log(NULL);
+	retry.again = loop_timer_new(loop, retry_log, NULL);
 	retry.wait = 0;
-	log_waits(waits, NULL);
+	log_waits(schedule_retry, NULL);
 }

@@ -20,7 +20,7 @@ spelling_limit(const char *name)
  * the last three rows of the matrix are kept.
  */
 static unsigned
-distance(const char *a, const char *b)
+edit_distance(const char *a, const char *b)
 {
 	unsigned rows[3][WORD_LEN_MAX + 1];
 	unsigned *before = rows[0], *last = rows[1], *row = rows[2], *t;
@@ -54,7 +54,7 @@ distance(const char *a, const char *b)
 bool
 spelling_closer(const char *name, const char *word, unsigned *best)
 {
-	unsigned d = distance(name, word);
+	unsigned d = edit_distance(name, word);
 
 	if (d >= *best)
 		return false;

@@ -282,7 +282,7 @@ check_interval(struct check *k)
 
 /* The option's value; NULL if it is unset or comes from a file. */
 static const char *
-option(const struct conf_device *d, const char *name)
+find_option(const struct conf_device *d, const char *name)
 {
 	unsigned i;
 
@@ -310,7 +310,7 @@ is_bmc(const struct conf_device *d)
 	const char *agent = conf_agent_name(d);
 	size_t i;
 
-	if (d->ntargets > 1 && option(d, "port_as_ip") == NULL)
+	if (d->ntargets > 1 && find_option(d, "port_as_ip") == NULL)
 		return false;
 	for (i = 0; i < NITEMS(agents); i++) {
 		if (strcmp(agent, agents[i]) == 0)
@@ -445,7 +445,8 @@ has_quorum(const struct conf *c, const char *disks)
 static void
 check_keys(struct check *k, const struct conf_device *d)
 {
-	const char *key = option(d, "key"), *disks = option(d, "devices");
+	const char *key = find_option(d, "key"),
+		   *disks = find_option(d, "devices");
 	unsigned i;
 
 	if (!conf_agent_reserves(d))
@@ -516,7 +517,8 @@ check_single_point(struct check *k)
 
 	for (i = 0; i < c->ndevices && c->nnodes > 1; i++) {
 		d = &c->devices[i];
-		if ((option(d, "ip") == NULL && option(d, "ipaddr") == NULL) ||
+		if ((find_option(d, "ip") == NULL &&
+			find_option(d, "ipaddr") == NULL) ||
 		    !in_all_levels(c, i))
 			continue;
 		begin(k, "W074", "fencing.devices.%s", d->name);
@@ -535,7 +537,7 @@ check_single_point(struct check *k)
 static unsigned
 delay_of(const struct conf_device *d)
 {
-	const char *s = option(d, "delay");
+	const char *s = find_option(d, "delay");
 	unsigned v = 0;
 
 	for (; s != NULL && *s >= '0' && *s <= '9' && v < 100000; s++)

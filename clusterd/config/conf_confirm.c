@@ -21,7 +21,7 @@ trial_id(uint8_t id[TRIAL_ID], const void *text, size_t len)
 
 /* Consumes the string if the input starts with it. */
 static bool
-take(const char **p, const char *end, const char *what)
+take_prefix(const char **p, const char *end, const char *what)
 {
 	size_t n = strlen(what);
 
@@ -60,7 +60,7 @@ take_id(const char **p, const char *end, uint8_t id[TRIAL_ID])
 
 /* The start of the line that ends at end; NULL for the first line. */
 static const char *
-line_of(const char *text, const char *end)
+find_line_start(const char *text, const char *end)
 {
 	while (end > text && end[-1] != '\n')
 		end--;
@@ -76,20 +76,21 @@ trial_find(const void *data, size_t len, struct trial *t)
 	if (len == 0 || end[-1] != '\n')
 		return false;
 	end--;
-	mark = line_of(text, end);
-	notice = mark == NULL ? NULL : line_of(text, mark - 1);
-	if (notice == NULL || (p = notice, !take(&p, mark, NOTICE)))
+	mark = find_line_start(text, end);
+	notice = mark == NULL ? NULL : find_line_start(text, mark - 1);
+	if (notice == NULL || (p = notice, !take_prefix(&p, mark, NOTICE)))
 		return false;
 	/* The trailer is unsigned, and YAML also ends a comment at CR. */
 	for (p = notice; p < end; p++)
 		if ((*p < ' ' || *p > '~') && *p != '\n')
 			return false;
 	p = mark;
-	if (!take(&p, end, MARK) ||
+	if (!take_prefix(&p, end, MARK) ||
 	    !take_number(&p, end, TRIAL_SECONDS_MAX, &seconds) ||
-	    seconds < TRIAL_SECONDS_MIN || !take(&p, end, " ") ||
-	    !take_number(&p, end, UINT32_MAX, &when) || !take(&p, end, " ") ||
-	    !take_id(&p, end, t->before) || !take(&p, end, " ") ||
+	    seconds < TRIAL_SECONDS_MIN || !take_prefix(&p, end, " ") ||
+	    !take_number(&p, end, UINT32_MAX, &when) ||
+	    !take_prefix(&p, end, " ") || !take_id(&p, end, t->before) ||
+	    !take_prefix(&p, end, " ") ||
 	    !take_number(&p, end, UINT16_MAX, &port))
 		return false;
 	t->len = (size_t)(notice - 1 - text);
@@ -144,7 +145,7 @@ conf_link_in(const struct conf *c, const struct conf *from, unsigned link)
 }
 
 static void
-put(struct wbuf *w, const char *text)
+put_text(struct wbuf *w, const char *text)
 {
 	wbuf_bytes(w, text, strlen(text));
 }
@@ -168,7 +169,7 @@ put_id(struct wbuf *w, const uint8_t id[TRIAL_ID])
 
 	for (i = 0; i < TRIAL_ID; i++) {
 		(void)snprintf(hex, sizeof(hex), "%02x", id[i]);
-		put(w, hex);
+		put_text(w, hex);
 	}
 }
 
@@ -186,19 +187,19 @@ trial_put(struct wbuf *w, unsigned seconds, uint64_t when,
 	    "\n" NOTICE "%u s: type  config confirm  to keep this file, or the "
 	    "one before comes back\n" MARK "%u %llu ",
 	    seconds, seconds, (unsigned long long)when);
-	put(w, line);
+	put_text(w, line);
 	put_id(w, before);
 	(void)snprintf(line, sizeof(line), " %u", moved ? old->port : 0);
-	put(w, line);
+	put_text(w, line);
 	for (n = old->nodes; moved && n < old->nodes + old->nnodes; n++) {
 		(void)snprintf(line, sizeof(line), " %u", n->id);
-		put(w, line);
+		put_text(w, line);
 		for (i = 0; i < old->nlinks; i++) {
-			put(w, i == 0 ? "=" : ",");
-			put(w, n->links[i]);
+			put_text(w, i == 0 ? "=" : ",");
+			put_text(w, n->links[i]);
 		}
 	}
-	put(w, "\n");
+	put_text(w, "\n");
 }
 
 static bool
@@ -219,14 +220,14 @@ read_node(const char **p, const char *end, struct conf_node *n, uint16_t id)
 	uint64_t v;
 
 	n->id = id;
-	if (!take(p, end, " ") || !take_number(p, end, UINT16_MAX, &v) ||
-	    v != id || !take(p, end, "="))
+	if (!take_prefix(p, end, " ") || !take_number(p, end, UINT16_MAX, &v) ||
+	    v != id || !take_prefix(p, end, "="))
 		return false;
 	do
 		if (n->nlinks == CONF_LINKS_MAX ||
 		    !take_address(p, end, n->links[n->nlinks++]))
 			return false;
-	while (take(p, end, ","));
+	while (take_prefix(p, end, ","));
 	return true;
 }
 
@@ -290,7 +291,7 @@ add_new(struct conf *c, const struct conf *before, const struct conf *now)
 }
 
 static bool
-join(struct conf *c, const struct conf *before)
+merge_links(struct conf *c, const struct conf *before)
 {
 	struct conf *now = malloc(sizeof(*now));
 	unsigned k;
@@ -322,7 +323,8 @@ trial_links(const struct trial *t, struct conf *c)
 	if (t->port == 0)
 		return true;
 	before = calloc(1, sizeof(*before));
-	ok = before != NULL && read_before(t, c, before) && join(c, before);
+	ok = before != NULL && read_before(t, c, before) &&
+	    merge_links(c, before);
 	free(before);
 	return ok;
 }

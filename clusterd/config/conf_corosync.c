@@ -105,18 +105,18 @@ read_file(struct corosync *o, const char *path)
 }
 
 static const char *
-called(const struct peer *p)
+peer_name(const struct peer *p)
 {
 	return p->name[0] != '\0' ? p->name : p->addr[0];
 }
 
 /* Nodes match by name or by address. */
 static bool
-same(const struct conf_node *n, const struct peer *p)
+is_same_node(const struct conf_node *n, const struct peer *p)
 {
 	unsigned i;
 
-	if (strcmp(conf_full_name(n), called(p)) == 0)
+	if (strcmp(conf_full_name(n), peer_name(p)) == 0)
 		return true;
 	for (i = 0; i < n->nlinks; i++) {
 		if (strcmp(n->links[i], p->addr[0]) == 0)
@@ -131,14 +131,15 @@ peer_of(const struct corosync *o, const struct conf_node *n)
 	unsigned i;
 
 	for (i = 0; i < o->nnodes; i++) {
-		if (same(n, &o->nodes[i]))
+		if (is_same_node(n, &o->nodes[i]))
 			return &o->nodes[i];
 	}
 	return NULL;
 }
 
 static void
-missing(struct check *k, const char *name, const char *has, const char *lacks)
+report_missing(struct check *k, const char *name, const char *has,
+    const char *lacks)
 {
 	begin(k, "W100", "nodes");
 	text(k, "node %s is in %s, but not in %s", name, has, lacks);
@@ -156,15 +157,16 @@ check_nodes(struct check *k, const struct corosync *o, const char *path)
 
 	for (i = 0; i < c->nnodes; i++) {
 		if (peer_of(o, &c->nodes[i]) == NULL)
-			missing(k, c->nodes[i].name, "this file", path);
+			report_missing(k, c->nodes[i].name, "this file", path);
 	}
 	for (i = 0; i < o->nnodes; i++) {
 		for (j = 0; j < c->nnodes; j++) {
-			if (same(&c->nodes[j], &o->nodes[i]))
+			if (is_same_node(&c->nodes[j], &o->nodes[i]))
 				break;
 		}
 		if (j == c->nnodes)
-			missing(k, called(&o->nodes[i]), path, "this file");
+			report_missing(k, peer_name(&o->nodes[i]), path,
+			    "this file");
 	}
 }
 
@@ -196,14 +198,14 @@ check_names(struct check *k, const struct corosync *o, const char *path)
 
 	for (n = k->c->nodes; n < k->c->nodes + k->c->nnodes; n++) {
 		p = peer_of(o, n);
-		if (p == NULL || conf_provider_node(k->c, called(p)) == n)
+		if (p == NULL || conf_provider_node(k->c, peer_name(p)) == n)
 			continue;
 		begin(k, "W100", "nodes.%s", n->name);
 		text(k,
 		    "node %s is called %.64s in %s: the provider's reports "
 		    "would not match this cluster",
-		    n->name, called(p), path);
-		fix(k, "write  full_name: %.200s", called(p));
+		    n->name, peer_name(p), path);
+		fix(k, "write  full_name: %.200s", peer_name(p));
 		end(k);
 	}
 }
@@ -272,7 +274,7 @@ check_networks(struct check *k, const struct corosync *o, const char *path)
 
 /* Names the mechanism that decides an even split. */
 static const char *
-decides(bool two_node, bool device)
+name_tie_rule(bool two_node, bool device)
 {
 	return device ? "a quorum device" : two_node ? "two_node" : "none";
 }
@@ -281,8 +283,8 @@ static void
 check_halves(struct check *k, const struct corosync *o, const char *path)
 {
 	const struct vote_options *q = &k->c->quorum;
-	const char *here = decides(q->two_node, q->device_votes != 0);
-	const char *there = decides(o->two_node, o->device);
+	const char *here = name_tie_rule(q->two_node, q->device_votes != 0);
+	const char *there = name_tie_rule(o->two_node, o->device);
 
 	/* The provider then makes both clusters choose the same side. */
 	if (strcmp(here, there) == 0 ||
@@ -316,7 +318,7 @@ check_ids(struct check *k, const struct corosync *o, const char *path)
 		text(k,
 		    "node %.64s has the id %u here, but is %.64s with the id "
 		    "%lu in %s: pacemaker would see two nodes",
-		    conf_full_name(n), n->id, called(p), p->id, path);
+		    conf_full_name(n), n->id, peer_name(p), p->id, path);
 		fix(k,
 		    "set id and full_name as in that file, or remove the file "
 		    "if pacemaker has never used it");

@@ -35,7 +35,8 @@ struct place {
 
 /* Sets the path's component at this depth. */
 static void
-step(struct place *p, size_t depth, const char *dot, const char *name, size_t n)
+extend_path(struct place *p, size_t depth, const char *dot, const char *name,
+    size_t n)
 {
 	size_t at;
 
@@ -49,7 +50,7 @@ step(struct place *p, size_t depth, const char *dot, const char *name, size_t n)
 
 /* Parses one line; false if it only opens a section. */
 static bool
-take(struct place *p, char *s, const char **value)
+parse_line(struct place *p, char *s, const char **value)
 {
 	char index[16], *colon;
 	size_t depth = strspn(s, " "), n;
@@ -60,7 +61,7 @@ take(struct place *p, char *s, const char **value)
 		ASSERT(depth < DEPTH_MAX);
 		n = (size_t)snprintf(index, sizeof(index), "[%u]",
 		    p->item[depth]++);
-		step(p, depth++, "", index, n);
+		extend_path(p, depth++, "", index, n);
 		s += 2;
 		*value = s;
 		if (s[0] == '{')
@@ -73,7 +74,7 @@ take(struct place *p, char *s, const char **value)
 		s++;
 		n -= 2;
 	}
-	step(p, depth, ".", s, n);
+	extend_path(p, depth, ".", s, n);
 	*value = colon + 2;
 	return colon[1] != '\0';
 }
@@ -86,7 +87,7 @@ by_path(const void *a, const void *b)
 }
 
 static bool
-flatten(const struct conf *c, struct lines *l)
+flatten_conf(const struct conf *c, struct lines *l)
 {
 	struct place at = { .path = "" };
 	size_t i, lines = 0;
@@ -103,7 +104,7 @@ flatten(const struct conf *c, struct lines *l)
 	for (s = (char *)l->text.data; s < end; s = nl + 1) {
 		nl = memchr(s, '\n', (size_t)(end - s));
 		*nl = '\0';
-		if (take(&at, s, &l->v[l->n].value))
+		if (parse_line(&at, s, &l->v[l->n].value))
 			strlcpy(l->v[l->n++].path, at.path, PATH_BYTES);
 	}
 	qsort(l->v, l->n, sizeof(*l->v), by_path);
@@ -118,7 +119,7 @@ lines_free(struct lines *l)
 }
 
 static bool
-of_quorum(const char *path)
+is_quorum_key(const char *path)
 {
 	const char *last = strrchr(path, '.');
 
@@ -162,7 +163,7 @@ conf_diff(const struct conf *from, const struct conf *to,
     void (*report)(void *, const struct conf_change *), void *arg)
 {
 	struct lines a = { .n = 0 }, b = { .n = 0 };
-	bool ok = flatten(from, &a) && flatten(to, &b);
+	bool ok = flatten_conf(from, &a) && flatten_conf(to, &b);
 	const struct line *x = a.v, *y = b.v;
 	struct conf_change c;
 	int order;
@@ -174,7 +175,7 @@ conf_diff(const struct conf *from, const struct conf *to,
 		c.path = order <= 0 ? x->path : y->path;
 		c.from = order <= 0 ? x->value : "";
 		c.to = order >= 0 ? y->value : "";
-		c.quorum = of_quorum(c.path);
+		c.quorum = is_quorum_key(c.path);
 		x += order <= 0;
 		y += order >= 0;
 		if (strcmp(c.from, c.to) == 0) {

@@ -95,7 +95,7 @@ has_option(const struct conf_device *d, const struct metadata *md,
 
 /* The replacement of a deprecated option, or NULL. */
 static const char *
-replacement(const struct metadata *md, const char *name)
+find_replacement(const struct metadata *md, const char *name)
 {
 	const struct metadata_param *p;
 	unsigned i;
@@ -117,7 +117,7 @@ is_number(const char *s)
 }
 
 static bool
-one_of(const char *s, const char *const *words, size_t n)
+is_one_of(const char *s, const char *const *words, size_t n)
 {
 	size_t i;
 
@@ -142,11 +142,12 @@ expected_type(const struct metadata_param *p, const char *value)
 		return is_number(value) ? NULL :
 					  "a number of seconds, without a unit";
 	case PARAM_BOOLEAN:
-		return one_of(value, truths, NITEMS(truths)) ? NULL :
-							       "true or false";
+		return is_one_of(value, truths, NITEMS(truths)) ?
+		    NULL :
+		    "true or false";
 	case PARAM_SELECT:
 		return p->noptions == 0 ||
-			one_of(value, (const char *const *)p->options,
+			is_one_of(value, (const char *const *)p->options,
 			    p->noptions) ?
 		    NULL :
 		    "one of the words that its manual lists";
@@ -165,7 +166,7 @@ suggest_option(const struct metadata *md, const char *written)
 	for (i = 0; i < md->nparams; i++)
 		if (spelling_closer(written, md->params[i].name, &best))
 			name = md->params[i].name;
-	newer = name == NULL ? NULL : replacement(md, name);
+	newer = name == NULL ? NULL : find_replacement(md, name);
 	return newer == NULL ? name : newer;
 }
 
@@ -206,7 +207,7 @@ check_option(struct check *k, const struct conf_device *d,
 		return;
 	begin(k, "W067", "fencing.devices.%s.options.%s", d->name, o->name);
 	text(k, "the option \"%s\" of %s is deprecated", o->name, agent);
-	name = replacement(md, o->name);
+	name = find_replacement(md, o->name);
 	if (name != NULL)
 		fix(k, "write %s", name);
 	end(k);
@@ -214,7 +215,7 @@ check_option(struct check *k, const struct conf_device *d,
 
 /* As in the agents' library, some options make "ip" unnecessary. */
 static bool
-needed(const struct conf_device *d, const struct metadata *md,
+is_missing(const struct conf_device *d, const struct metadata *md,
     const struct metadata_param *p)
 {
 	return p->required && !p->deprecated && p->value == NULL &&
@@ -235,7 +236,7 @@ check_metadata(struct check *k, const struct conf_device *d,
 	for (i = 0; i < d->noptions; i++)
 		check_option(k, d, md, &d->options[i]);
 	for (i = 0; i < md->nparams; i++) {
-		if (!needed(d, md, &md->params[i]))
+		if (!is_missing(d, md, &md->params[i]))
 			continue;
 		begin(k, "W068", "fencing.devices.%s", d->name);
 		text(k, "%s needs the option \"%s\": the device cannot work",

@@ -6,7 +6,7 @@
 #include "conf_key.h"
 
 static const char *
-option(const struct conf_device *d, const char *name)
+find_option(const struct conf_device *d, const char *name)
 {
 	unsigned i;
 
@@ -23,8 +23,8 @@ conf_key_of(const char *cluster, const struct conf_device *d, uint16_t node,
 	int t = conf_device_target(d, node);
 	unsigned sum = 0;
 
-	if (t == -1 || option(d, "key") != NULL || option(d, "plug") != NULL ||
-	    option(d, "port") != NULL)
+	if (t == -1 || find_option(d, "key") != NULL ||
+	    find_option(d, "plug") != NULL || find_option(d, "port") != NULL)
 		return false;
 	if (d->targets[t].port[0] != '\0') {
 		(void)strlcpy(key, d->targets[t].port, CONF_KEY_LEN);
@@ -41,7 +41,7 @@ void
 conf_key_commands(const struct conf *c, const struct conf_device *d,
     uint16_t node, char *text, size_t size)
 {
-	const char *disks = option(d, "devices");
+	const char *disks = find_option(d, "devices");
 	bool scsi = strcmp(conf_agent_name(d), "fence_scsi") == 0, one;
 	char key[CONF_KEY_LEN] = "KEY";
 

@@ -19,7 +19,7 @@ struct question {
 };
 
 static void
-answered(void *arg, const struct run_result *r)
+report_options(void *arg, const struct run_result *r)
 {
 	struct question *q = arg;
 
@@ -33,7 +33,7 @@ answered(void *arg, const struct run_result *r)
 }
 
 static void
-ask(struct question *q)
+check_options(struct question *q)
 {
 	char path[PATH_MAX], flag[sizeof(MOUNT_CHECK) + CONF_PATH_LEN];
 	const char *argv[] = { path, flag, NULL };
@@ -42,7 +42,7 @@ ask(struct question *q)
 	if (!proc_beside("mount.gfs", path) || (q->loop = loop_new()) == NULL)
 		return;
 	(void)snprintf(flag, sizeof(flag), MOUNT_CHECK "%s", q->fs->options);
-	run = run_new(q->loop, argv, NULL, 0, CHECK_US, answered, q);
+	run = run_new(q->loop, argv, NULL, 0, CHECK_US, report_options, q);
 	if (run != NULL)
 		loop_run(q->loop, NULL, NULL);
 	run_free(run);
@@ -62,6 +62,6 @@ conf_host_options(const struct conf *c, const struct conf *old,
 		was = old == NULL ? NULL : conf_fs_byname(old, q.fs->name);
 		if (was == NULL || was->driver != SIDE_USER ||
 		    strcmp(was->options, q.fs->options) != 0)
-			ask(&q);
+			check_options(&q);
 	}
 }

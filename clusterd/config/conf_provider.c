@@ -51,7 +51,7 @@ conf_provider_timeout(const struct conf *c, uint32_t reported_ms)
 
 /* The key of the section quorum that decides ties, or NULL. */
 static const char *
-other_rule(const struct conf *c)
+find_tie_rule(const struct conf *c)
 {
 	if (c->qdevice.kind != QDEVICE_NONE)
 		return "quorum.device";
@@ -72,8 +72,8 @@ conf_provider_no_tie(const struct conf *c)
 		return "there is no provider";
 	if (c->provider.kind == PROVIDER_TIPC)
 		return "TIPC has no quorum";
-	if (other_rule(c) != NULL)
-		return other_rule(c);
+	if (find_tie_rule(c) != NULL)
+		return find_tie_rule(c);
 	if (c->fence_manual)
 		return "fencing is manual";
 	if (c->serve != SERVE_NONE)

@@ -11,7 +11,7 @@
 
 /* The buffer may hold device passwords. */
 static void
-wipe(struct wbuf *w)
+wipe_buffer(struct wbuf *w)
 {
 	if (w->data != NULL)
 		explicit_bzero(w->data, w->cap);
@@ -24,8 +24,8 @@ same_bytes(struct wbuf *a, struct wbuf *b)
 	bool same = !a->err && !b->err && a->len == b->len &&
 	    memcmp(a->data, b->data, a->len) == 0;
 
-	wipe(a);
-	wipe(b);
+	wipe_buffer(a);
+	wipe_buffer(b);
 	return same;
 }
 

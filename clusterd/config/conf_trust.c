@@ -207,7 +207,7 @@ struct search {
 };
 
 static bool
-found(const struct search *s, bool (*has)(const struct conf *, const void *),
+is_known(const struct search *s, bool (*has)(const struct conf *, const void *),
     const void *item, const char *section, const char *name)
 {
 	unsigned i;
@@ -224,7 +224,7 @@ found(const struct search *s, bool (*has)(const struct conf *, const void *),
  * already, unless the kernel's DLM would connect to them.
  */
 static bool
-found_links(const struct search *s, const struct conf *c)
+has_known_links(const struct search *s, const struct conf *c)
 {
 	const struct conf_node *n;
 	bool ok = true;
@@ -232,13 +232,13 @@ found_links(const struct search *s, const struct conf *c)
 	for (unsigned i = 0; ok && i < c->nlinks; i++) {
 		uint16_t port = conf_port(c, i);
 
-		ok = found(s, has_port, &port, "transport.port", "");
+		ok = is_known(s, has_port, &port, "transport.port", "");
 		for (n = c->nodes; ok && n < c->nodes + c->nnodes; n++) {
 			const struct address a = { n->id, n->links[i] };
 
 			if (conf_node(s->own[0], n->id) != NULL ||
 			    conf_needs_kernel(c))
-				ok = found(s, has_address, &a,
+				ok = is_known(s, has_address, &a,
 				    "an address of nodes.", n->name);
 		}
 	}
@@ -256,30 +256,32 @@ conf_trusted(const struct conf *c, const struct conf *const *own, unsigned n,
 
 	for (i = 0; ok && i < c->ndevices; i++) {
 		d.d = &c->devices[i];
-		ok = found(&s, has_device, &d, "fencing.devices.", d.d->name);
+		ok =
+		    is_known(&s, has_device, &d, "fencing.devices.", d.d->name);
 	}
 	for (i = 0; ok && i < c->nfs; i++)
-		ok =
-		    found(&s, has_fs, &c->fs[i], "filesystems.", c->fs[i].name);
+		ok = is_known(&s, has_fs, &c->fs[i], "filesystems.",
+		    c->fs[i].name);
 	for (i = 0; ok && i < c->qdevice.nheuristics; i++)
-		ok = found(&s, has_heuristic, &c->qdevice.heuristics[i],
+		ok = is_known(&s, has_heuristic, &c->qdevice.heuristics[i],
 		    "quorum.device.heuristics", "");
-	return ok && found_links(&s, c) &&
+	return ok && has_known_links(&s, c) &&
 	    (c->qdevice.kind != QDEVICE_WITNESS ||
-		found(&s, has_witness, &c->qdevice, "quorum.device.witness",
+		is_known(&s, has_witness, &c->qdevice, "quorum.device.witness",
 		    "")) &&
 	    (c->qdevice.path[0] == '\0' ||
-		found(&s, has_quorum_disk, c->qdevice.path,
+		is_known(&s, has_quorum_disk, c->qdevice.path,
 		    "quorum.device.path", "")) &&
 	    (c->provider.kind == PROVIDER_NONE ||
-		found(&s, has_provider, &c->provider, "membership.provider",
+		is_known(&s, has_provider, &c->provider, "membership.provider",
 		    "")) &&
 	    (c->lockspaces != SIDE_KERNEL ||
-		found(&s, has_kernel, NULL, "lockspaces", "")) &&
+		is_known(&s, has_kernel, NULL, "lockspaces", "")) &&
 	    (c->metrics_listen[0] == '\0' ||
-		found(&s, has_metrics, c, "metrics.listen", "")) &&
-	    found(&s, has_key, c->keyfile, "transport.key", "") &&
-	    found(&s, has_admins, c->admin_group, "control.admin_group", "") &&
-	    found(&s, has_observers, c->observer_group,
+		is_known(&s, has_metrics, c, "metrics.listen", "")) &&
+	    is_known(&s, has_key, c->keyfile, "transport.key", "") &&
+	    is_known(&s, has_admins, c->admin_group, "control.admin_group",
+		"") &&
+	    is_known(&s, has_observers, c->observer_group,
 		"control.observer_group", "");
 }

@@ -110,7 +110,7 @@ foreign_value(struct foreign *up, const char *name)
 }
 
 static char *
-trim(char *s)
+trim_space(char *s)
 {
 	char *end = s + strlen(s);
 
@@ -130,13 +130,14 @@ take_line(struct foreign **in, char *s, unsigned line, unsigned *depth)
 		*brace = '\0';
 		if (++*depth > DEPTH)
 			return "sections are nested too deeply";
-		f = foreign_add(*in, trim(s), NULL, line);
+		f = foreign_add(*in, trim_space(s), NULL, line);
 		*in = f == NULL ? *in : f;
 		return f == NULL ? "out of memory" : NULL;
 	}
 	if (colon != NULL) {
 		*colon = '\0';
-		f = foreign_add(*in, trim(s), trim(colon + 1), line);
+		f = foreign_add(*in, trim_space(s), trim_space(colon + 1),
+		    line);
 		return f == NULL ? "out of memory" : NULL;
 	}
 	if (*s != '}')
@@ -158,7 +159,7 @@ foreign_corosync(char *text, char *why, size_t size)
 
 	while (wrong == NULL && (s = strsep(&text, "\n")) != NULL) {
 		line++;
-		s = trim(s);
+		s = trim_space(s);
 		if (*s != '#' && *s != '\0')
 			wrong = take_line(&in, s, line, &depth);
 	}

@@ -47,7 +47,7 @@ link_socket(struct rbuf *r, int fd)
 }
 
 static void
-start(struct rbuf *r)
+start_node(struct rbuf *r)
 {
 	struct node_config nc = { .conf = engine.conf,
 		.trace = log_getverbose() ? trace_line : NULL };
@@ -271,7 +271,7 @@ take_report(struct rbuf *r)
 }
 
 static void
-pass_on(enum event_type type, const struct msg *m)
+pass_to_core(enum event_type type, const struct msg *m)
 {
 	struct event ev = { .type = type,
 		.req = m->id,
@@ -290,7 +290,7 @@ writer_message(void *arg, const struct msg *m)
 	if (m->type == M_STORED)
 		take_stored();
 	else
-		pass_on(EV_PAST, m);
+		pass_to_core(EV_PAST, m);
 }
 
 static void
@@ -355,19 +355,19 @@ parent_message(void *arg, const struct msg *m)
 		take_quorum(m);
 		break;
 	case M_VOLUME_FAULTS:
-		pass_on(EV_VOLUME_FAULTS, m);
+		pass_to_core(EV_VOLUME_FAULTS, m);
 		break;
 	case M_GATEWAY_STATUS:
-		pass_on(EV_GATEWAY, m);
+		pass_to_core(EV_GATEWAY, m);
 		break;
 	case M_MAINT:
-		pass_on(EV_MAINT, m);
+		pass_to_core(EV_MAINT, m);
 		break;
 	case M_PROVIDER:
 		take_report(&r);
 		break;
 	case M_START:
-		start(&r);
+		start_node(&r);
 		break;
 	case M_KEYS_STORED:
 		take_keys_stored(&r);

@@ -32,7 +32,7 @@ static const char absent[] = "the fence process is not running";
  * none.
  */
 static void
-ping(void *arg)
+ping_fence(void *arg)
 {
 	struct fence_link *l = arg;
 
@@ -96,7 +96,7 @@ fence_link_soon(struct fence_link *l, const struct action *act)
 }
 
 static void
-message(void *arg, const struct msg *m)
+on_fence_message(void *arg, const struct msg *m)
 {
 	struct fence_link *l = arg;
 
@@ -114,7 +114,7 @@ message(void *arg, const struct msg *m)
 }
 
 static void
-lost(void *arg, int error)
+on_fence_lost(void *arg, int error)
 {
 	struct fence_link *l = arg;
 
@@ -128,7 +128,8 @@ lost(void *arg, int error)
 		;
 }
 
-static const struct ipc_ops ops = { .message = message, .lost = lost };
+static const struct ipc_ops ops = { .message = on_fence_message,
+	.lost = on_fence_lost };
 
 struct fence_link *
 fence_link_new(struct loop *loop, bool (*late)(void))
@@ -139,8 +140,8 @@ fence_link_new(struct loop *loop, bool (*late)(void))
 		fatal("fence");
 	l->loop = loop;
 	l->late = late;
-	l->ping = loop_timer_new(loop, ping, l);
-	ping(l);
+	l->ping = loop_timer_new(loop, ping_fence, l);
+	ping_fence(l);
 	return l;
 }
 
@@ -154,6 +155,6 @@ void
 fence_link_peer(struct fence_link *l, int fd)
 {
 	if (l->ipc != NULL)
-		lost(l, 0);
+		on_fence_lost(l, 0);
 	l->ipc = ipc_new(l->loop, fd, ENGINE_QUEUE, &ops, l);
 }

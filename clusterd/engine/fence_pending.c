@@ -57,7 +57,7 @@ fence_pending_any(struct ipc **channel)
 }
 
 static struct fence_pending *
-find(uint32_t req)
+find_request(uint32_t req)
 {
 	struct fence_pending *p;
 
@@ -68,7 +68,7 @@ find(uint32_t req)
 }
 
 static void
-drop(struct fence_pending *p)
+drop_request(struct fence_pending *p)
 {
 	TAILQ_REMOVE(&pending.list, p, entry);
 	loop_timer_free(p->timer);
@@ -76,7 +76,8 @@ drop(struct fence_pending *p)
 }
 
 static void
-answer(struct fence_pending *p, bool ok, uint8_t proof, const char *text)
+answer_request(struct fence_pending *p, bool ok, uint8_t proof,
+    const char *text)
 {
 	struct event ev = { .type = p->answer,
 		.req = p->req,
@@ -85,7 +86,7 @@ answer(struct fence_pending *p, bool ok, uint8_t proof, const char *text)
 		.data = (const uint8_t *)text,
 		.len = strlen(text) };
 
-	drop(p);
+	drop_request(p);
 	pending.input(&ev);
 }
 
@@ -97,9 +98,9 @@ fence_pending_done(struct ipc **channel, const struct msg *m)
 
 	if (!words_fenced(m, &w))
 		return false;
-	p = find(w.req);
+	p = find_request(w.req);
 	if (p != NULL && p->channel == channel)
-		answer(p, w.ok, (uint8_t)w.verified, w.text);
+		answer_request(p, w.ok, (uint8_t)w.verified, w.text);
 	return true;
 }
 
@@ -119,12 +120,12 @@ send_cancel(const struct fence_pending *p)
 void
 fence_pending_cancel(uint32_t req)
 {
-	struct fence_pending *p = find(req);
+	struct fence_pending *p = find_request(req);
 
 	if (p == NULL)
 		return;
 	send_cancel(p);
-	drop(p);
+	drop_request(p);
 }
 
 static void
@@ -132,7 +133,7 @@ answer_failed(void *arg)
 {
 	struct fence_pending *p = arg;
 
-	answer(p, false, FENCE_UNPROVEN, p->why);
+	answer_request(p, false, FENCE_UNPROVEN, p->why);
 }
 
 void

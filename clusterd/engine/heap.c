@@ -86,7 +86,7 @@ static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER;
 
 /* The daemon has no threads, but a library may start one. */
 static bool
-enter(void)
+lock_heap(void)
 {
 	bool alone = __libc_single_threaded != 0;
 	unsigned i;
@@ -105,14 +105,14 @@ enter(void)
 }
 
 static void
-leave(bool alone)
+unlock_heap(bool alone)
 {
 	if (!alone)
 		pthread_mutex_unlock(&mutex);
 }
 
 static bool
-has(const uint64_t *map, unsigned i)
+has_bit(const uint64_t *map, unsigned i)
 {
 	return (map[i / 64] >> i % 64 & 1) != 0;
 }
@@ -172,7 +172,7 @@ list_region(struct region *r, bool is_new)
 
 /* Maps memory aligned to REGION; the address hint usually achieves that. */
 static void *
-map(size_t bytes)
+map_aligned(size_t bytes)
 {
 	const int prot = PROT_READ | PROT_WRITE;
 	const int flags = MAP_PRIVATE | MAP_ANONYMOUS;
@@ -201,7 +201,7 @@ map(size_t bytes)
 }
 
 static void
-unmap(struct region *r, size_t bytes)
+unmap_region(struct region *r, size_t bytes)
 {
 	heap.stats.mapped -= bytes;
 	(void)munmap(r, bytes);
@@ -210,7 +210,7 @@ unmap(struct region *r, size_t bytes)
 static struct region *
 region_new(void)
 {
-	struct region *r = map(REGION);
+	struct region *r = map_aligned(REGION);
 
 	if (r == NULL)
 		return NULL;
@@ -225,7 +225,7 @@ region_free(struct region *r)
 {
 	TAILQ_REMOVE(&heap.bins[r->bin], r, entry);
 	TAILQ_REMOVE(&heap.all, r, all);
-	unmap(r, REGION);
+	unmap_region(r, REGION);
 }
 
 /* Prefers the fullest regions, so that others become empty. */
@@ -258,7 +258,7 @@ run_new(unsigned n, bool slab, bool *dirty)
 	ASSERT(at < PAGES);
 	*dirty = false;
 	for (i = at; i < at + n; i++) {
-		if (has(r->dirty, i)) {
+		if (has_bit(r->dirty, i)) {
 			*dirty = true;
 			heap.stats.idle -= PAGE;
 		}
@@ -292,7 +292,7 @@ region_of(const void *p)
 
 /* Size classes: steps of 16 bytes up to 256, then four per doubling. */
 static unsigned
-kind_of(size_t size, size_t *rounded)
+size_class(size_t size, size_t *rounded)
 {
 	size_t step = ALIGN;
 	unsigned shift = 0;
@@ -334,7 +334,7 @@ slab_new(unsigned kind, size_t size)
 static void *
 small_new(size_t size)
 {
-	unsigned kind = kind_of(size, &size), bit;
+	unsigned kind = size_class(size, &size), bit;
 	struct slab *s = TAILQ_FIRST(&heap.slabs[kind]);
 
 	if (s == NULL && (s = slab_new(kind, size)) == NULL)
@@ -356,7 +356,8 @@ small_free(struct region *r, unsigned at, const void *p)
 	size_t off = (size_t)((const uint8_t *)p - SLAB_BLOCK(s));
 	unsigned i = (unsigned)(off / s->size);
 
-	ASSERT(off % s->size == 0 && i < s->n && !has(s->free, i)); /* heap.4 */
+	ASSERT(off % s->size == 0 && i < s->n &&
+	    !has_bit(s->free, i)); /* heap.4 */
 	s->free[i / 64] |= UINT64_C(1) << i % 64;
 	s->first = MIN(s->first, i / 64);
 	heap.stats.used -= s->size;
@@ -387,7 +388,7 @@ large_new(size_t size, bool *dirty)
 		return p;
 	}
 	bytes = (bytes + PAGE + OWN_UNIT - 1) & ~(OWN_UNIT - 1);
-	r = map(bytes);
+	r = map_aligned(bytes);
 	if (r == NULL)
 		return NULL;
 	r->own = bytes;
@@ -419,11 +420,11 @@ block_free(void *p)
 
 	if (r->own > 0) {
 		heap.stats.used -= r->own - PAGE;
-		unmap(r, r->own);
+		unmap_region(r, r->own);
 		return;
 	}
 	at = r->from[page];
-	ASSERT(has(r->taken, page) && r->len[at] > 0); /* heap.4 */
+	ASSERT(has_bit(r->taken, page) && r->len[at] > 0); /* heap.4 */
 	if (r->slab[at]) {
 		small_free(r, at, p);
 		return;
@@ -436,12 +437,12 @@ block_free(void *p)
 static void *
 block_new(size_t size, bool *dirty)
 {
-	bool alone = enter();
+	bool alone = lock_heap();
 	void *p;
 
 	*dirty = true;
 	p = size <= SMALL_MAX ? small_new(size) : large_new(size, dirty);
-	leave(alone);
+	unlock_heap(alone);
 	if (p == NULL)
 		errno = ENOMEM;
 	return p;
@@ -479,16 +480,17 @@ trim_region(struct region *r)
 
 	if (next_page(r->taken, 1, true) == PAGES) {
 		for (at = 1; at < PAGES; at++)
-			bytes += has(r->dirty, at) ? PAGE : 0;
+			bytes += has_bit(r->dirty, at) ? PAGE : 0;
 		heap.stats.idle -= bytes;
 		region_free(r);
 		return bytes;
 	}
 	while ((at = next_page(r->dirty, end, true)) < PAGES) {
 		end = at + 1;
-		if (has(r->taken, at))
+		if (has_bit(r->taken, at))
 			continue;
-		while (end < PAGES && has(r->dirty, end) && !has(r->taken, end))
+		while (end < PAGES && has_bit(r->dirty, end) &&
+		    !has_bit(r->taken, end))
 			end++;
 		bytes += trim_run(r, at, end);
 	}
@@ -498,7 +500,7 @@ trim_region(struct region *r)
 size_t
 heap_trim(size_t bytes)
 {
-	bool alone = enter();
+	bool alone = lock_heap();
 	struct region *r;
 	size_t trimmed = 0;
 	unsigned i;
@@ -510,7 +512,7 @@ heap_trim(size_t bytes)
 		heap.next = TAILQ_NEXT(r, all);
 		trimmed += trim_region(r);
 	}
-	leave(alone);
+	unlock_heap(alone);
 	return trimmed;
 }
 
@@ -536,9 +538,9 @@ free(void *p)
 
 	if (p == NULL)
 		return;
-	alone = enter();
+	alone = lock_heap();
 	block_free(p);
-	leave(alone);
+	unlock_heap(alone);
 	errno = error;
 }
 

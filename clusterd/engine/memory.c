@@ -63,7 +63,7 @@ memory_open(void)
 }
 
 static bool
-used(uint64_t bytes[FIELDS])
+read_statm(uint64_t bytes[FIELDS])
 {
 	char text[256], *at = text;
 	ssize_t n;
@@ -82,7 +82,7 @@ used(uint64_t bytes[FIELDS])
 
 /* Resident private memory that is not allocated. */
 static uint64_t
-unused_of(const uint64_t bytes[FIELDS], uint64_t in_use)
+count_unused(const uint64_t bytes[FIELDS], uint64_t in_use)
 {
 	uint64_t own = bytes[RESIDENT] - MIN(bytes[RESIDENT], bytes[SHARED]);
 
@@ -91,7 +91,7 @@ unused_of(const uint64_t bytes[FIELDS], uint64_t in_use)
 
 /* An eighth of the limit is reserved for mounts, another for the engine. */
 static enum scarce
-judge(uint64_t has, uint64_t max)
+rate_scarcity(uint64_t has, uint64_t max)
 {
 	if (has > max - max / 8)
 		return SCARCE_ALL;
@@ -106,15 +106,16 @@ memory_scarce(uint64_t now)
 	enum scarce worst = SCARCE_NOT;
 	unsigned i;
 
-	if (now - memory.checked < CHECK_US || !used(bytes))
+	if (now - memory.checked < CHECK_US || !read_statm(bytes))
 		return memory.scarce;
 	memory.checked = now;
 	for (i = 0; i < FIELDS; i++) {
 		/* Free heap counts as available. */
-		unused = i == RESIDENT ? unused_of(bytes, heap.used) :
+		unused = i == RESIDENT ? count_unused(bytes, heap.used) :
 					 heap.mapped - heap.used;
 		worst = MAX(worst,
-		    judge(bytes[i] - MIN(bytes[i], unused), memory.limits[i]));
+		    rate_scarcity(bytes[i] - MIN(bytes[i], unused),
+			memory.limits[i]));
 	}
 	if (worst != memory.scarce)
 		log_warnx("memory: %s",

@@ -26,7 +26,7 @@ static unsigned last;
 
 /* Opens our own cgroup; -1 if there is no writable cgroup v2. */
 static int
-ours(void)
+open_own_cgroup(void)
 {
 	static const char *const mounts[] = { "/sys/fs/cgroup",
 		"/sys/fs/cgroup/unified" };
@@ -47,7 +47,7 @@ ours(void)
 }
 
 static int
-open_in(int dir, const char *file)
+open_to_write(int dir, const char *file)
 {
 	return openat(dir, file, O_WRONLY | O_CLOEXEC);
 }
@@ -56,7 +56,7 @@ open_in(int dir, const char *file)
 static void
 kill_all(int dir)
 {
-	int fd = open_in(dir, "cgroup.kill");
+	int fd = open_to_write(dir, "cgroup.kill");
 
 	if (fd == -1)
 		return;
@@ -86,7 +86,7 @@ cgroup_init(void)
 	struct stat ns;
 	int dir;
 
-	base = stat("/proc/self/ns/pid", &ns) == -1 ? -1 : ours();
+	base = stat("/proc/self/ns/pid", &ns) == -1 ? -1 : open_own_cgroup();
 	if (base == -1)
 		return;
 	snprintf(top, sizeof(top), "clusterd-%llu-%d",
@@ -101,7 +101,7 @@ cgroup_init(void)
 
 /* The path of a file of the cgroup, or with "" of the cgroup. */
 static const char *
-place(unsigned id, const char *file)
+build_path(unsigned id, const char *file)
 {
 	static char path[128];
 
@@ -121,13 +121,13 @@ cgroup_new(struct group *g)
 	(void)mkdirat(base, top, 0755);
 	/* A cgroup with an unkillable process keeps its number. */
 	do
-		rc = mkdirat(base, place(++last, ""), 0755);
+		rc = mkdirat(base, build_path(++last, ""), 0755);
 	while (rc == -1 && errno == EEXIST);
 	if (rc == -1)
 		return;
 	g->id = last;
-	g->procs = open_in(base, place(last, "/cgroup.procs"));
-	g->kill = open_in(base, place(last, "/cgroup.kill"));
+	g->procs = open_to_write(base, build_path(last, "/cgroup.procs"));
+	g->kill = open_to_write(base, build_path(last, "/cgroup.kill"));
 	if (g->procs == -1 || g->kill == -1)
 		cgroup_end(g);
 }
@@ -143,7 +143,7 @@ cgroup_end(struct group *g)
 	}
 	if (g->procs != -1)
 		close(g->procs);
-	(void)unlinkat(base, place(g->id, ""), AT_REMOVEDIR);
+	(void)unlinkat(base, build_path(g->id, ""), AT_REMOVEDIR);
 	(void)unlinkat(base, top, AT_REMOVEDIR);
 	g->id = 0;
 	g->procs = g->kill = -1;

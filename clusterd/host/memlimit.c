@@ -10,7 +10,7 @@
 #include "procfs.h"
 
 static uint64_t
-of_file(const char *path)
+read_limit(const char *path)
 {
 	char text[32] = "";
 	FILE *f = fopen(path, "re");
@@ -37,14 +37,14 @@ read_lowest(const char *tree, const char *group, const char *file)
 			continue;
 		snprintf(path, sizeof(path), "/sys/fs/cgroup%s%.*s/memory.%s",
 		    tree, n, group, file);
-		bytes = of_file(path);
+		bytes = read_limit(path);
 		least = MIN(least, bytes);
 	}
 	return least;
 }
 
 static uint64_t
-of_groups(void)
+read_cgroup_limit(void)
 {
 	FILE *f = procfs_open(0, "cgroup");
 	uint64_t max = UINT64_MAX, high = UINT64_MAX, v1 = UINT64_MAX;
@@ -65,7 +65,7 @@ of_groups(void)
 }
 
 static uint64_t
-of_process(int what)
+read_rlimit(int what)
 {
 	struct rlimit rl;
 
@@ -77,8 +77,8 @@ of_process(int what)
 struct memlimit
 memlimit_get(void)
 {
-	struct memlimit r = { of_process(RLIMIT_AS), of_process(RLIMIT_DATA),
-		of_groups() };
+	struct memlimit r = { read_rlimit(RLIMIT_AS), read_rlimit(RLIMIT_DATA),
+		read_cgroup_limit() };
 	uint64_t machine =
 	    (uint64_t)sysconf(_SC_PHYS_PAGES) * (uint64_t)sysconf(_SC_PAGESIZE);
 

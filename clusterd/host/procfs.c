@@ -94,7 +94,7 @@ procfs_cgroup(char *path, size_t size)
 
 /* The next field of mountinfo, in which the kernel writes a space as \040. */
 static const char *
-field(char **rest)
+next_field(char **rest)
 {
 	char *start = strsep(rest, " \n"), *to = start;
 
@@ -120,15 +120,15 @@ parse_mount(struct procfs_mount *m)
 
 	if (tail != NULL)
 		tail += 3;
-	m->type = field(&tail);
-	m->source = field(&tail);
-	m->id = strtoul(field(&text), NULL, 10);
-	m->parent = strtoul(field(&text), NULL, 10);
-	high = strtoul(field(&text), &end, 10);
+	m->type = next_field(&tail);
+	m->source = next_field(&tail);
+	m->id = strtoul(next_field(&text), NULL, 10);
+	m->parent = strtoul(next_field(&text), NULL, 10);
+	high = strtoul(next_field(&text), &end, 10);
 	m->dev = makedev((unsigned)high,
 	    (unsigned)strtoul(end + (*end == ':'), NULL, 10));
-	m->root = field(&text);
-	m->dir = field(&text);
+	m->root = next_field(&text);
+	m->dir = next_field(&text);
 	m->volume = strcmp(m->type, "gfs2") == 0 ? VOLUME_KERNEL : 0;
 	if ((strcmp(m->type, "fuse.gfs") == 0 ||
 		strcmp(m->type, "fuseblk.gfs") == 0) &&

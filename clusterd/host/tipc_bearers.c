@@ -34,7 +34,7 @@ struct query {
 
 /* The value of the attribute; it is empty if there is no such attribute. */
 static struct span
-attribute(struct span s, unsigned type)
+find_attribute(struct span s, unsigned type)
 {
 	struct nlattr a;
 	size_t step;
@@ -56,7 +56,7 @@ attribute(struct span s, unsigned type)
 static void
 take_tolerance(struct query *q, struct span properties)
 {
-	struct span s = attribute(properties, TIPC_NLA_PROP_TOL);
+	struct span s = find_attribute(properties, TIPC_NLA_PROP_TOL);
 	uint32_t tolerance;
 
 	if (s.len != sizeof(tolerance))
@@ -66,26 +66,26 @@ take_tolerance(struct query *q, struct span properties)
 }
 
 static void
-take(struct query *q, unsigned type, struct span s)
+parse_reply(struct query *q, unsigned type, struct span s)
 {
 	struct span v;
 
 	if (type == GENL_ID_CTRL) {
-		v = attribute(s, CTRL_ATTR_FAMILY_ID);
+		v = find_attribute(s, CTRL_ATTR_FAMILY_ID);
 		if (v.len == sizeof(q->family))
 			memcpy(&q->family, v.p, sizeof(q->family));
 		return;
 	}
-	v = attribute(s, TIPC_NLA_BEARER);
+	v = find_attribute(s, TIPC_NLA_BEARER);
 	q->found->count += v.len > 0;
-	take_tolerance(q, attribute(v, TIPC_NLA_BEARER_PROP));
-	v = attribute(s, TIPC_NLA_LINK);
-	take_tolerance(q, attribute(v, TIPC_NLA_LINK_PROP));
+	take_tolerance(q, find_attribute(v, TIPC_NLA_BEARER_PROP));
+	v = find_attribute(s, TIPC_NLA_LINK);
+	take_tolerance(q, find_attribute(v, TIPC_NLA_LINK_PROP));
 }
 
 /* The kernel answers within send() and recv(), so nothing here waits. */
 static bool
-ask(struct query *q, uint16_t family, uint8_t command)
+ask_kernel(struct query *q, uint16_t family, uint8_t command)
 {
 	const size_t head = NLMSG_LENGTH(GENL_HDRLEN);
 	struct {
@@ -120,7 +120,7 @@ ask(struct query *q, uint16_t family, uint8_t command)
 			if (h.nlmsg_type != family || h.nlmsg_len < head ||
 			    h.nlmsg_len > (size_t)len - at)
 				return false;
-			take(q, family,
+			parse_reply(q, family,
 			    (struct span){ reply + at + head,
 				h.nlmsg_len - head });
 			if ((h.nlmsg_flags & NLM_F_MULTI) == 0)
@@ -140,9 +140,9 @@ tipc_bearers(struct tipc_bearers *b)
 	q.fd = socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC, NETLINK_GENERIC);
 	if (q.fd == -1)
 		return false;
-	ok = ask(&q, GENL_ID_CTRL, CTRL_CMD_GETFAMILY) &&
-	    ask(&q, q.family, TIPC_NL_BEARER_GET) &&
-	    ask(&q, q.family, TIPC_NL_LINK_GET);
+	ok = ask_kernel(&q, GENL_ID_CTRL, CTRL_CMD_GETFAMILY) &&
+	    ask_kernel(&q, q.family, TIPC_NL_BEARER_GET) &&
+	    ask_kernel(&q, q.family, TIPC_NL_LINK_GET);
 	close(q.fd);
 	return ok;
 }

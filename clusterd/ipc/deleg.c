@@ -110,7 +110,7 @@ deleg_revoke_all(struct deleg *l)
 
 /* The first conflicting range by start and owner, as in the cluster's table. */
 static const struct deleg_range *
-conflict(const struct deleg_range *r, unsigned n,
+find_conflict(const struct deleg_range *r, unsigned n,
     const struct deleg_range *want)
 {
 	const struct deleg_range *found = NULL;
@@ -127,7 +127,7 @@ conflict(const struct deleg_range *r, unsigned n,
 
 /* Removes these bytes from their owner's ranges.  r has one spare entry. */
 static unsigned
-cut(struct deleg_range *r, unsigned n, const struct deleg_range *want)
+cut_range(struct deleg_range *r, unsigned n, const struct deleg_range *want)
 {
 	unsigned i = 0;
 
@@ -154,7 +154,7 @@ cut(struct deleg_range *r, unsigned n, const struct deleg_range *want)
 
 /* Merges adjacent ranges of the same owner and mode into want. */
 static unsigned
-join(struct deleg_range *r, unsigned n, struct deleg_range *want)
+merge_ranges(struct deleg_range *r, unsigned n, struct deleg_range *want)
 {
 	unsigned i = 0;
 
@@ -190,11 +190,11 @@ deleg_apply(struct deleg *l, uint64_t space, uint64_t file, enum deleg_op what,
 		return DELEG_ASK;
 	n = get_list(&p->list[state & SECOND], r);
 	if (what != DELEG_UNLOCK)
-		c = conflict(r, n, want);
+		c = find_conflict(r, n, want);
 	if (c == NULL && what != DELEG_TEST) {
-		n = cut(r, n, want);
+		n = cut_range(r, n, want);
 		if (what == DELEG_LOCK) {
-			n = join(r, n, &new);
+			n = merge_ranges(r, n, &new);
 			r[n++] = new;
 		}
 		if (n > DELEG_RANGES)

@@ -10,7 +10,7 @@
 #include "down_note.h"
 
 static const char *
-beside(char file[PATH_MAX], const char *path, const char *name)
+sibling_path(char file[PATH_MAX], const char *path, const char *name)
 {
 	const char *slash = strrchr(path, '/');
 
@@ -23,14 +23,14 @@ void
 down_note_write(const char *path, const char *why, const char *next)
 {
 	char draft[PATH_MAX], file[PATH_MAX];
-	FILE *f = fopen(beside(draft, path, "down.new"), "we");
+	FILE *f = fopen(sibling_path(draft, path, "down.new"), "we");
 
 	if (f == NULL)
 		return;
 	(void)fchmod(fileno(f), 0644);
 	(void)fprintf(f, "%.511s\n%s\n", why, next);
 	if (fclose(f) == 0)
-		(void)rename(draft, beside(file, path, "down"));
+		(void)rename(draft, sibling_path(file, path, "down"));
 }
 
 void
@@ -38,14 +38,14 @@ down_note_remove(const char *path)
 {
 	char file[PATH_MAX];
 
-	(void)unlink(beside(file, path, "down"));
+	(void)unlink(sibling_path(file, path, "down"));
 }
 
 bool
 down_note_read(const char *path, struct down_note *n)
 {
 	char file[PATH_MAX];
-	FILE *f = fopen(beside(file, path, "down"), "re");
+	FILE *f = fopen(sibling_path(file, path, "down"), "re");
 	bool found;
 
 	if (f == NULL)

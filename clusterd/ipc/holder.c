@@ -47,7 +47,7 @@ holder_resume(struct holder *h, struct holder_slot *slot, struct msg *m)
 
 /* Finds or allocates the lockspace's entry; NULL if the table is full. */
 static struct holder_space *
-space_of(struct holder *h, uint32_t lsid)
+get_space(struct holder *h, uint32_t lsid)
 {
 	struct holder_space *sp, *free = NULL;
 
@@ -72,7 +72,7 @@ holder_request(struct holder *h, const struct msg *m)
 	if ((m->type != M_LOCK && !file) || h->slot == NULL)
 		return;
 	rbuf_init(&r, m->data, m->len);
-	sp = space_of(h, rbuf_u32(&r));
+	sp = get_space(h, rbuf_u32(&r));
 	if (file && (rbuf_u8(&r) != PL_LOCK || (sp != NULL && sp->files)))
 		return;
 	/* Without an entry the lock is counted forever, which is safe. */
@@ -94,7 +94,7 @@ holder_reply(struct holder *h, uint32_t type, const void *data, size_t len)
 	if ((type != M_AST && type != M_LS_LEFT) || h->slot == NULL)
 		return;
 	rbuf_init(&r, data, len);
-	sp = space_of(h, rbuf_u32(&r));
+	sp = get_space(h, rbuf_u32(&r));
 	if (sp == NULL || sp->locks == 0)
 		return;
 	if (type == M_LS_LEFT) {

@@ -40,7 +40,7 @@ is_used(const struct space *s, bool persistent)
 }
 
 static unsigned
-list(bool persistent, char *names, size_t size)
+list_spaces(bool persistent, char *names, size_t size)
 {
 	unsigned i, n = 0;
 
@@ -60,19 +60,19 @@ list(bool persistent, char *names, size_t size)
 unsigned
 kspaces_names(char *names, size_t size)
 {
-	return list(false, names, size);
+	return list_spaces(false, names, size);
 }
 
 unsigned
 kspaces_persistent(char *names, size_t size)
 {
-	return list(true, names, size);
+	return list_spaces(true, names, size);
 }
 
 unsigned
 kspaces_count(void)
 {
-	return list(false, NULL, 0);
+	return list_spaces(false, NULL, 0);
 }
 
 int
@@ -91,7 +91,7 @@ kspaces_add(const char *name, uint64_t client)
 }
 
 static void
-drop(const char *name, bool persistent)
+drop_space(const char *name, bool persistent)
 {
 	struct space *s;
 
@@ -103,7 +103,7 @@ drop(const char *name, bool persistent)
 void
 kspaces_drop(const char *name)
 {
-	drop(name, false);
+	drop_space(name, false);
 }
 
 /*
@@ -117,7 +117,7 @@ kspaces_set_persistent(const char *name, bool persistent)
 	struct space *s = page->space + KSPACES_MAX - 1;
 
 	if (!persistent) {
-		drop(name, true);
+		drop_space(name, true);
 		return;
 	}
 	while (atomic_load(&s->client) != 0)

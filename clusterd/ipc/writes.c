@@ -59,7 +59,7 @@ find_names(struct names *n, const char *path, const char *name)
 }
 
 static bool
-names_again(const char *old, const char *new)
+link_name(const char *old, const char *new)
 {
 	return link(old, new) == 0;
 }
@@ -70,7 +70,7 @@ page_keep(const char *path, const char *name)
 	struct names n;
 
 	find_names(&n, path, name);
-	return names_again(n.second, n.file);
+	return link_name(n.second, n.file);
 }
 
 void *
@@ -87,7 +87,7 @@ page_open(const char *path, const char *name, size_t size)
 	if (fd == -1)
 		return NULL;
 	/* This fails if the folder is a file system of its own. */
-	(void)names_again(n.file, n.second);
+	(void)link_name(n.file, n.second);
 	/* Never shrink the file: other mappings would fault. */
 	if (fstat(fd, &st) == -1)
 		error = errno;
@@ -152,7 +152,7 @@ writes_renew(struct writes_page **p, const char *path)
 
 /* The pid is cleared last.  A dropped record leaves WRITES_CUT (writes.4). */
 static void
-release(struct writes_page *p, struct writes *w)
+release_record(struct writes_page *p, struct writes *w)
 {
 	unsigned i;
 
@@ -223,7 +223,7 @@ writes_over(struct writes_page *p, uint32_t pid, uint64_t now, char *why,
 			atomic_store(&p->mount[i].failed, 1); /* writes.3 */
 			return false;
 		}
-		release(p, &p->mount[i]);
+		release_record(p, &p->mount[i]);
 	}
 	return true;
 }
@@ -268,7 +268,7 @@ writes_all_over(struct writes_page *p, uint64_t now, char *why, size_t size)
 			continue;
 		if (!was_awaited(w, why, size))
 			return false;
-		release(p, w);
+		release_record(p, w);
 	}
 	return true;
 }

@@ -97,7 +97,7 @@ now_ms(void)
 }
 
 static struct twin *
-twin(const char *name)
+find_twin(const char *name)
 {
 	struct twin *t;
 
@@ -108,7 +108,7 @@ twin(const char *name)
 }
 
 static void
-refuse(const char *name, int error)
+refuse_join(const char *name, int error)
 {
 	struct kd_act a = { .type = KD_DO_ANSWER,
 		.name = name,
@@ -144,7 +144,7 @@ guard_locked(void *arg, const struct cl_ast *ast)
 	    "lockspace %s: refused, because the limit of %u lockspaces is "
 	    "reached",
 	    t->name, KD_SPACES_MAX);
-	refuse(t->name, ENOSPC);
+	refuse_join(t->name, ENOSPC);
 	t->over = t->parts = true;
 }
 
@@ -163,7 +163,7 @@ guard_failed(void *arg, int error, const char *why)
 	    error == EPROTO ? "mount.gfs or a program on clusterd's libdlm "
 			      "uses this name: unmount or release it first" :
 			      why);
-	refuse(t->name, error);
+	refuse_join(t->name, error);
 	t->over = t->parts = true;
 }
 
@@ -256,7 +256,7 @@ static const struct cl_lockspace_ops members_ops = { .prep = members_prep,
 	.left = members_left };
 
 static struct fence *
-fence(uint32_t request)
+find_fence(uint32_t request)
 {
 	struct fence *f;
 
@@ -277,7 +277,7 @@ fence_succeeded(struct fence *f)
 static void
 fence_reply(void *arg, int error, const char *why)
 {
-	struct fence *f = fence((uint32_t)(uintptr_t)arg);
+	struct fence *f = find_fence((uint32_t)(uintptr_t)arg);
 
 	if (f == NULL)
 		return; /* an old request, or no longer needed */
@@ -375,9 +375,9 @@ note_answer(struct twin *t, int value)
 }
 
 static int
-act(void *arg, const struct kd_act *a)
+run_action(void *arg, const struct kd_act *a)
 {
-	struct twin *t = a->name == NULL ? NULL : twin(a->name);
+	struct twin *t = a->name == NULL ? NULL : find_twin(a->name);
 
 	if (t != NULL && a->type == KD_DO_JOIN)
 		t->joins = true;
@@ -468,9 +468,9 @@ send_pending(void)
 }
 
 static void
-online(const char *name)
+on_online(const char *name)
 {
-	struct twin *t = twin(name);
+	struct twin *t = find_twin(name);
 
 	log_debug("lockspace %s: the kernel asks to join", name);
 	if (t != NULL) {
@@ -482,7 +482,7 @@ online(const char *name)
 		    "lockspace %s: refused, because its name has more than "
 		    "%zu bytes",
 		    name, KD_NAME_MAX - strlen(KERNEL_SPACE));
-		refuse(name, ENAMETOOLONG);
+		refuse_join(name, ENAMETOOLONG);
 		return;
 	}
 	t = calloc(1, sizeof(*t));
@@ -494,7 +494,7 @@ online(const char *name)
 }
 
 static void
-withdrawn(const char *table)
+on_withdraw(const char *table)
 {
 	log_warnx(
 	    "volume %s: gfs2 withdrew on this node after an error; the other "
@@ -511,9 +511,9 @@ read_uevents(void)
 
 	while (uevent_next(me.uevents, &u)) {
 		if (u.online)
-			online(u.name);
+			on_online(u.name);
 		else if (u.volume)
-			withdrawn(u.name);
+			on_withdraw(u.name);
 		else if (!kd_offline(me.kd, u.name, u.withdraws))
 			log_warnx(
 			    "lockspace %s: the kernel asks to leave, but has "
@@ -571,7 +571,7 @@ static const struct cl_group_ops group_ops = { .view = group_view,
 	.failed = group_failed };
 
 static void
-view(void *arg, const struct cl_view *v)
+on_view(void *arg, const struct cl_view *v)
 {
 	unsigned i;
 
@@ -587,14 +587,14 @@ view(void *arg, const struct cl_view *v)
 
 /* Fails pending joins first, so that their callers do not hang. */
 static NORETURN void
-quit(int status, const char *why)
+shut_down(int status, const char *why)
 {
 	struct twin *t;
 
 	reset_if_bound(why);
 	LIST_FOREACH(t, &me.twins, entry)
 		if (!t->online_sent && !t->over)
-			refuse(t->name, ENOTCONN);
+			refuse_join(t->name, ENOTCONN);
 	if (me.kd != NULL)
 		kd_disconnected(me.kd);
 	log_info("exiting, because %s", why);
@@ -668,7 +668,7 @@ kdlm_begin(const char *socket, struct msgchan *parent,
 	plock_begin(plocks, kernel_since(6, 6), plock_space);
 	kernel_enter(cl_node(me.cl), address);
 	drop_privileges();
-	error = cl_watch_views(me.cl, view, NULL);
+	error = cl_watch_views(me.cl, on_view, NULL);
 	if (error == 0)
 		error = cl_group_join(me.cl, KDLM_MESSAGE_GROUP, &group_ops,
 		    NULL, &me.group);
@@ -702,7 +702,7 @@ answer_parent(void)
 		if (m.type == M_FENCE_ASK)
 			(void)msg_send(me.parent, M_FENCE_HERE, 0, NULL, 0, -1);
 	if (n == 0)
-		quit(1, "clusterd has ended");
+		shut_down(1, "clusterd has ended");
 }
 
 /* Uevents stay unread until we have joined the group. */
@@ -717,11 +717,11 @@ kdlm_poll(void)
 
 	(void)poll(p, NITEMS(p), LIST_EMPTY(&me.twins) ? IDLE_MS : KD_POLL_MS);
 	if (p[0].revents != 0 && cl_dispatch(me.cl) != 0)
-		quit(1, "clusterd has ended");
+		shut_down(1, "clusterd has ended");
 	if (p[4].revents != 0)
 		answer_parent();
 	if (me.kd == NULL && me.member && me.inc != 0) {
-		me.kd = kd_new(cl_node(me.cl), me.inc, act, NULL);
+		me.kd = kd_new(cl_node(me.cl), me.inc, run_action, NULL);
 		if (me.kd == NULL)
 			fatal("kdlm");
 		log_info("the kernel's lockspaces can be used");
@@ -746,7 +746,7 @@ void
 kdlm_stop(void)
 {
 	if (me.kd == NULL || kd_bound(me.kd) == 0)
-		quit(0, "it was asked to");
+		shut_down(0, "it was asked to");
 	log_warnx(
 	    "not stopping: the kernel uses %u lockspaces; unmount the volumes "
 	    "and stop the programs that use them",

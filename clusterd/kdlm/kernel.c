@@ -190,7 +190,7 @@ static int PRINTF_LIKE(2, 3) full(char path[512], const char *format, ...)
 }
 
 static int
-put(const char *path, const void *data, size_t len)
+write_file(const char *path, const void *data, size_t len)
 {
 	int fd = open(path, O_WRONLY | O_CLOEXEC), error = 0;
 	ssize_t n;
@@ -214,7 +214,7 @@ set_attr(const char *name, const char *file, const char *value)
 	int error = full(path, SPACES "/%s/%s", name, file);
 
 	if (error == 0)
-		error = put(path, value, strlen(value));
+		error = write_file(path, value, strlen(value));
 	if (error != 0)
 		log_warnx("lockspace %s: %s cannot be written to %s: %s", name,
 		    value, path, strerror(error));
@@ -233,7 +233,7 @@ set_attr_number(const char *name, const char *file, long value)
 }
 
 static int
-make(const char *path)
+make_dir(const char *path)
 {
 	if (mkdir(path, 0755) == 0)
 		return 0;
@@ -242,7 +242,7 @@ make(const char *path)
 }
 
 static int
-drop(const char *path)
+remove_dir(const char *path)
 {
 	if (rmdir(path) == 0 || errno == ENOENT)
 		return 0;
@@ -258,14 +258,14 @@ drop_all(const char *path)
 
 	while (first_entry(path, name, sizeof(name))) {
 		snprintf(below, sizeof(below), "%s/%s", path, name);
-		if (drop(below) != 0)
+		if (remove_dir(below) != 0)
 			return errno;
 	}
 	return 0;
 }
 
 static int
-clear(const char **path)
+clear_configfs(const char **path)
 {
 	static char at[512];
 	char name[KD_NAME_MAX + 1];
@@ -278,7 +278,7 @@ clear(const char **path)
 		error = drop_all(at);
 		(void)full(at, CLUSTER "/spaces/%s", name);
 		if (error == 0)
-			error = drop(at);
+			error = remove_dir(at);
 	}
 	if (error == 0) {
 		(void)full(at, CLUSTER "/comms");
@@ -286,7 +286,7 @@ clear(const char **path)
 	}
 	if (error == 0) {
 		(void)full(at, CLUSTER);
-		error = drop(at);
+		error = remove_dir(at);
 	}
 	return error;
 }
@@ -303,19 +303,19 @@ kernel_begin(const char *sys, const char *cluster, const char **path)
 	int error;
 
 	kernel.root = sys;
-	error = clear(path);
+	error = clear_configfs(path);
 	if (error != 0)
 		return error;
 	(void)strlcpy(kernel.cluster, cluster, sizeof(kernel.cluster));
 	*path = at;
 	(void)full(at, CLUSTER);
-	error = make(at);
+	error = make_dir(at);
 	for (i = 0; error == 0 && i < NITEMS(files); i++) {
 		(void)full(at, CLUSTER "/%s", files[i]);
-		error = put(at, values[i], strlen(values[i]));
+		error = write_file(at, values[i], strlen(values[i]));
 	}
 	if (error != 0 && i > 0 && full(folder, CLUSTER) == 0)
-		(void)drop(folder);
+		(void)remove_dir(folder);
 	return error;
 }
 
@@ -377,7 +377,7 @@ kernel_enter(uint32_t self, const struct sockaddr_storage *(*addr)(uint32_t))
 }
 
 static bool
-get(const char *path, char *text, size_t size)
+read_attr(const char *path, char *text, size_t size)
 {
 	int fd = open(path, O_RDONLY | O_CLOEXEC);
 	ssize_t n;
@@ -410,10 +410,10 @@ kernel_mount(const char *lockspace)
 	bool waits;
 
 	if (full(path, VOLUME "status", kernel.cluster, lockspace) != 0 ||
-	    !get(path, status, sizeof(status)))
+	    !read_attr(path, status, sizeof(status)))
 		return KD_NO_MOUNT;
 	(void)full(path, VOLUME "lock_module/block", kernel.cluster, lockspace);
-	if (!get(path, block, sizeof(block)))
+	if (!read_attr(path, block, sizeof(block)))
 		return KD_NO_MOUNT;
 	waits = block[0] != '0';
 	if (is_set(status, "\nWithdrawn:"))
@@ -434,7 +434,7 @@ kernel_withdraw(const char *table)
 
 	error = full(path, "/fs/gfs2/%s/lock_module/withdraw", table);
 	if (error == 0)
-		error = put(path, "1", 1);
+		error = write_file(path, "1", 1);
 	if (error != 0 && error != ENOENT)
 		log_warnx("volume %s: cannot acknowledge the withdraw: %s",
 		    table, strerror(error));
@@ -448,7 +448,7 @@ do_unblock(const struct kd_act *a)
 
 	error = full(path, VOLUME "lock_module/block", kernel.cluster, a->name);
 	if (error == 0)
-		error = put(path, "0", 1);
+		error = write_file(path, "0", 1);
 	log_info(
 	    "lockspace %s: a node was lost during this mount, and its journal "
 	    "is replayed; unblocking the mount: %s",
@@ -483,7 +483,7 @@ do_space(const struct kd_act *a)
 	error = set_attr_number(a->name, "id", (long)kernel_global_id(a->name));
 	if (error == 0)
 		error = full(path, CLUSTER "/spaces/%s", a->name);
-	return error != 0 ? error : make(path);
+	return error != 0 ? error : make_dir(path);
 }
 
 static int
@@ -494,7 +494,7 @@ put_number(const char *path, const char *file, uint32_t value)
 
 	snprintf(at, sizeof(at), "%s/%s", path, file);
 	snprintf(text, sizeof(text), "%u", value);
-	error = put(at, text, strlen(text));
+	error = write_file(at, text, strlen(text));
 	if (error != 0)
 		log_warnx("%s cannot be written to %s: %s", text, at,
 		    strerror(error));
@@ -514,12 +514,12 @@ do_comm(const struct kd_act *a)
 		return EADDRNOTAVAIL;
 	}
 	(void)full(path, CLUSTER "/comms/%u", a->node);
-	error = make(path);
+	error = make_dir(path);
 	if (error == 0)
 		error = put_number(path, "nodeid", a->node);
 	snprintf(at, sizeof(at), "%s/addr", path);
 	if (error == 0)
-		error = put(at, addr, sizeof(*addr));
+		error = write_file(at, addr, sizeof(*addr));
 	if (error == 0 && a->node == kernel.self)
 		error = put_number(path, "local", 1);
 	return error;
@@ -533,7 +533,7 @@ do_add(const struct kd_act *a)
 
 	error = full(path, CLUSTER "/spaces/%s/nodes/%u", a->name, a->node);
 	if (error == 0)
-		error = make(path);
+		error = make_dir(path);
 	if (error == 0)
 		error = put_number(path, "nodeid", a->node);
 	if (error == 0)
@@ -548,7 +548,7 @@ do_del(const struct kd_act *a)
 	int error;
 
 	error = full(path, CLUSTER "/spaces/%s/nodes/%u", a->name, a->node);
-	return error != 0 ? error : drop(path);
+	return error != 0 ? error : remove_dir(path);
 }
 
 /* Linux has this file since 6.18. */
@@ -561,7 +561,7 @@ do_recover(const struct kd_act *a)
 	error = full(path, CLUSTER "/spaces/%s/nodes/%u/release_recover",
 	    a->name, a->node);
 	if (error == 0)
-		error = put(path, "1", 1);
+		error = write_file(path, "1", 1);
 	if (error == 0)
 		log_info("lockspace %s: node %u has withdrawn; its journal is "
 			 "replayed without a fence",
@@ -591,7 +591,7 @@ kernel_do(const struct kd_act *a)
 		return do_comm(a);
 	case KD_DO_UNCOMM:
 		(void)full(path, CLUSTER "/comms/%u", a->node);
-		return drop(path);
+		return remove_dir(path);
 	case KD_DO_ADD:
 		return do_add(a);
 	case KD_DO_DEL:
@@ -600,7 +600,7 @@ kernel_do(const struct kd_act *a)
 		return do_recover(a);
 	case KD_DO_UNSPACE:
 		(void)full(path, CLUSTER "/spaces/%s", a->name);
-		return drop(path);
+		return remove_dir(path);
 	case KD_DO_ANSWER:
 		ASSERT(a->value <= 0); /* a positive one crashes kernels */
 		return set_attr_number(a->name, "event_done", a->value);
@@ -635,7 +635,7 @@ uevent_open(void)
 
 /* A uevent is ACTION@PATH, then KEY=VALUE pairs, each ending in NUL. */
 static bool
-has(const char *text, size_t len, const char *pair)
+has_pair(const char *text, size_t len, const char *pair)
 {
 	size_t at = strnlen(text, len);
 
@@ -669,8 +669,8 @@ uevent_parse(const char *text, size_t len, struct uevent *u)
 	if (name[0] == '\0' || strchr(name, '/') != NULL ||
 	    strlcpy(u->name, name, sizeof(u->name)) >= sizeof(u->name))
 		return false;
-	u->withdraws = has(text, len, "RELEASE_RECOVER=1");
-	return !u->volume || has(text, len, "LOCKPROTO=lock_dlm");
+	u->withdraws = has_pair(text, len, "RELEASE_RECOVER=1");
+	return !u->volume || has_pair(text, len, "LOCKPROTO=lock_dlm");
 }
 
 /* Accepts only messages from the kernel (port 0). */

@@ -30,7 +30,7 @@ static unsigned nnodes;
 static volatile sig_atomic_t stop_requested;
 
 static const struct sockaddr_storage *
-address(uint32_t node)
+find_address(uint32_t node)
 {
 	unsigned i;
 
@@ -123,7 +123,7 @@ struct options {
 };
 
 static void
-parse(struct options *o, int argc, char *argv[])
+parse_options(struct options *o, int argc, char *argv[])
 {
 	const char *error = NULL;
 	int c;
@@ -169,7 +169,7 @@ main(int argc, char *argv[])
 	std_fds();
 	handle_version("clusterd-kdlm", argc, argv);
 	handle_help(synopsis, "clusterd-kdlm", argc, argv);
-	parse(&o, argc, argv);
+	parse_options(&o, argc, argv);
 	(void)signal(SIGPIPE, SIG_IGN);
 	(void)signal(SIGTERM, on_signal);
 	(void)signal(SIGINT, on_signal);
@@ -191,7 +191,7 @@ main(int argc, char *argv[])
 	if (!o.child)
 		log_init("clusterd-kdlm", true, o.verbose);
 	read_conf(o.file, o.link);
-	kdlm_begin(o.socket, parent, address);
+	kdlm_begin(o.socket, parent, find_address);
 	for (;;) {
 		kdlm_poll();
 		if (!stop_requested)

@@ -75,7 +75,7 @@ plock_fd(void)
 }
 
 static void
-answer(const struct dlm_plock_info *i)
+answer_kernel(const struct dlm_plock_info *i)
 {
 	if (write(pl.fd, i, sizeof(*i)) != (ssize_t)sizeof(*i))
 		log_warn("process %u: its request for a lock of file %llu "
@@ -97,7 +97,7 @@ end_ordered(struct request *done, int rv)
 			continue;
 		if (!a->done)
 			break;
-		answer(&a->i);
+		answer_kernel(&a->i);
 		TAILQ_REMOVE(&pl.ordered, a, entry);
 		free(a);
 	}
@@ -113,7 +113,7 @@ end_wait(struct request *a, int error)
 	TAILQ_REMOVE(&pl.waits, a, entry);
 	a->i.rv = error == ECANCELED ? -EINTR : -error;
 	if (!gone)
-		answer(&a->i);
+		answer_kernel(&a->i);
 	free(a);
 	if (cancel != NULL)
 		end_ordered(cancel, gone ? 0 : -ENOENT);
@@ -131,7 +131,7 @@ set_conflict(struct dlm_plock_info *i, const struct cl_plock *found)
 }
 
 static void
-answered(void *arg, int error, const struct cl_plock *found)
+on_plock_done(void *arg, int error, const struct cl_plock *found)
 {
 	struct request *a = arg;
 
@@ -146,7 +146,7 @@ answered(void *arg, int error, const struct cl_plock *found)
 
 /* kdlm_plock.3 */
 static void
-closed(void *arg, int error, const struct cl_plock *found)
+on_close_done(void *arg, int error, const struct cl_plock *found)
 {
 	struct request *a = arg;
 
@@ -165,7 +165,7 @@ is_close(const struct dlm_plock_info *i)
 }
 
 static struct requests *
-list_of(const struct dlm_plock_info *i)
+choose_queue(const struct dlm_plock_info *i)
 {
 	return is_close(i) ? &pl.closes :
 	    i->wait != 0   ? &pl.waits :
@@ -181,12 +181,12 @@ request_new(const struct dlm_plock_info *i, struct cl_lockspace *ls)
 		fatal("lock");
 	a->i = *i;
 	a->ls = ls;
-	TAILQ_INSERT_TAIL(list_of(i), a, entry);
+	TAILQ_INSERT_TAIL(choose_queue(i), a, entry);
 	return a;
 }
 
 static void
-cancel(const struct dlm_plock_info *i)
+cancel_wait(const struct dlm_plock_info *i)
 {
 	struct request *c = request_new(i, NULL), *a;
 
@@ -223,8 +223,8 @@ end_killed(const struct dlm_plock_info *i)
 }
 
 static int
-send(struct cl_lockspace *ls, const struct dlm_plock_info *i, cl_plock_fn done,
-    void *arg, uint32_t *id)
+send_request(struct cl_lockspace *ls, const struct dlm_plock_info *i,
+    cl_plock_fn done, void *arg, uint32_t *id)
 {
 	const struct cl_plock want = { .file = i->number,
 		.owner = i->owner,
@@ -243,7 +243,7 @@ send(struct cl_lockspace *ls, const struct dlm_plock_info *i, cl_plock_fn done,
 
 /* Every request gets a reply, even if the lockspace is gone. */
 static void
-refuse(const struct dlm_plock_info *i, int error)
+refuse_request(const struct dlm_plock_info *i, int error)
 {
 	struct request *a = request_new(i, NULL);
 
@@ -311,7 +311,7 @@ decide_locally(const struct dlm_plock_info *i, uint32_t lsid)
 
 /* False: the connection's queue is full. */
 static bool
-handle(const struct dlm_plock_info *i)
+handle_request(const struct dlm_plock_info *i)
 {
 	uint32_t lsid = 0;
 	struct cl_lockspace *ls = pl.space(i->fsid, &lsid);
@@ -320,13 +320,13 @@ handle(const struct dlm_plock_info *i)
 	int error;
 
 	if (i->optype == OP_CANCEL && i->wait == 0) {
-		cancel(i);
+		cancel_wait(i);
 		return true;
 	}
 	if (ls == NULL || i->optype < DLM_PLOCK_OP_LOCK ||
 	    i->optype > DLM_PLOCK_OP_GET) {
 		if (!close)
-			refuse(i, ls == NULL ? ENOLCK : EOPNOTSUPP);
+			refuse_request(i, ls == NULL ? ENOLCK : EOPNOTSUPP);
 		return true;
 	}
 	if (close && !pl.cancels)
@@ -334,13 +334,14 @@ handle(const struct dlm_plock_info *i)
 	if (decide_locally(i, lsid))
 		return true;
 	a = request_new(i, ls);
-	error = send(ls, i, close ? closed : answered, a, &a->id);
+	error = send_request(ls, i, close ? on_close_done : on_plock_done, a,
+	    &a->id);
 	if (error == 0)
 		return true;
-	TAILQ_REMOVE(list_of(i), a, entry);
+	TAILQ_REMOVE(choose_queue(i), a, entry);
 	free(a);
 	if (error != EAGAIN && !close)
-		refuse(i, error);
+		refuse_request(i, error);
 	return error != EAGAIN;
 }
 
@@ -350,7 +351,7 @@ plock_dispatch(void)
 {
 	if (pl.stuck ||
 	    read(pl.fd, &pl.next, sizeof(pl.next)) == (ssize_t)sizeof(pl.next))
-		pl.stuck = !handle(&pl.next);
+		pl.stuck = !handle_request(&pl.next);
 }
 
 void
@@ -360,7 +361,7 @@ plock_left(uint32_t number)
 
 	TAILQ_FOREACH_SAFE(a, &pl.closes, entry, next)
 		if (a->i.fsid == number)
-			closed(a, 0, NULL);
+			on_close_done(a, 0, NULL);
 	TAILQ_FOREACH_SAFE(a, &pl.waits, entry, next)
 		if (a->i.fsid == number)
 			end_wait(a, ENOLCK);

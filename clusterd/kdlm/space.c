@@ -142,7 +142,7 @@ kd_new(uint32_t self, uint64_t inc, int (*act)(void *, const struct kd_act *),
 }
 
 static void
-drop(struct space *sp)
+drop_space(struct space *sp)
 {
 	LIST_REMOVE(sp, entry);
 	free(sp);
@@ -154,12 +154,12 @@ kd_free(struct kd *kd)
 	if (kd == NULL)
 		return;
 	while (!LIST_EMPTY(&kd->spaces))
-		drop(LIST_FIRST(&kd->spaces));
+		drop_space(LIST_FIRST(&kd->spaces));
 	free(kd);
 }
 
 static struct space *
-find(const struct kd *kd, const char *name)
+find_space(const struct kd *kd, const char *name)
 {
 	struct space *sp;
 
@@ -170,7 +170,7 @@ find(const struct kd *kd, const char *name)
 }
 
 static struct member *
-member(struct space *sp, uint32_t node)
+find_member(struct space *sp, uint32_t node)
 {
 	unsigned i;
 
@@ -181,7 +181,7 @@ member(struct space *sp, uint32_t node)
 }
 
 static struct peer *
-peer(struct space *sp, uint32_t node)
+find_peer(struct space *sp, uint32_t node)
 {
 	unsigned i;
 
@@ -192,7 +192,7 @@ peer(struct space *sp, uint32_t node)
 }
 
 static void
-do_act(struct kd *kd, const struct kd_act *a)
+run_action(struct kd *kd, const struct kd_act *a)
 {
 	int error = kd->act(kd->arg, a);
 
@@ -201,7 +201,8 @@ do_act(struct kd *kd, const struct kd_act *a)
 }
 
 static void
-act(struct kd *kd, const struct space *sp, enum kd_act_type type, int value)
+act_space(struct kd *kd, const struct space *sp, enum kd_act_type type,
+    int value)
 {
 	struct kd_act a = {
 		.type = type,
@@ -209,14 +210,14 @@ act(struct kd *kd, const struct space *sp, enum kd_act_type type, int value)
 		.value = value,
 	};
 
-	do_act(kd, &a);
+	run_action(kd, &a);
 }
 
 static void
 act_node(struct kd *kd, struct space *sp, enum kd_act_type type, uint32_t node,
     uint64_t inc)
 {
-	const struct member *m = sp == NULL ? NULL : member(sp, node);
+	const struct member *m = sp == NULL ? NULL : find_member(sp, node);
 	struct kd_act a = {
 		.type = type,
 		.name = sp == NULL ? NULL : sp->name,
@@ -225,7 +226,7 @@ act_node(struct kd *kd, struct space *sp, enum kd_act_type type, uint32_t node,
 		.join = m == NULL ? 0 : m->join,
 	};
 
-	do_act(kd, &a);
+	run_action(kd, &a);
 }
 
 static void
@@ -240,13 +241,13 @@ send_msg(struct kd *kd, const struct space *sp, enum kd_msg_type what)
 	struct kd_act a = { .type = KD_DO_SEND, .name = sp->name, .msg = &w };
 
 	strlcpy(w.name, sp->name, sizeof(w.name));
-	do_act(kd, &a);
+	run_action(kd, &a);
 }
 
 /* The comms entries (node addresses), shared by all lockspaces. */
 
 static struct comm *
-comm(struct kd *kd, uint32_t node)
+find_comm(struct kd *kd, uint32_t node)
 {
 	unsigned i;
 
@@ -258,9 +259,9 @@ comm(struct kd *kd, uint32_t node)
 
 /* space.5.  The entry may already belong to a later incarnation. */
 static void
-uncomm(struct kd *kd, uint32_t node, uint64_t inc)
+remove_comm(struct kd *kd, uint32_t node, uint64_t inc)
 {
-	struct comm *c = comm(kd, node);
+	struct comm *c = find_comm(kd, node);
 
 	if (c == NULL || c->inc != inc)
 		return;
@@ -271,15 +272,15 @@ uncomm(struct kd *kd, uint32_t node, uint64_t inc)
 static void
 set_comm(struct kd *kd, uint32_t node, uint64_t inc)
 {
-	struct comm *c = comm(kd, node);
+	struct comm *c = find_comm(kd, node);
 
 	if (c != NULL && c->inc == inc) {
 		c->departed = false;
 		return;
 	}
 	if (c != NULL)
-		uncomm(kd, node, c->inc);
-	c = comm(kd, 0);
+		remove_comm(kd, node, c->inc);
+	c = find_comm(kd, 0);
 	ASSERT(c != NULL);
 	*c = (struct comm){ .node = node, .inc = inc };
 	act_node(kd, NULL, KD_DO_COMM, node, inc);
@@ -298,15 +299,15 @@ uncomm_departed(struct kd *kd)
 		if (c->node == 0 || !c->departed)
 			continue;
 		LIST_FOREACH(sp, &kd->spaces, entry)
-			if (member(sp, c->node) != NULL)
+			if (find_member(sp, c->node) != NULL)
 				break;
 		if (sp == NULL)
-			uncomm(kd, c->node, c->inc);
+			remove_comm(kd, c->node, c->inc);
 	}
 }
 
 static void
-stop(struct kd *kd, struct space *sp)
+stop_space(struct kd *kd, struct space *sp)
 {
 	sp->generation = 0;
 	sp->npeers = 0;
@@ -316,30 +317,30 @@ stop(struct kd *kd, struct space *sp)
 		return;
 	sp->state = STOPPED;
 	kd->error = 0;
-	act(kd, sp, KD_DO_STOP, 0);
+	act_space(kd, sp, KD_DO_STOP, 0);
 	/* The kernel may still run, so KD_STOPPED must not be sent. */
 	if (kd->error != 0)
-		act(kd, sp, KD_DO_DIE, -kd->error);
+		act_space(kd, sp, KD_DO_DIE, -kd->error);
 }
 
 static bool
-stays(struct space *sp, const struct member *m)
+is_staying(struct space *sp, const struct member *m)
 {
-	const struct peer *p = peer(sp, m->node);
+	const struct peer *p = find_peer(sp, m->node);
 
 	return p != NULL && p->inc == m->inc && p->join == m->join;
 }
 
 /* space.11.  A refusal is not an error of the lockspace. */
 static bool
-recovers(struct kd *kd, struct space *sp, const struct member *m)
+try_recover(struct kd *kd, struct space *sp, const struct member *m)
 {
 	const struct kd_act a = { .type = KD_DO_RECOVER,
 		.name = sp->name,
 		.node = m->node,
 		.inc = m->inc };
 
-	return m->withdrew && peer(sp, m->node) == NULL &&
+	return m->withdrew && find_peer(sp, m->node) == NULL &&
 	    kd->act(kd->arg, &a) == 0;
 }
 
@@ -353,7 +354,8 @@ awaits_fence(struct kd *kd, struct space *sp)
 
 	for (i = 0; i < sp->nmembers; i++) {
 		m = &sp->members[i];
-		if (m->failed || m->left || stays(sp, m) || recovers(kd, sp, m))
+		if (m->failed || m->left || is_staying(sp, m) ||
+		    try_recover(kd, sp, m))
 			continue;
 		any = true;
 		if (m->fence_sent)
@@ -373,7 +375,7 @@ remove_members(struct kd *kd, struct space *sp)
 	sp->failed = 0;
 	for (i = 0; i < sp->nmembers; i++) {
 		m = &sp->members[i];
-		if (stays(sp, m)) {
+		if (is_staying(sp, m)) {
 			sp->members[n++] = *m;
 			continue;
 		}
@@ -395,7 +397,7 @@ add_members(struct kd *kd, struct space *sp)
 	for (i = 0; i < sp->npeers && kd->error == 0; i++) {
 		p = &sp->peers[i];
 		set_comm(kd, p->node, p->inc);
-		if (kd->error != 0 || member(sp, p->node) != NULL)
+		if (kd->error != 0 || find_member(sp, p->node) != NULL)
 			continue;
 		m = &sp->members[sp->nmembers++];
 		memset(m, 0, sizeof(*m));
@@ -410,9 +412,9 @@ add_members(struct kd *kd, struct space *sp)
 
 /* Announces the leave before the others see us missing (space.3). */
 static void
-leave(struct kd *kd, struct space *sp, enum kd_msg_type how, int result)
+leave_space(struct kd *kd, struct space *sp, enum kd_msg_type how, int result)
 {
-	stop(kd, sp);
+	stop_space(kd, sp);
 	sp->state = ANNOUNCES;
 	sp->result = result;
 	send_msg(kd, sp, how);
@@ -420,12 +422,12 @@ leave(struct kd *kd, struct space *sp, enum kd_msg_type how, int result)
 
 /* Until its join is answered the kernel holds no locks, and can be refused. */
 static void
-broken(struct kd *kd, struct space *sp)
+fail_space(struct kd *kd, struct space *sp)
 {
 	if (sp->answered)
-		act(kd, sp, KD_DO_DIE, -kd->error);
+		act_space(kd, sp, KD_DO_DIE, -kd->error);
 	else
-		leave(kd, sp, KD_LEAVES, -kd->error);
+		leave_space(kd, sp, KD_LEAVES, -kd->error);
 }
 
 /* space.1 to space.3: called after each KD_STOPPED and each fence. */
@@ -445,22 +447,22 @@ try_start(struct kd *kd, struct space *sp)
 	remove_members(kd, sp);
 	if (!sp->bound) {
 		sp->bound = true;
-		act(kd, sp, KD_DO_BIND, 0);
-		act(kd, sp, KD_DO_SPACE, 0);
+		act_space(kd, sp, KD_DO_BIND, 0);
+		act_space(kd, sp, KD_DO_SPACE, 0);
 	}
 	add_members(kd, sp);
 	if (kd->error == 0) {
 		sp->state = RUNS;
 		sp->runs_since = sp->generation;
-		act(kd, sp, KD_DO_START, 0);
+		act_space(kd, sp, KD_DO_START, 0);
 	}
 	if (kd->error != 0) {
-		broken(kd, sp);
+		fail_space(kd, sp);
 		return;
 	}
 	if (!sp->answered) {
 		sp->answered = true;
-		act(kd, sp, KD_DO_ANSWER, 0);
+		act_space(kd, sp, KD_DO_ANSWER, 0);
 	}
 }
 
@@ -470,7 +472,7 @@ kd_online(struct kd *kd, const char *name, uint64_t join)
 	struct space *sp;
 	unsigned n = 0;
 
-	if (strlen(name) > KD_NAME_MAX || find(kd, name) != NULL)
+	if (strlen(name) > KD_NAME_MAX || find_space(kd, name) != NULL)
 		return false;
 	LIST_FOREACH(sp, &kd->spaces, entry)
 		n++;
@@ -483,23 +485,23 @@ kd_online(struct kd *kd, const char *name, uint64_t join)
 	sp->state = JOINS;
 	sp->join = join;
 	LIST_INSERT_HEAD(&kd->spaces, sp, entry);
-	act(kd, sp, KD_DO_JOIN, 0);
+	act_space(kd, sp, KD_DO_JOIN, 0);
 	return true;
 }
 
 bool
 kd_offline(struct kd *kd, const char *name, bool withdraws)
 {
-	struct space *sp = find(kd, name);
+	struct space *sp = find_space(kd, name);
 
 	if (sp == NULL || sp->state == ANNOUNCES || sp->state == LEAVES)
 		return false;
-	leave(kd, sp, withdraws ? KD_WITHDRAWS : KD_LEAVES, 0);
+	leave_space(kd, sp, withdraws ? KD_WITHDRAWS : KD_LEAVES, 0);
 	return true;
 }
 
 static unsigned
-count(const struct space *sp, enum kd_msg_type journals)
+count_peers(const struct space *sp, enum kd_msg_type journals)
 {
 	unsigned i, n = 0;
 
@@ -511,7 +513,7 @@ count(const struct space *sp, enum kd_msg_type journals)
 void
 kd_poll_mount(struct kd *kd, const char *name, enum kd_mount mount)
 {
-	struct space *sp = find(kd, name);
+	struct space *sp = find_space(kd, name);
 	enum kd_msg_type now = mount == KD_MOUNTED  ? KD_REPLAYED :
 	    mount == KD_ENTERS || mount == KD_READS ? KD_NO_REPLAY :
 						      0;
@@ -522,16 +524,17 @@ kd_poll_mount(struct kd *kd, const char *name, enum kd_mount mount)
 		sp->sent = now;
 		send_msg(kd, sp, now);
 	}
-	if (mount == KD_READS && count(sp, KD_REPLAYED) > 0) /* space.7 */
-		act(kd, sp, KD_DO_UNBLOCK, 0);
-	else if (mount != KD_READS || count(sp, KD_NO_REPLAY) < sp->npeers)
+	if (mount == KD_READS && count_peers(sp, KD_REPLAYED) > 0) /* space.7 */
+		act_space(kd, sp, KD_DO_UNBLOCK, 0);
+	else if (mount != KD_READS ||
+	    count_peers(sp, KD_NO_REPLAY) < sp->npeers)
 		sp->stuck = 0;
 	else if (++sp->stuck == STUCK_POLLS) /* space.8 */
-		act(kd, sp, KD_DO_GIVE_UP, 0);
+		act_space(kd, sp, KD_DO_GIVE_UP, 0);
 }
 
 static bool
-leaving(const struct space *sp)
+is_leaving(const struct space *sp)
 {
 	return sp == NULL || sp->state == ANNOUNCES || sp->state == LEAVES;
 }
@@ -539,37 +542,37 @@ leaving(const struct space *sp)
 void
 kd_prep(struct kd *kd, const char *name)
 {
-	struct space *sp = find(kd, name);
+	struct space *sp = find_space(kd, name);
 
-	if (leaving(sp))
+	if (is_leaving(sp))
 		return;
-	stop(kd, sp);
+	stop_space(kd, sp);
 }
 
 void
 kd_fenced(struct kd *kd, const char *name, uint32_t node)
 {
-	struct space *sp = find(kd, name);
-	struct member *m = sp == NULL ? NULL : member(sp, node);
+	struct space *sp = find_space(kd, name);
+	struct member *m = sp == NULL ? NULL : find_member(sp, node);
 
 	/* A node that the kernel never had as a member needs nothing. */
 	if (m == NULL || m->failed)
 		return;
 	m->failed = true;
-	uncomm(kd, m->node, m->inc);
+	remove_comm(kd, m->node, m->inc);
 }
 
 void
 kd_done(struct kd *kd, const char *name, uint32_t generation,
     const uint32_t *nodes, unsigned n)
 {
-	struct space *sp = find(kd, name);
+	struct space *sp = find_space(kd, name);
 	unsigned i;
 
-	if (leaving(sp))
+	if (is_leaving(sp))
 		return;
 	ASSERT(n <= KD_NODES_MAX);
-	stop(kd, sp);
+	stop_space(kd, sp);
 	sp->state = STOPPED;
 	sp->generation = generation;
 	sp->npeers = n;
@@ -583,22 +586,22 @@ kd_done(struct kd *kd, const char *name, uint32_t generation,
 void
 kd_refused(struct kd *kd, const char *name, int error)
 {
-	struct space *sp = find(kd, name);
+	struct space *sp = find_space(kd, name);
 
 	if (sp == NULL)
 		return;
 	if (sp->bound || sp->answered) {
-		act(kd, sp, KD_DO_DIE, -error);
+		act_space(kd, sp, KD_DO_DIE, -error);
 		return;
 	}
-	act(kd, sp, KD_DO_ANSWER, -error);
-	drop(sp);
+	act_space(kd, sp, KD_DO_ANSWER, -error);
+	drop_space(sp);
 }
 
 void
 kd_left(struct kd *kd, const char *name)
 {
-	struct space *sp = find(kd, name);
+	struct space *sp = find_space(kd, name);
 	unsigned i;
 
 	if (sp == NULL || sp->state != LEAVES)
@@ -607,11 +610,11 @@ kd_left(struct kd *kd, const char *name)
 		act_node(kd, sp, KD_DO_DEL, sp->members[i].node,
 		    sp->members[i].inc);
 	if (sp->bound)
-		act(kd, sp, KD_DO_UNSPACE, 0);
-	act(kd, sp, KD_DO_ANSWER, sp->result);
+		act_space(kd, sp, KD_DO_UNSPACE, 0);
+	act_space(kd, sp, KD_DO_ANSWER, sp->result);
 	if (sp->bound)
-		act(kd, sp, KD_DO_FREE, 0);
-	drop(sp);
+		act_space(kd, sp, KD_DO_FREE, 0);
+	drop_space(sp);
 	uncomm_departed(kd);
 }
 
@@ -619,7 +622,7 @@ static void
 on_stopped(struct kd *kd, struct space *sp, uint32_t from,
     const struct kd_msg *w)
 {
-	struct peer *p = peer(sp, from);
+	struct peer *p = find_peer(sp, from);
 
 	if (p == NULL || sp->generation != w->generation)
 		return;
@@ -633,7 +636,7 @@ on_stopped(struct kd *kd, struct space *sp, uint32_t from,
 static void
 on_journals(struct space *sp, uint32_t from, const struct kd_msg *w)
 {
-	struct peer *p = peer(sp, from);
+	struct peer *p = find_peer(sp, from);
 
 	if (p != NULL && sp->generation == w->generation && p->join == w->join)
 		p->journals = w->type;
@@ -643,12 +646,12 @@ static void
 on_leaves(struct kd *kd, struct space *sp, uint32_t from,
     const struct kd_msg *w)
 {
-	struct member *m = member(sp, from);
-	struct peer *p = peer(sp, from);
+	struct member *m = find_member(sp, from);
+	struct peer *p = find_peer(sp, from);
 
 	if (from == kd->self && sp->state == ANNOUNCES && w->join == sp->join) {
 		sp->state = LEAVES;
-		act(kd, sp, KD_DO_LEAVE, 0);
+		act_space(kd, sp, KD_DO_LEAVE, 0);
 		return;
 	}
 	if (p != NULL && p->join == w->join)
@@ -662,7 +665,7 @@ on_leaves(struct kd *kd, struct space *sp, uint32_t from,
 void
 kd_receive(struct kd *kd, uint32_t from, const struct kd_msg *w)
 {
-	struct space *sp = find(kd, w->name);
+	struct space *sp = find_space(kd, w->name);
 
 	if (sp == NULL)
 		return;
@@ -677,12 +680,12 @@ kd_receive(struct kd *kd, uint32_t from, const struct kd_msg *w)
 void
 kd_group_left(struct kd *kd, uint32_t node)
 {
-	struct comm *c = node == kd->self ? NULL : comm(kd, node);
+	struct comm *c = node == kd->self ? NULL : find_comm(kd, node);
 	struct space *sp;
 	struct peer *p;
 
 	LIST_FOREACH(sp, &kd->spaces, entry) {
-		p = peer(sp, node);
+		p = find_peer(sp, node);
 		if (p != NULL)
 			p->stopped = false;
 	}
@@ -698,11 +701,11 @@ kd_fence_done(struct kd *kd, uint32_t node, uint64_t inc)
 	struct member *m;
 
 	LIST_FOREACH(sp, &kd->spaces, entry) {
-		m = member(sp, node);
+		m = find_member(sp, node);
 		if (m == NULL || m->inc != inc || m->failed || m->left)
 			continue;
 		m->failed = true;
-		uncomm(kd, node, inc);
+		remove_comm(kd, node, inc);
 		try_start(kd, sp);
 	}
 }
@@ -735,12 +738,12 @@ kd_disconnected(struct kd *kd)
 
 	LIST_FOREACH_SAFE(sp, &kd->spaces, entry, next) {
 		if (sp->bound) {
-			act(kd, sp, KD_DO_DIE, -ENOTCONN);
+			act_space(kd, sp, KD_DO_DIE, -ENOTCONN);
 			continue;
 		}
-		act(kd, sp, KD_DO_ANSWER,
+		act_space(kd, sp, KD_DO_ANSWER,
 		    sp->result != 0 ? sp->result : -ENOTCONN);
-		drop(sp);
+		drop_space(sp);
 	}
 }
 
@@ -768,7 +771,7 @@ kd_info(const struct kd *kd, unsigned i, struct kd_info *info)
 	(void)strlcpy(info->name, sp->name, sizeof(info->name));
 	info->joins = !sp->answered;
 	info->runs = sp->state == RUNS;
-	info->leaves = leaving(sp);
+	info->leaves = is_leaving(sp);
 	info->runs_since = sp->runs_since;
 	info->joined = sp->joined;
 	info->removed = sp->removed;

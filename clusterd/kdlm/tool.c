@@ -122,7 +122,7 @@ static struct {
 } tool = { .epoll = -1, .socket = -1 };
 
 static long
-seconds(clockid_t clock)
+read_seconds(clockid_t clock)
 {
 	struct timespec ts;
 
@@ -137,7 +137,7 @@ keep_line(const char *text)
 	char line[1100];
 	size_t len, old;
 
-	snprintf(line, sizeof(line), "%ld %s\n", seconds(CLOCK_MONOTONIC),
+	snprintf(line, sizeof(line), "%ld %s\n", read_seconds(CLOCK_MONOTONIC),
 	    text);
 	len = strlen(line);
 	if (tool.used + len > sizeof(tool.log)) {
@@ -153,7 +153,7 @@ keep_line(const char *text)
 
 /* NULL if the node was never in a view. */
 static struct node *
-node_of(uint32_t number)
+find_node(uint32_t number)
 {
 	struct node *n;
 
@@ -172,16 +172,16 @@ tool_view(const struct cl_view *v)
 	tool.epoch = v->epoch;
 	tool.quorate = v->quorate;
 	for (i = 0; i < v->nleft; i++) {
-		n = node_of(v->left[i].member.node);
+		n = find_node(v->left[i].member.node);
 		if (n == NULL)
 			continue;
 		n->member = false;
 		n->lost = v->left[i].why != CL_WHY_CLEAN;
-		n->removed = seconds(CLOCK_MONOTONIC);
-		n->lost_at = n->lost ? seconds(CLOCK_REALTIME) : 0;
+		n->removed = read_seconds(CLOCK_MONOTONIC);
+		n->lost_at = n->lost ? read_seconds(CLOCK_REALTIME) : 0;
 	}
 	for (i = 0; i < v->nmembers; i++) {
-		n = node_of(v->members[i].node);
+		n = find_node(v->members[i].node);
 		for (free = tool.nodes; n == NULL && free <= last; free++)
 			if (free->node == 0)
 				n = free;
@@ -190,26 +190,26 @@ tool_view(const struct cl_view *v)
 		n->node = v->members[i].node;
 		n->member = true;
 		n->lost = false;
-		n->added = seconds(CLOCK_MONOTONIC);
+		n->added = read_seconds(CLOCK_MONOTONIC);
 	}
 }
 
 void
 tool_fenced(uint32_t node)
 {
-	struct node *n = node_of(node);
+	struct node *n = find_node(node);
 
 	if (n == NULL)
 		return;
-	n->fenced = seconds(CLOCK_MONOTONIC);
-	n->fenced_at = seconds(CLOCK_REALTIME);
+	n->fenced = read_seconds(CLOCK_MONOTONIC);
+	n->fenced_at = read_seconds(CLOCK_REALTIME);
 }
 
 /* True if the node is lost but still a member of a kernel lockspace. */
 static bool
 needs_fence(uint32_t node)
 {
-	const struct node *n = node_of(node);
+	const struct node *n = find_node(node);
 	struct kd_info info;
 	unsigned i, j;
 
@@ -318,7 +318,7 @@ reply_space(FILE *out, const struct head *q)
 static struct node_row
 node_row(const struct kd_info *info, uint32_t node)
 {
-	const struct node *n = node_of(node);
+	const struct node *n = find_node(node);
 	struct node_row r = { .node = (int32_t)node };
 	unsigned i;
 
@@ -399,7 +399,7 @@ reply_status(FILE *out)
 	    "monotime=%ld ",
 	    members, (unsigned long long)tool.epoch,
 	    (unsigned long long)tool.epoch, tool.quorate,
-	    seconds(CLOCK_MONOTONIC));
+	    read_seconds(CLOCK_MONOTONIC));
 	put_state(out, STATE_DAEMON, tool.self, text);
 	for (n = tool.nodes; n < tool.nodes + NITEMS(tool.nodes); n++) {
 		if (n->node == 0)
@@ -418,7 +418,7 @@ reply_status(FILE *out)
 #define REPLY_TEXT(text) put_text(out, q, 0, text, sizeof(text) - 1)
 
 static void
-reply(FILE *out, const struct head *q)
+reply_query(FILE *out, const struct head *q)
 {
 	switch (q->command) {
 	case Q_LOG:
@@ -526,7 +526,7 @@ accept_client(void)
 }
 
 static void
-serve(int fd)
+serve_client(int fd)
 {
 	char *text = NULL;
 	struct head q;
@@ -538,7 +538,7 @@ serve(int fd)
 		out = open_memstream(&text, &len);
 		if (out == NULL)
 			fatal("dlm_tool");
-		reply(out, &q);
+		reply_query(out, &q);
 		if (fclose(out) == 0 &&
 		    send(fd, text, len, MSG_NOSIGNAL) != (ssize_t)len)
 			log_debug("dlm_tool: cannot send the reply");
@@ -558,7 +558,7 @@ tool_dispatch(const struct kd *kd, uint32_t self)
 	n = epoll_wait(tool.epoll, ev, NITEMS(ev), 0);
 	for (i = 0; i < n; i++)
 		if (ev[i].data.fd != tool.socket)
-			serve(ev[i].data.fd);
+			serve_client(ev[i].data.fd);
 	for (i = 0; i < n; i++)
 		if (ev[i].data.fd == tool.socket)
 			accept_client();

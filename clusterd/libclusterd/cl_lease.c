@@ -55,7 +55,7 @@ clock_upper(void)
 }
 
 static void
-notify(struct cl_lease *l, bool held)
+notify_holder(struct cl_lease *l, bool held)
 {
 	if (l->fn == NULL || (l->told && l->held == held))
 		return;
@@ -65,7 +65,7 @@ notify(struct cl_lease *l, bool held)
 }
 
 static void
-arm(struct cl_lease *l, uint64_t now)
+arm_timer(struct cl_lease *l, uint64_t now)
 {
 	uint64_t at = l->id == 0 ? l->ask_at : UINT64_MAX, in;
 	struct itimerspec it = { 0 };
@@ -108,10 +108,10 @@ cl_lease_go_on(struct cl *cl)
 		return;
 	now = clock_upper();
 	if (l->held && now >= l->until)
-		notify(l, false);
+		notify_holder(l, false);
 	if (l->id == 0 && now >= l->ask_at)
 		send_request(cl);
-	arm(l, now);
+	arm_timer(l, now);
 }
 
 void
@@ -119,7 +119,7 @@ cl_lease_end(struct cl *cl)
 {
 	cl->lease.until = 0;
 	if (cl->lease.timer != -1)
-		notify(&cl->lease, false);
+		notify_holder(&cl->lease, false);
 }
 
 int
@@ -148,7 +148,7 @@ cl_watch_lease(struct cl *cl, void (*fn)(void *, bool), void *arg)
 	l->ask_at = 0;
 	if (l->id == 0)
 		send_request(cl);
-	arm(l, clock_upper());
+	arm_timer(l, clock_upper());
 	return 0;
 }
 
@@ -181,8 +181,8 @@ take_grant(struct cl_lease *l, struct rbuf *r)
 	else if (!still_valid)
 		l->until = 0;
 	l->ask_at = l->asked + length / 4;
-	notify(l, now < l->until);
-	arm(l, now);
+	notify_holder(l, now < l->until);
+	arm_timer(l, now);
 }
 
 bool
@@ -203,7 +203,7 @@ cl_lease_message(struct cl *cl, const struct msg *m)
 	}
 	/* First-version daemons have no leases. */
 	l->ask_at = UINT64_MAX;
-	notify(l, false);
-	arm(l, clock_upper());
+	notify_holder(l, false);
+	arm_timer(l, clock_upper());
 	return true;
 }

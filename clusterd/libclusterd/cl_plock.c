@@ -73,7 +73,7 @@ cl_plock_cancel(struct cl_lockspace *ls, uint32_t id)
 }
 
 static struct cl_plock_ask *
-find(struct cl *cl, uint32_t id)
+find_request(struct cl *cl, uint32_t id)
 {
 	struct cl_lockspace *ls;
 	struct cl_plock_ask *a;
@@ -97,7 +97,7 @@ cl_plock_message(struct cl *cl, const struct msg *m)
 
 	if (m->type != M_PLOCK_DONE && m->type != M_RESULT)
 		return false;
-	a = find(cl, m->id);
+	a = find_request(cl, m->id);
 	if (a == NULL)
 		return m->type == M_PLOCK_DONE;
 	rbuf_init(&r, m->data, m->len);

@@ -43,7 +43,7 @@ now_us(void)
 
 /* Setting the timer also makes it unreadable; 0 stops it. */
 static void
-arm(struct cl_timeouts *t, uint64_t at)
+arm_timer(struct cl_timeouts *t, uint64_t at)
 {
 	const struct itimerspec it = { .it_value = { (time_t)(at / US),
 					   (long)(at % US) * 1000 } };
@@ -100,13 +100,13 @@ cl_lock_timeout(struct cl_lock *l, uint64_t us)
 	l->deadline = now_us() + MIN(us, (uint64_t)INT32_MAX / 2 * US);
 	RB_INSERT(cl_deadlines, &t->locks, l);
 	if (t->armed == 0 || l->deadline < t->armed)
-		arm(t, l->deadline);
+		arm_timer(t, l->deadline);
 	return 0;
 }
 
 /* cl_send_end(), because nobody could repeat these requests. */
 static void
-expire(struct cl_lock *l)
+expire_lock(struct cl_lock *l)
 {
 	const struct cl_ast ast = { .status = ETIMEDOUT, .unlocked = true };
 	struct wbuf w;
@@ -141,6 +141,6 @@ cl_timeout_go_on(struct cl *cl)
 		return;
 	while (
 	    (l = RB_MIN(cl_deadlines, &t->locks)) != NULL && l->deadline < now)
-		expire(l);
-	arm(t, l == NULL ? 0 : l->deadline);
+		expire_lock(l);
+	arm_timer(t, l == NULL ? 0 : l->deadline);
 }

@@ -164,7 +164,7 @@ is_deliverer(const struct handle *h)
 
 /* Delivers the queue, at most until *done; false if it delivered nothing. */
 static bool
-deliver(struct handle *h, const bool *done)
+deliver_events(struct handle *h, const bool *done)
 {
 	struct event *e = STAILQ_FIRST(&h->events);
 
@@ -199,7 +199,7 @@ handle_serve(struct handle *h, const bool *done)
 	while (done == NULL || !*done) {
 		if (h->over != 0)
 			return h->over;
-		if (!delivers || !deliver(h, done))
+		if (!delivers || !deliver_events(h, done))
 			wait_once(h);
 	}
 	return 0;
@@ -329,7 +329,7 @@ dlm_dispatch(int fd)
 		return call_end(&c, error);
 	do
 		handle_read(c.h);
-	while (deliver(c.h, NULL));
+	while (deliver_events(c.h, NULL));
 	/* The kernel's libdlm leaves the errno of its last read(2). */
 	c.saved_errno = EAGAIN;
 	return call_end(&c, c.h->lost);

@@ -86,7 +86,7 @@ lock_free(struct lock *l)
 
 /* Queues the completion, for the waiters that it ends too. */
 static struct event *
-complete(struct lock *l, int status, bool gone)
+queue_completion(struct lock *l, int status, bool gone)
 {
 	struct event *e = handle_event(l->h);
 	struct waiter *w, **link = &l->waiters;
@@ -134,7 +134,8 @@ on_ast(void *arg, const struct cl_ast *a)
 		l->adopter->done = true;
 		l->adopter = NULL;
 		l->busy = false;
-	} else if ((e = complete(l, status_of(l, a), a->unlocked)) != NULL) {
+	} else if ((e = queue_completion(l, status_of(l, a), a->unlocked)) !=
+	    NULL) {
 		e->sbflags = (uint8_t)a->sbflags;
 		e->has_lvb = e->status == 0 && l->valblk &&
 		    dlm_lvb_act(from, (int)a->mode) == LVB_READ;
@@ -199,7 +200,7 @@ locks_fail(struct handle *h)
 
 	RB_FOREACH(l, lock_tree, &h->locks) {
 		if (l->busy && l->adopter == NULL)
-			(void)complete(l, ENOTCONN, true);
+			(void)queue_completion(l, ENOTCONN, true);
 		l->adopter = NULL;
 	}
 }
@@ -270,7 +271,7 @@ send_convert(struct handle *h, const struct request *r, uint32_t flags,
 
 /* An adoption has no completion; its result is that of the call. */
 static int
-adopt(struct lock *l, const struct request *r)
+adopt_orphan(struct lock *l, const struct request *r)
 {
 	struct waiter w = { 0 };
 	uint32_t lkid = l->lkid;
@@ -291,7 +292,7 @@ adopt(struct lock *l, const struct request *r)
 }
 
 static int
-request(struct handle *h, const struct request *r)
+request_lock(struct handle *h, const struct request *r)
 {
 	uint32_t flags = r->flags & ~(uint32_t)(LKF_WAIT | LKF_TIMEOUT);
 	bool converts = (flags & LKF_CONVERT) != 0;
@@ -327,7 +328,7 @@ request(struct handle *h, const struct request *r)
 	l->bast = r->bast;
 	l->ast_arg = l->bast_arg = r->arg;
 	if ((flags & LKF_ORPHAN) != 0)
-		return adopt(l, r);
+		return adopt_orphan(l, r);
 	r->lksb->sb_lkid = l->lkid;
 	if ((r->flags & LKF_TIMEOUT) != 0 && r->timeout != NULL &&
 	    *r->timeout < INT64_MAX / CENTISECOND_US &&
@@ -347,7 +348,7 @@ dlm_ls_lockx(dlm_lshandle_t ls, uint32_t mode, struct dlm_lksb *lksb,
 	struct call c;
 	int error = call_begin(&c, ls);
 
-	return call_end(&c, error != 0 ? error : request(c.h, &r));
+	return call_end(&c, error != 0 ? error : request_lock(c.h, &r));
 }
 
 int
@@ -398,7 +399,7 @@ dlm_lock_wait(uint32_t mode, struct dlm_lksb *lksb, uint32_t flags,
 
 /* The request will end with status, unless it completes first. */
 static int
-cancel(struct lock *l, int status)
+cancel_request(struct lock *l, int status)
 {
 	int error;
 
@@ -441,8 +442,8 @@ find_to_end(struct handle *h, uint32_t lkid, uint32_t flags, struct lock **l)
 }
 
 static int
-unlock(struct handle *h, uint32_t lkid, uint32_t flags, struct dlm_lksb *lksb,
-    void *arg)
+release_lock(struct handle *h, uint32_t lkid, uint32_t flags,
+    struct dlm_lksb *lksb, void *arg)
 {
 	bool waits = (flags & LKF_WAIT) != 0;
 	bool cancels = (flags & LKF_CANCEL) != 0;
@@ -458,7 +459,7 @@ unlock(struct handle *h, uint32_t lkid, uint32_t flags, struct dlm_lksb *lksb,
 	if (lksb->sb_lvbptr == NULL)
 		flags &= ~(uint32_t)LKF_VALBLK;
 	if (cancels)
-		error = cancel(l, ECANCEL);
+		error = cancel_request(l, ECANCEL);
 	else
 		error = cl_unlock(l->cl, flags,
 		    (flags & LKF_VALBLK) != 0 ? (uint8_t *)lksb->sb_lvbptr :
@@ -484,7 +485,7 @@ dlm_ls_unlock(dlm_lshandle_t ls, uint32_t lkid, uint32_t flags,
 	int error = call_begin(&c, ls);
 
 	if (error == 0)
-		error = unlock(c.h, lkid, flags, lksb, arg);
+		error = release_lock(c.h, lkid, flags, lksb, arg);
 	return call_end(&c, error);
 }
 
@@ -516,5 +517,5 @@ dlm_ls_deadlock_cancel(dlm_lshandle_t ls, uint32_t lkid, uint32_t flags)
 
 	if (error == 0)
 		error = find_to_end(c.h, lkid, flags, &l);
-	return call_end(&c, error != 0 ? error : cancel(l, EDEADLK));
+	return call_end(&c, error != 0 ? error : cancel_request(l, EDEADLK));
 }

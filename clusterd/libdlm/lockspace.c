@@ -64,7 +64,7 @@ on_failed(void *arg, int error, const char *why)
 }
 
 static int
-join(struct handle *h, const char *name, unsigned flags, mode_t mode)
+join_lockspace(struct handle *h, const char *name, unsigned flags, mode_t mode)
 {
 	static const struct cl_lockspace_ops ops = { .done = on_done,
 		.failed = on_failed };
@@ -89,7 +89,7 @@ open_handle(const char *name, unsigned flags, mode_t mode)
 	int error = call_begin_new(&c);
 
 	if (error == 0)
-		error = join(c.h, name, flags, mode);
+		error = join_lockspace(c.h, name, flags, mode);
 	if (error == 0)
 		number = c.h->number;
 	else if (c.h != NULL)
@@ -138,7 +138,7 @@ on_answer(void *arg, int error, const char *why)
 
 /* As with the kernel's libdlm, a refusal is no error. */
 static int
-release(struct handle *h, bool force)
+release_lockspace(struct handle *h, bool force)
 {
 	struct waiter w = { 0 };
 	int error = h->lost;
@@ -163,7 +163,7 @@ dlm_release_lockspace(const char *name, dlm_lshandle_t ls, int force)
 	int error = call_begin(&c, ls);
 
 	if (error == 0)
-		error = release(c.h, force != 0);
+		error = release_lockspace(c.h, force != 0);
 	(void)call_end(&c, 0);
 	(void)handle_close(ls);
 	if (error == 0)
@@ -173,7 +173,7 @@ dlm_release_lockspace(const char *name, dlm_lshandle_t ls, int force)
 }
 
 static int
-purge(struct handle *h, int nodeid, int pid)
+purge_locks(struct handle *h, int nodeid, int pid)
 {
 	struct waiter w = { 0 };
 	int error;
@@ -197,7 +197,7 @@ dlm_ls_purge(dlm_lshandle_t ls, int nodeid, int pid)
 	struct call c;
 	int error = call_begin(&c, ls);
 
-	return call_end(&c, error != 0 ? error : purge(c.h, nodeid, pid));
+	return call_end(&c, error != 0 ? error : purge_locks(c.h, nodeid, pid));
 }
 
 /* ---- the default lockspace ------------------------------------------ */

@@ -36,7 +36,7 @@ cover_wanted(const struct conf_fs *fs)
 
 /* Removes repeated and trailing slashes. */
 static void
-normalize(const char *from, char dir[PATH_MAX])
+normalize_path(const char *from, char dir[PATH_MAX])
 {
 	size_t n = 0;
 
@@ -119,7 +119,7 @@ cover_resolve(const char *mount, char dir[PATH_MAX])
 	if (n > 0)
 		dir[n] = '\0';
 	else
-		normalize(mount, dir);
+		normalize_path(mount, dir);
 }
 
 static struct stack
@@ -236,7 +236,7 @@ cover_make_folders(const char *mount)
 {
 	char path[PATH_MAX], *end = path;
 
-	normalize(mount, path);
+	normalize_path(mount, path);
 	while ((end = strchr(end + 1, '/')) != NULL) {
 		*end = '\0';
 		(void)mkdir(path, 0755);

@@ -12,7 +12,7 @@
 #define IDLE_US (RUN_STILL_MS * UINT64_C(1000) + RUN_GRACE_US)
 
 static void
-idle(struct fence_child *f)
+mark_idle(struct fence_child *f)
 {
 	if (!f->busy)
 		return;
@@ -23,27 +23,27 @@ idle(struct fence_child *f)
 
 /* No need to wait for its exit: it does not resume its earlier jobs. */
 static void
-hangs(void *arg)
+kill_hung_fence(void *arg)
 {
 	struct fence_child *f = arg;
 
 	log_warnx(
 	    "fence: the process has not stopped its agents in time: killed");
 	supervise_signal(&f->proc, SIGKILL);
-	idle(f);
+	mark_idle(f);
 }
 
 static bool
-message(void *arg, const struct msg *m)
+on_fence_message(void *arg, const struct msg *m)
 {
 	if (m->type != M_FENCE_IDLE)
 		return false;
-	idle(arg);
+	mark_idle(arg);
 	return true;
 }
 
 static void
-exited(void *arg, const char *how)
+on_fence_exit(void *arg, const char *how)
 {
 	struct fence_child *f = arg;
 
@@ -54,15 +54,15 @@ exited(void *arg, const char *how)
 	log_warnx("fence: %s", how);
 	supervise_restart(&f->proc);
 	/* Its agents do not outlive it. */
-	idle(f);
+	mark_idle(f);
 }
 
 static const struct supervise_row row = { .name = "fence",
 	.role = ROLE_FENCE,
 	.channel = CHANNEL_VITAL,
 	.start = fence_child_start,
-	.message = message,
-	.exited = exited };
+	.message = on_fence_message,
+	.exited = on_fence_exit };
 
 void
 fence_child_init(struct fence_child *f, struct loop *loop,
@@ -70,7 +70,7 @@ fence_child_init(struct fence_child *f, struct loop *loop,
 {
 	*f = (struct fence_child){ .set = set, .ops = ops };
 	supervise_init(&f->proc, loop, &row, f);
-	f->limit = loop_timer_new(loop, hangs, f);
+	f->limit = loop_timer_new(loop, kill_hung_fence, f);
 }
 
 void

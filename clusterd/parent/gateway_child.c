@@ -58,14 +58,14 @@ struct gateway_child {
 };
 
 static bool
-wanted(const struct gateway_child *g)
+is_wanted(const struct gateway_child *g)
 {
 	return g->in_service && g->set->conf->serve == SERVE_COROSYNC &&
 	    (g->unit_runs || !g->by_unit);
 }
 
 static void
-publish(struct gateway_child *g)
+publish_status(struct gateway_child *g)
 {
 	struct wbuf w;
 
@@ -86,7 +86,7 @@ static void PRINTF_LIKE(2, 3)
 	va_start(ap, fmt);
 	(void)vsnprintf(g->status.why, sizeof(g->status.why), fmt, ap);
 	va_end(ap);
-	publish(g);
+	publish_status(g);
 }
 
 static void
@@ -96,7 +96,7 @@ report_off(struct gateway_child *g)
 		.why = "its unit is stopped; to start it, type: systemctl "
 		       "start corosync" };
 	g->set->gateway_members = 0;
-	publish(g);
+	publish_status(g);
 }
 
 /* Counts wait for the next tick, so that clients cannot flood the engine. */
@@ -112,7 +112,7 @@ take_status(struct gateway_child *g, const struct msg *m)
 	g->set->gateway_members = s->members;
 	g->unsent |= s->clients != was.clients || s->members != was.members;
 	if (gateway_status_changed(&was, s))
-		publish(g);
+		publish_status(g);
 	return true;
 }
 
@@ -130,7 +130,7 @@ send_connection(struct gateway_child *g, uint32_t id)
 }
 
 static bool
-message(void *arg, const struct msg *m)
+on_gateway_message(void *arg, const struct msg *m)
 {
 	struct gateway_child *g = arg;
 
@@ -144,7 +144,7 @@ message(void *arg, const struct msg *m)
 
 /* gateway_child.2 */
 static void
-tick(void *arg)
+watch_gateway(void *arg)
 {
 	struct gateway_child *g = arg;
 	uint64_t limit = link_stall_limit(g->set->conf);
@@ -156,7 +156,7 @@ tick(void *arg)
 		return;
 	}
 	if (g->unsent)
-		publish(g);
+		publish_status(g);
 	if (g->status.phase == GATEWAY_DOWN)
 		limit += START_US;
 	if (g->silent_us >= limit) {
@@ -188,7 +188,7 @@ send_conf(struct gateway_child *g)
 
 /* Consumes ring, the file that keeps the ring number. */
 static void
-spawn(struct gateway_child *g, const char *program, int ring)
+spawn_gateway(struct gateway_child *g, const char *program, int ring)
 {
 	struct wbuf w;
 	int fd = -1;
@@ -209,13 +209,13 @@ spawn(struct gateway_child *g, const char *program, int ring)
 }
 
 static void
-start(void *arg)
+start_gateway(void *arg)
 {
 	struct gateway_child *g = arg;
 	char program[PATH_MAX], path[PATH_MAX];
 	int ring;
 
-	if (!wanted(g) || g->halted || g->proc.running) /* gateway_child.4 */
+	if (!is_wanted(g) || g->halted || g->proc.running) /* gateway_child.4 */
 		return;
 	loop_timer_set(g->proc.timer, FIND_US);
 	if (!proc_beside(GATEWAY_PROGRAM, program)) {
@@ -229,17 +229,17 @@ start(void *arg)
 		return;
 	}
 	loop_timer_stop(g->proc.timer);
-	spawn(g, program, ring);
+	spawn_gateway(g, program, ring);
 }
 
 static void
-exited(void *arg, const char *how)
+on_gateway_exit(void *arg, const char *how)
 {
 	struct gateway_child *g = arg;
 	int code = WIFEXITED(g->proc.status) ? WEXITSTATUS(g->proc.status) : -1;
 
 	loop_timer_stop(g->tick);
-	if (!wanted(g))
+	if (!is_wanted(g))
 		return;
 	if (code == GATEWAY_EXIT_ASKED && g->by_unit) {
 		g->unit_runs = false;
@@ -266,7 +266,7 @@ exited(void *arg, const char *how)
 
 /* The gateway exits at the end of its channel. */
 static void
-terminate(struct gateway_child *g)
+stop_gateway(struct gateway_child *g)
 {
 	loop_timer_stop(g->proc.timer);
 	if (g->proc.ipc != NULL) {
@@ -298,8 +298,8 @@ gateway_child_follow_unit(struct gateway_child *g, bool starts)
 {
 	set_by_unit(g, true);
 	g->unit_runs = starts;
-	if (!wanted(g))
-		terminate(g);
+	if (!is_wanted(g))
+		stop_gateway(g);
 	else if (g->status.phase == GATEWAY_OFF)
 		down(g, "%s", "");
 	gateway_child_retry(g);
@@ -318,10 +318,10 @@ gateway_child_begin(struct gateway_child *g)
 	set_by_unit(g, g->by_unit);
 	if (g->by_unit && !g->unit_runs)
 		report_off(g);
-	if (!wanted(g))
+	if (!is_wanted(g))
 		return;
-	publish(g);
-	start(g);
+	publish_status(g);
+	start_gateway(g);
 }
 
 void
@@ -329,15 +329,15 @@ gateway_child_retry(struct gateway_child *g)
 {
 	g->halted = false;
 	g->proc.crashes = 0;
-	start(g);
+	start_gateway(g);
 }
 
 void
 gateway_child_conf(struct gateway_child *g)
 {
 	set_by_unit(g, g->by_unit);
-	if (g->in_service && !wanted(g))
-		terminate(g);
+	if (g->in_service && !is_wanted(g))
+		stop_gateway(g);
 	else if (g->proc.ipc != NULL)
 		send_conf(g);
 	gateway_child_retry(g);
@@ -346,17 +346,17 @@ gateway_child_conf(struct gateway_child *g)
 void
 gateway_child_stop(struct gateway_child *g)
 {
-	bool was = wanted(g);
+	bool was = is_wanted(g);
 
 	g->in_service = false;
 	if (was)
-		terminate(g);
+		stop_gateway(g);
 }
 
 static const struct supervise_row row = { .name = "gateway",
-	.start = start,
-	.message = message,
-	.exited = exited };
+	.start = start_gateway,
+	.message = on_gateway_message,
+	.exited = on_gateway_exit };
 
 struct gateway_child *
 gateway_child_new(struct loop *loop, struct parent_setup *set,
@@ -372,7 +372,7 @@ gateway_child_new(struct loop *loop, struct parent_setup *set,
 	g->by_unit = access(g->record, F_OK) == 0;
 	g->set = set;
 	g->engine = engine;
-	g->tick = loop_timer_new(loop, tick, g);
+	g->tick = loop_timer_new(loop, watch_gateway, g);
 	supervise_init(&g->proc, loop, &row, g);
 	return g;
 }

@@ -54,7 +54,7 @@ struct command {
 };
 
 static void
-child(const void *arg, int fd)
+exec_kdlm(const void *arg, int fd)
 {
 	const struct command *c = arg;
 	const char *argv[10], *envp[3];
@@ -88,7 +88,7 @@ child(const void *arg, int fd)
 
 /* kernel_spaces.4.  Only once: the reboot may take a moment. */
 static void
-reset(struct kdlm_child *k, bool ours)
+reset_machine(struct kdlm_child *k, bool ours)
 {
 	k->lost = true;
 	/* An engine that has not noticed still sends valid keepalives. */
@@ -110,12 +110,12 @@ reboot_machine(struct kdlm_child *k, const char *why)
 	log_warnx("kernel: this machine is restarted, because %s while the "
 		  "kernel uses the lockspaces %s",
 	    why, names);
-	reset(k, k->proc.started != 0);
+	reset_machine(k, k->proc.started != 0);
 }
 
 /* Runs from M_KERNEL_READY on. */
 static void
-ping(void *arg)
+ping_kdlm(void *arg)
 {
 	struct kdlm_child *k = arg;
 
@@ -133,7 +133,7 @@ ping(void *arg)
 }
 
 static bool
-message(void *arg, const struct msg *m)
+on_kdlm_message(void *arg, const struct msg *m)
 {
 	struct kdlm_child *k = arg;
 
@@ -147,14 +147,14 @@ message(void *arg, const struct msg *m)
 		close(k->trigger);
 	k->trigger = m->fd;
 	k->unanswered = 0;
-	ping(k);
+	ping_kdlm(k);
 	if (k->wanted)
 		volumes_allow_kernel(k->volumes);
 	return true;
 }
 
 static void
-start(void *arg)
+start_kdlm(void *arg)
 {
 	struct kdlm_child *k = arg;
 	struct command c = { .set = k->set, .log = log_fd() };
@@ -174,7 +174,7 @@ start(void *arg)
 		    c.path);
 		return;
 	}
-	pid = proc_fork(&fd, child, &c);
+	pid = proc_fork(&fd, exec_kdlm, &c);
 	supervise_adopt(&k->proc, pid, fd);
 }
 
@@ -184,12 +184,12 @@ kdlm_child_begin(struct kdlm_child *k)
 	if (!conf_needs_kernel(k->set->conf))
 		return;
 	k->wanted = true;
-	start(k);
+	start_kdlm(k);
 }
 
 /* kernel_spaces.5 */
 static void
-terminate(struct kdlm_child *k)
+stop_kdlm(struct kdlm_child *k)
 {
 	k->wanted = false;
 	loop_timer_stop(k->proc.timer);
@@ -200,7 +200,7 @@ terminate(struct kdlm_child *k)
 void
 kdlm_child_stop(struct kdlm_child *k)
 {
-	terminate(k);
+	stop_kdlm(k);
 }
 
 void
@@ -229,7 +229,7 @@ kdlm_child_lost(struct kdlm_child *k, bool served)
 {
 	char names[256];
 
-	terminate(k);
+	stop_kdlm(k);
 	reboot_machine(k, "the engine has ended");
 	if (k->lost || !served || kspaces_persistent(names, sizeof(names)) == 0)
 		return;
@@ -238,7 +238,7 @@ kdlm_child_lost(struct kdlm_child *k, bool served)
 	    names);
 	if (k->trigger == -1)
 		k->trigger = reboot_open(watchdog_system()->root);
-	reset(k, true);
+	reset_machine(k, true);
 }
 
 bool
@@ -248,7 +248,7 @@ kdlm_child_busy(const struct kdlm_child *k)
 }
 
 static void
-exited(void *arg, const char *how)
+on_kdlm_exit(void *arg, const char *how)
 {
 	struct kdlm_child *k = arg;
 
@@ -266,9 +266,9 @@ exited(void *arg, const char *how)
 static const struct supervise_row row = { .name = "kernel: " KDLM_PROGRAM,
 	.channel = CHANNEL_OPTIONAL,
 	.fd_type = M_KERNEL_READY,
-	.start = start,
-	.message = message,
-	.exited = exited };
+	.start = start_kdlm,
+	.message = on_kdlm_message,
+	.exited = on_kdlm_exit };
 
 struct kdlm_child *
 kdlm_child_new(struct loop *loop, const struct parent_setup *set,
@@ -288,7 +288,7 @@ kdlm_child_new(struct loop *loop, const struct parent_setup *set,
 	k->ended = ended;
 	k->arg = arg;
 	supervise_init(&k->proc, loop, &row, k);
-	k->ping = loop_timer_new(loop, ping, k);
+	k->ping = loop_timer_new(loop, ping_kdlm, k);
 	return k;
 }
 
@@ -310,7 +310,7 @@ struct answer {
 };
 
 static void
-answered(void *arg, const struct run_result *r)
+report_check(void *arg, const struct run_result *r)
 {
 	struct answer *a = arg;
 
@@ -344,7 +344,8 @@ kdlm_check(const struct conf *c,
 	}
 	a.loop = loop_new();
 	if (a.loop != NULL)
-		run = run_new(a.loop, argv, NULL, 0, CHECK_US, answered, &a);
+		run =
+		    run_new(a.loop, argv, NULL, 0, CHECK_US, report_check, &a);
 	if (run != NULL)
 		loop_run(a.loop, NULL, NULL);
 	run_free(run);

@@ -40,7 +40,7 @@ struct link_sockets {
 };
 
 static void
-close_one(struct link_socket *p)
+close_link(struct link_socket *p)
 {
 	if (p->fd != -1)
 		close(p->fd);
@@ -49,7 +49,7 @@ close_one(struct link_socket *p)
 
 /* Duplicates the socket in v that has this address; -1 if there is none. */
 static int
-find(const struct link_socket *v, const char *address, uint16_t port)
+dup_socket(const struct link_socket *v, const char *address, uint16_t port)
 {
 	unsigned i;
 
@@ -61,7 +61,7 @@ find(const struct link_socket *v, const char *address, uint16_t port)
 }
 
 static const char *
-remedy(const char *address, int error)
+suggest_remedy(const char *address, int error)
 {
 	if (transport_of(address)->id != TRANSPORT_TIPC)
 		return "";
@@ -73,7 +73,7 @@ remedy(const char *address, int error)
 
 /* was: sockets that may be reused under another link number. */
 static bool
-open_one(struct link_sockets *l, unsigned i, const struct link_socket *was)
+open_link(struct link_sockets *l, unsigned i, const struct link_socket *was)
 {
 	const struct conf *conf = l->set->conf;
 	const char *address = conf_node(conf, l->set->self)->links[i];
@@ -81,9 +81,9 @@ open_one(struct link_sockets *l, unsigned i, const struct link_socket *was)
 	struct link_socket *p = &l->at[i];
 	int fd;
 
-	p->fd = find(l->at, address, port);
+	p->fd = dup_socket(l->at, address, port);
 	if (p->fd == -1)
-		p->fd = find(was, address, port);
+		p->fd = dup_socket(was, address, port);
 	if (p->fd == -1)
 		p->fd = sock_link(address, port, conf->dscp);
 	fd = p->fd == -1 ? -1 : fcntl(p->fd, F_DUPFD_CLOEXEC, 0);
@@ -92,8 +92,8 @@ open_one(struct link_sockets *l, unsigned i, const struct link_socket *was)
 			l->busy = true;
 		else if (i >= conf->nbefore) /* old links need no repair */
 			log_warnx("link %u: %s port %u: %s%s", i, address, port,
-			    strerror(errno), remedy(address, errno));
-		close_one(p);
+			    strerror(errno), suggest_remedy(address, errno));
+		close_link(p);
 		return false;
 	}
 	strlcpy(p->address, address, sizeof(p->address));
@@ -112,7 +112,7 @@ open_all(struct link_sockets *l, const struct link_socket *was)
 	l->busy = false;
 	for (i = 0; i < conf_node(conf, l->set->self)->nlinks; i++)
 		if (l->at[i].fd == -1)
-			missing |= !open_one(l, i, was);
+			missing |= !open_link(l, i, was);
 	l->tries = l->busy ? l->tries - 1 : 0;
 	if (missing)
 		loop_timer_set(l->again, l->busy ? BUSY_US : RETRY_US);
@@ -151,7 +151,7 @@ close_all(struct link_socket *v)
 	unsigned i;
 
 	for (i = 0; i < CONF_LINKS_MAX; i++)
-		close_one(&v[i]);
+		close_link(&v[i]);
 }
 
 void

@@ -37,7 +37,7 @@ struct listeners {
 };
 
 static void
-open_one(struct listeners *d, struct sock *sock)
+open_socket(struct listeners *d, struct sock *sock)
 {
 	int fd = sock_listen(sock->path, sock->mode, sock->gid);
 
@@ -54,7 +54,7 @@ open_one(struct listeners *d, struct sock *sock)
 
 /* False also if another process has replaced the file. */
 static bool
-exists(const struct sock *sock)
+has_file(const struct sock *sock)
 {
 	struct stat st;
 
@@ -64,20 +64,21 @@ exists(const struct sock *sock)
 }
 
 static void
-check(void *arg)
+check_sockets(void *arg)
 {
 	struct listeners *d = arg;
 	size_t i;
 
 	rundir_repair();
 	for (i = 0; i < NITEMS(d->sock); i++)
-		if (!exists(&d->sock[i]))
-			open_one(d, &d->sock[i]);
+		if (!has_file(&d->sock[i]))
+			open_socket(d, &d->sock[i]);
 	loop_timer_set(d->check, CHECK_US);
 }
 
 static void
-name(struct sock *sock, const char *rundir, const char *file, uint32_t type)
+name_socket(struct sock *sock, const char *rundir, const char *file,
+    uint32_t type)
 {
 	(void)snprintf(sock->path, sizeof(sock->path), "%s/%s", rundir, file);
 	sock->type = type;
@@ -123,10 +124,10 @@ listeners_new(struct loop *loop, const struct parent_setup *set,
 		fatal("sockets for clients");
 	d->opened = opened;
 	d->arg = arg;
-	d->check = loop_timer_new(loop, check, d);
-	name(&d->sock[0], set->rundir, "control.sock", M_CONTROL_FD);
-	name(&d->sock[1], set->rundir, "observe.sock", M_OBSERVE_FD);
-	name(&d->sock[2], set->rundir, JOB_SOCKET, M_JOBS_FD);
+	d->check = loop_timer_new(loop, check_sockets, d);
+	name_socket(&d->sock[0], set->rundir, "control.sock", M_CONTROL_FD);
+	name_socket(&d->sock[1], set->rundir, "observe.sock", M_OBSERVE_FD);
+	name_socket(&d->sock[2], set->rundir, JOB_SOCKET, M_JOBS_FD);
 	d->sock[2].gid = jobs == NULL ? (gid_t)-1 : jobs->gr_gid;
 	d->sock[2].mode = jobs == NULL ? 0600 : 0660;
 	set_groups(d, set);
@@ -149,6 +150,6 @@ listeners_begin(struct listeners *d)
 
 	rundir_repair();
 	for (i = 0; i < NITEMS(d->sock); i++)
-		open_one(d, &d->sock[i]);
+		open_socket(d, &d->sock[i]);
 	loop_timer_set(d->check, CHECK_US);
 }

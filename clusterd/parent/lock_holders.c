@@ -71,7 +71,7 @@ free_program(struct lock_holders *ps, struct program *p)
 }
 
 static void
-drop(struct lock_holders *ps, struct program *p)
+drop_program(struct lock_holders *ps, struct program *p)
 {
 	uint64_t client = p->client;
 
@@ -108,7 +108,7 @@ kill_children(pid_t pid)
  * Only the client's own user: it could have passed its socket to any process.
  */
 static void
-kill_one(void *arg, pid_t pid, int pidfd)
+kill_process(void *arg, pid_t pid, int pidfd)
 {
 	struct victim *v = arg;
 	uint32_t uid = atomic_load(&v->program->slot->uid);
@@ -149,10 +149,10 @@ kill_program(struct program *p, uint64_t now)
 	p->killed = now;
 	p->wait = first ? KILL_US : MIN(p->wait * 2, KILL_MAX);
 	if (first && peer != UINT64_MAX && p->pid > 1 &&
-	    conn_owners(peer, p->pid, kill_one, &v) > 0)
+	    conn_owners(peer, p->pid, kill_process, &v) > 0)
 		return;
 	if (peer != UINT64_MAX)
-		(void)conn_owners(peer, 0, kill_one, &v);
+		(void)conn_owners(peer, 0, kill_process, &v);
 	else if (p->pidfd != -1 &&
 	    pidfd_send_signal(p->pidfd, SIGKILL, NULL, 0) == 0)
 		v.n++;
@@ -166,7 +166,7 @@ kill_program(struct program *p, uint64_t now)
 }
 
 static void
-ignore(void *arg, pid_t pid, int pidfd)
+ignore_process(void *arg, pid_t pid, int pidfd)
 {
 }
 
@@ -176,7 +176,8 @@ has_released(const struct program *p)
 	if (atomic_load(&p->slot->locks) == 0)
 		return true;
 	return p->fd == -1 &&
-	    conn_owners(atomic_load(&p->slot->peer), 0, ignore, NULL) == 0;
+	    conn_owners(atomic_load(&p->slot->peer), 0, ignore_process, NULL) ==
+	    0;
 }
 
 /* holder.3, holder.4 */
@@ -191,7 +192,7 @@ revoke_all(void *arg)
 		if (p->fd != -1)
 			(void)shutdown(p->fd, SHUT_WR);
 		if (has_released(p)) {
-			drop(ps, p);
+			drop_program(ps, p);
 			continue;
 		}
 		if (now >= ps->limit && now >= p->killed + p->wait)
@@ -254,7 +255,7 @@ lock_holders_count(const struct lock_holders *ps)
 
 /* Drops the clients that have closed all copies of their socket. */
 static void
-closed(void *arg, unsigned what)
+drop_closed(void *arg, unsigned what)
 {
 	struct epoll_event ev[HUPS_MAX];
 	struct lock_holders *ps = arg;
@@ -262,7 +263,7 @@ closed(void *arg, unsigned what)
 
 	n = epoll_wait(ps->epoll, ev, HUPS_MAX, 0);
 	for (i = 0; i < n; i++)
-		drop(ps, ev[i].data.ptr);
+		drop_program(ps, ev[i].data.ptr);
 	if (n > 0 && ps->ending && LIST_EMPTY(&ps->list)) {
 		loop_timer_stop(ps->timer);
 		ps->ops->gone(ps->arg);
@@ -302,7 +303,7 @@ free_slot(struct lock_holders *ps, uint32_t uid)
 }
 
 static int
-fail(int fd, int error)
+close_and_fail(int fd, int error)
 {
 	if (fd != -1)
 		close(fd);
@@ -321,22 +322,22 @@ lock_holders_add(struct lock_holders *ps, uint64_t client, int fd)
 	uint64_t peer;
 
 	if (fd == -1) /* the engine had no free descriptor */
-		return fail(fd, EMFILE);
+		return close_and_fail(fd, EMFILE);
 	if (!is_client(fd, &cred))
-		return fail(fd, EPERM);
+		return close_and_fail(fd, EPERM);
 	/* A closed peer cannot be looked up, and needs no warning. */
 	if (poll(&pfd, 1, 0) == 1)
-		return fail(fd, EPIPE);
+		return close_and_fail(fd, EPIPE);
 	slot = free_slot(ps, cred.uid);
 	if (slot == NULL)
-		return fail(fd, ENOSPC);
+		return close_and_fail(fd, ENOSPC);
 	p = calloc(1, sizeof(*p));
 	if (p == NULL)
-		return fail(fd, ENOMEM);
+		return close_and_fail(fd, ENOMEM);
 	ev.data.ptr = p;
 	if (epoll_ctl(ps->epoll, EPOLL_CTL_ADD, fd, &ev) == -1) {
 		free(p);
-		return fail(fd, errno);
+		return close_and_fail(fd, errno);
 	}
 	p->client = client;
 	p->fd = fd;
@@ -378,7 +379,7 @@ lock_holders_add_job(struct lock_holders *ps, uint64_t client, int fd,
 
 	if (must_end(ps, job)) {
 		ps->ops->end_job(client, job->msgid, ps->jobs_why);
-		return fail(fd, ESHUTDOWN);
+		return close_and_fail(fd, ESHUTDOWN);
 	}
 	slot = lock_holders_add(ps, client, fd);
 	if (slot != -1)
@@ -438,7 +439,7 @@ adopt_earlier(struct lock_holders *ps)
 		p->fd = p->pidfd = -1;
 		LIST_INSERT_HEAD(&ps->list, p, entry);
 		if (has_released(p))
-			drop(ps, p);
+			drop_program(ps, p);
 	}
 }
 
@@ -458,7 +459,7 @@ lock_holders_new(struct loop *loop, const char *path,
 	ps->epoll = epoll_create1(EPOLL_CLOEXEC);
 	if (ps->epoll == -1)
 		fatal("programs");
-	ps->io = loop_io_new(loop, ps->epoll, LOOP_READ, closed, ps);
+	ps->io = loop_io_new(loop, ps->epoll, LOOP_READ, drop_closed, ps);
 	ps->timer = loop_timer_new(loop, revoke_all, ps);
 	adopt_earlier(ps);
 	return ps;

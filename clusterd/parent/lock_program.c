@@ -96,7 +96,7 @@ put_text(struct wbuf *w, const char *name, const char *text)
 }
 
 static void
-helper(struct loop *loop, int fd, const void *arg)
+run_lookup(struct loop *loop, int fd, const void *arg)
 {
 	static const struct ipc_ops no_ops;
 	const struct lookup *l = arg;
@@ -143,7 +143,7 @@ send_engine(const struct lookup *l, uint32_t type, const void *data, size_t len)
 }
 
 static void
-finish(const struct lookup *l, const char *why_not)
+finish_lookup(const struct lookup *l, const char *why_not)
 {
 	struct wbuf w;
 
@@ -174,14 +174,14 @@ helper_ended(void *arg, int error)
 	(void)error;
 	kill(l->helper_pid, SIGKILL);
 	(void)waitpid(l->helper_pid, NULL, 0);
-	finish(l, "reading /proc took too long");
+	finish_lookup(l, "reading /proc took too long");
 	ipc_free(l->helper);
 	l->helper = NULL;
 }
 
 /* "PID INODE DIR" */
 static bool
-parse(char *arg, struct lookup *l)
+parse_lookup(char *arg, struct lookup *l)
 {
 	char *rest;
 
@@ -214,11 +214,11 @@ lock_program_message(struct loop *loop, struct ipc *(*engine)(void),
 		return false;
 	while (l < lookups + HELPERS_MAX && l->helper != NULL)
 		l++;
-	if (l < lookups + HELPERS_MAX && parse(arg, &asked))
-		fd = helper_start("lock program", helper, &asked,
+	if (l < lookups + HELPERS_MAX && parse_lookup(arg, &asked))
+		fd = helper_start("lock program", run_lookup, &asked,
 		    &asked.helper_pid);
 	if (fd == -1) {
-		finish(&asked,
+		finish_lookup(&asked,
 		    "too many lookups in /proc are running: try again later");
 		return true;
 	}

@@ -85,7 +85,7 @@ open_socket(struct metrics_child *m)
 
 /* The process requests a connection to the engine whenever it has none. */
 static bool
-message(void *arg, const struct msg *msg)
+on_metrics_message(void *arg, const struct msg *msg)
 {
 	struct metrics_child *m = arg;
 	char path[256];
@@ -109,7 +109,7 @@ send_socket(struct metrics_child *m)
 }
 
 static void
-spawn(struct metrics_child *m)
+spawn_metrics(struct metrics_child *m)
 {
 	char path[PATH_MAX];
 	int fd = -1;
@@ -137,7 +137,7 @@ try_start(void *arg)
 	if (m->set->conf->metrics_listen[0] == '\0' || m->proc.pid != 0)
 		return;
 	if (open_socket(m))
-		spawn(m);
+		spawn_metrics(m);
 	else
 		loop_timer_set(m->proc.timer, AGAIN_US);
 }
@@ -166,7 +166,7 @@ metrics_child_conf(struct metrics_child *m)
 }
 
 static void
-exited(void *arg, const char *how)
+on_metrics_exit(void *arg, const char *how)
 {
 	struct metrics_child *m = arg;
 
@@ -180,8 +180,8 @@ exited(void *arg, const char *how)
 
 static const struct supervise_row row = { .name = "metrics",
 	.start = try_start,
-	.message = message,
-	.exited = exited };
+	.message = on_metrics_message,
+	.exited = on_metrics_exit };
 
 struct metrics_child *
 metrics_child_new(struct loop *loop, const struct parent_setup *set)

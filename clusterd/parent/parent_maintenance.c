@@ -79,7 +79,7 @@ struct parent_maint {
 };
 
 static void
-to_engine(struct parent_maint *up, const struct wbuf *w)
+send_engine(struct parent_maint *up, const struct wbuf *w)
 {
 	if (up->engine() != NULL && !w->err)
 		(void)ipc_send(up->engine(), M_MAINT, 0, w->data, w->len, -1);
@@ -147,7 +147,7 @@ check_mount(void *arg, pid_t pid, const char *fs)
 }
 
 static void
-load(struct parent_maint *up)
+load_standby(struct parent_maint *up)
 {
 	uint8_t data[STANDBY_BYTES + 2];
 	int fd = open(up->path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
@@ -174,7 +174,7 @@ load(struct parent_maint *up)
 }
 
 static void
-save(struct parent_maint *up)
+save_standby(struct parent_maint *up)
 {
 	bool failed = up->error[0] != '\0';
 	struct wbuf w;
@@ -221,7 +221,7 @@ send_fence(struct parent_maint *up)
 	wbuf_init(&w, 32);
 	wbuf_u8(&w, MAINT_FENCED);
 	fence_notice_put(&w, &up->fence);
-	to_engine(up, &w);
+	send_engine(up, &w);
 	up->fence_sent = true;
 	wbuf_free(&w);
 }
@@ -288,7 +288,7 @@ is_busy(struct parent_maint *up)
 
 /* programs is NULL if unknown. */
 static void
-answer(struct parent_maint *up, uint16_t asker, uint64_t number,
+send_users(struct parent_maint *up, uint16_t asker, uint64_t number,
     const char *programs)
 {
 	struct wbuf w;
@@ -299,7 +299,7 @@ answer(struct parent_maint *up, uint16_t asker, uint64_t number,
 	wbuf_u64(&w, number);
 	wbuf_u8(&w, programs != NULL);
 	wbuf_str(&w, programs != NULL ? programs : "");
-	to_engine(up, &w);
+	send_engine(up, &w);
 	wbuf_free(&w);
 }
 
@@ -319,7 +319,7 @@ search_done(void *arg, unsigned what)
 	char text[STANDBY_TEXT];
 	ssize_t n = recv(s->fd, text, sizeof(text), MSG_DONTWAIT);
 
-	answer(s->up, s->asker, s->number,
+	send_users(s->up, s->asker, s->number,
 	    n > 0 && text[n - 1] == '\0' ? text : NULL);
 	search_end(s);
 }
@@ -344,7 +344,7 @@ struct search_args {
 };
 
 static void
-searcher(const void *arg, int fd)
+run_search(const void *arg, int fd)
 {
 	struct search_args a = *(const struct search_args *)arg;
 	char text[STANDBY_TEXT] = "", names[64];
@@ -365,7 +365,7 @@ searcher(const void *arg, int fd)
 }
 
 static void
-search(struct parent_maint *up, struct rbuf *r)
+start_search(struct parent_maint *up, struct rbuf *r)
 {
 	struct search *s = up->searches;
 	uint16_t asker = rbuf_u16(r);
@@ -376,10 +376,10 @@ search(struct parent_maint *up, struct rbuf *r)
 	while (s < up->searches + SEARCHES && s->pid != 0)
 		s++;
 	if (s < up->searches + SEARCHES)
-		pid = proc_fork(&s->fd, searcher,
+		pid = proc_fork(&s->fd, run_search,
 		    &(struct search_args){ *r, up->holders });
 	if (pid == -1) {
-		answer(up, asker, number, NULL);
+		send_users(up, asker, number, NULL);
 		return;
 	}
 	s->up = up;
@@ -391,7 +391,7 @@ search(struct parent_maint *up, struct rbuf *r)
 }
 
 static void
-update(void *arg)
+update_state(void *arg)
 {
 	struct parent_maint *up = arg;
 	char missing[STANDBY_TEXT];
@@ -405,7 +405,7 @@ update(void *arg)
 	if (!up->fence_sent)
 		send_fence(up);
 	if (up->unsaved)
-		save(up);
+		save_standby(up);
 	(void)strlcpy(up->restart, is_outdated(up, getpid()) ? "clusterd" : "",
 	    sizeof(up->restart));
 	mounts_each(up->mounts, check_mount, up);
@@ -419,7 +419,7 @@ update(void *arg)
 	wbuf_str(&w, missing);
 	wbuf_str(&w, up->error);
 	if (!wbuf_equal(&w, &up->sent))
-		to_engine(up, &w);
+		send_engine(up, &w);
 	wbuf_free(&up->sent);
 	up->sent = w;
 }
@@ -447,12 +447,12 @@ parent_maint_message(struct parent_maint *up, const struct msg *m)
 	rbuf_init(&r, m->data, m->len);
 	type = rbuf_u8(&r);
 	if (type == MAINT_USERS)
-		search(up, &r);
+		start_search(up, &r);
 	if (type == MAINT_VOLUME)
 		volumes_run_command(up->volumes, &r);
 	if (type == MAINT_LATE) {
 		up->late = rbuf_u8(&r) != 0;
-		update(up);
+		update_state(up);
 	}
 	if (type != MAINT_STATE)
 		return type == MAINT_STOPPING;
@@ -465,7 +465,7 @@ parent_maint_message(struct parent_maint *up, const struct msg *m)
 		return false;
 	up->table = t;
 	up->unsaved = true;
-	update(up);
+	update_state(up);
 	return false;
 }
 
@@ -475,7 +475,7 @@ parent_maint_begin(struct parent_maint *up)
 	up->late = up->fence_sent = false;
 	wbuf_free(&up->sent);
 	wbuf_init(&up->sent, 1);
-	update(up);
+	update_state(up);
 }
 
 void
@@ -500,13 +500,13 @@ parent_maint_new(struct loop *loop, const struct parent_setup *set,
 	up->volumes = volumes;
 	up->holders = holders;
 	up->engine = engine;
-	up->timer = loop_timer_new(loop, update, up);
+	up->timer = loop_timer_new(loop, update_state, up);
 	wbuf_init(&up->sent, 1);
 	(void)snprintf(up->path, sizeof(up->path), "%.*s/standby",
 	    (int)(strrchr(state, '/') - state), state);
 	(void)snprintf(up->fence_path, sizeof(up->fence_path), "%.*s/fenced",
 	    (int)(strrchr(state, '/') - state), state);
-	load(up);
+	load_standby(up);
 	load_fence(up);
 	up->saved = up->table;
 	apply_standby(up);

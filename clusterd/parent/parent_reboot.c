@@ -42,7 +42,7 @@ static struct {
 } plan;
 
 static bool
-in_doubt(void)
+has_failed_write(void)
 {
 	return (writes_doubt(parent.writes) & WRITES_FAILED) != 0;
 }
@@ -94,7 +94,7 @@ rebooted_recently(void)
 }
 
 static void
-announce(const char *detail)
+announce_reboot(const char *detail)
 {
 	char why[256];
 
@@ -107,7 +107,7 @@ announce(const char *detail)
 }
 
 static void
-expired(void *arg)
+on_reboot_timer(void *arg)
 {
 	/* At a shutdown, our SIGTERM may come long after the unmount. */
 	if (parent.stopping != STOP_NO || unit_system_stops())
@@ -134,7 +134,7 @@ parent_reboot_begin(void)
 	const struct conf *c = parent.set->conf;
 	char detail[64];
 
-	if (!parent.was_ready || !in_doubt())
+	if (!parent.was_ready || !has_failed_write())
 		return false;
 	(void)snprintf(plan.stamp, sizeof(plan.stamp), "%s/rebooted",
 	    parent.set->statedir);
@@ -149,8 +149,8 @@ parent_reboot_begin(void)
 	(void)snprintf(detail, sizeof(detail),
 	    "clusterd reboots it within %u s",
 	    (unsigned)(c->fence_timeout_us / 1000000));
-	announce(detail);
-	plan.timer = loop_timer_new(parent.loop, expired, NULL);
+	announce_reboot(detail);
+	plan.timer = loop_timer_new(parent.loop, on_reboot_timer, NULL);
 	loop_timer_set(plan.timer, c->fence_timeout_us / 2);
 	return true;
 }
@@ -158,8 +158,8 @@ parent_reboot_begin(void)
 void
 parent_reboot_end(void)
 {
-	if (in_doubt())
-		announce(plan.obstacle != NULL ?
+	if (has_failed_write())
+		announce_reboot(plan.obstacle != NULL ?
 			plan.obstacle :
 			"clusterd cannot start before that");
 }

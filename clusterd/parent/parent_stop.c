@@ -99,7 +99,7 @@ stop_next(void)
 
 /* kernel_spaces.5.  Without an engine nobody can release persistent locks. */
 static bool
-in_use(void)
+is_node_in_use(void)
 {
 	return mounts_count(parent.mounts) > 0 ||
 	    (parent.state == CHILD_UP && !parent.hurried &&
@@ -158,7 +158,7 @@ parent_advance(void *arg)
 {
 	bool down = parent.state == CHILD_DOWN;
 
-	if (drain_clients() || in_use() ||
+	if (drain_clients() || is_node_in_use() ||
 	    (down &&
 		(lock_holders_count(parent.programs) > 0 || parent.fence.busy)))
 		return;
@@ -219,7 +219,7 @@ parent_stop_timeout(void *arg)
 		return;
 	if (parent.stopping != STOP_MOUNTS)
 		stop_now();
-	else if (parent.state == CHILD_UP && !in_use())
+	else if (parent.state == CHILD_UP && !is_node_in_use())
 		stop_next(); /* no event marks the last persistent lock's end */
 	else
 		wait_for_mounts();
@@ -238,7 +238,7 @@ parent_stop(void)
 	/* A teardown in progress continues the stop when it completes. */
 	if (drain_clients() || parent.state == CHILD_DOWN)
 		return;
-	if (in_use())
+	if (is_node_in_use())
 		wait_for_mounts();
 	else
 		stop_next();

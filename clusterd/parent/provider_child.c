@@ -71,7 +71,7 @@ struct provider_child {
 
 /* provider_child.2 */
 static void
-forward(struct provider_child *p)
+forward_report(struct provider_child *p)
 {
 	struct wbuf w;
 
@@ -95,7 +95,7 @@ set_report(struct provider_child *p, const struct provider_report *r)
 	    p->report.verdict == VERDICT_NONE)
 		return;
 	p->report = *r;
-	forward(p);
+	forward_report(p);
 }
 
 static void
@@ -130,7 +130,7 @@ close_run(struct provider_child *p)
  * service, so its restarts are not delayed more and more.
  */
 static void
-fail(struct provider_child *p, const char *cause)
+fail_provider(struct provider_child *p, const char *cause)
 {
 	struct provider_report r = { .verdict = VERDICT_NONE };
 
@@ -206,7 +206,7 @@ watch_streams(struct provider_child *p, unsigned want)
 
 /* provider_child.1 */
 static void
-readable(void *arg, unsigned what)
+read_provider(void *arg, unsigned what)
 {
 	struct provider_child *p = arg;
 	const char *fault;
@@ -216,7 +216,7 @@ readable(void *arg, unsigned what)
 	    read_stream(&p->out, p->line + p->len, sizeof(p->line) - p->len);
 	fault = take_lines(p);
 	if (fault != NULL) {
-		fail(p, fault);
+		fail_provider(p, fault);
 		return;
 	}
 	watch_streams(p, 0);
@@ -224,20 +224,21 @@ readable(void *arg, unsigned what)
 }
 
 static void
-resume(void *arg)
+resume_reading(void *arg)
 {
 	watch_streams(arg, LOOP_READ);
 }
 
 static void
-silent(void *arg)
+on_silence(void *arg)
 {
-	fail(arg, "it has printed no line for 10 s, and was restarted");
+	fail_provider(arg,
+	    "it has printed no line for 10 s, and was restarted");
 }
 
 /* The cause is the exit status and the last line of standard error. */
 static void
-exited(void *arg, const char *how)
+on_provider_exit(void *arg, const char *how)
 {
 	struct provider_child *p = arg;
 	char cause[sizeof(p->report.fault)], last[sizeof(cause)];
@@ -247,7 +248,7 @@ exited(void *arg, const char *how)
 	tail_line(&p->errors, last, sizeof(last));
 	if (recv(p->reaper, &s, sizeof(s), MSG_DONTWAIT) != sizeof(s)) {
 		/* The program was not found, or the reaper was killed. */
-		fail(p, last[0] != '\0' ? last : how);
+		fail_provider(p, last[0] != '\0' ? last : how);
 		return;
 	}
 	proc_ended(s.code == CLD_EXITED ? W_EXITCODE(s.status, 0) :
@@ -260,7 +261,7 @@ exited(void *arg, const char *how)
 		(void)strlcat(cause, ": ", sizeof(cause));
 		(void)strlcat(cause, last, sizeof(cause));
 	}
-	fail(p, cause);
+	fail_provider(p, cause);
 }
 
 struct launch {
@@ -285,7 +286,7 @@ allow_oom_kill(void)
  * it has closed the parent's descriptors.
  */
 static void
-child(const void *arg, int channel)
+run_provider(const void *arg, int channel)
 {
 	const struct launch *l = arg;
 	const struct wbuf *command = &l->p->command;
@@ -329,14 +330,14 @@ open_stream(struct provider_child *p, struct stream *s)
 	if (pipe2(fds, O_CLOEXEC) == -1)
 		return -1;
 	s->fd = fds[0];
-	s->io = loop_io_new(p->proc.loop, s->fd, LOOP_READ, readable, p);
+	s->io = loop_io_new(p->proc.loop, s->fd, LOOP_READ, read_provider, p);
 	if (fcntl(s->fd, F_SETFL, O_NONBLOCK) == -1)
 		close_fd(&fds[1]);
 	return fds[1];
 }
 
 static void
-start(void *arg)
+start_provider(void *arg)
 {
 	struct provider_child *p = arg;
 	struct launch l = { .p = p, .out = -1, .err = -1 };
@@ -350,11 +351,11 @@ start(void *arg)
 	if (l.out != -1)
 		l.err = open_stream(p, &p->err);
 	if (l.err != -1)
-		pid = proc_fork(&p->reaper, child, &l);
+		pid = proc_fork(&p->reaper, run_provider, &l);
 	if (pid == -1) {
 		(void)snprintf(cause, sizeof(cause), "it cannot be started: %s",
 		    strerror(errno));
-		fail(p, cause);
+		fail_provider(p, cause);
 	} else {
 		(void)supervise_adopt(&p->proc, pid, -1);
 		loop_timer_set(p->silent, SILENT_US);
@@ -418,19 +419,19 @@ provider_child_conf(struct provider_child *p)
 	p->proc.crashes = 0;
 	set_report(p, &(struct provider_report){ .verdict = VERDICT_NONE });
 	if (command.len > 0)
-		start(p);
+		start_provider(p);
 }
 
 void
 provider_child_engine(struct provider_child *p)
 {
 	if (p->report.verdict == VERDICT_NONE && p->report.fault[0] != '\0')
-		forward(p);
+		forward_report(p);
 }
 
 static const struct supervise_row row = { .name = "provider",
-	.start = start,
-	.exited = exited };
+	.start = start_provider,
+	.exited = on_provider_exit };
 
 struct provider_child *
 provider_child_new(struct loop *loop, const struct parent_setup *set,
@@ -443,8 +444,8 @@ provider_child_new(struct loop *loop, const struct parent_setup *set,
 	p->set = set;
 	p->engine = engine;
 	p->reaper = p->out.fd = p->err.fd = -1;
-	p->resume = loop_timer_new(loop, resume, p);
-	p->silent = loop_timer_new(loop, silent, p);
+	p->resume = loop_timer_new(loop, resume_reading, p);
+	p->silent = loop_timer_new(loop, on_silence, p);
 	wbuf_init(&p->command, COMMAND_MAX);
 	supervise_init(&p->proc, loop, &row, p);
 	return p;

@@ -89,18 +89,18 @@ is_intact(void)
 }
 
 static bool
-make(const char *path)
+ensure_dir(const char *path)
 {
 	return mkdir(path, 0755) == 0 ? chmod(path, 0755) == 0 :
 					errno == EEXIST;
 }
 
 static void
-recreate(void)
+recreate_rundir(void)
 {
 	bool ok;
 
-	ok = make(run.dir) && make(run.empty);
+	ok = ensure_dir(run.dir) && ensure_dir(run.empty);
 	if (ok) {
 		if (run.file != NULL)
 			pidfile_close(run.file);
@@ -122,7 +122,7 @@ void
 rundir_repair(void)
 {
 	if (!is_intact())
-		recreate();
+		recreate_rundir();
 	(void)page_keep(run.empty, WRITES_FILE);
 	(void)page_keep(run.empty, HOLDERS_FILE);
 	(void)page_keep(run.empty, KSPACES_FILE);

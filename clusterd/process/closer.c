@@ -41,7 +41,7 @@ static struct {
 
 /* Receives one connection, and exits holding it. */
 static void NORETURN
-worker(int fd)
+run_worker(int fd)
 {
 	char c;
 	struct iovec iov = { &c, 1 };
@@ -55,7 +55,7 @@ worker(int fd)
 }
 
 static void NORETURN
-run(struct loop *loop, int fd, const void *arg)
+run_closer(struct loop *loop, int fd, const void *arg)
 {
 	const struct home *home = arg;
 	int status = 0;
@@ -63,7 +63,7 @@ run(struct loop *loop, int fd, const void *arg)
 	proc_drop(home->user, home->dir);
 	while (status == 0) {
 		if (fork() == 0)
-			worker(fd);
+			run_worker(fd);
 		if (wait(&status) == -1)
 			break;
 	}
@@ -71,7 +71,7 @@ run(struct loop *loop, int fd, const void *arg)
 }
 
 static bool
-needless(void)
+can_refuse_fds(void)
 {
 	int fd = socket(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0);
 	bool ok = fd != -1 && sock_refuse_fds(fd);
@@ -86,9 +86,9 @@ closer_start(const char *user, const char *dir, bool always)
 {
 	struct home home = { user, dir };
 
-	if (!always && needless())
+	if (!always && can_refuse_fds())
 		return 0;
-	closer.fd = helper_start("closer", run, &home, NULL);
+	closer.fd = helper_start("closer", run_closer, &home, NULL);
 	return closer.fd == -1 ? -1 : 0;
 }
 

@@ -31,7 +31,7 @@ struct reader {
 };
 
 static void
-stop(struct reader *r, const char *why)
+stop_parser(struct reader *r, const char *why)
 {
 	if (r->error == NULL)
 		r->error = why;
@@ -39,7 +39,7 @@ stop(struct reader *r, const char *why)
 }
 
 static const char *
-attribute(const char **attr, const char *name)
+find_attr(const char **attr, const char *name)
 {
 	for (; attr[0] != NULL; attr += 2)
 		if (strcmp(attr[0], name) == 0)
@@ -50,7 +50,7 @@ attribute(const char **attr, const char *name)
 static bool
 is_set(const char **attr, const char *name)
 {
-	const char *value = attribute(attr, name);
+	const char *value = find_attr(attr, name);
 
 	return value != NULL &&
 	    (strcmp(value, "1") == 0 || strcmp(value, "true") == 0);
@@ -58,12 +58,12 @@ is_set(const char **attr, const char *name)
 
 /* strdup(3) that accepts NULL. */
 static char *
-keep(struct reader *r, const char *text)
+copy_text(struct reader *r, const char *text)
 {
 	char *copy = text == NULL ? NULL : strdup(text);
 
 	if (text != NULL && copy == NULL)
-		stop(r, "out of memory");
+		stop_parser(r, "out of memory");
 	return copy;
 }
 
@@ -76,7 +76,7 @@ on_action(struct reader *r, const char **attr)
 	} names[] = { { "off", ACTION_OFF }, { "on", ACTION_ON },
 		{ "reboot", ACTION_REBOOT }, { "status", ACTION_STATUS },
 		{ "monitor", ACTION_MONITOR }, { "list", ACTION_LIST } };
-	const char *name = attribute(attr, "name");
+	const char *name = find_attr(attr, "name");
 
 	for (size_t i = 0; name != NULL && i < NITEMS(names); i++)
 		if (strcmp(name, names[i].name) == 0)
@@ -90,7 +90,7 @@ on_action(struct reader *r, const char **attr)
 static void
 on_parameter(struct reader *r, const char **attr)
 {
-	const char *name = attribute(attr, "name");
+	const char *name = find_attr(attr, "name");
 	struct metadata *md = r->md;
 	struct metadata_param *p;
 
@@ -98,21 +98,21 @@ on_parameter(struct reader *r, const char **attr)
 	if (name == NULL)
 		return;
 	if (md->nparams == PARAMS_MAX) {
-		stop(r, "it has too many parameters");
+		stop_parser(r, "it has too many parameters");
 		return;
 	}
 	p = reallocarray(md->params, md->nparams + 1, sizeof(*p));
 	if (p == NULL) {
-		stop(r, "out of memory");
+		stop_parser(r, "out of memory");
 		return;
 	}
 	md->params = p;
 	p += md->nparams++;
 	memset(p, 0, sizeof(*p));
-	p->name = keep(r, name);
+	p->name = copy_text(r, name);
 	p->required = is_set(attr, "required");
 	p->deprecated = is_set(attr, "deprecated");
-	p->obsoletes = keep(r, attribute(attr, "obsoletes"));
+	p->obsoletes = copy_text(r, find_attr(attr, "obsoletes"));
 	r->now = p;
 }
 
@@ -124,36 +124,36 @@ on_content(struct reader *r, const char **attr)
 		[PARAM_INTEGER] = "integer",
 		[PARAM_SECOND] = "second",
 		[PARAM_SELECT] = "select" };
-	const char *type = attribute(attr, "type");
+	const char *type = find_attr(attr, "type");
 
 	for (size_t i = 1; type != NULL && i < NITEMS(names); i++)
 		if (strcmp(type, names[i]) == 0)
 			r->now->type = (enum metadata_type)i;
 	if (r->now->value == NULL)
-		r->now->value = keep(r, attribute(attr, "default"));
+		r->now->value = copy_text(r, find_attr(attr, "default"));
 }
 
 static void
 on_option(struct reader *r, const char **attr)
 {
-	const char *value = attribute(attr, "value");
+	const char *value = find_attr(attr, "value");
 	struct metadata_param *p = r->now;
 	char **options;
 
 	if (value == NULL)
 		return;
 	if (p->noptions == OPTIONS_MAX) {
-		stop(r, "a parameter has too many options");
+		stop_parser(r, "a parameter has too many options");
 		return;
 	}
 	options =
 	    reallocarray(p->options, p->noptions + 1, sizeof(*p->options));
 	if (options == NULL) {
-		stop(r, "out of memory");
+		stop_parser(r, "out of memory");
 		return;
 	}
 	p->options = options;
-	p->options[p->noptions] = keep(r, value);
+	p->options[p->noptions] = copy_text(r, value);
 	if (p->options[p->noptions] != NULL)
 		p->noptions++;
 }
@@ -162,17 +162,17 @@ on_option(struct reader *r, const char **attr)
 static void
 on_root(struct reader *r, const char *name, const char **attr)
 {
-	const char *agent = attribute(attr, "name");
+	const char *agent = find_attr(attr, "name");
 
 	r->actions = strcmp(name, "actions") == 0;
 	if (!r->actions && strcmp(name, "resource-agent") != 0)
-		stop(r, "the root element is not resource-agent");
+		stop_parser(r, "the root element is not resource-agent");
 	else
-		r->md->name = keep(r, agent == NULL ? "" : agent);
+		r->md->name = copy_text(r, agent == NULL ? "" : agent);
 }
 
 static void
-begins(void *arg, const char *name, const char **attr)
+on_start_tag(void *arg, const char *name, const char **attr)
 {
 	struct reader *r = arg;
 
@@ -194,7 +194,7 @@ begins(void *arg, const char *name, const char **attr)
 }
 
 static void
-ends(void *arg, const char *name)
+on_end_tag(void *arg, const char *name)
 {
 	struct reader *r = arg;
 
@@ -205,19 +205,20 @@ ends(void *arg, const char *name)
 }
 
 static void
-entity(void *arg, const char *name, int is_parameter, const char *value,
+refuse_entity(void *arg, const char *name, int is_parameter, const char *value,
     int len, const char *base, const char *system, const char *public,
     const char *notation)
 {
-	stop(arg, "it declares entities");
+	stop_parser(arg, "it declares entities");
 }
 
 static void
-parse(struct reader *r, const char *text, size_t len, char *why, size_t whysize)
+parse_xml(struct reader *r, const char *text, size_t len, char *why,
+    size_t whysize)
 {
 	XML_SetUserData(r->xml, r);
-	XML_SetElementHandler(r->xml, begins, ends);
-	XML_SetEntityDeclHandler(r->xml, entity);
+	XML_SetElementHandler(r->xml, on_start_tag, on_end_tag);
+	XML_SetEntityDeclHandler(r->xml, refuse_entity);
 	if (XML_Parse(r->xml, text, (int)len, XML_TRUE) == XML_STATUS_OK &&
 	    r->error == NULL)
 		return;
@@ -248,7 +249,7 @@ metadata_parse(const char *text, size_t len, char *why, size_t whysize)
 	r.md = calloc(1, sizeof(*r.md));
 	r.xml = XML_ParserCreate(NULL);
 	if (r.md != NULL && r.xml != NULL)
-		parse(&r, from, len - (size_t)(from - text), why, whysize);
+		parse_xml(&r, from, len - (size_t)(from - text), why, whysize);
 	else {
 		snprintf(why, whysize, "out of memory");
 		free(r.md);
@@ -281,7 +282,7 @@ metadata_free(struct metadata *md)
 }
 
 static bool
-same(const char *a, const char *b)
+is_same_name(const char *a, const char *b)
 {
 	for (; *a != '\0' || *b != '\0'; a++, b++)
 		if ((*a == '_' ? '-' : *a) != (*b == '_' ? '-' : *b))
@@ -297,7 +298,7 @@ metadata_param(const struct metadata *md, const char *name)
 	for (unsigned i = 0; i < md->nparams; i++) {
 		if (strcmp(md->params[i].name, name) == 0)
 			return &md->params[i];
-		if (found == NULL && same(md->params[i].name, name))
+		if (found == NULL && is_same_name(md->params[i].name, name))
 			found = &md->params[i];
 	}
 	return found;
@@ -315,7 +316,7 @@ const char *
 metadata_current_name(const char *written)
 {
 	for (size_t i = 0; i < NITEMS(pairs); i++)
-		if (same(pairs[i][0], written))
+		if (is_same_name(pairs[i][0], written))
 			return pairs[i][1];
 	return written;
 }
@@ -327,11 +328,11 @@ metadata_name(const struct metadata *md, const char *written)
 
 	for (unsigned i = 0; p == NULL && i < md->nparams; i++)
 		if (md->params[i].obsoletes != NULL &&
-		    same(md->params[i].obsoletes, written))
+		    is_same_name(md->params[i].obsoletes, written))
 			p = &md->params[i];
 	for (size_t i = 0; p == NULL && i < NITEMS(pairs); i++)
 		for (int old = 0; p == NULL && old < 2; old++)
-			if (same(pairs[i][old], written))
+			if (is_same_name(pairs[i][old], written))
 				p = metadata_param(md, pairs[i][!old]);
 	return p == NULL ? NULL : p->name;
 }

@@ -53,7 +53,7 @@ struct asked {
 };
 
 static void
-done(void *arg, const struct run_result *r)
+on_agent_done(void *arg, const struct run_result *r)
 {
 	struct asked *a = arg;
 
@@ -71,7 +71,8 @@ metadata_ask(const char *path, const char *user, uint64_t timeout_us, char *why,
 	struct run *run = NULL;
 
 	if (a.loop != NULL)
-		run = metadata_run(a.loop, path, user, timeout_us, done, &a);
+		run = metadata_run(a.loop, path, user, timeout_us,
+		    on_agent_done, &a);
 	if (run != NULL)
 		loop_run(a.loop, NULL, NULL);
 	else

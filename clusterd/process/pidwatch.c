@@ -42,7 +42,7 @@ pidwatch_new(struct loop *loop, void (*ended)(void *, uint64_t, uint32_t),
 }
 
 static void
-drop(struct watched *w)
+drop_watch(struct watched *w)
 {
 	LIST_REMOVE(w, entry);
 	loop_io_free(w->io);
@@ -58,7 +58,7 @@ pidwatch_free(struct pidwatch *pw)
 	struct watched *w;
 
 	while ((w = LIST_FIRST(&pw->list)) != NULL)
-		drop(w);
+		drop_watch(w);
 	free(pw);
 }
 
@@ -70,12 +70,12 @@ has_ended(void *arg)
 	uint64_t client = w->client;
 	uint32_t pid = w->pid;
 
-	drop(w);
+	drop_watch(w);
 	pw->ended(pw->arg, client, pid);
 }
 
 static void
-readable(void *arg, unsigned what)
+on_pidfd_ready(void *arg, unsigned what)
 {
 	has_ended(arg);
 }
@@ -96,7 +96,7 @@ pidwatch_add(struct pidwatch *pw, uint64_t client, uint32_t pid)
 	w->client = client;
 	w->pid = pid;
 	if (fd != -1) {
-		w->io = loop_io_new(pw->loop, fd, LOOP_READ, readable, w);
+		w->io = loop_io_new(pw->loop, fd, LOOP_READ, on_pidfd_ready, w);
 	} else {
 		w->timer = loop_timer_new(pw->loop, has_ended, w);
 		loop_timer_set(w->timer, 0);

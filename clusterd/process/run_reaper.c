@@ -31,7 +31,7 @@ enum {
 
 /* Lists up to max of our children. */
 static size_t
-children(pid_t *pids, size_t max)
+list_children(pid_t *pids, size_t max)
 {
 	char text[4096], *p, *next;
 	size_t n = 0;
@@ -58,7 +58,7 @@ static void
 reaper_signal_children(int sig)
 {
 	pid_t pids[CHILDREN];
-	size_t i, n = children(pids, CHILDREN);
+	size_t i, n = list_children(pids, CHILDREN);
 
 	for (i = 0; i < n; i++)
 		kill(pids[i], sig);
@@ -86,7 +86,7 @@ reaper_end_children(void)
 
 /* Switches to the user; on failure prints the reason and returns false. */
 static bool
-become(const char *user)
+become_user(const char *user)
 {
 	const struct passwd *pw;
 
@@ -126,7 +126,7 @@ raise_priority(void)
 
 /* Between fork and exec. */
 static void NORETURN
-child(const struct reaper_args *k)
+exec_program(const struct reaper_args *k)
 {
 	static const struct {
 		int what;
@@ -157,7 +157,7 @@ child(const struct reaper_args *k)
 	}
 	umask(077);
 	if (chdir("/") == -1 ||
-	    (k->user != NULL && k->user[0] != '\0' && !become(k->user)))
+	    (k->user != NULL && k->user[0] != '\0' && !become_user(k->user)))
 		_exit(127);
 	/*
 	 * In case the reaper is killed.  A change of user clears this, so it
@@ -264,7 +264,7 @@ run_reaper(const struct reaper_args *k)
 		raise_priority();
 	agent = fork();
 	if (agent == 0)
-		child(k);
+		exec_program(k);
 	/*
 	 * Our copies would hide the agent's exit from the other ends of its
 	 * pipes.
@@ -301,7 +301,7 @@ run_end_strays(bool (*ours)(pid_t))
 	siginfo_t si;
 	size_t i, n;
 
-	n = children(pids, CHILDREN);
+	n = list_children(pids, CHILDREN);
 	for (i = 0; i < n; i++) {
 		if (ours(pids[i]))
 			continue;

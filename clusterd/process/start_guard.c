@@ -106,12 +106,13 @@ discard_message(void *arg, const struct msg *m)
 }
 
 static void
-lost(void *arg, int error)
+on_channel_lost(void *arg, int error)
 {
 	_exit(1);
 }
 
-static const struct ipc_ops ops = { .message = discard_message, .lost = lost };
+static const struct ipc_ops ops = { .message = discard_message,
+	.lost = on_channel_lost };
 
 void
 start_guard_refuse(struct loop *loop, const char *why)

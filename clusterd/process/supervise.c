@@ -117,7 +117,7 @@ supervise_reap(void)
 }
 
 static void
-message(void *arg, const struct msg *m)
+on_child_message(void *arg, const struct msg *m)
 {
 	struct supervised *s = arg;
 	const struct supervise_row *row = s->row;
@@ -129,7 +129,7 @@ message(void *arg, const struct msg *m)
 }
 
 static void
-lost(void *arg, int error)
+on_channel_lost(void *arg, int error)
 {
 	struct supervised *s = arg;
 
@@ -143,7 +143,8 @@ lost(void *arg, int error)
 	report_exit(s);
 }
 
-static const struct ipc_ops ops = { .message = message, .lost = lost };
+static const struct ipc_ops ops = { .message = on_child_message,
+	.lost = on_channel_lost };
 
 bool
 supervise_adopt(struct supervised *s, pid_t pid, int fd)

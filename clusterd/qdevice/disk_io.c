@@ -44,7 +44,7 @@ struct disk_io {
 };
 
 static void
-wake(int fd)
+post_event(int fd)
 {
 	uint64_t one = 1;
 
@@ -53,7 +53,7 @@ wake(int fd)
 }
 
 static void
-await(int fd)
+await_event(int fd)
 {
 	uint64_t n;
 
@@ -62,40 +62,40 @@ await(int fd)
 }
 
 static void *
-serve(void *arg)
+run_disk_thread(void *arg)
 {
 	struct disk_io *d = arg;
 
 	proc_prompt();
-	wake(d->over);
+	post_event(d->over);
 	for (;;) {
-		await(d->go);
+		await_event(d->go);
 		if (d->work == NULL)
 			return NULL;
 		d->work(d->arg, d->fd);
 		close(d->fd);
-		wake(d->over);
+		post_event(d->over);
 	}
 }
 
 static void
-finish(struct disk_io *d, const char *why)
+finish_io(struct disk_io *d, const char *why)
 {
 	d->state = DISK_IDLE;
 	d->done(d->arg, why, d->cached);
 }
 
 static void
-ended(void *arg, unsigned what)
+on_work_done(void *arg, unsigned what)
 {
 	struct disk_io *d = arg;
 
-	await(d->over);
-	finish(d, "");
+	await_event(d->over);
+	finish_io(d, "");
 }
 
 static void
-message(void *arg, const struct msg *m)
+on_opener_message(void *arg, const struct msg *m)
 {
 	struct disk_io *d = arg;
 	char why[1024];
@@ -112,21 +112,22 @@ message(void *arg, const struct msg *m)
 		if (m->fd != -1)
 			close(m->fd);
 	} else if (m->fd == -1)
-		finish(d, why);
+		finish_io(d, why);
 	else {
 		d->fd = m->fd;
 		d->state = DISK_WORKS;
-		wake(d->go);
+		post_event(d->go);
 	}
 }
 
 static void
-lost(void *arg, int error)
+on_opener_lost(void *arg, int error)
 {
 	fatalx("the opener process has exited");
 }
 
-static const struct ipc_ops opener_ops = { .message = message, .lost = lost };
+static const struct ipc_ops opener_ops = { .message = on_opener_message,
+	.lost = on_opener_lost };
 
 struct disk_io *
 disk_io_new(struct loop *loop, int opener)
@@ -148,15 +149,15 @@ disk_io_new(struct loop *loop, int opener)
 	(void)mallopt(M_ARENA_MAX, 1);
 	sigfillset(&all);
 	pthread_sigmask(SIG_SETMASK, &all, &before);
-	error = pthread_create(&d->thread, NULL, serve, d);
+	error = pthread_create(&d->thread, NULL, run_disk_thread, d);
 	pthread_sigmask(SIG_SETMASK, &before, NULL);
 	if (error != 0) {
 		errno = error;
 		fatal("cannot start a disk thread");
 	}
 	/* The sandbox forbids the system calls of a thread's start-up. */
-	await(d->over);
-	d->ended = loop_io_new(loop, d->over, LOOP_READ, ended, d);
+	await_event(d->over);
+	d->ended = loop_io_new(loop, d->over, LOOP_READ, on_work_done, d);
 	return d;
 }
 
@@ -167,9 +168,9 @@ disk_io_free(struct disk_io *d)
 		return;
 	loop_io_free(d->ended);
 	if (d->state == DISK_WORKS)
-		await(d->over);
+		await_event(d->over);
 	d->work = NULL;
-	wake(d->go);
+	post_event(d->go);
 	pthread_join(d->thread, NULL);
 	ipc_free(d->opener);
 	close(d->go);

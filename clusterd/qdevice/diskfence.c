@@ -110,25 +110,25 @@ diskfence_init(struct diskfence *p, uint16_t self, unsigned ndisks, bool watch,
 }
 
 static bool
-waits(const struct diskfence_job *j)
+is_waiting(const struct diskfence_job *j)
 {
 	return j->step == DISKFENCE_QUEUED || j->step == DISKFENCE_SENT;
 }
 
 static bool
-any_waits(const struct diskfence *p)
+has_waiting_job(const struct diskfence *p)
 {
 	unsigned i;
 
 	for (i = 0; i < DISKFENCE_REQUESTS; i++)
-		if (waits(&p->job[i]))
+		if (is_waiting(&p->job[i]))
 			return true;
 	return false;
 }
 
 /* Builds the current contents of our slot. */
 static void
-fill(const struct diskfence *p, struct diskfence_slot *b)
+fill_slot(const struct diskfence *p, struct diskfence_slot *b)
 {
 	unsigned i;
 
@@ -137,7 +137,7 @@ fill(const struct diskfence *p, struct diskfence_slot *b)
 	b->over = p->over;
 	b->verdict = p->verdict;
 	for (i = 0; i < DISKFENCE_REQUESTS; i++)
-		if (waits(&p->job[i]) && p->job[i].order.inc != 0)
+		if (is_waiting(&p->job[i]) && p->job[i].order.inc != 0)
 			b->order[b->norders++] = p->job[i].order;
 	b->nanswers = p->nanswers;
 	memcpy(b->answer, p->answer, p->nanswers * sizeof(p->answer[0]));
@@ -173,17 +173,17 @@ same_slot(const struct diskfence_slot *a, const struct diskfence_slot *b)
 
 /* diskfence.3 */
 static bool
-differs(const struct diskfence *p, const struct diskfence_disk *k)
+is_slot_stale(const struct diskfence *p, const struct diskfence_disk *k)
 {
 	struct diskfence_slot b;
 
-	fill(p, &b);
+	fill_slot(p, &b);
 	return !same_slot(&b, &k->slot);
 }
 
 /* Schedules a poll of all disks for now. */
 static void
-soon(struct diskfence *p, uint64_t now)
+poll_now(struct diskfence *p, uint64_t now)
 {
 	unsigned d;
 
@@ -208,7 +208,7 @@ diskfence_request(struct diskfence *p, uint32_t req,
 		j->req = req;
 		j->order = *o;
 		j->until = now + timeout_us;
-		soon(p, now);
+		poll_now(p, now);
 		return true;
 	}
 	return false;
@@ -244,7 +244,7 @@ void
 diskfence_begin(struct diskfence *p, uint64_t inc, uint64_t now)
 {
 	p->inc = inc;
-	soon(p, now);
+	poll_now(p, now);
 }
 
 void
@@ -252,7 +252,7 @@ diskfence_over(struct diskfence *p, uint64_t inc, uint8_t verdict, uint64_t now)
 {
 	p->over = inc;
 	p->verdict = verdict;
-	soon(p, now);
+	poll_now(p, now);
 }
 
 bool
@@ -262,7 +262,7 @@ diskfence_idle(const struct diskfence *p)
 
 	for (k = p->disk; k < p->disk + p->ndisks; k++)
 		if (k->trouble[0] == '\0' &&
-		    (!k->known || k->busy || differs(p, k)))
+		    (!k->known || k->busy || is_slot_stale(p, k)))
 			return false;
 	return true;
 }
@@ -284,13 +284,14 @@ diskfence_answer(struct diskfence *p, const struct diskfence_answer *a,
     uint64_t now)
 {
 	add_answer(p, a);
-	soon(p, now);
+	poll_now(p, now);
 }
 
 static bool
-wanted(const struct diskfence *p, const struct diskfence_disk *k)
+needs_poll(const struct diskfence *p, const struct diskfence_disk *k)
 {
-	return !k->busy && (p->watch || any_waits(p) || differs(p, k));
+	return !k->busy &&
+	    (p->watch || has_waiting_job(p) || is_slot_stale(p, k));
 }
 
 uint64_t
@@ -300,10 +301,10 @@ diskfence_due(const struct diskfence *p)
 	unsigned i;
 
 	for (i = 0; i < DISKFENCE_REQUESTS; i++)
-		if (waits(&p->job[i]))
+		if (is_waiting(&p->job[i]))
 			due = MIN(due, p->job[i].until);
 	for (i = 0; i < p->ndisks; i++)
-		if (wanted(p, &p->disk[i]))
+		if (needs_poll(p, &p->disk[i]))
 			due = MIN(due, p->disk[i].due);
 	return due;
 }
@@ -314,20 +315,20 @@ diskfence_poll(struct diskfence *p, unsigned disk, uint64_t now,
 {
 	struct diskfence_disk *k = &p->disk[disk];
 
-	if (now < k->due || !wanted(p, k))
+	if (now < k->due || !needs_poll(p, k))
 		return false;
 	k->busy = true;
 	k->began = now;
 	/* Read first, to keep the answers of an earlier process. */
-	k->wrote = *writes = k->known && differs(p, k);
-	fill(p, &k->put);
+	k->wrote = *writes = k->known && is_slot_stale(p, k);
+	fill_slot(p, &k->put);
 	*b = k->put;
 	return true;
 }
 
 /* Merges the answers of an earlier process in before ours. */
 static void
-take_own(struct diskfence *p, struct diskfence_disk *k,
+take_own_slot(struct diskfence *p, struct diskfence_disk *k,
     const struct diskfence_slot *b)
 {
 	struct diskfence_answer ours[DISKFENCE_ANSWERS];
@@ -350,7 +351,7 @@ take_own(struct diskfence *p, struct diskfence_disk *k,
 }
 
 static bool
-heard(const struct diskfence *p, uint64_t nonce)
+has_heard(const struct diskfence *p, uint64_t nonce)
 {
 	unsigned i;
 
@@ -362,7 +363,7 @@ heard(const struct diskfence *p, uint64_t nonce)
 
 /* diskfence.4.  With equal epochs the lower node's request wins. */
 static bool
-outdated(const struct diskfence *p, uint16_t from,
+is_outdated(const struct diskfence *p, uint16_t from,
     const struct diskfence_request *o)
 {
 	if (o->epoch != p->epoch)
@@ -371,11 +372,12 @@ outdated(const struct diskfence *p, uint16_t from,
 }
 
 static void
-hear(struct diskfence *p, uint16_t from, const struct diskfence_request *o)
+hear_request(struct diskfence *p, uint16_t from,
+    const struct diskfence_request *o)
 {
-	if (o->node != p->self || outdated(p, from, o) ||
+	if (o->node != p->self || is_outdated(p, from, o) ||
 	    find_answer(p->answer, p->nanswers, o->nonce) != NULL ||
-	    heard(p, o->nonce))
+	    has_heard(p, o->nonce))
 		return;
 	if (p->nheard == DISKFENCE_REQUESTS) {
 		if (p->untold == DISKFENCE_REQUESTS)
@@ -389,7 +391,7 @@ hear(struct diskfence *p, uint16_t from, const struct diskfence_request *o)
 }
 
 static void
-fail(struct diskfence_job *j, const char *why)
+fail_job(struct diskfence_job *j, const char *why)
 {
 	j->step = DISKFENCE_FAILED;
 	(void)strlcpy(j->why, why, sizeof(j->why));
@@ -397,7 +399,7 @@ fail(struct diskfence_job *j, const char *why)
 
 /* Keep these short: every node logs them.  The victim's log has details. */
 static const char *
-refusal(uint8_t verdict)
+explain_refusal(uint8_t verdict)
 {
 	switch (verdict) {
 	case DISKFENCE_UNKNOWN:
@@ -424,8 +426,9 @@ take_verdict(struct diskfence_job *j, uint8_t verdict)
 		j->step = DISKFENCE_DONE;
 		return;
 	}
-	snprintf(why, sizeof(why), "it may still write: %s", refusal(verdict));
-	fail(j, why);
+	snprintf(why, sizeof(why), "it may still write: %s",
+	    explain_refusal(verdict));
+	fail_job(j, why);
 }
 
 void
@@ -441,12 +444,13 @@ diskfence_seen(struct diskfence *p, unsigned disk, uint16_t node,
 	k->inc[node] = b->inc;
 	k->there[node] = b->inc != 0 && b->inc != b->over;
 	if (node == p->self) {
-		take_own(p, k, b);
+		take_own_slot(p, k, b);
 		return;
 	}
 	for (i = 0; i < DISKFENCE_REQUESTS; i++) {
 		j = &p->job[i];
-		if (!waits(j) || j->order.node != node || j->order.inc == 0)
+		if (!is_waiting(j) || j->order.node != node ||
+		    j->order.inc == 0)
 			continue;
 		a = find_answer(b->answer, b->nanswers, j->order.nonce);
 		if (a != NULL)
@@ -457,11 +461,11 @@ diskfence_seen(struct diskfence *p, unsigned disk, uint16_t node,
 	if (!p->watch || !k->known || k->began < p->hears)
 		return;
 	for (i = 0; i < b->norders; i++)
-		hear(p, node, &b->order[i]);
+		hear_request(p, node, &b->order[i]);
 }
 
 static bool
-on_disk(const struct diskfence_disk *k, uint64_t nonce)
+is_on_disk(const struct diskfence_disk *k, uint64_t nonce)
 {
 	unsigned i;
 
@@ -472,7 +476,7 @@ on_disk(const struct diskfence_disk *k, uint64_t nonce)
 }
 
 static unsigned
-count(unsigned disks)
+count_disks(unsigned disks)
 {
 	unsigned n = 0;
 
@@ -483,7 +487,7 @@ count(unsigned disks)
 
 /* diskfence.8 */
 static bool
-majority(const struct diskfence *p, unsigned n)
+is_majority(const struct diskfence *p, unsigned n)
 {
 	return 2 * n > p->ndisks;
 }
@@ -497,7 +501,7 @@ diskfence_hangs(const struct diskfence *p, unsigned disk, uint64_t now)
 }
 
 static bool
-fails(const struct diskfence *p, unsigned disk, uint64_t now)
+is_failing(const struct diskfence *p, unsigned disk, uint64_t now)
 {
 	return p->disk[disk].trouble[0] != '\0' ||
 	    diskfence_hangs(p, disk, now);
@@ -510,13 +514,13 @@ diskfence_works(const struct diskfence *p, uint64_t now, char *why, size_t size)
 	unsigned d, n = 0;
 
 	for (d = 0; d < p->ndisks; d++) {
-		if (!fails(p, d, now))
+		if (!is_failing(p, d, now))
 			continue;
 		n++;
 		if (p->disk[d].trouble[0] != '\0')
 			text = p->disk[d].trouble;
 	}
-	if (majority(p, p->ndisks - n))
+	if (is_majority(p, p->ndisks - n))
 		return true;
 	if (p->ndisks == 1)
 		snprintf(why, size, "%s", text);
@@ -545,18 +549,18 @@ choose_inc(const struct diskfence *p, struct diskfence_job *j, uint64_t now)
 	unsigned d;
 
 	for (d = 0; d < p->ndisks; d++) {
-		if (!p->disk[d].known && !fails(p, d, now))
+		if (!p->disk[d].known && !is_failing(p, d, now))
 			return;
 		inc = MAX(inc, p->disk[d].inc[j->order.node]);
 	}
 	j->order.inc = inc;
 	j->order.newest = true;
 	if (inc == 0)
-		fail(j, "the node has never used this quorum disk");
+		fail_job(j, "the node has never used this quorum disk");
 }
 
 static void
-advance(const struct diskfence *p, unsigned disk, struct diskfence_job *j,
+advance_job(const struct diskfence *p, unsigned disk, struct diskfence_job *j,
     uint64_t now)
 {
 	const struct diskfence_disk *k = &p->disk[disk];
@@ -564,14 +568,14 @@ advance(const struct diskfence *p, unsigned disk, struct diskfence_job *j,
 
 	if (k->trouble[0] == '\0') {
 		j->disks &= ~(1u << disk);
-		if (on_disk(k, j->order.nonce))
+		if (is_on_disk(k, j->order.nonce))
 			j->disks |= 1u << disk;
 	}
-	j->step =
-	    majority(p, count(j->disks)) ? DISKFENCE_SENT : DISKFENCE_QUEUED;
+	j->step = is_majority(p, count_disks(j->disks)) ? DISKFENCE_SENT :
+							  DISKFENCE_QUEUED;
 	if (j->step == DISKFENCE_QUEUED && k->trouble[0] != '\0' &&
 	    !diskfence_works(p, now, why, sizeof(why)))
-		fail(j, why);
+		fail_job(j, why);
 	else if (j->order.inc == 0)
 		choose_inc(p, j, now);
 }
@@ -591,19 +595,20 @@ diskfence_polled(struct diskfence *p, unsigned disk, uint64_t now,
 	(void)strlcpy(k->trouble, trouble == NULL ? "" : trouble,
 	    sizeof(k->trouble));
 	for (i = 0; i < DISKFENCE_REQUESTS; i++)
-		if (waits(&p->job[i]))
-			advance(p, disk, &p->job[i], now);
+		if (is_waiting(&p->job[i]))
+			advance_job(p, disk, &p->job[i], now);
 	if (trouble != NULL)
 		k->due = now + DISKFENCE_WATCH_US;
-	else if (differs(p, k))
+	else if (is_slot_stale(p, k))
 		k->due = now;
 	else
 		k->due = now +
-		    (any_waits(p) ? DISKFENCE_POLL_US : DISKFENCE_WATCH_US);
+		    (has_waiting_job(p) ? DISKFENCE_POLL_US :
+					  DISKFENCE_WATCH_US);
 }
 
 static void
-late(const struct diskfence *p, struct diskfence_job *j, uint64_t now)
+expire_job(const struct diskfence *p, struct diskfence_job *j, uint64_t now)
 {
 	char why[sizeof(j->why)];
 
@@ -614,7 +619,7 @@ late(const struct diskfence *p, struct diskfence_job *j, uint64_t now)
 			"no acknowledgement on the disk: the node may be off "
 			"or hung; see its log",
 		    sizeof(why));
-	fail(j, why);
+	fail_job(j, why);
 }
 
 bool
@@ -625,13 +630,13 @@ diskfence_result(struct diskfence *p, uint64_t now, struct diskfence_job *job)
 
 	for (i = 0; i < DISKFENCE_REQUESTS; i++) {
 		j = &p->job[i];
-		if (waits(j) && now >= j->until)
-			late(p, j, now);
+		if (is_waiting(j) && now >= j->until)
+			expire_job(p, j, now);
 		if (j->step != DISKFENCE_DONE && j->step != DISKFENCE_FAILED)
 			continue;
 		*job = *j;
 		j->step = DISKFENCE_FREE;
-		soon(p, now); /* our slot changes */
+		poll_now(p, now); /* our slot changes */
 		return true;
 	}
 	return false;
@@ -698,7 +703,7 @@ find_inc(const struct diskfence_record *l, uint64_t inc)
 }
 
 static bool
-newest(const struct diskfence_record *l, const struct diskfence_inc *inc)
+is_newest(const struct diskfence_record *l, const struct diskfence_inc *inc)
 {
 	return inc == &l->inc[l->n - 1];
 }
@@ -734,13 +739,13 @@ diskfence_requested(struct diskfence_record *l,
 		return false; /* the request times out */
 	w->order = *o;
 	w->told = false;
-	return inc != NULL && newest(l, inc) && !l->over;
+	return inc != NULL && is_newest(l, inc) && !l->over;
 }
 
 /* Returns false if the answer is not known yet. */
 static bool
-judge(const struct diskfence_record *l, const struct diskfence_request *o,
-    uint8_t *verdict)
+find_verdict(const struct diskfence_record *l,
+    const struct diskfence_request *o, uint8_t *verdict)
 {
 	const struct diskfence_inc *inc = find_inc(l, o->inc);
 
@@ -750,10 +755,10 @@ judge(const struct diskfence_record *l, const struct diskfence_request *o,
 		*verdict = DISKFENCE_UNKNOWN;
 		return true;
 	}
-	if (newest(l, inc) && !l->over)
+	if (is_newest(l, inc) && !l->over)
 		return false;
-	*verdict = o->newest && !newest(l, inc) ? (uint8_t)DISKFENCE_LATER :
-						  inc->verdict;
+	*verdict = o->newest && !is_newest(l, inc) ? (uint8_t)DISKFENCE_LATER :
+						     inc->verdict;
 	return true;
 }
 
@@ -765,7 +770,7 @@ diskfence_ended(struct diskfence_record *l, struct diskfence_answer *a)
 
 	for (i = 0; i < l->nwaits; i++) {
 		w = &l->wait[i];
-		if (w->told || !judge(l, &w->order, &a->verdict))
+		if (w->told || !find_verdict(l, &w->order, &a->verdict))
 			continue;
 		w->told = true;
 		a->nonce = w->order.nonce;

@@ -36,7 +36,7 @@ struct diskfence_run {
 };
 
 static void
-send_to(struct ipc *to, uint32_t type, const struct wbuf *w)
+send_message(struct ipc *to, uint32_t type, const struct wbuf *w)
 {
 	/* The channel's own callback reports an engine that has exited. */
 	if (to != NULL && ipc_send(to, type, 0, w->data, w->len, -1) == -1 &&
@@ -55,7 +55,7 @@ send_result(struct diskfence_run *r, uint32_t req, bool ok, uint8_t proof,
 	wbuf_u8(&w, ok);
 	wbuf_u8(&w, proof);
 	wbuf_str(&w, text);
-	send_to(r->engine, M_FENCE_DONE, &w);
+	send_message(r->engine, M_FENCE_DONE, &w);
 	wbuf_free(&w);
 }
 
@@ -70,7 +70,7 @@ send_request(struct diskfence_run *r, const struct diskfence_request *o)
 	wbuf_u64(&w, o->nonce);
 	wbuf_u16(&w, o->from);
 	wbuf_u64(&w, o->epoch);
-	send_to(r->parent, M_DISKFENCE_REQUEST, &w);
+	send_message(r->parent, M_DISKFENCE_REQUEST, &w);
 	wbuf_free(&w);
 }
 
@@ -98,7 +98,7 @@ log_hangs(struct diskfence_run *r, uint64_t now)
 
 /* Runs on the disk's thread. */
 static void
-work(void *arg, int fd)
+poll_slots(void *arg, int fd)
 {
 	struct disk *k = arg;
 
@@ -107,7 +107,7 @@ work(void *arg, int fd)
 
 /* Two paths to one disk must not count as a majority. */
 static bool
-another(struct disk *k, char *why, size_t size)
+is_distinct_disk(struct disk *k, char *why, size_t size)
 {
 	const struct disk *o;
 
@@ -123,7 +123,7 @@ another(struct disk *k, char *why, size_t size)
 }
 
 static void
-worked(void *arg, const char *why, bool cached)
+on_poll_done(void *arg, const char *why, bool cached)
 {
 	struct disk *k = arg;
 	struct diskfence *p = &k->run->rules;
@@ -133,7 +133,8 @@ worked(void *arg, const char *why, bool cached)
 
 	if (why[0] != '\0')
 		(void)strlcpy(b->why, why, sizeof(b->why));
-	ok = why[0] == '\0' && k->ok && another(k, b->why, sizeof(b->why));
+	ok = why[0] == '\0' && k->ok &&
+	    is_distinct_disk(k, b->why, sizeof(b->why));
 	for (i = 0; ok && i < b->conf->nnodes; i++)
 		diskfence_seen(p, k->n, b->conf->nodes[i].id, &b->slot[i]);
 	if (ok && b->writes)
@@ -174,7 +175,7 @@ start_poll(struct disk *k, uint64_t now)
 	k->outdated = false;
 	if (k->run->rules.disk[k->n].known && now >= k->wrote + PROOF_US)
 		k->slots.writes = true;
-	disk_io_begin(k->io, k->slots.writes, work, worked, k);
+	disk_io_begin(k->io, k->slots.writes, poll_slots, on_poll_done, k);
 }
 
 /* Does all that is due, and sets the timer. */
@@ -255,7 +256,7 @@ diskfence_run_engine(struct diskfence_run *r, struct ipc *engine)
 
 /* Answers from the latest poll, which is always recent. */
 static void
-test(struct diskfence_run *r, uint32_t req, uint16_t node)
+test_node(struct diskfence_run *r, uint32_t req, uint16_t node)
 {
 	char why[256];
 
@@ -269,7 +270,7 @@ test(struct diskfence_run *r, uint32_t req, uint16_t node)
 }
 
 static void
-order(struct diskfence_run *r, struct rbuf *b)
+start_fence(struct diskfence_run *r, struct rbuf *b)
 {
 	uint32_t req = rbuf_u32(b);
 	struct diskfence_request o = { .node = rbuf_u16(b) };
@@ -291,7 +292,7 @@ order(struct diskfence_run *r, struct rbuf *b)
 		send_result(r, req, false, FENCE_UNPROVEN,
 		    "there is no quorum disk for it");
 	else if (action == FENCE_TEST)
-		test(r, req, o.node);
+		test_node(r, req, o.node);
 	else if (action != FENCE_OFF)
 		send_result(r, req, true, FENCE_UNPROVEN,
 		    "its machine was not switched off");
@@ -303,7 +304,7 @@ order(struct diskfence_run *r, struct rbuf *b)
 }
 
 static void
-answer(struct diskfence_run *r, struct rbuf *b)
+take_answer(struct diskfence_run *r, struct rbuf *b)
 {
 	struct diskfence_answer a;
 
@@ -313,7 +314,7 @@ answer(struct diskfence_run *r, struct rbuf *b)
 }
 
 static void
-over(struct diskfence_run *r, struct rbuf *b)
+take_ended_inc(struct diskfence_run *r, struct rbuf *b)
 {
 	uint64_t inc = rbuf_u64(b);
 	uint8_t verdict = rbuf_u8(b);
@@ -335,7 +336,7 @@ diskfence_run_message(struct diskfence_run *r, const struct msg *m)
 	rbuf_init(&b, m->data, m->len);
 	switch (m->type) {
 	case M_DISKFENCE_START:
-		order(r, &b);
+		start_fence(r, &b);
 		break;
 	case M_FENCE_CANCEL:
 		diskfence_cancel(&r->rules, rbuf_u32(&b));
@@ -347,10 +348,10 @@ diskfence_run_message(struct diskfence_run *r, const struct msg *m)
 		diskfence_begin(&r->rules, rbuf_u64(&b), clock_boot_us());
 		break;
 	case M_DISKFENCE_ENDED:
-		over(r, &b);
+		take_ended_inc(r, &b);
 		break;
 	case M_DISKFENCE_ANSWER:
-		answer(r, &b);
+		take_answer(r, &b);
 		break;
 	default:
 		return false;

@@ -57,7 +57,7 @@ free_at(const struct qdisk_notes *n, unsigned place, uint64_t late)
 
 /* Resolves a write whose result was not seen, from the disk's contents. */
 static void
-settle(struct qdisk_notes *n, const struct qdisk_own *own, uint64_t now,
+settle_write(struct qdisk_notes *n, const struct qdisk_own *own, uint64_t now,
     uint64_t late)
 {
 	unsigned place = n->begun - 1;
@@ -70,7 +70,7 @@ settle(struct qdisk_notes *n, const struct qdisk_own *own, uint64_t now,
 
 /* The place of the newest block if it is free, else the first free one. */
 static bool
-choose(struct qdisk_notes *n, const struct qdisk_own *own, uint64_t now,
+choose_place(struct qdisk_notes *n, const struct qdisk_own *own, uint64_t now,
     uint64_t late, struct qdisk_plan *p, unsigned *best)
 {
 	unsigned i, newest = 0;
@@ -103,12 +103,12 @@ qdisk_plan(struct qdisk_notes *n, const struct qdisk_own *own, uint64_t now,
 
 	memset(p, 0, sizeof(*p));
 	qdisk_expire(n, now, late);
-	settle(n, own, now, late);
+	settle_write(n, own, now, late);
 	p->seq = n->seq;
 	for (i = 0; i < QDISK_PLACES; i++)
 		p->seq = MAX(p->seq, own->seq[i]);
 	p->seq++; /* qdisk_place.2 */
-	if (!choose(n, own, now, late, p, &best))
+	if (!choose_place(n, own, now, late, p, &best))
 		return;
 	/* qdisk_place.3; the place may belong to a node added since. */
 	if (n->last != 0 && n->last - 1 != best && !own->taken[n->last - 1])

@@ -22,7 +22,7 @@ _Static_assert(DISKFENCE_SLOT_MAX <= QDISK_BODY_MAX,
     "a slot must fit its block");
 
 static bool
-failed(struct qdisk_slots *b, const char *what, int error)
+set_error(struct qdisk_slots *b, const char *what, int error)
 {
 	snprintf(b->why, sizeof(b->why), "%s: %s: %s: %s", b->path, what,
 	    strerror(error), qdisk_remedy(error));
@@ -39,7 +39,7 @@ read_at(struct qdisk_slots *b, int fd, uint8_t *to, size_t len, off_t off)
 		if (n == -1 && errno == EINTR)
 			continue;
 		if (n == -1)
-			return failed(b, "read", errno);
+			return set_error(b, "read", errno);
 		if (n == 0 && off == 0) {
 			snprintf(b->why, sizeof(b->why), "%s is gone: %s",
 			    b->path, qdisk_remedy(ENODEV));
@@ -76,7 +76,7 @@ qdisk_read_slot(struct diskfence_slot *slot, uint16_t node,
 }
 
 static off_t
-place(uint16_t node)
+slot_offset(uint16_t node)
 {
 	return (off_t)QDISK_SLOTS_AT + (off_t)node * QDISK_BLOCK;
 }
@@ -102,7 +102,7 @@ write_slot(struct qdisk_slots *b, int fd, uint8_t *block)
 	struct wbuf body;
 	ssize_t n;
 
-	if (!read_at(b, fd, block, QDISK_BLOCK, place(b->self)))
+	if (!read_at(b, fd, block, QDISK_BLOCK, slot_offset(b->self)))
 		return false;
 	if (qdisk_read_slot(&was, b->self, b->uuid, block) == QDISK_FOREIGN) {
 		snprintf(b->why, sizeof(b->why),
@@ -118,11 +118,11 @@ write_slot(struct qdisk_slots *b, int fd, uint8_t *block)
 	qdisk_put_slot(body.data, body.len, b->self, b->uuid, block);
 	wbuf_free(&body);
 	do
-		n = pwrite(fd, block, QDISK_BLOCK, place(b->self));
+		n = pwrite(fd, block, QDISK_BLOCK, slot_offset(b->self));
 	while (n == -1 && errno == EINTR);
 	if (n == QDISK_BLOCK)
 		return true;
-	return failed(b, "write", n == -1 ? errno : EIO);
+	return set_error(b, "write", n == -1 ? errno : EIO);
 }
 
 /* Reads the slots up to the highest node id. */
@@ -133,7 +133,7 @@ read_slots(struct qdisk_slots *b, int fd, uint8_t *blocks)
 	uint16_t id, last = c->nodes[c->nnodes - 1].id;
 	unsigned i;
 
-	if (!read_at(b, fd, blocks, (size_t)last * QDISK_BLOCK, place(1)))
+	if (!read_at(b, fd, blocks, (size_t)last * QDISK_BLOCK, slot_offset(1)))
 		return false;
 	for (i = 0; i < c->nnodes; i++) {
 		id = c->nodes[i].id;
@@ -151,7 +151,7 @@ qdisk_slots(struct qdisk_slots *b, int fd)
 
 	b->why[0] = '\0';
 	if (blocks == NULL)
-		return failed(b, "read", ENOMEM);
+		return set_error(b, "read", ENOMEM);
 	ok = take_header(b, fd, blocks) &&
 	    (!b->writes || write_slot(b, fd, blocks)) &&
 	    read_slots(b, fd, blocks);

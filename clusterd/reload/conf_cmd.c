@@ -47,7 +47,7 @@ same_text(const struct parent_setup *s, const char *text, size_t len)
 }
 
 static void
-wanted_by(const struct conf_cmd *r, const char *who, char *by, size_t size)
+name_requester(const struct conf_cmd *r, const char *who, char *by, size_t size)
 {
 	snprintf(by, size, "%s on %s", who[0] == '\0' ? "SIGHUP" : who,
 	    conf_node(r->set->conf, r->set->self)->name);
@@ -55,7 +55,7 @@ wanted_by(const struct conf_cmd *r, const char *who, char *by, size_t size)
 
 /* Stores the active text.  On failure it is only missing from the history. */
 static void
-keep(struct conf_cmd *r, const char *by)
+store_revision(struct conf_cmd *r, const char *by)
 {
 	const struct parent_setup *s = r->set;
 
@@ -160,7 +160,7 @@ take_group(gid_t *gid, const char *old, const char *now)
 
 /* Activates f, which may mean the same as the previous text. */
 static void
-take(void *arg, struct reload_file *f)
+activate_conf(void *arg, struct reload_file *f)
 {
 	struct conf_cmd *r = arg;
 	struct parent_setup *s = r->set;
@@ -180,7 +180,7 @@ take(void *arg, struct reload_file *f)
 }
 
 static void
-written(void *arg)
+on_file_written(void *arg)
 {
 	struct conf_cmd *r = arg;
 
@@ -189,15 +189,15 @@ written(void *arg)
 }
 
 static void
-exchange(void *arg, bool probe)
+switch_conf(void *arg, bool probe)
 {
 	struct conf_cmd *r = arg;
 	struct reload_file f;
 
 	if (!conf_start_switch(r->set, probe, &f))
 		return;
-	take(r, &f);
-	written(r);
+	activate_conf(r, &f);
+	on_file_written(r);
 }
 
 static void
@@ -212,16 +212,16 @@ send_revision(void *arg, const struct revision_msg *w)
 
 static const struct conf_prepare_ops prepare_ops = { .send_engine =
 							 send_revision,
-	.take = take,
-	.exchange = exchange,
-	.written = written };
+	.take = activate_conf,
+	.exchange = switch_conf,
+	.written = on_file_written };
 
 /*
  * Proposes f to all members, for real or as a dry run; the core answers the
  * client.  after: only as the successor of this node's active text.
  */
 static void
-propose(const struct conf_cmd *r, const struct word_reload *w,
+propose_conf(const struct conf_cmd *r, const struct word_reload *w,
     const struct reload_file *f, bool real, bool after)
 {
 	struct revision_msg p = { .what = RW_PROPOSE,
@@ -258,7 +258,7 @@ propose_rollback(void *arg, const struct reload_file *f)
 	struct conf_cmd *r = arg;
 
 	conf_prepare_by(r->prepare, "an unconfirmed trial");
-	propose(r, &no_client, f, true, true);
+	propose_conf(r, &no_client, f, true, true);
 }
 
 struct conf_cmd *
@@ -282,9 +282,9 @@ conf_cmd_new(struct loop *loop, struct parent_setup *set,
 	r->trials = conf_rollback_new(loop, set, &r->kept, propose_rollback, r);
 	if (r->trials == NULL)
 		fatal("the configuration");
-	wanted_by(r, "a start", by, sizeof(by));
+	name_requester(r, "a start", by, sizeof(by));
 	if (!set->start.tentative)
-		keep(r, by);
+		store_revision(r, by);
 	conf_rollback_arm(r->trials);
 	poll_file(r);
 	return r;
@@ -383,7 +383,7 @@ row_end(struct answer *a)
 }
 
 static void
-result(const struct conf_cmd *r, const struct word_reload *w, bool ok,
+send_result(const struct conf_cmd *r, const struct word_reload *w, bool ok,
     const char *text)
 {
 	struct wbuf out;
@@ -421,13 +421,13 @@ propose_for(const struct conf_cmd *r, const struct word_reload *w,
 {
 	char by[100];
 
-	wanted_by(r, w->who, by, sizeof(by));
+	name_requester(r, w->who, by, sizeof(by));
 	conf_prepare_by(r->prepare, by);
-	propose(r, w, f, real, after);
+	propose_conf(r, w, f, real, after);
 }
 
 static bool
-on_trial(const struct conf_cmd *r)
+is_on_trial(const struct conf_cmd *r)
 {
 	struct trial t;
 
@@ -468,7 +468,7 @@ send_changes(const struct conf_cmd *r, const struct word_reload *w,
 		snprintf(text, sizeof(text),
 		    "%s: %u change%s; cost: %s; nothing was changed yet", name,
 		    a.rows, a.rows == 1 ? "" : "s", reload_cost_text(a.cost));
-	result(r, w, ok, text);
+	send_result(r, w, ok, text);
 	return true;
 }
 
@@ -476,7 +476,7 @@ send_changes(const struct conf_cmd *r, const struct word_reload *w,
  * Compares the file with the active text; with "here" no other node is asked.
  */
 static void
-check(const struct conf_cmd *r, const struct word_reload *w)
+check_file(const struct conf_cmd *r, const struct word_reload *w)
 {
 	struct reload_file now = { .text = NULL };
 	const char *path = r->set->conffile;
@@ -484,9 +484,9 @@ check(const struct conf_cmd *r, const struct word_reload *w)
 	char text[512];
 
 	if (!reload_load(path, &now, text, sizeof(text)))
-		result(r, w, false, text);
+		send_result(r, w, false, text);
 	else if (old == NULL)
-		result(r, w, false, "no memory to compare the files");
+		send_result(r, w, false, "no memory to compare the files");
 	else if (!send_changes(r, w, old, now.conf, path))
 		propose_for(r, w, &now, false, false);
 	reload_forget(&now);
@@ -519,7 +519,7 @@ load_revision(const struct conf_cmd *r, unsigned number, struct reload_file *f,
  * text.
  */
 static void
-diff(const struct conf_cmd *r, const struct word_reload *w)
+diff_revisions(const struct conf_cmd *r, const struct word_reload *w)
 {
 	struct reload_file a = { .text = NULL }, b = { .text = NULL };
 	char text[512] = "no memory to compare the files", name[32];
@@ -527,7 +527,7 @@ diff(const struct conf_cmd *r, const struct word_reload *w)
 	bool ok;
 
 	if (sscanf(w->arg, "%u %u", &from, &to) < 1) {
-		check(r, w);
+		check_file(r, w);
 		return;
 	}
 	ok = from == 0 ||
@@ -541,15 +541,15 @@ diff(const struct conf_cmd *r, const struct word_reload *w)
 	if (ok && to == 0)
 		ok = (b.conf = conf_rollback_plain(r->set)) != NULL;
 	if (!ok)
-		result(r, w, false, text);
+		send_result(r, w, false, text);
 	else if (!send_changes(r, w, a.conf, b.conf, name))
-		result(r, w, true, "nothing was changed yet");
+		send_result(r, w, true, "nothing was changed yet");
 	reload_forget(&a);
 	reload_forget(&b);
 }
 
 static void
-history(const struct conf_cmd *r, const struct word_reload *w)
+send_history(const struct conf_cmd *r, const struct word_reload *w)
 {
 	struct answer a = { .r = r, .w = w };
 	const struct kept *v;
@@ -566,7 +566,7 @@ history(const struct conf_cmd *r, const struct word_reload *w)
 	wbuf_free(&a.row);
 	snprintf(text, sizeof(text), "the last one is in force%s",
 	    r->pending != PENDING_NO ? ", and the file was edited since" : "");
-	result(r, w, true, text);
+	send_result(r, w, true, text);
 }
 
 /* Changes. */
@@ -577,14 +577,14 @@ end_trial(const struct conf_cmd *r, const struct word_reload *w,
     const struct reload_file *f)
 {
 	if (conf_rollback_same(r->set, f))
-		result(r, w, true,
+		send_result(r, w, true,
 		    "nothing in it has changed; it is on trial: to keep it, "
 		    "type  config confirm");
 	else if ((w->how & RELOAD_TOGETHER) != 0 &&
 	    conf_rollback_restores(r->set, f))
 		propose_for(r, w, f, true, true);
 	else
-		result(r, w, false,
+		send_result(r, w, false,
 		    "nothing was changed, because cluster.yaml is on trial: to "
 		    "keep it, type  config confirm; to restore the previous "
 		    "one, type  config rollback");
@@ -609,24 +609,24 @@ change_alone(struct conf_cmd *r, const struct word_reload *w,
 		f->conf = NULL;
 		return;
 	}
-	wanted_by(r, w->who, by, sizeof(by));
+	name_requester(r, w->who, by, sizeof(by));
 	conf_start_end(s);
-	take(r, f);
-	keep(r, by);
+	activate_conf(r, f);
+	store_revision(r, by);
 	r->alone = true;
 }
 
 /* write: the text is not in the file yet. */
 static void
-change(struct conf_cmd *r, const struct word_reload *w, struct reload_file *f,
-    const char *name, bool write)
+change_conf(struct conf_cmd *r, const struct word_reload *w,
+    struct reload_file *f, const char *name, bool write)
 {
 	struct parent_setup *s = r->set;
 	bool same = same_text(s, f->text, f->len);
 	char text[512];
 	enum reload how;
 
-	if (on_trial(r)) {
+	if (is_on_trial(r)) {
 		end_trial(r, w, f);
 		return;
 	}
@@ -651,13 +651,13 @@ change(struct conf_cmd *r, const struct word_reload *w, struct reload_file *f,
 		if (!same || how == RELOAD_OTHER)
 			change_alone(r, w, f, text, sizeof(text));
 		log_info("reload: %s", text);
-		written(r);
+		on_file_written(r);
 	}
-	result(r, w, how != RELOAD_REFUSED, text);
+	send_result(r, w, how != RELOAD_REFUSED, text);
 }
 
 static void
-reload(struct conf_cmd *r, const struct word_reload *w)
+reload_conf(struct conf_cmd *r, const struct word_reload *w)
 {
 	struct reload_file f = { .text = NULL };
 	const struct conf *started = r->set->start.spare.conf;
@@ -669,10 +669,10 @@ reload(struct conf_cmd *r, const struct word_reload *w)
 		/* The file may have been edited again since the start. */
 		if (strcmp(w->what, RELOAD_STARTED) != 0 ||
 		    (started != NULL && conf_same_meaning(started, f.conf)))
-			change(r, w, &f, path, false);
+			change_conf(r, w, &f, path, false);
 	} else {
 		log_warnx("reload: %s", text);
-		result(r, w, false, text);
+		send_result(r, w, false, text);
 	}
 	reload_forget(&f);
 }
@@ -686,7 +686,7 @@ begin_trial(struct conf_cmd *r, const struct word_reload *w)
 	enum reload how = RELOAD_REFUSED;
 	char text[512];
 
-	if (on_trial(r)) {
+	if (is_on_trial(r)) {
 		end_trial(r, w, &f);
 		return;
 	}
@@ -706,30 +706,31 @@ begin_trial(struct conf_cmd *r, const struct word_reload *w)
 			    text, sizeof(text));
 	}
 	if (how == RELOAD_REFUSED)
-		result(r, w, false, text);
+		send_result(r, w, false, text);
 	else
 		propose_for(r, w, &f, true, true);
 	reload_forget(&f);
 }
 
 static void
-confirm(struct conf_cmd *r, const struct word_reload *w)
+confirm_trial(struct conf_cmd *r, const struct word_reload *w)
 {
 	const struct parent_setup *s = r->set;
 	const struct reload_file f = { .text = s->conftext,
 		.len = trial_len(s->conftext, s->conflen) };
 
-	if (!on_trial(r))
-		result(r, w, false, "nothing is on trial; see: config history");
+	if (!is_on_trial(r))
+		send_result(r, w, false,
+		    "nothing is on trial; see: config history");
 	else if ((w->how & RELOAD_TOGETHER) == 0)
-		result(r, w, false,
+		send_result(r, w, false,
 		    "nothing was changed: this needs quorum; see status");
 	else
 		propose_for(r, w, &f, true, true);
 }
 
 static void
-rollback(struct conf_cmd *r, const struct word_reload *w)
+restore_revision(struct conf_cmd *r, const struct word_reload *w)
 {
 	struct reload_file f = { .text = NULL };
 	char text[512], name[32];
@@ -738,9 +739,9 @@ rollback(struct conf_cmd *r, const struct word_reload *w)
 	(void)sscanf(w->arg, "%u", &number);
 	if (load_revision(r, number, &f, name, sizeof(name), text,
 		sizeof(text)))
-		change(r, w, &f, name, true);
+		change_conf(r, w, &f, name, true);
 	else
-		result(r, w, false, text);
+		send_result(r, w, false, text);
 	reload_forget(&f);
 }
 
@@ -749,7 +750,7 @@ conf_cmd_reload(struct conf_cmd *r)
 {
 	static const struct word_reload signal = { .client = 0 };
 
-	reload(r, &signal);
+	reload_conf(r, &signal);
 }
 
 void
@@ -760,9 +761,9 @@ conf_cmd_message(struct conf_cmd *r, const struct msg *m)
 		void (*answer)(const struct conf_cmd *,
 		    const struct word_reload *);
 	} questions[] = {
-		{ "config-check", check },
-		{ "config-diff", diff },
-		{ "config-history", history },
+		{ "config-check", check_file },
+		{ "config-diff", diff_revisions },
+		{ "config-history", send_history },
 	};
 	struct word_reload w;
 	unsigned i;
@@ -782,11 +783,11 @@ conf_cmd_message(struct conf_cmd *r, const struct msg *m)
 		}
 	}
 	if (strcmp(w.what, "config-rollback") == 0)
-		rollback(r, &w);
+		restore_revision(r, &w);
 	else if (strcmp(w.what, "reload-confirm") == 0)
 		begin_trial(r, &w);
 	else if (strcmp(w.what, "config-confirm") == 0)
-		confirm(r, &w);
+		confirm_trial(r, &w);
 	else
-		reload(r, &w);
+		reload_conf(r, &w);
 }

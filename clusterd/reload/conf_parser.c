@@ -33,7 +33,7 @@ static struct {
 } parser;
 
 static void
-child(const void *arg, int fd)
+run_parser(const void *arg, int fd)
 {
 	static struct conf_errors errs;
 	const struct text *t = arg;
@@ -67,7 +67,7 @@ child(const void *arg, int fd)
 
 /* Reads until end of file; false on a timeout or too much data. */
 static bool
-collect(int fd, struct wbuf *all)
+read_answer(int fd, struct wbuf *all)
 {
 	struct pollfd pfd = { .fd = fd, .events = POLLIN };
 	uint8_t piece[CONF_CHUNK];
@@ -116,7 +116,7 @@ take_answer(const struct wbuf *all, struct conf_errors *errs, struct conf **c)
 }
 
 static struct conf *
-parse(const char *data, size_t len, struct conf_errors *errs)
+parse_in_child(const char *data, size_t len, struct conf_errors *errs)
 {
 	const struct text t = { data, len };
 	char why[128] = "it gave no usable answer";
@@ -124,13 +124,13 @@ parse(const char *data, size_t len, struct conf_errors *errs)
 	bool ok = false;
 	struct wbuf all;
 	int fd, status = 0;
-	pid_t pid = proc_fork(&fd, child, &t);
+	pid_t pid = proc_fork(&fd, run_parser, &t);
 
 	wbuf_init(&all, sizeof(*errs) + CONF_PIPE_MAX);
 	if (pid == -1)
 		strlcpy(why, strerror(errno), sizeof(why));
 	else {
-		ok = collect(fd, &all) && take_answer(&all, errs, &c);
+		ok = read_answer(fd, &all) && take_answer(&all, errs, &c);
 		close(fd);
 		(void)kill(pid, SIGKILL);
 		while (waitpid(pid, &status, 0) == -1 && errno == EINTR)
@@ -155,5 +155,5 @@ void
 conf_parser_confine(const char *user)
 {
 	if (geteuid() == 0 && proc_user(user, &parser.uid, &parser.gid) == 0)
-		conf_parse_by(parse);
+		conf_parse_by(parse_in_child);
 }

@@ -68,7 +68,7 @@ struct conf_prepare {
 /* The helper process. */
 
 static void NORETURN
-answer(struct loop *loop, int fd, const struct revision_msg *w)
+answer_and_exit(struct loop *loop, int fd, const struct revision_msg *w)
 {
 	static const struct ipc_ops ops = { .message = NULL };
 	struct ipc *ipc = ipc_new(loop, fd, WORDS_REVISE_MAX, &ops, NULL);
@@ -79,7 +79,7 @@ answer(struct loop *loop, int fd, const struct revision_msg *w)
 }
 
 static const struct conf_device *
-same_before(const struct conf *old, const struct conf_device *d)
+find_same_device(const struct conf *old, const struct conf_device *d)
 {
 	unsigned i;
 
@@ -92,7 +92,7 @@ same_before(const struct conf *old, const struct conf_device *d)
 
 /* Keeps the first finding that makes a device useless or a start impossible. */
 static void
-finding(void *arg, const struct conf_finding *f)
+keep_fatal(void *arg, const struct conf_finding *f)
 {
 	static const char *const fatal_ones[] = { "W045", "W065", "W068",
 		"W085", "W102", "W108" };
@@ -124,7 +124,7 @@ check_host(const struct conf *old, const struct conf *now,
 	part->ndevices = 0;
 	part->devices = calloc(now->ndevices + 1, sizeof(*part->devices));
 	for (i = 0; part->devices != NULL && i < now->ndevices; i++)
-		if (same_before(old, &now->devices[i]) == NULL)
+		if (find_same_device(old, &now->devices[i]) == NULL)
 			part->devices[part->ndevices++] = now->devices[i];
 	if (strcmp(old->admin_group, now->admin_group) == 0)
 		part->admin_group[0] = '\0';
@@ -132,7 +132,7 @@ check_host(const struct conf *old, const struct conf *now,
 		part->observer_group[0] = '\0';
 	if (conf_provider_eq(&old->provider, &now->provider))
 		part->provider.kind = PROVIDER_NONE;
-	conf_host(part, finding, w);
+	conf_host(part, keep_fatal, w);
 	free(part->devices);
 	free(part);
 }
@@ -280,8 +280,8 @@ shell_word(const char *path, char word[REVISE_FILE])
  * bytes.
  */
 static void
-untrusted(const struct parent_setup *s, const char *key, enum sig_verdict v,
-    struct revision_msg *w)
+refuse_untrusted(const struct parent_setup *s, const char *key,
+    enum sig_verdict v, struct revision_msg *w)
 {
 	char cause[80] = "", file[REVISE_FILE];
 	const char *fault = v == SIG_NO_SECRET ? sig_secret_fault(s) : NULL;
@@ -304,7 +304,7 @@ untrusted(const struct parent_setup *s, const char *key, enum sig_verdict v,
 }
 
 static void
-validate(struct loop *loop, int fd, const void *arg)
+validate_conf(struct loop *loop, int fd, const void *arg)
 {
 	const struct conf_prepare *a = arg;
 	const struct parent_setup *s = a->set;
@@ -331,17 +331,17 @@ validate(struct loop *loop, int fd, const void *arg)
 	}
 	if (!w.ok) {
 		strlcpy(w.why, why, sizeof(w.why));
-		answer(loop, fd, &w);
+		answer_and_exit(loop, fd, &w);
 	}
 	if (conf_node(f.conf, s->self) == NULL) {
 		snprintf(w.why, sizeof(w.why),
 		    "it is not in the new file: first type  node %s leave",
 		    conf_node(s->conf, s->self)->name);
 		w.ok = false;
-		answer(loop, fd, &w);
+		answer_and_exit(loop, fd, &w);
 	}
 	if (!is_trusted(a, f.conf, vouched, path, sizeof(path)))
-		untrusted(s, path, a->verdict, &w);
+		refuse_untrusted(s, path, a->verdict, &w);
 	check_mounts(s->conf, f.conf, s->self, &w);
 	check_metrics(s->conf, f.conf, &w);
 	if (w.ok && conf_tipc_link(s->conf) == -1)
@@ -349,7 +349,7 @@ validate(struct loop *loop, int fd, const void *arg)
 	if (!a->job.ok) /* a node that joins has no choice */
 		check_gateway(s, f.conf, &w);
 	if (w.ok && !a->job.ok)
-		conf_host_options(f.conf, s->conf, finding, &w);
+		conf_host_options(f.conf, s->conf, keep_fatal, &w);
 	if (w.ok)
 		check_new_watchdog(s->conf, f.conf, s->self, &w);
 	if (w.ok)
@@ -366,7 +366,7 @@ validate(struct loop *loop, int fd, const void *arg)
 		conf_encode(f.conf, true, &conf);
 	w.conf = conf.data;
 	w.conflen = conf.len;
-	answer(loop, fd, &w);
+	answer_and_exit(loop, fd, &w);
 }
 
 /*
@@ -395,7 +395,7 @@ write_name(const struct conf_prepare *a)
  * following it, as after a split with two_node.
  */
 static bool
-overrules(const struct conf_prepare *a)
+is_overruling(const struct conf_prepare *a)
 {
 	const struct revisions *k = a->kept;
 
@@ -421,7 +421,7 @@ write_both(struct loop *loop, int fd, const void *arg)
 		    a->kept->dir, strerror(errno));
 	else if (!a->same &&
 	    revisions_to_file(a->kept, s->conffile, s->conftext, s->conflen,
-		overrules(a)) == -1) {
+		is_overruling(a)) == -1) {
 		snprintf(w.why, sizeof(w.why),
 		    "cannot write %.250s: %s: fix that, and copy the file from "
 		    "another node",
@@ -432,13 +432,13 @@ write_both(struct loop *loop, int fd, const void *arg)
 			revisions_written(a->kept);
 		w.ok = true;
 	}
-	answer(loop, fd, &w);
+	answer_and_exit(loop, fd, &w);
 }
 
 /* The parent. */
 
 static void
-refuse(struct conf_prepare *a, enum revision_what what, uint32_t number,
+send_refusal(struct conf_prepare *a, enum revision_what what, uint32_t number,
     const char *why)
 {
 	struct revision_msg w = { .what = what, .number = number };
@@ -459,7 +459,7 @@ forget_job(struct conf_prepare *a)
 }
 
 static void
-validated(struct conf_prepare *a, const struct revision_msg *w)
+on_validated(struct conf_prepare *a, const struct revision_msg *w)
 {
 	struct revision_msg out = *w;
 	struct wbuf conf;
@@ -502,7 +502,7 @@ helper_output(void *arg, const struct msg *m)
 	/* The helper has finished its job. */
 	a->job.what = RW_NONE;
 	if (w.what == RW_CHECKED)
-		validated(a, &w);
+		on_validated(a, &w);
 	else {
 		(void)revisions_open(a->kept, a->set->store->path);
 		a->ops->written(a->arg);
@@ -511,7 +511,7 @@ helper_output(void *arg, const struct msg *m)
 }
 
 static void
-lost(void *arg, int error)
+on_helper_lost(void *arg, int error)
 {
 	struct conf_prepare *a = arg;
 
@@ -519,21 +519,21 @@ lost(void *arg, int error)
 	a->ipc = NULL;
 	if (a->job.what == RW_TAKE) {
 		(void)revisions_open(a->kept, a->set->store->path);
-		refuse(a, RW_TAKEN, a->job.number,
+		send_refusal(a, RW_TAKEN, a->job.number,
 		    "the process that writes it has exited: copy the file from "
 		    "another node");
 	} else if (a->job.what == RW_CHECK && !a->dropped)
-		refuse(a, RW_CHECKED, a->job.number,
+		send_refusal(a, RW_CHECKED, a->job.number,
 		    "the process that validates it has exited: try again");
 	forget_job(a);
 }
 
 static void
-begin(struct conf_prepare *a, const char *title,
+start_job(struct conf_prepare *a, const char *title,
     void (*run)(struct loop *, int, const void *))
 {
 	static const struct ipc_ops ops = { .message = helper_output,
-		.lost = lost };
+		.lost = on_helper_lost };
 	int fd = helper_start(title, run, a, &a->pid);
 
 	a->dropped = false;
@@ -542,13 +542,13 @@ begin(struct conf_prepare *a, const char *title,
 	else {
 		log_warn("%s", title);
 		a->pid = 0;
-		lost(a, 0);
+		on_helper_lost(a, 0);
 	}
 }
 
 /* Reaps a helper that has answered, since it is about to exit. */
 static bool
-busy(struct conf_prepare *a)
+is_busy(struct conf_prepare *a)
 {
 	if (a->job.what != RW_NONE)
 		return true;
@@ -562,12 +562,12 @@ busy(struct conf_prepare *a)
 }
 
 static void
-check(struct conf_prepare *a, const struct revision_msg *w)
+start_check(struct conf_prepare *a, const struct revision_msg *w)
 {
 	char *text;
 
-	if (busy(a)) { /* conf_prepare.2 */
-		refuse(a, RW_CHECKED, w->number,
+	if (is_busy(a)) { /* conf_prepare.2 */
+		send_refusal(a, RW_CHECKED, w->number,
 		    "the last change is still blocked by its disk or an agent: "
 		    "try again later");
 		return;
@@ -575,7 +575,7 @@ check(struct conf_prepare *a, const struct revision_msg *w)
 	reload_forget(&a->next);
 	text = malloc(w->textlen + 1);
 	if (text == NULL) {
-		refuse(a, RW_CHECKED, w->number, "out of memory");
+		send_refusal(a, RW_CHECKED, w->number, "out of memory");
 		return;
 	}
 	memcpy(text, w->text, w->textlen);
@@ -590,16 +590,16 @@ check(struct conf_prepare *a, const struct revision_msg *w)
 	memcpy(a->sig, w->sig, SIG_LEN);
 	a->verdict = sig_verify(a->set, a->kept->dir, text,
 	    trial_len(text, w->textlen), w->ok, w->sig);
-	begin(a, "look at cluster.yaml", validate);
+	start_job(a, "look at cluster.yaml", validate_conf);
 }
 
 static void
-take(struct conf_prepare *a, const struct revision_msg *w)
+commit_revision(struct conf_prepare *a, const struct revision_msg *w)
 {
 	struct parent_setup *s = a->set;
 
-	if (busy(a)) {
-		refuse(a, RW_TAKEN, w->number,
+	if (is_busy(a)) {
+		send_refusal(a, RW_TAKEN, w->number,
 		    "the last change is still blocked by its disk or an agent");
 		return;
 	}
@@ -617,11 +617,11 @@ take(struct conf_prepare *a, const struct revision_msg *w)
 	a->by[0] = '\0';
 	a->job = *w;
 	a->job.text = a->job.conf = NULL;
-	begin(a, "write cluster.yaml", write_both);
+	start_job(a, "write cluster.yaml", write_both);
 }
 
 static void
-drop(struct conf_prepare *a)
+drop_revision(struct conf_prepare *a)
 {
 	a->by[0] = '\0';
 	a->dropped = a->job.what == RW_CHECK;
@@ -748,11 +748,11 @@ conf_prepare_message(struct conf_prepare *a, const struct msg *m)
 	if (!all && !bad)
 		return;
 	if (all && w.what == RW_CHECK)
-		check(a, &w);
+		start_check(a, &w);
 	else if (all && w.what == RW_TAKE)
-		take(a, &w);
+		commit_revision(a, &w);
 	else if (all && w.what == RW_DROP)
-		drop(a);
+		drop_revision(a);
 	else if (all && w.what == RW_SWITCH)
 		a->ops->exchange(a->arg, w.ok);
 	else
@@ -765,7 +765,7 @@ void
 conf_prepare_end(struct conf_prepare *a)
 {
 	wbuf_reset(&a->in);
-	drop(a);
+	drop_revision(a);
 }
 
 bool

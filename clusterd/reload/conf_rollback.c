@@ -33,7 +33,7 @@ struct conf_rollback {
 };
 
 static uint64_t
-turn(const struct conf_rollback *t)
+node_delay(const struct conf_rollback *t)
 {
 	int i = conf_node_index(t->set->conf, t->set->self);
 
@@ -75,7 +75,7 @@ is_over(void *arg)
 	if (find_before(t, &trial, &f))
 		t->back(t->arg, &f);
 	reload_forget(&f);
-	loop_timer_set(t->timer, t->pause + turn(t));
+	loop_timer_set(t->timer, t->pause + node_delay(t));
 	t->pause = MIN(2 * t->pause, SELDOM_US);
 }
 
@@ -112,7 +112,8 @@ conf_rollback_arm(struct conf_rollback *t)
 	if (!trial_find(t->set->conftext, t->set->conflen, &trial))
 		return;
 	t->pause = AGAIN_US;
-	loop_timer_set(t->timer, (uint64_t)trial.seconds * 1000000 + turn(t));
+	loop_timer_set(t->timer,
+	    (uint64_t)trial.seconds * 1000000 + node_delay(t));
 }
 
 bool

@@ -20,7 +20,7 @@
 
 /* Parses a stored revision; a trial also gets the old links. */
 static bool
-parse(struct reload_file *f)
+parse_revision(struct reload_file *f)
 {
 	struct trial trial;
 	char why[512];
@@ -41,14 +41,14 @@ is_behind(const struct revisions *kept, const struct conf *file)
 
 	for (i = kept->n - 1; i > 0 && kept->v[i].begun && !behind; i--) {
 		f.text = revisions_text(kept, &kept->v[i - 1], &f.len);
-		behind = parse(&f) && conf_same_meaning(f.conf, file);
+		behind = parse_revision(&f) && conf_same_meaning(f.conf, file);
 		reload_forget(&f);
 	}
 	return behind;
 }
 
 static void
-exchange(struct parent_setup *s, struct reload_file *f)
+swap_conf(struct parent_setup *s, struct reload_file *f)
 {
 	struct reload_file was = { s->conf, s->conftext, s->conflen };
 
@@ -74,7 +74,7 @@ conf_start_choose(struct parent_setup *s, const char *statedir)
 	    (last = revisions_last(&kept)) == NULL)
 		return;
 	c->spare.text = revisions_text(&kept, last, &c->spare.len);
-	if (!parse(&c->spare)) {
+	if (!parse_revision(&c->spare)) {
 		reload_forget(&c->spare);
 		return;
 	}
@@ -90,7 +90,7 @@ conf_start_choose(struct parent_setup *s, const char *statedir)
 			memcpy(c->last.id, c->spare.conf->hash, REVISION_ID);
 		return;
 	}
-	exchange(s, &c->spare);
+	swap_conf(s, &c->spare);
 	reload_forget(&c->spare);
 	if (!last->begun)
 		return;
@@ -116,7 +116,7 @@ conf_start_switch(struct parent_setup *s, bool probe, struct reload_file *f)
 	was.text = malloc(was.len + 1);
 	if (was.text != NULL)
 		memcpy(was.text, s->conftext, was.len);
-	if (!parse(&was)) {
+	if (!parse_revision(&was)) {
 		reload_forget(&was);
 		return false;
 	}
@@ -152,7 +152,7 @@ has_address(const struct conf_node *n)
  * The bits, by index in a, of nodes that b lacks or, with named, has renamed.
  */
 static uint64_t
-lacks(const struct conf *a, const struct conf *b, bool named)
+find_missing(const struct conf *a, const struct conf *b, bool named)
 {
 	const struct conf_node *n;
 	uint64_t places = 0;
@@ -176,7 +176,7 @@ hears_all(const struct conf *file, const struct conf *old)
 
 	for (i = 0; i < file->nlinks; i++)
 		link |= conf_link_in(old, file, i) == (int)i;
-	return link && lacks(old, file, false) == 0 &&
+	return link && find_missing(old, file, false) == 0 &&
 	    strcmp(file->cluster, old->cluster) == 0 &&
 	    strcmp(file->keyfile, old->keyfile) == 0;
 }
@@ -211,12 +211,12 @@ conf_start_report(const struct parent_setup *s, const uint8_t *meaning,
 			    MAX(PROBE_US, 2 * s->conf->failure_timeout_us);
 		if (memcmp(meaning, other->meaning, REVISION_ID) == 0)
 			memcpy(f->started, meaning, REVISION_ID);
-		f->removes = lacks(s->conf, other, false);
+		f->removes = find_missing(s->conf, other, false);
 		return;
 	}
 	f->tentative = true;
 	f->waits = !hears_all(s->conf, other) || adds_half(s->conf, other);
-	f->adds = lacks(s->conf, other, true);
+	f->adds = find_missing(s->conf, other, true);
 	f->last = c->last;
 	/* After a move to another network, no peer would hear this node. */
 	if (!has_address(conf_node(other, s->self)))

@@ -23,15 +23,15 @@
 #define BEGUN ".begun"
 
 static void
-name_of(const struct revisions *r, const struct kept *v, bool begun, char *path,
-    size_t size)
+revision_path(const struct revisions *r, const struct kept *v, bool begun,
+    char *path, size_t size)
 {
 	(void)snprintf(path, size, "%s/%u.%llu.%u%s", r->dir, v->number,
 	    (unsigned long long)v->epoch, v->agreed, begun ? BEGUN : "");
 }
 
 static void
-pending(const struct revisions *r, char *path, size_t size)
+pending_path(const struct revisions *r, char *path, size_t size)
 {
 	(void)snprintf(path, size, "%s/pending", r->dir);
 }
@@ -83,7 +83,7 @@ read_entry(const struct revisions *r, const char *name, struct kept *v)
 		return false;
 	v->epoch = epoch;
 	v->begun = strcmp(rest, BEGUN) == 0;
-	name_of(r, v, v->begun, path, sizeof(path));
+	revision_path(r, v, v->begun, path, sizeof(path));
 	if (strcmp(strrchr(path, '/') + 1, name) != 0 || stat(path, &st) == -1)
 		return false;
 	v->when = (uint64_t)st.st_mtime;
@@ -93,7 +93,7 @@ read_entry(const struct revisions *r, const char *name, struct kept *v)
 
 /* Inserts in order, and deletes the oldest revision if there are too many. */
 static void
-insert(struct revisions *r, const struct kept *v)
+insert_revision(struct revisions *r, const struct kept *v)
 {
 	char path[600];
 	unsigned i = r->n++;
@@ -103,7 +103,7 @@ insert(struct revisions *r, const struct kept *v)
 	r->v[i] = *v;
 	if (r->n <= REVISIONS_KEPT)
 		return;
-	name_of(r, &r->v[0], r->v[0].begun, path, sizeof(path));
+	revision_path(r, &r->v[0], r->v[0].begun, path, sizeof(path));
 	(void)unlink(path);
 	r->n--;
 	memmove(r->v, r->v + 1, r->n * sizeof(*r->v));
@@ -134,7 +134,7 @@ revisions_open(struct revisions *r, const char *state)
 		return -1;
 	while ((e = readdir(d)) != NULL)
 		if (read_entry(r, e->d_name, &v))
-			insert(r, &v);
+			insert_revision(r, &v);
 	(void)closedir(d);
 	return 0;
 }
@@ -151,7 +151,7 @@ revisions_pend(struct revisions *r, const char *who, const void *text,
 	(void)snprintf(line, sizeof(line), BY "%.79s", who);
 	sanitize_text(line);
 	strlcat(line, "\n", sizeof(line));
-	pending(r, path, sizeof(path));
+	pending_path(r, path, sizeof(path));
 	wbuf_init(&w, CONF_PIPE_MAX);
 	wbuf_bytes(&w, line, strlen(line));
 	wbuf_bytes(&w, text, len);
@@ -170,7 +170,7 @@ revisions_drop(struct revisions *r)
 {
 	char path[600];
 
-	pending(r, path, sizeof(path));
+	pending_path(r, path, sizeof(path));
 	(void)unlink(path);
 }
 
@@ -183,12 +183,12 @@ revisions_take(struct revisions *r, uint64_t epoch, uint32_t agreed)
 		.agreed = agreed };
 	char from[600], to[600];
 
-	pending(r, from, sizeof(from));
-	name_of(r, &v, true, to, sizeof(to));
+	pending_path(r, from, sizeof(from));
+	revision_path(r, &v, true, to, sizeof(to));
 	if (rename(from, to) == -1 || file_sync_entry(to) == -1)
 		return -1;
 	if (read_entry(r, strrchr(to, '/') + 1, &v))
-		insert(r, &v);
+		insert_revision(r, &v);
 	return 0;
 }
 
@@ -198,10 +198,10 @@ revisions_name(struct revisions *r, uint64_t epoch, uint32_t agreed)
 	struct kept *v = &r->v[r->n - 1];
 	char from[600], to[600];
 
-	name_of(r, v, v->begun, from, sizeof(from));
+	revision_path(r, v, v->begun, from, sizeof(from));
 	v->epoch = epoch;
 	v->agreed = agreed;
-	name_of(r, v, v->begun, to, sizeof(to));
+	revision_path(r, v, v->begun, to, sizeof(to));
 	return rename(from, to) == -1 ? -1 : file_sync_entry(to);
 }
 
@@ -213,8 +213,8 @@ revisions_written(struct revisions *r)
 
 	if (v == NULL || !v->begun)
 		return;
-	name_of(r, v, true, from, sizeof(from));
-	name_of(r, v, false, to, sizeof(to));
+	revision_path(r, v, true, from, sizeof(from));
+	revision_path(r, v, false, to, sizeof(to));
 	if (rename(from, to) == -1)
 		return;
 	v->begun = false;
@@ -246,7 +246,7 @@ revisions_text(const struct revisions *r, const struct kept *v, size_t *len)
 {
 	char path[600], who[sizeof(v->who)];
 
-	name_of(r, v, v->begun, path, sizeof(path));
+	revision_path(r, v, v->begun, path, sizeof(path));
 	return read_text(path, who, sizeof(who), len);
 }
 

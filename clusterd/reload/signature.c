@@ -122,7 +122,7 @@ read_secret(const struct parent_setup *s, uint8_t key[MAC_LEN])
 
 /* signature.1 */
 static const char *
-sign(const struct parent_setup *s, const uint8_t *sig, const void *text,
+compute_mac(const struct parent_setup *s, const uint8_t *sig, const void *text,
     size_t len, uint8_t mac[MAC_LEN])
 {
 	static const uint8_t context[] = "cluster.yaml, signed 1";
@@ -151,11 +151,11 @@ sig_secret_fault(const struct parent_setup *s)
 {
 	uint8_t sig[SIG_LEN] = { KIND_NONE };
 
-	return sign(s, sig, "", 0, sig + AT_MAC);
+	return compute_mac(s, sig, "", 0, sig + AT_MAC);
 }
 
 static uint64_t
-time_of(const uint8_t *sig)
+signing_time(const uint8_t *sig)
 {
 	struct rbuf r;
 
@@ -164,7 +164,7 @@ time_of(const uint8_t *sig)
 }
 
 static void
-load(const char *dir, struct sigs *all)
+load_signatures(const char *dir, struct sigs *all)
 {
 	char path[PATH_MAX];
 	struct stat st;
@@ -176,14 +176,14 @@ load(const char *dir, struct sigs *all)
 }
 
 static uint64_t
-newest(const char *dir)
+find_newest_time(const char *dir)
 {
 	struct sigs all;
 	uint64_t when = 0;
 
-	load(dir, &all);
+	load_signatures(dir, &all);
 	for (size_t i = 0; i < all.n; i++)
-		when = MAX(when, time_of(all.v[i].sig));
+		when = MAX(when, signing_time(all.v[i].sig));
 	return when;
 }
 
@@ -191,14 +191,15 @@ void
 sig_make(const struct parent_setup *s, const char *dir, const void *text,
     size_t len, bool check, uint8_t sig[SIG_LEN])
 {
-	uint64_t now = (uint64_t)time(NULL) * 1000000, next = newest(dir) + 1;
+	uint64_t now = (uint64_t)time(NULL) * 1000000,
+		 next = find_newest_time(dir) + 1;
 	struct wbuf w;
 
 	wbuf_init(&w, AT_MAC);
 	wbuf_u8(&w, check ? KIND_CHECK : KIND_RELOAD);
 	wbuf_u64(&w, MAX(now, next));
 	wbuf_bytes(&w, s->conf->hash, AT_MAC - AT_BEFORE);
-	if (!w.err && sign(s, w.data, text, len, sig + AT_MAC) == NULL)
+	if (!w.err && compute_mac(s, w.data, text, len, sig + AT_MAC) == NULL)
 		memcpy(sig, w.data, AT_MAC);
 	else
 		memset(sig, 0, SIG_LEN);
@@ -207,7 +208,7 @@ sig_make(const struct parent_setup *s, const char *dir, const void *text,
 
 /* Verifies the MAC, but not which revision the signature follows. */
 static enum sig_verdict
-genuine(const struct parent_setup *s, const void *text, size_t len,
+verify_mac(const struct parent_setup *s, const void *text, size_t len,
     const uint8_t *sig)
 {
 	uint8_t mac[MAC_LEN];
@@ -215,7 +216,7 @@ genuine(const struct parent_setup *s, const void *text, size_t len,
 
 	if (sig[0] == KIND_NONE)
 		return SIG_NONE;
-	if (sign(s, sig, text, len, mac) != NULL)
+	if (compute_mac(s, sig, text, len, mac) != NULL)
 		return SIG_NO_SECRET;
 	same = crypto_verify_32(mac, sig + AT_MAC) == 0;
 	/* This is a valid MAC for a text that an attacker may have chosen. */
@@ -229,16 +230,16 @@ enum sig_verdict
 sig_verify(const struct parent_setup *s, const char *dir, const void *text,
     size_t len, bool joins, const uint8_t sig[SIG_LEN])
 {
-	enum sig_verdict v = genuine(s, text, len, sig);
+	enum sig_verdict v = verify_mac(s, text, len, sig);
 
 	if (v < SIG_CHECK || /* signature.2 */
 	    memcmp(sig + AT_BEFORE, s->conf->hash, AT_MAC - AT_BEFORE) == 0)
 		return v;
-	return joins && time_of(sig) > newest(dir) ? v : SIG_OLD;
+	return joins && signing_time(sig) > find_newest_time(dir) ? v : SIG_OLD;
 }
 
 static struct record *
-find(struct sigs *all, const uint8_t id[TRIAL_ID])
+find_record(struct sigs *all, const uint8_t id[TRIAL_ID])
 {
 	for (size_t i = 0; i < all->n; i++)
 		if (memcmp(all->v[i].id, id, TRIAL_ID) == 0)
@@ -248,14 +249,14 @@ find(struct sigs *all, const uint8_t id[TRIAL_ID])
 
 /* A free record, or else the oldest one. */
 static struct record *
-spare(struct sigs *all)
+claim_record(struct sigs *all)
 {
 	struct record *r = all->v;
 
 	if (all->n < SIGS_KEPT)
 		return memset(&all->v[all->n++], 0, sizeof(*r));
 	for (size_t i = 1; i < all->n; i++)
-		if (time_of(all->v[i].sig) < time_of(r->sig))
+		if (signing_time(all->v[i].sig) < signing_time(r->sig))
 			r = &all->v[i];
 	return r;
 }
@@ -270,14 +271,14 @@ sig_keep(const struct parent_setup *s, const char *dir, const void *text,
 	struct sigs all;
 	struct record *r;
 
-	if (genuine(s, text, len, sig) != SIG_GOOD)
+	if (verify_mac(s, text, len, sig) != SIG_GOOD)
 		return 0;
 	trial_id(id, text, len);
-	load(dir, &all);
-	r = find(&all, id);
+	load_signatures(dir, &all);
+	r = find_record(&all, id);
 	if (r == NULL)
-		r = spare(&all);
-	if (time_of(sig) <= time_of(r->sig))
+		r = claim_record(&all);
+	if (signing_time(sig) <= signing_time(r->sig))
 		return 0;
 	memcpy(r->id, id, sizeof(id));
 	memcpy(r->sig, sig, SIG_LEN);
@@ -293,8 +294,8 @@ sig_find(const char *dir, const void *text, size_t len, uint8_t sig[SIG_LEN])
 	struct sigs all;
 
 	trial_id(id, text, len);
-	load(dir, &all);
-	r = find(&all, id);
+	load_signatures(dir, &all);
+	r = find_record(&all, id);
 	if (r == NULL)
 		memset(sig, 0, SIG_LEN);
 	else

@@ -50,7 +50,7 @@ diskfence_ack_record(struct diskfence_ack *q, const char *state, uint16_t node)
 }
 
 static void
-tell(struct diskfence_ack *q, uint32_t type, struct wbuf *w)
+send_message(struct diskfence_ack *q, uint32_t type, struct wbuf *w)
 {
 	q->send(type, w->data, w->len);
 	wbuf_free(w);
@@ -58,7 +58,7 @@ tell(struct diskfence_ack *q, uint32_t type, struct wbuf *w)
 
 /* The latest incarnation that has ended, or NULL. */
 static const struct diskfence_inc *
-last_over(const struct diskfence_record *l)
+find_last_ended(const struct diskfence_record *l)
 {
 	unsigned n = l->over ? l->n : l->n - (l->n > 0);
 
@@ -68,19 +68,19 @@ last_over(const struct diskfence_record *l)
 void
 diskfence_ack_publish(struct diskfence_ack *q)
 {
-	const struct diskfence_inc *over = last_over(&q->incs);
+	const struct diskfence_inc *over = find_last_ended(&q->incs);
 	struct wbuf w;
 
 	if (q->incs.n == 0)
 		return;
 	wbuf_init(&w, 16);
 	wbuf_u64(&w, q->incs.inc[q->incs.n - 1].inc);
-	tell(q, M_DISKFENCE_BEGIN, &w);
+	send_message(q, M_DISKFENCE_BEGIN, &w);
 	if (over == NULL)
 		return;
 	wbuf_u64(&w, over->inc);
 	wbuf_u8(&w, over->verdict);
-	tell(q, M_DISKFENCE_ENDED, &w);
+	send_message(q, M_DISKFENCE_ENDED, &w);
 }
 
 static void
@@ -144,7 +144,7 @@ notify_answer(const struct diskfence_ack *q, const struct diskfence_answer *a)
 }
 
 static void
-answer(struct diskfence_ack *q)
+send_answers(struct diskfence_ack *q)
 {
 	struct diskfence_answer a;
 	struct wbuf w;
@@ -154,13 +154,13 @@ answer(struct diskfence_ack *q)
 		wbuf_init(&w, 16);
 		wbuf_u64(&w, a.nonce);
 		wbuf_u8(&w, a.verdict);
-		tell(q, M_DISKFENCE_ANSWER, &w);
+		send_message(q, M_DISKFENCE_ANSWER, &w);
 		notify_answer(q, &a);
 	}
 }
 
 static enum diskfence_verdict
-judge(const struct writes_page *page)
+judge_writes(const struct writes_page *page)
 {
 	unsigned doubt = writes_doubt(page);
 
@@ -182,12 +182,12 @@ judge(const struct writes_page *page)
 bool
 diskfence_ack_clean(const struct writes_page *page)
 {
-	return judge(page) == DISKFENCE_SAFE;
+	return judge_writes(page) == DISKFENCE_SAFE;
 }
 
 /* Adds the incarnations before this parent, whose exit it did not observe. */
 static void
-take_former(struct diskfence_ack *q, struct writes_page *page)
+add_former_incs(struct diskfence_ack *q, struct writes_page *page)
 {
 	uint64_t first = atomic_load(&page->inc);
 	const struct former *f;
@@ -199,7 +199,7 @@ take_former(struct diskfence_ack *q, struct writes_page *page)
 		diskfence_ack_mount(page,
 		    (pid_t)atomic_load(&page->mount[i].pid));
 	(void)writes_all_over(page, clock_boot_us(), why, sizeof(why));
-	now = judge(page);
+	now = judge_writes(page);
 	for (i = 0; (f = incarnations_get(q->record, i)) != NULL; i++)
 		if (f->booted || (first != 0 && f->inc >= first))
 			diskfence_former(&q->incs, f->inc, f->booted, now);
@@ -214,12 +214,12 @@ diskfence_ack_begin(struct diskfence_ack *q, struct writes_page *page,
 	if (!noted)
 		atomic_fetch_or(&page->doubt, WRITES_UNSEEN);
 	if (!q->incs.begun)
-		take_former(q, page);
+		add_former_incs(q, page);
 	(void)atomic_compare_exchange_strong(&page->inc, &none, incarnation);
 	incarnations_add(q->record, incarnation);
 	diskfence_inc(&q->incs, incarnation);
 	diskfence_ack_publish(q);
-	answer(q);
+	send_answers(q);
 }
 
 void
@@ -235,9 +235,9 @@ diskfence_ack_over(struct diskfence_ack *q, const struct writes_page *page)
 	/* Only leftovers of an earlier daemon have exited. */
 	if (!q->incs.begun)
 		return;
-	diskfence_inc_ended(&q->incs, judge(page));
+	diskfence_inc_ended(&q->incs, judge_writes(page));
 	diskfence_ack_publish(q);
-	answer(q);
+	send_answers(q);
 }
 
 void
@@ -260,5 +260,5 @@ diskfence_ack_request(struct diskfence_ack *q, const struct msg *m)
 		q->end(
 		    "the other nodes have lost this node, and fence it through "
 		    "the quorum disk");
-	answer(q);
+	send_answers(q);
 }

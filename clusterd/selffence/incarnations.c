@@ -32,7 +32,7 @@ struct incarnations {
 };
 
 static void
-add(struct incarnations *l, uint64_t inc, const char boot[BOOT_LEN])
+add_incarnation(struct incarnations *l, uint64_t inc, const char boot[BOOT_LEN])
 {
 	if (l->n == DISKFENCE_INCS) {
 		l->n--;
@@ -46,7 +46,7 @@ add(struct incarnations *l, uint64_t inc, const char boot[BOOT_LEN])
 }
 
 static void
-take(struct incarnations *l, const uint8_t *data, size_t len)
+decode_record(struct incarnations *l, const uint8_t *data, size_t len)
 {
 	uint8_t machine[sizeof(l->machine)];
 	char boot[BOOT_LEN];
@@ -65,14 +65,14 @@ take(struct incarnations *l, const uint8_t *data, size_t len)
 		inc = rbuf_u64(&r);
 		rbuf_bytes(&r, boot, sizeof(boot));
 		if (!r.err)
-			add(l, inc, boot);
+			add_incarnation(l, inc, boot);
 	}
 	if (!rbuf_done(&r))
 		l->n = 0;
 }
 
 static void
-load(struct incarnations *l)
+load_record(struct incarnations *l)
 {
 	uint8_t data[FILE_MAX];
 	ssize_t n;
@@ -84,7 +84,7 @@ load(struct incarnations *l)
 	n = read(fd, data, sizeof(data));
 	close(fd);
 	if (n > 0)
-		take(l, data, (size_t)n);
+		decode_record(l, data, (size_t)n);
 }
 
 struct incarnations *
@@ -106,7 +106,7 @@ incarnations_open(const char *state, uint16_t node)
 	    NULL, 0);
 	l->known = read_boot_id(l->boot) && len > 0;
 	if (l->known)
-		load(l);
+		load_record(l);
 	return l;
 }
 
@@ -130,7 +130,7 @@ incarnations_add(struct incarnations *l, uint64_t inc)
 
 	if (l == NULL || !l->known)
 		return;
-	add(l, inc, l->boot);
+	add_incarnation(l, inc, l->boot);
 	wbuf_init(&w, FILE_MAX);
 	wbuf_u32(&w, FORMAT);
 	wbuf_u16(&w, l->node);

@@ -66,7 +66,7 @@ static bool PRINTF_LIKE(3, 4)
 
 /* Reads a file as a string; false if it does not exist. */
 static bool
-slurp(const struct watchdog_system *s, const char *name, char *text,
+read_text(const struct watchdog_system *s, const char *name, char *text,
     size_t size)
 {
 	char path[PATH_MAX];
@@ -85,11 +85,11 @@ slurp(const struct watchdog_system *s, const char *name, char *text,
 }
 
 static bool
-has(const struct watchdog_system *s, const char *file, const char *verdict)
+has_text(const struct watchdog_system *s, const char *file, const char *verdict)
 {
 	char text[8192];
 
-	return slurp(s, file, text, sizeof(text)) &&
+	return read_text(s, file, text, sizeof(text)) &&
 	    strstr(text, verdict) != NULL;
 }
 
@@ -100,17 +100,17 @@ is_virtual(const struct watchdog_system *s)
 	char text[256];
 
 	return machine_is_virtual(s->root) ||
-	    !slurp(s, "/sys/class/dmi/id/sys_vendor", text, sizeof(text));
+	    !read_text(s, "/sys/class/dmi/id/sys_vendor", text, sizeof(text));
 }
 
 /* Whether the machine can suspend: it supports that, and it is not masked. */
 static bool
-sleeps(const struct watchdog_system *s)
+can_suspend(const struct watchdog_system *s)
 {
 	char text[256], path[PATH_MAX];
 	ssize_t n;
 
-	if (!slurp(s, "/sys/power/state", text, sizeof(text)) ||
+	if (!read_text(s, "/sys/power/state", text, sizeof(text)) ||
 	    text[strspn(text, " \n")] == '\0')
 		return false;
 	snprintf(path, sizeof(path), "%s/etc/systemd/system/sleep.target",
@@ -121,7 +121,7 @@ sleeps(const struct watchdog_system *s)
 
 /* 1 if the file's last setting is off, 0 if on, -1 if it has none. */
 static int
-turns_off(const char *path)
+read_reboot_off(const char *path)
 {
 	static const char key[] = "RebootWatchdogSec=";
 	char line[512];
@@ -161,7 +161,7 @@ systemd_feeds(const struct watchdog_system *s)
 		if (glob(path, 0, NULL, &g) != 0)
 			continue;
 		for (k = 0; k < g.gl_pathc; k++) {
-			one = turns_off(g.gl_pathv[k]);
+			one = read_reboot_off(g.gl_pathv[k]);
 			off |= one == 1;
 			if (one == 0)
 				break;
@@ -176,7 +176,7 @@ systemd_feeds(const struct watchdog_system *s)
 
 /* Reads a sysfs attribute of the device; /dev/watchdog is watchdog0. */
 static bool
-attribute(const struct watchdog_system *s, const char *path, const char *name,
+read_attr(const struct watchdog_system *s, const char *path, const char *name,
     char *text, size_t size)
 {
 	char file[PATH_MAX], real[PATH_MAX];
@@ -190,7 +190,8 @@ attribute(const struct watchdog_system *s, const char *path, const char *name,
 	base = base == NULL ? real : base + 1;
 	n = snprintf(file, sizeof(file), CLASS "%s%s/%s", base,
 	    strcmp(base, "watchdog") == 0 ? "0" : "", name);
-	return n > 0 && (size_t)n < sizeof(file) && slurp(s, file, text, size);
+	return n > 0 && (size_t)n < sizeof(file) &&
+	    read_text(s, file, text, size);
 }
 
 static bool
@@ -205,7 +206,7 @@ watchdog_nowayout(const struct watchdog_system *s, const char *path)
 {
 	char text[64];
 
-	return attribute(s, path, "nowayout", text, sizeof(text)) &&
+	return read_attr(s, path, "nowayout", text, sizeof(text)) &&
 	    text[0] == '1';
 }
 
@@ -218,7 +219,7 @@ watchdog_system(void)
 
 	/* The variable has no effect outside user-mode Linux. */
 	s.guest = getenv("CLUSTERD_TEST_WATCHDOG") != NULL &&
-	    has(&s, "/proc/cpuinfo", "User Mode Linux");
+	    has_text(&s, "/proc/cpuinfo", "User Mode Linux");
 	return &s;
 }
 
@@ -232,7 +233,7 @@ static const char load_driver[] =
  * timeout at a panic and stops the timer at a halt.
  */
 static bool
-no_ipmi(struct watchdog_fault *f, const char *path)
+refuse_ipmi(struct watchdog_fault *f, const char *path)
 {
 	return set_fault(f,
 	    "unload ipmi_watchdog and load the driver of the board's watchdog, "
@@ -244,7 +245,7 @@ no_ipmi(struct watchdog_fault *f, const char *path)
 }
 
 static bool
-no_hardware(struct watchdog_fault *f, const char *path)
+refuse_software(struct watchdog_fault *f, const char *path)
 {
 	return set_fault(f, load_driver,
 	    "%s is a timer of the kernel, and hangs with the kernel", path);
@@ -273,22 +274,22 @@ watchdog_suitable(const struct watchdog_system *s, const char *path,
 		    "this is a virtual machine, or cannot tell: it may be "
 		    "paused together with its watchdog, and write when it "
 		    "resumes");
-	if (!attribute(s, path, "identity", text, sizeof(text))) {
+	if (!read_attr(s, path, "identity", text, sizeof(text))) {
 		/* The IPMI driver has no entry in the watchdog class. */
 		if (strcmp(path, DEFAULT_PATH) == 0 &&
-		    slurp(s, "/sys/module/ipmi_watchdog/parameters/timeout",
+		    read_text(s, "/sys/module/ipmi_watchdog/parameters/timeout",
 			text, sizeof(text)))
-			return no_ipmi(f, path);
+			return refuse_ipmi(f, path);
 		return set_fault(f, load_driver,
 		    "this machine has no watchdog %s", path);
 	}
 	if (is_software(text))
-		return no_hardware(f, path);
+		return refuse_software(f, path);
 	if (!watchdog_nowayout(s, path) &&
-	    attribute(s, path, "options", text, sizeof(text)) &&
+	    read_attr(s, path, "options", text, sizeof(text)) &&
 	    (strtoul(text, NULL, 16) & WDIOF_MAGICCLOSE) == 0)
 		return may_disarm(f, path);
-	if (sleeps(s))
+	if (can_suspend(s))
 		return set_fault(f, "systemctl mask sleep.target",
 		    "this machine may be suspended, and its watchdog with it");
 	if (systemd_feeds(s))
@@ -304,7 +305,7 @@ watchdog_suitable(const struct watchdog_system *s, const char *path,
 /* The device. */
 
 static bool
-cannot_open(struct watchdog_fault *f, const char *path)
+set_open_fault(struct watchdog_fault *f, const char *path)
 {
 	if (errno == EBUSY)
 		return set_fault(f,
@@ -316,8 +317,8 @@ cannot_open(struct watchdog_fault *f, const char *path)
 
 /* Checks the open device and sets its timeout; *us returns the actual one. */
 static bool
-set_up(const struct watchdog_system *s, int fd, const char *path, uint64_t *us,
-    uint64_t least, struct watchdog_fault *f)
+set_up_device(const struct watchdog_system *s, int fd, const char *path,
+    uint64_t *us, uint64_t least, struct watchdog_fault *f)
 {
 	int seconds = (int)((*us + 999999) / 1000000), real = 0;
 	struct watchdog_info info = { 0 };
@@ -326,12 +327,12 @@ set_up(const struct watchdog_system *s, int fd, const char *path, uint64_t *us,
 		return set_fault(f, use_disk, "%s is not a watchdog: %s", path,
 		    strerror(errno));
 	if (!s->guest && is_software((const char *)info.identity))
-		return no_hardware(f, path);
+		return refuse_software(f, path);
 	/*
 	 * IPMI may have taken /dev/watchdog before watchdog0's driver loaded.
 	 */
 	if (strcmp((const char *)info.identity, "IPMI") == 0)
-		return no_ipmi(f, path);
+		return refuse_ipmi(f, path);
 	if ((info.options & WDIOF_ALARMONLY) != 0)
 		return set_fault(f, use_disk,
 		    "%s raises an alarm, and resets nothing", path);
@@ -365,10 +366,10 @@ watchdog_arm(const struct watchdog_system *s, const char *path, uint64_t *us,
 		return -1;
 	fd = s->open(path);
 	if (fd == -1) {
-		(void)cannot_open(f, path);
+		(void)set_open_fault(f, path);
 		return -1;
 	}
-	if (!set_up(s, fd, path, us, least, f)) {
+	if (!set_up_device(s, fd, path, us, least, f)) {
 		watchdog_close(fd, true);
 		return -1;
 	}

@@ -38,10 +38,10 @@ struct watchdog_feed {
 	bool told;		   /* "not fed" was logged */
 };
 
-static void check(void *);
+static void on_feed_timer(void *);
 
 static void
-configure(struct watchdog_feed *f, const struct conf *c, uint16_t self)
+apply_conf(struct watchdog_feed *f, const struct conf *c, uint16_t self)
 {
 	const struct conf_device *d = conf_watchdog(c, self);
 
@@ -66,8 +66,8 @@ watchdog_feed_new(struct loop *loop, const struct watchdog_system *system,
 	f->system = system;
 	f->end = end;
 	f->fd = -1;
-	f->timer = loop_timer_new(loop, check, f);
-	configure(f, c, self);
+	f->timer = loop_timer_new(loop, on_feed_timer, f);
+	apply_conf(f, c, self);
 	return f;
 }
 
@@ -78,7 +78,7 @@ is_clean(const struct watchdog_feed *f)
 }
 
 static void
-disarm(struct watchdog_feed *f, struct writes_page *page)
+disarm_watchdog(struct watchdog_feed *f, struct writes_page *page)
 {
 	bool clean = is_clean(f);
 
@@ -115,14 +115,14 @@ watchdog_feed_conf(struct watchdog_feed *f, struct writes_page *page,
 		(!is_clean(f) || watchdog_nowayout(f->system, f->path))))
 		return;
 	f->changed = true;
-	disarm(f, page);
-	configure(f, c, self);
+	disarm_watchdog(f, page);
+	apply_conf(f, c, self);
 }
 
 void
 watchdog_feed_free(struct watchdog_feed *f, struct writes_page *page)
 {
-	disarm(f, page);
+	disarm_watchdog(f, page);
 	loop_timer_free(f->timer);
 	free(f);
 }
@@ -166,7 +166,7 @@ watchdog_feed_ready(struct watchdog_feed *f, struct writes_page *page,
 		 "s",
 	    f->path, (unsigned)(wdrule_grace(f->timeout) / 1000000),
 	    (unsigned)(f->timeout / 1000000));
-	check(f);
+	on_feed_timer(f);
 	return true;
 }
 
@@ -210,7 +210,7 @@ log_change(struct watchdog_feed *f, bool fed)
 }
 
 static void
-check(void *arg)
+on_feed_timer(void *arg)
 {
 	struct watchdog_feed *f = arg;
 	enum wdrule_action what;

@@ -86,7 +86,7 @@ history_file_close(struct history_file *a)
 }
 
 static bool
-blank(const uint8_t *p, size_t len)
+is_blank(const uint8_t *p, size_t len)
 {
 	size_t i;
 
@@ -98,14 +98,14 @@ blank(const uint8_t *p, size_t len)
 
 /* False if the slot is damaged, or of a later version. */
 static bool
-decode(const uint8_t *p, size_t len, struct slot *s)
+decode_slot(const uint8_t *p, size_t len, struct slot *s)
 {
 	uint8_t m[sizeof(magic)], sum[SUM], want[SUM];
 	const uint8_t *entry;
 	struct rbuf r;
 
 	s->seq = 0;
-	if (blank(p, len))
+	if (is_blank(p, len))
 		return true;
 	rbuf_init(&r, p, len);
 	rbuf_bytes(&r, m, sizeof(m));
@@ -146,7 +146,8 @@ history_file_read(struct history_file *a,
 	for (i = 0; i < a->slots; i++) {
 		n = pread(a->fd, raw, sizeof(raw),
 		    (off_t)i * HISTORY_FILE_SLOT);
-		if (n != sizeof(raw) || !decode(raw, sizeof(raw), &slots[i]))
+		if (n != sizeof(raw) ||
+		    !decode_slot(raw, sizeof(raw), &slots[i]))
 			damaged++;
 		a->seq = MAX(a->seq, slots[i].seq);
 	}
@@ -210,18 +211,18 @@ send_entry(unsigned of, const void *entry, size_t len)
 }
 
 static void
-replay(void *arg, const void *entry, size_t len)
+replay_entry(void *arg, const void *entry, size_t len)
 {
 	send_entry(*(const unsigned *)arg, entry, len);
 }
 
 static void
-ignore(void *arg, const void *entry, size_t len)
+ignore_entry(void *arg, const void *entry, size_t len)
 {
 }
 
 static void
-written(unsigned of, int rc)
+note_write(unsigned of, int rc)
 {
 	struct history_file *a = &self.a[of];
 
@@ -235,11 +236,11 @@ static void
 sync_events(void *arg)
 {
 	self.unsynced = false;
-	written(PAST_EVENT, history_file_sync(&self.a[PAST_EVENT]));
+	note_write(PAST_EVENT, history_file_sync(&self.a[PAST_EVENT]));
 }
 
 static void
-add(unsigned of, const struct msg *m)
+add_entry(unsigned of, const struct msg *m)
 {
 	struct history_file *a = &self.a[of];
 	int rc = history_file_add(a, m->data, m->len);
@@ -250,23 +251,23 @@ add(unsigned of, const struct msg *m)
 		self.unsynced = true;
 		loop_timer_set(self.sync, SYNC_US);
 	}
-	written(of, rc);
+	note_write(of, rc);
 }
 
 static void
-message(void *arg, const struct msg *m)
+on_writer_message(void *arg, const struct msg *m)
 {
 	unsigned damaged, of = m->id;
 
 	if (m->fd != -1 || m->type != M_PAST || of >= PAST_OF)
 		fatalx("history: unexpected message %u", m->type);
 	if (m->len > 0 && self.a[of].fd != -1)
-		add(of, m);
+		add_entry(of, m);
 	if (m->len > 0)
 		return;
 	damaged = self.a[of].fd == -1 ?
 	    0 :
-	    history_file_read(&self.a[of], replay, &of);
+	    history_file_read(&self.a[of], replay_entry, &of);
 	if (damaged > 0)
 		log_warnx("%s: %u damaged entries are left out",
 		    self.a[of].path, damaged);
@@ -274,12 +275,13 @@ message(void *arg, const struct msg *m)
 }
 
 static void
-gone(void *arg, int error)
+on_writer_lost(void *arg, int error)
 {
 	_exit(0);
 }
 
-static const struct ipc_ops ops = { .message = message, .lost = gone };
+static const struct ipc_ops ops = { .message = on_writer_message,
+	.lost = on_writer_lost };
 
 struct task {
 	const char *state;
@@ -287,7 +289,7 @@ struct task {
 };
 
 static void
-child(const void *arg, int fd)
+run_history(const void *arg, int fd)
 {
 	const struct task *t = arg;
 	struct loop *loop = child_forked("history", fd, -1);
@@ -300,7 +302,7 @@ child(const void *arg, int fd)
 			    self.a[i].path, kinds[i].what);
 		/* Finds the last sequence number. */
 		else
-			(void)history_file_read(&self.a[i], ignore, NULL);
+			(void)history_file_read(&self.a[i], ignore_entry, NULL);
 	}
 	self.sync = loop_timer_new(loop, sync_events, NULL);
 	self.state_writer = ipc_new(loop, PROC_FD, QUEUE, &ops, NULL);
@@ -318,6 +320,6 @@ history_file_start(const char *state, const struct proc_opts *opts, pid_t *pid)
 	const struct task t = { state, opts };
 	int fd;
 
-	*pid = proc_fork(&fd, child, &t);
+	*pid = proc_fork(&fd, run_history, &t);
 	return *pid == -1 ? -1 : fd;
 }

@@ -35,7 +35,7 @@ copy_lines(int in)
 			if (done == -1)
 				break;
 		}
-		/* Consume only now: last_lines() waits for an empty queue. */
+		/* Consume only now: drain_log() waits for an empty queue. */
 		if (n > 0)
 			(void)recv(in, text, (size_t)n, 0);
 	}
@@ -43,7 +43,7 @@ copy_lines(int in)
 }
 
 static void
-last_lines(void)
+drain_log(void)
 {
 	int ms, left;
 
@@ -79,7 +79,7 @@ log_writer_start(const struct proc_opts *opts)
 		copy_lines(STDIN_FILENO);
 	}
 	if (pid != -1 && dup2(pair[1], STDERR_FILENO) != -1)
-		(void)atexit(last_lines);
+		(void)atexit(drain_log);
 	close(pair[0]);
 	close(pair[1]);
 }

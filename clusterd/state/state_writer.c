@@ -87,7 +87,7 @@ engine_gone(void *arg, int error)
  * the queue, so that fences fit.
  */
 static void
-to_history(const struct msg *m)
+pass_to_history(const struct msg *m)
 {
 	if (m->len == 0 && self.past == NULL)
 		(void)ipc_send(self.engine, M_PAST, m->id, NULL, 0, -1);
@@ -126,7 +126,7 @@ engine_message(void *arg, const struct msg *m)
 	const uint8_t *blob = NULL;
 
 	if (m->fd == -1 && m->type == M_PAST) {
-		to_history(m);
+		pass_to_history(m);
 		return;
 	}
 	/* An engine that has exited made no promise based on this state. */
@@ -221,7 +221,7 @@ static const struct ipc_ops parent_ops = { .message = parent_message,
 	.lost = parent_gone };
 
 static void
-child(const void *arg, int fd)
+run_writer(const void *arg, int fd)
 {
 	const struct state_writer *k = arg;
 	struct loop *loop = child_forked("state", fd, k->store->fd);
@@ -259,7 +259,7 @@ history_start(void *arg)
 		supervise_restart(&k->history);
 }
 
-/* It exits with 0 after the state writer: start() replaces both. */
+/* It exits with 0 after the state writer: start_writer() replaces both. */
 static void
 history_exited(void *arg, const char *how)
 {
@@ -286,7 +286,7 @@ static const struct supervise_row history_row = { .name = "history",
 	.exited = history_exited };
 
 static bool
-start(struct state_writer *k)
+start_writer(struct state_writer *k)
 {
 	pid_t pid;
 	int fd;
@@ -296,7 +296,7 @@ start(struct state_writer *k)
 	supervise_kill_wait(&k->state);
 	supervise_kill_wait(&k->history);
 	loop_timer_stop(k->history.timer);
-	pid = proc_fork(&fd, child, k);
+	pid = proc_fork(&fd, run_writer, k);
 	k->connected = pid != -1;
 	if (pid == -1)
 		return false;
@@ -318,7 +318,7 @@ state_writer_new(struct loop *loop, struct store *store,
 	k->opts = opts;
 	supervise_init(&k->state, loop, &state_row, k);
 	supervise_init(&k->history, loop, &history_row, k);
-	if (!start(k))
+	if (!start_writer(k))
 		fatal("the durable state");
 	return k;
 }
@@ -375,7 +375,7 @@ state_writer_incarnate(struct state_writer *k, uint64_t *incarnation,
 	struct msg m;
 
 	if (!request_incarnation(k, &m, engine) &&
-	    (!start(k) || !request_incarnation(k, &m, engine))) {
+	    (!start_writer(k) || !request_incarnation(k, &m, engine))) {
 		log_warn("the durable state: its process does not answer");
 		return -1;
 	}

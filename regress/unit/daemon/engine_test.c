@@ -333,7 +333,7 @@ ATF_TC_BODY(the_end_waits_for_no_disk, tc)
 	take_stop();
 	ATF_CHECK_EQ(1, w.stored);
 	atf_tc_expect_exit(EXIT_EVICTED, "the engine ends");
-	pass_on(EV_RELOAD, &(struct msg){ .fd = -1 });
+	pass_to_core(EV_RELOAD, &(struct msg){ .fd = -1 });
 }
 
 ATF_TP_ADD_TCS(tp)
