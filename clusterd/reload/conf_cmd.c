@@ -497,7 +497,7 @@ static bool
 load_revision(const struct conf_cmd *r, unsigned number, struct reload_file *f,
     char *name, size_t size, char *why, size_t whysize)
 {
-	const struct kept *v = revisions_find(&r->kept, number);
+	const struct revision_file *v = revisions_find(&r->kept, number);
 
 	snprintf(name, size, "revision %u", number);
 	if (v != NULL)
@@ -552,7 +552,7 @@ static void
 send_history(const struct conf_cmd *r, const struct word_reload *w)
 {
 	struct answer a = { .r = r, .w = w };
-	const struct kept *v;
+	const struct revision_file *v;
 	char text[64];
 
 	wbuf_init(&a.row, 4096);

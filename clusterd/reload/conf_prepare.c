@@ -241,7 +241,7 @@ is_trusted(const struct conf_prepare *a, const struct conf *now,
 {
 	const struct conf *own[REVISIONS_KEPT + 3] = { a->set->conf, vouched };
 	struct reload_file f = { .text = NULL };
-	const struct kept *v;
+	const struct revision_file *v;
 	char why[512];
 	unsigned n = 2;
 
@@ -675,7 +675,7 @@ static bool
 is_edit(const struct conf_prepare *a, const char *text, size_t len)
 {
 	const struct parent_setup *s = a->set;
-	const struct kept *last = revisions_last(a->kept);
+	const struct revision_file *last = revisions_last(a->kept);
 	struct reload_file f = { .text = NULL };
 	char why[512];
 	uint8_t id[TRIAL_ID];
@@ -777,7 +777,7 @@ conf_prepare_writes(const struct conf_prepare *a)
 void
 conf_prepare_name(const struct conf_prepare *a, struct revision_msg *w)
 {
-	const struct kept *last = revisions_last(a->kept);
+	const struct revision_file *last = revisions_last(a->kept);
 
 	if (conf_prepare_writes(a)) {
 		w->id = a->job.id;

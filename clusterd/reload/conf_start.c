@@ -62,7 +62,7 @@ void
 conf_start_choose(struct parent_setup *s, const char *statedir)
 {
 	struct conf_start *c = &s->start;
-	const struct kept *last;
+	const struct revision_file *last;
 	struct revisions kept;
 	char state[512], why[512];
 

@@ -23,8 +23,8 @@
 #define BEGUN ".begun"
 
 static void
-revision_path(const struct revisions *r, const struct kept *v, bool begun,
-    char *path, size_t size)
+revision_path(const struct revisions *r, const struct revision_file *v,
+    bool begun, char *path, size_t size)
 {
 	(void)snprintf(path, size, "%s/%u.%llu.%u%s", r->dir, v->number,
 	    (unsigned long long)v->epoch, v->agreed, begun ? BEGUN : "");
@@ -70,7 +70,7 @@ read_text(const char *path, char *who, size_t size, size_t *len)
 
 /* Reads a revision's details; false if the file is not a revision. */
 static bool
-read_entry(const struct revisions *r, const char *name, struct kept *v)
+read_entry(const struct revisions *r, const char *name, struct revision_file *v)
 {
 	unsigned long long epoch;
 	char path[600], rest[16] = "";
@@ -93,7 +93,7 @@ read_entry(const struct revisions *r, const char *name, struct kept *v)
 
 /* Inserts in order, and deletes the oldest revision if there are too many. */
 static void
-insert_revision(struct revisions *r, const struct kept *v)
+insert_revision(struct revisions *r, const struct revision_file *v)
 {
 	char path[600];
 	unsigned i = r->n++;
@@ -113,7 +113,7 @@ int
 revisions_open(struct revisions *r, const char *state)
 {
 	const char *slash = strrchr(state, '/');
-	struct kept v;
+	struct revision_file v;
 	struct dirent *e;
 	DIR *d;
 	int n;
@@ -177,8 +177,9 @@ revisions_drop(struct revisions *r)
 int
 revisions_take(struct revisions *r, uint64_t epoch, uint32_t agreed)
 {
-	const struct kept *last = revisions_last(r);
-	struct kept v = { .number = last == NULL ? 1 : last->number + 1,
+	const struct revision_file *last = revisions_last(r);
+	struct revision_file v = { .number =
+				       last == NULL ? 1 : last->number + 1,
 		.epoch = epoch,
 		.agreed = agreed };
 	char from[600], to[600];
@@ -195,7 +196,7 @@ revisions_take(struct revisions *r, uint64_t epoch, uint32_t agreed)
 int
 revisions_name(struct revisions *r, uint64_t epoch, uint32_t agreed)
 {
-	struct kept *v = &r->v[r->n - 1];
+	struct revision_file *v = &r->v[r->n - 1];
 	char from[600], to[600];
 
 	revision_path(r, v, v->begun, from, sizeof(from));
@@ -208,7 +209,7 @@ revisions_name(struct revisions *r, uint64_t epoch, uint32_t agreed)
 void
 revisions_written(struct revisions *r)
 {
-	struct kept *v = r->n == 0 ? NULL : &r->v[r->n - 1];
+	struct revision_file *v = r->n == 0 ? NULL : &r->v[r->n - 1];
 	char from[600], to[600];
 
 	if (v == NULL || !v->begun)
@@ -224,7 +225,7 @@ revisions_written(struct revisions *r)
 	(void)file_sync_entry(to);
 }
 
-const struct kept *
+const struct revision_file *
 revisions_find(const struct revisions *r, unsigned number)
 {
 	unsigned i;
@@ -235,14 +236,15 @@ revisions_find(const struct revisions *r, unsigned number)
 	return NULL;
 }
 
-const struct kept *
+const struct revision_file *
 revisions_last(const struct revisions *r)
 {
 	return r->n == 0 ? NULL : &r->v[r->n - 1];
 }
 
 char *
-revisions_text(const struct revisions *r, const struct kept *v, size_t *len)
+revisions_text(const struct revisions *r, const struct revision_file *v,
+    size_t *len)
 {
 	char path[600], who[sizeof(v->who)];
 
@@ -251,8 +253,8 @@ revisions_text(const struct revisions *r, const struct kept *v, size_t *len)
 }
 
 bool
-revisions_has(const struct revisions *r, const struct kept *v, const char *text,
-    size_t len)
+revisions_has(const struct revisions *r, const struct revision_file *v,
+    const char *text, size_t len)
 {
 	size_t n = 0;
 	char *own = v == NULL ? NULL : revisions_text(r, v, &n);

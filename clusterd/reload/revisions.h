@@ -18,7 +18,7 @@
 
 #define REVISIONS_KEPT 50
 
-struct kept {
+struct revision_file {
 	unsigned number; /* on this node, from 1 */
 	uint64_t epoch;	 /* of the view that agreed on it, or 0 */
 	uint32_t agreed; /* its number in the cluster */
@@ -30,7 +30,7 @@ struct kept {
 struct revisions {
 	char dir[512];
 	unsigned n;
-	struct kept v[REVISIONS_KEPT + 1]; /* newest last */
+	struct revision_file v[REVISIONS_KEPT + 1]; /* newest last */
 };
 
 /* Opens the folder beside the state file; 0, or -1 with errno. */
@@ -55,13 +55,14 @@ int	 revisions_to_file(const struct revisions *, const char *path,
 /* Renames the newest revision after the members have agreed on it. */
 int	 revisions_name(struct revisions *, uint64_t epoch, uint32_t agreed);
 /* Return that revision, or the newest; NULL if there is none. */
-const struct kept *revisions_find(const struct revisions *, unsigned number);
-const struct kept *revisions_last(const struct revisions *);
+const struct revision_file *revisions_find(const struct revisions *,
+    unsigned number);
+const struct revision_file *revisions_last(const struct revisions *);
 /* Whether the revision, which may be NULL, has exactly this text. */
-bool	 revisions_has(const struct revisions *, const struct kept *,
+bool	 revisions_has(const struct revisions *, const struct revision_file *,
     const char *text, size_t len);
 /* Returns the text, unterminated, for free(); or NULL with errno. */
-char	 *revisions_text(const struct revisions *, const struct kept *,
+char	 *revisions_text(const struct revisions *, const struct revision_file *,
     size_t *len);
 
 #endif /* REVISIONS_H */

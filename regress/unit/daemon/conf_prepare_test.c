@@ -201,7 +201,7 @@ refused(const char *text, const char *why)
 ATF_TC_WITHOUT_HEAD(agreed);
 ATF_TC_BODY(agreed, tc)
 {
-	const struct kept *last;
+	const struct revision_file *last;
 
 	begin(TEXT);
 	send_parent(RW_CHECK, 1, 1, "# new\n" TEXT "log: {level: debug}\n");

@@ -27,7 +27,7 @@ add(const char *who, const char *text)
 }
 
 static void
-check_text(const struct kept *v, const char *want)
+check_text(const struct revision_file *v, const char *want)
 {
 	size_t len;
 	char *text = revisions_text(&r, v, &len);
@@ -41,7 +41,7 @@ check_text(const struct kept *v, const char *want)
 ATF_TC_WITHOUT_HEAD(kept);
 ATF_TC_BODY(kept, tc)
 {
-	const struct kept *v;
+	const struct revision_file *v;
 	struct stat st;
 
 	ATF_REQUIRE_EQ(0, revisions_open(&r, "./state"));
