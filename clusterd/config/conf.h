@@ -244,9 +244,6 @@ uint64_t conf_profile_stall(enum conf_detect);
 /* The words of the file; NULL for a number outside the enum. */
 const char *conf_detect_name(enum conf_detect);
 const char *conf_mode_name(enum conf_mode);
-/* The common name of a DSCP, or NULL. */
-const char *conf_dscp_name(uint8_t);
-const char *conf_loglevel_name(enum conf_loglevel);
 const char *conf_tie_name(enum conf_tie);	/* NULL for a list, too */
 const char *conf_qdevice_name(enum conf_qdevice);
 /* "none", "corosync", ...; for PROVIDER_RUN the path of the program. */

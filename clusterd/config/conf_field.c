@@ -582,18 +582,6 @@ conf_mode_name(enum conf_mode mode)
 }
 
 const char *
-conf_dscp_name(uint8_t dscp)
-{
-	return NAME_OF(dscps, dscp);
-}
-
-const char *
-conf_loglevel_name(enum conf_loglevel level)
-{
-	return NAME_OF(loglevels, level);
-}
-
-const char *
 conf_tie_name(enum conf_tie tie)
 {
 	return NAME_OF(ties, tie);
