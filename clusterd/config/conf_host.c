@@ -19,6 +19,7 @@
 #include <pwd.h>
 #include <unistd.h>
 
+#include "base/small_file.h"
 #include "host/machine.h"
 #include "process/metadata.h"
 #include "process/proc.h"
@@ -344,10 +345,8 @@ check_device(struct check *k, const struct conf_device *d,
 static unsigned long long
 disk_size(const char *path)
 {
-	unsigned long long sectors = 0;
 	char name[64], text[32];
 	struct stat st;
-	FILE *f;
 
 	if (stat(path, &st) == -1)
 		return 0;
@@ -355,13 +354,10 @@ disk_size(const char *path)
 		return (unsigned long long)st.st_size / 1024;
 	snprintf(name, sizeof(name), "/sys/dev/block/%u:%u/size",
 	    major(st.st_rdev), minor(st.st_rdev));
-	f = S_ISBLK(st.st_mode) ? fopen(name, "re") : NULL;
-	if (f == NULL)
+	if (!S_ISBLK(st.st_mode) ||
+	    small_file_text(name, text, sizeof(text)) == -1)
 		return 0;
-	if (fgets(text, sizeof(text), f) != NULL)
-		sectors = strtoull(text, NULL, 10);
-	(void)fclose(f);
-	return sectors / 2;
+	return strtoull(text, NULL, 10) / 2;
 }
 
 /*

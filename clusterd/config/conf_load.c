@@ -18,6 +18,7 @@
 #include <sysexits.h>
 #include <unistd.h>
 
+#include "base/small_file.h"
 #include "conf_load.h"
 #include "conf_yaml.h"
 
@@ -126,31 +127,18 @@ conf_parse(const char *text, size_t len, struct conf_errors *errs)
 static char *
 read_file(const char *path, size_t *len)
 {
-	char *buf;
-	ssize_t n = 1;
-	size_t size = CONF_BYTES_MAX + 1;
-	int fd, saved;
+	char *buf = malloc(CONF_BYTES_MAX + 1);
+	ssize_t n = buf == NULL ?
+	    -1 :
+	    small_file_read(path, O_NOCTTY, buf, CONF_BYTES_MAX + 1);
+	int saved = errno;
 
-	*len = 0;
-	fd = open(path, O_RDONLY | O_CLOEXEC | O_NOCTTY);
-	if (fd == -1)
-		return NULL;
-	buf = malloc(size);
-	while (buf != NULL && *len < size && n != 0) {
-		n = read(fd, buf + *len, size - *len);
-		if (n > 0) {
-			*len += (size_t)n;
-		} else if (n == -1 && errno != EINTR) {
-			saved = errno;
-			free(buf);
-			buf = NULL;
-			errno = saved;
-		}
-	}
-	saved = errno;
-	close(fd);
+	*len = n == -1 ? 0 : (size_t)n;
+	if (n != -1)
+		return buf;
+	free(buf);
 	errno = saved;
-	return buf;
+	return NULL;
 }
 
 /* Before all others, of which the last may have to go. */

@@ -5,20 +5,15 @@
 #include <stdio.h>
 #include <unistd.h>
 
+#include "base/small_file.h"
 #include "machine.h"
 
 /* Appends the file to buf, if it exists. */
 static size_t
 add_file(const char *path, char *buf, size_t len)
 {
-	ssize_t n;
-	int fd;
+	ssize_t n = small_file_read(path, 0, buf + len, MACHINE_MAX - len);
 
-	fd = open(path, O_RDONLY | O_CLOEXEC);
-	if (fd == -1)
-		return len;
-	n = read(fd, buf + len, MACHINE_MAX - len);
-	close(fd);
 	return n > 0 ? len + (size_t)n : len;
 }
 

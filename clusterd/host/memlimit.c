@@ -6,20 +6,16 @@
 #include <stdio.h>
 #include <unistd.h>
 
+#include "base/small_file.h"
 #include "memlimit.h"
 #include "procfs.h"
 
 static uint64_t
 read_limit(const char *path)
 {
-	char text[32] = "";
-	FILE *f = fopen(path, "re");
+	char text[32];
 
-	if (f == NULL)
-		return UINT64_MAX;
-	if (fgets(text, sizeof(text), f) == NULL)
-		text[0] = '\0';
-	(void)fclose(f);
+	(void)small_file_text(path, text, sizeof(text));
 	/* The file may also contain "max". */
 	return text[0] >= '0' && text[0] <= '9' ? strtoull(text, NULL, 10) :
 						  UINT64_MAX;

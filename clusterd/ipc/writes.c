@@ -11,6 +11,7 @@
 #include <stdio.h>
 #include <unistd.h>
 
+#include "base/small_file.h"
 #include "writes.h"
 
 /* The file of the last writes_open(), for writes.5. */
@@ -19,15 +20,9 @@ static int locks_fd = -1;
 bool
 read_boot_id(char name[BOOT_LEN])
 {
-	int fd = open("/proc/sys/kernel/random/boot_id", O_RDONLY | O_CLOEXEC);
-	bool ok;
-
 	memset(name, 0, BOOT_LEN);
-	if (fd == -1)
-		return false;
-	ok = read(fd, name, BOOT_LEN - 1) > 0;
-	close(fd);
-	return ok;
+	return small_file_text("/proc/sys/kernel/random/boot_id", name,
+		   BOOT_LEN) > 0;
 }
 
 /* Clears a page that was written before the last reboot. */

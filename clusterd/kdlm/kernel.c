@@ -20,6 +20,7 @@
 #include <linux/netlink.h>
 
 #include "base/log.h"
+#include "base/small_file.h"
 #include "kernel.h"
 
 #define CLUSTER "/kernel/config/dlm/cluster"
@@ -59,22 +60,17 @@ find_process(const char *proc, const char *name)
 	struct dirent *e;
 	unsigned pid = 0;
 	DIR *dir = opendir(proc);
-	FILE *f;
 
 	while (dir != NULL && pid == 0 && (e = readdir(dir)) != NULL) {
 		if (e->d_name[0] < '0' || e->d_name[0] > '9' ||
 		    strtol(e->d_name, NULL, 10) == getpid())
 			continue;
 		snprintf(path, sizeof(path), "%s/%s/comm", proc, e->d_name);
-		f = fopen(path, "re");
-		if (f == NULL)
+		if (small_file_text(path, comm, sizeof(comm)) <= 0)
 			continue;
-		if (fgets(comm, sizeof(comm), f) != NULL) {
-			comm[strcspn(comm, "\n")] = '\0';
-			if (strcmp(comm, name) == 0)
-				pid = (unsigned)strtoul(e->d_name, NULL, 10);
-		}
-		(void)fclose(f);
+		comm[strcspn(comm, "\n")] = '\0';
+		if (strcmp(comm, name) == 0)
+			pid = (unsigned)strtoul(e->d_name, NULL, 10);
 	}
 	if (dir != NULL)
 		closedir(dir);
@@ -376,20 +372,6 @@ kernel_enter(uint32_t self, const struct sockaddr_storage *(*addr)(uint32_t))
 	kernel.root = "";
 }
 
-static bool
-read_attr(const char *path, char *text, size_t size)
-{
-	int fd = open(path, O_RDONLY | O_CLOEXEC);
-	ssize_t n;
-
-	if (fd == -1)
-		return false;
-	n = read(fd, text, size - 1);
-	close(fd);
-	text[n > 0 ? n : 0] = '\0';
-	return n > 0;
-}
-
 /* Parses a line like "Journal Checked:   1". */
 static bool
 is_set(const char *status, const char *name)
@@ -410,10 +392,10 @@ kernel_mount(const char *lockspace)
 	bool waits;
 
 	if (full(path, VOLUME "status", kernel.cluster, lockspace) != 0 ||
-	    !read_attr(path, status, sizeof(status)))
+	    small_file_text(path, status, sizeof(status)) <= 0)
 		return KD_NO_MOUNT;
 	(void)full(path, VOLUME "lock_module/block", kernel.cluster, lockspace);
-	if (!read_attr(path, block, sizeof(block)))
+	if (small_file_text(path, block, sizeof(block)) <= 0)
 		return KD_NO_MOUNT;
 	waits = block[0] != '0';
 	if (is_set(status, "\nWithdrawn:"))

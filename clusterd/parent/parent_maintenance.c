@@ -18,6 +18,7 @@
 #include <unistd.h>
 
 #include "base/file.h"
+#include "base/small_file.h"
 #include "ipc/kernel_spaces.h"
 #include "base/log.h"
 #include "ipc/standby.h"
@@ -150,16 +151,11 @@ static void
 load_standby(struct parent_maint *up)
 {
 	uint8_t data[STANDBY_BYTES + 2];
-	int fd = open(up->path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
+	ssize_t n = small_file_read(up->path, O_NOFOLLOW, data, sizeof(data));
 	struct rbuf r;
-	ssize_t n = -1;
 
-	if (fd == -1 && errno == ENOENT)
+	if (n == -1 && errno == ENOENT)
 		return;
-	if (fd != -1) {
-		n = read(fd, data, sizeof(data));
-		close(fd);
-	}
 	rbuf_init(&r, data, n > 0 ? (size_t)n : 0);
 	if (rbuf_u8(&r) == FORMAT) {
 		standby_get(&r, &up->table);
@@ -199,15 +195,11 @@ save_standby(struct parent_maint *up)
 static void
 load_fence(struct parent_maint *up)
 {
-	int fd = open(up->fence_path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
 	uint8_t data[32];
 	struct rbuf r;
 	ssize_t n;
 
-	if (fd == -1)
-		return;
-	n = read(fd, data, sizeof(data));
-	close(fd);
+	n = small_file_read(up->fence_path, O_NOFOLLOW, data, sizeof(data));
 	rbuf_init(&r, data, n > 0 ? (size_t)n : 0);
 	if (rbuf_u8(&r) == FORMAT)
 		fence_notice_get(&r, &up->fence);

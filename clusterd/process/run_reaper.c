@@ -17,6 +17,7 @@
 #include <unistd.h>
 
 #include "base/compat_linux.h"
+#include "base/small_file.h"
 #include "run.h"
 #include "run_reaper.h"
 
@@ -35,16 +36,9 @@ list_children(pid_t *pids, size_t max)
 {
 	char text[4096], *p, *next;
 	size_t n = 0;
-	ssize_t len;
 	long pid;
-	int fd;
 
-	fd = open("/proc/thread-self/children", O_RDONLY | O_CLOEXEC);
-	if (fd == -1)
-		return 0;
-	len = read(fd, text, sizeof(text) - 1);
-	close(fd);
-	text[len > 0 ? len : 0] = '\0';
+	(void)small_file_text("/proc/thread-self/children", text, sizeof(text));
 	/* A number without a following space may be truncated. */
 	for (p = text; n < max && (pid = strtol(p, &next, 10)) > 0; p = next) {
 		if (*next != ' ')

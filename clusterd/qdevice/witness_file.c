@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "base/file.h"
+#include "base/small_file.h"
 #include "witness_file.h"
 
 int
@@ -25,26 +26,6 @@ witness_file_write(const char *path, const struct witness_blocks *b,
 		rc = file_replace(path, w.data, w.len);
 	wbuf_free(&w);
 	return rc;
-}
-
-/* As many bytes as there are, up to size; -1 with errno. */
-static ssize_t
-read_some(const char *path, uint8_t *data, size_t size)
-{
-	size_t len = 0;
-	ssize_t n;
-	int fd;
-
-	fd = open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
-	if (fd == -1)
-		return -1;
-	do {
-		n = read(fd, data + len, size - len);
-		if (n > 0)
-			len += (size_t)n;
-	} while (n > 0 || (n == -1 && errno == EINTR));
-	close(fd);
-	return n == -1 ? -1 : (ssize_t)len;
 }
 
 /* Another device than any before: whoever remembers one knows by the uuid. */
@@ -85,7 +66,8 @@ witness_file_load(const char *path, struct witness_blocks *b,
 	data = malloc(WITNESS_FILE_MAX);
 	if (data == NULL)
 		return WITNESS_ERROR;
-	n = read_some(path, data, WITNESS_FILE_MAX);
+	n = small_file_read(path, O_NOFOLLOW | O_NONBLOCK, data,
+	    WITNESS_FILE_MAX);
 	if (n == -1) {
 		free(data);
 		return errno == ENOENT ?

@@ -13,6 +13,7 @@
 
 #include "base/file.h"
 #include "base/log.h"
+#include "base/small_file.h"
 #include "host/machine.h"
 #include "incarnations.h"
 #include "ipc/writes.h"
@@ -75,14 +76,8 @@ static void
 load_record(struct incarnations *l)
 {
 	uint8_t data[FILE_MAX];
-	ssize_t n;
-	int fd;
+	ssize_t n = small_file_read(l->path, O_NOFOLLOW, data, sizeof(data));
 
-	fd = open(l->path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
-	if (fd == -1)
-		return;
-	n = read(fd, data, sizeof(data));
-	close(fd);
 	if (n > 0)
 		decode_record(l, data, (size_t)n);
 }
