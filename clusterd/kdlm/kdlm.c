@@ -21,12 +21,12 @@
 #include <fcntl.h>
 #include <poll.h>
 #include <stdio.h>
-#include <time.h>
 #include <unistd.h>
 
 #include <linux/capability.h>
 
 #include "base/buf.h"
+#include "base/clock.h"
 #include "ipc/kernel_spaces.h"
 #include "ipc/deleg.h"
 #include "base/log.h"
@@ -90,10 +90,7 @@ static struct {
 static uint64_t
 now_ms(void)
 {
-	struct timespec ts;
-
-	clock_gettime(CLOCK_MONOTONIC, &ts);
-	return (uint64_t)ts.tv_sec * 1000 + (uint64_t)ts.tv_nsec / 1000000;
+	return clock_read_us(CLOCK_MONOTONIC) / 1000;
 }
 
 static struct twin *

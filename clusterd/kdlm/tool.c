@@ -12,9 +12,9 @@
 
 #include <errno.h>
 #include <stdio.h>
-#include <time.h>
 #include <unistd.h>
 
+#include "base/clock.h"
 #include "base/log.h"
 #include "kernel.h"
 #include "libclusterd/clusterd.h"
@@ -124,10 +124,7 @@ static struct {
 static long
 read_seconds(clockid_t clock)
 {
-	struct timespec ts;
-
-	clock_gettime(clock, &ts);
-	return ts.tv_sec;
+	return (long)(clock_read_us(clock) / 1000000);
 }
 
 /* Drops the older half of the log when it is full. */

@@ -19,9 +19,9 @@
 #include <errno.h>
 #include <poll.h>
 #include <stdio.h>
-#include <time.h>
 #include <unistd.h>
 
+#include "base/clock.h"
 #include "cl.h"
 #include "ipc/hello.h"
 #include "ipc/lock_batch.h"
@@ -33,10 +33,7 @@
 int64_t
 cl_now_ms(void)
 {
-	struct timespec ts;
-
-	clock_gettime(CLOCK_MONOTONIC, &ts);
-	return (int64_t)ts.tv_sec * 1000 + ts.tv_nsec / 1000000;
+	return (int64_t)(clock_read_us(CLOCK_MONOTONIC) / 1000);
 }
 
 uint32_t

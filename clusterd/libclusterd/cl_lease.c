@@ -13,21 +13,12 @@
 
 #include <errno.h>
 #include <poll.h>
-#include <time.h>
 #include <unistd.h>
 
+#include "base/clock.h"
 #include "cl.h"
 
 #define RETRY_US UINT64_C(20000) /* the queue to the daemon was full */
-
-static uint64_t
-read_us(clockid_t id)
-{
-	struct timespec ts;
-
-	clock_gettime(id, &ts);
-	return (uint64_t)ts.tv_sec * 1000000 + (uint64_t)ts.tv_nsec / 1000;
-}
 
 /*
  * The daemon's clock: never slewed, and counting suspend.  It combines three
@@ -37,9 +28,9 @@ read_us(clockid_t id)
 static uint64_t
 clock_lower(void)
 {
-	uint64_t raw = read_us(CLOCK_MONOTONIC_RAW);
-	uint64_t boot = read_us(CLOCK_BOOTTIME);
-	uint64_t mono = read_us(CLOCK_MONOTONIC);
+	uint64_t raw = clock_read_us(CLOCK_MONOTONIC_RAW);
+	uint64_t boot = clock_read_us(CLOCK_BOOTTIME);
+	uint64_t mono = clock_read_us(CLOCK_MONOTONIC);
 
 	return boot > mono ? raw + (boot - mono) : raw;
 }
@@ -47,9 +38,9 @@ clock_lower(void)
 static uint64_t
 clock_upper(void)
 {
-	uint64_t mono = read_us(CLOCK_MONOTONIC);
-	uint64_t boot = read_us(CLOCK_BOOTTIME);
-	uint64_t raw = read_us(CLOCK_MONOTONIC_RAW);
+	uint64_t mono = clock_read_us(CLOCK_MONOTONIC);
+	uint64_t boot = clock_read_us(CLOCK_BOOTTIME);
+	uint64_t raw = clock_read_us(CLOCK_MONOTONIC_RAW);
 
 	return boot > mono ? raw + (boot - mono) : raw;
 }

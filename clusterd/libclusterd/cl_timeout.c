@@ -14,9 +14,9 @@
 #include <sys/timerfd.h>
 
 #include <errno.h>
-#include <time.h>
 #include <unistd.h>
 
+#include "base/clock.h"
 #include "cl.h"
 
 #define US 1000000
@@ -31,15 +31,6 @@ deadline_cmp(const struct cl_lock *a, const struct cl_lock *b)
 
 RB_GENERATE_INTERNAL(cl_deadlines, cl_lock, by_deadline, deadline_cmp,
     UNUSED static)
-
-static uint64_t
-now_us(void)
-{
-	struct timespec ts;
-
-	(void)clock_gettime(CLOCK_MONOTONIC, &ts);
-	return (uint64_t)ts.tv_sec * US + (uint64_t)ts.tv_nsec / 1000;
-}
 
 /* Setting the timer also makes it unreadable; 0 stops it. */
 static void
@@ -97,7 +88,8 @@ cl_lock_timeout(struct cl_lock *l, uint64_t us)
 	if (error != 0)
 		return error;
 	cl_timeout_stop(l);
-	l->deadline = now_us() + MIN(us, (uint64_t)INT32_MAX / 2 * US);
+	l->deadline = clock_read_us(CLOCK_MONOTONIC) +
+	    MIN(us, (uint64_t)INT32_MAX / 2 * US);
 	RB_INSERT(cl_deadlines, &t->locks, l);
 	if (t->armed == 0 || l->deadline < t->armed)
 		arm_timer(t, l->deadline);
@@ -136,7 +128,7 @@ cl_timeout_go_on(struct cl *cl)
 
 	if (t->armed == 0 || cl->dead)
 		return;
-	now = now_us();
+	now = clock_read_us(CLOCK_MONOTONIC);
 	if (now < t->armed)
 		return;
 	while (
