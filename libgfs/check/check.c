@@ -57,7 +57,7 @@ mend_groups(struct check *c)
 }
 
 static bool
-changes(struct check *c, void (*stage)(struct check *))
+stage_changes(struct check *c, void (*stage)(struct check *))
 {
 	uint64_t before;
 
@@ -69,7 +69,7 @@ changes(struct check *c, void (*stage)(struct check *))
 }
 
 static void
-mend(struct check *c)
+repair_files(struct check *c)
 {
 	check_make_system(c);
 	check_mend_inodes(c);
@@ -78,12 +78,12 @@ mend(struct check *c)
 
 /* Returns true if the sweep's results are out of date, and work may be left. */
 static bool
-step(struct check *c)
+run_stages(struct check *c)
 {
 	c->adopted = false;
 	check_pass1(c);
-	if (mend_groups(c) || changes(c, check_mend_heights) ||
-	    changes(c, check_anchor))
+	if (mend_groups(c) || stage_changes(c, check_mend_heights) ||
+	    stage_changes(c, check_anchor))
 		return true;
 	check_entries(c);
 	if (!c->adopted)
@@ -91,14 +91,14 @@ step(struct check *c)
 	if (!c->adopted)
 		check_loose_leaves(c);
 	/* check.3, check.7 */
-	return c->adopted || changes(c, check_salvage) ||
-	    changes(c, check_unshare) || changes(c, mend) ||
-	    changes(c, check_links) || changes(c, check_loops) ||
-	    changes(c, check_quota);
+	return c->adopted || stage_changes(c, check_salvage) ||
+	    stage_changes(c, check_unshare) || stage_changes(c, repair_files) ||
+	    stage_changes(c, check_links) || stage_changes(c, check_loops) ||
+	    stage_changes(c, check_quota);
 }
 
 static void
-totals(struct check *c)
+sum_totals(struct check *c)
 {
 	struct check_result *res = c->run->res;
 
@@ -135,13 +135,13 @@ run_round(struct check *c)
 		return;
 	check_system_files(c);
 	check_rindex(c);
-	while (c->error == 0 && steps++ < STEPS && step(c))
+	while (c->error == 0 && steps++ < STEPS && run_stages(c))
 		continue;
 	if (steps > STEPS)
 		check_found(c, 0, "the repairs do not come to an end");
 	if (c->error != 0)
 		return;
-	totals(c);
+	sum_totals(c);
 	check_statfs(c);
 	if (c->sb_changed) {
 		sb_encode(&c->sb, b.b);
@@ -174,7 +174,7 @@ check_clear(struct check *c)
 
 /* check.5.  The count of statfs limits the evidence, which may be debris. */
 static void
-weigh(const struct check_run *run, struct check_result *res)
+weigh_losses(const struct check_run *run, struct check_result *res)
 {
 	uint64_t lost = run->bad_dinodes + res->salvageable;
 	uint64_t used = (res->blocks - res->free_blocks) * res->sb.bsize;
@@ -195,7 +195,8 @@ weigh(const struct check_run *run, struct check_result *res)
 
 /* check.1 */
 static void
-plan(struct check *c, struct check_run *run, struct env *env, struct dev *dev)
+plan_repairs(struct check *c, struct check_run *run, struct env *env,
+    struct dev *dev)
 {
 	struct check_result *res = run->res;
 
@@ -234,7 +235,7 @@ is_outdated(const struct check_run *run)
  * leaves out the doubtful journals.
  */
 static void
-compare(struct check *c, struct dev *dev)
+compare_with_original(struct check *c, struct dev *dev)
 {
 	struct check_opts opts = *c->run->opts;
 	struct check_result res = { 0 };
@@ -269,12 +270,12 @@ plan_and_compare(struct check *c, struct check_run *run, struct env *env,
 
 	/* Each restart distrusts one more journal. */
 	do
-		plan(c, run, env, dev);
+		plan_repairs(c, run, env, dev);
 	while (c->error == ERESTART);
 	if (c->error == 0 && res->sound && !run->trial &&
 	    (res->findings > 0 || run->data_logged || run->garbled.used > 0 ||
 		run->doubtful || is_outdated(run)))
-		compare(c, dev);
+		compare_with_original(c, dev);
 }
 
 /* stale.6.  A trial counts the findings without the doubtful replays. */
@@ -315,7 +316,7 @@ check_volume(struct env *env, struct dev *dev, const struct check_opts *given,
 		    run.garbled.used > 0 ?
 			"a log has a wrong checksum" :
 			"the end of a log is lost, unless a clock was wrong");
-	weigh(&run, res);
+	weigh_losses(&run, res);
 	check_report(&c);
 	error = c.error;
 	check_clear(&c);

@@ -43,7 +43,7 @@ claim_of(const struct check *c, const struct dinode *di, enum walk_kind kind)
 }
 
 static void
-claim(struct check *c, uint64_t blkno, uint32_t len, enum claim how)
+claim_run(struct check *c, uint64_t blkno, uint32_t len, enum claim how)
 {
 	uint32_t g = walk_group_of(&c->vol, blkno);
 	uint8_t *p = c->tally[g].claims;
@@ -59,7 +59,7 @@ claim(struct check *c, uint64_t blkno, uint32_t len, enum claim how)
 static void
 claim_blocks(struct walk *w, struct walk_ref *ref)
 {
-	claim(w->arg, ref->blkno, ref->len,
+	claim_run(w->arg, ref->blkno, ref->len,
 	    claim_of(w->arg, &w->di, ref->kind));
 }
 
@@ -67,7 +67,7 @@ static void
 claim_dinode(struct walk *w, uint64_t addr, const uint8_t *p, unsigned state)
 {
 	if (check_ok(w->arg, walk_inode(w, addr, p)) && w->di.mode != 0)
-		claim(w->arg, addr, 1, CLAIM_DINODE);
+		claim_run(w->arg, addr, 1, CLAIM_DINODE);
 }
 
 static bool
@@ -90,7 +90,7 @@ leaves_wanted(const struct check *c)
 }
 
 static void
-report(struct check *c, uint32_t index, uint32_t n, const char *what)
+report_blocks(struct check *c, uint32_t index, uint32_t n, const char *what)
 {
 	if (n > 0)
 		check_found(c, 0,
@@ -100,7 +100,7 @@ report(struct check *c, uint32_t index, uint32_t n, const char *what)
 
 /* check_unshare() will look for the block's owners. */
 static void
-suspect(struct check *c, uint32_t index, uint32_t i, unsigned value)
+suspect_sharing(struct check *c, uint32_t index, uint32_t i, unsigned value)
 {
 	if (c->shared.used > c->run->opts->memory / SHARED_BYTES)
 		return;
@@ -120,10 +120,10 @@ correct_bitmap(struct check *c, uint32_t index, bool leaves)
 	     i++) {
 		is = bm_get(g->bits, i);
 		if ((t->claims[i] & CLAIM_TWICE) != 0)
-			suspect(c, index, i, t->claims[i] & CLAIM_MASK);
+			suspect_sharing(c, index, i, t->claims[i] & CLAIM_MASK);
 		else if (is == GFS2_BLKST_FREE && !t->mended &&
 		    t->claims[i] != CLAIM_NONE && t->claims[i] <= CLAIM_DATA)
-			suspect(c, index, i, CLAIM_WAS_FREE);
+			suspect_sharing(c, index, i, CLAIM_WAS_FREE);
 		want = t->claims[i] == CLAIM_NONE ? GFS2_BLKST_FREE :
 						    GFS2_BLKST_USED;
 		if (is == want || (t->claims[i] & CLAIM_MASK) == CLAIM_DINODE)
@@ -147,9 +147,9 @@ correct_bitmap(struct check *c, uint32_t index, bool leaves)
 	c->run->leaked += c->bitmaps_right ? 0 : leaked;
 	if (c->bitmaps_right || t->lost)
 		return;
-	report(c, index, leaked, "in use that no inode owns; free them");
-	report(c, index, unmarked, "that are owned but free; mark them");
-	report(c, index, destroyed,
+	report_blocks(c, index, leaked, "in use that no inode owns; free them");
+	report_blocks(c, index, unmarked, "that are owned but free; mark them");
+	report_blocks(c, index, destroyed,
 	    "that are listed as dinodes but are none; correct the bitmap");
 }
 

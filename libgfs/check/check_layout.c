@@ -53,7 +53,7 @@ need_blocks(struct check *c, uint64_t n)
 }
 
 static void
-take(struct survey *s, const struct rindex *ri)
+append_group(struct survey *s, const struct rindex *ri)
 {
 	PUSH(s->c, s->groups, *ri);
 	s->end = ri->data0 + ri->data;
@@ -71,7 +71,7 @@ take_header(struct survey *s, uint64_t addr)
 
 	if (!check_header(s->c, addr, &ri, &skip))
 		return false;
-	take(s, &ri);
+	append_group(s, &ri);
 	s->open = skip != 0;
 	s->hint = addr + skip >= s->end ? addr + skip : 0;
 	return true;
@@ -196,12 +196,12 @@ guess_group(struct survey *s, uint64_t from, uint64_t to)
 	}
 	PUSH(c, c->guessed, ri);
 	check_guess(c, check_scan(c, ri.addr, ri.length, is_dinode, NULL));
-	take(s, &ri);
+	append_group(s, &ri);
 }
 
 /* Fills a gap with groups; next is the size of the group behind it, or 0. */
 static void
-guess(struct survey *s, uint64_t from, uint64_t to, uint64_t next)
+guess_groups(struct survey *s, uint64_t from, uint64_t to, uint64_t next)
 {
 	struct check *c = s->c;
 	uint64_t usual = MAX(next, last_size(s)), end;
@@ -220,7 +220,7 @@ guess(struct survey *s, uint64_t from, uint64_t to, uint64_t next)
  * Neither the rindex nor rg_skip leads to a header.  False: no group is left.
  */
 static bool
-search(struct survey *s, const struct rindex *entry, uint64_t total)
+search_next_group(struct survey *s, const struct rindex *entry, uint64_t total)
 {
 	struct check *c = s->c;
 	uint64_t padding = CHECK_PADDING >> c->vol.bshift, next;
@@ -251,7 +251,8 @@ search(struct survey *s, const struct rindex *entry, uint64_t total)
 	if (!check_header(c, next, &ri, &skip) && entry != NULL)
 		ri = *entry;
 	if (to > from && to - from >= (s->hint != 0 ? padding / 4 : padding))
-		guess(s, from, to, skip != 0 ? skip : ri.length + ri.data);
+		guess_groups(s, from, to,
+		    skip != 0 ? skip : ri.length + ri.data);
 	s->end = to;
 	return next != 0 ? take_header(s, next) : entry != NULL;
 }
@@ -268,14 +269,14 @@ take_entry(struct survey *s, const struct rindex *e)
 	if (possible && check_header(s->c, e->addr, &ri, &skip) &&
 	    (ri.data0 != e->data0 || ri.data != e->data)) {
 		if (check_score(&s->reach, &ri) <= 0) {
-			take(s, e);
+			append_group(s, e);
 			return;
 		}
 		s->entry = s->c->rindex.n;
 		s->grown = true;
 	}
 	if (!take_header(s, e->addr) && !take_header(s, s->hint) && possible)
-		take(s, e);
+		append_group(s, e);
 }
 
 /* Has growing put a group behind this end of a volume? */
@@ -318,7 +319,7 @@ next_group(struct survey *s)
 		take_entry(s, e);
 		return true;
 	}
-	return take_header(s, s->hint) || search(s, e, total);
+	return take_header(s, s->hint) || search_next_group(s, e, total);
 }
 
 static void
@@ -354,7 +355,7 @@ verify_layout(struct check *c, const struct reach *r)
 
 /* Sets the groups; returns true if they are those of the rindex. */
 static bool
-survey(struct check *c, bool final)
+survey_groups(struct check *c, bool final)
 {
 	struct survey s = { .c = c,
 		.reach = { c },
@@ -385,7 +386,7 @@ survey(struct check *c, bool final)
 void
 check_survey(struct check *c)
 {
-	if (!survey(c, true) && c->rindex_whole)
+	if (!survey_groups(c, true) && c->rindex_whole)
 		check_unsound(c, &c->sys.v[SYS_RINDEX],
 		    "it contradicts the resource groups");
 	c->surveyed = true;
@@ -450,7 +451,7 @@ check_survey_early(struct check *c)
 
 	if (check_lookup(c, c->sb.master.addr, "rindex", &di))
 		load_rindex(c, di.num.addr, di.size);
-	(void)survey(c, false);
+	(void)survey_groups(c, false);
 	forget_rindex(c);
 }
 

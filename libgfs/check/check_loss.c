@@ -264,7 +264,7 @@ note_name(struct walk *w, uint64_t in, const struct dent *d)
 }
 
 static bool
-survives(struct check *plan, const struct inum *num)
+inode_survives(struct check *plan, const struct inum *num)
 {
 	struct dinode di;
 
@@ -279,7 +279,7 @@ lose_name(struct comparison *m, const char *path, const struct dinode *di)
 {
 	bool first;
 
-	if (survives(m->plan, &di->num)) {
+	if (inode_survives(m->plan, &di->num)) {
 		check_lose(m->plan, m->top, path, 0,
 		    "the repair loses this name, but keeps inode %" PRIu64,
 		    di->num.addr);
@@ -385,7 +385,7 @@ compare_replay(struct dev *dev, struct check *plan)
 		    (check_dinode(plan, addr, &is) &&
 			check_change_time(&is) >= check_change_time(&was)))
 			continue;
-		kept = survives(plan, &was.num);
+		kept = inode_survives(plan, &was.num);
 		(void)snprintf(number, sizeof(number),
 		    "(inode %" PRIu64 "): ", addr);
 		check_lose(plan, kept ? addr : 0, NULL,
@@ -410,7 +410,7 @@ check_compare(struct dev *dev, struct check *old, struct check *plan)
 	report_garbled(&m);
 	changed = check_keys(plan, &m.changed);
 	if (check_dinode(old, old->sb.root.addr, &root) && S_ISDIR(root.mode) &&
-	    !survives(plan, &root.num))
+	    !inode_survives(plan, &root.num))
 		compare_directory(&m, root.num.addr, plan->sb.root.addr);
 	compare_inodes(&m, &changed, true);
 	compare_inodes(&m, &changed, false);

@@ -40,7 +40,7 @@ check_add_entry(struct check *c, uint64_t dir, const struct build_entry *e,
 }
 
 static void
-forget(struct check *c, const struct pending *p)
+free_pending(struct check *c, const struct pending *p)
 {
 	c->pending_bytes -= sizeof(*p) + p->e.len;
 	free((void *)(uintptr_t)p->e.name);
@@ -367,7 +367,7 @@ by_name(const void *va, const void *vb)
  * volume is too full, they stay pending until its old blocks are free.
  */
 static void
-rebuild(struct check *c, uint64_t addr, size_t first)
+rebuild_directory(struct check *c, uint64_t addr, size_t first)
 {
 	static const struct walk_ops ops = { collect_blocks, collect_entry,
 		NULL };
@@ -401,7 +401,7 @@ rebuild(struct check *c, uint64_t addr, size_t first)
 	}
 	free(list.v);
 	while (!later && c->pending.n > first)
-		forget(c, &c->pending.v[--c->pending.n]);
+		free_pending(c, &c->pending.v[--c->pending.n]);
 }
 
 void
@@ -418,9 +418,9 @@ check_rebuild_directories(struct check *c)
 		for (first = c->pending.n; i < todo.n && todo.v[i].dir == dir;
 		     i++) {
 			check_add_entry(c, dir, &todo.v[i].e, todo.v[i].rank);
-			forget(c, &todo.v[i]);
+			free_pending(c, &todo.v[i]);
 		}
-		rebuild(c, dir, first);
+		rebuild_directory(c, dir, first);
 	}
 	free(todo.v);
 }

@@ -57,7 +57,7 @@ load_entry(struct check *c, uint64_t in, unsigned off, struct block *b,
 }
 
 static void
-adjust(struct check *c, uint64_t dir, int entries, int links)
+adjust_dir_counts(struct check *c, uint64_t dir, int entries, int links)
 {
 	struct dinode di;
 
@@ -87,12 +87,12 @@ remove_entry(struct check *c, uint64_t dir, uint64_t in, unsigned off,
 		leaf_encode(&lf, b.b);
 	}
 	check_write(c, in, &b);
-	adjust(c, dir, -1, -(d.h.type == DT_DIR));
+	adjust_dir_counts(c, dir, -1, -(d.h.type == DT_DIR));
 }
 
 static void
-retarget(struct check *c, uint64_t in, unsigned off, const struct inum *num,
-    unsigned type)
+retarget_entry(struct check *c, uint64_t in, unsigned off,
+    const struct inum *num, unsigned type)
 {
 	struct block b;
 	struct dent d;
@@ -109,7 +109,7 @@ set_parent(struct check *c, uint64_t dir, const struct inum *parent)
 	struct walk w = check_walk(c, dir, NULL, NULL);
 
 	if (w.parent.addr != 0)
-		retarget(c, w.parent_in, w.parent_off, parent, DT_DIR);
+		retarget_entry(c, w.parent_in, w.parent_off, parent, DT_DIR);
 }
 
 static void
@@ -137,7 +137,7 @@ node_of(const struct names *n, uint64_t addr)
 
 /* Walks all directories once for each map that fits the memory. */
 static void
-compare(struct check *c, const struct walk_ops *ops,
+compare_names(struct check *c, const struct walk_ops *ops,
     void (*finish)(struct names *))
 {
 	static const struct sweep_ops list = { NULL, list_dinode,
@@ -238,8 +238,8 @@ match_entry(struct walk *w, uint64_t in, const struct dent *d)
 		return;
 	check_found_entry(c, dir, d,
 	    "the entry has the wrong type; correct it");
-	retarget(c, in, d->off, &d->h.num, type);
-	adjust(c, dir, 0, (type == DT_DIR) - (d->h.type == DT_DIR));
+	retarget_entry(c, in, d->off, &d->h.num, type);
+	adjust_dir_counts(c, dir, 0, (type == DT_DIR) - (d->h.type == DT_DIR));
 }
 
 void
@@ -251,7 +251,7 @@ check_entries(struct check *c)
 	for (uint32_t g = 0; g < c->vol.ngroups; g++)
 		c->tally[g].odd_names |=
 		    c->tally[g].unlinked > 0 && c->run->res->findings > 0;
-	compare(c, &ops, NULL);
+	compare_names(c, &ops, NULL);
 }
 
 static bool
@@ -317,7 +317,7 @@ open_lost_found(struct names *n)
 }
 
 static void
-reconnect(struct names *n, struct node *node)
+reconnect_inode(struct names *n, struct node *node)
 {
 	struct check *c = n->c;
 	const struct dirinfo *dir = check_dir(c, node->addr);
@@ -387,7 +387,7 @@ settle_node(struct names *n, struct node *node)
 			drop_nameless(c, node);
 		return;
 	} else if (node->names == 0) {
-		reconnect(n, node);
+		reconnect_inode(n, node);
 	}
 	/* The next sweep counts a directory's links. */
 	links = dir == NULL ? node->names : node->nlink > 0 ? node->nlink : 2;
@@ -405,7 +405,7 @@ settle_node(struct names *n, struct node *node)
 }
 
 static void
-settle(struct names *n)
+settle_links(struct names *n)
 {
 	struct check *c = n->c;
 	struct node *node;
@@ -433,7 +433,7 @@ check_links(struct check *c)
 {
 	static const struct walk_ops ops = { .entry = count_entry };
 
-	compare(c, &ops, settle);
+	compare_names(c, &ops, settle_links);
 	c->old_root = 0;
 	check_rebuild_directories(c);
 }

@@ -128,7 +128,7 @@ write_records(struct check *c, const struct records *r)
 
 /* Counts the records of "a" that differ in "b"; missing: only absent ones. */
 static size_t
-differences(const struct map *a, const struct map *b, bool missing)
+count_differences(const struct map *a, const struct map *b, bool missing)
 {
 	const uint64_t *other;
 	size_t n = 0;
@@ -158,8 +158,8 @@ check_quota(struct check *c)
 	(void)check_data(c, c->sys.v[SYS_QUOTA].num.addr, read_records, &r);
 	for (size_t i = SYS_QUOTA_CHANGE; i < c->sys.n; i += JOURNAL_FILES)
 		(void)check_data(c, c->sys.v[i].num.addr, read_changes, &r);
-	wrong = differences(&c->usage, &r.field[VALUE], false) +
-	    differences(&r.field[VALUE], &c->usage, true);
+	wrong = count_differences(&c->usage, &r.field[VALUE], false) +
+	    count_differences(&r.field[VALUE], &c->usage, true);
 	if (c->recount) {
 		check_note(c,
 		    "quota: the usage of %zu users and groups "

@@ -23,7 +23,7 @@ enum {
 
 /* Names are users' bytes: only what the locale can print stays as it is. */
 static char *
-escape(const struct dent *d)
+escape_name(const struct dent *d)
 {
 	char out[ESCAPED_MAX], *p = out;
 	size_t len = d->h.name_len, n;
@@ -48,7 +48,7 @@ escape(const struct dent *d)
 char *
 check_path(struct check *c, const char *dir, const struct dent *d)
 {
-	char *name = escape(d), *path = name;
+	char *name = escape_name(d), *path = name;
 	size_t len = dir != NULL ? strlen(dir) : 0;
 
 	/* A path that is too long loses its start. */
@@ -156,7 +156,7 @@ note_link(struct walk *w, uint64_t in, const struct dent *d)
 
 	if (index == NULL || *index != 0)
 		return;
-	PUSH(p->c, p->links, (struct link){ w->di.num.addr, escape(d) });
+	PUSH(p->c, p->links, (struct link){ w->di.num.addr, escape_name(d) });
 	*index = p->links.n;
 }
 

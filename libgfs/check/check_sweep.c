@@ -99,7 +99,7 @@ open_group(struct worker *me)
 }
 
 static void
-work(void *arg)
+sweep_main(void *arg)
 {
 	struct worker *me = arg, *from;
 	struct sweep *s = me->sweep;
@@ -137,7 +137,7 @@ check_sweep(struct check *c, const struct sweep_ops *ops, void *arg)
 			.ops = &ops->walk,
 			.arg = c };
 		w->sweep = &s;
-		if (env_spawn(c->vol.env, work, w, "sweep") != NULL)
+		if (env_spawn(c->vol.env, sweep_main, w, "sweep") != NULL)
 			s.running++;
 		else
 			(void)check_ok(c, ENOMEM);
@@ -152,7 +152,7 @@ check_sweep(struct check *c, const struct sweep_ops *ops, void *arg)
 }
 
 static uint64_t
-keyed(const struct check *c, uint64_t x)
+keyed_hash(const struct check *c, uint64_t x)
 {
 	return map_mix(map_mix(x ^ c->key[0]) + c->key[1]);
 }
@@ -162,11 +162,11 @@ static uint64_t
 name_hash(const struct check *c, const struct inum *num, unsigned type,
     const struct inum *dir)
 {
-	uint64_t h =
-	    keyed(c, keyed(c, keyed(c, num->addr) ^ num->formal) ^ type);
+	uint64_t h = keyed_hash(c,
+	    keyed_hash(c, keyed_hash(c, num->addr) ^ num->formal) ^ type);
 
 	return type == DT_DIR ?
-	    keyed(c, keyed(c, h ^ dir->addr) ^ dir->formal) :
+	    keyed_hash(c, keyed_hash(c, h ^ dir->addr) ^ dir->formal) :
 	    h;
 }
 
@@ -187,8 +187,8 @@ sum_group(struct check *c, uint32_t index, const struct walk_group *g)
 	t->unlinked = g->count[GFS2_BLKST_UNLINKED];
 	t->dinodes = g->count[GFS2_BLKST_DINODE] + t->unlinked;
 	for (uint32_t i = 0; (n = walk_group_used(g, &i)) > 0; i += n)
-		t->blocks -=
-		    keyed(c, g->ri.data0 + i + n) - keyed(c, g->ri.data0 + i);
+		t->blocks -= keyed_hash(c, g->ri.data0 + i + n) -
+		    keyed_hash(c, g->ri.data0 + i);
 }
 
 static void
@@ -199,7 +199,7 @@ sum_blocks(struct walk *w, struct walk_ref *ref)
 	if (c->run->res->replayed > 0 && check_logs_data(c->vol.dev, w, ref))
 		c->run->data_logged = true;
 	tally_of(c, ref->blkno)->blocks +=
-	    keyed(c, ref->blkno + ref->len) - keyed(c, ref->blkno);
+	    keyed_hash(c, ref->blkno + ref->len) - keyed_hash(c, ref->blkno);
 }
 
 static void

@@ -102,7 +102,7 @@ drop_remains(struct finder *f)
 }
 
 static void
-search(struct finder *f)
+search_system_files(struct finder *f)
 {
 	static const struct sweep_ops ops = { note_lost, note_system,
 		.walk = { 0 } };
@@ -149,7 +149,7 @@ has_role(struct finder *f, enum role role, const struct dinode *di)
 }
 
 static bool
-assign(struct finder *f, struct sysfile *s, const struct dinode *di)
+assign_dinode(struct finder *f, struct sysfile *s, const struct dinode *di)
 {
 	if ((s->role <= SYS_PER_NODE ? !S_ISDIR(di->mode) :
 				       !S_ISREG(di->mode)) ||
@@ -168,11 +168,11 @@ find_by_role(struct finder *f, struct sysfile *s)
 {
 	struct dinode di;
 
-	search(f);
+	search_system_files(f);
 	for (size_t i = 0;
 	     i < (s->role == SYS_JOURNAL ? f->listed : f->found.n); i++)
 		if (check_dinode(f->c, f->found.v[i], &di) &&
-		    has_role(f, s->role, &di) && assign(f, s, &di))
+		    has_role(f, s->role, &di) && assign_dinode(f, s, &di))
 			return true;
 	return false;
 }
@@ -200,7 +200,7 @@ find_by_name(struct finder *f, enum role role, size_t jid)
 	else
 		s.named = check_lookup(c, c->sys.v[roles[role].dir].num.addr,
 		    s.name, &di);
-	s.named = s.named && assign(f, &s, &di);
+	s.named = s.named && assign_dinode(f, &s, &di);
 	if (!s.named && (roles[role].member != NULL || roles[role].format != 0))
 		(void)find_by_role(f, &s);
 	PUSH(c, c->sys, s);
@@ -394,7 +394,7 @@ touch_next(struct check *c, const struct journal_map *m, uint64_t lblk)
 }
 
 static unsigned
-replay(struct check *c, struct sysfile *s, unsigned jid)
+replay_system_journal(struct check *c, struct sysfile *s, unsigned jid)
 {
 	struct journal_map m = { .c = c };
 	struct journal_file f = { c->vol.env, c->vol.dev, c->vol.bshift, jid,
@@ -490,7 +490,7 @@ check_journals(struct check *c)
 			if (s->num.addr == 0 ||
 			    map_find(&c->journals, s->num.addr) != NULL)
 				continue;
-			state = replay(c, s,
+			state = replay_system_journal(c, s,
 			    (unsigned)(i - SYS_JOURNAL) / JOURNAL_FILES);
 			*check_slot(c, &c->journals, s->num.addr) = state;
 		}
@@ -687,7 +687,7 @@ journal_size(struct check *c)
 }
 
 static void
-make(struct check *c, struct sysfile *s)
+make_system_file(struct check *c, struct sysfile *s)
 {
 	const struct builder *b = &c->builder;
 
@@ -733,7 +733,7 @@ check_make_system(struct check *c)
 			if (s->damage == NULL ||
 			    (s->role == SYS_JOURNAL) != journals)
 				continue;
-			make(c, s);
+			make_system_file(c, s);
 			s->damage = NULL;
 			s->named = false;
 			if (s->role == SYS_MASTER)
@@ -758,7 +758,7 @@ check_make_system(struct check *c)
 }
 
 static bool
-agrees(const struct statfs_change *a, const struct statfs_change *b)
+is_same_statfs(const struct statfs_change *a, const struct statfs_change *b)
 {
 	return a->total == b->total && a->free == b->free &&
 	    a->dinodes == b->dinodes;
@@ -775,7 +775,8 @@ check_statfs(struct check *c)
 	struct block b;
 
 	if (res->findings == c->found_before && !c->recounted &&
-	    !agrees(&right, &c->statfs) && !agrees(&right, &c->settled))
+	    !is_same_statfs(&right, &c->statfs) &&
+	    !is_same_statfs(&right, &c->settled))
 		check_found(c, 0,
 		    "statfs: it counts %" PRId64 " free blocks and %" PRId64
 		    " inodes; make that %" PRId64 " and %" PRId64,

@@ -44,7 +44,7 @@ scrub_ask_patiently(struct scrub *s, enum scrub_op op, uint64_t number)
 }
 
 static int
-borrow(struct scrub *s, enum scrub_op op, uint64_t number, bool keep)
+borrow_lock(struct scrub *s, enum scrub_op op, uint64_t number, bool keep)
 {
 	s->nloans++;
 	s->call.keep = keep;
@@ -81,7 +81,7 @@ scrub_found(struct scrub *s, enum scrub_class class, uint64_t inode,
 }
 
 static int
-report(struct scrub *s, const struct scrub_damage *d)
+report_damage(struct scrub *s, const struct scrub_damage *d)
 {
 	s->result->damaged++;
 	s->o->ops->damage(s->o->arg, d);
@@ -145,14 +145,14 @@ scrub_attempt(struct scrub *s, int (*step)(struct scrub *, void *), void *arg)
 		error = scrub_read_rindex(s);
 	} while (error == 0 && s->vol.ngroups != ngroups);
 	s->found = true;
-	return error != 0 ? error : report(s, &damage);
+	return error != 0 ? error : report_damage(s, &damage);
 }
 
 int
 scrub_read_group(struct scrub *s, uint32_t g, bool keep, struct walk_group *out)
 {
 	const struct rindex *ri = &s->vol.groups[g];
-	int error = borrow(s, SCRUB_LEND_GROUPS, ri->addr, keep);
+	int error = borrow_lock(s, SCRUB_LEND_GROUPS, ri->addr, keep);
 
 	if (error == 0)
 		error = walk_group_read(&s->vol, ri, out);
@@ -194,7 +194,8 @@ add_fact(struct scrub *s, struct fact f)
 
 /* An odd number on which an inode and each of its entries must agree. */
 static uint64_t
-identity(const struct scrub *s, struct inum num, unsigned type, uint64_t parent)
+hash_identity(const struct scrub *s, struct inum num, unsigned type,
+    uint64_t parent)
 {
 	uint64_t x = map_mix(map_mix(num.addr ^ s->key) + num.formal);
 
@@ -214,7 +215,7 @@ saw_entry(struct walk *w, uint64_t in, const struct dent *d)
 {
 	add_fact(w->arg,
 	    (struct fact){ d->h.num.addr,
-		identity(w->arg, d->h.num, d->h.type, w->di.num.addr), 1,
+		hash_identity(w->arg, d->h.num, d->h.type, w->di.num.addr), 1,
 		FACT_ENTRY });
 }
 
@@ -247,7 +248,8 @@ scrub_walk(struct scrub *s, struct claim c, const uint8_t *dinode)
 	    (dir ? w->parent.addr != 0 : c.from == 0))
 		add_fact(s,
 		    (struct fact){ c.inode,
-			identity(s, di->num, IFTODT(di->mode), w->parent.addr),
+			hash_identity(s, di->num, IFTODT(di->mode),
+			    w->parent.addr),
 			dir ? 1 : di->nlink, FACT_LINKS });
 	return w->error;
 }
@@ -263,7 +265,7 @@ forget_walk(struct scrub *s)
 int
 scrub_examine(struct scrub *s, struct claim c)
 {
-	int error = borrow(s, SCRUB_LEND_INODES, c.inode, s->keep);
+	int error = borrow_lock(s, SCRUB_LEND_INODES, c.inode, s->keep);
 
 	s->nfacts = 0;
 	if (error == 0)
@@ -319,7 +321,7 @@ rindex_step(struct scrub *s, void *arg)
 	struct walk w = { .vol = &anywhere, .ops = &ops, .arg = c };
 	uint8_t *block = dev_alloc(s->vol.bsize);
 	struct dinode di;
-	int error = borrow(s, SCRUB_LEND_INODES, s->rindex, s->keep);
+	int error = borrow_lock(s, SCRUB_LEND_INODES, s->rindex, s->keep);
 
 	anywhere.ngroups = 0;
 	(void)dev_measure(s->vol.dev);
@@ -386,7 +388,7 @@ scrub_read_rindex(struct scrub *s)
 		error = take_groups(s, &c);
 	dev_free(c.bytes);
 	if (error == EUCLEAN)
-		(void)report(s, &d);
+		(void)report_damage(s, &d);
 	return error;
 }
 
@@ -417,7 +419,7 @@ scrub_start(struct scrub *s)
 		sb.bsize != s->call.number[BEGIN_BSIZE] ||
 		sb.root.addr != s->call.number[BEGIN_ROOT] ||
 		sb.master.addr != s->call.number[BEGIN_MASTER])) {
-		(void)report(s, &d);
+		(void)report_damage(s, &d);
 		error = EUCLEAN;
 	}
 	dev_free(block);

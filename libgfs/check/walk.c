@@ -160,7 +160,7 @@ struct node {
 };
 
 static struct walk_ref
-pointer(const struct node *node, unsigned i, enum walk_kind kind)
+read_pointer(const struct node *node, unsigned i, enum walk_kind kind)
 {
 	return (struct walk_ref){ .kind = kind,
 		.blkno = od_get64(node->data + node->off + (size_t)8 * i),
@@ -183,7 +183,7 @@ data_pointers(struct walk *w, const struct node *node)
 		len = 1;
 		if (od_get64(ptrs + 8 * i) == 0)
 			continue;
-		ref = pointer(node, (unsigned)i, WALK_DATA);
+		ref = read_pointer(node, (unsigned)i, WALK_DATA);
 		room = room_at(w->vol, ref.blkno);
 		while (i + len < node->n && len < room &&
 		    od_get64(ptrs + 8 * (i + len)) == ref.blkno + len)
@@ -209,11 +209,11 @@ table_block(struct walk *w, const struct walk_ref *ref)
 		    od_get64(ref->data + OD_META_SIZE + 8 * i);
 }
 
-static void descend(struct walk *, const struct node *);
+static void visit_pointers(struct walk *, const struct node *);
 
 /* Each part of a directory reads the whole table; the first one reports it. */
 static void
-child(struct walk *w, const struct node *node, struct walk_ref *ref)
+visit_child(struct walk *w, const struct node *node, struct walk_ref *ref)
 {
 	bool first = S_ISDIR(w->di.mode) ? w->from == 0 : ref->lblk >= w->from;
 	unsigned inptrs = (w->vol->bsize - OD_META_SIZE) / 8;
@@ -227,14 +227,14 @@ child(struct walk *w, const struct node *node, struct walk_ref *ref)
 	if (ref->kind == WALK_TABLE)
 		table_block(w, ref);
 	else
-		descend(w,
+		visit_pointers(w,
 		    &(struct node){ ref->blkno, ref->data, node->level + 1,
 			OD_META_SIZE, inptrs, ref->lblk, node->span / inptrs });
 }
 
 /* The height of the tree bounds the recursion. */
 static void
-descend(struct walk *w, const struct node *node)
+visit_pointers(struct walk *w, const struct node *node)
 {
 	bool dir = S_ISDIR(w->di.mode), last = node->span == 1;
 	struct walk_ref ref;
@@ -249,7 +249,7 @@ descend(struct walk *w, const struct node *node)
 	}
 	while (i < node->n) {
 		for (n = 0; i < node->n && n < WALK_BATCH; i++) {
-			ref = pointer(node, i, WALK_INDIRECT);
+			ref = read_pointer(node, i, WALK_INDIRECT);
 			if (ref.blkno != 0 &&
 			    (dir || ref.lblk + ref.span > w->from)) {
 				ptrs[n] = ref.blkno;
@@ -259,14 +259,14 @@ descend(struct walk *w, const struct node *node)
 		blocks =
 		    n == 0 ? NULL : walk_fetch(w, node->level + 1, ptrs, n);
 		for (unsigned k = 0; blocks != NULL && k < n; k++) {
-			ref = pointer(node, at[k],
+			ref = read_pointer(node, at[k],
 			    last ? WALK_TABLE : WALK_INDIRECT);
 			ref.data = blocks + ((size_t)k << w->vol->bshift);
 			/* A part ends before an unreported block. */
 			if (!dir && ref.lblk > node->lblk &&
 			    walk_pause(w, ref.lblk))
 				return;
-			child(w, node, &ref);
+			visit_child(w, node, &ref);
 		}
 		if (w->error != 0 || w->next != 0)
 			return;
@@ -286,7 +286,7 @@ walk_tree(struct walk *w, const uint8_t *dinode)
 	for (unsigned h = 1; h < w->di.height; h++)
 		top.span *= (bsize - OD_META_SIZE) / 8;
 	if (w->di.height > 0)
-		descend(w, &top);
+		visit_pointers(w, &top);
 }
 
 /* Reads a block of attributes, and reports it as the inode's or as damage. */
@@ -336,7 +336,7 @@ ea_records(struct walk *w, struct walk_ref *ref)
 }
 
 static void
-attributes(struct walk *w)
+visit_attributes(struct walk *w)
 {
 	struct walk_ref list = { .kind = WALK_EA,
 		.blkno = w->di.eattr,
@@ -374,7 +374,7 @@ attributes(struct walk *w)
 }
 
 static void
-counts(struct walk *w)
+verify_counts(struct walk *w)
 {
 	uint64_t addr = w->di.num.addr;
 
@@ -412,7 +412,7 @@ walk_inode(struct walk *w, uint64_t addr, const uint8_t *block)
 		return w->error;
 	}
 	if (w->from == 0 && w->di.eattr != 0)
-		attributes(w);
+		visit_attributes(w);
 	else if (w->from == 0 && (w->di.flags & GFS2_DIF_EA_INDIRECT) != 0)
 		walk_report(w, WALK_BAD_ATTRIBUTE, addr, NULL,
 		    "the list of attribute blocks is missing");
@@ -420,7 +420,7 @@ walk_inode(struct walk *w, uint64_t addr, const uint8_t *block)
 		walk_directory(w, block);
 	else
 		walk_tree(w, block);
-	counts(w);
+	verify_counts(w);
 	return w->error;
 }
 

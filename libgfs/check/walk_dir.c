@@ -23,13 +23,13 @@ struct slots {
 };
 
 static void
-bad(struct walk *w, uint64_t blkno, const char *what)
+report_bad_dir(struct walk *w, uint64_t blkno, const char *what)
 {
 	walk_report(w, WALK_BAD_DIRECTORY, blkno, NULL, what);
 }
 
 static const char *
-unsound(const struct walk *w, const struct dent *d)
+verify_entry(const struct walk *w, const struct dent *d)
 {
 	if (d->h.hash != od_crc32(d->name, d->h.name_len))
 		return "a name does not match its hash";
@@ -43,7 +43,7 @@ unsound(const struct walk *w, const struct dent *d)
 
 /* "." and ".." have a bit each in w->dots. */
 static const char *
-take(struct walk *w, uint64_t in, const struct dent *d)
+visit_entry(struct walk *w, uint64_t in, const struct dent *d)
 {
 	unsigned len = d->h.name_len;
 
@@ -71,7 +71,7 @@ take(struct walk *w, uint64_t in, const struct dent *d)
 }
 
 static bool
-repeats(const uint8_t *block, const uint32_t *hashes, const unsigned *offs,
+is_duplicate(const uint8_t *block, const uint32_t *hashes, const unsigned *offs,
     unsigned n, const struct dent *d)
 {
 	for (unsigned i = 0; i < n; i++)
@@ -87,7 +87,7 @@ repeats(const uint8_t *block, const uint32_t *hashes, const unsigned *offs,
 
 /* Reports one damage at most.  s is NULL unless the block is a table's leaf. */
 static void
-records(struct walk *w, uint64_t in, const uint8_t *block, unsigned start,
+visit_records(struct walk *w, uint64_t in, const uint8_t *block, unsigned start,
     uint32_t count, const struct slots *s)
 {
 	uint32_t hashes[RECORDS_MAX];
@@ -100,11 +100,11 @@ records(struct walk *w, uint64_t in, const uint8_t *block, unsigned start,
 	while (dirent_it_next(&it, &d)) {
 		if (d.h.num.addr == 0)
 			continue;
-		what = unsound(w, &d);
-		if (what == NULL && repeats(block, hashes, offs, n, &d))
+		what = verify_entry(w, &d);
+		if (what == NULL && is_duplicate(block, hashes, offs, n, &d))
 			what = "a name occurs twice";
 		if (what == NULL)
-			what = take(w, in, &d);
+			what = visit_entry(w, in, &d);
 		if (what == NULL && s != NULL &&
 		    (d.h.hash >> (32 - w->di.depth)) - s->first >= s->n)
 			what = "a name is in the wrong leaf";
@@ -119,18 +119,18 @@ records(struct walk *w, uint64_t in, const uint8_t *block, unsigned start,
 	else if (damage == NULL && s != NULL && n != count)
 		damage = "the leaf's count of entries is wrong";
 	if (damage != NULL)
-		bad(w, in, damage);
+		report_bad_dir(w, in, damage);
 }
 
 void
 walk_stray_leaf(struct walk *w, uint64_t blkno, const uint8_t *block)
 {
-	records(w, blkno, block, OD_LEAF_SIZE, 0, NULL);
+	visit_records(w, blkno, block, OD_LEAF_SIZE, 0, NULL);
 }
 
 /* As in dir_hash.c, the owner counts only if it is another hashed directory. */
 static bool
-foreign(struct walk *w, uint64_t owner)
+is_foreign_owner(struct walk *w, uint64_t owner)
 {
 	const struct walk_volume *v = w->vol;
 	const uint8_t *p;
@@ -143,7 +143,8 @@ foreign(struct walk *w, uint64_t owner)
 }
 
 static void
-chain(struct walk *w, const struct slots *s, uint64_t blkno, const uint8_t *p)
+visit_leaf_chain(struct walk *w, const struct slots *s, uint64_t blkno,
+    const uint8_t *p)
 {
 	struct walk_ref ref = { WALK_LEAF, blkno, 1, w->di.num.addr,
 		.data = p };
@@ -159,7 +160,7 @@ chain(struct walk *w, const struct slots *s, uint64_t blkno, const uint8_t *p)
 			return;
 		}
 		od = leaf_decode(&lf, ref.data, w->vol->bsize);
-		if (foreign(w, lf.inode)) {
+		if (is_foreign_owner(w, lf.inode)) {
 			walk_report(w, WALK_BAD_DIRECTORY, ref.blkno, &ref,
 			    "the leaf belongs to another directory");
 			return;
@@ -170,11 +171,12 @@ chain(struct walk *w, const struct slots *s, uint64_t blkno, const uint8_t *p)
 		    (ref.off == 0 &&
 			(s->n != 1u << (w->di.depth - lf.depth) ||
 			    (s->first & (s->n - 1)) != 0)))
-			bad(w, ref.blkno,
+			report_bad_dir(w, ref.blkno,
 			    od != OD_OK ?
 				od_strerror(od) :
 				"the leaf's depth contradicts the hash table");
-		records(w, ref.blkno, ref.data, OD_LEAF_SIZE, lf.entries, s);
+		visit_records(w, ref.blkno, ref.data, OD_LEAF_SIZE, lf.entries,
+		    s);
 		if (lf.next == 0)
 			return;
 		ref.in = ref.blkno;
@@ -185,7 +187,7 @@ chain(struct walk *w, const struct slots *s, uint64_t blkno, const uint8_t *p)
 }
 
 static void
-leaves(struct walk *w)
+visit_leaves(struct walk *w)
 {
 	uint32_t total = 1u << w->di.depth,
 		 slot = (uint32_t)MIN(w->from, total);
@@ -206,21 +208,22 @@ leaves(struct walk *w)
 		}
 		blocks = walk_fetch(w, BUF_LIST, ptrs, n);
 		for (size_t i = 0; blocks != NULL && i < n; i++)
-			chain(w, &runs[i], ptrs[i],
+			visit_leaf_chain(w, &runs[i], ptrs[i],
 			    blocks + (i << w->vol->bshift));
 	}
 	/* walk.4 */
 	if (hole && w->di.nlink > 0)
-		bad(w, w->di.num.addr, "the hash table has a hole");
+		report_bad_dir(w, w->di.num.addr, "the hash table has a hole");
 }
 
 static void
-hashed(struct walk *w, const uint8_t *dinode)
+visit_hashed_dir(struct walk *w, const uint8_t *dinode)
 {
 	size_t total = (size_t)1 << w->di.depth;
 
 	if (w->di.size != 8 * total)
-		bad(w, w->di.num.addr, "the size contradicts the hash table");
+		report_bad_dir(w, w->di.num.addr,
+		    "the size contradicts the hash table");
 	w->table = calloc(total, sizeof(*w->table));
 	if (w->table == NULL) {
 		w->error = ENOMEM;
@@ -232,7 +235,7 @@ hashed(struct walk *w, const uint8_t *dinode)
 		w->table[i] = od_get64(dinode + OD_DINODE_SIZE + 8 * i);
 	walk_tree(w, dinode);
 	w->reads = 0;
-	leaves(w);
+	visit_leaves(w);
 	free(w->table);
 	w->table = NULL;
 }
@@ -243,17 +246,19 @@ walk_directory(struct walk *w, const uint8_t *dinode)
 	uint64_t addr = w->di.num.addr;
 
 	if ((w->di.flags & GFS2_DIF_EXHASH) != 0) {
-		hashed(w, dinode);
+		visit_hashed_dir(w, dinode);
 	} else if (w->from == 0) {
 		if (w->di.height != 0)
-			bad(w, addr, "a linear directory has a height");
-		records(w, addr, dinode, OD_DINODE_SIZE, 0, NULL);
+			report_bad_dir(w, addr,
+			    "a linear directory has a height");
+		visit_records(w, addr, dinode, OD_DINODE_SIZE, 0, NULL);
 	}
 	if (w->from != 0 || w->next != 0 || w->di.nlink == 0 ||
 	    (w->damaged & 1u << WALK_BAD_DIRECTORY) != 0)
 		return;
 	if (w->dots != 3)
-		bad(w, addr, "\".\" or \"..\" is missing");
+		report_bad_dir(w, addr, "\".\" or \"..\" is missing");
 	else if (w->entries != w->di.entries)
-		bad(w, addr, "the directory's count of entries is wrong");
+		report_bad_dir(w, addr,
+		    "the directory's count of entries is wrong");
 }

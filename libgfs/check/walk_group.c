@@ -46,7 +46,7 @@ walk_group_of(const struct walk_volume *v, uint64_t blkno)
 }
 
 static uint64_t
-word(const struct walk_group *g, uint64_t i)
+read_word(const struct walk_group *g, uint64_t i)
 {
 	uint64_t x;
 
@@ -56,13 +56,13 @@ word(const struct walk_group *g, uint64_t i)
 
 /* The first block from i on whose state, masked, is (or is not) this one. */
 static uint32_t
-find(const struct walk_group *g, uint32_t i, unsigned mask, unsigned state,
-    bool is)
+find_state(const struct walk_group *g, uint32_t i, unsigned mask,
+    unsigned state, bool is)
 {
 	uint64_t x, from = UINT64_MAX << i % 32 * 2;
 
 	for (uint64_t k = i / 32; k * 32 < g->ri.data; k++, from = UINT64_MAX) {
-		x = (word(g, k) ^ LOW_BITS * state) & LOW_BITS * mask;
+		x = (read_word(g, k) ^ LOW_BITS * state) & LOW_BITS * mask;
 		x = ((x | x >> 1) ^ (is ? LOW_BITS : 0)) & LOW_BITS & from;
 		if (x != 0)
 			return (uint32_t)MIN(k * 32 +
@@ -77,7 +77,7 @@ walk_group_dinode(const struct walk_group *g, uint32_t i)
 {
 	if (g->count[GFS2_BLKST_DINODE] + g->count[GFS2_BLKST_UNLINKED] == 0)
 		return g->ri.data;
-	return find(g, i, GFS2_BLKST_UNLINKED, GFS2_BLKST_UNLINKED, true);
+	return find_state(g, i, GFS2_BLKST_UNLINKED, GFS2_BLKST_UNLINKED, true);
 }
 
 uint32_t
@@ -85,19 +85,19 @@ walk_group_used(const struct walk_group *g, uint32_t *i)
 {
 	if (g->count[GFS2_BLKST_USED] == 0)
 		return 0;
-	*i = find(g, *i, 3, GFS2_BLKST_USED, true);
-	return find(g, *i, 3, GFS2_BLKST_USED, false) - *i;
+	*i = find_state(g, *i, 3, GFS2_BLKST_USED, true);
+	return find_state(g, *i, 3, GFS2_BLKST_USED, false) - *i;
 }
 
 static void
-count(struct walk_group *g)
+count_states(struct walk_group *g)
 {
 	uint32_t *n = g->count;
 	uint64_t x, low, high;
 
 	memset(g->count, 0, sizeof(g->count));
 	for (uint64_t k = 0; k * 32 < g->ri.data; k++) {
-		x = word(g, k);
+		x = read_word(g, k);
 		if (x == 0)
 			continue;
 		low = x & LOW_BITS;
@@ -115,7 +115,7 @@ count(struct walk_group *g)
 
 /* Moves the bits down over the headers, which leaves room for the padding. */
 static void
-join(const struct walk_volume *v, struct walk_group *g)
+join_bitmaps(const struct walk_volume *v, struct walk_group *g)
 {
 	uint32_t done = 0, off, n;
 	const uint8_t *p;
@@ -166,8 +166,8 @@ walk_group_read(const struct walk_volume *v, const struct rindex *ri,
 	    (h->data != 0 && h->data != g->ri.data);
 	if (g->bad_header)
 		*h = (struct rgrp_hdr){ 0 };
-	join(v, g);
-	count(g);
+	join_bitmaps(v, g);
+	count_states(g);
 	if (g->damage == NULL &&
 	    (h->free != g->count[GFS2_BLKST_FREE] ||
 		h->dinodes !=

@@ -140,7 +140,7 @@ write_failed(struct fsck *f, int error)
 }
 
 static enum status
-restore(struct fsck *f, struct dev *old, bool unmark)
+restore_blocks(struct fsck *f, struct dev *old, bool unmark)
 {
 	int error = guard_begin(f->g, f->why, sizeof(f->why));
 
@@ -169,7 +169,7 @@ blocks_mounts(const struct sb *sb)
 }
 
 static enum status
-undo(struct fsck *f)
+undo_repairs(struct fsck *f)
 {
 	const struct sb *sb = guard_sb(f->g);
 	enum status status;
@@ -187,7 +187,7 @@ undo(struct fsck *f)
 	if (error != 0)
 		return say(f, FSCK_FAILED, "cannot undo %s: %s", path,
 		    undo_strerror(error));
-	status = f->mode == 'n' ? FSCK_CLEAN : restore(f, old, true);
+	status = f->mode == 'n' ? FSCK_CLEAN : restore_blocks(f, old, true);
 	if (f->mode != 'n' && status == FSCK_CLEAN &&
 	    read_superblock(old, &restored) && blocks_mounts(&restored))
 		status = say(f, FSCK_DAMAGED,
@@ -202,7 +202,7 @@ undo(struct fsck *f)
 }
 
 static enum status
-commit(struct fsck *f, const struct check_result *res)
+commit_repairs(struct fsck *f, const struct check_result *res)
 {
 	struct dev *dev = guard_dev(f->g);
 	const char *path = undo_path(f, &res->sb);
@@ -210,7 +210,7 @@ commit(struct fsck *f, const struct check_result *res)
 	bool save = !f->no_undo && (res->findings > 0 || res->recounted);
 	int error;
 
-	if (f->old != NULL && restore(f, f->old, false) != FSCK_CLEAN)
+	if (f->old != NULL && restore_blocks(f, f->old, false) != FSCK_CLEAN)
 		return FSCK_FAILED;
 	if (save && f->undo_file == NULL)
 		(void)mkdir(UNDO_DIR, S_IRWXU);
@@ -237,7 +237,7 @@ commit(struct fsck *f, const struct check_result *res)
 }
 
 static bool
-agreed(void)
+confirm_changes(void)
 {
 	char answer[16];
 
@@ -271,7 +271,7 @@ tell_losses(const struct fsck *f, const struct check_result *res)
 }
 
 static enum status
-decide(struct fsck *f, const struct check_result *res)
+act_on_result(struct fsck *f, const struct check_result *res)
 {
 	bool loses = res->losses > 0 || res->lost_inodes > 0 ||
 	    res->salvageable > 0 || res->lost_journal;
@@ -308,12 +308,12 @@ decide(struct fsck *f, const struct check_result *res)
 		    res->drastic ? " --lose" : "",
 		    f->check.quota ? " --quota" : "",
 		    f->check.salvage ? " --salvage" : "");
-	if (f->mode == 0 && !agreed())
+	if (f->mode == 0 && !confirm_changes())
 		return say(f,
 		    res->findings > 0 ? FSCK_CANCELED | FSCK_DAMAGED :
 					FSCK_CANCELED,
 		    "nothing was changed");
-	return commit(f, res);
+	return commit_repairs(f, res);
 }
 
 /* A device that now has other contents may still have remains of a volume. */
@@ -333,7 +333,7 @@ has_other_contents(struct fsck *f)
 }
 
 static enum status
-check(struct fsck *f, struct dev *dev)
+check_and_repair(struct fsck *f, struct dev *dev)
 {
 	struct check_result res;
 	enum status status;
@@ -350,7 +350,7 @@ check(struct fsck *f, struct dev *dev)
 		    res.why);
 	if (error != 0)
 		return say(f, FSCK_FAILED, "%s; nothing was changed", res.why);
-	status = decide(f, &res);
+	status = act_on_result(f, &res);
 	dev_close(res.plan);
 	return status;
 }
@@ -368,7 +368,7 @@ resume_and_check(struct fsck *f)
 	int error;
 
 	if (sb == NULL || !blocks_mounts(sb))
-		return check(f, guard_dev(f->g));
+		return check_and_repair(f, guard_dev(f->g));
 	path = undo_path(f, sb);
 	error = undo_load(path, guard_dev(f->g), &f->old);
 	if (error == ENOENT || error == ESTALE || error == EBADMSG) {
@@ -376,7 +376,7 @@ resume_and_check(struct fsck *f)
 		    "a tool was interrupted, and %s cannot undo its work: %s; "
 		    "checking the volume as it is",
 		    path, undo_strerror(error));
-		return check(f, guard_dev(f->g));
+		return check_and_repair(f, guard_dev(f->g));
 	}
 	if (error != 0)
 		return say(f, FSCK_FAILED,
@@ -390,7 +390,7 @@ resume_and_check(struct fsck *f)
 	f->check.quick = false;
 	(void)say(f, FSCK_DAMAGED,
 	    "a repair was interrupted; checking the state before it");
-	status = check(f, f->old);
+	status = check_and_repair(f, f->old);
 	dev_close(f->old);
 	return status;
 }
@@ -411,7 +411,7 @@ is_shared(struct env *env, const char *path, struct sb *sb)
 }
 
 static int
-run(struct tool *tool, void *arg)
+run_fsck(struct tool *tool, void *arg)
 {
 	struct fsck *f = arg;
 	enum status status;
@@ -439,7 +439,7 @@ run(struct tool *tool, void *arg)
 	}
 	if (guard_open(tool, &f->guard, &f->g, f->why, sizeof(f->why)) != 0)
 		return say(f, FSCK_FAILED, "%s", f->why);
-	status = f->undo ? undo(f) : resume_and_check(f);
+	status = f->undo ? undo_repairs(f) : resume_and_check(f);
 	guard_close(f->g);
 	return status;
 }
@@ -584,7 +584,7 @@ main(int argc, char **argv)
 	    volume_device(argv[optind], VOLUME_TO_INSPECT, FSCK_FAILED);
 	f.guard.readonly = f.mode == 'n';
 	f.check.quick = f.mode == 'p' && !f.force && !f.check.quota;
-	status = tool_run(run, &f, FSCK_FAILED);
+	status = tool_run(run_fsck, &f, FSCK_FAILED);
 	if (fflush(stdout) == EOF || ferror(stdout)) {
 		warnx("cannot write the report");
 		status |= FSCK_FAILED;

@@ -48,7 +48,7 @@ static const struct command {
 static const char *running; /* NULL: no subcommand was recognised */
 
 static const char *
-synopsis(void)
+format_synopsis(void)
 {
 	static char text[2048];
 	size_t n = 0;
@@ -67,14 +67,14 @@ synopsis(void)
 void
 cmd_usage(void)
 {
-	fputs(synopsis(), stderr);
+	fputs(format_synopsis(), stderr);
 	exit(1);
 }
 
 void
 cmd_help(void)
 {
-	fputs(synopsis(), stdout);
+	fputs(format_synopsis(), stdout);
 	exit(fflush(stdout) == 0 ? 0 : 1);
 }
 
@@ -155,12 +155,12 @@ main(int argc, char **argv)
 		if (strcmp(name, commands[i].name) != 0)
 			continue;
 		running = name;
-		handle_help(synopsis(), "gfs", argc, argv);
+		handle_help(format_synopsis(), "gfs", argc, argv);
 		code = commands[i].run(argc, argv);
 		if (fflush(stdout) != 0)
 			err(1, "standard output");
 		return code;
 	}
-	handle_help(synopsis(), "gfs", argc, argv);
+	handle_help(format_synopsis(), "gfs", argc, argv);
 	cmd_usage();
 }

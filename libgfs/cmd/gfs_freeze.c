@@ -40,7 +40,7 @@ parse_time(const char *text)
 }
 
 static int
-thaw(int fd, const char *dir, uint64_t id)
+thaw_volume(int fd, const char *dir, uint64_t id)
 {
 	struct gfs_ctl_freeze f = { .id = id };
 
@@ -53,7 +53,7 @@ thaw(int fd, const char *dir, uint64_t id)
 }
 
 static void
-forward(int sig)
+forward_signal(int sig)
 {
 	if (child > 0)
 		(void)kill(child, sig);
@@ -61,10 +61,10 @@ forward(int sig)
 
 /* Returns 0 and the status as a shell has it, or an errno. */
 static int
-run(char **argv, int *code)
+run_command(char **argv, int *code)
 {
 	static const int signals[] = { SIGHUP, SIGINT, SIGQUIT, SIGTERM };
-	const struct sigaction sa = { .sa_handler = forward };
+	const struct sigaction sa = { .sa_handler = forward_signal };
 	posix_spawnattr_t attr;
 	sigset_t all, old;
 	int error, status;
@@ -117,8 +117,8 @@ cmd_freeze(int argc, char **argv)
 		errx(1, "%s: not frozen: %.*s", dir, (int)sizeof(f.why), f.why);
 	if (argc == 1)
 		return 0;
-	error = run(argv + 2, &code);
-	if (thaw(fd, dir, f.id) != 0)
+	error = run_command(argv + 2, &code);
+	if (thaw_volume(fd, dir, f.id) != 0)
 		code = 1;
 	if (error != 0)
 		warnx("%s: %s", argv[2], strerror(error));
@@ -130,5 +130,6 @@ cmd_thaw(int argc, char **argv)
 {
 	if (getopt(argc, argv, "") != -1 || argc - optind != 1)
 		cmd_usage();
-	return thaw(cmd_open_mounted(argv[optind], "thaw"), argv[optind], 0);
+	return thaw_volume(cmd_open_mounted(argv[optind], "thaw"), argv[optind],
+	    0);
 }

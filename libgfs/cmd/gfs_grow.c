@@ -11,7 +11,7 @@
 #include "gfs_cmd.h"
 
 static void
-grow(const char *arg)
+grow_volume(const char *arg)
 {
 	struct gfs_ctl_grow g = { 0 };
 	int fd = cmd_open_mounted(arg, "grow");
@@ -39,6 +39,6 @@ cmd_grow(int argc, char **argv)
 	if (many ? argc < 2 || argv[1][0] == '-' : argc != 2)
 		cmd_usage();
 	while (*++argv != NULL)
-		grow(*argv);
+		grow_volume(*argv);
 	return 0;
 }

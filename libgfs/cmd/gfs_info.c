@@ -97,7 +97,7 @@ print_rest(struct gfs *fs)
 }
 
 static int
-show(struct tool *t, void *arg)
+show_volume(struct tool *t, void *arg)
 {
 	const struct show *s = arg;
 	char why[GUARD_WHY] = "";
@@ -140,7 +140,7 @@ cmd_show(const char *device, bool all)
 	if (stat(device, &st) == 0 && !S_ISBLK(st.st_mode) &&
 	    !S_ISREG(st.st_mode))
 		errx(1, "%s: not a block device or a file", device);
-	return tool_run(show, &s, 1);
+	return tool_run(show_volume, &s, 1);
 }
 
 int

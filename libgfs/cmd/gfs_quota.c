@@ -73,7 +73,7 @@ parse_size(const char *text)
 }
 
 static void
-parse(struct args *a, int argc, char **argv, const char *options)
+parse_arguments(struct args *a, int argc, char **argv, const char *options)
 {
 	int ch;
 
@@ -100,7 +100,7 @@ parse(struct args *a, int argc, char **argv, const char *options)
 
 /* False if there is no further quota. */
 static bool
-ask(struct args *a, unsigned long request)
+ask_mount(struct args *a, unsigned long request)
 {
 	cmd_ioctl(a->fd, a->dir, request, &a->q);
 	if (a->q.error == EPERM && request == GFS_CTL_QUOTA_GET)
@@ -132,7 +132,7 @@ print_header(void)
 }
 
 static unsigned long long
-kb(uint64_t bytes)
+to_kilobytes(uint64_t bytes)
 {
 	return (bytes + 1023) / 1024;
 }
@@ -160,43 +160,44 @@ print_row(struct args *a)
 	    pw != NULL	   ? pw->pw_name :
 		gr != NULL ? gr->gr_name :
 			     number,
-	    kb(q->used), kb(q->warn), kb(q->limit), state);
+	    to_kilobytes(q->used), to_kilobytes(q->warn),
+	    to_kilobytes(q->limit), state);
 }
 
 static void
-get(struct args *a)
+show_quota(struct args *a)
 {
 	if (!a->named)
 		a->q.id = getuid();
-	(void)ask(a, GFS_CTL_QUOTA_GET);
+	(void)ask_mount(a, GFS_CTL_QUOTA_GET);
 	print_header();
 	print_row(a);
 	if (a->named)
 		return;
 	a->q =
 	    (struct gfs_ctl_quota){ .id = getgid(), .flags = CTL_QUOTA_GROUP };
-	(void)ask(a, GFS_CTL_QUOTA_GET);
+	(void)ask_mount(a, GFS_CTL_QUOTA_GET);
 	print_row(a);
 }
 
 static void
-set(struct args *a)
+set_quota(struct args *a)
 {
 	if (!a->named || (a->q.flags & (CTL_QUOTA_LIMIT | CTL_QUOTA_WARN)) == 0)
 		cmd_usage();
-	(void)ask(a, GFS_CTL_QUOTA_SET);
+	(void)ask_mount(a, GFS_CTL_QUOTA_SET);
 }
 
 static void
-list(struct args *a)
+list_quotas(struct args *a)
 {
-	bool more = ask(a, GFS_CTL_QUOTA_NEXT);
+	bool more = ask_mount(a, GFS_CTL_QUOTA_NEXT);
 
 	print_header();
-	for (; more; a->q.id++, more = ask(a, GFS_CTL_QUOTA_NEXT))
+	for (; more; a->q.id++, more = ask_mount(a, GFS_CTL_QUOTA_NEXT))
 		print_row(a);
 	a->q = (struct gfs_ctl_quota){ .flags = CTL_QUOTA_GROUP };
-	for (; ask(a, GFS_CTL_QUOTA_NEXT); a->q.id++)
+	for (; ask_mount(a, GFS_CTL_QUOTA_NEXT); a->q.id++)
 		print_row(a);
 }
 
@@ -206,14 +207,15 @@ cmd_quota(int argc, char **argv)
 	static const struct {
 		const char *name, *options;
 		void (*run)(struct args *);
-	} verbs[] = { { "get", "g:nu:", get }, { "set", "g:l:u:w:", set },
-		{ "list", "n", list } };
+	} verbs[] = { { "get", "g:nu:", show_quota },
+		{ "set", "g:l:u:w:", set_quota },
+		{ "list", "n", list_quotas } };
 	struct args a = { .named = false };
 
 	for (size_t i = 0; argc > 1 && i < NITEMS(verbs); i++) {
 		if (strcmp(argv[1], verbs[i].name) != 0)
 			continue;
-		parse(&a, argc - 1, argv + 1, verbs[i].options);
+		parse_arguments(&a, argc - 1, argv + 1, verbs[i].options);
 		verbs[i].run(&a);
 		if (a.miscounted)
 			warnx("%s: usage has been negative, because files were "

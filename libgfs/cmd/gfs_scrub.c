@@ -36,7 +36,7 @@ struct job {
 };
 
 static int
-call(void *arg, struct scrub_call *c)
+call_mount(void *arg, struct scrub_call *c)
 {
 	const struct job *j = arg;
 
@@ -44,7 +44,7 @@ call(void *arg, struct scrub_call *c)
 }
 
 static void
-damage(void *arg, const struct scrub_damage *d)
+print_damage(void *arg, const struct scrub_damage *d)
 {
 	const struct job *j = arg;
 
@@ -56,7 +56,7 @@ damage(void *arg, const struct scrub_damage *d)
 }
 
 static void
-progress(void *arg, const struct scrub_result *r)
+print_progress(void *arg, const struct scrub_result *r)
 {
 	const struct job *j = arg;
 
@@ -69,7 +69,7 @@ progress(void *arg, const struct scrub_result *r)
 }
 
 static const char *
-explain(int error)
+explain_error(int error)
 {
 	switch (error) {
 	case ENOTTY:
@@ -103,7 +103,7 @@ explain(int error)
 
 /* Prints the verdict, and has the mount log it. */
 static int
-conclude(struct job *j, const struct scrub_result *r)
+report_verdict(struct job *j, const struct scrub_result *r)
 {
 	struct scrub_call c = { .op = SCRUB_LOG };
 
@@ -123,7 +123,7 @@ conclude(struct job *j, const struct scrub_result *r)
 		(void)snprintf(c.text, sizeof(c.text),
 		    "no damage in %llu inodes", (unsigned long long)r->inodes);
 	printf("%s: %s\n", j->name, c.text);
-	(void)call(j, &c);
+	(void)call_mount(j, &c);
 	return r->damaged > 0 ? EXIT_DAMAGED : 0;
 }
 
@@ -136,7 +136,7 @@ scrub_main(struct tool *tool, void *arg)
 
 	if (error != 0) {
 		warnx("%s: %s: %s", j->name, j->device,
-		    error == EACCES ? explain(EPERM) : strerror(error));
+		    error == EACCES ? explain_error(EPERM) : strerror(error));
 		return 1;
 	}
 	j->o.env = tool->env;
@@ -148,8 +148,8 @@ scrub_main(struct tool *tool, void *arg)
 		    "see \"Disk errors\" in mount.gfs(8)",
 		    j->name, (unsigned long long)r.unreadable);
 	else if (error != 0)
-		warnx("%s: %s", j->name, explain(error));
-	return error == 0 || r.damaged > 0 ? conclude(j, &r) : 1;
+		warnx("%s: %s", j->name, explain_error(error));
+	return error == 0 || r.damaged > 0 ? report_verdict(j, &r) : 1;
 }
 
 /* dev_identify() later confirms that the name still leads to that device. */
@@ -172,7 +172,7 @@ device_of(const struct job *j)
 }
 
 static unsigned
-number(const char *text, const char *what, unsigned min, unsigned max)
+parse_number(const char *text, const char *what, unsigned min, unsigned max)
 {
 	char *end;
 	unsigned long n = strtoul(text, &end, 10);
@@ -185,7 +185,8 @@ number(const char *text, const char *what, unsigned min, unsigned max)
 int
 cmd_scrub(int argc, char **argv)
 {
-	static const struct scrub_ops ops = { call, damage, progress };
+	static const struct scrub_ops ops = { call_mount, print_damage,
+		print_progress };
 	struct job j = { .o = { .ops = &ops,
 			     .arg = &j,
 			     .percent = PERCENT,
@@ -195,10 +196,10 @@ cmd_scrub(int argc, char **argv)
 
 	while ((ch = getopt(argc, argv, "m:p:v")) != -1) {
 		if (ch == 'm')
-			j.o.memory = (size_t)number(optarg, "-m", 16, 4095)
-			    << 20;
+			j.o.memory =
+			    (size_t)parse_number(optarg, "-m", 16, 4095) << 20;
 		else if (ch == 'p')
-			j.o.percent = number(optarg, "-p", 1, 100);
+			j.o.percent = parse_number(optarg, "-p", 1, 100);
 		else if (ch == 'v')
 			j.verbose = true;
 		else

@@ -25,7 +25,7 @@ static char why[GUARD_WHY];
 
 /* NULL, or what is wrong. */
 static const char *
-change(const struct tune *t, struct sb *sb)
+change_superblock(const struct tune *t, struct sb *sb)
 {
 	uint32_t format = sb->fs_format;
 	const char *wrong = NULL;
@@ -53,7 +53,7 @@ change(const struct tune *t, struct sb *sb)
 }
 
 static int
-tune(struct tool *tool, void *arg)
+tune_volume(struct tool *tool, void *arg)
 {
 	const struct tune *t = arg;
 	const char *wrong = NULL;
@@ -68,7 +68,7 @@ tune(struct tool *tool, void *arg)
 		wrong = "not a GFS2 volume, or its superblock is damaged";
 	else {
 		sb = *guard_sb(g);
-		if ((wrong = change(t, &sb)) != NULL)
+		if ((wrong = change_superblock(t, &sb)) != NULL)
 			status = EX_DATAERR;
 	}
 	/* An interruption from here on would leave the volume marked. */
@@ -155,8 +155,9 @@ cmd_tune(int argc, char **argv)
 	if (argc - optind != 1 || (!list && !changes))
 		cmd_usage();
 	t.guard.device = cmd_resolve(argv[optind]);
-	t.guard.fresh = true; /* tune() refuses a device without a superblock */
-	if (changes && (status = tool_run(tune, &t, 1)) != 0)
+	t.guard.fresh =
+	    true; /* tune_volume() refuses a device without a superblock */
+	if (changes && (status = tool_run(tune_volume, &t, 1)) != 0)
 		return map_status(status);
 	return list ? cmd_show(t.guard.device, false) : 0;
 }

@@ -67,7 +67,7 @@ choose_stripe(struct mkfs_opts *o, const struct probe *p)
 }
 
 static int
-plan(struct mkfs_opts *o, struct dev *dev, const struct probe *p)
+plan_volume(struct mkfs_opts *o, struct dev *dev, const struct probe *p)
 {
 	struct mkfs *m = &o->m;
 	uint64_t blocks;
@@ -104,7 +104,7 @@ plan(struct mkfs_opts *o, struct dev *dev, const struct probe *p)
 }
 
 static int
-ask(const char *device, const char *contents)
+confirm_overwrite(const char *device, const char *contents)
 {
 	char answer[16];
 
@@ -203,7 +203,7 @@ print_layout(const struct mkfs *m)
 }
 
 static int
-run(struct tool *t, void *arg)
+run_mkfs(struct tool *t, void *arg)
 {
 	struct mkfs_opts *o = arg;
 	const char *device = o->guard.device;
@@ -215,14 +215,14 @@ run(struct tool *t, void *arg)
 		snprintf(why, sizeof(why), "cannot read it: %s",
 		    strerror(error));
 	if (error == 0)
-		error = plan(o, guard_dev(g), &p);
+		error = plan_volume(o, guard_dev(g), &p);
 	if (error == 0 && o->debug)
 		print_layout(&o->m);
 	/* The guard would stop all mounts for as long as nobody answers. */
 	if (error == 0 && o->confirm && p.contents[0] != '\0') {
 		guard_close(g);
 		g = NULL;
-		error = ask(device, p.contents);
+		error = confirm_overwrite(device, p.contents);
 		if (error == 0)
 			error = guard_open(t, &o->guard, &g, why, sizeof(why));
 	}
@@ -246,5 +246,5 @@ main(int argc, char **argv)
 
 	std_fds();
 	mkfs_opts_parse(&o, argc, argv);
-	return tool_run(run, &o, MKFS_FAILED);
+	return tool_run(run_mkfs, &o, MKFS_FAILED);
 }

@@ -30,14 +30,14 @@ usage(bool asked)
 }
 
 static void
-check(const char *text, const char *wrong)
+exit_if_wrong(const char *text, const char *wrong)
 {
 	if (wrong != NULL)
 		errx(MKFS_FAILED, "\"%s\": %s", text, wrong);
 }
 
 static uint64_t
-number(const char *what, const char *text, long long min, long long max)
+parse_number(const char *what, const char *text, long long min, long long max)
 {
 	const char *wrong;
 	long long n = strtonum(text, min, max, &wrong);
@@ -50,7 +50,7 @@ number(const char *what, const char *text, long long min, long long max)
 }
 
 static void
-extended(struct mkfs_opts *o, char *list)
+parse_extended(struct mkfs_opts *o, char *list)
 {
 	char *value, *key;
 
@@ -59,19 +59,19 @@ extended(struct mkfs_opts *o, char *list)
 		if (strcmp(key, "help") == 0)
 			usage(true);
 		if (strcmp(key, "align") == 0)
-			o->align =
-			    value == NULL || number(key, value, 0, 1) != 0;
+			o->align = value == NULL ||
+			    parse_number(key, value, 0, 1) != 0;
 		else if (strcmp(key, "root_inherit_jdata") == 0)
-			o->m.root_jdata =
-			    value == NULL || number(key, value, 0, 1) != 0;
+			o->m.root_jdata = value == NULL ||
+			    parse_number(key, value, 0, 1) != 0;
 		else if (value != NULL && strcmp(key, "format") == 0)
-			check(value, sb_set_format(&o->m.sb, value));
+			exit_if_wrong(value, sb_set_format(&o->m.sb, value));
 		else if (value != NULL && strcmp(key, "sunit") == 0)
-			o->unit = number(key, value, 0, 1 << 28);
+			o->unit = parse_number(key, value, 0, 1 << 28);
 		else if (value != NULL && strcmp(key, "swidth") == 0)
-			o->width = number(key, value, 0, 1 << 28);
+			o->width = parse_number(key, value, 0, 1 << 28);
 		else
-			check(key,
+			exit_if_wrong(key,
 			    "-o takes align=, format=, root_inherit_jdata, sunit= and swidth=");
 	}
 }
@@ -81,9 +81,9 @@ static void
 keep_tag(struct sb *sb, const char *tag)
 {
 	if (strncmp(tag, "UUID=", 5) == 0)
-		check(tag, sb_set_uuid(sb, tag + 5));
+		exit_if_wrong(tag, sb_set_uuid(sb, tag + 5));
 	else if (strncmp(tag, "LABEL=", 6) == 0)
-		check(tag, sb_set_table(sb, tag + 6));
+		exit_if_wrong(tag, sb_set_table(sb, tag + 6));
 }
 
 /* The operand is a volume's name or its device. */
@@ -145,28 +145,31 @@ new_uuid(uint8_t uuid[16])
 }
 
 static void
-option(struct mkfs_opts *o, int ch)
+parse_option(struct mkfs_opts *o, int ch)
 {
 	struct mkfs *m = &o->m;
 
 	switch (ch) {
 	case 'b':
-		m->sb.bsize = (uint32_t)number("the block size", optarg,
+		m->sb.bsize = (uint32_t)parse_number("the block size", optarg,
 		    OD_BSIZE_MIN, OD_BSIZE_MAX);
 		if ((m->sb.bsize & (m->sb.bsize - 1)) != 0)
-			check(optarg, "the block size must be a power of two");
+			exit_if_wrong(optarg,
+			    "the block size must be a power of two");
 		break;
 	case 'c':
-		m->quota_bytes = number("-c, in MB,", optarg, 1, 64) << 20;
+		m->quota_bytes = parse_number("-c, in MB,", optarg, 1, 64)
+		    << 20;
 		break;
 	case 'D':
 		o->debug = true;
 		break;
 	case 'J':
-		m->journal_bytes = number("-J, in MB,", optarg, 8, 1024) << 20;
+		m->journal_bytes = parse_number("-J, in MB,", optarg, 8, 1024)
+		    << 20;
 		break;
 	case 'j':
-		m->journals = (unsigned)number("-j", optarg, 1, 1024);
+		m->journals = (unsigned)parse_number("-j", optarg, 1, 1024);
 		break;
 	case 'K':
 		o->discard = false;
@@ -175,19 +178,20 @@ option(struct mkfs_opts *o, int ch)
 		o->confirm = false;
 		break;
 	case 'o':
-		extended(o, optarg);
+		parse_extended(o, optarg);
 		break;
 	case 'p':
-		check(optarg, sb_set_proto(&m->sb, optarg));
+		exit_if_wrong(optarg, sb_set_proto(&m->sb, optarg));
 		break;
 	case 'q':
 		o->quiet = true;
 		break;
 	case 'r':
-		m->group_bytes = number("-r, in MB,", optarg, 32, 2048) << 20;
+		m->group_bytes = parse_number("-r, in MB,", optarg, 32, 2048)
+		    << 20;
 		break;
 	case 'U':
-		check(optarg, sb_set_uuid(&m->sb, optarg));
+		exit_if_wrong(optarg, sb_set_uuid(&m->sb, optarg));
 		break;
 	case 'V':
 		printf("%s %s\n", getprogname(), VERSION);
@@ -235,7 +239,7 @@ mkfs_opts_parse(struct mkfs_opts *o, int argc, char **argv)
 		else if (ch == 'C')
 			config = optarg;
 		else
-			option(o, ch);
+			parse_option(o, ch);
 	}
 	if (argc - optind < 1 || argc - optind > 2)
 		usage(false);
@@ -243,8 +247,8 @@ mkfs_opts_parse(struct mkfs_opts *o, int argc, char **argv)
 		errx(MKFS_FAILED, "%s", why);
 	o->guard.device = device;
 	if (argc - optind == 2)
-		o->m.blocks = number("the number of blocks", argv[optind + 1],
-		    1, LLONG_MAX);
+		o->m.blocks = parse_number("the number of blocks",
+		    argv[optind + 1], 1, LLONG_MAX);
 	if ((o->unit == 0) != (o->width == 0) ||
 	    (o->unit != 0 && o->width % o->unit != 0))
 		errx(MKFS_FAILED,
@@ -253,7 +257,7 @@ mkfs_opts_parse(struct mkfs_opts *o, int argc, char **argv)
 		from_config(o, config, uuid_given);
 	if (table == NULL)
 		table = sb->locktable;
-	check(table, sb_set_table(sb, table));
+	exit_if_wrong(table, sb_set_table(sb, table));
 	o->m.journals = MAX(o->m.journals, 1u);
 	o->guard.table = sb->locktable;
 	o->guard.fresh = true;

@@ -30,7 +30,7 @@ struct signature {
 };
 
 static void
-describe(blkid_probe pr, struct signature *s)
+describe_signature(blkid_probe pr, struct signature *s)
 {
 	const char *type, *offset;
 	bool table = blkid_probe_lookup_value(pr, "TYPE", &type, NULL) != 0;
@@ -64,7 +64,7 @@ find_signature(blkid_probe pr, bool remains, struct signature *s)
 		(remains ? BLKID_SUBLKS_BADCSUM : 0));
 	while ((s->what[0] == '\0' || strcmp(s->what, "gfs2") == 0) &&
 	    (rc = blkid_do_probe(pr)) == 0)
-		describe(pr, s);
+		describe_signature(pr, s);
 	return rc;
 }
 
@@ -73,7 +73,7 @@ find_signature(blkid_probe pr, bool remains, struct signature *s)
  * beside a volume, because mkfs.gfs2 leaves them at the end of the disk.
  */
 static int
-look(const char *path, struct signature *s, struct probe *p)
+probe_path(const char *path, struct signature *s, struct probe *p)
 {
 	blkid_probe pr = blkid_new_probe_from_filename(path);
 	blkid_topology t;
@@ -109,7 +109,7 @@ probe_device(const char *path, struct dev *dev, struct probe *p)
 	int error;
 
 	*p = (struct probe){ .is_file = false };
-	error = start == NULL ? ENOMEM : look(path, &s, p);
+	error = start == NULL ? ENOMEM : probe_path(path, &s, p);
 	p->recognized = error == 0 && s.what[0] != '\0';
 	if (error == 0 && dev_size(dev) >= START)
 		error = dev_read(dev, 0, start, START);
@@ -132,7 +132,7 @@ probe_wipe(const char *path, struct dev *dev)
 	int error = zeroes == NULL ? ENOMEM : dev_write(dev, 0, zeroes, START);
 
 	for (int i = 0; error == 0 && i < SIGNATURES_MAX; i++) {
-		error = look(path, &s, NULL);
+		error = probe_path(path, &s, NULL);
 		if (error != 0 || !s.placed)
 			break;
 		at = s.offset - s.offset % DEV_ALIGN;

@@ -40,7 +40,7 @@ static const struct {
 };
 
 static bool
-attribute(const char *option, unsigned *attr)
+apply_attribute(const char *option, unsigned *attr)
 {
 	for (size_t i = 0; i < NITEMS(attributes); i++) {
 		if (strcmp(attributes[i].name, option) != 0)
@@ -52,7 +52,7 @@ attribute(const char *option, unsigned *attr)
 }
 
 static bool
-set(int fs, const char *key, const char *value)
+set_option(int fs, const char *key, const char *value)
 {
 	return fsconfig(fs,
 		   value == NULL ? FSCONFIG_SET_FLAG : FSCONFIG_SET_STRING, key,
@@ -65,9 +65,9 @@ set_channel(int fs, const char *source, int fuse)
 	char fd[16];
 
 	snprintf(fd, sizeof(fd), "%d", fuse);
-	return set(fs, "source", source) && set(fs, "fd", fd) &&
-	    set(fs, "rootmode", "40000") && set(fs, "user_id", "0") &&
-	    set(fs, "group_id", "0");
+	return set_option(fs, "source", source) && set_option(fs, "fd", fd) &&
+	    set_option(fs, "rootmode", "40000") &&
+	    set_option(fs, "user_id", "0") && set_option(fs, "group_id", "0");
 }
 
 /*
@@ -102,7 +102,7 @@ create_on_loop(int fs, const char *source)
 
 /* Creates the FUSE superblock, and collects the per-mount options in *attr. */
 static bool
-configure(int fs, const struct mount_opts *o, int fuse, unsigned *attr)
+create_superblock(int fs, const struct mount_opts *o, int fuse, unsigned *attr)
 {
 	char list[sizeof(o->fuse)], *rest = list, *option;
 
@@ -115,13 +115,15 @@ configure(int fs, const struct mount_opts *o, int fuse, unsigned *attr)
 		    o->noatime ? MOUNT_ATTR_NOATIME : MOUNT_ATTR_STRICTATIME;
 	if (o->nodiratime)
 		*attr |= MOUNT_ATTR_NODIRATIME;
-	if (!set_channel(fs, o->device, fuse) || !set(fs, "subtype", "gfs") ||
-	    !set(fs, "max_read", "1048576") ||
-	    (o->readonly && !set(fs, "ro", NULL)))
+	if (!set_channel(fs, o->device, fuse) ||
+	    !set_option(fs, "subtype", "gfs") ||
+	    !set_option(fs, "max_read", "1048576") ||
+	    (o->readonly && !set_option(fs, "ro", NULL)))
 		return false;
 	strlcpy(list, o->fuse, sizeof(list));
 	while ((option = strsep(&rest, ",")) != NULL)
-		if (!attribute(option, attr) && !set(fs, option, NULL))
+		if (!apply_attribute(option, attr) &&
+		    !set_option(fs, option, NULL))
 			return false;
 	if (o->fuseblk)
 		return create_on_loop(fs, o->device);
@@ -135,7 +137,7 @@ set_labels(int fs, const struct mount_opts *o, char *why, size_t len)
 
 	for (size_t i = 0; i < MOUNT_LABELS; i++) {
 		if (o->label[i][0] == '\0' ||
-		    set(fs, mount_label_keys[i], o->label[i]))
+		    set_option(fs, mount_label_keys[i], o->label[i]))
 			continue;
 		invalid = i == MOUNT_DEFCONTEXT ? no_defcontext : no_label;
 		snprintf(why, len, "option %s: %s", mount_label_keys[i],
@@ -167,7 +169,7 @@ mount_make(const struct mount_opts *o, int fuse, char *why, size_t len)
 		close(fs);
 		return -1;
 	}
-	if (fs != -1 && configure(fs, o, fuse, &attr))
+	if (fs != -1 && create_superblock(fs, o, fuse, &attr))
 		mount = fsmount(fs, FSMOUNT_CLOEXEC, attr);
 	if (mount == -1 && errno == EINVAL &&
 	    o->label[MOUNT_DEFCONTEXT][0] != '\0')
@@ -220,7 +222,7 @@ mount_dead(int channel, dev_t dev)
  * to another mount.  It makes both steps fail, the second harmlessly.
  */
 static int
-replace(int mount, int dead)
+replace_dead_mount(int mount, int dead)
 {
 	char path[64];
 
@@ -244,7 +246,7 @@ mount_attach(int mount, const struct mount_opts *o, char *why, size_t len)
 	if (target != -1) {
 		snprintf(path, sizeof(path), "/proc/self/fd/%d", target);
 		if (mount_dir_error(path) == ENOTCONN)
-			error = replace(mount, target);
+			error = replace_dead_mount(mount, target);
 		else if (o->again)
 			errno = ESTALE; /* unmounted meanwhile */
 		else

@@ -62,7 +62,7 @@ first_of(const char *dir, const char *name)
 }
 
 static bool
-direct(const char *dir, void *arg)
+is_uncached(const char *dir, void *arg)
 {
 	char dio = first_of(dir, "loop/dio");
 
@@ -70,7 +70,8 @@ direct(const char *dir, void *arg)
 }
 
 static bool
-walk(const char *dir, unsigned depth, mount_stack_fn *fn, void *arg)
+walk_device_stack(const char *dir, unsigned depth, mount_stack_fn *fn,
+    void *arg)
 {
 	char path[PATH_MAX];
 	struct dirent *e;
@@ -80,7 +81,8 @@ walk(const char *dir, unsigned depth, mount_stack_fn *fn, void *arg)
 	/* A partition lacks these attributes; check its disk. */
 	if (first_of(dir, "partition") != 0) {
 		snprintf(path, sizeof(path), "%s/..", dir);
-		return depth < DEPTH && walk(path, depth + 1, fn, arg);
+		return depth < DEPTH &&
+		    walk_device_stack(path, depth + 1, fn, arg);
 	}
 	if (!fn(dir, arg))
 		return false;
@@ -92,7 +94,8 @@ walk(const char *dir, unsigned depth, mount_stack_fn *fn, void *arg)
 		if (e->d_name[0] == '.')
 			continue;
 		snprintf(path, sizeof(path), "%s/slaves/%s", dir, e->d_name);
-		ok = depth < DEPTH && walk(path, depth + 1, fn, arg);
+		ok = depth < DEPTH &&
+		    walk_device_stack(path, depth + 1, fn, arg);
 	}
 	closedir(d);
 	return ok;
@@ -109,7 +112,7 @@ mount_stack_all(dev_t top, mount_stack_fn *fn, void *arg)
 	 */
 	snprintf(dir, sizeof(dir), "/sys/dev/block/%u:%u", major(top),
 	    minor(top));
-	return walk(dir, 0, fn, arg);
+	return walk_device_stack(dir, 0, fn, arg);
 }
 
 bool
@@ -122,5 +125,5 @@ mount_cached(int fd)
 		return true;
 	if (S_ISREG(st.st_mode))
 		return !local_file(fd);
-	return !mount_stack_all(st.st_rdev, direct, NULL);
+	return !mount_stack_all(st.st_rdev, is_uncached, NULL);
 }

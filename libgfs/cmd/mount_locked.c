@@ -74,7 +74,7 @@ was_locked(void *arg, const struct procfs_file *f)
 }
 
 static bool
-any(const struct locked *l)
+has_locked_files(const struct locked *l)
 {
 	for (unsigned i = 0; i < LOCKED_MAX; i++)
 		if (l->file[i] != 0)
@@ -100,7 +100,7 @@ own_user(const struct hold *h, const char *dir)
 		if (l.dev == 0 && mount_dir_error(dir) == ENOTCONN)
 			l.dev = users_device(AT_FDCWD, dir);
 	}
-	return users_file((dev_t)l.dev, any(&l), was_locked, &l);
+	return users_file((dev_t)l.dev, has_locked_files(&l), was_locked, &l);
 }
 
 /* The disk may have returned with another number, and so another hold file. */
@@ -123,7 +123,8 @@ other_user(const char *dir)
 		if (pread(h.fd, &l, sizeof(l), 0) == sizeof(l) &&
 		    strncmp(l.dir, dir, sizeof(l.dir) - 1) == 0 &&
 		    hold_is_free(&h))
-			pid = users_file((dev_t)l.dev, any(&l), was_locked, &l);
+			pid = users_file((dev_t)l.dev, has_locked_files(&l),
+			    was_locked, &l);
 		close(h.fd);
 	}
 	closedir(holds);

@@ -48,7 +48,7 @@ read_table(const char *dir, struct table *t)
 }
 
 static bool
-queues(const char *dir, void *arg)
+check_queueing(const char *dir, void *arg)
 {
 	struct table t = { .io = { .version = { DM_VERSION_MAJOR },
 			       .data_size = sizeof(t) - 1,
@@ -73,7 +73,7 @@ multipath_check(void)
 
 	if (result == NULL)
 		return;
-	(void)mount_stack_all(volume, queues, &found);
+	(void)mount_stack_all(volume, check_queueing, &found);
 	atomic_store(result, found);
 }
 

@@ -137,7 +137,7 @@ add_new_options(struct mount_opts *o, char *options, const char *shown)
 }
 
 static int
-refuse(const char *dir, const char *option)
+refuse_option(const char *dir, const char *option)
 {
 	warnx("%s: a remount cannot change the option %s: unmount the volume, "
 	      "and mount it again",
@@ -146,8 +146,8 @@ refuse(const char *dir, const char *option)
 }
 
 static int
-remount(const char *dir, const struct procfs_volume *m, struct arguments *a,
-    const char *shown)
+remount_volume(const char *dir, const struct procfs_volume *m,
+    struct arguments *a, const char *shown)
 {
 	static struct mount_opts was, now;
 	unsigned long flags = mount_parse_flags(a->options),
@@ -160,14 +160,14 @@ remount(const char *dir, const struct procfs_volume *m, struct arguments *a,
 	for (size_t i = 0; i < NITEMS(fixed); i++)
 		if (memcmp((char *)&was + fixed[i].at,
 			(char *)&now + fixed[i].at, fixed[i].size) != 0)
-			return refuse(dir, fixed[i].name);
+			return refuse_option(dir, fixed[i].name);
 	/* mount(8) passes rw with spectator, as it does for the first mount. */
 	if (mnt_optstr_get_option(a->options, "spectator", NULL, NULL) == 0 ||
 	    mnt_optstr_get_option(a->options, "norecovery", NULL, NULL) == 0)
 		flags |= MS_RDONLY;
 	if ((before & ~flags & MS_RDONLY) != 0 &&
 	    (was.readonly || mount_commit(dir) == EROFS))
-		return refuse(dir, "ro of the first mount");
+		return refuse_option(dir, "ro of the first mount");
 	/* Without a flag for access times the kernel keeps the present ones. */
 	flags =
 	    (flags & ~(unsigned long)SERVER_FLAGS) | (before & MS_SYNCHRONOUS);
@@ -199,7 +199,7 @@ mount_remount(int argc, char **argv)
 		warnx("%s: no volume is mounted there", dir);
 		return EX_FAIL;
 	}
-	code = remount(dir, &m, &a, shown);
+	code = remount_volume(dir, &m, &a, shown);
 	free(shown);
 	return code;
 }

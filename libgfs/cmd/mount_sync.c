@@ -54,7 +54,7 @@ mount_open_loop(void)
 }
 
 static void
-reply(uint64_t unique, int error, bool init)
+send_reply(uint64_t unique, int error, bool init)
 {
 	struct {
 		struct fuse_out_header h;
@@ -68,7 +68,7 @@ reply(uint64_t unique, int error, bool init)
 
 /* The next request is read after this one, so it gets a commit of its own. */
 static void
-serve(void *arg)
+serve_request(void *arg)
 {
 	static char request[FUSE_MIN_READ_BUFFER];
 	struct fuse_in_header in;
@@ -82,9 +82,9 @@ serve(void *arg)
 		return;
 	memcpy(&in, request, sizeof(in));
 	if (n > 0 && in.opcode == FUSE_SYNCFS)
-		reply(in.unique, fuse_host_sync(host), false);
+		send_reply(in.unique, fuse_host_sync(host), false);
 	else if (n > 0)
-		reply(in.unique, in.opcode == FUSE_INIT ? 0 : ENOSYS,
+		send_reply(in.unique, in.opcode == FUSE_INIT ? 0 : ENOSYS,
 		    in.opcode == FUSE_INIT);
 	event_add(readable, NULL);
 }
@@ -92,7 +92,7 @@ serve(void *arg)
 static void
 start_fiber(evutil_socket_t fd, short what, void *arg)
 {
-	if (env_spawn(host->env, serve, NULL, "sync") == NULL)
+	if (env_spawn(host->env, serve_request, NULL, "sync") == NULL)
 		event_add(readable, NULL);
 }
 

@@ -36,7 +36,7 @@ tab_known(const char *dir)
 }
 
 static void
-change(const char *gone, struct libmnt_fs *fs)
+update_utab(const char *gone, struct libmnt_fs *fs)
 {
 	struct libmnt_update *u = mnt_new_update();
 
@@ -63,12 +63,12 @@ tab_add(const char *device, const char *dir, const char *options)
 	    mnt_fs_set_target(fs, dir) == 0 &&
 	    mnt_fs_set_fstype(fs, "fuse.gfs") == 0 &&
 	    mnt_fs_set_options(fs, list) == 0)
-		change(NULL, fs);
+		update_utab(NULL, fs);
 	mnt_unref_fs(fs);
 }
 
 void
 tab_remove(const char *dir)
 {
-	change(dir, NULL);
+	update_utab(dir, NULL);
 }

@@ -19,7 +19,7 @@ users_device(int dirfd, const char *path)
 }
 
 static bool
-matches(void *arg, const struct procfs_file *f)
+is_wanted_file(void *arg, const struct procfs_file *f)
 {
 	const struct search *s = arg;
 
@@ -38,7 +38,7 @@ has_mounted(pid_t pid, dev_t dev)
 }
 
 static int
-first(struct search s)
+find_first_user(struct search s)
 {
 	DIR *d = s.dev == 0 ? NULL : opendir("/proc");
 	pid_t pid;
@@ -47,7 +47,7 @@ first(struct search s)
 		return 0;
 	while ((pid = procfs_next_pid(d)) != 0)
 		if (s.ways == 0 ? has_mounted(pid, s.dev) :
-				  procfs_uses(pid, s.ways, matches, &s))
+				  procfs_uses(pid, s.ways, is_wanted_file, &s))
 			break;
 	closedir(d);
 	return pid;
@@ -59,16 +59,16 @@ users_file(dev_t dev, bool mapped, procfs_match *match, void *arg)
 {
 	const unsigned ways = USES_FDS | (mapped ? USES_MAPS : 0);
 
-	return first((struct search){ dev, ways, match, arg });
+	return find_first_user((struct search){ dev, ways, match, arg });
 }
 
 int
 users_any(dev_t dev, bool *elsewhere)
 {
 	struct search s = { .dev = dev };
-	int pid = first(s);
+	int pid = find_first_user(s);
 
 	*elsewhere = pid != 0;
 	s.ways = USES_CWD | USES_ROOT | USES_EXE | USES_FDS;
-	return pid != 0 ? pid : first(s);
+	return pid != 0 ? pid : find_first_user(s);
 }

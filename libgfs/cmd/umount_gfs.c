@@ -194,7 +194,7 @@ make_readonly(const char *dir)
 
 /* Returns an exit code, and sets *there if dir is still mounted. */
 static int
-detach(const char *dir, const struct options *o, bool *there)
+detach_mount(const char *dir, const struct options *o, bool *there)
 {
 	struct procfs_volume below;
 	int flags = (o->lazy ? MNT_DETACH : 0) | (o->force ? MNT_FORCE : 0);
@@ -222,7 +222,7 @@ detach(const char *dir, const struct options *o, bool *there)
 }
 
 static void
-enter(const char *namespace)
+enter_namespace(const char *namespace)
 {
 	int fd = open(namespace, O_RDONLY | O_CLOEXEC);
 
@@ -232,7 +232,7 @@ enter(const char *namespace)
 }
 
 static int
-unmount(const char *dir, const struct options *o)
+unmount_volume(const char *dir, const struct options *o)
 {
 	struct hold h = { .fd = -1 };
 	struct procfs_volume m;
@@ -253,7 +253,7 @@ unmount(const char *dir, const struct options *o)
 		h.fd = -1;
 	if (!o->force)
 		await_pages(dir);
-	code = detach(dir, o, &there);
+	code = detach_mount(dir, o, &there);
 	if (there || h.fd == -1)
 		return code;
 	if (tab_has(m.dev, other)) {
@@ -307,7 +307,7 @@ main(int argc, char **argv)
 	if (argc - optind != 1)
 		usage();
 	if (o.namespace != NULL)
-		enter(o.namespace);
+		enter_namespace(o.namespace);
 	sigaction(SIGINT, &sa, NULL);
 	sigaction(SIGTERM, &sa, NULL);
 	/* Try the name as given first: realpath(3) blocks on a hung mount. */
@@ -316,5 +316,5 @@ main(int argc, char **argv)
 	if (!procfs_find_volume(dir, VOLUME_FUSE, &m) &&
 	    (dir = realpath(dir, resolved)) == NULL)
 		err(EX_FAIL, "%s", argv[optind]);
-	return unmount(dir, &o);
+	return unmount_volume(dir, &o);
 }

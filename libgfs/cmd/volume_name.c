@@ -11,7 +11,7 @@
 #include "volume_name.h"
 
 static const struct conf *
-configuration(void)
+load_conf_once(void)
 {
 	static struct conf_errors errs;
 	static struct conf *c;
@@ -48,9 +48,9 @@ const struct conf_fs *
 volume_named(const char *operand, bool takes_dir)
 {
 	if (!conf_fsname_ok(operand) || is_path(operand, takes_dir) ||
-	    configuration() == NULL)
+	    load_conf_once() == NULL)
 		return NULL;
-	return conf_fs_byname(configuration(), operand);
+	return conf_fs_byname(load_conf_once(), operand);
 }
 
 const char *
@@ -61,7 +61,7 @@ volume_device(const char *operand, enum volume_use use, int status)
 	char why[VOLUME_WHY];
 
 	if (fs == NULL ? volume_resolve(operand, path, why) != 0 :
-			 !conf_volume_find(configuration(), fs, STATE_DIR, use,
+			 !conf_volume_find(load_conf_once(), fs, STATE_DIR, use,
 			     path, why))
 		errx(status, "%s", why);
 	return path;

@@ -49,7 +49,7 @@ gate_await(struct gfs *fs, const struct ginode *ip)
 }
 
 static void
-pass(struct gfs *fs)
+pass_gate(struct gfs *fs)
 {
 	fs->gate.inside += (*env_changes())++ == 0;
 }
@@ -60,7 +60,7 @@ gate_enter(struct gfs *fs, const struct ginode *ip)
 	int error = fs->readonly && !fs->withdrawn ? EROFS : gate_await(fs, ip);
 
 	if (error == 0)
-		pass(fs);
+		pass_gate(fs);
 	return error;
 }
 
@@ -71,7 +71,7 @@ gate_try(struct gfs *fs)
 	if (fs->readonly || fs->withdrawn ||
 	    (fs->gate.state != GATE_CLOSING && gate_blocks(fs, NULL)))
 		return false;
-	pass(fs);
+	pass_gate(fs);
 	return true;
 }
 

@@ -62,7 +62,7 @@ is_mapped(const struct id_range *r, size_t n, uint32_t id)
 
 /* rights.2 */
 static bool
-capable(struct rights_cred *w, const struct perms *p, unsigned cap)
+has_capability(struct rights_cred *w, const struct perms *p, unsigned cap)
 {
 	load_cred(w);
 	return (w->caps >> cap & 1) != 0 &&
@@ -83,9 +83,9 @@ rights_in_group(struct rights_cred *w, uint32_t gid)
 }
 
 static bool
-owns(struct rights_cred *w, const struct perms *p)
+has_owner_rights(struct rights_cred *w, const struct perms *p)
 {
-	return w->uid == p->uid || capable(w, p, CAP_FOWNER);
+	return w->uid == p->uid || has_capability(w, p, CAP_FOWNER);
 }
 
 /* rights.1 with an ACL, for a caller other than the owner. */
@@ -112,7 +112,7 @@ acl_allows(struct rights_cred *w, const struct perms *p, unsigned want)
 
 /* rights.1 */
 static bool
-allowed(struct rights_cred *w, const struct perms *p, unsigned want)
+has_permission(struct rights_cred *w, const struct perms *p, unsigned want)
 {
 	uint32_t bits = p->mode;
 
@@ -129,16 +129,16 @@ allowed(struct rights_cred *w, const struct perms *p, unsigned want)
 int
 rights_access(struct rights_cred *w, const struct perms *p, unsigned want)
 {
-	if (allowed(w, p, want))
+	if (has_permission(w, p, want))
 		return 0;
 	if (S_ISDIR(p->mode) ? (want & MAY_WRITE) == 0 : want == MAY_READ)
-		if (capable(w, p, CAP_DAC_READ_SEARCH))
+		if (has_capability(w, p, CAP_DAC_READ_SEARCH))
 			return 0;
 	/* CAP_DAC_OVERRIDE cannot execute a file without any execute bit. */
 	if (!S_ISDIR(p->mode) && (want & MAY_EXEC) != 0 &&
 	    (p->mode & (S_IXUSR | S_IXGRP | S_IXOTH)) == 0)
 		return EACCES;
-	return capable(w, p, CAP_DAC_OVERRIDE) ? 0 : EACCES;
+	return has_capability(w, p, CAP_DAC_OVERRIDE) ? 0 : EACCES;
 }
 
 /* rights.8 */
@@ -148,14 +148,14 @@ rights_sticky(struct rights_cred *w, const struct perms *dir,
 {
 	if ((dir->mode & S_ISVTX) == 0 || w->uid == dir->uid)
 		return 0;
-	return owns(w, ip) ? 0 : EPERM;
+	return has_owner_rights(w, ip) ? 0 : EPERM;
 }
 
 /* rights.9 */
 int
 rights_link(struct rights_cred *w, const struct perms *p)
 {
-	if (owns(w, p))
+	if (has_owner_rights(w, p))
 		return 0;
 	if (!S_ISREG(p->mode) || (p->mode & S_ISUID) != 0 ||
 	    (p->mode & (S_ISGID | S_IXGRP)) == (S_ISGID | S_IXGRP))
@@ -171,11 +171,11 @@ may_chown(struct rights_cred *w, const struct perms *p, unsigned mask,
 	bool own = w->uid == p->uid;
 
 	if ((mask & GFS_SET_UID) != 0 && !(own && st->st_uid == p->uid) &&
-	    !capable(w, p, CAP_CHOWN))
+	    !has_capability(w, p, CAP_CHOWN))
 		return false;
 	return (mask & GFS_SET_GID) == 0 ||
 	    (own && (st->st_gid == p->gid || rights_in_group(w, st->st_gid))) ||
-	    capable(w, p, CAP_CHOWN);
+	    has_capability(w, p, CAP_CHOWN);
 }
 
 /* rights.7: does the request only clear set-id bits? */
@@ -192,7 +192,7 @@ only_clears_setid(const struct perms *p, unsigned mask, const struct stat *st)
 static int
 may_set_times(struct rights_cred *w, const struct perms *p, unsigned mask)
 {
-	if ((mask & (TIMES | NOW)) == 0 || owns(w, p))
+	if ((mask & (TIMES | NOW)) == 0 || has_owner_rights(w, p))
 		return 0;
 	return (mask & NOW) == NOW ? rights_access(w, p, MAY_WRITE) : EPERM;
 }
@@ -213,7 +213,7 @@ rights_change(struct rights_cred *w, const struct perms *p, unsigned mask,
 		error = EPERM;
 	if (error == 0 && (mask & GFS_SET_MODE) != 0 &&
 	    !only_clears_setid(p, mask & ~(unsigned)GFS_SET_OPEN, st) &&
-	    !owns(w, p))
+	    !has_owner_rights(w, p))
 		error = EPERM;
 	return error != 0 ? error : may_set_times(w, p, mask);
 }
@@ -227,7 +227,7 @@ rights_mode(struct rights_cred *w, const struct perms *p, unsigned mask,
 	uint32_t gid = mask & GFS_SET_GID ? st->st_gid : p->gid;
 
 	if ((mode & S_ISGID) != 0 && !rights_in_group(w, gid) &&
-	    !capable(w, p, CAP_FSETID))
+	    !has_capability(w, p, CAP_FSETID))
 		mode &= ~(uint32_t)S_ISGID;
 	return mode;
 }
@@ -243,11 +243,11 @@ rights_setid_cleared(struct rights_cred *w, const struct perms *p,
 	    (mask & (GFS_SET_UID | GFS_SET_GID | GFS_SET_SIZE)) == 0)
 		return 0;
 	if ((mask & (GFS_SET_UID | GFS_SET_GID)) == 0 &&
-	    capable(w, p, CAP_FSETID))
+	    has_capability(w, p, CAP_FSETID))
 		return 0;
 	/* Without S_IXGRP, S_ISGID grants no privilege. */
 	if ((lost & S_ISGID) != 0 && (p->mode & S_IXGRP) == 0 &&
-	    (rights_in_group(w, p->gid) || capable(w, p, CAP_FSETID)))
+	    (rights_in_group(w, p->gid) || has_capability(w, p, CAP_FSETID)))
 		lost &= ~(uint32_t)S_ISGID;
 	return lost;
 }
@@ -255,14 +255,15 @@ rights_setid_cleared(struct rights_cred *w, const struct perms *p,
 bool
 rights_is_owner(struct rights_cred *w, const struct perms *p)
 {
-	return owns(w, p);
+	return has_owner_rights(w, p);
 }
 
 /* rights.10 */
 int
 rights_user_attr(struct rights_cred *w, const struct perms *p)
 {
-	if (S_ISDIR(p->mode) && (p->mode & S_ISVTX) != 0 && !owns(w, p))
+	if (S_ISDIR(p->mode) && (p->mode & S_ISVTX) != 0 &&
+	    !has_owner_rights(w, p))
 		return EPERM;
 	return rights_access(w, p, MAY_WRITE);
 }
@@ -271,7 +272,7 @@ bool
 rights_capable(struct rights_cred *w, const struct perms *p, unsigned cap)
 {
 	if (p != NULL)
-		return capable(w, p, cap);
+		return has_capability(w, p, cap);
 	load_cred(w);
 	return (w->caps >> cap & 1) != 0 && w->nuids == 1 &&
 	    w->uids[0].first == 0 && w->uids[0].count == UINT32_MAX;

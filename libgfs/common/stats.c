@@ -66,7 +66,7 @@ list_contended(struct state *st, struct lm_state *s, uint64_t now)
 }
 
 static uint64_t
-bytes(const struct gfs *fs, int64_t blocks)
+blocks_to_bytes(const struct gfs *fs, int64_t blocks)
 {
 	return blocks < 0 ? 0 : (uint64_t)blocks << fs->bshift;
 }
@@ -75,8 +75,10 @@ bytes(const struct gfs *fs, int64_t blocks)
 static void
 put_space(const struct gfs *fs, struct lm_state *s)
 {
-	s->size = bytes(fs, fs->statfs_total[0] + fs->statfs_delta[0]);
-	s->free = bytes(fs, fs->statfs_total[1] + fs->statfs_delta[1]);
+	s->size =
+	    blocks_to_bytes(fs, fs->statfs_total[0] + fs->statfs_delta[0]);
+	s->free =
+	    blocks_to_bytes(fs, fs->statfs_total[1] + fs->statfs_delta[1]);
 }
 
 static void

@@ -120,7 +120,7 @@ is_write(const struct req *r)
 
 /* Reports a request that the kernel has not seen to the loop. */
 static void
-refuse(struct aio_queue *q, struct slot *s, int error)
+refuse_request(struct aio_queue *q, struct slot *s, int error)
 {
 	uint64_t one = 1;
 
@@ -145,7 +145,7 @@ submit_some(struct aio_queue *q, struct slotq *list)
 		STAILQ_REMOVE_HEAD(list, entry);
 		if (is_write(s->req) &&
 		    s->req->fd == atomic_load(&q->guard->barred)) {
-			refuse(q, s, BARRED); /* aio_queue.3 */
+			refuse_request(q, s, BARRED); /* aio_queue.3 */
 			continue;
 		}
 		atomic_store(&s->submitted, now);
@@ -153,7 +153,7 @@ submit_some(struct aio_queue *q, struct slotq *list)
 	}
 	sent = n > 0 ? syscall(SYS_io_submit, q->context, n, cb) : 0;
 	if (n > 0 && sent < 1) {
-		refuse(q, &q->slot[cb[0]->aio_data],
+		refuse_request(q, &q->slot[cb[0]->aio_data],
 		    sent == -1 ? errno : EAGAIN);
 		sent = 1;
 	}
@@ -164,7 +164,7 @@ submit_some(struct aio_queue *q, struct slotq *list)
 }
 
 static void *
-submitter(void *arg)
+submitter_main(void *arg)
 {
 	struct aio_queue *q = arg;
 	struct slotq list = STAILQ_HEAD_INITIALIZER(list);
@@ -211,7 +211,7 @@ note_oldest(struct aio_queue *q)
 
 /* Moves the first waiting request into a free slot. */
 static struct slot *
-occupy(struct aio_queue *q, struct reqq *waiting)
+occupy_slot(struct aio_queue *q, struct reqq *waiting)
 {
 	struct slot *s = STAILQ_FIRST(&q->free);
 	struct req *r = STAILQ_FIRST(waiting);
@@ -245,7 +245,7 @@ occupy(struct aio_queue *q, struct reqq *waiting)
 
 /* Frees the slot, and calls back. */
 static void
-vacate(struct aio_queue *q, struct slot *s, int error)
+vacate_slot(struct aio_queue *q, struct slot *s, int error)
 {
 	struct req *r = s->req;
 
@@ -283,11 +283,11 @@ aio_queue_submit(struct aio_queue *q)
 	/* aio_queue.5 */
 	while (q->used < SLOTS && !STAILQ_EMPTY(&q->large) &&
 	    q->large_slots < LARGE_SLOTS && q->large_bytes < LARGE_BYTES) {
-		s = occupy(q, &q->large);
+		s = occupy_slot(q, &q->large);
 		STAILQ_INSERT_TAIL(&later, s, entry);
 	}
 	while (q->used < SLOTS && !STAILQ_EMPTY(&q->small)) {
-		s = occupy(q, &q->small);
+		s = occupy_slot(q, &q->small);
 		if (q->nowait) {
 			if (s->req->op != IO_FLUSH)
 				s->cb.aio_rw_flags |= RWF_NOWAIT;
@@ -303,13 +303,13 @@ aio_queue_submit(struct aio_queue *q)
 
 /* error is EAGAIN if no part of the request is in flight or in doubt. */
 static void
-finish(struct aio_queue *q, struct slot *s, int error)
+finish_or_retry(struct aio_queue *q, struct slot *s, int error)
 {
 	struct slotq again = STAILQ_HEAD_INITIALIZER(again);
 
 	if (error != EAGAIN || (s->cb.aio_rw_flags & RWF_NOWAIT) == 0 ||
 	    q->stopped) {
-		vacate(q, s, error);
+		vacate_slot(q, s, error);
 		return;
 	}
 	s->cb.aio_rw_flags &= ~RWF_NOWAIT;
@@ -320,7 +320,7 @@ finish(struct aio_queue *q, struct slot *s, int error)
 
 /* result is a byte count or a negative errno. */
 static void
-complete(struct aio_queue *q, struct slot *s, int64_t result)
+handle_completion(struct aio_queue *q, struct slot *s, int64_t result)
 {
 	struct writes *w = atomic_load(&q->guard->writes);
 	int error = result < 0 ? (int)-result : EAGAIN;
@@ -333,7 +333,7 @@ complete(struct aio_queue *q, struct slot *s, int64_t result)
 	if (w != NULL && is_write(s->req) && error != EAGAIN &&
 	    !write_is_over(error))
 		atomic_fetch_add(&w->failed, 1); /* aio_queue.2 */
-	finish(q, s, error);
+	finish_or_retry(q, s, error);
 }
 
 static void
@@ -348,7 +348,7 @@ reap_refused(struct aio_queue *q)
 	while ((s = STAILQ_FIRST(&list)) != NULL) {
 		STAILQ_REMOVE_HEAD(&list, entry);
 		q->nowait &= s->refusal != EOPNOTSUPP;
-		finish(q, s, s->refusal == BARRED ? EIO : EAGAIN);
+		finish_or_retry(q, s, s->refusal == BARRED ? EIO : EAGAIN);
 	}
 }
 
@@ -365,7 +365,7 @@ reap_events(struct aio_queue *q, long least)
 		    ev, least == 0 ? &none : NULL);
 	while (n == -1 && errno == EINTR);
 	for (long i = 0; i < n; i++)
-		complete(q, &q->slot[ev[i].data], ev[i].res);
+		handle_completion(q, &q->slot[ev[i].data], ev[i].res);
 }
 
 bool
@@ -404,7 +404,7 @@ start_submitter(struct aio_queue *q)
 	(void)pthread_attr_setstacksize(&attr, STACK);
 	sigfillset(&all);
 	pthread_sigmask(SIG_SETMASK, &all, &old);
-	error = pthread_create(&q->thread, &attr, submitter, q);
+	error = pthread_create(&q->thread, &attr, submitter_main, q);
 	pthread_sigmask(SIG_SETMASK, &old, NULL);
 	pthread_attr_destroy(&attr);
 	return error == 0;

@@ -116,7 +116,7 @@ page_from(struct overlay *o, uint64_t off)
 }
 
 static bool
-written(const struct page *p, uint64_t off)
+is_written(const struct page *p, uint64_t off)
 {
 	return (p->sectors >> (off - p->off) / SECTOR & 1) != 0;
 }
@@ -131,9 +131,9 @@ next_run(struct overlay *o, uint64_t *off, size_t *len)
 	for (p = page_from(o, *off); p != NULL;
 	     p = RB_NEXT(pages, &o->pages, p)) {
 		at = MAX(*off, p->off);
-		while (at < p->off + PAGE && !written(p, at))
+		while (at < p->off + PAGE && !is_written(p, at))
 			at += SECTOR;
-		for (end = at; end < p->off + PAGE && written(p, end);)
+		for (end = at; end < p->off + PAGE && is_written(p, end);)
 			end += SECTOR;
 		if (end > at) {
 			*off = at;
@@ -214,7 +214,7 @@ page_get(struct overlay *o, uint64_t off, struct page **out)
 
 /* Stores zeroes if buf is NULL. */
 static int
-store(struct overlay *o, uint64_t off, const uint8_t *buf, size_t len)
+store_range(struct overlay *o, uint64_t off, const uint8_t *buf, size_t len)
 {
 	static const uint8_t zeroes[PAGE];
 	const uint8_t *from;
@@ -315,7 +315,7 @@ read_below(struct overlay *o, uint64_t off, void *buf, size_t len,
 
 /* overlay.2: copies the written runs, and requests the gaps between them. */
 static int
-load(struct overlay *o, uint64_t off, uint8_t *buf, size_t len,
+load_range(struct overlay *o, uint64_t off, uint8_t *buf, size_t len,
     struct iobatch *b)
 {
 	const uint64_t end = off + len;
@@ -351,14 +351,14 @@ overlay_submit(struct overlay *o, enum io_op op, uint64_t off, void *buf,
 	b->pending++;
 	switch (op) {
 	case IO_READ:
-		error = load(o, off, buf, len, b);
+		error = load_range(o, off, buf, len, b);
 		break;
 	case IO_WRITE:
 	case IO_WRITE_FUA:
-		error = store(o, off, buf, len);
+		error = store_range(o, off, buf, len);
 		break;
 	case IO_ZERO:
-		error = store(o, off, NULL, len);
+		error = store_range(o, off, NULL, len);
 		break;
 	case IO_FLUSH:
 	case IO_DISCARD:

@@ -35,13 +35,13 @@ slab_map(void)
 }
 
 static bool
-full(const struct slabs *ss, const struct slab *s)
+is_full(const struct slabs *ss, const struct slab *s)
 {
 	return s->used == (unsigned)SLAB_SIZE >> ss->shift;
 }
 
 static void
-drop(struct slabs *ss, struct slab *s)
+unmap_slab(struct slabs *ss, struct slab *s)
 {
 	TAILQ_REMOVE(&ss->all, s, entry);
 	munmap(s->mem, SLAB_SIZE);
@@ -63,7 +63,7 @@ slabs_free(struct slabs *ss)
 	struct slab *s, *next;
 
 	TAILQ_FOREACH_SAFE(s, &ss->all, entry, next)
-		drop(ss, s);
+		unmap_slab(ss, s);
 }
 
 uint8_t *
@@ -72,7 +72,7 @@ slab_alloc(struct slabs *ss, struct slab **out)
 	struct slab *s = TAILQ_FIRST(&ss->all);
 	size_t word = 0, bit;
 
-	if (s == NULL || full(ss, s)) {
+	if (s == NULL || is_full(ss, s)) {
 		s = calloc(1, sizeof(*s));
 		if (s == NULL || (s->mem = slab_map()) == NULL) {
 			free(s);
@@ -86,7 +86,7 @@ slab_alloc(struct slabs *ss, struct slab **out)
 	bit = (size_t)__builtin_ctzll(~s->taken[word]);
 	s->taken[word] |= UINT64_C(1) << bit;
 	ss->empty -= s->used++ == 0;
-	if (full(ss, s)) {
+	if (is_full(ss, s)) {
 		TAILQ_REMOVE(&ss->all, s, entry);
 		TAILQ_INSERT_TAIL(&ss->all, s, entry);
 	}
@@ -99,7 +99,7 @@ slab_release(struct slabs *ss, struct slab *s, const uint8_t *block)
 {
 	size_t i = (size_t)(block - s->mem) >> ss->shift;
 
-	if (full(ss, s)) {
+	if (is_full(ss, s)) {
 		TAILQ_REMOVE(&ss->all, s, entry);
 		TAILQ_INSERT_HEAD(&ss->all, s, entry);
 	}
@@ -109,5 +109,5 @@ slab_release(struct slabs *ss, struct slab *s, const uint8_t *block)
 	if (ss->empty < EMPTY_MAX)
 		ss->empty++;
 	else
-		drop(ss, s);
+		unmap_slab(ss, s);
 }

@@ -35,7 +35,7 @@ put_le(uint8_t *p, unsigned bytes, uint32_t v)
 }
 
 static bool
-named(const struct acl_entry *e)
+is_named(const struct acl_entry *e)
 {
 	return e->tag == ACL_T_USER || e->tag == ACL_T_GROUP;
 }
@@ -44,7 +44,7 @@ named(const struct acl_entry *e)
  * Requires sorted entries, each class once, and a mask if any entry is named.
  */
 static bool
-valid(const struct acl *acl)
+is_valid_acl(const struct acl *acl)
 {
 	unsigned seen = 0, before = 0;
 	const struct acl_entry *e;
@@ -52,8 +52,8 @@ valid(const struct acl *acl)
 	for (e = acl->e; e < acl->e + acl->n; e++) {
 		if (e->tag == 0 || (e->tag & (e->tag - 1)) != 0 ||
 		    e->tag > ACL_T_OTHERS || e->perm > RWX || e->tag < before ||
-		    (e->tag == before && !named(e)) ||
-		    (named(e) && e->id == UINT32_MAX))
+		    (e->tag == before && !is_named(e)) ||
+		    (is_named(e) && e->id == UINT32_MAX))
 			return false;
 		before = e->tag;
 		seen |= e->tag;
@@ -90,7 +90,7 @@ acl_decode(const uint8_t *p, size_t len, struct acl **out)
 		acl->e[i].perm = (uint16_t)get_le(p + 2, 2);
 		acl->e[i].id = get_le(p + 4, 4);
 	}
-	if (!valid(acl)) {
+	if (!is_valid_acl(acl)) {
 		free(acl);
 		return EINVAL;
 	}
@@ -108,7 +108,7 @@ acl_encode(const struct acl *acl, uint8_t *p)
 	for (e = acl->e; e < acl->e + acl->n; e++, p += ENTRY) {
 		put_le(p, 2, e->tag);
 		put_le(p + 2, 2, e->perm);
-		put_le(p + 4, 4, named(e) ? e->id : UINT32_MAX);
+		put_le(p + 4, 4, is_named(e) ? e->id : UINT32_MAX);
 	}
 }
 
@@ -124,7 +124,7 @@ acl_copy(const struct acl *acl)
 }
 
 static struct acl_entry *
-entry(struct acl *acl, unsigned tag)
+find_entry(struct acl *acl, unsigned tag)
 {
 	for (size_t i = 0; i < acl->n; i++)
 		if (acl->e[i].tag == tag)
@@ -136,9 +136,9 @@ entry(struct acl *acl, unsigned tag)
 static struct acl_entry *
 group_class(struct acl *acl)
 {
-	struct acl_entry *mask = entry(acl, ACL_T_MASK);
+	struct acl_entry *mask = find_entry(acl, ACL_T_MASK);
 
-	return mask != NULL ? mask : entry(acl, ACL_T_OWNING_GROUP);
+	return mask != NULL ? mask : find_entry(acl, ACL_T_OWNING_GROUP);
 }
 
 bool
@@ -166,9 +166,9 @@ acl_is_mode(const struct acl *acl, uint32_t *mode)
 void
 acl_chmod(struct acl *acl, uint32_t mode)
 {
-	entry(acl, ACL_T_OWNER)->perm = mode >> 6 & RWX;
+	find_entry(acl, ACL_T_OWNER)->perm = mode >> 6 & RWX;
 	group_class(acl)->perm = mode >> 3 & RWX;
-	entry(acl, ACL_T_OTHERS)->perm = mode & RWX;
+	find_entry(acl, ACL_T_OTHERS)->perm = mode & RWX;
 }
 
 void

@@ -65,7 +65,7 @@ is_huge(void *data)
 }
 
 static void
-unmap(struct fuse_buffers *p, void *data)
+unmap_buffer(struct fuse_buffers *p, void *data)
 {
 	bool huge = *is_huge(data);
 
@@ -81,7 +81,7 @@ make_huge(struct fuse_buffers *p, void *data)
 
 	if (map == NULL)
 		return data;
-	unmap(p, data);
+	unmap_buffer(p, data);
 	*is_huge(map + BUFFER_HEAD) = true;
 	p->nhuge++;
 	return map + BUFFER_HEAD;
@@ -94,7 +94,7 @@ fuse_buffer_put(struct fuse_buffers *p, void *data, size_t used)
 
 	p->nlent--;
 	if (p->nidle > 0 && p->nidle + p->nlent >= p->max) {
-		unmap(p, data);
+		unmap_buffer(p, data);
 		return;
 	}
 	if (used >= BUFFER_LARGE && !*is_huge(data) &&
@@ -114,7 +114,7 @@ void
 fuse_buffers_trim(struct fuse_buffers *p)
 {
 	for (unsigned n = p->unused; n > 0 && p->nidle > BUFFERS_KEPT; n--)
-		unmap(p, take_idle(p));
+		unmap_buffer(p, take_idle(p));
 	p->unused = p->nidle;
 }
 
@@ -122,5 +122,5 @@ void
 fuse_buffers_free(struct fuse_buffers *p)
 {
 	while (p->nidle > 0)
-		unmap(p, take_idle(p));
+		unmap_buffer(p, take_idle(p));
 }

@@ -162,7 +162,7 @@ next_outstanding(struct fuse_host *h, uint64_t key)
  * While we sleep, the nodes and the inode may be freed.
  */
 static void
-invalidate(struct fuse_host *h, uint64_t key)
+invalidate_attributes(struct fuse_host *h, uint64_t key)
 {
 	struct fnode *n;
 	int rc;
@@ -179,9 +179,9 @@ invalidate(struct fuse_host *h, uint64_t key)
 }
 
 static void
-lost(void *arg, struct ginode *ip)
+on_glock_lost(void *arg, struct ginode *ip)
 {
-	invalidate(arg, fnode_key(ip));
+	invalidate_attributes(arg, fnode_key(ip));
 }
 
 static void
@@ -200,7 +200,7 @@ invalidate_queued(struct fuse_host *h)
 
 	while (!h->ended && (n = TAILQ_FIRST(&h->inval_queue)) != NULL) {
 		if (attr_lease_outstanding(&n->lease)) {
-			invalidate(h, n->key);
+			invalidate_attributes(h, n->key);
 			continue;
 		}
 		TAILQ_REMOVE(&h->inval_queue, n, inval_entry);
@@ -209,7 +209,7 @@ invalidate_queued(struct fuse_host *h)
 }
 
 static void
-named(void *arg, struct ginode *ip)
+on_name_changed(void *arg, struct ginode *ip)
 {
 	struct fuse_host *h = arg;
 	struct fnode *n = next_outstanding(h, fnode_key(ip));
@@ -218,7 +218,8 @@ named(void *arg, struct ginode *ip)
 		queue_invalidation(h, n);
 }
 
-const struct gfs_loss fuse_cache_loss = { lost, named, fuse_pages_recall };
+const struct gfs_loss fuse_cache_loss = { on_glock_lost, on_name_changed,
+	fuse_pages_recall };
 
 void
 fuse_cache_renamed(struct fuse_host *h)
@@ -250,12 +251,12 @@ fuse_cache_changed(struct fuse_host *h, struct fnode *n)
 		(void)fuse_lowlevel_notify_inval_inode(h->se, fnode_id(h, n),
 		    -1, 0);
 	else
-		invalidate(h, n->key);
+		invalidate_attributes(h, n->key);
 }
 
 void
 fuse_cache_set(struct fuse_host *h, struct fnode *n)
 {
 	if (!h->alone && has_twin(h, n))
-		invalidate(h, n->key); /* fuse_cache.7 */
+		invalidate_attributes(h, n->key); /* fuse_cache.7 */
 }

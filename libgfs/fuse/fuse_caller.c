@@ -88,7 +88,7 @@ read_task_file(int proc, uint32_t task, const char *name)
 
 /* The next number of a line; false at its end. */
 static bool
-number(const char **p, int base, uint64_t *v)
+parse_number(const char **p, int base, uint64_t *v)
 {
 	char *end;
 
@@ -105,7 +105,7 @@ number(const char **p, int base, uint64_t *v)
 
 /* The text after "\nNAME:". */
 static const char *
-field(const char *text, const char *name)
+find_field(const char *text, const char *name)
 {
 	const char *p = strstr(text, name);
 
@@ -118,7 +118,7 @@ acts_as(const char *line, uint32_t id)
 {
 	uint64_t v, last = UINT64_MAX;
 
-	while (number(&line, 10, &v))
+	while (parse_number(&line, 10, &v))
 		last = v;
 	return last == id;
 }
@@ -130,12 +130,12 @@ read_groups(struct rights_cred *w, const char *line)
 	size_t n = 0;
 	uint64_t v;
 
-	while (number(&p, 10, &v))
+	while (parse_number(&p, 10, &v))
 		n++;
 	w->groups = calloc(MAX(n, (size_t)1), sizeof(*w->groups));
 	if (w->groups == NULL)
 		return;
-	for (p = line; w->ngroups < n && number(&p, 10, &v);)
+	for (p = line; w->ngroups < n && parse_number(&p, 10, &v);)
 		w->groups[w->ngroups++] = (uint32_t)v;
 }
 
@@ -156,8 +156,9 @@ read_ids(const struct fuse_caller *c, const char *name, struct id_range **r,
 	for (p = text; *p != '\0'; p++)
 		lines += *p == '\n';
 	*r = calloc(lines, sizeof(**r));
-	for (p = text; *r != NULL && *n < lines && number(&p, 10, &inside) &&
-	     number(&p, 10, &first) && number(&p, 10, &count);) {
+	for (p = text; *r != NULL && *n < lines &&
+	     parse_number(&p, 10, &inside) && parse_number(&p, 10, &first) &&
+	     parse_number(&p, 10, &count);) {
 		(*r)[*n].first = (uint32_t)first;
 		(*r)[(*n)++].count = (uint32_t)count;
 		p += strspn(p, " \t\n");
@@ -167,7 +168,7 @@ read_ids(const struct fuse_caller *c, const char *name, struct id_range **r,
 
 /* fuse_caller.2 */
 static void
-unknown(struct rights_cred *w)
+assume_credentials(struct rights_cred *w)
 {
 	if (w->uid != 0)
 		return;
@@ -181,22 +182,22 @@ unknown(struct rights_cred *w)
 }
 
 static void
-load(struct rights_cred *w)
+load_credentials(struct rights_cred *w)
 {
 	struct fuse_caller *c = (struct fuse_caller *)w;
 	char *text =
 	    c->task == 0 ? NULL : read_task_file(c->proc, c->task, "status");
 	const char *p;
 
-	if (text == NULL || !acts_as(field(text, "\nUid:"), w->uid) ||
-	    !acts_as(field(text, "\nGid:"), w->gid)) {
+	if (text == NULL || !acts_as(find_field(text, "\nUid:"), w->uid) ||
+	    !acts_as(find_field(text, "\nGid:"), w->gid)) {
 		free(text);
-		unknown(w);
+		assume_credentials(w);
 		return;
 	}
-	read_groups(w, field(text, "\nGroups:"));
-	p = field(text, "\nCapEff:");
-	if (!number(&p, 16, &w->caps))
+	read_groups(w, find_field(text, "\nGroups:"));
+	p = find_field(text, "\nCapEff:");
+	if (!parse_number(&p, 16, &w->caps))
 		w->caps = 0;
 	free(text);
 	if (w->caps == 0)
@@ -207,12 +208,12 @@ load(struct rights_cred *w)
 
 /* Parses a signal mask. */
 static uint64_t
-signals(const char *text, const char *name)
+parse_signal_mask(const char *text, const char *name)
 {
-	const char *p = field(text, name);
+	const char *p = find_field(text, name);
 	uint64_t v;
 
-	return number(&p, 16, &v) ? v : 0;
+	return parse_number(&p, 16, &v) ? v : 0;
 }
 
 bool
@@ -226,10 +227,11 @@ fuse_caller_killed(const struct fuse_caller *c)
 
 	if (text == NULL)
 		return false;
-	own = signals(text, "\nSigPnd:");
-	all = own | signals(text, "\nShdPnd:");
-	all &= ~(signals(text, "\nSigBlk:") | signals(text, "\nSigIgn:") |
-	    signals(text, "\nSigCgt:"));
+	own = parse_signal_mask(text, "\nSigPnd:");
+	all = own | parse_signal_mask(text, "\nShdPnd:");
+	all &= ~(parse_signal_mask(text, "\nSigBlk:") |
+	    parse_signal_mask(text, "\nSigIgn:") |
+	    parse_signal_mask(text, "\nSigCgt:"));
 	for (unsigned i = 0; i < NITEMS(harmless); i++)
 		all &= ~((uint64_t)1 << (harmless[i] - 1));
 	free(text);
@@ -246,7 +248,7 @@ fuse_task_state(int proc, uint32_t task)
 
 	if (text == NULL)
 		return task != 0 && errno == ENOENT ? 'X' : '\0';
-	state = *field(text, "\nState:\t");
+	state = *find_field(text, "\nState:\t");
 	free(text);
 	return state;
 }
@@ -256,11 +258,11 @@ static uint64_t
 read_status_number(int proc, uint32_t task, const char *name)
 {
 	char *text = task == 0 ? NULL : read_task_file(proc, task, "status");
-	const char *p = text == NULL ? "" : field(text, name);
+	const char *p = text == NULL ? "" : find_field(text, name);
 	uint64_t v;
 
 	/* Before Linux 5.12 io_uring's workers are no threads of a process. */
-	if (text == NULL || !number(&p, 10, &v) ||
+	if (text == NULL || !parse_number(&p, 10, &v) ||
 	    strstr(text, "Name:\tio_wqe_worker") == text ||
 	    strstr(text, "Name:\tio_uring-sq") == text)
 		v = 0;
@@ -288,7 +290,7 @@ fuse_task_cpu_us(int proc, uint32_t task)
 	const char *p = text;
 	uint64_t ns = 0;
 
-	if (text == NULL || !number(&p, 10, &ns))
+	if (text == NULL || !parse_number(&p, 10, &ns))
 		ns = 0;
 	free(text);
 	return ns / 1000;
@@ -320,7 +322,7 @@ fuse_caller_init(struct fuse_caller *c, int proc, const void *msg, size_t len)
 	memcpy(&h, msg, MIN(len, sizeof(h)));
 	c->who.uid = h.uid;
 	c->who.gid = h.gid;
-	c->who.load = load;
+	c->who.load = load_credentials;
 	c->proc = proc;
 	c->task = is_write_back(msg, len) ? 0 : h.pid;
 	c->node = h.nodeid;

@@ -43,7 +43,7 @@ static TAILQ_HEAD(, failed) failures = TAILQ_HEAD_INITIALIZER(failures);
 static unsigned nfailures;
 
 static struct failed *
-find(fuse_req_t req, struct ginode *ip)
+find_failure(fuse_req_t req, struct ginode *ip)
 {
 	struct failed *f;
 
@@ -55,7 +55,7 @@ find(fuse_req_t req, struct ginode *ip)
 }
 
 static void
-drop(struct failed *f)
+drop_failure(struct failed *f)
 {
 	if (f == NULL)
 		return;
@@ -67,17 +67,17 @@ drop(struct failed *f)
 void
 fuse_direct_over(fuse_req_t req, struct ginode *ip)
 {
-	drop(find(req, ip));
+	drop_failure(find_failure(req, ip));
 }
 
 /* A request past the failed one may be the rest of the same write. */
 void
 fuse_direct_begins(fuse_req_t req, struct ginode *ip, uint64_t off)
 {
-	struct failed *f = find(req, ip);
+	struct failed *f = find_failure(req, ip);
 
 	if (f != NULL && off <= f->off)
-		drop(f);
+		drop_failure(f);
 }
 
 void
@@ -86,7 +86,7 @@ fuse_direct_ends(fuse_req_t req, fuse_ino_t ino, uint64_t off, uint64_t cached,
 {
 	struct fuse_host *h = host(req);
 	struct ginode *ip = inode(req, ino);
-	struct failed *f = find(req, ip);
+	struct failed *f = find_failure(req, ip);
 	struct stat st;
 
 	/* On a local volume the cached size is always right. */
@@ -97,7 +97,7 @@ fuse_direct_ends(fuse_req_t req, fuse_ino_t ino, uint64_t off, uint64_t cached,
 		st.st_size = 0;
 	if (mmap_lease_push_size(fnode_of(h, ino)->pages, true) != 0)
 		st.st_size = 0;
-	f = find(req, ip);
+	f = find_failure(req, ip);
 	if (f == NULL) {
 		f = calloc(1, sizeof(*f));
 		if (f == NULL)
@@ -109,7 +109,7 @@ fuse_direct_ends(fuse_req_t req, fuse_ino_t ino, uint64_t off, uint64_t cached,
 		f->cached = cached;
 		TAILQ_INSERT_TAIL(&failures, f, entry);
 		if (++nfailures > FAILED_MAX)
-			drop(TAILQ_FIRST(&failures));
+			drop_failure(TAILQ_FIRST(&failures));
 	}
 	f->size = (uint64_t)st.st_size;
 }
@@ -117,7 +117,7 @@ fuse_direct_ends(fuse_req_t req, fuse_ino_t ino, uint64_t off, uint64_t cached,
 unsigned
 fuse_direct_size_mask(fuse_req_t req, fuse_ino_t ino, off_t size)
 {
-	struct failed *f = find(req, inode(req, ino));
+	struct failed *f = find_failure(req, inode(req, ino));
 	unsigned mask = GFS_SET_SIZE;
 
 	if (f != NULL && (uint64_t)size >= f->size &&
@@ -127,6 +127,6 @@ fuse_direct_size_mask(fuse_req_t req, fuse_ino_t ino, off_t size)
 			    (uint64_t)size) ?
 		    0 :
 		    mask | GFS_SET_GROW;
-	drop(f);
+	drop_failure(f);
 	return mask;
 }

@@ -96,7 +96,7 @@ reaches_marker(const struct listed *l)
 
 /* fuse_dirplus.2; blocks only on a local volume.  Returns the node, or NULL. */
 static struct fnode *
-describe(struct reply *r, fuse_ino_t dir, struct listed_entry *le,
+describe_entry(struct reply *r, fuse_ino_t dir, struct listed_entry *le,
     struct fuse_entry_param *e)
 {
 	int error;
@@ -113,7 +113,7 @@ describe(struct reply *r, fuse_ino_t dir, struct listed_entry *le,
 
 /* Fills buf and nodes.  Returns the length. */
 static size_t
-encode(struct reply *r, fuse_ino_t dir, char *buf, struct fnode **nodes)
+encode_entries(struct reply *r, fuse_ino_t dir, char *buf, struct fnode **nodes)
 {
 	const size_t mode_at = offsetof(struct fuse_entry_out, attr.mode);
 	struct listed *l = &r->listed;
@@ -124,7 +124,7 @@ encode(struct reply *r, fuse_ino_t dir, char *buf, struct fnode **nodes)
 	for (size_t i = 0; i < l->n; i++) {
 		last = !alone && i == l->n - 1;
 		if (alone || (r->held && !last))
-			nodes[i] = describe(r, dir, &l->v[i], &e);
+			nodes[i] = describe_entry(r, dir, &l->v[i], &e);
 		if (nodes[i] == NULL)
 			e = (struct fuse_entry_param){ .ino =
 							   last ? r->marker : 0,
@@ -162,7 +162,7 @@ fuse_dirplus_forgotten(uint64_t id)
 
 /* ENOMEM: no reply was sent. */
 static int
-answer(struct reply *r, fuse_ino_t dir, bool with_inodes)
+reply_entries(struct reply *r, fuse_ino_t dir, bool with_inodes)
 {
 	struct fuse_host *h = host(r->req);
 	struct listed *l = &r->listed;
@@ -181,7 +181,8 @@ answer(struct reply *r, fuse_ino_t dir, bool with_inodes)
 	if (r->held || (!proven && !h->alone && reaches_marker(l)))
 		r->marker = MARKER_MIN + markers++ % MARKER_IDS;
 	/* The kernel does not count the lookups if the caller was killed. */
-	if (fuse_reply_buf(r->req, buf, encode(r, dir, buf, nodes)) != 0)
+	if (fuse_reply_buf(r->req, buf, encode_entries(r, dir, buf, nodes)) !=
+	    0)
 		for (size_t i = 0; i < l->n; i++)
 			fnode_forget(h, nodes[i], 1);
 	else if (r->held)
@@ -224,7 +225,7 @@ fuse_dirplus(fuse_req_t req, fuse_ino_t ino, size_t size, off_t off,
 	if (error == 0 && r.failed)
 		error = ENOMEM;
 	if (error == 0 || l->n > 0)
-		error = answer(&r, ino, with_inodes);
+		error = reply_entries(&r, ino, with_inodes);
 	if (error != 0)
 		reply_error(req, error);
 	listed_release(l);

@@ -246,7 +246,7 @@ fuse_may_truncate(fuse_req_t req, fuse_ino_t ino)
 
 /* Invalidates attributes after an error, cleared set-id bits, or direct.9. */
 static void
-changed(fuse_req_t req, struct fnode *n, int error)
+invalidate_if_changed(fuse_req_t req, struct fnode *n, int error)
 {
 	bool overtaken = gfs_times_overtaken(n->ip);
 
@@ -344,7 +344,7 @@ fuse_op_write(fuse_req_t req, fuse_ino_t ino, const char *buf, size_t size,
 		(void)notifier_drop_unlocked(&host(req)->teller, n->key,
 		    pw.w.off + pw.w.put, pw.w.off + size);
 	fuse_direct_ends(req, ino, pw.w.off, cached, pw.w.put == size);
-	changed(req, n, error);
+	invalidate_if_changed(req, n, error);
 	/* After a partial write, report the count instead of the error. */
 	if (error != 0 && pw.w.put == 0)
 		reply_error(req, error);
@@ -371,7 +371,7 @@ fuse_op_fallocate(fuse_req_t req, fuse_ino_t ino, int mode, off_t off,
 	else if (error == 0)
 		error =
 		    gfs_fallocate(n->ip, mode, (uint64_t)off, (uint64_t)len);
-	changed(req, n, error);
+	invalidate_if_changed(req, n, error);
 	reply_error(req, error);
 }
 
@@ -435,7 +435,7 @@ fuse_op_copy(fuse_req_t req, fuse_ino_t from, off_t off,
 	fuse_resized(req, to);
 	error = copy_some(host(req), fnode_of(host(req), from), (uint64_t)off,
 	    fnode_of(host(req), to), (uint64_t)at, len, &done);
-	changed(req, fnode_of(host(req), to), error);
+	invalidate_if_changed(req, fnode_of(host(req), to), error);
 	/* Data that may not be on the disk is not reported as written. */
 	if (error == 0 && done > 0 && (fo->flags & O_DSYNC) != 0)
 		error = gfs_fsync(inode(req, to), false);

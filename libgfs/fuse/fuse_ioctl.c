@@ -35,7 +35,7 @@ is_admin(void)
 }
 
 static int
-grow(const struct request *r)
+ioctl_grow(const struct request *r)
 {
 	struct gfs_ctl_grow g = { 0 };
 
@@ -49,7 +49,7 @@ grow(const struct request *r)
 }
 
 static int
-sign(const struct request *r)
+ioctl_sign(const struct request *r)
 {
 	struct gfs *fs = host(r->req)->fs;
 	struct gfs_ctl_sign s = { .journal = fs->jid };
@@ -96,7 +96,7 @@ map_locked(struct ginode *ip, uint64_t from, struct gfs_ctl_map *m)
 }
 
 static int
-map(const struct request *r)
+ioctl_map(const struct request *r)
 {
 	struct gfs_ctl_map m = { 0 };
 	struct ginode *ip = r->n->ip;
@@ -118,7 +118,7 @@ map(const struct request *r)
 }
 
 static int
-scrub(const struct request *r)
+ioctl_scrub(const struct request *r)
 {
 	struct scrub_call c;
 	int error;
@@ -136,7 +136,7 @@ scrub(const struct request *r)
 
 /* quota_limit.c checks the caller's rights. */
 static int
-quota(const struct request *r)
+ioctl_quota(const struct request *r)
 {
 	struct gfs *fs = host(r->req)->fs;
 	struct gfs_ctl_quota q;
@@ -170,7 +170,7 @@ quota(const struct request *r)
 }
 
 static int
-freeze(const struct request *r)
+ioctl_freeze(const struct request *r)
 {
 	struct fuse_host *h = host(r->req);
 	struct gfs_ctl_freeze f;
@@ -210,7 +210,7 @@ sync_volume(const struct request *r)
 
 /* fstrim(8) */
 static int
-trim(const struct request *r)
+ioctl_trim(const struct request *r)
 {
 	struct fstrim_range t;
 	uint64_t trimmed;
@@ -331,17 +331,17 @@ static const struct {
 	unsigned cmd;
 	int (*fn)(const struct request *);
 } calls[] = {
-	{ GFS_CTL_GROW, grow },
-	{ GFS_CTL_SIGN, sign },
-	{ GFS_CTL_MAP, map },
-	{ GFS_CTL_SCRUB, scrub },
-	{ GFS_CTL_QUOTA_GET, quota },
-	{ GFS_CTL_QUOTA_NEXT, quota },
-	{ GFS_CTL_QUOTA_SET, quota },
-	{ GFS_CTL_FREEZE, freeze },
-	{ GFS_CTL_THAW, freeze },
+	{ GFS_CTL_GROW, ioctl_grow },
+	{ GFS_CTL_SIGN, ioctl_sign },
+	{ GFS_CTL_MAP, ioctl_map },
+	{ GFS_CTL_SCRUB, ioctl_scrub },
+	{ GFS_CTL_QUOTA_GET, ioctl_quota },
+	{ GFS_CTL_QUOTA_NEXT, ioctl_quota },
+	{ GFS_CTL_QUOTA_SET, ioctl_quota },
+	{ GFS_CTL_FREEZE, ioctl_freeze },
+	{ GFS_CTL_THAW, ioctl_freeze },
 	{ GFS_CTL_SYNC, sync_volume },
-	{ FITRIM, trim },
+	{ FITRIM, ioctl_trim },
 	{ FS_IOC_GETFLAGS, get_flags },
 	{ FS_IOC_SETFLAGS, set_flags },
 	{ FS_IOC_FSGETXATTR, get_xflags },

@@ -30,7 +30,7 @@ fuse_load_begin(struct fuse_host *h, struct fuse_waiting *w, uint32_t opcode)
 }
 
 static void
-observe(struct load_histogram *h, uint64_t us)
+record_latency(struct load_histogram *h, uint64_t us)
 {
 	unsigned i = 0;
 
@@ -49,9 +49,9 @@ fuse_load_end(struct fuse_host *h, const struct fuse_waiting *w)
 		return;
 	env_set_account(h->env, NULL);
 	l->total[LOAD_CALLS]++;
-	observe(&l->histograms[PART_CALL], env_now(h->env) - w->since);
-	observe(&l->histograms[PART_DISK], w->account.disk_us);
-	observe(&l->histograms[PART_LOCK], w->account.lock_us);
+	record_latency(&l->histograms[PART_CALL], env_now(h->env) - w->since);
+	record_latency(&l->histograms[PART_DISK], w->account.disk_us);
+	record_latency(&l->histograms[PART_LOCK], w->account.lock_us);
 }
 
 static void

@@ -138,14 +138,14 @@ outlast_writes(struct fuse_host *h, unsigned mask)
 }
 
 static void
-signalled(void *arg)
+interrupt_request(void *arg)
 {
 	gfs_plock_signal(arg);
 }
 
 /* Sends a request to the lock manager and waits; a signal cancels it. */
 static int
-request(struct fuse_host *h, struct fnode *n, enum lm_plock what,
+request_lock(struct fuse_host *h, struct fnode *n, enum lm_plock what,
     struct gfs_plock *pl)
 {
 	struct fuse_waiting *w = fuse_waits_self(&h->waits);
@@ -157,7 +157,7 @@ request(struct fuse_host *h, struct fnode *n, enum lm_plock what,
 	/* The kernel reports one signal, perhaps during an earlier wait. */
 	if (waits && w->interrupted)
 		return EINTR;
-	w->signalled = signalled;
+	w->signalled = interrupt_request;
 	w->arg = pl;
 	w->for_program = waits;
 	h->lock_waiters += waits;
@@ -175,13 +175,13 @@ request_after_closes(struct fuse_host *h, struct fnode *n, enum lm_plock what,
 {
 	const struct lm_range range = pl->range;
 	bool none = what == LM_PLOCK_WAIT || plock_close_none(n->ip);
-	int error = request(h, n, what, pl);
+	int error = request_lock(h, n, what, pl);
 
 	if (none || (what == LM_PLOCK_TEST ? !pl->found : error != EAGAIN))
 		return error;
 	plock_close_await(n->ip);
 	pl->range = range;
-	return request(h, n, what, pl);
+	return request_lock(h, n, what, pl);
 }
 
 static void
@@ -197,12 +197,12 @@ unlock_range(struct fuse_host *h, struct fnode *n, const struct locker *key,
 	 * ENOLCK is backpressure from the lock manager.  Any other error means
 	 * that the mount has stopped or the caller was killed.
 	 */
-	while (request(h, n, LM_PLOCK_UNLOCK, &pl) == ENOLCK)
+	while (request_lock(h, n, LM_PLOCK_UNLOCK, &pl) == ENOLCK)
 		env_sleep(h->env, 10000);
 }
 
 static void
-drop(const struct fuse_host *h, struct fnode *n, struct locker *l)
+drop_locker(const struct fuse_host *h, struct fnode *n, struct locker *l)
 {
 	SLIST_REMOVE(&n->lockers, l, locker, entry);
 	if (SLIST_EMPTY(&n->lockers))
@@ -225,7 +225,7 @@ drop_owner(const struct fuse_host *h, struct fnode *n, const struct locker *key)
 
 	SLIST_FOREACH_SAFE(l, &n->lockers, entry, next)
 	if (!l->released && same_owner(l, key)) {
-		drop(h, n, l);
+		drop_locker(h, n, l);
 		any = true;
 	}
 	return any;
@@ -345,7 +345,7 @@ flush_late(fuse_req_t req, struct fnode *n, const struct locker *key,
 	fuse_order_remove(h, hold);
 	if (l != NULL) {
 		unlock_range(h, n, key, 0, UINT64_MAX);
-		drop(h, n, l);
+		drop_locker(h, n, l);
 		plock_close_wake(n->ip);
 	}
 }
@@ -415,7 +415,7 @@ fuse_locks_release(fuse_req_t req, struct fnode *n, uint64_t fh)
 	while ((l = locker_of(n, fh)) != NULL) {
 		l->released = true;
 		unlock_released(h, n, l);
-		drop(h, n, l);
+		drop_locker(h, n, l);
 		plock_close_wake(n->ip);
 	}
 }
@@ -433,7 +433,7 @@ fuse_locks_free(struct fnode *n)
 
 /* A full unlock drops the owner's records; a concurrent lock adds a new one. */
 static int
-unlock(struct fuse_host *h, struct fnode *n, struct gfs_plock *pl,
+release_lock(struct fuse_host *h, struct fnode *n, struct gfs_plock *pl,
     const struct locker *key)
 {
 	bool all = pl->range.start == 0 && pl->range.end == UINT64_MAX;
@@ -441,7 +441,7 @@ unlock(struct fuse_host *h, struct fnode *n, struct gfs_plock *pl,
 
 	if (all)
 		(void)drop_owner(h, n, key);
-	error = request(h, n, LM_PLOCK_UNLOCK, pl);
+	error = request_lock(h, n, LM_PLOCK_UNLOCK, pl);
 	if (error != 0)
 		(void)add_locker(h, n, key);
 	return error;
@@ -473,8 +473,8 @@ may_release(const struct fnode *n, enum lm_plock what, const struct lm_range *r)
  * closes its files afterwards.
  */
 static int
-set(fuse_req_t req, struct fnode *n, enum lm_plock what, struct gfs_plock *pl,
-    const struct fuse_file_info *fi)
+set_lock(fuse_req_t req, struct fnode *n, enum lm_plock what,
+    struct gfs_plock *pl, const struct fuse_file_info *fi)
 {
 	struct locker key = { .number = fi->lock_owner,
 		.owner = pl->range.owner,
@@ -488,7 +488,7 @@ set(fuse_req_t req, struct fnode *n, enum lm_plock what, struct gfs_plock *pl,
 	if (may_release(n, what, &pl->range) && await_writes(h) != 0)
 		return EINTR;
 	if (what == LM_PLOCK_UNLOCK)
-		return unlock(h, n, pl, &key);
+		return release_lock(h, n, pl, &key);
 	/*
 	 * This lock must not overtake the unlock of the number's previous
 	 * owner.
@@ -558,7 +558,7 @@ fuse_op_setlk(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi,
 
 	from_flock(&pl, lock, find_owner(n, fi->lock_owner));
 	reply_error(req,
-	    set(req, n,
+	    set_lock(req, n,
 		lock->l_type == F_UNLCK ? LM_PLOCK_UNLOCK :
 		    sleep		? LM_PLOCK_WAIT :
 					  LM_PLOCK_TRY,
@@ -576,7 +576,7 @@ fuse_op_flock(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi, int op)
 				    .end = UINT64_MAX } };
 
 	reply_error(req,
-	    set(req, n,
+	    set_lock(req, n,
 		(op & LOCK_UN) != 0	? LM_PLOCK_UNLOCK :
 		    (op & LOCK_NB) != 0 ? LM_PLOCK_TRY :
 					  LM_PLOCK_WAIT,

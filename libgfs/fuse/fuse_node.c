@@ -86,7 +86,7 @@ fnode_key(const struct ginode *ip)
 }
 
 static bool
-twins(uint64_t a, uint64_t b)
+are_twins(uint64_t a, uint64_t b)
 {
 	return a >> TWIN_BITS == b >> TWIN_BITS;
 }
@@ -124,7 +124,7 @@ fnode_next_twin(struct fuse_host *h, uint64_t key, struct fnode *n)
 {
 	n = n == NULL ? from_key(&h->nodes, key >> TWIN_BITS << TWIN_BITS) :
 			RB_NEXT(fnode_tree, &h->nodes.tree, n);
-	return n != NULL && twins(n->key, key) ? n : NULL;
+	return n != NULL && are_twins(n->key, key) ? n : NULL;
 }
 
 /* Like fnode_next_twin(), but only for awake nodes of exactly this inode. */
@@ -140,13 +140,13 @@ of_inode(struct fuse_host *h, const struct ginode *ip, struct fnode *n)
 /* Awake and asleep. */
 
 static bool
-crowded(const struct fuse_host *h)
+is_crowded(const struct fuse_host *h)
 {
 	return h->nodes.nawake > gfs_inodes_max(h->fs);
 }
 
 static void
-enter(struct fuse_host *h, struct fnode *n)
+lru_insert(struct fuse_host *h, struct fnode *n)
 {
 	struct fuse_nodes *ns = &h->nodes;
 
@@ -158,7 +158,7 @@ enter(struct fuse_host *h, struct fnode *n)
 }
 
 static void
-leave(struct fuse_nodes *ns, struct fnode *n)
+lru_remove(struct fuse_nodes *ns, struct fnode *n)
 {
 	TAILQ_REMOVE(n->ip != NULL ? &ns->awake : &ns->asleep, n, lru);
 	if (n->ip != NULL)
@@ -186,12 +186,12 @@ wake_all(struct fuse_host *h, struct ginode *ip)
 		key += n->key == key;
 		if (n->ip != NULL || n->gen != gfs_gen(ip))
 			continue;
-		leave(ns, n);
+		lru_remove(ns, n);
 		n->ip = gfs_ihold(ip);
 		gfs_told_also(ip, &n->told);
-		enter(h, n);
+		lru_insert(h, n);
 	}
-	return twins(key, first) ? key : 0;
+	return are_twins(key, first) ? key : 0;
 }
 
 int
@@ -249,16 +249,16 @@ fall_asleep(struct fuse_host *h, struct fnode *n)
 		fnode_forget(h, n, 0);
 		return;
 	}
-	leave(&h->nodes, n);
+	lru_remove(&h->nodes, n);
 	n->told = gfs_told(ip);
 	n->ip = NULL;
-	enter(h, n);
+	lru_insert(h, n);
 	gfs_iput(ip);
 }
 
 /* fuse_node.6.  Nodes in use survive, and move to the end of the list. */
 static void
-prune(struct fuse_host *h)
+prune_sleepers(struct fuse_host *h)
 {
 	struct fuse_nodes *ns = &h->nodes;
 	struct {
@@ -279,7 +279,7 @@ prune(struct fuse_host *h)
 
 /* Visits each node at most once, since all may be in use. */
 static void
-reclaim(struct fuse_host *h)
+reclaim_nodes(struct fuse_host *h)
 {
 	struct fuse_nodes *ns = &h->nodes;
 	size_t max = gfs_inodes_max(h->fs);
@@ -294,7 +294,7 @@ reclaim(struct fuse_host *h)
 		if (left % YIELD_EVERY != 0)
 			continue;
 		if (ns->prunes && ns->nasleep > SLEEPERS * max + PRUNE_MAX)
-			prune(h);
+			prune_sleepers(h);
 		env_sleep(h->env, 1);
 	}
 }
@@ -307,10 +307,10 @@ reclaim_main(void *arg)
 	uint64_t due = UINT64_MAX, now;
 
 	while (!h->ended) {
-		if (crowded(h))
-			reclaim(h);
+		if (is_crowded(h))
+			reclaim_nodes(h);
 		/* All are in use. */
-		if (crowded(h)) {
+		if (is_crowded(h)) {
 			env_sleep(h->env, RETRY_US);
 			continue;
 		}
@@ -355,7 +355,7 @@ name_hash(const struct fnode *dir, const char *name)
 }
 
 static struct fnode *
-named(struct fuse_nodes *ns, uint64_t name)
+find_by_name(struct fuse_nodes *ns, uint64_t name)
 {
 	struct fnode like;
 
@@ -364,7 +364,7 @@ named(struct fuse_nodes *ns, uint64_t name)
 }
 
 static void
-unname(struct fuse_nodes *ns, struct fnode *n)
+clear_name(struct fuse_nodes *ns, struct fnode *n)
 {
 	if (n == NULL || n->name == 0)
 		return;
@@ -378,10 +378,10 @@ set_name(struct fuse_nodes *ns, struct fnode *n, uint64_t name)
 {
 	if (n != NULL && n->name == name)
 		return;
-	unname(ns, named(ns, name));
+	clear_name(ns, find_by_name(ns, name));
 	if (n == NULL)
 		return;
-	unname(ns, n);
+	clear_name(ns, n);
 	n->name = name;
 	RB_INSERT(fnode_names, &ns->names, n);
 }
@@ -533,8 +533,8 @@ fnode_moved(struct fuse_host *h, const struct fnode *from, const char *name,
 {
 	struct fuse_nodes *ns = &h->nodes;
 	uint64_t old = name_hash(from, name), new = name_hash(to, newname);
-	struct fnode *there = named(ns, old);
-	struct fnode *back = exchange ? named(ns, new) : NULL;
+	struct fnode *there = find_by_name(ns, old);
+	struct fnode *back = exchange ? find_by_name(ns, new) : NULL;
 
 	fuse_path_renamed(h, fnode_id(h, from), name, fnode_id(h, to), newname,
 	    exchange);
@@ -561,7 +561,7 @@ looked_up(struct fuse_host *h, struct fnode *n, struct ginode *ip, uint64_t key)
 		n->ip = gfs_ihold(ip);
 		n->nlookup = 1;
 		RB_INSERT(fnode_tree, &h->nodes.tree, n);
-		enter(h, n);
+		lru_insert(h, n);
 	}
 	gfs_iput(ip);
 	return n;
@@ -604,7 +604,7 @@ fnode_recall(struct fuse_host *h, uint64_t id, struct ginode **out)
 		return 0;
 	}
 	error = gfs_iget(h->fs, id >> INO_SHIFT, 0, out);
-	if (error != 0 || twins(fnode_key(*out), id))
+	if (error != 0 || are_twins(fnode_key(*out), id))
 		return error;
 	gfs_iput(*out);
 	return ESTALE;
@@ -632,10 +632,10 @@ fnode_free(struct fuse_host *h, struct fnode *n)
 	struct fuse_nodes *ns = &h->nodes;
 	struct ginode *ip = n->ip;
 
-	unname(ns, n);
+	clear_name(ns, n);
 	if (n->inval_queue)
 		TAILQ_REMOVE(&h->inval_queue, n, inval_entry);
-	leave(ns, n);
+	lru_remove(ns, n);
 	RB_REMOVE(fnode_tree, &ns->tree, n);
 	if (ns->last == n)
 		ns->last = NULL;

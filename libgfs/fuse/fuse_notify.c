@@ -88,7 +88,7 @@ send_kernel(const void *msg, size_t len)
 
 /* off -1: only the attributes.  len 0: up to the end. */
 static int
-invalidate(uint64_t id, int64_t off, int64_t len)
+invalidate_inode(uint64_t id, int64_t off, int64_t len)
 {
 	struct {
 		struct fuse_out_header h;
@@ -100,16 +100,16 @@ invalidate(uint64_t id, int64_t off, int64_t len)
 }
 
 static int
-drop(const struct command *o)
+drop_pages(const struct command *o)
 {
 	if (o->off > INT64_MAX)
 		return 0;
-	return invalidate(o->id, (int64_t)o->off,
+	return invalidate_inode(o->id, (int64_t)o->off,
 	    o->end > INT64_MAX ? 0 : (int64_t)(o->end - o->off));
 }
 
 static void
-answer(const struct command *o, int32_t status)
+send_answer(const struct command *o, int32_t status)
 {
 	const struct answer a = { o->tag, status, (uint32_t)gettid() };
 
@@ -120,8 +120,8 @@ answer(const struct command *o, int32_t status)
 static int
 drop_unlocked(const struct command *o)
 {
-	answer(o, BEGUN);
-	return drop(o);
+	send_answer(o, BEGUN);
+	return drop_pages(o);
 }
 
 /*
@@ -131,7 +131,7 @@ drop_unlocked(const struct command *o)
  * enough.
  */
 static int
-grow(const struct command *o)
+grow_file(const struct command *o)
 {
 	struct {
 		struct fuse_out_header h;
@@ -140,23 +140,24 @@ grow(const struct command *o)
 		{ .nodeid = o->id, .offset = o->end - 1, .size = 1 } };
 	const struct iovec iov[] = { { &msg, sizeof(msg) },
 		{ self.unreadable, 1 } };
-	int error =
-	    (o->off & GROW_DROP_REPLIES) != 0 ? invalidate(o->id, -1, 0) : 0;
+	int error = (o->off & GROW_DROP_REPLIES) != 0 ?
+	    invalidate_inode(o->id, -1, 0) :
+	    0;
 
 	if (error != 0)
 		return error;
-	answer(o, BEGUN);
+	send_answer(o, BEGUN);
 	if (writev(self.channel, iov, NITEMS(iov)) == -1 && errno != EFAULT &&
 	    errno != ENOENT)
 		return errno;
 	return (o->off & GROW_NO_PAGES) != 0 ?
-	    invalidate(o->id, (int64_t)o->end - 1, 1) :
+	    invalidate_inode(o->id, (int64_t)o->end - 1, 1) :
 	    0;
 }
 
 /* Invalidates an entry of the file: the kernel locks before it checks types. */
 static int
-barrier(const struct command *o)
+pass_barrier(const struct command *o)
 {
 	struct {
 		struct fuse_out_header h;
@@ -170,7 +171,7 @@ barrier(const struct command *o)
 	return error == ENOTDIR ? 0 : error;
 }
 
-static void *worker(void *);
+static void *worker_main(void *);
 
 static bool
 add_thread(void)
@@ -179,7 +180,7 @@ add_thread(void)
 
 	self.threads++;
 	self.idle++;
-	if (pthread_create(&thread, &self.attr, worker, NULL) == 0)
+	if (pthread_create(&thread, &self.attr, worker_main, NULL) == 0)
 		return true;
 	self.threads--;
 	self.idle--;
@@ -187,12 +188,13 @@ add_thread(void)
 }
 
 static void *
-worker(void *arg)
+worker_main(void *arg)
 {
-	static int (*const run[])(const struct command *) = { [CMD_DROP] = drop,
+	static int (*const run[])(
+	    const struct command *) = { [CMD_DROP] = drop_pages,
 		[CMD_DROP_UNLOCKED] = drop_unlocked,
-		[CMD_GROW] = grow,
-		[CMD_BARRIER] = barrier };
+		[CMD_GROW] = grow_file,
+		[CMD_BARRIER] = pass_barrier };
 	struct command o;
 
 	while (read(self.mount, &o, sizeof(o)) == sizeof(o) &&
@@ -200,7 +202,7 @@ worker(void *arg)
 		/* If this fails, the next command waits for this one. */
 		if (--self.idle == 0)
 			(void)add_thread();
-		answer(&o, run[o.kind](&o));
+		send_answer(&o, run[o.kind](&o));
 		if (self.idle >= IDLE_MAX)
 			break;
 		self.idle++;
@@ -290,7 +292,7 @@ notifier_main(int proc, bool (*guard)(void *), void *arg)
 /* The mount's side. */
 
 static void
-answered(evutil_socket_t fd, short what, void *arg)
+read_answers(evutil_socket_t fd, short what, void *arg)
 {
 	struct notifier *t = arg;
 	struct notifier_wait *w;
@@ -366,8 +368,8 @@ notifier_start(struct notifier *t, struct env *env, struct event_base *base,
 		close(self.channel);
 	t->fd = pair[0];
 	if (pid != -1 && fcntl(t->fd, F_SETFL, O_NONBLOCK) == 0)
-		t->ev =
-		    event_new(base, t->fd, EV_READ | EV_PERSIST, answered, t);
+		t->ev = event_new(base, t->fd, EV_READ | EV_PERSIST,
+		    read_answers, t);
 	if (t->ev != NULL && event_add(t->ev, NULL) == 0)
 		return 0;
 	notifier_stop(t);
@@ -406,7 +408,7 @@ is_blocked(const struct notifier *t, uint32_t thread, unsigned *npolls)
 }
 
 static int
-command(struct notifier *t, struct command o)
+run_command(struct notifier *t, struct command o)
 {
 	struct notifier_wait w = { .last = { .status = BEGUN } };
 	bool polls = o.kind == CMD_GROW || o.kind == CMD_DROP_UNLOCKED;
@@ -435,7 +437,7 @@ int
 notifier_drop(struct notifier *t, uint64_t id, uint64_t off, uint64_t end)
 {
 	ASSERT(off < end);
-	return command(t,
+	return run_command(t,
 	    (struct command){ .kind = CMD_DROP,
 		.id = id,
 		.off = off,
@@ -447,7 +449,7 @@ notifier_drop_unlocked(struct notifier *t, uint64_t id, uint64_t off,
     uint64_t end)
 {
 	ASSERT(off < end);
-	return command(t,
+	return run_command(t,
 	    (struct command){ .kind = CMD_DROP_UNLOCKED,
 		.id = id,
 		.off = off,
@@ -458,7 +460,7 @@ int
 notifier_grow(struct notifier *t, uint64_t id, uint64_t size, unsigned flags)
 {
 	ASSERT(size > 0);
-	return command(t,
+	return run_command(t,
 	    (struct command){ .kind = CMD_GROW,
 		.id = id,
 		.off = flags,
@@ -468,5 +470,6 @@ notifier_grow(struct notifier *t, uint64_t id, uint64_t size, unsigned flags)
 int
 notifier_barrier(struct notifier *t, uint64_t id)
 {
-	return command(t, (struct command){ .kind = CMD_BARRIER, .id = id });
+	return run_command(t,
+	    (struct command){ .kind = CMD_BARRIER, .id = id });
 }

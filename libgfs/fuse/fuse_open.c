@@ -45,7 +45,7 @@ fuse_open_reply(fuse_req_t req, const struct fuse_file_info *fi)
 }
 
 static uint32_t
-nanoseconds(double seconds)
+fraction_to_nsec(double seconds)
 {
 	return (uint32_t)((seconds - (double)(uint64_t)seconds) * 1e9);
 }
@@ -58,9 +58,9 @@ fuse_create_reply(fuse_req_t req, const struct fuse_entry_param *e,
 	struct fuse_entry_out out = { .nodeid = e->ino,
 		.generation = e->generation,
 		.entry_valid = (uint64_t)e->entry_timeout,
-		.entry_valid_nsec = nanoseconds(e->entry_timeout),
+		.entry_valid_nsec = fraction_to_nsec(e->entry_timeout),
 		.attr_valid = (uint64_t)e->attr_timeout,
-		.attr_valid_nsec = nanoseconds(e->attr_timeout),
+		.attr_valid_nsec = fraction_to_nsec(e->attr_timeout),
 		.attr = { .ino = st->st_ino,
 		    .size = (uint64_t)st->st_size,
 		    .blocks = (uint64_t)st->st_blocks,

@@ -35,7 +35,7 @@ struct collection {
 };
 
 static int
-drop(void *arg, uint64_t id, uint64_t off, uint64_t end)
+drop_pages(void *arg, uint64_t id, uint64_t off, uint64_t end)
 {
 	struct fuse_host *h = arg;
 
@@ -43,7 +43,7 @@ drop(void *arg, uint64_t id, uint64_t off, uint64_t end)
 }
 
 static int
-grow(void *arg, uint64_t id, uint64_t size, unsigned flags)
+grow_file(void *arg, uint64_t id, uint64_t size, unsigned flags)
 {
 	struct fuse_host *h = arg;
 
@@ -51,7 +51,7 @@ grow(void *arg, uint64_t id, uint64_t size, unsigned flags)
 }
 
 static int
-barrier(void *arg, uint64_t id)
+pass_barrier(void *arg, uint64_t id)
 {
 	struct fuse_host *h = arg;
 
@@ -107,14 +107,14 @@ may_refuse(void *arg)
 }
 
 static void
-settle(void *arg)
+settle_host(void *arg)
 {
 	fuse_host_settle(arg);
 }
 
 /* Keeps the node and the mount alive while a fiber of the lease runs. */
 static void
-pin(void *arg, uint64_t id, bool begins)
+pin_node(void *arg, uint64_t id, bool begins)
 {
 	struct fuse_host *h = arg;
 	struct fnode *n = fnode_of(h, id);
@@ -132,14 +132,14 @@ pin(void *arg, uint64_t id, bool begins)
 void
 fuse_pages_init(struct fuse_host *h, struct fuse_conn_info *conn)
 {
-	h->kernel = (struct mmap_lease_kernel){ .drop = drop,
-		.grow = grow,
-		.settle = settle,
-		.barrier = conn->proto_minor < NO_COPIES ? barrier : NULL,
+	h->kernel = (struct mmap_lease_kernel){ .drop = drop_pages,
+		.grow = grow_file,
+		.settle = settle_host,
+		.barrier = conn->proto_minor < NO_COPIES ? pass_barrier : NULL,
 		.call_waits = call_waits,
 		.may_refuse = may_refuse,
 		.task = task_state,
-		.pin = pin,
+		.pin = pin_node,
 		.page = (size_t)sysconf(_SC_PAGESIZE) };
 	/*
 	 * Otherwise a few blocked requests would stall the pages of all files.
@@ -198,7 +198,7 @@ await_copies(struct fuse_host *h, const struct fnode *n, bool locked)
 	unsigned seen;
 
 	if (!locked)
-		(void)barrier(h, n->key);
+		(void)pass_barrier(h, n->key);
 	do {
 		while (n->writing > 0 && !env_stopped())
 			env_wait(h->env, &h->wq, UINT64_MAX);
@@ -217,7 +217,7 @@ fuse_pages_collect(struct fuse_host *h, struct fnode *n, bool locked)
 		(void)mmap_lease_collect(n->pages, locked);
 		return;
 	}
-	(void)drop(h, n->key, 0, MMAP_LEASE_END);
+	(void)drop_pages(h, n->key, 0, MMAP_LEASE_END);
 	if (h->kernel.barrier != NULL)
 		await_copies(h, n, locked);
 }
@@ -231,7 +231,7 @@ may_have_stores(const struct fuse_host *h, const struct fnode *n)
 
 /* The ids of all nodes, or of those that may be dirty.  NULL: no memory. */
 static uint64_t *
-list(const struct fuse_host *h, bool stored, size_t *count)
+list_node_ids(const struct fuse_host *h, bool stored, size_t *count)
 {
 	const struct fuse_nodes *ns = &h->nodes;
 	uint64_t *ids = calloc(ns->nawake + ns->nasleep, sizeof(*ids));
@@ -281,7 +281,7 @@ collect_all(struct fuse_host *h, bool last)
 	struct collection c = { .host = h, .last = last };
 	size_t count, width = WIDTH;
 
-	c.ids = list(h, true, &count);
+	c.ids = list_node_ids(h, true, &count);
 	waitq_init(&c.wq);
 	for (size_t i = 0; i < count; i++) {
 		while (c.running >= width)
@@ -334,7 +334,7 @@ makes_progress(struct fuse_host *h)
  * Waits while writeback makes progress: a page may be blocked by a hung node.
  */
 static void
-finish(void *arg)
+finish_writeback(void *arg)
 {
 	struct fuse_host *h = arg;
 
@@ -355,7 +355,7 @@ fuse_pages_finish(struct fuse_host *h)
 		return;
 	h->finishing = true;
 	if (!h->live || h->ended ||
-	    env_spawn(h->env, finish, h, "finish") == NULL)
+	    env_spawn(h->env, finish_writeback, h, "finish") == NULL)
 		fuse_host_end(h);
 }
 
@@ -365,10 +365,10 @@ drop_all(void *arg)
 {
 	struct fuse_host *h = arg;
 	size_t count = 0;
-	uint64_t *ids = h->ended ? NULL : list(h, false, &count);
+	uint64_t *ids = h->ended ? NULL : list_node_ids(h, false, &count);
 
 	for (size_t i = 0; i < count && !h->ended; i++)
-		(void)drop(h, ids[i], 0, MMAP_LEASE_END);
+		(void)drop_pages(h, ids[i], 0, MMAP_LEASE_END);
 	free(ids);
 }
 

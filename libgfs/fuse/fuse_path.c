@@ -74,7 +74,7 @@ fuse_path_renamed(struct fuse_host *h, uint64_t from, const char *name,
 
 /* Writes text before *at; false if only its end has room above limit. */
 static bool
-prepend(char **at, const char *limit, const char *text)
+prepend_text(char **at, const char *limit, const char *text)
 {
 	size_t len = strlen(text);
 
@@ -99,14 +99,15 @@ fuse_path_get(struct fuse_host *h, const char *dir, struct load_file *f)
 	for (; n != NULL && n != h->nodes.root && n->link != NULL;
 	     n = fnode_of(h, n->link->parent)) {
 		since = MAX(since, n->link->since);
-		if (!prepend(&at, limit, n->link->name) ||
-		    !prepend(&at, limit, "/"))
+		if (!prepend_text(&at, limit, n->link->name) ||
+		    !prepend_text(&at, limit, "/"))
 			break;
 	}
-	if ((n != h->nodes.root || !prepend(&at, limit, dir)) && *at != '\0') {
+	if ((n != h->nodes.root || !prepend_text(&at, limit, dir)) &&
+	    *at != '\0') {
 		while (((unsigned char)*at & 0xc0) == 0x80)
 			at++;
-		(void)prepend(&at, path, "...");
+		(void)prepend_text(&at, path, "...");
 	}
 	strlcpy(f->path, at, sizeof(f->path));
 	f->path_age_us = env_now(h->env) - since;

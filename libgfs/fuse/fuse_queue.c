@@ -59,7 +59,7 @@ RB_GENERATE_INTERNAL(lanes, lane, entry, lane_cmp, UNUSED static)
 
 /* Sets the key of the request's lane.  Returns the size of a data reply. */
 static size_t
-classify(struct lane *key, const void *msg, size_t len)
+classify_request(struct lane *key, const void *msg, size_t len)
 {
 	struct {
 		struct fuse_in_header h;
@@ -123,7 +123,7 @@ lane_get(struct fuse_queue *q, struct lane *key)
 }
 
 static unsigned
-width(const struct fuse_queue *q, const struct lane *l)
+lane_width(const struct fuse_queue *q, const struct lane *l)
 {
 	if (q->running < LANE_CROWD)
 		return LANE_WIDTH;
@@ -145,10 +145,10 @@ fuse_queue_add(struct fuse_queue *q, struct fuse_job *job, const void *msg,
     size_t len)
 {
 	struct lane key = { 0 };
-	size_t reply = classify(&key, msg, len);
+	size_t reply = classify_request(&key, msg, len);
 	struct lane *l = lane_get(q, &key);
 	bool begins =
-	    l == NULL || l->kind == JOB_FILL || l->running < width(q, l);
+	    l == NULL || l->kind == JOB_FILL || l->running < lane_width(q, l);
 
 	*job = (struct fuse_job){ .lane = l,
 		.kind = key.kind,
@@ -171,7 +171,7 @@ fuse_queue_surplus(struct fuse_queue *q, const struct fuse_job *job)
 	struct lane *l = job->lane;
 	struct fuse_job *oldest;
 
-	if (l == NULL || l->kind != JOB_FILL || l->running <= width(q, l))
+	if (l == NULL || l->kind != JOB_FILL || l->running <= lane_width(q, l))
 		return NULL;
 	oldest = take_first(l);
 	oldest->lane = NULL;

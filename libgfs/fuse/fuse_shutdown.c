@@ -19,7 +19,7 @@ holes_of(const struct ginode *ip)
 }
 
 static uint64_t
-holes(void *arg)
+count_dirty_holes(void *arg)
 {
 	const struct fuse_host *h = arg;
 	const struct fnode *n;
@@ -34,7 +34,7 @@ holes(void *arg)
 }
 
 static void
-save(void *arg)
+save_pages(void *arg)
 {
 	fuse_pages_save(arg);
 }
@@ -42,7 +42,8 @@ save(void *arg)
 int
 fuse_shutdown_start(struct fuse_host *h)
 {
-	static const struct gfs_mapped mapped = { holes, save };
+	static const struct gfs_mapped mapped = { count_dirty_holes,
+		save_pages };
 
 	return gfs_guard_mappings(h->fs, &mapped, h);
 }

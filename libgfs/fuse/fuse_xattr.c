@@ -18,7 +18,7 @@ enum {
 
 /* A NULL name lists all names. */
 static void
-answer(fuse_req_t req, fuse_ino_t ino, const char *name, size_t size)
+reply_get_or_list(fuse_req_t req, fuse_ino_t ino, const char *name, size_t size)
 {
 	struct ginode *ip = inode(req, ino);
 	char *buf = NULL;
@@ -49,13 +49,13 @@ answer(fuse_req_t req, fuse_ino_t ino, const char *name, size_t size)
 void
 fuse_op_getxattr(fuse_req_t req, fuse_ino_t ino, const char *name, size_t size)
 {
-	answer(req, ino, name, size);
+	reply_get_or_list(req, ino, name, size);
 }
 
 void
 fuse_op_listxattr(fuse_req_t req, fuse_ino_t ino, size_t size)
 {
-	answer(req, ino, NULL, size);
+	reply_get_or_list(req, ino, NULL, size);
 }
 
 static void

@@ -4,7 +4,7 @@
 #include "locked.h"
 
 static uint64_t *
-find(struct locked *l, uint64_t ino)
+find_slot(struct locked *l, uint64_t ino)
 {
 	unsigned i;
 
@@ -17,7 +17,7 @@ find(struct locked *l, uint64_t ino)
 void
 locked_add(struct locked *l, uint64_t ino)
 {
-	uint64_t *place = l == NULL ? NULL : find(l, 0);
+	uint64_t *place = l == NULL ? NULL : find_slot(l, 0);
 
 	if (place != NULL)
 		*place = ino;
@@ -28,7 +28,7 @@ locked_add(struct locked *l, uint64_t ino)
 void
 locked_remove(struct locked *l, uint64_t ino)
 {
-	uint64_t *place = l == NULL ? NULL : find(l, ino);
+	uint64_t *place = l == NULL ? NULL : find_slot(l, ino);
 
 	if (place != NULL)
 		*place = 0;

@@ -55,7 +55,7 @@ log_new(struct gfs *fs, const struct lm_fault *t)
 }
 
 static void
-add(struct gfs *fs, const struct lm_fault *t)
+add_fault(struct gfs *fs, const struct lm_fault *t)
 {
 	struct troubles *ts = &fs->state.troubles;
 	uint64_t now = env_now(fs->env);
@@ -111,7 +111,7 @@ fault_report(struct gfs *fs, enum lm_fault_kind kind, uint64_t inode,
 	va_start(ap, fmt);
 	vsnprintf(t.cause, sizeof(t.cause), fmt, ap);
 	va_end(ap);
-	add(fs, &t);
+	add_fault(fs, &t);
 }
 
 void
@@ -125,7 +125,7 @@ gfs_stores_lost(struct ginode *ip, int error)
 
 /* The glock in whose queue the fiber waits, or NULL. */
 static const struct glock *
-awaited(struct gfs *fs, const struct fiber *fiber)
+find_awaited_glock(struct gfs *fs, const struct fiber *fiber)
 {
 	const struct gholder *gh;
 	struct glock *gl;
@@ -173,7 +173,7 @@ gfs_call_waits(struct gfs *fs, const struct fiber *fiber, uint64_t inode,
 
 	if (waits_us < STUCK_US || gfs_frozen(fs))
 		return;
-	gl = awaited(fs, fiber);
+	gl = find_awaited_glock(fs, fiber);
 	/* A lookup is addressed to the directory, but may wait for the file. */
 	if (gl != NULL && gl->type == GL_INODE && !mount_has(fs, gl->number))
 		t.inode = gl->number;
@@ -182,7 +182,7 @@ gfs_call_waits(struct gfs *fs, const struct fiber *fiber, uint64_t inode,
 		    (unsigned)pid);
 	snprintf(t.cause, sizeof(t.cause), "%s%s", cause_of(fs, gl, disk_us),
 	    process);
-	add(fs, &t);
+	add_fault(fs, &t);
 }
 
 /* Recovery cannot start without quorum, which clusterd reports itself. */
@@ -199,7 +199,7 @@ check_recovery(struct gfs *fs, uint64_t now)
 	else if (t.since == 0)
 		fs->state.troubles.recovers = now;
 	else if (now - t.since >= STUCK_US)
-		add(fs, &t);
+		add_fault(fs, &t);
 }
 
 static void
@@ -214,7 +214,7 @@ check_frozen(struct gfs *fs, uint64_t now)
 	    "by gfs freeze on %s, for %llu s more at most", g->asker,
 	    (unsigned long long)((g->until - MIN(now, g->until)) / SECOND_US) +
 		1);
-	add(fs, &t);
+	add_fault(fs, &t);
 }
 
 static void
@@ -229,7 +229,7 @@ check_held(struct gfs *fs)
 	if (h->n == 0)
 		return;
 	strlcpy(t.cause, held_reason(h->error), sizeof(t.cause));
-	add(fs, &t);
+	add_fault(fs, &t);
 }
 
 static bool

@@ -69,7 +69,7 @@ check_batch(struct check *c)
 
 /* Adds ptr, which was found in the block "in". */
 static int
-collect(struct check *c, uint64_t in, uint64_t ptr)
+collect_pointer(struct check *c, uint64_t in, uint64_t ptr)
 {
 	struct gfs *fs = c->ip->fs;
 	struct run *r = c->n > 0 ? &c->runs[c->n - 1] : NULL;
@@ -103,7 +103,7 @@ collect(struct check *c, uint64_t in, uint64_t ptr)
  * span blocks.  The height of the tree bounds the recursion.
  */
 static int
-walk(struct check *c, uint64_t blkno, unsigned level, uint64_t lblk,
+walk_pointers(struct check *c, uint64_t blkno, unsigned level, uint64_t lblk,
     uint64_t span)
 {
 	struct ginode *ip = c->ip;
@@ -128,10 +128,10 @@ walk(struct check *c, uint64_t blkno, unsigned level, uint64_t lblk,
 			unread = i + 1 +
 			    bmap_ahead(ip, bh, level, i,
 				i + (c->end - 1 - lblk) / span);
-		error = collect(c, blkno, ptr);
+		error = collect_pointer(c, blkno, ptr);
 		if (error == 0 && span > 1)
-			error =
-			    walk(c, ptr, level + 1, lblk, span / fs->inptrs);
+			error = walk_pointers(c, ptr, level + 1, lblk,
+			    span / fs->inptrs);
 	}
 	cache_put(bh);
 	return error;
@@ -146,7 +146,7 @@ bmap_check_range(struct ginode *ip, uint64_t lblk, uint64_t end)
 
 	if (ip->height == 0 || lblk >= end)
 		return 0;
-	error = walk(&c, ip->addr, 0, 0,
+	error = walk_pointers(&c, ip->addr, 0, 0,
 	    bmap_capacity(fs, ip->height) / fs->diptrs);
 	if (error == 0)
 		error = check_batch(&c);

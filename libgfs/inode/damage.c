@@ -122,7 +122,7 @@ cached_path(struct gfs *fs, uint64_t addr, char buf[PATH_SIZE])
 
 /* damage.3 */
 static bool
-fatal(const struct glock *gl)
+is_fatal(const struct glock *gl)
 {
 	struct gfs *fs = gl->fs;
 	bool own = gl->type == GL_INODE && mount_has(fs, gl->number);
@@ -148,7 +148,8 @@ damage_found(struct glock *gl, uint64_t blkno, const char *fmt, ...)
 	if (fs->withdrawn)
 		return EIO;
 	/* The search for the path is too slow for every failing call. */
-	if (env_quiet() || (!fatal(gl) && !fault_is_new(fs, LM_DAMAGED, inode)))
+	if (env_quiet() ||
+	    (!is_fatal(gl) && !fault_is_new(fs, LM_DAMAGED, inode)))
 		return EUCLEAN;
 	va_start(ap, fmt);
 	vsnprintf(what, sizeof(what), fmt, ap);
@@ -156,7 +157,7 @@ damage_found(struct glock *gl, uint64_t blkno, const char *fmt, ...)
 	if (inode != 0)
 		path = cached_path(fs, inode, buf);
 	colon = path[0] != '\0' ? ": " : "";
-	if (fatal(gl))
+	if (is_fatal(gl))
 		return fs_corrupt(fs, blkno, "%s%s%s", path, colon, what);
 	fault_report(fs, LM_DAMAGED, inode, "%s%sblock %llu: %s", path, colon,
 	    (unsigned long long)blkno, what);

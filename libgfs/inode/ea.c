@@ -13,14 +13,14 @@
 #include "ops.h"
 
 static int
-damaged(struct ginode *ip, const struct bh *bh)
+report_bad_record(struct ginode *ip, const struct bh *bh)
 {
 	return damage_found(ip->gl, bh->blkno, "impossible extended attribute");
 }
 
 /* Checks a pointer found in the block "in", and reads its target. */
 static int
-follow(struct ginode *ip, uint64_t in, uint64_t blkno, uint32_t type,
+follow_pointer(struct ginode *ip, uint64_t in, uint64_t blkno, uint32_t type,
     struct bh **bh)
 {
 	int error = bmap_check_ptr(ip, in, blkno);
@@ -38,15 +38,17 @@ ea_block(struct ginode *ip, unsigned i, struct bh **out)
 	if ((ip->diskflags & GFS2_DIF_EA_INDIRECT) == 0)
 		return ip->eattr == 0 || i > 0 ?
 		    ENOENT :
-		    follow(ip, ip->addr, ip->eattr, GFS2_METATYPE_EA, out);
+		    follow_pointer(ip, ip->addr, ip->eattr, GFS2_METATYPE_EA,
+			out);
 	if (i >= ip->fs->inptrs)
 		return ENOENT;
-	error = follow(ip, ip->addr, ip->eattr, GFS2_METATYPE_IN, &bh);
+	error = follow_pointer(ip, ip->addr, ip->eattr, GFS2_METATYPE_IN, &bh);
 	if (error != 0)
 		return error;
 	ptr = od_get64(bh->data + bmap_ptr_off(1, i));
-	error = ptr == 0 ? ENOENT :
-			   follow(ip, bh->blkno, ptr, GFS2_METATYPE_EA, out);
+	error = ptr == 0 ?
+	    ENOENT :
+	    follow_pointer(ip, bh->blkno, ptr, GFS2_METATYPE_EA, out);
 	cache_put(bh);
 	return error;
 }
@@ -68,7 +70,7 @@ ea_each(struct ginode *ip,
 		while (error == 0 &&
 		    (more = ea_next(bh->data, ip->fs->bsize, &r)) != 0) {
 			if (more < 0)
-				error = damaged(ip, bh);
+				error = report_bad_record(ip, bh);
 			else if (r.type != GFS2_EATYPE_UNUSED)
 				error = fn(ip, bh, &r, arg);
 		}
@@ -84,7 +86,8 @@ struct search {
 };
 
 static int
-match(struct ginode *ip, struct bh *bh, const struct ea_rec *r, void *arg)
+match_record(struct ginode *ip, struct bh *bh, const struct ea_rec *r,
+    void *arg)
 {
 	struct search *s = arg;
 
@@ -101,7 +104,7 @@ ea_find(struct ginode *ip, const struct ea_name *name, struct bh **bh,
     struct ea_rec *r)
 {
 	struct search s = { .name = name, .r = r };
-	int error = ea_each(ip, match, &s);
+	int error = ea_each(ip, match_record, &s);
 
 	*bh = s.bh;
 	return s.bh != NULL ? 0 : error != 0 ? error : ENODATA;
@@ -111,7 +114,8 @@ int
 ea_check_value_block(struct ginode *ip, const struct bh *bh, uint64_t blkno)
 {
 	struct bh *vbh;
-	int error = follow(ip, bh->blkno, blkno, GFS2_METATYPE_ED, &vbh);
+	int error =
+	    follow_pointer(ip, bh->blkno, blkno, GFS2_METATYPE_ED, &vbh);
 
 	if (error == 0)
 		cache_put(vbh);
@@ -140,8 +144,8 @@ read_blocks(struct ginode *ip, struct bh *bh, const struct ea_rec *r,
 	int error;
 
 	for (; left > 0; left -= n, buf += n, ptrs += 8) {
-		error = follow(ip, bh->blkno, od_get64(ptrs), GFS2_METATYPE_ED,
-		    &vbh);
+		error = follow_pointer(ip, bh->blkno, od_get64(ptrs),
+		    GFS2_METATYPE_ED, &vbh);
 		if (error != 0)
 			return error;
 		n = MIN(left, ip->fs->jbsize);

@@ -26,13 +26,13 @@ enum {
 };
 
 static unsigned
-align(unsigned n)
+align_size(unsigned n)
 {
 	return (n + ALIGNMENT - 1) & ~(ALIGNMENT - 1u);
 }
 
 static uint32_t
-capacity(uint32_t bsize)
+block_capacity(uint32_t bsize)
 {
 	return bsize - OD_META_SIZE;
 }
@@ -48,23 +48,23 @@ ea_value_off(const struct ea_rec *r)
 {
 	/* Pointers are aligned to 8 bytes; inline values are not. */
 	return r->off + HEADER +
-	    (r->num_ptrs > 0 ? align(r->name_len) : r->name_len);
+	    (r->num_ptrs > 0 ? align_size(r->name_len) : r->name_len);
 }
 
 /* The bytes that the record's contents occupy. */
 static uint32_t
-used(const struct ea_rec *r)
+used_bytes(const struct ea_rec *r)
 {
 	uint32_t value = r->num_ptrs > 0 ? r->num_ptrs * 8u : r->data_len;
 
 	if (r->type == GFS2_EATYPE_UNUSED && r->num_ptrs == 0)
 		return HEADER;
-	return align(ea_value_off(r) - r->off + value);
+	return align_size(ea_value_off(r) - r->off + value);
 }
 
 /* ea_block.1 */
 static bool
-sane(const struct ea_rec *r, uint32_t bsize)
+is_valid_record(const struct ea_rec *r, uint32_t bsize)
 {
 	uint32_t left = bsize - r->off;
 
@@ -73,16 +73,17 @@ sane(const struct ea_rec *r, uint32_t bsize)
 		return false;
 	/* The other fields of an unused record hold stale bytes. */
 	if (r->type == GFS2_EATYPE_UNUSED)
-		return r->num_ptrs == 0 || used(r) <= r->rec_len;
+		return r->num_ptrs == 0 || used_bytes(r) <= r->rec_len;
 	if (!GFS2_EATYPE_VALID(r->type) || r->data_len > GFS2_EA_MAX_DATA_LEN ||
-	    (r->num_ptrs > 0 && r->num_ptrs * capacity(bsize) < r->data_len))
+	    (r->num_ptrs > 0 &&
+		r->num_ptrs * block_capacity(bsize) < r->data_len))
 		return false;
-	return used(r) <= r->rec_len;
+	return used_bytes(r) <= r->rec_len;
 }
 
 /* A block that occurs twice in a value would be freed twice. */
 static bool
-distinct(const uint8_t *block, const struct ea_rec *r)
+has_distinct_blocks(const uint8_t *block, const struct ea_rec *r)
 {
 	const uint8_t *ptrs = block + ea_value_off(r);
 
@@ -111,7 +112,8 @@ ea_next(const uint8_t *block, uint32_t bsize, struct ea_rec *r)
 	r->type = p[F_TYPE];
 	r->num_ptrs = p[F_NUM_PTRS];
 	r->last = (p[F_FLAGS] & GFS2_EAFLAG_LAST) != 0;
-	return sane(r, bsize) && distinct(block, r) ? 1 : -1;
+	return is_valid_record(r, bsize) && has_distinct_blocks(block, r) ? 1 :
+									    -1;
 }
 
 bool
@@ -123,15 +125,16 @@ ea_is(const uint8_t *block, const struct ea_rec *r, const struct ea_name *n)
 
 /* The size of a new record, and its number of pointers (ea_block.2). */
 static uint32_t
-need(uint32_t bsize, const struct ea_item *it, unsigned *nptrs)
+measure_record(uint32_t bsize, const struct ea_item *it, unsigned *nptrs)
 {
 	uint64_t n = HEADER + it->name.len + it->size;
 
 	*nptrs = 0;
-	if (n <= capacity(bsize))
-		return align((unsigned)n);
-	*nptrs = (unsigned)((it->size + capacity(bsize) - 1) / capacity(bsize));
-	return HEADER + align((unsigned)it->name.len) + *nptrs * 8;
+	if (n <= block_capacity(bsize))
+		return align_size((unsigned)n);
+	*nptrs = (unsigned)((it->size + block_capacity(bsize) - 1) /
+	    block_capacity(bsize));
+	return HEADER + align_size((unsigned)it->name.len) + *nptrs * 8;
 }
 
 int
@@ -141,7 +144,8 @@ ea_value_blocks(uint32_t bsize, const struct ea_item *it)
 
 	if (it->name.len > GFS2_EA_MAX_NAME_LEN ||
 	    it->size > GFS2_EA_MAX_DATA_LEN ||
-	    need(bsize, it, &nptrs) > capacity(bsize) || nptrs > UINT8_MAX)
+	    measure_record(bsize, it, &nptrs) > block_capacity(bsize) ||
+	    nptrs > UINT8_MAX)
 		return -1;
 	return (int)nptrs;
 }
@@ -157,14 +161,14 @@ put_header(uint8_t *p, uint32_t rec_len, bool last)
 void
 ea_clear(uint8_t *block, uint32_t bsize)
 {
-	put_header(block + OD_META_SIZE, capacity(bsize), true);
+	put_header(block + OD_META_SIZE, block_capacity(bsize), true);
 }
 
 /* Splits off the free space after a record's contents. */
 static void
-split(uint8_t *block, struct ea_rec *r)
+split_record(uint8_t *block, struct ea_rec *r)
 {
-	uint32_t keep = used(r);
+	uint32_t keep = used_bytes(r);
 	uint8_t *p = block + r->off;
 
 	od_put32(p, keep);
@@ -178,7 +182,7 @@ ea_put(uint8_t *block, uint32_t bsize, const struct ea_item *it,
     struct ea_rec *r)
 {
 	unsigned nptrs;
-	uint32_t want = need(bsize, it, &nptrs);
+	uint32_t want = measure_record(bsize, it, &nptrs);
 	uint8_t *p;
 
 	memset(r, 0, sizeof(*r));
@@ -186,8 +190,8 @@ ea_put(uint8_t *block, uint32_t bsize, const struct ea_item *it,
 		if (ea_next(block, bsize, r) != 1)
 			return false;
 		if (r->type != GFS2_EATYPE_UNUSED &&
-		    r->rec_len - used(r) >= want) {
-			split(block, r);
+		    r->rec_len - used_bytes(r) >= want) {
+			split_record(block, r);
 			break;
 		}
 		if (r->type == GFS2_EATYPE_UNUSED && r->num_ptrs == 0 &&

@@ -37,7 +37,7 @@ struct change {
 };
 
 static int
-draft(struct draft *d, struct bh *bh)
+begin_draft(struct draft *d, struct bh *bh)
 {
 	uint32_t bsize = bh->fs->bsize;
 
@@ -67,7 +67,7 @@ find_space(struct change *c)
 		if (error != 0)
 			return error == ENOENT ? 0 : error;
 		if (c->old.bh != bh) {
-			error = draft(&c->other, bh);
+			error = begin_draft(&c->other, bh);
 			if (error == 0 &&
 			    ea_put(c->other.data, bsize, c->it, &c->rec)) {
 				c->other.bh = bh;
@@ -84,7 +84,7 @@ find_space(struct change *c)
 
 /* ea_set.2 */
 static int
-plan(struct change *c)
+plan_change(struct change *c)
 {
 	struct ginode *ip = c->ip;
 	struct ea_rec r;
@@ -94,7 +94,7 @@ plan(struct change *c)
 	if (error == 0)
 		error = ea_check_value(ip, c->old.bh, &r);
 	if (error == 0)
-		error = draft(&c->old, c->old.bh);
+		error = begin_draft(&c->old, c->old.bh);
 	else if (error == ENODATA && c->it->value != NULL)
 		error = 0;
 	if (error != 0)
@@ -121,7 +121,7 @@ plan(struct change *c)
 }
 
 static int
-alloc(struct ginode *ip, uint32_t type, struct bh **bh)
+alloc_meta_block(struct ginode *ip, uint32_t type, struct bh **bh)
 {
 	uint64_t blkno;
 	unsigned n = 1;
@@ -142,7 +142,7 @@ write_value(struct ginode *ip, const struct ea_item *it, uint8_t *block,
 	int error;
 
 	for (unsigned i = 0; i < r->num_ptrs; i++, p += n, left -= n) {
-		error = alloc(ip, GFS2_METATYPE_ED, &bh);
+		error = alloc_meta_block(ip, GFS2_METATYPE_ED, &bh);
 		if (error != 0)
 			return error;
 		n = MIN(left, (size_t)ip->fs->jbsize);
@@ -168,7 +168,7 @@ add_pointer(struct ginode *ip, uint64_t blkno)
 	if (ip->diskflags & GFS2_DIF_EA_INDIRECT) {
 		error = meta_change(ip, ip->eattr, GFS2_METATYPE_IN, &bh);
 	} else {
-		error = alloc(ip, GFS2_METATYPE_IN, &bh);
+		error = alloc_meta_block(ip, GFS2_METATYPE_IN, &bh);
 		if (error == 0) {
 			od_put64(bh->data + bmap_ptr_off(1, 0), ip->eattr);
 			ip->eattr = bh->blkno;
@@ -190,7 +190,7 @@ new_block(struct ginode *ip, const struct ea_item *it)
 {
 	struct ea_rec r;
 	struct bh *bh;
-	int error = alloc(ip, GFS2_METATYPE_EA, &bh);
+	int error = alloc_meta_block(ip, GFS2_METATYPE_EA, &bh);
 
 	if (error != 0)
 		return error;
@@ -217,7 +217,7 @@ write_draft(const struct draft *d)
 
 /* ea_set.1 */
 static int
-apply(struct change *c)
+apply_change(struct change *c)
 {
 	struct ginode *ip = c->ip;
 	int error = 0;
@@ -264,7 +264,8 @@ check_full(const struct change *c)
 }
 
 static int
-commit(struct change *c, void (*also)(struct ginode *, void *), void *arg)
+commit_change(struct change *c, void (*also)(struct ginode *, void *),
+    void *arg)
 {
 	struct ginode *ip = c->ip;
 	struct gfs *fs = ip->fs;
@@ -283,7 +284,7 @@ commit(struct change *c, void (*also)(struct ginode *, void *), void *arg)
 	error = trans_begin(fs, blocks, 0);
 	if (error == 0) {
 		ip->res = &h;
-		error = apply(c);
+		error = apply_change(c);
 		if (error == 0) {
 			if (also != NULL)
 				also(ip, arg);
@@ -304,11 +305,11 @@ ea_set(struct ginode *ip, const struct ea_item *it,
 	struct change c = { .ip = ip, .it = it };
 	int error;
 
-	error = plan(&c);
+	error = plan_change(&c);
 	if (error == 0)
 		error = check_full(&c);
 	if (error == 0)
-		error = commit(&c, also, arg);
+		error = commit_change(&c, also, arg);
 	if (error == 0) {
 		ea_cache_drop(ip);
 		/*

@@ -87,7 +87,7 @@ change_take(struct gfs *fs, uint64_t record)
 
 /* In a transaction that has reserved a block for the slot. */
 static void
-add(struct gfs *fs, uint64_t record, int64_t blocks)
+add_change(struct gfs *fs, uint64_t record, int64_t blocks)
 {
 	struct quota *q = fs->quota;
 	struct quota_change key = { .record = record };
@@ -116,19 +116,20 @@ add(struct gfs *fs, uint64_t record, int64_t blocks)
 }
 
 static void
-charge(const struct ginode *ip, uint32_t uid, uint32_t gid, int64_t blocks)
+charge_owners(const struct ginode *ip, uint32_t uid, uint32_t gid,
+    int64_t blocks)
 {
 	if (ip->fs->quota == NULL || blocks == 0 ||
 	    (ip->diskflags & GFS2_DIF_SYSTEM) != 0)
 		return;
-	add(ip->fs, 2 * (uint64_t)uid, blocks);
-	add(ip->fs, 2 * (uint64_t)gid + 1, blocks);
+	add_change(ip->fs, 2 * (uint64_t)uid, blocks);
+	add_change(ip->fs, 2 * (uint64_t)gid + 1, blocks);
 }
 
 void
 quota_charge(const struct ginode *ip, int64_t blocks)
 {
-	charge(ip, ip->uid, ip->gid, blocks);
+	charge_owners(ip, ip->uid, ip->gid, blocks);
 }
 
 void
@@ -136,8 +137,8 @@ quota_move(const struct ginode *ip, uint32_t uid, uint32_t gid)
 {
 	if (uid == ip->uid && gid == ip->gid)
 		return;
-	charge(ip, ip->uid, ip->gid, -(int64_t)ip->blocks);
-	charge(ip, uid, gid, (int64_t)ip->blocks);
+	charge_owners(ip, ip->uid, ip->gid, -(int64_t)ip->blocks);
+	charge_owners(ip, uid, gid, (int64_t)ip->blocks);
 }
 
 struct quota_change *
@@ -201,7 +202,7 @@ sync_record(struct gfs *fs, uint64_t record)
 		error = file_overwrite(ip, buf, QUOTA_RECORD,
 		    record * QUOTA_RECORD);
 		if (error == 0)
-			add(fs, record, -moved);
+			add_change(fs, record, -moved);
 	}
 	return trans_close(fs, error);
 }
@@ -305,7 +306,7 @@ take_block(struct gfs *fs, struct bh *bh)
 		error = trans_begin(fs, 2, 0);
 		if (error != 0)
 			break;
-		add(fs, slot_record(p), quota_number(p));
+		add_change(fs, slot_record(p), quota_number(p));
 		trans_add_meta(bh);
 		memset(p, 0, SLOT);
 		fs->quota->inherited = true;
@@ -375,7 +376,7 @@ load_block(struct quota *q, uint32_t b)
 }
 
 static int
-load(struct gfs *fs, struct quota *q)
+load_changes(struct gfs *fs, struct quota *q)
 {
 	struct ginode *ip = fs->quota_change;
 	uint32_t n, b;
@@ -436,7 +437,7 @@ quota_start(struct gfs *fs, enum gfs_quota how)
 	waitq_init(&q->wq);
 	q->quiet = how == GFS_QUOTA_QUIET;
 	q->enforced = how == GFS_QUOTA_ON || q->quiet;
-	error = load(fs, q);
+	error = load_changes(fs, q);
 	if (error == 0)
 		fs->quota = q;
 	else

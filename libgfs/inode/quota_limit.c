@@ -116,7 +116,7 @@ read_accounts(struct gfs *fs, struct account *a, unsigned n)
 }
 
 static int
-look(struct gfs *fs, struct account *a, unsigned n)
+fetch_accounts(struct gfs *fs, struct account *a, unsigned n)
 {
 	struct gholder gh;
 	int error = inode_lock(fs->quota_file, GLS_SH, 0, &gh);
@@ -184,7 +184,7 @@ drop_credit(struct gfs *fs, struct account *a)
 /* Enforcement. */
 
 static enum verdict
-judge(struct gfs *fs, const struct account *a, int64_t n)
+judge_account(struct gfs *fs, const struct account *a, int64_t n)
 {
 	const struct quota_claim *c;
 	int64_t slack, claimed = 0;
@@ -208,7 +208,7 @@ judge(struct gfs *fs, const struct account *a, int64_t n)
 
 /* Logs the first of the two accounts that n more blocks take past a limit. */
 static void
-complain(struct gfs *fs, const struct account *a, int64_t n, bool refused)
+log_over_limit(struct gfs *fs, const struct account *a, int64_t n, bool refused)
 {
 	struct quota *q = fs->quota;
 	int64_t bound;
@@ -230,7 +230,7 @@ complain(struct gfs *fs, const struct account *a, int64_t n, bool refused)
 }
 
 static int
-grant(struct gfs *fs, const struct account *a, int64_t n,
+grant_claim(struct gfs *fs, const struct account *a, int64_t n,
     struct quota_claim **out)
 {
 	struct quota_claim *c;
@@ -244,15 +244,15 @@ grant(struct gfs *fs, const struct account *a, int64_t n,
 			.blocks = n };
 		LIST_INSERT_HEAD(&fs->quota->claims, c, entry);
 	}
-	complain(fs, a, n, false);
+	log_over_limit(fs, a, n, false);
 	return 0;
 }
 
 /* The other nodes shall refuse too, so they get this node's change. */
 static int
-refuse(struct gfs *fs, const struct account *a, int64_t n)
+refuse_claim(struct gfs *fs, const struct account *a, int64_t n)
 {
-	complain(fs, a, n, true);
+	log_over_limit(fs, a, n, true);
 	if (fs->lmops->clustered(fs->lm) &&
 	    (a[0].change > 0 || a[1].change > 0))
 		(void)quota_sync(fs);
@@ -284,13 +284,13 @@ quota_claim(const struct ginode *ip, uint32_t uid, uint32_t gid, uint64_t count,
 	    (!gfs_steady(fs->quota_file) && is_exempt()))
 		return 0;
 	while (error == 0) {
-		error = look(fs, a, 2); /* quota_limit.1 */
+		error = fetch_accounts(fs, a, 2); /* quota_limit.1 */
 		if (error != 0)
 			return is_exempt() ? 0 : error;
-		v = judge(fs, &a[0], n);
-		v = MAX(v, judge(fs, &a[1], n));
+		v = judge_account(fs, &a[0], n);
+		v = MAX(v, judge_account(fs, &a[1], n));
 		if (v == V_FITS)
-			return grant(fs, a, n, out);
+			return grant_claim(fs, a, n, out);
 		if (is_exempt())
 			return 0;
 		if (env_stopped())
@@ -304,7 +304,7 @@ quota_claim(const struct ginode *ip, uint32_t uid, uint32_t gid, uint64_t count,
 		else if (may_shrink)
 			error = EDQUOT;
 		else if (drains++ == DRAINS || !unlinked_drain(fs))
-			error = refuse(fs, a, n); /* quota_limit.4 */
+			error = refuse_claim(fs, a, n); /* quota_limit.4 */
 	}
 	return error;
 }
@@ -354,14 +354,14 @@ gfs_quota_may_map(struct ginode *ip, uint64_t off, size_t len)
 
 	if (!gfs_quota_enforced(ip->fs) || env_caller() == NULL)
 		return 0;
-	error = look(ip->fs, a, 2);
+	error = fetch_accounts(ip->fs, a, 2);
 	for (unsigned i = 0; error == 0 && i < 2; i++)
 		full |= a[i].limit != 0 && a[i].used >= a[i].limit;
 	if (full)
 		error = find_hole(ip, off, off + len, &hole);
 	if (!hole || is_exempt())
 		return error;
-	complain(ip->fs, a, 1, true);
+	log_over_limit(ip->fs, a, 1, true);
 	return EDQUOT;
 }
 
@@ -382,7 +382,7 @@ quota_work(struct gfs *fs)
 		a.record = c->record;
 		if (llabs(c->blocks) <= c->slack)
 			continue;
-		if (look(fs, &a, 1) != 0)
+		if (fetch_accounts(fs, &a, 1) != 0)
 			return;
 		c = change_of(fs, a.record);
 		if (c == NULL)
@@ -482,7 +482,7 @@ gfs_quota_get(struct gfs *fs, struct gfs_usage *u)
 	if (!is_admin() &&
 	    !(u->group ? rights_in_group(w, u->id) : w->uid == u->id))
 		return EPERM;
-	error = look(fs, &a, 1);
+	error = fetch_accounts(fs, &a, 1);
 	if (error == 0)
 		to_bytes(fs, &a, u);
 	return error;

@@ -29,7 +29,7 @@
 #include "rgrp.h"
 
 static void
-unlist(struct rgrp *rg)
+remove_from_recent(struct rgrp *rg)
 {
 	struct rgrps *rs = rg->fs->rgrps;
 
@@ -46,7 +46,7 @@ rgrp_cache_touch(struct rgrp *rg)
 {
 	struct rgrps *rs = rg->fs->rgrps;
 
-	unlist(rg);
+	remove_from_recent(rg);
 	TAILQ_INSERT_TAIL(&rs->recent, rg, entry);
 	rs->nrecent += rg->nbits;
 	rg->recent = true;
@@ -55,7 +55,7 @@ rgrp_cache_touch(struct rgrp *rg)
 void
 rgrp_cache_drop(struct rgrp *rg)
 {
-	unlist(rg);
+	remove_from_recent(rg);
 	for (unsigned i = 0; i < rg->nbits; i++) {
 		cache_put(rg->bits[i].bh);
 		rg->bits[i].bh = NULL;
@@ -89,9 +89,9 @@ in_use(const struct rgrp *rg)
 
 /* rgrp_cache.2, rgrp_cache.3 */
 static void
-retire(struct rgrp *rg)
+unload_rgrp(struct rgrp *rg)
 {
-	unlist(rg);
+	remove_from_recent(rg);
 	if (rg->pending > 0 || rgrp_has_discards(rg))
 		return;
 	ASSERT(rg->current && !rg->gl->instantiating && LIST_EMPTY(&rg->aside));
@@ -113,7 +113,7 @@ rgrp_cache_shrink(struct rgrps *rs)
 		if (rs->nrecent <= rs->recent_max)
 			break;
 		if (!in_use(rg))
-			retire(rg);
+			unload_rgrp(rg);
 	}
 }
 
@@ -125,5 +125,5 @@ rgrp_cache_settle(struct rgrp *rg)
 	if (in_use(rg))
 		rgrp_cache_touch(rg);
 	else
-		retire(rg);
+		unload_rgrp(rg);
 }

@@ -28,7 +28,7 @@ enum {
 };
 
 struct held_write {
-	struct iobatch attempt; /* first: answered() gets its address */
+	struct iobatch attempt; /* first: on_attempt_done() gets its address */
 	STAILQ_ENTRY(held_write) entry;
 	struct gfs *fs;
 	struct iobatch *batch;
@@ -71,7 +71,7 @@ held_allows_fua(const struct gfs *fs)
 
 /* held.2 */
 static void
-attempt(struct held_write *w)
+submit_attempt(struct held_write *w)
 {
 	w->attempt.error = 0;
 	dev_submit(w->fs->dev, w->op, w->off, w->buf, w->len, &w->attempt);
@@ -94,7 +94,7 @@ retry_main(void *arg)
 	while ((w = STAILQ_FIRST(&due)) != NULL) {
 		STAILQ_REMOVE_HEAD(&due, entry);
 		if (w->batch->error == 0)
-			attempt(w);
+			submit_attempt(w);
 		else
 			w->attempt.ended(&w->attempt); /* held.4 */
 	}
@@ -114,7 +114,7 @@ may_wait(const struct held_write *w, uint64_t now)
 }
 
 static void
-hold(struct held_write *w, uint64_t now)
+hold_write(struct held_write *w, uint64_t now)
 {
 	struct held *h = &w->fs->held;
 
@@ -133,7 +133,7 @@ hold(struct held_write *w, uint64_t now)
 }
 
 static void
-answered(struct iobatch *b)
+on_attempt_done(struct iobatch *b)
 {
 	struct held_write *w = (struct held_write *)b;
 	struct gfs *fs = w->fs;
@@ -142,7 +142,7 @@ answered(struct iobatch *b)
 	if (may_wait(w, now) &&
 	    (!STAILQ_EMPTY(&fs->held.due) ||
 		env_spawn(fs->env, retry_main, fs, "held writes") != NULL)) {
-		hold(w, now);
+		hold_write(w, now);
 		return;
 	}
 	if (w->since != 0 && --fs->held.n == 0 && b->error == 0)
@@ -170,7 +170,7 @@ held_submit(struct gfs *fs, const struct glock *gl, enum io_op op,
 		.buf = buf,
 		.len = n << fs->bshift };
 	iobatch_init(&w->attempt);
-	w->attempt.ended = answered;
+	w->attempt.ended = on_attempt_done;
 	b->pending++;
-	attempt(w);
+	submit_attempt(w);
 }

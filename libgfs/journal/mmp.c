@@ -63,7 +63,7 @@ uint32_t mmp_machine_id;
 
 /* Two machines with the same id would take each other for group members. */
 static uint32_t
-machine(void)
+own_machine_id(void)
 {
 	if (mmp_machine_id == 0)
 		mmp_machine_id = machine_number(); /* 0: mmp.5 */
@@ -133,11 +133,11 @@ set_mark(struct gfs *fs, struct log_mark *m)
 
 	m->nmachines = 0;
 	for (uint32_t i = 0; i < was.nmachines; i++)
-		if (was.machines[i] != machine())
+		if (was.machines[i] != own_machine_id())
 			add_machine(m, was.machines[i]);
-	add_machine(m, machine());
-	if (machine() != 0 && m->nmachines < OD_MARK_MACHINES)
-		m->machines[m->nmachines++] = machine(); /* mmp.10 */
+	add_machine(m, own_machine_id());
+	if (own_machine_id() != 0 && m->nmachines < OD_MARK_MACHINES)
+		m->machines[m->nmachines++] = own_machine_id(); /* mmp.10 */
 	m->session = random_id();
 	m->table = table_sum(fs);
 	if (gethostname(m->host, sizeof(m->host)) == -1)
@@ -168,13 +168,13 @@ in_use(const struct log_header *h)
 
 /* Whether this machine was ever in the group. */
 static bool
-ours(const struct heads *v, uint64_t group)
+machine_was_in_group(const struct heads *v, uint64_t group)
 {
 	unsigned i;
 
 	for (i = 0; i < v->n; i++)
 		if (v->h[i].mark.session != 0 && v->h[i].mark.group == group &&
-		    has_machine(&v->h[i].mark, machine()))
+		    has_machine(&v->h[i].mark, own_machine_id()))
 			return true;
 	return false;
 }
@@ -185,14 +185,14 @@ mmp_foreign(struct log_header *heads, unsigned n, const char *table,
 {
 	const struct heads v = { heads, n };
 
-	if (machine() == 0) /* mmp.5 */
+	if (own_machine_id() == 0) /* mmp.5 */
 		return NULL;
 	for (const struct log_header *h = heads; h < heads + n; h++)
 		if (in_use(h) &&
 		    h->mark.table ==
 			od_crc32(table, strlen(table)) && /* mmp.6 */
 		    h->mark.group != stored &&
-		    !ours(&v, h->mark.group))
+		    !machine_was_in_group(&v, h->mark.group))
 			return h;
 	return NULL;
 }
@@ -224,7 +224,7 @@ mmp_known_group(struct log_header *heads, unsigned n, const char *table,
 
 /* Sanitizes text from the disk for terminals and logs. */
 static void
-printable(char *dst, size_t size, const char *src)
+copy_printable(char *dst, size_t size, const char *src)
 {
 	size_t i;
 
@@ -236,14 +236,14 @@ printable(char *dst, size_t size, const char *src)
 }
 
 static int
-refuse(struct gfs *fs, const struct log_header *h, bool now, char *why,
+refuse_mount(struct gfs *fs, const struct log_header *h, bool now, char *why,
     size_t whylen)
 {
 	time_t sec = (time_t)h->sec;
 	char host[32], when[32];
 	struct tm tm;
 
-	printable(host, sizeof(host), h->mark.host);
+	copy_printable(host, sizeof(host), h->mark.host);
 	if (localtime_r(&sec, &tm) == NULL ||
 	    strftime(when, sizeof(when), "%Y-%m-%d %H:%M:%S", &tm) == 0)
 		strlcpy(when, "(no time)", sizeof(when));
@@ -260,7 +260,7 @@ refuse(struct gfs *fs, const struct log_header *h, bool now, char *why,
 
 /* mmp.3 */
 static int
-watch(struct gfs *fs, const struct heads *v, char *why, size_t whylen)
+watch_heads(struct gfs *fs, const struct heads *v, char *why, size_t whylen)
 {
 	uint64_t wall = env_wall_ns(fs->env) / 1000000000;
 	struct log_header now;
@@ -276,7 +276,7 @@ watch(struct gfs *fs, const struct heads *v, char *why, size_t whylen)
 		if (in_use(&v->h[i]) &&
 		    recovery_head(fs, fs->journals[i], &now) == 0 &&
 		    now.seq != v->h[i].seq)
-			return refuse(fs, &now, true, why, whylen);
+			return refuse_mount(fs, &now, true, why, whylen);
 	return 0;
 }
 
@@ -310,18 +310,19 @@ check_groups(struct gfs *fs, const struct heads *v, char *why, size_t whylen)
 
 	h = mmp_foreign(v->h, v->n, fs->table, known);
 	if (h != NULL)
-		return refuse(fs, h, false, why, whylen);
+		return refuse_mount(fs, h, false, why, whylen);
 	for (i = 0; i < v->n; i++) {
 		h = &v->h[i];
-		if (h->mark.session == 0 || machine() == 0 ||
+		if (h->mark.session == 0 || own_machine_id() == 0 ||
 		    h->mark.table != table_sum(fs) ||
-		    (h->mark.group != known && !ours(v, h->mark.group)))
+		    (h->mark.group != known &&
+			!machine_was_in_group(v, h->mark.group)))
 			continue;
 		if (last == NULL || h->sec > last->sec)
 			last = h;
 		crashed |= in_use(h);
 	}
-	error = watch(fs, v, why, whylen);
+	error = watch_heads(fs, v, why, whylen);
 	if (error != 0)
 		return error;
 	memset(&m, 0, sizeof(m));
@@ -379,7 +380,7 @@ mmp_join(struct gfs *fs, const struct log_mark *theirs)
 	if (theirs->session != 0)
 		m.group = theirs->group;
 	else if (h.mark.session != 0 && h.mark.table == table_sum(fs) &&
-	    (in_use(&h) || has_machine(&h.mark, machine())))
+	    (in_use(&h) || has_machine(&h.mark, own_machine_id())))
 		m.group = h.mark.group; /* in use: by a dead member */
 	else
 		m.group = random_id();

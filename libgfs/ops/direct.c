@@ -133,7 +133,7 @@ plan_free(struct plan *p)
 }
 
 static int
-transfer(struct gfs *fs, enum io_op op, uint8_t *buf, const struct plan *p)
+transfer_runs(struct gfs *fs, enum io_op op, uint8_t *buf, const struct plan *p)
 {
 	struct iobatch batch;
 
@@ -170,7 +170,7 @@ gfs_read_direct(struct ginode *ip, void *buf, size_t len, uint64_t off,
 		n = (size_t)MIN((uint64_t)len, ip->size - off);
 		error = plan_make(ip, IO_READ, (n + mask) & ~mask, off, &p);
 	}
-	if (error == 0 && (error = transfer(fs, IO_READ, buf, &p)) != 0)
+	if (error == 0 && (error = transfer_runs(fs, IO_READ, buf, &p)) != 0)
 		error = disk_read_failed(ip->gl, 0, error);
 	glock_release(&gh); /* direct.3 */
 	plan_free(&p);
@@ -192,7 +192,7 @@ same_tick(const struct timespec *a, const struct timespec *b)
 
 /* direct.6 */
 static int
-touch(struct ginode *ip)
+update_times(struct ginode *ip)
 {
 	struct timespec now = inode_now(ip->fs);
 	struct bh *dinode = NULL;
@@ -232,7 +232,7 @@ write_planned(struct ginode *ip, enum io_op op, const struct gfs_write *w,
 	int error = mmp_check_journal(fs);
 
 	if (error == 0)
-		error = touch(ip);
+		error = update_times(ip);
 	if (error != 0)
 		return error;
 	if ((uintptr_t)buf % DEV_ALIGN != 0) {
@@ -240,7 +240,7 @@ write_planned(struct ginode *ip, enum io_op op, const struct gfs_write *w,
 			return ENOMEM;
 		buf = memcpy(copy, buf, w->len);
 	}
-	error = transfer(fs, op, buf, p);
+	error = transfer_runs(fs, op, buf, p);
 	dev_free(copy);
 	if (error != 0) /* direct.8 */
 		error = disk_write_failed(ip->gl, "write to the device", error);

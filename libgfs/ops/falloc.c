@@ -335,7 +335,7 @@ zero_part(struct ginode *ip, uint64_t off, uint64_t end)
 }
 
 static int
-touch(struct ginode *ip)
+update_times(struct ginode *ip)
 {
 	int error = trans_begin(ip->fs, TR_DINODE, 0);
 
@@ -347,7 +347,7 @@ touch(struct ginode *ip)
 
 /* T4 of bmap_trunc.c: frees whole blocks, and zeroes the partial ones. */
 static int
-punch(struct request *r)
+punch_hole(struct request *r)
 {
 	struct ginode *ip = r->ip;
 	struct gfs *fs = ip->fs;
@@ -372,7 +372,7 @@ punch(struct request *r)
 		    last >> fs->bshift);
 	if (error != 0)
 		return error;
-	error = touch(ip);
+	error = update_times(ip);
 	if (error == 0)
 		error = zero_part(ip, r->off, MIN(first, r->end));
 	if (error == 0 && last >= first)
@@ -399,7 +399,8 @@ one_pass(struct request *r, int mode)
 	if (error == 0)
 		error = attr_end_setid(r->ip);
 	if (error == 0)
-		error = mode & FALLOC_FL_PUNCH_HOLE ? punch(r) : alloc_pass(r);
+		error =
+		    mode & FALLOC_FL_PUNCH_HOLE ? punch_hole(r) : alloc_pass(r);
 	size_watch_announce(r->ip, size);
 	inode_end(r->ip, &gh);
 	return error;

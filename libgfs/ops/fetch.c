@@ -81,7 +81,7 @@ fetch_add(struct fetch *f, struct ginode *dir, const struct gfs_dirent *de,
 }
 
 static void
-load(struct fetch *f, const struct fetch_item *it)
+load_inode(struct fetch *f, const struct fetch_item *it)
 {
 	struct ginode *ip = it->ip;
 	struct glock *gl = ip->gl;
@@ -123,7 +123,7 @@ fetch_put(struct ginode **ip)
 }
 
 static void
-loader(void *arg)
+loader_main(void *arg)
 {
 	struct loader *l = arg;
 	struct fetch *f = l->fetch;
@@ -135,7 +135,7 @@ loader(void *arg)
 	while (f->next < f->n && env_now(fs->env) < f->deadline &&
 	    !fetch_halted(fs)) {
 		it = &f->v[f->next++];
-		load(f, it);
+		load_inode(f, it);
 		if (f->releases)
 			fetch_put(&it->ip);
 	}
@@ -163,7 +163,7 @@ fetch_run(struct fetch *f)
 			continue;
 		v[n].fs = ip->fs;
 		v[n].fetch = f;
-		v[n].fiber = env_spawn(env, loader, &v[n], "fetch");
+		v[n].fiber = env_spawn(env, loader_main, &v[n], "fetch");
 		f->running += v[n++].fiber != NULL;
 	}
 	while (f->running > 0) {

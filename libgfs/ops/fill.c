@@ -77,7 +77,7 @@ copy_run(const struct fill *f, uint64_t lblk, const struct extent *ext)
 
 /* fill.3 */
 static int
-allocate(const struct fill *f)
+allocate_and_copy(const struct fill *f)
 {
 	struct ginode *ip = f->ip;
 	unsigned n = (unsigned)(f->end - f->from);
@@ -125,7 +125,7 @@ direct_fill(struct ginode *ip, const struct gfs_write *w, bool *all)
 	ip->res = &h;
 	error = count_holes(&f);
 	if (error == 0 && f.holes > 0)
-		error = allocate(&f);
+		error = allocate_and_copy(&f);
 	rgrp_release(&h);
 	ip->res = NULL;
 	env_wake_all(fs->env, &ip->gl->wq);

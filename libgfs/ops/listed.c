@@ -41,7 +41,7 @@ listed_load(struct listed *l)
 
 /* listed.3 */
 static bool
-hold(struct ginode *ip, struct gholder *gh)
+try_hold_inode(struct ginode *ip, struct gholder *gh)
 {
 	return ip->valid && gfs_steady(ip) &&
 	    (ip->eattr == 0 || ip->ea.known) && ip->gl->instantiated &&
@@ -52,14 +52,15 @@ hold(struct ginode *ip, struct gholder *gh)
 bool
 listed_hold_dir(struct listed *l)
 {
-	return l->dir->names.epoch == l->epoch && hold(l->dir, &l->gh);
+	return l->dir->names.epoch == l->epoch &&
+	    try_hold_inode(l->dir, &l->gh);
 }
 
 bool
 listed_hold(struct listed_entry *e)
 {
 	return e->ip != NULL && !inode_is(e->ip, S_IFDIR) &&
-	    hold(e->ip, &e->gh);
+	    try_hold_inode(e->ip, &e->gh);
 }
 
 void

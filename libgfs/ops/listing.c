@@ -40,7 +40,7 @@ struct filter {
 };
 
 static struct listing *
-find(struct listings *ls, uint64_t handle)
+find_listing(struct listings *ls, uint64_t handle)
 {
 	for (size_t i = 0; i < LISTINGS; i++)
 		if (ls->v[i].handle == handle)
@@ -49,7 +49,7 @@ find(struct listings *ls, uint64_t handle)
 }
 
 static void
-drop(struct listing *l)
+drop_listing(struct listing *l)
 {
 	if (l == NULL)
 		return;
@@ -79,9 +79,9 @@ add_cookie(void *arg, const struct gfs_dirent *de)
 }
 
 static void
-begin(struct listings *ls, uint64_t handle, const struct ginode *dir)
+begin_listing(struct listings *ls, uint64_t handle, const struct ginode *dir)
 {
-	drop(find(ls, handle)); /* listing.2 */
+	drop_listing(find_listing(ls, handle)); /* listing.2 */
 	if (dir->entries >= LARGE)
 		ls->begun[ls->nbegun++ % NITEMS(ls->begun)] = handle;
 }
@@ -110,7 +110,7 @@ take_snapshot(struct listings *ls, uint64_t handle, struct ginode *dir)
 
 	if (l == NULL)
 		return;
-	drop(l);
+	drop_listing(l);
 	*l = (struct listing){ .handle = handle, .used_at = now };
 	p.cookies = calloc(p.max, sizeof(*p.cookies));
 	if (p.cookies == NULL || gfs_readdir(dir, 0, add_cookie, &p) != 0 ||
@@ -144,7 +144,7 @@ in_snapshot(const struct listing *l, uint64_t cookie)
 bool
 listing_omits(struct listings *ls, uint64_t handle, const struct gfs_dirent *de)
 {
-	const struct listing *l = find(ls, handle);
+	const struct listing *l = find_listing(ls, handle);
 
 	return l != NULL && l->cookies != NULL && !in_snapshot(l, de->next);
 }
@@ -163,7 +163,7 @@ listing_read(struct listings *ls, uint64_t handle, struct ginode *dir,
     uint64_t cookie, bool (*fn)(void *, const struct gfs_dirent *), void *arg)
 {
 	struct filter f = { ls, handle, fn, arg };
-	struct listing *l = find(ls, handle);
+	struct listing *l = find_listing(ls, handle);
 	uint64_t now = env_now(dir->fs->env);
 
 	/* No snapshot on the first read: many callers read no further. */
@@ -173,19 +173,19 @@ listing_read(struct listings *ls, uint64_t handle, struct ginode *dir,
 	    now < dir->names.shy_until && has_begun(ls, handle))
 		take_snapshot(ls, handle, dir);
 	else if (cookie == 0)
-		begin(ls, handle, dir);
+		begin_listing(ls, handle, dir);
 	return gfs_readdir(dir, cookie, filter_entry, &f);
 }
 
 void
 listing_end(struct listings *ls, uint64_t handle)
 {
-	drop(find(ls, handle));
+	drop_listing(find_listing(ls, handle));
 }
 
 void
 listings_free(struct listings *ls)
 {
 	for (size_t i = 0; i < LISTINGS; i++)
-		drop(&ls->v[i]);
+		drop_listing(&ls->v[i]);
 }

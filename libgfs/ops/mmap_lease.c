@@ -70,7 +70,7 @@ enum {
 };
 
 static bool
-overlap(const struct span *a, const struct span *b)
+spans_overlap(const struct span *a, const struct span *b)
 {
 	return a->off < b->end && b->off < a->end;
 }
@@ -81,7 +81,7 @@ overlaps_any(const struct spans *list, const struct span *s, bool waiting_too)
 	const struct span *other;
 
 	TAILQ_FOREACH(other, list, entry)
-		if (overlap(other, s) && (waiting_too || !other->waits))
+		if (spans_overlap(other, s) && (waiting_too || !other->waits))
 			return true;
 	return false;
 }
@@ -181,7 +181,7 @@ await_copies(struct mmap_lease *p)
 }
 
 static void
-barrier(void *arg)
+barrier_main(void *arg)
 {
 	struct mmap_lease *p = arg;
 	uint64_t number = p->barriers;
@@ -197,11 +197,11 @@ barrier(void *arg)
  * holds the inode lock until its reply, so it serves as the barrier too.
  */
 static int
-drain(struct mmap_lease *p, const struct span *gate)
+drain_copies(struct mmap_lease *p, const struct span *gate)
 {
 	uint64_t seen = p->written, deadline = env_now(p->env) + DEADLOCK_US;
 
-	if (!mmap_lease_spawn(p, barrier, "barrier"))
+	if (!mmap_lease_spawn(p, barrier_main, "barrier"))
 		return ENOMEM;
 	p->barriers++;
 	p->dropping = *gate;
@@ -296,7 +296,7 @@ drop_all(struct mmap_lease *p, const struct span *gate, bool locked)
 		if (p->kernel->barrier == NULL || p->writers == 0)
 			continue;
 		if (error == 0 && p->passed == 0 && !locked)
-			error = drain(p, gate);
+			error = drain_copies(p, gate);
 		if (error == 0 && p->passed == 0)
 			await_copies(p);
 	} while (error == 0 && p->passed > 0);
@@ -305,7 +305,7 @@ drop_all(struct mmap_lease *p, const struct span *gate, bool locked)
 
 /*
  * Closes the gate and drops its pages.  The caller must call open_gate(), even
- * after an error.  locked: the caller holds the kernel's inode lock, so drain()
+ * after an error.  locked: the caller holds the kernel's inode lock, so drain_copies()
  * may be waiting for the caller.
  */
 static int
@@ -364,7 +364,7 @@ mmap_lease_collect(struct mmap_lease *p, bool locked)
 
 /* If the kernel is unreachable, the glock stays until the mount has stopped. */
 static void
-recall(void *arg)
+recall_main(void *arg)
 {
 	struct mmap_lease *p = arg;
 
@@ -378,7 +378,7 @@ bool
 mmap_lease_recall(struct mmap_lease *p)
 {
 	if (!p->recalling)
-		p->recalling = mmap_lease_spawn(p, recall, "recall");
+		p->recalling = mmap_lease_spawn(p, recall_main, "recall");
 	return p->recalling;
 }
 
@@ -389,7 +389,7 @@ static bool
 is_refill(const struct mmap_lease *p, const struct span *s)
 {
 	return p->filled && p->refill.off < p->refill.end &&
-	    overlap(s, &p->refill) &&
+	    spans_overlap(s, &p->refill) &&
 	    (p->reader.awaited || env_now(p->env) < p->hold_until);
 }
 
@@ -410,7 +410,7 @@ pass_gates(struct mmap_lease *p, struct span *s)
 	uint64_t drop = p->drops, seen = p->written, deadline = UINT64_MAX;
 	bool pass = is_refill(p, s) || is_last_page(p, s);
 
-	if (overlap(s, &p->dropping))
+	if (spans_overlap(s, &p->dropping))
 		deadline = env_now(p->env) + p->grace;
 	while (overlaps_any(&p->gates, s, true)) {
 		if (pass && !overlaps_any(&p->gates, s, false)) {

@@ -34,7 +34,7 @@ enum {
 };
 
 static void
-unlock(struct mmap_lease *p)
+unlock_append(struct mmap_lease *p)
 {
 	p->appends.unfinished = false;
 	p->appends.raises = 0;
@@ -43,7 +43,7 @@ unlock(struct mmap_lease *p)
 }
 
 static bool
-due(const struct mmap_lease *p)
+is_unlock_due(const struct mmap_lease *p)
 {
 	return size_watch_append_contended(&p->watch) &&
 	    env_now(p->env) >= p->appends.locked_at + HOLD_US;
@@ -87,14 +87,14 @@ between_calls(struct mmap_lease *p)
 }
 
 static void
-yield(void *arg)
+yield_append_lock(void *arg)
 {
 	struct mmap_lease *p = arg;
 
 	while (
 	    size_watch_append_contended(&p->watch) && !p->ip->fs->withdrawn) {
 		if (between_calls(p))
-			unlock(p);
+			unlock_append(p);
 		else
 			env_sleep(p->env, PAUSE_US);
 	}
@@ -103,12 +103,13 @@ yield(void *arg)
 }
 
 static void
-contended(struct size_watch *w)
+on_append_contended(struct size_watch *w)
 {
 	struct mmap_lease *p = (struct mmap_lease *)w;
 
 	if (!p->appends.yielding)
-		p->appends.yielding = mmap_lease_spawn(p, yield, "append");
+		p->appends.yielding =
+		    mmap_lease_spawn(p, yield_append_lock, "append");
 	if (!p->appends.yielding)
 		gfs_withdraw(p->ip->fs, "out of memory");
 }
@@ -116,7 +117,7 @@ contended(struct size_watch *w)
 void
 append_init(struct mmap_lease *p)
 {
-	p->watch.append_contended = contended;
+	p->watch.append_contended = on_append_contended;
 }
 
 int
@@ -129,9 +130,9 @@ append_begin(struct mmap_lease *p, const struct mmap_lease_write *w)
 	env_wake_all(p->env, &p->wq); /* mmap_lease.5 */
 	while (a->answered != ticket)
 		env_wait(p->env, &p->wq, UINT64_MAX);
-	if (due(p) &&
+	if (is_unlock_due(p) &&
 	    (!a->unfinished || w->w.off != a->next || a->raises >= RAISES_MAX))
-		unlock(p);
+		unlock_append(p);
 	if (p->watch.appending != NULL)
 		return 0;
 	error = size_watch_append_lock(p->ip);
@@ -148,7 +149,7 @@ append_end(struct mmap_lease *p, const struct mmap_lease_write *w)
 	    w->w.put == w->w.len && w->w.len >= REQUEST_BYTES / p->kernel->page;
 	a->next = w->w.off + w->w.len;
 	a->task = w->task;
-	if (!a->unfinished || !due(p))
+	if (!a->unfinished || !is_unlock_due(p))
 		return;
 	a->raises++;
 	if (p->ip->told.least <= a->next)

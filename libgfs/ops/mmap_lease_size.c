@@ -124,7 +124,7 @@ too_small(const struct mmap_lease *p)
 
 /* mmap_lease_size.3 */
 static void
-repair(void *arg)
+repair_size(void *arg)
 {
 	struct mmap_lease *p = arg;
 	const struct ginode *ip = p->ip;
@@ -180,7 +180,7 @@ size_raise(struct mmap_lease *p, uint64_t size, bool drop_replies)
 	if (sure < size) {
 		p->doubted = MAX(p->doubted, MIN(size, p->reported));
 		if (!p->repairing)
-			p->repairing = mmap_lease_spawn(p, repair, "size");
+			p->repairing = mmap_lease_spawn(p, repair_size, "size");
 	}
 	t->least = MAX(t->least, MIN(sure, p->reported));
 	if (p->writers == 0)
@@ -221,7 +221,7 @@ raise_announced(struct size_watch *w, uint64_t size)
 }
 
 static void
-answer(void *arg)
+answer_announcement(void *arg)
 {
 	struct mmap_lease *p = arg;
 
@@ -231,18 +231,18 @@ answer(void *arg)
 }
 
 static void
-announced(struct size_watch *w)
+on_size_announced(struct size_watch *w)
 {
 	struct mmap_lease *p = (struct mmap_lease *)w;
 
 	if (!p->answering)
-		p->answering = mmap_lease_spawn(p, answer, "size");
+		p->answering = mmap_lease_spawn(p, answer_announcement, "size");
 	if (!p->answering)
 		gfs_withdraw(p->ip->fs, "out of memory");
 }
 
 static void
-reported(struct size_watch *w, uint64_t size)
+on_size_reported(struct size_watch *w, uint64_t size)
 {
 	size_reported((struct mmap_lease *)w, size);
 }
@@ -250,8 +250,8 @@ reported(struct size_watch *w, uint64_t size)
 void
 size_init(struct mmap_lease *p)
 {
-	p->watch.announced = announced;
-	p->watch.reported = reported;
+	p->watch.announced = on_size_announced;
+	p->watch.reported = on_size_reported;
 	p->ends.from = p->ip->told.least;
 	p->ends.to = p->ip->told.most;
 	gfs_peek(p->ip, &p->last);

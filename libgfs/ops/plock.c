@@ -25,7 +25,7 @@ struct call {
 };
 
 static void
-answered(void *arg, int error, const struct lm_range *found)
+on_plock_answer(void *arg, int error, const struct lm_range *found)
 {
 	struct call *c = arg;
 
@@ -96,8 +96,8 @@ gfs_plock(struct ginode *ip, enum lm_plock what, struct gfs_plock *pl)
 	pl->signalled = pl->found = false;
 	pl->range.file = gfs_ino(ip);
 	do
-		error = fs->lmops->plock(fs->lm, what, &pl->range, answered, c,
-		    &pl->id);
+		error = fs->lmops->plock(fs->lm, what, &pl->range,
+		    on_plock_answer, c, &pl->id);
 	while (error == EAGAIN && what == LM_PLOCK_UNLOCK && pause_for(fs));
 	if (error != 0) {
 		free(c);

@@ -31,7 +31,8 @@ struct plock_close {
 };
 
 static int
-acquire(struct ginode *ip, enum glock_state state, struct gholder *gh)
+acquire_closing_lock(struct ginode *ip, enum glock_state state,
+    struct gholder *gh)
 {
 	struct gfs *fs = ip->fs;
 	struct glock *gl;
@@ -60,7 +61,7 @@ plock_close_begin(struct ginode *ip)
 	    (fs->lmops->stands != NULL && fs->lmops->stands(fs->lm)))
 		return NULL;
 	c = malloc(sizeof(*c));
-	if (c == NULL || acquire(ip, GLS_SH, &c->gh) != 0) {
+	if (c == NULL || acquire_closing_lock(ip, GLS_SH, &c->gh) != 0) {
 		free(c);
 		return NULL;
 	}
@@ -122,6 +123,6 @@ plock_close_await(struct ginode *ip)
 {
 	struct gholder gh;
 
-	if (acquire(ip, GLS_DF, &gh) == 0)
+	if (acquire_closing_lock(ip, GLS_DF, &gh) == 0)
 		glock_release(&gh);
 }

@@ -26,7 +26,7 @@ struct gathered {
 
 /* Returns EAGAIN at a hole. */
 static int
-hold(struct ginode *ip, uint64_t lblk, unsigned n, struct gathered *g)
+hold_blocks(struct ginode *ip, uint64_t lblk, unsigned n, struct gathered *g)
 {
 	unsigned flags = inode_jdata(ip) ? BH_JDATA : BH_DATA;
 	struct extent ext;
@@ -48,7 +48,7 @@ hold(struct ginode *ip, uint64_t lblk, unsigned n, struct gathered *g)
 }
 
 static void
-describe(struct gathered *g, size_t bsize, size_t skip, size_t len)
+fill_iovecs(struct gathered *g, size_t bsize, size_t skip, size_t len)
 {
 	const uint8_t *end = NULL;
 	size_t n;
@@ -84,9 +84,9 @@ show_locked(struct ginode *ip, size_t len, uint64_t off,
 	if (n > BLOCKS_MAX || (g = malloc(sizeof(*g))) == NULL)
 		return EAGAIN;
 	g->nbh = g->niov = 0;
-	error = hold(ip, off >> fs->bshift, (unsigned)n, g);
+	error = hold_blocks(ip, off >> fs->bshift, (unsigned)n, g);
 	if (error == 0) {
-		describe(g, fs->bsize, skip, len);
+		fill_iovecs(g, fs->bsize, skip, len);
 		fn(arg, g->iov, (int)g->niov);
 	}
 	while (g->nbh > 0)

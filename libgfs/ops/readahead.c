@@ -58,7 +58,7 @@ struct range {
 
 /* readahead.5 */
 static uint64_t
-share(const struct gfs *fs, const struct stream *st)
+cache_share_of(const struct gfs *fs, const struct stream *st)
 {
 	const struct stream *v = fs->cache->streams;
 	unsigned n = 1;
@@ -80,7 +80,7 @@ ahead_of(const struct ginode *ip, struct stream *st)
 	st->read_at = st->next < ip->size ? env_now(fs->env) : 0;
 	if (st->next >= ip->size || st->ahead > st->next + window / 2)
 		return r;
-	window = MIN(window, share(fs, st));
+	window = MIN(window, cache_share_of(fs, st));
 	if (st->ahead > st->next + window / 2)
 		return r;
 	r.from = MAX(st->next, st->ahead) >> fs->bshift;
@@ -91,7 +91,7 @@ ahead_of(const struct ginode *ip, struct stream *st)
 
 /* readahead.2, readahead.3: the first bytes of a stream stay cached. */
 static struct range
-behind(const struct ginode *ip, struct stream *st, uint64_t first)
+take_range_behind(const struct ginode *ip, struct stream *st, uint64_t first)
 {
 	uint64_t from = MAX(st->behind, st->next - st->len + first);
 	struct range r = { 0, 0 };
@@ -131,7 +131,7 @@ readahead_read(struct ginode *ip, uint64_t off, size_t len)
 	if (st == NULL)
 		return;
 	if (!may_stay(ip))
-		old = behind(ip, st, STEP);
+		old = take_range_behind(ip, st, STEP);
 	ip->gl->streamed |= st->next >= ip->size && st->len > STEP;
 	new = ahead_of(ip, st);
 	each_run(ip, old.from, old.to, RELEASE);
@@ -160,7 +160,7 @@ readahead_written(struct ginode *ip, uint64_t off, size_t len)
 
 	if (st == NULL)
 		return;
-	old = behind(ip, st, ip->fs->cache_bytes / 16);
+	old = take_range_behind(ip, st, ip->fs->cache_bytes / 16);
 	each_run(ip, old.from, old.to, RELEASE);
 }
 

@@ -92,7 +92,7 @@ is_complete(struct ginode *ip, uint64_t n)
 
 /* seek.1: charges the visit of an indirect block.  EAGAIN: the part is over. */
 static int
-charge(struct search *s, uint64_t blkno)
+charge_visit(struct search *s, uint64_t blkno)
 {
 	s->cost += cache_find(s->ip->fs->cache, blkno) != NULL ? 1 : MISS_COST;
 	(void)env_pace(s->ip->fs->env);
@@ -104,7 +104,7 @@ charge(struct search *s, uint64_t blkno)
  * blocks.  The height of the tree bounds the recursion.
  */
 static int
-scan(struct search *s, uint64_t blkno, unsigned level, uint64_t span)
+scan_pointers(struct search *s, uint64_t blkno, unsigned level, uint64_t span)
 {
 	struct ginode *ip = s->ip;
 	unsigned n = bmap_nptrs(ip->fs, level), unread = 0;
@@ -123,13 +123,14 @@ scan(struct search *s, uint64_t blkno, unsigned level, uint64_t span)
 		}
 		error = bmap_check_ptr(ip, blkno, ptr);
 		if (error == 0)
-			error = charge(s, ptr);
+			error = charge_visit(s, ptr);
 		/* Most searches end in their first leaf. */
 		if (error == 0 && i >= unread && s->at > s->began &&
 		    span == ip->fs->inptrs)
 			unread = i + 1 + bmap_ahead(ip, bh, level, i, n);
 		if (error == 0)
-			error = scan(s, ptr, level + 1, span / ip->fs->inptrs);
+			error = scan_pointers(s, ptr, level + 1,
+			    span / ip->fs->inptrs);
 	}
 	cache_put(bh);
 	return error;
@@ -155,7 +156,7 @@ search_part(struct search *s, uint64_t off, uint64_t *out)
 		return 0;
 	}
 	if (s->at < mapped)
-		error = scan(s, ip->addr, 0, mapped / fs->diptrs);
+		error = scan_pointers(s, ip->addr, 0, mapped / fs->diptrs);
 	if (error == 0 && s->data && !s->found)
 		return ENXIO;
 	*out = s->at >= s->end || (error != 0 && !s->data) ?
@@ -165,7 +166,8 @@ search_part(struct search *s, uint64_t off, uint64_t *out)
 }
 
 static int
-seek(struct ginode *ip, uint64_t off, bool data, unsigned parts, uint64_t *out)
+seek_in_parts(struct ginode *ip, uint64_t off, bool data, unsigned parts,
+    uint64_t *out)
 {
 	struct search s = { .ip = ip,
 		.data = data,
@@ -188,11 +190,11 @@ seek(struct ginode *ip, uint64_t off, bool data, unsigned parts, uint64_t *out)
 int
 gfs_seek(struct ginode *ip, uint64_t off, bool data, uint64_t *out)
 {
-	return seek(ip, off, data, UINT_MAX, out);
+	return seek_in_parts(ip, off, data, UINT_MAX, out);
 }
 
 int
 gfs_seek_briefly(struct ginode *ip, uint64_t off, bool data, uint64_t *out)
 {
-	return seek(ip, off, data, BRIEF_PARTS, out);
+	return seek_in_parts(ip, off, data, BRIEF_PARTS, out);
 }

@@ -48,7 +48,7 @@ struct announcement {
 };
 
 static int
-hold(struct gfs *fs, enum glock_type type, uint64_t number,
+acquire_holder(struct gfs *fs, enum glock_type type, uint64_t number,
     enum glock_state state, struct gholder **out)
 {
 	struct gholder *gh = malloc(sizeof(*gh));
@@ -68,7 +68,7 @@ hold(struct gfs *fs, enum glock_type type, uint64_t number,
 }
 
 static void
-release(struct gholder **ghp)
+release_holder(struct gholder **ghp)
 {
 	struct gholder *gh = *ghp;
 
@@ -88,7 +88,7 @@ watch_of(const struct glock *gl)
 
 /* The field for a holder that this inode needs but lacks, or NULL. */
 static struct gholder **
-missing(const struct glock *gl, enum glock_type type)
+missing_holder(const struct glock *gl, enum glock_type type)
 {
 	struct size_watch *w = watch_of(gl);
 
@@ -110,24 +110,25 @@ in_use(struct gfs *fs, enum glock_type type, uint64_t number)
 
 /* The file may be closed while this function waits; only gl stays valid. */
 static int
-supply(struct glock *gl, enum glock_type type)
+supply_holder(struct glock *gl, enum glock_type type)
 {
 	struct gholder *gh, **place;
 	int error;
 
 	/* A second request would block behind the first one's holder. */
-	while (missing(gl, type) != NULL && in_use(gl->fs, type, gl->number)) {
+	while (missing_holder(gl, type) != NULL &&
+	    in_use(gl->fs, type, gl->number)) {
 		if (env_stopped())
 			return EINTR;
 		env_sleep(gl->fs->env, POLL_US);
 	}
-	if (missing(gl, type) == NULL)
+	if (missing_holder(gl, type) == NULL)
 		return 0;
-	error = hold(gl->fs, type, gl->number,
+	error = acquire_holder(gl->fs, type, gl->number,
 	    type == GL_WATCH ? GLS_SH : GLS_EX, &gh);
-	place = missing(gl, type);
+	place = missing_holder(gl, type);
 	if (error != 0 || place == NULL) {
-		release(&gh);
+		release_holder(&gh);
 		return error;
 	}
 	*place = gh;
@@ -140,7 +141,7 @@ supply(struct glock *gl, enum glock_type type)
 static void
 supply_retry(struct glock *gl, enum glock_type type)
 {
-	while (supply(gl, type) != 0 && !gl->fs->withdrawn &&
+	while (supply_holder(gl, type) != 0 && !gl->fs->withdrawn &&
 	    !gl->fs->ending.stranded)
 		env_sleep(gl->fs->env, RETRY_US);
 }
@@ -157,8 +158,8 @@ size_watch_stop(struct ginode *ip)
 {
 	struct glock *gl;
 
-	release(&ip->watch->watching);
-	release(&ip->watch->appending);
+	release_holder(&ip->watch->watching);
+	release_holder(&ip->watch->appending);
 	ip->watch = NULL;
 	for (unsigned type = GL_WATCH; type <= GL_APPEND; type++)
 		if ((gl = glock_find(ip->fs, type, ip->addr)) != NULL &&
@@ -185,7 +186,7 @@ size_watch_before_release(struct glock *gl)
 
 /* size_watch.2; resumable after EINTR. */
 static int
-announce(struct glock *inode, struct announcement *a)
+announce_size(struct glock *inode, struct announcement *a)
 {
 	struct gfs *fs = inode->fs;
 	struct gholder gh;
@@ -204,7 +205,7 @@ announce(struct glock *inode, struct announcement *a)
 		glock_release(&gh);
 	}
 	if (watch_of(inode) != NULL)
-		release(&watch_of(inode)->watching);
+		release_holder(&watch_of(inode)->watching);
 	error = glock_lock(fs, GL_WATCH, inode->number, GLS_EX, GLF_NOEXP, &gh);
 	glock_release(&gh);
 	if (error != EINTR)
@@ -213,12 +214,12 @@ announce(struct glock *inode, struct announcement *a)
 }
 
 static void
-finish(void *arg)
+finish_announcement(void *arg)
 {
 	struct announcement *a = arg;
 	struct gfs *fs = a->inode.gl->fs;
 
-	(void)announce(a->inode.gl, a);
+	(void)announce_size(a->inode.gl, a);
 	glock_release(&a->inode);
 	free(a);
 	fs->glockd->fibers--;
@@ -236,14 +237,15 @@ size_watch_announce(struct ginode *ip, uint64_t old_size)
 	    !fs->lmops->clustered(fs->lm))
 		return;
 	env_halfway(false);
-	if (announce(ip->gl, &now) != EINTR)
+	if (announce_size(ip->gl, &now) != EINTR)
 		return;
 	later = malloc(sizeof(*later));
 	if (later == NULL ||
-	    env_spawn(fs->env, finish, later, "announce") == NULL) {
+	    env_spawn(fs->env, finish_announcement, later, "announce") ==
+		NULL) {
 		free(later);
 		env_halfway(true);
-		(void)announce(ip->gl, &now);
+		(void)announce_size(ip->gl, &now);
 		return;
 	}
 	*later = now;
@@ -264,7 +266,7 @@ size_watch_answer(struct ginode *ip, void (*fn)(struct size_watch *, uint64_t))
 			GLF_NOEXP | GLF_NOCACHE, &gh) == 0 &&
 		    od_get64(gh.gl->lm.lvb) == ip->formal)
 			fn(w, od_get64(gh.gl->lm.lvb + 8));
-		release(&w->watching);
+		release_holder(&w->watching);
 		supply_retry(ip->gl, GL_WATCH);
 		glock_release(&gh);
 	}
@@ -277,7 +279,7 @@ size_watch_append_lock(struct ginode *ip)
 	int error;
 
 	ip->watch->may_append = true;
-	error = ip->gl->unshared ? 0 : supply(ip->gl, GL_APPEND);
+	error = ip->gl->unshared ? 0 : supply_holder(ip->gl, GL_APPEND);
 	ip->watch->may_append = error == 0;
 	return error;
 }
@@ -286,7 +288,7 @@ void
 size_watch_append_unlock(struct ginode *ip)
 {
 	ip->watch->may_append = false;
-	release(&ip->watch->appending);
+	release_holder(&ip->watch->appending);
 }
 
 bool
@@ -296,7 +298,7 @@ size_watch_append_contended(const struct size_watch *w)
 }
 
 static void
-blocking(struct glock *gl, enum lm_mode mode)
+on_lock_wanted(struct glock *gl, enum lm_mode mode)
 {
 	struct ginode *ip = inode_find(gl->fs, gl->number);
 	struct size_watch *w = ip != NULL ? ip->watch : NULL;
@@ -308,7 +310,7 @@ blocking(struct glock *gl, enum lm_mode mode)
 }
 
 const struct glock_ops glops_watch = {
-	.callback = blocking,
+	.callback = on_lock_wanted,
 };
 
 const struct glock_ops glops_size = {

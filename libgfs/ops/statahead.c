@@ -145,7 +145,7 @@ dir_rewind(struct dir *d, const struct ginode *ip, uint64_t cookie)
 
 /* Adds a fetched subdirectory behind its parent and its earlier siblings. */
 static void
-descend(struct statahead_task *t, struct ginode *ip)
+add_subdirectory(struct statahead_task *t, struct ginode *ip)
 {
 	struct dir *d, *new, *after = NULL;
 
@@ -168,7 +168,7 @@ descend(struct statahead_task *t, struct ginode *ip)
 
 /* statahead.2 */
 static bool
-removes(const struct statahead_task *t)
+is_removing(const struct statahead_task *t)
 {
 	return t->removed > 0 && 2 * t->removed >= t->found;
 }
@@ -189,7 +189,7 @@ is_current(const struct statahead_task *t, const struct dir *d)
 
 /* statahead.7.  A task may visit its current directory in any order. */
 static size_t
-window(const struct gfs *fs, enum use u, bool current)
+window_size(const struct gfs *fs, enum use u, bool current)
 {
 	size_t n = MIN(fs->cache_bytes / 4 / FETCH_DATA + 1, (size_t)WINDOW);
 
@@ -200,13 +200,13 @@ window(const struct gfs *fs, enum use u, bool current)
 
 /* statahead.1 to statahead.3.  The current directory has a reserve. */
 static bool
-due(const struct statahead_task *t, const struct dir *d, enum use u)
+is_fetch_due(const struct statahead_task *t, const struct dir *d, enum use u)
 {
 	const struct account *a = &t->account[u];
 	bool current = is_current(t, d);
 
-	if (d->cursor[u].cookie == 0 || u == (removes(t) ? STAT : REMOVE) ||
-	    d->cursor[u].ahead >= window(t->fs, u, current))
+	if (d->cursor[u].cookie == 0 || u == (is_removing(t) ? STAT : REMOVE) ||
+	    d->cursor[u].ahead >= window_size(t->fs, u, current))
 		return false;
 	if (current && u != LIST)
 		return a->credit > 0;
@@ -240,12 +240,12 @@ add_entry(void *arg, const struct gfs_dirent *de)
 
 /* Adds the next entries of d to the batch.  False: none was due. */
 static bool
-scan(struct batch *b, struct dir *d)
+scan_directory(struct batch *b, struct dir *d)
 {
 	struct statahead_task *t = b->task;
 	struct cursor *c = &d->cursor[b->use];
 
-	if (!due(t, d, b->use) || fetch_halted(t->fs))
+	if (!is_fetch_due(t, d, b->use) || fetch_halted(t->fs))
 		return false;
 	b->dir = inode_find(t->fs, d->addr);
 	if (b->dir == NULL || !is_held(b->dir->gl))
@@ -276,11 +276,11 @@ run_batch(struct batch *b, bool all)
 	f->state = b->use == REMOVE ? GLS_EX : GLS_SH;
 	f->contents = b->use == READ || b->use == LIST;
 	TAILQ_FOREACH(d, &t->dirs, entry) {
-		scanned |= scan(b, d);
+		scanned |= scan_directory(b, d);
 		if (d->cursor[b->use].used == 0)
 			ahead += d->cursor[b->use].ahead;
 		if (!all || f->n >= BATCH ||
-		    ahead >= window(t->fs, b->use, false))
+		    ahead >= window_size(t->fs, b->use, false))
 			break;
 	}
 	fetch_run(f);
@@ -288,7 +288,7 @@ run_batch(struct batch *b, bool all)
 		t->shy_until = env_now(t->fs->env) + PAUSE_US;
 	for (size_t i = 0; i < f->n; i++) {
 		if (b->use == LIST)
-			descend(t, f->v[i].ip);
+			add_subdirectory(t, f->v[i].ip);
 		fetch_put(&f->v[i].ip);
 	}
 	return scanned;
@@ -296,7 +296,7 @@ run_batch(struct batch *b, bool all)
 
 /* Drops the subdirectories that were removed, or that the task has skipped. */
 static void
-expire(struct statahead_task *t, bool all)
+expire_directories(struct statahead_task *t, bool all)
 {
 	struct dirs old = TAILQ_HEAD_INITIALIZER(old);
 	uint64_t now = env_now(t->fs->env);
@@ -335,7 +335,7 @@ task_main(void *arg)
 			if (t->account[b.use].credit > 0)
 				more |= run_batch(&b, all);
 		if (env_now(env) >= tick) {
-			expire(t, false);
+			expire_directories(t, false);
 			tick = env_now(env) + PAUSE_US;
 		} else if (more) {
 			(void)env_pace(env);
@@ -346,7 +346,7 @@ task_main(void *arg)
 	for (size_t i = 0; i < NITEMS(a->tasks); i++)
 		if (a->tasks[i] == t)
 			a->tasks[i] = NULL;
-	expire(t, true);
+	expire_directories(t, true);
 	free(t);
 	a->running--;
 	env_wake_all(env, a->ended);
@@ -389,7 +389,7 @@ task_of(struct statahead *a, struct gfs *fs, pid_t pid, bool create)
 
 /* Makes a directory the current one.  NULL: it has no record. */
 static struct dir *
-enter(struct statahead_task *t, uint64_t addr, bool create)
+enter_directory(struct statahead_task *t, uint64_t addr, bool create)
 {
 	struct dir *d = t != NULL ? dir_find(t, addr) : NULL;
 
@@ -404,7 +404,7 @@ enter(struct statahead_task *t, uint64_t addr, bool create)
 
 /* statahead.1, statahead.6 */
 static void
-earn(struct statahead_task *t, enum use u, unsigned n)
+earn_credit(struct statahead_task *t, enum use u, unsigned n)
 {
 	struct account *a = &t->account[u];
 
@@ -419,23 +419,23 @@ earn(struct statahead_task *t, enum use u, unsigned n)
 
 /* The task has used n entries of a directory.  False: they are not listed. */
 static bool
-count(struct statahead_task *t, uint64_t addr, enum use u, unsigned n)
+count_uses(struct statahead_task *t, uint64_t addr, enum use u, unsigned n)
 {
-	struct dir *d = enter(t, addr, false);
+	struct dir *d = enter_directory(t, addr, false);
 
 	if (d == NULL || !d->listed)
 		return false;
 	d->cursor[u].used += n;
 	d->cursor[u].ahead -= MIN(d->cursor[u].ahead, n);
-	earn(t, u, n);
-	if (t->earned || due(t, d, u))
+	earn_credit(t, u, n);
+	if (t->earned || is_fetch_due(t, d, u))
 		env_wake_all(t->fs->env, &t->wq);
 	return true;
 }
 
 /* statahead.2 */
 static void
-remember(struct statahead_task *t, unsigned *counter)
+count_with_decay(struct statahead_task *t, unsigned *counter)
 {
 	if (++*counter < STEP)
 		return;
@@ -452,9 +452,9 @@ statahead_list(struct statahead *a, pid_t pid, struct ginode *dir,
 
 	if (t == NULL)
 		return false;
-	if (cookie == 0 && !count(t, dir->found_in, LIST, 1))
-		earn(t, LIST, 1);
-	d = enter(t, dir->addr, true);
+	if (cookie == 0 && !count_uses(t, dir->found_in, LIST, 1))
+		earn_credit(t, LIST, 1);
+	d = enter_directory(t, dir->addr, true);
 	if (d == NULL)
 		return false;
 	if (d->ip == dir) {
@@ -485,12 +485,12 @@ statahead_shown(struct statahead *a, pid_t pid, struct ginode *dir,
 	struct statahead_task *t = task_of(a, dir->fs, pid, false);
 
 	if (t != NULL && (cookie != 0 || t->account[LIST].step > 0))
-		(void)count(t, dir->addr, STAT, n);
+		(void)count_uses(t, dir->addr, STAT, n);
 }
 
 /* statahead.5: counts a miss.  True if there are enough. */
 static bool
-missed(struct dir *d, const struct ginode *dir, const char *name)
+count_miss(struct dir *d, const struct ginode *dir, const char *name)
 {
 	uint64_t now = env_now(dir->fs->env);
 
@@ -517,21 +517,21 @@ statahead_found(struct statahead *a, pid_t pid, struct ginode *dir,
 	if (t == NULL || (is_dir && ip->valid))
 		return;
 	if (!is_dir)
-		remember(t, &t->found);
-	if (count(t, dir->addr, u, 1) || ip->valid)
+		count_with_decay(t, &t->found);
+	if (count_uses(t, dir->addr, u, 1) || ip->valid)
 		return;
-	d = enter(t, dir->addr, true);
-	if (d != NULL && missed(d, dir, name)) {
+	d = enter_directory(t, dir->addr, true);
+	if (d != NULL && count_miss(d, dir, name)) {
 		dir_rewind(d, dir, 0);
 		d->listed = true;
-		(void)count(t, dir->addr, u, d->misses);
+		(void)count_uses(t, dir->addr, u, d->misses);
 	}
 }
 
 void
 statahead_read(struct statahead *a, pid_t pid, const struct ginode *ip)
 {
-	(void)count(task_of(a, ip->fs, pid, false), ip->found_in, READ, 1);
+	(void)count_uses(task_of(a, ip->fs, pid, false), ip->found_in, READ, 1);
 }
 
 void
@@ -540,8 +540,8 @@ statahead_removed(struct statahead *a, pid_t pid, const struct ginode *dir)
 	struct statahead_task *t = task_of(a, dir->fs, pid, false);
 
 	if (t != NULL)
-		remember(t, &t->removed);
-	(void)count(t, dir->addr, REMOVE, 1);
+		count_with_decay(t, &t->removed);
+	(void)count_uses(t, dir->addr, REMOVE, 1);
 }
 
 void

@@ -52,7 +52,7 @@ same_name(const struct ea_name *a, const struct ea_name *b)
 }
 
 static int
-parse(const struct gfs *fs, const char *name, struct ea_name *n)
+parse_name(const struct gfs *fs, const char *name, struct ea_name *n)
 {
 	size_t len = 0;
 
@@ -138,7 +138,7 @@ gfs_getxattr(struct ginode *ip, const char *name, void *buf, size_t size,
 	struct ea_name n;
 	int error;
 
-	error = parse(ip->fs, name, &n);
+	error = parse_name(ip->fs, name, &n);
 	if (error == 0)
 		error = inode_lock(ip, GLS_SH, GLF_ANY, &gh);
 	if (error != 0)
@@ -226,7 +226,7 @@ set_mode_alone(struct ginode *ip, uint32_t mode)
 
 /* Removes an attribute; ENODATA if it does not exist. */
 static int
-drop(struct ginode *ip, const struct ea_name *n,
+remove_attribute(struct ginode *ip, const struct ea_name *n,
     void (*also)(struct ginode *, void *), void *arg)
 {
 	struct ea_item it = { .name = *n };
@@ -246,7 +246,7 @@ set_access(struct ginode *ip, const struct ea_item *it, const struct acl *acl)
 	int error;
 
 	if (acl == NULL) {
-		error = drop(ip, &access_name, NULL, NULL);
+		error = remove_attribute(ip, &access_name, NULL, NULL);
 		return error == ENODATA ? 0 : error;
 	}
 	plain = acl_is_mode(acl, &mode);
@@ -257,7 +257,7 @@ set_access(struct ginode *ip, const struct ea_item *it, const struct acl *acl)
 	}
 	if (!plain)
 		return ea_set(ip, it, set_mode, &mode);
-	error = drop(ip, &access_name, set_mode, &mode);
+	error = remove_attribute(ip, &access_name, set_mode, &mode);
 	return error == ENODATA ? set_mode_alone(ip, mode) : error;
 }
 
@@ -279,7 +279,7 @@ set_acl(struct ginode *ip, const struct ea_item *it)
 	} else if (access) {
 		error = set_access(ip, it, acl);
 	} else if (acl == NULL) {
-		error = drop(ip, &default_name, NULL, NULL);
+		error = remove_attribute(ip, &default_name, NULL, NULL);
 		error = error == ENODATA ? 0 : error;
 	} else {
 		error =
@@ -306,8 +306,8 @@ check_flags(struct ginode *ip, const struct ea_name *n, unsigned flags)
 }
 
 static int
-set(struct ginode *ip, const char *name, const void *value, size_t size,
-    unsigned flags)
+set_attribute(struct ginode *ip, const char *name, const void *value,
+    size_t size, unsigned flags)
 {
 	struct ea_item it = { .value = value, .size = size };
 	struct gholder gh;
@@ -315,7 +315,7 @@ set(struct ginode *ip, const char *name, const void *value, size_t size,
 
 	error = fs_writable(ip->fs);
 	if (error == 0)
-		error = parse(ip->fs, name, &it.name);
+		error = parse_name(ip->fs, name, &it.name);
 	if (error == 0 && value != NULL &&
 	    ea_value_blocks(ip->fs->bsize, &it) < 0)
 		error = ERANGE;
@@ -343,14 +343,14 @@ gfs_setxattr(struct ginode *ip, const char *name, const void *value,
 	if (flags & ~(unsigned)(GFS_XATTR_CREATE | GFS_XATTR_REPLACE))
 		return EINVAL;
 	/* An empty value is valid; NULL would remove the attribute. */
-	return set(ip, name, value == NULL ? "" : value, size, flags);
+	return set_attribute(ip, name, value == NULL ? "" : value, size, flags);
 }
 
 int
 gfs_removexattr(struct ginode *ip, const char *name)
 {
 	/* Removing an absent ACL succeeds, as in the kernel. */
-	return set(ip, name, NULL, 0, 0);
+	return set_attribute(ip, name, NULL, 0, 0);
 }
 
 /* Encodes an ACL as an item.  The caller frees *bytes. */
@@ -396,7 +396,8 @@ xattr_chmod(struct ginode *ip, uint32_t mode,
 int
 xattr_clear_caps(struct ginode *ip)
 {
-	int error = ip->ea.caps ? drop(ip, &caps_name, NULL, NULL) : 0;
+	int error =
+	    ip->ea.caps ? remove_attribute(ip, &caps_name, NULL, NULL) : 0;
 
 	return error == ENODATA ? 0 : error;
 }

@@ -23,13 +23,13 @@ struct level {
 };
 
 static uint64_t
-diptrs(uint32_t bsize)
+dinode_pointers(uint32_t bsize)
 {
 	return (bsize - OD_DINODE_SIZE) / 8;
 }
 
 static uint64_t
-inptrs(uint32_t bsize)
+indirect_pointers(uint32_t bsize)
 {
 	return (bsize - OD_META_SIZE) / 8;
 }
@@ -60,7 +60,7 @@ level_above(const struct builder *b, const struct level *below, struct level *l)
 
 	l->n = 0;
 	for (size_t i = 0; error == 0 && i < below->n; i++) {
-		uint64_t parent = below->index[i] / inptrs(b->bsize);
+		uint64_t parent = below->index[i] / indirect_pointers(b->bsize);
 
 		if (l->n == 0 || l->index[l->n - 1] != parent)
 			l->index[l->n++] = parent;
@@ -136,8 +136,8 @@ fill_indirect(const struct builder *b, const void *below, uint64_t index,
     uint64_t addr, uint8_t *p)
 {
 	meta_encode(p, GFS2_METATYPE_IN, 0);
-	put_pointers(below, index * inptrs(b->bsize), inptrs(b->bsize),
-	    p + OD_META_SIZE);
+	put_pointers(below, index * indirect_pointers(b->bsize),
+	    indirect_pointers(b->bsize), p + OD_META_SIZE);
 }
 
 /* top is NULL for a stuffed file. */
@@ -156,7 +156,8 @@ write_dinode(const struct builder *b, const struct dinode *d,
 		return ENOMEM;
 	dinode_encode(d, p);
 	if (top != NULL)
-		put_pointers(top, 0, diptrs(b->bsize), p + OD_DINODE_SIZE);
+		put_pointers(top, 0, dinode_pointers(b->bsize),
+		    p + OD_DINODE_SIZE);
 	else if (d->size > 0)
 		fill(b, arg, 0, 0, p + OD_DINODE_SIZE);
 	error = dev_write(b->dev, d->num.addr * b->bsize, p, b->bsize);
@@ -166,7 +167,7 @@ write_dinode(const struct builder *b, const struct dinode *d,
 
 /* A directory's blocks begin with a header. */
 static uint32_t
-payload(const struct builder *b, const struct dinode *d)
+payload_size(const struct builder *b, const struct dinode *d)
 {
 	return S_ISDIR(d->mode) ? b->bsize - OD_META_SIZE : b->bsize;
 }
@@ -176,7 +177,7 @@ build_tree(const struct builder *b, struct dinode *d, const uint64_t *lblks,
     size_t n, build_fill *fill, const void *arg)
 {
 	struct level l[GFS2_MAX_META_HEIGHT] = { 0 }; /* the data first */
-	uint64_t span = divide_up(d->size, payload(b, d));
+	uint64_t span = divide_up(d->size, payload_size(b, d));
 	unsigned i;
 	int error;
 
@@ -186,10 +187,10 @@ build_tree(const struct builder *b, struct dinode *d, const uint64_t *lblks,
 	error = level_new(&l[0], lblks != NULL ? n : (size_t)span);
 	if (error == 0 && lblks != NULL)
 		memcpy(l[0].index, lblks, n * sizeof(*lblks));
-	for (i = 1; error == 0 && span > diptrs(b->bsize); i++) {
+	for (i = 1; error == 0 && span > dinode_pointers(b->bsize); i++) {
 		error =
 		    i < NITEMS(l) ? level_above(b, &l[i - 1], &l[i]) : EFBIG;
-		span = divide_up(span, inptrs(b->bsize));
+		span = divide_up(span, indirect_pointers(b->bsize));
 	}
 	d->height = (uint16_t)i;
 	while (error == 0 && i-- > 0)
@@ -228,8 +229,8 @@ build_journal_blocks(uint32_t bsize, uint64_t bytes)
 {
 	uint64_t n = bytes / bsize, all = n + 1;
 
-	while (n > diptrs(bsize)) {
-		n = divide_up(n, inptrs(bsize));
+	while (n > dinode_pointers(bsize)) {
+		n = divide_up(n, indirect_pointers(bsize));
 		all += n;
 	}
 	return all;
@@ -292,7 +293,7 @@ fill_bytes(const struct builder *b, const void *arg, uint64_t lblk,
     uint64_t addr, uint8_t *p)
 {
 	const struct bytes *s = arg;
-	uint64_t each = payload(b, s->d), off = lblk * each;
+	uint64_t each = payload_size(b, s->d), off = lblk * each;
 
 	if (S_ISDIR(s->d->mode) && addr != 0) {
 		meta_encode(p, GFS2_METATYPE_JD, 0);
@@ -349,7 +350,7 @@ by_hash(const void *a, const void *b)
 
 /* How many names from first on, with hashes below end, fit into room bytes. */
 static size_t
-fitting(const struct hashed *h, size_t first, uint64_t end, unsigned room)
+count_fitting(const struct hashed *h, size_t first, uint64_t end, unsigned room)
 {
 	size_t i;
 
@@ -378,7 +379,7 @@ put_names(const struct name *names, size_t n, uint8_t *p, unsigned start,
 
 /* The number of hashes that a leaf of this depth covers. */
 static uint64_t
-hashes(unsigned depth)
+hashes_per_leaf(unsigned depth)
 {
 	return (uint64_t)1 << (32 - depth);
 }
@@ -391,13 +392,13 @@ plan_leaves(const struct builder *b, struct hashed *h)
 	size_t size = 0;
 	bool more;
 
-	for (uint64_t at = 0; at < hashes(0);) {
-		uint64_t end = at + hashes(l.depth);
+	for (uint64_t at = 0; at < hashes_per_leaf(0);) {
+		uint64_t end = at + hashes_per_leaf(l.depth);
 
-		l.n = fitting(h, l.first, end, b->bsize - OD_LEAF_SIZE);
+		l.n = count_fitting(h, l.first, end, b->bsize - OD_LEAF_SIZE);
 		more = l.first + l.n < h->n &&
 		    h->names[l.first + l.n].dname.hash < end;
-		if (at % hashes(l.depth) != 0 ||
+		if (at % hashes_per_leaf(l.depth) != 0 ||
 		    (more && l.depth < GFS2_DIR_MAX_DEPTH)) {
 			l.depth++;
 			continue;
@@ -521,7 +522,7 @@ build_entries(const struct builder *b, struct dinode *d,
 	d->depth = 0;
 	d->payload_format = GFS2_FORMAT_DE;
 	d->size = b->bsize - OD_DINODE_SIZE;
-	if (fitting(&h, 0, hashes(0), (unsigned)d->size) == n)
+	if (count_fitting(&h, 0, hashes_per_leaf(0), (unsigned)d->size) == n)
 		error = build_tree(b, d, NULL, 0, fill_linear, &h);
 	else
 		error = write_hashed(b, &h);

@@ -168,7 +168,7 @@ is_dirty(const struct log_header *h)
 
 /* guard.5 */
 static int
-watch(struct guard *g)
+watch_heads(struct guard *g)
 {
 	uint64_t wall = env_wall_ns(g->tool->env) / 1000000000;
 
@@ -184,7 +184,7 @@ watch(struct guard *g)
 
 /* NULL if no journal was ever used. */
 static const struct log_header *
-newest(const struct guard *g)
+find_newest_head(const struct guard *g)
 {
 	const struct log_header *last = NULL;
 
@@ -199,7 +199,7 @@ newest(const struct guard *g)
 static int
 refuse_unasked(struct guard *g)
 {
-	const struct log_header *h = newest(g);
+	const struct log_header *h = find_newest_head(g);
 
 	return guard_say(g, ENOTCONN,
 	    "other machines may have the volume mounted%s%s%s, and %s; " ALONE,
@@ -228,7 +228,8 @@ check_strangers(struct guard *g, const char *table, uint64_t group)
 			    "such a mount crashed: its last writer was %s; " ALONE,
 			    sb_writer_text(h).s);
 	for (h = g->heads; h < g->heads + g->nheads; h++)
-		if (h->mark.session == 0 && (is_dirty(h) || h == newest(g)))
+		if (h->mark.session == 0 &&
+		    (is_dirty(h) || h == find_newest_head(g)))
 			return guard_say(g, ENOTCONN,
 			    "journal %u was last written by the kernel's gfs2, "
 			    "an old mount.gfs or a lock_nolock mount (%s), which "
@@ -279,7 +280,7 @@ check_others(struct guard *g)
 	if (error == 0)
 		error = check_other_tables(g, table);
 	if (error == 0)
-		error = watch(g);
+		error = watch_heads(g);
 	if (error == 0 && g->unclaimed[0] != '\0')
 		error = guard_say(g, EBUSY, "%s", g->unclaimed);
 	if (error != 0 || !shared || o->readonly || o->alone)
@@ -375,7 +376,7 @@ guard_strerror(const struct guard *g, int error)
 
 /* guard.4 */
 static int
-mark(struct guard *g, uint8_t *p)
+mark_superblock(struct guard *g, uint8_t *p)
 {
 	struct sb sb;
 	int error = read_sb(g->dev, p, &sb);
@@ -406,7 +407,7 @@ guard_begin(struct guard *g, char *why, size_t whylen)
 	g->why = why;
 	g->whylen = whylen;
 	why[0] = '\0';
-	error = p == NULL ? ENOMEM : mark(g, p);
+	error = p == NULL ? ENOMEM : mark_superblock(g, p);
 	dev_free(p);
 	if (error == 0)
 		return 0;

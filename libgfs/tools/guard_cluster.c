@@ -73,14 +73,14 @@ struct guard_cluster {
 };
 
 static void
-wake(struct guard *g)
+wake_waiters(struct guard *g)
 {
 	env_wake_all(g->tool->env, &g->cluster->wq);
 }
 
 /* ETIMEDOUT, or ENOTCONN if the lock space or the daemon is gone. */
 static int
-await(struct space *s, const bool *done)
+await_answer(struct space *s, const bool *done)
 {
 	struct guard_cluster *c = s->g->cluster;
 	struct env *env = s->g->tool->env;
@@ -108,7 +108,7 @@ got_failed(void *arg, int error, const char *why)
 		    "the lock on the volume is lost: %s", why);
 		dev_permit(s->g->dev, false);
 	}
-	wake(s->g);
+	wake_waiters(s->g);
 }
 
 static void
@@ -132,7 +132,7 @@ got_done(void *arg, uint32_t slot, uint32_t generation,
 	for (unsigned i = 0; i < n; i++)
 		if (slots[i].slot != slot)
 			s->others |= (uint64_t)1 << (slots[i].slot - 1) % 64;
-	wake(s->g);
+	wake_waiters(s->g);
 }
 
 static void
@@ -141,7 +141,7 @@ got_left(void *arg)
 	struct space *s = arg;
 
 	s->left = true;
-	wake(s->g);
+	wake_waiters(s->g);
 }
 
 static void
@@ -152,7 +152,7 @@ got_ast(void *arg, const struct cl_ast *ast)
 	r->done = true;
 	r->status = ast->status;
 	memcpy(r->lvb, ast->lvb, sizeof(r->lvb));
-	wake(r->space->g);
+	wake_waiters(r->space->g);
 }
 
 static void
@@ -163,11 +163,11 @@ got_group(void *arg, int error, const char *why, const struct cl_kv_entry *e)
 	if (error == 0 && e != NULL && e->len == sizeof(uint64_t))
 		memcpy(r->lvb, e->data, e->len);
 	r->done = true;
-	wake(r->space->g);
+	wake_waiters(r->space->g);
 }
 
 static void
-readable(evutil_socket_t fd, short what, void *arg)
+on_readable(evutil_socket_t fd, short what, void *arg)
 {
 	struct guard_cluster *c = arg;
 
@@ -178,29 +178,29 @@ readable(evutil_socket_t fd, short what, void *arg)
 
 /* error is the result of the call that has sent the request. */
 static int
-finish(struct request *r, int error)
+finish_request(struct request *r, int error)
 {
 	r->done = false;
 	if (error == 0)
-		error = await(r->space, &r->done);
+		error = await_answer(r->space, &r->done);
 	return error != 0 ? error : r->status;
 }
 
 static int
-lock(struct space *s, struct request *r, enum glock_type type, uint64_t number,
-    enum cl_mode mode, unsigned flags)
+request_lock(struct space *s, struct request *r, enum glock_type type,
+    uint64_t number, enum cl_mode mode, unsigned flags)
 {
 	char name[LM_NAME_LEN];
 
 	r->space = s;
 	glock_name(name, type, number);
-	return finish(r,
+	return finish_request(r,
 	    cl_lock(s->ls, name, sizeof(name), mode, flags, got_ast, NULL, r,
 		&r->lock));
 }
 
 static int
-join(struct space *s)
+join_space(struct space *s)
 {
 	static const struct cl_lockspace_ops ops = { .done = got_done,
 		.failed = got_failed,
@@ -211,12 +211,12 @@ join(struct space *s)
 	s->failure[0] = '\0';
 	error = cl_lockspace_join(s->g->cluster->cl, s->name, LM_LVB_LEN, &ops,
 	    s, &s->ls);
-	return error != 0 ? error : await(s, &s->joined);
+	return error != 0 ? error : await_answer(s, &s->joined);
 }
 
 /* False: the old membership may still call us, so s cannot be used again. */
 static bool
-leave(struct space *s)
+leave_space(struct space *s)
 {
 	struct cl_lockspace *ls = s->ls;
 	char failure[sizeof(s->failure)];
@@ -228,14 +228,14 @@ leave(struct space *s)
 		return true;
 	strlcpy(failure, s->failure, sizeof(failure));
 	s->failure[0] = '\0';
-	left = cl_lockspace_leave(ls) == 0 && await(s, &s->left) == 0;
+	left = cl_lockspace_leave(ls) == 0 && await_answer(s, &s->left) == 0;
 	strlcpy(s->failure, failure, sizeof(s->failure));
 	return left;
 }
 
 /* An older daemon may lack the field. */
 static const struct cl_field *
-field(const struct cl_field *f, unsigned n, const char *name)
+find_field(const struct cl_field *f, unsigned n, const char *name)
 {
 	static const struct cl_field none;
 
@@ -250,8 +250,8 @@ status_row(void *arg, const struct cl_field *f, unsigned n)
 {
 	struct guard_cluster *c = arg;
 
-	c->quorate = field(f, n, "quorate")->num != 0;
-	c->features = field(f, n, "features")->num;
+	c->quorate = find_field(f, n, "quorate")->num != 0;
+	c->features = find_field(f, n, "features")->num;
 	return true;
 }
 
@@ -259,11 +259,11 @@ status_row(void *arg, const struct cl_field *f, unsigned n)
 static bool
 space_row(void *arg, const struct cl_field *f, unsigned n)
 {
-	const char *p = field(f, n, "members")->str;
+	const char *p = find_field(f, n, "members")->str;
 	struct space *s = arg;
 	size_t len = 0;
 
-	if (strcmp(field(f, n, "lockspace")->str, s->name) != 0)
+	if (strcmp(find_field(f, n, "lockspace")->str, s->name) != 0)
 		return true;
 	for (; *p != '\0' && len < sizeof(s->members); p += strspn(p, " ")) {
 		len += (size_t)snprintf(s->members + len,
@@ -271,10 +271,10 @@ space_row(void *arg, const struct cl_field *f, unsigned n)
 		    (int)strcspn(p, ":"), p);
 		p += strcspn(p, " ");
 	}
-	strlcpy(s->waits_for, field(f, n, "waits_for")->str,
+	strlcpy(s->waits_for, find_field(f, n, "waits_for")->str,
 	    sizeof(s->waits_for));
-	s->kernel = strcmp(field(f, n, "driver")->str, "kernel") == 0;
-	s->running = strcmp(field(f, n, "state")->str, "running") == 0;
+	s->kernel = strcmp(find_field(f, n, "driver")->str, "kernel") == 0;
+	s->running = strcmp(find_field(f, n, "state")->str, "running") == 0;
 	return true;
 }
 
@@ -283,13 +283,13 @@ mount_row(void *arg, const struct cl_field *f, unsigned n)
 {
 	struct space *s = arg;
 
-	if (strcmp(field(f, n, "fs")->str, s->name) == 0)
-		strlcpy(s->dir, field(f, n, "mount")->str, sizeof(s->dir));
+	if (strcmp(find_field(f, n, "fs")->str, s->name) == 0)
+		strlcpy(s->dir, find_field(f, n, "mount")->str, sizeof(s->dir));
 	return true;
 }
 
 static int
-look(struct space *s)
+query_space(struct space *s)
 {
 	struct guard_cluster *c = s->g->cluster;
 	int error = cl_show(c->cl, "status", "", status_row, c);
@@ -307,7 +307,7 @@ look(struct space *s)
 
 /* 0: that mount uses our device; ENXIO: its header is missing here. */
 static int
-verify(struct guard *g, unsigned jid, const uint8_t *answer)
+verify_answer(struct guard *g, unsigned jid, const uint8_t *answer)
 {
 	char why[GUARD_WHY];
 	struct gfs *fs;
@@ -338,7 +338,7 @@ ask_here(struct space *s)
 	colon = strchr(sign.table, ':');
 	if (!answered || colon == NULL || strcmp(colon + 1, s->name) != 0)
 		return ENODATA;
-	return verify(s->g, sign.journal, sign.answer);
+	return verify_answer(s->g, sign.journal, sign.answer);
 }
 
 /* Readers and earlier versions leave the value block empty. */
@@ -352,12 +352,12 @@ ask_members(struct space *s)
 	for (unsigned jid = 0; jid < LM_SLOTS_MAX && error == ENODATA; jid++) {
 		if ((s->others >> jid & 1) == 0)
 			continue;
-		if (lock(s, r, GL_SIGN, jid, CL_EX, CL_LKF_VALBLK) != 0)
+		if (request_lock(s, r, GL_SIGN, jid, CL_EX, CL_LKF_VALBLK) != 0)
 			return ETIMEDOUT;
 		memcpy(answer, r->lvb, sizeof(answer));
-		if (finish(r, cl_unlock(r->lock, 0, NULL)) != 0)
+		if (finish_request(r, cl_unlock(r->lock, 0, NULL)) != 0)
 			return ETIMEDOUT;
-		error = verify(s->g, jid, answer);
+		error = verify_answer(s->g, jid, answer);
 	}
 	return error;
 }
@@ -370,14 +370,14 @@ static bool
 join_members(struct space *s)
 {
 	return (s->g->cluster->features & LM_FEATURE_LATER) != 0 &&
-	    join(s) == 0 &&
-	    lock(s, &s->unchecked, GL_NONDISK, GLN_UNCHECKED + s->slot - 1,
-		CL_PR, 0) == 0;
+	    join_space(s) == 0 &&
+	    request_lock(s, &s->unchecked, GL_NONDISK,
+		GLN_UNCHECKED + s->slot - 1, CL_PR, 0) == 0;
 }
 
 /* ENXIO: our device is a copy; 0: it is the members' own; else unknown. */
 static int
-compare(struct space *s)
+compare_devices(struct space *s)
 {
 	bool here = s->dir[0] != '\0';
 	int error = ENXIO;
@@ -398,33 +398,33 @@ static int
 take_locks(struct space *s)
 {
 	uint8_t disabled[CL_LVB_LEN] = { 0xff, 0xff, 0xff, 0xff };
-	int error = join(s);
+	int error = join_space(s);
 
 	if (error == 0 && s->others != 0)
 		error = EAGAIN;
 	if (error == 0)
-		error = lock(s, &s->mounted, GL_NONDISK, GLN_MOUNTED, CL_EX,
+		error = request_lock(s, &s->mounted, GL_NONDISK, GLN_MOUNTED,
+		    CL_EX, CL_LKF_NOQUEUE);
+	if (error == 0)
+		error = request_lock(s, &s->live, GL_NONDISK, GLN_LIVE, CL_EX,
 		    CL_LKF_NOQUEUE);
 	if (error == 0)
-		error = lock(s, &s->live, GL_NONDISK, GLN_LIVE, CL_EX,
-		    CL_LKF_NOQUEUE);
+		error = request_lock(s, &s->control, GL_NONDISK, GLN_CONTROL,
+		    CL_EX, CL_LKF_VALBLK);
 	if (error == 0)
-		error = lock(s, &s->control, GL_NONDISK, GLN_CONTROL, CL_EX,
-		    CL_LKF_VALBLK);
-	if (error == 0)
-		error = finish(&s->control,
+		error = finish_request(&s->control,
 		    cl_convert(s->control.lock, CL_NL, CL_LKF_VALBLK,
 			disabled));
 	if (error == 0)
-		error = finish(&s->mounted,
+		error = finish_request(&s->mounted,
 		    cl_convert(s->mounted.lock, CL_PR, 0, NULL));
 	s->holds = error == 0 && s->failure[0] == '\0';
 	return error == 0 && !s->holds ? ENOTCONN : error;
 }
 
-/* verdict is that of compare(). */
+/* verdict is that of compare_devices(). */
 static int
-refuse(struct space *s, int verdict)
+refuse_in_use(struct space *s, int verdict)
 {
 	const char *cluster = cl_cluster(s->g->cluster->cl);
 
@@ -449,17 +449,17 @@ refuse(struct space *s, int verdict)
 
 /* Looks again after each failure, since the members may have changed. */
 static int
-visit(struct space *s, bool hold)
+check_space_unused(struct space *s, bool hold)
 {
 	int error, verdict = ENODATA, failed = 0;
 	bool usable = true;
 
-	for (int i = 0; (error = look(s)) == 0; i++) {
+	for (int i = 0; (error = query_space(s)) == 0; i++) {
 		bool used = s->members[0] != '\0';
 
 		if (s->waits_for[0] != '\0' ||
 		    (used && (i >= 2 || verdict == 0 || !usable)))
-			return refuse(s, verdict);
+			return refuse_in_use(s, verdict);
 		if (!used && !hold)
 			return 0;
 		if (!used && !s->g->cluster->quorate)
@@ -471,10 +471,10 @@ visit(struct space *s, bool hold)
 			    s->failure[0] != '\0' ? s->failure :
 						    strerror(failed));
 		if (used)
-			verdict = compare(s);
+			verdict = compare_devices(s);
 		else if ((failed = take_locks(s)) == 0)
 			return 0;
-		usable = leave(s);
+		usable = leave_space(s);
 		if (verdict == ENXIO)
 			return ENXIO;
 		env_sleep(s->g->tool->env, verdict == 0 ? 0 : PAUSE_US);
@@ -511,7 +511,7 @@ connect_daemon(struct guard *g)
 	waitq_init(&c->wq);
 	cl_on_lost(cl, got_lost, g);
 	c->ev = event_new(g->tool->event_base, cl_fd(cl), EV_READ | EV_PERSIST,
-	    readable, c);
+	    on_readable, c);
 	if (c->ev == NULL || event_add(c->ev, NULL) == -1)
 		return guard_say(g, ENOMEM, "out of memory");
 	return 0;
@@ -526,7 +526,8 @@ stored_group(struct space *s)
 
 	r->space = s;
 	snprintf(key, sizeof(key), LM_GROUP_KEY "%s", s->name);
-	(void)finish(r, cl_kv_get(s->g->cluster->cl, key, 0, got_group, r));
+	(void)finish_request(r,
+	    cl_kv_get(s->g->cluster->cl, key, 0, got_group, r));
 	return od_get64(r->lvb);
 }
 
@@ -556,7 +557,7 @@ guard_hold(struct guard *g, const char *table, uint64_t *group)
 		    "it belongs to cluster \"%.*s\", while this node is in \"%s\"",
 		    (int)(colon - table), table, cluster);
 	strlcpy(g->cluster->own.name, colon + 1, sizeof(g->cluster->own.name));
-	error = visit(&g->cluster->own, true);
+	error = check_space_unused(&g->cluster->own, true);
 	if (error != 0 && error != ENXIO) /* ENXIO: a copy */
 		return error;
 	*group = stored_group(&g->cluster->own);
@@ -571,7 +572,7 @@ struct search {
 static bool
 table_row(void *arg, const struct cl_field *f, unsigned n)
 {
-	const char *name = field(f, n, "lockspace")->str;
+	const char *name = find_field(f, n, "lockspace")->str;
 	struct search *s = arg;
 	char table[2 * TEXT];
 
@@ -599,7 +600,9 @@ guard_other_table(struct guard *g, uint32_t sum)
 	if (error != 0)
 		return guard_say(g, EIO, "clusterd does not answer: %s",
 		    strerror(error));
-	error = s.c->other.name[0] == '\0' ? 0 : visit(&s.c->other, false);
+	error = s.c->other.name[0] == '\0' ?
+	    0 :
+	    check_space_unused(&s.c->other, false);
 	return error == ENXIO ? 0 : error;
 }
 
@@ -607,7 +610,7 @@ void
 guard_poll(struct guard *g)
 {
 	if (g->cluster != NULL && !g->cluster->dead)
-		readable(-1, EV_READ, g->cluster);
+		on_readable(-1, EV_READ, g->cluster);
 }
 
 void
@@ -618,7 +621,7 @@ guard_leave(struct guard *g)
 	if (c == NULL)
 		return;
 	if (!c->dead)
-		(void)leave(&c->own);
+		(void)leave_space(&c->own);
 	if (c->ev != NULL)
 		event_free(c->ev);
 	cl_close(c->cl);

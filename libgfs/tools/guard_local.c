@@ -26,7 +26,7 @@ enum {
 };
 
 static bool
-same(const struct stat *a, const struct stat *b)
+is_same_volume(const struct stat *a, const struct stat *b)
 {
 	if (S_ISBLK(a->st_mode))
 		return S_ISBLK(b->st_mode) && a->st_rdev == b->st_rdev;
@@ -54,7 +54,7 @@ check_mounts(struct guard *g, const struct stat *volume, const char *subject,
 
 	while (procfs_next_mount(&m))
 		if (error == 0 && m.source[0] == '/' &&
-		    stat(m.source, &st) == 0 && same(volume, &st) &&
+		    stat(m.source, &st) == 0 && is_same_volume(volume, &st) &&
 		    !(held && is_dead(&m)))
 			error = guard_say(g, EBUSY,
 			    "%s is mounted on this machine, on %s: unmount it",
@@ -121,7 +121,7 @@ open_exclusive(const char *path, const struct stat *st)
 
 /* alias: path is another way to the blocks of the device. */
 static int
-claim(struct guard *g, const char *path, const struct stat *st, bool alias)
+claim_path(struct guard *g, const char *path, const struct stat *st, bool alias)
 {
 	struct claim *c = &g->claims[g->nclaims];
 	char subject[PATH_MAX + 32] = "the volume";
@@ -201,15 +201,17 @@ claim_aliases(struct guard *g, const struct stat *st, const glob_t *loops)
 	int error = 0;
 
 	for (size_t i = 0; i < loops->gl_pathc; i++)
-		if (read_loop(loops->gl_pathv[i], &l) && same(st, &l.device_st))
+		if (read_loop(loops->gl_pathv[i], &l) &&
+		    is_same_volume(st, &l.device_st))
 			own = l;
 	if (own.file[0] != '\0' && strcmp(own.offset, "0") == 0)
-		error = claim(g, own.file, &own.file_st, true);
+		error = claim_path(g, own.file, &own.file_st, true);
 	for (size_t i = 0; error == 0 && i < loops->gl_pathc; i++)
 		if (read_loop(loops->gl_pathv[i], &l) &&
-		    same(&own.file_st, &l.file_st) && !same(st, &l.device_st) &&
+		    is_same_volume(&own.file_st, &l.file_st) &&
+		    !is_same_volume(st, &l.device_st) &&
 		    strcmp(own.offset, l.offset) == 0)
-			error = claim(g, l.device, &l.device_st, true);
+			error = claim_path(g, l.device, &l.device_st, true);
 	return error;
 }
 
@@ -222,7 +224,7 @@ guard_claim(struct guard *g)
 
 	if (fstat(g->fd, &st) == -1)
 		return guard_say(g, errno, "%s", strerror(errno));
-	error = claim(g, g->opts.device, &st, false);
+	error = claim_path(g, g->opts.device, &st, false);
 	if (error != 0 || glob("/sys/block/loop*/loop", 0, NULL, &loops) != 0)
 		return error;
 	error = claim_aliases(g, &st, &loops);

@@ -58,7 +58,7 @@ mkfs_journal_bytes(const struct mkfs *m)
 }
 
 static int
-take(void *arg, uint64_t *n, uint64_t *blkno)
+allocate_blocks(void *arg, uint64_t *n, uint64_t *blkno)
 {
 	struct run *r = arg;
 	const struct rindex *ri;
@@ -82,7 +82,7 @@ new_entry(struct run *r, struct build_entry *e, unsigned type, const char *stem,
 {
 	char *name = r->names[r->ndinodes];
 	uint64_t n = 1;
-	int error = take(r, &n, &e->num.addr);
+	int error = allocate_blocks(r, &n, &e->num.addr);
 
 	if (error != 0)
 		return error;
@@ -322,7 +322,7 @@ mkfs_write(struct mkfs *m, struct env *env, struct dev *dev)
 	/* Four for each journal, the master with its files, and the root. */
 	size_t dinodes = (size_t)4 * m->journals + MASTER_FILES + 2;
 	struct run r = { .m = m,
-		.b = { dev, m->sb.bsize, 0, take, &r },
+		.b = { dev, m->sb.bsize, 0, allocate_blocks, &r },
 		.used = calloc(m->ngroups, sizeof(*r.used)),
 		.dinodes = calloc(dinodes, sizeof(*r.dinodes)),
 		.names = calloc(dinodes, sizeof(*r.names)) };
@@ -348,7 +348,7 @@ mkfs_write(struct mkfs *m, struct env *env, struct dev *dev)
  * the headers are spread over all disks.
  */
 static uint64_t
-aligned(const struct mkfs *m, uint64_t len)
+align_to_stripes(const struct mkfs *m, uint64_t len)
 {
 	return m->width == 0 ? len : round_up(len, m->width) + m->unit;
 }
@@ -363,7 +363,7 @@ journal_group(const struct mkfs *m)
 	for (uint64_t len = need + 1;; len++) {
 		layout_rgrp(&ri, m->sb.bsize, 0, len);
 		if (ri.data >= need)
-			return aligned(m, len);
+			return align_to_stripes(m, len);
 	}
 }
 
@@ -372,11 +372,12 @@ mkfs_plan(struct mkfs *m)
 {
 	uint64_t at = OD_SB_OFFSET / m->sb.bsize + 1, jlen = journal_group(m);
 	uint64_t stripe = MAX(m->width, (uint64_t)1), space, stripes, n, len;
-	uint64_t most = aligned(m, m->group_bytes / m->sb.bsize);
+	uint64_t most = align_to_stripes(m, m->group_bytes / m->sb.bsize);
 
 	if (m->unit != 0)
 		at = round_up(at, m->unit);
-	if (m->blocks <= at + m->journals * jlen + aligned(m, GROUP_MIN))
+	if (m->blocks <=
+	    at + m->journals * jlen + align_to_stripes(m, GROUP_MIN))
 		return ENOSPC;
 	while (most > 2048 * MB / m->sb.bsize)
 		most -= stripe;

@@ -14,7 +14,7 @@
 #define LINE_SIZE 64
 
 static void
-name(struct hold *h, const struct stat *volume)
+set_path(struct hold *h, const struct stat *volume)
 {
 	if (S_ISBLK(volume->st_mode))
 		snprintf(h->path, sizeof(h->path), HOLD_DIR "/%u:%u",
@@ -27,7 +27,7 @@ name(struct hold *h, const struct stat *volume)
 
 /* Has an exiting mount unlinked the file that we just locked? */
 static bool
-removed(const struct hold *h)
+is_unlinked(const struct hold *h)
 {
 	struct stat mine, there;
 
@@ -38,7 +38,7 @@ removed(const struct hold *h)
 bool
 hold_take(struct hold *h, const struct stat *volume)
 {
-	name(h, volume);
+	set_path(h, volume);
 	/* Root only: any process that can open the file can lock it. */
 	if (mkdir(HOLD_DIR, 0700) == -1 && errno != EEXIST) {
 		h->fd = -1;
@@ -51,7 +51,7 @@ hold_take(struct hold *h, const struct stat *volume)
 			return true;
 		if (flock(h->fd, LOCK_EX | LOCK_NB) == -1)
 			return false;
-		if (!removed(h))
+		if (!is_unlinked(h))
 			return true;
 		close(h->fd);
 	}
@@ -88,7 +88,7 @@ hold_begin(const struct hold *h)
 void
 hold_find(struct hold *h, const struct stat *volume)
 {
-	name(h, volume);
+	set_path(h, volume);
 	h->fd = open(h->path, O_RDWR | O_NOFOLLOW | O_CLOEXEC);
 }
 
@@ -170,7 +170,7 @@ hold_read(const struct hold *h, struct hold_record *w)
 
 /* Removes the file, but keeps the line of a failed mount: hold_file.h. */
 static void
-retire(const struct hold *h)
+retire_file(const struct hold *h)
 {
 	struct hold_record w = { .dev = 0 };
 	char kept[sizeof(h->path) + 1];
@@ -191,7 +191,7 @@ hold_close(struct hold *h, bool ended)
 		return;
 	/* Unlink under the lock, so that no new mount owns the file. */
 	if (ended)
-		retire(h);
+		retire_file(h);
 	close(h->fd);
 	h->fd = -1;
 }

@@ -53,7 +53,7 @@ sb_set_table(struct sb *sb, const char *text)
 
 /* Does a hyphen come before this byte of a UUID? */
 static bool
-hyphen(size_t i)
+has_hyphen_before(size_t i)
 {
 	return i == 4 || i == 6 || i == 8 || i == 10;
 }
@@ -65,7 +65,7 @@ sb_set_uuid(struct sb *sb, const char *p)
 	size_t i;
 
 	for (i = 0; i < sizeof(sb->uuid); i++, p += 2) {
-		if (hyphen(i) && *p++ != '-')
+		if (has_hyphen_before(i) && *p++ != '-')
 			break;
 		if (!isxdigit((unsigned char)p[0]) ||
 		    !isxdigit((unsigned char)p[1]))
@@ -95,7 +95,7 @@ sb_uuid_text(const struct sb *sb)
 
 	for (size_t i = 0; i < sizeof(sb->uuid); i++)
 		n += (size_t)snprintf(t.s + n, sizeof(t.s) - n, "%s%02x",
-		    hyphen(i) ? "-" : "", sb->uuid[i]);
+		    has_hyphen_before(i) ? "-" : "", sb->uuid[i]);
 	return t;
 }
 

@@ -209,7 +209,7 @@ enum reply {
 };
 
 static enum reply
-query(struct gfs *fs, unsigned jid, struct answer *a)
+query_member(struct gfs *fs, unsigned jid, struct answer *a)
 {
 	struct answer got;
 	struct gholder gh;
@@ -246,7 +246,7 @@ query_all(struct gfs *fs, struct answer *a, unsigned *member)
 		for (jid = 0; jid < LM_SLOTS_MAX && !fs->withdrawn; jid++) {
 			if (jid == fs->jid)
 				continue;
-			switch (query(fs, jid, a)) {
+			switch (query_member(fs, jid, a)) {
 			case ANSWERED:
 				*member = jid;
 				return true;
@@ -372,7 +372,7 @@ device_check_sizes(struct gfs *fs, uint64_t size, char *why, size_t whylen)
 	for (jid = 0; jid < LM_SLOTS_MAX; jid++) {
 		if (jid == fs->jid || (fs->slots >> jid & 1) == 0)
 			continue;
-		switch (query(fs, jid, &a)) {
+		switch (query_member(fs, jid, &a)) {
 		case NO_ANSWER: /* device_check.3 */
 			continue;
 		case TIMED_OUT:

@@ -100,20 +100,20 @@ static const struct glock_ops glops_terms = { .lvb = true };
 static const struct glock_ops glops_cached = { .inval = drop_cache };
 
 static uint64_t
-now(const struct freeze *fz)
+read_clock(const struct freeze *fz)
 {
 	return env_now(fz->fs->env);
 }
 
 /* Why a wait with this deadline must end, or 0. */
 static int
-interrupted(const struct freeze *fz, uint64_t until)
+check_interrupt(const struct freeze *fz, uint64_t until)
 {
 	if (fz->fs->withdrawn)
 		return EIO;
 	if (fz->end || fz->stop)
 		return ECANCELED;
-	return now(fz) < until ? 0 : ETIMEDOUT;
+	return read_clock(fz) < until ? 0 : ETIMEDOUT;
 }
 
 /* A request that stayed in the queue would block other nodes. */
@@ -132,8 +132,8 @@ give_up(struct glock *gl, unsigned flags)
 
 /* Outlasts recoveries.  EAGAIN: with GLF_TRY, another node keeps the lock. */
 static int
-take(struct freeze *fz, unsigned number, enum glock_state state, unsigned flags,
-    uint64_t until, struct gholder *gh)
+take_lock(struct freeze *fz, unsigned number, enum glock_state state,
+    unsigned flags, uint64_t until, struct gholder *gh)
 {
 	struct gfs *fs = fz->fs;
 	unsigned tries = 0;
@@ -143,13 +143,13 @@ take(struct freeze *fz, unsigned number, enum glock_state state, unsigned flags,
 	if (error != 0)
 		return error;
 	while ((error = glock_acquire_until(gl, state, flags,
-		    MIN(until, now(fz) + SLICE_US), gh)) != 0) {
+		    MIN(until, read_clock(fz) + SLICE_US), gh)) != 0) {
 		tries += error == EAGAIN && !gl->busy && !fs->recovering;
 		if (error == EHOSTDOWN || (error == EAGAIN && tries < TRIES))
 			env_sleep(fs->env, POLL_US);
 		else if (error != ETIMEDOUT)
 			break;
-		error = interrupted(fz, until);
+		error = check_interrupt(fz, until);
 		if (error != 0)
 			break;
 	}
@@ -167,7 +167,7 @@ pass_cached(struct freeze *fz, enum glock_state state)
 	int error;
 
 	gholder_init(&gh);
-	error = take(fz, GLN_CACHED, state,
+	error = take_lock(fz, GLN_CACHED, state,
 	    GLF_NOEXP | GLF_EXACT | (state == GLS_EX ? GLF_NOCACHE : 0),
 	    fz->fs->gate.until, &gh);
 	if (error == 0)
@@ -202,7 +202,7 @@ await_changes(struct freeze *fz)
 	struct gfs *fs = fz->fs;
 	int error;
 
-	while ((error = interrupted(fz, fs->gate.until)) == 0 &&
+	while ((error = check_interrupt(fz, fs->gate.until)) == 0 &&
 	    (recall_pages(fs) || fs->gate.inside > 1))
 		env_sleep(fs->env, POLL_US);
 	return error;
@@ -217,7 +217,7 @@ finish_changes(struct freeze *fz)
 	if (error != 0)
 		return error;
 	for (unsigned i = 0; i < DRAINS &&
-	     interrupted(fz, fs->gate.until) == 0 && unlinked_drain(fs);
+	     check_interrupt(fz, fs->gate.until) == 0 && unlinked_drain(fs);
 	     i++)
 		continue;
 	fs->gate.state = GATE_CLOSED;
@@ -227,7 +227,7 @@ finish_changes(struct freeze *fz)
 	/* No replay will start the walk for open, unlinked files. */
 	statfs_note_orphans(fs, true);
 	statfs_settle(fs);
-	return interrupted(fz, fs->gate.until); /* gate.5 */
+	return check_interrupt(fz, fs->gate.until); /* gate.5 */
 }
 
 /* The caller has set gate.until, and calls thaw_here() in any case. */
@@ -240,7 +240,7 @@ freeze_here(struct freeze *fz)
 	if (fs->held.n > 0) /* freeze.10 */
 		return EBUSY;
 	fs->gate.state = GATE_CLOSING;
-	fs->gate.since = now(fz);
+	fs->gate.since = read_clock(fz);
 	if (gate_try(fs)) {
 		error = finish_changes(fz);
 		gate_leave(fs);
@@ -275,44 +275,45 @@ read_terms(struct freeze *fz, uint64_t until)
 	struct gholder gh;
 
 	gholder_init(&gh);
-	if (take(fz, GLN_FREEZER, GLS_SH, GLF_NOEXP | GLF_NOCACHE, until,
+	if (take_lock(fz, GLN_FREEZER, GLS_SH, GLF_NOEXP | GLF_NOCACHE, until,
 		&gh) != 0)
 		return false;
 	if (od_get64(lvb) != 0 && od_get64(lvb) != fz->seen) {
 		fz->seen = od_get64(lvb);
-		g->until =
-		    now(fz) + od_get32(lvb + 8) * UINT64_C(1000) + GRACE_US;
+		g->until = read_clock(fz) + od_get32(lvb + 8) * UINT64_C(1000) +
+		    GRACE_US;
 		snprintf(g->asker, sizeof(g->asker), "%.*s",
 		    LM_LVB_LEN - LVB_HOST, (const char *)lvb + LVB_HOST);
 		sanitize_text(g->asker);
 	}
 	glock_release(&gh);
-	return now(fz) < g->until;
+	return read_clock(fz) < g->until;
 }
 
 /* Waits for GLN_WRITING in SH, and thaws then or by freeze.5. */
 static void
-regain(struct freeze *fz)
+regain_writing_lock(struct freeze *fz)
 {
 	struct gfs *fs = fz->fs;
-	uint64_t look = now(fz) + SETTLED_US;
+	uint64_t look = read_clock(fz) + SETTLED_US;
 	int error;
 
 	while (!fs->withdrawn &&
 	    (error = glock_acquire_until(fz->writing, GLS_SH,
-		 GLF_NOEXP | GLF_EXACT, now(fz) + SLICE_US, &fs->gh_freeze)) !=
-		0) {
+		 GLF_NOEXP | GLF_EXACT, read_clock(fz) + SLICE_US,
+		 &fs->gh_freeze)) != 0) {
 		if (error != ETIMEDOUT)
 			env_sleep(fs->env, SLICE_US);
 		/* The next freeze may have begun before the lock came back. */
 		if (gfs_frozen(fs) && fz->cached->state == GLS_UN)
 			glock_ask(fs, GL_NONDISK, GLN_CACHED, GLS_SH,
 			    GLF_NOEXP);
-		if (gfs_frozen(fs) && now(fz) >= MIN(look, fs->gate.until)) {
-			(void)read_terms(fz, now(fz) + SLICE_US);
-			look = now(fz) + SETTLED_US;
+		if (gfs_frozen(fs) &&
+		    read_clock(fz) >= MIN(look, fs->gate.until)) {
+			(void)read_terms(fz, read_clock(fz) + SLICE_US);
+			look = read_clock(fz) + SETTLED_US;
 		}
-		if (gfs_frozen(fs) && now(fz) >= fs->gate.until) {
+		if (gfs_frozen(fs) && read_clock(fz) >= fs->gate.until) {
 			gfs_log(fs,
 			    "thawed, because %s has not ended its freeze at "
 			    "the time limit: see clustershell -c health there",
@@ -329,7 +330,7 @@ regain(struct freeze *fz)
 
 /* A mount that cannot freeze releases the lock too; freeze.4 notices. */
 static void
-yield(struct freeze *fz)
+yield_to_freeze(struct freeze *fz)
 {
 	struct gfs *fs = fz->fs;
 
@@ -340,7 +341,7 @@ yield(struct freeze *fz)
 	/* An unmount that came first keeps the lock to its end. */
 	if (!fz->stop || gfs_frozen(fs)) {
 		glock_release(&fs->gh_freeze);
-		regain(fz);
+		regain_writing_lock(fz);
 	}
 	fz->yields = false;
 }
@@ -379,7 +380,7 @@ cause_of(const struct gfs *fs, int error)
 }
 
 static void
-answer(struct freeze *fz, int error)
+answer_request(struct freeze *fz, int error)
 {
 	struct request *r = fz->request;
 
@@ -441,7 +442,7 @@ exclude_others(struct freeze *fz)
 	struct gholder gh;
 	int error;
 
-	error = take(fz, GLN_FREEZER, GLS_EX, try | GLF_NOEXP, fz->until,
+	error = take_lock(fz, GLN_FREEZER, GLS_EX, try | GLF_NOEXP, fz->until,
 	    &fz->gh_terms);
 	if (error == EAGAIN)
 		return explain(fz->request, EBUSY,
@@ -449,11 +450,11 @@ exclude_others(struct freeze *fz)
 	if (error == 0)
 		error = read_heads(fz, HEADS_FIND);
 	if (error == 0)
-		error = take(fz, GLN_MOUNT, GLS_EX, GLF_NOEXP | GLF_NOCACHE,
-		    fz->until, &fz->gh_mount);
+		error = take_lock(fz, GLN_MOUNT, GLS_EX,
+		    GLF_NOEXP | GLF_NOCACHE, fz->until, &fz->gh_mount);
 	gholder_init(&gh);
 	if (error == 0)
-		error = take(fz, GLN_FREEZE, GLS_EX, try, fz->until, &gh);
+		error = take_lock(fz, GLN_FREEZE, GLS_EX, try, fz->until, &gh);
 	glock_release(&gh);
 	if (error == EAGAIN)
 		return explain(fz->request, EOPNOTSUPP,
@@ -473,11 +474,11 @@ write_terms(struct freeze *fz)
 	g->until = fz->until;
 	od_put64(lvb, fz->id);
 	od_put32(lvb + 8,
-	    (uint32_t)((fz->until - MIN(now(fz), fz->until)) / 1000));
+	    (uint32_t)((fz->until - MIN(read_clock(fz), fz->until)) / 1000));
 	memcpy(lvb + LVB_HOST, fz->host, LM_LVB_LEN - LVB_HOST);
 	fz->gh_terms.flags &= ~(unsigned)GLF_NOCACHE;
 	glock_release(&fz->gh_terms);
-	return take(fz, GLN_FREEZER, GLS_SH,
+	return take_lock(fz, GLN_FREEZER, GLS_SH,
 	    GLF_NOEXP | GLF_EXACT | GLF_NOCACHE, fz->until, &fz->gh_terms);
 }
 
@@ -488,33 +489,34 @@ freeze_all(struct freeze *fz)
 	int error = exclude_others(fz);
 
 	if (error == 0)
-		error = interrupted(fz, fz->until);
+		error = check_interrupt(fz, fz->until);
 	if (error == 0)
 		error = write_terms(fz);
 	if (error != 0)
 		return error;
 	glock_release(&fs->gh_freeze);
-	error = take(fz, GLN_WRITING, GLS_EX, 0, fz->until, &fs->gh_freeze);
+	error =
+	    take_lock(fz, GLN_WRITING, GLS_EX, 0, fz->until, &fs->gh_freeze);
 	if (error == 0)
 		error = freeze_here(fz);
 	if (error == 0)
 		error = read_heads(fz, HEADS_CLEAN);
 	if (error == 0)
 		error = pass_cached(fz, GLS_EX);
-	return error != 0 ? error : interrupted(fz, fz->until);
+	return error != 0 ? error : check_interrupt(fz, fz->until);
 }
 
 /* Keeps the volume frozen.  Returns the result for gfs_thaw(). */
 static int
-hold(struct freeze *fz)
+hold_frozen(struct freeze *fz)
 {
 	struct gfs *fs = fz->fs;
 	int error;
 
 	gfs_log(fs, "frozen on all nodes");
 	fz->held = true;
-	answer(fz, 0);
-	while ((error = interrupted(fz, fz->until)) == 0)
+	answer_request(fz, 0);
+	while ((error = check_interrupt(fz, fz->until)) == 0)
 		(void)env_wait(fs->env, &fz->writing->wq, fz->until);
 	fz->held = false;
 	fz->expired = error == ETIMEDOUT;
@@ -525,22 +527,22 @@ hold(struct freeze *fz)
 }
 
 static void
-ask(struct freeze *fz)
+lead_freeze(struct freeze *fz)
 {
 	struct gfs *fs = fz->fs;
 	int error = freeze_all(fz);
 
 	if (error == 0)
-		error = hold(fz);
+		error = hold_frozen(fz);
 	if (fs->gh_freeze.state == GLS_EX)
 		glock_release(&fs->gh_freeze);
 	thaw_here(fs);
 	glock_release(&fz->gh_mount);
 	glock_release(&fz->gh_terms);
 	fz->asked = fz->end = false;
-	answer(fz, error);
+	answer_request(fz, error);
 	if (fs->gh_freeze.gl == NULL)
-		regain(fz);
+		regain_writing_lock(fz);
 }
 
 /* Takes part in one freeze, and applies freeze.8. */
@@ -553,9 +555,9 @@ take_part(struct freeze *fz)
 	bool replayed;
 
 	if (fz->asked)
-		ask(fz);
+		lead_freeze(fz);
 	else
-		yield(fz);
+		yield_to_freeze(fz);
 	if (fs->generation == generation || fs->readonly)
 		return;
 	/* The journal of a living mount is locked. */
@@ -577,7 +579,7 @@ freeze_main(void *arg)
 		else
 			(void)env_wait(fs->env, &fz->writing->wq, UINT64_MAX);
 	}
-	answer(fz, ECANCELED);
+	answer_request(fz, ECANCELED);
 	fz->running = false;
 	env_wake_all(fs->env, &fz->wq);
 }
@@ -586,7 +588,7 @@ freeze_main(void *arg)
 
 /* Hands a request to the fiber.  A caller that leaves early ends the freeze. */
 static int
-submit(struct freeze *fz, struct request *r, uint64_t until)
+submit_request(struct freeze *fz, struct request *r, uint64_t until)
 {
 	struct gfs *fs = fz->fs;
 	int error = 0;
@@ -619,7 +621,7 @@ gfs_freeze(struct gfs *fs, uint64_t limit_us, uint64_t *id, char *why,
 		return explain(&r, EROFS,
 		    "this read-only mount takes no cluster locks, so it cannot "
 		    "stop a writer: freeze the volume where it is written");
-	while (fz->yields && now(fz) < began + SETTLED_US)
+	while (fz->yields && read_clock(fz) < began + SETTLED_US)
 		env_sleep(fs->env, POLL_US);
 	if (!fz->running || fz->stop)
 		return explain(&r, EIO, "%s", cause_of(fs, ECANCELED));
@@ -636,7 +638,7 @@ gfs_freeze(struct gfs *fs, uint64_t limit_us, uint64_t *id, char *why,
 	fz->until = began + limit_us;
 	*id = fz->id = MAX(env_wall_ns(fs->env) / 1000 * LM_SLOTS_MAX + fs->jid,
 	    fz->id + LM_SLOTS_MAX);
-	return submit(fz, &r, fz->until + SETTLED_US);
+	return submit_request(fz, &r, fz->until + SETTLED_US);
 }
 
 int
@@ -650,7 +652,7 @@ gfs_thaw(struct gfs *fs, uint64_t id, char *why, size_t whylen)
 		return explain(&r, EIO, "%s", cause_of(fs, EIO));
 	if (fz->held && !fz->end && (id == 0 || id == fz->id)) {
 		fz->end = true;
-		return submit(fz, &r, UINT64_MAX);
+		return submit_request(fz, &r, UINT64_MAX);
 	}
 	if (id == 0 && fz->yields && gfs_frozen(fs))
 		return explain(&r, EBUSY,

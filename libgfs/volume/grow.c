@@ -112,7 +112,7 @@ struct batch {
 
 /* grow.3, grow.4.  Sets *named once the first group is in fs->rgrps. */
 static int
-enter_locked(struct gfs *fs, const struct batch *b, struct rgrp_hold *h,
+rindex_append_locked(struct gfs *fs, const struct batch *b, struct rgrp_hold *h,
     bool *named)
 {
 	struct ginode *ip = fs->rindex;
@@ -139,7 +139,7 @@ enter_locked(struct gfs *fs, const struct batch *b, struct rgrp_hold *h,
 }
 
 static int
-enter(struct gfs *fs, const struct batch *b)
+rindex_append(struct gfs *fs, const struct batch *b)
 {
 	struct rgrp_hold h = { 0 };
 	struct bh *end = NULL;
@@ -156,7 +156,7 @@ enter(struct gfs *fs, const struct batch *b)
 		h.rg = rg;
 		error = hold_end(fs->rindex, &end);
 		if (error == 0)
-			error = enter_locked(fs, b, &h, &named);
+			error = rindex_append_locked(fs, b, &h, &named);
 		cache_put(end);
 		rgrp_release(&h);
 	}
@@ -196,7 +196,7 @@ grow_locked(struct gfs *fs, uint64_t *added)
 		p.space -= len;
 	}
 	if (error == 0)
-		error = enter(fs, b);
+		error = rindex_append(fs, b);
 	if (error == 0)
 		*added = b->blocks << fs->bshift;
 	free(b);
@@ -217,7 +217,7 @@ check_other_nodes(struct gfs *fs, char *why, size_t whylen)
 }
 
 static int
-grow(struct gfs *fs, uint64_t *added, char *why, size_t whylen)
+grow_volume(struct gfs *fs, uint64_t *added, char *why, size_t whylen)
 {
 	struct gholder gh;
 	uint64_t n = 1;
@@ -253,7 +253,7 @@ gfs_grow(struct gfs *fs, uint64_t *added, char *why, size_t whylen)
 	*added = 0;
 	why[0] = '\0';
 	if (error == 0) {
-		error = grow(fs, added, why, whylen);
+		error = grow_volume(fs, added, why, whylen);
 		gate_leave(fs);
 	}
 	if (error != 0 && why[0] == '\0')

@@ -86,7 +86,7 @@ inode_needs(const struct glock *gl)
 
 /* The strongest state that the lock keeps when it is idle. */
 static enum glock_state
-needs(const struct glock *gl)
+needed_state(const struct glock *gl)
 {
 	switch (gl->type) {
 	case GL_INODE:
@@ -132,7 +132,7 @@ gfs_release_idle(struct gfs *fs)
 	     gl != NULL && i < VISITS_MAX && gd->nbusy < DEMOTIONS_MAX;
 	     i++, gl = next) {
 		next = RB_NEXT(glock_tree, &fs->glocks, gl);
-		state = needs(gl);
+		state = needed_state(gl);
 		if (state < gl->state && is_idle(gl, now)) {
 			glock_demand(gl, state);
 			glock_run(gl);

@@ -161,7 +161,7 @@ struct name {
 
 /* A file name for the next journal. */
 static struct name
-numbered(const struct gfs *fs, const char *stem)
+next_file_name(const struct gfs *fs, const char *stem)
 {
 	struct name n;
 
@@ -180,14 +180,16 @@ make_journal(struct gfs *fs)
 {
 	int error;
 
-	error = make_file(fs->per_node, numbered(fs, stems[F_INUM]).s,
+	error = make_file(fs->per_node, next_file_name(fs, stems[F_INUM]).s,
 	    OD_INUM_RANGE_SIZE, NULL);
 	if (error == 0)
-		error = make_file(fs->per_node, numbered(fs, stems[F_STATFS]).s,
-		    OD_STATFS_SIZE, NULL);
+		error = make_file(fs->per_node,
+		    next_file_name(fs, stems[F_STATFS]).s, OD_STATFS_SIZE,
+		    NULL);
 	if (error == 0)
-		error = make_file(fs->per_node, numbered(fs, stems[F_QUOTA]).s,
-		    QUOTA_SIZE, fill_quota);
+		error = make_file(fs->per_node,
+		    next_file_name(fs, stems[F_QUOTA]).s, QUOTA_SIZE,
+		    fill_quota);
 	if (error == 0)
 		error = make_file(fs->master, UNNAMED, journal_size(fs),
 		    fill_journal);
@@ -196,7 +198,7 @@ make_journal(struct gfs *fs)
 	if (error != 0)
 		return error;
 	return gfs_rename(fs->master, UNNAMED, fs->jindex,
-	    numbered(fs, "journal").s, GFS_RENAME_NOREPLACE);
+	    next_file_name(fs, "journal").s, GFS_RENAME_NOREPLACE);
 }
 
 /*
@@ -210,7 +212,8 @@ remove_leftovers(struct gfs *fs)
 	int error = gfs_unlink(fs->master, UNNAMED);
 
 	for (unsigned i = FILES; i-- > 0 && (error == 0 || error == ENOENT);)
-		error = gfs_unlink(fs->per_node, numbered(fs, stems[i]).s);
+		error =
+		    gfs_unlink(fs->per_node, next_file_name(fs, stems[i]).s);
 	return error == ENOENT ? 0 : error;
 }
 
@@ -220,7 +223,8 @@ has_leftovers(struct gfs *fs)
 {
 	struct ginode *ip;
 
-	if (gfs_lookup(fs->per_node, numbered(fs, stems[F_INUM]).s, &ip) != 0)
+	if (gfs_lookup(fs->per_node, next_file_name(fs, stems[F_INUM]).s,
+		&ip) != 0)
 		return false;
 	gfs_iput(ip);
 	return true;
@@ -236,7 +240,7 @@ is_creator(const struct gfs *fs)
 
 /* Does any member lack a journal? */
 static bool
-missing(const struct gfs *fs)
+is_journal_missing(const struct gfs *fs)
 {
 	return fs->njournals < LM_SLOTS_MAX && fs->slots >> fs->njournals != 0;
 }
@@ -270,7 +274,7 @@ free_space(struct gfs *fs)
 
 /* Under jindex_add.3.  Other nodes may have added journals meanwhile. */
 static int
-tidy(struct gfs *fs, char *why, size_t whylen)
+refresh_and_tidy(struct gfs *fs, char *why, size_t whylen)
 {
 	int error = jindex_load(fs, why, whylen);
 
@@ -279,7 +283,7 @@ tidy(struct gfs *fs, char *why, size_t whylen)
 
 /* Removes leftovers; if make is set, also adds a missing journal. */
 static int
-attempt(struct gfs *fs, bool make, char *why, size_t whylen)
+attempt_add(struct gfs *fs, bool make, char *why, size_t whylen)
 {
 	struct gholder gh;
 	int made, error = gate_enter(fs, NULL);
@@ -289,14 +293,15 @@ attempt(struct gfs *fs, bool make, char *why, size_t whylen)
 	gholder_init(&gh);
 	error = glock_lock(fs, GL_NONDISK, GLN_JOURNALS, GLS_EX, 0, &gh);
 	if (error == 0)
-		error = tidy(fs, why, whylen);
-	if (error == 0 && make && !fs->adder->recheck && missing(fs)) {
+		error = refresh_and_tidy(fs, why, whylen);
+	if (error == 0 && make && !fs->adder->recheck &&
+	    is_journal_missing(fs)) {
 		made = make_journal(fs);
 		if (made == 0)
 			gfs_log(fs,
 			    "journal %u: created for a node that had none",
 			    fs->njournals);
-		error = tidy(fs, why, whylen);
+		error = refresh_and_tidy(fs, why, whylen);
 		if (made != 0)
 			error = made;
 	}
@@ -317,7 +322,7 @@ attempt_if_space(struct gfs *fs, uint64_t *need, char *why, size_t whylen)
 	int error;
 
 	if (space >= *need) {
-		error = attempt(fs, true, why, whylen);
+		error = attempt_add(fs, true, why, whylen);
 		if (error != ENOSPC)
 			return error;
 		space = free_space(fs);
@@ -333,7 +338,7 @@ attempt_if_space(struct gfs *fs, uint64_t *need, char *why, size_t whylen)
 
 /* Runs until no journal is missing, creation fails, or membership changes. */
 static void
-serve(struct gfs *fs)
+add_missing_journals(struct gfs *fs)
 {
 	struct jindex_add *a = fs->adder;
 	uint64_t from, need = journal_size(fs) + QUOTA_SIZE;
@@ -343,9 +348,10 @@ serve(struct gfs *fs)
 
 	/* If this fails, the next attempt removes the leftovers. */
 	if (is_creator(fs) && has_leftovers(fs))
-		(void)attempt(fs, false, why, sizeof(why));
+		(void)attempt_add(fs, false, why, sizeof(why));
 	from = env_now(fs->env) + GRACE_US;
-	while (!a->stop && !a->recheck && is_creator(fs) && missing(fs)) {
+	while (!a->stop && !a->recheck && is_creator(fs) &&
+	    is_journal_missing(fs)) {
 		if (fs->recovering || !joiner_ready(fs))
 			from = env_now(fs->env) + GRACE_US;
 		if (env_now(fs->env) < from) {
@@ -384,7 +390,7 @@ add_main(void *arg)
 			continue;
 		}
 		a->recheck = false;
-		serve(fs);
+		add_missing_journals(fs);
 	}
 	a->running = false;
 	env_wake_all(fs->env, &a->idle);

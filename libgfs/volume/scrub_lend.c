@@ -121,7 +121,7 @@ is_change_file(const struct lender *l, uint64_t addr)
 
 /* A kept lock also excludes direct writers, which keep its dinode pinned. */
 static void
-take(struct lender *l, struct loan *o, bool keep, uint64_t deadline)
+acquire_loan(struct lender *l, struct loan *o, bool keep, uint64_t deadline)
 {
 	enum glock_state state =
 	    keep && o->gl->state == GLS_EX ? GLS_EX : GLS_SH;
@@ -142,7 +142,7 @@ take(struct lender *l, struct loan *o, bool keep, uint64_t deadline)
 }
 
 static bool
-unbroken(const struct loan *o)
+is_unbroken(const struct loan *o)
 {
 	return o->granted && (o->gl == NULL || !o->gl->changed);
 }
@@ -154,7 +154,7 @@ bring_home(struct loan *o)
 	bool home = false;
 	int error = 0;
 
-	if (o->gl == NULL || !unbroken(o))
+	if (o->gl == NULL || !is_unbroken(o))
 		return 0;
 	if (o->gl->nlog > 0)
 		error = log_flush(o->gl->fs, LHF_NORMAL);
@@ -186,7 +186,7 @@ add_loan(struct lender *l, enum glock_type type, uint64_t number)
 }
 
 static int
-lend(struct lender *l, enum glock_type type, const struct scrub_call *c)
+lend_locks(struct lender *l, enum glock_type type, const struct scrub_call *c)
 {
 	struct gfs *fs = l->fs;
 	struct loan *const first = l->loans + l->nloans;
@@ -202,7 +202,7 @@ lend(struct lender *l, enum glock_type type, const struct scrub_call *c)
 	deadline = env_now(fs->env) + WAIT_US;
 	for (o = first; o < l->loans + l->nloans && error == 0; o++)
 		if (!o->granted)
-			take(l, o, c->keep != 0, deadline);
+			acquire_loan(l, o, c->keep != 0, deadline);
 	for (o = first; o < l->loans + l->nloans && error == 0; o++)
 		error = bring_home(o);
 	return error;
@@ -216,7 +216,7 @@ end_loans(struct lender *l)
 	struct loan *o;
 
 	for (unsigned i = 0; i < l->nloans; i++)
-		mask |= (uint64_t)unbroken(&l->loans[i]) << i;
+		mask |= (uint64_t)is_unbroken(&l->loans[i]) << i;
 	while (l->nloans > 0) {
 		o = &l->loans[--l->nloans];
 		glock_release(&o->gh);
@@ -232,7 +232,7 @@ end_loans(struct lender *l)
 
 /* S4.  The cached lock keeps the value block; an old word has no effect. */
 static int
-watch(struct gfs *fs, struct scrub_call *c)
+watch_block(struct gfs *fs, struct scrub_call *c)
 {
 	const bool start = c->op == SCRUB_WATCH;
 	struct rgrp_bits *bi;
@@ -283,7 +283,7 @@ end_watches(struct gfs *fs)
 }
 
 static int
-begin(struct gfs *fs, uint64_t owner, struct scrub_call *c)
+begin_scrub(struct gfs *fs, uint64_t owner, struct scrub_call *c)
 {
 	struct lender *l;
 	int error = EAGAIN;
@@ -319,7 +319,7 @@ begin(struct gfs *fs, uint64_t owner, struct scrub_call *c)
 }
 
 static int
-dispatch(struct lender *l, struct scrub_call *c)
+dispatch_call(struct lender *l, struct scrub_call *c)
 {
 	struct gfs *fs = l->fs;
 
@@ -346,10 +346,10 @@ dispatch(struct lender *l, struct scrub_call *c)
 	if (gfs_stands(fs) || gfs_absent(fs))
 		return EAGAIN;
 	if (c->op == SCRUB_WATCH || c->op == SCRUB_UNWATCH)
-		return watch(fs, c);
+		return watch_block(fs, c);
 	if (c->op == SCRUB_LEND_INODES || c->op == SCRUB_LEND_GROUPS)
-		return lend(l, c->op == SCRUB_LEND_GROUPS ? GL_RGRP : GL_INODE,
-		    c);
+		return lend_locks(l,
+		    c->op == SCRUB_LEND_GROUPS ? GL_RGRP : GL_INODE, c);
 	return EINVAL;
 }
 
@@ -361,12 +361,12 @@ scrub_serve(struct gfs *fs, uint64_t owner, struct scrub_call *c)
 	int error;
 
 	if (c->op == SCRUB_BEGIN)
-		error = begin(fs, owner, c);
+		error = begin_scrub(fs, owner, c);
 	else if (l == NULL || l->owner != owner || l->serving)
 		error = EINVAL;
 	else {
 		l->serving = true;
-		error = dispatch(l, c);
+		error = dispatch_call(l, c);
 		l->serving = false;
 		env_wake_all(fs->env, &l->wq);
 	}

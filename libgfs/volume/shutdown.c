@@ -232,7 +232,7 @@ check_stranded(struct gfs *fs)
 }
 
 static void
-watch(void *arg)
+watch_stranded(void *arg)
 {
 	struct gfs *fs = arg;
 	struct ending *e = &fs->ending;
@@ -256,7 +256,7 @@ gfs_ending(struct gfs *fs)
 		return;
 	e->begun = true;
 	e->had_quorum = e->had_locks = env_now(fs->env);
-	e->watching = env_spawn(fs->env, watch, fs, "ending") != NULL;
+	e->watching = env_spawn(fs->env, watch_stranded, fs, "ending") != NULL;
 }
 
 void
