@@ -2,7 +2,7 @@
 /* Copyright (c) 2026 The clusterd authors */
 
 /*
- * Tests F6 to F8 of libgfs/ops/file.c with two simulated mounts: fdatasync
+ * Tests F6 to F8 of libgfs/inode/file.c with two simulated mounts: fdatasync
  * after an overwrite costs one write and one flush, and a power cut loses
  * nothing that fdatasync has confirmed.
  */

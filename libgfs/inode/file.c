@@ -33,7 +33,7 @@
 #include <errno.h>
 
 #include "libgfs/journal/cache_int.h"
-#include "libgfs/inode/ops.h"
+#include "ops.h"
 
 enum {
 	WRITE_BLOCKS = 256, /* at most, per transaction */
