@@ -39,7 +39,7 @@ enum {
 };
 
 static bool
-mend_groups(struct check *c)
+repair_groups(struct check *c)
 {
 	bool any = false;
 
@@ -52,7 +52,7 @@ mend_groups(struct check *c)
 	}
 	for (uint32_t g = 0; g < c->vol.ngroups; g++)
 		if (c->tally[g].damaged)
-			check_mend_group(c, g);
+			check_repair_group(c, g);
 	return any;
 }
 
@@ -72,7 +72,7 @@ static void
 repair_files(struct check *c)
 {
 	check_make_system(c);
-	check_mend_inodes(c);
+	check_repair_inodes(c);
 	check_rebuild_directories(c);
 }
 
@@ -82,7 +82,7 @@ run_stages(struct check *c)
 {
 	c->adopted = false;
 	check_pass1(c);
-	if (mend_groups(c) || stage_changes(c, check_mend_heights) ||
+	if (repair_groups(c) || stage_changes(c, check_repair_heights) ||
 	    stage_changes(c, check_anchor))
 		return true;
 	check_entries(c);
@@ -153,7 +153,8 @@ run_round(struct check *c)
 static void
 check_clear(struct check *c)
 {
-	struct map *maps[] = { &c->journals, &c->hurt, &c->usage, &c->shared };
+	struct map *maps[] = { &c->journals, &c->damaged, &c->usage,
+		&c->shared };
 
 	for (size_t i = 0; i < NITEMS(maps); i++)
 		map_free(maps[i]);

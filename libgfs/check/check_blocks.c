@@ -13,9 +13,9 @@
 /* The block's contents confirm a claim to metadata, but none to data. */
 enum claim {
 	CLAIM_NONE,
-	CLAIM_DATA_HURT, /* of an inode with other damage */
+	CLAIM_DATA_DAMAGED, /* of an inode with other damage */
 	CLAIM_DATA,
-	CLAIM_META_HURT,
+	CLAIM_META_DAMAGED,
 	CLAIM_META,
 	CLAIM_DINODE,
 	CLAIM_MASK = 7,
@@ -33,13 +33,13 @@ static enum claim
 claim_of(const struct check *c, const struct dinode *di, enum walk_kind kind)
 {
 	const uint64_t *journal = map_find(&c->journals, di->num.addr);
-	bool hurt = di->nlink == 0 || check_hurt(c, di->num.addr) != 0;
+	bool damaged = di->nlink == 0 || check_damage_of(c, di->num.addr) != 0;
 
 	if (journal != NULL && *journal == JOURNAL_CONTIGUOUS)
 		return CLAIM_META;
 	if (kind == WALK_DATA)
-		return hurt ? CLAIM_DATA_HURT : CLAIM_DATA;
-	return hurt ? CLAIM_META_HURT : CLAIM_META;
+		return damaged ? CLAIM_DATA_DAMAGED : CLAIM_DATA;
+	return damaged ? CLAIM_META_DAMAGED : CLAIM_META;
 }
 
 static void
@@ -82,9 +82,9 @@ note_leaf(struct check *c, uint64_t blkno, const uint8_t *p, void *arg)
 static bool
 leaves_wanted(const struct check *c)
 {
-	for (size_t i = 0; i < c->hurt.size; i++)
-		if ((c->hurt.slots[i].value & HURT_TREE) != 0 &&
-		    check_dir(c, c->hurt.slots[i].key) != NULL)
+	for (size_t i = 0; i < c->damaged.size; i++)
+		if ((c->damaged.slots[i].value & DAMAGED_TREE) != 0 &&
+		    check_dir(c, c->damaged.slots[i].key) != NULL)
 			return true;
 	return c->sb.root.addr == 0;
 }
@@ -121,7 +121,7 @@ correct_bitmap(struct check *c, uint32_t index, bool leaves)
 		is = bm_get(g->bits, i);
 		if ((t->claims[i] & CLAIM_TWICE) != 0)
 			suspect_sharing(c, index, i, t->claims[i] & CLAIM_MASK);
-		else if (is == GFS2_BLKST_FREE && !t->mended &&
+		else if (is == GFS2_BLKST_FREE && !t->repaired &&
 		    t->claims[i] != CLAIM_NONE && t->claims[i] <= CLAIM_DATA)
 			suspect_sharing(c, index, i, CLAIM_WAS_FREE);
 		want = t->claims[i] == CLAIM_NONE ? GFS2_BLKST_FREE :
@@ -287,7 +287,8 @@ unshare_block(struct walk *w, const struct walk_ref *ref, uint64_t *best)
 	}
 	if (*best == mine) {
 		*best |= CLAIM_SETTLED;
-		s->kept += mine < CLAIM_META_HURT || ref->kind >= WALK_EA_LIST;
+		s->kept +=
+		    mine < CLAIM_META_DAMAGED || ref->kind >= WALK_EA_LIST;
 		return ref->blkno;
 	}
 	/* A directory is rebuilt in new blocks, and needs no copy. */

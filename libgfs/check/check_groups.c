@@ -81,7 +81,7 @@ search_lost(struct check *c, uint64_t blkno, const uint8_t *p, void *arg)
 }
 
 void
-check_mend_group(struct check *c, uint32_t index)
+check_repair_group(struct check *c, uint32_t index)
 {
 	struct walk_group *g = check_group(c, index);
 
@@ -91,7 +91,7 @@ check_mend_group(struct check *c, uint32_t index)
 	    "resource group at block %" PRIu64 ": %s; rebuild it "
 	    "from the files",
 	    g->ri.addr, g->damage);
-	c->tally[index].mended = c->tally[index].stale = true;
+	c->tally[index].repaired = c->tally[index].stale = true;
 	c->tally[index].lost = g->lost_to > 0;
 	(void)check_scan(c, g->ri.data0 + g->lost_from,
 	    (g->bad_header ? g->ri.data : g->lost_to) - g->lost_from,

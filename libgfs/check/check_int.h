@@ -47,7 +47,7 @@ struct tally {
 	uint64_t	 blocks, names;	/* check.2: 0 if all agrees */
 	uint32_t	 free, dinodes, unlinked;
 	bool		 damaged;	/* its header or bitmap */
-	bool		 mended;	/* it was damaged in an earlier sweep */
+	bool		 repaired;	/* it was damaged in an earlier sweep */
 	bool		 lost;		/* a part of its bitmap was */
 	bool		 stale;		/* its bitmap lacked blocks in use */
 	bool		 odd_blocks, odd_names;	/* it needs an exact map */
@@ -86,10 +86,10 @@ struct sysfile {
 	const char	*damage;	/* NULL: it can stay */
 };
 
-/* Bits of check.hurt beside those of walk.damaged. */
+/* Bits of check.damaged beside those of walk.damaged. */
 enum {
-	HURT_GOAL = 1 << 8,
-	HURT_TREE = 1 << WALK_BAD_POINTER | 1 << WALK_BAD_DIRECTORY
+	DAMAGED_GOAL = 1 << 8,
+	DAMAGED_TREE = 1 << WALK_BAD_POINTER | 1 << WALK_BAD_DIRECTORY
 };
 
 struct finding {
@@ -159,7 +159,7 @@ struct check {
 
 	/* Of the last sweep. */
 	VEC(struct dirinfo) dirs;	/* ascending, then adopted ones */
-	struct map	 hurt;		/* by inode */
+	struct map	 damaged;	/* by inode */
 	struct map	 usage;		/* by quota record + 1 */
 	bool		 count_usage;
 	bool		 recount, recounted;	/* the quota file: due, done */
@@ -249,7 +249,7 @@ struct sweep_ops {
 void	 check_sweep(struct check *, const struct sweep_ops *, void *arg);
 void	*sweep_arg(struct walk *);
 void	 check_pass1(struct check *);
-uint64_t check_hurt(const struct check *, uint64_t addr);
+uint64_t check_damage_of(const struct check *, uint64_t addr);
 struct dirinfo *check_dir(const struct check *, uint64_t addr);
 
 /* check_super.c */
@@ -272,7 +272,7 @@ void	 check_guess(struct check *, uint64_t blkno);
 struct walk_group *check_group(struct check *, uint32_t);
 /* Writes the group that check_group() has loaded, if it has changed. */
 void	 check_flush(struct check *);
-void	 check_mend_group(struct check *, uint32_t);
+void	 check_repair_group(struct check *, uint32_t);
 /* check.9: adds to check.unlisted. */
 void	 check_search_stale(struct check *);
 unsigned check_state(struct check *, uint64_t blkno);
@@ -315,11 +315,11 @@ bool	 check_logs_data(struct dev *, const struct walk *,
 void	 check_note_garbled(void *check, uint64_t blkno);
 void	 check_compare(struct dev *, struct check *old, struct check *plan);
 
-/* check_mend.c */
+/* check_repair.c */
 /* Returns true if it has corrected the height.  damaged: as in struct walk. */
-bool	 check_mend_height(struct check *, uint64_t addr, uint64_t damaged);
-void	 check_mend_heights(struct check *);
-void	 check_mend_inodes(struct check *);
+bool	 check_repair_height(struct check *, uint64_t addr, uint64_t damaged);
+void	 check_repair_heights(struct check *);
+void	 check_repair_inodes(struct check *);
 /* Removes one pointer of an inode, and reports the loss. */
 void	 check_cut(struct check *, const struct dinode *,
 	    const struct walk_ref *, const char *why);

@@ -169,14 +169,14 @@ confirms_height(struct check *c, uint64_t addr, struct block *b,
  * made lower: then the count is the more likely damage.
  */
 bool
-check_mend_height(struct check *c, uint64_t addr, uint64_t damaged)
+check_repair_height(struct check *c, uint64_t addr, uint64_t damaged)
 {
 	unsigned was, height = 0;
 	struct block b;
 
 	check_read(c, addr, &b);
 	was = od_get16(b.b + offsetof(struct gfs2_dinode, di_height));
-	if ((damaged & (HURT_TREE | 1 << WALK_BAD_DINODE)) == 0)
+	if ((damaged & (DAMAGED_TREE | 1 << WALK_BAD_DINODE)) == 0)
 		height = was;
 	while (height <= c->vol.max_height &&
 	    !confirms_height(c, addr, &b, height))
@@ -191,24 +191,25 @@ check_mend_height(struct check *c, uint64_t addr, uint64_t damaged)
 }
 
 void
-check_mend_heights(struct check *c)
+check_repair_heights(struct check *c)
 {
-	struct addrs hurt = check_keys(c, &c->hurt);
+	struct addrs damaged = check_keys(c, &c->damaged);
 
-	for (size_t i = 0; i < hurt.n && !c->bitmaps_right; i++)
-		(void)check_mend_height(c, hurt.v[i], check_hurt(c, hurt.v[i]));
-	free(hurt.v);
+	for (size_t i = 0; i < damaged.n && !c->bitmaps_right; i++)
+		(void)check_repair_height(c, damaged.v[i],
+		    check_damage_of(c, damaged.v[i]));
+	free(damaged.v);
 }
 
-struct mender {
+struct inode_repair {
 	struct check *c;
 	bool told; /* of the directory's damage */
 };
 
 static void
-mend_damage(struct walk *w, const struct walk_damage *d)
+repair_damage(struct walk *w, const struct walk_damage *d)
 {
-	struct mender *m = w->arg;
+	struct inode_repair *m = w->arg;
 
 	if (d->class == WALK_BAD_ATTRIBUTE ||
 	    (d->class == WALK_BAD_POINTER && !S_ISDIR(w->di.mode))) {
@@ -235,30 +236,30 @@ mend_damage(struct walk *w, const struct walk_damage *d)
 }
 
 void
-check_mend_inodes(struct check *c)
+check_repair_inodes(struct check *c)
 {
-	static const struct walk_ops ops = { .damage = mend_damage };
-	struct addrs hurt = check_keys(c, &c->hurt);
+	static const struct walk_ops ops = { .damage = repair_damage };
+	struct addrs damaged = check_keys(c, &c->damaged);
 	struct walk w;
 
-	for (size_t i = 0; i < hurt.n; i++) {
-		(void)check_walk(c, hurt.v[i], &ops,
-		    &(struct mender){ c, false });
-		w = check_walk(c, hurt.v[i], NULL, NULL);
+	for (size_t i = 0; i < damaged.n; i++) {
+		(void)check_walk(c, damaged.v[i], &ops,
+		    &(struct inode_repair){ c, false });
+		w = check_walk(c, damaged.v[i], NULL, NULL);
 		if (w.di.mode == 0)
 			continue;
-		if ((check_hurt(c, hurt.v[i]) & HURT_GOAL) != 0) {
-			check_found(c, hurt.v[i],
+		if ((check_damage_of(c, damaged.v[i]) & DAMAGED_GOAL) != 0) {
+			check_found(c, damaged.v[i],
 			    "its goal for new blocks is outside "
 			    "the volume; reset it");
-			w.di.goal_meta = w.di.goal_data = hurt.v[i];
+			w.di.goal_meta = w.di.goal_data = damaged.v[i];
 		}
 		w.di.blocks = w.blocks;
 		if (S_ISDIR(w.di.mode) && w.di.nlink > 0)
 			w.di.nlink = 2 + w.subdirs;
 		check_put_dinode(c, &w.di);
 	}
-	free(hurt.v);
+	free(damaged.v);
 }
 
 static void
@@ -317,7 +318,7 @@ check_loose_leaves(struct check *c)
 		    lf.inode == 0)
 			continue;
 		if ((c->sb.root.addr != 0 || lf.inode != c->old_root) &&
-		    ((check_hurt(c, lf.inode) & HURT_TREE) == 0 ||
+		    ((check_damage_of(c, lf.inode) & DAMAGED_TREE) == 0 ||
 			!check_dinode(c, lf.inode, &w.di) ||
 			!S_ISDIR(w.di.mode)))
 			continue;

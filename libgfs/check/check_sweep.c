@@ -224,16 +224,16 @@ sum_dinode(struct walk *w, uint64_t addr, const uint8_t *p, unsigned state)
 	const struct rindex *last = &c->vol.groups[c->vol.ngroups - 1];
 	const struct dinode *di = &w->di;
 	struct tally *t = tally_of(c, addr);
-	uint64_t hurt, links;
+	uint64_t damaged, links;
 
 	if (!check_ok(c, walk_inode(w, addr, p)))
 		return;
-	hurt = w->damaged;
-	if (hurt == 1 << WALK_BAD_DINODE) {
+	damaged = w->damaged;
+	if (damaged == 1 << WALK_BAD_DINODE) {
 		t->odd_blocks = true;
 		/* Only its height may be wrong. */
 		if (meta_check(p, GFS2_METATYPE_DI) == OD_OK)
-			*check_slot(c, &c->hurt, addr) = hurt;
+			*check_slot(c, &c->damaged, addr) = damaged;
 		return;
 	}
 	/* The inodes that a repair makes have the present time. */
@@ -241,9 +241,9 @@ sum_dinode(struct walk *w, uint64_t addr, const uint8_t *p, unsigned state)
 	    (di->flags & GFS2_DIF_SYSTEM) == 0)
 		c->run->changed = MAX(c->run->changed, check_change_time(di));
 	if (di->goal_meta > last->data0 + last->data)
-		hurt |= HURT_GOAL;
-	if (hurt != 0)
-		*check_slot(c, &c->hurt, addr) = hurt;
+		damaged |= DAMAGED_GOAL;
+	if (damaged != 0)
+		*check_slot(c, &c->damaged, addr) = damaged;
 	t->odd_names |= (di->nlink == 0) != (state == GFS2_BLKST_UNLINKED);
 	links = S_ISDIR(di->mode) ? di->nlink > 0 : di->nlink;
 	if (addr == c->sb.root.addr || addr == c->sb.master.addr)
@@ -270,11 +270,11 @@ check_pass1(struct check *c)
 
 	check_flush(c);
 	for (t = c->tally; t < end; t++)
-		*t = (struct tally){ .mended = t->mended,
+		*t = (struct tally){ .repaired = t->repaired,
 			.lost = t->lost,
 			.stale = t->stale };
 	c->dirs.n = 0;
-	map_free(&c->hurt);
+	map_free(&c->damaged);
 	map_free(&c->usage);
 	check_sweep(c, &ops, NULL);
 	SORT(c->dirs, check_by_addr);
@@ -286,11 +286,11 @@ check_pass1(struct check *c)
 }
 
 uint64_t
-check_hurt(const struct check *c, uint64_t addr)
+check_damage_of(const struct check *c, uint64_t addr)
 {
-	const uint64_t *hurt = map_find(&c->hurt, addr);
+	const uint64_t *damaged = map_find(&c->damaged, addr);
 
-	return hurt != NULL ? *hurt : 0;
+	return damaged != NULL ? *damaged : 0;
 }
 
 struct dirinfo *

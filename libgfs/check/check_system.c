@@ -239,7 +239,7 @@ find_journals(struct finder *f)
 	struct sysfile extra = { .role = SYS_JOURNAL }, *s;
 	bool unsure =
 	    (check_walk(c, c->sys.v[SYS_JINDEX].num.addr, &ops, &h).damaged &
-		(HURT_TREE | 1 << WALK_BAD_DINODE)) != 0;
+		(DAMAGED_TREE | 1 << WALK_BAD_DINODE)) != 0;
 	size_t jid;
 
 	h.stem = roles[SYS_QUOTA_CHANGE].name;
@@ -342,12 +342,12 @@ map_journal(struct journal_map *m, struct journal_file *f)
 	bool whole = !m->hole && w.blocks == w.di.blocks;
 	int error;
 
-	if (w.damaged != 0 && check_mend_height(m->c, f->inode, w.damaged)) {
+	if (w.damaged != 0 && check_repair_height(m->c, f->inode, w.damaged)) {
 		free(m->extents.v);
 		*m = (struct journal_map){ .c = m->c };
 		return map_journal(m, f);
 	}
-	if ((w.damaged & HURT_TREE) != 0 || m->c->error != 0)
+	if ((w.damaged & DAMAGED_TREE) != 0 || m->c->error != 0)
 		return false;
 	if (m->longer || blocks > m->blocks || w.di.size < JOURNAL_MIN ||
 	    blocks << f->bshift != w.di.size)
@@ -546,8 +546,8 @@ is_sound(struct check *c, const struct sysfile *s)
 		    di.size == roles[s->role].size;
 	return s->role != SYS_QUOTA_CHANGE ||
 	    (s->size > 0 && s->size <= CHANGES_MAX &&
-		(check_data(c, s->num.addr, count_changes, &n) & HURT_TREE) ==
-		    0 &&
+		(check_data(c, s->num.addr, count_changes, &n) &
+		    DAMAGED_TREE) == 0 &&
 		n << c->vol.bshift == s->size);
 }
 

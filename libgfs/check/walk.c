@@ -112,7 +112,7 @@ walk_fetch(struct walk *w, unsigned buf, const uint64_t *ptrs, unsigned n)
 }
 
 const char *
-walk_misfit(struct walk *w, const struct walk_ref *ref, uint32_t type)
+walk_verify_block(struct walk *w, const struct walk_ref *ref, uint32_t type)
 {
 	enum od_error od;
 	uint64_t *seen;
@@ -217,7 +217,7 @@ visit_child(struct walk *w, const struct node *node, struct walk_ref *ref)
 {
 	bool first = S_ISDIR(w->di.mode) ? w->from == 0 : ref->lblk >= w->from;
 	unsigned inptrs = (w->vol->bsize - OD_META_SIZE) / 8;
-	const char *what = walk_misfit(w, ref,
+	const char *what = walk_verify_block(w, ref,
 	    ref->kind == WALK_TABLE ? GFS2_METATYPE_JD : GFS2_METATYPE_IN);
 
 	if (what != NULL && first)
@@ -301,7 +301,7 @@ ea_follow(struct walk *w, struct walk_ref *ref, unsigned buf, uint32_t type)
 	ref->data = walk_fetch(w, buf, &ref->blkno, 1);
 	if (ref->data == NULL)
 		return false;
-	what = walk_misfit(w, ref, type);
+	what = walk_verify_block(w, ref, type);
 	while (what == NULL && type == GFS2_METATYPE_EA &&
 	    (more = ea_next(ref->data, w->vol->bsize, &r)) > 0)
 		continue;

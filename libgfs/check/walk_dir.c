@@ -153,7 +153,7 @@ visit_leaf_chain(struct walk *w, const struct slots *s, uint64_t blkno,
 	enum od_error od;
 
 	while (ref.data != NULL) {
-		what = walk_misfit(w, &ref, GFS2_METATYPE_LF);
+		what = walk_verify_block(w, &ref, GFS2_METATYPE_LF);
 		if (what != NULL) {
 			walk_report(w, WALK_BAD_DIRECTORY, ref.blkno, &ref,
 			    what);

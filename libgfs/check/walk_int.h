@@ -26,7 +26,8 @@ bool	 walk_in_volume(const struct walk_volume *, uint64_t blkno);
  */
 uint8_t	*walk_fetch(struct walk *, unsigned buf, const uint64_t *, unsigned n);
 /* Why ref->data cannot be the inode's block of this type, or NULL. */
-const char *walk_misfit(struct walk *, const struct walk_ref *, uint32_t type);
+const char *walk_verify_block(struct walk *, const struct walk_ref *,
+	    uint32_t type);
 /* Reports the inode's blocks.  False: skip what is below them. */
 bool	 walk_own(struct walk *, struct walk_ref *);
 /* Has the walk read enough?  Then sets w->next. */

@@ -177,7 +177,7 @@ add_loan(struct lender *l, enum glock_type type, uint64_t number)
 	error = glock_get(l->fs, type, number, &o->gl);
 	if (error != 0)
 		return error;
-	/* Taking a lock again would mend its earlier loan. */
+	/* Taking a lock again would hide that its earlier loan broke. */
 	for (const struct loan *p = l->loans; p < o; p++)
 		o->granted |= p->gl == o->gl && p->granted;
 	o->foreign = o->gl->demand || (o->gl->state == GLS_UN && !o->gl->busy);
