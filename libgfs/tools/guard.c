@@ -356,12 +356,6 @@ guard_dev(const struct guard *g)
 	return g->dev;
 }
 
-int
-guard_fd(const struct guard *g)
-{
-	return g->fd;
-}
-
 const struct sb *
 guard_sb(const struct guard *g)
 {

@@ -43,7 +43,6 @@ struct guard_opts {
 int	 guard_open(struct tool *, const struct guard_opts *, struct guard **,
 	    char *why, size_t whylen);
 struct dev *guard_dev(const struct guard *);
-int	 guard_fd(const struct guard *);
 /*
  * The superblock at the time of guard_open(), or NULL if it is not valid.  Its
  * lockproto begins with "fsck_" if a tool was interrupted.
