@@ -5,7 +5,8 @@
  * Decoding and encoding of the on-disk structures, see ondisk.h.
  *
  * Invariants
- *	O1  a decoder reads only bytes it was given (the cursor enforces it);
+ *	O1  a decoder reads only bytes it was given: each field lies within the
+ *	    kernel's structure, whose size is asserted here;
  *	O2  a decoder that returns OD_OK leaves counts and lengths that fit the
  *	    block size, so that loops over them need no further bounds;
  *	O3  encoding what was decoded changes no meaningful byte.
@@ -16,69 +17,166 @@
 #include "base/buf.h"
 #include "ondisk.h"
 
-#define AT(type, member, off)                                                  \
-	_Static_assert(offsetof(struct type, member) == (off), #member)
 #define SIZE(type, size) _Static_assert(sizeof(struct type) == (size), #type)
 
 SIZE(gfs2_meta_header, OD_META_SIZE);
-AT(gfs2_meta_header, mh_format, 16);
-AT(gfs2_meta_header, mh_jid, 20);
 SIZE(gfs2_sb, OD_SB_SIZE);
-AT(gfs2_sb, sb_fs_format, 24);
-AT(gfs2_sb, sb_bsize, 36);
-AT(gfs2_sb, sb_master_dir, 48);
-AT(gfs2_sb, sb_root_dir, 80);
-AT(gfs2_sb, sb_lockproto, 96);
-AT(gfs2_sb, sb_locktable, 160);
-AT(gfs2_sb, sb_uuid, 256);
 SIZE(gfs2_rindex, OD_RINDEX_SIZE);
-AT(gfs2_rindex, ri_data0, 16);
-AT(gfs2_rindex, ri_bitbytes, 28);
 SIZE(gfs2_rgrp, OD_RGRP_SIZE);
-AT(gfs2_rgrp, rg_flags, 24);
-AT(gfs2_rgrp, rg_igeneration, 40);
-AT(gfs2_rgrp, rg_data0, 48);
-AT(gfs2_rgrp, rg_crc, 64);
 SIZE(gfs2_dinode, OD_DINODE_SIZE);
-AT(gfs2_dinode, di_mode, 40);
-AT(gfs2_dinode, di_size, 56);
-AT(gfs2_dinode, di_atime, 72);
-AT(gfs2_dinode, di_major, 96);
-AT(gfs2_dinode, di_goal_meta, 104);
-AT(gfs2_dinode, di_flags, 128);
-AT(gfs2_dinode, di_height, 138);
-AT(gfs2_dinode, di_depth, 146);
-AT(gfs2_dinode, di_entries, 148);
-AT(gfs2_dinode, di_eattr, 168);
-AT(gfs2_dinode, di_atime_nsec, 176);
 SIZE(gfs2_dirent, OD_DIRENT_SIZE);
-AT(gfs2_dirent, de_hash, 16);
-AT(gfs2_dirent, de_type, 24);
 SIZE(gfs2_leaf, OD_LEAF_SIZE);
-AT(gfs2_leaf, lf_next, 32);
-AT(gfs2_leaf, lf_inode, 40);
-AT(gfs2_leaf, lf_sec, 56);
 SIZE(gfs2_log_header, OD_LH_SIZE);
-AT(gfs2_log_header, lh_sequence, 24);
-AT(gfs2_log_header, lh_hash, 44);
-AT(gfs2_log_header, lh_crc, 48);
-AT(gfs2_log_header, lh_nsec, 52);
-AT(gfs2_log_header, lh_addr, 64);
-AT(gfs2_log_header, lh_local_total, 96);
 SIZE(gfs2_log_descriptor, OD_LD_SIZE);
-AT(gfs2_log_descriptor, ld_type, 24);
-AT(gfs2_log_descriptor, ld_data1, 32);
 SIZE(gfs2_statfs_change, OD_STATFS_SIZE);
+
+/* The width is a constant, so these compile to one load or store. */
+static inline uint64_t
+get_field(const uint8_t *p, size_t width)
+{
+	return width == 2 ? od_get16(p) :
+	    width == 4	  ? od_get32(p) :
+			    od_get64(p);
+}
+
+static inline void
+put_field(uint8_t *p, size_t width, uint64_t n)
+{
+	if (width == 2)
+		od_put16(p, (uint16_t)n);
+	else if (width == 4)
+		od_put32(p, (uint32_t)n);
+	else
+		od_put64(p, n);
+}
+
+/*
+ * Each table below pairs our members with the kernel's fields, which give the
+ * offset and the width.  CODEC(x, ...) turns a table into get_x() and put_x();
+ * these neither validate nor touch the header and the padding.
+ */
+/* clang-format off */
+#define WIDTH(field) sizeof(((disk *)0)->field)
+#define GET(member, field) \
+	_Static_assert(sizeof(s->member) == WIDTH(field), #field); \
+	s->member = get_field(p + offsetof(disk, field), WIDTH(field));
+#define PUT(member, field) \
+	put_field(p + offsetof(disk, field), WIDTH(field), s->member);
+#define CODEC(ours, kernels, FIELDS) \
+	static void get_##ours(struct ours *s, const uint8_t *p) \
+	{ typedef struct kernels disk; FIELDS(GET) } \
+	static void put_##ours(const struct ours *s, uint8_t *p) \
+	{ typedef struct kernels disk; FIELDS(PUT) }
+
+#define RINDEX_FIELDS(F) \
+	F(addr, ri_addr) \
+	F(length, ri_length) \
+	F(data0, ri_data0) \
+	F(data, ri_data) \
+	F(bitbytes, ri_bitbytes)
+CODEC(rindex, gfs2_rindex, RINDEX_FIELDS)
+
+#define RGRP_FIELDS(F) \
+	F(flags, rg_flags) \
+	F(free, rg_free) \
+	F(dinodes, rg_dinodes) \
+	F(skip, rg_skip) \
+	F(igeneration, rg_igeneration) \
+	F(data0, rg_data0) \
+	F(data, rg_data) \
+	F(bitbytes, rg_bitbytes) \
+	F(crc, rg_crc)
+CODEC(rgrp_hdr, gfs2_rgrp, RGRP_FIELDS)
+
+#define DINODE_FIELDS(F) \
+	F(num.formal, di_num.no_formal_ino) \
+	F(num.addr, di_num.no_addr) \
+	F(mode, di_mode) \
+	F(uid, di_uid) \
+	F(gid, di_gid) \
+	F(nlink, di_nlink) \
+	F(size, di_size) \
+	F(blocks, di_blocks) \
+	F(atime, di_atime) \
+	F(mtime, di_mtime) \
+	F(ctime, di_ctime) \
+	F(major, di_major) \
+	F(minor, di_minor) \
+	F(goal_meta, di_goal_meta) \
+	F(goal_data, di_goal_data) \
+	F(generation, di_generation) \
+	F(flags, di_flags) \
+	F(payload_format, di_payload_format) \
+	F(height, di_height) \
+	F(depth, di_depth) \
+	F(entries, di_entries) \
+	F(eattr, di_eattr) \
+	F(atime_nsec, di_atime_nsec) \
+	F(mtime_nsec, di_mtime_nsec) \
+	F(ctime_nsec, di_ctime_nsec)
+CODEC(dinode, gfs2_dinode, DINODE_FIELDS)
+
+#define DIRENT_FIELDS(F) \
+	F(num.formal, de_inum.no_formal_ino) \
+	F(num.addr, de_inum.no_addr) \
+	F(hash, de_hash) \
+	F(rec_len, de_rec_len) \
+	F(name_len, de_name_len) \
+	F(type, de_type) \
+	F(rahead, de_rahead)
+CODEC(dirent_hdr, gfs2_dirent, DIRENT_FIELDS)
+
+#define LEAF_FIELDS(F) \
+	F(depth, lf_depth) \
+	F(entries, lf_entries) \
+	F(dirent_format, lf_dirent_format) \
+	F(next, lf_next) \
+	F(inode, lf_inode) \
+	F(dist, lf_dist) \
+	F(nsec, lf_nsec) \
+	F(sec, lf_sec)
+CODEC(leaf_hdr, gfs2_leaf, LEAF_FIELDS)
+
+#define STATFS_FIELDS(F) \
+	F(total, sc_total) \
+	F(free, sc_free) \
+	F(dinodes, sc_dinodes)
+CODEC(statfs_change, gfs2_statfs_change, STATFS_FIELDS)
+
+#define LH_FIELDS(F) \
+	F(seq, lh_sequence) \
+	F(flags, lh_flags) \
+	F(tail, lh_tail) \
+	F(blkno, lh_blkno) \
+	F(nsec, lh_nsec) \
+	F(sec, lh_sec) \
+	F(addr, lh_addr) \
+	F(jinode, lh_jinode) \
+	F(statfs_addr, lh_statfs_addr) \
+	F(quota_addr, lh_quota_addr) \
+	F(local.total, lh_local_total) \
+	F(local.free, lh_local_free) \
+	F(local.dinodes, lh_local_dinodes)
+CODEC(log_header, gfs2_log_header, LH_FIELDS)
+
+#define LD_FIELDS(F) \
+	F(type, ld_type) \
+	F(length, ld_length) \
+	F(items, ld_data1)
+CODEC(log_desc, gfs2_log_descriptor, LD_FIELDS)
+
+#define SB_AT(field) offsetof(struct gfs2_sb, field)
+/* clang-format on */
 
 enum {
 	LH_HASHED = 48, /* bytes under lh_hash */
-	LH_HASH_AT = 44,
-	LH_CRC_AT = 48,
-	LH_CRC_FROM = 52,
+	LH_HASH_AT = offsetof(struct gfs2_log_header, lh_hash),
+	LH_CRC_AT = offsetof(struct gfs2_log_header, lh_crc),
+	LH_CRC_FROM = offsetof(struct gfs2_log_header, lh_nsec),
 	/* The mark: magic, session, group, table, host, machines. */
 	LH_MARK_AT = OD_LH_SIZE,
 	LH_MARK_SIZE = 8 + 8 + 8 + 4 + 32 + 4 + 4 * OD_MARK_MACHINES,
-	RG_CRC_AT = 64,
+	RG_CRC_AT = offsetof(struct gfs2_rgrp, rg_crc),
 	DIRENT_MIN = 48
 };
 
@@ -189,16 +287,15 @@ is_string(const char *s, size_t size)
 
 /* (formal, addr), in this order everywhere. */
 static void
-get_inum(struct rbuf *b, struct inum *n)
+get_inum(struct inum *n, const uint8_t *p)
 {
-	n->formal = rbuf_u64(b);
-	n->addr = rbuf_u64(b);
+	n->formal = od_get64(p);
+	n->addr = od_get64(p + 8);
 }
 
 enum od_error
 sb_decode(struct sb *sb, const uint8_t *data, size_t len)
 {
-	struct rbuf b;
 	enum od_error e;
 
 	if (len < OD_SB_SIZE)
@@ -206,23 +303,17 @@ sb_decode(struct sb *sb, const uint8_t *data, size_t len)
 	e = meta_check(data, GFS2_METATYPE_SB);
 	if (e != OD_OK)
 		return e;
-	rbuf_init(&b, data, OD_SB_SIZE);
-	rbuf_take(&b, OD_META_SIZE);
-	sb->fs_format = rbuf_u32(&b);
-	sb->multihost = rbuf_u32(&b);
-	rbuf_u32(&b);
-	sb->bsize = rbuf_u32(&b);
-	sb->bshift = rbuf_u32(&b);
-	rbuf_u32(&b);
-	get_inum(&b, &sb->master);
-	rbuf_take(&b, 16);
-	get_inum(&b, &sb->root);
-	rbuf_bytes(&b, sb->lockproto, sizeof(sb->lockproto));
-	rbuf_bytes(&b, sb->locktable, sizeof(sb->locktable));
-	rbuf_take(&b, 32);
-	rbuf_bytes(&b, sb->uuid, sizeof(sb->uuid));
-	if (!rbuf_done(&b))
-		return OD_SHORT;
+	sb->fs_format = od_get32(data + SB_AT(sb_fs_format));
+	sb->multihost = od_get32(data + SB_AT(sb_multihost_format));
+	sb->bsize = od_get32(data + SB_AT(sb_bsize));
+	sb->bshift = od_get32(data + SB_AT(sb_bsize_shift));
+	get_inum(&sb->master, data + SB_AT(sb_master_dir));
+	get_inum(&sb->root, data + SB_AT(sb_root_dir));
+	memcpy(sb->lockproto, data + SB_AT(sb_lockproto),
+	    sizeof(sb->lockproto));
+	memcpy(sb->locktable, data + SB_AT(sb_locktable),
+	    sizeof(sb->locktable));
+	memcpy(sb->uuid, data + SB_AT(sb_uuid), sizeof(sb->uuid));
 	if (sb->fs_format < 1801 || sb->fs_format > 1802)
 		return OD_FORMAT;
 	if (sb->multihost != GFS2_FORMAT_MULTI)
@@ -242,18 +333,11 @@ sb_decode(struct sb *sb, const uint8_t *data, size_t len)
 enum od_error
 rindex_decode(struct rindex *r, const uint8_t *data, size_t len, uint32_t bsize)
 {
-	struct rbuf b;
 	uint64_t room;
 
 	if (len < OD_RINDEX_SIZE)
 		return OD_SHORT;
-	rbuf_init(&b, data, OD_RINDEX_SIZE);
-	r->addr = rbuf_u64(&b);
-	r->length = rbuf_u32(&b);
-	rbuf_u32(&b);
-	r->data0 = rbuf_u64(&b);
-	r->data = rbuf_u32(&b);
-	r->bitbytes = rbuf_u32(&b);
+	get_rindex(r, data);
 	if (r->addr == 0 || r->addr > UINT64_MAX / OD_BSIZE_MAX)
 		return OD_ADDR;
 	/*
@@ -277,11 +361,7 @@ void
 rindex_encode(const struct rindex *r, uint8_t *p)
 {
 	memset(p, 0, OD_RINDEX_SIZE);
-	od_put64(p, r->addr);
-	od_put32(p + 8, r->length);
-	od_put64(p + 16, r->data0);
-	od_put32(p + 24, r->data);
-	od_put32(p + 28, r->bitbytes);
+	put_rindex(r, p);
 }
 
 /* The checksum of an rgrp header, with its own field taken as zero. */
@@ -298,23 +378,12 @@ rgrp_crc(const uint8_t *block)
 enum od_error
 rgrp_decode(struct rgrp_hdr *r, const uint8_t *block)
 {
-	struct rbuf b;
 	enum od_error e;
 
 	e = meta_check(block, GFS2_METATYPE_RG);
 	if (e != OD_OK)
 		return e;
-	rbuf_init(&b, block, OD_RGRP_SIZE);
-	rbuf_take(&b, OD_META_SIZE);
-	r->flags = rbuf_u32(&b);
-	r->free = rbuf_u32(&b);
-	r->dinodes = rbuf_u32(&b);
-	r->skip = rbuf_u32(&b);
-	r->igeneration = rbuf_u64(&b);
-	r->data0 = rbuf_u64(&b);
-	r->data = rbuf_u32(&b);
-	r->bitbytes = rbuf_u32(&b);
-	r->crc = rbuf_u32(&b);
+	get_rgrp_hdr(r, block);
 	/*
 	 * The geometry came with the checksum, and the kernel reads neither.
 	 * In an older header its bytes may hold counters of GFS.
@@ -329,14 +398,7 @@ void
 rgrp_encode(const struct rgrp_hdr *r, uint8_t *p)
 {
 	meta_encode(p, GFS2_METATYPE_RG, od_get32(p + 20));
-	od_put32(p + 24, r->flags);
-	od_put32(p + 28, r->free);
-	od_put32(p + 32, r->dinodes);
-	od_put32(p + 36, r->skip);
-	od_put64(p + 40, r->igeneration);
-	od_put64(p + 48, r->data0);
-	od_put32(p + 56, r->data);
-	od_put32(p + 60, r->bitbytes);
+	put_rgrp_hdr(r, p);
 	memset(p + RG_CRC_AT, 0, OD_RGRP_SIZE - RG_CRC_AT);
 	od_put32(p + RG_CRC_AT, rgrp_crc(p));
 }
@@ -381,42 +443,12 @@ enum od_error
 dinode_decode(struct dinode *d, const uint8_t *block, uint32_t bsize,
     uint64_t addr, unsigned max_height)
 {
-	struct rbuf b;
 	enum od_error e;
 
 	e = meta_check(block, GFS2_METATYPE_DI);
 	if (e != OD_OK)
 		return e;
-	rbuf_init(&b, block, OD_DINODE_SIZE);
-	rbuf_take(&b, OD_META_SIZE);
-	get_inum(&b, &d->num);
-	d->mode = rbuf_u32(&b);
-	d->uid = rbuf_u32(&b);
-	d->gid = rbuf_u32(&b);
-	d->nlink = rbuf_u32(&b);
-	d->size = rbuf_u64(&b);
-	d->blocks = rbuf_u64(&b);
-	d->atime = (int64_t)rbuf_u64(&b);
-	d->mtime = (int64_t)rbuf_u64(&b);
-	d->ctime = (int64_t)rbuf_u64(&b);
-	d->major = rbuf_u32(&b);
-	d->minor = rbuf_u32(&b);
-	d->goal_meta = rbuf_u64(&b);
-	d->goal_data = rbuf_u64(&b);
-	d->generation = rbuf_u64(&b);
-	d->flags = rbuf_u32(&b);
-	d->payload_format = rbuf_u32(&b);
-	rbuf_u16(&b);
-	d->height = rbuf_u16(&b);
-	rbuf_u32(&b);
-	rbuf_u16(&b);
-	d->depth = rbuf_u16(&b);
-	d->entries = rbuf_u32(&b);
-	rbuf_take(&b, 16);
-	d->eattr = rbuf_u64(&b);
-	d->atime_nsec = rbuf_u32(&b);
-	d->mtime_nsec = rbuf_u32(&b);
-	d->ctime_nsec = rbuf_u32(&b);
+	get_dinode(d, block);
 	if (d->num.addr != addr)
 		return OD_ADDR;
 	return dinode_check(d, bsize, max_height);
@@ -427,52 +459,16 @@ void
 dinode_encode(const struct dinode *d, uint8_t *p)
 {
 	meta_encode(p, GFS2_METATYPE_DI, od_get32(p + 20));
-	od_put64(p + 24, d->num.formal);
-	od_put64(p + 32, d->num.addr);
-	od_put32(p + 40, d->mode);
-	od_put32(p + 44, d->uid);
-	od_put32(p + 48, d->gid);
-	od_put32(p + 52, d->nlink);
-	od_put64(p + 56, d->size);
-	od_put64(p + 64, d->blocks);
-	od_put64(p + 72, (uint64_t)d->atime);
-	od_put64(p + 80, (uint64_t)d->mtime);
-	od_put64(p + 88, (uint64_t)d->ctime);
-	od_put32(p + 96, d->major);
-	od_put32(p + 100, d->minor);
-	od_put64(p + 104, d->goal_meta);
-	od_put64(p + 112, d->goal_data);
-	od_put64(p + 120, d->generation);
-	od_put32(p + 128, d->flags);
-	od_put32(p + 132, d->payload_format);
-	od_put16(p + 136, 0);
-	od_put16(p + 138, d->height);
-	od_put32(p + 140, 0);
-	od_put16(p + 144, 0);
-	od_put16(p + 146, d->depth);
-	od_put32(p + 148, d->entries);
-	memset(p + 152, 0, 16);
-	od_put64(p + 168, d->eattr);
-	od_put32(p + 176, d->atime_nsec);
-	od_put32(p + 180, d->mtime_nsec);
-	od_put32(p + 184, d->ctime_nsec);
-	memset(p + 188, 0, OD_DINODE_SIZE - 188);
+	memset(p + OD_META_SIZE, 0, OD_DINODE_SIZE - OD_META_SIZE);
+	put_dinode(d, p);
 }
 
 enum od_error
 dirent_decode(struct dirent_hdr *d, const uint8_t *p, size_t left)
 {
-	struct rbuf b;
-
 	if (left < DIRENT_MIN)
 		return OD_SHORT;
-	rbuf_init(&b, p, OD_DIRENT_SIZE);
-	get_inum(&b, &d->num);
-	d->hash = rbuf_u32(&b);
-	d->rec_len = rbuf_u16(&b);
-	d->name_len = rbuf_u16(&b);
-	d->type = rbuf_u16(&b);
-	d->rahead = rbuf_u16(&b);
+	get_dirent_hdr(d, p);
 	if (d->rec_len < DIRENT_MIN || d->rec_len % 8 != 0 || d->rec_len > left)
 		return OD_RECLEN;
 	/* The sentinel has no name; everything else has one that fits. */
@@ -486,35 +482,19 @@ dirent_decode(struct dirent_hdr *d, const uint8_t *p, size_t left)
 void
 dirent_encode(const struct dirent_hdr *d, uint8_t *p)
 {
-	od_put64(p, d->num.formal);
-	od_put64(p + 8, d->num.addr);
-	od_put32(p + 16, d->hash);
-	od_put16(p + 20, d->rec_len);
-	od_put16(p + 22, d->name_len);
-	od_put16(p + 24, d->type);
-	od_put16(p + 26, d->rahead);
-	memset(p + 28, 0, 12);
+	memset(p, 0, OD_DIRENT_SIZE);
+	put_dirent_hdr(d, p);
 }
 
 enum od_error
 leaf_decode(struct leaf_hdr *l, const uint8_t *block, uint32_t bsize)
 {
-	struct rbuf b;
 	enum od_error e;
 
 	e = meta_check(block, GFS2_METATYPE_LF);
 	if (e != OD_OK)
 		return e;
-	rbuf_init(&b, block, OD_LEAF_SIZE);
-	rbuf_take(&b, OD_META_SIZE);
-	l->depth = rbuf_u16(&b);
-	l->entries = rbuf_u16(&b);
-	l->dirent_format = rbuf_u32(&b);
-	l->next = rbuf_u64(&b);
-	l->inode = rbuf_u64(&b);
-	l->dist = rbuf_u32(&b);
-	l->nsec = rbuf_u32(&b);
-	l->sec = rbuf_u64(&b);
+	get_leaf_hdr(l, block);
 	if (l->depth > GFS2_DIR_MAX_DEPTH)
 		return OD_DEPTH;
 	if (l->entries > (bsize - OD_LEAF_SIZE) / DIRENT_MIN)
@@ -527,31 +507,20 @@ void
 leaf_encode(const struct leaf_hdr *l, uint8_t *p)
 {
 	meta_encode(p, GFS2_METATYPE_LF, od_get32(p + 20));
-	od_put16(p + 24, l->depth);
-	od_put16(p + 26, l->entries);
-	od_put32(p + 28, l->dirent_format);
-	od_put64(p + 32, l->next);
-	od_put64(p + 40, l->inode);
-	od_put32(p + 48, l->dist);
-	od_put32(p + 52, l->nsec);
-	od_put64(p + 56, l->sec);
-	memset(p + 64, 0, OD_LEAF_SIZE - 64);
+	memset(p + OD_META_SIZE, 0, OD_LEAF_SIZE - OD_META_SIZE);
+	put_leaf_hdr(l, p);
 }
 
 void
 statfs_decode(struct statfs_change *s, const uint8_t *p)
 {
-	s->total = (int64_t)od_get64(p);
-	s->free = (int64_t)od_get64(p + 8);
-	s->dinodes = (int64_t)od_get64(p + 16);
+	get_statfs_change(s, p);
 }
 
 void
 statfs_encode(const struct statfs_change *s, uint8_t *p)
 {
-	od_put64(p, (uint64_t)s->total);
-	od_put64(p + 8, (uint64_t)s->free);
-	od_put64(p + 16, (uint64_t)s->dinodes);
+	put_statfs_change(s, p);
 }
 
 static const uint8_t mark_magic[8] NONSTRING = "clmark1\n";
@@ -607,32 +576,16 @@ enum od_error
 lh_peek(struct log_header *h, const uint8_t *block, uint32_t blkno)
 {
 	uint8_t head[LH_HASHED];
-	struct rbuf b;
-	uint32_t hash;
 	enum od_error e;
 
 	e = meta_check(block, GFS2_METATYPE_LH);
 	if (e != OD_OK)
 		return e;
-	rbuf_init(&b, block, OD_LH_SIZE);
-	rbuf_take(&b, OD_META_SIZE);
-	h->seq = rbuf_u64(&b);
-	h->flags = rbuf_u32(&b);
-	h->tail = rbuf_u32(&b);
-	h->blkno = rbuf_u32(&b);
-	hash = rbuf_u32(&b);
-	rbuf_u32(&b);
-	h->nsec = rbuf_u32(&b);
-	h->sec = rbuf_u64(&b);
-	h->addr = rbuf_u64(&b);
-	h->jinode = rbuf_u64(&b);
-	h->statfs_addr = rbuf_u64(&b);
-	h->quota_addr = rbuf_u64(&b);
-	statfs_decode(&h->local, block + 96);
+	get_log_header(h, block);
 	mark_decode(&h->mark, block);
 	memcpy(head, block, sizeof(head));
 	od_put32(head + LH_HASH_AT, 0);
-	if (hash != od_crc32(head, sizeof(head)))
+	if (od_get32(block + LH_HASH_AT) != od_crc32(head, sizeof(head)))
 		return OD_CRC;
 	if (h->blkno != blkno)
 		return OD_ADDR;
@@ -665,17 +618,7 @@ lh_encode(const struct log_header *h, uint8_t *p, uint32_t bsize, uint32_t jid)
 {
 	memset(p, 0, bsize);
 	meta_encode(p, GFS2_METATYPE_LH, jid);
-	od_put64(p + 24, h->seq);
-	od_put32(p + 32, h->flags);
-	od_put32(p + 36, h->tail);
-	od_put32(p + 40, h->blkno);
-	od_put32(p + 52, h->nsec);
-	od_put64(p + 56, h->sec);
-	od_put64(p + 64, h->addr);
-	od_put64(p + 72, h->jinode);
-	od_put64(p + 80, h->statfs_addr);
-	od_put64(p + 88, h->quota_addr);
-	statfs_encode(&h->local, p + 96);
+	put_log_header(h, p);
 	mark_encode(&h->mark, p);
 	od_put32(p + LH_HASH_AT, od_crc32(p, LH_HASHED));
 	od_put32(p + LH_CRC_AT,
@@ -691,9 +634,7 @@ ld_decode(struct log_desc *d, const uint8_t *block, uint32_t bsize)
 	e = meta_check(block, GFS2_METATYPE_LD);
 	if (e != OD_OK)
 		return e;
-	d->type = od_get32(block + 24);
-	d->length = od_get32(block + 28);
-	d->items = od_get32(block + 32);
+	get_log_desc(d, block);
 	if (d->length == 0)
 		return OD_COUNT;
 	switch (d->type) {
@@ -719,7 +660,5 @@ ld_encode(const struct log_desc *d, uint8_t *p, uint32_t bsize, uint32_t jid)
 {
 	memset(p, 0, bsize);
 	meta_encode(p, GFS2_METATYPE_LD, jid);
-	od_put32(p + 24, d->type);
-	od_put32(p + 28, d->length);
-	od_put32(p + 32, d->items);
+	put_log_desc(d, p);
 }
