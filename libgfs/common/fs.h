@@ -394,7 +394,6 @@ void	 recover_wake(struct gfs *);	/* fs->withdrawn changed */
  */
 int	 recover_journal(struct gfs *, unsigned jid, bool *replayed);
 
-extern const struct glock_ops glops_inode, glops_rgrp, glops_other,
-	    glops_iopen, glops_meta;
+const struct glock_ops *glops_for_type(enum glock_type);
 
 #endif /* GFS_FS_H */

@@ -207,7 +207,8 @@ void	 gfs_release_idle(struct gfs *);
 void	 glock_drop_all(struct gfs *);
 
 /* Before the first and after the last glock; the backend is up in between. */
-int	 glock_init(struct gfs *);
+int	 glock_init(struct gfs *,
+	    const struct glock_ops *(*ops_for)(enum glock_type));
 void	 glock_exit(struct gfs *);
 /*
  * No demotion runs from pause (which waits for those that do) to resume: while

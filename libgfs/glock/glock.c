@@ -16,7 +16,6 @@
 
 #include "libgfs/env/meter.h"
 #include "glock_work.h"
-#include "libgfs/common/size_watch.h"
 
 int
 glock_cmp(const struct glock *a, const struct glock *b)
@@ -29,36 +28,6 @@ glock_cmp(const struct glock *a, const struct glock *b)
 }
 
 RB_GENERATE(glock_tree, glock, node, glock_cmp)
-
-static const struct glock_ops *
-ops_of(enum glock_type type)
-{
-	switch (type) {
-	case GL_INODE:
-		return &glops_inode;
-	case GL_RGRP:
-		return &glops_rgrp;
-	case GL_IOPEN:
-		return &glops_iopen;
-	case GL_META:
-		return &glops_meta;
-	case GL_WATCH:
-	case GL_APPEND:
-		return &glops_watch;
-	case GL_SIZE:
-		return &glops_size;
-	case GL_SIGN:
-		return &glops_sign;
-	case GL_NONDISK:
-	case GL_FLOCK:
-	case GL_PLOCK:
-	case GL_QUOTA:
-	case GL_JOURNAL:
-	case GL_CLOSING:
-		break;
-	}
-	return &glops_other;
-}
 
 /* The lock's name is the kernel's: type and number, blank-padded hex. */
 void
@@ -99,7 +68,7 @@ glock_get(struct gfs *fs, enum glock_type type, uint64_t number,
 	gl->fs = fs;
 	gl->type = type;
 	gl->number = number;
-	gl->ops = ops_of(type);
+	gl->ops = fs->glockd->ops_for(type);
 	gl->refs = 1;
 	glock_name(gl->lm.name, type, number);
 	TAILQ_INIT(&gl->holders);

@@ -546,7 +546,7 @@ glock_resume(struct gfs *fs)
 }
 
 int
-glock_init(struct gfs *fs)
+glock_init(struct gfs *fs, const struct glock_ops *(*ops_for)(enum glock_type))
 {
 	size_t kept = fs->cache_bytes / GLOCK_BYTES;
 	struct glockd *gd;
@@ -554,6 +554,7 @@ glock_init(struct gfs *fs)
 	gd = calloc(1, sizeof(*gd));
 	if (gd == NULL)
 		return ENOMEM;
+	gd->ops_for = ops_for;
 	STAILQ_INIT(&gd->work);
 	TAILQ_INIT(&gd->timers);
 	waitq_init(&gd->wq);

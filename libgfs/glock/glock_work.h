@@ -22,6 +22,7 @@
 #define GLOCK_MOST	900000	/* clusterd gives a million */
 
 struct glockd {
+	const struct glock_ops	*(*ops_for)(enum glock_type);
 	STAILQ_HEAD(, glock)	 work;		/* demoting, no fiber yet */
 	TAILQ_HEAD(glock_timers, glock) timers;	/* by hold_until */
 	struct waitq		 wq;		/* the timer fiber */
@@ -50,8 +51,6 @@ struct glockd {
 	bool			 inline_work;	/* the timer fiber demotes */
 	bool			 stop;
 };
-
-extern const struct glock_ops glops_sign;
 
 RB_PROTOTYPE(glock_tree, glock, node, glock_cmp)
 int	 glock_cmp(const struct glock *, const struct glock *);

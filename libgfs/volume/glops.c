@@ -77,7 +77,7 @@ inode_recall(struct glock *gl)
 	    fs->loss->recall(fs->loss_arg, gl->object);
 }
 
-const struct glock_ops glops_inode = {
+static const struct glock_ops glops_inode = {
 	.callback = dentry_lease_contended,
 	.recall = inode_recall,
 	.sync = inode_sync,
@@ -115,7 +115,7 @@ rgrp_recall(struct glock *gl)
  * The kernel gives up rgrps at once; a node that allocates keeps its rgrp for
  * the minimum time here, or two of them would write their logs for each block.
  */
-const struct glock_ops glops_rgrp = {
+static const struct glock_ops glops_rgrp = {
 	.recall = rgrp_recall,
 	.sync = rgrp_sync,
 	.inval = rgrp_drop,
@@ -124,7 +124,7 @@ const struct glock_ops glops_rgrp = {
 	.hold_time = true,
 };
 
-const struct glock_ops glops_iopen = {
+static const struct glock_ops glops_iopen = {
 	.callback = iopen_callback,
 };
 
@@ -135,15 +135,45 @@ meta_drop(struct glock *gl, bool data_only)
 }
 
 /* The superblock is never written here, so there is nothing to sync. */
-const struct glock_ops glops_meta = {
+static const struct glock_ops glops_meta = {
 	.inval = meta_drop,
 };
 
-const struct glock_ops glops_sign = {
+static const struct glock_ops glops_sign = {
 	.sync = device_check_answer,
 	.lvb = true,
 };
 
-const struct glock_ops glops_other = {
+static const struct glock_ops glops_other = {
 	.lvb = false,
 };
+
+const struct glock_ops *
+glops_for_type(enum glock_type type)
+{
+	switch (type) {
+	case GL_INODE:
+		return &glops_inode;
+	case GL_RGRP:
+		return &glops_rgrp;
+	case GL_IOPEN:
+		return &glops_iopen;
+	case GL_META:
+		return &glops_meta;
+	case GL_WATCH:
+	case GL_APPEND:
+		return &glops_watch;
+	case GL_SIZE:
+		return &glops_size;
+	case GL_SIGN:
+		return &glops_sign;
+	case GL_NONDISK:
+	case GL_FLOCK:
+	case GL_PLOCK:
+	case GL_QUOTA:
+	case GL_JOURNAL:
+	case GL_CLOSING:
+		break;
+	}
+	return &glops_other;
+}

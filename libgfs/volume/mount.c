@@ -63,7 +63,7 @@ join(struct mounting *m)
 	struct gfs *fs = m->fs;
 	int error;
 
-	error = glock_init(fs);
+	error = glock_init(fs, glops_for_type);
 	if (error == 0)
 		error = recover_init(fs);
 	if (error == 0)

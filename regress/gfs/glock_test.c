@@ -124,21 +124,29 @@ obj_instantiate(struct glock *gl)
 	return 0;
 }
 
-const struct glock_ops glops_inode = {
+static const struct glock_ops glops_inode = {
 	.sync = obj_sync,
 	.inval = obj_inval,
 	.instantiate = obj_instantiate,
 	.lvb = true,
 	.hold_time = true,
 };
-const struct glock_ops glops_rgrp = {
+static const struct glock_ops glops_rgrp = {
 	.sync = obj_sync,
 	.inval = obj_inval,
 	.instantiate = obj_instantiate,
 	.lvb = true,
 };
-const struct glock_ops glops_iopen, glops_meta, glops_sign, glops_other,
-    glops_watch, glops_size;
+
+static const struct glock_ops *
+ops_for(enum glock_type type)
+{
+	static const struct glock_ops none;
+
+	if (type == GL_INODE)
+		return &glops_inode;
+	return type == GL_RGRP ? &glops_rgrp : &none;
+}
 
 void
 shutdown_refuse(struct glock *gl)
@@ -259,7 +267,7 @@ node_mount(struct node *n, unsigned id)
 	fs->lmops = &lm_sim;
 	fs->logfn = say;
 	fs->cache_bytes = GFS_CACHE;
-	ATF_REQUIRE_EQ(0, glock_init(fs));
+	ATF_REQUIRE_EQ(0, glock_init(fs, ops_for));
 	ATF_REQUIRE_EQ(0, recover_init(fs));
 	ATF_REQUIRE_EQ(0,
 	    fs->lmops->mount(&fs->lm, "t:t", &glock_upcalls, fs, &n->opts, why,
@@ -830,7 +838,7 @@ none_main(void *arg)
 	gholder_init(&gh);
 	gholder_init(&gh2);
 	fs.cache_bytes = GFS_CACHE;
-	ATF_REQUIRE_EQ(0, glock_init(&fs));
+	ATF_REQUIRE_EQ(0, glock_init(&fs, ops_for));
 	ATF_REQUIRE_EQ(0, recover_init(&fs));
 	ATF_REQUIRE_EQ(0,
 	    lm_none.mount(&fs.lm, "", &glock_upcalls, &fs, NULL, why,
