@@ -191,8 +191,9 @@ struct gfs {
 				 gh_statfs, gh_quota, gh_freeze;
 };
 
-/* mount.c: is this inode one of the file system's own? */
+/* jindex.c: is this inode one of the file system's own, and how many times? */
 bool	 mount_has(const struct gfs *, uint64_t addr);
+unsigned mount_count_uses(const struct gfs *, uint64_t addr);
 
 /* No lock can be had at the moment; or not for a longer time, either. */
 bool	 gfs_stands(const struct gfs *);

@@ -612,3 +612,13 @@ inode_set_lvb(struct ginode *ip)
 	od_put32(lvb + 4, 0);
 	od_put64(lvb + 8, ip->formal);
 }
+
+bool
+gfs_steady(const struct ginode *ip)
+{
+	const struct glock *gl = ip->gl;
+
+	return (gl->state == GLS_SH || gl->state == GLS_EX) && !gl->busy &&
+	    !gl->demoting && !gl->demand && !gl->unwind && !gl->parked &&
+	    !ip->fs->withdrawn;
+}

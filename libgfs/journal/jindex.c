@@ -327,3 +327,24 @@ journal_file_read(struct journal_file *f, bool replay)
 	free(fs);
 	return error;
 }
+
+unsigned
+mount_count_uses(const struct gfs *fs, uint64_t addr)
+{
+	const struct ginode *own[] = { fs->master, fs->root, fs->jindex,
+		fs->rindex, fs->per_node, fs->statfs_master, fs->statfs_local,
+		fs->quota_change, fs->quota_file };
+	unsigned n = 0;
+
+	for (unsigned i = 0; i < NITEMS(own); i++)
+		n += own[i] != NULL && own[i]->addr == addr;
+	for (unsigned i = 0; i < fs->njournals; i++)
+		n += jindex_inode(fs->journals[i]) == addr;
+	return n;
+}
+
+bool
+mount_has(const struct gfs *fs, uint64_t addr)
+{
+	return mount_count_uses(fs, addr) > 0;
+}

@@ -42,16 +42,6 @@ gfs_on_loss(struct gfs *fs, const struct gfs_loss *loss, void *arg)
 	fs->loss_arg = arg;
 }
 
-bool
-gfs_steady(const struct ginode *ip)
-{
-	const struct glock *gl = ip->gl;
-
-	return (gl->state == GLS_SH || gl->state == GLS_EX) && !gl->busy &&
-	    !gl->demoting && !gl->demand && !gl->unwind && !gl->parked &&
-	    !ip->fs->withdrawn;
-}
-
 static void
 inode_drop(struct glock *gl, bool data_only)
 {

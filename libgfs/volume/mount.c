@@ -155,28 +155,6 @@ system_files(struct mounting *m)
 	return error != 0 ? error : mount_find_journal(m);
 }
 
-/* How often this inode serves the file system itself. */
-static unsigned
-count_uses(const struct gfs *fs, uint64_t addr)
-{
-	const struct ginode *own[] = { fs->master, fs->root, fs->jindex,
-		fs->rindex, fs->per_node, fs->statfs_master, fs->statfs_local,
-		fs->quota_change, fs->quota_file };
-	unsigned n = 0;
-
-	for (unsigned i = 0; i < NITEMS(own); i++)
-		n += own[i] != NULL && own[i]->addr == addr;
-	for (unsigned i = 0; i < fs->njournals; i++)
-		n += jindex_inode(fs->journals[i]) == addr;
-	return n;
-}
-
-bool
-mount_has(const struct gfs *fs, uint64_t addr)
-{
-	return count_uses(fs, addr) > 0;
-}
-
 /* Whoever has two names here would be waited for by himself. */
 static int
 check_uses(struct mounting *m)
@@ -187,7 +165,7 @@ check_uses(struct mounting *m)
 		jindex_inode(fs->journals[fs->jid]) };
 
 	for (unsigned i = 0; i < NITEMS(own); i++)
-		if (count_uses(fs, own[i]) > 1) {
+		if (mount_count_uses(fs, own[i]) > 1) {
 			snprintf(m->why, m->whylen,
 			    "the volume is damaged: inode %llu serves as two "
 			    "system files: run fsck.gfs",
