@@ -758,7 +758,7 @@ check_make_system(struct check *c)
 }
 
 static bool
-is_same_statfs(const struct statfs_change *a, const struct statfs_change *b)
+same_sums(const struct statfs_change *a, const struct statfs_change *b)
 {
 	return a->total == b->total && a->free == b->free &&
 	    a->dinodes == b->dinodes;
@@ -775,8 +775,7 @@ check_statfs(struct check *c)
 	struct block b;
 
 	if (res->findings == c->found_before && !c->recounted &&
-	    !is_same_statfs(&right, &c->statfs) &&
-	    !is_same_statfs(&right, &c->settled))
+	    !same_sums(&right, &c->statfs) && !same_sums(&right, &c->settled))
 		check_found(c, 0,
 		    "statfs: it counts %" PRId64 " free blocks and %" PRId64
 		    " inodes; make that %" PRId64 " and %" PRId64,

@@ -34,7 +34,7 @@ struct scrub_group {
 /* A walk's results, valid only if the walk's loans did not break. */
 struct fact {
 	uint64_t	 addr;
-	/* FACT_BLOCKS: the place of the first pointer.  Else identity(). */
+	/* FACT_BLOCKS: the first pointer's place.  Else hash_identity(). */
 	uint64_t	 value;
 	uint32_t	 n;		/* blocks, or names */
 	enum { FACT_BLOCKS, FACT_ENTRY, FACT_LINKS } kind;

@@ -305,8 +305,8 @@ drop_all(struct mmap_lease *p, const struct span *gate, bool locked)
 
 /*
  * Closes the gate and drops its pages.  The caller must call open_gate(), even
- * after an error.  locked: the caller holds the kernel's inode lock, so drain_copies()
- * may be waiting for the caller.
+ * after an error.  locked: the caller holds the kernel's inode lock, so
+ * drain_copies() may be waiting for the caller.
  */
 static int
 close_gate(struct mmap_lease *p, struct span *gate, bool locked)

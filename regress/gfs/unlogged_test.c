@@ -2,9 +2,9 @@
 /* Copyright (c) 2026 The clusterd authors */
 
 /*
- * Tests F5 of libgfs/inode/file.c with two simulated mounts: an overwrite passes
- * to another node without a journal commit, only when that is safe, and is as
- * durable as any other write.
+ * Tests F5 of libgfs/inode/file.c with two simulated mounts: an overwrite
+ * passes to another node without a journal commit, only when that is safe, and
+ * is as durable as any other write.
  */
 
 #include <errno.h>
