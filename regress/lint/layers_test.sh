@@ -1,0 +1,92 @@
+#! /usr/bin/env atf-sh
+# SPDX-License-Identifier: ISC
+# Copyright (c) 2026 The clusterd authors
+#
+# Proves that no directory of libgfs uses a symbol of a higher layer, apart from
+# those in upward-symbols.  floors.awk cannot see such a use, because the headers
+# in common/ declare functions of all layers.
+
+SRC=@SRC@
+O=@O@
+
+# The directories of libgfs, from the lowest, as floors.awk orders them.
+layers() {
+	sed -n '/order("libgfs",/,/)/p' $SRC/regress/lint/floors.awk |
+	    tr -d '\n"\134' | cut -d, -f2
+}
+
+# symbols SOURCES OBJECTS: prints "DIRECTORY SYMBOL TYPE ..." for each global
+# symbol.  It goes by the sources, since a moved file leaves its object behind.
+symbols() {
+	for dir in $(layers); do
+		for file in "$1/$dir"/*.c; do
+			[ -f "$file" ] || continue
+			file=${file##*/}
+			nm -gP "$2/$dir/${file%.c}.o" >one || return 1
+			sed "s/^/$dir /" one
+		done
+	done
+}
+
+# upward: reads symbols, and prints "DIRECTORY SYMBOL" for each use of a higher
+# layer.  Compilers and sanitizers add names with a leading "_" or with a ".".
+upward() {
+	awk -v layers="$(layers)" '
+	BEGIN { for (i = split(layers, name); i > 0; i--) rank[name[i]] = i }
+	$2 !~ /^[A-Za-z][A-Za-z0-9_]*$/ { next }
+	$3 == "U" { used[$1 " " $2] = 1; next }
+	!($2 in home) { home[$2] = rank[$1] }
+	END {
+		for (use in used) {
+			split(use, part)
+			if (home[part[2]] > rank[part[1]])
+				print use
+		}
+	}' | sort
+}
+
+read_tree() {
+	symbols $SRC/libgfs $O/libgfs >table || atf_fail "nm cannot read an object"
+	grep -q '^volume gfs_mount [^U]' table || atf_fail "no symbols were read"
+	sed '/^#/d' $SRC/regress/lint/upward-symbols | sort >listed
+}
+
+atf_test_case no_new_use
+no_new_use_head() { atf_set descr "each use of a higher layer is listed"; }
+no_new_use_body() {
+	read_tree
+	upward <table >found
+	atf_check -o empty comm -23 found listed
+}
+
+# An optimiser may remove a call, so the sources decide whether a use remains.
+atf_test_case list_shrinks
+list_shrinks_head() { atf_set descr "a use that has ended leaves the list"; }
+list_shrinks_body() {
+	read_tree
+	while read -r dir symbol; do
+		if grep -qw "$symbol" "$SRC/libgfs/$dir"/*.c; then
+			echo "$dir $symbol U"
+		fi
+	done <listed >>table
+	upward <table >found
+	atf_check -o empty comm -13 found listed
+}
+
+atf_test_case check_bites
+check_bites_head() { atf_set descr "upward uses of code and data are found"; }
+check_bites_body() {
+	mkdir env cmd
+	echo 'extern int n; int high(void); int low(void) { return high() + n; }' >env/a.c
+	echo 'int n = 1; int low(void); int high(void) { return low(); }' >cmd/a.c
+	atf_check cc -c -o env/a.o env/a.c
+	atf_check cc -c -o cmd/a.o cmd/a.c
+	symbols . . | upward >found
+	atf_check -o inline:'env high\nenv n\n' cat found
+}
+
+atf_init_test_cases() {
+	atf_add_test_case no_new_use
+	atf_add_test_case list_shrinks
+	atf_add_test_case check_bites
+}
