@@ -16,15 +16,6 @@
 #define LS_MAX		64	/* lockspaces of one cluster */
 #define LS_MEMBERS_MAX	CONF_NODES_MAX
 
-enum ls_stage {
-	LSS_STOP = 0,	/* members changed: grants stop, messages of the old
-			   epoch are dropped */
-	LSS_FENCE,	/* waiting until every lost member is fenced */
-	LSS_DIR,	/* directory: names of mastered resources are told */
-	LSS_LOCKS,	/* locks whose master went are rebuilt */
-	LSS_RUN		/* granting */
-};
-
 /* In the place of a stage that a member has done: it needs a new epoch. */
 #define LS_RESTART	0x80
 

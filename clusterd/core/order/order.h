@@ -26,8 +26,6 @@
  */
 #define ORDER_WINDOW	(256 * 1024)
 
-enum order_kind { ORDER_SAFE = 0, ORDER_AGREED };
-
 struct order;
 
 struct order *order_new(uint16_t self, uint64_t inc);
