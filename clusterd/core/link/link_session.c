@@ -222,7 +222,7 @@ session_up(struct link_layer *l, struct peer *p, struct bus *bus)
 	n = bus_note(bus, NOTE_PEER_UP, NULL, 0);
 	n->node = p->id;
 	n->inc = p->cur.inc;
-	n->seq = p->cur.features;
+	n->peer_up.features = p->cur.features;
 	bus_event(bus, EVK_NODE, EVL_INFO,
 	    "node %u: reached, because incarnation %llu answered a challenge",
 	    p->id, (unsigned long long)p->cur.inc);

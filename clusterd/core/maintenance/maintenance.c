@@ -196,11 +196,12 @@ maint_session(struct maint *u, const struct note *note)
 	p->device = MD_UNKNOWN;
 	p->restart[0] = p->missing[0] = p->unsaved[0] = '\0';
 	u->due = true;
-	p->supported = (note->seq & FEATURE_UPKEEP) != 0;
+	p->supported = (note->peer_up.features & FEATURE_UPKEEP) != 0;
 	if (!p->supported)
 		(void)strlcpy(p->version,
-		    (note->seq & FEATURE_ASK) != 0 ? "0.1.0+294c9d13" :
-						     "0.1.0+52bb8a3",
+		    (note->peer_up.features & FEATURE_ASK) != 0 ?
+			"0.1.0+294c9d13" :
+			"0.1.0+52bb8a3",
 		    sizeof(p->version));
 }
 

@@ -359,8 +359,8 @@ conf_commit_peer_note(struct conf_commit *r, const struct note *note,
 		p->node = note->node;
 		p->inc = note->inc;
 		p->up = true;
-		p->supported = (note->seq & FEATURE_REVISE) != 0;
-		p->sigs = (note->seq & FEATURE_SIGNED) != 0;
+		p->supported = (note->peer_up.features & FEATURE_REVISE) != 0;
+		p->sigs = (note->peer_up.features & FEATURE_SIGNED) != 0;
 		break;
 	case NOTE_PEER_DOWN:
 	case NOTE_PEER_GONE:

@@ -471,7 +471,7 @@ peer_up(struct member *m, struct peer *p, const struct note *note,
 	p->up = true;
 	p->known = p->told = p->hears_us = false;
 	p->inc = note->inc;
-	p->features = note->seq;
+	p->features = note->peer_up.features;
 	memset(&p->st, 0, sizeof(p->st));
 	member_heard(m);
 	member_set_cause(m, "node %u was heard", p->node);

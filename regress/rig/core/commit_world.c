@@ -171,7 +171,8 @@ world_drain(struct world *w)
 void
 world_meet(struct world *w, unsigned a, unsigned b)
 {
-	struct note up = { .type = NOTE_PEER_UP, .seq = WIRE_FEATURES };
+	struct note up = { .type = NOTE_PEER_UP,
+		.peer_up.features = WIRE_FEATURES };
 
 	up.node = (uint16_t)b;
 	up.inc = 100 + b;

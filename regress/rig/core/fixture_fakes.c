@@ -78,7 +78,8 @@ link_packet(struct link_layer *l, unsigned link, uint64_t at,
 	case FAKE_UP:
 		l->inc[node] = inc;
 		n = bus_note(bus, NOTE_PEER_UP, NULL, 0);
-		n->seq = FEATURE_UPKEEP | (arg != 0 ? FEATURE_REVISE : 0);
+		n->peer_up.features =
+		    FEATURE_UPKEEP | (arg != 0 ? FEATURE_REVISE : 0);
 		break;
 	case FAKE_DOWN:
 		l->inc[node] = 0;
