@@ -783,7 +783,7 @@ session(struct fencing *f, const struct note *note, struct bus *bus)
 		alarm_heard(f, note->node, note->inc, bus);
 	} else if (f->session[i] == note->inc)
 		f->session[i] = 0;
-	if (note->type == NOTE_PEER_DOWN && note->code == 1)
+	if (note->type == NOTE_PEER_DOWN && note->peer_down.restarts)
 		f->restarts[i] = note->inc;
 }
 

@@ -105,7 +105,7 @@ ended(struct link_layer *l, struct peer *p, const struct wire_dead *d,
 	}
 	n = session_drop(l, p, why, bus);
 	if (n != NULL && d->how != WE_PARENT)
-		n->code = 1;
+		n->peer_down.restarts = true;
 }
 
 void

@@ -67,7 +67,7 @@ started_devices(const struct conf *conf, int down, enum note_type before,
 	n = (struct note){ .type = NOTE_PEER_DOWN,
 		.node = 3,
 		.inc = 12,
-		.code = down };
+		.peer_down.restarts = down };
 	fencing_note(f, &n, &bus);
 	n = (struct note){ .type = NOTE_VIEW, .ref = &v };
 	primary_view(&v, 2, 2);
