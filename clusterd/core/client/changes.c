@@ -78,7 +78,7 @@ changes_peer(struct changes *ch, const struct note *note)
 	if (note->type == NOTE_PEER_DOWN)
 		e->why = LEFT_LOST;
 	else
-		e->why = note->code == 1 ? LEFT_CLEAN : LEFT_REPLACED;
+		e->why = note->peer_gone.goodbye ? LEFT_CLEAN : LEFT_REPLACED;
 	e->cause[0] = '\0';
 	if (note->len > 0 && note->data[note->len - 1] == '\0')
 		names_put(ch->conf, (const char *)note->data, e->cause,

@@ -37,14 +37,14 @@ new_nonce(struct peer *p, struct bus *bus)
 }
 
 static void
-note_gone(struct peer *p, int code, const char *why, struct bus *bus)
+note_gone(struct peer *p, bool goodbye, const char *why, struct bus *bus)
 {
 	struct note *n;
 
 	n = bus_note(bus, NOTE_PEER_GONE, why, strlen(why) + 1);
 	n->node = p->id;
 	n->inc = p->cur.inc;
-	n->code = code;
+	n->peer_gone.goodbye = goodbye;
 }
 
 static void
@@ -256,8 +256,8 @@ promote(struct link_layer *l, struct peer *p, struct bus *bus)
 		    "incarnation %llu is here",
 		    p->id, (unsigned long long)p->cur.inc,
 		    (unsigned long long)p->cand.inc);
-		note_gone(p, 0, "a newer incarnation of that node came back",
-		    bus);
+		note_gone(p, false,
+		    "a newer incarnation of that node came back", bus);
 	}
 	p->up = false;
 	stream_reset(p->stream);
@@ -373,7 +373,7 @@ session_frame(struct link_layer *l, struct peer *p, unsigned link, uint8_t type,
 		take(l, p, true, bus);
 		bus_event(bus, EVK_NODE, EVL_INFO,
 		    "node %u: left, because it announced a clean leave", p->id);
-		note_gone(p, 1, "it announced a clean leave", bus);
+		note_gone(p, true, "it announced a clean leave", bus);
 		/* Not a loss: the note above tells all there is to tell. */
 		p->up = false;
 		p->promised = 0;

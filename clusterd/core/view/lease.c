@@ -433,7 +433,7 @@ lease_note(struct lease *l, const struct note *note, struct bus *bus)
 		begin_to_lend(l, bus->now);
 		break;
 	case NOTE_PEER_GONE:
-		if (note->code == 1)
+		if (note->peer_gone.goodbye)
 			goodbye(l, note->node, note->inc, bus->now);
 		break;
 	case NOTE_PEER_DOWN:

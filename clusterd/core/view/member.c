@@ -519,7 +519,7 @@ static void
 peer_gone(struct member *m, struct peer *p, const struct note *note,
     struct bus *bus)
 {
-	bool clean = note->code == 1;
+	bool clean = note->peer_gone.goodbye;
 	unsigned i;
 
 	for (i = 0; clean && i < m->stored.n; i++) {

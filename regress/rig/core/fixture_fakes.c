@@ -88,7 +88,7 @@ link_packet(struct link_layer *l, unsigned link, uint64_t at,
 	case FAKE_GONE:
 		l->inc[node] = 0;
 		n = bus_note(bus, NOTE_PEER_GONE, NULL, 0);
-		n->code = (int)arg;
+		n->peer_gone.goodbye = arg == 1;
 		break;
 	case FAKE_RUNS:
 		n = bus_note(bus, NOTE_PEER_RUNS, NULL, 0);

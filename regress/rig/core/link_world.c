@@ -124,7 +124,7 @@ take_note(struct told *t, const struct note *n)
 			t->down++;
 		else {
 			t->gone++;
-			t->gone_code = n->code;
+			t->gone_code = n->peer_gone.goodbye;
 		}
 		t->inc = n->inc;
 		strlcpy(t->why, (const char *)n->data, sizeof(t->why));

@@ -102,7 +102,7 @@ change(const struct view *v)
 }
 
 static void
-peer(enum note_type type, uint16_t node, uint64_t inc, int code,
+peer(enum note_type type, uint16_t node, uint64_t inc, bool goodbye,
     const char *why)
 {
 	struct note *n = calloc(1, sizeof(*n) + strlen(why) + 1);
@@ -111,7 +111,8 @@ peer(enum note_type type, uint16_t node, uint64_t inc, int code,
 	n->type = type;
 	n->node = node;
 	n->inc = inc;
-	n->code = code;
+	if (type == NOTE_PEER_GONE)
+		n->peer_gone.goodbye = goodbye;
 	n->len = strlen(why) + 1;
 	memcpy(n->data, why, n->len);
 	changes_peer(ch, n);
