@@ -55,7 +55,7 @@ link_tell_runs(const struct peer *p, bool runs, struct bus *bus)
 	struct note *n = bus_note(bus, NOTE_PEER_RUNS, NULL, 0);
 
 	n->node = p->id;
-	n->ok = runs;
+	n->peer_runs = runs;
 }
 
 static void

@@ -697,7 +697,7 @@ take_note(struct member *m, const struct note *note, struct bus *bus)
 	case NOTE_PEER_RUNS:
 		if (p == NULL)
 			return false;
-		p->stalled = !note->ok;
+		p->stalled = !note->peer_runs;
 		p->runs_at = bus->now;
 		break;
 	case NOTE_FENCE_RUNS:

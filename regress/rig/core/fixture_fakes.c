@@ -92,7 +92,7 @@ link_packet(struct link_layer *l, unsigned link, uint64_t at,
 		break;
 	case FAKE_RUNS:
 		n = bus_note(bus, NOTE_PEER_RUNS, NULL, 0);
-		n->ok = arg != 0;
+		n->peer_runs = arg != 0;
 		break;
 	case FAKE_DATA:
 		if (l->inc[node] != inc)
