@@ -267,5 +267,5 @@ quality_update(struct link_layer *l, struct peer *p, struct bus *bus)
 	p->quality = quality;
 	n = bus_note(bus, NOTE_PEER_QUALITY, NULL, 0);
 	n->node = p->id;
-	n->code = (int)quality;
+	n->peer_quality = quality;
 }

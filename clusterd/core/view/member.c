@@ -708,7 +708,7 @@ take_note(struct member *m, const struct note *note, struct bus *bus)
 		break;
 	case NOTE_PEER_QUALITY:
 		if (p != NULL)
-			p->quality = (enum peer_quality)note->code;
+			p->quality = note->peer_quality;
 		break;
 	case NOTE_PEER_AWAITED:
 		if (p != NULL)
