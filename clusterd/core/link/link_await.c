@@ -81,8 +81,8 @@ void
 await_listed(struct link_layer *l, struct peer *p, const struct note *n,
     struct bus *bus)
 {
-	p->listed_until = n->seq;
-	p->listed_ms = (uint32_t)n->code;
+	p->listed_until = n->peer_listed.until;
+	p->listed_ms = n->peer_listed.timeout_ms;
 	if (p->awaited)
 		p->fail_at = MAX(bus->now, await_end(l, p));
 }

@@ -128,8 +128,8 @@ notify_links(struct member *m, struct bus *bus)
 			continue;
 		n = bus_note(bus, NOTE_PEER_LISTED, NULL, 0);
 		n->node = p->node;
-		n->seq = p->listed_until = until;
-		n->code = (int)m->provider.report.timeout_ms;
+		n->peer_listed.until = p->listed_until = until;
+		n->peer_listed.timeout_ms = m->provider.report.timeout_ms;
 	}
 }
 
