@@ -68,7 +68,7 @@ set_awaited(struct peer *p, bool awaited, struct bus *bus)
 	struct note *n = bus_note(bus, NOTE_PEER_AWAITED, NULL, 0);
 
 	n->node = p->id;
-	n->ok = p->awaited = awaited;
+	n->peer_awaited = p->awaited = awaited;
 }
 
 static unsigned long long

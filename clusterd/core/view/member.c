@@ -712,7 +712,7 @@ take_note(struct member *m, const struct note *note, struct bus *bus)
 		break;
 	case NOTE_PEER_AWAITED:
 		if (p != NULL)
-			provider_awaited(m, p, note->ok);
+			provider_awaited(m, p, note->peer_awaited);
 		break;
 	case NOTE_MESSAGE:
 		message(m, note, bus);
