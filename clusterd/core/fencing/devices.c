@@ -498,9 +498,11 @@ devices_note(struct devices *d, const struct note *note, struct bus *bus)
 		new_view(d, note->ref);
 		break;
 	case NOTE_PEER_HEARD:
-		for (unsigned i = 0; note->code == 0 && i < d->npairs; i++)
+		for (unsigned i = 0;
+		     note->peer_heard.from == HEARD_PEER && i < d->npairs; i++)
 			if (d->pairs[i].target == note->node)
-				d->schedules[i].silent = !note->ok;
+				d->schedules[i].silent =
+				    !note->peer_heard.heard;
 		break;
 	case NOTE_WEDGE:
 		d->synced = false;

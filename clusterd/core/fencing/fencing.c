@@ -761,19 +761,21 @@ session(struct fencing *f, const struct note *note, struct bus *bus)
 {
 	int i = conf_node_index(f->conf, note->node);
 
-	if (note->type == NOTE_PEER_HEARD && note->code == 1) {
-		alive_set_unknown(f, note->node, note->ok);
+	if (note->type == NOTE_PEER_HEARD &&
+	    note->peer_heard.from == HEARD_STRANGER) {
+		alive_set_unknown(f, note->node, note->peer_heard.heard);
 		return;
 	}
 	if (i < 0)
 		return;
-	if (note->type == NOTE_PEER_HEARD && note->code == 2) {
+	if (note->type == NOTE_PEER_HEARD &&
+	    note->peer_heard.from == HEARD_SUCCESSOR) {
 		f->successor_until[i] = bus->now + f->conf->failure_timeout_us;
 		return;
 	}
 	if (note->type == NOTE_PEER_HEARD) {
-		alive_set_peer(f, i, note->ok, bus);
-		if (!note->ok)
+		alive_set_peer(f, i, note->peer_heard.heard, bus);
+		if (!note->peer_heard.heard)
 			run_soon(f, note->node, bus);
 		return;
 	}

@@ -44,7 +44,8 @@ tell_machine(struct link_layer *l, struct peer *p, struct bus *bus)
 		due_back(l, p);
 	n = bus_note(bus, NOTE_PEER_HEARD, NULL, 0);
 	n->node = p->id;
-	n->ok = heard;
+	n->peer_heard.from = HEARD_PEER;
+	n->peer_heard.heard = heard;
 }
 
 /*

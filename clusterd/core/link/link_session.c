@@ -53,7 +53,7 @@ note_successor(const struct peer *p, struct bus *bus)
 	struct note *n = bus_note(bus, NOTE_PEER_HEARD, NULL, 0);
 
 	n->node = p->id;
-	n->code = 2;
+	n->peer_heard.from = HEARD_SUCCESSOR;
 }
 
 /* What a message costs, and so many of its bytes, in units of work (bus.h). */

@@ -164,8 +164,8 @@ notify_heard(struct removal *r, uint16_t node, bool heard)
 	struct note *n = bus_note(&r->nd->bus, NOTE_PEER_HEARD, NULL, 0);
 
 	n->node = node;
-	n->ok = heard;
-	n->code = 1;
+	n->peer_heard.heard = heard;
+	n->peer_heard.from = HEARD_STRANGER;
 }
 
 static void

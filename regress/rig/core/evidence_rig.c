@@ -144,7 +144,9 @@ advance(struct rig *r, uint64_t us)
 void
 set_heard(struct rig *r, uint16_t self, uint16_t peer, bool ok)
 {
-	struct note n = { .type = NOTE_PEER_HEARD, .node = peer, .ok = ok };
+	struct note n = { .type = NOTE_PEER_HEARD,
+		.node = peer,
+		.peer_heard.heard = ok };
 
 	send_note(r, self, &n);
 	deliver(r);

@@ -470,7 +470,7 @@ ATF_TC_BODY(off_and_silent, tc)
 	devices_note(tester->devices, &note, &tester->bus);
 	fixture_run(fx, 60 * SECOND);
 	ATF_CHECK_EQ(0, fixture_told(fx, 2, "cannot be used"));
-	note.ok = true;
+	note.peer_heard.heard = true;
 	devices_note(tester->devices, &note, &tester->bus);
 	fixture_run(fx, 20 * SECOND);
 	ATF_CHECK_EQ(1, fixture_told(fx, 2, "cannot be used"));

@@ -89,7 +89,9 @@ ATF_TC_WITHOUT_HEAD(request_fields);
 ATF_TC_BODY(request_fields, tc)
 {
 	struct rig *r = rig_new(FEATURES);
-	struct note n = { .type = NOTE_PEER_HEARD, .node = 4, .ok = true };
+	struct note n = { .type = NOTE_PEER_HEARD,
+		.node = 4,
+		.peer_heard.heard = true };
 	struct note up = { .type = NOTE_PEER_UP, .node = 4, .inc = 14 };
 	const struct action *act;
 
@@ -98,7 +100,7 @@ ATF_TC_BODY(request_fields, tc)
 	send_members(r, &n);
 	send_members(r, &up);
 	r->now += 10 * SECOND;
-	n.ok = false;
+	n.peer_heard.heard = false;
 	send_members(r, &n);
 	r->now += 3 * SECOND;
 	view(r, 0x0e, 0, FEATURES);
@@ -118,14 +120,16 @@ ATF_TC_WITHOUT_HEAD(short_incarnation);
 ATF_TC_BODY(short_incarnation, tc)
 {
 	struct rig *r = lost_one(FEATURES);
-	struct note n = { .type = NOTE_PEER_HEARD, .node = 4, .ok = true };
+	struct note n = { .type = NOTE_PEER_HEARD,
+		.node = 4,
+		.peer_heard.heard = true };
 	struct note up = { .type = NOTE_PEER_UP, .node = 4, .inc = 14 };
 
 	r->now = 10 * SECOND;
 	send_members(r, &n);
 	send_members(r, &up);
 	r->now += SECOND;
-	n.ok = false;
+	n.peer_heard.heard = false;
 	send_members(r, &n);
 	view(r, 0x0e, 0, FEATURES);
 	ATF_REQUIRE_EQ(1, r->nasked);
@@ -674,7 +678,9 @@ ATF_TC_BODY(report_is_per_view, tc)
 ATF_TC_WITHOUT_HEAD(heard_before_the_result);
 ATF_TC_BODY(heard_before_the_result, tc)
 {
-	struct note n = { .type = NOTE_PEER_HEARD, .node = 4, .ok = true };
+	struct note n = { .type = NOTE_PEER_HEARD,
+		.node = 4,
+		.peer_heard.heard = true };
 	struct rig *r = lost_one(FEATURES);
 
 	view(r, 0x0e, 0, FEATURES);
@@ -792,7 +798,7 @@ ATF_TC_BODY(confirm_is_per_view, tc)
 		struct note *first = STAILQ_FIRST(&r->order);
 		struct note n = { .type = NOTE_PEER_HEARD,
 			.node = 4,
-			.ok = true };
+			.peer_heard.heard = true };
 
 		STAILQ_REMOVE_HEAD(&r->order, entry);
 		send_note(r, 3, &n);

@@ -158,7 +158,7 @@ soon(const struct conf *conf, uint16_t self, bool others_heard, bool used)
 	for (i = 1; i <= 3; i++) {
 		n = (struct note){ .type = NOTE_PEER_HEARD,
 			.node = i,
-			.ok = i == 3 || others_heard };
+			.peer_heard.heard = i == 3 || others_heard };
 		if (i != self)
 			fencing_note(f, &n, &bus);
 	}
