@@ -202,6 +202,6 @@ unknown_answered(struct link_layer *l, struct peer *p, uint64_t echo,
 	/* It receives our heartbeats, so do not slow them down. */
 	p->refused_at = bus->now;
 	n = bus_note(bus, NOTE_REMOVED, &w, sizeof(w));
-	n->ref = n->data;
+	n->removed = (const void *)n->data;
 	n->node = p->id;
 }

@@ -468,7 +468,7 @@ removal_note(struct removal *r, const struct note *note)
 		hear(r, note->node);
 		return;
 	}
-	got_notice(r, note->node, note->ref);
+	got_notice(r, note->node, note->removed);
 	apply_notice(r);
 }
 
