@@ -29,7 +29,6 @@ _Static_assert(3 * ORDER_WINDOW <= MEMBER_BLOB_MAX,
 void
 order_wedge(struct order *o, struct bus *bus)
 {
-	struct note *n;
 	struct wbuf w;
 
 	o->open = false;
@@ -39,8 +38,7 @@ order_wedge(struct order *o, struct bus *bus)
 	wbuf_u8(&w, o->sync_pos != 0);
 	order_log_put(o, &w);
 	ASSERT(!w.err);
-	n = bus_note(bus, NOTE_FLUSHED, w.data, w.len);
-	n->seq = o->held;
+	bus_note(bus, NOTE_FLUSHED, w.data, w.len);
 	wbuf_free(&w);
 }
 
