@@ -67,7 +67,7 @@ take_log(struct order *o, const struct note *note)
 	(void)rbuf_u64(&r);
 	(void)rbuf_u8(&r);
 	left = rbuf_left(&r);
-	return order_log_get(o, rbuf_take(&r, left), left, note->seq);
+	return order_log_get(o, rbuf_take(&r, left), left, note->trim.cut);
 }
 
 static void
@@ -75,8 +75,8 @@ trimmed(const struct note *note, struct bus *bus)
 {
 	struct note *n = bus_note(bus, NOTE_TRIMMED, NULL, 0);
 
-	n->seq = note->seq;
-	n->code = note->code;
+	n->seq = note->trim.cut;
+	n->code = note->trim.how;
 }
 
 void
@@ -85,18 +85,18 @@ order_trim(struct order *o, const struct note *note, struct bus *bus)
 	static const char why[] = "messages of the last view are missing here";
 
 	o->open = false;
-	if (note->ok && !take_log(o, note)) {
+	if (note->trim.shares_past && !take_log(o, note)) {
 		bus_note(bus, NOTE_DIE, why, sizeof(why));
 		return;
 	}
-	if (note->code == TRIM_HOLD) {
+	if (note->trim.how == TRIM_HOLD) {
 		trimmed(note, bus);
 		return;
 	}
-	if (!note->ok) {
-		order_forget_log(o, note->seq);
+	if (!note->trim.shares_past) {
+		order_forget_log(o, note->trim.cut);
 	} else {
-		order_stable(o, note->seq, bus);
+		order_stable(o, note->trim.cut, bus);
 	}
 	drop_leader_state(o);
 	trimmed(note, bus);

@@ -279,9 +279,9 @@ trim(const struct install *in, enum trim how, bool shares, struct bus *bus)
 
 	n = bus_note(bus, NOTE_TRIM, shares ? in->blob : NULL,
 	    shares ? in->bloblen : 0);
-	n->ok = shares;
-	n->seq = in->cut;
-	n->code = how;
+	n->trim.shares_past = shares;
+	n->trim.cut = in->cut;
+	n->trim.how = how;
 }
 
 static void enter(struct member *, struct bus *);
