@@ -75,8 +75,8 @@ trimmed(const struct note *note, struct bus *bus)
 {
 	struct note *n = bus_note(bus, NOTE_TRIMMED, NULL, 0);
 
-	n->seq = note->trim.cut;
-	n->code = note->trim.how;
+	n->trimmed.cut = note->trim.cut;
+	n->trimmed.how = note->trim.how;
 }
 
 void

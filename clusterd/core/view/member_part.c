@@ -388,10 +388,10 @@ part_trimmed(struct member *m, const struct note *note, struct bus *bus)
 {
 	const struct install *in = STAILQ_LAST(&m->chain, install, entry);
 
-	if (note->code == TRIM_DELIVER)
+	if (note->trimmed.how == TRIM_DELIVER)
 		enter(m, bus);
 	else if (m->phase == PH_WEDGED && in != NULL &&
-	    in->view.epoch == m->promised && in->cut == note->seq)
+	    in->view.epoch == m->promised && in->cut == note->trimmed.cut)
 		ready(m, bus);
 }
 
