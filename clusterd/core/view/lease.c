@@ -423,7 +423,7 @@ lease_note(struct lease *l, const struct note *note, struct bus *bus)
 		l->asked = 0;
 		break;
 	case NOTE_VOUCH:
-		vouch(l, note->ref, bus);
+		vouch(l, note->vouch.view, bus);
 		break;
 	case NOTE_VIEW:
 		set_view(l, note->ref);

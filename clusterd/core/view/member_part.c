@@ -249,8 +249,7 @@ ready(struct member *m, struct bus *bus)
 	struct note *n;
 
 	n = bus_note(bus, NOTE_VOUCH, &in->view, sizeof(in->view));
-	n->ref = n->data;
-	n->seq = in->view.epoch;
+	n->vouch.view = (const void *)n->data;
 }
 
 void

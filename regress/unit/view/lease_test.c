@@ -70,8 +70,10 @@ drain(void)
 static void
 give(enum note_type type)
 {
-	struct note n = { .type = type, .ref = &w.v, .seq = w.v.epoch };
+	struct note n = { .type = type, .ref = &w.v };
 
+	if (type == NOTE_VOUCH)
+		n.vouch.view = &w.v;
 	lease_note(w.l, &n, &w.bus);
 	lease_renew(w.l, &w.bus);
 	drain();
