@@ -385,7 +385,7 @@ clear(struct lease *l, struct bus *bus)
 	l->spent = true; /* L2 */
 	lease_renew(l, bus);
 	n = bus_note(bus, NOTE_CLEAR, NULL, 0);
-	n->seq = l->asked;
+	n->clear.epoch = l->asked;
 	l->asked = 0;
 }
 

@@ -258,8 +258,8 @@ part_clear(struct member *m, const struct note *note, struct bus *bus)
 	const struct install *in = STAILQ_LAST(&m->chain, install, entry);
 	struct wbuf w;
 
-	if (m->phase != PH_WEDGED || note->seq != m->promised || in == NULL ||
-	    in->view.epoch != note->seq)
+	if (m->phase != PH_WEDGED || note->clear.epoch != m->promised ||
+	    in == NULL || in->view.epoch != note->clear.epoch)
 		return;
 	m->phase = PH_READY;
 	device_ready(m, &in->view);

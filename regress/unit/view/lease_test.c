@@ -61,7 +61,7 @@ drain(void)
 
 	while ((n = bus_take(&w.bus)) != NULL) {
 		if (n->type == NOTE_CLEAR)
-			w.cleared = (unsigned)n->seq;
+			w.cleared = (unsigned)n->clear.epoch;
 		free(n);
 	}
 	lease_check(w.l);
