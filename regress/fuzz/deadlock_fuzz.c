@@ -56,7 +56,7 @@ set_up(struct dlm *d, struct bus *b)
 		.nmembers = 1,
 		.members = &self };
 
-	dlm_note(d, &(struct note){ .type = NOTE_VIEW, .ref = &view }, b);
+	dlm_note(d, &(struct note){ .type = NOTE_VIEW, .view = &view }, b);
 	for (unsigned i = 0; i < NITEMS(stages); i++) {
 		ev.stage = stages[i];
 		ev.type = ev.stage == LSS_STOP ? LSE_STOP :

@@ -747,7 +747,7 @@ client_note(struct client_layer *cl, const struct note *note, struct bus *bus)
 	switch (note->type) {
 	case NOTE_VIEW:
 		view_ends(cl, bus);
-		new_view(cl, note->ref, bus);
+		new_view(cl, note->view, bus);
 		break;
 	case NOTE_PEER_UP:
 	case NOTE_PEER_DOWN:

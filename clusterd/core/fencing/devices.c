@@ -495,7 +495,7 @@ devices_note(struct devices *d, const struct note *note, struct bus *bus)
 {
 	switch (note->type) {
 	case NOTE_VIEW:
-		new_view(d, note->ref);
+		new_view(d, note->view);
 		break;
 	case NOTE_PEER_HEARD:
 		for (unsigned i = 0;

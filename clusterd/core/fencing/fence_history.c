@@ -303,7 +303,7 @@ history_note(struct history *h, const struct note *note, struct bus *bus)
 			fence_record_store(&p, bus);
 		break;
 	case NOTE_VIEW:
-		new_view(h, note->ref);
+		new_view(h, note->view);
 		break;
 	case NOTE_WEDGE:
 		h->synced = false;

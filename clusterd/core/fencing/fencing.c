@@ -794,7 +794,7 @@ fencing_note(struct fencing *f, const struct note *note, struct bus *bus)
 {
 	switch (note->type) {
 	case NOTE_VIEW:
-		new_view(f, note->ref, bus);
+		new_view(f, note->view, bus);
 		break;
 	case NOTE_WEDGE:
 		f->wedged = true;

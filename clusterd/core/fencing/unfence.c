@@ -161,10 +161,8 @@ run_next(struct unfence *u, struct bus *bus)
 void
 unfence_note(struct unfence *u, const struct note *n, struct bus *bus)
 {
-	const struct view *view = n->ref;
-
 	if (n->type == NOTE_VIEW) {
-		u->view = *view;
+		u->view = *n->view;
 		u->in = false;
 		u->member = 0;
 		/* The check refers to a member of the old view. */

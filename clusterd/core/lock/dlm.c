@@ -375,7 +375,7 @@ dlm_note(struct dlm *d, const struct note *n, struct bus *b)
 			on_message(d, n);
 		break;
 	case NOTE_VIEW:
-		on_view(d, n->ref);
+		on_view(d, n->view);
 		break;
 	case NOTE_LS:
 		space_event(d, n->ref);

@@ -753,7 +753,7 @@ dispatch(struct lspace *l, const struct note *n, struct bus *b)
 {
 	switch (n->type) {
 	case NOTE_VIEW:
-		lspace_view(l, n->ref, b);
+		lspace_view(l, n->view, b);
 		break;
 	case NOTE_QUORUM:
 		l->quorate = n->ok;

@@ -744,7 +744,7 @@ plock_note(struct plock *p, const struct note *n, struct bus *b)
 	if (n->type == NOTE_LS)
 		on_lockspace(p, n->ref);
 	else if (n->type == NOTE_VIEW)
-		on_view(p, n->ref);
+		on_view(p, n->view);
 	else if (n->type == NOTE_CLIENT_GONE)
 		TAILQ_FOREACH(ps, &p->spaces, entry)
 			cancel(p, ps, &w);

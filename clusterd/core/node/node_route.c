@@ -92,8 +92,7 @@ handle_view(struct node *n, const struct note *note)
 	dlm_note(n->dlm, note, b);
 	client_note(n->client, note, b);
 	if (note->type == NOTE_VIEW)
-		events_epoch(n->events,
-		    ((const struct view *)note->ref)->epoch);
+		events_epoch(n->events, note->view->epoch);
 	member_note(n->member, note, b);
 }
 

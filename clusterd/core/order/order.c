@@ -710,7 +710,7 @@ order_note(struct order *o, const struct note *note, struct bus *bus)
 		order_trim(o, note, bus);
 		break;
 	case NOTE_VIEW:
-		order_view(o, note->ref);
+		order_view(o, note->view);
 		break;
 	case NOTE_QUORUM:
 		o->installing = false;

@@ -312,7 +312,7 @@ svc_note(struct svc *s, const struct note *note, struct bus *bus)
 {
 	switch (note->type) {
 	case NOTE_VIEW:
-		new_view(s, note->ref, bus);
+		new_view(s, note->view, bus);
 		break;
 	case NOTE_ORDERED:
 		ordered(s, note, bus);

@@ -354,7 +354,7 @@ dgrams_note(struct dgrams *dg, const struct note *note, struct bus *bus)
 {
 	switch (note->type) {
 	case NOTE_VIEW:
-		new_view(dg, note->ref, bus);
+		new_view(dg, note->view, bus);
 		break;
 	case NOTE_MESSAGE:
 		message(dg, note, bus);

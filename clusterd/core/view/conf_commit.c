@@ -610,7 +610,7 @@ conf_commit_note(struct conf_commit *r, const struct note *note,
 		r->synced = false;
 		break;
 	case NOTE_VIEW:
-		new_view(r, note->ref, bus);
+		new_view(r, note->view, bus);
 		break;
 	case NOTE_SYNCED:
 		r->synced = note->seq == r->view.epoch;

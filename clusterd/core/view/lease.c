@@ -426,7 +426,7 @@ lease_note(struct lease *l, const struct note *note, struct bus *bus)
 		vouch(l, note->vouch.view, bus);
 		break;
 	case NOTE_VIEW:
-		set_view(l, note->ref);
+		set_view(l, note->view);
 		l->vouching = l->view.primary && !l->view.passing;
 		l->spent = l->view.passing;
 		l->until = 0;

@@ -606,8 +606,7 @@ enter(struct member *m, struct bus *bus)
 	say_view(m, bus);
 	n = bus_note(bus, NOTE_VIEW, &m->view, sizeof(m->view));
 	/* A copy: the view may be another one before the note is routed. */
-	n->ref = n->data;
-	n->seq = m->view.epoch;
+	n->view = (const void *)n->data;
 }
 
 void

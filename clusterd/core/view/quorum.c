@@ -336,7 +336,7 @@ quorum_note(struct quorum *q, const struct note *note, struct bus *bus)
 {
 	switch (note->type) {
 	case NOTE_VIEW:
-		new_view(q, note->ref, bus);
+		new_view(q, note->view, bus);
 		break;
 	case NOTE_WEDGE:
 		q->synced = false;

@@ -227,7 +227,7 @@ world_enter(struct world *w, unsigned mask, unsigned coord)
 			w->view.members[w->view.n++].inc = 100 + i;
 		}
 	ATF_REQUIRE(conf_commit_pick(w->p[coord].r, &w->view));
-	view.ref = &w->view;
+	view.view = &w->view;
 	synced.seq = w->view.epoch;
 	for (i = 1; i <= N; i++)
 		if ((mask >> i & 1) != 0) {

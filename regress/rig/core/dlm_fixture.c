@@ -485,7 +485,10 @@ deliver_event(struct fx *fx, unsigned node)
 	n = calloc(1, sizeof(*n));
 	ATF_REQUIRE(n != NULL);
 	n->type = e->view ? NOTE_VIEW : NOTE_LS;
-	n->ref = e->view ? (void *)&view : &e->ev;
+	if (e->view)
+		n->view = &view;
+	else
+		n->ref = &e->ev;
 	dlm_note(fn->d, n, &fn->bus);
 	free(n);
 	free(e);

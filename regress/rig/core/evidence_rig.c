@@ -156,7 +156,7 @@ void
 view(struct rig *r, unsigned mask, uint16_t fresh, uint64_t features)
 {
 	struct view was = r->view, *v = &r->view;
-	struct note n = { .type = NOTE_VIEW, .ref = v };
+	struct note n = { .type = NOTE_VIEW, .view = v };
 	uint16_t i;
 
 	memset(v, 0, sizeof(*v));

@@ -146,7 +146,8 @@ send_note(unsigned node, enum note_type type, const void *data, size_t len,
 		n->inc = e->inc;
 		n->ok = e->ok;
 		n->code = e->code;
-		n->ref = &e->view;
+		if (type == NOTE_VIEW)
+			n->view = &e->view;
 	}
 	n->len = len;
 	if (len > 0)

@@ -108,7 +108,7 @@ ATF_TC_WITHOUT_HEAD(waits_for_delivery);
 ATF_TC_BODY(waits_for_delivery, tc)
 {
 	struct rig *r = ordered_off(OLD);
-	struct note n = { .type = NOTE_VIEW, .ref = &r->view };
+	struct note n = { .type = NOTE_VIEW, .view = &r->view };
 	const struct note *o;
 	unsigned messages = 0;
 	uint16_t i;

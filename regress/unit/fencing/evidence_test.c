@@ -169,7 +169,7 @@ ATF_TC_BODY(victim_clock_skew, tc)
 		/* Milliseconds since 1970, and 16 random bits. */
 		v.lost[0].inc = begins[k] * 1000 << 16 | 4711;
 		r->view = v;
-		n = (struct note){ .type = NOTE_VIEW, .ref = &v };
+		n = (struct note){ .type = NOTE_VIEW, .view = &v };
 		send_members(r, &n);
 		n = (struct note){ .type = NOTE_LEASE, .ok = true };
 		send_members(r, &n);
@@ -865,7 +865,7 @@ ATF_TC_WITHOUT_HEAD(not_on_while_it_is_fenced);
 ATF_TC_BODY(not_on_while_it_is_fenced, tc)
 {
 	static const struct view alone = { .n = 1 };
-	const struct note n = { .type = NOTE_VIEW, .ref = &alone };
+	const struct note n = { .type = NOTE_VIEW, .view = &alone };
 	struct rig *r = lost_one(FEATURES);
 
 	r->conf->fence_power_on = true;

@@ -61,7 +61,7 @@ started_devices(const struct conf *conf, int down, enum note_type before,
 	bus_init(&bus);
 	bus.out = &out;
 	bus.now = SECOND;
-	n.ref = &v;
+	n.view = &v;
 	primary_view(&v, 1, 3);
 	fencing_note(f, &n, &bus);
 	n = (struct note){ .type = NOTE_PEER_DOWN,
@@ -69,7 +69,7 @@ started_devices(const struct conf *conf, int down, enum note_type before,
 		.inc = 12,
 		.peer_down.restarts = down };
 	fencing_note(f, &n, &bus);
-	n = (struct note){ .type = NOTE_VIEW, .ref = &v };
+	n = (struct note){ .type = NOTE_VIEW, .view = &v };
 	primary_view(&v, 2, 2);
 	v.nlost = 1;
 	v.lost[0].node = 3;
@@ -150,7 +150,7 @@ soon(const struct conf *conf, uint16_t self, bool others_heard, bool used)
 	bus_init(&bus);
 	bus.out = &out;
 	bus.now = SECOND;
-	n.ref = &v;
+	n.view = &v;
 	primary_view(&v, 1, 3);
 	fencing_note(f, &n, &bus);
 	n = (struct note){ .type = NOTE_SYNCED, .seq = 1 };

@@ -84,8 +84,11 @@ static void
 notify(struct unfence *u, enum note_type type, uint64_t epoch, bool primary)
 {
 	struct view view = { .epoch = epoch, .primary = primary, .n = members };
-	struct note n = { .type = type, .ref = &view, .seq = epoch };
+	struct note n = { .type = type, .seq = epoch };
 	unsigned i;
+
+	if (type == NOTE_VIEW)
+		n.view = &view;
 
 	for (i = 0; i < members; i++) {
 		view.members[i].node = (uint16_t)(i + 1);

@@ -303,7 +303,7 @@ static void
 view(uint64_t features, bool before_fence)
 {
 	const struct view v = { .primary = true, .features = features };
-	const struct note n = { .type = NOTE_VIEW, .ref = &v };
+	const struct note n = { .type = NOTE_VIEW, .view = &v };
 	unsigned cut = stable;
 
 	for (struct inst *in = &node[1]; in <= &node[NODES]; in++)

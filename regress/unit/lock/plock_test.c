@@ -154,7 +154,7 @@ static void
 begin(void)
 {
 	static const struct view v = { .primary = true, .features = FEATURES };
-	const struct note n = { .type = NOTE_VIEW, .ref = &v };
+	const struct note n = { .type = NOTE_VIEW, .view = &v };
 	struct inst *in;
 	unsigned i, k;
 

@@ -166,9 +166,10 @@ apply(struct inst *in, struct note *n)
 	uint64_t epoch;
 
 	if (n->type == NOTE_VIEW) {
-		const struct view v = { .primary = true, .features = n->seq };
-		struct note view = { .type = NOTE_VIEW, .ref = &v };
+		struct view v = { .primary = true };
+		struct note view = { .type = NOTE_VIEW, .view = &v };
 
+		memcpy(&v.features, n->data, sizeof(v.features));
 		in->l.epoch++;
 		enter(in, LSS_STOP, LSE_STOP);
 		plock_note(in->p, &view, &in->bus);
@@ -223,11 +224,12 @@ sequence(struct inst *in)
 static void
 new_view(uint64_t features)
 {
-	struct note *n = calloc(1, sizeof(*n));
+	struct note *n = calloc(1, sizeof(*n) + sizeof(features));
 
 	ATF_REQUIRE(n != NULL);
 	n->type = NOTE_VIEW;
-	n->seq = features;
+	n->len = sizeof(features);
+	memcpy(n->data, &features, n->len);
 	put(n);
 }
 

@@ -385,7 +385,7 @@ static void
 install(uint64_t epoch, bool primary)
 {
 	struct view v = { .epoch = epoch, .leader = 1, .primary = primary };
-	struct note n = { .type = NOTE_VIEW, .ref = &v };
+	struct note n = { .type = NOTE_VIEW, .view = &v };
 
 	v.n = 1;
 	v.members[0].node = 1;

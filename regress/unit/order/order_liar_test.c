@@ -65,7 +65,7 @@ begin(struct world *w, uint16_t self, bool fresh)
 		v.members[i].inc = INC + i + 1;
 		v.members[i].fresh = fresh && i + 1 == self;
 	}
-	view.ref = &v;
+	view.view = &v;
 	order_note(w->o, &view, &w->bus);
 	order_note(w->o, &quorum, &w->bus);
 	order_note(w->o, &lease, &w->bus);

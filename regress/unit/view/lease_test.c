@@ -70,10 +70,12 @@ drain(void)
 static void
 give(enum note_type type)
 {
-	struct note n = { .type = type, .ref = &w.v };
+	struct note n = { .type = type };
 
 	if (type == NOTE_VOUCH)
 		n.vouch.view = &w.v;
+	else if (type == NOTE_VIEW)
+		n.view = &w.v;
 	lease_note(w.l, &n, &w.bus);
 	lease_renew(w.l, &w.bus);
 	drain();

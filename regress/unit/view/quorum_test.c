@@ -46,7 +46,7 @@ ATF_TC_BODY(one_answer_per_view, tc)
 		v.tally.expected = 3;
 		v.tally.needed = 2;
 		view->type = NOTE_VIEW;
-		view->ref = &v;
+		view->view = &v;
 		quorum_note(q, view, &bus);
 		quorum_check(q);
 		answers = 0;
@@ -204,7 +204,7 @@ ATF_TC_BODY(values, tc)
 	bus_init(&bus);
 	electorate_conf(conf, &v.elect);
 	note->type = NOTE_VIEW;
-	note->ref = &v;
+	note->view = &v;
 	quorum_note(q, note, &bus);
 	quorum_differs(q, text, sizeof(text));
 	ATF_CHECK_STREQ("", text);
