@@ -755,7 +755,7 @@ client_note(struct client_layer *cl, const struct note *note, struct bus *bus)
 		changes_peer(cl->changes, note);
 		break;
 	case NOTE_QUORUM:
-		if (!note->ok)
+		if (!note->quorum.primary)
 			quorum(cl, false, bus);
 		break;
 	case NOTE_LEASE:

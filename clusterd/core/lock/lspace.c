@@ -756,7 +756,7 @@ dispatch(struct lspace *l, const struct note *n, struct bus *b)
 		lspace_view(l, n->view, b);
 		break;
 	case NOTE_QUORUM:
-		l->quorate = n->ok;
+		l->quorate = n->quorum.primary;
 		lspace_freeze(l, !l->quorate || !l->leased, b);
 		break;
 	case NOTE_LEASE:

@@ -714,7 +714,8 @@ order_note(struct order *o, const struct note *note, struct bus *bus)
 		break;
 	case NOTE_QUORUM:
 		o->installing = false;
-		if (note->ok && note->seq == o->epoch && !o->passing)
+		if (note->quorum.primary && note->quorum.epoch == o->epoch &&
+		    !o->passing)
 			opened(o, bus);
 		break;
 	case NOTE_LEASE:

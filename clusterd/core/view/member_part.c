@@ -632,7 +632,8 @@ part_quorum(struct member *m, const struct note *note, struct bus *bus)
 {
 	struct install *in = STAILQ_FIRST(&m->todo);
 
-	if (m->phase != PH_APPLY || in == NULL || note->seq != in->view.epoch)
+	if (m->phase != PH_APPLY || in == NULL ||
+	    note->quorum.epoch != in->view.epoch)
 		return;
 	if (in->view.primary && m->stored.whole)
 		part_table_says(m, bus);

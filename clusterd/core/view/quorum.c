@@ -322,8 +322,8 @@ new_view(struct quorum *q, const struct view *v, struct bus *bus)
 	ASSERT(v->epoch > q->answered); /* Q3 */
 	q->answered = v->epoch;
 	n = bus_note(bus, NOTE_QUORUM, NULL, 0);
-	n->ok = v->primary;
-	n->seq = v->epoch;
+	n->quorum.primary = v->primary;
+	n->quorum.epoch = v->epoch;
 	if (first || was != v->primary || waited != v->waits)
 		say(q, was, bus);
 	if (v->primary)

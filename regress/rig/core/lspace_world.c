@@ -148,6 +148,8 @@ send_note(unsigned node, enum note_type type, const void *data, size_t len,
 		n->code = e->code;
 		if (type == NOTE_VIEW)
 			n->view = &e->view;
+		else if (type == NOTE_QUORUM)
+			n->quorum.primary = e->ok;
 	}
 	n->len = len;
 	if (len > 0)

@@ -43,7 +43,9 @@ static void
 begin(struct world *w, uint16_t self, bool fresh)
 {
 	struct note view = { .type = NOTE_VIEW };
-	struct note quorum = { .type = NOTE_QUORUM, .ok = true, .seq = EPOCH };
+	struct note quorum = { .type = NOTE_QUORUM,
+		.quorum.primary = true,
+		.quorum.epoch = EPOCH };
 	struct note lease = { .type = NOTE_LEASE, .ok = true, .seq = EPOCH };
 	static struct view v;
 	unsigned i;

@@ -53,8 +53,8 @@ ATF_TC_BODY(one_answer_per_view, tc)
 		while ((note = bus_take(&bus)) != NULL) {
 			if (note->type == NOTE_QUORUM) {
 				answers++;
-				ATF_CHECK_EQ(i, note->seq);
-				ATF_CHECK_EQ(v.primary, note->ok);
+				ATF_CHECK_EQ(i, note->quorum.epoch);
+				ATF_CHECK_EQ(v.primary, note->quorum.primary);
 			}
 			free(note);
 		}
