@@ -760,7 +760,7 @@ client_note(struct client_layer *cl, const struct note *note, struct bus *bus)
 		break;
 	case NOTE_LEASE:
 		/* Without it nothing changes for them, until a view says so. */
-		if (note->ok)
+		if (note->lease.held)
 			quorum(cl, true, bus);
 		break;
 	case NOTE_REQUEST:

@@ -801,7 +801,7 @@ fencing_note(struct fencing *f, const struct note *note, struct bus *bus)
 		f->synced = false;
 		break;
 	case NOTE_LEASE:
-		f->leased = note->ok;
+		f->leased = note->lease.held;
 		break;
 	case NOTE_SYNCED:
 		/* One that is delivered as its view ends is too late. */

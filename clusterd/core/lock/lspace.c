@@ -760,7 +760,7 @@ dispatch(struct lspace *l, const struct note *n, struct bus *b)
 		lspace_freeze(l, !l->quorate || !l->leased, b);
 		break;
 	case NOTE_LEASE:
-		l->leased = n->ok;
+		l->leased = n->lease.held;
 		lspace_freeze(l, !l->quorate || !l->leased, b);
 		break;
 	case NOTE_ORDERED:

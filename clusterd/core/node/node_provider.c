@@ -134,7 +134,7 @@ void
 node_provider_note(struct node *n, const struct note *note)
 {
 	if (note->type == NOTE_LEASE)
-		member_leased(n->member, note->ok, n->now);
+		member_leased(n->member, note->lease.held, n->now);
 	if (n->conf->provider.kind != PROVIDER_NONE && !lease_held(n->lease) &&
 	    is_cut_off(n))
 		fencing_stop_agents(n->fencing, &n->bus);

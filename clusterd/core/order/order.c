@@ -719,7 +719,7 @@ order_note(struct order *o, const struct note *note, struct bus *bus)
 			opened(o, bus);
 		break;
 	case NOTE_LEASE:
-		lease(o, note->ok, bus);
+		lease(o, note->lease.held, bus);
 		break;
 	default:
 		break;

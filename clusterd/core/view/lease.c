@@ -234,8 +234,7 @@ lease_renew(struct lease *l, struct bus *bus)
 		return;
 	l->told = held;
 	n = bus_note(bus, NOTE_LEASE, NULL, 0);
-	n->ok = held;
-	n->seq = l->view.epoch;
+	n->lease.held = held;
 }
 
 bool

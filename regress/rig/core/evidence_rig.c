@@ -183,7 +183,7 @@ view(struct rig *r, unsigned mask, uint16_t fresh, uint64_t features)
 		r->snap->type = NOTE_SNAP_LOAD;
 		send_note(r, fresh, r->snap);
 	}
-	n = (struct note){ .type = NOTE_LEASE, .ok = true };
+	n = (struct note){ .type = NOTE_LEASE, .lease.held = true };
 	send_members(r, &n);
 	n = (struct note){ .type = NOTE_SYNCED, .seq = v->epoch };
 	for (i = 1; i <= NODES; i++)

@@ -171,7 +171,7 @@ ATF_TC_BODY(victim_clock_skew, tc)
 		r->view = v;
 		n = (struct note){ .type = NOTE_VIEW, .view = &v };
 		send_members(r, &n);
-		n = (struct note){ .type = NOTE_LEASE, .ok = true };
+		n = (struct note){ .type = NOTE_LEASE, .lease.held = true };
 		send_members(r, &n);
 		r->now += 3 * SECOND;
 		n = (struct note){ .type = NOTE_SYNCED, .seq = v.epoch };

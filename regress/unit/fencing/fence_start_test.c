@@ -75,7 +75,7 @@ started_devices(const struct conf *conf, int down, enum note_type before,
 	v.lost[0].node = 3;
 	v.lost[0].inc = 12;
 	fencing_note(f, &n, &bus);
-	n = (struct note){ .type = NOTE_LEASE, .ok = true };
+	n = (struct note){ .type = NOTE_LEASE, .lease.held = true };
 	fencing_note(f, &n, &bus);
 	/* The view ends, the lease expires, or nothing happens. */
 	n = (struct note){ .type = before };

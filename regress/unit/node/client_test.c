@@ -397,9 +397,10 @@ install(uint64_t epoch, bool primary)
 static void
 decided(bool primary)
 {
-	struct note n = { .type = primary ? NOTE_LEASE : NOTE_QUORUM,
-		.ok = primary };
+	struct note n = { .type = primary ? NOTE_LEASE : NOTE_QUORUM };
 
+	if (primary)
+		n.lease.held = true;
 	client_note(cl, &n, &bus);
 }
 

@@ -46,7 +46,7 @@ begin(struct world *w, uint16_t self, bool fresh)
 	struct note quorum = { .type = NOTE_QUORUM,
 		.quorum.primary = true,
 		.quorum.epoch = EPOCH };
-	struct note lease = { .type = NOTE_LEASE, .ok = true, .seq = EPOCH };
+	struct note lease = { .type = NOTE_LEASE, .lease.held = true };
 	static struct view v;
 	unsigned i;
 
