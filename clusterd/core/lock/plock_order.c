@@ -27,7 +27,7 @@ send(struct plock *p, struct wbuf *w, bool safe)
 	ASSERT(!w->err);
 	n = bus_note(p->b, NOTE_ORDER, w->data, w->len);
 	n->service = SVC_LSPACE;
-	n->code = safe ? ORDER_SAFE : ORDER_AGREED;
+	n->order.kind = safe ? ORDER_SAFE : ORDER_AGREED;
 	wbuf_free(w);
 }
 

@@ -453,7 +453,7 @@ queue_mine(struct order *o, const struct note *note)
 	struct omsg *m;
 
 	ASSERT(note->len <= ORDER_MSG_MAX && note->service < SVC_MAX);
-	m = omsg_new(note->code == ORDER_AGREED ? OK_AGREED : OK_MSG,
+	m = omsg_new(note->order.kind == ORDER_AGREED ? OK_AGREED : OK_MSG,
 	    note->service, note->data, note->len);
 	m->node = o->self;
 	m->inc = o->inc;

@@ -91,7 +91,7 @@ svc_say(struct svc *s, struct wbuf *w, enum order_kind kind, struct bus *bus)
 	ASSERT(!w->err);
 	n = bus_note(bus, NOTE_ORDER, w->data, w->len);
 	n->service = s->ops->id;
-	n->code = kind;
+	n->order.kind = kind;
 	wbuf_free(w);
 }
 

@@ -137,7 +137,7 @@ collect(struct inst *in)
 		}
 		ATF_REQUIRE(nordered < MESSAGES);
 		n->node = ID(in);
-		nsafe += n->code == ORDER_SAFE;
+		nsafe += n->order.kind == ORDER_SAFE;
 		order[nordered++] = n;
 	}
 	while ((act = actions_take(&in->out)) != NULL) {
@@ -234,7 +234,7 @@ deliver(struct inst *in, unsigned upto)
 
 	while (!in->lost && in->heard < MIN(upto, nordered)) {
 		n = order[in->heard++];
-		if (n->code == ORDER_SAFE)
+		if (n->order.kind == ORDER_SAFE)
 			stable = MAX(stable, in->heard);
 		ATF_REQUIRE(plock_ordered(in->p, n, &in->bus));
 		collect(in);

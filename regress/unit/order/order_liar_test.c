@@ -249,7 +249,7 @@ say(struct world *w, const char *text)
 	ATF_REQUIRE(n != NULL);
 	n->type = NOTE_ORDER;
 	n->service = SVC_GROUP;
-	n->code = ORDER_AGREED;
+	n->order.kind = ORDER_AGREED;
 	n->len = strlen(text);
 	memcpy(n->data, text, n->len);
 	order_note(w->o, n, &w->bus);
