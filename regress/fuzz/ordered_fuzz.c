@@ -78,7 +78,7 @@ ordered(struct rig *r, const struct rig_op *op, uint64_t seq)
 			continue;
 		n = rig_note(r, to[i], NOTE_ORDERED, op->data, op->len);
 		n->service = (enum service)(op->op & SVC_MASK);
-		n->seq = seq;
+		n->ordered.pos = seq;
 		in_the_name(r, op->arg & 3, n);
 		rig_route(r, to[i]);
 	}

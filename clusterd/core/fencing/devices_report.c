@@ -298,7 +298,7 @@ report_ordered(struct devices *d, const struct note *note, struct bus *bus)
 	struct rbuf r;
 	unsigned type;
 
-	d->pos = note->seq;
+	d->pos = note->ordered.pos;
 	rbuf_init(&r, note->data, note->len);
 	type = rbuf_u8(&r);
 	(void)rbuf_u16(&r);

@@ -738,7 +738,7 @@ ordered(struct fencing *f, const struct note *note, struct bus *bus)
 			fence_cancel(f, v, bus);
 		break;
 	case FM_TEST:
-		distrust_test_requested(f, &r, note->seq);
+		distrust_test_requested(f, &r, note->ordered.pos);
 		break;
 	case FM_TESTED:
 		tested_received(f, &r, bus);

@@ -215,7 +215,7 @@ deliver_one(struct order *o, struct omsg *m, struct bus *bus)
 		n->service = m->service;
 		n->node = m->node;
 		n->inc = m->inc;
-		n->seq = m->pos;
+		n->ordered.pos = m->pos;
 		break;
 	case OK_SNAP:
 	case OK_SNAP_END:

@@ -216,7 +216,7 @@ new_view(struct svc *s, const struct view *v, struct bus *bus)
 static void
 ordered(struct svc *s, const struct note *note, struct bus *bus)
 {
-	struct svc_from from = { .seq = note->seq };
+	struct svc_from from = { .seq = note->ordered.pos };
 	struct fanout_sender who;
 	struct quota *q;
 	struct rbuf r;

@@ -462,7 +462,7 @@ begin(struct conf_commit *r, const struct note *note, const struct piece *c)
 	p->inc = note->inc;
 	p->ask = c->ask;
 	p->epoch = r->view.epoch;
-	p->seq = note->seq;
+	p->seq = note->ordered.pos;
 	p->dry = c->dry;
 	p->number = c->number;
 	p->total = c->total;

@@ -26,7 +26,7 @@ add_ordered(struct world *w, unsigned i, const struct note *n)
 		w->late[w->nlate++] = m;
 		return;
 	}
-	m->seq = w->n + 1;
+	m->ordered.pos = w->n + 1;
 	w->order[w->n++] = m;
 }
 
@@ -37,7 +37,7 @@ world_submit_again(struct world *w)
 
 	for (i = 0; i < w->nlate; i++) {
 		ATF_REQUIRE(w->n < MESSAGES);
-		w->late[i]->seq = w->n + 1;
+		w->late[i]->ordered.pos = w->n + 1;
 		w->order[w->n++] = w->late[i];
 	}
 	w->nlate = 0;

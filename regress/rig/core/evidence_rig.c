@@ -109,7 +109,7 @@ deliver(struct rig *r)
 		STAILQ_REMOVE_HEAD(&r->order, entry);
 		n->type = NOTE_ORDERED;
 		n->inc = 10 + n->node + r->incarnations[n->node];
-		n->seq = ++r->pos;
+		n->ordered.pos = ++r->pos;
 		for (i = 0; i < r->view.n; i++)
 			send_note(r, r->view.members[i].node, n);
 		free(n);
