@@ -508,7 +508,7 @@ devices_note(struct devices *d, const struct note *note, struct bus *bus)
 		d->synced = false;
 		break;
 	case NOTE_SYNCED:
-		if (d->view.primary && note->seq == d->view.epoch)
+		if (d->view.primary && note->synced.epoch == d->view.epoch)
 			synced(d, bus);
 		break;
 	case NOTE_ORDERED:

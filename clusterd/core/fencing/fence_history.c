@@ -309,7 +309,8 @@ history_note(struct history *h, const struct note *note, struct bus *bus)
 		h->synced = false;
 		break;
 	case NOTE_SYNCED:
-		h->synced = h->view.primary && note->seq == h->view.epoch;
+		h->synced =
+		    h->view.primary && note->synced.epoch == h->view.epoch;
 		send_due(h, bus);
 		break;
 	case NOTE_ORDERED:

@@ -805,8 +805,8 @@ fencing_note(struct fencing *f, const struct note *note, struct bus *bus)
 		break;
 	case NOTE_SYNCED:
 		/* One that is delivered as its view ends is too late. */
-		f->synced =
-		    f->primary && !f->wedged && note->seq == f->view.epoch;
+		f->synced = f->primary && !f->wedged &&
+		    note->synced.epoch == f->view.epoch;
 		f->saved_due = true;
 		break;
 	case NOTE_ORDERED:

@@ -173,7 +173,7 @@ unfence_note(struct unfence *u, const struct note *n, struct bus *bus)
 	else if (n->type == NOTE_FENCED)
 		run_next(u, bus);
 	else if (n->type == NOTE_SYNCED && u->view.primary &&
-	    n->seq == u->view.epoch) {
+	    n->synced.epoch == u->view.epoch) {
 		u->in = true;
 		run_next(u, bus);
 	}

@@ -228,7 +228,7 @@ deliver_one(struct order *o, struct omsg *m, struct bus *bus)
 		o->synced = true;
 		o->sync_pos = 0;
 		n = bus_note(bus, NOTE_SYNCED, NULL, 0);
-		n->seq = o->epoch;
+		n->synced.epoch = o->epoch;
 		break;
 #ifdef WIRE_NEXT
 	case OK_PAD:

@@ -613,7 +613,7 @@ conf_commit_note(struct conf_commit *r, const struct note *note,
 		new_view(r, note->view, bus);
 		break;
 	case NOTE_SYNCED:
-		r->synced = note->seq == r->view.epoch;
+		r->synced = note->synced.epoch == r->view.epoch;
 		break;
 	case NOTE_CLIENT_GONE:
 		/* The change continues, and its result is logged. */

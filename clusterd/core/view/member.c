@@ -733,7 +733,7 @@ take_note(struct member *m, const struct note *note, struct bus *bus)
 		break;
 	case NOTE_SYNCED:
 		m->synced = true;
-		m->sync_epoch = note->seq;
+		m->sync_epoch = note->synced.epoch;
 		if (m->stored.prim_epoch == m->sync_epoch)
 			part_table_says(m, bus);
 		m->reelect = vote_outdated(m);

@@ -342,7 +342,8 @@ quorum_note(struct quorum *q, const struct note *note, struct bus *bus)
 		q->synced = false;
 		break;
 	case NOTE_SYNCED:
-		q->synced = q->info.quorate && note->seq == q->info.epoch;
+		q->synced =
+		    q->info.quorate && note->synced.epoch == q->info.epoch;
 		break;
 	case NOTE_ORDERED:
 		quorum_ordered(q, note, bus);

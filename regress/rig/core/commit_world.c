@@ -228,7 +228,7 @@ world_enter(struct world *w, unsigned mask, unsigned coord)
 		}
 	ATF_REQUIRE(conf_commit_pick(w->p[coord].r, &w->view));
 	view.view = &w->view;
-	synced.seq = w->view.epoch;
+	synced.synced.epoch = w->view.epoch;
 	for (i = 1; i <= N; i++)
 		if ((mask >> i & 1) != 0) {
 			ATF_CHECK(conf_commit_accepts(w->p[i].r, &w->view));

@@ -185,7 +185,7 @@ view(struct rig *r, unsigned mask, uint16_t fresh, uint64_t features)
 	}
 	n = (struct note){ .type = NOTE_LEASE, .lease.held = true };
 	send_members(r, &n);
-	n = (struct note){ .type = NOTE_SYNCED, .seq = v->epoch };
+	n = (struct note){ .type = NOTE_SYNCED, .synced.epoch = v->epoch };
 	for (i = 1; i <= NODES; i++)
 		if ((mask >> i & 1) != 0 && i != r->late)
 			send_note(r, i, &n);

@@ -120,7 +120,7 @@ ATF_TC_BODY(waits_for_delivery, tc)
 	r->view.members[r->view.n++] =
 	    (struct view_member){ .node = 4, .inc = 99, .fresh = true };
 	send_members(r, &n);
-	n = (struct note){ .type = NOTE_SYNCED, .seq = r->view.epoch };
+	n = (struct note){ .type = NOTE_SYNCED, .synced.epoch = r->view.epoch };
 	for (i = 1; i < NODES; i++) {
 		send_note(r, i, &n);
 		send_note(r, i, NULL);

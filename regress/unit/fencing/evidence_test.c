@@ -174,7 +174,8 @@ ATF_TC_BODY(victim_clock_skew, tc)
 		n = (struct note){ .type = NOTE_LEASE, .lease.held = true };
 		send_members(r, &n);
 		r->now += 3 * SECOND;
-		n = (struct note){ .type = NOTE_SYNCED, .seq = v.epoch };
+		n = (struct note){ .type = NOTE_SYNCED,
+			.synced.epoch = v.epoch };
 		send_members(r, &n);
 		ATF_REQUIRE_EQ(1, r->nasked);
 		ATF_CHECK_EQ(WALL + 21, r->asked[0].act->fail_time);
@@ -608,7 +609,7 @@ ATF_TC_BODY(all_are_asked, tc)
 	view(r, 0x0e, 0, FEATURES);
 	answer(r, true, FENCE_PROVEN);
 	ATF_CHECK_EQ(FS_PENDING, last(r, 1).state);
-	n.seq = r->view.epoch;
+	n.synced.epoch = r->view.epoch;
 	send_note(r, 3, &n);
 	deliver(r);
 	ATF_CHECK_EQ(FS_PENDING, last(r, 1).state);
@@ -630,7 +631,7 @@ ATF_TC_BODY(all_are_waited_for, tc)
 	advance(r, 10 * SILENCE_TIMEOUT);
 	ATF_CHECK_EQ(FS_PENDING, last(r, 1).state);
 	set_heard(r, 3, 4, true);
-	n.seq = r->view.epoch;
+	n.synced.epoch = r->view.epoch;
 	send_note(r, 3, &n);
 	deliver(r);
 	advance(r, SILENCE_TIMEOUT - 1);
@@ -655,7 +656,7 @@ ATF_TC_BODY(report_is_per_view, tc)
 	view(r, 0x0e, 0, FEATURES);
 	answer(r, true, FENCE_PROVEN);
 	/* Node 3 reports silence, but the view ends before delivery. */
-	synced.seq = r->view.epoch;
+	synced.synced.epoch = r->view.epoch;
 	send_note(r, 3, &synced);
 	report = STAILQ_FIRST(&r->order);
 	ATF_REQUIRE(report != NULL);
@@ -667,7 +668,7 @@ ATF_TC_BODY(report_is_per_view, tc)
 	STAILQ_INSERT_HEAD(&r->order, report, entry);
 	deliver(r);
 	ATF_CHECK_EQ(FS_PENDING, last(r, 1).state);
-	synced.seq = r->view.epoch;
+	synced.synced.epoch = r->view.epoch;
 	send_note(r, 3, &synced);
 	deliver(r);
 	ATF_CHECK_EQ(FS_PENDING, last(r, 2).state);
@@ -830,7 +831,7 @@ ATF_TC_BODY(confirm_waits_for_all, tc)
 	deliver(r);
 	ATF_CHECK_EQ(FS_MANUAL, last(r, 1).state);
 	ATF_CHECK_EQ(EAGAIN, r->result);
-	n.seq = r->view.epoch;
+	n.synced.epoch = r->view.epoch;
 	send_note(r, 3, &n);
 	set_heard(r, 3, 4, false);
 	command(r, 1, CMD_CONFIRM, 4);

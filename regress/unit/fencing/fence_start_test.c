@@ -80,7 +80,7 @@ started_devices(const struct conf *conf, int down, enum note_type before,
 	/* The view ends, the lease expires, or nothing happens. */
 	n = (struct note){ .type = before };
 	fencing_note(f, &n, &bus);
-	n = (struct note){ .type = NOTE_SYNCED, .seq = 2 };
+	n = (struct note){ .type = NOTE_SYNCED, .synced.epoch = 2 };
 	fencing_note(f, &n, &bus);
 	bus.now += later;
 	fencing_timer(f, &bus);
@@ -153,7 +153,7 @@ soon(const struct conf *conf, uint16_t self, bool others_heard, bool used)
 	n.view = &v;
 	primary_view(&v, 1, 3);
 	fencing_note(f, &n, &bus);
-	n = (struct note){ .type = NOTE_SYNCED, .seq = 1 };
+	n = (struct note){ .type = NOTE_SYNCED, .synced.epoch = 1 };
 	fencing_note(f, &n, &bus);
 	for (i = 1; i <= 3; i++) {
 		n = (struct note){ .type = NOTE_PEER_HEARD,

@@ -84,11 +84,13 @@ static void
 notify(struct unfence *u, enum note_type type, uint64_t epoch, bool primary)
 {
 	struct view view = { .epoch = epoch, .primary = primary, .n = members };
-	struct note n = { .type = type, .seq = epoch };
+	struct note n = { .type = type };
 	unsigned i;
 
 	if (type == NOTE_VIEW)
 		n.view = &view;
+	else if (type == NOTE_SYNCED)
+		n.synced.epoch = epoch;
 
 	for (i = 0; i < members; i++) {
 		view.members[i].node = (uint16_t)(i + 1);
