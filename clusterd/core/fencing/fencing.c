@@ -187,7 +187,7 @@ fencing_tell(const struct victim *v, enum evidence e, struct bus *bus)
 	n = bus_note_next(bus, NOTE_FENCED);
 	n->node = v->node;
 	n->inc = v->inc;
-	n->code = e;
+	n->fenced.evidence = e;
 }
 
 static void

@@ -775,7 +775,7 @@ dispatch(struct lspace *l, const struct note *n, struct bus *b)
 			on_snap_load(l, n, b);
 		break;
 	case NOTE_FENCED:
-		lspace_fenced(l, n->node, n->inc, (enum evidence)n->code, b);
+		lspace_fenced(l, n->node, n->inc, n->fenced.evidence, b);
 		break;
 	case NOTE_UNFENCED:
 		lspace_bar(l, false);

@@ -144,13 +144,14 @@ send_note(unsigned node, enum note_type type, const void *data, size_t len,
 	if (e != NULL) {
 		n->node = e->node;
 		n->inc = e->inc;
-		n->code = e->code;
 		if (type == NOTE_VIEW)
 			n->view = &e->view;
 		else if (type == NOTE_QUORUM)
 			n->quorum.primary = e->ok;
 		else if (type == NOTE_LEASE)
 			n->lease.held = e->ok;
+		else if (type == NOTE_FENCED)
+			n->fenced.evidence = (enum evidence)e->code;
 	}
 	n->len = len;
 	if (len > 0)
