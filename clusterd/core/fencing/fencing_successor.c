@@ -127,7 +127,7 @@ successor_update(const struct fencing *f, struct victim *v, struct bus *bus)
 	n = bus_note(bus, NOTE_FENCE_RUNS, NULL, 0);
 	n->node = v->node;
 	n->inc = v->inc;
-	n->seq = until;
+	n->fence_runs.until = until;
 }
 
 uint64_t

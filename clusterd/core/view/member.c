@@ -703,7 +703,7 @@ take_note(struct member *m, const struct note *note, struct bus *bus)
 	case NOTE_FENCE_RUNS:
 		if (p == NULL)
 			return false;
-		p->fence_until = note->seq;
+		p->fence_until = note->fence_runs.until;
 		p->fence_inc = note->inc;
 		break;
 	case NOTE_PEER_QUALITY:
