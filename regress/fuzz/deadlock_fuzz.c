@@ -62,7 +62,7 @@ set_up(struct dlm *d, struct bus *b)
 		ev.type = ev.stage == LSS_STOP ? LSE_STOP :
 		    ev.stage == LSS_RUN	       ? LSE_RUN :
 						 LSE_STAGE;
-		dlm_note(d, &(struct note){ .type = NOTE_LS, .ref = &ev }, b);
+		dlm_note(d, &(struct note){ .type = NOTE_LS, .ls = &ev }, b);
 		run(d, b, 1);
 	}
 	request(d, b, M_LS_OWNER, owner, sizeof(owner));

@@ -378,7 +378,7 @@ dlm_note(struct dlm *d, const struct note *n, struct bus *b)
 		on_view(d, n->view);
 		break;
 	case NOTE_LS:
-		space_event(d, n->ref);
+		space_event(d, n->ls);
 		break;
 	case NOTE_CLIENT_GONE:
 		on_client_gone(d, n->client, n->ok);

@@ -285,7 +285,7 @@ space_emit(struct lspace *l, struct space *sp, enum ls_event_type type,
 
 	n = bus_note(b, NOTE_LS, &zero, sizeof(zero));
 	e = (struct emitted *)(void *)n->data;
-	n->ref = e;
+	n->ls = &e->ev;
 	n->lsid = sp->lsid;
 	strlcpy(e->name, sp->name, sizeof(e->name));
 	for (i = 0; i < sp->nparts; i++)

@@ -742,7 +742,7 @@ plock_note(struct plock *p, const struct note *n, struct bus *b)
 	p->b = b;
 	pl_recall_all(p);
 	if (n->type == NOTE_LS)
-		on_lockspace(p, n->ref);
+		on_lockspace(p, n->ls);
 	else if (n->type == NOTE_VIEW)
 		on_view(p, n->view);
 	else if (n->type == NOTE_CLIENT_GONE)

@@ -488,7 +488,7 @@ deliver_event(struct fx *fx, unsigned node)
 	if (e->view)
 		n->view = &view;
 	else
-		n->ref = &e->ev;
+		n->ls = &e->ev;
 	dlm_note(fn->d, n, &fn->bus);
 	free(n);
 	free(e);

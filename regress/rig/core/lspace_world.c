@@ -117,8 +117,8 @@ collect(unsigned node)
 			e->len = n->len;
 			memcpy(e->data, n->data, n->len);
 		} else if (n->type == NOTE_LS) {
-			record_event(in, n->ref);
-			vote(node, n->ref);
+			record_event(in, n->ls);
+			vote(node, n->ls);
 		} else {
 			ATF_REQUIRE_EQ(NOTE_EVENT, n->type);
 		}

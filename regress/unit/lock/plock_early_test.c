@@ -266,7 +266,7 @@ event(struct inst *in, enum ls_event_type type, uint64_t client)
 		.early = early,
 		.client = client,
 		.client_lsid = LSID };
-	const struct note n = { .type = NOTE_LS, .ref = &ev };
+	const struct note n = { .type = NOTE_LS, .ls = &ev };
 
 	for (struct inst *o = &node[1]; o <= &node[NODES]; o++) {
 		if (o->lost)

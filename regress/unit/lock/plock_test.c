@@ -118,7 +118,7 @@ send_event(unsigned self, enum ls_event_type type, uint64_t client,
 		.stage = in->l.stage,
 		.client = client,
 		.client_lsid = lsid };
-	struct note n = { .type = NOTE_LS, .ref = &ev };
+	struct note n = { .type = NOTE_LS, .ls = &ev };
 
 	plock_note(in->p, &n, &in->bus);
 	collect(self);

@@ -135,7 +135,7 @@ send_event(struct inst *in, const struct news *e, uint64_t client)
 		.stage = e->stage,
 		.client = client,
 		.client_lsid = 1 };
-	struct note n = { .type = NOTE_LS, .ref = &ev };
+	struct note n = { .type = NOTE_LS, .ls = &ev };
 
 	plock_note(in->p, &n, &in->bus);
 	/* As dlm.c does, after plock.c. */
