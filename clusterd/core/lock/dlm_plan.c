@@ -71,8 +71,8 @@ plan_restart(struct dlm_ls *ls)
 	if (ls->dlm->agrees) {
 		n = bus_note(b, NOTE_LS_STAGE, NULL, 0);
 		n->lsid = ls->lsid;
-		n->seq = ls->epoch;
-		n->code = LS_RESTART;
+		n->ls_stage.epoch = ls->epoch;
+		n->ls_stage.restart = true;
 	} else if (!ls->plan.reset) {
 		ls->plan.reset = true;
 		n = bus_note(b, NOTE_PEER_RESET, why, sizeof(why));

@@ -161,8 +161,8 @@ vote(struct dlm_ls *ls)
 	ls->work = LW_IDLE;
 	n = bus_note(ls->dlm->b, NOTE_LS_STAGE, NULL, 0);
 	n->lsid = ls->lsid;
-	n->seq = ls->epoch;
-	n->code = (int)ls->stage;
+	n->ls_stage.epoch = ls->epoch;
+	n->ls_stage.done = ls->stage;
 }
 
 /*

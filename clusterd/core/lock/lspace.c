@@ -730,8 +730,8 @@ on_stage_done(const struct note *n, struct bus *b)
 	struct ls_order o = {
 		.op = LO_STAGE,
 		.lsid = n->lsid,
-		.epoch = n->seq,
-		.stage = (uint8_t)n->code,
+		.epoch = n->ls_stage.epoch,
+		.stage = n->ls_stage.restart ? LS_RESTART : n->ls_stage.done,
 	};
 
 	lspace_order_send(b, &o);

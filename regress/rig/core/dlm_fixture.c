@@ -138,14 +138,16 @@ take_note(struct fx *fx, unsigned node, const struct note *n)
 		fx_recover(fx);
 		break;
 	case NOTE_LS_STAGE:
-		if (n->code == LS_RESTART && n->seq == fx->epoch) {
+		if (n->ls_stage.restart && n->ls_stage.epoch == fx->epoch) {
 			fx->restarts++;
 			fx->early = false;
 			fx_recover(fx);
 			break;
 		}
-		fx->node[node].voted = (enum ls_stage)n->code;
-		fx->node[node].voted_epoch = n->seq;
+		fx->node[node].voted = n->ls_stage.restart ?
+		    (enum ls_stage)LS_RESTART :
+		    n->ls_stage.done;
+		fx->node[node].voted_epoch = n->ls_stage.epoch;
 		break;
 	case NOTE_LS_BOUND:
 		break;

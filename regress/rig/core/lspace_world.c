@@ -94,8 +94,8 @@ vote(unsigned node, const struct ls_event *ev)
 	if (!in->vote || (ev->type != LSE_STOP && ev->type != LSE_STAGE))
 		return;
 	n.lsid = ev->lsid;
-	n.seq = ev->epoch;
-	n.code = (int)(ev->type == LSE_STOP ? LSS_STOP : ev->stage);
+	n.ls_stage.epoch = ev->epoch;
+	n.ls_stage.done = ev->type == LSE_STOP ? LSS_STOP : ev->stage;
 	lspace_note(in->l, &n, &in->bus);
 }
 

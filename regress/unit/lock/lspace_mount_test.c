@@ -79,7 +79,7 @@ ATF_TC_BODY(mount_exits, tc)
 ATF_TC_WITHOUT_HEAD(slot_of_another);
 ATF_TC_BODY(slot_of_another, tc)
 {
-	struct note n = { .type = NOTE_LS_STAGE, .code = LSS_STOP };
+	struct note n = { .type = NOTE_LS_STAGE, .ls_stage.done = LSS_STOP };
 	struct ls_info info;
 
 	mounted(3);
@@ -103,7 +103,7 @@ ATF_TC_BODY(slot_of_another, tc)
 	ATF_CHECK_EQ_MSG(3, info.nmembers, "node 3 waits, node 4 does not");
 	w.node[2].vote = true;
 	n.lsid = info.lsid;
-	n.seq = info.epoch;
+	n.ls_stage.epoch = info.epoch;
 	lspace_note(w.node[2].l, &n, &w.node[2].bus);
 	collect(2);
 	settle();

@@ -74,7 +74,7 @@ ATF_TC_BODY(join_and_leave, tc)
 ATF_TC_WITHOUT_HEAD(plans_differ);
 ATF_TC_BODY(plans_differ, tc)
 {
-	struct note n = { .type = NOTE_LS_STAGE, .code = LS_RESTART };
+	struct note n = { .type = NOTE_LS_STAGE, .ls_stage.restart = true };
 	struct ls_info info;
 
 	begin(3);
@@ -87,7 +87,7 @@ ATF_TC_BODY(plans_differ, tc)
 	SAID(1, "STOP2");
 	ATF_REQUIRE(lspace_info(w.node[1].l, 0, &info));
 	n.lsid = info.lsid;
-	n.seq = info.epoch;
+	n.ls_stage.epoch = info.epoch;
 	w.node[2].vote = true;
 	for (unsigned node = 1; node <= 2; node++) {
 		lspace_note(w.node[node].l, &n, &w.node[node].bus);
@@ -297,18 +297,18 @@ ATF_TC_BODY(stale_votes, tc)
 	ATF_CHECK_EQ(LSS_STOP, stage_at(1));
 	ATF_REQUIRE(lspace_info(w.node[1].l, 0, &info));
 	n.lsid = info.lsid;
-	n.seq = info.epoch - 1;
-	n.code = LSS_STOP;
+	n.ls_stage.epoch = info.epoch - 1;
+	n.ls_stage.done = LSS_STOP;
 	lspace_note(w.node[1].l, &n, &w.node[1].bus);
-	n.seq = info.epoch;
+	n.ls_stage.epoch = info.epoch;
 	lspace_note(w.node[2].l, &n, &w.node[2].bus);
-	n.code = LSS_LOCKS;
+	n.ls_stage.done = LSS_LOCKS;
 	lspace_note(w.node[1].l, &n, &w.node[1].bus);
 	collect(1);
 	collect(2);
 	settle();
 	ATF_CHECK_EQ(LSS_STOP, stage_at(1));
-	n.code = LSS_STOP;
+	n.ls_stage.done = LSS_STOP;
 	lspace_note(w.node[1].l, &n, &w.node[1].bus);
 	collect(1);
 	settle();

@@ -141,7 +141,7 @@ send_event(struct inst *in, const struct news *e, uint64_t client)
 	/* As dlm.c does, after plock.c. */
 	if (e->type == LSE_STOP || e->type == LSE_STAGE)
 		bus_note(&in->bus, NOTE_LS_STAGE, &e->epoch, sizeof(e->epoch))
-		    ->code = e->stage;
+		    ->ls_stage.done = e->stage;
 	collect(in);
 }
 
@@ -175,7 +175,7 @@ apply(struct inst *in, struct note *n)
 		plock_note(in->p, &view, &in->bus);
 	} else if (n->type == NOTE_LS_STAGE) {
 		memcpy(&epoch, n->data, sizeof(epoch));
-		if (epoch != in->l.epoch || n->code != (int)in->l.stage ||
+		if (epoch != in->l.epoch || n->ls_stage.done != in->l.stage ||
 		    ++in->l.done < NODES)
 			return;
 		if (in->l.stage == LSS_STOP)
