@@ -43,8 +43,8 @@ count_locks(struct user *u, int persistent, int binding)
 		return;
 	n = bus_note(b, NOTE_LS_BOUND, NULL, 0);
 	n->lsid = ls->lsid;
-	n->ok = ls->npersistent > 0;
-	n->code = ls->nbinding == 0;
+	n->ls_bound.persistent = ls->npersistent > 0;
+	n->ls_bound.only_null = ls->nbinding == 0;
 }
 
 void

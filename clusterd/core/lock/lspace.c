@@ -744,8 +744,8 @@ on_bound(struct lspace *l, const struct note *n, struct bus *b)
 
 	if (sp == NULL)
 		return;
-	sp->only_null = n->code != 0;
-	keep_set(l, sp, sp->kept, n->ok, b);
+	sp->only_null = n->ls_bound.only_null;
+	keep_set(l, sp, sp->kept, n->ls_bound.persistent, b);
 }
 
 static void

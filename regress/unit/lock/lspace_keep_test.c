@@ -63,7 +63,7 @@ set_bound(unsigned node, bool bound)
 {
 	struct note n = { .type = NOTE_LS_BOUND,
 		.lsid = info_at(node).lsid,
-		.ok = bound };
+		.ls_bound.persistent = bound };
 
 	lspace_note(w.node[node].l, &n, &w.node[node].bus);
 	collect(node);
