@@ -341,17 +341,17 @@ request(struct client_layer *cl, struct client *c, const struct event *ev,
 	n->client = c->id;
 	n->msgtype = ev->msgtype;
 	n->msgid = ev->msgid;
-	n->ok = (c->rights & RIGHT_ADMIN) != 0;
+	n->request.admin = (c->rights & RIGHT_ADMIN) != 0;
 	n->uid = c->uid;
 	n->pid = c->pid;
 	if (ev->msgtype != M_LS_JOIN && ev->msgtype != M_LS_OPTIONS)
 		return;
-	n->ref = c->groups;
-	n->seq = c->ngroups;
+	n->request.groups = c->groups;
+	n->request.ngroups = c->ngroups;
 	mt = mount_of(cl, c->id);
 	/* One whose process has ended will write nothing. */
-	n->code = mt == NULL || mt->ended ? 0 : (int)mt->pid;
-	c->locks |= n->code == 0 && ev->msgtype == M_LS_JOIN;
+	n->request.mount_pid = mt == NULL || mt->ended ? 0 : mt->pid;
+	c->locks |= n->request.mount_pid == 0 && ev->msgtype == M_LS_JOIN;
 }
 
 /*

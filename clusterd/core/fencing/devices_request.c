@@ -32,7 +32,7 @@ new_waiter(struct devices *d, const struct note *note, const char *arg,
 void
 test_cmd_request(struct devices *d, const struct note *note, struct bus *bus)
 {
-	const struct command *c = note->ref;
+	const struct command *c = note->request.command;
 	unsigned i;
 
 	for (i = 0; i < d->npairs; i++)

@@ -171,7 +171,7 @@ cmd_request(struct fencing *f, const struct note *note, struct bus *bus)
 		[CMD_CONFIRM] = FM_CONFIRM,
 		[CMD_LEAVE] = FM_LEAVE,
 	};
-	const struct command *c = note->ref;
+	const struct command *c = note->request.command;
 
 	/* One that waits for its fence may not be in the file any more. */
 	if (c->node == 0 ||

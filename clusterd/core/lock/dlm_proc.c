@@ -575,7 +575,8 @@ proc_request(struct dlm *d, struct dlm_ls *ls, const struct note *n)
 	if (n->msgtype == M_LS_OPTIONS) {
 		u->fail_absent = (a.flags & LS_FAIL_ABSENT) != 0;
 		/* The locks of a mount go with its journal (U2). */
-		u->may_persist = (a.flags & LS_PERSISTENT) != 0 && n->code == 0;
+		u->may_persist =
+		    (a.flags & LS_PERSISTENT) != 0 && n->request.mount_pid == 0;
 		u->root = n->uid == 0;
 		u->pid = n->pid;
 		return;

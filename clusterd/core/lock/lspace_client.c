@@ -151,18 +151,18 @@ lspace_client_leave(struct attach *a, struct lspace *l, struct bus *b)
 static struct attach *
 attach_new(struct lspace *l, const struct note *n, const struct ls_order *o)
 {
-	size_t groups = (size_t)n->seq * sizeof(uint32_t);
+	size_t groups = n->request.ngroups * sizeof(uint32_t);
 	struct attach *a = calloc(1, sizeof(*a) + groups);
 
 	ASSERT(a != NULL);
 	a->uid = n->uid;
-	a->ngroups = (unsigned)n->seq;
+	a->ngroups = n->request.ngroups;
 	if (groups > 0)
-		memcpy(a->groups, n->ref, groups);
+		memcpy(a->groups, n->request.groups, groups);
 	a->client = n->client;
 	a->client_lsid = o->client_lsid;
 	a->msgid = n->msgid;
-	a->pid = (uint32_t)n->code;
+	a->pid = n->request.mount_pid;
 	a->lvblen = o->lvblen;
 	strlcpy(a->name, o->name, sizeof(a->name));
 	TAILQ_INSERT_TAIL(&l->attached, a, entry);
@@ -317,7 +317,7 @@ req_join(struct lspace *l, const struct note *n, struct bus *b)
 	o.client_lsid = rbuf_u32(&r);
 	o.lvblen = rbuf_u8(&r);
 	rbuf_str(&r, o.name, sizeof(o.name));
-	if (rbuf_left(&r) > 0 && n->code == 0) {
+	if (rbuf_left(&r) > 0 && n->request.mount_pid == 0) {
 		flags = rbuf_u8(&r);
 		mode = rbuf_u16(&r);
 	}
@@ -342,7 +342,7 @@ req_join(struct lspace *l, const struct note *n, struct bus *b)
 			"which is the limit");
 		return;
 	}
-	if (n->code == 0 && mount_in(l, o.name) != NULL) {
+	if (n->request.mount_pid == 0 && mount_in(l, o.name) != NULL) {
 		send_failed(b, n->client, o.client_lsid, n->msgid, EBUSY,
 		    "a file system with the name of this lockspace is mounted "
 		    "on this node");
@@ -351,7 +351,7 @@ req_join(struct lspace *l, const struct note *n, struct bus *b)
 	a = attach_new(l, n, &o);
 	a->flags = flags;
 	a->mode = mode;
-	error = keep_check(l, a, n->ok, why, sizeof(why));
+	error = keep_check(l, a, n->request.admin, why, sizeof(why));
 	if (error != 0) {
 		send_failed(b, a->client, a->client_lsid, a->msgid, error, why);
 		attach_free(l, a);

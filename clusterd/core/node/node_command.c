@@ -21,7 +21,7 @@ node_command(struct node *n, const struct note *note)
 		    "%s", why);
 		return;
 	}
-	order.ref = &c;
+	order.request.command = &c;
 	switch (c.type) {
 	case CMD_FENCE:
 	case CMD_CONFIRM:

@@ -66,7 +66,7 @@ node_reload_show(struct node *n, const struct note *ask)
 			break;
 	if (i == NITEMS(questions))
 		return false;
-	if (ask->ok)
+	if (ask->request.admin)
 		node_reload(n, ask->client, ask->msgid, what, arg);
 	else
 		bus_client_result(&n->bus, ask->client, ask->msgid, EPERM,

@@ -259,7 +259,7 @@ keys_request(struct keys *k, const struct note *note, struct bus *bus)
 		[CMD_KEY_DROP] = KM_DROP,
 		[CMD_KEY_ABORT] = KM_ABORT,
 	};
-	const struct command *c = note->ref;
+	const struct command *c = note->request.command;
 	enum keys_msg type = types[c->type];
 	uint8_t gen;
 	char why[256];

@@ -159,7 +159,7 @@ show_request(const struct node *nd, const struct note *ask, struct bus *bus)
 	struct show s = { .nd = nd,
 		.bus = bus,
 		.client = ask->client,
-		.admin = ask->ok,
+		.admin = ask->request.admin,
 		.msgid = ask->msgid };
 	char what[64];
 	struct rbuf r;

@@ -409,7 +409,7 @@ show_remote_request(struct asks *as, const struct note *note)
 		    ENODEV, "there is no node \"%s\"; see: nodes", what + 1);
 		return true;
 	}
-	if (is_program(question) && !note->ok) { /* show_remote.4 */
+	if (is_program(question) && !note->request.admin) { /* show_remote.4 */
 		bus_client_result(&as->n->bus, note->client, note->msgid, EPERM,
 		    "only administrators may see which program has a lock");
 		return true;
@@ -418,7 +418,7 @@ show_remote_request(struct asks *as, const struct note *note)
 		ask_here(as->n, note, question, arg);
 		return true;
 	}
-	error = can_query(as, cn, note->ok, why, sizeof(why));
+	error = can_query(as, cn, note->request.admin, why, sizeof(why));
 	if (error != 0) {
 		bus_client_result(&as->n->bus, note->client, note->msgid, error,
 		    "%s", why);
@@ -428,7 +428,7 @@ show_remote_request(struct asks *as, const struct note *note)
 	a->turn.client = note->client;
 	a->turn.more = request_more;
 	a->msgid = note->msgid;
-	a->admin = note->ok;
+	a->admin = note->request.admin;
 	begin(&w, 512, AM_ASK, a->number);
 	wbuf_str(&w, question);
 	wbuf_str(&w, arg);

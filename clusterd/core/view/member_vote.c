@@ -472,7 +472,7 @@ pass_command(struct member *m, enum vote_force force, const struct note *note,
 void
 vote_command(struct member *m, const struct note *note, struct bus *bus)
 {
-	const struct command *c = note->ref;
+	const struct command *c = note->request.command;
 	enum vote_force force =
 	    c->type == CMD_OVERRIDE ? FORCE_OVERRIDE : FORCE_UNBLOCK;
 	char text[MM_FORCED_TEXT];

@@ -117,7 +117,7 @@ quorum_request(struct quorum *q, const struct note *note, struct bus *bus)
 		[CMD_OPTION] = QM_OPTION,
 		[CMD_RESET] = QM_RESET,
 	};
-	const struct command *c = note->ref;
+	const struct command *c = note->request.command;
 	struct quorum_order o = {
 		.type = types[c->type],
 		.node = c->node,

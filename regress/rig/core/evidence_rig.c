@@ -265,7 +265,9 @@ void
 command(struct rig *r, uint16_t at, enum command_type type, uint16_t node)
 {
 	struct command c = { .type = type, .node = node };
-	struct note n = { .type = NOTE_REQUEST, .client = 7, .ref = &c };
+	struct note n = { .type = NOTE_REQUEST,
+		.client = 7,
+		.request.command = &c };
 
 	send_note(r, at, &n);
 }

@@ -302,7 +302,7 @@ request_as(unsigned node, uint64_t client, int pid, uint32_t type,
 	ATF_REQUIRE(n != NULL);
 	n->type = NOTE_REQUEST;
 	n->client = client;
-	n->code = pid;
+	n->request.mount_pid = pid;
 	n->msgtype = type;
 	n->len = wb->len;
 	memcpy(n->data, wb->data, wb->len);

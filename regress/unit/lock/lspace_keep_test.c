@@ -31,7 +31,7 @@ open_as(unsigned node, uint32_t uid, uint32_t lsid, uint8_t flags)
 	n->msgtype = M_LS_JOIN;
 	n->client = 5;
 	n->uid = uid;
-	n->ok = true;
+	n->request.admin = true;
 	n->len = wb.len;
 	memcpy(n->data, wb.data, wb.len);
 	w.node[node].errcode = 0;
