@@ -202,9 +202,10 @@ drop(struct client_layer *cl, struct client *c, bool held, bool unaware,
 
 	n = bus_note(bus, NOTE_CLIENT_GONE, NULL, 0);
 	n->client = c->id;
-	n->code = held && c->locks;
-	n->ok = n->code != 0 || mount_of(cl, c->id) != NULL;
-	n->seq = held || unaware;
+	n->client_gone.may_use_locks = held && c->locks;
+	n->client_gone.keep_locks =
+	    n->client_gone.may_use_locks || mount_of(cl, c->id) != NULL;
+	n->client_gone.unaware = held || unaware;
 	forget_mounts(cl, c->id, bus);
 	RB_REMOVE(client_tree, &cl->clients, c);
 	cl->nclients--;

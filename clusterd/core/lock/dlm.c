@@ -381,7 +381,7 @@ dlm_note(struct dlm *d, const struct note *n, struct bus *b)
 		space_event(d, n->ls);
 		break;
 	case NOTE_CLIENT_GONE:
-		on_client_gone(d, n->client, n->ok);
+		on_client_gone(d, n->client, n->client_gone.keep_locks);
 		break;
 	default:
 		break;

@@ -790,7 +790,8 @@ dispatch(struct lspace *l, const struct note *n, struct bus *b)
 		lspace_client_request(l, n, b);
 		break;
 	case NOTE_CLIENT_GONE:
-		lspace_client_gone(l, n->client, n->code != 0, b);
+		lspace_client_gone(l, n->client, n->client_gone.may_use_locks,
+		    b);
 		break;
 	case NOTE_MOUNT_ENDED:
 		lspace_client_ended(l, n->client, (uint32_t)n->code, b);

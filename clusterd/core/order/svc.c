@@ -324,7 +324,7 @@ svc_note(struct svc *s, const struct note *note, struct bus *bus)
 		load_snapshot(s, note, bus);
 		break;
 	case NOTE_CLIENT_GONE:
-		client_gone(s, note->client, note->seq != 0, bus);
+		client_gone(s, note->client, note->client_gone.unaware, bus);
 		break;
 	default:
 		break;

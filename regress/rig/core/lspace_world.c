@@ -343,6 +343,8 @@ client_gone(unsigned node, enum note_type type, uint64_t client, int pid)
 {
 	struct note n = { .type = type, .client = client, .code = pid };
 
+	if (type == NOTE_CLIENT_GONE)
+		n.client_gone.may_use_locks = pid != 0;
 	lspace_note(w.node[node].l, &n, &w.node[node].bus);
 	collect(node);
 }

@@ -329,9 +329,9 @@ ATF_TC_BODY(who_was_closed_is_unaware, tc)
 		client_event(cl, &ev, &bus);
 		n = bus_take(&bus);
 		ATF_REQUIRE(n != NULL && n->type == NOTE_CLIENT_GONE);
-		ATF_CHECK_EQ((uint64_t)i, n->seq);
+		ATF_CHECK_EQ(i != 0, n->client_gone.unaware);
 		/* It had no locks. */
-		ATF_CHECK_EQ(0, n->code);
+		ATF_CHECK(!n->client_gone.may_use_locks);
 		free(n);
 	}
 	teardown();
