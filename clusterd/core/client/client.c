@@ -386,7 +386,7 @@ mount_ended(struct client_layer *cl, const struct event *ev, struct bus *bus)
 	}
 	n = bus_note(bus, NOTE_MOUNT_ENDED, NULL, 0);
 	n->client = ev->client;
-	n->code = (int)ev->pid;
+	n->mount_ended.pid = ev->pid;
 }
 
 void

@@ -794,7 +794,7 @@ dispatch(struct lspace *l, const struct note *n, struct bus *b)
 		    b);
 		break;
 	case NOTE_MOUNT_ENDED:
-		lspace_client_ended(l, n->client, (uint32_t)n->code, b);
+		lspace_client_ended(l, n->client, n->mount_ended.pid, b);
 		break;
 	default:
 		break;

@@ -341,10 +341,12 @@ join(unsigned node, uint64_t client, uint32_t lsid, unsigned lvblen,
 void
 client_gone(unsigned node, enum note_type type, uint64_t client, int pid)
 {
-	struct note n = { .type = type, .client = client, .code = pid };
+	struct note n = { .type = type, .client = client };
 
 	if (type == NOTE_CLIENT_GONE)
 		n.client_gone.may_use_locks = pid != 0;
+	else
+		n.mount_ended.pid = (uint32_t)pid;
 	lspace_note(w.node[node].l, &n, &w.node[node].bus);
 	collect(node);
 }
