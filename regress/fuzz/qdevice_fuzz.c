@@ -27,7 +27,7 @@ wants(struct bus *bus)
 		if (n->type == NOTE_QDEVICE) {
 			ASSERT(req == 0 &&
 			    n->len <= DEVICE_UUID + DEVICE_BODY_MAX);
-			req = n->seq;
+			req = n->qdevice.req;
 		}
 		free(n);
 	}

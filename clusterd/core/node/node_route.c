@@ -304,7 +304,7 @@ device_request(struct node *n, const struct note *note)
 	struct action *act;
 
 	act = actions_add(n->bus.out, ACT_QDEVICE, note->data, note->len);
-	act->req = (uint32_t)note->seq;
+	act->req = note->qdevice.req;
 	act->timeout_us = n->conf->qdevice.timeout_us;
 }
 

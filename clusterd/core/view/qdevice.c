@@ -140,7 +140,7 @@ request(struct device *d, enum device_op op, struct bus *bus)
 	d->op_epoch = 0;
 	d->op_records = false;
 	n = bus_note(bus, NOTE_QDEVICE, w.data, w.len);
-	n->seq = ++d->req;
+	n->qdevice.req = ++d->req;
 	wbuf_free(&w);
 }
 

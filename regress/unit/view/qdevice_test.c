@@ -143,7 +143,7 @@ look(struct world *w, struct coord *c)
 			c->busy = true;
 			c->stage = 0;
 			c->wrote = n->len > 0;
-			c->req = (uint32_t)n->seq;
+			c->req = n->qdevice.req;
 			c->len = n->len;
 			memcpy(c->data, n->data, n->len);
 		}
@@ -383,7 +383,7 @@ tell_both(struct device *d, struct bus *bus, uint64_t accepted,
 		device_timer(d, bus);
 	}
 	while ((ask = bus_take(bus)) != NULL) {
-		req = ask->type == NOTE_QDEVICE ? ask->seq : req;
+		req = ask->type == NOTE_QDEVICE ? ask->qdevice.req : req;
 		free(ask);
 	}
 	ATF_REQUIRE(req != 0);
@@ -474,7 +474,7 @@ asked(struct bus *bus)
 
 	while ((n = bus_take(bus)) != NULL) {
 		if (n->type == NOTE_QDEVICE)
-			req = n->seq;
+			req = n->qdevice.req;
 		free(n);
 	}
 	return req;
