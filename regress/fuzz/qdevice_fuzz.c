@@ -41,8 +41,8 @@ give(struct device *d, struct bus *bus, uint64_t req, const uint8_t *data,
 	struct note *n = calloc(1, sizeof(*n) + len + 1);
 
 	ASSERT(n != NULL);
-	n->seq = req;
-	n->ok = true;
+	n->qdevice_done.req = req;
+	n->qdevice_done.ok = true;
 	n->len = len;
 	memcpy(n->data, data, len);
 	device_note(d, n, bus);

@@ -314,8 +314,8 @@ node_device_done(struct node *n, const struct event *ev)
 	struct note *note;
 
 	note = bus_note(&n->bus, NOTE_QDEVICE_DONE, ev->data, ev->len);
-	note->seq = ev->req;
-	note->ok = ev->ok;
+	note->qdevice_done.req = ev->req;
+	note->qdevice_done.ok = ev->ok;
 }
 
 static void

@@ -442,7 +442,7 @@ device_note(struct device *d, const struct note *note, struct bus *bus)
 	char why[DEVICE_WHY_MAX];
 	struct look *l;
 
-	if (d->op == DEVICE_OP_NONE || note->seq != d->req)
+	if (d->op == DEVICE_OP_NONE || note->qdevice_done.req != d->req)
 		return;
 	d->op = DEVICE_OP_NONE;
 	if (d->op_old) {
@@ -451,10 +451,10 @@ device_note(struct device *d, const struct note *note, struct bus *bus)
 	}
 	d->poll_at = bus->now + POLL_US;
 	if (wrote)
-		d->write_failed = !note->ok;
+		d->write_failed = !note->qdevice_done.ok;
 	l = calloc(1, sizeof(*l));
 	ASSERT(l != NULL);
-	if (!note->ok) {
+	if (!note->qdevice_done.ok) {
 		snprintf(why, sizeof(why), "%.*s", (int)note->len,
 		    (const char *)note->data);
 		no_vote(d, why, bus);

@@ -166,8 +166,8 @@ give(struct world *w, struct coord *c, bool ok, const void *data, size_t len)
 
 	ATF_REQUIRE(n != NULL);
 	c->busy = false;
-	n->seq = c->req;
-	n->ok = ok;
+	n->qdevice_done.req = c->req;
+	n->qdevice_done.ok = ok;
 	n->len = len;
 	memcpy(n->data, data, len);
 	device_note(&c->d, n, &c->bus);
@@ -399,8 +399,8 @@ tell_both(struct device *d, struct bus *bus, uint64_t accepted,
 	}
 	n = calloc(1, sizeof(*n) + w.len);
 	ATF_REQUIRE(n != NULL && !w.err);
-	n->seq = req;
-	n->ok = true;
+	n->qdevice_done.req = req;
+	n->qdevice_done.ok = true;
 	n->len = w.len;
 	memcpy(n->data, w.data, w.len);
 	device_note(d, n, bus);
@@ -483,7 +483,7 @@ asked(struct bus *bus)
 static void
 answer_failure(struct device *d, struct bus *bus, uint64_t req)
 {
-	struct note n = { .type = NOTE_QDEVICE_DONE, .seq = req };
+	struct note n = { .type = NOTE_QDEVICE_DONE, .qdevice_done.req = req };
 
 	device_note(d, &n, bus);
 }
