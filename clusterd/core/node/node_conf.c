@@ -24,7 +24,7 @@ node_quorum_conf(struct node *n, const struct conf *conf)
 	if (conf_quorum_eq(n->conf, conf))
 		return;
 	conf_take_quorum(n->conf, conf);
-	bus_note(&n->bus, NOTE_CONF, NULL, 0)->ok = device;
+	bus_note(&n->bus, NOTE_CONF, NULL, 0)->conf.device_changed = device;
 }
 
 /* A new quorum device needs a new process first, so keep the old quorum. */
@@ -88,7 +88,7 @@ node_conf(struct node *n, const struct conf *conf)
 		link_moved(n->link, old);
 	link_conf(n->link);
 	if (move_nodes(n, old) || !conf_quorum_eq(old, n->conf))
-		bus_note(&n->bus, NOTE_CONF, NULL, 0)->ok = false;
+		bus_note(&n->bus, NOTE_CONF, NULL, 0);
 	if (fencing)
 		node_fence_conf(n, old);
 	free(old);

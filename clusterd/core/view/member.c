@@ -758,7 +758,7 @@ take_note(struct member *m, const struct note *note, struct bus *bus)
 		device_missed(m, bus);
 		break;
 	case NOTE_CONF:
-		new_conf(m, note->ok, bus);
+		new_conf(m, note->conf.device_changed, bus);
 		break;
 	default:
 		return false;
