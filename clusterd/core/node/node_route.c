@@ -493,7 +493,7 @@ route(struct node *n, const struct note *note)
 		device_request(n, note);
 		break;
 	case NOTE_REVISE:
-		node_conf(n, note->ref);
+		node_conf(n, note->revise.conf);
 		break;
 	case NOTE_LEAVE:
 		handle_leave(n, note);

@@ -327,7 +327,7 @@ apply(struct conf_commit *r, struct bus *bus)
 	conf_commit_signed(r, p->sig);
 	/* Ahead of all queued notes: those follow it on every member. */
 	n = bus_note_next(bus, NOTE_REVISE);
-	n->ref = p->conf;
+	n->revise.conf = p->conf;
 	act = actions_add(bus->out, ACT_REVISE, r->text, r->len);
 	act->req = r->st.now.number;
 	act->life = r->st.now.epoch;

@@ -135,8 +135,8 @@ notes(struct world *w, unsigned i)
 		w->p[i].died = true;
 		w->p[i].up = false;
 	}
-	w->p[i].confs += n->type == NOTE_REVISE && n->ref == &next_conf;
-	w->p[i].all += n->type == NOTE_REVISE && n->ref == NULL;
+	w->p[i].confs += n->type == NOTE_REVISE && n->revise.conf == &next_conf;
+	w->p[i].all += n->type == NOTE_REVISE && n->revise.conf == NULL;
 	if (n->type == NOTE_ORDER)
 		add_ordered(w, i, n);
 	else if (n->type == NOTE_SEND)
