@@ -742,7 +742,7 @@ take_note(struct member *m, const struct note *note, struct bus *bus)
 		/* One that came as its view ended is over with it. */
 		if (m->phase == PH_APPLY)
 			return false;
-		memcpy(&m->wish, note->ref, sizeof(m->wish));
+		memcpy(&m->wish, note->vote_wish, sizeof(m->wish));
 		m->reelect = vote_outdated(m);
 		member_set_cause(m, "the operator changes votes");
 		break;

@@ -236,7 +236,7 @@ quorum_ordered(struct quorum *q, const struct note *note, struct bus *bus)
 	q->wish = w;
 	say_order(&o, note, bus);
 	n = bus_note(bus, NOTE_VOTE_WISH, &w, sizeof(w));
-	n->ref = n->data;
+	n->vote_wish = (const void *)n->data;
 }
 
 /* "tie_breaker is lowest now: ", after such an order. */
