@@ -666,7 +666,7 @@ link_note(struct link_layer *l, const struct note *n, struct bus *bus)
 
 	enter(l, bus);
 	if (n->type == NOTE_KEYS)
-		ring_word(l, n->ref);
+		ring_word(l, n->keys);
 	if (p == NULL || l->leaving)
 		return;
 	if (n->type == NOTE_PEER_RESET && n->inc != 0 && n->inc != p->cur.inc &&

@@ -178,7 +178,7 @@ put_in_force(struct keys *k, struct bus *bus)
 	memcpy(k->word.holders, k->holders, sizeof(k->holders));
 	if (memcmp(&old, &k->word, sizeof(old)) != 0) {
 		n = bus_note(bus, NOTE_KEYS, NULL, 0);
-		n->ref = &k->word;
+		n->keys = &k->word;
 	}
 	explicit_bzero(&old, sizeof(old));
 }

@@ -50,7 +50,7 @@ tell(struct world *w, unsigned i, struct keyring r, bool holds)
 	word.holders[0].inc = w->inc[1 - i];
 	w->bus[i].now = w->now;
 	n = bus_note(&w->bus[i], NOTE_KEYS, NULL, 0);
-	n->ref = &word;
+	n->keys = &word;
 	n = bus_take(&w->bus[i]);
 	link_note(w->l[i], n, &w->bus[i]);
 	free(n);
