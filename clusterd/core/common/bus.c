@@ -156,8 +156,8 @@ bus_event(struct bus *b, enum ev_kind kind, enum ev_level level,
 		names_cut(text, sizeof(text));
 	va_end(ap);
 	n = bus_note(b, NOTE_EVENT, text, strlen(text) + 1);
-	n->msgtype = kind;
-	n->code = level;
+	n->event.kind = kind;
+	n->event.level = level;
 }
 
 static struct action *

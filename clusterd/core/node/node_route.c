@@ -42,14 +42,13 @@ node_store(struct node *n)
 }
 
 static void
-report(struct node *n, unsigned kind, int level, const char *what)
+report(struct node *n, enum ev_kind kind, enum ev_level level, const char *what)
 {
 	struct action *act;
 	char text[512];
 
 	names_put(n->conf, what, text, sizeof(text));
-	events_add(n->events, (enum ev_kind)kind, (enum ev_level)level, text,
-	    &n->bus);
+	events_add(n->events, kind, level, text, &n->bus);
 	act = actions_add(n->bus.out, ACT_EVENT, text, strlen(text) + 1);
 	act->code = level;
 	trace(n, text);
@@ -502,7 +501,8 @@ route(struct node *n, const struct note *note)
 		die(n, note);
 		break;
 	case NOTE_EVENT:
-		report(n, note->msgtype, note->code, (const char *)note->data);
+		report(n, note->event.kind, note->event.level,
+		    (const char *)note->data);
 		break;
 	}
 }

@@ -140,13 +140,13 @@ take_note(struct told *t, const struct note *n)
 		t->outlived = n->inc;
 		break;
 	case NOTE_EVENT:
-		if (n->msgtype == EVK_REJECT)
+		if (n->event.kind == EVK_REJECT)
 			strlcpy(t->event, (const char *)n->data,
 			    sizeof(t->event));
-		if (n->msgtype == EVK_NODE && n->code == EVL_WARN)
+		if (n->event.kind == EVK_NODE && n->event.level == EVL_WARN)
 			strlcpy(t->node, (const char *)n->data,
 			    sizeof(t->node));
-		if (n->msgtype == EVK_LINK && n->code != EVL_DEBUG &&
+		if (n->event.kind == EVK_LINK && n->event.level != EVL_DEBUG &&
 		    strstr((const char *)n->data, "datagrams") != NULL)
 			strlcpy(t->link, (const char *)n->data,
 			    sizeof(t->link));
