@@ -5,7 +5,7 @@
  * What stands in the total order: messages of every service, and the snapshots
  * of their state.
  *
- * Input: u8 scene (rig.h), then records.  op & 15 is a service (bus.h), and
+ * Input: u8 scene (rig.h), then records.  op & 15 is a service (note.h), and
  * what the bytes become is:
  *
  *	with op & 16	a snapshot of it, loaded by the victim, if it has any

@@ -264,10 +264,6 @@ struct note {
 	uint64_t		 inc;
 	enum chan		 chan;
 	enum service		 service;
-	int			 code;
-	bool			 ok;
-	uint64_t		 seq;
-	const void		*ref;
 	uint32_t		 lsid;
 	uint64_t		 client;
 	uint32_t		 msgtype, msgid;

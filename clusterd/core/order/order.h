@@ -8,7 +8,7 @@
  *	safe	only once every member holds it, so that none can be delivered
  *		here and lost there.  What services do is of this kind.
  *	agreed	as soon as its place in the sequence is known here; NOTE_ORDER
- *		with code ORDER_AGREED.  Members that go on together have
+ *		of kind ORDER_AGREED.  Members that go on together have
  *		delivered the same; one that dies, or is cut off for good, may
  *		have been ahead of the others.
  */

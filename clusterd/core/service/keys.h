@@ -29,7 +29,7 @@ struct keys;
 struct keys *keys_new(const struct conf *, uint16_t self, uint64_t inc,
 	    const struct keyring *, const uint8_t secret[32],
 	    uint64_t (*old_heard)(const void *), const void *arg);
-/* The operator's CMD_KEY_*, in note->ref (command.h) */
+/* The operator's CMD_KEY_*, in note->request.command (command.h) */
 void	 keys_request(struct keys *, const struct note *, struct bus *);
 /* EV_KEYS_STORED */
 void	 keys_stored(struct keys *, bool ok, const char *why, struct bus *);

@@ -2,8 +2,8 @@
 /* Copyright (c) 2026 The clusterd authors */
 
 /*
- * An operator's M_COMMAND, decoded.  The module that runs it gets it as the ref
- * of a NOTE_REQUEST.
+ * An operator's M_COMMAND, decoded.  The module that runs it gets it in
+ * request.command of a NOTE_REQUEST.
  */
 
 #ifndef CORE_COMMAND_H
