@@ -35,7 +35,7 @@ ev_kind_name(enum ev_kind kind)
 }
 
 static const struct node_event *
-at(const struct ring *r, unsigned i)
+get_ring_entry(const struct ring *r, unsigned i)
 {
 	return i < r->n ? &r->e[(r->first + i) % EVENTS_KEPT] : NULL;
 }
@@ -44,9 +44,10 @@ at(const struct ring *r, unsigned i)
  * Appends, replacing the oldest if full, with a number above all earlier ones.
  */
 static struct node_event *
-push(struct ring *r, const struct node_event *e)
+push_event(struct ring *r, const struct node_event *e)
 {
-	const struct node_event *last = r->n > 0 ? at(r, r->n - 1) : NULL;
+	const struct node_event *last =
+	    r->n > 0 ? get_ring_entry(r, r->n - 1) : NULL;
 	uint64_t least = last == NULL ? 1 : last->seq + 1;
 	struct node_event *to;
 
@@ -82,7 +83,7 @@ events_free(struct events *ev)
 /* The disk. */
 
 static void
-put(const struct node_event *e, struct wbuf *w)
+encode_event(const struct node_event *e, struct wbuf *w)
 {
 	wbuf_u64(w, e->seq);
 	wbuf_u64(w, e->inc);
@@ -96,7 +97,7 @@ put(const struct node_event *e, struct wbuf *w)
 
 /* Fields added by later versions are ignored. */
 static bool
-get(struct node_event *e, const void *data, size_t len)
+decode_event(struct node_event *e, const void *data, size_t len)
 {
 	struct rbuf r;
 
@@ -132,24 +133,24 @@ events_loaded(struct events *ev, const void *data, size_t len)
 	if (old == NULL)
 		return;
 	if (len > 0) {
-		if (get(&one, data, len))
-			(void)push(old, &one);
+		if (decode_event(&one, data, len))
+			(void)push_event(old, &one);
 		return;
 	}
-	for (i = 0; (e = at(&ev->ring, i)) != NULL; i++)
-		(void)push(old, e);
+	for (i = 0; (e = get_ring_entry(&ev->ring, i)) != NULL; i++)
+		(void)push_event(old, e);
 	ev->ring = *old;
 	ev->old = NULL;
 	free(old);
 }
 
 static void
-keep(const struct node_event *e, struct bus *bus)
+store_event(const struct node_event *e, struct bus *bus)
 {
 	struct wbuf w;
 
 	wbuf_init(&w, EVENTS_BYTES);
-	put(e, &w);
+	encode_event(e, &w);
 	ASSERT(!w.err);
 	actions_add(bus->out, ACT_PAST, w.data, w.len)->code = PAST_EVENT;
 	wbuf_free(&w);
@@ -177,13 +178,13 @@ events_add(struct events *ev, enum ev_kind kind, enum ev_level level,
 	if ((unsigned)kind < NITEMS(ev->of_kind))
 		e.kind_seq = ++ev->of_kind[kind];
 	names_fit(text, e.text, sizeof(e.text));
-	keep(push(&ev->ring, &e), bus);
+	store_event(push_event(&ev->ring, &e), bus);
 }
 
 const struct node_event *
 events_at(const struct events *ev, unsigned i)
 {
-	return at(&ev->ring, i);
+	return get_ring_entry(&ev->ring, i);
 }
 
 const struct node_event *
@@ -193,10 +194,10 @@ events_after(const struct events *ev, uint64_t seq)
 
 	while (low < high) {
 		i = (low + high) / 2;
-		if (at(&ev->ring, i)->seq <= seq)
+		if (get_ring_entry(&ev->ring, i)->seq <= seq)
 			low = i + 1;
 		else
 			high = i;
 	}
-	return at(&ev->ring, low);
+	return get_ring_entry(&ev->ring, low);
 }

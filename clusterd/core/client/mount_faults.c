@@ -64,7 +64,7 @@ mount_faults_at(const struct mount_fault_list *l, size_t *i, uint64_t now,
 
 /* The index of dir's row, or n. */
 static unsigned
-find(const struct mount_fault_row *rows, unsigned n, const char *dir)
+find_dir_index(const struct mount_fault_row *rows, unsigned n, const char *dir)
 {
 	unsigned i = 0;
 
@@ -77,7 +77,7 @@ void
 mount_faults_ended(struct mount_fault_history *p, const char *dir,
     const struct mount_fault_list *l)
 {
-	unsigned i = find(p->withdrawn, MOUNT_FAULTS_DEAD, dir);
+	unsigned i = find_dir_index(p->withdrawn, MOUNT_FAULTS_DEAD, dir);
 
 	/* An attempt that never served leaves the last mount's reason. */
 	if (!l->served && l->withdrawn.kind[0] == '\0')
@@ -166,7 +166,8 @@ void
 mount_faults_get_row(const struct mount_fault_history *p, unsigned i,
     struct mount_fault_row *row)
 {
-	unsigned k = find(p->withdrawn, MOUNT_FAULTS_DEAD, p->rows[i].dir);
+	unsigned k =
+	    find_dir_index(p->withdrawn, MOUNT_FAULTS_DEAD, p->rows[i].dir);
 
 	*row = p->rows[i];
 	if (k == MOUNT_FAULTS_DEAD || p->withdrawn[k].trouble.kind[0] == '\0')

@@ -111,7 +111,7 @@ RB_GENERATE_INTERNAL(cursor_tree, cursor, entry, cursor_cmp, UNUSED static)
 /* The log. */
 
 static struct record *
-last(const struct fanout *m)
+get_last_record(const struct fanout *m)
 {
 	struct record *l = STAILQ_LAST(&m->log, record, entry);
 
@@ -121,7 +121,7 @@ last(const struct fanout *m)
 
 /* Appends an empty record that accounts for this many bytes. */
 static struct record *
-append(struct fanout *m, const char *topic, size_t bytes)
+append_record(struct fanout *m, const char *topic, size_t bytes)
 {
 	size_t len = strlen(topic) + 1;
 	struct record *l = calloc(1, sizeof(*l) + len);
@@ -129,8 +129,8 @@ append(struct fanout *m, const char *topic, size_t bytes)
 	ASSERT(l != NULL);
 	memcpy(l->topic, topic, len);
 	if (!STAILQ_EMPTY(&m->log)) {
-		l->number = last(m)->number + 1;
-		l->end = last(m)->end + bytes + sizeof(*l) + len;
+		l->number = get_last_record(m)->number + 1;
+		l->end = get_last_record(m)->end + bytes + sizeof(*l) + len;
 	}
 	STAILQ_INSERT_TAIL(&m->log, l, entry);
 	m->busy = true;
@@ -138,7 +138,7 @@ append(struct fanout *m, const char *topic, size_t bytes)
 }
 
 static void
-discard(struct fanout *m, struct record *l)
+discard_record(struct fanout *m, struct record *l)
 {
 	STAILQ_REMOVE_HEAD(&m->log, entry);
 	m->discarded = l->end;
@@ -149,18 +149,19 @@ discard(struct fanout *m, struct record *l)
 
 /* fanout.2 */
 static void
-trim(struct fanout *m)
+trim_log(struct fanout *m)
 {
 	struct record *l;
 
-	while ((l = STAILQ_FIRST(&m->log)) != last(m) && l->cursors == 0)
-		discard(m, l);
+	while ((l = STAILQ_FIRST(&m->log)) != get_last_record(m) &&
+	    l->cursors == 0)
+		discard_record(m, l);
 }
 
 static size_t
-behind(const struct fanout *m, const struct cursor *b)
+count_bytes_behind(const struct fanout *m, const struct cursor *b)
 {
-	return last(m)->end - b->at->end;
+	return get_last_record(m)->end - b->at->end;
 }
 
 struct fanout *
@@ -174,7 +175,7 @@ fanout_new(void)
 	RB_INIT(&m->tree);
 	TAILQ_INIT(&m->turns);
 	TAILQ_INIT(&m->answers);
-	append(m, "", 0);
+	append_record(m, "", 0);
 	m->busy = false;
 	return m;
 }
@@ -182,7 +183,7 @@ fanout_new(void)
 /* Cursors. */
 
 static struct cursor *
-find(const struct fanout *m, uint64_t client)
+find_cursor(const struct fanout *m, uint64_t client)
 {
 	struct fanout *w = (struct fanout *)(uintptr_t)m;
 	struct cursor key = { .client = client };
@@ -193,14 +194,14 @@ find(const struct fanout *m, uint64_t client)
 static struct cursor *
 cursor_get(struct fanout *m, uint64_t client)
 {
-	struct cursor *b = find(m, client);
+	struct cursor *b = find_cursor(m, client);
 
 	if (b != NULL)
 		return b;
 	b = calloc(1, sizeof(*b));
 	ASSERT(b != NULL);
 	b->client = client;
-	b->at = last(m);
+	b->at = get_last_record(m);
 	b->at->cursors++;
 	TAILQ_INIT(&b->listeners);
 	RB_INSERT(cursor_tree, &m->tree, b);
@@ -262,7 +263,7 @@ fanout_free(struct fanout *m)
 	while ((b = RB_ROOT(&m->tree)) != NULL)
 		cursor_free(m, b);
 	while ((l = STAILQ_FIRST(&m->log)) != NULL)
-		discard(m, l);
+		discard_record(m, l);
 	free(m);
 }
 
@@ -279,7 +280,7 @@ fanout_listen(struct fanout *m, uint64_t client, const void *about,
 	ln->about = about;
 	ln->exact = exact;
 	ln->id = id;
-	ln->from = last(m)->number;
+	ln->from = get_last_record(m)->number;
 	ln->until = UINT64_MAX;
 	TAILQ_INSERT_TAIL(&ln->cursor->listeners, ln, entry);
 	ln->cursor->n++;
@@ -291,31 +292,32 @@ fanout_unlisten(struct fanout *m, struct listener *ln, bool finish)
 {
 	if (ln == NULL)
 		return;
-	if (!finish || ln->cursor->at == last(m)) {
+	if (!finish || ln->cursor->at == get_last_record(m)) {
 		listener_free(ln);
 		return;
 	}
-	ln->until = last(m)->number;
+	ln->until = get_last_record(m)->number;
 	ln->cursor->draining++;
 }
 
 void
 fanout_client_gone(struct fanout *m, uint64_t client)
 {
-	struct cursor *b = find(m, client);
+	struct cursor *b = find_cursor(m, client);
 
 	drop_answers(m, client);
 	if (b == NULL)
 		return;
 	cursor_free(m, b);
-	trim(m);
+	trim_log(m);
 }
 
 void
 fanout_set_writable(struct fanout *m, uint64_t client, bool capacity,
     uint64_t now)
 {
-	struct cursor *b = capacity ? find(m, client) : cursor_get(m, client);
+	struct cursor *b =
+	    capacity ? find_cursor(m, client) : cursor_get(m, client);
 
 	if (b == NULL)
 		return;
@@ -327,7 +329,7 @@ fanout_set_writable(struct fanout *m, uint64_t client, bool capacity,
 static bool
 is_full(const struct fanout *m, uint64_t client)
 {
-	const struct cursor *b = find(m, client);
+	const struct cursor *b = find_cursor(m, client);
 
 	return b != NULL && b->full;
 }
@@ -343,7 +345,7 @@ topic_matches(const char *pattern, bool exact, const char *topic)
 }
 
 static bool
-is_for(const struct listener *ln, const struct record *l)
+is_for_listener(const struct listener *ln, const struct record *l)
 {
 	return ln->about == l->about && l->number > ln->from &&
 	    l->number <= ln->until &&
@@ -381,7 +383,7 @@ note_sender(struct fanout *m, const struct record *l, size_t bytes)
 	    (m->from.here && m->from.client == m->behind->client))
 		return;
 	TAILQ_FOREACH(ln, &m->behind->listeners, entry) {
-		if (is_for(ln, l)) {
+		if (is_for_listener(ln, l)) {
 			tally_of(m, &m->from)->bytes += bytes + sizeof(*l);
 			break;
 		}
@@ -404,7 +406,7 @@ fanout_broadcast(struct fanout *m, const void *about, const char *topic,
 
 	if (m->ncursors == 0)
 		return;
-	l = append(m, topic, body->len);
+	l = append_record(m, topic, body->len);
 	l->about = about;
 	l->msgtype = msgtype;
 	l->body = share_new(body, "");
@@ -443,15 +445,15 @@ fanout_must_queue(const struct fanout *m, uint64_t client, uint32_t msgtype)
 
 	if (m->ncursors == 0 || bypasses_log(msgtype))
 		return false;
-	b = find(m, client);
-	return b != NULL && b->at != last(m);
+	b = find_cursor(m, client);
+	return b != NULL && b->at != get_last_record(m);
 }
 
 void
 fanout_unicast(struct fanout *m, uint64_t client, uint32_t msgtype,
     uint32_t msgid, const struct wbuf *w)
 {
-	struct record *l = append(m, "", w->len);
+	struct record *l = append_record(m, "", w->len);
 
 	l->client = client;
 	l->msgtype = msgtype;
@@ -497,7 +499,7 @@ fanout_bundle(struct fanout *m, uint64_t client, struct bundle *bd,
 
 	(void)cursor_get(m, client);
 	/* A bundle is stored once, so its bytes count once. */
-	l = append(m, topic, bd->refs == 1 ? bd->bytes : 0);
+	l = append_record(m, topic, bd->refs == 1 ? bd->bytes : 0);
 	l->client = client;
 	l->msgid = id;
 	l->exact = exact;
@@ -514,7 +516,7 @@ deliver_broadcast(struct cursor *b, const struct record *l, struct bus *bus)
 
 	bus_work(bus, 1 + b->n / 16);
 	TAILQ_FOREACH(ln, &b->listeners, entry) {
-		if (is_for(ln, l))
+		if (is_for_listener(ln, l))
 			bus_client_share(bus, b->client, l->msgtype, ln->id,
 			    l->body);
 	}
@@ -554,7 +556,7 @@ free_drained(struct cursor *b)
 
 /* Sends one batch to a client.  Returns true if more is waiting. */
 static bool
-deliver(struct cursor *b, struct bus *bus)
+deliver_batch(struct cursor *b, struct bus *bus)
 {
 	unsigned end = bus->work + BATCH_WORK;
 	struct record *l;
@@ -647,16 +649,16 @@ deliver_all(struct fanout *m, struct bus *bus)
 		TAILQ_INSERT_TAIL(&m->turns, b, turn);
 		if (b->full)
 			continue;
-		if (b->at == last(m)) {
+		if (b->at == get_last_record(m)) {
 			if (b->n == 0)
 				cursor_free(m, b);
 			continue;
 		}
 		b->accepted_at = bus->now;
-		more |= deliver(b, bus);
+		more |= deliver_batch(b, bus);
 	}
 	m->busy = more || left > 0;
-	trim(m);
+	trim_log(m);
 }
 
 void
@@ -679,10 +681,11 @@ fanout_reader_lags(const struct fanout *m, uint64_t now)
 {
 	const struct cursor *b;
 
-	if (last(m)->end - m->discarded <= FANOUT_HIGH)
+	if (get_last_record(m)->end - m->discarded <= FANOUT_HIGH)
 		return false;
 	TAILQ_FOREACH(b, &m->turns, turn) {
-		if (behind(m, b) > FANOUT_HIGH && is_reading(b, now))
+		if (count_bytes_behind(m, b) > FANOUT_HIGH &&
+		    is_reading(b, now))
 			return true;
 	}
 	return false;
@@ -694,10 +697,11 @@ next_behind(const struct fanout *m, uint64_t now)
 {
 	struct cursor *b, *first = NULL;
 
-	if (last(m)->end - m->discarded <= FANOUT_HIGH)
+	if (get_last_record(m)->end - m->discarded <= FANOUT_HIGH)
 		return NULL;
 	TAILQ_FOREACH(b, &m->turns, turn) {
-		if (behind(m, b) <= FANOUT_HIGH || !is_reading(b, now))
+		if (count_bytes_behind(m, b) <= FANOUT_HIGH ||
+		    !is_reading(b, now))
 			continue;
 		if (m->behind != NULL && b->client > m->behind->client)
 			return b;
@@ -733,7 +737,7 @@ fanout_heavy_senders(struct fanout *m, uint64_t now,
 bool
 fanout_is_reading(const struct fanout *m, uint64_t client, uint64_t now)
 {
-	const struct cursor *b = find(m, client);
+	const struct cursor *b = find_cursor(m, client);
 
 	return b != NULL && is_reading(b, now);
 }
@@ -746,10 +750,11 @@ fanout_deadline(const struct fanout *m, uint64_t now)
 
 	if (m->busy || next_answer(m) != NULL)
 		return now;
-	if (last(m)->end - m->discarded <= FANOUT_HIGH)
+	if (get_last_record(m)->end - m->discarded <= FANOUT_HIGH)
 		return d;
 	TAILQ_FOREACH(b, &m->turns, turn) {
-		if (b->full && is_reading(b, now) && behind(m, b) > FANOUT_HIGH)
+		if (b->full && is_reading(b, now) &&
+		    count_bytes_behind(m, b) > FANOUT_HIGH)
 			d = MIN(d, b->accepted_at + FANOUT_IDLE_US);
 	}
 	return d;
@@ -760,7 +765,7 @@ fanout_overflowed(const struct fanout *m)
 {
 	const struct cursor *b, *worst = NULL;
 
-	if (last(m)->end - m->discarded <= FANOUT_MAX)
+	if (get_last_record(m)->end - m->discarded <= FANOUT_MAX)
 		return 0;
 	TAILQ_FOREACH(b, &m->turns, turn) {
 		if (worst == NULL || b->at->number < worst->at->number)
@@ -777,7 +782,8 @@ fanout_check(const struct fanout *m)
 	const struct cursor *b;
 	unsigned n = 0, places = 0, count;
 
-	ASSERT(first == last(m) || first->cursors > 0); /* fanout.2 */
+	ASSERT(
+	    first == get_last_record(m) || first->cursors > 0); /* fanout.2 */
 	STAILQ_FOREACH(l, &m->log, entry)
 		places += l->cursors;
 	TAILQ_FOREACH(b, &m->turns, turn) {

@@ -119,7 +119,7 @@ devices_wake_at(struct devices *d, uint64_t when)
 
 /* This node's index in the view; *n is the number of members. */
 static unsigned
-place(const struct devices *d, unsigned *n)
+get_own_index(const struct devices *d, unsigned *n)
 {
 	unsigned i;
 
@@ -150,13 +150,13 @@ is_awaited(const struct devices *d, uint16_t node, unsigned first)
 }
 
 static bool
-my_turn(const struct devices *d, unsigned first, uint64_t now)
+is_our_turn(const struct devices *d, unsigned first, uint64_t now)
 {
 	const struct conf_device *dev =
 	    &d->conf->devices[d->pairs[first].device];
 	uint64_t since = d->began;
 	uint64_t limit = MIN(dev->timeout_us + RETRY_US, TURN_US);
-	unsigned i, n, me = place(d, &n);
+	unsigned i, n, me = get_own_index(d, &n);
 	unsigned begin = d->pairs[first].device % n;
 
 	if (!d->synced)
@@ -177,7 +177,7 @@ static uint64_t
 next_time(const struct devices *d, uint64_t now)
 {
 	uint64_t every = d->conf->fence_test_us, at;
-	unsigned n, me = place(d, &n);
+	unsigned n, me = get_own_index(d, &n);
 
 	if (every == 0)
 		return UINT64_MAX;
@@ -279,7 +279,8 @@ devices_cannot_ack(struct devices *d, const char *why, struct bus *bus)
 }
 
 static void
-start(struct devices *d, struct test_run *run, unsigned pair, struct bus *bus)
+start_test(struct devices *d, struct test_run *run, unsigned pair,
+    struct bus *bus)
 {
 	const struct pair *p = &d->pairs[pair];
 	const struct view_member *m = view_find(&d->view, p->target);
@@ -321,7 +322,7 @@ run_due_tests(struct devices *d, struct bus *bus)
 	for (i = 0; i < d->npairs; i++) {
 		if (i == 0 || d->pairs[i].device != d->pairs[first].device) {
 			first = i;
-			turn = my_turn(d, first, bus->now);
+			turn = is_our_turn(d, first, bus->now);
 		}
 		if (d->schedules[i].due > bus->now) {
 			devices_wake_at(d, d->schedules[i].due);
@@ -333,7 +334,7 @@ run_due_tests(struct devices *d, struct bus *bus)
 		    device_runs(d, d->pairs[i].device)) /* devices.1 */
 			continue;
 		if (turn)
-			start(d, run, i, bus);
+			start_test(d, run, i, bus);
 		else
 			devices_wake_at(d, bus->now + DEVICES_POLL_US);
 	}
@@ -481,7 +482,7 @@ devices_plan(struct devices *d, struct bus *bus)
 }
 
 static void
-synced(struct devices *d, struct bus *bus)
+handle_synced(struct devices *d, struct bus *bus)
 {
 	d->synced = true;
 	if (d->has_joiners)
@@ -509,7 +510,7 @@ devices_note(struct devices *d, const struct note *note, struct bus *bus)
 		break;
 	case NOTE_SYNCED:
 		if (d->view.primary && note->synced.epoch == d->view.epoch)
-			synced(d, bus);
+			handle_synced(d, bus);
 		break;
 	case NOTE_ORDERED:
 		report_ordered(d, note, bus);
@@ -554,7 +555,8 @@ plug_name(enum fence_plug p)
  * than one interval old.
  */
 static uint64_t
-not_before(const struct devices *d, const struct result *r, uint64_t now)
+get_earliest_test_time(const struct devices *d, const struct result *r,
+    uint64_t now)
 {
 	uint64_t most = d->conf->fence_test_us / 4 * 5;
 
@@ -577,8 +579,9 @@ devices_get(const struct devices *d, unsigned who, unsigned pair, uint64_t now,
 	t->known = r->known;
 	t->ok = r->ok;
 	t->plug = r->plug;
-	t->when =
-	    t->by == d->self || !r->known ? r->when : not_before(d, r, now);
+	t->when = t->by == d->self || !r->known ?
+	    r->when :
+	    get_earliest_test_time(d, r, now);
 	t->text = r->text == NULL ? "" : r->text;
 	return true;
 }

@@ -57,7 +57,8 @@ old_number(const struct conf *old, const struct conf_device *dev)
 
 /* Moves the results of old pair k to new pair i. */
 static void
-move(struct devices *d, const struct devices *was, unsigned i, unsigned k)
+move_results(struct devices *d, const struct devices *was, unsigned i,
+    unsigned k)
 {
 	unsigned who;
 
@@ -91,7 +92,7 @@ move_all(struct devices *d, const struct devices *was, const struct conf *old)
 			k++;
 		if (k < was->npairs && was->pairs[k].device == number &&
 		    was->pairs[k].target == d->pairs[i].target)
-			move(d, was, i, k);
+			move_results(d, was, i, k);
 	}
 }
 

@@ -73,7 +73,7 @@ report_new_results(const struct devices *d)
 /* Sending. */
 
 static void
-begin(struct wbuf *w, enum fence_more type)
+begin_report(struct wbuf *w, enum fence_more type)
 {
 	wbuf_init(w, 16384);
 	wbuf_u8(w, (uint8_t)type);
@@ -82,7 +82,7 @@ begin(struct wbuf *w, enum fence_more type)
 }
 
 static void
-order(struct wbuf *w, struct bus *bus)
+order_report(struct wbuf *w, struct bus *bus)
 {
 	struct note *n;
 
@@ -97,13 +97,13 @@ report_request_test(const char *what, struct bus *bus)
 {
 	struct wbuf w;
 
-	begin(&w, FM_TEST);
+	begin_report(&w, FM_TEST);
 	wbuf_str(&w, what);
-	order(&w, bus);
+	order_report(&w, bus);
 }
 
 static void
-put(struct devices *d, unsigned pair, struct wbuf *w, uint64_t now)
+put_result(struct devices *d, unsigned pair, struct wbuf *w, uint64_t now)
 {
 	const struct pair *p = &d->pairs[pair];
 	const struct result *r = &d->schedules[pair].r;
@@ -143,10 +143,10 @@ report_result(struct devices *d, unsigned pair, struct bus *bus)
 
 	if (!d->synced || !must_send(d, pair))
 		return;
-	begin(&w, FM_TESTED);
+	begin_report(&w, FM_TESTED);
 	wbuf_u16(&w, 1);
-	put(d, pair, &w, bus->now);
-	order(&w, bus);
+	put_result(d, pair, &w, bus->now);
+	order_report(&w, bus);
 }
 
 /* Sends even an empty list, so that the others learn that this node tests. */
@@ -157,14 +157,14 @@ report_all(struct devices *d, struct bus *bus)
 	struct wbuf w;
 
 	do {
-		begin(&w, FM_TESTED);
+		begin_report(&w, FM_TESTED);
 		for (k = i, n = 0; k < d->npairs && n < BATCH; k++)
 			n += d->schedules[k].r.known;
 		wbuf_u16(&w, (uint16_t)n);
 		for (; i < k; i++)
 			if (d->schedules[i].r.known)
-				put(d, i, &w, bus->now);
-		order(&w, bus);
+				put_result(d, i, &w, bus->now);
+		order_report(&w, bus);
 	} while (i < d->npairs);
 }
 
@@ -172,7 +172,7 @@ report_all(struct devices *d, struct bus *bus)
 
 /* The index of the pair, or npairs if it is not configured. */
 static unsigned
-find(const struct devices *d, const char *device, uint16_t target)
+find_pair(const struct devices *d, const char *device, uint16_t target)
 {
 	unsigned i;
 
@@ -186,7 +186,8 @@ find(const struct devices *d, const char *device, uint16_t target)
 
 /* For how many targets of the pair's device do this member's tests fail? */
 static unsigned
-failures(const struct devices *d, const struct result *reported, unsigned pair)
+count_failures(const struct devices *d, const struct result *reported,
+    unsigned pair)
 {
 	unsigned i, n = 0;
 
@@ -252,7 +253,7 @@ static void
 store_result(struct devices *d, uint16_t by, unsigned who,
     const struct fence_tested *t, struct bus *bus)
 {
-	unsigned pair = find(d, t->device, t->target), before;
+	unsigned pair = find_pair(d, t->device, t->target), before;
 	bool lost = t->plug == PLUG_CUT;
 	uint64_t age = (uint64_t)t->ago * 1000000;
 	struct result *reported = d->reported[who];
@@ -260,13 +261,13 @@ store_result(struct devices *d, uint16_t by, unsigned who,
 	if (pair == d->npairs)
 		return;
 	lost &= reported[pair].plug != PLUG_CUT;
-	before = failures(d, reported, pair);
+	before = count_failures(d, reported, pair);
 	result_set(&reported[pair], t->ok, t->plug,
 	    bus->now - MIN(age, bus->now), t->ok ? "" : t->text);
 	reported[pair].heard = bus->now;
 	if (t->plug != PLUG_CUT)
-		log_change(d, by, pair, before, failures(d, reported, pair),
-		    &reported[pair], bus);
+		log_change(d, by, pair, before,
+		    count_failures(d, reported, pair), &reported[pair], bus);
 	else if (lost)
 		log_lost_key(d, by, &d->pairs[pair], bus);
 	if (by == d->self) {
@@ -276,7 +277,7 @@ store_result(struct devices *d, uint16_t by, unsigned who,
 }
 
 static void
-tested(struct devices *d, const struct note *note, struct rbuf *r,
+receive_results(struct devices *d, const struct note *note, struct rbuf *r,
     struct bus *bus)
 {
 	int who = conf_node_index(d->conf, note->node);
@@ -304,7 +305,7 @@ report_ordered(struct devices *d, const struct note *note, struct bus *bus)
 	(void)rbuf_u16(&r);
 	(void)rbuf_u64(&r);
 	if (type == FM_TESTED)
-		tested(d, note, &r, bus);
+		receive_results(d, note, &r, bus);
 	if (type != FM_TEST)
 		return;
 	rbuf_str(&r, what, sizeof(what));

@@ -97,7 +97,7 @@ struct count {
 };
 
 static void
-count(const struct devices *d, const struct test_waiter *w,
+count_results(const struct devices *d, const struct test_waiter *w,
     const struct result *reported, struct count *c)
 {
 	const struct result *r;
@@ -126,16 +126,17 @@ count_all(const struct devices *d, const struct test_waiter *w, struct count *c)
 
 	memset(c, 0, sizeof(*c));
 	if (!d->synced) {
-		count(d, w, NULL, c);
+		count_results(d, w, NULL, c);
 		return;
 	}
 	for (i = 0; i < d->conf->nnodes; i++)
 		if (d->reported[i] != NULL)
-			count(d, w, d->reported[i], c);
+			count_results(d, w, d->reported[i], c);
 }
 
 static void
-answer(const struct test_waiter *w, const struct count *c, struct bus *bus)
+answer_waiter(const struct test_waiter *w, const struct count *c,
+    struct bus *bus)
 {
 	char rest[64] = "";
 
@@ -159,7 +160,7 @@ test_cmd_poll(struct devices *d, struct bus *bus)
 			i++;
 			continue;
 		}
-		answer(&d->waiters[i], &c, bus);
+		answer_waiter(&d->waiters[i], &c, bus);
 		d->waiters[i] = d->waiters[--d->nwaiters];
 	}
 	return d->nwaiters == 0 ? UINT64_MAX : bus->now + DEVICES_POLL_US;

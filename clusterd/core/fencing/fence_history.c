@@ -71,7 +71,7 @@ fence_record_get(struct fence_record *p, const void *data, size_t len)
 }
 
 static bool
-same(const struct fence_record *a, const struct fence_record *b)
+is_same_fence(const struct fence_record *a, const struct fence_record *b)
 {
 	uint64_t apart = MAX(a->wall, b->wall) - MIN(a->wall, b->wall);
 
@@ -125,7 +125,7 @@ drop_oldest(struct history *h)
 
 /* Returns false if the table is full and the entry is older than all. */
 static bool
-add(struct history *h, const struct fence_record *p, bool sent)
+add_record(struct history *h, const struct fence_record *p, bool sent)
 {
 	unsigned i;
 
@@ -145,12 +145,12 @@ add(struct history *h, const struct fence_record *p, bool sent)
 }
 
 static int
-find(const struct history *h, const struct fence_record *p)
+find_record(const struct history *h, const struct fence_record *p)
 {
 	unsigned i;
 
 	for (i = 0; i < h->n; i++)
-		if (same(&h->p[i], p))
+		if (is_same_fence(&h->p[i], p))
 			return (int)i;
 	return -1;
 }
@@ -170,7 +170,7 @@ fence_record_store(const struct fence_record *p, struct bus *bus)
 /* Between members. */
 
 static void
-order(const struct history *h, const unsigned *which, unsigned n,
+order_records(const struct history *h, const unsigned *which, unsigned n,
     enum history_part part, struct bus *bus)
 {
 	struct wbuf w, one;
@@ -207,11 +207,11 @@ send_entries(const struct history *h, bool all, struct bus *bus)
 		which[n++] = i;
 		if (n < BATCH)
 			continue;
-		order(h, which, n, PART_MORE, bus);
+		order_records(h, which, n, PART_MORE, bus);
 		n = 0;
 	}
 	if (all || n > 0)
-		order(h, which, n, all ? PART_LAST : PART_MORE, bus);
+		order_records(h, which, n, all ? PART_LAST : PART_MORE, bus);
 }
 
 /* Sends the entries that are due, once the disk's entries are loaded. */
@@ -228,7 +228,7 @@ send_due(struct history *h, struct bus *bus)
 }
 
 static void
-receive(struct history *h, const struct note *note, struct bus *bus)
+receive_records(struct history *h, const struct note *note, struct bus *bus)
 {
 	const uint8_t *data;
 	unsigned n, part;
@@ -247,10 +247,10 @@ receive(struct history *h, const struct note *note, struct bus *bus)
 		data = rbuf_blob(&r, &len, FENCE_RECORD_BYTES * 4);
 		if (r.err || !fence_record_get(&p, data, len) || p.node == 0)
 			return;
-		i = find(h, &p);
+		i = find_record(h, &p);
 		if (i >= 0)
 			h->sent[i] = true;
-		else if (add(h, &p, true))
+		else if (add_record(h, &p, true))
 			fence_record_store(&p, bus);
 	}
 	if (part == PART_LAST && note->node != h->self)
@@ -273,8 +273,8 @@ history_loaded(struct history *h, const void *data, size_t len, struct bus *bus)
 	if (len == 0)
 		h->loaded = true;
 	else if (fence_record_get(&p, data, len) && p.node != 0 &&
-	    find(h, &p) < 0)
-		(void)add(h, &p, false);
+	    find_record(h, &p) < 0)
+		(void)add_record(h, &p, false);
 	send_due(h, bus);
 }
 
@@ -299,7 +299,7 @@ history_note(struct history *h, const struct note *note, struct bus *bus)
 	switch (note->type) {
 	case NOTE_FENCE_OVER:
 		if (fence_record_get(&p, note->data, note->len) &&
-		    add(h, &p, false))
+		    add_record(h, &p, false))
 			fence_record_store(&p, bus);
 		break;
 	case NOTE_VIEW:
@@ -314,7 +314,7 @@ history_note(struct history *h, const struct note *note, struct bus *bus)
 		send_due(h, bus);
 		break;
 	case NOTE_ORDERED:
-		receive(h, note, bus);
+		receive_records(h, note, bus);
 		break;
 	default:
 		break;

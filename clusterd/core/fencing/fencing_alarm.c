@@ -85,8 +85,8 @@ alarm_downgrade(struct fencing *f)
  * other members assume it of every device that could have.
  */
 static bool
-claimed(const struct fencing *f, const struct victim *v, unsigned device,
-    unsigned i)
+has_claimed_off(const struct fencing *f, const struct victim *v,
+    unsigned device, unsigned i)
 {
 	const struct conf_device *d = &f->conf->devices[device];
 
@@ -118,7 +118,7 @@ distrust_devices(const struct fencing *f, const struct victim *v, uint16_t by,
 	    fencing_name(f, v->node, name));
 	for (i = 0; i < cn->levels[level].ndevices; i++) {
 		device = cn->levels[level].devices[i];
-		if (claimed(f, v, device, i))
+		if (has_claimed_off(f, v, device, i))
 			distrust_send(f, v, device, why, bus);
 	}
 }
@@ -148,7 +148,7 @@ alarm_send(struct fencing *f, struct bus *bus)
 
 /* Separate events, because clients get long events truncated. */
 static void
-alarm(const struct victim *v, struct bus *bus)
+raise_alarm(const struct victim *v, struct bus *bus)
 {
 	bus_event(bus, EVK_FENCE, EVL_WARN,
 	    "fence: ALARM: node %u LIVES, although it was reported fenced (%s: "
@@ -174,7 +174,7 @@ alarm_received(const struct fencing *f, struct victim *v, uint16_t by,
 	if (!rests_on_trust(v) || v->lives)
 		return;
 	v->lives = true;
-	alarm(v, bus);
+	raise_alarm(v, bus);
 	distrust_devices(f, v, by, bus);
 }
 
@@ -189,5 +189,5 @@ alarm_loaded(const struct fencing *f, struct bus *bus)
 		if (f->v[i].node == f->self && f->v[i].state == FS_DONE)
 			last = &f->v[i];
 	if (last != NULL && last->lives)
-		alarm(last, bus);
+		raise_alarm(last, bus);
 }

@@ -33,7 +33,7 @@ all_report(const struct fencing *f)
 
 /* The node's index among the unknown senders, or the array's size. */
 static unsigned
-unknown_at(const struct fencing *f, uint16_t node)
+find_stranger(const struct fencing *f, uint16_t node)
 {
 	unsigned i;
 
@@ -45,7 +45,7 @@ unknown_at(const struct fencing *f, uint16_t node)
 void
 alive_set_unknown(struct fencing *f, uint16_t node, bool hears)
 {
-	unsigned i = unknown_at(f, hears ? 0 : node);
+	unsigned i = find_stranger(f, hears ? 0 : node);
 
 	if (i < NITEMS(f->strangers))
 		f->strangers[i] = hears ? node : 0;
@@ -53,18 +53,18 @@ alive_set_unknown(struct fencing *f, uint16_t node, bool hears)
 
 /* Does this node hear the victim's machine? */
 static bool
-heard(const struct fencing *f, const struct victim *v)
+is_victim_heard(const struct fencing *f, const struct victim *v)
 {
 	int i = conf_node_index(f->conf, v->node);
 
 	if (i < 0)
-		return unknown_at(f, v->node) < NITEMS(f->strangers);
+		return find_stranger(f, v->node) < NITEMS(f->strangers);
 	return f->hears[i] || f->session[i] != 0;
 }
 
 /* How long the link layer waits before it reports a peer silent. */
 static uint64_t
-silence(const struct fencing *f)
+get_silence_limit(const struct fencing *f)
 {
 	return MIN(4 * f->conf->heartbeat_us, f->conf->failure_timeout_us);
 }
@@ -73,8 +73,8 @@ void
 alive_set_peer(struct fencing *f, int node, bool hears, const struct bus *bus)
 {
 	f->hears[node] = hears;
-	if (!hears && bus->wall > silence(f))
-		f->last_heard[node] = bus->wall - silence(f);
+	if (!hears && bus->wall > get_silence_limit(f))
+		f->last_heard[node] = bus->wall - get_silence_limit(f);
 }
 
 /*
@@ -83,7 +83,7 @@ alive_set_peer(struct fencing *f, int node, bool hears, const struct bus *bus)
  * but not before we met the incarnation.
  */
 static uint64_t
-second_before(const struct fencing *f, int node)
+backdate_last_heard(const struct fencing *f, int node)
 {
 	uint64_t last = f->last_heard[node];
 
@@ -107,7 +107,7 @@ alive_last_heard(const struct fencing *f, const struct victim *v,
 	if (i >= 0 && f->hears[i])
 		last = bus->wall;
 	else if (i >= 0 && f->last_heard[i] != 0 && f->newest[i] >= v->inc)
-		last = second_before(f, i);
+		last = backdate_last_heard(f, i);
 	/* Our own clock may have been set back since. */
 	return MIN(last, bus->wall) / 1000000;
 }
@@ -119,7 +119,7 @@ alive_last_heard(const struct fencing *f, const struct victim *v,
 uint64_t
 alive_timeout(const struct fencing *f)
 {
-	return silence(f) + 2 * f->conf->failure_timeout_us;
+	return get_silence_limit(f) + 2 * f->conf->failure_timeout_us;
 }
 
 /*
@@ -156,7 +156,7 @@ own_report(const struct fencing *f, const struct victim *v)
 	int i = conf_node_index(f->conf, v->node);
 	bool later;
 
-	if (!heard(f, v))
+	if (!is_victim_heard(f, v))
 		return HEARS_NOTHING;
 	/* For an entry without an incarnation, any member counts as later. */
 	later = v->inc == 0 ? view_find(&f->view, v->node) != NULL :
@@ -214,7 +214,7 @@ alive_received(const struct fencing *f, struct victim *v, uint16_t who,
 }
 
 static uint16_t
-first_of(const struct fencing *f, uint64_t bits)
+find_first_node(const struct fencing *f, uint64_t bits)
 {
 	unsigned i;
 
@@ -227,7 +227,8 @@ first_of(const struct fencing *f, uint64_t bits)
 uint16_t
 alive_any_listener(const struct fencing *f, const struct victim *v)
 {
-	return heard(f, v) ? f->self : first_of(f, v->heard_by);
+	return is_victim_heard(f, v) ? f->self :
+				       find_first_node(f, v->heard_by);
 }
 
 uint16_t
@@ -235,13 +236,14 @@ alive_victim_listener(const struct fencing *f, const struct victim *v)
 {
 	uint64_t others = v->lives_by & ~bit_of(f, f->self);
 
-	return own_report(f, v) == HEARS_IT ? f->self : first_of(f, others);
+	return own_report(f, v) == HEARS_IT ? f->self :
+					      find_first_node(f, others);
 }
 
 uint16_t
 alive_agreed_listener(const struct fencing *f, const struct victim *v)
 {
-	return all_report(f) ? first_of(f, v->lives_by) : 0;
+	return all_report(f) ? find_first_node(f, v->lives_by) : 0;
 }
 
 bool

@@ -31,7 +31,7 @@ static const char back_anyway[] =
     "no device could switch it off, and a newer incarnation is back";
 
 static bool
-all_know(const struct fencing *f)
+has_evidence_feature(const struct fencing *f)
 {
 	return (f->view.features & FEATURE_EVIDENCE) != 0;
 }
@@ -45,7 +45,8 @@ tried_all(const struct fencing *f, const struct victim *v)
 {
 	return v->state == FS_MANUAL || v->attempt >= fencing_rounds(f, v) ||
 	    fencing_turn(f, v->node, fencing_number(v)) == NULL ||
-	    (!all_know(f) && !view_has(&f->view, v->executor, v->exec_inc));
+	    (!has_evidence_feature(f) &&
+		!view_has(&f->view, v->executor, v->exec_inc));
 }
 
 bool
@@ -75,7 +76,7 @@ fence_cancel_now(struct fencing *f, struct victim *v, struct bus *bus)
 {
 	struct wbuf w;
 
-	if (!all_know(f) || !fence_cancel_due(f, v))
+	if (!has_evidence_feature(f) || !fence_cancel_due(f, v))
 		return false;
 	fence_cancel(f, v, bus);
 	if ((f->view.features & FEATURE_CANCEL) != 0) { /* fencing_cancel.3 */
@@ -97,7 +98,7 @@ fence_cancel_send(struct fencing *f, struct bus *bus)
 {
 	struct victim *v;
 
-	if (!f->primary || !f->synced || all_know(f))
+	if (!f->primary || !f->synced || has_evidence_feature(f))
 		return;
 	for (v = f->v; v < f->v + f->n; v++) {
 		if (v->state != FS_PENDING || !fence_cancel_due(f, v) ||
@@ -115,7 +116,7 @@ void
 fence_cancel_received(struct fencing *f, struct victim *v, unsigned attempt,
     struct bus *bus)
 {
-	if (!all_know(f) && v->state == FS_PENDING &&
+	if (!has_evidence_feature(f) && v->state == FS_PENDING &&
 	    attempt == fencing_number(v))
 		fence_cancel(f, v, bus);
 }

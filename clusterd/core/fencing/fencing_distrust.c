@@ -73,7 +73,7 @@ fencing_distrusts(const struct fencing *f, unsigned device)
 /* The disk. */
 
 static void
-save(struct fencing *f, struct bus *bus)
+save_doubts(struct fencing *f, struct bus *bus)
 {
 	struct fence_record p = { .node = 0 };
 	const struct fence_doubt *d;
@@ -157,7 +157,7 @@ distrust_resend(struct fencing *f, struct bus *bus)
 		if (is_later(&f->doubts, &f->saved.d[i]))
 			distrust_order(0, 0, &f->saved.d[i], bus);
 	f->saved_due = false;
-	save(f, bus);
+	save_doubts(f, bus);
 }
 
 static void
@@ -168,7 +168,7 @@ distrust_apply(struct fencing *f, const struct fence_doubt *d, struct bus *bus)
 	if (!is_later(&f->doubts, d))
 		return;
 	put_record(&f->doubts, d);
-	save(f, bus);
+	save_doubts(f, bus);
 	if (!distrusted && d->why[0] != '\0')
 		bus_event(bus, EVK_FENCE, EVL_WARN,
 		    "fence: ALARM: device %s is no longer trusted, because it "

@@ -88,7 +88,7 @@ fencing_keepalives(const struct fencing *f, uint64_t lease, bool holds,
 }
 
 static bool
-all_know(const struct fencing *f)
+has_evidence_feature(const struct fencing *f)
 {
 	return (f->view.features & FEATURE_EVIDENCE) != 0;
 }
@@ -104,7 +104,7 @@ static const uint16_t spans[MEMBER_RESET_CODES] = { 0, 3, 4, 5, 6, 7, 8, 9, 10,
 	150, 185, 245, 305, 450, 600 };
 
 static uint64_t
-span(unsigned code)
+decode_span(unsigned code)
 {
 	return spans[code] * UINT64_C(1000000);
 }
@@ -113,8 +113,8 @@ span(unsigned code)
 static uint64_t
 timeout_of(const struct fencing *f, unsigned code)
 {
-	return span(code) -
-	    MIN(f->conf->failure_timeout_us / 3, span(code) - 1);
+	return decode_span(code) -
+	    MIN(f->conf->failure_timeout_us / 3, decode_span(code) - 1);
 }
 
 uint8_t
@@ -129,7 +129,7 @@ fencing_reset_code(const struct fencing *f, uint16_t node, uint64_t inc,
 		if (v->node == node && v->inc == inc && v->out)
 			us = v->resets;
 	for (code = 1; us != 0 && code < NITEMS(spans); code++)
-		if (span(code) >= us + f->conf->failure_timeout_us / 3)
+		if (decode_span(code) >= us + f->conf->failure_timeout_us / 3)
 			return code;
 	return 0;
 }
@@ -155,7 +155,7 @@ fencing_recall(struct fencing *f, const struct member_stored *s)
 }
 
 static uint64_t
-recalled(const struct fencing *f, const struct victim *v)
+recall_timeout(const struct fencing *f, const struct victim *v)
 {
 	const struct fence_recalled *r;
 
@@ -169,8 +169,10 @@ void
 reset_view(struct fencing *f, const struct bus *bus)
 {
 	const struct view *view = &f->view;
-	bool proves = !view_forks(view) && !view->scratch && all_know(f);
-	bool recalls = !view_forks(view) && view->scratch && all_know(f);
+	bool proves =
+	    !view_forks(view) && !view->scratch && has_evidence_feature(f);
+	bool recalls =
+	    !view_forks(view) && view->scratch && has_evidence_feature(f);
 	const struct conf_node *cn;
 	struct victim *v;
 	unsigned i;
@@ -182,7 +184,7 @@ reset_view(struct fencing *f, const struct bus *bus)
 		f->torn = true;
 	for (i = 0; i < f->n; i++) {
 		v = &f->v[i];
-		if (!all_know(f))
+		if (!has_evidence_feature(f))
 			v->resets = 0;
 		if (v->out || v->inc == 0 || view_has(view, v->node, v->inc))
 			continue;
@@ -190,12 +192,13 @@ reset_view(struct fencing *f, const struct bus *bus)
 		v->out_since = bus->now;
 		v->resets = proves ? fencing_armed(f, v->node, v->inc) : 0;
 		if (recalls)
-			v->resets = recalled(f, v);
+			v->resets = recall_timeout(f, v);
 	}
 	f->nrecalled = 0;
 	for (i = 0; i < f->conf->nnodes; i++) {
 		cn = &f->conf->nodes[i];
-		if (!all_know(f) || !view_has(view, cn->id, f->armed[i].inc))
+		if (!has_evidence_feature(f) ||
+		    !view_has(view, cn->id, f->armed[i].inc))
 			memset(&f->armed[i], 0, sizeof(f->armed[i]));
 	}
 }
@@ -206,7 +209,7 @@ reset_announce(struct fencing *f, struct bus *bus)
 	struct wbuf w;
 
 	if (f->watchdog == 0 || f->armed_reported || !f->primary ||
-	    !f->synced || !f->has_state || !all_know(f) ||
+	    !f->synced || !f->has_state || !has_evidence_feature(f) ||
 	    fencing_armed(f, f->self, f->inc) == f->watchdog)
 		return;
 	f->armed_reported = true;
@@ -227,7 +230,8 @@ reset_received(struct fencing *f, const struct note *note, struct rbuf *r,
 	int i = conf_node_index(f->conf, note->node);
 	uint64_t us = rbuf_u64(r);
 
-	if (!rbuf_done(r) || i < 0 || us > WDRULE_MAX_TIMEOUT || !all_know(f) ||
+	if (!rbuf_done(r) || i < 0 || us > WDRULE_MAX_TIMEOUT ||
+	    !has_evidence_feature(f) ||
 	    !view_has(&f->view, note->node, note->inc))
 		return;
 	f->armed[i].inc = note->inc;
@@ -244,7 +248,7 @@ dead_at(const struct fencing *f, const struct victim *v)
 
 /* The index in the run of a watchdog that is being waited for, or run.n. */
 static unsigned
-place(const struct fencing *f, const struct victim *v)
+find_awaited_watchdog(const struct fencing *f, const struct victim *v)
 {
 	const struct fence_run *r = &v->run;
 	unsigned i;
@@ -304,7 +308,7 @@ reset_text(const struct victim *v, char *text, size_t size)
 uint64_t
 reset_due(const struct fencing *f, const struct victim *v)
 {
-	if (place(f, v) == v->run.n)
+	if (find_awaited_watchdog(f, v) == v->run.n)
 		return reset_parallel_due(f, v);
 	return v->resets == 0 ? 0 : dead_at(f, v);
 }
@@ -312,7 +316,7 @@ reset_due(const struct fencing *f, const struct victim *v)
 void
 reset_poll(struct fencing *f, struct victim *v, struct bus *bus)
 {
-	unsigned i = place(f, v);
+	unsigned i = find_awaited_watchdog(f, v);
 	char text[FENCING_TEXT];
 
 	if (i == v->run.n)

@@ -11,7 +11,7 @@
 
 /* The attempt whose level succeeded: a watchdog may finish before its turn. */
 static unsigned
-decisive(const struct fencing *f, const struct victim *v)
+find_decisive_attempt(const struct fencing *f, const struct victim *v)
 {
 	int level = reset_level(f, v->node);
 
@@ -39,7 +39,7 @@ fencing_record_result(const struct fencing *f, const struct victim *v,
 	strlcpy(p.name, fencing_name(f, v->node, name), sizeof(p.name));
 	if (v->evidence != EVID_REJOIN && v->evidence != EVID_MANUAL) {
 		strlcpy(p.by, fencing_name(f, v->executor, name), sizeof(p.by));
-		plan_step(f, v->node, decisive(f, v), &step);
+		plan_step(f, v->node, find_decisive_attempt(f, v), &step);
 		plan_devices(f, &step, p.devices, sizeof(p.devices));
 	}
 	if (v->asked_by != 0)

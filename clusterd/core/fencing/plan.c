@@ -39,8 +39,8 @@ longest_attempt(const struct fencing *f, unsigned device)
 
 /* earlier: attempts made under earlier configurations. */
 static void
-step(const struct fencing *f, uint16_t node, unsigned attempt, unsigned earlier,
-    struct plan_step *s)
+compute_step(const struct fencing *f, uint16_t node, unsigned attempt,
+    unsigned earlier, struct plan_step *s)
 {
 	const struct view_member *vm = fencing_turn(f, node, earlier + attempt);
 	const struct conf_node *cn = conf_node(f->conf, node);
@@ -65,7 +65,7 @@ void
 plan_step(const struct fencing *f, uint16_t node, unsigned attempt,
     struct plan_step *s)
 {
-	step(f, node, attempt, 0, s);
+	compute_step(f, node, attempt, 0, s);
 }
 
 void
@@ -83,7 +83,7 @@ plan_devices(const struct fencing *f, const struct plan_step *s, char *text,
 
 /* "switch by alpha" */
 static void
-describe(const struct fencing *f, const struct plan_step *s, char *text,
+describe_step(const struct fencing *f, const struct plan_step *s, char *text,
     size_t size)
 {
 	char name[FENCING_NAME];
@@ -123,10 +123,10 @@ plan_now(const struct fencing *f, unsigned i, uint64_t now, char *text,
 		snprintf(failed, sizeof(failed),
 		    "; failed %u time%s, because %s", v->attempt,
 		    v->attempt == 1 ? "" : "s", v->text);
-	step(f, v->node, v->attempt + 1, v->earlier, &s);
-	describe(f, &s, then, sizeof(then));
-	step(f, v->node, v->attempt, v->earlier, &s);
-	describe(f, &s, first, sizeof(first));
+	compute_step(f, v->node, v->attempt + 1, v->earlier, &s);
+	describe_step(f, &s, then, sizeof(then));
+	compute_step(f, v->node, v->attempt, v->earlier, &s);
+	describe_step(f, &s, first, sizeof(first));
 	snprintf(text, size, "%s %s (level %u)%s; then %s%s", first, when,
 	    s.level, failed,
 	    (v->attempt + 1) % n == 0 ? "you are asked, and after a pause " :

@@ -181,7 +181,7 @@ unfence_note(struct unfence *u, const struct note *n, struct bus *bus)
 
 /* If the agent cannot run, its name shows whether it needs unfencing. */
 static bool
-needed(const struct conf_device *d, enum fence_proof proof)
+is_unfence_needed(const struct conf_device *d, enum fence_proof proof)
 {
 	return proof == FENCE_FABRIC || conf_agent_reserves(d);
 }
@@ -239,7 +239,7 @@ unfence_finished(struct unfence *u, uint32_t req, bool ok,
 		return;
 	u->req = 0;
 	d = &u->conf->devices[u->device];
-	if (!ok && needed(d, proof)) {
+	if (!ok && is_unfence_needed(d, proof)) {
 		try_later(u, text, bus);
 		return;
 	}

@@ -25,7 +25,7 @@
 
 /* Lower bound of the real time in which the peer's clock advanced this far. */
 static uint64_t
-at_least(const struct peer *p, uint64_t theirs)
+get_min_elapsed(const struct peer *p, uint64_t theirs)
 {
 	theirs = MIN(theirs, UINT64_MAX / LEASE_DRIFT);
 	if ((p->cur.features & FEATURE_STEADY) == 0)
@@ -56,7 +56,7 @@ clock_compare(struct link_layer *l, struct peer *p, const struct wire_beat *b,
 	uint64_t passed = 0;
 
 	if (p->had != 0 && b->sent > p->had_at)
-		passed = at_least(p, b->sent - p->had_at);
+		passed = get_min_elapsed(p, b->sent - p->had_at);
 	if (passed > bus->now - p->had)
 		clock_stopped(l, p, passed - (bus->now - p->had), bus);
 	if (b->life != l->inc || b->echo <= p->had || b->echo < l->stood ||

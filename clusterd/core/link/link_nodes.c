@@ -35,7 +35,7 @@ peer_new(struct peer *p, uint16_t id)
 }
 
 static void
-drop(struct link_layer *l, struct peer *p, struct bus *bus)
+drop_peer(struct link_layer *l, struct peer *p, struct bus *bus)
 {
 	session_drop(l, p, "it is not in cluster.yaml any more", bus);
 	l->counter_used = MAX(l->counter_used, p->counter);
@@ -54,7 +54,7 @@ link_nodes(struct link_layer *l, struct bus *bus)
 
 	for (p = old; p < old + l->npeers; p++)
 		if (conf_node(l->conf, p->id) == NULL)
-			drop(l, p, bus);
+			drop_peer(l, p, bus);
 	now = calloc(CONF_NODES_MAX, sizeof(*now));
 	ASSERT(now != NULL);
 	for (i = 0; i < l->conf->nnodes; i++) {

@@ -36,7 +36,7 @@ link_standing(struct link_layer *l,
 
 /* The node's entry, or else the least recently used one. */
 static struct answered *
-answered(struct link_layer *l, uint16_t node)
+find_answer_slot(struct link_layer *l, uint16_t node)
 {
 	struct answered *a, *oldest = l->answered;
 
@@ -50,7 +50,7 @@ answered(struct link_layer *l, uint16_t node)
 }
 
 static bool
-authentic(const struct link_layer *l, const struct wire_header *h,
+authenticate_sender(const struct link_layer *l, const struct wire_header *h,
     const uint8_t *data, size_t len, struct sender *c)
 {
 	static const enum seal_use uses[] = { [WV_ENGINE] = SEAL_ENGINE,
@@ -124,8 +124,9 @@ stop_old_version(struct link_layer *l, const struct wire_header *h)
 
 /* p: the configured peer with the sender's id, or NULL. */
 static void
-answer(struct link_layer *l, struct peer *p, const struct wire_header *h,
-    const struct sender *c, unsigned link, struct bus *bus)
+send_removal_notice(struct link_layer *l, struct peer *p,
+    const struct wire_header *h, const struct sender *c, unsigned link,
+    struct bus *bus)
 {
 	struct wire_preamble pre = { .echo = c->nonce };
 	struct wire_removed w = { .flags = 0 };
@@ -165,9 +166,9 @@ unknown_packet(struct link_layer *l, const struct wire_header *h, unsigned link,
 	    h->to != l->self || h->from == l->self || h->from == 0 ||
 	    (p != NULL && h->incarnation == p->cur.inc))
 		return;
-	a = answered(l, h->from);
+	a = find_answer_slot(l, h->from);
 	if ((a->node == h->from && bus->now < a->next[link]) ||
-	    !authentic(l, h, data, len, &c)) /* link_unknown.1 */
+	    !authenticate_sender(l, h, data, len, &c)) /* link_unknown.1 */
 		return;
 	/* With another configuration it may be the id's previous owner. */
 	if (p != NULL &&
@@ -181,7 +182,7 @@ unknown_packet(struct link_layer *l, const struct wire_header *h, unsigned link,
 	if (p == NULL)
 		bus_note(bus, NOTE_STRANGER, NULL, 0)->node = h->from;
 	if (c.nonce != 0)
-		answer(l, p, h, &c, link, bus);
+		send_removal_notice(l, p, h, &c, link, bus);
 }
 
 void

@@ -147,7 +147,7 @@ must_leave_queue(const struct dlm_ls *ls, const struct lock *lk)
 
 /* A1 and A4.  A present holder sends the operation again, as a new one. */
 static void
-dequeue(struct dlm_ls *ls, struct lock *lk)
+dequeue_lock(struct dlm_ls *ls, struct lock *lk)
 {
 	if (!must_leave_queue(ls, lk))
 		return;
@@ -174,8 +174,8 @@ prepare_mastered(struct dlm_ls *ls, struct rsb *r)
 	static const struct leg legs[] = {
 		{ AT_GRANTED, keep_granted_mode },
 		{ AT_CONVERT, keep_granted_mode },
-		{ AT_CONVERT, dequeue },
-		{ AT_WAIT, dequeue },
+		{ AT_CONVERT, dequeue_lock },
+		{ AT_WAIT, dequeue_lock },
 	};
 
 	if (ls->midway != r)

@@ -12,7 +12,7 @@
 #include "dlm_recover.h"
 
 static void
-learn(struct known *k, const struct lock *lk)
+keep_newer_lvb(struct known *k, const struct lock *lk)
 {
 	if (k->is && (int32_t)(lk->lvbseq - k->seq) <= 0)
 		return;
@@ -24,7 +24,7 @@ learn(struct known *k, const struct lock *lk)
 
 /* Records what this lock knows of its resource's value block. */
 static void
-hear(struct testimony *t, const struct lock *lk)
+collect_lvb(struct testimony *t, const struct lock *lk)
 {
 	t->left = t->left || lk->lvblast;
 	/* Our own new requests know no value. */
@@ -35,10 +35,10 @@ hear(struct testimony *t, const struct lock *lk)
 		return;
 	t->any = t->any || lk->gr != DLM_IV;
 	if (lk->lvblast)
-		learn(&t->last, lk);
+		keep_newer_lvb(&t->last, lk);
 	if (lk->gr > DLM_CR && lk->lvbgood)
-		learn(&t->sure, lk);
-	learn(&t->best, lk);
+		keep_newer_lvb(&t->sure, lk);
+	keep_newer_lvb(&t->best, lk);
 }
 
 /*
@@ -64,7 +64,7 @@ choose_lvb(struct dlm_ls *ls, struct rsb *r)
 
 /* Our own lock on a resource that we are becoming the master of. */
 static void
-adopt(struct lock *lk)
+adopt_own_lock(struct lock *lk)
 {
 	struct dlm_msg m;
 
@@ -92,8 +92,8 @@ static void
 take_over(struct dlm_ls *ls, struct lock *lk)
 {
 	if (lk->user != NULL)
-		adopt(lk);
-	hear(&ls->heard, lk);
+		adopt_own_lock(lk);
+	collect_lvb(&ls->heard, lk);
 	if (lk->user == NULL) {
 		if (lk->gr == DLM_IV && lk->rq == DLM_IV && !lk->returns)
 			lock_free(ls, lk);
@@ -117,7 +117,7 @@ take_over_rest(struct dlm_ls *ls, struct lock *lk)
 }
 
 static bool
-rebuild(struct dlm_ls *ls, struct rsb *r)
+rebuild_resource(struct dlm_ls *ls, struct rsb *r)
 {
 	static const struct leg legs[] = {
 		{ AT_COPY, take_over_rest },
@@ -152,7 +152,7 @@ follow_one(struct dlm_ls *ls, struct lock *lk)
 
 /* Our locks follow the resource to its new master, if it has one. */
 static bool
-follow(struct dlm_ls *ls, struct rsb *r)
+follow_new_master(struct dlm_ls *ls, struct rsb *r)
 {
 	static const struct leg leg = { AT_COPY, follow_one };
 
@@ -168,23 +168,23 @@ follow(struct dlm_ls *ls, struct rsb *r)
  * it means another lock.
  */
 static bool
-under_way(const struct dlm_ls *ls, const struct lock *lk)
+is_under_way(const struct dlm_ls *ls, const struct lock *lk)
 {
 	return lk->epoch == ls->epoch;
 }
 
 /* The change of master is final from here on.  False: more work remains. */
 static bool
-commit(struct dlm_ls *ls, struct rsb *r)
+commit_resource(struct dlm_ls *ls, struct rsb *r)
 {
-	if (r->lookup != NULL && !under_way(ls, r->lookup))
+	if (r->lookup != NULL && !is_under_way(ls, r->lookup))
 		r->lookup = NULL;
 	if (r->rebuilt) {
-		if (!rebuild(ls, r))
+		if (!rebuild_resource(ls, r))
 			return false;
 	} else if (r->master != 0 && r->master != ls->dlm->self &&
 	    ls_gone(ls, r->master)) {
-		if (!follow(ls, r))
+		if (!follow_new_master(ls, r))
 			return false;
 	}
 	r->remaster = 0;
@@ -224,7 +224,7 @@ recover_commit(struct dlm_ls *ls)
 			commit_end(ls);
 			return true;
 		}
-		if (!commit(ls, r))
+		if (!commit_resource(ls, r))
 			break;
 		if (RB_EMPTY(&r->places) && !rsb_empty(r))
 			continue;
@@ -271,7 +271,7 @@ commit_step_resources(struct dlm_ls *ls)
 			ls->nextop = TAILQ_FIRST(&ls->ops);
 			return;
 		}
-		if (!commit(ls, r))
+		if (!commit_resource(ls, r))
 			return;
 		/* Without waiters there is no grant and no callback. */
 		if (r->master == ls->dlm->self && !RB_EMPTY(&r->places)) {
@@ -298,11 +298,11 @@ commit_step_ops(struct dlm_ls *ls)
 		ls->nextop = TAILQ_NEXT(lk, inflight);
 		r = lk->rsb;
 		/* The lookup of an earlier epoch gets no reply. */
-		if (r->lookup != NULL && !under_way(ls, r->lookup))
+		if (r->lookup != NULL && !is_under_way(ls, r->lookup))
 			r->lookup = NULL;
 		/* An operation in one of our own queues keeps its place. */
 		if (lk->at != AT_CONVERT && lk->at != AT_WAIT) {
-			if (!under_way(ls, lk))
+			if (!is_under_way(ls, lk))
 				lk->sent = lk->cancelled = false;
 		} else if (r->told != (uint32_t)ls->epoch) {
 			grant_pending(ls, r);

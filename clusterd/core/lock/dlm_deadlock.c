@@ -175,7 +175,7 @@ choose_skip(struct dlm *d, const struct peer *p)
 }
 
 static void
-finish(struct dlm *d)
+finish_search(struct dlm *d)
 {
 	struct deadlock *dl = d->deadlock;
 
@@ -205,7 +205,7 @@ peer_of(const struct deadlock *dl, uint16_t node)
 
 /* No lockspace can use up the room of the others. */
 static bool
-admit(struct search *s, uint32_t lsid, uint32_t n)
+reserve_room(struct search *s, uint32_t lsid, uint32_t n)
 {
 	uint32_t *used = &s->used[lsid % NITEMS(s->used)];
 
@@ -229,7 +229,7 @@ put_ref(struct wbuf *w, const struct record *l)
 
 /* Sends the peer its next question of this round, if there is one. */
 static void
-ask(struct dlm *d, struct peer *p, bool first)
+ask_peer(struct dlm *d, struct peer *p, bool first)
 {
 	struct deadlock *dl = d->deadlock;
 	struct search *s = dl->search;
@@ -271,9 +271,9 @@ begin_round(struct dlm *d, enum phase phase)
 	memset(s->used, 0, sizeof(s->used));
 	s->used_in_all = 0;
 	for (unsigned i = 0; i < d->deadlock->nmembers; i++)
-		ask(d, &s->peers[i], true);
+		ask_peer(d, &s->peers[i], true);
 	if (s->unanswered == 0)
-		finish(d);
+		finish_search(d);
 }
 
 /* A member repeats its SK_WAKE, so one that comes too early is dropped. */
@@ -313,7 +313,7 @@ take_name(struct dlm *d, struct peer *p, struct rbuf *r)
 	if (++p->names <= p->skip || master == NULL ||
 	    RB_FIND(resource_tree, &s->resources, &key) != NULL)
 		return true;
-	if (!admit(s, key.lsid, NAME_WEIGHT)) {
+	if (!reserve_room(s, key.lsid, NAME_WEIGHT)) {
 		if (p->overflow == 0)
 			p->overflow = p->names;
 		return true;
@@ -360,7 +360,7 @@ take_queues(struct dlm *d, struct peer *p, struct rbuf *r)
 	res->epoch = rbuf_u64(r);
 	s->incomplete |= rbuf_u8(r) != 0;
 	n = rbuf_u16(r);
-	fits = admit(s, res->lsid, n);
+	fits = reserve_room(s, res->lsid, n);
 	bus_work(d->b, n / 4);
 	for (res->first = s->nlocks; n > 0 && !r->err; n--) {
 		l.node = rbuf_u16(r);
@@ -423,13 +423,13 @@ search_answer(struct dlm *d, uint16_t node, enum search_kind kind,
 		ok = ok && !r->err;
 	}
 	if (!ok) {
-		finish(d);
+		finish_search(d);
 		return false;
 	}
 	p->asked = false;
 	s->unanswered--;
 	if (more)
-		ask(d, p, false);
+		ask_peer(d, p, false);
 	if (s->unanswered == 0 && s->phase == OWNERS)
 		s->phase = BUILD;
 	else if (s->unanswered == 0)
@@ -440,13 +440,13 @@ search_answer(struct dlm *d, uint16_t node, enum search_kind kind,
 /* The graph: the vertices of the resources, of the locks, of the owners. */
 
 static uint32_t
-vertex(const struct search *s, const struct record *l, unsigned which)
+get_vertex(const struct search *s, const struct record *l, unsigned which)
 {
 	return s->nvertices + PER_LOCK * (uint32_t)(l - s->locks) + which;
 }
 
 static void
-edge(struct search *s, uint32_t from, uint32_t to)
+add_edge(struct search *s, uint32_t from, uint32_t to)
 {
 	s->incomplete |= !wait_graph_edge(s->graph, from, to);
 }
@@ -466,14 +466,14 @@ link_owner(struct search *s, const struct record *l, uint64_t scope,
 	v = s->nvertices + PER_LOCK * s->nlocks +
 	    (uint32_t)((known == NULL ? o : known) - s->owners);
 	if ((l->says & OWNER_HOLDS) != 0)
-		edge(s, vertex(s, l, HOLD), v);
+		add_edge(s, get_vertex(s, l, HOLD), v);
 	if ((l->says & OWNER_WAITS) != 0)
-		edge(s, v, vertex(s, l, WAIT));
+		add_edge(s, v, get_vertex(s, l, WAIT));
 }
 
 /* This mode conflicts with the request, and with its alternate mode. */
 static bool
-excludes(int mode, const struct record *l)
+is_conflicting(int mode, const struct record *l)
 {
 	return !dlm_compat(mode, l->rq) &&
 	    !dlm_compat(mode, alternate_mode(l->rq, l->flags));
@@ -492,12 +492,13 @@ link_conversions(struct search *s, const struct record *l)
 	for (c = first;
 	     c < &s->locks[l->res->end] && c->gr != DLM_IV && c->rq != DLM_IV;
 	     c++) {
-		if (c == l || !excludes(c->gr, l) ||
+		if (c == l || !is_conflicting(c->gr, l) ||
 		    (c->flags & DLM_F_CONVDEADLK) != 0)
 			continue;
-		stays = excludes(c->rq, l) &&
-		    excludes(alternate_mode(c->rq, c->flags), l);
-		edge(s, vertex(s, l, WAIT), vertex(s, c, stays ? HOLD : WAIT));
+		stays = is_conflicting(c->rq, l) &&
+		    is_conflicting(alternate_mode(c->rq, c->flags), l);
+		add_edge(s, get_vertex(s, l, WAIT),
+		    get_vertex(s, c, stays ? HOLD : WAIT));
 	}
 	return (unsigned)(c - first);
 }
@@ -507,32 +508,34 @@ static unsigned
 link_lock(struct search *s, const struct record *l)
 {
 	bool behind = l > &s->locks[l->res->first];
-	uint32_t wait = vertex(s, l, WAIT);
+	uint32_t wait = get_vertex(s, l, WAIT);
 
 	if (l->owner != 0)
 		link_owner(s, l, (uint64_t)l->node << 32, l->client);
 	if (l->owner != 0 && l->owner != OWNER_CONNECTION)
 		link_owner(s, l, l->res->lsid, 0);
 	if (l->rq == DLM_IV) {
-		edge(s, l->res->holders + (uint32_t)l->gr, vertex(s, l, HOLD));
+		add_edge(s, l->res->holders + (uint32_t)l->gr,
+		    get_vertex(s, l, HOLD));
 		return 0;
 	}
-	edge(s, vertex(s, l, PLACE), wait);
+	add_edge(s, get_vertex(s, l, PLACE), wait);
 	if (behind)
-		edge(s, vertex(s, l, PLACE), vertex(s, l - 1, PLACE));
+		add_edge(s, get_vertex(s, l, PLACE),
+		    get_vertex(s, l - 1, PLACE));
 	if ((l->says & OWNER_SAME) == 0)
 		return 0;
 	wait_graph_block(s->graph, wait, (l->says & OWNER_WAITS) != 0);
 	if (behind && (l->flags & DLM_F_NOORDER) == 0)
-		edge(s, wait, vertex(s, l - 1, PLACE));
+		add_edge(s, wait, get_vertex(s, l - 1, PLACE));
 	for (int mode = DLM_CR; mode <= DLM_EX; mode++)
-		if (excludes(mode, l))
-			edge(s, wait, l->res->holders + (uint32_t)mode);
+		if (is_conflicting(mode, l))
+			add_edge(s, wait, l->res->holders + (uint32_t)mode);
 	return link_conversions(s, l);
 }
 
 static void
-build(struct dlm *d, struct search *s)
+extend_graph(struct dlm *d, struct search *s)
 {
 	unsigned cost;
 
@@ -604,7 +607,7 @@ send_victim(struct dlm *d, struct search *s)
 
 /* K2 */
 static void
-find(struct dlm *d, struct search *s)
+find_cycle(struct dlm *d, struct search *s)
 {
 	enum wait_graph_state state = wait_graph_step(s->graph, CHEAP);
 
@@ -614,13 +617,14 @@ find(struct dlm *d, struct search *s)
 	if (state == WG_CYCLE)
 		send_victim(d, s);
 	else if (s->tried != NULL)
-		wait_graph_block(s->graph, vertex(s, s->tried, WAIT), false);
+		wait_graph_block(s->graph, get_vertex(s, s->tried, WAIT),
+		    false);
 	s->tried = s->tried == NULL ? RB_MIN(record_tree, &s->waits) :
 				      RB_NEXT(record_tree, &s->waits, s->tried);
 	if (s->tried == NULL)
-		finish(d);
+		finish_search(d);
 	else
-		wait_graph_search(s->graph, vertex(s, s->tried, WAIT));
+		wait_graph_search(s->graph, get_vertex(s, s->tried, WAIT));
 }
 
 void
@@ -631,11 +635,11 @@ search_step(struct dlm *d)
 	while ((s = d->deadlock->search) != NULL && d->left > 0 &&
 	    search_deadline(d) <= d->now) {
 		if (s->phase < BUILD)
-			finish(d);
+			finish_search(d);
 		else if (s->phase == BUILD)
-			build(d, s);
+			extend_graph(d, s);
 		else
-			find(d, s);
+			find_cycle(d, s);
 	}
 }
 

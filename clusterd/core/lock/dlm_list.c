@@ -71,7 +71,7 @@ dlm_list_name(const uint8_t *name, unsigned len, char *text, size_t size)
 }
 
 static void
-describe(const struct lock *lk, uint32_t lsid, struct dlm_lock_info *info)
+describe_lock(const struct lock *lk, uint32_t lsid, struct dlm_lock_info *info)
 {
 	info->lsid = lsid;
 	info->name = lk->rsb->name;
@@ -91,7 +91,7 @@ describe(const struct lock *lk, uint32_t lsid, struct dlm_lock_info *info)
 
 /* The lockspace with this id, or the next higher one. */
 static struct dlm_ls *
-space_from(const struct dlm *d, uint32_t lsid)
+find_space_from(const struct dlm *d, uint32_t lsid)
 {
 	struct dlm_ls *ls, *best = NULL;
 
@@ -109,7 +109,7 @@ dlm_list_next(const struct dlm *d, struct dlm_cursor *p,
 	struct lock key = { .node = d->self }, *lk;
 	struct dlm_ls *ls;
 
-	while ((ls = space_from(d, p->lsid)) != NULL) {
+	while ((ls = find_space_from(d, p->lsid)) != NULL) {
 		if (ls->lsid != p->lsid)
 			p->id = 0;
 		p->lsid = ls->lsid;
@@ -117,7 +117,7 @@ dlm_list_next(const struct dlm *d, struct dlm_cursor *p,
 		lk = RB_NFIND(lock_ids, &ls->locks, &key);
 		if (lk != NULL && lk->node == d->self && lk->user != NULL) {
 			p->id = lk->id;
-			describe(lk, ls->lsid, info);
+			describe_lock(lk, ls->lsid, info);
 			info->deferred = absent_deferred(ls, lk);
 			return true;
 		}

@@ -85,7 +85,7 @@ orphan_is(const struct lock *lk)
 
 /* Returns an idle orphan in that mode, or NULL with the closest reason. */
 static struct lock *
-find(const struct rsb *r, int mode, int *error)
+find_orphan(const struct rsb *r, int mode, int *error)
 {
 	struct lock *lk;
 
@@ -109,7 +109,8 @@ struct lock *
 orphan_adopt(struct user *u, uint32_t lkid, const uint8_t *name, size_t namelen,
     int mode, int *error)
 {
-	struct lock *lk = find(rsb_find(u->ls, name, namelen), mode, error);
+	struct lock *lk =
+	    find_orphan(rsb_find(u->ls, name, namelen), mode, error);
 	struct user *old;
 
 	if (lk == NULL)

@@ -74,7 +74,7 @@ struct search {
 
 /* Goes down one level in each tree; false if all searches have ended. */
 static bool
-descend(struct search *s, uint16_t from)
+descend_trees(struct search *s, uint16_t from)
 {
 	bool left;
 
@@ -111,6 +111,6 @@ prefetch_locks(const struct dlm_ls *ls, uint16_t from, struct rbuf records)
 		};
 	while (more)
 		for (i = 0, more = false; i < n; i++)
-			more |= descend(&all[i], from);
+			more |= descend_trees(&all[i], from);
 	return n;
 }

@@ -34,7 +34,7 @@
 
 /* lspace_keep.2 */
 static bool
-replaces(const struct ls_rights *a, const struct ls_rights *b)
+has_precedence(const struct ls_rights *a, const struct ls_rights *b)
 {
 	return a->set && (!b->set || (a->uid == 0 && b->uid != 0));
 }
@@ -42,11 +42,12 @@ replaces(const struct ls_rights *a, const struct ls_rights *b)
 const struct ls_rights *
 rights_of(const struct space *sp)
 {
-	return replaces(&sp->known, &sp->rights) ? &sp->known : &sp->rights;
+	return has_precedence(&sp->known, &sp->rights) ? &sp->known :
+							 &sp->rights;
 }
 
 static bool
-permits(const struct ls_rights *r, const struct attach *a)
+is_permitted(const struct ls_rights *r, const struct attach *a)
 {
 	unsigned shift = 0;
 
@@ -67,7 +68,7 @@ rights_check(const struct space *sp, const struct attach *a, char *why,
 {
 	const struct ls_rights *r = sp == NULL ? NULL : rights_of(sp);
 
-	if (r == NULL || permits(r, a))
+	if (r == NULL || is_permitted(r, a))
 		return 0;
 	(void)snprintf(why, size,
 	    "user %u may not join this lockspace, which has owner %u, group %u "
@@ -83,7 +84,7 @@ rights_send(const struct lspace *l, const struct space *sp, struct bus *b)
 		.lsid = sp->lsid,
 		.rights = sp->known };
 
-	if (l->shares_rights && replaces(&sp->known, &sp->rights))
+	if (l->shares_rights && has_precedence(&sp->known, &sp->rights))
 		lspace_order_send(b, &o);
 }
 
@@ -93,7 +94,8 @@ rights_ordered(struct lspace *l, const struct ls_order *o)
 {
 	struct space *sp = space_find(l, o->lsid);
 
-	if (sp != NULL && l->shares_rights && replaces(&o->rights, &sp->rights))
+	if (sp != NULL && l->shares_rights &&
+	    has_precedence(&o->rights, &sp->rights))
 		sp->rights = o->rights;
 }
 
@@ -117,7 +119,7 @@ rights_view(struct lspace *l, struct bus *b)
 
 /* lspace_keep.1.  A node that stops gives its NL orphans up. */
 static bool
-stays(const struct lspace *l, const struct space *sp)
+is_space_needed(const struct lspace *l, const struct space *sp)
 {
 	if (sp->kept > 0 || (sp->bound && !sp->only_null))
 		return true;
@@ -137,7 +139,7 @@ exists_here(const struct lspace *l, const struct attach *asker)
 		    (a->flags & LS_OPEN_KEEP) != 0 &&
 		    strcmp(a->name, asker->name) == 0)
 			return true;
-	return sp != NULL && stays(l, sp);
+	return sp != NULL && is_space_needed(l, sp);
 }
 
 int
@@ -208,14 +210,14 @@ keep_joined(struct lspace *l, struct space *sp, const struct attach *a,
 
 	if ((a->flags & LS_OPEN_KEEP) != 0 && sp->kept < UINT32_MAX)
 		sp->kept++;
-	if (!replaces(&wish, rights_of(sp)))
+	if (!has_precedence(&wish, rights_of(sp)))
 		return;
 	sp->known = wish;
 	rights_send(l, sp, b);
 }
 
 static struct attach *
-placeholder(const struct lspace *l, const struct space *sp)
+find_placeholder(const struct lspace *l, const struct space *sp)
 {
 	struct attach *a;
 
@@ -228,7 +230,7 @@ placeholder(const struct lspace *l, const struct space *sp)
 bool
 keep_needs(const struct lspace *l, const struct space *sp)
 {
-	return stays(l, sp) && placeholder(l, sp) == NULL;
+	return is_space_needed(l, sp) && find_placeholder(l, sp) == NULL;
 }
 
 /* lspace_keep.1.  An earlier placeholder may still be leaving. */
@@ -245,11 +247,11 @@ void
 keep_set(struct lspace *l, struct space *sp, uint32_t kept, bool bound,
     struct bus *b)
 {
-	struct attach *a = placeholder(l, sp);
+	struct attach *a = find_placeholder(l, sp);
 
 	sp->kept = kept;
 	sp->bound = bound;
-	if (a != NULL && !stays(l, sp))
+	if (a != NULL && !is_space_needed(l, sp))
 		lspace_client_leave(a, l, b);
 }
 

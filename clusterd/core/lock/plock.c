@@ -278,7 +278,7 @@ log_refused(struct plock *p)
 
 /* plock.6: other nodes' locks are unknown, and waiters could block for long. */
 static void
-refuse(struct plock *p, struct pl_space *ps, struct pl_file *pf)
+refuse_ops(struct plock *p, struct pl_space *ps, struct pl_file *pf)
 {
 	struct range_wait *w;
 	struct pl_op *op;
@@ -336,7 +336,7 @@ pl_process(struct plock *p, struct pl_space *ps, struct pl_file *pf)
 	if (pf->in_flight > 0) /* plock.5 */
 		return;
 	if (!p->common) {
-		refuse(p, ps, pf);
+		refuse_ops(p, ps, pf);
 		return;
 	}
 	if (TAILQ_EMPTY(&pf->ops) || pf->asked || !pl_runs(p, ps))
@@ -408,7 +408,7 @@ struct op_filter {
 };
 
 static bool
-matches(const struct pl_op *op, const struct op_filter *w)
+is_matching_op(const struct pl_op *op, const struct op_filter *w)
 {
 	return (w->client == 0 || op->client == w->client) &&
 	    (w->user == 0 || op->want.who.client == w->user) &&
@@ -426,13 +426,13 @@ cancel_in(struct plock *p, struct pl_space *ps, struct pl_file *pf,
 	unsigned i = 0;
 
 	TAILQ_FOREACH(op, &pf->waiting, entry)
-		if (!op->cancelled && matches(op, w)) {
+		if (!op->cancelled && is_matching_op(op, w)) {
 			op->cancelled = true;
 			queue_cancel(p, ps, pf, op);
 		}
 	TAILQ_FOREACH_SAFE(op, &pf->ops, entry, next) {
 		i++;
-		if (!matches(op, w) ||
+		if (!is_matching_op(op, w) ||
 		    (op->type != PL_LOCK && !(tests && op->type == PL_TEST)))
 			continue;
 		op->cancelled = true;
@@ -450,16 +450,16 @@ mute_replies(struct pl_file *pf, const struct op_filter *w)
 	struct pl_op *op;
 
 	TAILQ_FOREACH(op, &pf->waiting, entry)
-		if (matches(op, w))
+		if (is_matching_op(op, w))
 			op->client = 0;
 	TAILQ_FOREACH(op, &pf->ops, entry)
-		if (matches(op, w))
+		if (is_matching_op(op, w))
 			op->client = 0;
 }
 
 /* Cancels one request, or all requests of a client that has left. */
 static void
-cancel(struct plock *p, struct pl_space *ps, const struct op_filter *w)
+cancel_ops(struct plock *p, struct pl_space *ps, const struct op_filter *w)
 {
 	struct range_file *f;
 	struct pl_file *pf;
@@ -477,7 +477,7 @@ cancel(struct plock *p, struct pl_space *ps, const struct op_filter *w)
 
 /* Drops unused files once the table has grown. */
 static void
-sweep(struct plock *p, struct pl_space *ps)
+sweep_files(struct plock *p, struct pl_space *ps)
 {
 	struct range_file *f, *next;
 
@@ -493,7 +493,8 @@ sweep(struct plock *p, struct pl_space *ps)
 }
 
 static bool
-parse(struct rbuf *r, struct pl_op *op, enum range_kind *kind, uint64_t *file)
+parse_request(struct rbuf *r, struct pl_op *op, enum range_kind *kind,
+    uint64_t *file)
 {
 	uint8_t type, flags;
 
@@ -515,7 +516,7 @@ parse(struct rbuf *r, struct pl_op *op, enum range_kind *kind, uint64_t *file)
 }
 
 static struct pl_user *
-user(struct plock *p, struct pl_space *ps, uint64_t client, uint32_t lsid)
+get_user(struct plock *p, struct pl_space *ps, uint64_t client, uint32_t lsid)
 {
 	struct pl_user *u;
 
@@ -550,7 +551,7 @@ is_nearly_full(const struct pl_space *ps)
 }
 
 static void
-request(struct plock *p, struct pl_space *ps, const struct note *n)
+handle_request(struct plock *p, struct pl_space *ps, const struct note *n)
 {
 	enum range_kind kind;
 	struct pl_file *pf;
@@ -563,14 +564,14 @@ request(struct plock *p, struct pl_space *ps, const struct note *n)
 	op->client = n->client;
 	op->msgid = n->msgid;
 	rbuf_init(&r, n->data, n->len);
-	u = user(p, ps, n->client, rbuf_u32(&r));
+	u = get_user(p, ps, n->client, rbuf_u32(&r));
 	u->nops++;
 	op->want.who.client = u->number;
-	if (!parse(&r, op, &kind, &file)) {
+	if (!parse_request(&r, op, &kind, &file)) {
 		pl_answer(p, ps, op, EINVAL, NULL);
 		return;
 	}
-	sweep(p, ps);
+	sweep_files(p, ps);
 	if (is_nearly_full(ps))
 		pl_recall_all(p);
 	pf = pl_file(p, ps, kind, file);
@@ -600,13 +601,13 @@ plock_request(struct plock *p, uint32_t lsid, const struct note *n,
 		bus_client_result(b, n->client, n->msgid, ENOENT,
 		    "file lock: no such lockspace here");
 	} else if (n->msgtype == M_PLOCK) {
-		request(p, ps, n);
+		handle_request(p, ps, n);
 	} else {
 		rbuf_init(&r, n->data, n->len);
 		(void)rbuf_u32(&r);
 		w.msgid = rbuf_u32(&r);
 		if (w.msgid != 0)
-			cancel(p, ps, &w);
+			cancel_ops(p, ps, &w);
 	}
 	p->b = NULL;
 }
@@ -614,7 +615,7 @@ plock_request(struct plock *p, uint32_t lsid, const struct note *n,
 /* The lockspace. */
 
 static void
-restart(struct plock *p, const struct ls_event *ev)
+restart_space(struct plock *p, const struct ls_event *ev)
 {
 	struct pl_space *ps = pl_space_find(p, ev->lsid);
 
@@ -642,11 +643,11 @@ static void
 client_left(struct plock *p, struct pl_space *ps, const struct ls_event *ev)
 {
 	bool running = pl_stage(p, ps) == LSS_RUN;
-	struct pl_user *u = user(p, ps, ev->client, ev->client_lsid);
+	struct pl_user *u = get_user(p, ps, ev->client, ev->client_lsid);
 	const struct op_filter w = { .user = u->number };
 	struct range_file *f;
 
-	cancel(p, ps, &w);
+	cancel_ops(p, ps, &w);
 	STAILQ_REMOVE(&ps->users, u, pl_user, entry);
 	if (!running && !ps->sent) {
 		RB_FOREACH(f, range_files, &ps->table.files)
@@ -662,7 +663,7 @@ client_left(struct plock *p, struct pl_space *ps, const struct ls_event *ev)
 }
 
 static void
-run(struct plock *p, struct pl_space *ps)
+run_space(struct plock *p, struct pl_space *ps)
 {
 	bool running = pl_stage(p, ps) == LSS_RUN;
 	struct pl_user *u;
@@ -680,7 +681,7 @@ on_lockspace(struct plock *p, const struct ls_event *ev)
 	struct pl_space *ps = pl_space_find(p, ev->lsid);
 
 	if (ev->type == LSE_STOP)
-		restart(p, ev);
+		restart_space(p, ev);
 	if (ps == NULL)
 		return;
 	switch (ev->type) {
@@ -696,10 +697,10 @@ on_lockspace(struct plock *p, const struct ls_event *ev)
 	case LSE_RUN:
 		if (!ev->early)
 			ps->complete = ps->safe; /* plock_epoch.1 */
-		run(p, ps);
+		run_space(p, ps);
 		break;
 	case LSE_THAW:
-		run(p, ps);
+		run_space(p, ps);
 		break;
 	case LSE_DROP:
 		client_left(p, ps, ev);
@@ -747,7 +748,7 @@ plock_note(struct plock *p, const struct note *n, struct bus *b)
 		on_view(p, n->view);
 	else if (n->type == NOTE_CLIENT_GONE)
 		TAILQ_FOREACH(ps, &p->spaces, entry)
-			cancel(p, ps, &w);
+			cancel_ops(p, ps, &w);
 	p->b = NULL;
 }
 

@@ -31,7 +31,7 @@
 /* The replicated intents. */
 
 static struct pl_intent *
-find(const struct pl_file *pf, uint16_t node)
+find_intent(const struct pl_file *pf, uint16_t node)
 {
 	struct pl_intent *in;
 
@@ -43,7 +43,7 @@ find(const struct pl_file *pf, uint16_t node)
 
 /* Makes `to' cover r; returns false if it did already. */
 static bool
-widen(struct range *to, const struct range *r)
+widen_range(struct range *to, const struct range *r)
 {
 	if (to->start <= r->start && r->end <= to->end &&
 	    (to->exclusive || !r->exclusive))
@@ -57,10 +57,10 @@ widen(struct range *to, const struct range *r)
 void
 pl_intent_add(struct pl_file *pf, const struct range *r)
 {
-	struct pl_intent *in = find(pf, r->who.node);
+	struct pl_intent *in = find_intent(pf, r->who.node);
 
 	if (in != NULL) {
-		(void)widen(&in->range, r);
+		(void)widen_range(&in->range, r);
 		return;
 	}
 	in = calloc(1, sizeof(*in));
@@ -72,7 +72,7 @@ pl_intent_add(struct pl_file *pf, const struct range *r)
 void
 pl_intent_remove(struct pl_file *pf, uint16_t node)
 {
-	struct pl_intent *in = find(pf, node);
+	struct pl_intent *in = find_intent(pf, node);
 
 	if (in == NULL)
 		return;
@@ -116,7 +116,7 @@ pl_intend(struct plock *p, struct pl_space *ps, struct pl_file *pf, unsigned n)
 			pf->intent = op->want;
 			pf->intends = wider = true;
 		}
-		wider |= widen(&pf->intent, &op->want);
+		wider |= widen_range(&pf->intent, &op->want);
 	}
 	if (wider) {
 		pl_send_intent(p, ps, pf); /* plock_intent.1 */
@@ -134,7 +134,7 @@ wake_at(struct plock *p, uint64_t at)
 
 /* Withdraws the intent for a file that is no longer busy. */
 static void
-expire(struct plock *p, struct pl_space *ps, struct pl_file *pf)
+expire_intent(struct plock *p, struct pl_space *ps, struct pl_file *pf)
 {
 	if (p->b->now < pf->busy_until) {
 		wake_at(p, pf->busy_until);
@@ -167,7 +167,7 @@ space_timer(struct plock *p, struct pl_space *ps)
 	RB_FOREACH(f, range_files, &ps->table.files) {
 		pf = (struct pl_file *)f;
 		if (pf->intends)
-			expire(p, ps, pf);
+			expire_intent(p, ps, pf);
 		if (pf->owner == p->self)
 			watch_owned(p, pf);
 	}

@@ -74,7 +74,7 @@ next_queued(const struct pl_file *pf, struct plock_cursor *at)
 
 /* The file's next entry: held locks, then waiters, then queued requests. */
 static bool
-next_of(const struct plock *p, const struct pl_space *ps,
+next_file_entry(const struct plock *p, const struct pl_space *ps,
     const struct range_file *f, struct plock_cursor *at,
     struct plock_info *info)
 {
@@ -119,8 +119,8 @@ next_of(const struct plock *p, const struct pl_space *ps,
 
 /* The lockspace's next entry from the cursor on. */
 static bool
-next_in(const struct plock *p, struct pl_space *ps, struct plock_cursor *at,
-    struct plock_info *info)
+next_space_entry(const struct plock *p, struct pl_space *ps,
+    struct plock_cursor *at, struct plock_info *info)
 {
 	struct range_file key = { .kind = (enum range_kind)at->kind,
 		.number = at->file };
@@ -132,7 +132,7 @@ next_in(const struct plock *p, struct pl_space *ps, struct plock_cursor *at,
 				.kind = (int)f->kind,
 				.file = f->number };
 		info->lsid = ps->lsid;
-		if (next_of(p, ps, f, at, info))
+		if (next_file_entry(p, ps, f, at, info))
 			return true;
 	}
 	return false;
@@ -140,7 +140,7 @@ next_in(const struct plock *p, struct pl_space *ps, struct plock_cursor *at,
 
 /* The lockspace with this id, or the next higher one. */
 static struct pl_space *
-space_from(const struct plock *p, uint32_t lsid)
+find_space_from(const struct plock *p, uint32_t lsid)
 {
 	struct pl_space *ps, *best = NULL;
 
@@ -156,10 +156,10 @@ plock_next(const struct plock *p, struct plock_cursor *at,
 {
 	struct pl_space *ps;
 
-	while ((ps = space_from(p, at->lsid)) != NULL) {
+	while ((ps = find_space_from(p, at->lsid)) != NULL) {
 		if (ps->lsid > at->lsid)
 			*at = (struct plock_cursor){ .lsid = ps->lsid };
-		if (next_in(p, ps, at, info))
+		if (next_space_entry(p, ps, at, info))
 			return true;
 		*at = (struct plock_cursor){ .lsid = ps->lsid + 1 };
 	}

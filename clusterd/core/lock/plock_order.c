@@ -20,7 +20,7 @@
 #define ENTRY_LEN  37
 
 static void
-send(struct plock *p, struct wbuf *w, bool safe)
+order_message(struct plock *p, struct wbuf *w, bool safe)
 {
 	struct note *n;
 
@@ -123,7 +123,7 @@ pl_send_ops(struct plock *p, struct pl_space *ps, struct pl_file *pf)
 			(op->wait ? PL_WAITS : 0));
 		put_range(&w, &op->want);
 	}
-	send(p, &w, safe);
+	order_message(p, &w, safe);
 }
 
 void
@@ -137,7 +137,7 @@ pl_send_intent(struct plock *p, struct pl_space *ps, struct pl_file *pf)
 	wbuf_u8(&w, (uint8_t)(pf->intends ? mode : PL_INTENT_NONE));
 	wbuf_u64(&w, pf->intent.start);
 	wbuf_u64(&w, pf->intent.end);
-	send(p, &w, true);
+	order_message(p, &w, true);
 }
 
 void
@@ -148,7 +148,7 @@ pl_send_drop(struct plock *p, struct pl_space *ps, struct pl_user *u)
 	u->sent = true;
 	put_head(&w, ps, PL_DROP);
 	wbuf_u64(&w, u->number);
-	send(p, &w, ps->safe);
+	order_message(p, &w, ps->safe);
 }
 
 /* Sending a node's locks. */
@@ -161,7 +161,7 @@ struct held_writer {
 };
 
 static void
-begin(struct held_writer *t)
+begin_held(struct held_writer *t)
 {
 	if (t->w.len > 0)
 		return;
@@ -170,10 +170,10 @@ begin(struct held_writer *t)
 }
 
 static void
-end(struct held_writer *t)
+flush_held(struct held_writer *t)
 {
 	if (t->w.len > 0)
-		send(t->p, &t->w, false);
+		order_message(t->p, &t->w, false);
 }
 
 /* Our locks, except those of departed users. */
@@ -201,7 +201,7 @@ put_file(struct held_writer *t, const struct pl_file *pf)
 		left += is_sent(t, &f->held[i]);
 	i = 0;
 	do {
-		begin(t);
+		begin_held(t);
 		n = MIN(left, (unsigned)(HELD_BYTES / ENTRY_LEN / 2));
 		left -= n;
 		wbuf_u8(&t->w, (uint8_t)f->kind);
@@ -216,7 +216,7 @@ put_file(struct held_writer *t, const struct pl_file *pf)
 			n--;
 		}
 		if (t->w.len > HELD_BYTES)
-			end(t);
+			flush_held(t);
 	} while (left > 0);
 }
 
@@ -233,7 +233,7 @@ pl_send_held(struct plock *p, struct pl_space *ps, struct pl_file *only)
 			if (f->n > 0)
 				put_file(&t, (struct pl_file *)f);
 	}
-	end(&t);
+	flush_held(&t);
 }
 
 void
@@ -254,7 +254,7 @@ pl_disown(struct plock *p, struct pl_space *ps, bool idle)
 		pf->publishes = true;
 		put_file(&t, pf);
 	}
-	end(&t);
+	flush_held(&t);
 }
 
 /* Delivery. */
@@ -331,7 +331,7 @@ do_op(struct plock *p, struct pl_space *ps, struct pl_file *pf, uint16_t node,
 
 /* The node becomes the owner; the other members discard the file's locks. */
 static void
-own(struct plock *p, struct pl_file *pf, uint16_t node)
+set_owner(struct plock *p, struct pl_file *pf, uint16_t node)
 {
 	pf->owner = node;
 	if (node != p->self)
@@ -397,7 +397,7 @@ on_requests(struct plock *p, struct pl_space *ps, struct pl_file *pf,
 	for (; n > 0 && !r->err; n--)
 		do_op(p, ps, pf, node, r);
 	if (alone && is_alone(&pf->f, node))
-		own(p, pf, node);
+		set_owner(p, pf, node);
 	pl_process(p, ps, pf);
 }
 

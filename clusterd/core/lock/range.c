@@ -135,7 +135,7 @@ range_first(const struct range_file *f, const struct range *want)
 
 /* The first range that may contain this byte or a later one. */
 static unsigned
-first_from(const struct range_file *f, uint64_t byte)
+find_range_from(const struct range_file *f, uint64_t byte)
 {
 	const struct range want = { .exclusive = true, .start = byte };
 
@@ -213,13 +213,13 @@ close_gap(struct range_file *f, unsigned i, unsigned j)
 
 /* How much this range adds to range_table.nown. */
 static unsigned
-own(const struct range_file *f, const struct range *r)
+count_own(const struct range_file *f, const struct range *r)
 {
 	return r->who.node == f->table->self;
 }
 
 static void
-grow(struct range_file *f)
+grow_ranges(struct range_file *f)
 {
 	struct range_reach *reach;
 	struct range *held;
@@ -233,12 +233,12 @@ grow(struct range_file *f)
 }
 
 static void
-insert(struct range_file *f, const struct range *r)
+insert_range(struct range_file *f, const struct range *r)
 {
 	unsigned lo = 0, hi = f->n, mid;
 
 	if (f->n == f->capacity)
-		grow(f);
+		grow_ranges(f);
 	while (lo < hi) {
 		mid = lo + (hi - lo) / 2;
 		if (f->held[mid].start < r->start ||
@@ -253,15 +253,15 @@ insert(struct range_file *f, const struct range *r)
 	    (f->n - lo) * sizeof(*f->reach));
 	f->held[lo] = *r;
 	f->n++;
-	f->table->nown += own(f, r);
+	f->table->nown += count_own(f, r);
 	update_reach(f, lo, lo);
 }
 
 /* Removes these bytes from their owner's ranges. */
 static void
-cut(struct range_file *f, const struct range *r)
+cut_range(struct range_file *f, const struct range *r)
 {
-	unsigned first = first_from(f, r->start), i, to = first;
+	unsigned first = find_range_from(f, r->start), i, to = first;
 	struct range old, right;
 	bool split = false;
 
@@ -282,21 +282,21 @@ cut(struct range_file *f, const struct range *r)
 			f->held[to++].end = r->start - 1;
 			old.start = r->start;
 		} else {
-			f->table->nown -= own(f, &old);
+			f->table->nown -= count_own(f, &old);
 		}
 		note_change(f, &old, false);
 	}
 	close_gap(f, to, i);
 	update_reach(f, first, to);
 	if (split)
-		insert(f, &right);
+		insert_range(f, &right);
 }
 
 /* range.2: merges adjacent ranges of the same owner and mode into r. */
 static void
-join(struct range_file *f, struct range *r)
+merge_adjacent(struct range_file *f, struct range *r)
 {
-	unsigned i = first_from(f, r->start - (r->start > 0));
+	unsigned i = find_range_from(f, r->start - (r->start > 0));
 	const struct range *o;
 
 	while (i < f->n && f->held[i].start <= r->end + (r->end < UINT64_MAX)) {
@@ -307,7 +307,7 @@ join(struct range_file *f, struct range *r)
 			(r->end < o->start && r->end + 1 == o->start))) {
 			r->start = MIN(r->start, o->start);
 			r->end = MAX(r->end, o->end);
-			f->table->nown -= own(f, o);
+			f->table->nown -= count_own(f, o);
 			close_gap(f, i, i + 1);
 			update_reach(f, i, i);
 		} else {
@@ -317,7 +317,7 @@ join(struct range_file *f, struct range *r)
 }
 
 static void
-filter(struct range_file *f, uint16_t node, uint64_t client, bool keep)
+filter_ranges(struct range_file *f, uint16_t node, uint64_t client, bool keep)
 {
 	unsigned i, to = 0;
 
@@ -327,7 +327,7 @@ filter(struct range_file *f, uint16_t node, uint64_t client, bool keep)
 		    keep) {
 			f->held[to++] = f->held[i];
 		} else {
-			f->table->nown -= own(f, &f->held[i]);
+			f->table->nown -= count_own(f, &f->held[i]);
 			note_change(f, &f->held[i], false);
 		}
 	close_gap(f, to, f->n);
@@ -337,13 +337,13 @@ filter(struct range_file *f, uint16_t node, uint64_t client, bool keep)
 void
 range_drop_owner(struct range_file *f, uint16_t node, uint64_t client)
 {
-	filter(f, node, client, false);
+	filter_ranges(f, node, client, false);
 }
 
 void
 range_keep(struct range_file *f, uint16_t node)
 {
-	filter(f, node, 0, true);
+	filter_ranges(f, node, 0, true);
 }
 
 void
@@ -351,19 +351,19 @@ range_restore(struct range_file *f, const struct range *r)
 {
 	struct range new = *r;
 
-	cut(f, r);
-	join(f, &new);
-	insert(f, &new);
+	cut_range(f, r);
+	merge_adjacent(f, &new);
+	insert_range(f, &new);
 	note_change(f, r, true);
 }
 
 /* Does the owner already hold these bytes in this mode? */
 static bool
-has(const struct range_file *f, const struct range *r)
+has_range(const struct range_file *f, const struct range *r)
 {
 	unsigned i;
 
-	for (i = first_from(f, r->start);
+	for (i = find_range_from(f, r->start);
 	     i < f->n && f->held[i].start <= r->start; i++)
 		if (range_same(&f->held[i].who, &r->who) &&
 		    f->held[i].exclusive == r->exclusive &&
@@ -379,8 +379,8 @@ range_lock(struct range_table *t, struct range_file *f, const struct range *r,
     bool wait, uint64_t id)
 {
 	/* flock(2) releases the old lock before it converts. */
-	if (f->kind == RANGE_FLOCK && !has(f, r)) {
-		cut(f, r);
+	if (f->kind == RANGE_FLOCK && !has_range(f, r)) {
+		cut_range(f, r);
 		range_settle(t, f);
 	}
 	if (range_conflict(f, r) == NULL) {
@@ -399,7 +399,7 @@ range_lock(struct range_table *t, struct range_file *f, const struct range *r,
 void
 range_unlock(struct range_table *t, struct range_file *f, const struct range *r)
 {
-	cut(f, r);
+	cut_range(f, r);
 	range_settle(t, f);
 }
 
@@ -408,7 +408,7 @@ range_splits(const struct range_file *f, const struct range *r)
 {
 	unsigned i;
 
-	for (i = first_from(f, r->start);
+	for (i = find_range_from(f, r->start);
 	     i < f->n && f->held[i].start < r->start; i++)
 		if (f->held[i].end > r->end &&
 		    range_same(&f->held[i].who, &r->who))
@@ -438,7 +438,7 @@ range_check(const struct range_table *t)
 
 	RB_FOREACH(f, range_files, &files) {
 		for (i = 0; i < f->n; i++) {
-			n += own(f, &f->held[i]);
+			n += count_own(f, &f->held[i]);
 			for (j = i + 1; j < f->n; j++)
 				check_pair(&f->held[i], &f->held[j]);
 		}

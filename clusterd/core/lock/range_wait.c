@@ -23,7 +23,7 @@
 #define SEARCH_MAX 10000
 
 static int
-cmp(uint64_t a, uint64_t b)
+compare_u64(uint64_t a, uint64_t b)
 {
 	return a < b ? -1 : a > b;
 }
@@ -31,11 +31,11 @@ cmp(uint64_t a, uint64_t b)
 static int
 spot_cmp(const struct range_wait *a, const struct range_wait *b)
 {
-	int c = cmp(a->want.exclusive, b->want.exclusive);
+	int c = compare_u64(a->want.exclusive, b->want.exclusive);
 
 	if (c == 0)
-		c = cmp(a->at, b->at);
-	return c != 0 ? c : cmp(a->age, b->age);
+		c = compare_u64(a->at, b->at);
+	return c != 0 ? c : compare_u64(a->age, b->age);
 }
 
 static int
@@ -44,9 +44,9 @@ own_cmp(const struct range_wait *a, const struct range_wait *b)
 	int c = range_owner_cmp(&a->want.who, &b->want.who);
 
 	if (c == 0)
-		c = cmp(a->file->kind, b->file->kind);
+		c = compare_u64(a->file->kind, b->file->kind);
 	if (c == 0)
-		c = cmp(a->file->number, b->file->number);
+		c = compare_u64(a->file->number, b->file->number);
 	return c != 0 ? c : spot_cmp(a, b);
 }
 
@@ -127,7 +127,7 @@ range_cancel(struct range_table *t, struct range_file *f, uint16_t node,
 
 /* The lock that blocks the waiter at its byte, or NULL. */
 static const struct range *
-blocker(const struct range_wait *w)
+find_blocker(const struct range_wait *w)
 {
 	struct range byte = w->want;
 
@@ -137,7 +137,7 @@ blocker(const struct range_wait *w)
 
 /* The waiter's byte is free: grant it, or file it under another byte. */
 static void
-retry(struct range_table *t, struct range_wait *w)
+retry_waiter(struct range_table *t, struct range_wait *w)
 {
 	struct range_file *f = w->file;
 	const struct range *by = range_conflict(f, &w->want);
@@ -176,7 +176,7 @@ wake_own(struct range_table *t, struct range_file *f,
 	while ((w = RB_NFIND(range_owns, &t->owns, &key)) != NULL &&
 	    w->file == f && range_same(&w->want.who, &c->who) &&
 	    w->want.exclusive == exclusive && w->at <= c->end) {
-		by = blocker(w);
+		by = find_blocker(w);
 		if (by != NULL) {
 			if (!step_over(&key, by))
 				break;
@@ -184,13 +184,13 @@ wake_own(struct range_table *t, struct range_file *f,
 		}
 		key.at = w->at;
 		key.age = w->age + 1;
-		retry(t, w);
+		retry_waiter(t, w);
 	}
 }
 
 static void
-wake(struct range_table *t, struct range_file *f, const struct range_change *c,
-    bool exclusive)
+wake_waiters(struct range_table *t, struct range_file *f,
+    const struct range_change *c, bool exclusive)
 {
 	struct range_wait key = { .at = c->start }, *w;
 	struct range_change own = *c;
@@ -200,7 +200,7 @@ wake(struct range_table *t, struct range_file *f, const struct range_change *c,
 	key.want.exclusive = exclusive;
 	while ((w = RB_NFIND(range_spots, &f->spots, &key)) != NULL &&
 	    w->want.exclusive == exclusive && w->at <= c->end) {
-		by = blocker(w);
+		by = find_blocker(w);
 		if (by != NULL) {
 			own.who = by->who;
 			own.start = w->at;
@@ -213,7 +213,7 @@ wake(struct range_table *t, struct range_file *f, const struct range_change *c,
 		}
 		key.at = w->at;
 		key.age = w->age + 1;
-		retry(t, w);
+		retry_waiter(t, w);
 	}
 }
 
@@ -246,8 +246,8 @@ range_settle(struct range_table *t, struct range_file *f)
 			wake_own(t, f, &c, first);
 			wake_own(t, f, &c, !first);
 		} else {
-			wake(t, f, &c, first);
-			wake(t, f, &c, !first);
+			wake_waiters(t, f, &c, first);
+			wake_waiters(t, f, &c, !first);
 		}
 	}
 	f->nchanges = 0;
@@ -257,7 +257,7 @@ void
 range_wait_check(const struct range_wait *w)
 {
 	ASSERT(w->want.start <= w->at && w->at <= w->want.end);
-	ASSERT(blocker(w) != NULL); /* range_wait.3 */
+	ASSERT(find_blocker(w) != NULL); /* range_wait.3 */
 }
 
 /* Deadlocks. */

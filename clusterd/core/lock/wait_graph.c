@@ -89,7 +89,7 @@ wait_graph_search(struct wait_graph *g, uint32_t vertex)
 
 /* True: the edge to this vertex closes the cycle. */
 static bool
-follow(struct wait_graph *g, uint32_t to)
+follow_edge(struct wait_graph *g, uint32_t to)
 {
 	struct vertex *v = &g->v[to];
 
@@ -118,7 +118,7 @@ wait_graph_step(struct wait_graph *g, unsigned most)
 		if (g->edge != 0) {
 			to = g->e[g->edge].to;
 			g->edge = g->e[g->edge].next;
-			if (follow(g, to))
+			if (follow_edge(g, to))
 				return WG_CYCLE;
 		} else if (g->head < g->tail) {
 			g->at = g->queue[g->head++];

@@ -85,7 +85,7 @@ maint_to_parent(struct maint *u, struct wbuf *w)
 }
 
 static void
-changed(struct maint *u)
+mark_changed(struct maint *u)
 {
 	for (unsigned i = 0; i < CONF_NODES_MAX; i++)
 		u->peers[i].state_sent = false;
@@ -134,7 +134,7 @@ maint_mounts(struct maint *u)
 
 /* Drops the entries of removed nodes: their numbers may be used again. */
 static bool
-prune(struct maint *u)
+prune_standby(struct maint *u)
 {
 	struct standby_table *t = &u->table;
 	unsigned before = t->n;
@@ -147,7 +147,7 @@ prune(struct maint *u)
 }
 
 static void
-save(struct maint *u)
+save_standby(struct maint *u)
 {
 	struct wbuf w;
 
@@ -163,7 +163,7 @@ void
 maint_merge(struct maint *u, const struct standby_table *t)
 {
 	const struct standby_entry *e;
-	bool news = prune(u), was;
+	bool news = prune_standby(u), was;
 
 	for (e = t->v; e < t->v + t->n; e++) {
 		was = standby_find(&u->table, e->node).on;
@@ -178,8 +178,8 @@ maint_merge(struct maint *u, const struct standby_table *t)
 	if (!news)
 		return;
 	maint_mounts(u);
-	save(u);
-	changed(u);
+	save_standby(u);
+	mark_changed(u);
 }
 
 /* The versions before FEATURE_UPKEEP differ in their features only. */
@@ -278,12 +278,12 @@ parent_state(struct maint *u, struct rbuf *r)
 		return;
 	me->settled = busy ? 0 : standby_find(&t, me->node).serial;
 	maint_merge(u, &t);
-	changed(u);
+	mark_changed(u);
 	if (u->loaded)
 		return;
 	/* Peers may have sent newer entries by now. */
 	u->loaded = true;
-	save(u);
+	save_standby(u);
 }
 
 void
@@ -373,7 +373,7 @@ watch_device(struct maint *u)
 	state = d.works && !d.blank ? MD_WORKS : MD_FAILS;
 	me = maint_peer(u, u->n->self);
 	if (me->device != state)
-		changed(u);
+		mark_changed(u);
 	me->device = state;
 }
 
@@ -388,8 +388,8 @@ maint_step(struct maint *u)
 	if (u->marked != epoch) {
 		u->marked = epoch;
 		stop_mark(u);
-		if (prune(u))
-			save(u);
+		if (prune_standby(u))
+			save_standby(u);
 	}
 	if (u->sees_stop)
 		maint_mounts(u);

@@ -326,7 +326,7 @@ order_standby(struct maint *u, struct maint_waiter *w, char *text, size_t size)
 }
 
 static int
-run(struct maint *u, const struct command *c, struct maint_waiter *w,
+run_command(struct maint *u, const struct command *c, struct maint_waiter *w,
     char *text, size_t size)
 {
 	const bool volume = c->type >= CMD_MOUNT && c->type <= CMD_UMOUNT_FORCE;
@@ -380,7 +380,8 @@ maint_command(struct maint *u, const struct note *note, const struct command *c)
 		.node = c->node,
 		.until = UINT64_MAX };
 	char text[512] = "too many commands are under way";
-	int error = slot == NULL ? EAGAIN : run(u, c, &w, text, sizeof(text));
+	int error =
+	    slot == NULL ? EAGAIN : run_command(u, c, &w, text, sizeof(text));
 
 	if (error == WAITS && slot != NULL)
 		*slot = w;
@@ -425,7 +426,7 @@ maint_ordered(struct maint *u, const struct note *note)
 		if (current)
 			describe_change(c.name, true, text, sizeof(text));
 		else
-			error = run(u, &c, w, text, sizeof(text));
+			error = run_command(u, &c, w, text, sizeof(text));
 		if (error != WAITS)
 			maint_answer(u, w, error, text);
 	}

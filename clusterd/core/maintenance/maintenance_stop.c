@@ -39,7 +39,7 @@ resend_stop(struct maint *u)
 }
 
 static void
-begin(struct maint *u)
+begin_stop(struct maint *u)
 {
 	resend_stop(u);
 	if (u->stop != US_NO)
@@ -93,7 +93,7 @@ stop_order(struct maint *u, char *why, size_t size)
 	}
 	for (m = v->members; m < v->members + v->n; m++)
 		maint_peer(u, m->node)->stops = m->inc;
-	begin(u);
+	begin_stop(u);
 	return 0;
 }
 
@@ -131,7 +131,7 @@ stop_mark(struct maint *u)
 }
 
 static void
-reported(struct maint *u, struct maint_peer *p, uint64_t inc)
+record_report(struct maint *u, struct maint_peer *p, uint64_t inc)
 {
 	if (p->ended == inc)
 		return;
@@ -165,7 +165,7 @@ stop_received(struct maint *u, const struct note *note, uint64_t stored,
 	p->stopping = note->inc;
 	maint_mounts(u);
 	if (ended)
-		reported(u, p, note->inc);
+		record_report(u, p, note->inc);
 	if (stored == u->n->inc)
 		p->stored = note->inc;
 	for (i = 0; named && i < n; i++) {
@@ -176,7 +176,7 @@ stop_received(struct maint *u, const struct note *note, uint64_t stored,
 		news = true;
 	}
 	if (news)
-		begin(u);
+		begin_stop(u);
 }
 
 bool
@@ -209,7 +209,7 @@ is_member(const struct maint *u, const struct maint_peer *p)
 
 /* Lists the named nodes without a report: only current members, or all. */
 static unsigned
-missing(const struct maint *u, bool members, char *list, size_t size)
+list_unreported(const struct maint *u, bool members, char *list, size_t size)
 {
 	const struct maint_peer *p;
 	unsigned n = 0;
@@ -226,7 +226,7 @@ missing(const struct maint *u, bool members, char *list, size_t size)
 
 /* A leave message may be lost, so each connected peer must have our report. */
 static bool
-acknowledged(const struct maint *u)
+is_acknowledged(const struct maint *u)
 {
 	const struct maint_peer *p;
 
@@ -258,7 +258,7 @@ would_fork(const struct maint *u)
 
 /* A member that the stop has not named, or 0. */
 static uint16_t
-newcomer(struct maint *u)
+find_newcomer(struct maint *u)
 {
 	const struct member_stored *s = member_get_stored(u->n->member);
 	const struct maint_peer *p;
@@ -273,11 +273,11 @@ newcomer(struct maint *u)
 }
 
 static void
-answer(struct maint *u)
+answer_stop(struct maint *u)
 {
 	char list[200], text[400];
-	unsigned n = missing(u, false, list, sizeof(list));
-	uint16_t late = newcomer(u);
+	unsigned n = list_unreported(u, false, list, sizeof(list));
+	uint16_t late = find_newcomer(u);
 	int error = n == 0 && late == 0 ? 0 : EIO;
 
 	if (late != 0 && n == 0)
@@ -314,7 +314,7 @@ stop_step(struct maint *u)
 	if (u->stop == US_SPACES &&
 	    !lspace_used_by(n->lspace, n->self, n->inc)) {
 		u->stop = US_REPORTED;
-		reported(u, maint_peer(u, n->self), n->inc);
+		record_report(u, maint_peer(u, n->self), n->inc);
 		resend_stop(u);
 	}
 	if (lease_held(n->lease))
@@ -322,9 +322,9 @@ stop_step(struct maint *u)
 	if (u->hurry || n->now - u->quorum_at >= ALONE_US ||
 	    (u->stop == US_REPORTED &&
 		(would_fork(u) ||
-		    (acknowledged(u) &&
-			missing(u, true, list, sizeof(list)) == 0)))) {
-		answer(u);
+		    (is_acknowledged(u) &&
+			list_unreported(u, true, list, sizeof(list)) == 0)))) {
+		answer_stop(u);
 		return true;
 	}
 	if (n->now >= u->tick_at) {
@@ -343,7 +343,7 @@ maint_stop_text(const struct maint *u, char *text, size_t size)
 
 	if (u->stop == US_NO)
 		return false;
-	(void)missing(u, true, list, sizeof(list));
+	(void)list_unreported(u, true, list, sizeof(list));
 	(void)snprintf(text, size, "%s%s%s", stops,
 	    list[0] == '\0' ? "" : ", and waits for the mounts of ", list);
 	return true;

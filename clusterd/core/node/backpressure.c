@@ -45,7 +45,7 @@ backpressure_stall(struct node *n, uint64_t us)
 }
 
 static bool
-paces(const struct node *n)
+has_pacing(const struct node *n)
 {
 	const struct view *v = member_view(n->member);
 
@@ -60,7 +60,7 @@ is_held(const struct node *n)
 
 	if (n->slow)
 		return true;
-	if (paces(n) ||
+	if (has_pacing(n) ||
 	    !fanout_reader_lags(n->fanout, n->now)) /* backpressure.1 */
 		return false;
 	return n->held ? since < HOLD_US : since >= GAP_US;
@@ -112,12 +112,12 @@ backpressure_note(struct node *n, const struct note *note)
 }
 
 static void
-pace(struct node *n)
+pace_senders(struct node *n)
 {
 	struct fanout_sender sender[FANOUT_SENDERS];
 	unsigned i, count;
 
-	if (!paces(n) || n->now < n->paced_at + REQUEST_US)
+	if (!has_pacing(n) || n->now < n->paced_at + REQUEST_US)
 		return;
 	n->paced_at = n->now;
 	count = fanout_heavy_senders(n->fanout, n->now, sender);
@@ -142,7 +142,7 @@ backpressure_step(struct node *n)
 			"does not read");
 		client_close(n->client, worst, why, &n->bus);
 	}
-	pace(n);
+	pace_senders(n);
 	if (hold == n->held)
 		return;
 	order_hold(n->order, hold, &n->bus);
@@ -157,7 +157,7 @@ backpressure_deadline(const struct node *n)
 		return n->now;
 	if (n->slow || !fanout_reader_lags(n->fanout, n->now))
 		return UINT64_MAX;
-	if (paces(n))
+	if (has_pacing(n))
 		return n->paced_at + REQUEST_US;
 	return n->held_at + (n->held ? HOLD_US : GAP_US);
 }

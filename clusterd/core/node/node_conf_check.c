@@ -25,7 +25,7 @@ struct paths {
 };
 
 static void
-add(const struct paths *p, const char *path, const char *name)
+add_path(const struct paths *p, const char *path, const char *name)
 {
 	strlcat(p->text, p->text[0] == '\0' ? "" : ", ", p->size);
 	strlcat(p->text, path, p->size);
@@ -50,16 +50,16 @@ is_live(const char *path)
 
 /* The kernel's lock manager learns of the nodes only at startup. */
 static bool
-kernel(const struct conf *old, const struct conf *now)
+has_kernel_dlm(const struct conf *old, const struct conf *now)
 {
 	return conf_needs_kernel(old) || conf_needs_kernel(now);
 }
 
 /* A file that awaits confirmation keeps the old links, with their port. */
 static bool
-moves(const char *path, const struct conf *old, const struct conf *now)
+is_port_move(const char *path, const struct conf *old, const struct conf *now)
 {
-	return now->nbefore > 0 && !kernel(old, now) &&
+	return now->nbefore > 0 && !has_kernel_dlm(old, now) &&
 	    strcmp(path, "transport.port") == 0;
 }
 
@@ -73,13 +73,13 @@ check_keys(const struct field *f, const char *section, const struct conf *old,
 		snprintf(path, sizeof(path), "%s%s%s", section,
 		    section[0] == '\0' ? "" : ".", f->name);
 		if (f->kind == F_NONE || f->quorum || f->name[0] == '\0' ||
-		    is_live(path) || moves(path, old, now) ||
+		    is_live(path) || is_port_move(path, old, now) ||
 		    same_field(f, old, now))
 			continue;
 		if (f->kind == F_MAP)
 			check_keys(f->sub, path, old, now, p);
 		else
-			add(p, path, "");
+			add_path(p, path, "");
 	}
 }
 
@@ -105,14 +105,14 @@ check_links(const struct conf *old, const struct conf *now,
 	bool one = false;
 	unsigned i;
 
-	for (i = 0; i < now->nlinks && !kernel(old, now); i++)
+	for (i = 0; i < now->nlinks && !has_kernel_dlm(old, now); i++)
 		one |= node_link_stays(old, now, i);
 	for (n = now->nodes; n < now->nodes + now->nnodes && !one; n++) {
 		o = conf_node(old, n->id);
 		if (o == NULL ||
 		    memcmp(o->links, n->links, sizeof(n->links)) == 0)
 			continue;
-		add(p, "nodes.", n->name);
+		add_path(p, "nodes.", n->name);
 		strlcat(p->text, ".links", p->size);
 	}
 }
@@ -124,7 +124,8 @@ node_is_fixed(uint16_t id, const struct conf *old, const struct conf *now,
 	bool disk = old->qdevice.kind == QDEVICE_DISK ||
 	    now->qdevice.kind == QDEVICE_DISK;
 
-	return kernel(old, now) || (disk && (p->older || id > OWN_PLACE_MAX));
+	return has_kernel_dlm(old, now) ||
+	    (disk && (p->older || id > OWN_PLACE_MAX));
 }
 
 static void
@@ -136,11 +137,11 @@ check_nodes(const struct conf *old, const struct conf *now,
 	for (n = now->nodes; n < now->nodes + now->nnodes; n++)
 		if (conf_node(old, n->id) == NULL &&
 		    node_is_fixed(n->id, old, now, p))
-			add(p, "nodes.", n->name);
+			add_path(p, "nodes.", n->name);
 	for (n = old->nodes; n < old->nodes + old->nnodes; n++)
 		if (conf_node(now, n->id) == NULL &&
 		    node_is_fixed(n->id, old, now, p))
-			add(p, "nodes.", n->name);
+			add_path(p, "nodes.", n->name);
 }
 
 /*
@@ -167,8 +168,8 @@ find_device(const struct conf *c, const char *name)
 
 /* Copies the device, with only the targets that are nodes in both files. */
 static void
-common(const struct conf_device *d, const struct conf *a, const struct conf *b,
-    struct conf_device *out)
+copy_common_targets(const struct conf_device *d, const struct conf *a,
+    const struct conf *b, struct conf_device *out)
 {
 	unsigned i;
 
@@ -187,8 +188,8 @@ same_but_nodes(const struct conf_device *a, const struct conf_device *b,
 {
 	struct conf_device x, y;
 
-	common(a, old, now, &x);
-	common(b, old, now, &y);
+	copy_common_targets(a, old, now, &x);
+	copy_common_targets(b, old, now, &y);
 	return same_device(&x, &y);
 }
 
@@ -202,11 +203,11 @@ check_devices(const struct conf *old, const struct conf *now,
 		o = find_device(old, d->name);
 		if ((is_bound(d, p) || (o != NULL && is_bound(o, p))) &&
 		    (o == NULL || !same_but_nodes(d, o, old, now)))
-			add(p, "fencing.devices.", d->name);
+			add_path(p, "fencing.devices.", d->name);
 	}
 	for (d = old->devices; d < old->devices + old->ndevices; d++)
 		if (is_bound(d, p) && find_device(now, d->name) == NULL)
-			add(p, "fencing.devices.", d->name);
+			add_path(p, "fencing.devices.", d->name);
 }
 
 static bool
@@ -229,11 +230,11 @@ check_timers(const struct conf *old, const struct conf *now,
     const struct paths *p)
 {
 	if (old->heartbeat_us != now->heartbeat_us)
-		add(p, "membership.heartbeat", "");
+		add_path(p, "membership.heartbeat", "");
 	if (old->failure_timeout_us != now->failure_timeout_us)
-		add(p, "membership.failure_timeout", "");
+		add_path(p, "membership.failure_timeout", "");
 	if (old->stall_timeout_us != now->stall_timeout_us)
-		add(p, "membership.stall_timeout", "");
+		add_path(p, "membership.stall_timeout", "");
 }
 
 bool
@@ -304,19 +305,19 @@ node_conf_applicable(const struct node *n, const struct conf *now, char *why,
 	if (v != NULL && (v->features & FEATURE_PROVIDER) == 0 &&
 	    n->conf->provider.kind == PROVIDER_NONE &&
 	    now->provider.kind != PROVIDER_NONE)
-		add(&p, "membership.provider", "");
+		add_path(&p, "membership.provider", "");
 	if (v != NULL && (v->features & FEATURE_REFIT) == 0) {
 		check_nodes(n->conf, now, &p);
 		check_devices(n->conf, now, &p);
 	}
 	if (v != NULL && (v->features & FEATURE_TIPC) == 0 &&
 	    conf_tipc_link(now) != -1)
-		add(&p, "links over TIPC", "");
+		add_path(&p, "links over TIPC", "");
 	if (v != NULL && (v->features & FEATURE_TAGS) == 0 && has_tag(now))
-		add(&p, "UUID= or LABEL= as a device", "");
+		add_path(&p, "UUID= or LABEL= as a device", "");
 	if (v != NULL && (v->features & FEATURE_FS_NODES) == 0 &&
 	    has_fs_nodes(now))
-		add(&p, "the nodes of a volume", "");
+		add_path(&p, "the nodes of a volume", "");
 	if (keys[0] != '\0') {
 		snprintf(why, size,
 		    "%s: a member runs a version of clusterd that cannot "
@@ -331,13 +332,13 @@ node_conf_applicable(const struct node *n, const struct conf *now, char *why,
 	 */
 	if (armed != 0 &&
 	    conf_watchdog_least(now) > MAX(armed, conf_watchdog_least(n->conf)))
-		add(&p,
+		add_path(&p,
 		    now->provider.kind != PROVIDER_NONE ?
 			"membership.provider_timeout" :
 			"quorum.device.timeout",
 		    "");
 	if (armed != 0 && now->quorum.two_node && !n->conf->quorum.two_node)
-		add(&p, "quorum.two_node", "");
+		add_path(&p, "quorum.two_node", "");
 	if (keys[0] != '\0') {
 		snprintf(why, size,
 		    "%s: a node still has its watchdog armed: first restart "

@@ -10,7 +10,7 @@
 #include "node_internal.h"
 
 static uint64_t
-armed(const void *arg, uint16_t node, uint64_t inc)
+get_armed_timeout(const void *arg, uint16_t node, uint64_t inc)
 {
 	return fencing_armed(arg, node, inc);
 }
@@ -22,7 +22,7 @@ has_access(const void *arg, unsigned device)
 }
 
 static bool
-used_by(const void *arg, uint16_t node, uint64_t inc)
+has_used_lockspace(const void *arg, uint16_t node, uint64_t inc)
 {
 	return lspace_used_by(((const struct node *)arg)->lspace, node, inc);
 }
@@ -66,18 +66,19 @@ bool
 node_fence_new(struct node *n, uint64_t watchdog_us)
 {
 	member_watch_fences(n->member, return_ends_fence, n);
-	n->fencing = fencing_new(n->conf, n->self, n->inc, used_by, relied_on,
-	    may_run, n);
+	n->fencing = fencing_new(n->conf, n->self, n->inc, has_used_lockspace,
+	    relied_on, may_run, n);
 	n->devices = devices_new(n->conf, n->self, n->inc);
 	n->history = history_new(n->self);
-	n->unfence = unfence_new(n->conf, n->self, used_by, fence_pending, n);
+	n->unfence =
+	    unfence_new(n->conf, n->self, has_used_lockspace, fence_pending, n);
 	if (n->fencing == NULL || n->devices == NULL || n->history == NULL ||
 	    n->unfence == NULL)
 		return false;
 	lspace_bar(n->lspace, !unfence_done(n->unfence));
 	fencing_arm(n->fencing, watchdog_us);
 	fencing_recall(n->fencing, member_get_stored(n->member));
-	devices_watchdogs(n->devices, armed, n->fencing);
+	devices_watchdogs(n->devices, get_armed_timeout, n->fencing);
 	devices_write_access(n->devices, has_access, n->unfence);
 	return true;
 }

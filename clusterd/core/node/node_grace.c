@@ -12,7 +12,7 @@
 
 /* Is a fence of this incarnation, or with node 0 any fence, pending? */
 static bool
-fences(const struct node *n, uint16_t node, uint64_t inc)
+is_fence_pending(const struct node *n, uint16_t node, uint64_t inc)
 {
 	struct fencing_info fi;
 	unsigned i;
@@ -26,9 +26,9 @@ fences(const struct node *n, uint16_t node, uint64_t inc)
 }
 
 static bool
-awaited(const void *arg, const struct svc_client *owner)
+is_owner_awaited(const void *arg, const struct svc_client *owner)
 {
-	return fences(arg, owner->node, owner->inc);
+	return is_fence_pending(arg, owner->node, owner->inc);
 }
 
 void
@@ -37,7 +37,7 @@ node_grant_lease(struct node *n, const struct note *request)
 	struct lease_word lw;
 	struct wbuf w;
 
-	lease_delegate(n->lease, n->bus.now, fences(n, 0, 0), &lw);
+	lease_delegate(n->lease, n->bus.now, is_fence_pending(n, 0, 0), &lw);
 	wbuf_init(&w, 32);
 	wbuf_u64(&w, lw.left);
 	wbuf_u8(&w, !lw.over);
@@ -49,8 +49,8 @@ node_grant_lease(struct node *n, const struct note *request)
 void
 node_grace_expire(struct node *n)
 {
-	kv_grace_expire(n->svc[SVC_KV], lease_wait(n->conf), awaited, n,
-	    &n->bus);
+	kv_grace_expire(n->svc[SVC_KV], lease_wait(n->conf), is_owner_awaited,
+	    n, &n->bus);
 }
 
 uint64_t

@@ -10,7 +10,7 @@
 #include "node_internal.h"
 
 static uint64_t
-purge(struct node *n, const struct ls_info *ls, uint32_t pid,
+purge_orphans(struct node *n, const struct ls_info *ls, uint32_t pid,
     const struct note *note)
 {
 	uint64_t count = orphan_purge(n->dlm, ls->lsid, pid, &n->bus);
@@ -26,7 +26,7 @@ purge(struct node *n, const struct ls_info *ls, uint32_t pid,
 
 /* Even a forced release takes no lock from a program that still runs. */
 static void
-release(struct node *n, const struct ls_info *ls, bool force,
+release_lockspace(struct node *n, const struct ls_info *ls, bool force,
     const struct note *note)
 {
 	struct orphan_counts c;
@@ -46,7 +46,7 @@ release(struct node *n, const struct ls_info *ls, bool force,
 		return;
 	}
 	if (ls->kept <= 1)
-		(void)purge(n, ls, 0, note);
+		(void)purge_orphans(n, ls, 0, note);
 	lspace_release(n->lspace, ls->lsid, &n->bus);
 	bus_client_result(&n->bus, note->client, note->msgid, 0,
 	    "lockspace %s is released%s", ls->name,
@@ -82,9 +82,9 @@ node_orphans_request(struct node *n, const struct note *note)
 		    "this node is in no lockspace \"%s\"; see: lockspaces",
 		    name);
 	} else if (note->msgtype == M_LS_RELEASE) {
-		release(n, &ls, number != 0, note);
+		release_lockspace(n, &ls, number != 0, note);
 	} else {
-		count = purge(n, &ls, number, note);
+		count = purge_orphans(n, &ls, number, note);
 		bus_client_result(&n->bus, note->client, note->msgid, 0,
 		    "%llu orphan%s purged from lockspace %s on this node",
 		    (unsigned long long)count, count == 1 ? "" : "s", name);

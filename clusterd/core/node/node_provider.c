@@ -72,7 +72,7 @@ log_report(struct node *n, const struct provider_report *r)
 }
 
 static bool
-differs(const struct view *v, const struct provider_report *r)
+is_unlike_view(const struct view *v, const struct provider_report *r)
 {
 	if (v == NULL || r->verdict == VERDICT_NONE)
 		return false;
@@ -94,7 +94,7 @@ node_provider_event(struct node *n, const struct event *ev)
 	member_provider(n->member, n->now, &was);
 	if (is_news(&was, &r))
 		log_report(n, &r);
-	if (!differs(member_view(n->member), &r))
+	if (!is_unlike_view(member_view(n->member), &r))
 		n->provider_log.differs = 0;
 	else if (n->provider_log.differs == 0)
 		n->provider_log.differs = n->now;

@@ -99,7 +99,7 @@ node_reload_begin(struct node *n, const struct node_config *nc,
  * view yet has no members to lose.
  */
 static void
-checked(struct node *n, const struct event *ev)
+handle_checked(struct node *n, const struct event *ev)
 {
 	struct event no = *ev;
 	char why[256];
@@ -125,7 +125,7 @@ node_reload_event(struct node *n, const struct event *ev)
 		names_told(ev, text, 256);
 		keys_stored(n->keys, ev->ok, text, &n->bus);
 	} else if (ev->type == EV_REVISE_CHECKED) {
-		checked(n, ev);
+		handle_checked(n, ev);
 	} else if (ev->type == EV_REVISE || ev->type == EV_REVISED ||
 	    ev->type == EV_CONF_EDITED) {
 		conf_commit_event(n->conf_commit, ev, &n->bus);

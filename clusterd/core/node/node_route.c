@@ -16,7 +16,7 @@
 #define LEAVE_LIMIT_US UINT64_C(3000000)
 
 static void
-trace(const struct node *n, const char *line)
+trace_line(const struct node *n, const char *line)
 {
 	if (n->trace != NULL)
 		n->trace(n->trace_arg, line);
@@ -42,7 +42,8 @@ node_store(struct node *n)
 }
 
 static void
-report(struct node *n, enum ev_kind kind, enum ev_level level, const char *what)
+report_event(struct node *n, enum ev_kind kind, enum ev_level level,
+    const char *what)
 {
 	struct action *act;
 	char text[512];
@@ -51,7 +52,7 @@ report(struct node *n, enum ev_kind kind, enum ev_level level, const char *what)
 	events_add(n->events, kind, level, text, &n->bus);
 	act = actions_add(n->bus.out, ACT_EVENT, text, strlen(text) + 1);
 	act->code = level;
-	trace(n, text);
+	trace_line(n, text);
 }
 
 /* Passes a note to the services that no other module depends on. */
@@ -252,14 +253,14 @@ handle_request(struct node *n, const struct note *note)
 }
 
 static void
-die(struct node *n, const struct note *note)
+handle_die(struct node *n, const struct note *note)
 {
 	char text[512];
 	struct action *act;
 
 	snprintf(text, sizeof(text), "node %u: goes out of service, because %s",
 	    n->self, note->len > 0 ? (const char *)note->data : "it must");
-	report(n, EVK_NODE, EVL_WARN, text);
+	report_event(n, EVK_NODE, EVL_WARN, text);
 	act = actions_add(n->bus.out, ACT_DIE, note->data, note->len);
 	act->life = note->inc;
 	n->state = NODE_DEAD;
@@ -404,7 +405,7 @@ handle_leave(struct node *n, const struct note *note)
 
 /* The routing table. */
 static void
-route(struct node *n, const struct note *note)
+route_note(struct node *n, const struct note *note)
 {
 	switch (note->type) {
 	case NOTE_PEER_UP:
@@ -498,10 +499,10 @@ route(struct node *n, const struct note *note)
 		handle_leave(n, note);
 		break;
 	case NOTE_DIE:
-		die(n, note);
+		handle_die(n, note);
 		break;
 	case NOTE_EVENT:
-		report(n, note->event.kind, note->event.level,
+		report_event(n, note->event.kind, note->event.level,
 		    (const char *)note->data);
 		break;
 	}
@@ -514,7 +515,7 @@ node_drain(struct node *n)
 
 	while ((note = bus_take(&n->bus)) != NULL) {
 		if (n->state != NODE_DEAD)
-			route(n, note);
+			route_note(n, note);
 		free(note);
 	}
 }

@@ -22,7 +22,7 @@
 #include "node_internal.h"
 
 static bool
-same(const struct conf *a, const struct conf *b)
+has_same_timers(const struct conf *a, const struct conf *b)
 {
 	return a->heartbeat_us == b->heartbeat_us &&
 	    a->failure_timeout_us == b->failure_timeout_us &&
@@ -36,7 +36,7 @@ node_timers_both(struct node *n, const struct conf *old)
 	struct conf *c = n->conf;
 
 	/* During a transition, going back to the old timers is a change too. */
-	if (!t->both && same(old, c))
+	if (!t->both && has_same_timers(old, c))
 		return;
 	t->heartbeat_us = c->heartbeat_us;
 	t->failure_timeout_us = c->failure_timeout_us;

@@ -74,7 +74,7 @@ struct removal {
 };
 
 static void
-store(struct removal *r, struct wbuf *w)
+store_record(struct removal *r, struct wbuf *w)
 {
 	ASSERT(!w->err);
 	actions_add(r->nd->bus.out, ACT_PAST, w->data, w->len)->code =
@@ -99,7 +99,7 @@ drop_oldest(struct removal *r)
 
 /* stored: the name is from the disk.  Our configuration takes precedence. */
 static void
-learn(struct removal *r, uint16_t id, const char *name, bool stored)
+learn_name(struct removal *r, uint16_t id, const char *name, bool stored)
 {
 	const struct conf_node *cn = conf_node(r->nd->conf, id);
 	unsigned i;
@@ -128,7 +128,7 @@ learn_conf(struct removal *r)
 
 	c->known = &r->known;
 	for (i = 0; i < c->nnodes; i++)
-		learn(r, c->nodes[i].id, c->nodes[i].name, false);
+		learn_name(r, c->nodes[i].id, c->nodes[i].name, false);
 }
 
 static void
@@ -148,12 +148,12 @@ store_names(struct removal *r)
 		wbuf_u16(&w, r->names[i].id);
 		wbuf_str(&w, r->names[i].name);
 		if (n == ENTRY_NAMES) {
-			store(r, &w);
+			store_record(r, &w);
 			n = 0;
 		}
 	}
 	if (n > 0)
-		store(r, &w);
+		store_record(r, &w);
 }
 
 /* Unconfigured nodes that we hear. */
@@ -169,7 +169,7 @@ notify_heard(struct removal *r, uint16_t node, bool heard)
 }
 
 static void
-hear(struct removal *r, uint16_t node)
+hear_stranger(struct removal *r, uint16_t node)
 {
 	struct node *nd = r->nd;
 	unsigned i;
@@ -221,7 +221,7 @@ any_link_up(const struct removal *r, const struct conf *old, uint16_t node)
 /* Our own removal. */
 
 static bool
-leased(const struct node *nd)
+has_lease(const struct node *nd)
 {
 	return lease_until(nd->lease) > nd->now;
 }
@@ -233,12 +233,12 @@ own_base(const struct node *nd)
 }
 
 static void
-standing(const void *arg, struct standing *st)
+get_standing(const void *arg, struct standing *st)
 {
 	const struct node *nd = arg;
 
 	st->base = own_base(nd);
-	st->leased = leased(nd);
+	st->leased = has_lease(nd);
 	(void)member_peer_base(nd->member, &st->outside);
 }
 
@@ -283,7 +283,7 @@ store_notice(struct removal *r)
 	wbuf_u8(&w, n->reused);
 	wbuf_u64(&w, n->base);
 	wbuf_str(&w, n->name);
-	store(r, &w); /* removal.4 */
+	store_record(r, &w); /* removal.4 */
 }
 
 static void
@@ -313,7 +313,7 @@ got_notice(struct removal *r, uint16_t from, const struct wire_removed *w)
 	strlcpy(n.name, names_of(nd->conf, nd->self), sizeof(n.name));
 	if (from_leaseholder(&n))
 		n.base = MAX(n.base, own_base(nd));
-	if (leased(nd) &&
+	if (has_lease(nd) &&
 	    (!from_leaseholder(&n) || (n.flags & WIRE_REMOVED_ONCE) == 0))
 		return; /* removal.2 */
 	if (is_void(r, &n))
@@ -403,7 +403,7 @@ removal_new(struct node *nd, bool has_past)
 	r->has_past = has_past;
 	r->known.v = r->names;
 	learn_conf(r);
-	link_standing(nd->link, standing, nd);
+	link_standing(nd->link, get_standing, nd);
 	return r;
 }
 
@@ -444,7 +444,7 @@ removal_loaded(struct removal *r, const void *data, size_t len)
 		id = rbuf_u16(&b);
 		rbuf_str(&b, name, sizeof(name));
 		if (!b.err && id != 0)
-			learn(r, id, name, true);
+			learn_name(r, id, name, true);
 	}
 }
 
@@ -458,14 +458,14 @@ removal_conf(struct removal *r, const struct conf *old)
 	for (cn = old->nodes; cn < old->nodes + old->nnodes; cn++)
 		if (conf_node(r->nd->conf, cn->id) == NULL &&
 		    any_link_up(r, old, cn->id))
-			hear(r, cn->id);
+			hear_stranger(r, cn->id);
 }
 
 void
 removal_note(struct removal *r, const struct note *note)
 {
 	if (note->type == NOTE_STRANGER) {
-		hear(r, note->node);
+		hear_stranger(r, note->node);
 		return;
 	}
 	got_notice(r, note->node, note->removed);

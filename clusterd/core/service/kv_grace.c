@@ -31,7 +31,7 @@ kv_grace_enabled(const struct kv *kv)
 }
 
 static void
-since(struct kv *kv, struct kv_entry *e, uint64_t now)
+start_grace(struct kv *kv, struct kv_entry *e, uint64_t now)
 {
 	e->since = now;
 	kv->oldest = kv->nleft == 0 ? now : MIN(kv->oldest, now);
@@ -42,7 +42,7 @@ kv_orphan(struct kv *kv, struct kv_entry *e, bool fence, struct bus *bus)
 {
 	if (e->left)
 		return;
-	since(kv, e, bus->now);
+	start_grace(kv, e, bus->now);
 	e->left = true;
 	e->fence = fence;
 	kv->nleft++;
@@ -57,7 +57,7 @@ kv_unorphan(struct kv *kv, struct kv_entry *e)
 
 /* Did the owner's node leave cleanly? */
 static bool
-clean(const struct view *v, const struct svc_client *owner)
+has_left_cleanly(const struct view *v, const struct svc_client *owner)
 {
 	unsigned i;
 
@@ -77,7 +77,8 @@ kv_lost(struct kv *kv, struct kv_entry *e, struct bus *bus)
 	if (!kv_grace_enabled(kv)) /* kv_grace.1 */
 		kv_delete(kv, e, bus);
 	else
-		kv_orphan(kv, e, view_forks(v) && !clean(v, &e->owner), bus);
+		kv_orphan(kv, e,
+		    view_forks(v) && !has_left_cleanly(v, &e->owner), bus);
 }
 
 void
@@ -120,7 +121,7 @@ order_release(struct kv *kv, const struct svc_client *owner, struct bus *bus)
  * the next leader repeats it.
  */
 static void
-release(struct kv *kv, struct kv_entry *e, struct svc_client *released,
+release_entry(struct kv *kv, struct kv_entry *e, struct svc_client *released,
     struct bus *bus)
 {
 	if (kv->svc.view.leader == kv->svc.self) {
@@ -154,7 +155,7 @@ kv_grace_expire(struct svc *s, uint64_t wait,
 			e->fence = awaits(arg, &e->owner);
 			e->since = bus->now; /* kv_grace.2 */
 		} else if (e->since + wait <= bus->now)
-			release(kv, e, &released, bus);
+			release_entry(kv, e, &released, bus);
 		oldest = MIN(oldest, e->since);
 	}
 	kv->oldest = oldest;

@@ -119,7 +119,7 @@ struct device_sum {
 };
 
 static unsigned
-bits(uint64_t set)
+count_bits(uint64_t set)
 {
 	unsigned n;
 
@@ -130,7 +130,7 @@ bits(uint64_t set)
 
 /* Adds one node's results to the summaries, in one pass. */
 static void
-sum_up(const struct node *nd, unsigned who, struct device_sum *sums)
+sum_results(const struct node *nd, unsigned who, struct device_sum *sums)
 {
 	uint64_t bit = UINT64_C(1) << who;
 	struct device_sum *sum;
@@ -178,8 +178,8 @@ device_row(struct show *s, const struct conf_device *d,
 	    {
 		{ "device", STR(d->name) },
 		{ "targets", STR(targets) },
-		{ "tested_by", NUM(bits(sum->testers)) },
-		{ "usable_by", NUM(bits(sum->users)) },
+		{ "tested_by", NUM(count_bits(sum->testers)) },
+		{ "usable_by", NUM(count_bits(sum->users)) },
 		{ "proof_us", NUM(ago(s, sum->proof)) },
 		{ "failed", STR(sum->failed) },
 	    });
@@ -194,7 +194,7 @@ show_fence_devices(struct show *s)
 
 	ASSERT(sums != NULL);
 	for (i = 0; i < c->nnodes; i++)
-		sum_up(s->nd, i, sums);
+		sum_results(s->nd, i, sums);
 	for (i = 0; i < c->ndevices; i++)
 		device_row(s, &c->devices[i], &sums[i]);
 	free(sums);

@@ -13,7 +13,7 @@
 #include "show_row.h"
 
 static bool
-find(const struct node *nd, const char *name, struct ls_info *ls)
+find_lockspace(const struct node *nd, const char *name, struct ls_info *ls)
 {
 	unsigned i;
 
@@ -31,9 +31,10 @@ show_twin(const struct node *nd, const char *name)
 	struct ls_info ls;
 
 	if (strncmp(name, KERNEL_SPACE, len) == 0)
-		return find(nd, name + len, &ls) ? TWIN_MEMBERS : TWIN_NONE;
+		return find_lockspace(nd, name + len, &ls) ? TWIN_MEMBERS :
+							     TWIN_NONE;
 	snprintf(other, sizeof(other), "%s%s", KERNEL_SPACE, name);
-	return find(nd, other, &ls) ? TWIN_GUARD : TWIN_NONE;
+	return find_lockspace(nd, other, &ls) ? TWIN_GUARD : TWIN_NONE;
 }
 
 const char *
@@ -54,8 +55,8 @@ show_kernel_mount(const struct node *nd, unsigned i, uint64_t *since)
 	for (fs = nd->conf->fs; fs < nd->conf->fs + nd->conf->nfs; fs++) {
 		strlcpy(name, KERNEL_SPACE, sizeof(name));
 		strlcat(name, fs->name, sizeof(name));
-		if (fs->driver != SIDE_KERNEL || !find(nd, name, &ls) ||
-		    !ls.joined || i-- > 0)
+		if (fs->driver != SIDE_KERNEL ||
+		    !find_lockspace(nd, name, &ls) || !ls.joined || i-- > 0)
 			continue;
 		*since = ls.since;
 		return fs;

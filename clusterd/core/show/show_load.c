@@ -128,7 +128,7 @@ show_fs_counters(struct show *s)
 
 /* Each cumulative bucket is a field after sum_us, named by its bound. */
 static void
-histogram(struct show *s, const struct client_mount *m, unsigned part)
+add_histogram(struct show *s, const struct client_mount *m, unsigned part)
 {
 	static const char *const parts[LOAD_PARTS] = { "call", "disk", "lock" };
 	const struct load_histogram *h = &m->load.histograms[part];
@@ -155,5 +155,5 @@ show_fs_latency(struct show *s)
 	for (unsigned n = client_mounts(s->nd->client, &m); n > 0; n--, m++)
 		for (unsigned part = 0; m->has_load && part < LOAD_PARTS;
 		     part++)
-			histogram(s, m, part);
+			add_histogram(s, m, part);
 }

@@ -55,7 +55,7 @@ show_count_links(const struct node *nd, uint16_t peer, unsigned *up,
 
 /* Datagrams rejected from this peer or, with 0, from unconfigured senders. */
 static uint64_t
-rejects(const struct node *nd, uint16_t peer, enum link_reject why)
+count_rejects(const struct node *nd, uint16_t peer, enum link_reject why)
 {
 	uint64_t count = link_rejects(nd->link, peer, why);
 	unsigned i;
@@ -74,7 +74,7 @@ rejects_text(const struct node *nd, uint16_t peer, char *text, size_t size)
 
 	text[0] = '\0';
 	for (r = 0; r < LR_MAX; r++) {
-		count = rejects(nd, peer, (enum link_reject)r);
+		count = count_rejects(nd, peer, (enum link_reject)r);
 		if (count == 0)
 			continue;
 		snprintf(one, sizeof(one), "%s%s %llu",

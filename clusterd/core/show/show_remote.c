@@ -99,7 +99,7 @@ ask_free(struct ask *a)
 }
 
 static void
-end(struct ask *a)
+end_query(struct ask *a)
 {
 	TAILQ_REMOVE(&a->asks->list, a, entry);
 	a->over = true;
@@ -115,12 +115,12 @@ show_remote_free(struct asks *as)
 	if (as == NULL)
 		return;
 	while ((a = TAILQ_FIRST(&as->list)) != NULL)
-		end(a);
+		end_query(a);
 	free(as);
 }
 
 static void
-dequeued(struct fanout_answer *turn)
+handle_dequeued(struct fanout_answer *turn)
 {
 	struct ask *a = (struct ask *)(void *)turn;
 
@@ -131,7 +131,7 @@ dequeued(struct fanout_answer *turn)
 
 /* Returns false if the client or node has too many answers queued. */
 static bool
-enqueue(struct ask *a)
+enqueue_answer(struct ask *a)
 {
 	a->since = a->asks->n->now;
 	a->waits = fanout_answer(a->asks->n->fanout, &a->turn);
@@ -147,13 +147,13 @@ ask_new(struct asks *as, uint16_t node, uint64_t number)
 	a->asks = as;
 	a->node = node;
 	a->number = number;
-	a->turn.drop = dequeued;
+	a->turn.drop = handle_dequeued;
 	TAILQ_INSERT_TAIL(&as->list, a, entry);
 	return a;
 }
 
 static struct ask *
-find(struct asks *as, uint16_t node, uint64_t number, bool answers)
+find_query(struct asks *as, uint16_t node, uint64_t number, bool answers)
 {
 	struct ask *a;
 
@@ -165,7 +165,7 @@ find(struct asks *as, uint16_t node, uint64_t number, bool answers)
 }
 
 static unsigned
-count(const struct asks *as, uint16_t node, bool answers, bool others)
+count_queries(const struct asks *as, uint16_t node, bool answers, bool others)
 {
 	const struct ask *a;
 	unsigned n = 0;
@@ -177,7 +177,7 @@ count(const struct asks *as, uint16_t node, bool answers, bool others)
 }
 
 static void
-begin(struct wbuf *w, size_t max, enum ask_msg type, uint64_t number)
+begin_message(struct wbuf *w, size_t max, enum ask_msg type, uint64_t number)
 {
 	wbuf_init(w, max);
 	wbuf_u8(w, (uint8_t)type);
@@ -200,7 +200,7 @@ send_short(struct asks *as, uint16_t node, uint64_t number, enum ask_msg type)
 {
 	struct wbuf w;
 
-	begin(&w, 16, type, number);
+	begin_message(&w, 16, type, number);
 	send_msg(as, node, &w);
 }
 
@@ -277,18 +277,18 @@ request_more(struct fanout_answer *turn, struct bus *bus)
 
 /* show_remote.2: the query counts until the other node has ended it. */
 static void
-stop(struct ask *a)
+stop_query(struct ask *a)
 {
 	if (!a->stopped)
 		send_short(a->asks, a->node, a->number, AM_STOP);
 	a->stopped = true;
 }
 
-static void result(const struct ask *a, int error, const char *fmt, ...)
+static void send_result(const struct ask *a, int error, const char *fmt, ...)
     PRINTF_LIKE(3, 4);
 
 static void
-result(const struct ask *a, int error, const char *fmt, ...)
+send_result(const struct ask *a, int error, const char *fmt, ...)
 {
 	char why[256];
 	va_list ap;
@@ -337,9 +337,9 @@ stop_stuck(struct asks *as, uint16_t node)
 		if (a->node != node || a->show != NULL || a->stopped ||
 		    !a->waits || as->n->now - a->since < FANOUT_IDLE_US)
 			continue;
-		result(a, EAGAIN,
+		send_result(a, EAGAIN,
 		    "the answer was not read, and others wait: ask later");
-		stop(a);
+		stop_query(a);
 	}
 }
 
@@ -364,8 +364,9 @@ can_query(struct asks *as, const struct conf_node *cn, bool admin, char *why,
 		    cn->name, cn->name);
 		return EOPNOTSUPP;
 	}
-	if (count(as, cn->id, false, false) < SHOW_REMOTE_MAX &&
-	    (admin || count(as, cn->id, false, true) < SHOW_REMOTE_OTHERS))
+	if (count_queries(as, cn->id, false, false) < SHOW_REMOTE_MAX &&
+	    (admin ||
+		count_queries(as, cn->id, false, true) < SHOW_REMOTE_OTHERS))
 		return 0;
 	stop_stuck(as, cn->id);
 	(void)snprintf(why, size,
@@ -429,7 +430,7 @@ show_remote_request(struct asks *as, const struct note *note)
 	a->turn.more = request_more;
 	a->msgid = note->msgid;
 	a->admin = note->request.admin;
-	begin(&w, 512, AM_ASK, a->number);
+	begin_message(&w, 512, AM_ASK, a->number);
 	wbuf_str(&w, question);
 	wbuf_str(&w, arg);
 	if (a->admin && has_paths(question))
@@ -484,15 +485,15 @@ receive_rows(struct ask *a, struct rbuf *r)
 		bus_client_send(bus, a->turn.client, M_ROW, a->msgid, &w);
 		wbuf_free(&w);
 	}
-	if (ok && enqueue(a))
+	if (ok && enqueue_answer(a))
 		return;
 	if (ok)
-		result(a, EAGAIN,
+		send_result(a, EAGAIN,
 		    "too many lists are being answered: ask later");
 	else
-		result(a, EPROTO, "the answer of %s is malformed",
+		send_result(a, EPROTO, "the answer of %s is malformed",
 		    show_name(a->asks->n, a->node));
-	stop(a);
+	stop_query(a);
 }
 
 static void
@@ -503,11 +504,11 @@ receive_end(struct ask *a, struct rbuf *r)
 
 	rbuf_str(r, text, sizeof(text));
 	if (!rbuf_done(r) || error > INT16_MAX)
-		result(a, EPROTO, "the answer of %s is malformed",
+		send_result(a, EPROTO, "the answer of %s is malformed",
 		    show_name(a->asks->n, a->node));
 	else
-		result(a, (int)error, "%s", text);
-	end(a);
+		send_result(a, (int)error, "%s", text);
+	end_query(a);
 }
 
 /* The answering side. */
@@ -518,7 +519,7 @@ send_end(struct asks *as, uint16_t node, uint64_t number, int error,
 {
 	struct wbuf w;
 
-	begin(&w, 1024, AM_END, number);
+	begin_message(&w, 1024, AM_END, number);
 	wbuf_u32(&w, (uint32_t)error);
 	wbuf_str(&w, text);
 	send_msg(as, node, &w);
@@ -541,7 +542,7 @@ send_piece(struct ask *a)
 	}
 	if (end == a->sent)
 		return false;
-	begin(&w, 2 * PIECE, AM_ROWS, a->number);
+	begin_message(&w, 2 * PIECE, AM_ROWS, a->number);
 	wbuf_bytes(&w, a->rows.data + a->sent, end - a->sent);
 	send_msg(a->asks, a->node, &w);
 	a->sent = end;
@@ -556,7 +557,7 @@ send_piece(struct ask *a)
 
 /* Produces more of the answer, and sends it once a piece is full. */
 static bool
-answer(struct fanout_answer *turn, struct bus *bus)
+continue_answer(struct fanout_answer *turn, struct bus *bus)
 {
 	struct ask *a = (struct ask *)(void *)turn;
 	char text[128];
@@ -573,7 +574,7 @@ answer(struct fanout_answer *turn, struct bus *bus)
 		return false;
 	error = show_end(a->show, text, sizeof(text));
 	send_end(a->asks, a->node, a->number, error, text);
-	end(a);
+	end_query(a);
 	return false;
 }
 
@@ -593,7 +594,7 @@ receive_query(struct asks *as, uint16_t node, uint64_t number, struct rbuf *r)
 	s->admin = has_paths(s->what) && rbuf_left(r) > 0 && rbuf_u8(r) == 1;
 	program = s->admin && is_program(s->what);
 	s->nd = as->n;
-	if (find(as, node, number, true) != NULL) {
+	if (find_query(as, node, number, true) != NULL) {
 		free(s);
 		return;
 	}
@@ -603,14 +604,14 @@ receive_query(struct asks *as, uint16_t node, uint64_t number, struct rbuf *r)
 		free(s);
 		return;
 	}
-	if (count(as, node, true, false) >= SHOW_REMOTE_MAX) {
+	if (count_queries(as, node, true, false) >= SHOW_REMOTE_MAX) {
 		send_end(as, node, number, EAGAIN, busy);
 		free(s);
 		return;
 	}
 	a = ask_new(as, node, number);
 	a->turn.client = FROM | node;
-	a->turn.more = answer;
+	a->turn.more = continue_answer;
 	a->show = s;
 	wbuf_init(&a->rows, SHOW_SINK_MAX);
 	wbuf_init(&s->row, PIECE);
@@ -621,10 +622,10 @@ receive_query(struct asks *as, uint16_t node, uint64_t number, struct rbuf *r)
 		ask_parent(as->n, a->turn.client, a->msgid, s->arg);
 		return;
 	}
-	if (enqueue(a))
+	if (enqueue_answer(a))
 		return;
 	send_end(as, node, number, EAGAIN, busy);
-	end(a);
+	end_query(a);
 }
 
 bool
@@ -648,7 +649,7 @@ show_remote_answered(struct asks *as, const struct event *ev)
 	(void)send_piece(a);
 	names_told(ev, text, sizeof(text));
 	send_end(as, a->node, a->number, ev->ok ? 0 : EINVAL, text);
-	end(a);
+	end_query(a);
 	return true;
 }
 
@@ -671,7 +672,8 @@ show_remote_message(struct asks *as, const struct note *note)
 		receive_query(as, note->node, number, &r);
 		return true;
 	}
-	a = find(as, note->node, number, type == AM_MORE || type == AM_STOP);
+	a = find_query(as, note->node, number,
+	    type == AM_MORE || type == AM_STOP);
 	if (a == NULL) {
 		/* The query is from a session that has ended. */
 		if (type == AM_ROWS)
@@ -684,9 +686,9 @@ show_remote_message(struct asks *as, const struct note *note)
 		receive_end(a, &r);
 	else if (type == AM_STOP) {
 		send_end(as, a->node, number, 0, "");
-		end(a);
+		end_query(a);
 	} else if (!a->waits)
-		(void)enqueue(a);
+		(void)enqueue_answer(a);
 	return true;
 }
 
@@ -700,10 +702,10 @@ show_remote_lost(struct asks *as, uint16_t node)
 		if (a->node != node)
 			continue;
 		if (a->show == NULL)
-			result(a, EHOSTUNREACH,
+			send_result(a, EHOSTUNREACH,
 			    "%s was lost before it had answered",
 			    show_name(as->n, node));
-		end(a);
+		end_query(a);
 	}
 }
 
@@ -714,7 +716,7 @@ show_remote_gone(struct asks *as, uint64_t client)
 
 	TAILQ_FOREACH(a, &as->list, entry) {
 		if (a->turn.client == client)
-			stop(a);
+			stop_query(a);
 	}
 }
 
@@ -725,7 +727,7 @@ show_remote_check(const struct asks *as)
 
 	TAILQ_FOREACH(a, &as->list, entry) {
 		ASSERT(!a->over); /* show_remote.1 */
-		ASSERT(count(as, a->node, a->show != NULL, false) <=
+		ASSERT(count_queries(as, a->node, a->show != NULL, false) <=
 		    SHOW_REMOTE_MAX); /* show_remote.2 */
 	}
 }

@@ -358,7 +358,7 @@ status_lockspaces(struct show *s)
  * state.
  */
 static bool
-serves(const struct node *nd, const struct client_mount *m)
+is_serving(const struct node *nd, const struct client_mount *m)
 {
 	struct ls_info ls;
 	unsigned i;
@@ -387,7 +387,7 @@ status_mounts(struct show *s)
 	while (show_kernel_mount(s->nd, kernel, &since) != NULL)
 		kernel++;
 	for (unsigned i = 0; i < n; i++)
-		user += serves(s->nd, &mounts[i]);
+		user += is_serving(s->nd, &mounts[i]);
 	for (size_t i = 0;
 	     text[0] == '\0' && client_fault(s->nd->client, i, s->nd->now, &t);
 	     i++)

@@ -243,7 +243,7 @@ conf_commit_order(const struct wbuf *w, struct bus *bus)
 
 /* Does the proposal belong to our current request, not an older one? */
 static bool
-ours(const struct conf_commit *r)
+is_our_proposal(const struct conf_commit *r)
 {
 	return r->p.state != PR_NONE && r->p.node == r->self &&
 	    r->p.inc == r->inc && r->q.proposed && r->p.ask == r->q.number;
@@ -259,7 +259,7 @@ clear_proposal(struct conf_commit *r)
 
 /* Abandons the proposal. */
 static void
-drop(struct conf_commit *r, struct bus *bus)
+drop_proposal(struct conf_commit *r, struct bus *bus)
 {
 	if (r->p.req != 0)
 		actions_add(bus->out, ACT_REVISE_DROP, NULL, 0);
@@ -267,7 +267,7 @@ drop(struct conf_commit *r, struct bus *bus)
 }
 
 static void
-vote(struct conf_commit *r, bool yes, const char *why, struct bus *bus)
+send_vote(struct conf_commit *r, bool yes, const char *why, struct bus *bus)
 {
 	char text[CONF_COMMIT_WHY];
 	struct wbuf w;
@@ -306,7 +306,7 @@ log_applied(const struct conf_commit *r, bool back, struct bus *bus)
 
 /* Applies the new text on this node. */
 static void
-apply(struct conf_commit *r, struct bus *bus)
+apply_proposal(struct conf_commit *r, struct bus *bus)
 {
 	struct proposal *p = &r->p;
 	struct trial trial;
@@ -350,7 +350,7 @@ all_validated(struct conf_commit *r, struct bus *bus)
 	bool refused = p->noes.members != 0;
 
 	if (!refused && !p->dry) {
-		apply(r, bus);
+		apply_proposal(r, bus);
 		return;
 	}
 	r->start_void |= !p->dry; /* conf_commit_join.2 */
@@ -361,9 +361,9 @@ all_validated(struct conf_commit *r, struct bus *bus)
 		    "all %u nodes of the view accept the file; nothing was "
 		    "changed",
 		    r->view.n);
-	if (ours(r))
+	if (is_our_proposal(r))
 		request_answer(r, refused ? EINVAL : 0, text, bus);
-	drop(r, bus);
+	drop_proposal(r, bus);
 }
 
 /* conf_commit.6 */
@@ -384,7 +384,7 @@ all_stored(struct conf_commit *r, struct bus *bus)
 	refusals_put(r, text);
 	strlcat(text, trial, sizeof(text));
 	bus_note(bus, NOTE_REVISE, NULL, 0);
-	if (ours(r))
+	if (is_our_proposal(r))
 		request_answer(r, 0, text, bus);
 	clear_proposal(r);
 }
@@ -432,7 +432,7 @@ check_proposal(struct conf_commit *r, struct bus *bus)
 }
 
 static void
-complete(struct conf_commit *r, struct bus *bus)
+begin_voting(struct conf_commit *r, struct bus *bus)
 {
 	struct proposal *p = &r->p;
 
@@ -444,7 +444,8 @@ complete(struct conf_commit *r, struct bus *bus)
 
 /* Returns false if the change cannot begin now; its request is then retried. */
 static bool
-begin(struct conf_commit *r, const struct note *note, const struct piece *c)
+begin_proposal(struct conf_commit *r, const struct note *note,
+    const struct piece *c)
 {
 	struct proposal *p = &r->p;
 
@@ -495,7 +496,7 @@ ordered_text(struct conf_commit *r, const struct note *note, struct rbuf *b,
 	struct proposal *p = &r->p;
 	struct piece c;
 
-	if (!get_piece(b, &c) || (c.at == 0 && !begin(r, note, &c)))
+	if (!get_piece(b, &c) || (c.at == 0 && !begin_proposal(r, note, &c)))
 		return;
 	/* A leftover piece of an abandoned proposal. */
 	if (p->state != PR_RECEIVING || p->node != note->node ||
@@ -505,7 +506,7 @@ ordered_text(struct conf_commit *r, const struct note *note, struct rbuf *b,
 	memcpy(p->text + c.at, c.data, c.len);
 	p->len += c.len;
 	if (p->len == p->total)
-		complete(r, bus);
+		begin_voting(r, bus);
 }
 
 bool
@@ -542,15 +543,15 @@ settle_proposal(struct conf_commit *r, const struct view *v, struct bus *bus)
 
 	if ((v->features & FEATURE_REVISE) != 0 && r->st.ready &&
 	    memcmp(v->revision, r->st.next, REVISION_ID) == 0) {
-		apply(r, bus);
+		apply_proposal(r, bus);
 		taken = true;
 	}
-	if (ours(r) && taken)
+	if (is_our_proposal(r) && taken)
 		request_answer(r, 0,
 		    "the new file is in force on all nodes of the view; some "
 		    "may still be saving it",
 		    bus);
-	else if (ours(r))
+	else if (is_our_proposal(r))
 		request_answer(r, EAGAIN,
 		    "nothing was changed, because a new view was formed first: "
 		    "try again",
@@ -558,7 +559,7 @@ settle_proposal(struct conf_commit *r, const struct view *v, struct bus *bus)
 	if (taken)
 		clear_proposal(r);
 	else if (p->state != PR_NONE)
-		drop(r, bus);
+		drop_proposal(r, bus);
 }
 
 static void
@@ -635,7 +636,7 @@ conf_commit_note(struct conf_commit *r, const struct note *note,
  * continues under its own electorate (E4 and E5 of vote.c).
  */
 static bool
-outvoted(const struct conf_commit *r, const struct conf *c)
+is_outvoted(const struct conf_commit *r, const struct conf *c)
 {
 	struct vote_nodes here;
 	struct electorate e;
@@ -653,7 +654,7 @@ outvoted(const struct conf_commit *r, const struct conf *c)
 }
 
 static void
-checked(struct conf_commit *r, const struct event *ev, struct bus *bus)
+handle_checked(struct conf_commit *r, const struct event *ev, struct bus *bus)
 {
 	struct proposal *p = &r->p;
 	char why[200];
@@ -662,7 +663,7 @@ checked(struct conf_commit *r, const struct event *ev, struct bus *bus)
 	if (p->state != PR_VOTING || p->req != ev->req || p->sent)
 		return;
 	names_told(ev, why, sizeof(why));
-	if (ok && p->node == r->self && outvoted(r, ev->conf)) {
+	if (ok && p->node == r->self && is_outvoted(r, ev->conf)) {
 		ok = false;
 		strlcpy(why,
 		    "with the added nodes, the absent nodes would have the "
@@ -679,7 +680,7 @@ checked(struct conf_commit *r, const struct event *ev, struct bus *bus)
 		 */
 		conf_commit_settle(r, bus);
 	}
-	vote(r, ok, why, bus);
+	send_vote(r, ok, why, bus);
 }
 
 void
@@ -704,7 +705,7 @@ conf_commit_event(struct conf_commit *r, const struct event *ev,
 		if (r->join.state == JOIN_CHECK && r->join.req == ev->req)
 			conf_commit_join_checked(r, ev, bus);
 		else
-			checked(r, ev, bus);
+			handle_checked(r, ev, bus);
 		break;
 	default:
 		names_told(ev, why, sizeof(why));
@@ -713,7 +714,7 @@ conf_commit_event(struct conf_commit *r, const struct event *ev,
 			check_proposal(r, bus);
 		} else if (r->p.state == PR_APPLIED &&
 		    ev->req == r->st.now.number)
-			vote(r, ev->ok, why, bus);
+			send_vote(r, ev->ok, why, bus);
 		break;
 	}
 	conf_commit_settle(r, bus);
@@ -725,7 +726,7 @@ conf_commit_timer(struct conf_commit *r, struct bus *bus)
 	if (bus->now < conf_commit_deadline(r))
 		return;
 	if (r->p.state >= PR_VOTING && !r->p.sent && bus->now >= r->p.deadline)
-		vote(r, false, "it has not answered in time", bus);
+		send_vote(r, false, "it has not answered in time", bus);
 	conf_commit_settle(r, bus);
 }
 

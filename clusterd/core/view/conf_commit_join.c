@@ -40,23 +40,24 @@
 #define RETRY_US UINT64_C(10000000)
 
 static int
-cmp(uint64_t a, uint64_t b)
+compare_u64(uint64_t a, uint64_t b)
 {
 	return a < b ? -1 : a > b;
 }
 
 /* conf_commit.5.  The id is only a tie-breaker on which all nodes agree. */
 static int
-newer(const struct conf_status *a, const struct conf_status *b)
+compare_status(const struct conf_status *a, const struct conf_status *b)
 {
-	int c = cmp(MAX(a->base, a->now.epoch), MAX(b->base, b->now.epoch));
+	int c =
+	    compare_u64(MAX(a->base, a->now.epoch), MAX(b->base, b->now.epoch));
 
 	if (c == 0)
-		c = cmp(a->now.epoch, b->now.epoch);
+		c = compare_u64(a->now.epoch, b->now.epoch);
 	if (c == 0)
-		c = cmp(a->now.number, b->now.number);
+		c = compare_u64(a->now.number, b->now.number);
 	if (c == 0)
-		c = cmp(a->primary, b->primary);
+		c = compare_u64(a->primary, b->primary);
 	return c != 0 ? c : memcmp(a->now.id, b->now.id, REVISION_ID);
 }
 
@@ -68,7 +69,7 @@ conf_commit_follows(const struct conf_status *a, const struct conf_status *b)
 		return false;
 	if (b->primary && b->base >= MAX(a->base, a->now.epoch))
 		return true;
-	return (b->primary || b->now.epoch > 0) && newer(b, a) > 0;
+	return (b->primary || b->now.epoch > 0) && compare_status(b, a) > 0;
 }
 
 /* Without a primary view in its past, a node has no revision to return to. */
@@ -109,7 +110,7 @@ can_return(const struct conf_commit *r)
 
 /* A tentative node compares its last revision, not its file. */
 static bool
-follows(const struct conf_commit *r, const struct conf_commit_peer *p)
+is_behind_peer(const struct conf_commit *r, const struct conf_commit_peer *p)
 {
 	struct conf_status st = r->st;
 
@@ -119,7 +120,7 @@ follows(const struct conf_commit *r, const struct conf_commit_peer *p)
 }
 
 static void
-end(struct conf_commit *r)
+end_join(struct conf_commit *r)
 {
 	free(r->join.text);
 	memset(&r->join, 0, sizeof(r->join));
@@ -130,7 +131,8 @@ end(struct conf_commit *r)
  * may have come back into force.
  */
 static bool
-differs(const struct conf_commit *r, const struct conf_commit_peer *p)
+has_other_revision(const struct conf_commit *r,
+    const struct conf_commit_peer *p)
 {
 	return !p->compatible ||
 	    (memcmp(r->hash, p->st.now.id, REVISION_ID) == 0 &&
@@ -151,24 +153,25 @@ lacks_name(const struct conf_commit *r, const struct conf_commit_peer *p)
 
 /* Of two peers with the same revision, prefer the one with the signature. */
 static bool
-better(const struct conf_status *a, const struct conf_status *b)
+is_better_source(const struct conf_status *a, const struct conf_status *b)
 {
 	if (a->has_sig != b->has_sig && a->now.number == b->now.number &&
 	    a->now.epoch == b->now.epoch && a->primary == b->primary &&
 	    memcmp(a->now.id, b->now.id, REVISION_ID) == 0)
 		return a->has_sig;
-	return newer(a, b) > 0;
+	return compare_status(a, b) > 0;
 }
 
 static const struct conf_commit_peer *
-best(const struct conf_commit *r)
+find_best_peer(const struct conf_commit *r)
 {
 	const struct conf_commit_peer *p, *b = NULL;
 
 	for (p = r->peers; p < r->peers + CONF_NODES_MAX; p++)
-		if (p->up && p->supported && p->known && differs(r, p) &&
-		    (follows(r, p) || lacks_name(r, p)) &&
-		    (b == NULL || better(&p->st, &b->st)))
+		if (p->up && p->supported && p->known &&
+		    has_other_revision(r, p) &&
+		    (is_behind_peer(r, p) || lacks_name(r, p)) &&
+		    (b == NULL || is_better_source(&p->st, &b->st)))
 			b = p;
 	return b;
 }
@@ -188,7 +191,7 @@ warn_mismatch(struct conf_commit *r, struct bus *bus)
 
 	for (p = r->peers; p < r->peers + CONF_NODES_MAX; p++) {
 		if (!is_other(p) || p->warned || p->st.tentative ||
-		    can_return(r) || lacks_name(r, p) || follows(r, p) ||
+		    can_return(r) || lacks_name(r, p) || is_behind_peer(r, p) ||
 		    conf_commit_follows(&p->st, &r->st))
 			continue;
 		p->warned = true;
@@ -265,7 +268,8 @@ must_return(const struct conf_commit *r, const struct conf_commit_peer *from)
 static void
 choose_text(struct conf_commit *r, struct bus *bus)
 {
-	const struct conf_commit_peer *p = r->st.probes ? NULL : best(r);
+	const struct conf_commit_peer *p =
+	    r->st.probes ? NULL : find_best_peer(r);
 	struct join *j = &r->join;
 
 	if (r->reuses)
@@ -309,7 +313,7 @@ conf_commit_join_poll(struct conf_commit *r, struct bus *bus)
 	if (r->was_primary) {
 		if (j->state == JOIN_CHECK)
 			actions_add(bus->out, ACT_REVISE_DROP, NULL, 0);
-		end(r);
+		end_join(r);
 		return;
 	}
 	if (r->switch_at == 0)
@@ -323,7 +327,7 @@ conf_commit_join_poll(struct conf_commit *r, struct bus *bus)
 	if (j->state == JOIN_CHECK)
 		actions_add(bus->out, ACT_REVISE_DROP, NULL, 0);
 	if (j->state != JOIN_NONE)
-		end(r);
+		end_join(r);
 	if (bus->now < j->retry_at)
 		return;
 	j->retry_at = 0;
@@ -336,7 +340,7 @@ void
 conf_commit_join_lost(struct conf_commit *r, uint16_t node)
 {
 	if (r->join.state == JOIN_FETCH && r->join.node == node)
-		end(r);
+		end_join(r);
 }
 
 void
@@ -384,7 +388,7 @@ conf_commit_join_checked(struct conf_commit *r, const struct event *ev,
 		    j->node, (int)ev->len, (const char *)ev->data);
 		r->refused = j->node;
 		names_told(ev, r->why, sizeof(r->why));
-		end(r);
+		end_join(r);
 		j->retry_at = bus->now + RETRY_US;
 		return;
 	}
@@ -394,6 +398,6 @@ conf_commit_join_checked(struct conf_commit *r, const struct event *ev,
 	act->life = MAX(j->rev.epoch, j->base);
 	act->code = REVISE_FETCHED;
 	r->switched = true;
-	end(r);
+	end_join(r);
 	bus_note(bus, NOTE_DIE, why, sizeof(why));
 }

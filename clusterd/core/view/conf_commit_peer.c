@@ -26,7 +26,7 @@ enum peer_msg {
 };
 
 static struct conf_commit_peer *
-find(const struct conf_commit *r, uint16_t node)
+find_peer(const struct conf_commit *r, uint16_t node)
 {
 	const struct conf_commit_peer *p;
 
@@ -73,7 +73,7 @@ meaning_differs(const struct conf_commit *r, const struct conf_status *st)
 }
 
 static bool
-compatible(const struct conf_commit *r, const struct conf_commit_peer *p)
+is_compatible(const struct conf_commit *r, const struct conf_commit_peer *p)
 {
 	if (!p->supported)
 		return r->p.state == PR_NONE;
@@ -93,7 +93,7 @@ conf_commit_compatible(const struct conf_commit *r, uint16_t node)
 
 	if (!r->on)
 		return true;
-	p = find(r, node);
+	p = find_peer(r, node);
 	return p != NULL && p->up && p->compatible;
 }
 
@@ -104,7 +104,7 @@ conf_commit_status(const struct conf_commit *r, uint16_t node)
 
 	if (node == r->self)
 		return &r->st;
-	p = find(r, node);
+	p = find_peer(r, node);
 	return p != NULL && p->up && p->known ? &p->st : NULL;
 }
 
@@ -194,7 +194,7 @@ conf_commit_reset_old(const struct conf_commit *r, struct bus *bus)
 /* Messages. */
 
 static void
-send(uint16_t node, const struct wbuf *w, struct bus *bus)
+send_message(uint16_t node, const struct wbuf *w, struct bus *bus)
 {
 	struct note *n;
 
@@ -253,7 +253,7 @@ send_status(const struct conf_commit *r, struct conf_commit_peer *p,
 		wbuf_bytes(&w, st->started, REVISION_ID);
 		wbuf_bytes(&w, st->meaning, REVISION_ID);
 	}
-	send(p->node, &w, bus);
+	send_message(p->node, &w, bus);
 	wbuf_free(&w);
 	p->has_ours = true;
 }
@@ -295,7 +295,7 @@ conf_commit_fetch(uint16_t node, struct bus *bus)
 
 	wbuf_init(&w, 8);
 	wbuf_u8(&w, RP_FETCH);
-	send(node, &w, bus);
+	send_message(node, &w, bus);
 	wbuf_free(&w);
 }
 
@@ -313,14 +313,14 @@ send_text(const struct conf_commit *r, const struct conf_commit_peer *p,
 	wbuf_blob(&w, r->text, r->len);
 	if (p->sigs && r->st.has_sig)
 		wbuf_bytes(&w, r->sig, SIG_LEN);
-	send(p->node, &w, bus);
+	send_message(p->node, &w, bus);
 	wbuf_free(&w);
 }
 
 static void
-message(struct conf_commit *r, const struct note *note, struct bus *bus)
+handle_message(struct conf_commit *r, const struct note *note, struct bus *bus)
 {
-	struct conf_commit_peer *p = find(r, note->node);
+	struct conf_commit_peer *p = find_peer(r, note->node);
 	struct rbuf b;
 
 	if (p == NULL || !p->up || p->inc != note->inc)
@@ -350,9 +350,9 @@ conf_commit_peer_note(struct conf_commit *r, const struct note *note,
 
 	switch (note->type) {
 	case NOTE_PEER_UP:
-		p = find(r, note->node);
+		p = find_peer(r, note->node);
 		if (p == NULL)
-			p = find(r, 0);
+			p = find_peer(r, 0);
 		if (p == NULL)
 			break;
 		memset(p, 0, sizeof(*p));
@@ -364,13 +364,13 @@ conf_commit_peer_note(struct conf_commit *r, const struct note *note,
 		break;
 	case NOTE_PEER_DOWN:
 	case NOTE_PEER_GONE:
-		p = find(r, note->node);
+		p = find_peer(r, note->node);
 		if (p != NULL && p->inc == note->inc)
 			memset(p, 0, sizeof(*p));
 		conf_commit_join_lost(r, note->node);
 		break;
 	case NOTE_MESSAGE:
-		message(r, note, bus);
+		handle_message(r, note, bus);
 		break;
 	default:
 		break;
@@ -447,7 +447,7 @@ conf_commit_settle(struct conf_commit *r, struct bus *bus)
 			continue;
 		if (p->supported && (changed || !p->has_ours))
 			send_status(r, p, bus);
-		fit = compatible(r, p);
+		fit = is_compatible(r, p);
 		other |= fit != p->compatible;
 		p->compatible = fit;
 	}

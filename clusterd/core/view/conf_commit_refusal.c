@@ -45,7 +45,7 @@ refusals_add(struct refusals *all, unsigned member, const char *why)
 }
 
 static void
-put(struct line *l, const char *text)
+put_text(struct line *l, const char *text)
 {
 	(void)strlcat(l->text, text, l->size);
 	l->len = strlen(l->text);
@@ -73,8 +73,8 @@ put_names(struct line *l, uint64_t members, const char *between, size_t room)
 		if (l->len > begin &&
 		    l->len - begin + strlen(between) + strlen(name) > room)
 			break;
-		put(l, l->len > begin ? between : "");
-		put(l, name);
+		put_text(l, l->len > begin ? between : "");
+		put_text(l, name);
 		members &= ~(UINT64_C(1) << i);
 	}
 	return members;
@@ -92,9 +92,9 @@ put_count(struct line *l, const char *before, uint64_t members,
 	for (; members != 0; members >>= 1)
 		n += members & 1;
 	(void)snprintf(number, sizeof(number), "%u", n);
-	put(l, before);
-	put(l, number);
-	put(l, after);
+	put_text(l, before);
+	put_text(l, number);
+	put_text(l, after);
 }
 
 static void
@@ -107,21 +107,21 @@ put_command(struct line *l, uint64_t members)
 	    2 * strlen(file) + strlen(l->r->q.advice) + sizeof(more) + 64;
 
 	if (one) {
-		put(l, COPY_ONE);
-		put(l, file);
-		put(l, " ");
+		put_text(l, COPY_ONE);
+		put_text(l, file);
+		put_text(l, " ");
 		(void)put_names(l, members, "", 0);
-		put(l, ":");
-		put(l, file);
+		put_text(l, ":");
+		put_text(l, file);
 		return;
 	}
-	put(l, ": first type  for n in ");
+	put_text(l, ": first type  for n in ");
 	members = put_names(l, members, " ", l->size - l->len - rest);
-	put(l, "; do scp ");
-	put(l, file);
-	put(l, " $n:");
-	put(l, file);
-	put(l, "; done");
+	put_text(l, "; do scp ");
+	put_text(l, file);
+	put_text(l, " $n:");
+	put_text(l, file);
+	put_text(l, "; done");
 	put_count(l, "  (and so for ", members, more);
 }
 
@@ -138,11 +138,11 @@ put_reasons(struct line *l, const struct refusals *all, uint64_t of,
 			l->len + NAMES_ROOM + 20 + strlen(all->v[i].why) >
 			    limit))
 			continue;
-		put(l, l->len > begin ? "; " : "");
+		put_text(l, l->len > begin ? "; " : "");
 		put_count(l, " and ",
 		    put_names(l, all->v[i].members, ", ", NAMES_ROOM), " more");
-		put(l, ": ");
-		put(l, all->v[i].why);
+		put_text(l, ": ");
+		put_text(l, all->v[i].why);
 		shown |= all->v[i].members;
 	}
 	return shown;
@@ -167,7 +167,7 @@ refusals_put(const struct conf_commit *r, char text[CONF_COMMIT_ANSWER])
 	if (r->q.file[0] != '\0')
 		put_command(&l, all->copy);
 	if (r->q.advice[0] != '\0') {
-		put(&l, r->q.file[0] != '\0' ? "  " : ": ");
-		put(&l, r->q.advice);
+		put_text(&l, r->q.file[0] != '\0' ? "  " : ": ");
+		put_text(&l, r->q.advice);
 	}
 }

@@ -22,8 +22,8 @@
 
 /* A reload by signal has no client, so its answer is logged. */
 static void
-reply(const struct conf_commit *r, uint64_t client, uint32_t msgid, int error,
-    const char *raw, struct bus *bus)
+send_reply(const struct conf_commit *r, uint64_t client, uint32_t msgid,
+    int error, const char *raw, struct bus *bus)
 {
 	char text[CONF_COMMIT_ANSWER + 20];
 	struct wbuf w;
@@ -54,7 +54,7 @@ request_answer(struct conf_commit *r, int error, const char *raw,
 	struct request *q = &r->q;
 
 	if (q->text != NULL && (!q->timed || error != EAGAIN))
-		reply(r, q->client, q->msgid, error, raw, bus);
+		send_reply(r, q->client, q->msgid, error, raw, bus);
 	free(q->text);
 	q->text = NULL;
 	q->proposed = false;
@@ -70,7 +70,7 @@ request_new(struct conf_commit *r, const struct event *ev, struct bus *bus)
 	ASSERT(ev->len >= REVISION_ID);
 	if (q->text != NULL) {
 		if (!timed)
-			reply(r, ev->client, ev->msgid, EAGAIN,
+			send_reply(r, ev->client, ev->msgid, EAGAIN,
 			    "nothing was changed, because another change is "
 			    "under way: try again",
 			    bus);
@@ -101,7 +101,7 @@ request_new(struct conf_commit *r, const struct event *ev, struct bus *bus)
 }
 
 static void
-propose(struct conf_commit *r, struct bus *bus)
+propose_text(struct conf_commit *r, struct bus *bus)
 {
 	struct request *q = &r->q;
 	bool sigs = (r->view.features & FEATURE_SIGNED) != 0;
@@ -156,14 +156,14 @@ is_in_force(const struct conf_commit *r)
 
 /* conf_commit.10 */
 static bool
-follows(const struct conf_commit *r)
+has_current_base(const struct conf_commit *r)
 {
 	return conf_commit_none(r->q.after) ||
 	    conf_commit_same(r->q.after, r->hash);
 }
 
 static void
-advance(struct conf_commit *r, struct bus *bus)
+advance_request(struct conf_commit *r, struct bus *bus)
 {
 	if (!conf_commit_supported(r))
 		request_answer(r, EAGAIN,
@@ -177,13 +177,13 @@ advance(struct conf_commit *r, struct bus *bus)
 		request_answer(r, r->q.timed ? EAGAIN : 0,
 		    "the file is in force on all nodes of the view already",
 		    bus);
-	else if (!follows(r) || (was_overtaken(r) && !r->q.dry))
+	else if (!has_current_base(r) || (was_overtaken(r) && !r->q.dry))
 		request_answer(r, EAGAIN,
 		    "nothing was changed, because another change came first: "
 		    "try again",
 		    bus);
 	else
-		propose(r, bus);
+		propose_text(r, bus);
 }
 
 /* conf_commit_join.2.  A node that the file removes may be absent. */
@@ -235,5 +235,5 @@ request_poll(struct conf_commit *r, struct bus *bus)
 	if (r->q.text == NULL)
 		commit_started(r, bus);
 	else if (!r->q.proposed)
-		advance(r, bus);
+		advance_request(r, bus);
 }

@@ -35,7 +35,7 @@ member_out(const struct prim_id *base, struct bus *bus)
 
 /* The latest primary view that we are in, or were READY for. */
 static struct prim_id
-latest(const struct member *m)
+find_latest_primary(const struct member *m)
 {
 	struct prim_id ours = m->prim;
 	struct prim_list pends;
@@ -61,7 +61,7 @@ void
 member_check_base(const struct member *m, const struct prim_id *base,
     const struct node_set *members, struct bus *bus)
 {
-	struct prim_id ours = latest(m);
+	struct prim_id ours = find_latest_primary(m);
 
 	if (leaves_out(m, &ours, base, members))
 		member_out(base, bus);

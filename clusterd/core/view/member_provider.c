@@ -49,28 +49,28 @@
 #include "member_internal.h"
 
 static bool
-configured(const struct member *m)
+has_provider(const struct member *m)
 {
 	return m->conf->provider.kind != PROVIDER_NONE;
 }
 
 static bool
-applies(const struct member *m)
+has_provider_feature(const struct member *m)
 {
 	return m->have_view && (m->view.features & FEATURE_PROVIDER) != 0;
 }
 
 /* member_provider.1; 0: there is no report. */
 static uint64_t
-expires(const struct member *m)
+get_expiry(const struct member *m)
 {
-	if (!configured(m) || m->provider.report.verdict == VERDICT_NONE)
+	if (!has_provider(m) || m->provider.report.verdict == VERDICT_NONE)
 		return 0;
 	return m->provider.at + PROVIDER_EXPIRY_US;
 }
 
 static bool
-lists(const struct provider_report *r, uint16_t node)
+is_listed(const struct provider_report *r, uint16_t node)
 {
 	for (unsigned i = 0; i < r->n; i++)
 		if (r->members[i] == node)
@@ -90,8 +90,8 @@ member_provider(const struct member *m, uint64_t now,
     struct provider_info *info)
 {
 	info->report = &m->provider.report;
-	info->valid = now < expires(m);
-	info->applies = applies(m);
+	info->valid = now < get_expiry(m);
+	info->applies = has_provider_feature(m);
 	info->at = m->provider.at;
 	info->since = m->provider.since;
 	info->awaited.n = 0;
@@ -109,11 +109,11 @@ member_provider(const struct member *m, uint64_t now,
 static uint64_t
 listed_until(const struct member *m, const struct peer *p)
 {
-	if (!applies(m) || !m->view.primary ||
+	if (!has_provider_feature(m) || !m->view.primary ||
 	    !view_has(&m->view, p->node, p->inc) ||
-	    !lists(&m->provider.report, p->node))
+	    !is_listed(&m->provider.report, p->node))
 		return 0;
-	return expires(m);
+	return get_expiry(m);
 }
 
 static void
@@ -160,7 +160,7 @@ void
 provider_entered(struct member *m, struct bus *bus)
 {
 	if (m->view.primary)
-		m->provider.base_applies = applies(m);
+		m->provider.base_applies = has_provider_feature(m);
 	notify_links(m, bus);
 }
 
@@ -207,7 +207,7 @@ provider_excuses(const struct member *m, const struct peer *p, uint64_t now)
 uint64_t
 provider_delay(const struct member *m)
 {
-	return configured(m) ? 2 * m->conf->provider.timeout_us : 0;
+	return has_provider(m) ? 2 * m->conf->provider.timeout_us : 0;
 }
 
 void
@@ -219,11 +219,11 @@ member_leased(struct member *m, bool held, uint64_t now)
 uint64_t
 provider_quorum_until(const struct member *m)
 {
-	uint64_t timeout = configured(m) ? m->conf->provider.timeout_us : 0;
+	uint64_t timeout = has_provider(m) ? m->conf->provider.timeout_us : 0;
 	uint64_t detection = conf_loss(m->conf) - timeout;
 	uint64_t until = m->now;
 
-	if (configured(m) && m->provider.unleased_since != 0)
+	if (has_provider(m) && m->provider.unleased_since != 0)
 		until = m->provider.unleased_since;
 	return until - MIN(until, detection);
 }
@@ -232,18 +232,19 @@ provider_quorum_until(const struct member *m)
 
 /* member_provider.3 */
 static enum provider_verdict
-verdict(const struct member *m, const struct vote_nodes *members,
+get_verdict(const struct member *m, const struct vote_nodes *members,
     const struct vote_nodes *lost, uint64_t now)
 {
 	const struct provider_report *r = &m->provider.report;
 
-	if (now >= expires(m))
+	if (now >= get_expiry(m))
 		return VERDICT_NONE;
 	for (unsigned i = 0; i < members->n; i++)
-		if (members->v[i] != VOTER_DEVICE && !lists(r, members->v[i]))
+		if (members->v[i] != VOTER_DEVICE &&
+		    !is_listed(r, members->v[i]))
 			return VERDICT_NONE;
 	for (unsigned i = 0; i < lost->n; i++)
-		if (lists(r, lost->v[i]))
+		if (is_listed(r, lost->v[i]))
 			return VERDICT_NONE;
 	return r->verdict;
 }
@@ -282,7 +283,7 @@ find_lost(const struct round *rd, struct ballot *b)
 }
 
 static bool
-all_know(const struct round *rd)
+has_round_feature(const struct round *rd)
 {
 	for (unsigned i = 0; i < rd->members.n; i++)
 		if ((rd->flush[i].features & FEATURE_PROVIDER) == 0)
@@ -322,7 +323,7 @@ all_in_base(const struct round *rd, const struct vote_nodes *here,
 
 /* member_provider.8 */
 static bool
-in_effect(const struct member *m, const struct round *rd,
+is_base_in_effect(const struct member *m, const struct round *rd,
     const struct node_set *base)
 {
 	if (m->sync_epoch == m->prim.epoch)
@@ -359,7 +360,7 @@ break_tie(const struct member *m, const struct round *rd,
 	if (!prim_eq(&m->prim, &b->base) || !m->provider.base_applies ||
 	    m->armed != 0 || b->waits || b->disputed || /* member_provider.9 */
 	    (rd->revised != NULL && !is_tie(rd->revised, b)) ||
-	    !all_in_base(rd, here, &base) || !in_effect(m, rd, &base)) {
+	    !all_in_base(rd, here, &base) || !is_base_in_effect(m, rd, &base)) {
 		b->advice = ADVICE_TIE_BARRED;
 	} else if (yes || is_half(&b->elect, &base)) {
 		b->tally.rule = VOTE_PROVIDER;
@@ -388,10 +389,10 @@ provider_advise(const struct member *m, const struct round *rd,
 {
 	enum provider_verdict says;
 
-	if (!configured(m) || !all_know(rd))
+	if (!has_provider(m) || !has_round_feature(rd))
 		return;
 	find_lost(rd, b);
-	says = verdict(m, &b->members, &b->lost, m->now);
+	says = get_verdict(m, &b->members, &b->lost, m->now);
 	if (b->primary && b->lost.n > 0 && says == VERDICT_NO) {
 		b->primary = false;
 		b->advice = ADVICE_VETO;
@@ -421,14 +422,14 @@ provider_outdated(const struct member *m, uint64_t now)
 	if (m->provider.epoch != m->view.epoch)
 		return true;
 	view_voters(&m->view, &members);
-	says = verdict(m, &members, &m->provider.lost, now);
+	says = get_verdict(m, &members, &m->provider.lost, now);
 	return advice == ADVICE_VETO ? says != VERDICT_NO : says == VERDICT_YES;
 }
 
 uint64_t
 provider_deadline(const struct member *m)
 {
-	uint64_t at = m->view.advice == ADVICE_VETO ? expires(m) : 0;
+	uint64_t at = m->view.advice == ADVICE_VETO ? get_expiry(m) : 0;
 	uint64_t until = defers_until(m);
 
 	return MIN(at > m->now ? at : UINT64_MAX,
