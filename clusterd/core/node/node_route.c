@@ -403,6 +403,13 @@ handle_leave(struct node *n, const struct note *note)
 		actions_add(n->bus.out, ACT_LEAVE, note->data, note->len);
 }
 
+static void
+handle_event(struct node *n, const struct note *note)
+{
+	report_event(n, note->event.kind, note->event.level,
+	    (const char *)note->data);
+}
+
 /* The routing table. */
 static void
 route_note(struct node *n, const struct note *note)
@@ -502,8 +509,7 @@ route_note(struct node *n, const struct note *note)
 		handle_die(n, note);
 		break;
 	case NOTE_EVENT:
-		report_event(n, note->event.kind, note->event.level,
-		    (const char *)note->data);
+		handle_event(n, note);
 		break;
 	}
 }
