@@ -22,7 +22,6 @@
 #include <errno.h>
 #include <stdio.h>
 
-#include "core/view/member_clean.h"
 #include "maintenance_internal.h"
 
 #define TICK_US	 UINT64_C(1000000)

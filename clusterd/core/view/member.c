@@ -932,6 +932,21 @@ member_get_stored(const struct member *m)
 }
 
 void
+member_mark_clean(struct member *m, uint16_t node, uint64_t inc,
+    struct bus *bus)
+{
+	struct member_stored *s = &m->stored;
+
+	for (unsigned i = 0; i < s->n; i++) {
+		if (s->members[i].node != node || s->members[i].inc != inc ||
+		    s->members[i].clean)
+			continue;
+		s->members[i].clean = true;
+		bus_note(bus, NOTE_STORE, NULL, 0);
+	}
+}
+
+void
 member_check(const struct member *m)
 {
 	ASSERT(m->look_at == next_look(m)); /* M7 */

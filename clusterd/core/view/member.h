@@ -244,6 +244,12 @@ uint64_t member_step_limit(const struct conf *);
 uint64_t member_left(const struct member *);
 /* For NOTE_STORE: what must be made durable now. */
 const struct member_stored *member_get_stored(const struct member *);
+/*
+ * The incarnation no longer touches shared data, as after a clean leave, but
+ * may still be a member.
+ */
+void	 member_mark_clean(struct member *, uint16_t node, uint64_t inc,
+	    struct bus *);
 /* Takes the victims of what would be stored now, for the next FLUSH. */
 void	 member_victims(struct member *, const struct member_stored *);
 void	 member_check(const struct member *);
