@@ -242,6 +242,9 @@ void	 fencing_outlived(const struct fencing *, const struct victim *,
 	    struct bus *);
 struct victim *fencing_add(struct fencing *, uint16_t node, uint64_t inc,
 	    struct bus *);
+/* Builds the history entry of a completed fence. */
+void	 fencing_record_result(const struct fencing *, const struct victim *,
+	    struct bus *);
 
 /* fencing_conf.c */
 /* The attempt, as members call it among themselves: no two of a victim have one number. */
@@ -257,10 +260,6 @@ void	 fencing_count_all(struct fencing *, struct bus *);
 /* Of a snapshot, behind all else. */
 void	 numbers_put(const struct fencing *, struct wbuf *);
 void	 numbers_get(struct fencing *, struct rbuf *);
-
-/* fencing_result.c: it has come to its end */
-void	 fencing_record_result(const struct fencing *, const struct victim *,
-	    struct bus *);
 
 /* fencing_cancel.c: an order to fence that nobody could carry out */
 /* Its node is back, and no device is asked any more. */
