@@ -426,10 +426,11 @@ phase_join() {
 	for ((r = 0; r < REPS; r++)); do
 		up
 		boot_all
+		t0=$(now)
 		for n in $late; do
 			kill "$(pgrep --ns "${holder[$n]}" --nslist pid -o -f sbin/clusterd)"
 		done
-		await alpha "$(now)" view 3 >/dev/null || exit 1
+		await alpha "$t0" view 3 >/dev/null || exit 1
 		for n in alpha beta; do
 			(enter $n "$load" hold $n 5000) >"$W/held.$n" 2>&1 &
 			until [ -s "$W/held.$n" ]; do sleep 0.1; done
