@@ -143,6 +143,16 @@ sick_drops(struct sim *s, unsigned from, unsigned to, unsigned link, size_t len,
 	return draw(s, 1, 100) <= k->loss;
 }
 
+/* The last phases of any world may cut one pair of nodes for good. */
+static bool
+has_cut_path(const struct sim *s, unsigned node)
+{
+	for (unsigned i = 0; node < s->n && i < s->n; i++)
+		if (s->net.apart[node][i] || s->net.apart[i][node])
+			return true;
+	return false;
+}
+
 void
 sick_traced(struct sim *s, unsigned node, const char *line)
 {
@@ -150,6 +160,10 @@ sick_traced(struct sim *s, unsigned node, const char *line)
 	char name[16];
 
 	if (k == NULL || strstr(line, ": sick, because") == NULL)
+		return;
+	/* With a cut, the paths of this node are worse than the others. */
+	if (k->scope == ALL_PATHS &&
+	    has_cut_path(s, (unsigned)strtoul(line + 1, NULL, 10) - 1))
 		return;
 	snprintf(name, sizeof(name), "n%u:", k->node + 1);
 	if (k->scope != ONE_NODE || strncmp(line, name, strlen(name)) != 0)
