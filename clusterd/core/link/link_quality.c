@@ -15,8 +15,8 @@
  *     node makes no path poor.
  * link_quality.2  One outage in both directions makes no path poor.
  * link_quality.3  A peer is poor only if no path to it works well.
- * link_quality.4  A path that is new or was poor is not clean until all paths
- *     that were poor at that time can have recovered.
+ * link_quality.4  A path that is new, or was poor, lossy or slow, is not clean
+ *     until all paths that were poor at that time can have recovered.
  *
  * clusterd-protocol(7), section 4.2.
  */
@@ -25,6 +25,7 @@
 
 #define MISS	   2	       /* added to a score */
 #define LOSS_CLEAN (65536 / 8) /* the most that a clean path loses */
+#define LOSS_BAD   (65536 / 5) /* link_quality.4 */
 #define IMPAIRED   (65536 / 8) /* of the heartbeats are lost or slow */
 #define TEST_PROBE 0	       /* link_mtu.c counts its probes from 1 */
 
@@ -140,6 +141,7 @@ quality_take_beat(struct link_layer *l, struct peer *p, struct path *path,
 	    b->echo + l->conf->failure_timeout_us / 2 < l->at;
 	bool unanswered =
 	    path->quality.test_at != 0 && b->echo > path->quality.test_at;
+	bool recovers = path->quality.clean_from > l->last_step;
 
 	path->quality.rated = b->flags;
 	if ((b->flags & WIRE_BEAT_TEST) != 0)
@@ -154,7 +156,9 @@ quality_take_beat(struct link_layer *l, struct peer *p, struct path *path,
 	add_score(l, &path->quality.tests, unanswered, 0);
 	count_trouble(l, path, b, lost);
 	/* link_quality.4 */
-	if (is_poor_here(path) || path->quality.clean_from == 0)
+	if (is_poor_here(path) || path->quality.clean_from == 0 ||
+	    path->loss >= (recovers ? LOSS_CLEAN : LOSS_BAD) ||
+	    path->rtt >= l->conf->failure_timeout_us / 4)
 		path->quality.clean_from =
 		    l->last_step + get_limit(l) * l->conf->heartbeat_us;
 }
@@ -219,6 +223,16 @@ has_failed_near_limit(const struct link_layer *l, const struct peer *p,
 	    path->quality.beats.level + 2 * MISS > get_limit(l);
 }
 
+/* Some data may pass a path that loses nearly all heartbeats. */
+static bool
+lacks_beats(const struct link_layer *l, const struct peer *p,
+    const struct path *path)
+{
+	uint64_t since = MAX(path->echo_came, p->runs_since);
+
+	return since + 2 * l->conf->failure_timeout_us < p->last_heard;
+}
+
 /* link_quality.3.  A new relay has no scores, so only a clean one counts. */
 static enum peer_quality
 rate_peer(const struct link_layer *l, const struct peer *p)
@@ -232,7 +246,7 @@ rate_peer(const struct link_layer *l, const struct peer *p)
 			return QUALITY_CLEAN;
 		if (quality_is_poor(path) || has_failed_near_limit(l, p, path))
 			poor = true;
-		else if (is_alive(l, p, path))
+		else if (is_alive(l, p, path) && !lacks_beats(l, p, path))
 			usable = true;
 	}
 	if (poor && !usable)
