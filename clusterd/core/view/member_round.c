@@ -120,6 +120,24 @@ default_cause(const struct member *m, char *cause, size_t size)
 	strlcpy(cause, "nodes were heard", size);
 }
 
+/*
+ * This node may be sick without knowing it.  Each promise that it takes from the
+ * device would abort a round of the healthy nodes, so it asks the members first.
+ */
+static bool
+is_doubtful_retry(struct member *m)
+{
+	const struct round *rd = &m->round;
+	const struct peer *p;
+
+	for (unsigned i = 0; rd->attempt > 0 && i < rd->members.n; i++) {
+		p = member_peer(m, rd->members.v[i].node);
+		if (p != NULL && p->quality == QUALITY_POOR)
+			return true;
+	}
+	return false;
+}
+
 void
 round_start(struct member *m, struct bus *bus)
 {
@@ -151,7 +169,7 @@ round_start(struct member *m, struct bus *bus)
 	put_set(&w, &rd->members);
 	to_all(rd, &w, bus);
 	wbuf_free(&w);
-	if (device_exists(&m->device))
+	if (device_exists(&m->device) && !is_doubtful_retry(m))
 		device_ask(&m->device, epoch, bus);
 }
 
@@ -517,7 +535,12 @@ round_flush(struct member *m, const struct note *note, struct rbuf *r,
 	f.blob = rd->blobs[i];
 	rd->flush[i] = f;
 	rd->answered[i] = true;
-	if (round_all_answered(rd) && !device_awaited(m, bus))
+	if (!round_all_answered(rd))
+		return;
+	if (device_exists(&m->device) && m->device.epoch != rd->epoch) {
+		device_ask(&m->device, rd->epoch, bus);
+		round_device(m, bus);
+	} else if (!device_awaited(m, bus))
 		round_flushed(m, bus);
 }
 

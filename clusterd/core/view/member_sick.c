@@ -90,6 +90,21 @@ is_device_unusable(const struct member *m)
 	    (!d->works || d->blank || (d->write_failed && !m->view.device));
 }
 
+/* A dispute must not end against a clean peer because one rating is lenient. */
+static bool
+backs_accuser(const struct member *m, const struct peer *accused)
+{
+	if (accused->quality != QUALITY_FAIR || m->proposed_at == 0 ||
+	    m->now < m->proposed_at + m->conf->failure_timeout_us)
+		return false;
+	for (const struct peer *p = m->peers; p < m->peers + m->npeers; p++) {
+		if (p->up && p->quality == QUALITY_CLEAN &&
+		    vote_has(&p->st.accused, accused->node))
+			return true;
+	}
+	return false;
+}
+
 void
 sick_list_accused(const struct member *m, struct vote_nodes *accused)
 {
@@ -103,6 +118,7 @@ sick_list_accused(const struct member *m, struct vote_nodes *accused)
 		member = view_has(&m->view, p->node, p->inc);
 		/* The rating of a node that is gone may be old. */
 		poor = p->quality == QUALITY_POOR && (member || p->up);
+		poor |= member && backs_accuser(m, p);
 		/* Ratings may waver while the view changes for them. */
 		expelling = p->sick && member && m->phase != PH_STEADY;
 		if (expelling || (poor && clean)) /* member_sick.3 */
