@@ -81,6 +81,7 @@ struct peer {
 	enum peer_quality quality;
 	bool		 sick;
 	bool		 suspect;	/* sick, or not known to have recovered */
+	bool		 disputed;	/* we refused to omit it */
 	uint64_t	 sick_at;	/* it last was; 0: never */
 	unsigned	 expulsions;	/* for that reason, in a row */
 	uint64_t	 expelled_inc;	/* of the last one */

@@ -582,6 +582,8 @@ enter(struct member *m, struct bus *bus)
 	m->view.passing = STAILQ_NEXT(in, entry) != NULL || m->next != NULL;
 	m->have_view = true;
 	m->proposed_at = 0;
+	for (unsigned k = 0; k < m->npeers; k++)
+		m->peers[k].disputed = false;
 	m->reelect = false;
 	m->force = FORCE_NONE;
 	/*

@@ -169,7 +169,9 @@ round_start(struct member *m, struct bus *bus)
 	put_set(&w, &rd->members);
 	to_all(rd, &w, bus);
 	wbuf_free(&w);
-	if (device_exists(&m->device) && !is_doubtful_retry(m))
+	/* An epoch can repeat, and round_flush() would take it as asked. */
+	if (device_exists(&m->device) &&
+	    (m->device.epoch == epoch || !is_doubtful_retry(m)))
 		device_ask(&m->device, epoch, bus);
 }
 

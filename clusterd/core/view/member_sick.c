@@ -80,25 +80,23 @@ member_has_poor_peer(const struct member *m)
 	return false;
 }
 
-/* Only a coordinator writes, so a view with the device outdates a failed write. */
 static bool
 is_device_unusable(const struct member *m)
 {
 	const struct device *d = &m->device;
 
-	return device_exists(d) &&
-	    (!d->works || d->blank || (d->write_failed && !m->view.device));
+	return device_exists(d) && (!d->works || d->blank || d->write_failed);
 }
 
 /* A dispute must not end against a clean peer because one rating is lenient. */
 static bool
 backs_accuser(const struct member *m, const struct peer *accused)
 {
-	if (accused->quality != QUALITY_FAIR || m->proposed_at == 0 ||
+	if (accused->quality != QUALITY_FAIR || accused->stalled ||
 	    m->now < m->proposed_at + m->conf->failure_timeout_us)
 		return false;
 	for (const struct peer *p = m->peers; p < m->peers + m->npeers; p++) {
-		if (p->up && p->quality == QUALITY_CLEAN &&
+		if (p->up && p->disputed && p->quality == QUALITY_CLEAN &&
 		    vote_has(&p->st.accused, accused->node))
 			return true;
 	}
@@ -317,7 +315,7 @@ sick_disputes(struct member *m, const struct node_set *proposed, uint64_t now)
 	uint64_t limit = m->armed != 0 ?
 	    member_step_limit(m->conf) :
 	    DISPUTE_TIMEOUTS * m->conf->failure_timeout_us;
-	const struct peer *p;
+	struct peer *p;
 
 	if (!rules_apply(m))
 		return false;
@@ -329,6 +327,7 @@ sick_disputes(struct member *m, const struct node_set *proposed, uint64_t now)
 		    !member_is_eligible(m, p, now) || p->stalled ||
 		    p->quality < QUALITY_FAIR)
 			continue;
+		p->disputed = true;
 		return now - m->proposed_at < limit; /* member_sick.4 */
 	}
 	return false;
