@@ -26,12 +26,11 @@ container_body() {
 	    sh "$SRC/regress/lab/demo.sh" "$O"
 	atf_check -o match:'^demo: root lacks CAP_SYS_ADMIN here: .*--privileged$' cat said
 	atf_check_equal 1 "$(wc -l <said)"
-	for case in net/admin/demo_test:runs net/daemon/daemon_test:full_disk \
-	    gfs/mounted/fuse_test:once conf/here_test:virtual; do
-		atf_check -o match:"  ->  skipped: $(sed 's/^demo: //' said)" \
-		    setpriv --bounding-set=-sys_admin kyua debug \
-		    -k "$SRC/regress/Kyuafile" --build-root="$O/regress" $case
-	done
+	# "kyua debug" would list the cases of all programs.
+	atf_check -o save:results setpriv --bounding-set=-sys_admin kyua test -r results.db \
+	    -k "$SRC/regress/Kyuafile" --build-root="$O/regress" net/admin/demo_test:runs \
+	    net/daemon/daemon_test:full_disk gfs/mounted/fuse_test:once conf/here_test:virtual
+	atf_check -o inline:'4\n' grep -cF "  ->  skipped: $(sed 's/^demo: //' said)" results
 }
 
 atf_init_test_cases() {
