@@ -157,13 +157,15 @@ void
 sick_traced(struct sim *s, unsigned node, const char *line)
 {
 	const struct sim_sick *k = s->sick;
+	unsigned accused;
 	char name[16];
 
 	if (k == NULL || strstr(line, ": sick, because") == NULL)
 		return;
-	/* With a cut, the paths of this node are worse than the others. */
-	if (k->scope == ALL_PATHS &&
-	    has_cut_path(s, (unsigned)strtoul(line + 1, NULL, 10) - 1))
+	/* A cut and a second fault give this node bad paths to two peers. */
+	accused = (unsigned)strtoul(line + 1, NULL, 10) - 1;
+	if (has_cut_path(s, accused) &&
+	    (k->scope == ALL_PATHS || !node_on(s, accused)))
 		return;
 	snprintf(name, sizeof(name), "n%u:", k->node + 1);
 	if (k->scope != ONE_NODE || strncmp(line, name, strlen(name)) != 0)
