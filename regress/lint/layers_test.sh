@@ -19,12 +19,10 @@ layers() {
 # symbol.  It goes by the sources, since a moved file leaves its object behind.
 symbols() {
 	for dir in $(layers); do
-		for file in "$1/$dir"/*.c; do
-			[ -f "$file" ] || continue
-			file=${file##*/}
-			nm -gP "$2/$dir/${file%.c}.o" >one || return 1
-			sed "s/^/$dir /" one
-		done
+		[ -d "$1/$dir" ] || continue
+		(cd "$1/$dir" && printf '%s\n' *.c) | sed 's/c$/o/' |
+		    (cd "$2/$dir" && xargs nm -gP) >one || return 1
+		sed "s/^/$dir /" one
 	done
 }
 
