@@ -2,7 +2,7 @@
 /* Copyright (c) 2026 The clusterd authors */
 
 /*
- * The parent's side of maintenance (core/maintenance/maintenance.h).  It stores the standby
+ * The parent's side of maintenance (core/maintenance/).  It stores the standby
  * table, stops the mounts of a node in standby, lists the programs that use
  * volumes, and detects programs that an upgrade has replaced.
  */

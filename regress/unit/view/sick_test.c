@@ -228,7 +228,7 @@ start_with_disk(void)
 	return s;
 }
 
-/* member_sick.5: the healthy nodes agree, although only one reaches the disk. */
+/* member_sick.5: the healthy nodes agree if only one reaches the disk. */
 ATF_TC_WITHOUT_HEAD(one_lacks_disk);
 ATF_TC_BODY(one_lacks_disk, tc)
 {
