@@ -335,8 +335,8 @@ struct answer {
 	const struct conf_cmd *r;
 	const struct word_reload *w;
 	unsigned rows;
-	enum reload_cost cost; /* of all changes */
-	char fixed[RELOAD_FIXED];
+	enum reload_cost cost;	      /* of all changes */
+	const struct conf *from, *to; /* of the changes */
 	struct wbuf row;
 	unsigned fields;
 };
@@ -405,14 +405,15 @@ static void
 change_row(void *arg, const struct conf_change *c)
 {
 	struct answer *a = arg;
+	enum reload_cost cost = reload_cost(a->from, a->to, a->w->how, c);
 
 	row_begin(a);
 	row_text(a, "key", c->path);
 	row_text(a, "from", c->from);
 	row_text(a, "to", c->to);
-	row_text(a, "cost", reload_cost_text(reload_cost(c, a->fixed)));
+	row_text(a, "cost", reload_cost_text(cost));
 	row_end(a);
-	a->cost = MAX(a->cost, reload_cost(c, a->fixed));
+	a->cost = MAX(a->cost, cost);
 }
 
 static void
@@ -453,7 +454,8 @@ send_changes(const struct conf_cmd *r, const struct word_reload *w,
 	char text[512];
 	bool ok;
 
-	reload_fixed(from, to, w->how, a.fixed);
+	a.from = from;
+	a.to = to;
 	wbuf_init(&a.row, 4096);
 	ok = conf_diff(from, to, change_row, &a);
 	wbuf_free(&a.row);

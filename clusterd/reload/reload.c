@@ -81,30 +81,30 @@ reload_cost_text(enum reload_cost cost)
 	return texts[cost];
 }
 
-void
-reload_fixed(const struct conf *old, const struct conf *now, unsigned how,
-    char *fixed)
+struct search {
+	const char *path; /* NULL matches any key */
+	bool found;
+};
+
+/* A key covers all paths below it. */
+static void
+match_key(void *arg, const char *key)
 {
-	if ((how & RELOAD_TOGETHER) != 0)
-		(void)node_conf_can(old, now, fixed, RELOAD_FIXED);
-	else
-		strlcpy(fixed, "*", RELOAD_FIXED);
+	struct search *s = arg;
+	size_t n = strlen(key);
+
+	s->found |= s->path == NULL ||
+	    (strncmp(key, s->path, n) == 0 && strchr(".[", s->path[n]) != NULL);
 }
 
-/* "transport.port, nodes.alpha": with all that is below. */
 static bool
-is_fixed(const char *fixed, const char *path)
+is_fixed(const struct conf *old, const struct conf *now, unsigned how,
+    const char *path)
 {
-	size_t n;
+	struct search s = { path, (how & RELOAD_TOGETHER) == 0 };
 
-	for (; *fixed != '\0'; fixed += n + strspn(fixed + n, ", ")) {
-		n = strcspn(fixed, ",");
-		if (fixed[0] == '*' ||
-		    (strncmp(fixed, path, n) == 0 &&
-			strchr(".[", path[n]) != NULL))
-			return true;
-	}
-	return false;
+	node_conf_list_fixed(old, now, match_key, &s);
+	return s.found;
 }
 
 static bool
@@ -118,15 +118,17 @@ is_link(const char *path)
 }
 
 enum reload_cost
-reload_cost(const struct conf_change *c, const char *fixed)
+reload_cost(const struct conf *old, const struct conf *now, unsigned how,
+    const struct conf_change *c)
 {
 	const char *last = strrchr(c->path, '.');
 
 	if (c->quorum)
 		return COST_NONE;
-	if (is_fixed(fixed, c->path))
-		return fixed[0] != '*' && is_link(c->path) ? COST_TRIAL :
-							     COST_STOP;
+	if (is_fixed(old, now, how, c->path))
+		return (how & RELOAD_TOGETHER) != 0 && is_link(c->path) ?
+		    COST_TRIAL :
+		    COST_STOP;
 	return strncmp(c->path, "filesystems.", 12) == 0 &&
 		c->from[0] != '\0' && strcmp(last, ".auto") != 0 &&
 		strcmp(last, ".nodes") != 0 ?
@@ -136,7 +138,8 @@ reload_cost(const struct conf_change *c, const char *fixed)
 
 /* The changes that need more than a reload, as far as there is room. */
 struct list {
-	char fixed[RELOAD_FIXED];
+	const struct conf *old, *now;
+	unsigned how;
 	enum reload_cost cost; /* of all */
 	char text[300];
 	unsigned more;
@@ -146,7 +149,7 @@ static void
 add_change(void *arg, const struct conf_change *c)
 {
 	struct list *l = arg;
-	enum reload_cost cost = reload_cost(c, l->fixed);
+	enum reload_cost cost = reload_cost(l->old, l->now, l->how, c);
 	char one[sizeof(l->text)];
 	int n;
 
@@ -166,10 +169,9 @@ add_change(void *arg, const struct conf_change *c)
 enum reload_cost
 reload_needs(const struct conf *old, const struct conf *now)
 {
-	struct list list = { .more = 0 };
+	struct list list = { .old = old, .now = now, .how = RELOAD_TOGETHER };
 
-	reload_fixed(old, now, RELOAD_TOGETHER, list.fixed);
-	if (list.fixed[0] != '\0')
+	if (is_fixed(old, now, list.how, NULL))
 		conf_diff(old, now, add_change, &list);
 	return list.cost;
 }
@@ -248,11 +250,10 @@ enum reload
 reload_judge(const char *path, const struct conf *old, const struct conf *now,
     unsigned how, char *text, size_t size)
 {
-	struct list list = { .more = 0 };
+	struct list list = { .old = old, .now = now, .how = how };
 	char more[60] = "";
 
-	reload_fixed(old, now, how, list.fixed);
-	if (!same_but_quorum(old, now) && list.fixed[0] != '\0') {
+	if (!same_but_quorum(old, now) && is_fixed(old, now, how, NULL)) {
 		conf_diff(old, now, add_change, &list);
 		if (list.more > 0)
 			snprintf(more, sizeof(more),

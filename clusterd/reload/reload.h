@@ -39,14 +39,9 @@ enum reload_cost {
 	COST_STOP      /* clusterd is to be stopped on all nodes */
 };
 const char *reload_cost_text(enum reload_cost);
-/*
- * Of one change between the two.  fixed, of RELOAD_FIXED bytes, names what cannot change
- * while the cluster runs: reload_fixed().
- */
-#define RELOAD_FIXED 4096
-void	 reload_fixed(const struct conf *old, const struct conf *now, unsigned how,
-    char *fixed);
-enum reload_cost reload_cost(const struct conf_change *, const char *fixed);
+/* The cost of one change between the two files.  how: RELOAD_TOGETHER and the like. */
+enum reload_cost reload_cost(const struct conf *old, const struct conf *now,
+    unsigned how, const struct conf_change *);
 /* COST_TRIAL or COST_STOP, if a reload with quorum is not enough; else COST_NONE. */
 enum reload_cost reload_needs(const struct conf *old, const struct conf *now);
 

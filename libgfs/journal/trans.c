@@ -308,7 +308,8 @@ trans_add(struct bh *bh, bool jdata)
 		bh->flags &= ~(BH_UNLOGGED | BH_DATA | BH_DIRTY);
 	if (bh->flags & (BH_GONE | BH_DATA)) {
 		gfs_withdraw_for(fs, HOLD_END_DAMAGE,
-		    "block %llu is damaged: it is used twice",
+		    "block %llu is damaged: it is used twice; unmount the "
+		    "volume on all nodes and run fsck.gfs",
 		    (unsigned long long)bh->blkno);
 		return;
 	}
@@ -488,7 +489,8 @@ cache_forget(struct gfs *fs, uint64_t blkno)
 		/* Nobody has reckoned with that for file data. */
 		gfs_withdraw_for(fs, HOLD_END_DAMAGE,
 		    "block %llu is damaged: it is freed as data, but is not a "
-		    "data block",
+		    "data block; unmount the volume on all nodes and run "
+		    "fsck.gfs",
 		    (unsigned long long)blkno);
 	}
 }

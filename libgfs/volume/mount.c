@@ -170,6 +170,7 @@ check_uses(struct mounting *m)
 			    "the volume is damaged: inode %llu serves as two "
 			    "system files: run fsck.gfs",
 			    (unsigned long long)own[i]);
+			m->advised = true;
 			return EUCLEAN;
 		}
 	return 0;
@@ -380,9 +381,9 @@ name_next_step(struct mounting *m, int error)
 {
 	const struct gfs *fs = m->fs;
 
-	if (strstr(m->why, "fsck.gfs") != NULL)
+	if (m->advised)
 		return;
-	if (fs->withdrawn && strstr(fs->withdraw_why, "fsck.gfs") != NULL)
+	if (fs->withdrawn && fs->withdraw_cause == HOLD_END_DAMAGE)
 		strlcpy(m->why, fs->withdraw_why, m->whylen);
 	else if (fs->master != NULL && (error == EUCLEAN || error == ENOENT))
 		strlcat(m->why, "; run fsck.gfs", m->whylen);

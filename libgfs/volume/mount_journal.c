@@ -136,11 +136,13 @@ not_replayed(struct mounting *m, unsigned jid, int error)
 		snprintf(m->why, m->whylen, "journal %u cannot be replayed: %s",
 		    jid,
 		    fs->withdrawn ? fs->withdraw_why : disk_strerror(error));
-	else if (error != 0 && m->why[0] == '\0')
+	else if (error != 0 && m->why[0] == '\0') {
 		snprintf(m->why, m->whylen,
 		    "journal %u cannot be replayed: "
 		    "%s; run fsck.gfs on the unmounted volume",
 		    jid, fs->withdrawn ? fs->withdraw_why : strerror(error));
+		m->advised = true;
+	}
 	return error;
 }
 

@@ -18,6 +18,7 @@ struct mounting {
 	struct dev		*overlay;	/* of mount_in_memory() */
 	char			*why;
 	size_t			 whylen;
+	bool			 advised;	/* why has a remedy already */
 	bool			 first;
 	/* A member that writes has confirmed our device. */
 	bool			 writer;

@@ -13,7 +13,6 @@
  */
 
 #include "changes.h"
-#include "core/common/names.h"
 
 #define CAUSE_MAX 160
 
@@ -81,8 +80,7 @@ changes_peer(struct changes *ch, const struct note *note)
 		e->why = note->peer_gone.goodbye ? LEFT_CLEAN : LEFT_REPLACED;
 	e->cause[0] = '\0';
 	if (note->len > 0 && note->data[note->len - 1] == '\0')
-		names_put(ch->conf, (const char *)note->data, e->cause,
-		    sizeof(e->cause));
+		strlcpy(e->cause, (const char *)note->data, sizeof(e->cause));
 }
 
 /* The view's own word counts more: it is the same for all of its members. */
@@ -104,20 +102,17 @@ why_left(const struct view *v, const struct view_member *m,
 }
 
 static void
-put_cause(const struct changes *ch, const struct view *v, enum left_why why,
-    const struct ending *e, uint64_t inc, struct wbuf *w)
+put_cause(const struct view *v, enum left_why why, const struct ending *e,
+    uint64_t inc, struct wbuf *w)
 {
-	char text[CAUSE_MAX];
-
 	if (why == LEFT_CLEAN)
-		strlcpy(text, "it left with goodbye", sizeof(text));
+		wbuf_str(w, "it left with goodbye");
 	else if (why == LEFT_REPLACED)
-		strlcpy(text, "a newer incarnation came", sizeof(text));
+		wbuf_str(w, "a newer incarnation came");
 	else if (e != NULL && e->inc == inc && e->cause[0] != '\0')
-		strlcpy(text, e->cause, sizeof(text));
+		wbuf_str(w, e->cause);
 	else
-		names_put(ch->conf, v->cause, text, sizeof(text));
-	wbuf_str(w, text);
+		wbuf_str(w, v->cause);
 }
 
 static void
@@ -173,7 +168,7 @@ changes_view(struct changes *ch, const struct view *v, struct wbuf *w)
 		why = why_left(v, m, e);
 		put_member(ch, m, w);
 		wbuf_u8(w, (uint8_t)why);
-		put_cause(ch, v, why, e, m->inc, w);
+		put_cause(v, why, e, m->inc, w);
 	}
 	ch->view = *v;
 	ch->have_view = true;

@@ -15,6 +15,7 @@
 
 #include "base/buf.h"
 #include "event.h"
+#include "names.h"
 #include "note.h"
 
 STAILQ_HEAD(note_list, note);
@@ -38,6 +39,7 @@ struct bus {
 	uint64_t		 now;	/* of the running step, us */
 	uint64_t		 wall;
 	struct rng		*rng;	/* the node's only randomness */
+	const struct conf	*conf;	/* for the names of nodes; may be NULL */
 	struct fanout		*fanout;	/* of the node; NULL: nobody listens */
 	unsigned		 work;	/* done in the running step */
 };
@@ -54,6 +56,8 @@ struct note *bus_take(struct bus *);	/* first, or NULL; free() it */
 /* A NOTE_EVENT with formatted text: "subject: what happened, because ...". */
 void	 bus_event(struct bus *, enum ev_kind, enum ev_level, const char *fmt,
 	    ...) PRINTF_LIKE(4, 5);
+#define bus_name(bus, node) node_name((bus)->conf, node)
+
 static inline void
 bus_work(struct bus *b, size_t units)
 {

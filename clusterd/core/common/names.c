@@ -2,8 +2,8 @@
 /* Copyright (c) 2026 The clusterd authors */
 
 /*
- * Modules speak of "node 3"; people of gamma.  Every line for people passes
- * here once, on its way out.
+ * Names of nodes in messages, and the truncation of long messages.  A module
+ * inserts a name when it formats a message, so users' text is never changed.
  */
 
 #include <stdio.h>
@@ -77,17 +77,17 @@ names_fit(const char *text, char *out, size_t size)
 }
 
 void
-names_list(const uint16_t *ids, unsigned n, const char *between, char *text,
-    size_t size)
+names_list(const struct conf *conf, const uint16_t *ids, unsigned n,
+    const char *between, char *text, size_t size)
 {
 	size_t len = 0, one;
-	char word[32];
+	char word[CONF_NAME_MAX + 8];
 	unsigned i;
 
 	text[0] = '\0';
 	for (i = 0; i < n && i < NAMES_SHOWN; i++) {
-		one = (size_t)snprintf(word, sizeof(word), "%snode %u",
-		    i > 0 ? between : "", ids[i]);
+		one = (size_t)snprintf(word, sizeof(word), "%s%s",
+		    i > 0 ? between : "", node_name(conf, ids[i]));
 		if (len + one + sizeof(" and 65535 more") > size)
 			break;
 		memcpy(text + len, word, one + 1);
@@ -112,6 +112,19 @@ names_of(const struct conf *conf, uint16_t node)
 	return NULL;
 }
 
+struct node_label
+names_get_label(const struct conf *conf, uint16_t node)
+{
+	const char *name = conf != NULL ? names_of(conf, node) : NULL;
+	struct node_label label;
+
+	if (name != NULL)
+		strlcpy(label.text, name, sizeof(label.text));
+	else
+		snprintf(label.text, sizeof(label.text), "node %u", node);
+	return label;
+}
+
 uint16_t
 names_id(const struct conf *conf, const char *name)
 {
@@ -127,7 +140,8 @@ names_id(const struct conf *conf, const char *name)
 }
 
 void
-names_put(const struct conf *conf, const char *text, char *out, size_t size)
+names_translate(const struct conf *conf, const char *text, char *out,
+    size_t size)
 {
 	const char *p = text, *known;
 	size_t at = 0, len = 0, name;

@@ -20,14 +20,20 @@ const char *names_of(const struct conf *, uint16_t node);
 /* The reverse; 0: there is none. */
 uint16_t names_id(const struct conf *, const char *name);
 /*
- * Copies text with every "node ID" of such a node as its name, as far
- * as there is room (names_cut).
+ * The name for a message, or "node ID" if the node is unknown or conf is NULL.  The
+ * string lasts until the end of the expression.
  */
-void	 names_put(const struct conf *, const char *text, char *out,
+#define node_name(conf, node) (names_get_label(conf, node).text)
+struct node_label {
+	char	 text[CONF_NAME_MAX + 1];
+};
+struct node_label names_get_label(const struct conf *, uint16_t node);
+/* Earlier releases send "node ID" in the cause of a view: this inserts the names. */
+void	 names_translate(const struct conf *, const char *text, char *out,
 	    size_t size);
-/* "node 1, node 2 and 3 more", with as many as there is room for. */
-void	 names_list(const uint16_t *ids, unsigned n, const char *between,
-	    char *text, size_t size);
+/* "alpha, beta and 3 more", with as many names as fit. */
+void	 names_list(const struct conf *, const uint16_t *ids, unsigned n,
+	    const char *between, char *text, size_t size);
 /* Copies text, as far as there is room; a command at its end is kept. */
 void	 names_fit(const char *text, char *out, size_t size);
 /* What an event says in words, without a NUL. */

@@ -207,10 +207,10 @@ log_lost_key(const struct devices *d, uint16_t by, const struct pair *p,
 
 	conf_key_commands(d->conf, dev, by, remedy, sizeof(remedy));
 	bus_event(bus, EVK_FENCE, EVL_WARN,
-	    "fence: node %u has lost its key on the disks of device %s: if all "
+	    "fence: %s has lost its key on the disks of device %s: if all "
 	    "have, none can be cut off from them; while it is up, type there: "
 	    "%s",
-	    by, dev->name, remedy);
+	    bus_name(bus, by), dev->name, remedy);
 }
 
 /* One event per device, however many targets it has. */
@@ -223,13 +223,14 @@ log_change(const struct devices *d, uint16_t by, unsigned pair, unsigned before,
 
 	if (before == 0 && after > 0)
 		bus_event(bus, EVK_FENCE, EVL_WARN,
-		    "fence: device %s cannot be used by node %u against node "
-		    "%u: %s; when that is fixed, type: fence test %s",
-		    name, by, p->target,
+		    "fence: device %s cannot be used by %s against %s: %s; "
+		    "when that is fixed, type: fence test %s",
+		    name, bus_name(bus, by), bus_name(bus, p->target),
 		    r->text == NULL ? "it gives no reason" : r->text, name);
 	else if (before > 0 && after == 0)
 		bus_event(bus, EVK_FENCE, EVL_INFO,
-		    "fence: device %s can be used by node %u again", name, by);
+		    "fence: device %s can be used by %s again", name,
+		    bus_name(bus, by));
 }
 
 bool

@@ -269,13 +269,14 @@ fencing_finish(struct fencing *f, struct victim *v, enum evidence e,
 	tell_fenced(v, e, bus);
 	if (e == EVID_HARMLESS) {
 		bus_event(bus, EVK_FENCE, EVL_INFO,
-		    "fence: node %u needs no fencing, because it used nothing "
+		    "fence: %s needs no fencing, because it used nothing "
 		    "shared",
-		    v->node);
+		    bus_name(bus, v->node));
 		return;
 	}
 	bus_event(bus, EVK_FENCE, EVL_INFO,
-	    "fence: node %u %s after %llu ms (%s), because %s", v->node,
+	    "fence: %s %s after %llu ms (%s), because %s",
+	    bus_name(bus, v->node),
 	    e == EVID_REJOIN ? "needs no fencing any more" : "is fenced",
 	    (unsigned long long)((v->done - v->since) / 1000), evidence_name(e),
 	    text);
@@ -309,9 +310,9 @@ fencing_may_be_late(const struct fencing *f, struct victim *v, struct bus *bus)
 		return;
 	v->start_at = until;
 	bus_event(bus, EVK_FENCE, EVL_INFO,
-	    "fence: node %u has %llu ms to join, because quorum is new "
+	    "fence: %s has %llu ms to join, because quorum is new "
 	    "(on_join_delay)",
-	    v->node,
+	    bus_name(bus, v->node),
 	    (unsigned long long)f->conf->fence_on_join_delay_us / 1000);
 }
 
@@ -357,9 +358,9 @@ fencing_assign(struct fencing *f, struct victim *v, struct bus *bus)
 	} else if (restarts(f, v) && !v->requested) {
 		v->start_at = bus->now + f->conf->failure_timeout_us;
 		bus_event(bus, EVK_FENCE, EVL_INFO,
-		    "fence: node %u has %llu ms to come back by itself, "
-		    "because its daemon restarts the engine",
-		    v->node,
+		    "fence: %s has %llu ms to come back by itself, because "
+		    "its daemon restarts the engine",
+		    bus_name(bus, v->node),
 		    (unsigned long long)f->conf->failure_timeout_us / 1000);
 	}
 }
@@ -397,7 +398,7 @@ open_entry(struct fencing *f, struct victim *v, const char *why,
 		return;
 	}
 	bus_event(bus, EVK_FENCE, EVL_WARN,
-	    "fence: node %u must be fenced, because %s", v->node,
+	    "fence: %s must be fenced, because %s", bus_name(bus, v->node),
 	    v->requested ? "the operator requested it" : why);
 	(void)run_stay_off(f, v->node, bus);
 	fencing_assign(f, v, bus);
@@ -671,8 +672,8 @@ got_result(struct fencing *f, struct victim *v, struct rbuf *r, struct bus *bus)
 	strlcpy(v->text, text, sizeof(v->text));
 	if (!cut)
 		bus_event(bus, EVK_FENCE, EVL_WARN,
-		    "fence: node %u: attempt %u failed, because %s", v->node,
-		    v->attempt + 1, text);
+		    "fence: %s: attempt %u failed, because %s",
+		    bus_name(bus, v->node), v->attempt + 1, text);
 	next_attempt(f, v, cut, bus);
 }
 

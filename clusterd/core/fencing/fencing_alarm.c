@@ -151,20 +151,19 @@ static void
 raise_alarm(const struct victim *v, struct bus *bus)
 {
 	bus_event(bus, EVK_FENCE, EVL_WARN,
-	    "fence: ALARM: node %u LIVES, although it was reported fenced (%s: "
-	    "%s)",
-	    v->node, evidence_name(v->evidence), v->text);
+	    "fence: ALARM: %s LIVES, although it was reported fenced (%s: %s)",
+	    bus_name(bus, v->node), evidence_name(v->evidence), v->text);
 	bus_event(bus, EVK_FENCE, EVL_WARN,
-	    "fence: node %u: its locks were given to others, and its writes "
-	    "since then may be lost, or have damaged the volume: compare its "
-	    "files, check the volume with fsck.gfs, and find out why the "
-	    "device reported success",
-	    v->node);
+	    "fence: %s: its locks were given to others, and its writes since "
+	    "then may be lost, or have damaged the volume: compare its files, "
+	    "check the volume with fsck.gfs, and find out why the device "
+	    "reported success",
+	    bus_name(bus, v->node));
 	if (v->vague)
 		bus_event(bus, EVK_FENCE, EVL_WARN,
-		    "fence: node %u: no harm was done if its device does not "
+		    "fence: %s: no harm was done if its device does not "
 		    "switch it off, but cuts it off from the shared disks",
-		    v->node);
+		    bus_name(bus, v->node));
 }
 
 void

@@ -33,9 +33,9 @@ fencing_halt(struct fencing *f, const char *cause, struct bus *bus)
 		run_cancel(f, v, bus);
 		if (run_stay_off(f, v->node, bus))
 			bus_event(bus, EVK_FENCE, EVL_WARN,
-			    "fence: node %u may stay off, because %s while that "
+			    "fence: %s may stay off, because %s while that "
 			    "node was switched on again; switch it on by hand",
-			    v->node, cause);
+			    bus_name(bus, v->node), cause);
 	}
 }
 
@@ -67,9 +67,9 @@ restart_fence(struct fencing *f, struct victim *v, struct bus *bus)
 		v->nag_at = bus->now;
 	if (v->state == FS_PENDING)
 		bus_event(bus, EVK_FENCE, EVL_INFO,
-		    "fence: node %u: its fence restarts, because fencing has "
+		    "fence: %s: its fence restarts, because fencing has "
 		    "changed in cluster.yaml",
-		    v->node);
+		    bus_name(bus, v->node));
 }
 
 void

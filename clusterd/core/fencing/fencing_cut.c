@@ -49,10 +49,11 @@ mark_cut(struct victim *v, const char *text, struct bus *bus)
 	bus_note(bus, NOTE_STORE, NULL, 0);
 	fencing_tell(v, EVID_FABRIC, bus);
 	bus_event(bus, EVK_FENCE, EVL_INFO,
-	    "fence: node %u is cut off from the disks after %llu ms (fabric): "
+	    "fence: %s is cut off from the disks after %llu ms (fabric): "
 	    "volumes recover, and locks of programs wait until it is off or "
 	    "back",
-	    v->node, (unsigned long long)((v->done - v->since) / 1000));
+	    bus_name(bus, v->node),
+	    (unsigned long long)((v->done - v->since) / 1000));
 }
 
 /* The operator's request is fulfilled, unless a lockspace waits for more. */

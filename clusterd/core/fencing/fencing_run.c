@@ -194,10 +194,10 @@ start_run(struct fencing *f, struct victim *v, struct bus *bus)
 		v->run.req[i] =
 		    ask_device(f, v, v->run.device[i], FENCE_OFF, bus)->req;
 		bus_event(bus, EVK_FENCE, EVL_INFO,
-		    "fence: node %u: attempt %u, level %u, device %s is asked "
-		    "by node %u",
-		    v->node, v->attempt + 1, level + 1,
-		    f->conf->devices[v->run.device[i]].name, f->self);
+		    "fence: %s: attempt %u, level %u, device %s is asked by %s",
+		    bus_name(bus, v->node), v->attempt + 1, level + 1,
+		    f->conf->devices[v->run.device[i]].name,
+		    bus_name(bus, f->self));
 	}
 	if (v->run.n == 0) {
 		strlcpy(v->run.text, "its level has no device",
@@ -411,9 +411,9 @@ judge(struct fencing *f, struct victim *v, struct bus *bus)
 		return;
 	v->run.told = true;
 	bus_event(bus, EVK_FENCE, EVL_INFO,
-	    "fence: node %u: its device reported off, but node %s still hears "
-	    "that machine: it must be silent within %llu ms",
-	    v->node, name,
+	    "fence: %s: its device reported off, but node %s still hears that "
+	    "machine: it must be silent within %llu ms",
+	    bus_name(bus, v->node), name,
 	    (unsigned long long)(v->run.held_until - bus->now) / 1000);
 }
 
@@ -441,9 +441,9 @@ end_by_watchdog(struct fencing *f, struct victim *v, struct bus *bus)
 	/* Not "on" without a result: an agent of the storage would give back access. */
 	if (f->conf->fence_power_on && agent_asked(f, &v->run))
 		bus_event(bus, EVK_FENCE, EVL_WARN,
-		    "fence: node %u may stay off, because its watchdog expired "
+		    "fence: %s may stay off, because its watchdog expired "
 		    "before its device answered; switch it on by hand",
-		    v->node);
+		    bus_name(bus, v->node));
 	run_cancel(f, v, bus);
 	v->run.claims = 0;
 	v->run.evidence = EVID_WATCHDOG;
@@ -462,9 +462,9 @@ nag(struct fencing *f, struct victim *v, struct bus *bus)
 		return;
 	v->nag_at = bus->now + FENCING_NAG_US;
 	bus_event(bus, EVK_FENCE, EVL_WARN,
-	    "fence: node %u waits for the operator, because %s; make sure that "
-	    "the node is off, then type: fence confirm %s",
-	    v->node,
+	    "fence: %s waits for the operator, because %s; make sure that the "
+	    "node is off, then type: fence confirm %s",
+	    bus_name(bus, v->node),
 	    victim_is_cut(v) ?
 		"it is cut off from the disks, but its programs may run" :
 		v->state == FS_MANUAL ? "it has no fence device" :
@@ -643,12 +643,14 @@ switched_on(struct victim *v, unsigned k, bool ok, const char *text,
 	v->on_req[k] = 0;
 	if (ok)
 		bus_event(bus, EVK_FENCE, EVL_INFO,
-		    "fence: node %u was switched on again (power_on)", v->node);
+		    "fence: %s was switched on again (power_on)",
+		    bus_name(bus, v->node));
 	else
 		bus_event(bus, EVK_FENCE, EVL_WARN,
-		    "fence: node %u was not switched on again, because %s; "
-		    "switch it on by hand",
-		    v->node, text[0] != '\0' ? text : "its device failed");
+		    "fence: %s was not switched on again, because %s; switch "
+		    "it on by hand",
+		    bus_name(bus, v->node),
+		    text[0] != '\0' ? text : "its device failed");
 }
 
 void

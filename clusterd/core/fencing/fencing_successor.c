@@ -88,9 +88,9 @@ delay_attempt(const struct fencing *f, struct victim *v, struct bus *bus)
 		return;
 	v->successor.delay_until = bus->now + delay;
 	bus_event(bus, EVK_FENCE, EVL_INFO,
-	    "fence: node %u has %llu ms to join, because a newer incarnation "
-	    "is heard",
-	    v->node, (unsigned long long)delay / 1000);
+	    "fence: %s has %llu ms to join, because a newer incarnation is "
+	    "heard",
+	    bus_name(bus, v->node), (unsigned long long)delay / 1000);
 }
 
 static void
@@ -100,10 +100,10 @@ report_wait(struct victim *v, uint64_t until, struct bus *bus)
 		return;
 	v->successor.reported = true;
 	bus_event(bus, EVK_FENCE, EVL_INFO,
-	    "fence: node %u cannot join for up to %llu ms, because attempt %u "
-	    "has started and may still switch it off",
-	    v->node, (unsigned long long)(until - bus->now) / 1000,
-	    v->attempt + 1);
+	    "fence: %s cannot join for up to %llu ms, because attempt %u has "
+	    "started and may still switch it off",
+	    bus_name(bus, v->node),
+	    (unsigned long long)(until - bus->now) / 1000, v->attempt + 1);
 }
 
 void

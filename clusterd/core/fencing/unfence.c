@@ -262,7 +262,7 @@ unfence_finished(struct unfence *u, uint32_t req, bool ok,
 /*
  * Devices are sorted by name, so continue at the same name.  A new device has
  * never cut us off, and one that reserves disks cannot be added
- * (node_conf_can()).
+ * (node_conf_list_fixed()).
  */
 void
 unfence_revised(struct unfence *u, const struct conf *old, struct bus *bus)

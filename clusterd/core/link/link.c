@@ -237,7 +237,8 @@ link_heard(struct link_layer *l, struct peer *p, unsigned link, struct bus *bus)
 	if (p->stalled && p->up) {
 		link_tell_runs(p, true, bus);
 		bus_event(bus, EVK_NODE, EVL_INFO,
-		    "node %u: its engine runs again, after %llu ms", p->id,
+		    "%s: its engine runs again, after %llu ms",
+		    bus_name(bus, p->id),
 		    (unsigned long long)(bus->now - p->last_heard) / 1000);
 	}
 	p->stalled = false;
@@ -456,8 +457,8 @@ check_header(struct link_layer *l, const struct wire_header *h, bool ours,
 	if (h->from == l->self) {
 		link_refuse(l, NULL, LR_SELF, bus,
 		    "link %u: datagrams refused, because they claim to come "
-		    "from this node (node %u)",
-		    link, l->self);
+		    "from this node (%s)",
+		    link, bus_name(bus, l->self));
 		return NULL;
 	}
 	p = link_peer(l, h->from);
@@ -578,16 +579,16 @@ engine_datagram(struct link_layer *l, struct peer *p,
 		return;
 	if (link == LINK_RELAY && h->link != WIRE_LINK_RELAY) {
 		link_refuse(l, p, LR_RELAY, bus,
-		    "node %u: datagrams relayed by node %u refused, because "
-		    "they were not sent to be relayed",
-		    p->id, l->via);
+		    "%s: datagrams relayed by %s refused, because they were "
+		    "not sent to be relayed",
+		    bus_name(bus, p->id), bus_name(bus, l->via));
 		return;
 	}
 	if (link != LINK_RELAY && !link_match_socket(l, h, &link)) {
 		link_refuse(l, p, LR_MALFORMED, bus,
-		    "node %u: link %u of that node arrives on link %u of this "
+		    "%s: link %u of that node arrives on link %u of this "
 		    "node: check for crossed addresses or cables",
-		    p->id, h->link, link);
+		    bus_name(bus, p->id), h->link, link);
 		return;
 	}
 	rbuf_init(&r, plain, len - WIRE_HEADER_LEN - WIRE_TAG_LEN);
@@ -611,9 +612,10 @@ link_relayed(struct link_layer *l, uint16_t from, const uint8_t *data,
 	due_touch(l, p);
 	if (p->id != from || !of_engine(&h)) {
 		link_refuse(l, p, LR_RELAY, bus,
-		    "node %u: datagrams relayed by node %u refused, because "
-		    "they are not from node %u",
-		    p->id, l->via, from);
+		    "%s: datagrams relayed by %s refused, because they are "
+		    "not from %s",
+		    bus_name(bus, p->id), bus_name(bus, l->via),
+		    bus_name(bus, from));
 		return;
 	}
 	engine_datagram(l, p, &h, LINK_RELAY, data, len, bus);

@@ -96,8 +96,8 @@ report_end(const struct link_layer *l, const struct peer *p, struct bus *bus)
 		why = "provider_timeout has passed";
 	else if (p->listed_until == 0)
 		why = "the provider or the view no longer lists it";
-	bus_event(bus, EVK_NODE, EVL_WARN,
-	    "node %u: no longer awaited, because %s", p->id, why);
+	bus_event(bus, EVK_NODE, EVL_WARN, "%s: no longer awaited, because %s",
+	    bus_name(bus, p->id), why);
 }
 
 void
@@ -123,9 +123,9 @@ await_timer(struct link_layer *l, struct peer *p, struct bus *bus)
 	p->await_began = silent_since(l, p);
 	set_awaited(p, true, bus);
 	bus_event(bus, EVK_NODE, EVL_WARN,
-	    "node %u: silent for %llu ms, but not lost, because the provider "
-	    "lists it",
-	    p->id, silent_ms(p, bus));
+	    "%s: silent for %llu ms, but not lost, because the provider lists "
+	    "it",
+	    bus_name(bus, p->id), silent_ms(p, bus));
 }
 
 void
@@ -137,7 +137,6 @@ await_heard(struct peer *p, struct bus *bus)
 	p->fail_at = bus->now;
 	p->runs_since = p->await_ended = bus->now;
 	bus_event(bus, EVK_NODE, EVL_INFO,
-	    "node %u: heard again after %llu ms, in which the provider listed "
-	    "it",
-	    p->id, silent_ms(p, bus));
+	    "%s: heard again after %llu ms, in which the provider listed it",
+	    bus_name(bus, p->id), silent_ms(p, bus));
 }

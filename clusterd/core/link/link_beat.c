@@ -74,9 +74,9 @@ stalled(struct link_layer *l, struct peer *p, const struct wire_stall *s,
 	if (p->up)
 		link_tell_runs(p, false, bus);
 	bus_event(bus, EVK_NODE, EVL_WARN,
-	    "node %u: its engine has not run for %llu ms, although its "
-	    "machine answers",
-	    p->id, (unsigned long long)s->age / 1000);
+	    "%s: its engine has not run for %llu ms, although its machine "
+	    "answers",
+	    bus_name(bus, p->id), (unsigned long long)s->age / 1000);
 }
 
 static void

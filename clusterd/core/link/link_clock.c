@@ -44,9 +44,10 @@ clock_stopped(struct link_layer *l, const struct peer *p, uint64_t lost,
 		l->peers[i].vouched = l->peers[i].had = 0;
 	bus_event(bus, EVK_NODE,
 	    lost < l->conf->heartbeat_us ? EVL_INFO : EVL_WARN,
-	    "node %u: this machine was paused for %llu ms or more, because its "
-	    "clock stopped while the clock of node %u kept running",
-	    l->self, (unsigned long long)lost / 1000, p->id);
+	    "%s: this machine was paused for %llu ms or more, because its "
+	    "clock stopped while the clock of %s kept running",
+	    bus_name(bus, l->self), (unsigned long long)lost / 1000,
+	    bus_name(bus, p->id));
 }
 
 void

@@ -140,24 +140,24 @@ ring_refuse(struct link_layer *l, struct peer *p, uint8_t gen, struct bus *bus)
 
 	if (keyring_find(&l->ring, gen) != NULL)
 		link_refuse(l, p, LR_KEY, bus,
-		    "node %u: datagrams refused, because they are not "
-		    "encrypted with the cluster key of this node: compare the "
-		    "key files",
-		    p->id);
+		    "%s: datagrams refused, because they are not encrypted "
+		    "with the cluster key of this node: compare the key files",
+		    bus_name(bus, p->id));
 	else if (keyring_later(gen, newest->gen))
 		link_refuse(l, p, LR_KEY, bus,
-		    "node %u: datagrams refused, because they use generation "
-		    "%u of the cluster key, and this node has only generation "
-		    "%u: copy the key file of node %u to this node, then "
-		    "restart clusterd here",
-		    p->id, gen, newest->gen, p->id);
+		    "%s: datagrams refused, because they use generation %u of "
+		    "the cluster key, and this node has only generation %u: "
+		    "copy the key file of %s to this node, then restart "
+		    "clusterd here",
+		    bus_name(bus, p->id), gen, newest->gen,
+		    bus_name(bus, p->id));
 	else
 		link_refuse(l, p, LR_KEY, bus,
-		    "node %u: datagrams refused, because they use generation "
-		    "%u of the cluster key, and generation %u is in use: copy "
-		    "the key file of this node to that node, then restart "
+		    "%s: datagrams refused, because they use generation %u of "
+		    "the cluster key, and generation %u is in use: copy the "
+		    "key file of this node to that node, then restart "
 		    "clusterd there",
-		    p->id, gen, l->ring.use);
+		    bus_name(bus, p->id), gen, l->ring.use);
 }
 
 /*

@@ -125,9 +125,9 @@ shrunk(struct peer *p, unsigned link, struct bus *bus)
 	struct path_mtu *m = &p->paths[link].mtu;
 
 	bus_event(bus, EVK_LINK, EVL_WARN,
-	    "node %u: link %u now passes only datagrams of %d bytes (was %zu), "
+	    "%s: link %u now passes only datagrams of %d bytes (was %zu), "
 	    "because %u longer datagrams in a row got no answer",
-	    p->id, link, WIRE_DATAGRAM_SAFE, m->size, m->tries);
+	    bus_name(bus, p->id), link, WIRE_DATAGRAM_SAFE, m->size, m->tries);
 	m->size = 0;
 	m->doubt = false;
 	m->told = true;
@@ -140,10 +140,10 @@ narrowed(struct peer *p, unsigned link, struct bus *bus)
 
 	m->narrow = true;
 	bus_event(bus, EVK_LINK, EVL_WARN,
-	    "node %u: link %u passes heartbeats, but no datagrams of %d bytes, "
+	    "%s: link %u passes heartbeats, but no datagrams of %d bytes, "
 	    "because %u datagrams in a row got no answer: data uses other "
 	    "links where possible; check the MTU of the network",
-	    p->id, link, WIRE_DATAGRAM_SAFE, m->tries);
+	    bus_name(bus, p->id), link, WIRE_DATAGRAM_SAFE, m->tries);
 }
 
 /* No answer came to the last try of the probe. */
@@ -225,15 +225,16 @@ answered(struct link_layer *l, struct peer *p, unsigned link,
 	if (m->probe > proven(m)) {
 		m->size = m->probe;
 		bus_event(bus, EVK_LINK, m->told ? EVL_INFO : EVL_DEBUG,
-		    "node %u: link %u passes datagrams of %zu bytes%s, because "
-		    "a test datagram was answered",
-		    p->id, link, m->size, m->told ? " again" : "");
+		    "%s: link %u passes datagrams of %zu bytes%s, because a "
+		    "test datagram was answered",
+		    bus_name(bus, p->id), link, m->size,
+		    m->told ? " again" : "");
 	}
 	if (m->narrow)
 		bus_event(bus, EVK_LINK, EVL_INFO,
-		    "node %u: link %u passes datagrams of %d bytes again, "
-		    "because a test datagram was answered",
-		    p->id, link, WIRE_DATAGRAM_SAFE);
+		    "%s: link %u passes datagrams of %d bytes again, because "
+		    "a test datagram was answered",
+		    bus_name(bus, p->id), link, WIRE_DATAGRAM_SAFE);
 	m->doubt = m->narrow = false;
 	/* A search goes on until it fails or is at its end. */
 	ask(l, p, link, search ? larger(l, m->size) : 0, bus);

@@ -100,13 +100,13 @@ path_heard(struct link_layer *l, struct peer *p, unsigned link, struct bus *bus)
 	p->beat_at = MIN(p->beat_at, l->last_step);
 	if (path->lost_since != 0)
 		bus_event(bus, EVK_LINK, EVL_INFO,
-		    "node %u: link %u up again, because it is heard after "
-		    "%llu ms",
-		    p->id, link,
+		    "%s: link %u up again, because it is heard after %llu ms",
+		    bus_name(bus, p->id), link,
 		    (unsigned long long)(bus->now - path->lost_since) / 1000);
 	else
 		bus_event(bus, EVK_LINK, EVL_INFO,
-		    "node %u: link %u up, because it is heard", p->id, link);
+		    "%s: link %u up, because it is heard", bus_name(bus, p->id),
+		    link);
 	path->lost_since = 0;
 }
 
@@ -132,9 +132,9 @@ path_expire(struct link_layer *l, struct peer *p, struct bus *bus)
 		path->rtt = 0;
 		mtu_forget(p, i);
 		bus_event(bus, EVK_LINK, EVL_WARN,
-		    "node %u: link %u down, because nothing came over it for "
-		    "%llu ms",
-		    p->id, i,
+		    "%s: link %u down, because nothing came over it for %llu "
+		    "ms",
+		    bus_name(bus, p->id), i,
 		    (unsigned long long)(bus->now - path->last_heard) / 1000);
 	}
 	tell_machine(l, p, bus);

@@ -225,13 +225,13 @@ relay_watch(struct link_layer *l, struct peer *p, struct bus *bus)
 	by = p->up && path_best(l, p) == LINK_RELAY;
 	if (by && p->told_relay != p->relay)
 		bus_event(bus, EVK_LINK, EVL_WARN,
-		    "node %u: no direct path, relayed by node %u, because no "
-		    "link works in both directions",
-		    p->id, p->relay);
+		    "%s: no direct path, relayed by %s, because no link works "
+		    "in both directions",
+		    bus_name(bus, p->id), bus_name(bus, p->relay));
 	else if (!by && p->told_relay != 0)
 		bus_event(bus, EVK_LINK, EVL_INFO,
-		    "node %u: no longer relayed by node %u, because %s", p->id,
-		    p->told_relay,
+		    "%s: no longer relayed by %s, because %s",
+		    bus_name(bus, p->id), bus_name(bus, p->told_relay),
 		    p->up && two_way(l, p, bus->now) ?
 			"a link works in both directions again" :
 			"relayed datagrams no longer arrive");
@@ -258,16 +258,16 @@ pass_on(struct link_layer *l, struct peer *p, const struct wire_relay *f,
 
 	if (to == NULL || to == p) {
 		link_refuse(l, p, LR_RELAY, bus,
-		    "node %u: relay request refused, because node %u is not "
-		    "another node of this cluster",
-		    p->id, f->node);
+		    "%s: relay request refused, because %s is not another "
+		    "node of this cluster",
+		    bus_name(bus, p->id), bus_name(bus, f->node));
 		return;
 	}
 	if (!within_rate(p, bus->now)) {
 		link_refuse(l, p, LR_RELAY, bus,
-		    "node %u: relay request refused, because that node sends "
-		    "too much",
-		    p->id);
+		    "%s: relay request refused, because that node sends too "
+		    "much",
+		    bus_name(bus, p->id));
 		return;
 	}
 	/* It could not know that we cannot help: it asks another one. */
@@ -285,16 +285,16 @@ relay_take(struct link_layer *l, struct peer *p, unsigned link, uint8_t type,
 		return false;
 	if (!l->conf->relay) {
 		link_refuse(l, p, LR_RELAY, bus,
-		    "node %u: relay request refused, because transport.relay "
-		    "is false",
-		    p->id);
+		    "%s: relay request refused, because transport.relay is "
+		    "false",
+		    bus_name(bus, p->id));
 		return true;
 	}
 	if (link == LINK_RELAY) { /* L9 */
 		link_refuse(l, p, LR_RELAY, bus,
-		    "node %u: relay request refused, because the request was "
+		    "%s: relay request refused, because the request was "
 		    "relayed itself",
-		    p->id);
+		    bus_name(bus, p->id));
 		return true;
 	}
 	if (type == WF_RELAY) {
@@ -303,9 +303,9 @@ relay_take(struct link_layer *l, struct peer *p, unsigned link, uint8_t type,
 	}
 	if (f.node == p->id || link_peer(l, f.node) == NULL) {
 		link_refuse(l, p, LR_RELAY, bus,
-		    "node %u: relayed datagrams refused, because node %u is "
-		    "not another node of this cluster",
-		    p->id, f.node);
+		    "%s: relayed datagrams refused, because %s is not another "
+		    "node of this cluster",
+		    bus_name(bus, p->id), bus_name(bus, f.node));
 		return true;
 	}
 	l->via = p->id;

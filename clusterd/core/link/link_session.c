@@ -103,7 +103,7 @@ session_drop(struct link_layer *l, struct peer *p, const char *why,
 		take(l, p, true, bus);
 	if (p->up) {
 		bus_event(bus, EVK_LINK, EVL_DEBUG,
-		    "node %u: session ends, because %s", p->id, why);
+		    "%s: session ends, because %s", bus_name(bus, p->id), why);
 		n = bus_note(bus, NOTE_PEER_DOWN, why, strlen(why) + 1);
 		n->node = p->id;
 		n->inc = p->cur.inc;
@@ -224,8 +224,8 @@ session_up(struct link_layer *l, struct peer *p, struct bus *bus)
 	n->inc = p->cur.inc;
 	n->peer_up.features = p->cur.features;
 	bus_event(bus, EVK_NODE, EVL_INFO,
-	    "node %u: reached, because incarnation %llu answered a challenge",
-	    p->id, (unsigned long long)p->cur.inc);
+	    "%s: reached, because incarnation %llu answered a challenge",
+	    bus_name(bus, p->id), (unsigned long long)p->cur.inc);
 }
 
 /* The older life is heard although the newer one came a while ago. */
@@ -237,10 +237,10 @@ tell_twins(const struct link_layer *l, struct peer *p, struct bus *bus)
 		return;
 	p->cand.told_twin = true;
 	bus_event(bus, EVK_NODE, EVL_WARN,
-	    "node %u: incarnation %llu refused, because the older incarnation "
-	    "%llu is still heard: two machines run as that node; stop one of "
-	    "these machines",
-	    p->id, (unsigned long long)p->cand.inc,
+	    "%s: incarnation %llu refused, because the older incarnation %llu "
+	    "is still heard: two machines run as that node; stop one of these "
+	    "machines",
+	    bus_name(bus, p->id), (unsigned long long)p->cand.inc,
 	    (unsigned long long)p->cur.inc);
 }
 
@@ -252,9 +252,9 @@ promote(struct link_layer *l, struct peer *p, struct bus *bus)
 
 	if (p->cur.inc != 0) {
 		bus_event(bus, EVK_NODE, EVL_WARN,
-		    "node %u: incarnation %llu has ended, because the newer "
+		    "%s: incarnation %llu has ended, because the newer "
 		    "incarnation %llu is here",
-		    p->id, (unsigned long long)p->cur.inc,
+		    bus_name(bus, p->id), (unsigned long long)p->cur.inc,
 		    (unsigned long long)p->cand.inc);
 		note_gone(p, false,
 		    "a newer incarnation of that node came back", bus);
@@ -296,22 +296,23 @@ hello(struct link_layer *l, struct peer *p, struct life *life,
 	}
 	if (h.vmin > WIRE_VERSION || h.vmax < WIRE_VERSION_MIN) {
 		link_refuse(l, p, LR_VERSION, bus,
-		    "node %u: refused, because it speaks protocol versions %u "
-		    "to %u, and versions %u to %u are spoken here: upgrade the "
+		    "%s: refused, because it speaks protocol versions %u to "
+		    "%u, and versions %u to %u are spoken here: upgrade the "
 		    "older node",
-		    p->id, h.vmin, h.vmax, WIRE_VERSION_MIN, WIRE_VERSION);
+		    bus_name(bus, p->id), h.vmin, h.vmax, WIRE_VERSION_MIN,
+		    WIRE_VERSION);
 		return false;
 	}
 	/* Who knows how gets the other one's file before there is a view. */
 	if ((h.features & own_features(l) & FEATURE_REVISE) == 0 &&
 	    memcmp(h.conf, l->conf->hash, sizeof(h.conf)) != 0) {
 		link_refuse(l, p, LR_CONF, bus,
-		    "node %u: refused, because its cluster.yaml differs from "
-		    "the file here (%02x%02x%02x%02x there, %02x%02x%02x%02x "
+		    "%s: refused, because its cluster.yaml differs from the "
+		    "file here (%02x%02x%02x%02x there, %02x%02x%02x%02x "
 		    "here): copy one file to all nodes, then restart clusterd",
-		    p->id, h.conf[0], h.conf[1], h.conf[2], h.conf[3],
-		    l->conf->hash[0], l->conf->hash[1], l->conf->hash[2],
-		    l->conf->hash[3]);
+		    bus_name(bus, p->id), h.conf[0], h.conf[1], h.conf[2],
+		    h.conf[3], l->conf->hash[0], l->conf->hash[1],
+		    l->conf->hash[2], l->conf->hash[3]);
 		return false;
 	}
 	/* A new nonce without a new seq is no session of a sound peer. */
@@ -372,7 +373,8 @@ session_frame(struct link_layer *l, struct peer *p, unsigned link, uint8_t type,
 	case WF_BYE:
 		take(l, p, true, bus);
 		bus_event(bus, EVK_NODE, EVL_INFO,
-		    "node %u: left, because it announced a clean leave", p->id);
+		    "%s: left, because it announced a clean leave",
+		    bus_name(bus, p->id));
 		note_gone(p, true, "it announced a clean leave", bus);
 		/* Not a loss: the note above tells all there is to tell. */
 		p->up = false;
@@ -412,10 +414,10 @@ outlived(struct link_layer *l, const struct peer *p, uint64_t life,
 	if (life <= l->inc || life > WIRE_LIFE_MAX)
 		return;
 	snprintf(why, sizeof(why),
-	    "node %u knows a later incarnation of this node, %llu: another "
+	    "%s knows a later incarnation of this node, %llu: another "
 	    "machine runs as this node, or the state file was lost while the "
 	    "clock was behind",
-	    p->id, (unsigned long long)life);
+	    bus_name(bus, p->id), (unsigned long long)life);
 	n = bus_note(bus, NOTE_DIE, why, strlen(why) + 1);
 	n->inc = life;
 }
@@ -439,10 +441,10 @@ shadowed(const struct link_layer *l, struct peer *p, uint64_t life,
 		return;
 	p->told_shadow = true;
 	bus_event(bus, EVK_NODE, EVL_WARN,
-	    "node %u: does not answer, because it still hears the older "
-	    "incarnation %llu of this node: another machine runs as this node; "
-	    "stop one of these machines",
-	    p->id, (unsigned long long)life);
+	    "%s: does not answer, because it still hears the older "
+	    "incarnation %llu of this node: another machine runs as this "
+	    "node; stop one of these machines",
+	    bus_name(bus, p->id), (unsigned long long)life);
 }
 
 /* Frames behind the HELLO. */

@@ -568,10 +568,11 @@ describe_wait(const struct dlm *d, const struct record *l, uint32_t lsid,
 		    space, sizeof(space));
 	else if (l->res->lsid != lsid)
 		strlcpy(space, "another lockspace", sizeof(space));
-	snprintf(words, sizeof(words), "%s%s %llu (node %u) wants %s on %s%s%s",
+	snprintf(words, sizeof(words), "%s%s %llu (%s) wants %s on %s%s%s",
 	    text[0] == '\0' ? "" : " -> ", numbered ? "owner" : "client",
-	    (unsigned long long)(numbered ? l->owner : l->client), l->node,
-	    dlm_mode_name(l->rq), name, space[0] == '\0' ? "" : " of ", space);
+	    (unsigned long long)(numbered ? l->owner : l->client),
+	    bus_name(d->b, l->node), dlm_mode_name(l->rq), name,
+	    space[0] == '\0' ? "" : " of ", space);
 	if (strlcat(text, words, size) >= size)
 		strlcpy(text + size - sizeof(" ..."), " ...", sizeof(" ..."));
 }

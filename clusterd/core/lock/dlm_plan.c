@@ -65,9 +65,10 @@ plan_restart(struct dlm_ls *ls)
 
 	ls->work = LW_IDLE;
 	bus_event(b, EVK_LOCKSPACE, EVL_WARN,
-	    "lockspace %s: needs a full recovery, because node %u has "
-	    "chosen another kind of recovery for epoch %llu",
-	    ls->name, ls->plan.differs, (unsigned long long)ls->epoch);
+	    "lockspace %s: needs a full recovery, because %s has chosen "
+	    "another kind of recovery for epoch %llu",
+	    ls->name, bus_name(b, ls->plan.differs),
+	    (unsigned long long)ls->epoch);
 	if (ls->dlm->agrees) {
 		n = bus_note(b, NOTE_LS_STAGE, NULL, 0);
 		n->lsid = ls->lsid;

@@ -354,9 +354,9 @@ space_park(struct dlm_ls *ls, uint16_t node, uint64_t epoch,
 		/* More than its limits on operations allow: without the
 		   session its lockspace recovers, or it is excluded. */
 		bus_event(ls->dlm->b, EVK_LOCKSPACE, EVL_WARN,
-		    "lockspace %s: session with node %u dropped, because that "
-		    "node sent more lock messages than can be queued",
-		    ls->name, node);
+		    "lockspace %s: session with %s dropped, because that node "
+		    "sent more lock messages than can be queued",
+		    ls->name, bus_name(ls->dlm->b, node));
 		n = bus_note(ls->dlm->b, NOTE_PEER_RESET, why, sizeof(why));
 		n->node = node;
 		return;

@@ -257,7 +257,7 @@ say_waits(const struct lspace *l, const struct space *sp, struct bus *b)
 	uint16_t node = space_waits_for(l, sp, &cut);
 
 	bus_event(b, EVK_LOCKSPACE, EVL_WARN,
-	    "lockspace %s: waits, because node %u %s", sp->name, node,
+	    "lockspace %s: waits, because %s %s", sp->name, bus_name(b, node),
 	    cut ? "is cut off from the disks, but its programs may still rely "
 		  "on locks: start it again, or switch it off; see: fence" :
 		  "is lost and not fenced");
@@ -350,9 +350,9 @@ run_early(struct lspace *l, struct space *sp, struct bus *b)
 	if (space_runs_jobs(l, sp))
 		lspace_clients_done(l, sp, b);
 	bus_event(b, EVK_LOCKSPACE, EVL_WARN,
-	    "lockspace %s: waits, because node %u is lost and not fenced; "
-	    "locks that do not depend on it are granted",
-	    sp->name, space_waits_for(l, sp, &cut));
+	    "lockspace %s: waits, because %s is lost and not fenced; locks "
+	    "that do not depend on it are granted",
+	    sp->name, bus_name(b, space_waits_for(l, sp, &cut)));
 }
 
 /* What was lost is fenced and rebuilt: the record is closed. */
@@ -587,7 +587,7 @@ on_join(struct lspace *l, const struct note *n, const struct ls_order *o,
 		p->mount = false;
 	} else {
 		part_add(sp, n->node, n->inc);
-		snprintf(why, sizeof(why), "node %u joined", n->node);
+		snprintf(why, sizeof(why), "%s joined", bus_name(b, n->node));
 		space_recover(l, sp, false, why, b);
 	}
 	if (ours)
@@ -622,7 +622,7 @@ on_leave(struct lspace *l, const struct note *n, const struct ls_order *o,
 		    "left",
 		    sp->name);
 	}
-	snprintf(why, sizeof(why), "node %u left", n->node);
+	snprintf(why, sizeof(why), "%s left", bus_name(b, n->node));
 	space_recover(l, sp, false, why, b);
 	space_advance(l, sp, b);
 }
@@ -669,9 +669,9 @@ on_ordered(struct lspace *l, const struct note *n, struct bus *b)
 
 	if (!lspace_order_parse(n->data, n->len, &o)) {
 		bus_event(b, EVK_REJECT, EVL_WARN,
-		    "node %u: message about lockspaces ignored, because the "
+		    "%s: message about lockspaces ignored, because the "
 		    "message is corrupt",
-		    n->node);
+		    bus_name(b, n->node));
 		return;
 	}
 	if (o.op == LO_JOIN)

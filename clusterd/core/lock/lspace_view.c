@@ -57,7 +57,7 @@ note_fenced(struct lspace *l, uint16_t node, uint64_t inc)
 /* Moves members that the view has not to the losses; true if any. */
 static bool
 take_losses(const struct lspace *l, struct space *sp, const struct view *v,
-    char *who, size_t wholen)
+    char *who, size_t wholen, const struct bus *b)
 {
 	uint16_t ids[LS_PEOPLE_MAX] = { 0 };
 	unsigned i, n = 0;
@@ -79,7 +79,7 @@ take_losses(const struct lspace *l, struct space *sp, const struct view *v,
 		sp->nlost++;
 		space_remove(sp, p);
 	}
-	names_list(ids, n, ", ", who, wholen);
+	names_list(b->conf, ids, n, ", ", who, wholen);
 	return n > 0;
 }
 
@@ -105,7 +105,7 @@ view_space(struct lspace *l, struct space *sp, const struct view *v,
 	bool lost, early, alone = sp->nparts < 2;
 	char who[128], cause[192];
 
-	lost = take_losses(l, sp, v, who, sizeof(who));
+	lost = take_losses(l, sp, v, who, sizeof(who), b);
 	early = can_run_early(l, sp);
 	/* Alone, it has no session that may have broken. */
 	if (!lost && !suspected && alone && early == sp->early)

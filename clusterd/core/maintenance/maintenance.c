@@ -172,8 +172,9 @@ maint_merge(struct maint *u, const struct standby_table *t)
 		news = true;
 		if (was != e->on)
 			bus_event(&u->n->bus, EVK_NODE, EVL_INFO,
-			    "node %u: %s, because the operator requested it",
-			    e->node, e->on ? "in standby" : "resumes");
+			    "%s: %s, because the operator requested it",
+			    bus_name(&u->n->bus, e->node),
+			    e->on ? "in standby" : "resumes");
 	}
 	if (!news)
 		return;

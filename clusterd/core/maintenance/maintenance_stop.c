@@ -46,8 +46,8 @@ begin_stop(struct maint *u)
 	u->stop = US_MOUNTS;
 	maint_mounts(u);
 	bus_event(&u->n->bus, EVK_NODE, EVL_INFO,
-	    "node %u: ends its mounts, because the operator stops the cluster",
-	    u->n->self);
+	    "%s: ends its mounts, because the operator stops the cluster",
+	    bus_name(&u->n->bus, u->n->self));
 	bus_note(&u->n->bus, NOTE_LEAVE, stops, sizeof(stops));
 }
 
@@ -139,9 +139,8 @@ record_report(struct maint *u, struct maint_peer *p, uint64_t inc)
 	p->stop_sent = false;
 	u->due = true;
 	bus_event(&u->n->bus, EVK_NODE, EVL_INFO,
-	    "node %u: needs no fence, because it reports that its mounts have "
-	    "ended",
-	    p->node);
+	    "%s: needs no fence, because it reports that its mounts have ended",
+	    bus_name(&u->n->bus, p->node));
 }
 
 void

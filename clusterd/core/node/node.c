@@ -115,6 +115,7 @@ node_new(const struct node_config *nc)
 	n->trace_arg = nc->trace_arg;
 	rng_seed(&n->rng, nc->seed);
 	bus_init(&n->bus);
+	n->bus.conf = n->conf;
 	n->bus.rng = &n->rng;
 	if (!make_modules(n, nc)) {
 		node_free(n);
@@ -206,8 +207,8 @@ try_leave(struct node *n)
 		link_flush(n->link, &n->bus);
 		link_goodbye(n->link, &n->bus);
 	}
-	bus_event(&n->bus, EVK_NODE, busy ? EVL_WARN : EVL_INFO, "node %u: %s",
-	    n->self,
+	bus_event(&n->bus, EVK_NODE, busy ? EVL_WARN : EVL_INFO, "%s: %s",
+	    bus_name(&n->bus, n->self),
 	    busy ?
 		"stops uncleanly, because its lockspaces could not be left in "
 		"time" :

@@ -66,11 +66,11 @@ uint64_t node_deadline(const struct node *);
 void	 node_check(const struct node *);
 
 /*
- * node_conf_check.c: may one follow the other while the cluster runs?  Else why names the
- * keys that may not change, "transport.port, nodes.alpha.links".
+ * node_conf_check.c: calls found() for each key that differs but cannot change while
+ * the cluster runs, such as "transport.port" or "nodes.alpha.links".
  */
-bool	 node_conf_can(const struct conf *old, const struct conf *now, char *why,
-	    size_t size);
+void	 node_conf_list_fixed(const struct conf *old, const struct conf *now,
+	    void (*found)(void *arg, const char *key), void *arg);
 /* Has every node that is in both the same address there? */
 bool	 node_link_stays(const struct conf *old, const struct conf *now,
 	    unsigned link);

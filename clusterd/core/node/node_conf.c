@@ -124,13 +124,13 @@ node_conf_reachable(const struct node *n, const struct conf *now, char *why,
 			continue;
 		snprintf(why, size,
 		    n->conf->nbefore > 0 ?
-			"it does not hear node %u over the addresses that "
+			"it does not hear %s over the addresses that "
 			"would be left: see  links" :
-			"it hears node %u only over a link whose addresses "
+			"it hears %s only over a link whose addresses "
 			"change, and would lose that node if the new ones do "
 			"not work: first repair the other link, or type  "
 			"reload --confirm 60s",
-		    v->members[i].node);
+		    node_name(n->conf, v->members[i].node));
 		return false;
 	}
 	return true;
@@ -153,9 +153,9 @@ node_conf_reuses(const struct node *n, const struct conf *now, char *why,
 		    (was != NULL && strcmp(was, cn->name) == 0))
 			continue;
 		snprintf(why, size,
-		    "%s has the id of node %u, which still awaits its fence: "
+		    "%s has the id of %s, which still awaits its fence: "
 		    "give %s another id, or end that fence first; see: fence",
-		    cn->name, f.node, cn->name);
+		    cn->name, node_name(n->conf, f.node), cn->name);
 		return true;
 	}
 	return false;

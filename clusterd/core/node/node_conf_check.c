@@ -17,19 +17,29 @@
 
 /* On a quorum disk, the block of a higher id may be another node's spare. */
 #define OWN_PLACE_MAX 64
+#define KEYS_TEXT     96
 
 struct paths {
-	char *text;
-	size_t size;
+	void (*found)(void *, const char *);
+	void *arg;
 	bool older; /* also list those that need FEATURE_REFIT */
 };
 
 static void
 add_path(const struct paths *p, const char *path, const char *name)
 {
-	strlcat(p->text, p->text[0] == '\0' ? "" : ", ", p->size);
-	strlcat(p->text, path, p->size);
-	strlcat(p->text, name, p->size);
+	char key[128];
+
+	snprintf(key, sizeof(key), "%s%s", path, name);
+	p->found(p->arg, key);
+}
+
+/* Appends to a list for a message, of KEYS_TEXT bytes. */
+static void
+append_key(void *keys, const char *key)
+{
+	strlcat(keys, *(char *)keys == '\0' ? "" : ", ", KEYS_TEXT);
+	strlcat(keys, key, KEYS_TEXT);
 }
 
 /* Sections and keys that are checked in detail below, or may always change. */
@@ -102,6 +112,7 @@ check_links(const struct conf *old, const struct conf *now,
     const struct paths *p)
 {
 	const struct conf_node *n, *o;
+	char key[CONF_NAME_MAX + sizeof(".links")];
 	bool one = false;
 	unsigned i;
 
@@ -112,8 +123,8 @@ check_links(const struct conf *old, const struct conf *now,
 		if (o == NULL ||
 		    memcmp(o->links, n->links, sizeof(n->links)) == 0)
 			continue;
-		add_path(p, "nodes.", n->name);
-		strlcat(p->text, ".links", p->size);
+		snprintf(key, sizeof(key), "%s.links", n->name);
+		add_path(p, "nodes.", key);
 	}
 }
 
@@ -237,20 +248,18 @@ check_timers(const struct conf *old, const struct conf *now,
 		add_path(p, "membership.stall_timeout", "");
 }
 
-bool
-node_conf_can(const struct conf *old, const struct conf *now, char *why,
-    size_t size)
+void
+node_conf_list_fixed(const struct conf *old, const struct conf *now,
+    void (*found)(void *, const char *), void *arg)
 {
-	const struct paths p = { why, size, false };
+	const struct paths p = { found, arg, false };
 
-	why[0] = '\0';
 	check_keys(conf_fields, "", old, now, &p);
 	check_nodes(old, now, &p);
 	check_links(old, now, &p);
 	check_devices(old, now, &p);
 	if (has_watchdog(old) || has_watchdog(now))
 		check_timers(old, now, &p);
-	return why[0] == '\0';
 }
 
 static bool
@@ -297,8 +306,8 @@ node_conf_applicable(const struct node *n, const struct conf *now, char *why,
     size_t size)
 {
 	const struct view *v = member_view(n->member);
-	char keys[96] = "";
-	const struct paths p = { keys, sizeof(keys), true };
+	char keys[KEYS_TEXT] = "";
+	const struct paths p = { append_key, keys, true };
 	uint64_t armed = fencing_least_armed(n->fencing);
 	struct node_remap places;
 

@@ -43,12 +43,10 @@ node_store(struct node *n)
 
 static void
 report_event(struct node *n, enum ev_kind kind, enum ev_level level,
-    const char *what)
+    const char *text)
 {
 	struct action *act;
-	char text[512];
 
-	names_put(n->conf, what, text, sizeof(text));
 	events_add(n->events, kind, level, text, &n->bus);
 	act = actions_add(n->bus.out, ACT_EVENT, text, strlen(text) + 1);
 	act->code = level;
@@ -258,8 +256,9 @@ handle_die(struct node *n, const struct note *note)
 	char text[512];
 	struct action *act;
 
-	snprintf(text, sizeof(text), "node %u: goes out of service, because %s",
-	    n->self, note->len > 0 ? (const char *)note->data : "it must");
+	snprintf(text, sizeof(text), "%s: goes out of service, because %s",
+	    node_name(n->conf, n->self),
+	    note->len > 0 ? (const char *)note->data : "it must");
 	report_event(n, EVK_NODE, EVL_WARN, text);
 	act = actions_add(n->bus.out, ACT_DIE, note->data, note->len);
 	act->life = note->inc;
@@ -271,8 +270,8 @@ node_begin_leave(struct node *n, const char *why)
 {
 	if (n->state != NODE_RUNNING)
 		return;
-	bus_event(&n->bus, EVK_NODE, EVL_INFO, "node %u: leaves, because %s",
-	    n->self, why);
+	bus_event(&n->bus, EVK_NODE, EVL_INFO, "%s: leaves, because %s",
+	    bus_name(&n->bus, n->self), why);
 	n->state = NODE_LEAVING;
 	/* Clients that do not exit are killed after half a failure timeout. */
 	n->leave_deadline =

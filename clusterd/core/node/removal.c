@@ -186,10 +186,10 @@ hear_stranger(struct removal *r, uint16_t node)
 	notify_heard(r, node, true);
 	if (names_of(nd->conf, node) != NULL)
 		bus_event(&nd->bus, EVK_NODE, EVL_WARN,
-		    "node %u: kept out, because it was removed from "
-		    "cluster.yaml and still runs; type there: systemctl "
-		    "disable --now clusterd",
-		    node);
+		    "%s: kept out, because it was removed from cluster.yaml "
+		    "and still runs; type there: systemctl disable --now "
+		    "clusterd",
+		    bus_name(&nd->bus, node));
 }
 
 static void

@@ -87,8 +87,8 @@ order_reset_peer(struct bus *bus, uint16_t node, const char *why)
 {
 	struct note *n;
 
-	bus_event(bus, EVK_REJECT, EVL_WARN,
-	    "node %u: session reset, because %s", node, why);
+	bus_event(bus, EVK_REJECT, EVL_WARN, "%s: session reset, because %s",
+	    bus_name(bus, node), why);
 	n = bus_note(bus, NOTE_PEER_RESET, why, strlen(why) + 1);
 	n->node = node;
 }

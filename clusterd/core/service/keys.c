@@ -328,9 +328,9 @@ step_add(struct keys *k, uint8_t gen, const uint8_t *key, uint16_t node,
 	forget_holders(k);
 	k->added = k->round;
 	bus_event(bus, EVK_KEY, EVL_WARN,
-	    "key: generation %u is added to %u, because %s node %u %s", gen,
+	    "key: generation %u is added to %u, because %s %s %s", gen,
 	    k->now.k[0].gen, asked ? "the operator on" : "the key file of",
-	    node, asked ? "wants it" : "has it");
+	    bus_name(bus, node), asked ? "wants it" : "has it");
 }
 
 static void
@@ -340,8 +340,8 @@ step_use(struct keys *k, uint8_t gen, uint16_t node, struct bus *bus)
 	k->round++;
 	bus_event(bus, EVK_KEY, EVL_WARN,
 	    "key: generation %u is used from now on, because the operator on "
-	    "node %u requested it",
-	    gen, node);
+	    "%s requested it",
+	    gen, bus_name(bus, node));
 }
 
 static void
@@ -352,8 +352,9 @@ step_end(struct keys *k, uint8_t gen, uint16_t node, bool abort,
 	forget_holders(k);
 	bus_event(bus, EVK_KEY, EVL_WARN,
 	    "key: generation %u is %s and %u is the only one, because the "
-	    "operator on node %u requested it",
-	    gen, abort ? "given up" : "dropped", k->now.use, node);
+	    "operator on %s requested it",
+	    gen, abort ? "given up" : "dropped", k->now.use,
+	    bus_name(bus, node));
 }
 
 static void
@@ -410,9 +411,9 @@ ordered_have(struct keys *k, const struct svc_from *from, struct rbuf *r,
 	h->quiet = 0;
 	k->round++;
 	bus_event(bus, EVK_KEY, EVL_INFO,
-	    "key: generation %u is confirmed by node %u, because it has it in "
-	    "its key file",
-	    gen, from->who.node);
+	    "key: generation %u is confirmed by %s, because it has it in its "
+	    "key file",
+	    gen, bus_name(bus, from->who.node));
 }
 
 static void

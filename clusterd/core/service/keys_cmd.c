@@ -16,17 +16,6 @@
 #include "core/common/names.h"
 #include "core/view/command.h"
 
-/* Nodes, by name, as an answer has them. */
-static void
-put_names(const struct keys *k, const uint16_t *ids, unsigned n, char *text,
-    size_t size)
-{
-	char raw[256];
-
-	names_list(ids, n, ", ", raw, sizeof(raw));
-	names_put(k->conf, raw, text, size);
-}
-
 static bool
 is_member(const struct keys *k, uint16_t node)
 {
@@ -47,7 +36,7 @@ late(const struct keys *k, bool quiet, char *text, size_t size)
 		    (quiet && keys_holder(w, m->node)->quiet != k->round))
 			ids[n++] = m->node;
 	}
-	put_names(k, ids, n, text, size);
+	names_list(k->conf, ids, n, ", ", text, size);
 }
 
 /* Configured nodes that are away, all or those that have never confirmed. */
@@ -62,7 +51,7 @@ away(const struct keys *k, bool all, char *text, size_t size)
 		if (!is_member(k, k->conf->nodes[i].id) &&
 		    (all || keys_holder(w, k->conf->nodes[i].id) == NULL))
 			ids[n++] = k->conf->nodes[i].id;
-	put_names(k, ids, n, text, size);
+	names_list(k->conf, ids, n, ", ", text, size);
 }
 
 static bool

@@ -322,8 +322,6 @@ bool
 show_quorate(const struct node *nd, struct quorum_info *q, char *text,
     size_t size)
 {
-	char why[LONG];
-
 	quorum_get(nd->quorum, q);
 	if (removal_why(nd->removal, text, size))
 		return false;
@@ -333,8 +331,7 @@ show_quorate(const struct node *nd, struct quorum_info *q, char *text,
 		    (unsigned long long)q->epoch);
 		return false;
 	}
-	quorum_why(q, why, sizeof(why));
-	names_put(nd->conf, why, text, size);
+	quorum_why(nd->conf, q, text, size);
 	return q->quorate;
 }
 
@@ -344,14 +341,12 @@ show_unreached(const struct node *nd, char *names, size_t size)
 	const struct conf_node *cn;
 	uint16_t ids[CONF_NODES_MAX];
 	unsigned n = 0;
-	char list[100];
 
 	for (cn = nd->conf->nodes; cn < nd->conf->nodes + nd->conf->nnodes;
 	     cn++)
 		if (is_unreached(nd, cn->id))
 			ids[n++] = cn->id;
-	names_list(ids, n, ", ", list, sizeof(list));
-	names_put(nd->conf, list, names, size);
+	names_list(nd->conf, ids, n, ", ", names, size);
 	return n > 0;
 }
 
@@ -414,8 +409,7 @@ show_restore(const struct node *nd, const struct quorum_info *q, char *text,
 			    "check that no firewall drops UDP port %u; ",
 			    q->port);
 	}
-	quorum_restore(q, raw, sizeof(raw));
-	names_put(nd->conf, raw, text + len, size - len);
+	quorum_restore(nd->conf, q, text + len, size - len);
 }
 
 void

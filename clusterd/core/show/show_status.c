@@ -196,7 +196,7 @@ status_other_file(const struct node *nd, struct advice *a)
 	if (removal_why(nd->removal, text, sizeof(text)))
 		return;
 	if (conf_commit_trouble(nd->conf_commit, text, sizeof(text)))
-		names_put(nd->conf, text, a->next, sizeof(a->next));
+		names_fit(text, a->next, sizeof(a->next));
 	else if (conf_commit_is_waiting(nd->conf_commit))
 		strlcpy(a->next,
 		    "this node started with an edited cluster.yaml, which "

@@ -298,10 +298,10 @@ log_applied(const struct conf_commit *r, bool back, struct bus *bus)
 	else
 		bus_event(bus, EVK_QUORUM, EVL_INFO,
 		    "cluster.yaml: revision %u is in force%s, because the "
-		    "operator on node %u requested it, and all members accept "
-		    "it",
+		    "operator on %s requested it, and all members accept it",
 		    r->st.now.number,
-		    conf_commit_trial(r) > 0 ? " on trial" : "", r->p.node);
+		    conf_commit_trial(r) > 0 ? " on trial" : "",
+		    bus_name(bus, r->p.node));
 }
 
 /* Applies the new text on this node. */

@@ -196,11 +196,11 @@ warn_mismatch(struct conf_commit *r, struct bus *bus)
 			continue;
 		p->warned = true;
 		bus_event(bus, EVK_NODE, EVL_WARN,
-		    "node %u: in no view with this one, because its "
-		    "cluster.yaml differs from the file here, and no node with "
-		    "quorum decides which one is right: copy one file to all "
-		    "nodes, then restart clusterd",
-		    p->node);
+		    "%s: in no view with this one, because its cluster.yaml "
+		    "differs from the file here, and no node with quorum "
+		    "decides which one is right: copy one file to all nodes, "
+		    "then restart clusterd",
+		    bus_name(bus, p->node));
 	}
 }
 
@@ -214,22 +214,22 @@ conf_commit_trouble(const struct conf_commit *r, char *text, size_t size)
 			continue;
 		if (r->refused != 0 && !r->was_primary)
 			(void)snprintf(text, size,
-			    "this node cannot use the cluster.yaml of node "
-			    "%u: %s",
-			    r->refused, r->why);
+			    "this node cannot use the cluster.yaml of %s: "
+			    "%s",
+			    node_name(r->conf, r->refused), r->why);
 		else if (r->was_primary)
 			(void)snprintf(text, size,
-			    "node %u runs, but stays out, because it has "
+			    "%s runs, but stays out, because it has "
 			    "another cluster.yaml: copy this node's file "
 			    "there, then type there: systemctl restart "
 			    "clusterd",
-			    p->node);
+			    node_name(r->conf, p->node));
 		else
 			(void)snprintf(text, size,
-			    "node %u has another cluster.yaml: copy one file "
+			    "%s has another cluster.yaml: copy one file "
 			    "to all nodes, then type on each: systemctl "
 			    "restart clusterd",
-			    p->node);
+			    node_name(r->conf, p->node));
 		return true;
 	}
 	return false;
@@ -384,8 +384,9 @@ conf_commit_join_checked(struct conf_commit *r, const struct event *ev,
 	if (!ev->ok) {
 		bus_event(bus, EVK_NODE, EVL_WARN,
 		    "this node joins no view, because it cannot use the "
-		    "cluster.yaml that node %u has: %.*s",
-		    j->node, (int)ev->len, (const char *)ev->data);
+		    "cluster.yaml that %s has: %.*s",
+		    bus_name(bus, j->node), (int)ev->len,
+		    (const char *)ev->data);
 		r->refused = j->node;
 		names_told(ev, r->why, sizeof(r->why));
 		end_join(r);

@@ -10,6 +10,7 @@
 #include <stdio.h>
 
 #include "conf_commit_internal.h"
+#include "core/common/names.h"
 
 #define COPY_ONE   ": first type  scp "
 #define NAMES_ROOM 60 /* bytes for the names before a reason */
@@ -61,20 +62,15 @@ put_names(struct line *l, uint64_t members, const char *between, size_t room)
 
 	for (unsigned i = 0; i < l->r->view.n; i++) {
 		uint16_t id = l->r->view.members[i].node;
-		const struct conf_node *n = conf_node(l->r->conf, id);
-		char name[CONF_NAME_MAX + 1];
+		const struct node_label name = names_get_label(l->r->conf, id);
 
 		if ((members >> i & 1) == 0)
 			continue;
-		if (n != NULL)
-			strlcpy(name, n->name, sizeof(name));
-		else
-			(void)snprintf(name, sizeof(name), "node %u", id);
 		if (l->len > begin &&
-		    l->len - begin + strlen(between) + strlen(name) > room)
+		    l->len - begin + strlen(between) + strlen(name.text) > room)
 			break;
 		put_text(l, l->len > begin ? between : "");
-		put_text(l, name);
+		put_text(l, name.text);
 		members &= ~(UINT64_C(1) << i);
 	}
 	return members;

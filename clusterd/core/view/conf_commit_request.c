@@ -22,24 +22,23 @@
 
 /* A reload by signal has no client, so its answer is logged. */
 static void
-send_reply(const struct conf_commit *r, uint64_t client, uint32_t msgid,
-    int error, const char *raw, struct bus *bus)
+send_reply(uint64_t client, uint32_t msgid, int error, const char *text,
+    struct bus *bus)
 {
-	char text[CONF_COMMIT_ANSWER + 20];
 	struct wbuf w;
 
 	if (client == 0) {
 		/* A log line would truncate the command. */
-		if (error != 0 && strlen(raw) > 480)
-			raw = "nothing was changed, because members refuse the "
-			      "file: to see why, type  reload --check";
+		if (error != 0 && strlen(text) > 480)
+			text =
+			    "nothing was changed, because members refuse the "
+			    "file: to see why, type  reload --check";
 		bus_event(bus, EVK_QUORUM, error == 0 ? EVL_INFO : EVL_WARN,
-		    "cluster.yaml: %s", raw);
+		    "cluster.yaml: %s", text);
 		return;
 	}
 	/* This may be longer than bus_client_result() allows. */
-	names_put(r->conf, raw, text, sizeof(text));
-	wbuf_init(&w, sizeof(text) + 16);
+	wbuf_init(&w, strlen(text) + 16);
 	wbuf_u32(&w, (uint32_t)error);
 	wbuf_str(&w, text);
 	bus_client_send(bus, client, M_RESULT, msgid, &w);
@@ -54,7 +53,7 @@ request_answer(struct conf_commit *r, int error, const char *raw,
 	struct request *q = &r->q;
 
 	if (q->text != NULL && (!q->timed || error != EAGAIN))
-		send_reply(r, q->client, q->msgid, error, raw, bus);
+		send_reply(q->client, q->msgid, error, raw, bus);
 	free(q->text);
 	q->text = NULL;
 	q->proposed = false;
@@ -70,7 +69,7 @@ request_new(struct conf_commit *r, const struct event *ev, struct bus *bus)
 	ASSERT(ev->len >= REVISION_ID);
 	if (q->text != NULL) {
 		if (!timed)
-			send_reply(r, ev->client, ev->msgid, EAGAIN,
+			send_reply(ev->client, ev->msgid, EAGAIN,
 			    "nothing was changed, because another change is "
 			    "under way: try again",
 			    bus);

@@ -402,9 +402,10 @@ skip_hung_coordinator(struct member *m, struct bus *bus)
 	}
 	member_wait_expired(m, bus);
 	bus_event(bus, EVK_VIEW, EVL_WARN,
-	    "node %u: passed over as coordinator, because it formed no view "
-	    "for %llu ms",
-	    p->node, (unsigned long long)((bus->now - m->need_since) / 1000));
+	    "%s: passed over as coordinator, because it formed no view for "
+	    "%llu ms",
+	    bus_name(bus, p->node),
+	    (unsigned long long)((bus->now - m->need_since) / 1000));
 	p->avoid_until = bus->now + 8 * m->conf->failure_timeout_us;
 	m->need_since = bus->now;
 	member_survey(m, bus->now);
@@ -474,10 +475,10 @@ peer_up(struct member *m, struct peer *p, const struct note *note,
 	p->features = note->peer_up.features;
 	memset(&p->st, 0, sizeof(p->st));
 	member_heard(m);
-	member_set_cause(m, "node %u was heard", p->node);
+	member_set_cause(m, "%s was heard", bus_name(bus, p->node));
 	bus_event(bus, EVK_NODE, EVL_INFO,
-	    "node %u: heard, a session with incarnation %llu is established",
-	    p->node, (unsigned long long)p->inc);
+	    "%s: heard, a session with incarnation %llu is established",
+	    bus_name(bus, p->node), (unsigned long long)p->inc);
 	hold_heard(m, p, bus);
 }
 
@@ -508,9 +509,9 @@ peer_down(struct member *m, struct peer *p, const struct note *note, bool clean,
 	p->torn = shares_primary(m, p->node, p->inc);
 	m->cause[0] = '\0';
 	m->device_due = false; /* what follows is urgent */
-	member_set_cause(m, "node %u was lost (%s)", p->node, why);
-	bus_event(bus, EVK_NODE, EVL_WARN, "node %u: lost, because %s", p->node,
-	    why);
+	member_set_cause(m, "%s was lost (%s)", bus_name(bus, p->node), why);
+	bus_event(bus, EVK_NODE, EVL_WARN, "%s: lost, because %s",
+	    bus_name(bus, p->node), why);
 	round_peer_lost(m, p->node, bus);
 	vote_fail_command(m, p->node, bus);
 }
@@ -554,7 +555,7 @@ got_status(struct member *m, const struct note *note, struct rbuf *r,
 	member_learn(m, p, &st);
 	round_peer_promised(m, p->node, st.promised, bus);
 	if (st.leaving) {
-		member_set_cause(m, "node %u leaves", p->node);
+		member_set_cause(m, "%s leaves", bus_name(bus, p->node));
 		vote_status(m, p->node, p->inc, &st);
 	}
 	member_check_base(m, &p->st.base, &p->st.members, bus);

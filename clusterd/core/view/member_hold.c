@@ -97,10 +97,10 @@ hold_heard(struct member *m, struct peer *p, struct bus *bus)
 	p->held_until = MAX(p->held_until, m->now + hold);
 	if (member_held(m, p, m->now))
 		bus_event(bus, EVK_NODE, EVL_WARN,
-		    "node %u: held back for %llu ms, because it was lost %u "
-		    "times in a row, and this view has quorum without that "
-		    "node",
-		    p->node, (unsigned long long)(hold / 1000), p->losses);
+		    "%s: held back for %llu ms, because it was lost %u times "
+		    "in a row, and this view has quorum without that node",
+		    bus_name(bus, p->node), (unsigned long long)(hold / 1000),
+		    p->losses);
 }
 
 bool
@@ -243,8 +243,9 @@ hold_awaits(struct member *m, struct bus *bus)
 	if (m->return_until == bus->now)
 		return false;
 	bus_event(bus, EVK_VIEW, EVL_INFO,
-	    "the next view waits up to %llu ms for node %u, because quorum "
-	    "returns and that node was in the last view with quorum",
-	    (unsigned long long)((m->return_until - bus->now) / 1000), node);
+	    "the next view waits up to %llu ms for %s, because quorum returns "
+	    "and that node was in the last view with quorum",
+	    (unsigned long long)((m->return_until - bus->now) / 1000),
+	    bus_name(bus, node));
 	return true;
 }

@@ -457,7 +457,7 @@ say_lost(const struct member *m, unsigned i, struct bus *bus)
 		    (unsigned long long)inc,
 		    (unsigned long long)member_session(m, node));
 	bus_event(bus, EVK_NODE, EVL_INFO,
-	    "node %u: not in view %llu any more, %s%s", node,
+	    "%s: not in view %llu any more, %s%s", bus_name(bus, node),
 	    (unsigned long long)v->epoch,
 	    v->lost[i].clean ? "because it left cleanly" :
 			       "because it was lost",
@@ -475,10 +475,10 @@ say_view(const struct member *m, struct bus *bus)
 	for (i = 0; i < v->n; i++)
 		ids[i] = v->members[i].node;
 	/* The cause is at the end of the line, and must have room there. */
-	names_list(ids, v->n, " ", list, sizeof(list));
+	names_list(bus->conf, ids, v->n, " ", list, sizeof(list));
 	bus_event(bus, EVK_VIEW, EVL_INFO,
-	    "view %llu: %s, leader node %u, %s, because %s",
-	    (unsigned long long)v->epoch, list, v->leader,
+	    "view %llu: %s, leader %s, %s, because %s",
+	    (unsigned long long)v->epoch, list, bus_name(bus, v->leader),
 	    v->primary ? "primary" : "not primary", v->cause);
 	for (i = 0; i < v->nlost; i++)
 		say_lost(m, i, bus);
@@ -578,7 +578,8 @@ enter(struct member *m, struct bus *bus)
 	same = m->have_view && same_members(&m->view, &in->view);
 	ASSERT(in->view.epoch > m->view.epoch || !m->have_view); /* M1 */
 	m->view = in->view;
-	strlcpy(m->view.cause, in->cause, sizeof(m->view.cause));
+	names_translate(m->conf, in->cause, m->view.cause,
+	    sizeof(m->view.cause));
 	m->view.passing = STAILQ_NEXT(in, entry) != NULL || m->next != NULL;
 	m->have_view = true;
 	m->proposed_at = 0;

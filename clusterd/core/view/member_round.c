@@ -113,8 +113,8 @@ default_cause(const struct member *m, char *cause, size_t size)
 	for (i = 0; m->have_view && i < v->n; i++) {
 		if (set_has(&m->want, v->members[i].node, v->members[i].inc))
 			continue;
-		snprintf(cause, size, "some members no longer hear node %u",
-		    v->members[i].node);
+		snprintf(cause, size, "some members no longer hear %s",
+		    node_name(m->conf, v->members[i].node));
 		return;
 	}
 	strlcpy(cause, "nodes were heard", size);
@@ -723,9 +723,9 @@ round_timer(struct member *m, struct bus *bus)
 		p->avoid_until = bus->now + 2 * step_limit(m);
 		m->device_due = false;
 		bus_event(bus, EVK_VIEW, EVL_WARN,
-		    "node %u: left out of the next view, because it did not "
-		    "answer the proposal of view %llu within %llu ms",
-		    p->node, (unsigned long long)rd->epoch,
+		    "%s: left out of the next view, because it did not answer "
+		    "the proposal of view %llu within %llu ms",
+		    bus_name(bus, p->node), (unsigned long long)rd->epoch,
 		    (unsigned long long)(step_limit(m) / 1000));
 	}
 	round_abort(m, 0, bus);

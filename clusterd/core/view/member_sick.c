@@ -264,17 +264,18 @@ static void
 report_sick(uint16_t node, struct bus *bus)
 {
 	bus_event(bus, EVK_NODE, EVL_WARN,
-	    "node %u: sick, because its links to most members lose or delay "
-	    "too many datagrams: it stays out of the view until they recover; "
+	    "%s: sick, because its links to most members lose or delay too "
+	    "many datagrams: it stays out of the view until they recover; "
 	    "check its network",
-	    node);
+	    bus_name(bus, node));
 }
 
 static void
 expel_member(struct member *m, uint16_t node, struct bus *bus)
 {
 	m->cause[0] = '\0';
-	member_set_cause(m, "node %u has bad links to most members", node);
+	member_set_cause(m, "%s has bad links to most members",
+	    bus_name(bus, node));
 	round_peer_lost(m, node, bus);
 }
 

@@ -429,14 +429,15 @@ force_quorum(struct member *m, enum vote_force force, uint16_t node, char *text,
 	m->force = force;
 	m->cause[0] = '\0';
 	member_set_cause(m,
-	    "the operator on node %u confirms that the others are off", node);
+	    "the operator on %s confirms that the others are off",
+	    bus_name(bus, node));
 	bus_event(bus, EVK_QUORUM, EVL_WARN,
-	    "quorum: %s, because the operator on node %u confirms that all "
-	    "nodes that are not heard are off",
+	    "quorum: %s, because the operator on %s confirms that all nodes "
+	    "that are not heard are off",
 	    force == FORCE_OVERRIDE ? "overridden without a majority" :
 		m->view.waits	    ? "no longer waits for all nodes" :
 				      "the provider's veto is lifted",
-	    node);
+	    bus_name(bus, node));
 	strlcpy(text,
 	    "forming a view, because you confirmed that the others are off; "
 	    "locks and journals of lost nodes are recovered when these nodes "

@@ -307,9 +307,9 @@ repair(struct device *d, const struct look *l, struct bus *bus)
 	/* What is read behind it tells whether it helped. */
 	request(d, DEVICE_OP_WRITE, bus);
 	bus_event(bus, EVK_QUORUM, EVL_WARN,
-	    "quorum device: the block of node %u is written again, because it "
-	    "was corrupt; what only that block recorded is lost",
-	    d->self);
+	    "quorum device: the block of %s is written again, because it was "
+	    "corrupt; what only that block recorded is lost",
+	    bus_name(bus, d->self));
 }
 
 /* What was written is there, and what others wrote is known. */
@@ -372,8 +372,8 @@ answer(struct device *d, const struct look *l, bool wrote, uint64_t epoch,
 		return;
 	}
 	if (l->damaged != 0) {
-		snprintf(why, sizeof(why), "the block of node %u is corrupt",
-		    l->damaged);
+		snprintf(why, sizeof(why), "the block of %s is corrupt",
+		    bus_name(bus, l->damaged));
 		no_vote(d, why, bus);
 		return;
 	}

@@ -56,19 +56,21 @@ quorum_free(struct quorum *q)
 	free(q);
 }
 
-/* Whose votes are not there, and why: ", missing: node 2". */
+/* Whose votes are not there, and why: ", missing: beta". */
 static void
-list_absent(const struct quorum_info *q, char *text, size_t size)
+list_absent(const struct conf *conf, const struct quorum_info *q, char *text,
+    size_t size)
 {
 	char names[160];
 	size_t len = 0;
 
 	text[0] = '\0';
-	names_list(q->missing.v, q->missing.n, ", ", names, sizeof(names));
+	names_list(conf, q->missing.v, q->missing.n, ", ", names,
+	    sizeof(names));
 	if (q->missing.n > 0)
 		snprintf(text, size, ", missing: %s", names);
 	len = strlen(text);
-	names_list(q->blank.v, q->blank.n, ", ", names, sizeof(names));
+	names_list(conf, q->blank.v, q->blank.n, ", ", names, sizeof(names));
 	if (q->blank.n > 0)
 		snprintf(text + len, size - len,
 		    ", without memory of the last view: %s", names);
@@ -80,11 +82,12 @@ list_absent(const struct quorum_info *q, char *text, size_t size)
 }
 
 static void
-why_not(const struct quorum_info *q, char *text, size_t size)
+why_not(const struct conf *conf, const struct quorum_info *q, char *text,
+    size_t size)
 {
 	char names[400];
 
-	list_absent(q, names, sizeof(names));
+	list_absent(conf, q, names, sizeof(names));
 	if (q->waits_for_all)
 		snprintf(text, size,
 		    "a cold start waits for every voter: %u of %u votes are "
@@ -114,8 +117,8 @@ why_not(const struct quorum_info *q, char *text, size_t size)
 	else if (q->votes * 2 == q->expected && q->tie != 0)
 		snprintf(text, size,
 		    "only %u of %u votes are here, which is enough only with "
-		    "the tie breaker node %u%s",
-		    q->votes, q->expected, q->tie, names);
+		    "the tie breaker %s%s",
+		    q->votes, q->expected, node_name(conf, q->tie), names);
 	else
 		snprintf(text, size,
 		    "only %u of %u votes are here, %u are needed%s", q->votes,
@@ -132,12 +135,13 @@ enough(const struct quorum_info *q)
 }
 
 void
-quorum_why(const struct quorum_info *q, char *text, size_t size)
+quorum_why(const struct conf *conf, const struct quorum_info *q, char *text,
+    size_t size)
 {
 	if (q->epoch == 0)
 		strlcpy(text, "this node is in no view yet", size);
 	else if (!q->quorate)
-		why_not(q, text, size);
+		why_not(conf, q, text, size);
 	else if (q->whole && !enough(q))
 		snprintf(text, size,
 		    "%u of %u votes are here, and so are all nodes: no other "
@@ -150,14 +154,16 @@ quorum_why(const struct quorum_info *q, char *text, size_t size)
 }
 
 void
-quorum_restore(const struct quorum_info *q, char *text, size_t size)
+quorum_restore(const struct conf *conf, const struct quorum_info *q, char *text,
+    size_t size)
 {
 	char names[160];
 
 	text[0] = '\0';
 	if (q->epoch == 0 || q->quorate)
 		return;
-	names_list(q->missing.v, q->missing.n, ", ", names, sizeof(names));
+	names_list(conf, q->missing.v, q->missing.n, ", ", names,
+	    sizeof(names));
 	if (q->missing.n == 0)
 		strlcpy(text,
 		    "start every node that is off, because one of these nodes "
@@ -224,7 +230,7 @@ say(const struct quorum *q, bool was, struct bus *bus)
 	const struct quorum_info *qi = &q->info;
 	char why[400];
 
-	quorum_why(qi, why, sizeof(why));
+	quorum_why(bus->conf, qi, why, sizeof(why));
 	bus_event(bus, EVK_QUORUM,
 	    qi->quorate || (qi->waits_for_all && !was) ? EVL_INFO : EVL_WARN,
 	    "quorum: %s in view %llu, because %s",
@@ -248,7 +254,7 @@ say_electorate(const struct quorum *q, const struct electorate *old,
 		if (e->v[i].counts && e->v[i].node != VOTER_DEVICE)
 			vote_add(&all, e->v[i].node);
 	}
-	names_list(all.v, all.n, ", ", names, sizeof(names));
+	names_list(bus->conf, all.v, all.n, ", ", names, sizeof(names));
 	bus_event(bus, EVK_QUORUM, EVL_INFO,
 	    "quorum: %u votes are expected (%u before), because view %llu "
 	    "counts the votes of %s",

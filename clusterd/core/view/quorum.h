@@ -54,9 +54,11 @@ void	 quorum_free(struct quorum *);
 void	 quorum_note(struct quorum *, const struct note *, struct bus *);
 void	 quorum_get(const struct quorum *, struct quorum_info *);
 /* Why it is (not) quorate, and what would change that, as a sentence. */
-void	 quorum_why(const struct quorum_info *, char *text, size_t size);
+void	 quorum_why(const struct conf *, const struct quorum_info *, char *text,
+	    size_t size);
 /* What would bring quorum back; "" while it is there. */
-void	 quorum_restore(const struct quorum_info *, char *text, size_t size);
+void	 quorum_restore(const struct conf *, const struct quorum_info *,
+	    char *text, size_t size);
 /* Why the device has no vote, or not in the next view; "" when all is well. */
 void	 quorum_device_why(const struct quorum_info *,
 	    const struct device_info *, char *text, size_t size);

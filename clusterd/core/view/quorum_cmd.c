@@ -189,27 +189,28 @@ say_order(const struct quorum_order *o, const struct note *note,
 {
 	char value[160];
 
-	option_text(&o->opt, o->option, value, sizeof(value));
+	option_text(bus->conf, &o->opt, o->option, value, sizeof(value));
 	if (o->type == QM_OPTION)
 		bus_event(bus, EVK_QUORUM, EVL_WARN,
-		    "quorum: %s is to be %s, because the operator on node %u "
+		    "quorum: %s is to be %s, because the operator on %s "
 		    "requested it",
-		    option_name(o->option), value, note->node);
+		    option_name(o->option), value, bus_name(bus, note->node));
 	else if (o->type == QM_EXPECTED)
 		bus_event(bus, EVK_QUORUM, EVL_WARN,
-		    "quorum: %u votes are to be expected, because the operator "
-		    "on node %u requested it",
-		    o->votes, note->node);
+		    "quorum: %u votes are to be expected, because the "
+		    "operator on %s requested it",
+		    o->votes, bus_name(bus, note->node));
 	else if (o->type == QM_VOTES)
 		bus_event(bus, EVK_QUORUM, EVL_WARN,
-		    "quorum: node %u is to have %u votes, because the operator "
-		    "on node %u requested it",
-		    o->node, o->votes, note->node);
+		    "quorum: %s is to have %u votes, because the operator on "
+		    "%s requested it",
+		    bus_name(bus, o->node), o->votes,
+		    bus_name(bus, note->node));
 	else
 		bus_event(bus, EVK_QUORUM, EVL_WARN,
-		    "quorum: votes and options are to be as in the file again, "
-		    "because the operator on node %u requested it",
-		    note->node);
+		    "quorum: votes and options are to be as in the file "
+		    "again, because the operator on %s requested it",
+		    bus_name(bus, note->node));
 }
 
 void
@@ -244,13 +245,13 @@ static void
 new_option(const struct quorum *q, const struct quorum_order *o, char *text,
     size_t size)
 {
-	char raw[200], value[200];
+	char value[200];
 
 	text[0] = '\0';
 	if (o->type != QM_OPTION)
 		return;
-	option_text(&q->info.elect.opt, o->option, raw, sizeof(raw));
-	names_put(q->conf, raw, value, sizeof(value));
+	option_text(q->conf, &q->info.elect.opt, o->option, value,
+	    sizeof(value));
 	snprintf(text, size, "%s is %s now: ", option_name(o->option), value);
 }
 

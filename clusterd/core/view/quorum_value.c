@@ -37,15 +37,12 @@ option_value(const struct quorum *q, enum vote_option which,
     struct quorum_value *v)
 {
 	struct vote_options o, file;
-	char raw[512];
 
 	in_force(q, &o);
 	file = q->conf->quorum;
 	strlcpy(v->name, option_name(which), sizeof(v->name));
-	option_text(&o, which, raw, sizeof(raw));
-	names_put(q->conf, raw, v->text, sizeof(v->text));
-	option_text(&file, which, raw, sizeof(raw));
-	names_put(q->conf, raw, v->file, sizeof(v->file));
+	option_text(q->conf, &o, which, v->text, sizeof(v->text));
+	option_text(q->conf, &file, which, v->file, sizeof(v->file));
 	v->given = (o.given >> which & 1) != 0;
 	v->differs = !option_same(&o, &file, which);
 }

@@ -140,8 +140,8 @@ void	 options_give(struct vote_options *, const struct vote_options *from,
 bool	 option_same(const struct vote_options *, const struct vote_options *,
 	    enum vote_option);
 /* "true", "lowest", "node 2 node 3", "1": for people. */
-void	 option_text(const struct vote_options *, enum vote_option, char *text,
-	    size_t size);
+void	 option_text(const struct conf *, const struct vote_options *,
+	    enum vote_option, char *text, size_t size);
 /* "OPTION VALUE" as one that is given; false with a sentence in why. */
 bool	 option_parse(const struct conf *, const char *text,
 	    struct vote_options *, enum vote_option *, char *why, size_t size);

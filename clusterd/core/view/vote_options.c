@@ -126,17 +126,18 @@ truth(bool b)
 }
 
 static void
-tie_text(const struct vote_options *opt, char *text, size_t size)
+tie_text(const struct conf *conf, const struct vote_options *opt, char *text,
+    size_t size)
 {
 	if (opt->tie != TIE_LIST)
 		strlcpy(text, conf_tie_name(opt->tie), size);
 	else
-		names_list(opt->tie_nodes, opt->ntie, " ", text, size);
+		names_list(conf, opt->tie_nodes, opt->ntie, " ", text, size);
 }
 
 void
-option_text(const struct vote_options *opt, enum vote_option o, char *text,
-    size_t size)
+option_text(const struct conf *conf, const struct vote_options *opt,
+    enum vote_option o, char *text, size_t size)
 {
 	switch (o) {
 	case OPT_WAIT_FOR_ALL:
@@ -152,7 +153,7 @@ option_text(const struct vote_options *opt, enum vote_option o, char *text,
 		strlcpy(text, truth(opt->downscale), size);
 		break;
 	case OPT_TIE:
-		tie_text(opt, text, size);
+		tie_text(conf, opt, text, size);
 		break;
 	case OPT_DEVICE:
 		snprintf(text, size, "%u", opt->device_votes);

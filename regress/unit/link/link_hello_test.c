@@ -3,7 +3,6 @@
 
 /* Tests the log message, with node names, about an incompatible node. */
 
-#include "core/common/names.h"
 #include "core/link/link_int.h"
 #include "regress/rig/core/link_world.h"
 
@@ -15,7 +14,6 @@ ATF_TC_BODY(other_versions, tc)
 		.vmax = WIRE_VERSION + 2 };
 	struct world *w = world_new();
 	struct link_layer *l;
-	char text[512];
 
 	world_start(w, 0, 100, world_key);
 	world_start(w, 1, 200, world_key);
@@ -27,9 +25,9 @@ ATF_TC_BODY(other_versions, tc)
 	world_settle(w, 1);
 	world_run(w, LATENCY * 10);
 	ATF_CHECK_EQ(1, link_rejects(w->l[0], 2, LR_VERSION));
-	names_put(w->conf[0], w->told[0].event, text, sizeof(text));
 	ATF_CHECK_MATCH(
-	    "^n2: refused, .* versions 2 to 3, and versions 1 to 1 ", text);
+	    "^node 2: refused, .* versions 2 to 3, and versions 1 to 1 ",
+	    w->told[0].event);
 	world_free(w);
 }
 

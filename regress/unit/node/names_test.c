@@ -41,7 +41,7 @@ expect_named(const struct conf *c, const char *text, size_t size,
 	char *out = malloc(size); /* no byte behind it */
 
 	ATF_REQUIRE(out != NULL);
-	names_put(c, text, out, size);
+	names_translate(c, text, out, size);
 	ATF_CHECK_STREQ(want, out);
 	free(out);
 }
@@ -107,26 +107,26 @@ ATF_TC_BODY(lists, tc)
 
 	for (i = 0; i < 64; i++)
 		ids[i] = (uint16_t)(i + 1);
-	names_list(ids, 0, ", ", text, sizeof(text));
+	names_list(NULL, ids, 0, ", ", text, sizeof(text));
 	ATF_CHECK_STREQ("", text);
-	names_list(ids, 2, ", ", text, sizeof(text));
+	names_list(NULL, ids, 2, ", ", text, sizeof(text));
 	ATF_CHECK_STREQ("node 1, node 2", text);
-	names_list(ids, 16, " ", text, sizeof(text));
+	names_list(NULL, ids, 16, " ", text, sizeof(text));
 	ATF_CHECK_STREQ("node 1 node 2 node 3 node 4 node 5 node 6 node 7 "
 			"node 8 node 9 node 10 node 11 node 12 node 13 "
 			"node 14 node 15 node 16",
 	    text);
-	names_list(ids, 64, " ", text, sizeof(text));
+	names_list(NULL, ids, 64, " ", text, sizeof(text));
 	ATF_CHECK_STREQ("node 1 node 2 node 3 node 4 node 5 node 6 node 7 "
 			"node 8 node 9 node 10 node 11 node 12 node 13 "
 			"node 14 node 15 node 16 and 48 more",
 	    text);
 	/* By room: whole words, and never too many. */
-	names_list(ids, 64, ", ", text, 40);
+	names_list(NULL, ids, 64, ", ", text, 40);
 	ATF_CHECK_STREQ("node 1, node 2, node 3 and 61 more", text);
-	names_list(ids + 9, 3, ", ", text, 25);
+	names_list(NULL, ids + 9, 3, ", ", text, 25);
 	ATF_CHECK_STREQ("node 10 and 2 more", text);
-	names_list(ids, 3, ", ", text, 16);
+	names_list(NULL, ids, 3, ", ", text, 16);
 	ATF_CHECK_STREQ("3 more", text);
 }
 

@@ -739,12 +739,18 @@ parts(void)
 }
 
 static void
+append_key(void *keys, const char *key)
+{
+	strlcat(keys, *(char *)keys == '\0' ? "" : ", ", 256);
+	strlcat(keys, key, 256);
+}
+
+static void
 refused(const char *keys, struct conf *old, struct conf *now)
 {
-	char why[256];
+	char why[256] = "";
 
-	ATF_CHECK_EQ(keys[0] == '\0',
-	    node_conf_can(old, now, why, sizeof(why)));
+	node_conf_list_fixed(old, now, append_key, why);
 	ATF_CHECK_STREQ(keys, why);
 	drop(now);
 }
@@ -766,7 +772,7 @@ ATF_TC_BODY(link_that_stays_works, tc)
 	ATF_CHECK(node_conf_reachable(n, c, why, sizeof(why)));
 	strlcpy(c->nodes[1].links[0], "10.0.0.9", CONF_ADDR_LEN);
 	ATF_CHECK(!node_conf_reachable(n, c, why, sizeof(why)));
-	ATF_CHECK_MSG(strstr(why, "node 2") != NULL, "%s", why);
+	ATF_CHECK_MSG(strstr(why, "hears n2 only") != NULL, "%s", why);
 	fake_links = 3;
 	ATF_CHECK(node_conf_reachable(n, c, why, sizeof(why)));
 	/* Relayed by a third node. */

@@ -517,7 +517,7 @@ ATF_TC_BODY(veto, tc)
 	char text[400];
 
 	quorum_get(s->m[1].node->quorum, &q);
-	quorum_why(&q, text, sizeof(text));
+	quorum_why(NULL, &q, text, sizeof(text));
 	ATF_CHECK_MSG(strstr(text, "the provider reports") != NULL, "%s", text);
 	advised_run(s, 3 * SECOND);
 	ATF_CHECK_EQ(epoch, advised_view(s, 0)->epoch);

@@ -80,7 +80,7 @@ ATF_TC_BODY(many_missing, tc)
 	q.device = QUORUM_DEVICE_AWAY;
 	for (i = 200; i < 256; i++)
 		vote_add(&q.missing, i);
-	quorum_why(&q, text, sizeof(text));
+	quorum_why(NULL, &q, text, sizeof(text));
 	ATF_CHECK_STREQ("only 8 of 64 votes are here, 33 are needed, missing: "
 			"node 200, node 201, node 202, node 203, node 204, "
 			"node 205, node 206, node 207, node 208, node 209, "
@@ -89,7 +89,7 @@ ATF_TC_BODY(many_missing, tc)
 			"for other nodes)",
 	    text);
 	q.port = 5600;
-	quorum_restore(&q, text, sizeof(text));
+	quorum_restore(NULL, &q, text, sizeof(text));
 	ATF_CHECK_STREQ("25 more votes are needed: start node 200, node 201, "
 			"node 202, node 203, node 204, node 205, node 206, "
 			"node 207, node 208, node 209, node 210, node 211, "
@@ -108,7 +108,7 @@ ATF_TC_BODY(reasons, tc)
 	char text[256];
 
 	memset(&q, 0, sizeof(q));
-	quorum_why(&q, text, sizeof(text));
+	quorum_why(NULL, &q, text, sizeof(text));
 	ATF_CHECK_STREQ("this node is in no view yet", text);
 	q.epoch = 7;
 	q.votes = 2;
@@ -116,22 +116,22 @@ ATF_TC_BODY(reasons, tc)
 	q.needed = 3;
 	vote_add(&q.missing, 3);
 	vote_add(&q.missing, 4);
-	quorum_why(&q, text, sizeof(text));
+	quorum_why(NULL, &q, text, sizeof(text));
 	ATF_CHECK_STREQ("only 2 of 4 votes are here, 3 are needed, missing: "
 			"node 3, node 4",
 	    text);
 	q.tie = 3;
-	quorum_why(&q, text, sizeof(text));
+	quorum_why(NULL, &q, text, sizeof(text));
 	ATF_CHECK_STREQ("only 2 of 4 votes are here, which is enough only with "
 			"the tie breaker node 3, missing: node 3, node 4",
 	    text);
 	q.contested = true;
-	quorum_why(&q, text, sizeof(text));
+	quorum_why(NULL, &q, text, sizeof(text));
 	ATF_CHECK(strstr(text, "the other nodes may have quorum") != NULL);
 	q.waits_for_all = true;
-	quorum_why(&q, text, sizeof(text));
+	quorum_why(NULL, &q, text, sizeof(text));
 	ATF_CHECK(strstr(text, "wait_for_all") != NULL);
-	quorum_restore(&q, text, sizeof(text));
+	quorum_restore(NULL, &q, text, sizeof(text));
 	ATF_CHECK_STREQ("start node 3, node 4; or, if these nodes are surely "
 			"off: quorum unblock",
 	    text);
@@ -140,12 +140,12 @@ ATF_TC_BODY(reasons, tc)
 	q.missing.n = 0;
 	vote_add(&q.blank, 1);
 	vote_add(&q.blank, 2);
-	quorum_why(&q, text, sizeof(text));
+	quorum_why(NULL, &q, text, sizeof(text));
 	ATF_CHECK_STREQ("4 of 4 votes are here, but the other nodes may have "
 			"quorum without them, without memory of the last view: "
 			"node 1, node 2",
 	    text);
-	quorum_restore(&q, text, sizeof(text));
+	quorum_restore(NULL, &q, text, sizeof(text));
 	ATF_CHECK(strstr(text, "start every node") != NULL &&
 	    strstr(text, "quorum override") != NULL);
 	q.votes = 2;
@@ -154,7 +154,7 @@ ATF_TC_BODY(reasons, tc)
 	vote_add(&q.missing, 4);
 	q.contested = false;
 	q.port = 5600;
-	quorum_restore(&q, text, sizeof(text));
+	quorum_restore(NULL, &q, text, sizeof(text));
 	ATF_CHECK_STREQ(
 	    "1 more vote is needed: start node 3, node 4, or repair "
 	    "the network (firewalls must pass UDP port 5600); "
@@ -162,17 +162,17 @@ ATF_TC_BODY(reasons, tc)
 	    "quorum override",
 	    text);
 	q.quorate = true;
-	quorum_restore(&q, text, sizeof(text));
+	quorum_restore(NULL, &q, text, sizeof(text));
 	ATF_CHECK_STREQ("", text);
 	q.rule = VOTE_TIE;
-	quorum_why(&q, text, sizeof(text));
+	quorum_why(NULL, &q, text, sizeof(text));
 	ATF_CHECK_STREQ("2 of 4 votes are here, 3 are needed, decided by tie "
 			"breaker",
 	    text);
 	q.rule = VOTE_MAJORITY;
 	q.votes = 1;
 	q.whole = true;
-	quorum_why(&q, text, sizeof(text));
+	quorum_why(NULL, &q, text, sizeof(text));
 	ATF_CHECK_STREQ("1 of 4 votes are here, and so are all nodes: no other "
 			"node can have quorum",
 	    text);

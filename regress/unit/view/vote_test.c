@@ -646,16 +646,16 @@ ATF_TC_BODY(option_texts, tc)
 		    bad[i].text, why);
 	}
 	o = option(c, "tie_breaker 3  1 ");
-	option_text(&o, OPT_TIE, text, sizeof(text));
+	option_text(NULL, &o, OPT_TIE, text, sizeof(text));
 	ATF_CHECK_STREQ("node 3 node 1", text);
 	o = option(c, "tie_breaker lowest");
-	option_text(&o, OPT_TIE, text, sizeof(text));
+	option_text(NULL, &o, OPT_TIE, text, sizeof(text));
 	ATF_CHECK_STREQ("lowest", text);
 	o = option(c, "device_votes 255");
-	option_text(&o, OPT_DEVICE, text, sizeof(text));
+	option_text(NULL, &o, OPT_DEVICE, text, sizeof(text));
 	ATF_CHECK_STREQ("255", text);
 	o = option(c, "wait_for_all false");
-	option_text(&o, OPT_WAIT_FOR_ALL, text, sizeof(text));
+	option_text(NULL, &o, OPT_WAIT_FOR_ALL, text, sizeof(text));
 	ATF_CHECK_STREQ("false", text);
 	conf_free(c);
 }
