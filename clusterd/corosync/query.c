@@ -9,6 +9,7 @@
 #include "ipc/hello.h"
 #include "ipc/ipc.h"
 #include "query.h"
+#include "ipc/replies.h"
 
 #define RETRY_US   UINT64_C(200000)
 #define SHOW_US	   UINT64_C(2000000)
@@ -116,10 +117,9 @@ static void
 on_engine_message(void *arg, const struct msg *m)
 {
 	struct query_row row = { .data = m->data, .len = m->len };
-	char text[1024];
+	char text[RESULT_TEXT_MAX];
 	struct query *q;
 	struct rbuf r;
-	int error;
 
 	if (m->fd != -1)
 		close(m->fd);
@@ -133,9 +133,7 @@ on_engine_message(void *arg, const struct msg *m)
 		q->row(q->arg, &row);
 	} else if (q != NULL && m->type == M_RESULT) {
 		rbuf_init(&r, m->data, m->len);
-		error = (int)rbuf_u32(&r);
-		rbuf_str(&r, text, sizeof(text));
-		finish_query(q, error, text);
+		finish_query(q, result_get(&r, text), text);
 	}
 }
 

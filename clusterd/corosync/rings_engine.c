@@ -14,6 +14,7 @@
 
 #include "ipc/hello.h"
 #include "ipc/proto.h"
+#include "ipc/replies.h"
 #include "rings_internal.h"
 
 #define GROUP_ID    1
@@ -148,25 +149,18 @@ static void
 take_view(struct rings *r, struct rbuf *in)
 {
 	struct ring_nodes view;
-	char name[256];
-	bool quorate;
-	unsigned i;
+	struct view_msg m;
 
-	(void)rbuf_take(in, 8 + 2); /* epoch and leader */
-	quorate = rbuf_u8(in) != 0;
-	view.n = rbuf_u16(in);
-	in->err |= view.n > RING_NODES_MAX;
-	for (i = 0; i < view.n && !in->err; i++) {
-		view.id[i] = rbuf_u16(in);
-		(void)rbuf_u64(in);
-		rbuf_str(in, name, sizeof(name));
-	}
+	view_msg_get(in, &m);
+	in->err |= m.n > RING_NODES_MAX;
 	if (in->err)
 		return;
-	if (quorate)
+	for (view.n = 0; view.n < m.n; view.n++)
+		view.id[view.n] = m.members[view.n].node;
+	if (m.quorate)
 		r->engine.view = view;
 	r->engine.latest = view;
-	r->engine.quorate = quorate;
+	r->engine.quorate = m.quorate;
 	r->engine.ask_at = 0;
 	update_trust(r);
 }
@@ -176,26 +170,25 @@ static void
 take_lease(struct rings *r, struct rbuf *in)
 {
 	struct rings_engine *e = &r->engine;
-	uint64_t left = rbuf_u64(in);
-	bool valid = rbuf_u8(in) != 0;
-	uint64_t length = rbuf_u64(in);
+	struct lease_msg m;
 
-	in->err |= !e->asking || left > length || length > UINT32_MAX;
+	lease_msg_get(in, &m);
+	in->err |= !e->asking || m.left > m.most || m.most > UINT32_MAX;
 	if (in->err)
 		return;
 	e->asking = false;
-	e->ask_at = e->asked_at + length / 4;
-	e->granted |= left > 0;
+	e->ask_at = e->asked_at + m.most / 4;
+	e->granted |= m.left > 0;
 	/*
 	 * A cluster that starts without a node may withhold the first grant
 	 * until that node is fenced, perhaps by our client pacemaker.
 	 */
-	if (!valid)
+	if (m.over)
 		e->lease_until = 0;
 	else if (!e->granted)
-		e->lease_until = e->asked_at + length;
-	else if (left > 0)
-		e->lease_until = e->asked_at + left;
+		e->lease_until = e->asked_at + m.most;
+	else if (m.left > 0)
+		e->lease_until = e->asked_at + m.left;
 	update_trust(r);
 }
 
@@ -254,11 +247,11 @@ take_group_message(struct rings *r, struct rbuf *in)
 }
 
 static void
-take_refusal(struct rings *r, const char *what, struct rbuf *in)
+take_refusal(struct rings *r, const char *what, const char *text,
+    const struct rbuf *in)
 {
-	char text[512], why[600];
+	char why[RESULT_TEXT_MAX + 64];
 
-	rbuf_str(in, text, sizeof(text));
 	if (in->err)
 		return;
 	(void)snprintf(why, sizeof(why), "the engine has %s: %s", what, text);
@@ -269,6 +262,7 @@ void
 rings_input(struct rings *r, uint64_t now, uint32_t type, uint32_t id,
     const void *data, size_t len)
 {
+	char text[RESULT_TEXT_MAX];
 	struct rbuf in;
 
 	ASSERT(r->engine.state != ENGINE_NONE);
@@ -288,10 +282,11 @@ rings_input(struct rings *r, uint64_t now, uint32_t type, uint32_t id,
 		take_view(r, &in);
 	else if (type == M_WELCOME)
 		take_welcome(r, &in);
-	else if (type == M_CLOSED)
-		take_refusal(r, "closed the connection", &in);
-	else if (type == M_RESULT && rbuf_u32(&in) != 0)
-		take_refusal(r, "refused a request", &in);
+	else if (type == M_CLOSED) {
+		rbuf_str(&in, text, sizeof(text));
+		take_refusal(r, "closed the connection", text, &in);
+	} else if (type == M_RESULT && result_get(&in, text) != 0)
+		take_refusal(r, "refused a request", text, &in);
 	if (in.err)
 		rings_drop(r, "the engine has sent a malformed message");
 }

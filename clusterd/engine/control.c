@@ -39,6 +39,7 @@
 #include "ipc/lock_batch.h"
 #include "base/log.h"
 #include "ipc/proto.h"
+#include "ipc/replies.h"
 
 enum {
 	LOGS_PER_SECOND = 5,
@@ -368,9 +369,7 @@ send_result(struct client *cl, uint32_t msgid, uint32_t error, const char *text)
 	struct wbuf w;
 
 	control_send_batch(cl);
-	wbuf_init(&w, 256);
-	wbuf_u32(&w, error);
-	wbuf_str(&w, text);
+	result_put(&w, (int)error, text);
 	(void)ipc_send(cl->ipc, M_RESULT, msgid, w.data, w.len, -1);
 	wbuf_free(&w);
 }

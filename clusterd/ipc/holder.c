@@ -7,6 +7,7 @@
 
 #include "holder.h"
 #include "proto.h"
+#include "replies.h"
 
 bool
 holder_defer(struct holder *h, const struct msg *m)
@@ -88,6 +89,7 @@ void
 holder_reply(struct holder *h, uint32_t type, const void *data, size_t len)
 {
 	struct holder_space *sp;
+	struct ast_msg ast;
 	uint32_t n = 1;
 	struct rbuf r;
 
@@ -100,11 +102,9 @@ holder_reply(struct holder *h, uint32_t type, const void *data, size_t len)
 	if (type == M_LS_LEFT) {
 		n = sp->locks;
 	} else {
-		(void)rbuf_u32(&r); /* lkid */
-		(void)rbuf_u32(&r); /* status */
-		(void)rbuf_u8(&r);  /* mode */
-		(void)rbuf_u8(&r);  /* sbflags */
-		if (rbuf_u8(&r) != AST_OVER)
+		rbuf_init(&r, data, len);
+		ast_get(&r, &ast);
+		if (ast.over != AST_OVER)
 			return;
 	}
 	sp->locks -= n;

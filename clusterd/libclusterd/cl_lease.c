@@ -17,6 +17,7 @@
 
 #include "base/clock.h"
 #include "cl.h"
+#include "ipc/replies.h"
 
 #define RETRY_US UINT64_C(20000) /* the queue to the daemon was full */
 
@@ -160,18 +161,17 @@ cl_lease(const struct cl *cl)
 static void
 take_grant(struct cl_lease *l, struct rbuf *r)
 {
-	uint64_t left = rbuf_u64(r);
-	bool still_valid = rbuf_u8(r) != 0;
-	uint64_t length = rbuf_u64(r);
 	uint64_t now = clock_upper();
+	struct lease_msg m;
 
+	lease_msg_get(r, &m);
 	if (!rbuf_done(r))
 		return;
-	if (left > 0 && left <= length)
-		l->until = l->asked + left;
-	else if (!still_valid)
+	if (m.left > 0 && m.left <= m.most)
+		l->until = l->asked + m.left;
+	else if (m.over)
 		l->until = 0;
-	l->ask_at = l->asked + length / 4;
+	l->ask_at = l->asked + m.most / 4;
 	notify_holder(l, now < l->until);
 	arm_timer(l, now);
 }

@@ -9,6 +9,7 @@
 #include <errno.h>
 
 #include "cl.h"
+#include "ipc/replies.h"
 
 static int
 lock_cmp(const struct cl_lock *a, const struct cl_lock *b)
@@ -326,20 +327,24 @@ lock_find(struct cl_lockspace *ls, uint32_t lkid)
 }
 
 static void
-got_ast(struct cl_lockspace *ls, struct rbuf *r)
+got_ast(struct cl_lockspace *ls, const struct msg *msg)
 {
-	struct cl_lock *l = lock_find(ls, rbuf_u32(r));
-	struct cl_ast ast;
+	struct cl_ast ast = { 0 };
+	struct ast_msg m;
+	struct cl_lock *l;
+	struct rbuf r;
 
-	memset(&ast, 0, sizeof(ast));
-	ast.status = (int)rbuf_u32(r);
-	ast.mode = rbuf_u8(r);
-	ast.sbflags = rbuf_u8(r);
-	ast.unlocked = rbuf_u8(r) != 0;
-	if (rbuf_u8(r) != 0)
-		rbuf_bytes(r, ast.lvb, sizeof(ast.lvb));
-	if (!rbuf_done(r) || l == NULL || ast.mode > CL_EX)
+	rbuf_init(&r, msg->data, msg->len);
+	ast_get(&r, &m);
+	l = lock_find(ls, m.lkid);
+	if (!rbuf_done(&r) || l == NULL || m.mode > CL_EX)
 		return;
+	ast.status = m.error;
+	ast.mode = m.mode;
+	ast.sbflags = m.sbflags;
+	ast.unlocked = m.over != 0;
+	if (m.lvb != NULL)
+		memcpy(ast.lvb, m.lvb, sizeof(ast.lvb));
 	if (l->abandoned) {
 		if (ast.unlocked)
 			lock_free(l);
@@ -484,7 +489,7 @@ cl_lock_message(struct cl *cl, const struct msg *m)
 		got_left(ls, &r);
 		break;
 	case M_AST:
-		got_ast(ls, &r);
+		got_ast(ls, m);
 		break;
 	case M_BAST:
 		got_bast(ls, &r);

@@ -6,6 +6,7 @@
 #include <errno.h>
 
 #include "cl.h"
+#include "ipc/replies.h"
 
 int
 cl_watch_views(struct cl *cl, void (*fn)(void *, const struct cl_view *),
@@ -60,19 +61,24 @@ static void
 take_view(struct cl *cl, const struct msg *m)
 {
 	struct cl_view *v = calloc(1, sizeof(*v)), *ch = cl->change;
+	struct view_msg view;
 	struct rbuf r;
-	unsigned i, n;
 
 	if (v == NULL)
 		return;
 	rbuf_init(&r, m->data, m->len);
-	v->epoch = rbuf_u64(&r);
-	v->leader = rbuf_u16(&r);
-	v->quorate = rbuf_u8(&r) != 0;
-	v->nmembers = n = rbuf_u16(&r);
-	for (i = 0; i < n && n <= CL_NODES_MAX; i++)
-		get_member(&r, &v->members[i]);
-	if (n <= CL_NODES_MAX && rbuf_done(&r)) {
+	view_msg_get(&r, &view);
+	if (view.n <= CL_NODES_MAX && rbuf_done(&r)) {
+		v->epoch = view.epoch;
+		v->leader = view.leader;
+		v->quorate = view.quorate;
+		v->nmembers = view.n;
+		for (unsigned i = 0; i < view.n; i++) {
+			v->members[i].node = view.members[i].node;
+			v->members[i].incarnation = view.members[i].inc;
+			strlcpy(v->members[i].name, view.members[i].name,
+			    sizeof(v->members[i].name));
+		}
 		if (ch != NULL && ch->epoch == v->epoch) {
 			v->njoined = ch->njoined;
 			v->nleft = ch->nleft;

@@ -6,6 +6,7 @@
 #include <errno.h>
 
 #include "cl.h"
+#include "ipc/replies.h"
 
 #define SHOW_MS 10000
 
@@ -58,15 +59,14 @@ get_row(const struct msg *m, struct cl_field *fields)
 int
 cl_result(const struct msg *m, char *text, size_t textlen)
 {
-	char whole[1024];
+	char whole[RESULT_TEXT_MAX];
 	struct rbuf r;
 	int error;
 
 	if (text != NULL && textlen > 0)
 		text[0] = '\0';
 	rbuf_init(&r, m->data, m->len);
-	error = (int)rbuf_u32(&r);
-	rbuf_str(&r, whole, sizeof(whole));
+	error = result_get(&r, whole);
 	if (!rbuf_done(&r))
 		return EPROTO;
 	if (text != NULL)

@@ -44,7 +44,7 @@ FUZZ_SRCS_metadata := clusterd/process/metadata.c clusterd/base/log.c
 FUZZ_SRCS_provider := $(FUZZ_SRCS_confmsg) clusterd/config/provider_report.c \
 		   clusterd/ipc/gateway_status.c
 FUZZ_SRCS_tipc	:= clusterd/host/tipc_bearers.c clusterd/base/log.c
-FUZZ_SRCS_rings	:= $(RINGS_SRCS) $(addprefix clusterd/,base/buf.c ipc/hello.c base/log.c)
+FUZZ_SRCS_rings	:= $(RINGS_SRCS) $(addprefix clusterd/,base/buf.c ipc/hello.c ipc/replies.c base/log.c)
 FUZZ_LIBS	:= -lsodium
 FUZZ_SRCS_corosync := $(RINGS_SRCS) \
 		   $(patsubst %,clusterd/corosync/%.c,service cpg quorum votequorum cfg cmap query) \

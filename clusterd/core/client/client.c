@@ -21,6 +21,7 @@
 #include "core/common/names.h"
 #include "ipc/hello.h"
 #include "ipc/proto.h"
+#include "ipc/replies.h"
 
 struct client {
 	RB_ENTRY(client) node;
@@ -509,25 +510,24 @@ client_no_mounts(struct client_layer *cl, const char *why)
 static void
 tell_view(struct client_layer *cl, uint64_t client, struct bus *bus)
 {
+	struct view_msg m = { .epoch = cl->view.epoch,
+		.leader = cl->view.leader,
+		.n = (uint16_t)cl->view.n,
+		.quorate = cl->quorate };
 	const struct conf_node *cn;
-	const struct view_member *m;
 	struct wbuf w;
-	unsigned i;
 
+	_Static_assert(CONF_NODES_MAX <= VIEW_MSG_MEMBERS, "a view must fit");
 	if (!cl->have_view)
 		return;
-	wbuf_init(&w, 8192);
-	wbuf_u64(&w, cl->view.epoch);
-	wbuf_u16(&w, cl->view.leader);
-	wbuf_u8(&w, cl->quorate);
-	wbuf_u16(&w, (uint16_t)cl->view.n);
-	for (i = 0; i < cl->view.n; i++) {
-		m = &cl->view.members[i];
-		cn = conf_node(cl->conf, m->node);
-		wbuf_u16(&w, m->node);
-		wbuf_u64(&w, m->inc);
-		wbuf_str(&w, cn == NULL ? "?" : cn->name);
+	for (unsigned i = 0; i < m.n; i++) {
+		m.members[i].node = cl->view.members[i].node;
+		m.members[i].inc = cl->view.members[i].inc;
+		cn = conf_node(cl->conf, m.members[i].node);
+		strlcpy(m.members[i].name, cn == NULL ? "?" : cn->name,
+		    sizeof(m.members[i].name));
 	}
+	view_msg_put(&w, &m);
 	bus_client_send(bus, client, M_VIEW, 0, &w);
 	wbuf_free(&w);
 }

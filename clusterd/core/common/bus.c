@@ -13,6 +13,7 @@
 #include "bus.h"
 #include "fanout.h"
 #include "ipc/proto.h"
+#include "ipc/replies.h"
 #include "names.h"
 
 void
@@ -222,9 +223,7 @@ bus_client_result(struct bus *b, uint64_t client, uint32_t msgid, int error,
 	if (vsnprintf(text, sizeof(text), fmt, ap) >= (int)sizeof(text))
 		names_cut(text, sizeof(text));
 	va_end(ap);
-	wbuf_init(&w, 1024);
-	wbuf_u32(&w, (uint32_t)error);
-	wbuf_str(&w, text);
+	result_put(&w, error, text);
 	bus_client_send(b, client, M_RESULT, msgid, &w);
 	wbuf_free(&w);
 }

@@ -9,6 +9,7 @@
 
 #include "bus.h"
 #include "ipc/proto.h"
+#include "ipc/replies.h"
 
 static void
 send_done(struct bus *b, const struct refused *q, uint32_t type,
@@ -40,16 +41,13 @@ static void
 refuse_lock(struct bus *b, const struct refused *q, uint32_t lsid,
     uint32_t lkid, int error)
 {
+	const struct ast_msg m = { .lsid = lsid,
+		.lkid = lkid,
+		.error = error,
+		.over = AST_OVER };
 	struct wbuf w;
 
-	wbuf_init(&w, 64);
-	wbuf_u32(&w, lsid);
-	wbuf_u32(&w, lkid);
-	wbuf_u32(&w, (uint32_t)error);
-	wbuf_u8(&w, 0);
-	wbuf_u8(&w, 0);
-	wbuf_u8(&w, 1);
-	wbuf_u8(&w, 0);
+	ast_put(&w, &m);
 	bus_client_send(b, q->client, M_AST, 0, &w);
 	wbuf_free(&w);
 }

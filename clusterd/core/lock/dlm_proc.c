@@ -16,24 +16,25 @@
 
 #include "dlm_deadlock.h"
 #include "ipc/proto.h"
+#include "ipc/replies.h"
 
 /* The one completion of an operation. */
 static void
 client_ast(struct dlm *d, const struct user *u, uint32_t lkid, int error,
     const struct lock *lk, uint8_t over, const uint8_t *lvb)
 {
+	const struct ast_msg m = { .lsid = u->lsid,
+		.lkid = lkid,
+		.error = error,
+		.mode = lk == NULL || lk->gr < 0 ? 0 : (uint8_t)lk->gr,
+		.sbflags = lk == NULL ? 0 : lk->sbflags,
+		.over = over,
+		.lvb = lvb };
 	struct wbuf w;
 
-	wbuf_init(&w, 256);
-	wbuf_u32(&w, u->lsid);
-	wbuf_u32(&w, lkid);
-	wbuf_u32(&w, (uint32_t)error);
-	wbuf_u8(&w, lk == NULL || lk->gr < 0 ? 0 : (uint8_t)lk->gr);
-	wbuf_u8(&w, lk == NULL ? 0 : lk->sbflags);
-	wbuf_u8(&w, over);
-	wbuf_u8(&w, lvb != NULL);
-	if (lvb != NULL)
-		wbuf_bytes(&w, lvb, DLM_LVB_MAX);
+	_Static_assert(DLM_LVB_MAX == (int)AST_LVB_LEN,
+	    "a value block must fit");
+	ast_put(&w, &m);
 	bus_client_send(d->b, u->client, M_AST, 0, &w);
 	wbuf_free(&w);
 }

@@ -34,14 +34,11 @@ is_owner_awaited(const void *arg, const struct svc_client *owner)
 void
 node_grant_lease(struct node *n, const struct note *request)
 {
-	struct lease_word lw;
+	struct lease_msg lw;
 	struct wbuf w;
 
 	lease_delegate(n->lease, n->bus.now, is_fence_pending(n, 0, 0), &lw);
-	wbuf_init(&w, 32);
-	wbuf_u64(&w, lw.left);
-	wbuf_u8(&w, !lw.over);
-	wbuf_u64(&w, lw.most);
+	lease_msg_put(&w, &lw);
 	bus_client_send(&n->bus, request->client, M_LEASE, request->msgid, &w);
 	wbuf_free(&w);
 }

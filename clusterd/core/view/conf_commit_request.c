@@ -15,6 +15,7 @@
 #include <stdio.h>
 
 #include "ipc/proto.h"
+#include "ipc/replies.h"
 #include "config/conf_confirm.h"
 #include "core/common/names.h"
 #include "core/common/version.h"
@@ -38,9 +39,7 @@ send_reply(uint64_t client, uint32_t msgid, int error, const char *text,
 		return;
 	}
 	/* This may be longer than bus_client_result() allows. */
-	wbuf_init(&w, strlen(text) + 16);
-	wbuf_u32(&w, (uint32_t)error);
-	wbuf_str(&w, text);
+	result_put(&w, error, text);
 	bus_client_send(bus, client, M_RESULT, msgid, &w);
 	wbuf_free(&w);
 }

@@ -275,7 +275,7 @@ begin_to_lend(struct lease *l, uint64_t now)
 }
 
 void
-lease_delegate(struct lease *l, uint64_t now, bool fences, struct lease_word *w)
+lease_delegate(struct lease *l, uint64_t now, bool fences, struct lease_msg *w)
 {
 	uint64_t until = count(l);
 

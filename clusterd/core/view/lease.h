@@ -13,6 +13,7 @@
 
 #include "core/link/link.h"
 #include "member.h"
+#include "ipc/replies.h"
 
 struct lease;
 
@@ -57,14 +58,9 @@ const struct link_view *lease_vouches(const struct lease *);
 bool	 lease_asks(const struct lease *, uint64_t now);
 
 /* What a program is told that asks for how long it may rely on what it owns. */
-struct lease_word {
-	uint64_t	 left;		/* us; 0: nothing new */
-	uint64_t	 most;		/* it is ever told */
-	bool		 over;		/* nor for as long as it was told before */
-};
 /* fences: some are under way. */
 void	 lease_delegate(struct lease *, uint64_t now, bool fences,
-	    struct lease_word *);
+	    struct lease_msg *);
 void	 lease_check(const struct lease *);
 
 #endif /* CORE_LEASE_H */

@@ -640,7 +640,7 @@ static void
 check_timeouts(struct fix *fx, uint64_t waits, uint64_t relies)
 {
 	const struct node *n = fixture_node(fx, 1)->node;
-	struct lease_word w;
+	struct lease_msg w;
 
 	lease_delegate(n->lease, fixture_now(fx), false, &w);
 	ATF_CHECK_EQ(waits, n->conf->failure_timeout_us);

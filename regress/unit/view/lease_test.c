@@ -337,10 +337,10 @@ ATF_TC_BODY(what_the_dead_have_said_counts, tc)
 	end();
 }
 
-static struct lease_word
+static struct lease_msg
 lends(bool fences)
 {
-	struct lease_word lw;
+	struct lease_msg lw;
 
 	lease_delegate(w.l, w.bus.now, fences, &lw);
 	return lw;
