@@ -71,7 +71,7 @@ static void
 revision_input(const struct revision_msg *w, void (*input)(struct event *))
 {
 	struct event ev = { .type = EV_REVISED,
-		.req = w->number,
+		.revision = w->number,
 		.ok = w->ok,
 		.data = (const uint8_t *)w->why,
 		.len = strlen(w->why) };
@@ -82,12 +82,14 @@ revision_input(const struct revision_msg *w, void (*input)(struct event *))
 		ev.msgid = w->number;
 		ev.data = w->text;
 		ev.len = w->textlen;
-		ev.sig = w->sig;
-		ev.meaning = w->meaning;
-		ev.file = w->file;
-		ev.advice = w->why;
+		ev.revise.apply = w->ok;
+		ev.revise.sig = w->sig;
+		ev.revise.meaning = w->meaning;
+		ev.revise.file = w->file;
+		ev.revise.advice = w->why;
 	} else if (w->what == RW_CHECKED) {
 		ev.type = EV_REVISE_CHECKED;
+		ev.req = w->number;
 		conf_free(self.next);
 		self.next = w->ok ? conf_decode(w->conf, w->conflen) : NULL;
 		ev.conf = self.next;

@@ -751,12 +751,12 @@ report_lost(struct control *c, struct client *cl)
 	bool known = cl->place != PLACE_NONE;
 
 	kspaces_closed(cl->id);
-	ev.held = holder_holds(&cl->holder, ipc_fd(cl->ipc));
-	ev.unaware = holder_open(ipc_fd(cl->ipc));
+	ev.closed.held = holder_holds(&cl->holder, ipc_fd(cl->ipc));
+	ev.closed.unaware = holder_open(ipc_fd(cl->ipc));
 	if (cl->closed) {
 		/* The parent says when it has let go. */
 		ev.type = EV_LET_GO;
-		known = !ev.held;
+		known = !ev.closed.held;
 	}
 	if (cl->why[0] != '\0')
 		client_end(cl, cl->why);
@@ -782,7 +782,7 @@ control_reap(struct control *c)
 		TAILQ_REMOVE(&c->room, cl, room_entry);
 		cl->full_changed = false;
 		ev.client = cl->id;
-		ev.ok = !cl->full;
+		ev.writable = !cl->full;
 		c->input(c->arg, &ev);
 	}
 }

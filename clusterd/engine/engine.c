@@ -346,14 +346,14 @@ static void
 flush(void)
 {
 	struct event ev = { .type = EV_FLUSH,
-		.stop = engine.stop,
-		.scarce = memory_scarce(engine.now) };
+		.flush = { .stall = engine.stop,
+		    .scarce = memory_scarce(engine.now) } };
 
 	/* Waiting clients first: the step below is for the other nodes. */
 	control_flush(engine.control);
 	if (engine.flush_due || engine.stop > STOP_US ||
-	    ev.scarce != engine.scarce) {
-		engine.scarce = ev.scarce;
+	    ev.flush.scarce != engine.scarce) {
+		engine.scarce = ev.flush.scarce;
 		engine.stop = 0;
 		engine_input(&ev);
 	}

@@ -274,7 +274,7 @@ static void
 pass_to_core(enum event_type type, const struct msg *m)
 {
 	struct event ev = { .type = type,
-		.req = m->id,
+		.past = (enum past_of)m->id,
 		.data = m->data,
 		.len = m->len };
 

@@ -82,9 +82,13 @@ answer_request(struct fence_pending *p, bool ok, uint8_t proof,
 	struct event ev = { .type = p->answer,
 		.req = p->req,
 		.ok = ok,
-		.verified = proof,
 		.data = (const uint8_t *)text,
 		.len = strlen(text) };
+
+	if (ev.type == EV_FENCE_TESTED)
+		ev.plug = proof;
+	else
+		ev.proof = proof;
 
 	drop_request(p);
 	pending.input(&ev);

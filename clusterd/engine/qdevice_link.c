@@ -208,7 +208,7 @@ take_carrier(struct qdevice_link *l, const struct msg *m)
 	struct rbuf r;
 
 	rbuf_init(&r, m->data, m->len);
-	ev.ok = rbuf_u8(&r) != 0;
+	ev.carrier = rbuf_u8(&r) != 0;
 	if (!rbuf_done(&r) || !l->carrier_asked) {
 		broken(l, m);
 		return;

@@ -495,7 +495,7 @@ written(struct sim *s, const struct sim_event *e)
 		return;
 	store(f);
 	time_trial(s, e->node, 100 * MS + draw(s, 1500 * MS));
-	ev.req = f->force.number;
+	ev.revision = f->force.number;
 	node_input(s, e->node, &ev);
 	send_file_state(s, e->node);
 }
@@ -516,8 +516,8 @@ propose(struct sim *s, unsigned i, struct event *ev, unsigned version,
 	wbuf_bytes(&w, r->v[version].text, r->v[version].len);
 	ASSERT(!w.err);
 	ev->type = EV_REVISE;
-	ev->sig = r->v[version].sig;
-	ev->meaning = r->v[version].conf->meaning;
+	ev->revise.sig = r->v[version].sig;
+	ev->revise.meaning = r->v[version].conf->meaning;
 	ev->data = w.data;
 	ev->len = w.len;
 	node_input(s, i, ev);
@@ -528,7 +528,7 @@ propose(struct sim *s, unsigned i, struct event *ev, unsigned version,
 static void
 is_over(struct sim *s, const struct sim_event *e)
 {
-	struct event ev = { .ok = true };
+	struct event ev = { .revise.apply = true };
 	unsigned k = (unsigned)e->gen;
 
 	if (s->conf_commit->nodes[e->node].force.version != k)
@@ -569,13 +569,13 @@ operate(struct sim *s)
 	r->at = i;
 	r->life = s->nodes[i].life;
 	ev.msgid = r->asked;
-	ev.ok = draw(s, 10) != 0;
+	ev.revise.apply = draw(s, 10) != 0;
 	sim_trace(s, "operator on n%u: version %u for all%s%s", s->nodes[i].id,
 	    r->asked, after == NOTHING ? "" : ", of a trial",
-	    ev.ok ? "" : ", as a question");
+	    ev.revise.apply ? "" : ", as a question");
 	here = r->asked;
-	r->v[here].reloaded |= ev.ok;
-	if (!ev.ok)
+	r->v[here].reloaded |= ev.revise.apply;
+	if (!ev.revise.apply)
 		r->asked = NOTHING;
 	propose(s, i, &ev, here, after);
 }
@@ -591,7 +591,7 @@ reload(struct sim *s, const struct sim_event *e)
 {
 	struct sim_revise *r = s->conf_commit;
 	const struct files_of *f = &r->nodes[e->node];
-	struct event ev = { .ok = true,
+	struct event ev = { .revise.apply = true,
 		.client = SIM_REVISER,
 		.msgid = NOTHING };
 	unsigned i;

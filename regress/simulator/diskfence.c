@@ -306,7 +306,7 @@ answer(struct sim *s, unsigned i, struct fence *f, bool ok, const char *why)
 	struct event ev = { .type = EV_FENCE_DONE,
 		.req = f->req,
 		.ok = ok,
-		.verified = ok ? FENCE_QUIET : FENCE_UNPROVEN,
+		.proof = ok ? FENCE_QUIET : FENCE_UNPROVEN,
 		.data = (const uint8_t *)why,
 		.len = strlen(why) };
 

@@ -180,9 +180,9 @@ off(struct sim *s, unsigned i, unsigned victim, struct event *ev)
 	/*
 	 * Without its own key it cannot know why the victim has none (job.c).
 	 */
-	ev->verified = r->n[i].key ? FENCE_FABRIC : FENCE_UNPROVEN;
+	ev->proof = r->n[i].key ? FENCE_FABRIC : FENCE_UNPROVEN;
 	r->n[victim].key = false;
-	if (ev->verified == FENCE_FABRIC)
+	if (ev->proof == FENCE_FABRIC)
 		r->n[victim].fenced = s->nodes[victim].inc;
 	storage_cut(s, victim);
 	return true;
@@ -226,23 +226,22 @@ done(struct sim *s, const struct sim_event *e)
 		break;
 	case FENCE_UNFENCE:
 		ev.type = EV_UNFENCED;
-		ev.verified = FENCE_FABRIC;
+		ev.proof = FENCE_FABRIC;
 		if (e->ok && (same || chance(s, 50)))
 			on(s, e->node);
 		break;
 	default:
 		ev.type = EV_FENCE_TESTED;
-		ev.verified = r->n[e->other].key ? PLUG_ON : PLUG_CUT;
+		ev.plug = r->n[e->other].key ? PLUG_ON : PLUG_CUT;
 		break;
 	}
 	if (!ev.ok) {
-		ev.verified = 0;
+		ev.proof = ev.plug = 0;
 		ev.data = (const uint8_t *)why;
 		ev.len = sizeof(why) - 1;
 	}
 	/* The checks continue only if the tested node has its key. */
-	if (for_key(e->req) &&
-	    (e->link != FENCE_TEST || ev.verified != PLUG_ON))
+	if (for_key(e->req) && (e->link != FENCE_TEST || ev.plug != PLUG_ON))
 		r->n[e->node].round = 0;
 	if (same)
 		node_input(s, e->node, &ev);

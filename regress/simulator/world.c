@@ -406,7 +406,7 @@ world_holds(struct sim *s, unsigned i, struct event *ev)
 	n->turns_at = s->now + draw(s, WORLD_HOLD, 10 * MS, SEC);
 	sim_trace(s, "n%u: clients %s", n->id,
 	    n->slow ? "are slow" : "read again");
-	*ev = (struct event){ .type = EV_FLUSH, .slow = n->slow };
+	*ev = (struct event){ .type = EV_FLUSH, .flush.slow = n->slow };
 	return true;
 }
 

@@ -402,7 +402,7 @@ client_event(struct client_layer *cl, const struct event *ev, struct bus *bus)
 		break;
 	case EV_CLIENT_CLOSE:
 		if (c != NULL)
-			drop(cl, c, ev->held, ev->unaware, bus);
+			drop(cl, c, ev->closed.held, ev->closed.unaware, bus);
 		break;
 	case EV_CLIENT_DATA:
 		if (c == NULL)

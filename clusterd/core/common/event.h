@@ -25,14 +25,12 @@ enum event_type {
 	EV_CLIENT_OPEN,	/* client, rights, uid, pid; data: its group ids as
 			   uint32_t, the primary first */
 	EV_CLIENT_DATA,	/* client, msgtype, msgid, data */
-	EV_CLIENT_CLOSE, /* client, held: what it has locked stays so until
-			    EV_LET_GO, because it may still act on it; unaware: we
-			    close it, and it may not know yet */
-	EV_FENCE_DONE,	/* req, ok, verified, data = text */
+	EV_CLIENT_CLOSE, /* client, closed */
+	EV_FENCE_DONE,	/* req, ok, proof, data = text */
 	EV_STORED,	/* the last ACT_STORE is durable */
 	EV_STOP,	/* leave cleanly, then ACT_STOPPED */
 	EV_KEYS_STORED,	/* ok, data = why not: about the last ACT_KEYS */
-	EV_FLUSH,	/* nothing more follows: say what was put off */
+	EV_FLUSH,	/* flush: no event follows, so send the deferred messages */
 	EV_QDEVICE,	/* req, ok, data: see ACT_QDEVICE */
 	EV_CONF,	/* conf: what the file says of quorum now
 			   (conf_take_quorum()); if it is another quorum device,
@@ -42,33 +40,35 @@ enum event_type {
 	EV_RELOAD_ROW,	/* client, msgid, data: M_ROW: a part of the answer */
 	EV_RELOADED,	/* client, msgid, ok, data = text: ACT_RELOAD is done */
 	EV_VOLUME_FAULTS,	/* data: M_VOLUME_FAULTS */
-	EV_CLIENT_ROOM,	/* client, ok: it takes more; or it does not, and this
-			   is told again whenever it has taken something */
+	EV_CLIENT_ROOM,	/* client, writable; repeated after each write while the
+			   socket stays full */
 	EV_MOUNT_ENDED,	/* client, pid: the process of an ACT_MOUNT_PID has
 			   ended, with all its writes; or data = text: why one
 			   of them may still reach the disk */
 	EV_LET_GO,	/* client: a program that was closed relies on no lock
 			   any more */
-	EV_FENCE_TESTED, /* req, ok, verified = enum fence_plug, data = text; req 0:
+	EV_FENCE_TESTED, /* req, ok, plug, data = text; req 0:
 			    why this node cannot be fenced through the disk */
-	EV_PAST,	/* data: what an ACT_PAST had, perhaps long ago; req: its code */
-	EV_UNFENCED,	 /* req, ok, verified = FENCE_FABRIC if the device needs
+	EV_PAST,	/* past, data: an entry that an ACT_PAST has stored */
+	EV_UNFENCED,	 /* req, ok, proof = FENCE_FABRIC if the device needs
 			   it at all, data = text */
 	EV_REVISE, /* client, msgid, data = u8[32] BLAKE2b of the text that it is
-			   to follow, or zeros: any; text of cluster.yaml; ok: all
-			   members are to go by it, or else only to say whether they
-			   could; M_RESULT follows */
+			   to follow, or zeros: any; text of cluster.yaml; revise;
+			   M_RESULT follows */
 	EV_REVISE_CHECKED, /* req; ok: the text of that ACT_REVISE_CHECK can be gone
 			   by here, and is on the disk, and conf is what it says, or
 			   data = why not */
 	EV_GATEWAY,	/* data: M_GATEWAY_STATUS */
 	EV_MAINT,	/* data: M_MAINT */
 	EV_PROVIDER,	/* data: struct provider_report, as it is in memory */
-	EV_CARRIER,	/* ok: some link has a carrier; repeated while no peer is
-			   heard, if there is a quorum device */
-	EV_REVISED /* req; ok: what that ACT_REVISE said is on the disk, or
+	EV_CARRIER,	/* carrier; repeated while no peer is heard, if there is
+			   a quorum device */
+	EV_REVISED /* revision; ok: what that ACT_REVISE said is on the disk, or
 			   data = why not */
 };
+
+/* Fences are of the whole cluster, the others of one node. */
+enum past_of { PAST_FENCE, PAST_EVENT, PAST_REMOVED, PAST_OF };
 
 struct event {
 	enum event_type	 type;
@@ -77,12 +77,6 @@ struct event {
 	 * be put off until then, so that it shares datagrams.
 	 */
 	bool		 more;
-	bool		 slow;		/* EV_FLUSH: hold the order back, until
-					   one that does not say so */
-	uint8_t		 scarce;	/* EV_FLUSH: 1: programs are refused more
-					   memory; 2: mounts, too */
-	uint64_t	 stop;		/* EV_FLUSH: us, the longest time since the
-					   last one without a look at the links */
 	uint64_t	 now;		/* us, monotonic incl. suspend; never falls */
 	uint64_t	 wall;		/* us since 1970, for display only */
 	/*
@@ -97,22 +91,36 @@ struct event {
 	unsigned	 rights;	/* RIGHT_*, proto.h */
 	uint32_t	 uid, pid;
 	uint32_t	 msgtype, msgid;
-	uint32_t	 req;
-	bool		 ok;
-	bool		 held;
-	bool		 unaware;
+	uint32_t	 req;		/* the action that this event answers */
+	bool		 ok;		/* that action has succeeded */
 	bool		 mute;		/* actions wait for EV_STORED */
-	uint8_t		 verified;	/* EV_FENCE_DONE: enum fence_proof;
-					   EV_FENCE_TESTED: enum fence_plug */
+	uint8_t		 proof;		/* enum fence_proof */
+	uint8_t		 plug;		/* enum fence_plug */
+	bool		 writable;	/* the client's socket takes more data */
+	bool		 carrier;	/* some link has a carrier */
+	enum past_of	 past;
+	uint32_t	 revision;	/* the number of a configuration */
 	const uint8_t	*data;		/* valid during the step */
 	size_t		 len;
 	const struct conf *conf; /* the same; that of EV_REVISE_CHECKED until
 					   ACT_REVISE_DROP or, from ACT_REVISE on,
 					   until there is another one in force */
-	/* EV_REVISE, or NULL: the signature of the text; for members that need a copy, the
-	   file's name as a word of sh(1), and advice (config/conf_signature.h). */
-	const uint8_t	*sig, *meaning;	/* conf.meaning of the text */
-	const char	*file, *advice;
+	struct {
+		bool	 slow;		/* hold the order back until the next flush */
+		uint8_t	 scarce;	/* 1: programs get no more memory; 2: nor mounts */
+		uint64_t stall;		/* us: the longest time since the last flush
+					   in which the links were not read */
+	}		 flush;
+	struct {
+		bool	 held;		/* its locks stay until EV_LET_GO */
+		bool	 unaware;	/* we closed, and it may not have noticed */
+	}		 closed;
+	/* The pointers may be NULL; see config/conf_signature.h. */
+	struct {
+		bool	 apply;		/* false: the members only check the text */
+		const uint8_t *sig, *meaning;
+		const char *file, *advice; /* for members that need a copy */
+	}		 revise;
 };
 
 enum action_type {
@@ -199,9 +207,6 @@ enum revise_how {
 
 /* To the address that the datagram of this step came from. */
 #define SEND_BACK 1
-
-/* Fences are of the whole cluster, the others of one node. */
-enum past_of { PAST_FENCE, PAST_EVENT, PAST_REMOVED, PAST_OF };
 
 enum ev_level { EVL_DEBUG = 0, EVL_INFO, EVL_WARN };
 

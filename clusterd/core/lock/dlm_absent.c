@@ -49,7 +49,7 @@ absent_may_master(const struct dlm_ls *ls, uint64_t hash)
 	keeper = dlm_keeper(ls, hash);
 	if (!ls_absent(ls, keeper))
 		return false;
-	return ls->nabsent > 1 || ls->nkeepers < 2 ||
+	return ls->nabsent > 1 || ls->dir.nkeepers < 2 ||
 	    !claim_used_by(ls, keeper);
 }
 
@@ -178,7 +178,7 @@ prepare_mastered(struct dlm_ls *ls, struct rsb *r)
 		{ AT_WAIT, dequeue_lock },
 	};
 
-	if (ls->midway != r)
+	if (ls->walk.midway != r)
 		r->excluded = 0;
 	if (!recover_walk(ls, r, legs, NITEMS(legs)))
 		return false;
@@ -193,7 +193,7 @@ finish_unlock(struct dlm_ls *ls, struct lock *lk)
 	if (lk->gr != DLM_IV && lk->op == OP_UNLOCK)
 		absent_defer(ls, lk);
 	else if (lk->gr != DLM_IV)
-		ls->holds_one = true;
+		ls->walk.holds_one = true;
 }
 
 /*
@@ -206,11 +206,11 @@ prepare_copy(struct dlm_ls *ls, struct rsb *r)
 {
 	static const struct leg leg = { AT_COPY, finish_unlock };
 
-	if (ls->midway != r)
-		ls->holds_one = false;
+	if (ls->walk.midway != r)
+		ls->walk.holds_one = false;
 	if (!recover_walk(ls, r, &leg, 1))
 		return false;
-	if (!ls->holds_one)
+	if (!ls->walk.holds_one)
 		r->master = 0;
 	master_reap(ls, r);
 	return true;

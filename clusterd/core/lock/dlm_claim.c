@@ -33,9 +33,9 @@
 void
 claim_stop(struct dlm_ls *ls, bool claims)
 {
-	ls->claims_anew = claims && !ls->claims;
-	ls->claims = claims;
-	ls->old_claims = ls->dlm->nextid;
+	ls->dir.claims_anew = claims && !ls->dir.claims;
+	ls->dir.claims = claims;
+	ls->dir.old_claims = ls->dlm->nextid;
 	if (claims)
 		claim_add_member(ls, ls->dlm->self);
 }
@@ -43,8 +43,9 @@ claim_stop(struct dlm_ls *ls, bool claims)
 void
 claim_add_member(struct dlm_ls *ls, uint16_t node)
 {
-	if (!claim_used_by(ls, node) && ls->nclaimers < NITEMS(ls->claimers))
-		ls->claimers[ls->nclaimers++] = node;
+	if (!claim_used_by(ls, node) &&
+	    ls->dir.nclaimers < NITEMS(ls->dir.claimers))
+		ls->dir.claimers[ls->dir.nclaimers++] = node;
 }
 
 bool
@@ -52,8 +53,8 @@ claim_used_by(const struct dlm_ls *ls, uint16_t node)
 {
 	unsigned i;
 
-	for (i = 0; i < ls->nclaimers; i++)
-		if (ls->claimers[i] == node)
+	for (i = 0; i < ls->dir.nclaimers; i++)
+		if (ls->dir.claimers[i] == node)
 			return true;
 	return false;
 }
@@ -61,13 +62,13 @@ claim_used_by(const struct dlm_ls *ls, uint16_t node)
 uint16_t
 claim_needed(const struct dlm_ls *ls, const struct rsb *r)
 {
-	return ls->claims ? dlm_second_keeper(ls, r->hash) : 0;
+	return ls->dir.claims ? dlm_second_keeper(ls, r->hash) : 0;
 }
 
 bool
 claim_pending(const struct dlm_ls *ls, const struct rsb *r)
 {
-	return r->claim > ls->old_claims;
+	return r->claim > ls->dir.old_claims;
 }
 
 void

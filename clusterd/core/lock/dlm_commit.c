@@ -49,7 +49,7 @@ collect_lvb(struct testimony *t, const struct lock *lk)
 static void
 choose_lvb(struct dlm_ls *ls, struct rsb *r)
 {
-	const struct testimony *t = &ls->heard;
+	const struct testimony *t = &ls->walk.heard;
 	/* A master that left cleanly has marked the last value. */
 	const struct known *sure = t->left ? &t->last : &t->sure;
 	const struct known *best = sure->is ? sure : &t->best;
@@ -93,7 +93,7 @@ take_over(struct dlm_ls *ls, struct lock *lk)
 {
 	if (lk->user != NULL)
 		adopt_own_lock(lk);
-	collect_lvb(&ls->heard, lk);
+	collect_lvb(&ls->walk.heard, lk);
 	if (lk->user == NULL) {
 		if (lk->gr == DLM_IV && lk->rq == DLM_IV && !lk->returns)
 			lock_free(ls, lk);
@@ -125,9 +125,9 @@ rebuild_resource(struct dlm_ls *ls, struct rsb *r)
 		{ AT_COPY, take_over },
 	};
 
-	if (ls->midway != r) {
-		memset(&ls->heard, 0, sizeof(ls->heard));
-		ls->heard.untold = !ls->anylost;
+	if (ls->walk.midway != r) {
+		memset(&ls->walk.heard, 0, sizeof(ls->walk.heard));
+		ls->walk.heard.untold = !ls->anylost;
 	}
 	if (!recover_walk(ls, r, legs, NITEMS(legs)))
 		return false;
@@ -243,18 +243,18 @@ recover_run(struct dlm_ls *ls)
 {
 	struct dir *d, *next;
 
-	ls->begun = false;
+	ls->walk.begun = false;
 	ls->work = LW_COMMIT;
-	if (!ls->kept)
+	if (!ls->dir.kept)
 		return;
 	commit_end(ls);
-	for (d = RB_MIN(dir_tree, &ls->dirs); d != NULL && ls->retell;
+	for (d = RB_MIN(dir_tree, &ls->dirs); d != NULL && ls->dir.retell;
 	     d = next) {
 		next = RB_NEXT(dir_tree, &ls->dirs, d);
 		if (d->epoch != (uint32_t)ls->epoch)
 			dir_free(ls, d);
 	}
-	ls->nextop = TAILQ_FIRST(&ls->ops);
+	ls->walk.nextop = TAILQ_FIRST(&ls->ops);
 	ls->work = LW_OPS;
 }
 
@@ -268,7 +268,7 @@ commit_step_resources(struct dlm_ls *ls)
 		if (r == NULL) {
 			commit_end(ls);
 			ls->work = LW_OPS;
-			ls->nextop = TAILQ_FIRST(&ls->ops);
+			ls->walk.nextop = TAILQ_FIRST(&ls->ops);
 			return;
 		}
 		if (!commit_resource(ls, r))
@@ -290,12 +290,12 @@ commit_step_ops(struct dlm_ls *ls)
 	struct rsb *r;
 
 	while (dlm_spend(ls->dlm)) {
-		lk = ls->nextop;
+		lk = ls->walk.nextop;
 		if (lk == NULL) {
 			ls->work = LW_PARKED;
 			return;
 		}
-		ls->nextop = TAILQ_NEXT(lk, inflight);
+		ls->walk.nextop = TAILQ_NEXT(lk, inflight);
 		r = lk->rsb;
 		/* The lookup of an earlier epoch gets no reply. */
 		if (r->lookup != NULL && !is_under_way(ls, r->lookup))

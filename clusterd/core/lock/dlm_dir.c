@@ -238,7 +238,7 @@ dir_late_remove(struct dlm_ls *ls, uint16_t node, const uint8_t *data,
 	struct dlm_msg m;
 	struct rbuf r;
 
-	if (!ls->kept && ls->nformer == 0)
+	if (!ls->dir.kept && ls->dir.nformer == 0)
 		return;
 	rbuf_init(&r, data, len);
 	if (dlm_wire_get(&r, &m))

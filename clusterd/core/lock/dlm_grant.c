@@ -365,7 +365,7 @@ renew(struct dlm_ls *ls, struct rsb *r)
 			r->unseen = TAILQ_FIRST(&r->q[AT_CONVERT]);
 			continue;
 		}
-		if (++ls->passed % PASS_BY == 0 && !dlm_spend(ls->dlm))
+		if (++ls->walk.passed % PASS_BY == 0 && !dlm_spend(ls->dlm))
 			return false;
 		ls->dlm->looked++;
 		r->unseen = lock_beside(lk, true);

@@ -225,6 +225,46 @@ enum ls_work {
 	LW_PARKED	/* ... then messages that came early */
 };
 
+/* The members that hold the directory of a lockspace; each recovery plans them. */
+struct ls_directory {
+	/* Members that have the directory; none: all of them. */
+	unsigned	 nkeepers;
+	uint16_t	 keepers[LS_MEMBERS_MAX];
+	bool		 kept;		/* the directory, in this recovery */
+	bool		 retell;	/* ... but for names that move to a joiner */
+	/* The keepers of the epoch before, if this recovery prunes. */
+	unsigned	 nformer;
+	uint16_t	 former[LS_MEMBERS_MAX];
+	/* Members that use second keepers since the last ordinary recovery. */
+	unsigned	 nclaimers;
+	uint16_t	 claimers[LS_MEMBERS_MAX];
+	bool		 claims;	/* we do so in this epoch */
+	bool		 claims_anew;	/* ... and did not in the one before */
+	uint64_t	 old_claims;	/* ids up to this are of earlier epochs */
+	uint64_t	 nnames;	/* about as many as there are */
+};
+
+/* The position of a recovery that takes several steps. */
+struct ls_walk {
+	/* Where bounded work goes on: the last resource handled. */
+	bool		 begun;
+	struct rsb	*cursor;	/* NULL once it is freed: its key follows */
+	uint64_t	 cursor_hash;
+	uint8_t		 cursor_name[DLM_NAME_MAX];
+	uint8_t		 cursor_len;
+	unsigned	 fetched;	/* resources after it that are prefetched */
+	/* ... in the middle of one, before its lock `unseen`: the next call
+	   begins with it. */
+	struct rsb	*midway;
+	unsigned	 leg;		/* of that walk (dlm_recover.c) */
+	unsigned	 passed;	/* locks, by all walks */
+	struct testimony heard;
+	bool		 holds_one;	/* the walk has seen a granted lock */
+	struct lock	*nextop;
+	struct dir	*nextdir;	/* in LW_CLEAR */
+	struct parked	*nextold;	/* in LW_OLD */
+};
+
 struct dlm_ls {
 	TAILQ_ENTRY(dlm_ls) entry;
 	struct dlm	*dlm;
@@ -243,25 +283,11 @@ struct dlm_ls {
 	const struct lock *writer;	/* and who may write that */
 	unsigned	 nmembers;
 	struct ls_member members[LS_MEMBERS_MAX];
-	/* Members that have the directory; none: all of them. */
-	unsigned	 nkeepers;
-	uint16_t	 keepers[LS_MEMBERS_MAX];
-	bool		 kept;		/* the directory, in this recovery */
-	bool		 retell;	/* ... but for names that move to a joiner */
-	/* The keepers of the epoch before, if this recovery prunes. */
-	unsigned	 nformer;
-	uint16_t	 former[LS_MEMBERS_MAX];
-	struct dir	*nextdir;	/* of that walk, in LW_CLEAR */
-	/* Members that use second keepers since the last ordinary recovery. */
-	unsigned	 nclaimers;
-	uint16_t	 claimers[LS_MEMBERS_MAX];
-	bool		 claims;	/* we do so in this epoch */
-	bool		 claims_anew;	/* ... and did not in the one before */
-	uint64_t	 old_claims;	/* ids up to this are of earlier epochs */
+	struct ls_directory dir;
+	struct ls_walk	 walk;
 	/* Lost members that keep their locks: the epoch is early. */
 	unsigned	 nabsent;
 	uint16_t	 absent[2 * LS_MEMBERS_MAX];
-	uint64_t	 nnames;	/* about as many as there are */
 	/* Of each member: batches had, and announced by its DM_END. */
 	struct {
 		uint64_t ended;		/* bit per member: it said DM_END */
@@ -279,28 +305,12 @@ struct dlm_ls {
 	struct lock_list ops;
 	struct rsb_list	 unfinished;	/* grants that go on in the next step */
 	struct parked_list parked;
-	struct parked	*nextold;	/* of them, in LW_OLD */
 	size_t		 parkedlen;
 	struct late_list late;
 	uint64_t	 nlocks;	/* of our clients */
 	uint64_t	 npersistent, nbinding; /* the sums over its users */
 	uint64_t	 nremote;
 	uint64_t	 nrsbs;
-	/* Where bounded work goes on: the last resource handled. */
-	bool		 begun;
-	struct rsb	*cursor;	/* NULL once it is freed: its key follows */
-	uint64_t	 cursor_hash;
-	uint8_t		 cursor_name[DLM_NAME_MAX];
-	uint8_t		 cursor_len;
-	unsigned	 fetched;	/* resources after it that are prefetched */
-	/* ... in the middle of one, before its lock `unseen`: the next call
-	   begins with it. */
-	struct rsb	*midway;
-	unsigned	 leg;		/* of that walk (dlm_recover.c) */
-	unsigned	 passed;	/* locks, by all walks */
-	struct testimony heard;
-	bool		 holds_one;	/* the walk has seen a granted lock */
-	struct lock	*nextop;
 	struct batch	 out[LS_MEMBERS_MAX];
 	uint64_t	 npurged, nrebuilt;	/* of this recovery */
 };

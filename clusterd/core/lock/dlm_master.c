@@ -112,7 +112,7 @@ master_bast(struct dlm_ls *ls, struct lock *lk, int mode)
 void
 master_reap(struct dlm_ls *ls, struct rsb *r)
 {
-	if (!rsb_empty(r) || r->unfinished || r == ls->midway ||
+	if (!rsb_empty(r) || r->unfinished || r == ls->walk.midway ||
 	    r->dequeued > 0)
 		return;
 	/* Before that the directory is not complete. */

@@ -40,15 +40,16 @@ hash_nodes(uint32_t role, const uint16_t *nodes, unsigned n)
 uint64_t
 plan_digest(const struct dlm_ls *ls)
 {
-	uint64_t digest = (uint64_t)ls->kept | (uint64_t)ls->retell << 1;
+	uint64_t digest =
+	    (uint64_t)ls->dir.kept | (uint64_t)ls->dir.retell << 1;
 
 	if (!ls->dlm->agrees)
 		return 0;
-	if (ls->nabsent > 0 || ls->nformer > 0)
+	if (ls->nabsent > 0 || ls->dir.nformer > 0)
 		digest |= ls->plan.ordinary_run << 2;
-	return digest + hash_nodes(1, ls->keepers, ls->nkeepers) +
-	    hash_nodes(2, ls->former, ls->nformer) +
-	    hash_nodes(3, ls->claimers, ls->nclaimers) +
+	return digest + hash_nodes(1, ls->dir.keepers, ls->dir.nkeepers) +
+	    hash_nodes(2, ls->dir.former, ls->dir.nformer) +
+	    hash_nodes(3, ls->dir.claimers, ls->dir.nclaimers) +
 	    hash_nodes(4, ls->absent, ls->nabsent);
 }
 

@@ -57,11 +57,11 @@ fetch_subtree(const struct dlm_ls *ls, const struct rsb *root)
 void
 prefetch_after(struct dlm_ls *ls, const struct rsb *r)
 {
-	for (r = RB_RIGHT(r, entry); ls->fetched == 0 && r != NULL;
+	for (r = RB_RIGHT(r, entry); ls->walk.fetched == 0 && r != NULL;
 	     r = RB_LEFT(r, entry))
-		ls->fetched = fetch_subtree(ls, r);
-	if (ls->fetched > 0)
-		ls->fetched--;
+		ls->walk.fetched = fetch_subtree(ls, r);
+	if (ls->walk.fetched > 0)
+		ls->walk.fetched--;
 }
 
 /* The searches that one record of a DM_LOCKS will cause. */

@@ -62,8 +62,8 @@ op_end(struct dlm_ls *ls, struct lock *lk)
 {
 	if (lk->op == OP_NONE)
 		return;
-	if (ls->nextop == lk)
-		ls->nextop = TAILQ_NEXT(lk, inflight);
+	if (ls->walk.nextop == lk)
+		ls->walk.nextop = TAILQ_NEXT(lk, inflight);
 	TAILQ_REMOVE(&ls->ops, lk, inflight);
 	lk->user->nops--;
 	lk->op = OP_NONE;
@@ -85,8 +85,8 @@ op_begin(struct dlm_ls *ls, struct lock *lk, enum lock_op op)
 	if (op != OP_UNLOCK)
 		owner_assign(ls, lk);
 	/* The walk that sends everything again may be at its end already. */
-	if (ls->work == LW_OPS && ls->nextop == NULL)
-		ls->nextop = lk;
+	if (ls->work == LW_OPS && ls->walk.nextop == NULL)
+		ls->walk.nextop = lk;
 }
 
 static int

@@ -29,13 +29,13 @@
 void
 prune_begin(struct dlm_ls *ls, bool complete)
 {
-	ls->nformer = 0;
-	ls->nextdir = NULL;
+	ls->dir.nformer = 0;
+	ls->walk.nextdir = NULL;
 	if (!complete || !ls->anygone || !ls->dlm->agrees)
 		return;
-	ls->nformer = ls->nkeepers;
-	memcpy(ls->former, ls->keepers, sizeof(ls->former));
-	ls->nextdir = RB_MIN(dir_tree, &ls->dirs);
+	ls->dir.nformer = ls->dir.nkeepers;
+	memcpy(ls->dir.former, ls->dir.keepers, sizeof(ls->dir.former));
+	ls->walk.nextdir = RB_MIN(dir_tree, &ls->dirs);
 }
 
 /* P2 */
@@ -45,10 +45,10 @@ prune_step(struct dlm_ls *ls)
 	uint16_t self = ls->dlm->self;
 	struct dir *d;
 
-	while ((d = ls->nextdir) != NULL) {
+	while ((d = ls->walk.nextdir) != NULL) {
 		if (!dlm_spend(ls->dlm))
 			return false;
-		ls->nextdir = RB_NEXT(dir_tree, &ls->dirs, d);
+		ls->walk.nextdir = RB_NEXT(dir_tree, &ls->dirs, d);
 		if (ls_gone(ls, d->master) ||
 		    dlm_former_keeper(ls, d->hash) != self ||
 		    dlm_keeper(ls, d->hash) != self)
@@ -63,9 +63,9 @@ prune_must_send(const struct dlm_ls *ls, const struct rsb *r)
 {
 	uint16_t keeper;
 
-	if (ls->nformer == 0)
+	if (ls->dir.nformer == 0)
 		return true;
 	keeper = dlm_keeper(ls, r->hash);
 	return keeper != dlm_former_keeper(ls, r->hash) ||
-	    (keeper == ls->dlm->self && ls->claims);
+	    (keeper == ls->dlm->self && ls->dir.claims);
 }

@@ -118,7 +118,7 @@ recover_drop_batches(struct dlm_ls *ls)
 struct rsb *
 recover_next_rsb(struct dlm_ls *ls)
 {
-	return ls->midway != NULL ? ls->midway : rsb_after(ls);
+	return ls->walk.midway != NULL ? ls->walk.midway : rsb_after(ls);
 }
 
 /* False: there is more of it. */
@@ -126,19 +126,19 @@ bool
 recover_walk(struct dlm_ls *ls, struct rsb *r, const struct leg *legs,
     unsigned n)
 {
-	bool again = ls->midway == r;
-	unsigned i = again ? ls->leg : 0;
+	bool again = ls->walk.midway == r;
+	unsigned i = again ? ls->walk.leg : 0;
 	struct lock *lk, *next;
 
-	ls->midway = NULL;
+	ls->walk.midway = NULL;
 	for (; i < n; i++) {
 		lk = again ? r->unseen : TAILQ_FIRST(&r->q[legs[i].at]);
 		again = false;
 		for (; lk != NULL; lk = next) {
-			if (++ls->passed % LOCKS_A_UNIT == 0 &&
+			if (++ls->walk.passed % LOCKS_A_UNIT == 0 &&
 			    !dlm_spend(ls->dlm)) {
-				ls->midway = r;
-				ls->leg = i;
+				ls->walk.midway = r;
+				ls->walk.leg = i;
 				r->unseen = lk;
 				r->fromhead = false;
 				return false;
@@ -175,12 +175,13 @@ choose_keepers(struct dlm_ls *ls)
 {
 	unsigned i;
 
-	if (ls->nabsent > 0 || (ls->kept && ls->nnames > ls->dlm->moved))
+	if (ls->nabsent > 0 ||
+	    (ls->dir.kept && ls->dir.nnames > ls->dlm->moved))
 		return;
-	ls->retell = ls->kept;
-	ls->nkeepers = ls->nmembers;
+	ls->dir.retell = ls->dir.kept;
+	ls->dir.nkeepers = ls->nmembers;
 	for (i = 0; i < ls->nmembers; i++)
-		ls->keepers[i] = ls->members[i].node;
+		ls->dir.keepers[i] = ls->members[i].node;
 }
 
 /* A joiner learns of it by these words alone. */
@@ -191,18 +192,18 @@ hear_keeper(struct dlm_ls *ls, uint16_t node, uint64_t id)
 
 	if ((id & END_CLAIMS) != 0)
 		claim_add_member(ls, node);
-	for (i = 0; i < ls->nkeepers && ls->keepers[i] != node; i++)
+	for (i = 0; i < ls->dir.nkeepers && ls->dir.keepers[i] != node; i++)
 		continue;
 	/* dlm_plan.2 */
-	if ((id & END_KEPT) != 0 ? !ls->kept && !ls->plan.joins :
-				   i < ls->nkeepers)
+	if ((id & END_KEPT) != 0 ? !ls->dir.kept && !ls->plan.joins :
+				   i < ls->dir.nkeepers)
 		ls->plan.differs = node;
 	if ((id & END_KEPT) == 0 || ls->plan.differs != 0)
 		return;
-	ls->kept = true;
-	ls->nnames += id & ~(END_KEPT | END_KEEPER | END_CLAIMS);
-	if ((id & END_KEEPER) != 0 && i == ls->nkeepers)
-		ls->keepers[ls->nkeepers++] = node;
+	ls->dir.kept = true;
+	ls->dir.nnames += id & ~(END_KEPT | END_KEEPER | END_CLAIMS);
+	if ((id & END_KEEPER) != 0 && i == ls->dir.nkeepers)
+		ls->dir.keepers[ls->dir.nkeepers++] = node;
 }
 
 /*
@@ -245,14 +246,14 @@ end_stage(struct dlm_ls *ls)
 	};
 	unsigned i;
 
-	if (ls->stage == LSS_DIR && ls->kept) {
+	if (ls->stage == LSS_DIR && ls->dir.kept) {
 		m.id = END_KEPT | ls->nrsbs;
-		for (i = 0; i < ls->nkeepers; i++)
-			if (ls->keepers[i] == ls->dlm->self)
+		for (i = 0; i < ls->dir.nkeepers; i++)
+			if (ls->dir.keepers[i] == ls->dlm->self)
 				m.id |= END_KEEPER;
-		ls->nnames += ls->nrsbs;
+		ls->dir.nnames += ls->nrsbs;
 	}
-	if (ls->stage == LSS_DIR && ls->claims)
+	if (ls->stage == LSS_DIR && ls->dir.claims)
 		m.id |= END_CLAIMS;
 	if (ls->stage != LSS_DIR)
 		m.id = plan_digest(ls);
@@ -340,7 +341,8 @@ forget(struct dlm_ls *ls)
 static void
 step_clear(struct dlm_ls *ls)
 {
-	if (!ls->kept && !(ls->nformer > 0 ? prune_step(ls) : forget(ls)))
+	if (!ls->dir.kept &&
+	    !(ls->dir.nformer > 0 ? prune_step(ls) : forget(ls)))
 		return;
 	vote(ls);
 	unpark_recovery(ls);
@@ -369,7 +371,7 @@ step_names(struct dlm_ls *ls)
 {
 	struct rsb *r;
 
-	if (ls->kept && ls->stage == LSS_DIR) {
+	if (ls->dir.kept && ls->stage == LSS_DIR) {
 		end_stage(ls);
 		return;
 	}
@@ -593,7 +595,7 @@ step_locks(struct dlm_ls *ls)
 	struct rsb *r;
 	bool over;
 
-	if (ls->kept) {
+	if (ls->dir.kept) {
 		end_stage(ls);
 		return;
 	}

@@ -137,19 +137,19 @@ heaviest(const struct dlm_ls *ls, uint64_t hash, const uint16_t *nodes,
 uint16_t
 dlm_keeper(const struct dlm_ls *ls, uint64_t hash)
 {
-	return heaviest(ls, hash, ls->keepers, ls->nkeepers, 0);
+	return heaviest(ls, hash, ls->dir.keepers, ls->dir.nkeepers, 0);
 }
 
 uint16_t
 dlm_former_keeper(const struct dlm_ls *ls, uint64_t hash)
 {
-	return heaviest(ls, hash, ls->former, ls->nformer, 0);
+	return heaviest(ls, hash, ls->dir.former, ls->dir.nformer, 0);
 }
 
 uint16_t
 dlm_second_keeper(const struct dlm_ls *ls, uint64_t hash)
 {
-	return heaviest(ls, hash, ls->keepers, ls->nkeepers,
+	return heaviest(ls, hash, ls->dir.keepers, ls->dir.nkeepers,
 	    dlm_keeper(ls, hash));
 }
 
@@ -206,22 +206,22 @@ rsb_after(struct dlm_ls *ls)
 {
 	struct rsb key, *r;
 
-	if (!ls->begun) {
+	if (!ls->walk.begun) {
 		r = RB_MIN(rsb_tree, &ls->rsbs);
-	} else if (ls->cursor != NULL) {
-		prefetch_after(ls, ls->cursor);
-		r = RB_NEXT(rsb_tree, &ls->rsbs, ls->cursor);
+	} else if (ls->walk.cursor != NULL) {
+		prefetch_after(ls, ls->walk.cursor);
+		r = RB_NEXT(rsb_tree, &ls->rsbs, ls->walk.cursor);
 	} else {
-		key.hash = ls->cursor_hash;
-		key.name = ls->cursor_name;
-		key.namelen = ls->cursor_len;
+		key.hash = ls->walk.cursor_hash;
+		key.name = ls->walk.cursor_name;
+		key.namelen = ls->walk.cursor_len;
 		r = RB_NFIND(rsb_tree, &ls->rsbs, &key);
 		if (r != NULL && rsb_cmp(r, &key) == 0)
 			r = RB_NEXT(rsb_tree, &ls->rsbs, r);
 	}
 	if (r != NULL) {
-		ls->begun = true;
-		ls->cursor = r;
+		ls->walk.begun = true;
+		ls->walk.cursor = r;
 	}
 	return r;
 }
@@ -241,11 +241,11 @@ void
 rsb_free(struct dlm_ls *ls, struct rsb *r)
 {
 	ASSERT(rsb_empty(r));
-	if (ls->cursor == r) {
-		ls->cursor = NULL;
-		ls->cursor_hash = r->hash;
-		ls->cursor_len = r->namelen;
-		memcpy(ls->cursor_name, r->name, r->namelen);
+	if (ls->walk.cursor == r) {
+		ls->walk.cursor = NULL;
+		ls->walk.cursor_hash = r->hash;
+		ls->walk.cursor_len = r->namelen;
+		memcpy(ls->walk.cursor_name, r->name, r->namelen);
 	}
 	RB_REMOVE(rsb_tree, &ls->rsbs, r);
 	ls->nrsbs--;
@@ -293,8 +293,8 @@ dir_set(struct dlm_ls *ls, const uint8_t *name, size_t len, uint16_t master)
 void
 dir_free(struct dlm_ls *ls, struct dir *d)
 {
-	if (ls->nextdir == d)
-		ls->nextdir = RB_NEXT(dir_tree, &ls->dirs, d);
+	if (ls->walk.nextdir == d)
+		ls->walk.nextdir = RB_NEXT(dir_tree, &ls->dirs, d);
 	RB_REMOVE(dir_tree, &ls->dirs, d);
 	free(d);
 }
@@ -347,8 +347,8 @@ lock_free(struct dlm_ls *ls, struct lock *lk)
 	struct rsb *r = lk->rsb;
 
 	if (lk->op != OP_NONE) {
-		if (ls->nextop == lk)
-			ls->nextop = TAILQ_NEXT(lk, inflight);
+		if (ls->walk.nextop == lk)
+			ls->walk.nextop = TAILQ_NEXT(lk, inflight);
 		TAILQ_REMOVE(&ls->ops, lk, inflight);
 		lk->user->nops--;
 	}

@@ -86,10 +86,10 @@ space_old_step(struct dlm_ls *ls)
 {
 	struct parked *p;
 
-	while ((p = ls->nextold) != NULL) {
+	while ((p = ls->walk.nextold) != NULL) {
 		if (!dlm_spend(ls->dlm))
 			return false;
-		ls->nextold = TAILQ_NEXT(p, entry);
+		ls->walk.nextold = TAILQ_NEXT(p, entry);
 		if (p->epoch >= ls->epoch)
 			continue;
 		if (p->data[0] == DM_LEFT)
@@ -105,8 +105,8 @@ static void
 begin(struct dlm_ls *ls, enum ls_work work)
 {
 	ls->work = work;
-	ls->begun = false;
-	ls->midway = NULL;
+	ls->walk.begun = false;
+	ls->walk.midway = NULL;
 }
 
 /* Mostly it is little, and done at once; of many lockspaces the rest waits. */
@@ -123,12 +123,12 @@ stop_early(struct dlm_ls *ls, const struct ls_event *ev)
 {
 	unsigned i;
 
-	ASSERT(ls->nkeepers > 0 && !ls->anygone);
+	ASSERT(ls->dir.nkeepers > 0 && !ls->anygone);
 	ASSERT(ev->nlost <= NITEMS(ls->absent));
 	for (i = 0; i < ev->nlost; i++)
 		ls->absent[i] = ev->lost[i].node;
 	ls->nabsent = ev->nlost;
-	ls->kept = true;
+	ls->dir.kept = true;
 	claim_stop(ls, false);
 }
 
@@ -140,13 +140,13 @@ stop_ordinary(struct dlm_ls *ls, const struct ls_event *ev, bool ran)
 		ls->anylost = true;
 	}
 	note_gone(ls, ev);
-	ls->kept =
-	    ran && !ls->anygone && ls->nkeepers > 0 && ls->dlm->bequeaths;
+	ls->dir.kept =
+	    ran && !ls->anygone && ls->dir.nkeepers > 0 && ls->dlm->bequeaths;
 	/* The loss of a sole keeper would leave every new name in doubt. */
-	if (ls->nkeepers == 1 && ev->nmembers > 1 &&
-	    claim_used_by(ls, ls->keepers[0]))
-		ls->kept = false;
-	ls->nclaimers = 0;
+	if (ls->dir.nkeepers == 1 && ev->nmembers > 1 &&
+	    claim_used_by(ls, ls->dir.keepers[0]))
+		ls->dir.kept = false;
+	ls->dir.nclaimers = 0;
 	claim_stop(ls, ev->claims);
 }
 
@@ -166,18 +166,18 @@ stop(struct dlm *d, struct dlm_ls *ls, const struct ls_event *ev)
 	else
 		stop_ordinary(ls, ev, ran);
 	prune_begin(ls, ran || was_early);
-	if (!ls->kept)
-		ls->nkeepers = 0;
-	ls->retell = false;
-	ls->nnames = 0;
+	if (!ls->dir.kept)
+		ls->dir.nkeepers = 0;
+	ls->dir.retell = false;
+	ls->dir.nnames = 0;
 	ls->epoch = ev->epoch;
 	ls->stage = LSS_STOP;
 	ls->nmembers = MIN(ev->nmembers, LS_MEMBERS_MAX);
 	memcpy(ls->members, ev->members, ls->nmembers * sizeof(ls->members[0]));
 	memset(ls->part, 0, sizeof(ls->part));
-	ls->nextop = NULL;
+	ls->walk.nextop = NULL;
 	recover_drop_batches(ls);
-	ls->nextold = TAILQ_FIRST(&ls->parked);
+	ls->walk.nextold = TAILQ_FIRST(&ls->parked);
 	begin(ls, LW_OLD);
 }
 
@@ -190,7 +190,7 @@ stage(struct dlm_ls *ls, const struct ls_event *ev)
 	ls->stage = ev->stage;
 	if (ev->stage == LSS_DIR)
 		begin(ls, ls->nabsent > 0 ? LW_ABSENT : LW_NAMES);
-	else if (ls->retell || (ls->kept && ls->claims_anew))
+	else if (ls->dir.retell || (ls->dir.kept && ls->dir.claims_anew))
 		begin(ls, LW_NAMES);
 	else
 		begin(ls, LW_LOCKS);
@@ -245,8 +245,8 @@ leave(struct dlm_ls *ls, const struct ls_event *ev)
 	ls->nmembers = MIN(ev->nmembers, LS_MEMBERS_MAX);
 	memcpy(ls->members, ev->members, ls->nmembers * sizeof(ls->members[0]));
 	recover_drop_batches(ls);
-	ls->begun = false;
-	ls->midway = NULL;
+	ls->walk.begun = false;
+	ls->walk.midway = NULL;
 	ls->leaves = ls->dlm->bequeaths;
 	if (ls->leaves)
 		ls->leaves = recover_leave(ls);
@@ -369,8 +369,8 @@ space_park(struct dlm_ls *ls, uint16_t node, uint64_t epoch,
 	memcpy(p->data, data, len);
 	TAILQ_INSERT_TAIL(&ls->parked, p, entry);
 	/* The walk through them may be at its end already. */
-	if (ls->work == LW_OLD && ls->nextold == NULL)
-		ls->nextold = p;
+	if (ls->work == LW_OLD && ls->walk.nextold == NULL)
+		ls->walk.nextold = p;
 	ls->parkedlen += len;
 }
 

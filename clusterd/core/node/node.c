@@ -276,7 +276,8 @@ client_input(struct node *n, const struct event *ev)
 	if (ev->type != EV_CLIENT_ROOM)
 		client_event(n->client, ev, &n->bus);
 	else if (client_known(n->client, ev->client))
-		fanout_set_writable(n->fanout, ev->client, ev->ok, n->now);
+		fanout_set_writable(n->fanout, ev->client, ev->writable,
+		    n->now);
 }
 
 static void
@@ -303,9 +304,9 @@ dispatch(struct node *n, const struct event *ev)
 		client_input(n, ev);
 		break;
 	case EV_PAST:
-		if (ev->req == PAST_EVENT)
+		if (ev->past == PAST_EVENT)
 			events_loaded(n->events, ev->data, ev->len);
-		else if (ev->req == PAST_REMOVED)
+		else if (ev->past == PAST_REMOVED)
 			removal_loaded(n->removal, ev->data, ev->len);
 		else
 			node_fence_event(n, ev);
@@ -334,9 +335,9 @@ dispatch(struct node *n, const struct event *ev)
 		node_reload_event(n, ev);
 		break;
 	case EV_FLUSH:
-		n->slow = ev->slow;
-		n->scarce = ev->scarce;
-		backpressure_stall(n, ev->stop);
+		n->slow = ev->flush.slow;
+		n->scarce = ev->flush.scarce;
+		backpressure_stall(n, ev->flush.stall);
 		break;
 	case EV_GATEWAY:
 		node_gateway_event(n, ev);
@@ -345,7 +346,7 @@ dispatch(struct node *n, const struct event *ev)
 		node_provider_event(n, ev);
 		break;
 	case EV_CARRIER:
-		member_carrier(n->member, ev->ok, n->now);
+		member_carrier(n->member, ev->carrier, n->now);
 		break;
 	case EV_MAINT:
 		maint_event(n->maint, ev);

@@ -30,7 +30,8 @@ add_path(const struct paths *p, const char *path, const char *name)
 {
 	char key[128];
 
-	snprintf(key, sizeof(key), "%s%s", path, name);
+	strlcpy(key, path, sizeof(key));
+	strlcat(key, name, sizeof(key));
 	p->found(p->arg, key);
 }
 
@@ -123,7 +124,8 @@ check_links(const struct conf *old, const struct conf *now,
 		if (o == NULL ||
 		    memcmp(o->links, n->links, sizeof(n->links)) == 0)
 			continue;
-		snprintf(key, sizeof(key), "%s.links", n->name);
+		strlcpy(key, n->name, sizeof(key));
+		strlcat(key, ".links", sizeof(key));
 		add_path(p, "nodes.", key);
 	}
 }

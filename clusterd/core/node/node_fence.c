@@ -149,17 +149,17 @@ node_fence_event(struct node *n, const struct event *ev)
 	}
 	names_told(ev, text, sizeof(text));
 	if (ev->type == EV_FENCE_DONE)
-		fencing_done(n->fencing, ev->req, ev->ok, ev->verified, text,
+		fencing_done(n->fencing, ev->req, ev->ok, ev->proof, text,
 		    &n->bus);
 	else if (ev->type == EV_UNFENCED)
-		unfence_finished(n->unfence, ev->req, ev->ok, ev->verified,
-		    text, &n->bus);
+		unfence_finished(n->unfence, ev->req, ev->ok, ev->proof, text,
+		    &n->bus);
 	else if (ev->req == 0)
 		devices_cannot_ack(n->devices, text, &n->bus);
 	else if (!unfence_key_checked(n->unfence, ev->req, ev->ok,
-		     (enum fence_plug)ev->verified, text, &n->bus))
+		     (enum fence_plug)ev->plug, text, &n->bus))
 		devices_tested(n->devices, ev->req, ev->ok,
-		    (enum fence_plug)ev->verified, text, &n->bus);
+		    (enum fence_plug)ev->plug, text, &n->bus);
 }
 
 void

@@ -713,7 +713,7 @@ conf_commit_event(struct conf_commit *r, const struct event *ev,
 			r->storing = false;
 			check_proposal(r, bus);
 		} else if (r->p.state == PR_APPLIED &&
-		    ev->req == r->st.now.number)
+		    ev->revision == r->st.now.number)
 			send_vote(r, ev->ok, why, bus);
 		break;
 	}

@@ -77,19 +77,20 @@ request_new(struct conf_commit *r, const struct event *ev, struct bus *bus)
 	*q = (struct request){ .number = q->number,
 		.text = conf_commit_copy(ev->data + REVISION_ID, len),
 		.len = len,
-		.dry = !ev->ok,
+		.dry = !ev->revise.apply,
 		.timed = timed,
 		.client = ev->client,
 		.msgid = ev->msgid,
 		.found = r->st.now };
 	memcpy(q->after, ev->data, REVISION_ID);
 	conf_commit_hash(q->id, q->text, len);
-	if (ev->meaning != NULL)
-		memcpy(q->meaning, ev->meaning, sizeof(q->meaning));
-	if (ev->sig != NULL)
-		memcpy(q->sig, ev->sig, SIG_LEN);
-	strlcpy(q->file, ev->file == NULL ? "" : ev->file, sizeof(q->file));
-	strlcpy(q->advice, ev->advice == NULL ? "" : ev->advice,
+	if (ev->revise.meaning != NULL)
+		memcpy(q->meaning, ev->revise.meaning, sizeof(q->meaning));
+	if (ev->revise.sig != NULL)
+		memcpy(q->sig, ev->revise.sig, SIG_LEN);
+	strlcpy(q->file, ev->revise.file == NULL ? "" : ev->revise.file,
+	    sizeof(q->file));
+	strlcpy(q->advice, ev->revise.advice == NULL ? "" : ev->revise.advice,
 	    sizeof(q->advice));
 	if (len == 0 || len > CONF_COMMIT_TEXT_MAX)
 		request_answer(r, EINVAL,

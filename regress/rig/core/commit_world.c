@@ -90,6 +90,7 @@ parent(struct part *p, const struct action *a)
 		p->number = a->req;
 		p->last = a->code == REVISE_FETCHED;
 		ev.type = EV_REVISED;
+		ev.revision = a->req;
 	} else
 		p->checks++;
 	if (p->mute)
@@ -276,7 +277,9 @@ void
 world_ask_after(struct world *w, unsigned i, const char *text, size_t len,
     bool only, const char *after)
 {
-	struct event ev = { .type = EV_REVISE, .client = CLIENT, .ok = !only };
+	struct event ev = { .type = EV_REVISE,
+		.client = CLIENT,
+		.revise.apply = !only };
 	uint8_t id[REVISION_ID] = { 0 };
 	struct wbuf data;
 

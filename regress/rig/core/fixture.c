@@ -794,15 +794,15 @@ run_event(struct fix *fx, struct fev *fe)
 		ev.type = EV_FENCE_DONE;
 		ev.req = fe->req;
 		ev.ok = fe->device != FIX_FAIL;
-		ev.verified = ev.ok && fe->device != FIX_UNPROVEN;
+		ev.proof = ev.ok && fe->device != FIX_UNPROVEN;
 	}
 	if (fe->type == FEV_TESTED) {
 		ev.type = EV_FENCE_TESTED;
 		ev.req = fe->req;
 		ev.ok = fe->ok;
-		ev.verified = !fe->ok ? PLUG_UNKNOWN :
-		    fn->misled	      ? PLUG_OFF :
-					PLUG_ON;
+		ev.plug = !fe->ok ? PLUG_UNKNOWN :
+		    fn->misled	  ? PLUG_OFF :
+				    PLUG_ON;
 		ev.data = (const uint8_t *)refused;
 		ev.len = fe->ok ? 0 : sizeof(refused) - 1;
 	}
@@ -943,7 +943,7 @@ fixture_join(struct fix *fx, uint16_t id)
 void
 fixture_hold(struct fix *fx, uint16_t id, bool slow)
 {
-	struct event ev = { .type = EV_FLUSH, .slow = slow };
+	struct event ev = { .type = EV_FLUSH, .flush.slow = slow };
 
 	step(fx, &fx->nodes[id], &ev);
 }

@@ -223,7 +223,7 @@ fenced(struct rig *r)
 	struct event ev = { .type = EV_FENCE_DONE,
 		.req = r->fence_req,
 		.ok = true,
-		.verified = true };
+		.proof = true };
 
 	r->fence_at = 0;
 	rig_step(r, r->fence_by, &ev);

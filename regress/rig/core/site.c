@@ -171,11 +171,11 @@ fence(struct site *s, unsigned i, const struct action *a)
 		"fence_port") == 0) {
 		s->port_fences++;
 		p->ev.ok = !s->ports_fail;
-		p->ev.verified = FENCE_FABRIC;
+		p->ev.proof = FENCE_FABRIC;
 		return;
 	}
 	p->ev.ok = !s->fences_fail;
-	p->ev.verified = FENCE_PROVEN;
+	p->ev.proof = FENCE_PROVEN;
 	if (p->ev.ok)
 		site_off(s, BIT(address(&s->m[i], a->node)));
 }
@@ -228,7 +228,7 @@ read_entries(struct site *s, unsigned i, int of)
 		p = k < n ? post(s, i, EV_PAST, m->entries[k]->data,
 				m->entries[k]->len) :
 			    post(s, i, EV_PAST, NULL, 0);
-		p->ev.req = (uint32_t)of;
+		p->ev.past = (enum past_of)of;
 		p->at += s->slow_read + k;
 	}
 }

@@ -44,7 +44,8 @@ input(void *arg, struct event *ev)
 						"hello ",
 		    sizeof(seen));
 	else if (ev->type == EV_CLIENT_CLOSE)
-		strlcat(seen, ev->held ? "held " : "gone ", sizeof(seen));
+		strlcat(seen, ev->closed.held ? "held " : "gone ",
+		    sizeof(seen));
 	else if (ev->type == EV_LET_GO)
 		strlcat(seen, "let-go ", sizeof(seen));
 }

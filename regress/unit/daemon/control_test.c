@@ -55,7 +55,7 @@ input(void *arg, struct event *ev)
 		seen[nseen].uid = ev->uid;
 		seen[nseen].pid = ev->pid;
 		seen[nseen].msgtype = ev->msgtype;
-		seen[nseen].unaware = ev->unaware;
+		seen[nseen].unaware = ev->closed.unaware;
 		nseen++;
 	}
 	nopen += ev->type == EV_CLIENT_OPEN;
@@ -535,7 +535,7 @@ static unsigned rooms, full;
 static void
 count_rooms(const struct event *ev)
 {
-	if (ev->type == EV_CLIENT_ROOM && ev->ok)
+	if (ev->type == EV_CLIENT_ROOM && ev->writable)
 		rooms++;
 	else if (ev->type == EV_CLIENT_ROOM)
 		full++;

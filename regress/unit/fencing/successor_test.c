@@ -105,7 +105,7 @@ end_attempt(struct site *s, bool ok)
 	struct event ev = { .type = EV_FENCE_DONE,
 		.req = s->m[at].node->fencing->req,
 		.ok = ok,
-		.verified = FENCE_PROVEN };
+		.proof = FENCE_PROVEN };
 
 	if (ok)
 		site_off(s, BIT(VICTIM));

@@ -136,7 +136,7 @@ ATF_TC_BODY(claims_and_file_locks, tc)
 		begin(FEATURES);
 		ls = TAILQ_FIRST(&fx.node[1].d->spaces);
 		if (run == 0)
-			ls->nclaimers--;
+			ls->dir.nclaimers--;
 		else
 			ls->plan.ordinary_run--;
 		fx_kill(&fx, 3);

@@ -62,7 +62,7 @@ require_entries(unsigned node)
 			continue;
 		require_entry(dlm_keeper(ls, r->hash), r);
 		n++;
-		if (dlm_keeper(ls, r->hash) == node && ls->claims) {
+		if (dlm_keeper(ls, r->hash) == node && ls->dir.claims) {
 			require_entry(dlm_second_keeper(ls, r->hash), r);
 			n++;
 		}

@@ -325,7 +325,7 @@ ATF_TC_BODY(who_was_closed_is_unaware, tc)
 	setup();
 	for (i = 0; i < 2; i++) {
 		hello(5, ~0u);
-		ev.unaware = i == 1;
+		ev.closed.unaware = i == 1;
 		client_event(cl, &ev, &bus);
 		n = bus_take(&bus);
 		ATF_REQUIRE(n != NULL && n->type == NOTE_CLIENT_GONE);

@@ -107,7 +107,7 @@ ATF_TC_BODY(answered_when_on_all_disks, tc)
 	ATF_CHECK_EQ(w->p[1].taken, 1);
 	ATF_CHECK_EQ(w->answers, 0);
 	ev.type = EV_REVISED;
-	ev.req = w->p[3].req;
+	ev.revision = w->p[3].req;
 	conf_commit_event(w->p[3].r, &ev, &w->p[3].bus);
 	world_drain(w);
 	ATF_CHECK_EQ(w->answers, 1);
