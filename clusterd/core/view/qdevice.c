@@ -450,8 +450,9 @@ device_note(struct device *d, const struct note *note, struct bus *bus)
 		return;
 	}
 	d->poll_at = bus->now + POLL_US;
-	if (wrote)
-		d->write_failed = !note->qdevice_done.ok;
+	/* A failed read shows an outage, so the write says nothing about protection. */
+	if (wrote || !note->qdevice_done.ok)
+		d->write_failed = wrote && !note->qdevice_done.ok;
 	l = calloc(1, sizeof(*l));
 	ASSERT(l != NULL);
 	if (!note->qdevice_done.ok) {

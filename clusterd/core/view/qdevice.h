@@ -69,7 +69,7 @@ struct device {
 	uint64_t	 answered_at;	/* when it last could be read; 0: never */
 	uint64_t	 op_at;		/* us; the request under way began */
 	uint64_t	 took;		/* us; the last one that was answered */
-	bool		 write_failed;	/* as of the last write */
+	bool		 write_failed;	/* the last write failed, but no read since */
 	bool		 blank;		/* it remembers nothing for sure */
 	char		 why[DEVICE_WHY_MAX];
 };

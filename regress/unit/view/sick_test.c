@@ -270,6 +270,32 @@ ATF_TC_BODY(read_only_disk, tc)
 	site_free(s);
 }
 
+/* A write that failed in a past outage must not turn the rule off. */
+ATF_TC_WITHOUT_HEAD(disk_is_back);
+ATF_TC_BODY(disk_is_back, tc)
+{
+	for (unsigned lossy = 0; lossy < 3; lossy++) {
+		struct site *s = start_with_disk();
+		unsigned i, other = (lossy + 1) % 3;
+
+		site_plug(s, THREE, false);
+		EACH(i, THREE)
+		s->m[i].no_disk = true;
+		site_run(s, 10 * SECOND);
+		site_plug(s, THREE, true);
+		SITE_REQUIRE(s, site_settle(s, THREE, 20 * SECOND));
+		EACH(i, THREE)
+		s->m[i].no_disk = false;
+		site_run(s, 20 * SECOND);
+		s->m[lossy].loss = 400;
+		for (i = 0; i < 300 && is_member(s, other, lossy); i++)
+			site_run(s, 100 * MS);
+		SITE_REQUIRE(s, !is_member(s, other, lossy));
+		SITE_REQUIRE(s, is_member(s, other, (lossy + 2) % 3));
+		site_free(s);
+	}
+}
+
 ATF_TP_ADD_TCS(tp)
 {
 	ATF_TP_ADD_TC(tp, leader_goes);
@@ -282,5 +308,6 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, tie_breaker);
 	ATF_TP_ADD_TC(tp, one_lacks_disk);
 	ATF_TP_ADD_TC(tp, read_only_disk);
+	ATF_TP_ADD_TC(tp, disk_is_back);
 	return atf_no_error();
 }
