@@ -77,7 +77,7 @@ make_modules(struct node *n, const struct node_config *nc)
 	n->quorum = quorum_new(n->conf, n->self);
 	n->lspace = lspace_new(n->conf, n->self, n->inc);
 	n->dgrams = dgrams_new(n->conf, n->self);
-	n->asks = show_remote_new(n);
+	n->queries = show_remote_new(n);
 	n->maint = maint_new(n);
 	n->plock = plock_new(n->lspace, n->self, nc->lend);
 	n->dlm = dlm_new(n->self, n->inc);
@@ -87,7 +87,7 @@ make_modules(struct node *n, const struct node_config *nc)
 	return n->fanout != NULL && n->conf_commit != NULL &&
 	    n->removal != NULL && n->member != NULL && n->lease != NULL &&
 	    n->order != NULL && n->quorum != NULL && n->lspace != NULL &&
-	    n->dgrams != NULL && n->asks != NULL && n->maint != NULL &&
+	    n->dgrams != NULL && n->queries != NULL && n->maint != NULL &&
 	    n->plock != NULL && n->dlm != NULL && n->client != NULL &&
 	    n->events != NULL && node_fence_new(n, nc->watchdog_us) &&
 	    make_services(n, nc);
@@ -132,7 +132,7 @@ node_free(struct node *n)
 	if (n == NULL)
 		return;
 	fanout_free(n->fanout);
-	show_remote_free(n->asks);
+	show_remote_free(n->queries);
 	free(n->maint);
 	client_free(n->client);
 	events_free(n->events);
@@ -506,7 +506,7 @@ node_check(const struct node *n)
 			svc_check(n->svc[i]);
 	}
 	dgrams_check(n->dgrams);
-	show_remote_check(n->asks);
+	show_remote_check(n->queries);
 	plock_check(n->plock);
 	dlm_check(n->dlm);
 	client_check(n->client);

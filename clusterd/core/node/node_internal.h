@@ -94,7 +94,7 @@ struct node {
 	struct svc		*svc[SVC_MAX];	/* services; others are NULL */
 	struct keys		*keys;		/* one of them */
 	struct dgrams		*dgrams;
-	struct asks		*asks;		/* to other nodes, and of them */
+	struct remote_queries	*queries;	/* to and from other nodes */
 	struct maint		*maint;
 	struct gateway_status	 gateway;	/* from the parent */
 	uint64_t		 gateway_since;

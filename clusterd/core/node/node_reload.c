@@ -119,7 +119,7 @@ node_reload_event(struct node *n, const struct event *ev)
 	char text[512];
 	struct wbuf w;
 
-	if (show_remote_answered(n->asks, ev))
+	if (show_remote_answered(n->queries, ev))
 		return;
 	if (ev->type == EV_KEYS_STORED) {
 		names_told(ev, text, 256);

@@ -110,7 +110,7 @@ handle_message(struct node *n, const struct note *note)
 		dlm_note(n->dlm, note, b);
 		break;
 	case CHAN_CLIENT:
-		if (!show_remote_message(n->asks, note) &&
+		if (!show_remote_message(n->queries, note) &&
 		    !maint_message(n->maint, note))
 			dgrams_note(n->dgrams, note, b);
 		break;
@@ -206,7 +206,7 @@ handle_request(struct node *n, const struct note *note)
 		return;
 	switch (note->msgtype) {
 	case M_SHOW:
-		if (!show_remote_request(n->asks, note) &&
+		if (!show_remote_request(n->queries, note) &&
 		    !node_reload_show(n, note))
 			show_request(n, note, b);
 		break;
@@ -292,7 +292,7 @@ handle_peer(struct node *n, const struct note *note)
 	if (note->type == NOTE_PEER_DOWN)
 		node_provider_note(n, note);
 	if (note->type != NOTE_PEER_UP)
-		show_remote_lost(n->asks, note->node);
+		show_remote_lost(n->queries, note->node);
 	else
 		maint_session(n->maint, note);
 }
@@ -347,7 +347,7 @@ handle_client_gone(struct node *n, const struct note *note)
 	conf_commit_note(n->conf_commit, note, b);
 	/* Last: the other modules' listeners are in the fanout. */
 	fanout_client_gone(n->fanout, note->client);
-	show_remote_gone(n->asks, note->client);
+	show_remote_gone(n->queries, note->client);
 }
 
 static void

@@ -48,7 +48,7 @@ enum ask_msg {
 struct ask {
 	struct fanout_answer turn; /* must be first */
 	TAILQ_ENTRY(ask) entry;
-	struct asks *asks;
+	struct remote_queries *queries;
 	uint64_t number;
 	uint16_t node; /* the other node */
 	bool waits;    /* queued in the fanout */
@@ -70,16 +70,16 @@ struct ask {
 
 TAILQ_HEAD(ask_list, ask);
 
-struct asks {
+struct remote_queries {
 	struct node *n;
 	uint64_t numbers;
 	struct ask_list list;
 };
 
-struct asks *
+struct remote_queries *
 show_remote_new(struct node *n)
 {
-	struct asks *as = calloc(1, sizeof(*as));
+	struct remote_queries *as = calloc(1, sizeof(*as));
 
 	if (as == NULL)
 		return NULL;
@@ -101,14 +101,14 @@ ask_free(struct ask *a)
 static void
 end_query(struct ask *a)
 {
-	TAILQ_REMOVE(&a->asks->list, a, entry);
+	TAILQ_REMOVE(&a->queries->list, a, entry);
 	a->over = true;
 	if (!a->waits)
 		ask_free(a);
 }
 
 void
-show_remote_free(struct asks *as)
+show_remote_free(struct remote_queries *as)
 {
 	struct ask *a;
 
@@ -133,18 +133,18 @@ handle_dequeued(struct fanout_answer *turn)
 static bool
 enqueue_answer(struct ask *a)
 {
-	a->since = a->asks->n->now;
-	a->waits = fanout_answer(a->asks->n->fanout, &a->turn);
+	a->since = a->queries->n->now;
+	a->waits = fanout_answer(a->queries->n->fanout, &a->turn);
 	return a->waits;
 }
 
 static struct ask *
-ask_new(struct asks *as, uint16_t node, uint64_t number)
+ask_new(struct remote_queries *as, uint16_t node, uint64_t number)
 {
 	struct ask *a = calloc(1, sizeof(*a));
 
 	ASSERT(a != NULL);
-	a->asks = as;
+	a->queries = as;
 	a->node = node;
 	a->number = number;
 	a->turn.drop = handle_dequeued;
@@ -153,7 +153,8 @@ ask_new(struct asks *as, uint16_t node, uint64_t number)
 }
 
 static struct ask *
-find_query(struct asks *as, uint16_t node, uint64_t number, bool answers)
+find_query(struct remote_queries *as, uint16_t node, uint64_t number,
+    bool answers)
 {
 	struct ask *a;
 
@@ -165,7 +166,8 @@ find_query(struct asks *as, uint16_t node, uint64_t number, bool answers)
 }
 
 static unsigned
-count_queries(const struct asks *as, uint16_t node, bool answers, bool others)
+count_queries(const struct remote_queries *as, uint16_t node, bool answers,
+    bool others)
 {
 	const struct ask *a;
 	unsigned n = 0;
@@ -185,7 +187,7 @@ begin_message(struct wbuf *w, size_t max, enum ask_msg type, uint64_t number)
 }
 
 static void
-send_msg(struct asks *as, uint16_t node, struct wbuf *w)
+send_msg(struct remote_queries *as, uint16_t node, struct wbuf *w)
 {
 	struct note *note = bus_note(&as->n->bus, NOTE_SEND, w->data, w->len);
 
@@ -196,7 +198,8 @@ send_msg(struct asks *as, uint16_t node, struct wbuf *w)
 }
 
 static void
-send_short(struct asks *as, uint16_t node, uint64_t number, enum ask_msg type)
+send_short(struct remote_queries *as, uint16_t node, uint64_t number,
+    enum ask_msg type)
 {
 	struct wbuf w;
 
@@ -271,7 +274,7 @@ request_more(struct fanout_answer *turn, struct bus *bus)
 
 	(void)bus;
 	if (!a->over && !a->stopped)
-		send_short(a->asks, a->node, a->number, AM_MORE);
+		send_short(a->queries, a->node, a->number, AM_MORE);
 	return false;
 }
 
@@ -280,7 +283,7 @@ static void
 stop_query(struct ask *a)
 {
 	if (!a->stopped)
-		send_short(a->asks, a->node, a->number, AM_STOP);
+		send_short(a->queries, a->node, a->number, AM_STOP);
 	a->stopped = true;
 }
 
@@ -297,7 +300,7 @@ send_result(const struct ask *a, int error, const char *fmt, ...)
 	(void)vsnprintf(why, sizeof(why), fmt, ap);
 	va_end(ap);
 	if (!a->stopped)
-		bus_client_result(&a->asks->n->bus, a->turn.client, a->msgid,
+		bus_client_result(&a->queries->n->bus, a->turn.client, a->msgid,
 		    error, "%s", why);
 }
 
@@ -329,7 +332,7 @@ ask_here(struct node *n, const struct note *ask, const char *what,
 
 /* Cancels the queries of clients that do not read, which would block others. */
 static void
-stop_stuck(struct asks *as, uint16_t node)
+stop_stuck(struct remote_queries *as, uint16_t node)
 {
 	struct ask *a;
 
@@ -345,8 +348,8 @@ stop_stuck(struct asks *as, uint16_t node)
 
 /* Returns 0 if the node can be queried, else an errno with a message. */
 static int
-can_query(struct asks *as, const struct conf_node *cn, bool admin, char *why,
-    size_t size)
+can_query(struct remote_queries *as, const struct conf_node *cn, bool admin,
+    char *why, size_t size)
 {
 	unsigned version;
 	uint64_t features;
@@ -386,7 +389,7 @@ node_named(const struct conf *conf, const char *name)
 }
 
 bool
-show_remote_request(struct asks *as, const struct note *note)
+show_remote_request(struct remote_queries *as, const struct note *note)
 {
 	char what[96], arg[128], why[256], *question = what;
 	const struct conf_node *cn;
@@ -466,7 +469,7 @@ is_row(const uint8_t *data, size_t len)
 static void
 receive_rows(struct ask *a, struct rbuf *r)
 {
-	struct bus *bus = &a->asks->n->bus;
+	struct bus *bus = &a->queries->n->bus;
 	const uint8_t *row;
 	struct wbuf w;
 	size_t len;
@@ -492,7 +495,7 @@ receive_rows(struct ask *a, struct rbuf *r)
 		    "too many lists are being answered: ask later");
 	else
 		send_result(a, EPROTO, "the answer of %s is malformed",
-		    show_name(a->asks->n, a->node));
+		    show_name(a->queries->n, a->node));
 	stop_query(a);
 }
 
@@ -505,7 +508,7 @@ receive_end(struct ask *a, struct rbuf *r)
 	rbuf_str(r, text, sizeof(text));
 	if (!rbuf_done(r) || error > INT16_MAX)
 		send_result(a, EPROTO, "the answer of %s is malformed",
-		    show_name(a->asks->n, a->node));
+		    show_name(a->queries->n, a->node));
 	else
 		send_result(a, (int)error, "%s", text);
 	end_query(a);
@@ -514,7 +517,7 @@ receive_end(struct ask *a, struct rbuf *r)
 /* The answering side. */
 
 static void
-send_end(struct asks *as, uint16_t node, uint64_t number, int error,
+send_end(struct remote_queries *as, uint16_t node, uint64_t number, int error,
     const char *text)
 {
 	struct wbuf w;
@@ -544,7 +547,7 @@ send_piece(struct ask *a)
 		return false;
 	begin_message(&w, 2 * PIECE, AM_ROWS, a->number);
 	wbuf_bytes(&w, a->rows.data + a->sent, end - a->sent);
-	send_msg(a->asks, a->node, &w);
+	send_msg(a->queries, a->node, &w);
 	a->sent = end;
 	/* Compact a short remainder; a streamed list never leaves more. */
 	if (a->rows.len - end <= PIECE) {
@@ -573,13 +576,14 @@ continue_answer(struct fanout_answer *turn, struct bus *bus)
 	if (send_piece(a) && (!a->all || a->rows.len > 0))
 		return false;
 	error = show_end(a->show, text, sizeof(text));
-	send_end(a->asks, a->node, a->number, error, text);
+	send_end(a->queries, a->node, a->number, error, text);
 	end_query(a);
 	return false;
 }
 
 static void
-receive_query(struct asks *as, uint16_t node, uint64_t number, struct rbuf *r)
+receive_query(struct remote_queries *as, uint16_t node, uint64_t number,
+    struct rbuf *r)
 {
 	static const char busy[] =
 	    "the other node has too many queries in progress: ask later";
@@ -629,7 +633,7 @@ receive_query(struct asks *as, uint16_t node, uint64_t number, struct rbuf *r)
 }
 
 bool
-show_remote_answered(struct asks *as, const struct event *ev)
+show_remote_answered(struct remote_queries *as, const struct event *ev)
 {
 	char text[128];
 	struct ask *a;
@@ -656,7 +660,7 @@ show_remote_answered(struct asks *as, const struct event *ev)
 /* Both sides. */
 
 bool
-show_remote_message(struct asks *as, const struct note *note)
+show_remote_message(struct remote_queries *as, const struct note *note)
 {
 	struct ask *a;
 	struct rbuf r;
@@ -694,7 +698,7 @@ show_remote_message(struct asks *as, const struct note *note)
 
 /* show_remote.1 */
 void
-show_remote_lost(struct asks *as, uint16_t node)
+show_remote_lost(struct remote_queries *as, uint16_t node)
 {
 	struct ask *a, *next;
 
@@ -710,7 +714,7 @@ show_remote_lost(struct asks *as, uint16_t node)
 }
 
 void
-show_remote_gone(struct asks *as, uint64_t client)
+show_remote_gone(struct remote_queries *as, uint64_t client)
 {
 	struct ask *a;
 
@@ -721,7 +725,7 @@ show_remote_gone(struct asks *as, uint64_t client)
 }
 
 void
-show_remote_check(const struct asks *as)
+show_remote_check(const struct remote_queries *as)
 {
 	const struct ask *a;
 

@@ -480,54 +480,54 @@ link_skipped(const struct link_layer *l)
 	return 0;
 }
 
-struct asks {
+struct remote_queries {
 	struct node *n;
 };
 
-struct asks *
+struct remote_queries *
 show_remote_new(struct node *n)
 {
-	struct asks *as = calloc(1, sizeof(*as));
+	struct remote_queries *as = calloc(1, sizeof(*as));
 
 	ASSERT(as != NULL);
 	return as;
 }
 
 void
-show_remote_free(struct asks *as)
+show_remote_free(struct remote_queries *as)
 {
 	free(as);
 }
 
 bool
-show_remote_request(struct asks *as, const struct note *note)
+show_remote_request(struct remote_queries *as, const struct note *note)
 {
 	return false;
 }
 
 bool
-show_remote_message(struct asks *as, const struct note *note)
+show_remote_message(struct remote_queries *as, const struct note *note)
 {
 	return false;
 }
 
 void
-show_remote_lost(struct asks *as, uint16_t node)
+show_remote_lost(struct remote_queries *as, uint16_t node)
 {
 }
 
 void
-show_remote_gone(struct asks *as, uint64_t client)
+show_remote_gone(struct remote_queries *as, uint64_t client)
 {
 }
 
 bool
-show_remote_answered(struct asks *as, const struct event *ev)
+show_remote_answered(struct remote_queries *as, const struct event *ev)
 {
 	return false;
 }
 
 void
-show_remote_check(const struct asks *as)
+show_remote_check(const struct remote_queries *as)
 {
 }
