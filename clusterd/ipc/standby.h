@@ -58,7 +58,11 @@ struct fence_notice {
 	bool	 acknowledged;	/* false: refused */
 };
 
-enum volume_command { VOLUME_MOUNT, VOLUME_UNMOUNT, VOLUME_UNMOUNT_FORCE };
+enum volume_command {
+	VOLUME_MOUNT, VOLUME_UNMOUNT, VOLUME_UNMOUNT_FORCE,
+	/* For all jobs of the node.  The answer is EINPROGRESS until they have ended. */
+	JOBS_STOP, JOBS_START
+};
 
 /* Serial 0 and off if the table has no such node. */
 struct standby_entry standby_find(const struct standby_table *, uint16_t node);

@@ -70,6 +70,7 @@ struct parent_maint {
 	bool unsaved;
 	char error[STANDBY_TEXT]; /* of the last write, or empty */
 	bool on, stops;
+	bool no_jobs;	  /* since the command "jobs stop" */
 	bool draining;	  /* standby waits for jobs before it unmounts */
 	bool late;	  /* for a cluster stop: like standby, but not stored */
 	struct wbuf sent; /* the last MAINT_STATE to this engine */
@@ -245,8 +246,12 @@ apply_standby(struct parent_maint *up)
 
 	if (up->stops)
 		return;
-	up->draining = lock_holders_end_jobs(up->holders,
-	    on ? END_MOVABLE_JOBS : END_NO_JOBS, why);
+	if (up->no_jobs)
+		up->draining = lock_holders_end_jobs(up->holders, END_ALL_JOBS,
+		    "jobs are stopped on this node; type: jobs start");
+	else
+		up->draining = lock_holders_end_jobs(up->holders,
+		    on ? END_MOVABLE_JOBS : END_NO_JOBS, why);
 	if (on == up->on || up->draining)
 		return;
 	/* Mounting needs an engine, and the exit of all earlier mounts. */
@@ -429,6 +434,35 @@ same_table(const struct standby_table *a, const struct standby_table *b)
 	return a->n == b->n;
 }
 
+/* Returns false if the command is for a volume. */
+static bool
+run_jobs_command(struct parent_maint *up, struct rbuf r)
+{
+	uint64_t number = rbuf_u64(&r);
+	unsigned command = rbuf_u8(&r);
+	struct wbuf w;
+	bool waits;
+
+	if (command != JOBS_STOP && command != JOBS_START)
+		return false;
+	up->no_jobs = command == JOBS_STOP;
+	apply_standby(up);
+	waits = up->no_jobs &&
+	    (up->stops ? lock_holders_end_jobs(up->holders, END_ALL_JOBS,
+			     "the daemon stops") :
+			 up->draining);
+	wbuf_init(&w, 128);
+	wbuf_u8(&w, MAINT_VOLUME);
+	wbuf_u64(&w, number);
+	wbuf_u32(&w, waits ? EINPROGRESS : 0);
+	wbuf_str(&w,
+	    up->no_jobs ? "no job runs on this node, until: jobs start" :
+			  "jobs may run on this node");
+	send_engine(up, &w);
+	wbuf_free(&w);
+	return true;
+}
+
 bool
 parent_maint_message(struct parent_maint *up, const struct msg *m)
 {
@@ -440,7 +474,7 @@ parent_maint_message(struct parent_maint *up, const struct msg *m)
 	type = rbuf_u8(&r);
 	if (type == MAINT_USERS)
 		start_search(up, &r);
-	if (type == MAINT_VOLUME)
+	if (type == MAINT_VOLUME && !run_jobs_command(up, r))
 		volumes_run_command(up->volumes, &r);
 	if (type == MAINT_LATE) {
 		up->late = rbuf_u8(&r) != 0;

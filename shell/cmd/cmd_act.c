@@ -7,12 +7,14 @@
  */
 
 #include <errno.h>
+#include <poll.h>
 #include <time.h>
 
 #include "shell/ui/shell.h"
 
-#define ACT_MS	120000	 /* a fence device may take its time */
-#define STOP_MS 86400000 /* mounts write for as long as they have data */
+#define ACT_MS	     120000 /* a fence device may take its time */
+#define JOBS_POLL_MS 100
+#define STOP_MS	     86400000 /* mounts write for as long as they have data */
 
 static const struct {
 	enum verb verb;
@@ -31,6 +33,8 @@ static const struct {
 	{ V_MOUNT, "mount", NULL },
 	{ V_UMOUNT, "umount", NULL },
 	{ V_UMOUNT_FORCE, "umount-force", NULL },
+	{ V_JOBS_STOP, "jobs-stop", NULL },
+	{ V_JOBS_START, "jobs-start", NULL },
 	{ V_EXPECTED, "quorum-expected", NULL },
 	{ V_VOTES, "quorum-votes", NULL },
 	{ V_SET, "quorum-set", NULL },
@@ -127,8 +131,11 @@ cmd_act(struct shell *sh, const struct command *cmd)
 	    sh->interactive && !sh->yes && !config_agreed(sh, cmd))
 		return shell_error(sh, EX_UNCONFIRMED, "E_UNCONFIRMED",
 		    "refused: the answer was not yes; nothing was changed");
-	error = cl_command(sh->cl, acts[i].cmd, arg, text, sizeof(text),
-	    cmd->verb == V_STOP ? STOP_MS : ACT_MS);
+	do
+		error = cl_command(sh->cl, acts[i].cmd, arg, text, sizeof(text),
+		    cmd->verb == V_STOP ? STOP_MS : ACT_MS);
+	while (cmd->verb == V_JOBS_STOP && error == EINPROGRESS &&
+	    poll(NULL, 0, JOBS_POLL_MS) == 0);
 	if (error == ENOENT)
 		return shell_error(sh, EX_NO_OBJECT, "E_NO_OBJECT", "%s",
 		    text[0] != '\0' ? text : "there is no such node");

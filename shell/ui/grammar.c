@@ -252,7 +252,14 @@ static const struct token t_lock[] = { END(V_LOCK, NULL),
 	    V_LOCK, NULL },
 	LAST };
 
-static const struct token t_jobs[] = { END(V_JOBS, NULL), LAST };
+static const struct token t_jobs_stop[] = { END(V_JOBS_STOP, NULL), LAST };
+static const struct token t_jobs_start[] = { END(V_JOBS_START, NULL), LAST };
+static const struct token t_jobs[] = { END(V_JOBS, NULL),
+	{ T_WORD, "stop", "end this node's jobs, and refuse new ones",
+	    t_jobs_stop, V_JOBS_STOP, NULL },
+	{ T_WORD, "start", "allow jobs on this node again", t_jobs_start,
+	    V_JOBS_START, NULL },
+	LAST };
 static const struct token t_gateway[] = { END(V_GATEWAY, NULL), LAST };
 
 static const struct token t_plocks_of[] = { END(V_SHOW, "plocks"), LAST };

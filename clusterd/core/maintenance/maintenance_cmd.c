@@ -333,6 +333,8 @@ run_command(struct maint *u, const struct command *c, struct maint_waiter *w,
 	struct quorum_info q;
 	int error;
 
+	if (c->type == CMD_JOBS_STOP || c->type == CMD_JOBS_START)
+		return pass_volume_command(u, c, w);
 	if (c->type != CMD_STOP && !volume &&
 	    conf_node(u->n->conf, c->node) == NULL) {
 		(void)snprintf(text, size, "no node \"%s\" is configured",

@@ -56,6 +56,8 @@ node_command(struct node *n, const struct note *note)
 	case CMD_MOUNT:
 	case CMD_UMOUNT:
 	case CMD_UMOUNT_FORCE:
+	case CMD_JOBS_STOP:
+	case CMD_JOBS_START:
 		maint_command(n->maint, note, &c);
 		break;
 	case CMD_ROLLBACK:

@@ -117,6 +117,8 @@ static const struct {
 	{ "mount", CMD_MOUNT, get_name },
 	{ "umount", CMD_UMOUNT, get_name },
 	{ "umount-force", CMD_UMOUNT_FORCE, get_name },
+	{ "jobs-stop", CMD_JOBS_STOP, NULL },
+	{ "jobs-start", CMD_JOBS_START, NULL },
 	{ "quorum-expected", CMD_EXPECTED, get_expected },
 	{ "quorum-votes", CMD_VOTES, get_votes },
 	{ "quorum-set", CMD_OPTION, get_option },

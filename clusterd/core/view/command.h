@@ -24,8 +24,8 @@ enum command_type {
 	/* node; CMD_STOP: nothing */
 	CMD_STANDBY, CMD_STANDBY_CHECKED, CMD_RESUME, CMD_USERS, CMD_WITHOUT,
 	CMD_STOP,
-	/* name: a volume; in the order of enum volume_command */
-	CMD_MOUNT, CMD_UMOUNT, CMD_UMOUNT_FORCE,
+	/* In the order of enum volume_command; the first three name a volume. */
+	CMD_MOUNT, CMD_UMOUNT, CMD_UMOUNT_FORCE, CMD_JOBS_STOP, CMD_JOBS_START,
 	CMD_RELOAD,
 	CMD_ROLLBACK,
 	/* name: the timeout; nothing */

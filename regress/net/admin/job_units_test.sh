@@ -144,8 +144,17 @@ lvm_body() {
 	    vgcreate -y --shared vg0 $disk && lvcreate -an -Zn -l 1 -n lv vg0"
 	on alpha 'lvchange -aey vg0/lv' || :
 	must alpha 'clustershell locks lvm_vg0 | grep " EX .* yes"'
+	# A job ends while its volume group is still started.
+	cat >"$D/job" <<-EOF
+	trap 'lvmlockctl -i >$D/at-term; exit' TERM
+	touch $D/runs
+	while sleep 0.1; do :; done
+	EOF
+	must alpha "systemd-run clustershell lock job -- sh $D/job"
+	soon alpha "test -e $D/runs"
 	must alpha 'systemctl stop clusterd && ! systemctl is-active clusterd clusterd-lvmlockd &&
 	    ! journalctl | grep "killing process"'
+	atf_check -o ignore grep '^LS dlm lvm_vg0' "$D/at-term"
 	must alpha 'systemctl start clusterd'
 	soon alpha 'lvmlockctl -i | grep "^LS dlm lvm_vg0" && vgs vg0'
 

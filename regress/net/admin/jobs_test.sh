@@ -95,6 +95,28 @@ standby_body() {
 }
 standby_cleanup() { cleanup; }
 
+atf_test_case stop_command cleanup
+stop_command_head() { needs 300; }
+stop_command_body() {
+	begin command
+	write_server
+	start alpha "--grace 1h server -- $SERVER"
+	soon alpha "test -e $D/runs"
+	start beta 'server -- sleep 600'
+	is_listed server alpha beta
+	must alpha "(clustershell jobs stop && touch $D/stopped) >>$D/said 2>&1 </dev/null &"
+	soon alpha "test -e $D/term"
+	is_listed server alpha beta
+	atf_check test ! -e "$D/stopped"
+	touch "$D/go"
+	soon alpha "test -e $D/stopped"
+	must alpha 'grep -x saved /srv/data/state'
+	is_listed server beta
+	must alpha '! clustershell lock cron -- true 2>/run/said && grep "type: jobs start" /run/said'
+	must alpha 'clustershell jobs start && clustershell lock cron -- true'
+}
+stop_command_cleanup() { cleanup; }
+
 atf_test_case pending_fence cleanup
 pending_fence_head() { needs 300 python3 setpriv; }
 pending_fence_body() {
@@ -201,6 +223,7 @@ limits_cleanup() { cleanup; }
 atf_init_test_cases() {
 	atf_add_test_case stop
 	atf_add_test_case standby
+	atf_add_test_case stop_command
 	atf_add_test_case pending_fence
 	atf_add_test_case signals
 	atf_add_test_case users
