@@ -82,7 +82,7 @@
 #   make bench-san       round trips on a slow array of up to 50 TB, beside ext4 and XFS
 #   make bench-volume    mkfs.gfs, fsck.gfs and gfs scrub, compared with gfs2-utils
 #   make bench-locks     fcntl(2) locks on a volume that two nodes use
-#   make bench-dlm       the lock manager, compared with 294c9d13 and the kernel's dlm
+#   make bench-dlm       the lock manager, compared with a release and the kernel's dlm
 #   make bench-reload    latency of administrative commands with 16 nodes
 #   make bench-stops     pauses of the engine under extreme client loads
 #   make bench-capture   the cost of capturing cluster traffic

@@ -12,7 +12,11 @@ atf_fail() { exit 0; }
 # shellcheck source=regress/rig/net/old.sh
 . "$SRC/regress/rig/net/old.sh"
 if [ "$1" = -n ]; then
-	! history cat-file -e "$(commit_of first)^{tree}" 2>/dev/null || exit 0
+	missing=
+	for release in $(releases); do
+		history cat-file -e "$(commit_of "$release")^{tree}" 2>/dev/null || missing=yes
+	done
+	[ -n "$missing" ] || exit 0
 	echo "The git history is missing: use a full clone, or git fetch --unshallow."
 	echo "Without it, the cases that run earlier releases are skipped in:"
 	cd "$SRC/regress" && grep -rl --include='*_test.sh' '^[[:blank:]]*\. .*/old\.sh' . |
@@ -21,6 +25,6 @@ if [ "$1" = -n ]; then
 fi
 cd "$1" || exit 1
 O=$PWD
-old first
-old second
-old third
+for release in $(releases); do
+	old "$release"
+done

@@ -3,7 +3,7 @@
 # Copyright (c) 2026 The clusterd authors
 #
 # bench-dlm.sh BUILD: measures the lock manager beside its rivals, in three parts:
-#   lab       lock and unlock, beside 294c9d13 with its own library
+#   lab       lock and unlock, beside the release "second" with its own library
 #   recovery  from the fence of one of three nodes until all run, likewise
 #   guests    one libdlm client, on our libdlm and on the kernel's DLM
 # The systems take turns, because a shared host's speed drifts.  The table has
@@ -14,7 +14,8 @@
 #   SECONDS_EACH  duration of a sample (1)
 #   LOCKS         locks of all nodes in a recovery (500000)
 #   DETECT        membership.detect (normal); a busy host needs wan
-#   BASE          a build directory of 294c9d13 (built from git)
+#   BASE          a build directory of "second" of regress/release-list; by
+#                 default it is built from git
 #   PEERS         the folder with dlmbench.c (regress/bench/peers)
 
 set -u
@@ -36,15 +37,6 @@ fail() {
 	echo "bench-dlm: $*" >&2
 	exit 1
 }
-
-build_base() (
-	atf_skip() { fail "$*"; }
-	atf_fail() { fail "$*"; }
-	SRC=$top O=$out OLD_CFLAGS='-O2 -pipe'
-	# shellcheck source=regress/rig/net/old.sh
-	. "$top/regress/rig/net/old.sh"
-	cd "$out" && old second >&2 && echo "$OLD"
-)
 
 # lab SYSTEM ARGUMENT...
 lab() (
@@ -200,7 +192,9 @@ mkdir -p "$out"
 for part in $PARTS; do
 	case $part in
 	lab | recovery)
-		[ -n "$BASE" ] || BASE=$(build_base) || exit 1
+		case $BASE in '' | second | "$(base_commit)")
+			BASE=$(build_base) || exit 1 ;;
+		esac
 		[ -e "$BASE/lib/libclusterd.so.0" ] ||
 		    fail "BASE: $BASE has no lib/libclusterd.so.0; name a build directory"
 		BASE=$(cd "$BASE" && pwd) ;;
@@ -220,7 +214,7 @@ for part in $PARTS; do
 done
 
 {
-	heading "In the lab" 294c9d13
+	heading "In the lab" "$(base_commit)"
 	row local16 '>=2' "pairs/s, 16 outstanding, local master"
 	row remote16 '>=2' "pairs/s, 16 outstanding, remote master"
 	row local1 '>=1' "pairs/s, one outstanding, local master"

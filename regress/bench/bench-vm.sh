@@ -16,7 +16,8 @@
 #   REPS          repetitions (9)
 #   SIZE_MB       size of the large file (1000)
 #   DISK          a folder on the disk (/var/tmp)
-#   BASE          294c9d13, which is built from git, or a build directory
+#   BASE          a build directory; or "second" of regress/release-list, by name or
+#                 commit, which is built from git
 
 set -u
 
@@ -96,16 +97,6 @@ run() {
 }
 
 # The systems.
-
-# The tests build the release without optimisation, so this is another copy.
-build_base() (
-	atf_skip() { fail "$*"; }
-	atf_fail() { fail "$*"; }
-	SRC=$top O=$out OLD_CFLAGS='-O2 -pipe'
-	# shellcheck source=regress/rig/net/old.sh
-	. "$top/regress/rig/net/old.sh"
-	cd "$out" && old second >&2 && echo "$OLD"
-)
 
 # Afterwards no sample makes the disk allocate blocks for the image.  The lab's
 # own mkfs.gfs2 discards them, so this follows it.
@@ -285,10 +276,12 @@ for number in "$SECONDS_EACH" "$REPS" "$SIZE_MB"; do
 	esac
 done
 mkdir -p "$out"
-[ "$BASE" != 294c9d13 ] || BASE=$(build_base) || exit 1
+case $BASE in second | "$(base_commit)")
+	BASE=$(build_base) || exit 1 ;;
+esac
 if [ -n "$BASE" ]; then
 	[ -x "$BASE/sbin/mount.gfs" ] ||
-	    fail "BASE: $BASE has no sbin/mount.gfs; name a build directory, or 294c9d13"
+	    fail "BASE: $BASE has no sbin/mount.gfs; name a build directory, or second"
 	BASE=$(cd "$BASE" && pwd)
 fi
 case $ROWS in

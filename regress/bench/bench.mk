@@ -23,7 +23,7 @@ SKIPPED += $(O)/regress/bench/thinfuse
 .PHONY: bench-pacemaker
 bench-pacemaker: product
 	@sh regress/bench/bench-pacemaker.sh $(O)
-# ROWS="read1 dsync", SECONDS_EACH=1, REPS=9, BASE=294c9d13.
+# ROWS="read1 dsync", SECONDS_EACH=1, REPS=9, BASE=second.
 bench-vm: product $(O)/regress/bench/thinfuse
 	@sh regress/bench/bench-vm.sh $(O)
 # ROWS="du fill", SYSTEMS=ours, DELAY=5000.

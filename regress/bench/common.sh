@@ -38,3 +38,23 @@ confined() {
 	[ -n "${BENCH_CONFINED:-}" ] ||
 	    exec env BENCH_CONFINED=yes "$top/regress/lab/confine" sh "$0" "$@"
 }
+
+# base_commit: prints the commit of the release "second" of regress/release-list,
+# with which benchmarks compare this version.
+base_commit() (
+	SRC=$top
+	# shellcheck source=regress/rig/net/old.sh
+	. "$top/regress/rig/net/old.sh"
+	commit_of second
+)
+
+# build_base: builds that release under $out, and prints its build directory.
+# The tests build the release without optimisation, so this is another copy.
+build_base() (
+	atf_skip() { fail "$*"; }
+	atf_fail() { fail "$*"; }
+	SRC=$top O=$out OLD_CFLAGS='-O2 -pipe'
+	# shellcheck source=regress/rig/net/old.sh
+	. "$top/regress/rig/net/old.sh"
+	cd "$out" && old second >&2 && echo "$OLD"
+)

@@ -3,15 +3,16 @@
 #
 # For tests that mix this version with the releases, whose programs, data and
 # protocols every later version must support.  Source it after labs.sh.  The
-# releases are called "first", "second" and "third", and this version "new".
+# file regress/release-list names them; this version is called "new".
+
+# releases: prints their names.
+releases() {
+	awk '/^[a-z]/ { print $1 }' "$SRC/regress/release-list"
+}
 
 # commit_of RELEASE
 commit_of() {
-	case $1 in
-	first) echo 52bb8a3 ;;
-	second) echo 294c9d13 ;;
-	third) echo 582bc330 ;;
-	esac
+	awk -v name="$1" '$1 == name { print $2 }' "$SRC/regress/release-list"
 }
 
 # of VERSION: prints its build directory, which is laid out like O.  "old" is
