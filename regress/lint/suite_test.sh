@@ -139,6 +139,18 @@ history_body() {
 	    env GIT_DIR=none sh "$SRC/regress/releases.sh" -n
 }
 
+atf_test_case history_in_ci
+history_in_ci_head() { atf_set descr "a missing git history fails only .ci/run, with CI=true"; }
+history_in_ci_body() {
+	tree two
+	ends 0 '5 passed, 0 failed, 0 skipped' env CI=true sh "$SRC/.ci/run"
+	echo '[ "$1" != -n ] || echo The git history is missing' >regress/releases.sh
+	ends 1 '5 passed, 0 failed, 0 skipped' env CI=true sh "$SRC/.ci/run"
+	atf_check -o match:'^FAILED: CI needs the git history' cat out
+	ends 0 '5 passed, 0 failed, 0 skipped' env -u CI sh "$SRC/.ci/run"
+	ends 0 '2 passed, 0 failed, 0 skipped' env CI=true sh regress/check.sh build
+}
+
 atf_test_case protects_data
 protects_data_head() { atf_set descr "CI omits no past bug, crash, power cut or model"; }
 protects_data_body() {
@@ -174,6 +186,7 @@ atf_init_test_cases() {
 	atf_add_test_case repeats
 	atf_add_test_case seeds
 	atf_add_test_case history
+	atf_add_test_case history_in_ci
 	atf_add_test_case protects_data
 	atf_add_test_case help
 	atf_add_test_case names
