@@ -26,14 +26,9 @@ leave_both() {
 	atf_check -o ignore -e ignore fsck.gfs2 -n $D/volume.img
 }
 
-# on NODE COMMAND: runs in the volume.
-on() {
-	lab sh "$1" -- sh -c "cd /srv/data && $2"
-}
-
 # sees NODE COMMAND TEXT
 sees() {
-	got=$(on "$1" "$2" 2>&1)
+	got=$(at "$1" "$2" 2>&1)
 	[ "$got" = "$3" ] || atf_fail "$1: $2: $got, not $3"
 }
 
@@ -41,30 +36,30 @@ atf_test_case attributes cleanup
 attributes_head() { needs 240 mkfs.gfs2 fsck.gfs2 setfattr getfattr setfacl getfacl setpriv; }
 attributes_body() {
 	both at-attrs
-	on alpha 'echo text >f && chmod 640 f && mkdir d' || atf_fail "alpha cannot write"
+	at alpha 'echo text >f && chmod 640 f && mkdir d' || atf_fail "alpha cannot write"
 	get='getfattr --only-values -n user.who f'
 	acl='getfacl -cn f | grep user:1234'
 	as='setpriv --reuid=1234 --regid=1234 --clear-groups'
 	a=alpha b=beta
 	for round in 1 2 3 4; do
-		on $a "setfattr -n user.who -v $a.$round f" || atf_fail "$a sets nothing"
+		at $a "setfattr -n user.who -v $a.$round f" || atf_fail "$a sets nothing"
 		sees $b "$get" $a.$round
-		on $b "setfattr -n user.who -v $(printf %05000d $round) f" || atf_fail "$b sets nothing"
+		at $b "setfattr -n user.who -v $(printf %05000d $round) f" || atf_fail "$b sets nothing"
 		sees $a "$get" "$(printf %05000d $round)"
-		on $a 'setfattr -x user.who f' || atf_fail "$a removes nothing"
+		at $a 'setfattr -x user.who f' || atf_fail "$a removes nothing"
 		sees $b 'getfattr -d f' ''
 		# This includes a user who has just been refused, or allowed.
-		on $a "$as cat f" 2>/dev/null && atf_fail "$a lets everybody read"
-		on $b "$as cat f" 2>/dev/null && atf_fail "$b lets everybody read"
-		on $a 'setfacl -m u:1234:r f' || atf_fail "$a sets no list"
+		at $a "$as cat f" 2>/dev/null && atf_fail "$a lets everybody read"
+		at $b "$as cat f" 2>/dev/null && atf_fail "$b lets everybody read"
+		at $a 'setfacl -m u:1234:r f' || atf_fail "$a sets no list"
 		sees $b "$acl" user:1234:r--
 		sees $b "$as cat f" text
-		on $b 'setfacl -b f' || atf_fail "$b removes no list"
-		on $a "$as cat f" 2>/dev/null && atf_fail "$a applies the old ACL"
+		at $b 'setfacl -b f' || atf_fail "$b removes no list"
+		at $a "$as cat f" 2>/dev/null && atf_fail "$a applies the old ACL"
 		# Default ACLs.
-		on $b "setfacl -m d:u:1234:rwx d" || atf_fail "$b sets no default list"
+		at $b "setfacl -m d:u:1234:rwx d" || atf_fail "$b sets no default list"
 		sees $a "echo x >d/$round && getfacl -cn d/$round | grep -c user:1234" 1
-		on $a 'setfacl -k d' || atf_fail "$a removes no default list"
+		at $a 'setfacl -k d' || atf_fail "$a removes no default list"
 		sees $b "echo x >d/$round.b && getfacl -cn d/$round.b | grep -c user:1234" 0
 		c=$a a=$b b=$c
 	done
@@ -76,14 +71,14 @@ atf_test_case allocation cleanup
 allocation_head() { needs 240 mkfs.gfs2 fsck.gfs2 fallocate; }
 allocation_body() {
 	both at-room
-	on alpha 'head -c 3000000 /dev/zero | tr "\0" x >f' || atf_fail "alpha cannot write"
+	at alpha 'head -c 3000000 /dev/zero | tr "\0" x >f' || atf_fail "alpha cannot write"
 	a=alpha b=beta
 	for round in 1 2 3 4; do
-		on $a "fallocate -p -o ${round}00000 -l 50000 f" || atf_fail "$a punches no hole"
+		at $a "fallocate -p -o ${round}00000 -l 50000 f" || atf_fail "$a punches no hole"
 		sees $b "tr -d x <f | wc -c" $((round * 50000))
-		on $b "fallocate -o 3000000 -l ${round}000000 g" || atf_fail "$b reserves nothing"
+		at $b "fallocate -o 3000000 -l ${round}000000 g" || atf_fail "$b reserves nothing"
 		sees $a 'stat -c %s g' $((3000000 + round * 1000000))
-		on $a "printf $round | dd of=g bs=1 seek=3${round}00000 conv=notrunc status=none" ||
+		at $a "printf $round | dd of=g bs=1 seek=3${round}00000 conv=notrunc status=none" ||
 		    atf_fail "$a cannot write to it"
 		sees $b 'tr -d "\0" <g' "$(seq -s '' $round)"
 		c=$a a=$b b=$c
@@ -96,16 +91,16 @@ atf_test_case flags cleanup
 flags_head() { needs 240 mkfs.gfs2 fsck.gfs2 chattr lsattr; }
 flags_body() {
 	both at-flags
-	on alpha 'echo text >f' || atf_fail "alpha cannot write"
+	at alpha 'echo text >f' || atf_fail "alpha cannot write"
 	a=alpha b=beta
 	for round in 1 2 3; do
-		on $a "chattr +i f" || atf_fail "$a sets no flag"
+		at $a "chattr +i f" || atf_fail "$a sets no flag"
 		sees $b "lsattr f | tr -d -" "i f"
-		on $b "echo x >>f" 2>/dev/null && atf_fail "$b writes to it"
-		on $b "mv f g" 2>/dev/null && atf_fail "$b moves it"
-		on $b "chattr -i +a f && exec 3>>f && exec 3>&-" || atf_fail "$b changes no flag"
-		on $a "echo x >f" 2>/dev/null && atf_fail "$a cuts it"
-		on $a "echo $round >>f && chattr -a f" || atf_fail "$a appends nothing"
+		at $b "echo x >>f" 2>/dev/null && atf_fail "$b writes to it"
+		at $b "mv f g" 2>/dev/null && atf_fail "$b moves it"
+		at $b "chattr -i +a f && exec 3>>f && exec 3>&-" || atf_fail "$b changes no flag"
+		at $a "echo x >f" 2>/dev/null && atf_fail "$a cuts it"
+		at $a "echo $round >>f && chattr -a f" || atf_fail "$a appends nothing"
 		c=$a a=$b b=$c
 	done
 	sees beta 'tr -d "\n" <f' text123

@@ -14,12 +14,6 @@ O=@O@
 
 DIR=/srv/data/a/b/c
 
-on() {
-	node=$1
-	shift
-	lab sh "$node" -- sh -c "$*"
-}
-
 has() {
 	cs "$1" health --json | jq -en "inputs | [.data[] | select(.code | startswith(\"FS_\"))] | $2"
 }

@@ -11,12 +11,6 @@ SRC=@SRC@
 O=@O@
 . $SRC/regress/rig/net/labs.sh
 
-at() {
-	n=$1
-	shift
-	lab sh $n -- sh -c "cd /srv/data && $*" || atf_fail "$n cannot: $*"
-}
-
 # size_is NODE BYTES: checks the size of f.
 size_is() {
 	got=$(lab sh $1 -- stat -c %s /srv/data/f)
@@ -54,12 +48,12 @@ failed_write_body() {
 		lab mount $n || atf_fail "$n cannot mount"
 	done
 	# The volume is full, except for the space that f will use.
-	at alpha ': >f'
-	at beta 'head -c 2000000 /dev/zero >room'
-	at beta '! cat /dev/zero >fill 2>/dev/null'
+	must_at alpha ': >f'
+	must_at beta 'head -c 2000000 /dev/zero >room'
+	must_at beta '! cat /dev/zero >fill 2>/dev/null'
 	opens 16777216 4096
-	at beta 'rm room; until head -c 1000000 /dev/urandom >>f; do : >f; done'
-	at beta '! cat /dev/zero >>fill 2>/dev/null && sync f'
+	must_at beta 'rm room; until head -c 1000000 /dev/urandom >>f; do : >f; done'
+	must_at beta '! cat /dev/zero >>fill 2>/dev/null && sync f'
 	sum=$(lab sh beta -- sha256sum /srv/data/f)
 	writes 'No space'
 	ends
@@ -71,17 +65,17 @@ failed_write_body() {
 	# too.
 	opens 16777216 4096 1000000
 	writes 'No space'
-	at beta 'echo more >>f; sync f'
+	must_at beta 'echo more >>f; sync f'
 	ends
 	size_is beta 1000005
 	# A long write comes in parts, of which the first ones succeed.
 	opens 16777216 3145728
-	at beta 'truncate -s -1500000 fill; echo less >>f; sync f fill'
+	must_at beta 'truncate -s -1500000 fill; echo less >>f; sync f fill'
 	writes 'No space'
 	ends
 	# A part of the write would fit.
 	opens 33554432 1048576
-	at beta 'truncate -s -500000 fill; sync fill'
+	must_at beta 'truncate -s -500000 fill; sync fill'
 	writes 'No space'
 	ends
 	[ "$(lab sh beta -- head -c 1000010 /srv/data/f | tail -c 10)" = "more

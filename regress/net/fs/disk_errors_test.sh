@@ -19,10 +19,6 @@ tell() {
 	array all "$@" || atf_fail "the array refuses: $*"
 }
 
-on() {
-	lab sh "$1" -- sh -c "$2"
-}
-
 # shows NODE CODE PATTERN
 shows() {
 	cs "$1" health | grep -q " $2 .*$3"

@@ -11,11 +11,6 @@ SRC=@SRC@
 O=@O@
 . $SRC/regress/rig/net/labs.sh
 
-# on NODE COMMAND: runs in the volume.
-on() {
-	lab sh "$1" -- sh -c "cd /srv/data && $2"
-}
-
 has_size() {
 	cs "$1" fs --json | jq -en "inputs | .data[0].size_bytes >= $2"
 }
@@ -28,10 +23,10 @@ grow_body() {
 	for n in alpha beta gamma; do
 		lab mount $n || atf_fail "$n cannot mount"
 	done
-	before=$(on beta 'stat -f -c %b .')
-	size=$((before * $(on beta 'stat -f -c %S .')))
+	before=$(at beta 'stat -f -c %b .')
+	size=$((before * $(at beta 'stat -f -c %S .')))
 	for n in alpha beta; do
-		on $n "while [ ! -e stop ]; do echo $n >>log.$n && sync log.$n; done" &
+		at $n "while [ ! -e stop ]; do echo $n >>log.$n && sync log.$n; done" &
 	done
 	truncate -s +300M $D/volume.img
 	losetup -c "$(cat $D/loop)"
@@ -42,19 +37,19 @@ grow_body() {
 		    atf_fail "fs on $n shows the old size"
 	done
 	for n in alpha beta gamma; do
-		more=$(($(on $n 'stat -f -c "(%b - '$before') * %S / 1000000" .')))
+		more=$(($(at $n 'stat -f -c "(%b - '$before') * %S / 1000000" .')))
 		[ $more -ge 300 ] || atf_fail "$n sees $more MB more"
 	done
-	on beta 'touch stop'
+	at beta 'touch stop'
 	wait
 	for n in alpha beta gamma; do
-		on $n "[ ! -e log.$n ] || [ \$(sort -u log.$n) = $n ]" || atf_fail "$n: its file is damaged"
+		at $n "[ ! -e log.$n ] || [ \$(sort -u log.$n) = $n ]" || atf_fail "$n: its file is damaged"
 	done
 	# Allocate more than the volume's old size.
-	free=$(on alpha 'stat -f -c "%f * %S / 1048576" .')
-	on alpha "fallocate -l $((free / 3))M a" || atf_fail "alpha finds no room"
-	on beta "fallocate -l $((free / 3))M b" || atf_fail "beta finds no room"
-	on gamma "fallocate -l $((free / 4))M c" || atf_fail "gamma finds no room"
+	free=$(at alpha 'stat -f -c "%f * %S / 1048576" .')
+	at alpha "fallocate -l $((free / 3))M a" || atf_fail "alpha finds no room"
+	at beta "fallocate -l $((free / 3))M b" || atf_fail "beta finds no room"
+	at gamma "fallocate -l $((free / 4))M c" || atf_fail "gamma finds no room"
 	for n in alpha beta gamma; do
 		lab umount $n || atf_fail "$n cannot unmount"
 	done
@@ -78,11 +73,11 @@ shorter_body() {
 	losetup -c "$(cat $D/loop)"
 	atf_check -s exit:1 -e match:'on the node with journal 1, .*: rescan the device' \
 	    $L sh alpha -- $O/sbin/gfs grow /srv/data
-	on beta 'echo text >f' || atf_fail "beta cannot write any more"
+	at beta 'echo text >f' || atf_fail "beta cannot write any more"
 	losetup -c "$(cat second)"
 	atf_check -o match:'MB more' $L sh alpha -- $O/sbin/gfs grow /srv/data
-	free=$(on beta 'stat -f -c "%f * %S / 1048576" .')
-	on beta "fallocate -l $((free * 3 / 4))M g" || atf_fail "beta finds no room"
+	free=$(at beta 'stat -f -c "%f * %S / 1048576" .')
+	at beta "fallocate -l $((free * 3 / 4))M g" || atf_fail "beta finds no room"
 	for n in alpha beta; do
 		lab umount $n || atf_fail "$n cannot unmount"
 	done

@@ -14,12 +14,6 @@ O=@O@
 
 FILES=1000
 
-at() {
-	n=$1
-	shift
-	lab sh $n -- sh -c "cd /srv/data && $*"
-}
-
 # counter NAME: of the main thread of alpha's mount.  syscw counts its replies.
 counter() {
 	at alpha 'for p in $(pgrep -x mount.gfs); do cat /proc/$p/task/$p/io; done' |

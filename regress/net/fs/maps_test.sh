@@ -23,11 +23,6 @@ three() {
 	done
 }
 
-# at NODE COMMAND
-at() {
-	"$L" sh "$1" -- sh -c "cd /srv/data && $2"
-}
-
 # all TEXT COMMAND: runs on all nodes at once, with $node counted from 0.  Each
 # must print TEXT.
 all() {

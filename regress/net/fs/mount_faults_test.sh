@@ -11,12 +11,6 @@ O=@O@
 # shellcheck source=/dev/null
 . "$SRC/regress/rig/net/labs.sh"
 
-on() {
-	node=$1
-	shift
-	lab sh "$node" -- sh -c "$*"
-}
-
 has() {
 	cs "$1" health --json | jq -en "inputs | [.data[] | select(.code | startswith(\"FS_\") and
 	    (endswith(\"_FULL\") | not))] | $2"

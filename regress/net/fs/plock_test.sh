@@ -13,11 +13,6 @@ O=@O@
 # shellcheck source=/dev/null
 . "$SRC/regress/rig/net/old.sh"
 
-# at NODE COMMAND: runs in the volume.
-at() {
-	"$L" sh "$1" -- sh -c "cd /srv/data && $2"
-}
-
 # locks NODE FILE ACTION [START [LEN]]
 locks() {
 	n=$1

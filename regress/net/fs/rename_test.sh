@@ -12,12 +12,6 @@ SRC=@SRC@
 O=@O@
 . $SRC/regress/rig/net/labs.sh
 
-at() {
-	n=$1
-	shift
-	lab sh $n -- sh -c "cd /srv/data && $*" || atf_fail "$n cannot: $*"
-}
-
 atf_test_case directories cleanup
 directories_head() { needs 120 mkfs.gfs2 fsck.gfs2 python3; }
 directories_body() {
@@ -26,14 +20,14 @@ directories_body() {
 	for n in alpha beta; do
 		lab mount $n || atf_fail "$n cannot mount"
 	done
-	at alpha 'mkdir -p a/x/sub b c'
+	must_at alpha 'mkdir -p a/x/sub b c'
 	for round in 1 2 3; do
-		at beta 'ls -d a/x/sub >/dev/null'
-		at alpha 'mv a/x b/x'
-		at beta 'mv b/x a/x'
-		at alpha 'mv a/x c/x'
-		at beta 'mv c/x b/y'
-		at alpha 'mv b/y a/x'
+		must_at beta 'ls -d a/x/sub >/dev/null'
+		must_at alpha 'mv a/x b/x'
+		must_at beta 'mv b/x a/x'
+		must_at alpha 'mv a/x c/x'
+		must_at beta 'mv c/x b/y'
+		must_at alpha 'mv b/y a/x'
 	done
 	# Beta has a descriptor of the directory from before the rename.
 	cat >loop.py <<-'END'
@@ -56,7 +50,7 @@ directories_body() {
 	END
 	lab sh beta -- python3 $PWD/loop.py >loop.out 2>&1 &
 	eventually 30 $L sh alpha -- test -e /srv/data/ready || atf_fail "beta does not begin"
-	at alpha 'mv a/x b/x; touch moved'
+	must_at alpha 'mv a/x b/x; touch moved'
 	wait || atf_fail "a program fails"
 	printf "%s\n" EINVAL EINVAL "['sub'] True" "['x'] ['new', 'sub']" >expected
 	atf_check -o file:expected cat loop.out
@@ -64,14 +58,14 @@ directories_body() {
 	lab sh beta -- sh -c 'cd /srv/data/a/x && mkdir tmp && mount -t tmpfs none tmp && touch in
 	    while [ ! -e out ]; do sleep 0.05; done; ls -d /srv/data/c/x; /bin/pwd; umount tmp; rmdir tmp' >in.out 2>&1 &
 	eventually 30 $L sh alpha -- test -e /srv/data/a/x/in || atf_fail "beta does not begin"
-	at alpha 'mv a/x c/x; touch c/x/out'
+	must_at alpha 'mv a/x c/x; touch c/x/out'
 	wait
 	atf_check -o inline:'/srv/data/c/x\n/srv/data/c/x\n' cat in.out
-	at beta 'mv c/x a/x'
+	must_at beta 'mv c/x a/x'
 	# Submounts survive a local rename or exchange.
-	at beta 'mount -t tmpfs none a/x/new && mv a/x c/z && ls -d c/z/new >/dev/null &&
+	must_at beta 'mount -t tmpfs none a/x/new && mv a/x c/z && ls -d c/z/new >/dev/null &&
 	    mountpoint -q c/z/new'
-	at beta 'mkdir b/other && python3 -c "
+	must_at beta 'mkdir b/other && python3 -c "
 import ctypes
 assert ctypes.CDLL(None).renameat2(-100, b\"c/z\", -100, b\"b/other\", 2) == 0" &&
 	    ls -d b/other/new c/z >/dev/null && mountpoint -q b/other/new && umount b/other/new'

@@ -14,12 +14,6 @@ O=@O@
 
 head() { needs 120 mkfs.gfs2 fsck.gfs2 python3; }
 
-at() {
-	n=$1
-	shift
-	lab sh $n -- sh -c "cd /srv/data && $*" || atf_fail "$n cannot: $*"
-}
-
 # sees NODE COMMAND EXPECTED: checks the output once, without a retry.
 sees() {
 	got=$(lab sh $1 -- sh -c "cd /srv/data && $2" 2>&1)
@@ -32,7 +26,7 @@ two_nodes() {
 	for n in alpha beta; do
 		lab mount $n || atf_fail "$n cannot mount"
 	done
-	at alpha 'mkdir u && chown 1000:1000 u'
+	must_at alpha 'mkdir u && chown 1000:1000 u'
 }
 
 clean() {
@@ -101,7 +95,7 @@ former_owner_body() {
 	user calls
 	stepped mine
 	atf_check -o inline:'1000:50 755\n' $L sh beta -- stat -c '%u:%g %a' /srv/data/u/mode
-	at beta 'cd u; chown root:root mode owner group times now size
+	must_at beta 'cd u; chown root:root mode owner group times now size
 	    chmod 4755 owner group times now size; touch mine.done'
 	wait $pid || { cat user.out; atf_fail "the user fails"; }
 	cat >expected <<-END
@@ -136,8 +130,8 @@ former_owner_cleanup() { cleanup; }
 as() {
 	name=$1 expected=$2 mode=$3 owner=$4
 	shift 4
-	at alpha 'stat f >/dev/null'
-	at beta "chown $owner f; chmod $mode f"
+	must_at alpha 'stat f >/dev/null'
+	must_at beta "chown $owner f; chmod $mode f"
 	got=$(lab sh alpha -- "$@" head -c 1 /srv/data/f 2>&1)
 	case $got in
 	x) got=allowed ;;
@@ -179,10 +173,10 @@ still_allowed() {
 	as 'root of a container, over its users' allowed 600 100007:100007 $box
 	# An executable need not be readable.  (setpriv itself has capabilities
 	# until it has started a program.)
-	at alpha 'cp /bin/true true; chmod 755 true; stat true >/dev/null'
-	at beta 'chmod 711 true'
+	must_at alpha 'cp /bin/true true; chmod 755 true; stat true >/dev/null'
+	must_at beta 'chmod 711 true'
 	lab sh alpha -- $bob --clear-groups sh -c /srv/data/true || atf_fail "no execute permission"
-	at beta 'chmod 744 true'
+	must_at beta 'chmod 744 true'
 	lab sh alpha -- $bob --clear-groups sh -c /srv/data/true 2>/dev/null && atf_fail "executed without permission"
 }
 
@@ -191,7 +185,7 @@ atf_test_case gone_permission cleanup
 gone_permission_head() { head; }
 gone_permission_body() {
 	two_nodes r-gone
-	at alpha 'echo x >f; chmod 644 f'
+	must_at alpha 'echo x >f; chmod 644 f'
 	cat >writer.py <<-'END'
 	import os
 	os.chdir("/srv/data")

@@ -13,12 +13,6 @@ O=@O@
 
 MAP="python3 $SRC/regress/rig/net/ending.py"
 
-on() {
-	node=$1
-	shift
-	lab sh "$node" -- sh -c "$*"
-}
-
 mounts() {
 	for n; do
 		lab mount "$n" || atf_fail "$n cannot mount"

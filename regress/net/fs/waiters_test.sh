@@ -12,10 +12,6 @@ O=@O@
 # shellcheck source=regress/rig/net/labs.sh
 . "$SRC/regress/rig/net/labs.sh"
 
-at() {
-	"$L" sh "$1" -- sh -c "cd /srv/data && $2" || atf_fail "$1 cannot: $2"
-}
-
 # server NODE: the process that serves its mount.
 server() {
 	"$L" sh "$1" -- pgrep -n -x mount.gfs
@@ -39,18 +35,18 @@ others_go_on_body() {
 	for n in alpha beta; do
 		lab mount $n || atf_fail "$n cannot mount"
 	done
-	at alpha "truncate -s 10G read written mapped && mkdir dir && cd dir && seq 0 199 | xargs touch"
+	must_at alpha "truncate -s 10G read written mapped && mkdir dir && cd dir && seq 0 199 | xargs touch"
 	mapping=shared
 	printf '6.6\n%s\n' "$(uname -r)" | sort -C -V || mapping=private
-	at beta "mountpoint -q /sys/fs/fuse/connections || mount -t fusectl none /sys/fs/fuse/connections"
+	must_at beta "mountpoint -q /sys/fs/fuse/connections || mount -t fusectl none /sys/fs/fuse/connections"
 	mkfifo go
-	at beta "exec python3 $SRC/regress/rig/net/waiters.py $mapping" <go >said 2>&1 &
+	must_at beta "exec python3 $SRC/regress/rig/net/waiters.py $mapping" <go >said 2>&1 &
 	program=$!
 	exec 9>go
 	reaches open
 
 	# alpha takes the locks, and then stops answering.
-	at alpha "for f in read written mapped \$(seq -f dir/%g 0 199); do printf a 1<>\$f; done"
+	must_at alpha "for f in read written mapped \$(seq -f dir/%g 0 199); do printf a 1<>\$f; done"
 	stopped=$(server alpha)
 	lab sh alpha -- kill -STOP "$stopped"
 	echo >&9

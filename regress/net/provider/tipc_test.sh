@@ -14,12 +14,6 @@ export UML_MEM=192M
 # Guests are slow.  The failure timeout of this profile is 5 s.
 TIMERS="detect: wan"
 
-on() {
-	n=$1
-	shift
-	lab sh $n -- sh -c "$*"
-}
-
 # guests LAB [OPTION...]: switches them on; clusterd does not run yet.
 guests() {
 	[ -n "${PROVIDERS:-}" ] || atf_skip "it starts guests: make check-providers has it"

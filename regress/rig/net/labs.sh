@@ -15,6 +15,24 @@ lab() {
 	$L "$@"
 }
 
+# on NODE WORD...: runs the words as a line of shell.  Tests that need a timeout
+# or another environment define their own on() or at(), after they read this file.
+on() {
+	_node=$1
+	shift
+	"$L" sh "$_node" -- sh -c "$*"
+}
+
+# at NODE LINE: runs the line in the volume.
+at() {
+	"$L" sh "$1" -- sh -c "cd /srv/data && $2"
+}
+
+# must_at NODE LINE: runs the line in the volume; the test fails if the line does.
+must_at() {
+	"$L" sh "$1" -- sh -c "cd /srv/data && $2" || atf_fail "$1 cannot: $2"
+}
+
 # needs SECONDS PROGRAM...: what all have in common need not be named.
 needs() {
 	atf_set require.user root
