@@ -20,6 +20,8 @@ lab=$top/regress/lab/lab
 dir=${LABROOT:-/tmp/clusterd-lab}/$LAB
 # shellcheck source=regress/bench/common.sh
 . "$top/regress/bench/common.sh"
+# shellcheck source=regress/bench/nodes.sh
+. "$top/regress/bench/nodes.sh"
 takes "8 + 3 * $SECONDS_EACH"
 W=$(mktemp -d) || exit 1
 
@@ -33,12 +35,6 @@ cleanup() {
 }
 trap cleanup EXIT
 trap 'exit 130' INT TERM
-
-on() {		# on NODE CMD...
-	node=$1
-	shift
-	"$lab" sh "$node" -- "$@"
-}
 
 # worst: the greatest loss of heartbeats that either node sees on any link, in
 # thousandths, and how often a link went down.

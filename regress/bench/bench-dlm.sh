@@ -156,15 +156,10 @@ part_guests() {
 	    >>"$out/dlm.samples" || [ $? -eq 77 ] || fail "the guests have failed"
 }
 
-# median ROW SYSTEM
-median() {
-	sed -n "s/^$1 $2 //p" "$out/dlm.samples" | sort -n |
-	    awk '{ v[NR] = $1 } END { print v[int((NR + 1) / 2)] }'
-}
-
 # row ROW AIM TEXT: the aim is a limit of the ratio of ours to the rival.
 row() {
-	awk -v ours="$(median "$1" ours)" -v rival="$(median "$1" rival)" \
+	awk -v ours="$(median_in "$out/dlm.samples" "$1 ours")" \
+	    -v rival="$(median_in "$out/dlm.samples" "$1 rival")" \
 	    -v aim="$2" -v text="$3" 'BEGIN {
 		if (!ours || !rival) {
 			printf "%-44s skipped\n", text

@@ -61,10 +61,6 @@ end_lab() {
 	$L down
 }
 
-median() {
-	printf '%s\n' "$@" | sort -n | sed -n "$((($# + 1) / 2))p"
-}
-
 # row WHAT MS BESIDE MS TARGET-MS
 row() {
 	verdict=missed

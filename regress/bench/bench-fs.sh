@@ -45,6 +45,8 @@ unit="$REPS * (5 + ($FILES + $TREE) / 1500)" # seconds for the works on one volu
 [ "$WORKS" = all ] || unit="$REPS * $FILES / 5000"
 # shellcheck source=regress/bench/common.sh
 . "$top/regress/bench/common.sh"
+# shellcheck source=regress/bench/nodes.sh
+. "$top/regress/bench/nodes.sh"
 takes 2 "$ROWS" "alone=$unit" "shared=2 * $unit" "gluster=20 * $unit" "fuse2fs=6 * $unit" \
     "memory=${MEMFS:+$unit +} 0" "raw=5 * $REPS" "together=$REPS * (30 + $FILES / 1000)" \
     "many=$REPS * (10 + $MANY / 10000)"
@@ -177,12 +179,6 @@ local_fs() {
 	fi
 	works "$1" "$W/m"
 	unmount
-}
-
-on() {
-	node=$1
-	shift
-	"$lab" sh "$node" -- "$@"
 }
 
 lab_up() {

@@ -151,15 +151,10 @@ while [ $i -lt "$REPS" ]; do
 	i=$((i + 1))
 done
 
-# median SIDE ROW
-median() {
-	sed -n "s/^$1 $2 //p" "$dir/samples" | sort -n |
-	    awk '{ v[NR] = $1 } END { print v[int((NR + 1) / 2)] }'
-}
-
 # row NAME TARGET TEXT: a target with an x is a speed ratio, others are maxima.
 row() {
-	printf '%s\t%s\t%s\t%s\n' "$3" "$2" "$(median clusterd "$1")" "$(median corosync "$1")"
+	printf '%s\t%s\t%s\t%s\n' "$3" "$2" "$(median_in "$dir/samples" "clusterd $1")" \
+	    "$(median_in "$dir/samples" "corosync $1")"
 }
 
 {

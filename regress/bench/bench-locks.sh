@@ -92,8 +92,8 @@ both() {
 	wait
 }
 
-# median WHAT
-median() {
+# median_rate WHAT: measures REPS times.
+median_rate() {
 	i=0
 	while [ $i -lt "$REPS" ]; do
 		$1 2>/dev/null
@@ -110,9 +110,9 @@ for n in alpha beta; do
 	on $n "$O/bin/clusterbench" -j -n 2000 latency >"$W/latency.$n" || exit 1
 done
 printf '%-58s %8s\n' "locked and unlocked a second" calls
-printf '%-58s %8s\n' "a file that only this node uses" "$(median alone)"
-printf '%-58s %8s\n' "a file in which another node has a lock, too" "$(median shared)"
-printf '%-58s %8s\n' "ping-pong: each of two nodes waits for the other" "$(median both)"
+printf '%-58s %8s\n' "a file that only this node uses" "$(median_rate alone)"
+printf '%-58s %8s\n' "a file in which another node has a lock, too" "$(median_rate shared)"
+printf '%-58s %8s\n' "ping-pong: each of two nodes waits for the other" "$(median_rate both)"
 echo
 echo "A message of 64 bytes is back from the order after (median, us):"
 echo "  alpha $(jq .p50_us "$W/latency.alpha"), beta $(jq .p50_us "$W/latency.beta")"

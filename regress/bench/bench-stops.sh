@@ -28,6 +28,8 @@ dir=${LABROOT:-/tmp/clusterd-lab}/$LAB
 stops=$O/regress/bench/stops
 # shellcheck source=regress/bench/common.sh
 . "$top/regress/bench/common.sh"
+# shellcheck source=regress/bench/nodes.sh
+. "$top/regress/bench/nodes.sh"
 takes 0 "$CASES" locks2000=23 locks100000=23 "events=20 + $EVENTS / 25" join=25 \
     idle=13 log=14
 W=$(mktemp -d) || exit 1
@@ -43,12 +45,6 @@ cleanup() {
 }
 trap cleanup EXIT
 trap 'exit 130' INT TERM
-
-on() {		# on NODE CMD...
-	node=$1
-	shift
-	"$lab" sh "$node" -- "$@"
-}
 
 # The nodes log at debug level, for stops().
 up() {		# up [NODE]: which one to start; both

@@ -32,6 +32,16 @@ measured() {
 	done
 }
 
+# median NUMBER...: prints the middle number, or the lower of the middle two.
+median() {
+	printf '%s\n' "$@" | sort -n | awk '{ v[NR] = $1 } END { print v[int((NR + 1) / 2)] }'
+}
+
+# median_in FILE KEY: the median of the lines "KEY NUMBER" in the file.
+median_in() {
+	median $(sed -n "s/^$2 \([^ ]*\).*/\1/p" "$1")
+}
+
 # confined ARGUMENT...: restarts the benchmark under lab/confine.  A file system's
 # server cannot be confined alone, since the benchmark must see its mount.
 confined() {
