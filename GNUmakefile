@@ -10,7 +10,7 @@
 #   make install         install; honours DESTDIR, prefix and the like
 #   make deb             Debian packages, in build/deb
 #   make rpm             RPM packages, in build/rpm
-#   make clean           remove every build folder
+#   make clean           remove every build directory
 #
 # Building:
 #   make product         build only the programs and libraries that get installed
@@ -87,7 +87,7 @@
 #   make bench-stops     pauses of the engine under extreme client loads
 #   make bench-capture   the cost of capturing cluster traffic
 #
-# Variables: SAN=address,undefined  COV=1  CC=clang  V=1  O=folder  WERROR=1
+# Variables: SAN=address,undefined  COV=1  CC=clang  V=1  O=directory  WERROR=1
 # CC, AR, CPPFLAGS, CFLAGS, LDFLAGS and SOURCE_DATE_EPOCH have their usual meaning.
 
 VERSION	:= 0.1.0

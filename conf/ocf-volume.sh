@@ -34,7 +34,7 @@ print_metadata() {
 	<shortdesc lang="en">Mounts a GFS2 volume with mount.gfs</shortdesc>
 	<parameters>
 	<parameter name="device" required="1"><longdesc lang="en">The volume's device, by a name that is the same on all nodes: a path, UUID=... or LABEL=...</longdesc><shortdesc lang="en">Device</shortdesc><content type="string"/></parameter>
-	<parameter name="directory" required="1" unique="1"><longdesc lang="en">The absolute path of the mount point. The agent creates a missing folder.</longdesc><shortdesc lang="en">Mount point</shortdesc><content type="string"/></parameter>
+	<parameter name="directory" required="1" unique="1"><longdesc lang="en">The absolute path of the mount point. The agent creates a missing directory.</longdesc><shortdesc lang="en">Mount point</shortdesc><content type="string"/></parameter>
 	<parameter name="options"><longdesc lang="en">Options of mount.gfs(8), separated by commas.</longdesc><shortdesc lang="en">Mount options</shortdesc><content type="string" default=""/></parameter>
 	</parameters>
 	<actions>
