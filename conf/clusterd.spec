@@ -20,7 +20,7 @@
 %global link_checker [ -e %{checker} ] || ln -sf fsck.gfs %{checker} || :
 
 Name:		clusterd
-Version:	0.1.0
+Version:	0.2.0
 Release:	1%{?dist}
 Summary:	Cluster daemon with a shared file system
 License:	ISC
