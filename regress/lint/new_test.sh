@@ -8,7 +8,7 @@
 
 SRC=@SRC@
 O=@O@
-CLEAN=c373e8b9
+CLEAN=74b20ed8
 OLDEST=532
 
 # newer PATTERN: the matching files that are not in the list.
