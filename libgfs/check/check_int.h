@@ -17,6 +17,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
+#include "base/array.h"
 #include "libgfs/tools/build.h"
 #include "check.h"
 #include "walk_int.h"
@@ -24,9 +25,10 @@
 /* A growing array; a zeroed one is empty. */
 #define VEC(type)	struct { type *v; size_t n, max; }
 #define PUSH(c, vec, ...) do {						\
-	if (check_grow(c, (void *)&(vec).v, &(vec).max, (vec).n,	\
-	    sizeof(*(vec).v)))						\
+	if (ARRAY_GROW((vec).v, (vec).max, (vec).n))			\
 		(vec).v[(vec).n++] = __VA_ARGS__;			\
+	else								\
+		(void)check_ok(c, ENOMEM);				\
 } while (0)
 #define SORT(vec, cmp) do {						\
 	if ((vec).n > 1)						\
@@ -185,8 +187,6 @@ void	 check_fail(struct check *, int error, const char *fmt, ...)
  * Records an error of the device or of memory; returns true if there is none.
  */
 bool	 check_ok(struct check *, int error);
-bool	 check_grow(struct check *, void *array, size_t *max, size_t n,
-	    size_t size);
 /* Never NULL. */
 uint64_t *check_slot(struct check *, struct map *, uint64_t key);
 /* The keys in ascending order; the caller frees them. */

@@ -41,24 +41,6 @@ check_ok(struct check *c, int error)
 	return c->error == 0;
 }
 
-bool
-check_grow(struct check *c, void *array, size_t *max, size_t n, size_t size)
-{
-	void *v;
-
-	if (n < *max)
-		return true;
-	memcpy((void *)&v, array, sizeof(v));
-	v = reallocarray(v, n + n / 2 + 16, size);
-	if (v == NULL) {
-		(void)check_ok(c, ENOMEM);
-		return false;
-	}
-	memcpy(array, (void *)&v, sizeof(v));
-	*max = n + n / 2 + 16;
-	return true;
-}
-
 uint64_t *
 check_slot(struct check *c, struct map *m, uint64_t key)
 {

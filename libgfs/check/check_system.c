@@ -297,9 +297,9 @@ static void
 add_extent(struct walk *w, struct walk_ref *ref)
 {
 	struct journal_map *m = w->arg;
-	struct extent *last =
-	    m->extents.n > 0 ? &m->extents.v[m->extents.n - 1] : NULL;
 	uint64_t from = MAX(ref->lblk, w->di.size >> w->vol->bshift);
+	struct extent *v = m->extents.v;
+	size_t n = m->extents.n;
 
 	if (ref->kind != WALK_DATA)
 		return;
@@ -312,8 +312,8 @@ add_extent(struct walk *w, struct walk_ref *ref)
 	if (m->hole)
 		return;
 	m->blocks += ref->len;
-	if (last != NULL && last->blkno + last->len == ref->blkno)
-		last->len += ref->len;
+	if (n > 0 && v[n - 1].blkno + v[n - 1].len == ref->blkno)
+		v[n - 1].len += ref->len;
 	else
 		PUSH(m->c, m->extents,
 		    (struct extent){ ref->blkno, ref->len, false });

@@ -25,6 +25,7 @@
 #include <linux/fuse.h>
 #include <stddef.h>
 
+#include "base/array.h"
 #include "fuse_dirplus.h"
 #include "libgfs/common/fs.h"
 #include "libgfs/ops/listed.h"
@@ -58,24 +59,16 @@ keep_entry(void *arg, const struct gfs_dirent *de)
 	size_t len = fuse_add_direntry_plus(NULL, NULL, 0, de->name, NULL, 0);
 	struct reply *r = arg;
 	struct listed *l = &r->listed;
-	struct listed_entry *v = l->v;
+	char *name;
 
 	if (len > r->size - r->used)
 		return false;
-	if (l->n == r->max) {
-		v = reallocarray(v, 2 * r->max + 32, sizeof(*v));
-		r->failed = v == NULL;
-		if (r->failed)
-			return false;
-		l->v = v;
-		r->max = 2 * r->max + 32;
-	}
-	v[l->n] = (struct listed_entry){ .de = *de };
-	v[l->n].de.name = strdup(de->name);
-	r->failed = v[l->n].de.name == NULL;
+	name = ARRAY_GROW(l->v, r->max, l->n) ? strdup(de->name) : NULL;
+	r->failed = name == NULL;
 	if (r->failed)
 		return false;
-	l->n++;
+	l->v[l->n] = (struct listed_entry){ .de = *de };
+	l->v[l->n++].de.name = name;
 	r->used += len;
 	return true;
 }

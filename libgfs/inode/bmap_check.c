@@ -12,6 +12,7 @@
 
 #include <errno.h>
 
+#include "base/array.h"
 #include "ops.h"
 
 enum {
@@ -87,13 +88,8 @@ collect_pointer(struct check *c, uint64_t in, uint64_t ptr)
 		error = check_batch(c);
 	if (error != 0)
 		return error;
-	if (c->n == c->max) {
-		r = reallocarray(c->runs, 2 * c->max + 16, sizeof(*r));
-		if (r == NULL)
-			return ENOMEM;
-		c->runs = r;
-		c->max = 2 * c->max + 16;
-	}
+	if (!ARRAY_GROW(c->runs, c->max, c->n))
+		return ENOMEM;
 	c->runs[c->n++] = (struct run){ ptr, 1 };
 	return 0;
 }

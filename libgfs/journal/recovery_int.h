@@ -50,7 +50,8 @@ struct replay {
 	uint64_t		 latest;	/* time of any header, in ns */
 	struct words		 blocks;
 	struct item		*items;		/* in log order */
-	uint32_t		 nitems, cap;
+	uint32_t		 nitems;
+	size_t			 cap;
 	uint32_t		 nrevokes;
 	uint32_t		 written;
 	uint8_t			*win;		/* journal blocks win_first.. */

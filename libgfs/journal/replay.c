@@ -8,6 +8,7 @@
 
 #include <errno.h>
 
+#include "base/array.h"
 #include "log_sum.h"
 #include "recovery_int.h"
 
@@ -59,17 +60,9 @@ static int
 add_item(struct replay *r, const struct item *it)
 {
 	struct lastword *w;
-	struct item *v;
-	uint32_t cap;
 
-	if (r->nitems == r->cap) {
-		cap = MAX(r->cap * 2, 256u);
-		v = reallocarray(r->items, cap, sizeof(*v));
-		if (v == NULL)
-			return ENOMEM;
-		r->items = v;
-		r->cap = cap;
-	}
+	if (!ARRAY_GROW(r->items, r->cap, r->nitems))
+		return ENOMEM;
 	w = get_last_record(r, it->blkno);
 	if (w == NULL)
 		return ENOMEM;

@@ -11,6 +11,7 @@
 #include <dirent.h>
 #include <errno.h>
 
+#include "base/array.h"
 #include "libgfs/format/dirent.h"
 #include "build.h"
 
@@ -388,7 +389,7 @@ hashes_per_leaf(unsigned depth)
 static int
 plan_leaves(const struct builder *b, struct hashed *h)
 {
-	struct leaf l = { .dist = 1 }, *v;
+	struct leaf l = { .dist = 1 };
 	size_t size = 0;
 	bool more;
 
@@ -403,13 +404,8 @@ plan_leaves(const struct builder *b, struct hashed *h)
 			l.depth++;
 			continue;
 		}
-		if (h->nleaves == size) {
-			size = 2 * size + 16;
-			v = reallocarray(h->leaves, size, sizeof(*v));
-			if (v == NULL)
-				return ENOMEM;
-			h->leaves = v;
-		}
+		if (!ARRAY_GROW(h->leaves, size, h->nleaves))
+			return ENOMEM;
 		h->leaves[h->nleaves++] = l;
 		h->d->depth = MAX(h->d->depth, l.depth);
 		l.first += l.n;

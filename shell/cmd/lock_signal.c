@@ -18,6 +18,7 @@
 #include <signal.h>
 #include <unistd.h>
 
+#include "base/array.h"
 #include "host/procfs.h"
 #include "lock_run.h"
 
@@ -102,16 +103,8 @@ probe_stop(struct group_probe *p)
 static void
 add_pid(struct pids *l, pid_t pid)
 {
-	pid_t *more;
-
-	if (l->n == l->room) {
-		more = reallocarray(l->v, 2 * l->room + 16, sizeof(*more));
-		if (more == NULL)
-			return;
-		l->v = more;
-		l->room = 2 * l->room + 16;
-	}
-	l->v[l->n++] = pid;
+	if (ARRAY_GROW(l->v, l->room, l->n))
+		l->v[l->n++] = pid;
 }
 
 static void

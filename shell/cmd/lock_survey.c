@@ -8,6 +8,7 @@
 
 #include <errno.h>
 
+#include "base/array.h"
 #include "lock_survey.h"
 
 static uint64_t
@@ -161,16 +162,8 @@ decode_lock(struct site *at, const struct cl_field *f, unsigned n)
 static void
 append_lock(struct locks *ls, const struct lock *l)
 {
-	struct lock *more;
-
-	if (ls->n == ls->room) {
-		more = reallocarray(ls->v, 2 * ls->room + 16, sizeof(*more));
-		if (more == NULL)
-			return;
-		ls->v = more;
-		ls->room = 2 * ls->room + 16;
-	}
-	ls->v[ls->n++] = *l;
+	if (ARRAY_GROW(ls->v, ls->room, ls->n))
+		ls->v[ls->n++] = *l;
 }
 
 bool

@@ -46,7 +46,8 @@ struct lock {
 
 struct locks {
 	struct lock *v;
-	unsigned n, room;
+	unsigned n;
+	size_t room;
 };
 
 struct survey {

@@ -16,6 +16,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "base/array.h"
 #include "base/sanitize.h"
 #include "shell.h"
 
@@ -30,7 +31,8 @@ struct row {
 };
 
 struct table {
-	unsigned n, cap;
+	unsigned n;
+	size_t cap;
 	struct row *rows;
 };
 
@@ -57,18 +59,10 @@ bool
 table_row(void *arg, const struct cl_field *fields, unsigned n)
 {
 	struct table *t = arg;
-	struct row *rows;
 	struct cl_field *copy;
 
-	if (t->n == ROWS_MAX)
+	if (t->n == ROWS_MAX || !ARRAY_GROW(t->rows, t->cap, t->n))
 		return false;
-	if (t->n == t->cap) {
-		rows = reallocarray(t->rows, t->cap * 2 + 16, sizeof(*rows));
-		if (rows == NULL)
-			return false;
-		t->rows = rows;
-		t->cap = t->cap * 2 + 16;
-	}
 	copy = calloc(n, sizeof(*copy));
 	if (copy == NULL)
 		return false;
