@@ -261,21 +261,20 @@ take_link_row(void *arg, const struct query_row *row)
 {
 	struct node_status *s = ((struct client *)arg)->status;
 	const struct conf_node *node = find_node(s->node);
-	char peer[ROW_TEXT_MAX + 1], state[ROW_TEXT_MAX + 1];
-	uint64_t link = query_number(row, "link");
-	bool up;
+	const struct cl_field *link = field_find(row->f, row->n, "link");
+	bool up = strcmp(field_str(row->f, row->n, "state"), "down") != 0;
 
-	query_text(row, "peer", peer);
-	if (node == NULL || strcmp(peer, node->name) != 0)
+	if (node == NULL ||
+	    strcmp(field_str(row->f, row->n, "peer"), node->name) != 0)
 		return;
-	query_text(row, "state", state);
-	up = strcmp(state, "down") != 0;
 	s->reachable |= up;
 	/* The row of a relay has no link. */
-	if (!query_has(row, "link") || link >= NITEMS(s->links))
+	if (link == NULL || link->type == CL_F_NULL ||
+	    link->num >= NITEMS(s->links))
 		return;
-	s->links[link].connected = up;
-	s->links[link].mtu = (uint32_t)query_number(row, "datagram_max");
+	s->links[link->num].connected = up;
+	s->links[link->num].mtu =
+	    (uint32_t)field_num(row->f, row->n, "datagram_max");
 }
 
 /* Without an answer of the engine no link is connected. */

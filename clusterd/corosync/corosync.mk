@@ -1,6 +1,7 @@
 # clusterd-corosync serves corosync's clients.  It is built only if libqb is installed.
 GATEWAY_SRCS := $(filter-out $(RINGS_SRCS),$(call sources,clusterd/corosync,main.c)) \
-	clusterd/config/conf_pipe.c clusterd/process/closer.c $(filter-out %/log.c,$(PROC_SRCS))
+	clusterd/config/conf_pipe.c clusterd/libclusterd/cl_row.c clusterd/process/closer.c \
+	$(filter-out %/log.c,$(PROC_SRCS))
 HAVE_QB := $(shell $(CC) $(CPPFLAGS) $(CFLAGS) -include qb/qbrb.h -E - </dev/null \
 	>/dev/null 2>&1 && echo yes)
 

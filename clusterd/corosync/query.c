@@ -116,7 +116,7 @@ query_command(const char *command, const char *argument,
 static void
 on_engine_message(void *arg, const struct msg *m)
 {
-	struct query_row row = { .data = m->data, .len = m->len };
+	struct query_row row;
 	char text[RESULT_TEXT_MAX];
 	struct query *q;
 	struct rbuf r;
@@ -130,6 +130,7 @@ on_engine_message(void *arg, const struct msg *m)
 			break;
 	if (q != NULL && m->type == M_ROW && q->row != NULL) {
 		row.index = q->rows++;
+		row.n = cl_row_decode(m->data, m->len, row.f);
 		q->row(q->arg, &row);
 	} else if (q != NULL && m->type == M_RESULT) {
 		rbuf_init(&r, m->data, m->len);
@@ -185,58 +186,4 @@ query_init(struct loop *loop, void (*connect)(void), void (*view)(void))
 	me.view = view;
 	me.retry = loop_timer_new(loop, retry_connection, NULL);
 	loop_timer_set(me.retry, 0);
-}
-
-static bool
-find_field(const struct query_row *row, const char *field, uint64_t *number,
-    char text[ROW_TEXT_MAX + 1])
-{
-	char name[ROW_TEXT_MAX + 1];
-	struct rbuf r;
-	uint8_t type;
-
-	rbuf_init(&r, row->data, row->len);
-	for (unsigned n = rbuf_u8(&r); n > 0 && !r.err; n--) {
-		*number = 0;
-		text[0] = '\0';
-		rbuf_str(&r, name, sizeof(name));
-		type = rbuf_u8(&r);
-		if (type == FIELD_STR)
-			rbuf_str(&r, text, ROW_TEXT_MAX + 1);
-		else if (type != FIELD_NULL)
-			*number = rbuf_u64(&r);
-		if (!r.err && strcmp(name, field) == 0)
-			return type != FIELD_NULL;
-	}
-	*number = 0;
-	text[0] = '\0';
-	return false;
-}
-
-bool
-query_has(const struct query_row *row, const char *field)
-{
-	char text[ROW_TEXT_MAX + 1];
-	uint64_t number;
-
-	return find_field(row, field, &number, text);
-}
-
-uint64_t
-query_number(const struct query_row *row, const char *field)
-{
-	char text[ROW_TEXT_MAX + 1];
-	uint64_t number;
-
-	(void)find_field(row, field, &number, text);
-	return number;
-}
-
-void
-query_text(const struct query_row *row, const char *field,
-    char text[ROW_TEXT_MAX + 1])
-{
-	uint64_t number;
-
-	(void)find_field(row, field, &number, text);
 }

@@ -12,13 +12,14 @@
 
 #include "base/loop.h"
 #include "ipc/proto.h"
+#include "libclusterd/cl_row.h"
 
 struct query;
 
 struct query_row {
 	unsigned	 index;
-	const uint8_t	*data;	/* of M_ROW */
-	size_t		 len;
+	unsigned	 n;	/* 0: the row is malformed */
+	struct cl_field	 f[CL_FIELDS_MAX];
 };
 
 /*
@@ -40,11 +41,5 @@ struct query *query_show(const char *what,
 struct query *query_command(const char *command, const char *argument,
 	    void (*done)(void *arg, int error, const char *text), void *arg);
 void	 query_cancel(struct query *);	/* NULL is fine */
-
-/* A field that is missing or null reads as 0 or "". */
-bool	 query_has(const struct query_row *, const char *field);
-uint64_t query_number(const struct query_row *, const char *field);
-void	 query_text(const struct query_row *, const char *field,
-	    char text[ROW_TEXT_MAX + 1]);
 
 #endif /* QUERY_H */

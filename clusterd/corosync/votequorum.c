@@ -160,11 +160,10 @@ take_option_row(void *arg, const struct query_row *row)
 		{ "downscale", "false", INFO_DOWNSCALE },
 		{ "tie_breaker", "none", INFO_TIE_BREAKER } };
 	static const char votes[] = "votes of ";
-	char name[ROW_TEXT_MAX + 1], value[ROW_TEXT_MAX + 1];
+	const char *name = field_str(row->f, row->n, "option");
+	const char *value = field_str(row->f, row->n, "value");
 	const struct conf_node *node = NULL;
 
-	query_text(row, "option", name);
-	query_text(row, "value", value);
 	if (row->index == 0)
 		CLEAR(incoming);
 	for (unsigned i = 0; i < NITEMS(options); i++)
@@ -188,17 +187,17 @@ take_quorum_row(void *arg, const struct query_row *row)
 	struct rings_conf rc;
 
 	/* An engine without a view expects no votes yet. */
-	if (query_number(row, "expected") == 0)
+	if (field_num(row->f, row->n, "expected") == 0)
 		return;
 	*v = incoming;
-	v->expected = (uint32_t)query_number(row, "expected");
-	v->needed = (uint32_t)query_number(row, "needed");
-	v->two_node = query_number(row, "two_node") != 0;
-	v->device = (uint32_t)query_number(row, "device_votes");
+	v->expected = (uint32_t)field_num(row->f, row->n, "expected");
+	v->needed = (uint32_t)field_num(row->f, row->n, "needed");
+	v->two_node = field_num(row->f, row->n, "two_node") != 0;
+	v->device = (uint32_t)field_num(row->f, row->n, "device_votes");
 	if (v->device != 0)
 		v->flags |= INFO_DEVICE;
-	v->waits_for_all = query_number(row, "waits_for_all") != 0;
-	v->device_casts = query_number(row, "device_voting") != 0;
+	v->waits_for_all = field_num(row->f, row->n, "waits_for_all") != 0;
+	v->device_casts = field_num(row->f, row->n, "device_voting") != 0;
 	if (v->device_casts)
 		v->flags |= INFO_DEVICE_VOTES;
 	service_rings_conf(&rc);

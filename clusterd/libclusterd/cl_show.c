@@ -6,55 +6,10 @@
 #include <errno.h>
 
 #include "cl.h"
+#include "cl_row.h"
 #include "ipc/replies.h"
 
 #define SHOW_MS 10000
-
-_Static_assert(CL_F_ID == (enum cl_field_type)FIELD_ID &&
-	CL_FIELDS_MAX == ROW_FIELDS_MAX &&
-	sizeof(((struct cl_field *)NULL)->str) == ROW_TEXT_MAX + 1,
-    "the wire and the interface name the same types");
-
-static bool
-get_field(struct rbuf *r, struct cl_field *f)
-{
-	rbuf_str(r, f->name, sizeof(f->name));
-	f->type = rbuf_u8(r);
-	f->num = 0;
-	f->str[0] = '\0';
-	switch (f->type) {
-	case CL_F_STR:
-		rbuf_str(r, f->str, sizeof(f->str));
-		break;
-	case CL_F_U64:
-	case CL_F_BOOL:
-	case CL_F_ID:
-		f->num = rbuf_u64(r);
-		break;
-	case CL_F_NULL:
-		break;
-	default:
-		return false;
-	}
-	return !r->err;
-}
-
-static unsigned
-get_row(const struct msg *m, struct cl_field *fields)
-{
-	struct rbuf r;
-	unsigned i, n;
-
-	rbuf_init(&r, m->data, m->len);
-	n = rbuf_u8(&r);
-	if (n > CL_FIELDS_MAX)
-		return 0;
-	for (i = 0; i < n; i++) {
-		if (!get_field(&r, &fields[i]))
-			return 0;
-	}
-	return rbuf_done(&r) ? n : 0;
-}
 
 int
 cl_result(const struct msg *m, char *text, size_t textlen)
@@ -105,7 +60,7 @@ cl_show_within(struct cl *cl, int timeout_ms, const char *what, const char *arg,
 			break;
 		if (m.type == M_RESULT)
 			return cl_result(&m, cl->said, sizeof(cl->said));
-		n = m.type == M_ROW ? get_row(&m, fields) : 0;
+		n = m.type == M_ROW ? cl_row_decode(m.data, m.len, fields) : 0;
 		if (n == 0)
 			return EPROTO;
 		/* The rest is still read, so that later answers line up. */

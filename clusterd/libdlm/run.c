@@ -20,6 +20,7 @@
 #include "base/compat.h"
 #include "base/usage.h"
 #include "configfs.h"
+#include "libclusterd/cl_row.h"
 
 #define USAGE	 "usage: clusterd-libdlm command [argument ...]"
 #define KERNEL	 "/sys/kernel"
@@ -96,20 +97,13 @@ mount_private(void)
 
 /* lvmlockd --adopt opens the lockspaces that it finds in the tree. */
 static bool
-add_lockspace(void *arg, const struct cl_field *fields, unsigned n)
+add_lockspace(void *arg, const struct cl_field *f, unsigned n)
 {
-	const char *name = NULL;
-	bool exists = false;
+	const struct cl_field *name = field_find(f, n, "lockspace");
 
-	for (const struct cl_field *f = fields; f < fields + n; f++) {
-		if (strcmp(f->name, "lockspace") == 0)
-			name = f->str;
-		if (strcmp(f->name, "kept") == 0 ||
-		    strcmp(f->name, "orphans") == 0)
-			exists |= f->num > 0;
-	}
-	if (name != NULL && exists)
-		configfs_members(name, NULL, 0);
+	if (name != NULL &&
+	    (field_num(f, n, "kept") > 0 || field_num(f, n, "orphans") > 0))
+		configfs_members(name->str, NULL, 0);
 	return true;
 }
 

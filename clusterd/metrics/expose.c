@@ -86,7 +86,7 @@ format_series(const struct family *f, const struct cl_field *row, unsigned n,
 			add_label(series, SERIES_MAX, l->name, l->value);
 			continue;
 		}
-		x = field(row, n, l->field);
+		x = field_find(row, n, l->field);
 		if (x == NULL || x->type == CL_F_NULL)
 			return false;
 		(void)snprintf(number, sizeof(number), "%llu",
@@ -140,7 +140,7 @@ put_sample(struct page *p, const struct family *f, const struct cl_field *row,
     unsigned n)
 {
 	const struct cl_field *x =
-	    f->value == V_ONE ? NULL : field(row, n, f->field);
+	    f->value == V_ONE ? NULL : field_find(row, n, f->field);
 	char series[SERIES_MAX];
 	uint64_t v;
 

@@ -28,7 +28,7 @@
 
 #include "base/buf.h"
 #include "ipc/proto.h"
-#include "libclusterd/clusterd.h"
+#include "libclusterd/cl_row.h"
 #include "libgfs/env/env_host.h"
 #include "lock_cluster.h"
 #include "lockops.h"
@@ -683,9 +683,7 @@ find_features(void *arg, const struct cl_field *f, unsigned n)
 {
 	uint64_t *features = arg;
 
-	for (unsigned i = 0; i < n; i++)
-		if (strcmp(f[i].name, "features") == 0)
-			*features = f[i].num;
+	*features = field_num(f, n, "features");
 	return true;
 }
 
@@ -711,10 +709,10 @@ static bool
 node_row(void *arg, const struct cl_field *f, unsigned n)
 {
 	struct search *s = arg;
+	const struct cl_field *machine = field_find(f, n, "machine");
 
-	for (unsigned i = 0; i < n; i++)
-		if (strcmp(f[i].name, "machine") == 0 && f[i].type != CL_F_NULL)
-			s->found |= f[i].num == s->machine;
+	if (machine != NULL && machine->type != CL_F_NULL)
+		s->found |= machine->num == s->machine;
 	return true;
 }
 

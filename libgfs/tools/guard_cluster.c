@@ -24,7 +24,7 @@
 #include <unistd.h>
 
 #include "base/buf.h"
-#include "libclusterd/clusterd.h"
+#include "libclusterd/cl_row.h"
 #include "libgfs/fuse/ctl.h"
 #include "libgfs/journal/mmp.h"
 #include "libgfs/lm/lock_cluster.h"
@@ -233,25 +233,13 @@ leave_space(struct space *s)
 	return left;
 }
 
-/* An older daemon may lack the field. */
-static const struct cl_field *
-find_field(const struct cl_field *f, unsigned n, const char *name)
-{
-	static const struct cl_field none;
-
-	for (unsigned i = 0; i < n; i++)
-		if (strcmp(f[i].name, name) == 0)
-			return &f[i];
-	return &none;
-}
-
 static bool
 status_row(void *arg, const struct cl_field *f, unsigned n)
 {
 	struct guard_cluster *c = arg;
 
-	c->quorate = find_field(f, n, "quorate")->num != 0;
-	c->features = find_field(f, n, "features")->num;
+	c->quorate = field_num(f, n, "quorate") != 0;
+	c->features = field_num(f, n, "features");
 	return true;
 }
 
@@ -259,11 +247,11 @@ status_row(void *arg, const struct cl_field *f, unsigned n)
 static bool
 space_row(void *arg, const struct cl_field *f, unsigned n)
 {
-	const char *p = find_field(f, n, "members")->str;
+	const char *p = field_str(f, n, "members");
 	struct space *s = arg;
 	size_t len = 0;
 
-	if (strcmp(find_field(f, n, "lockspace")->str, s->name) != 0)
+	if (strcmp(field_str(f, n, "lockspace"), s->name) != 0)
 		return true;
 	for (; *p != '\0' && len < sizeof(s->members); p += strspn(p, " ")) {
 		len += (size_t)snprintf(s->members + len,
@@ -271,10 +259,10 @@ space_row(void *arg, const struct cl_field *f, unsigned n)
 		    (int)strcspn(p, ":"), p);
 		p += strcspn(p, " ");
 	}
-	strlcpy(s->waits_for, find_field(f, n, "waits_for")->str,
+	strlcpy(s->waits_for, field_str(f, n, "waits_for"),
 	    sizeof(s->waits_for));
-	s->kernel = strcmp(find_field(f, n, "driver")->str, "kernel") == 0;
-	s->running = strcmp(find_field(f, n, "state")->str, "running") == 0;
+	s->kernel = strcmp(field_str(f, n, "driver"), "kernel") == 0;
+	s->running = strcmp(field_str(f, n, "state"), "running") == 0;
 	return true;
 }
 
@@ -283,8 +271,8 @@ mount_row(void *arg, const struct cl_field *f, unsigned n)
 {
 	struct space *s = arg;
 
-	if (strcmp(find_field(f, n, "fs")->str, s->name) == 0)
-		strlcpy(s->dir, find_field(f, n, "mount")->str, sizeof(s->dir));
+	if (strcmp(field_str(f, n, "fs"), s->name) == 0)
+		strlcpy(s->dir, field_str(f, n, "mount"), sizeof(s->dir));
 	return true;
 }
 
@@ -572,7 +560,7 @@ struct search {
 static bool
 table_row(void *arg, const struct cl_field *f, unsigned n)
 {
-	const char *name = find_field(f, n, "lockspace")->str;
+	const char *name = field_str(f, n, "lockspace");
 	struct search *s = arg;
 	char table[2 * TEXT];
 

@@ -39,6 +39,7 @@ BEGIN {
 	    "tools check fuse cmd", base lib)
 	order("shell", "ui health import cmd .", base config lib)
 	# Exceptions.
+	except["clusterd/corosync/query.h", "libclusterd/cl_row.h"]
 	except["libgfs/tools/guard_cluster.c", "libgfs/fuse/ctl.h"]
 	except["libgfs/cmd/volume_name.h", "config/conf_volume.h"]
 }

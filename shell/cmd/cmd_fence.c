@@ -85,7 +85,7 @@ judge_tests(const struct table *t)
 
 	for (i = 0; i < table_rows(t); i++) {
 		f = table_get(t, i, &n);
-		ok = field(f, n, "ok");
+		ok = field_find(f, n, "ok");
 		if (ok == NULL || ok->type != CL_F_BOOL || ok->num == 0)
 			return EX_FAILED;
 	}

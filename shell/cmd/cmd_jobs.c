@@ -130,7 +130,7 @@ collect_jobs(struct shell *sh, const struct table *nodes, struct table *rows,
 		    (!sh->quorate ||
 			(strcmp(state, "absent") != 0 &&
 			    strcmp(state, "fenced") != 0)))
-			(void)table_row(unknown, field(f, n, "node"), 1);
+			(void)table_row(unknown, field_find(f, n, "node"), 1);
 	}
 	if (l.n > 0)
 		qsort(l.v, l.n, sizeof(*l.v), compare_jobs);

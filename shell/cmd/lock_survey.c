@@ -14,7 +14,7 @@
 static uint64_t
 read_number(const struct cl_field *f, unsigned n, const char *name)
 {
-	const struct cl_field *x = field(f, n, name);
+	const struct cl_field *x = field_find(f, n, name);
 
 	return x == NULL || x->type == CL_F_NULL ? UNKNOWN : x->num;
 }

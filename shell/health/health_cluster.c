@@ -305,7 +305,7 @@ restart_pending(struct health *h)
 	for (i = 0; row_at(h, A_NODES, i, &r); i++) {
 		what = str(&r, "restart");
 		if (h->local && num(&r, "self") != 0 &&
-		    field(r.f, r.n, "version") == NULL)
+		    field_find(r.f, r.n, "version") == NULL)
 			what = "clusterd";
 		if (what[0] == '\0')
 			continue;

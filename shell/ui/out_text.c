@@ -105,40 +105,12 @@ number_field(const char *name, uint64_t num)
 	return f;
 }
 
-const struct cl_field *
-field(const struct cl_field *f, unsigned n, const char *name)
-{
-	unsigned i;
-
-	for (i = 0; i < n; i++) {
-		if (strcmp(f[i].name, name) == 0)
-			return &f[i];
-	}
-	return NULL;
-}
-
 unsigned
 field_until(const struct cl_field *f, unsigned n, const char *name)
 {
-	const struct cl_field *x = field(f, n, name);
+	const struct cl_field *x = field_find(f, n, name);
 
 	return x == NULL ? n : (unsigned)(x - f) + 1;
-}
-
-uint64_t
-field_num(const struct cl_field *f, unsigned n, const char *name)
-{
-	const struct cl_field *x = field(f, n, name);
-
-	return x == NULL ? 0 : x->num;
-}
-
-const char *
-field_str(const struct cl_field *f, unsigned n, const char *name)
-{
-	const struct cl_field *x = field(f, n, name);
-
-	return x == NULL || x->type != CL_F_STR ? "" : x->str;
 }
 
 void
@@ -538,7 +510,7 @@ short_cell(const struct table *t, unsigned row, const struct column *c,
 		heading(c->first, text, size);
 		return false;
 	}
-	f = field(t->rows[row].fields, t->rows[row].n, c->first->name);
+	f = field_find(t->rows[row].fields, t->rows[row].n, c->first->name);
 	strlcpy(text, "-", size);
 	if (f != NULL)
 		cell(f, text, size);
@@ -574,7 +546,7 @@ choose(const struct table *t, const char *names, struct column *c)
 	strlcpy(copy, names == NULL ? "" : names, sizeof(copy));
 	while (n < CL_FIELDS_MAX && (name = strsep(&rest, " ")) != NULL) {
 		c[n] = (struct column){ .optional = *name == '?' };
-		c[n].first = field(r->fields, r->n, name + c[n].optional);
+		c[n].first = field_find(r->fields, r->n, name + c[n].optional);
 		n += c[n].first != NULL && measure(t, &c[n]);
 	}
 	return n;

@@ -10,7 +10,7 @@
 
 #include "ipc/down_note.h"
 #include "base/compat.h"
-#include "libclusterd/clusterd.h"
+#include "libclusterd/cl_row.h"
 
 /* Exit codes (clustershell(8)); those from 64 on follow sysexits. */
 enum {
@@ -237,13 +237,8 @@ const struct cl_field *table_get(const struct table *, unsigned row,
 /* New fields; an empty text is null. */
 struct cl_field text_field(const char *name, const char *text);
 struct cl_field number_field(const char *name, uint64_t);
-/* A field by name, or NULL. */
-const struct cl_field *field(const struct cl_field *, unsigned n,
-	    const char *name);
-uint64_t field_num(const struct cl_field *, unsigned n, const char *name);
 /* Fields up to that one: what follows is for programs. */
 unsigned field_until(const struct cl_field *, unsigned n, const char *name);
-const char *field_str(const struct cl_field *, unsigned n, const char *name);
 
 /* color.c: escape sequences around what is wrong, or "". */
 enum color { COLOR_NONE = 0, COLOR_WARNING, COLOR_ERROR };

@@ -314,8 +314,8 @@ ATF_TC_BODY(fields, tc)
 	struct cl_field f[2] = { str_field("a", "text"),
 		num_field("b", CL_F_U64, 5) };
 
-	ATF_CHECK(field(f, 2, "a") == &f[0]);
-	ATF_CHECK(field(f, 2, "c") == NULL);
+	ATF_CHECK(field_find(f, 2, "a") == &f[0]);
+	ATF_CHECK(field_find(f, 2, "c") == NULL);
 	ATF_CHECK_EQ(5, field_num(f, 2, "b"));
 	ATF_CHECK_EQ(0, field_num(f, 2, "c"));
 	ATF_CHECK_STREQ("text", field_str(f, 2, "a"));
