@@ -168,41 +168,6 @@ get_page(bool open)
 	return (const char *)me.page[open].data;
 }
 
-static void NORETURN
-usage(void)
-{
-	errx(64,
-	    "do not run this program by hand: clusterd(8) starts it if "
-	    "cluster.yaml(5) has metrics.listen");
-}
-
-static void
-parse_options(struct proc_opts *o, int argc, char **argv)
-{
-	int ch;
-
-	while ((ch = getopt(argc, argv, "C:du:v")) != -1) {
-		switch (ch) {
-		case 'C':
-			o->empty = optarg;
-			break;
-		case 'd':
-			o->foreground = true;
-			break;
-		case 'u':
-			o->user = optarg;
-			break;
-		case 'v':
-			o->verbose = true;
-			break;
-		default:
-			usage();
-		}
-	}
-	if (o->empty == NULL || o->user == NULL || optind != argc)
-		usage();
-}
-
 /* Errors of HTTP clients are worth only a debug message. */
 static void
 libevent_log(int severity, const char *text)
@@ -213,7 +178,7 @@ libevent_log(int severity, const char *text)
 int
 main(int argc, char **argv, char **envp)
 {
-	struct proc_opts o = { .foreground = false };
+	struct proc_opts o;
 	struct event_base *base;
 	struct event *parent;
 
@@ -223,7 +188,10 @@ main(int argc, char **argv, char **envp)
 		    "cluster.yaml has metrics.listen\n",
 	    "clusterd-metrics", argc, argv);
 	setproctitle_init(argc, argv, envp);
-	parse_options(&o, argc, argv);
+	if (!proc_parse_options(&o, argc, argv))
+		errx(64,
+		    "do not run this program by hand: clusterd(8) starts it if "
+		    "cluster.yaml(5) has metrics.listen");
 	proc_child_init(ROLE_METRICS, &o);
 	event_set_log_callback(libevent_log);
 	base = event_base_new();

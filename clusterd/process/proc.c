@@ -196,6 +196,33 @@ proc_spawn_program(const char *path, const struct proc_opts *o, int *fd)
 	return proc_fork(fd, child_exec, &p);
 }
 
+bool
+proc_parse_options(struct proc_opts *o, int argc, char **argv)
+{
+	int ch;
+
+	memset(o, 0, sizeof(*o));
+	while ((ch = getopt(argc, argv, "C:du:v")) != -1) {
+		switch (ch) {
+		case 'C':
+			o->empty = optarg;
+			break;
+		case 'd':
+			o->foreground = true;
+			break;
+		case 'u':
+			o->user = optarg;
+			break;
+		case 'v':
+			o->verbose = true;
+			break;
+		default:
+			return false;
+		}
+	}
+	return o->empty != NULL && o->user != NULL && optind == argc;
+}
+
 void
 proc_child_init(enum proc_role role, const struct proc_opts *o)
 {

@@ -46,6 +46,8 @@ pid_t	 proc_fork(int *fd, void (*child)(const void *arg, int fd),
 pid_t	 proc_spawn(enum proc_role, const struct proc_opts *, int *fd);
 /* The same with a program of its own, which takes the same options. */
 pid_t	 proc_spawn_program(const char *path, const struct proc_opts *, int *fd);
+/* In that program: reads those options.  False: the command line is wrong. */
+bool	 proc_parse_options(struct proc_opts *, int argc, char **argv);
 /* The program that lies beside ours, also when a new package has taken our name. */
 bool	 proc_beside(const char *program, char path[PATH_MAX]);
 /*
