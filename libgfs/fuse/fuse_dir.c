@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: ISC */
 /* Copyright (c) 2026 The clusterd authors */
 
-/* FUSE requests that read directories.  See also fuse_dirplus.c. */
+/* READDIR.  See also fuse_dirplus.c. */
 
 #include <errno.h>
 #include <fcntl.h>
 
-#include "fuse_dirplus.h"
+#include "fuse_req.h"
 #include "libgfs/common/rights.h"
 
 struct dirbuf {
@@ -34,20 +34,29 @@ add_entry(void *arg, const struct gfs_dirent *de)
 	return true;
 }
 
+bool
+fuse_refuse_listing(fuse_req_t req, fuse_ino_t ino,
+    const struct fuse_file_info *fi)
+{
+	int error = 0;
+
+	if (fi->fh & FH_UNCHECKED)
+		error = gfs_access(inode(req, ino), MAY_READ);
+	if (error != 0)
+		reply_error(req, error);
+	return error != 0;
+}
+
 void
 fuse_op_readdir(fuse_req_t req, fuse_ino_t ino, size_t size, off_t off,
     struct fuse_file_info *fi)
 {
 	struct dirbuf b = { req, inode(req, ino), NULL,
 		MIN(size, (size_t)READ_MAX), 0 };
-	int error = 0;
+	int error;
 
-	if (fi->fh & FH_UNCHECKED)
-		error = gfs_access(inode(req, ino), MAY_READ);
-	if (error != 0) {
-		reply_error(req, error);
+	if (fuse_refuse_listing(req, ino, fi))
 		return;
-	}
 	b.buf = malloc(MAX(b.size, (size_t)1));
 	if (b.buf == NULL) {
 		fuse_reply_err(req, ENOMEM);
@@ -63,18 +72,4 @@ fuse_op_readdir(fuse_req_t req, fuse_ino_t ino, size_t size, off_t off,
 	else
 		fuse_reply_buf(req, b.buf, b.used);
 	free(b.buf);
-}
-
-void
-fuse_op_readdirplus(fuse_req_t req, fuse_ino_t ino, size_t size, off_t off,
-    struct fuse_file_info *fi)
-{
-	int error = 0;
-
-	if (fi->fh & FH_UNCHECKED)
-		error = gfs_access(inode(req, ino), MAY_READ);
-	if (error != 0)
-		reply_error(req, error);
-	else
-		fuse_dirplus(req, ino, size, off, fi->fh);
 }

@@ -26,7 +26,7 @@
 #include <stddef.h>
 
 #include "base/array.h"
-#include "fuse_dirplus.h"
+#include "fuse_req.h"
 #include "libgfs/common/fs.h"
 #include "libgfs/ops/listed.h"
 
@@ -186,8 +186,8 @@ reply_entries(struct reply *r, fuse_ino_t dir, bool with_inodes)
 }
 
 void
-fuse_dirplus(fuse_req_t req, fuse_ino_t ino, size_t size, off_t off,
-    uint64_t handle)
+fuse_op_readdirplus(fuse_req_t req, fuse_ino_t ino, size_t size, off_t off,
+    struct fuse_file_info *fi)
 {
 	struct fuse_host *h = host(req);
 	struct reply r = { .req = req,
@@ -200,14 +200,16 @@ fuse_dirplus(fuse_req_t req, fuse_ino_t ino, size_t size, off_t off,
 	bool with_inodes;
 	int error;
 
+	if (fuse_refuse_listing(req, ino, fi))
+		return;
 	l->dir = inode(req, ino);
 	l->epoch = gfs_names_epoch(l->dir);
 	l->with_dirs = h->alone;
-	error = listing_read(&h->listings, handle, l->dir, (uint64_t)off,
+	error = listing_read(&h->listings, fi->fh, l->dir, (uint64_t)off,
 	    keep_entry, &r);
 	/* fuse_dirplus.1 */
 	with_inodes = l->n > 0 &&
-	    statahead_list(&h->ahead, task, l->dir, handle, (uint64_t)off) &&
+	    statahead_list(&h->ahead, task, l->dir, fi->fh, (uint64_t)off) &&
 	    proven && !h->alone;
 	if (with_inodes || h->alone) {
 		for (size_t i = 0; i < l->n; i++)

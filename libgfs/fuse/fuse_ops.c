@@ -18,7 +18,7 @@
 #include <stdio.h>
 
 #include "fuse_caller.h"
-#include "fuse_dirplus.h"
+#include "fuse_req.h"
 #include "libgfs/common/rights.h"
 #include "libgfs/volume/scrub_lend.h"
 

@@ -49,10 +49,17 @@ struct fnode *fuse_found(fuse_req_t, fuse_ino_t dir, const char *name,
 	    int *error);
 
 /* fuse_dir.c */
+/* Makes the access check that opendir skipped.  True: an error was sent. */
+bool	 fuse_refuse_listing(fuse_req_t, fuse_ino_t,
+	    const struct fuse_file_info *);
 void	 fuse_op_readdir(fuse_req_t, fuse_ino_t, size_t, off_t,
 	    struct fuse_file_info *);
+
+/* fuse_dirplus.c */
 void	 fuse_op_readdirplus(fuse_req_t, fuse_ino_t, size_t, off_t,
 	    struct fuse_file_info *);
+/* The kernel has sent FORGET for an id without a node. */
+void	 fuse_dirplus_forgotten(uint64_t id);
 
 /* fuse_file.c */
 enum fuse_access {
