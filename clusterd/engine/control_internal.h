@@ -98,12 +98,6 @@ RB_PROTOTYPE(client_tree, client, node, client_cmp)
 /* control.c */
 bool	 control_may_log(struct control *);
 void	 control_client_new(struct listener *, int fd);
-struct client *control_find(struct control *, uint64_t id);
-void	 control_client_lost(struct client *, const char *why);
-void	 control_note_room(struct client *, bool full);
-
-/* control_send.c */
-void	 control_send_batch(struct client *);
 
 /* control_accept.c */
 enum { GROUPS_MAX = 1024 };
