@@ -27,6 +27,7 @@
 
 #include "base/buf.h"
 #include "base/clock.h"
+#include "host/reboot.h"
 #include "ipc/kernel_spaces.h"
 #include "ipc/deleg.h"
 #include "base/log.h"
@@ -38,7 +39,6 @@
 #include "kernel.h"
 #include "libclusterd/cl.h"
 #include "plock.h"
-#include "reset.h"
 #include "tool.h"
 #include "message.h"
 
@@ -91,6 +91,24 @@ static uint64_t
 now_ms(void)
 {
 	return clock_read_us(CLOCK_MONOTONIC) / 1000;
+}
+
+/* Reboots at once, without syncing.  Returns if no lockspace is bound. */
+static void
+reset_if_bound(const char *why)
+{
+	char names[256];
+
+	if (kspaces_names(names, sizeof(names)) == 0)
+		return;
+	log_warnx("this machine is restarted, because %s, while its kernel "
+		  "uses the lockspaces %s",
+	    why, names);
+	(void)reboot_now(me.trigger, false);
+	for (;;) {
+		(void)reboot_now(-1, true);
+		sleep(1);
+	}
 }
 
 static struct twin *
@@ -637,7 +655,7 @@ kdlm_begin(const char *socket, struct msgchan *parent,
 		fatal("cannot open the table of plock delegations");
 	atomic_store(&deleg->client, cl_client(me.cl));
 	plock_use_deleg(deleg, cl_node(me.cl));
-	me.trigger = reset_open();
+	me.trigger = reboot_open("");
 	if (me.trigger == -1)
 		fatal("/proc/sysrq-trigger");
 	me.uevents = uevent_open();
