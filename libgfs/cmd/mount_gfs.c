@@ -40,7 +40,6 @@
 #include "libgfs/common/held.h"
 #include "libgfs/common/shutdown.h"
 #include "libgfs/fuse/fuse_caller.h"
-#include "libgfs/fuse/fuse_shutdown.h"
 #include "libgfs/fuse/fuse_pages.h"
 #include "libgfs/lm/lock_cluster.h"
 #include "mount_remount.h"
@@ -368,7 +367,7 @@ begin(struct worker *w, char *why, size_t len)
 		error = notifier_start(&w->host.teller, w->env, w->base,
 		    w->fuse, w->host.proc, guard_teller, teller_lost, w);
 	if (error == 0)
-		error = fuse_shutdown_start(&w->host);
+		error = fuse_pages_guard(&w->host);
 	if (error != 0) {
 		snprintf(why, len, "serving it: %s", strerror(error));
 		return discard(w, mount);

@@ -13,6 +13,7 @@
 #include "fuse_caller.h"
 #include "fuse_req.h"
 #include "libgfs/common/fault_report.h"
+#include "libgfs/common/shutdown.h"
 
 enum {
 	NO_COPIES = 44, /* FUSE minor version of Linux 6.16 */
@@ -377,4 +378,47 @@ fuse_pages_withdrawn(struct fuse_host *h)
 {
 	if (h->alone && h->live && !h->ended)
 		(void)env_spawn(h->env, drop_all, h, "forget");
+}
+
+/* An estimate with a margin: st_blocks includes metadata, which hides holes. */
+static uint64_t
+holes_of(const struct ginode *ip)
+{
+	uint64_t size, holes;
+	struct stat st;
+
+	gfs_peek(ip, &st);
+	size = (uint64_t)st.st_size;
+	holes = size - MIN((uint64_t)st.st_blocks * 512, size);
+	return MIN(holes + size / 64, (uint64_t)UINT32_MAX) + 65536;
+}
+
+static uint64_t
+count_dirty_holes(void *arg)
+{
+	const struct fuse_host *h = arg;
+	const struct fnode *n;
+	uint64_t sum = 0;
+
+	if (h->ended || h->writers == 0)
+		return 0;
+	TAILQ_FOREACH(n, &h->nodes.awake, lru)
+		if (mmap_lease_may_be_dirty(n->pages))
+			sum += holes_of(n->ip);
+	return sum;
+}
+
+static void
+save_pages(void *arg)
+{
+	fuse_pages_save(arg);
+}
+
+int
+fuse_pages_guard(struct fuse_host *h)
+{
+	static const struct gfs_mapped mapped = { count_dirty_holes,
+		save_pages };
+
+	return gfs_guard_mappings(h->fs, &mapped, h);
 }

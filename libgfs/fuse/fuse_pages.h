@@ -28,6 +28,8 @@ void	 fuse_pages_collect(struct fuse_host *, struct fnode *, bool locked);
 void	 fuse_pages_save(struct fuse_host *);
 /* Starts fuse_pages_save() in the background, then calls fuse_host_end(). */
 void	 fuse_pages_finish(struct fuse_host *);
+/* Calls gfs_guard_mappings() for this host.  0 or an errno. */
+int	 fuse_pages_guard(struct fuse_host *);
 /* After a withdrawal: drops everything that the kernel caches. */
 void	 fuse_pages_withdrawn(struct fuse_host *);
 
