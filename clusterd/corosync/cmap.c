@@ -198,7 +198,7 @@ key_set(const char *name, uint8_t type, const void *value, size_t len,
 	nclient_keys += round == 0;
 }
 
-static void PRINTF_LIKE(4, 5) publish(uint8_t type, const void *value,
+static void PRINTF_LIKE(4, 5) publish_key(uint8_t type, const void *value,
     size_t len, const char *format, ...)
 {
 	char name[NAME_SIZE];
@@ -241,17 +241,18 @@ publish_node(const struct conf_node *node)
 	for (unsigned other = 0; other < c->nnodes; other++)
 		i += conf_position(c, &c->nodes[other]) < position;
 	if (i != position - 1)
-		publish(TEXT(conf_full_name(node)), "nodelist.key.%u.name",
+		publish_key(TEXT(conf_full_name(node)), "nodelist.key.%u.name",
 		    position - 1);
-	publish(U32(node->id), "nodelist.node.%u.nodeid", i);
-	publish(TEXT(conf_full_name(node)), "nodelist.node.%u.name", i);
-	publish(U32(votes_of(node)), "nodelist.node.%u.quorum_votes", i);
+	publish_key(U32(node->id), "nodelist.node.%u.nodeid", i);
+	publish_key(TEXT(conf_full_name(node)), "nodelist.node.%u.name", i);
+	publish_key(U32(votes_of(node)), "nodelist.node.%u.quorum_votes", i);
 	for (unsigned l = 0; (address = node_address(node, l, &ss)) != NULL;
 	     l++)
-		publish(TEXT(address), "nodelist.node.%u.ring%u_addr", i, l);
+		publish_key(TEXT(address), "nodelist.node.%u.ring%u_addr", i,
+		    l);
 	if (node->id == gateway.self)
-		publish(U32(i), "nodelist.local_node_pos");
-	publish(TEXT(has_joined(node->id) ? "joined" : "left"),
+		publish_key(U32(i), "nodelist.local_node_pos");
+	publish_key(TEXT(has_joined(node->id) ? "joined" : "left"),
 	    "runtime.members.%u.status", node->id);
 }
 
@@ -263,25 +264,25 @@ cmap_publish(void)
 	round_now++;
 	for (unsigned i = 0; i < gateway.conf->nnodes; i++)
 		publish_node(&gateway.conf->nodes[i]);
-	publish(TEXT("corosync_votequorum"), "quorum.provider");
-	publish(U8(gateway.votes.two_node), "quorum.two_node");
-	publish(U32(gateway.self), "runtime.votequorum.this_node_id");
-	publish(U8(gateway.votes.two_node), "runtime.votequorum.two_node");
-	publish(U8(gateway.votes.waits_for_all),
+	publish_key(TEXT("corosync_votequorum"), "quorum.provider");
+	publish_key(U8(gateway.votes.two_node), "quorum.two_node");
+	publish_key(U32(gateway.self), "runtime.votequorum.this_node_id");
+	publish_key(U8(gateway.votes.two_node), "runtime.votequorum.two_node");
+	publish_key(U8(gateway.votes.waits_for_all),
 	    "runtime.votequorum.wait_for_all_status");
 	/* sbd without a disk compares this with its watchdog's timeout. */
 	if (gateway.conf->quorum.device_votes > 0) {
-		publish(TEXT("clusterd"), "quorum.device.model");
-		publish(U32((
-			    uint32_t)(conf_serve_timeout(gateway.conf) / 1000)),
+		publish_key(TEXT("clusterd"), "quorum.device.model");
+		publish_key(U32((uint32_t)(conf_serve_timeout(gateway.conf) /
+				1000)),
 		    "quorum.device.sync_timeout");
 	}
-	publish(TEXT(conf_serve_name(gateway.conf)), "totem.cluster_name");
-	publish(U64(gateway.conf_version), "totem.config_version");
-	publish(TEXT("none"), "totem.rrp_mode");
-	publish(TEXT("clusterd"), "totem.transport");
+	publish_key(TEXT(conf_serve_name(gateway.conf)), "totem.cluster_name");
+	publish_key(U64(gateway.conf_version), "totem.config_version");
+	publish_key(TEXT("none"), "totem.rrp_mode");
+	publish_key(TEXT("clusterd"), "totem.transport");
 	if (reload_error[0] != '\0')
-		publish(TEXT(reload_error), "config.reload_error_message");
+		publish_key(TEXT(reload_error), "config.reload_error_message");
 	RB_FOREACH_SAFE(k, keys, &keys, next)
 		if (k->round != 0 && k->round != round_now)
 			key_delete(k);

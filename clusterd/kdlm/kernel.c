@@ -173,7 +173,7 @@ kernel_no_corosync(const char *proc, char *why, size_t size)
 	return false;
 }
 
-static int PRINTF_LIKE(2, 3) full(char path[512], const char *format, ...)
+static int PRINTF_LIKE(2, 3) make_path(char path[512], const char *format, ...)
 {
 	size_t len = strlcpy(path, kernel.root, 512);
 	va_list ap;
@@ -207,7 +207,7 @@ static int
 set_attr(const char *name, const char *file, const char *value)
 {
 	char path[512];
-	int error = full(path, SPACES "/%s/%s", name, file);
+	int error = make_path(path, SPACES "/%s/%s", name, file);
 
 	if (error == 0)
 		error = write_file(path, value, strlen(value));
@@ -268,20 +268,20 @@ clear_configfs(const char **path)
 	int error = 0;
 
 	*path = at;
-	while (error == 0 && full(at, CLUSTER "/spaces") == 0 &&
+	while (error == 0 && make_path(at, CLUSTER "/spaces") == 0 &&
 	    first_entry(at, name, sizeof(name))) {
-		(void)full(at, CLUSTER "/spaces/%s/nodes", name);
+		(void)make_path(at, CLUSTER "/spaces/%s/nodes", name);
 		error = drop_all(at);
-		(void)full(at, CLUSTER "/spaces/%s", name);
+		(void)make_path(at, CLUSTER "/spaces/%s", name);
 		if (error == 0)
 			error = remove_dir(at);
 	}
 	if (error == 0) {
-		(void)full(at, CLUSTER "/comms");
+		(void)make_path(at, CLUSTER "/comms");
 		error = drop_all(at);
 	}
 	if (error == 0) {
-		(void)full(at, CLUSTER);
+		(void)make_path(at, CLUSTER);
 		error = remove_dir(at);
 	}
 	return error;
@@ -304,13 +304,13 @@ kernel_begin(const char *sys, const char *cluster, const char **path)
 		return error;
 	(void)strlcpy(kernel.cluster, cluster, sizeof(kernel.cluster));
 	*path = at;
-	(void)full(at, CLUSTER);
+	(void)make_path(at, CLUSTER);
 	error = make_dir(at);
 	for (i = 0; error == 0 && i < NITEMS(files); i++) {
-		(void)full(at, CLUSTER "/%s", files[i]);
+		(void)make_path(at, CLUSTER "/%s", files[i]);
 		error = write_file(at, values[i], strlen(values[i]));
 	}
-	if (error != 0 && i > 0 && full(folder, CLUSTER) == 0)
+	if (error != 0 && i > 0 && make_path(folder, CLUSTER) == 0)
 		(void)remove_dir(folder);
 	return error;
 }
@@ -391,10 +391,11 @@ kernel_mount(const char *lockspace)
 	char path[512], status[4096], block[16];
 	bool waits;
 
-	if (full(path, VOLUME "status", kernel.cluster, lockspace) != 0 ||
+	if (make_path(path, VOLUME "status", kernel.cluster, lockspace) != 0 ||
 	    small_file_text(path, status, sizeof(status)) <= 0)
 		return KD_NO_MOUNT;
-	(void)full(path, VOLUME "lock_module/block", kernel.cluster, lockspace);
+	(void)make_path(path, VOLUME "lock_module/block", kernel.cluster,
+	    lockspace);
 	if (small_file_text(path, block, sizeof(block)) <= 0)
 		return KD_NO_MOUNT;
 	waits = block[0] != '0';
@@ -414,7 +415,7 @@ kernel_withdraw(const char *table)
 	char path[512];
 	int error;
 
-	error = full(path, "/fs/gfs2/%s/lock_module/withdraw", table);
+	error = make_path(path, "/fs/gfs2/%s/lock_module/withdraw", table);
 	if (error == 0)
 		error = write_file(path, "1", 1);
 	if (error != 0 && error != ENOENT)
@@ -423,12 +424,13 @@ kernel_withdraw(const char *table)
 }
 
 static int
-do_unblock(const struct kd_act *a)
+unblock_mount(const struct kd_act *a)
 {
 	char path[512];
 	int error;
 
-	error = full(path, VOLUME "lock_module/block", kernel.cluster, a->name);
+	error = make_path(path, VOLUME "lock_module/block", kernel.cluster,
+	    a->name);
 	if (error == 0)
 		error = write_file(path, "0", 1);
 	log_info(
@@ -457,14 +459,14 @@ kernel_global_id(const char *name)
 }
 
 static int
-do_space(const struct kd_act *a)
+create_space(const struct kd_act *a)
 {
 	char path[512];
 	int error;
 
 	error = set_attr_number(a->name, "id", (long)kernel_global_id(a->name));
 	if (error == 0)
-		error = full(path, CLUSTER "/spaces/%s", a->name);
+		error = make_path(path, CLUSTER "/spaces/%s", a->name);
 	return error != 0 ? error : make_dir(path);
 }
 
@@ -484,7 +486,7 @@ put_number(const char *path, const char *file, uint32_t value)
 }
 
 static int
-do_comm(const struct kd_act *a)
+create_comm(const struct kd_act *a)
 {
 	const struct sockaddr_storage *addr = kernel.addr(a->node);
 	char path[512], at[600];
@@ -495,7 +497,7 @@ do_comm(const struct kd_act *a)
 		    a->node);
 		return EADDRNOTAVAIL;
 	}
-	(void)full(path, CLUSTER "/comms/%u", a->node);
+	(void)make_path(path, CLUSTER "/comms/%u", a->node);
 	error = make_dir(path);
 	if (error == 0)
 		error = put_number(path, "nodeid", a->node);
@@ -508,12 +510,13 @@ do_comm(const struct kd_act *a)
 }
 
 static int
-do_add(const struct kd_act *a)
+add_member(const struct kd_act *a)
 {
 	char path[512];
 	int error;
 
-	error = full(path, CLUSTER "/spaces/%s/nodes/%u", a->name, a->node);
+	error =
+	    make_path(path, CLUSTER "/spaces/%s/nodes/%u", a->name, a->node);
 	if (error == 0)
 		error = make_dir(path);
 	if (error == 0)
@@ -524,23 +527,24 @@ do_add(const struct kd_act *a)
 }
 
 static int
-do_del(const struct kd_act *a)
+remove_member(const struct kd_act *a)
 {
 	char path[512];
 	int error;
 
-	error = full(path, CLUSTER "/spaces/%s/nodes/%u", a->name, a->node);
+	error =
+	    make_path(path, CLUSTER "/spaces/%s/nodes/%u", a->name, a->node);
 	return error != 0 ? error : remove_dir(path);
 }
 
 /* Linux has this file since 6.18. */
 static int
-do_recover(const struct kd_act *a)
+mark_withdrawn(const struct kd_act *a)
 {
 	char path[512];
 	int error;
 
-	error = full(path, CLUSTER "/spaces/%s/nodes/%u/release_recover",
+	error = make_path(path, CLUSTER "/spaces/%s/nodes/%u/release_recover",
 	    a->name, a->node);
 	if (error == 0)
 		error = write_file(path, "1", 1);
@@ -568,26 +572,26 @@ kernel_do(const struct kd_act *a)
 	case KD_DO_START:
 		return set_attr(a->name, "control", "1");
 	case KD_DO_SPACE:
-		return do_space(a);
+		return create_space(a);
 	case KD_DO_COMM:
-		return do_comm(a);
+		return create_comm(a);
 	case KD_DO_UNCOMM:
-		(void)full(path, CLUSTER "/comms/%u", a->node);
+		(void)make_path(path, CLUSTER "/comms/%u", a->node);
 		return remove_dir(path);
 	case KD_DO_ADD:
-		return do_add(a);
+		return add_member(a);
 	case KD_DO_DEL:
-		return do_del(a);
+		return remove_member(a);
 	case KD_DO_RECOVER:
-		return do_recover(a);
+		return mark_withdrawn(a);
 	case KD_DO_UNSPACE:
-		(void)full(path, CLUSTER "/spaces/%s", a->name);
+		(void)make_path(path, CLUSTER "/spaces/%s", a->name);
 		return remove_dir(path);
 	case KD_DO_ANSWER:
 		ASSERT(a->value <= 0); /* a positive one crashes kernels */
 		return set_attr_number(a->name, "event_done", a->value);
 	case KD_DO_UNBLOCK:
-		return do_unblock(a);
+		return unblock_mount(a);
 	default:
 		return EINVAL;
 	}

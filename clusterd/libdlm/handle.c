@@ -455,7 +455,7 @@ after_fork(void)
 
 /* A handle that is in use stays with the parent, which has its threads. */
 static void
-in_child(void)
+after_fork_in_child(void)
 {
 	struct handle *h;
 
@@ -473,7 +473,7 @@ in_child(void)
 
 static void __attribute__((__constructor__)) at_load(void)
 {
-	pthread_atfork(before_fork, after_fork, in_child);
+	pthread_atfork(before_fork, after_fork, after_fork_in_child);
 }
 
 /* A signal handler may call exit(3) while its thread has the mutex. */

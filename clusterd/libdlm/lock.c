@@ -160,7 +160,7 @@ on_bast(void *arg, enum cl_mode mode)
 
 /* Waits for w, which was added to the waiters of a lock or of an event. */
 static int
-wait_for(struct handle *h, struct waiter *w)
+await_status(struct handle *h, struct waiter *w)
 {
 	int error = handle_serve(h, &w->done);
 
@@ -176,7 +176,7 @@ wait_for_lock(struct lock *l, struct dlm_lksb *lksb, bool unlocks)
 
 	l->waiters = &w;
 	// NOLINTNEXTLINE(clang-analyzer-core.StackAddressEscape)
-	return wait_for(l->h, &w);
+	return await_status(l->h, &w);
 }
 
 /* ---- all locks of a handle ------------------------------------------ */
@@ -426,7 +426,7 @@ wait_for_queue(const struct lock *l, struct dlm_lksb *lksb)
 	e->waiters = &w;
 	handle_wake(l->h);
 	// NOLINTNEXTLINE(clang-analyzer-core.StackAddressEscape)
-	return wait_for(l->h, &w);
+	return await_status(l->h, &w);
 }
 
 static int

@@ -221,7 +221,7 @@ put_family_head(struct page *p, const struct family *f)
 }
 
 void
-expose(const struct answers *a, bool open, struct count *count,
+expose_metrics(const struct answers *a, bool open, struct count *count,
     struct wbuf *out)
 {
 	struct page p = { .a = a, .open = open, .count = count, .out = out };

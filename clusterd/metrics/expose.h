@@ -9,7 +9,7 @@
 #include "answers.h"
 #include "base/buf.h"
 
-void	 expose(const struct answers *, bool open, struct count *,
+void	 expose_metrics(const struct answers *, bool open, struct count *,
 	    struct wbuf *);
 
 #endif /* METRICS_EXPOSE_H */

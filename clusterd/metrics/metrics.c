@@ -158,7 +158,7 @@ get_page(bool open)
 	    me.count);
 	for (i = 0; i < NITEMS(me.page); i++) {
 		wbuf_reset(&me.page[i]);
-		expose(&a, i == 1, me.count, &me.page[i]);
+		expose_metrics(&a, i == 1, me.count, &me.page[i]);
 		if (me.page[i].err)
 			fatalx("no memory");
 	}

@@ -77,7 +77,7 @@ publish_status(struct gateway_child *g)
 
 /* The engine logs each new cause. */
 static void PRINTF_LIKE(2, 3)
-    down(struct gateway_child *g, const char *fmt, ...)
+    report_down(struct gateway_child *g, const char *fmt, ...)
 {
 	va_list ap;
 
@@ -196,7 +196,8 @@ spawn_gateway(struct gateway_child *g, const char *program, int ring)
 
 	if (!supervise_adopt(&g->proc, pid, fd)) {
 		close(ring);
-		down(g, "cannot start a process; see the log of clusterd");
+		report_down(g,
+		    "cannot start a process; see the log of clusterd");
 		return;
 	}
 	g->hung = false;
@@ -219,13 +220,14 @@ start_gateway(void *arg)
 		return;
 	loop_timer_set(g->proc.timer, FIND_US);
 	if (!proc_beside(GATEWAY_PROGRAM, program)) {
-		down(g, "there is no program %.80s: " GATEWAY_INSTALL, program);
+		report_down(g, "there is no program %.80s: " GATEWAY_INSTALL,
+		    program);
 		return;
 	}
 	(void)snprintf(path, sizeof(path), "%s/ring", g->set->rundir);
 	ring = open(path, O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600);
 	if (ring == -1) {
-		down(g, "cannot open %.100s: %s", path, strerror(errno));
+		report_down(g, "cannot open %.100s: %s", path, strerror(errno));
 		return;
 	}
 	loop_timer_stop(g->proc.timer);
@@ -248,19 +250,20 @@ on_gateway_exit(void *arg, const char *how)
 	}
 	if (code == GATEWAY_EXIT_ASKED) {
 		g->halted = true;
-		down(g,
+		report_down(g,
 		    "a client, such as corosync-cfgtool or dlm_controld, has "
 		    "stopped it; to start it again, type: reload");
 		return;
 	}
 	if (code == GATEWAY_EXIT_BUSY)
-		down(g,
+		report_down(g,
 		    "corosync or another gateway has its sockets; type: "
 		    "systemctl disable --now corosync; then: reload");
 	else if (g->hung)
-		down(g, "it did not answer, and was killed; it is restarted");
+		report_down(g,
+		    "it did not answer, and was killed; it is restarted");
 	else if (code != 0 || g->status.phase != GATEWAY_DOWN)
-		down(g, "%s; it is restarted", how);
+		report_down(g, "%s; it is restarted", how);
 	supervise_restart(&g->proc);
 }
 
@@ -276,7 +279,7 @@ stop_gateway(struct gateway_child *g)
 	if (g->in_service && g->by_unit)
 		report_off(g);
 	else
-		down(g, "%s", g->in_service ? "" : "clusterd stops");
+		report_down(g, "%s", g->in_service ? "" : "clusterd stops");
 }
 
 /* gateway_child.5 */
@@ -301,7 +304,7 @@ gateway_child_follow_unit(struct gateway_child *g, bool starts)
 	if (!is_wanted(g))
 		stop_gateway(g);
 	else if (g->status.phase == GATEWAY_OFF)
-		down(g, "%s", "");
+		report_down(g, "%s", "");
 	gateway_child_retry(g);
 }
 

@@ -103,7 +103,7 @@ open_link(struct link_sockets *l, unsigned i, const struct link_socket *was)
 }
 
 static void
-open_all(struct link_sockets *l, const struct link_socket *was)
+open_missing_links(struct link_sockets *l, const struct link_socket *was)
 {
 	const struct conf *conf = l->set->conf;
 	bool missing = false;
@@ -120,11 +120,11 @@ open_all(struct link_sockets *l, const struct link_socket *was)
 
 /* An address may appear late: no cable, or a slow network manager. */
 static void
-try_all(void *arg)
+retry_links(void *arg)
 {
 	struct link_sockets *l = arg;
 
-	open_all(l, l->at);
+	open_missing_links(l, l->at);
 }
 
 struct link_sockets *
@@ -139,14 +139,14 @@ link_sockets_new(struct loop *loop, const struct parent_setup *set,
 	l->set = set;
 	l->opened = opened;
 	l->arg = arg;
-	l->again = loop_timer_new(loop, try_all, l);
+	l->again = loop_timer_new(loop, retry_links, l);
 	for (i = 0; i < CONF_LINKS_MAX; i++)
 		l->at[i].fd = -1;
 	return l;
 }
 
 static void
-close_all(struct link_socket *v)
+close_links(struct link_socket *v)
 {
 	unsigned i;
 
@@ -159,7 +159,7 @@ link_sockets_free(struct link_sockets *l)
 {
 	if (l == NULL)
 		return;
-	close_all(l->at);
+	close_links(l->at);
 	loop_timer_free(l->again);
 	free(l);
 }
@@ -167,9 +167,9 @@ link_sockets_free(struct link_sockets *l)
 void
 link_sockets_begin(struct link_sockets *l)
 {
-	close_all(l->at);
+	close_links(l->at);
 	l->tries = BUSY_TRIES;
-	try_all(l);
+	retry_links(l);
 }
 
 void
@@ -190,13 +190,13 @@ link_sockets_conf(struct link_sockets *l)
 		else
 			l->at[i].fd = -1;
 	}
-	open_all(l, was);
-	close_all(was);
+	open_missing_links(l, was);
+	close_links(was);
 }
 
 void
 link_sockets_end(struct link_sockets *l)
 {
 	loop_timer_stop(l->again);
-	close_all(l->at);
+	close_links(l->at);
 }

@@ -51,7 +51,7 @@ metrics_child_free(struct metrics_child *m)
 }
 
 static int
-open_at(const char *listen, gid_t group)
+open_listener(const char *listen, gid_t group)
 {
 	char addr[CONF_ADDR_LEN];
 	uint16_t port = 0;
@@ -69,7 +69,7 @@ open_socket(struct metrics_child *m)
 
 	if (m->sock != -1)
 		return true;
-	m->sock = open_at(listen, m->set->observer);
+	m->sock = open_listener(listen, m->set->observer);
 	if (m->sock == -1) {
 		if (!m->warned)
 			log_warn("metrics.listen: %s", listen);
