@@ -62,8 +62,8 @@ check_path(struct check *c, const char *dir, const struct dent *d)
 	return path;
 }
 
-static void PRINTF_LIKE(5, 0) add(struct check *c, size_t limit, uint64_t inode,
-    const char *name, const char *fmt, va_list ap)
+static void PRINTF_LIKE(5, 0) add_finding(struct check *c, size_t limit,
+    uint64_t inode, const char *name, const char *fmt, va_list ap)
 {
 	struct check_run *run = c->run;
 	struct finding f = { .inode = inode };
@@ -95,7 +95,7 @@ check_found(struct check *c, uint64_t inode, const char *fmt, ...)
 
 	c->run->res->findings++;
 	va_start(ap, fmt);
-	add(c, FINDINGS_MAX, inode, NULL, fmt, ap);
+	add_finding(c, FINDINGS_MAX, inode, NULL, fmt, ap);
 	va_end(ap);
 }
 
@@ -108,7 +108,7 @@ check_found_entry(struct check *c, uint64_t dir, const struct dent *d,
 
 	c->run->res->findings++;
 	va_start(ap, fmt);
-	add(c, FINDINGS_MAX, dir, name, fmt, ap);
+	add_finding(c, FINDINGS_MAX, dir, name, fmt, ap);
 	va_end(ap);
 	free(name);
 }
@@ -123,7 +123,7 @@ check_lose(struct check *c, uint64_t inode, const char *path, uint64_t bytes,
 	res->losses++;
 	res->lost_bytes += MIN(bytes, dev_size(c->vol.dev) - res->lost_bytes);
 	va_start(ap, fmt);
-	add(c, LINES_MAX, inode, path, fmt, ap);
+	add_finding(c, LINES_MAX, inode, path, fmt, ap);
 	va_end(ap);
 }
 
@@ -133,7 +133,7 @@ check_note(struct check *c, const char *fmt, ...)
 	va_list ap;
 
 	va_start(ap, fmt);
-	add(c, FINDINGS_MAX, 0, NULL, fmt, ap);
+	add_finding(c, FINDINGS_MAX, 0, NULL, fmt, ap);
 	va_end(ap);
 }
 

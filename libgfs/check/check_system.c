@@ -261,7 +261,7 @@ find_journals(struct finder *f)
 }
 
 static void
-find_all(struct check *c)
+find_system_files(struct check *c)
 {
 	struct finder f = { .c = c };
 
@@ -484,7 +484,7 @@ check_journals(struct check *c)
 
 	do {
 		before = c->run->res->replayed;
-		find_all(c);
+		find_system_files(c);
 		for (size_t i = SYS_JOURNAL; i < c->sys.n; i += JOURNAL_FILES) {
 			s = &c->sys.v[i];
 			if (s->num.addr == 0 ||

@@ -94,7 +94,7 @@ show_line(void *arg, const char *line)
 }
 
 static enum status PRINTF_LIKE(3, 4)
-    say(const struct fsck *f, enum status status, const char *fmt, ...)
+    print_status(const struct fsck *f, enum status status, const char *fmt, ...)
 {
 	FILE *to = status == FSCK_FAILED ? stderr : stdout;
 	va_list ap;
@@ -133,7 +133,7 @@ undo_strerror(int error)
 static enum status
 write_failed(struct fsck *f, int error)
 {
-	return say(f, FSCK_FAILED,
+	return print_status(f, FSCK_FAILED,
 	    "cannot write: %s; run fsck.gfs again before "
 	    "the volume is mounted",
 	    guard_strerror(f->g, error));
@@ -145,7 +145,7 @@ restore_blocks(struct fsck *f, struct dev *old, bool unmark)
 	int error = guard_begin(f->g, f->why, sizeof(f->why));
 
 	if (error != 0)
-		return say(f, FSCK_FAILED, "%s", f->why);
+		return print_status(f, FSCK_FAILED, "%s", f->why);
 	error = undo_restore(guard_dev(f->g), old, unmark);
 	return error != 0 ? write_failed(f, error) : FSCK_CLEAN;
 }
@@ -179,24 +179,24 @@ undo_repairs(struct fsck *f)
 	int error;
 
 	if (sb == NULL && f->undo_file == NULL)
-		return say(f, FSCK_FAILED,
+		return print_status(f, FSCK_FAILED,
 		    "no superblock names the undo file: "
 		    "give --undo-file");
 	path = undo_path(f, sb);
 	error = undo_load(path, guard_dev(f->g), &old);
 	if (error != 0)
-		return say(f, FSCK_FAILED, "cannot undo %s: %s", path,
+		return print_status(f, FSCK_FAILED, "cannot undo %s: %s", path,
 		    undo_strerror(error));
 	status = f->mode == 'n' ? FSCK_CLEAN : restore_blocks(f, old, true);
 	if (f->mode != 'n' && status == FSCK_CLEAN &&
 	    read_superblock(old, &restored) && blocks_mounts(&restored))
-		status = say(f, FSCK_DAMAGED,
+		status = print_status(f, FSCK_DAMAGED,
 		    "the repair is undone, but mounts stay blocked: a tool was "
 		    "interrupted before that repair; run fsck.gfs -y");
 	dev_close(old);
 	if (status != FSCK_CLEAN)
 		return status;
-	return say(f, status,
+	return print_status(f, status,
 	    f->mode == 'n' ? "the repair can be undone" :
 			     "the repair is undone");
 }
@@ -216,21 +216,21 @@ commit_repairs(struct fsck *f, const struct check_result *res)
 		(void)mkdir(UNDO_DIR, S_IRWXU);
 	if (save &&
 	    (error = undo_save(path, f->old != NULL ? f->old : dev, res)) != 0)
-		return say(f, FSCK_FAILED,
+		return print_status(f, FSCK_FAILED,
 		    "cannot save the undo file %s: %s; give "
 		    "--undo-file or --no-undo",
 		    path, strerror(error));
 	if (f->old == NULL && guard_begin(f->g, f->why, sizeof(f->why)) != 0)
-		return say(f, FSCK_FAILED, "%s", f->why);
+		return print_status(f, FSCK_FAILED, "%s", f->why);
 	if ((error = undo_commit(dev, res)) != 0)
 		return write_failed(f, error);
 	if (res->findings == 0 && f->old == NULL)
-		return say(f, FSCK_CLEAN, "no damage; %s",
+		return print_status(f, FSCK_CLEAN, "no damage; %s",
 		    res->recounted ? "the quota file is written" :
 				     "the journals are replayed");
 	if (!save)
-		return say(f, FSCK_REPAIRED, "repaired");
-	return say(f, FSCK_REPAIRED,
+		return print_status(f, FSCK_REPAIRED, "repaired");
+	return print_status(f, FSCK_REPAIRED,
 	    "repaired; until the next mount, --undo "
 	    "restores it from %s",
 	    path);
@@ -252,20 +252,20 @@ static void
 tell_losses(const struct fsck *f, const struct check_result *res)
 {
 	if (res->salvageable > 0)
-		(void)say(f, FSCK_DAMAGED,
+		(void)print_status(f, FSCK_DAMAGED,
 		    "%" PRIu64 " inodes have neither a name nor a "
 		    "bitmap, and may be deleted files; --salvage keeps them",
 		    res->salvageable);
 	if (res->lost_inodes > 0)
-		(void)say(f, FSCK_DAMAGED,
+		(void)print_status(f, FSCK_DAMAGED,
 		    "the repair loses %" PRIu64 " of %" PRIu64 " inodes",
 		    res->lost_inodes, res->lost_inodes + res->inodes);
 	if (res->lost_bytes > 0)
-		(void)say(f, FSCK_DAMAGED,
+		(void)print_status(f, FSCK_DAMAGED,
 		    "the repair loses up to %" PRIu64 " bytes of files",
 		    res->lost_bytes);
 	if (res->lost_journal)
-		(void)say(f, FSCK_DAMAGED,
+		(void)print_status(f, FSCK_DAMAGED,
 		    "the repair loses a journal, and with it the last "
 		    "changes of its node unless that node had unmounted");
 }
@@ -277,17 +277,17 @@ act_on_result(struct fsck *f, const struct check_result *res)
 	    res->salvageable > 0 || res->lost_journal;
 
 	if (res->skipped)
-		return say(f, FSCK_CLEAN,
+		return print_status(f, FSCK_CLEAN,
 		    "all journals are clean; -f checks anyway");
 	if (f->unattended && f->check.quota && res->findings == 0 &&
 	    f->old == NULL)
-		return say(f, FSCK_FAILED,
+		return print_status(f, FSCK_FAILED,
 		    "nothing was written, since there is no terminal to ask; "
 		    "add -y to store the new count");
 	if (res->findings == 0 && f->old == NULL &&
 	    ((res->replayed == 0 && !res->recounted) || f->mode == 'n' ||
 		(f->mode == 'p' && !res->recounted)))
-		return say(f, FSCK_CLEAN,
+		return print_status(f, FSCK_CLEAN,
 		    "no damage; %" PRIu64 " inodes, %" PRIu64 " of %" PRIu64
 		    " blocks in use%s",
 		    res->inodes, res->blocks - res->free_blocks, res->blocks,
@@ -296,20 +296,20 @@ act_on_result(struct fsck *f, const struct check_result *res)
 			"");
 	tell_losses(f, res);
 	if (!res->sound)
-		return say(f, FSCK_DAMAGED,
+		return print_status(f, FSCK_DAMAGED,
 		    "damaged, and the repairs above do not make it "
 		    "sound; nothing was changed; mount it "
 		    "read-only and copy the files");
 	if (f->mode == 'n' || (res->drastic && !f->lose) ||
 	    (f->mode == 'p' && loses))
-		return say(f, FSCK_DAMAGED,
+		return print_status(f, FSCK_DAMAGED,
 		    "damaged; nothing was changed; fsck.gfs -y%s%s%s "
 		    "makes the repairs above",
 		    res->drastic ? " --lose" : "",
 		    f->check.quota ? " --quota" : "",
 		    f->check.salvage ? " --salvage" : "");
 	if (f->mode == 0 && !confirm_changes())
-		return say(f,
+		return print_status(f,
 		    res->findings > 0 ? FSCK_CANCELED | FSCK_DAMAGED :
 					FSCK_CANCELED,
 		    "nothing was changed");
@@ -325,7 +325,7 @@ has_other_contents(struct fsck *f)
 	if (probe_device(f->guard.device, guard_dev(f->g), &p) != 0 ||
 	    !p.recognized || strcmp(p.contents, "gfs2") == 0)
 		return false;
-	(void)say(f, FSCK_FAILED,
+	(void)print_status(f, FSCK_FAILED,
 	    "it holds %s, which a repair would overwrite; if that signature is "
 	    "stale, remove it alone with wipefs --offset",
 	    p.contents);
@@ -344,12 +344,13 @@ check_and_repair(struct fsck *f, struct dev *dev)
 	error = check_volume(f->tool->env, dev, &f->check, &res);
 	clear_bar(f);
 	if (error == EMEDIUMTYPE)
-		return say(f, FSCK_FAILED,
+		return print_status(f, FSCK_FAILED,
 		    "%s; if it is a GFS2 volume, give its lock "
 		    "table with --table CLUSTER:NAME, or --table none",
 		    res.why);
 	if (error != 0)
-		return say(f, FSCK_FAILED, "%s; nothing was changed", res.why);
+		return print_status(f, FSCK_FAILED, "%s; nothing was changed",
+		    res.why);
 	status = act_on_result(f, &res);
 	dev_close(res.plan);
 	return status;
@@ -372,14 +373,14 @@ resume_and_check(struct fsck *f)
 	path = undo_path(f, sb);
 	error = undo_load(path, guard_dev(f->g), &f->old);
 	if (error == ENOENT || error == ESTALE || error == EBADMSG) {
-		(void)say(f, FSCK_DAMAGED,
+		(void)print_status(f, FSCK_DAMAGED,
 		    "a tool was interrupted, and %s cannot undo its work: %s; "
 		    "checking the volume as it is",
 		    path, undo_strerror(error));
 		return check_and_repair(f, guard_dev(f->g));
 	}
 	if (error != 0)
-		return say(f, FSCK_FAILED,
+		return print_status(f, FSCK_FAILED,
 		    "a repair was interrupted, and %s "
 		    "cannot be compared with the device: %s",
 		    path, strerror(error));
@@ -388,7 +389,7 @@ resume_and_check(struct fsck *f)
 		f->check.table =
 		    strcmp(sb->lockproto, "fsck_dlm") == 0 ? sb->locktable : "";
 	f->check.quick = false;
-	(void)say(f, FSCK_DAMAGED,
+	(void)print_status(f, FSCK_DAMAGED,
 	    "a repair was interrupted; checking the state before it");
 	status = check_and_repair(f, f->old);
 	dev_close(f->old);
@@ -421,24 +422,25 @@ run_fsck(struct tool *tool, void *arg)
 	f->tool = tool;
 	if (f->undo_file != NULL && !f->undo && f->mode != 'n' &&
 	    (suffix = undo_find_obstacle(f->undo_file)) != NULL)
-		return say(f, FSCK_FAILED,
+		return print_status(f, FSCK_FAILED,
 		    "%s%s exists and is not an undo file; give --undo-file "
 		    "another file name, or use --no-undo",
 		    f->undo_file, suffix);
 	if (f->mode == 'p' && is_shared(tool->env, f->guard.device, &sb)) {
 		/* Another node may be repairing, and the boot must go on. */
 		if (blocks_mounts(&sb))
-			(void)say(f, FSCK_DAMAGED,
+			(void)print_status(f, FSCK_DAMAGED,
 			    "mounts are blocked: a tool is running or was "
 			    "interrupted; if no node runs one, run "
 			    "fsck.gfs -y");
 		if (f->check.quota)
-			return say(f, FSCK_FAILED,
+			return print_status(f, FSCK_FAILED,
 			    "nothing was counted, since -p skips a shared volume; use -y");
-		return say(f, FSCK_CLEAN, "shared volume, not checked with -p");
+		return print_status(f, FSCK_CLEAN,
+		    "shared volume, not checked with -p");
 	}
 	if (guard_open(tool, &f->guard, &f->g, f->why, sizeof(f->why)) != 0)
-		return say(f, FSCK_FAILED, "%s", f->why);
+		return print_status(f, FSCK_FAILED, "%s", f->why);
 	status = f->undo ? undo_repairs(f) : resume_and_check(f);
 	guard_close(f->g);
 	return status;

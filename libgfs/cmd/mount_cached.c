@@ -46,7 +46,7 @@ local_file(int fd)
 
 /* The first character of a file in dir, or 0. */
 static char
-first_of(const char *dir, const char *name)
+read_first_char(const char *dir, const char *name)
 {
 	char path[PATH_MAX], c = 0;
 	int fd;
@@ -64,7 +64,7 @@ first_of(const char *dir, const char *name)
 static bool
 is_uncached(const char *dir, void *arg)
 {
-	char dio = first_of(dir, "loop/dio");
+	char dio = read_first_char(dir, "loop/dio");
 
 	return dio == 0 || dio == '1';
 }
@@ -79,7 +79,7 @@ walk_device_stack(const char *dir, unsigned depth, mount_stack_fn *fn,
 	DIR *d;
 
 	/* A partition lacks these attributes; check its disk. */
-	if (first_of(dir, "partition") != 0) {
+	if (read_first_char(dir, "partition") != 0) {
 		snprintf(path, sizeof(path), "%s/..", dir);
 		return depth < DEPTH &&
 		    walk_device_stack(path, depth + 1, fn, arg);

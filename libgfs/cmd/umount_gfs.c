@@ -102,7 +102,7 @@ report_progress(int pid, const char *source, unsigned long long mb)
 
 /* One step of the wait.  False when it is over, with the exit code in *code. */
 static bool
-wait_on(const struct hold *h, const char *source, bool lazy, long waited,
+keep_waiting(const struct hold *h, const char *source, bool lazy, long waited,
     unsigned long long first, int *code)
 {
 	struct hold_record w = { 0 };
@@ -152,7 +152,7 @@ await_end(const struct hold *h, const char *source, bool lazy)
 
 	(void)hold_read(h, &w);
 	first = written_mb(w.pid);
-	for (waited = 0; wait_on(h, source, lazy, waited, first, &code);
+	for (waited = 0; keep_waiting(h, source, lazy, waited, first, &code);
 	     waited += PAUSE_MS)
 		nanosleep(&pause, NULL);
 	return code;

@@ -129,7 +129,7 @@ fnode_next_twin(struct fuse_host *h, uint64_t key, struct fnode *n)
 
 /* Like fnode_next_twin(), but only for awake nodes of exactly this inode. */
 static struct fnode *
-of_inode(struct fuse_host *h, const struct ginode *ip, struct fnode *n)
+next_of_inode(struct fuse_host *h, const struct ginode *ip, struct fnode *n)
 {
 	do
 		n = fnode_next_twin(h, fnode_key(ip), n);
@@ -168,7 +168,7 @@ lru_remove(struct fuse_nodes *ns, struct fnode *n)
 }
 
 static void
-to_back(struct fnode_list *list, struct fnode *n)
+move_to_tail(struct fnode_list *list, struct fnode *n)
 {
 	TAILQ_REMOVE(list, n, lru);
 	TAILQ_INSERT_TAIL(list, n, lru);
@@ -206,7 +206,7 @@ fnode_pin(struct fuse_host *h, uint64_t id, struct fnode **out)
 		return ESTALE;
 	n->pins++;
 	if (n->ip != NULL) {
-		to_back(&h->nodes.awake, n);
+		move_to_tail(&h->nodes.awake, n);
 		return 0;
 	}
 	error = gfs_iget(h->fs, n->key >> INO_SHIFT, n->gen, &ip);
@@ -270,7 +270,7 @@ prune_sleepers(struct fuse_host *h)
 
 	for (unsigned i = 0; i < PRUNE_MAX; i++) {
 		m.id[i] = TAILQ_FIRST(&ns->asleep)->key;
-		to_back(&ns->asleep, TAILQ_FIRST(&ns->asleep));
+		move_to_tail(&ns->asleep, TAILQ_FIRST(&ns->asleep));
 	}
 	if (write(fuse_session_fd(h->se), &m, sizeof(m)) == -1 &&
 	    errno == EINVAL)
@@ -288,7 +288,7 @@ reclaim_nodes(struct fuse_host *h)
 	for (size_t left = ns->nawake;
 	     left > 0 && ns->nawake > max - max / 16 && !h->ended; left--) {
 		n = TAILQ_FIRST(&ns->awake);
-		to_back(&ns->awake, n);
+		move_to_tail(&ns->awake, n);
 		if (may_sleep(h, n))
 			fall_asleep(h, n);
 		if (left % YIELD_EVERY != 0)
@@ -333,12 +333,12 @@ reclaim_main(void *arg)
 /* Directories and their places. */
 
 static struct fnode *
-at_place(struct fuse_host *h, const struct ginode *ip, uint64_t place)
+find_at_place(struct fuse_host *h, const struct ginode *ip, uint64_t place)
 {
-	struct fnode *n = of_inode(h, ip, NULL);
+	struct fnode *n = next_of_inode(h, ip, NULL);
 
 	while (n != NULL && n->place != place)
-		n = of_inode(h, ip, n);
+		n = next_of_inode(h, ip, n);
 	return n;
 }
 
@@ -416,12 +416,12 @@ is_above(struct fuse_host *h, const struct fnode *n, const struct fnode *dir)
 
 /* fuse_node.4: the node to offer this task after CALM_US, or NULL. */
 static struct fnode *
-to_offer(struct fuse_host *h, const struct ginode *ip, const struct fnode *in,
-    uint32_t task)
+choose_offer(struct fuse_host *h, const struct ginode *ip,
+    const struct fnode *in, uint32_t task)
 {
 	struct fnode *n = NULL, *latest = NULL;
 
-	while ((n = of_inode(h, ip, n)) != NULL) {
+	while ((n = next_of_inode(h, ip, n)) != NULL) {
 		if (n->place == in->key || n->place == 0)
 			return NULL;
 		if (latest == NULL || n->calm > latest->calm)
@@ -447,7 +447,7 @@ fnode_await_offer(struct fuse_host *h, struct ginode *ip,
 	(void)wake_all(h, ip);
 	/* The node may be offered to another task first. */
 	deadline = env_now(h->env) + 2 * CALM_US;
-	while ((n = to_offer(h, ip, in, task)) != NULL &&
+	while ((n = choose_offer(h, ip, in, task)) != NULL &&
 	    env_now(h->env) < MIN(n->calm, deadline)) {
 		env_sleep(h->env, CALM_POLL_US);
 		waited = true;
@@ -460,14 +460,14 @@ static struct fnode *
 node_for(struct fuse_host *h, const struct ginode *ip, const struct fnode *in,
     uint32_t task)
 {
-	struct fnode *n = at_place(h, ip, in->key);
+	struct fnode *n = find_at_place(h, ip, in->key);
 
 	/* A node made from a file handle has no place yet. */
 	if (n == NULL)
-		n = at_place(h, ip, 0);
+		n = find_at_place(h, ip, 0);
 	if (n != NULL)
 		return n;
-	n = to_offer(h, ip, in, task);
+	n = choose_offer(h, ip, in, task);
 	if (n == NULL || env_now(h->env) < n->calm)
 		return NULL;
 	*offer_of(h, task) = (struct fnode_offer){ .task = task,
@@ -550,11 +550,12 @@ fnode_moved(struct fuse_host *h, const struct fnode *from, const char *name,
 
 /* Counts a lookup of n, or creates a node with key.  Consumes the reference. */
 static struct fnode *
-looked_up(struct fuse_host *h, struct fnode *n, struct ginode *ip, uint64_t key)
+count_lookup(struct fuse_host *h, struct fnode *n, struct ginode *ip,
+    uint64_t key)
 {
 	if (n != NULL) {
 		n->nlookup++;
-		to_back(&h->nodes.awake, n);
+		move_to_tail(&h->nodes.awake, n);
 	} else if (key != 0 && (n = calloc(1, sizeof(*n))) != NULL) {
 		n->key = key;
 		n->gen = gfs_gen(ip);
@@ -575,15 +576,15 @@ fnode_get(struct fuse_host *h, struct ginode *ip, const struct fnode *in,
 	struct fnode *n;
 
 	if (in == NULL || h->alone || ip == h->nodes.root->ip)
-		return looked_up(h, of_inode(h, ip, NULL), ip, key);
+		return count_lookup(h, next_of_inode(h, ip, NULL), ip, key);
 	if (!gfs_is_dir(ip)) {
 		set_name(&h->nodes, NULL, name_hash(in, name));
-		return looked_up(h, of_inode(h, ip, NULL), ip, key);
+		return count_lookup(h, next_of_inode(h, ip, NULL), ip, key);
 	}
 	n = node_for(h, ip, in, task);
 	if (n == NULL && key == 0)
-		n = of_inode(h, ip, NULL);
-	n = looked_up(h, n, ip, key);
+		n = next_of_inode(h, ip, NULL);
+	n = count_lookup(h, n, ip, key);
 	if (n == NULL)
 		return NULL;
 	if (n->place == 0)
@@ -618,12 +619,12 @@ fnode_get_as(struct fuse_host *h, struct ginode *ip, uint64_t id)
 	(void)wake_all(h, ip);
 	n = fnode_of(h, id);
 	if (n != NULL)
-		return looked_up(h, n->ip == ip ? n : NULL, ip, 0);
+		return count_lookup(h, n->ip == ip ? n : NULL, ip, 0);
 	/* fuse_node.3 */
-	if (of_inode(h, ip, NULL) != NULL &&
+	if (next_of_inode(h, ip, NULL) != NULL &&
 	    (!gfs_is_dir(ip) || ip == h->nodes.root->ip))
 		id = 0;
-	return looked_up(h, NULL, ip, id);
+	return count_lookup(h, NULL, ip, id);
 }
 
 static void
@@ -681,7 +682,7 @@ fnodes_start(struct fuse_host *h)
 	RB_INIT(&ns->names);
 	waitq_init(&ns->wq);
 	ns->prunes = true;
-	ns->root = looked_up(h, NULL, root, fnode_key(root));
+	ns->root = count_lookup(h, NULL, root, fnode_key(root));
 	ns->tidying = ns->root != NULL &&
 	    env_spawn(h->env, reclaim_main, h, "tidy") != NULL;
 	return ns->tidying ? 0 : ENOMEM;

@@ -54,7 +54,7 @@ records_at(const struct bh *bh)
 }
 
 static bool
-name_in(const struct bh *bh, uint64_t addr, struct dname *name)
+find_name_in_block(const struct bh *bh, uint64_t addr, struct dname *name)
 {
 	unsigned start = records_at(bh);
 	struct dirent_it it;
@@ -85,7 +85,7 @@ cached_name(struct gfs *fs, uint64_t addr, struct dname *name)
 		if (ip == NULL || !inode_is(ip, S_IFDIR))
 			continue;
 		LIST_FOREACH(bh, &gl->bufs, gl_entry)
-			if (name_in(bh, addr, name))
+			if (find_name_in_block(bh, addr, name))
 				return gl->number;
 	}
 	return 0;

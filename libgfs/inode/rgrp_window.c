@@ -48,7 +48,7 @@ foreign_end(const struct rgrp *rg, uint64_t owner, uint32_t i, uint32_t *n)
 
 /* The first run from block "from" to the end of its bitmap block, or BM_NONE. */
 static uint32_t
-find_in(const struct rgrp *rg, const struct rgrp_bits *bi, uint64_t owner,
+find_free_run(const struct rgrp *rg, const struct rgrp_bits *bi, uint64_t owner,
     uint32_t from, uint32_t *n)
 {
 	uint32_t at, len;
@@ -104,8 +104,8 @@ rgrp_find_free(struct rgrp *rg, uint64_t owner, uint64_t goal, unsigned *n,
 		/* The last round searches the part before the goal. */
 		for (unsigned k = 0; k <= rg->nbits; k++) {
 			bi = &rg->bits[(first + k) % rg->nbits];
-			*i = find_in(rg, bi, owner, k == 0 ? from : bi->start,
-			    n);
+			*i = find_free_run(rg, bi, owner,
+			    k == 0 ? from : bi->start, n);
 			if (*i != BM_NONE)
 				return bi;
 		}
@@ -134,7 +134,8 @@ rgrp_window_note(struct rgrp *rg, const struct ginode *ip, uint32_t i,
 	}
 	if (!inode_is(ip, S_IFREG) || ip->blocks < FILE_MIN ||
 	    rg->ri.data0 + i - ip->goal <= 1 ||
-	    find_in(rg, rgrp_bits_of(rg, i), ip->addr, i + n, &len) != i + n)
+	    find_free_run(rg, rgrp_bits_of(rg, i), ip->addr, i + n, &len) !=
+		i + n)
 		return;
 	if (rg->windows == NULL)
 		rg->windows = calloc(WINDOWS_MAX, sizeof(*rg->windows));

@@ -12,7 +12,7 @@
 
 /* The first buffer from blkno on and before end, or NULL. */
 static struct bh *
-first_in(struct gfs *fs, uint64_t blkno, uint64_t end)
+find_first_buffer(struct gfs *fs, uint64_t blkno, uint64_t end)
 {
 	struct bh *bh = NULL;
 
@@ -38,7 +38,7 @@ cache_write_range(struct glock *gl, uint64_t blkno, uint64_t n)
 	size_t count = 0;
 	int error = 0;
 
-	while (error == 0 && (bh = first_in(fs, blkno, end)) != NULL) {
+	while (error == 0 && (bh = find_first_buffer(fs, blkno, end)) != NULL) {
 		blkno = bh->blkno + 1;
 		if (has_other_use(gl, bh))
 			error = EAGAIN;
@@ -63,7 +63,7 @@ cache_drop_range(struct gfs *fs, uint64_t blkno, uint64_t n)
 	uint64_t end = blkno + n;
 	struct bh *bh;
 
-	while ((bh = first_in(fs, blkno, end)) != NULL) {
+	while ((bh = find_first_buffer(fs, blkno, end)) != NULL) {
 		blkno = bh->blkno + 1;
 		/* A read in flight may bring the old bytes, so it goes too. */
 		if (bh->bd == NULL && (bh->flags & BH_ORDERED) == 0)

@@ -385,7 +385,7 @@ punch_hole(struct request *r)
 }
 
 static int
-one_pass(struct request *r, int mode)
+run_pass(struct request *r, int mode)
 {
 	struct gholder gh;
 	uint64_t size;
@@ -436,7 +436,7 @@ gfs_fallocate(struct ginode *ip, int mode, uint64_t off, uint64_t len)
 		return EFBIG;
 	error = fs_writable(fs);
 	while (error == 0 && !r.done) {
-		error = one_pass(&r, mode);
+		error = run_pass(&r, mode);
 		env_yield(fs->env);
 	}
 	free(r.added);

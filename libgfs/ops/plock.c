@@ -51,7 +51,7 @@ gfs_plock_signal(struct gfs_plock *pl)
 }
 
 static int
-wait_for(struct gfs_plock *pl, struct call *c)
+await_call(struct gfs_plock *pl, struct call *c)
 {
 	while (!c->done) {
 		if (env_stopped()) {
@@ -68,7 +68,7 @@ wait_for(struct gfs_plock *pl, struct call *c)
 
 /* An unlock must reach the lock manager, even under backpressure. */
 static bool
-pause_for(struct gfs *fs)
+pause_for_retry(struct gfs *fs)
 {
 	env_sleep(fs->env, 10000);
 	return !fs->withdrawn;
@@ -98,12 +98,13 @@ gfs_plock(struct ginode *ip, enum lm_plock what, struct gfs_plock *pl)
 	do
 		error = fs->lmops->plock(fs->lm, what, &pl->range,
 		    on_plock_answer, c, &pl->id);
-	while (error == EAGAIN && what == LM_PLOCK_UNLOCK && pause_for(fs));
+	while (
+	    error == EAGAIN && what == LM_PLOCK_UNLOCK && pause_for_retry(fs));
 	if (error != 0) {
 		free(c);
 		return error == EAGAIN ? ENOLCK : error;
 	}
-	error = wait_for(pl, c);
+	error = await_call(pl, c);
 	if (c->pl != NULL)
 		free(c);
 	return error;

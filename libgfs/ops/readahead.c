@@ -71,7 +71,7 @@ cache_share_of(const struct gfs *fs, const struct stream *st)
 
 /* readahead.1: refills when half of the window is left. */
 static struct range
-ahead_of(const struct ginode *ip, struct stream *st)
+advance_window(const struct ginode *ip, struct stream *st)
 {
 	const struct gfs *fs = ip->fs;
 	uint64_t window = MIN(4 * st->len, (uint64_t)WINDOW);
@@ -133,7 +133,7 @@ readahead_read(struct ginode *ip, uint64_t off, size_t len)
 	if (!may_stay(ip))
 		old = take_range_behind(ip, st, STEP);
 	ip->gl->streamed |= st->next >= ip->size && st->len > STEP;
-	new = ahead_of(ip, st);
+	new = advance_window(ip, st);
 	each_run(ip, old.from, old.to, RELEASE);
 	each_run(ip, new.from, new.to, READ_AHEAD);
 }

@@ -355,8 +355,8 @@ gfs_removexattr(struct ginode *ip, const char *name)
 
 /* Encodes an ACL as an item.  The caller frees *bytes. */
 static int
-to_item(const struct acl *acl, const struct ea_name *n, struct ea_item *it,
-    uint8_t **bytes)
+encode_acl_item(const struct acl *acl, const struct ea_name *n,
+    struct ea_item *it, uint8_t **bytes)
 {
 	*bytes = malloc(ACL_SIZE(acl->n));
 	if (*bytes == NULL)
@@ -384,7 +384,7 @@ xattr_chmod(struct ginode *ip, uint32_t mode,
 	if (acl == NULL)
 		return ENOMEM;
 	acl_chmod(acl, mode);
-	error = to_item(acl, &access_name, &it, &bytes);
+	error = encode_acl_item(acl, &access_name, &it, &bytes);
 	if (error == 0)
 		error = ea_set(ip, &it, also, arg);
 	free(bytes);
@@ -424,13 +424,13 @@ xattr_inherit(struct ginode *dir, uint32_t mode, struct xattr_new *x)
 	acl_inherit(acl, &x->perms);
 	perms = 0;
 	if (!acl_is_mode(acl, &perms)) {
-		error = to_item(acl, &access_name, &x->items[x->n],
+		error = encode_acl_item(acl, &access_name, &x->items[x->n],
 		    &x->bytes[x->n]);
 		x->n++;
 	}
 	if (error == 0 && S_ISDIR(mode & UINT16_MAX)) {
-		error = to_item(dir->ea.inherit, &default_name, &x->items[x->n],
-		    &x->bytes[x->n]);
+		error = encode_acl_item(dir->ea.inherit, &default_name,
+		    &x->items[x->n], &x->bytes[x->n]);
 		x->n++;
 	}
 	free(acl);

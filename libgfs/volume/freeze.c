@@ -349,7 +349,7 @@ yield_to_freeze(struct freeze *fz)
 /* This mount's freeze. */
 
 static int PRINTF_LIKE(3, 4)
-    explain(struct request *r, int error, const char *fmt, ...)
+    explain_error(struct request *r, int error, const char *fmt, ...)
 {
 	va_list ap;
 
@@ -387,7 +387,8 @@ answer_request(struct freeze *fz, int error)
 	if (r == NULL)
 		return;
 	if (error != 0)
-		r->error = explain(r, error, "%s", cause_of(fz->fs, error));
+		r->error =
+		    explain_error(r, error, "%s", cause_of(fz->fs, error));
 	r->done = true;
 	fz->request = NULL;
 	env_wake_all(fz->fs->env, &fz->wq);
@@ -415,16 +416,16 @@ read_heads(struct freeze *fz, enum heads want)
 		error = recovery_head_from(fs, fs->journals[i],
 		    fz->heads[i].blkno, &h);
 		if (error != 0)
-			return explain(fz->request, error,
+			return explain_error(fz->request, error,
 			    "journal %u cannot be read: %s", i,
 			    strerror(error));
 		if (want == HEADS_CLEAN && (h.flags & LHF_UNMOUNT) == 0)
-			return explain(fz->request, EBUSY,
+			return explain_error(fz->request, EBUSY,
 			    "journal %u is not clean, because its mount could "
 			    "not freeze: see that mount's log, and try again",
 			    i);
 		if (want == HEADS_SAME && h.seq != fz->heads[i].seq)
-			return explain(fz->request, ETIME,
+			return explain_error(fz->request, ETIME,
 			    "the node with journal %u has thawed early, at the "
 			    "time limit",
 			    i);
@@ -445,7 +446,7 @@ exclude_others(struct freeze *fz)
 	error = take_lock(fz, GLN_FREEZER, GLS_EX, try | GLF_NOEXP, fz->until,
 	    &fz->gh_terms);
 	if (error == EAGAIN)
-		return explain(fz->request, EBUSY,
+		return explain_error(fz->request, EBUSY,
 		    "another node is freezing the volume: try again later");
 	if (error == 0)
 		error = read_heads(fz, HEADS_FIND);
@@ -457,7 +458,7 @@ exclude_others(struct freeze *fz)
 		error = take_lock(fz, GLN_FREEZE, GLS_EX, try, fz->until, &gh);
 	glock_release(&gh);
 	if (error == EAGAIN)
-		return explain(fz->request, EOPNOTSUPP,
+		return explain_error(fz->request, EOPNOTSUPP,
 		    "a node has the volume mounted with a version of mount.gfs "
 		    "that cannot freeze: upgrade that node, or unmount it there");
 	return error;
@@ -602,7 +603,7 @@ submit_request(struct freeze *fz, struct request *r, uint64_t until)
 		return r->error;
 	fz->request = NULL;
 	freeze_cancel(fs);
-	return explain(r, error, "%s", cause_of(fs, error));
+	return explain_error(r, error, "%s", cause_of(fs, error));
 }
 
 int
@@ -615,22 +616,23 @@ gfs_freeze(struct gfs *fs, uint64_t limit_us, uint64_t *id, char *why,
 
 	why[0] = '\0';
 	if (limit_us == 0 || limit_us / 1000 > UINT32_MAX)
-		return explain(&r, EINVAL, "the time limit is out of range");
+		return explain_error(&r, EINVAL,
+		    "the time limit is out of range");
 	/* Its journals may have been replayed in memory only. */
 	if (fs->readonly && !fs->lmops->clustered(fs->lm))
-		return explain(&r, EROFS,
+		return explain_error(&r, EROFS,
 		    "this read-only mount takes no cluster locks, so it cannot "
 		    "stop a writer: freeze the volume where it is written");
 	while (fz->yields && read_clock(fz) < began + SETTLED_US)
 		env_sleep(fs->env, POLL_US);
 	if (!fz->running || fz->stop)
-		return explain(&r, EIO, "%s", cause_of(fs, ECANCELED));
+		return explain_error(&r, EIO, "%s", cause_of(fs, ECANCELED));
 	if (fz->yields || fz->asked)
-		return explain(&r, EBUSY,
+		return explain_error(&r, EBUSY,
 		    "%s has a freeze in progress: wait for its end",
 		    fz->asked ? "this node" : fs->gate.asker);
 	if (fs->held.n > 0) /* freeze.10 */
-		return explain(&r, EBUSY,
+		return explain_error(&r, EBUSY,
 		    "writes wait, because %s: " ARRAY_REMEDY,
 		    held_reason(fs->held.error));
 	fz->asked = true;
@@ -649,19 +651,19 @@ gfs_thaw(struct gfs *fs, uint64_t id, char *why, size_t whylen)
 
 	why[0] = '\0';
 	if (fs->withdrawn)
-		return explain(&r, EIO, "%s", cause_of(fs, EIO));
+		return explain_error(&r, EIO, "%s", cause_of(fs, EIO));
 	if (fz->held && !fz->end && (id == 0 || id == fz->id)) {
 		fz->end = true;
 		return submit_request(fz, &r, UINT64_MAX);
 	}
 	if (id == 0 && fz->yields && gfs_frozen(fs))
-		return explain(&r, EBUSY,
+		return explain_error(&r, EBUSY,
 		    "%s has frozen the volume: run gfs thaw there",
 		    fs->gate.asker);
 	if (fz->expired && (id == 0 || id == fz->id))
-		return explain(&r, ETIME,
+		return explain_error(&r, ETIME,
 		    "the freeze has ended at its time limit");
-	return explain(&r, ENOENT, "%s",
+	return explain_error(&r, ENOENT, "%s",
 	    id == 0 ? "this node has not frozen the volume" :
 		      "the freeze has ended already");
 }

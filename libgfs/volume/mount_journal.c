@@ -122,7 +122,7 @@ mount_check_disk(struct mounting *m)
 }
 
 static int
-not_replayed(struct mounting *m, unsigned jid, int error)
+explain_replay(struct mounting *m, unsigned jid, int error)
 {
 	struct gfs *fs = m->fs;
 
@@ -162,7 +162,7 @@ replay_one(struct mounting *m, unsigned jid)
 		error = recover_journal(fs, jid, &replayed);
 	}
 	m->replayed |= replayed;
-	return not_replayed(m, jid, error);
+	return explain_replay(m, jid, error);
 }
 
 static int
@@ -179,7 +179,7 @@ replay_dead(struct mounting *m)
 	int error = recover_await(m->fs, &dirty, &jid);
 
 	m->replayed |= dirty;
-	return not_replayed(m, jid, error);
+	return explain_replay(m, jid, error);
 }
 
 /*
@@ -188,7 +188,7 @@ replay_dead(struct mounting *m)
  * lock.
  */
 static int
-with_writer(struct mounting *m, int (*step)(struct mounting *))
+retry_step(struct mounting *m, int (*step)(struct mounting *))
 {
 	struct gfs *fs = m->fs;
 	uint64_t end = env_now(fs->env) + JOURNAL_US;
@@ -234,7 +234,7 @@ replay_unowned(struct mounting *m, unsigned jid)
 		return EAGAIN;
 	error = recovery_head(m->fs, m->fs->journals[jid], &h);
 	if (error != 0)
-		return not_replayed(m, jid, error);
+		return explain_replay(m, jid, error);
 	return h.mark.session != 0 && (h.flags & GFS2_LOG_HEAD_UNMOUNT) == 0 ?
 	    EAGAIN :
 	    0;
@@ -272,12 +272,12 @@ replay_others(struct mounting *m)
 static int
 replay_joining(struct mounting *m)
 {
-	int error = with_writer(m, replay_own);
+	int error = retry_step(m, replay_own);
 
 	if (error == 0)
 		error = mount_say(m, recover_start(m->fs), "starting");
 	if (error == 0)
-		error = with_writer(m, replay_dead);
+		error = retry_step(m, replay_dead);
 	return error != 0 ? error : replay_others(m);
 }
 

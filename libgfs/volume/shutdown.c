@@ -41,7 +41,7 @@ enum {
 /* Mappings. */
 
 static uint64_t
-space_in(const struct rgrp *rg)
+usable_bytes(const struct rgrp *rg)
 {
 	if (!rg->current || rg->failed || rg->gl->state != GLS_EX ||
 	    (rg->hdr.flags & GFS2_RGF_NOALLOC) != 0)
@@ -62,8 +62,8 @@ reserve_space(struct gfs *fs)
 		return;
 	for (unsigned i = 0; i < fs->rgrps->n && space < need; i++) {
 		rg = fs->rgrps->byindex[i];
-		space += space_in(rg);
-		if (space_in(rg) > 0)
+		space += usable_bytes(rg);
+		if (usable_bytes(rg) > 0)
 			rg->gl->used_at = env_now(fs->env); /* idle.2 */
 	}
 	for (unsigned i = 0;
@@ -73,7 +73,7 @@ reserve_space(struct gfs *fs)
 		if ((rg->current && rg->gl->state == GLS_EX) ||
 		    rgrp_lock(rg, GLS_EX, GLF_TRY, &gh) != 0)
 			continue;
-		space += space_in(rg);
+		space += usable_bytes(rg);
 		glock_release(&gh);
 	}
 }
