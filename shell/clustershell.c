@@ -299,7 +299,7 @@ main(int argc, char **argv)
 	else if (file != NULL)
 		ex = run_file(&sh, file);
 	else if (isatty(STDIN_FILENO))
-		ex = interact(&sh);
+		ex = shell_interact(&sh);
 	else
 		ex = run_file(&sh, "-");
 	cl_close(sh.cl);

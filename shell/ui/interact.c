@@ -249,7 +249,7 @@ ask_line(const char *text)
 }
 
 int
-interact(struct shell *sh)
+shell_interact(struct shell *sh)
 {
 	struct sigaction sa = { .sa_handler = on_resize };
 	char history[512], text[128], *line;

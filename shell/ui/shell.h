@@ -68,7 +68,7 @@ int	 shell_run(struct shell *, const char *line);
 void	 cmd_help(struct shell *, const char *topic);
 
 /* interact.c: asks for one command after the other; the last one's exit code. */
-int	 interact(struct shell *);
+int	 shell_interact(struct shell *);
 /* From now on ^C ends what runs, not the shell, until interrupt_leave(). */
 void	 interrupt_catch(void);
 void	 interrupt_leave(void);
