@@ -182,7 +182,7 @@ struct gfs {
 	int64_t			 statfs_delta[3];  /* total, free, dinodes */
 	int64_t			 statfs_total[3];  /* master file, last read */
 	struct state		 state;		/* stats.c */
-	struct ending		 ending;	/* shutdown.c */
+	struct shutdown_state	 ending;	/* shutdown.c */
 	struct gate		 gate;
 	struct held		 held;
 

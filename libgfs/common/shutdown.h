@@ -19,7 +19,7 @@ struct gfs_mapped {
 	void	 (*save)(void *arg);
 };
 
-struct ending {
+struct shutdown_state {
 	struct waitq	 wq;
 	/* shutdown.1, shutdown.2 */
 	const struct gfs_mapped *mapped;

@@ -53,7 +53,7 @@ usable_bytes(const struct rgrp *rg)
 static void
 reserve_space(struct gfs *fs)
 {
-	struct ending *e = &fs->ending;
+	struct shutdown_state *e = &fs->ending;
 	uint64_t need = e->mapped->holes(e->arg), space = 0;
 	struct gholder gh;
 	struct rgrp *rg;
@@ -83,7 +83,7 @@ static void
 saver_main(void *arg)
 {
 	struct gfs *fs = arg;
-	struct ending *e = &fs->ending;
+	struct shutdown_state *e = &fs->ending;
 	struct gholder gh;
 
 	gholder_init(&gh);
@@ -106,7 +106,7 @@ saver_main(void *arg)
 int
 gfs_guard_mappings(struct gfs *fs, const struct gfs_mapped *mapped, void *arg)
 {
-	struct ending *e = &fs->ending;
+	struct shutdown_state *e = &fs->ending;
 	int error;
 
 	if (!fs->lmops->clustered(fs->lm))
@@ -128,7 +128,7 @@ gfs_guard_mappings(struct gfs *fs, const struct gfs_mapped *mapped, void *arg)
 static void
 saver_stop(struct gfs *fs)
 {
-	struct ending *e = &fs->ending;
+	struct shutdown_state *e = &fs->ending;
 
 	e->leaves = true;
 	if (e->saver == NULL)
@@ -201,7 +201,7 @@ has_lost_stores(const struct gfs *fs)
 static void
 check_stranded(struct gfs *fs)
 {
-	struct ending *e = &fs->ending;
+	struct shutdown_state *e = &fs->ending;
 	const char *how =
 	    gfs_inquorate(fs) ? "without quorum" : "during a recovery";
 	uint64_t now = env_now(fs->env);
@@ -235,7 +235,7 @@ static void
 watch_stranded(void *arg)
 {
 	struct gfs *fs = arg;
-	struct ending *e = &fs->ending;
+	struct shutdown_state *e = &fs->ending;
 
 	while (!e->over) {
 		check_stranded(fs);
@@ -248,7 +248,7 @@ watch_stranded(void *arg)
 void
 gfs_ending(struct gfs *fs)
 {
-	struct ending *e = &fs->ending;
+	struct shutdown_state *e = &fs->ending;
 
 	freeze_cancel(fs); /* freeze.7 */
 	held_ending(fs);
@@ -288,7 +288,7 @@ shutdown_leave(struct gfs *fs, bool clean)
 void
 shutdown_stop(struct gfs *fs)
 {
-	struct ending *e = &fs->ending;
+	struct shutdown_state *e = &fs->ending;
 
 	e->over = true;
 	env_wake_all(fs->env, &e->wq);
