@@ -50,7 +50,7 @@ find_worker(pid_t worker)
 
 	if (dir == NULL)
 		return found;
-	/* One pass can miss a file that the keeper renames meanwhile. */
+	/* One pass can miss a file that the worker's parent renames. */
 	for (unsigned pass = 0; pass < 2; pass++) {
 		rewinddir(dir);
 		while ((e = readdir(dir)) != NULL)

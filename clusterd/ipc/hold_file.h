@@ -9,7 +9,7 @@
  * files may follow (libgfs/fuse/locked.h).
  *
  * The worker keeps the cause of its end current, so the cause is final when the
- * worker exits, even by SIGKILL.  The keeper then removes the file.  After a
+ * worker exits, even by SIGKILL.  Its parent then removes the file.  After a
  * failure it keeps the line under the same name with a leading dot, which
  * earlier versions ignore, until the volume's next mount has served and ended.
  */
@@ -49,7 +49,7 @@ enum hold_end {
 	HOLD_END_FOREIGN	/* mmp.7: another cluster uses the volume */
 };
 
-/* Call after the worker has exited.  Its keeper may still run. */
+/* Call after the worker has exited.  Its parent may still run. */
 enum hold_end hold_end_of(pid_t worker);
 /* A worker rewrites its line each second while its disk does not answer. */
 bool	 hold_is_fresh(pid_t worker);

@@ -18,7 +18,7 @@
  *           so no later grant reaches it.  Only then is its lock count read.
  * holder.4  The node does not leave cleanly, and no new engine starts, until
  *           each client that may hold locks has disconnected.  A client that
- *           takes too long is killed, except for a keeper with children.
+ *           takes too long is killed, except for a guardian with children.
  * holder.5  The page survives a crash of the parent, so the next parent finds
  *           the clients that may still rely on locks.
  *
@@ -33,8 +33,8 @@
 #include "msg.h"
 
 #define HOLDERS_FILE	"programs"
-/* The process that ends a command before its lock (shell/cmd/lock_run.c). */
-#define HOLDER_KEEPER	"lock-keeper"
+/* The guardian, which ends a command before its lock (shell/cmd/lock_run.c). */
+#define HOLDER_GUARDIAN	"lock-keeper"
 #define HOLDERS_MAX	1024
 #define HOLDER_SPACES	64	/* lockspaces of one program */
 #define HOLDER_JOIN_MAX	256	/* the longest valid M_LS_JOIN */

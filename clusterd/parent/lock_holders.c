@@ -86,7 +86,7 @@ struct victim {
 	unsigned n;
 };
 
-/* The keeper cannot signal a child of another user, as under sudo(8). */
+/* The guardian cannot signal a child of another user, as under sudo(8). */
 static bool
 kill_children(pid_t pid)
 {
@@ -127,7 +127,7 @@ kill_process(void *arg, pid_t pid, int pidfd)
 	if (f != NULL)
 		fclose(f);
 	/* Its descendants rely on the lock, and may not have the socket. */
-	if (strcmp(name, HOLDER_KEEPER) == 0 && kill_children(pid)) {
+	if (strcmp(name, HOLDER_GUARDIAN) == 0 && kill_children(pid)) {
 		(void)pidfd_send_signal(pidfd, SIGCONT, NULL, 0);
 		return;
 	}

@@ -3,8 +3,8 @@
 
 /*
  * Finds a multipath map beneath the volume that fails requests while it has no
- * path.  Only root may ask, so the keeper does, and shares the result with the
- * worker.
+ * path.  Only root may ask, so the worker's parent does, and shares the result
+ * with the worker.
  */
 
 #ifndef GFS_MOUNT_MULTIPATH_H

@@ -62,7 +62,7 @@ check_mounts(struct guard *g, const struct stat *volume, const char *subject,
 	return error;
 }
 
-/* The keeper of a mount closes the hold file some time after the server. */
+/* The parent of a mount's server closes the hold file after the server. */
 static bool
 is_ending(const struct hold_record *w)
 {

@@ -5,20 +5,20 @@
  * Runs a command so that it never outlives its lock.  The lock lasts while any
  * process has the connection open, and three kinds of process have:
  *
- *	the shell	forwards signals, and waits for the keeper
- *	the keeper	waits for all descendants, then unlocks
+ *	the shell	forwards signals, and waits for the guardian
+ *	the guardian	waits for all descendants, then unlocks
  *	the command	inherits it without rights (K10), and may close it
  *
- * lock_run.1  The shell and the keeper are subreapers, and exit only when they
- *     have no descendant.  Each covers the death of the other.
+ * lock_run.1  The shell and the guardian are subreapers, and exit only when
+ *     they have no descendant.  Each covers the death of the other.
  * lock_run.2  If both are killed, the kernel kills the command, and descendants
  *     that have the connection keep the lock.
- * lock_run.3  When clusterd goes, the keeper ends all descendants before it
+ * lock_run.3  When clusterd goes, the guardian ends all descendants before it
  *     closes the connection; clusterd waits for that (holder.4).
  * lock_run.4  The command stays in the shell's process group, so the terminal
- *     and job control treat them alike.  The keeper has a session of its own: a
- *     job that is stopped or killed as a whole leaves the keeper running.  In
- *     the caller's session, the command's exit could orphan the caller's
+ *     and job control treat them alike.  The guardian has a session of its own:
+ *     a job that is stopped or killed as a whole leaves the guardian running.
+ *     In the caller's session, the command's exit could orphan the caller's
  *     process group, and the kernel would send SIGHUP to that group.
  * lock_run.5  A job is ended once: by SIGTERM, and after its grace time by
  *     SIGKILL.  A failure of clusterd shortens that time.
@@ -50,7 +50,7 @@ enum {
 	EX_SIGNAL = 128
 };
 
-struct keeper {
+struct guardian {
 	struct lock_job *job;
 	sigset_t mask;	    /* the caller's, for the command */
 	int signals;	    /* a signalfd */
@@ -80,19 +80,19 @@ report_start_error(const struct lock_job *job, int ex, int error)
 
 /* An errno goes to report, which exec closes. */
 static void NORETURN
-exec_command(const struct keeper *k, pid_t keeper, int report)
+exec_command(const struct guardian *g, pid_t guardian, int report)
 {
 	int error;
 
 	(void)prctl(PR_SET_PDEATHSIG, SIGKILL, 0, 0, 0); /* lock_run.2 */
-	if (getppid() != keeper)
+	if (getppid() != guardian)
 		_exit(EX_NOT_RUN);
-	(void)!read(k->gate[1], &error, 1);
-	if (k->job->movable)
+	(void)!read(g->gate[1], &error, 1);
+	if (g->job->movable)
 		(void)unsetenv("NOTIFY_SOCKET");
-	(void)sigprocmask(SIG_SETMASK, &k->mask, NULL);
-	if (fcntl(k->job->sh->cl->chan.fd, F_DUPFD, HIGH_FD) != -1)
-		execvp(k->job->argv[0], k->job->argv);
+	(void)sigprocmask(SIG_SETMASK, &g->mask, NULL);
+	if (fcntl(g->job->sh->cl->chan.fd, F_DUPFD, HIGH_FD) != -1)
+		execvp(g->job->argv[0], g->job->argv);
 	error = errno;
 	(void)!write(report, &error, sizeof(error));
 	_exit(error == ENOENT ? EX_NOT_FOUND : EX_NOT_RUN);
@@ -100,32 +100,32 @@ exec_command(const struct keeper *k, pid_t keeper, int report)
 
 /* Does not wait for the exec: the child may be stopped before it. */
 static int
-start_command(struct keeper *k)
+start_command(struct guardian *g)
 {
 	pid_t self = getpid();
 	int report[2];
 
 	if (pipe2(report, O_CLOEXEC | O_NONBLOCK) == -1)
 		return -1;
-	k->command = fork();
-	if (k->command == 0)
-		exec_command(k, self, report[1]);
-	return k->command == -1 ? -1 : report[0];
+	g->command = fork();
+	if (g->command == 0)
+		exec_command(g, self, report[1]);
+	return g->command == -1 ? -1 : report[0];
 }
 
 /* Returns false when no descendant is left. */
 static bool
-reap_children(struct keeper *k)
+reap_children(struct guardian *g)
 {
 	int status;
 	pid_t pid;
 
 	while ((pid = waitpid(-1, &status, WNOHANG)) > 0) {
-		if (pid != k->command)
+		if (pid != g->command)
 			continue;
-		k->status = exit_code(status);
-		k->command = 0;
-		if (k->job->signal_main && k->kill_at != -1)
+		g->status = exit_code(status);
+		g->command = 0;
+		if (g->job->signal_main && g->kill_at != -1)
 			terminate_descendants(NO_GROUP);
 	}
 	return pid == 0;
@@ -133,148 +133,148 @@ reap_children(struct keeper *k)
 
 /* lock_run.5 */
 static void
-end_job(struct keeper *k, int64_t grace_ms, pid_t signalled)
+end_job(struct guardian *g, int64_t grace_ms, pid_t signalled)
 {
 	int64_t deadline = cl_now_ms() + grace_ms;
-	bool begun = k->kill_at != -1;
+	bool begun = g->kill_at != -1;
 
-	k->kill_at = begun ? MIN(k->kill_at, deadline) : deadline;
+	g->kill_at = begun ? MIN(g->kill_at, deadline) : deadline;
 	if (begun)
 		return;
-	if (!k->job->signal_main || k->command == 0)
+	if (!g->job->signal_main || g->command == 0)
 		terminate_descendants(signalled);
 	else
-		signal_process(k->command, SIGTERM, signalled);
+		signal_process(g->command, SIGTERM, signalled);
 }
 
 /*
  * The shell forwards a signal as the value of SIGRTMIN, negated if its process
- * group has got the signal too.  If the keeper has also got it, it went to all
- * processes of a systemd unit.
+ * group has got the signal too.  If the guardian has also got it, it went to
+ * all processes of a systemd unit.
  */
 static void
-take_signal(struct keeper *k)
+take_signal(struct guardian *g)
 {
 	struct signalfd_siginfo si;
 	pid_t signalled = NO_GROUP;
 	int sig;
 
-	if (read(k->signals, &si, sizeof(si)) != sizeof(si) ||
+	if (read(g->signals, &si, sizeof(si)) != sizeof(si) ||
 	    si.ssi_signo == SIGCHLD)
 		return;
 	sig = (int)si.ssi_signo;
 	if (sig == SIGRTMIN) {
 		sig = abs(si.ssi_int);
-	} else if (getppid() == k->shell) {
-		sigaddset(&k->direct, sig);
+	} else if (getppid() == g->shell) {
+		sigaddset(&g->direct, sig);
 		return;
 	}
 	if (si.ssi_int < 0)
 		signalled =
-		    sigismember(&k->direct, sig) ? ALL_GROUPS : k->group;
-	sigdelset(&k->direct, sig);
+		    sigismember(&g->direct, sig) ? ALL_GROUPS : g->group;
+	sigdelset(&g->direct, sig);
 	if (sig != SIGUSR1 && sig != SIGUSR2)
-		k->hold_until = 0;
-	if (sig == SIGTERM && k->job->movable)
-		end_job(k, k->job->grace_ms, signalled);
-	else if (k->command == 0)
+		g->hold_until = 0;
+	if (sig == SIGTERM && g->job->movable)
+		end_job(g, g->job->grace_ms, signalled);
+	else if (g->command == 0)
 		signal_children(sig, signalled);
 	else
-		signal_process(k->command, sig, signalled);
+		signal_process(g->command, sig, signalled);
 }
 
 /* Waits for one event, or until the deadline; -1 is none. */
 static void
-await_event(struct keeper *k, int64_t deadline)
+await_event(struct guardian *g, int64_t deadline)
 {
-	struct cl *cl = k->job->sh->cl;
-	struct pollfd p[] = { { .fd = k->signals, .events = POLLIN },
-		{ .fd = k->job->error == 0 ? cl_fd(cl) : -1,
+	struct cl *cl = g->job->sh->cl;
+	struct pollfd p[] = { { .fd = g->signals, .events = POLLIN },
+		{ .fd = g->job->error == 0 ? cl_fd(cl) : -1,
 		    .events = POLLIN } };
 	int64_t left = deadline == -1 ? INT32_MAX : deadline - cl_now_ms();
 
 	if (poll(p, NITEMS(p), (int)MAX(0, MIN(left, INT32_MAX))) <= 0)
 		return;
 	if (p[0].revents != 0)
-		take_signal(k);
+		take_signal(g);
 	if (p[1].revents != 0)
 		(void)cl_dispatch(cl);
 }
 
 /* Returns true if clusterd has caused the end (lock_run.3). */
 static bool
-await_descendants(struct keeper *k)
+await_descendants(struct guardian *g)
 {
-	const struct lock_job *job = k->job;
+	const struct lock_job *job = g->job;
 	bool ended = false;
 
-	while (reap_children(k)) {
+	while (reap_children(g)) {
 		ended = job->error != 0 || job->must_end;
 		if (ended)
-			end_job(k,
+			end_job(g,
 			    job->error != 0 ? job->hurry_ms : job->grace_ms,
 			    NO_GROUP);
-		if (k->kill_at == -1 || cl_now_ms() < k->kill_at) {
-			await_event(k, k->kill_at);
+		if (g->kill_at == -1 || cl_now_ms() < g->kill_at) {
+			await_event(g, g->kill_at);
 			continue;
 		}
 		reaper_end_children();
 		if (job->error == 0)
-			k->status = shell_error(job->sh, EX_SIGNAL + SIGKILL,
+			g->status = shell_error(job->sh, EX_SIGNAL + SIGKILL,
 			    "E_FAILED",
 			    "lock %s: the job was killed, because it did not end "
 			    "within %lld ms of SIGTERM; --grace sets that time",
 			    job->name, (long long)job->grace_ms);
-		k->command = 0;
+		g->command = 0;
 	}
 	return ended;
 }
 
 /* Waiting for the answer lets a --try that follows succeed on any node. */
 static void
-release_lock(struct keeper *k)
+release_lock(struct guardian *g)
 {
-	struct lock_job *job = k->job;
+	struct lock_job *job = g->job;
 	int64_t deadline = cl_now_ms() + UNLOCK_MS;
 
 	if (job->error != 0 || cl_unlock(job->lock, 0, NULL) != 0)
 		return;
 	while (job->error == 0 && job->granted && cl_now_ms() < deadline)
-		await_event(k, deadline);
+		await_event(g, deadline);
 }
 
 static int
-supervise_command(struct keeper *k)
+supervise_command(struct guardian *g)
 {
-	struct lock_job *job = k->job;
+	struct lock_job *job = g->job;
 	int report, error;
 
-	k->hold_until = cl_now_ms() + job->hold_ms;
+	g->hold_until = cl_now_ms() + job->hold_ms;
 	(void)prctl(PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0);
 	/* clusterd spares this name (holder.4). */
-	(void)prctl(PR_SET_NAME, HOLDER_KEEPER, 0, 0, 0);
-	close(k->gate[0]);
+	(void)prctl(PR_SET_NAME, HOLDER_GUARDIAN, 0, 0, 0);
+	close(g->gate[0]);
 	/* Otherwise a service would run on beyond the reach of its unit. */
 	if (job->movable)
 		(void)prctl(PR_SET_PDEATHSIG, SIGTERM, 0, 0, 0);
-	report = start_command(k);
+	report = start_command(g);
 	if (report == -1)
 		return report_start_error(job, EX_NOT_RUN, errno);
 	(void)setsid(); /* lock_run.4 */
-	(void)shutdown(k->gate[1], SHUT_WR);
-	if (await_descendants(k))
-		k->status = shell_error(job->sh, EX_NO_DAEMON, "E_NO_DAEMON",
+	(void)shutdown(g->gate[1], SHUT_WR);
+	if (await_descendants(g))
+		g->status = shell_error(job->sh, EX_NO_DAEMON, "E_NO_DAEMON",
 		    "lock %s: the command was terminated, because its lock ends: %s",
 		    job->name, job->why);
 	/* Another node may be able to run it. */
 	if (read(report, &error, sizeof(error)) == sizeof(error)) {
-		k->hold_until = 0;
-		(void)report_start_error(job, k->status, error);
+		g->hold_until = 0;
+		(void)report_start_error(job, g->status, error);
 	}
-	while (job->error == 0 && !job->must_end && cl_now_ms() < k->hold_until)
-		await_event(k, k->hold_until);
-	release_lock(k);
-	return k->status;
+	while (job->error == 0 && !job->must_end && cl_now_ms() < g->hold_until)
+		await_event(g, g->hold_until);
+	release_lock(g);
+	return g->status;
 }
 
 /* A calling script stops at ^C only if its child dies of that signal. */
@@ -290,20 +290,20 @@ die_of_interrupt(void)
 }
 
 static int
-await_keeper(const struct keeper *k, pid_t keeper, const sigset_t *set)
+await_guardian(const struct guardian *g, pid_t guardian, const sigset_t *set)
 {
-	const struct lock_job *job = k->job;
+	const struct lock_job *job = g->job;
 	struct group_probe probe;
 	bool interrupted = false;
 	union sigval value;
 	siginfo_t si;
 	int status = 0;
 
-	close(k->gate[1]);
-	(void)!read(k->gate[0], &status, 1);
+	close(g->gate[1]);
+	(void)!read(g->gate[0], &status, 1);
 	probe_start(&probe, job);
-	close(k->gate[0]);
-	while (waitpid(keeper, &status, WNOHANG) == 0) {
+	close(g->gate[0]);
+	while (waitpid(guardian, &status, WNOHANG) == 0) {
 		if (sigwaitinfo(set, &si) == -1 || si.si_signo == SIGCHLD ||
 		    si.si_signo == SIGRTMIN)
 			continue;
@@ -311,7 +311,7 @@ await_keeper(const struct keeper *k, pid_t keeper, const sigset_t *set)
 		value.sival_int = probe_has_signal(&probe, si.si_signo) ?
 		    -si.si_signo :
 		    si.si_signo;
-		(void)sigqueue(keeper, SIGRTMIN, value);
+		(void)sigqueue(guardian, SIGRTMIN, value);
 	}
 	probe_stop(&probe);
 	if (WIFSIGNALED(status)) {
@@ -346,30 +346,30 @@ handled_signals(sigset_t *set)
 int
 lock_run(struct lock_job *job)
 {
-	struct keeper k = { .job = job,
+	struct guardian g = { .job = job,
 		.shell = getpid(),
 		.group = getpgrp(),
 		.kill_at = -1 };
 	sigset_t set, all;
-	pid_t keeper;
+	pid_t guardian;
 	int ex;
 
 	(void)signal(SIGCHLD, SIG_DFL);
 	handled_signals(&set);
-	(void)sigprocmask(SIG_BLOCK, &set, &k.mask);
+	(void)sigprocmask(SIG_BLOCK, &set, &g.mask);
 	(void)prctl(PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0);
 	(void)fflush(NULL);
-	k.signals = signalfd(-1, &set, SFD_CLOEXEC | SFD_NONBLOCK);
-	if (k.signals == -1 ||
-	    socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, k.gate) == -1 ||
-	    (keeper = fork()) == -1)
+	g.signals = signalfd(-1, &set, SFD_CLOEXEC | SFD_NONBLOCK);
+	if (g.signals == -1 ||
+	    socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, g.gate) == -1 ||
+	    (guardian = fork()) == -1)
 		return report_start_error(job, EX_NOT_RUN, errno);
-	if (keeper != 0)
-		return await_keeper(&k, keeper, &set);
-	/* Neither the terminal nor a closed pipe may stop or end the keeper. */
+	if (guardian != 0)
+		return await_guardian(&g, guardian, &set);
+	/* No terminal and no closed pipe may stop or end the guardian. */
 	sigfillset(&all);
 	(void)sigprocmask(SIG_BLOCK, &all, NULL);
-	ex = supervise_command(&k);
+	ex = supervise_command(&g);
 	(void)fflush(NULL);
 	_exit(ex);
 }
