@@ -6,10 +6,19 @@
 #ifndef IPC_CONF_H
 #define IPC_CONF_H
 
-#include "ipc/ipc.h"
+#include "config/conf_pipe.h"
+#include "ipc/proto.h"
 #include "words.h"
 
 /* 0, or -1 with errno. */
-int	 ipc_conf_send(struct ipc *, const struct revision_msg *);
+static inline int
+ipc_conf_send(struct ipc *ipc, const struct revision_msg *word)
+{
+	struct wbuf w;
+
+	wbuf_init(&w, WORDS_REVISE_MAX);
+	words_revise_put(&w, word);
+	return conf_send(ipc, M_REVISE, &w);
+}
 
 #endif /* IPC_CONF_H */
