@@ -250,7 +250,8 @@ guard_agent(const struct conf_device *d, struct conf_errors *errs)
 		if (access(path, F_OK) == -1)
 			strlcpy(path, d->agent, sizeof(path));
 	}
-	snprintf(what, sizeof(what), "the folder of the agent of %s", d->name);
+	snprintf(what, sizeof(what), "the directory of the agent of %s",
+	    d->name);
 	return path[0] != '/' || guard_way(path, false, what, errs);
 }
 

@@ -177,7 +177,7 @@ update_mount_points(struct volumes *vs)
 	if (vs->units && !mount_points_equal(&now, old) &&
 	    mount_points_write(&now, CONF_FILE) == -1)
 		log_warn("the units of the volumes follow %s, because "
-			 "its folder cannot be written",
+			 "its directory cannot be written",
 		    CONF_FILE);
 	memcpy(&vs->points, &now, sizeof(now));
 }

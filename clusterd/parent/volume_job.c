@@ -46,7 +46,7 @@ mount_entry(const struct volumes *vs, const struct volume *v)
 
 	if (cover_untrusted(v->entry.mount))
 		exit_job("the path has a symbolic link that root does not own: "
-			 "name the real folder in cluster.yaml");
+			 "name the real directory in cluster.yaml");
 	if (!conf_volume_find(vs->set->conf, &v->entry, vs->set->statedir,
 		VOLUME_TO_MOUNT, device, why))
 		exit_job(why);

@@ -186,7 +186,7 @@ fs_hidden(struct health *h)
 	report_faults(h, "hidden",
 	    "hides files that were written on this node while the volume was "
 	    "not mounted",
-	    "mount --bind the parent folder on /mnt, move the files from there "
+	    "mount --bind the parent directory on /mnt, move the files from there "
 	    "to the volume, umount /mnt");
 }
 

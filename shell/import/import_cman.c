@@ -98,7 +98,7 @@ take_volume(struct import *im, struct foreign *f)
 	    !import_path(mount, fs->mount)) {
 		import_note(im, NOTE_TODO, f->line,
 		    "this clusterfs is left out: write  filesystems: {NAME: "
-		    "{device: /dev/DISK, mount: /FOLDER}}");
+		    "{device: /dev/DISK, mount: /DIRECTORY}}");
 		return;
 	}
 	(void)strlcpy(fs->name, name, sizeof(fs->name));

@@ -123,7 +123,7 @@ log_fault(const struct mount_fault_row *row, struct bus *bus)
 		    cause, row->next);
 	else if (has_kind(row, "hidden"))
 		bus_event(bus, EVK_FS, EVL_WARN,
-		    "fs %s: the volume hides files in the folder %s of this "
+		    "fs %s: the volume hides files in the directory %s of this "
 		    "node; see FS_HIDDEN in clusterd-health(7)",
 		    row->fs, row->dir);
 }
