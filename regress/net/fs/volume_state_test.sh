@@ -127,6 +127,16 @@ manual_body() {
 }
 manual_cleanup() { cleanup; }
 
+atf_test_case event_text cleanup
+event_text_head() { needs 400 mkfs.gfs2; }
+event_text_body() {
+	begin text
+	start 1 "data: {device: $D/volume, mount: '/srv/backup node 1', auto: true}"
+	soon alpha 'clustershell events | grep "mounted on /srv/backup node 1 by"'
+	must alpha 'clustershell events | grep "view 1: alpha, leader alpha"'
+}
+event_text_cleanup() { cleanup; }
+
 atf_test_case missing cleanup
 missing_head() { needs 400 mkfs.gfs2 findmnt; }
 missing_body() {
