@@ -206,7 +206,7 @@ stalled_flush_body() { stop_in_stall flush; }
 stalled_flush_cleanup() { cleanup; }
 
 atf_init_test_cases() {
-	for name in killed withdrawn commands manual missing removed stalled_write stalled_flush; do
+	for name in killed withdrawn commands manual missing event_text removed stalled_write stalled_flush; do
 		atf_add_test_case $name
 	done
 }

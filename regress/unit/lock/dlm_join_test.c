@@ -26,7 +26,7 @@ drain(struct fx *fx)
 
 /* Returns the number of directory entries on a node. */
 static size_t
-names_of(const struct fx *fx, unsigned node)
+count_names(const struct fx *fx, unsigned node)
 {
 	struct dlm_ls *ls = TAILQ_FIRST(&fx->node[node].d->spaces);
 	struct dir *d;
@@ -56,7 +56,7 @@ ATF_TC_BODY(many_locks, tc)
 	ATF_CHECK_MSG(fx.messages < 50, "%llu messages",
 	    (unsigned long long)fx.messages);
 	fx_check(&fx);
-	ATF_CHECK_EQ(0, names_of(&fx, 3));
+	ATF_CHECK_EQ(0, count_names(&fx, 3));
 	/* The joiner finds existing resources, and creates new ones. */
 	fx.bulk = false;
 	for (i = 0; i < 40; i++) {
@@ -70,7 +70,7 @@ ATF_TC_BODY(many_locks, tc)
 	fx_fence(&fx);
 	drain(&fx);
 	fx_check(&fx);
-	ATF_CHECK(names_of(&fx, 3) > MANY / 3);
+	ATF_CHECK(count_names(&fx, 3) > MANY / 3);
 	fx_free(&fx);
 }
 
@@ -86,10 +86,10 @@ ATF_TC_BODY(few_locks, tc)
 	fx_up(&fx, 3);
 	drain(&fx);
 	fx_check(&fx);
-	ATF_CHECK_MSG(names_of(&fx, 3) > 200, "the joiner has %zu names",
-	    names_of(&fx, 3));
+	ATF_CHECK_MSG(count_names(&fx, 3) > 200, "the joiner has %zu names",
+	    count_names(&fx, 3));
 	ATF_CHECK_EQ(900,
-	    names_of(&fx, 1) + names_of(&fx, 2) + names_of(&fx, 3));
+	    count_names(&fx, 1) + names_of(&fx, 2) + names_of(&fx, 3));
 	fx_free(&fx);
 }
 
