@@ -36,6 +36,7 @@ FUZZ_SRCS_words	:= clusterd/privsep/words.c clusterd/ipc/keyring.c clusterd/base
 FUZZ_SRCS_witness := $(FUZZ_RIG) $(CORE_SRCS) $(WITNESS_SRCS) clusterd/base/frames.c
 FUZZ_SRCS_qdisk	:= clusterd/qdevice/qdisk_format.c clusterd/qdevice/qdisk_place.c clusterd/base/log.c \
 		   $(FUZZ_CONF) \
+		   clusterd/ipc/replies.c \
 		   clusterd/core/view/qdevice.c clusterd/core/common/bus.c clusterd/core/common/fanout.c clusterd/core/common/names.c
 FUZZ_SRCS_fence	:= fence/agent_output.c clusterd/process/tail.c clusterd/base/log.c \
 		   $(FUZZ_CONF)
@@ -48,7 +49,8 @@ FUZZ_SRCS_rings	:= $(RINGS_SRCS) $(addprefix clusterd/,base/buf.c ipc/hello.c ip
 FUZZ_LIBS	:= -lsodium
 FUZZ_SRCS_corosync := $(RINGS_SRCS) \
 		   $(patsubst %,clusterd/corosync/%.c,service cpg quorum votequorum cfg cmap query) \
-		   $(patsubst %,clusterd/%.c,base/address ipc/hello ipc/ipc base/log base/loop ipc/msg) \
+		   $(patsubst %,clusterd/%.c,base/address ipc/hello ipc/ipc base/log base/loop ipc/msg \
+		   ipc/replies libclusterd/cl_row) \
 		   $(FUZZ_CONF)
 FUZZ_LIBS_corosync := $(LOOP_LIBS)
 FUZZ_SRCS_channel := clusterd/corosync/channel.c $(patsubst %,clusterd/base/%.c,buf log loop)

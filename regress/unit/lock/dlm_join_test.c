@@ -89,7 +89,7 @@ ATF_TC_BODY(few_locks, tc)
 	ATF_CHECK_MSG(count_names(&fx, 3) > 200, "the joiner has %zu names",
 	    count_names(&fx, 3));
 	ATF_CHECK_EQ(900,
-	    count_names(&fx, 1) + names_of(&fx, 2) + names_of(&fx, 3));
+	    count_names(&fx, 1) + count_names(&fx, 2) + count_names(&fx, 3));
 	fx_free(&fx);
 }
 
