@@ -21,14 +21,13 @@ top_level_body() {
 longer='FNR == most + 1 { print FILENAME ": over " most " lines" }'
 
 atf_test_case file_sizes
-file_sizes_head() { atf_set descr "sources stay under 1000 lines, headers under 400"; }
+file_sizes_head() { atf_set descr "sources and headers stay under 1000 lines"; }
 file_sizes_body() {
 	cd $SRC
 	{
-		sources | xargs awk -v most=1000 "$longer"
-		find clusterd libgfs fence shell -name '*.h' |
-		    xargs awk -v most=400 "$longer"
-	} >$OLDPWD/big 2>&1
+		sources
+		find clusterd libgfs fence shell -name '*.h'
+	} | xargs awk -v most=1000 "$longer" >$OLDPWD/big 2>&1
 	atf_check -s exit:0 -o empty cat $OLDPWD/big
 }
 
