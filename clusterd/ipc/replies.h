@@ -2,8 +2,9 @@
 /* Copyright (c) 2026 The clusterd authors */
 
 /*
- * Encodes and decodes the engine's replies that have several writers or readers.
- * A put function initialises its wbuf.  After a get function, the caller checks the rbuf.
+ * Encodes and decodes the engine's replies that have several writers or
+ * readers.  A put function initialises its wbuf.  After a get function, the
+ * caller checks the rbuf.
  */
 
 #ifndef REPLIES_H

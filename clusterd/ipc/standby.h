@@ -60,7 +60,7 @@ struct fence_notice {
 
 enum volume_command {
 	VOLUME_MOUNT, VOLUME_UNMOUNT, VOLUME_UNMOUNT_FORCE,
-	/* For all jobs of the node.  The answer is EINPROGRESS until they have ended. */
+	/* The answer is EINPROGRESS until the node's jobs have ended. */
 	JOBS_STOP, JOBS_START
 };
 

@@ -24,7 +24,7 @@ enum command_type {
 	/* node; CMD_STOP: nothing */
 	CMD_STANDBY, CMD_STANDBY_CHECKED, CMD_RESUME, CMD_USERS, CMD_WITHOUT,
 	CMD_STOP,
-	/* In the order of enum volume_command; the first three name a volume. */
+	/* In the order of enum volume_command; three name a volume. */
 	CMD_MOUNT, CMD_UMOUNT, CMD_UMOUNT_FORCE, CMD_JOBS_STOP, CMD_JOBS_START,
 	CMD_RELOAD,
 	CMD_ROLLBACK,

@@ -45,5 +45,6 @@ oracle_needs_absent(const struct dlm_ls *const *spaces, unsigned n,
 	if (entry != NULL && !ls_member(ls, entry->master))
 		return true;
 	return !ls_member(ls, keeper) &&
-	    (ls->nabsent > 1 || ls->dir.nkeepers < 2 || !claim_used_by(ls, keeper));
+	    (ls->nabsent > 1 || ls->dir.nkeepers < 2 ||
+		!claim_used_by(ls, keeper));
 }

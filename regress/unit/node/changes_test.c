@@ -56,7 +56,7 @@ view_of(uint64_t epoch, const uint64_t inc[4])
 		v.members[v.n].node = (uint16_t)(i + 1);
 		v.members[v.n++].inc = inc[i];
 	}
-	snprintf(v.cause, sizeof(v.cause), "node 2 said so");
+	snprintf(v.cause, sizeof(v.cause), "n2 said so");
 	return v;
 }
 
@@ -153,7 +153,7 @@ ATF_TC_BODY(reasons, tc)
 	v.lost[0].clean = true;
 	v.lost[1].node = 3;
 	v.lost[1].inc = 13;
-	peer(NOTE_PEER_DOWN, 3, 13, 0, "silent, says node 1");
+	peer(NOTE_PEER_DOWN, 3, 13, 0, "silent, says n1");
 	ATF_CHECK_STREQ("-n2.12(1 it left with goodbye)"
 			"-n3.13(2 silent, says n1)-n4.14(2 n2 said so)",
 	    change(&v));

@@ -772,7 +772,7 @@ ATF_TC_BODY(link_that_stays_works, tc)
 	ATF_CHECK(node_conf_reachable(n, c, why, sizeof(why)));
 	strlcpy(c->nodes[1].links[0], "10.0.0.9", CONF_ADDR_LEN);
 	ATF_CHECK(!node_conf_reachable(n, c, why, sizeof(why)));
-	ATF_CHECK_MSG(strstr(why, "hears n2 only") != NULL, "%s", why);
+	ATF_CHECK_MSG(strstr(why, "hears node2 only") != NULL, "%s", why);
 	fake_links = 3;
 	ATF_CHECK(node_conf_reachable(n, c, why, sizeof(why)));
 	/* Relayed by a third node. */
