@@ -152,18 +152,29 @@ yield_time(const struct member *m, uint64_t more)
 	return c->failure_timeout_us / 2 + us;
 }
 
+/* The coordinator may have told the device before its INSTALL arrives here. */
+static bool
+is_lone_joiner(const struct member *m)
+{
+	return device_exists(&m->device) && !m->view.primary &&
+	    m->phase == PH_WEDGED && m->coord != m->self && m->want.n == 1 &&
+	    m->npeers > 1;
+}
+
 /* member_qdevice.1 */
 bool
 device_yields(struct member *m, struct bus *bus)
 {
 	bool unplugged = bus->now < m->unplugged_until && !hears_peer(m);
 	const struct view *v = get_contested_view(m);
-	bool several = count_rivals(m, v) > 1;
+	bool joins = is_lone_joiner(m),
+	     several = joins || count_rivals(m, v) > 1;
+	uint64_t epoch = joins ? m->promised : v->epoch;
 
-	if (!races_alone(m, v))
+	if (!joins && !races_alone(m, v))
 		return false;
-	if (m->yield_view != v->epoch && (unplugged || several)) {
-		m->yield_view = v->epoch;
+	if (m->yield_view != epoch && (unplugged || several)) {
+		m->yield_view = epoch;
 		m->yield_until = bus->now +
 		    yield_time(m,
 			unplugged ?
@@ -176,7 +187,7 @@ device_yields(struct member *m, struct bus *bus)
 		    unplugged ? "no link of this node has a carrier" :
 				"this node has lost them all at once");
 	}
-	return m->yield_view == v->epoch && bus->now < m->yield_until;
+	return m->yield_view == epoch && bus->now < m->yield_until;
 }
 
 /* With a view that has its votes without the device everybody waits. */
@@ -346,6 +357,8 @@ device_entered(struct member *m)
 		return;
 	/* It answers: whatever made this node wait is over. */
 	m->device_pause = PAUSE_MIN_US;
+	/* It has recorded this view, which our next read may show only much later. */
+	m->device.blank = false;
 	/* It is on the disk with the view (enter_primary()). */
 	m->stored.told = v->epoch;
 	/* Who has recorded it knows all that was forgotten, if it is. */

@@ -293,9 +293,12 @@ sick_update(struct member *m, struct bus *bus)
 			report_sick(p->node, bus);
 		if (p->sick || p->sick_at != 0)
 			hold_sick(m, p, is_needed_for_fence(m, p, bus->now));
-		if (p->sick && !was && p->up &&
-		    view_has(&m->view, p->node, p->inc))
+		if (!p->sick || was || !p->up)
+			continue;
+		if (view_has(&m->view, p->node, p->inc))
 			expel_member(m, p->node, bus);
+		else
+			round_peer_lost(m, p->node, bus);
 	}
 	if (m->sick == (sick != 0))
 		return;
