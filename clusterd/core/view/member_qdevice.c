@@ -156,7 +156,7 @@ yield_time(const struct member *m, uint64_t more)
 static bool
 is_lone_joiner(const struct member *m)
 {
-	return device_exists(&m->device) && !m->view.primary &&
+	return device_exists(&m->device) && m->prim.epoch == 0 &&
 	    m->phase == PH_WEDGED && m->coord != m->self && m->want.n == 1 &&
 	    m->npeers > 1;
 }
