@@ -409,6 +409,17 @@ lock_holders_end_jobs(struct lock_holders *ps, enum jobs_to_end jobs,
 }
 
 bool
+lock_holders_has_jobs(const struct lock_holders *ps)
+{
+	const struct program *p;
+
+	LIST_FOREACH(p, &ps->list, entry)
+		if (p->job.msgid != 0)
+			return true;
+	return false;
+}
+
+bool
 lock_holders_is_movable(const struct lock_holders *ps, pid_t pid)
 {
 	const struct program *p;

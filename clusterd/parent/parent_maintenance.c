@@ -32,6 +32,8 @@
 #define IDLE_US	 UINT64_C(30000000)
 #define USERS_US UINT64_C(5000000)
 
+static const char no_jobs[] = "jobs are stopped on this node; type: jobs start";
+
 enum {
 	FORMAT = 1,
 	SEARCHES = 4,
@@ -247,8 +249,8 @@ apply_standby(struct parent_maint *up)
 	if (up->stops)
 		return;
 	if (up->no_jobs)
-		up->draining = lock_holders_end_jobs(up->holders, END_ALL_JOBS,
-		    "jobs are stopped on this node; type: jobs start");
+		up->draining =
+		    lock_holders_end_jobs(up->holders, END_ALL_JOBS, no_jobs);
 	else
 		up->draining = lock_holders_end_jobs(up->holders,
 		    on ? END_MOVABLE_JOBS : END_NO_JOBS, why);
@@ -441,23 +443,26 @@ run_jobs_command(struct parent_maint *up, struct rbuf r)
 	uint64_t number = rbuf_u64(&r);
 	unsigned command = rbuf_u8(&r);
 	struct wbuf w;
-	bool waits;
+	const char *text = "jobs may run on this node";
+	int error = 0;
 
 	if (command != JOBS_STOP && command != JOBS_START)
 		return false;
 	up->no_jobs = command == JOBS_STOP;
 	apply_standby(up);
-	waits = up->no_jobs &&
-	    (up->stops ? lock_holders_end_jobs(up->holders, END_ALL_JOBS,
-			     "the daemon stops") :
-			 up->draining);
+	if (up->no_jobs && lock_holders_has_jobs(up->holders)) {
+		error = lock_holders_end_jobs(up->holders, END_ALL_JOBS,
+			    up->stops ? "the daemon stops" : no_jobs) ?
+		    EINPROGRESS :
+		    EBUSY;
+		text = "a job has outlived its grace time; see: jobs";
+	} else if (up->no_jobs)
+		text = "no job runs on this node, until: jobs start";
 	wbuf_init(&w, 128);
 	wbuf_u8(&w, MAINT_VOLUME);
 	wbuf_u64(&w, number);
-	wbuf_u32(&w, waits ? EINPROGRESS : 0);
-	wbuf_str(&w,
-	    up->no_jobs ? "no job runs on this node, until: jobs start" :
-			  "jobs may run on this node");
+	wbuf_u32(&w, (uint32_t)error);
+	wbuf_str(&w, text);
 	send_engine(up, &w);
 	wbuf_free(&w);
 	return true;
