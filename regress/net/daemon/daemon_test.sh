@@ -469,7 +469,7 @@ outlived_body() {
 		start 2
 		members 2 3
 	done
-	atf_check -o match:"out of service: node [13] knows a later incarnation" \
+	atf_check -o match:"out of service: n[13] knows a later incarnation" \
 	    grep "engine: out of service" log2
 	seen 2 "engine: in service" $lines
 	# It is above what the others knew, for good.
