@@ -167,8 +167,8 @@ device_yields(struct member *m, struct bus *bus)
 {
 	bool unplugged = bus->now < m->unplugged_until && !hears_peer(m);
 	const struct view *v = get_contested_view(m);
-	bool joins = is_lone_joiner(m),
-	     several = joins || count_rivals(m, v) > 1;
+	bool joins = is_lone_joiner(m);
+	bool several = joins || count_rivals(m, v) > 1;
 	uint64_t epoch = joins ? m->promised : v->epoch;
 
 	if (!joins && !races_alone(m, v))
