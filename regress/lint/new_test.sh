@@ -8,7 +8,7 @@
 
 SRC=@SRC@
 O=@O@
-CLEAN=74b20ed8
+CLEAN=77f7aed5
 OLDEST=532
 
 # newer PATTERN: the matching files that are not in the list.
