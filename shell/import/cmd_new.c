@@ -603,7 +603,7 @@ run_wizard(struct wizard *m)
 	if (access(path, F_OK) == 0)
 		return shell_error(m->sh, EX_FAILED, "E_EXISTS",
 		    "%s already exists, and was not changed; to write "
-		    "elsewhere: config new DIRECTORY",
+		    "elsewhere: config new FOLDER",
 		    path);
 	if (!ask_all_questions(m)) {
 		if (m->terminal)

@@ -115,7 +115,7 @@ static const struct token t_import[] = {
 };
 static const struct token t_new_end[] = { END(V_NEW, NULL), LAST };
 static const struct token t_new[] = { END(V_NEW, NULL),
-	{ T_FILE, "DIRECTORY", "write the files here, not to /etc/cluster",
+	{ T_FILE, "FOLDER", "write the files here, not to /etc/cluster",
 	    t_new_end, V_NEW, NULL },
 	LAST };
 static const struct token t_export_end[] = { END(V_COROSYNC, NULL), LAST };
