@@ -171,6 +171,9 @@ chk_fenced(struct sim *s, unsigned node)
 	if (n->build == &build_next || n->core == NULL ||
 	    s->now < s->chk_life->looked[node] + MS)
 		return;
+	/* Beside the first release, a storage fence is recorded as a power switch. */
+	if (s->mixed && world_is(s, WORLD_STORAGE))
+		return;
 	s->chk_life->looked[node] = s->now;
 	for (i = 0; fencing_info(n->core->fencing, i, &fi); i++) {
 		at = node_index(s, fi.node);

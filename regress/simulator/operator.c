@@ -76,7 +76,9 @@ operator_confirms(struct sim *s, unsigned node, unsigned victim)
 	kernels_power_off(s, victim);
 	orphans_power_off(s, victim);
 	/* A node that was only cut off from the disks may take no confirmation. */
-	if (s->phase != PH_FAULTS && s->now / SEC % 4 == 0) {
+	if (s->phase != PH_FAULTS &&
+	    (s->now / SEC % 4 == 0 ||
+		(s->now > s->until + 20 * SEC && !s->op_fenced[victim]))) {
 		s->op_fenced[victim] = true;
 		command(s, node, "fence", victim);
 	} else

@@ -345,14 +345,18 @@ void
 chk_live_owners(struct sim *s)
 {
 	struct slot slots[SLOTS + 1];
-	uint64_t found;
+	uint64_t found, limit = CYCLE_MAX;
 	unsigned i, n;
 
 	if (!world_is(s, WORLD_OWNERS))
 		return;
 	if (!can_search(s))
 		s->searchable_since = s->now;
-	if (s->now - s->searchable_since < CYCLE_MAX)
+	/* A path that is cut for good needs a relay first. */
+	for (i = 0; i < s->n * s->n; i++)
+		if (s->net.apart[i / s->n][i % s->n])
+			limit = CYCLE_MAX + s->conf->failure_timeout_us;
+	if (s->now - s->searchable_since < limit)
 		return;
 	n = find_slots(s, true, slots);
 	found = in_cycles(slots, n);
