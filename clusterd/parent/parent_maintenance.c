@@ -455,7 +455,9 @@ run_jobs_command(struct parent_maint *up, struct rbuf r)
 			    up->stops ? "the daemon stops" : no_jobs) ?
 		    EINPROGRESS :
 		    EBUSY;
-		text = "a job has outlived its grace time; see: jobs";
+		text = error == EBUSY ?
+		    "a job has outlived its grace time; see: jobs" :
+		    "the jobs are still ending; see: jobs";
 	} else if (up->no_jobs)
 		text = "no job runs on this node, until: jobs start";
 	wbuf_init(&w, 128);
