@@ -13,7 +13,6 @@
 #define CONF_H
 
 #include "base/buf.h"
-#include "conf_errors.h"
 #include "conf_limits.h"
 
 /* Nodes that this machine's files have had; core/node/removal.c keeps them. */
@@ -328,6 +327,18 @@ unsigned conf_fence_disks(const struct conf *,
 	    const char *paths[CONF_FENCE_DISKS]);
 
 /*
+ * An inconsistency found by conf_check.c.  Paths look like
+ * "nodes.beta.links[1]"; other is the earlier key of a conflicting pair.
+ */
+struct conf_finding {
+	char	 code[8];	/* "E023", "W071" */
+	char	 path[128];
+	char	 other[128];	/* "" = none */
+	char	 text[256];
+	char	 fix[192];	/* "" = none */
+};
+
+/*
  * Calls report for every finding.  With partial, the structure comes from a
  * file with errors: members left at zero are skipped, and so are the checks
  * that need the whole picture.
@@ -338,6 +349,27 @@ void	 conf_check(const struct conf *, bool partial,
 bool	 conf_valid(const struct conf *);
 
 /*
+ * Errors of one file.  Printed as FILE:LINE:COL: error Ennn: text, the source
+ * line, a marker and a fix.
+ */
+struct conf_error {
+	char	 code[8];		/* "E004", "W071" */
+	unsigned line, col, endcol;	/* from 1; 0 = the file as a whole */
+	char	 text[512];
+	char	 fix[256];		/* "" = none */
+	bool	 hint;			/* short fix: print after marker */
+	bool	 secret;		/* the source line is not shown */
+};
+#define CONF_ERRORS_MAX	20
+
+struct conf_errors {
+	unsigned	  n;
+	unsigned	  nerrors;	/* n minus warnings */
+	unsigned	  dropped;	/* found, but not kept */
+	struct conf_error e[CONF_ERRORS_MAX];
+};
+
+/*
  * conf_yaml.c.  Parses text (len bytes, not NUL-terminated).  Returns a new
  * structure the caller frees, or NULL when there was at least one error;
  * errs holds errors and warnings, ordered by line, either way.
@@ -346,7 +378,7 @@ struct conf *conf_parse(const char *text, size_t len, struct conf_errors *errs);
 /* Reads and parses the file; a missing or unreadable file is an error E080. */
 struct conf *conf_load(const char *path, struct conf_errors *errs,
 	    char **text, size_t *len);
-/* Formats every entry of errs into out, as conf_errors.h describes. */
+/* Formats every entry of errs into out, as struct conf_error describes. */
 void	 conf_errors_print(const struct conf_errors *, const char *path,
 	    const char *text, size_t len, struct wbuf *out);
 

@@ -35,7 +35,6 @@
 #include "core/node/node.h"
 #include "engine_internal.h"
 #include "engine_send.h"
-#include "watchdog_link.h"
 #include "fence_link.h"
 #include "fence_pending.h"
 #include "ipc/ipc.h"
@@ -392,7 +391,7 @@ turn_ends(void *arg)
 	qdevice_link_view(engine.qdevice, engine.node);
 	qdevice_link_carrier(engine.qdevice, engine.conf, engine.self,
 	    engine.heard_at, engine.now);
-	watchdog_link_send(engine.parent, engine.node);
+	engine_send_keepalives(engine.parent, engine.node);
 	arm_timer();
 	rest();
 }

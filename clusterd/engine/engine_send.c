@@ -7,6 +7,8 @@
 #include "engine_send.h"
 #include "ipc/proto.h"
 
+#define STEP_US UINT64_C(50000) /* the least advance of a keepalive to send */
+
 void
 engine_send_bytes(struct ipc *parent, uint32_t type, const void *data,
     size_t len)
@@ -83,4 +85,38 @@ engine_send_mount(struct ipc *parent, const struct action *act)
 	wbuf_str(&w, next_text(act, &off));
 	engine_send_bytes(parent, M_MOUNT_PID, w.data, w.len);
 	wbuf_free(&w);
+}
+
+/*
+ * Converts from the engine's private clock to the boot clock.  A delay between
+ * the two readings only shortens the keepalive.
+ */
+static uint64_t
+to_boot_clock(uint64_t until, uint64_t boot, uint64_t steady)
+{
+	return until > steady ? boot + (until - steady) : 0;
+}
+
+void
+engine_send_keepalives(struct ipc *parent, const struct node *n)
+{
+	static struct keepalives sent;
+	uint64_t boot, steady;
+	struct keepalives w;
+	struct wbuf out;
+
+	if (!node_keepalives(n, &w))
+		return;
+	boot = clock_boot_us();
+	steady = clock_steady_us();
+	w.lease = to_boot_clock(w.lease, boot, steady);
+	w.clean = to_boot_clock(w.clean, boot, steady);
+	if (w.lease < sent.lease + STEP_US && w.clean < sent.clean + STEP_US)
+		return;
+	sent = w;
+	wbuf_init(&out, 16);
+	wbuf_u64(&out, w.lease);
+	wbuf_u64(&out, w.clean);
+	engine_send_bytes(parent, M_FEED, out.data, out.len);
+	wbuf_free(&out);
 }

@@ -14,8 +14,6 @@
 #ifndef PROTO_H
 #define PROTO_H
 
-#include "proto_fence.h"
-#include "proto_lock.h"
 
 #define PROTO_VERSION	1	/* of the client protocol */
 
@@ -368,6 +366,78 @@ enum level_step { LEVEL_STOP = 1, LEVEL_START, LEVEL_FINISH };
 
 /* What M_KV_ENTRY says of an entry. */
 enum kv_what { KV_IS = 1, KV_WAS };
+
+/* The action of M_FENCE_START. */
+enum fence_action {
+	FENCE_OFF = 1, FENCE_TEST, FENCE_ON,
+	/*
+	 * Lets the local node use the shared disks again.  The answer has
+	 * FENCE_FABRIC if the device needs that.
+	 */
+	FENCE_UNFENCE
+};
+
+/* In M_FENCE_DONE after FENCE_TEST, in place of enum fence_proof. */
+enum fence_plug {
+	PLUG_UNKNOWN = 0, PLUG_ON, PLUG_OFF,
+	PLUG_BUSY,	/* a fence has interrupted the test; never sent */
+	/*
+	 * The node may not write to the disks.  This is sent only for a node
+	 * that needs that right; earlier versions read it as PLUG_UNKNOWN.
+	 */
+	PLUG_CUT
+};
+
+/* In M_FENCE_DONE: the evidence of a success. */
+enum fence_proof {
+	FENCE_UNPROVEN = 0,	/* the agent reports it, the device does not */
+	FENCE_PROVEN,		/* the device reports that the node is off */
+	FENCE_WORD,		/* the agent has no status, and is trusted */
+	FENCE_FABRIC,		/* the node may run, but reaches no disk */
+	FENCE_QUIET,		/* its parent reports that all has stopped */
+	FENCE_RESET		/* its watchdog must have reset it */
+};
+
+/* Of M_PLOCK, and in the order. */
+#define PL_EXCLUSIVE	0x01
+#define PL_WAITS	0x02	/* if it cannot be had now */
+
+enum pl_type {
+	PL_LOCK = 1,
+	PL_UNLOCK,
+	PL_TEST,	/* who would be in the way? */
+	PL_CANCEL	/* a request: in the order only */
+};
+
+/* Prefix of the lockspace that has the same members as one of the kernel. */
+#define KERNEL_SPACE "dlm:"
+
+/* The lockspace of `clustershell lock`.  No volume can have this name. */
+#define JOB_SPACE	"clustershell:lock"
+/* Members of this group may use that lockspace, through this socket. */
+#define JOB_GROUP	"cluster-jobs"
+#define JOB_SOCKET	"jobs.sock"
+#define JOB_GRACE_MAX	3600000	/* ms */
+
+#define LOCK_BATCH_MAX	64	/* messages of M_LOCK_BATCH or M_AST_BATCH */
+
+/* Options of M_LS_OPTIONS. */
+#define LS_FAIL_ABSENT	0x01	/* EHOSTDOWN instead of waiting for a fence */
+#define LS_PERSISTENT	0x80	/* persistent locks, and adoption */
+
+/* Flags of M_LS_JOIN.  A lockspace exists while it is kept or bound here. */
+#define LS_OPEN_KEEP	 0x01	/* the node is a member until M_LS_RELEASE */
+#define LS_OPEN_EXCL	 0x02	/* only if it does not exist */
+#define LS_OPEN_EXISTING 0x04	/* only if it exists */
+#define LS_OPEN_MODE	 0x08	/* the mode restricts who may join */
+#define LS_OPEN_FLAGS	 0x0f
+
+/* Of M_LS_OWNER: an owner that no other connection can name. */
+#define OWNER_CONNECTION UINT64_MAX
+
+/* How M_AST says that there is no lock: it has ended, or was not there. */
+#define AST_OVER	1
+#define AST_NONE	2
 
 /* Types of a field in M_ROW; libclusterd calls them CL_F_STR and so on. */
 enum field_type { FIELD_STR = 1, FIELD_U64, FIELD_BOOL, FIELD_NULL, FIELD_ID };

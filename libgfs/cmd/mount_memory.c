@@ -13,7 +13,7 @@
 #include "host/memlimit.h"
 #include "ipc/hold_file.h"
 #include "libgfs/common/gfs.h"
-#include "mount_memory.h"
+#include "mount_gfs.h"
 #include "mount_opts.h"
 
 #define SHARES_FILE HOLD_DIR "/.cache"

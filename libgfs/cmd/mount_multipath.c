@@ -1,6 +1,12 @@
 /* SPDX-License-Identifier: ISC */
 /* Copyright (c) 2026 The clusterd authors */
 
+/*
+ * Finds a multipath map beneath the volume that fails requests while it has no
+ * path.  Only root may ask, so the worker's parent does, and shares the result
+ * with the worker.
+ */
+
 #include <sys/ioctl.h>
 #include <sys/mman.h>
 #include <sys/stat.h>
@@ -14,7 +20,7 @@
 #include <unistd.h>
 
 #include "mount_cached.h"
-#include "mount_multipath.h"
+#include "mount_gfs.h"
 
 /* A multipath map has one target. */
 struct table {

@@ -15,7 +15,7 @@
 #include <unistd.h>
 
 #include "base/log.h"
-#include "mount_privdrop.h"
+#include "mount_gfs.h"
 #include "process/sandbox.h"
 
 #define ENGINE_USER "_clusterd"

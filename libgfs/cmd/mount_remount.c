@@ -19,7 +19,7 @@
 #include "libgfs/tools/mount_lockfile.h"
 #include "mount_flags.h"
 #include "mount_opts.h"
-#include "mount_remount.h"
+#include "mount_gfs.h"
 
 enum {
 	EX_USAGE_MOUNT = 1,

@@ -280,6 +280,11 @@ int	 file_unstuff(struct ginode *);
  */
 int	 file_write_zeroes(struct ginode *, uint64_t off, uint64_t len,
 	    uint64_t *done);
+/*
+ * zero.c: the same, but long runs bypass the cache.  The caller is the only
+ * holder of the inode's glock.
+ */
+int	 zero_some(struct ginode *, uint64_t off, uint64_t len, uint64_t *done);
 
 /* In transactions of its own; adds to *put, also before an error. */
 int	 file_write_some(struct ginode *, const uint8_t *, size_t len,

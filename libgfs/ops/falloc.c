@@ -27,10 +27,10 @@
 #include <fcntl.h>
 #include <linux/falloc.h>
 
+#include "libgfs/inode/ops.h"
 #include "libgfs/inode/quota.h"
 #include "libgfs/inode/rgrp.h"
 #include "libgfs/common/size_watch.h"
-#include "zero.h"
 
 enum {
 	PASS_BYTES = 32 << 20, /* falloc.1: written in one pass */

@@ -20,11 +20,11 @@
 
 #include <errno.h>
 
+#include "libgfs/inode/ops.h"
 #include "libgfs/inode/quota.h"
 #include "libgfs/inode/rgrp.h"
 #include "libgfs/journal/cache_int.h"
 #include "libgfs/journal/mmp.h"
-#include "zero.h"
 
 enum {
 	RUN_MIN = 64,	/* blocks; shorter runs go through the cache */

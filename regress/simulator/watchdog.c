@@ -319,7 +319,7 @@ watchdogs_stepped(struct sim *s, unsigned i)
 	if (n->build->keepalives(n->core, &w)) {
 		w.lease = true_time(s, i, w.lease);
 		w.clean = true_time(s, i, w.clean);
-		/* As in watchdog_link.c, no keepalive is revoked. */
+		/* As in engine_send.c, no keepalive is revoked. */
 		if (w.lease > known->lease || w.clean > known->clean)
 			wdrule_keepalive(&s->watchdogs->m[i].feed, &w);
 	}

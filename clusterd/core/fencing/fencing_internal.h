@@ -8,13 +8,21 @@
 
 #include "fencing.h"
 #include "fencing_msg.h"
-#include "fencing_successor.h"
 
 #define FENCING_TEXT	128
 #define FENCING_NAG_US	UINT64_C(60000000) /* between two reminders */
 #define FENCING_WAITERS	64	/* commands that await their end */
 #define FENCING_DOUBTS	32	/* devices that are not believed */
 #define FENCING_PLUGS	64	/* that were wrong once */
+
+/* A later incarnation of a victim, not yet a member.  Not replicated. */
+struct fence_successor {
+	uint64_t delay_until;	/* no claim before then; 0: not set yet */
+	bool	 claimed;	/* the attempt counts as started */
+	uint64_t runs_until;	/* ... and its agents time out then */
+	uint64_t told;		/* in the last NOTE_FENCE_RUNS */
+	bool	 reported;	/* an event has named the wait for them */
+};
 
 /* Ordered messages of SVC_FENCE: u8 type, u16 node, u64 inc, then: */
 enum fence_msg {
@@ -394,5 +402,16 @@ void	 cmd_request(struct fencing *, const struct note *, struct bus *);
 void	 cmd_client_gone(struct fencing *, uint64_t client);
 void	 cmd_answer(struct fencing *, uint16_t node, enum fence_msg, int error,
 	    const char *text, struct bus *);
+
+/* fencing_successor.c */
+/* FM_CLAIM of the current attempt was delivered. */
+void	 successor_start_attempt(const struct fencing *, struct victim *,
+	    const struct bus *);
+void	 successor_end_attempt(struct victim *);
+/* After each change: begins the delay, and tells the membership. */
+void	 successor_update(const struct fencing *, struct victim *,
+	    struct bus *);
+/* When the executor may claim the attempt. */
+uint64_t successor_start_at(const struct victim *);
 
 #endif /* CORE_FENCING_INTERNAL_H */

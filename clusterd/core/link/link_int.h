@@ -8,7 +8,6 @@
 
 #include "core/common/keys_status.h"
 #include "link.h"
-#include "link_quality.h"
 #include "core/common/rng.h"
 #include "seal.h"
 #include "stream.h"
@@ -18,6 +17,21 @@
 #define LINK_LOSSY	655	/* in 1/65536: data may go over two links */
 #define LINK_RELAY	CONF_LINKS_MAX	/* the path over a third node */
 #define LINK_QUIET_US	UINT64_C(20000)	/* an answer was due by then */
+
+/* Misses against successes. */
+struct score {
+	unsigned	 level;
+	unsigned	 streak;	/* successes in a row */
+	bool		 poor;
+};
+
+struct path_quality {
+	struct score	 beats, tests;
+	uint64_t	 clean_from;	/* us; link_quality.4 */
+	unsigned	 trouble;	/* lost or slow beats, in 1/65536 */
+	uint64_t	 test_at;	/* us; of the unanswered test; or 0 */
+	uint8_t		 rated;		/* the flags of the peer's last beat */
+};
 
 /* How long a datagram may be on a path; link_mtu.c. */
 struct path_mtu {
@@ -394,5 +408,24 @@ void	 session_take(struct link_layer *, struct peer *, struct bus *);
 /* Writes the stream out. */
 void	 session_flush(struct link_layer *, struct peer *, struct bus *);
 void	 session_bye(struct link_layer *, struct peer *, struct bus *);
+
+/* link_quality.c: the ratings of paths */
+/* lost: the number of beats before this one that did not arrive. */
+void	 quality_take_beat(struct link_layer *, struct peer *, struct path *,
+	    const struct wire_beat *, unsigned lost);
+uint8_t	 quality_get_flags(const struct link_layer *, const struct peer *,
+	    const struct path *);
+/* Called before each beat of a session. */
+void	 quality_send_test(struct link_layer *, struct peer *, unsigned link,
+	    struct bus *);
+void	 quality_take_answer(struct link_layer *, struct path *,
+	    const struct wire_probed *);
+/* The peer has a new incarnation. */
+void	 quality_restart(const struct link_layer *, struct path *);
+/* For link_info.quality. */
+const char *quality_get_name(const struct path *);
+/* As either end rates it. */
+bool	 quality_is_poor(const struct path *);
+void	 quality_update(struct link_layer *, struct peer *, struct bus *);
 
 #endif /* CORE_LINK_INT_H */

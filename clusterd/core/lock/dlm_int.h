@@ -28,11 +28,7 @@
 
 #include "dlm.h"
 #include "dlm_mode.h"
-#include "dlm_absent.h"
-#include "dlm_batch.h"
-#include "dlm_master.h"
 #include "dlm_orphan.h"
-#include "dlm_plan.h"
 #include "dlm_rsb.h"
 #include "dlm_wire.h"
 
@@ -53,6 +49,45 @@ enum lock_at {
 	AT_CONVERT,
 	AT_WAIT,
 	AT_MAX
+};
+
+/* A copy of a resource's value block, as some of its locks know it. */
+struct known {
+	bool	 is;
+	bool	 bad;
+	uint32_t seq;
+	uint8_t	 lvb[DLM_LVB_MAX];
+};
+
+/* The copies collected for a resource that gets a new master. */
+struct testimony {
+	bool	 any;		/* a granted lock has a copy */
+	bool	 left;		/* the old master left cleanly and sent it */
+	bool	 untold;	/* it cannot have been written */
+	struct known best, sure, last;
+};
+
+/* The output to one member in a stage. */
+struct batch {
+	struct wbuf	 w;
+	uint32_t	 sent;	/* batches */
+};
+
+/* A member that left cleanly, and sends what it knew as a master. */
+struct leaver {
+	uint16_t	 node;
+	uint64_t	 epoch;		/* its last epoch as a member */
+	uint32_t	 got;		/* batches */
+	bool		 all;
+	bool		 awaited;
+};
+
+/* The state of dlm_plan.c in a recovery. */
+struct plan {
+	bool		 joins;		/* this is our first epoch */
+	bool		 reset;		/* a session, since the last run */
+	uint16_t	 differs;	/* a member with another plan, or 0 */
+	uint64_t	 ordinary_run;	/* the last epoch that ran, not early */
 };
 
 struct dlm_ls;
@@ -406,5 +441,62 @@ bool	 ls_gone(const struct dlm_ls *, uint16_t node);
 void	 ls_send(struct dlm_ls *, uint16_t node, struct dlm_msg *);
 void	 ls_dispatch(struct dlm_ls *, uint16_t node, const uint8_t *,
 	    size_t len);
+
+/* dlm_claim.c */
+void	 claim_stop(struct dlm_ls *, bool claims);	/* at each new epoch */
+void	 claim_add_member(struct dlm_ls *, uint16_t node);
+bool	 claim_used_by(const struct dlm_ls *, uint16_t node);
+/* The member that must know before we master a name that we keep, or 0. */
+uint16_t claim_needed(const struct dlm_ls *, const struct rsb *);
+bool	 claim_pending(const struct dlm_ls *, const struct rsb *);
+void	 claim_send(struct dlm_ls *, struct rsb *, uint16_t second);
+void	 claim_message(struct dlm_ls *, uint16_t node, const struct dlm_msg *);
+
+/* dlm_absent.c */
+bool	 ls_absent(const struct dlm_ls *, uint16_t node);
+/* A missing directory entry does not prove that this name has no master. */
+bool	 absent_may_master(const struct dlm_ls *, uint64_t hash);
+/* The master refuses this operation; lk is NULL for a new lock. */
+bool	 absent_conflicts(const struct dlm_ls *, const struct rsb *,
+	    const struct lock *lk, int rq, uint32_t flags);
+/* lk's operation depends on an absent member; may free the lock. */
+void	 absent_defer(struct dlm_ls *, struct lock *);
+bool	 absent_deferred(const struct dlm_ls *, const struct lock *);
+
+/* dlm_grant.c */
+bool	 grant_possible(struct dlm_ls *, struct lock *, bool now,
+	    bool *deadlock);
+bool	 grant_order(const struct rsb *, const struct lock *, int rq, bool now);
+void	 grant_lock(struct dlm_ls *, struct lock *);
+void	 grant_convertq(struct dlm_ls *, struct rsb *);
+void	 grant_pending(struct dlm_ls *, struct rsb *);
+void	 grant_later(struct dlm_ls *, struct rsb *);
+void	 grant_more(struct dlm_ls *);		/* what was put off */
+void	 grant_basts(struct dlm_ls *, struct rsb *, struct lock *skip,
+	    int mode, bool converting_too);
+void	 grant_unlock_lvb(struct dlm_ls *, struct lock *);
+
+/* dlm_master.c: lk is on the resource's list or (request) on none yet. */
+void	 master_request(struct dlm_ls *, struct lock *);
+void	 master_convert(struct dlm_ls *, struct lock *);
+void	 master_unlock(struct dlm_ls *, struct lock *);
+void	 master_cancel(struct dlm_ls *, struct lock *);
+/* Tells the holder what became of its operation; may free the lock. */
+void	 master_finish(struct dlm_ls *, struct lock *, enum dlm_status);
+void	 master_bast(struct dlm_ls *, struct lock *, int mode);
+/* A new lock for node, as DM_REQUEST, LOOKUP or FORWARD say. */
+void	 master_new(struct dlm_ls *, struct rsb *, uint16_t node,
+	    const struct dlm_msg *);
+void	 master_message(struct dlm_ls *, uint16_t node,
+	    const struct dlm_msg *);
+/* Replies DST_LOST to the operation of this message. */
+void	 master_reply_lost(struct dlm_ls *, uint16_t node,
+	    const struct dlm_msg *, bool master);
+/* Frees the resource when nothing is left on it. */
+void	 master_reap(struct dlm_ls *, struct rsb *);
+
+/* dlm_plan.c */
+uint64_t plan_digest(const struct dlm_ls *);
+void	 plan_restart(struct dlm_ls *);
 
 #endif /* CORE_DLM_INT_H */

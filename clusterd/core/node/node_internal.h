@@ -145,8 +145,6 @@ void	 node_reload_event(struct node *, const struct event *);
 /* Its link and membership are there; base: epoch of its last primary view. */
 void	 node_reload_begin(struct node *, const struct node_config *,
 	    const struct member_stored *);
-/* node_command.c: M_COMMAND */
-void	 node_command(struct node *, const struct note *);
 /* node_gateway.c: EV_GATEWAY */
 void	 node_gateway_event(struct node *, const struct event *);
 /* node_provider.c: EV_PROVIDER */

@@ -6,11 +6,8 @@
 #ifndef CORE_MEMBER_INTERNAL_H
 #define CORE_MEMBER_INTERNAL_H
 
+#include "member.h"
 #include "member_msg.h"
-#include "member_provider.h"
-#include "member_qdevice.h"
-#include "member_sick.h"
-#include "member_vote.h"
 #include "qdevice.h"
 #include "conf_commit.h"
 #include "core/common/rng.h"
@@ -20,6 +17,33 @@
 #define EPOCH_BLOCK	10		/* reserved on disk at a time */
 #define EPOCH_MAX	(UINT64_C(1) << 48)
 #define CAUSE_LEN	160
+
+/* The membership provider's reports. */
+struct provider {
+	struct provider_report report;	/* the last one */
+	uint64_t	 at, since;	/* as in struct provider_info */
+	uint64_t	 awaits_since;	/* some peer has been awaited */
+	uint64_t	 unleased_since; /* 0: this node has a lease */
+	bool		 base_applies;	/* our base has FEATURE_PROVIDER */
+	uint64_t	 epoch;		/* of the last view that we decided, */
+	struct vote_nodes lost;		/* and of its ballot */
+};
+
+#define DISPUTE_TIMEOUTS 3 /* sick_disputes() */
+
+/* The operator's confirmation in a view without quorum. */
+enum vote_force {
+	FORCE_NONE = 0,
+	FORCE_UNBLOCK,	/* not to wait for all: those who are missing are off */
+	FORCE_OVERRIDE	/* to go on without a majority: the same */
+};
+
+/* An unblock or override that awaits the coordinator's result. */
+struct passed_command {
+	uint16_t	 node;		/* the coordinator; 0: none waits */
+	uint64_t	 client;
+	uint32_t	 msgid;
+};
 
 #define CHAIN_MAX 8
 
@@ -394,5 +418,73 @@ void	 member_send(struct bus *, uint16_t node, const struct wbuf *);
 void	 member_use_epoch(struct member *, uint64_t epoch, struct bus *);
 void	 member_set_cause(struct member *, const char *, ...)
 	    PRINTF_LIKE(2, 3);
+
+/* member_provider.c: EV_PROVIDER */
+void	 provider_take(struct member *, const void *report, struct bus *);
+/* A view was entered. */
+void	 provider_entered(struct member *, struct bus *);
+/* NOTE_PEER_AWAITED */
+void	 provider_awaited(struct member *, struct peer *, bool awaited);
+/* Must the coordinator's proposal wait for an awaited peer? */
+bool	 provider_defers(const struct member *, uint64_t now);
+/* Does an await explain that the peer has not answered in this round? */
+bool	 provider_excuses(const struct member *, const struct peer *,
+	    uint64_t now);
+/* How much longer a coordinator may take, us. */
+uint64_t provider_delay(const struct member *);
+/* We had quorum at least until then; a wait may have delayed this view. */
+uint64_t provider_quorum_until(const struct member *);
+/* Applies the report to a ballot.  here: the voters that were counted. */
+void	 provider_advise(const struct member *, const struct round *,
+	    const struct vote_nodes *here, struct ballot *);
+/* We have decided the round's view with this ballot. */
+void	 provider_decided(struct member *, const struct ballot *);
+/* Would our view be primary if it were counted again? */
+bool	 provider_outdated(const struct member *, uint64_t now);
+uint64_t provider_deadline(const struct member *);
+
+/* member_qdevice.c */
+/* READY for a view, or in it: the device must know that view from now on. */
+void	 device_ready(struct member *, const struct view *);
+void	 device_entered(struct member *);
+/* Has the device a vote on what comes after that view? (E5, E8) */
+bool	 device_able(const struct round *, const struct prim_id *);
+/* Do the device and a member agree that the base had that member alone? */
+bool	 device_names_one(const struct round *, const struct prim_id *base);
+/* Must the round wait until yield_until, so that our peers can ask first? */
+bool	 device_yields(struct member *, struct bus *);
+/* Everybody has answered: is the device to be waited for? */
+bool	 device_awaited(struct member *, struct bus *);
+/* Takes its answer, if it is there. */
+void	 device_told(struct member *);
+/* Fills in the record that the device must store for this view. */
+void	 device_memorize(const struct round *, const struct ballot *,
+	    const struct view *, struct device_memory *);
+/* The view as decided, to be recorded by it. */
+void	 device_view(struct member *, const struct ballot *,
+	    const struct view *, struct bus *);
+/* A view that it should have been asked about is formed once more. */
+void	 device_missed(struct member *, struct bus *);
+/* The configuration has another one now, or none. */
+void	 device_other(struct member *, struct bus *);
+/* It has answered, or time has gone by: the round goes on, or ends. */
+void	 round_device(struct member *, struct bus *);
+
+/* member_sick.c */
+void	 sick_list_accused(const struct member *, struct vote_nodes *);
+/* Decides which nodes are sick. */
+void	 sick_update(struct member *, struct bus *);
+/* True if the proposal omits a member that we hear; see member_sick.4. */
+bool	 sick_disputes(struct member *, const struct node_set *, uint64_t now);
+
+/* member_vote.c: M_COMMAND quorum-unblock, quorum-override. */
+void	 vote_command(struct member *, const struct note *, struct bus *);
+/* MM_FORCE, and MM_FORCED. */
+void	 vote_take_command(struct member *, const struct note *, struct rbuf *,
+	    struct bus *);
+void	 vote_take_result(struct member *, const struct note *, struct rbuf *,
+	    struct bus *);
+/* Fails the command that waits for this node, whose session has ended. */
+void	 vote_fail_command(struct member *, uint16_t node, struct bus *);
 
 #endif /* CORE_MEMBER_INTERNAL_H */

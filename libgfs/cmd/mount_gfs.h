@@ -1,0 +1,37 @@
+/* SPDX-License-Identifier: ISC */
+/* Copyright (c) 2026 The clusterd authors */
+
+/* The parts of mount.gfs that only mount_gfs.c calls. */
+
+#ifndef GFS_MOUNT_GFS_H
+#define GFS_MOUNT_GFS_H
+
+#include "mount_opts.h"
+
+/* mount_memory.c: the default size of the cache; call before the sandbox. */
+/* The size that every mount gets; it also limits dirty data and locks. */
+size_t	 memory_base_cache(void);
+/* Claims a share of the memory until the process exits; returns bytes or 0. */
+size_t	 memory_claim_cache(void);
+
+/* mount_multipath.c: call this one with the open volume, before fork(2). */
+void	 multipath_start(int fd);
+void	 multipath_check(void);
+/* The N of that map's name dm-N at the last check, or -1. */
+int	 multipath_unqueued(void);
+
+/*
+ * mount_privdrop.c: drops the privileges for good, before requests are served.
+ * All threads keep their descriptors, and can read below proc, a descriptor of
+ * /proc.  On false the caller must exit.  worker selects the server, which
+ * warns of a missing user; the notifier may start threads.
+ */
+bool	 mount_privdrop(const struct mount_opts *, int proc, bool worker);
+
+/*
+ * mount_remount.c: changes the kernel's flags, such as ro, and no option of the
+ * server.  Returns an exit code of mount(8), or -1 if no remount is requested.
+ */
+int	 mount_remount(int argc, char **argv);
+
+#endif /* GFS_MOUNT_GFS_H */
