@@ -112,20 +112,15 @@ kill_process(void *arg, pid_t pid, int pidfd)
 {
 	struct victim *v = arg;
 	uint32_t uid = atomic_load(&v->program->slot->uid);
-	char path[64], name[64] = "?";
+	char path[64], name[64];
 	struct stat st;
-	FILE *f;
 
 	snprintf(path, sizeof(path), "/proc/%d", (int)pid);
 	if (pid == 1 || pid == getpid() || stat(path, &st) == -1 ||
 	    (uid != 0 && st.st_uid != uid))
 		return;
-	strlcat(path, "/comm", sizeof(path));
-	f = fopen(path, "re");
-	if (f != NULL && fgets(name, sizeof(name), f) != NULL)
-		name[strcspn(name, "\n")] = '\0';
-	if (f != NULL)
-		fclose(f);
+	if (!procfs_command(pid, name, sizeof(name)))
+		strlcpy(name, "?", sizeof(name));
 	/* Its descendants rely on the lock, and may not have the socket. */
 	if (strcmp(name, HOLDER_GUARDIAN) == 0 && kill_children(pid)) {
 		(void)pidfd_send_signal(pidfd, SIGCONT, NULL, 0);
