@@ -26,30 +26,28 @@ enum {
 	SEARCH_S = 2
 };
 
-struct users {
-	char path[NAME_SIZE]; /* as the last program opened it */
-	char programs[256];   /* "name (pid), ..." */
-};
-
 /* The search for one inode. */
 struct search {
 	const char *mount;
 	struct procfs_file root;
-	struct users *users;
+	struct file_users *users;
 	uint64_t inode;
 	unsigned nnear;
 	char near[WORD_LEN_MAX][NAME_SIZE]; /* the root is the first */
 };
 
 static void
-add_program(struct users *u, pid_t pid)
+add_program(struct file_users *u, pid_t pid)
 {
 	size_t used = strlen(u->programs);
 	char name[32];
 
+	if (!procfs_command(pid, name, sizeof(name)))
+		strlcpy(name, "?", sizeof(name));
+	if ((uint64_t)pid == u->pid)
+		strlcpy(u->command, name, sizeof(u->command));
 	snprintf(u->programs + used, sizeof(u->programs) - used, "%s%s (%d)",
-	    used == 0 ? "" : ", ",
-	    procfs_command(pid, name, sizeof(name)) ? name : "?", (int)pid);
+	    used == 0 ? "" : ", ", name, (int)pid);
 }
 
 /* Adds a directory and its parents to the search; destroys dir. */
@@ -141,7 +139,7 @@ run_search(const struct search *s, int answer)
  * does not.  Returns false on a timeout.
  */
 static bool
-search_detached(const struct search *s, struct users *u)
+search_detached(const struct search *s, struct file_users *u)
 {
 	struct pollfd answer = { .events = POLLIN };
 	bool in_time;
@@ -168,9 +166,9 @@ search_detached(const struct search *s, struct users *u)
 	return in_time;
 }
 
-/* *patient is cleared by a timeout, and then no further search starts. */
-static void
-find_users(const char *mount, uint64_t inode, struct users *u, bool *patient)
+void
+fs_find_users(const struct shell *sh, const char *mount, uint64_t inode,
+    struct file_users *u, bool *patient)
 {
 	struct search s = { .mount = mount,
 		.inode = inode,
@@ -179,7 +177,8 @@ find_users(const char *mount, uint64_t inode, struct users *u, bool *patient)
 	pid_t pid;
 	DIR *d;
 
-	if (!procfs_stat(AT_FDCWD, mount, &s.root))
+	if (sh->at[0] != '\0' || inode == 0 ||
+	    !procfs_stat(AT_FDCWD, mount, &s.root))
 		return;
 	strlcpy(s.near[0], mount, NAME_SIZE);
 	d = opendir("/proc");
@@ -198,16 +197,15 @@ fs_with_users(const struct shell *sh, const struct table *files)
 	struct table *t = table_new();
 	struct cl_field row[CL_FIELDS_MAX];
 	const struct cl_field *f;
-	struct users u;
+	struct file_users u;
 	bool patient = true;
 	unsigned i, n;
 
 	for (i = 0; t != NULL && i < table_rows(files); i++) {
 		f = table_get(files, i, &n);
 		memset(&u, 0, sizeof(u));
-		if (sh->at[0] == '\0' && field_num(f, n, "inode") != 0)
-			find_users(field_str(f, n, "mount"),
-			    field_num(f, n, "inode"), &u, &patient);
+		fs_find_users(sh, field_str(f, n, "mount"),
+		    field_num(f, n, "inode"), &u, &patient);
 		n = MIN(n, CL_FIELDS_MAX - 2u);
 		memcpy(row, f, n * sizeof(*f));
 		row[n++] = text_field("path", u.path);

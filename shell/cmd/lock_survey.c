@@ -360,41 +360,21 @@ survey_ask_resource(struct survey *s, const struct lock *w)
 void
 survey_search_local(struct survey *s, struct lock *l)
 {
-	struct table *file = table_new(), *found = NULL;
-	const struct cl_field *f;
+	struct file_users u = { .pid = l->pid };
 	const char *dir = NULL;
-	char programs[TEXT], pid[32], *at;
-	unsigned n;
+	bool patient = true;
 
 	for (unsigned i = 0; i < s->nsites; i++)
 		if (s->sites[i].self)
 			dir = mount_point(&s->sites[i], l->space);
 	if (s->search_ends == 0)
 		s->search_ends = time(NULL) + SEARCH_S;
-	if (file != NULL && dir != NULL && time(NULL) < s->search_ends) {
-		const struct cl_field row[] = { text_field("mount", dir),
-			number_field("inode", l->file) };
-
-		if (table_row(file, row, NITEMS(row)))
-			found = fs_with_users(s->sh, file);
-	}
-	if (found != NULL && table_rows(found) == 1) {
-		f = table_get(found, 0, &n);
-		strlcpy(l->path, field_str(f, n, "path"), sizeof(l->path));
-		strlcpy(programs, field_str(f, n, "programs"),
-		    sizeof(programs));
-		snprintf(pid, sizeof(pid), " (%llu)",
-		    (unsigned long long)l->pid);
-		if (l->site->self && (at = strstr(programs, pid)) != NULL) {
-			*at = '\0';
-			at = strrchr(programs, ',');
-			strlcpy(l->command,
-			    at == NULL || at[1] == '\0' ? programs : at + 2,
-			    sizeof(l->command));
-		}
-	}
-	table_free(found);
-	table_free(file);
+	if (dir == NULL || time(NULL) >= s->search_ends)
+		return;
+	fs_find_users(s->sh, dir, l->file, &u, &patient);
+	strlcpy(l->path, u.path, sizeof(l->path));
+	if (l->site->self && u.command[0] != '\0')
+		strlcpy(l->command, u.command, sizeof(l->command));
 }
 
 /* Asks by process and file; with "" by process alone; with NULL by client. */

@@ -174,6 +174,15 @@ int	 cmd_ask(struct shell *, const char *what, const char *arg,
 int	 cmd_fence(struct shell *, const struct command *);
 int	 cmd_fs(struct shell *, const struct command *);
 int	 cmd_top(struct shell *, const struct command *);
+struct file_users {
+	char	 path[256];	/* as the last program opened it */
+	char	 programs[256];	/* "name (pid), ..." */
+	uint64_t pid;		/* set by the caller, to learn ... */
+	char	 command[32];	/* its name, if it is one of them */
+};
+/* On this node only.  A timeout clears *patient, and then no path is searched. */
+void	 fs_find_users(const struct shell *, const char *mount, uint64_t inode,
+	    struct file_users *, bool *patient);
 /* Copies rows that have a mount and an inode, and adds path and programs if known. */
 struct table *fs_with_users(const struct shell *, const struct table *);
 int	 cmd_config(struct shell *, const struct command *);

@@ -101,6 +101,13 @@ named_body() {
 	atf_check -o not-match:stuck "$L" sh gamma -- "$CS" why lock
 	atf_check "$L" sh beta -- kill -CONT "$mount"
 
+	# An observer's shell finds the names of local programs by itself.
+	ln -s "$(command -v flock)" "one, two"
+	behind alpha "$PWD/one, two" $dir/whole true
+	has alpha "why lock" '.waiter_command == "one, two"'
+	observer alpha >seen
+	atf_check -o match:'^one, two .pid [0-9]+. on alpha waits' cat seen
+
 	observer gamma >seen
 	atf_check -o match:'pid [0-9]+ on beta holds inode [0-9]+ of data' \
 	    -o match:'client [0-9]+ on beta holds work' -o match:'only administrators' \
