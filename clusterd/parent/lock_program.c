@@ -12,7 +12,7 @@
 #include <unistd.h>
 
 #include "process/helper.h"
-#include "ipc/proto.h"
+#include "core/common/cell.h"
 #include "host/procfs.h"
 #include "lock_program.h"
 
@@ -79,20 +79,14 @@ find_openers(struct search *s, char *openers, size_t size)
 		closedir(d);
 }
 
-/* Cuts a long text at the front: the end of a path matters more. */
-static void
-put_text(struct wbuf *w, const char *name, const char *text)
+/* Cuts a long path at the front, because its end matters more. */
+static const char *
+shorten_path(char *path)
 {
-	char fits[ROW_TEXT_MAX + 1];
-	size_t len = strlen(text);
+	size_t len = strlen(path);
 
-	if (strlcpy(fits, text, sizeof(fits)) >= sizeof(fits))
-		snprintf(fits, sizeof(fits), "...%s",
-		    text + len - (ROW_TEXT_MAX - 3));
-	wbuf_str(w, name);
-	wbuf_u8(w, len == 0 ? FIELD_NULL : FIELD_STR);
-	if (len > 0)
-		wbuf_str(w, fits);
+	return len <= ROW_TEXT_MAX ? path :
+				     memset(path + len - ROW_TEXT_MAX, '.', 3);
 }
 
 static void
@@ -119,16 +113,14 @@ run_lookup(struct loop *loop, int fd, const void *arg)
 			find_openers(&s, openers, sizeof(openers));
 		}
 	}
+	const char *path = shorten_path(s.path);
+	const struct cell row[] = { { "pid", NUM(l->pid) },
+		{ "command", STR_OR_NULL(command) },
+		{ "path", STR_OR_NULL(path) },
+		{ "open_in", STR_OR_NULL(openers) } };
+
 	wbuf_init(&w, ROW_BYTES);
-	wbuf_u64(&w, l->client);
-	wbuf_u32(&w, l->msgid);
-	wbuf_u8(&w, 4);
-	wbuf_str(&w, "pid");
-	wbuf_u8(&w, FIELD_U64);
-	wbuf_u64(&w, l->pid);
-	put_text(&w, "command", command);
-	put_text(&w, "path", s.path);
-	put_text(&w, "open_in", openers);
+	cell_put_reload_row(&w, l->client, l->msgid, row, NITEMS(row));
 	_exit(w.err ||
 	    ipc_send(parent, M_RELOAD_ROW, 0, w.data, w.len, -1) == -1);
 }

@@ -11,8 +11,8 @@
 #include "ipc/proto.h"
 #include "config/conf_diff.h"
 #include "config/conf_confirm.h"
+#include "core/common/cell.h"
 #include "core/common/event.h"
-#include "core/common/names.h"
 #include "reload.h"
 #include "conf_prepare.h"
 #include "conf_cmd.h"
@@ -337,49 +337,19 @@ struct answer {
 	unsigned rows;
 	enum reload_cost cost;	      /* of all changes */
 	const struct conf *from, *to; /* of the changes */
-	struct wbuf row;
-	unsigned fields;
 };
 
 static void
-row_begin(struct answer *a)
+send_row(struct answer *a, const struct cell *cells, size_t n)
 {
-	wbuf_reset(&a->row);
-	wbuf_u64(&a->row, a->w->client);
-	wbuf_u32(&a->row, a->w->msgid);
-	wbuf_u8(&a->row, 0);
-	a->fields = 0;
-}
+	struct wbuf w;
 
-static void
-row_text(struct answer *a, const char *name, const char *text)
-{
-	char fits[ROW_TEXT_MAX + 1];
-
-	names_fit(text, fits, sizeof(fits));
-	wbuf_str(&a->row, name);
-	wbuf_u8(&a->row, text[0] == '\0' ? FIELD_NULL : FIELD_STR);
-	if (text[0] != '\0')
-		wbuf_str(&a->row, fits);
-	a->fields++;
-}
-
-static void
-row_number(struct answer *a, const char *name, uint64_t number)
-{
-	wbuf_str(&a->row, name);
-	wbuf_u8(&a->row, FIELD_U64);
-	wbuf_u64(&a->row, number);
-	a->fields++;
-}
-
-static void
-row_end(struct answer *a)
-{
 	if (a->rows++ >= ROWS_MAX)
 		return;
-	a->row.data[12] = (uint8_t)a->fields;
-	send_engine(a->r, M_RELOAD_ROW, a->row.data, a->row.len);
+	wbuf_init(&w, 4096);
+	cell_put_reload_row(&w, a->w->client, a->w->msgid, cells, n);
+	send_engine(a->r, M_RELOAD_ROW, w.data, w.len);
+	wbuf_free(&w);
 }
 
 static void
@@ -406,13 +376,11 @@ change_row(void *arg, const struct conf_change *c)
 {
 	struct answer *a = arg;
 	enum reload_cost cost = reload_cost(a->from, a->to, a->w->how, c);
+	const struct cell row[] = { { "key", STR_OR_NULL(c->path) },
+		{ "from", STR_OR_NULL(c->from) }, { "to", STR_OR_NULL(c->to) },
+		{ "cost", STR_OR_NULL(reload_cost_text(cost)) } };
 
-	row_begin(a);
-	row_text(a, "key", c->path);
-	row_text(a, "from", c->from);
-	row_text(a, "to", c->to);
-	row_text(a, "cost", reload_cost_text(cost));
-	row_end(a);
+	send_row(a, row, NITEMS(row));
 	a->cost = MAX(a->cost, cost);
 }
 
@@ -456,9 +424,7 @@ send_changes(const struct conf_cmd *r, const struct word_reload *w,
 
 	a.from = from;
 	a.to = to;
-	wbuf_init(&a.row, 4096);
 	ok = conf_diff(from, to, change_row, &a);
-	wbuf_free(&a.row);
 	if (!ok)
 		strlcpy(text, "no memory to compare the files", sizeof(text));
 	else if (a.rows == 0)
@@ -557,15 +523,13 @@ send_history(const struct conf_cmd *r, const struct word_reload *w)
 	const struct revision_file *v;
 	char text[64];
 
-	wbuf_init(&a.row, 4096);
 	for (v = r->kept.v; v < r->kept.v + r->kept.n; v++) {
-		row_begin(&a);
-		row_number(&a, "revision", v->number);
-		row_number(&a, "time_us", v->when * 1000000);
-		row_text(&a, "by", v->who);
-		row_end(&a);
+		const struct cell row[] = { { "revision", NUM(v->number) },
+			{ "time_us", NUM(v->when * 1000000) },
+			{ "by", STR_OR_NULL(v->who) } };
+
+		send_row(&a, row, NITEMS(row));
 	}
-	wbuf_free(&a.row);
 	snprintf(text, sizeof(text), "the last one is in force%s",
 	    r->pending != PENDING_NO ? ", and the file was edited since" : "");
 	send_result(r, w, true, text);

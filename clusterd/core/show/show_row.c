@@ -5,32 +5,19 @@
  * Rows of an answer to M_SHOW.
  */
 
-#include "core/common/names.h"
 #include "core/node/node_internal.h"
 #include "show_row.h"
 
 void
 row_add(struct show *s, const struct cell *c, size_t n)
 {
-	char text[ROW_TEXT_MAX + 1];
-	bool null;
-
 	/* Rows that are only counted need no fields. */
 	for (; n > 0 && s->nrows < SHOW_ROWS_MAX; n--, c++) {
 		if (s->nfields++ == 0) {
 			wbuf_reset(&s->row);
 			wbuf_u8(&s->row, 0);
 		}
-		null = c->type == FIELD_STR ? c->str == NULL : c->num == NONE;
-		wbuf_str(&s->row, c->name);
-		wbuf_u8(&s->row, null ? FIELD_NULL : (uint8_t)c->type);
-		if (null)
-			continue;
-		if (c->type == FIELD_STR) {
-			names_fit(c->str, text, sizeof(text));
-			wbuf_str(&s->row, text);
-		} else
-			wbuf_u64(&s->row, c->num);
+		cell_put(&s->row, c);
 	}
 }
 

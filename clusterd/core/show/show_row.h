@@ -10,7 +10,7 @@
 #ifndef CORE_SHOW_ROW_H
 #define CORE_SHOW_ROW_H
 
-#include "ipc/proto.h"
+#include "core/common/cell.h"
 #include "core/lock/dlm_list.h"
 #include "core/lock/plock.h"
 #include "core/common/fanout.h"
@@ -54,20 +54,6 @@ struct show {
 	struct ls_info	 ls;
 	uint64_t	 count;
 };
-
-/* As { "name", STR(text) }.  NULL and NONE are null. */
-struct cell {
-	const char	*name;
-	enum field_type	 type;
-	const char	*str;
-	uint64_t	 num;
-};
-#define STR(text)	FIELD_STR, .str = (text) /* of a long one the beginning */
-#define NUM(n)		FIELD_U64, .num = (n)
-#define ID(n)		FIELD_ID, .num = (n)
-#define TRUTH(b)	FIELD_BOOL, .num = (b)
-#define NONE		UINT64_MAX
-#define NOTHING		FIELD_NULL, .num = NONE
 
 /* show.c: what is to be shown, by its name; false: nobody knows it. */
 bool	 show_find(struct show *);
