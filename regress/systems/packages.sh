@@ -70,8 +70,8 @@ machines() {
 	    fail "the lab did not come up"
 	image=$dir/disk.img
 	truncate -s 256M "$image"
-	mkfs.gfs2 -Oq -p lock_dlm -t demo:data -j 3 -J 8 -r 32 "$image" ||
-	    fail "mkfs.gfs2 has failed"
+	"$top/build/sbin/mkfs.gfs" -Oq -p lock_dlm -t demo:data -j 3 -J 8 -r 32 \
+	    "$image" || fail "mkfs.gfs has failed"
 	disk=$(losetup --find --show "$image") || fail "no free loop device"
 	awk '/^```/ { on = /yaml/; next } on' "$top/README.md" |
 	    sed 's/10\.0\.0\./10.99.0./' >"$dir/cluster.yaml"
