@@ -9,7 +9,7 @@
  * Acknowledged segments are never resent: if we missed one, we resynchronize.
  */
 
-#include "flow.h"
+#include "decode.h"
 
 struct flow *
 flow_new(void)

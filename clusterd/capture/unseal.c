@@ -7,7 +7,7 @@
  * See clusterd-protocol(7), sections 2.1 to 2.3.
  */
 
-#include "unseal.h"
+#include "decode.h"
 
 _Static_assert((int)WV_ENGINE == (int)SEAL_ENGINE &&
 	(int)WV_BEAT == (int)SEAL_BEAT &&

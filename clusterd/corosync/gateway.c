@@ -20,7 +20,6 @@
 #include "gateway.h"
 #include "ipc/gateway_status.h"
 #include "ipc/proto.h"
-#include "listener.h"
 #include "process/child.h"
 #include "process/closer.h"
 #include "process/sandbox.h"

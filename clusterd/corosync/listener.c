@@ -19,7 +19,7 @@
 #include "base/log.h"
 #include "channel.h"
 #include "host/sockets.h"
-#include "listener.h"
+#include "gateway.h"
 #include "process/closer.h"
 #include "service.h"
 

@@ -40,7 +40,7 @@
 #include "libclusterd/cl.h"
 #include "plock.h"
 #include "tool.h"
-#include "message.h"
+#include "space.h"
 
 #define RETRY_MS 1000
 #define FENCE_MS 600000

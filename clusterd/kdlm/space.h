@@ -13,7 +13,7 @@
 #ifndef KDLM_SPACE_H
 #define KDLM_SPACE_H
 
-#include "base/compat.h"
+#include "base/buf.h"
 
 #define KD_NAME_MAX   64 /* DLM_LOCKSPACE_LEN */
 #define KD_NODES_MAX  64
@@ -37,6 +37,13 @@ struct kd_msg {
 	uint64_t inc;	     /* the sender's incarnation */
 	uint64_t join;	     /* its join id, never reused */
 };
+
+#define KDLM_MESSAGE_GROUP	"kdlm"
+#define KDLM_MESSAGE_LEN	(1 + 4 + 8 + 8 + 4 + KD_NAME_MAX)
+
+void	 kdlm_message_put(const struct kd_msg *, struct wbuf *);
+/* False: malformed, or unknown to this version. */
+bool	 kdlm_message_get(struct kd_msg *, const void *, size_t);
 
 enum kd_act_type {
 	/* For clusterd. */

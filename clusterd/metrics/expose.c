@@ -2,6 +2,8 @@
 /* Copyright (c) 2026 The clusterd authors */
 
 /*
+ * Formats the tables as Prometheus text 0.0.4, or OpenMetrics 1.0.
+ *
  * expose.1  Each series appears once, and a family's series are adjacent.
  * expose.2  Values that the daemon does not report are omitted.
  *
@@ -12,7 +14,6 @@
 #include <stdio.h>
 
 #include "count.h"
-#include "expose.h"
 #include "families.h"
 
 #define SERIES_MAX 512

@@ -9,7 +9,8 @@
 #ifndef METRICS_FAMILIES_H
 #define METRICS_FAMILIES_H
 
-#include "base/compat.h"
+#include "answers.h"
+#include "base/buf.h"
 
 #define LABELS_MAX 3
 
@@ -47,5 +48,8 @@ struct family {
 
 /* NULL past the end. */
 const struct family *family_at(unsigned i);
+/* expose.c */
+void	 expose_metrics(const struct answers *, bool open, struct count *,
+	    struct wbuf *);
 
 #endif /* METRICS_FAMILIES_H */

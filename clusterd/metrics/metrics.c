@@ -24,7 +24,7 @@
 #include "base/usage.h"
 #include "process/std_fds.h"
 #include "count.h"
-#include "expose.h"
+#include "families.h"
 #include "http.h"
 #include "libclusterd/cl.h"
 

@@ -16,7 +16,7 @@
 
 #include "ipc/hello.h"
 #include "ipc/proto.h"
-#include "kdlm/message.h"
+#include "kdlm/space.h"
 #include "kernel.h"
 
 #define GID 1

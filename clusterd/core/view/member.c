@@ -43,7 +43,7 @@
 #include <stdarg.h>
 #include <stdio.h>
 
-#include "member_out.h"
+#include "member_internal.h"
 
 /* Joins are gathered for so long, losses for so long. */
 #define JOIN_DELAY_US UINT64_C(200000)

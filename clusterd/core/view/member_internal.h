@@ -6,12 +6,12 @@
 #ifndef CORE_MEMBER_INTERNAL_H
 #define CORE_MEMBER_INTERNAL_H
 
-#include "member.h"
-#include "member_msg.h"
-#include "qdevice.h"
 #include "conf_commit.h"
 #include "core/common/rng.h"
 #include "core/common/version.h"
+#include "member.h"
+#include "member_msg.h"
+#include "qdevice.h"
 
 #define MEMBER_MSG_MAX	(1000 * 1024)
 #define EPOCH_BLOCK	10		/* reserved on disk at a time */
@@ -486,5 +486,17 @@ void	 vote_take_result(struct member *, const struct note *, struct rbuf *,
 	    struct bus *);
 /* Fails the command that waits for this node, whose session has ended. */
 void	 vote_fail_command(struct member *, uint16_t node, struct bus *);
+
+/* member_out.c: this incarnation is excluded */
+
+/* That view excludes us: exit. */
+void	 member_out(const struct prim_id *base, struct bus *);
+/* A peer remembers that primary view, which had an effect: were we in it? */
+void	 member_check_base(const struct member *, const struct prim_id *,
+	    const struct node_set *members, struct bus *);
+/* The same check with each peer's status. */
+void	 member_check_peers(const struct member *, struct bus *);
+/* Our coordinator has formed no view for too long. */
+void	 member_wait_expired(const struct member *, struct bus *);
 
 #endif /* CORE_MEMBER_INTERNAL_H */

@@ -20,7 +20,7 @@
 
 #include <stdio.h>
 
-#include "member_out.h"
+#include "member_internal.h"
 
 void
 member_out(const struct prim_id *base, struct bus *bus)

@@ -22,7 +22,7 @@
 
 #include <stdio.h>
 
-#include "member_out.h"
+#include "member_internal.h"
 
 /* Positions of a cluster that starts from nothing, by its first epoch. */
 #define SCRATCH_SHIFT 32

@@ -8,7 +8,6 @@
 
 #include <atf-c.h>
 
-#include "core/view/member_out.h"
 
 /* Nodes 1 and 2 have a vote each, and the device three of them. */
 static void
