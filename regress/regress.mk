@@ -19,7 +19,9 @@ rigs = $(sort $(foreach h,$(patsubst $(1):%,%,$(filter $(1):%,$(RIG_INCLUDES))),
     $(wildcard $(h).c) $(RIG_$(notdir $(h)))))
 RIG_fixture := $(wildcard regress/rig/core/fixture*.c)
 RIG_dlm_random := regress/rig/core/absent_oracle.c
-RIG_advised := regress/rig/core/site.c
+RIG_rig := regress/rig/core/runner.c
+RIG_site := regress/rig/core/runner.c
+RIG_advised := regress/rig/core/site.c $(RIG_site)
 RIG_story := $(RIG_fixture)
 RIG_coherence := regress/rig/gfs/coh_model.c
 RIG_fence_rig := regress/rig/sh.c

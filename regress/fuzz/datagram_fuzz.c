@@ -34,7 +34,7 @@ struct heard {
 };
 
 static void
-sniff(void *arg, const struct rig_packet *p)
+sniff(void *arg, const struct delivery *p)
 {
 	struct heard *h = arg;
 	uint8_t plain[WIRE_PLAIN_MAX];
@@ -46,12 +46,12 @@ sniff(void *arg, const struct rig_packet *p)
 
 	if (p->from != h->from || p->to != h->to)
 		return;
-	rbuf_init(&r, p->data, p->len);
+	rbuf_init(&r, p->data, p->ev.len);
 	ASSERT(wire_get_header(&r, &head));
 	ASSERT(
 	    seal_open(&h->key, head.to, head.counter, p->data, WIRE_HEADER_LEN,
-		p->data + WIRE_HEADER_LEN, p->len - WIRE_HEADER_LEN, plain));
-	rbuf_init(&r, plain, p->len - WIRE_HEADER_LEN - WIRE_TAG_LEN);
+		p->data + WIRE_HEADER_LEN, p->ev.len - WIRE_HEADER_LEN, plain));
+	rbuf_init(&r, plain, p->ev.len - WIRE_HEADER_LEN - WIRE_TAG_LEN);
 	wire_get_preamble(&r, &pre);
 	while (wire_next(&r, &type, &body))
 		if (type == WF_DATA && wire_get_data(&body, &d))
@@ -117,11 +117,11 @@ look(const struct rig *r, struct image *im)
 static unsigned
 waiting(const struct rig *r)
 {
-	struct rig_packet *p;
+	struct delivery *p;
 	unsigned n = 0;
 
-	STAILQ_FOREACH(p, &r->packets, entry)
-		n++;
+	TAILQ_FOREACH(p, &r->runner.queue, entry)
+		n += p->ev.type == EV_PACKET;
 	return n;
 }
 
@@ -265,7 +265,7 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
 	seal_derive(&h.key, rig_key, SEAL_ENGINE, h.from, rig_inc(h.from));
 	r = rig_new_sniffed(scene, sniff, &h);
 	r->sniff = NULL;
-	r->deaf[r->friend] = true;
+	r->runner.m[r->friend].deaf = true;
 	while (rig_next(&in, &op))
 		one(r, &op, &h, counter++);
 	rig_run(r, 10 * RIG_MS);

@@ -13,7 +13,7 @@ FUZZ_TARGETS	+= deadlock $(if $(HAVE_QB),channel)
 TARGETS		?= $(FUZZ_TARGETS)
 
 # The additional sources and libraries of each target.
-FUZZ_RIG	:= regress/rig/core/rig.c clusterd/base/log.c
+FUZZ_RIG	:= regress/rig/core/rig.c $(RIG_rig) clusterd/base/log.c
 FUZZ_CONF	:= $(filter clusterd/config/conf% $(addprefix clusterd/,base/address.c base/buf.c \
 		   base/transport.c ipc/watchdog_rules.c),$(CORE_SRCS))
 FUZZ_CORE	:= datagram peer ordered client qdevice deadlock
@@ -72,7 +72,7 @@ $(O)/regress/fuzz/planted_replay: $(O)/regress/fuzz/planted.o \
 PROGS += $(O)/regress/fuzz/planted_replay
 
 # The seeds of the core's targets come from a real cluster.
-$(call prog,regress/fuzz/seeds,regress/fuzz/seeds.c regress/rig/core/rig.c,$(TEST_LIBS))
+$(call prog,regress/fuzz/seeds,regress/fuzz/seeds.c regress/rig/core/rig.c $(RIG_rig),$(TEST_LIBS))
 
 # The libFuzzer builds have their own objects, shared by all targets.
 FUZZ_O	 := build-fuzz

@@ -151,7 +151,7 @@ frames(struct tap *t, struct rbuf *r, const struct wire_preamble *pre)
 }
 
 static void
-sniff(void *arg, const struct rig_packet *p)
+sniff(void *arg, const struct delivery *p)
 {
 	struct tap *t = arg;
 	uint8_t plain[WIRE_PLAIN_MAX];
@@ -161,22 +161,22 @@ sniff(void *arg, const struct rig_packet *p)
 
 	if (p->from != t->from || p->to != t->to)
 		return;
-	rbuf_init(&r, p->data, p->len);
+	rbuf_init(&r, p->data, p->ev.len);
 	/* What is sealed with a new key is of no new kind. */
 	if (!wire_get_header(&r, &h))
 		errx(1, "a datagram of our own has no header");
 	if (h.keyid != 0)
 		return;
 	if (!seal_open(&t->key, h.to, h.counter, p->data, WIRE_HEADER_LEN,
-		p->data + WIRE_HEADER_LEN, p->len - WIRE_HEADER_LEN, plain))
+		p->data + WIRE_HEADER_LEN, p->ev.len - WIRE_HEADER_LEN, plain))
 		errx(1, "a datagram of our own does not open");
 	if (t->kinds[0x80][0]++ == 0)
-		save_op(t, "datagram", "raw", t->from, 0, p->data, p->len);
-	rbuf_init(&r, plain, p->len - WIRE_HEADER_LEN - WIRE_TAG_LEN);
+		save_op(t, "datagram", "raw", t->from, 0, p->data, p->ev.len);
+	rbuf_init(&r, plain, p->ev.len - WIRE_HEADER_LEN - WIRE_TAG_LEN);
 	wire_get_preamble(&r, &pre);
 	if (t->from == 3 && t->kinds[0x80][1]++ == 0)
 		save_op(t, "datagram", "unknown", 0, 5, plain,
-		    p->len - WIRE_HEADER_LEN - WIRE_TAG_LEN);
+		    p->ev.len - WIRE_HEADER_LEN - WIRE_TAG_LEN);
 	frames(t, &r, &pre);
 }
 

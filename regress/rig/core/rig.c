@@ -79,27 +79,40 @@ rig_kill(struct rig *r, uint16_t id)
 }
 
 static void
-send_packet(struct rig *r, uint16_t from, const struct action *a)
+send_packet(struct rig *r, unsigned from, const struct action *a)
 {
-	struct rig_packet *p = calloc(1, sizeof(*p) + a->len);
+	struct delivery *p = runner_post(&r->runner, a->node, LATENCY_US,
+	    EV_PACKET, a->data, a->len);
 
-	ASSERT(p != NULL && a->len <= WIRE_DATAGRAM_MAX);
-	p->at = r->now + LATENCY_US;
+	ASSERT(a->len <= WIRE_DATAGRAM_MAX);
 	p->from = from;
-	p->to = a->node;
-	p->link = a->link;
-	p->len = a->len;
-	memcpy(p->data, a->data, a->len);
-	STAILQ_INSERT_TAIL(&r->packets, p, entry);
+	p->ev.link = a->link;
 	if (r->sniff != NULL)
 		r->sniff(r->sniff_arg, p);
 }
 
+/* A request replaces the one that waits, of any node. */
 static void
-perform(struct rig *r, uint16_t id, const struct action *a)
+fence(struct rig *r, unsigned id, const struct action *a)
+{
+	struct delivery *p;
+
+	r->fences++;
+	runner_drop(&r->runner, UINT32_MAX, EV_FENCE_DONE);
+	p = runner_post(&r->runner, id, FENCE_US, EV_FENCE_DONE, NULL, 0);
+	p->ev.req = a->req;
+	p->ev.ok = true;
+	p->ev.proof = true;
+}
+
+static bool
+perform(void *arg, unsigned id, unsigned from, struct action *a)
 {
 	struct member_stored stored;
+	struct rig *r = arg;
 
+	(void)from;
+	r->told += a->len;
 	switch (a->type) {
 	case ACT_SEND:
 		send_packet(r, id, a);
@@ -116,10 +129,7 @@ perform(struct rig *r, uint16_t id, const struct action *a)
 		r->writes[id] = true;
 		break;
 	case ACT_FENCE_START:
-		r->fences++;
-		r->fence_at = r->now + FENCE_US;
-		r->fence_req = a->req;
-		r->fence_by = id;
+		fence(r, id, a);
 		break;
 	case ACT_UNFENCE:
 		r->unfence = a->req;
@@ -146,38 +156,35 @@ perform(struct rig *r, uint16_t id, const struct action *a)
 	default:
 		break;
 	}
+	return false;
+}
+
+/* Unfencing and writing the key file take no time. */
+static void
+stepped(void *arg, unsigned id)
+{
+	struct event written = { .type = EV_KEYS_STORED, .ok = true };
+	struct event unfenced = { .type = EV_UNFENCED, .ok = true };
+	struct rig *r = arg;
+
+	ASSERT(r->told <= RIG_OUT_MAX);
+	r->told = 0;
+	if (r->unfence != 0) {
+		unfenced.req = r->unfence;
+		r->unfence = 0;
+		runner_step(&r->runner, id, id, &unfenced);
+	}
+	if (!r->writes[id])
+		return;
+	r->writes[id] = false;
+	runner_step(&r->runner, id, id, &written);
 }
 
 void
 rig_step(struct rig *r, uint16_t id, struct event *ev)
 {
-	struct event written = { .type = EV_KEYS_STORED, .ok = true };
-	struct event unfenced = { .type = EV_UNFENCED, .ok = true };
-	struct actions out;
-	struct action *a;
-
-	if (r->node[id] == NULL)
-		return;
-	actions_init(&out);
-	ev->now = r->now;
-	node_step(r->node[id], ev, &out);
-	node_check(r->node[id]);
-	r->told = 0;
-	while ((a = actions_take(&out)) != NULL) {
-		r->told += a->len;
-		perform(r, id, a);
-		free(a);
-	}
-	ASSERT(r->told <= RIG_OUT_MAX);
-	if (r->unfence != 0) {
-		unfenced.req = r->unfence;
-		r->unfence = 0;
-		rig_step(r, id, &unfenced);
-	}
-	if (!r->writes[id])
-		return;
-	r->writes[id] = false;
-	rig_step(r, id, &written);
+	if (r->node[id] != NULL)
+		runner_step(&r->runner, id, id, ev);
 }
 
 struct note *
@@ -201,84 +208,10 @@ rig_route(struct rig *r, uint16_t id)
 	rig_step(r, id, &ev);
 }
 
-static void
-deliver(struct rig *r)
-{
-	struct event ev = { .type = EV_PACKET };
-	struct rig_packet *p = STAILQ_FIRST(&r->packets);
-
-	STAILQ_REMOVE_HEAD(&r->packets, entry);
-	if (r->node[p->to] != NULL && !r->deaf[p->to]) {
-		ev.link = p->link;
-		ev.data = p->data;
-		ev.len = p->len;
-		rig_step(r, p->to, &ev);
-	}
-	free(p);
-}
-
-static void
-fenced(struct rig *r)
-{
-	struct event ev = { .type = EV_FENCE_DONE,
-		.req = r->fence_req,
-		.ok = true,
-		.proof = true };
-
-	r->fence_at = 0;
-	rig_step(r, r->fence_by, &ev);
-}
-
-/* Who is due first, and when; 0: nobody. */
-static uint16_t
-next_due(const struct rig *r, uint64_t *at)
-{
-	uint16_t id, who = 0;
-	uint64_t d;
-
-	*at = UINT64_MAX;
-	for (id = 1; id <= RIG_NODES; id++) {
-		if (r->node[id] == NULL || r->deaf[id])
-			continue;
-		d = node_deadline(r->node[id]);
-		if (d < *at) {
-			*at = d;
-			who = id;
-		}
-	}
-	return who;
-}
-
 void
 rig_run(struct rig *r, uint64_t us)
 {
-	struct event ev;
-	uint64_t due, packet, end = r->now + us;
-	unsigned rounds;
-	uint16_t who;
-
-	for (rounds = 0;; rounds++) {
-		ASSERT(rounds < ROUNDS_MAX);
-		who = next_due(r, &due);
-		packet = STAILQ_EMPTY(&r->packets) ?
-		    UINT64_MAX :
-		    STAILQ_FIRST(&r->packets)->at;
-		if (r->fence_at != 0 && r->fence_at <= MIN(due, packet) &&
-		    r->fence_at <= end) {
-			r->now = MAX(r->now, r->fence_at);
-			fenced(r);
-		} else if (packet <= MIN(due, end)) {
-			r->now = MAX(r->now, packet);
-			deliver(r);
-		} else if (who != 0 && due <= end) {
-			r->now = MAX(r->now, due);
-			memset(&ev, 0, sizeof(ev));
-			ev.type = EV_TIMER;
-			rig_step(r, who, &ev);
-		} else
-			break;
-	}
-	r->now = end;
+	runner_run(&r->runner, us, ROUNDS_MAX);
 }
 
 /* Until everybody who runs is in one synced primary view of n nodes. */
@@ -429,8 +362,8 @@ each(struct rig *r, void (*fn)(struct rig *, uint16_t), unsigned scene,
 }
 
 struct rig *
-rig_new_sniffed(unsigned scene,
-    void (*sniff)(void *, const struct rig_packet *), void *arg)
+rig_new_sniffed(unsigned scene, void (*sniff)(void *, const struct delivery *),
+    void *arg)
 {
 	struct rig *r = calloc(1, sizeof(*r));
 	bool third = (scene & (RIG_THIRD | RIG_THIRD_LOST)) != 0;
@@ -442,7 +375,14 @@ rig_new_sniffed(unsigned scene,
 	r->friend = (uint16_t)(3 - r->victim);
 	r->sniff = sniff;
 	r->sniff_arg = arg;
-	STAILQ_INIT(&r->packets);
+	r->runner = (struct runner){ .now = &r->now,
+		.n = NITEMS(r->node),
+		.arg = r,
+		.act = perform,
+		.stepped = stepped };
+	TAILQ_INIT(&r->runner.queue);
+	for (unsigned i = 0; i < NITEMS(r->node); i++)
+		r->runner.m[i].node = &r->node[i];
 	start(r, 1);
 	start(r, 2);
 	if (third)
@@ -467,15 +407,11 @@ rig_new(unsigned scene)
 void
 rig_free(struct rig *r)
 {
-	struct rig_packet *p;
 	uint16_t id;
 
 	for (id = 1; id <= RIG_NODES; id++)
 		rig_kill(r, id);
-	while ((p = STAILQ_FIRST(&r->packets)) != NULL) {
-		STAILQ_REMOVE_HEAD(&r->packets, entry);
-		free(p);
-	}
+	runner_clear(&r->runner);
 	conf_free(r->conf);
 	free(r);
 }

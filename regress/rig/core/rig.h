@@ -12,9 +12,9 @@
 #ifndef RIG_H
 #define RIG_H
 
-#include "core/node/node_internal.h"
 #include "core/link/seal.h"
 #include "ipc/proto.h"
+#include "runner.h"
 
 #define RIG_NODES	3
 #define RIG_MS		UINT64_C(1000)
@@ -31,33 +31,20 @@ enum rig_scene {
 	RIG_SERVICES = 0x20	/* clients use all the other services */
 };
 
-struct rig_packet {
-	STAILQ_ENTRY(rig_packet) entry;
-	uint64_t		 at;
-	uint16_t		 from, to;
-	unsigned		 link;
-	size_t			 len;
-	uint8_t			 data[];
-};
-
 struct rig {
 	struct conf		*conf;
 	uint64_t		 now;
 	struct node		*node[RIG_NODES + 1];	/* NULL: down */
-	bool			 deaf[RIG_NODES + 1];	/* not run any more */
+	struct runner		 runner;	/* machines are node ids */
 	uint16_t		 victim;	/* who is fed */
 	uint16_t		 friend;	/* in whose name */
-	STAILQ_HEAD(, rig_packet) packets;
 	bool			 writes[RIG_NODES + 1];	/* its key file */
-	uint64_t		 fence_at;	/* 0: no request waits */
-	uint32_t		 fence_req;
 	uint32_t		 unfence;	/* to be answered; 0: none */
-	uint16_t		 fence_by;
 	/* What was asked of the shell, of all nodes. */
 	unsigned		 fences, leaves, deaths, mounts;
-	size_t			 told;		/* bytes in the last step */
+	size_t			 told;		/* bytes in this step */
 	/* Sees every datagram as it is sent, if set. */
-	void			(*sniff)(void *arg, const struct rig_packet *);
+	void			(*sniff)(void *arg, const struct delivery *);
 	void			*sniff_arg;
 	/* Sees what a client is told, if set. */
 	void			(*hear)(void *arg, const struct action *);
@@ -71,7 +58,7 @@ extern const uint8_t rig_key[SEAL_KEY_LEN];
 struct rig *rig_new(unsigned scene);
 /* The same with sniff set from the start. */
 struct rig *rig_new_sniffed(unsigned scene, void (*sniff)(void *,
-	    const struct rig_packet *), void *arg);
+	    const struct delivery *), void *arg);
 void	 rig_free(struct rig *);
 /* Gives one event to a node that is up, and takes its actions. */
 void	 rig_step(struct rig *, uint16_t id, struct event *);

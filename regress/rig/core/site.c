@@ -7,15 +7,22 @@
 #include "ipc/proto.h"
 #include "site.h"
 
-/* An event on its way to a machine. */
-struct delivery {
-	LIST_ENTRY(delivery) entry;
-	uint64_t at;
-	unsigned from, to;
-	uint64_t inc; /* the recipient's incarnation; 0: any */
-	struct event ev;
-	uint8_t data[];
-};
+static bool act(void *, unsigned, unsigned, struct action *);
+
+static void
+stepped(void *arg, unsigned i)
+{
+	struct site *s = arg;
+
+	if (s->oracle != NULL)
+		s->oracle(s, i);
+}
+
+static void
+restart(void *arg, unsigned i)
+{
+	site_boot(arg, BIT(i));
+}
 
 struct site *
 site_new(uint64_t seed)
@@ -30,25 +37,31 @@ site_new(uint64_t seed)
 	rng_seed(&s->rng, words);
 	for (i = 0; i < 64; i++)
 		(void)rng_u64(&s->rng);
-	for (i = 0; i < SITE_MACHINES; i++)
+	s->runner = (struct runner){ .now = &s->now,
+		.wall = true,
+		.n = SITE_MACHINES,
+		.arg = s,
+		.act = act,
+		.stepped = stepped,
+		.boot = restart };
+	TAILQ_INIT(&s->runner.queue);
+	for (i = 0; i < SITE_MACHINES; i++) {
 		s->m[i].id = (uint16_t)(i + 1);
+		s->runner.m[i].node = &s->m[i].node;
+	}
 	return s;
 }
 
 void
 site_free(struct site *s)
 {
-	struct delivery *p, *next;
 	unsigned i;
 
 	site_off(s, UINT32_MAX);
 	site_wipe(s, UINT32_MAX);
 	for (i = 0; i < SITE_MACHINES; i++)
 		free(s->m[i].block);
-	for (p = LIST_FIRST(&s->deliveries); p != NULL; p = next) {
-		next = LIST_NEXT(p, entry);
-		free(p);
-	}
+	runner_clear(&s->runner);
 	for (i = 0; i < s->nconfs; i++)
 		conf_free(s->confs[i]);
 	free(s);
@@ -106,22 +119,15 @@ site_conf(struct site *s, unsigned mask)
 	return c;
 }
 
+/* Queues the result of an action for the node's current incarnation. */
 static struct delivery *
-post(struct site *s, unsigned to, enum event_type type, const void *data,
-    size_t len)
+post(struct site *s, unsigned to, uint64_t delay, enum event_type type,
+    const void *data, size_t len)
 {
-	struct delivery *p = calloc(1, sizeof(*p) + len);
+	struct delivery *p =
+	    runner_post(&s->runner, to, delay, type, data, len);
 
-	ATF_REQUIRE(p != NULL);
-	p->at = s->now + MS;
-	p->to = to;
-	p->inc = type == EV_PACKET ? 0 : s->m[to].node->inc;
-	p->ev.type = type;
-	p->ev.data = p->data;
-	p->ev.len = len;
-	if (len > 0)
-		memcpy(p->data, data, len);
-	LIST_INSERT_HEAD(&s->deliveries, p, entry);
+	p->inc = s->m[to].node->inc;
 	return p;
 }
 
@@ -152,8 +158,8 @@ send_datagram(struct site *s, unsigned i, unsigned source,
 	if (s->m[to].loss > 0 && (s->m[to].spared & BIT(i)) == 0 &&
 	    site_draw(s, 1000) < s->m[to].loss)
 		return;
-	p = post(s, to, EV_PACKET, a->data, a->len);
-	p->at += site_draw(s, MS);
+	p = runner_post(&s->runner, to, MS + site_draw(s, MS), EV_PACKET,
+	    a->data, a->len);
 	p->from = i;
 }
 
@@ -165,7 +171,7 @@ fence(struct site *s, unsigned i, const struct action *a)
 	s->m[i].fences++;
 	if (s->fences_hang)
 		return;
-	p = post(s, i, EV_FENCE_DONE, NULL, 0);
+	p = post(s, i, MS, EV_FENCE_DONE, NULL, 0);
 	p->ev.req = a->req;
 	if (strcmp(s->m[i].node->conf->devices[a->device].agent,
 		"fence_port") == 0) {
@@ -183,7 +189,7 @@ fence(struct site *s, unsigned i, const struct action *a)
 static void
 unfence(struct site *s, unsigned i, const struct action *a)
 {
-	struct delivery *p = post(s, i, EV_UNFENCED, NULL, 0);
+	struct delivery *p = post(s, i, MS, EV_UNFENCED, NULL, 0);
 
 	p->ev.req = a->req;
 	p->ev.ok = true;
@@ -211,7 +217,7 @@ read_disk(struct site *s, unsigned i, uint32_t req, bool ok)
 		wbuf_blob(&w, m->block->data + sizeof(uuid),
 		    m->block->len - sizeof(uuid));
 	}
-	p = post(s, i, EV_QDEVICE, w.data, ok ? w.len : 0);
+	p = post(s, i, MS, EV_QDEVICE, w.data, ok ? w.len : 0);
 	p->ev.req = req;
 	p->ev.ok = ok;
 	wbuf_free(&w);
@@ -222,14 +228,14 @@ read_entries(struct site *s, unsigned i, int of)
 {
 	const struct machine *m = &s->m[i];
 	unsigned k, n = of == PAST_FENCE || of == PAST_EVENT ? 0 : m->nentries;
+	uint64_t delay = MS + s->slow_read;
 	struct delivery *p;
 
 	for (k = 0; k <= n; k++) {
-		p = k < n ? post(s, i, EV_PAST, m->entries[k]->data,
+		p = k < n ? post(s, i, delay + k, EV_PAST, m->entries[k]->data,
 				m->entries[k]->len) :
-			    post(s, i, EV_PAST, NULL, 0);
+			    post(s, i, delay + k, EV_PAST, NULL, 0);
 		p->ev.past = (enum past_of)of;
-		p->at += s->slow_read + k;
 	}
 }
 
@@ -252,8 +258,9 @@ replace(struct action **kept, struct action *a)
 
 /* Returns true if the machine keeps the action, which must not be freed. */
 static bool
-act(struct site *s, unsigned i, unsigned source, struct action *a)
+act(void *arg, unsigned i, unsigned source, struct action *a)
 {
+	struct site *s = arg;
 	struct machine *m = &s->m[i];
 
 	switch (a->type) {
@@ -300,42 +307,17 @@ act(struct site *s, unsigned i, unsigned source, struct action *a)
 		return false;
 	case ACT_DIE:
 		m->deaths++;
-		m->restart_at = s->now + 20 * MS;
+		s->runner.m[i].restart_at = s->now + 20 * MS;
 		return false;
 	default:
 		return false;
 	}
 }
 
-static void
-run_actions(struct site *s, unsigned i, unsigned source, struct actions *out)
-{
-	struct action *a;
-
-	while ((a = actions_take(out)) != NULL)
-		if (!act(s, i, source, a))
-			free(a);
-}
-
-static void
-step(struct site *s, unsigned i, unsigned source, struct event *ev)
-{
-	struct machine *m = &s->m[i];
-	struct actions out;
-
-	ev->now = ev->wall = s->now;
-	actions_init(&out);
-	node_step(m->node, ev, &out);
-	node_check(m->node);
-	run_actions(s, i, source, &out);
-	if (s->oracle != NULL)
-		s->oracle(s, i);
-}
-
 void
 site_event(struct site *s, unsigned machine, struct event *ev)
 {
-	step(s, machine, machine, ev);
+	runner_step(&s->runner, machine, machine, ev);
 }
 
 void
@@ -363,7 +345,7 @@ site_boot(struct site *s, unsigned mask)
 		keyring_plain(&nc.keys, key);
 		m->node = node_new(&nc);
 		ATF_REQUIRE(m->node != NULL);
-		step(s, i, i, &ev);
+		site_event(s, i, &ev);
 	}
 }
 
@@ -376,7 +358,7 @@ site_off(struct site *s, unsigned mask)
 	{
 		node_free(s->m[i].node);
 		s->m[i].node = NULL;
-		s->m[i].restart_at = 0;
+		s->runner.m[i].restart_at = 0;
 	}
 }
 
@@ -405,13 +387,7 @@ site_plug(struct site *s, unsigned mask, bool plugged)
 void
 site_drop(struct site *s, unsigned machine)
 {
-	struct delivery *p, *next;
-
-	LIST_FOREACH_SAFE(p, &s->deliveries, entry, next)
-		if (p->to == machine && p->ev.type == EV_PACKET) {
-			LIST_REMOVE(p, entry);
-			free(p);
-		}
+	runner_drop(&s->runner, BIT(machine), EV_PACKET);
 }
 
 void
@@ -426,61 +402,15 @@ site_reload(struct site *s, unsigned mask)
 		actions_init(&out);
 		s->m[i].node->bus.out = &out;
 		node_conf(s->m[i].node, s->m[i].conf);
-		run_actions(s, i, i, &out);
-		step(s, i, i, &ev);
+		runner_act(&s->runner, i, i, &out);
+		site_event(s, i, &ev);
 	}
-}
-
-static uint64_t
-due(const struct machine *m)
-{
-	if (m->restart_at != 0)
-		return m->restart_at;
-	return m->node == NULL ? UINT64_MAX : node_deadline(m->node);
-}
-
-/* Runs one event; returns false if none is due by until. */
-static bool
-next(struct site *s, uint64_t until)
-{
-	struct event timer = { .type = EV_TIMER };
-	struct delivery *p, *first = NULL;
-	const struct node *to;
-	unsigned i, soonest = 0;
-
-	LIST_FOREACH(p, &s->deliveries, entry)
-		if (first == NULL || p->at <= first->at)
-			first = p;
-	for (i = 1; i < SITE_MACHINES; i++)
-		if (due(&s->m[i]) < due(&s->m[soonest]))
-			soonest = i;
-	if (first != NULL && first->at <= MIN(until, due(&s->m[soonest]))) {
-		s->now = MAX(s->now, first->at);
-		LIST_REMOVE(first, entry);
-		to = s->m[first->to].node;
-		if (to != NULL && (first->inc == 0 || first->inc == to->inc))
-			step(s, first->to, first->from, &first->ev);
-		free(first);
-		return true;
-	}
-	if (due(&s->m[soonest]) > until)
-		return false;
-	s->now = MAX(s->now, due(&s->m[soonest]));
-	if (s->m[soonest].restart_at != 0)
-		site_boot(s, BIT(soonest));
-	else
-		step(s, soonest, soonest, &timer);
-	return true;
 }
 
 void
 site_run(struct site *s, uint64_t us)
 {
-	uint64_t until = s->now + us;
-
-	while (next(s, until))
-		;
-	s->now = MAX(s->now, until);
+	runner_run(&s->runner, us, UINT64_MAX);
 }
 
 bool
@@ -532,7 +462,7 @@ site_send_command(struct site *s, unsigned machine, const char *cmd,
 	unsigned k;
 
 	s->m[machine].error = UINT32_MAX;
-	step(s, machine, machine, &ev);
+	site_event(s, machine, &ev);
 	hello_put(&w[0], "operator", 1);
 	wbuf_init(&w[1], 256);
 	wbuf_str(&w[1], cmd);
@@ -543,7 +473,7 @@ site_send_command(struct site *s, unsigned machine, const char *cmd,
 		ev.msgid = k + 1;
 		ev.data = w[k].data;
 		ev.len = w[k].len;
-		step(s, machine, machine, &ev);
+		site_event(s, machine, &ev);
 		wbuf_free(&w[k]);
 	}
 }

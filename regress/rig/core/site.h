@@ -14,9 +14,9 @@
 
 #include <atf-c.h>
 
-#include "core/node/node_internal.h"
+#include "runner.h"
 
-#define SITE_MACHINES	10
+#define SITE_MACHINES	RUNNER_MACHINES
 #define SITE_ENTRIES	128
 #define MS		UINT64_C(1000)
 #define SECOND		UINT64_C(1000000)
@@ -30,7 +30,6 @@ struct machine {
 	uint64_t	 lacks;		/* missing features; likewise */
 	uint64_t	 watchdog_us;	/* watchdog timeout; likewise */
 	struct node	*node;		/* NULL: not running */
-	uint64_t	 restart_at;	/* after an engine exit; else 0 */
 	bool		 unplugged;
 	unsigned	 loss;		/* of what it receives, permille */
 	unsigned	 spared;	/* senders that this loss spares */
@@ -63,7 +62,7 @@ struct site {
 	/* Called after each step of a machine. */
 	void		(*oracle)(struct site *, unsigned machine);
 	struct machine	 m[SITE_MACHINES];
-	LIST_HEAD(, delivery) deliveries;
+	struct runner	 runner;
 	unsigned	 nconfs;
 	struct conf	*confs[4];
 };

@@ -87,9 +87,9 @@ feed(struct output *v, const uint8_t *data, size_t len)
 /* Traffic of complete nodes. */
 
 static void
-sniff(void *arg, const struct rig_packet *p)
+sniff(void *arg, const struct delivery *p)
 {
-	ATF_CHECK(feed(arg, p->data, p->len));
+	ATF_CHECK(feed(arg, p->data, p->ev.len));
 }
 
 /* Sends client requests on node 1, in addition to those of rig.c. */
