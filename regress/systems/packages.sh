@@ -31,7 +31,8 @@ deb)
 rpm)
 	install="rpm -i --nodeps $top/build/rpm/*.rpm"
 	upgrade="rpm --reinstall --nodeps $top/build/rpm/*.rpm"
-	remove="rpm -e clusterd clusterd-libdlm libclusterd0 libclusterd-devel"
+	# Some versions of rpmbuild add packages of debug symbols.
+	remove="rpm -e $(rpm -qp --qf '%{name} ' "$top"/build/rpm/*.rpm)"
 	list="rpm -ql clusterd"
 	recommends="rpm -q --recommends clusterd"
 	add_utils="rpm -i /tmp/noarch/gfs2-utils-*.rpm"
