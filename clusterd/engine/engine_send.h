@@ -15,7 +15,7 @@ void	 engine_send_dying(struct ipc *, const struct action *); /* ACT_DIE */
 /* ACT_MOUNT_PID */
 void	 engine_send_mount(struct ipc *, const struct action *);
 void	 engine_send_event(const struct action *); /* ACT_EVENT */
-/* The parent feeds the watchdog with them.  Call at least once per heartbeat. */
+/* For the watchdog.  Call at least once per heartbeat. */
 void	 engine_send_keepalives(struct ipc *, const struct node *);
 
 #endif /* ENGINE_SEND_H */

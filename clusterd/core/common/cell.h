@@ -16,7 +16,7 @@ struct cell {
 	const char	*str;
 	uint64_t	 num;
 };
-#define STR(text)	FIELD_STR, .str = (text) /* of a long one the beginning */
+#define STR(text)	FIELD_STR, .str = (text) /* a long one is cut */
 #define STR_OR_NULL(text) STR((text)[0] == '\0' ? NULL : (text))
 #define NUM(n)		FIELD_U64, .num = (n)
 #define ID(n)		FIELD_ID, .num = (n)

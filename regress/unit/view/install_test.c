@@ -8,6 +8,7 @@
 
 #include <atf-c.h>
 
+#include "core/view/member_internal.h"
 
 /* Nodes 1 and 2 have a vote each, and the device three of them. */
 static void
