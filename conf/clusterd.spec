@@ -18,6 +18,8 @@
 # replaces it.
 %global checker %{_sbindir}/fsck.gfs2
 %global link_checker [ -e %{checker} ] || ln -sf fsck.gfs %{checker} || :
+# The plugin "unshare" of rpm 4.20 gives a scriptlet a private copy of the mounts.
+%global on_host $([ ! -d /run/systemd/system ] || echo systemd-run -q --collect -pType=oneshot)
 
 Name:		clusterd
 Version:	0.2.0
@@ -126,14 +128,14 @@ if [ "$1" -eq 0 ]; then
 	units="clusterd-corosync.service clusterd.service clusterd-witness.service"
 	[ ! -d /run/systemd/system ] || systemctl stop $units || :
 	systemctl --no-reload --quiet disable $units || :
-	%{_sbindir}/mount.clusterd -u || :
+	%{on_host} %{_sbindir}/mount.clusterd -u || :
 	[ "$(readlink %{checker})" != fsck.gfs ] || rm %{checker}
 fi
 
 # The configuration, the keys and /var/lib/clusterd stay.
 %postun
 if [ "$1" -eq 0 ]; then
-	umount -i -a -t fuse.gfs,fuseblk.gfs || :
+	%{on_host} umount -i -a -t fuse.gfs,fuseblk.gfs || :
 	[ ! -d /run/systemd/system ] || systemctl daemon-reload || :
 fi
 
