@@ -217,6 +217,9 @@ $(O)/$(1): $(patsubst %.c,$(O)/%.o,$(2))
 endef
 archive = $(eval $(call archive_,$(strip $(1)),$(2)))
 
+# clang leaves the symbols of its sanitizers to the program.
+NO_UNDEFINED = $(if $(WERROR),$(if $(SAN),,-z defs))
+
 # $(call shlib,NAME,SOURCES,LIBRARIES,MAP) adds a shared library; the last
 # component of NAME is its soname.
 define shlib_
@@ -225,7 +228,7 @@ SRCS += $(2)
 $(O)/$(1): $(patsubst %.c,$(O)/%.o,$(2)) $(4) $(filter %.a %.so.0,$(3))
 	$$(call say,LD,$$@)
 	@mkdir -p $$(@D)
-	$$(Q)$$(CC) $$(ALL_CFLAGS) $$(ALL_LDFLAGS) -shared -Wl,-soname,$(notdir $(1)) -Wl,--version-script,$(4) -o $$@ $$(filter %.o,$$^) $(3) -lbsd
+	$$(Q)$$(CC) $$(ALL_CFLAGS) $$(ALL_LDFLAGS) -shared $$(NO_UNDEFINED) -Wl,-soname,$(notdir $(1)) -Wl,--version-script,$(4) -o $$@ $$(filter %.o,$$^) $(3) -lbsd
 endef
 shlib = $(eval $(call shlib_,$(strip $(1)),$(2),$(3),$(strip $(4))))
 
