@@ -33,7 +33,8 @@ read_record(const char *statedir, const struct conf_fs *fs, struct record *r)
 	FILE *f;
 
 	memset(r, 0, sizeof(*r));
-	snprintf(r->file, sizeof(r->file), "%s/volume.%s", statedir, fs->name);
+	snprintf(r->file, sizeof(r->file), "%s/volume.%.*s", statedir,
+	    CONF_FSNAME_MAX, fs->name);
 	f = fopen(r->file, "re");
 	if (f == NULL)
 		return;

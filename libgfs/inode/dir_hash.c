@@ -72,7 +72,7 @@ int
 dir_table_get(struct ginode *dip, uint32_t slot, uint64_t *leaf)
 {
 	struct bh *bh;
-	unsigned off, left;
+	unsigned off = 0, left;
 	int error;
 
 	error = table_block(dip, slot, &bh, &off, &left);

@@ -250,7 +250,7 @@ show_node(struct show *s, const struct conf_node *cn)
 	unsigned up = 0, total = 0, version = WIRE_VERSION;
 	uint64_t features =
 	    WIRE_FEATURES | (seal_aes_works() ? FEATURE_AES : 0);
-	struct fencing_info info;
+	struct fencing_info info = { 0 };
 	bool fence = fence_of(nd, cn->id, &info), speaks = true;
 	uint64_t silence = link_silence(nd->link, cn->id);
 	struct maint_info ui;
