@@ -358,7 +358,7 @@ static bool
 survey_groups(struct check *c, bool final)
 {
 	struct survey s = { .c = c,
-		.reach = { c },
+		.reach = { .c = c },
 		.open = true,
 		.end = (OD_SB_OFFSET >> c->vol.bshift) + 1 };
 	bool same;
