@@ -229,6 +229,7 @@ int	 gfs_show(struct ginode *, size_t len, uint64_t off,
 int	 gfs_lend(struct ginode *, bool writable, void *buf, size_t len,
 	    uint64_t off, size_t *got);
 void	 gfs_unlend(struct ginode *);
+bool	 gfs_lent(const struct ginode *);
 /* What he has changed, as far as it is in the file. */
 int	 gfs_write_back(struct ginode *, const void *buf, size_t len, uint64_t off);
 /* The next gfs_read() will set the time of access. */

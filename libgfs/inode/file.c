@@ -238,6 +238,12 @@ gfs_lend(struct ginode *ip, bool writable, void *buf, size_t len, uint64_t off,
 	return read_locked(ip, &gh, buf, len, off, got);
 }
 
+bool
+gfs_lent(const struct ginode *ip)
+{
+	return ip->gl->lent != GLS_UN;
+}
+
 void
 gfs_unlend(struct ginode *ip)
 {
