@@ -18,9 +18,6 @@
 #include "conf_field.h"
 #include "ipc/watchdog_rules.h"
 
-/* Above any normal form that can come from a file within its limits. */
-#define PRINT_MAX (16 * 1024 * 1024)
-
 static const struct {
 	uint64_t heartbeat_us;
 	uint64_t failure_timeout_us;
@@ -287,12 +284,12 @@ conf_hash(struct conf *c)
 	struct wbuf w;
 	unsigned i, k;
 
-	wbuf_init(&w, PRINT_MAX);
+	wbuf_init(&w, CONF_PRINT_MAX);
 	conf_print_shared(c, &w);
 	hash_and_free(c->hash, &w);
 
 	/* The normal form is the same in all versions, but hides secrets. */
-	wbuf_init(&w, (size_t)2 * PRINT_MAX);
+	wbuf_init(&w, (size_t)2 * CONF_PRINT_MAX);
 	conf_print(c, &w);
 	for (i = 0; i < c->ndevices; i++)
 		for (k = 0; k < c->devices[i].noptions; k++)

@@ -392,11 +392,17 @@ int	 conf_check_main(const char *path, bool print,
 	    void (*more)(const struct conf *, void (*report)(void *,
 	    const struct conf_finding *), void *));
 
+/* Above any normal form that can come from a file within its limits. */
+#define CONF_PRINT_MAX	(16 * 1024 * 1024)
+
 /* conf_print.c: the normal form, which conf_parse() accepts again. */
 void	 conf_print(const struct conf *, struct wbuf *out);
 /* What nodes have alike, to be hashed and compared, never shown: without what
    decides on quorum, and with the secrets that conf_option_unhashed() leaves. */
 void	 conf_print_shared(const struct conf *, struct wbuf *out);
+/* A new file: without defaults, and with secrets.  The structure may be
+   incomplete, and must have the default membership.detect. */
+void	 conf_print_brief(const struct conf *, struct wbuf *out);
 /* conf.c: fills in hash and meaning from the normal form. */
 void	 conf_hash(struct conf *);
 bool	 conf_same_meaning(const struct conf *, const struct conf *);

@@ -113,7 +113,5 @@ bool	 conf_option_unhashed(const char *name);
 
 /* conf_print.c: digits with a leading 0, which some parsers read as octal. */
 bool	 conf_text_octal(const char *);
-/* conf_print.c: prints a YAML scalar, quoted if necessary. */
-void	 conf_print_text(struct wbuf *, const char *);
 
 #endif /* CONF_FIELD_H */

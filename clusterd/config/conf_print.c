@@ -8,12 +8,20 @@
  * P1.  conf_parse() accepts it, and gives a structure with the same hash, unless
  *      a secret stood in the file under a name that conf_option_unhashed() lacks.
  * P2.  No secret is in it: a secret written inline shows as {hidden: true}.
+ *
+ * The brief form is a new file for people to edit.  It omits the defaults, and
+ * includes the secrets.
  */
 
 #include <stdarg.h>
 #include <stdio.h>
 
 #include "conf_field.h"
+
+struct style {
+	bool shown;		     /* for people; false: for the hash */
+	const struct conf *defaults; /* set for the brief form only */
+};
 
 static void put(struct wbuf *, const char *, ...) PRINTF_LIKE(2, 3);
 
@@ -80,7 +88,7 @@ plain(const char *s)
 }
 
 /* For conf_text_ok() texts: in double quotes nothing else needs escaping. */
-void
+static void
 conf_print_text(struct wbuf *w, const char *s)
 {
 	if (plain(s)) {
@@ -178,21 +186,71 @@ absent(const struct field *f, const void *obj)
 				  field_get(f, obj) == f->preset;
 }
 
+/* Does the style leave this key out?  obj is c, or an item of one of its lists. */
+static bool
+is_omitted(const struct conf *c, const struct field *f, const void *obj,
+    struct style s)
+{
+	const char *defaults = obj == c ? (const char *)s.defaults : NULL;
+
+	if (absent(f, obj) || (f->quorum && !s.shown))
+		return true;
+	if (s.defaults == NULL || f->example != NULL)
+		return false;
+	switch (f->kind) {
+	case F_NONE:
+		return f->form == FORM_SCHEMA;
+	case F_MAP:
+		for (f = f->sub; f->name != NULL; f++)
+			if (!is_omitted(c, f, obj, s))
+				return false;
+		return true;
+	case F_LIST:
+	case F_NAMED:
+		return field_count(f, obj) == 0;
+	default:
+		break;
+	}
+	if (f->shape != NULL)
+		return defaults != NULL &&
+		    strcmp((const char *)obj + f->off, defaults + f->off) == 0;
+	if (f->optional && f->min > 0 && field_get(f, obj) == 0)
+		return true;
+	return field_get(f, obj) ==
+	    (defaults != NULL ? field_get(f, defaults) : f->preset);
+}
+
+/* The brief form has one line for a structure that contains no others. */
+static bool
+is_flow(const struct field *f, struct style s)
+{
+	if (s.defaults == NULL)
+		return false;
+	if (f->form == FORM_QDEVICE)
+		return true;
+	for (f = f->sub; f->name != NULL; f++)
+		if (f->name[0] != '\0' && f->sub != NULL &&
+		    f->sub[1].name != NULL)
+			return false;
+	return true;
+}
+
 /* Small structures, on one line. */
 static void
-put_flow(const struct field *f, const void *obj, bool shown, struct wbuf *w)
+put_flow(const struct conf *c, const struct field *f, const void *obj,
+    struct style s, struct wbuf *w)
 {
 	const char *comma = "";
 
 	put(w, "{");
 	for (; f->name != NULL; f++) {
-		if (absent(f, obj))
+		if (is_omitted(c, f, obj, s))
 			continue;
 		put(w, "%s%s: ", comma, f->name);
-		put_value(f, obj, shown, w);
+		put_value(f, obj, s.shown, w);
 		comma = ", ";
 	}
-	put(w, "}\n");
+	put(w, "}");
 }
 
 /* The order of a list is meaning, and kept. */
@@ -221,12 +279,12 @@ print_tie(const struct conf *c, struct wbuf *w)
 		put(w, "  tie_breaker: %s\n", conf_tie_name(c->quorum.tie));
 }
 
-/* P2.  Not even the length of a secret shows; shown: to people. */
+/* P2.  Not even the length of a secret shows. */
 static void
-print_options(const struct conf_device *d, bool shown, struct wbuf *w)
+print_options(const struct conf_device *d, struct style s, struct wbuf *w)
 {
 	bool (*secret)(const char *) =
-	    shown ? conf_option_secret : conf_option_unhashed;
+	    s.shown ? conf_option_secret : conf_option_unhashed;
 	const struct conf_option *o;
 	unsigned i;
 
@@ -237,31 +295,35 @@ print_options(const struct conf_device *d, bool shown, struct wbuf *w)
 		put(w, "        %s: ", o->name);
 		if (o->file)
 			put(w, "{file: ");
-		if (!o->file && (o->hidden || secret(o->name)))
+		if (!o->file &&
+		    (o->hidden || (s.defaults == NULL && secret(o->name))))
 			put(w, "{hidden: true}");
 		else
-			put_text(w, o->value, shown);
+			put_text(w, o->value, s.shown);
 		put(w, o->file ? "}\n" : "\n");
 	}
 }
 
 static void
 print_targets(const struct conf *c, const struct field *f, const void *device,
-    bool shown, struct wbuf *w)
+    struct style s, struct wbuf *w)
 {
+	const bool flow = s.defaults != NULL;
 	const struct conf_target *t;
 	const struct conf_node *n;
 	unsigned i;
 
-	put(w, "      targets:\n");
+	put(w, flow ? "      targets: {" : "      targets:");
 	for (i = 0; i < field_count(f, device); i++) {
 		t = field_item(f, device, i);
 		n = conf_node(c, t->node);
-		put(w, "        ");
-		put_name(w, n == NULL ? "?" : n->name, shown);
+		if (!flow || i > 0)
+			put(w, flow ? ", " : "\n        ");
+		put_name(w, n == NULL ? "?" : n->name, s.shown);
 		put(w, ": ");
-		put_flow(f->sub, t, shown, w);
+		put_flow(c, f->sub, t, s, w);
 	}
+	put(w, flow ? "}\n" : "\n");
 }
 
 /*
@@ -298,13 +360,14 @@ print_levels(const struct conf *c, bool shown, struct wbuf *w)
 }
 
 static void print_fields(const struct conf *, const struct field *,
-    const void *, int, bool, struct wbuf *);
+    const void *, int, struct style, struct wbuf *);
 
 /* One structure after the other, below its name or behind a dash. */
 static void
 print_items(const struct conf *c, const struct field *f, const void *obj,
-    int depth, bool quorum, struct wbuf *w)
+    int depth, struct style s, struct wbuf *w)
 {
+	const bool flow = f->form == FORM_LINKS || is_flow(f, s);
 	const void *item;
 	size_t start;
 	unsigned i;
@@ -313,15 +376,16 @@ print_items(const struct conf *c, const struct field *f, const void *obj,
 		item = field_item(f, obj, i);
 		if (f->kind == F_NAMED) {
 			put(w, "%*s", depth, "");
-			put_name(w, item, quorum);
-			put(w, ":\n");
+			put_name(w, item, s.shown);
+			put(w, flow ? ":" : ":\n");
 		}
 		start = w->len;
-		if (f->form == FORM_LINKS) {
-			put(w, "%*s", depth + 2, "");
-			put_flow(f->sub, item, quorum, w);
+		if (flow) {
+			put(w, "%*s", f->kind == F_NAMED ? 1 : depth + 2, "");
+			put_flow(c, f->sub, item, s, w);
+			put(w, "\n");
 		} else {
-			print_fields(c, f->sub, item, depth + 2, quorum, w);
+			print_fields(c, f->sub, item, depth + 2, s, w);
 		}
 		if (f->kind == F_LIST && !w->err)
 			w->data[start + depth] = '-';
@@ -331,9 +395,19 @@ print_items(const struct conf *c, const struct field *f, const void *obj,
 /* What the file writes in a way of its own; false: it is as all others. */
 static bool
 print_form(const struct conf *c, const struct field *f, const void *obj,
-    bool shown, struct wbuf *w)
+    struct style s, struct wbuf *w)
 {
 	switch (f->form) {
+	case FORM_LINKS:
+		if (s.defaults == NULL)
+			return false;
+		for (unsigned i = 0; i < c->nlinkinfo; i++) {
+			put(w, i == 0 ? "  links: [" : ", ");
+			put_flow(c, f->sub, &c->links[i],
+			    (struct style){ .shown = true }, w);
+		}
+		put(w, "]\n");
+		return true;
 	case FORM_SCHEMA:
 		put(w, "schema: 1\n");
 		return true;
@@ -348,16 +422,17 @@ print_form(const struct conf *c, const struct field *f, const void *obj,
 		if (c->provider.kind != PROVIDER_RUN)
 			return false;
 		put(w, "  provider: ");
-		put_flow(conf_provider_fields, c, shown, w);
+		put_flow(c, conf_provider_fields, c, s, w);
+		put(w, "\n");
 		return true;
 	case FORM_OPTIONS:
-		print_options(obj, shown, w);
+		print_options(obj, s, w);
 		return true;
 	case FORM_TARGETS:
-		print_targets(c, f, obj, shown, w);
+		print_targets(c, f, obj, s, w);
 		return true;
 	case FORM_LEVELS:
-		print_levels(c, shown, w);
+		print_levels(c, s.shown, w);
 		return true;
 	case FORM_FENCING:
 		if (c->fence_manual)
@@ -374,29 +449,34 @@ print_form(const struct conf *c, const struct field *f, const void *obj,
  */
 static void
 print_fields(const struct conf *c, const struct field *f, const void *obj,
-    int depth, bool quorum, struct wbuf *w)
+    int depth, struct style s, struct wbuf *w)
 {
 	size_t start, body;
 
 	for (; f->name != NULL; f++) {
-		if (absent(f, obj) || (f->quorum && !quorum) ||
-		    print_form(c, f, obj, quorum, w))
+		if (is_omitted(c, f, obj, s) || print_form(c, f, obj, s, w))
 			continue;
 		start = w->len;
 		put(w, "%*s%s:", depth, "", f->name);
 		if (f->kind != F_MAP && f->kind != F_NAMED &&
 		    (f->kind != F_LIST || f->sub[1].name == NULL)) {
 			put(w, " ");
-			put_value(f, obj, quorum, w);
+			put_value(f, obj, s.shown, w);
+			put(w, "\n");
+			continue;
+		}
+		if (f->kind == F_MAP && is_flow(f, s)) {
+			put(w, " ");
+			put_flow(c, f->sub, obj, s, w);
 			put(w, "\n");
 			continue;
 		}
 		put(w, "\n");
 		body = w->len;
 		if (f->kind == F_MAP)
-			print_fields(c, f->sub, obj, depth + 2, quorum, w);
+			print_fields(c, f->sub, obj, depth + 2, s, w);
 		else
-			print_items(c, f, obj, depth + 2, quorum, w);
+			print_items(c, f, obj, depth + 2, s, w);
 		if (w->len == body)
 			w->len = start;
 	}
@@ -405,11 +485,25 @@ print_fields(const struct conf *c, const struct field *f, const void *obj,
 void
 conf_print(const struct conf *c, struct wbuf *w)
 {
-	print_fields(c, conf_fields, c, 0, true, w);
+	print_fields(c, conf_fields, c, 0, (struct style){ .shown = true }, w);
 }
 
 void
 conf_print_shared(const struct conf *c, struct wbuf *w)
 {
-	print_fields(c, conf_fields, c, 0, false, w);
+	print_fields(c, conf_fields, c, 0, (struct style){ .shown = false }, w);
+}
+
+void
+conf_print_brief(const struct conf *c, struct wbuf *w)
+{
+	struct conf *defaults = conf_new();
+
+	if (defaults == NULL) {
+		w->err = true;
+		return;
+	}
+	defaults->quorum.device_votes = 1; /* if there is a device */
+	print_fields(c, conf_fields, c, 0, (struct style){ true, defaults }, w);
+	conf_free(defaults);
 }

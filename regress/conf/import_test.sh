@@ -260,11 +260,13 @@ fencing: manual
 	# A failed run can be repeated.
 	mkdir other
 	ln -s none/key other/key
-	printf 'demo\nalpha 10.0.0.1\n\n\nfence_apc\nadmin\nGeheim\n10.9.0.1 1\n' >answers
+	printf 'demo\nalpha 10.0.0.1\n\n\nfence_apc\nadmin\nGeheim\n10.9.0.1 010\n' >answers
 	atf_check -s exit:1 -e match:'other/key: it already exists' $CS config new other <answers
 	rm other/key
 	atf_check -o match:'systemctl enable' $CS config new other <answers
 	atf_check -o inline:Geheim cat other/secrets/fence_apc
+	# Without quotes, other YAML readers take the plug for the number 8.
+	atf_check grep -qF '{alpha: {port: "010"}}' other/cluster.yaml
 }
 
 atf_init_test_cases() {

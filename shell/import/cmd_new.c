@@ -542,9 +542,7 @@ static const char *
 write_all(struct wizard *m, char *path, size_t size)
 {
 	const char *why;
-	char *text = NULL;
-	size_t len = 0;
-	FILE *f;
+	struct wbuf text;
 
 	(void)strlcpy(path, m->folder, size);
 	if (mkdir(path, 0755) == -1 && errno != EEXIST)
@@ -562,12 +560,10 @@ write_all(struct wizard *m, char *path, size_t size)
 	if (why != NULL)
 		return why;
 	(void)snprintf(path, size, "%s/cluster.yaml", m->folder);
-	f = open_memstream(&text, &len);
-	if (f == NULL)
-		return strerror(errno);
-	conf_write(f, m->c);
-	why = fclose(f) == 0 ? new_file(path, text, len) : strerror(errno);
-	free(text);
+	wbuf_init(&text, CONF_PRINT_MAX);
+	conf_print_brief(m->c, &text);
+	why = text.err ? strerror(ENOMEM) : new_file(path, text.data, text.len);
+	wbuf_free(&text);
 	return why;
 }
 

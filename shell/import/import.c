@@ -260,28 +260,21 @@ is_incomplete(const struct import *im)
 
 /* Parses the result as clusterd would; each error becomes a note. */
 static void
-check_result(struct import *im)
+check_result(struct import *im, const struct wbuf *text)
 {
 	struct conf_errors *errs = calloc(1, sizeof(*errs));
 	const struct conf_error *e;
-	char *text = NULL;
-	size_t len = 0;
-	FILE *f = errs == NULL ? NULL : open_memstream(&text, &len);
 
-	if (f != NULL)
-		conf_write(f, im->c);
-	if (f == NULL || fclose(f) != 0) {
+	if (errs == NULL) {
 		import_note(im, NOTE_TODO, im->line,
 		    "no memory to check the result: run clusterd -n");
-	} else {
-		conf_free(conf_parse(text, len, errs));
-		for (e = errs->e; e < errs->e + errs->n; e++)
-			if (e->code[0] == 'E')
-				import_note(im, NOTE_REQUIRED, im->line,
-				    "%s%s%s", e->text,
-				    e->fix[0] == '\0' ? "" : "; ", e->fix);
+		return;
 	}
-	free(text);
+	conf_free(conf_parse((const char *)text->data, text->len, errs));
+	for (e = errs->e; e < errs->e + errs->n; e++)
+		if (e->code[0] == 'E')
+			import_note(im, NOTE_REQUIRED, im->line, "%s%s%s",
+			    e->text, e->fix[0] == '\0' ? "" : "; ", e->fix);
 	free(errs);
 }
 
@@ -301,6 +294,7 @@ convert_tree(struct shell *sh, const char *path, struct foreign *tree, bool xml,
     bool secrets)
 {
 	struct import *im = calloc(1, sizeof(*im));
+	struct wbuf text;
 	unsigned todo;
 	int ex = EX_DONE;
 
@@ -318,10 +312,18 @@ convert_tree(struct shell *sh, const char *path, struct foreign *tree, bool xml,
 		    "multicast; try: config new",
 		    path);
 	}
+	wbuf_init(&text, CONF_PRINT_MAX);
+	conf_print_brief(im->c, &text);
+	if (text.err) {
+		wbuf_free(&text);
+		free_import(im, tree);
+		return shell_error(sh, EX_FAILED, "E_MEMORY", "out of memory");
+	}
 	if (!is_incomplete(im))
-		check_result(im);
+		check_result(im, &text);
 	todo = write_head(sh->out, im, tree);
-	conf_write(sh->out, im->c);
+	fwrite(text.data, 1, text.len, sh->out);
+	wbuf_free(&text);
 	fflush(sh->out);
 	if (todo > 0)
 		text_line(stderr,

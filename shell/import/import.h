@@ -100,10 +100,4 @@ struct foreign *import_xml(const char *text, size_t len, const char *code,
  */
 const char *new_file(const char *path, const void *, size_t len);
 
-/*
- * conf_write.c: writes a configuration without its defaults.  Devices may be in
- * any order.
- */
-void	 conf_write(FILE *, const struct conf *);
-
 #endif /* IMPORT_H */

@@ -16,7 +16,6 @@
 #   everything is encrypted, with the key in /etc/cluster/key: totem.secauth (42)
 #   there is one protocol: totem.version (43)
 cluster: testcluster
-serve_name: TestCluster
 nodes:
   due: {id: 2, links: [10.10.10.2], position: 1}
   tre: {id: 3, links: [address-of-tre], position: 2}
@@ -26,4 +25,5 @@ quorum:
   last_man_standing: true
   tie_breaker: [tre, uno]
 fencing: manual
+serve_name: TestCluster
 log: {level: debug}
