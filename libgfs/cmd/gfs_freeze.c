@@ -11,20 +11,17 @@
 
 #include <err.h>
 #include <errno.h>
-#include <signal.h>
-#include <spawn.h>
 #include <unistd.h>
 
 #include "base/duration.h"
 #include "gfs_cmd.h"
 #include "libgfs/fuse/ctl.h"
+#include "process/command.h"
 
 enum {
 	LIMIT_S = 60,
 	LIMIT_MAX_S = 24 * 60 * 60
 };
-
-static volatile sig_atomic_t child;
 
 static uint32_t
 parse_time(const char *text)
@@ -52,54 +49,13 @@ thaw_volume(int fd, const char *dir, uint64_t id)
 	return 1;
 }
 
-static void
-forward_signal(int sig)
-{
-	if (child > 0)
-		(void)kill(child, sig);
-}
-
-/* Returns 0 and the status as a shell has it, or an errno. */
-static int
-run_command(char **argv, int *code)
-{
-	static const int signals[] = { SIGHUP, SIGINT, SIGQUIT, SIGTERM };
-	const struct sigaction sa = { .sa_handler = forward_signal };
-	posix_spawnattr_t attr;
-	sigset_t all, old;
-	int error, status;
-	pid_t pid;
-
-	/* No signal may get lost before the child is known. */
-	sigfillset(&all);
-	sigprocmask(SIG_BLOCK, &all, &old);
-	(void)signal(SIGCHLD, SIG_DFL);
-	posix_spawnattr_init(&attr);
-	posix_spawnattr_setsigmask(&attr, &old);
-	posix_spawnattr_setflags(&attr, POSIX_SPAWN_SETSIGMASK);
-	error = posix_spawnp(&pid, argv[0], NULL, &attr, argv, environ);
-	posix_spawnattr_destroy(&attr);
-	child = error == 0 ? pid : 0;
-	for (size_t i = 0; i < NITEMS(signals); i++)
-		sigaction(signals[i], &sa, NULL);
-	sigprocmask(SIG_SETMASK, &old, NULL);
-	if (error != 0)
-		return error;
-	while (waitpid(pid, &status, 0) == -1)
-		if (errno != EINTR)
-			return errno;
-	child = 0;
-	*code =
-	    WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status);
-	return 0;
-}
-
 int
 cmd_freeze(int argc, char **argv)
 {
 	struct gfs_ctl_freeze f = { .seconds = LIMIT_S };
-	int ch, fd, error, code = 127;
+	int ch, fd, error, status, code = 127;
 	const char *dir;
+	sigset_t mask;
 
 	while ((ch = getopt(argc, argv, "+t:")) != -1) {
 		if (ch != 't')
@@ -117,7 +73,10 @@ cmd_freeze(int argc, char **argv)
 		errx(1, "%s: not frozen: %.*s", dir, (int)sizeof(f.why), f.why);
 	if (argc == 1)
 		return 0;
-	error = run_command(argv + 2, &code);
+	error = command_run(argv[2], argv + 2, &status, &mask);
+	if (error == 0)
+		code = WIFEXITED(status) ? WEXITSTATUS(status) :
+					   128 + WTERMSIG(status);
 	if (thaw_volume(fd, dir, f.id) != 0)
 		code = 1;
 	if (error != 0)

@@ -75,6 +75,14 @@ rights_body() {
 	eventually 30 grep -q 'packets shown' end || atf_fail "it does not end"
 	wait
 
+	# The shell forwards a signal.
+	rm shown end
+	capture alpha >shown 2>end &
+	eventually 30 test -s shown || { cat end; atf_fail "nothing is shown"; }
+	atf_check pkill -TERM -x clustershell --ns "$(cat "$D/alpha/pid")" --nslist pid
+	eventually 30 grep -q 'packets shown' end || atf_fail "SIGTERM is not forwarded"
+	wait
+
 	# Only root can start a capture.
 	atf_check -s exit:77 -e match:'only root can capture packets' \
 	    $L sh alpha -- setpriv --reuid _gfs --clear-groups $O/sbin/clusterd-capture \
@@ -134,6 +142,8 @@ file_body() {
 	atf_check -s exit:65 -o ignore -e match:'short: .*ends too early' $read -k key -r short
 	atf_check -s exit:65 -e match:'key: not a packet capture file' $read -k key -r key
 	atf_check -s exit:66 -e match:'none: No such file' $read -k key -r none
+	# The status is kept even if the caller ignores SIGCHLD.
+	atf_check -s exit:66 -e ignore env --ignore-signal=CHLD $read -k key -r none
 	atf_check -s exit:64 -e match:'would overwrite' $read -k key -r packets -w packets
 	atf_check -s exit:64 -e match:'there is no kind "beat"; the kinds are: hello,' \
 	    $read --kind beat
