@@ -101,6 +101,12 @@ named_body() {
 	atf_check -o not-match:stuck "$L" sh gamma -- "$CS" why lock
 	atf_check "$L" sh beta -- kill -CONT "$mount"
 
+	# A long path loses its beginning.
+	long=$dir/$(printf '%0200d/%0100d' 1 2)
+	atf_check "$L" sh alpha -- mkdir "${long%/*}"
+	behind alpha flock "$long" flock "$long" true
+	has alpha "why lock" '.path // "" | test("^[.]{3}0+1/0+2$") and length == 255'
+
 	# An observer's shell finds the names of local programs by itself.
 	ln -s "$(command -v flock)" "one, two"
 	behind alpha "$PWD/one, two" $dir/whole true
