@@ -446,6 +446,9 @@ enum field_type { FIELD_STR = 1, FIELD_U64, FIELD_BOOL, FIELD_NULL, FIELD_ID };
 #define ROW_FIELDS_MAX	24
 #define ROW_TEXT_MAX	255	/* bytes of a text: programs have room for it */
 
+/* M_MOUNT_TROUBLES has no field for a pid; it follows this text in the cause. */
+#define FAULT_PID_MARK	" (process "
+
 /* Rights of a client, from its socket and its credentials. */
 #define RIGHT_OBSERVE	0x01	/* show, watch */
 #define RIGHT_USE	0x02	/* groups, lockspaces, locks */

@@ -11,6 +11,7 @@
 #include <stdio.h>
 
 #include "glock_work.h"
+#include "ipc/proto.h"
 
 #define SECOND_US UINT64_C(1000000)
 #define STUCK_US  (10 * SECOND_US)
@@ -178,7 +179,7 @@ gfs_call_waits(struct gfs *fs, const struct fiber *fiber, uint64_t inode,
 	if (gl != NULL && gl->type == GL_INODE && !mount_has(fs, gl->number))
 		t.inode = gl->number;
 	if (pid != 0)
-		snprintf(process, sizeof(process), " (process %u)",
+		snprintf(process, sizeof(process), FAULT_PID_MARK "%u)",
 		    (unsigned)pid);
 	snprintf(t.cause, sizeof(t.cause), "%s%s", cause_of(fs, gl, disk_us),
 	    process);

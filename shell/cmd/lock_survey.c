@@ -266,7 +266,6 @@ find_row(const struct table *t, const char *column, const char *text,
 static void
 take_fence_wait(struct survey *s, struct site *at, unsigned volume)
 {
-	static const char process[] = "(process ";
 	struct lock l = { .site = at,
 		.call = "access",
 		.wanted = "any",
@@ -289,8 +288,8 @@ take_fence_wait(struct survey *s, struct site *at, unsigned volume)
 	table_free(t);
 	t = fetch_list(s, at, "fs-troubles", l.space, "fs", "");
 	f = find_row(t, "kind", "waits", &n);
-	if ((pid = strstr(field_str(f, n, "cause"), process)) != NULL) {
-		l.pid = strtoull(pid + strlen(process), NULL, 10);
+	if ((pid = strstr(field_str(f, n, "cause"), FAULT_PID_MARK)) != NULL) {
+		l.pid = strtoull(pid + strlen(FAULT_PID_MARK), NULL, 10);
 		l.inode = l.file = field_num(f, n, "inode");
 		l.resource[0] = '\0';
 	} else {
