@@ -214,9 +214,13 @@ upgrade() {
 }
 
 removal() {
+	# The daemon does not know this mount.
+	on gamma 'truncate -s 128M /tmp/alone; mkdir /srv/alone
+	    mkfs.gfs -Oq -p lock_nolock -j 1 -J 8 -r 32 /tmp/alone
+	    mount -t gfs /tmp/alone /srv/alone'
 	on gamma "$remove"
-	on gamma 'if grep -shE "clusterd|gfs" /proc/*/comm; then exit 1; fi
-	    if grep " /srv/data " /proc/mounts; then exit 1; fi
+	soon gamma '! grep -shE "clusterd|gfs" /proc/*/comm'
+	on gamma 'if grep -E " /srv/(data|alone) " /proc/mounts; then exit 1; fi
 	    test ! -e /usr/sbin/clusterd
 	    test -s /etc/cluster/cluster.yaml
 	    test -s /etc/cluster/key
