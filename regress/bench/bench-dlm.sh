@@ -14,8 +14,8 @@
 #   SECONDS_EACH  duration of a sample (1)
 #   LOCKS         locks of all nodes in a recovery (500000)
 #   DETECT        membership.detect (normal); a busy host needs wan
-#   BASE          a build directory of "second" of regress/release-list; by
-#                 default it is built from git
+#   BASE          a build directory to compare with; by default, "second" of
+#                 regress/release-list is built from git
 #   PEERS         the folder with dlmbench.c (regress/bench/peers)
 
 set -u
@@ -32,6 +32,7 @@ takes 0 "$PARTS" "lab=5 + 8 * $REPS * $SECONDS_EACH" \
     "recovery=($REPS < 3 ? $REPS : 3) * (10 + $LOCKS / 30000)" \
     "guests=20 + 7 * $REPS * $SECONDS_EACH"
 name=${LAB:-dlm$$}
+case $BASE in '' | second | "$(base_commit)") rival=$(base_commit) ;; *) rival=BASE ;; esac
 
 fail() {
 	echo "bench-dlm: $*" >&2
@@ -187,9 +188,7 @@ mkdir -p "$out"
 for part in $PARTS; do
 	case $part in
 	lab | recovery)
-		case $BASE in '' | second | "$(base_commit)")
-			BASE=$(build_base) || exit 1 ;;
-		esac
+		[ "$rival" = BASE ] || BASE=$(build_base) || exit 1
 		[ -e "$BASE/lib/libclusterd.so.0" ] ||
 		    fail "BASE: $BASE has no lib/libclusterd.so.0; name a build directory"
 		BASE=$(cd "$BASE" && pwd) ;;
@@ -209,7 +208,7 @@ for part in $PARTS; do
 done
 
 {
-	heading "In the lab" "$(base_commit)"
+	heading "In the lab" "$rival"
 	row local16 '>=2' "pairs/s, 16 outstanding, local master"
 	row remote16 '>=2' "pairs/s, 16 outstanding, remote master"
 	row local1 '>=1' "pairs/s, one outstanding, local master"
