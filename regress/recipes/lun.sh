@@ -5,6 +5,7 @@
 # Three nodes use an iSCSI disk through two paths each, with fence_mpath.  qemu's
 # guest on alpha and writers on alpha and beta lose nothing and see no error,
 # while paths fail, the LUN grows, and gamma is fenced with writes queued.
+# gamma then needs a reboot, and mounts the volume after it.
 #
 # All machines are user-mode-linux guests; delta is the array.  Link 0 connects
 # the nodes, and links 1 and 2 are the paths.
@@ -178,6 +179,19 @@ grow() {
 	all_write
 }
 
+# A guest keeps no files, and has no init that starts its services.
+reboot_gamma() {
+	must gamma "tar -C / -cf $D/gamma.tar etc/iscsi etc/multipath etc/multipath.conf \
+	    etc/cluster var/lib/clusterd --ignore-failed-read var/lib/iscsi"
+	{ "$L" kill gamma && "$L" on gamma; } || fail "gamma does not boot"
+	must gamma "$GUEST boot $INITIATOR && tar -C / -xf $D/gamma.tar &&
+	    systemctl start iscsid && iscsiadm -m node --loginall=automatic &&
+	    systemctl start multipathd"
+	paths gamma 2
+	soon gamma "test -b $DISK"
+	must gamma 'systemctl start clusterd'
+}
+
 # gamma overwrites a block in place, so a late write would replace beta's.
 fence() {
 	overwrite="dd of=/srv/data/block bs=4096 conv=notrunc,sync oflag=direct"
@@ -194,10 +208,14 @@ fence() {
 
 	links heal gamma 1 2
 	paths gamma 2
-	soon gamma 'grep "Invalid exchange" /run/raw && grep error /run/late'
+	soon gamma 'tail /run/raw /run/late; ps -eLo stat,wchan,comm | grep "^[DZ]"
+	    grep "Invalid exchange" /run/raw && grep error /run/late'
 	grep "not authorised for registration" "$D/gamma/multipathd.log" ||
 	    fail "multipathd has not missed gamma's key"
-	soon gamma 'timeout 110 grep -a beta /srv/data/block'
+	soon gamma '! pgrep -x clusterd && clustershell health 2>&1 | grep "needs a reboot"'
+	keys gamma 0
+	reboot_gamma
+	must gamma 'clustershell wait fs data 140 && grep -a beta /srv/data/block'
 	keys gamma 2
 	cmp -n 65536 /dev/zero "$D/volume.img" || fail "gamma's write has landed"
 	must alpha 'grep -a beta /srv/data/block'
