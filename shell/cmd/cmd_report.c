@@ -61,6 +61,8 @@ collect_output(int (*fn)(const void *), const void *arg, struct wbuf *w)
 	if (interrupt_seen() || pipe2(fd, O_CLOEXEC) == -1)
 		return NOT_RUN;
 	fflush(NULL);
+	/* An inherited SIG_IGN would discard the status. */
+	(void)signal(SIGCHLD, SIG_DFL);
 	pid = fork();
 	if (pid == 0) {
 		signal(SIGINT, SIG_DFL);

@@ -102,6 +102,13 @@ archive_body() {
 	screen 50 health
 	atf_check -o match:'^ +next: ' cat screen
 
+	# A program's failure is noticed even if the caller ignores SIGCHLD.
+	mkdir failing
+	printf '#!/bin/sh\necho failed\nexit 1\n' >failing/journalctl
+	chmod +x failing/journalctl
+	atf_check -o match:'missing: logs/kernel' env --ignore-signal=CHLD \
+	    PATH="$PWD/failing:$PATH" "$O/bin/clustershell" -s none report ignored.tar
+
 	# The arguments of programs may be passwords.
 	cat c.yaml - >programs.yaml <<-END
 	membership: {provider: {run: [/usr/bin/true, --password, Geheim-provider]}}
