@@ -32,23 +32,16 @@ const struct keyring *next_node_agreed(const struct node *);
 bool next_node_keepalives(const struct node *, struct keepalives *);
 uint64_t next_node_knows_reset(const struct node *, uint16_t);
 
-const struct build build_this = { "this", WIRE_FEATURES, node_new, node_free,
-	node_step, node_deadline, node_check, node_get_view, node_over,
-	node_get_load, node_refused, node_skipped, node_get_last_view,
-	node_view_is, node_lease, node_refused_key, node_ring, node_agreed,
-	node_keepalives, node_knows_reset };
-static const struct build build_first = { "first", FEATURES_FIRST, node_new,
-	node_free, node_step, node_deadline, node_check, node_get_view,
-	node_over, node_get_load, node_refused, node_skipped,
-	node_get_last_view, node_view_is, node_lease, node_refused_key,
-	node_ring, node_agreed, node_keepalives, node_knows_reset };
-/* 582bc330 has no bit of a view from FEATURE_AGREE on. */
-static const struct build build_third = { "third",
-	WIRE_FEATURES & ~((UINT64_C(1) << 32) - FEATURE_AGREE), node_new,
-	node_free, node_step, node_deadline, node_check, node_get_view,
-	node_over, node_get_load, node_refused, node_skipped,
-	node_get_last_view, node_view_is, node_lease, node_refused_key,
-	node_ring, node_agreed, node_keepalives, node_knows_reset };
+#define THIS_CORE                                                              \
+	node_new, node_free, node_step, node_deadline, node_check,             \
+	    node_get_view, node_over, node_get_load, node_refused,             \
+	    node_skipped, node_get_last_view, node_view_is, node_lease,        \
+	    node_refused_key, node_ring, node_agreed, node_keepalives,         \
+	    node_knows_reset
+
+const struct build build_this = { "this", WIRE_FEATURES, THIS_CORE };
+static const struct build build_first = { "first", FEATURES_FIRST, THIS_CORE };
+static const struct build build_third = { "third", FEATURES_THIRD, THIS_CORE };
 const struct build build_next = { "next", WIRE_FEATURES | 2, next_node_new,
 	next_node_free, next_node_step, next_node_deadline, next_node_check,
 	next_node_get_view, next_node_over, next_node_get_load,

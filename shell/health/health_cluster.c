@@ -268,8 +268,8 @@ node_absent(struct health *h)
 }
 
 /*
- * A peer is older if its session lacks a feature of this node.  Bits 32 and up
- * depend on the processor (AES), not on the version.
+ * A peer is older if its session lacks a feature of this node.  No daemon shows
+ * the bits that depend on the processor.
  */
 void
 peer_version(struct health *h)
@@ -284,8 +284,7 @@ peer_version(struct health *h)
 	for (i = 0; get_peer_row(h, i, &r); i++)
 		if (is(&r, "state", "up") &&
 		    (num(&r, "protocol") < num(&self, "protocol") ||
-			(num(&self, "features") & ~num(&r, "features") &
-			    UINT32_MAX) != 0))
+			(num(&self, "features") & ~num(&r, "features")) != 0))
 			health_name_add(&older, str(&r, "node"));
 	health_names_end(&older);
 	if (older.n > 0)

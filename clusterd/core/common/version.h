@@ -8,8 +8,8 @@
  * before the next view.  What two peers alone must understand asks for the
  * session's; what is ordered or replicated asks for the view's.
  *
- * The bits from 32 on are of sessions only: nothing that is ordered or replicated
- * depends on them.
+ * Each release adds one bit, for all its changes to messages and replicated
+ * state.  No view has the bits of FEATURES_SESSION.
  *
  * A view without a feature may follow one with it.  So what a feature puts
  * into replicated state or on the disk must have a form without it, which is
@@ -30,87 +30,99 @@
 
 #define WIRE_HEADER_VERSION 1		/* of header and preamble; it stays */
 #define WIRE_VERSION_MIN 1		/* oldest we still speak */
+#define FEATURE_BIT(n)	(UINT64_C(1) << (n))
 /* Bits 0 and 2 to 5.  Every version has them; the first one looks for them, and
    leaves out what they stand for where one is missing. */
 #define FEATURES_FIRST	UINT64_C(0x3d)
 /* A master that leaves a lockspace tells the values of its resources; and who
    only joins moves no large directory. */
-#define FEATURE_BEQUEST	UINT64_C(64)
+#define FEATURE_BEQUEST	FEATURE_BIT(6)
 /* Results of fences, and the fence table, have all classes of evidence; members
    say which lockspaces they are in for a mount. */
-#define FEATURE_EVIDENCE UINT64_C(128)
+#define FEATURE_EVIDENCE FEATURE_BIT(7)
 /* Who comes late is waited for at its recovery level, and told why it cannot be given
    the state of its group. */
-#define FEATURE_LATE	UINT64_C(256)
+#define FEATURE_LATE	FEATURE_BIT(8)
 /* What a program of a lost node owned passes on only when that program has been told,
    and members keep it until then. */
-#define FEATURE_HEIRS	UINT64_C(512)
+#define FEATURE_HEIRS	FEATURE_BIT(9)
 /* Members ask each other to hold programs back that write more than others read. */
-#define FEATURE_PACE	UINT64_C(1024)
+#define FEATURE_PACE	FEATURE_BIT(10)
 /* Programs have locks on files of shared volumes (plock.h). */
-#define FEATURE_PLOCK	UINT64_C(2048)
+#define FEATURE_PLOCK	FEATURE_BIT(11)
 /* Members change over to another cluster.yaml together, and give it to those who were
    away (conf_commit.h). */
-#define FEATURE_REVISE	UINT64_C(4096)
+#define FEATURE_REVISE	FEATURE_BIT(12)
 /* Nodes answer questions of each other's clients (show_remote.h). */
-#define FEATURE_ASK	UINT64_C(8192)
+#define FEATURE_ASK	FEATURE_BIT(13)
 /* A cluster.yaml travels with its signature (clusterd/reload/signature.h). */
-#define FEATURE_SIGNED	UINT64_C(16384)
+#define FEATURE_SIGNED	FEATURE_BIT(14)
 /* A reload may change fences through disks and watchdogs, and nodes beside a quorum disk. */
-#define FEATURE_REFIT	UINT64_C(32768)
+#define FEATURE_REFIT	FEATURE_BIT(15)
 /* Nodes tell each other their versions, standby, and the stop of all (maintenance.h). */
-#define FEATURE_UPKEEP	UINT64_C(65536)
+#define FEATURE_UPKEEP	FEATURE_BIT(16)
 /* Lockspaces grant locks while a lost member is not fenced yet (dlm_absent.c). */
-#define FEATURE_EARLY	UINT64_C(131072)
+#define FEATURE_EARLY	FEATURE_BIT(17)
 /* Members follow a membership provider's advice (member_provider.c). */
-#define FEATURE_PROVIDER UINT64_C(262144)
+#define FEATURE_PROVIDER FEATURE_BIT(18)
 /* Lockspaces have an owner, a group and a mode (lspace_keep.c). */
-#define FEATURE_RIGHTS	UINT64_C(524288)
+#define FEATURE_RIGHTS	FEATURE_BIT(19)
 /* Nodes search for deadlocks among the owners of locks (dlm_deadlock.c). */
-#define FEATURE_DEADLOCK UINT64_C(1048576)
+#define FEATURE_DEADLOCK FEATURE_BIT(20)
 /* Bit 21 is never set: a node that has it would prune without FEATURE_AGREE. */
 /* Links may have TIPC addresses (base/transport.h). */
-#define FEATURE_TIPC	UINT64_C(4194304)
+#define FEATURE_TIPC	FEATURE_BIT(22)
 /* Members compare their plans of a recovery (dlm_plan.c), and may prune the directory.
    A new master keeps a resource for the requests that waited for it. */
-#define FEATURE_AGREE	UINT64_C(8388608)
+#define FEATURE_AGREE	FEATURE_BIT(23)
 /* A victim that is only cut off from the disks stays on record (fencing_cut.c). */
-#define FEATURE_CUT	UINT64_C(16777216)
+#define FEATURE_CUT	FEATURE_BIT(24)
 /* The device of a volume may be UUID= or LABEL= (host/volume_id.h). */
-#define FEATURE_TAGS	UINT64_C(33554432)
+#define FEATURE_TAGS	FEATURE_BIT(25)
 /* Orders the cancellation of a fence request (fencing_cancel.3). */
-#define FEATURE_CANCEL	UINT64_C(67108864)
+#define FEATURE_CANCEL	FEATURE_BIT(26)
 /* An entry of filesystems may name its nodes. */
-#define FEATURE_FS_NODES UINT64_C(134217728)
+#define FEATURE_FS_NODES FEATURE_BIT(27)
 /* Nodes rate their paths, and members omit a sick node (member_sick.c). */
-#define FEATURE_SICK	UINT64_C(268435456)
+#define FEATURE_SICK	FEATURE_BIT(28)
 /* Standby is ordered (maintenance_cmd.c); the leader takes unblock and override. */
-#define FEATURE_COMMANDS UINT64_C(536870912)
+#define FEATURE_COMMANDS FEATURE_BIT(29)
 /* Members admit no node while a device runs against it (fencing_successor.c). */
-#define FEATURE_ADMIT	UINT64_C(1073741824)
+#define FEATURE_ADMIT	FEATURE_BIT(30)
 /* Jobs start while a fence is pending (lspace.c, E4), and a coordinator reports that
    the quorum device has chosen other nodes (member_qdevice.4). */
-#define FEATURE_FAILOVER UINT64_C(2147483648)
-/* Feature bits we have, in views, too. */
-#define FEATURES	(FEATURES_FIRST | FEATURE_BEQUEST | FEATURE_EVIDENCE | \
-			    FEATURE_UPKEEP | FEATURE_EARLY | FEATURE_PROVIDER | \
+#define FEATURE_FAILOVER FEATURE_BIT(31)
+#define FEATURE_AES	FEATURE_BIT(32)	/* opens WV_ENGINE_AES */
+#define FEATURE_STEADY	FEATURE_BIT(33)	/* nobody slews its clock */
+#define FEATURE_REMOVED	FEATURE_BIT(34)	/* reads WF_REMOVED */
+/* Every change of version 0.3. */
+#define FEATURE_0_3	FEATURE_BIT(35)
+
+/* Nothing that is ordered or replicated depends on these. */
+#define FEATURES_SESSION (FEATURE_AES | FEATURE_STEADY | FEATURE_REMOVED)
+
+/* The features of a view with a node of each release in regress/release-list. */
+#define FEATURES_SECOND	(FEATURES_FIRST | FEATURE_BEQUEST | FEATURE_EVIDENCE | \
 			    FEATURE_LATE | FEATURE_HEIRS | FEATURE_PACE | \
-			    FEATURE_RIGHTS | FEATURE_DEADLOCK | FEATURE_CUT | \
-			    FEATURE_PLOCK | FEATURE_REVISE | FEATURE_ASK | \
-			    FEATURE_TIPC | FEATURE_SIGNED | FEATURE_REFIT | \
-			    FEATURE_AGREE | FEATURE_TAGS | FEATURE_CANCEL | \
-			    FEATURE_FS_NODES | FEATURE_SICK | \
-			    FEATURE_COMMANDS | FEATURE_ADMIT | FEATURE_FAILOVER)
+			    FEATURE_PLOCK | FEATURE_REVISE | FEATURE_ASK)
+#define FEATURES_THIRD	(FEATURES_SECOND | FEATURE_SIGNED | FEATURE_REFIT | \
+			    FEATURE_UPKEEP | FEATURE_EARLY | FEATURE_PROVIDER | \
+			    FEATURE_RIGHTS | FEATURE_DEADLOCK | FEATURE_TIPC)
+#define FEATURES_FOURTH	(FEATURES_THIRD | FEATURE_AGREE | FEATURE_CUT | \
+			    FEATURE_TAGS | FEATURE_CANCEL | FEATURE_FS_NODES | \
+			    FEATURE_SICK | FEATURE_COMMANDS | FEATURE_ADMIT | \
+			    FEATURE_FAILOVER)
+/* ... and of this build. */
+#define FEATURES	(FEATURES_FOURTH | FEATURE_0_3)
 #ifdef WIRE_NEXT
 #define WIRE_VERSION	2
-#define FEATURE_PAD	UINT64_C(2)
+#define FEATURE_PAD	FEATURE_BIT(1)
 #define WIRE_FEATURES	(FEATURES | FEATURE_PAD)
 #else
 #define WIRE_VERSION	1		/* newest we speak */
 #define WIRE_FEATURES	FEATURES
 #endif
-#define FEATURE_AES	(UINT64_C(1) << 32) /* opens WV_ENGINE_AES */
-#define FEATURE_STEADY	(UINT64_C(1) << 33) /* nobody slews its clock */
-#define FEATURE_REMOVED	(UINT64_C(1) << 34) /* reads WF_REMOVED */
+
+_Static_assert((WIRE_FEATURES & FEATURES_SESSION) == 0, "a view has a session's bit");
 
 #endif /* CORE_VERSION_H */
