@@ -4,6 +4,7 @@
 /* Health checks of quorum, peers, fencing, links, lockspaces and the key. */
 
 #include "health_check.h"
+#include "ipc/session_bits.h"
 
 /* A normal recovery is shorter than this. */
 #define RECOVERY_US UINT64_C(10000000)
@@ -284,7 +285,8 @@ peer_version(struct health *h)
 	for (i = 0; get_peer_row(h, i, &r); i++)
 		if (is(&r, "state", "up") &&
 		    (num(&r, "protocol") < num(&self, "protocol") ||
-			(num(&self, "features") & ~num(&r, "features")) != 0))
+			(num(&self, "features") & ~num(&r, "features") &
+			    ~FEATURES_SESSION) != 0))
 			health_name_add(&older, str(&r, "node"));
 	health_names_end(&older);
 	if (older.n > 0)

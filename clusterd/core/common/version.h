@@ -26,11 +26,10 @@
 #ifndef CORE_VERSION_H
 #define CORE_VERSION_H
 
-#include <stdint.h>
+#include "ipc/session_bits.h"
 
 #define WIRE_HEADER_VERSION 1		/* of header and preamble; it stays */
 #define WIRE_VERSION_MIN 1		/* oldest we still speak */
-#define FEATURE_BIT(n)	(UINT64_C(1) << (n))
 /* Bits 0 and 2 to 5.  Every version has them; the first one looks for them, and
    leaves out what they stand for where one is missing. */
 #define FEATURES_FIRST	UINT64_C(0x3d)
@@ -92,14 +91,8 @@
 /* Jobs start while a fence is pending (lspace.c, E4), and a coordinator reports that
    the quorum device has chosen other nodes (member_qdevice.4). */
 #define FEATURE_FAILOVER FEATURE_BIT(31)
-#define FEATURE_AES	FEATURE_BIT(32)	/* opens WV_ENGINE_AES */
-#define FEATURE_STEADY	FEATURE_BIT(33)	/* nobody slews its clock */
-#define FEATURE_REMOVED	FEATURE_BIT(34)	/* reads WF_REMOVED */
 /* Every change of version 0.3. */
 #define FEATURE_0_3	FEATURE_BIT(35)
-
-/* Nothing that is ordered or replicated depends on these. */
-#define FEATURES_SESSION (FEATURE_AES | FEATURE_STEADY | FEATURE_REMOVED)
 
 /* The features of a view with a node of each release in regress/release-list. */
 #define FEATURES_SECOND	(FEATURES_FIRST | FEATURE_BEQUEST | FEATURE_EVIDENCE | \
