@@ -197,7 +197,10 @@ node_lost(struct health *h)
 		if (is(&r, "state", "lost"))
 			health_report(h, str(&r, "node"),
 			    fence_time(h, str(&r, "node"), "lost_us"), "fence",
-			    "%s is lost and not fenced yet", str(&r, "node"));
+			    "%s is lost and not fenced yet%s%s",
+			    str(&r, "node"),
+			    str(&r, "admission")[0] != '\0' ? "; " : "",
+			    str(&r, "admission"));
 }
 
 void
@@ -235,8 +238,13 @@ node_held(struct health *h)
 	struct row r;
 	unsigned i;
 
-	for (i = 0; get_peer_row(h, i, &r); i++)
-		if (is(&r, "state", "held"))
+	/* This node has an admission only while it is on probation. */
+	for (i = 0; row_at(h, A_NODES, i, &r); i++)
+		if (str(&r, "admission")[0] != '\0' &&
+		    (is(&r, "state", "held") || num(&r, "self") != 0))
+			health_report(h, str(&r, "node"), 0, "events", "%s",
+			    str(&r, "admission"));
+		else if (is(&r, "state", "held"))
 			health_report(h, str(&r, "node"), 0, "events",
 			    "%s was lost repeatedly or has bad links: the other "
 			    "nodes delay its next join",
@@ -263,15 +271,14 @@ node_absent(struct health *h)
 			    "%s is absent", str(&r, "node"));
 		else if (is(&r, "state", "joining"))
 			health_report(h, str(&r, "node"), 0, next,
-			    "%s is reachable, but not a member yet",
-			    str(&r, "node"));
+			    "%s is reachable, but not a member yet%s%s",
+			    str(&r, "node"),
+			    str(&r, "admission")[0] != '\0' ? ": " : "",
+			    str(&r, "admission"));
 	}
 }
 
-/*
- * A peer is older if its session lacks a feature of this node.  No daemon shows
- * the bits that depend on the processor.
- */
+/* A peer is older if its session lacks a feature that this node has in views. */
 void
 peer_version(struct health *h)
 {

@@ -106,13 +106,17 @@ enum note_type {
 	/* order -> all: every member of the view has the same state now. */
 	NOTE_SYNCED,
 
-	/* fencing -> lspace (node, inc), in the total order: the incarnation is
+	/* fencing -> lspace, member (node, inc), in the total order: it is
 	   fenced or harmless.  A second note may follow EVID_FABRIC. */
 	NOTE_FENCED,
 	/* fencing -> member (node, inc): a device runs against the node. */
 	NOTE_FENCE_RUNS,
-	/* unfence -> lspace: this node may write to the shared disks. */
+	/* unfence -> fencing, lspace: this node may write to the shared disks. */
 	NOTE_UNFENCED,
+	/* unfence -> lspace: whether a lost node may have removed our key. */
+	NOTE_KEY_DOUBTED,
+	/* member -> lspace: this node is a member, and not on probation. */
+	NOTE_ADMITTED,
 	/* fencing -> history (data = struct fence_record): a fence is over. */
 	NOTE_FENCE_OVER,
 	/* lspace -> plock, dlm (lsid): the lockspace changes its state. */
@@ -246,6 +250,12 @@ struct note_trim {
 	bool		 shares_past;	/* this node has that view's history */
 };
 
+/* Both are 0 when the attempt is over. */
+struct note_fence_runs {
+	uint64_t	 until;		/* admit no successor before */
+	uint64_t	 result_by;	/* yield to no other fork before */
+};
+
 struct note_ls_stage {
 	uint64_t	 epoch;
 	enum ls_stage	 done;
@@ -300,8 +310,8 @@ struct note {
 		struct { uint64_t epoch; }		 synced;
 
 		struct { enum evidence evidence; }	 fenced;
-		/* Admit no successor until then; 0: the attempt is over. */
-		struct { uint64_t until; }		 fence_runs;
+		struct note_fence_runs			 fence_runs;
+		bool					 key_doubted;
 		const struct ls_event			*ls;
 		struct note_ls_stage			 ls_stage;
 		struct note_ls_bound			 ls_bound;

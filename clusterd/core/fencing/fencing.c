@@ -461,6 +461,7 @@ view_lost(struct fencing *f, const struct view *view, bool back,
 			continue;
 		v = fencing_add(f, view->lost[i].node, view->lost[i].inc, bus);
 		v->startup = view->scratch || back;
+		v->had_key = f->keyed || view->scratch;
 		open_entry(f, v, must_be_fenced(f, view, v->node, v->inc), bus);
 		cut_recall(f, v, bus);
 	}
@@ -772,6 +773,7 @@ ordered(struct fencing *f, const struct note *note, struct bus *bus)
 		got_claim(f, v, type, &r, note, bus);
 		break;
 	case FM_LIVES:
+		key_received(f, node, inc);
 		if (rbuf_done(&r) && v != NULL && v->state == FS_DONE)
 			alarm_received(f, v, note->node, bus);
 		break;
@@ -856,6 +858,9 @@ fencing_note(struct fencing *f, const struct note *note, struct bus *bus)
 	case NOTE_LEASE:
 		f->leased = note->lease.held;
 		break;
+	case NOTE_UNFENCED:
+		f->unfenced = true;
+		break;
 	case NOTE_SYNCED:
 		/* One that is delivered as its view ends is too late. */
 		f->synced = f->primary && !f->wedged &&
@@ -890,6 +895,7 @@ fencing_note(struct fencing *f, const struct note *note, struct bus *bus)
 	distrust_resend(f, bus);
 	alive_send(f, bus);
 	reset_announce(f, bus);
+	key_announce(f, bus);
 	fence_cancel_send(f, bus);
 	run_start_due(f, bus);
 }

@@ -35,7 +35,8 @@ struct fencing *fencing_new(const struct conf *, uint16_t self, uint64_t inc,
 	    bool (*may_run)(const void *, uint16_t, uint64_t), const void *arg);
 void	 fencing_free(struct fencing *);
 /* NOTE_VIEW, NOTE_WEDGE, NOTE_LEASE, NOTE_SYNCED, NOTE_ORDERED, NOTE_SNAP_WANT,
-   NOTE_SNAP_LOAD, NOTE_PEER_*, NOTE_REQUEST (M_COMMAND), NOTE_CLIENT_GONE. */
+   NOTE_SNAP_LOAD, NOTE_PEER_*, NOTE_REQUEST (M_COMMAND), NOTE_CLIENT_GONE,
+   NOTE_UNFENCED. */
 void	 fencing_note(struct fencing *, const struct note *, struct bus *);
 /* Before the first note: a watchdog resets this machine after so many us. */
 void	 fencing_arm(struct fencing *, uint64_t us);

@@ -20,7 +20,8 @@ struct fence_successor {
 	uint64_t delay_until;	/* no claim before then; 0: not set yet */
 	bool	 claimed;	/* the attempt counts as started */
 	uint64_t runs_until;	/* ... and its agents time out then */
-	uint64_t told;		/* in the last NOTE_FENCE_RUNS */
+	uint64_t result_by;	/* its result is overdue then; 0: none runs */
+	struct note_fence_runs told;	/* the last one */
 	bool	 reported;	/* an event has named the wait for them */
 };
 
@@ -31,7 +32,8 @@ enum fence_msg {
 	FM_CONFIRM,	/* the operator says it is off */
 	FM_LEAVE,	/* the operator wants it to leave */
 	FM_CLAIM,	/* u32 attempt: its executor is about to start it */
-	FM_LIVES,	/* it has answered what was sent to it after its fence */
+	FM_LIVES,	/* it has answered what was sent to it after its fence; about
+			   the sender itself, see fencing_key.1 */
 	FM_HEARD,	/* u8 enum hears_word, by who says so; u64 epoch, in a
 			   view with FEATURE_EVIDENCE */
 	FM_DOUBT,	/* str device; str why: it has lied about the victim; u64
@@ -99,6 +101,7 @@ struct victim {
 	/* This node's own. */
 	uint16_t	 asked_by;	/* its operator wanted it; 0: not known */
 	const char	*why;		/* ... or why it must be; NULL: not known */
+	bool		 had_key;	/* we had, before its loss (fencing_key.1) */
 	uint8_t		 said;		/* 1 + our last word in this view; 0: none */
 	bool		 heard;		/* it lives, by us: the others are to be told */
 	uint64_t	 spared_in;	/* the view in which we said that it is spared, */
@@ -204,6 +207,9 @@ struct fencing {
 	bool			 armed_reported;	/* in this view */
 	bool			 sure;	/* this life was in a view that cannot fork, */
 	bool			 torn;	/* and came into one that can, with locks */
+	bool			 unfenced;	/* NOTE_UNFENCED has come, */
+	bool			 keyed;		/* and then our own FM_LIVES */
+	uint64_t		 keyed_in;	/* view in which we last sent it */
 	unsigned		 nwaiters;
 	struct fence_waiter	 waiters[FENCING_WAITERS];
 };
@@ -294,6 +300,12 @@ void	 cut_resume(struct fencing *, struct victim *, struct bus *);
 void	 cut_view(struct fencing *, struct bus *);
 /* For each new entry of a view. */
 void	 cut_recall(const struct fencing *, struct victim *, struct bus *);
+
+/* fencing_key.c */
+void	 key_announce(struct fencing *, struct bus *);
+void	 key_received(struct fencing *, uint16_t node, uint64_t inc);
+/* Must this node leave the attempt's level alone?  Writes the run's text. */
+bool	 key_is_late(const struct fencing *, struct victim *);
 
 /* fencing_table.c */
 void	 fencing_give_snapshot(const struct fencing *, struct bus *);

@@ -180,7 +180,8 @@ start_run(struct fencing *f, struct victim *v, struct bus *bus)
 	v->run.evidence = (enum evidence)0;
 	v->run.text[0] = '\0';
 	v->run.n = 0;
-	if (level_doubted(f, cn, level, v->run.text, sizeof(v->run.text))) {
+	if (level_doubted(f, cn, level, v->run.text, sizeof(v->run.text)) ||
+	    key_is_late(f, v)) {
 		send_result(f, v, false, bus);
 		return;
 	}

@@ -28,6 +28,8 @@
 
 /* A join takes some 200 ms even with the shortest timers. */
 #define DELAY_MIN_US UINT64_C(500000)
+/* A job may queue for one timeout, run for another, and then verify. */
+#define VERIFY_US UINT64_C(60000000)
 
 static bool
 hears_successor(const struct fencing *f, const struct victim *v, uint64_t now)
@@ -44,7 +46,7 @@ successor_start_attempt(const struct fencing *f, struct victim *v,
 {
 	const struct conf_device *d;
 	const struct conf_level *l;
-	uint64_t until = 0;
+	uint64_t until = 0, result_by = 0;
 
 	if (v->state != FS_PENDING || fencing_rounds(f, v) == 0)
 		return;
@@ -53,16 +55,20 @@ successor_start_attempt(const struct fencing *f, struct victim *v,
 		d = &f->conf->devices[l->devices[i]];
 		if (d->driver == DRIVER_AGENT) /* fencing_successor.2 */
 			until = MAX(until, bus->now + d->timeout_us);
+		if (d->driver != DRIVER_WATCHDOG)
+			result_by = MAX(result_by,
+			    bus->now + 2 * d->timeout_us + VERIFY_US);
 	}
 	v->successor.claimed = true;
 	v->successor.runs_until = until;
+	v->successor.result_by = result_by;
 }
 
 void
 successor_end_attempt(struct victim *v)
 {
 	v->successor.claimed = v->successor.reported = false;
-	v->successor.runs_until = 0;
+	v->successor.runs_until = v->successor.result_by = 0;
 }
 
 /* Only the executor knows that its claim was void, or its agents stopped. */
@@ -110,7 +116,8 @@ void
 successor_update(const struct fencing *f, struct victim *v, struct bus *bus)
 {
 	bool applies = v->state == FS_PENDING && !v->requested;
-	uint64_t until = 0;
+	struct note_fence_runs *told = &v->successor.told;
+	uint64_t until = 0, result_by;
 	struct note *n;
 
 	if (applies)
@@ -121,13 +128,14 @@ successor_update(const struct fencing *f, struct victim *v, struct bus *bus)
 		delay_attempt(f, v, bus);
 		report_wait(v, until, bus);
 	}
-	if (until == v->successor.told)
+	result_by = v->state == FS_PENDING ? v->successor.result_by : 0;
+	if (until == told->until && result_by == told->result_by)
 		return;
-	v->successor.told = until;
+	*told = (struct note_fence_runs){ until, result_by };
 	n = bus_note(bus, NOTE_FENCE_RUNS, NULL, 0);
 	n->node = v->node;
 	n->inc = v->inc;
-	n->fence_runs.until = until;
+	n->fence_runs = *told;
 }
 
 uint64_t

@@ -122,6 +122,7 @@ fencing_load_snapshot(struct fencing *f, const struct note *note,
 			r.err |= f->v[j].node == f->v[i].node &&
 			    f->v[j].inc == f->v[i].inc;
 		f->v[i].since = f->v[i].start_at = bus->now;
+		f->v[i].had_key = f->view.scratch;
 		f->v[i].nag_at = bus->now + FENCING_NAG_US;
 		if (f->v[i].startup)
 			fencing_may_be_late(f, &f->v[i], bus);

@@ -32,6 +32,10 @@
  *            the first, it would also cut off the others (unfence.4).  So
  *            devices.4 only warns, and names the commands: register on each
  *            node, then reserve.
+ * unfence.6  A lost node that could go on alone may have removed our key, and
+ *            changed what our mounts have cached.  So when that node is fenced,
+ *            confirmed or back, we check our key before any lockspace resumes
+ *            here.  Without the key this incarnation ends.
  *
  * clusterd-protocol(7), section 8.2.
  */
@@ -50,14 +54,16 @@ struct unfence {
 	const struct conf *conf;
 	uint16_t self;
 	bool (*used)(const void *, uint16_t, uint64_t);
-	bool (*fence_pending)(const void *);
+	bool (*fence_pending)(const void *, uint16_t);
 	const void *arg;
 	struct view view;
-	bool in;	 /* the view is primary and synced */
-	unsigned member; /* view index of the next key to check */
-	bool checks_key; /* a key check is running */
-	unsigned device; /* the next device; ndevices: DONE */
-	uint32_t req;	 /* the running request; 0: none */
+	bool in;	  /* the view is primary and synced */
+	unsigned member;  /* view index of the next key to check */
+	bool checks_key;  /* a key check is running */
+	unsigned device;  /* the next device; ndevices: DONE */
+	bool doubted;	  /* unfence.6 */
+	unsigned recheck; /* the next device on which to check our key */
+	uint32_t req;	  /* the running request; 0: none */
 	uint32_t last;
 	unsigned failed; /* times in a row */
 	uint64_t at;	 /* us: next attempt */
@@ -80,7 +86,7 @@ skip_to_needed(struct unfence *u)
 struct unfence *
 unfence_new(const struct conf *conf, uint16_t self,
     bool (*used)(const void *, uint16_t, uint64_t),
-    bool (*fence_pending)(const void *), const void *arg)
+    bool (*fence_pending)(const void *, uint16_t), const void *arg)
 {
 	struct unfence *u = calloc(1, sizeof(*u));
 
@@ -107,11 +113,59 @@ unfence_done(const struct unfence *u)
 	return u->device == u->conf->ndevices;
 }
 
+/* The keys are checked when all are registered. */
+static bool
+rechecks(const struct unfence *u)
+{
+	return u->doubted && unfence_done(u);
+}
+
 static bool
 is_due(const struct unfence *u)
 {
-	return u->in && u->req == 0 && !unfence_done(u) &&
-	    !u->fence_pending(u->arg);
+	if (!u->in || u->req != 0)
+		return false;
+	if (rechecks(u))
+		return !u->fence_pending(u->arg, 0);
+	return !unfence_done(u) && !u->fence_pending(u->arg, u->self);
+}
+
+static unsigned
+get_device(const struct unfence *u)
+{
+	return rechecks(u) ? u->recheck : u->device;
+}
+
+/* Sets the doubt if a device from this index on has a key of ours. */
+static void
+doubt_keys(struct unfence *u, unsigned device, struct bus *bus)
+{
+	const struct conf *c = u->conf;
+	bool was = u->doubted;
+
+	while (device < c->ndevices &&
+	    (c->fence_manual || !conf_agent_reserves(&c->devices[device]) ||
+		conf_device_target(&c->devices[device], u->self) == -1))
+		device++;
+	u->recheck = device;
+	u->doubted = device < c->ndevices;
+	u->why[0] = '\0';
+	if (was != u->doubted)
+		bus_note(bus, NOTE_KEY_DOUBTED, NULL, 0)->key_doubted = !was;
+}
+
+/* unfence.6.  With two_node, a node that is back may have been alone. */
+static bool
+has_lost_rival(const struct view *v)
+{
+	for (unsigned i = 0; v->primary && i < v->nlost; i++) {
+		if (!v->lost[i].clean &&
+		    (view_forks(v) ||
+			(v->elect.two_node &&
+			    view_find(v, v->lost[i].node) != NULL)))
+			return true;
+	}
+	return false;
 }
 
 bool
@@ -145,7 +199,10 @@ run_next(struct unfence *u, struct bus *bus)
 
 	if (!is_due(u) || bus->now < u->at)
 		return;
-	m = next_user(u);
+	/* A key that is registered after the rival's fence is safe from it. */
+	if (u->last == 0 && !u->fence_pending(u->arg, 0))
+		doubt_keys(u, u->conf->ndevices, bus);
+	m = rechecks(u) ? view_find(&u->view, u->self) : next_user(u);
 	u->checks_key = m != NULL;
 	act = actions_add(bus->out,
 	    u->checks_key ? ACT_FENCE_TEST : ACT_UNFENCE, NULL, 0);
@@ -153,9 +210,9 @@ run_next(struct unfence *u, struct bus *bus)
 	u->req = act->req = ++u->last | UNFENCE_REQ;
 	act->node = u->checks_key ? m->node : u->self;
 	act->life = u->checks_key ? m->inc : 0;
-	act->device = (uint16_t)u->device;
+	act->device = (uint16_t)get_device(u);
 	act->code = u->checks_key ? FENCE_TEST : FENCE_UNFENCE;
-	act->timeout_us = u->conf->devices[u->device].timeout_us;
+	act->timeout_us = u->conf->devices[act->device].timeout_us;
 }
 
 void
@@ -168,11 +225,17 @@ unfence_note(struct unfence *u, const struct note *n, struct bus *bus)
 		/* The check refers to a member of the old view. */
 		if (u->checks_key)
 			u->req = 0;
+		if (has_lost_rival(&u->view))
+			doubt_keys(u, 0, bus);
 	} else if (n->type == NOTE_WEDGE)
 		u->in = false;
-	else if (n->type == NOTE_FENCED)
+	else if (n->type == NOTE_FENCED) {
+		/* Only a node with a key can remove another's. */
+		if (rechecks(u) && is_due(u) && u->view.n == 1 &&
+		    n->fenced.evidence == EVID_FABRIC)
+			doubt_keys(u, u->conf->ndevices, bus);
 		run_next(u, bus);
-	else if (n->type == NOTE_SYNCED && u->view.primary &&
+	} else if (n->type == NOTE_SYNCED && u->view.primary &&
 	    n->synced.epoch == u->view.epoch) {
 		u->in = true;
 		run_next(u, bus);
@@ -196,12 +259,39 @@ try_later(struct unfence *u, const char *text, struct bus *bus)
 	u->at = bus->now + pause;
 	(void)snprintf(u->why, sizeof(u->why), "%s",
 	    text[0] != '\0' ? text : "its agent failed");
+	if (rechecks(u)) {
+		bus_event(bus, EVK_FENCE, EVL_WARN,
+		    "fence: locks wait, because device %s cannot tell whether "
+		    "this node still has its key: %s; next attempt in %u s",
+		    u->conf->devices[u->recheck].name, u->why,
+		    (unsigned)(pause / 1000000));
+		return;
+	}
 	bus_event(bus, EVK_FENCE, EVL_WARN,
 	    "fence: this node may not write to the shared disks yet, because "
 	    "device %s failed to unfence it: %s; no volume is mounted here "
 	    "before it does; next attempt in %u s",
 	    u->conf->devices[u->device].name, u->why,
 	    (unsigned)(pause / 1000000));
+}
+
+/* unfence.6 */
+static void
+take_own_key(struct unfence *u, bool ok, enum fence_plug plug, const char *text,
+    struct bus *bus)
+{
+	static const char why[] = "its key is gone from the shared disks: "
+				  "another node may have fenced it";
+
+	if (ok && plug == PLUG_CUT) {
+		bus_note(bus, NOTE_DIE, why, sizeof(why));
+	} else if (ok) {
+		u->failed = 0;
+		doubt_keys(u, u->recheck + 1, bus);
+		run_next(u, bus);
+	} else {
+		try_later(u, text, bus);
+	}
 }
 
 bool
@@ -216,6 +306,10 @@ unfence_key_checked(struct unfence *u, uint32_t req, bool ok,
 	if (req != u->req)
 		return true;
 	u->req = 0;
+	if (rechecks(u)) {
+		take_own_key(u, ok, plug, text, bus);
+		return true;
+	}
 	if (ok && plug != PLUG_CUT) {
 		u->member++;
 		run_next(u, bus);
@@ -255,8 +349,7 @@ unfence_finished(struct unfence *u, uint32_t req, bool ok,
 	skip_to_needed(u);
 	if (unfence_done(u))
 		bus_note(bus, NOTE_UNFENCED, NULL, 0);
-	else
-		run_next(u, bus);
+	run_next(u, bus);
 }
 
 /*
@@ -286,6 +379,8 @@ unfence_revised(struct unfence *u, const struct conf *old, struct bus *bus)
 	u->failed = 0;
 	u->why[0] = '\0';
 	u->at = bus->now;
+	if (u->doubted)
+		doubt_keys(u, 0, bus);
 	if (next != NULL && unfence_done(u))
 		bus_note(bus, NOTE_UNFENCED, NULL, 0);
 }
@@ -307,6 +402,6 @@ unfence_why(const struct unfence *u, const char **device)
 {
 	if (u->why[0] == '\0')
 		return NULL;
-	*device = u->conf->devices[u->device].name;
+	*device = u->conf->devices[get_device(u)].name;
 	return u->why;
 }

@@ -17,13 +17,15 @@ struct unfence;
 
 /*
  * used(arg, node, inc): has that incarnation used a lockspace?
- * sought(arg): is a fence of an earlier incarnation of this node pending?
+ * fence_pending(arg, node): does a device still have to fence that node?  For
+ * node 0: can any lost node still write?
  */
 struct unfence *unfence_new(const struct conf *, uint16_t self,
     bool (*used)(const void *, uint16_t, uint64_t),
-    bool (*fence_pending)(const void *), const void *arg);
+    bool (*fence_pending)(const void *, uint16_t), const void *arg);
 void	 unfence_free(struct unfence *);
-/* NOTE_VIEW, NOTE_WEDGE, NOTE_SYNCED, NOTE_FENCED; posts NOTE_UNFENCED once. */
+/* NOTE_VIEW, NOTE_WEDGE, NOTE_SYNCED, NOTE_FENCED; posts NOTE_UNFENCED once,
+   and NOTE_KEY_DOUBTED. */
 void	 unfence_note(struct unfence *, const struct note *, struct bus *);
 /* EV_UNFENCED */
 void	 unfence_finished(struct unfence *, uint32_t req, bool ok,

@@ -106,6 +106,8 @@ struct link_info {
 void	 link_get(const struct link_layer *, uint16_t node, unsigned link,
 	    struct link_info *);
 bool	 link_session(const struct link_layer *, uint16_t node, uint64_t *inc);
+/* A node without a session that sends with a key that we lack, or 0. */
+uint16_t link_find_other_key(const struct link_layer *, uint64_t now);
 /* The longest silence of the last 12 to 24 hours that the node came back from, us. */
 uint64_t link_silence(const struct link_layer *, uint16_t node);
 /* The node that relays for us and this one; 0: a link of our own carries. */

@@ -145,6 +145,7 @@ struct peer {
 	unsigned	 relay_count;
 	struct stream	*stream;
 	uint64_t	 rejects[LR_MAX];
+	uint64_t	 other_key_at;	/* us: last ring_refuse() */
 	uint64_t	 told_at[LR_MAX];	/* last event about it; 0: never */
 };
 

@@ -18,6 +18,8 @@
 
 #include "link_int.h"
 
+#define OTHER_KEY_US UINT64_C(10000000) /* a refusal counts for so long */
+
 #define GUESS_TURN 32 /* datagrams with one key; then the other one */
 
 static void
@@ -138,6 +140,7 @@ ring_refuse(struct link_layer *l, struct peer *p, uint8_t gen, struct bus *bus)
 {
 	const struct keyring_key *newest = &l->ring.k[l->ring.n - 1];
 
+	p->other_key_at = bus->now;
 	if (keyring_find(&l->ring, gen) != NULL)
 		link_refuse(l, p, LR_KEY, bus,
 		    "%s: datagrams refused, because they are not encrypted "
@@ -235,4 +238,15 @@ uint64_t
 link_old_heard(const struct link_layer *l)
 {
 	return l->old_heard;
+}
+
+uint16_t
+link_find_other_key(const struct link_layer *l, uint64_t now)
+{
+	for (const struct peer *p = l->peers; p < l->peers + l->npeers; p++) {
+		if (!p->up && p->other_key_at > p->last_heard &&
+		    now - p->other_key_at < OTHER_KEY_US)
+			return p->id;
+	}
+	return 0;
 }

@@ -54,7 +54,7 @@
  *		without its disks.  A view with a member that does not know this
  *		forgets it, so that it is the same everywhere.
  *	U7	Nobody joins on a node that may not write to the shared disks yet
- *		(unfence.c).
+ *		(unfence.c), or is on probation (member_sick.6).
  *	U8	Who may have begun to use a lockspace when nobody saw it, and was then
  *		cut off from the disks, still keeps programs waiting in all of
  *		theirs: until it is back, or switched off.  Mounts go on.
@@ -725,8 +725,9 @@ on_snap_load(struct lspace *l, const struct note *n, struct bus *b)
 
 /* From our own lock manager; it counts when it comes back. */
 static void
-on_stage_done(const struct note *n, struct bus *b)
+on_stage_done(struct lspace *l, const struct note *n, struct bus *b)
 {
+	struct space *sp = space_find(l, n->lsid);
 	struct ls_order o = {
 		.op = LO_STAGE,
 		.lsid = n->lsid,
@@ -734,7 +735,28 @@ on_stage_done(const struct note *n, struct bus *b)
 		.stage = n->ls_stage.restart ? LS_RESTART : n->ls_stage.done,
 	};
 
-	lspace_order_send(b, &o);
+	if (l->key_doubted && sp != NULL && o.stage == LSS_DIR)
+		sp->withheld = o.epoch;
+	else
+		lspace_order_send(b, &o);
+}
+
+/* No recovery gets past LSS_DIR while our key is in doubt (unfence.6). */
+static void
+on_key_doubted(struct lspace *l, bool doubted, struct bus *b)
+{
+	struct ls_order o = { .op = LO_STAGE, .stage = LSS_DIR };
+	struct space *sp;
+
+	l->key_doubted = doubted;
+	TAILQ_FOREACH(sp, &l->spaces, entry) {
+		if (doubted || sp->withheld != sp->epoch)
+			continue;
+		o.lsid = sp->lsid;
+		o.epoch = sp->epoch;
+		sp->withheld = 0;
+		lspace_order_send(b, &o);
+	}
 }
 
 static void
@@ -778,10 +800,14 @@ dispatch(struct lspace *l, const struct note *n, struct bus *b)
 		lspace_fenced(l, n->node, n->inc, n->fenced.evidence, b);
 		break;
 	case NOTE_UNFENCED:
+	case NOTE_ADMITTED:
 		lspace_bar(l, false);
 		break;
 	case NOTE_LS_STAGE:
-		on_stage_done(n, b);
+		on_stage_done(l, n, b);
+		break;
+	case NOTE_KEY_DOUBTED:
+		on_key_doubted(l, n->key_doubted, b);
 		break;
 	case NOTE_LS_BOUND:
 		on_bound(l, n, b);

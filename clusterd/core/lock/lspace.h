@@ -65,11 +65,11 @@ struct lspace;
 
 struct lspace *lspace_new(const struct conf *, uint16_t self, uint64_t inc);
 void	 lspace_free(struct lspace *);
-/* True: nobody here joins a lockspace before NOTE_UNFENCED. */
+/* True: nobody here joins a lockspace before NOTE_UNFENCED or NOTE_ADMITTED. */
 void	 lspace_bar(struct lspace *, bool);
 /* NOTE_VIEW, NOTE_QUORUM, NOTE_LEASE, NOTE_ORDERED, NOTE_SNAP_*, NOTE_FENCED,
    NOTE_LS_STAGE, NOTE_LS_BOUND, NOTE_REQUEST (M_LS_JOIN, M_LS_LEAVE, M_LS_OPTIONS),
-   NOTE_CLIENT_GONE, NOTE_MOUNT_ENDED. */
+   NOTE_CLIENT_GONE, NOTE_MOUNT_ENDED, NOTE_KEY_DOUBTED. */
 void	 lspace_note(struct lspace *, const struct note *, struct bus *);
 /* Undoes one LS_OPEN_KEEP; or all of them, because the node stops. */
 void	 lspace_release(struct lspace *, uint32_t lsid, struct bus *);

@@ -57,6 +57,7 @@ struct space {
 	struct ls_rights rights;
 	uint64_t	 since;		/* stage entered, us */
 	uint64_t	 began;		/* recovery, us */
+	uint64_t	 withheld;	/* epoch whose LSS_DIR we have not reported */
 	struct ls_rights known;		/* asked for here, or of an earlier view */
 	uint32_t	 kept;		/* joins with LS_OPEN_KEEP, less releases */
 	bool		 bound;		/* this node has persistent locks in it */
@@ -134,6 +135,7 @@ struct lspace {
 	struct suspect	 suspects[CONF_NODES_MAX];
 	/* Ours. */
 	bool		 barred;	/* U7 */
+	bool		 key_doubted;	/* NOTE_KEY_DOUBTED */
 	bool		 stopping;	/* after lspace_release_all() */
 	uint32_t	 last_placeholder;
 	unsigned	 nattached;

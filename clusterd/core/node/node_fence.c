@@ -28,11 +28,19 @@ has_used_lockspace(const void *arg, uint16_t node, uint64_t inc)
 }
 
 static bool
-fence_pending(const void *arg)
+fence_pending(const void *arg, uint16_t node)
 {
 	const struct node *n = arg;
+	struct fencing_info fi;
 
-	return fencing_is_pending(n->fencing, n->self);
+	if (node != 0)
+		return fencing_is_pending(n->fencing, node);
+	for (unsigned i = 0; fencing_info(n->fencing, i, &fi); i++) {
+		if (fi.state != FS_DONE && fi.evidence != EVID_FABRIC &&
+		    view_find(member_view(n->member), fi.node) == NULL)
+			return true;
+	}
+	return false;
 }
 
 static const char *
@@ -75,7 +83,7 @@ node_fence_new(struct node *n, uint64_t watchdog_us)
 	if (n->fencing == NULL || n->devices == NULL || n->history == NULL ||
 	    n->unfence == NULL)
 		return false;
-	lspace_bar(n->lspace, !unfence_done(n->unfence));
+	lspace_bar(n->lspace, true);
 	fencing_arm(n->fencing, watchdog_us);
 	fencing_recall(n->fencing, member_get_stored(n->member));
 	devices_watchdogs(n->devices, get_armed_timeout, n->fencing);
@@ -124,12 +132,26 @@ pass_victims(struct node *n)
 	member_victims(n->member, &s);
 }
 
+/* A joiner gets no NOTE_FENCED for the entries of its snapshot. */
+static void
+pass_fenced(struct node *n)
+{
+	struct fencing_info fi;
+
+	for (unsigned i = 0; fencing_info(n->fencing, i, &fi); i++) {
+		if (fi.state == FS_DONE || fi.evidence == EVID_FABRIC)
+			member_fenced(n->member, fi.node, fi.inc, fi.evidence);
+	}
+}
+
 void
 node_fence_note(struct node *n, const struct note *note)
 {
 	if (note->type == NOTE_WEDGE)
 		pass_victims(n);
 	fencing_note(n->fencing, note, &n->bus);
+	if (note->type == NOTE_SNAP_LOAD)
+		pass_fenced(n);
 	member_armed(n->member, fencing_least_armed(n->fencing));
 	devices_note(n->devices, note, &n->bus);
 	history_note(n->history, note, &n->bus);

@@ -456,9 +456,21 @@ handle_lease(struct node *n, const struct note *note)
 static void
 handle_lspace(struct node *n, const struct note *note)
 {
-	if (note->type == NOTE_FENCED)
+	if (note->type == NOTE_FENCED) {
+		member_note(n->member, note, &n->bus);
 		unfence_note(n->unfence, note, &n->bus);
+	}
 	lspace_note(n->lspace, note, &n->bus);
+}
+
+/* Joins of lockspaces wait for both notes (U7 of lspace.c). */
+static void
+handle_access(struct node *n, const struct note *note)
+{
+	if (note->type == NOTE_UNFENCED)
+		fencing_note(n->fencing, note, &n->bus);
+	if (unfence_done(n->unfence) && member_may_work(n->member))
+		lspace_note(n->lspace, note, &n->bus);
 }
 
 /* plock must resend its locks before dlm ends the stage (plock.2). */
@@ -550,8 +562,12 @@ route_note(struct node *n, const struct note *note)
 	case NOTE_SYNCED:
 		handle_synced(n, note);
 		break;
-	case NOTE_FENCED:
 	case NOTE_UNFENCED:
+	case NOTE_ADMITTED:
+		handle_access(n, note);
+		break;
+	case NOTE_FENCED:
+	case NOTE_KEY_DOUBTED:
 	case NOTE_LS_STAGE:
 	case NOTE_LS_BOUND:
 	case NOTE_MOUNT_ENDED:

@@ -254,7 +254,10 @@ show_node(struct show *s, const struct conf_node *cn)
 	bool fence = fence_of(nd, cn->id, &info), speaks = true;
 	uint64_t silence = link_silence(nd->link, cn->id);
 	struct maint_info ui;
+	char admission[LONG];
 	const char *cipher;
+	bool waits = member_explain_admission(nd->member, cn->id, admission,
+	    sizeof(admission));
 
 	maint_info(nd->maint, cn->id, &ui);
 	/* The session's version and features; for this node, the build's. */
@@ -288,6 +291,7 @@ show_node(struct show *s, const struct conf_node *cn)
 		    ID(m == NULL || ui.machine == 0 ? NONE : ui.machine) },
 		{ "missing_fs", STR(ui.missing) },
 		{ "standby_error", STR(ui.unsaved) },
+		{ "admission", STR(waits ? admission : NULL) },
 	    });
 }
 
@@ -367,16 +371,16 @@ never_heard(const struct node *nd, const struct vote_nodes *nodes)
 	return nodes->n > 0;
 }
 
-/* One of these nodes whose datagrams our key cannot decrypt, or 0. */
-static uint16_t
-with_other_key(const struct node *nd, const struct vote_nodes *nodes)
+bool
+show_other_key(const struct node *nd, char *text, size_t size)
 {
-	unsigned i;
+	uint16_t other = link_find_other_key(nd->link, nd->now);
 
-	for (i = 0; i < nodes->n; i++)
-		if (link_rejects(nd->link, nodes->v[i], LR_KEY) != 0)
-			return nodes->v[i];
-	return 0;
+	if (other != 0)
+		snprintf(text, size,
+		    "%s has sent with another key: compare the key files",
+		    show_name(nd, other));
+	return other != 0;
 }
 
 void
@@ -385,7 +389,6 @@ show_restore(const struct node *nd, const struct quorum_info *q, char *text,
 {
 	char raw[LIST];
 	size_t len = 0;
-	uint16_t other;
 
 	if (removal_why(nd->removal, raw, sizeof(raw))) {
 		removal_next(nd->removal, text, size);
@@ -397,18 +400,11 @@ show_restore(const struct node *nd, const struct quorum_info *q, char *text,
 		show_firewall(nd, raw, text, size);
 		return;
 	}
-	if (!q->quorate && never_heard(nd, &q->missing)) {
-		other = with_other_key(nd, &q->missing);
-		if (other != 0)
-			len = (size_t)snprintf(text, size,
-			    "%s has sent with another key: compare the key "
-			    "files; ",
-			    show_name(nd, other));
-		else
-			len = (size_t)snprintf(text, size,
-			    "check that no firewall drops UDP port %u; ",
-			    q->port);
-	}
+	if (!q->quorate && show_other_key(nd, raw, sizeof(raw)))
+		len = (size_t)snprintf(text, size, "%.160s; ", raw);
+	else if (!q->quorate && never_heard(nd, &q->missing))
+		len = (size_t)snprintf(text, size,
+		    "check that no firewall drops UDP port %u; ", q->port);
 	quorum_restore(nd->conf, q, text + len, size - len);
 }
 

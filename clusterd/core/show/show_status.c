@@ -254,6 +254,8 @@ status_quorum(const struct node *nd, const struct quorum_info *q,
 		strlcpy(a->next, text, sizeof(a->next));
 	else if (a->next[0] == '\0' && show_unreached(nd, text, sizeof(text)))
 		show_firewall(nd, text, a->next, sizeof(a->next));
+	else if (a->next[0] == '\0')
+		(void)show_other_key(nd, a->next, sizeof(a->next));
 }
 
 static void

@@ -135,6 +135,11 @@ member_new(const struct conf *conf, uint16_t self, uint64_t inc,
 			m->peers[m->npeers++].node = conf->nodes[i].id;
 	}
 	take_votes(m);
+	for (i = 0; i < stored->n; i++) {
+		if (stored->members[i].cut)
+			member_fenced(m, stored->members[i].node,
+			    stored->members[i].inc, EVID_FABRIC);
+	}
 	return m;
 }
 
@@ -252,74 +257,6 @@ member_left(const struct member *m)
 	return 0;
 }
 
-static void
-fill_status(const struct member *m, struct status *st)
-{
-	const struct peer *p;
-	unsigned i;
-
-	memset(st, 0, sizeof(*st));
-	st->epoch = m->view.epoch;
-	st->leader = m->view.leader;
-	st->primary = m->phase == PH_STEADY && m->view.primary;
-	st->promised = m->promised;
-	st->need = member_unsettled(m);
-	st->leaving = m->stopped;
-	st->left = member_left(m) != 0;
-	st->outvoted = m->outvoted_epoch == m->view.epoch &&
-	    (m->view.features & FEATURE_FAILOVER) != 0;
-	st->synced = m->synced;
-	st->joined = m->joined;
-	st->prim = m->prim;
-	part_pends(m, &st->pends);
-	st->votes = m->want_votes;
-	st->coord = m->want_coord;
-	for (i = 0; i < m->npeers; i++) {
-		p = &m->peers[i];
-		if (p->up && m->now >= m->quiet_until &&
-		    !member_held(m, p, m->now) && member_fits(m, p))
-			set_add(&st->hears, p->node, p->inc);
-	}
-	st->base.epoch = m->stored.prim_epoch;
-	st->base.leader = m->stored.prim_leader;
-	member_base(m, &st->members);
-	sick_list_accused(m, &st->accused);
-}
-
-/* Tells everybody who does not know yet. */
-static void
-publish(struct member *m, struct bus *bus)
-{
-	struct status st;
-	struct wbuf w, old; /* old: as earlier releases read it */
-	size_t oldlen;
-	bool changed;
-	unsigned i;
-
-	/* Halfway into a view we are neither here nor there. */
-	if (m->phase == PH_APPLY)
-		return;
-	fill_status(m, &st);
-	wbuf_init(&w, MEMBER_MSG_MAX);
-	put_status(&w, &st);
-	oldlen = w.len;
-	put_accused(&w, &st.accused);
-	ASSERT(!w.err);
-	old = w;
-	old.len = oldlen;
-	changed =
-	    w.len != m->said.len || memcmp(w.data, m->said.data, w.len) != 0;
-	for (i = 0; i < m->npeers; i++) {
-		if (!m->peers[i].up || (m->peers[i].told && !changed))
-			continue;
-		m->peers[i].told = true;
-		member_send(bus, m->peers[i].node,
-		    (m->peers[i].features & FEATURE_SICK) != 0 ? &w : &old);
-	}
-	wbuf_free(&m->said);
-	m->said = w;
-}
-
 /*
  * How long to gather before acting: losses hurt, joins can wait a little.  Who
  * is heard and not wanted is no loss: it may only not have heard a newcomer yet,
@@ -411,50 +348,61 @@ skip_hung_coordinator(struct member *m, struct bus *bus)
 	member_survey(m, bus->now);
 }
 
-/* Looks at everything anew; called after whatever may have changed it. */
-static void
-evaluate(struct member *m, struct bus *bus)
+/* Starts a round if one is due; returns the reason for a delay. */
+static enum admission
+plan_round(struct member *m, struct bus *bus)
 {
 	uint64_t at;
 
-	if (!m->started || m->stopped || m->phase == PH_APPLY)
-		return;
-	sick_update(m, bus);
-	member_survey(m, bus->now);
-	if (bus->now < m->quiet_until || discovering(m, bus->now))
-		return;
+	if (bus->now < m->quiet_until)
+		return ADMIT_OLD_LEASE;
+	if (discovering(m, bus->now))
+		return ADMIT_DISCOVERY;
 	if (!member_needs(m, bus->now)) {
 		m->act_at = m->need_since = UINT64_MAX;
 		m->cause[0] = '\0';
-		return;
+		return ADMIT_YES;
 	}
 	if (provider_outdated(m, bus->now))
 		member_set_cause(m, "the provider's verdict has changed");
 	if (hold_awaits(m, bus)) {
 		m->act_at = m->need_since = UINT64_MAX;
-		return;
+		return ADMIT_STRAGGLER;
 	}
 	if (m->need_since == UINT64_MAX)
 		m->need_since = bus->now;
 	skip_hung_coordinator(m, bus);
 	if (m->want_coord != m->self) {
 		m->act_at = UINT64_MAX;
-		return;
+		return ADMIT_YES;
 	}
 	if (m->round.state != ROUND_NONE)
-		return;
+		return ADMIT_YES;
 	if (provider_defers(m, bus->now)) {
 		m->act_at = UINT64_MAX;
-		return;
+		return ADMIT_PROVIDER;
 	}
 	if (device_yields(m, bus)) {
 		m->act_at = m->yield_until;
-		return;
+		return ADMIT_DEVICE;
 	}
 	at = MAX(bus->now + gather_time(m), m->retry_at);
 	m->act_at = MIN(m->act_at, at);
 	if (m->act_at <= bus->now)
 		round_start(m, bus);
+	return ADMIT_YES;
+}
+
+/* Looks at everything anew; called after whatever may have changed it. */
+static void
+evaluate(struct member *m, struct bus *bus)
+{
+	if (!m->started || m->stopped || m->phase == PH_APPLY)
+		return;
+	member_check_races(m, bus);
+	sick_update(m, bus);
+	member_survey(m, bus->now);
+	m->delay = plan_round(m, bus);
 }
 
 static void
@@ -463,6 +411,7 @@ peer_up(struct member *m, struct peer *p, const struct note *note,
 {
 	p->stalled = p->awaited = false;
 	p->listed_until = 0;
+	p->fork = FORK_NONE;
 	if (p->inc != note->inc) {
 		p->refusals = 0;
 		p->avoid_until = p->refused_until = 0;
@@ -482,9 +431,8 @@ peer_up(struct member *m, struct peer *p, const struct note *note,
 	hold_heard(m, p, bus);
 }
 
-/* Was it with us in the primary view that we still live by? */
-static bool
-shares_primary(const struct member *m, uint16_t node, uint64_t inc)
+bool
+member_shares_primary(const struct member *m, uint16_t node, uint64_t inc)
 {
 	unsigned i;
 
@@ -506,7 +454,7 @@ peer_down(struct member *m, struct peer *p, const struct note *note, bool clean,
 		return;
 	hold_lost(m, p, clean);
 	p->up = p->known = p->awaited = false;
-	p->torn = shares_primary(m, p->node, p->inc);
+	p->torn = member_shares_primary(m, p->node, p->inc);
 	m->cause[0] = '\0';
 	m->device_due = false; /* what follows is urgent */
 	member_set_cause(m, "%s was lost (%s)", bus_name(bus, p->node), why);
@@ -558,7 +506,8 @@ got_status(struct member *m, const struct note *note, struct rbuf *r,
 		member_set_cause(m, "%s leaves", bus_name(bus, p->node));
 		vote_status(m, p->node, p->inc, &st);
 	}
-	member_check_base(m, &p->st.base, &p->st.members, bus);
+	m->distrusted |= st.admission == ADMIT_PROBATION;
+	member_check_peer(m, p, bus);
 }
 
 static void
@@ -605,7 +554,6 @@ message(struct member *m, const struct note *note, struct bus *bus)
 static uint64_t
 next_look(const struct member *m)
 {
-	const struct peer *p;
 	uint64_t d = m->act_at;
 	unsigned i;
 
@@ -629,17 +577,10 @@ next_look(const struct member *m)
 		d = MIN(d, m->return_until);
 	if (m->settled_at > m->now)
 		d = MIN(d, m->settled_at);
-	for (i = 0; i < m->npeers; i++) {
-		p = &m->peers[i];
-		if (p->avoid_until > m->now)
-			d = MIN(d, p->avoid_until);
-		if (p->refused_until > m->now)
-			d = MIN(d, p->refused_until);
-		if (p->up && p->held_until > m->now)
-			d = MIN(d, p->held_until);
-		if (p->up && p->fence_until > m->now)
-			d = MIN(d, p->fence_until);
-	}
+	if (m->probation_until > m->now)
+		d = MIN(d, m->probation_until);
+	for (i = 0; i < m->npeers; i++)
+		d = MIN(d, admit_get_deadline(m, &m->peers[i]));
 	return d;
 }
 
@@ -651,7 +592,7 @@ static void
 done(struct member *m, bool looked)
 {
 	m->look_at = next_look(m);
-	m->nheld = hold_count(m);
+	m->nheld = admit_count_held(m);
 	m->looked = looked;
 }
 
@@ -705,7 +646,11 @@ take_note(struct member *m, const struct note *note, struct bus *bus)
 		if (p == NULL)
 			return false;
 		p->fence_until = note->fence_runs.until;
+		p->fence_result_by = note->fence_runs.result_by;
 		p->fence_inc = note->inc;
+		break;
+	case NOTE_FENCED:
+		member_fenced(m, note->node, note->inc, note->fenced.evidence);
 		break;
 	case NOTE_PEER_QUALITY:
 		if (p != NULL)
@@ -779,7 +724,7 @@ member_note(struct member *m, const struct note *note, struct bus *bus)
 	if (ours)
 		evaluate(m, bus);
 	if (ours && m->started)
-		publish(m, bus);
+		member_publish(m, bus);
 	done(m, ours && m->started);
 }
 
@@ -789,7 +734,7 @@ member_report(struct member *m, const void *report, struct bus *bus)
 	m->now = bus->now;
 	provider_take(m, report, bus);
 	evaluate(m, bus);
-	publish(m, bus);
+	member_publish(m, bus);
 	done(m, true);
 }
 
@@ -832,7 +777,7 @@ member_stop(struct member *m, struct bus *bus)
 	}
 	/* On disk before anybody hears of it. */
 	bus_note(bus, NOTE_STORE, NULL, 0);
-	publish(m, bus);
+	member_publish(m, bus);
 	done(m, false);
 }
 
@@ -880,7 +825,7 @@ member_timer(struct member *m, struct bus *bus)
 	round_timer(m, bus);
 	device_missed(m, bus);
 	evaluate(m, bus);
-	publish(m, bus);
+	member_publish(m, bus);
 	done(m, true);
 }
 
@@ -950,9 +895,9 @@ member_mark_clean(struct member *m, uint16_t node, uint64_t inc,
 void
 member_check(const struct member *m)
 {
-	ASSERT(m->look_at == next_look(m)); /* M7 */
-	ASSERT(m->nheld == hold_count(m));  /* M7 */
-	graph_check(m);			    /* M7 */
+	ASSERT(m->look_at == next_look(m));	 /* M7 */
+	ASSERT(m->nheld == admit_count_held(m)); /* M7 */
+	graph_check(m);				 /* M7 */
 	if (!m->have_view)
 		return;
 	ASSERT(view_has(&m->view, m->self, m->inc)); /* M2 */

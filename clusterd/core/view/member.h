@@ -185,10 +185,21 @@ uint64_t member_peer_base(const struct member *, bool *primary);
 /* When a node that comes and goes is let in again; 0: it is not held back. */
 uint64_t member_held_until(const struct member *, uint16_t node);
 unsigned member_nheld(const struct member *);
+/*
+ * Writes why a node with a session is no member, or why this node joins no
+ * lockspace.  Returns false if there is nothing to explain.
+ */
+bool	 member_explain_admission(const struct member *, uint16_t node, char *,
+	    size_t);
+/* As NOTE_FENCED, for the entries of a fence table that has arrived. */
+void	 member_fenced(struct member *, uint16_t node, uint64_t inc,
+	    enum evidence);
+/* May this incarnation join lockspaces?  NOTE_ADMITTED announces that. */
+bool	 member_may_work(const struct member *);
 /* NOTE_PEER_*, NOTE_MESSAGE on CHAN_MEMBER, NOTE_FLUSHED, NOTE_TRIMMED,
    NOTE_CLEAR (which answers NOTE_VOUCH), NOTE_QDEVICE_DONE, NOTE_CONF,
-   NOTE_QUORUM, NOTE_SYNCED, NOTE_VOTE_WISH, NOTE_FITS, NOTE_REQUEST (M_COMMAND
-   quorum-unblock, quorum-override). */
+   NOTE_QUORUM, NOTE_SYNCED, NOTE_VOTE_WISH, NOTE_FITS, NOTE_FENCE_RUNS,
+   NOTE_FENCED, NOTE_REQUEST (M_COMMAND quorum-unblock, quorum-override). */
 void	 member_note(struct member *, const struct note *, struct bus *);
 /* EV_PROVIDER; the bytes of a struct provider_report. */
 void	 member_report(struct member *, const void *report, struct bus *);

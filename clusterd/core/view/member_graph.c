@@ -50,14 +50,6 @@ better(const struct candidate *a, const struct candidate *b)
 	return a->node < b->node;
 }
 
-bool
-member_is_eligible(const struct member *m, const struct peer *p, uint64_t now)
-{
-	return p->up && p->known && !p->st.leaving && now >= p->avoid_until &&
-	    now >= p->refused_until && !member_held(m, p, now) && p->hears_us &&
-	    !p->awaited && !p->sick && member_fits(m, p);
-}
-
 static uint64_t
 all_eligible(const struct member *m, uint64_t now)
 {

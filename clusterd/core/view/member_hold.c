@@ -4,10 +4,9 @@
 /*
  * Nodes that come and go.  Each loss costs the others a view, a fence and a
  * recovery, so one that is lost again and again is held back, each time for
- * twice as long: we do not say that we hear it, and so it fits in no set with
- * us (member_graph.c), for us and for all others alike.  So is a node against
- * whose last incarnation a device runs (fencing_successor.c).
- * A sick node (member_sick.c) is held back until some time after it has recovered.
+ * twice as long.  A sick node (member_sick.c) is held back until some time
+ * after it has recovered.  This file sets the times, and member_admit.c applies
+ * them.
  *
  * When all links fail and come back, as with a switch that reboots, the first
  * majority would exclude the members that are a moment behind.  So it waits for them.
@@ -78,8 +77,12 @@ hold_sick(const struct member *m, struct peer *p, bool needed)
 		p->expelled_inc = p->inc;
 		p->expulsions++;
 	}
-	if (p->suspect || was)
+	if (p->suspect || was) {
 		p->held_until = m->now + get_hold_time(m, p->expulsions);
+		p->held_for = ADMIT_BAD_LINKS;
+	}
+	p->probation = needed && !member && p->quality != QUALITY_CLEAN &&
+	    (recent || p->quality == QUALITY_POOR);
 	/* A node that then needs a fence again must not cause a loop. */
 	if (was && needed && p->expulsions <= 1)
 		p->held_until = 0;
@@ -94,62 +97,16 @@ hold_heard(struct member *m, struct peer *p, struct bus *bus)
 	if (p->losses < FREE_LOSSES)
 		return;
 	hold = get_hold_time(m, p->losses - FREE_LOSSES);
-	p->held_until = MAX(p->held_until, m->now + hold);
-	if (member_held(m, p, m->now))
+	if (p->held_until < m->now + hold) {
+		p->held_until = m->now + hold;
+		p->held_for = ADMIT_FLAPS;
+	}
+	if (admit_holds_back(admit_peer(m, p, m->now)))
 		bus_event(bus, EVK_NODE, EVL_WARN,
 		    "%s: held back for %llu ms, because it was lost %u times "
 		    "in a row, and this view has quorum without that node",
 		    bus_name(bus, p->node), (unsigned long long)(hold / 1000),
 		    p->losses);
-}
-
-bool
-member_held(const struct member *m, const struct peer *p, uint64_t now)
-{
-	bool fenced = now < p->fence_until && p->inc > p->fence_inc;
-
-	return p->up && (now < p->held_until || fenced) && m->have_view &&
-	    m->view.primary && view_find(&m->view, p->node) == NULL; /* H1 */
-}
-
-bool
-member_fits(const struct member *m, const struct peer *p)
-{
-	return !m->barred &&
-	    (m->conf_commit == NULL ||
-		conf_commit_compatible(m->conf_commit, p->node));
-}
-
-unsigned
-hold_count(const struct member *m)
-{
-	unsigned i, n = 0;
-
-	for (i = 0; i < m->npeers; i++) {
-		if (member_held(m, &m->peers[i], m->now))
-			n++;
-	}
-	return n;
-}
-
-unsigned
-member_nheld(const struct member *m)
-{
-	return m->nheld;
-}
-
-uint64_t
-member_held_until(const struct member *m, uint16_t node)
-{
-	unsigned i;
-
-	for (i = 0; i < m->npeers; i++) {
-		if (m->peers[i].node == node &&
-		    m->peers[i].held_until > m->now &&
-		    member_held(m, &m->peers[i], m->now))
-			return m->peers[i].held_until;
-	}
-	return 0;
 }
 
 void

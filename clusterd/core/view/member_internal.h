@@ -66,6 +66,45 @@ struct node_set {
 	struct node_inc	 v[CONF_NODES_MAX];	/* ascending by node */
 };
 
+/* Why a node is not in our next view; the numbers up to ADMIT_FLAPS are sent. */
+enum admission {
+	ADMIT_YES = 0,
+	ADMIT_PROBATION,	/* yes, but only to end its fence */
+	/* We hold the peer back. */
+	ADMIT_LOST_RACE,
+	ADMIT_RACE,
+	ADMIT_FENCE_RUNS,
+	ADMIT_BAD_LINKS,
+	ADMIT_FLAPS,
+	/* The peer cannot take part. */
+	ADMIT_NO_SESSION,
+	ADMIT_NO_STATUS,
+	ADMIT_LEAVES,
+	ADMIT_OTHER_FILE,
+	ADMIT_SICK,
+	ADMIT_DELAYED_VIEW,
+	ADMIT_REFUSES,
+	ADMIT_UNHEARD,
+	ADMIT_AWAITED,
+	ADMIT_UNCONNECTED,
+	/* The round waits. */
+	ADMIT_OLD_LEASE,
+	ADMIT_DISCOVERY,
+	ADMIT_STRAGGLER,
+	ADMIT_PROVIDER,
+	ADMIT_DEVICE,
+	ADMIT_END
+};
+
+/* How our primary view compares with the base of a peer; member_out.c. */
+enum fork_verdict {
+	FORK_NONE = 0,	/* no conflict, or the peer finds its view earlier */
+	FORK_WON,	/* its view is later, but we have fenced its side */
+	FORK_WAIT,	/* its view is later, but our attempt still runs */
+	FORK_EARLIER,	/* we yield: its view is later */
+	FORK_FENCED	/* we yield: it has fenced our side */
+};
+
 struct status {
 	uint64_t	 epoch;		/* of its view, 0: none */
 	uint16_t	 leader;
@@ -85,6 +124,9 @@ struct status {
 	struct node_set	 members;	/* of base */
 	struct vote_nodes accused;	/* member_sick.c */
 	bool		 outvoted;	/* member_qdevice.4 */
+	/* Only for a peer that is not in prim; see out_gets_fences(). */
+	enum admission	 admission;	/* of the receiver */
+	struct node_set	 fenced;
 };
 
 struct peer {
@@ -101,7 +143,14 @@ struct peer {
 	unsigned	 losses;	/* in a row, without a goodbye */
 	uint64_t	 lost_inc;	/* of the last one; 0: none */
 	uint64_t	 up_at;		/* its last session */
-	uint64_t	 held_until, fence_until, fence_inc; /* member_held() */
+	uint64_t	 held_until;
+	enum admission	 held_for;
+	uint64_t	 fence_until, fence_inc; /* NOTE_FENCE_RUNS */
+	uint64_t	 fence_result_by;
+	uint64_t	 fenced_inc;	/* the last one that was fenced, or 0 */
+	enum fork_verdict fork;
+	bool		 probation;	/* member_sick.6 */
+	enum admission	 told_admission;
 	enum peer_quality quality;
 	bool		 sick;
 	bool		 suspect;	/* sick, or not known to have recovered */
@@ -227,6 +276,9 @@ struct member {
 	bool			 started, stopped;
 	bool			 barred;	/* member_bar() */
 	bool			 sick;		/* most members accuse us */
+	bool			 distrusted;	/* admitted on probation */
+	uint64_t		 probation_until; /* 0: not begun, or over */
+	bool			 may_work;	/* NOTE_ADMITTED was posted */
 	uint64_t		 sick_view;	/* that was last reported in it */
 	uint64_t		 proposed_at;	/* first in this view; or 0 */
 	bool			(*ends_fence)(const void *, uint16_t, uint64_t);
@@ -267,6 +319,7 @@ struct member {
 	uint32_t		 want_votes;
 	uint64_t		 need_since;	/* UINT64_MAX: content */
 	uint64_t		 act_at;	/* UINT64_MAX: nothing to do */
+	enum admission		 delay;		/* why no round starts */
 	uint64_t		 retry_at;
 	uint64_t		 quorum_until;	/* our lease ended then, or later */
 	uint64_t		 armed;		/* member_armed() */
@@ -311,6 +364,8 @@ bool	 prims_have(const struct prim_list *, const struct prim_id *);
 void	 put_status(struct wbuf *, const struct status *);
 /* The end of a status, in sessions with FEATURE_SICK. */
 void	 put_accused(struct wbuf *, const struct vote_nodes *);
+/* The whole end of a status, in place of put_accused(). */
+void	 put_fences(struct wbuf *, const struct status *);
 bool	 get_status(struct rbuf *, struct status *);
 void	 put_set(struct wbuf *, const struct node_set *);
 void	 get_set(struct rbuf *, struct node_set *);
@@ -325,9 +380,6 @@ void	 install_free(struct install *);
 
 /* member_graph.c: whom to form a view with, and who should do it */
 void	 member_survey(struct member *, uint64_t now);
-/* Could the peer be in a view with us at all? */
-bool	 member_is_eligible(const struct member *, const struct peer *,
-	    uint64_t now);
 /* Takes the peer's status: the next survey looks at what it changes. */
 void	 member_learn(struct member *, struct peer *, const struct status *);
 /* Another incarnation, or none, of a peer is known: who hears whom changes. */
@@ -342,13 +394,24 @@ void	 hold_lost(const struct member *, struct peer *, bool clean);
 void	 hold_heard(struct member *, struct peer *, struct bus *);
 /* It is sick, or has been.  needed: its return would end a fence. */
 void	 hold_sick(const struct member *, struct peer *, bool needed);
-/* It has a session, and yet we do not want it in our view for a while. */
-bool	 member_held(const struct member *, const struct peer *, uint64_t now);
-unsigned hold_count(const struct member *);
 /* A view was entered. */
 void	 hold_entered(struct member *, bool was_primary);
 /* Quorum returns: is the view put off for members of the last primary one? */
 bool	 hold_awaits(struct member *, struct bus *);
+
+/* member_status.c */
+void	 member_publish(struct member *, struct bus *);
+
+/* member_admit.c */
+enum admission admit_peer(const struct member *, const struct peer *,
+	    uint64_t now);
+/* The peer has a session, but our status does not list it as heard. */
+bool	 admit_holds_back(enum admission);
+uint64_t admit_get_deadline(const struct member *, const struct peer *);
+unsigned admit_count_held(const struct member *);
+/* Could the peer be in a view with us at all? */
+bool	 member_is_eligible(const struct member *, const struct peer *,
+	    uint64_t now);
 /* Can it be in a view with us, as far as cluster.yaml goes? */
 bool	 member_fits(const struct member *, const struct peer *);
 
@@ -414,6 +477,9 @@ void	 round_timer(struct member *, struct bus *);
 
 /* member.c */
 struct peer *member_peer(struct member *, uint16_t node);
+/* Is that incarnation a member of this incarnation's last primary view? */
+bool	 member_shares_primary(const struct member *, uint16_t node,
+	    uint64_t inc);
 void	 member_send(struct bus *, uint16_t node, const struct wbuf *);
 void	 member_use_epoch(struct member *, uint64_t epoch, struct bus *);
 void	 member_set_cause(struct member *, const char *, ...)
@@ -494,8 +560,15 @@ void	 member_out(const struct prim_id *base, struct bus *);
 /* A peer remembers that primary view, which had an effect: were we in it? */
 void	 member_check_base(const struct member *, const struct prim_id *,
 	    const struct node_set *members, struct bus *);
-/* The same check with each peer's status. */
-void	 member_check_peers(const struct member *, struct bus *);
+/* The same check with a peer's status, which also names its fences. */
+void	 member_check_peer(struct member *, struct peer *, struct bus *);
+void	 member_check_peers(struct member *, struct bus *);
+void	 member_check_races(struct member *, struct bus *);
+bool	 out_gets_fences(const struct member *, const struct peer *);
+void	 out_list_fenced(const struct member *, struct node_set *);
+/* Have we fenced one of these members? */
+bool	 out_has_fenced(const struct member *, const struct node_set *);
+uint64_t out_get_race_end(const struct member *, const struct peer *rival);
 /* Our coordinator has formed no view for too long. */
 void	 member_wait_expired(const struct member *, struct bus *);
 

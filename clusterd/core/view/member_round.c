@@ -519,6 +519,23 @@ drop_stale(struct member *m, struct bus *bus)
 	return found;
 }
 
+/*
+ * A restarted node may remember a later view of a fork that we have won
+ * (member_out.4).  That view must neither exclude us, nor lend us its votes.
+ */
+static void
+drop_beaten_base(const struct member *m, struct flush *f)
+{
+	if (m->prim.epoch == 0 || f->prim.epoch != 0 ||
+	    (f->features & m->features & FEATURE_0_3) == 0 ||
+	    prim_cmp(&f->base, &m->prim) <= 0 ||
+	    !out_has_fenced(m, &f->basemembers))
+		return;
+	f->base = (struct prim_id){ 0, 0 };
+	f->basemembers.n = f->elect.n = 0;
+	f->whole = false;
+}
+
 void
 round_flush(struct member *m, const struct note *note, struct rbuf *r,
     struct bus *bus)
@@ -535,6 +552,7 @@ round_flush(struct member *m, const struct note *note, struct rbuf *r,
 	ASSERT(rd->blobs[i] != NULL);
 	memcpy(rd->blobs[i], f.blob, f.bloblen);
 	f.blob = rd->blobs[i];
+	drop_beaten_base(m, &f);
 	rd->flush[i] = f;
 	rd->answered[i] = true;
 	if (!round_all_answered(rd))

@@ -27,11 +27,17 @@
  * member_sick.5  A verdict follows from the current statuses, so members that
  *     hear each other well come to the same verdict.  So a node that cannot
  *     use the quorum device says that in its status, by accusing the device.
+ * member_sick.6  A node with suspect links that is admitted to end its fence is
+ *     on probation: it joins no lockspace, so that its next expulsion needs no
+ *     fence.  Probation ends when its links are clean, when quorum needs the
+ *     node, or after PROBATION_TIMEOUTS.
  *
  * clusterd-protocol(7), section 6.15.
  */
 
 #include "member_internal.h"
+
+#define PROBATION_TIMEOUTS 8 /* failure timeouts */
 
 /* Sets of nodes are masks: a bit for each peer, and then one for this node. */
 static uint64_t
@@ -279,6 +285,50 @@ expel_member(struct member *m, uint16_t node, struct bus *bus)
 	round_peer_lost(m, node, bus);
 }
 
+static bool
+needs_probation(const struct member *m)
+{
+	uint64_t others = 0;
+	bool clean = true;
+
+	for (unsigned i = 0; i < m->npeers; i++) {
+		if (!member_shares_primary(m, m->peers[i].node,
+			m->peers[i].inc))
+			continue;
+		others |= get_bit(i);
+		clean &= m->peers[i].quality == QUALITY_CLEAN;
+	}
+	return m->distrusted && !clean && has_quorum(m, others, m->view.device);
+}
+
+/* member_sick.6.  A node learns of its probation before its first view. */
+static void
+update_probation(struct member *m, struct bus *bus)
+{
+	uint64_t len = PROBATION_TIMEOUTS * m->conf->failure_timeout_us;
+
+	if (m->may_work || !m->view.primary)
+		return;
+	if (m->probation_until == 0 && needs_probation(m)) {
+		m->probation_until = bus->now + len;
+		bus_event(bus, EVK_NODE, EVL_WARN,
+		    "%s: joins no lockspace for up to %llu ms, because its "
+		    "links were bad and must be rated; check its network",
+		    bus_name(bus, m->self), (unsigned long long)(len / 1000));
+	}
+	if (bus->now < m->probation_until && needs_probation(m))
+		return;
+	m->probation_until = 0;
+	m->may_work = true;
+	bus_note(bus, NOTE_ADMITTED, NULL, 0);
+}
+
+bool
+member_may_work(const struct member *m)
+{
+	return m->may_work;
+}
+
 void
 sick_update(struct member *m, struct bus *bus)
 {
@@ -286,12 +336,14 @@ sick_update(struct member *m, struct bus *bus)
 	struct peer *p;
 	bool was;
 
+	update_probation(m, bus);
 	for (p = m->peers; p < m->peers + m->npeers; p++, sick >>= 1) {
 		was = p->sick;
+		p->probation = false;
 		p->sick = (sick & 1) != 0;
 		if (p->sick && !p->suspect)
 			report_sick(p->node, bus);
-		if (p->sick || p->sick_at != 0)
+		if (p->sick || p->sick_at != 0 || p->quality == QUALITY_POOR)
 			hold_sick(m, p, is_needed_for_fence(m, p, bus->now));
 		if (!p->sick || was || !p->up)
 			continue;

@@ -229,14 +229,27 @@ put_status(struct wbuf *w, const struct status *st)
 	put_set(w, &st->members);
 }
 
+static void
+put_nodes(struct wbuf *w, const struct vote_nodes *nodes)
+{
+	wbuf_u32(w, nodes->n);
+	for (unsigned i = 0; i < nodes->n; i++)
+		wbuf_u16(w, nodes->v[i]);
+}
+
 void
 put_accused(struct wbuf *w, const struct vote_nodes *accused)
 {
-	if (accused->n == 0)
-		return;
-	wbuf_u32(w, accused->n);
-	for (unsigned i = 0; i < accused->n; i++)
-		wbuf_u16(w, accused->v[i]);
+	if (accused->n > 0)
+		put_nodes(w, accused);
+}
+
+void
+put_fences(struct wbuf *w, const struct status *st)
+{
+	put_nodes(w, &st->accused);
+	wbuf_u8(w, (uint8_t)st->admission);
+	put_set(w, &st->fenced);
 }
 
 bool
@@ -267,6 +280,12 @@ get_status(struct rbuf *r, struct status *st)
 		st->accused.n = rbuf_count(r, CONF_NODES_MAX);
 	for (unsigned i = 0; i < st->accused.n; i++)
 		st->accused.v[i] = rbuf_u16(r);
+	if (rbuf_left(r) > 0) {
+		flags = rbuf_u8(r);
+		if (flags <= ADMIT_FLAPS)
+			st->admission = (enum admission)flags;
+		get_set(r, &st->fenced);
+	}
 	return rbuf_done(r);
 }
 
@@ -350,15 +369,11 @@ get_flush(struct rbuf *r, struct flush *f)
 void
 put_memory(struct wbuf *w, const struct device_memory *dm)
 {
-	unsigned i;
-
 	put_prim(w, &dm->base);
 	put_set(w, &dm->basemembers);
 	electorate_put(w, &dm->elect);
 	put_attempts(w, &dm->attempts);
-	wbuf_u32(w, dm->named.n);
-	for (i = 0; i < dm->named.n; i++)
-		wbuf_u16(w, dm->named.v[i]);
+	put_nodes(w, &dm->named);
 	put_prim(w, &dm->since);
 	if (dm->elect.opt.given != 0)
 		options_put(w, &dm->elect.opt);

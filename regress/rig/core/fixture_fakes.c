@@ -224,6 +224,12 @@ link_queued(const struct link_layer *l)
 	return 0;
 }
 
+uint16_t
+link_find_other_key(const struct link_layer *l, uint64_t now)
+{
+	return 0;
+}
+
 uint64_t
 link_rejects(const struct link_layer *l, uint16_t node, enum link_reject why)
 {

@@ -59,8 +59,10 @@ site_free(struct site *s)
 
 	site_off(s, UINT32_MAX);
 	site_wipe(s, UINT32_MAX);
-	for (i = 0; i < SITE_MACHINES; i++)
+	for (i = 0; i < SITE_MACHINES; i++) {
 		free(s->m[i].block);
+		free(s->m[i].fence);
+	}
 	runner_clear(&s->runner);
 	for (i = 0; i < s->nconfs; i++)
 		conf_free(s->confs[i]);
@@ -163,14 +165,18 @@ send_datagram(struct site *s, unsigned i, unsigned source,
 	p->from = i;
 }
 
-static void
-fence(struct site *s, unsigned i, const struct action *a)
+static bool
+uses_keys(const struct machine *m, const struct action *a)
 {
+	return conf_agent_reserves(&m->node->conf->devices[a->device]);
+}
+
+void
+site_finish_fence(struct site *s, unsigned i)
+{
+	const struct action *a = s->m[i].fence;
 	struct delivery *p;
 
-	s->m[i].fences++;
-	if (s->fences_hang)
-		return;
 	p = post(s, i, MS, EV_FENCE_DONE, NULL, 0);
 	p->ev.req = a->req;
 	if (strcmp(s->m[i].node->conf->devices[a->device].agent,
@@ -178,6 +184,12 @@ fence(struct site *s, unsigned i, const struct action *a)
 		s->port_fences++;
 		p->ev.ok = !s->ports_fail;
 		p->ev.proof = FENCE_FABRIC;
+		return;
+	}
+	if (uses_keys(&s->m[i], a)) {
+		p->ev.ok = !s->m[i].keyless;
+		p->ev.proof = FENCE_FABRIC;
+		s->m[address(&s->m[i], a->node)].keyless |= p->ev.ok;
 		return;
 	}
 	p->ev.ok = !s->fences_fail;
@@ -193,6 +205,18 @@ unfence(struct site *s, unsigned i, const struct action *a)
 
 	p->ev.req = a->req;
 	p->ev.ok = true;
+	s->m[i].keyless &= !uses_keys(&s->m[i], a);
+}
+
+static void
+check_key(struct site *s, unsigned i, const struct action *a)
+{
+	struct delivery *p = post(s, i, MS, EV_FENCE_TESTED, NULL, 0);
+
+	p->ev.req = a->req;
+	p->ev.ok = !s->key_checks_fail;
+	p->ev.plug =
+	    s->m[address(&s->m[i], a->node)].keyless ? PLUG_CUT : PLUG_ON;
 }
 
 static void
@@ -286,7 +310,14 @@ act(void *arg, unsigned i, unsigned source, struct action *a)
 		    !m->no_disk && (a->len == 0 || !s->disk_read_only));
 		return m->block == a;
 	case ACT_FENCE_START:
-		fence(s, i, a);
+		m->fences++;
+		replace(&m->fence, a);
+		if (!s->fences_hang)
+			site_finish_fence(s, i);
+		return true;
+	case ACT_FENCE_TEST:
+		if (uses_keys(m, a))
+			check_key(s, i, a);
 		return false;
 	case ACT_FENCE_CANCEL:
 		m->cancels++;

@@ -41,6 +41,8 @@ struct machine {
 	struct action	*block;		/* on the quorum disk */
 	unsigned	 deaths;
 	unsigned	 fences;	/* number started */
+	struct action	*fence;		/* the last of them */
+	bool		 keyless;	/* for devices with the agent "fence_scsi" */
 	unsigned	 cancels;	/* fences cancelled */
 	unsigned	 answers;	/* M_AST sent to its clients */
 	uint32_t	 error;		/* of the last command */
@@ -58,6 +60,7 @@ struct site {
 	bool		 ports_fail;
 	unsigned	 port_fences;	/* number started */
 	bool		 unfences;	/* lockspaces need this to start */
+	bool		 key_checks_fail;
 	uint64_t	 slow_read;	/* delay of PAST_REMOVED, us */
 	/* Called after each step of a machine. */
 	void		(*oracle)(struct site *, unsigned machine);
@@ -82,6 +85,8 @@ void	 site_drop(struct site *, unsigned machine);
 void	 site_reload(struct site *, unsigned mask);
 /* Gives an event to a running machine. */
 void	 site_event(struct site *, unsigned machine, struct event *);
+/* With fences_hang: the machine's last fence acts and answers now. */
+void	 site_finish_fence(struct site *, unsigned machine);
 void	 site_run(struct site *, uint64_t us);
 /* Waits up to us for a synced primary view of exactly these machines. */
 bool	 site_settle(struct site *, unsigned mask, uint64_t us);

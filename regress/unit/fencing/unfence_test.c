@@ -32,7 +32,7 @@ used(const void *arg, uint16_t node, uint64_t inc)
 }
 
 static bool
-sought(const void *arg)
+sought(const void *arg, uint16_t node)
 {
 	return is_sought;
 }

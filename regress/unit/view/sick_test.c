@@ -188,6 +188,111 @@ ATF_TC_BODY(fence_needs_it_back, tc)
 	site_free(s);
 }
 
+static bool
+is_in_lockspace(const struct site *s, unsigned i)
+{
+	struct ls_info ls;
+
+	return lspace_info(s->m[i].node->lspace, 0, &ls) && ls.joined;
+}
+
+/* Machine 0 is expelled with a mount, and returns to end its manual fence. */
+static struct site *
+start_probation(uint64_t seed)
+{
+	struct site *s = site_new(seed);
+	struct conf *c = site_conf(s, THREE);
+	char why[256];
+
+	c->fence_manual = true;
+	conf_hash(c);
+	site_boot(s, THREE);
+	SITE_REQUIRE(s, site_settle(s, THREE, 10 * SECOND));
+	site_run(s, 5 * SECOND);
+	site_join(s, 0, "vol", true);
+	s->m[0].loss = 450;
+	while (is_member(s, 1, 0) && s->now < 60 * SECOND)
+		site_run(s, MS);
+	SITE_REQUIRE(s, is_fence_open(s));
+	site_boot(s, BIT(0));
+	site_join(s, 0, "vol", true);
+	while (!site_primary(s, 0) && s->now < 90 * SECOND)
+		site_run(s, MS);
+	SITE_REQUIRE(s,
+	    member_explain_admission(s->m[0].node->member, 1, why,
+		sizeof(why)));
+	ATF_CHECK(strstr(why, "m0 joins no lockspace") != NULL);
+	return s;
+}
+
+/* member_sick.6 */
+ATF_TC_WITHOUT_HEAD(probation_spares_a_fence);
+ATF_TC_BODY(probation_spares_a_fence, tc)
+{
+	for (unsigned seed = 1; seed <= 4; seed++) {
+		struct site *s = start_probation(seed);
+
+		while (!is_member(s, 1, 0) && s->now < 90 * SECOND)
+			site_run(s, MS);
+		s->m[0].loss = 600;
+		for (unsigned i = 0; i < 300; i++) {
+			site_run(s, 100 * MS);
+			SITE_REQUIRE(s, !is_fence_open(s));
+		}
+		SITE_REQUIRE(s, !is_member(s, 1, 0));
+		site_free(s);
+	}
+}
+
+ATF_TC_WITHOUT_HEAD(probation_ends);
+ATF_TC_BODY(probation_ends, tc)
+{
+	/* Clean links; links that are neither clean nor poor; quorum. */
+	static const struct {
+		unsigned loss, off, timeouts;
+	} ends[] = { { 0, 0, 7 }, { 150, 0, 9 }, { 150, BIT(2), 4 } };
+
+	for (unsigned i = 0; i < NITEMS(ends); i++) {
+		struct site *s = start_probation(1);
+
+		s->m[0].loss = ends[i].loss;
+		site_run(s, TIMEOUT / 2);
+		SITE_REQUIRE(s, !is_in_lockspace(s, 0));
+		site_off(s, ends[i].off);
+		site_run(s, ends[i].timeouts * TIMEOUT - TIMEOUT / 2);
+		SITE_REQUIRE(s, is_in_lockspace(s, 0));
+		site_free(s);
+	}
+}
+
+/* Both ends name the reason. */
+ATF_TC_WITHOUT_HEAD(hold_is_explained);
+ATF_TC_BODY(hold_is_explained, tc)
+{
+	struct site *s = start(1, THREE, THREE);
+	char why[256];
+
+	s->m[0].loss = 500;
+	SITE_REQUIRE(s, site_settle(s, BIT(1) | BIT(2), 30 * TIMEOUT));
+	s->m[0].loss = 150;
+	site_run(s, 4 * TIMEOUT);
+	SITE_REQUIRE(s,
+	    member_explain_admission(s->m[1].node->member, 1, why,
+		sizeof(why)));
+	ATF_CHECK_STREQ("m0 must wait to join, because its links to most "
+			"members are or were bad",
+	    why);
+	SITE_REQUIRE(s,
+	    member_explain_admission(s->m[0].node->member, 2, why,
+		sizeof(why)));
+	ATF_CHECK_STREQ("m1 does not admit m0, because its links to most "
+			"members are or were bad",
+	    why);
+	ATF_CHECK(!member_explain_admission(s->m[1].node->member, 3, why,
+	    sizeof(why)));
+	site_free(s);
+}
+
 /* The link between two sites is lossy.  Each node has two accusers. */
 ATF_TC_WITHOUT_HEAD(tie_breaker);
 ATF_TC_BODY(tie_breaker, tc)
@@ -305,6 +410,9 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, quorum_needs_it_back);
 	ATF_TP_ADD_TC(tp, earlier_release);
 	ATF_TP_ADD_TC(tp, fence_needs_it_back);
+	ATF_TP_ADD_TC(tp, probation_spares_a_fence);
+	ATF_TP_ADD_TC(tp, probation_ends);
+	ATF_TP_ADD_TC(tp, hold_is_explained);
 	ATF_TP_ADD_TC(tp, tie_breaker);
 	ATF_TP_ADD_TC(tp, one_lacks_disk);
 	ATF_TP_ADD_TC(tp, read_only_disk);
