@@ -153,6 +153,7 @@ one() {
 	ports/*)	options='-W fabric -r -T 20' ;;
 	reserve/*)	options='-W reserve -p split -n 3 -T 20' ;;
 	storage/*)	options='-W storage -n 3 -T 10' ;;
+	keys/*)		options='-W storage -r -T 10' ;;
 	kernel/*)	options='-W kernel' ;;
 	orphans/*)	options='-W orphans -n 3 -T 3' ;;
 	early/*)	options='-W early -n 3 -p split -T 5' ;;

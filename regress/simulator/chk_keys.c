@@ -185,7 +185,8 @@ put_right(struct sim *s)
 		for (k = shared = 0; k < r->file.n; k++)
 			shared += keyring_has(&n->file, &r->file.k[k]);
 		if (!node_on(s, i) || n->paused || shared > 0 || n->writing ||
-		    (int)i == s->dead || in_view(&r->view, n->id, n->inc))
+		    (int)i == s->dead || in_view(&r->view, n->id, n->inc) ||
+		    !operator_is_advised(s, SIM_NODES_MAX, "the key files"))
 			continue;
 		n->file = r->file;
 		node_crash(s, i, "it is to read another key file");

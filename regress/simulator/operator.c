@@ -2,13 +2,16 @@
 /* Copyright (c) 2026 The clusterd authors */
 
 /*
- * The operator: looks after the machines now and then, and confirms of one
- * that is off that it is off.  Nodes without a fence device depend on it; of
- * others it is a shortcut that must do no harm.  It also orders a fence or a
- * leave, rarely, or sets an option of quorum, and is not always answered: its
- * node may die first.
+ * The operator.  While faults happen, it is one of them: it confirms that a
+ * machine is off although nothing asked for that, rarely orders a fence or a
+ * leave, or sets an option of quorum.  Its node may die before it answers.
+ *
+ * Afterwards it does only what `status` asks for, and so do the repairs in
+ * chk_keys.c and reserve.c.  Any other repair would hide a fault of the product.
  */
 
+#include "core/common/version.h"
+#include "core/show/show_row.h"
 #include "ipc/hello.h"
 #include "ipc/proto.h"
 #include "orphans.h"
@@ -67,6 +70,56 @@ command(struct sim *s, unsigned node, const char *cmd, unsigned target)
 	operator_orders(s, node, cmd, s->conf->nodes[target].name);
 }
 
+static bool
+shows_text(const struct sim_node *n, const char *text)
+{
+	struct bus bus = { .work = 0 };
+	struct wbuf rows;
+	struct show show = { .nd = n->core, .bus = &bus, .sink = &rows };
+	bool found;
+
+	wbuf_init(&rows, SHOW_SINK_MAX);
+	wbuf_init(&show.row, SHOW_SINK_MAX);
+	show_status(&show);
+	found = memmem(rows.data, rows.len, text, strlen(text)) != NULL;
+	wbuf_free(&show.row);
+	wbuf_free(&rows);
+	return found;
+}
+
+/* Reading the status is no step, so that it does not change the run. */
+bool
+operator_is_advised(const struct sim *s, unsigned node, const char *text)
+{
+	for (unsigned i = 0; i < s->n; i++)
+		if ((node == i || node == SIM_NODES_MAX) && node_on(s, i) &&
+		    !s->nodes[i].paused && shows_text(&s->nodes[i], text))
+			return true;
+	return false;
+}
+
+static bool
+wants_confirmation(const struct sim *s, unsigned at, unsigned victim)
+{
+	char text[CONF_NAME_MAX + 64];
+
+	snprintf(text, sizeof(text), "switch %s off by hand",
+	    s->conf->nodes[victim].name);
+	return operator_is_advised(s, at, text);
+}
+
+/* An earlier release has completed the fence of a node that is only cut off. */
+static bool
+wants_fence(const struct sim *s, unsigned at, unsigned victim)
+{
+	char text[CONF_NAME_MAX + 64];
+
+	snprintf(text, sizeof(text), "waits until %s is back, or off",
+	    s->conf->nodes[victim].name);
+	return (s->nodes[at].view.features & FEATURE_CUT) == 0 &&
+	    operator_is_advised(s, at, text);
+}
+
 /* The operator has switched the machine off: programs outlive an engine. */
 void
 operator_confirms(struct sim *s, unsigned node, unsigned victim)
@@ -75,14 +128,7 @@ operator_confirms(struct sim *s, unsigned node, unsigned victim)
 	own_off(s, victim);
 	kernels_power_off(s, victim);
 	orphans_power_off(s, victim);
-	/* A node that was only cut off from the disks may take no confirmation. */
-	if (s->phase != PH_FAULTS &&
-	    (s->now / SEC % 4 == 0 ||
-		(s->now > s->until + 20 * SEC && !s->op_fenced[victim]))) {
-		s->op_fenced[victim] = true;
-		command(s, node, "fence", victim);
-	} else
-		command(s, node, "fence-confirm", victim);
+	command(s, node, "fence-confirm", victim);
 }
 
 void
@@ -109,7 +155,16 @@ operator_acts(struct sim *s)
 	for (i = 0; i < s->n; i++) {
 		target = (target + 1) % s->n;
 		needed = s->conf->nodes[target].nlevels == 0;
-		if (!node_on(s, target) && (needed || sim_chance(s, 300))) {
+		if (node_on(s, target))
+			continue;
+		if (s->phase != PH_FAULTS && wants_fence(s, at, target) &&
+		    !wants_confirmation(s, at, target)) {
+			s->op_fenced[target] = true;
+			command(s, at, "fence", target);
+			return;
+		}
+		if (s->phase != PH_FAULTS ? wants_confirmation(s, at, target) :
+					    needed || sim_chance(s, 300)) {
 			operator_confirms(s, at, target);
 			return;
 		}

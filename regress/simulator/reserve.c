@@ -162,6 +162,13 @@ chk_key(struct sim *s, unsigned i)
 		    s->nodes[i].id);
 }
 
+bool
+reserve_is_cut(const struct sim *s, unsigned i)
+{
+	return !s->reserve->n[i].key &&
+	    s->reserve->n[i].fenced == s->nodes[i].inc;
+}
+
 /* The agent. */
 
 static bool
@@ -328,6 +335,9 @@ repair(struct sim *s)
 	unsigned i, k, at = 0;
 
 	(void)plan(s, RS_REPAIR, 3 * SEC);
+	if (!operator_is_advised(s, SIM_NODES_MAX, "has lost its key") &&
+	    !operator_is_advised(s, SIM_NODES_MAX, "key the disks have lost"))
+		return;
 	for (i = 1; i < s->n; i++)
 		if (node_on(s, i) && s->nodes[i].view.primary &&
 		    (!node_on(s, at) || !s->nodes[at].view.primary ||

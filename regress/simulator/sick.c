@@ -10,18 +10,22 @@
  * INV_HEALTHY_STAY  If the healthy nodes have quorum, each keeps its
  *     incarnation, and stays in a primary view with the other healthy nodes.
  * INV_HEALTHY_WORK  Their messages are ordered within PAUSE_TIMEOUTS.  They
- *     also get a lock in that time, unless a fence is pending.
+ *     also get a lock in that time, unless a fence is pending.  That excuse does
+ *     not cover a node that was found sick, and came back only to end its fence:
+ *     it needs no further fence for PROBATION_TIMEOUTS.
  * INV_NOT_SICK  No node is called sick if it is healthy or has one good link,
  *     if all paths are equally bad, or if the processors are only busy.
  *
  * No oracle demands that the sick node goes.
  */
 
+#include "core/common/version.h"
 #include "core/node/node_internal.h"
 #include "sick.h"
 
-#define PAUSE_TIMEOUTS 5
-#define LARGE	       600 /* bytes */
+#define PAUSE_TIMEOUTS	   5
+#define PROBATION_TIMEOUTS 8
+#define LARGE		   600 /* bytes */
 
 enum kind {
 	SICK_LOSS = 0,
@@ -54,6 +58,9 @@ struct sim_sick {
 		uint32_t delivered;
 	} clients[SIM_NODES_MAX][SIM_CLIENTS];
 	uint64_t grants, granted_at;
+	uint64_t found_at; /* a healthy node last called it sick */
+	uint64_t victim;   /* its last incarnation whose fence was stuck */
+	uint64_t stuck_at; /* ... as last seen */
 };
 
 static uint64_t
@@ -100,7 +107,8 @@ sick_draw(struct sim *s)
 	k->duration = s->until;
 	s->until = UINT64_MAX / 2; /* see begin() */
 	memset(s->profile.weight, 0, sizeof(s->profile.weight));
-	s->profile.commands = s->profile.fence_fail = 0;
+	s->profile.commands = s->profile.fence_late = 0;
+	s->profile.fence_fail = s->seed % 8 == 2 ? 1000 : 0;
 	s->profile.op_every = draw(s, 30 * MS, 60 * MS);
 	s->net.loss = MIN(s->net.loss, 20U);
 	s->net.replay = false;
@@ -156,7 +164,7 @@ has_cut_path(const struct sim *s, unsigned node)
 void
 sick_traced(struct sim *s, unsigned node, const char *line)
 {
-	const struct sim_sick *k = s->sick;
+	struct sim_sick *k = s->sick;
 	unsigned accused;
 	char name[16];
 
@@ -170,6 +178,8 @@ sick_traced(struct sim *s, unsigned node, const char *line)
 	snprintf(name, sizeof(name), "n%u:", k->node + 1);
 	if (k->scope != ONE_NODE || strncmp(line, name, strlen(name)) != 0)
 		sim_fail(s, INV_NOT_SICK, "n%u says: %s", node + 1, line);
+	if (node != k->node)
+		k->found_at = s->now;
 }
 
 static void
@@ -253,6 +263,37 @@ awaits_fence(const struct sim *s, unsigned i)
 	return false;
 }
 
+/* Other kinds of bad links, and light losses, can be rated clean at times. */
+static void
+check_probation(struct sim *s, unsigned i)
+{
+	uint64_t limit = PROBATION_TIMEOUTS * s->conf->failure_timeout_us;
+	struct sim_sick *k = s->sick;
+	struct fencing_info fi, last = { .node = 0 };
+
+	if (k->kind != SICK_LOSS || k->loss < 40 || k->found_at == 0 ||
+	    (s->nodes[i].view.features & s->nodes[k->node].build->features &
+		FEATURE_0_3) == 0)
+		return;
+	for (unsigned v = 0; fencing_info(s->nodes[i].core->fencing, v, &fi);
+	     v++) {
+		if (fi.node != s->nodes[k->node].id)
+			continue;
+		if (fi.state != FS_DONE && fi.inc > k->victim &&
+		    last.inc == k->victim && last.evidence == EVID_REJOIN &&
+		    s->now - k->stuck_at < limit)
+			sim_fail(s, INV_HEALTHY_WORK,
+			    "n%u has ended its fence, and needs the next one",
+			    k->node + 1);
+		if (fi.state != FS_DONE &&
+		    (fi.state == FS_MANUAL || fi.attempt > 0)) {
+			k->victim = fi.inc;
+			k->stuck_at = s->now;
+		}
+		last = fi;
+	}
+}
+
 static void
 check_order(struct sim *s, unsigned i)
 {
@@ -303,6 +344,7 @@ chk_sick(struct sim *s)
 			continue;
 		check_member(s, i);
 		check_order(s, i);
+		check_probation(s, i);
 		if (s->grants != k->grants || awaits_fence(s, i))
 			k->granted_at = s->now;
 	}

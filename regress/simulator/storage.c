@@ -18,8 +18,7 @@
 enum step {
 	SS_ISOLATE = STORAGE_STEPS,
 	SS_RESTART, /* node: the isolated one, which is spared */
-	SS_BOOT,
-	SS_REBOOT /* life: the one that has lost its key */
+	SS_BOOT
 };
 
 static uint64_t
@@ -35,7 +34,6 @@ plan(struct sim *s, enum step step, unsigned node, uint64_t in)
 
 	e->what = (int)step;
 	e->node = node;
-	e->life = s->nodes[node].life;
 }
 
 void
@@ -66,9 +64,6 @@ storage_cut(struct sim *s, unsigned node)
 	client_kill(s, node, 0);
 	locks_forget(s, &s->nodes[node].clients[0]);
 	mounts_off(s, node);
-	/* With two_node it may stay a member, and must restart (unfence.5). */
-	if (s->race)
-		plan(s, SS_REBOOT, node, s->until - MIN(s->now, s->until));
 }
 
 /* A clean stop, a crash of the engine or a power cut; of all, or of some. */
@@ -95,13 +90,9 @@ restart_survivors(struct sim *s, unsigned victim)
 void
 storage_event(struct sim *s, const struct sim_event *e)
 {
-	if (s->phase != PH_FAULTS && e->what != SS_REBOOT)
+	if (s->phase != PH_FAULTS)
 		return;
 	switch ((enum step)e->what) {
-	case SS_REBOOT:
-		if (s->nodes[e->node].life == e->life)
-			node_crash(s, e->node, "the operator restarts it");
-		break;
 	case SS_ISOLATE:
 		sim_trace(s, "n%u loses its network", s->nodes[e->node].id);
 		fault_cut_off(s, e->node, s->until);
