@@ -112,6 +112,8 @@ disk_strerror(int error)
 {
 	if (error == ENODATA)
 		return "medium error";
+	if (error == ENOMEDIUM)
+		return "the disk is gone, or has shrunk";
 	if (error == EBADE)
 		return "reservation conflict";
 	return held_reason(error) != NULL ? held_reason(error) :
@@ -122,7 +124,7 @@ const char *
 disk_remedy(int error)
 {
 	if (error == EIO || error == ENODATA || error == EILSEQ ||
-	    error == ENOLINK || error == ETIMEDOUT)
+	    error == ENOLINK || error == ETIMEDOUT || error == ENOMEDIUM)
 		return DISK_REMEDY;
 	return held_reason(error) != NULL ? ARRAY_REMEDY : NULL;
 }

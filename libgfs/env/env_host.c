@@ -23,12 +23,16 @@
  *	    with plain writes and report success.  PUNCH_HOLE sends the same
  *	    command without that retry, but lets a thin disk unmap the range;
  *	H7  a helper also sends a large message, but only while most helpers are
- *	    idle.  So a message never waits for the disk.
+ *	    idle.  So a message never waits for the disk;
+ *	H8  a request that fails beyond the present end of a block device gets
+ *	    ENOMEDIUM.  A disk that the kernel has removed has no bytes, and its
+ *	    writes get ENOSPC, as on a full array.  H4 notes the original error.
  */
 
 #include <sys/eventfd.h>
 #include <sys/ioctl.h>
 #include <sys/mman.h>
+#include <sys/stat.h>
 #include <sys/uio.h>
 #include <sys/utsname.h>
 
@@ -79,6 +83,7 @@ struct host {
 	bool zero_hides_errors; /* H6; set before the first request */
 
 	struct reqq spare; /* the loop's thread only */
+	bool lost_disk;	   /* H8 */
 	unsigned nspare;
 	unsigned at_helpers;   /* requests and messages */
 	struct aio_queue *aio; /* or NULL */
@@ -334,11 +339,35 @@ on_submit(evutil_socket_t fd, short what, void *arg)
 	aio_queue_submit(h->aio);
 }
 
+/* H8.  A flush has no range. */
+static bool
+is_beyond_device(const struct req *r)
+{
+	struct stat st;
+	off_t size;
+
+	return fstat(r->fd, &st) == 0 && S_ISBLK(st.st_mode) &&
+	    (size = lseek(r->fd, 0, SEEK_END)) != -1 &&
+	    (size == 0 || (uint64_t)size < r->off + r->len);
+}
+
+bool
+env_host_lost_disk(struct env *env)
+{
+	const struct host *h = env_host(env);
+
+	return h->lost_disk;
+}
+
 static void
 report(struct env *env, struct req *r, int error)
 {
 	struct host *h = env_host(env);
 
+	if (error != 0 && error != EBADE && is_beyond_device(r)) {
+		h->lost_disk = true;
+		error = ENOMEDIUM;
+	}
 	h->pending--;
 	meter_disk(env_meter(env), host_now(env), h->pending);
 	env_io_done(env, r->batch, error);

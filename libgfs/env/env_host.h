@@ -42,5 +42,7 @@ uint64_t env_host_owed(struct env *);
  * The env is unusable afterwards.
  */
 void	 env_host_settle(struct env *);
+/* Has a request failed because its disk is gone, or has shrunk? */
+bool	 env_host_lost_disk(struct env *);
 
 #endif /* GFS_ENV_HOST_H */

@@ -7,7 +7,8 @@
  * so no glock moves and no later image of a block overtakes the write.
  *
  * held.1  Only ENOSPC and EREMOTEIO are retried.  The array itself has refused
- *         such a write, so no copy of it can land later.
+ *         such a write, so no copy of it can land later.  The ENOSPC of a disk
+ *         that is gone does not arrive here (H8 of env_host.c).
  * held.2  Each retry is a new request, which needs the permit and is recorded
  *         (D1, H4).  A withdrawal fails all held writes at once.
  * held.3  No flush is retried.  Without native FUA, a FUA write contains one.
