@@ -39,6 +39,8 @@ int	 log_thaw(struct gfs *);
  * flush.  Nested calls are not allowed.  0 or errno (EROFS, EIO).
  */
 int	 trans_begin(struct gfs *, unsigned blocks, unsigned revokes);
+/* The same for the times of one dinode; it does not wait for other writers. */
+int	 trans_begin_times(struct gfs *);
 /*
  * The buffer will be changed by this transaction: call before changing it
  * (the image that an earlier flush still writes is kept apart).

@@ -325,7 +325,7 @@ overwritten(struct ginode *ip)
 int
 file_touch(struct ginode *ip)
 {
-	int error = trans_begin(ip->fs, TR_DINODE, 0);
+	int error = trans_begin_times(ip->fs);
 
 	return error != 0 ? error : trans_close(ip->fs, overwritten(ip));
 }

@@ -97,28 +97,44 @@ too_dirty(const struct gfs *fs)
 }
 
 /*
- * L9.  Waiters are woken by every transaction that ends and by the log fiber,
- * and look again at everything, for the compound may be another by then.
+ * L9.  A full array stops all commits, but accepts direct overwrites.  So their
+ * updates of the times, one dinode for each file, ignore the limit for dirty
+ * data, and other transactions leave a part of the log to them.
+ */
+static bool
+has_room(const struct logstate *ls, unsigned cost, bool times)
+{
+	const struct compound *c = ls->open;
+	uint32_t need =
+	    compound_need(ls->fs, c) + c->reserved + cost + LOG_KEEP;
+
+	if (times)
+		return need <= log_free(ls);
+	return need + ls->nblocks / 32 <= log_free(ls) && !too_dirty(ls->fs);
+}
+
+/*
+ * Waiters are woken by every transaction that ends and by the log fiber,
+ * and look again at everything, for the compound may be another by then.  A seal
+ * may wait for a transaction that waits for a held write.  An update of the
+ * times passes it: L3 still holds, and such an update does not yield.
  */
 static int
-wait_for_room(struct logstate *ls, unsigned blocks, unsigned cost)
+wait_for_room(struct logstate *ls, unsigned blocks, unsigned cost, bool times)
 {
 	struct gfs *fs = ls->fs;
-	struct compound *c;
-	uint32_t need;
 
 	for (;;) {
 		if (fs->withdrawn)
 			return EIO;
 		if (ls->stopping)
 			return EROFS;
-		if (ls->sealing || (ls->frozen && blocks > 0)) { /* L11 */
+		if ((ls->sealing && !times) ||
+		    (ls->frozen && blocks > 0)) { /* L11 */
 			env_wait(fs->env, &ls->wq_gate, UINT64_MAX);
 			continue;
 		}
-		c = ls->open;
-		need = compound_need(fs, c) + c->reserved + cost + LOG_KEEP;
-		if (need <= log_free(ls) && !too_dirty(fs))
+		if (has_room(ls, cost, times))
 			return 0;
 		ls->space_wanted = true;
 		log_kick(ls);
@@ -126,8 +142,8 @@ wait_for_room(struct logstate *ls, unsigned blocks, unsigned cost)
 	}
 }
 
-int
-trans_begin(struct gfs *fs, unsigned blocks, unsigned revokes)
+static int
+begin_transaction(struct gfs *fs, unsigned blocks, unsigned revokes, bool times)
 {
 	struct logstate *ls = fs->log;
 	struct trans *tr;
@@ -148,7 +164,7 @@ trans_begin(struct gfs *fs, unsigned blocks, unsigned revokes)
 		return ENOMEM;
 	/* Every long change of the volume is a loop of transactions. */
 	(void)env_pace(fs->env);
-	error = wait_for_room(ls, blocks, cost);
+	error = wait_for_room(ls, blocks, cost, times);
 	if (error != 0) {
 		free(tr);
 		return error;
@@ -162,6 +178,18 @@ trans_begin(struct gfs *fs, unsigned blocks, unsigned revokes)
 	env_set_local(tr);
 	env_halfway(true);
 	return 0;
+}
+
+int
+trans_begin(struct gfs *fs, unsigned blocks, unsigned revokes)
+{
+	return begin_transaction(fs, blocks, revokes, false);
+}
+
+int
+trans_begin_times(struct gfs *fs)
+{
+	return begin_transaction(fs, 1, 0, true);
 }
 
 void
