@@ -5,14 +5,17 @@
 
 #include <sys/stat.h>
 #include <sys/sysmacros.h>
+#include <sys/wait.h>
 
 #include <errno.h>
 #include <fcntl.h>
 #include <glob.h>
+#include <poll.h>
 #include <stdio.h>
 #include <unistd.h>
 
 #include "base/sanitize.h"
+#include "base/small_file.h"
 #include "volume_id.h"
 
 /* The superblock's place on the device, and those of its fields; in bytes. */
@@ -23,8 +26,12 @@ enum {
 	SB_UUID_AT = 256
 };
 
-int
-volume_read_id(const char *device, struct volume_id *id)
+enum {
+	PATIENCE_MS = 3000
+};
+
+static int
+read_id(const char *device, struct volume_id *id)
 {
 	static const uint8_t head[] = { 0x01, 0x16, 0x19, 0x70, 0, 0, 0, 1 };
 	_Alignas(SB_READ) uint8_t sb[SB_READ];
@@ -54,6 +61,60 @@ volume_read_id(const char *device, struct volume_id *id)
 	return 0;
 }
 
+static void
+await_answer(int fd, const char *device)
+{
+	struct pollfd p = { .fd = fd, .events = POLLIN };
+
+	if (poll(&p, 1, PATIENCE_MS) != 0)
+		return;
+	dprintf(STDERR_FILENO,
+	    VOLUME_WAITS "%s, which does not answer and may hold the volume: "
+			 "restore its paths, or detach it\n",
+	    device);
+	while (poll(&p, 1, -1) == -1 && errno == EINTR)
+		continue;
+	dprintf(STDERR_FILENO, VOLUME_ANSWERED "%s\n", device);
+}
+
+/*
+ * A read of a disk cannot be interrupted, so a child makes it.  There is no
+ * timeout: the silent disk may be the original of a snapshot that answers.
+ */
+int
+volume_read_id(const char *device, struct volume_id *id)
+{
+	struct {
+		struct volume_id id;
+		int error;
+	} answer = { .error = EIO };
+	int fds[2];
+	pid_t pid;
+
+	if (pipe2(fds, O_CLOEXEC) == -1)
+		return read_id(device, id);
+	if ((pid = fork()) == 0) {
+		/* The child may outlive the caller: close its files. */
+		(void)dup2(fds[1], STDOUT_FILENO);
+		closefrom(STDERR_FILENO);
+		answer.error = read_id(device, &answer.id);
+		_exit(write(STDOUT_FILENO, &answer, sizeof(answer)) == -1);
+	}
+	close(fds[1]);
+	if (pid == -1)
+		answer.error = read_id(device, &answer.id);
+	else {
+		await_answer(fds[0], device);
+		while (read(fds[0], &answer, sizeof(answer)) == -1 &&
+		    errno == EINTR)
+			continue;
+		(void)waitpid(pid, NULL, 0);
+	}
+	close(fds[0]);
+	*id = answer.id;
+	return answer.error;
+}
+
 bool
 volume_has_tag(const struct volume_id *id, const char *tag)
 {
@@ -77,16 +138,26 @@ has_sysfs_file(dev_t dev, const char *pattern)
 	return found;
 }
 
+/* Reads the first line of an attribute; "" if there is none. */
+static void
+read_attribute(const char *dir, const char *name, char *text, size_t size)
+{
+	char path[PATH_MAX];
+
+	snprintf(path, sizeof(path), "%s/%s", dir, name);
+	(void)small_file_text(path, text, size);
+	text[strcspn(text, "\n")] = '\0';
+}
+
 /* udev marks a path before multipathd has built its map. */
 static bool
-awaits_map(dev_t dev)
+is_marked_as_path(const char *number)
 {
 	char line[256];
 	bool found = false;
 	FILE *f;
 
-	snprintf(line, sizeof(line), "/run/udev/data/b%u:%u", major(dev),
-	    minor(dev));
+	snprintf(line, sizeof(line), "/run/udev/data/b%s", number);
 	f = fopen(line, "re");
 	if (f == NULL)
 		return false;
@@ -94,6 +165,85 @@ awaits_map(dev_t dev)
 		found = strcmp(line, "E:DM_MULTIPATH_DEVICE_PATH=1\n") == 0;
 	(void)fclose(f);
 	return found;
+}
+
+struct sysfs_place {
+	char number[32]; /* major:minor */
+	char dir[64];
+	char partition[16]; /* its number; "" for a whole disk */
+};
+
+static void
+find_place(dev_t dev, struct sysfs_place *p)
+{
+	snprintf(p->number, sizeof(p->number), "%u:%u", major(dev), minor(dev));
+	snprintf(p->dir, sizeof(p->dir), "/sys/dev/block/%s", p->number);
+	read_attribute(p->dir, "partition", p->partition, sizeof(p->partition));
+}
+
+/* Is this a path, or a partition of a path, by udev's marks? */
+static bool
+awaits_map(dev_t dev)
+{
+	struct sysfs_place p;
+	char disk[32] = "";
+
+	find_place(dev, &p);
+	if (p.partition[0] != '\0')
+		read_attribute(p.dir, "../dev", disk, sizeof(disk));
+	return is_marked_as_path(p.number) || is_marked_as_path(disk);
+}
+
+/*
+ * Finds the name of the multipath map on this device.  For a partition of a
+ * path, that is the map which kpartx has made of the same partition.
+ */
+static bool
+find_map(const char *device, char *name, size_t size)
+{
+	char pattern[128], prefix[32] = "mpath-", uuid[32];
+	struct sysfs_place p;
+	struct stat st;
+	glob_t g = { 0 };
+
+	if (stat(device, &st) == -1 || !S_ISBLK(st.st_mode))
+		return false;
+	find_place(st.st_rdev, &p);
+	if (p.partition[0] != '\0')
+		snprintf(prefix, sizeof(prefix), "part%s-mpath-", p.partition);
+	snprintf(pattern, sizeof(pattern), "%s/%sholders/*", p.dir,
+	    p.partition[0] != '\0' ? "../holders/*/" : "");
+	(void)glob(pattern, 0, NULL, &g);
+	name[0] = '\0';
+	for (size_t i = 0; i < g.gl_pathc && name[0] == '\0'; i++) {
+		read_attribute(g.gl_pathv[i], "dm/uuid", uuid, sizeof(uuid));
+		if (strncmp(uuid, prefix, strlen(prefix)) == 0)
+			read_attribute(g.gl_pathv[i], "dm/name", name, size);
+	}
+	globfree(&g);
+	return name[0] != '\0';
+}
+
+void
+volume_use_map(char path[PATH_MAX])
+{
+	char name[128], map[160];
+
+	if (!find_map(path, name, sizeof(name)))
+		return;
+	snprintf(map, sizeof(map), "/dev/mapper/%s", name);
+	if (access(map, F_OK) == 0)
+		(void)strlcpy(path, map, PATH_MAX);
+}
+
+bool
+volume_is_one_path(const char *device)
+{
+	struct stat st;
+	char name[128];
+
+	return stat(device, &st) == 0 && S_ISBLK(st.st_mode) &&
+	    (awaits_map(st.st_rdev) || find_map(device, name, sizeof(name)));
 }
 
 /* Is another device built on this one, or on the disk of this partition? */
@@ -126,8 +276,10 @@ volume_resolve(const char *name, char path[PATH_MAX], char why[VOLUME_WHY])
 	glob_t g = { 0 };
 
 	(void)strlcpy(path, name, PATH_MAX);
-	if (!volume_is_tag(name))
+	if (!volume_is_tag(name)) {
+		volume_use_map(path);
 		return 0;
+	}
 	snprintf(why, VOLUME_WHY, "no disk of this machine has %.80s: %s", name,
 	    geteuid() != 0 ? "only root can read all disks" :
 			     "attach the disk, or start multipathd if it has "
@@ -173,6 +325,8 @@ volume_names_device(const char *name, const char *device)
 {
 	char path[PATH_MAX], why[VOLUME_WHY];
 
-	return volume_resolve(name, path, why) == 0 &&
-	    volume_same_device(path, device);
+	/* A mount may still use the path that now has a map. */
+	return volume_same_device(name, device) ||
+	    (volume_resolve(name, path, why) == 0 &&
+		volume_same_device(path, device));
 }

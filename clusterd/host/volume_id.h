@@ -16,6 +16,9 @@
 #include "base/compat.h"
 
 #define VOLUME_WHY	400	/* bytes that a message fits into */
+/* These begin the lines on standard error before and after a long wait. */
+#define VOLUME_WAITS	"waiting for the disk "
+#define VOLUME_ANSWERED	"got an answer from the disk "
 
 struct volume_id {
 	char	 uuid[37];
@@ -32,13 +35,17 @@ volume_is_tag(const char *name)
 int	 volume_read_id(const char *device, struct volume_id *);
 bool	 volume_has_tag(const struct volume_id *, const char *tag);
 /*
- * Copies the device of a tag to path, and any other name as it is.  A device
- * that is a part of another, such as a path of a multipath map, is never
- * chosen.  Returns 0; or a message, and ENOENT if no device has the tag or
- * ENOTUNIQ if several have.
+ * Copies the device of a tag to path, and any other name as volume_use_map()
+ * leaves it.  For a tag, a device that is a part of another, such as a path of
+ * a multipath map, is never chosen.  Returns 0; or a message, and ENOENT if no
+ * device has the tag or ENOTUNIQ if several have.
  */
 int	 volume_resolve(const char *name, char path[PATH_MAX],
 	    char why[VOLUME_WHY]);
+/* Replaces a path of a multipath disk by its map, if that exists. */
+void	 volume_use_map(char path[PATH_MAX]);
+/* Is this a path of a multipath disk, with or without a map?  Reads no disk. */
+bool	 volume_is_one_path(const char *device);
 /* Do both paths lead to one block device, or to one file? */
 bool	 volume_same_device(const char *, const char *);
 /* The same for a name that may be a tag. */

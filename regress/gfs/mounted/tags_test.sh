@@ -95,7 +95,48 @@ paths_body() {
 }
 paths_cleanup() { detach disks; }
 
+# add_map HOLDERS NODE NAME UUID: HOLDERS is the folder of the device beneath.
+add_map() {
+	ln -s "../$2" "dev/mapper/$3"
+	mkdir -p "$1/$2/dm"
+	echo "$3" >"$1/$2/dm/name"
+	echo "$4" >"$1/$2/dm/uuid"
+}
+
+atf_test_case named_path cleanup
+named_path_head() { needs losetup unshare findmnt; }
+named_path_body() {
+	machine
+	plug data sdb
+	plug data dm-0
+	ln -s sdb dev/by-id
+	holders=sys/$(number sdb)/holders
+	# Another kind of holder is no substitute.
+	add_map "$holders" dm-0 mpatha LVM-1
+	finds /dev/by-id /dev/by-id
+	echo mpath-1 >"$holders/dm-0/dm/uuid"
+	finds /dev/by-id /dev/mapper/mpatha
+	atf_check -o match:/dev/mapper/mpatha ./inside 'fsck.gfs -n /dev/sdb'
+
+	# The map comes later than udev's mark.
+	echo E:DM_MULTIPATH_DEVICE_PATH=1 >"run/udev/data/b$(number sdb)"
+	mv "$holders/dm-0" later
+	(sleep 1 && mv later "$holders/dm-0") &
+	finds /dev/by-id /dev/mapper/mpatha
+
+	plug logs sdc2
+	plug logs dm-3
+	mkdir -p sys/sdc/sdc2
+	echo 2 >sys/sdc/sdc2/partition
+	ln -s sdc/sdc2 "sys/$(number sdc2)"
+	add_map sys/sdc/holders/dm-1/holders dm-2 mpathb1 part1-mpath-2
+	add_map sys/sdc/holders/dm-1/holders dm-3 mpathb2 part2-mpath-2
+	finds /dev/sdc2 /dev/mapper/mpathb2
+}
+named_path_cleanup() { detach disks; }
+
 atf_init_test_cases() {
+	atf_add_test_case named_path
 	atf_add_test_case tools
 	atf_add_test_case paths
 }
