@@ -77,7 +77,11 @@ memlimit_get(void)
 		read_cgroup_limit() };
 	uint64_t machine =
 	    (uint64_t)sysconf(_SC_PHYS_PAGES) * (uint64_t)sysconf(_SC_PAGESIZE);
+	int64_t huge_kb = procfs_number(0, "../meminfo", "Hugetlb:");
 
+	/* Only programs that ask for huge pages can use that pool. */
+	if (huge_kb > 0 && (uint64_t)huge_kb < machine / 1024)
+		machine -= (uint64_t)huge_kb * 1024;
 	r.resident = MIN(r.resident, machine);
 	return r;
 }

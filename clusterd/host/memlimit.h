@@ -12,7 +12,7 @@
 struct memlimit {
 	uint64_t	 size;		/* RLIMIT_AS */
 	uint64_t	 data;		/* RLIMIT_DATA */
-	uint64_t	 resident;	/* cgroup limit, or physical memory */
+	uint64_t	 resident;	/* cgroup limit, or usable memory */
 };
 
 /* Call this before entering the sandbox. */
