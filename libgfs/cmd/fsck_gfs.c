@@ -325,6 +325,10 @@ has_other_contents(struct fsck *f)
 	if (probe_device(f->guard.device, guard_dev(f->g), &p) != 0 ||
 	    !p.recognized || strcmp(p.contents, "gfs2") == 0)
 		return false;
+	if (probe_is_volume_with_empty_table(f->guard.device)) {
+		warnx(EMPTY_TABLE_TEXT, f->guard.device);
+		return false;
+	}
 	(void)print_status(f, FSCK_FAILED,
 	    "it holds %s, which a repair would overwrite; if that signature is "
 	    "stale, remove it alone with wipefs --offset",

@@ -68,6 +68,36 @@ find_signature(blkid_probe pr, bool remains, struct signature *s)
 	return rc;
 }
 
+/* The other kinds of tables, and a protective MBR alone, prove nothing. */
+static bool
+has_empty_table(blkid_probe pr)
+{
+	blkid_partlist list = blkid_probe_get_partitions(pr);
+	blkid_parttable t =
+	    list != NULL ? blkid_partlist_get_table(list) : NULL;
+	const char *type = t != NULL ? blkid_parttable_get_type(t) : "";
+
+	return (strcmp(type, "dos") == 0 || strcmp(type, "gpt") == 0) &&
+	    blkid_partlist_numof_partitions(list) == 0;
+}
+
+bool
+probe_is_volume_with_empty_table(const char *path)
+{
+	blkid_probe pr = blkid_new_probe_from_filename(path);
+	const char *type;
+	bool found;
+
+	if (pr == NULL)
+		return false;
+	(void)posix_fadvise(blkid_probe_get_fd(pr), 0, 0, POSIX_FADV_DONTNEED);
+	found = blkid_do_safeprobe(pr) == 0 &&
+	    blkid_probe_lookup_value(pr, "TYPE", &type, NULL) == 0 &&
+	    strcmp(type, "gfs2") == 0 && has_empty_table(pr);
+	blkid_free_probe(pr);
+	return found;
+}
+
 /*
  * One signature, and the topology if p is not NULL.  Remains do not count
  * beside a volume, because mkfs.gfs2 leaves them at the end of the disk.

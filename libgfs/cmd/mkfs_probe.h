@@ -21,4 +21,12 @@ int	 probe_device(const char *path, struct dev *, struct probe *);
 /* Zeroes the start of the device and all signatures, and flushes. */
 int	 probe_wipe(const char *path, struct dev *);
 
+#define EMPTY_TABLE_TEXT \
+	"%s has an empty partition table beside the volume, and a new " \
+	"partition would destroy the volume: remove the table with " \
+	"wipefs --offset"
+
+/* Is there a volume, a table without partitions, and no other signature? */
+bool	 probe_is_volume_with_empty_table(const char *path);
+
 #endif /* GFS_MKFS_PROBE_H */

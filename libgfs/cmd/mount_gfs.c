@@ -12,16 +12,14 @@
  * the next mount.gfs on that directory takes its place.
  */
 
-#include <sys/ioctl.h>
+#include <sys/prctl.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
 
-#include <blkid/blkid.h>
 #include <err.h>
 #include <errno.h>
 #include <event2/event.h>
 #include <fcntl.h>
-#include <linux/fs.h>
 #include <poll.h>
 #include <pwd.h>
 #include <signal.h>
@@ -135,76 +133,6 @@ gfs_line(void *arg, const char *line)
 		fuse_pages_withdrawn(&w->host);
 }
 
-/* What is on the device, if not GFS2; false and a sentence. */
-static bool
-probe(const char *device, char *why, size_t len)
-{
-	blkid_probe pr;
-	const char *type = NULL;
-	bool ok = true;
-	int fd;
-
-	/* libblkid reads as it pleases, which O_DIRECT forbids. */
-	fd = open(device, O_RDONLY | O_CLOEXEC);
-	if (fd == -1)
-		return true;
-	pr = blkid_new_probe();
-	if (pr == NULL) {
-		close(fd);
-		return true;
-	}
-	blkid_probe_enable_superblocks(pr, 1);
-	blkid_probe_enable_partitions(pr, 1);
-	if (blkid_probe_set_device(pr, fd, 0, 0) == 0 &&
-	    blkid_do_safeprobe(pr) == 0) {
-		if (blkid_probe_lookup_value(pr, "TYPE", &type, NULL) == 0 &&
-		    strcmp(type, "gfs2") != 0) {
-			snprintf(why, len, "%s holds %s, not GFS2", device,
-			    type);
-			ok = false;
-		} else if (blkid_probe_lookup_value(pr, "PTTYPE", &type,
-			       NULL) == 0) {
-			snprintf(why, len,
-			    "%s holds a partition table (%s): "
-			    "name the partition, or remove a stale table with wipefs --offset",
-			    device, type);
-			ok = false;
-		}
-	}
-	blkid_free_probe(pr);
-	close(fd);
-	return ok;
-}
-
-/* Root could write to a file without write permission, but should not. */
-static bool
-file_protected(const char *path, const struct stat *st)
-{
-	return (st->st_mode & (S_IWUSR | S_IWGRP | S_IWOTH)) == 0 ||
-	    faccessat(AT_FDCWD, path, W_OK, AT_EACCESS) == -1;
-}
-
-/* A protected block device can be opened for writing, but refuses writes. */
-static void
-heed_protection(struct mount_opts *o)
-{
-	int fd = open(o->device, O_RDONLY | O_NONBLOCK | O_CLOEXEC), ro = 0;
-	struct stat st;
-
-	if (fd == -1)
-		return;
-	if (fstat(fd, &st) == 0 &&
-	    (S_ISBLK(st.st_mode) ?
-		    ioctl(fd, BLKROGET, &ro) == 0 && ro != 0 :
-		    o->readonly && file_protected(o->device, &st))) {
-		if (!o->readonly)
-			warnx("%s is write-protected: mounting it read-only",
-			    o->device);
-		o->readonly = o->spectator = true;
-	}
-	close(fd);
-}
-
 static int
 open_device(const struct mount_opts *o, char *why, size_t len)
 {
@@ -217,19 +145,14 @@ open_device(const struct mount_opts *o, char *why, size_t len)
 	if (fd == -1 && errno == EINVAL && stat(o->device, &st) == 0 &&
 	    S_ISREG(st.st_mode))
 		fd = open(o->device, flags);
-	if (fd == -1) {
+	if (fd == -1)
 		snprintf(why, len, "%s: %s%s", o->device, strerror(errno),
 		    errno != EROFS && errno != EACCES ?
 			"" :
 			o->replay ?
 			", so its dirty journal cannot be replayed" :
 			" (to only read it, mount it with -o ro)");
-		return -1;
-	}
-	if (probe(o->device, why, len))
-		return fd;
-	close(fd);
-	return -1;
+	return fd;
 }
 
 /* The lock protocol in the superblock; its other errors are sb.c's. */
@@ -408,6 +331,9 @@ tell(struct worker *w)
 	unsigned n = fuse_waits_long(&w->host.waits, &longest);
 	int map = multipath_unqueued();
 
+	/* Also after a mere read: this mount could never replay a journal. */
+	if (env_host_lost_disk(w->env))
+		gfs_disk_failed(w->fs, "use the device", ENOMEDIUM);
 	if (map != -1)
 		fault_report(w->fs, LM_UNQUEUED, 0,
 		    "map dm-%d lacks queue_if_no_path", map);
@@ -441,6 +367,7 @@ serve(struct worker *w)
 	} else if (mount_privdrop(w->o, w->host.proc, true)) {
 		held_enable(w->fs, w->clustered ? w->o->disk_us : 0);
 		hold_serves(w->hold, w->o->again, w->dev);
+		inspect_log_warnings(w->fs);
 		report(w, 0, "");
 	} else
 		code = EX_FAIL;
@@ -572,6 +499,12 @@ run_worker(const struct mount_opts *o, int fd, const struct hold *hold,
 	struct event *term, *intr, *stall;
 	struct stat st;
 
+	/*
+	 * With a loop device on the volume, reclaim waits for this process, so
+	 * its allocations must start no I/O.  Its threads and the teller inherit
+	 * the flag.  A container, or Linux before 5.6, refuses it.
+	 */
+	(void)prctl(PR_SET_IO_FLUSHER, 1, 0, 0, 0);
 	hold_write(hold, HOLD_STARTS, o->again);
 	w.base = event_base_new();
 	if (w.base != NULL)
@@ -879,14 +812,15 @@ main(int argc, char **argv)
 		return 0;
 	if (!check_dir(o.dir))
 		return EX_FAIL;
-	if (volume_resolve(o.device, device, why) != 0)
+	if (!inspect_device(&o, device, why)) {
+		sanitize_text(why);
 		errx(EX_FAIL, "%s", why);
-	o.device = device;
+	}
 	if (strcmp(o.user, MOUNT_USER) != 0 && getpwnam(o.user) == NULL)
 		warnx("option user: there is no user %s, so the server stays "
 		      "root: create the user, and mount again",
 		    o.user);
-	heed_protection(&o);
+	inspect_fuse_timeout();
 	code = attempt(&o);
 	return code == EX_DIRTY ? replay_first(&o) : code;
 }

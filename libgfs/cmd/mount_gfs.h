@@ -6,7 +6,19 @@
 #ifndef GFS_MOUNT_GFS_H
 #define GFS_MOUNT_GFS_H
 
+#include "host/volume_id.h"
 #include "mount_opts.h"
+
+/*
+ * mount_inspect.c: replaces o->device by the device to use, which it stores in
+ * path, and sets o->spectator if that must not be written.  Returns false and a
+ * message if the device cannot be mounted.
+ */
+bool	 inspect_device(struct mount_opts *o, char path[PATH_MAX],
+	    char why[VOLUME_WHY]);
+void	 inspect_fuse_timeout(void);
+/* Repeats the warnings of those two in the log and the cluster's events. */
+void	 inspect_log_warnings(struct gfs *);
 
 /* mount_memory.c: the default size of the cache; call before the sandbox. */
 /* The size that every mount gets; it also limits dirty data and locks. */
