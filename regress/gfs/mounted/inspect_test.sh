@@ -18,10 +18,10 @@ make_volume() {
 	atf_check "$O/sbin/mkfs.gfs" --socket no-daemon -q -p lock_nolock -J 8 image
 }
 
-# write_table LINE...
+# write_table LINE...: --no-tell-kernel also omits a sync(2) of the whole machine.
 write_table() {
 	printf '%s\n' "$@" >table
-	atf_check -o ignore -e ignore sfdisk -q --wipe never image <table
+	atf_check -o ignore -e ignore sfdisk -q --no-tell-kernel --wipe never image <table
 }
 
 atf_test_case empty_table cleanup
