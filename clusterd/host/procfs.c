@@ -129,6 +129,7 @@ parse_mount(struct procfs_mount *m)
 	    (unsigned)strtoul(end + (*end == ':'), NULL, 10));
 	m->root = next_field(&text);
 	m->dir = next_field(&text);
+	m->read_only = strncmp(next_field(&text), "ro", 2) == 0;
 	m->volume = strcmp(m->type, "gfs2") == 0 ? VOLUME_KERNEL : 0;
 	if ((strcmp(m->type, "fuse.gfs") == 0 ||
 		strcmp(m->type, "fuseblk.gfs") == 0) &&
@@ -167,6 +168,7 @@ procfs_find_volume(const char *dir, unsigned kinds, struct procfs_volume *v)
 		if (v != NULL) {
 			(void)strlcpy(v->source, m.source, sizeof(v->source));
 			v->dev = m.dev;
+			v->read_only = m.read_only;
 		}
 	}
 	return found;

@@ -43,6 +43,7 @@ struct procfs_mount {
 	unsigned long	 id, parent;
 	dev_t		 dev;
 	unsigned	 volume;	/* VOLUME_*, or 0 */
+	bool		 read_only;
 	const char	*root, *dir, *type, *source;
 	FILE		*table;
 	char		*line;
@@ -52,6 +53,7 @@ struct procfs_mount {
 struct procfs_volume {
 	char	 source[PATH_MAX];
 	dev_t	 dev;
+	bool	 read_only;
 };
 
 /*

@@ -3,8 +3,12 @@
 
 /* Derives the faults of volumes from their state, for the engine. */
 
-#include <stdarg.h>
+#include <sys/socket.h>
 
+#include <stdarg.h>
+#include <unistd.h>
+
+#include "host/volume_id.h"
 #include "ipc/proto.h"
 #include "volumes_internal.h"
 
@@ -53,19 +57,73 @@ report_failure(struct report *r, const struct volume *v)
 	add_row(r, "dead", v->fs, v->dir, cause, next);
 }
 
-/* Reports the entry's options that the mount's command line lacks. */
+/* Options with the same key override each other, as noexec and exec do. */
 static void
-report_options(struct report *r, const struct volume *v)
+make_key(const char *option, char key[CONF_PATH_LEN])
 {
-	char list[CONF_PATH_LEN], *rest = list, word[CONF_PATH_LEN + 2];
-	char has[sizeof(v->options) + 16], lacks[VOLUME_TEXT] = "";
-	char next[VOLUME_TEXT];
+	static const char *const aliases[][2] = { { "ro", "rw" },
+		{ "async", "sync" }, { "relatime", "atime" },
+		{ "strictatime", "atime" } };
 
-	(void)strlcpy(list, v->entry.options, sizeof(list));
-	snprintf(has, sizeof(has), ",,defaults,%s,", v->options);
+	if (strncmp(option, "no", 2) == 0)
+		option += 2;
+	snprintf(key, CONF_PATH_LEN, "%.*s", (int)strcspn(option, "=,"),
+	    option);
+	for (size_t i = 0; i < NITEMS(aliases); i++)
+		if (strcmp(key, aliases[i][0]) == 0)
+			(void)strlcpy(key, aliases[i][1], CONF_PATH_LEN);
+}
+
+/* Is the option in the list, and not overridden by a later one? */
+static bool
+is_in_force(const char *list, const char *option)
+{
+	char key[CONF_PATH_LEN], other[CONF_PATH_LEN];
+	bool found = false;
+	size_t len;
+
+	make_key(option, key);
+	for (const char *p = list; *p != '\0'; p += len + (p[len] == ',')) {
+		len = strcspn(p, ",");
+		make_key(p, other);
+		if (strcmp(key, other) == 0)
+			found = len == strlen(option) &&
+			    strncmp(p, option, len) == 0;
+	}
+	return found;
+}
+
+static bool
+asks_read_only(const char *list)
+{
+	return is_in_force(list, "ro") || is_in_force(list, "spectator") ||
+	    is_in_force(list, "norecovery");
+}
+
+/*
+ * Reports the entry's options that the mount lacks.  For ro and rw the mount
+ * table decides, because a write-protected disk or a remount changes them.
+ */
+static void
+report_options(struct report *r, const struct volume *v, bool read_only)
+{
+	char list[CONF_PATH_LEN] = "", *rest = list;
+	char lacks[VOLUME_TEXT] = "", next[VOLUME_TEXT];
+
+	if (!v->kernel && v->program[0] != '\0')
+		(void)strlcpy(list, v->entry.options, sizeof(list));
+	if (asks_read_only(v->entry.options))
+		(void)strlcpy(lacks, read_only ? "" : "ro", sizeof(lacks));
+	else if (read_only &&
+	    (volume_is_automatic(v) || !asks_read_only(v->options)))
+		(void)strlcpy(lacks,
+		    "rw (it is read-only; the disk may have been write-protected)",
+		    sizeof(lacks));
 	for (const char *p; (p = strsep(&rest, ",")) != NULL;) {
-		snprintf(word, sizeof(word), ",%s,", p);
-		if (strstr(has, word) != NULL)
+		if (p[0] == '\0' || strcmp(p, "defaults") == 0 ||
+		    strcmp(p, "ro") == 0 || strcmp(p, "rw") == 0 ||
+		    is_in_force(v->options, p) ||
+		    !is_in_force(v->entry.options, p))
 			continue;
 		if (lacks[0] != '\0')
 			(void)strlcat(lacks, ",", sizeof(lacks));
@@ -77,13 +135,69 @@ report_options(struct report *r, const struct volume *v)
 		add_row(r, "options", v->fs, v->dir, lacks, next);
 }
 
+/* The lookup of a name outside /dev could block. */
+static bool
+is_one_path(const char *device)
+{
+	return strncmp(device, "/dev/", 5) == 0 && volume_is_one_path(device);
+}
+
+static bool
+match_one_path(void *device, const struct procfs_file *f)
+{
+	memset(device, 0, VOLUME_TEXT);
+	return readlink(f->link, device, VOLUME_TEXT - 1) > 0 &&
+	    is_one_path(device);
+}
+
 static void
-report_state(struct report *r, const struct volume *v)
+report_mount(struct report *r, const struct volume *v)
+{
+	struct procfs_volume m;
+	char device[VOLUME_TEXT];
+
+	if (!procfs_find_volume(v->dir, v->kernel ? VOLUME_KERNEL : VOLUME_GFS,
+		&m))
+		return;
+	if (v->entry.name[0] != '\0')
+		report_options(r, v, m.read_only);
+	/* The open device counts, because a link may have moved to the map. */
+	(void)strlcpy(device, m.source, sizeof(device));
+	if (v->worker != 0 ?
+		procfs_uses(v->worker, USES_FDS, match_one_path, device) :
+		is_one_path(device))
+		add_row(r, "onepath", v->fs, v->dir, device, "");
+}
+
+/* The first lines of a mount job may name a disk for which it waits. */
+static void
+read_disk_notices(struct volume *v)
+{
+	char text[VOLUME_TEXT];
+	ssize_t n;
+
+	while (v->job.pid != 0 && v->job.kind == JOB_MOUNT &&
+	    (n = recv(v->job.out, text, sizeof(text) - 1,
+		 MSG_PEEK | MSG_DONTWAIT)) > 0) {
+		text[n] = '\0';
+		text[strcspn(text, "\n")] = '\0';
+		if (strstr(text, VOLUME_ANSWERED) == text)
+			text[0] = '\0';
+		else if (strstr(text, VOLUME_WAITS) != text)
+			return;
+		(void)strlcpy(v->why, text, sizeof(v->why));
+		(void)recv(v->job.out, text, 1, MSG_DONTWAIT);
+	}
+}
+
+static void
+report_state(struct report *r, struct volume *v)
 {
 	char next[VOLUME_TEXT];
 
 	switch (v->state) {
 	case VOL_WANTED:
+		read_disk_notices(v);
 		add_row(r, "missing", v->fs, v->dir, v->why, "");
 		break;
 	case VOL_FAILED:
@@ -96,8 +210,7 @@ report_state(struct report *r, const struct volume *v)
 			add_row(r, "unmounted", v->fs, v->dir, "", next);
 		break;
 	case VOL_MOUNTED:
-		if (!v->kernel && v->program[0] != '\0')
-			report_options(r, v);
+		report_mount(r, v);
 		if (v->stale[0] != '\0')
 			add_row(r, "stale", v->fs, v->dir, v->stale, "");
 		break;
@@ -109,7 +222,7 @@ volumes_report(struct volumes *vs)
 {
 	struct report r = { .rows = 0 };
 	const struct dead_mount *d;
-	const struct volume *v;
+	struct volume *v;
 
 	if (!vs->serving)
 		return;

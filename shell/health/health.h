@@ -95,6 +95,7 @@ void	 fs_read_error(struct health *);
 void	 fs_write_error(struct health *);
 void	 fs_writes_held(struct health *);
 void	 fs_no_queue(struct health *);
+void	 fs_one_path(struct health *);
 void	 fs_full(struct health *);
 void	 fs_nearly_full(struct health *);
 void	 check_limits(struct health *);

@@ -64,6 +64,18 @@ fs_no_queue(struct health *h)
 	    "multipathd reconfigure");
 }
 
+void
+fs_one_path(struct health *h)
+{
+	struct row r;
+
+	for (unsigned i = 0; next_fault(h, "onepath", &i, &r);)
+		health_report(h, str(&r, "fs"), num(&r, "since_us"),
+		    "unmount the volume, run multipath, and mount it again",
+		    "%s uses %s, a single path of a multipath disk",
+		    str(&r, "mount"), str(&r, "cause"));
+}
+
 static void
 report_space(struct health *h, bool full)
 {

@@ -258,10 +258,20 @@ static const struct condition table[] = {
 	{ "FS_NO_QUEUE", SEV_WARNING, fs_no_queue,
 	    "A multipath map beneath a volume fails requests while it "
 	    "has no path. A write that fails in this way ends the "
-	    "mount, and the node must be fenced.",
+	    "mount, and the node must be fenced. The check cannot see a "
+	    "number in no_path_retry, which ends the queueing after that "
+	    "many path checks.",
 	    { "The map lacks the feature queue_if_no_path." },
 	    { "Set \"no_path_retry queue\" in multipath.conf, also for a "
 	      "single path, and run \"multipathd reconfigure\"." } },
+	{ "FS_ONE_PATH", SEV_WARNING, fs_one_path,
+	    "A volume is mounted from a single path of a multipath disk, so "
+	    "the loss of that path ends the mount.",
+	    { "The device's name led to a path, and multipathd had not built "
+	      "the map." },
+	    { "Unmount the volume on this node, run \"multipath\", and mount "
+	      "it again.",
+		"Name the volume by UUID= in cluster.yaml(5)." } },
 	{ "FS_FROZEN", SEV_WARNING, fs_frozen,
 	    "A volume is frozen, so calls that change it wait on all nodes. "
 	    "The message names the node that has asked for the freeze, and "
@@ -307,8 +317,10 @@ static const struct condition table[] = {
 		"Give services RequiresMountsFor; see mount.clusterd(8)." } },
 	{ "FS_OPTIONS", SEV_WARNING, fs_options,
 	    "A volume was mounted without options that cluster.yaml(5) gives "
-	    "for it.",
-	    { "The volume was mounted by hand.",
+	    "for it, or is read-only although its entry is not.",
+	    { "The volume was mounted by hand. mount(8) adds rw, which "
+	      "overrides the entry's ro.",
+		"The disk was write-protected when the volume was mounted.",
 		"A reload has added the options since." },
 	    { "Type \"umount\" and then \"mount\" with the volume's name." } },
 	{ "LOCKSPACE_ORPHANS", SEV_WARNING, lockspace_orphans,

@@ -313,6 +313,11 @@ static const struct {
 		"fs=data|mount=/srv/data|since_us=7|"
 		"kind=unqueued|cause=why" } },
 	    "/dev/sdb does not wait", "no_path_retry queue", 7 },
+	{ "FS_ONE_PATH", BETA,
+	    { { A_FAULTS,
+		"fs=data|mount=/srv/data|since_us=7|"
+		"kind=onepath|cause=/dev/sdb" } },
+	    "/dev/sdb, a single path", "run multipath", 7 },
 	{ "FS_FULL", BETA,
 	    { { A_FS,
 		"fs=data|mount=/srv/data|size_bytes=100000000|"
