@@ -90,46 +90,21 @@ job_free(struct job *j)
 	run_end_strays(jobs_runs);
 }
 
-static const char *
-describe_result(const struct job *j, bool ok, uint8_t verdict)
+/*
+ * Sends the answer, and frees the job.  A routine result is logged only in
+ * verbose mode: successful tests are frequent, and the engine reports them.
+ */
+static void
+answer_job(struct job *j, struct job_answer a, const char *result, bool routine)
 {
-	static const char *const proofs[] = {
-		[FENCE_UNPROVEN] = "reported off, but not proven",
-		[FENCE_PROVEN] = "off, as its status says",
-		[FENCE_WORD] = "off, as its agent reports",
-		[FENCE_FABRIC] = "cut off from the storage, as its status says"
-	};
-	static const char *const plugs[] = { "it answers",
-		[PLUG_ON] = "it answers: on", [PLUG_OFF] = "it answers: off",
-		[PLUG_CUT] = "it answers: cut off from the storage" };
-
-	if (!ok)
-		return "failed";
-	if (j->r.action == FENCE_ON)
-		return "on";
-	if (j->r.action == FENCE_UNFENCE)
-		return "it may write to the shared disks";
-	if (j->r.action == FENCE_OFF && j->agent->permits)
-		return "the other devices of its level may proceed";
-	return j->r.action == FENCE_TEST ? plugs[verdict] : proofs[verdict];
-}
-
-/* Sends the answer, and frees the job. */
-void
-job_done(struct job *j, bool ok, uint8_t verdict)
-{
-	struct job_answer a = { j->r.req, ok, verdict, j->text };
 	char line[sizeof(j->text) + 128];
 
+	a.req = j->r.req;
+	a.text = j->text;
 	agent_output_hide(&j->secrets, j->text, strlen(j->text), false);
-	snprintf(line, sizeof(line), "%s%s%s", describe_result(j, ok, verdict),
+	snprintf(line, sizeof(line), "%s%s%s", result,
 	    j->text[0] != '\0' ? ": " : "", j->text);
-	/*
-	 * Successful tests are frequent, and the engine reports their results.
-	 */
-	if (ok &&
-	    (j->r.action == FENCE_TEST ||
-		(j->r.action == FENCE_UNFENCE && verdict == 0)))
+	if (routine)
 		log_debug("node %s: device %s: %s", j->r.victim->name,
 		    j->r.device->name, line);
 	else
@@ -140,10 +115,67 @@ job_done(struct job *j, bool ok, uint8_t verdict)
 	jobs_serve();
 }
 
+void
+job_fail(struct job *j)
+{
+	answer_job(j, (struct job_answer){ .ok = false }, "failed", false);
+}
+
+void
+job_finish_fence(struct job *j, enum fence_proof proof)
+{
+	static const char *const proofs[] = {
+		[FENCE_UNPROVEN] = "reported off, but not proven",
+		[FENCE_PROVEN] = "off, as its status says",
+		[FENCE_WORD] = "off, as its agent reports",
+		[FENCE_FABRIC] = "cut off from the storage, as its status says"
+	};
+
+	ASSERT(j->r.action == FENCE_OFF && (size_t)proof < NITEMS(proofs));
+	answer_job(j,
+	    (struct job_answer){ .ok = true, .verdict = (uint8_t)proof },
+	    j->agent->permits ? "the other devices of its level may proceed" :
+				proofs[proof],
+	    false);
+}
+
+void
+job_finish_test(struct job *j, enum fence_plug plug)
+{
+	static const char *const plugs[] = { [PLUG_UNKNOWN] = "it answers",
+		[PLUG_ON] = "it answers: on",
+		[PLUG_OFF] = "it answers: off",
+		[PLUG_CUT] = "it answers: cut off from the storage" };
+
+	ASSERT(j->r.action == FENCE_TEST && plug != PLUG_BUSY);
+	answer_job(j,
+	    (struct job_answer){ .ok = true, .verdict = (uint8_t)plug },
+	    plugs[plug], true);
+}
+
+void
+job_finish_on(struct job *j)
+{
+	ASSERT(j->r.action == FENCE_ON);
+	answer_job(j, (struct job_answer){ .ok = true }, "on", false);
+}
+
+/* In M_FENCE_DONE, FENCE_FABRIC says that the device needs unfencing. */
+void
+job_finish_unfence(struct job *j, enum unfence_result result)
+{
+	struct job_answer a = { .ok = result != UNFENCE_RETRY,
+		.verdict = result == UNFENCE_NOT_NEEDED ? 0 : FENCE_FABRIC };
+
+	ASSERT(j->r.action == FENCE_UNFENCE);
+	answer_job(j, a, a.ok ? "it may write to the shared disks" : "failed",
+	    result == UNFENCE_NOT_NEEDED);
+}
+
 static void
 fail_job(void *arg)
 {
-	job_done(arg, false, 0);
+	job_fail(arg);
 }
 
 /* The answer comes from the loop, never from inside the request. */
@@ -259,9 +291,14 @@ is_switched_on(const struct job *off)
 }
 
 static void
-skip_test(void *arg)
+skip_job(void *arg)
 {
-	job_done(arg, true, PLUG_UNKNOWN);
+	struct job *j = arg;
+
+	if (j->r.action == FENCE_TEST)
+		job_finish_test(j, PLUG_UNKNOWN);
+	else
+		job_finish_unfence(j, UNFENCE_NOT_NEEDED);
 }
 
 /*
@@ -270,12 +307,12 @@ skip_test(void *arg)
 static void
 metadata_failed(void *arg)
 {
-	const struct job *j = arg;
+	struct job *j = arg;
 
-	job_done(arg, false,
-	    j->r.action == FENCE_UNFENCE && !agent_gave_up(j->agent) ?
-		FENCE_FABRIC :
-		0);
+	if (j->r.action == FENCE_UNFENCE && !agent_gave_up(j->agent))
+		job_finish_unfence(j, UNFENCE_RETRY);
+	else
+		job_fail(j);
 }
 
 static enum phase
@@ -331,7 +368,7 @@ begin_job(struct job *j)
 		job_no_metadata(j);
 		answer_soon(j, metadata_failed);
 	} else if (phase == PHASE_ENDS)
-		answer_soon(j, skip_test);
+		answer_soon(j, skip_job);
 	else if ((phase == PHASE_ON && !can_switch_on(j)) || !job_run(j, phase))
 		answer_soon(j, fail_job);
 	else if (phase == PHASE_OFF)
@@ -426,7 +463,7 @@ on_wait_timeout(void *arg)
 		snprintf(j->text, sizeof(j->text),
 		    "the device was busy with others all the time; \"at_once\" "
 		    "says how many it can serve");
-		job_done(j, false, 0);
+		job_fail(j);
 		return;
 	}
 	j->hurries = true;

@@ -44,8 +44,18 @@ struct job {
 	char text[512];		  /* of the answer */
 };
 
-/* job.c */
-void	 job_done(struct job *, bool ok, uint8_t verdict);
+enum unfence_result {
+	UNFENCE_NOT_NEEDED, /* the device revokes no write access */
+	UNFENCE_DONE,
+	UNFENCE_RETRY /* it failed, and the node must not mount yet */
+};
+
+/* job.c.  The first five answer the request, and free the job. */
+void	 job_fail(struct job *);
+void	 job_finish_fence(struct job *, enum fence_proof);
+void	 job_finish_test(struct job *, enum fence_plug);
+void	 job_finish_on(struct job *);
+void	 job_finish_unfence(struct job *, enum unfence_result);
 void	 job_free(struct job *);
 void	 jobs_serve(void);
 

@@ -197,8 +197,12 @@ job_has(const struct job *j, enum metadata_action action)
 void
 job_next(struct job *j, enum phase phase)
 {
-	if (!job_run(j, phase))
-		job_done(j, j->r.action == FENCE_OFF && !j->on, 0);
+	if (job_run(j, phase))
+		return;
+	if (j->r.action == FENCE_OFF && !j->on)
+		job_finish_fence(j, FENCE_UNPROVEN);
+	else
+		job_fail(j);
 }
 
 static void
@@ -214,8 +218,12 @@ ask_status(void *arg)
 static void
 ask_again(struct job *j, unsigned most)
 {
+	if (j->asked >= most && j->on) {
+		job_fail(j);
+		return;
+	}
 	if (j->asked >= most) {
-		job_done(j, !j->on,
+		job_finish_fence(j,
 		    j->r.device->trusted && agent_kind_known(j->agent) &&
 			    j->agent->md == NULL ?
 			FENCE_WORD :
@@ -256,7 +264,7 @@ end_metadata_wait(void *arg)
 		return;
 	}
 	job_no_metadata(j);
-	job_done(j, true, FENCE_UNPROVEN);
+	job_finish_fence(j, FENCE_UNPROVEN);
 }
 
 static void
@@ -281,7 +289,7 @@ switch_off_done(struct job *j, const struct run_result *r)
 {
 	if (!has_exit_code(r, 0)) {
 		describe_failure(j, r);
-		job_done(j, false, 0);
+		job_fail(j);
 		return;
 	}
 	agent_output_lines(&j->secrets, r->out, r->outlen, r->cut,
@@ -298,15 +306,15 @@ judge_off(struct job *j)
 	if (!agent_proves_nothing(j->agent))
 		ask_status(j);
 	else if (j->agent->permits)
-		job_done(j, true, FENCE_UNPROVEN);
+		job_finish_fence(j, FENCE_UNPROVEN);
 	else if (j->r.device->trusted)
-		job_done(j, true, FENCE_WORD);
+		job_finish_fence(j, FENCE_WORD);
 	else {
 		snprintf(j->text, sizeof(j->text),
 		    "%s cannot prove that a node is off; \"trusted: true\" at "
 		    "the device accepts its report without proof",
 		    conf_agent_name(j->r.device));
-		job_done(j, true, FENCE_UNPROVEN);
+		job_finish_fence(j, FENCE_UNPROVEN);
 	}
 }
 
@@ -314,7 +322,7 @@ static void
 own_status_done(struct job *j, const struct run_result *r)
 {
 	if (r != NULL && has_exit_code(r, 0)) {
-		job_done(j, true, FENCE_FABRIC);
+		job_finish_fence(j, FENCE_FABRIC);
 		return;
 	}
 	snprintf(j->text, sizeof(j->text),
@@ -322,7 +330,7 @@ own_status_done(struct job *j, const struct run_result *r)
 	    "have lost all keys, and let every node write: switch it off, and "
 	    "type \"fence confirm %s\"",
 	    j->r.victim->name);
-	job_done(j, true, FENCE_UNPROVEN);
+	job_finish_fence(j, FENCE_UNPROVEN);
 }
 
 /*
@@ -335,7 +343,7 @@ judge_fabric_fence(struct job *j)
 {
 	if (!j->already || j->listed ||
 	    (plug_state_was_on(&j->r) && !j->agent->reserves)) {
-		job_done(j, true, FENCE_FABRIC);
+		job_finish_fence(j, FENCE_FABRIC);
 		return;
 	}
 	if (plug_state_was_on(&j->r)) {
@@ -350,7 +358,7 @@ judge_fabric_fence(struct job *j)
 	    "whether %s can cut it off: switch it off, and type \"fence "
 	    "confirm %s\"",
 	    conf_agent_name(j->r.device), j->r.victim->name);
-	job_done(j, true, FENCE_UNPROVEN);
+	job_finish_fence(j, FENCE_UNPROVEN);
 }
 
 static void
@@ -363,19 +371,19 @@ accept_off_status(struct job *j)
 	}
 	if (!agent_kind_known(j->agent)) {
 		job_no_metadata(j);
-		job_done(j, false, PLUG_UNKNOWN);
+		job_fail(j);
 	} else if (j->r.action == FENCE_TEST) {
 		plug_state_set(&j->r, false);
 		/*
 		 * A running node may lack write access; the plug is still its
 		 * own.
 		 */
-		job_done(j, true,
+		job_finish_test(j,
 		    agent_cuts_off(j->agent) ? PLUG_CUT : PLUG_OFF);
 	} else if (agent_cuts_off(j->agent))
 		judge_fabric_fence(j);
 	else
-		job_done(j, true, FENCE_PROVEN);
+		job_finish_fence(j, FENCE_PROVEN);
 }
 
 /*
@@ -414,9 +422,9 @@ status_done(struct job *j, const struct run_result *r)
 	if (j->r.action == FENCE_OFF)
 		ask_again(j, r->timeout ? ASKS_HANGING : ASKS);
 	else if (j->on)
-		job_done(j, true, PLUG_ON);
+		job_finish_test(j, PLUG_ON);
 	else
-		job_done(j, false, PLUG_UNKNOWN);
+		job_fail(j);
 }
 
 /*
@@ -439,7 +447,7 @@ list_done(struct job *j, const struct run_result *r)
 	    "the device has no plug \"%s\"; %s with \"-o list\" shows those "
 	    "that it has",
 	    plug, conf_agent_name(j->r.device));
-	job_done(j, false, 0);
+	job_fail(j);
 }
 
 static void
@@ -448,22 +456,28 @@ monitor_done(struct job *j, const struct run_result *r)
 	/* On a device with one plug, monitor returns the status. */
 	if (!has_exit_code(r, 0) && !has_exit_code(r, 2)) {
 		describe_failure(j, r);
-		job_done(j, false, PLUG_UNKNOWN);
+		job_fail(j);
 	} else if (job_has(j, ACTION_STATUS))
 		job_next(j, PHASE_STATUS);
 	else
-		job_done(j, true, PLUG_UNKNOWN);
+		job_finish_test(j, PLUG_UNKNOWN);
 }
 
 static void
 switch_on_done(struct job *j, const struct run_result *r)
 {
-	if (!has_exit_code(r, 0))
+	bool ok = has_exit_code(r, 0);
+
+	if (!ok)
 		describe_failure(j, r);
-	else if (j->r.action == FENCE_UNFENCE)
-		plug_state_own(&j->r);
-	job_done(j, has_exit_code(r, 0),
-	    j->r.action == FENCE_UNFENCE ? FENCE_FABRIC : FENCE_UNPROVEN);
+	if (j->r.action == FENCE_UNFENCE) {
+		if (ok)
+			plug_state_own(&j->r);
+		job_finish_unfence(j, ok ? UNFENCE_DONE : UNFENCE_RETRY);
+	} else if (ok)
+		job_finish_on(j);
+	else
+		job_fail(j);
 }
 
 /*
