@@ -37,8 +37,4 @@ void	 agent_output_log(const struct secrets *, const char *out, size_t len,
 void	 agent_output_cause(const struct secrets *, const char *out, size_t len,
 	    bool cut, char *text, size_t size);
 
-/* Counts the lines "plug,alias" of a list, and looks for this plug. */
-unsigned agent_output_list(const struct secrets *, const char *out, size_t len,
-	    const char *plug, bool *found);
-
 #endif /* FENCE_AGENT_OUTPUT_H */

@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "agents.h"
+#include "facts.h"
 #include "base/log.h"
 #include "process/run.h"
 
@@ -63,18 +64,44 @@ detect_python(struct agent *a)
 	a->library &= a->python;
 }
 
+/* Describes the fact that the agent, or this version, has printed metadata. */
+static struct wbuf *
+describe_metadata(const struct agent *a, bool any_version, struct wbuf *w)
+{
+	wbuf_init(w, sizeof(a->path) + 64);
+	wbuf_str(w, "metadata");
+	wbuf_str(w, a->path);
+	if (any_version)
+		return w;
+	wbuf_u64(w, (uint64_t)a->asked->st.st_size);
+	wbuf_u64(w, (uint64_t)a->asked->st.st_mtim.tv_sec);
+	wbuf_u64(w, (uint64_t)a->asked->st.st_mtim.tv_nsec);
+	return w;
+}
+
 static void
 on_metadata(void *arg, const struct run_result *r)
 {
 	struct agent *a = arg;
 	char why[256];
+	/* It could not be executed, as in the middle of an upgrade. */
+	bool broken = r->code == 126 || r->code == 127;
+	struct wbuf w;
 
 	a->md = metadata_result(r, why, sizeof(why));
-	a->mailbox = a->md != NULL && strcmp(a->md->name, "fence_sbd") == 0;
+	a->mailbox |= a->md != NULL && strcmp(a->md->name, "fence_sbd") == 0;
+	if (a->md != NULL) {
+		facts_set(describe_metadata(a, false, &w), true);
+		facts_set(describe_metadata(a, true, &w), true);
+	}
 	a->known = true;
-	/* An agent built on fencing.py has metadata if it runs at all. */
-	a->asked->again =
-	    a->md == NULL && (r->timeout || r->signaled || a->library);
+	/*
+	 * A script may have no metadata.  But an agent has metadata if it is
+	 * built on fencing.py, or has printed some before.
+	 */
+	a->asked->again = a->md == NULL &&
+	    (r->timeout || r->signaled || a->library ||
+		facts_has(describe_metadata(a, broken, &w)));
 	a->asked->silent = a->asked->again ? a->asked->silent + 1 : 0;
 	if (a->md == NULL)
 		log_info("%s: %s", a->name, why);
@@ -88,7 +115,7 @@ request_metadata(struct agent *a, const struct conf_device *d)
 {
 	metadata_free(a->md);
 	a->md = NULL;
-	a->mailbox = false;
+	a->mailbox = strcmp(conf_agent_name(d), "fence_sbd") == 0;
 	detect_python(a);
 	a->known = true;
 	if (!conf_agent_asked(d))
@@ -200,8 +227,11 @@ agents_stop(void)
 {
 	struct agent *a;
 
-	LIST_FOREACH(a, &agents, entry) {
+	while ((a = LIST_FIRST(&agents)) != NULL) {
+		LIST_REMOVE(a, entry);
 		run_free(a->asked->run);
-		a->asked->run = NULL;
+		metadata_free(a->md);
+		free(a->asked);
+		free(a);
 	}
 }

@@ -35,8 +35,8 @@ struct agent {
 void	 agents_init(struct loop *, void (*on_known)(void));
 /*
  * Finds the device's agent, and queries its metadata if needed.  Returns NULL
- * with the reason in why.  The struct stays valid, but a later call frees its
- * metadata if the file has changed.
+ * with the reason in why.  The struct is valid until agents_stop(), but a later
+ * call frees its metadata if the file has changed.
  */
 const struct agent *agents_get(const struct conf_device *, char *why,
 	    size_t whysize);
@@ -57,7 +57,7 @@ bool	 agent_proves_nothing(const struct agent *);
 void	 agents_learn(const struct conf *);
 /* Whether this process is a metadata query. */
 bool	 agents_runs(pid_t);
-/* Stops the running queries. */
+/* Stops the running queries, and frees all agents. */
 void	 agents_stop(void);
 
 #endif /* FENCE_AGENTS_H */

@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "device.h"
+#include "config/conf_field.h"
 #include "config/conf_key.h"
 
 /* Ours to say; a device's options cannot override them.  "-" is "_" for agents. */
@@ -197,15 +198,49 @@ option(const struct device_ask *a, const struct conf_option *o, struct wbuf *w,
 	return ok;
 }
 
-static bool
-has_option(const struct conf_device *d, const char *name)
+const char *
+device_get_option(const struct conf_device *d, const char *name,
+    const char *fallback)
 {
 	unsigned i;
 
 	for (i = 0; i < d->noptions; i++)
 		if (strcmp(d->options[i].name, name) == 0)
-			return true;
-	return false;
+			return d->options[i].value;
+	return fallback;
+}
+
+static bool
+has_option(const struct conf_device *d, const char *name)
+{
+	return device_get_option(d, name, NULL) != NULL;
+}
+
+const char *
+device_get_plug(const struct conf_device *d, const struct conf_node *node)
+{
+	return device_get_option(d, "plug",
+	    device_get_option(d, "port", conf_device_plug(d, node)));
+}
+
+void
+device_put_options(const struct conf_device *d, struct wbuf *w)
+{
+	char value[CONF_PATH_LEN], why[256];
+	const struct conf_option *o;
+
+	for (unsigned i = 0; i < d->noptions; i++) {
+		o = &d->options[i];
+		if (conf_option_unhashed(o->name))
+			continue;
+		if (!o->file ||
+		    !read_secret(o->value, value, sizeof(value), why,
+			sizeof(why)))
+			(void)strlcpy(value, o->value, sizeof(value));
+		wbuf_str(w, o->name);
+		wbuf_str(w, value);
+	}
+	explicit_bzero(value, sizeof(value));
 }
 
 /*

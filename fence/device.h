@@ -32,6 +32,14 @@ struct device_ask {
  */
 bool	 device_input(const struct device_ask *, struct wbuf *,
 	    struct secrets *, char *why, size_t whysize);
+/* The value of the device's option, or fallback if it has none. */
+const char *device_get_option(const struct conf_device *, const char *name,
+	    const char *fallback);
+/* The plug that the agent gets; an option overrides the target's port. */
+const char *device_get_plug(const struct conf_device *,
+	    const struct conf_node *);
+/* Appends the options as the agent gets them, except passwords. */
+void	 device_put_options(const struct conf_device *, struct wbuf *);
 /* Can it tell more than its result, with no secret in it that we do not know? */
 bool	 device_talks(const struct conf_device *, const struct agent *);
 

@@ -12,11 +12,13 @@
 
 #include <sys/prctl.h>
 
+#include <limits.h>
 #include <signal.h>
 #include <unistd.h>
 
 #include "process/child.h"
 #include "config/conf_pipe.h"
+#include "facts.h"
 #include "job.h"
 #include "revision.h"
 #include "host/cgroup.h"
@@ -26,6 +28,7 @@
 #include "process/run.h"
 
 #define ALIVE_US UINT64_C(1000000)
+#define SAVE_US	 UINT64_C(1000000) /* a stop waits for facts.c */
 
 enum {
 	QUEUE = 1024 * 1024
@@ -39,6 +42,7 @@ static struct fence {
 	struct conf *conf; /* while it comes */
 	bool stops;	   /* as soon as all jobs have ended */
 	bool waited;	   /* ... the parent is told */
+	uint64_t stop_at;  /* us: a stop no longer waits for the disk */
 } fence;
 
 /*
@@ -61,6 +65,7 @@ alive(void *arg)
 static void
 on_child(void *arg)
 {
+	facts_reap_writer();
 	run_end_strays(jobs_runs);
 }
 
@@ -110,6 +115,8 @@ fence_request(struct rbuf *r)
 		a.inc = rbuf_u64(r);
 	if (rbuf_left(r) > 0)
 		a.revision = rbuf_u64(r);
+	if (rbuf_left(r) > 0)
+		a.outvoted = rbuf_u8(r) != 0;
 	if (!rbuf_done(r) || a.action < FENCE_OFF || a.action > FENCE_UNFENCE)
 		fatalx("engine: malformed M_FENCE_START");
 	revision_ask(&a);
@@ -173,6 +180,17 @@ take_peer(int fd)
 }
 
 static void
+take_statedir(struct rbuf *r)
+{
+	char dir[PATH_MAX];
+
+	rbuf_str(r, dir, sizeof(dir));
+	if (!rbuf_done(r))
+		fatalx("parent: malformed M_FENCE_STATEDIR");
+	facts_load(dir);
+}
+
+static void
 parent_message(void *arg, const struct msg *m)
 {
 	struct rbuf r;
@@ -201,7 +219,11 @@ parent_message(void *arg, const struct msg *m)
 	case M_FENCE_RESUME:
 		revision_resume();
 		break;
+	case M_FENCE_STATEDIR:
+		take_statedir(&r);
+		break;
 	case M_STOP:
+		fence.stop_at = clock_boot_us() + SAVE_US;
 		fence.stops = true;
 		jobs_cancel_all();
 		break;
@@ -230,7 +252,8 @@ turn(void *arg)
 	    ipc_send(fence.parent, M_FENCE_IDLE, 0, NULL, 0, -1) == -1)
 		log_warn("parent");
 	fence.waited = false;
-	if (!fence.stops)
+	if (!fence.stops ||
+	    (facts_get_writer() != 0 && clock_boot_us() < fence.stop_at))
 		return;
 	jobs_drop();
 	_exit(0);

@@ -7,13 +7,12 @@
  *
  * FENCE_OFF      off; metadata, if still missing; status, up to ASKS times:
  *   off fails or times out    -> failed
- *   status is off (2)         -> proven; if the plug was off before, the
- *                                device must list it
+ *   status is off (2)         -> proven, if the plug exists: see job_judge.c
  *   status is on (0), unknown -> asked again; then failed if on, else
  *                                unproven, which the core counts as failed
  *   no usable status          -> unproven, unless the device is trusted
- *   a storage agent says that -> unproven if it has no list and we never saw
- *   it was off before            this incarnation on, or our key is gone too
+ *   a storage agent says that -> unproven if we never saw the plug on or
+ *   it was off before            listed, or if our key is gone too
  * FENCE_ON       on, whose success is believed
  * FENCE_UNFENCE  on, if the agent revokes write access; else nothing
  * FENCE_TEST     monitor and status, if the agent has them
@@ -30,6 +29,7 @@
 #include <unistd.h>
 
 #include "agents.h"
+#include "facts.h"
 #include "prestart.h"
 #include "job_internal.h"
 #include "plug_state.h"
@@ -72,7 +72,8 @@ jobs_runs(pid_t pid)
 	TAILQ_FOREACH(j, &jobs, entry)
 		if (run_is(j->run, pid) || run_is(j->ahead, pid))
 			return true;
-	return agents_runs(pid) || prestart_runs(pid);
+	return agents_runs(pid) || prestart_runs(pid) ||
+	    pid == facts_get_writer();
 }
 
 void
@@ -151,6 +152,14 @@ job_finish_test(struct job *j, enum fence_plug plug)
 	answer_job(j,
 	    (struct job_answer){ .ok = true, .verdict = (uint8_t)plug },
 	    plugs[plug], true);
+}
+
+void
+job_fail_test(struct job *j, enum fence_plug plug)
+{
+	ASSERT(j->r.action == FENCE_TEST);
+	answer_job(j, (struct job_answer){ .verdict = (uint8_t)plug }, "failed",
+	    false);
 }
 
 void

@@ -33,6 +33,11 @@ struct job_request {
 	uint64_t timeout_us;	/* 0: the device's */
 	uint64_t fail_time;	/* s since 1970, or 0 */
 	uint64_t inc;		/* of the victim; 0: any or none */
+	/*
+	 * The victim was absent when a majority got quorum.  It cannot have
+	 * quorum too, so it cannot unfence itself.
+	 */
+	bool	 outvoted;
 };
 
 /* verdict: enum fence_proof or, after FENCE_TEST, enum fence_plug. */

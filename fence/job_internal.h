@@ -7,6 +7,7 @@
 #define FENCE_JOB_INTERNAL_H
 
 #include "agent_output.h"
+#include "agent_scan.h"
 #include "agents.h"
 #include "job.h"
 #include "process/run.h"
@@ -31,11 +32,12 @@ struct job {
 	enum phase phase;
 	bool hurries;	   /* no longer waits for metadata */
 	unsigned asked;	   /* status queries so far */
-	bool on;	   /* the last status */
-	bool already;	   /* the agent said "already off" */
+	bool on;	   /* the last valid status */
 	bool listed;	   /* the device knows this plug */
 	uint64_t since;	   /* us */
 	uint64_t deadline; /* of the current run */
+	struct off_scan off;
+	struct list_scan list;
 	struct secrets secrets;
 	bool runs; /* its agent is running */
 	struct run *run;
@@ -50,10 +52,11 @@ enum unfence_result {
 	UNFENCE_RETRY /* it failed, and the node must not mount yet */
 };
 
-/* job.c.  The first five answer the request, and free the job. */
+/* job.c.  The first six answer the request, and free the job. */
 void	 job_fail(struct job *);
 void	 job_finish_fence(struct job *, enum fence_proof);
 void	 job_finish_test(struct job *, enum fence_plug);
+void	 job_fail_test(struct job *, enum fence_plug);
 void	 job_finish_on(struct job *);
 void	 job_finish_unfence(struct job *, enum unfence_result);
 void	 job_free(struct job *);

@@ -1,8 +1,19 @@
 /* SPDX-License-Identifier: ISC */
 /* Copyright (c) 2026 The clusterd authors */
 
-/* Runs the agents of a job, and decides what their results prove. */
+/*
+ * Runs the agents of a job, and decides what their results prove.  Some agents
+ * report "off" for a plug that does not exist.
+ *
+ * judge.1  An error, a timeout, silence or garbage is never evidence.
+ * judge.2  On a device with plugs and a list, "off" counts only for a known
+ *          plug (plug_state.h).  A complete list without the plug refutes that.
+ * judge.3  A fence of a known plug runs only "off" and "status", unless the
+ *          agent says "already off".
+ * judge.4  Several plugs, such as "1,2", become known only by the list.
+ */
 
+#include <ctype.h>
 #include <errno.h>
 #include <stdio.h>
 
@@ -59,6 +70,7 @@ agent_run(struct job *j, enum phase phase, uint64_t timeout_us, bool held,
 	struct run_what what = { .argv = argv,
 		.timeout_us = timeout_us,
 		.keep = AGENT_OUTPUT,
+		.apart = phase == PHASE_LIST, /* an error is no entry */
 		.group = true,
 		.held = held,
 		.urgent = j->r.action == FENCE_OFF,
@@ -108,6 +120,10 @@ job_run(struct job *j, enum phase phase)
 	} else
 		j->run = agent_run(j, phase, left, false, &j->secrets);
 	j->runs = j->run != NULL;
+	if (j->runs && phase == PHASE_OFF)
+		run_listen(j->run, scan_off, &j->off);
+	else if (j->runs && phase == PHASE_LIST)
+		run_listen(j->run, scan_list, &j->list);
 	return j->runs;
 }
 
@@ -235,15 +251,34 @@ ask_again(struct job *j, unsigned most)
 	loop_timer_set(j->timer, AGAIN_US);
 }
 
-static void
-note_already_off(void *arg, const char *line)
+/*
+ * Whether "off" found the plug on.  Only an agent of which we can learn nothing
+ * more need not say so: one that has no list, and is not built on fencing.py.
+ */
+static bool
+has_switched(const struct job *j)
 {
-	struct job *j = arg;
+	return !j->off.already &&
+	    (j->off.switched ||
+		(!j->agent->library && !job_has(j, ACTION_LIST)));
+}
 
-	j->already |= strcasestr(line, "already off") != NULL;
+/* The agent reports such a group as on if any one of its plugs is on. */
+static bool
+has_several_plugs(const struct job *j)
+{
+	return strchr(device_get_plug(j->r.device, j->r.victim), ',') != NULL;
+}
+
+static void
+note_plug_on(const struct job *j)
+{
+	if (!has_several_plugs(j) || !job_has(j, ACTION_LIST))
+		plug_state_set_known(&j->r, true);
 }
 
 static void judge_off(struct job *);
+static void list_done(struct job *, const struct run_result *);
 
 void
 job_no_metadata(struct job *j)
@@ -292,10 +327,6 @@ switch_off_done(struct job *j, const struct run_result *r)
 		job_fail(j);
 		return;
 	}
-	agent_output_lines(&j->secrets, r->out, r->outlen, r->cut,
-	    note_already_off, j);
-	if (!j->already)
-		plug_state_set(&j->r, true);
 	await_metadata(j);
 }
 
@@ -303,6 +334,10 @@ switch_off_done(struct job *j, const struct run_result *r)
 static void
 judge_off(struct job *j)
 {
+	if (has_switched(j))
+		plug_state_set(&j->r, true);
+	if (has_switched(j) && j->off.switched)
+		note_plug_on(j);
 	if (!agent_proves_nothing(j->agent))
 		ask_status(j);
 	else if (j->agent->permits)
@@ -319,9 +354,35 @@ judge_off(struct job *j)
 }
 
 static void
+find_on(void *arg, const char *line)
+{
+	const char *word = line + strlen(line);
+	bool *found = arg;
+
+	while (word > line && isalnum((unsigned char)word[-1]))
+		word--;
+	*found |= strcasecmp(word, "on") == 0;
+}
+
+/*
+ * Whether a status shows that the plug exists and is on.  Status 0 with other
+ * text than "Status: ON" or "power is on" may come from a broken agent.
+ */
+static bool
+is_proven_on(const struct job *j, const struct run_result *r)
+{
+	bool found = !j->agent->library &&
+	    (r->quiet || (j->agent->md != NULL && !job_has(j, ACTION_LIST)));
+
+	agent_output_lines(&j->secrets, r->out, r->outlen, r->cut, find_on,
+	    &found);
+	return found && has_exit_code(r, 0);
+}
+
+static void
 own_status_done(struct job *j, const struct run_result *r)
 {
-	if (r != NULL && has_exit_code(r, 0)) {
+	if (r != NULL && is_proven_on(j, r)) {
 		job_finish_fence(j, FENCE_FABRIC);
 		return;
 	}
@@ -341,12 +402,17 @@ own_status_done(struct job *j, const struct run_result *r)
 static void
 judge_fabric_fence(struct job *j)
 {
-	if (!j->already || j->listed ||
-	    (plug_state_was_on(&j->r) && !j->agent->reserves)) {
+	bool was_on = plug_state_was_on(&j->r);
+	bool known = plug_state_is_known(&j->r);
+
+	if (has_switched(j) || j->listed ||
+	    (!j->agent->reserves &&
+		(was_on || (known && job_has(j, ACTION_LIST))))) {
 		job_finish_fence(j, FENCE_FABRIC);
 		return;
 	}
-	if (plug_state_was_on(&j->r)) {
+	/* A node that was not seen on may be about to register its key. */
+	if (was_on || (known && j->r.outvoted)) {
 		if (plug_state_own_node(j->r.device) == NULL)
 			own_status_done(j, NULL);
 		else
@@ -386,19 +452,40 @@ accept_off_status(struct job *j)
 		job_finish_fence(j, FENCE_PROVEN);
 }
 
-/*
- * Some agents report "off" for a plug that does not exist.  So the device must
- * list a plug that we have not seen on.
- */
+static bool
+needs_list(const struct job *j)
+{
+	if (j->r.action == FENCE_TEST)
+		return job_has(j, ACTION_LIST);
+	/* An agent whose metadata action has failed may still have a list. */
+	if (j->off.already)
+		return job_has(j, ACTION_LIST) ||
+		    (j->agent->md == NULL && conf_agent_asked(j->r.device) &&
+			!j->agent->reserves);
+	/* judge.3; a single plug that "off" has switched is known by now. */
+	return job_has(j, ACTION_LIST) && !plug_state_is_known(&j->r);
+}
+
+static void
+ask_list(struct job *j)
+{
+	static const struct run_result not_started = { .signaled = true };
+
+	j->list = (struct list_scan){ .plug = device_get_plug(j->r.device,
+					  j->r.victim),
+		.separator = device_get_option(j->r.device, "separator", ",") };
+	if (!job_run(j, PHASE_LIST))
+		list_done(j, &not_started);
+}
+
 static void
 verify_off_status(struct job *j, const struct run_result *r)
 {
 	j->on = false;
 	agent_output_cause(&j->secrets, r->out, r->outlen, r->cut, j->text,
 	    sizeof(j->text));
-	if (job_has(j, ACTION_LIST) &&
-	    (j->already || j->r.action == FENCE_TEST))
-		job_next(j, PHASE_LIST);
+	if (needs_list(j))
+		ask_list(j);
 	else
 		accept_off_status(j);
 }
@@ -410,9 +497,11 @@ status_done(struct job *j, const struct run_result *r)
 		verify_off_status(j, r);
 		return;
 	}
-	j->on = has_exit_code(r, 0);
-	if (j->on)
+	j->on |= has_exit_code(r, 0);
+	if (is_proven_on(j, r)) {
 		plug_state_set(&j->r, true);
+		note_plug_on(j);
+	}
 	if (j->on && j->r.action == FENCE_OFF)
 		snprintf(j->text, sizeof(j->text),
 		    "the agent reported off, but the device reports that the "
@@ -421,6 +510,9 @@ status_done(struct job *j, const struct run_result *r)
 		describe_failure(j, r);
 	if (j->r.action == FENCE_OFF)
 		ask_again(j, r->timeout ? ASKS_HANGING : ASKS);
+	else if (j->on && job_has(j, ACTION_LIST) &&
+	    !plug_state_is_known(&j->r))
+		ask_list(j);
 	else if (j->on)
 		job_finish_test(j, PLUG_ON);
 	else
@@ -428,26 +520,63 @@ status_done(struct job *j, const struct run_result *r)
 }
 
 /*
- * Some agents have no real list, or other names: only plain names are checked.
+ * Whether the device lacks plugs or a list, so that judge.2 cannot apply.  A
+ * script without metadata has no list if that action ends without an entry.
  */
+static bool
+has_no_plug_list(const struct job *j, const struct run_result *r)
+{
+	const struct metadata *md = j->agent->md;
+
+	if (md == NULL)
+		return !r->timeout && !r->signaled && !j->list.entries;
+	return md->nparams > 0 && metadata_name(md, "plug") == NULL;
+}
+
+static void
+refuse_unknown_plug(struct job *j)
+{
+	snprintf(j->text, sizeof(j->text),
+	    "plug \"%s\" of %s %s listed: check the port, and the agent's "
+	    "\"-o list\"",
+	    j->list.plug, j->r.victim->name,
+	    j->on || has_several_plugs(j) ? "was never" :
+					    "is off, and was never seen on or");
+	if (j->r.action == FENCE_OFF)
+		job_finish_fence(j, FENCE_UNPROVEN);
+	else
+		job_fail_test(j,
+		    j->on || agent_cuts_off(j->agent) ? PLUG_UNKNOWN :
+							PLUG_OFF);
+}
+
+/* judge.2 */
 static void
 list_done(struct job *j, const struct run_result *r)
 {
-	const char *plug = conf_device_plug(j->r.device, j->r.victim);
-	unsigned lines = 0;
+	enum list_result result =
+	    scan_finish_list(&j->list, has_exit_code(r, 0));
 
-	if (has_exit_code(r, 0) && !r->cut && strpbrk(plug, ",:/") == NULL)
-		lines = agent_output_list(&j->secrets, r->out, r->outlen, plug,
-		    &j->listed);
-	if (lines == 0 || j->listed) {
-		accept_off_status(j);
+	j->listed = result == LIST_FOUND;
+	if (result == LIST_LACKS) {
+		plug_state_set_known(&j->r, false);
+		snprintf(j->text, sizeof(j->text),
+		    "the device has no plug \"%s\"; %s with \"-o list\" shows "
+		    "those that it has",
+		    j->list.plug, conf_agent_name(j->r.device));
+		job_fail(j);
 		return;
 	}
-	snprintf(j->text, sizeof(j->text),
-	    "the device has no plug \"%s\"; %s with \"-o list\" shows those "
-	    "that it has",
-	    plug, conf_agent_name(j->r.device));
-	job_fail(j);
+	/* Without a real list, no later fence of a group can learn more. */
+	if (j->listed || (result == LIST_NONE && j->on))
+		plug_state_set_known(&j->r, true);
+	if (result != LIST_NONE && !has_no_plug_list(j, r) &&
+	    !plug_state_is_known(&j->r))
+		refuse_unknown_plug(j);
+	else if (j->on)
+		job_finish_test(j, PLUG_ON);
+	else
+		accept_off_status(j);
 }
 
 static void

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: ISC */
 /* Copyright (c) 2026 The clusterd authors */
 
+#include "device.h"
+#include "facts.h"
 #include "plug_state.h"
 #include "base/log.h"
 #include "config/conf_same.h"
@@ -45,6 +47,41 @@ plug_state_was_on(const struct job_request *r)
 	uint64_t seen = find_or_add_plug(r)->inc;
 
 	return seen != 0 && (r->inc == 0 || r->inc == seen);
+}
+
+/* Describes all that selects the plug; timeouts and other targets do not. */
+static struct wbuf *
+describe_plug(const struct job_request *r, struct wbuf *w)
+{
+	const struct conf_device *d = r->device;
+
+	wbuf_init(w, sizeof(*d) + d->noptions * 2 * sizeof(*d->options));
+	wbuf_str(w, "plug");
+	wbuf_str(w, r->cluster);
+	wbuf_str(w, d->name);
+	wbuf_str(w, d->agent);
+	wbuf_str(w, d->user);
+	wbuf_u16(w, r->victim->id);
+	wbuf_str(w, conf_full_name(r->victim));
+	wbuf_str(w, device_get_plug(d, r->victim));
+	device_put_options(d, w);
+	return w;
+}
+
+void
+plug_state_set_known(const struct job_request *r, bool known)
+{
+	struct wbuf w;
+
+	facts_set(describe_plug(r, &w), known);
+}
+
+bool
+plug_state_is_known(const struct job_request *r)
+{
+	struct wbuf w;
+
+	return facts_has(describe_plug(r, &w));
 }
 
 void

@@ -4,7 +4,8 @@
 /*
  * Remembers the plug states that this process has seen.  Agents also report
  * "off" for a plug that was never on, so an "already off" proves something only
- * for a plug that we saw on.
+ * for a plug that we saw on, or in the device's list.  Such a plug is known.
+ * That is stored (facts.h), and holds while the device's entry stays the same.
  */
 
 #ifndef FENCE_PLUG_STATE_H
@@ -16,6 +17,8 @@
 void	 plug_state_set(const struct job_request *, bool on);
 /* Whether the plug was on in that incarnation. */
 bool	 plug_state_was_on(const struct job_request *);
+void	 plug_state_set_known(const struct job_request *, bool known);
+bool	 plug_state_is_known(const struct job_request *);
 /* Records that this node has been unfenced on the device. */
 void	 plug_state_own(const struct job_request *);
 /* This node, if it has been unfenced on the device; else NULL. */

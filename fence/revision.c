@@ -68,7 +68,8 @@ start_request(const struct asked *a)
 		.action = a->action,
 		.timeout_us = a->timeout_us,
 		.fail_time = a->fail_time,
-		.inc = a->inc };
+		.inc = a->inc,
+		.outvoted = a->outvoted };
 	ptrdiff_t i;
 
 	r.victim = get_target_node(a->node, a->device);

@@ -27,6 +27,7 @@ struct asked {
 	enum fence_action action;
 	uint64_t timeout_us, fail_time, inc;
 	uint64_t revision; /* 0: not given */
+	bool outvoted;
 };
 
 void	 revision_init(struct loop *);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 /* Copyright (c) 2026 The clusterd authors */
 
+#include <limits.h>
 #include <signal.h>
 
 #include "fence_child.h"
@@ -99,6 +100,16 @@ fence_child_verbose(struct fence_child *f)
 		log_warn("fence: cannot send the log level");
 }
 
+static void
+send_statedir(struct fence_child *f)
+{
+	struct wbuf w;
+
+	wbuf_init(&w, PATH_MAX + 8);
+	wbuf_str(&w, f->set->statedir);
+	supervise_send_buf(&f->proc, M_FENCE_STATEDIR, &w, -1);
+}
+
 void
 fence_child_start(void *arg)
 {
@@ -106,6 +117,7 @@ fence_child_start(void *arg)
 
 	if (!supervise_spawn(&f->proc, &f->set->opts))
 		return;
+	send_statedir(f);
 	fence_child_conf(f);
 	f->ops->started(NULL);
 }

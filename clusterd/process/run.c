@@ -48,6 +48,8 @@ struct heard {
 	int fd;
 	struct loop_io *io;
 	struct tail tail;
+	void (*listener)(void *, const char *, size_t);
+	void *arg;
 };
 
 struct run {
@@ -188,6 +190,8 @@ output_ready(void *arg, unsigned what)
 			return;
 		}
 		tail_add(&h->tail, chunk, (size_t)n);
+		if (h->listener != NULL)
+			h->listener(h->arg, chunk, (size_t)n);
 		total += (size_t)n;
 	}
 }
@@ -420,6 +424,13 @@ run_give(struct run *r, const void *input, size_t len,
 	r->done = done;
 	r->arg = arg;
 	return true;
+}
+
+void
+run_listen(struct run *r, void (*fn)(void *, const char *, size_t), void *arg)
+{
+	r->out.listener = fn;
+	r->out.arg = arg;
 }
 
 void

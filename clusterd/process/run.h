@@ -68,6 +68,9 @@ struct run *run_new(struct loop *, const char *const *argv, const void *input,
  */
 bool	 run_give(struct run *, const void *input, size_t len,
 	    void (*done)(void *arg, const struct run_result *), void *arg);
+/* Calls fn with all further output as it arrives; fn must not free the run. */
+void	 run_listen(struct run *, void (*fn)(void *arg, const char *data,
+	    size_t len), void *arg);
 /* Who was held has all of its input now, and that much time. */
 void	 run_go(struct run *, uint64_t timeout_us);
 /* Ends it as its time limit does: SIGTERM, then SIGKILL; done is called. */

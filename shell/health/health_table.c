@@ -442,7 +442,9 @@ static const struct condition table[] = {
 	    "A node cannot use a fence device. Fencing would fail, or take "
 	    "longer.",
 	    { "The address, the user or the password is wrong.",
-		"The device or its network is down." },
+		"The device or its network is down.",
+		"A plug is off, and was never seen on or listed, so it may "
+		"not exist." },
 	    { "Fix the cause, then type \"fence test\" with the name of "
 	      "the device." } },
 	{ "FENCE_UNTESTED", SEV_WARNING, fence_untested,

@@ -135,7 +135,8 @@ enum action_type {
 			   EV_KEYS_STORED; nothing is held back for it; one at
 			   a time */
 	ACT_FENCE_START, /* req, node, device, timeout_us; code: enum
-			    fence_action; fail_time; life: of the victim */
+			    fence_action; fail_time; life: of the victim;
+			    outvoted */
 	ACT_FENCE_CANCEL, /* req */
 	ACT_EVENT,	/* data: a line for the log; code: enum ev_level */
 	ACT_MOUNT_PID,	/* client, pid, data = fs NUL dir NUL: give
@@ -225,6 +226,7 @@ struct action {
 	uint64_t		 life;		/* 0: any */
 	uint64_t		 fail_time;	/* it was heard last, s since 1970; 0:
 						   never here */
+	bool			 outvoted;	/* a fence at a start, by a majority */
 	struct share		*rest;		/* of data; NULL: that was all */
 	size_t			 len;
 	uint8_t			 data[];

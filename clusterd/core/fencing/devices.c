@@ -385,6 +385,7 @@ devices_tested(struct devices *d, uint32_t req, bool ok, enum fence_plug plug,
 	static const char lost[] =
 	    "its key is lost; perhaps all are, and then no node can be cut "
 	    "off from the disks";
+	bool cut = plug == PLUG_CUT;
 	struct schedule *schedule;
 	unsigned i;
 
@@ -398,7 +399,7 @@ devices_tested(struct devices *d, uint32_t req, bool ok, enum fence_plug plug,
 	/* Requested again while it ran: only the next test counts. */
 	if (schedule->due != UINT64_MAX)
 		return;
-	if (ok && plug == PLUG_OFF && d->synced && /* devices.3 */
+	if (plug == PLUG_OFF && d->synced && /* devices.3 */
 	    view_find(&d->view, d->pairs[d->runs[i].pair].target) != NULL) {
 		if (!has_wrong_plug(d, &d->runs[i])) {
 			schedule->off_inc = d->runs[i].inc;
@@ -406,11 +407,13 @@ devices_tested(struct devices *d, uint32_t req, bool ok, enum fence_plug plug,
 			    bus->now + RETRY_US + d->conf->failure_timeout_us;
 			return;
 		}
+		text = ok ? wrong : text;
 		ok = false;
 		schedule->failed_once = true;
-		text = wrong;
 	} else {
 		schedule->off_inc = 0;
+		/* In a report, a failure with "off" means a wrong plug. */
+		plug = !ok && plug == PLUG_OFF ? PLUG_UNKNOWN : plug;
 	}
 	if (plug == PLUG_BUSY) {
 		schedule->due = bus->now + FENCE_US;
@@ -428,7 +431,8 @@ devices_tested(struct devices *d, uint32_t req, bool ok, enum fence_plug plug,
 	}
 	schedule->failed_once = false;
 	schedule->due = next_time(d, bus->now);
-	if (!ok && schedule->due != UINT64_MAX)
+	/* A node without a key may register soon; a fence needs to see that. */
+	if ((!ok || cut) && schedule->due != UINT64_MAX)
 		schedule->due = MIN(schedule->due, bus->now + FAILED_US);
 	schedule->began = d->runs[i].began;
 	result_set(&schedule->r, ok, plug, bus->now, ok ? "" : text);

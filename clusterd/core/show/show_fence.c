@@ -128,6 +128,33 @@ count_bits(uint64_t set)
 	return n;
 }
 
+/* A node gives one reason, so it names the plugs if several tests fail. */
+static void
+add_failing_plugs(const struct node *nd, unsigned who, unsigned first,
+    uint16_t device, char *text, size_t size)
+{
+	const struct conf_device *d = &nd->conf->devices[device];
+	char plugs[64] = "";
+	struct device_test t;
+	unsigned i, n = 0;
+
+	for (i = first; d->driver == DRIVER_AGENT &&
+	     devices_get(nd->devices, who, i, nd->now, &t) &&
+	     t.device == device;
+	     i++) {
+		if (!t.known || t.ok)
+			continue;
+		strlcat(plugs, n++ == 0 ? " for the plugs " : ", ",
+		    sizeof(plugs));
+		if (strlcat(plugs,
+			conf_device_plug(d, conf_node(nd->conf, t.target)),
+			sizeof(plugs)) >= sizeof(plugs))
+			memcpy(plugs + sizeof(plugs) - 4, "...", 4);
+	}
+	if (n > 1)
+		strlcat(text, plugs, size);
+}
+
 /* Adds one node's results to the summaries, in one pass. */
 static void
 sum_results(const struct node *nd, unsigned who, struct device_sum *sums)
@@ -153,6 +180,8 @@ sum_results(const struct node *nd, unsigned who, struct device_sum *sums)
 			strlcat(sum->failed, sum->failed[0] == '\0' ? "" : "; ",
 			    sizeof(sum->failed));
 			strlcat(sum->failed, show_name(nd, t.by),
+			    sizeof(sum->failed));
+			add_failing_plugs(nd, who, i, t.device, sum->failed,
 			    sizeof(sum->failed));
 			strlcat(sum->failed, ": ", sizeof(sum->failed));
 			strlcat(sum->failed, t.text, sizeof(sum->failed));

@@ -210,6 +210,88 @@ foreign_plug_body() {
 }
 foreign_plug_cleanup() { devices_cleanup; }
 
+# names_plugs: alpha's health names the two plugs that the strip lacks.
+names_plugs() {
+	cs alpha health --json >said
+	grep -q 'ghost cannot be used by [a-z]* for the plugs 8, 9: .*never seen on or listed' said
+}
+
+# has_stored NODE: its file has six plugs, and two facts about each agent.
+has_stored() {
+	[ "$(wc -c <$D/$1/state/plugs)" = 160 ]
+}
+
+atf_test_case known_plug cleanup
+known_plug_head() {
+	atf_set descr "without a list, a plug that was seen on counts after a cold start; health names others"
+	needs 180
+}
+known_plug_body() {
+	up agents-known -n 3 --no-fs --no-start
+	cat >$D/fence_mute <<-EOF
+	#!/bin/sh
+	while IFS='=' read -r k v; do
+		case \$k in action) action=\$v ;; plug) plug=\$v ;; esac
+	done
+	case \$action in
+	metadata) echo '<actions><action name="off"/><action name="status"/><action name="list"/></actions>' ;;
+	off) ! grep -qsx on $D/power/\$plug && echo 'Success: Already OFF' ;;
+	status) grep -qsx on $D/power/\$plug || exit 2 ;;
+	list) echo 'Timeout: No Response' >&2; exit 1 ;;
+	esac
+	EOF
+	cat >$D/fence_keys <<-EOF
+	#!/bin/sh
+	while IFS='=' read -r k v; do
+		case \$k in action) action=\$v ;; plug) plug=\$v ;; esac
+	done
+	case \$action in
+	metadata) echo '<actions><action name="off"/><action name="status"/><action name="on" automatic="1"/></actions>' ;;
+	on) touch $D/key.\$plug ;;
+	off) rm $D/key.\$plug || echo 'Success: Already OFF' ;;
+	status) [ -e $D/key.\$plug ] || exit 2 ;;
+	esac
+	EOF
+	chmod 755 $D/fence_mute $D/fence_keys
+	fencing <<-EOF
+	fencing:
+	  tries: 1
+	  devices:
+	    ghost: {agent: $D/fence_mute, targets: {beta: {port: "8"}, gamma: {port: "9"}}}
+	    keys: {agent: $D/fence_keys, targets: {alpha: {}, beta: {}, gamma: {}}}
+	    strip: {agent: $D/fence_mute, targets: {alpha: {}, beta: {}, gamma: {}}}
+	  levels: {alpha: [[strip]], beta: [[strip]], gamma: [[ghost], [keys, strip]]}
+	EOF
+	for n in alpha beta gamma; do
+		lab boot $n
+	done
+	quorate
+	atf_check -o match:'9 tests, 0 failed' $L sh alpha -- $CS -c "fence test strip"
+	for n in alpha beta gamma; do
+		says $n "device keys has unfenced it"
+	done
+	atf_check -o match:'9 tests, 0 failed' $L sh alpha -- $CS -c "fence test keys"
+	for n in alpha beta; do
+		eventually 30 has_stored $n ||
+		    atf_fail "$n has not stored the plugs"
+	done
+	for n in alpha beta gamma; do
+		lab kill $n
+	done
+	rm $D/key.*
+	lab start alpha
+	lab start beta
+	eventually 30 cs alpha "quorum unblock" --yes || atf_fail "$(cs alpha quorum)"
+	quorate alpha beta
+	heard "node gamma: device ghost: reported off, but not proven: plug .9. of gamma"
+	heard "fence: gamma is fenced"
+	eventually 90 names_plugs || atf_fail "$(cat said)"
+	# Only a member's plug is reported as wrong.
+	cs alpha "fence test ghost" --json >said || :
+	atf_check -o ignore jq -en 'inputs | [.data[] | select(.target == "gamma") | .plug] | unique == ["unknown"]' said
+}
+known_plug_cleanup() { devices_cleanup; }
+
 # sbd_lab LAB: gamma's only fence device is an sbd disk.
 sbd_lab() {
 	up $1 -n 3 --no-fs --no-start
@@ -261,6 +343,7 @@ atf_init_test_cases() {
 	atf_add_test_case ipmi_causes
 	atf_add_test_case strip
 	atf_add_test_case foreign_plug
+	atf_add_test_case known_plug
 	atf_add_test_case sbd
 	atf_add_test_case sbd_unread
 }

@@ -23,7 +23,9 @@ struct msgchan parent, engine;
 pid_t fence;
 uint64_t incarnation = 1;
 uint64_t revision;
+bool outvoted;
 const char *more_options = "";
+const char *statedir;
 
 /* Only agents named fence_* are asked for their metadata. */
 static const char *
@@ -141,6 +143,18 @@ deliver(void)
 	made = NULL;
 }
 
+static void
+send_statedir(void)
+{
+	struct wbuf w;
+
+	wbuf_init(&w, 1024);
+	wbuf_str(&w, statedir);
+	ATF_REQUIRE_EQ(0,
+	    msg_send(&parent, M_FENCE_STATEDIR, 0, w.data, w.len, -1));
+	wbuf_free(&w);
+}
+
 void
 setup(const char *const *agents, unsigned n)
 {
@@ -162,6 +176,8 @@ setup(const char *const *agents, unsigned n)
 	}
 	close(pair[1]);
 	msgchan_init(&parent, pair[0], 1 << 20);
+	if (statedir != NULL)
+		send_statedir();
 	deliver();
 	connect_engine();
 }
@@ -181,6 +197,7 @@ request(enum fence_action action, uint32_t req, uint16_t node, uint16_t device,
 	wbuf_u64(&w, action == FENCE_OFF ? HEARD : 0);
 	wbuf_u64(&w, incarnation);
 	wbuf_u64(&w, revision);
+	wbuf_u8(&w, outvoted);
 	ATF_REQUIRE_EQ(0,
 	    msg_send(&engine, M_FENCE_START, 0, w.data, w.len, -1));
 	wbuf_free(&w);

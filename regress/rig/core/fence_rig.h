@@ -33,6 +33,8 @@ void	 script(const char *name, const char *text);
 void	 setup(const char *const *agents, unsigned n);
 /* The victim's incarnation in subsequent requests; initially 1. */
 extern uint64_t incarnation;
+/* As in struct job_request; initially false. */
+extern bool outvoted;
 /* The configuration revision in requests; initially 0, which matches any. */
 extern uint64_t revision;
 /*
@@ -43,6 +45,8 @@ uint64_t make(const char *const *agents, unsigned n);
 void	 deliver(void);
 /* Extra options of the last device in the next setup(): ", name: value". */
 extern const char *more_options;
+/* The state directory in the next setup(); initially NULL, for none. */
+extern const char *statedir;
 /* Replaces the engine's connection with a new one. */
 void	 connect_engine(void);
 void	 request(enum fence_action, uint32_t req, uint16_t node,

@@ -126,7 +126,8 @@ static const struct fence_child_ops ops = { nothing, nothing, on_idle };
 static void
 begin(void)
 {
-	static struct parent_setup set;
+	static char statedir[] = "/nonexistent";
+	static struct parent_setup set = { .statedir = statedir };
 
 	fence_child_init(&child, NULL, &set, &ops);
 	/* Without a process there is nothing to wait for. */
