@@ -13,6 +13,8 @@
 #     a caller of a hung mount cannot be killed.
 # volume.4  The agent leaves another volume on the folder alone.  A mount whose
 #     device cannot be compared counts as ours, since a disk can vanish.
+# volume.5  The agent recognizes a mount that it has started without reading the
+#     disk, which may hang.  Only a child with a time limit reads it for others.
 
 PATH=${PATH:-/usr/bin:/bin}:/usr/sbin/:/sbin
 LC_ALL=C
@@ -103,7 +105,32 @@ identify() {
 	fi
 }
 
-# volume.4
+# Prints the argument UUID=... or LABEL=... of the mount's server, if it has the
+# same kind of name as device.  The server's lock file has its pid, and number.
+print_server_tag() {
+	minor=${number#*:}
+	for pid in $(list_servers); do
+		! grep -qsE "^. . $pid +$((minor % 256 | minor / 256 << 20)) " /run/mount.gfs/* ||
+		    tr '\0' '\n' <"/proc/$pid/cmdline" | grep -m 1 "^${device%%=*}="
+	done 2>/dev/null
+}
+
+# normalize NAME: prints a UUID in lower case, as blkid does.
+normalize() {
+	case $1 in
+	UUID=*) printf 'UUID=%s\n' "$(printf %s "${1#*=}" | tr A-F a-f)" ;;
+	*) printf '%s\n' "$1" ;;
+	esac
+}
+
+# True if the superblock has another UUID or label than ours.
+disk_has_other_tag() {
+	# shellcheck disable=SC2016 # the child expands it
+	run_until 10 sh -c 'tag=$(blkid -p -o value -s "${1%%=*}" "$2") &&
+	    [ -n "$tag" ] && [ "$tag" != "${1#*=}" ]' sh "$ours" "$source"
+}
+
+# volume.4, volume.5
 has_other_volume() {
 	find_mount && [ "$source" != "$device" ] || return 1
 	case $device in
@@ -111,8 +138,8 @@ has_other_volume() {
 		ours=$(identify "$device") theirs=$(identify "$source")
 		;;
 	*)
-		ours=${device#*=}
-		theirs=$(blkid -p -o value -s "${device%%=*}" "$source" 2>/dev/null)
+		ours=$(normalize "$device") theirs=$(normalize "$(print_server_tag)")
+		[ -n "$theirs" ] || ! disk_has_other_tag || return 0
 		;;
 	esac
 	[ -n "$ours" ] && [ -n "$theirs" ] && [ "$ours" != "$theirs" ]

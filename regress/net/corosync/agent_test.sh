@@ -240,6 +240,43 @@ other_volume_body() {
 	stopped alpha
 }
 
+# volume.5.  The node sees only its own disk, so other tests cannot delay the search.
+with_lab tags "blkid losetup"
+tags_body() {
+	up agent-tags -n 1 --size 64 --own-mkfs --no-start
+	pacemaker_files ""
+	disk=$(cat "$D/loop") dir=/srv/data
+	uuid=$(blkid -p -o value -s UUID "$disk")
+	capitals=UUID=$(echo "$uuid" | tr a-f A-F)
+	run alpha "mkdir /run/dev; mount -t tmpfs dev /run/dev
+	    cp -a /dev/null /dev/zero /dev/urandom /dev/fuse $disk /run/dev
+	    mount --move /run/dev /dev"
+	mkdir hung
+	printf '#!/bin/sh\n: >%s/asked\nexec sleep 600\n' "$PWD" >hung/blkid
+	chmod +x hung/blkid
+	own=options=lockproto=lock_nolock
+
+	device=$disk
+	agent 0 alpha start $own
+	agent 0 alpha monitor device="$capitals"
+	PATH=$PWD/hung:$PATH
+	agent 0 alpha monitor device="$capitals" CRM_meta_timeout=30000
+	rm asked || atf_fail "the agent has not tried to read the disk"
+	agent 0 alpha stop
+
+	for device in "$capitals" LABEL=demo:data; do
+		agent 0 alpha start $own
+		agent 0 alpha monitor
+		[ "$device" != "$capitals" ] || agent 0 alpha monitor device="UUID=$uuid"
+		agent 7 alpha monitor device="${device}0"
+		agent 0 alpha stop device="${device}0"
+		agent 0 alpha monitor
+		agent 0 alpha stop
+		stopped alpha
+	done
+	atf_check test ! -e asked
+}
+
 with_lab refusals
 refusals_body() {
 	local_volume agent-refusals
