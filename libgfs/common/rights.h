@@ -26,6 +26,7 @@ struct id_range {
 /* The credentials of a caller. */
 struct rights_cred {
 	uint32_t	 uid, gid;
+	bool		 noatime;	/* it reads with O_NOATIME */
 	/*
 	 * Loads the fields below, at most once, when a check needs them.  NULL
 	 * if they are loaded.

@@ -312,6 +312,26 @@ is_write_back(const void *msg, size_t len)
 	    (in.write.write_flags & FUSE_WRITE_CACHE) != 0;
 }
 
+/*
+ * Each read carries the file's present flags, also the fill of a page.  libfuse
+ * does not pass them on for directories.
+ */
+static bool
+has_noatime(const void *msg, size_t len)
+{
+	struct {
+		struct fuse_in_header h;
+		struct fuse_read_in read;
+	} in;
+
+	if (len < sizeof(in))
+		return false;
+	memcpy(&in, msg, sizeof(in));
+	return (in.h.opcode == FUSE_READ || in.h.opcode == FUSE_READDIR ||
+		   in.h.opcode == FUSE_READDIRPLUS) &&
+	    (in.read.flags & O_NOATIME) != 0;
+}
+
 void
 fuse_caller_init(struct fuse_caller *c, int proc, const void *msg, size_t len)
 {
@@ -322,6 +342,7 @@ fuse_caller_init(struct fuse_caller *c, int proc, const void *msg, size_t len)
 	memcpy(&h, msg, MIN(len, sizeof(h)));
 	c->who.uid = h.uid;
 	c->who.gid = h.gid;
+	c->who.noatime = has_noatime(msg, len);
 	c->who.load = load_credentials;
 	c->proc = proc;
 	c->task = is_write_back(msg, len) ? 0 : h.pid;

@@ -214,7 +214,7 @@ fuse_op_read(fuse_req_t req, fuse_ino_t ino, size_t size, off_t off,
 		return;
 	}
 	if (fill) {
-		fill_pages(req, n, fi->fh & ~FH_MAPPABLE, buf, size,
+		fill_pages(req, n, fi->fh & FH_NUMBER, buf, size,
 		    (uint64_t)off);
 		free(buf);
 		return;
@@ -423,6 +423,7 @@ fuse_op_copy(fuse_req_t req, fuse_ino_t from, off_t off,
     struct fuse_file_info *fi, fuse_ino_t to, off_t at,
     struct fuse_file_info *fo, size_t len, int flags)
 {
+	struct fuse_caller *c = env_caller();
 	size_t done;
 	int error;
 
@@ -431,6 +432,8 @@ fuse_op_copy(fuse_req_t req, fuse_ino_t from, off_t off,
 		fuse_reply_err(req, EOPNOTSUPP);
 		return;
 	}
+	/* This request lacks the present flags of the source. */
+	c->who.noatime = (fi->fh & FH_NOATIME) != 0;
 	fuse_direct_over(req, inode(req, to));
 	fuse_resized(req, to);
 	error = copy_some(host(req), fnode_of(host(req), from), (uint64_t)off,
@@ -475,8 +478,8 @@ void
 fuse_op_flush(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
 {
 	struct fnode *n = fnode_of(host(req), ino);
-	bool lost = (fi->fh & FH_MAPPABLE) != 0 &&
-	    (fi->fh & ~FH_MAPPABLE) <= n->lost_upto;
+	bool lost =
+	    (fi->fh & FH_MAPPABLE) != 0 && (fi->fh & FH_NUMBER) <= n->lost_upto;
 
 	fuse_direct_over(req, n->ip);
 	mmap_lease_task_returned(n->pages, (uint32_t)fuse_req_ctx(req)->pid);

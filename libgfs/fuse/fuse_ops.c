@@ -530,6 +530,8 @@ opened(struct fuse_host *h, struct fnode *n, struct fuse_file_info *fi)
 		fi->fh |= FH_MAPPABLE;
 		n->mappable++;
 	}
+	if ((fi->flags & O_NOATIME) != 0)
+		fi->fh |= FH_NOATIME;
 	fuse_cache_open(h, n, fi);
 	return 0;
 }

@@ -32,6 +32,7 @@
 
 #include <errno.h>
 
+#include "libgfs/common/rights.h"
 #include "libgfs/journal/cache_int.h"
 #include "ops.h"
 
@@ -149,14 +150,17 @@ older(const struct timespec *a, const struct timespec *b)
 /*
  * As the kernel's relatime and strictatime have it, but once a second at most; and on
  * shared volumes relatime only while the inode's lock is here in EX anyway: who reads must
- * not take a file away from another node.
+ * not take a file away from another node.  O_NOATIME prevents the update.
  */
 bool
 gfs_atime_due(const struct ginode *ip)
 {
 	struct gfs *fs = ip->fs;
 	struct timespec now = inode_now(fs);
+	const struct rights_cred *caller = env_caller();
 
+	if (caller != NULL && caller->noatime)
+		return false;
 	if (fs->noatime || (fs->nodiratime && inode_is(ip, S_IFDIR)) ||
 	    fs_writable(fs) != 0 || gfs_frozen(fs) ||
 	    (ip->diskflags & GFS2_DIF_NOATIME) != 0 ||
