@@ -31,6 +31,10 @@
 #include "libgfs/glock/glock_work.h"
 #include "ops.h"
 
+/*
+ * The daemon hides paths from observers by their place in the text, and by this
+ * size: see mount_faults_hide_path().
+ */
 enum {
 	PATH_SIZE = 64 /* half the size of a fault's cause */
 };
@@ -157,8 +161,11 @@ damage_found(struct glock *gl, uint64_t blkno, const char *fmt, ...)
 	if (inode != 0)
 		path = cached_path(fs, inode, buf);
 	colon = path[0] != '\0' ? ": " : "";
+	if (is_fatal(gl) && path[0] != '\0')
+		return fs_corrupt(fs, blkno, "%s: %s (inode %llu)", path, what,
+		    (unsigned long long)inode);
 	if (is_fatal(gl))
-		return fs_corrupt(fs, blkno, "%s%s%s", path, colon, what);
+		return fs_corrupt(fs, blkno, "%s", what);
 	fault_report(fs, LM_DAMAGED, inode, "%s%sblock %llu: %s", path, colon,
 	    (unsigned long long)blkno, what);
 	return EUCLEAN;

@@ -4,6 +4,7 @@
 #include "mount_faults.h"
 
 #define UNRESPONSIVE_US UINT64_C(10000000)
+#define FAULT_PATH_SIZE 64 /* PATH_SIZE of libgfs/inode/damage.c */
 
 bool
 mount_faults_read(struct mount_fault_list *l, struct rbuf *r, uint64_t now)
@@ -60,6 +61,68 @@ mount_faults_at(const struct mount_fault_list *l, size_t *i, uint64_t now,
 	else
 		return false;
 	return (*i)-- == 0;
+}
+
+/*
+ * Mounts of all versions write "PATH: " at the start of some causes, and after
+ * these facts in their log.  PATH begins with "/" or "...".
+ */
+static char *
+find_path(const char *kind, char *text)
+{
+	static const char *const facts[] = { "damaged: ", "failed a read: ",
+		"refused a write: " };
+	char *path = NULL, *fact;
+
+	if (strcmp(kind, "damaged") == 0 || strcmp(kind, "unreadable") == 0 ||
+	    strcmp(kind, "refused") == 0)
+		path = text;
+	for (unsigned i = 0; i < NITEMS(facts); i++) {
+		fact = strstr(text, facts[i]);
+		if (fact != NULL && (path == NULL || fact < path))
+			path = fact + strlen(facts[i]);
+	}
+	return path != NULL && (*path == '/' || strncmp(path, "...", 3) == 0) ?
+	    path :
+	    NULL;
+}
+
+/* The length of "block NUMBER: " at the start of text, or 0. */
+static size_t
+measure_block_number(const char *text)
+{
+	size_t len = strlen("block ");
+
+	if (strncmp(text, "block ", len) != 0)
+		return 0;
+	while (text[len] >= '0' && text[len] <= '9')
+		len++;
+	return strncmp(text + len, ": ", 2) == 0 ? len + 2 : 0;
+}
+
+/*
+ * A name may contain ": ", so the text is removed up to the last ": " that can
+ * end the path.  Only a block's number is kept of that part.
+ */
+void
+mount_faults_hide_path(const char *kind, char *text)
+{
+	char *path = find_path(kind, text);
+	const char *rest = "", *block = "";
+	size_t len;
+
+	if (path == NULL)
+		return;
+	for (size_t i = 0; i < FAULT_PATH_SIZE && path[i] != '\0'; i++) {
+		if (path[i] != ':' || path[i + 1] != ' ')
+			continue;
+		rest = path + i + 2;
+		if (measure_block_number(rest) > 0)
+			block = rest;
+	}
+	len = block == rest ? 0 : measure_block_number(block);
+	memmove(path, block, len);
+	memmove(path + len, rest, strlen(rest) + 1);
 }
 
 /* The index of dir's row, or n. */

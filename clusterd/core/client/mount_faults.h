@@ -54,6 +54,12 @@ void	 mount_faults_parse_log(struct mount_fault_list *, const char *line,
 bool	 mount_faults_at(const struct mount_fault_list *, size_t *i,
 	    uint64_t now, struct mount_fault *);
 
+/*
+ * Removes the path of a file from the cause of a fault, or from the text of an
+ * event, of this kind.  Only administrators may see paths on volumes.
+ */
+void	 mount_faults_hide_path(const char *kind, char *text);
+
 /* The mount on dir has exited. */
 void	 mount_faults_ended(struct mount_fault_history *, const char *dir,
 	    const struct mount_fault_list *);

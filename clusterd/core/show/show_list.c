@@ -435,6 +435,8 @@ show_fs_faults(struct show *s)
 
 	if (!client_fault(s->nd->client, s->at++, s->nd->now, &t))
 		return false;
+	if (!s->admin)
+		mount_faults_hide_path(t.trouble.kind, t.trouble.cause);
 	if (s->arg[0] == '\0' || strcmp(s->arg, t.fs) == 0)
 		ROW(s,
 		    {
@@ -454,12 +456,16 @@ show_events(struct show *s)
 {
 	static const char *const levels[] = { "debug", "info", "warning" };
 	const struct node_event *e = events_after(s->nd->events, s->at);
+	char text[sizeof(e->text)];
 
 	if (e == NULL)
 		return false;
 	s->at = e->seq;
 	if (s->arg[0] != '\0' && strcmp(s->arg, ev_kind_name(e->kind)) != 0)
 		return true;
+	strlcpy(text, e->text, sizeof(text));
+	if (!s->admin)
+		mount_faults_hide_path(ev_kind_name(e->kind), text);
 	ROW(s,
 	    {
 		{ "seq", NUM(e->seq) },
@@ -469,7 +475,7 @@ show_events(struct show *s)
 		    STR((unsigned)e->level < NITEMS(levels) ? levels[e->level] :
 							      "?") },
 		{ "kind", STR(ev_kind_name(e->kind)) },
-		{ "text", STR(e->text) },
+		{ "text", STR(text) },
 		{ "kind_seq", NUM(e->kind_seq) },
 		{ "life", ID(e->inc) },
 	    });

@@ -16,8 +16,9 @@
  * show_remote.3  Whatever the other node sends, a client gets only valid rows,
  *     and no more than from its own node.
  * show_remote.4  Only an administrator gets an answer to SHOW_PROGRAM, and the
- *     paths of SHOW_MOVES.  The asking node vouches for that with a byte that
- *     versions without the check do not send.
+ *     paths in SHOW_MOVES, faults and events.  The asking node vouches for that
+ *     with a byte that versions without the check do not send.  It removes the
+ *     paths that those versions send to anybody.
  *
  * clusterd-protocol(7), section 10.2.
  */
@@ -259,8 +260,14 @@ is_program(const char *what)
 }
 
 static bool
-has_paths(const char *what)
+has_paths(const struct node *n, uint16_t peer, const char *what)
 {
+	uint64_t features;
+	unsigned version;
+
+	if (strcmp(what, "events") == 0 || strcmp(what, "fs-troubles") == 0)
+		return link_speaks(n->link, peer, &version, &features) &&
+		    (features & FEATURE_0_3) != 0;
 	return is_program(what) || strcmp(what, SHOW_MOVES) == 0;
 }
 
@@ -436,30 +443,40 @@ show_remote_request(struct remote_queries *as, const struct note *note)
 	begin_message(&w, 512, AM_ASK, a->number);
 	wbuf_str(&w, question);
 	wbuf_str(&w, arg);
-	if (a->admin && has_paths(question))
+	if (a->admin && has_paths(as->n, cn->id, question))
 		wbuf_u8(&w, 1);
 	send_msg(as, a->node, &w);
 	return true;
 }
 
-/* show_remote.3 */
+/* show_remote.3, show_remote.4.  False: the row is malformed. */
 static bool
-is_row(const uint8_t *data, size_t len)
+copy_row(const uint8_t *data, size_t len, bool admin, struct wbuf *w)
 {
-	char text[ROW_TEXT_MAX + 1];
+	char name[32], text[ROW_TEXT_MAX + 1], kind[32] = "";
 	struct rbuf r;
 	unsigned i, n, type;
 
 	rbuf_init(&r, data, len);
 	n = rbuf_u8(&r);
+	wbuf_u8(w, (uint8_t)n);
 	for (i = 0; i < n && !r.err; i++) {
-		rbuf_str(&r, text, 32);
+		rbuf_str(&r, name, sizeof(name));
 		type = rbuf_u8(&r);
-		if (type == FIELD_STR)
+		wbuf_str(w, name);
+		wbuf_u8(w, (uint8_t)type);
+		if (type == FIELD_STR) {
 			rbuf_str(&r, text, sizeof(text));
-		else if (type == FIELD_U64 || type == FIELD_BOOL ||
+			if (strcmp(name, "kind") == 0)
+				strlcpy(kind, text, sizeof(kind));
+			if (!admin &&
+			    (strcmp(name, "cause") == 0 ||
+				strcmp(name, "text") == 0))
+				mount_faults_hide_path(kind, text);
+			wbuf_str(w, text);
+		} else if (type == FIELD_U64 || type == FIELD_BOOL ||
 		    type == FIELD_ID)
-			(void)rbuf_u64(&r);
+			wbuf_u64(w, rbuf_u64(&r));
 		else if (type != FIELD_NULL)
 			return false;
 	}
@@ -479,13 +496,12 @@ receive_rows(struct ask *a, struct rbuf *r)
 		return;
 	while (ok && rbuf_left(r) > 0) {
 		row = rbuf_blob(r, &len, PIECE);
-		ok = row != NULL && is_row(row, len) &&
-		    ++a->nrows <= SHOW_ROWS_MAX;
-		if (!ok)
-			break;
 		wbuf_init(&w, PIECE);
-		wbuf_bytes(&w, row, len);
-		bus_client_send(bus, a->turn.client, M_ROW, a->msgid, &w);
+		ok = row != NULL && copy_row(row, len, a->admin, &w) &&
+		    ++a->nrows <= SHOW_ROWS_MAX;
+		if (ok)
+			bus_client_send(bus, a->turn.client, M_ROW, a->msgid,
+			    &w);
 		wbuf_free(&w);
 	}
 	if (ok && enqueue_answer(a))
@@ -595,7 +611,8 @@ receive_query(struct remote_queries *as, uint16_t node, uint64_t number,
 	rbuf_str(r, s->what, sizeof(s->what));
 	rbuf_str(r, s->arg, sizeof(s->arg));
 	/* show_remote.4 */
-	s->admin = has_paths(s->what) && rbuf_left(r) > 0 && rbuf_u8(r) == 1;
+	s->admin = has_paths(as->n, node, s->what) && rbuf_left(r) > 0 &&
+	    rbuf_u8(r) == 1;
 	program = s->admin && is_program(s->what);
 	s->nd = as->n;
 	if (find_query(as, node, number, true) != NULL) {
