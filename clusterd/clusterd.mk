@@ -7,7 +7,7 @@ DAEMON_SRCS := $(call sources,clusterd $(addprefix clusterd/,privsep state engin
 	       $(PROC_SRCS) $(SOCKET_SRCS) $(HOST_SRCS) $(QDEVICE_SRCS)
 
 $(call archive,clusterd/libcore.a,$(CORE_SRCS))
-$(call prog,sbin/mount.clusterd,clusterd/parent/mount_clusterd.c clusterd/parent/cover.c clusterd/parent/mount_points.c clusterd/parent/volume_unit.c clusterd/base/file.c clusterd/base/log.c clusterd/host/procfs.c $(CONF_SRCS),$(O)/clusterd/libcore.a -lsodium -lyaml)
+$(call prog,sbin/mount.clusterd,clusterd/parent/mount_clusterd.c clusterd/parent/cover.c clusterd/parent/mount_points.c clusterd/parent/volume_unit.c clusterd/base/file.c clusterd/base/log.c clusterd/host/fuse_abort.c clusterd/host/procfs.c $(CONF_SRCS),$(O)/clusterd/libcore.a -lsodium -lyaml)
 INSTALL_SBIN += $(O)/sbin/mount.clusterd
 include clusterd/libclusterd/libclusterd.mk
 include clusterd/libdlm/libdlm.mk

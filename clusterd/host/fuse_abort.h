@@ -19,5 +19,13 @@
  * still connected.
  */
 void	 fuse_abort(dev_t dev, int channel);
+/*
+ * As root: aborts the connection of each mount whose file in the directory
+ * (HOLD_DIR) is unlocked.  The number in that file may have been reused, so
+ * either the mount table must still show the file's volume with that number, or
+ * a killed gfs-teller must have the file open.  The teller's blocked call keeps
+ * the number in use, also after a lazy unmount.
+ */
+void	 fuse_abort_killed(const char *holds);
 
 #endif /* FUSE_ABORT_H */

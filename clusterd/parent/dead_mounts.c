@@ -12,8 +12,8 @@
  * when a mount starts or exits, then every second until none is dead or
  * undecided.
  *
- * An unlocked file is left by a mount whose processes were all killed.  Only
- * the daemon can abort its connection.
+ * An unlocked file is left by a mount whose processes were all killed.  Each
+ * scan aborts the connection of such a mount.
  */
 
 #include <sys/file.h>
@@ -285,6 +285,7 @@ dead_mounts_scan(struct volumes *vs)
 	struct volume *v;
 
 	vs->ndead = 0;
+	fuse_abort_killed(HOLD_DIR);
 	read_holds(&d);
 	scan_all(&d);
 	drop_duplicates(vs);

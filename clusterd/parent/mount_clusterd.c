@@ -18,6 +18,8 @@
 #include <unistd.h>
 
 #include "base/usage.h"
+#include "host/fuse_abort.h"
+#include "ipc/hold_file.h"
 #include "process/std_fds.h"
 #include "privsep/clusterd.h"
 #include "cover.h"
@@ -296,5 +298,8 @@ main(int argc, char **argv)
 	}
 	if (action == 0 || optind != argc)
 		usage();
+	/* A service that waits for a killed mount cannot be stopped. */
+	if (action == 'r')
+		fuse_abort_killed(HOLD_DIR);
 	return each_volume(file, action, unitdir);
 }

@@ -216,6 +216,8 @@ guard_teller(void *arg)
 	const struct worker *w = arg;
 
 	hold_namespace(w->o);
+	/* fuse_abort_killed() recognizes the teller by this descriptor. */
+	(void)open(w->hold->path, O_PATH | O_NOFOLLOW | O_CLOEXEC);
 	return mount_privdrop(w->o, w->host.proc, false);
 }
 
@@ -806,6 +808,7 @@ main(int argc, char **argv)
 	if (!mount_opts_parse(&o, argc, argv))
 		return EX_USAGE_MOUNT;
 	avoid_oom_killer();
+	fuse_abort_killed(HOLD_DIR);
 	mount_abort_killed(o.dir);
 	/* Unmounted since it died, or mounted by somebody else: all is well. */
 	if (o.again && mount_dir_error(o.dir) != ENOTCONN)

@@ -9,9 +9,19 @@ lives() {
 	    [ "$state" != Z ]
 }
 
+# killed_mounts TELLER...: prints the connection of each teller whose hold file is unlocked.
+# No mount table has that number after a lazy unmount.
+killed_mounts() {
+	for teller; do
+		find "/proc/$teller"/task/*/fd -lname '/run/mount.gfs/*' \
+		    -exec flock -ns {} head -n 1 {} \;
+	done 2>/dev/null | awk '{ print $4 % 256 + int($4 / 1048576) * 256 }'
+}
+
 # switch_off PROCESS: the first one of a node; returns when nothing of the node is left.  A
 # teller that is killed together with its mount may wait in the kernel, which all nodes share.
 switch_off() {
+	# The tellers of earlier releases do not have their hold file open.
 	mounts=$(awk '$5 ~ "^/srv/" && / - fuse\.gfs / { sub(/.*:/, "", $3); print $3 }' \
 	    "/proc/$1/mountinfo" 2>/dev/null)
 	kill -9 "$1" 2>/dev/null
@@ -19,11 +29,12 @@ switch_off() {
 	while lives "$1"; do
 		looks=$((looks + 1))
 		# Without a teller the mounts may be gone, and another test has their numbers.
-		# shellcheck disable=SC2016,SC2086 # for that shell; they are words
-		[ $((looks % 50)) != 0 ] || ! pgrep -P "$1" -x gfs-teller >/dev/null ||
+		# shellcheck disable=SC2016,SC2046,SC2086 # for that shell; they are words
+		[ $((looks % 50)) != 0 ] || ! tellers=$(pgrep -P "$1" -x gfs-teller) ||
 		    unshare -m sh -c 'cd /sys/fs/fuse &&
 		    { mountpoint -q connections || mount -t fusectl none connections; } &&
-		    for n; do echo 1 >connections/$n/abort; done' sh $mounts 2>/dev/null
+		    for n; do echo 1 >connections/$n/abort; done' \
+		    sh $mounts $(killed_mounts $tellers) 2>/dev/null
 		sleep 0.01
 	done
 }
