@@ -10,6 +10,7 @@ SRC=@SRC@
 O=@O@
 . $SRC/regress/rig/net/labs.sh
 . $SRC/regress/rig/net/old.sh
+. $SRC/regress/rig/net/paths.sh
 
 head() { needs 480 mkfs.gfs2 fsck.gfs2; }
 
@@ -18,6 +19,7 @@ mixed() {
 	case $* in *first* | *old*) old first ;; esac
 	case $* in *second*) old second ;; esac
 	case $* in *third*) old third ;; esac
+	case $* in *fourth*) old fourth ;; esac
 	up $1 -n 3 --no-start
 	version alpha $2
 	version beta $3
@@ -200,6 +202,7 @@ replayed_by() {
 		lab mount $n || atf_fail "$n cannot mount"
 	done
 	sound
+	atf_check -s exit:1 grep -h checksum $D/*/log
 }
 
 atf_test_case old_dies cleanup
@@ -232,6 +235,78 @@ third_replays_head() { head; }
 third_replays_body() { replayed_by c-replays3 new third; }
 third_replays_cleanup() { cleanup; }
 
+atf_test_case fourth_dies cleanup
+fourth_dies_head() { head; }
+fourth_dies_body() { replayed_by c-fourth fourth new; }
+fourth_dies_cleanup() { cleanup; }
+
+atf_test_case fourth_replays cleanup
+fourth_replays_head() { head; }
+fourth_replays_body() { replayed_by c-replays4 new fourth; }
+fourth_replays_cleanup() { cleanup; }
+
+# shares_view VERSION: alpha starts with VERSION, and joins beta and gamma.  Sets
+# features to those of the view, and writes beta's health to the file "health".
+shares_view() {
+	version alpha $1
+	lab boot alpha
+	for n in alpha beta gamma; do
+		is $n '.quorate and .votes == 3'
+	done
+	features=$(of_status beta features)
+	cs beta health >health || :
+	atf_check -o ignore $L sh alpha -- $CS --yes -c "node alpha leave"
+	eventually 20 sh -c "! $L sh alpha -- pgrep -x clusterd" ||
+	    atf_fail "alpha does not end"
+	is beta '.votes == 2'
+}
+
+# The fourth release differs from this version only in bit 35.
+atf_test_case features cleanup
+features_head() { head; }
+features_body() {
+	for release in $(releases); do
+		old $release
+	done
+	up c-features -n 3 --no-fs --no-start --detect wan --fencing manual
+	lab boot beta
+	lab boot gamma
+	for release in $(releases); do
+		shares_view $release
+		atf_check_equal "$release 0" "$release $((features >> 32))"
+		atf_check -o match:'PEER_VERSION.*an older version runs on alpha' cat health
+	done
+	fourth=$features
+	shares_view new
+	atf_check_equal $((fourth | 1 << 35)) $features
+	atf_check -o not-match:PEER_VERSION cat health
+	atf_check -s exit:1 grep -hE 'malformed|assert' $D/*/log
+}
+features_cleanup() { cleanup; }
+
+# Our daemon hides the paths that an earlier mount, or an earlier node, reports.
+atf_test_case observers cleanup
+observers_head() { needs 480 losetup setpriv; }
+observers_body() {
+	old fourth
+	up c-observers -n 2 --detect wan --array --size 64 --own-mkfs --no-start
+	version alpha fourth
+	lab boot alpha
+	lab boot beta
+	quorate
+	version beta fourth
+	for node in alpha beta; do
+		lab mount $node || atf_fail "$node cannot mount"
+		fail_read $node
+		hides beta "@$node health"
+		hides beta "@$node events"
+	done
+	hides alpha "@beta events"
+	atf_check -o match:smith-alpha $L sh beta -- $CS -c '@alpha events'
+	atf_check -o match:"inode $inode" $L sh alpha -- $OLD/bin/clustershell -c '@beta events'
+}
+observers_cleanup() { cleanup; }
+
 # Three versions at once; then nodes are upgraded by one release at a time,
 # and one is downgraded.
 atf_test_case three cleanup
@@ -247,6 +322,8 @@ three_body() {
 	becomes beta third alpha gamma
 	becomes alpha second beta gamma
 	becomes alpha third beta gamma
+	old fourth
+	becomes beta fourth alpha gamma
 	becomes gamma new alpha beta
 	sound
 	atf_check -s exit:1 grep -hE 'malformed|reset|refused|assert' $D/*/log
@@ -305,6 +382,11 @@ services_third_head() { needs 480 mkfs.gfs2 flock; }
 services_third_body() { services third; }
 services_third_cleanup() { cleanup; }
 
+atf_test_case services_fourth cleanup
+services_fourth_head() { needs 480 mkfs.gfs2 flock; }
+services_fourth_body() { services fourth; }
+services_fourth_cleanup() { cleanup; }
+
 # A mount and its node's daemon are upgraded separately, in either order.
 programs() {
 	mixed c-programs-$1 $1 new new
@@ -328,6 +410,11 @@ programs_third_head() { head; }
 programs_third_body() { programs third; }
 programs_third_cleanup() { cleanup; }
 
+atf_test_case programs_fourth cleanup
+programs_fourth_head() { head; }
+programs_fourth_body() { programs fourth; }
+programs_fourth_cleanup() { cleanup; }
+
 atf_init_test_cases() {
 	atf_add_test_case slot
 	atf_add_test_case upgrade
@@ -339,9 +426,15 @@ atf_init_test_cases() {
 	atf_add_test_case second_replays
 	atf_add_test_case third_dies
 	atf_add_test_case third_replays
+	atf_add_test_case fourth_dies
+	atf_add_test_case fourth_replays
+	atf_add_test_case features
+	atf_add_test_case observers
 	atf_add_test_case three
 	atf_add_test_case services
 	atf_add_test_case services_third
+	atf_add_test_case services_fourth
 	atf_add_test_case programs
 	atf_add_test_case programs_third
+	atf_add_test_case programs_fourth
 }

@@ -279,7 +279,8 @@ options() {
 	    $PWD/volume $PWD/dir
 	# Every exported symbol still exists, also for dlsym(3).
 	libraries="libclusterd.so.0 libgfs.so.0"
-	[ $1 != third ] || libraries="$libraries libdlm.so.3 libdlm_lt.so.3"
+	[ $1 = first ] || [ $1 = second ] ||
+	    libraries="$libraries libdlm.so.3 libdlm_lt.so.3"
 	for l in $libraries; do
 		for w in old new; do
 			nm -D --defined-only $(of $w)/lib/$l | awk '{ print $3 }' |
@@ -357,8 +358,11 @@ keys() {
 
 names() {
 	old $1
-	cmd=libgfs kdlm=kdlm.c
-	[ $1 = second ] || cmd=libgfs/cmd kdlm=main.c
+	case $1 in
+	second) cmd=libgfs kdlm=kdlm.c shared= ;;
+	third) cmd=libgfs/cmd kdlm=main.c shared= ;;
+	*) cmd=libgfs/cmd kdlm=main.c shared=clusterd/process/proc.c ;;
+	esac
 	commands $1 >was
 	commands new >is
 	kept_all commands
@@ -381,7 +385,7 @@ names() {
 	flags sbin/clusterd clusterd/clusterd.c
 	flags sbin/clusterd-capture clusterd/capture/capture.c
 	flags sbin/clusterd-kdlm clusterd/kdlm/$kdlm
-	flags sbin/clusterd-metrics clusterd/metrics/metrics.c
+	flags sbin/clusterd-metrics clusterd/metrics/metrics.c $shared
 	flags sbin/mount.gfs $cmd/mount_opts.c \
 	    $(cd $OLDSRC && grep -rl 'define MOUNT_GFS_FLAGS' clusterd libgfs)
 	flags sbin/umount.gfs $cmd/umount_gfs.c
@@ -411,6 +415,10 @@ atf_test_case names_third
 names_third_head() { needs 480 make mkfs.gfs2; }
 names_third_body() { names third; }
 
+atf_test_case names_fourth
+names_fourth_head() { needs 480 make mkfs.gfs2; }
+names_fourth_body() { names fourth; }
+
 # metrics NODE: prints every family with its type, and every series with its
 # label names.  Series of clusterd_health are omitted: they exist only during a
 # fault.
@@ -439,6 +447,12 @@ volume() {
 	metrics beta >is
 	kept_all metrics
 	questions="fs; fs data; plocks; locks data; lockspaces; status"
+	if [ $1 != second ] && [ $1 != third ]; then
+		questions="$questions; jobs"
+		lab sh alpha -- $OLD/bin/clustershell lock job -- \
+		    sh -c "touch $PWD/runs; sleep 480" &
+		eventually 30 test -e runs || atf_fail "the job does not start"
+	fi
 	for n in alpha beta; do
 		eventually 30 sh -c "$L sh $n -- $CS --json -c fs | jq -en 'inputs | .data[0].size_bytes'" ||
 		    atf_fail "the mount on $n tells no size"
@@ -460,10 +474,15 @@ volume_third_head() { needs 480 mkfs.gfs2 python3 flock; }
 volume_third_body() { volume third; }
 volume_third_cleanup() { cleanup; }
 
+atf_test_case volume_fourth cleanup
+volume_fourth_head() { needs 480 mkfs.gfs2 python3 flock; }
+volume_fourth_body() { volume fourth; }
+volume_fourth_cleanup() { cleanup; }
+
 # Each of these runs against each release.
 both="shells orders quorum_disk witness options"
 for name in $both; do
-	for release in first second third; do
+	for release in $(releases); do
 		atf_test_case ${name}_$release cleanup
 		eval "${name}_${release}_head() { head; }
 		    ${name}_${release}_body() { $name $release; }
@@ -473,12 +492,14 @@ done
 
 atf_init_test_cases() {
 	for name in $both; do
-		atf_add_test_case ${name}_first
-		atf_add_test_case ${name}_second
-		atf_add_test_case ${name}_third
+		for release in $(releases); do
+			atf_add_test_case ${name}_$release
+		done
 	done
 	atf_add_test_case names
 	atf_add_test_case names_third
+	atf_add_test_case names_fourth
 	atf_add_test_case volume
 	atf_add_test_case volume_third
+	atf_add_test_case volume_fourth
 }

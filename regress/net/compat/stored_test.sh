@@ -2,12 +2,13 @@
 # SPDX-License-Identifier: ISC
 # Copyright (c) 2026 The clusterd authors
 #
-# Proves that this version reads what the second and third release have stored:
+# Proves that this version reads what the releases from the second on have stored:
 # the fence and event histories, configuration revisions, the list of a node's
 # incarnations, the disk fence slots, and the record of failed writes to the
-# quorum disk; and of the third also signatures, removed nodes, standby, the
-# gateway's ring number and the undo file of fsck.gfs.  Real programs of those
-# releases write each of them.
+# quorum disk.  The third adds signatures, removed nodes, standby, the gateway's
+# ring number and the undo file of fsck.gfs.  The fourth adds the checksums of the
+# log, and the files .mounts, gateway-unit, fenced, rebooted and down.  Real
+# programs of those releases write each of them.
 
 # shellcheck disable=SC1091,SC2086
 SRC=@SRC@
@@ -290,15 +291,107 @@ undo() {
 	atf_check cmp image before
 }
 
-# Each word is a case, as NAME or NAME_third; the first form uses the second release.
-cases="histories disk_fence failed_writes histories_third disk_fence_third
-    failed_writes_third signatures_third removed_third standby_third ring_third undo_third"
-for c in $cases; do
-	case $c in *_third) release=third ;; *) release=second ;; esac
-	atf_test_case $c cleanup
-	eval "${c}_head() { needs 480 mkfs.gfs2 prlimit; }
-	    ${c}_body() { release=$release; ${c%_third}; }
-	    ${c}_cleanup() { cleanup; }"
+# The mount is killed while a file is only in its log, where one byte then changes.
+# fourth_dies of compat_test shows that an intact log passes.
+checksums() {
+	old $release
+	up stored-sums-$release -n 1 --size 64 --detect wan
+	quorate
+	version alpha $release
+	lab mount alpha || atf_fail "alpha cannot mount"
+	must_at alpha 'echo only-in-the-log >file && sync file && pkill -KILL -x mount.gfs'
+	eventually 60 on alpha '! pgrep -x mount.gfs' || atf_fail "the mount does not end"
+	offsets=$(grep -abo only-in-the-log $D/volume.img | cut -d : -f 1)
+	[ -n "$offsets" ] || atf_fail "the file is not on the disk"
+	for offset in $offsets; do
+		printf X | dd of="$(cat $D/loop)" bs=1 seek=$offset conv=notrunc,fsync status=none
+	done
+	version alpha new
+	lab mount alpha || atf_fail "alpha cannot mount again"
+	says alpha 'journal 0: .*wrong checksum'
+}
+
+# The daemon records its mount points only under systemd, whose traces suffice.
+units() {
+	old $release
+	[ -x $OLD/sbin/clusterd-corosync ] || atf_skip "built without libqb"
+	up stored-units-$release -n 1 --size 64 --detect wan --serve --no-start
+	sed -i 's|/srv/data}|/srv/data, auto: true}|' $D/cluster.yaml
+	atf_check $L sh alpha -- sh -ec 'mkdir -p /run/upper /run/work /run/systemd/system
+	    mount -t overlay etc -o lowerdir=/etc,upperdir=/run/upper,workdir=/run/work /etc
+	    mkdir -p /etc/cluster; echo invalid >/etc/cluster/cluster.yaml'
+	version alpha $release
+	NOTIFY_SOCKET=/run/none $L boot alpha
+	quorate
+	atf_check -o ignore $L sh alpha -- sh -c "$OLD/bin/clustershell run-gateway & gateway=\$!
+	    until [ -e $D/alpha/state/gateway-unit ]; do sleep 0.05; done; kill \$gateway; wait"
+	ends alpha
+
+	mkdir units
+	atf_check $L sh alpha -- $O/sbin/mount.clusterd -g $PWD/units
+	atf_check -o match:'^What=demo:data$' -o match:'^Where=/srv/data$' cat units/srv-data.mount
+	atf_check $L sh alpha -- $O/sbin/mount.clusterd -s
+	version alpha new
+	lab boot alpha
+	shows alpha 'why gateway' 'its unit is stopped'
+}
+
+fence_notice() {
+	fencing stored-notice
+	lab cut gamma
+	fenced alpha 0
+	eventually 30 test -s $D/gamma/state/fenced || atf_fail "gamma stores no notice"
+	upgrade gamma
+	shows gamma status 'has fenced this node'
+}
+
+# Gives alpha a write in doubt, after which its machine needs a reboot.
+doubt() {
+	eventually 60 cs alpha "wait fs data 5" || atf_fail "no volume: $(tail -n 20 $D/alpha/log)"
+	set -- dd if=/dev/zero of=/srv/data/file bs=4k count=1 oflag=direct conv=notrunc,fsync
+	atf_check -e ignore $L sh alpha -- "$@"
+	atf_check $L array alpha fail write EIO times=1
+	atf_check -s exit:1 -e ignore $L sh alpha -- "$@"
+}
+
+# The release reboots its node once, and then leaves the reboot to the operator.
+reboots() {
+	old $release
+	up stored-reboots-$release -n 1 --size 64 --detect wan --array --own-mkfs --no-start
+	sed -i -e 's/^fencing:/&\n  power_on: true/; s/timeout: 10s/timeout: 2s/' \
+	    -e 's|/srv/data}|/srv/data, auto: true, options: nopoll}|' $D/cluster.yaml
+	version alpha $release
+	lab boot alpha
+	doubt
+	eventually 30 grep -q 'alpha: reset' $D/power.log || atf_fail "no reboot"
+	for v in $release new; do
+		doubt
+		ended alpha
+		shows alpha health 'the last automatic reboot was less than an hour ago'
+		lab kill alpha
+		version alpha new
+		lab start alpha
+	done
+	atf_check -o inline:'1\n' grep -c reset $D/power.log
+}
+
+# A case is called NAME_RELEASE, but only NAME for the second release.
+cases=
+for release in second third fourth; do
+	case $release in
+	second) names="histories disk_fence failed_writes" ;;
+	third) names="$names signatures removed standby ring undo" ;;
+	fourth) names="$names checksums units fence_notice reboots" ;;
+	esac
+	for name in $names; do
+		c=${name}_$release
+		c=${c%_second}
+		cases="$cases $c"
+		atf_test_case $c cleanup
+		eval "${c}_head() { needs 480 mkfs.gfs2 prlimit; }
+		    ${c}_body() { release=$release; $name; }
+		    ${c}_cleanup() { cleanup; }"
+	done
 done
 
 atf_init_test_cases() {
