@@ -35,6 +35,9 @@
  *	no sign that its sender lives, or that the way it came works.
  * L11	Our clock may have stood still, and we cannot know it from ourselves: no
  *	word counts that answers a beat from before the clocks of peers proved it.
+ * L12	An incarnation below one in the records of fences is not proven, because
+ *	that fence would count for it.  Our heartbeats name the record, so that
+ *	the node restarts above it, whichever release it runs.
  *
  * This file: datagrams in and out, time.  link_path.c: one link of one peer.
  * link_mtu.c: how long a datagram may be on it.
@@ -504,6 +507,35 @@ answers(const struct peer *p, const uint8_t *plain, size_t len)
 	return !r.err && pre.echo == p->nonce;
 }
 
+void
+link_watch_records(struct link_layer *l,
+    uint64_t (*ask)(const void *, uint16_t), const void *arg)
+{
+	l->records = ask;
+	l->records_arg = arg;
+}
+
+/*
+ * L12.  A proven incarnation may have mounts, and its exit would count as fenced
+ * before they have ended.  So it is never refused.
+ */
+static bool
+refuse_below_record(const struct link_layer *l, struct peer *p,
+    const struct life *life)
+{
+	uint64_t recorded;
+
+	if (life == &p->cur)
+		p->recorded = 0;
+	if (life == &p->cur || l->records == NULL)
+		return false;
+	recorded = l->records(l->records_arg, p->id);
+	if (life->inc >= recorded)
+		return false;
+	p->recorded = recorded;
+	return true;
+}
+
 /*
  * Opens the datagram into plain; NULL: refused and counted.  Returns the life
  * that sealed it.
@@ -534,6 +566,10 @@ open_datagram(struct link_layer *l, struct peer *p, const struct wire_header *h,
 	    !seal_open(key, h->to, h->counter, data, WIRE_HEADER_LEN,
 		data + WIRE_HEADER_LEN, len - WIRE_HEADER_LEN, plain)) {
 		ring_refuse(l, p, h->keyid, bus);
+		return NULL;
+	}
+	if (refuse_below_record(l, p, life)) {
+		link_refuse(l, p, LR_OLD_INCARNATION, bus, NULL);
 		return NULL;
 	}
 	if (life->inc < p->cand.inc && life == &fresh &&

@@ -57,6 +57,9 @@ struct standing {
 };
 void	 link_standing(struct link_layer *,
 	    void (*ask)(const void *arg, struct standing *), const void *arg);
+/* Sets the source of a node's highest incarnation in the records of fences (L12). */
+void	 link_watch_records(struct link_layer *,
+	    uint64_t (*ask)(const void *arg, uint16_t node), const void *arg);
 void	 link_check(const struct link_layer *);
 
 struct link_view {

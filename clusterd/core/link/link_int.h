@@ -94,6 +94,7 @@ struct peer {
 	struct life	 cur, cand;
 	uint64_t	 past;		/* the candidate before that one; 0: none */
 	struct seal_window past_window;
+	uint64_t	 recorded;	/* the record that last refused it (L12); or 0 */
 	bool		 up;		/* a session with cur stands */
 	bool		 greets;	/* the datagram at hand is for cand */
 	bool		 was_up;	/* some session stood, ever */
@@ -211,6 +212,8 @@ struct link_layer {
 	struct due	 due;
 	void		(*standing)(const void *, struct standing *);
 	const void	*standing_arg;
+	uint64_t	(*records)(const void *, uint16_t node);
+	const void	*records_arg;
 	struct answered	 answered[CONF_NODES_MAX];
 };
 

@@ -250,7 +250,7 @@ path_put_beat(struct link_layer *l, struct peer *p, unsigned link, uint64_t now)
 	struct path *path = &p->paths[link];
 	struct wire_beat b = { .seq = ++path->sent_seq,
 		.sent = MAX(now, l->stood),
-		.life = p->cur.inc,
+		.life = p->up ? p->cur.inc : MAX(p->cur.inc, p->recorded),
 		.flags = quality_get_flags(l, p, path) };
 	bool doubt = relay_wanted(l, p, now);
 	unsigned i;

@@ -700,6 +700,9 @@ on_snap_load(struct lspace *l, const struct note *n, struct bus *b)
 	    "its lockspaces differ from what the cluster knows about them";
 	static const char joined[] =
 	    "it received a lockspace snapshot, although it is in a lockspace";
+	static const char fenced[] =
+	    "its incarnation is not above one that was fenced: the state file "
+	    "was lost, and a clock is or was wrong";
 	const struct attach *a;
 	struct space *sp;
 
@@ -709,6 +712,10 @@ on_snap_load(struct lspace *l, const struct note *n, struct bus *b)
 		bus_note(b, NOTE_DIE, torn, sizeof(torn));
 		return;
 	}
+	/* That fence would count for this incarnation too. */
+	if (l->inc <= lspace_fenced_inc(l, l->self))
+		bus_note(b, NOTE_DIE, fenced, sizeof(fenced))->inc =
+		    lspace_fenced_inc(l, l->self);
 	TAILQ_FOREACH(sp, &l->spaces, entry) {
 		sp->since = sp->began = b->now;
 		if (space_self(l, sp) != NULL)

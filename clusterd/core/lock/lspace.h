@@ -82,6 +82,8 @@ bool	 lspace_holds(const struct lspace *);
    machine goes on; NULL: it was in those of mounts only, if any. (fencing) */
 const char *lspace_relied_on(const struct lspace *, uint16_t node,
 	    uint64_t inc);
+/* The node's highest incarnation that is fenced or cut off, or 0. */
+uint64_t lspace_fenced_inc(const struct lspace *, uint16_t node);
 /* Is there such a lockspace, or may there be one later? (fencing) */
 bool	 lspace_may_run(const struct lspace *, uint16_t node, uint64_t inc);
 /* Does a lockspace of mounts, or of the kernel, wait for a fence? */

@@ -187,8 +187,6 @@ void	 space_emit(struct lspace *, struct space *, enum ls_event_type,
 
 /* lspace_view.c */
 void	 lspace_view(struct lspace *, const struct view *, struct bus *);
-/* The node's incarnation in fenced[], or 0. */
-uint64_t lspace_fenced_inc(const struct lspace *, uint16_t node);
 void	 lspace_freeze(struct lspace *, bool frozen, struct bus *);
 void	 lspace_fenced(struct lspace *, uint16_t node, uint64_t inc,
 	    enum evidence, struct bus *);

@@ -70,6 +70,20 @@ return_ends_fence(const void *arg, uint16_t node, uint64_t inc)
 	return false;
 }
 
+/* The node's highest incarnation that is fenced or waits for its fence. */
+static uint64_t
+find_recorded_inc(const void *arg, uint16_t node)
+{
+	const struct node *n = arg;
+	uint64_t inc = lspace_fenced_inc(n->lspace, node);
+	struct fencing_info fi;
+
+	for (unsigned i = 0; fencing_info(n->fencing, i, &fi); i++)
+		if (fi.node == node)
+			inc = MAX(inc, fi.inc);
+	return inc;
+}
+
 bool
 node_fence_new(struct node *n, uint64_t watchdog_us)
 {
@@ -84,6 +98,7 @@ node_fence_new(struct node *n, uint64_t watchdog_us)
 	    n->unfence == NULL)
 		return false;
 	lspace_bar(n->lspace, true);
+	link_watch_records(n->link, find_recorded_inc, n);
 	fencing_arm(n->fencing, watchdog_us);
 	fencing_recall(n->fencing, member_get_stored(n->member));
 	devices_watchdogs(n->devices, get_armed_timeout, n->fencing);

@@ -224,6 +224,12 @@ link_queued(const struct link_layer *l)
 	return 0;
 }
 
+void
+link_watch_records(struct link_layer *l,
+    uint64_t (*ask)(const void *, uint16_t), const void *arg)
+{
+}
+
 uint16_t
 link_find_other_key(const struct link_layer *l, uint64_t now)
 {
@@ -305,6 +311,12 @@ bool
 lspace_used_by(const struct lspace *ls, uint16_t node, uint64_t inc)
 {
 	return fixture_used(node);
+}
+
+uint64_t
+lspace_fenced_inc(const struct lspace *ls, uint16_t node)
+{
+	return 0;
 }
 
 void
