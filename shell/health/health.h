@@ -70,6 +70,7 @@ void	 quorum_lost(struct health *);
 void	 quorum_wait_all(struct health *);
 void	 node_lost(struct health *);
 void	 node_stalled(struct health *);
+void	 node_below_fenced(struct health *);
 void	 fence_manual(struct health *);
 void	 fence_cut_off(struct health *);
 void	 fence_failed(struct health *);

@@ -204,6 +204,22 @@ node_lost(struct health *h)
 }
 
 void
+node_below_fenced(struct health *h)
+{
+	struct row r;
+	char next[255];
+
+	for (unsigned i = 0; row_at(h, A_NODES, i, &r); i++) {
+		if (num(&r, "below_fenced") == 0)
+			continue;
+		snprintf(next, sizeof(next), "restart clusterd on %s",
+		    str(&r, "node"));
+		health_report(h, str(&r, "node"), 0, next,
+		    "%s would lose its locks without a fence", str(&r, "node"));
+	}
+}
+
+void
 node_stalled(struct health *h)
 {
 	struct row r;

@@ -242,6 +242,12 @@ static const struct condition table[] = {
 	    { "Follow the remedy in the message; clusterd-pacemaker(7) "
 	      "has the setup.",
 		"Type \"reload\" to start the gateway at once." } },
+	{ "NODE_BELOW_FENCED", SEV_ERROR, node_below_fenced,
+	    "A member's incarnation is below one that was fenced. If that "
+	    "member is lost, its locks are released while it may still write.",
+	    { "The node was reinstalled while a clock was wrong, and joined "
+	      "under an earlier release." },
+	    { "Restart clusterd on that node, or upgrade it." } },
 	{ "GATEWAY_RING", SEV_WARNING, gateway_ring,
 	    "This node has quorum, but the ring that pacemaker sees lacks a "
 	    "member or quorum. pacemaker may fence a node that is missing "

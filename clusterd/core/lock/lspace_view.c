@@ -194,6 +194,21 @@ forget_mounts(struct lspace *l, bool pending)
 	return again;
 }
 
+/* Only members of earlier releases admit an incarnation below a fenced one. */
+static void
+warn_below_fenced(const struct lspace *l, const struct view *v, struct bus *b)
+{
+	const struct view_member *m;
+
+	for (m = v->members; m < v->members + v->n; m++)
+		if (!m->fresh && m->inc <= lspace_fenced_inc(l, m->node))
+			bus_event(b, EVK_FENCE, EVL_WARN,
+			    "fence: %s would lose its locks without a fence, "
+			    "because its incarnation is below a fenced one: "
+			    "restart clusterd on that node",
+			    bus_name(b, m->node));
+}
+
 /* Without quorum nobody knows what the others grant. */
 void
 lspace_freeze(struct lspace *l, bool frozen, struct bus *b)
@@ -231,6 +246,7 @@ lspace_view(struct lspace *l, const struct view *v, struct bus *b)
 	/* A fresh one waits for the snapshot, which has all of this. */
 	if (me == NULL || me->fresh)
 		return;
+	warn_below_fenced(l, v, b);
 	drop_back(l, v);
 	suspected = !l->told && forget_mounts(l, knew_cut);
 	suspected |= take_suspects(l, v);

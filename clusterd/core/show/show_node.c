@@ -292,6 +292,9 @@ show_node(struct show *s, const struct conf_node *cn)
 		{ "missing_fs", STR(ui.missing) },
 		{ "standby_error", STR(ui.unsaved) },
 		{ "admission", STR(waits ? admission : NULL) },
+		{ "below_fenced",
+		    TRUTH(m != NULL && !m->fresh &&
+			m->inc <= lspace_fenced_inc(nd->lspace, cn->id)) },
 	    });
 }
 

@@ -152,6 +152,8 @@ static const struct {
 		{ A_QUORUM,
 		    "quorate=0|why=it was removed|restore=stop clusterd" } },
 	    "was removed", "stop clusterd", 0 },
+	{ "NODE_BELOW_FENCED", BETA "|below_fenced=1", { { .row = NULL } },
+	    "beta would lose its locks", "restart clusterd on beta", 0 },
 	{ "NODE_STALLED", ABSENT("stalled"), { { .row = NULL } }, "beta hangs",
 	    "status", 0 },
 	{ "NODE_LOST", ABSENT("lost"),
