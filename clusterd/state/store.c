@@ -236,6 +236,13 @@ store_outlived(struct store *s, uint64_t incarnation)
 uint64_t
 store_next(const struct store *s, uint64_t wall_ms, uint16_t random)
 {
-	return MAX(MAX(s->incarnation, s->outlived) + 1,
-	    wall_ms << 16 | random);
+	uint64_t now = wall_ms << 16 | random, last = s->incarnation;
+
+	/*
+	 * The successors of a forgotten incarnation may have run too.  A random
+	 * step avoids their numbers, and so their keys and nonces.
+	 */
+	if (s->outlived != 0 && s->outlived >= last)
+		last = s->outlived + (now & UINT32_MAX);
+	return MAX(last + 1, now);
 }

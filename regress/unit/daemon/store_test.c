@@ -218,6 +218,24 @@ ATF_TC_BODY(outlived, tc)
 	store_close(&s);
 }
 
+/* The successors of an outlived incarnation may have run, so they are skipped. */
+ATF_TC_WITHOUT_HEAD(outlived_step);
+ATF_TC_BODY(outlived_step, tc)
+{
+	const uint64_t met = UINT64_C(5000000) << 16;
+	uint64_t next;
+
+	ATF_REQUIRE_EQ(0, store_open(&s, "."));
+	ATF_REQUIRE_EQ(0, store_write(&s, 70, "", 0));
+	store_outlived(&s, met);
+	next = store_next(&s, 1000, 5);
+	ATF_CHECK(next > met + 1000);
+	ATF_CHECK(next != store_next(&s, 1000, 6));
+	ATF_REQUIRE_EQ(0, store_write(&s, next, "", 0));
+	ATF_CHECK_EQ(next + 1, store_next(&s, 2000, 5));
+	store_close(&s);
+}
+
 ATF_TC_WITHOUT_HEAD(garbage);
 ATF_TC_BODY(garbage, tc)
 {
@@ -347,6 +365,7 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, truncated);
 	ATF_TP_ADD_TC(tp, reserved);
 	ATF_TP_ADD_TC(tp, outlived);
+	ATF_TP_ADD_TC(tp, outlived_step);
 	ATF_TP_ADD_TC(tp, garbage);
 	ATF_TP_ADD_TC(tp, no_folder);
 	ATF_TP_ADD_TC(tp, incarnations_grow);
