@@ -185,6 +185,21 @@ diskfence_ack_clean(const struct writes_page *page)
 	return judge_writes(page) == DISKFENCE_SAFE;
 }
 
+/*
+ * Was the page in use for the i-th recorded incarnation?  Incarnations fall if
+ * the state file is lost, so the position in the record decides.
+ */
+static bool
+is_on_page(const struct diskfence_ack *q, unsigned i, uint64_t first)
+{
+	const struct former *f;
+
+	for (unsigned k = 0; (f = incarnations_get(q->record, k)) != NULL; k++)
+		if (f->inc == first)
+			return i >= k;
+	return first != 0 && incarnations_get(q->record, i)->inc >= first;
+}
+
 /* Adds the incarnations before this parent, whose exit it did not observe. */
 static void
 add_former_incs(struct diskfence_ack *q, struct writes_page *page)
@@ -201,7 +216,7 @@ add_former_incs(struct diskfence_ack *q, struct writes_page *page)
 	(void)writes_all_over(page, clock_boot_us(), why, sizeof(why));
 	now = judge_writes(page);
 	for (i = 0; (f = incarnations_get(q->record, i)) != NULL; i++)
-		if (f->booted || (first != 0 && f->inc >= first))
+		if (f->booted || is_on_page(q, i, first))
 			diskfence_former(&q->incs, f->inc, f->booted, now);
 }
 

@@ -360,6 +360,27 @@ ATF_TC_BODY(records_too_new, tc)
 	restart(3, DISKFENCE_UNKNOWN);
 }
 
+/* The same, but the state file was lost too, so incarnations have fallen. */
+ATF_TC_WITHOUT_HEAD(records_of_lower);
+ATF_TC_BODY(records_of_lower, tc)
+{
+	struct incarnations *record;
+
+	begin();
+	diskfence_ack_free(t.ack);
+	record = incarnations_open("./state", 3);
+	incarnations_add(record, 60);
+	atomic_store(&t.page->inc, 60);
+	t.ack = diskfence_ack_new(sent, record, end, notify);
+	diskfence_ack_begin(t.ack, t.page, 80, true);
+	request(70, 1);
+	ATF_CHECK_EQ(DISKFENCE_UNKNOWN, t.answer.verdict);
+	request(60, 2);
+	ATF_CHECK_EQ(DISKFENCE_SAFE, t.answer.verdict);
+	diskfence_ack_free(t.ack);
+	writes_close(t.page);
+}
+
 /* The state directory was copied from another node. */
 ATF_TC_WITHOUT_HEAD(another_node);
 ATF_TC_BODY(another_node, tc)
@@ -405,6 +426,7 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, restarted_untracked);
 	ATF_TP_ADD_TC(tp, booted);
 	ATF_TP_ADD_TC(tp, records_too_new);
+	ATF_TP_ADD_TC(tp, records_of_lower);
 	ATF_TP_ADD_TC(tp, another_node);
 	ATF_TP_ADD_TC(tp, another_machine);
 	return atf_no_error();
