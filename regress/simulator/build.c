@@ -4,7 +4,7 @@
 /*
  * The builds of the core that a node may run: this one, the version after it
  * (core/common/version.h), whose names begin with next_ in this program, and
- * two that are told to lack what an earlier version did not have.
+ * four that are told to lack what an earlier version did not have.
  *
  * INV_WIRE  a view has the features that the builds of all its members have,
  *	no more and no less; and nobody is sent a frame that it does not know.
@@ -41,7 +41,11 @@ uint64_t next_node_knows_reset(const struct node *, uint16_t);
 
 const struct build build_this = { "this", WIRE_FEATURES, THIS_CORE };
 static const struct build build_first = { "first", FEATURES_FIRST, THIS_CORE };
+static const struct build build_second = { "second", FEATURES_SECOND,
+	THIS_CORE };
 static const struct build build_third = { "third", FEATURES_THIRD, THIS_CORE };
+static const struct build build_fourth = { "fourth", FEATURES_FOURTH,
+	THIS_CORE };
 const struct build build_next = { "next", WIRE_FEATURES | 2, next_node_new,
 	next_node_free, next_node_step, next_node_deadline, next_node_check,
 	next_node_get_view, next_node_over, next_node_get_load,
@@ -100,6 +104,25 @@ chk_wire(struct sim *s, unsigned node, const struct node_view *v)
 }
 
 /*
+ * A fifth of the seeds replace most picks by a release after the first.  The
+ * generator is separate, so that the other seeds do not depend on it.
+ */
+static const struct build *
+pick_release(const struct sim *s, unsigned node, const struct build *picked)
+{
+	static const struct build *const releases[] = { &build_second,
+		&build_third, &build_fourth, &build_fourth };
+	struct rng rng;
+	uint64_t k;
+
+	if (s->seed % 5 != 1)
+		return picked;
+	sim_generator(s, 31, node, s->nodes[node].life, &rng);
+	k = rng_below(&rng, NITEMS(releases) + 2);
+	return k < NITEMS(releases) ? releases[k] : picked;
+}
+
+/*
  * A node starts: with the build it had, or after an upgrade, or back.  Some
  * runs end with all upgraded, others stay mixed.
  */
@@ -115,13 +138,15 @@ build_pick(struct sim *s, unsigned node)
 	if (!s->mixed && s->seed % 4 == 0 &&
 	    (world_is(s, WORLD_STORAGE) || world_is(s, WORLD_INTERRUPT)) &&
 	    rng_below(&s->grng, 100) < 30)
-		n->build = &build_third;
-	if (!s->mixed)
-		return;
-	if (rng_below(&s->grng, 100) < upgraded[s->seed % 4])
-		n->build = &build_next;
-	if (rng_below(&s->grng, 100) < first[s->seed / 4 % 4])
-		n->build = &build_first;
-	if (n->build != was)
+		n->build = pick_release(s, node, &build_third);
+	if (s->mixed) {
+		if (rng_below(&s->grng, 100) < upgraded[s->seed % 4])
+			n->build = &build_next;
+		if (rng_below(&s->grng, 100) < first[s->seed / 4 % 4])
+			n->build = &build_first;
+		n->build = pick_release(s, node, n->build);
+	}
+	s->met_first |= n->build == &build_first;
+	if (n->build != was && (s->mixed || n->build != &build_this))
 		sim_trace(s, "n%u runs the %s build", n->id, n->build->name);
 }

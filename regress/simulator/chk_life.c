@@ -11,13 +11,15 @@
  *	or had before by the same life, is refused and counted, each once.
  * INV_BOUND  what is queued for others has bounds.
  * INV_FENCE_FIRST  a life that counts as switched off has lost its power: from
- *	there on others hold what it held.
+ *	there on others hold what it held.  No incarnation that is in a lockspace
+ *	is covered by the fence of an earlier one.
  * INV_NAP  while nothing is wrong but that single nodes are not run for less
  *	than the failure timeout, nobody gets a new view.  But one of the same
  *	members may be formed to ask the quorum device, which was not reached
  *	before.
  */
 
+#include "core/lock/lspace.h"
 #include "core/node/node_internal.h"
 #include "sim.h"
 
@@ -159,6 +161,21 @@ chk_refused(struct sim *s, unsigned node, const struct sim_event *e,
 	    (unsigned long long)n->build->refused(n->core));
 }
 
+static void
+chk_above_fenced(struct sim *s, const struct sim_node *n)
+{
+	uint64_t fenced = lspace_fenced_inc(n->core->lspace, n->id);
+
+	for (unsigned k = 0; k < SIM_CLIENTS; k++)
+		if (n->clients[k].open && n->clients[k].joined &&
+		    n->inc <= fenced)
+			sim_fail(s, INV_FENCE_FIRST,
+			    "n%u is in a lockspace as incarnation %llu, but the "
+			    "fence of %llu would count for it",
+			    n->id, (unsigned long long)n->inc,
+			    (unsigned long long)fenced);
+}
+
 /* Once in a millisecond; the next version has names of its own. */
 static void
 chk_fenced(struct sim *s, unsigned node)
@@ -171,10 +188,11 @@ chk_fenced(struct sim *s, unsigned node)
 	if (n->build == &build_next || n->core == NULL ||
 	    s->now < s->chk_life->looked[node] + MS)
 		return;
-	/* Beside the first release, a storage fence is recorded as a power switch. */
-	if (s->mixed && world_is(s, WORLD_STORAGE))
-		return;
 	s->chk_life->looked[node] = s->now;
+	chk_above_fenced(s, n);
+	/* Beside the first release, a storage fence is recorded as a power switch. */
+	if (s->met_first && world_is(s, WORLD_STORAGE))
+		return;
 	for (i = 0; fencing_info(n->core->fencing, i, &fi); i++) {
 		at = node_index(s, fi.node);
 		if (fi.state == FS_DONE && at >= 0 &&

@@ -42,9 +42,25 @@ sim-soak: $(O)/regress/sim
 sim-soak-any: $(O)/regress/sim
 	$(O)/regress/sim -g -w -W any -s $(FIRST) -j $(JOBS) -k -c $(SEEDS)
 
-# sim-soak-early: slow fences, beside random worlds and versions.
+# sim-soak-early: slow fences, beside random worlds and versions, or with jobs.
+# Each set of options begins with its tenths of SEEDS.
 sim-soak-early: $(O)/regress/sim
-	$(O)/regress/sim -w -W any,early -s $(FIRST) -j $(JOBS) -k -c $(SEEDS)
+	@status=0; for p in '8 -w -W any,early' '2 -n 3 -W early,jobs'; do \
+		$(O)/regress/sim $${p#* } -s $(FIRST) -j $(JOBS) -k \
+		    -c $$((($(SEEDS) * $${p%% *} + 9) / 10)) || status=1; \
+	done; exit $$status
+
+# sim-soak-joins: nodes that are interrupted as they join or leave, reinstalled,
+# or misled by the quorum disk.  Each set of options begins with its tenths of
+# SEEDS.  Stale reads can split a partitioned cluster, so they meet only crashes.
+.PHONY: sim-soak-joins
+sim-soak-joins: $(O)/regress/sim
+	@status=0; for p in '3 -n 3 -W interrupt' '1 -n 4 -w -W any,interrupt' \
+	    '2 -n 3 -T 20 -p reinstall' '2 -n 3 -T 20 -p reinstall -w -W any' \
+	    '1 -r -T 20 -p reinstall' '1 -n 3 -p crash -W staleread'; do \
+		$(O)/regress/sim $${p#* } -s $(FIRST) -j $(JOBS) -k \
+		    -c $$((($(SEEDS) * $${p%% *} + 9) / 10)) || status=1; \
+	done; exit $$status
 
 # sim-soak-locks: short runs in which owners deadlock, and programs leave orphans.
 # Each set of options begins with its twentieths of SEEDS.
@@ -60,7 +76,8 @@ sim-soak-locks: $(O)/regress/sim
 # Each set of options begins with its twentieths of SEEDS.
 .PHONY: sim-soak-storage
 sim-soak-storage: $(O)/regress/sim
-	@status=0; for p in '8 -n 3' '7 -n 2' '3 -r' '1 -n 3 -w' '1 -n 4'; do \
+	@status=0; for p in '6 -n 3' '5 -n 2' '3 -r' '3 -n 3 -w' '2 -n 2 -w' \
+	    '1 -n 4'; do \
 		$(O)/regress/sim -W storage $${p#* } -T 10 -s $(FIRST) -j $(JOBS) -k \
 		    -c $$((($(SEEDS) * $${p%% *} + 19) / 20)) || status=1; \
 	done; exit $$status
@@ -89,13 +106,13 @@ sim-soak-small:
 	$(SMALL)/build/regress/sim -W any -s $(FIRST) -j $(JOBS) -k -c $(SEEDS)
 
 # sim-soak-pairs: longer runs of two nodes with a quorum disk, which may be
-# replaced by another disk or by two_node.
+# replaced by another disk or by two_node; also beside earlier releases.
 sim-soak-pairs: $(O)/regress/sim
 	@status=0; for p in swarm disk pause; do \
 		$(O)/regress/sim -n 2 -T 20 -p $$p -s $(FIRST) -j $(JOBS) -k \
 		    -c $(SEEDS) || status=1; \
 	done; \
-	for p in '-R -n 2' -r; do \
+	for p in '-R -n 2' -r '-w -n 2' '-w -r' '-W fabric -r'; do \
 		$(O)/regress/sim $$p -T 20 -s $(FIRST) -j $(JOBS) -k \
 		    -c $(SEEDS) || status=1; \
 	done; exit $$status

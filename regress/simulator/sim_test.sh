@@ -118,6 +118,40 @@ interrupted_body() {
 	seeds 1 10 -w -W any,interrupt -n 4
 }
 
+# Nodes lose their state, and return with an incarnation from a wrong clock.
+atf_test_case reinstalled
+reinstalled_body() {
+	seeds 1 40 -p reinstall -n 3 -T 20
+	seeds 1 20 -p reinstall -w -W any -n 3 -T 20
+	[ -z "$remaining" ] || return 0
+	atf_check -o match:'is reinstalled' -o match:'its clock is .* ahead' \
+	    -o match:'its clock is .* behind' $SIM -n 3 -T 1 -s 1 -c 12 -v
+}
+
+# Mixed runs meet every earlier release.
+atf_test_case releases
+releases_body() {
+	for world in programs storage; do
+		atf_check -o save:out $SIM -w -W $world -n 3 -T 1 -s 6 -c 11 -v
+		for build in first second third fourth next; do
+			atf_check grep -q "runs the $build build" out
+		done
+	done
+}
+
+# Each world that "any" never draws is named by a command of a sim-soak target.
+atf_test_case soaks_cover_worlds
+soaks_cover_worlds_body() {
+	atf_check -s exit:2 -e save:usage $SIM usage
+	worlds=$(sed -n 's/^and those that are never drawn://p' usage)
+	[ -n "$worlds" ] || atf_fail "the usage lists no worlds"
+	awk '/^[a-z]/ { soak = /^sim-soak/ } soak && /^\t/' "$SRC/regress/simulator/sim.mk" |
+	    grep -o -e '-W [a-z,]*' | cut -c 4- | tr , '\n' >named
+	for world in any $worlds; do
+		grep -qx "$world" named || atf_fail "no sim-soak target runs $world"
+	done
+}
+
 atf_test_case sick_node
 sick_node_body() {
 	seeds 1 100 -W sick
@@ -295,6 +329,9 @@ atf_init_test_cases() {
 	atf_add_test_case kernels
 	atf_add_test_case orphans
 	atf_add_test_case interrupted
+	atf_add_test_case reinstalled
+	atf_add_test_case releases
+	atf_add_test_case soaks_cover_worlds
 	atf_add_test_case sick_node
 	atf_add_test_case rings
 	atf_add_test_case slow_fences

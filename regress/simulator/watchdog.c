@@ -273,6 +273,8 @@ watchdogs_boot(struct sim *s, unsigned i)
 
 	if (s->watchdogs == NULL)
 		return 0;
+	if (s->watchdogs->m[i].reset_inc > s->nodes[i].inc)
+		s->watchdogs->m[i].reset_inc = 0; /* it has lost its state */
 	m = &s->watchdogs->m[i];
 	over(s, i);
 	if (!m->parent) {
@@ -325,7 +327,9 @@ watchdogs_stepped(struct sim *s, unsigned i)
 	}
 	for (k = 0; k < s->n && node_look(s); k++) {
 		life = n->build->knows_reset(n->core, s->nodes[k].id);
-		if (life <= s->watchdogs->m[k].reset_inc)
+		/* A higher incarnation ran before the node lost its state. */
+		if (life <= s->watchdogs->m[k].reset_inc ||
+		    life > s->nodes[k].inc)
 			continue;
 		s->watchdogs->m[k].reset_inc = life;
 		s->resets++;
