@@ -8,13 +8,15 @@
  * conf_check_fence.1  Every node can be fenced, by levels or by an operator.
  * conf_check_fence.2  A disk fence needs a quorum disk and has no agent.  Its
  *     disks are distinct and hold no file system.
- * conf_check_fence.3  With two_node, one node has a head start.
+ * conf_check_fence.3  With two_node, one node has a head start, and no level
+ *     has only fence_scsi.
  * conf_check_fence.4  Each node's reservation key is unique.
  * conf_check_fence.5  A watchdog is evidence only if votes allow a single
  *     quorate partition, and if its timeout meets watchdog_rules.h.
  */
 
 #include "conf_finding.h"
+#include "conf_storage.h"
 #include "ipc/watchdog_rules.h"
 
 /* Each device in a node's levels must have that node as a target. */
@@ -291,6 +293,28 @@ find_option(const struct conf_device *d, const char *name)
 			return d->options[i].file ? NULL : d->options[i].value;
 	}
 	return NULL;
+}
+
+const char *
+conf_storage_disks(const struct conf_device *d)
+{
+	return conf_agent_reserves(d) ? find_option(d, "devices") : NULL;
+}
+
+bool
+conf_is_storage_level(const struct conf *c, const struct conf_level *level)
+{
+	bool any = false;
+
+	for (unsigned i = 0; i < level->ndevices; i++) {
+		const struct conf_device *d = &c->devices[level->devices[i]];
+
+		if (conf_agent_reserves(d))
+			any = true;
+		else if (!conf_agent_permits(d))
+			return false;
+	}
+	return any;
 }
 
 /*
@@ -572,6 +596,25 @@ head_start(const struct conf *c, const struct conf_node *n)
 	return delay;
 }
 
+/*
+ * Since fence-agents 4.13, fence_scsi registers its caller's key before it
+ * removes another, so a node that has lost the race still cuts off the winner.
+ * A delay does not help: the winner's fence does not stop the loser's agent.
+ */
+static bool
+can_strike_back(const struct conf *c, const struct conf_node *victim)
+{
+	const struct conf_level *l;
+
+	for (l = victim->levels; l < victim->levels + victim->nlevels; l++)
+		for (unsigned i = 0; i < l->ndevices; i++)
+			if (conf_is_storage_level(c, l) &&
+			    strcmp(conf_agent_name(&c->devices[l->devices[i]]),
+				"fence_scsi") == 0)
+				return true;
+	return false;
+}
+
 /* conf_check_fence.3.  Both halves have quorum, so they fence each other. */
 static void
 check_race(struct check *k)
@@ -589,13 +632,26 @@ check_race(struct check *k)
 			voters[v - 1] = n;
 	}
 	if ((!c->quorum.two_node && !ccm) || c->qdevice.kind != QDEVICE_NONE ||
-	    v != 2 ||
-	    /* A node that has lost its key cannot preempt the other's. */
-	    (all_levels_use(c, voters[0], conf_agent_reserves) &&
+	    v != 2)
+		return;
+	begin(k, "W076", "%s", ccm ? "membership.provider" : "quorum.two_node");
+	if (can_strike_back(c, voters[0]) || can_strike_back(c, voters[1])) {
+		text(k,
+		    "%s with fence_scsi: when the link breaks, both nodes can "
+		    "win, because since version 4.13 that agent registers a "
+		    "fenced node's key again",
+		    rule);
+		fix(k,
+		    "use a quorum.device instead of %s; a delay does not help",
+		    rule);
+		end(k);
+		return;
+	}
+	/* With fence_mpath, a node without its key can remove no other. */
+	if ((all_levels_use(c, voters[0], conf_agent_reserves) &&
 		all_levels_use(c, voters[1], conf_agent_reserves)) ||
 	    head_start(c, voters[0]) != head_start(c, voters[1]))
 		return;
-	begin(k, "W076", "%s", ccm ? "membership.provider" : "quorum.two_node");
 	text(k,
 	    "%s, and fencing waits equally long for both nodes (%u s): "
 	    "when the link breaks, %s and %s switch each other off",

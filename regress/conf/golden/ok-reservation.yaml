@@ -6,5 +6,5 @@ nodes:
 quorum: {two_node: true}
 fencing:
   devices:
-    disk: {agent: fence_scsi, options: {devices: "/dev/sdb,/dev/sdc"}, targets: {alpha: {}, beta: {}}}
+    disk: {agent: fence_mpath, options: {devices: "/dev/sdb,/dev/sdc"}, targets: {alpha: {}, beta: {}}}
   levels: {alpha: [[disk]], beta: [[disk]]}
