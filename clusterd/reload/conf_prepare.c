@@ -35,6 +35,7 @@
 #include "config/conf_listen.h"
 #include "config/conf_confirm.h"
 #include "config/conf_trust.h"
+#include "fence_disks.h"
 #include "signature.h"
 #include "link_host.h"
 #include "host/sockets.h"
@@ -350,6 +351,9 @@ validate_conf(struct loop *loop, int fd, const void *arg)
 		check_gateway(s, f.conf, &w);
 	if (w.ok && !a->job.ok)
 		conf_host_options(f.conf, s->conf, keep_fatal, &w);
+	if (w.ok && !a->job.ok)
+		w.ok = !fence_disks_refuse(s->conf, f.conf, s->self, w.why,
+		    sizeof(w.why));
 	if (w.ok)
 		check_new_watchdog(s->conf, f.conf, s->self, &w);
 	if (w.ok)
