@@ -357,6 +357,9 @@ parent_message(void *arg, const struct msg *m)
 	case M_VOLUME_FAULTS:
 		pass_to_core(EV_VOLUME_FAULTS, m);
 		break;
+	case M_COVERAGE:
+		pass_to_core(EV_COVERAGE, m);
+		break;
 	case M_GATEWAY_STATUS:
 		pass_to_core(EV_GATEWAY, m);
 		break;

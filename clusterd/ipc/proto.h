@@ -69,6 +69,7 @@ enum msg_type {
 				   the answer to M_RELOAD */
 	M_JOBS_FD,		/* fd: listening socket for jobs */
 	M_ANSWER,		/* u64 client; u32 msgid; str: its M_RESULT, of success */
+	M_COVERAGE,		/* all volumes: { coverage_put() } */
 
 	/* parent -> beat; M_CONF, M_LINK_FD, M_PAGE_FD as above */
 	M_BEAT_START = 50,	/* u16 node id; u64 incarnation */

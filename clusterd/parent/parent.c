@@ -204,6 +204,7 @@ take_conf(struct conf *now)
 	fence_child_conf(&parent.fence);
 	listeners_groups(parent.sockets, s);
 	volumes_reload(parent.volumes);
+	parent_report_coverage(NULL);
 	tell_groups();
 	beat_child_conf(parent.beat, old);
 	if (parent.state == CHILD_UP)
@@ -228,6 +229,7 @@ engine_ready(void)
 	parent.state = CHILD_UP;
 	log_info("engine: in service");
 	provider_child_engine(parent.provider);
+	parent_report_coverage(NULL);
 	if (parent.stopping == STOP_NO) {
 		gateway_child_begin(parent.gateway);
 		volumes_begin(parent.volumes);
@@ -618,6 +620,8 @@ init(struct parent_setup *set)
 	parent.stop_limit =
 	    loop_timer_new(parent.loop, parent_stop_timeout, NULL);
 	parent.drained = loop_timer_new(parent.loop, kill_mounts, NULL);
+	parent.coverage =
+	    loop_timer_new(parent.loop, parent_report_coverage, NULL);
 	loop_signal_new(parent.loop, SIGCHLD, on_child, NULL);
 	loop_signal_new(parent.loop, SIGTERM, parent_on_term, NULL);
 	loop_signal_new(parent.loop, SIGINT, parent_on_term, NULL);

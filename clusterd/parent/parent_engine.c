@@ -30,6 +30,7 @@ engine_mount(const struct msg *m)
 	if (mounts_add(parent.mounts, wm.pid, wm.fs, wm.dir) == 0) {
 		log_debug("fs %s: keeping process %d", wm.fs, (int)wm.pid);
 		volumes_add_mount(parent.volumes, wm.pid, wm.fs, wm.dir);
+		parent_report_coverage(NULL);
 		return;
 	}
 	why = errno != EPERM ?

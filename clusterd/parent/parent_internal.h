@@ -48,7 +48,7 @@ struct parent {
 	struct state_writer *writer;
 	struct link_sockets *links;
 	struct listeners *sockets;
-	struct loop_timer *stop_limit, *drained;
+	struct loop_timer *stop_limit, *drained, *coverage;
 	uint64_t engine_wait; /* us before the next start */
 	bool evicted, left;
 	char why[512]; /* the engine's reason to exit */
@@ -76,6 +76,9 @@ void	 engine_waits(void);
 /* parent_reboot.c.  True if a reboot follows, and no engine may start. */
 bool	 parent_reboot_begin(void);
 void	 parent_reboot_end(void);
+
+/* parent_coverage.c: now, and from then on at intervals. */
+void	 parent_report_coverage(void *);
 
 /* parent_engine.c */
 void	 engine_mount(const struct msg *);

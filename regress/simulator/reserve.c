@@ -21,6 +21,7 @@
  */
 
 #include "ipc/proto.h"
+#include "coverage.h"
 #include "storage.h"
 
 enum step {
@@ -42,6 +43,7 @@ struct sim_reserve {
 	bool held;     /* the disks are reserved */
 	uint64_t lost; /* time of the last key loss; 0: never */
 	struct disk_user n[SIM_NODES_MAX];
+	struct sim_coverage coverage;
 	struct rng rng;
 };
 
@@ -92,6 +94,7 @@ reserve_draw(struct sim *s, struct conf *c)
 		level_add(&c->nodes[i], (uint16_t)c->ndevices, alone);
 	}
 	c->ndevices++;
+	coverage_draw(s, &s->reserve->coverage, d);
 	if (!storage)
 		(void)plan(s, RS_LOSE, between(s, 1, 8) * SEC);
 }
@@ -101,6 +104,12 @@ reserve_free(struct sim *s)
 {
 	free(s->reserve);
 	s->reserve = NULL;
+}
+
+bool
+reserve_misses_mount(const struct sim *s, unsigned node)
+{
+	return coverage_misses(s, &s->reserve->coverage, node);
 }
 
 /* The oracles. */
@@ -353,6 +362,10 @@ repair(struct sim *s)
 void
 reserve_event(struct sim *s, const struct sim_event *e)
 {
+	if (e->what == COVERAGE_STEP) {
+		coverage_event(s, &s->reserve->coverage);
+		return;
+	}
 	if (e->what >= STORAGE_STEPS) {
 		storage_event(s, e);
 		return;

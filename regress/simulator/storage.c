@@ -13,6 +13,7 @@
  */
 
 #include "client.h"
+#include "coverage.h"
 #include "storage.h"
 
 enum step {
@@ -61,9 +62,11 @@ storage_cut(struct sim *s, unsigned node)
 	if (!world_is(s, WORLD_STORAGE))
 		return;
 	sim_trace(s, "n%u has lost its key", s->nodes[node].id);
-	client_kill(s, node, 0);
-	locks_forget(s, &s->nodes[node].clients[0]);
-	mounts_off(s, node);
+	if (!reserve_misses_mount(s, node)) {
+		client_kill(s, node, 0);
+		locks_forget(s, &s->nodes[node].clients[0]);
+		mounts_off(s, node);
+	}
 }
 
 /* A clean stop, a crash of the engine or a power cut; of all, or of some. */

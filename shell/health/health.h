@@ -73,6 +73,8 @@ void	 node_stalled(struct health *);
 void	 node_below_fenced(struct health *);
 void	 fence_manual(struct health *);
 void	 fence_cut_off(struct health *);
+void	 fence_misses_disk(struct health *);
+void	 fence_disks_unknown(struct health *);
 void	 fence_failed(struct health *);
 void	 lockspace_blocked(struct health *);
 void	 lockspace_orphans(struct health *);

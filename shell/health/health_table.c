@@ -348,8 +348,8 @@ static const struct condition table[] = {
 		"Find waiting jobs with \"jobs\", and start them with --try." } },
 	{ "FENCE_CUT_OFF", SEV_WARNING, fence_cut_off,
 	    "A lost node is cut off from the shared disks, but is not known to "
-	    "be off. Volumes have recovered. Programs wait for the locks that "
-	    "programs on that node may hold.",
+	    "be off. Volumes on those disks have recovered. Programs wait for "
+	    "the locks that programs on that node may hold.",
 	    { "The node has only a storage fence, such as fence_scsi.",
 		"Its later fence levels fail, or have not finished yet." },
 	    { "Repair the node or its network, so that it rejoins.",
@@ -357,6 +357,26 @@ static const struct condition table[] = {
 		"and type \"fence confirm\" with its name.",
 		"Add a level that switches the node off: see "
 		"clusterd-fencing(7)." } },
+	{ "FENCE_MISSES_DISK", SEV_WARNING, fence_misses_disk,
+	    "A volume lies on a disk that a storage fence does not cover. "
+	    "After that fence the volume waits until the lost node is off, or "
+	    "has rejoined.",
+	    { "The option \"devices\" of fence_scsi or fence_mpath lacks the "
+	      "disk.",
+		"A logical volume or an array was extended to another disk." },
+	    { "Stop clusterd on all nodes, add the disk to \"devices\", and "
+	      "start them.",
+		"If the volume waits now, switch the lost node off, and type "
+		"\"fence confirm\" with its name." } },
+	{ "FENCE_DISKS_UNKNOWN", SEV_WARNING, fence_disks_unknown,
+	    "This node cannot tell whether a storage fence covers the disks of "
+	    "a volume. The volume recovers after that fence, which corrupts it "
+	    "if a disk is not covered.",
+	    { "The agent has no option \"devices\", or reads it from a file.",
+		"A listed disk is missing here, or has no path.",
+		"The volume is not on a block device." },
+	    { "List the volume's disks in \"devices\", by names that all "
+	      "nodes have." } },
 	{ "NODE_FENCED", SEV_WARNING, node_fenced,
 	    "A node was fenced and has not rejoined. The other nodes continue "
 	    "without it.",

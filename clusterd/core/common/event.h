@@ -40,6 +40,7 @@ enum event_type {
 	EV_RELOAD_ROW,	/* client, msgid, data: M_ROW: a part of the answer */
 	EV_RELOADED,	/* client, msgid, ok, data = text: ACT_RELOAD is done */
 	EV_VOLUME_FAULTS,	/* data: M_VOLUME_FAULTS */
+	EV_COVERAGE,	/* data: M_COVERAGE */
 	EV_CLIENT_ROOM,	/* client, writable; repeated after each write while the
 			   socket stays full */
 	EV_MOUNT_ENDED,	/* client, pid: the process of an ACT_MOUNT_PID has

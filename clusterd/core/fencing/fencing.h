@@ -34,6 +34,9 @@ struct fencing *fencing_new(const struct conf *, uint16_t self, uint64_t inc,
 	    const char *(*relied_on)(const void *, uint16_t, uint64_t),
 	    bool (*may_run)(const void *, uint16_t, uint64_t), const void *arg);
 void	 fencing_free(struct fencing *);
+/* misses(arg, node): a volume that a storage fence would wrongly free, or NULL. */
+void	 fencing_watch_gaps(struct fencing *,
+	    const char *(*misses)(const void *, uint16_t));
 /* NOTE_VIEW, NOTE_WEDGE, NOTE_LEASE, NOTE_SYNCED, NOTE_ORDERED, NOTE_SNAP_WANT,
    NOTE_SNAP_LOAD, NOTE_PEER_*, NOTE_REQUEST (M_COMMAND), NOTE_CLIENT_GONE,
    NOTE_UNFENCED. */

@@ -3,8 +3,9 @@
 
 /*
  * Victims that are cut off from the disks, but not off.  Their mounts are
- * harmless, and their programs may still rely on locks.  The entry of such a
- * victim has the evidence FABRIC, and is not done.
+ * harmless, and their programs may still rely on locks.  A mount on another
+ * disk counts as a program (lspace_cover.c).  The entry of such a victim has
+ * the evidence FABRIC, and is not done.
  *
  *   PENDING -a storage level succeeds, programs may run-> cut off
  *   cut off -a later level, FM_CONFIRM, or a newer incarnation-> DONE
@@ -50,8 +51,8 @@ mark_cut(struct victim *v, const char *text, struct bus *bus)
 	fencing_tell(v, EVID_FABRIC, bus);
 	bus_event(bus, EVK_FENCE, EVL_INFO,
 	    "fence: %s is cut off from the disks after %llu ms (fabric): "
-	    "volumes recover, and locks of programs wait until it is off or "
-	    "back",
+	    "volumes on those disks recover, and locks of programs wait until "
+	    "it is off or back",
 	    bus_name(bus, v->node),
 	    (unsigned long long)((v->done - v->since) / 1000));
 }

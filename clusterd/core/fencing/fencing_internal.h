@@ -166,6 +166,7 @@ struct fencing {
 	bool			(*used)(const void *, uint16_t, uint64_t);
 	const char		*(*relied_on)(const void *, uint16_t, uint64_t);
 	bool			(*may_run)(const void *, uint16_t, uint64_t);
+	const char		*(*misses)(const void *, uint16_t); /* or NULL */
 	const void		*used_arg;
 
 	bool			 has_state;

@@ -367,6 +367,28 @@ still_relies(const struct fencing *f, struct victim *v)
 	return true;
 }
 
+void
+fencing_watch_gaps(struct fencing *f,
+    const char *(*misses)(const void *, uint16_t))
+{
+	f->misses = misses;
+}
+
+/* Earlier releases cannot be told to withhold one volume (lspace_cover.5). */
+static bool
+misses_volume(const struct fencing *f, struct victim *v)
+{
+	const char *name = v->run.evidence == EVID_FABRIC && f->misses != NULL ?
+	    f->misses(f->used_arg, v->node) :
+	    NULL;
+
+	if (name != NULL)
+		snprintf(v->run.text, sizeof(v->run.text),
+		    "its storage fence does not cover a disk of the volume %s",
+		    name);
+	return name != NULL;
+}
+
 /*
  * The devices of its level are done.  A machine that is off says nothing, once
  * what was on its way has come: a device may be wired to another one.  Who was
@@ -398,7 +420,9 @@ judge(struct fencing *f, struct victim *v, struct bus *bus)
 	if (who == 0) {
 		v->run.on = false;
 		v->run.held_until = 0;
-		if (still_relies(f, v))
+		if (misses_volume(f, v))
+			send_result(f, v, false, bus);
+		else if (still_relies(f, v))
 			run_result(v, false, RESULT_CUT_ONLY, v->run.text, bus);
 		else
 			send_result(f, v, true, bus);

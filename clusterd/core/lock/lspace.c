@@ -60,6 +60,8 @@
  *		theirs: until it is back, or switched off.  Mounts go on.
  *	U9	With FEATURE_CUT, a fence that only cuts a node off from the disks
  *		ends only the losses of its mounts.  Another NOTE_FENCED follows.
+ *	U10	A mount on a disk that a storage fence provably misses counts as
+ *		a program in U6, U8 and U9 (lspace_cover.c).
  *
  * Invariants, tested by lspace_check():
  *	L1	Epochs never fall, and no lockspace has one above last_epoch.
@@ -81,6 +83,7 @@
 #include <errno.h>
 #include <stdio.h>
 
+#include "core/common/version.h"
 #include "ipc/proto.h"
 #include "lspace_int.h"
 
@@ -127,6 +130,7 @@ lspace_free(struct lspace *l)
 		TAILQ_REMOVE(&l->attached, a, entry);
 		free(a);
 	}
+	free(l->covers);
 	free(l);
 }
 
@@ -256,6 +260,8 @@ say_waits(const struct lspace *l, const struct space *sp, struct bus *b)
 	bool cut;
 	uint16_t node = space_waits_for(l, sp, &cut);
 
+	if (cover_log_wait(l, sp, b))
+		return;
 	bus_event(b, EVK_LOCKSPACE, EVL_WARN,
 	    "lockspace %s: waits, because %s %s", sp->name, bus_name(b, node),
 	    cut ? "is cut off from the disks, but its programs may still rely "
@@ -627,22 +633,6 @@ on_leave(struct lspace *l, const struct note *n, const struct ls_order *o,
 	space_advance(l, sp, b);
 }
 
-/* U6 */
-static void
-on_mount(struct lspace *l, const struct note *n, const struct ls_order *o,
-    struct bus *b)
-{
-	struct space *sp = space_find(l, o->lsid);
-	struct part *p = sp == NULL ? NULL : space_part(sp, n->node, n->inc);
-
-	/* It may have been sent in an earlier view. */
-	if (p == NULL)
-		return;
-	p->mount = l->told;
-	if (sp->stage == LSS_FENCE)
-		space_advance(l, sp, b);
-}
-
 /* Of another epoch or stage: overtaken. */
 static void
 on_stage(struct lspace *l, const struct note *n, const struct ls_order *o,
@@ -678,8 +668,8 @@ on_ordered(struct lspace *l, const struct note *n, struct bus *b)
 		on_join(l, n, &o, b);
 	else if (o.op == LO_LEAVE)
 		on_leave(l, n, &o, b);
-	else if (o.op == LO_MOUNT)
-		on_mount(l, n, &o, b);
+	else if (o.op == LO_MOUNT || o.op == LO_EXPOSED)
+		cover_ordered(l, n, &o, b);
 	else if (o.op == LO_RIGHTS)
 		rights_ordered(l, &o);
 	else
@@ -778,10 +768,24 @@ on_bound(struct lspace *l, const struct note *n, struct bus *b)
 }
 
 static void
+on_fenced(struct lspace *l, const struct note *n, struct bus *b)
+{
+	const struct space *sp;
+
+	lspace_fenced(l, n->node, n->inc, n->fenced.evidence, b);
+	TAILQ_FOREACH(sp, &l->spaces, entry)
+		(void)cover_log_wait(l, sp, b);
+	if (l->ncovers > 0) /* a suspect may be gone */
+		lspace_clients_mounts(l, b);
+}
+
+static void
 dispatch(struct lspace *l, const struct note *n, struct bus *b)
 {
 	switch (n->type) {
 	case NOTE_VIEW:
+		if (n->view->primary)
+			l->may_expose = (n->view->features & FEATURE_0_3) != 0;
 		lspace_view(l, n->view, b);
 		break;
 	case NOTE_QUORUM:
@@ -800,11 +804,13 @@ dispatch(struct lspace *l, const struct note *n, struct bus *b)
 		lspace_snap_give(l, b);
 		break;
 	case NOTE_SNAP_LOAD:
-		if (n->service == SVC_LSPACE)
-			on_snap_load(l, n, b);
+		if (n->service != SVC_LSPACE)
+			break;
+		on_snap_load(l, n, b);
+		lspace_clients_mounts(l, b); /* lspace_cover.5 */
 		break;
 	case NOTE_FENCED:
-		lspace_fenced(l, n->node, n->inc, n->fenced.evidence, b);
+		on_fenced(l, n, b);
 		break;
 	case NOTE_UNFENCED:
 	case NOTE_ADMITTED:

@@ -11,6 +11,7 @@
 
 #include "config/conf.h"
 #include "core/common/bus.h"
+#include "ipc/coverage.h"
 
 #define LS_NAME_MAX	64
 #define LS_MAX		64	/* lockspaces of one cluster */
@@ -71,6 +72,8 @@ void	 lspace_bar(struct lspace *, bool);
    NOTE_LS_STAGE, NOTE_LS_BOUND, NOTE_REQUEST (M_LS_JOIN, M_LS_LEAVE, M_LS_OPTIONS),
    NOTE_CLIENT_GONE, NOTE_MOUNT_ENDED, NOTE_KEY_DOUBTED. */
 void	 lspace_note(struct lspace *, const struct note *, struct bus *);
+/* EV_COVERAGE */
+void	 lspace_set_covers(struct lspace *, const void *, size_t, struct bus *);
 /* Undoes one LS_OPEN_KEEP; or all of them, because the node stops. */
 void	 lspace_release(struct lspace *, uint32_t lsid, struct bus *);
 void	 lspace_release_all(struct lspace *, struct bus *);
@@ -86,6 +89,8 @@ const char *lspace_relied_on(const struct lspace *, uint16_t node,
 uint64_t lspace_fenced_inc(const struct lspace *, uint16_t node);
 /* Is there such a lockspace, or may there be one later? (fencing) */
 bool	 lspace_may_run(const struct lspace *, uint16_t node, uint64_t inc);
+/* A volume that a storage fence of the node would free, but misses; or NULL. */
+const char *lspace_find_missed(const struct lspace *, uint16_t node);
 /* Does a lockspace of mounts, or of the kernel, wait for a fence? */
 bool	 lspace_volume_waits(const struct lspace *);
 /* The client's lsid -> the cluster's, joined and owned by client; or 0. */
@@ -114,6 +119,7 @@ struct ls_info {
 	struct ls_rights rights;
 	uint16_t	 waits_for;	/* node being fenced, or 0 */
 	bool		 cut;		/* ... that was cut off from the disks only */
+	const char	*gap;		/* why the volume still waits, or NULL */
 	bool		 early;		/* it grants, although stage is LSS_FENCE */
 	unsigned	 nabsent;	/* lost members that are not fenced */
 	uint16_t	 absent[2 * LS_MEMBERS_MAX];
@@ -121,5 +127,12 @@ struct ls_info {
 	struct ls_member members[LS_MEMBERS_MAX];
 };
 bool	 lspace_info(const struct lspace *, unsigned i, struct ls_info *);
+
+struct ls_cover {
+	struct coverage	 is;
+	uint64_t	 since;		/* us */
+};
+/* The i-th volume that is not known to be covered by the fences, or NULL. */
+const struct ls_cover *lspace_get_uncovered(const struct lspace *, size_t i);
 
 #endif /* CORE_LSPACE_H */

@@ -478,27 +478,6 @@ lspace_client_ended(struct lspace *l, uint64_t client, uint32_t pid,
 
 /* ---- what came back from the order ---------------------------------- */
 
-/* U6: once is enough, while all members keep it. */
-void
-lspace_clients_mounts(struct lspace *l, struct bus *b)
-{
-	struct ls_order o = { .op = LO_MOUNT };
-	const struct attach *a;
-	const struct part *p;
-	struct space *sp;
-
-	TAILQ_FOREACH(a, &l->attached, entry) {
-		sp = l->told && a->pid != 0 ? space_find(l, a->lsid) : NULL;
-		p = sp == NULL ? NULL : space_self(l, sp);
-		if (p == NULL || p->mount)
-			continue;
-		o.lsid = a->lsid;
-		o.client = a->client;
-		o.client_lsid = a->client_lsid;
-		lspace_order_send(b, &o);
-	}
-}
-
 /* U4: somebody's leave was in the order before our join. */
 static bool
 slot_was_left(const struct lspace *l, struct space *sp)

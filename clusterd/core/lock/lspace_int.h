@@ -7,6 +7,7 @@
  *	lspace.c	the replicated machine: members and stages
  *	lspace_view.c	what views and fences do to it
  *	lspace_client.c	what this node's clients ask and are told
+ *	lspace_cover.c	which mounts a storage fence ends
  *	lspace_keep.c	kept lockspaces, and rights
  *	lspace_query.c	read-only access, and the invariants
  *	lspace_snap.c	ordered messages and snapshots as bytes
@@ -122,6 +123,7 @@ struct lspace {
 	bool		 shares_rights;	/* ... and FEATURE_RIGHTS */
 	bool		 runs_jobs;	/* ... or FEATURE_FAILOVER */
 	bool		 knows_cut;	/* all have FEATURE_CUT */
+	bool		 may_expose;	/* all know LO_EXPOSED */
 	bool		 tied;		/* view_tied() */
 	uint32_t	 last_lsid;
 	uint64_t	 last_epoch;
@@ -141,17 +143,20 @@ struct lspace {
 	unsigned	 nattached;
 	unsigned	 nwaiting;	/* of them */
 	struct attach_list attached;
+	unsigned	 ncovers;
+	struct ls_cover	*covers;	/* the parent's last report */
 };
 
-enum ls_op { LO_JOIN = 1, LO_LEAVE, LO_STAGE, LO_MOUNT, LO_RIGHTS };
+enum ls_op { LO_JOIN = 1, LO_LEAVE, LO_STAGE, LO_MOUNT, LO_RIGHTS,
+	LO_EXPOSED };
 
 /* An ordered message. */
 struct ls_order {
 	enum ls_op	 op;
 	char		 name[LS_NAME_MAX + 1];
 	uint8_t		 lvblen;
-	uint64_t	 client;	/* JOIN, LEAVE, MOUNT */
-	uint32_t	 client_lsid;
+	uint64_t	 client;	/* JOIN, LEAVE, MOUNT; EXPOSED: inc */
+	uint32_t	 client_lsid;	/* ... and its node */
 	uint32_t	 lsid;		/* all but JOIN */
 	uint64_t	 epoch;		/* STAGE */
 	uint8_t		 stage;
@@ -212,13 +217,23 @@ void	 lspace_client_join_later(struct lspace *, const struct ls_order *,
 bool	 lspace_has_mount(const struct lspace *, const struct space *);
 void	 lspace_client_left(struct lspace *, const struct ls_order *,
 	    struct bus *);
-/* Tells the others which lockspaces this node is in for a mount (U6). */
-void	 lspace_clients_mounts(struct lspace *, struct bus *);
 /* To every client of a lockspace here. */
 void	 lspace_clients_prep(struct lspace *, struct space *, bool lost,
 	    struct bus *);
 void	 lspace_clients_slots(struct lspace *, struct space *, struct bus *);
 void	 lspace_clients_done(struct lspace *, struct space *, struct bus *);
+
+/* lspace_cover.c */
+/* Tells the others which lockspaces this node is in for a mount (U6, U10). */
+void	 lspace_clients_mounts(struct lspace *, struct bus *);
+/* LO_MOUNT and LO_EXPOSED */
+void	 cover_ordered(struct lspace *, const struct note *,
+	    const struct ls_order *, struct bus *);
+/* Why a storage fence does not free the volume, or NULL. */
+const char *cover_find_gap(const struct lspace *, const char *name);
+/* Logs that cause, if the lockspace waits for it; false otherwise. */
+bool	 cover_log_wait(const struct lspace *, const struct space *,
+	    struct bus *);
 
 /* lspace_keep.c.  The checks return 0, or an errno with a sentence in why. */
 int	 rights_check(const struct space *, const struct attach *, char *why,

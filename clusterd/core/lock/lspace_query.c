@@ -87,7 +87,7 @@ lspace_volume_waits(const struct lspace *l)
 	bool volume;
 
 	TAILQ_FOREACH(sp, &l->spaces, entry) {
-		volume =
+		volume = lspace_has_mount(l, sp) ||
 		    strncmp(sp->name, KERNEL_SPACE, strlen(KERNEL_SPACE)) == 0;
 		for (unsigned i = 0; i < sp->nparts; i++)
 			volume |= sp->parts[i].mount;
@@ -151,6 +151,7 @@ lspace_info(const struct lspace *l, unsigned i, struct ls_info *info)
 	info->kept = sp->kept;
 	info->rights = *rights_of(sp);
 	info->waits_for = space_waits_for(l, sp, &info->cut);
+	info->gap = info->cut ? cover_find_gap(l, sp->name) : NULL;
 	info->nmembers = sp->nparts;
 	for (k = 0; k < sp->nparts; k++)
 		info->members[k] = sp->parts[k].who;

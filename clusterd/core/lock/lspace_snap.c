@@ -68,7 +68,7 @@ lspace_order_parse(const void *data, size_t len, struct ls_order *o)
 	memset(o, 0, sizeof(*o));
 	rbuf_init(&r, data, len);
 	op = rbuf_u8(&r);
-	if (op < LO_JOIN || op > LO_RIGHTS)
+	if (op < LO_JOIN || op > LO_EXPOSED)
 		return false;
 	o->op = (enum ls_op)op;
 	if (o->op == LO_JOIN) {

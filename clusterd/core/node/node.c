@@ -142,6 +142,7 @@ node_free(struct node *n)
 	for (i = 0; i < SVC_MAX; i++)
 		svc_free(n->svc[i]);
 	lspace_free(n->lspace);
+	free(n->victim_links);
 	unfence_free(n->unfence);
 	history_free(n->history);
 	devices_free(n->devices);
@@ -315,6 +316,9 @@ dispatch(struct node *n, const struct event *ev)
 	case EV_FENCE_TESTED:
 	case EV_UNFENCED:
 		node_fence_event(n, ev);
+		break;
+	case EV_COVERAGE:
+		lspace_set_covers(n->lspace, ev->data, ev->len, &n->bus);
 		break;
 	case EV_STORED:
 		break;

@@ -75,6 +75,7 @@ node_conf(struct node *n, const struct conf *conf)
 	*old = *n->conf;
 	if (fencing)
 		node_fence_halt(n);
+	node_fence_keep_links(n);
 	*n->conf = *conf;
 	removal_conf(n->removal, old);
 	if (!conf_qdevice_eq(&old->qdevice, &conf->qdevice))

@@ -373,5 +373,6 @@ node_conf_applicable(const struct node *n, const struct conf *now, char *why,
 	return !conf_moves_keys(n->conf, now, why, size) &&
 	    !ends_half(n, now, why, size) &&
 	    !node_conf_reuses(n, now, why, size) &&
+	    !node_fence_readdresses(n, now, why, size) &&
 	    node_conf_reachable(n, now, why, size);
 }

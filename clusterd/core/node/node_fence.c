@@ -6,8 +6,18 @@
  * and unfencing.
  */
 
+#include <stdio.h>
+
 #include "core/common/names.h"
 #include "node_internal.h"
+
+/* The addresses that a victim had when it was lost.  Node 0 ends an array. */
+struct victim_links {
+	uint16_t node;
+	uint64_t inc;
+	unsigned n; /* 0: unknown */
+	char links[CONF_LINKS_MAX][CONF_ADDR_LEN];
+};
 
 static uint64_t
 get_armed_timeout(const void *arg, uint16_t node, uint64_t inc)
@@ -55,6 +65,12 @@ may_run(const void *arg, uint16_t node, uint64_t inc)
 	return lspace_may_run(((const struct node *)arg)->lspace, node, inc);
 }
 
+static const char *
+find_missed_volume(const void *arg, uint16_t node)
+{
+	return lspace_find_missed(((const struct node *)arg)->lspace, node);
+}
+
 /* Would this return end a fence that no device completes? */
 static bool
 return_ends_fence(const void *arg, uint16_t node, uint64_t inc)
@@ -99,6 +115,7 @@ node_fence_new(struct node *n, uint64_t watchdog_us)
 		return false;
 	lspace_bar(n->lspace, true);
 	link_watch_records(n->link, find_recorded_inc, n);
+	fencing_watch_gaps(n->fencing, find_missed_volume);
 	fencing_arm(n->fencing, watchdog_us);
 	fencing_recall(n->fencing, member_get_stored(n->member));
 	devices_watchdogs(n->devices, get_armed_timeout, n->fencing);
@@ -197,6 +214,90 @@ node_fence_event(struct node *n, const struct event *ev)
 		     (enum fence_plug)ev->plug, text, &n->bus))
 		devices_tested(n->devices, ev->req, ev->ok,
 		    (enum fence_plug)ev->plug, text, &n->bus);
+}
+
+/* Returns false for an entry whose machine is known to be harmless. */
+static bool
+get_victim_links(const struct node *n, const struct fencing_info *fi,
+    struct victim_links *out)
+{
+	const struct conf_node *cn = conf_node(n->conf, fi->node);
+	const struct victim_links *kept = n->victim_links;
+
+	if (fi->state == FS_DONE && !fi->cut)
+		return false;
+	for (; kept != NULL && kept->node != 0; kept++) {
+		if (kept->node == fi->node && kept->inc == fi->inc) {
+			*out = *kept;
+			return true;
+		}
+	}
+	*out = (struct victim_links){ .node = fi->node, .inc = fi->inc };
+	if (cn != NULL) {
+		out->n = n->conf->nlinks;
+		memcpy(out->links, cn->links, sizeof(out->links));
+	}
+	return true;
+}
+
+void
+node_fence_keep_links(struct node *n)
+{
+	struct victim_links *all =
+	    calloc(FENCING_VICTIMS_MAX + 1, sizeof(*all));
+	struct fencing_info fi;
+	unsigned count = 0;
+
+	ASSERT(all != NULL);
+	for (unsigned i = 0; fencing_info(n->fencing, i, &fi); i++)
+		if (get_victim_links(n, &fi, &all[count]) && all[count].n > 0)
+			count++;
+	all[count].node = 0;
+	free(n->victim_links);
+	n->victim_links = all;
+}
+
+/* The links that a file keeps only until it is confirmed do not count. */
+static bool
+keeps_address(const struct conf *now, const struct victim_links *was)
+{
+	const struct conf_node *cn = conf_node(now, was->node);
+
+	for (unsigned i = 0; i < now->nlinks; i++) {
+		if (i < now->nbefore &&
+		    strcmp(now->links[i].name, "before") == 0)
+			continue;
+		for (unsigned k = 0; k < was->n; k++)
+			if (strcmp(cn->links[i], was->links[k]) == 0)
+				return true;
+	}
+	return false;
+}
+
+/* A start of another machine would count as the victim's rejoin. */
+bool
+node_fence_readdresses(const struct node *n, const struct conf *now, char *why,
+    size_t size)
+{
+	const struct conf_node *cn;
+	struct victim_links was;
+	struct fencing_info fi;
+
+	for (unsigned i = 0; fencing_info(n->fencing, i, &fi); i++) {
+		cn = conf_node(now, fi.node);
+		if (cn == NULL || !get_victim_links(n, &fi, &was) ||
+		    keeps_address(now, &was))
+			continue;
+		snprintf(why, size,
+		    "%s awaits its fence, and %s: switch the old machine off, "
+		    "then type: fence confirm %s",
+		    cn->name,
+		    was.n > 0 ? "would keep none of its addresses" :
+				"its old addresses are not known",
+		    cn->name);
+		return true;
+	}
+	return false;
 }
 
 void

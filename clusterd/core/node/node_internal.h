@@ -90,6 +90,7 @@ struct node {
 	struct devices		*devices;
 	struct history		*history;	/* of fences */
 	struct unfence		*unfence;
+	struct victim_links	*victim_links;	/* node_fence.c */
 	struct lspace		*lspace;
 	struct svc		*svc[SVC_MAX];	/* services; others are NULL */
 	struct keys		*keys;		/* one of them */
@@ -129,6 +130,11 @@ bool	 node_conf_applicable(const struct node *, const struct conf *, char *why,
 /* Does it give the id of a node that awaits its fence to another node?  Then why. */
 bool	 node_conf_reuses(const struct node *, const struct conf *, char *why,
 	    size_t size);
+/* node_fence.c: before a change, remembers the addresses of unfenced nodes. */
+void	 node_fence_keep_links(struct node *);
+/* Does the file give such a node only other addresses?  Then why. */
+bool	 node_fence_readdresses(const struct node *, const struct conf *,
+	    char *why, size_t size);
 /* node_timers.c: after such a change; all members of the view go by it; then. */
 void	 node_timers_both(struct node *, const struct conf *old);
 void	 node_timers_all(struct node *);

@@ -428,12 +428,33 @@ show_fs_files(struct show *s)
 	return false;
 }
 
+/* Volumes that the fences may not cover come before the faults of mounts. */
+static bool
+get_fault(const struct node *nd, size_t i, struct mount_fault_row *t)
+{
+	const struct ls_cover *c = lspace_get_uncovered(nd->lspace, i);
+	size_t n = 0;
+
+	if (c == NULL) {
+		while (lspace_get_uncovered(nd->lspace, n) != NULL)
+			n++;
+		return client_fault(nd->client, i - n, nd->now, t);
+	}
+	*t = (struct mount_fault_row){ .trouble.since = c->since };
+	strlcpy(t->fs, c->is.fs, sizeof(t->fs));
+	strlcpy(t->trouble.kind,
+	    c->is.verdict == COVERAGE_UNKNOWN ? "cover-unknown" : "uncovered",
+	    sizeof(t->trouble.kind));
+	strlcpy(t->trouble.cause, c->is.cause, sizeof(t->trouble.cause));
+	return true;
+}
+
 bool
 show_fs_faults(struct show *s)
 {
 	struct mount_fault_row t;
 
-	if (!client_fault(s->nd->client, s->at++, s->nd->now, &t))
+	if (!get_fault(s->nd, s->at++, &t))
 		return false;
 	if (!s->admin)
 		mount_faults_hide_path(t.trouble.kind, t.trouble.cause);

@@ -307,7 +307,11 @@ blocked_text(const struct node *nd, const struct ls_info *ls, char *text,
 	const char *name = show_space_name(nd, ls->name);
 	char activity[160];
 
-	if (show_runs_early(nd, ls)) {
+	if (ls->gap != NULL) {
+		snprintf(text, size,
+		    "%s waits until %s is back, or off, because %s", name,
+		    show_name(nd, ls->waits_for), ls->gap);
+	} else if (show_runs_early(nd, ls)) {
 		(void)show_activity(nd, ls, activity, sizeof(activity));
 		snprintf(text, size, "%s %s", name, activity);
 	} else if (ls->waits_for != 0) {

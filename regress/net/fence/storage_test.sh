@@ -5,11 +5,13 @@
 # Proves with real daemons and mounts that a storage fence recovers the volume,
 # and that the lock of a program on the fenced node stays that program's, across
 # restarts of the other nodes, until an operator confirms that the node is off.
+# A volume on a disk that the fence misses waits for that too.
 
 # shellcheck disable=SC1091,SC2086,SC2016
 SRC=@SRC@
 O=@O@
 . $SRC/regress/rig/net/labs.sh
+. $SRC/regress/lab/loops.sh
 
 # The agent's disk is a directory of keys.
 agent() {
@@ -33,8 +35,8 @@ agent() {
 	chmod 755 fence_scsi
 }
 
-# begin LAB: gamma runs a program that holds the lock "service".
-begin() {
+# configure LAB: the agent covers the disk of the volume "data".
+configure() {
 	named $1
 	agent
 	demo 3 "wait_for_all: false"
@@ -51,6 +53,11 @@ begin() {
 	filesystems:
 	  data: {device: $D/volume, mount: /srv/data}
 	EOF
+}
+
+# begin LAB: gamma runs a program that holds the lock "service".
+begin() {
+	configure $1
 	up $1 -f cluster.yaml
 	is alpha '.quorate and .missing == ""'
 	lab sh gamma -- setsid -f $CS lock service -- \
@@ -129,7 +136,100 @@ restarts_body() {
 }
 restarts_cleanup() { cleanup; }
 
+# disk NAME: $PWD/NAME is another disk, with the volume NAME.
+disk() {
+	truncate -s 64M $1.img
+	loop=$(losetup -f --show --direct-io=on $1.img) || atf_fail "no loop device"
+	ln -s $loop $1
+	atf_check $O/sbin/mkfs.gfs --alone --socket $PWD/none -O -q -p lock_dlm \
+	    -t demo:$1 -j 3 -J 8 $loop
+}
+
+disks_cleanup() {
+	cleanup
+	found=$?
+	detach "$PWD" || found=1
+	return $found
+}
+
+# shows NODE COMMAND PATTERN: the output has the pattern, soon.
+shows() {
+	eventually 60 sh -c "$L sh $1 -- $CS -c '$2' | grep -q '$3'" ||
+	    atf_fail "$2 lacks $3: $(cs $1 "$2")"
+}
+
+atf_test_case second_disk cleanup
+second_disk_head() {
+	atf_set descr "a volume outside the agent's disks waits for a confirmation"
+	needs 240 losetup
+}
+second_disk_body() {
+	configure storage-second
+	disk more
+	up storage-second -f cluster.yaml
+	is alpha '.quorate and .missing == ""'
+	for n in alpha gamma; do
+		lab mount $n || atf_fail "$n cannot mount"
+		atf_check $L sh $n -- sh -c "mkdir /srv/more &&
+		    $O/sbin/mount.gfs $PWD/more /srv/more"
+	done
+	shows alpha health 'FENCE_MISSES_DISK.*volume more: its disk loop'
+	atf_check -s ignore -o not-match:'volume data' $L sh alpha -- $CS -c health
+	atf_check $L sh gamma -- sh -c 'for v in data more; do
+	    echo one | dd of=/srv/$v/file conv=fsync status=none; done'
+	lab kill gamma
+	atf_check -o inline:'one\n' timeout 60 $L sh alpha -- cat /srv/data/file
+	shows alpha status 'more waits until gamma is back, or off, because its disk'
+	shows alpha 'why fs' 'is not in fencing.devices.disk.options.devices'
+	state_is "cut off" || atf_fail "gamma is not cut off: $(cs alpha fence)"
+	confirm
+	atf_check -o inline:'one\n' timeout 60 $L sh alpha -- cat /srv/more/file
+}
+second_disk_cleanup() { disks_cleanup; }
+
+# reloads STATUS PATTERN SCRIPT: checks the result of an edit by sed.
+reloads() {
+	sed "$3" cluster.yaml >$D/cluster.yaml
+	atf_check -s $1 -o match:"$2" sh -c "$L sh alpha -- $CS --yes -c reload 2>&1"
+}
+
+atf_test_case reload cleanup
+reload_head() {
+	atf_set descr "a reload takes no volume out of the fence, but a start may"
+	needs 240 losetup
+}
+reload_body() {
+	configure storage-reload
+	for name in old both new; do
+		disk $name
+	done
+	sed -i -e 's/\[\[disk\]\]/[[disk, other]]/g' -e "/^  levels/i\\
+    other: {agent: $PWD/fence_scsi, options: {devices: $PWD/both},\\
+      targets: {alpha: {port: b1}, beta: {port: b2}, gamma: {port: b3}}}\\
+    vague: {agent: $PWD/fence_scsi, options: {devices: $PWD/gone},\\
+      targets: {alpha: {port: c1}, beta: {port: c2}, gamma: {port: c3}}}" cluster.yaml
+	echo "  old: {device: $PWD/old, mount: /srv/old}" >>cluster.yaml
+	up storage-reload -f cluster.yaml
+	is alpha '.quorate and .missing == ""'
+	shows beta health 'FENCE_MISSES_DISK.*volume old'
+
+	gap='its disk loop[0-9]* is not in fencing.devices'
+	uuid=$(blkid -p -s UUID -o value new) || atf_fail "no UUID"
+	for device in $PWD/new UUID=$uuid; do
+		reloads not-exit:0 "filesystems.new: $gap" \
+		    "\$a\\  new: {device: $device, mount: /srv/new}"
+	done
+	echo "  both: {device: $PWD/both, mount: /srv/both}" >>cluster.yaml
+	reloads exit:0 . ''
+	reloads not-exit:0 "filesystems.both: $gap" 's/, other\]/]/'
+	reloads exit:0 . 's/, other\]/, vague]/g'
+	shows beta health 'FENCE_DISKS_UNKNOWN.*volume both'
+}
+reload_cleanup() { disks_cleanup; }
+
 atf_init_test_cases() {
 	atf_add_test_case volume_recovers
 	atf_add_test_case restarts
+	atf_add_test_case second_disk
+	atf_add_test_case reload
 }

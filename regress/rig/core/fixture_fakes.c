@@ -324,6 +324,24 @@ lspace_bar(struct lspace *ls, bool barred)
 {
 }
 
+void
+lspace_set_covers(struct lspace *ls, const void *data, size_t len,
+    struct bus *bus)
+{
+}
+
+const struct ls_cover *
+lspace_get_uncovered(const struct lspace *ls, size_t i)
+{
+	return NULL;
+}
+
+const char *
+lspace_find_missed(const struct lspace *ls, uint16_t node)
+{
+	return NULL;
+}
+
 bool
 lspace_holds(const struct lspace *l)
 {

@@ -320,6 +320,12 @@ static const struct {
 		"fs=data|mount=/srv/data|since_us=7|"
 		"kind=onepath|cause=/dev/sdb" } },
 	    "/dev/sdb, a single path", "run multipath", 7 },
+	{ "FENCE_MISSES_DISK", BETA,
+	    { { A_FAULTS, "fs=data|since_us=7|kind=uncovered|cause=why" } },
+	    "does not free volume data: why", "add the disk", 7 },
+	{ "FENCE_DISKS_UNKNOWN", BETA,
+	    { { A_FAULTS, "fs=data|since_us=7|kind=cover-unknown|cause=why" } },
+	    "may not cover volume data: why", "explain", 7 },
 	{ "FS_FULL", BETA,
 	    { { A_FS,
 		"fs=data|mount=/srv/data|size_bytes=100000000|"
