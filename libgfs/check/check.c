@@ -16,7 +16,8 @@
  * check.4  A dinode without a name in a lost bitmap may be a deleted file, or
  *          older than the volume.  It is kept only on request, and only if no
  *          other inode has any of its blocks.
- * check.5  A read error or a short device is not damage, and ends the check.
+ * check.5  A read error or a short device is not damage, and ends the check;
+ *          only a bad sector in a journal does not (R13 of recovery.c).
  *          The user must agree to a plan that loses over 1 % of the inodes or
  *          of the bytes in use, or a journal that may be dirty.
  * check.6  Only what the kernel refuses, or what misleads a mount, is damage.
@@ -241,8 +242,8 @@ compare_with_original(struct check *c, struct dev *dev)
 	struct check_opts opts = *c->run->opts;
 	struct check_result res = { 0 };
 	struct check_run run = { &opts, &res, .distrusted = c->run->distrusted,
-		.wary = c->run->doubtful, .skip_spent = is_outdated(c->run),
-		.trial = true };
+		.guesses = c->run->guesses, .wary = c->run->doubtful,
+		.skip_spent = is_outdated(c->run), .trial = true };
 	struct check old = { .run = &run, .vol.env = c->vol.env };
 
 	opts.line = NULL;
@@ -258,6 +259,7 @@ compare_with_original(struct check *c, struct dev *dev)
 	if (old.error != 0)
 		check_fail(c, old.error, "%s", res.why);
 	c->run->distrusted = run.distrusted;
+	c->run->guesses = run.guesses;
 	check_clear(&old);
 	check_forget(&run);
 	dev_close(res.plan);
@@ -269,7 +271,7 @@ plan_and_compare(struct check *c, struct check_run *run, struct env *env,
 {
 	const struct check_result *res = run->res;
 
-	/* Each restart distrusts one more journal. */
+	/* Each restart distrusts one more journal, or image of a log. */
 	do
 		plan_repairs(c, run, env, dev);
 	while (c->error == ERESTART);
@@ -323,6 +325,7 @@ check_volume(struct env *env, struct dev *dev, const struct check_opts *given,
 	check_clear(&c);
 	check_forget(&run);
 	map_free(&run.distrusted);
+	map_free(&run.guesses);
 	if (error != 0) {
 		dev_close(res->plan);
 		res->plan = NULL;

@@ -117,6 +117,8 @@ struct check_run {
 	uint64_t	 written;	/* ns: last header of all journals */
 	uint64_t	 changed;	/* ns: last change of a user's inode */
 	struct map	 garbled;	/* blocks; R9 of recovery.c */
+	struct map	 lost;		/* blocks that may lack a change */
+	struct map	 guesses;	/* by block; salvage.6 */
 	struct map	 unnamed;	/* inodes of removed entries */
 	uint64_t	 bad_dinodes;
 	uint64_t	 leaked;	/* blocks in use without an owner */
@@ -312,7 +314,13 @@ void	 check_loops(struct check *);
 /* Has the overlay changed data that no sound log contains? */
 bool	 check_logs_data(struct dev *, const struct walk *,
 	    const struct walk_ref *);
+/* The callbacks of struct journal_file. */
 void	 check_note_garbled(void *check, uint64_t blkno);
+void	 check_note_lost(void *check, uint64_t blkno);
+bool	 check_may_guess(void *check, uint64_t blkno, bool jdata);
+/* salvage.6: restarts the plan if a guess has overwritten these blocks. */
+void	 check_guesses(struct check *, const struct walk *,
+	    const struct walk_ref *);
 void	 check_compare(struct dev *, struct check *old, struct check *plan);
 
 /* check_repair.c */

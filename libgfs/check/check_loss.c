@@ -27,11 +27,19 @@ struct gone {
 	char *path;
 };
 
+/* An image in doubt. */
+enum guess {
+	GUESS_METADATA = 1,
+	GUESS_JDATA,
+	GUESS_WRONG
+};
+
 struct comparison {
 	struct dev *dev; /* below both */
 	struct check *old, *plan;
 	struct map changed; /* the plan's inodes with a changed block */
 	struct map garbled; /* by inode: bytes from a damaged part of a log */
+	struct map lost;    /* inodes with a block that may lack a change */
 	struct map names;   /* hashes of the plan's entries in top */
 	struct map seen;    /* lost inodes */
 	uint64_t top;	    /* the plan's directory that is being compared */
@@ -113,6 +121,59 @@ check_note_garbled(void *check, uint64_t blkno)
 	(void)check_slot(c, &c->run->garbled, blkno);
 }
 
+void
+check_note_lost(void *check, uint64_t blkno)
+{
+	struct check *c = check;
+
+	if (blkno != 0)
+		(void)check_slot(c, &c->run->lost, blkno);
+}
+
+bool
+check_may_guess(void *check, uint64_t blkno, bool jdata)
+{
+	struct check *c = check;
+	uint64_t *guess = check_slot(c, &c->run->guesses, blkno);
+
+	if (*guess != GUESS_WRONG)
+		*guess = jdata ? GUESS_JDATA : GUESS_METADATA;
+	return *guess != GUESS_WRONG;
+}
+
+void
+check_guesses(struct check *c, const struct walk *w, const struct walk_ref *ref)
+{
+	uint64_t *guess;
+
+	if (c->run->guesses.used == 0 || ref->kind != WALK_DATA ||
+	    !S_ISREG(w->di.mode) || (w->di.flags & GFS2_DIF_SYSTEM) != 0)
+		return;
+	for (uint64_t i = 0; i < ref->len; i++) {
+		guess = map_find(&c->run->guesses, ref->blkno + i);
+		if (guess == NULL || *guess == GUESS_WRONG ||
+		    (*guess == GUESS_JDATA &&
+			(w->di.flags & GFS2_DIF_JDATA) != 0))
+			continue;
+		*guess = GUESS_WRONG;
+		check_fail(c, ERESTART, "a log overwrites the data of a file");
+	}
+}
+
+static void
+note_lost_changes(struct comparison *m, uint64_t inode, uint64_t blkno,
+    uint64_t len)
+{
+	struct check *c = m->plan;
+
+	for (; len > 0 && c->run->lost.used > 0; len--, blkno++)
+		if (map_find(&c->run->lost, blkno) != NULL &&
+		    (*check_slot(c, &m->lost, inode))++ == 0)
+			check_lose(c, inode, NULL, 0,
+			    "a part of the log is unreadable, so the repair "
+			    "may lose its last changes");
+}
+
 /* An image that equals its home is right, whatever the checksum says. */
 static void
 count_garbled(struct comparison *m, uint64_t inode, uint64_t blkno,
@@ -156,6 +217,7 @@ note_changed_blocks(struct walk *w, struct walk_ref *ref)
 	struct comparison *m = sweep_arg(w);
 
 	count_garbled(m, w->di.num.addr, ref->blkno, ref->len);
+	note_lost_changes(m, w->di.num.addr, ref->blkno, ref->len);
 	if (check_logs_data(m->old->vol.dev, w, ref))
 		compare_logged_data(m, w, ref);
 	if (map_find(&m->changed, w->di.num.addr) == NULL &&
@@ -172,6 +234,7 @@ note_changed_inode(struct walk *w, uint64_t addr, const uint8_t *p,
 	if (check_is_system(m->plan, addr))
 		return;
 	count_garbled(m, addr, addr, 1);
+	note_lost_changes(m, addr, addr, 1);
 	if (count_changed(m, addr, 1) > 0)
 		(void)check_slot(m->plan, &m->changed, addr);
 	(void)check_ok(m->plan, walk_inode(w, addr, p));
@@ -417,5 +480,6 @@ check_compare(struct dev *dev, struct check *old, struct check *plan)
 	free(changed.v);
 	free(m.gone.v);
 	map_free(&m.changed);
+	map_free(&m.lost);
 	map_free(&m.seen);
 }

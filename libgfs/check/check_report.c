@@ -262,4 +262,5 @@ check_forget(struct check_run *run)
 	run->unlisted = 0;
 	map_free(&run->unnamed);
 	map_free(&run->garbled);
+	map_free(&run->lost);
 }

@@ -198,6 +198,7 @@ sum_blocks(struct walk *w, struct walk_ref *ref)
 
 	if (c->run->res->replayed > 0 && check_logs_data(c->vol.dev, w, ref))
 		c->run->data_logged = true;
+	check_guesses(c, w, ref);
 	tally_of(c, ref->blkno)->blocks +=
 	    keyed_hash(c, ref->blkno + ref->len) - keyed_hash(c, ref->blkno);
 }

@@ -400,7 +400,8 @@ replay_system_journal(struct check *c, struct sysfile *s, unsigned jid)
 	struct journal_file f = { c->vol.env, c->vol.dev, c->vol.bshift, jid,
 		.inode = s->num.addr, .interrupted = c->interrupted,
 		.wary = c->run->wary, .skip_spent = c->run->skip_spent,
-		.garbled = check_note_garbled, .arg = c };
+		.garbled = check_note_garbled, .lost = check_note_lost,
+		.may_guess = check_may_guess, .arg = c };
 	bool dirty;
 	int error = EUCLEAN;
 
@@ -426,7 +427,14 @@ replay_system_journal(struct check *c, struct sysfile *s, unsigned jid)
 			    f.doubtful ?
 				", which undoes later changes of files unless a clock was wrong" :
 				"");
-		touch_next(c, &m, (uint64_t)f.head.blkno + 1 + dirty);
+		if (f.bad.addr != 0)
+			check_found(c, 0,
+			    "%s: block %" PRIu64
+			    " of the disk, %s, is unreadable "
+			    "or blank; save the rest, and mark the journal clean",
+			    s->name, f.bad.addr, f.bad.role);
+		c->run->res->lost_journal |= f.bad.addr != 0;
+		touch_next(c, &m, (uint64_t)f.head.blkno + 1 + f.closed);
 	}
 	if (c->run->trial && f.fault == JOURNAL_FAULT_SUSPECT)
 		error = 0;

@@ -12,6 +12,10 @@
  *         header of a replayed journal last.  So a check can also continue an
  *         interrupted repair without the undo file.
  * undo.5  A new undo file displaces only undo files and empty files.
+ * undo.6  If the disk refuses a write of a plan that only replays, the mark
+ *         goes again, since any mount can repeat the replay.  The plan also
+ *         settles statfs, which must not happen twice: so the system files and
+ *         the blocks of the clean headers first get their old contents.
  *
  * The file has a magic string, and then records; one of length 0 is the last.
  * A record is, in big-endian: offset (8 bytes), length (4), the old contents, a
@@ -28,6 +32,7 @@
 #include <unistd.h>
 
 #include "libgfs/format/layout.h"
+#include "libgfs/journal/journal_file.h"
 #include "undo.h"
 
 #define MAGIC	 "fsck.gfs undo 1\n"
@@ -266,19 +271,74 @@ write_superblock(struct dev *dev, struct dev *from, uint32_t bsize,
 	return error != 0 ? error : dev_flush(dev);
 }
 
+/* undo.6: copies the blocks that cannot stay from the device to old. */
+static int
+keep_old_blocks(struct dev *dev, const struct check_result *res,
+    struct dev *old, uint8_t *buf)
+{
+	size_t len;
+	int error = 0;
+
+	for (uint64_t off = OD_SB_OFFSET + res->sb.bsize; error == 0 &&
+	     dev_next_change(res->plan, &off, &len, res->sb.bsize);
+	     off += len) {
+		error = dev_read(res->plan, off, buf, len);
+		if (error != 0 || phase_of(buf) == PHASE_BLOCKS ||
+		    (phase_of(buf) == PHASE_DINODES &&
+			(od_get32(
+			     buf + offsetof(struct gfs2_dinode, di_flags)) &
+			    GFS2_DIF_SYSTEM) == 0))
+			continue;
+		error = dev_read(dev, off, buf, len);
+		if (error == 0)
+			error = dev_write(old, off, buf, len);
+	}
+	return error;
+}
+
+/* undo.6.  The disk would refuse the blocks that are unchanged. */
+static int
+remove_mark(struct dev *dev, struct dev *old, uint32_t bsize, uint8_t *buf)
+{
+	uint8_t *now = buf + OD_BSIZE_MAX;
+	size_t len;
+	int error = 0;
+
+	for (uint64_t off = 0;
+	     error == 0 && dev_next_change(old, &off, &len, bsize); off += len)
+		if ((error = dev_read(old, off, buf, len)) == 0 &&
+		    (error = dev_read(dev, off, now, len)) == 0 &&
+		    memcmp(buf, now, len) != 0)
+			error = dev_write(dev, off, buf, len);
+	if (error == 0)
+		error = dev_flush(dev);
+	return error != 0 ? error :
+			    write_superblock(dev, dev, bsize, "lock_", buf);
+}
+
 int
 undo_commit(struct dev *dev, const struct check_result *res)
 {
 	uint8_t *buf = dev_alloc(CHUNK);
 	uint32_t bsize = res->sb.bsize;
-	int error = buf == NULL ?
-	    ENOMEM :
-	    write_superblock(dev, res->plan, bsize, "fsck_", buf);
+	struct dev *old = NULL;
+	bool only_replays;
+	int error;
 
+	if (buf == NULL)
+		return ENOMEM;
+	only_replays = res->findings == 0 && !res->recounted &&
+	    dev_overlay(dev, CHECK_MEMORY, &old) == 0 &&
+	    keep_old_blocks(dev, res, old, buf) == 0;
+	error = write_superblock(dev, res->plan, bsize, "fsck_", buf);
 	for (enum phase p = PHASE_BLOCKS; p < PHASES && error == 0; p++)
 		error = write_phase(dev, res->plan, bsize, p, buf);
 	if (error == 0)
 		error = write_superblock(dev, res->plan, bsize, "lock_", buf);
+	else if (only_replays &&
+	    (held_reason(error) != NULL || is_medium_error(error)))
+		(void)remove_mark(dev, old, bsize, buf);
+	dev_close(old);
 	dev_free(buf);
 	return error;
 }

@@ -21,7 +21,7 @@ const char *undo_find_obstacle(const char *path);
  * EEXIST: there is an obstacle.
  */
 int	 undo_save(const char *path, struct dev *, const struct check_result *);
-/* Writes the plan. */
+/* Writes the plan.  A failure leaves mounts blocked, except under undo.6. */
 int	 undo_commit(struct dev *, const struct check_result *);
 /*
  * Loads the file into a new overlay on the device, which the caller closes.

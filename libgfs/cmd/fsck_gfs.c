@@ -208,6 +208,7 @@ commit_repairs(struct fsck *f, const struct check_result *res)
 	const char *path = undo_path(f, &res->sb);
 	/* A replay alone can be repeated, and must not replace an undo file. */
 	bool save = !f->no_undo && (res->findings > 0 || res->recounted);
+	struct sb sb;
 	int error;
 
 	if (f->old != NULL && restore_blocks(f, f->old, false) != FSCK_CLEAN)
@@ -222,7 +223,14 @@ commit_repairs(struct fsck *f, const struct check_result *res)
 		    path, strerror(error));
 	if (f->old == NULL && guard_begin(f->g, f->why, sizeof(f->why)) != 0)
 		return print_status(f, FSCK_FAILED, "%s", f->why);
-	if ((error = undo_commit(dev, res)) != 0)
+	error = undo_commit(dev, res);
+	if (error != 0 && res->findings == 0 && read_superblock(dev, &sb) &&
+	    !blocks_mounts(&sb))
+		return print_status(f, FSCK_FAILED,
+		    "cannot write: %s; there is no damage, and mount -o ro can "
+		    "read the files; try again when the disk accepts writes",
+		    guard_strerror(f->g, error));
+	if (error != 0)
 		return write_failed(f, error);
 	if (res->findings == 0 && f->old == NULL)
 		return print_status(f, FSCK_CLEAN, "no damage; %s",
@@ -266,7 +274,7 @@ tell_losses(const struct fsck *f, const struct check_result *res)
 		    res->lost_bytes);
 	if (res->lost_journal)
 		(void)print_status(f, FSCK_DAMAGED,
-		    "the repair loses a journal, and with it the last "
+		    "the repair loses a journal or a part of it, and may lose "
 		    "changes of its node unless that node had unmounted");
 }
 

@@ -45,6 +45,7 @@ struct journal {
 	uint64_t looked;
 	struct log_header head;
 	bool head_known;
+	struct bad_block bad;
 };
 
 /* Bisection: journals that were added later may be in many pieces. */
@@ -86,6 +87,21 @@ uint64_t *
 jindex_checked_at(struct journal *j)
 {
 	return &j->looked;
+}
+
+struct bad_block *
+jindex_bad_block(struct journal *j)
+{
+	return &j->bad;
+}
+
+const struct bad_block *
+jindex_find_bad_block(const struct gfs *fs, unsigned jid, int error)
+{
+	if (!is_medium_error(error) || jid >= fs->njournals ||
+	    fs->journals[jid]->bad.addr == 0)
+		return NULL;
+	return &fs->journals[jid]->bad;
 }
 
 void

@@ -8,6 +8,8 @@
 
 #include "libgfs/common/fs.h"
 
+struct journal;
+
 /* The reason for EUCLEAN. */
 enum journal_fault {
 	JOURNAL_FAULT_DAMAGED,
@@ -15,6 +17,20 @@ enum journal_fault {
 	JOURNAL_FAULT_STALE,	/* stale.2 */
 	JOURNAL_FAULT_SUSPECT	/* stale.5 */
 };
+
+/* The block whose medium error has stopped a replay. */
+struct bad_block {
+	uint64_t		 addr;		/* on the device; 0: none */
+	const char		*role;		/* for "block N, ROLE" */
+	bool			 write;
+};
+
+bool	 is_medium_error(int error);
+/* That of a mount's last replay of this journal. */
+struct bad_block *jindex_bad_block(struct journal *);
+/* The same if that block has caused this error of the replay; else NULL. */
+const struct bad_block *jindex_find_bad_block(const struct gfs *, unsigned jid,
+	    int error);
 
 struct journal_file {
 	struct env		*env;
@@ -28,8 +44,15 @@ struct journal_file {
 	bool			 skip_spent;	/* stale.7 */
 	/* NULL, or called for each block that is replayed under R9. */
 	void			(*garbled)(void *arg, uint64_t blkno);
+	/* For a replay: this block may lack a change; salvage.c. */
+	void			(*lost)(void *arg, uint64_t blkno);
+	/* For a replay: false forbids this image in doubt; salvage.6. */
+	bool			(*may_guess)(void *arg, uint64_t blkno,
+				    bool jdata);
 	void			*arg;
 	/* Results. */
+	struct bad_block	 bad;		/* the first loss */
+	uint32_t		 closed;	/* blocks to the new head */
 	bool			 spent;		/* stale.7 */
 	bool			 doubtful;	/* replayed only if not wary */
 	uint64_t		 latest;	/* ns: its last header */
@@ -47,7 +70,6 @@ struct journal_file {
  */
 int	 journal_file_read(struct journal_file *, bool replay);
 /* The part of that in recovery.c. */
-struct journal;
 int	 recovery_read_file(struct gfs *, const struct journal *,
 	    struct journal_file *, bool replay);
 

@@ -50,6 +50,7 @@
 #include <unistd.h>
 
 #include "host/machine.h"
+#include "journal_file.h"
 #include "log_int.h"
 #include "mmp.h"
 
@@ -341,6 +342,7 @@ int
 mmp_first(struct gfs *fs, char *why, size_t whylen)
 {
 	struct heads v = { .n = fs->njournals };
+	bool readable = true;
 	unsigned i;
 	int error = 0;
 
@@ -355,12 +357,17 @@ mmp_first(struct gfs *fs, char *why, size_t whylen)
 			v.h[i].flags = GFS2_LOG_HEAD_UNMOUNT;
 			error = 0;
 		}
+		/* The last readable header counts; replay names the block. */
+		if (is_medium_error(error)) {
+			readable = false;
+			error = 0;
+		}
 	}
 	if (error == 0)
 		error = check_groups(fs, &v, why, whylen);
 	/* Saves replay a second search for the heads. */
 	for (i = 0; i < v.n && error == 0; i++)
-		if (v.h[i].seq != 0)
+		if (v.h[i].seq != 0 && readable)
 			jindex_keep_head(fs->journals[i], &v.h[i]);
 	free(v.h);
 	return error;

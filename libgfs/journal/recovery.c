@@ -20,7 +20,8 @@
  *	    memory is bounded by the size of the journal;
  *	R5  a mount whose replay could not write or flush goes no further: the
  *	    write may land when another node has replayed the journal and gone
- *	    on, and the flush may have lost what this mount itself had written;
+ *	    on, and the flush may have lost what this mount itself had written.
+ *	    Only a write that the disk itself has refused may be repeated;
  *	R6  every writer numbers its headers consecutively, so a gap in the
  *	    active log means that the disk shows older contents there;
  *	R7  the numbers in a sound journal rise up to the head, fall once, and
@@ -31,10 +32,19 @@
  *	R9  images with a wrong checksum (log_sum.h) are reported and replayed:
  *	    most of them are right, and the rest of the log depends on them;
  *	R10 a search may begin at any header.  In a large journal it begins at
- *	    the highest of some samples, if these are in the order of R7.
+ *	    the highest of some samples, if these are in the order of R7;
+ *	R11 the device is flushed before anything relies on the head: its writer
+ *	    may have ended between that header and the flush;
+ *	R12 a header stands where the descriptors behind the previous one end.
+ *	    So an unreadable block can be the head only if the descriptors
+ *	    behind the highest readable header lead to it.  A replay leaves no
+ *	    such block;
+ *	R13 a replay passes an unreadable block only if R2 skips its image, or
+ *	    if the numbers of R6 prove that it is a header.  Any other stops a
+ *	    mount, and is a loss for the checker (salvage.c).
  *
- * Transitions: find head -> (clean: done) -> scan tail..head -> resolve
- *	-> compare with home -> write home -> flush -> clean header
+ * Transitions: find head -> flush -> (clean: done) -> scan tail..head
+ *	-> resolve -> compare with home -> write home -> flush -> clean header
  */
 
 #include <errno.h>
@@ -43,7 +53,6 @@
 #include "recovery_int.h"
 
 enum {
-	REQUEST_BYTES = 1024 * 1024,
 	WINDOW_REQUESTS = 16, /* in flight */
 	SAMPLE_BYTES = 64 * 1024,
 	BEHIND_BYTES = 64 * 1024 /* the least that a search reads past a fall */
@@ -55,7 +64,9 @@ struct search {
 	uint64_t first, last;	/* numbers */
 	uint64_t latest;	/* time */
 	bool found, fallen;
-	bool disordered; /* R7 */
+	bool disordered;     /* R7 */
+	uint32_t unreadable; /* blocks */
+	uint32_t hidden; /* R12: from the head to a possible later one, or 0 */
 };
 
 /* The blocks that are read, or written home, at one time. */
@@ -66,36 +77,6 @@ window_blocks(const struct gfs *fs, const struct journal *j)
 
 	return MIN(MAX(jindex_blocks(j) / 16, request),
 	    WINDOW_REQUESTS * request);
-}
-
-/* Starts to read n blocks of the journal from block first on, without a wrap. */
-static void
-submit_reads(struct gfs *fs, const struct journal *j, uint32_t first,
-    uint32_t n, uint8_t *buf, struct iobatch *batch)
-{
-	uint32_t i, k;
-	uint64_t at;
-
-	for (i = 0; i < n; i += k) {
-		at = jindex_map(j, first + i);
-		for (k = 1; i + k < n && k << fs->bshift < REQUEST_BYTES; k++)
-			if (jindex_map(j, first + i + k) != at + k)
-				break;
-		dev_submit(fs->dev, IO_READ, at << fs->bshift,
-		    buf + ((size_t)i << fs->bshift), (size_t)k << fs->bshift,
-		    batch);
-	}
-}
-
-static int
-read_blocks(struct gfs *fs, const struct journal *j, uint32_t first, uint32_t n,
-    uint8_t *buf)
-{
-	struct iobatch batch;
-
-	iobatch_init(&batch);
-	submit_reads(fs, j, first, n, buf, &batch);
-	return env_io_wait(fs->env, &batch);
 }
 
 static uint64_t
@@ -134,7 +115,7 @@ estimate_head(struct gfs *fs, const struct journal *j)
 		return 0;
 	iobatch_init(&batch);
 	for (uint32_t i = 0; i < n; i++)
-		submit_reads(fs, j, i * step, len,
+		journal_submit_reads(fs, j, i * step, len,
 		    buf + (size_t)i * SAMPLE_BYTES, &batch);
 	if (env_io_wait(fs->env, &batch) != 0)
 		n = 0;
@@ -174,11 +155,11 @@ search_head(struct gfs *fs, const struct journal *j, uint32_t from, bool full,
 		/* The head is mostly near, so the reads begin small. */
 		got = MIN(window, seen + (REQUEST_BYTES >> fs->bshift));
 		got = MIN(got, n - MAX(first, seen));
-		error = read_blocks(fs, j, first, got, buf);
+		error = journal_read(fs, j, first, got, buf);
 		/* The search may end before the bad sector. */
 		if (error != 0 && got << fs->bshift > REQUEST_BYTES) {
 			got = window = REQUEST_BYTES >> fs->bshift;
-			error = read_blocks(fs, j, first, got, buf);
+			error = journal_read(fs, j, first, got, buf);
 		}
 		if (error != 0)
 			break;
@@ -188,6 +169,7 @@ search_head(struct gfs *fs, const struct journal *j, uint32_t from, bool full,
 				   lh_peek(&h, p, first + i);
 			if (e == OD_OK)
 				note_header(s, &h);
+			s->unreadable += journal_is_unreadable(p);
 			behind += s->fallen ? fs->bsize : 0;
 		}
 	}
@@ -203,7 +185,7 @@ confirmed(struct gfs *fs, const struct journal *j, struct log_header *h)
 	uint8_t *p = dev_alloc(fs->bsize);
 	bool good;
 
-	good = p != NULL && read_blocks(fs, j, at, 1, p) == 0 &&
+	good = p != NULL && journal_read(fs, j, at, 1, p) == 0 &&
 	    lh_decode(h, p, fs->bsize, at) == OD_OK;
 	dev_free(p);
 	return good;
@@ -224,7 +206,7 @@ has_rivals(const struct search *s)
 
 /* With sure set, a dirty head comes from the full search. */
 static int
-find_head(struct gfs *fs, const struct journal *j, uint32_t from, bool sure,
+find_highest(struct gfs *fs, const struct journal *j, uint32_t from, bool sure,
     struct search *s)
 {
 	uint64_t seq;
@@ -257,6 +239,17 @@ find_head(struct gfs *fs, const struct journal *j, uint32_t from, bool sure,
 	return error;
 }
 
+static int
+find_head(struct gfs *fs, const struct journal *j, uint32_t from, bool sure,
+    struct search *s)
+{
+	int error = find_highest(fs, j, from, sure, s);
+
+	if (error != 0 || s->unreadable == 0)
+		return error;
+	return journal_follow_chain(fs, j, s->head.blkno, NULL, &s->hidden);
+}
+
 int
 recovery_head_from(struct gfs *fs, const struct journal *j, uint32_t from,
     struct log_header *out)
@@ -265,7 +258,15 @@ recovery_head_from(struct gfs *fs, const struct journal *j, uint32_t from,
 	int error = find_head(fs, j, from, false, &s);
 
 	*out = s.head;
-	return error;
+	if (error != 0 || s.hidden == 0)
+		return error;
+	gfs_log(fs,
+	    "journal at inode %llu: block %llu of the disk is unreadable, and "
+	    "may be its head",
+	    (unsigned long long)jindex_inode(j),
+	    (unsigned long long)jindex_map(j,
+		(s.head.blkno + s.hidden) % jindex_blocks(j)));
+	return ENODATA;
 }
 
 /* The number of the header in this block; 0 if the block is no header. */
@@ -274,8 +275,10 @@ seq_at(struct gfs *fs, const struct journal *j, uint32_t at, uint64_t *seq)
 {
 	uint8_t *p = dev_alloc(fs->bsize);
 	struct log_header h;
-	int error = p == NULL ? ENOMEM : read_blocks(fs, j, at, 1, p);
+	int error = p == NULL ? ENOMEM : journal_read(fs, j, at, 1, p);
 
+	if (error == 0 && journal_is_unreadable(p))
+		error = ENODATA;
 	*seq =
 	    error == 0 && lh_decode(&h, p, fs->bsize, at) == OD_OK ? h.seq : 0;
 	dev_free(p);
@@ -312,7 +315,7 @@ replay_block(struct replay *r, uint32_t pos, const uint8_t **out)
 		r->win_first = blk;
 		len = MIN(window_blocks(fs, r->j), n - blk);
 		len = MIN(len, pos < r->len ? r->len - pos : 1);
-		error = read_blocks(fs, r->j, blk, len, r->win);
+		error = journal_read(fs, r->j, blk, len, r->win);
 		if (error != 0) {
 			gfs_log(fs, "journal %u: cannot read block %u: %s",
 			    r->jid, blk, strerror(error));
@@ -324,12 +327,15 @@ replay_block(struct replay *r, uint32_t pos, const uint8_t **out)
 	return 0;
 }
 
-/* R5.  A full or protected array may accept the write later (held.1). */
+/* R5.  The disk may accept a refused write later (held.1). */
 static int
-replay_wrote(struct gfs *fs, int error)
+replay_wrote(struct replay *r, uint64_t blkno, int error)
 {
-	if (error != 0 && held_reason(error) == NULL)
-		gfs_disk_failed(fs, "write to the device", error);
+	if (is_medium_error(error))
+		*r->bad =
+		    (struct bad_block){ blkno, "which it must write", true };
+	else if (error != 0 && held_reason(error) == NULL)
+		gfs_disk_failed(r->fs, "write to the device", error);
 	return error;
 }
 
@@ -383,8 +389,9 @@ copy_image(struct replay *r, const struct item *it, struct images *v)
 
 /* Neighbours on the disk go out in one request. */
 static int
-write_images(struct gfs *fs, const struct images *v)
+write_images(struct replay *r, const struct images *v)
 {
+	struct gfs *fs = r->fs;
 	struct iobatch batch;
 	size_t i, k;
 	int error;
@@ -401,7 +408,14 @@ write_images(struct gfs *fs, const struct images *v)
 	error = env_io_wait(fs->env, &batch);
 	for (i = 0; i < v->n; i++)
 		cache_patch(fs, v->homes[i], v->data + (i << fs->bshift));
-	return replay_wrote(fs, error);
+	if (!is_medium_error(error))
+		return replay_wrote(r, 0, error);
+	/* Single writes show which block is bad. */
+	for (i = 0, error = 0; i < v->n && error == 0; i++)
+		error = replay_wrote(r, v->homes[i],
+		    dev_write(fs->dev, v->homes[i] << fs->bshift,
+			v->data + (i << fs->bshift), fs->bsize));
+	return error;
 }
 
 /* Writes the images that count, a window at a time; each block has one (R2). */
@@ -423,7 +437,7 @@ write_home(struct replay *r)
 			if (!r->items[i].skip)
 				error = copy_image(r, &r->items[i], &v);
 		if (error == 0)
-			error = write_images(fs, &v);
+			error = write_images(r, &v);
 	}
 	free(v.homes);
 	dev_free(v.data);
@@ -431,9 +445,10 @@ write_home(struct replay *r)
 }
 
 static int
-clean_header(struct gfs *fs, const struct journal *j, unsigned jid,
-    const struct log_header *head)
+clean_header(struct replay *r, const struct log_header *head)
 {
+	struct gfs *fs = r->fs;
+	const struct journal *j = r->j;
 	struct log_header h;
 	uint64_t wall = env_wall_ns(fs->env);
 	bool fua = held_allows_fua(fs);
@@ -454,10 +469,11 @@ clean_header(struct gfs *fs, const struct journal *j, unsigned jid,
 	h.mark = head->mark;
 	if (h.mark.session != 0)
 		h.mark.session = OD_MARK_NOBODY;
-	lh_encode(&h, p, fs->bsize, jid);
+	lh_encode(&h, p, fs->bsize, r->jid);
+	/* R3: stable before anything says that it is. */
 	error = replay_flush(fs);
 	if (error == 0)
-		error = replay_wrote(fs,
+		error = replay_wrote(r, h.addr,
 		    (fua ? dev_write_fua : dev_write)(fs->dev,
 			h.addr << fs->bshift, p, fs->bsize));
 	if (error == 0 && !fua)
@@ -466,63 +482,114 @@ clean_header(struct gfs *fs, const struct journal *j, unsigned jid,
 	return error;
 }
 
+/*
+ * R12: writes a clean header into each readable block behind the head, until no
+ * unreadable block can be a later head.  Mostly one header is enough.
+ */
 static int
-replay_dirty(struct gfs *fs, const struct journal *j, unsigned jid,
-    const struct search *s, struct journal_file *file)
+close_log(struct replay *r, const struct search *s)
+{
+	uint32_t n = jindex_blocks(r->j), next, hidden;
+	struct log_header last = s->head;
+	uint64_t seq;
+	int error;
+
+	for (uint32_t i = 1; i < n; i++, last.seq++, last.blkno = next) {
+		next = (last.blkno + 1) % n;
+		if ((i > 1 || s->hidden != 0) &&
+		    seq_at(r->fs, r->j, next, &seq) == ENODATA)
+			continue;
+		if ((error = clean_header(r, &last)) != 0)
+			return error;
+		if (r->file != NULL)
+			r->file->closed = i;
+		/* The journal is clean, so a failed read fails nothing. */
+		(void)journal_follow_chain(r->fs, r->j, next, NULL, &hidden);
+		if (i > s->hidden && hidden == 0)
+			break;
+	}
+	return 0;
+}
+
+static int
+replay_dirty(struct replay *r, const struct search *s)
 {
 	const struct log_header *head = &s->head;
-	struct replay r = { .fs = fs,
-		.j = j,
-		.jid = jid,
-		.seq = head->seq,
-		.file = file,
-		.latest = s->latest };
+	struct gfs *fs = r->fs;
+	uint64_t seq;
 	int error;
 
 	if (!dev_permitted(fs->dev)) {
 		gfs_log(fs,
 		    "journal %u is dirty and cannot be replayed on a "
 		    "read-only device",
-		    jid);
+		    r->jid);
 		return EROFS;
 	}
-	if (head->tail >= jindex_blocks(j)) {
+	if (head->tail >= jindex_blocks(r->j)) {
 		gfs_log(fs, "journal %u: the tail %u is not in the journal",
-		    jid, head->tail);
+		    r->jid, head->tail);
 		return EUCLEAN;
 	}
-	r.tail = head->tail;
-	r.len =
-	    (head->blkno + jindex_blocks(j) - head->tail) % jindex_blocks(j);
-	RB_INIT(&r.blocks);
-	r.win = dev_alloc((size_t)window_blocks(fs, j) << fs->bshift);
-	error = r.win == NULL ? ENOMEM : replay_scan(&r);
-	if (error == 0) {
-		replay_resolve(&r);
-		error = stale_check(&r);
-	}
+	/* R11: the disk may have lost its cache before the flush. */
+	if ((error = seq_at(fs, r->j, head->blkno, &seq)) != 0 || seq != r->seq)
+		return error != 0 ? error : EIO;
+	RB_INIT(&r->blocks);
+	r->win = dev_alloc((size_t)window_blocks(fs, r->j) << fs->bshift);
+	error = r->win == NULL ? ENOMEM : replay_scan(r);
 	if (error == 0)
-		error = write_home(&r);
-	/* R3: stable before anything says that it is. */
+		error = replay_resolve(r);
+	if (error == 0 && r->loss_end != 0)
+		error = salvage_choose(r);
 	if (error == 0)
-		error = replay_flush(fs);
+		error = stale_check(r);
+	if (error == 0 && r->file == NULL)
+		replay_report_garbled(r);
 	if (error == 0)
-		error = clean_header(fs, j, jid, head);
+		error = write_home(r);
+	if (error == 0)
+		error = close_log(r, s);
 	if (error == 0)
 		gfs_log(fs,
 		    "journal %u: replayed %u of %u blocks, %u "
 		    "revokes",
-		    jid, r.written, r.nitems, r.nrevokes);
-	replay_free(&r);
+		    r->jid, r->written, r->nitems, r->nrevokes);
+	replay_free(r);
 	return error;
 }
 
+/* salvage.4, salvage.7 */
 static int
-replay_found(struct gfs *fs, const struct journal *j, unsigned jid,
-    const struct search *s, struct journal_file *file, bool *replayed)
+lose_head(struct replay *r, const struct search *s)
 {
-	int error;
+	uint32_t hidden;
+	int error = replay_lose(r, r->len + s->hidden, "which may be its head");
 
+	if (error != 0)
+		return error;
+	r->doubt_end = r->loss_end;
+	r->revokes_lost = s->unreadable > 1;
+	return journal_follow_chain(r->fs, r->j, s->head.blkno, r->file,
+	    &hidden);
+}
+
+static int
+replay_found(struct replay *r, const struct search *s, bool *replayed)
+{
+	struct gfs *fs = r->fs;
+	uint32_t n = jindex_blocks(r->j);
+	int error = 0;
+
+	r->seq = s->head.seq;
+	r->latest = s->latest;
+	r->tail = s->head.tail % n;
+	r->len = (s->head.blkno + n - r->tail) % n;
+	if (s->hidden != 0)
+		error = lose_head(r, s);
+	if (error == 0 && dev_permitted(fs->dev))
+		error = replay_flush(fs); /* R11 */
+	if (error != 0)
+		return error;
 	/*
 	 * The head of a mount that died frozen counts as in use (mmp.9).  If this
 	 * mount is frozen too, it comes back after the thaw (freeze.8).
@@ -530,15 +597,15 @@ replay_found(struct gfs *fs, const struct journal *j, unsigned jid,
 	if ((s->head.flags & (LHF_UNMOUNT | LHF_FREEZE)) ==
 		(LHF_UNMOUNT | LHF_FREEZE) &&
 	    gate_try(fs)) {
-		error = clean_header(fs, j, jid, &s->head);
+		error = close_log(r, s);
 		gate_leave(fs);
 		return error;
 	}
 	if (s->head.flags & GFS2_LOG_HEAD_UNMOUNT)
-		return 0;
-	error = replay_dirty(fs, j, jid, s, file);
+		return s->hidden != 0 ? close_log(r, s) : 0;
+	error = replay_dirty(r, s);
 	if (error != 0) {
-		gfs_log(fs, "journal %u: not replayed: %s", jid,
+		gfs_log(fs, "journal %u: not replayed: %s", r->jid,
 		    strerror(error));
 		return error;
 	}
@@ -550,20 +617,22 @@ int
 recovery_replay_open(struct gfs *fs, struct journal *j, unsigned jid,
     bool *replayed)
 {
+	struct replay r = { fs, j, jid, .bad = jindex_bad_block(j) };
 	struct search s = { .found = false };
 	int error = 0;
 
 	*replayed = false;
+	r.bad->addr = 0;
 	if (!jindex_take_head(j, &s.head))
-		error = recovery_head(fs, j, &s.head);
-	return error != 0 ? error :
-			    replay_found(fs, j, jid, &s, NULL, replayed);
+		error = find_head(fs, j, estimate_head(fs, j), false, &s);
+	return error != 0 ? error : replay_found(&r, &s, replayed);
 }
 
 int
 recovery_read_file(struct gfs *fs, const struct journal *j,
     struct journal_file *f, bool replay)
 {
+	struct replay r = { fs, j, f->jid, .file = f, .bad = &f->bad };
 	struct search s;
 	bool replayed;
 	int error = find_head(fs, j, 0, true, &s);
@@ -575,7 +644,7 @@ recovery_read_file(struct gfs *fs, const struct journal *j,
 						JOURNAL_FAULT_DAMAGED;
 	if (error != 0 || !replay)
 		return error;
-	return replay_found(fs, j, f->jid, &s, f, &replayed);
+	return replay_found(&r, &s, &replayed);
 }
 
 int

@@ -90,7 +90,7 @@ compare_again(const struct replay *r, const struct item *it, uint8_t *p,
 		compare_home(r, it, p, s);
 	else
 		s->needed = true;
-	return error == ENODATA || error == EILSEQ ? 0 : error;
+	return is_medium_error(error) ? 0 : error;
 }
 
 static int

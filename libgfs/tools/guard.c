@@ -31,6 +31,7 @@
 
 #include "base/sanitize.h"
 #include "libgfs/format/layout.h"
+#include "libgfs/journal/journal_file.h"
 #include "libgfs/journal/mmp.h"
 #include "libgfs/volume/in_memory.h"
 #include "guard_int.h"
@@ -131,11 +132,14 @@ read_heads(struct guard *g, struct log_header **heads, unsigned *n)
 	if (fs == NULL)
 		return 0;
 	*heads = calloc(fs->njournals, sizeof(**heads));
-	for (; *heads != NULL && *n < fs->njournals; (*n)++)
-		if (recovery_head(fs, fs->journals[*n], &(*heads)[*n]) != 0)
-			(*heads)[*n] =
-			    (struct log_header){ .flags =
-						     GFS2_LOG_HEAD_UNMOUNT };
+	for (; *heads != NULL && *n < fs->njournals; (*n)++) {
+		struct log_header *h = &(*heads)[*n];
+		int error = recovery_head(fs, fs->journals[*n], h);
+
+		/* The last readable header still shows who uses the journal. */
+		if (error != 0 && (!is_medium_error(error) || h->seq == 0))
+			*h = (struct log_header){ .flags = LHF_UNMOUNT };
+	}
 	(void)gfs_unmount(fs);
 	return *heads == NULL ? guard_say(g, ENOMEM, "out of memory") : 0;
 }

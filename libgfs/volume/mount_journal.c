@@ -10,6 +10,7 @@
 #include <errno.h>
 #include <stdio.h>
 
+#include "libgfs/journal/journal_file.h"
 #include "libgfs/journal/mmp.h"
 #include "mounting.h"
 
@@ -125,8 +126,18 @@ static int
 explain_replay(struct mounting *m, unsigned jid, int error)
 {
 	struct gfs *fs = m->fs;
+	const struct bad_block *bad = jindex_find_bad_block(fs, jid, error);
 
-	if (error == EROFS)
+	m->advised |= bad != NULL;
+	if (bad != NULL)
+		snprintf(m->why, m->whylen,
+		    "journal %u cannot be replayed: medium error in block %llu, "
+		    "%s; %s",
+		    jid, (unsigned long long)bad->addr, bad->role,
+		    bad->write ?
+			"repair the disk, or copy it to another one" :
+			"unmount the volume on all nodes and run fsck.gfs, which names the loss");
+	else if (error == EROFS)
 		snprintf(m->why, m->whylen,
 		    "journal %u is dirty and the mount is read-only, like "
 		    "those of the other nodes: mount the volume read-write "

@@ -44,7 +44,7 @@
 #include <errno.h>
 #include <stdio.h>
 
-#include "libgfs/common/fs.h"
+#include "libgfs/journal/journal_file.h"
 
 #define GEN_DISABLED   UINT32_MAX /* set by tools/guard_cluster.c */
 #define ENTER_PAUSE_US 15000
@@ -510,6 +510,21 @@ merge_bits(struct recover *r, uint32_t start, uint64_t *bits)
 	return write;
 }
 
+/* False if no single block has stopped the replay. */
+static bool
+report_bad_block(struct gfs *fs, unsigned jid, int error)
+{
+	const struct bad_block *bad = jindex_find_bad_block(fs, jid, error);
+
+	if (bad != NULL)
+		fault_report(fs, bad->write ? LM_REFUSED : LM_UNREADABLE,
+		    jindex_inode(fs->journals[jid]),
+		    "all nodes wait for the replay of journal %u: medium error "
+		    "in block %llu, %s",
+		    jid, (unsigned long long)bad->addr, bad->role);
+	return bad != NULL;
+}
+
 static void
 replay_failed(struct recover *r, unsigned jid, int error)
 {
@@ -517,7 +532,8 @@ replay_failed(struct recover *r, unsigned jid, int error)
 	r->failed_error = error;
 	if (error == EBADE)
 		gfs_disk_failed(r->fs, "replay a journal", error);
-	if (!r->fs->withdrawn && disk_remedy(error) != NULL)
+	if (!r->fs->withdrawn && !report_bad_block(r->fs, jid, error) &&
+	    disk_remedy(error) != NULL)
 		fault_report(r->fs,
 		    held_reason(error) != NULL ? LM_REFUSED : LM_UNREADABLE, 0,
 		    "all nodes wait for the replay of journal %u: %s", jid,

@@ -9,10 +9,11 @@
  *
  *	0	a block of the journal as it is
  *	1	the same as a log header whose checksums are right
- *	2, 3	nothing
+ *	2	nothing
+ *	3	nothing; the block is unreadable
  *
  * A log that is accepted names blocks of the volume only and images inside the
- * log, and of each block no image counts but the last.
+ * log, and of each block no image counts but the last, which is readable.
  */
 
 #include <stdio.h>
@@ -30,6 +31,7 @@
 #define LH_CRC_AT  48
 
 static uint8_t (*journal)[BSIZE]; /* each input has its own */
+static bool unreadable[BLOCKS];
 
 /* The rest of libgfs, as far as it is asked for. */
 
@@ -38,6 +40,44 @@ replay_block(struct replay *r, uint32_t pos, const uint8_t **out)
 {
 	*out = journal[(r->tail + pos) % BLOCKS];
 	return 0;
+}
+
+bool
+journal_is_unreadable(const uint8_t *block)
+{
+	return unreadable[(block - journal[0]) / BSIZE];
+}
+
+uint64_t
+jindex_map(const struct journal *j, uint32_t blk)
+{
+	return VOLUME + blk;
+}
+
+uint64_t
+jindex_inode(const struct journal *j)
+{
+	abort();
+}
+
+void
+fault_report(struct gfs *fs, enum lm_fault_kind kind, uint64_t inode,
+    const char *fmt, ...)
+{
+	abort();
+}
+
+/* Only the checker reads home blocks. */
+void *
+dev_alloc(size_t len)
+{
+	abort();
+}
+
+int
+dev_read(struct dev *d, uint64_t offset, void *buf, size_t len)
+{
+	abort();
 }
 
 uint32_t
@@ -78,6 +118,7 @@ take(const struct rig_op *op)
 {
 	unsigned at = op->arg % BLOCKS;
 
+	unreadable[at] |= (op->op & 3) == 3;
 	if ((op->op & 2) != 0)
 		return;
 	memcpy(journal[at], op->data, MIN(op->len, (size_t)BSIZE));
@@ -95,6 +136,7 @@ judge(const struct replay *r)
 	for (i = 0; i < r->nitems; i++) {
 		it = &r->items[i];
 		ASSERT(it->pos < r->len);
+		ASSERT(it->skip || !unreadable[(r->tail + it->pos) % BLOCKS]);
 		ASSERT(it->blkno >= FIRST && it->blkno < VOLUME);
 		ASSERT(i == 0 || it->pos > r->items[i - 1].pos);
 		for (k = i + 1; k < r->nitems && !it->skip; k++)
@@ -106,12 +148,14 @@ int
 LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
 {
 	struct gfs *fs = calloc(1, sizeof(*fs));
-	struct replay r = { .fs = fs };
+	struct bad_block bad = { .addr = 0 };
+	struct replay r = { .fs = fs, .bad = &bad };
 	struct rig_op op;
 	struct rbuf in;
 
 	journal = calloc(BLOCKS, BSIZE);
 	ASSERT(fs != NULL && journal != NULL);
+	memset(unreadable, 0, sizeof(unreadable));
 	fs->bsize = BSIZE;
 	fs->bshift = 9;
 	RB_INIT(&r.blocks);
@@ -120,10 +164,8 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
 	r.len = rbuf_u8(&in) % BLOCKS;
 	while (rig_next(&in, &op))
 		take(&op);
-	if (replay_scan(&r) == 0) {
-		replay_resolve(&r);
+	if (replay_scan(&r) == 0 && replay_resolve(&r) == 0)
 		judge(&r);
-	}
 	replay_free(&r);
 	free(journal);
 	free(fs);

@@ -583,21 +583,55 @@ replay_fenced_body(void)
 }
 PAIR_CASE(replay_fenced)
 
+/* The root's dinode has the name of the new file. */
 static void
 replay_bad_write_body(void)
 {
-	start_replay((struct disk){ WRITES, .error = ENODATA });
-	expect_replay_ended(HOLD_END_DISK);
+	uint64_t root = pair.root[0]->addr;
+	char block[32];
+
+	(void)snprintf(block, sizeof(block), "block %llu,",
+	    (unsigned long long)root);
+	start_replay(
+	    (struct disk){ WRITES, root, .error = ENODATA, .second = EILSEQ });
+	ATF_REQUIRE(!fs->withdrawn && fs->recovering && disk.failed > 4);
+	ATF_REQUIRE_MATCH(block, reported(LM_REFUSED)->cause);
+	gfs_iput(pair_find(pair.root[0], "g"));
+	fs = NULL;
 }
 PAIR_CASE(replay_bad_write)
 
+/* A medium error must not hide the write in doubt beside it. */
+static void
+replay_doubt_body(void)
+{
+	start_replay((struct disk){ WRITES, .error = ENODATA, .second = EIO });
+	expect_replay_ended(HOLD_END_DISK);
+}
+PAIR_CASE(replay_doubt)
+
+static void
+replay_bad_flush_body(void)
+{
+	start_replay((struct disk){ OP(IO_FLUSH), .error = ENODATA });
+	expect_replay_ended(HOLD_END_DISK);
+}
+PAIR_CASE(replay_bad_flush)
+
+/* The next commit of node 1 begins with a descriptor. */
 static void
 replay_bad_read_body(void)
 {
-	start_replay((struct disk){ OP(IO_READ),
-	    jindex_map(pair.fs[0]->journals[1], 0), .error = ENODATA });
+	uint64_t bad =
+	    jindex_map(pair.fs[0]->journals[1], pair.fs[1]->log->head);
+	char block[32];
+
+	(void)snprintf(block, sizeof(block), "block %llu,",
+	    (unsigned long long)bad);
+	start_replay((struct disk){ OP(IO_READ), bad, .error = ENODATA });
 	ATF_REQUIRE(reported(LM_UNREADABLE) != NULL);
 	ATF_REQUIRE_MATCH("all nodes wait", reported(LM_UNREADABLE)->cause);
+	ATF_REQUIRE_MATCH(block, reported(LM_UNREADABLE)->cause);
 	gfs_iput(pair_find(pair.root[0], "g"));
 	fs = NULL;
 }
@@ -867,6 +901,8 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, replay_flush_alone);
 	ATF_TP_ADD_TC(tp, replay_fenced);
 	ATF_TP_ADD_TC(tp, replay_bad_write);
+	ATF_TP_ADD_TC(tp, replay_doubt);
+	ATF_TP_ADD_TC(tp, replay_bad_flush);
 	ATF_TP_ADD_TC(tp, replay_bad_read);
 	ATF_TP_ADD_TC(tp, doubt_in_body);
 	ATF_TP_ADD_TC(tp, taken_over);

@@ -16,6 +16,7 @@
 
 #include "libgfs/common/fs.h"
 #include "libgfs/glock/glock_work.h"
+#include "libgfs/journal/journal_file.h"
 #include "regress/rig/gfs/lock_sim.h"
 
 enum {
@@ -179,6 +180,12 @@ uint64_t
 jindex_inode(const struct journal *j)
 {
 	return j->addr;
+}
+
+const struct bad_block *
+jindex_find_bad_block(const struct gfs *fs, unsigned jid, int error)
+{
+	return NULL;
 }
 
 /* All are known from the start. */

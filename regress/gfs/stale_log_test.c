@@ -381,6 +381,26 @@ garble_image(int byte)
 	wreck_set(journal + at % JOURNAL, BSIZE - 8, 8, 0);
 }
 
+/* A mount replays the log, and reports the overwritten block until it ends. */
+static void
+expect_damage_report(void *arg)
+{
+	struct lm_state state;
+	struct ginode *ip;
+	char block[32];
+
+	mount_later();
+	ip = open_file("stuffed", 0);
+	(void)snprintf(block, sizeof(block), "blocks.* %llu",
+	    (unsigned long long)ip->addr);
+	gfs_iput(ip);
+	env_sleep(vol_env(), HOUR_US);
+	fault_collect(fs, &state);
+	ATF_REQUIRE(state.ntroubles == 1 && state.troubles->kind == LM_DAMAGED);
+	ATF_REQUIRE_MATCH(block, state.troubles->cause);
+	OK(gfs_unmount(fs));
+}
+
 /* R9: zeroes that a program wrote are no loss, but those of damage are. */
 ATF_TC_WITHOUT_HEAD(garbled_images);
 ATF_TC_BODY(garbled_images, tc)
@@ -396,7 +416,8 @@ ATF_TC_BODY(garbled_images, tc)
 	ATF_REQUIRE_EQ(1, wreck.res.losses);
 	garble_image('S');
 	expect_loss("/stuffed0: a damaged part of the log overwrites 4096 ");
-	expect_files("new", 0); /* a mount replays the log */
+	vol_run(expect_damage_report, NULL);
+	expect_files("new", 0);
 }
 
 /* stale.7: at a crash, the dinodes were home, but the data was not. */

@@ -19,6 +19,17 @@ find_mount_device(const struct health *h, const char *mount)
 	return "?";
 }
 
+/* The mount words the cause; see report_bad_block() in libgfs. */
+static const char *
+choose_next(const char *cause, const char *usual)
+{
+	if (strstr(cause, "medium error in block") == NULL)
+		return usual;
+	return strstr(cause, "must write") != NULL ?
+	    "repair the disk, or unmount the volume on all nodes and copy it" :
+	    "unmount the volume on all nodes, then run fsck.gfs";
+}
+
 /* One line for each fault of the kind: "disk DEVICE FACT FILE: CAUSE". */
 static void
 report_disk(struct health *h, const char *kind, const char *fact,
@@ -30,9 +41,10 @@ report_disk(struct health *h, const char *kind, const char *fact,
 
 	while (next_fault(h, kind, &i, &r)) {
 		file_name(&r, name, sizeof(name));
-		health_report(h, str(&r, "fs"), num(&r, "since_us"), next,
-		    "disk %s %s %s: %s", find_mount_device(h, str(&r, "mount")),
-		    fact, name, str(&r, "cause"));
+		health_report(h, str(&r, "fs"), num(&r, "since_us"),
+		    choose_next(str(&r, "cause"), next), "disk %s %s %s: %s",
+		    find_mount_device(h, str(&r, "mount")), fact, name,
+		    str(&r, "cause"));
 	}
 }
 

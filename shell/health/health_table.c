@@ -173,9 +173,11 @@ static const struct condition table[] = {
 	    "error, or the replay of a journal, which is retried. The "
 	    "condition lasts for ten minutes after the last error.",
 	    { "The pool of a thin disk is full.",
-		"The array has made the disk read-only." },
+		"The array has made the disk read-only.",
+		"A replay must write a bad sector." },
 	    { "Add space to the array, or make the disk writable.",
-		"Resume the guests that have paused." } },
+		"Resume the guests that have paused.",
+		"After a medium error, repair the disk or copy it." } },
 	{ "FS_READ_ERROR", SEV_ERROR, fs_read_error,
 	    "The disk has failed reads. The calls that needed them got "
 	    "EIO; other files work, unless a journal cannot be replayed. "
@@ -185,9 +187,8 @@ static const struct condition table[] = {
 		"All paths to the disk were down, and multipath did not "
 		"queue." },
 	    { "Check the kernel log, the disk and its paths.",
-		"Restore a file that stays unreadable. For a journal, run "
-		"fsck.gfs on a copy of the disk; see \"Disk errors\" in "
-		"mount.gfs(8)." } },
+		"Restore a file that stays unreadable. For a journal, see "
+		"BAD SECTORS IN A JOURNAL in fsck.gfs(8)." } },
 	{ "FS_RECOVERY", SEV_ERROR, fs_recovery,
 	    "A mount has waited ten seconds for the recovery of another "
 	    "node's failed mount. It gets no new locks meanwhile.",
@@ -210,7 +211,8 @@ static const struct condition table[] = {
 		"To find an inode's path once the volume responds: find "
 		"MOUNT -xdev -inum NUMBER." } },
 	{ "FS_DAMAGED", SEV_ERROR, fs_damaged,
-	    "A mount or \"gfs scrub\" on this node has found damaged metadata. "
+	    "A mount or \"gfs scrub\" on this node has found damaged metadata, "
+	    "or has replayed a journal with a wrong checksum. "
 	    "Calls that need this metadata fail; other files work. The "
 	    "condition lasts until the volume is unmounted.",
 	    { "The disk has returned wrong data.",

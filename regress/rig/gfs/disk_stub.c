@@ -226,6 +226,12 @@ gfs_disk_failed(struct gfs *fs, const char *what, int error)
 	gfs_withdraw(fs, "cannot %s: %s", what, strerror(error));
 }
 
+void
+fault_report(struct gfs *fs, enum lm_fault_kind kind, uint64_t inode,
+    const char *fmt, ...)
+{
+}
+
 int
 disk_read_failed(struct glock *gl, uint64_t blkno, int error)
 {
