@@ -122,6 +122,7 @@ parse_mount(struct procfs_mount *m)
 		tail += 3;
 	m->type = next_field(&tail);
 	m->source = next_field(&tail);
+	m->options = next_field(&tail);
 	m->id = strtoul(next_field(&text), NULL, 10);
 	m->parent = strtoul(next_field(&text), NULL, 10);
 	high = strtoul(next_field(&text), &end, 10);
@@ -131,10 +132,9 @@ parse_mount(struct procfs_mount *m)
 	m->dir = next_field(&text);
 	m->read_only = strncmp(next_field(&text), "ro", 2) == 0;
 	m->volume = strcmp(m->type, "gfs2") == 0 ? VOLUME_KERNEL : 0;
-	if ((strcmp(m->type, "fuse.gfs") == 0 ||
-		strcmp(m->type, "fuseblk.gfs") == 0) &&
-	    tail != NULL)
-		m->volume = strstr(tail, ",user_id=0,") != NULL ?
+	if (strcmp(m->type, "fuse.gfs") == 0 ||
+	    strcmp(m->type, "fuseblk.gfs") == 0)
+		m->volume = strstr(m->options, ",user_id=0,") != NULL ?
 		    VOLUME_GFS :
 		    VOLUME_USER_GFS;
 }

@@ -45,6 +45,7 @@ struct procfs_mount {
 	unsigned	 volume;	/* VOLUME_*, or 0 */
 	bool		 read_only;
 	const char	*root, *dir, *type, *source;
+	const char	*options;	/* of the file system */
 	FILE		*table;
 	char		*line;
 	size_t		 size;

@@ -4,7 +4,8 @@
 /*
  * Lists the processes with an open or mapped file, or a working or root
  * directory, on a volume.  Device numbers are compared, so bind mounts and
- * containers count.  Reading /proc may block, so only children call these.
+ * containers count.  Also lists the loop devices, overlays and containers'
+ * mounts that use it.  Reading /proc may block, so only children call these.
  */
 
 #ifndef VOLUME_USERS_H
@@ -13,8 +14,8 @@
 #include "base/buf.h"
 #include "lock_holders.h"
 
-/* The reader has any number of mount points. */
-void	 volume_users(struct rbuf *, const struct lock_holders *, char *text,
+/* The reader has any number of mount points.  True if a process is listed. */
+bool	 volume_users(struct rbuf *, const struct lock_holders *, char *text,
 	    size_t size);
 void	 volume_users_of(const char *dir, char *text, size_t size);
 /*
