@@ -49,6 +49,23 @@ enum hold_end {
 	HOLD_END_FOREIGN	/* mmp.7: another cluster uses the volume */
 };
 
+/* The offset of a u8 enum hold_writes.  Earlier versions leave it 0. */
+#define HOLD_WRITES_AT	63
+
+enum hold_writes {
+	HOLD_WRITES_FINE = 0,
+	HOLD_WRITES_HELD,	/* the array refuses them; the mount retries */
+	HOLD_WRITES_LOST	/* the stop has dropped writes to mappings */
+};
+
+/* Opens a running worker's file, which stays readable after its exit; or -1. */
+int	 hold_open(pid_t worker);
+/* These take that descriptor.  The device is 0 until the mount serves. */
+dev_t	 hold_get_device(int fd);
+bool	 hold_has_held_writes(int fd);
+/* After the worker's exit: has it served, and not written everything? */
+bool	 hold_has_lost_writes(int fd);
+
 /* Call after the worker has exited.  Its parent may still run. */
 enum hold_end hold_end_of(pid_t worker);
 /* A worker rewrites its line each second while its disk does not answer. */

@@ -13,6 +13,7 @@
 
 #include "config/conf_volume.h"
 #include "process/proc.h"
+#include "volume_loops.h"
 #include "volume_unit.h"
 #include "volume_users.h"
 #include "volumes_internal.h"
@@ -136,6 +137,9 @@ run_job(const void *arg, int fd)
 				unit_cancel(path);
 		}
 		_exit(!unit_reload_all());
+	case JOB_FLUSH_LOOPS:
+		loops_flush(v->dev, v->dir, users, sizeof(users));
+		break;
 	case JOB_FIND_USERS:
 		volume_users_of(v->dir, users, sizeof(users));
 		break;

@@ -20,6 +20,7 @@
 #define RETRY_US  UINT64_C(30000000)
 #define SCAN_US	  UINT64_C(50000)
 #define SEARCH_US UINT64_C(3000000)
+#define FLUSH_US  UINT64_C(60000000)
 
 struct volume *
 volume_find(const struct volumes *vs, const char *dir)
@@ -42,6 +43,7 @@ volume_get(struct volumes *vs, const char *dir)
 	if ((v = calloc(1, sizeof(*v))) == NULL)
 		fatal("volumes");
 	(void)strlcpy(v->dir, dir, sizeof(v->dir));
+	v->hold = -1;
 	TAILQ_INSERT_TAIL(&vs->list, v, link);
 	return v;
 }
@@ -57,7 +59,7 @@ volume_set_state(struct volume *v, enum volume_state state)
 	v->by_name = false;
 	v->attempts = 0;
 	v->why[0] = '\0';
-	v->job.next = v->search.next = 0;
+	v->job.next = v->search.next = v->flush.next = 0;
 	v->hides |= state == VOL_MOUNTED; /* until it is checked */
 }
 
@@ -90,6 +92,51 @@ retry_later(struct volumes *vs, struct volume *v, const char *why)
 	v->job.next = clock_boot_us() + delay;
 }
 
+static bool
+refuse_held(struct volumes *vs, struct volume *v)
+{
+	if (v->wish != VOLUME_UNMOUNT || !hold_has_held_writes(v->hold))
+		return false;
+	volume_answer(vs, v, EBUSY,
+	    "refused: the array is full or read-only, so an unmount would lose "
+	    "the held writes of %s; make the array accept writes, or type: "
+	    "umount %s --force",
+	    v->fs, v->fs);
+	return true;
+}
+
+static void
+record_loss(struct volume *v, const char *why)
+{
+	v->unwritten = clock_boot_us();
+	log_warnx("fs %s: unsynced data on %s may be lost: %s", v->fs, v->dir,
+	    why);
+}
+
+/*
+ * A file system in an image keeps data in memory, which the mount cannot write
+ * back by itself.  Returns true when the mount may end.
+ */
+static bool
+flush_loops(struct volumes *vs, struct volume *v)
+{
+	v->dev = hold_get_device(v->hold);
+	if (v->dev == 0)
+		return true;
+	if (v->flush.next == 0) {
+		v->flush.next = clock_boot_us() + FLUSH_US;
+		if (v->flush.pid == 0 &&
+		    !job_start(&v->flush, JOB_FLUSH_LOOPS, vs, v))
+			log_warn("fs %s: cannot flush its loop devices", v->fs);
+	}
+	if (v->flush.pid != 0 && !v->flush.cancelled &&
+	    clock_boot_us() >= v->flush.next) {
+		job_cancel(&v->flush);
+		record_loss(v, "a loop device was not flushed in time");
+	}
+	return v->flush.pid == 0 || v->flush.cancelled;
+}
+
 static void
 finish_job(struct volumes *vs, struct volume *v, const char *error)
 {
@@ -100,6 +147,8 @@ finish_job(struct volumes *vs, struct volume *v, const char *error)
 			    v->fs, error);
 		break;
 	case JOB_FIND_USERS:
+		if (refuse_held(vs, v))
+			break;
 		if (error[0] != '\0')
 			volume_answer(vs, v, EBUSY,
 			    "refused: programs use %s: %s; stop them, or type: "
@@ -139,6 +188,9 @@ volumes_reap(struct volumes *vs)
 	TAILQ_FOREACH(v, &vs->list, link) {
 		if (job_reap(&v->job, error) && !v->job.cancelled)
 			finish_job(vs, v, error);
+		if (job_reap(&v->flush, error) && !v->flush.cancelled &&
+		    error[0] != '\0')
+			record_loss(v, error);
 		if (job_reap(&v->search, v->stale) && v->stale[0] != '\0')
 			v->search.next = clock_boot_us() + SEARCH_US;
 	}
@@ -255,10 +307,15 @@ unmount_volume(struct volumes *vs, struct volume *v)
 			start_job(vs, v, JOB_UNMOUNT_KERNEL);
 	} else if (v->command != 0 && v->worker == 0) {
 		detach_dead_mounts(vs, v);
+		if (v->unwritten >= v->commanded)
+			volume_answer(vs, v, EIO,
+			    "%s is unmounted, but its mount ended before it had "
+			    "written everything; see: log",
+			    v->fs);
 		volume_answer(vs, v, 0,
 		    "%s is unmounted on this node, until: mount %s", v->fs,
 		    v->fs);
-	} else if (v->command != 0)
+	} else if (v->command != 0 && flush_loops(vs, v))
 		mounts_terminate(vs->mounts, v->worker,
 		    "the operator unmounts it");
 }
@@ -311,7 +368,7 @@ is_obsolete(const struct volume *v)
 {
 	return v->entry.name[0] == '\0' && v->state == VOL_UNMOUNTED &&
 	    !v->seen && v->worker == 0 && v->job.pid == 0 &&
-	    v->search.pid == 0 && v->command == 0;
+	    v->search.pid == 0 && v->flush.pid == 0 && v->command == 0;
 }
 
 bool
@@ -323,6 +380,49 @@ volumes_stop_services(const struct volumes *vs)
 		if (v->job.pid != 0 && v->job.kind == JOB_RESTART_UNIT)
 			return true;
 	return false;
+}
+
+static bool
+flush_all_loops(struct volumes *vs)
+{
+	struct volume *v;
+	bool done = true;
+
+	TAILQ_FOREACH(v, &vs->list, link)
+		done = flush_loops(vs, v) && done;
+	return done;
+}
+
+static void
+add_name(const struct volume *v, char *text, size_t size)
+{
+	size_t len = strlen(text);
+
+	snprintf(text + len, size - len, "%s%s", len == 0 ? "" : ",", v->fs);
+}
+
+bool
+volumes_list_held(const struct volumes *vs, char *text, size_t size)
+{
+	const struct volume *v;
+
+	text[0] = '\0';
+	TAILQ_FOREACH(v, &vs->list, link)
+		if (hold_has_held_writes(v->hold))
+			add_name(v, text, size);
+	return text[0] != '\0';
+}
+
+void
+volumes_list_unwritten(const struct volumes *vs, uint64_t since, char *text,
+    size_t size)
+{
+	const struct volume *v;
+
+	text[0] = '\0';
+	TAILQ_FOREACH(v, &vs->list, link)
+		if (v->unwritten > since)
+			add_name(v, text, size);
 }
 
 void
@@ -340,7 +440,8 @@ volumes_update(void *arg)
 		vs->loaded = vs->points;
 	TAILQ_FOREACH(v, &vs->list, link)
 		advance_volume(vs, v);
-	if (vs->must_signal && !volumes_stop_services(vs)) {
+	if (vs->must_signal && !volumes_stop_services(vs) &&
+	    flush_all_loops(vs)) {
 		vs->must_signal = false;
 		mounts_signal(vs->mounts, SIGTERM, vs->suspended);
 	}
@@ -385,6 +486,9 @@ volumes_add_mount(struct volumes *vs, pid_t worker, const char *fs,
 	if (!volume_is_automatic(v) && !v->by_name)
 		(void)strlcpy(v->fs, fs, sizeof(v->fs));
 	v->worker = worker;
+	if (v->hold != -1)
+		close(v->hold);
+	v->hold = hold_open(worker);
 	v->kernel = v->exited = false;
 	v->seen = v->undecided = true;
 	volume_read_command_line(v);
@@ -407,6 +511,12 @@ volumes_end_mount(struct volumes *vs, pid_t worker, bool in_service)
 		v->kernel = v->entry.driver == SIDE_KERNEL;
 		v->exited = in_service;
 		v->end = hold_end_of(worker);
+		if (hold_has_lost_writes(v->hold))
+			record_loss(v,
+			    "its mount ended before it had written everything");
+		if (v->hold != -1)
+			close(v->hold);
+		v->hold = -1;
 		v->lost = clock_boot_us();
 	}
 	update_and_scan(vs);
@@ -532,6 +642,8 @@ volumes_run_command(struct volumes *vs, struct rbuf *r)
 		volume_answer(vs, v, EAGAIN, "a later command has replaced it");
 		v->command = asked.command;
 		v->wish = asked.wish;
+		v->commanded = clock_boot_us();
+		(void)refuse_held(vs, v);
 		if (v->wish == VOLUME_MOUNT &&
 		    (v->state != VOL_MOUNTED || !volume_is_attached(v))) {
 			if (v->state != VOL_WANTED)
@@ -573,6 +685,7 @@ volumes_free(struct volumes *vs)
 
 	TAILQ_FOREACH_SAFE(v, &vs->list, link, next) {
 		job_cancel(&v->search);
+		job_cancel(&v->flush);
 		free(v);
 	}
 	wbuf_free(&vs->saved);

@@ -49,6 +49,11 @@ void	 volumes_end_mount(struct volumes *, pid_t, bool in_service);
 void	 volumes_run_command(struct volumes *, struct rbuf *);
 /* For other nodes: the names of the volumes that are missing for a reason. */
 void	 volumes_list_missing(const struct volumes *, char *text, size_t size);
+/* The volumes whose writes the array refuses; false if there is none. */
+bool	 volumes_list_held(const struct volumes *, char *text, size_t size);
+/* The volumes whose mounts have ended with unwritten data since that time. */
+void	 volumes_list_unwritten(const struct volumes *, uint64_t since,
+	    char *text, size_t size);
 /* After SIGCHLD. */
 void	 volumes_reap(struct volumes *);
 

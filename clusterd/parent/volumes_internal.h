@@ -54,6 +54,7 @@ enum job_kind {
 	JOB_UNMOUNT_KERNEL,
 	JOB_RESTART_UNIT,
 	JOB_RELOAD_UNITS,
+	JOB_FLUSH_LOOPS,
 	JOB_FIND_USERS,		/* fails with their names */
 	JOB_FIND_STALE		/* the same for the users of earlier mounts */
 };
@@ -84,6 +85,10 @@ struct volume {
 	uint64_t	 lost;		/* us; 0: the unit knows of the end */
 	uint64_t	 remounts[REMOUNTS_PER_HOUR];	/* us, oldest first */
 	uint64_t	 disk_failed;	/* us: the last HOLD_END_DISK */
+	int		 hold;		/* the worker's hold file, or -1 */
+	dev_t		 dev;		/* from that file, for the flush */
+	struct job	 flush;		/* its next is the deadline, or 0 */
+	uint64_t	 unwritten;	/* us: a mount last ended with a loss */
 
 	/* The next mount. */
 	struct job	 job;
@@ -94,6 +99,7 @@ struct volume {
 	/* The operator's command that waits for its answer. */
 	uint64_t	 command;	/* 0: none */
 	enum volume_command wish;
+	uint64_t	 commanded;	/* us */
 
 	/* Findings for reports. */
 	struct job	 search;

@@ -112,11 +112,23 @@ report(struct worker *w, int code, const char *text)
 	w->status = -1;
 }
 
+/* For clusterd and umount.gfs.  The file system logs each change. */
+static void
+publish_writes(const struct worker *w)
+{
+	uint8_t now = (uint8_t)shutdown_judge_writes(w->fs), was = 0;
+
+	if (pread(w->hold->fd, &was, 1, HOLD_WRITES_AT) != -1 && was != now)
+		(void)!pwrite(w->hold->fd, &now, 1, HOLD_WRITES_AT);
+}
+
 static void
 gfs_line(void *arg, const char *line)
 {
 	struct worker *w = arg;
 
+	if (w->fs != NULL)
+		publish_writes(w);
 	log_info("%s: %s", w->o->dir, line);
 	if (w->fs == NULL || w->withdrawn || !gfs_withdrawn(w->fs, NULL))
 		return;

@@ -75,6 +75,15 @@ written_mb(int pid)
 	return (unsigned long long)MAX(bytes, 0) / 1000000;
 }
 
+static enum hold_writes
+read_writes(const struct hold *h)
+{
+	uint8_t writes = HOLD_WRITES_FINE;
+
+	(void)!pread(h->fd, &writes, 1, HOLD_WRITES_AT);
+	return (enum hold_writes)writes;
+}
+
 /* Reports progress.  False if the wait should be abandoned. */
 static bool
 report_progress(int pid, const char *source, unsigned long long mb)
@@ -109,7 +118,8 @@ keep_waiting(const struct hold *h, const char *source, bool lazy, long waited,
 	bool ended = hold_is_free(h), known = hold_read(h, &w);
 
 	*code = 0;
-	if (ended && known && w.state == HOLD_ENDS) {
+	if (ended && known &&
+	    (w.state == HOLD_ENDS || read_writes(h) == HOLD_WRITES_LOST)) {
 		warnx("%s: its process ended before it had written everything: "
 		      "the log says why; what was synced is in the journal, "
 		      "which the next mount replays",
@@ -231,6 +241,17 @@ enter_namespace(const char *namespace)
 	close(fd);
 }
 
+static unsigned
+count_mounts(dev_t dev)
+{
+	struct procfs_mount m = { 0 };
+	unsigned n = 0;
+
+	while (procfs_next_mount(&m))
+		n += m.dev == dev;
+	return n;
+}
+
 static int
 unmount_volume(const char *dir, const struct options *o)
 {
@@ -251,6 +272,14 @@ unmount_volume(const char *dir, const struct options *o)
 	/* A mount whose server has exited has nothing left to write. */
 	if (hold_is_free(&h))
 		h.fd = -1;
+	if (!o->force && !o->lazy && read_writes(&h) == HOLD_WRITES_HELD &&
+	    count_mounts(m.dev) == 1) {
+		warnx("%s: not unmounted: the array is full or read-only, and "
+		      "the held writes would be lost; make the array accept "
+		      "writes, or drop them with umount -f",
+		    dir);
+		return EX_FAIL;
+	}
 	if (!o->force)
 		await_pages(dir);
 	code = detach_mount(dir, o, &there);

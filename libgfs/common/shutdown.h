@@ -6,6 +6,7 @@
 #ifndef GFS_SHUTDOWN_H
 #define GFS_SHUTDOWN_H
 
+#include "ipc/hold_file.h"
 #include "libgfs/env/env.h"
 
 struct gfs;
@@ -30,6 +31,7 @@ struct shutdown_state {
 	bool		 leaves;
 	/* shutdown.3, shutdown.4 */
 	uint64_t	 had_quorum, had_locks;	/* us */
+	uint64_t	 asked_at;	/* us */
 	bool		 begun, watching, over;
 	bool		 stranded;
 	bool		 clean;		/* the journal is clean */
@@ -39,6 +41,8 @@ struct shutdown_state {
 int	 gfs_guard_mappings(struct gfs *, const struct gfs_mapped *, void *arg);
 /* In any context: the mount was asked to stop, so shutdown.3 applies. */
 void	 gfs_ending(struct gfs *);
+/* For the hold file: would a stop lose writes, or has it lost some? */
+enum hold_writes shutdown_judge_writes(const struct gfs *);
 
 /* For glock.c, while the mount is stranded: fails this glock's waiters. */
 void	 shutdown_refuse(struct glock *);

@@ -187,14 +187,23 @@ shutdown_refuse(struct glock *gl)
 }
 
 static bool
-has_lost_stores(const struct gfs *fs)
+has_lost_stores(const struct gfs *fs, uint64_t since)
 {
 	const struct troubles *ts = &fs->state.troubles;
 
 	for (unsigned i = 0; i < ts->n; i++)
-		if (ts->list[i].kind == LM_LOST)
+		if (ts->list[i].kind == LM_LOST && ts->last[i] >= since)
 			return true;
 	return false;
+}
+
+enum hold_writes
+shutdown_judge_writes(const struct gfs *fs)
+{
+	if (fs->ending.begun && has_lost_stores(fs, fs->ending.asked_at))
+		return HOLD_WRITES_LOST;
+	return fs->held.n > 0 && !fs->withdrawn ? HOLD_WRITES_HELD :
+						  HOLD_WRITES_FINE;
 }
 
 /* shutdown.3, shutdown.4 */
@@ -224,7 +233,7 @@ check_stranded(struct gfs *fs)
 	    "unmounted %s: %s, and the cluster frees the locks of this mount "
 	    "later",
 	    how,
-	    has_lost_stores(fs) ?
+	    has_lost_stores(fs, 0) ?
 		"the journal is clean, but writes to mappings were lost as "
 		"logged above" :
 		"all data is on the disk");
@@ -255,7 +264,7 @@ gfs_ending(struct gfs *fs)
 	if (e->begun || fs->lmops->stands == NULL)
 		return;
 	e->begun = true;
-	e->had_quorum = e->had_locks = env_now(fs->env);
+	e->asked_at = e->had_quorum = e->had_locks = env_now(fs->env);
 	e->watching = env_spawn(fs->env, watch_stranded, fs, "ending") != NULL;
 }
 

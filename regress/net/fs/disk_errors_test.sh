@@ -174,7 +174,7 @@ unmount_body() {
 	alone
 	tell full
 	atf_check cp data mnt/g
-	atf_check -s not-exit:0 -e match:journal "$O/sbin/umount.gfs" mnt
+	atf_check -s not-exit:0 -e match:journal "$O/sbin/umount.gfs" -f mnt
 	tell heal
 	mount_it
 	atf_check cmp data mnt/f
