@@ -15,6 +15,9 @@
 #define STANDBY_BYTES	(4 + STANDBY_NODES * 15)	/* encoded */
 #define STANDBY_TEXT	256	/* a list of programs, or of pending restarts */
 #define STANDBY_VERSION	48
+#define STANDBY_NAMES	128	/* a list of volumes with unwritten data */
+/* In place of a list of programs; the names of volumes follow. */
+#define USERS_HELD	"held writes of the volume "
 
 struct standby_entry {
 	uint16_t node;
@@ -33,15 +36,17 @@ enum maint_ipc {
 	/*
 	 * From the engine: table.  From the parent: the stored table; u8 mounts
 	 * are still running; str version; str programs that need a restart; str
-	 * missing volumes; str why the table cannot be stored.
+	 * missing volumes; str why the table cannot be stored; u8 enum
+	 * stop_flag; str volumes whose stop has lost data.
 	 */
 	MAINT_STATE = 1,
 	/*
-	 * u16 requesting node; u64 request number.  From the engine: any number
-	 * of str mount point.  From the parent: u8 complete; str programs.
+	 * u16 requesting node; u64 request number.  From the engine: u8 movable
+	 * jobs may be ended; any number of str mount point.  From the parent:
+	 * u8 enum users_result; str programs.
 	 */
 	MAINT_USERS,
-	MAINT_STOPPING,	/* from the engine, every second: the cluster stops */
+	MAINT_STOPPING,	/* from the engine, every second: it keeps its vote */
 	MAINT_LATE, /* from the engine: u8 other nodes stop without this one */
 	/*
 	 * u64 request number.  From the engine: u8 enum volume_command; str
@@ -49,6 +54,22 @@ enum maint_ipc {
 	 */
 	MAINT_VOLUME,
 	MAINT_FENCED	/* from the parent: a struct fence_notice */
+};
+
+/* These numbers are sent; the last two flags only to the engine. */
+enum stop_flag {
+	STOP_FLAG_BUSY = 1,	/* the node has mounts, jobs or lock holders */
+	STOP_FLAG_STOPS = 2,	/* its stop has begun, or is announced */
+	STOP_FLAG_SEEN = 4,	/* it knows that the receiver stops */
+	STOP_FLAG_ANNOUNCED = 8,
+	STOP_FLAG_HURRIED = 16	/* by a second signal */
+};
+
+/* These numbers are sent. */
+enum users_result {
+	USERS_UNKNOWN = 0,
+	USERS_LISTED,
+	USERS_DRAINING	/* movable jobs are ending: ask again */
 };
 
 /* The last request of a disk fence that this node has answered. */

@@ -58,6 +58,7 @@ struct parent {
 	bool draining; /* STOP_MOUNTS still waits for jobs or the gateway */
 	bool asked; /* a signal requested the stop */
 	bool hurried; /* a second signal has followed */
+	bool votes; /* the engine waits for the mounts of other nodes */
 	int status;
 };
 

@@ -3,7 +3,8 @@
 
 /*
  * The file STATE/standby is u8 1, then the table as in ipc/standby.h.  The
- * file STATE/fenced is u8 1, then a fence notice.
+ * file STATE/fenced is u8 1, then a fence notice.  The empty file RUN/shutdown
+ * announces a stop; clusterd-shutdown.service creates it.
  */
 
 #include <sys/socket.h>
@@ -31,6 +32,7 @@
 #define BUSY_US	 UINT64_C(100000) /* while mounts exit */
 #define IDLE_US	 UINT64_C(30000000)
 #define USERS_US UINT64_C(5000000)
+#define DRAIN_US UINT64_C(5000000) /* movable jobs stay away after a query */
 
 static const char no_jobs[] = "jobs are stopped on this node; type: jobs start";
 
@@ -48,6 +50,13 @@ struct search {
 	struct loop_io *io; /* NULL after the answer */
 	uint16_t asker;
 	uint64_t number, until;
+	bool drain;    /* it may end the movable jobs */
+	bool draining; /* they were ending when it began */
+};
+
+struct search_result {
+	bool programs; /* not only devices and mounts */
+	char text[STANDBY_TEXT];
 };
 
 /* A cached comparison of a running program with its replacement. */
@@ -65,15 +74,17 @@ struct parent_maint {
 	struct volumes *volumes;
 	struct lock_holders *holders;
 	struct ipc *(*engine)(void);
-	char path[PATH_MAX], fence_path[PATH_MAX];
+	char path[PATH_MAX], fence_path[PATH_MAX], shutdown_path[PATH_MAX];
 	struct fence_notice fence;
 	bool fence_sent; /* to this engine */
 	struct standby_table table, saved;
 	bool unsaved;
 	char error[STANDBY_TEXT]; /* of the last write, or empty */
-	bool on, stops;
-	bool no_jobs;	  /* since the command "jobs stop" */
-	bool draining;	  /* standby waits for jobs before it unmounts */
+	bool on, stops, hurried;
+	uint64_t began;	      /* us: the standby or the stop */
+	uint64_t drain_until; /* us */
+	bool no_jobs;	      /* since the command "jobs stop" */
+	bool draining;	      /* standby waits for jobs before it unmounts */
 	bool late;	  /* for a cluster stop: like standby, but not stored */
 	struct wbuf sent; /* the last MAINT_STATE to this engine */
 	struct search searches[SEARCHES];
@@ -248,12 +259,20 @@ apply_standby(struct parent_maint *up)
 
 	if (up->stops)
 		return;
+	if (on)
+		up->drain_until = 0;
+	else
+		up->began = clock_boot_us();
+	if (up->began < up->drain_until)
+		why = "the node prepares for standby";
 	if (up->no_jobs)
 		up->draining =
 		    lock_holders_end_jobs(up->holders, END_ALL_JOBS, no_jobs);
 	else
 		up->draining = lock_holders_end_jobs(up->holders,
-		    on ? END_MOVABLE_JOBS : END_NO_JOBS, why);
+		    on || up->began < up->drain_until ? END_MOVABLE_JOBS :
+							END_NO_JOBS,
+		    why);
 	if (on == up->on || up->draining)
 		return;
 	/* Mounting needs an engine, and the exit of all earlier mounts. */
@@ -267,9 +286,32 @@ apply_standby(struct parent_maint *up)
 }
 
 static bool
+has_kernel_mounts(const struct conf *c)
+{
+	for (unsigned i = 0; i < c->nfs; i++)
+		if (c->fs[i].driver == SIDE_KERNEL &&
+		    procfs_find_volume(c->fs[i].mount, VOLUME_KERNEL, NULL))
+			return true;
+	return false;
+}
+
+static uint8_t
+get_stop_flags(const struct parent_maint *up)
+{
+	uint8_t flags = up->stops ? STOP_FLAG_STOPS : 0;
+
+	if (access(up->shutdown_path, F_OK) == 0)
+		flags |= STOP_FLAG_STOPS | STOP_FLAG_ANNOUNCED;
+	if (mounts_count(up->mounts) > 0 ||
+	    lock_holders_count(up->holders) > 0 ||
+	    has_kernel_mounts(up->set->conf))
+		flags |= STOP_FLAG_BUSY;
+	return flags | (up->hurried ? STOP_FLAG_HURRIED : 0);
+}
+
+static bool
 is_busy(struct parent_maint *up)
 {
-	const struct conf *c = up->set->conf;
 	char text[512];
 
 	if (!up->on || up->stops)
@@ -278,17 +320,13 @@ is_busy(struct parent_maint *up)
 		mounts_tend(up->mounts, IDLE_US, text, sizeof(text));
 		return true;
 	}
-	for (unsigned i = 0; i < c->nfs; i++)
-		if (c->fs[i].driver == SIDE_KERNEL &&
-		    procfs_find_volume(c->fs[i].mount, VOLUME_KERNEL, NULL))
-			return true;
-	return volumes_stop_services(up->volumes);
+	return has_kernel_mounts(up->set->conf) ||
+	    volumes_stop_services(up->volumes);
 }
 
-/* programs is NULL if unknown. */
 static void
 send_users(struct parent_maint *up, uint16_t asker, uint64_t number,
-    const char *programs)
+    enum users_result result, const char *programs)
 {
 	struct wbuf w;
 
@@ -296,8 +334,8 @@ send_users(struct parent_maint *up, uint16_t asker, uint64_t number,
 	wbuf_u8(&w, MAINT_USERS);
 	wbuf_u16(&w, asker);
 	wbuf_u64(&w, number);
-	wbuf_u8(&w, programs != NULL);
-	wbuf_str(&w, programs != NULL ? programs : "");
+	wbuf_u8(&w, (uint8_t)result);
+	wbuf_str(&w, programs);
 	send_engine(up, &w);
 	wbuf_free(&w);
 }
@@ -311,15 +349,23 @@ search_end(struct search *s)
 	(void)kill(s->pid, SIGKILL);
 }
 
+/* Nothing shows whose a device or mount is, so movable jobs end first. */
 static void
 search_done(void *arg, unsigned what)
 {
 	struct search *s = arg;
-	char text[STANDBY_TEXT];
-	ssize_t n = recv(s->fd, text, sizeof(text), MSG_DONTWAIT);
+	struct search_result r = { .text = "" };
+	enum users_result result = USERS_UNKNOWN;
 
-	send_users(s->up, s->asker, s->number,
-	    n > 0 && text[n - 1] == '\0' ? text : NULL);
+	if (recv(s->fd, &r, sizeof(r), MSG_DONTWAIT) == sizeof(r))
+		result = USERS_LISTED;
+	if (s->drain && r.text[0] != '\0' && !r.programs) {
+		s->up->drain_until = clock_boot_us() + DRAIN_US;
+		apply_standby(s->up);
+		if (s->draining || s->up->draining)
+			result = USERS_DRAINING;
+	}
+	send_users(s->up, s->asker, s->number, result, r.text);
 	search_end(s);
 }
 
@@ -346,21 +392,23 @@ static void
 run_search(const void *arg, int fd)
 {
 	struct search_args a = *(const struct search_args *)arg;
-	char text[STANDBY_TEXT] = "", names[64];
+	struct search_result r = { .text = "" };
+	char names[64], *text = r.text;
 	size_t len;
 
 	if (proc_keep(fd, fd, -1) == -1)
 		_exit(1);
 	if (kspaces_persistent(names, sizeof(names)) > 0)
-		(void)snprintf(text, sizeof(text),
+		(void)snprintf(text, sizeof(r.text),
 		    "persistent locks in %s (a stop waits for them; see: "
 		    "locks), ",
 		    names);
 	len = strlen(text);
-	volume_users(&a.dirs, a.holders, text + len, sizeof(text) - len);
+	r.programs =
+	    volume_users(&a.dirs, a.holders, text + len, sizeof(r.text) - len);
 	if (len > 0 && text[len] == '\0')
 		text[len - 2] = '\0';
-	_exit(write(PROC_FD, text, strlen(text) + 1) == -1);
+	_exit(write(PROC_FD, &r, sizeof(r)) == -1);
 }
 
 static void
@@ -369,8 +417,15 @@ start_search(struct parent_maint *up, struct rbuf *r)
 	struct search *s = up->searches;
 	uint16_t asker = rbuf_u16(r);
 	uint64_t number = rbuf_u64(r);
+	bool drain = rbuf_u8(r) != 0;
+	char names[STANDBY_NAMES], text[STANDBY_TEXT];
 	pid_t pid = -1;
 
+	if (volumes_list_held(up->volumes, names, sizeof(names))) {
+		(void)snprintf(text, sizeof(text), USERS_HELD "%s", names);
+		send_users(up, asker, number, USERS_LISTED, text);
+		return;
+	}
 	reap_searches(up);
 	while (s < up->searches + SEARCHES && s->pid != 0)
 		s++;
@@ -378,13 +433,15 @@ start_search(struct parent_maint *up, struct rbuf *r)
 		pid = proc_fork(&s->fd, run_search,
 		    &(struct search_args){ *r, up->holders });
 	if (pid == -1) {
-		send_users(up, asker, number, NULL);
+		send_users(up, asker, number, USERS_UNKNOWN, "");
 		return;
 	}
 	s->up = up;
 	s->pid = pid;
 	s->asker = asker;
 	s->number = number;
+	s->drain = drain;
+	s->draining = up->draining && !up->stops;
 	s->until = clock_boot_us() + USERS_US;
 	s->io = loop_io_new(up->loop, s->fd, LOOP_READ, search_done, s);
 }
@@ -393,7 +450,7 @@ static void
 update_state(void *arg)
 {
 	struct parent_maint *up = arg;
-	char missing[STANDBY_TEXT];
+	char missing[STANDBY_TEXT], unwritten[STANDBY_NAMES];
 	struct wbuf w;
 	bool busy;
 
@@ -417,6 +474,10 @@ update_state(void *arg)
 	volumes_list_missing(up->volumes, missing, sizeof(missing));
 	wbuf_str(&w, missing);
 	wbuf_str(&w, up->error);
+	wbuf_u8(&w, get_stop_flags(up));
+	volumes_list_unwritten(up->volumes, up->began, unwritten,
+	    sizeof(unwritten));
+	wbuf_str(&w, unwritten);
 	if (!wbuf_equal(&w, &up->sent))
 		send_engine(up, &w);
 	wbuf_free(&up->sent);
@@ -515,6 +576,15 @@ void
 parent_maint_stop(struct parent_maint *up)
 {
 	up->stops = true;
+	up->began = clock_boot_us();
+	update_state(up);
+}
+
+void
+parent_maint_update(struct parent_maint *up, bool hurried)
+{
+	up->hurried = hurried;
+	update_state(up);
 }
 
 struct parent_maint *
@@ -539,6 +609,9 @@ parent_maint_new(struct loop *loop, const struct parent_setup *set,
 	    (int)(strrchr(state, '/') - state), state);
 	(void)snprintf(up->fence_path, sizeof(up->fence_path), "%.*s/fenced",
 	    (int)(strrchr(state, '/') - state), state);
+	(void)snprintf(up->shutdown_path, sizeof(up->shutdown_path),
+	    "%s/shutdown", set->rundir);
+	(void)unlink(up->shutdown_path);
 	load_standby(up);
 	load_fence(up);
 	up->saved = up->table;

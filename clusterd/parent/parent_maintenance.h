@@ -33,5 +33,7 @@ void	 parent_maint_note_fence(struct parent_maint *,
 	    const struct fence_notice *);
 /* The daemon is stopping, and terminates the mounts itself. */
 void	 parent_maint_stop(struct parent_maint *);
+/* Sends the engine the state now.  hurried: it must not keep its vote. */
+void	 parent_maint_update(struct parent_maint *, bool hurried);
 
 #endif /* PARENT_MAINTENANCE_H */

@@ -30,7 +30,7 @@
 /* Requested repeatedly from the service manager; covers all of the above. */
 #define STOP_EXTEND_US UINT64_C(60000000)
 
-/* In a cluster stop the engine votes until all nodes have written back. */
+/* The engine keeps its vote until other nodes have written back. */
 void
 engine_waits(void)
 {
@@ -38,10 +38,10 @@ engine_waits(void)
 
 	if (parent.stopping != STOP_ENGINE)
 		return;
-	if (parent.asked) {
+	parent.votes = true;
+	/* In a cluster stop, it then stays only while its vote is needed. */
+	if (parent.asked)
 		supervise_send(&parent.engine, M_STOP, NULL, 0, -1);
-		return;
-	}
 	loop_timer_set(parent.stop_limit, STOP_EXTEND_US / 2);
 	snprintf(state, sizeof(state),
 	    "EXTEND_TIMEOUT_USEC=%llu\n"
@@ -66,6 +66,7 @@ stop_next(void)
 		parent.stopping = STOP_ENGINE;
 		if (parent.state == CHILD_STARTING ||
 		    parent.state == CHILD_UP) {
+			parent_maint_update(parent.maint, parent.hurried);
 			supervise_send(&parent.engine, M_STOP, NULL, 0, -1);
 			/*
 			 * First the engine gets time to send them the reason.
@@ -249,7 +250,9 @@ parent_on_term(void *arg)
 {
 	/* A second signal means stop at once. */
 	parent.hurried = parent.asked;
-	if (parent.hurried)
+	if (parent.hurried && parent.votes)
+		parent_maint_update(parent.maint, true);
+	else if (parent.hurried)
 		stop_now();
 	parent.asked = true;
 	if (parent.stopping != STOP_NO)

@@ -10,6 +10,7 @@
 #include <poll.h>
 #include <time.h>
 
+#include "ipc/standby.h"
 #include "shell/ui/shell.h"
 
 #define ACT_MS	     120000 /* a fence device may take its time */
@@ -117,6 +118,10 @@ cmd_act(struct shell *sh, const struct command *cmd)
 	    cluster_has_users(sh, programs, sizeof(programs)) :
 	    cmd->verb == V_LEAVE &&
 		node_has_users(sh, arg, programs, sizeof(programs));
+	if (used && !cmd->force && strstr(programs, USERS_HELD) != NULL)
+		return shell_error(sh, EX_UNCONFIRMED, "E_UNCONFIRMED",
+		    "refused: %s; make the array accept writes, or add --force",
+		    programs);
 	if (used && !sh->json)
 		text_line(sh->out, "%s", programs);
 	again = cmd->verb == V_STOP ? "stop" :

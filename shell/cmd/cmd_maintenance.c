@@ -7,12 +7,15 @@
  */
 
 #include <errno.h>
+#include <poll.h>
 #include <time.h>
 
+#include "ipc/standby.h"
 #include "shell/ui/shell.h"
 
 enum {
 	ASK_MS = 15000,
+	DRAIN_POLL_MS = 300,
 	SETTLE_S = 120,
 	TEXT = 512
 };
@@ -63,8 +66,10 @@ cluster_has_users(struct shell *sh, char *text, size_t size)
 }
 
 struct progress {
+	const char *node; /* its name or number */
 	bool settled;
 	char error[TEXT]; /* of the node's last write of the standby state */
+	char unwritten[TEXT]; /* volumes whose mounts have lost data */
 };
 
 static bool
@@ -72,10 +77,16 @@ note_progress(void *arg, const struct cl_field *f, unsigned n)
 {
 	const char *standby = field_str(f, n, "standby");
 	struct progress *p = arg;
+	char *end;
 
+	if (strcmp(field_str(f, n, "node"), p->node) != 0 &&
+	    (strtoull(p->node, &end, 10) != field_num(f, n, "id") ||
+		*end != '\0'))
+		return true;
 	p->settled =
 	    strcmp(standby, "entering") != 0 && strcmp(standby, "leaving") != 0;
 	(void)strlcpy(p->error, field_str(f, n, "standby_error"), TEXT);
+	(void)strlcpy(p->unwritten, field_str(f, n, "unwritten_fs"), TEXT);
 	return true;
 }
 
@@ -92,18 +103,31 @@ report_unsaved(struct shell *sh, const char *node, const char *error)
 	return shell_cl_error(sh, EIO, text);
 }
 
+static int
+report_unwritten(struct shell *sh, const char *node, const char *volumes)
+{
+	char text[3 * TEXT];
+
+	(void)snprintf(text, sizeof(text),
+	    "%s is in standby, but its mount of %s ended before it had written "
+	    "everything; see the log there",
+	    node, volumes);
+	return shell_cl_error(sh, EIO, text);
+}
+
 /* Waits until the node has stored the change and, for standby, unmounted. */
 static int
 await_change(struct shell *sh, const char *node)
 {
 	const struct timespec pause = { .tv_nsec = 50000000 };
-	struct progress p = { .settled = false };
+	struct progress p = { .node = node, .settled = true };
 	int error;
 
 	for (int i = 0; i < SETTLE_S * 20 && !interrupt_seen(); i++) {
-		error = cl_show(sh->cl, "nodes", node, note_progress, &p);
-		/* The node was given by its number. */
-		if (error == ENOENT || (error == 0 && p.settled))
+		error = cl_show(sh->cl, "nodes", "", note_progress, &p);
+		if (error == 0 && p.settled && p.unwritten[0] != '\0')
+			return report_unwritten(sh, node, p.unwritten);
+		if (error == 0 && p.settled)
 			return EX_DONE;
 		if (error != 0)
 			return shell_cl_error(sh, error, "");
@@ -123,14 +147,34 @@ static int
 refuse_standby(struct shell *sh, const char *node, const char *quorum,
     const char *programs)
 {
+	const char *remedy = "stop the programs";
+
+	if (quorum != NULL)
+		remedy = "bring more votes into service";
+	else if (programs != NULL && strstr(programs, USERS_HELD) != NULL)
+		remedy = "make the array accept writes";
 	return shell_error(sh, EX_UNCONFIRMED, "E_UNCONFIRMED",
 	    "refused: %s%s%s; %s, or type: node %s standby --force",
 	    quorum != NULL ? quorum : "",
 	    quorum != NULL && programs != NULL ? "; " : "",
-	    programs != NULL ? programs : "",
-	    quorum != NULL ? "bring more votes into service" :
-			     "stop the programs",
-	    node);
+	    programs != NULL ? programs : "", remedy, node);
+}
+
+/* With drain, movable jobs end first if devices or mounts may be theirs. */
+static int
+ask_users(struct shell *sh, const char *node, bool drain, char *text)
+{
+	int error;
+
+	while (drain) {
+		error =
+		    cl_command(sh->cl, "node-drain", node, text, TEXT, ASK_MS);
+		if (is_unknown(error, text))
+			break;
+		if (error != EINPROGRESS || poll(NULL, 0, DRAIN_POLL_MS) != 0)
+			return error;
+	}
+	return cl_command(sh->cl, "node-users", node, text, TEXT, ASK_MS);
 }
 
 /* Reports what standby would cost, and refuses any cost without --force. */
@@ -144,8 +188,7 @@ check_standby(struct shell *sh, const struct command *cmd, char *quorum,
 	    cl_command(sh->cl, "node-without", cmd->arg, quorum, TEXT, ASK_MS);
 	if (lost != 0 && lost != EBUSY)
 		return report_failure(sh, lost, quorum);
-	used =
-	    cl_command(sh->cl, "node-users", cmd->arg, programs, TEXT, ASK_MS);
+	used = ask_users(sh, cmd->arg, lost == 0 && !cmd->force, programs);
 	/* For an older node the command itself reports the reason. */
 	if (used == EOPNOTSUPP)
 		return EX_DONE;

@@ -214,8 +214,8 @@ static const struct token t_mount[] = {
 };
 static const struct token t_umount_end[] = { END(V_UMOUNT_FORCE, NULL), LAST };
 static const struct token t_umount_how[] = { END(V_UMOUNT, NULL),
-	{ T_FLAG, "--force", "even if programs use it", t_umount_end,
-	    V_UMOUNT_FORCE, NULL },
+	{ T_FLAG, "--force", "even if programs use it or writes are held",
+	    t_umount_end, V_UMOUNT_FORCE, NULL },
 	LAST };
 static const struct token t_umount[] = { { T_FS, "NAME", "the volume's name",
 					     t_umount_how, V_UMOUNT, NULL },
@@ -268,14 +268,22 @@ static const struct token t_plocks[] = { END(V_SHOW, "plocks"),
 	    V_SHOW, "plocks" },
 	LAST };
 
-static const struct token t_leave[] = { END(V_LEAVE, NULL), LAST };
+static const struct token t_leave_end[] = { END(V_LEAVE, NULL), LAST };
+static const struct token t_leave[] = { END(V_LEAVE, NULL),
+	{ T_FLAG, "--force", "even if held writes are lost", t_leave_end,
+	    V_LEAVE, NULL },
+	LAST };
 static const struct token t_force[] = { END(V_STANDBY_FORCE, NULL), LAST };
 static const struct token t_standby[] = { END(V_STANDBY, NULL),
 	{ T_FLAG, "--force", "even if volumes are busy or quorum would be lost",
 	    t_force, V_STANDBY_FORCE, NULL },
 	LAST };
 static const struct token t_resume[] = { END(V_RESUME, NULL), LAST };
-static const struct token t_stop[] = { END(V_STOP, NULL), LAST };
+static const struct token t_stop_end[] = { END(V_STOP, NULL), LAST };
+static const struct token t_stop[] = { END(V_STOP, NULL),
+	{ T_FLAG, "--force", "even if held writes are lost", t_stop_end, V_STOP,
+	    NULL },
+	LAST };
 static const struct token t_cluster[] = {
 	{ T_WORD, "stop", "unmount and stop clusterd on every node", t_stop,
 	    V_STOP, NULL },
@@ -671,6 +679,8 @@ take(const struct token *t, const char *word, struct command *cmd)
 		cmd->number = (unsigned)strtonum(word, 0, INT32_MAX, NULL);
 	else if (t->type == T_SECONDS)
 		cmd->number = duration_parse_seconds(word, SECONDS_MAX);
+	else if (t->type == T_FLAG && strcmp(t->word, "--force") == 0)
+		cmd->force = true;
 	else if (t->type == T_FLAG)
 		cmd->follow = true;
 }

@@ -121,6 +121,7 @@ struct command {
 	const char	*what;
 	char		 arg[512];	/* the node, name or values given */
 	unsigned	 number;	/* 0: none */
+	bool		 force;		/* --force */
 	unsigned	 every;		/* seconds: watched; 0: done once */
 	char		 at[64];	/* the node to be asked, "all", or "" */
 	bool		 follow;

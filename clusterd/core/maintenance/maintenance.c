@@ -193,11 +193,14 @@ maint_session(struct maint *u, const struct note *note)
 		return;
 	p->state_sent = p->stop_sent = false;
 	p->settled = 0;
+	if (p->flags_inc != note->inc)
+		p->flags = 0;
 	p->machine = 0;
 	p->device = MD_UNKNOWN;
-	p->restart[0] = p->missing[0] = p->unsaved[0] = '\0';
+	p->restart[0] = p->missing[0] = p->unsaved[0] = p->unwritten[0] = '\0';
 	u->due = true;
 	p->supported = (note->peer_up.features & FEATURE_UPKEEP) != 0;
+	p->has_0_3 = (note->peer_up.features & FEATURE_0_3) != 0;
 	if (!p->supported)
 		(void)strlcpy(p->version,
 		    (note->peer_up.features & FEATURE_ASK) != 0 ?
@@ -215,8 +218,17 @@ get_optional(struct rbuf *r, char text[STANDBY_TEXT])
 }
 
 static void
-state_received(struct maint *u, struct maint_peer *p, uint64_t settled,
-    struct rbuf *r)
+get_stop_state(struct rbuf *r, struct maint_peer *p)
+{
+	if (rbuf_left(r) == 0)
+		return;
+	p->flags = rbuf_u8(r);
+	rbuf_str(r, p->unwritten, sizeof(p->unwritten));
+}
+
+static void
+state_received(struct maint *u, struct maint_peer *p, uint64_t inc,
+    uint64_t settled, struct rbuf *r)
 {
 	struct maint_peer now = *p;
 	struct standby_table t;
@@ -229,8 +241,16 @@ state_received(struct maint *u, struct maint_peer *p, uint64_t settled,
 	get_optional(r, now.missing);
 	now.device = rbuf_left(r) > 0 ? rbuf_u8(r) : MD_UNKNOWN;
 	get_optional(r, now.unsaved);
+	now.flags = 0;
+	now.flags_inc = inc;
+	get_stop_state(r, &now);
 	if (r->err)
 		return;
+	/* maintenance_vote.2: the answer sets or clears STOP_FLAG_SEEN. */
+	if (((p->flags ^ now.flags) & STOP_FLAG_STOPS) != 0) {
+		now.state_sent = false;
+		u->due = true;
+	}
 	*p = now;
 	maint_merge(u, &t);
 }
@@ -252,9 +272,10 @@ maint_message(struct maint *u, const struct note *note)
 	if (p == NULL)
 		return true;
 	if (type == UM_STATE)
-		state_received(u, p, number, &r);
+		state_received(u, p, note->inc, number, &r);
 	else if (type == UM_USERS)
-		users_ask_parent(u, note->node, number);
+		users_ask_parent(u, note->node, number,
+		    rbuf_left(&r) > 0 && rbuf_u8(&r) != 0);
 	else if (type == UM_USED)
 		users_received(u, note->node, number, &r);
 	else
@@ -275,6 +296,7 @@ parent_state(struct maint *u, struct rbuf *r)
 	rbuf_str(r, me->restart, sizeof(me->restart));
 	get_optional(r, me->missing);
 	get_optional(r, me->unsaved);
+	get_stop_state(r, me);
 	if (!rbuf_done(r))
 		return;
 	me->settled = busy ? 0 : standby_find(&t, me->node).serial;
@@ -338,6 +360,13 @@ send_updates(struct maint *u)
 			wbuf_str(&w, me->missing);
 			wbuf_u8(&w, (uint8_t)me->device);
 			wbuf_str(&w, me->unsaved);
+			if (p->has_0_3) {
+				wbuf_u8(&w,
+				    (p->flags & STOP_FLAG_STOPS) != 0 ?
+					u->flags | STOP_FLAG_SEEN :
+					u->flags);
+				wbuf_str(&w, me->unwritten);
+			}
 			maint_send(u, p->node, &w);
 		}
 		if (!p->stop_sent && u->stop != US_NO)
@@ -382,6 +411,7 @@ bool
 maint_step(struct maint *u)
 {
 	uint64_t epoch = member_get_stored(u->n->member)->prim_epoch;
+	uint8_t flags;
 	bool over;
 
 	if (u->n->state != NODE_RUNNING)
@@ -398,6 +428,10 @@ maint_step(struct maint *u)
 	watch_device(u);
 	users_expire(u);
 	over = stop_step(u);
+	flags = u->loaded ? vote_get_flags(u) : 0;
+	if (flags != u->flags)
+		mark_changed(u);
+	u->flags = flags;
 	if (u->due)
 		send_updates(u);
 	return over;
@@ -406,7 +440,7 @@ maint_step(struct maint *u)
 uint64_t
 maint_deadline(const struct maint *u)
 {
-	uint64_t d = u->stop >= US_SPACES ? u->tick_at : UINT64_MAX;
+	uint64_t d = u->stop >= US_SPACES || u->hurry ? u->tick_at : UINT64_MAX;
 
 	for (unsigned i = 0; i < MAINT_WAITERS; i++)
 		if (u->waiters[i].client != 0)
@@ -442,6 +476,8 @@ maint_info(const struct maint *u, uint16_t node, struct maint_info *info)
 			info->missing = p->missing;
 		if (heard && p->unsaved[0] != '\0')
 			info->unsaved = p->unsaved;
+		if (heard && p->unwritten[0] != '\0')
+			info->unwritten = p->unwritten;
 	}
 }
 

@@ -31,10 +31,9 @@ void	 maint_command(struct maint *, const struct note *,
 	    const struct command *);
 /* EV_STOP.  Returns true if the node must wait for the others to unmount. */
 bool	 maint_stays(struct maint *);
-/*
- * At the end of each step; true: the cluster has stopped, and the node leaves.
- */
+/* At the end of each step; true: that wait is over, and the node leaves. */
 bool	 maint_step(struct maint *);
+const char *maint_leave_reason(const struct maint *);
 uint64_t maint_deadline(const struct maint *);
 
 /* For SHOW rows. */
@@ -46,9 +45,10 @@ struct maint_info {
 	const char	*restart;	/* programs to restart, or NULL */
 	const char	*missing;	/* its missing volumes, or NULL */
 	const char	*unsaved;	/* its failed write, or NULL */
+	const char	*unwritten;	/* its volumes with a loss, or NULL */
 };
 void	 maint_info(const struct maint *, uint16_t node, struct maint_info *);
-/* A sentence for `status`; false if the cluster is not stopping. */
+/* A sentence for `status`; false unless the node waits to stop. */
 bool	 maint_stop_text(const struct maint *, char *text, size_t size);
 /* The same; false unless this node is out after a disk fence. */
 bool	 maint_fence_text(const struct maint *, char *text, size_t size);

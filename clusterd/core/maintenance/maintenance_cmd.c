@@ -43,7 +43,7 @@ free_waiter(struct maint *u)
 /* Programs that use a node's volumes. */
 
 void
-users_ask_parent(struct maint *u, uint16_t asker, uint64_t number)
+users_ask_parent(struct maint *u, uint16_t asker, uint64_t number, bool drain)
 {
 	const struct client_mount *m;
 	const struct conf *c = u->n->conf;
@@ -54,6 +54,7 @@ users_ask_parent(struct maint *u, uint16_t asker, uint64_t number)
 	wbuf_u8(&w, MAINT_USERS);
 	wbuf_u16(&w, asker);
 	wbuf_u64(&w, number);
+	wbuf_u8(&w, drain);
 	for (i = 0; i < n; i++)
 		wbuf_str(&w, m[i].dir);
 	for (i = 0; i < c->nfs; i++)
@@ -67,19 +68,28 @@ users_received(struct maint *u, uint16_t node, uint64_t number, struct rbuf *r)
 {
 	const char *name = maint_name(u, node);
 	char programs[STANDBY_TEXT], text[STANDBY_TEXT + 160];
-	bool complete = rbuf_u8(r) != 0;
+	unsigned result = rbuf_u8(r);
 	struct maint_waiter *w;
 	int error = EBUSY;
 
 	rbuf_str(r, programs, sizeof(programs));
 	if (r->err)
 		return;
-	if (!complete) {
+	if (result == USERS_UNKNOWN) {
 		error = ETIME;
 		(void)snprintf(text, sizeof(text),
 		    "the programs on %s cannot be listed: a volume may hang; "
 		    "see: @%s health",
 		    name, name);
+	} else if (result == USERS_DRAINING) {
+		error = EINPROGRESS;
+		(void)snprintf(text, sizeof(text),
+		    "the movable jobs on %s are still ending; see: jobs", name);
+	} else if (strncmp(programs, USERS_HELD, strlen(USERS_HELD)) == 0) {
+		(void)snprintf(text, sizeof(text),
+		    "%s has %s, which an unmount would lose: the array is full "
+		    "or read-only",
+		    name, programs);
 	} else if (programs[0] == '\0') {
 		error = 0;
 		(void)snprintf(text, sizeof(text),
@@ -119,7 +129,8 @@ is_old(const struct maint *u, uint16_t node)
 }
 
 static int
-ask_users(struct maint *u, struct maint_waiter *w, char *text, size_t size)
+ask_users(struct maint *u, struct maint_waiter *w, bool drain, char *text,
+    size_t size)
 {
 	const char *name = maint_name(u, w->node);
 	struct wbuf out;
@@ -140,6 +151,8 @@ ask_users(struct maint *u, struct maint_waiter *w, char *text, size_t size)
 	w->number = ++u->numbers;
 	w->until = u->n->now + ANSWER_US;
 	maint_begin(&out, UM_USERS, w->number);
+	if (w->node == u->n->self || maint_peer(u, w->node)->has_0_3)
+		wbuf_u8(&out, drain);
 	maint_send(u, w->node, &out);
 	return WAITS;
 }
@@ -180,8 +193,8 @@ maint_take_volume_result(struct maint *u, struct rbuf *r)
  * Any of these nodes may coordinate the next view, and must reach the device
  * then.  For a node that does not report on the device, our own result counts.
  */
-static bool
-device_will_vote(struct maint *u, const struct vote_nodes *nodes)
+bool
+maint_device_will_vote(struct maint *u, const struct vote_nodes *nodes)
 {
 	const struct maint_peer *p;
 
@@ -218,7 +231,7 @@ quorum_without(struct maint *u, uint16_t node, char *text, size_t size)
 		    member_session(u->n->member, m->node) == m->inc)
 			vote_add(&stay, m->node);
 	}
-	if (v->device && device_will_vote(u, &stay))
+	if (v->device && maint_device_will_vote(u, &stay))
 		vote_add(&stay, VOTER_DEVICE);
 	else if (electorate_voter(&v->elect, VOTER_DEVICE) != NULL)
 		device = "; the quorum device would not vote";
@@ -341,8 +354,8 @@ run_command(struct maint *u, const struct command *c, struct maint_waiter *w,
 		    c->name);
 		return ENOENT;
 	}
-	if (c->type == CMD_USERS)
-		return ask_users(u, w, text, size);
+	if (c->type == CMD_USERS || c->type == CMD_DRAIN)
+		return ask_users(u, w, c->type == CMD_DRAIN, text, size);
 	if (u->stop != US_NO) {
 		(void)strlcpy(text,
 		    "the cluster stops: repeat the command after its start",

@@ -21,11 +21,16 @@ enum maint_msg {
 	 * u64: serial of the sender's own entry that it has completed; str
 	 * version; str pending restarts; table; optionally u32 machine or 0,
 	 * str missing volumes, u8 enum maint_device, and str why the table
-	 * cannot be stored
+	 * cannot be stored; with FEATURE_0_3, u8 enum stop_flag and str volumes
+	 * whose stop has lost data
 	 */
 	UM_STATE = 16,
-	UM_USERS,	/* u64: query id; which programs use your volumes? */
-	UM_USED,	/* u64: the same id; u8 complete; str programs */
+	/*
+	 * Which programs use your volumes?  u64: query id; with FEATURE_0_3, u8
+	 * movable jobs may be ended
+	 */
+	UM_USERS,
+	UM_USED,	/* u64: that id; u8 enum users_result; str programs */
 	/*
 	 * u64: the receiver's incarnation if its report is stored, or 0; u8 the
 	 * sender reports; u32 n; n x { u16 node; u64 inc }
@@ -56,6 +61,7 @@ struct maint_decided {
 struct maint_peer {
 	uint16_t node;		/* 0: the slot is free */
 	bool	 supported;	/* its last session had FEATURE_UPKEEP */
+	bool	 has_0_3;	/* ... and FEATURE_0_3 */
 	/* sent in this session, and unchanged */
 	bool	 state_sent, stop_sent;
 	uint64_t settled;
@@ -65,6 +71,9 @@ struct maint_peer {
 	char	 restart[STANDBY_TEXT];
 	char	 missing[STANDBY_TEXT];	/* names of volumes, with commas */
 	char	 unsaved[STANDBY_TEXT];	/* why it cannot store the table */
+	char	 unwritten[STANDBY_NAMES]; /* volumes whose stop lost data */
+	uint8_t	 flags;		/* enum stop_flag */
+	uint64_t flags_inc;	/* the incarnation that sent them */
 	/*
 	 * Incarnations of that node, or 0: the one that must stop, the one that
 	 * has reported its mounts stopped, and the one that has stored our
@@ -102,7 +111,10 @@ struct maint {
 	enum maint_stop	 stop;
 	bool			 sees_stop; /* a connected peer is stopping */
 	bool			 late;		/* the last MAINT_LATE */
-	bool			 hurry;		/* a signal ends the wait */
+	bool			 hurry;	/* it stays only for vote_kept_for() */
+	uint64_t		 hurry_at;
+	uint8_t			 flags;		/* vote_get_flags() */
+	uint16_t		 kept_for;	/* that member, or 0 */
 	uint64_t		 marked; /* epoch of the stored reports */
 	uint64_t		 tick_at, quorum_at;
 };
@@ -125,12 +137,20 @@ void	 maint_merge(struct maint *, const struct standby_table *);
 /* maintenance_cmd.c */
 void	 maint_answer(struct maint *, struct maint_waiter *, int error,
 	    const char *text);
-void	 users_ask_parent(struct maint *, uint16_t asker, uint64_t number);
+void	 users_ask_parent(struct maint *, uint16_t asker, uint64_t number,
+	    bool drain);
 /* UM_USED after its header, or the same from our parent. */
 void	 users_received(struct maint *, uint16_t node, uint64_t number,
 	    struct rbuf *);
 void	 users_expire(struct maint *);
 void	 maint_take_volume_result(struct maint *, struct rbuf *);
+bool	 maint_device_will_vote(struct maint *, const struct vote_nodes *);
+
+/* maintenance_vote.c */
+/* This node's STOP_FLAG_BUSY and STOP_FLAG_STOPS, for its peers. */
+uint8_t	 vote_get_flags(struct maint *);
+/* The member for which this stopping node keeps its vote now, or 0. */
+uint16_t vote_kept_for(struct maint *);
 
 /* maintenance_stop.c */
 /* Returns 0, or an errno with a message. */

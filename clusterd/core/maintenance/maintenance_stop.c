@@ -177,19 +177,53 @@ stop_received(struct maint *u, const struct note *note, uint64_t stored,
 		begin_stop(u);
 }
 
+static void
+leave_lockspaces(struct maint *u, const char *why)
+{
+	if (u->stop == US_MOUNTS)
+		u->stop = US_SPACES;
+	u->tick_at = u->quorum_at = u->n->now;
+	client_retire(u->n->client, why, &u->n->bus); /* maintenance_stop.2 */
+	lspace_release_all(u->n->lspace, &u->n->bus);
+}
+
 bool
 maint_stays(struct maint *u)
 {
-	if (u->stop == US_NO)
-		return false;
-	u->hurry = u->stop != US_MOUNTS;
 	if (u->hurry)
 		return true;
-	u->stop = US_SPACES;
-	u->tick_at = u->quorum_at = u->n->now;
-	client_retire(u->n->client, stops, &u->n->bus); /* maintenance_stop.2 */
-	lspace_release_all(u->n->lspace, &u->n->bus);
+	if (u->stop == US_MOUNTS) {
+		leave_lockspaces(u, stops);
+		return true;
+	}
+	u->hurry_at = u->n->now;
+	if (u->stop == US_NO && vote_kept_for(u) == 0)
+		return false;
+	u->hurry = true;
+	if (u->stop == US_NO)
+		leave_lockspaces(u, "the node leaves");
 	return true;
+}
+
+static bool
+keeps_vote(struct maint *u)
+{
+	uint16_t node = vote_kept_for(u);
+
+	if (node != 0 && node != u->kept_for)
+		bus_event(&u->n->bus, EVK_NODE, EVL_INFO,
+		    "%s: keeps its vote, because %s still has mounts or jobs "
+		    "that need quorum",
+		    bus_name(&u->n->bus, u->n->self), maint_name(u, node));
+	u->kept_for = node;
+	return node != 0;
+}
+
+const char *
+maint_leave_reason(const struct maint *u)
+{
+	return u->stop == US_NO ? "it was asked to stop" :
+				  "the cluster has stopped";
 }
 
 /* Is the incarnation in our last primary view, and has not left cleanly? */
@@ -270,15 +304,33 @@ find_newcomer(struct maint *u)
 	return 0;
 }
 
+/* A node whose mounts have lost data in this stop, or NULL. */
+static const struct maint_peer *
+find_unwritten(const struct maint *u)
+{
+	const struct maint_peer *p;
+
+	for (p = u->peers; p < u->peers + CONF_NODES_MAX; p++)
+		if (p->stops != 0 && p->unwritten[0] != '\0')
+			return p;
+	return NULL;
+}
+
 static void
 answer_stop(struct maint *u)
 {
 	char list[200], text[400];
 	unsigned n = list_unreported(u, false, list, sizeof(list));
 	uint16_t late = find_newcomer(u);
-	int error = n == 0 && late == 0 ? 0 : EIO;
+	const struct maint_peer *lost = find_unwritten(u);
+	int error = n == 0 && late == 0 && lost == NULL ? 0 : EIO;
 
-	if (late != 0 && n == 0)
+	if (lost != NULL)
+		(void)snprintf(text, sizeof(text),
+		    "clusterd ends, but the mount of %s on %s ended before it "
+		    "had written everything; see the log of each node",
+		    lost->unwritten, maint_name(u, lost->node));
+	else if (late != 0 && n == 0)
 		(void)snprintf(text, sizeof(text),
 		    "the members have stopped, but %s has joined meanwhile and "
 		    "still runs; there, type: systemctl stop clusterd",
@@ -306,8 +358,11 @@ stop_step(struct maint *u)
 	char list[200];
 	struct wbuf w;
 
-	if (u->stop < US_SPACES)
+	if (u->stop < US_SPACES && !u->hurry)
 		return false;
+	/* A cluster stop has named this node while it kept its vote. */
+	if (u->stop == US_MOUNTS)
+		leave_lockspaces(u, stops);
 	/* maintenance_stop.1 */
 	if (u->stop == US_SPACES &&
 	    !lspace_used_by(n->lspace, n->self, n->inc)) {
@@ -317,7 +372,7 @@ stop_step(struct maint *u)
 	}
 	if (lease_held(n->lease))
 		u->quorum_at = n->now;
-	if (u->hurry || n->now - u->quorum_at >= ALONE_US ||
+	if ((u->hurry && !keeps_vote(u)) || n->now - u->quorum_at >= ALONE_US ||
 	    (u->stop == US_REPORTED &&
 		(would_fork(u) ||
 		    (is_acknowledged(u) &&
@@ -339,8 +394,13 @@ maint_stop_text(const struct maint *u, char *text, size_t size)
 {
 	char list[200];
 
+	if (u->stop == US_NO && u->kept_for != 0)
+		(void)snprintf(text, size,
+		    "this node stops, and keeps its vote for the mounts and "
+		    "jobs of %s",
+		    maint_name(u, u->kept_for));
 	if (u->stop == US_NO)
-		return false;
+		return u->kept_for != 0;
 	(void)list_unreported(u, true, list, sizeof(list));
 	(void)snprintf(text, size, "%s%s%s", stops,
 	    list[0] == '\0' ? "" : ", and waits for the mounts of ", list);

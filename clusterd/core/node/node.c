@@ -402,7 +402,7 @@ finish(struct node *n)
 	backpressure_step(n);
 	settle(n);
 	if (maint_step(n->maint))
-		node_begin_leave(n, "the cluster has stopped");
+		node_begin_leave(n, maint_leave_reason(n->maint));
 	if (n->bus.n > 0)
 		settle(n);
 	if (n->state == NODE_LEAVING) {

@@ -241,6 +241,7 @@ route_command(struct node *n, const struct note *note)
 	case CMD_STANDBY_CHECKED:
 	case CMD_RESUME:
 	case CMD_USERS:
+	case CMD_DRAIN:
 	case CMD_WITHOUT:
 	case CMD_STOP:
 	case CMD_MOUNT:

@@ -295,6 +295,7 @@ show_node(struct show *s, const struct conf_node *cn)
 		{ "below_fenced",
 		    TRUTH(m != NULL && !m->fresh &&
 			m->inc <= lspace_fenced_inc(nd->lspace, cn->id)) },
+		{ "unwritten_fs", STR(ui.unwritten) },
 	    });
 }
 

@@ -112,6 +112,7 @@ static const struct {
 	{ "node-standby-checked", CMD_STANDBY_CHECKED, get_node },
 	{ "node-resume", CMD_RESUME, get_node },
 	{ "node-users", CMD_USERS, get_node },
+	{ "node-drain", CMD_DRAIN, get_node },
 	{ "node-without", CMD_WITHOUT, get_node },
 	{ "cluster-stop", CMD_STOP, NULL },
 	{ "mount", CMD_MOUNT, get_name },

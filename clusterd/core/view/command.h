@@ -23,7 +23,7 @@ enum command_type {
 	CMD_KEY_ADD, CMD_KEY_USE, CMD_KEY_DROP, CMD_KEY_ABORT,
 	/* node; CMD_STOP: nothing */
 	CMD_STANDBY, CMD_STANDBY_CHECKED, CMD_RESUME, CMD_USERS, CMD_WITHOUT,
-	CMD_STOP,
+	CMD_DRAIN, CMD_STOP,
 	/* In the order of enum volume_command; three name a volume. */
 	CMD_MOUNT, CMD_UMOUNT, CMD_UMOUNT_FORCE, CMD_JOBS_STOP, CMD_JOBS_START,
 	CMD_RELOAD,
