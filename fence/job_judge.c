@@ -513,7 +513,7 @@ status_done(struct job *j, const struct run_result *r)
 	else if (j->on && job_has(j, ACTION_LIST) &&
 	    !plug_state_is_known(&j->r))
 		ask_list(j);
-	else if (j->on)
+	else if (j->on && (!j->agent->reserves || is_proven_on(j, r)))
 		job_finish_test(j, PLUG_ON);
 	else
 		job_fail(j);

@@ -6,7 +6,7 @@
  *
  * INV_WINNER  Of two nodes, the one that has fenced the other does not yield to
  *     the other's view.  Nor does a node yield while its fence runs.
- * INV_STALE  No lockspace resumes on an incarnation whose key a fence has
+ * INV_STALE  No volume resumes on an incarnation whose key a fence has
  *     removed: its mounts would read what they had cached before.
  */
 
@@ -82,7 +82,9 @@ chk_fork_step(struct sim *s, unsigned i)
 	if (s->reserve == NULL)
 		return;
 	for (unsigned k = 0; lspace_info(n->core->lspace, k, &ls); k++) {
-		if (!ls.joined || ls.stage != LSS_RUN || ls.since <= n->ran_at)
+		if (!ls.joined || ls.stage != LSS_RUN ||
+		    ls.since <= n->ran_at || strcmp(ls.name, "vol") != 0 ||
+		    !n->clients[0].joined)
 			continue;
 		if (reserve_is_cut(s, i))
 			sim_fail(s, INV_STALE,

@@ -34,7 +34,7 @@
  *            node, then reserve.
  * unfence.6  A lost node that could go on alone may have removed our key, and
  *            changed what our mounts have cached.  So when that node is fenced,
- *            confirmed or back, we check our key before any lockspace resumes
+ *            confirmed or back, we check our key before any volume resumes
  *            here.  Without the key this incarnation ends.
  *
  * clusterd-protocol(7), section 8.2.
@@ -230,9 +230,9 @@ unfence_note(struct unfence *u, const struct note *n, struct bus *bus)
 	} else if (n->type == NOTE_WEDGE)
 		u->in = false;
 	else if (n->type == NOTE_FENCED) {
-		/* Only a node with a key can remove another's. */
+		/* Only a node with a key can have removed the rival's. */
 		if (rechecks(u) && is_due(u) && u->view.n == 1 &&
-		    n->fenced.evidence == EVID_FABRIC)
+		    u->conf->ndevices == 1 && n->fenced.evidence == EVID_FABRIC)
 			doubt_keys(u, u->conf->ndevices, bus);
 		run_next(u, bus);
 	} else if (n->type == NOTE_SYNCED && u->view.primary &&
@@ -261,7 +261,7 @@ try_later(struct unfence *u, const char *text, struct bus *bus)
 	    text[0] != '\0' ? text : "its agent failed");
 	if (rechecks(u)) {
 		bus_event(bus, EVK_FENCE, EVL_WARN,
-		    "fence: locks wait, because device %s cannot tell whether "
+		    "fence: volumes wait, because device %s cannot tell whether "
 		    "this node still has its key: %s; next attempt in %u s",
 		    u->conf->devices[u->recheck].name, u->why,
 		    (unsigned)(pause / 1000000));
@@ -280,12 +280,13 @@ static void
 take_own_key(struct unfence *u, bool ok, enum fence_plug plug, const char *text,
     struct bus *bus)
 {
-	static const char why[] = "its key is gone from the shared disks: "
-				  "another node may have fenced it";
+	static const char why[] =
+	    "its key is gone from the shared disks: another node may have "
+	    "fenced it; if that node stays off, type: quorum unblock";
 
 	if (ok && plug == PLUG_CUT) {
 		bus_note(bus, NOTE_DIE, why, sizeof(why));
-	} else if (ok) {
+	} else if (ok && plug == PLUG_ON) {
 		u->failed = 0;
 		doubt_keys(u, u->recheck + 1, bus);
 		run_next(u, bus);

@@ -732,13 +732,15 @@ on_stage_done(struct lspace *l, const struct note *n, struct bus *b)
 		.stage = n->ls_stage.restart ? LS_RESTART : n->ls_stage.done,
 	};
 
-	if (l->key_doubted && sp != NULL && o.stage == LSS_DIR)
+	if (l->key_doubted && sp != NULL && o.stage == LSS_DIR &&
+	    (lspace_has_mount(l, sp) ||
+		strncmp(sp->name, KERNEL_SPACE, strlen(KERNEL_SPACE)) == 0))
 		sp->withheld = o.epoch;
 	else
 		lspace_order_send(b, &o);
 }
 
-/* No recovery gets past LSS_DIR while our key is in doubt (unfence.6). */
+/* No volume gets past LSS_DIR while our key is in doubt (unfence.6). */
 static void
 on_key_doubted(struct lspace *l, bool doubted, struct bus *b)
 {

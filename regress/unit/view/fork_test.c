@@ -24,6 +24,12 @@ configure_pair(const char *agent, uint64_t lacks)
 	c->quorum.two_node = true;
 	for (unsigned i = 0; i < c->ndevices; i++)
 		strlcpy(c->devices[i].agent, agent, sizeof(c->devices->agent));
+	/* All nodes share one device with reservations. */
+	if (conf_agent_reserves(c->devices)) {
+		c->devices->targets[c->devices->ntargets++].node = 2;
+		c->nodes[HIGH].levels[0].devices[0] = 0;
+		c->ndevices = 1;
+	}
 	conf_hash(c);
 	s->m[LOW].lacks = lacks;
 	s->unfences = s->fences_hang = true;
@@ -39,11 +45,9 @@ cut_link(struct site *s)
 }
 
 /* Both nodes have a mount, have lost each other, and run their agents. */
-static struct site *
-start_race(const char *agent, uint64_t lacks)
+static void
+run_race(struct site *s)
 {
-	struct site *s = configure_pair(agent, lacks);
-
 	site_boot(s, BOTH);
 	SITE_REQUIRE(s, site_settle(s, BOTH, 10 * SECOND));
 	site_join(s, LOW, "vol", true);
@@ -51,6 +55,14 @@ start_race(const char *agent, uint64_t lacks)
 	site_run(s, SECOND);
 	cut_link(s);
 	SITE_REQUIRE(s, s->m[LOW].fences == 1 && s->m[HIGH].fences == 1);
+}
+
+static struct site *
+start_race(const char *agent, uint64_t lacks)
+{
+	struct site *s = configure_pair(agent, lacks);
+
+	run_race(s);
 	return s;
 }
 
@@ -247,6 +259,45 @@ ATF_TC_BODY(key_is_still_there, tc)
 	site_free(s);
 }
 
+/* LOW's second level closes a port, which needs no key. */
+ATF_TC_WITHOUT_HEAD(other_fabric_proves_no_key);
+ATF_TC_BODY(other_fabric_proves_no_key, tc)
+{
+	struct site *s = configure_pair("fence_scsi", 0);
+	struct conf *c = s->confs[0];
+	struct conf_node *high = &c->nodes[HIGH];
+
+	strlcpy(c->devices[1].agent, "fence_port", sizeof(c->devices->agent));
+	high->levels[1].ndevices = 1;
+	high->levels[high->nlevels++].devices[0] = (uint16_t)c->ndevices++;
+	conf_hash(c);
+	run_race(s);
+	finish_fence(s, HIGH);
+	s->oracle = forbid_low_volume;
+	s->fences_hang = false;
+	finish_fence(s, LOW);
+	SITE_REQUIRE(s, s->port_fences == 1 && s->m[LOW].deaths == 1);
+	site_free(s);
+}
+
+/* The rival can have granted no locks of programs. */
+ATF_TC_WITHOUT_HEAD(programs_need_no_key);
+ATF_TC_BODY(programs_need_no_key, tc)
+{
+	struct site *s = start_race("fence_scsi", 0);
+	struct ls_info ls;
+
+	site_join(s, LOW, "programs", false);
+	site_off(s, BIT(HIGH));
+	s->key_checks_fail = true;
+	SITE_REQUIRE(s, site_command(s, LOW, "fence-confirm", "m1") == 0);
+	site_run(s, SECOND);
+	SITE_REQUIRE(s, !volume_runs(s, LOW));
+	SITE_REQUIRE(s,
+	    lspace_info(s->m[LOW].node->lspace, 1, &ls) && ls.stage == LSS_RUN);
+	site_free(s);
+}
+
 /* fencing_key.1: LOW's agent registers its key after HIGH has won. */
 ATF_TC_WITHOUT_HEAD(late_key_wins_no_race);
 ATF_TC_BODY(late_key_wins_no_race, tc)
@@ -311,6 +362,8 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, earlier_release);
 	ATF_TP_ADD_TC(tp, winner_is_confirmed_or_reinstalled);
 	ATF_TP_ADD_TC(tp, key_is_still_there);
+	ATF_TP_ADD_TC(tp, other_fabric_proves_no_key);
+	ATF_TP_ADD_TC(tp, programs_need_no_key);
 	ATF_TP_ADD_TC(tp, late_key_wins_no_race);
 	ATF_TP_ADD_TC(tp, beaten_view_has_no_votes);
 	return atf_no_error();
