@@ -3,9 +3,11 @@
 
 #include <sys/file.h>
 #include <sys/stat.h>
+#include <sys/syscall.h>
 #include <sys/sysmacros.h>
 
 #include <fcntl.h>
+#include <linux/openat2.h>
 #include <poll.h>
 #include <stdio.h>
 #include <unistd.h>
@@ -14,6 +16,10 @@
 #include "base/compat_linux.h"
 #include "fuse_abort.h"
 #include "procfs.h"
+
+#ifndef RESOLVE_CACHED
+#define RESOLVE_CACHED 0x20 /* Linux 5.12 */
+#endif
 
 /* The root of fusectl, which need not be mounted anywhere; or -1. */
 static int
@@ -53,16 +59,32 @@ fuse_abort(dev_t dev, int channel)
 	close(root);
 }
 
+/* Outside /dev, only cached names are used: a mount on the way may hang. */
+static int
+open_source(const char *volume)
+{
+	struct open_how how = { .flags = O_PATH | O_CLOEXEC,
+		.resolve = RESOLVE_CACHED };
+
+	if (strncmp(volume, "/dev/", strlen("/dev/")) == 0)
+		return open(volume, O_PATH | O_CLOEXEC);
+	return (int)syscall(SYS_openat2, AT_FDCWD, volume, &how, sizeof(how));
+}
+
 /* A file in HOLD_DIR is named after its volume's device, or its image. */
 static bool
 is_named_after(const char *name, const char *volume)
 {
+	int fd = open_source(volume), failed;
 	struct statx st;
 	char own[64];
 
-	/* The image may be on another mount that does not answer. */
-	if (statx(AT_FDCWD, volume, AT_STATX_DONT_SYNC, STATX_TYPE | STATX_INO,
-		&st) == -1)
+	if (fd == -1)
+		return false;
+	failed = statx(fd, "", AT_EMPTY_PATH | AT_STATX_DONT_SYNC,
+	    STATX_TYPE | STATX_INO, &st);
+	close(fd);
+	if (failed)
 		return false;
 	if (S_ISBLK(st.stx_mode))
 		snprintf(own, sizeof(own), "%u:%u", st.stx_rdev_major,

@@ -404,8 +404,9 @@ run_search(const void *arg, int fd)
 		    "locks), ",
 		    names);
 	len = strlen(text);
-	r.programs =
-	    volume_users(&a.dirs, a.holders, text + len, sizeof(r.text) - len);
+	r.programs = volume_users(&a.dirs, a.holders, text + len,
+			 sizeof(r.text) - len) ||
+	    len > 0;
 	if (len > 0 && text[len] == '\0')
 		text[len - 2] = '\0';
 	_exit(write(PROC_FD, &r, sizeof(r)) == -1);

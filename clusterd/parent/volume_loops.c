@@ -6,7 +6,6 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <glob.h>
 #include <linux/loop.h>
 #include <poll.h>
 #include <signal.h>
@@ -14,6 +13,7 @@
 
 #include "base/small_file.h"
 #include "host/all_mounts.h"
+#include "host/disk_stack.h"
 #include "process/proc.h"
 #include "volume_loops.h"
 
@@ -94,54 +94,76 @@ loop_is_on(const struct loop_device *l, dev_t dev, const char *dir)
 	return strncmp(l->file, dir, len) == 0 && l->file[len] == '/';
 }
 
-static int
-flush_file(const char *path, int (*flush)(int))
+/* The mount's block device, or 0.  btrfs shows a number of its own. */
+static dev_t
+get_block_device(const struct procfs_mount *m)
 {
-	int fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC), error;
-
-	if (fd == -1)
-		return errno == ENOENT ? 0 : errno;
-	error = flush(fd) == -1 ? errno : 0;
-	close(fd);
-	return error;
+	if (strcmp(m->type, "btrfs") == 0)
+		return disk_stack_device(m->source);
+	return major(m->dev) != 0 ? m->dev : 0;
 }
 
-/* Is it the loop device, a partition of that, or a map on top of either? */
+/* Is it the loop device, or a partition or map at any height above that? */
 static bool
 is_above(dev_t dev, const char *loop)
 {
-	char pattern[128], text[32], number[32];
-	glob_t g = { 0 };
+	struct disk_stack s = { .sysfs = NULL };
 	bool found = false;
-	int n;
 
-	n = snprintf(number, sizeof(number), "%u:%u\n", major(dev), minor(dev));
-	snprintf(pattern, sizeof(pattern),
-	    "/sys/block/%s{,/loop*}{,/holders/*}/dev", loop);
-	(void)glob(pattern, GLOB_BRACE, NULL, &g);
-	for (size_t i = 0; i < g.gl_pathc && !found; i++)
-		found = small_file_read(g.gl_pathv[i], 0, text, sizeof(text)) ==
-			n &&
-		    memcmp(text, number, (size_t)n) == 0;
-	globfree(&g);
+	(void)disk_stack_add(&s, dev);
+	for (unsigned i = 0; i < s.n; i++)
+		found |= strcmp(s.disks[i].name, loop) == 0;
+	disk_stack_free(&s);
 	return found;
+}
+
+/* Returns -1 if the path leads elsewhere, as any user can arrange. */
+static int
+open_mount(const struct procfs_mount *m)
+{
+	char path[PATH_MAX + 32];
+	struct procfs_file f;
+	int fd;
+
+	snprintf(path, sizeof(path), "/proc/%d/root%s", (int)m->pid, m->dir);
+	fd = open(path, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+	if (fd == -1 || major(m->dev) == 0 ||
+	    (procfs_stat(fd, "", &f) && f.dev == m->dev))
+		return fd;
+	close(fd);
+	return -1;
+}
+
+/* Closes the file, and keeps the first error. */
+static void
+flush_file(int fd, int (*flush)(int), int *error)
+{
+	if (flush(fd) == -1 && *error == 0)
+		*error = errno;
+	close(fd);
 }
 
 static int
 flush_loop(const struct loop_device *l)
 {
 	struct all_mounts all = { .n = 0 };
-	char path[PATH_MAX + 32];
-	int error = 0;
+	dev_t dev, flushed = 0;
+	int fd, error = 0;
 
 	while (all_mounts_next(&all)) {
-		snprintf(path, sizeof(path), "/proc/%d/root%s", (int)all.m.pid,
-		    all.m.dir);
-		if (error == 0 && major(all.m.dev) != 0 &&
-		    is_above(all.m.dev, l->node + strlen("/dev/")))
-			error = flush_file(path, syncfs);
+		dev = get_block_device(&all.m);
+		if (dev == 0 || dev == flushed ||
+		    !is_above(dev, l->node + strlen("/dev/")) ||
+		    (fd = open_mount(&all.m)) == -1)
+			continue;
+		flush_file(fd, syncfs, &error);
+		flushed = dev;
 	}
-	return error != 0 ? error : flush_file(l->node, fsync);
+	fd = open(l->node, O_RDONLY | O_CLOEXEC);
+	if (fd == -1)
+		return errno == ENOENT ? error : errno;
+	flush_file(fd, fsync, &error);
+	return error;
 }
 
 void

@@ -10,6 +10,7 @@
 
 #include "base/file.h"
 #include "host/all_mounts.h"
+#include "ipc/standby.h"
 #include "volume_loops.h"
 #include "volume_users.h"
 
@@ -69,7 +70,7 @@ is_in_movable_job(const struct devices *v, pid_t pid)
 
 static void PRINTF_LIKE(2, 3) add_user(struct devices *v, const char *fmt, ...)
 {
-	char one[NAME_SIZE];
+	char one[NAME_SIZE], *mark;
 	va_list ap;
 
 	va_start(ap, fmt);
@@ -79,6 +80,8 @@ static void PRINTF_LIKE(2, 3) add_user(struct devices *v, const char *fmt, ...)
 	for (char *p = one; *p != '\0'; p++)
 		if (*p < ' ' || *p > '~')
 			*p = '?';
+	while ((mark = strstr(one, USERS_HELD)) != NULL)
+		*mark = '?';
 	if (strlen(v->text) + strlen(one) + SUFFIX_MAX >= v->size) {
 		v->more++;
 		return;

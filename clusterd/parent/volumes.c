@@ -20,6 +20,7 @@
 #define RETRY_US  UINT64_C(30000000)
 #define SCAN_US	  UINT64_C(50000)
 #define SEARCH_US UINT64_C(3000000)
+#define USERS_US  UINT64_C(10000000)
 #define FLUSH_US  UINT64_C(60000000)
 
 struct volume *
@@ -53,6 +54,7 @@ volume_set_state(struct volume *v, enum volume_state state)
 {
 	if (v->job.kind == JOB_MOUNT && state != VOL_MOUNTED)
 		job_cancel(&v->job);
+	job_cancel(&v->users);
 	if (v->state == VOL_MOUNTED && state != VOL_MOUNTED)
 		v->lost = clock_boot_us();
 	v->state = state;
@@ -146,17 +148,6 @@ finish_job(struct volumes *vs, struct volume *v, const char *error)
 			log_warnx("fs %s: its services may need a restart: %s",
 			    v->fs, error);
 		break;
-	case JOB_FIND_USERS:
-		if (refuse_held(vs, v))
-			break;
-		if (error[0] != '\0')
-			volume_answer(vs, v, EBUSY,
-			    "refused: programs use %s: %s; stop them, or type: "
-			    "umount %s --force",
-			    v->fs, error, v->fs);
-		else if (v->wish == VOLUME_UNMOUNT)
-			v->wish = VOLUME_UNMOUNT_FORCE;
-		break;
 	default:
 		if (error[0] != '\0')
 			retry_later(vs, v, error);
@@ -175,6 +166,37 @@ start_job(struct volumes *vs, struct volume *v, enum job_kind kind)
 		finish_job(vs, v, strerror(errno));
 }
 
+static void
+judge_users(struct volumes *vs, struct volume *v, const char *users)
+{
+	if (v->command == 0 || v->wish != VOLUME_UNMOUNT || refuse_held(vs, v))
+		return;
+	if (users[0] != '\0')
+		volume_answer(vs, v, EBUSY,
+		    "refused: programs use %s: %s; stop them, or type: umount "
+		    "%s --force",
+		    v->fs, users, v->fs);
+	else
+		v->wish = VOLUME_UNMOUNT_FORCE;
+}
+
+/* The search can hang on another file system, so nothing else waits for it. */
+static void
+find_users(struct volumes *vs, struct volume *v)
+{
+	if (v->users.pid == 0) {
+		v->users.next = clock_boot_us() + USERS_US;
+		if (!job_start(&v->users, JOB_FIND_USERS, vs, v))
+			judge_users(vs, v, strerror(errno));
+	} else if (clock_boot_us() >= v->users.next) {
+		job_cancel(&v->users);
+		volume_answer(vs, v, EBUSY,
+		    "refused: the search for users of %s hangs; check the other "
+		    "mounts, or type: umount %s --force",
+		    v->fs, v->fs);
+	}
+}
+
 void
 volumes_reap(struct volumes *vs)
 {
@@ -188,6 +210,8 @@ volumes_reap(struct volumes *vs)
 	TAILQ_FOREACH(v, &vs->list, link) {
 		if (job_reap(&v->job, error) && !v->job.cancelled)
 			finish_job(vs, v, error);
+		if (job_reap(&v->users, error) && !v->users.cancelled)
+			judge_users(vs, v, error);
 		if (job_reap(&v->flush, error) && !v->flush.cancelled &&
 		    error[0] != '\0')
 			record_loss(v, error);
@@ -335,7 +359,7 @@ advance_volume(struct volumes *vs, struct volume *v)
 	    volume_is_automatic(v) && volume_is_attached(v))
 		start_job(vs, v, JOB_RESTART_UNIT);
 	else if (leaves && v->state != VOL_STOPPED)
-		start_job(vs, v, JOB_FIND_USERS);
+		find_users(vs, v);
 	else if (leaves || vs->suspended != NULL)
 		unmount_volume(vs, v);
 	else if (v->state == VOL_WANTED)
@@ -368,7 +392,8 @@ is_obsolete(const struct volume *v)
 {
 	return v->entry.name[0] == '\0' && v->state == VOL_UNMOUNTED &&
 	    !v->seen && v->worker == 0 && v->job.pid == 0 &&
-	    v->search.pid == 0 && v->flush.pid == 0 && v->command == 0;
+	    v->search.pid == 0 && v->flush.pid == 0 && v->users.pid == 0 &&
+	    v->command == 0;
 }
 
 bool
@@ -686,6 +711,7 @@ volumes_free(struct volumes *vs)
 	TAILQ_FOREACH_SAFE(v, &vs->list, link, next) {
 		job_cancel(&v->search);
 		job_cancel(&v->flush);
+		job_cancel(&v->users);
 		free(v);
 	}
 	wbuf_free(&vs->saved);

@@ -92,6 +92,7 @@ struct volume {
 
 	/* The next mount. */
 	struct job	 job;
+	struct job	 users;		/* its next is the deadline */
 	bool		 by_name;	/* the command "mount" wants it */
 	unsigned	 attempts;
 	char		 why[VOLUME_TEXT];	/* the last attempt's error */

@@ -151,6 +151,11 @@ mounts_body() {
 	in_namespace "mount --bind $V/web /run/b"
 	is_refused 'the mount /run/b in the container of sleep'
 	must alpha "kill $(cat ready)"
+	# A user's folder must not pass for a report of held writes.
+	must alpha "mkdir '/run/held writes of the volume x'"
+	in_namespace "mount --bind $V/web /run/held*"
+	is_refused 'stop the'
+	must alpha "kill $(cat ready)"
 	# As for a service with ReadWritePaths=.
 	in_namespace "mount --bind $V/web $V/web"
 	soon beta 'clustershell node alpha standby'
@@ -175,7 +180,10 @@ loop_body() {
 	make_image
 	must alpha "$ATTACH"
 	is_refused 'the loop device /dev/loop[0-9]+ .*/image'
+	# Another namespace hides the mount behind a link that cannot be opened.
+	in_namespace "mount -t tmpfs none /run && ln -s ct /run/ct"
 	must alpha 'echo kept >/run/ct/orders && clustershell node alpha standby --force'
+	must alpha "kill $(cat ready)"
 	has_orders kept
 	must beta 'clustershell node alpha resume'
 	reports alpha 'FS_STALE.*the loop device /dev/loop'
