@@ -107,6 +107,7 @@ look(const struct rig *r, struct image *im)
 	for (i = 0; i < l->npeers; i++) {
 		memset(im->peers[i].rejects, 0, sizeof(im->peers[i].rejects));
 		memset(im->peers[i].told_at, 0, sizeof(im->peers[i].told_at));
+		im->peers[i].other_key_at = 0;
 		im->queued[i] = stream_queued(l->peers[i].stream);
 	}
 	node_get_view(n, &im->view);

@@ -10,9 +10,9 @@
  * INV_HEALTHY_STAY  If the healthy nodes have quorum, each keeps its
  *     incarnation, and stays in a primary view with the other healthy nodes.
  * INV_HEALTHY_WORK  Their messages are ordered within PAUSE_TIMEOUTS.  They
- *     also get a lock in that time, unless a fence is pending.  That excuse does
- *     not cover a node that was found sick, and came back only to end its fence:
- *     it needs no further fence for PROBATION_TIMEOUTS.
+ *     also get a lock in that time, unless a fence is pending.  That excuse
+ *     does not cover a node that was found sick, and came back only to end its
+ *     fence: it needs no further fence for PROBATION_TIMEOUTS.
  * INV_NOT_SICK  No node is called sick if it is healthy or has one good link,
  *     if all paths are equally bad, or if the processors are only busy.
  *

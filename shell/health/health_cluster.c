@@ -294,7 +294,7 @@ node_absent(struct health *h)
 	}
 }
 
-/* A peer is older if its session lacks a feature that this node has in views. */
+/* A peer is older if its session lacks a feature of our views. */
 void
 peer_version(struct health *h)
 {

@@ -111,7 +111,7 @@ enum note_type {
 	NOTE_FENCED,
 	/* fencing -> member (node, inc): a device runs against the node. */
 	NOTE_FENCE_RUNS,
-	/* unfence -> fencing, lspace: this node may write to the shared disks. */
+	/* unfence -> fencing, lspace: this node may write to the disks. */
 	NOTE_UNFENCED,
 	/* unfence -> lspace: whether a lost node may have removed our key. */
 	NOTE_KEY_DOUBTED,

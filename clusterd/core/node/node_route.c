@@ -461,17 +461,13 @@ handle_lspace(struct node *n, const struct note *note)
 		member_note(n->member, note, &n->bus);
 		unfence_note(n->unfence, note, &n->bus);
 	}
-	lspace_note(n->lspace, note, &n->bus);
-}
-
-/* Joins of lockspaces wait for both notes (U7 of lspace.c). */
-static void
-handle_access(struct node *n, const struct note *note)
-{
 	if (note->type == NOTE_UNFENCED)
 		fencing_note(n->fencing, note, &n->bus);
-	if (unfence_done(n->unfence) && member_may_work(n->member))
-		lspace_note(n->lspace, note, &n->bus);
+	/* Joins wait for both notes (U7 of lspace.c). */
+	if ((note->type == NOTE_UNFENCED || note->type == NOTE_ADMITTED) &&
+	    (!unfence_done(n->unfence) || !member_may_work(n->member)))
+		return;
+	lspace_note(n->lspace, note, &n->bus);
 }
 
 /* plock must resend its locks before dlm ends the stage (plock.2). */
@@ -483,9 +479,11 @@ handle_lockspace(struct node *n, const struct note *note)
 }
 
 static void
-handle_leave(struct node *n, const struct note *note)
+handle_end(struct node *n, const struct note *note)
 {
-	if (n->state == NODE_RUNNING)
+	if (note->type == NOTE_DIE)
+		handle_die(n, note);
+	else if (n->state == NODE_RUNNING)
 		actions_add(n->bus.out, ACT_LEAVE, note->data, note->len);
 }
 
@@ -565,8 +563,6 @@ route_note(struct node *n, const struct note *note)
 		break;
 	case NOTE_UNFENCED:
 	case NOTE_ADMITTED:
-		handle_access(n, note);
-		break;
 	case NOTE_FENCED:
 	case NOTE_KEY_DOUBTED:
 	case NOTE_LS_STAGE:
@@ -593,10 +589,8 @@ route_note(struct node *n, const struct note *note)
 		node_conf(n, note->revise.conf);
 		break;
 	case NOTE_LEAVE:
-		handle_leave(n, note);
-		break;
 	case NOTE_DIE:
-		handle_die(n, note);
+		handle_end(n, note);
 		break;
 	case NOTE_EVENT:
 		handle_event(n, note);

@@ -3,8 +3,8 @@
 
 /*
  * Decides whether a peer may be in our next view.  Other files record facts and
- * timers in struct peer; only admit_peer() draws the conclusion.  The search for
- * a view, our status and `why` all use its result.
+ * timers in struct peer; only admit_peer() draws the conclusion.  The search
+ * for a view, our status and `why` all use its result.
  *
  * member_admit.1  A delay that could cost quorum applies only in a primary
  *     view, and only to a node outside it (H1 of member_hold.c).

@@ -21,11 +21,11 @@
  *
  * member_out.3  A fenced incarnation yields, whatever the epochs are.  It never
  *     shares a view with a node that knows of the fence.
- * member_out.4  If only one side has fenced members of the other, the other side
- *     yields.
+ * member_out.4  If only one side has fenced members of the other, the other
+ *     side yields.
  * member_out.5  Otherwise the side with the earlier view yields, but not while
- *     one of its attempts runs against the other side: a command that a switch has
- *     received cannot be recalled, and would leave no side.
+ *     one of its attempts runs against the other side: a command that a switch
+ *     has received cannot be recalled, and would leave no side.
  *
  * clusterd-protocol(7), section 6.2.
  */
