@@ -127,13 +127,15 @@ search_body(void *arg)
 }
 CASE(search, 32)
 
+static int sector_error;
+
 static int
 fail_sector(void *arg, enum io_op op, uint64_t off, const void *data,
     size_t len)
 {
 	const uint64_t *bad = arg;
 
-	return op == IO_READ && *bad - off < len ? ENODATA : 0;
+	return op == IO_READ && *bad - off < len ? sector_error : 0;
 }
 
 /* The search's second read has the head, and a bad sector one MiB later. */
@@ -146,6 +148,10 @@ bad_sector_body(void *arg)
 	while (fs->log->head < 300)
 		commit_files(fs, 1);
 	dev_set_hook(fs->dev, fail_sector, &bad);
+	sector_error = ENODATA;
+	expect_head(fs);
+	/* Some drivers report a bad sector as any other failure. */
+	sector_error = EIO;
 	expect_head(fs);
 	vol_unmount(fs);
 }

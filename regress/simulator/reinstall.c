@@ -19,7 +19,7 @@
  * With -p reinstall, one follows the other amid the faults of a swarm.
  */
 
-#include "sim.h"
+#include "reinstall.h"
 
 #define TRUE_START (1700000000 * SEC) /* us since 1970 */
 #define ERROR_MAX  (SEC * 86400 * 365)

@@ -66,7 +66,7 @@ struct lspace;
 
 struct lspace *lspace_new(const struct conf *, uint16_t self, uint64_t inc);
 void	 lspace_free(struct lspace *);
-/* True: nobody here joins a lockspace before NOTE_UNFENCED or NOTE_ADMITTED. */
+/* True: joins wait for NOTE_UNFENCED or NOTE_ADMITTED. */
 void	 lspace_bar(struct lspace *, bool);
 /* NOTE_VIEW, NOTE_QUORUM, NOTE_LEASE, NOTE_ORDERED, NOTE_SNAP_*, NOTE_FENCED,
    NOTE_LS_STAGE, NOTE_LS_BOUND, NOTE_REQUEST (M_LS_JOIN, M_LS_LEAVE, M_LS_OPTIONS),
