@@ -8,7 +8,7 @@
 
 SRC=@SRC@
 O=@O@
-CLEAN=77f7aed5
+CLEAN=01ef011e
 OLDEST=532
 
 # newer PATTERN: the matching files that are not in the list.
