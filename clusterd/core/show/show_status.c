@@ -254,8 +254,6 @@ status_quorum(const struct node *nd, const struct quorum_info *q,
 		strlcpy(a->next, text, sizeof(a->next));
 	else if (a->next[0] == '\0' && show_unreached(nd, text, sizeof(text)))
 		show_firewall(nd, text, a->next, sizeof(a->next));
-	else if (a->next[0] == '\0')
-		(void)show_other_key(nd, a->next, sizeof(a->next));
 }
 
 static void
@@ -296,6 +294,10 @@ status_fencing(struct show *s, struct advice *a)
 		    first.state == FS_MANUAL ? "" :
 					       "repair its fence device, or ",
 		    name, name);
+	/* A victim that only its key keeps out ends its fence by joining. */
+	if (first.node != 0 &&
+	    first.node == link_find_other_key(s->nd->link, s->nd->now))
+		(void)show_other_key(s->nd, a->next, sizeof(a->next));
 	ADD(s,
 	    { { "fence_pending", NUM(pending) }, { "fence_text", STR(text) } });
 }
@@ -440,6 +442,8 @@ show_status(struct show *s)
 	if (quorate) {
 		status_unfence(nd, &a);
 		status_disk(nd, &a);
+		if (a.next[0] == '\0')
+			(void)show_other_key(nd, a.next, sizeof(a.next));
 		status_devices(nd, &a);
 	} else
 		strlcpy(a.next, why, sizeof(a.next));

@@ -643,7 +643,9 @@ take_note(struct member *m, const struct note *note, struct bus *bus)
 		p->runs_at = bus->now;
 		break;
 	case NOTE_FENCE_RUNS:
-		if (p == NULL)
+		/* An operator's fence of an earlier incarnation may run too. */
+		if (p == NULL ||
+		    (note->inc < p->fence_inc && p->fence_result_by != 0))
 			return false;
 		p->fence_until = note->fence_runs.until;
 		p->fence_result_by = note->fence_runs.result_by;
