@@ -264,6 +264,7 @@ status_fencing(struct show *s, struct advice *a)
 	unsigned i, at = 0, pending = 0;
 	char text[LONG], now[LONG - 128], number[8];
 	const char *name;
+	size_t len = 0;
 
 	text[0] = '\0';
 	for (i = 0; fencing_info(s->nd->fencing, i, &f); i++) {
@@ -285,19 +286,24 @@ status_fencing(struct show *s, struct advice *a)
 	else if (pending > 0)
 		snprintf(text, sizeof(text), "%s is being fenced (%s): %s",
 		    name, first.state_name, now);
-	/* Never advise this for a member: it is working. */
+	/* A victim that only its key keeps out ends its fence by joining. */
+	if (first.node != 0 &&
+	    first.node == link_find_other_key(s->nd->link, s->nd->now) &&
+	    show_other_key(s->nd, a->next, sizeof(a->next)))
+		len = strlen(a->next);
+	/*
+	 * Never advise this for a member: it is working.  Another key does not
+	 * replace the advice, because an old datagram may have been replayed.
+	 */
 	if (pending > 0 && (first.state == FS_MANUAL || first.attempt > 0) &&
 	    (v == NULL || view_find(v, first.node) == NULL))
-		snprintf(a->next, sizeof(a->next),
-		    "%sswitch %s off by hand, make sure that it is off, then "
+		snprintf(a->next + len, sizeof(a->next) - len,
+		    "%s%sswitch %s off by hand, make sure that it is off, then "
 		    "type: fence confirm %s",
+		    len > 0 ? "; otherwise " : "",
 		    first.state == FS_MANUAL ? "" :
 					       "repair its fence device, or ",
 		    name, name);
-	/* A victim that only its key keeps out ends its fence by joining. */
-	if (first.node != 0 &&
-	    first.node == link_find_other_key(s->nd->link, s->nd->now))
-		(void)show_other_key(s->nd, a->next, sizeof(a->next));
 	ADD(s,
 	    { { "fence_pending", NUM(pending) }, { "fence_text", STR(text) } });
 }
