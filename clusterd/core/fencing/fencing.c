@@ -461,6 +461,7 @@ view_lost(struct fencing *f, const struct view *view, bool back,
 			continue;
 		v = fencing_add(f, view->lost[i].node, view->lost[i].inc, bus);
 		v->startup = view->scratch || back;
+		v->witnessed = !view->scratch;
 		v->had_key = f->keyed || view->scratch;
 		open_entry(f, v, must_be_fenced(f, view, v->node, v->inc), bus);
 		cut_recall(f, v, bus);

@@ -95,6 +95,7 @@ struct fencing_info {
 	bool		 harmless;	/* done at once: it used nothing shared */
 	bool		 rejoined;	/* its node has been a member since */
 	bool		 lives;		/* heard again after it was done */
+	bool		 witnessed;	/* this node saw its loss */
 	bool		 requested;	/* an operator wanted it */
 	uint16_t	 asked_by;	/* ... on this node; 0: not known */
 	unsigned	 attempt;	/* from 0, over levels and rounds */

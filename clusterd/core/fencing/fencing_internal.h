@@ -101,6 +101,7 @@ struct victim {
 	/* This node's own. */
 	uint16_t	 asked_by;	/* its operator wanted it; 0: not known */
 	const char	*why;		/* ... or why it must be; NULL: not known */
+	bool		 witnessed;	/* we saw its loss */
 	bool		 had_key;	/* we had, before its loss (fencing_key.1) */
 	uint8_t		 said;		/* 1 + our last word in this view; 0: none */
 	bool		 heard;		/* it lives, by us: the others are to be told */

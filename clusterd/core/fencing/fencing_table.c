@@ -179,6 +179,7 @@ fencing_info(const struct fencing *f, unsigned i, struct fencing_info *fi)
 	fi->done = v->done;
 	fi->rejoined = v->rejoined;
 	fi->lives = v->lives;
+	fi->witnessed = v->witnessed;
 	fi->requested = v->requested;
 	fi->asked_by = v->asked_by;
 	strlcpy(fi->text, v->lives ? "IT LIVES, although: " : "",

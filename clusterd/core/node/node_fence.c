@@ -11,7 +11,10 @@
 #include "core/common/names.h"
 #include "node_internal.h"
 
-/* The addresses that a victim had when it was lost.  Node 0 ends an array. */
+/*
+ * The addresses that a victim had when this node saw its loss, or else its
+ * latest ones.  Node 0 ends an array.
+ */
 struct victim_links {
 	uint16_t node;
 	uint64_t inc;
@@ -226,6 +229,8 @@ get_victim_links(const struct node *n, const struct fencing_info *fi,
 
 	if (fi->state == FS_DONE && !fi->cut)
 		return false;
+	if (!fi->witnessed && cn != NULL)
+		kept = NULL;
 	for (; kept != NULL && kept->node != 0; kept++) {
 		if (kept->node == fi->node && kept->inc == fi->inc) {
 			*out = *kept;
@@ -259,22 +264,25 @@ node_fence_keep_links(struct node *n)
 
 /* The links that a file keeps only until it is confirmed do not count. */
 static bool
-keeps_address(const struct conf *now, const struct victim_links *was)
+has_address(const struct conf *now, uint16_t node, const char *address)
 {
-	const struct conf_node *cn = conf_node(now, was->node);
+	const struct conf_node *cn = conf_node(now, node);
 
 	for (unsigned i = 0; i < now->nlinks; i++) {
 		if (i < now->nbefore &&
 		    strcmp(now->links[i].name, "before") == 0)
 			continue;
-		for (unsigned k = 0; k < was->n; k++)
-			if (strcmp(cn->links[i], was->links[k]) == 0)
-				return true;
+		if (strcmp(cn->links[i], address) == 0)
+			return true;
 	}
 	return false;
 }
 
-/* A start of another machine would count as the victim's rejoin. */
+/*
+ * A start of another machine would count as the victim's rejoin, so the victim
+ * keeps an address that it had at its loss.  A node that did not see the loss
+ * cannot tell which addresses those are, and requires all present ones.
+ */
 bool
 node_fence_readdresses(const struct node *n, const struct conf *now, char *why,
     size_t size)
@@ -283,17 +291,26 @@ node_fence_readdresses(const struct node *n, const struct conf *now, char *why,
 	struct victim_links was;
 	struct fencing_info fi;
 
+	/* Both ends of a trial were checked when it began. */
+	if (n->conf->nbefore > 0)
+		return false;
 	for (unsigned i = 0; fencing_info(n->fencing, i, &fi); i++) {
+		unsigned kept = 0;
+
 		cn = conf_node(now, fi.node);
-		if (cn == NULL || !get_victim_links(n, &fi, &was) ||
-		    keeps_address(now, &was))
+		if (cn == NULL || !get_victim_links(n, &fi, &was))
+			continue;
+		for (unsigned k = 0; k < was.n; k++)
+			kept += has_address(now, fi.node, was.links[k]);
+		if (kept > 0 && (fi.witnessed || kept == was.n))
 			continue;
 		snprintf(why, size,
 		    "%s awaits its fence, and %s: switch the old machine off, "
 		    "then type: fence confirm %s",
 		    cn->name,
-		    was.n > 0 ? "would keep none of its addresses" :
-				"its old addresses are not known",
+		    kept == 0 && was.n > 0 ?
+			"would keep none of its addresses" :
+			"its old addresses are not known",
 		    cn->name);
 		return true;
 	}

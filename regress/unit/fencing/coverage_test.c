@@ -299,28 +299,70 @@ ATF_TC_BODY(spare_machine, tc)
 	site_free(s);
 }
 
-/* The old address stays at first, beside the new one. */
-ATF_TC_WITHOUT_HEAD(spare_in_two_steps);
-ATF_TC_BODY(spare_in_two_steps, tc)
+/* The next configuration, with a second link. */
+static struct conf *
+add_link(struct site *s)
 {
-	struct site *s = lose_unfenced();
 	struct conf *both = site_conf(s, ALL);
-	struct conf spare;
 
 	both->nlinks = 2;
 	for (unsigned i = 0; i < both->nnodes; i++)
 		snprintf(both->nodes[i].links[1], CONF_ADDR_LEN, "192.0.2.%u",
 		    i + 1);
-	spare = *both;
+	return both;
+}
+
+/* Would a reload that changes the victim's address on this link be refused? */
+static bool
+refuses_change(const struct site *s, const struct conf *both, unsigned link)
+{
+	struct conf spare = *both;
+
+	strlcpy(spare.nodes[VICTIM].links[link], "192.0.2.9", CONF_ADDR_LEN);
+	return is_refused(s, &spare);
+}
+
+/* The old address stays at first, beside the new one. */
+ATF_TC_WITHOUT_HEAD(spare_in_two_steps);
+ATF_TC_BODY(spare_in_two_steps, tc)
+{
+	struct site *s = lose_unfenced();
+	struct conf *both = add_link(s);
+	struct conf spare = *both;
+
 	spare.nbefore = 1;
 	strlcpy(spare.links[0].name, "before", sizeof(spare.links[0].name));
 	ATF_CHECK(is_refused(s, &spare)); /* reload --confirm */
 	ATF_CHECK(!is_refused(s, both));
 	site_reload(s, OTHERS);
-	spare = *both;
-	strlcpy(spare.nodes[VICTIM].links[0], "192.0.2.9", CONF_ADDR_LEN);
-	ATF_CHECK(is_refused(s, &spare));
+	ATF_CHECK(refuses_change(s, both, 0));
+	ATF_CHECK(!refuses_change(s, both, 1));
 	site_free(s);
+}
+
+/* Between the two steps the members restart, all at once or one by one. */
+ATF_TC_WITHOUT_HEAD(spare_after_restarts);
+ATF_TC_BODY(spare_after_restarts, tc)
+{
+	for (int together = 0; together < 2; together++) {
+		struct site *s = lose_unfenced();
+		struct conf *both = add_link(s);
+
+		site_reload(s, OTHERS);
+		for (unsigned i = 0; i < 2 && !together; i++) {
+			site_off(s, BIT(i));
+			site_boot(s, BIT(i));
+			SITE_REQUIRE(s, site_settle(s, OTHERS, PATIENCE));
+		}
+		if (together)
+			restart_others(s);
+		ATF_CHECK(!is_refused(s, both));
+		ATF_CHECK(refuses_change(s, both, 0));
+		site_off(s, BIT(VICTIM));
+		ATF_CHECK_EQ(0, site_command(s, 0, "fence-confirm", "m2"));
+		ATF_CHECK(!refuses_change(s, both, 0));
+		site_free(s);
+	}
 }
 
 ATF_TP_ADD_TCS(tp)
@@ -333,5 +375,6 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, cold_start);
 	ATF_TP_ADD_TC(tp, spare_machine);
 	ATF_TP_ADD_TC(tp, spare_in_two_steps);
+	ATF_TP_ADD_TC(tp, spare_after_restarts);
 	return atf_no_error();
 }
