@@ -4,9 +4,9 @@
 #   make demo            three nodes share a volume and survive a node failure
 #   make deps            install the packages needed to build and run
 #   make                 build everything whose libraries are installed
-#   make check           install the tools, build, run the suite (10 minutes)
+#   make check           install the tools, build, run the quick tests (5 minutes)
 #   make check-fast      unit and configuration tests, and a few simulator seeds
-#   make check-full      the suite, linters, planted bugs, guests, long runs
+#   make check-full      all tests: labs, linters, planted bugs, guests, long runs
 #   make install         install; honours DESTDIR, prefix and the like
 #   make deb             Debian packages, in build/deb
 #   make rpm             RPM packages, in build/rpm
@@ -116,7 +116,8 @@ NEEDS	:= $(call wants,run,deps check-recipes) \
 	   $(call wants,demo,demo transcript) \
 	   $(call wants,kyua,mutants) \
 	   $(call wants,test,check-fast mutants-mounted gfs-soak) \
-	   $(call wants,check,%-pacemaker check check-full check-rest check-san check-repeat check-kernel soak% transcript-lvm bench-fence bench-kernel) \
+	   $(call wants,check,check) \
+	   $(call wants,rest,%-pacemaker check-full check-rest check-san check-repeat check-kernel soak% transcript-lvm bench-fence bench-kernel) \
 	   $(call wants,bench,$(filter-out bench-vm bench-san,$(filter bench-%,$(MAKECMDGOALS)))) \
 	   $(call wants,providers,check-providers) \
 	   $(call wants,vm,bench-vm) \
@@ -321,18 +322,20 @@ deps:
 PARALLEL = --no-print-directory $(if $(filter -j%,$(MAKEFLAGS)),,-j$$(nproc))
 SAN_TESTS = rig/net/fsload gfs/mounted/guarded \
     $(sort $(shell sed -n 's/:.*//; /^[a-z]/p' regress/sanitized))
-check check-full check-rest check-san:
+check check-fast:
+	@+$(MAKE) $(PARALLEL) product $(CHECK_HELPERS) \
+	    $$(sh regress/targets.sh -p check | sed 's|^|$(O)/regress/|')
+	@sh regress/check.sh $(O) $(@:check-%=%)
+
+check-full check-rest check-san:
 	@+$(MAKE) $(PARALLEL) all
-	@+[ $@ = check ] || $(MAKE) $(PARALLEL) O=$(O)/san SAN=address,undefined WERROR= \
+	@+$(MAKE) $(PARALLEL) O=$(O)/san SAN=address,undefined WERROR= \
 	    CFLAGS='-Og -g1' product $(addprefix $(O)/san/regress/,$(SAN_TESTS))
 	@sh regress/check.sh $(O) $(@:check-%=%)
 
 check-repeat:
 	@+$(MAKE) $(PARALLEL) all
 	@sh regress/repeat.sh $(O) $(CASES)
-
-check-fast: all
-	@sh regress/check.sh $(O) fast
 
 transcript: all
 	@sh regress/lab/transcript.sh $(O)

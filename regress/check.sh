@@ -3,12 +3,14 @@
 # tells why tests failed or were skipped, and ends with "N passed, N failed,
 # N skipped".  BUILD/kyua.log has each case.  V=1 also prints the slowest cases.
 #
-#   check   all but the tests in regress/full-only; the default
+#   check   the section "check" of regress/targets; the default
+#   fast    its part in unit, conf and simulator
 #   san     the tests in regress/sanitized, on the build in BUILD/san
-#   rest    regress/full-only without its last section, and "san"
-#   full    all tests, and "san"
-#   fast    unit, conf and simulator
+#   rest    the sections "rest" and "heavy", and "san"
+#   full    all sections, and "san"
 #   sum     runs nothing, and adds up the last "check" and the "rest" after it
+#
+# The daemons' logs of a failed case stay in BUILD/logs.
 # shellcheck disable=SC2046,SC2086 # lists of words
 set -u
 
@@ -24,7 +26,8 @@ export TEST_SEED="${TEST_SEED:-$(draw_seed)}"
 lane() {
 	name=$1 began=$(date +%s)
 	shift
-	run_cases "$logs/kyua-$name" "$@"
+	[ $# -gt 1 ] || return 0
+	run_cases "$logs/kyua-$name" "$build/logs" "$@"
 	echo "lane $name: $(($(date +%s) - began)) s" >>"$logs/kyua-$name.log"
 }
 
@@ -44,50 +47,29 @@ show_progress() {
 	done
 }
 
-full_only() {
-	grep '^[a-z]' "$here/full-only"
-}
-
-# list_programs FOLDER...
-list_programs() {
-	(cd "$here" && find "$@" -name '*_test.c' -o -name '*_test.sh') |
-	    sed 's|^\./||; s/\.[a-z]*$//'
-}
-
-# All test programs, without the programs and cases of full-only.
-quick() {
-	divided=$(full_only | sed -n 's/:.*//p' | sort -u)
-	{
-		list_programs . | grep -vxF "$divided"
-		list_cases $divided
-	} | grep -vxF "$(full_only)"
-}
-
-# kyua refuses a Kyuafile whose programs are not all built, so these get their own.
-run_sanitized() (
-	build=$build/san kyuafile=$logs/san/regress/Kyuafile
-	echo 'syntax(2)' >"$kyuafile"
-	for program in $(echo "$san" | cut -d : -f 1 | sort -u); do
-		echo "include('$program.kyua')" >>"$kyuafile"
-		echo "syntax(2) test_suite('clusterd') atf_test_program{name='${program##*/}'}" \
-		    >"$build/regress/$program.kyua"
+# list_section SECTION...
+list_section() {
+	for section; do
+		sh "$here/targets.sh" "$build" $section || return 1
 	done
-	lane rest-san 4 $san
-)
+}
+
+# lane_pair PREFIX LABS WIDTH TEST...: clusters mostly wait, and the other tests use
+# the processors meanwhile.
+lane_pair() {
+	prefix=$1 labs=$2 others=$3
+	shift 3
+	lane "${prefix}computing" "$others" $(printf '%s\n' "$@" | grep -v ^net/) &
+	lane "${prefix}net" "$labs" $(printf '%s\n' "$@" | grep ^net/)
+	wait $! || : # its log has the results
+}
 
 run_lanes() {
-	[ -z "$fast" ] || lane fast 2 $fast
-	if [ -n "$first" ]; then
-		# Clusters mostly wait, and the other tests use the processors meanwhile.
-		lane computing 3 $(echo "$first" | grep -v ^net/) &
-		lane net "${LABS:-8}" $(echo "$first" | grep ^net/)
-		wait $! || : # its log has the results
-	fi
-	if [ -n "$rest" ]; then
-		sh "$here/releases.sh" "$build" >/dev/null
-		lane rest 4 $rest
-	fi
-	[ -z "$san" ] || run_sanitized
+	lane_pair '' "${LABS:-$(nproc)}" "$(nproc)" $first
+	[ -z "$rest$heavy" ] || sh "$here/releases.sh" "$build" >/dev/null
+	lane_pair rest- "${LABS:-8}" 3 $rest
+	lane rest-heavy 4 $heavy
+	(build=$build/san && lane rest-san 4 $san)
 }
 
 # One line for each reason, with its number of cases and the first of them.
@@ -101,16 +83,18 @@ summarize_skips() {
 	}' | sort
 }
 
-fast='' first='' rest='' san='' lanes='*'
+first='' rest='' heavy='' san='' lanes='*'
 case $part in
-check) first=$(quick) ;;
-rest) rest=$(sed '/^# CI omits/,$d' "$here/full-only" | grep '^[a-z]') lanes='rest*' ;;
-full) first=$(quick) rest=$(full_only) ;;
+check) first=$(list_section check) ;;
+fast) first=$(list_section check | grep -E '^(unit|conf|simulator)/') ;;
+rest) lanes='rest*' && rest=$(list_section rest) && heavy=$(list_section heavy) ;;
+full)
+	first=$(list_section check) && rest=$(list_section rest) &&
+	    heavy=$(list_section heavy full) ;;
 san) lanes='rest-san' ;;
-fast) fast=$(list_programs unit conf simulator) ;;
 sum) ;;
 *) echo "usage: check.sh BUILD [check|rest|full|san|fast|sum]" >&2; exit 64 ;;
-esac
+esac || { echo "check: cannot list the tests; build them with make" >&2; exit 1; }
 case $part in
 rest | full | san) san=$(grep '^[a-z]' "$here/sanitized") ;;
 esac
@@ -118,7 +102,7 @@ esac
 if [ "$part" != sum ]; then
 	rm -f "$logs"/kyua-$lanes.*
 	started=$(date +%s)
-	total=$(for tests in "$fast" "$first" "$rest" "$san"; do
+	total=$(for tests in "$first" "$rest" "$heavy" "$san"; do
 		[ -z "$tests" ] || echo "$tests" | cut -d : -f 1 | sort -u
 	done | wc -l)
 	echo "$total test programs with TEST_SEED=$TEST_SEED; each result goes to $1/kyua*.log"

@@ -9,7 +9,8 @@
 #   kyua     build, kyua and ATF
 #   test     demo, kyua, and gfs2-utils as a judge
 #   lint     kyua, and the checkers of sources and manuals
-#   check    test, lint, and the programs that the suite runs beside clusterd
+#   check    test, and mandoc
+#   rest     check, lint, and the other cluster stacks and servers that tests run
 #   providers, scsi, kernels, bench, fuzz, model, format, deb, rpm, systems, recipes,
 #   vm, qemu, array, html
 #            the tools of one make target each
@@ -87,7 +88,7 @@ optional() {
 		echo user-mode-linux
 		# Guests run this machine's programs; a minimal root lacks this.
 		command -v poweroff >/dev/null || echo systemd-sysv ;;
-	check:apt-get)
+	rest:apt-get)
 		echo acl ansible-core attr checkpolicy ctdb curl dlm-controld \
 		    dmsetup fdisk fence-agents fence-virt gdbmtool ipmitool iputils-ping \
 		    libcap2-bin libdlm-dev liblmdb0 logrotate lvm2-lockd openipmi \
@@ -98,7 +99,7 @@ optional() {
 		apt-cache pkgnames fence-agents-sbd
 		# Debian 12 has promtool in the server's package.
 		apt-cache pkgnames promtool | grep -x promtool || echo prometheus ;;
-	check:*)
+	rest:*)
 		echo acl ansible-core attr checkpolicy curl ipmitool \
 		    logrotate psmisc rrdtool rsync strace tcpdump tdb-tools ;;
 	bench:apt-get)
@@ -141,7 +142,8 @@ expand() {
 	array | demo | qemu | vm) set -- run lab ;;
 	test) set -- run lab kyua ;;
 	lint) set -- kyua format deb ;;
-	check) set -- test lint guest bench clients rpm model ;;
+	check) set -- test html ;;
+	rest) set -- check lint guest bench clients rpm model ;;
 	bench | kernels | scsi) set -- test guest ;;
 	providers) set -- bench clients ;;
 	recipes) set -- lab guest ;;

@@ -35,3 +35,15 @@ TEST_LIBS := $(RINGS_LIB) $(O)/regress/daemon.a $(O)/clusterd/libclusterd.a \
 # mutants.mk uses the results of the others.
 include $(filter-out regress/mutants/%,$(sort $(wildcard regress/*/*.mk)))
 include regress/mutants/mutants.mk
+
+# The programs that the cases of `make check` start, beside the product.
+CHECK_HELPERS := $(addprefix $(O)/regress/,sim conf/confcheck conf/shared \
+    rig/net/clusterd_mock rig/net/fsload)
+
+# The copies of the Kyuafiles list only the tests that have been built.
+KYUAFILES := $(addprefix $(O)/,$(wildcard regress/Kyuafile regress/*/Kyuafile \
+    regress/*/*/Kyuafile))
+$(TESTS): | $(KYUAFILES)
+$(KYUAFILES): $(O)/%: %
+	@mkdir -p $(@D)
+	$(Q)cp $< $@

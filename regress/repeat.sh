@@ -57,7 +57,7 @@ trap 'exit 130' INT TERM
 for round in $(seq "$times"); do
 	[ ! -e "$dir/round-$round.log" ] || continue
 	export TEST_SEED="${seed:-$(draw_seed)}"
-	run_cases "$dir/running" "${JOBS:-8}" $(cat "$dir/cases")
+	run_cases "$dir/running" "$dir/round-$round.logs" "${JOBS:-8}" $(cat "$dir/cases")
 	mv "$dir/running.report" "$dir/round-$round.report"
 	mv "$dir/running.log" "$dir/round-$round.log"
 	cat "$dir/round-$round.report"

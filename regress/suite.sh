@@ -5,8 +5,6 @@
 # For check.sh and repeat.sh: the environment of tests, and the reports of kyua.
 # Set "here", this folder, and "build" first.
 
-kyuafile=$here/Kyuafile
-
 # libatf-c leaks one allocation of its own at exit.
 LSAN_OPTIONS="suppressions=$(cd "$here" && pwd)/lsan.supp:print_suppressions=0"
 export LSAN_OPTIONS
@@ -22,22 +20,29 @@ draw_seed() {
 
 # list_cases TEST...: the cases of these folders, programs and cases.
 list_cases() {
-	kyua list -k "$kyuafile" --build-root="$build/regress" "$@"
+	kyua list -k "$build/regress/Kyuafile" "$@"
 }
 
-# run_cases RESULTS WIDTH TEST...: runs WIDTH cases at a time.  RESULTS.log gets a
-# line for each case, and RESULTS.report the output of the failed cases.
+# run_cases RESULTS LOGS WIDTH TEST...: runs WIDTH cases at a time.  RESULTS.log gets
+# a line for each case, and RESULTS.report the output of the failed cases.  Their
+# daemons' logs stay in LOGS/PROGRAM/CASE.
 run_cases() (
-	results=$1 width=$2
-	shift 2
+	results=$1 width=$3
+	export TEST_LOGS="$2"
+	shift 3
 	rm -f "$results.db" "$results.db-journal"
 	: >"$results.report"
-	! kyua -v parallelism="$width" test -k "$kyuafile" \
-	    --build-root="$build/regress" -r "$results.db" "$@" >"$results.log" || exit 0
+	kyua -v parallelism="$width" test -k "$build/regress/Kyuafile" \
+	    -r "$results.db" "$@" >"$results.log"
+	status=$?
+	prune_logs "$results.log"
+	[ $status -ne 0 ] || exit 0
 	# For example, a name that matches no test.
 	list_failures "$results.log" >/dev/null ||
 	    echo "${results##*/}  ->  broken: kyua has failed" >>"$results.log"
 	report_failures "$results.db" >"$results.report"
+	kept=$(list_failures "$results.log" | list_log_folders | sed "s/^/the daemons' logs: /")
+	[ -z "$kept" ] || echo "$kept" >>"$results.log"
 )
 
 # list_failures LOG...
@@ -45,11 +50,24 @@ list_failures() {
 	grep -sh -e '  ->  failed' -e '  ->  broken' "$@"
 }
 
+# list_log_folders <LINES: the folder of logs for each of these results of kyua.
+list_log_folders() {
+	sed 's|:|/|; s|  ->  .*||' | while read -r name; do
+		[ ! -d "$TEST_LOGS/$name" ] || echo "$TEST_LOGS/$name"
+	done
+}
+
+# prune_logs LOG: removes the daemons' logs of the cases that have not failed.
+prune_logs() {
+	grep -e '  ->  passed' -e '  ->  skipped' -e '  ->  expected_failure' "$1" |
+	    list_log_folders | xargs -r -d '\n' rm -rf
+}
+
 # report_failures DATABASE: the output of each failed case.  kyua would also print
 # the environment, which may have secrets, and people paste this into reports.
 report_failures() {
 	kyua report --verbose --results-filter=failed,broken -r "$1" |
-	    awk -v again="TEST_SEED=$TEST_SEED kyua debug -k $kyuafile --build-root=$build/regress" '
+	    awk -v again="TEST_SEED=$TEST_SEED kyua debug -k $build/regress/Kyuafile" '
 		/^===> / { shown = /^===> [^ ]*_test:[^ ]*$/ }
 		/^(Metadata:|Start time:)/ { skip = 1 }
 		/^(===> |Standard (output|error):)/ { skip = 0 }
@@ -70,6 +88,7 @@ print_totals() {
 		# Their names come last, too: of a long log people keep the end.
 		echo "failed:"
 		list_failures "$1" | sed 's/^/  /'
+		grep "^the daemons' logs: " "$1"
 	elif [ "$passed" -eq 0 ]; then
 		echo "check: no test ran" >&2
 		failed=1

@@ -315,7 +315,7 @@ for r in $ROWS; do
 	case $r in
 	agent)
 		if ! command -v ipmi_sim fence_ipmilan ipmitool >/dev/null; then
-			skip "links cut, until fenced" "needs fence-agents, openipmi, ipmitool (make check installs them)"
+			skip "links cut, until fenced" "needs fence-agents, openipmi, ipmitool (make check-rest installs them)"
 			continue
 		fi
 		;;

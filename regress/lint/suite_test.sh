@@ -2,9 +2,9 @@
 # SPDX-License-Identifier: ISC
 # Copyright (c) 2026 The clusterd authors
 #
-# Proves that check.sh divides the suite between `make check` and
-# `make check-full` without losing a case, and that .ci/run reports the sum.
-# Also proves the progress, the seeds, repeat.sh and `make help`.
+# Proves that check.sh divides the suite among the targets without losing a case,
+# and that .ci/run reports the sum.  Also proves what `make check` installs, builds
+# and starts, and the progress, the seeds, repeat.sh and `make help`.
 
 SRC=@SRC@
 O=@O@
@@ -12,7 +12,8 @@ O=@O@
 # body_of CASE
 body_of() {
 	case $1 in
-	bad) echo 'echo its output, $TEST_SEED; atf_fail x' ;;
+	bad) echo 'echo its output, $TEST_SEED; mkdir -p $TEST_LOGS/unit/a_test/bad; atf_fail x' ;;
+	lab*) echo "mkdir $PWD/labs/$1; sleep 0.2; ls $PWD/labs | wc -l >>$PWD/crowds; rmdir $PWD/labs/$1" ;;
 	third) echo "echo \$TEST_SEED >>$PWD/seeds; [ \$(wc -l <$PWD/seeds) != 3 ]" ;;
 	waits) echo "until grep ' of 2 programs' $PWD/live; do sleep 0.1; done" ;;
 	skips*) echo 'atf_skip no tool' ;;
@@ -24,9 +25,7 @@ body_of() {
 program() {
 	file=regress/$1.sh built=build/regress/$1
 	mkdir -p "${file%/*}" "${built%/*}"
-	[ -e "${file%/*}/Kyuafile" ] ||
-	    printf 'syntax(2)\ntest_suite("x")\n' >"${file%/*}/Kyuafile"
-	echo "atf_test_program{name='${1##*/}'}" >>"${file%/*}/Kyuafile"
+	sed '/^local user/s/"root"/""/' "$SRC/regress/Kyuafile" >"${built%/*}/Kyuafile"
 	shift
 	{
 		echo '#! /usr/bin/env atf-sh'
@@ -41,21 +40,20 @@ program() {
 	install -m 755 "$file" "$built"
 }
 
-# tree CASE: a suite of 5 cases, of which CASE and two more are in full-only.  One
-# runs again with sanitizers.
+# tree CASE: a suite of 5 cases: two in check, CASE in rest, and one each in heavy and
+# full.  One runs again with sanitizers.
 tree() {
 	program unit/a_test one "$1"
 	program unit/b_test one
 	program net/c_test one
 	program net/quorum/rough_test one
-	echo 'include("quorum/Kyuafile")' >>regress/net/Kyuafile
-	printf '%s\n' 'syntax(2)' 'include("unit/Kyuafile")' \
-	    'include("net/Kyuafile")' >regress/Kyuafile
-	printf '%s\n' "unit/a_test:$1" unit/b_test '# CI omits' \
-	    net/quorum/rough_test >regress/full-only
+	cp "$SRC/regress/Kyuafile" build/regress
+	printf '%s\n' '[full]' net '[heavy]' unit/b_test '[rest]' "unit/a_test:$1" \
+	    '[check]' unit net/c_test >regress/targets
 	echo net/c_test >regress/sanitized
 	ln -s . build/san
-	cp "$SRC/regress/check.sh" "$SRC/regress/suite.sh" "$SRC/regress/repeat.sh" regress
+	cp "$SRC/regress/check.sh" "$SRC/regress/suite.sh" "$SRC/regress/repeat.sh" \
+	    "$SRC/regress/targets.sh" regress
 	: >regress/releases.sh
 	printf 'check check-rest:\n\t@sh %s build $(@:check-%%=%%)\n' \
 	    regress/check.sh >GNUmakefile
@@ -80,11 +78,14 @@ parts_body() {
 atf_test_case failures
 failures_body() {
 	tree bad
+	mkdir -p build/logs/unit/a_test/one
 	ends 1 '4 passed, 1 failed, 0 skipped' env TOKEN=Geheim sh "$SRC/.ci/run"
 	atf_check -o match:'^its output' -o not-match:Geheim cat out
 	atf_check -s exit:1 -o match:"^$(grep '^its output, [0-9]' out || echo none)\$" -e ignore \
 	    sh -c "$(sed -n 's/^To repeat: //p' out)"
-	echo unit/a_test:renamed >regress/full-only
+	atf_check -o match:"^the daemons' logs: $PWD/build/logs/unit/a_test/bad$" cat out
+	atf_check -o inline:'bad\n' ls build/logs/unit/a_test
+	printf '%s\n' '[rest]' unit/a_test:renamed >regress/targets
 	ends 1 '1 passed, 1 failed, 0 skipped' sh regress/check.sh build rest
 	# The results of an earlier run do not count when the build fails.
 	printf 'check check-rest:\n\t@false\n' >GNUmakefile
@@ -95,7 +96,7 @@ atf_test_case progress
 progress_body() {
 	tree two
 	program unit/d_test waits skips skips_too
-	echo unit/a_test:one >>regress/full-only
+	printf '%s\n' '[rest]' unit/a_test:one >>regress/targets
 	atf_check env -u V PROGRESS_SECONDS=1 sh -c 'sh regress/check.sh build >live'
 	atf_check -o match:'^skipped unit/d_test:skips.* and 1 more: no tool$' \
 	    -o not-match:'->  passed' cat live
@@ -154,7 +155,8 @@ history_in_ci_body() {
 atf_test_case protects_data
 protects_data_head() { atf_set descr "CI omits no past bug, crash, power cut or model"; }
 protects_data_body() {
-	sed '1,/^# CI omits/d' "$SRC/regress/full-only" >omitted
+	sed '1,/^\[full\]/d; /^#/d' "$SRC/regress/targets" >omitted
+	atf_check test -s omitted
 	atf_check -s exit:1 grep -E \
 	    'crash|power_cut|dies|death|kill|failed_once|model' omitted
 }
@@ -172,11 +174,78 @@ help_body() {
 }
 
 atf_test_case names
-names_head() { atf_set descr "each line of full-only names a test"; }
+names_head() { atf_set descr "each line of regress/targets names a test, once"; }
 names_body() {
+	grep '^[a-z]' "$SRC/regress/targets" | sort >names
+	atf_check uniq -d names
+	while read -r name; do
+		case $name in
+		*:*) echo "$name" ;;
+		*) ls -d "$SRC/regress/$name" "$SRC/regress/$name".* 2>/dev/null | grep -q . ||
+		    atf_fail "regress/targets: $name is no folder or program" ;;
+		esac
+	done <names >cases
 	# shellcheck disable=SC2046 # a list of words
-	atf_check -o ignore kyua list -k "$SRC/regress/Kyuafile" \
-	    --build-root="$O/regress" $(grep '^[a-z]' "$SRC/regress/full-only")
+	atf_check -o ignore kyua list -k "$O/regress/Kyuafile" $(cat cases)
+}
+
+# list_unrun TREE BUILD: the programs and cases that no target runs, and why.
+list_unrun() (
+	cases=$(kyua list -k "$2/regress/Kyuafile") && cd "$1/regress" || exit 1
+	sh targets.sh -p none | sed 's|$|: regress/targets does not name it|'
+	# shellcheck disable=SC2046 # a list of words
+	echo "$cases" | awk -f "$SRC/regress/lint/unrun.awk" - ../GNUmakefile ./*/*.mk \
+	    $(find . -name '*_test.c' -o -name '*_test.sh' -o -path './rig/*.sh' | cut -c 3-)
+)
+
+atf_test_case all_run
+all_run_head() { atf_set descr "some target runs each case"; }
+all_run_body() {
+	list_unrun "$SRC" "$O" >unrun || atf_fail "cannot read the tests"
+	atf_check cat unrun
+
+	tree two
+	program other/d_test one
+	rm build/regress/other/Kyuafile
+	echo 'USED=yes kyua' >regress/unit/unit.mk
+	printf '%s\n' 'lost_body() {' '[ -n "${USED:-}" ] || atf_skip x' \
+	    '[ -n "${UNSET:-}" ] || atf_skip x' >>regress/unit/b_test.sh
+	printf 'ATF_TC_BODY(lost, tc)\natf_tc_skip("%s=1-9 is not set");\n' SEEDS \
+	    >regress/unit/e_test.c
+	list_unrun . build >unrun || atf_fail "cannot read the tests"
+	atf_check -o match:'^other/d_test: regress/targets' -o match:'^other/d_test:one: ' \
+	    -o match:'b_test:lost: ' -o match:' UNSET,' -o match:'e_test:lost: ' \
+	    -o match:' SEEDS,' -o not-match:'USED|a_test' cat unrun
+}
+
+atf_test_case few_labs
+few_labs_head() { atf_set descr "make check starts a lab for each processor at most"; }
+few_labs_body() {
+	tree two
+	program net/c_test lab1 lab2 lab3 lab4
+	mkdir labs
+	# nproc(1) obeys this variable.
+	ends 0 '5 passed, 0 failed, 0 skipped' env -u LABS OMP_NUM_THREADS=1 sh regress/check.sh build
+	atf_check -o inline:'1\n' sort -u crowds
+}
+
+atf_test_case light
+light_head() { atf_set descr "make check installs and builds only what it runs"; }
+light_body() {
+	unset MAKEFLAGS
+	mkdir bin
+	# On this machine no package is installed.
+	printf '#!/bin/sh\n' | tee bin/dpkg-query bin/apt-cache >bin/apt-get
+	chmod 755 bin/*
+	stacks='corosync|pacemaker|sbd|ctdb|lvm2|dlm|prom|ansible|agents|snmp|ipmi'
+	atf_check -o match:gfs2-utils -o not-match:"$stacks" \
+	    env PATH="$PWD/bin:$PATH" sh "$SRC/regress/deps.sh" -n check
+	atf_check -o save:plan -e ignore make -n -C "$SRC" O="$PWD/new" check
+	sed -n "s|.* -o $PWD/new/regress/\\([^ ]*_test\\) .*|\\1|p" plan | sort >linked
+	atf_check test -s linked
+	sh "$SRC/regress/targets.sh" -p check >run || atf_fail "cannot list the programs"
+	atf_check -s exit:1 grep -vxFf run linked
+	atf_check -s exit:1 grep -E '_replay|pingpong|next/sbin' plan
 }
 
 atf_init_test_cases() {
@@ -190,4 +259,7 @@ atf_init_test_cases() {
 	atf_add_test_case protects_data
 	atf_add_test_case help
 	atf_add_test_case names
+	atf_add_test_case all_run
+	atf_add_test_case few_labs
+	atf_add_test_case light
 }

@@ -98,7 +98,7 @@ split_body() {
 }
 split_cleanup() { devices_cleanup; }
 
-# make check runs the first case; make check-pacemaker runs all.
+# make check-rest runs the first case; make check-pacemaker runs all.
 atf_init_test_cases() {
 	atf_add_test_case reboot
 	[ -n "${PACEMAKER:-}" ] || return 0
