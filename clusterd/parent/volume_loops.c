@@ -2,6 +2,7 @@
 /* Copyright (c) 2026 The clusterd authors */
 
 #include <sys/ioctl.h>
+#include <sys/mount.h>
 #include <sys/sysmacros.h>
 
 #include <errno.h>
@@ -122,58 +123,102 @@ static int
 open_mount(const struct procfs_mount *m)
 {
 	char path[PATH_MAX + 32];
-	struct procfs_file f;
 	int fd;
 
 	snprintf(path, sizeof(path), "/proc/%d/root%s", (int)m->pid, m->dir);
 	fd = open(path, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
-	if (fd == -1 || major(m->dev) == 0 ||
-	    (procfs_stat(fd, "", &f) && f.dev == m->dev))
+	snprintf(path, sizeof(path), "fdinfo/%d", fd);
+	if (fd == -1 || procfs_number(0, path, "mnt_id:") == (int64_t)m->id)
 		return fd;
 	close(fd);
 	return -1;
 }
 
-/* Closes the file, and keeps the first error. */
+/* Closes the file, and keeps the cause of the first failure. */
 static void
-flush_file(int fd, int (*flush)(int), int *error)
+flush_file(int fd, int (*flush)(int), const char **cause)
 {
-	if (flush(fd) == -1 && *error == 0)
-		*error = errno;
+	if (flush(fd) == -1 && *cause == NULL)
+		*cause = strerror(errno);
 	close(fd);
 }
 
-static int
-flush_loop(const struct loop_device *l)
+/*
+ * BLKFLSBUF also writes back a file system that is covered or detached, but
+ * may miss btrfs.  Only syncfs() reports the write errors of files.
+ */
+static void
+flush_device(dev_t dev, const char *name, const char **cause)
 {
 	struct all_mounts all = { .n = 0 };
-	dev_t dev, flushed = 0;
-	int fd, error = 0;
+	bool flushed, synced = false, missed = false;
+	char node[48];
+	int fd;
 
+	snprintf(node, sizeof(node), "/dev/%.32s", name);
+	fd = open(node, O_RDONLY | O_CLOEXEC);
+	flushed = fd != -1 && ioctl(fd, BLKFLSBUF) == 0;
+	if (fd != -1)
+		flush_file(fd, fsync, cause);
 	while (all_mounts_next(&all)) {
-		dev = get_block_device(&all.m);
-		if (dev == 0 || dev == flushed ||
-		    !is_above(dev, l->node + strlen("/dev/")) ||
-		    (fd = open_mount(&all.m)) == -1)
+		if (synced || get_block_device(&all.m) != dev)
 			continue;
-		flush_file(fd, syncfs, &error);
-		flushed = dev;
+		synced = (fd = open_mount(&all.m)) != -1;
+		if (synced)
+			flush_file(fd, syncfs, cause);
+		missed = !synced && (!flushed || major(all.m.dev) == 0);
 	}
+	if (missed && *cause == NULL)
+		*cause = "no path leads to its file system; unmount that file "
+			 "system before a stop";
+}
+
+/* Takes a name in /sys/class/block.  Returns 0 if there is no such device. */
+static dev_t
+read_device_number(const char *name)
+{
+	char path[64], text[32], *end;
+	unsigned high;
+
+	snprintf(path, sizeof(path), "/sys/class/block/%.32s/dev", name);
+	if (small_file_text(path, text, sizeof(text)) <= 0)
+		return 0;
+	high = (unsigned)strtoul(text, &end, 10);
+	return makedev(high, (unsigned)strtoul(end + (*end == ':'), NULL, 10));
+}
+
+/* Returns NULL, or the cause of a failure. */
+static const char *
+flush_loop(const struct loop_device *l)
+{
+	DIR *devices = opendir("/sys/class/block");
+	const char *cause = NULL;
+	const struct dirent *e;
+	dev_t dev;
+	int fd;
+
+	if (devices == NULL)
+		return strerror(errno);
+	while ((e = readdir(devices)) != NULL)
+		if ((dev = read_device_number(e->d_name)) != 0 &&
+		    is_above(dev, l->node + strlen("/dev/")))
+			flush_device(dev, e->d_name, &cause);
+	closedir(devices);
 	fd = open(l->node, O_RDONLY | O_CLOEXEC);
 	if (fd == -1)
-		return errno == ENOENT ? error : errno;
-	flush_file(fd, fsync, &error);
-	return error;
+		return errno == ENOENT ? cause : strerror(errno);
+	flush_file(fd, fsync, &cause);
+	return cause;
 }
 
 void
 loops_flush(dev_t dev, const char *dir, char *error, size_t size)
 {
 	struct loop_device l = { .list = NULL };
-	int failed;
+	const char *why;
 
 	while (loops_next(&l))
-		if (loop_is_on(&l, dev, dir) && (failed = flush_loop(&l)) != 0)
+		if (loop_is_on(&l, dev, dir) && (why = flush_loop(&l)) != NULL)
 			snprintf(error, size, "cannot flush %s: %s", l.node,
-			    strerror(failed));
+			    why);
 }

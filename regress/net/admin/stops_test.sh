@@ -169,8 +169,8 @@ make_image() {
 }
 
 has_orders() {
-	must beta "cp $V/image /run/copy &&
-	    { e2fsck -fy /run/copy; debugfs -R 'cat orders' /run/copy; } | grep -x $1"
+	must beta "cp $V/image /run/copy"
+	must beta "{ e2fsck -fy /run/copy; debugfs -R 'cat orders' /run/copy; } | grep -x $1"
 }
 
 atf_test_case loop cleanup
@@ -197,6 +197,32 @@ loop_body() {
 }
 loop_cleanup() { cleanup; }
 
+atf_test_case hidden cleanup
+hidden_head() { needs 300 mkfs.gfs2 mkfs.ext4 debugfs; }
+hidden_body() {
+	start stops-hidden 2
+	make_image
+	# Another mount covers the file system.
+	must alpha "$ATTACH && echo covered >/run/ct/orders && mount -t tmpfs none /run/ct &&
+	    clustershell umount data --force"
+	has_orders covered
+	must alpha 'umount /run/ct && umount /run/ct'
+	soon alpha 'clustershell mount data'
+	# No mount table has the file system, and a working directory keeps it.
+	must alpha "$ATTACH && cd /run/ct && umount -l /run/ct && echo detached >orders &&
+	    clustershell umount data --force && sh -c 'sleep 300 >/dev/null 2>&1 &'"
+	has_orders detached
+	atf_check -s exit:1 grep 'may be lost' "$D/alpha/log"
+	# The device has no file in /dev, either.  No other test has an image of this name.
+	soon alpha 'clustershell mount data'
+	must alpha "cp $V/image $V/hidden && mount -o loop $V/hidden /run/ct &&
+	    mount -t tmpfs none /run/ct && mkdir /run/dev && cp -a /dev/null /run/dev &&
+	    mount --bind /run/dev /dev"
+	fails not-exit:0 'ended before it had written everything' alpha 'umount data --force'
+	says alpha 'may be lost: cannot flush /dev/loop[0-9]+: no path leads to its file system'
+}
+hidden_cleanup() { cleanup; }
+
 # run_job ACTION: a movable job mounts the image, and does that when it ends.
 run_job() {
 	rm -f runs
@@ -221,7 +247,8 @@ job_body() {
 job_cleanup() { cleanup; }
 
 atf_init_test_cases() {
-	for name in together held lost_umount lost_standby lost_stop mounts loop job; do
+	for name in together held lost_umount lost_standby lost_stop mounts loop hidden \
+	    job; do
 		atf_add_test_case $name
 	done
 }
