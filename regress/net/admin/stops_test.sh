@@ -223,6 +223,22 @@ hidden_body() {
 }
 hidden_cleanup() { cleanup; }
 
+# The search for users looks at an overlay's layer, which a FUSE mount without a
+# server covers.  The path is relative, so the daemons of other tests miss it.
+atf_test_case hanging cleanup
+hanging_head() { needs 300 mkfs.gfs2; }
+hanging_body() {
+	start stops-hanging 1
+	in_namespace "mkdir -p /run/low/a /run/b /run/top && cd /run/b &&
+	    mount -t overlay -o lowerdir=../../run/low/a:/run/b none /run/top && exec 3<>/dev/fuse &&
+	    mount -cin -t fuse -o fd=3,rootmode=40000,user_id=0,group_id=0 none /run/low"
+	fails not-exit:0 'the search for users of data hangs.*--force' alpha 'umount data'
+	must alpha "touch $V/works && clustershell umount data --force"
+	# The other mount has hung all the time.
+	must alpha "kill $(cat ready)"
+}
+hanging_cleanup() { cleanup; }
+
 # run_job ACTION: a movable job mounts the image, and does that when it ends.
 run_job() {
 	rm -f runs
@@ -246,9 +262,28 @@ job_body() {
 }
 job_cleanup() { cleanup; }
 
+# No job's end can free a persistent lock, so the refused standby ends none.
+atf_test_case persistent cleanup
+persistent_head() { needs 300; }
+persistent_body() {
+	up stops-persistent -n 3 --detect wan --no-fs --fencing manual
+	# A persistent lock lets the daemon restart its machine.
+	atf_check "$L" harmless alpha
+	quorate
+	must alpha "$O/regress/rig/net/locker /run/clusterd/control.sock open,vg lock,lv,EX,p"
+	on alpha "clustershell lock --movable app -- sh -c ': >$PWD/runs
+	    until [ -e $PWD/go ]; do sleep 0.1; done; : >$PWD/finished'" >job.log 2>&1 &
+	soon alpha "test -e $PWD/runs"
+	fails exit:107 'persistent locks in vg' beta 'node alpha standby'
+	: >go
+	wait $! || atf_fail "the standby has ended the job: $(cat job.log)"
+	atf_check test -e finished
+}
+persistent_cleanup() { cleanup; }
+
 atf_init_test_cases() {
 	for name in together held lost_umount lost_standby lost_stop mounts loop hidden \
-	    job; do
+	    hanging job persistent; do
 		atf_add_test_case $name
 	done
 }
