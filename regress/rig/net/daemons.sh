@@ -7,8 +7,10 @@
 # directory rN.
 
 . $SRC/regress/rig/net/common.sh
+. $SRC/regress/lab/logs.sh
 require_host
 isolate_case "$@"
+keep_case_logs "$@"
 
 C=$O/sbin/clusterd
 PORT=15600

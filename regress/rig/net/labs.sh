@@ -5,7 +5,9 @@
 # the source tree and the build folder, then read this.  D is the lab's folder.
 
 . $SRC/regress/rig/net/common.sh
+. $SRC/regress/lab/logs.sh
 require_host /dev/fuse /dev/loop-control
+keep_case_logs "$@"
 
 export O
 L=$SRC/regress/lab/lab
