@@ -39,7 +39,7 @@ finish() {
 		done
 	fi
 	if [ "${KEEP:-}" = 1 ]; then
-		echo "The lab is left up.  Enter a node:  LAB=$LAB O=$O $lab sh alpha -- sh"
+		echo "The lab is left up.  Enter a node:  LAB=$LAB O=$O $lab sh alpha"
 		echo "Take it down:                      LAB=$LAB $lab down"
 	else
 		"$lab" down

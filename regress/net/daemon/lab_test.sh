@@ -43,6 +43,8 @@ comes_and_goes_body() {
 	lab sh alpha -- touch /run/only-alpha
 	atf_check -s exit:1 $L sh beta -- test -e /run/only-alpha
 	atf_check -o match:10.99.1.2 $L sh beta -- ip addr
+	# The shell that the demo advises finds the programs of the build.
+	atf_check -o inline:"$CS\n" sh -c "echo command -v clustershell | SHELL=/bin/sh $L sh alpha"
 	# Twice the same name is refused, and harms nothing.
 	atf_check -s exit:1 -e match:'already up' $L up -n 2
 	atf_check $L sh gamma -- true
