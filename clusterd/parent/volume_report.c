@@ -233,6 +233,10 @@ volumes_report(struct volumes *vs)
 	for (d = vs->dead; d < vs->dead + vs->ndead; d++)
 		add_row(&r, "dead", d->fs, d->dir, "", d->next);
 	TAILQ_FOREACH(v, &vs->list, link) {
+		v->hides = v->hides && v->entry.name[0] != '\0' &&
+		    (v->state != VOL_UNMOUNTED ||
+			cover_top(v->dir) != TOP_OTHER) &&
+		    cover_hides(v->dir);
 		if (v->hides)
 			add_row(&r, "hidden", v->fs, v->dir, "", "");
 		if (v->disk_failed != 0 && v->state != VOL_FAILED &&

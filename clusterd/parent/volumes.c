@@ -374,13 +374,8 @@ advance_volume(struct volumes *vs, struct volume *v)
 }
 
 static void
-refresh_findings(struct volumes *vs, struct volume *v)
+find_stale_users(struct volumes *vs, struct volume *v)
 {
-	if (v->hides)
-		v->hides = v->entry.name[0] != '\0' &&
-		    (v->state != VOL_UNMOUNTED ||
-			cover_top(v->dir) != TOP_OTHER) &&
-		    cover_hides(v->dir);
 	if (v->state == VOL_MOUNTED && !v->kernel && !v->undecided &&
 	    v->search.pid == 0 && clock_boot_us() >= v->search.next &&
 	    job_start(&v->search, JOB_FIND_STALE, vs, v))
@@ -475,7 +470,7 @@ volumes_update(void *arg)
 	else if (vs->scan_at != 0)
 		vs->scan_at = dead_mounts_scan(vs) ? now + delay : 0;
 	TAILQ_FOREACH_SAFE(v, &vs->list, link, next) {
-		refresh_findings(vs, v);
+		find_stale_users(vs, v);
 		if (is_obsolete(v)) {
 			TAILQ_REMOVE(&vs->list, v, link);
 			free(v);

@@ -213,6 +213,7 @@ shell_body() {
 		must alpha "clustershell $command >$D/said && test -s $D/said"
 	done
 	soon alpha 'clustershell health | grep -x healthy'
+	atf_check -o not-match:FS_HIDDEN cat "$D/alpha/log"
 	must gamma 'echo saved >/srv/data/file'
 	must alpha 'clustershell --yes node gamma standby'
 	must gamma '! cat /srv/data/file'
