@@ -7,7 +7,7 @@
  * sends none, and disarms the watchdog only when nothing can write.
  *
  * The machine is a directory and the device a file: no test opens a real
- * watchdog.
+ * watchdog.  The time is virtual.
  */
 
 #include <sys/socket.h>
@@ -23,6 +23,7 @@
 
 #include "ipc/watchdog_rules.h"
 #include "ipc/proto.h"
+#include "regress/rig/core/fake_loop.h"
 #include "selffence/watchdog_feed.h"
 
 #define PATH "/dev/watchdog"
@@ -34,7 +35,6 @@ static struct {
 	unsigned opened, fed, ended;
 	int error;
 	struct writes_page page;
-	struct loop *loop;
 } t;
 
 static int
@@ -246,7 +246,6 @@ static void
 end(const char *why)
 {
 	t.ended++;
-	loop_stop(t.loop);
 }
 
 static struct conf *
@@ -262,7 +261,6 @@ make_conf(unsigned seconds)
 	ATF_REQUIRE(c->devices != NULL);
 	c->devices[0].driver = DRIVER_WATCHDOG;
 	c->devices[0].timeout_us = seconds * UINT64_C(1000000);
-	/* Short timeouts keep the test fast. */
 	c->failure_timeout_us = c->stall_timeout_us = 1000;
 	return c;
 }
@@ -273,31 +271,22 @@ begin(unsigned seconds)
 	struct conf *c = make_conf(seconds);
 	struct watchdog_feed *f;
 
-	t.loop = loop_new();
-	ATF_REQUIRE(t.loop != NULL);
-	f = watchdog_feed_new(t.loop, &t.system, c, 1, end);
+	f = watchdog_feed_new(NULL, &t.system, c, 1, end);
 	conf_free(c);
 	return f;
 }
 
-static void
-stop(void *arg)
-{
-	loop_stop(t.loop);
-}
-
-/*
- * Runs the loop for us.  Timers fire in order, so a run longer than 6 s / 16
- * includes a check of the feeder.
- */
+/* A run longer than 6 s / 16 includes a check of the feeder. */
 static void
 run_for(uint64_t us)
 {
-	struct loop_timer *timer = loop_timer_new(t.loop, stop, NULL);
+	uint64_t until = clock_boot_us() + us;
+	unsigned ended = t.ended;
 
-	loop_timer_set(timer, us);
-	loop_run(t.loop, NULL, NULL);
-	loop_timer_free(timer);
+	while (t.ended == ended && fake_loop_fire(until))
+		;
+	if (t.ended == ended)
+		fake_loop_skip(until - clock_boot_us());
 }
 
 static void
@@ -323,7 +312,16 @@ written(void)
 	return stat("machine" PATH, &st) == 0 ? st.st_size : -1;
 }
 
-static const struct ipc_ops no_ops = { .message = NULL };
+/* This replaces ipc.c: the feeder only polls the engine's channel. */
+struct ipc {
+	int fd;
+};
+
+int
+ipc_fd(const struct ipc *ipc)
+{
+	return ipc->fd;
+}
 
 ATF_TC_WITHOUT_HEAD(fed_on_keepalives);
 ATF_TC_BODY(fed_on_keepalives, tc)
@@ -331,7 +329,7 @@ ATF_TC_BODY(fed_on_keepalives, tc)
 	uint64_t long_ago = 1, far = clock_boot_us() + UINT64_C(3600000000);
 	struct msg ready = { .type = M_READY, .fd = -1 };
 	struct watchdog_feed *f;
-	struct ipc *ipc;
+	struct ipc channel, *ipc = &channel;
 	unsigned fed;
 	int pair[2];
 
@@ -342,8 +340,7 @@ ATF_TC_BODY(fed_on_keepalives, tc)
 	ATF_CHECK_EQ(1, atomic_load(&t.page.armed));
 	ATF_CHECK_EQ(1, t.fed);
 	ATF_REQUIRE_EQ(0, socketpair(AF_UNIX, SOCK_SEQPACKET, 0, pair));
-	ipc = ipc_new(t.loop, pair[0], 4096, &no_ops, NULL);
-	ipc_pause(ipc, true);
+	channel.fd = pair[0];
 	watchdog_feed_begin(f, &ipc);
 	/* An engine that has sent nothing uses no resources yet. */
 	run_for(400000);
@@ -372,7 +369,6 @@ ATF_TC_BODY(fed_on_keepalives, tc)
 	watchdog_feed_free(f, &t.page);
 	ATF_CHECK_EQ(1, written());
 	ATF_CHECK_EQ(0, atomic_load(&t.page.armed));
-	ipc_free(ipc);
 }
 
 /*
