@@ -72,8 +72,10 @@ scan_line(struct list_scan *s, bool whole)
 	rest = strstr(id, s->separator);
 	if (rest != NULL) {
 		*rest = '\0';
-		s->entries = true;
-		match_entry(s, id, whole ? rest + strlen(s->separator) : "");
+		rest += strlen(s->separator);
+		/* A comma with a blank may be part of a sentence. */
+		s->entries |= *rest != ' ';
+		match_entry(s, id, whole ? rest : "");
 		return;
 	}
 	if (!whole)

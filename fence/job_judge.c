@@ -403,16 +403,15 @@ static void
 judge_fabric_fence(struct job *j)
 {
 	bool was_on = plug_state_was_on(&j->r);
-	bool known = plug_state_is_known(&j->r);
+	bool known = job_has(j, ACTION_LIST) && plug_state_is_known(&j->r);
 
 	if (has_switched(j) || j->listed ||
-	    (!j->agent->reserves &&
-		(was_on || (known && job_has(j, ACTION_LIST))))) {
+	    (!j->agent->reserves && (was_on || known))) {
 		job_finish_fence(j, FENCE_FABRIC);
 		return;
 	}
 	/* A node that was not seen on may be about to register its key. */
-	if (was_on || (known && j->r.outvoted)) {
+	if (was_on || j->r.outvoted) {
 		if (plug_state_own_node(j->r.device) == NULL)
 			own_status_done(j, NULL);
 		else
@@ -457,13 +456,13 @@ needs_list(const struct job *j)
 {
 	if (j->r.action == FENCE_TEST)
 		return job_has(j, ACTION_LIST);
-	/* An agent whose metadata action has failed may still have a list. */
-	if (j->off.already)
-		return job_has(j, ACTION_LIST) ||
-		    (j->agent->md == NULL && conf_agent_asked(j->r.device) &&
-			!j->agent->reserves);
 	/* judge.3; a single plug that "off" has switched is known by now. */
-	return job_has(j, ACTION_LIST) && !plug_state_is_known(&j->r);
+	if (!j->off.already && plug_state_is_known(&j->r))
+		return false;
+	/* An agent whose metadata action has failed may still have a list. */
+	return job_has(j, ACTION_LIST) ||
+	    (j->agent->md == NULL && conf_agent_asked(j->r.device) &&
+		!j->agent->reserves);
 }
 
 static void
@@ -519,18 +518,36 @@ status_done(struct job *j, const struct run_result *r)
 		job_fail(j);
 }
 
+static void
+find_refusal(void *arg, const char *line)
+{
+	static const char *const words[] = { "usage:", "unknown", "invalid",
+		"unrecogni", "support", "implement", "already off" };
+	bool *found = arg;
+
+	for (size_t i = 0; i < NITEMS(words); i++)
+		*found |= strcasestr(line, words[i]) != NULL;
+}
+
 /*
  * Whether the device lacks plugs or a list, so that judge.2 cannot apply.  A
  * script without metadata has no list if that action ends without an entry.
+ * After "already off", any text must also be a refusal of the action.
  */
 static bool
 has_no_plug_list(const struct job *j, const struct run_result *r)
 {
 	const struct metadata *md = j->agent->md;
+	bool refused = !j->off.already || (r->quiet && r->last[0] == '\0');
 
-	if (md == NULL)
-		return !r->timeout && !r->signaled && !j->list.entries;
-	return md->nparams > 0 && metadata_name(md, "plug") == NULL;
+	if (md != NULL)
+		return md->nparams > 0 && metadata_name(md, "plug") == NULL;
+	if (r->timeout || r->signaled || j->list.entries)
+		return false;
+	find_refusal(&refused, r->last);
+	agent_output_lines(&j->secrets, r->out, r->outlen, r->cut, find_refusal,
+	    &refused);
+	return refused;
 }
 
 static void
@@ -538,10 +555,11 @@ refuse_unknown_plug(struct job *j)
 {
 	snprintf(j->text, sizeof(j->text),
 	    "plug \"%s\" of %s %s listed: check the port, and the agent's "
-	    "\"-o list\"",
+	    "\"-o list\"%s",
 	    j->list.plug, j->r.victim->name,
 	    j->on || has_several_plugs(j) ? "was never" :
-					    "is off, and was never seen on or");
+					    "is off, and was never seen on or",
+	    j->agent->md == NULL ? "; without a list it must print N/A" : "");
 	if (j->r.action == FENCE_OFF)
 		job_finish_fence(j, FENCE_UNPROVEN);
 	else

@@ -101,28 +101,6 @@ ATF_TC_BODY(proofs, tc)
 	finish();
 }
 
-/* A long device timeout also applies to the status check. */
-ATF_TC(slow_proof);
-ATF_TC_HEAD(slow_proof, tc)
-{
-	atf_tc_set_md_var(tc, "require.user", "root");
-}
-ATF_TC_BODY(slow_proof, tc)
-{
-	static const char *const agents[] = { "slow" };
-	struct answer a;
-
-	script("slow",
-	    "[ $action = status ] || exit 0\n"
-	    "mkdir asked || exit 1; sleep 11; exit 2");
-	setup(agents, 1);
-	ask(1, 2, 0, 60 * SECOND);
-	a = answer();
-	ATF_CHECK(a.ok);
-	ATF_CHECK_EQ_MSG(FENCE_PROVEN, a.verified, "%s", a.text);
-	finish();
-}
-
 /* These agents print their metadata only after they have switched off. */
 #define LATE_METADATA                                                          \
 	"[ $action != off ] || touch done.$(basename $0)\n"                    \
@@ -889,7 +867,6 @@ ATF_TC_BODY(output, tc)
 ATF_TP_ADD_TCS(tp)
 {
 	ATF_TP_ADD_TC(tp, proofs);
-	ATF_TP_ADD_TC(tp, slow_proof);
 	ATF_TP_ADD_TC(tp, late_metadata);
 	ATF_TP_ADD_TC(tp, new_agent);
 	ATF_TP_ADD_TC(tp, no_metadata);

@@ -8,7 +8,8 @@
  * machine which is on needs only "off" and "status".
  *
  * The code of fence/ is real.  This file replaces the agents' processes, the
- * timers and the stored facts; fence_plugs_test has the real ones.
+ * timers and the stored facts; fence_plugs_test has the real ones.  The other
+ * drivers are enumerated by diskfence_judge_test and watchdog_judge_test.
  */
 
 #include <atf-c.h>
@@ -21,6 +22,10 @@
 #include "fence/job.h"
 #include "fence/plug_state.h"
 #include "process/run.h"
+#include "regress/rig/core/choices.h"
+#include "regress/rig/core/fake_loop.h"
+
+#define SECOND UINT64_C(1000000)
 
 enum trait {
 	LIBRARY = 1 << 0,   /* built on fencing.py */
@@ -46,6 +51,8 @@ static const struct kind {
 	{ "fence_terse_strip", TERSE | PLUGS | LISTS },
 	{ "fence_unlisted", LIBRARY | PLUGS | FAKE_LIST },
 	{ "fence_script", PLUGS | NO_METADATA },
+	{ "fence_terse_script", TERSE | PLUGS | NO_METADATA },
+	{ "fence_script_strip", PLUGS | LISTS | NO_METADATA },
 	{ "script", TERSE | PLUGS | NO_METADATA },
 	{ "fence_kdump", TERSE | NO_STATUS },
 	{ "fence_trusted", TERSE | NO_STATUS | TRUSTED },
@@ -67,8 +74,9 @@ enum wiring {
 enum history {
 	UNTESTED,
 	TESTED,
-	COLD_START, /* tested, and then all nodes were restarted */
-	BAD_TEST,   /* the same; test and fence have one fault each */
+	COLD_START,  /* tested, and then all nodes were restarted */
+	BAD_TEST,    /* the same; test and fence have one fault each */
+	FIRST_START, /* the victim has never run */
 	HISTORIES
 };
 
@@ -91,7 +99,8 @@ enum behaviour {
 	FAILS,
 	HANGS, /* exits with 0 or 2 when it is stopped */
 	DIES,
-	GARBAGE, /* does nothing, and exits with 0 */
+	GARBAGE,      /* does nothing, and exits with 0 */
+	FAILS_LOUDLY, /* only the list: prints an error message */
 	BEHAVIOURS
 };
 
@@ -105,7 +114,8 @@ static struct world {
 	int behaviours[STEPS]; /* of the current job; -1: not chosen */
 	unsigned faults;       /* how many more may be chosen */
 	unsigned nruns;	       /* of the current job, without metadata */
-	bool answered;
+	uint64_t status_us;    /* the time limit of its last status */
+	bool answered, names_remedy;
 	struct job_answer answer;
 	char trace[512];
 } w;
@@ -116,33 +126,23 @@ has_trait(unsigned traits)
 	return (w.kind->traits & traits) != 0;
 }
 
-/* The choices of a scenario are the digits of a counter. */
-
-static int choices[32];
-static unsigned nchoices, chosen;
-
 static enum behaviour
 choose_behaviour(enum step step)
 {
+	/* A terse agent makes no noise. */
+	unsigned skip = has_trait(TERSE) ? 1 : 0, b = WORKS;
+
 	if (w.behaviours[step] != -1)
 		return (enum behaviour)w.behaviours[step];
-	w.behaviours[step] = WORKS;
-	if (w.faults > 0) {
-		if (chosen == nchoices)
-			choices[nchoices++] = WORKS;
-		w.behaviours[step] = choices[chosen++];
-		w.faults -= w.behaviours[step] != WORKS;
+	if (w.faults > 0)
+		b = choices_take(
+		    (step == LIST ? BEHAVIOURS : FAILS_LOUDLY) - skip);
+	if (b != WORKS) {
+		b += skip;
+		w.faults--;
 	}
-	return (enum behaviour)w.behaviours[step];
-}
-
-static bool
-advance_choices(void)
-{
-	while (nchoices > 0 && ++choices[nchoices - 1] == BEHAVIOURS)
-		nchoices--;
-	chosen = 0;
-	return nchoices > 0;
+	w.behaviours[step] = (int)b;
+	return (enum behaviour)b;
 }
 
 static bool
@@ -161,10 +161,17 @@ add_text(char *out, const char *text)
 }
 
 static int
+refuse_action(char *out)
+{
+	add_text(out, "Unknown action, use off or status\n");
+	return 1;
+}
+
+static int
 print_metadata(char *out)
 {
 	if (has_trait(NO_METADATA))
-		return 1;
+		return refuse_action(out);
 	snprintf(out + strlen(out), 900,
 	    "<resource-agent name='%s'><parameters><parameter name='%s'/>"
 	    "</parameters><actions><action name='off'/><action name='monitor'/>"
@@ -196,7 +203,7 @@ static int
 print_list(char *out)
 {
 	if (!has_trait(LISTS | FAKE_LIST))
-		return 1;
+		return refuse_action(out);
 	strlcat(out,
 	    !has_trait(LISTS) ? "N/A\n" :
 		w.exists      ? "1,one\n7,seven\n71,more\n" :
@@ -235,18 +242,21 @@ act_as_agent(enum step step, char *out, struct run_result *r)
 	static const char *const steps[] = { "metadata", "monitor", "off",
 		"status", "status", "list", "own status", "on" };
 	static const char *const words[] = { "works", "works noisily",
-		"fails late", "fails", "hangs", "dies", "prints garbage" };
+		"fails late", "fails", "hangs", "dies", "prints garbage",
+		"fails loudly" };
 	static const char garbage[] = "\x01\xff<html> 7 %s \x1b[0m\n";
 	enum behaviour b = choose_behaviour(step);
 	size_t len = strlen(w.trace);
 
 	snprintf(w.trace + len, sizeof(w.trace) - len, " %s %s;", steps[step],
 	    words[b]);
-	if (b == GARBAGE || (b == WORKS_NOISILY && !has_trait(TERSE)))
+	if (b == GARBAGE || b == WORKS_NOISILY)
 		strlcpy(out, garbage, 1024);
 	if (b <= FAILS_LATE)
 		r->code = do_step(step, out);
-	if (b == FAILS || b == FAILS_LATE)
+	if (b == FAILS_LOUDLY)
+		strlcpy(r->last, "Timeout: No Response", sizeof(r->last));
+	if (b == FAILS || b == FAILS_LATE || b == FAILS_LOUDLY)
 		r->code = 1;
 	if (b == DIES ||
 	    (b == HANGS && (step == STATUS || step == STATUS_AGAIN)))
@@ -292,6 +302,8 @@ run_start(struct loop *loop, const struct run_what *what,
 			r->step = (enum step)i;
 	if (r->step == STATUS && has_input(what, "nodename=alpha\n"))
 		r->step = OWN_STATUS;
+	if (r->step == STATUS)
+		w.status_us = what->timeout_us;
 	r->held = what->held;
 	r->done = done;
 	r->arg = arg;
@@ -333,6 +345,8 @@ run_listen(struct run *r, void (*fn)(void *, const char *, size_t), void *arg)
 void
 run_go(struct run *r, uint64_t timeout_us)
 {
+	if (r->step == STATUS)
+		w.status_us = timeout_us;
 	r->held = false;
 }
 
@@ -347,7 +361,8 @@ run_free(struct run *r)
 bool
 run_find(const char *agent, char *path, size_t size, char *why, size_t whysize)
 {
-	return strlcpy(path, agent, size) < size;
+	/* A relative path makes the many opens and stats cheaper. */
+	return strlcpy(path, w.kind->agent, size) < size;
 }
 
 bool
@@ -370,85 +385,6 @@ run_stop(struct run *r)
 
 void
 run_end_strays(bool (*ours)(pid_t))
-{
-}
-
-/* The replacement of loop.c: time passes only when no agent runs. */
-
-struct loop_timer {
-	LIST_ENTRY(loop_timer) entry;
-	uint64_t due; /* 0: not set */
-	void (*fn)(void *);
-	void *arg;
-};
-
-static LIST_HEAD(, loop_timer) timers = LIST_HEAD_INITIALIZER(timers);
-static uint64_t now = 1;
-
-uint64_t
-clock_boot_us(void)
-{
-	return now;
-}
-
-struct loop_timer *
-loop_timer_new(struct loop *loop, void (*fn)(void *), void *arg)
-{
-	struct loop_timer *t = calloc(1, sizeof(*t));
-
-	ATF_REQUIRE(t != NULL);
-	t->fn = fn;
-	t->arg = arg;
-	LIST_INSERT_HEAD(&timers, t, entry);
-	return t;
-}
-
-void
-loop_timer_set(struct loop_timer *t, uint64_t after_us)
-{
-	t->due = now + after_us;
-}
-
-void
-loop_timer_free(struct loop_timer *t)
-{
-	if (t != NULL)
-		LIST_REMOVE(t, entry);
-	free(t);
-}
-
-static void
-fire_next_timer(void)
-{
-	struct loop_timer *t, *first = NULL;
-
-	LIST_FOREACH(t, &timers, entry)
-		if (t->due != 0 && (first == NULL || t->due < first->due))
-			first = t;
-	ATF_REQUIRE_MSG(first != NULL, "no answer:%s", w.trace);
-	now = first->due;
-	first->due = 0;
-	first->fn(first->arg);
-}
-
-struct loop *
-loop_new(void)
-{
-	return NULL;
-}
-
-void
-loop_run(struct loop *loop, void (*after)(void *), void *arg)
-{
-}
-
-void
-loop_stop(struct loop *loop)
-{
-}
-
-void
-loop_free(struct loop *loop)
 {
 }
 
@@ -509,6 +445,7 @@ take_answer(const struct job_answer *a)
 {
 	w.answered = true;
 	w.answer = *a;
+	w.names_remedy = strstr(a->text, "type \"fence confirm beta\"") != NULL;
 }
 
 static void
@@ -518,6 +455,7 @@ run_job(enum fence_action action, uint64_t inc, unsigned faults)
 		.victim = &conf->nodes[action != FENCE_UNFENCE],
 		.device = conf->devices,
 		.cluster = conf->cluster,
+		.timeout_us = 60 * SECOND,
 		.inc = inc,
 		.outvoted = w.history >= COLD_START };
 
@@ -529,8 +467,8 @@ run_job(enum fence_action action, uint64_t inc, unsigned faults)
 	jobs_engine();
 	jobs_new(&r);
 	while (!w.answered)
-		if (!end_one_run())
-			fire_next_timer();
+		ATF_REQUIRE_MSG(end_one_run() || fake_loop_fire(UINT64_MAX),
+		    "no answer:%s", w.trace);
 }
 
 static void
@@ -565,9 +503,9 @@ run_scenario(void)
 		.runs = true };
 	w.exists = w.on = w.wiring != MISSING || has_trait(KEYS);
 	start_node();
-	if (w.history != UNTESTED)
+	if (w.history != UNTESTED && w.history != FIRST_START)
 		run_job(FENCE_TEST, 1, w.history == BAD_TEST ? 1 : 0);
-	if (w.history >= COLD_START)
+	if (w.history == COLD_START || w.history == BAD_TEST)
 		start_node();
 	w.on = w.wiring == RIGHT || w.wiring == STAYS_ON;
 	w.runs = w.wiring != RIGHT_OFF;
@@ -578,15 +516,31 @@ run_scenario(void)
 
 /* The claims. */
 
+/* Whether the step ran, and exited by itself without an answer. */
+static bool
+looks_refused(enum step step)
+{
+	return w.behaviours[step] == FAILS || w.behaviours[step] == GARBAGE ||
+	    w.behaviours[step] == FAILS_LOUDLY;
+}
+
 /*
- * A program that has never printed metadata looks like a script that has none.
- * Only a list after "already off" can tell more.
+ * A script has no metadata and no list, and the dead node behind it must be
+ * fenced.  An agent whose metadata and list both fail with the script's exit
+ * status and text gives the same answers for a missing plug, so no judge can
+ * tell the two apart.  Only "already off" followed by an error message differs
+ * from the scripts that must keep working.
  */
 static bool
-looks_like_script(void)
+answers_like_script(void)
 {
-	return !has_trait(LIBRARY) && !w.had_metadata &&
-	    !(w.said_already && has_worked(LIST));
+	bool no_metadata = has_trait(NO_METADATA) ?
+	    w.behaviours[METADATA] != HANGS && w.behaviours[METADATA] != DIES :
+	    looks_refused(METADATA) || w.behaviours[METADATA] == FAILS_LATE;
+
+	return !has_trait(LIBRARY) && !w.had_metadata && no_metadata &&
+	    (w.said_already ? w.behaviours[LIST] == FAILS :
+			      looks_refused(LIST));
 }
 
 static bool
@@ -594,11 +548,26 @@ may_be_wrong(void)
 {
 	return has_trait(TRUSTED) ||
 	    (w.wiring == MISSING && !has_trait(KEYS) &&
-		(!has_trait(LISTS) || looks_like_script()));
+		(!has_trait(LISTS) || answers_like_script()));
 }
 
+/*
+ * A member that lost power before it had unfenced itself has no key, and is
+ * dead.  A member that lost only its links at that moment has no key either,
+ * but with two_node it goes on alone, registers its key and writes.  Storage
+ * without a list gives the same answers for both, so the fence asks for an
+ * operator, unless the node was seen on or a majority has outvoted it.
+ */
 static bool
-must_be_fenced(void)
+may_unfence_itself(void)
+{
+	return has_trait(STORAGE) && !has_trait(LISTS) &&
+	    w.wiring == RIGHT_OFF && w.history == UNTESTED;
+}
+
+/* Whether the device works, and the plug is the right one. */
+static bool
+can_be_fenced(void)
 {
 	bool seen = w.history == TESTED || w.history == COLD_START;
 
@@ -609,9 +578,7 @@ must_be_fenced(void)
 	for (unsigned step = 0; step < STEPS; step++)
 		if (!has_worked((enum step)step) && (step != LIST || !seen))
 			return false;
-	/* Storage without a list may never have restricted any node. */
-	return w.wiring == RIGHT || seen || !has_trait(STORAGE) ||
-	    has_trait(LISTS);
+	return true;
 }
 
 static void
@@ -620,7 +587,7 @@ require_claim(bool holds, const char *otherwise)
 	static const char *const wirings[] = { "right plug", "plug that is off",
 		"missing plug", "plug that stays on" };
 	static const char *const histories[] = { "untested", "tested",
-		"cold start", "bad test" };
+		"cold start", "bad test", "first start" };
 
 	ATF_REQUIRE_MSG(holds, "%s: %s, %s, %s:%s", otherwise, w.kind->agent,
 	    wirings[w.wiring], histories[w.history], w.trace);
@@ -636,14 +603,25 @@ check_claims(void)
 	require_claim(!fenced ||
 		(w.answer.verdict == FENCE_FABRIC) == has_trait(STORAGE),
 	    "storage and power are confused");
-	if (!must_be_fenced())
+	if (!can_be_fenced())
 		return;
-	require_claim(fenced, "the fence needs an operator");
+	require_claim(fenced || (may_unfence_itself() && w.names_remedy),
+	    "the fence needs an operator");
+	require_claim(has_trait(NO_STATUS) || w.status_us >= 30 * SECOND,
+	    "the status does not get the device's long timeout");
 	/* With a terse agent, an unknown plug looks like a missing one. */
 	require_claim(w.nruns <= 2 || w.wiring != RIGHT ||
-		(has_trait(TERSE) &&
-		    (w.history == UNTESTED || w.history == BAD_TEST)),
+		(has_trait(TERSE) && w.history != TESTED &&
+		    w.history != COLD_START),
 	    "the fence runs the agent too often");
+}
+
+/* Formatting and writing the log would take much of this test's time. */
+void __wrap_log_info(const char *, ...);
+
+void
+__wrap_log_info(const char *format, ...)
+{
 }
 
 static void
@@ -686,11 +664,14 @@ ATF_TC_BODY(all, tc)
 		for (unsigned i = 0; i < WIRINGS * HISTORIES; i++) {
 			w.wiring = (enum wiring)(i / HISTORIES);
 			w.history = (enum history)(i % HISTORIES);
+			/* For a power switch, this history equals UNTESTED. */
+			if (w.history == FIRST_START && !has_trait(STORAGE))
+				continue;
 			do {
 				run_scenario();
 				check_claims();
 				scenarios++;
-			} while (advance_choices());
+			} while (choices_advance());
 		}
 		restart_process();
 		conf_free(conf);

@@ -82,6 +82,8 @@ ATF_TC_BODY(list_forms, tc)
 		{ "7", "1,7\n", true, LIST_UNKNOWN },
 		{ "7", "", true, LIST_UNKNOWN },
 		{ "7", "7 retries have failed\n", true, LIST_UNKNOWN },
+		{ "7", "Usage: off, on or status\n", true, LIST_UNKNOWN },
+		{ "7", "1, a\n7, b\n", true, LIST_FOUND },
 		{ "7", "N/A\n", true, LIST_NONE },
 		{ "7", "N/A\n", false, LIST_UNKNOWN },
 		{ "7",
@@ -300,6 +302,30 @@ ATF_TC_BODY(broken_upgrade, tc)
 	finish();
 }
 
+/* Without metadata, a refusal tells that there is no list; an error does not. */
+ATF_TC(refused_list);
+ATF_TC_HEAD(refused_list, tc)
+{
+	atf_tc_set_md_var(tc, "require.user", "root");
+}
+ATF_TC_BODY(refused_list, tc)
+{
+	write_strip();
+	sh("sed -i 's/^metadata)/& exit 1;/' fence_strip");
+	setup(agents, 1);
+	ATF_CHECK(is_fenced(2));
+	sh("echo 'echo Unknown action >&2; exit 1' >list");
+	ATF_CHECK(is_fenced(2));
+	sh("echo 'echo Usage: off, on or status' >list");
+	ATF_CHECK(is_fenced(2));
+	sh("echo 'echo Timeout: No Response >&2; exit 1' >list");
+	ask(1, 2, 0, 0);
+	ATF_CHECK(strstr(answer().text, "it must print N/A") != NULL);
+	sh("echo 'echo N/A' >list");
+	ATF_CHECK(is_fenced(2));
+	finish();
+}
+
 /* An error does not take back the status "on". */
 ATF_TC(on_then_error);
 ATF_TC_HEAD(on_then_error, tc)
@@ -326,6 +352,7 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, own_words);
 	ATF_TP_ADD_TC(tp, old_key);
 	ATF_TP_ADD_TC(tp, broken_upgrade);
+	ATF_TP_ADD_TC(tp, refused_list);
 	ATF_TP_ADD_TC(tp, on_then_error);
 	return atf_no_error();
 }

@@ -20,6 +20,24 @@
 #include "regress/rig/core/fence_rig.h"
 #include "regress/rig/sh.h"
 
+/* Fences beta with the first n devices at once, so that their waits overlap. */
+static void
+ask_all(struct answer *answers, unsigned n, const uint64_t *timeouts_us)
+{
+	unsigned answered = 0;
+	struct answer a;
+
+	for (unsigned i = 0; i < n; i++)
+		ask(i, 2, (uint16_t)i,
+		    timeouts_us == NULL ? 0 : timeouts_us[i]);
+	for (unsigned i = 0; i < n; i++) {
+		a = answer();
+		ATF_REQUIRE(a.req < n && (answered >> a.req & 1) == 0);
+		answered |= 1u << a.req;
+		answers[a.req] = a;
+	}
+}
+
 ATF_TC(results);
 ATF_TC_HEAD(results, tc)
 {
@@ -29,7 +47,7 @@ ATF_TC_BODY(results, tc)
 {
 	static const char *const agents[] = { "verified", "unverified", "liar",
 		"failing", "missing" };
-	struct answer a;
+	struct answer a[NITEMS(agents)];
 
 	script("verified",
 	    "echo $action >>calls\n"
@@ -39,35 +57,24 @@ ATF_TC_BODY(results, tc)
 	script("failing", "echo $action >>calls2; echo oops >&2; exit 1");
 	setup(agents, 5);
 
-	ask(11, 2, 0, 0);
-	a = answer();
-	ATF_CHECK_EQ(11, a.req);
-	ATF_CHECK(a.ok);
-	ATF_CHECK(a.verified);
-	sh("printf 'off\\nstatus\\n' | cmp - calls");
+	ask_all(a, NITEMS(a), NULL);
+	ATF_CHECK(a[0].ok);
+	ATF_CHECK(a[0].verified);
+	sh("printf 'off\\nstatus\\nlist\\n' | cmp - calls");
 
-	ask(12, 2, 1, 0);
-	a = answer();
-	ATF_CHECK(a.ok);
-	ATF_CHECK(!a.verified);
+	ATF_CHECK(a[1].ok);
+	ATF_CHECK(!a[1].verified);
 
-	ask(13, 2, 2, 0);
-	a = answer();
-	ATF_CHECK(!a.ok);
-	ATF_CHECK(strstr(a.text, "the node is on") != NULL);
+	ATF_CHECK(!a[2].ok);
+	ATF_CHECK(strstr(a[2].text, "the node is on") != NULL);
 
-	ask(14, 2, 3, 0);
-	a = answer();
-	ATF_CHECK(!a.ok);
-	ATF_CHECK_STREQ("oops", a.text);
+	ATF_CHECK(!a[3].ok);
+	ATF_CHECK_STREQ("oops", a[3].text);
 	/* What failed is not asked for its status. */
 	sh("echo off | cmp - calls2");
 
-	ask(15, 2, 4, 0);
-	a = answer();
-	ATF_CHECK_EQ(15, a.req);
-	ATF_CHECK(!a.ok);
-	ATF_CHECK(strstr(a.text, "missing") != NULL);
+	ATF_CHECK(!a[4].ok);
+	ATF_CHECK(strstr(a[4].text, "missing") != NULL);
 	finish();
 }
 
@@ -79,24 +86,20 @@ ATF_TC_HEAD(timeouts, tc)
 ATF_TC_BODY(timeouts, tc)
 {
 	static const char *const agents[] = { "hang", "hang_status" };
-	struct answer a;
+	struct answer a[NITEMS(agents)];
 
 	script("hang", "echo $$ >pid; while :; do sleep 1; done");
 	script("hang_status",
 	    "[ $action = off ] && exit 0\n"
 	    "echo $$ >pid2; sleep 1000");
 	setup(agents, 2);
-	ask(1, 2, 0, SECOND / 2);
-	a = answer();
-	ATF_CHECK(!a.ok);
-	ATF_CHECK(strstr(a.text, "no answer in time") != NULL);
+	ask_all(a, NITEMS(a), (const uint64_t[]){ SECOND / 2, SECOND });
+	ATF_CHECK(!a[0].ok);
+	ATF_CHECK(strstr(a[0].text, "no answer in time") != NULL);
 	ATF_CHECK(goes_away(pid_in("pid")));
 	/* Its agent says off; the proof is missing. */
-	ask(2, 2, 1, SECOND);
-	a = answer();
-	ATF_CHECK_EQ(2, a.req);
-	ATF_CHECK(a.ok);
-	ATF_CHECK(!a.verified);
+	ATF_CHECK(a[1].ok);
+	ATF_CHECK(!a[1].verified);
 	ATF_CHECK(goes_away(pid_in("pid2")));
 	finish();
 }
@@ -184,6 +187,7 @@ ATF_TC_BODY(idle, tc)
 	struct msg m;
 
 	script("hang",
+	    "[ $plug != alpha ] || exit 1\n"
 	    "trap '' TERM; echo $$ >pid.$plug; while :; do sleep 1; done");
 	setup(agents, 1);
 	ask(1, 2, 0, 0);
@@ -200,7 +204,7 @@ ATF_TC_BODY(idle, tc)
 	ATF_CHECK_EQ(M_FENCE_IDLE, m.type);
 	/* The next engine is served. */
 	connect_engine();
-	ask(3, 1, 0, SECOND / 2);
+	ask(3, 1, 0, 0);
 	ATF_CHECK_EQ(3, answer().req);
 	ATF_CHECK_EQ(-1, access("pid.gamma", F_OK));
 	finish();
