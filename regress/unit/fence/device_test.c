@@ -174,13 +174,16 @@ ATF_TC_BODY(values, tc)
 		" begin", "\"", "\"\"", "\" ", "a=b", "#x", "tab\t", "'", "",
 		"wide\xc2\xa0", "wide\xe2\x80\x83", "\xc3\xa9", "in\"side\"" };
 	FILE *f = fopen("read.py", "w");
-	char line[256];
+	char name[32], out[1024], *next = out;
 
 	ATF_REQUIRE(f != NULL);
 	fputs(
 	    "import sys\nsys.path.append('/usr/share/fence')\nimport fencing\n"
-	    "o = fencing._parse_input_stdin(['passwd', 'port', 'action'])\n"
-	    "sys.stdout.buffer.write(o['--password'].encode('utf-8',"
+	    "for name in sys.argv[1:]:\n"
+	    " sys.stdin = open(name, encoding=sys.__stdin__.encoding,"
+	    " errors=sys.__stdin__.errors, newline='\\n')\n"
+	    " o = fencing._parse_input_stdin(['passwd', 'port', 'action'])\n"
+	    " sys.stdout.buffer.write(o['--password'].encode('utf-8',"
 	    "'surrogateescape') + b'\\n')\n",
 	    f);
 	ATF_REQUIRE_EQ(0, fclose(f));
@@ -188,14 +191,19 @@ ATF_TC_BODY(values, tc)
 	for (size_t i = 0; i < NITEMS(value); i++) {
 		make_device();
 		add_option("password", value[i], false);
-		f = fopen("input", "w");
+		snprintf(name, sizeof(name), "input.%02zu", i);
+		f = fopen(name, "w");
 		ATF_REQUIRE(f != NULL);
 		fputs(input(), f);
 		ATF_REQUIRE_EQ(0, fclose(f));
-		ATF_REQUIRE_EQ(0,
-		    sh_status(line, sizeof(line),
-			"LC_ALL=C /usr/bin/python3 -W ignore read.py <input"));
-		line[strcspn(line, "\n")] = '\0';
+	}
+	ATF_REQUIRE_EQ(0,
+	    sh_status(out, sizeof(out),
+		"LC_ALL=C /usr/bin/python3 -W ignore read.py input.*"));
+	for (size_t i = 0; i < NITEMS(value); i++) {
+		const char *line = strsep(&next, "\n");
+
+		ATF_REQUIRE(line != NULL);
 		ATF_CHECK_STREQ(value[i], line);
 	}
 	/* Other agents take the value literally. */
