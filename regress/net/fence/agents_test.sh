@@ -5,6 +5,10 @@
 # Proves that the fence process works with the real fence-agents: they switch
 # off lab nodes through simulated devices (devices.sh).  A failure is reported,
 # and does not count as a fence.
+#
+# No case depends on how soon a device answers: the timeouts are long, and
+# hold_device sets the order.  Device tests are off where their failures would
+# be logged like those of a fence.
 
 SRC=@SRC@
 O=@O@
@@ -24,14 +28,14 @@ lost() {
 	done
 	quorate
 	works $1
-	eventually 20 grep -qx works works.$1 || atf_fail "no lock: $(cat works.$1)"
+	eventually $DEVICE_WAIT grep -qx works works.$1 || atf_fail "no lock: $(cat works.$1)"
 	works alpha
 	lab cut $1
 }
 
 # heard TEXT: waits for TEXT in the log of alpha or beta; either may fence.
 heard() {
-	end=$(($(date +%s) + 30))
+	end=$(($(date +%s) + DEVICE_WAIT))
 	until grep -qhE -- "$1" $D/alpha/log $D/beta/log; do
 		if [ $(date +%s) -gt $end ]; then
 			tail -n 30 $D/alpha/log $D/beta/log
@@ -52,13 +56,13 @@ not_fenced() {
 fenced() {
 	heard "fence: $1 is fenced.*$2"
 	off $1 || atf_fail "$1 is still on"
-	eventually 20 grep -qx works works.alpha || atf_fail "alpha: $(cat works.alpha)"
+	eventually $DEVICE_WAIT grep -qx works works.alpha || atf_fail "alpha: $(cat works.alpha)"
 }
 
 atf_test_case ipmi cleanup
 ipmi_head() {
 	atf_set descr "fence_ipmilan and a BMC: wrong password, no answer, then off"
-	needs 120 ipmi_sim ipmitool fence_ipmilan
+	needs 600 ipmi_sim ipmitool fence_ipmilan
 }
 ipmi_body() {
 	up agents-ipmi -n 3 --no-fs --no-start
@@ -66,21 +70,22 @@ ipmi_body() {
 	chmod 600 $D/wrong
 	fencing <<-EOF
 	fencing:
-	  timeout: 10s
+	  timeout: ${DEVICE_WAIT}s
+	  test_interval: 0s
 	  devices:
 	    power: {agent: $D/fence_lab, options: {labdir: $D}, targets: {alpha: {}, beta: {}}}
 	    stranger:
 	      agent: fence_ipmilan
-	      options: {ip: 10.99.0.201, username: fence, lanplus: 1, cipher: 3, power_wait: 0, password: {file: $D/wrong}}
+	      options: {ip: 10.99.0.201, username: fence, $(bmc_options stranger), password: {file: $D/wrong}}
 	      targets: {gamma: {}}
 	    away:
 	      agent: fence_ipmilan
 	      timeout: 2s
-	      options: {ip: 10.99.0.202, username: fence, lanplus: 1, cipher: 3, power_wait: 0, password: {file: $D/secret}}
+	      options: {ip: 10.99.0.202, username: fence, $(bmc_options away), password: {file: $D/secret}}
 	      targets: {gamma: {}}
 	    bmc:
 	      agent: fence_ipmilan
-	      options: {ip: 10.99.0.201, username: fence, lanplus: 1, cipher: 3, power_wait: 0, password: {file: $D/secret}}
+	      options: {ip: 10.99.0.201, username: fence, $(bmc_options bmc), password: {file: $D/secret}}
 	      targets: {gamma: {}}
 	  levels:
 	    alpha: [[power]]
@@ -88,10 +93,12 @@ ipmi_body() {
 	    gamma: [[stranger], [away], [bmc]]
 	EOF
 	bmc gamma 10.99.0.201
+	hold_device bmc
 	lost gamma
 	heard "node gamma: device stranger: failed"
 	heard "node gamma: device away: failed: no answer in time from 10.99.0.202: check its power"
 	not_fenced gamma
+	release_device bmc
 	fenced gamma bmc
 	atf_check -s exit:1 grep -h s3cret $D/alpha/log $D/beta/log
 }
@@ -105,16 +112,16 @@ tells() {
 atf_test_case ipmi_causes cleanup
 ipmi_causes_head() {
 	atf_set descr "fence test reports a BMC's fault, without the password"
-	needs 120 ipmi_sim ipmitool fence_ipmilan
+	needs 600 ipmi_sim ipmitool fence_ipmilan
 }
 ipmi_causes_body() {
 	up agents-causes -n 2 --no-fs --no-start
 	echo wr0ng >$D/wrong
 	chmod 600 $D/wrong
-	o="lanplus: 1, cipher: 3"
+	o=$(bmc_options bmc)
 	fencing <<-EOF
 	fencing:
-	  timeout: 10s
+	  timeout: ${DEVICE_WAIT}s
 	  test_interval: 0s
 	  devices:
 	    power: {agent: $D/fence_lab, options: {labdir: $D}, targets: {alpha: {}, beta: {}}}
@@ -128,7 +135,7 @@ ipmi_causes_body() {
 	      targets: {beta: {}}
 	    away:
 	      agent: fence_ipmilan
-	      options: {ip: 10.99.0.202, username: fence, $o, power_timeout: 1, password: {file: $D/secret}}
+	      options: {ip: 10.99.0.202, username: fence, lanplus: 1, cipher: 3, power_timeout: 1, password: {file: $D/secret}}
 	      targets: {beta: {}}
 	  levels: {alpha: [[power]], beta: [[power]]}
 	EOF
@@ -148,28 +155,34 @@ ipmi_causes_cleanup() { devices_cleanup; }
 atf_test_case strip cleanup
 strip_head() {
 	atf_set descr "fence_apc_snmp: a node with two outlets is fenced when both are off"
-	needs 120 snmpsimd snmpget fence_apc_snmp
+	needs 600 snmpsimd snmpget fence_apc_snmp
 }
 strip_body() {
 	up agents-strip -n 3 --no-fs --no-start
 	echo "gamma 1 2" >$D/wires
 	strip 10.99.0.203 1 2 3
 	touch $D/outlets/2.stuck
-	o="ip: 10.99.0.203, snmp_version: 2c, community: private, power_timeout: 1"
+	# The agent asks power_timeout times whether the outlet is off.
+	o="ip: 10.99.0.203, power_timeout: 1"
 	fencing <<-EOF
 	fencing:
-	  timeout: 10s
+	  timeout: ${DEVICE_WAIT}s
+	  test_interval: 0s
 	  devices:
 	    power: {agent: $D/fence_lab, options: {labdir: $D}, targets: {alpha: {}, beta: {}}}
-	    left: {agent: fence_apc_snmp, options: {$o}, targets: {gamma: {port: "1"}}}
-	    right: {agent: fence_apc_snmp, options: {$o}, targets: {gamma: {port: "2"}}}
+	    left: {agent: fence_apc_snmp, options: {$o, $(strip_options left)}, targets: {gamma: {port: "1"}}}
+	    right: {agent: fence_apc_snmp, options: {$o, $(strip_options right)}, targets: {gamma: {port: "2"}}}
 	  levels:
 	    alpha: [[power]]
 	    beta: [[power]]
 	    gamma: [[left, right]]
 	EOF
+	# A failure of the right outlet would cancel the agent of the left one.
+	hold_device right
 	lost gamma
-	heard "node gamma: device right: failed"
+	heard "node gamma: device left: off, as its status says"
+	release_device right
+	heard "node gamma: device right: failed: .*Timed out waiting to power OFF"
 	not_fenced gamma
 	atf_check_equal 2 "$(cat $D/outlets/1)"
 	rm $D/outlets/2.stuck
@@ -182,7 +195,7 @@ strip_cleanup() { devices_cleanup; }
 atf_test_case foreign_plug cleanup
 foreign_plug_head() {
 	atf_set descr "an outlet that the power strip lacks is not a fence"
-	needs 120 snmpsimd snmpget fence_apc_snmp
+	needs 600 snmpsimd snmpget fence_apc_snmp
 }
 foreign_plug_body() {
 	up agents-plug -n 3 --no-fs --no-start
@@ -190,13 +203,14 @@ foreign_plug_body() {
 	strip 10.99.0.203 1 2
 	fencing <<-EOF
 	fencing:
-	  timeout: 5s
+	  timeout: ${DEVICE_WAIT}s
+	  test_interval: 0s
 	  tries: 1
 	  devices:
 	    power: {agent: $D/fence_lab, options: {labdir: $D}, targets: {alpha: {}, beta: {}}}
 	    strip:
 	      agent: fence_apc_snmp
-	      options: {ip: 10.99.0.203, snmp_version: 2c, community: private}
+	      options: {ip: 10.99.0.203, $(strip_options strip)}
 	      targets: {gamma: {port: "7"}}
 	  levels:
 	    alpha: [[power]]
@@ -204,7 +218,7 @@ foreign_plug_body() {
 	    gamma: [[strip]]
 	EOF
 	lost gamma
-	heard "node gamma: device strip: "
+	heard "node gamma: device strip: failed: the device has no plug .7."
 	heard "gamma waits for the operator|fence: gamma is fenced"
 	not_fenced gamma
 }
@@ -224,7 +238,7 @@ has_stored() {
 atf_test_case known_plug cleanup
 known_plug_head() {
 	atf_set descr "without a list, a plug that was seen on counts after a cold start; health names others"
-	needs 180
+	needs 600
 }
 known_plug_body() {
 	up agents-known -n 3 --no-fs --no-start
@@ -272,7 +286,7 @@ known_plug_body() {
 	done
 	atf_check -o match:'9 tests, 0 failed' $L sh alpha -- $CS -c "fence test keys"
 	for n in alpha beta; do
-		eventually 30 has_stored $n ||
+		eventually $DEVICE_WAIT has_stored $n ||
 		    atf_fail "$n has not stored the plugs"
 	done
 	for n in alpha beta gamma; do
@@ -281,11 +295,11 @@ known_plug_body() {
 	rm $D/key.*
 	lab start alpha
 	lab start beta
-	eventually 30 cs alpha "quorum unblock" --yes || atf_fail "$(cs alpha quorum)"
+	eventually $DEVICE_WAIT cs alpha "quorum unblock" --yes || atf_fail "$(cs alpha quorum)"
 	quorate alpha beta
 	heard "node gamma: device ghost: reported off, but not proven: plug .9. of gamma"
 	heard "fence: gamma is fenced"
-	eventually 90 names_plugs || atf_fail "$(cat said)"
+	eventually $DEVICE_WAIT names_plugs || atf_fail "$(cat said)"
 	# Only a member's plug is reported as wrong.
 	cs alpha "fence test ghost" --json >said || :
 	atf_check -o ignore jq -en 'inputs | [.data[] | select(.target == "gamma") | .plug] | unique == ["unknown"]' said
@@ -298,7 +312,8 @@ sbd_lab() {
 	sbd_disk alpha beta gamma
 	fencing <<-EOF
 	fencing:
-	  timeout: 10s
+	  timeout: ${DEVICE_WAIT}s
+	  test_interval: 0s
 	  tries: 1
 	  devices:
 	    power: {agent: $D/fence_lab, options: {labdir: $D}, targets: {alpha: {}, beta: {}}}
@@ -313,13 +328,13 @@ sbd_lab() {
 atf_test_case sbd cleanup
 sbd_head() {
 	atf_set descr "fence_sbd with a running sbd stops the machine"
-	needs 120 sbd fence_sbd strace
+	needs 600 sbd fence_sbd strace
 }
 sbd_body() {
 	sbd_lab agents-sbd
 	watcher gamma
 	lost gamma
-	eventually 20 off gamma || atf_fail "gamma is still on: $(cat $D/sbd.log)"
+	eventually $DEVICE_WAIT off gamma || atf_fail "gamma is still on: $(cat $D/sbd.log)"
 	heard "node gamma: device pill: "
 }
 sbd_cleanup() { devices_cleanup; }
@@ -327,7 +342,7 @@ sbd_cleanup() { devices_cleanup; }
 atf_test_case sbd_unread cleanup
 sbd_unread_head() {
 	atf_set descr "an sbd message that is never read is not a fence"
-	needs 120 sbd fence_sbd
+	needs 600 sbd fence_sbd
 }
 sbd_unread_body() {
 	sbd_lab agents-unread

@@ -4,6 +4,12 @@
 # Simulated fence devices for a lab, which the real agents can drive.  Source it
 # after labs.sh.  The devices run in the namespace of the lab's switch, isolated
 # from the outside.
+#
+# On a busy machine a simulator answers late.  Net-SNMP's tools give up after 6
+# seconds, and the SNMP agents after 8; ipmitool waits 2 seconds for a packet.
+# So the options below raise every limit to DEVICE_WAIT seconds.
+
+DEVICE_WAIT=120
 
 # device NAME PROGRAM ARGUMENT...: runs a device until unplug.
 device() {
@@ -52,7 +58,7 @@ bmc() {
 		echo "mc_enable 0x20"
 	} >$b/sim.emu
 	device bmc-$1 ipmi_sim -n -c $b/lan.conf -f $b/sim.emu -s $b/state
-	eventually 10 listens $2:623 || atf_fail "no BMC: $(cat $log)"
+	eventually $DEVICE_WAIT listens $2:623 || atf_fail "no BMC: $(cat $log)"
 }
 
 # strip IP OUTLET...: a switched power strip with all outlets on, and the
@@ -78,7 +84,44 @@ strip() {
 	} >$s/data/private.snmprec
 	device strip snmpsimd --data-dir=$s/data --cache-dir=$s/cache \
 	    --agent-udpv4-endpoint=$ip:161 --process-user=root --process-group=root
-	eventually 20 listens $ip:161 || atf_fail "no power strip: $(cat $log)"
+	eventually $DEVICE_WAIT listens $ip:161 || atf_fail "no power strip: $(cat $log)"
+}
+
+# wrap_tool DEVICE PROGRAM [ARGUMENT...]: prints the path of a script that runs
+# PROGRAM for the agent of DEVICE.  The script waits while DEVICE is held.
+wrap_tool() {
+	mkdir -p $D/tools
+	wrapper=$D/tools/$1.$2 held=$D/tools/$1.held
+	shift
+	cat >$wrapper <<-EOF
+	#!/bin/sh
+	while [ -e $held ]; do sleep 0.1; done
+	exec $* "\$@"
+	EOF
+	chmod 755 $wrapper
+	echo $wrapper
+}
+
+hold_device() {
+	touch $D/tools/$1.held
+}
+
+release_device() {
+	rm $D/tools/$1.held
+}
+
+# bmc_options DEVICE: prints options of fence_ipmilan, except address and login.
+bmc_options() {
+	echo "lanplus: 1, cipher: 3, power_wait: 0, power_timeout: $DEVICE_WAIT," \
+	    "ipmitool_timeout: $DEVICE_WAIT, ipmitool_path: $(wrap_tool $1 ipmitool)"
+}
+
+# strip_options DEVICE: prints options of fence_apc_snmp, except the address.
+strip_options() {
+	for tool in snmpget snmpset snmpwalk; do
+		printf '%s_path: %s, ' $tool "$(wrap_tool $1 $tool -t $DEVICE_WAIT)"
+	done
+	echo "snmp_version: 2c, community: private, shell_timeout: $DEVICE_WAIT"
 }
 
 # unplug DEVICE: kills it.
@@ -120,7 +163,8 @@ off() {
 sbd_disk() {
 	truncate -s 4M $D/sbd.img
 	sbd_device=$(losetup --find --show $D/sbd.img) || atf_fail "no loop device"
-	atf_check -o ignore -e ignore sbd -d $sbd_device -1 1 -2 0 -3 1 -4 2 create
+	# sbd stops its machine if it has not run for the first timeout.
+	atf_check -o ignore -e ignore sbd -d $sbd_device -1 $DEVICE_WAIT -2 0 -3 1 -4 2 create
 	for n; do
 		atf_check -o ignore -e ignore sbd -d $sbd_device allocate $n
 	done
@@ -132,10 +176,10 @@ watcher() {
 	lab sh $1 -- sh -c '
 		export SBD_SYNC_RESOURCE_STARTUP=no SBD_PACEMAKER=no
 		exec setsid -f strace -f --seccomp-bpf -o /dev/null -e trace=sync -e inject=sync:retval=0 \
-		    sbd -d '$sbd_device' -n '$1' -PP -R -w /dev/null -r noflush,off \
+		    sbd -d '$sbd_device' -n '$1' -PP -R -I '$DEVICE_WAIT' -w /dev/null -r noflush,off \
 		    -p /run/sbd.pid watch' >$D/sbd.log 2>&1 ||
 		atf_fail "no sbd: $(cat $D/sbd.log)"
-	eventually 20 lab sh $1 -- test -s /run/sbd.pid || atf_fail "no sbd: $(cat $D/sbd.log)"
+	eventually $DEVICE_WAIT lab sh $1 -- test -s /run/sbd.pid || atf_fail "no sbd: $(cat $D/sbd.log)"
 }
 
 devices_cleanup() {
