@@ -87,6 +87,11 @@ run_stages(struct check *c)
 	    stage_changes(c, check_anchor))
 		return true;
 	check_entries(c);
+	/* The pointers of a wrong dinode may have refuted right guesses. */
+	if (c->misjudged)
+		map_free(&c->run->guesses);
+	if (c->misguessed || c->misjudged)
+		check_fail(c, ERESTART, "a log overwrites a block of a file");
 	if (!c->adopted)
 		check_bitmaps(c);
 	if (!c->adopted)
@@ -242,8 +247,9 @@ compare_with_original(struct check *c, struct dev *dev)
 	struct check_opts opts = *c->run->opts;
 	struct check_result res = { 0 };
 	struct check_run run = { &opts, &res, .distrusted = c->run->distrusted,
-		.guesses = c->run->guesses, .wary = c->run->doubtful,
-		.skip_spent = is_outdated(c->run), .trial = true };
+		.guesses = c->run->guesses, .leftovers = c->run->leftovers,
+		.wary = c->run->doubtful, .skip_spent = is_outdated(c->run),
+		.trial = true };
 	struct check old = { .run = &run, .vol.env = c->vol.env };
 
 	opts.line = NULL;
@@ -260,6 +266,7 @@ compare_with_original(struct check *c, struct dev *dev)
 		check_fail(c, old.error, "%s", res.why);
 	c->run->distrusted = run.distrusted;
 	c->run->guesses = run.guesses;
+	c->run->leftovers = run.leftovers;
 	check_clear(&old);
 	check_forget(&run);
 	dev_close(res.plan);
@@ -271,7 +278,7 @@ plan_and_compare(struct check *c, struct check_run *run, struct env *env,
 {
 	const struct check_result *res = run->res;
 
-	/* Each restart distrusts one more journal, or image of a log. */
+	/* Each restart distrusts one more journal, or revises a guess. */
 	do
 		plan_repairs(c, run, env, dev);
 	while (c->error == ERESTART);
@@ -326,6 +333,7 @@ check_volume(struct env *env, struct dev *dev, const struct check_opts *given,
 	check_forget(&run);
 	map_free(&run.distrusted);
 	map_free(&run.guesses);
+	map_free(&run.leftovers);
 	if (error != 0) {
 		dev_close(res->plan);
 		res->plan = NULL;

@@ -136,7 +136,6 @@ check_search_stale(struct check *c)
 {
 	const struct walk_group *g;
 	struct stale s = { 0 };
-	struct dinode di;
 	int64_t listed = 0;
 
 	check_flush(c);
@@ -147,9 +146,7 @@ check_search_stale(struct check *c)
 		if (!c->tally[i].stale || (g = check_group(c, i)) == NULL)
 			continue;
 		c->tally[i].stale = false;
-		/* No mount writes this file. */
-		if (check_dinode(c, c->sys.v[SYS_INUM].num.addr, &di))
-			s.made = di.mtime;
+		s.made = check_mkfs_time(c);
 		s.generation = g->hdr.igeneration;
 		(void)check_scan(c, g->ri.data0, g->ri.data, note_forgotten,
 		    &s);

@@ -47,6 +47,7 @@ struct addrs {
 /* A sweep's results for one resource group. */
 struct tally {
 	uint64_t	 blocks, names;	/* check.2: 0 if all agrees */
+	uint64_t	 generation;	/* of its next inode */
 	uint32_t	 free, dinodes, unlinked;
 	bool		 damaged;	/* its header or bitmap */
 	bool		 repaired;	/* it was damaged in an earlier sweep */
@@ -119,6 +120,7 @@ struct check_run {
 	struct map	 garbled;	/* blocks; R9 of recovery.c */
 	struct map	 lost;		/* blocks that may lack a change */
 	struct map	 guesses;	/* by block; salvage.6 */
+	struct map	 leftovers;	/* by block: generation; salvage.8 */
 	struct map	 unnamed;	/* inodes of removed entries */
 	uint64_t	 bad_dinodes;
 	uint64_t	 leaked;	/* blocks in use without an owner */
@@ -172,6 +174,8 @@ struct check {
 	VEC(struct pending) pending;
 	size_t		 pending_bytes;
 	bool		 adopted;	/* check.3 */
+	bool		 misguessed;	/* an image; the plan must restart */
+	bool		 misjudged;	/* a leftover; likewise */
 	bool		 bitmaps_right;	/* only repairs change them now */
 };
 
@@ -290,6 +294,7 @@ uint64_t check_free_blocks(struct check *);
 /* check_system.c */
 void	 check_journals(struct check *);
 void	 check_system_files(struct check *);
+int64_t	 check_mkfs_time(struct check *);	/* in s; 0: unknown */
 /* Reports a system file, which is then made anew. */
 void	 check_unsound(struct check *, struct sysfile *, const char *damage);
 /* Marks the roots and the system files in the bitmaps, or frees them. */
@@ -317,10 +322,14 @@ bool	 check_logs_data(struct dev *, const struct walk *,
 /* The callbacks of struct journal_file. */
 void	 check_note_garbled(void *check, uint64_t blkno);
 void	 check_note_lost(void *check, uint64_t blkno);
-bool	 check_may_guess(void *check, uint64_t blkno, bool jdata);
-/* salvage.6: restarts the plan if a guess has overwritten these blocks. */
-void	 check_guesses(struct check *, const struct walk *,
-	    const struct walk_ref *);
+bool	 check_may_guess(void *check, uint64_t blkno, unsigned guess);
+void	 check_drop_leftover(void *check, uint64_t blkno);
+/* salvage.6, salvage.9: the inode has these blocks. */
+void	 check_guesses(struct check *, const struct walk *, struct walk_ref *);
+/* salvage.8: the group of this dinode has not issued its generation. */
+void	 check_suspect_leftover(struct check *, const struct inum *);
+/* salvage.8: a name leads to this dinode, which the plan lacks. */
+void	 check_keep_leftover(struct check *, const struct inum *);
 void	 check_compare(struct dev *, struct check *old, struct check *plan);
 
 /* check_repair.c */

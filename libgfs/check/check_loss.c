@@ -9,7 +9,10 @@
  * sweep finds all inodes that need a comparison.
  */
 
+#include "libgfs/journal/journal_file.h"
 #include "check_int.h"
+
+#define NO_LEFTOVER UINT64_MAX /* in check_run.leftovers */
 
 /* Data blocks of a file. */
 struct run {
@@ -25,13 +28,6 @@ struct runs {
 struct gone {
 	uint64_t addr;
 	char *path;
-};
-
-/* An image in doubt. */
-enum guess {
-	GUESS_METADATA = 1,
-	GUESS_JDATA,
-	GUESS_WRONG
 };
 
 struct comparison {
@@ -131,33 +127,72 @@ check_note_lost(void *check, uint64_t blkno)
 }
 
 bool
-check_may_guess(void *check, uint64_t blkno, bool jdata)
+check_may_guess(void *check, uint64_t blkno, unsigned flags)
 {
 	struct check *c = check;
 	uint64_t *guess = check_slot(c, &c->run->guesses, blkno);
 
 	if (*guess != GUESS_WRONG)
-		*guess = jdata ? GUESS_JDATA : GUESS_METADATA;
+		*guess = flags;
 	return *guess != GUESS_WRONG;
 }
 
 void
-check_guesses(struct check *c, const struct walk *w, const struct walk_ref *ref)
+check_guesses(struct check *c, const struct walk *w, struct walk_ref *ref)
 {
-	uint64_t *guess;
+	uint64_t *guess = map_find(&c->run->guesses, w->di.num.addr);
+	bool user = (w->di.flags & GFS2_DIF_SYSTEM) == 0;
+	bool owner = user && guess != NULL && (*guess & GUESS_OWNER) != 0;
+	unsigned wrong = owner ? 0 : GUESS_CONTESTED;
 
-	if (c->run->guesses.used == 0 || ref->kind != WALK_DATA ||
-	    !S_ISREG(w->di.mode) || (w->di.flags & GFS2_DIF_SYSTEM) != 0)
-		return;
-	for (uint64_t i = 0; i < ref->len; i++) {
+	if (user && ref->kind == WALK_DATA && S_ISREG(w->di.mode))
+		wrong |= GUESS_METADATA |
+		    ((w->di.flags & GFS2_DIF_JDATA) == 0 ? GUESS_JDATA : 0);
+	for (uint64_t i = 0; i < ref->len && c->run->guesses.used > 0; i++) {
 		guess = map_find(&c->run->guesses, ref->blkno + i);
-		if (guess == NULL || *guess == GUESS_WRONG ||
-		    (*guess == GUESS_JDATA &&
-			(w->di.flags & GFS2_DIF_JDATA) != 0))
+		if (guess == NULL || (*guess & wrong) == 0)
 			continue;
 		*guess = GUESS_WRONG;
-		check_fail(c, ERESTART, "a log overwrites the data of a file");
+		c->misguessed = ref->skip = true;
 	}
+}
+
+void
+check_drop_leftover(void *check, uint64_t blkno)
+{
+	struct check *c = check;
+	const uint64_t *known = map_find(&c->run->leftovers, blkno);
+	struct dinode di;
+
+	if (blkno == c->sb.root.addr || check_is_system(c, blkno) ||
+	    !check_dinode(c, blkno, &di) ||
+	    (known != NULL ? *known != di.num.formal :
+			     di.ctime > check_mkfs_time(c)) ||
+	    !check_may_guess(c, blkno, GUESS_METADATA))
+		return;
+	*check_slot(c, &c->run->leftovers, blkno) = di.num.formal;
+	check_write(c, blkno, &(struct block){ 0 });
+}
+
+void
+check_suspect_leftover(struct check *c, const struct inum *num)
+{
+	if (map_find(&c->run->lost, num->addr) == NULL ||
+	    map_find(&c->run->leftovers, num->addr) != NULL)
+		return;
+	*check_slot(c, &c->run->leftovers, num->addr) = num->formal;
+	c->misjudged = true;
+}
+
+void
+check_keep_leftover(struct check *c, const struct inum *num)
+{
+	uint64_t *formal = map_find(&c->run->leftovers, num->addr);
+
+	if (formal == NULL || *formal != num->formal || *formal == NO_LEFTOVER)
+		return;
+	*formal = NO_LEFTOVER;
+	c->misjudged = true;
 }
 
 static void

@@ -230,6 +230,7 @@ match_entry(struct walk *w, uint64_t in, const struct dent *d)
 	} else {
 		remove_entry(c, dir, in, d->off,
 		    "its inode is destroyed or deleted");
+		check_keep_leftover(c, &d->h.num);
 		(void)check_slot(c, &c->run->unnamed, addr);
 		c->run->res->losses++;
 		return;

@@ -183,6 +183,7 @@ sum_group(struct check *c, uint32_t index, const struct walk_group *g)
 	uint32_t n;
 
 	t->damaged = g->damage != NULL;
+	t->generation = g->hdr.igeneration;
 	t->free = g->count[GFS2_BLKST_FREE];
 	t->unlinked = g->count[GFS2_BLKST_UNLINKED];
 	t->dinodes = g->count[GFS2_BLKST_DINODE] + t->unlinked;
@@ -216,6 +217,10 @@ static void
 note_damage(struct walk *w, const struct walk_damage *d)
 {
 	check_guess(w->arg, d->blkno);
+	/* A guess may have changed the type of the block. */
+	if (d->ref != NULL)
+		check_guesses(w->arg, w,
+		    &(struct walk_ref){ WALK_INDIRECT, d->blkno, .len = 1 });
 }
 
 static void
@@ -241,6 +246,8 @@ sum_dinode(struct walk *w, uint64_t addr, const uint8_t *p, unsigned state)
 	if (!c->bitmaps_right && c->found_before == 0 &&
 	    (di->flags & GFS2_DIF_SYSTEM) == 0)
 		c->run->changed = MAX(c->run->changed, check_change_time(di));
+	if (di->num.formal >= t->generation)
+		check_suspect_leftover(c, &di->num);
 	if (di->goal_meta > last->data0 + last->data)
 		damaged |= DAMAGED_GOAL;
 	if (damaged != 0)

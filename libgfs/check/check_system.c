@@ -274,6 +274,15 @@ find_system_files(struct check *c)
 	map_free(&f.used);
 }
 
+/* No mount writes this file. */
+int64_t
+check_mkfs_time(struct check *c)
+{
+	struct dinode di;
+
+	return check_dinode(c, c->sys.v[SYS_INUM].num.addr, &di) ? di.mtime : 0;
+}
+
 struct journal_map {
 	struct check *c;
 	VEC(struct extent) extents;
@@ -400,8 +409,9 @@ replay_system_journal(struct check *c, struct sysfile *s, unsigned jid)
 	struct journal_file f = { c->vol.env, c->vol.dev, c->vol.bshift, jid,
 		.inode = s->num.addr, .interrupted = c->interrupted,
 		.wary = c->run->wary, .skip_spent = c->run->skip_spent,
-		.garbled = check_note_garbled, .lost = check_note_lost,
-		.may_guess = check_may_guess, .arg = c };
+		.made = check_mkfs_time(c), .garbled = check_note_garbled,
+		.lost = check_note_lost, .may_guess = check_may_guess,
+		.drop_leftover = check_drop_leftover, .arg = c };
 	bool dirty;
 	int error = EUCLEAN;
 

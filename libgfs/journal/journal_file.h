@@ -25,6 +25,15 @@ struct bad_block {
 	bool			 write;
 };
 
+/* What the checker must confirm about an image; salvage.c. */
+enum guess {
+	GUESS_METADATA = 1,	/* its block is no data of a file */
+	GUESS_JDATA = 2,	/* the same, unless that file is journaled */
+	GUESS_CONTESTED = 4,	/* its inode has GUESS_OWNER */
+	GUESS_OWNER = 8,	/* no other node has changed this inode */
+	GUESS_WRONG = 16
+};
+
 bool	 is_medium_error(int error);
 /* That of a mount's last replay of this journal. */
 struct bad_block *jindex_bad_block(struct journal *);
@@ -42,13 +51,16 @@ struct journal_file {
 	bool			 interrupted;	/* a repair was; stale.4 */
 	bool			 wary;		/* stale.6 */
 	bool			 skip_spent;	/* stale.7 */
+	int64_t			 made;		/* s: the time of mkfs */
 	/* NULL, or called for each block that is replayed under R9. */
 	void			(*garbled)(void *arg, uint64_t blkno);
 	/* For a replay: this block may lack a change; salvage.c. */
 	void			(*lost)(void *arg, uint64_t blkno);
 	/* For a replay: false forbids this image in doubt; salvage.6. */
 	bool			(*may_guess)(void *arg, uint64_t blkno,
-				    bool jdata);
+				    unsigned guess);
+	/* For a replay: erases this home if it is a leftover; salvage.8. */
+	void			(*drop_leftover)(void *arg, uint64_t blkno);
 	void			*arg;
 	/* Results. */
 	struct bad_block	 bad;		/* the first loss */

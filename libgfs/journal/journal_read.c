@@ -81,8 +81,12 @@ report_homes(const struct journal_file *f, const struct log_desc *d,
 	size_t size = d->type == GFS2_LOG_DESC_JDATA ? 16 : 8;
 
 	for (uint32_t i = 0; d->type != GFS2_LOG_DESC_REVOKE && i < d->items;
-	     i++)
-		f->lost(f->arg, od_get64(desc + OD_LD_SIZE + i * size));
+	     i++) {
+		uint64_t home = od_get64(desc + OD_LD_SIZE + i * size);
+
+		f->lost(f->arg, home);
+		f->drop_leftover(f->arg, home);
+	}
 }
 
 int

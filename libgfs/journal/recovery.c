@@ -567,7 +567,7 @@ lose_head(struct replay *r, const struct search *s)
 
 	if (error != 0)
 		return error;
-	r->doubt_end = r->loss_end;
+	r->doubt_end = r->first_doubt = r->loss_end;
 	r->revokes_lost = s->unreadable > 1;
 	return journal_follow_chain(r->fs, r->j, s->head.blkno, r->file,
 	    &hidden);

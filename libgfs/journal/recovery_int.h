@@ -67,6 +67,7 @@ struct replay {
 	/* Only the checker goes on after a loss; salvage.c. */
 	uint32_t		 loss_end;	/* position of the last one */
 	uint32_t		 doubt_end;	/* the same for salvage.4 */
+	uint32_t		 first_doubt;	/* of the first such loss */
 	bool			 revokes_lost;
 	uint64_t		*homeless;	/* sums of images; salvage.2 */
 	size_t			 nhomeless, homeless_cap;

@@ -64,6 +64,8 @@ static int
 lose_revokes(struct replay *r, uint32_t pos)
 {
 	r->doubt_end = MAX(r->doubt_end, pos);
+	if (r->first_doubt == 0 || pos < r->first_doubt)
+		r->first_doubt = pos;
 	r->revokes_lost = true;
 	return replay_lose(r, pos, "which may revoke blocks");
 }
@@ -415,6 +417,7 @@ replay_resolve(struct replay *r)
 		if (it->at_home)
 			continue;
 		r->file->lost(r->file->arg, it->blkno);
+		r->file->drop_leftover(r->file->arg, it->blkno);
 		w->image = 0;
 	}
 	return 0;

@@ -19,7 +19,7 @@
  *            have been reused, or changed by another node.  So does a lost
  *            head, which may have moved the tail.  Such an image replaces only
  *            an earlier version, or is metadata and replaces a block that is
- *            none.
+ *            none, or falls under salvage.9.
  * salvage.5  If only the head is lost, another node can have changed a block
  *            only together with a dinode or group header of this log.  If no
  *            home is later, of another type, or data, all images are written.
@@ -27,6 +27,17 @@
  *            begins again without it.
  * salvage.7  The blocks before a lost head may be torn, or of the last lap.
  *            They are not replayed.
+ * salvage.8  The home of a new block may be a leftover, such as a dinode of an
+ *            earlier volume.  So the home of an image that is lost or in doubt
+ *            is erased if it is a dinode from before mkfs, or has a generation
+ *            that its group has not issued.  Clocks and counters may be wrong:
+ *            if a name has that generation, the checker begins again and keeps
+ *            the dinode.
+ * salvage.9  Indirect blocks, leaves and journaled data have no version.  Their
+ *            images are right if no other node has changed their inode: its
+ *            dinode has never gone home, or equals an image before the first
+ *            loss of salvage.4.  If another inode has the block, the checker
+ *            begins again without the image.
  */
 
 #include <errno.h>
@@ -53,17 +64,57 @@ compare_versions(const struct replay *r, const struct item *it,
 	return image->id > home.id ? 1 : -1;
 }
 
-/* salvage.5 */
 static bool
-has_moved_on(const struct replay *r, const struct item *it, const uint8_t *home)
+guess_image(const struct replay *r, const struct item *it, unsigned guess)
 {
-	const struct journal_file *f = r->file;
+	if (it->pos < r->doubt_end)
+		guess |= it->jdata ? GUESS_JDATA : GUESS_METADATA;
+	return r->file->may_guess(r->file->arg, it->blkno, guess) ||
+	    it->pos >= r->doubt_end;
+}
 
-	if (it->pos >= r->doubt_end)
+/* salvage.8, then salvage.5 */
+static int
+survey_home(const struct replay *r, const struct item *it, uint8_t *home,
+    bool *moved)
+{
+	struct gfs *fs = r->fs;
+	struct version v = replay_decode_version(fs, home, it->blkno);
+	int error = 0;
+
+	if (v.type == GFS2_METATYPE_DI &&
+	    (it->type != v.type || v.id > it->version.id)) {
+		r->file->drop_leftover(r->file->arg, it->blkno);
+		error =
+		    dev_read(fs->dev, it->blkno << fs->bshift, home, fs->bsize);
+	}
+	*moved |= !guess_image(r, it, 0) || compare_versions(r, it, home) < 0 ||
+	    (od_get32(home) == GFS2_MAGIC && od_get32(home + 4) != it->type);
+	return error;
+}
+
+/* salvage.9.  An earlier volume may have had the same generation there. */
+static bool
+is_owner(const struct replay *r, const struct item *it, const uint8_t *home,
+    bool same)
+{
+	struct version v = replay_decode_version(r->fs, home, it->blkno);
+
+	if (it->type != GFS2_METATYPE_DI)
 		return false;
-	return compare_versions(r, it, home) < 0 ||
-	    (od_get32(home) == GFS2_MAGIC && od_get32(home + 4) != it->type) ||
-	    !f->may_guess(f->arg, it->blkno, it->jdata);
+	return v.type != it->type || v.id != it->version.id ||
+	    (it->pos < r->first_doubt &&
+		(same || (int64_t)(v.count / 1000000000) <= r->file->made));
+}
+
+/* salvage.9: no pointer of an inode shows that such a home is in use. */
+static bool
+is_standalone(const uint8_t *home)
+{
+	return meta_check(home, GFS2_METATYPE_RG) == OD_OK ||
+	    meta_check(home, GFS2_METATYPE_RB) == OD_OK ||
+	    (meta_check(home, GFS2_METATYPE_DI) == OD_OK &&
+		od_get32(home + offsetof(struct gfs2_dinode, di_nlink)) != 0);
 }
 
 /* salvage.3 */
@@ -81,22 +132,27 @@ is_homeless_image(const struct replay *r, const uint8_t *p)
 static int
 judge_image(struct replay *r, struct item *it, const uint8_t *home, bool moved)
 {
-	const struct journal_file *f = r->file;
 	int order = compare_versions(r, it, home);
-	bool doubt = it->pos < r->doubt_end;
-	bool metadata = od_get32(home) == GFS2_MAGIC;
+	bool doubt = it->pos < r->doubt_end && moved, same, contested, named;
 	const uint8_t *image;
 	int error = replay_block(r, it->pos, &image);
 
-	if (error != 0 || memcmp(image, home, r->fs->bsize) == 0)
+	if (error != 0)
 		return error;
-	it->skip = order < 0 || (order == 0 && is_homeless_image(r, home)) ||
-	    (doubt && order == 0 && moved && (metadata || it->jdata));
+	same = memcmp(image, home, r->fs->bsize) == 0;
+	contested = doubt && !same && order == 0 &&
+	    (od_get32(home) == GFS2_MAGIC || it->jdata);
+	it->skip = it->pos < r->loss_end && !same &&
+	    (order < 0 || (order == 0 && is_homeless_image(r, home)) ||
+		(contested && is_standalone(home)));
 	/* A change time may come from a wrong clock. */
-	if (it->skip || (doubt && order > 0 && moved))
-		f->lost(f->arg, it->blkno);
-	if (!it->skip && doubt)
-		it->skip = !f->may_guess(f->arg, it->blkno, it->jdata);
+	named = it->skip || (doubt && order > 0);
+	if (!it->skip)
+		it->skip = !guess_image(r, it,
+		    (contested ? GUESS_CONTESTED : 0) |
+			(is_owner(r, it, home, same) ? GUESS_OWNER : 0));
+	if (named || (contested && it->skip))
+		r->file->lost(r->file->arg, it->blkno);
 	return 0;
 }
 
@@ -113,12 +169,15 @@ salvage_choose(struct replay *r)
 		for (uint32_t i = 0; i < r->nitems && error == 0; i++) {
 			struct item *it = &r->items[i];
 
-			if (it->skip || it->pos >= r->loss_end)
+			if (it->skip ||
+			    (pass == 0 && it->pos >= r->doubt_end) ||
+			    (it->pos >= r->loss_end &&
+				it->type != GFS2_METATYPE_DI))
 				continue;
 			error = dev_read(fs->dev, it->blkno << fs->bshift, home,
 			    fs->bsize);
 			if (error == 0 && pass == 0)
-				moved |= has_moved_on(r, it, home);
+				error = survey_home(r, it, home, &moved);
 			else if (error == 0)
 				error = judge_image(r, it, home, moved);
 		}
