@@ -326,6 +326,7 @@ check_volume(struct env *env, struct dev *dev, const struct check_opts *given,
 		    run.garbled.used > 0 ?
 			"a log has a wrong checksum" :
 			"the end of a log is lost, unless a clock was wrong");
+	res->unwritable = opts.unwritable;
 	weigh_losses(&run, res);
 	check_report(&c);
 	error = c.error;

@@ -15,6 +15,12 @@
 
 #define CHECK_MEMORY	((size_t)256 << 20)
 
+/* The blocks that have refused a write of undo_commit() with a medium error. */
+struct unwritable {
+	uint64_t	 blocks[16];
+	unsigned	 n;
+};
+
 struct check_opts {
 	size_t		 memory;	/* bytes of maps; 0: CHECK_MEMORY */
 	/* For a new superblock: NULL for none, "" for lock_nolock. */
@@ -23,6 +29,8 @@ struct check_opts {
 	bool		 salvage;	/* check.4 */
 	bool		 quota;		/* count the usage anew */
 	bool		 quick;		/* stop if all journals are clean */
+	/* NULL, or the plan replaces each journal with one of these blocks. */
+	struct unwritable *unwritable;
 	/* Each may be NULL.  A line has no control characters. */
 	void		(*line)(void *arg, const char *);
 	void		(*progress)(void *arg, unsigned sweep,
@@ -34,6 +42,7 @@ struct check_result {
 	/* The overlay with the repaired volume; the caller closes it. */
 	struct dev	*plan;
 	struct sb	 sb;		/* of the plan */
+	struct unwritable *unwritable;	/* of the options */
 	bool		 skipped;	/* by the option quick */
 	bool		 sound;		/* the plan has passed a check */
 	bool		 recounted;	/* by the option quota */

@@ -183,6 +183,7 @@ enum journal_state {
 	JOURNAL_CONTIGUOUS = 1,
 	JOURNAL_SCATTERED,
 	JOURNAL_DISORDERED,	/* the kernel may take another head */
+	JOURNAL_UNWRITABLE,	/* R14 of recovery.c */
 	JOURNAL_UNSOUND		/* plus its enum journal_fault */
 };
 

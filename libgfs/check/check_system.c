@@ -402,6 +402,26 @@ touch_next(struct check *c, const struct journal_map *m, uint64_t lblk)
 	check_write(c, e->blkno + lblk, &b);
 }
 
+/* R14 of recovery.c */
+static bool
+report_unwritable(struct check *c, const struct sysfile *s,
+    const struct journal_map *m)
+{
+	const struct unwritable *u = c->run->opts->unwritable;
+	uint64_t before = c->run->res->findings;
+
+	for (unsigned i = 0; u != NULL && i < u->n; i++)
+		for (size_t k = 0; k < m->extents.n; k++)
+			if (u->blocks[i] - m->extents.v[k].blkno <
+			    m->extents.v[k].len)
+				check_found(c, 0,
+				    "%s: block %" PRIu64 " of the disk is "
+				    "unwritable; make a new journal, and keep "
+				    "the old one as a file that holds the block",
+				    s->name, u->blocks[i]);
+	return c->run->res->findings > before;
+}
+
 static unsigned
 replay_system_journal(struct check *c, struct sysfile *s, unsigned jid)
 {
@@ -418,8 +438,10 @@ replay_system_journal(struct check *c, struct sysfile *s, unsigned jid)
 	if (map_journal(&m, &f) &&
 	    (c->found_before > 0 ||
 		map_find(&c->run->distrusted, s->num.addr) == NULL) &&
-	    c->error == 0)
+	    c->error == 0) {
+		f.unwritable = report_unwritable(c, s, &m);
 		error = read_journal(&m, &f, true);
+	}
 	if (error != EUCLEAN && check_ok(c, error)) {
 		correct_size(c, s, m.blocks << c->vol.bshift);
 		/* The replay also puts a clean header behind a frozen one. */
@@ -444,11 +466,15 @@ replay_system_journal(struct check *c, struct sysfile *s, unsigned jid)
 			    "or blank; save the rest, and mark the journal clean",
 			    s->name, f.bad.addr, f.bad.role);
 		c->run->res->lost_journal |= f.bad.addr != 0;
-		touch_next(c, &m, (uint64_t)f.head.blkno + 1 + f.closed);
+		if (!f.unwritable)
+			touch_next(c, &m,
+			    (uint64_t)f.head.blkno + 1 + f.closed);
 	}
 	if (c->run->trial && f.fault == JOURNAL_FAULT_SUSPECT)
 		error = 0;
 	free(m.extents.v);
+	if (f.unwritable && error == 0)
+		return JOURNAL_UNWRITABLE;
 	return error != 0   ? JOURNAL_UNSOUND + (unsigned)f.fault :
 	    m.extents.n > 1 ? JOURNAL_SCATTERED :
 	    f.disordered    ? JOURNAL_DISORDERED :
@@ -483,7 +509,15 @@ report_journal(struct check *c, struct sysfile *s, uint64_t state)
 		    "header, so the end of the log is lost (if instead a clock "
 		    "was wrong, mount the volume to replay the log)",
 	};
+	struct dinode di;
 
+	/* check_anchor() frees only system files; this one gets a new name. */
+	if (state == JOURNAL_UNWRITABLE && check_dinode(c, s->num.addr, &di)) {
+		di.flags = GFS2_DIF_IMMUTABLE;
+		check_put_dinode(c, &di);
+		s->damage = "it is unwritable";
+		return;
+	}
 	if (state >= JOURNAL_UNSOUND) {
 		check_unsound(c, s, faults[state - JOURNAL_UNSOUND]);
 		return;

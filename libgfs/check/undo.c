@@ -16,6 +16,8 @@
  *         goes again, since any mount can repeat the replay.  The plan also
  *         settles statfs, which must not happen twice: so the system files and
  *         the blocks of the clean headers first get their old contents.
+ * undo.7  An undo writes only the sectors that differ.  So it also follows a
+ *         repair that has ended at an unwritable block.
  *
  * The file has a magic string, and then records; one of length 0 is the last.
  * A record is, in big-endian: offset (8 bytes), length (4), the old contents, a
@@ -228,12 +230,34 @@ phase_of(const uint8_t *p)
 							  PHASE_BLOCKS;
 }
 
+/* After a medium error, single writes show which block is bad. */
+static int
+write_run(struct dev *dev, uint64_t off, const uint8_t *buf, size_t len,
+    uint32_t bsize, struct unwritable *u)
+{
+	int error = dev_write(dev, off, buf, len);
+
+	if (!is_medium_error(error) || u == NULL || u->n == NITEMS(u->blocks))
+		return error;
+	for (size_t i = 0; i < len; i += bsize) {
+		uint64_t blkno = (off + i) / bsize;
+
+		error = dev_write(dev, off + i, buf + i, bsize);
+		if (is_medium_error(error) &&
+		    (u->n == 0 || u->blocks[u->n - 1] != blkno))
+			u->blocks[u->n++] = blkno;
+		if (error != 0)
+			break;
+	}
+	return error;
+}
+
 /*
  * Writes the overlay's blocks of one phase, except the superblock, and flushes.
  */
 static int
 write_phase(struct dev *dev, struct dev *from, uint32_t bsize, enum phase phase,
-    uint8_t *buf)
+    uint8_t *buf, struct unwritable *u)
 {
 	size_t len, first;
 	int error = 0;
@@ -247,8 +271,8 @@ write_phase(struct dev *dev, struct dev *from, uint32_t bsize, enum phase phase,
 			     (phase == PHASES || phase_of(buf + i) == phase);)
 				i += bsize;
 			if (i > first)
-				error = dev_write(dev, off + first, buf + first,
-				    i - first);
+				error = write_run(dev, off + first, buf + first,
+				    i - first, bsize, u);
 		}
 	}
 	return error != 0 ? error : dev_flush(dev);
@@ -332,7 +356,8 @@ undo_commit(struct dev *dev, const struct check_result *res)
 	    keep_old_blocks(dev, res, old, buf) == 0;
 	error = write_superblock(dev, res->plan, bsize, "fsck_", buf);
 	for (enum phase p = PHASE_BLOCKS; p < PHASES && error == 0; p++)
-		error = write_phase(dev, res->plan, bsize, p, buf);
+		error =
+		    write_phase(dev, res->plan, bsize, p, buf, res->unwritable);
 	if (error == 0)
 		error = write_superblock(dev, res->plan, bsize, "lock_", buf);
 	else if (only_replays &&
@@ -351,7 +376,7 @@ load_range(FILE *f, struct dev *dev, struct dev *old, size_t *len,
 	const uint8_t *was = b->record + HEAD;
 	uint64_t off;
 	uint32_t sum;
-	size_t size;
+	size_t size, unit = dev_sector(dev);
 	int error;
 
 	if (fread(b->record, HEAD, 1, f) != 1)
@@ -375,8 +400,16 @@ load_range(FILE *f, struct dev *dev, struct dev *old, size_t *len,
 		    sum != sector_sum(off + i, was + i))
 			return ESTALE;
 	}
-	memcpy(b->data, was, *len);
-	return dev_write(old, off, b->data, *len);
+	/* undo.7.  The superblock on the device is about to get the mark. */
+	for (size_t i = 0; i < *len && error == 0; i += unit) {
+		unit = MIN(unit, *len - i);
+		if (off + i != OD_SB_OFFSET &&
+		    memcmp(b->data + i, was + i, unit) == 0)
+			continue;
+		memcpy(b->data + i, was + i, unit);
+		error = dev_write(old, off + i, b->data + i, unit);
+	}
+	return error;
 }
 
 int
@@ -420,7 +453,7 @@ undo_restore(struct dev *dev, struct dev *old, bool unmark)
 	    write_superblock(dev, dev, unit, "fsck_", buf);
 
 	if (error == 0)
-		error = write_phase(dev, old, unit, PHASES, buf);
+		error = write_phase(dev, old, unit, PHASES, buf, NULL);
 	if (error == 0 && unmark)
 		error = write_superblock(dev, old, unit, NULL, buf);
 	dev_free(buf);

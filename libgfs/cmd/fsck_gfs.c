@@ -50,6 +50,7 @@ struct fsck {
 	bool unattended; /* mode is 'n' for lack of a terminal */
 	bool force, quiet, bar, lose, undo, no_undo;
 	struct dev *old; /* the state before an interrupted repair, or NULL */
+	struct unwritable unwritable;
 	const char *undo_file;
 	char path[PATH_MAX];
 	unsigned shown; /* of the progress bar; 0: none is on the screen */
@@ -208,6 +209,7 @@ commit_repairs(struct fsck *f, const struct check_result *res)
 	const char *path = undo_path(f, &res->sb);
 	/* A replay alone can be repeated, and must not replace an undo file. */
 	bool save = !f->no_undo && (res->findings > 0 || res->recounted);
+	unsigned known = f->unwritable.n;
 	struct sb sb;
 	int error;
 
@@ -224,6 +226,14 @@ commit_repairs(struct fsck *f, const struct check_result *res)
 	if (f->old == NULL && guard_begin(f->g, f->why, sizeof(f->why)) != 0)
 		return print_status(f, FSCK_FAILED, "%s", f->why);
 	error = undo_commit(dev, res);
+	if (f->unwritable.n > known)
+		(void)print_status(f, FSCK_FAILED,
+		    "medium error in block %" PRIu64 "; if the block is in a "
+		    "journal, %s replaces that journal",
+		    f->unwritable.blocks[known],
+		    f->lose ? "the following check" : "-y --lose");
+	if (f->unwritable.n > known && f->lose)
+		return FSCK_FAILED;
 	if (error != 0 && res->findings == 0 && read_superblock(dev, &sb) &&
 	    !blocks_mounts(&sb))
 		return print_status(f, FSCK_FAILED,
@@ -283,6 +293,9 @@ act_on_result(struct fsck *f, const struct check_result *res)
 {
 	bool loses = res->losses > 0 || res->lost_inodes > 0 ||
 	    res->salvageable > 0 || res->lost_journal;
+	/* Each plan writes the block behind each head, and so tests it. */
+	bool writes =
+	    res->replayed > 0 || res->recounted || (f->lose && f->mode == 'y');
 
 	if (res->skipped)
 		return print_status(f, FSCK_CLEAN,
@@ -293,8 +306,7 @@ act_on_result(struct fsck *f, const struct check_result *res)
 		    "nothing was written, since there is no terminal to ask; "
 		    "add -y to store the new count");
 	if (res->findings == 0 && f->old == NULL &&
-	    ((res->replayed == 0 && !res->recounted) || f->mode == 'n' ||
-		(f->mode == 'p' && !res->recounted)))
+	    (!writes || f->mode == 'n' || (f->mode == 'p' && !res->recounted)))
 		return print_status(f, FSCK_CLEAN,
 		    "no damage; %" PRIu64 " inodes, %" PRIu64 " of %" PRIu64
 		    " blocks in use%s",
@@ -405,6 +417,7 @@ resume_and_check(struct fsck *f)
 	    "a repair was interrupted; checking the state before it");
 	status = check_and_repair(f, f->old);
 	dev_close(f->old);
+	f->old = NULL;
 	return status;
 }
 
@@ -429,6 +442,7 @@ run_fsck(struct tool *tool, void *arg)
 	struct fsck *f = arg;
 	enum status status;
 	const char *suffix;
+	unsigned known;
 	struct sb sb;
 
 	f->tool = tool;
@@ -451,10 +465,15 @@ run_fsck(struct tool *tool, void *arg)
 		return print_status(f, FSCK_CLEAN,
 		    "shared volume, not checked with -p");
 	}
-	if (guard_open(tool, &f->guard, &f->g, f->why, sizeof(f->why)) != 0)
-		return print_status(f, FSCK_FAILED, "%s", f->why);
-	status = f->undo ? undo_repairs(f) : resume_and_check(f);
-	guard_close(f->g);
+	f->check.unwritable = &f->unwritable;
+	do {
+		known = f->unwritable.n;
+		if (guard_open(tool, &f->guard, &f->g, f->why,
+			sizeof(f->why)) != 0)
+			return print_status(f, FSCK_FAILED, "%s", f->why);
+		status = f->undo ? undo_repairs(f) : resume_and_check(f);
+		guard_close(f->g);
+	} while (f->lose && f->unwritable.n > known);
 	return status;
 }
 

@@ -51,6 +51,7 @@ struct journal_file {
 	bool			 interrupted;	/* a repair was; stale.4 */
 	bool			 wary;		/* stale.6 */
 	bool			 skip_spent;	/* stale.7 */
+	bool			 unwritable;	/* R14 of recovery.c */
 	int64_t			 made;		/* s: the time of mkfs */
 	/* NULL, or called for each block that is replayed under R9. */
 	void			(*garbled)(void *arg, uint64_t blkno);

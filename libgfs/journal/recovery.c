@@ -41,7 +41,10 @@
  *	    such block;
  *	R13 a replay passes an unreadable block only if R2 skips its image, or
  *	    if the numbers of R6 prove that it is a header.  Any other stops a
- *	    mount, and is a loss for the checker (salvage.c).
+ *	    mount, and is a loss for the checker (salvage.c);
+ *	R14 the clean header passes no readable block that refuses the write.
+ *	    The kernel's search ends at an old header there, and would repeat
+ *	    the replay.  Only the checker goes on, and it replaces the journal.
  *
  * Transitions: find head -> flush -> (clean: done) -> scan tail..head
  *	-> resolve -> compare with home -> write home -> flush -> clean header
@@ -476,6 +479,8 @@ clean_header(struct replay *r, const struct log_header *head)
 		error = replay_wrote(r, h.addr,
 		    (fua ? dev_write_fua : dev_write)(fs->dev,
 			h.addr << fs->bshift, p, fs->bsize));
+	if (is_medium_error(error))
+		r->bad->role = "which fsck.gfs -y --lose can replace"; /* R14 */
 	if (error == 0 && !fua)
 		error = replay_flush(fs);
 	dev_free(p);
@@ -494,6 +499,8 @@ close_log(struct replay *r, const struct search *s)
 	uint64_t seq;
 	int error;
 
+	if (r->file != NULL && r->file->unwritable)
+		return 0;
 	for (uint32_t i = 1; i < n; i++, last.seq++, last.blkno = next) {
 		next = (last.blkno + 1) % n;
 		if ((i > 1 || s->hidden != 0) &&

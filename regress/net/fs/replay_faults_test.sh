@@ -65,7 +65,36 @@ full_cleanup() {
 	array_down
 }
 
+atf_test_case header cleanup
+header_head() { needs 120 losetup; }
+header_body() {
+	array_up 64 || atf_fail "the array does not start"
+	disk=$dev
+	atf_check "$O/sbin/mkfs.gfs" -Oq -p lock_nolock -J 8 "$disk"
+	hold=/run/mount.gfs/$(stat -c %Hr:%Lr "$disk")
+	mkdir mnt
+	atf_check "$O/sbin/mount.gfs" "$disk" mnt
+	atf_check -x 'echo one >mnt/f && sync mnt/f'
+	read -r _ _ worker _ <"$hold"
+	kill -KILL "$worker"
+	eventually 50 test ! -e "$hold" || atf_fail "the mount stays"
+	atf_check umount -l mnt
+	array all fail write ENODATA block=26-2000 ||
+	    atf_fail "the array refuses the fault"
+	atf_check -s not-exit:0 -e match:'block .*fsck.gfs -y --lose' \
+	    "$O/sbin/mount.gfs" "$disk" mnt
+	atf_check -s exit:8 -o ignore -e match:'block .*-y --lose' \
+	    "$O/sbin/fsck.gfs" -y --undo-file undo "$disk"
+	atf_check -s exit:1 -o match:'journal0: block .* unwritable' -e ignore \
+	    "$O/sbin/fsck.gfs" -y --lose --undo-file undo "$disk"
+	atf_check "$O/sbin/mount.gfs" "$disk" mnt
+	atf_check -o inline:'one\n' cat mnt/f
+	atf_check "$O/sbin/umount.gfs" mnt
+}
+header_cleanup() { full_cleanup; }
+
 atf_init_test_cases() {
 	atf_add_test_case unwritable
 	atf_add_test_case full
+	atf_add_test_case header
 }
