@@ -411,6 +411,17 @@ hit(struct sim *s, unsigned i)
 	}
 }
 
+/*
+ * No view shows a text that a node applies in the step in which it leaves, yet
+ * the next view may begin with that text.
+ */
+static void
+note_predecessor(struct sim_revise *r, unsigned k, unsigned replaced)
+{
+	if (!r->v[k].seen && r->v[k].after == NOTHING)
+		r->v[k].after = replaced;
+}
+
 void
 revise_act(struct sim *s, unsigned i, const struct action *act)
 {
@@ -456,8 +467,10 @@ revise_act(struct sim *s, unsigned i, const struct action *act)
 	if (!f->naming || f->tentative)
 		f->started = NOTHING;
 	f->tentative = false;
-	if (act->code == REVISE_AGREED)
+	if (act->code == REVISE_AGREED) {
+		note_predecessor(s->conf_commit, f->coming.version, f->runs);
 		f->runs = f->coming.version;
+	}
 	if (act->code == REVISE_FETCHED) {
 		/* stored before the engine restarts */
 		store(f);
@@ -763,7 +776,8 @@ descends(const struct sim_revise *r, uint64_t name)
 {
 	unsigned k = named(r, name);
 
-	while (k != NOTHING && k != r->sure)
+	/* A rollback may close a cycle. */
+	for (unsigned i = 0; i < r->n && k != NOTHING && k != r->sure; i++)
 		k = r->v[k].after;
 	return k == r->sure;
 }
