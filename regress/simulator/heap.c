@@ -5,26 +5,27 @@
 
 #include "sim.h"
 
+/* Without branches, because their outcome cannot be predicted. */
 static bool
 before(const struct planned *a, const struct planned *b)
 {
-	return a->at != b->at ? a->at < b->at : a->order < b->order;
+	return (a->at < b->at) | ((a->at == b->at) & (a->order < b->order));
 }
 
+/* Fills the hole at i with p, or with an ancestor that comes later than p. */
 static void
-swap(struct heap *h, unsigned i, unsigned j)
+sift_up(struct heap *h, unsigned i, struct planned p)
 {
-	struct planned p = h->v[i];
-
-	h->v[i] = h->v[j];
-	h->v[j] = p;
+	for (; i > 0 && before(&p, &h->v[(i - 1) / 2]); i = (i - 1) / 2)
+		h->v[i] = h->v[(i - 1) / 2];
+	h->v[i] = p;
 }
 
 struct sim_event *
 heap_add(struct heap *h, uint64_t at, enum sim_event_type type)
 {
-	struct sim_event *e = calloc(1, sizeof(*e));
-	unsigned i;
+	/* glibc's calloc(3) bypasses its cache of small blocks. */
+	struct sim_event *e = malloc(sizeof(*e));
 
 	ASSERT(e != NULL);
 	if (h->n == h->cap) {
@@ -32,38 +33,28 @@ heap_add(struct heap *h, uint64_t at, enum sim_event_type type)
 		h->v = reallocarray(h->v, h->cap, sizeof(*h->v));
 		ASSERT(h->v != NULL);
 	}
-	e->at = at;
-	e->order = h->order++;
-	e->type = type;
-	i = h->n++;
-	h->v[i] = (struct planned){ at, e->order, e };
-	while (i > 0 && before(&h->v[i], &h->v[(i - 1) / 2])) {
-		swap(h, i, (i - 1) / 2);
-		i = (i - 1) / 2;
-	}
+	*e = (struct sim_event){ .at = at, .order = h->order++, .type = type };
+	sift_up(h, h->n++, (struct planned){ at, e->order, e });
 	return e;
 }
 
+/* Moves the hole down to a leaf, and fills it with the last entry. */
 struct sim_event *
 heap_take(struct heap *h)
 {
 	struct sim_event *e;
-	unsigned i = 0, least, k;
+	unsigned i = 0, k;
 
 	if (h->n == 0)
 		return NULL;
 	e = h->v[0].e;
-	h->v[0] = h->v[--h->n];
-	for (;;) {
-		least = i;
-		for (k = 2 * i + 1; k <= 2 * i + 2 && k < h->n; k++)
-			if (before(&h->v[k], &h->v[least]))
-				least = k;
-		if (least == i)
-			return e;
-		swap(h, i, least);
-		i = least;
+	h->n--;
+	for (; (k = 2 * i + 1) < h->n; i = k) {
+		k += before(&h->v[k + 1], &h->v[k]);
+		h->v[i] = h->v[k];
 	}
+	sift_up(h, i, h->v[h->n]);
+	return e;
 }
 
 void

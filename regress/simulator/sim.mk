@@ -1,6 +1,9 @@
 # The simulator and its soaks.
 SIM_SRCS := $(call sources,regress/simulator) regress/rig/core/absent_oracle.c
 
+# The simulator is no library, so the compiler may inline its global functions.
+$(O)/regress/simulator/%.o: ALL_CFLAGS += -fPIE
+
 # The core of the next version, linked into the same program with renamed
 # symbols.
 NEXT_SRCS := $(sort $(CORE_SRCS) $(DAEMON_SRCS) $(CONF_SRCS))
@@ -11,10 +14,8 @@ $(NEXT_LIB): $(NEXT_OBJS)
 	$(call say,AR,$@)
 	$(Q)nm --defined-only -g $^ | awk 'NF == 3 { print $$3, "next_" $$3 }' | \
 	    sort -u >$(O)/regress/next/names
-	$(Q)rm -rf $@ $(O)/regress/next/renamed && mkdir -p $(O)/regress/next/renamed
-	$(Q)for o in $^; do objcopy --redefine-syms=$(O)/regress/next/names $$o \
-	    $(O)/regress/next/renamed/$$(basename $$o) || exit 1; done
-	$(Q)$(AR) rcsD $@ $(O)/regress/next/renamed/*.o
+	$(Q)rm -f $@.plain && $(AR) rcD $@.plain $^
+	$(Q)objcopy -D --redefine-syms=$(O)/regress/next/names $@.plain $@ && rm $@.plain
 
 # The daemon of the next version, with which the current one must interoperate.
 NEXT_DAEMON := $(O)/regress/next/sbin/clusterd
