@@ -5,8 +5,8 @@
  * Two versions of cluster.yaml, in an eighth of the generated runs: they differ
  * in the timers of membership, and in half of these runs in votes and options.
  * A node reads one or the other as it starts; or all of them have one at first,
- * and the other one later; until the operator puts all of them right when all is
- * to be well.
+ * and the other one later.  After the faults each node keeps its file, until a
+ * `status` asks the operator to copy one file to all nodes.
  *
  * Other votes may come only when there has been a primary view: before that the
  * file is all that there is, and two files are two clusters.
@@ -78,25 +78,46 @@ edit_boot(struct sim *s, unsigned i)
 
 	if (s->edited == NULL)
 		return s->conf;
-	if (s->edit_at != 0)
+	if (!s->calm && s->edit_at != 0)
 		n->edited = s->edit_back == (s->now < s->edit_at);
-	else if (draw(s, 3) == 0)
+	else if (!s->calm && draw(s, 3) == 0)
 		n->edited = !n->edited;
-	n->edited &= !s->calm && (!s->edit_votes || n->remembers);
+	n->edited &= !s->edit_votes || n->remembers;
 	if (n->edited)
 		sim_trace(s, "the file of n%u has detection %u", n->id,
 		    (unsigned)s->edited->detect);
 	return n->edited ? s->edited : s->conf;
 }
 
+/* If all nodes have the edited file, it becomes the file of the run. */
 void
 edit_calm(struct sim *s)
 {
+	struct conf *first = s->conf;
 	unsigned i;
 
 	for (i = 0; i < s->n; i++)
-		if (s->nodes[i].edited)
-			node_crash(s, i, "its file is put right");
+		if (!s->nodes[i].edited)
+			return;
+	s->conf = s->edited;
+	s->edited = first;
+	for (i = 0; i < s->n; i++)
+		s->nodes[i].edited = false;
+}
+
+void
+edit_repair(struct sim *s)
+{
+	if (s->edited == NULL || !s->calm ||
+	    !operator_is_advised(s, SIM_NODES_MAX,
+		"copy one file to all nodes"))
+		return;
+	for (unsigned i = 0; i < s->n; i++) {
+		if (!s->nodes[i].edited)
+			continue;
+		node_crash(s, i, "its file is put right");
+		s->nodes[i].edited = false;
+	}
 }
 
 void

@@ -12,8 +12,6 @@
  * regress/unit/kdlm/kdlm_walk_test), and the lockspace that excludes mount.gfs.
  */
 
-#include <errno.h>
-
 #include "ipc/hello.h"
 #include "ipc/proto.h"
 #include "kdlm/space.h"
@@ -245,19 +243,14 @@ static void
 got_result(struct helper *h, uint32_t id, struct rbuf *r)
 {
 	uint32_t error = rbuf_u32(r);
-	uint64_t inc;
 	unsigned i;
 
 	for (i = 0; id != 0 && i < h->sim->n; i++) {
-		inc = h->fences[i].inc;
-		if (inc == 0 || h->fences[i].order != id)
+		if (h->fences[i].inc == 0 || h->fences[i].order != id)
 			continue;
 		h->fences[i].again = h->sim->now + SEC;
 		if (error == 0)
 			is_off(h, i);
-		/* No fence device: the operator stops the node. */
-		else if (error == ENODEV && h->sim->nodes[i].inc == inc)
-			h->sim->kernels->h[i].stops = true;
 	}
 }
 
@@ -337,7 +330,6 @@ got(struct helper *h, const struct message *l)
 
 /* Steps of the helper. */
 
-/* A node that withdraws may be fenced, so it needs a device. */
 static void
 use(struct helper *h)
 {
@@ -347,8 +339,7 @@ use(struct helper *h)
 
 	if (h->stops ? in :
 		       s->phase != PH_DRAIN && draw(s, 0, in ? 19 : 3) == 0)
-		kernel_use(s, h->node, space,
-		    s->conf->nodes[h->node].nlevels > 0 && chance(s, 50));
+		kernel_use(s, h->node, space, chance(s, 50));
 }
 
 /* Handles one message, or one request of the kernel. */

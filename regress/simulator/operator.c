@@ -7,7 +7,8 @@
  * leave, or sets an option of quorum.  Its node may die before it answers.
  *
  * Afterwards it does only what `status` asks for, and so do the repairs in
- * chk_keys.c and reserve.c.  Any other repair would hide a fault of the product.
+ * chk_keys.c, edit.c and reserve.c.  Any other repair would hide a fault of the
+ * product.
  */
 
 #include "core/common/version.h"
@@ -120,6 +121,23 @@ wants_fence(const struct sim *s, unsigned at, unsigned victim)
 	    operator_is_advised(s, at, text);
 }
 
+/* The kernels' DLM waits for a node that has no fence device. */
+static void
+reboot_advised(struct sim *s)
+{
+	char text[CONF_NAME_MAX + 64];
+
+	for (unsigned i = 0; s->kernels != NULL && i < s->n; i++) {
+		snprintf(text, sizeof(text), "reboot %s by hand",
+		    s->conf->nodes[i].name);
+		if (!node_on(s, i) || s->nodes[i].leaving ||
+		    !operator_is_advised(s, SIM_NODES_MAX, text))
+			continue;
+		sim_trace(s, "operator: %s", text);
+		node_stop(s, i);
+	}
+}
+
 /* The operator has switched the machine off: programs outlive an engine. */
 void
 operator_confirms(struct sim *s, unsigned node, unsigned victim)
@@ -147,6 +165,8 @@ operator_acts(struct sim *s)
 
 	operator_next(s);
 	hang_up(s);
+	reboot_advised(s);
+	edit_repair(s);
 	/* A command that waits in a frozen machine is none yet. */
 	if (!node_on(s, at) || s->nodes[at].paused)
 		return;

@@ -19,9 +19,13 @@
 #include "changes.h"
 #include "client.h"
 #include "core/common/names.h"
+#include "core/view/command.h"
 #include "ipc/hello.h"
 #include "ipc/proto.h"
 #include "ipc/replies.h"
+
+/* clusterd-kdlm repeats a refused fence request every second. */
+#define UNFENCEABLE_US UINT64_C(3000000)
 
 struct client {
 	RB_ENTRY(client) node;
@@ -31,6 +35,7 @@ struct client {
 	bool greeted;
 	bool watches;
 	bool gateway;
+	bool kdlm;  /* it has asked for a lockspace of the kernel */
 	bool uses;  /* it has done more than ask and command */
 	bool locks; /* it has asked for a lockspace, and is no mount */
 	size_t ngroups;
@@ -52,8 +57,10 @@ struct client_layer {
 	unsigned nmounts;
 	struct client_mount mounts[MOUNTS_MAX];
 	struct mount_fault_history past;
-	char no_mounts[160]; /* why they are refused; "": they are not */
-	const char *retired; /* why no program is served; NULL: they are */
+	char no_mounts[160];  /* why they are refused; "": they are not */
+	const char *retired;  /* why no program is served; NULL: they are */
+	uint16_t unfenceable; /* see client_get_unfenceable() */
+	uint64_t unfenceable_until;
 };
 
 static int
@@ -298,6 +305,35 @@ get_rights(const struct client *c, const struct event *ev)
 	return c->rights & ~(unsigned)RIGHT_JOBS;
 }
 
+/* Recognizes clusterd-kdlm, and notes a fence that it requests in vain. */
+static void
+watch_kdlm(struct client_layer *cl, struct client *c, const struct event *ev,
+    uint64_t now)
+{
+	const struct conf_node *cn;
+	char text[128];
+	struct command cmd;
+	struct rbuf r;
+
+	if (ev->msgtype == M_LS_JOIN) {
+		rbuf_init(&r, ev->data, ev->len);
+		(void)rbuf_take(&r, 4 + 1);
+		rbuf_str(&r, text, sizeof(text));
+		c->kdlm |= !r.err &&
+		    strncmp(text, KERNEL_SPACE, strlen(KERNEL_SPACE)) == 0;
+	}
+	if (!c->kdlm || ev->msgtype != M_COMMAND ||
+	    !command_get(cl->conf, ev->data, ev->len, &cmd, text,
+		sizeof(text)) ||
+	    cmd.type != CMD_FENCE)
+		return;
+	cn = conf_node(cl->conf, cmd.node);
+	if (cn != NULL && cn->nlevels == 0) {
+		cl->unfenceable = cn->id;
+		cl->unfenceable_until = now + UNFENCEABLE_US;
+	}
+}
+
 /* Passes the request on to the module that owns its type (C1). */
 static void
 request(struct client_layer *cl, struct client *c, const struct event *ev,
@@ -339,6 +375,7 @@ request(struct client_layer *cl, struct client *c, const struct event *ev,
 		client_close(cl, c->id, cl->retired, bus);
 		return;
 	}
+	watch_kdlm(cl, c, ev, bus->now);
 	n = bus_note(bus, NOTE_REQUEST, ev->data, ev->len);
 	n->client = c->id;
 	n->msgtype = ev->msgtype;
@@ -562,6 +599,7 @@ new_view(struct client_layer *cl, const struct view *v, struct bus *bus)
 	wbuf_free(&w);
 	cl->view = *v;
 	cl->have_view = true;
+	cl->unfenceable = 0; /* it may have restarted */
 	/* A view that may be over already is no news for them. */
 	cl->untold = v->primary;
 	if (cl->untold)
@@ -844,6 +882,12 @@ client_fault(const struct client_layer *cl, size_t i, uint64_t now,
 			return true;
 	}
 	return false;
+}
+
+uint16_t
+client_get_unfenceable(const struct client_layer *cl, uint64_t now)
+{
+	return now < cl->unfenceable_until ? cl->unfenceable : 0;
 }
 
 unsigned

@@ -86,6 +86,9 @@ bool	 client_is_missing(const struct client_layer *, const char *dir);
 bool	 client_fault(const struct client_layer *, size_t i, uint64_t now,
 	    struct mount_fault_row *);
 
+/* A node without a fence device whose fence clusterd-kdlm keeps requesting, or 0. */
+uint16_t client_get_unfenceable(const struct client_layer *, uint64_t now);
+
 unsigned client_count(const struct client_layer *);
 
 #endif /* CORE_CLIENT_H */

@@ -57,6 +57,7 @@
 
 #define LATE_US	      UINT64_C(2000)	 /* a timer may be, on any machine */
 #define TELL_AGAIN_US UINT64_C(30000000) /* between events about refusals */
+#define OTHER_CONF_US UINT64_C(10000000) /* status shows such a refusal */
 
 const char *
 link_reject_name(enum link_reject r)
@@ -779,6 +780,8 @@ link_get(const struct link_layer *l, uint16_t node, unsigned link,
 	info->deaf = !p->up && p->called_at != 0 &&
 	    p->called_at + l->conf->failure_timeout_us > l->last_step &&
 	    p->called_at - p->calls_since >= 2 * l->conf->heartbeat_us;
+	info->other_conf = !p->up && p->other_conf_at != 0 &&
+	    p->other_conf_at + OTHER_CONF_US > l->last_step;
 	info->rtt_us = path->rtt;
 	info->loss_permille = path->loss * 1000 / 65536;
 	info->quality = path->up ? quality_get_name(path) : NULL;

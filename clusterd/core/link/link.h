@@ -103,6 +103,7 @@ struct link_info {
 	uint64_t	 last_heard;	/* us; 0: never */
 	uint64_t	 flaps;
 	bool		 deaf;		/* the peer calls, and has no answer of ours */
+	bool		 other_conf;	/* ... and is refused for its cluster.yaml */
 	bool		 carries;	/* data goes this way */
 	size_t		 datagram;	/* longest that is sent, bytes */
 };

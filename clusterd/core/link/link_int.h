@@ -147,6 +147,7 @@ struct peer {
 	struct stream	*stream;
 	uint64_t	 rejects[LR_MAX];
 	uint64_t	 other_key_at;	/* us: last ring_refuse() */
+	uint64_t	 other_conf_at;	/* us: last LR_CONF; 0: accepted since */
 	uint64_t	 told_at[LR_MAX];	/* last event about it; 0: never */
 };
 

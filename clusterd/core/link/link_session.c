@@ -306,6 +306,7 @@ hello(struct link_layer *l, struct peer *p, struct life *life,
 	/* Who knows how gets the other one's file before there is a view. */
 	if ((h.features & own_features(l) & FEATURE_REVISE) == 0 &&
 	    memcmp(h.conf, l->conf->hash, sizeof(h.conf)) != 0) {
+		p->other_conf_at = bus->now;
 		link_refuse(l, p, LR_CONF, bus,
 		    "%s: refused, because its cluster.yaml differs from the "
 		    "file here (%02x%02x%02x%02x there, %02x%02x%02x%02x "
@@ -320,6 +321,7 @@ hello(struct link_layer *l, struct peer *p, struct life *life,
 		link_refuse(l, p, LR_MALFORMED, bus, NULL);
 		return false;
 	}
+	p->other_conf_at = 0;
 	life->seq = pre->seq;
 	life->nonce = pre->nonce;
 	life->version = MIN(h.vmax, WIRE_VERSION);

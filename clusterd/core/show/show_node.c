@@ -375,16 +375,26 @@ never_heard(const struct node *nd, const struct vote_nodes *nodes)
 	return nodes->n > 0;
 }
 
-bool
-show_other_key(const struct node *nd, char *text, size_t size)
+uint16_t
+show_refused(const struct node *nd, char *text, size_t size)
 {
 	uint16_t other = link_find_other_key(nd->link, nd->now);
+	const char *advice = "has sent with another key: compare the key files";
+	struct link_info info;
 
+	/* The first release cannot fetch the cluster's file, or supply it. */
+	for (unsigned i = 0; other == 0 && i < nd->conf->nnodes; i++) {
+		link_get(nd->link, nd->conf->nodes[i].id, 0, &info);
+		if (!info.other_conf)
+			continue;
+		other = nd->conf->nodes[i].id;
+		advice =
+		    "has another cluster.yaml: copy one file to all nodes, "
+		    "and restart clusterd where it changed";
+	}
 	if (other != 0)
-		snprintf(text, size,
-		    "%s has sent with another key: compare the key files",
-		    show_name(nd, other));
-	return other != 0;
+		snprintf(text, size, "%s %s", show_name(nd, other), advice);
+	return other;
 }
 
 void
@@ -404,7 +414,7 @@ show_restore(const struct node *nd, const struct quorum_info *q, char *text,
 		show_firewall(nd, raw, text, size);
 		return;
 	}
-	if (!q->quorate && show_other_key(nd, raw, sizeof(raw)))
+	if (!q->quorate && show_refused(nd, raw, sizeof(raw)) != 0)
 		len = (size_t)snprintf(text, size, "%.160s; ", raw);
 	else if (!q->quorate && never_heard(nd, &q->missing))
 		len = (size_t)snprintf(text, size,

@@ -96,8 +96,8 @@ const char *show_node_or(const struct node *, uint16_t id, const char *nobody);
 void	 show_count_links(const struct node *, uint16_t peer, unsigned *up,
 	    unsigned *total);
 /* With the lease: a view whose quorum may be elsewhere is not quorate. */
-/* Names a node that sends with another key; false if there is none. */
-bool	 show_other_key(const struct node *, char *, size_t);
+/* Advice about a node that has another key or cluster.yaml.  Returns it, or 0. */
+uint16_t show_refused(const struct node *, char *, size_t);
 /* Nodes that call this one and get no answer; false: there are none. */
 bool	 show_unreached(const struct node *, char *names, size_t size);
 /* Advice about those, and advice for quorum; "": nothing. */

@@ -112,6 +112,19 @@ status_disk(const struct node *nd, struct advice *a)
 			    (double)m[i].state.silent / 1e6);
 }
 
+/* Our lockspaces run meanwhile, so nothing else shows that the kernel waits. */
+static void
+status_kernel(const struct node *nd, struct advice *a)
+{
+	uint16_t node = client_get_unfenceable(nd->client, nd->now);
+
+	if (node != 0)
+		snprintf(a->next, sizeof(a->next),
+		    "the kernel of %s may still hold locks, and no device can "
+		    "fence it: reboot %s by hand",
+		    show_name(nd, node), show_name(nd, node));
+}
+
 /* Nothing can be mounted here before unfencing. */
 static void
 status_unfence(const struct node *nd, struct advice *a)
@@ -286,11 +299,10 @@ status_fencing(struct show *s, struct advice *a)
 	else if (pending > 0)
 		snprintf(text, sizeof(text), "%s is being fenced (%s): %s",
 		    name, first.state_name, now);
-	/* A victim that only its key keeps out ends its fence by joining. */
+	/* A victim that its key or file keeps out ends its fence by joining. */
 	if (first.node != 0 &&
-	    first.node == link_find_other_key(s->nd->link, s->nd->now) &&
-	    show_other_key(s->nd, a->next, sizeof(a->next)))
-		len = strlen(a->next);
+	    first.node == show_refused(s->nd, now, sizeof(now)))
+		len = strlcpy(a->next, now, sizeof(a->next));
 	/*
 	 * Never advise this for a member: it is working.  Another key does not
 	 * replace the advice, because an old datagram may have been replayed.
@@ -448,8 +460,9 @@ show_status(struct show *s)
 	if (quorate) {
 		status_unfence(nd, &a);
 		status_disk(nd, &a);
+		status_kernel(nd, &a);
 		if (a.next[0] == '\0')
-			(void)show_other_key(nd, a.next, sizeof(a.next));
+			(void)show_refused(nd, a.next, sizeof(a.next));
 		status_devices(nd, &a);
 	} else
 		strlcpy(a.next, why, sizeof(a.next));
