@@ -188,7 +188,7 @@ edit(struct sim *s, unsigned i, unsigned version)
 		node_input(s, i, &ev);
 }
 
-/* All files are to be as they were; what is on the disk is another matter. */
+/* The fault ends: all nodes get the first file.  Nobody repairs the disk. */
 static void
 put_right(struct sim *s)
 {
@@ -201,8 +201,6 @@ put_right(struct sim *s)
 	}
 	if (!all || !chk_view_settled(s))
 		heap_add(&s->heap, s->now + 200 * MS, SE_RELOAD);
-	else if (s->conf->quorum.device_votes > 0)
-		disk_renew(s, false);
 }
 
 static void
