@@ -34,11 +34,10 @@ by_simulator() {
 	case $1 in *=*) oracle=${1#*=} until="-o $oracle" ;; esac
 	case $1 in *@*) first=${1#*@} first=${first%=*} ;; esac
 	$LD_SIM -Wl,-s -o "$dir/sim-$number" $objects $SIM_OBJS || exit 1
-	by=$(simulate -s "$first" -c 1)
+	# shellcheck disable=SC2086
+	by=$(simulate -s "$first" -c 1 $until)
 	# Some rare executions are known only for nodes that wait for every fence.
 	[ -n "$by" ] || by=$(simulate -E -s "$first" -c 1)
-	# shellcheck disable=SC2086
-	[ -n "$by" ] || by=$(simulate -s "$first" -c 1 $until)
 	# shellcheck disable=SC2086
 	[ -n "$by" ] || by=$(simulate -s 1 -c "$count" $until)
 	echo "$by"
@@ -102,14 +101,15 @@ by_mount() {
 }
 
 # Copies of the sources, with the bug in them.  One object replaces its namesake
-# in libcore.a, or in the libraries of the test.
+# in libcore.a, or in the libraries of the test.  Most runs are so short that the
+# optimizer would cost more than it saves.
 compile() {
 	awk -f "$here/plant.awk" -v only="$number" -v to="$dir" \
 	    "$here/MUTANTS" >"$dir/$number.copies" || exit 1
 	objects=
 	while read -r source copy; do
 		o=${copy%.c}.o
-		$CC_CORE -O1 -g0 ${mixed:+-DWIRE_NEXT} -c \
+		$CC_CORE -O0 -U_FORTIFY_SOURCE -g0 ${mixed:+-DWIRE_NEXT} -c \
 		    -iquote "$(dirname "$source")" -o "$o" "$copy" || exit 1
 		[ -z "$mixed" ] || objcopy \
 		    --redefine-syms="$build/regress/next/names" "$o" || exit 1
@@ -205,6 +205,8 @@ grep '^[0-9]' "$here/MUTANTS" | while read -r number rest; do
 done >"$list"
 SHRINK=$(awk '$2 ~ /^([a-z]+\/)?[0-9]/ { print $1; exit }' "$list")
 export SHRINK
+# gold needs half the time of the default linker.
+! $LD_SIM -fuse-ld=gold -Wl,--version >/dev/null 2>&1 || LD_SIM="$LD_SIM -fuse-ld=gold"
 : >"$build/regress/mutants/caught"
 : >"$build/regress/mutants/sound"
 # Two runs of a test would want the same lab.

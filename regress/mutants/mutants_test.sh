@@ -17,7 +17,9 @@ every_planted_bug_is_caught_body() {
 	esac
 	n=$(grep -c '^[0-9][0-9]* [^ :]* ' $SRC/regress/mutants/MUTANTS)
 	[ "$n" -ge 8 ] || atf_fail "only $n bugs are planted"
-	atf_check -o save:out make -C $SRC --no-print-directory O=$O mutants
+	# One job more than processors, since some catchers wait for a deadline.
+	atf_check -o save:out make -C $SRC --no-print-directory O=$O mutants \
+	    JOBS=$(($(nproc) + 1))
 	cat out
 	[ "$(grep -c '^[0-9]' out)" -eq "$n" ] || atf_fail "not all were tried"
 }
