@@ -17,16 +17,39 @@ for p in spin ${CC:-cc}; do
 	exit 1
 done
 
-# search NAME MODEL DEFINITION...: leaves FOLDER/NAME/log.
-search() {
-	name=$1 model=$2
-	shift 2
-	rm -rf "$dir/$name"
-	mkdir -p "$dir/$name" && cd "$dir/$name" || exit 1
-	spin -a "$@" "$here/$model.pml" >spin.log 2>&1 &&
-	    ${CC:-cc} $optimize -w -DSAFETY -DNOREDUCE -DMEMLIM=1500 -o pan pan.c ||
+# A large search mostly waits for memory, and less so with huge pages.
+export GLIBC_TUNABLES=glibc.malloc.hugetlb=1
+
+# build_verifier MODEL DEFINITION...: builds $verifier/pan.  Its variable "bug" comes
+# from the environment, and is no part of the state.
+build_verifier() {
+	mkdir -p "$verifier" && cd "$verifier" || exit 1
+	printf '%s\n' 'hidden byte bug = c_expr { CHOSEN };' \
+	    "#include \"$here/$1.pml\"" >run.pml
+	shift
+	spin -a "$@" run.pml >spin.log 2>&1 &&
+	    ${CC:-cc} $optimize -w -DSAFETY -DNOREDUCE -DNOCOMP -DMEMLIM=1700 \
+	    -DCHOSEN='atoi(getenv("BUG"))' -o pan pan.c ||
 	    { cat spin.log; exit 1; }
-	./pan -m10000 -w22 >log 2>&1
+	rm -f pan.?
+}
+
+# search NAME MODEL [-DBUG=N] DEFINITION...: leaves FOLDER/NAME/log.  Most searches
+# are shorter than the compilation, so those that differ only in N share a verifier.
+search() {
+	name=$1 model=$2 bug=0
+	shift 2
+	case ${1:-} in -DBUG=*) bug=${1#*=} && shift ;; esac
+	if grep -qE "^#.*if.*BUG *[=!]= *$bug\>" "$here/$model.pml"; then
+		set -- "-DBUG=$bug" "$@"
+	else
+		set -- -DBUG=bug "$@"
+	fi
+	verifier=$dir/verifiers/$model$(printf %s "$@")
+	[ -e "$verifier/pan" ] || build_verifier "$model" "$@"
+	rm -rf "${dir:?}/$name"
+	mkdir -p "$dir/$name" && cd "$dir/$name" || exit 1
+	BUG=$bug "$verifier/pan" -m10000 -w24 >log 2>&1
 }
 
 # number PATTERN: the first number of the line.
@@ -49,8 +72,6 @@ report() {
 	[ "$1" = some ] || ! grep -qE 'Search not completed|too small|out of memory|memory limit' log ||
 	    verdict=UNFINISHED
 	[ $verdict = ok ] || failed=1
-	# Searches take space, and only their logs are of interest.
-	rm -f pan pan.? 
 	printf '%-10s %-10s %9s %5s  %s\n' "$2" $verdict "${states:--}" \
 	    "${depth:--}" "$3"
 }
@@ -73,5 +94,7 @@ bad() {
 }
 
 printf '%-10s %-10s %9s %5s  %s\n' model verdict states depth what
+rm -rf "$dir/verifiers"
 . "$here/runs"
+rm -rf "$dir/verifiers"
 exit $failed
