@@ -5,10 +5,13 @@
 
 import re
 from dataclasses import dataclass, field
+from functools import cache
 
-OPERATOR = re.compile(r"&&|\|\||;;|[;&|()\n]")
-REDIRECTION = re.compile(r"\d*(<<-?|>>|[<>]&|<>|>\||[<>])")
+OPERATOR = r"&&|\|\||;;|[;&|()\n]"
+REDIRECTION = r"\d*(<<-?|>>|[<>]&|<>|>\||[<>])"
 CLOSERS = {"then", "else", "elif", "fi", "do", "done", "esac", "}"}
+
+compiled = cache(re.compile)  # faster than the cache of re
 
 
 class Unparsed(Exception):
@@ -53,20 +56,24 @@ class Parser:
     def __init__(self, text: str, line: int = 1) -> None:
         self.text, self.at, self.first = text, 0, line
         self.pending: list[tuple[Command, str]] = []
+        self.peeked, self.peeked_at = "", -1
 
     def line(self) -> int:
         """Where the parser is."""
         return self.first + self.text.count("\n", 0, self.at)
 
-    def match(self, pattern: str | re.Pattern[str]) -> str:
+    def match(self, pattern: str) -> str:
         """The text that the pattern matches here, or ""."""
-        found = re.compile(pattern).match(self.text, self.at)
+        found = compiled(pattern).match(self.text, self.at)
         return found.group() if found else ""
 
     def peek(self) -> str:
         """The next operator, or the plain beginning of the next word."""
-        self.at += len(self.match(r"([ \t]|\\\n)*(#.*)?"))
-        return self.match(OPERATOR) or self.match(r"[^\s;&|()]+")
+        if self.at != self.peeked_at:
+            self.at += len(self.match(r"([ \t]|\\\n)*(#.*)?"))
+            self.peeked_at = self.at
+            self.peeked = self.match(OPERATOR + r"|[^\s;&|()]+")
+        return self.peeked
 
     def take(self, token: str) -> bool:
         """Steps over the token if it comes next; behind a line come its documents."""
@@ -93,10 +100,11 @@ class Parser:
             pass
 
     def piece(self, command: Command, quoted: bool) -> None:
-        """Steps over one character, quotation or expansion of a word."""
+        """Steps over plain characters, one quotation or one expansion of a word."""
         if self.at >= len(self.text):
             raise Unparsed(f"{command.line}: a word has no end")
-        if whole := self.match(r"(?s)\\.|`[^`]*`" + ("" if quoted else "|'[^']*'")):
+        plain = r"(?s)[\w/.=-]+|\\.|`[^`]*`"
+        if whole := self.match(plain if quoted else plain + "|'[^']*'"):
             self.at += len(whole)
         elif self.match(r"\$\(\("):
             self.at += 1
@@ -113,7 +121,7 @@ class Parser:
                 self.piece(command, quoted or opener == '"')
             self.at += 1
         else:
-            self.at += len(self.match(r"(?s)\w+|."))
+            self.at += 1
 
     def word(self, command: Command) -> str:
         """The next word, as it is written."""

@@ -18,6 +18,7 @@ unused    A test case is never added.
 import re
 import sys
 from collections.abc import Iterator
+from dataclasses import dataclass
 from functools import cache
 from pathlib import Path
 
@@ -62,12 +63,24 @@ def load(path: Path) -> list[Statement]:
     return parse(path.read_text())
 
 
-def definitions(path: Path) -> dict[str, list[Statement]]:
+@dataclass
+class Function:
+    """A shell function."""
+
+    body: list[Statement]
+    calls: set[str]
+    fails: bool  # it has a "return" that may report a failure
+
+
+@cache
+def definitions(path: Path) -> dict[str, Function]:
     """The functions of a script, and of the files that it reads."""
-    found: dict[str, list[Statement]] = {}
+    found: dict[str, Function] = {}
     for command in commands(load(path)):
         if command.kind == "function":
-            found[command.words[0]] = command.bodies[0]
+            inner = list(commands(command.bodies[0]))
+            fails = any(FAILS.match(" ".join(argv(c))) for c in inner)
+            found[command.words[0]] = Function(command.bodies[0], set(map(name, inner)), fails)
         elif name(command) == ".":
             file = argv(command)[1].strip('"')
             for other in Path(file.removeprefix("$SRC/")), path.parent / Path(file).name:
@@ -85,14 +98,15 @@ class Script:
         self.functions = definitions(path)
         self.found: set[tuple[int, str]] = set()
         self.fatal, self.answering = set(FATAL), set[str]()
-        for _ in range(5):  # functions call functions
-            for function, body in self.functions.items():
-                if any(name(c) in self.fatal for c in commands(body)):
-                    self.fatal.add(function)
-                if self.ends_in_answer(body) or any(
-                    FAILS.match(" ".join(argv(c))) for c in commands(body)
-                ):
-                    self.answering.add(function)
+        while True:  # functions call functions
+            before = len(self.fatal) + len(self.answering)
+            for called, function in self.functions.items():
+                if function.calls & self.fatal:
+                    self.fatal.add(called)
+                if function.fails or self.ends_in_answer(function.body):
+                    self.answering.add(called)
+            if len(self.fatal) + len(self.answering) == before:
+                break
 
     def ends_in_answer(self, statements: list[Statement]) -> bool:
         """The status of the list is that of a check."""
