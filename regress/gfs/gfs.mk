@@ -9,7 +9,7 @@ LDFLAGS_other_kernels_test := -lfuse3 $(foreach f,gfs_sync fuse_pages_save fnode
 $(O)/regress/gfs/lockers_test.o: ALL_CPPFLAGS += $(FUSE_CFLAGS)
 
 $(call tests,regress/gfs,$(O)/regress/rig/gfs.a $(O)/regress/gfs/mount.a \
-    $(GFS_TOOL_LIBS))
+    $(GFS_TOOL_LIBS) -utune_process -lseccomp)
 $(foreach p,differ setidrace,\
     $(call prog,regress/gfs/mounted/$(p),regress/gfs/mounted/$(p).c,))
 $(call prog,regress/gfs/mounted/guarded,regress/gfs/mounted/guarded.c,$(GFS_TOOL_LIBS))

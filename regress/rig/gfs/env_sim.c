@@ -10,6 +10,7 @@
  */
 
 #include <errno.h>
+#include <fcntl.h>
 #include <sys/uio.h>
 #include <unistd.h>
 
@@ -101,6 +102,27 @@ sim_fill(const struct request *rq, uint8_t byte)
 	return 0;
 }
 
+/*
+ * With O_DIRECT each request would wait for the real disk, so this function clears
+ * the flag.  O_NONBLOCK, which files ignore, records that the flag was set.
+ * Returns true if O_DIRECT demands aligned requests of this descriptor.
+ */
+static bool
+use_page_cache(int fd)
+{
+	int flags = fcntl(fd, F_GETFL);
+
+	if (flags == -1)
+		return false;
+	if ((flags & O_DIRECT) != 0) {
+		ASSERT(
+		    fcntl(fd, F_SETFL, (flags ^ O_DIRECT) | O_NONBLOCK) == 0);
+		/* Readahead would fill memory with the holes of the image. */
+		(void)posix_fadvise(fd, 0, 0, POSIX_FADV_RANDOM);
+	}
+	return (flags & (O_DIRECT | O_NONBLOCK)) != 0;
+}
+
 static int
 sim_io(const struct request *rq)
 {
@@ -108,6 +130,9 @@ sim_io(const struct request *rq)
 
 	if (rq->op == IO_FLUSH)
 		return 0;
+	if (use_page_cache(rq->fd) &&
+	    ((uintptr_t)rq->buf | rq->off | rq->len) % SECTOR != 0)
+		return EINVAL;
 	/* A discard destroys the data, so that tests notice a wrong one. */
 	if (rq->op == IO_DISCARD || rq->op == IO_ZERO)
 		return sim_fill(rq, rq->op == IO_ZERO ? 0 : 0xd5);
