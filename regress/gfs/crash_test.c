@@ -42,11 +42,12 @@ enum kind {
 struct version {
 	enum kind kind;
 	uint64_t id;
-	int txn;      /* the transaction that made it; foreign: the last one */
-	bool foreign; /* written by "another node" past the log */
-	bool rewrite; /* file data changed in place, no transaction */
-	int begun;    /* foreign: event at which writing began */
-	int durable;  /* foreign: event at which it was certainly there */
+	uint8_t *data; /* the block, as fill() makes it */
+	int txn;       /* the transaction that made it; foreign: the last one */
+	bool foreign;  /* written by "another node" past the log */
+	bool rewrite;  /* file data changed in place, no transaction */
+	int begun;     /* foreign: event at which writing began */
+	int durable;   /* foreign: event at which it was certainly there */
 };
 
 struct slot {
@@ -125,6 +126,9 @@ add_version(struct model *m, struct slot *s, enum kind kind)
 	v->kind = kind;
 	v->id = ++m->next_id;
 	v->durable = NEVER;
+	v->data = malloc(m->w.fs.bsize);
+	ATF_REQUIRE(v->data != NULL);
+	fill(v->data, m->w.fs.bsize, kind, v->id);
 	return v;
 }
 
@@ -650,7 +654,6 @@ recover_main(void *arg)
 static bool
 holds(const struct slot *s, const uint8_t *p, size_t bsize, int a, int b)
 {
-	uint8_t want[OD_BSIZE_MAX];
 	size_t off;
 	int i;
 
@@ -661,8 +664,7 @@ holds(const struct slot *s, const uint8_t *p, size_t bsize, int a, int b)
 				break;
 		if (i < a)
 			return false;
-		fill(want, bsize, s->v[i].kind, s->v[i].id);
-		if (memcmp(want + off, p + off, SECTOR) != 0)
+		if (memcmp(s->v[i].data + off, p + off, SECTOR) != 0)
 			return false;
 	}
 	return true;
@@ -830,6 +832,8 @@ crash(unsigned bsize, unsigned rounds, uint64_t seed)
 	for (i = 0; i < NSLOTS; i++) {
 		cache_inval(m->slots[i].gl, false);
 		world_glock_free(m->slots[i].gl);
+		for (int k = 0; k < m->slots[i].nv; k++)
+			free(m->slots[i].v[k].data);
 	}
 	cache_inval(m->ledger, false);
 	world_glock_free(m->ledger);
