@@ -401,10 +401,11 @@ ATF_TC_BODY(node_dies_at_any_moment, tc)
 	uint64_t from = vol_seed(1), seed;
 	struct rnd r;
 
+	vol_make(BASE, 64, 4096, 2);
 	for (seed = from; seed < from + vol_rounds(15); seed++) {
 		fprintf(stderr, "SEED=%llu\n", (unsigned long long)seed);
 		r.s = seed;
-		vol_make(IMG, 64, 4096, 2);
+		vol_copy(BASE, IMG);
 		vol_run(node_dies, &r);
 		vol_fsck(IMG);
 	}

@@ -19,6 +19,7 @@
 #include "regress/rig/gfs/lock_sim.h"
 #include "regress/rig/gfs/volume.h"
 
+#define BASE "base.img"
 #define IMG  "vol.img"
 #define COPY "copy.img"
 
@@ -231,11 +232,16 @@ all_down(void)
 static void
 run(void (*fn)(void *))
 {
+	static bool made;
+
 	memset(nodes, 0, sizeof(nodes));
 	ops = lm_sim;
 	ops.mount = join;
 	ops.lock = lock;
-	vol_make(IMG, 96, 4096, 2);
+	if (!made)
+		vol_make(BASE, 96, 4096, 2);
+	made = true;
+	vol_copy(BASE, IMG);
 	vol_run(fn, NULL);
 	vol_fsck(IMG);
 }

@@ -722,7 +722,7 @@ cut(void (*fn)(void *), unsigned writes)
 static bool
 is_as_before(void)
 {
-	return sh_status(NULL, 0, "cmp %s %s", DAMAGED, WRECK_IMG) == 0;
+	return vol_same(DAMAGED, WRECK_IMG);
 }
 
 static void

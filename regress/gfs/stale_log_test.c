@@ -195,7 +195,7 @@ ATF_TC_BODY(lost_creations, tc)
 	cut_log(middle, newest_header().blkno);
 	vol_copy(WRECK_IMG, DAMAGED);
 	vol_run(refuse_mount, NULL);
-	sh("cmp %s %s", WRECK_IMG, DAMAGED);
+	ATF_REQUIRE(vol_same(WRECK_IMG, DAMAGED));
 	expect_lost_journal("journal0: the volume is newer than its log");
 	expect_files("a", 1);
 	expect_files("b", 1);

@@ -161,27 +161,6 @@ prepare(void)
 	locate(OTHER_RECORDS, OTHER_DINODE, EATTR, GFS2_METATYPE_EA);
 }
 
-/*
- * Writes only what differs: the mount would wait for a whole copy to be synced.
- */
-static void
-restore(void)
-{
-	static uint8_t want[65536], got[65536];
-	int base = open(BASE, O_RDONLY), fd = open(IMG, O_RDWR);
-	const ssize_t n = sizeof(want);
-
-	ATF_REQUIRE(base != -1 && fd != -1);
-	for (off_t at = 0; at < (off_t)MIB << 20; at += n) {
-		ATF_REQUIRE_EQ(n, pread(base, want, sizeof(want), at));
-		ATF_REQUIRE_EQ(n, pread(fd, got, sizeof(got), at));
-		if (memcmp(want, got, sizeof(want)) != 0)
-			ATF_REQUIRE_EQ(n, pwrite(fd, want, sizeof(want), at));
-	}
-	close(base);
-	close(fd);
-}
-
 static void
 harm(const struct damage *d)
 {
@@ -189,7 +168,7 @@ harm(const struct damage *d)
 	int fd;
 
 	vol_damaged = true;
-	restore();
+	vol_copy(BASE, IMG);
 	od_put64(number, blocks[d->to] + d->plus);
 	fd = open(IMG, O_WRONLY);
 	ATF_REQUIRE(fd != -1);
@@ -292,7 +271,7 @@ ATF_TC_BODY(unharmed, tc)
 {
 	prepare();
 	for (unsigned c = GET; c <= DELETE; c *= 2) {
-		restore();
+		vol_copy(BASE, IMG);
 		ctx.call = c;
 		vol_run(use, NULL);
 		ATF_REQUIRE_EQ(0, ctx.error);

@@ -25,8 +25,11 @@ make(const char *path, unsigned bsize, unsigned journals)
 static int
 empty_file(const char *path)
 {
-	int fd = open(path, O_RDWR | O_CREAT | O_TRUNC, 0600);
+	int fd;
 
+	/* ext4 would write a truncated file to the disk when it is closed. */
+	(void)unlink(path);
+	fd = open(path, O_RDWR | O_CREAT | O_EXCL, 0600);
 	ATF_REQUIRE(fd != -1);
 	return fd;
 }
@@ -59,12 +62,6 @@ vol_fsck(const char *path)
 {
 	sh("fsck.gfs2 -n %s", path);
 	vol_check(path);
-}
-
-void
-vol_copy(const char *from, const char *to)
-{
-	sh("cp --sparse=always %s %s", from, to);
 }
 
 struct job {

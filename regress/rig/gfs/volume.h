@@ -14,6 +14,7 @@
 
 #include "libgfs/common/gfs.h"
 #include "volume_check.h"
+#include "volume_copy.h"
 
 /* A sparse file with a file system; journals of 8 MiB. */
 void	 vol_make(const char *path, unsigned mib, unsigned bsize,
@@ -23,7 +24,6 @@ void	 vol_make_filled(const char *path, unsigned mib, unsigned bsize,
 	    uint8_t byte);
 /* Fails the test unless fsck.gfs2 -n and our checker find nothing. */
 void	 vol_fsck(const char *path);
-void	 vol_copy(const char *from, const char *to);
 
 /* Runs fn as a fiber of a new simulated host until it returns. */
 void	 vol_run(void (*fn)(void *), void *arg);

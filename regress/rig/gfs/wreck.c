@@ -158,7 +158,6 @@ wreck_reset(const char *from)
 {
 	if (wreck.fd > 0)
 		close(wreck.fd);
-	(void)unlink(WRECK_IMG);
 	vol_copy(from, WRECK_IMG);
 	wreck.fd = open(WRECK_IMG, O_RDWR);
 	ATF_REQUIRE(wreck.fd != -1);
