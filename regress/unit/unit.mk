@@ -10,6 +10,7 @@ LDFLAGS_conf_prepare_test := -Xlinker --wrap=procfs_find_volume
 LDFLAGS_gateway_child_test := -Xlinker --wrap=proc_beside -Xlinker --wrap=proc_spawn_program
 LDFLAGS_transport_test := $(if $(findstring WITHOUT_TIPC,$(CPPFLAGS)),,\
     $(foreach f,bind gethostname sendmmsg sendto setsockopt socket,-Xlinker --wrap=$(f)))
+LDFLAGS_diskfence_ack_test := -Xlinker --wrap=machine_identity
 LDFLAGS_fence_job_test := -Xlinker --wrap=clock_boot_us
 LDFLAGS_fence_judge_test := -Xlinker --wrap=log_info
 LDFLAGS_provider_tie_test := -Xlinker --wrap=conf_commit_picked

@@ -15,6 +15,7 @@
 #include <unistd.h>
 
 #include "base/loop.h"
+#include "host/machine.h"
 #include "ipc/kernel_spaces.h"
 #include "ipc/proto.h"
 #include "qdevice/diskfence.h"
@@ -30,6 +31,15 @@ static struct {
 	uint64_t incarnation, over;
 	uint8_t verdict;
 } t;
+
+/* Replaces machine_identity(): a minimal system has no machine id. */
+size_t get_test_identity(char *) __asm__("__wrap_machine_identity");
+
+size_t
+get_test_identity(char *buf)
+{
+	return strlcpy(buf, "0123456789abcdef0123456789abcdef", MACHINE_MAX);
+}
 
 static void
 sent(uint32_t type, const void *data, size_t len)
