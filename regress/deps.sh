@@ -77,6 +77,7 @@ optional() {
 		echo libcfg-dev libcmap-dev libcpg-dev libquorum-dev \
 		    libvotequorum-dev ;;
 	test:*) echo e2fsprogs gfs2-utils git kmod python3 socat ;;
+	check:*) echo mandoc ;;
 	format:apt-get) echo clang-format ;;
 	format:dnf) echo clang-tools-extra ;;
 	format:zypper) echo clang-tools ;;
@@ -142,7 +143,7 @@ expand() {
 	array | demo | qemu | vm) set -- run lab ;;
 	test) set -- run lab kyua ;;
 	lint) set -- kyua format deb ;;
-	check) set -- test html ;;
+	check) set -- test ;;
 	rest) set -- check lint guest bench clients rpm model ;;
 	bench | kernels | scsi) set -- test guest ;;
 	providers) set -- bench clients ;;

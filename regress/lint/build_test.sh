@@ -105,7 +105,7 @@ unavailable_body() {
 	for m in dnf zypper apt-get; do
 		system $m 0
 		printf 'gfs2-utils\nmandoc\n' >unknown
-		deps check || atf_fail "$m: $(said)"
+		deps rest || atf_fail "$m: $(said)"
 		has out 'not available on this system: gfs2-utils mandoc$'
 		has installed '^strace$'
 	done
@@ -131,7 +131,7 @@ by_hand_body() {
 	! deps || atf_fail "a missing library is accepted"
 	has out 'Run as root: apt-get install libyaml-dev$'
 	: >hidden
-	deps check || atf_fail "optional tools stop a user: $(said)"
+	deps rest || atf_fail "optional tools stop a user: $(said)"
 	atf_check test ! -s calls
 }
 

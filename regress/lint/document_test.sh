@@ -35,8 +35,9 @@ missing_targets() {
 		sed -n 's/\\$//; /^\.PHONY:/,/[^\\]$/p' GNUmakefile conf/*.mk regress/*/*.mk
 		sed -n 's/^\([a-z0-9-]*\):.*/\1/p' GNUmakefile conf/*.mk regress/*/*.mk
 	} | tr ' \t' '\n\n' | sort -u >"$1/known"
-	grep -ohE '(^|`|Ql )make [a-z][a-z0-9-]*' $documents \
-	    man/clusterd-testing.7 | awk '{ print $NF }' |
+	# A name with a slash is a file.
+	grep -ohE '(^|`|Ql )make [a-z][a-z0-9/-]*' $documents \
+	    man/clusterd-testing.7 | awk '$NF !~ /\// { print $NF }' |
 	    sort -u | comm -23 - "$1/known"
 }
 

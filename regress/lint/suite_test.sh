@@ -181,7 +181,8 @@ names_body() {
 	while read -r name; do
 		case $name in
 		*:*) echo "$name" ;;
-		*) ls -d "$SRC/regress/$name" "$SRC/regress/$name".* 2>/dev/null | grep -q . ||
+		*) [ -d "$SRC/regress/$name" ] || [ -f "$SRC/regress/$name.c" ] ||
+		    [ -f "$SRC/regress/$name.sh" ] ||
 		    atf_fail "regress/targets: $name is no folder or program" ;;
 		esac
 	done <names >cases

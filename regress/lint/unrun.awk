@@ -2,14 +2,17 @@
 # Copyright (c) 2026 The clusterd authors
 #
 # Reads the output of `kyua list`, the makefiles, and then the tests.  Prints each case
-# that kyua does not list, and each variable that a case needs and no make target sets.
+# that is never registered or whose program kyua does not list, and each variable that
+# a case needs and no make target sets.
 
 function require_variable(name) {
 	if (index(makefiles, name "=") == 0)
-		print FILENAME ": a case is skipped without " name ", which no target sets"
+		print FILENAME ": a case does not run without " name ", which no target sets"
 }
 
 FILENAME == "-" {
+	registered[$0]
+	sub(/:.*/, "")
 	listed[$0]
 	next
 }
@@ -18,18 +21,34 @@ FILENAME ~ /(makefile|\.mk)$/ {
 		makefiles = makefiles $0
 	next
 }
-FILENAME ~ /_test\./ && /^(ATF_TC_BODY\(|[a-z0-9_]+_body\(\))/ {
+FNR == 1 {
+	program = FILENAME
+	sub(/\.[a-z]*$/, "", program)
+	registering = 0
+}
+/^(ATF_TP_ADD_TCS|atf_init_test_cases)/ { registering = 1 }
+program ~ /_test$/ && /^(ATF_TC_BODY\(|[a-z0-9_]+_body\(\))/ {
 	name = $0
 	sub(/^ATF_TC_BODY\(/, "", name)
 	sub(/(,|_body\().*/, "", name)
-	program = FILENAME
-	sub(/\.[a-z]*$/, "", program)
-	if (!((program ":" name) in listed))
-		print program ":" name ": kyua does not list it"
+	defined[program ":" name] = program
 }
-/^[ \t]*\[ (-n )?"\$\{[A-Z_]+:-\}".*\|\| atf_skip/ && match($0, /[A-Z_]+/) {
+# Some cases are registered only in another build, or with a variable.
+registering && /^\t+(ATF_TP_ADD_TC\(tp,|atf_add_test_case) / {
+	sub(/\);$/, "")
+	registered[program ":" $2]
+}
+/^[ \t]*\[ (-n )?"\$\{[A-Z_]+:-\}"/ && (registering || /\|\| atf_skip/) {
+	match($0, /[A-Z_]+/)
 	require_variable(substr($0, RSTART, RLENGTH))
 }
-match($0, /atf_tc_skip\("[A-Z_]+=/) {
-	require_variable(substr($0, RSTART + 13, RLENGTH - 14))
+match($0, /atf_tc_skip\("[A-Z_]+=/) || (registering && match($0, /getenv\("[A-Z_]+"/)) {
+	name = substr($0, RSTART, RLENGTH - 1)
+	sub(/.*"/, "", name)
+	require_variable(name)
+}
+END {
+	for (name in defined)
+		if (!(name in registered) || !(defined[name] in listed))
+			print name ": kyua does not list it"
 }

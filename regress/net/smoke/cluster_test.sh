@@ -139,14 +139,14 @@ manual_fence_body() {
 	mount_all
 	write_on_gamma
 	atf_check "$L" kill gamma
-	on beta 'cat /srv/data/file' >read &
+	on beta 'cat /srv/data/file' >seen &
 	reader=$!
 	soon alpha 'clustershell status | grep "fence confirm gamma"'
-	atf_check test ! -s read
+	atf_check test ! -s seen
 	soon alpha 'clustershell --yes fence confirm gamma'
 	await_fence manual
 	wait $reader || atf_fail "the reader has failed"
-	atf_check -o match:'^saved$' cat read
+	atf_check -o match:'^saved$' cat seen
 	check_volume alpha beta
 }
 manual_fence_cleanup() { cleanup; }

@@ -302,7 +302,7 @@ ATF_TC_BODY(broken_upgrade, tc)
 	finish();
 }
 
-/* Without metadata, a refusal tells that there is no list; an error does not. */
+/* Without metadata, a refusal means that there is no list; errors do not. */
 ATF_TC(refused_list);
 ATF_TC_HEAD(refused_list, tc)
 {
