@@ -8,7 +8,7 @@
 
 SRC=@SRC@
 O=@O@
-CLEAN=01ef011e
+CLEAN=33e3ca58
 OLDEST=532
 
 # newer PATTERN: the matching files that are not in the list.
@@ -70,7 +70,7 @@ shell_head() {
 # Variables are shared with sourced files (2034, 2154), and words are split on
 # purpose (2046).
 shell_body() {
-	scripts 'sh( |$)' sh >files
+	scripts 'sh( |$)' sh | changed >files
 	(cd $SRC && xargs -r shellcheck -f gcc -s sh -S warning \
 	    -e SC2034,SC2046,SC2154) <files >found 2>&1
 	atf_check -o empty cat found

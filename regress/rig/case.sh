@@ -51,3 +51,24 @@ isolate_case() {
 		) >.namespaces
 	fi
 }
+
+# isolate_processes "$@": starts the body or cleanup again in the case's own PID
+# namespace; call it before isolate_case.  Each mount and tool searches the open files
+# of all processes, which would otherwise cost more than most cases themselves.
+isolate_processes() {
+	[ -n "$case_part" ] && [ "${OWN_PROCESSES:-}" != "$PWD" ] || return 0
+	export OWN_PROCESSES="$PWD"
+	if [ "$case_part" = body ]; then
+		# The first process only reaps orphans, until kyua removes the work directory.
+		rm -f .processes
+		setsid -f sh -c "
+		    unshare --pid --fork --kill-child \
+			sh -c 'echo yes; while sleep 3600; do :; done' &
+		    echo \$! >.processes; echo yes
+		    while [ -e .processes ] && kill -0 $PPID; do sleep 2; done
+		    kill -KILL \$!" </dev/null 2>/dev/null | { read -r _ && read -r _; } || exit 1
+	fi
+	[ -s .processes ] || return 0
+	exec nsenter --pid="/proc/$(cat .processes)/ns/pid_for_children" \
+	    unshare --mount-proc "$0" "$@"
+}

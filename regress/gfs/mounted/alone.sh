@@ -9,6 +9,7 @@
 # shellcheck source=regress/rig/case.sh
 . "$SRC/regress/rig/case.sh"
 require_host /dev/fuse /dev/loop-control
+isolate_processes "$@"
 isolate_case "$@"
 
 # needs PROGRAM...

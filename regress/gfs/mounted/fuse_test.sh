@@ -15,6 +15,7 @@ MOUNT=@O@/sbin/mount.gfs
 # shellcheck source=regress/rig/case.sh
 . "$SRC/regress/rig/case.sh"
 require_host /dev/fuse /dev/loop-control
+isolate_processes "$@"
 isolate_case "$@"
 
 case_head() {

@@ -229,12 +229,17 @@ witness() {
 	done
 }
 
+# alone COMMAND...: a mount searches the open files of all processes that it sees.
+alone() {
+	unshare --pid --fork --mount-proc "$@"
+}
+
 # taken PROGRAM ARGUMENT...: both versions exit with the same status.
 taken() {
 	p=$1
 	shift
 	for w in old new; do
-		timeout 20 $(of $w)/$p "$@" >said.$w 2>&1
+		alone timeout 20 $(of $w)/$p "$@" >said.$w 2>&1
 		echo $? >status.$w
 	done
 	cmp -s status.old status.new || atf_fail \
@@ -344,7 +349,7 @@ mount_options() {
 	for word in $(grep -oE '"[a-z_]+=?[a-z]*"' $OLDSRC/$cmd/mount_opts.c |
 	    tr -d '"' | sed 's/=$//' | sort -u); do
 		for o in $word $word=16; do
-			! $(of $1)/sbin/mount.gfs -f -o $o $PWD/volume $PWD/dir \
+			! alone $(of $1)/sbin/mount.gfs -f -o $o $PWD/volume $PWD/dir \
 			    >/dev/null 2>&1 || echo $o
 		done
 	done
