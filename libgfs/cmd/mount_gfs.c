@@ -28,6 +28,7 @@
 
 #include "base/sanitize.h"
 #include "host/fuse_abort.h"
+#include "host/procfs.h"
 #include "base/log.h"
 #include "base/usage.h"
 #include "host/volume_id.h"
@@ -83,6 +84,7 @@ struct worker {
 	struct fuse_host host;
 	int fuse;	     /* mount_channel() */
 	dev_t dev;	     /* of the mount */
+	FILE *table;	     /* mountinfo, opened before chroot(2) */
 	int status;	     /* pipe to the command, -1: told already */
 	struct event *asker; /* ... and whether it still waits */
 	int exitcode;
@@ -265,6 +267,7 @@ attach(struct worker *w, int mount, char *why, size_t len)
 	if (mount_attach(mount, w->o, why, len) == -1)
 		return discard(w, mount);
 	close(mount);
+	w->table = procfs_open(0, "mountinfo");
 	if (!w->o->readonly && !w->o->fuseblk &&
 	    (error = mount_catch_sync(&w->host)) != 0)
 		log_info("%s: sync(2) has no effect on this volume, because "
@@ -363,6 +366,22 @@ tell(struct worker *w)
 		gfs_give_up(w->fs, w->o->device, w->o->disk_us);
 }
 
+/*
+ * To the server an abort by umount -f looks like an unmount: reads fail with
+ * ENODEV, with or without FUSE_ABORT_ERROR.  Only the mount table differs.
+ */
+static bool
+is_attached(const struct worker *w)
+{
+	struct procfs_mount m = { .table = w->table };
+	bool found = false;
+
+	while (w->table != NULL && procfs_next_mount(&m))
+		found |= m.volume != 0 && m.dev == w->dev &&
+		    strcmp(m.dir, w->o->dir) == 0;
+	return found;
+}
+
 static int
 serve(struct worker *w)
 {
@@ -398,7 +417,15 @@ serve(struct worker *w)
 		if (!w->host.ended)
 			env_wait(w->env, &w->host.wq, next);
 	}
-	hold_ends(w->hold, HOLD_END_ASKED);
+	/* After an abort the cause stays HOLD_END_KILLED. */
+	if (code == 0 && !w->host.finishing && is_attached(w)) {
+		log_warnx("%s: the kernel has aborted the connection, as after "
+			  "umount -f of a bind mount: the volume must be "
+			  "mounted again",
+		    w->o->dir);
+		code = EX_FAIL;
+	} else
+		hold_ends(w->hold, HOLD_END_ASKED);
 	gfs_tell_end(w->fs);
 	gfs_ending(w->fs);
 	hold_write(w->hold, HOLD_ENDS, w->o->again);

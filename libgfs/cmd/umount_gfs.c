@@ -21,8 +21,10 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "base/compat_linux.h"
 #include "base/usage.h"
 #include "process/std_fds.h"
+#include "host/fuse_abort.h"
 #include "host/procfs.h"
 #include "mount_claim.h"
 #include "mount_flags.h"
@@ -207,10 +209,11 @@ static int
 detach_mount(const char *dir, const struct options *o, bool *there)
 {
 	struct procfs_volume below;
-	int flags = (o->lazy ? MNT_DETACH : 0) | (o->force ? MNT_FORCE : 0);
+	/* Programs that wait for a hung mount keep it busy until the abort. */
+	bool lazy = o->lazy || (o->force && mount_dir_error(dir) == ETIMEDOUT);
 
 	*there = true;
-	if (umount2(dir, flags | UMOUNT_NOFOLLOW) == -1) {
+	if (umount2(dir, (lazy ? MNT_DETACH : 0) | UMOUNT_NOFOLLOW) == -1) {
 		if (errno == EBUSY && o->readonly)
 			return make_readonly(dir);
 		warnx("%s: %s%s", dir,
@@ -260,7 +263,7 @@ unmount_volume(const char *dir, const struct options *o)
 	char other[4096];
 	struct stat volume;
 	bool there;
-	int code;
+	int code, copy = -1;
 
 	if (!procfs_find_volume(dir, VOLUME_FUSE, &m)) {
 		warnx("%s: no volume is mounted there", dir);
@@ -280,9 +283,21 @@ unmount_volume(const char *dir, const struct options *o)
 		    dir);
 		return EX_FAIL;
 	}
-	if (!o->force)
+	/*
+	 * MNT_FORCE would abort all mount points, even if this one then stays.
+	 * So the abort comes last.  The copy keeps the device number in use, and
+	 * keeps the unmount from waiting for the server.
+	 */
+	if (o->force)
+		copy = open_tree(AT_FDCWD, dir,
+		    AT_SYMLINK_NOFOLLOW | OPEN_TREE_CLONE | OPEN_TREE_CLOEXEC);
+	else
 		await_pages(dir);
 	code = detach_mount(dir, o, &there);
+	if (copy != -1 && count_mounts(m.dev) == 0)
+		fuse_abort(m.dev, -1);
+	if (copy != -1)
+		close(copy);
 	if (there || h.fd == -1)
 		return code;
 	if (tab_has(m.dev, other)) {
