@@ -670,11 +670,12 @@ await_report(int fd, bool shared)
 }
 
 static void
-detach(void)
+detach(const char *dir)
 {
 	int fd;
 
 	setsid();
+	login_leave(dir);
 	if (chdir("/") == -1)
 		warn("/");
 	fd = open("/dev/null", O_RDWR);
@@ -782,7 +783,7 @@ attempt(const struct mount_opts *o)
 	if (pid == 0) {
 		close(pipefd[0]);
 		if (!o->foreground)
-			detach();
+			detach(o->dir);
 		_exit(keeper(o, fd, &hold, proto, pipefd[1]));
 	}
 	close(pipefd[1]);

@@ -20,6 +20,9 @@ void	 inspect_fuse_timeout(void);
 /* Repeats the warnings of those two in the log and the cluster's events. */
 void	 inspect_log_warnings(struct gfs *);
 
+/* mount_login.c: moves the process out of a login's control group, or warns. */
+void	 login_leave(const char *dir);
+
 /* mount_memory.c: the default size of the cache; call before the sandbox. */
 /* The size that every mount gets; it also limits dirty data and locks. */
 size_t	 memory_base_cache(void);
