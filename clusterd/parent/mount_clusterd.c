@@ -119,7 +119,7 @@ write_units(const struct mount_points *points, const struct conf_fs *fs)
 	 * has stopped.
 	 */
 	fprintf(f,
-	    "DefaultDependencies=no\n"
+	    "DefaultDependencies=no\nStartLimitIntervalSec=0\n"
 	    "%sAfter=clusterd.service\n"
 	    "Wants=" ORDER_UNIT
 	    ".service\nBefore=umount.target\nConflicts=umount.target\n\n"
@@ -211,7 +211,7 @@ each_volume(const char *file, int action, const char *unitdir)
 			cover_remove(dir, true);
 		} else if (action == 'r') {
 			if (cover_top(dir) == TOP_VOLUME &&
-			    !unit_restart(dir, 0))
+			    !unit_restart(dir, 0, false))
 				status = EX_FAIL;
 		} else if (cover_put(fs, true) == -1) {
 			warn("%s cannot be protected from writes", fs->mount);

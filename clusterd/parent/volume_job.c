@@ -129,7 +129,7 @@ run_job(const void *arg, int fd)
 		run_program("/bin/umount",
 		    (const char *[]){ "umount", v->dir, NULL });
 	case JOB_RESTART_UNIT:
-		_exit(!unit_restart(v->dir, clock_boot_us() - v->lost));
+		_exit(!unit_restart(v->dir, clock_boot_us() - v->lost, true));
 	case JOB_RELOAD_UNITS:
 		for (unsigned i = 0; i < a->vs->loaded.n; i++) {
 			cover_resolve(a->vs->loaded.fs[i].mount, path);

@@ -2,10 +2,11 @@
 /* Copyright (c) 2026 The clusterd authors */
 
 /*
- * RequiresMountsFor= ignores a mount that disappears, but follows a stop of the
- * mount unit.  The unit's next start waits in mount.clusterd, so systemd's job
- * queue remembers the services, and an operator's stop removes one from it.
- * A plain restart would also start what they want, perhaps the daemon itself.
+ * RequiresMountsFor= ignores a mount that disappears, but follows a restart of
+ * the mount unit.  In that one transaction systemd stops the dependents, and
+ * queues their starts behind mount.clusterd.  Its queue is the only list: a
+ * timer's start merges with the restart, and an operator's stop replaces it.
+ * Job mode "fail" keeps our requests from cancelling any stop.
  */
 
 #include <sys/wait.h>
@@ -21,11 +22,15 @@
 
 /* Programs get errors for up to this time before the mount has exited. */
 #define ERRORS_US UINT64_C(10000000)
+#define POLL_US	  100000
+#define DAEMON	  "clusterd.service"
 
 #define SYSTEMCTL(...)                                                         \
 	run_systemctl((const char *[]){ "systemctl", __VA_ARGS__, NULL })
+#define QUEUE(verb, unit)                                                      \
+	SYSTEMCTL("--no-block", "--job-mode=fail", verb, "--", unit)
 
-/* The output of the last systemctl, after a newline. */
+/* The output and the errors of the last systemctl, after a newline. */
 static char output[1 << 17] = "\n";
 
 bool
@@ -57,7 +62,8 @@ run_systemctl(const char *const *argv)
 	if (pipe2(fds, O_CLOEXEC) == -1)
 		return false;
 	if ((pid = fork()) == 0) {
-		if (dup2(fds[1], STDOUT_FILENO) != -1)
+		if (dup2(fds[1], STDOUT_FILENO) != -1 &&
+		    dup2(fds[1], STDERR_FILENO) != -1)
 			execvp(argv[0], (char *const *)(uintptr_t)argv);
 		_exit(127);
 	}
@@ -69,6 +75,19 @@ run_systemctl(const char *const *argv)
 	return pid != -1 && waitpid(pid, &status, 0) == pid && status == 0;
 }
 
+static bool
+has_output(const char *text)
+{
+	return strstr(output, text) != NULL;
+}
+
+static bool
+print_failure(void)
+{
+	dprintf(STDERR_FILENO, "%s", output + 1);
+	return false;
+}
+
 static uint64_t
 get_number(const char *key)
 {
@@ -78,55 +97,129 @@ get_number(const char *key)
 }
 
 /*
- * Does the unit run, or wait to start?  Or has its program exited by itself
- * since that time?  After an operator's stop, it exits when the unit is no
- * longer active.
+ * Adds the units that the output has after the key, unless the list has them.
+ * systemctl quotes a name with a backslash as for the shell.
  */
-static bool
-should_run(const char *unit, uint64_t since)
+static void
+add_units(char *list, size_t size, const char *key)
 {
-	uint64_t exited;
+	const char *p = strstr(output, key);
+	char word[UNIT_MAX + 2] = " ";
+	size_t n;
 
-	if (SYSTEMCTL("list-jobs", "--full", "--no-legend", "--", unit) &&
-	    strstr(output, unit) != NULL)
-		return strstr(output, " stop ") == NULL;
-	if (!SYSTEMCTL("show", "-pActiveState",
-		"-pExecMainExitTimestampMonotonic",
-		"-pActiveEnterTimestampMonotonic",
-		"-pActiveExitTimestampMonotonic", "--", unit))
-		return false;
-	if (strstr(output, "=activ") != NULL ||
-	    strstr(output, "=reloading") != NULL)
-		return true;
-	exited = get_number("\nExecMainExitTimestampMonotonic=");
+	for (p = p == NULL ? "" : p + strlen(key); *p != '\0' && *p != '\n';
+	     p += *p == ' ') {
+		for (n = 1; strchr(" \n", *p) == NULL; p++) {
+			p += p[0] == '\\' && p[1] == '\\';
+			if (*p != '"' && n < UNIT_MAX)
+				word[n++] = *p;
+		}
+		(void)strlcpy(word + n, " ", 2);
+		if (strstr(list, word) == NULL)
+			(void)strlcat(list, word + 1, size);
+	}
+}
+
+/* After an operator's stop, the program exits when the unit is not active. */
+static bool
+has_exited_by_itself(uint64_t since)
+{
+	uint64_t exited = get_number("\nExecMainExitTimestampMonotonic=");
+
 	return exited >= since &&
 	    exited > get_number("\nActiveEnterTimestampMonotonic=") &&
 	    exited <= get_number("\nActiveExitTimestampMonotonic=");
 }
 
-/* Returns the names with blanks between, each after the unit that it needs. */
-static char *
-list_dependents(const char *unit, uint64_t age_us)
+/* A transaction that contradicts a queued job may succeed later. */
+static bool
+has_met_job(void)
 {
-	static char tree[sizeof(output)], names[sizeof(output)];
-	char *rest = tree, *name;
-	struct timespec now;
-	uint64_t us;
+	return has_output(" is destructive");
+}
 
-	clock_gettime(CLOCK_MONOTONIC, &now);
-	us = (uint64_t)now.tv_sec * 1000000;
-	(void)SYSTEMCTL("list-dependencies", "--reverse", "--all", "--plain",
-	    "--full", "--", unit);
-	(void)strlcpy(tree, output, sizeof(tree));
-	names[0] = '\0';
-	while ((name = strsep(&rest, " \n")) != NULL)
-		if (name[0] != '.' && strchr(name, '.') != NULL &&
-		    strcmp(name, unit) != 0 &&
-		    should_run(name, us - MIN(us, age_us + ERRORS_US))) {
-			(void)strlcat(names, name, sizeof(names));
-			(void)strlcat(names, " ", sizeof(names));
+/*
+ * Starts the dependents that have exited by themselves since that time, or with
+ * since 0 those that run.  The latter changes nothing, but finds the units that
+ * make systemd refuse a restart.  A refused unit is stopped.
+ */
+static void
+start_dependents(const char *unit, uint64_t since)
+{
+	static char list[sizeof(output)];
+	char name[UNIT_MAX];
+	bool starts;
+	size_t len;
+
+	snprintf(list, sizeof(list), " %s ", unit);
+	for (const char *p = list + 1; (len = strcspn(p, " ")) > 0;
+	     p += len + (p[len] == ' ')) {
+		snprintf(name, sizeof(name), "%.*s", (int)len, p);
+		if (!SYSTEMCTL("show", "-pRequiredBy,RequisiteOf,BoundBy",
+			"-pConsistsOf,ActiveState,Job",
+			"-pExecMainExitTimestampMonotonic",
+			"-pActiveEnterTimestampMonotonic",
+			"-pActiveExitTimestampMonotonic", "--", name))
+			continue;
+		add_units(list, sizeof(list), "\nRequiredBy=");
+		add_units(list, sizeof(list), "\nRequisiteOf=");
+		add_units(list, sizeof(list), "\nBoundBy=");
+		add_units(list, sizeof(list), "\nConsistsOf=");
+		starts = since != 0 ? has_exited_by_itself(since) :
+				      has_output("\nActiveState=activ") ||
+			has_output("\nActiveState=reloading");
+		/* This clears the limit of starts. */
+		if (starts || get_number("\nJob=") != 0)
+			(void)SYSTEMCTL("reset-failed", "--", name);
+		if (!starts || QUEUE("start", name) || has_met_job())
+			continue;
+		(void)SYSTEMCTL("--no-block", "stop", "--", name);
+	}
+}
+
+/*
+ * A dependent's Wants= would start a daemon that ends without a stop job.  But
+ * the job would override Restart=, which must apply to a daemon that has died.
+ */
+static void
+keep_daemon_stopped(bool in_daemon)
+{
+	if (SYSTEMCTL("show", "-pActiveState,Restart", DAEMON) &&
+	    has_output("\nActiveState=deactivating") &&
+	    (in_daemon || has_output("\nRestart=no\n")))
+		(void)QUEUE("stop", DAEMON);
+}
+
+/* Also succeeds if another program has unmounted the volume meanwhile. */
+static bool
+queue_restart(const char *dir, const char *unit, bool in_daemon)
+{
+	for (unsigned refusals = 0; cover_top(dir) == TOP_VOLUME;
+	     usleep(2 * POLL_US)) {
+		if (refusals == 3 || unit_system_stops())
+			return false;
+		/* A stop of mount.clusterd would leave the volume mounted. */
+		if (SYSTEMCTL("show", "-pActiveState", "--", unit) &&
+		    has_output("\nActiveState=activating"))
+			continue;
+		keep_daemon_stopped(in_daemon);
+		if (QUEUE("restart", unit))
+			break;
+		if (!has_met_job()) {
+			refusals++;
+			start_dependents(unit, 0);
 		}
-	return names;
+	}
+	return true;
+}
+
+/* A restart job becomes a start job when its stop is over. */
+static bool
+is_stopping(const char *dir, const char *unit)
+{
+	if (!SYSTEMCTL("list-jobs", "--full", "--no-legend", "--", unit))
+		return cover_top(dir) == TOP_VOLUME;
+	return has_output(" restart ") || has_output(" stop ");
 }
 
 /* A unit from fstab(5) would not wait for the daemon. */
@@ -135,35 +228,32 @@ find_unit(const char *dir, char unit[UNIT_MAX])
 {
 	return unit_has_systemd() && unit_name(dir, unit) &&
 	    SYSTEMCTL("show", "-pFragmentPath", "--", unit) &&
-	    strstr(output, "/generator.late/") != NULL;
+	    has_output("/generator.late/");
 }
 
 bool
-unit_restart(const char *dir, uint64_t age_us)
+unit_restart(const char *dir, uint64_t age_us, bool in_daemon)
 {
-	char unit[UNIT_MAX], *names;
-	const char *name;
+	char unit[UNIT_MAX];
+	struct timespec now;
+	uint64_t us;
 
 	/* Unless it is immutable, only the dead mount protects the folder. */
 	if (!cover_outlasts_unmount(dir) || !find_unit(dir, unit))
 		return true;
-	names = list_dependents(unit, age_us);
-	if (!SYSTEMCTL("stop", "--", unit))
-		return false;
-	if (unit_system_stops())
-		return true;
-	/* This clears the limit of starts. */
-	(void)SYSTEMCTL("reset-failed", "--", unit);
-	if (!SYSTEMCTL("--no-block", "start", "--", unit))
-		return false;
-	while ((name = strsep(&names, " ")) != NULL) {
-		if (name[0] == '\0' || SYSTEMCTL("is-active", "--", name))
-			continue;
-		(void)SYSTEMCTL("reset-failed", "--", name);
-		(void)SYSTEMCTL("--no-block", "--job-mode=ignore-requirements",
-		    "start", "--", name);
+	clock_gettime(CLOCK_MONOTONIC, &now);
+	us = (uint64_t)now.tv_sec * 1000000;
+	if (queue_restart(dir, unit, in_daemon)) {
+		start_dependents(unit, us - MIN(us, age_us + ERRORS_US) + 1);
+		while (in_daemon && is_stopping(dir, unit))
+			usleep(POLL_US);
+		/* A busy volume of the kernel stays, and its services restart. */
+		if (!in_daemon || cover_top(dir) != TOP_VOLUME)
+			return true;
 	}
-	return true;
+	return (in_daemon ? SYSTEMCTL("stop", "--", unit) :
+			    SYSTEMCTL("--no-block", "stop", "--", unit)) ||
+	    print_failure();
 }
 
 void
@@ -191,5 +281,5 @@ unit_system_stops(void)
 bool
 unit_reload_all(void)
 {
-	return SYSTEMCTL("daemon-reload");
+	return SYSTEMCTL("daemon-reload") || print_failure();
 }

@@ -14,10 +14,11 @@
 bool	 unit_name(const char *dir, char name[UNIT_MAX]);
 /*
  * Has systemd stop the services that require the volume, unmount it, and start
- * them after its next mount.  The volume was lost age_us ago.  On failure,
- * systemctl has printed why.
+ * them after its next mount.  The volume was lost age_us ago.  Only the
+ * daemon waits for the unmount: systemd limits the time of ExecStopPost.  A
+ * failure is printed.
  */
-bool	 unit_restart(const char *dir, uint64_t age_us);
+bool	 unit_restart(const char *dir, uint64_t age_us, bool in_daemon);
 /* Before the unit is removed: its waiting services would start without it. */
 void	 unit_cancel(const char *dir);
 bool	 unit_reload_all(void);

@@ -114,6 +114,98 @@ follow_body() {
 }
 follow_cleanup() { cleanup; }
 
+# add_unit FILE LINE...
+add_unit() {
+	_file=$D/units/$1
+	shift
+	mkdir -p "$D/units"
+	printf '%s\n' '[Unit]' "$@" >"$_file"
+}
+
+# Prints the states of units, and identifiers that change at each start.
+IDS="systemctl show -p ActiveState -p InvocationID"
+UNITS='slow.service db.service member.service both.service logs.service all.target'
+
+record_units() {
+	soon alpha "! $IDS $UNITS | grep State= | grep -v =active && $IDS $UNITS | grep ID= >/run/ids"
+}
+
+all_have_returned() {
+	soon alpha "! $IDS $UNITS | grep -Ff /run/ids"
+	record_units
+}
+
+# The service "slow" stays in its stop until finish_stop.
+await_stop() {
+	soon alpha 'rm /run/stopping'
+}
+
+finish_stop() {
+	must alpha ': >/run/go'
+}
+
+atf_test_case transaction cleanup
+transaction_head() { needs 600 mkfs.gfs2 make /lib/systemd/systemd; }
+transaction_body() {
+	install_machine transaction
+	data=RequiresMountsFor=/srv/data run='ExecStart=sleep 999' broken='bro\x2dken.service'
+	add_unit slow.service $data '[Service]' "$run" "ExecStop=sh -c ': >/run/stopping; \
+	    until rm /run/go 2>/dev/null; do sleep 0.2; done; echo >>/srv/data/saved'"
+	add_unit db.service $data 'Wants=member.service clusterd.service' '[Service]' "$run"
+	add_unit member.service PartOf=db.service After=db.service '[Service]' "$run"
+	add_unit both.service "$data /srv/logs" Requires=base.service '[Service]' "$run"
+	add_unit logs.service RequiresMountsFor=/srv/logs '[Service]' "$run"
+	add_unit all.target $data
+	add_unit tidy.service $data '[Service]' Type=oneshot 'ExecStart=touch /srv/data/tidied'
+	add_unit long.service $data '[Service]' Type=oneshot "$run"
+	add_unit early.service $data Before=slow.service '[Service]' "$run"
+	add_unit "$broken" $data Requires=gone.service '[Service]' "$run"
+	add_unit base.service '[Service]' "$run"
+	add_unit gone.service '[Service]' "$run"
+	must alpha "truncate -s 64M $D/logs && mkfs.gfs -qO --alone -J 8 -j 1 -t demo:logs $D/logs &&
+	    echo '  logs: {device: $D/logs, mount: /srv/logs, auto: true}' >>$FILE &&
+	    cp $D/units/* /etc/systemd/system && systemctl daemon-reload &&
+	    systemctl start clusterd $UNITS && systemctl --no-block start long"
+	record_units
+
+	# A timer's start does not cancel the stop, which includes a unit that still starts.
+	must alpha 'systemctl --no-block restart clusterd'
+	await_stop
+	must alpha 'systemctl --no-block start tidy'
+	soon alpha '! systemctl show -p MainPID long | grep -vx MainPID=0'
+	finish_stop
+	all_have_returned
+	soon alpha 'test -s /srv/data/saved && test -e /srv/data/tidied &&
+	    systemctl is-active long | grep activating'
+
+	# The daemon's unit does not wait for the services of a killed daemon.
+	must alpha 'pkill -KILL -F /run/clusterd/clusterd.pid'
+	await_stop
+	soon alpha 'systemctl is-failed clusterd'
+	must alpha '! journalctl -u clusterd | grep "timed out"'
+	finish_stop
+	must alpha 'systemctl start clusterd'
+	all_have_returned
+
+	# An operator's stop that waits in the queue stays in force, and so does the daemon's.
+	must alpha 'systemctl start early && systemctl --no-block stop slow early'
+	await_stop
+	must alpha 'pkill -F /run/clusterd/clusterd.pid'
+	soon alpha 'journalctl | grep "srv-data.mount/restart is destructive"'
+	finish_stop
+	soon alpha 'systemctl is-active clusterd | grep -x inactive'
+	must alpha '! systemctl list-jobs | grep -E "clusterd.service|early|slow" &&
+	    systemctl start clusterd slow'
+	all_have_returned
+
+	# A unit that has lost a requirement stays stopped, and the others return.
+	must alpha "systemctl start '$broken' && rm /etc/systemd/system/gone.service &&
+	    systemctl daemon-reload && : >/run/go && systemctl restart clusterd"
+	all_have_returned
+	must alpha "! systemctl is-active '$broken' early && wc -l </srv/data/saved | grep -x 3"
+}
+transaction_cleanup() { cleanup; }
+
 atf_test_case revision cleanup
 revision_head() { needs 600 mkfs.gfs2 make /lib/systemd/systemd; }
 revision_body() {
@@ -142,5 +234,6 @@ revision_cleanup() { cleanup; }
 
 atf_init_test_cases() {
 	atf_add_test_case follow
+	atf_add_test_case transaction
 	atf_add_test_case revision
 }
