@@ -344,11 +344,25 @@ unmount_volume(struct volumes *vs, struct volume *v)
 		    "the operator unmounts it");
 }
 
+/* Any program may unmount the volume, its dead mount or its cover. */
+static void
+restore_cover(const struct volumes *vs, struct volume *v)
+{
+	const enum cover_top was = v->top;
+
+	v->top = volume_is_automatic(v) ? cover_top(v->dir) : TOP_OTHER;
+	if (volume_is_automatic(v) && v->top == TOP_OTHER && was != TOP_OTHER) {
+		volume_cover(vs, &v->entry);
+		v->top = cover_top(v->dir);
+	}
+}
+
 static void
 advance_volume(struct volumes *vs, struct volume *v)
 {
 	const bool leaves = v->command != 0 && v->wish != VOLUME_MOUNT;
 
+	restore_cover(vs, v);
 	if (leaves && v->state != VOL_STOPPED &&
 	    (v->wish == VOLUME_UNMOUNT_FORCE || !volume_is_attached(v)))
 		volume_set_state(v, VOL_STOPPED);

@@ -106,6 +106,7 @@ struct volume {
 	struct job	 search;
 	char		 stale[VOLUME_TEXT];
 	bool		 hides;
+	enum cover_top	 top;		/* at the last update */
 	bool		 seen;		/* in some mount namespace */
 	bool		 undecided;	/* the worker has no device number */
 };

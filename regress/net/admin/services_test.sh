@@ -221,6 +221,17 @@ revision_body() {
 	must alpha "systemctl stop clusterd && sed -i /logs:/d $FILE && systemctl start clusterd"
 	soon alpha '! systemctl cat srv-logs.mount && touch /srv/logs/local'
 
+	# A folder with a file has a placeholder, which returns after every unmount.
+	must alpha 'mkdir /run/bare && mount --bind --make-private /srv /run/bare &&
+	    chattr -i /run/bare/data && touch /run/bare/data/old && clustershell wait fs data'
+	for unmount in 'umount /srv/data' 'umount -l /srv/data' \
+	    'clustershell mount data && systemctl stop srv-data.mount'; do
+		must alpha "$unmount"
+		soon alpha 'grep "^clusterd-cover /srv/data " /proc/mounts'
+		must alpha '! touch /srv/data/lost'
+	done
+	must alpha 'rm /run/bare/data/old && umount -l /run/bare'
+
 	must alpha "systemctl stop clusterd && echo 'lgo: typo' >>$FILE"
 	lab kill alpha
 	lab on alpha
