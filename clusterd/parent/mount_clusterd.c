@@ -95,6 +95,33 @@ write_order(const struct conf_fs *fs, const char *mount)
 	unit_end(f, name);
 }
 
+/*
+ * By default a mount inside the volume would precede local-fs.target, although
+ * the volume follows the daemon.  systemd would break that cycle by dropping
+ * any stop job.  The drop-in applies to all mount units with this prefix.
+ * A mount by hand cannot restart with the volume; its failed unit is dropped.
+ */
+static void
+write_inner_order(const char *mount)
+{
+	char name[PATH_MAX];
+	FILE *f;
+
+	snprintf(name, sizeof(name), "%.*s-.mount.d",
+	    (int)(strrchr(mount, '.') - mount), mount);
+	(void)mkdir(name, 0755);
+	(void)strlcat(name, "/clusterd.conf", sizeof(name));
+	if ((f = fopen(name, "we")) == NULL) {
+		warn("%s", name);
+		return;
+	}
+	fputs("[Unit]\nDefaultDependencies=no\n"
+	      "Before=umount.target\nConflicts=umount.target\n"
+	      "CollectMode=inactive-or-failed\n",
+	    f);
+	unit_end(f, name);
+}
+
 static void
 write_units(const struct mount_points *points, const struct conf_fs *fs)
 {
@@ -111,6 +138,7 @@ write_units(const struct mount_points *points, const struct conf_fs *fs)
 		return;
 	}
 	write_order(fs, name);
+	write_inner_order(name);
 	f = unit_begin(name, fs);
 	/*
 	 * The daemon restarts this unit when it stops.  An earlier version,

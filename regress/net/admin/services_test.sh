@@ -16,6 +16,10 @@ await_boot() {
 	soon alpha 'systemctl is-active sysinit.target'
 }
 
+is_off() {
+	! "$L" sh alpha -- true 2>/dev/null
+}
+
 install_machine() {
 	grep -q ' cgroup2 ' /proc/mounts || atf_skip "systemd needs control groups, version 2"
 	named "services-$1"
@@ -243,8 +247,30 @@ revision_body() {
 }
 revision_cleanup() { cleanup; }
 
+atf_test_case reboot cleanup
+reboot_head() { needs 600 mkfs.gfs2 make /lib/systemd/systemd; }
+reboot_body() {
+	install_machine reboot
+	atf_check "$L" harmless alpha
+	must alpha 'mkdir -p /var/log/journal && journalctl --flush &&
+	    systemctl -q enable --now clusterd && clustershell wait fs data'
+
+	# A mount inside the volume causes no ordering cycle at a shutdown.
+	must alpha 'mkdir /srv/data/inner && mount -t tmpfs inner /srv/data/inner'
+	soon alpha 'systemctl is-active srv-data-inner.mount'
+	on alpha 'systemctl --no-block --job-mode=replace-irreversibly start poweroff.target' || :
+	eventually 120 is_off || atf_fail "alpha is still on"
+	lab kill alpha
+	lab on alpha
+	await_boot
+	must alpha 'journalctl -u srv-data-inner.mount | grep Unmounted &&
+	    ! journalctl | grep "ordering cycle"'
+}
+reboot_cleanup() { cleanup; }
+
 atf_init_test_cases() {
 	atf_add_test_case follow
 	atf_add_test_case transaction
 	atf_add_test_case revision
+	atf_add_test_case reboot
 }
