@@ -258,6 +258,15 @@ reboot_body() {
 	# A mount inside the volume causes no ordering cycle at a shutdown.
 	must alpha 'mkdir /srv/data/inner && mount -t tmpfs inner /srv/data/inner'
 	soon alpha 'systemctl is-active srv-data-inner.mount'
+	# For the next boot: entries of fstab and a job that need the volume, which is missing.
+	printf '%s\n' '/srv/data/www /var/www none bind,_netdev 0 0' \
+	    '/srv/data/www /var/local none bind' 'tmp /srv/data/tmp tmpfs' >"$D/fstab"
+	printf '%s\n' '#!/bin/sh' 'exec sleep 999' >"$D/job"
+	add_unit job.conf RequiresMountsFor=/srv/data
+	must alpha "mkdir /srv/data/www && touch /srv/data/www/page && cp $D/fstab /etc &&
+	    install -D $D/job /etc/cluster/jobs/db && systemctl -q --no-reload enable clusterd-job@db &&
+	    install -Dm 644 -t /etc/systemd/system/clusterd-job@db.service.d $D/units/job.conf &&
+	    sed -i s,/volume,/missing, $FILE"
 	on alpha 'systemctl --no-block --job-mode=replace-irreversibly start poweroff.target' || :
 	eventually 120 is_off || atf_fail "alpha is still on"
 	lab kill alpha
@@ -265,6 +274,15 @@ reboot_body() {
 	await_boot
 	must alpha 'journalctl -u srv-data-inner.mount | grep Unmounted &&
 	    ! journalctl | grep "ordering cycle"'
+
+	soon alpha 'systemctl is-active multi-user.target && test ! -e /run/nologin'
+	must alpha "! findmnt /var/www && ln -s volume $D/missing"
+	for step in : 'systemctl restart clusterd'; do
+		must alpha "$step"
+		soon alpha 'test -e /var/www/page && test -e /var/local/page && findmnt /srv/data/tmp &&
+		    clustershell jobs | grep "db .*alpha"'
+	done
+	must alpha '! systemctl show -p RequiredBy var-www.mount var-local.mount | grep target'
 }
 reboot_cleanup() { cleanup; }
 
