@@ -50,6 +50,8 @@ BuildRequires:	pkgconfig(libcmap)
 BuildRequires:	pkgconfig(libquorum)
 %endif
 
+Requires:	findutils
+Requires:	gawk
 Requires:	util-linux
 Requires(post):	/usr/bin/systemd-sysusers
 Requires(post):	/usr/bin/systemd-tmpfiles

@@ -10,6 +10,7 @@
 
 #include "host/volume_id.h"
 #include "ipc/proto.h"
+#include "volume_unit.h"
 #include "volumes_internal.h"
 
 struct report {
@@ -222,6 +223,7 @@ volumes_report(struct volumes *vs)
 {
 	struct report r = { .rows = 0 };
 	const struct dead_mount *d;
+	char units[VOLUME_TEXT];
 	struct volume *v;
 
 	if (!vs->serving)
@@ -242,6 +244,9 @@ volumes_report(struct volumes *vs)
 		if (v->disk_failed != 0 && v->state != VOL_FAILED &&
 		    clock_boot_us() - v->disk_failed < VOLUME_HOUR_US)
 			add_row(&r, "remounted", v->fs, v->dir, "", "");
+		if (vs->units &&
+		    unit_list_refused(v->dir, units, sizeof(units)))
+			add_row(&r, "units", v->fs, v->dir, units, "");
 	}
 	if (!wbuf_equal(&r.w, &vs->reported))
 		supervise_send(vs->engine, M_VOLUME_FAULTS, r.w.data, r.w.len,

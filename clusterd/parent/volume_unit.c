@@ -9,6 +9,7 @@
  * Job mode "fail" keeps our requests from cancelling any stop.
  */
 
+#include <sys/stat.h>
 #include <sys/wait.h>
 
 #include <ctype.h>
@@ -18,12 +19,14 @@
 #include <unistd.h>
 
 #include "cover.h"
+#include "privsep/clusterd.h"
 #include "volume_unit.h"
 
 /* Programs get errors for up to this time before the mount has exited. */
-#define ERRORS_US UINT64_C(10000000)
-#define POLL_US	  100000
-#define DAEMON	  "clusterd.service"
+#define ERRORS_US  UINT64_C(10000000)
+#define POLL_US	   100000
+#define REFUSALS_S 3600
+#define DAEMON	   "clusterd.service"
 
 #define SYSTEMCTL(...)                                                         \
 	run_systemctl((const char *[]){ "systemctl", __VA_ARGS__, NULL })
@@ -138,10 +141,48 @@ has_met_job(void)
 	return has_output(" is destructive");
 }
 
+/* Gives the path of the file of refusals; true if that file is recent. */
+static bool
+find_refusals(const char *unit, char path[PATH_MAX])
+{
+	struct stat st;
+
+	snprintf(path, PATH_MAX, RUN_DIR "/refused.%s", unit);
+	return stat(path, &st) == 0 && time(NULL) - st.st_mtime < REFUSALS_S;
+}
+
+/* A file, because the next daemon may have to report the refusal. */
+static void
+record_refusal(const char *unit, const char *name)
+{
+	char path[PATH_MAX];
+	FILE *f = fopen(path, find_refusals(unit, path) ? "ae" : "we");
+
+	if (f != NULL) {
+		fprintf(f, "%s%s", ftell(f) > 0 ? " " : "", name);
+		(void)fclose(f);
+	}
+}
+
+bool
+unit_list_refused(const char *dir, char *text, int size)
+{
+	char unit[UNIT_MAX], path[PATH_MAX];
+	bool found;
+	FILE *f;
+
+	if (!unit_name(dir, unit) || !find_refusals(unit, path) ||
+	    (f = fopen(path, "re")) == NULL)
+		return false;
+	found = fgets(text, size, f) != NULL;
+	(void)fclose(f);
+	return found;
+}
+
 /*
  * Starts the dependents that have exited by themselves since that time, or with
  * since 0 those that run.  The latter changes nothing, but finds the units that
- * make systemd refuse a restart.  A refused unit is stopped.
+ * make systemd refuse a restart.  A refused unit is stopped and recorded.
  */
 static void
 start_dependents(const char *unit, uint64_t since)
@@ -174,6 +215,7 @@ start_dependents(const char *unit, uint64_t since)
 		if (!starts || QUEUE("start", name) || has_met_job())
 			continue;
 		(void)SYSTEMCTL("--no-block", "stop", "--", name);
+		record_refusal(unit, name);
 	}
 }
 

@@ -82,6 +82,7 @@ void	 fs_missing(struct health *);
 void	 fs_peer_missing(struct health *);
 void	 fs_unmounted(struct health *);
 void	 fs_remounted(struct health *);
+void	 fs_units(struct health *);
 void	 fs_options(struct health *);
 void	 fs_stale(struct health *);
 void	 fs_silent(struct health *);

@@ -159,6 +159,14 @@ fs_remounted(struct health *h)
 }
 
 void
+fs_units(struct health *h)
+{
+	report_faults(h, "units",
+	    "has units that systemd refused to start again",
+	    "systemctl start prints the cause for each unit");
+}
+
+void
 fs_options(struct health *h)
 {
 	report_faults(h, "options", "is mounted without its configured options",

@@ -316,6 +316,12 @@ static const struct condition table[] = {
 	    { "The disk has refused a write, or has failed a read in the "
 	      "middle of a change." },
 	    { "Check the kernel log and the storage." } },
+	{ "FS_UNITS", SEV_WARNING, fs_units,
+	    "Within the last hour, units have stopped with a volume, and "
+	    "systemd has refused to start them with it.",
+	    { "The unit, or a unit that it requires, is missing or masked." },
+	    { "Type \"systemctl start UNIT\", which prints the cause. Correct "
+	      "the unit, and start it." } },
 	{ "FS_STALE", SEV_WARNING, fs_stale,
 	    "Programs have files or directories of a mount that has ended. "
 	    "They get ENOTCONN, although the volume is mounted again.",

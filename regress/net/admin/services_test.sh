@@ -207,6 +207,7 @@ transaction_body() {
 	    systemctl daemon-reload && : >/run/go && systemctl restart clusterd"
 	all_have_returned
 	must alpha "! systemctl is-active '$broken' early && wc -l </srv/data/saved | grep -x 3"
+	reports alpha 'FS_UNITS.*again: bro.*ken.service; next'
 }
 transaction_cleanup() { cleanup; }
 
