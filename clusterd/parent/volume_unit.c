@@ -220,6 +220,31 @@ start_dependents(const char *unit, uint64_t since)
 }
 
 /*
+ * Our stop job also stops the running units that require the daemon, although
+ * no operator has stopped them.  clusterd.service starts the units in this file.
+ */
+static void
+record_requirers(void)
+{
+	static char list[sizeof(output)];
+	FILE *f;
+
+	(void)strlcpy(list, " ", sizeof(list));
+	if (SYSTEMCTL("show", "-pRequiredBy", DAEMON))
+		add_units(list, sizeof(list), "\nRequiredBy=");
+	for (char *rest = list, *name; (name = strsep(&rest, " ")) != NULL;) {
+		if (name[0] == '\0' ||
+		    !SYSTEMCTL("show", "-pActiveState,Job", "--", name) ||
+		    !has_output("\nActiveState=activ") ||
+		    get_number("\nJob=") != 0 ||
+		    (f = fopen(RUN_DIR "/stopped-units", "ae")) == NULL)
+			continue;
+		fprintf(f, "%s%c", name, '\0');
+		(void)fclose(f);
+	}
+}
+
+/*
  * A dependent's Wants= would start a daemon that ends without a stop job.  But
  * the job would override Restart=, which must apply to a daemon that has died.
  */
@@ -228,8 +253,10 @@ keep_daemon_stopped(bool in_daemon)
 {
 	if (SYSTEMCTL("show", "-pActiveState,Restart", DAEMON) &&
 	    has_output("\nActiveState=deactivating") &&
-	    (in_daemon || has_output("\nRestart=no\n")))
+	    (in_daemon || has_output("\nRestart=no\n"))) {
+		record_requirers();
 		(void)QUEUE("stop", DAEMON);
+	}
 }
 
 /* Also succeeds if another program has unmounted the volume meanwhile. */

@@ -164,6 +164,7 @@ transaction_body() {
 	add_unit long.service $data '[Service]' Type=oneshot "$run"
 	add_unit early.service $data Before=slow.service '[Service]' "$run"
 	add_unit "$broken" $data Requires=gone.service '[Service]' "$run"
+	add_unit bound.service $data Requires=clusterd.service '[Service]' "$run"
 	add_unit base.service '[Service]' "$run"
 	add_unit gone.service '[Service]' "$run"
 	must alpha "truncate -s 64M $D/logs && mkfs.gfs -qO --alone -J 8 -j 1 -t demo:logs $D/logs &&
@@ -183,13 +184,14 @@ transaction_body() {
 	    systemctl is-active long | grep activating'
 
 	# The daemon's unit does not wait for the services of a killed daemon.
-	must alpha 'pkill -KILL -F /run/clusterd/clusterd.pid'
+	must alpha 'systemctl start bound && pkill -KILL -F /run/clusterd/clusterd.pid'
 	await_stop
 	soon alpha 'systemctl is-failed clusterd'
 	must alpha '! journalctl -u clusterd | grep "timed out"'
 	finish_stop
 	must alpha 'systemctl start clusterd'
 	all_have_returned
+	soon alpha 'systemctl is-active bound'
 
 	# An operator's stop that waits in the queue stays in force, and so does the daemon's.
 	must alpha 'systemctl start early && systemctl --no-block stop slow early'
@@ -201,6 +203,7 @@ transaction_body() {
 	must alpha '! systemctl list-jobs | grep -E "clusterd.service|early|slow" &&
 	    systemctl start clusterd slow'
 	all_have_returned
+	soon alpha 'systemctl is-active bound'
 
 	# A unit that has lost a requirement stays stopped, and the others return.
 	must alpha "systemctl start '$broken' && rm /etc/systemd/system/gone.service &&
