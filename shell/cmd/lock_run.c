@@ -24,6 +24,11 @@
  *     SIGKILL.  A failure of clusterd shortens that time.
  * lock_run.6  The probe (lock_signal.c) starts between the fork and the exec of
  *     the command, so it gets no signal that the command has missed.
+ * lock_run.7  A movable job is ended when its command fails.  A SIGTERM to the
+ *     whole process group may have caused the failure, and must not be sent
+ *     twice.  So the guardian sends SIGRTMIN to the shell, which returns it
+ *     after all earlier signals.  The grace time runs even if the shell is
+ *     stopped.
  */
 
 #include <sys/prctl.h>
@@ -61,6 +66,8 @@ struct guardian {
 	sigset_t direct;    /* received, and not forwarded by the shell yet */
 	int64_t hold_until;
 	int64_t kill_at; /* -1: the job is not being ended */
+	bool terminated; /* SIGTERM was sent */
+	bool failed;	 /* lock_run.7 */
 };
 
 static int
@@ -125,8 +132,14 @@ reap_children(struct guardian *g)
 			continue;
 		g->status = exit_code(status);
 		g->command = 0;
-		if (g->job->signal_main && g->kill_at != -1)
+		if (g->job->signal_main && g->terminated)
 			terminate_descendants(NO_GROUP);
+		if (!g->job->movable || g->status == 0 || g->terminated)
+			continue;
+		g->failed = true;
+		g->kill_at = cl_now_ms() + g->job->grace_ms;
+		if (getppid() == g->shell)
+			(void)kill(g->shell, SIGRTMIN);
 	}
 	return pid == 0;
 }
@@ -136,11 +149,11 @@ static void
 end_job(struct guardian *g, int64_t grace_ms, pid_t signalled)
 {
 	int64_t deadline = cl_now_ms() + grace_ms;
-	bool begun = g->kill_at != -1;
 
-	g->kill_at = begun ? MIN(g->kill_at, deadline) : deadline;
-	if (begun)
+	g->kill_at = g->kill_at != -1 ? MIN(g->kill_at, deadline) : deadline;
+	if (g->terminated)
 		return;
+	g->terminated = true;
 	if (!g->job->signal_main || g->command == 0)
 		terminate_descendants(signalled);
 	else
@@ -169,6 +182,11 @@ take_signal(struct guardian *g)
 		sigaddset(&g->direct, sig);
 		return;
 	}
+	if (sig == SIGRTMIN) { /* lock_run.7 */
+		end_job(g, g->job->grace_ms, NO_GROUP);
+		return;
+	}
+	g->failed &= sig != SIGTERM;
 	if (si.ssi_int < 0)
 		signalled =
 		    sigismember(&g->direct, sig) ? ALL_GROUPS : g->group;
@@ -220,7 +238,8 @@ await_descendants(struct guardian *g)
 		}
 		reaper_end_children();
 		if (job->error == 0)
-			g->status = shell_error(job->sh, EX_SIGNAL + SIGKILL,
+			g->status = shell_error(job->sh,
+			    g->failed ? g->status : EX_SIGNAL + SIGKILL,
 			    "E_FAILED",
 			    "lock %s: the job was killed, because it did not end "
 			    "within %lld ms of SIGTERM; --grace sets that time",
@@ -305,12 +324,13 @@ await_guardian(const struct guardian *g, pid_t guardian, const sigset_t *set)
 	close(g->gate[0]);
 	while (waitpid(guardian, &status, WNOHANG) == 0) {
 		if (sigwaitinfo(set, &si) == -1 || si.si_signo == SIGCHLD ||
-		    si.si_signo == SIGRTMIN)
+		    (si.si_signo == SIGRTMIN && si.si_pid != guardian))
 			continue;
 		interrupted |= si.si_signo == SIGINT;
-		value.sival_int = probe_has_signal(&probe, si.si_signo) ?
-		    -si.si_signo :
-		    si.si_signo;
+		value.sival_int = si.si_signo;
+		if (si.si_signo != SIGRTMIN &&
+		    probe_has_signal(&probe, si.si_signo))
+			value.sival_int = -si.si_signo;
 		(void)sigqueue(guardian, SIGRTMIN, value);
 	}
 	probe_stop(&probe);

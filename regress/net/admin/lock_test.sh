@@ -330,6 +330,87 @@ own_session_cleanup() {
 	ended
 }
 
+atf_test_case failed_command cleanup
+failed_command_head() {
+	atf_set descr "a movable job's descendants are ended if its command fails, before the unlock"
+	head
+}
+failed_command_body() {
+	setup 2
+	# The child records each SIGTERM, and exits only when the file "end" exists.
+	cat >child <<-'END'
+		for fd in {3..30}; do eval "exec $fd>&-"; done
+		exec 9>alive
+		flock 9
+		trap 'echo term >>signals' TERM
+		trap 'echo usr2 >>signals' USR2
+		echo $$ >stray
+		while [ ! -e end ]; do sleep 0.05; done
+	END
+	for options in '' --signal-main; do
+		leave_child "--movable --grace 1h $options" setsid
+		follows
+		kill -9 "$(cat command)"
+		eventually 30 test -s signals || atf_fail "the child got no SIGTERM"
+		is_held
+		touch end
+		ends $successor 0
+		ends $shell 137
+	done
+
+	# A child that does not exit is killed, even while the shell is stopped.
+	leave_child '--movable --grace 100ms' setsid
+	follows
+	kill -STOP $shell
+	echo 3 >status
+	eventually 30 is_dead "$(cat stray)" || atf_fail "the child survives"
+	kill -CONT $shell
+	ends $successor 0
+	ends $shell 3
+
+	# The group's SIGTERM kills the command, and reaches the child only once.
+	leave_child '--movable --grace 1h' ''
+	kill -STOP $shell
+	kill -TERM -$shell
+	eventually 30 test -s signals || atf_fail "the child got no SIGTERM"
+	gone "$(cat command)"
+	kill -CONT $shell
+	pass_usr2 2 'term usr2'
+	pass_usr2 3 'term usr2 usr2'
+	touch end
+	ends $shell 143
+
+	# After status 0, and without --movable, the child runs on.
+	for pair in 0:--movable 3:; do
+		leave_child "${pair#*:} --grace 0" setsid
+		echo "${pair%:*}" >status
+		gone "$(cat command)"
+		pass_usr2 1 usr2
+		is_held
+		touch end
+		ends $shell "${pair%:*}"
+	done
+}
+failed_command_cleanup() { ended; }
+
+# leave_child OPTIONS PREFIX: the command exits with the number in the file "status".
+leave_child() {
+	rm -f stray end signals status
+	# shellcheck disable=SC2086
+	setsid $S1 lock $1 job -- sh -c 'echo $$ >command; $0 bash child &
+	    until [ -s status ] || [ -e end ]; do sleep 0.05; done; exit $(cat status)' \
+	    "${2:-env}" 2>errors &
+	shell=$!
+	eventually 30 test -s stray || atf_fail "the job does not start"
+}
+
+# pass_usr2 COUNT SIGNALS: SIGUSR2 follows any SIGTERM through the shell and the keeper.
+pass_usr2() {
+	kill -USR2 $shell
+	eventually 30 sh -c "[ \$(wc -l <signals) -ge $1 ]" || atf_fail "the child got no SIGUSR2"
+	atf_check -o inline:"$2\n" xargs -a signals
+}
+
 atf_test_case earlier_daemon cleanup
 earlier_daemon_head() {
 	atf_set descr "the first release serves locks, and refuses what is new with a reason"
@@ -361,5 +442,6 @@ atf_init_test_cases() {
 	atf_add_test_case terminal
 	atf_add_test_case rights
 	atf_add_test_case own_session
+	atf_add_test_case failed_command
 	atf_add_test_case earlier_daemon
 }
