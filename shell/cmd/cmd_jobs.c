@@ -13,7 +13,9 @@ enum {
 };
 
 struct job {
-	char name[TEXT], nodes[TEXT], waiting[TEXT], lost[TEXT];
+	char resource[TEXT];
+	char name[TEXT]; /* "" if only earlier daemons have the job */
+	char nodes[TEXT], waiting[TEXT], lost[TEXT];
 	uint64_t since; /* us: of the oldest holder */
 	/* The last nodes in the two lists. */
 	const char *holder, *waiter;
@@ -25,18 +27,25 @@ struct jobs {
 	const char *node; /* that is being asked */
 };
 
+static const char *
+get_name(const struct job *j)
+{
+	return j->name[0] != '\0' ? j->name : j->resource;
+}
+
 static struct job *
-get_job(struct jobs *l, const char *name)
+get_job(struct jobs *l, const char *resource, const char *name)
 {
 	struct job *j;
 
 	for (size_t i = 0; i < l->n; i++)
-		if (strcmp(l->v[i].name, name) == 0)
+		if (strcmp(l->v[i].resource, resource) == 0 &&
+		    lock_names_match(l->v[i].name, name))
 			return &l->v[i];
 	if ((j = recallocarray(l->v, l->n, l->n + 1, sizeof(*j))) == NULL)
 		return NULL;
 	l->v = j;
-	(void)strlcpy(j[l->n].name, name, TEXT);
+	(void)strlcpy(j[l->n].resource, resource, TEXT);
 	return &j[l->n++];
 }
 
@@ -53,12 +62,15 @@ static bool
 take_lock(void *arg, const struct cl_field *f, unsigned n)
 {
 	struct jobs *l = arg;
-	struct job *j = get_job(l, field_str(f, n, "resource"));
+	const char *name = field_str(f, n, "name");
+	struct job *j = get_job(l, field_str(f, n, "resource"), name);
 	bool runs = strcmp(field_str(f, n, "granted"), "-") != 0;
 	const char **last;
 
 	if (j == NULL)
 		return false;
+	if (j->name[0] == '\0')
+		(void)strlcpy(j->name, name, TEXT);
 	last = runs ? &j->holder : &j->waiter;
 	if (*last != l->node)
 		append_word(runs ? j->nodes : j->waiting, l->node);
@@ -88,7 +100,7 @@ jobs_list_names(struct shell *sh, const char *node, char *text, size_t size)
 
 	(void)ask_jobs(sh, node, &l);
 	for (size_t i = 0; i < l.n; i++)
-		append_word(names, l.v[i].name);
+		append_word(names, get_name(&l.v[i]));
 	(void)strlcpy(text, names, size);
 	free(l.v);
 }
@@ -96,14 +108,13 @@ jobs_list_names(struct shell *sh, const char *node, char *text, size_t size)
 static int
 compare_jobs(const void *a, const void *b)
 {
-	return strcmp(((const struct job *)a)->name,
-	    ((const struct job *)b)->name);
+	return strcmp(get_name(a), get_name(b));
 }
 
 static void
 add_job_row(struct table *t, const struct job *j)
 {
-	const struct cl_field f[] = { text_field("job", j->name),
+	const struct cl_field f[] = { text_field("job", get_name(j)),
 		text_field("node", j->nodes),
 		j->holder != NULL ? number_field("since_us", j->since) :
 				    text_field("since_us", ""),

@@ -148,6 +148,7 @@ decode_lock(struct site *at, const struct cl_field *f, unsigned n)
 		strlcpy(l.call, "cl_lock", sizeof(l.call));
 		strlcpy(l.resource, field_str(f, n, "resource"),
 		    sizeof(l.resource));
+		strlcpy(l.name, field_str(f, n, "name"), sizeof(l.name));
 		take_mode(l.held, field_str(f, n, "granted"));
 		take_mode(l.wanted, field_str(f, n, "requested"));
 	} else {

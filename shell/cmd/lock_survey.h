@@ -34,6 +34,7 @@ struct site {
 struct lock {
 	struct site *site;
 	char space[72], resource[TEXT], call[8];
+	char name[TEXT];	 /* of the resource, exactly; or "" */
 	char held[8], wanted[8]; /* modes, or "" */
 	char lost[33];		 /* it waits for this node's fence, or "" */
 	uint64_t inode, start, end, pid, client, since;

@@ -47,7 +47,7 @@ is_blocker(const struct lock *h, const struct lock *w, enum cause cause)
 {
 	bool own = h->site == w->site && h->pid == w->pid;
 
-	if (!lock_same_object(h, w))
+	if (!lock_same_object(h, w) || !lock_names_match(h->name, w->name))
 		return false;
 	if (w->inode != UNKNOWN) {
 		own = own && strcmp(w->call, "fcntl") == 0;
@@ -89,10 +89,11 @@ format_object(char *text, size_t size, const struct lock *l, const char *mode,
     const char *path)
 {
 	char bytes[80] = "", file[TEXT];
+	bool job = l->name[0] != '\0' && strcmp(l->space, JOB_SPACE) == 0;
 
 	if (l->file == UNKNOWN) {
 		snprintf(text, size, "%s of lockspace %s in mode %s",
-		    l->resource, l->space, mode);
+		    job ? l->name : l->resource, l->space, mode);
 		return;
 	}
 	if (l->inode == UNKNOWN)
@@ -172,6 +173,7 @@ add_pair(struct survey *s, const struct lock *w, const struct lock *h,
 		text_field("open_in", o->open_in),
 		text_field("waits_for", w->lost),
 		text_field("waiter_open_in", w->open_in),
+		text_field("name", w->name),
 		{ .name = "holder_orphan", .type = CL_F_BOOL, .num = o->orphan }
 	};
 

@@ -305,4 +305,14 @@ void	 json_members(FILE *, const struct shell *, const char *command,
 	    const struct table *, const struct json_member *, unsigned n);
 void	 json_string(FILE *, const char *);
 
+/*
+ * Compares the field "name" of two locks with the same "resource".  An earlier
+ * daemon lacks that field.
+ */
+static inline bool
+lock_names_match(const char *a, const char *b)
+{
+	return a[0] == '\0' || b[0] == '\0' || strcmp(a, b) == 0;
+}
+
 #endif /* SHELL_H */

@@ -205,12 +205,24 @@ lockspace_name(struct show *s, uint32_t lsid)
 	return "-";
 }
 
+/* Unlike dlm_list_name(), keeps every byte; a NUL becomes \0. */
+static void
+copy_exact_name(const struct dlm_lock_info *l, char text[2 * DLM_NAME_MAX + 1])
+{
+	for (unsigned i = 0; i < l->namelen; i++) {
+		if (l->name[i] == '\0')
+			*text++ = '\\';
+		*text++ = (char)(l->name[i] == '\0' ? '0' : l->name[i]);
+	}
+	*text = '\0';
+}
+
 static void
 lock_row(struct show *s, const struct dlm_lock_info *l)
 {
 	const char *name = lockspace_name(s, l->lsid); /* sets s->ls */
 	uint16_t lost = l->deferred ? s->ls.waits_for : 0;
-	char resource[256], persistent[32] = "";
+	char resource[256], exact[2 * DLM_NAME_MAX + 1], persistent[32] = "";
 
 	if (l->orphan)
 		snprintf(persistent, sizeof(persistent), "orphan of %u",
@@ -218,6 +230,7 @@ lock_row(struct show *s, const struct dlm_lock_info *l)
 	else if (l->persistent)
 		strlcpy(persistent, "yes", sizeof(persistent));
 	dlm_list_name(l->name, l->namelen, resource, sizeof(resource));
+	copy_exact_name(l, exact);
 	ROW(s,
 	    {
 		{ "lockspace", STR(name) },
@@ -230,6 +243,7 @@ lock_row(struct show *s, const struct dlm_lock_info *l)
 		{ "lkid", NUM(l->lkid) },
 		{ "waits_for", STR(show_node_or(s->nd, lost, "")) },
 		{ "persistent", STR(persistent) },
+		{ "name", STR(exact) },
 	    });
 }
 

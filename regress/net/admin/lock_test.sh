@@ -411,6 +411,54 @@ pass_usr2() {
 	atf_check -o inline:"$2\n" xargs -a signals
 }
 
+atf_test_case names cleanup
+names_head() {
+	atf_set descr "jobs and why lock tell names apart that have the same short form"
+	head
+}
+names_body() {
+	setup 2
+	long=$(printf '\303\274%.0s' $(seq 31))
+	for name in 'Büro backup' "$long"ä ' ' 'a\x01'; do
+		hold 1 "$name"
+	done
+	for name in Büro:backup "$long"ö : "$(printf 'a\001')"; do
+		hold 2 "$name"
+	done
+	eventually 30 has_locks 1 4 || atf_fail "the jobs of n1 do not start"
+	eventually 30 has_locks 2 4 || atf_fail "the jobs of n2 do not start"
+	hold 2 'Büro backup'
+	eventually 30 has_locks 2 5 || atf_fail "no job waits"
+	ask 1 jobs '.data[] | [.job, .node, .waiting] | tojson' >listed
+	cat >expected <<-END
+		[" ","n1",null]
+		[":","n2",null]
+		["Büro backup","n1","n2"]
+		["Büro:backup","n2",null]
+		["a\u0001","n2",null]
+		["a\\\\x01","n1",null]
+		["${long}ä","n1",null]
+		["${long}ö","n2",null]
+	END
+	atf_check diff expected listed
+	atf_check -o match:'^ *a\? +n2' "$CS" -s r1/control.sock jobs
+	atf_check_equal 'Büro backup n1' "$(ask 1 'why lock' '.waits[] | "\(.name) \(.holder_node)"')"
+	atf_check -o match:'on n1 holds Büro backup of' "$CS" -s r1/control.sock why lock
+	atf_check_equal 'B\xc3\xbcro:backup' \
+	    "$(ask 1 locks '.data[] | select(.name == "Büro backup") | .resource')"
+}
+names_cleanup() { ended; }
+
+# hold NODE NAME: a job runs or waits until its daemon stops.
+hold() {
+	"$CS" -s "r$1/control.sock" lock "$2" -- sleep 600 2>>errors &
+}
+
+# has_locks NODE COUNT: that many locks, of which at least four are granted.
+has_locks() {
+	[ "$(ask "$1" locks '.data | select(map(select(.granted == "EX")) | length >= 4) | length')" = "$2" ]
+}
+
 atf_test_case earlier_daemon cleanup
 earlier_daemon_head() {
 	atf_set descr "the first release serves locks, and refuses what is new with a reason"
@@ -443,5 +491,6 @@ atf_init_test_cases() {
 	atf_add_test_case rights
 	atf_add_test_case own_session
 	atf_add_test_case failed_command
+	atf_add_test_case names
 	atf_add_test_case earlier_daemon
 }
