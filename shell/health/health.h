@@ -117,6 +117,7 @@ void	 quorum_override(struct health *);
 void	 quorum_device(struct health *);
 void	 quorum_changed(struct health *);
 void	 fence_none(struct health *);
+void	 check_job_failover(struct health *);
 void	 fence_device(struct health *);
 void	 fence_untested(struct health *);
 void	 link_down(struct health *);

@@ -4,6 +4,7 @@
 /* Health checks of quorum, peers, fencing, links, lockspaces and the key. */
 
 #include "health_check.h"
+#include "ipc/proto.h"
 #include "ipc/session_bits.h"
 
 /* A normal recovery is shorter than this. */
@@ -461,6 +462,22 @@ fence_none(struct health *h)
 		    "no fence device can switch off %s: if such a node is "
 		    "lost, recovery waits for an operator",
 		    l.text);
+}
+
+void
+check_job_failover(struct health *h)
+{
+	struct row r;
+
+	for (unsigned i = 0; row_at(h, A_LOCKSPACES, i, &r); i++)
+		if (is(&r, "lockspace", JOB_SPACE) &&
+		    str(&r, "storage_fenced")[0] != '\0')
+			health_report(h, "", 0,
+			    "add a fence level with a power switch or a watchdog",
+			    "jobs on %s will not move after a power loss, "
+			    "because a storage fence does not prove that they "
+			    "have ended",
+			    str(&r, "storage_fenced"));
 }
 
 void

@@ -472,6 +472,17 @@ static const struct condition table[] = {
 	    { "cluster.yaml(5) has \"fencing: manual\", or no device "
 	      "for these nodes." },
 	    { "Configure a fence device: see clusterd-fencing(7)." } },
+	{ "JOB_NO_FAILOVER", SEV_WARNING, check_job_failover,
+	    "A job runs or waits on a node that depends on a storage fence. If "
+	    "that node loses power or hangs, volumes recover, but its jobs "
+	    "start elsewhere only when it rejoins, or an operator confirms that "
+	    "it is off.",
+	    { "The node has no power switch, and no watchdog in a level of its "
+	      "own." },
+	    { "Add such a level after the storage fence: see "
+	      "clusterd-fencing(7).",
+		"Or, after each such failure, switch the node off by hand, "
+		"and type \"fence confirm\" with its name." } },
 	{ "FENCE_DEVICE", SEV_WARNING, fence_device,
 	    "A node cannot use a fence device. Fencing would fail, or take "
 	    "longer.",

@@ -68,6 +68,8 @@ struct unfence {
 	unsigned failed; /* times in a row */
 	uint64_t at;	 /* us: next attempt */
 	char why[128];	 /* the last failure, or "" */
+	/* The last storage agent that was recognized by its metadata. */
+	char storage_agent[CONF_PATH_LEN];
 };
 
 /* Advances to the next device that could cut us off from the disks. */
@@ -334,6 +336,8 @@ unfence_finished(struct unfence *u, uint32_t req, bool ok,
 		return;
 	u->req = 0;
 	d = &u->conf->devices[u->device];
+	if (ok && proof == FENCE_FABRIC && !conf_agent_reserves(d))
+		strlcpy(u->storage_agent, d->agent, sizeof(u->storage_agent));
 	if (!ok && is_unfence_needed(d, proof)) {
 		try_later(u, text, bus);
 		return;
@@ -396,6 +400,13 @@ uint64_t
 unfence_deadline(const struct unfence *u)
 {
 	return is_due(u) ? u->at : UINT64_MAX;
+}
+
+bool
+unfence_is_storage(const struct unfence *u, const struct conf_device *d)
+{
+	return d->driver == DRIVER_AGENT &&
+	    (conf_agent_reserves(d) || strcmp(d->agent, u->storage_agent) == 0);
 }
 
 const char *

@@ -7,6 +7,7 @@
 
 #include <stdio.h>
 
+#include "core/common/names.h"
 #include "core/fencing/plan.h"
 #include "core/node/node_internal.h"
 #include "show_row.h"
@@ -312,6 +313,54 @@ show_fence_plan(struct show *s)
 		{ "tested", NOTHING },
 		{ "text", STR(text) },
 	    });
+}
+
+/*
+ * True if the node has a storage fence, and no level that proves a machine
+ * without power to be off.  A disk fence needs the machine's answer, and a
+ * watchdog proves no more than the other devices of its level.
+ */
+static bool
+has_only_storage_fence(const struct node *nd, const struct conf_node *cn)
+{
+	bool storage = false;
+
+	for (unsigned i = 0; i < cn->nlevels; i++) {
+		const struct conf_level *l = &cn->levels[i];
+		bool watchdog = false, weaker = false;
+
+		for (unsigned k = 0; k < l->ndevices; k++) {
+			const struct conf_device *d =
+			    &nd->conf->devices[l->devices[k]];
+
+			if (unfence_is_storage(nd->unfence, d))
+				storage = weaker = true;
+			else if (d->driver == DRIVER_AGENT &&
+			    !conf_agent_permits(d))
+				return false;
+			weaker |= d->driver == DRIVER_DISK;
+			watchdog |= d->driver == DRIVER_WATCHDOG;
+		}
+		if (watchdog && !weaker)
+			return false;
+	}
+	return storage;
+}
+
+void
+show_list_storage_fenced(const struct node *nd, const struct ls_info *ls,
+    char *text, size_t size)
+{
+	uint16_t ids[LS_MEMBERS_MAX];
+	const struct conf_node *cn;
+	unsigned n = 0;
+
+	for (unsigned i = 0; i < ls->nmembers; i++) {
+		cn = conf_node(nd->conf, ls->members[i].node);
+		if (cn != NULL && has_only_storage_fence(nd, cn))
+			ids[n++] = cn->id;
+	}
+	names_list(nd->conf, ids, n, ", ", text, size);
 }
 
 /* The history. */

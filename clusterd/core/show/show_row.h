@@ -124,6 +124,9 @@ void	 show_fence_tests(struct show *);
 void	 show_fence_devices(struct show *);
 void	 show_fence_history(struct show *);
 void	 show_fence_plan(struct show *);
+/* The members whose programs would keep their locks after a loss of power. */
+void	 show_list_storage_fenced(const struct node *, const struct ls_info *,
+	    char *, size_t);
 /* show_load.c */
 void	 show_fs_load(struct show *);
 void	 show_fs_moves(struct show *);

@@ -63,6 +63,16 @@ is_held() {
 	atf_check -s exit:75 "$CS" -s r2/control.sock lock --try job -- true
 }
 
+# warns NODE CODE PATTERN: health has that condition.
+warns() {
+	ask "$1" health ".data[] | select(.code == \"$2\") | .text" | grep "$3"
+}
+
+# is_silent NODE CODE
+is_silent() {
+	[ "$(ask "$1" health "all(.data[]; .code != \"$2\" and .code != \"DAEMON_DOWN\")")" = true ]
+}
+
 # A failed case may leave the stray process, even stopped.
 ended() {
 	touch end
@@ -459,6 +469,45 @@ has_locks() {
 	[ "$(ask "$1" locks '.data | select(map(select(.granted == "EX")) | length >= 4) | length')" = "$2" ]
 }
 
+atf_test_case storage_fence cleanup
+storage_fence_head() {
+	atf_set descr "health warns while a job depends on a storage fence"
+	head
+}
+storage_fence_body() {
+	# Only the metadata shows that this agent is a storage fence.
+	cat >fence_port <<-'END'
+		#!/bin/sh
+		grep -qx action=metadata || exit 0
+		echo '<resource-agent name="fence_port"><parameters><parameter name="plug"/>
+		    </parameters><actions><action name="on" automatic="1" on_target="1"/>
+		    <action name="off"/><action name="status"/></actions></resource-agent>'
+	END
+	chmod 755 fence_port
+	conf 2 | sed '/^fencing/d' - >c.yaml
+	cat >>c.yaml <<-END
+		fencing:
+		  test_interval: 0s
+		  devices:
+		    port: {agent: $PWD/fence_port, targets: {n1: {}, n2: {}}}
+		  levels: {n1: [[port]], n2: [[port]]}
+	END
+	(umask 077; command head -c 32 /dev/urandom >key)
+	start 1
+	start 2
+	members 1 2
+	seen 2 'device port has unfenced it'
+	is_silent 2 JOB_NO_FAILOVER || atf_fail "health warns without a job"
+	$S1 lock --movable job -- sh -c 'until [ -e end ]; do sleep 0.05; done' &
+	for node in 1 2; do
+		eventually 30 warns $node JOB_NO_FAILOVER '^jobs on n1 will not move' ||
+		    atf_fail "n$node does not warn"
+	done
+	touch end
+	eventually 30 is_silent 2 JOB_NO_FAILOVER || atf_fail "the warning outlasts the job"
+}
+storage_fence_cleanup() { ended; }
+
 atf_test_case earlier_daemon cleanup
 earlier_daemon_head() {
 	atf_set descr "the first release serves locks, and refuses what is new with a reason"
@@ -492,5 +541,6 @@ atf_init_test_cases() {
 	atf_add_test_case own_session
 	atf_add_test_case failed_command
 	atf_add_test_case names
+	atf_add_test_case storage_fence
 	atf_add_test_case earlier_daemon
 }

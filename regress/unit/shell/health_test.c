@@ -63,7 +63,8 @@ static const char *const healthy_rows[A_MAX] = {
 	[A_FENCE] = "node=beta|state=done|attempt=1|lost_us=9000000",
 	[A_DEVICES] =
 	    "device=power|targets=alpha beta|tested_by=2|failed=|proof_us=9",
-	[A_LOCKSPACES] = "lockspace=data|joined=1|state=running|since_us=99",
+	[A_LOCKSPACES] =
+	    "lockspace=data|joined=1|state=running|since_us=99|storage_fenced=beta",
 	[A_KEY] = "node=alpha|step=steady|failed=",
 	[A_FS] = "fs=data|mount=/srv/data|device=/dev/sdb|disk_silent_us=0",
 };
@@ -214,6 +215,10 @@ static const struct {
 	    { { A_DEVICES,
 		"device=power|targets=alpha|tested_by=2|proof_us=1" } },
 	    "switch off beta", "man clusterd-fencing", 0 },
+	{ "JOB_NO_FAILOVER", BETA,
+	    { { A_LOCKSPACES,
+		"lockspace=clustershell:lock|storage_fenced=beta" } },
+	    "jobs on beta will not move", "watchdog", 0 },
 	{ "FENCE_DEVICE", BETA,
 	    { { A_DEVICES, DEVICE "alpha: login refused|proof_us=1" } },
 	    "power cannot be used by alpha: login refused", "fence test power",
