@@ -76,6 +76,13 @@ groups:
     annotations:
       summary: "{{ $labels.peer }} was silent for more than half the time after which it is lost"
       description: "Find what stops it, or choose a slower membership.detect: cluster.yaml(5)"
+  - alert: ClusterdJobFailing
+    expr: clusterd_health{code="JOB_FAILING"} == 1
+    for: 1m
+    labels: {severity: critical}
+    annotations:
+      summary: "A job fails repeatedly on {{ $labels.instance }}"
+      description: "See which job, and its last status: clustershell health"
   - alert: ClusterdVolumeSpace
     expr: clusterd_fs_free_bytes / clusterd_fs_size_bytes < 0.05
     for: 10m

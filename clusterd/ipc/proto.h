@@ -279,6 +279,7 @@ enum msg_type {
 				                                  [root] */
 	M_JOB,			/* u32 ms of grace; u8 movable: before M_LS_JOIN; the
 				   answer comes when the job has to end */
+	M_JOB_FAILED,		/* str name; u8 exit status */
 
 	/* engine -> client */
 	M_WELCOME = 2000,	/* u32 version; u16 node; str cluster; u8 rights;

@@ -24,6 +24,7 @@ list_healthy() {
 	fence_device_tested_nodes device="power" 3+0
 	fence_device_usable_nodes device="power" 3+0
 	lockspaces_blocked - 0+0
+	health code="JOB_FAILING" 0+0
 	fs_size_bytes fs="data" 1000+0
 	fs_free_bytes fs="data" 60+0
 	fs_blocked_seconds fs="data" 50+0
@@ -49,6 +50,7 @@ list_faults() {
 	LinkImpaired link_rtt_seconds 0.1+0
 	FenceDevice fence_device_usable_nodes 2+0
 	NearMiss member_silence_seconds 0.4+0.001
+	JobFailing health 1+0
 	VolumeSpace fs_free_bytes 40+0
 	VolumeBlocked fs_blocked_seconds 70+0
 	SlowDisk fs_disk_request_seconds_total 0+60

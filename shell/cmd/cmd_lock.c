@@ -280,6 +280,30 @@ connect_job(struct shell *sh)
 	    (unsigned)getuid());
 }
 
+/*
+ * For `health`.  The job's own connection has no rights left.  An earlier
+ * daemon refuses the request.
+ */
+static void
+report_failure(const struct lock_job *job, int status)
+{
+	int64_t deadline = cl_now_ms() + ANSWER_MS;
+	static bool came;
+	struct wbuf w;
+	int error;
+
+	cl_close(job->sh->cl);
+	job->sh->cl = NULL;
+	if (connect_job(job->sh) != EX_DONE)
+		return;
+	wbuf_init(&w, CL_NAME_MAX + 8);
+	wbuf_str(&w, job->name);
+	wbuf_u8(&w, (uint8_t)status);
+	error = cl_ask(job->sh->cl, M_JOB_FAILED, &w, note_answer, &came);
+	while (error == 0 && !came)
+		error = dispatch_once(job->sh->cl, deadline);
+}
+
 /* Returns the exit code, or -1 if a service has to try again later. */
 static int
 try_job(struct lock_job *job)
@@ -300,6 +324,9 @@ try_job(struct lock_job *job)
 		show_state(job, "running on this node", "");
 		ex = lock_run(job);
 		show_state(job, "ended on this node", "");
+		/* A job from cron or a terminal has no NOTIFY_SOCKET. */
+		if (job->failed && getenv("NOTIFY_SOCKET") != NULL)
+			report_failure(job, ex);
 		return ex;
 	}
 	if (!persists || (!job->must_end && job->error != ENOTCONN))

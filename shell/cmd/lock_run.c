@@ -311,13 +311,14 @@ die_of_interrupt(void)
 static int
 await_guardian(const struct guardian *g, pid_t guardian, const sigset_t *set)
 {
-	const struct lock_job *job = g->job;
+	struct lock_job *job = g->job;
 	struct group_probe probe;
-	bool interrupted = false;
+	sigset_t seen, pending;
 	union sigval value;
 	siginfo_t si;
 	int status = 0;
 
+	sigemptyset(&seen);
 	close(g->gate[1]);
 	(void)!read(g->gate[0], &status, 1);
 	probe_start(&probe, job);
@@ -326,7 +327,7 @@ await_guardian(const struct guardian *g, pid_t guardian, const sigset_t *set)
 		if (sigwaitinfo(set, &si) == -1 || si.si_signo == SIGCHLD ||
 		    (si.si_signo == SIGRTMIN && si.si_pid != guardian))
 			continue;
-		interrupted |= si.si_signo == SIGINT;
+		sigaddset(&seen, si.si_signo);
 		value.sival_int = si.si_signo;
 		if (si.si_signo != SIGRTMIN &&
 		    probe_has_signal(&probe, si.si_signo))
@@ -334,6 +335,10 @@ await_guardian(const struct guardian *g, pid_t guardian, const sigset_t *set)
 		(void)sigqueue(guardian, SIGRTMIN, value);
 	}
 	probe_stop(&probe);
+	(void)sigpending(&pending);
+	(void)sigorset(&seen, &seen, &pending);
+	job->failed = !sigismember(&seen, SIGTERM) &&
+	    (sigismember(&seen, SIGRTMIN) || WIFSIGNALED(status));
 	if (WIFSIGNALED(status)) {
 		reaper_end_children(); /* lock_run.1 */
 		return shell_error(job->sh, exit_code(status), "E_FAILED",
@@ -341,7 +346,8 @@ await_guardian(const struct guardian *g, pid_t guardian, const sigset_t *set)
 		    "kept its lock got signal %d",
 		    job->name, WTERMSIG(status));
 	}
-	if (interrupted && exit_code(status) == EX_SIGNAL + SIGINT)
+	if (sigismember(&seen, SIGINT) &&
+	    exit_code(status) == EX_SIGNAL + SIGINT)
 		die_of_interrupt();
 	return exit_code(status);
 }

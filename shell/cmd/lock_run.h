@@ -19,6 +19,7 @@ struct lock_job {
 	int64_t		 hurry_ms;	/* ... and after a failure */
 	bool		 movable, signal_main;
 	bool		 must_end;	/* at a standby or a stop of clusterd */
+	bool		 failed;	/* movable, and not stopped */
 	struct cl_lockspace *space;
 	struct cl_lock	*lock;		/* NULL: not asked for, or gone */
 	bool		 joined, granted;

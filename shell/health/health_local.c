@@ -277,6 +277,20 @@ check_limits(struct health *h)
 }
 
 void
+check_job_failures(struct health *h)
+{
+	struct row r;
+
+	for (unsigned i = 0; row_at(h, A_JOB_FAILURES, i, &r); i++)
+		health_report(h, str(&r, "job"), num(&r, "since_us"),
+		    "journalctl -u 'clusterd-job@*'",
+		    "job %s has failed %llu times on this node, last with "
+		    "status %llu",
+		    str(&r, "job"), (unsigned long long)num(&r, "failures"),
+		    (unsigned long long)num(&r, "status"));
+}
+
+void
 gateway_down(struct health *h)
 {
 	struct row g;

@@ -235,6 +235,18 @@ static const struct condition table[] = {
 		"Removed files are still open on some node." },
 	    { "Remove files, or enlarge the disk and run \"gfs grow "
 	      "MOUNT\"." } },
+	{ "JOB_FAILING", SEV_ERROR, check_job_failures,
+	    "A job that systemd keeps running has failed on this node at least "
+	    "three times, at intervals of at most 15 minutes. The condition "
+	    "ends 15 seconds after the job is stopped, or has not failed for "
+	    "twice its last interval.",
+	    { "The job's program has a wrong configuration, or lacks a file.",
+		"Status 126 or 127: the program cannot be started.",
+		"A status above 128: the signal of that number less 128 has "
+		"killed the program." },
+	    { "Read the job's log, and fix the cause; systemd keeps retrying.",
+		"Or stop the job on all nodes: systemctl stop "
+		"clusterd-job@NAME." } },
 	{ "GATEWAY_DOWN", SEV_ERROR, gateway_down,
 	    "cluster.yaml(5) has \"serve: corosync\", but pacemaker and other "
 	    "clients of corosync cannot connect on this node.",

@@ -61,6 +61,7 @@ struct client_layer {
 	const char *retired;  /* why no program is served; NULL: they are */
 	uint16_t unfenceable; /* see client_get_unfenceable() */
 	uint64_t unfenceable_until;
+	struct job_failure failures[JOB_FAILURES_MAX];
 };
 
 static int
@@ -110,6 +111,7 @@ static const struct {
 	{ M_CONVERT, RIGHT_USE },
 	{ M_UNLOCK, RIGHT_USE | RIGHT_JOBS },
 	{ M_CANCEL, RIGHT_USE },
+	{ M_JOB_FAILED, RIGHT_USE | RIGHT_JOBS },
 	{ M_PLOCK, RIGHT_USE },
 	{ M_PLOCK_CANCEL, RIGHT_USE },
 	{ M_MOUNT, RIGHT_ROOT },
@@ -815,6 +817,8 @@ client_note(struct client_layer *cl, const struct note *note, struct bus *bus)
 			mount_troubles(cl, note, bus);
 		else if (note->msgtype == M_MOUNT_LOAD)
 			mount_load(cl, note, bus);
+		else if (note->msgtype == M_JOB_FAILED)
+			job_failures_add(cl->failures, note, bus);
 		else if (note->msgtype == M_WATCH_VIEWS && c != NULL) {
 			c->watches = true;
 			/* It waits like the others for what becomes of it. */
@@ -888,6 +892,12 @@ uint16_t
 client_get_unfenceable(const struct client_layer *cl, uint64_t now)
 {
 	return now < cl->unfenceable_until ? cl->unfenceable : 0;
+}
+
+const struct job_failure *
+client_get_job_failures(const struct client_layer *cl)
+{
+	return cl->failures;
 }
 
 unsigned

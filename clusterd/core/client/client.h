@@ -13,6 +13,7 @@
 #include "core/common/node_remap.h"
 #include "core/view/member.h"
 #include "ipc/fs_load.h"
+#include "job_failures.h"
 #include "mount_faults.h"
 
 #define CLIENTS_MAX	1024
@@ -88,6 +89,9 @@ bool	 client_fault(const struct client_layer *, size_t i, uint64_t now,
 
 /* A node without a fence device whose fence clusterd-kdlm keeps requesting, or 0. */
 uint16_t client_get_unfenceable(const struct client_layer *, uint64_t now);
+
+/* JOB_FAILURES_MAX records; unused ones are zeroed. */
+const struct job_failure *client_get_job_failures(const struct client_layer *);
 
 unsigned client_count(const struct client_layer *);
 

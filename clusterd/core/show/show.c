@@ -40,6 +40,7 @@ static const struct {
 	{ "locks", NULL, show_locks, false },
 	{ "locks-waiting", NULL, show_locks_waiting, false },
 	{ "locks-on", NULL, show_locks_on, false },
+	{ "job-failures", show_job_failures, NULL, false },
 	{ "plocks", NULL, show_plocks, false },
 	{ "plocks-wanted", NULL, show_plocks_wanted, false },
 	{ "fs", NULL, show_fs, true },

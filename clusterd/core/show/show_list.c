@@ -301,6 +301,41 @@ show_locks_on(struct show *s)
 	return true;
 }
 
+/* Does the job run or wait on this node? */
+static bool
+has_job_lock(struct show *s, const char *name)
+{
+	struct dlm_cursor place = { .lsid = 0 };
+	struct dlm_lock_info l;
+
+	while (dlm_list_next(s->nd->dlm, &place, &l))
+		if (strcmp(lockspace_name(s, l.lsid), JOB_SPACE) != 0)
+			place.id = UINT64_MAX - 1; /* skip this lockspace */
+		else if (l.namelen == strlen(name) &&
+		    memcmp(l.name, name, l.namelen) == 0)
+			return true;
+	return false;
+}
+
+/* A job that has not asked for its lock again was stopped, and is left out. */
+void
+show_job_failures(struct show *s)
+{
+	const struct job_failure *f = client_get_job_failures(s->nd->client);
+
+	for (unsigned i = 0; i < JOB_FAILURES_MAX; i++, f++)
+		if (s->nd->now < f->until &&
+		    (s->nd->now < f->last + JOB_RESTART_US ||
+			has_job_lock(s, f->name)))
+			ROW(s,
+			    {
+				{ "job", STR(f->name) },
+				{ "failures", NUM(f->count) },
+				{ "status", NUM(f->status) },
+				{ "since_us", NUM(ago(s, f->first)) },
+			    });
+}
+
 /* Lists file locks.  Files that another node owns are known only there. */
 static bool
 next_plock(struct show *s, bool only_wanted)

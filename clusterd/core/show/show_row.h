@@ -154,6 +154,7 @@ bool	 show_lockspaces(struct show *);
 bool	 show_locks(struct show *);
 bool	 show_locks_waiting(struct show *);
 bool	 show_locks_on(struct show *);
+void	 show_job_failures(struct show *);
 bool	 show_plocks(struct show *);
 bool	 show_plocks_wanted(struct show *);
 bool	 show_fs(struct show *);

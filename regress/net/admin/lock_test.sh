@@ -508,6 +508,42 @@ storage_fence_body() {
 }
 storage_fence_cleanup() { ended; }
 
+atf_test_case failing cleanup
+failing_head() {
+	atf_set descr "health names a service that fails repeatedly, and no other job"
+	head
+}
+# shellcheck disable=SC2086
+failing_body() {
+	setup 1
+	unset NOTIFY_SOCKET
+	unit="env NOTIFY_SOCKET=none"
+	for status in 1 2 69; do
+		atf_check -s exit:1 $S1 lock --movable cron -- false
+		atf_check $unit $S1 lock --movable works -- true
+		atf_check -s exit:143 $unit $S1 lock --movable stopped -- \
+		    sh -c 'kill $(ps -o ppid= $PPID); exec sleep 600'
+		atf_check -s exit:143 $unit setsid -w $S1 lock --movable stopped -- sh -c 'kill 0'
+		is_silent 1 JOB_FAILING || atf_fail "health warns before the third failure"
+		atf_check -s exit:$status $unit $S1 lock --movable web -- sh -c "exit $status"
+	done
+	# A slow machine may miss the condition, so the job goes on failing, as under systemd.
+	eventually 30 fails_again || atf_fail "health does not name the job"
+	atf_check_equal 'job web: failed with status 1
+job web: failed with status 2
+job web: failed with status 69; further failures are counted only in health' \
+	    "$(ask 1 events '.data[].text | select(startswith("job "))')"
+}
+failing_cleanup() { ended; }
+
+# The report comes through the socket that members of cluster-jobs use, if there is one.
+fails_again() {
+	socket=r1/jobs.sock
+	[ -e $socket ] || socket=r1/control.sock
+	$unit "$CS" -s $socket lock --movable web -- sh -c 'kill -9 $$' || :
+	warns 1 JOB_FAILING '^job web has failed .* last with status 137$'
+}
+
 atf_test_case earlier_daemon cleanup
 earlier_daemon_head() {
 	atf_set descr "the first release serves locks, and refuses what is new with a reason"
@@ -542,5 +578,6 @@ atf_init_test_cases() {
 	atf_add_test_case failed_command
 	atf_add_test_case names
 	atf_add_test_case storage_fence
+	atf_add_test_case failing
 	atf_add_test_case earlier_daemon
 }
