@@ -221,7 +221,7 @@ start_dependents(const char *unit, uint64_t since)
 
 /*
  * Our stop job also stops the running units that require the daemon, although
- * no operator has stopped them.  clusterd.service starts the units in this file.
+ * no operator has stopped them.  clusterd.service starts them from this file.
  */
 static void
 record_requirers(void)
@@ -316,7 +316,7 @@ unit_restart(const char *dir, uint64_t age_us, bool in_daemon)
 		start_dependents(unit, us - MIN(us, age_us + ERRORS_US) + 1);
 		while (in_daemon && is_stopping(dir, unit))
 			usleep(POLL_US);
-		/* A busy volume of the kernel stays, and its services restart. */
+		/* A busy kernel volume stays, and its services restart. */
 		if (!in_daemon || cover_top(dir) != TOP_VOLUME)
 			return true;
 	}

@@ -19,7 +19,7 @@ bool	 unit_name(const char *dir, char name[UNIT_MAX]);
  * failure is printed.
  */
 bool	 unit_restart(const char *dir, uint64_t age_us, bool in_daemon);
-/* Names the units that systemd has refused to start in the last hour, if any. */
+/* Names the units that systemd has refused to start in the last hour. */
 bool	 unit_list_refused(const char *dir, char *text, int size);
 /* Before the unit is removed: its waiting services would start without it. */
 void	 unit_cancel(const char *dir);

@@ -285,8 +285,8 @@ unmount_volume(const char *dir, const struct options *o)
 	}
 	/*
 	 * MNT_FORCE would abort all mount points, even if this one then stays.
-	 * So the abort comes last.  The copy keeps the device number in use, and
-	 * keeps the unmount from waiting for the server.
+	 * So the abort comes last.  The copy keeps the device number in use,
+	 * and keeps the unmount from waiting for the server.
 	 */
 	if (o->force)
 		copy = open_tree(AT_FDCWD, dir,
