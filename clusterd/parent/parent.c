@@ -282,9 +282,11 @@ engine_message(void *arg, const struct msg *m)
 		break;
 	case M_MOUNT_PID:
 		engine_mount(m);
+		parent_maint_report_user(parent.maint);
 		break;
 	case M_PROGRAM:
 		engine_program(m);
+		parent_maint_report_user(parent.maint);
 		break;
 	case M_KEYS:
 		engine_keys(m);

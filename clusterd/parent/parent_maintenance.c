@@ -81,6 +81,7 @@ struct parent_maint {
 	bool unsaved;
 	char error[STANDBY_TEXT]; /* of the last write, or empty */
 	bool on, stops, hurried;
+	uint8_t flags;	      /* of the last MAINT_STATE */
 	uint64_t began;	      /* us: the standby or the stop */
 	uint64_t drain_until; /* us */
 	bool no_jobs;	      /* since the command "jobs stop" */
@@ -475,7 +476,8 @@ update_state(void *arg)
 	volumes_list_missing(up->volumes, missing, sizeof(missing));
 	wbuf_str(&w, missing);
 	wbuf_str(&w, up->error);
-	wbuf_u8(&w, get_stop_flags(up));
+	up->flags = get_stop_flags(up);
+	wbuf_u8(&w, up->flags);
 	volumes_list_unwritten(up->volumes, up->began, unwritten,
 	    sizeof(unwritten));
 	wbuf_str(&w, unwritten);
@@ -579,6 +581,13 @@ parent_maint_stop(struct parent_maint *up)
 	up->stops = true;
 	up->began = clock_boot_us();
 	update_state(up);
+}
+
+void
+parent_maint_report_user(struct parent_maint *up)
+{
+	if ((up->flags & STOP_FLAG_BUSY) == 0)
+		loop_timer_set(up->timer, 0);
 }
 
 void

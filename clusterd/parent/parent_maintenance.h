@@ -33,6 +33,8 @@ void	 parent_maint_note_fence(struct parent_maint *,
 	    const struct fence_notice *);
 /* The daemon is stopping, and terminates the mounts itself. */
 void	 parent_maint_stop(struct parent_maint *);
+/* A mount or program has come: stopping peers must learn of it at once. */
+void	 parent_maint_report_user(struct parent_maint *);
 /* Sends the engine the state now.  hurried: it must not keep its vote. */
 void	 parent_maint_update(struct parent_maint *, bool hurried);
 

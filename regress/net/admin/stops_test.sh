@@ -281,7 +281,29 @@ persistent_body() {
 }
 persistent_cleanup() { cleanup; }
 
+atf_test_case just_mounted cleanup
+just_mounted_head() {
+	atf_set descr "stopping nodes keep their votes for a mount that has only just begun"
+	needs 300
+}
+just_mounted_body() {
+	up stops-just -n 3 --detect wan --no-start
+	for node in beta gamma; do
+		atf_check "$L" boot $node
+	done
+	atf_check "$L" boot alpha
+	soon alpha 'clustershell wait quorum'
+	atf_check "$L" mount alpha
+	for node in beta gamma; do
+		: >"$D/$node/run/shutdown"
+		must $node 'pkill -F /run/clusterd/clusterd.pid'
+	done
+	soon alpha "grep 'keeps its vote, because alpha' $D/beta/log $D/gamma/log"
+}
+just_mounted_cleanup() { cleanup; }
+
 atf_init_test_cases() {
+	atf_add_test_case just_mounted
 	for name in together held lost_umount lost_standby lost_stop mounts loop hidden \
 	    hanging job persistent; do
 		atf_add_test_case $name
