@@ -18,7 +18,7 @@ start() {
 	name=$1 count=$2
 	shift 2
 	up "$name" -n "$count" --detect wan --no-start "$@"
-	sed -i "s|mount: $V}|mount: $V, auto: true, options: nopoll}|
+	sed -i "s|mount: /srv/data}|mount: $V, auto: true, options: nopoll}|
 	    s/on_join_delay: 1s/on_join_delay: 60s/" "$D/cluster.yaml"
 	for n in $(lab nodes); do
 		atf_check -o ignore "$L" boot "$n"
@@ -164,7 +164,11 @@ mounts_cleanup() { cleanup; }
 
 ATTACH="mount -o loop $V/image /run/ct"
 
-make_image() {
+start_with_image() {
+	# All labs see each loop device, and go by its path if its volume does not answer.
+	V=/srv/$1
+	ATTACH=$(echo "$ATTACH" | sed "s|/srv/data|$V|g")
+	start "$@"
 	must alpha "truncate -s 16M $V/image && mkfs.ext4 -q $V/image && mkdir /run/ct"
 }
 
@@ -176,8 +180,7 @@ has_orders() {
 atf_test_case loop cleanup
 loop_head() { needs 300 mkfs.gfs2 mkfs.ext4 debugfs; }
 loop_body() {
-	start stops-loop 3
-	make_image
+	start_with_image stops-loop 3
 	must alpha "$ATTACH"
 	is_refused 'the loop device /dev/loop[0-9]+ .*/image'
 	# Another namespace hides the mount behind a link that cannot be opened.
@@ -200,8 +203,7 @@ loop_cleanup() { cleanup; }
 atf_test_case hidden cleanup
 hidden_head() { needs 300 mkfs.gfs2 mkfs.ext4 debugfs; }
 hidden_body() {
-	start stops-hidden 2
-	make_image
+	start_with_image stops-hidden 2
 	# Another mount covers the file system.
 	must alpha "$ATTACH && echo covered >/run/ct/orders && mount -t tmpfs none /run/ct &&
 	    clustershell umount data --force"
@@ -213,7 +215,7 @@ hidden_body() {
 	    clustershell umount data --force && sh -c 'sleep 300 >/dev/null 2>&1 &'"
 	has_orders detached
 	atf_check -s exit:1 grep 'may be lost' "$D/alpha/log"
-	# The device has no file in /dev, either.  No other test has an image of this name.
+	# The device has no file in /dev, either.
 	soon alpha 'clustershell mount data'
 	must alpha "cp $V/image $V/hidden && mount -o loop $V/hidden /run/ct &&
 	    mount -t tmpfs none /run/ct && mkdir /run/dev && cp -a /dev/null /run/dev &&
@@ -250,8 +252,7 @@ run_job() {
 atf_test_case job cleanup
 job_head() { needs 300 mkfs.gfs2 mkfs.ext4; }
 job_body() {
-	start stops-job 3
-	make_image
+	start_with_image stops-job 3
 	run_job 'umount /run/ct'
 	must beta 'clustershell node alpha standby && clustershell node alpha resume'
 	soon alpha 'clustershell wait fs data && clustershell lock --movable ct -- true'
