@@ -4,7 +4,7 @@
 #   make demo            three nodes share a volume and survive a node failure
 #   make deps            install the packages needed to build and run
 #   make                 build everything whose libraries are installed
-#   make check           build, run the quick tests (4 to 5 minutes on two cores)
+#   make check           build, run the quick tests (5 minutes on two cores)
 #   make check-fast      unit and configuration tests, and a few simulator seeds
 #   make check-full      all tests: labs, linters, planted bugs, guests, long runs
 #   make install         install; honours DESTDIR, prefix and the like
