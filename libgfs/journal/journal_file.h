@@ -25,7 +25,7 @@ struct bad_block {
 	bool			 write;
 };
 
-/* What the checker must confirm about an image; salvage.c. */
+/* The assumptions about an image that the checker must confirm; salvage.c. */
 enum guess {
 	GUESS_METADATA = 1,	/* its block is no data of a file */
 	GUESS_JDATA = 2,	/* the same, unless that file is journaled */

@@ -29,7 +29,7 @@ enum {
 	FAULTS = 2    /* steps with a fault, if there are three disks */
 };
 
-/* What has become of the lost incarnation when the fence starts. */
+/* The state of the lost incarnation when the fence starts. */
 enum state {
 	RUNS,
 	ENDED,
