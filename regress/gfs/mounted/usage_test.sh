@@ -111,12 +111,15 @@ limits_body() {
 		atf_check -s exit:1 -e match:'only root may' \
 		    sh -c "cd mnt && $AS_USER ./gfs quota $verb ."
 	done
-	# Stores into a mapping pass the limit.
+	# Stores into cached pages pass the limit.  The pages are read first: after
+	# a writeback, which can come at any time, a further hole raises SIGBUS.
 	truncate -s 3M mnt/f
 	atf_check sh -c "cd mnt && $AS_USER /usr/bin/python3 -c \"import mmap, os
 m = mmap.mmap(os.open('f', os.O_RDWR), 0)
-m[2 << 20:] = bytes(1 << 20)
-m.flush()\""
+m.read()
+for at in 4 << 19, 5 << 19:
+    m[at:at + (1 << 19)] = bytes(1 << 19)
+    m.flush()\""
 	refused 'mkdir d'
 	atf_check -o match:'^user +1234 +20[0-9][0-9] +512 +1024 +full$' \
 	    -o match:'^user +99 +4 ' -o match:'^group +root +[0-9]+ +1073741824 +0 +ok$' "$gfs" quota list mnt
