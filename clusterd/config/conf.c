@@ -104,6 +104,7 @@ conf_free(struct conf *c)
 		free(d->options);
 	}
 	free(c->devices);
+	free(c->services);
 	free(c);
 }
 

@@ -97,6 +97,22 @@ struct conf_fs {
 	uint16_t	 nodes[CONF_NODES_MAX];	/* ids, ascending */
 };
 
+/* Units of systemd and addresses that one node has at a time. */
+struct conf_service {
+	char		 name[CONF_NAME_MAX + 1];
+	unsigned	 nunits;
+	char		 units[CONF_UNITS_MAX][CONF_UNIT_LEN]; /* with suffix */
+	unsigned	 nvolumes;
+	char		 volumes[CONF_FS_MAX][CONF_FSNAME_MAX + 1];
+	unsigned	 naddresses;
+	char		 addresses[CONF_ADDRESSES_MAX][CONF_ADDR_LEN];
+	unsigned	 nnodes;		/* 0: all nodes may run it */
+	uint16_t	 nodes[CONF_NODES_MAX];	/* ids, by preference */
+	unsigned	 nargs;			/* of the check; 0: none */
+	char		 args[CONF_ARGS_MAX][CONF_ARG_LEN];
+	uint64_t	 check_us, start_us, stop_us;
+};
+
 /* Which links data goes over; the first is the default. */
 enum conf_mode { MODE_DUPLICATE = 0, MODE_PASSIVE, MODE_ACTIVE };
 
@@ -221,6 +237,9 @@ struct conf {
 	/* filesystems, ascending by name */
 	unsigned	 nfs;
 	struct conf_fs	 fs[CONF_FS_MAX];
+
+	unsigned	 nservices;
+	struct conf_service *services;		/* owned; ascending by name */
 
 	/* control */
 	char		 admin_group[CONF_NAME_MAX + 1];	/* "" = root only */

@@ -10,6 +10,7 @@
 #include <stdio.h>
 
 #include "base/transport.h"
+#include "conf_service.h"
 #include "conf_yaml.h"
 
 /* An address as bytes; IPv4 inside IPv6 becomes IPv4. */
@@ -108,6 +109,30 @@ set_addr(struct walk *w, const struct field *f, const struct ynode *y,
 	}
 	ASSERT(inet_ntop(a.family, a.b, (char *)obj + f->off,
 		   (socklen_t)f->size) != NULL);
+}
+
+/* The address of a service, in its canonical spelling. */
+void
+set_prefixed(struct walk *w, const struct field *f, const struct ynode *y,
+    void *obj)
+{
+	char path[YPATH_LEN], host[INET6_ADDRSTRLEN];
+	struct service_address given;
+	const char *why;
+	struct addr a;
+
+	set_text(w, f, y, obj);
+	if (!conf_parse_address(obj, &given))
+		return;
+	ASSERT(
+	    inet_ntop(given.family, given.bytes, host, sizeof(host)) != NULL);
+	(void)addr_parse(host, &a);
+	why = a.family != given.family ? "an IPv4 address in IPv6 form" :
+					 addr_unfit(&a);
+	if (why != NULL)
+		report_add(w->r, "E007", y->at, "%s is %s, %s",
+		    ynode_path(y, path, sizeof(path)), host, why);
+	(void)snprintf(obj, f->size, "%s/%u", host, given.prefix);
 }
 
 /*

@@ -608,5 +608,6 @@ conf_check(const struct conf *c, bool partial,
 	check_qdevice(&k);
 	conf_check_fencing(&k);
 	check_filesystems(&k);
+	conf_check_services(&k);
 	conf_check_metrics(&k);
 }

@@ -11,6 +11,7 @@
 #include "provider_report.h"
 #include "conf_links.h"
 #include "conf_listen.h"
+#include "conf_service.h"
 
 #define WORDS(w) .words = (w), .nwords = NITEMS(w)
 /* These have no numeric range: only the keywords are valid. */
@@ -125,6 +126,21 @@ volume_device_ok(const char *s)
 	return *s == '\0';
 }
 
+static bool
+prefixed_address_ok(const char *s)
+{
+	struct service_address a;
+
+	return conf_parse_address(s, &a);
+}
+
+static const struct shape prefixed_shape = { prefixed_address_ok, "E028",
+	"a numeric address with the length of its subnet, as in 10.0.0.50/24",
+	NULL };
+static const struct shape unit_shape = { conf_unit_ok, "E008",
+	"the name of a service, socket, timer or path unit of systemd; not a "
+	"template, a target or a unit of clusterd",
+	NULL };
 static const struct shape volume_device_shape = { volume_device_ok, "E008",
 	"an absolute path, or UUID= or LABEL= with a value that blkid shows",
 	NULL };
@@ -413,6 +429,51 @@ static const struct field fs_fields[] = {
 	{ .name = NULL },
 };
 
+static const struct field unit[] = {
+	{ "", .kind = F_TEXT, .size = CONF_UNIT_LEN, .shape = &unit_shape,
+	    .form = FORM_UNIT },
+	{ .name = NULL },
+};
+static const struct field volume[] = {
+	{ "", .kind = F_NAME, .size = CONF_FSNAME_MAX + 1,
+	    .shape = &fsname_shape },
+	{ .name = NULL },
+};
+static const struct field prefixed[] = {
+	{ "", .kind = F_ADDR, .size = CONF_ADDR_LEN, .shape = &prefixed_shape,
+	    .form = FORM_PREFIXED },
+	{ .name = NULL },
+};
+
+const struct field conf_service_fields[] = {
+	{ "", NAME(conf_service, name, name_shape) },
+	{ "unit", LIST(conf_service, units, nunits, 1, CONF_UNITS_MAX, unit),
+	    .form = FORM_ONE_OR_MORE, .needs = "a unit, or a list of units",
+	    .empty = "there is nothing to run", .fill = "name a unit",
+	    .example = "unit: nginx (a unit of systemd)" },
+	{ "volumes",
+	    LIST(conf_service, volumes, nvolumes, 0, CONF_FS_MAX, volume),
+	    .form = FORM_ONE_OR_MORE, .optional = true,
+	    .needs = "a list: [VOLUME, ...]" },
+	{ "address",
+	    LIST(conf_service, addresses, naddresses, 0, CONF_ADDRESSES_MAX,
+		prefixed),
+	    .form = FORM_ONE_OR_MORE, .optional = true,
+	    .needs = "an address, or a list of addresses" },
+	{ "nodes", LIST(conf_service, nodes, nnodes, 0, CONF_NODES_MAX, number),
+	    .form = FORM_PREFERRED, .optional = true },
+	{ "check", LIST(conf_service, args, nargs, 0, CONF_ARGS_MAX, argument),
+	    .form = FORM_RUN, .optional = true,
+	    .needs = "a list: [PROGRAM, ARGUMENT, ...]" },
+	{ "check_interval", TIME(conf_service, check_us, 1000000, 3600000000),
+	    .preset = 10000000 },
+	{ "start_timeout", TIME(conf_service, start_us, 1000000, 86400000000),
+	    .preset = 600000000 },
+	{ "stop_timeout", TIME(conf_service, stop_us, 1000000, 86400000000),
+	    .preset = 90000000 },
+	{ .name = NULL },
+};
+
 static const struct field log_fields[] = {
 	{ "level", WORD(conf, log_level, loglevels) },
 	{ .name = NULL },
@@ -462,6 +523,10 @@ const struct field conf_fields[] = {
 	{ "filesystems",
 	    NAMED(conf, fs, nfs, 0, CONF_FS_MAX, fs_fields, by_name),
 	    .needs = "a map of NAME: {device: ..., mount: ...}" },
+	{ "services",
+	    NAMED(conf, services, nservices, 0, CONF_SERVICES_MAX,
+		conf_service_fields, by_name),
+	    .owned = true, .needs = "a map of NAME: {unit: ...}" },
 	{ "log", MAP(log_fields) },
 	{ "control", MAP(control_fields) },
 	{ "metrics", MAP(metrics_fields) },

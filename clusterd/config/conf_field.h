@@ -32,7 +32,8 @@ enum field_form {
 	FORM_KIND = 0,	/* the default syntax of the kind */
 	FORM_SCHEMA, FORM_LINKS, FORM_DSCP, FORM_MTU, FORM_DETECT, FORM_TIE,
 	FORM_QDEVICE, FORM_RUN, FORM_FENCING, FORM_OPTIONS, FORM_HIDDEN,
-	FORM_TARGETS, FORM_LEVELS, FORM_PROVIDER, FORM_FS_NODES, FORM_MAX
+	FORM_TARGETS, FORM_LEVELS, FORM_PROVIDER, FORM_FS_NODES,
+	FORM_PREFERRED, FORM_ONE_OR_MORE, FORM_UNIT, FORM_PREFIXED, FORM_MAX
 };
 
 /* A validator for strings, with its error message. */
@@ -83,6 +84,7 @@ extern const struct field conf_qdevice_fields[];
 extern const struct field conf_provider_fields[];
 extern const struct field conf_device_fields[];
 extern const struct field conf_level_fields[];
+extern const struct field conf_service_fields[];
 extern const struct shape conf_path_shape, conf_line_shape, conf_node_shape;
 
 uint64_t field_get(const struct field *, const void *obj);

@@ -80,6 +80,8 @@ void	 conf_check_fencing(struct check *);
 void	 conf_check_provider(struct check *);
 /* conf_listen.c: the section metrics. */
 void	 conf_check_metrics(struct check *);
+/* conf_service.c: the section services. */
+void	 conf_check_services(struct check *);
 /* conf_corosync.c: compares with the corosync.conf at path. */
 void	 conf_corosync(struct check *, const char *path);
 

@@ -24,6 +24,11 @@
 #define CONF_ARGS_MAX		16	/* of a command, with its program */
 #define CONF_ARG_LEN		128
 #define CONF_FENCE_DISKS	3	/* of a device with driver: disk */
+#define CONF_SERVICES_MAX	64
+#define CONF_REPORTS_MAX	512	/* services times nodes */
+#define CONF_UNITS_MAX		16	/* of one service */
+#define CONF_UNIT_LEN		128
+#define CONF_ADDRESSES_MAX	16	/* of one service */
 
 /* Ranges that other files need; durations are in us.  See conf_field.c, too. */
 #define CONF_FAILURE_MIN	UINT64_C(200000)

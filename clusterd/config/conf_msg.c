@@ -10,7 +10,7 @@
 #include "conf_same.h"
 
 enum {
-	CONF_MSG_VERSION = 13,
+	CONF_MSG_VERSION = 14,
 	QUORUM_MAX = 65536 /* above any that is encoded */
 };
 

@@ -415,6 +415,7 @@ print_form(const struct conf *c, const struct field *f, const void *obj,
 		print_tie(c, w);
 		return true;
 	case FORM_FS_NODES:
+	case FORM_PREFERRED:
 		print_nodes(c, "    nodes", field_item(f, obj, 0),
 		    field_count(f, obj), w);
 		return true;

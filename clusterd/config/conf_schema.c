@@ -12,6 +12,7 @@
  */
 
 #include "base/spelling.h"
+#include "conf_service.h"
 #include "conf_yaml.h"
 #include "foreign.h"
 
@@ -244,26 +245,40 @@ by_number(const void *a, const void *b)
 	return *(const uint16_t *)a - *(const uint16_t *)b;
 }
 
-/* The order of a volume's nodes means nothing. */
+/* The nodes of a service keep their order; that of a volume means nothing. */
 static void
-set_fs_nodes(struct walk *w, const struct field *f, const struct ynode *y,
+set_nodes(struct walk *w, const struct field *f, const struct ynode *y,
     void *obj)
 {
-	struct conf_fs *fs = obj;
+	unsigned *count = (unsigned *)(void *)((char *)obj + f->count);
 	const struct ynode *item;
+	char path[YPATH_LEN];
 
 	if (!walk_kind(w, y, Y_SEQ, "a list: [NODE, ...]") ||
 	    !walk_count(w, y, CONF_NODES_MAX))
 		return;
 	if (y->nitems == 0)
 		report_fix(report_add(w->r, "E009", ynode_place(y),
-			       "filesystems.%s.nodes is an empty list",
-			       fs->name),
+			       "%s is an empty list",
+			       ynode_path(y, path, sizeof(path))),
 		    "name a node, or remove the key to allow all nodes");
-	fs->nnodes = 0;
+	*count = 0;
 	STAILQ_FOREACH(item, &y->items, entry)
-		node_item(w, item, fs->nodes, &fs->nnodes);
-	qsort(fs->nodes, fs->nnodes, sizeof(fs->nodes[0]), by_number);
+		node_item(w, item, field_first(f, obj), count);
+	if (f->form == FORM_FS_NODES)
+		qsort(field_first(f, obj), *count, f->size, by_number);
+}
+
+/* As for systemctl(1), a name without a suffix means a service. */
+static void
+set_unit(struct walk *w, const struct field *f, const struct ynode *y,
+    void *obj)
+{
+	char *name = obj;
+
+	set_text(w, f, y, obj);
+	if (name[0] != '\0' && conf_unit_suffix(name)[0] == '\0')
+		(void)strlcat(name, ".service", f->size);
 }
 
 /* A word, or a list of nodes in the order of preference. */
@@ -346,6 +361,17 @@ set_list(struct walk *w, const struct field *f, const struct ynode *y,
 		qsort(field_first(f, obj), y->nitems, f->size, f->order);
 }
 
+/* A single value stands for a list with that item. */
+static void
+set_one_or_more(struct walk *w, const struct field *f, const struct ynode *y,
+    void *obj)
+{
+	if (y->kind == Y_SCALAR)
+		walk_value(w, f->sub, y, field_add(f, obj));
+	else
+		set_list(w, f, y, obj);
+}
+
 void
 walk_value(struct walk *w, const struct field *f, const struct ynode *y,
     void *obj)
@@ -371,7 +397,11 @@ walk_value(struct walk *w, const struct field *f, const struct ynode *y,
 		[FORM_MTU] = set_mtu,
 		[FORM_DETECT] = set_detect,
 		[FORM_TIE] = set_tie,
-		[FORM_FS_NODES] = set_fs_nodes,
+		[FORM_FS_NODES] = set_nodes,
+		[FORM_PREFERRED] = set_nodes,
+		[FORM_ONE_OR_MORE] = set_one_or_more,
+		[FORM_UNIT] = set_unit,
+		[FORM_PREFIXED] = set_prefixed,
 		[FORM_QDEVICE] = set_qdevice,
 		[FORM_RUN] = set_run,
 		[FORM_FENCING] = set_fencing,

@@ -8,6 +8,7 @@
 #include <stdio.h>
 
 #include "conf_confirm.h"
+#include "conf_same.h"
 #include "conf_trust.h"
 
 static bool
@@ -88,6 +89,18 @@ has_fs(const struct conf *own, const void *item)
 		    strcmp(own->fs[i].device, fs->device) == 0 &&
 		    strcmp(own->fs[i].options, fs->options) == 0 &&
 		    strcmp(own->fs[i].mount, fs->mount) == 0)
+			return true;
+	return false;
+}
+
+static bool
+has_service(const struct conf *own, const void *item)
+{
+	const struct field entry = { "", .kind = F_MAP,
+		.sub = conf_service_fields };
+
+	for (unsigned i = 0; i < own->nservices; i++)
+		if (same_field(&entry, &own->services[i], item))
 			return true;
 	return false;
 }
@@ -262,6 +275,9 @@ conf_trusted(const struct conf *c, const struct conf *const *own, unsigned n,
 	for (i = 0; ok && i < c->nfs; i++)
 		ok = is_known(&s, has_fs, &c->fs[i], "filesystems.",
 		    c->fs[i].name);
+	for (i = 0; ok && i < c->nservices; i++)
+		ok = is_known(&s, has_service, &c->services[i], "services.",
+		    c->services[i].name);
 	for (i = 0; ok && i < c->qdevice.nheuristics; i++)
 		ok = is_known(&s, has_heuristic, &c->qdevice.heuristics[i],
 		    "quorum.device.heuristics", "");

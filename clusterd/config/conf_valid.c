@@ -180,6 +180,10 @@ conf_valid(const struct conf *c)
 		if (!valid_ids(c, c->fs[i].nodes, c->fs[i].nnodes))
 			return false;
 	}
+	for (i = 0; i < c->nservices; i++) {
+		if (!valid_ids(c, c->services[i].nodes, c->services[i].nnodes))
+			return false;
+	}
 	for (i = 0; i < c->ndevices; i++) {
 		if (!valid_device(c, &c->devices[i]))
 			return false;

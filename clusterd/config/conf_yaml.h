@@ -154,6 +154,7 @@ SETTER(set_dscp);
 SETTER(set_mtu);
 /* conf_addr.c: one address; W030 over all links. */
 SETTER(set_addr);
+SETTER(set_prefixed);
 void	 addr_check(struct walk *);
 /* conf_qdevice.c: `quorum.device:`. */
 SETTER(set_qdevice);

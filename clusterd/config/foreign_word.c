@@ -13,7 +13,9 @@
 #define FINDS  "nodes find each other by their addresses"
 #define TIMERS "the membership timers replace it"
 #define LOGS   "the log goes to syslog, or to standard error"
-#define KNET   "links are probed and selected automatically"
+#define SERVICES                                                               \
+	"write  services: {NAME: {unit: UNIT}}, as in clusterd-services(7)"
+#define KNET "links are probed and selected automatically"
 
 static const struct foreign_word words[] = {
 	/* Nodes. */
@@ -164,12 +166,8 @@ static const struct foreign_word words[] = {
 	{ "resources", false,
 	    "write  a fence device with  driver: watchdog, as in "
 	    "clusterd-fencing(7)" },
-	{ "rm", false,
-	    "clusterd starts no services: pacemaker does, see "
-	    "clusterd-pacemaker(7)" },
-	{ "service", false,
-	    "clusterd starts no services: pacemaker does, see "
-	    "clusterd-pacemaker(7)" },
+	{ "rm", false, SERVICES },
+	{ "service", false, SERVICES },
 	{ "clvmd", true, "a volume needs no logical volume manager" },
 };
 

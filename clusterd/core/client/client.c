@@ -18,6 +18,7 @@
 
 #include "changes.h"
 #include "client.h"
+#include "config/service_keys.h"
 #include "core/common/names.h"
 #include "core/view/command.h"
 #include "ipc/hello.h"
@@ -288,6 +289,27 @@ joins_gateways(const struct event *ev)
 	return !r.err && strcmp(name, GATEWAY_GROUP) == 0;
 }
 
+/*
+ * An orphan of that lockspace protects a running service.  Only the service
+ * runner may purge it, which asks for the lockspace first.
+ */
+static bool
+disturbs_services(const struct client *c, const struct event *ev)
+{
+	const bool joins = ev->msgtype == M_LS_JOIN;
+	char name[sizeof(SERVICE_SPACE)];
+	struct rbuf r;
+
+	if ((!joins && ev->msgtype != M_LS_PURGE &&
+		ev->msgtype != M_LS_RELEASE) ||
+	    ((c->rights & RIGHT_ROOT) != 0 && (joins || c->locks)))
+		return false;
+	rbuf_init(&r, ev->data, ev->len);
+	(void)rbuf_take(&r, 4 + joins);
+	rbuf_str(&r, name, sizeof(name));
+	return !r.err && strcmp(name, SERVICE_SPACE) == 0;
+}
+
 /* RIGHT_JOBS covers only a plain join of the jobs' lockspace. */
 static unsigned
 get_rights(const struct client *c, const struct event *ev)
@@ -369,6 +391,12 @@ request(struct client_layer *cl, struct client *c, const struct event *ev,
 		bus_client_refuse(bus, &q, EPERM,
 		    "the group " GATEWAY_GROUP " is reserved for root: "
 		    "choose another name");
+		return;
+	}
+	if (disturbs_services(c, ev)) {
+		bus_client_refuse(bus, &q, EPERM,
+		    "the lockspace " SERVICE_SPACE " is reserved for the "
+		    "services of cluster.yaml; see: service");
 		return;
 	}
 	c->gateway |= joins_gateways(ev);

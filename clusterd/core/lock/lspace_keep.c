@@ -16,7 +16,7 @@
  *     rights.  Each member goes on checking those that it knew, and sends them
  *     again in the next view with the feature.
  * lspace_keep.5  A program gives a new lockspace up again if a configured
- *     volume would find no room beside it.
+ *     volume, or the services, would find no room beside it.
  *
  * clusterd-protocol(7), section 8.3.
  */
@@ -24,6 +24,7 @@
 #include <errno.h>
 #include <stdio.h>
 
+#include "config/service_keys.h"
 #include "ipc/proto.h"
 #include "lspace_int.h"
 
@@ -177,7 +178,7 @@ lspace_count_needed(const struct lspace *l)
 	for (const struct conf_fs *fs = c->fs; fs < c->fs + c->nfs; fs++)
 		if (space_named(l, fs->name) == NULL)
 			n += fs->driver == SIDE_KERNEL ? 2 : 1;
-	return n;
+	return n + (c->nservices > 0 && space_named(l, SERVICE_SPACE) == NULL);
 }
 
 int
@@ -190,6 +191,7 @@ keep_admit(const struct lspace *l, const struct space *sp,
 		volume += strlen(KERNEL_SPACE);
 	if (sp->generation > 1 || sp->stage == LSS_RUN || a->pid != 0 ||
 	    conf_fs_byname(l->conf, volume) != NULL ||
+	    (l->conf->nservices > 0 && strcmp(volume, SERVICE_SPACE) == 0) ||
 	    lspace_count_needed(l) <= LS_MAX)
 		return rights_check(sp, a, why, size);
 	(void)snprintf(why, size, /* lspace_keep.5 */

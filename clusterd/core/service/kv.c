@@ -20,6 +20,7 @@
 #include <errno.h>
 #include <stdio.h>
 
+#include "config/service_keys.h"
 #include "kv_internal.h"
 
 int
@@ -122,6 +123,35 @@ met(const struct kv_entry *e, unsigned flags, uint64_t expected)
 	return (flags & KV_IF) == 0 || expected == (e == NULL ? 0 : e->version);
 }
 
+/* Each member logs the changes of services; old is the value before. */
+static void
+log_service(const char *key, const struct kv_entry *old, const uint8_t *data,
+    size_t len, struct bus *bus)
+{
+	char name[CONF_NAME_MAX + 1];
+	struct service_report was, now;
+	uint16_t node;
+	bool bad;
+
+	if (!service_parse_key(key, name, &node) || node == 0)
+		return;
+	service_decode_report(old == NULL ? NULL : old->data,
+	    old == NULL ? 0 : old->len, &was);
+	service_decode_report(data, len, &now);
+	if (was.incarnation != now.incarnation)
+		was.state = SERVICE_IDLE;
+	if (now.state == was.state ||
+	    MAX(now.state, was.state) <= SERVICE_LOCKING)
+		return;
+	bad = now.state == SERVICE_STUCK ||
+	    (now.state == SERVICE_STOPPING && now.failed);
+	bus_event(bus, EVK_CLIENT, bad ? EVL_WARN : EVL_INFO,
+	    "service %s: %s on %s%s%s", name,
+	    now.state <= SERVICE_LOCKING ? "released" :
+					   service_name_state(now.state),
+	    bus_name(bus, node), bad ? ", because " : "", bad ? now.error : "");
+}
+
 static void
 put(struct kv *kv, const struct svc_from *from, struct rbuf *r, struct bus *bus)
 {
@@ -151,6 +181,7 @@ put(struct kv *kv, const struct svc_from *from, struct rbuf *r, struct bus *bus)
 		kv_answer(from, bus, ENOSPC, e, why);
 		return;
 	}
+	log_service(key, e, data, len, bus);
 	e = set(kv, e, key, data, len);
 	e->version = from->seq;
 	kv->last = MAX(kv->last, e->version);
@@ -397,4 +428,13 @@ kv_info_after(const struct svc *svc, const char *key, struct kv_info *info)
 	info->version = e->version;
 	info->owner = e->owner;
 	return true;
+}
+
+const void *
+kv_get_value(const struct svc *svc, const char *key, size_t *len)
+{
+	const struct kv_entry *e = kv_find((struct kv *)(uintptr_t)svc, key);
+
+	*len = e == NULL ? 0 : e->len;
+	return e == NULL ? NULL : e->data;
 }

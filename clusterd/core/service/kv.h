@@ -38,5 +38,7 @@ struct kv_info {
 	struct svc_client owner;	/* node 0: nobody */
 };
 bool	 kv_info_after(const struct svc *, const char *key, struct kv_info *);
+/* NULL, with a length of 0, if there is no such key. */
+const void *kv_get_value(const struct svc *, const char *key, size_t *len);
 
 #endif /* CORE_KV_H */

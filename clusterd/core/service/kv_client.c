@@ -8,6 +8,7 @@
 
 #include <errno.h>
 
+#include "config/service_keys.h"
 #include "kv_internal.h"
 
 static void
@@ -214,6 +215,13 @@ request_change(void *arg, const struct note *note, struct bus *bus)
 	if (!rbuf_done(&r) || key[0] == '\0' ||
 	    (flags & ~(KV_IF | (puts ? KV_EPHEMERAL : 0))) != 0) {
 		svc_refuse(note, bus, EINVAL, "malformed request");
+		return;
+	}
+	if (!note->request.admin &&
+	    strncmp(key, SERVICE_PREFIX, strlen(SERVICE_PREFIX)) == 0) {
+		svc_refuse(note, bus, EPERM,
+		    "only root and control.admin_group may change the keys of "
+		    "services");
 		return;
 	}
 	svc_put(&w, puts ? KM_PUT : KM_DELETE, note->client, note->msgid);

@@ -41,6 +41,8 @@ static const struct {
 	{ "locks-waiting", NULL, show_locks_waiting, false },
 	{ "locks-on", NULL, show_locks_on, false },
 	{ "job-failures", show_job_failures, NULL, false },
+	{ "services", NULL, show_services, true },
+	{ "service-nodes", NULL, show_service_nodes, true },
 	{ "plocks", NULL, show_plocks, false },
 	{ "plocks-wanted", NULL, show_plocks_wanted, false },
 	{ "fs", NULL, show_fs, true },

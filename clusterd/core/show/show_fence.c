@@ -320,8 +320,8 @@ show_fence_plan(struct show *s)
  * without power to be off.  A disk fence needs the machine's answer, and a
  * watchdog proves no more than the other devices of its level.
  */
-static bool
-has_only_storage_fence(const struct node *nd, const struct conf_node *cn)
+bool
+show_has_only_storage_fence(const struct node *nd, const struct conf_node *cn)
 {
 	bool storage = false;
 
@@ -357,7 +357,7 @@ show_list_storage_fenced(const struct node *nd, const struct ls_info *ls,
 
 	for (unsigned i = 0; i < ls->nmembers; i++) {
 		cn = conf_node(nd->conf, ls->members[i].node);
-		if (cn != NULL && has_only_storage_fence(nd, cn))
+		if (cn != NULL && show_has_only_storage_fence(nd, cn))
 			ids[n++] = cn->id;
 	}
 	names_list(nd->conf, ids, n, ", ", text, size);

@@ -9,6 +9,7 @@
 
 #include <stdio.h>
 
+#include "config/service_keys.h"
 #include "core/lock/dlm_orphan.h"
 #include "core/node/node_internal.h"
 #include "show_row.h"
@@ -174,7 +175,7 @@ show_persistent(struct show *s)
 	if (!lspace_info(s->nd->lspace, (unsigned)s->at++, &s->ls))
 		return false;
 	orphan_count(s->nd->dlm, s->ls.lsid, &c);
-	if (c.binding > 0)
+	if (c.binding > 0 && strcmp(s->ls.name, SERVICE_SPACE) != 0)
 		ROW(s,
 		    {
 			{ "lockspace", STR(s->ls.name) },

@@ -127,6 +127,11 @@ void	 show_fence_plan(struct show *);
 /* The members whose programs would keep their locks after a loss of power. */
 void	 show_list_storage_fenced(const struct node *, const struct ls_info *,
 	    char *, size_t);
+bool	 show_has_only_storage_fence(const struct node *,
+	    const struct conf_node *);
+/* show_service.c: lists, like those below. */
+bool	 show_services(struct show *);
+bool	 show_service_nodes(struct show *);
 /* show_load.c */
 void	 show_fs_load(struct show *);
 void	 show_fs_moves(struct show *);

@@ -1,0 +1,284 @@
+/* SPDX-License-Identifier: ISC */
+/* Copyright (c) 2026 The clusterd authors */
+
+/* Questions about the entries of the section services, and its checks. */
+
+#include <arpa/inet.h>
+#include <sodium.h>
+
+#include "conf_field.h"
+#include "conf_finding.h"
+#include "conf_service.h"
+#include "conf_storage.h"
+
+enum {
+	ENTRY_MAX = 65536, /* bytes, encoded */
+	SERVICE_TYPES = 4  /* the first of the suffixes */
+};
+
+static const char *const suffixes[] = { ".service", ".socket", ".timer",
+	".path", ".target", ".mount", ".automount", ".swap", ".device",
+	".slice", ".scope" };
+
+bool
+conf_parse_address(const char *text, struct service_address *a)
+{
+	char host[CONF_ADDR_LEN], *p;
+
+	memset(a, 0, sizeof(*a));
+	if (strlcpy(host, text, sizeof(host)) >= sizeof(host) ||
+	    (p = strchr(host, '/')) == NULL)
+		return false;
+	for (*p++ = '\0'; *p >= '0' && *p <= '9' && a->prefix < 100; p++)
+		a->prefix = a->prefix * 10 + (unsigned)(*p - '0');
+	a->family = strchr(host, ':') != NULL ? AF_INET6 : AF_INET;
+	a->len = a->family == AF_INET ? 4 : 16;
+	return *p == '\0' && a->prefix > 0 && a->prefix < 8 * a->len &&
+	    inet_pton(a->family, host, a->bytes) == 1;
+}
+
+const char *
+conf_unit_suffix(const char *name)
+{
+	const char *dot = strrchr(name, '.');
+
+	for (size_t i = 0; dot != NULL && i < NITEMS(suffixes); i++)
+		if (strcmp(dot, suffixes[i]) == 0)
+			return suffixes[i];
+	return "";
+}
+
+bool
+conf_unit_ok(const char *name)
+{
+	static const char allowed[] = "abcdefghijklmnopqrstuvwxyz0123456789"
+				      "ABCDEFGHIJKLMNOPQRSTUVWXYZ:_.@-\\";
+	const char *suffix = conf_unit_suffix(name);
+	size_t len = strlen(name) - strlen(suffix);
+
+	for (size_t i = SERVICE_TYPES; i < NITEMS(suffixes); i++)
+		if (suffix == suffixes[i])
+			return false;
+	return len > 0 && len + sizeof(".service") <= CONF_UNIT_LEN &&
+	    name[strspn(name, allowed)] == '\0' && name[len - 1] != '@' &&
+	    strchr("-.@", name[0]) == NULL && strncmp(name, "clusterd", 8) != 0;
+}
+
+const struct conf_service *
+conf_service_byname(const struct conf *c, const char *name)
+{
+	for (unsigned i = 0; i < c->nservices; i++)
+		if (strcmp(c->services[i].name, name) == 0)
+			return &c->services[i];
+	return NULL;
+}
+
+bool
+conf_service_has_unit(const struct conf_service *s, const char *unit)
+{
+	for (unsigned i = 0; i < s->nunits; i++)
+		if (strcmp(s->units[i], unit) == 0)
+			return true;
+	return false;
+}
+
+/* Compares the addresses without their prefix lengths. */
+static bool
+is_same_address(const char *a, const char *b)
+{
+	size_t len = strcspn(a, "/");
+
+	return len > 0 && len == strcspn(b, "/") && strncmp(a, b, len) == 0;
+}
+
+bool
+conf_service_has_address(const struct conf_service *s, const char *address)
+{
+	for (unsigned i = 0; i < s->naddresses; i++)
+		if (is_same_address(s->addresses[i], address))
+			return true;
+	return false;
+}
+
+bool
+conf_service_has_volume(const struct conf_service *s, const char *name)
+{
+	for (unsigned i = 0; i < s->nvolumes; i++)
+		if (strcmp(s->volumes[i], name) == 0)
+			return true;
+	return false;
+}
+
+bool
+conf_service_same_parts(const struct conf_service *a,
+    const struct conf_service *b)
+{
+	bool same = a->nunits == b->nunits && a->naddresses == b->naddresses;
+
+	for (unsigned i = 0; same && i < a->nunits; i++)
+		same = strcmp(a->units[i], b->units[i]) == 0;
+	for (unsigned i = 0; same && i < a->naddresses; i++)
+		same = strcmp(a->addresses[i], b->addresses[i]) == 0;
+	return same;
+}
+
+unsigned
+conf_service_rank(const struct conf *c, const struct conf_service *s,
+    uint16_t node)
+{
+	const struct conf_fs *fs;
+
+	for (unsigned i = 0; i < s->nvolumes; i++)
+		if ((fs = conf_fs_byname(c, s->volumes[i])) != NULL &&
+		    !conf_fs_on_node(fs, node))
+			return 0;
+	for (unsigned i = 0; i < s->nnodes; i++)
+		if (s->nodes[i] == node)
+			return i + 1;
+	return s->nnodes == 0;
+}
+
+uint64_t
+conf_service_revision(const struct conf *c, const struct conf_service *s)
+{
+	uint8_t hash[crypto_generichash_BYTES_MIN];
+	const struct conf_fs *fs;
+	struct wbuf w;
+	struct rbuf r;
+
+	wbuf_init(&w, ENTRY_MAX);
+	field_encode(conf_service_fields, s, true, &w);
+	for (unsigned i = 0; i < s->nvolumes; i++) {
+		if ((fs = conf_fs_byname(c, s->volumes[i])) == NULL)
+			continue;
+		wbuf_str(&w, fs->mount);
+		for (unsigned k = 0; k < fs->nnodes; k++)
+			wbuf_u16(&w, fs->nodes[k]);
+	}
+	crypto_generichash(hash, sizeof(hash), w.data, w.len, NULL, 0);
+	wbuf_free(&w);
+	rbuf_init(&r, hash, sizeof(hash));
+	return rbuf_u64(&r);
+}
+
+static void
+check_volumes(struct check *k, const struct conf_service *s)
+{
+	const struct conf_fs *fs;
+
+	for (unsigned i = 0; i < s->nvolumes; i++) {
+		fs = conf_fs_byname(k->c, s->volumes[i]);
+		if (s->volumes[i][0] == '\0' ||
+		    (fs != NULL &&
+			(fs->automatic || fs->driver == SIDE_KERNEL)))
+			continue;
+		begin(k, "E120", "services.%s.volumes[%u]", s->name, i);
+		text(k, "service %s needs the volume %s, which %s", s->name,
+		    s->volumes[i],
+		    fs == NULL ? "is not in filesystems" :
+				 "the daemon does not mount");
+		fix(k, "%s",
+		    fs == NULL ? "write the name of an entry of filesystems" :
+				 "add  auto: true  to that volume");
+		end(k);
+	}
+}
+
+static void
+report_shared(struct check *k, const struct conf_service *s, const char *key,
+    const char *value, const char *section, const char *owner)
+{
+	begin(k, "E121", "services.%s.%s", s->name, key);
+	other(k, "%s.%s", section, owner);
+	text(k, "%s of service %s is also in %s.%s", value, s->name, section,
+	    owner);
+	fix(k, "give each service its own %s", key);
+	end(k);
+}
+
+/* Two locks must not protect the same unit or address. */
+static void
+check_sharing(struct check *k, const struct conf_service *s)
+{
+	const struct conf *c = k->c;
+
+	for (const struct conf_service *o = c->services; o < s; o++) {
+		for (unsigned i = 0; i < s->nunits; i++)
+			if (s->units[i][0] != '\0' &&
+			    conf_service_has_unit(o, s->units[i]))
+				report_shared(k, s, "unit", s->units[i],
+				    "services", o->name);
+		for (unsigned i = 0; i < s->naddresses; i++)
+			if (conf_service_has_address(o, s->addresses[i]))
+				report_shared(k, s, "address", s->addresses[i],
+				    "services", o->name);
+	}
+	for (const struct conf_node *n = c->nodes; n < c->nodes + c->nnodes;
+	     n++)
+		for (unsigned i = 0; i < n->nlinks; i++)
+			if (conf_service_has_address(s, n->links[i]))
+				report_shared(k, s, "address", n->links[i],
+				    "nodes", n->name);
+}
+
+static bool
+has_only_storage_levels(const struct conf *c, const struct conf_node *n)
+{
+	for (unsigned i = 0; i < n->nlevels; i++)
+		if (!conf_is_storage_level(c, &n->levels[i]))
+			return false;
+	return n->nlevels > 0;
+}
+
+static void
+check_nodes(struct check *k, const struct conf_service *s)
+{
+	const struct conf *c = k->c;
+	const struct conf_node *n, *weak = NULL;
+	unsigned allowed = 0;
+
+	for (n = c->nodes; n < c->nodes + c->nnodes; n++) {
+		if (conf_service_rank(c, s, n->id) == 0)
+			continue;
+		allowed++;
+		if (weak == NULL && has_only_storage_levels(c, n))
+			weak = n;
+	}
+	if (allowed == 0) {
+		begin(k, "E122", "services.%s", s->name);
+		text(k, "no node of service %s may mount all of its volumes",
+		    s->name);
+		fix(k, "change nodes, in the service or in filesystems");
+		end(k);
+	} else if (allowed > 1 && weak != NULL) {
+		begin(k, "W112", "services.%s", s->name);
+		text(k,
+		    "service %s would wait for an operator after a failure of "
+		    "%s: a storage fence stops no process and no address",
+		    s->name, weak->name);
+		fix(k,
+		    "add a later fence level with a watchdog or a power "
+		    "switch; see clusterd-fencing(7)");
+		end(k);
+	}
+}
+
+void
+conf_check_services(struct check *k)
+{
+	const struct conf *c = k->c;
+
+	for (unsigned i = 0; i < c->nservices; i++) {
+		check_volumes(k, &c->services[i]);
+		check_sharing(k, &c->services[i]);
+		if (!k->partial)
+			check_nodes(k, &c->services[i]);
+	}
+	if (c->nservices * c->nnodes <= CONF_REPORTS_MAX)
+		return;
+	begin(k, "E123", "services");
+	text(k, "%u nodes support at most %u services", c->nnodes,
+	    CONF_REPORTS_MAX / c->nnodes);
+	fix(k, "list several units in one service");
+	end(k);
+}

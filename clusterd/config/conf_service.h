@@ -1,0 +1,40 @@
+/* SPDX-License-Identifier: ISC */
+/* Copyright (c) 2026 The clusterd authors */
+
+/* The entries of the section services. */
+
+#ifndef CONF_SERVICE_H
+#define CONF_SERVICE_H
+
+#include "conf.h"
+
+struct service_address {
+	int		 family;	/* AF_INET or AF_INET6 */
+	unsigned	 len;		/* of bytes: 4 or 16 */
+	uint8_t		 bytes[16];
+	unsigned	 prefix;	/* bits of the subnet */
+};
+
+/* Parses ADDRESS/PREFIX; false if the text is something else. */
+bool	 conf_parse_address(const char *, struct service_address *);
+/* The suffix of a unit's name, with its dot; "" if systemd has no such type. */
+const char *conf_unit_suffix(const char *);
+/* A unit that a service may have; the suffix .service is optional. */
+bool	 conf_unit_ok(const char *);
+
+const struct conf_service *conf_service_byname(const struct conf *,
+	    const char *);
+bool	 conf_service_has_unit(const struct conf_service *, const char *);
+bool	 conf_service_has_address(const struct conf_service *, const char *);
+bool	 conf_service_has_volume(const struct conf_service *, const char *);
+/* Do both have the same units and addresses? */
+bool	 conf_service_same_parts(const struct conf_service *,
+	    const struct conf_service *);
+/* A lower rank is preferred; 0 if the node may not run the service. */
+unsigned conf_service_rank(const struct conf *, const struct conf_service *,
+	    uint16_t node);
+/* A hash of the entry, and of the mount points and nodes of its volumes. */
+uint64_t conf_service_revision(const struct conf *,
+	    const struct conf_service *);
+
+#endif /* CONF_SERVICE_H */

@@ -1,0 +1,178 @@
+/* SPDX-License-Identifier: ISC */
+/* Copyright (c) 2026 The clusterd authors */
+
+/* Encodes the keys of services, and chooses a node; see service_keys.h. */
+
+#include <stdio.h>
+
+#include "service_keys.h"
+
+void
+service_name_key(char key[SERVICE_KEY_LEN], const char *service, uint16_t node)
+{
+	(void)snprintf(key, SERVICE_KEY_LEN,
+	    node == 0 ? SERVICE_PREFIX "%.32s" : SERVICE_PREFIX "%.32s/%u",
+	    service, node);
+}
+
+bool
+service_parse_key(const char *key, char service[CONF_NAME_MAX + 1],
+    uint16_t *node)
+{
+	char again[SERVICE_KEY_LEN];
+	const char *p = key;
+	size_t len;
+
+	if (strncmp(key, SERVICE_PREFIX, strlen(SERVICE_PREFIX)) != 0)
+		return false;
+	p += strlen(SERVICE_PREFIX);
+	len = MIN(strcspn(p, "/"), (size_t)CONF_NAME_MAX);
+	(void)strlcpy(service, p, len + 1);
+	*node = 0;
+	for (p += len + (p[len] == '/'); *p >= '0' && *p <= '9'; p++)
+		*node = (uint16_t)(*node * 10 + (*p - '0'));
+	service_name_key(again, service, *node);
+	return conf_name_ok(service) && strcmp(again, key) == 0;
+}
+
+void
+service_encode_wish(struct wbuf *w, const struct service_wish *wish)
+{
+	wbuf_init(w, SERVICE_VALUE_MAX);
+	wbuf_u64(w, wish->serial);
+	wbuf_u8(w, (uint8_t)wish->verb);
+	wbuf_u16(w, wish->node);
+}
+
+/* A later version may append fields to both values. */
+void
+service_decode_wish(const void *data, size_t len, struct service_wish *wish)
+{
+	struct rbuf r;
+
+	rbuf_init(&r, data, len);
+	wish->serial = rbuf_u64(&r);
+	wish->verb = rbuf_u8(&r);
+	wish->node = rbuf_u16(&r);
+	if (r.err || wish->verb > WISH_MOVE)
+		memset(wish, 0, sizeof(*wish));
+}
+
+void
+service_encode_report(struct wbuf *w, const struct service_report *p)
+{
+	wbuf_init(w, SERVICE_VALUE_MAX);
+	wbuf_u64(w, p->incarnation);
+	wbuf_u64(w, p->revision);
+	wbuf_u64(w, p->serial);
+	wbuf_u32(w, p->round);
+	wbuf_u32(w, p->starts);
+	wbuf_u8(w, (uint8_t)p->state);
+	wbuf_u8(w, p->failed);
+	wbuf_u8(w, p->mounting);
+	wbuf_u8(w, p->unsaved);
+	wbuf_str(w, p->obstacle);
+	wbuf_str(w, p->error);
+}
+
+void
+service_decode_report(const void *data, size_t len, struct service_report *p)
+{
+	struct rbuf r;
+
+	rbuf_init(&r, data, len);
+	p->incarnation = rbuf_u64(&r);
+	p->revision = rbuf_u64(&r);
+	p->serial = rbuf_u64(&r);
+	p->round = rbuf_u32(&r);
+	p->starts = rbuf_u32(&r);
+	p->state = rbuf_u8(&r);
+	p->failed = rbuf_u8(&r) != 0;
+	p->mounting = rbuf_u8(&r) != 0;
+	p->unsaved = rbuf_u8(&r) != 0;
+	rbuf_str(&r, p->obstacle, sizeof(p->obstacle));
+	rbuf_str(&r, p->error, sizeof(p->error));
+	if (r.err || p->state > SERVICE_STUCK)
+		memset(p, 0, sizeof(*p));
+}
+
+bool
+service_is_newer(const struct service_wish *a, const struct service_wish *b)
+{
+	if (a->serial != b->serial)
+		return a->serial > b->serial;
+	return a->verb == WISH_STOP && b->verb != WISH_STOP;
+}
+
+const char *
+service_name_state(enum service_state state)
+{
+	static const char *const names[] = { "idle", "waiting", "starting",
+		"running", "halted", "stopping", "stuck" };
+
+	return names[state];
+}
+
+bool
+service_has_report(const struct service_member *m)
+{
+	return m->report.incarnation != 0 &&
+	    m->report.incarnation == m->incarnation;
+}
+
+bool
+service_is_spare(const struct service_member *m)
+{
+	return service_has_report(m) && m->report.state <= SERVICE_LOCKING &&
+	    m->report.obstacle[0] == '\0' && !m->report.failed;
+}
+
+/* A lower number is preferred.  Nodes of equal rank go by their ids. */
+static unsigned
+get_rank(const struct conf *c, const struct conf_service *s,
+    const struct service_wish *wish, const struct service_member *m)
+{
+	if (m == NULL)
+		return UINT32_MAX;
+	return m->node == wish->node ? 0 : conf_service_rank(c, s, m->node);
+}
+
+void
+service_find_place(const struct conf *c, const struct conf_service *s,
+    const struct service_wish *wish, const struct service_member *members,
+    unsigned n, struct service_place *p)
+{
+	const uint64_t revision = conf_service_revision(c, s);
+	unsigned rank;
+
+	memset(p, 0, sizeof(*p));
+	p->open = wish->verb != WISH_STOP;
+	for (const struct service_member *m = members; m < members + n; m++) {
+		const struct service_report *r = &m->report;
+
+		if (!service_has_report(m) || r->revision != revision ||
+		    r->serial > wish->serial) {
+			p->silent = m;
+			p->open = false;
+		} else if (r->serial != wish->serial && p->silent == NULL)
+			p->silent = m;
+		if (!service_has_report(m))
+			continue;
+		p->round = MAX(p->round, r->round);
+		rank = get_rank(c, s, wish, m);
+		/* A node also stops a unit that has run without the lock. */
+		if (r->state == SERVICE_STUCK)
+			p->stuck = m;
+		else if (r->state >= SERVICE_STARTING &&
+		    (p->holder == NULL || r->state != SERVICE_STOPPING))
+			p->holder = m;
+		if (service_is_spare(m) && rank < get_rank(c, s, wish, p->best))
+			p->best = m;
+		if (r->mounting && !r->failed &&
+		    rank < get_rank(c, s, wish, p->mounting))
+			p->mounting = m;
+	}
+	if (get_rank(c, s, wish, p->mounting) >= get_rank(c, s, wish, p->best))
+		p->mounting = NULL;
+	p->open &= p->holder == NULL && p->stuck == NULL;
+}

@@ -1,0 +1,108 @@
+/* SPDX-License-Identifier: ISC */
+/* Copyright (c) 2026 The clusterd authors */
+
+/*
+ * The keys through which the service runners of all members choose a node for
+ * each service.  The keys only choose; the service's lock protects.
+ *
+ * service_keys.1  A report counts only for the incarnation that wrote it.
+ * service_keys.2  No node may lock until each member has reported on the
+ *     present entry.  So each has loaded the guards, has released what an
+ *     earlier entry had, and has offered its stored wish.
+ * service_keys.3  No node may lock while a member holds the service or is stuck
+ *     with a part of it, or while the wish is "stop" or is being replaced.
+ * service_keys.4  The best spare is chosen once all members have the same wish.
+ *
+ * clusterd-protocol(7), section 8.8.
+ */
+
+#ifndef SERVICE_KEYS_H
+#define SERVICE_KEYS_H
+
+#include "conf_service.h"
+
+#define SERVICE_SPACE	"clusterd:services"	/* the lockspace */
+/* The wish is PREFIX NAME, and a report PREFIX NAME/NODE-ID. */
+#define SERVICE_PREFIX	"clusterd.service/"
+#define SERVICE_KEY_LEN	64
+#define SERVICE_TEXT	200
+#define SERVICE_VALUE_MAX 512
+
+/* These numbers are sent and stored. */
+enum wish_verb { WISH_START = 0, WISH_STOP, WISH_MOVE };
+
+/* The last command of an operator.  All zero: there was none. */
+struct service_wish {
+	uint64_t	 serial;
+	enum wish_verb	 verb;
+	uint16_t	 node;		/* of the last move; 0: none */
+};
+
+/* These numbers are sent.  From SERVICE_STARTING on a node is the holder. */
+enum service_state {
+	SERVICE_IDLE = 0,
+	SERVICE_LOCKING,
+	SERVICE_STARTING,
+	SERVICE_RUNNING,
+	SERVICE_HALTED,		/* another program has stopped a unit */
+	SERVICE_STOPPING,
+	SERVICE_STUCK
+};
+
+struct service_report {
+	uint64_t	 incarnation;
+	uint64_t	 revision;	/* conf_service_revision() */
+	uint64_t	 serial;	/* of the node's wish */
+	uint32_t	 round;		/* a higher one clears "failed" */
+	uint32_t	 starts;
+	enum service_state state;
+	bool		 failed;	/* the service has failed here */
+	bool		 mounting;	/* only a volume is missing */
+	bool		 unsaved;	/* the wish is not on its disk */
+	char		 obstacle[SERVICE_TEXT];	/* "": the node is ready */
+	char		 error[SERVICE_TEXT];		/* the last one */
+};
+
+struct service_member {
+	uint16_t	 node;
+	uint64_t	 incarnation;
+	struct service_report report;	/* all zero: there is none */
+};
+
+/* Each pointer is to a member, or NULL. */
+struct service_place {
+	const struct service_member *holder;
+	const struct service_member *stuck;
+	const struct service_member *silent;	/* on the entry or the wish */
+	const struct service_member *best;	/* the first of the spares */
+	/* Preferred to best, and ready when its volumes are mounted. */
+	const struct service_member *mounting;
+	bool		 open;			/* a spare may lock */
+	uint32_t	 round;			/* the highest */
+};
+
+/* With node 0, the key of the wish. */
+void	 service_name_key(char key[SERVICE_KEY_LEN], const char *service,
+	    uint16_t node);
+/* The reverse; false for any other key. */
+bool	 service_parse_key(const char *key, char service[CONF_NAME_MAX + 1],
+	    uint16_t *node);
+/* The encoders initialize the buffer.  A malformed value decodes as zeros. */
+void	 service_encode_wish(struct wbuf *, const struct service_wish *);
+void	 service_decode_wish(const void *, size_t, struct service_wish *);
+void	 service_encode_report(struct wbuf *, const struct service_report *);
+void	 service_decode_report(const void *, size_t, struct service_report *);
+
+/* The higher serial wins; at a tie, "stop". */
+bool	 service_is_newer(const struct service_wish *,
+	    const struct service_wish *than);
+const char *service_name_state(enum service_state);
+/* service_keys.1 */
+bool	 service_has_report(const struct service_member *);
+/* Is the member ready, and neither the holder nor failed? */
+bool	 service_is_spare(const struct service_member *);
+void	 service_find_place(const struct conf *, const struct conf_service *,
+	    const struct service_wish *, const struct service_member *,
+	    unsigned n, struct service_place *);
+
+#endif /* SERVICE_KEYS_H */
