@@ -223,6 +223,17 @@ device_get_plug(const struct conf_device *d, const struct conf_node *node)
 	    device_get_option(d, "port", conf_device_plug(d, node)));
 }
 
+const char *
+device_get_tool(const struct conf_device *d)
+{
+	if (strcmp(conf_agent_name(d), "fence_mpath") == 0)
+		return device_get_option(d, "mpathpersist_path",
+		    device_get_option(d, "mpathpersist-path",
+			"/usr/sbin/mpathpersist"));
+	return device_get_option(d, "sg_persist_path",
+	    device_get_option(d, "sg_persist-path", "/usr/bin/sg_persist"));
+}
+
 void
 device_put_options(const struct conf_device *d, struct wbuf *w)
 {

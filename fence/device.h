@@ -38,6 +38,8 @@ const char *device_get_option(const struct conf_device *, const char *name,
 /* The plug that the agent gets; an option overrides the target's port. */
 const char *device_get_plug(const struct conf_device *,
 	    const struct conf_node *);
+/* The program with which fence_scsi or fence_mpath reads reservations. */
+const char *device_get_tool(const struct conf_device *);
 /* Appends the options as the agent gets them, except passwords. */
 void	 device_put_options(const struct conf_device *, struct wbuf *);
 /* Can it tell more than its result, with no secret in it that we do not know? */

@@ -11,8 +11,8 @@
  *   status is on (0), unknown -> asked again; then failed if on, else
  *                                unproven, which the core counts as failed
  *   no usable status          -> unproven, unless the device is trusted
- *   a storage agent says that -> unproven if we never saw the plug on or
- *   it was off before            listed, or if our key is gone too
+ *   a storage agent says that -> unproven if the victim may unfence itself, or
+ *   it was off before            if a disk has no reservation (judge.5)
  * FENCE_ON       on, whose success is believed
  * FENCE_UNFENCE  on, if the agent revokes write access; else nothing
  * FENCE_TEST     monitor and status, if the agent has them

@@ -34,8 +34,8 @@ struct job_request {
 	uint64_t fail_time;	/* s since 1970, or 0 */
 	uint64_t inc;		/* of the victim; 0: any or none */
 	/*
-	 * The victim was absent when a majority got quorum.  It cannot have
-	 * quorum too, so it cannot unfence itself.
+	 * The victim cannot have quorum too.  So it has either unfenced itself
+	 * already, for the last time, or can mount nothing (unfence.2 and 3).
 	 */
 	bool	 outvoted;
 };

@@ -21,6 +21,7 @@ enum phase {
 	PHASE_STATUS,
 	PHASE_LIST,
 	PHASE_OWN, /* status of this node's own key */
+	PHASE_DISK, /* reservation of one disk */
 	PHASE_ENDS
 };
 
@@ -33,7 +34,7 @@ struct job {
 	bool hurries;	   /* no longer waits for metadata */
 	unsigned asked;	   /* status queries so far */
 	bool on;	   /* the last valid status */
-	bool listed;	   /* the device knows this plug */
+	const char *disks; /* whose reservation is still to be read */
 	uint64_t since;	   /* us */
 	uint64_t deadline; /* of the current run */
 	struct off_scan off;

@@ -11,6 +11,9 @@
  * judge.3  A fence of a known plug runs only "off" and "status", unless the
  *          agent says "already off".
  * judge.4  Several plugs, such as "1,2", become known only by the list.
+ * judge.5  Storage that was already off counts only if the victim was seen on,
+ *          or cannot get quorum.  A missing key also needs a reservation on
+ *          each disk.
  */
 
 #include <ctype.h>
@@ -27,6 +30,7 @@
 #define STATUS_MOST_US	UINT64_C(10000000)
 #define AGAIN_US	UINT64_C(1000000)  /* between status queries */
 #define LEARN_US	UINT64_C(15000000) /* for metadata after off */
+#define BETWEEN		", \t"		   /* the disks of "devices" */
 
 /* Status queries after a successful off, and if they time out. */
 enum {
@@ -39,7 +43,8 @@ static const char *const actions[] = { [PHASE_OFF] = "off",
 	[PHASE_MONITOR] = "monitor",
 	[PHASE_STATUS] = "status",
 	[PHASE_LIST] = "list",
-	[PHASE_OWN] = "status" };
+	[PHASE_OWN] = "status",
+	[PHASE_DISK] = "reservation" };
 
 static void run_done(void *, const struct run_result *);
 static void ahead_done(void *, const struct run_result *);
@@ -100,6 +105,30 @@ agent_run(struct job *j, enum phase phase, uint64_t timeout_us, bool held,
 	return run;
 }
 
+/* Reads the reservation of the next disk with the agent's own tool. */
+static struct run *
+start_disk_query(struct job *j, uint64_t timeout_us)
+{
+	char path[CONF_PATH_LEN], disk[CONF_PATH_LEN];
+	const char *argv[] = { path, "-i", "-r", "-d", disk, NULL };
+	struct run_what what = { .argv = argv,
+		.timeout_us = timeout_us,
+		.group = true,
+		.urgent = true };
+	struct run *run;
+
+	if (!run_find(device_get_tool(j->r.device), path, sizeof(path), j->text,
+		sizeof(j->text)))
+		return NULL;
+	snprintf(disk, sizeof(disk), "%.*s", (int)strcspn(j->disks, BETWEEN),
+	    j->disks);
+	run = run_start(j->loop, &what, run_done, j);
+	if (run == NULL)
+		snprintf(j->text, sizeof(j->text), "%s: %s", path,
+		    strerror(errno));
+	return run;
+}
+
 /* Enters the phase and runs its agent; on false, text has the reason. */
 bool
 job_run(struct job *j, enum phase phase)
@@ -117,7 +146,9 @@ job_run(struct job *j, enum phase phase)
 		j->run = j->ahead;
 		j->ahead = NULL;
 		run_go(j->run, left);
-	} else
+	} else if (phase == PHASE_DISK)
+		j->run = start_disk_query(j, left);
+	else
 		j->run = agent_run(j, phase, left, false, &j->secrets);
 	j->runs = j->run != NULL;
 	if (j->runs && phase == PHASE_OFF)
@@ -275,6 +306,8 @@ note_plug_on(const struct job *j)
 {
 	if (!has_several_plugs(j) || !job_has(j, ACTION_LIST))
 		plug_state_set_known(&j->r, true);
+	if (agent_cuts_off(j->agent))
+		plug_state_record_port(&j->r);
 }
 
 static void judge_off(struct job *);
@@ -379,19 +412,75 @@ is_proven_on(const struct job *j, const struct run_result *r)
 	return found && has_exit_code(r, 0);
 }
 
+/* Ends a storage fence without proof; text has the reason. */
+static void
+ask_operator(struct job *j)
+{
+	size_t len = strlen(j->text);
+
+	snprintf(j->text + len, sizeof(j->text) - len,
+	    ": switch it off, and type \"fence confirm %s\"",
+	    j->r.victim->name);
+	job_finish_fence(j, FENCE_UNPROVEN);
+}
+
+static void
+find_holder(void *arg, const char *line)
+{
+	bool *found = arg;
+
+	*found |=
+	    strstr(line, "Key=0x") != NULL || strstr(line, "Key = 0x") != NULL;
+}
+
+static void
+disk_done(struct job *j, const struct run_result *r)
+{
+	size_t len = strcspn(j->disks, BETWEEN);
+	bool held = false;
+
+	agent_output_lines(&j->secrets, r->out, r->outlen, r->cut, find_holder,
+	    &held);
+	if (!held || !has_exit_code(r, 0)) {
+		snprintf(j->text, sizeof(j->text),
+		    "found no reservation on %.*s, so the node may write "
+		    "without a key",
+		    (int)len, j->disks);
+		ask_operator(j);
+		return;
+	}
+	j->disks += len + strspn(j->disks + len, BETWEEN);
+	if (j->disks[0] == '\0')
+		job_finish_fence(j, FENCE_FABRIC);
+	else
+		job_next(j, PHASE_DISK);
+}
+
+/*
+ * An agent that finds no key to remove does not look for a reservation, and its
+ * status is "on" if any one disk has the key.  So we ask each disk (judge.5).
+ */
 static void
 own_status_done(struct job *j, const struct run_result *r)
 {
-	if (r != NULL && is_proven_on(j, r)) {
+	j->disks = device_get_option(j->r.device, "devices", "");
+	j->disks += strspn(j->disks, BETWEEN);
+	if (r == NULL || !is_proven_on(j, r)) {
+		strlcpy(j->text,
+		    "it was off before, and this node has no key either: the "
+		    "disks may have lost all keys, and let every node write",
+		    sizeof(j->text));
+		ask_operator(j);
+	} else if (!j->agent->reserves)
 		job_finish_fence(j, FENCE_FABRIC);
-		return;
-	}
-	snprintf(j->text, sizeof(j->text),
-	    "it was off before, and this node has no key either: the disks may "
-	    "have lost all keys, and let every node write: switch it off, and "
-	    "type \"fence confirm %s\"",
-	    j->r.victim->name);
-	job_finish_fence(j, FENCE_UNPROVEN);
+	else if (j->disks[0] == '\0') {
+		strlcpy(j->text,
+		    "without the option \"devices\", the reservation cannot be "
+		    "checked",
+		    sizeof(j->text));
+		ask_operator(j);
+	} else
+		job_next(j, PHASE_DISK);
 }
 
 /*
@@ -403,27 +492,23 @@ static void
 judge_fabric_fence(struct job *j)
 {
 	bool was_on = plug_state_was_on(&j->r);
-	bool known = job_has(j, ACTION_LIST) && plug_state_is_known(&j->r);
+	/* A silent "off" of a known plug counts as switched (judge.3). */
+	bool known = job_has(j, ACTION_LIST) && plug_state_is_known(&j->r) &&
+	    (j->r.outvoted || !j->off.already);
 
-	if (has_switched(j) || j->listed ||
-	    (!j->agent->reserves && (was_on || known))) {
+	if (has_switched(j) || (!j->agent->reserves && (was_on || known)))
 		job_finish_fence(j, FENCE_FABRIC);
-		return;
-	}
-	/* A node that was not seen on may be about to register its key. */
-	if (was_on || j->r.outvoted) {
-		if (plug_state_own_node(j->r.device) == NULL)
-			own_status_done(j, NULL);
-		else
-			job_next(j, PHASE_OWN);
-		return;
-	}
-	snprintf(j->text, sizeof(j->text),
-	    "it was off before, and was not seen on, so it is not known "
-	    "whether %s can cut it off: switch it off, and type \"fence "
-	    "confirm %s\"",
-	    conf_agent_name(j->r.device), j->r.victim->name);
-	job_finish_fence(j, FENCE_UNPROVEN);
+	else if (!was_on &&
+	    (!j->r.outvoted || plug_state_has_new_port(&j->r))) {
+		snprintf(j->text, sizeof(j->text),
+		    "it was off before, and was not seen on, so it may %s",
+		    j->r.outvoted ? "still use an earlier key or port" :
+				    "still unfence itself");
+		ask_operator(j);
+	} else if (plug_state_own_node(j->r.device) == NULL)
+		own_status_done(j, NULL);
+	else
+		job_next(j, PHASE_OWN);
 }
 
 static void
@@ -497,7 +582,8 @@ status_done(struct job *j, const struct run_result *r)
 		return;
 	}
 	j->on |= has_exit_code(r, 0);
-	if (is_proven_on(j, r)) {
+	/* "On" after "already off" is a contradiction, and records nothing. */
+	if (is_proven_on(j, r) && !j->off.already) {
 		plug_state_set(&j->r, true);
 		note_plug_on(j);
 	}
@@ -575,7 +661,6 @@ list_done(struct job *j, const struct run_result *r)
 	enum list_result result =
 	    scan_finish_list(&j->list, has_exit_code(r, 0));
 
-	j->listed = result == LIST_FOUND;
 	if (result == LIST_LACKS) {
 		plug_state_set_known(&j->r, false);
 		snprintf(j->text, sizeof(j->text),
@@ -586,7 +671,7 @@ list_done(struct job *j, const struct run_result *r)
 		return;
 	}
 	/* Without a real list, no later fence of a group can learn more. */
-	if (j->listed || (result == LIST_NONE && j->on))
+	if (result == LIST_FOUND || (result == LIST_NONE && j->on))
 		plug_state_set_known(&j->r, true);
 	if (result != LIST_NONE && !has_no_plug_list(j, r) &&
 	    !plug_state_is_known(&j->r))
@@ -670,7 +755,8 @@ run_done(void *arg, const struct run_result *r)
 		[PHASE_MONITOR] = monitor_done,
 		[PHASE_STATUS] = status_done,
 		[PHASE_LIST] = list_done,
-		[PHASE_OWN] = own_status_done };
+		[PHASE_OWN] = own_status_done,
+		[PHASE_DISK] = disk_done };
 	struct job *j = arg;
 
 	j->runs = false;

@@ -84,6 +84,39 @@ plug_state_is_known(const struct job_request *r)
 	return facts_has(describe_plug(r, &w));
 }
 
+/* Describes the fact that the node was on, with any port or with this one. */
+static struct wbuf *
+describe_port(const struct job_request *r, bool any, struct wbuf *w)
+{
+	wbuf_init(w, sizeof(*r->device) + CONF_PATH_LEN);
+	wbuf_str(w, "port");
+	wbuf_str(w, r->device->name);
+	wbuf_u16(w, r->victim->id);
+	if (any)
+		return w;
+	wbuf_str(w, r->cluster);
+	wbuf_str(w, device_get_plug(r->device, r->victim));
+	return w;
+}
+
+void
+plug_state_record_port(const struct job_request *r)
+{
+	struct wbuf w;
+
+	facts_set(describe_port(r, false, &w), true);
+	facts_set(describe_port(r, true, &w), true);
+}
+
+bool
+plug_state_has_new_port(const struct job_request *r)
+{
+	struct wbuf w;
+
+	return facts_has(describe_port(r, true, &w)) &&
+	    !facts_has(describe_port(r, false, &w));
+}
+
 void
 plug_state_own(const struct job_request *r)
 {
@@ -101,7 +134,10 @@ plug_state_own_node(const struct conf_device *d)
 	return NULL;
 }
 
-/* The node's name matters, since it is the default name of the plug. */
+/*
+ * The node's name matters, since it is the default name of the plug.  A reload
+ * changes no reservation key, though it may add or remove targets.
+ */
 static bool
 same_plug(struct plug *s, const struct conf *c)
 {
@@ -113,7 +149,8 @@ same_plug(struct plug *s, const struct conf *c)
 			break;
 	if (n == NULL || i == c->ndevices ||
 	    strcmp(n->name, s->node->name) != 0 ||
-	    !same_device(s->device, &c->devices[i]))
+	    (!conf_agent_reserves(s->device) &&
+		!same_device(s->device, &c->devices[i])))
 		return false;
 	s->device = &c->devices[i];
 	s->node = n;

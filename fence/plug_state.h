@@ -19,6 +19,10 @@ void	 plug_state_set(const struct job_request *, bool on);
 bool	 plug_state_was_on(const struct job_request *);
 void	 plug_state_set_known(const struct job_request *, bool known);
 bool	 plug_state_is_known(const struct job_request *);
+/* Records the key or port with which the node had access to the storage. */
+void	 plug_state_record_port(const struct job_request *);
+/* Whether the node was seen with other keys or ports, but not with this one. */
+bool	 plug_state_has_new_port(const struct job_request *);
 /* Records that this node has been unfenced on the device. */
 void	 plug_state_own(const struct job_request *);
 /* This node, if it has been unfenced on the device; else NULL. */

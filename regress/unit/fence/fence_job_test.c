@@ -723,8 +723,14 @@ ATF_TC_HEAD(keys_lost, tc)
 ATF_TC_BODY(keys_lost, tc)
 {
 	static const char *const agents[] = { "scsi" };
+	char cwd[200], options[300];
 	struct answer a;
 
+	ATF_REQUIRE(getcwd(cwd, sizeof(cwd)) != NULL);
+	snprintf(options, sizeof(options),
+	    ", devices: disk, sg_persist_path: %s/own_tool", cwd);
+	more_options = options;
+	script("own_tool", "echo Key=0x1");
 	script("scsi",
 	    STORAGE "[ $action != on ] || exit 0\n"
 		    "if [ -e lost -o -e gone.$key ]; then\n"

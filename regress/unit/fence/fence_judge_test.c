@@ -25,7 +25,8 @@
 #include "regress/rig/core/choices.h"
 #include "regress/rig/core/fake_loop.h"
 
-#define SECOND UINT64_C(1000000)
+#define SECOND	 UINT64_C(1000000)
+#define RESERVED "Reservation follows:\n    Key=0x1\n"
 
 enum trait {
 	LIBRARY = 1 << 0,   /* built on fencing.py */
@@ -68,6 +69,7 @@ enum wiring {
 	RIGHT_OFF, /* the plug goes off before the fence */
 	MISSING,   /* with KEYS: the disks lose all keys before the fence */
 	STAYS_ON,
+	UNRESERVED, /* only KEYS: we have a key, but one disk is not reserved */
 	WIRINGS
 };
 
@@ -77,6 +79,8 @@ enum history {
 	COLD_START,  /* tested, and then all nodes were restarted */
 	BAD_TEST,    /* the same; test and fence have one fault each */
 	FIRST_START, /* the victim has never run */
+	FORKED,	     /* untested, and the victim may have quorum too */
+	NEW_PORT, /* a cold start, before which the victim's port was edited */
 	HISTORIES
 };
 
@@ -88,6 +92,7 @@ enum step {
 	STATUS_AGAIN,
 	LIST,
 	OWN_STATUS,
+	RESERVATION, /* of the second disk; the first one always has one */
 	ON,
 	STEPS
 };
@@ -225,6 +230,11 @@ do_step(enum step step, char *out)
 		return switch_off(out);
 	case LIST:
 		return print_list(out);
+	case RESERVATION:
+		add_text(out,
+		    w.wiring == UNRESERVED ? "there is NO reservation held\n" :
+					     RESERVED);
+		return 0;
 	case ON:
 	case MONITOR:
 		return 0;
@@ -240,7 +250,7 @@ static void
 act_as_agent(enum step step, char *out, struct run_result *r)
 {
 	static const char *const steps[] = { "metadata", "monitor", "off",
-		"status", "status", "list", "own status", "on" };
+		"status", "status", "list", "own status", "reservation", "on" };
 	static const char *const words[] = { "works", "works noisily",
 		"fails late", "fails", "hangs", "dies", "prints garbage",
 		"fails loudly" };
@@ -272,7 +282,7 @@ act_as_agent(enum step step, char *out, struct run_result *r)
 struct run {
 	TAILQ_ENTRY(run) entry;
 	enum step step;
-	bool held, ended;
+	bool held, ended, first_disk;
 	char out[1024];
 	void (*done)(void *, const struct run_result *);
 	void (*listener)(void *, const char *, size_t);
@@ -284,7 +294,8 @@ static TAILQ_HEAD(, run) runs = TAILQ_HEAD_INITIALIZER(runs);
 static bool
 has_input(const struct run_what *what, const char *line)
 {
-	return memmem(what->input, what->len, line, strlen(line)) != NULL;
+	return what->input != NULL &&
+	    memmem(what->input, what->len, line, strlen(line)) != NULL;
 }
 
 struct run *
@@ -304,6 +315,10 @@ run_start(struct loop *loop, const struct run_what *what,
 		r->step = OWN_STATUS;
 	if (r->step == STATUS)
 		w.status_us = what->timeout_us;
+	for (const char *const *a = what->argv + 1; *a != NULL; a++) {
+		r->step = RESERVATION;
+		r->first_disk = strcmp(*a, "/dev/b") != 0;
+	}
 	r->held = what->held;
 	r->done = done;
 	r->arg = arg;
@@ -324,7 +339,10 @@ end_one_run(void)
 		return false;
 	if (r->step == STATUS && w.behaviours[STATUS] != -1)
 		r->step = STATUS_AGAIN;
-	act_as_agent(r->step, r->out, &result);
+	if (r->first_disk)
+		add_text(r->out, RESERVED);
+	else
+		act_as_agent(r->step, r->out, &result);
 	result.out = r->out;
 	result.outlen = strlen(r->out);
 	result.quiet = result.outlen == 0;
@@ -390,7 +408,7 @@ run_end_strays(bool (*ours)(pid_t))
 
 /* The replacement of facts.c; it survives a cold start. */
 
-static struct wbuf facts[4];
+static struct wbuf facts[8];
 
 /* Returns the fact's slot, or an empty one. */
 static struct wbuf *
@@ -457,7 +475,7 @@ run_job(enum fence_action action, uint64_t inc, unsigned faults)
 		.cluster = conf->cluster,
 		.timeout_us = 60 * SECOND,
 		.inc = inc,
-		.outvoted = w.history >= COLD_START };
+		.outvoted = w.history != FORKED && w.history != TESTED };
 
 	memset(w.behaviours, -1, sizeof(w.behaviours));
 	w.faults = faults;
@@ -491,6 +509,28 @@ start_node(void)
 	}
 }
 
+/* Tests the victim's plug while the configuration has another port. */
+static void
+test_old_port(void)
+{
+	char *port = conf->devices->targets[1].port;
+
+	strlcpy(port, "9", 2);
+	w.on = true;
+	run_job(FENCE_TEST, 1, 0);
+	strlcpy(port, "7", 2);
+	start_node();
+}
+
+/* Other histories already combine all faults of the steps that these share. */
+static unsigned
+get_fault_limit(void)
+{
+	if (w.history == BAD_TEST)
+		return 1;
+	return w.history >= FORKED || w.wiring == UNRESERVED ? 2 : STEPS;
+}
+
 static void
 run_scenario(void)
 {
@@ -503,15 +543,20 @@ run_scenario(void)
 		.runs = true };
 	w.exists = w.on = w.wiring != MISSING || has_trait(KEYS);
 	start_node();
-	if (w.history != UNTESTED && w.history != FIRST_START)
+	if (w.history == NEW_PORT)
+		test_old_port();
+	else if (w.history != UNTESTED && w.history < FIRST_START)
 		run_job(FENCE_TEST, 1, w.history == BAD_TEST ? 1 : 0);
 	if (w.history == COLD_START || w.history == BAD_TEST)
 		start_node();
 	w.on = w.wiring == RIGHT || w.wiring == STAYS_ON;
 	w.runs = w.wiring != RIGHT_OFF;
-	w.own_on = w.wiring != MISSING || !has_trait(KEYS);
-	run_job(FENCE_OFF, w.history >= COLD_START ? 0 : 1,
-	    w.history == BAD_TEST ? 1 : STEPS);
+	/* With a new port, the victim still has its old key. */
+	w.own_on =
+	    w.wiring != MISSING || !has_trait(KEYS) || w.history == NEW_PORT;
+	run_job(FENCE_OFF,
+	    w.history >= COLD_START && w.history != FORKED ? 0 : 1,
+	    get_fault_limit());
 }
 
 /* The claims. */
@@ -548,21 +593,26 @@ may_be_wrong(void)
 {
 	return has_trait(TRUSTED) ||
 	    (w.wiring == MISSING && !has_trait(KEYS) &&
+		(w.history != NEW_PORT || !w.said_already) &&
 		(!has_trait(LISTS) || answers_like_script()));
 }
 
 /*
- * A member that lost power before it had unfenced itself has no key, and is
- * dead.  A member that lost only its links at that moment has no key either,
- * but with two_node it goes on alone, registers its key and writes.  Storage
- * without a list gives the same answers for both, so the fence asks for an
- * operator, unless the node was seen on or a majority has outvoted it.
+ * Whether a dead node gives the same answers as a node that can write.  The
+ * fence must then ask for an operator.
+ *
+ * FORKED: a member lost its power before it had unfenced itself.  Or it lost
+ * only its links at that moment, goes on alone, unfences itself and writes.
+ *
+ * NEW_PORT: the node is dead, and its new key is not registered.  Or it has
+ * hung since before the edit, and can write with its old key.
  */
 static bool
-may_unfence_itself(void)
+looks_like_writer(void)
 {
-	return has_trait(STORAGE) && !has_trait(LISTS) &&
-	    w.wiring == RIGHT_OFF && w.history == UNTESTED;
+	return w.wiring == RIGHT_OFF &&
+	    ((w.history == FORKED && !has_trait(TERSE)) ||
+		(w.history == NEW_PORT && !has_trait(LISTS)));
 }
 
 /* Whether the device works, and the plug is the right one. */
@@ -585,9 +635,9 @@ static void
 require_claim(bool holds, const char *otherwise)
 {
 	static const char *const wirings[] = { "right plug", "plug that is off",
-		"missing plug", "plug that stays on" };
+		"missing plug", "plug that stays on", "no reservation" };
 	static const char *const histories[] = { "untested", "tested",
-		"cold start", "bad test", "first start" };
+		"cold start", "bad test", "first start", "forked", "new port" };
 
 	ATF_REQUIRE_MSG(holds, "%s: %s, %s, %s:%s", otherwise, w.kind->agent,
 	    wirings[w.wiring], histories[w.history], w.trace);
@@ -600,12 +650,15 @@ check_claims(void)
 
 	require_claim(!fenced || !w.runs || may_be_wrong(),
 	    "a running machine is fenced");
+	/* Garbage from "off" hides that the plug was already off. */
+	require_claim(!fenced || !looks_like_writer() || !w.said_already,
+	    "a machine that may write is fenced");
 	require_claim(!fenced ||
 		(w.answer.verdict == FENCE_FABRIC) == has_trait(STORAGE),
 	    "storage and power are confused");
 	if (!can_be_fenced())
 		return;
-	require_claim(fenced || (may_unfence_itself() && w.names_remedy),
+	require_claim(fenced || (looks_like_writer() && w.names_remedy),
 	    "the fence needs an operator");
 	require_claim(has_trait(NO_STATUS) || w.status_us >= 30 * SECOND,
 	    "the status does not get the device's long timeout");
@@ -643,7 +696,8 @@ set_up_device(void)
 	    "  beta: {id: 2, links: [10.0.0.2]}\n"
 	    "  gamma: {id: 3, links: [10.0.0.3]}\n"
 	    "fencing:\n  devices:\n"
-	    "    d: {agent: %s/%s, trusted: %s, targets: {alpha: {port: \"1\"},"
+	    "    d: {agent: %s/%s, trusted: %s, options: {devices: \"/dev/a,"
+	    " /dev/b\"}, targets: {alpha: {port: \"1\"},"
 	    " beta: {port: \"7\"}, gamma: {port: \"71\"}}}\n"
 	    "  levels: {alpha: [[d]], beta: [[d]], gamma: [[d]]}\n",
 	    cwd, w.kind->agent, has_trait(TRUSTED) ? "true" : "false");
@@ -664,8 +718,9 @@ ATF_TC_BODY(all, tc)
 		for (unsigned i = 0; i < WIRINGS * HISTORIES; i++) {
 			w.wiring = (enum wiring)(i / HISTORIES);
 			w.history = (enum history)(i % HISTORIES);
-			/* For a power switch, this history equals UNTESTED. */
-			if (w.history == FIRST_START && !has_trait(STORAGE))
+			/* Only storage tells these cases from others. */
+			if ((w.history >= FIRST_START && !has_trait(STORAGE)) ||
+			    (w.wiring == UNRESERVED && !has_trait(KEYS)))
 				continue;
 			do {
 				run_scenario();

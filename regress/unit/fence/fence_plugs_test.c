@@ -10,6 +10,7 @@
 
 #include <atf-c.h>
 #include <stdio.h>
+#include <unistd.h>
 
 #include "base/loop.h"
 #include "fence/agent_scan.h"
@@ -260,6 +261,27 @@ ATF_TC_BODY(own_words, tc)
 	finish();
 }
 
+/* A key is a file.  A disk is a file with the tool's output. */
+static void
+start_with_keys(const char *agent, const char *tool)
+{
+	static char options[512];
+	char cwd[200];
+
+	ATF_REQUIRE(getcwd(cwd, sizeof(cwd)) != NULL);
+	script(agent,
+	    "case $action in on) touch $plug;; off) echo Already OFF;;\n"
+	    "status) [ -e $plug ] || exit 2;; esac");
+	script("own_tool", "[ \"$1 $2 $3\" = '-i -r -d' ] && cat \"$4\"");
+	sh("echo '    Key=0x1' >a; echo '   Key = 0x1' >b");
+	snprintf(options, sizeof(options),
+	    ", devices: \"a,b\", %s: %s/own_tool", tool, cwd);
+	more_options = options;
+	setup(&agent, 1);
+	request(FENCE_UNFENCE, 1, 1, 0, 0);
+	ATF_CHECK(answer().ok);
+}
+
 /* A new incarnation without a key may still register, unless it is outvoted. */
 ATF_TC(old_key);
 ATF_TC_HEAD(old_key, tc)
@@ -268,12 +290,7 @@ ATF_TC_HEAD(old_key, tc)
 }
 ATF_TC_BODY(old_key, tc)
 {
-	script("scsi",
-	    "case $action in on) touch $plug;; off) echo Already OFF;;\n"
-	    "status) [ -e $plug ] || exit 2;; esac");
-	setup((const char *const[]){ "scsi" }, 1);
-	request(FENCE_UNFENCE, 1, 1, 0, 0);
-	ATF_CHECK(answer().ok);
+	start_with_keys("scsi", "sg_persist_path");
 	sh("touch beta");
 	ATF_CHECK(test_plug(2).ok);
 	sh("rm beta");
@@ -283,6 +300,48 @@ ATF_TC_BODY(old_key, tc)
 	outvoted = true;
 	ask(1, 2, 0, 0);
 	ATF_CHECK_EQ(FENCE_FABRIC, answer().verified);
+	/* This node keeps its key when a reload changes the device's entry. */
+	revision = make((const char *const[]){ "scsi at_once: 2" }, 1);
+	deliver();
+	ask(1, 2, 0, 0);
+	ATF_CHECK_EQ(FENCE_FABRIC, answer().verified);
+	finish();
+}
+
+static void
+expect_unproven(const char *text)
+{
+	struct answer a;
+
+	ask(1, 2, 0, 0);
+	a = answer();
+	ATF_CHECK_MSG(a.verified == FENCE_UNPROVEN &&
+		strstr(a.text, text) != NULL,
+	    "not \"%s\", but %d: %s", text, a.verified, a.text);
+}
+
+/* A node without a key can write to each disk that is not reserved. */
+ATF_TC(unreserved);
+ATF_TC_HEAD(unreserved, tc)
+{
+	atf_tc_set_md_var(tc, "require.user", "root");
+}
+ATF_TC_BODY(unreserved, tc)
+{
+	start_with_keys("mpath", "mpathpersist-path");
+	outvoted = true;
+	ask(1, 2, 0, 0);
+	ATF_CHECK_EQ(FENCE_FABRIC, answer().verified);
+	sh("echo 'there is NO reservation held' >b");
+	expect_unproven("no reservation on b");
+	sh("rm a");
+	expect_unproven("no reservation on a");
+	sh("rm own_tool");
+	expect_unproven("own_tool: No such file");
+	more_options = "";
+	revision = make((const char *const[]){ "mpath" }, 1);
+	deliver();
+	expect_unproven("option \"devices\"");
 	finish();
 }
 
@@ -351,6 +410,7 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, two_plugs);
 	ATF_TP_ADD_TC(tp, own_words);
 	ATF_TP_ADD_TC(tp, old_key);
+	ATF_TP_ADD_TC(tp, unreserved);
 	ATF_TP_ADD_TC(tp, broken_upgrade);
 	ATF_TP_ADD_TC(tp, refused_list);
 	ATF_TP_ADD_TC(tp, on_then_error);
