@@ -134,7 +134,7 @@ ask_device(struct fencing *f, const struct victim *v, unsigned device,
 	act->timeout_us = f->conf->devices[device].timeout_us;
 	act->code = what;
 	act->life = v->inc;
-	act->outvoted = v->startup && !view_forks(&f->view);
+	act->outvoted = !view_forks(&f->view);
 	act->fail_time = alive_last_heard(f, v, bus);
 	return act;
 }
