@@ -227,7 +227,7 @@ struct action {
 	uint64_t		 life;		/* 0: any */
 	uint64_t		 fail_time;	/* it was heard last, s since 1970; 0:
 						   never here */
-	bool			 outvoted;	/* a fence at a start, by a majority */
+	bool			 outvoted;	/* the victim has no quorum */
 	struct share		*rest;		/* of data; NULL: that was all */
 	size_t			 len;
 	uint8_t			 data[];

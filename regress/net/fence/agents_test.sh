@@ -230,9 +230,10 @@ names_plugs() {
 	grep -q 'ghost cannot be used by [a-z]* for the plugs 8, 9: .*never seen on or listed' said
 }
 
-# has_stored NODE: its file has six plugs, and two facts about each agent.
+# has_stored NODE: its file has six plugs, and two facts about each agent and
+# each key.
 has_stored() {
-	[ "$(wc -c <$D/$1/state/plugs)" = 160 ]
+	[ "$(wc -c <$D/$1/state/plugs)" = 256 ]
 }
 
 atf_test_case known_plug cleanup

@@ -181,6 +181,26 @@ real_agent_body() {
 }
 real_agent_cleanup() { stop_all; }
 
+atf_test_case no_reservation cleanup
+no_reservation_head() {
+	atf_set descr "a node without a key is not cut off from an unreserved disk"
+	head
+}
+no_reservation_body() {
+	real
+	atf_check -o ignore $O/bin/clustershell -s r1/control.sock -c "fence test n2"
+	rm holder
+	kill -9 $(engine 2) $(fence 2) $(beat 2) $(cat pid2)
+	members 1 2
+	# The first attempt removes the key and fails; the next finds it gone.
+	atf_check -s exit:1 -o ignore -e ignore \
+	    timeout 60 $O/bin/clustershell -s r1/control.sock --yes -c "fence n2"
+	seen 1 "no reservation on"
+	ls disk | sed 1q >holder
+	seen 1 "n2 is fenced after"
+}
+no_reservation_cleanup() { stop_all; }
+
 # types NODE TEXT: runs the command that node 1 suggests for NODE's lost key.
 types() {
 	sed -n "s/.*: $1 has lost its key.*\($2[^;]*\).*/\1/p" log1 | tail -n 1 >typed
@@ -232,5 +252,6 @@ lost_keys_cleanup() { stop_all; }
 atf_init_test_cases() {
 	atf_add_test_case comes_back
 	atf_add_test_case real_agent
+	atf_add_test_case no_reservation
 	atf_add_test_case lost_keys
 }
