@@ -8,9 +8,10 @@
  * undo.3  A file is applied only if each of its sectors has its old or its new
  *         contents on the device.  A mount changes the block behind its
  *         journal's head, which is in every plan.
- * undo.4  Dinodes are written after the blocks that they lead to, and the clean
- *         header of a replayed journal last.  So a check can also continue an
- *         interrupted repair without the undo file.
+ * undo.4  Dinodes are written after the blocks that they lead to.  Then follow
+ *         the system directories, which may drop a replayed journal, and last
+ *         its clean header.  So a check can also continue an interrupted repair
+ *         without the undo file.
  * undo.5  A new undo file displaces only undo files and empty files.
  * undo.6  If the disk refuses a write of a plan that only replays, the mark
  *         goes again, since any mount can repeat the replay.  The plan also
@@ -52,6 +53,7 @@ enum {
 enum phase {
 	PHASE_BLOCKS,
 	PHASE_DINODES,
+	PHASE_SYSTEM,
 	PHASE_HEADS,
 	PHASES
 };
@@ -218,6 +220,13 @@ undo_save(const char *path, struct dev *dev, const struct check_result *res)
 	return error;
 }
 
+static bool
+is_system(const uint8_t *dinode)
+{
+	return (od_get32(dinode + offsetof(struct gfs2_dinode, di_flags)) &
+		   GFS2_DIF_SYSTEM) != 0;
+}
+
 /* undo.4 */
 static enum phase
 phase_of(const uint8_t *p)
@@ -226,8 +235,12 @@ phase_of(const uint8_t *p)
 	    (od_get32(p + offsetof(struct gfs2_log_header, lh_flags)) &
 		GFS2_LOG_HEAD_RECOVERY) != 0)
 		return PHASE_HEADS;
-	return meta_check(p, GFS2_METATYPE_DI) == OD_OK ? PHASE_DINODES :
-							  PHASE_BLOCKS;
+	if (meta_check(p, GFS2_METATYPE_DI) != OD_OK)
+		return PHASE_BLOCKS;
+	return is_system(p) &&
+		S_ISDIR(od_get32(p + offsetof(struct gfs2_dinode, di_mode))) ?
+	    PHASE_SYSTEM :
+	    PHASE_DINODES;
 }
 
 /* After a medium error, single writes show which block is bad. */
@@ -308,10 +321,7 @@ keep_old_blocks(struct dev *dev, const struct check_result *res,
 	     off += len) {
 		error = dev_read(res->plan, off, buf, len);
 		if (error != 0 || phase_of(buf) == PHASE_BLOCKS ||
-		    (phase_of(buf) == PHASE_DINODES &&
-			(od_get32(
-			     buf + offsetof(struct gfs2_dinode, di_flags)) &
-			    GFS2_DIF_SYSTEM) == 0))
+		    (phase_of(buf) == PHASE_DINODES && !is_system(buf)))
 			continue;
 		error = dev_read(dev, off, buf, len);
 		if (error == 0)
