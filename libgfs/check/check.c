@@ -248,8 +248,8 @@ compare_with_original(struct check *c, struct dev *dev)
 	struct check_result res = { 0 };
 	struct check_run run = { &opts, &res, .distrusted = c->run->distrusted,
 		.guesses = c->run->guesses, .leftovers = c->run->leftovers,
-		.wary = c->run->doubtful, .skip_spent = is_outdated(c->run),
-		.trial = true };
+		.guessing = c->run->guessing, .wary = c->run->doubtful,
+		.skip_spent = is_outdated(c->run), .trial = true };
 	struct check old = { .run = &run, .vol.env = c->vol.env };
 
 	opts.line = NULL;
@@ -267,6 +267,7 @@ compare_with_original(struct check *c, struct dev *dev)
 	c->run->distrusted = run.distrusted;
 	c->run->guesses = run.guesses;
 	c->run->leftovers = run.leftovers;
+	c->run->guessing = run.guessing;
 	check_clear(&old);
 	check_forget(&run);
 	dev_close(res.plan);
@@ -278,7 +279,7 @@ plan_and_compare(struct check *c, struct check_run *run, struct env *env,
 {
 	const struct check_result *res = run->res;
 
-	/* Each restart distrusts one more journal, or revises a guess. */
+	/* Each restart distrusts or defers a journal, or revises a guess. */
 	do
 		plan_repairs(c, run, env, dev);
 	while (c->error == ERESTART);
@@ -335,6 +336,7 @@ check_volume(struct env *env, struct dev *dev, const struct check_opts *given,
 	map_free(&run.distrusted);
 	map_free(&run.guesses);
 	map_free(&run.leftovers);
+	map_free(&run.guessing);
 	if (error != 0) {
 		dev_close(res->plan);
 		res->plan = NULL;

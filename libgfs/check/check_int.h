@@ -120,6 +120,7 @@ struct check_run {
 	struct map	 garbled;	/* blocks; R9 of recovery.c */
 	struct map	 lost;		/* blocks that may lack a change */
 	struct map	 guesses;	/* by block; salvage.6 */
+	struct map	 guessing;	/* journals with guesses; salvage.10 */
 	struct map	 leftovers;	/* by block: generation; salvage.8 */
 	struct map	 unnamed;	/* inodes of removed entries */
 	uint64_t	 bad_dinodes;
@@ -174,6 +175,7 @@ struct check {
 	VEC(struct pending) pending;
 	size_t		 pending_bytes;
 	bool		 adopted;	/* check.3 */
+	bool		 guessed_image;	/* salvage.10 */
 	bool		 misguessed;	/* an image; the plan must restart */
 	bool		 misjudged;	/* a leftover; likewise */
 	bool		 bitmaps_right;	/* only repairs change them now */
@@ -325,6 +327,8 @@ void	 check_note_garbled(void *check, uint64_t blkno);
 void	 check_note_lost(void *check, uint64_t blkno);
 bool	 check_may_guess(void *check, uint64_t blkno, unsigned guess);
 void	 check_drop_leftover(void *check, uint64_t blkno);
+/* salvage.10: forbids guesses about the blocks that have been replayed. */
+void	 check_protect_replayed(struct check *);
 /* salvage.6, salvage.9: the inode has these blocks. */
 void	 check_guesses(struct check *, const struct walk *, struct walk_ref *);
 /* salvage.8: the group of this dinode has not issued its generation. */

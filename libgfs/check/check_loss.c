@@ -126,15 +126,35 @@ check_note_lost(void *check, uint64_t blkno)
 		(void)check_slot(c, &c->run->lost, blkno);
 }
 
+/* salvage.11 */
+static bool
+is_quota(const struct check *c, uint64_t addr)
+{
+	return addr == c->sys.v[SYS_QUOTA].num.addr;
+}
+
 bool
 check_may_guess(void *check, uint64_t blkno, unsigned flags)
 {
 	struct check *c = check;
 	uint64_t *guess = check_slot(c, &c->run->guesses, blkno);
 
+	c->guessed_image |= (flags & (GUESS_METADATA | GUESS_JDATA)) != 0;
 	if (*guess != GUESS_WRONG)
-		*guess = flags;
+		*guess = is_quota(c, blkno) ? GUESS_WRONG : flags;
 	return *guess != GUESS_WRONG;
+}
+
+void
+check_protect_replayed(struct check *c)
+{
+	const struct walk_volume *v = &c->vol;
+	size_t len;
+
+	for (uint64_t off = 0; dev_next_change(v->dev, &off, &len, v->bsize);
+	     off += len)
+		*check_slot(c, &c->run->guesses, off >> v->bshift) =
+		    GUESS_WRONG;
 }
 
 void
@@ -148,6 +168,8 @@ check_guesses(struct check *c, const struct walk *w, struct walk_ref *ref)
 	if (user && ref->kind == WALK_DATA && S_ISREG(w->di.mode))
 		wrong |= GUESS_METADATA |
 		    ((w->di.flags & GFS2_DIF_JDATA) == 0 ? GUESS_JDATA : 0);
+	if (is_quota(c, w->di.num.addr))
+		wrong |= GUESS_METADATA | GUESS_JDATA;
 	for (uint64_t i = 0; i < ref->len && c->run->guesses.used > 0; i++) {
 		guess = map_find(&c->run->guesses, ref->blkno + i);
 		if (guess == NULL || (*guess & wrong) == 0)
@@ -166,6 +188,7 @@ check_drop_leftover(void *check, uint64_t blkno)
 
 	if (blkno == c->sb.root.addr || check_is_system(c, blkno) ||
 	    !check_dinode(c, blkno, &di) ||
+	    (c->run->opts->salvage && di.nlink > 0) ||
 	    (known != NULL ? *known != di.num.formal :
 			     di.ctime > check_mkfs_time(c)) ||
 	    !check_may_guess(c, blkno, GUESS_METADATA))
@@ -261,11 +284,22 @@ note_changed_blocks(struct walk *w, struct walk_ref *ref)
 }
 
 static void
+note_lost_limits(struct walk *w, struct walk_ref *ref)
+{
+	note_lost_changes(w->arg, w->di.num.addr, ref->blkno, ref->len);
+}
+
+static void
 note_changed_inode(struct walk *w, uint64_t addr, const uint8_t *p,
     unsigned state)
 {
+	static const struct walk_ops quota = { .blocks = note_lost_limits };
 	struct comparison *m = sweep_arg(w);
 
+	if (is_quota(m->plan, addr)) {
+		note_lost_changes(m, addr, addr, 1);
+		(void)check_walk(m->plan, addr, &quota, m);
+	}
 	if (check_is_system(m->plan, addr))
 		return;
 	count_garbled(m, addr, addr, 1);
@@ -494,6 +528,30 @@ compare_replay(struct dev *dev, struct check *plan)
 	}
 }
 
+/* salvage.8.  The clock of a node of this volume may have been behind. */
+static void
+report_leftovers(struct dev *dev, struct check *plan)
+{
+	struct addrs erased = check_keys(plan, &plan->run->leftovers);
+	const struct walk_volume *v = &plan->vol;
+	struct dinode was;
+	struct block b;
+
+	for (size_t i = 0; i < erased.n; i++)
+		if (check_ok(plan,
+			dev_read(dev, erased.v[i] << v->bshift, b.b,
+			    v->bsize)) &&
+		    dinode_decode(&was, b.b, v->bsize, erased.v[i],
+			v->max_height) == OD_OK &&
+		    was.nlink > 0 && !inode_survives(plan, &was.num))
+			check_lose(plan, 0, NULL, 0,
+			    "(inode %" PRIu64 "): it has no name, and seems to "
+			    "be of an earlier volume; the repair loses its "
+			    "%" PRIu64 " bytes, unless --salvage is given",
+			    erased.v[i], was.size);
+	free(erased.v);
+}
+
 void
 check_compare(struct dev *dev, struct check *old, struct check *plan)
 {
@@ -504,6 +562,7 @@ check_compare(struct dev *dev, struct check *old, struct check *plan)
 	struct dinode root;
 
 	compare_replay(dev, plan);
+	report_leftovers(dev, plan);
 	check_sweep(plan, &ops, &m);
 	report_garbled(&m);
 	changed = check_keys(plan, &m.changed);

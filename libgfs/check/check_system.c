@@ -527,8 +527,8 @@ report_journal(struct check *c, struct sysfile *s, uint64_t state)
 }
 
 /* A replay may change the directories, and add a journal. */
-void
-check_journals(struct check *c)
+static void
+replay_journals(struct check *c, bool guessing)
 {
 	struct sysfile *s;
 	uint64_t state;
@@ -540,13 +540,36 @@ check_journals(struct check *c)
 		for (size_t i = SYS_JOURNAL; i < c->sys.n; i += JOURNAL_FILES) {
 			s = &c->sys.v[i];
 			if (s->num.addr == 0 ||
-			    map_find(&c->journals, s->num.addr) != NULL)
+			    map_find(&c->journals, s->num.addr) != NULL ||
+			    (!guessing &&
+				map_find(&c->run->guessing, s->num.addr) !=
+				    NULL))
 				continue;
 			state = replay_system_journal(c, s,
 			    (unsigned)(i - SYS_JOURNAL) / JOURNAL_FILES);
 			*check_slot(c, &c->journals, s->num.addr) = state;
+			if (guessing || !c->guessed_image)
+				continue;
+			(void)check_slot(c, &c->run->guessing, s->num.addr);
+			check_fail(c, ERESTART, "a log has become unreadable");
+			return;
 		}
 	} while (c->run->res->replayed != before && c->error == 0);
+}
+
+void
+check_journals(struct check *c)
+{
+	struct sysfile *s;
+	uint64_t state;
+
+	replay_journals(c, c->found_before > 0);
+	/* salvage.10 */
+	if (c->found_before == 0 && c->run->guessing.used > 0 &&
+	    c->error == 0) {
+		check_protect_replayed(c);
+		replay_journals(c, true);
+	}
 	for (size_t i = 0; i < c->sys.n && c->error == 0; i++) {
 		s = &c->sys.v[i];
 		if (s->num.addr == 0)

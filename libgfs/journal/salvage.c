@@ -32,12 +32,18 @@
  *            is erased if it is a dinode from before mkfs, or has a generation
  *            that its group has not issued.  Clocks and counters may be wrong:
  *            if a name has that generation, the checker begins again and keeps
- *            the dinode.
+ *            the dinode.  Otherwise the report names the dinode, and --salvage
+ *            keeps it.
  * salvage.9  Indirect blocks, leaves and journaled data have no version.  Their
  *            images are right if no other node has changed their inode: its
  *            dinode has never gone home, or equals an image before the first
  *            loss of salvage.4.  If another inode has the block, the checker
  *            begins again without the image.
+ * salvage.10 A change of another node may be only in that node's log.  So the
+ *            checker replays the logs without doubt first, and no image in
+ *            doubt replaces one of their blocks.
+ * salvage.11 The quota file changes without a new version of its dinode.  So no
+ *            image in doubt replaces one of its blocks.
  */
 
 #include <errno.h>
