@@ -371,15 +371,27 @@ tell(struct worker *w)
  * ENODEV, with or without FUSE_ABORT_ERROR.  Only the mount table differs.
  */
 static bool
-is_attached(const struct worker *w)
+confirm_unmount(const struct worker *w)
 {
 	struct procfs_mount m = { .table = w->table };
 	bool found = false;
 
-	while (w->table != NULL && procfs_next_mount(&m))
+	for (errno = 0; w->table != NULL && procfs_next_mount(&m); errno = 0)
 		found |= m.volume != 0 && m.dev == w->dev &&
 		    strcmp(m.dir, w->o->dir) == 0;
-	return found;
+	if (found)
+		log_warnx("%s: the kernel has aborted the connection, as after "
+			  "umount -f of a bind mount: the volume must be "
+			  "mounted again",
+		    w->o->dir);
+	else if (w->table == NULL || errno != 0)
+		log_warnx("%s: the connection has ended, perhaps by an abort, "
+			  "and /proc/self/mountinfo is unreadable: mount the "
+			  "volume again unless it was unmounted",
+		    w->o->dir);
+	else
+		return true;
+	return false;
 }
 
 static int
@@ -418,13 +430,9 @@ serve(struct worker *w)
 			env_wait(w->env, &w->host.wq, next);
 	}
 	/* After an abort the cause stays HOLD_END_KILLED. */
-	if (code == 0 && !w->host.finishing && is_attached(w)) {
-		log_warnx("%s: the kernel has aborted the connection, as after "
-			  "umount -f of a bind mount: the volume must be "
-			  "mounted again",
-		    w->o->dir);
+	if (code == 0 && !w->host.finishing && !confirm_unmount(w))
 		code = EX_FAIL;
-	} else
+	else
 		hold_ends(w->hold, HOLD_END_ASKED);
 	gfs_tell_end(w->fs);
 	gfs_ending(w->fs);

@@ -288,6 +288,24 @@ nopoll_body() {
 }
 nopoll_cleanup() { leave "$PWD"; }
 
+# Without the mount table, the server cannot tell an abort from an unmount.
+atf_test_case no_table cleanup
+no_table_head() { needs strace; }
+no_table_body() {
+	start
+	stop
+	strace -f --seccomp-bpf -qq -o calls -P /proc/self/mountinfo \
+	    -e trace=openat -e inject=openat:error=EMFILE \
+	    "$O/sbin/mount.gfs" -o foreground image mnt 2>log &
+	eventually 20 mountpoint -q mnt || atf_fail "not mounted: $(cat log)"
+	mkdir bound
+	atf_check mount --bind mnt bound
+	atf_check umount -i -f -l bound
+	! wait $! || atf_fail "the abort counts as an unmount: $(cat log)"
+	atf_check grep -q 'mountinfo is unreadable' log
+}
+no_table_cleanup() { leave "$PWD"; }
+
 atf_init_test_cases() {
 	atf_add_test_case accepted
 	atf_add_test_case refused
@@ -300,4 +318,5 @@ atf_init_test_cases() {
 	atf_add_test_case synchronous
 	atf_add_test_case still_used
 	atf_add_test_case nopoll
+	atf_add_test_case no_table
 }
