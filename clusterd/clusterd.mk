@@ -3,11 +3,15 @@ CORE_SRCS := $(call sources,clusterd/core/*)
 include clusterd/base/base.mk clusterd/config/config.mk clusterd/qdevice/qdevice.mk
 
 DAEMON_SRCS := $(call sources,clusterd $(addprefix clusterd/,privsep state engine \
-	       selffence reload parent),mount_clusterd.c) \
+	       selffence services reload parent),mount_clusterd.c service_guard.c) \
 	       $(PROC_SRCS) $(SOCKET_SRCS) $(HOST_SRCS) $(QDEVICE_SRCS)
+# mount.clusterd also guards and releases services.
+GUARD_SRCS := $(addprefix clusterd/,parent/service_guard.c base/loop.c host/cgroup.c \
+	      $(addprefix services/service_,files.c net.c release.c unit.c) \
+	      $(addprefix process/,run.c run_reaper.c tail.c))
 
 $(call archive,clusterd/libcore.a,$(CORE_SRCS))
-$(call prog,sbin/mount.clusterd,clusterd/parent/mount_clusterd.c clusterd/parent/cover.c clusterd/parent/mount_points.c clusterd/parent/volume_unit.c clusterd/base/file.c clusterd/base/log.c clusterd/host/fuse_abort.c clusterd/host/procfs.c $(CONF_SRCS),$(O)/clusterd/libcore.a -lsodium -lyaml)
+$(call prog,sbin/mount.clusterd,clusterd/parent/mount_clusterd.c clusterd/parent/cover.c clusterd/parent/mount_points.c clusterd/parent/volume_unit.c clusterd/base/file.c clusterd/base/log.c clusterd/host/fuse_abort.c clusterd/host/procfs.c $(GUARD_SRCS) $(CONF_SRCS),$(O)/clusterd/libcore.a $(LOOP_LIBS) -lsodium -lyaml)
 INSTALL_SBIN += $(O)/sbin/mount.clusterd
 include clusterd/libclusterd/libclusterd.mk
 include clusterd/libdlm/libdlm.mk

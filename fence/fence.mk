@@ -2,7 +2,7 @@
 FENCE_SRCS := $(call sources,fence)
 DAEMON_LIBS := $(LOOP_LIBS) -lseccomp -lsodium -lyaml -lblkid -lexpat
 
-$(call prog,sbin/clusterd,$(DAEMON_SRCS) $(FENCE_SRCS) $(CONF_SRCS),$(O)/clusterd/libcore.a $(DAEMON_LIBS))
+$(call prog,sbin/clusterd,$(DAEMON_SRCS) $(FENCE_SRCS) $(CONF_SRCS),$(O)/clusterd/libclusterd.a $(O)/clusterd/libcore.a $(DAEMON_LIBS))
 INSTALL_SBIN += $(O)/sbin/clusterd
 
 # The script reports the same version as the programs.

@@ -7,6 +7,9 @@
 
 #include "service_keys.h"
 
+#define PATIENCE_US UINT64_C(30000000)
+#define ROUND_US    UINT64_C(900000000)
+
 void
 service_name_key(char key[SERVICE_KEY_LEN], const char *service, uint16_t node)
 {
@@ -175,4 +178,44 @@ service_find_place(const struct conf *c, const struct conf_service *s,
 	if (get_rank(c, s, wish, p->mounting) >= get_rank(c, s, wish, p->best))
 		p->mounting = NULL;
 	p->open &= p->holder == NULL && p->stuck == NULL;
+}
+
+/* service_keys.4 */
+bool
+service_is_chosen(const struct service_member *self,
+    const struct service_place *p, struct service_timers *t, uint64_t now,
+    uint64_t age)
+{
+	if (!p->open || !service_is_spare(self)) {
+		t->open_since = 0;
+		return false;
+	}
+	if (t->open_since == 0)
+		t->open_since = now;
+	if (p->best != self && p->best->report.state == SERVICE_LOCKING) {
+		t->open_since = now;
+		return false;
+	}
+	/* After a full stop, a preferred member may still be mounting. */
+	return now - t->open_since >= PATIENCE_US ||
+	    (p->best == self && p->silent == NULL &&
+		(p->mounting == NULL || age >= PATIENCE_US));
+}
+
+/* service_keys.5 */
+void
+service_expire_failure(struct service_report *own,
+    const struct service_place *p, struct service_timers *t, uint64_t now)
+{
+	const bool runs =
+	    p->holder != NULL && p->holder->report.state == SERVICE_RUNNING;
+
+	if (!own->failed || runs != t->runs || t->steady_since == 0 ||
+	    (!runs && (p->holder != NULL || p->best != NULL)))
+		t->steady_since = now;
+	t->runs = runs;
+	if (now - t->steady_since >= ROUND_US || p->round > own->round) {
+		own->round = MAX(p->round, own->round + 1);
+		own->failed = false;
+	}
 }

@@ -12,6 +12,9 @@
  * service_keys.3  No node may lock while a member holds the service or is stuck
  *     with a part of it, or while the wish is "stop" or is being replaced.
  * service_keys.4  The best spare is chosen once all members have the same wish.
+ *     If it does not ask for the lock within 30 seconds, all spares do.
+ * service_keys.5  A failed node is no spare until an operator's wish, or until
+ *     the service has run, or has had no spare, for 15 minutes.
  *
  * clusterd-protocol(7), section 8.8.
  */
@@ -81,6 +84,13 @@ struct service_place {
 	uint32_t	 round;			/* the highest */
 };
 
+/* A runner's own timers for one service, in microseconds; they start zeroed. */
+struct service_timers {
+	uint64_t	 open_since;
+	uint64_t	 steady_since;	/* it runs, or no node can run it */
+	bool		 runs;
+};
+
 /* With node 0, the key of the wish. */
 void	 service_name_key(char key[SERVICE_KEY_LEN], const char *service,
 	    uint16_t node);
@@ -104,5 +114,13 @@ bool	 service_is_spare(const struct service_member *);
 void	 service_find_place(const struct conf *, const struct conf_service *,
 	    const struct service_wish *, const struct service_member *,
 	    unsigned n, struct service_place *);
+/* Shall this member take the lock?  age is the time since its first quorum. */
+bool	 service_is_chosen(const struct service_member *,
+	    const struct service_place *, struct service_timers *, uint64_t now,
+	    uint64_t age);
+/* Clears "failed" in the node's own report when a new round begins. */
+void	 service_expire_failure(struct service_report *,
+	    const struct service_place *, struct service_timers *,
+	    uint64_t now);
 
 #endif /* SERVICE_KEYS_H */

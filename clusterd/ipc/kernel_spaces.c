@@ -40,14 +40,15 @@ is_used(const struct space *s, bool persistent)
 }
 
 static unsigned
-list_spaces(bool persistent, char *names, size_t size)
+list_spaces(bool persistent, const char *except, char *names, size_t size)
 {
 	unsigned i, n = 0;
 
 	if (size > 0)
 		names[0] = '\0';
 	for (i = 0; page != NULL && i < KSPACES_MAX; i++) {
-		if (!is_used(&page->space[i], persistent))
+		if (!is_used(&page->space[i], persistent) ||
+		    strcmp(page->space[i].name, except) == 0)
 			continue;
 		if (n++ > 0 && size > 0)
 			(void)strlcat(names, ", ", size);
@@ -60,19 +61,35 @@ list_spaces(bool persistent, char *names, size_t size)
 unsigned
 kspaces_names(char *names, size_t size)
 {
-	return list_spaces(false, names, size);
+	return list_spaces(false, "", names, size);
 }
 
 unsigned
 kspaces_persistent(char *names, size_t size)
 {
-	return list_spaces(true, names, size);
+	return list_spaces(true, "", names, size);
+}
+
+unsigned
+kspaces_other_persistent(const char *except, char *names, size_t size)
+{
+	return list_spaces(true, except, names, size);
+}
+
+bool
+kspaces_has_persistent(const char *name)
+{
+	for (unsigned i = 0; page != NULL && i < KSPACES_MAX; i++)
+		if (is_used(&page->space[i], true) &&
+		    strcmp(page->space[i].name, name) == 0)
+			return true;
+	return false;
 }
 
 unsigned
 kspaces_count(void)
 {
-	return list_spaces(false, NULL, 0);
+	return list_spaces(false, "", NULL, 0);
 }
 
 int

@@ -25,7 +25,8 @@
  *
  * A persistent lock protects something that outlives processes, too, such as an
  * active logical volume.  So the engine records the lockspaces that have one,
- * and the same rules hold, except that clusterd-kdlm has no part in them.
+ * and the same rules hold, except that clusterd-kdlm has no part in them.  The
+ * parent can end what the locks of services protect: see service_child.h.
  */
 
 #ifndef KERNEL_SPACES_H
@@ -51,5 +52,7 @@ void	 kspaces_closed(uint64_t client);
 void	 kspaces_set_persistent(const char *name, bool);
 /* As kspaces_names(); size may be 0. */
 unsigned kspaces_persistent(char *names, size_t size);
+unsigned kspaces_other_persistent(const char *except, char *names, size_t size);
+bool	 kspaces_has_persistent(const char *name);
 
 #endif /* KERNEL_SPACES_H */

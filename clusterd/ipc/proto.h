@@ -147,6 +147,9 @@ enum msg_type {
 				   new engine */
 	M_LIFE,			/* u64 incarnation, 0: not written; blob: the state */
 
+	/* parent <-> the service runner */
+	M_SERVICES = 260,	/* see services/runner.h */
+
 	/* engine <-> the process of the state */
 	M_PAST = 270,		/* an entry of the history of fences, to be kept; from
 				   the engine without bytes: give me all of them */

@@ -18,6 +18,7 @@
 
 #include "base/log.h"
 #include "config/conf_finding.h"
+#include "config/service_keys.h"
 #include "host/reboot.h"
 #include "ipc/kernel_spaces.h"
 #include "ipc/proto.h"
@@ -231,7 +232,8 @@ kdlm_child_lost(struct kdlm_child *k, bool served)
 
 	stop_kdlm(k);
 	reboot_machine(k, "the engine has ended");
-	if (k->lost || !served || kspaces_persistent(names, sizeof(names)) == 0)
+	if (k->lost || !served ||
+	    kspaces_other_persistent(SERVICE_SPACE, names, sizeof(names)) == 0)
 		return;
 	log_warnx("this machine is restarted, because the engine has ended "
 		  "with persistent locks in %s",

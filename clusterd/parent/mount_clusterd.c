@@ -24,6 +24,9 @@
 #include "privsep/clusterd.h"
 #include "cover.h"
 #include "mount_points.h"
+#include "service_guard.h"
+#include "services/service_files.h"
+#include "services/service_release.h"
 #include "volume_unit.h"
 #include "volumes.h"
 
@@ -186,10 +189,10 @@ is_witness(void)
 
 /*
  * Gets the mount points of the revision in force.  Those of the file count too
- * while no daemon runs, because the next one starts with the file.  "serve"
- * counts from either.
+ * while no daemon runs, because the next one starts with the file; then the
+ * file is returned.  "serve" counts from either.
  */
-static void
+static struct conf *
 find_mount_points(struct mount_points *points, const char *file, int action)
 {
 	static struct conf_errors errs;
@@ -199,12 +202,12 @@ find_mount_points(struct mount_points *points, const char *file, int action)
 	size_t len = 0;
 
 	if (action != 'u' && (absent || is_witness()))
-		return;
+		return NULL;
 	recorded = mount_points_read(points, file);
 	if (absent ||
 	    (recorded && action != 's' &&
 		access(RUN_DIR "/clusterd.pid", F_OK) == 0))
-		return;
+		return NULL;
 	if (sodium_init() == -1)
 		errx(EX_FAIL, "libsodium cannot be used");
 	c = conf_load(file, &errs, &text, &len);
@@ -213,7 +216,29 @@ find_mount_points(struct mount_points *points, const char *file, int action)
 		mount_points_add(points, c);
 	else if (!recorded)
 		errx(EX_FAIL, "%s cannot be used: clusterd -n says why", file);
-	conf_free(c);
+	return c;
+}
+
+/* The recorded services come first, so their guards win.  c may be NULL. */
+static bool
+write_guards(const struct mount_points *points, const struct conf *c)
+{
+	static struct service_list recorded;
+	bool ok = points->cluster[0] == '\0' || service_read_record(&recorded);
+
+	for (unsigned i = 0; i < recorded.n; i++)
+		ok = guard_write(&recorded.v[i], points) && ok;
+	for (unsigned i = 0; c != NULL && i < c->nservices; i++)
+		ok = guard_write(&c->services[i], points) && ok;
+	if (!ok)
+		warn("a service has no guard");
+	return ok;
+}
+
+static void
+print_remains(const char *service, const char *remains)
+{
+	warnx("service %s: %s", service, remains);
 }
 
 static int
@@ -222,13 +247,16 @@ each_volume(const char *file, int action, const char *unitdir)
 	static struct mount_points points;
 	const struct conf_fs *fs;
 	char dir[PATH_MAX];
+	struct conf *c = find_mount_points(&points, file, action);
 	int status = 0;
 
-	find_mount_points(&points, file, action);
+	if (action == 'g' && points.cluster[0] != '\0' && chdir(unitdir) == -1)
+		err(EX_FAIL, "%s", unitdir);
+	if (action == 'g' && !write_guards(&points, c))
+		status = EX_FAIL;
+	conf_free(c);
 	if (action == 's')
 		return !points.serves;
-	if (action == 'g' && points.n > 0 && chdir(unitdir) == -1)
-		err(EX_FAIL, "%s", unitdir);
 	for (fs = points.fs; fs < points.fs + points.n; fs++) {
 		cover_resolve(fs->mount, dir);
 		if (action == 'g') {
@@ -304,6 +332,7 @@ main(int argc, char **argv)
 	const char *file = CONF_FILE, *unitdir = NULL;
 	int ch, action = 0;
 
+	setproctitle_init(argc, argv, environ);
 	std_fds();
 	handle_version("mount.clusterd", argc, argv);
 	handle_help(synopsis, "mount.clusterd", argc, argv);
@@ -329,5 +358,8 @@ main(int argc, char **argv)
 	/* A service that waits for a killed mount cannot be stopped. */
 	if (action == 'r')
 		fuse_abort_killed(HOLD_DIR);
+	if (action == 'r' && service_has_held() &&
+	    !service_release_all(false, print_remains))
+		warn(SERVICE_DIR);
 	return each_volume(file, action, unitdir);
 }

@@ -7,7 +7,8 @@
  *       that incarnation is on the disk before the engine is told of it;
  *   P2  between the end of one engine and the start of the next, every mount
  *       that was registered has ended, and every program that may have locks
- *       has let go (holder.h); and where it is to be proved harmless (diskfence_ack.h),
+ *       has let go (holder.h), and every service is released (service_child.h);
+ *       and where it is to be proved harmless (diskfence_ack.h),
  *       none of its fence agents runs, which could switch off a node that is back;
  *   P3  there is at most one engine, one fence process and one qdevice process.
  *
@@ -232,6 +233,7 @@ engine_ready(void)
 	parent_report_coverage(NULL);
 	if (parent.stopping == STOP_NO) {
 		gateway_child_begin(parent.gateway);
+		service_child_begin(parent.services);
 		volumes_begin(parent.volumes);
 		kdlm_child_begin(parent.kdlm);
 	}
@@ -369,6 +371,7 @@ engine_end(void *arg, const char *how)
 	/* The next one, and who has outlived this one, have files there. */
 	rundir_repair();
 	link_sockets_end(parent.links);
+	service_child_end(parent.services);
 	volumes_end(parent.volumes);
 	kdlm_child_lost(parent.kdlm, parent.was_ready);
 	conf_cmd_end(parent.file);
@@ -612,8 +615,10 @@ init(struct parent_setup *set)
 	    volumes_new(parent.loop, set, parent.mounts, &parent.engine);
 	parent.kdlm = kdlm_child_new(parent.loop, set, parent.volumes,
 	    parent.watchdog, parent_advance, NULL);
+	parent.services =
+	    service_child_new(parent.loop, set, parent.volumes, parent_advance);
 	parent.maint = parent_maint_new(parent.loop, set, parent.mounts,
-	    parent.volumes, parent.programs, engine_channel);
+	    parent.volumes, parent.programs, parent.services, engine_channel);
 	parent.metrics = metrics_child_new(parent.loop, set);
 	parent.provider = provider_child_new(parent.loop, set, &parent.engine);
 	parent.gateway = gateway_child_new(parent.loop, set, &parent.engine);
@@ -648,7 +653,9 @@ earlier_users(void)
 			(void)mounts_add(parent.mounts, pid, "?",
 			    "of an earlier daemon");
 	}
+	service_child_end(parent.services);
 	if (mounts_count(parent.mounts) == 0 &&
+	    !service_child_is_busy(parent.services) &&
 	    lock_holders_count(parent.programs) == 0)
 		return false;
 	/* As after the end of an engine: parent_advance() is next. */
@@ -679,6 +686,7 @@ parent_run(struct parent_setup *set)
 	link_sockets_free(parent.links);
 	state_writer_free(parent.writer);
 	parent_maint_free(parent.maint);
+	service_child_free(parent.services);
 	mounts_free(parent.mounts);
 	lock_holders_free(parent.programs);
 	writes_close(parent.writes);

@@ -20,6 +20,7 @@
 
 #include "base/file.h"
 #include "base/small_file.h"
+#include "config/service_keys.h"
 #include "ipc/kernel_spaces.h"
 #include "base/log.h"
 #include "ipc/standby.h"
@@ -73,6 +74,7 @@ struct parent_maint {
 	struct mounts *mounts;
 	struct volumes *volumes;
 	struct lock_holders *holders;
+	struct service_child *services;
 	struct ipc *(*engine)(void);
 	char path[PATH_MAX], fence_path[PATH_MAX], shutdown_path[PATH_MAX];
 	struct fence_notice fence;
@@ -85,7 +87,7 @@ struct parent_maint {
 	uint64_t began;	      /* us: the standby or the stop */
 	uint64_t drain_until; /* us */
 	bool no_jobs;	      /* since the command "jobs stop" */
-	bool draining;	      /* standby waits for jobs before it unmounts */
+	bool draining;	      /* standby waits for jobs and services */
 	bool late;	  /* for a cluster stop: like standby, but not stored */
 	struct wbuf sent; /* the last MAINT_STATE to this engine */
 	struct search searches[SEARCHES];
@@ -274,6 +276,7 @@ apply_standby(struct parent_maint *up)
 		    on || up->began < up->drain_until ? END_MOVABLE_JOBS :
 							END_NO_JOBS,
 		    why);
+	up->draining |= service_child_drain(up->services, on ? why : NULL);
 	if (on == up->on || up->draining)
 		return;
 	/* Mounting needs an engine, and the exit of all earlier mounts. */
@@ -399,7 +402,7 @@ run_search(const void *arg, int fd)
 
 	if (proc_keep(fd, fd, -1) == -1)
 		_exit(1);
-	if (kspaces_persistent(names, sizeof(names)) > 0)
+	if (kspaces_other_persistent(SERVICE_SPACE, names, sizeof(names)) > 0)
 		(void)snprintf(text, sizeof(r.text),
 		    "persistent locks in %s (a stop waits for them; see: "
 		    "locks), ",
@@ -600,7 +603,8 @@ parent_maint_update(struct parent_maint *up, bool hurried)
 struct parent_maint *
 parent_maint_new(struct loop *loop, const struct parent_setup *set,
     struct mounts *mounts, struct volumes *volumes,
-    struct lock_holders *holders, struct ipc *(*engine)(void))
+    struct lock_holders *holders, struct service_child *services,
+    struct ipc *(*engine)(void))
 {
 	struct parent_maint *up = calloc(1, sizeof(*up));
 	const char *state = set->store->path;
@@ -612,6 +616,7 @@ parent_maint_new(struct loop *loop, const struct parent_setup *set,
 	up->mounts = mounts;
 	up->volumes = volumes;
 	up->holders = holders;
+	up->services = services;
 	up->engine = engine;
 	up->timer = loop_timer_new(loop, update_state, up);
 	wbuf_init(&up->sent, 1);

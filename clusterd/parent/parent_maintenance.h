@@ -14,6 +14,7 @@
 #include "lock_holders.h"
 #include "mounts.h"
 #include "parent.h"
+#include "service_child.h"
 #include "volumes.h"
 
 struct fence_notice;
@@ -22,7 +23,8 @@ struct parent_maint;
 /* All arguments are borrowed; engine() is the channel, or NULL.  Never NULL. */
 struct parent_maint *parent_maint_new(struct loop *,
 	    const struct parent_setup *, struct mounts *, struct volumes *,
-	    struct lock_holders *, struct ipc *(*engine)(void));
+	    struct lock_holders *, struct service_child *,
+	    struct ipc *(*engine)(void));
 void	 parent_maint_free(struct parent_maint *);
 /* Right after M_START. */
 void	 parent_maint_begin(struct parent_maint *);

@@ -2,15 +2,16 @@
 /* Copyright (c) 2026 The clusterd authors */
 
 /*
- * The steps of a stop: jobs and the gateway, the mounts, the engine, and then
- * the fence process.  The same steps follow the exit of an engine (P2 of
- * parent.c).
+ * The steps of a stop: jobs, services and the gateway, the mounts, the engine,
+ * and then the fence process.  The same steps follow the exit of an engine (P2
+ * of parent.c).
  */
 
 #include <signal.h>
 #include <stdio.h>
 
 #include "base/log.h"
+#include "config/service_keys.h"
 #include "gateway_child.h"
 #include "ipc/kernel_spaces.h"
 #include "ipc/proto.h"
@@ -66,6 +67,7 @@ stop_next(void)
 		parent.stopping = STOP_ENGINE;
 		if (parent.state == CHILD_STARTING ||
 		    parent.state == CHILD_UP) {
+			service_child_stop(parent.services);
 			parent_maint_update(parent.maint, parent.hurried);
 			supervise_send(&parent.engine, M_STOP, NULL, 0, -1);
 			/*
@@ -116,38 +118,45 @@ persistent_progress(char *text, size_t size)
 	uint64_t now = clock_boot_us();
 	char names[256];
 
-	if (kspaces_persistent(names, sizeof(names)) == 0)
+	if (kspaces_other_persistent(SERVICE_SPACE, names, sizeof(names)) > 0)
+		snprintf(text, size,
+		    "waiting for the persistent locks in %s: have their "
+		    "programs unlock them; for orphans: clustershell purge "
+		    "LOCKSPACE",
+		    names);
+	else if (kspaces_has_persistent(SERVICE_SPACE))
+		strlcpy(text,
+		    "waiting for a service; see: clustershell service", size);
+	else
 		return;
-	snprintf(text, size,
-	    "waiting for the persistent locks in %s: have their programs "
-	    "unlock them; for orphans: clustershell purge LOCKSPACE",
-	    names);
 	if (logged != 0 && now - logged < STOP_LOG_US)
 		return;
 	logged = now;
 	log_info("%s", text);
 }
 
-/* True while jobs or the gateway end.  After them, it stops the mounts. */
+/* True while jobs, services or the gateway end.  Then it stops the mounts. */
 static bool
 drain_clients(void)
 {
 	static const char why[] = "the daemon stops";
 	char state[128];
+	bool services;
 
 	if (!parent.draining)
 		return false;
+	services = service_child_drain(parent.services, why);
 	parent.draining = parent.state == CHILD_UP && !parent.hurried &&
 	    (lock_holders_end_jobs(parent.programs, END_ALL_JOBS, why) ||
-		gateway_child_runs(parent.gateway));
+		services || gateway_child_runs(parent.gateway));
 	if (!parent.draining) {
 		volumes_suspend(parent.volumes, why);
 		kdlm_child_stop(parent.kdlm);
 		return false;
 	}
 	snprintf(state, sizeof(state),
-	    "EXTEND_TIMEOUT_USEC=%llu\nSTATUS=waiting for jobs to end",
-	    (unsigned long long)STOP_EXTEND_US);
+	    "EXTEND_TIMEOUT_USEC=%llu\nSTATUS=waiting for %s to end",
+	    (unsigned long long)STOP_EXTEND_US, services ? "services" : "jobs");
 	proc_notify(state);
 	loop_timer_set(parent.stop_limit, STOP_DRAIN_US);
 	return true;
@@ -160,6 +169,7 @@ parent_advance(void *arg)
 	bool down = parent.state == CHILD_DOWN;
 
 	if (drain_clients() || is_node_in_use() ||
+	    service_child_is_busy(parent.services) ||
 	    (down &&
 		(lock_holders_count(parent.programs) > 0 || parent.fence.busy)))
 		return;

@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "base/file.h"
+#include "base/small_file.h"
 #include "host/all_mounts.h"
 #include "ipc/standby.h"
 #include "volume_loops.h"
@@ -66,6 +67,18 @@ is_in_movable_job(const struct devices *v, pid_t pid)
 		if (lock_holders_is_movable(v->holders, pid))
 			return true;
 	return false;
+}
+
+/* Standby and a stop end the services before the mounts. */
+static bool
+is_in_service(const struct devices *v, pid_t pid)
+{
+	char path[32], groups[1024];
+
+	(void)snprintf(path, sizeof(path), "/proc/%d/cgroup", (int)pid);
+	return v->holders != NULL &&
+	    small_file_text(path, groups, sizeof(groups)) > 0 &&
+	    strstr(groups, "/clusterd.slice/") != NULL;
 }
 
 static void PRINTF_LIKE(2, 3) add_user(struct devices *v, const char *fmt, ...)
@@ -257,7 +270,7 @@ list_users(struct devices *v, char *text, size_t size)
 		return false;
 	while ((pid = procfs_next_pid(d)) != 0)
 		if (procfs_uses(pid, ways, is_on_device, v) &&
-		    !is_in_movable_job(v, pid) &&
+		    !is_in_movable_job(v, pid) && !is_in_service(v, pid) &&
 		    procfs_command(pid, name, sizeof(name)))
 			add_user(v, "%s (%d)", name, (int)pid);
 	closedir(d);

@@ -313,7 +313,13 @@ mount_when_due(struct volumes *vs, struct volume *v)
 				 "again",
 			    v->fs, v->dir);
 		volume_set_state(v, VOL_UNMOUNTED);
-	} else if (clock_boot_us() >= v->job.next) {
+	} else if (vs->must_wait != NULL &&
+	    vs->must_wait(vs->arg, v->entry.name))
+		volume_answer(vs, v, EAGAIN,
+		    "%s is mounted as soon as its services are guarded; see: "
+		    "service",
+		    v->fs);
+	else if (clock_boot_us() >= v->job.next) {
 		if (volume_is_automatic(v) && v->worker == 0 &&
 		    v->attempts == 0)
 			volume_cover(vs, &v->entry);
@@ -493,6 +499,8 @@ volumes_update(void *arg)
 	volumes_save(vs);
 	volumes_report(vs);
 	loop_timer_set(vs->timer, delay);
+	if (vs->updated != NULL)
+		vs->updated(vs->arg);
 }
 
 /* --- events ------------------------------------------------------------ */
@@ -727,4 +735,27 @@ volumes_free(struct volumes *vs)
 	wbuf_free(&vs->reported);
 	loop_timer_free(vs->timer);
 	free(vs);
+}
+
+void
+volumes_watch(struct volumes *vs, bool (*must_wait)(void *, const char *),
+    void (*updated)(void *), void *arg)
+{
+	vs->must_wait = must_wait;
+	vs->updated = updated;
+	vs->arg = arg;
+}
+
+void
+volumes_wake(struct volumes *vs)
+{
+	loop_timer_set(vs->timer, 0);
+}
+
+bool
+volumes_is_mounted(const struct volumes *vs, const char *name)
+{
+	const struct volume *v = find_entry(vs, name);
+
+	return v != NULL && v->state == VOL_MOUNTED && !v->exited;
 }

@@ -128,6 +128,10 @@ struct volumes {
 	const char	*suspended;	/* the reason, or NULL */
 	bool		 must_signal;	/* the mounts, for that reason */
 	char		 own[320];	/* our options for an entry */
+	/* From volumes_watch(). */
+	bool		(*must_wait)(void *, const char *);
+	void		(*updated)(void *);
+	void		*arg;
 
 	struct mount_points points;	/* that are covered */
 	bool		 tentative;	/* they belong to two configurations */

@@ -40,6 +40,7 @@
 #include "link_host.h"
 #include "host/sockets.h"
 #include "selffence/watchdog.h"
+#include "services/service_reload.h"
 
 #define DRAIN_MS 5000
 
@@ -232,6 +233,23 @@ check_gateway(const struct parent_setup *s, const struct conf *now,
 	w->ok = false;
 }
 
+/* A rollback could not know whether the services are stopped by then. */
+static void
+check_services(const struct parent_setup *s, const struct conf *now, bool trial,
+    struct revision_msg *w)
+{
+	if (!trial)
+		w->ok = services_may_change(s->conf, now, s->self, s->rundir,
+		    s->statedir, w->why, sizeof(w->why));
+	else if (!services_are_same(s->conf, now)) {
+		strlcpy(w->why,
+		    "services cannot change on trial: reload that change "
+		    "without --confirm",
+		    sizeof(w->why));
+		w->ok = false;
+	}
+}
+
 /*
  * conf_prepare.1.  Earlier revisions count too.  vouched: a signed text, or
  * NULL.
@@ -354,6 +372,9 @@ validate_conf(struct loop *loop, int fd, const void *arg)
 	if (w.ok && !a->job.ok)
 		w.ok = !fence_disks_refuse(s->conf, f.conf, s->self, w.why,
 		    sizeof(w.why));
+	if (w.ok && !a->job.ok)
+		check_services(s, f.conf, trial_find(f.text, f.len, &trial),
+		    &w);
 	if (w.ok)
 		check_new_watchdog(s->conf, f.conf, s->self, &w);
 	if (w.ok)

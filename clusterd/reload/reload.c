@@ -13,6 +13,7 @@
 
 #include "privsep/clusterd.h"
 #include "config/conf_same.h"
+#include "config/conf_service.h"
 #include "core/node/node.h"
 #include "reload.h"
 
@@ -74,6 +75,7 @@ reload_cost_text(enum reload_cost cost)
 	static const char *const texts[] = {
 		[COST_NONE] = "nothing stops",
 		[COST_VOLUME] = "the volume is unmounted first",
+		[COST_SERVICE] = "the service is stopped first",
 		[COST_TRIAL] = "nothing stops, with reload --confirm",
 		[COST_STOP] = "a stop of clusterd on all nodes",
 	};
@@ -117,6 +119,19 @@ is_link(const char *path)
 		strncmp(last, ".links", 6) == 0);
 }
 
+/* Is the path, NAME.KEY, the unit or address of an existing service? */
+static bool
+is_part_of_service(const struct conf *old, const char *path)
+{
+	const char *key = strrchr(path, '.');
+	char name[CONF_NAME_MAX + 1];
+
+	(void)snprintf(name, sizeof(name), "%.*s", (int)strcspn(path, "."),
+	    path);
+	return conf_service_byname(old, name) != NULL && key != NULL &&
+	    (strcmp(key, ".unit") == 0 || strcmp(key, ".address") == 0);
+}
+
 enum reload_cost
 reload_cost(const struct conf *old, const struct conf *now, unsigned how,
     const struct conf_change *c)
@@ -129,6 +144,9 @@ reload_cost(const struct conf *old, const struct conf *now, unsigned how,
 		return (how & RELOAD_TOGETHER) != 0 && is_link(c->path) ?
 		    COST_TRIAL :
 		    COST_STOP;
+	if (strncmp(c->path, "services.", 9) == 0)
+		return is_part_of_service(old, c->path + 9) ? COST_SERVICE :
+							      COST_NONE;
 	return strncmp(c->path, "filesystems.", 12) == 0 &&
 		c->from[0] != '\0' && strcmp(last, ".auto") != 0 &&
 		strcmp(last, ".nodes") != 0 ?

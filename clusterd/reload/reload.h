@@ -35,6 +35,7 @@ enum reload reload_judge(const char *path, const struct conf *old,
 enum reload_cost {
 	COST_NONE = 0, /* nothing stops */
 	COST_VOLUME,   /* the volume is not mounted meanwhile */
+	COST_SERVICE,  /* the service does not run meanwhile */
 	COST_TRIAL,    /* the links of before have to stay until it is confirmed */
 	COST_STOP      /* clusterd is to be stopped on all nodes */
 };

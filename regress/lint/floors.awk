@@ -24,7 +24,8 @@ BEGIN {
 	order("clusterd", "base host ipc process config core/common core/link core/view " \
 	    "core/order core/fencing core/service core/lock core/client core/node " \
 	    "core/maintenance core/show qdevice capture privsep state engine selffence " \
-	    "reload parent .")
+	    "services reload parent .")
+	may["clusterd/services", "clusterd/libclusterd"]
 	# These three work on struct node, and are one layer.
 	may["clusterd/core/node", "clusterd/core/maintenance"]
 	may["clusterd/core/node", "clusterd/core/show"]

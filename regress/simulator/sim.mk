@@ -21,7 +21,7 @@ $(NEXT_LIB): $(NEXT_OBJS)
 NEXT_DAEMON := $(O)/regress/next/sbin/clusterd
 PROGS += $(NEXT_DAEMON)
 $(NEXT_DAEMON): $(NEXT_OBJS) $(patsubst %.c,$(O)/regress/next/%.o,\
-	    $(DAEMON_SRCS) $(CONF_SRCS)) $(patsubst %.c,$(O)/%.o,$(FENCE_SRCS))
+	    $(DAEMON_SRCS) $(CONF_SRCS)) $(patsubst %.c,$(O)/%.o,$(FENCE_SRCS) $(filter clusterd/libclusterd/%,$(CL_SRCS)))
 	$(call say,LD,$@)
 	@mkdir -p $(@D)
 	$(Q)$(CC) $(ALL_CFLAGS) -pie $(ALL_LDFLAGS) -o $@ $(sort $^) \

@@ -1,0 +1,369 @@
+/* SPDX-License-Identifier: ISC */
+/* Copyright (c) 2026 The clusterd authors */
+
+/* The runner's process: its start, its loop, the keys and the parent. */
+
+#include <errno.h>
+#include <signal.h>
+#include <stdio.h>
+#include <unistd.h>
+
+#include "base/log.h"
+#include "ipc/proto.h"
+#include "runner_internal.h"
+#include "service_release.h"
+
+#define QUEUE_MAX 65536
+
+struct runner runner;
+
+static struct ipc *parent;
+static struct loop_timer *timer;
+static struct task guard_task;
+static bool has_keys;
+
+bool
+runner_is_due(uint64_t at)
+{
+	if (at > runner.now)
+		runner.wake_at = MIN(runner.wake_at, at);
+	return at <= runner.now;
+}
+
+static struct service *
+find_service(const char *name)
+{
+	const struct conf *c = runner.args.conf;
+	const struct conf_service *entry = conf_service_byname(c, name);
+
+	return entry == NULL ? NULL : &runner.services[entry - c->services];
+}
+
+static struct service_report *
+find_report(const struct service *s, uint32_t node)
+{
+	int i = conf_node_index(runner.args.conf, (uint16_t)node);
+
+	return i == -1 ? NULL :
+			 &runner.services[s - runner.services].reports[i];
+}
+
+const struct service_member *
+runner_list_members(const struct service *s,
+    struct service_member members[CONF_NODES_MAX])
+{
+	const struct service_member *self = NULL;
+	const struct service_report *report;
+
+	for (unsigned i = 0; i < runner.view.nmembers; i++) {
+		const struct cl_member *m = &runner.view.members[i];
+
+		members[i] = (struct service_member){ .node = (uint16_t)m->node,
+			.incarnation = m->incarnation };
+		report = find_report(s, m->node);
+		if (m->node == runner.args.self) {
+			self = &members[i];
+			report = &s->report;
+		}
+		if (report != NULL)
+			members[i].report = *report;
+	}
+	return self;
+}
+
+/* --- keys -------------------------------------------------------------- */
+
+static void
+note_key(const struct cl_kv_entry *e, bool exists)
+{
+	const size_t len = exists ? e->len : 0;
+	char name[CONF_NAME_MAX + 1];
+	struct service_report *report;
+	struct service *s;
+	uint16_t node;
+
+	if (!service_parse_key(e->key, name, &node))
+		return;
+	if ((s = find_service(name)) == NULL) {
+		if (exists && node == runner.args.self)
+			(void)cl_kv_delete(runner.cl, e->key, 0, 0, NULL, NULL);
+	} else if (node == 0) {
+		service_decode_wish(e->data, len, &s->shared);
+		s->shared_version = exists ? e->version : 0;
+	} else if ((report = find_report(s, node)) != NULL)
+		service_decode_report(e->data, len, report);
+}
+
+static void
+on_key(void *arg, const struct cl_kv_entry *e)
+{
+	note_key(e, true);
+}
+
+static void
+on_key_deleted(void *arg, const struct cl_kv_entry *e)
+{
+	note_key(e, false);
+}
+
+static void
+on_keys_ready(void *arg)
+{
+	has_keys = true;
+}
+
+static void
+on_keys_failed(void *arg, int error, const char *why)
+{
+	fatalx("services: cannot watch the keys: %s", why);
+}
+
+static void
+on_put(void *arg, int error, const char *why, const struct cl_kv_entry *e)
+{
+	struct service *s = arg;
+
+	s->puts--;
+	if (e != NULL)
+		note_key(e, true);
+	if (error != 0)
+		s->put_at = clock_boot_us() + RUNNER_TICK_US;
+	if (error == ENOSPC)
+		log_warnx("service %s: cannot report on it: %s", s->entry->name,
+		    why);
+}
+
+static void
+put_key(struct service *s, uint16_t node, struct wbuf *w)
+{
+	char key[SERVICE_KEY_LEN];
+
+	service_name_key(key, s->entry->name, node);
+	s->puts +=
+	    cl_kv_put(runner.cl, key, w->data, w->len, node == 0 ? CL_KV_IF : 0,
+		s->shared_version, on_put, s) == 0;
+}
+
+/* The stored wish is offered before the report that names its serial. */
+static void
+publish_keys(struct service *s)
+{
+	struct wbuf now, was;
+
+	if (s->puts > 0 || !runner_is_due(s->put_at))
+		return;
+	if (service_is_newer(&s->wish, &s->shared)) {
+		service_encode_wish(&now, &s->wish);
+		put_key(s, 0, &now);
+		wbuf_free(&now);
+	}
+	service_encode_report(&now, &s->report);
+	service_encode_report(&was, find_report(s, runner.args.self));
+	if (!wbuf_equal(&now, &was))
+		put_key(s, runner.args.self, &now);
+	wbuf_free(&now);
+	wbuf_free(&was);
+}
+
+/* An earlier runner of this incarnation has left its counts in its reports. */
+static void
+restore_reports(uint64_t incarnation)
+{
+	for (unsigned i = 0; i < runner.args.conf->nservices; i++) {
+		struct service_report *now = &runner.services[i].report;
+		const struct service_report *was =
+		    find_report(&runner.services[i], runner.args.self);
+
+		now->incarnation = incarnation;
+		if (was->incarnation != incarnation)
+			continue;
+		now->round = was->round;
+		now->starts += was->starts;
+		if (was->revision == now->revision && !now->failed) {
+			now->failed = was->failed;
+			(void)strlcpy(now->error, was->error, SERVICE_TEXT);
+		}
+	}
+	runner.synced = true;
+}
+
+static void
+on_view(void *arg, const struct cl_view *v)
+{
+	runner.view = *v;
+	if (v->quorate && runner.quorate_since == 0)
+		runner.quorate_since = clock_boot_us();
+}
+
+/* --- the loop ---------------------------------------------------------- */
+
+static bool
+has_obsolete(void)
+{
+	for (unsigned i = runner.args.conf->nservices; i < runner.n; i++)
+		if (runner.services[i].state != SERVICE_IDLE)
+			return true;
+	return false;
+}
+
+/* The guards of an earlier entry stay until it is released. */
+static void
+tend_guards(void)
+{
+	static uint64_t start_at;
+
+	if (task_take(&guard_task)) {
+		runner.guards_loaded = true;
+		if (!guard_task.result.ok)
+			log_warnx("services: their guards are out of date: %s",
+			    guard_task.result.text);
+	}
+	if (runner.machine != NULL || guard_task.result.ok ||
+	    guard_task.pid != 0 || has_obsolete() || !runner_is_due(start_at))
+		return;
+	start_at = runner.now + 10 * RUNNER_TICK_US;
+	task_start(&guard_task, TASK_GUARD, NULL);
+}
+
+static void
+send_status(void)
+{
+	static struct runner_status sent;
+	struct runner_status now = { .guarded = true,
+		.drained = runner.args.orders.leave[0] != '\0' };
+
+	for (struct service *s = runner.services;
+	     s < runner.services + runner.n; s++) {
+		now.guarded &= runner.machine != NULL || s->obsolete ||
+		    (s->probed && s->probe.state != UNITS_UNKNOWN &&
+			s->state < SERVICE_STOPPING);
+		now.drained &= s->state <= SERVICE_LOCKING ||
+		    s->state == SERVICE_STUCK || s->released;
+	}
+	now.guarded |= sent.guarded;
+	if (runner.ticks || memcmp(&now, &sent, sizeof(now)) != 0)
+		(void)ipc_send(parent, M_SERVICES, 0, &now, sizeof(now), -1);
+	sent = now;
+}
+
+static void
+update_all(void *arg)
+{
+	static uint64_t tick_at;
+
+	if (cl_dispatch(runner.cl) == ENOTCONN)
+		_exit(1);
+	runner.now = clock_boot_us();
+	runner.ticks = runner.now >= tick_at;
+	if (runner.ticks)
+		tick_at = runner.now + RUNNER_TICK_US;
+	runner.wake_at = tick_at;
+	for (unsigned i = 0; i < runner.view.nmembers; i++)
+		if (has_keys && !runner.synced &&
+		    runner.view.members[i].node == runner.args.self)
+			restore_reports(runner.view.members[i].incarnation);
+	tend_guards();
+	for (struct service *s = runner.services;
+	     s < runner.services + runner.n; s++) {
+		service_advance(s);
+		/* service_keys.2 */
+		if (runner.synced && !s->obsolete && !has_obsolete() &&
+		    (s->probed || s->held || runner.machine != NULL))
+			publish_keys(s);
+	}
+	lock_tend_space();
+	send_status();
+	loop_timer_set(timer, runner.wake_at - runner.now);
+}
+
+/* update_all() follows each turn. */
+static void
+on_timer(void *arg)
+{
+}
+
+static void
+on_readable(void *arg, unsigned what)
+{
+}
+
+static void
+on_orders(void *arg, const struct msg *m)
+{
+	if (m->type == M_SERVICES && m->len == sizeof(runner.args.orders))
+		memcpy(&runner.args.orders, m->data, m->len);
+}
+
+static void
+on_parent_lost(void *arg, int error)
+{
+	_exit(1);
+}
+
+static void
+load_services(const struct conf *c)
+{
+	static struct service_list held;
+	struct service *s;
+
+	runner.services =
+	    calloc(c->nservices + CONF_SERVICES_MAX, sizeof(*runner.services));
+	if (runner.services == NULL)
+		fatal("services");
+	for (; runner.n < c->nservices; runner.n++) {
+		s = &runner.services[runner.n];
+		s->entry = &c->services[runner.n];
+		s->report.revision = conf_service_revision(c, s->entry);
+		s->plugged_at = runner.now;
+		service_read_wish(runner.args.statedir, s->entry->name,
+		    &s->wish);
+	}
+	if (runner.machine != NULL)
+		return;
+	if ((runner.files = service_lock_files()) == -1 ||
+	    !service_read_held(&held))
+		fatal("services: " SERVICE_DIR);
+	for (unsigned i = 0; i < held.n; i++) {
+		s = find_service(held.v[i].name);
+		if (s == NULL ||
+		    !conf_service_same_parts(s->entry, &held.v[i])) {
+			s = &runner.services[runner.n++];
+			s->entry = &held.v[i];
+			s->obsolete = true;
+		}
+		service_resume(s);
+	}
+}
+
+void
+runner_main(const void *args, int fd)
+{
+	static const struct ipc_ops parent_ops = { .message = on_orders,
+		.lost = on_parent_lost };
+	static const struct cl_kv_ops key_ops = { on_key, on_key_deleted,
+		on_keys_ready, on_keys_failed };
+	char path[PATH_MAX];
+	struct cl_watch *watch;
+
+	(void)signal(SIGCHLD, SIG_DFL);
+	runner.args = *(const struct runner_args *)args;
+	runner.loop = child_forked("services", fd, -1);
+	runner.files = -1;
+	runner.now = clock_boot_us();
+	runner.machine = service_check_machine(runner.args.rundir);
+	load_services(runner.args.conf);
+	(void)snprintf(path, sizeof(path), "%s/control.sock",
+	    runner.args.rundir);
+	if ((errno = cl_open(path, &runner.cl)) != 0 ||
+	    (errno = cl_watch_views(runner.cl, on_view, NULL)) != 0 ||
+	    (errno = cl_kv_watch(runner.cl, SERVICE_PREFIX, 0, &key_ops, NULL,
+		 &watch)) != 0)
+		fatal("services: %s", path);
+	parent = ipc_new(runner.loop, PROC_FD, QUEUE_MAX, &parent_ops, NULL);
+	timer = loop_timer_new(runner.loop, on_timer, NULL);
+	(void)loop_io_new(runner.loop, cl_fd(runner.cl), LOOP_READ, on_readable,
+	    NULL);
+	loop_timer_set(timer, 0);
+	loop_run(runner.loop, update_all, NULL);
+	_exit(1);
+}

@@ -1,0 +1,197 @@
+/* SPDX-License-Identifier: ISC */
+/* Copyright (c) 2026 The clusterd authors */
+
+/*
+ * The locks of services.  A node is in their lockspace only while it wants or
+ * has one, so that no service waits for the fence of a spare.  A lock is
+ * requested plainly and then converted, so that waiting binds no machine.
+ */
+
+#include <errno.h>
+
+#include "base/log.h"
+#include "ipc/kernel_spaces.h"
+#include "runner_internal.h"
+
+static struct {
+	struct cl_lockspace *handle;
+	bool joined, leaves;
+	uint64_t join_at;
+	bool purges, purged;
+} space;
+
+static void
+on_space_done(void *arg, uint32_t slot, uint32_t generation,
+    const struct cl_slot *slots, unsigned n)
+{
+	space.joined = !space.leaves;
+	(void)cl_lockspace_options(space.handle, CL_LS_PERSISTENT);
+	for (unsigned i = 0; i < runner.n; i++)
+		runner.services[i].lock_at = 0;
+}
+
+/* The parent starts another runner, which finds the locks as orphans. */
+static void
+on_space_failed(void *arg, int error, const char *why)
+{
+	fatalx("services: lockspace " SERVICE_SPACE ": %s", why);
+}
+
+static void
+on_space_left(void *arg)
+{
+	space.handle = NULL;
+	space.leaves = false;
+}
+
+static const struct cl_lockspace_ops space_ops = { .done = on_space_done,
+	.failed = on_space_failed,
+	.left = on_space_left };
+
+static void
+on_completion(void *arg, const struct cl_ast *ast)
+{
+	struct service *s = arg;
+
+	if (ast->status != 0 && s->lock != LOCK_UNLOCKING)
+		s->lock_at = clock_boot_us() + RUNNER_TICK_US;
+	/* An orphan is busy until its conversion has been cancelled. */
+	if (ast->unlocked)
+		s->lock = s->lock == LOCK_ADOPTING && ast->status != ENOENT ?
+		    LOCK_ORPHAN :
+		    LOCK_NONE;
+	else if (s->lock == LOCK_UNLOCKING)
+		return;
+	else if (s->lock == LOCK_REQUESTED || ast->status != 0)
+		s->lock = LOCK_PLAIN;
+	else
+		s->lock = LOCK_PERSISTENT;
+}
+
+/* A request that the library refuses is repeated in a later turn. */
+static void
+request_lock(struct service *s, unsigned flags, enum lock_state next)
+{
+	if (space.joined &&
+	    cl_lock(space.handle, s->entry->name, strlen(s->entry->name), CL_EX,
+		flags, on_completion, NULL, s, &s->handle) == 0)
+		s->lock = next;
+}
+
+void
+lock_acquire(struct service *s)
+{
+	if (!runner_is_due(s->lock_at))
+		return;
+	if (s->lock == LOCK_NONE)
+		request_lock(s, 0, LOCK_REQUESTED);
+	if (s->lock != LOCK_PLAIN)
+		return;
+	s->held = true;
+	if (!service_write_held(s->entry)) { /* runner.1 */
+		log_warn("service %s: cannot write to " SERVICE_DIR,
+		    s->entry->name);
+		s->lock_at = runner.now + 10 * RUNNER_TICK_US;
+	} else if (cl_convert(s->handle, CL_EX, CL_LKF_PERSISTENT, NULL) == 0)
+		s->lock = LOCK_CONVERTING;
+}
+
+void
+lock_drop(struct service *s)
+{
+	if (s->lock >= LOCK_REQUESTED && s->lock <= LOCK_PERSISTENT &&
+	    cl_unlock(s->handle, CL_LKF_FORCEUNLOCK, NULL) == 0)
+		s->lock = LOCK_UNLOCKING;
+	if (s->lock == LOCK_NONE && s->held)
+		s->held = !service_remove_held(s->entry->name);
+}
+
+static void
+on_purged(void *arg, int error, const char *why)
+{
+	space.purged = true;
+	for (unsigned i = 0; i < runner.n; i++)
+		if (runner.services[i].lock == LOCK_ORPHAN &&
+		    (error == 0 || error == ENOENT))
+			runner.services[i].lock = LOCK_NONE;
+}
+
+/*
+ * runner.3.  Unlike an adoption, a purge needs no quorum and no pending fence
+ * to end.  It also frees an orphan whose held file was deleted.
+ */
+static bool
+may_purge(void)
+{
+	for (struct service *s = runner.services;
+	     s < runner.services + runner.n; s++)
+		if (s->lock == LOCK_ADOPTING ||
+		    (s->lock == LOCK_ORPHAN && !s->released) ||
+		    (!s->held && !s->obsolete && !service_is_clean(s)))
+			return false;
+	return runner.machine == NULL;
+}
+
+void
+lock_tend_space(void)
+{
+	bool wanted;
+
+	/* Only the locks of an earlier runner can be orphans. */
+	if (space.handle == NULL && !space.purges && !service_has_held() &&
+	    !kspaces_has_persistent(SERVICE_SPACE))
+		space.purges = space.purged = true;
+	wanted = !space.purged && runner.machine == NULL;
+	for (struct service *s = runner.services;
+	     s < runner.services + runner.n; s++) {
+		if (s->lock == LOCK_ORPHAN && runner_is_due(s->lock_at))
+			request_lock(s, CL_LKF_PERSISTENT | CL_LKF_ORPHAN,
+			    LOCK_ADOPTING);
+		wanted |= s->state == SERVICE_LOCKING || s->lock != LOCK_NONE;
+	}
+	if (wanted && space.handle == NULL)
+		(void)cl_lockspace_join(runner.cl, SERVICE_SPACE, 0, &space_ops,
+		    NULL, &space.handle);
+	if (!space.purges && space.handle != NULL && may_purge())
+		space.purges = cl_lockspace_purge(runner.cl, SERVICE_SPACE, 0,
+				   on_purged, NULL) == 0;
+	if (!wanted && space.joined && cl_lockspace_leave(space.handle) == 0) {
+		space.joined = false;
+		space.leaves = true;
+	}
+}
+
+struct question {
+	const struct conf_service *entry;
+	bool blocked;
+};
+
+static bool
+note_lockspace(void *arg, const struct cl_field *f, unsigned n)
+{
+	struct question *q = arg;
+	bool matters = false, runs = false;
+
+	for (; n > 0; f++, n--) {
+		if (strcmp(f->name, "state") == 0)
+			runs = strcmp(f->str, "running") == 0;
+		if (strcmp(f->name, "lockspace") == 0)
+			matters = strcmp(f->str, SERVICE_SPACE) == 0 ||
+			    (q->entry != NULL &&
+				conf_service_has_volume(q->entry, f->str));
+	}
+	q->blocked |= matters && !runs;
+	return true;
+}
+
+bool
+lock_is_blocked(const struct conf_service *entry)
+{
+	struct question q = { .entry = entry };
+
+	/* The library keeps the events that arrive during the call. */
+	runner.wake_at = runner.now;
+	return !runner.view.quorate ||
+	    cl_show(runner.cl, "lockspaces", "", note_lockspace, &q) != 0 ||
+	    q.blocked;
+}

@@ -1,0 +1,288 @@
+/* SPDX-License-Identifier: ISC */
+/* Copyright (c) 2026 The clusterd authors */
+
+/* Reads and writes the files of services; see service_files.h. */
+
+#include <sys/file.h>
+#include <sys/stat.h>
+
+#include <glob.h>
+#include <limits.h>
+#include <stdio.h>
+
+#include "base/file.h"
+#include "base/small_file.h"
+#include "service_files.h"
+
+#define HELD	 SERVICE_DIR "/%s.held"
+#define WISH	 "%s/service.%s"
+#define PAUSE_US 10000
+
+enum {
+	LOCK_TRIES = 500,
+	RECORD_MAX = CONF_SERVICES_MAX * sizeof(struct conf_service)
+};
+
+int
+service_lock_files(void)
+{
+	int fd;
+
+	(void)mkdir(SERVICE_DIR, 0755);
+	fd = open(SERVICE_DIR "/lock", O_RDWR | O_CREAT | O_CLOEXEC, 0600);
+	if (fd == -1)
+		return -1;
+	/* The children of a killed runner exit a moment after it. */
+	for (unsigned i = 0; i < LOCK_TRIES; i++, usleep(PAUSE_US))
+		if (flock(fd, LOCK_EX | LOCK_NB) == 0)
+			return fd;
+	close(fd);
+	errno = EBUSY;
+	return -1;
+}
+
+static void
+put_word(struct wbuf *w, const char *prefix, const char *word)
+{
+	wbuf_bytes(w, prefix, strlen(prefix));
+	wbuf_bytes(w, word, strlen(word));
+}
+
+static void
+put_lines(struct wbuf *w, const struct conf_service *v, unsigned n)
+{
+	char number[24];
+
+	wbuf_init(w, RECORD_MAX);
+	for (const struct conf_service *s = v; s < v + n; s++) {
+		(void)snprintf(number, sizeof(number), "%llu",
+		    (unsigned long long)s->stop_us);
+		put_word(w, "1 ", s->name);
+		put_word(w, " ", number);
+		for (unsigned i = 0; i < s->nunits; i++)
+			put_word(w, " unit=", s->units[i]);
+		for (unsigned i = 0; i < s->nvolumes; i++)
+			put_word(w, " volume=", s->volumes[i]);
+		for (unsigned i = 0; i < s->naddresses; i++)
+			put_word(w, " address=", s->addresses[i]);
+		wbuf_u8(w, '\n');
+	}
+}
+
+static bool
+write_lines(const char *path, const struct conf_service *v, unsigned n)
+{
+	struct wbuf w;
+	bool ok;
+
+	put_lines(&w, v, n);
+	errno = ENOMEM;
+	ok = !w.err && file_replace(path, w.data, w.len) == 0;
+	wbuf_free(&w);
+	return ok;
+}
+
+static bool
+parse_word(char *word, struct conf_service *s)
+{
+	const char *key = strsep(&word, "=");
+	struct service_address a;
+
+	if (word == NULL)
+		return false;
+	if (strcmp(key, "unit") == 0 && conf_unit_ok(word) &&
+	    s->nunits < CONF_UNITS_MAX)
+		(void)strlcpy(s->units[s->nunits++], word, CONF_UNIT_LEN);
+	else if (strcmp(key, "volume") == 0 && conf_fsname_ok(word) &&
+	    s->nvolumes < CONF_FS_MAX)
+		(void)strlcpy(s->volumes[s->nvolumes++], word,
+		    sizeof(s->volumes[0]));
+	else if (strcmp(key, "address") == 0 && conf_parse_address(word, &a) &&
+	    s->naddresses < CONF_ADDRESSES_MAX)
+		(void)strlcpy(s->addresses[s->naddresses++], word,
+		    CONF_ADDR_LEN);
+	else
+		return false;
+	return true;
+}
+
+static bool
+parse_line(char *line, struct conf_service *s)
+{
+	const char *format = strsep(&line, " "), *name = strsep(&line, " ");
+	const char *timeout = strsep(&line, " ");
+
+	memset(s, 0, sizeof(*s));
+	if (line == NULL || strcmp(format, "1") != 0 || !conf_name_ok(name))
+		return false;
+	(void)strlcpy(s->name, name, sizeof(s->name));
+	s->stop_us = strtoull(timeout, NULL, 10);
+	while (line != NULL)
+		if (!parse_word(strsep(&line, " "), s))
+			return false;
+	return s->nunits > 0;
+}
+
+static bool
+read_lines(const char *path, struct service_list *l)
+{
+	FILE *f = fopen(path, "re");
+	char *line = NULL;
+	size_t size = 0;
+	bool ok = true;
+
+	if (f == NULL)
+		return errno == ENOENT;
+	while (getline(&line, &size, f) > 0) {
+		line[strcspn(line, "\n")] = '\0';
+		if (l->n < CONF_SERVICES_MAX && parse_line(line, &l->v[l->n]))
+			l->n++;
+		else
+			ok = false;
+	}
+	ok = ok && !ferror(f);
+	free(line);
+	(void)fclose(f);
+	errno = EBADMSG;
+	return ok;
+}
+
+static bool
+remove_file(const char *path)
+{
+	return unlink(path) == 0 || errno == ENOENT;
+}
+
+bool
+service_write_held(const struct conf_service *s)
+{
+	char path[PATH_MAX];
+
+	(void)snprintf(path, sizeof(path), HELD, s->name);
+	(void)mkdir(SERVICE_DIR, 0755);
+	return write_lines(path, s, 1);
+}
+
+bool
+service_remove_held(const char *name)
+{
+	char path[PATH_MAX];
+
+	(void)snprintf(path, sizeof(path), HELD, name);
+	return remove_file(path);
+}
+
+static int
+stop_unless_missing(const char *path, int error)
+{
+	return error != ENOENT;
+}
+
+/* Without a list, it fails if a held file exists. */
+static bool
+visit_held(struct service_list *l)
+{
+	glob_t g = { .gl_pathc = 0 };
+	int rc = glob(SERVICE_DIR "/*.held", 0, stop_unless_missing, &g);
+	bool ok = rc == 0 || rc == GLOB_NOMATCH;
+
+	for (size_t i = 0; i < g.gl_pathc; i++)
+		ok = l != NULL && read_lines(g.gl_pathv[i], l) && ok;
+	globfree(&g);
+	return ok;
+}
+
+bool
+service_read_held(struct service_list *l)
+{
+	return visit_held(l);
+}
+
+bool
+service_has_held(void)
+{
+	return !visit_held(NULL);
+}
+
+bool
+service_set_permit(const char *name, enum permit_state state)
+{
+	char path[PATH_MAX];
+
+	(void)snprintf(path, sizeof(path), SERVICE_PERMIT, name);
+	return state == PERMIT_NONE ?
+	    remove_file(path) :
+	    file_replace(path, "\n", state == PERMIT_USED) == 0;
+}
+
+enum permit_state
+service_get_permit(const char *name)
+{
+	char path[PATH_MAX];
+	struct stat st;
+
+	(void)snprintf(path, sizeof(path), SERVICE_PERMIT, name);
+	if (stat(path, &st) == -1)
+		return PERMIT_NONE;
+	return st.st_size > 0 ? PERMIT_USED : PERMIT_GIVEN;
+}
+
+bool
+service_read_record(struct service_list *l)
+{
+	return read_lines(SERVICE_RECORD, l);
+}
+
+bool
+service_is_recorded(const struct conf *c)
+{
+	static char text[RECORD_MAX];
+	ssize_t n = small_file_read(SERVICE_RECORD, 0, text, sizeof(text));
+	struct wbuf w;
+	bool same;
+
+	if (c->nservices == 0)
+		return n == -1;
+	put_lines(&w, c->services, c->nservices);
+	same =
+	    !w.err && n == (ssize_t)w.len && memcmp(text, w.data, w.len) == 0;
+	wbuf_free(&w);
+	return same;
+}
+
+bool
+service_write_record(const struct conf *c)
+{
+	return c->nservices == 0 ?
+	    remove_file(SERVICE_RECORD) :
+	    write_lines(SERVICE_RECORD, c->services, c->nservices);
+}
+
+void
+service_read_wish(const char *statedir, const char *name,
+    struct service_wish *wish)
+{
+	char path[PATH_MAX], text[64], *p = text;
+	unsigned long long field[4];
+
+	(void)snprintf(path, sizeof(path), WISH, statedir, name);
+	(void)small_file_text(path, text, sizeof(text));
+	for (size_t i = 0; i < NITEMS(field); i++)
+		field[i] = strtoull(p, &p, 10);
+	memset(wish, 0, sizeof(*wish));
+	if (*p == '\n' && field[0] == 1 && field[2] <= WISH_MOVE)
+		*wish = (struct service_wish){ field[1],
+			(enum wish_verb)field[2], (uint16_t)field[3] };
+}
+
+bool
+service_write_wish(const char *statedir, const char *name,
+    const struct service_wish *wish)
+{
+	char path[PATH_MAX], text[64];
+
+	(void)snprintf(path, sizeof(path), WISH, statedir, name);
+	(void)snprintf(text, sizeof(text), "1 %llu %u %u\n",
+	    (unsigned long long)wish->serial, (unsigned)wish->verb, wish->node);
+	return file_replace(path, text, strlen(text)) == 0;
+}

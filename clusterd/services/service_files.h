@@ -1,0 +1,62 @@
+/* SPDX-License-Identifier: ISC */
+/* Copyright (c) 2026 The clusterd authors */
+
+/*
+ * The files of services on a node.
+ *
+ *   RUN/services/NAME.held    The node may have the lock, processes and
+ *                             addresses of this service.
+ *   RUN/services/NAME.permit  systemd may start its units.  The file is empty
+ *                             until they have been active.
+ *   RUN/services/lock         One runner or one release works at a time.
+ *   /etc/cluster/.services    The services of the revision in force, for the
+ *                             generator, which runs before /var is mounted.
+ *   STATE/service.NAME        The last wish: "1 SERIAL VERB NODE-ID".
+ *
+ * A held file has one line of this form, and the record one for each service:
+ *
+ *   1 NAME STOP-TIMEOUT-US [unit=UNIT | volume=NAME | address=ADDRESS] ...
+ */
+
+#ifndef SERVICE_FILES_H
+#define SERVICE_FILES_H
+
+#include "config/service_keys.h"
+#include "privsep/clusterd.h"
+
+#define SERVICE_DIR	RUN_DIR "/services"
+#define SERVICE_PERMIT	SERVICE_DIR "/%s.permit"
+#define SERVICE_RECORD	"/etc/cluster/.services"
+
+/* Starts zeroed.  An entry has only the members of the line above. */
+struct service_list {
+	unsigned	 n;
+	struct conf_service v[CONF_SERVICES_MAX];
+};
+
+enum permit_state { PERMIT_NONE = 0, PERMIT_GIVEN, PERMIT_USED };
+
+/* Functions that return a bool set errno if it is false. */
+
+/* Returns the locked descriptor, or -1 if another process keeps the lock. */
+int	 service_lock_files(void);
+bool	 service_write_held(const struct conf_service *);
+bool	 service_remove_held(const char *name);
+bool	 service_read_held(struct service_list *);
+/* Also true if the directory cannot be read. */
+bool	 service_has_held(void);
+bool	 service_set_permit(const char *name, enum permit_state);
+enum permit_state service_get_permit(const char *name);
+
+/* A missing record is an empty list. */
+bool	 service_read_record(struct service_list *);
+bool	 service_is_recorded(const struct conf *);
+bool	 service_write_record(const struct conf *);
+
+/* A missing or damaged file gives zeros. */
+void	 service_read_wish(const char *statedir, const char *name,
+	    struct service_wish *);
+bool	 service_write_wish(const char *statedir, const char *name,
+	    const struct service_wish *);
+
+#endif /* SERVICE_FILES_H */

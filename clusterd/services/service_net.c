@@ -1,0 +1,315 @@
+/* SPDX-License-Identifier: ISC */
+/* Copyright (c) 2026 The clusterd authors */
+
+/* Finds, adds, removes and announces addresses; see service_net.h. */
+
+#include <sys/ioctl.h>
+#include <sys/socket.h>
+
+#include <net/if.h>
+#include <netinet/icmp6.h>
+#include <netinet/if_ether.h>
+#include <netinet/in.h>
+#include <netpacket/packet.h>
+
+#include <linux/rtnetlink.h>
+
+#include <errno.h>
+#include <stdio.h>
+#include <unistd.h>
+
+#include "service_net.h"
+
+enum {
+	DUMP_TRIES = 8,
+	REPLY_MAX = 32768,
+	ND_HOPS = 255
+};
+
+struct location {
+	struct service_address address;
+	unsigned owner, owner_prefix; /* the interface that has it; 0: none */
+	unsigned subnet; /* one with another address of its subnet */
+};
+
+struct request {
+	struct nlmsghdr header;
+	struct ifaddrmsg message;
+	uint8_t attributes[64];
+};
+
+static void
+add_attribute(struct request *r, uint16_t type, const void *data, size_t len)
+{
+	const struct rtattr a = { (uint16_t)RTA_LENGTH(len), type };
+	uint8_t *p = (uint8_t *)r + r->header.nlmsg_len;
+
+	memcpy(p, &a, sizeof(a));
+	memcpy(p + sizeof(a), data, len);
+	r->header.nlmsg_len += RTA_SPACE(len);
+}
+
+static bool
+has_carrier(unsigned index, char name[IF_NAMESIZE])
+{
+	int fd = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+	struct ifreq ifr = { .ifr_name = "?" };
+	bool up = if_indextoname(index, ifr.ifr_name) != NULL &&
+	    ioctl(fd, SIOCGIFFLAGS, &ifr) == 0 &&
+	    (ifr.ifr_flags & (IFF_RUNNING | IFF_LOOPBACK)) == IFF_RUNNING;
+
+	(void)strlcpy(name, ifr.ifr_name, IF_NAMESIZE);
+	close(fd);
+	return up;
+}
+
+static bool
+is_in_subnet(const struct service_address *a, const uint8_t *other)
+{
+	const unsigned whole = a->prefix / 8;
+
+	return memcmp(a->bytes, other, whole) == 0 &&
+	    (a->bytes[whole] ^ other[whole]) >> (8 - a->prefix % 8) == 0;
+}
+
+static void
+note_address(struct location *l, struct nlmsghdr *h)
+{
+	struct ifaddrmsg *m = NLMSG_DATA(h);
+	const uint8_t *bytes = NULL;
+	size_t len = IFA_PAYLOAD(h);
+	char name[IF_NAMESIZE];
+
+	/* With a peer, IFA_ADDRESS is the peer's. */
+	for (struct rtattr *a = IFA_RTA(m); RTA_OK(a, (int)len);
+	     a = RTA_NEXT(a, len))
+		if (a->rta_type == IFA_LOCAL ||
+		    (a->rta_type == IFA_ADDRESS && bytes == NULL))
+			bytes = RTA_DATA(a);
+	if (bytes == NULL || m->ifa_family != l->address.family)
+		return;
+	if (memcmp(bytes, l->address.bytes, l->address.len) == 0) {
+		l->owner = m->ifa_index;
+		l->owner_prefix = m->ifa_prefixlen;
+	} else if (is_in_subnet(&l->address, bytes) &&
+	    (l->subnet == 0 || !has_carrier(l->subnet, name)))
+		l->subnet = m->ifa_index;
+}
+
+/* Returns 0 or an errno; EINTR if the list has changed during the dump. */
+static int
+read_reply(int fd, struct location *l)
+{
+	static _Alignas(struct nlmsghdr) uint8_t reply[REPLY_MAX];
+	struct nlmsghdr *h;
+	ssize_t n;
+	int error;
+
+	while ((n = recv(fd, reply, sizeof(reply), 0)) > 0)
+		for (h = (void *)reply; NLMSG_OK(h, n); h = NLMSG_NEXT(h, n)) {
+			if ((h->nlmsg_flags & NLM_F_DUMP_INTR) != 0)
+				return EINTR;
+			if (h->nlmsg_type == RTM_NEWADDR) {
+				note_address(l, h);
+				continue;
+			}
+			/* NLMSG_DONE and NLMSG_ERROR both begin with it. */
+			memcpy(&error, NLMSG_DATA(h), sizeof(error));
+			return -error;
+		}
+	return n == 0 ? EIO : errno;
+}
+
+static int
+send_request(uint16_t type, uint16_t flags, unsigned index, unsigned prefix,
+    struct location *l)
+{
+	/* A deprecated address is no source of this machine's connections. */
+	static const struct ifa_cacheinfo deprecated = { 0, UINT32_MAX, 0, 0 };
+	const struct service_address *a = &l->address;
+	struct request r = { .header = { NLMSG_LENGTH(sizeof(r.message)), type,
+				 (uint16_t)(NLM_F_REQUEST | flags), 1, 0 },
+		.message = { (uint8_t)a->family, (uint8_t)prefix, 0, 0,
+		    index } };
+	int fd = socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC, NETLINK_ROUTE);
+	int error;
+
+	if (fd == -1)
+		return errno;
+	if (type != RTM_GETADDR)
+		add_attribute(&r, IFA_LOCAL, a->bytes, a->len);
+	if (type == RTM_NEWADDR && a->family == AF_INET6) {
+		r.message.ifa_flags = IFA_F_NODAD;
+		add_attribute(&r, IFA_CACHEINFO, &deprecated,
+		    sizeof(deprecated));
+	}
+	error = send(fd, &r, r.header.nlmsg_len, 0) == -1 ? errno :
+							    read_reply(fd, l);
+	close(fd);
+	return error;
+}
+
+/* Returns 0 or an errno. */
+static int
+locate_address(const char *text, struct location *l)
+{
+	int error = EINTR;
+
+	if (!conf_parse_address(text, &l->address))
+		error = EINVAL;
+	for (unsigned i = 0; error == EINTR && i < DUMP_TRIES; i++) {
+		l->owner = l->subnet = 0;
+		error = send_request(RTM_GETADDR, NLM_F_DUMP, 0, 0, l);
+	}
+	return error;
+}
+
+void
+net_survey(const struct conf_service *s, struct net_survey *v)
+{
+	char name[IF_NAMESIZE];
+	struct location l;
+
+	*v = (struct net_survey){ .known = true };
+	for (unsigned i = 0; i < s->naddresses; i++) {
+		if (locate_address(s->addresses[i], &l) != 0) {
+			v->known = false;
+			continue;
+		}
+		if (l.owner != 0)
+			(void)strlcpy(v->present, s->addresses[i],
+			    sizeof(v->present));
+		if (l.subnet == 0)
+			(void)snprintf(v->outside, SERVICE_TEXT,
+			    "no interface has an address in the subnet of %s: "
+			    "add one, or correct the service's address",
+			    s->addresses[i]);
+		else if (!has_carrier(l.owner != 0 ? l.owner : l.subnet, name))
+			(void)snprintf(v->unplugged, SERVICE_TEXT,
+			    "the interface %s for %s has no carrier: check its "
+			    "cable",
+			    name, s->addresses[i]);
+	}
+}
+
+static void
+send_arp(int fd, struct sockaddr_ll *link, const uint8_t *address)
+{
+	struct ether_arp arp = { .ea_hdr = { htons(ARPHRD_ETHER),
+				     htons(ETH_P_IP), ETH_ALEN, 4,
+				     htons(ARPOP_REQUEST) } };
+
+	memcpy(arp.arp_sha, link->sll_addr, ETH_ALEN);
+	memcpy(arp.arp_spa, address, sizeof(arp.arp_spa));
+	memcpy(arp.arp_tpa, address, sizeof(arp.arp_tpa));
+	memset(link->sll_addr, 0xff, ETH_ALEN);
+	link->sll_protocol = htons(ETH_P_ARP);
+	(void)sendto(fd, &arp, sizeof(arp), MSG_DONTWAIT,
+	    (struct sockaddr *)link, sizeof(*link));
+}
+
+/* RFC 4861, section 7.2.6. */
+static void
+send_advertisement(const struct sockaddr_ll *link, const uint8_t *address)
+{
+	struct sockaddr_in6 from = { .sin6_family = AF_INET6 };
+	struct sockaddr_in6 all = { .sin6_family = AF_INET6,
+		.sin6_addr.s6_addr = { 0xff, 0x02, [15] = 1 },
+		.sin6_scope_id = (uint32_t)link->sll_ifindex };
+	struct {
+		struct nd_neighbor_advert advert;
+		struct nd_opt_hdr option;
+		uint8_t hardware[ETH_ALEN];
+	} na = { .option = { ND_OPT_TARGET_LINKADDR, 1 } };
+	int fd = socket(AF_INET6, SOCK_RAW | SOCK_CLOEXEC, IPPROTO_ICMPV6);
+	const int hops = ND_HOPS;
+
+	if (fd == -1)
+		return;
+	memcpy(&from.sin6_addr, address, sizeof(from.sin6_addr));
+	na.advert.nd_na_type = ND_NEIGHBOR_ADVERT;
+	na.advert.nd_na_flags_reserved = ND_NA_FLAG_OVERRIDE;
+	na.advert.nd_na_target = from.sin6_addr;
+	memcpy(na.hardware, link->sll_addr, ETH_ALEN);
+	(void)setsockopt(fd, IPPROTO_IPV6, IPV6_MULTICAST_HOPS, &hops,
+	    sizeof(hops));
+	/* The link-local address may still be tentative. */
+	(void)!bind(fd, (struct sockaddr *)&from, sizeof(from));
+	(void)sendto(fd, &na, sizeof(na), MSG_DONTWAIT, (struct sockaddr *)&all,
+	    sizeof(all));
+	close(fd);
+}
+
+static void
+announce_address(const struct service_address *a, unsigned index)
+{
+	struct sockaddr_ll link = { .sll_family = AF_PACKET,
+		.sll_ifindex = (int)index };
+	int fd = socket(AF_PACKET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+	socklen_t len = sizeof(link);
+
+	if (fd == -1)
+		return;
+	if (bind(fd, (struct sockaddr *)&link, len) == 0 &&
+	    getsockname(fd, (struct sockaddr *)&link, &len) == 0 &&
+	    link.sll_hatype == ARPHRD_ETHER) {
+		if (a->family == AF_INET)
+			send_arp(fd, &link, a->bytes);
+		else
+			send_advertisement(&link, a->bytes);
+	}
+	close(fd);
+}
+
+void
+net_announce_addresses(const struct conf_service *s)
+{
+	struct location l;
+
+	for (unsigned i = 0; i < s->naddresses; i++)
+		if (locate_address(s->addresses[i], &l) == 0 && l.owner != 0)
+			announce_address(&l.address, l.owner);
+}
+
+bool
+net_add_addresses(const struct conf_service *s, char why[SERVICE_TEXT])
+{
+	struct location l;
+	int error;
+
+	for (unsigned i = 0; i < s->naddresses; i++) {
+		error = locate_address(s->addresses[i], &l);
+		if (error == 0 && l.owner != 0)
+			continue;
+		if (error == 0)
+			error = send_request(RTM_NEWADDR,
+			    NLM_F_ACK | NLM_F_CREATE | NLM_F_EXCL, l.subnet,
+			    l.address.prefix, &l);
+		if (error != 0) {
+			(void)snprintf(why, SERVICE_TEXT,
+			    "%s cannot be added: %s; see: ip address",
+			    s->addresses[i], strerror(error));
+			return false;
+		}
+		announce_address(&l.address, l.subnet);
+	}
+	return true;
+}
+
+bool
+net_remove_addresses(const struct conf_service *s)
+{
+	bool absent = true;
+	struct location l;
+	int error;
+
+	for (unsigned i = 0; i < s->naddresses; i++) {
+		while ((error = locate_address(s->addresses[i], &l)) == 0 &&
+		    l.owner != 0 &&
+		    send_request(RTM_DELADDR, NLM_F_ACK, l.owner,
+			l.owner_prefix, &l) == 0)
+			continue;
+		absent = absent && error == 0 && l.owner == 0;
+	}
+	return absent;
+}

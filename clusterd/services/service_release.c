@@ -1,0 +1,270 @@
+/* SPDX-License-Identifier: ISC */
+/* Copyright (c) 2026 The clusterd authors */
+
+/* Ends a service, and proves that; see service_release.h. */
+
+#include <limits.h>
+#include <stdio.h>
+
+#include "base/loop.h"
+#include "base/small_file.h"
+#include "service_files.h"
+#include "service_net.h"
+#include "service_release.h"
+#include "service_unit.h"
+
+#define CGROUPS	     "/sys/fs/cgroup"
+#define INIT_SCOPE   "/init.scope"
+#define PAUSE_MIN_US 5000
+#define PAUSE_MAX_US 500000
+
+enum {
+	GROUP_LEN = 512
+};
+
+struct release {
+	const struct conf_service *service;
+	/* A unit that started before its guard is outside the slice. */
+	char groups[CONF_UNITS_MAX][GROUP_LEN];
+	char remains[SERVICE_TEXT];
+};
+
+/* Finds systemd's own part of the unified hierarchy, if it has cgroup.kill. */
+static bool
+find_root(char root[GROUP_LEN])
+{
+	char text[2048] = "\n", path[PATH_MAX], *p, *end;
+
+	(void)small_file_text("/proc/1/cgroup", text + 1, sizeof(text) - 1);
+	if ((p = strstr(text, "\n0::")) == NULL ||
+	    (end = strstr(p, INIT_SCOPE "\n")) == NULL)
+		return false;
+	*end = '\0';
+	(void)strlcpy(root, p + 4, GROUP_LEN);
+	(void)snprintf(path, sizeof(path),
+	    CGROUPS "%s" INIT_SCOPE "/cgroup.kill", root);
+	return access(path, F_OK) == 0;
+}
+
+const char *
+service_check_machine(const char *rundir)
+{
+	char root[GROUP_LEN];
+
+	if (access("/run/systemd/system", F_OK) == -1)
+		return "the machine does not run systemd: name other nodes in "
+		       "the service, or use clustershell lock";
+	if (getenv("NOTIFY_SOCKET") == NULL || strcmp(rundir, RUN_DIR) != 0)
+		return "clusterd was not started by its unit: stop it, and "
+		       "type: systemctl start clusterd";
+	if (!find_root(root))
+		return "services need Linux 5.14 and control groups of version "
+		       "2: boot with systemd.unified_cgroup_hierarchy=1";
+	return NULL;
+}
+
+/* systemd forgets the group of a stopped slice, even if processes remain. */
+static bool
+find_slice(const struct conf_service *s, char group[GROUP_LEN])
+{
+	char name[SERVICE_NAME_LEN];
+
+	units_name_slice(s->name, name);
+	return find_root(group) &&
+	    strlcat(group, "/clusterd.slice/", GROUP_LEN) < GROUP_LEN &&
+	    strlcat(group, name, GROUP_LEN) < GROUP_LEN;
+}
+
+/* The kernel removes only an empty group. */
+static bool
+is_empty(const char *group)
+{
+	char path[PATH_MAX], text[256];
+
+	(void)snprintf(path, sizeof(path), CGROUPS "%s/cgroup.events", group);
+	if (small_file_text(path, text, sizeof(text)) == -1)
+		return errno == ENOENT;
+	return strstr(text, "populated 0\n") != NULL;
+}
+
+static void
+kill_group(const char *group)
+{
+	char path[PATH_MAX];
+	int fd;
+
+	(void)snprintf(path, sizeof(path), CGROUPS "%s/cgroup.kill", group);
+	if ((fd = open(path, O_WRONLY | O_CLOEXEC)) == -1)
+		return;
+	(void)!write(fd, "1", 1);
+	close(fd);
+}
+
+bool
+service_has_processes(const struct conf_service *s)
+{
+	char group[GROUP_LEN];
+
+	return !find_slice(s, group) || !is_empty(group);
+}
+
+static void
+kill_processes(const struct release *r)
+{
+	char group[GROUP_LEN];
+
+	if (find_slice(r->service, group))
+		kill_group(group);
+	for (unsigned i = 0; i < r->service->nunits; i++)
+		if (r->groups[i][0] != '\0')
+			kill_group(r->groups[i]);
+}
+
+/* service_release.3 */
+static bool
+has_failed_stop(void)
+{
+	return unit_is("Type", "oneshot") &&
+	    unit_is("RemainAfterExit", "yes") &&
+	    unit_is("ActiveState", "failed") &&
+	    unit_get_number("ActiveEnterTimestampMonotonic") >=
+	    unit_get_number("InactiveExitTimestampMonotonic");
+}
+
+/* Also notes the control groups of the units. */
+static bool
+have_units_stopped(struct release *r)
+{
+	r->remains[0] = '\0';
+	for (unsigned i = 0; i < r->service->nunits; i++) {
+		const char *unit = r->service->units[i];
+		const bool known = unit_show(unit);
+
+		if (known && strlen(unit_get("ControlGroup")) > 1)
+			(void)strlcpy(r->groups[i], unit_get("ControlGroup"),
+			    GROUP_LEN);
+		if (!known || !unit_is_stopped())
+			(void)snprintf(r->remains, SERVICE_TEXT,
+			    "%.60s has not stopped; see: systemctl status %.60s",
+			    unit, unit);
+		else if (has_failed_stop())
+			(void)snprintf(r->remains, SERVICE_TEXT,
+			    "the stop of %.50s has failed: end its work by hand, "
+			    "and type: systemctl reset-failed %.50s",
+			    unit, unit);
+	}
+	return r->remains[0] == '\0';
+}
+
+/* service_release.1 and 2, in that order. */
+static bool
+is_gone(struct release *r)
+{
+	const char *remains = "its permit cannot be removed from " SERVICE_DIR;
+	const struct conf_service *s = r->service;
+	bool empty;
+
+	if (service_set_permit(s->name, PERMIT_NONE)) {
+		if (!have_units_stopped(r))
+			return false;
+		empty = !service_has_processes(s);
+		for (unsigned i = 0; i < s->nunits; i++)
+			empty = empty &&
+			    (r->groups[i][0] == '\0' || is_empty(r->groups[i]));
+		if (empty && net_remove_addresses(s))
+			return true;
+		remains = empty ?
+		    "an address cannot be removed; see: ip address" :
+		    "a process has not exited; see: systemd-cgls /clusterd.slice";
+	}
+	(void)strlcpy(r->remains, remains, SERVICE_TEXT);
+	return false;
+}
+
+static void
+release_service(const struct conf_service *s, bool urgent,
+    release_progress_fn progress)
+{
+	const uint64_t deadline = clock_boot_us() + (urgent ? 0 : s->stop_us);
+	char why[SERVICE_TEXT], told[SERVICE_TEXT] = "",
+				slice[SERVICE_NAME_LEN];
+	struct release r = { .service = s };
+	useconds_t pause = PAUSE_MIN_US;
+
+	(void)service_set_permit(s->name, PERMIT_NONE);
+	(void)have_units_stopped(&r);
+	if (urgent)
+		kill_processes(&r);
+	/* Nothing is killed meanwhile, so that ExecStop= can do its work. */
+	(void)units_control(s, (const char *[]){ "stop", NULL }, 0, s->stop_us,
+	    why);
+	units_name_slice(s->name, slice);
+	for (; !is_gone(&r); pause = MIN(2 * pause, PAUSE_MAX_US)) {
+		if (clock_boot_us() >= deadline)
+			kill_processes(&r);
+		else if (told[0] == '\0')
+			(void)units_control(NULL,
+			    (const char *[]){ "kill", slice, NULL }, 0,
+			    SYSTEMCTL_US, why);
+		(void)units_control(s,
+		    (const char *[]){ "--no-block", "stop", NULL }, 0,
+		    SYSTEMCTL_US, why);
+		if (strcmp(told, r.remains) != 0)
+			progress(s->name, r.remains);
+		(void)strlcpy(told, r.remains, sizeof(told));
+		(void)usleep(pause);
+	}
+}
+
+void
+service_release(const struct conf_service *s, release_progress_fn progress)
+{
+	release_service(s, false, progress);
+}
+
+/* If the held files were deleted, the record names what may remain. */
+static bool
+find_remains(struct service_list *l)
+{
+	struct net_survey net;
+	unsigned n = 0;
+
+	if (!service_read_record(l))
+		return false;
+	for (unsigned i = 0; i < l->n; i++) {
+		net_survey(&l->v[i], &net);
+		if (!net.known || net.present[0] != '\0' ||
+		    service_has_processes(&l->v[i]))
+			l->v[n++] = l->v[i];
+	}
+	l->n = n;
+	return true;
+}
+
+bool
+service_release_all(bool forget, release_progress_fn progress)
+{
+	static struct service_list l;
+	int lock = service_lock_files(), error;
+	struct conf_service *s;
+	bool ok;
+
+	if (lock == -1)
+		return false;
+	l.n = 0;
+	ok = service_read_held(&l) && (l.n > 0 || !forget || find_remains(&l));
+	error = errno;
+	for (s = l.v; s < l.v + l.n; s++) {
+		(void)service_set_permit(s->name, PERMIT_NONE);
+		(void)net_remove_addresses(s);
+		kill_processes(&(struct release){ .service = s });
+	}
+	for (s = l.v; s < l.v + l.n; s++) {
+		release_service(s, true, progress);
+		if (forget)
+			(void)service_remove_held(s->name);
+	}
+	close(lock);
+	errno = error;
+	return ok;
+}

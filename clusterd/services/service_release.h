@@ -1,0 +1,41 @@
+/* SPDX-License-Identifier: ISC */
+/* Copyright (c) 2026 The clusterd authors */
+
+/*
+ * Ends a service on this machine.  A release needs no daemon, and can be
+ * repeated after an interruption at any step.
+ *
+ * service_release.1  The permit goes first.  After that systemd starts no
+ *     program of the units, except the test for the permit.
+ * service_release.2  The service is gone when systemd shows each unit as
+ *     stopped, its control groups are empty afterwards, and the kernel then
+ *     lists none of its addresses.  An error proves none of these.
+ * service_release.3  The work of a oneshot unit outlives its processes, so its
+ *     stop must also have succeeded.
+ */
+
+#ifndef SERVICE_RELEASE_H
+#define SERVICE_RELEASE_H
+
+#include "config/service_keys.h"
+
+/* A release that takes so much longer than stop_timeout is stuck. */
+#define RELEASE_LATE_US	UINT64_C(5000000)
+
+/* Is told what remains, whenever that changes. */
+typedef void (*release_progress_fn)(const char *service, const char *remains);
+
+/* NULL, or the reason why this machine cannot run services. */
+const char *service_check_machine(const char *rundir);
+/* Is any process left in the slice?  An error counts as true. */
+bool	 service_has_processes(const struct conf_service *);
+/* Returns when the service is gone, however long that takes. */
+void	 service_release(const struct conf_service *, release_progress_fn);
+/*
+ * For a node without an engine: removes the addresses and kills the processes
+ * of all held services at once, and then releases them.  With forget, the held
+ * files go too.  Returns false with errno if files cannot be locked or read.
+ */
+bool	 service_release_all(bool forget, release_progress_fn);
+
+#endif /* SERVICE_RELEASE_H */

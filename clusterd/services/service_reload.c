@@ -1,0 +1,157 @@
+/* SPDX-License-Identifier: ISC */
+/* Copyright (c) 2026 The clusterd authors */
+
+/*
+ * A unit or address gets or loses its guard only while it is in use nowhere.
+ * Entries that have not changed refuse nothing.
+ */
+
+#include <stdio.h>
+
+#include "service_files.h"
+#include "service_net.h"
+#include "service_release.h"
+#include "service_reload.h"
+#include "service_unit.h"
+
+#define SAY(text, ...) (void)snprintf(text, SERVICE_TEXT, __VA_ARGS__)
+
+static uint64_t
+sum_revisions(const struct conf *c)
+{
+	uint64_t sum = 0;
+
+	for (unsigned i = 0; i < c->nservices; i++)
+		sum += conf_service_revision(c, &c->services[i]);
+	return sum;
+}
+
+bool
+services_are_same(const struct conf *a, const struct conf *b)
+{
+	return sum_revisions(a) == sum_revisions(b);
+}
+
+uint64_t
+services_get_revision(const struct conf *c)
+{
+	uint64_t sum = sum_revisions(c);
+
+	for (unsigned i = 0; i < c->nnodes && c->nservices > 0; i++)
+		sum = sum * 65537 + c->nodes[i].id;
+	return sum;
+}
+
+/* Returns the first unit of the set that no service of c has, or NULL. */
+static const char *
+find_foreign_unit(const struct conf_service *s, uint32_t set,
+    const struct conf *c)
+{
+	for (unsigned i = 0; i < s->nunits; i++) {
+		bool known = (set >> i & 1) == 0;
+
+		for (unsigned k = 0; k < c->nservices; k++)
+			known |=
+			    conf_service_has_unit(&c->services[k], s->units[i]);
+		if (!known)
+			return s->units[i];
+	}
+	return NULL;
+}
+
+static bool
+is_held(const char *name)
+{
+	static struct service_list l;
+
+	l.n = 0;
+	if (!service_read_held(&l))
+		return true;
+	for (unsigned i = 0; i < l.n; i++)
+		if (strcmp(l.v[i].name, name) == 0)
+			return true;
+	return false;
+}
+
+static void
+judge_removal(const struct conf_service *s, const struct conf *now,
+    const char *statedir, bool has_units, char *text)
+{
+	struct units_probe p = { .state = UNITS_UNKNOWN };
+	struct service_wish wish;
+	const char *unit;
+
+	service_read_wish(statedir, s->name, &wish);
+	if (wish.verb != WISH_STOP || (has_units && is_held(s->name))) {
+		SAY(text, "it is not stopped: first type  service %s stop",
+		    s->name);
+		return;
+	}
+	if (has_units)
+		units_probe(s, &p);
+	if ((unit = find_foreign_unit(s, p.enabled, now)) != NULL)
+		SAY(text,
+		    "without its guard, %.50s would start at each boot: first "
+		    "type  systemctl mask %.50s  or disable it",
+		    unit, unit);
+}
+
+/* A node that may not run the service must only be free of it. */
+static void
+judge_entry(const struct conf_service *s, const struct conf *old, bool may_run,
+    const char *machine, char *text)
+{
+	const struct conf_service *was = conf_service_byname(old, s->name);
+	struct units_probe p = { .state = UNITS_ACTIVE };
+	struct net_survey net;
+	const char *unit;
+
+	if (machine == NULL)
+		units_probe(s, &p);
+	net_survey(s, &net);
+	if (may_run && machine != NULL)
+		SAY(text, "%s", machine);
+	else if (p.obstacle[0] != '\0' && (may_run || p.state == UNITS_UNKNOWN))
+		SAY(text, "%s", p.obstacle);
+	else if ((unit = find_foreign_unit(s, p.running, old)) != NULL)
+		SAY(text, "%.60s is active: first type  systemctl stop %.60s",
+		    unit, unit);
+	else if (net.present[0] != '\0' &&
+	    (was == NULL || !conf_service_has_address(was, net.present)))
+		SAY(text,
+		    "the machine already has %s: remove it, or choose another "
+		    "address",
+		    net.present);
+	else if (may_run)
+		SAY(text, "%s", net.outside);
+}
+
+bool
+services_may_change(const struct conf *old, const struct conf *now,
+    uint16_t self, const char *rundir, const char *statedir, char *why,
+    size_t size)
+{
+	const char *machine = service_check_machine(rundir), *name = "";
+	const struct conf_service *s, *other;
+	char text[SERVICE_TEXT] = "";
+
+	for (unsigned i = 0; text[0] == '\0' && i < old->nservices; i++) {
+		s = &old->services[i];
+		other = conf_service_byname(now, name = s->name);
+		if (other == NULL || !conf_service_same_parts(s, other))
+			judge_removal(s, now, statedir, machine == NULL, text);
+	}
+	for (unsigned i = 0; text[0] == '\0' && i < now->nservices; i++) {
+		s = &now->services[i];
+		other = conf_service_byname(old, name = s->name);
+		if (other == NULL ||
+		    conf_service_revision(old, other) !=
+			conf_service_revision(now, s))
+			judge_entry(s, old,
+			    conf_service_rank(now, s, self) != 0, machine,
+			    text);
+	}
+	if (text[0] != '\0')
+		(void)snprintf(why, size, "services.%s: %s", name, text);
+	return text[0] == '\0';
+}

@@ -1,0 +1,59 @@
+/* SPDX-License-Identifier: ISC */
+/* Copyright (c) 2026 The clusterd authors */
+
+/* Examines and starts the units of a service.  All functions may block. */
+
+#ifndef SERVICE_UNIT_H
+#define SERVICE_UNIT_H
+
+#include "config/service_keys.h"
+
+#define SERVICE_TARGET	"clusterd-service-%s.target"
+#define SERVICE_NAME_LEN 192	/* of its slice or target */
+#define SYSTEMCTL_US	UINT64_C(30000000)
+
+/* The state of a service is the highest of its units. */
+enum units_state {
+	UNITS_UNKNOWN = 0,	/* systemd has not answered */
+	UNITS_ACTIVE,
+	UNITS_STOPPING,
+	UNITS_STARTING,
+	UNITS_HALTED,		/* inactive, and not by its own exit */
+	UNITS_FAILED
+};
+
+struct units_probe {
+	enum units_state state;
+	char		 cause[SERVICE_TEXT];	/* of that state */
+	char		 obstacle[SERVICE_TEXT];	/* "": they can run here */
+	/* These have a bit for each unit. */
+	uint32_t	 running;	/* neither inactive nor failed */
+	uint32_t	 unguarded;
+	uint32_t	 enabled;
+	uint32_t	 timed;		/* a timer or path unit starts it */
+	unsigned	 restarts;	/* the sum of NRestarts= */
+};
+
+/*
+ * Runs a program, with a timeout.  Returns true for status 0; otherwise why has
+ * its last line, or the way it ended.
+ */
+bool	 run_command(const char *const *argv, uint64_t timeout_us,
+	    char why[SERVICE_TEXT]);
+/* Runs systemctl with the words, and with the units that are not in skip. */
+bool	 units_control(const struct conf_service *, const char *const *words,
+	    uint32_t skip, uint64_t timeout_us, char why[SERVICE_TEXT]);
+/* Fetches the properties of a unit for the two functions below. */
+bool	 unit_show(const char *unit);
+/* The result is valid until the next call. */
+const char *unit_get(const char *property);
+bool	 unit_is(const char *property, const char *value);
+uint64_t unit_get_number(const char *property);
+bool	 unit_is_stopped(void);
+
+void	 units_name_slice(const char *service, char name[SERVICE_NAME_LEN]);
+void	 units_probe(const struct conf_service *, struct units_probe *);
+/* Waits for the start, and probes.  A start that fails gives UNITS_FAILED. */
+void	 units_start(const struct conf_service *, struct units_probe *);
+
+#endif /* SERVICE_UNIT_H */
