@@ -38,3 +38,11 @@ switch_off() {
 		sleep 0.01
 	done
 }
+
+# drop_addresses LAB-FOLDER NODE: a network namespace outlives its whole machine,
+# but the addresses of services must not.
+drop_addresses() {
+	[ -s "$1/root" ] || return 0
+	ip -n "cl-${1##*/}-$2" -4 address flush secondary
+	ip -n "cl-${1##*/}-$2" -6 address flush deprecated
+} 2>/dev/null
