@@ -2,9 +2,10 @@
 /* Copyright (c) 2026 The clusterd authors */
 
 /*
- * mount.clusterd writes systemd units for the volumes of cluster.yaml, protects
- * their folders early in the boot, and is the mount command of those units.
- * That command only waits: the daemon mounts, and retries.
+ * mount.clusterd writes systemd units for the volumes and services of
+ * cluster.yaml, protects the volumes' folders early in the boot, and is the
+ * mount command of their units.  That command only waits: the daemon mounts, and
+ * retries.
  */
 
 #include <sys/stat.h>
@@ -224,7 +225,7 @@ static bool
 write_guards(const struct mount_points *points, const struct conf *c)
 {
 	static struct service_list recorded;
-	bool ok = points->cluster[0] == '\0' || service_read_record(&recorded);
+	bool ok = service_read_record(&recorded);
 
 	for (unsigned i = 0; i < recorded.n; i++)
 		ok = guard_write(&recorded.v[i], points) && ok;
@@ -250,7 +251,9 @@ each_volume(const char *file, int action, const char *unitdir)
 	struct conf *c = find_mount_points(&points, file, action);
 	int status = 0;
 
-	if (action == 'g' && points.cluster[0] != '\0' && chdir(unitdir) == -1)
+	if (action == 'g' &&
+	    (points.cluster[0] != '\0' || access(SERVICE_RECORD, F_OK) == 0) &&
+	    chdir(unitdir) == -1)
 		err(EX_FAIL, "%s", unitdir);
 	if (action == 'g' && !write_guards(&points, c))
 		status = EX_FAIL;
@@ -276,6 +279,8 @@ each_volume(const char *file, int action, const char *unitdir)
 	}
 	if (action == 'u')
 		mount_points_remove(file);
+	if (action == 'u' && strcmp(file, CONF_FILE) == 0)
+		(void)unlink(SERVICE_RECORD);
 	return status;
 }
 
