@@ -47,7 +47,7 @@ install_units() {
 up_service_lab() {
 	_lab=service-$1
 	shift
-	up_machines "$_lab" --size 64 "$@"
+	up_machines "$_lab" --size 64 --detect wan "$@"
 	sed -i 's|mount: /srv/data|&, auto: true|' "$D/cluster.yaml"
 	: >"$D/twice"
 	_i=0
@@ -64,7 +64,8 @@ start_cluster() {
 	[ $# -eq 0 ] || { echo services:; printf '  %s\n' "$@"; } >>"$D/cluster.yaml"
 	install_product
 	install_units
-	must_all 'systemctl enable --now clusterd'
+	head -c 32 /dev/urandom >"$D/secret"
+	must_all "install -m 600 $D/secret /etc/cluster/reload.secret && systemctl enable --now clusterd"
 }
 
 # set_services NODE ENTRY...: edits the node's file.
@@ -99,8 +100,27 @@ has_address() {
 	atf_check_equal "$1" "$(list_owners "$2")"
 }
 
-count_starts() {
-	wc -l <"$D/starts.$1"
+# has_started SERVICE NODES: all of its starts so far, in their order.
+has_started() {
+	atf_check_equal "$2" "$(xargs <"$D/starts.$1")"
+}
+
+# runs_once SERVICE: it runs on some node soon, which becomes the holder.
+runs_once() {
+	soon "${2:-alpha}" "clustershell --json service $1 |
+	    jq -enr 'inputs.data[0] | select(.state == \"running\") | .node' >$D/holder"
+	holder=$(cat "$D/holder")
+	runs_on "$holder" "$1"
+}
+
+# has_spares NODE SERVICE NODES: these are ready to take it, soon.
+has_spares() {
+	shows "$1" "$2" ".spares == \"$3\""
+}
+
+boot() {
+	atf_check "$L" on "$1"
+	await_boot "$1"
 }
 
 # reports NODE PATTERN: waits until a line of health matches.
