@@ -236,12 +236,6 @@ write_guards(const struct mount_points *points, const struct conf *c)
 	return ok;
 }
 
-static void
-print_remains(const char *service, const char *remains)
-{
-	warnx("service %s: %s", service, remains);
-}
-
 static int
 each_volume(const char *file, int action, const char *unitdir)
 {
@@ -361,10 +355,9 @@ main(int argc, char **argv)
 	if (action == 0 || optind != argc)
 		usage();
 	/* A service that waits for a killed mount cannot be stopped. */
-	if (action == 'r')
+	if (action == 'r') {
 		fuse_abort_killed(HOLD_DIR);
-	if (action == 'r' && service_has_held() &&
-	    !service_release_all(false, print_remains))
-		warn(SERVICE_DIR);
+		service_cut_all();
+	}
 	return each_volume(file, action, unitdir);
 }

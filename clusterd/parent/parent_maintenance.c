@@ -276,7 +276,13 @@ apply_standby(struct parent_maint *up)
 		    on || up->began < up->drain_until ? END_MOVABLE_JOBS :
 							END_NO_JOBS,
 		    why);
-	up->draining |= service_child_drain(up->services, on ? why : NULL);
+	if (on)
+		up->draining |= service_child_drain(up->services, why);
+	else
+		(void)service_child_drain(up->services,
+		    access(up->shutdown_path, F_OK) == 0 ?
+			"the node shuts down" :
+			NULL);
 	if (on == up->on || up->draining)
 		return;
 	/* Mounting needs an engine, and the exit of all earlier mounts. */

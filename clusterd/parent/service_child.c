@@ -182,7 +182,7 @@ run_release(const void *arg, int fd)
 {
 	(void)signal(SIGCHLD, SIG_DFL);
 	(void)child_forked("service release", fd, -1);
-	if (!service_release_all(true, report_remains))
+	if (!service_release_all(report_remains))
 		fatal("services: " SERVICE_DIR);
 	_exit(0);
 }

@@ -95,7 +95,10 @@ struct service {
 	uint64_t	 probe_at, check_at, deadline;
 	uint64_t	 plugged_at;	/* the network was last in order */
 	unsigned	 announcements;	/* that are still to be sent */
+	uint64_t	 stopping_at;	/* since when a unit stops by itself */
 	unsigned	 failed_checks;
+	bool		 answered;	/* a check has succeeded since the start */
+	uint64_t	 cpu_time;	/* at the last check */
 	unsigned	 restarts;	/* before the present series */
 	uint64_t	 restarted_at;
 	struct service_timers timers;

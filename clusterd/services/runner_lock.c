@@ -8,6 +8,7 @@
  */
 
 #include <errno.h>
+#include <stdio.h>
 
 #include "base/log.h"
 #include "ipc/kernel_spaces.h"
@@ -89,9 +90,10 @@ lock_acquire(struct service *s)
 		return;
 	s->held = true;
 	if (!service_write_held(s->entry)) { /* runner.1 */
-		log_warn("service %s: cannot write to " SERVICE_DIR,
-		    s->entry->name);
-		s->lock_at = runner.now + 10 * RUNNER_TICK_US;
+		(void)snprintf(s->report.error, SERVICE_TEXT,
+		    "cannot write to " SERVICE_DIR ": %s", strerror(errno));
+		s->report.failed = true;
+		runner.wake_at = runner.now;
 	} else if (cl_convert(s->handle, CL_EX, CL_LKF_PERSISTENT, NULL) == 0)
 		s->lock = LOCK_CONVERTING;
 }

@@ -16,8 +16,9 @@
 
 enum {
 	ANNOUNCEMENTS = 3,
-	CHECKS_MAX = 3,	 /* failures in a row */
-	RESTARTS_MAX = 5 /* in a series */
+	BUSY_SHARE = 200, /* a busy service uses 1/200 of a processor */
+	CHECKS_MAX = 3,	  /* failures in a row */
+	RESTARTS_MAX = 5  /* in a series */
 };
 
 static bool
@@ -50,6 +51,7 @@ static void
 await_units(struct service *s)
 {
 	s->state = SERVICE_STARTING;
+	s->answered = false;
 	s->deadline = runner.now + s->entry->start_us;
 }
 
@@ -245,13 +247,19 @@ judge_probe(struct service *s, const struct units_probe *p)
 	const bool often =
 	    p->state != UNITS_UNKNOWN && restarts_often(s, p->restarts);
 
+	if (s->probe.state != UNITS_STOPPING)
+		s->stopping_at = runner.now;
 	s->probe = *p;
 	s->probed = s->started = true;
+	s->probe_at = runner.now + PROBE_US;
 	if (p->state == UNITS_FAILED)
 		fail_service(s, p->cause);
 	else if (often)
 		fail_service(s,
 		    "systemd restarts its unit again and again; see: journalctl");
+	else if (p->state == UNITS_STOPPING &&
+	    runner.now - s->stopping_at > s->entry->stop_us)
+		fail_service(s, "its unit has not stopped within stop_timeout");
 	else if (p->state == UNITS_HALTED)
 		s->state = SERVICE_HALTED;
 	else if (p->state == UNITS_STARTING && s->state != SERVICE_STARTING)
@@ -261,8 +269,20 @@ judge_probe(struct service *s, const struct units_probe *p)
 		s->state = SERVICE_RUNNING;
 		s->announcements = ANNOUNCEMENTS;
 		s->failed_checks = 0;
+		s->cpu_time = service_get_cpu_time(s->entry);
 		s->check_at = runner.now + s->entry->check_us;
 	}
+}
+
+/* A unit may be active while its database still replays a long log. */
+static bool
+is_recovering(struct service *s)
+{
+	const uint64_t before = s->cpu_time;
+
+	s->cpu_time = service_get_cpu_time(s->entry);
+	return !s->answered && runner.now < s->deadline &&
+	    s->cpu_time > before + s->entry->check_us / BUSY_SHARE;
 }
 
 /* A volume that waits for quorum or a fence would block on any node. */
@@ -271,7 +291,8 @@ judge_check(struct service *s, const struct task_result *r)
 {
 	char why[SERVICE_TEXT];
 
-	if (r->ok || lock_is_blocked(s->entry)) {
+	s->answered |= r->ok;
+	if (r->ok || is_recovering(s) || lock_is_blocked(s->entry)) {
 		s->failed_checks = 0;
 		return;
 	}
@@ -299,22 +320,34 @@ find_departure(const struct service *s, bool has_spare)
 	return NULL;
 }
 
+/* A network manager may remove an address, and an operator the files. */
+static void
+repair_parts(struct service *s)
+{
+	char why[SERVICE_TEXT];
+
+	(void)net_add_addresses(s->entry, why);
+	if (service_get_permit(s->entry->name) == PERMIT_NONE &&
+	    service_write_held(s->entry))
+		(void)service_set_permit(s->entry->name,
+		    s->started ? PERMIT_USED : PERMIT_GIVEN);
+	if (s->announcements > 0) {
+		s->announcements--;
+		net_announce_addresses(s->entry);
+	}
+}
+
 static void
 advance_holder(struct service *s, bool has_spare)
 {
 	const char *departure = find_departure(s, has_spare);
-	char why[SERVICE_TEXT];
 
 	if (departure != NULL) {
 		begin_release(s, departure);
 		return;
 	}
-	if (runner.ticks) {
-		/* A network manager may have removed an address. */
-		(void)net_add_addresses(s->entry, why);
-		if (s->announcements > 0 && s->announcements-- > 0)
-			net_announce_addresses(s->entry);
-	}
+	if (runner.ticks)
+		repair_parts(s);
 	if (task_take(&s->task)) {
 		if (s->task.kind == TASK_CHECK)
 			judge_check(s, &s->task.result);

@@ -26,6 +26,7 @@
 struct task_args {
 	enum task_kind kind;
 	const struct conf_service *entry;
+	pid_t runner;
 };
 
 static void
@@ -79,6 +80,8 @@ run_task(const void *arg, int fd)
 	struct task_result r = { .final = true, .ok = true };
 
 	(void)child_forked("service task", fd, runner.files);
+	if (getppid() != a->runner)
+		_exit(1);
 	switch (a->kind) {
 	case TASK_GUARD:
 		r.ok = load_guards(runner.args.conf, r.text);
@@ -125,7 +128,8 @@ task_start(struct task *t, enum task_kind kind, const struct conf_service *s)
 {
 	ASSERT(t->pid == 0);
 	*t = (struct task){ .kind = kind };
-	t->pid = proc_fork(&t->fd, run_task, &(struct task_args){ kind, s });
+	t->pid = proc_fork(&t->fd, run_task,
+	    &(struct task_args){ kind, s, getpid() });
 	if (t->pid == -1) {
 		log_warn("services: fork");
 		t->pid = 0;

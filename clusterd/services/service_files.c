@@ -172,6 +172,15 @@ service_remove_held(const char *name)
 	return remove_file(path);
 }
 
+bool
+service_is_listed(const struct service_list *l, const char *name)
+{
+	for (unsigned i = 0; i < l->n; i++)
+		if (strcmp(l->v[i].name, name) == 0)
+			return true;
+	return false;
+}
+
 static int
 stop_unless_missing(const char *path, int error)
 {

@@ -42,6 +42,7 @@ enum permit_state { PERMIT_NONE = 0, PERMIT_GIVEN, PERMIT_USED };
 int	 service_lock_files(void);
 bool	 service_write_held(const struct conf_service *);
 bool	 service_remove_held(const char *name);
+bool	 service_is_listed(const struct service_list *, const char *name);
 bool	 service_read_held(struct service_list *);
 /* Also true if the directory cannot be read. */
 bool	 service_has_held(void);

@@ -13,7 +13,6 @@
 #include "service_release.h"
 #include "service_unit.h"
 
-#define CGROUPS	     "/sys/fs/cgroup"
 #define INIT_SCOPE   "/init.scope"
 #define PAUSE_MIN_US 5000
 #define PAUSE_MAX_US 500000
@@ -75,18 +74,6 @@ find_slice(const struct conf_service *s, char group[GROUP_LEN])
 	    strlcat(group, name, GROUP_LEN) < GROUP_LEN;
 }
 
-/* The kernel removes only an empty group. */
-static bool
-is_empty(const char *group)
-{
-	char path[PATH_MAX], text[256];
-
-	(void)snprintf(path, sizeof(path), CGROUPS "%s/cgroup.events", group);
-	if (small_file_text(path, text, sizeof(text)) == -1)
-		return errno == ENOENT;
-	return strstr(text, "populated 0\n") != NULL;
-}
-
 static void
 kill_group(const char *group)
 {
@@ -105,7 +92,21 @@ service_has_processes(const struct conf_service *s)
 {
 	char group[GROUP_LEN];
 
-	return !find_slice(s, group) || !is_empty(group);
+	return !find_slice(s, group) || !units_is_group_empty(group);
+}
+
+uint64_t
+service_get_cpu_time(const struct conf_service *s)
+{
+	static const char key[] = "usage_usec ";
+	char group[GROUP_LEN] = "", path[PATH_MAX], text[64];
+
+	(void)find_slice(s, group);
+	(void)snprintf(path, sizeof(path), CGROUPS "%s/cpu.stat", group);
+	(void)small_file_text(path, text, sizeof(text));
+	return strncmp(text, key, strlen(key)) == 0 ?
+	    strtoull(text + strlen(key), NULL, 10) :
+	    0;
 }
 
 static void
@@ -170,7 +171,8 @@ is_gone(struct release *r)
 		empty = !service_has_processes(s);
 		for (unsigned i = 0; i < s->nunits; i++)
 			empty = empty &&
-			    (r->groups[i][0] == '\0' || is_empty(r->groups[i]));
+			    (r->groups[i][0] == '\0' ||
+				units_is_group_empty(r->groups[i]));
 		if (empty && net_remove_addresses(s))
 			return true;
 		remains = empty ?
@@ -222,49 +224,75 @@ service_release(const struct conf_service *s, release_progress_fn progress)
 	release_service(s, false, progress);
 }
 
-/* If the held files were deleted, the record names what may remain. */
-static bool
-find_remains(struct service_list *l)
+static void
+cut_services(const struct service_list *l)
 {
-	struct net_survey net;
-	unsigned n = 0;
-
-	if (!service_read_record(l))
-		return false;
-	for (unsigned i = 0; i < l->n; i++) {
-		net_survey(&l->v[i], &net);
-		if (!net.known || net.present[0] != '\0' ||
-		    service_has_processes(&l->v[i]))
-			l->v[n++] = l->v[i];
-	}
-	l->n = n;
-	return true;
-}
-
-bool
-service_release_all(bool forget, release_progress_fn progress)
-{
-	static struct service_list l;
-	int lock = service_lock_files(), error;
-	struct conf_service *s;
-	bool ok;
-
-	if (lock == -1)
-		return false;
-	l.n = 0;
-	ok = service_read_held(&l) && (l.n > 0 || !forget || find_remains(&l));
-	error = errno;
-	for (s = l.v; s < l.v + l.n; s++) {
+	for (const struct conf_service *s = l->v; s < l->v + l->n; s++) {
 		(void)service_set_permit(s->name, PERMIT_NONE);
 		(void)net_remove_addresses(s);
 		kill_processes(&(struct release){ .service = s });
 	}
-	for (s = l.v; s < l.v + l.n; s++) {
-		release_service(s, true, progress);
-		if (forget)
-			(void)service_remove_held(s->name);
-	}
+}
+
+void
+service_cut_all(void)
+{
+	static struct service_list l;
+	char why[SERVICE_TEXT];
+	int lock;
+
+	if (!service_has_held() || (lock = service_lock_files()) == -1)
+		return;
+	(void)service_read_held(&l);
+	cut_services(&l);
+	for (unsigned i = 0; i < l.n; i++)
+		(void)units_control(&l.v[i],
+		    (const char *[]){ "--no-block", "stop", NULL }, 0,
+		    SYSTEMCTL_US, why);
 	close(lock);
+}
+
+/*
+ * A held file may have been deleted, so the record counts too.  The machine's
+ * only address in a subnet is its own.
+ */
+static bool
+add_remains(struct service_list *l)
+{
+	static struct service_list recorded;
+	const bool ok = service_read_record(&recorded);
+	struct net_survey net;
+
+	for (unsigned i = 0; i < recorded.n && l->n < NITEMS(l->v); i++) {
+		const struct conf_service *s = &recorded.v[i];
+
+		if (service_is_listed(l, s->name))
+			continue;
+		net_survey(s, &net);
+		if (!net.known || service_has_processes(s) ||
+		    (net.present[0] != '\0' && net.outside[0] == '\0'))
+			l->v[l->n++] = *s;
+	}
+	return ok;
+}
+
+bool
+service_release_all(release_progress_fn progress)
+{
+	static struct service_list l;
+	int error;
+	bool ok;
+
+	if (service_lock_files() == -1)
+		return false;
+	ok = service_read_held(&l);
+	ok = add_remains(&l) && ok;
+	error = errno;
+	cut_services(&l);
+	for (const struct conf_service *s = l.v; s < l.v + l.n; s++) {
+		release_service(s, true, progress);
+		(void)service_remove_held(s->name);
+	}
 	errno = error;
 	return ok;
 }

@@ -29,13 +29,17 @@ typedef void (*release_progress_fn)(const char *service, const char *remains);
 const char *service_check_machine(const char *rundir);
 /* Is any process left in the slice?  An error counts as true. */
 bool	 service_has_processes(const struct conf_service *);
+/* Of its slice, in microseconds; 0 if unknown. */
+uint64_t service_get_cpu_time(const struct conf_service *);
 /* Returns when the service is gone, however long that takes. */
 void	 service_release(const struct conf_service *, release_progress_fn);
 /*
- * For a node without an engine: removes the addresses and kills the processes
- * of all held services at once, and then releases them.  With forget, the held
- * files go too.  Returns false with errno if files cannot be locked or read.
+ * The two functions for a node without an engine.  The first removes the permits
+ * and addresses of all held services, kills their processes, and proves nothing.
+ * The second also releases them, and keeps the lock of the files.  It returns
+ * false with errno if files cannot be locked or read.
  */
-bool	 service_release_all(bool forget, release_progress_fn);
+void	 service_cut_all(void);
+bool	 service_release_all(release_progress_fn);
 
 #endif /* SERVICE_RELEASE_H */

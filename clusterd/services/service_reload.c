@@ -65,12 +65,7 @@ is_held(const char *name)
 	static struct service_list l;
 
 	l.n = 0;
-	if (!service_read_held(&l))
-		return true;
-	for (unsigned i = 0; i < l.n; i++)
-		if (strcmp(l.v[i].name, name) == 0)
-			return true;
-	return false;
+	return !service_read_held(&l) || service_is_listed(&l, name);
 }
 
 static void

@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <unistd.h>
 
+#include "base/small_file.h"
 #include "process/run.h"
 #include "service_files.h"
 #include "service_unit.h"
@@ -142,6 +143,17 @@ unit_is_stopped(void)
 	    unit_is("ActiveState", "failed");
 }
 
+bool
+units_is_group_empty(const char *group)
+{
+	char path[PATH_MAX], text[256];
+
+	(void)snprintf(path, sizeof(path), CGROUPS "%s/cgroup.events", group);
+	if (small_file_text(path, text, sizeof(text)) == -1)
+		return errno == ENOENT;
+	return strstr(text, "populated 0\n") != NULL;
+}
+
 /* A plain dash would put the slice of db-2 into that of db. */
 void
 units_name_slice(const char *service, char name[SERVICE_NAME_LEN])
@@ -269,7 +281,10 @@ units_probe(const struct conf_service *s, struct units_probe *p)
 			return;
 		}
 		find_obstacle(s, s->units[i], p->obstacle);
-		p->running |= (uint32_t)!unit_is_stopped() << i;
+		if (!unit_is_stopped() ||
+		    (!unit_is("ControlGroup", "") &&
+			!units_is_group_empty(unit_get("ControlGroup"))))
+			p->running |= 1U << i;
 		p->unguarded |= (uint32_t)!is_guarded(s, s->units[i]) << i;
 		if (strncmp(unit_get("UnitFileState"), "enabled", 7) == 0)
 			p->enabled |= 1U << i;
@@ -303,7 +318,7 @@ units_start(const struct conf_service *s, struct units_probe *p)
 	ok = units_control(s, (const char *[]){ "start", NULL }, p->timed,
 	    FOREVER_US, why);
 	units_probe(s, p);
-	if (p->state != UNITS_HALTED)
+	if (p->state != UNITS_HALTED && (ok || p->state != UNITS_ACTIVE))
 		return;
 	p->state = UNITS_FAILED;
 	if (!ok)

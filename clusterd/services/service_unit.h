@@ -8,6 +8,7 @@
 
 #include "config/service_keys.h"
 
+#define CGROUPS		"/sys/fs/cgroup"
 #define SERVICE_TARGET	"clusterd-service-%s.target"
 #define SERVICE_NAME_LEN 192	/* of its slice or target */
 #define SYSTEMCTL_US	UINT64_C(30000000)
@@ -27,7 +28,7 @@ struct units_probe {
 	char		 cause[SERVICE_TEXT];	/* of that state */
 	char		 obstacle[SERVICE_TEXT];	/* "": they can run here */
 	/* These have a bit for each unit. */
-	uint32_t	 running;	/* neither inactive nor failed */
+	uint32_t	 running;	/* not stopped, or processes remain */
 	uint32_t	 unguarded;
 	uint32_t	 enabled;
 	uint32_t	 timed;		/* a timer or path unit starts it */
@@ -51,6 +52,8 @@ bool	 unit_is(const char *property, const char *value);
 uint64_t unit_get_number(const char *property);
 bool	 unit_is_stopped(void);
 
+/* The kernel removes only an empty control group; any other error is false. */
+bool	 units_is_group_empty(const char *group);
 void	 units_name_slice(const char *service, char name[SERVICE_NAME_LEN]);
 void	 units_probe(const struct conf_service *, struct units_probe *);
 /* Waits for the start, and probes.  A start that fails gives UNITS_FAILED. */
