@@ -2,7 +2,7 @@
 #   line 4: link 1 is left out, as node node-01 has no address of its own there: add one for every node
 #   line 4: no device fences a node: an operator confirms each loss, until you write some below fencing, as in clusterd-fencing(7)
 #   line 29: pacemaker does the fencing: while it runs, use fence_pacemaker, as in clusterd-pacemaker(7); without it, write the devices that  pcs stonith config  shows
-#   line 31: rm: clusterd starts no services: pacemaker does, see clusterd-pacemaker(7)
+#   line 31: rm: write  services: {NAME: {unit: UNIT}}, as in clusterd-services(7)
 # Notes:
 #   line 4: a node counts as lost after 10000 ms, as with a default token of 10000 ms; without membership.failure_timeout, after 700 ms
 # Not needed (with source line numbers):

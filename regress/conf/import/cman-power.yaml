@@ -2,7 +2,7 @@
 #   line 33: passwd of device apc is not copied: write it into /etc/cluster/secrets/apc.password, for root only, on every node
 #   line 34: passwd of device ipmi-1 is not copied: write it into /etc/cluster/secrets/ipmi-1.password, for root only, on every node
 #   line 35: passwd of device sanswitch1 is not copied: write it into /etc/cluster/secrets/sanswitch1.password, for root only, on every node
-#   line 38: rm: clusterd starts no services: pacemaker does, see clusterd-pacemaker(7)
+#   line 38: rm: write  services: {NAME: {unit: UNIT}}, as in clusterd-services(7)
 #   line 41: the volume's lock table must be mycluster:data (gfs tune -l DEVICE shows it); add  auto: true  to have it mounted, once the old cluster is retired
 # Notes:
 #   line 3: a node counts as lost after 45000 ms, as in the source; without membership.failure_timeout, after 700 ms

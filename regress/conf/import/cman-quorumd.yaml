@@ -2,7 +2,7 @@
 #   line 2: the name of the cluster is foo01 now; while a volume is mounted nowhere, update it: gfs tune -o locktable=foo01:NAME DEVICE
 #   line 6: initialize the quorum disk after the old cluster has stopped: clusterd -q init
 #   line 7: quorumd.heuristic: write  heuristics: [{run: [/usr/bin/ping, -c1, -w1, ADDRESS]}], in quorum.device
-#   line 29: rm: clusterd starts no services: pacemaker does, see clusterd-pacemaker(7)
+#   line 29: rm: write  services: {NAME: {unit: UNIT}}, as in clusterd-services(7)
 # Notes:
 #   line 3: a node counts as lost after 3000 ms, as in the source; without membership.failure_timeout, after 700 ms
 #   line 11: the node has no name in the source; it is named node1
