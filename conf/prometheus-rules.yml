@@ -76,6 +76,29 @@ groups:
     annotations:
       summary: "{{ $labels.peer }} was silent for more than half the time after which it is lost"
       description: "Find what stops it, or choose a slower membership.detect: cluster.yaml(5)"
+  - alert: ClusterdServiceDown
+    expr: >-
+      max without (state) (clusterd_service_state{state=~"waiting|halted|down|failed"}) == 1
+      and clusterd_service_wanted == 1
+    for: 1m
+    labels: {severity: critical}
+    annotations:
+      summary: "Service {{ $labels.service }} runs nowhere"
+      description: "See why: clustershell why service {{ $labels.service }}"
+  - alert: ClusterdServiceStuck
+    expr: clusterd_service_state{state="stuck"} == 1
+    for: 1m
+    labels: {severity: critical}
+    annotations:
+      summary: "A process or an address of service {{ $labels.service }} cannot be removed"
+      description: "See on which node: clustershell why service {{ $labels.service }}"
+  - alert: ClusterdServiceNoFailover
+    expr: clusterd_service_no_failover == 1
+    for: 10m
+    labels: {severity: warning}
+    annotations:
+      summary: "Service {{ $labels.service }} would not survive a failure of its node"
+      description: "See why: clustershell why service {{ $labels.service }}"
   - alert: ClusterdJobFailing
     expr: clusterd_health{code="JOB_FAILING"} == 1
     for: 1m

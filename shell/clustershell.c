@@ -85,6 +85,10 @@ shell_do(struct shell *sh, const struct command *cmd)
 		return cmd_standby(sh, cmd);
 	case V_JOBS:
 		return cmd_jobs(sh);
+	case V_SERVICE_MOVE:
+	case V_SERVICE_STOP:
+	case V_SERVICE_START:
+		return cmd_service(sh, cmd);
 	case V_PURGE:
 		return cmd_purge(sh, cmd);
 	case V_WHY:

@@ -53,6 +53,14 @@
 		}                                                              \
 	}
 
+#define SERVICE(name_, value_, field_, help_)                                  \
+	{                                                                      \
+		.name = (name_), .help = (help_), .from = A_SERVICES,          \
+		.value = (value_), .field = (field_), .word = "", .labels = {  \
+			{ "service", "service", NULL }                         \
+		}                                                              \
+	}
+
 #define LATENCY(name_, part_, help_)                                           \
 	{                                                                      \
 		.name = (name_), .help = (help_), .from = Q_LATENCY,           \
@@ -220,6 +228,21 @@ static const struct family table[] = {
 	    .value = V_SECONDS,
 	    .field = "proof_us",
 	    .labels = { { "device", "device", NULL } } },
+
+	{ .name = "clusterd_service_state",
+	    .help = "1 for the current state of each service.",
+	    .from = A_SERVICES,
+	    .value = V_ONE,
+	    .labels = { { "service", "service", NULL },
+		{ "state", "state", NULL } } },
+	SERVICE("clusterd_service_wanted", V_NUMBER, "wanted",
+	    "1 unless an operator has stopped the service."),
+	SERVICE("clusterd_service_runs_here", V_NUMBER, "runs_here",
+	    "1 if the service runs on this node."),
+	SERVICE("clusterd_service_starts_total", V_COUNTER, "starts",
+	    "How often this node has started the service."),
+	SERVICE("clusterd_service_no_failover", V_IS_NOT, "no_failover",
+	    "1 if the service would not survive a failure of its node."),
 
 	{ .name = "clusterd_fs_mounted",
 	    .help = "1 for each volume that is mounted on this node.",

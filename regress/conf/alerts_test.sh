@@ -24,6 +24,12 @@ list_healthy() {
 	fence_device_tested_nodes device="power" 3+0
 	fence_device_usable_nodes device="power" 3+0
 	lockspaces_blocked - 0+0
+	service_state service="db",state="running" 1+0
+	service_wanted service="db" 1+0
+	service_no_failover service="db" 0+0
+	service_state service="off",state="waiting" 1+0
+	service_wanted service="off" 0+0
+	service_state service="off",state="stuck" 0+0
 	health code="JOB_FAILING" 0+0
 	fs_size_bytes fs="data" 1000+0
 	fs_free_bytes fs="data" 60+0
@@ -50,6 +56,9 @@ list_faults() {
 	LinkImpaired link_rtt_seconds 0.1+0
 	FenceDevice fence_device_usable_nodes 2+0
 	NearMiss member_silence_seconds 0.4+0.001
+	ServiceDown service_wanted 1+0
+	ServiceStuck service_state 1+0
+	ServiceNoFailover service_no_failover 1+0
 	JobFailing health 1+0
 	VolumeSpace fs_free_bytes 40+0
 	VolumeBlocked fs_blocked_seconds 70+0

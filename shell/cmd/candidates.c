@@ -98,6 +98,9 @@ add_token(struct candidate *o, const struct token *t)
 		offer_names(o, "fs", "fs");
 		offer_names(o, "fs-troubles", "fs");
 		break;
+	case T_SERVICE:
+		offer_names(o, "services", "service");
+		break;
 	case T_CODE:
 		add_codes(o);
 		break;

@@ -28,9 +28,11 @@ static const struct {
 	    "only if you have verified that the node is off: a node that still "
 	    "runs would corrupt the data" },
 	{ V_LEAVE, "node-leave",
-	    "this stops the file systems of that node, then clusterd there" },
+	    "this stops the services and file systems of that node, then "
+	    "clusterd there" },
 	{ V_STOP, "cluster-stop",
-	    "this stops the file systems of all nodes, then clusterd on each" },
+	    "this stops the services and file systems of all nodes, then "
+	    "clusterd on each" },
 	{ V_MOUNT, "mount", NULL },
 	{ V_UMOUNT, "umount", NULL },
 	{ V_UMOUNT_FORCE, "umount-force", NULL },
@@ -167,9 +169,10 @@ cmd_act(struct shell *sh, const struct command *cmd)
 struct awaited {
 	const char *name; /* of a volume; "": quorum */
 	bool gateway;	  /* instead of quorum */
+	bool service;	  /* instead of a volume */
 	bool mounted;
-	bool excluded; /* the volume is for other nodes */
-	char why[256];
+	bool excluded; /* the volume is for other nodes, or no such service */
+	char why[512];
 };
 
 /* A mount has a row before it serves, but no size yet. */
@@ -222,10 +225,18 @@ awaited_nodes(void *arg, const struct cl_field *f, unsigned n)
 static bool
 has_come(struct shell *sh, struct awaited *a)
 {
+	int error;
+
 	/* This also notices a daemon that has ended. */
 	shell_refresh(sh);
 	if (a->gateway)
 		return gateway_listens(sh, a->why, sizeof(a->why));
+	if (a->service) {
+		error =
+		    service_check_running(sh, a->name, a->why, sizeof(a->why));
+		a->excluded = error == ENOENT && sh->quorate;
+		return error == 0;
+	}
 	if (a->name[0] == '\0')
 		return sh->quorate;
 	(void)shell_show(sh, "fs", "", awaited_row, a);
@@ -244,10 +255,11 @@ cmd_wait(struct shell *sh, const struct command *cmd)
 {
 	struct timespec now, end, pause = { .tv_nsec = 50000000 };
 	struct awaited a = { .name = cmd->arg,
-		.gateway = cmd->what != NULL,
+		.gateway = cmd->what != NULL && cmd->arg[0] == '\0',
+		.service = cmd->what != NULL && cmd->arg[0] != '\0',
 		.why = "clusterd does not answer" };
 
-	if (a.name[0] == '/')
+	if (a.name[0] == '/' && !a.service)
 		return shell_error(sh, EX_BAD_USAGE, "E_USAGE",
 		    "wait fs takes the name of a volume, not a path; see "
 		    "filesystems in cluster.yaml");
@@ -259,7 +271,9 @@ cmd_wait(struct shell *sh, const struct command *cmd)
 			return EX_DONE;
 		if (a.excluded)
 			return shell_error(sh, EX_NO_OBJECT, "E_NO_OBJECT",
-			    "this node is not in filesystems.%.64s.nodes",
+			    a.service ?
+				"there is no \"%.64s\"; see: service" :
+				"this node is not in filesystems.%.64s.nodes",
 			    a.name);
 		if (interrupt_seen())
 			return EX_FAILED;
@@ -272,6 +286,8 @@ cmd_wait(struct shell *sh, const struct command *cmd)
 	if (sh->cl == NULL && sh->down.why[0] != '\0')
 		return shell_error(sh, EX_TIMEOUT, "E_TIMEOUT", "%s",
 		    sh->down.why);
+	if (a.service)
+		return shell_error(sh, EX_TIMEOUT, "E_TIMEOUT", "%s", a.why);
 	if (a.gateway)
 		return shell_error(sh, EX_TIMEOUT, "E_TIMEOUT",
 		    "the gateway still does not listen: %s", a.why);

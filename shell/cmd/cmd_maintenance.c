@@ -221,8 +221,10 @@ send_change(struct shell *sh, const struct command *cmd, const char *name,
 	return cl_command(sh->cl, name, cmd->arg, text, TEXT, ASK_MS);
 }
 
-int
-cmd_standby(struct shell *sh, const struct command *cmd)
+/* The two tables get the node's services, before and after the change. */
+static int
+change_standby(struct shell *sh, const struct command *cmd, struct table *held,
+    struct table *moved)
 {
 	const char *name =
 	    cmd->verb == V_RESUME ? "node-resume" : "node-standby";
@@ -230,7 +232,8 @@ cmd_standby(struct shell *sh, const struct command *cmd)
 	     text[TEXT];
 	int ex = EX_DONE, error;
 
-	if (cmd->verb != V_RESUME)
+	if (cmd->verb != V_RESUME &&
+	    (ex = services_check_standby(sh, cmd, held)) == EX_DONE)
 		ex = check_standby(sh, cmd, quorum, programs);
 	if (ex != EX_DONE)
 		return ex;
@@ -238,7 +241,11 @@ cmd_standby(struct shell *sh, const struct command *cmd)
 	if (error == EBUSY)
 		return refuse_standby(sh, cmd->arg, text, NULL);
 	ex = error != 0 ? report_failure(sh, error, text) :
-			  await_change(sh, cmd->arg);
+			  services_await_standby(sh, held, moved);
+	if (ex == EX_DONE)
+		ex = await_change(sh, cmd->arg);
+	if (ex == EX_DONE)
+		ex = services_report_standby(sh, cmd, moved);
 	if (ex != EX_DONE)
 		return ex;
 	if (cmd->verb != V_RESUME)
@@ -261,7 +268,22 @@ cmd_standby(struct shell *sh, const struct command *cmd)
 		json_string(sh->out, programs);
 		(void)fputs(",\"jobs\":", sh->out);
 		json_string(sh->out, jobs);
+		(void)fputs(",\"services\":", sh->out);
+		json_rows(sh->out, moved);
 	}
 	(void)fputs("}\n", sh->out);
 	return EX_DONE;
+}
+
+int
+cmd_standby(struct shell *sh, const struct command *cmd)
+{
+	struct table *held = table_new(), *moved = table_new();
+	int ex = held == NULL || moved == NULL ?
+	    shell_cl_error(sh, ENOMEM, "") :
+	    change_standby(sh, cmd, held, moved);
+
+	table_free(held);
+	table_free(moved);
+	return ex;
 }

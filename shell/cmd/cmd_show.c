@@ -33,6 +33,10 @@ cmd_ask(struct shell *sh, const char *what, const char *arg, struct table **t)
 		    shell_error(sh, EX_NO_OBJECT, "E_NO_OBJECT", "%s", left) :
 		    shell_cl_error(sh, error, left);
 	}
+	if (error == ENOENT && arg[0] == '\0')
+		return shell_error(sh, EX_NO_OBJECT, "E_NO_OBJECT",
+		    "this clusterd is an earlier version, which has no %s",
+		    what);
 	if (error == ENOENT)
 		return shell_error(sh, EX_NO_OBJECT, "E_NO_OBJECT",
 		    "there is no \"%s\"; see: %s", arg,
@@ -185,7 +189,7 @@ persistent_lines(FILE *out, const struct table *t)
 static void
 status_text(struct shell *sh, const struct cl_field *f, unsigned n,
     const struct table *gateway, const struct table *provider,
-    const struct table *persistent)
+    const struct table *persistent, const struct table *services)
 {
 	FILE *out = sh->out;
 	uint64_t pending = field_num(f, n, "fence_pending");
@@ -233,6 +237,8 @@ status_text(struct shell *sh, const struct cl_field *f, unsigned n,
 	    (unsigned long long)field_num(f, n, "mounts"),
 	    field_str(f, n, "mounts_text")[0] != '\0' ? "; " : "",
 	    field_str(f, n, "mounts_text"));
+	if (services != NULL)
+		services_print_line(out, services);
 	if (gateway != NULL)
 		gateway_line(out, gateway);
 	/* A part of what others wait for before they give a node up. */
@@ -249,8 +255,8 @@ int
 cmd_status(struct shell *sh, const struct command *cmd)
 {
 	const struct cl_field *f;
-	struct json_member more[3];
-	struct table *t, *gateway, *provider, *persistent;
+	struct json_member more[4];
+	struct table *t, *gateway, *provider, *persistent, *services;
 	unsigned n, nmore = 0;
 	int ex;
 
@@ -267,12 +273,16 @@ cmd_status(struct shell *sh, const struct command *cmd)
 	if (persistent != NULL)
 		more[nmore++] =
 		    (struct json_member){ "persistent", persistent };
+	services = cmd_ask_rows(sh, "services");
+	if (services != NULL)
+		more[nmore++] = (struct json_member){ "services", services };
 	if (sh->json)
 		json_members(sh->out, sh, "status", t, more, nmore);
 	else if (table_rows(t) == 1) {
 		f = table_get(t, 0, &n);
-		status_text(sh, f, n, gateway, provider, persistent);
+		status_text(sh, f, n, gateway, provider, persistent, services);
 	}
+	table_free(services);
 	table_free(persistent);
 	table_free(provider);
 	table_free(gateway);

@@ -35,6 +35,10 @@ static const struct subject {
 	    { "QUORUM_", "NODE_", "FENCE_", "LOCKSPACE_", "FS_",
 		"PROVIDER_WAIT" },
 	    { "fs", "lockspace", "fence", "quorum" } },
+	{ "service",
+	    { "QUORUM_LOST", "QUORUM_WAIT_ALL", "NODE_LOST", "FENCE_FAILED",
+		"FENCE_MANUAL", "FENCE_CUT_OFF" },
+	    { NULL } },
 	{ "gateway",
 	    { "GATEWAY_", "QUORUM_LOST", "QUORUM_WAIT_ALL", "NODE_STALLED" },
 	    { NULL } },
@@ -127,7 +131,7 @@ print_cause(FILE *out, const struct cl_field *f, unsigned n)
 	    field_str(f, n, "text"));
 }
 
-/* slow: the causes of load.h, or NULL. */
+/* slow: the causes of load.h, or NULL.  Without a subject, no verdict. */
 static void
 print_explanation(FILE *out, const char *subject, const struct table *now,
     const struct table *slow, const struct table *past)
@@ -135,7 +139,7 @@ print_explanation(FILE *out, const char *subject, const struct table *now,
 	const struct cl_field *f;
 	unsigned i, n, causes = slow == NULL ? 0 : table_rows(slow);
 
-	if (table_rows(now) + causes == 0)
+	if (subject != NULL && table_rows(now) + causes == 0)
 		text_line(out, "%s: nothing is wrong now", subject);
 	for (i = 0; i < table_rows(now); i++) {
 		f = table_get(now, i, &n);
@@ -225,6 +229,29 @@ why_lock(struct shell *sh, const struct table *now, const struct table *past)
 	return error == 0 ? EX_DONE : shell_cl_error(sh, error, "");
 }
 
+static int
+why_service(struct shell *sh, const char *name, const struct table *now,
+    const struct table *past)
+{
+	struct table *service, *nodes = NULL;
+	int ex = cmd_ask(sh, "services", name, &service);
+
+	if (ex == EX_DONE)
+		ex = cmd_ask(sh, "service-nodes", name, &nodes);
+	if (ex == EX_DONE && sh->json) {
+		const struct json_member more[] = { { "events", past },
+			{ "services", service }, { "nodes", nodes } };
+
+		json_members(sh->out, sh, "why", now, more, NITEMS(more));
+	} else if (ex == EX_DONE && table_rows(service) > 0) {
+		service_print_reasons(sh->out, service, nodes);
+		print_explanation(sh->out, NULL, now, NULL, past);
+	}
+	table_free(nodes);
+	table_free(service);
+	return ex;
+}
+
 int
 cmd_waiting(struct shell *sh, const struct command *cmd)
 {
@@ -250,7 +277,9 @@ cmd_why(struct shell *sh, const struct command *cmd)
 	struct question codes = { .field = "code", .node = cmd->arg };
 	struct question kinds = { .field = "kind", .node = cmd->arg };
 	struct table *t, *now, *past;
+	const bool service = strcmp(cmd->what, "service") == 0;
 	struct health h;
+	char word[64];
 	unsigned i;
 	int ex;
 
@@ -266,8 +295,11 @@ cmd_why(struct shell *sh, const struct command *cmd)
 		kinds.word = "gateway: ";
 	if (strcmp(cmd->what, "provider") == 0)
 		kinds.word = "provider";
+	(void)snprintf(word, sizeof(word), "service %.40s: ", cmd->arg);
+	if (service)
+		kinds.word = word;
 	/* This reports an unknown node. */
-	if (cmd->arg[0] != '\0') {
+	if (cmd->arg[0] != '\0' && !service) {
 		ex = cmd_ask(sh, "nodes", cmd->arg, &t);
 		if (ex != EX_DONE)
 			return ex;
@@ -287,6 +319,8 @@ cmd_why(struct shell *sh, const struct command *cmd)
 		ex = why_lock(sh, now, past);
 	else if (strcmp(cmd->what, "fs") == 0)
 		ex = why_fs(sh, now, past);
+	else if (service)
+		ex = why_service(sh, cmd->arg, now, past);
 	else if (sh->json)
 		json_tables(sh->out, sh, "why", now, "events", past);
 	else

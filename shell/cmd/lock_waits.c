@@ -6,6 +6,7 @@
  * and those that block them.
  */
 
+#include "config/service_keys.h"
 #include "lock_survey.h"
 
 static struct cl_field
@@ -137,7 +138,7 @@ print_lock_line(const struct survey *s, const struct lock *l, bool waiter,
 		holds ? "holds" :
 			"is ahead in the queue for",
 	    what, since);
-	if (l->orphan)
+	if (l->orphan && strcmp(l->space, SERVICE_SPACE) != 0)
 		text_line(s->out, "    to free it, on %s: purge %s %llu",
 		    l->site->name, l->space, (unsigned long long)l->pid);
 	if (l->open_in[0] != '\0')

@@ -23,7 +23,7 @@ enum severity {
 enum answer {
 	A_STATUS = 0, A_NODES, A_QUORUM, A_LINKS, A_TIMERS, A_FENCE, A_DEVICES,
 	A_LOCKSPACES, A_KEY, A_FS, A_FAULTS, A_GATEWAY, A_PROVIDER, A_LIMITS,
-	A_JOB_FAILURES, A_FILE, A_MAX
+	A_JOB_FAILURES, A_SERVICES, A_FILE, A_MAX
 };
 
 struct health {
@@ -104,6 +104,11 @@ void	 fs_full(struct health *);
 void	 fs_nearly_full(struct health *);
 void	 check_limits(struct health *);
 void	 check_job_failures(struct health *);
+void	 check_service_down(struct health *);
+void	 check_service_failed(struct health *);
+void	 check_service_failed_over(struct health *);
+void	 check_service_stuck(struct health *);
+void	 check_service_failover(struct health *);
 void	 gateway_down(struct health *);
 void	 gateway_ring(struct health *);
 void	 provider_wait(struct health *);

@@ -3,6 +3,7 @@
 
 /* Health checks of quorum, peers, fencing, links, lockspaces and the key. */
 
+#include "config/service_keys.h"
 #include "health_check.h"
 #include "ipc/proto.h"
 #include "ipc/session_bits.h"
@@ -623,13 +624,15 @@ lockspace_blocked(struct health *h)
 	}
 }
 
+/* The next service runner adopts the orphans of the services. */
 void
 lockspace_orphans(struct health *h)
 {
 	struct row r;
 
 	for (unsigned i = 0; row_at(h, A_LOCKSPACES, i, &r); i++)
-		if (num(&r, "orphans") > 0)
+		if (num(&r, "orphans") > 0 &&
+		    !is(&r, "lockspace", SERVICE_SPACE))
 			health_report(h, str(&r, "lockspace"), 0,
 			    "explain LOCKSPACE_ORPHANS",
 			    "lockspace %s has %llu orphan%s on this node: "

@@ -235,6 +235,40 @@ static const struct condition table[] = {
 		"Removed files are still open on some node." },
 	    { "Remove files, or enlarge the disk and run \"gfs grow "
 	      "MOUNT\"." } },
+	{ "SERVICE_STUCK", SEV_ERROR, check_service_stuck,
+	    "A process or an address of a service remains on a node "
+	    "that must give it up. No other node starts the service "
+	    "until then.",
+	    { "A process cannot be killed, for example because it waits "
+	      "for a disk.",
+		"Another program has added the service's address." },
+	    { "Remove the cause that the message names; clusterd keeps "
+	      "retrying.",
+		"Or type \"fence\" with the name of that node." } },
+	{ "SERVICE_FAILED", SEV_ERROR, check_service_failed,
+	    "A service has failed on every node that is ready for it, "
+	    "and runs nowhere. The cluster tries again every 15 "
+	    "minutes.",
+	    { "Its unit has failed, or has exceeded start_timeout.",
+		"Its check has failed three times in a row, or cannot run." },
+	    { "Type \"why service\" with its name for the error of each "
+	      "node, and read the unit's journal there.",
+		"Fix the cause, then type \"service NAME start\"." } },
+	{ "SERVICE_DOWN", SEV_ERROR, check_service_down,
+	    "A service runs nowhere, although no operator has stopped "
+	    "it with clustershell(8). This is also true for a moment "
+	    "during each move.",
+	    { "No node is ready: each is in standby, or lacks systemd, "
+	      "the unit, a volume, or the network of the address.",
+		"A lost node may still run the service, and is not known "
+		"to be off.",
+		"Another program has stopped the unit, or a member has "
+		"not reported on the service." },
+	    { "Type \"why service\" with its name for the obstacle on "
+	      "each node; see clusterd-services(7).",
+		"Resolve pending fences: \"fence\".",
+		"To start a stopped unit again, type \"service NAME "
+		"start\"." } },
 	{ "JOB_FAILING", SEV_ERROR, check_job_failures,
 	    "A job that systemd keeps running has failed on this node at least "
 	    "three times, at intervals of at most 15 minutes. The condition "
@@ -262,6 +296,14 @@ static const struct condition table[] = {
 	    { "The node was reinstalled while a clock was wrong, and joined "
 	      "under an earlier release." },
 	    { "Restart clusterd on that node, or upgrade it." } },
+	{ "SERVICE_FAILED_OVER", SEV_WARNING, check_service_failed_over,
+	    "A service has failed on some nodes, and runs on another "
+	    "one. The cluster avoids those nodes until the service "
+	    "has run for 15 minutes.",
+	    { "Its unit or its check has failed there." },
+	    { "Read the unit's journal on those nodes, and fix the cause.",
+		"To allow those nodes again at once, type \"service NAME "
+		"start\"." } },
 	{ "GATEWAY_RING", SEV_WARNING, gateway_ring,
 	    "This node has quorum, but the ring that pacemaker sees lacks a "
 	    "member or quorum. pacemaker may fence a node that is missing "
@@ -484,6 +526,19 @@ static const struct condition table[] = {
 	    { "cluster.yaml(5) has \"fencing: manual\", or no device "
 	      "for these nodes." },
 	    { "Configure a fence device: see clusterd-fencing(7)." } },
+	{ "SERVICE_NO_FAILOVER", SEV_WARNING, check_service_failover,
+	    "If its node failed now, a service would not start on "
+	    "another node without an operator. A service that has "
+	    "only one possible node is not reported.",
+	    { "No other node is ready: each is absent, in standby or "
+	      "has failed, or lacks systemd, the unit, a volume, or the "
+	      "network of the address.",
+		"The service's node has no fence device, or only a "
+		"storage fence." },
+	    { "Type \"why service\" with its name for the obstacle on "
+	      "each node.",
+		"Add a fence level with a power switch or a watchdog: see "
+		"clusterd-fencing(7)." } },
 	{ "JOB_NO_FAILOVER", SEV_WARNING, check_job_failover,
 	    "A job runs or waits on a node that depends on a storage fence. If "
 	    "that node loses power or hangs, volumes recover, but its jobs "

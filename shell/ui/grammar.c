@@ -260,6 +260,29 @@ static const struct token t_jobs[] = { END(V_JOBS, NULL),
 	{ T_WORD, "start", "allow jobs on this node again", t_jobs_start,
 	    V_JOBS_START, NULL },
 	LAST };
+
+static const struct token t_move_end[] = { END(V_SERVICE_MOVE, NULL), LAST };
+static const struct token t_move[] = {
+	{ T_NODE, "NODE", "a node that is ready for it", t_move_end,
+	    V_SERVICE_MOVE, "service-move" },
+	LAST
+};
+static const struct token t_service_stop[] = { END(V_SERVICE_STOP, NULL),
+	LAST };
+static const struct token t_service_start[] = { END(V_SERVICE_START, NULL),
+	LAST };
+static const struct token t_service_what[] = { END(V_SHOW, "services"),
+	{ T_WORD, "move", "run it on another node", t_move, V_NONE, NULL },
+	{ T_WORD, "stop", "stop it, until start or move", t_service_stop,
+	    V_SERVICE_STOP, "service-stop" },
+	{ T_WORD, "start", "start it, also on nodes where it has failed",
+	    t_service_start, V_SERVICE_START, "service-start" },
+	LAST };
+static const struct token t_service[] = { END(V_SHOW, "services"),
+	{ T_SERVICE, "NAME", "only this service", t_service_what, V_SHOW,
+	    "services" },
+	LAST };
+
 static const struct token t_gateway[] = { END(V_GATEWAY, NULL), LAST };
 
 static const struct token t_plocks_of[] = { END(V_SHOW, "plocks"), LAST };
@@ -374,6 +397,16 @@ static const struct token t_wait_gateway[] = { END(V_WAIT, "gateway"),
 	{ T_SECONDS, "SECONDS", "give up after this many seconds (60)",
 	    t_wait_served, V_WAIT, "gateway" },
 	LAST };
+static const struct token t_wait_ran[] = { END(V_WAIT, "service"), LAST };
+static const struct token t_wait_runs[] = { END(V_WAIT, "service"),
+	{ T_SECONDS, "SECONDS", "give up after this many seconds (60)",
+	    t_wait_ran, V_WAIT, "service" },
+	LAST };
+static const struct token t_wait_service[] = {
+	{ T_SERVICE, "NAME", "the service's name", t_wait_runs, V_WAIT,
+	    "service" },
+	LAST
+};
 static const struct token t_wait[] = { { T_WORD, "quorum",
 					   "until this node is quorate",
 					   t_wait_quorum, V_WAIT, NULL },
@@ -381,6 +414,8 @@ static const struct token t_wait[] = { { T_WORD, "quorum",
 	    V_WAIT, NULL },
 	{ T_WORD, "gateway", "until corosync's clients can connect",
 	    t_wait_gateway, V_WAIT, "gateway" },
+	{ T_WORD, "service", "until a service runs on any node", t_wait_service,
+	    V_WAIT, "service" },
 	LAST };
 
 static const struct token t_help_end[] = { END(V_HELP, NULL), LAST };
@@ -406,6 +441,12 @@ static const struct token t_why_node[] = { { T_NODE, "NODE",
 					       "the node that is missing",
 					       t_why_node_end, V_WHY, "node" },
 	LAST };
+static const struct token t_why_service_end[] = { END(V_WHY, "service"), LAST };
+static const struct token t_why_service[] = {
+	{ T_SERVICE, "NAME", "the service's name", t_why_service_end, V_WHY,
+	    "service" },
+	LAST
+};
 static const struct token t_why[] = { { T_WORD, "quorum",
 					  "quorum is lost or at risk",
 					  t_why_quorum, V_WHY, "quorum" },
@@ -415,6 +456,8 @@ static const struct token t_why[] = { { T_WORD, "quorum",
 	{ T_WORD, "lock", "which program waits for a lock, and which holds it",
 	    t_why_lock, V_WHY, "lock" },
 	{ T_WORD, "fs", "a volume is blocked or slow", t_why_fs, V_WHY, "fs" },
+	{ T_WORD, "service", "a service does not run", t_why_service, V_WHY,
+	    "service" },
 	{ T_WORD, "gateway", "corosync's clients have no ring or no quorum",
 	    t_why_gateway, V_WHY, "gateway" },
 	{ T_WORD, "provider", "the membership provider is silent or disagrees",
@@ -464,6 +507,8 @@ static const struct token t_main[] = { { T_WORD, "status",
 	    "nodes" },
 	{ T_WORD, "node", "show a node, put it in standby, or make it leave",
 	    t_node, V_NONE, NULL },
+	{ T_WORD, "service", "list services, or move, stop or start one",
+	    t_service, V_SHOW, "services" },
 	{ T_WORD, "cluster", "stop the whole cluster", t_cluster, V_NONE,
 	    NULL },
 	{ T_WORD, "links", "show the links to each peer: state, latency, loss",
@@ -533,6 +578,7 @@ static const struct token t_main[] = { { T_WORD, "status",
 	    V_NONE, NULL },
 	{ T_ALIAS, "run-gateway", "for corosync.service", t_gateway, V_GATEWAY,
 	    NULL },
+	{ T_ALIAS, "services", "list services", t_service, V_SHOW, "services" },
 	{ T_ALIAS, "exit", "leave the shell", t_quit, V_QUIT, NULL }, LAST };
 
 /* The table's real end, as opposed to "the command may end here". */
@@ -573,6 +619,9 @@ match_word(const struct token *table, const char *word, bool prefixes,
 	const struct token *t, *found = NULL;
 
 	*ambiguous = false;
+	/* Earlier releases had no other command with this prefix. */
+	if (prefixes && table == t_main && strcmp(word, "s") == 0)
+		word = "status";
 	for (t = table; !grammar_last(t); t++) {
 		if (!is_word(t))
 			continue;
@@ -593,7 +642,7 @@ is_name(const struct token *t)
 {
 	return t->type == T_NODE || t->type == T_NAME || t->type == T_NODES ||
 	    t->type == T_LOST || t->type == T_SPACE || t->type == T_CODE ||
-	    t->type == T_FS || t->type == T_FILE;
+	    t->type == T_FS || t->type == T_FILE || t->type == T_SERVICE;
 }
 
 /* Where any command may follow, its words may. */
@@ -673,7 +722,9 @@ take(const struct token *t, const char *word, struct command *cmd)
 			strlcat(cmd->arg, " ", sizeof(cmd->arg));
 		strlcat(cmd->arg, t->type == T_VALUE ? t->word : word,
 		    sizeof(cmd->arg));
-	} else if (is_name(t))
+	} else if (t->verb == V_SERVICE_MOVE)
+		strlcpy(cmd->node, word, sizeof(cmd->node));
+	else if (is_name(t))
 		strlcpy(cmd->arg, word, sizeof(cmd->arg));
 	else if (t->type == T_NUMBER || t->type == T_VOTES || t->type == T_PID)
 		cmd->number = (unsigned)strtonum(word, 0, INT32_MAX, NULL);

@@ -16,7 +16,7 @@ static const struct task {
 	{ "Find the cause of a fault",
 	    { "why", "top", "explain", "events", "log", "report" } },
 	{ "Maintain, stop and start",
-	    { "node", "cluster", "mount", "umount", "wait" } },
+	    { "service", "node", "cluster", "mount", "umount", "wait" } },
 	{ "Change the configuration", { "reload", "config", "key" } },
 	{ "Recover from the loss of nodes", { "fence", "quorum" } },
 	{ "Inspect locks and the network",

@@ -77,7 +77,7 @@ json_field(FILE *out, const struct cl_field *f)
 	}
 }
 
-static void
+void
 json_rows(FILE *out, const struct table *t)
 {
 	const struct cl_field *f;

@@ -31,8 +31,8 @@ shell_error(struct shell *sh, int ex, const char *code, const char *fmt, ...)
 }
 
 /* Clear the pointer first, since the SIGINT handler uses it. */
-static void
-close_connection(struct shell *sh)
+void
+shell_disconnect(struct shell *sh)
 {
 	struct cl *cl = sh->cl;
 
@@ -63,7 +63,7 @@ shell_cl_error(struct shell *sh, int error, const char *text)
 	unsigned i;
 
 	if (error == ENOTCONN) {
-		close_connection(sh);
+		shell_disconnect(sh);
 		if (interrupt_seen())
 			return EX_FAILED;
 	}
@@ -173,5 +173,5 @@ shell_refresh(struct shell *sh)
 		error = cl_show(sh->cl, "nodes", "", note_node, sh);
 	}
 	if (error == ENOTCONN)
-		close_connection(sh);
+		shell_disconnect(sh);
 }

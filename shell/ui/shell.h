@@ -49,6 +49,7 @@ struct shell {
 
 /* session.c: connects unless connected; EX_DONE or EX_NO_DAEMON. */
 int	 shell_connect(struct shell *);
+void	 shell_disconnect(struct shell *);
 void	 shell_refresh(struct shell *);
 /* Says an error as text on stderr, or as a JSON object; returns exit. */
 int	 shell_error(struct shell *, int exit, const char *code,
@@ -83,6 +84,7 @@ enum verb {
 	V_STANDBY, V_STANDBY_FORCE, V_RESUME, V_STOP,
 	V_MOUNT, V_UMOUNT, V_UMOUNT_FORCE, V_GATEWAY, V_COROSYNC,
 	V_JOBS, V_JOBS_STOP, V_JOBS_START,
+	V_SERVICE_MOVE, V_SERVICE_STOP, V_SERVICE_START,
 	V_EXPECTED, V_VOTES, V_SET, V_RESET, V_UNBLOCK, V_OVERRIDE,
 	V_FENCES, V_FENCE_TEST, V_FENCE_PAST, V_FS, V_TOP,
 	V_HEALTH, V_EXPLAIN, V_WHY, V_WAITING, V_WATCH, V_CAPTURE, V_REPORT, V_LOCK, V_PURGE,
@@ -98,6 +100,7 @@ enum token_type {
 	T_LOST,		/* a node that is not up */
 	T_SPACE,	/* the name of a lockspace */
 	T_FS,		/* of a mounted volume */
+	T_SERVICE,	/* of a service */
 	T_FILE,		/* of a file or folder */
 	T_AT,		/* @ and a node, or @all */
 	T_CODE,		/* of a condition */
@@ -120,6 +123,7 @@ struct command {
 	enum verb	 verb;
 	const char	*what;
 	char		 arg[512];	/* the node, name or values given */
+	char		 node[64];	/* the target of a move */
 	unsigned	 number;	/* 0: none */
 	bool		 force;		/* --force */
 	unsigned	 every;		/* seconds: watched; 0: done once */
@@ -210,6 +214,22 @@ int	 cmd_purge(struct shell *, const struct command *);
 int	 cmd_jobs(struct shell *);
 /* The jobs that run or wait on that node, with blanks between. */
 void	 jobs_list_names(struct shell *, const char *node, char *text, size_t);
+/* cmd_service.c */
+int	 cmd_service(struct shell *, const struct command *);
+/* 0 if it runs on any node, EAGAIN with its state in why, or another error. */
+int	 service_check_running(struct shell *, const char *name, char *why,
+	    size_t);
+/* Adds the node's services to held; refuses one that cannot move. */
+int	 services_check_standby(struct shell *, const struct command *,
+	    struct table *held);
+/* Waits for those services, and adds their new rows to moved. */
+int	 services_await_standby(struct shell *, const struct table *held,
+	    struct table *moved);
+int	 services_report_standby(struct shell *, const struct command *,
+	    const struct table *moved);
+void	 services_print_line(FILE *, const struct table *);
+void	 service_print_reasons(FILE *, const struct table *service,
+	    const struct table *nodes);
 /* cmd_gateway.c */
 int	 cmd_gateway_run(struct shell *);
 void	 gateway_line(FILE *, const struct table *);
@@ -303,6 +323,7 @@ struct json_member {
 };
 void	 json_members(FILE *, const struct shell *, const char *command,
 	    const struct table *, const struct json_member *, unsigned n);
+void	 json_rows(FILE *, const struct table *);
 void	 json_string(FILE *, const char *);
 
 /*

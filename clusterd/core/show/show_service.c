@@ -22,7 +22,8 @@ struct survey {
 	struct service_place place;
 	const struct service_member *self;
 	uint16_t lost; /* has used the lockspace, and is not fenced */
-	bool cut;      /* that node is only cut off from the disks */
+	bool quorate;
+	bool cut; /* that node is only cut off from the disks */
 };
 
 static const void *
@@ -41,7 +42,9 @@ survey_next(struct show *s, struct survey *v)
 {
 	const struct view *view = member_view(s->nd->member);
 	const struct conf *c = s->nd->conf;
+	struct quorum_info q;
 	const void *data;
+	char text[LONG];
 	size_t len;
 
 	while (s->at < c->nservices && s->arg[0] != '\0' &&
@@ -51,6 +54,7 @@ survey_next(struct show *s, struct survey *v)
 		return false;
 	memset(v, 0, sizeof(*v));
 	v->entry = &c->services[s->at++];
+	v->quorate = show_quorate(s->nd, &q, text, LONG);
 	data = find_value(s, v, 0, &len);
 	service_decode_wish(data, len, &v->wish);
 	for (; view != NULL && v->n < view->n; v->n++) {
@@ -99,7 +103,7 @@ list_members(const struct show *s, const struct survey *v,
 	names_list(s->nd->conf, ids, n, ", ", text, SERVICE_TEXT);
 }
 
-/* Prefers the error of the holder, and then that of a failed node. */
+/* Only a stuck node can explain that state; else a failed node is preferred. */
 static void
 find_error(const struct show *s, const struct survey *v, char text[LONG])
 {
@@ -107,13 +111,37 @@ find_error(const struct show *s, const struct survey *v, char text[LONG])
 
 	for (m = v->members; m < v->members + v->n; m++)
 		if (m->report.error[0] != '\0' &&
-		    (found == NULL || m == v->place.stuck ||
-			(m->report.failed && found != v->place.stuck)))
+		    (v->place.stuck != NULL ?
+			    m == v->place.stuck :
+			    found == NULL || m->report.failed))
 			found = m;
 	text[0] = '\0';
 	if (found != NULL)
 		(void)snprintf(text, LONG, "%s: %s",
 		    show_name(s->nd, found->node), found->report.error);
+}
+
+/*
+ * Names a member that may run the service, but is not ready.  A fault is more
+ * useful than standby or a missing mount.
+ */
+static void
+find_obstacle(const struct show *s, const struct survey *v, char text[LONG])
+{
+	struct maint_info info;
+
+	text[0] = '\0';
+	for (const struct service_member *m = v->members; m < v->members + v->n;
+	     m++) {
+		if (m == v->place.holder || m->report.obstacle[0] == '\0' ||
+		    conf_service_rank(s->nd->conf, v->entry, m->node) == 0)
+			continue;
+		(void)snprintf(text, LONG, "%s is not ready: %s",
+		    show_name(s->nd, m->node), m->report.obstacle);
+		maint_info(s->nd->maint, m->node, &info);
+		if (!info.standby && !m->report.mounting)
+			return;
+	}
 }
 
 /* Returns the state of a service that no member holds, and explains it. */
@@ -122,12 +150,7 @@ explain_absence(const struct show *s, const struct survey *v, bool any_failed,
     char why[LONG])
 {
 	const struct service_place *p = &v->place;
-	struct quorum_info q;
 
-	if (!show_quorate(s->nd, &q, why, LONG)) {
-		(void)strlcpy(why, "this node has no quorum; see: why", LONG);
-		return "unknown";
-	}
 	if (v->lost != 0)
 		(void)snprintf(why, LONG, "it may still run on %s, which is %s",
 		    show_name(s->nd, v->lost),
@@ -151,15 +174,12 @@ explain_absence(const struct show *s, const struct survey *v, bool any_failed,
 					  "waits for its lock");
 	else if (any_failed) {
 		(void)snprintf(why, LONG,
-		    "it has failed on all nodes that are ready, and is tried "
-		    "again after 15 minutes; repair it, and type: service %s "
-		    "start",
+		    "no other node is ready, and the next attempt is within 15 "
+		    "minutes; repair the service, and type: service %s start",
 		    v->entry->name);
 		return "failed";
 	} else {
-		(void)snprintf(why, LONG,
-		    "no node is ready for it; see: why service %s",
-		    v->entry->name);
+		(void)strlcpy(why, "no node is ready for it", LONG);
 		return "down";
 	}
 	return "waiting";
@@ -195,15 +215,16 @@ explain_risk(const struct show *s, const struct survey *v, char text[LONG])
 	text[0] = '\0';
 	for (n = c->nodes; n < c->nodes + c->nnodes; n++)
 		allowed += conf_service_rank(c, v->entry, n->id) != 0;
-	if (v->place.holder == NULL || allowed < 2 ||
+	if (!v->quorate || v->place.holder == NULL || allowed < 2 ||
 	    v->place.holder->report.state == SERVICE_STOPPING ||
 	    (n = conf_node(c, v->place.holder->node)) == NULL)
 		return;
-	if (v->place.best == NULL)
-		(void)snprintf(text, LONG,
-		    "no other node is ready; see: why service %s",
-		    v->entry->name);
-	else if (n->nlevels == 0)
+	if (v->place.best == NULL) {
+		find_obstacle(s, v, text);
+		if (text[0] == '\0')
+			(void)strlcpy(text,
+			    "its other nodes are absent, or have failed", LONG);
+	} else if (n->nlevels == 0)
 		(void)snprintf(text, LONG,
 		    "only an operator can fence %s; add a fence device: see "
 		    "clusterd-fencing(7)",
@@ -219,7 +240,7 @@ bool
 show_services(struct show *s)
 {
 	char spares[SERVICE_TEXT], failed[SERVICE_TEXT], unsaved[SERVICE_TEXT];
-	char why[LONG], error[LONG], risk[LONG];
+	char why[LONG], error[LONG], risk[LONG], obstacle[LONG] = "";
 	const struct service_member *m;
 	const char *state;
 	struct survey v;
@@ -232,11 +253,18 @@ show_services(struct show *s)
 	find_error(s, &v, error);
 	explain_risk(s, &v, risk);
 	m = v.place.stuck != NULL ? v.place.stuck : v.place.holder;
-	if (m != NULL) {
+	if (!v.quorate) {
+		/* No runner can renew its report. */
+		state = "unknown";
+		(void)strlcpy(why, "this node has no quorum; see: why quorum",
+		    LONG);
+	} else if (m != NULL) {
 		state = service_name_state(m->report.state);
 		explain_holder(s, &v, m, why);
 	} else
 		state = explain_absence(s, &v, failed[0] != '\0', why);
+	if (strcmp(state, "down") == 0)
+		find_obstacle(s, &v, obstacle);
 	ROW(s,
 	    {
 		{ "service", STR(v.entry->name) },
@@ -247,10 +275,12 @@ show_services(struct show *s)
 		    STR(v.wish.verb == WISH_STOP ?
 			    "stopped" :
 			    show_node_or(s->nd, v.wish.node, "")) },
+		{ "wanted", TRUTH(v.wish.verb != WISH_STOP) },
 		{ "spares", STR(spares) },
 		{ "failed_on", STR(failed) },
 		{ "error", STR(error) },
 		{ "why", STR(why) },
+		{ "obstacle", STR(obstacle) },
 		{ "no_failover", STR(risk) },
 		{ "waits_for", STR(show_node_or(s->nd, v.lost, "")) },
 		{ "runs_here",
@@ -267,34 +297,47 @@ show_services(struct show *s)
 	return true;
 }
 
+/* The member is NULL for a node outside the view. */
+static void
+show_report(struct show *s, const struct survey *v, const struct conf_node *n,
+    const struct service_member *m)
+{
+	static const struct service_report none;
+	const bool known = m != NULL && service_has_report(m);
+	const struct service_report *r = known ? &m->report : &none;
+
+	ROW(s,
+	    {
+		{ "service", STR(v->entry->name) },
+		{ "node", STR(n->name) },
+		{ "id", NUM(n->id) },
+		{ "state",
+		    STR(known ? service_name_state(r->state) : "unknown") },
+		{ "ready", TRUTH(known && r->obstacle[0] == '\0') },
+		{ "failed", TRUTH(r->failed) },
+		{ "starts", NUM(r->starts) },
+		{ "obstacle",
+		    STR(known	      ? r->obstacle :
+			    m != NULL ? "it has not reported yet" :
+					"it is not a member; see: nodes") },
+		{ "error", STR(r->error) },
+	    });
+}
+
 bool
 show_service_nodes(struct show *s)
 {
-	const struct service_member *m;
+	const struct conf *c = s->nd->conf;
 	struct survey v;
+	unsigned i;
 
 	if (!survey_next(s, &v))
 		return false;
-	for (m = v.members; m < v.members + v.n; m++) {
-		const bool known = service_has_report(m);
-
-		ROW(s,
-		    {
-			{ "service", STR(v.entry->name) },
-			{ "node", STR(show_name(s->nd, m->node)) },
-			{ "id", NUM(m->node) },
-			{ "state",
-			    STR(known ? service_name_state(m->report.state) :
-					"unknown") },
-			{ "ready",
-			    TRUTH(known && m->report.obstacle[0] == '\0') },
-			{ "failed", TRUTH(m->report.failed) },
-			{ "starts", NUM(m->report.starts) },
-			{ "obstacle",
-			    STR(known ? m->report.obstacle :
-					"it has not reported yet") },
-			{ "error", STR(m->report.error) },
-		    });
+	for (const struct conf_node *n = c->nodes; n < c->nodes + c->nnodes;
+	     n++) {
+		for (i = 0; i < v.n && v.members[i].node != n->id; i++)
+			continue;
+		show_report(s, &v, n, i < v.n ? &v.members[i] : NULL);
 	}
 	return true;
 }

@@ -110,6 +110,14 @@ static const struct {
 	{ "kv app.", V_SHOW, "kv", "app.", 0, false },
 	{ "wait quorum", V_WAIT, NULL, "", 0, false },
 	{ "wait quorum 30", V_WAIT, NULL, "", 30, false },
+	{ "wait service db 5m", V_WAIT, "service", "db", 300, false },
+	{ "service", V_SHOW, "services", "", 0, false },
+	{ "watch services db", V_SHOW, "services", "db", 0, false },
+	{ "service stop", V_SHOW, "services", "stop", 0, false },
+	{ "service db move beta", V_SERVICE_MOVE, NULL, "db", 0, false },
+	{ "service db stop", V_SERVICE_STOP, NULL, "db", 0, false },
+	{ "service db start", V_SERVICE_START, NULL, "db", 0, false },
+	{ "why service db", V_WHY, "service", "db", 0, false },
 	{ "help", V_HELP, NULL, "", 0, false },
 	{ "help fence", V_HELP, NULL, "fence", 0, false },
 	{ "quit", V_QUIT, NULL, "", 0, false },
@@ -192,6 +200,12 @@ ATF_TC_BODY(prefixes, tc)
 
 	ATF_CHECK(parse("st", true, &cmd, why));
 	ATF_CHECK_EQ(V_STATUS, cmd.verb);
+	ATF_CHECK(parse("watch s", true, &cmd, why));
+	ATF_CHECK_EQ(V_STATUS, cmd.verb);
+	ATF_CHECK(parse("se s m s", true, &cmd, why));
+	ATF_CHECK_EQ(V_SERVICE_MOVE, cmd.verb);
+	ATF_CHECK_STREQ("s", cmd.arg);
+	ATF_CHECK_STREQ("s", cmd.node);
 	ATF_CHECK(!parse("st", false, &cmd, why));
 	ATF_CHECK(!parse("lo", true, &cmd, why));
 	ATF_CHECK(strstr(why, "ambiguous") != NULL);

@@ -352,6 +352,25 @@ static const struct {
 	{ "LIMIT_NEAR", BETA,
 	    { { A_LIMITS, "resource=lockspaces|used=49|limit=64" } },
 	    "49 of 64 lockspaces", "explain LIMIT_NEAR", 0 },
+	{ "SERVICE_DOWN", BETA,
+	    { { A_SERVICES,
+		"service=db|wanted=1|state=down|obstacle=no systemd" } },
+	    "service db is down: no systemd", "why service db", 0 },
+	{ "SERVICE_FAILED", BETA,
+	    { { A_SERVICES,
+		"service=db|state=failed|failed_on=beta|error=oops" } },
+	    "failed on beta, and runs nowhere: oops", "why service db", 0 },
+	{ "SERVICE_FAILED_OVER", BETA,
+	    { { A_SERVICES,
+		"service=db|state=running|node=alpha|failed_on=beta" } },
+	    "failed on beta, and runs on alpha", "why service db", 0 },
+	{ "SERVICE_STUCK", BETA,
+	    { { A_SERVICES,
+		"service=db|state=stuck|error=pid 7|why=fence beta" } },
+	    "db is stuck: pid 7", "fence beta", 0 },
+	{ "SERVICE_NO_FAILOVER", BETA,
+	    { { A_SERVICES, "service=db|state=running|no_failover=no unit" } },
+	    "would not fail over: no unit", "why service db", 0 },
 	{ "JOB_FAILING", BETA,
 	    { { A_JOB_FAILURES, "job=web|failures=4|status=139|since_us=7" } },
 	    "web has failed 4 times on this node, last with status 139",
@@ -491,6 +510,18 @@ ATF_TC_BODY(other_processor, tc)
 	reset(&h);
 }
 
+ATF_TC_WITHOUT_HEAD(service_orphans);
+ATF_TC_BODY(service_orphans, tc)
+{
+	static const struct change c[] = { { A_LOCKSPACES,
+	    "lockspace=clusterd:services|joined=1|state=running|orphans=1|"
+	    "storage_fenced=beta" } };
+	struct health h = { .down = NULL };
+
+	ATF_CHECK_EQ(0, check(&h, c, NITEMS(c), BETA));
+	reset(&h);
+}
+
 /* Quorum that survives one more loss is not fragile. */
 ATF_TC_WITHOUT_HEAD(spare_votes);
 ATF_TC_BODY(spare_votes, tc)
@@ -552,6 +583,7 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, all);
 	ATF_TP_ADD_TC(tp, member_stays_on);
 	ATF_TP_ADD_TC(tp, other_processor);
+	ATF_TP_ADD_TC(tp, service_orphans);
 	ATF_TP_ADD_TC(tp, spare_votes);
 	ATF_TP_ADD_TC(tp, explained);
 	return atf_no_error();

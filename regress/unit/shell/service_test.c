@@ -1,0 +1,554 @@
+/* SPDX-License-Identifier: ISC */
+/* Copyright (c) 2026 The clusterd authors */
+
+/*
+ * Tests the shell's commands and health conditions for services.  A thread
+ * passes the shell's requests to a simulated cluster of three nodes.  A model
+ * of the service runners takes one step before each request.
+ */
+
+#include <errno.h>
+#include <poll.h>
+#include <time.h>
+
+#include "config/service_keys.h"
+#include "core/service/kv.h"
+#include "ipc/hello.h"
+#include "regress/rig/core/fake_daemon.h"
+#include "regress/rig/core/site.h"
+#include "shell/health/health.h"
+
+enum {
+	NODES = 3,
+	RUNNER = 1,
+	SHELL = 2,
+	OBSERVER = 3
+};
+
+static struct model {
+	struct service_report report;
+	struct wbuf sent;
+	bool mute;	/* reports nothing */
+	bool broken;	/* each start fails */
+	bool immortal;	/* a stop gets stuck */
+	unsigned delay; /* steps of its next start */
+} models[NODES];
+
+static struct site *site;
+static struct conf *conf;
+static struct msgchan chan;
+static struct shell sh;
+static bool (*site_act)(void *, unsigned, unsigned, struct action *);
+static uint64_t client = SHELL;
+static bool overtake; /* another command follows the shell's */
+static bool answered; /* the last request of the shell */
+static char *output;
+
+/* The shell counts its pauses, so its timeouts pass at once. */
+int
+nanosleep(const struct timespec *pause, struct timespec *left)
+{
+	return 0;
+}
+
+/* These five replace the interactive shell, and its main program. */
+bool
+interrupt_seen(void)
+{
+	return false;
+}
+
+bool
+interrupt_or_line(char *line, size_t size)
+{
+	return false;
+}
+
+void
+interrupt_catch(void)
+{
+}
+
+void
+interrupt_leave(void)
+{
+}
+
+int
+shell_do(struct shell *s, const struct command *cmd)
+{
+	switch (cmd->verb) {
+	case V_SHOW:
+		return cmd_show(s, cmd);
+	case V_STATUS:
+		return cmd_status(s, cmd);
+	case V_HEALTH:
+		return cmd_health(s);
+	case V_WHY:
+		return cmd_why(s, cmd);
+	case V_STANDBY:
+	case V_STANDBY_FORCE:
+		return cmd_standby(s, cmd);
+	default:
+		return cmd_service(s, cmd);
+	}
+}
+
+static void
+send_request(unsigned at, uint64_t from, const struct msg *m)
+{
+	struct event ev = { .type = EV_CLIENT_DATA,
+		.client = from,
+		.msgtype = m->type,
+		.msgid = m->id,
+		.data = m->data,
+		.len = m->len };
+
+	site_event(site, at, &ev);
+}
+
+static void
+open_client(unsigned at, uint64_t id, unsigned rights)
+{
+	struct event ev = { .type = EV_CLIENT_OPEN,
+		.client = id,
+		.pid = 1,
+		.rights = RIGHT_OBSERVE | RIGHT_USE | rights };
+	struct wbuf w;
+
+	site_event(site, at, &ev);
+	hello_put(&w, "test", 1);
+	send_request(at, id,
+	    &(struct msg){ .type = M_HELLO, .data = w.data, .len = w.len });
+	wbuf_free(&w);
+}
+
+static void
+put_key(unsigned at, uint16_t node, const struct wbuf *value)
+{
+	char key[SERVICE_KEY_LEN];
+	struct wbuf w;
+
+	service_name_key(key, "db", node);
+	wbuf_init(&w, 1024);
+	wbuf_u8(&w, 0);
+	wbuf_u64(&w, 0);
+	wbuf_str(&w, key);
+	wbuf_blob(&w, value->data, value->len);
+	send_request(at, RUNNER,
+	    &(struct msg){ .type = M_KV_PUT, .data = w.data, .len = w.len });
+	wbuf_free(&w);
+	site_run(site, 20 * MS);
+}
+
+static struct service_wish
+get_wish(void)
+{
+	struct service_wish wish;
+	size_t len;
+	const void *data = kv_get_value(site->m[0].node->svc[SVC_KV],
+	    SERVICE_PREFIX "db", &len);
+
+	service_decode_wish(data, len, &wish);
+	return wish;
+}
+
+static void
+put_wish(struct service_wish wish)
+{
+	struct wbuf w;
+
+	service_encode_wish(&w, &wish);
+	put_key(0, 0, &w);
+	wbuf_free(&w);
+}
+
+static void
+step_runner(struct model *m, uint16_t id, const struct service_wish *wish,
+    const struct service_place *p)
+{
+	struct service_report *r = &m->report;
+	const bool moves = wish->verb == WISH_MOVE && wish->node != id &&
+	    p->best != NULL && p->best->node == wish->node;
+
+	if (r->serial != wish->serial &&
+	    (wish->verb == WISH_START || wish->node == id))
+		r->failed = false;
+	r->serial = wish->serial;
+	if (r->state == SERVICE_IDLE && p->open && p->silent == NULL &&
+	    p->best != NULL && p->best->node == id) {
+		r->state = SERVICE_STARTING;
+		r->starts++;
+	} else if (r->state == SERVICE_STARTING && m->delay > 0)
+		m->delay--;
+	else if (r->state == SERVICE_STARTING) {
+		r->failed = m->broken;
+		r->state = m->broken ? SERVICE_STOPPING : SERVICE_RUNNING;
+		(void)strlcpy(r->error, m->broken ? "the unit has failed" : "",
+		    SERVICE_TEXT);
+	} else if (r->state == SERVICE_RUNNING &&
+	    (wish->verb == WISH_STOP || moves || r->obstacle[0] != '\0'))
+		r->state = SERVICE_STOPPING;
+	else if (r->state == SERVICE_STOPPING)
+		r->state = m->immortal ? SERVICE_STUCK : SERVICE_IDLE;
+}
+
+static void
+step_runners(void)
+{
+	const struct service_wish wish = get_wish();
+	struct service_member members[NODES];
+	struct service_place place;
+	unsigned n = 0;
+	struct wbuf w;
+
+	for (unsigned i = 0; i < NODES; i++)
+		if (site->m[i].node != NULL)
+			members[n++] =
+			    (struct service_member){ (uint16_t)(i + 1),
+				    models[i].report.incarnation,
+				    models[i].report };
+	service_find_place(conf, conf->services, &wish, members, n, &place);
+	for (unsigned i = 0; i < NODES; i++) {
+		struct model *m = &models[i];
+
+		if (site->m[i].node == NULL || m->mute)
+			continue;
+		step_runner(m, (uint16_t)(i + 1), &wish, &place);
+		service_encode_report(&w, &m->report);
+		if (w.len != m->sent.len ||
+		    memcmp(w.data, m->sent.data, w.len) != 0)
+			put_key(i, (uint16_t)(i + 1), &w);
+		wbuf_free(&m->sent);
+		m->sent = w;
+	}
+}
+
+static void
+set_obstacle(unsigned i, const char *text)
+{
+	(void)strlcpy(models[i].report.obstacle, text, SERVICE_TEXT);
+}
+
+/* The simulator has no parent, so this carries out a standby of node mN. */
+static void
+answer_command(const struct msg *m)
+{
+	char name[64], arg[64];
+	struct rbuf r;
+
+	rbuf_init(&r, m->data, m->len);
+	rbuf_str(&r, name, sizeof(name));
+	rbuf_str(&r, arg, sizeof(arg));
+	if (strncmp(name, "node-standby", strlen("node-standby")) == 0)
+		set_obstacle((unsigned)(arg[1] - '0'), "it is in standby");
+	fake_result(&chan, m->id, 0, "done");
+}
+
+static bool
+pass_answer(void *arg, unsigned at, unsigned from, struct action *a)
+{
+	if (a->type == ACT_CLIENT_SEND && a->client == client && at == 0) {
+		answered |= a->msgtype == M_RESULT || a->msgtype == M_KV_DONE;
+		ATF_REQUIRE_EQ(0,
+		    msg_send(&chan, a->msgtype, a->msgid, a->data, a->len, -1));
+	}
+	return site_act(arg, at, from, a);
+}
+
+static void
+serve_shell(struct msgchan *c, void *arg)
+{
+	struct pollfd pfd = { .fd = c->fd, .events = POLLIN };
+	struct msg m;
+	int n;
+
+	while ((n = msg_recv(c, &m)) == 1 || (n == -1 && errno == EAGAIN)) {
+		if (n != 1) {
+			(void)msg_flush(c);
+			pfd.events = POLLIN | (msg_pending(c) ? POLLOUT : 0);
+			(void)poll(&pfd, 1, -1);
+			continue;
+		}
+		step_runners();
+		if (m.type == M_COMMAND)
+			answer_command(&m);
+		else if (memmem(m.data, m.len, "config-", 7) != NULL)
+			fake_result(&chan, m.id, ENOENT, "there is no parent");
+		else {
+			answered = false;
+			send_request(0, client, &m);
+			for (int i = 0; !answered; i++) {
+				SITE_REQUIRE(site, i < 5000);
+				site_run(site, MS);
+			}
+		}
+		if (overtake && get_wish().verb == WISH_STOP)
+			put_wish((struct service_wish){ get_wish().serial + 1,
+			    WISH_START, 0 });
+	}
+}
+
+/* Runs the command on m0; output gets its answer, or its error. */
+static int
+run(const char *text)
+{
+	char line[128], why[512], *words[WORDS_MAX];
+	struct fake_part *part;
+	struct command cmd;
+	size_t len;
+	int ex;
+
+	(void)strlcpy(line, text, sizeof(line));
+	ATF_REQUIRE_MSG(grammar_parse(words,
+			    grammar_split(line, words, WORDS_MAX), false, &cmd,
+			    why, sizeof(why)),
+	    "%s", why);
+	free(output);
+	ATF_REQUIRE((sh.out = open_memstream(&output, &len)) != NULL);
+	sh.cl = fake_connect(&chan);
+	part = fake_run(&chan, serve_shell, NULL);
+	ex = shell_do(&sh, &cmd);
+	shell_disconnect(&sh);
+	fake_join(part);
+	fake_close(NULL, &chan);
+	ATF_REQUIRE_EQ(0, fclose(sh.out));
+	printf("> %s\n%s", text, output);
+	return ex;
+}
+
+static void
+expect(const char *command, int ex, const char *text)
+{
+	const int got = run(command);
+
+	ATF_REQUIRE_MSG(got == ex && strstr(output, text) != NULL,
+	    "%s: status %d, not %d with \"%s\": %s", command, got, ex, text,
+	    output);
+}
+
+/* NULL: health must have no condition of services. */
+static void
+expect_health(const char *code, const char *text)
+{
+	const char *line;
+
+	ATF_REQUIRE(run("health") != SEV_UNKNOWN);
+	line = strstr(output, "SERVICE_");
+	ATF_REQUIRE_MSG(code == NULL ?
+		line == NULL :
+		line != NULL && strncmp(line, code, strlen(code)) == 0 &&
+		    strstr(line, text) != NULL,
+	    "%s", output);
+}
+
+static void
+settle(void)
+{
+	for (int i = 0; i < 15; i++)
+		step_runners();
+}
+
+/* Afterwards db runs on m0. */
+static void
+begin(void)
+{
+	site = site_new(1);
+	conf = site_conf(site, 07);
+	conf->services = calloc(1, sizeof(*conf->services));
+	ATF_REQUIRE(conf->services != NULL);
+	conf->nservices = 1;
+	(void)strlcpy(conf->services->name, "db", CONF_NAME_MAX);
+	site->unfences = true;
+	site_boot(site, 07);
+	SITE_REQUIRE(site, site_settle(site, 07, 10 * SECOND));
+	site_run(site, SECOND);
+	for (unsigned i = 0; i < NODES; i++) {
+		open_client(i, RUNNER, RIGHT_ADMIN);
+		models[i].report.incarnation =
+		    member_view(site->m[0].node->member)->members[i].inc;
+		models[i].report.revision =
+		    conf_service_revision(conf, conf->services);
+	}
+	open_client(0, SHELL, RIGHT_ADMIN);
+	open_client(0, OBSERVER, 0);
+	site_act = site->runner.act;
+	site->runner.act = pass_answer;
+	sh.in_place = true;
+	settle();
+}
+
+ATF_TC_WITHOUT_HEAD(commands);
+ATF_TC_BODY(commands, tc)
+{
+	const uint64_t future = UINT64_C(1) << 62;
+
+	begin();
+	expect("service", EX_DONE, "db       running  m0");
+	expect("status", EX_DONE, "  services    1/1 running: db on m0\n");
+	expect_health(NULL, NULL);
+	expect("service db move m2", EX_DONE, "service db is running on m2\n");
+	expect("service db stop", EX_DONE, "service db is stopped\n");
+	ATF_CHECK_EQ(SERVICE_IDLE, models[2].report.state);
+	expect("status", EX_DONE, "0/1 running: db stopped\n");
+	expect_health(NULL, NULL);
+	expect("service db start", EX_DONE, "running on m2\n");
+
+	/* The clock of the last command was ahead; the start takes minutes. */
+	put_wish((struct service_wish){ future, WISH_STOP, 3 });
+	models[1].delay = 1000;
+	sh.json = true;
+	expect("service db move 2", EX_DONE,
+	    "\"command\":\"service-move\",\"result\":\"service db is running "
+	    "on m1\",\"runs_on\":\"m1\"}\n");
+	ATF_CHECK_EQ(future + 1, get_wish().serial);
+	expect("status", EX_DONE, "\"services\":[{\"service\":\"db\"");
+	expect("why service db", EX_DONE, "\"nodes\":[{\"service\":\"db\"");
+}
+
+ATF_TC_WITHOUT_HEAD(refusals);
+ATF_TC_BODY(refusals, tc)
+{
+	begin();
+	expect("service web stop", EX_NO_OBJECT, "there is no \"web\"");
+	expect("why service web", EX_NO_OBJECT, "there is no \"web\"");
+	expect("service db move m7", EX_NO_OBJECT, "there is no \"m7\"");
+	set_obstacle(1, "no such unit");
+	expect("service db move m1", EX_FAILED,
+	    "m1 is not ready for service db: no such unit");
+	client = OBSERVER;
+	expect("service db stop", EX_DENIED, "only root and");
+	client = SHELL;
+
+	set_obstacle(1, "");
+	site_join(site, 0, SERVICE_SPACE, false);
+	site_join(site, 2, SERVICE_SPACE, false);
+	site->fences_hang = true;
+	site_off(site, BIT(2));
+	SITE_REQUIRE(site, site_settle(site, 03, 10 * SECOND));
+	site_run(site, SECOND);
+	expect("service db move m2", EX_FAILED, "it is not a member");
+	expect("service db move m1", EX_TRY_AGAIN,
+	    "until m2 is known to be off");
+	expect("node m0 standby", EX_UNCONFIRMED, "no other node can take");
+	expect("why service db", EX_DONE, "  m2: it is not a member");
+
+	site_off(site, BIT(1));
+	site_run(site, 5 * SECOND);
+	expect("service db stop", EX_NO_QUORUM, "not quorate");
+	expect("service db", EX_DONE, "unknown");
+	expect_health(NULL, NULL);
+	ATF_CHECK_EQ(0, get_wish().serial);
+}
+
+ATF_TC_WITHOUT_HEAD(members);
+ATF_TC_BODY(members, tc)
+{
+	uint64_t serial;
+
+	begin();
+	models[2].mute = true;
+	expect("service db stop", EX_TIMEOUT,
+	    "stays in force: m2 does not report");
+	serial = get_wish().serial;
+	expect("service db move m1", EX_TIMEOUT, "nothing was changed: m2 ");
+	ATF_CHECK_EQ(serial, get_wish().serial);
+	models[2].mute = false;
+	models[2].report.unsaved = true;
+	expect("service db start", EX_FAILED, "but m2 cannot record it");
+	models[2].report.unsaved = false;
+	overtake = true;
+	expect("service db stop", EX_FAILED, "a later command");
+}
+
+ATF_TC_WITHOUT_HEAD(failures);
+ATF_TC_BODY(failures, tc)
+{
+	begin();
+	models[1].broken = true;
+	expect("service db move m1", EX_FAILED,
+	    "running on m0, because m1 has failed: the unit has failed");
+	expect_health("SERVICE_FAILED_OVER",
+	    "failed on m1, and runs on m0: m1: the unit has failed");
+	models[0].broken = models[2].broken = true;
+	expect("service db move m2", EX_FAILED, "service db has failed");
+	expect_health("SERVICE_FAILED ", "m0, m1, m2, and runs nowhere");
+	expect("why service db", EX_DONE,
+	    "  m1: failed; last error: the unit has failed\n");
+	models[2].broken = false;
+	expect("service db start", EX_DONE, "running on m2");
+
+	models[2].report.state = SERVICE_HALTED;
+	expect_health("SERVICE_DOWN", "another program has stopped its unit");
+	models[2].report.state = SERVICE_RUNNING;
+	models[2].immortal = true;
+	expect("service db stop", EX_FAILED, "fence m2");
+	expect_health("SERVICE_STUCK", "is stuck: m2; next: a process");
+	expect("service db move m0", EX_FAILED, "refused: service db is stuck");
+}
+
+ATF_TC_WITHOUT_HEAD(standby);
+ATF_TC_BODY(standby, tc)
+{
+	begin();
+	models[1].delay = 1000;
+	expect("node m0 standby", EX_DONE, "service db is running on m1\n");
+	sh.json = true;
+	expect("node m1 standby", EX_DONE,
+	    "\"services\":[{\"service\":\"db\",\"state\":\"running\",\"node\":\"m2\"");
+	sh.json = false;
+	expect_health("SERVICE_NO_FAILOVER", "is not ready: it is in standby");
+	expect("node 3 standby", EX_UNCONFIRMED, "take over service db");
+	expect("node m2 standby --force", EX_DONE, "service db is down");
+	expect_health("SERVICE_DOWN", "m0 is not ready: it is in standby");
+
+	set_obstacle(0, "");
+	settle();
+	set_obstacle(1, "");
+	models[1].broken = true;
+	expect("node m0 standby", EX_FAILED,
+	    "m0 is in standby, but service db has failed");
+}
+
+ATF_TC_WITHOUT_HEAD(obstacles);
+ATF_TC_BODY(obstacles, tc)
+{
+	struct conf_node *first;
+
+	begin();
+	first = (struct conf_node *)(uintptr_t)site->m[0].node->conf->nodes;
+	set_obstacle(1, "its volume is not mounted");
+	models[1].report.mounting = true;
+	set_obstacle(2, "no such unit; install it");
+	expect_health("SERVICE_NO_FAILOVER",
+	    "m2 is not ready: no such unit; install it");
+	set_obstacle(2, "");
+	first->nlevels = 0;
+	expect_health("SERVICE_NO_FAILOVER", "only an operator can fence m0");
+
+	first->nlevels = 1;
+	site_join(site, 0, SERVICE_SPACE, false);
+	site_join(site, 2, SERVICE_SPACE, false);
+	expect("service db move m2", EX_DONE, "running on m2");
+	models[0].mute = site->fences_hang = true;
+	site_off(site, BIT(2));
+	SITE_REQUIRE(site, site_settle(site, 03, 10 * SECOND));
+	site_run(site, SECOND);
+	expect_health("SERVICE_DOWN", "it may still run on m2");
+	expect("why service db", EX_DONE, "NODE_LOST");
+	models[0].mute = false;
+	put_wish((struct service_wish){ get_wish().serial + 1, WISH_STOP, 0 });
+	expect_health(NULL, NULL);
+	expect("service db stop", EX_TIMEOUT, "it may still run on m2");
+}
+
+ATF_TP_ADD_TCS(tp)
+{
+	ATF_TP_ADD_TC(tp, commands);
+	ATF_TP_ADD_TC(tp, refusals);
+	ATF_TP_ADD_TC(tp, members);
+	ATF_TP_ADD_TC(tp, failures);
+	ATF_TP_ADD_TC(tp, standby);
+	ATF_TP_ADD_TC(tp, obstacles);
+	return atf_no_error();
+}

@@ -1,0 +1,512 @@
+/* SPDX-License-Identifier: ISC */
+/* Copyright (c) 2026 The clusterd authors */
+
+/*
+ * `service NAME move`, `stop` and `start` write a wish, and wait for the
+ * service runners to carry it out (config/service_keys.h).  This file also has
+ * the services' part of standby, `status` and `why`.
+ */
+
+#include <errno.h>
+#include <poll.h>
+#include <time.h>
+
+#include "config/service_keys.h"
+#include "shell/ui/shell.h"
+
+enum {
+	PUT_MS = 15000,
+	PUT_TRIES = 100,
+	IDLE_MS = 60000, /* exceeds the wait for a preferred node's volumes */
+	PAUSE_MAX_MS = 100,
+	NAMED_MAX = 8,
+	TEXT = 1024
+};
+
+/* A copy of one row. */
+struct answer {
+	struct cl_field f[CL_FIELDS_MAX];
+	unsigned n;
+	const char *node; /* selects the row by name or id; NULL: any */
+};
+
+static const char *
+get(const struct answer *a, const char *name)
+{
+	return field_str(a->f, a->n, name);
+}
+
+static bool
+is(const struct answer *a, const char *name, const char *value)
+{
+	return strcmp(get(a, name), value) == 0;
+}
+
+static bool
+copy_row(void *arg, const struct cl_field *f, unsigned n)
+{
+	struct answer *a = arg;
+	char id[24];
+
+	(void)snprintf(id, sizeof(id), "%llu",
+	    (unsigned long long)field_num(f, n, "id"));
+	if (a->node == NULL || strcmp(a->node, id) == 0 ||
+	    strcmp(a->node, field_str(f, n, "node")) == 0) {
+		memcpy(a->f, f, n * sizeof(*f));
+		a->n = n;
+	}
+	return true;
+}
+
+static void
+load_row(const struct table *t, unsigned i, struct answer *a)
+{
+	const struct cl_field *f = table_get(t, i, &a->n);
+
+	memcpy(a->f, f, a->n * sizeof(*f));
+}
+
+/* Gets the row of the service, or else its row for the node. */
+static int
+ask_row(struct shell *sh, const char *name, const char *node, struct answer *a)
+{
+	int error;
+
+	a->n = 0;
+	a->node = node;
+	error = shell_show(sh, node == NULL ? "services" : "service-nodes",
+	    name, copy_row, a);
+	if (error == ENOENT || (error == 0 && a->n == 0))
+		return shell_error(sh, EX_NO_OBJECT, "E_NO_OBJECT",
+		    "there is no \"%s\"; see: %s", error != 0 ? name : node,
+		    error != 0 ? "service" : "nodes");
+	return error == 0 ? EX_DONE : shell_cl_error(sh, error, "");
+}
+
+static void
+describe_service(const struct answer *a, char text[TEXT])
+{
+	const bool failed = is(a, "state", "failed");
+	const char *cause =
+	    get(a, failed || is(a, "state", "stuck") ? "error" : "obstacle");
+
+	if (is(a, "why", ""))
+		(void)snprintf(text, TEXT, "service %s is %s on %s",
+		    get(a, "service"), get(a, "state"), get(a, "node"));
+	else
+		(void)snprintf(text, TEXT, "service %s %s %s: %s%s%s",
+		    get(a, "service"), failed ? "has" : "is", get(a, "state"),
+		    cause, cause[0] != '\0' ? "; " : "", get(a, "why"));
+}
+
+/* Waiting. */
+
+struct patience {
+	unsigned total_ms;
+	unsigned idle_ms; /* since a unit was last starting or stopping */
+};
+
+static bool
+is_changing(const struct answer *a)
+{
+	return is(a, "state", "starting") || is(a, "state", "stopping");
+}
+
+/* The runners will not change these states without a further cause. */
+static bool
+is_at_rest(const struct answer *a)
+{
+	return !is_changing(a) && !is(a, "state", "waiting") &&
+	    !is(a, "state", "unknown");
+}
+
+/* Sleeps for a twentieth of the time so far; false after the timeout. */
+static bool
+pause_poll(struct patience *p, const struct answer *a)
+{
+	const unsigned ms = MIN(p->total_ms / 20 + 2, (unsigned)PAUSE_MAX_MS);
+	const struct timespec pause = { .tv_nsec = (long)ms * 1000000 };
+
+	p->total_ms += ms;
+	p->idle_ms =
+	    is_changing(a) && is(a, "silent", "") ? 0 : p->idle_ms + ms;
+	(void)nanosleep(&pause, NULL);
+	return p->idle_ms < IDLE_MS && !interrupt_seen();
+}
+
+static int
+report_timeout(struct shell *sh, const struct answer *a, const char *effect)
+{
+	char text[TEXT];
+
+	if (interrupt_seen())
+		return EX_FAILED;
+	if (is(a, "silent", "") || is(a, "state", "unknown"))
+		describe_service(a, text);
+	else
+		(void)snprintf(text, TEXT,
+		    "%s does not report on service %s; see the log there",
+		    get(a, "silent"), get(a, "service"));
+	return shell_error(sh, EX_TIMEOUT, "E_TIMEOUT", "%s: %s", effect, text);
+}
+
+/* The wish. */
+
+struct put {
+	bool done;
+	int error;
+	char why[256];
+	uint64_t version; /* of the key afterwards; 0: there is none */
+	struct service_wish wish;
+};
+
+static void
+note_put(void *arg, int error, const char *why, const struct cl_kv_entry *e)
+{
+	struct put *p = arg;
+
+	*p = (struct put){ .done = true, .error = error };
+	(void)strlcpy(p->why, why, sizeof(p->why));
+	if (e != NULL) {
+		p->version = e->version;
+		service_decode_wish(e->data, e->len, &p->wish);
+	}
+}
+
+/* Replaces the wish that p describes, if the key still has that version. */
+static int
+replace_wish(struct shell *sh, const char *name, struct service_wish *wish,
+    struct put *p)
+{
+	struct pollfd pfd = { .fd = cl_fd(sh->cl), .events = POLLIN };
+	char key[SERVICE_KEY_LEN];
+	struct timespec now;
+	struct wbuf w;
+	int error;
+
+	(void)clock_gettime(CLOCK_REALTIME, &now);
+	wish->serial = MAX(p->wish.serial + 1,
+	    (uint64_t)now.tv_sec * 1000000 + (uint64_t)now.tv_nsec / 1000);
+	if (wish->verb != WISH_MOVE)
+		wish->node = p->wish.node;
+	service_name_key(key, name, 0);
+	service_encode_wish(&w, wish);
+	*p = (struct put){ .version = p->version };
+	error = cl_kv_put(sh->cl, key, w.data, w.len, CL_KV_IF, p->version,
+	    note_put, p);
+	wbuf_free(&w);
+	while (error == 0 && !p->done)
+		error = poll(&pfd, 1, PUT_MS) == 0 ? ETIMEDOUT :
+						     cl_dispatch(sh->cl);
+	if (p->done)
+		return p->error;
+	/* A late answer must not reach p. */
+	shell_disconnect(sh);
+	return error;
+}
+
+/* A refused put returns the present wish, so no get is needed. */
+static int
+write_wish(struct shell *sh, const char *name, struct service_wish *wish)
+{
+	struct put p = { .version = 0 };
+	int error = ESTALE;
+
+	for (int i = 0; i < PUT_TRIES && error == ESTALE; i++)
+		error = replace_wish(sh, name, wish, &p);
+	return error == 0 ? EX_DONE : shell_cl_error(sh, error, p.why);
+}
+
+/* Refuses a move that would stop the service, and start it nowhere. */
+static int
+check_move(struct shell *sh, const struct command *cmd, struct answer *a,
+    uint16_t *id)
+{
+	struct patience p = { 0 };
+	struct answer target;
+	char text[TEXT];
+	int ex;
+
+	while (!is(a, "silent", "") && is(a, "waits_for", "")) {
+		if (!pause_poll(&p, a))
+			return report_timeout(sh, a, "nothing was changed");
+		if ((ex = ask_row(sh, cmd->arg, NULL, a)) != EX_DONE)
+			return ex;
+	}
+	if ((ex = ask_row(sh, cmd->arg, cmd->node, &target)) != EX_DONE)
+		return ex;
+	*id = (uint16_t)field_num(target.f, target.n, "id");
+	if (field_num(target.f, target.n, "ready") == 0)
+		return shell_error(sh, EX_FAILED, "E_FAILED",
+		    "refused: %s is not ready for service %s: %s",
+		    get(&target, "node"), cmd->arg, get(&target, "obstacle"));
+	if (!is(a, "waits_for", ""))
+		return shell_error(sh, EX_TRY_AGAIN, "E_TRY_AGAIN",
+		    "refused: no service can start until %s is known to be "
+		    "off, or has rejoined; see: fence",
+		    get(a, "waits_for"));
+	if (!is(a, "state", "stuck"))
+		return EX_DONE;
+	describe_service(a, text);
+	return shell_error(sh, EX_FAILED, "E_FAILED", "refused: %s", text);
+}
+
+/*
+ * Judges a service at rest whose members all have the wish.  Returns -1 if the
+ * holder has yet to act, as when it saw the wish before the target was ready.
+ */
+static int
+judge_outcome(struct shell *sh, const struct command *cmd,
+    const struct answer *a)
+{
+	struct answer target;
+	char text[TEXT];
+	bool failed;
+	int ex;
+
+	if (cmd->verb == V_SERVICE_STOP && !is(a, "state", "stuck"))
+		return is(a, "state", "stopped") ? EX_DONE : -1;
+	describe_service(a, text);
+	if (!is(a, "state", "running"))
+		return shell_error(sh, EX_FAILED, "E_FAILED", "%s", text);
+	if (cmd->verb != V_SERVICE_MOVE)
+		return EX_DONE;
+	if ((ex = ask_row(sh, cmd->arg, cmd->node, &target)) != EX_DONE ||
+	    is(a, "node", get(&target, "node")))
+		return ex;
+	failed = field_num(target.f, target.n, "failed") != 0;
+	if (!failed && is(&target, "obstacle", ""))
+		return -1;
+	return shell_error(sh, EX_FAILED, "E_FAILED", "%s, because %s %s: %s",
+	    text, get(&target, "node"), failed ? "has failed" : "is not ready",
+	    get(&target, failed ? "error" : "obstacle"));
+}
+
+static int
+await_wish(struct shell *sh, const struct command *cmd, uint64_t serial,
+    struct answer *a)
+{
+	struct patience p = { 0 };
+	int ex;
+
+	do {
+		if ((ex = ask_row(sh, cmd->arg, NULL, a)) != EX_DONE)
+			return ex;
+		if (field_num(a->f, a->n, "serial") > serial)
+			return shell_error(sh, EX_FAILED, "E_FAILED",
+			    "a later command has replaced this one; see: "
+			    "service %s",
+			    cmd->arg);
+		if (field_num(a->f, a->n, "serial") < serial ||
+		    !is(a, "silent", ""))
+			continue;
+		if (!is(a, "unsaved_on", ""))
+			return shell_error(sh, EX_FAILED, "E_FAILED",
+			    "the cluster carries out the command, but %s cannot "
+			    "record it for the next start; free space in the "
+			    "state directory there, or repair that disk",
+			    get(a, "unsaved_on"));
+		if (is_at_rest(a) && (ex = judge_outcome(sh, cmd, a)) != -1)
+			return ex;
+	} while (pause_poll(&p, a));
+	return report_timeout(sh, a, "the command stays in force");
+}
+
+int
+cmd_service(struct shell *sh, const struct command *cmd)
+{
+	struct service_wish wish = { .verb = cmd->verb == V_SERVICE_MOVE ?
+		    WISH_MOVE :
+		    cmd->verb == V_SERVICE_STOP ? WISH_STOP :
+						  WISH_START };
+	struct answer a;
+	char text[TEXT];
+	int ex = ask_row(sh, cmd->arg, NULL, &a);
+
+	if (ex == EX_DONE && is(&a, "state", "unknown"))
+		return shell_cl_error(sh, ENONET, "");
+	if (ex == EX_DONE && wish.verb == WISH_MOVE)
+		ex = check_move(sh, cmd, &a, &wish.node);
+	if (ex != EX_DONE)
+		return ex;
+	if ((ex = write_wish(sh, cmd->arg, &wish)) == EX_DONE)
+		ex = await_wish(sh, cmd, wish.serial, &a);
+	if (ex != EX_DONE && interrupt_seen())
+		return shell_error(sh, EX_FAILED, "E_INTERRUPTED",
+		    "the cluster may still do it; see: service");
+	if (ex != EX_DONE)
+		return ex;
+	if (wish.verb == WISH_STOP)
+		(void)snprintf(text, TEXT, "service %s is stopped", cmd->arg);
+	else
+		describe_service(&a, text);
+	if (!sh->json) {
+		text_line(sh->out, "%s", text);
+		return EX_DONE;
+	}
+	(void)fprintf(sh->out,
+	    "{\"api\":1,\"command\":\"%s\",\"result\":", cmd->what);
+	json_string(sh->out, text);
+	(void)fputs(",\"runs_on\":", sh->out);
+	json_string(sh->out, get(&a, "node"));
+	(void)fputs("}\n", sh->out);
+	return EX_DONE;
+}
+
+int
+service_check_running(struct shell *sh, const char *name, char *why,
+    size_t size)
+{
+	struct answer a = { .node = NULL };
+	char text[TEXT];
+	int error = shell_show(sh, "services", name, copy_row, &a);
+
+	if (error != 0)
+		return error;
+	describe_service(&a, text);
+	(void)strlcpy(why, text, size);
+	return is(&a, "state", "running") ? 0 : EAGAIN;
+}
+
+/* Standby. */
+
+int
+services_check_standby(struct shell *sh, const struct command *cmd,
+    struct table *held)
+{
+	struct answer a, node = { .node = cmd->arg };
+	struct table *t = table_new();
+	int ex = EX_DONE, error = ENOMEM;
+
+	if (t != NULL)
+		error = shell_show(sh, "services", "", table_row, t);
+	if (error == 0 && table_rows(t) > 0)
+		error = shell_show(sh, "nodes", "", copy_row, &node);
+	/* An earlier daemon has no services. */
+	if (error != 0 && error != ENOENT)
+		ex = shell_cl_error(sh, error, "");
+	for (unsigned i = 0; node.n > 0 && ex == EX_DONE && i < table_rows(t);
+	     i++) {
+		load_row(t, i, &a);
+		if (!is(&a, "node", get(&node, "node")) ||
+		    field_num(a.f, a.n, "wanted") == 0)
+			continue;
+		if (!cmd->force && !is(&a, "state", "unknown") &&
+		    (is(&a, "spares", "") || !is(&a, "waits_for", "")))
+			ex = shell_error(sh, EX_UNCONFIRMED, "E_UNCONFIRMED",
+			    "refused: no other node can take over service %s; "
+			    "see: why service %s; stop the service, or type: "
+			    "node %s standby --force",
+			    get(&a, "service"), get(&a, "service"), cmd->arg);
+		else if (!table_row(held, a.f, a.n))
+			ex = shell_cl_error(sh, ENOMEM, "");
+	}
+	table_free(t);
+	return ex;
+}
+
+int
+services_await_standby(struct shell *sh, const struct table *held,
+    struct table *moved)
+{
+	struct patience p = { 0 };
+	struct answer was, a;
+	int ex;
+
+	for (unsigned i = 0; i < table_rows(held); i++) {
+		load_row(held, i, &was);
+		while ((ex = ask_row(sh, get(&was, "service"), NULL, &a)) ==
+			EX_DONE &&
+		    !is(&a, "state", "stuck") &&
+		    (!is_at_rest(&a) || is(&a, "node", get(&was, "node"))))
+			if (!pause_poll(&p, &a))
+				return report_timeout(sh, &a,
+				    "the standby stays in force");
+		if (ex != EX_DONE)
+			return ex;
+		if (!table_row(moved, a.f, a.n))
+			return shell_cl_error(sh, ENOMEM, "");
+	}
+	return EX_DONE;
+}
+
+int
+services_report_standby(struct shell *sh, const struct command *cmd,
+    const struct table *moved)
+{
+	char text[TEXT], bad[TEXT] = "";
+	struct answer a;
+
+	for (unsigned i = 0; i < table_rows(moved); i++) {
+		load_row(moved, i, &a);
+		describe_service(&a, text);
+		if (!sh->json)
+			text_line(sh->out, "%s", text);
+		if (is(&a, "state", "stuck") ||
+		    !(cmd->force || is(&a, "state", "running") ||
+			is(&a, "state", "stopped")))
+			(void)strlcpy(bad, text, TEXT);
+	}
+	if (bad[0] == '\0')
+		return EX_DONE;
+	return shell_error(sh, EX_FAILED, "E_FAILED",
+	    "%s is in standby, but %s", cmd->arg, bad);
+}
+
+/* `status` and `why`. */
+
+void
+services_print_line(FILE *out, const struct table *t)
+{
+	const unsigned all = table_rows(t);
+	unsigned named = 0, running = 0;
+	enum color color = COLOR_NONE;
+	char list[TEXT] = "";
+	struct answer a;
+	size_t len;
+
+	/* The first pass names the services that do not run. */
+	for (unsigned i = 0; i < 2 * all; i++) {
+		load_row(t, i < all ? i : i - all, &a);
+		if (is(&a, "state", "running") != (i >= all))
+			continue;
+		running += i >= all;
+		if (i < all && !is_changing(&a) && !is(&a, "state", "stopped"))
+			color = COLOR_ERROR;
+		len = strlen(list);
+		if (named++ < NAMED_MAX)
+			(void)snprintf(list + len, TEXT - len, "%s%s%s%s%s%s",
+			    len > 0 ? ", " : "", get(&a, "service"),
+			    i < all ? " " : "", i < all ? get(&a, "state") : "",
+			    is(&a, "node", "") ? "" : " on ", get(&a, "node"));
+	}
+	text_colored(out, color, "  services    %u/%u running: %s%s", running,
+	    all, list, named > NAMED_MAX ? ", and more; see: service" : "");
+}
+
+void
+service_print_reasons(FILE *out, const struct table *service,
+    const struct table *nodes)
+{
+	struct answer a;
+	char text[TEXT];
+	bool failed;
+
+	load_row(service, 0, &a);
+	describe_service(&a, text);
+	text_line(out, "%s", text);
+	if (!is(&a, "no_failover", ""))
+		text_line(out, "it would not fail over: %s",
+		    get(&a, "no_failover"));
+	for (unsigned i = 0; i < table_rows(nodes); i++) {
+		load_row(nodes, i, &a);
+		failed = field_num(a.f, a.n, "failed") != 0;
+		text_line(out, "  %s: %s%s%s", get(&a, "node"),
+		    !is(&a, "obstacle", "")	 ? get(&a, "obstacle") :
+			!is(&a, "state", "idle") ? get(&a, "state") :
+			failed			 ? "failed" :
+						   "ready",
+		    is(&a, "error", "") ? "" : "; last error: ",
+		    get(&a, "error"));
+	}
+}
