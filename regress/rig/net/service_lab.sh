@@ -55,8 +55,8 @@ up_service_lab() {
 		_i=$((_i + 1))
 		atf_check ip -n "cl-$LAB-$_each" address add "fd00:1::$_i/64" dev eth1 nodad
 	done
-	atf_check from_client ip address add 10.99.1.200/24 dev br1
-	atf_check from_client ip address add fd00:1::200/64 dev br1 nodad
+	atf_check ip -n "cl-$LAB-switch" address add 10.99.1.200/24 dev br1
+	atf_check ip -n "cl-$LAB-switch" address add fd00:1::200/64 dev br1 nodad
 }
 
 # start_cluster ENTRY...: the entries are in the first cluster.yaml.
