@@ -49,8 +49,9 @@ is_live(const char *path)
 {
 	static const char *const live[] = { "nodes", "transport.mode",
 		"transport.links", "transport.mtu", "transport.relay",
-		"transport.dscp", "membership", "fencing", "filesystems", "log",
-		"control", "metrics", "serve", "serve_name", "serve_timeout" };
+		"transport.dscp", "membership", "fencing", "filesystems",
+		"services", "log", "control", "metrics", "serve", "serve_name",
+		"serve_timeout" };
 	unsigned i;
 
 	for (i = 0; i < NITEMS(live); i++)
