@@ -25,6 +25,7 @@ struct release {
 	const struct conf_service *service;
 	/* A unit that started before its guard is outside the slice. */
 	char groups[CONF_UNITS_MAX][GROUP_LEN];
+	uint32_t oneshots; /* a bit for each such unit */
 	char remains[SERVICE_TEXT];
 };
 
@@ -144,6 +145,8 @@ have_units_stopped(struct release *r)
 		if (known && strlen(unit_get("ControlGroup")) > 1)
 			(void)strlcpy(r->groups[i], unit_get("ControlGroup"),
 			    GROUP_LEN);
+		if (known && unit_is("Type", "oneshot"))
+			r->oneshots |= 1U << i;
 		if (!known || !unit_is_stopped())
 			(void)snprintf(r->remains, SERVICE_TEXT,
 			    "%.60s has not stopped; see: systemctl status %.60s",
@@ -195,8 +198,10 @@ release_service(const struct conf_service *s, bool urgent,
 
 	(void)service_set_permit(s->name, PERMIT_NONE);
 	(void)have_units_stopped(&r);
-	if (urgent)
-		kill_processes(&r);
+	/* service_release.3: an earlier release may have begun that stop. */
+	for (unsigned i = 0; urgent && i < s->nunits; i++)
+		if (r.groups[i][0] != '\0' && (r.oneshots >> i & 1) == 0)
+			kill_group(r.groups[i]);
 	/* Nothing is killed meanwhile, so that ExecStop= can do its work. */
 	(void)units_control(s, (const char *[]){ "stop", NULL }, 0, s->stop_us,
 	    why);
@@ -228,9 +233,12 @@ static void
 cut_services(const struct service_list *l)
 {
 	for (const struct conf_service *s = l->v; s < l->v + l->n; s++) {
+		const bool stops = service_get_permit(s->name) == PERMIT_NONE;
+
 		(void)service_set_permit(s->name, PERMIT_NONE);
 		(void)net_remove_addresses(s);
-		kill_processes(&(struct release){ .service = s });
+		if (!stops)
+			kill_processes(&(struct release){ .service = s });
 	}
 }
 

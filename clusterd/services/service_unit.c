@@ -69,6 +69,12 @@ run_command(const char *const *argv, uint64_t timeout_us,
 	return c.ok;
 }
 
+static bool
+has_suffix(const char *unit, const char *suffix)
+{
+	return strcmp(conf_unit_suffix(unit), suffix) == 0;
+}
+
 bool
 units_control(const struct conf_service *s, const char *const *words,
     uint32_t skip, uint64_t timeout_us, char why[SERVICE_TEXT])
@@ -82,9 +88,12 @@ units_control(const struct conf_service *s, const char *const *words,
 	if (s != NULL) {
 		(void)snprintf(target, sizeof(target), SERVICE_TARGET, s->name);
 		argv[n++] = target;
-		for (unsigned i = 0; i < s->nunits; i++)
-			if ((skip >> i & 1) == 0)
-				argv[n++] = s->units[i];
+		/* A socket cannot start after its service. */
+		for (unsigned i = 0; i < 2 * s->nunits; i++)
+			if ((skip >> i % s->nunits & 1) == 0 &&
+			    has_suffix(s->units[i % s->nunits], ".socket") ==
+				(i < s->nunits))
+				argv[n++] = s->units[i % s->nunits];
 	}
 	return run_command(argv, timeout_us, why);
 }
@@ -226,8 +235,7 @@ is_guarded(const struct conf_service *s, const char *unit)
 	if (strstr(unit_get("PartOf"), name) == NULL)
 		return false;
 	units_name_slice(s->name, name);
-	return strcmp(conf_unit_suffix(unit), ".service") != 0 ||
-	    unit_is("Slice", name);
+	return !has_suffix(unit, ".service") || unit_is("Slice", name);
 }
 
 /* After an operator's stop, the program exits when the unit is not active. */
@@ -261,9 +269,28 @@ judge_unit(const char *unit, bool first, char *cause)
 	return has_exited_by_itself() ? UNITS_FAILED : UNITS_HALTED;
 }
 
+/* Returns a bit for each unit that a listed timer or path unit starts. */
+static uint32_t
+find_timed(const struct conf_service *s)
+{
+	uint32_t timed = 0;
+
+	for (unsigned i = 0; i < s->nunits; i++) {
+		if (has_suffix(s->units[i], ".service") ||
+		    has_suffix(s->units[i], ".socket") ||
+		    !unit_show(s->units[i]))
+			continue;
+		for (unsigned k = 0; k < s->nunits; k++)
+			timed |= (uint32_t)unit_is("Triggers", s->units[k])
+			    << k;
+	}
+	return timed;
+}
+
 void
 units_probe(const struct conf_service *s, struct units_probe *p)
 {
+	const uint32_t timed = find_timed(s);
 	char cause[SERVICE_TEXT];
 	enum units_state state;
 
@@ -288,11 +315,8 @@ units_probe(const struct conf_service *s, struct units_probe *p)
 		p->unguarded |= (uint32_t)!is_guarded(s, s->units[i]) << i;
 		if (strncmp(unit_get("UnitFileState"), "enabled", 7) == 0)
 			p->enabled |= 1U << i;
-		if (!unit_is("TriggeredBy", "") &&
-		    strstr(unit_get("TriggeredBy"), ".socket") == NULL) {
-			p->timed |= 1U << i;
+		if ((timed >> i & 1) != 0)
 			continue;
-		}
 		p->restarts += (unsigned)unit_get_number("NRestarts");
 		state = judge_unit(s->units[i], i == 0, cause);
 		if (state > p->state) {
@@ -308,14 +332,10 @@ units_start(const struct conf_service *s, struct units_probe *p)
 	char why[SERVICE_TEXT];
 	bool ok;
 
-	/* A single unit has no timer. */
-	p->timed = 0;
-	if (s->nunits > 1)
-		units_probe(s, p);
 	/* This also clears the limit of starts, and NRestarts=. */
 	(void)units_control(s, (const char *[]){ "reset-failed", NULL }, 0,
 	    SYSTEMCTL_US, why);
-	ok = units_control(s, (const char *[]){ "start", NULL }, p->timed,
+	ok = units_control(s, (const char *[]){ "start", NULL }, find_timed(s),
 	    FOREVER_US, why);
 	units_probe(s, p);
 	if (p->state != UNITS_HALTED && (ok || p->state != UNITS_ACTIVE))

@@ -31,7 +31,6 @@ struct units_probe {
 	uint32_t	 running;	/* not stopped, or processes remain */
 	uint32_t	 unguarded;
 	uint32_t	 enabled;
-	uint32_t	 timed;		/* a timer or path unit starts it */
 	unsigned	 restarts;	/* the sum of NRestarts= */
 };
 

@@ -107,7 +107,7 @@ has_started() {
 
 # runs_once SERVICE: it runs on some node soon, which becomes the holder.
 runs_once() {
-	soon "${2:-alpha}" "clustershell --json service $1 |
+	soon "${2:-alpha}" "clustershell --json service $1 | \
 	    jq -enr 'inputs.data[0] | select(.state == \"running\") | .node' >$D/holder"
 	holder=$(cat "$D/holder")
 	runs_on "$holder" "$1"
