@@ -731,6 +731,22 @@ keeper(const struct mount_opts *o, int fd, struct hold *hold, const char *proto,
 	return code;
 }
 
+/*
+ * systemd stops a mount unit and its services for good when the device
+ * vanishes, unless it finds the word "bind" among the options, even in quotes.
+ * To libmount the quoted text is one option without effect.  A source outside
+ * /dev would work too, but Samba needs the same source on old and new nodes.
+ */
+static void
+record_mount(const struct mount_opts *o)
+{
+	char options[sizeof(o->tab) + 64];
+
+	snprintf(options, sizeof(options), "%s%s", o->tab,
+	    o->configured ? ",x-clusterd.unit=\"like,bind,mounts\"" : "");
+	tab_add(o->device, o->dir, options);
+}
+
 /* The exit code of the command, or EX_DIRTY. */
 static int
 attempt(const struct mount_opts *o)
@@ -799,7 +815,7 @@ attempt(const struct mount_opts *o)
 	hold_close(&hold, false);
 	code = await_report(pipefd[0], shared);
 	if (code == 0 && !o->replay)
-		tab_add(o->device, o->dir, o->tab);
+		record_mount(o);
 	if (code == 0 && !o->replay && multipath_unqueued() != -1)
 		warnx(
 		    "%s: multipath map dm-%d lacks queue_if_no_path, so a short loss of all paths ends the mount: " QUEUE_REMEDY,

@@ -10,6 +10,8 @@ SRC=@SRC@
 O=@O@
 # shellcheck source=/dev/null
 . "$SRC/regress/rig/net/volumes.sh"
+# shellcheck source=/dev/null
+. "$SRC/regress/lab/array.sh"
 FILE=/etc/cluster/cluster.yaml
 
 await_boot() {
@@ -20,11 +22,13 @@ is_off() {
 	! "$L" sh alpha -- true 2>/dev/null
 }
 
+# install_machine NAME [DEVICE OPTION...]
 install_machine() {
 	grep -q ' cgroup2 ' /proc/mounts || atf_skip "systemd needs control groups, version 2"
 	named "services-$1"
-	print_conf 1 "data: {device: $D/volume, mount: /srv/data, auto: true}" >first
-	up "$LAB" -n 1 -f first --root / --size 64
+	print_conf 1 "data: {device: ${2:-$D/volume}, mount: /srv/data, auto: true}" >first
+	shift $(($# > 1 ? 2 : 1))
+	up "$LAB" -n 1 -f first --root / --size 64 "$@"
 	atf_check -o ignore make -s -C "$SRC" -o product O="$O" install DESTDIR="$D/root.d" prefix=/usr
 	await_boot
 	# A directory of the overlay's lower layer may not accept the immutable flag.
@@ -290,7 +294,62 @@ reboot_body() {
 }
 reboot_cleanup() { cleanup; }
 
+# The open device keeps 0 bytes, as after the kernel has removed a disk.
+remove_disk() {
+	atf_check python3 -c 'import fcntl, os, struct, sys
+fd, info = os.open(sys.argv[1], os.O_RDWR), bytearray(232)
+fcntl.ioctl(fd, 0x4C05, info)  # LOOP_GET_STATUS64
+struct.pack_into("=Q", info, 24, 1 << 40)  # lo_offset
+fcntl.ioctl(fd, 0x4C04, info)' "$ARRAY/$1"
+	array "$1" fail any EIO || atf_fail "the path $1 does not fail"
+}
+
+atf_test_case disk cleanup
+disk_head() { needs 600 mkfs.gfs2 make losetup /usr/bin/python3 /lib/systemd/systemd; }
+disk_body() {
+	array_up 64 first second || atf_fail "no array"
+	install_machine disk /dev/sdb --udev --disk "$(readlink "$ARRAY/first")"
+	atf_check "$L" plug alpha sdb "$ARRAY/first"
+	must alpha 'systemctl daemon-reload && systemctl start clusterd'
+	add_service steady 'exec sleep 999'
+	add_service fragile 'while echo && sync /srv/data/fragile; do sleep 0.1; done; exit 1'
+	add_service stopped 'exec sleep 999'
+	soon alpha 'test -s /run/stopped.starts'
+	starts=0
+	have_restarted
+	# Samba derives the identity of files from the source, which all nodes must share.
+	must alpha 'findmnt -no SOURCE /srv/data | grep -x /dev/sdb && systemctl stop stopped &&
+	    mount -o remount,noexec /srv/data && systemctl daemon-reload'
+
+	# systemd hears of the loss before the mount does.
+	atf_check "$L" unplug alpha sdb
+	remove_disk first
+	are_waiting
+	reports alpha FS_MISSING
+	# A start that waited for the device unit would time out.
+	must alpha '! systemctl show -p Requires srv-data.mount | grep device'
+	atf_check "$L" plug alpha sdb "$ARRAY/second"
+	have_restarted
+
+	for unmount in 'umount -l /srv/data' 'systemctl stop srv-data.mount'; do
+		soon alpha 'clustershell mount data && systemctl is-active srv-data.mount'
+		must alpha "systemctl stop steady fragile && $unmount"
+		reports alpha FS_UNMOUNTED
+		atf_check "$L" unplug alpha sdb
+		atf_check "$L" plug alpha sdb "$ARRAY/second"
+		must alpha 'clustershell health | grep FS_UNMOUNTED && ! findmnt /srv/data'
+	done
+}
+disk_cleanup() {
+	[ ! -d "$ARRAY" ] || array all heal
+	cleanup
+	status=$?
+	array_down
+	return $status
+}
+
 atf_init_test_cases() {
+	atf_add_test_case disk
 	atf_add_test_case follow
 	atf_add_test_case transaction
 	atf_add_test_case revision
