@@ -260,7 +260,7 @@ each_volume(const char *file, int action, const char *unitdir)
 			write_units(&points, fs);
 			want_cover_unit();
 		} else if (action == 'u') {
-			unit_cancel(dir);
+			(void)unit_cancel(dir);
 			cover_remove(dir, true);
 		} else if (action == 'r') {
 			if (cover_top(dir) == TOP_VOLUME &&

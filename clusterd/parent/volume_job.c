@@ -118,6 +118,7 @@ run_job(const void *arg, int fd)
 	const struct job_args *a = arg;
 	const struct volume *v = a->v;
 	char users[VOLUME_TEXT] = "", path[PATH_MAX];
+	bool failed = false;
 
 	prepare_child(fd);
 	switch (a->kind) {
@@ -134,9 +135,9 @@ run_job(const void *arg, int fd)
 		for (unsigned i = 0; i < a->vs->loaded.n; i++) {
 			cover_resolve(a->vs->loaded.fs[i].mount, path);
 			if (!mount_points_has(&a->vs->points, path))
-				unit_cancel(path);
+				failed |= !unit_cancel(path);
 		}
-		_exit(!unit_reload_all());
+		_exit(!unit_reload_all() || failed);
 	case JOB_FLUSH_LOOPS:
 		loops_flush(v->dev, v->dir, users, sizeof(users));
 		break;

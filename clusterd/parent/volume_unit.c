@@ -13,6 +13,7 @@
 #include <sys/wait.h>
 
 #include <ctype.h>
+#include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
 #include <time.h>
@@ -35,6 +36,8 @@
 
 /* The output and the errors of the last systemctl, after a newline. */
 static char output[1 << 17] = "\n";
+/* The last failure after which the work went on without a unit. */
+static char omission[2 * UNIT_MAX];
 
 bool
 unit_name(const char *dir, char name[UNIT_MAX])
@@ -89,6 +92,37 @@ print_failure(void)
 {
 	dprintf(STDERR_FILENO, "%s", output + 1);
 	return false;
+}
+
+static bool
+record_omission(const char *action, const char *unit, const char *cause)
+{
+	snprintf(omission, sizeof(omission), "cannot %s %s: %.*s", action, unit,
+	    (int)strcspn(cause, "\n"), cause);
+	return false;
+}
+
+/* Returns true if there is none. */
+static bool
+print_omission(void)
+{
+	if (omission[0] == '\0')
+		return true;
+	dprintf(STDERR_FILENO, "%s\n", omission);
+	omission[0] = '\0';
+	return false;
+}
+
+/* A request can fail while systemd executes itself again, as in an upgrade. */
+static bool
+show_unit(const char *unit, const char *properties)
+{
+	for (int tries = 0; tries < 3; tries++) {
+		if (SYSTEMCTL("show", "-p", properties, "--", unit))
+			return true;
+		usleep(POLL_US);
+	}
+	return record_omission("ask systemd about", unit, output + 1);
 }
 
 static uint64_t
@@ -161,7 +195,8 @@ record_refusal(const char *unit, const char *name)
 	if (f != NULL) {
 		fprintf(f, "%s%s", ftell(f) > 0 ? " " : "", name);
 		(void)fclose(f);
-	}
+	} else
+		(void)record_omission("start", name, output + 1);
 }
 
 bool
@@ -196,11 +231,11 @@ start_dependents(const char *unit, uint64_t since)
 	for (const char *p = list + 1; (len = strcspn(p, " ")) > 0;
 	     p += len + (p[len] == ' ')) {
 		snprintf(name, sizeof(name), "%.*s", (int)len, p);
-		if (!SYSTEMCTL("show", "-pRequiredBy,RequisiteOf,BoundBy",
-			"-pConsistsOf,ActiveState,Job",
-			"-pExecMainExitTimestampMonotonic",
-			"-pActiveEnterTimestampMonotonic",
-			"-pActiveExitTimestampMonotonic", "--", name))
+		if (!show_unit(name,
+			"RequiredBy,RequisiteOf,BoundBy,ConsistsOf,ActiveState,"
+			"Job,ExecMainExitTimestampMonotonic,"
+			"ActiveEnterTimestampMonotonic,"
+			"ActiveExitTimestampMonotonic"))
 			continue;
 		add_units(list, sizeof(list), "\nRequiredBy=");
 		add_units(list, sizeof(list), "\nRequisiteOf=");
@@ -230,17 +265,17 @@ record_requirers(void)
 	FILE *f;
 
 	(void)strlcpy(list, " ", sizeof(list));
-	if (SYSTEMCTL("show", "-pRequiredBy", DAEMON))
+	if (show_unit(DAEMON, "RequiredBy"))
 		add_units(list, sizeof(list), "\nRequiredBy=");
 	for (char *rest = list, *name; (name = strsep(&rest, " ")) != NULL;) {
-		if (name[0] == '\0' ||
-		    !SYSTEMCTL("show", "-pActiveState,Job", "--", name) ||
+		if (name[0] == '\0' || !show_unit(name, "ActiveState,Job") ||
 		    !has_output("\nActiveState=activ") ||
-		    get_number("\nJob=") != 0 ||
-		    (f = fopen(RUN_DIR "/stopped-units", "ae")) == NULL)
+		    get_number("\nJob=") != 0)
 			continue;
-		fprintf(f, "%s%c", name, '\0');
-		(void)fclose(f);
+		if ((f = fopen(RUN_DIR "/stopped-units", "ae")) != NULL)
+			fprintf(f, "%s%c", name, '\0');
+		if (f == NULL || fclose(f) != 0)
+			(void)record_omission("record", name, strerror(errno));
 	}
 }
 
@@ -251,7 +286,7 @@ record_requirers(void)
 static void
 keep_daemon_stopped(bool in_daemon)
 {
-	if (SYSTEMCTL("show", "-pActiveState,Restart", DAEMON) &&
+	if (show_unit(DAEMON, "ActiveState,Restart") &&
 	    has_output("\nActiveState=deactivating") &&
 	    (in_daemon || has_output("\nRestart=no\n"))) {
 		record_requirers();
@@ -268,7 +303,7 @@ queue_restart(const char *dir, const char *unit, bool in_daemon)
 		if (refusals == 3 || unit_system_stops())
 			return false;
 		/* A stop of mount.clusterd would leave the volume mounted. */
-		if (SYSTEMCTL("show", "-pActiveState", "--", unit) &&
+		if (show_unit(unit, "ActiveState") &&
 		    has_output("\nActiveState=activating"))
 			continue;
 		keep_daemon_stopped(in_daemon);
@@ -296,8 +331,7 @@ static bool
 find_unit(const char *dir, char unit[UNIT_MAX])
 {
 	return unit_has_systemd() && unit_name(dir, unit) &&
-	    SYSTEMCTL("show", "-pFragmentPath", "--", unit) &&
-	    has_output("/generator.late/");
+	    show_unit(unit, "FragmentPath") && has_output("/generator.late/");
 }
 
 bool
@@ -309,7 +343,7 @@ unit_restart(const char *dir, uint64_t age_us, bool in_daemon)
 
 	/* Unless it is immutable, only the dead mount protects the folder. */
 	if (!cover_outlasts_unmount(dir) || !find_unit(dir, unit))
-		return true;
+		return print_omission();
 	clock_gettime(CLOCK_MONOTONIC, &now);
 	us = (uint64_t)now.tv_sec * 1000000;
 	if (queue_restart(dir, unit, in_daemon)) {
@@ -318,20 +352,23 @@ unit_restart(const char *dir, uint64_t age_us, bool in_daemon)
 			usleep(POLL_US);
 		/* A busy kernel volume stays, and its services restart. */
 		if (!in_daemon || cover_top(dir) != TOP_VOLUME)
-			return true;
+			return print_omission();
 	}
-	return (in_daemon ? SYSTEMCTL("stop", "--", unit) :
-			    SYSTEMCTL("--no-block", "stop", "--", unit)) ||
-	    print_failure();
+	if (!(in_daemon ? SYSTEMCTL("stop", "--", unit) :
+			  SYSTEMCTL("--no-block", "stop", "--", unit)))
+		(void)record_omission("stop", unit, output + 1);
+	return print_omission();
 }
 
-void
+bool
 unit_cancel(const char *dir)
 {
 	char unit[UNIT_MAX];
 
-	if (cover_top(dir) != TOP_VOLUME && find_unit(dir, unit))
-		(void)SYSTEMCTL("stop", "--", unit);
+	if (cover_top(dir) != TOP_VOLUME && find_unit(dir, unit) &&
+	    !SYSTEMCTL("stop", "--", unit))
+		(void)record_omission("stop", unit, output + 1);
+	return print_omission();
 }
 
 bool

@@ -21,8 +21,11 @@ bool	 unit_name(const char *dir, char name[UNIT_MAX]);
 bool	 unit_restart(const char *dir, uint64_t age_us, bool in_daemon);
 /* Names the units that systemd has refused to start in the last hour. */
 bool	 unit_list_refused(const char *dir, char *text, int size);
-/* Before the unit is removed: its waiting services would start without it. */
-void	 unit_cancel(const char *dir);
+/*
+ * Before the unit is removed: its waiting services would start without it.  A
+ * failure is printed.
+ */
+bool	 unit_cancel(const char *dir);
 bool	 unit_reload_all(void);
 bool	 unit_has_systemd(void);
 /* Is the machine shutting down? */

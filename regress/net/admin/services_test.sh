@@ -348,8 +348,65 @@ disk_cleanup() {
 	return $status
 }
 
+# fail_show PATTERN [LINE]: systemctl runs the line, and fails, for a matching "show".
+fail_show() {
+	cat >"$D/systemctl" <<-EOF
+	#!/bin/sh
+	case \$* in show*$1) ${2:-:}; echo Connection timed out >&2; exit 1 ;; esac
+	exec /bin/systemctl "\$@"
+	EOF
+	must alpha "install $D/systemctl /usr/sbin"
+}
+
+has_logged() {
+	soon alpha "journalctl -u clusterd | grep 'may need a restart: .*$1'"
+}
+
+atf_test_case failures cleanup
+failures_head() { needs 600 mkfs.gfs2 make /lib/systemd/systemd; }
+failures_body() {
+	install_machine failures
+	add_unit app.service RequiresMountsFor=/srv/data '[Service]' 'ExecStart=sleep 999'
+	add_unit bound.service Requires=clusterd.service '[Service]' 'ExecStart=sleep 999'
+	UNITS=app.service
+	must alpha "cp $D/units/* /etc/systemd/system && systemctl daemon-reload &&
+	    systemctl start clusterd app bound"
+	record_units
+
+	# The daemon repeats a failed question, and reports a lasting failure.
+	fail_show 'FragmentPath*' 'rm /usr/sbin/systemctl'
+	must alpha 'clustershell -c "umount data --force; mount data"'
+	all_have_returned
+	must alpha '! journalctl -u clusterd | grep "may need a restart"'
+	for pattern in 'FragmentPath*srv-data.mount' 'RequiredBy*app.service'; do
+		fail_show "$pattern"
+		must alpha 'clustershell -c "umount data --force; mount data"'
+		has_logged "${pattern#*\*}.*Connection timed out"
+	done
+	fail_show bound.service
+	must alpha 'pkill -F /run/clusterd/clusterd.pid'
+	has_logged 'bound.service.*Connection timed out'
+	soon alpha 'systemctl is-active clusterd | grep -x inactive'
+	must alpha 'rm /usr/sbin/systemctl && systemctl start clusterd app'
+
+	# Without LazyUnmount= a program keeps the volume mounted, as one of the kernel.
+	add_unit busy.conf '[Mount]' LazyUnmount=no
+	must alpha "install -Dm 644 -t /etc/systemd/system/srv-data.mount.d $D/units/busy.conf &&
+	    systemctl daemon-reload && cd /srv/data && setsid -f sleep 999 >/dev/null 2>&1"
+	must alpha 'clustershell umount data --force'
+	must alpha '! systemctl is-active app && ! systemctl list-jobs | grep app'
+	has_logged 'cannot stop srv-data.mount'
+
+	generators=/lib/systemd/system-generators
+	must alpha "echo '/srv/data/www /var/www none bind' >/etc/fstab && mkdir /run/units &&
+	    ln -sf /bin/false $generators/systemd-fstab-generator &&
+	    ! $generators/clusterd* /run/units 2>/run/said && grep 'add nofail' /run/said"
+}
+failures_cleanup() { cleanup; }
+
 atf_init_test_cases() {
 	atf_add_test_case disk
+	atf_add_test_case failures
 	atf_add_test_case follow
 	atf_add_test_case transaction
 	atf_add_test_case revision
