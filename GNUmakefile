@@ -37,7 +37,7 @@
 #   make check-scsi      SCSI reservation fencing, in a guest
 #   make check-kernel    the kernel's gfs2 on clusterd-kdlm, in guests (slow)
 #   make check-kernels   file operations on Linux 6.1, 6.12, host (KERNELS="6.1 host")
-#   make check-systems   Debian 13, EL 9, flags, other CPUs (SYSTEMS="debian13 flags")
+#   make check-systems   Debian 13, EL 9, flags, other CPUs (SYSTEMS="debian13 machines")
 #   make check-recipes   iSCSI, libvirt, Samba, NFS and containers (RECIPES="nfs")
 #   make deps-scsi       install the packages for check-scsi and soak-fence DRIVER=scsi
 #   make mutants         check that the tests catch every planted bug

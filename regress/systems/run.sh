@@ -12,7 +12,7 @@
 set -u
 
 here=$(dirname "$0")
-all="debian13 flags el9 cross recipes"
+all="debian13 machines flags el9 cross recipes"
 mkdir -p "$1/systems" && O=$(cd "$1" && pwd) || exit 1
 export O
 unset MAKEFLAGS MFLAGS MAKELEVEL

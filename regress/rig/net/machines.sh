@@ -53,9 +53,12 @@ install_product() {
 
 # add_package NAME: the nodes get its files, and the host does not.
 add_package() {
-	_dir=$(cd "$O" && pwd -P)/bench/$1
+	_dir=$(cd "$O" && pwd -P)/bench/${LAB_MACHINE:+machine-}$1
 	mkdir -p "$_dir"
-	flock "$_dir" "$SRC/regress/bench/unpacked" -g "$_dir" "$1" || atf_skip "cannot get $1"
+	# Another system's root needs the package of its own release.
+	BIND="$SRC/regress/bench $_dir" flock "$_dir" \
+	    ${LAB_MACHINE:+sh "$SRC/regress/systems/root.sh" enter "$LAB_MACHINE"} \
+	    "$SRC/regress/bench/unpacked" -g "$_dir" "$1" || atf_skip "cannot get $1"
 	mkdir -p "$_dir/etc" "$_dir/var"
 	must_all "cp -rsn $_dir/usr / && cp -rn $_dir/etc $_dir/var /"
 }
