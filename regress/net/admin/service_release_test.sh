@@ -194,8 +194,9 @@ disk_fence_body() {
 	truncate -s 4M "$D/fence.img"
 	sed -i '/^fencing/d' "$D/cluster.yaml"
 	cat >>"$D/cluster.yaml" <<-EOF
+	quorum: {device: {path: $D/fence.img, votes: 2}}
 	fencing:
-	  devices: {quiet: {driver: disk, paths: [$D/fence.img], targets: {alpha: {}, beta: {}, gamma: {}}}}
+	  devices: {quiet: {driver: disk, targets: {alpha: {}, beta: {}, gamma: {}}}}
 	  levels: {alpha: [[quiet]], beta: [[quiet]], gamma: [[quiet]]}
 	EOF
 	atf_check -o ignore -e ignore "$O/sbin/clusterd" -q init -f "$D/cluster.yaml"
