@@ -284,6 +284,42 @@ ATF_TC_BODY(gateways_group, tc)
 	teardown();
 }
 
+/* Is the request about the lockspace of services passed on? */
+static bool
+ask_for_services(uint64_t client, uint32_t type)
+{
+	struct note *n;
+	struct wbuf w;
+	bool passed;
+
+	wbuf_init(&w, 128);
+	wbuf_u32(&w, 1);
+	if (type == M_LS_JOIN)
+		wbuf_u8(&w, 0);
+	wbuf_str(&w, "clusterd:services");
+	give(EV_CLIENT_DATA, client, 0, type, &w);
+	wbuf_free(&w);
+	n = bus_take(&bus);
+	passed = n != NULL;
+	free(n);
+	return passed;
+}
+
+ATF_TC_WITHOUT_HEAD(lockspace_of_services);
+ATF_TC_BODY(lockspace_of_services, tc)
+{
+	setup();
+	hello(1, RIGHT_USE | RIGHT_ADMIN);
+	hello(2, RIGHT_USE | RIGHT_ADMIN | RIGHT_ROOT);
+	for (uint64_t client = 1; client <= 2; client++) {
+		ATF_CHECK(!ask_for_services(client, M_LS_PURGE));
+		ATF_CHECK(!ask_for_services(client, M_LS_RELEASE));
+		ATF_CHECK_EQ(client == 2, ask_for_services(client, M_LS_JOIN));
+		ATF_CHECK_EQ(client == 2, ask_for_services(client, M_LS_PURGE));
+	}
+	teardown();
+}
+
 ATF_TC_WITHOUT_HEAD(unknown_type);
 ATF_TC_BODY(unknown_type, tc)
 {
@@ -479,6 +515,7 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, rights);
 	ATF_TP_ADD_TC(tp, refused_is_over);
 	ATF_TP_ADD_TC(tp, gateways_group);
+	ATF_TP_ADD_TC(tp, lockspace_of_services);
 	ATF_TP_ADD_TC(tp, unknown_type);
 	ATF_TP_ADD_TC(tp, gone_once);
 	ATF_TP_ADD_TC(tp, who_was_closed_is_unaware);

@@ -260,8 +260,28 @@ ATF_TC_BODY(malformed, tc)
 	fixture_free(fx);
 }
 
+ATF_TC_WITHOUT_HEAD(keys_of_services);
+ATF_TC_BODY(keys_of_services, tc)
+{
+	static const char key[] = "clusterd.service/db";
+	struct fix *fx = story_start(1, tell);
+	struct wbuf w;
+
+	put_if(fx, 1, key, "1", 0, 0);
+	fixture_open_as(fx, 1, PROGRAM + 1, RIGHT_USE);
+	story_ask(fx, 1, PROGRAM + 1, M_KV_PUT, 1,
+	    story_put(&w, "bqsd", 0, UINT64_C(0), key, "2"));
+	story_ask(fx, 1, PROGRAM + 1, M_KV_DELETE, 2,
+	    story_put(&w, "bqs", 0, UINT64_C(0), key));
+	story_forget();
+	get(fx, 1, 0, key);
+	story_expect(1, PROGRAM, "0(clusterd.service/db=1) ");
+	fixture_free(fx);
+}
+
 ATF_TP_ADD_TCS(tp)
 {
+	ATF_TP_ADD_TC(tp, keys_of_services);
 	ATF_TP_ADD_TC(tp, put_get_delete);
 	ATF_TP_ADD_TC(tp, conditions);
 	ATF_TP_ADD_TC(tp, watches);
