@@ -4,8 +4,8 @@
 /*
  * mount.clusterd writes systemd units for the volumes and services of
  * cluster.yaml, protects the volumes' folders early in the boot, and is the
- * mount command of their units.  That command only waits: the daemon mounts, and
- * retries.
+ * mount command of their units.  That command only waits: the daemon mounts,
+ * and retries.
  */
 
 #include <sys/stat.h>

@@ -56,7 +56,7 @@ struct parent {
 	bool was_ready;
 	bool renew; /* apply changed settings before the next engine starts */
 	enum stopping stopping;
-	bool draining; /* STOP_MOUNTS still waits for jobs, services or the gateway */
+	bool draining; /* STOP_MOUNTS waits for jobs, services or the gateway */
 	bool asked; /* a signal requested the stop */
 	bool hurried; /* a second signal has followed */
 	bool votes; /* the engine waits for the mounts of other nodes */

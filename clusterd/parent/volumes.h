@@ -58,8 +58,9 @@ void	 volumes_list_unwritten(const struct volumes *, uint64_t since,
  * A volume is not mounted while must_wait is true for its name; call
  * volumes_wake() when that ends.  updated follows each change of the volumes.
  */
-void	 volumes_watch(struct volumes *, bool (*must_wait)(void *, const char *),
-	    void (*updated)(void *), void *arg);
+void	 volumes_watch(struct volumes *,
+	    bool (*must_wait)(void *, const char *), void (*updated)(void *),
+	    void *arg);
 void	 volumes_wake(struct volumes *);
 bool	 volumes_is_mounted(const struct volumes *, const char *name);
 /* After SIGCHLD. */

@@ -14,14 +14,14 @@
 
 /* Both messages are M_SERVICES, and travel as they are in memory. */
 struct runner_orders {
-	uint64_t	 mounted;	/* a bit for each service: its volumes */
-	char		 leave[64];	/* the reason to run none; "": may run */
+	uint64_t	 mounted;	/* a bit for each service */
+	char		 leave[64];	/* why it must run none, or "" */
 };
 
 /* The runner sends it at each change, and each second. */
 struct runner_status {
 	bool		 guarded;	/* no unit runs without its lock */
-	bool		 drained;	/* after leave: all are gone, or stuck */
+	bool		 drained;	/* after leave: all gone or stuck */
 };
 
 struct runner_args {

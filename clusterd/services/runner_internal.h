@@ -77,7 +77,7 @@ struct service {
 	/* The keys, as last seen. */
 	struct service_wish shared;
 	uint64_t	 shared_version;
-	struct service_report reports[CONF_NODES_MAX];	/* as in conf.nodes */
+	struct service_report reports[CONF_NODES_MAX]; /* as conf.nodes */
 	unsigned	 puts;		/* that await their answers */
 	uint64_t	 put_at;
 
@@ -97,7 +97,7 @@ struct service {
 	unsigned	 announcements;	/* that are still to be sent */
 	uint64_t	 stopping_at;	/* since when a unit stops by itself */
 	unsigned	 failed_checks;
-	bool		 answered;	/* a check has succeeded since the start */
+	bool		 answered;	/* a check has succeeded */
 	uint64_t	 cpu_time;	/* at the last check */
 	unsigned	 restarts;	/* before the present series */
 	uint64_t	 restarted_at;

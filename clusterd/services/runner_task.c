@@ -20,7 +20,7 @@
 #include "runner_internal.h"
 #include "service_release.h"
 
-/* It exists from before a change of the record until systemd has loaded that. */
+/* It exists from before a change of the record until the daemon-reload. */
 #define RELOAD_DUE SERVICE_DIR "/reload"
 
 struct task_args {

@@ -13,10 +13,10 @@
 
 /* In each text, "" means that there is nothing to report. */
 struct net_survey {
-	bool	 known;			/* the kernel has listed all addresses */
+	bool	 known;				/* the list is complete */
 	char	 present[CONF_ADDR_LEN];	/* one that the machine has */
-	char	 outside[SERVICE_TEXT];		/* no interface is in its subnet */
-	char	 unplugged[SERVICE_TEXT];	/* the interface has no carrier */
+	char	 outside[SERVICE_TEXT];		/* a subnet is missing */
+	char	 unplugged[SERVICE_TEXT];	/* a carrier is missing */
 };
 
 void	 net_survey(const struct conf_service *, struct net_survey *);

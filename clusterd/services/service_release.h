@@ -34,10 +34,10 @@ uint64_t service_get_cpu_time(const struct conf_service *);
 /* Returns when the service is gone, however long that takes. */
 void	 service_release(const struct conf_service *, release_progress_fn);
 /*
- * The two functions for a node without an engine.  The first removes the permits
- * and addresses of all held services, kills their processes, and proves nothing.
- * The second also releases them, and keeps the lock of the files.  It returns
- * false with errno if files cannot be locked or read.
+ * The two functions for a node without an engine.  The first removes the
+ * permits and addresses of all held services, kills their processes, and proves
+ * nothing.  The second also releases them, and keeps the lock of the files.  It
+ * returns false with errno if files cannot be locked or read.
  */
 void	 service_cut_all(void);
 bool	 service_release_all(release_progress_fn);

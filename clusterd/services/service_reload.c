@@ -78,7 +78,9 @@ judge_removal(const struct conf_service *s, const struct conf *now,
 
 	service_read_wish(statedir, s->name, &wish);
 	if (wish.verb != WISH_STOP || (has_units && is_held(s->name))) {
-		SAY(text, "it is not stopped: first type  service %s stop",
+		SAY(text,
+		    "a removal, or another unit or address, needs a stop: first "
+		    "type  service %s stop",
 		    s->name);
 		return;
 	}
@@ -87,7 +89,7 @@ judge_removal(const struct conf_service *s, const struct conf *now,
 	if ((unit = find_foreign_unit(s, p.enabled, now)) != NULL)
 		SAY(text,
 		    "without its guard, %.50s would start at each boot: first "
-		    "type  systemctl mask %.50s  or disable it",
+		    "type  systemctl mask %.50s",
 		    unit, unit);
 }
 

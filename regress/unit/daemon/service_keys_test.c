@@ -144,7 +144,7 @@ ATF_TC_BODY(patience, tc)
 	ATF_CHECK_EQ(0, choose_nodes(0, 29 * SECOND));
 	ATF_CHECK_EQ(1U << BETA, choose_nodes(0, 30 * SECOND));
 
-	/* A node that waits for a fence keeps its turn; a dead runner does not. */
+	/* A node that waits for a fence keeps its turn, unlike a dead one. */
 	members[BETA].report.state = SERVICE_LOCKING;
 	ATF_CHECK_EQ(1U << BETA, choose_nodes(MINUTE, LONG_AGO));
 	members[BETA].report.state = SERVICE_IDLE;
