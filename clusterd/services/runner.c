@@ -304,14 +304,15 @@ static void
 load_services(const struct conf *c)
 {
 	static struct service_list held;
-	struct service *s;
+	const struct conf_service *entry;
+	struct service *all, *s;
 
-	runner.services =
-	    calloc(c->nservices + CONF_SERVICES_MAX, sizeof(*runner.services));
-	if (runner.services == NULL)
+	runner.services = all =
+	    calloc(c->nservices + CONF_SERVICES_MAX, sizeof(*all));
+	if (all == NULL)
 		fatal("services");
 	for (; runner.n < c->nservices; runner.n++) {
-		s = &runner.services[runner.n];
+		s = &all[runner.n];
 		s->entry = &c->services[runner.n];
 		s->report.revision = conf_service_revision(c, s->entry);
 		s->plugged_at = runner.now;
@@ -324,10 +325,11 @@ load_services(const struct conf *c)
 	    !service_read_held(&held))
 		fatal("services: " SERVICE_DIR);
 	for (unsigned i = 0; i < held.n; i++) {
-		s = find_service(held.v[i].name);
-		if (s == NULL ||
-		    !conf_service_same_parts(s->entry, &held.v[i])) {
-			s = &runner.services[runner.n++];
+		entry = conf_service_byname(c, held.v[i].name);
+		if (entry != NULL && conf_service_same_parts(entry, &held.v[i]))
+			s = &all[entry - c->services];
+		else {
+			s = &all[runner.n++];
 			s->entry = &held.v[i];
 			s->obsolete = true;
 		}

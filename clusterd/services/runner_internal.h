@@ -95,7 +95,7 @@ struct service {
 	uint64_t	 probe_at, check_at, deadline;
 	uint64_t	 plugged_at;	/* the network was last in order */
 	unsigned	 announcements;	/* that are still to be sent */
-	uint64_t	 stopping_at;	/* since when a unit stops by itself */
+	uint64_t	 stopping_at;	/* since when a unit is stopping */
 	unsigned	 failed_checks;
 	bool		 answered;	/* a check has succeeded */
 	uint64_t	 cpu_time;	/* at the last check */
@@ -115,7 +115,7 @@ struct runner {
 	bool		 guards_loaded;
 	uint64_t	 now, wake_at;
 	uint64_t	 quorate_since;	/* the first time */
-	bool		 ticks;		/* a second has passed before this turn */
+	bool		 ticks;		/* the first turn of a second */
 	unsigned	 n;
 	struct service	*services;	/* the entries first, in their order */
 };

@@ -89,11 +89,12 @@ units_control(const struct conf_service *s, const char *const *words,
 		(void)snprintf(target, sizeof(target), SERVICE_TARGET, s->name);
 		argv[n++] = target;
 		/* A socket cannot start after its service. */
-		for (unsigned i = 0; i < 2 * s->nunits; i++)
-			if ((skip >> i % s->nunits & 1) == 0 &&
-			    has_suffix(s->units[i % s->nunits], ".socket") ==
-				(i < s->nunits))
-				argv[n++] = s->units[i % s->nunits];
+		for (int sockets = 1; sockets >= 0; sockets--)
+			for (unsigned i = 0; i < s->nunits; i++)
+				if ((skip >> i & 1) == 0 &&
+				    has_suffix(s->units[i], ".socket") ==
+					sockets)
+					argv[n++] = s->units[i];
 	}
 	return run_command(argv, timeout_us, why);
 }
