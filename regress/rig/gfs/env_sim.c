@@ -11,6 +11,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <sys/mman.h>
 #include <sys/uio.h>
 #include <unistd.h>
 
@@ -57,6 +58,13 @@ struct sim {
 	void *judge_arg;
 	TAILQ_HEAD(lateq, late) late; /* by time, equals by age */
 };
+
+/* See env_sim_map(). */
+static struct {
+	int fd;
+	size_t size;
+	uint8_t *bytes;
+} mapped;
 
 static uint64_t
 sim_now(struct env *env)
@@ -136,6 +144,11 @@ sim_io(const struct request *rq)
 	/* A discard destroys the data, so that tests notice a wrong one. */
 	if (rq->op == IO_DISCARD || rq->op == IO_ZERO)
 		return sim_fill(rq, rq->op == IO_ZERO ? 0 : 0xd5);
+	if (rq->op == IO_READ && rq->fd == mapped.fd && rq->off < mapped.size &&
+	    rq->len <= mapped.size - rq->off) {
+		memcpy(rq->buf, mapped.bytes + rq->off, rq->len);
+		return 0;
+	}
 	if (rq->op == IO_READ)
 		n = pread(rq->fd, rq->buf, rq->len, (off_t)rq->off);
 	else
@@ -347,6 +360,17 @@ env_sim_disk(struct env *env, env_sim_judge judge, void *arg)
 
 	s->judge = judge;
 	s->judge_arg = arg;
+}
+
+void
+env_sim_map(int fd)
+{
+	if (mapped.bytes != NULL)
+		ASSERT(munmap(mapped.bytes, mapped.size) == 0);
+	mapped.fd = fd;
+	mapped.size = (size_t)lseek(fd, 0, SEEK_END);
+	mapped.bytes = mmap(NULL, mapped.size, PROT_READ, MAP_SHARED, fd, 0);
+	ASSERT(mapped.bytes != MAP_FAILED);
 }
 
 static void

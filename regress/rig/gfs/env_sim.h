@@ -26,5 +26,10 @@ typedef struct sim_fate (*env_sim_judge)(void *arg, int fd, enum io_op,
 void	 env_sim_disk(struct env *, env_sim_judge, void *arg);
 /* Every request takes this long, so virtual time counts round trips. */
 void	 env_sim_fixed(struct env *, unsigned us);
+/*
+ * Reads of this descriptor copy from a mapping, which is cheaper than pread(2).
+ * The file must stay open, and must not shrink, until the next call.
+ */
+void	 env_sim_map(int fd);
 
 #endif /* GFS_ENV_SIM_H */

@@ -115,6 +115,7 @@ faulty_open(const char *path)
 	/* Not O_DIRECT, which is slow. */
 	faulty.fd = open(path, O_RDWR | O_CLOEXEC);
 	ATF_REQUIRE(faulty.fd != -1);
+	env_sim_map(faulty.fd);
 	nchanges = 0;
 	faulty_rewind();
 }
