@@ -125,14 +125,18 @@ need_program(const char *name)
 static uint32_t
 crc32(const void *data, size_t len)
 {
+	static uint32_t table[256];
 	const uint8_t *p = data;
-	uint32_t crc = ~0u;
+	uint32_t crc;
 
-	while (len-- > 0) {
-		crc ^= *p++;
+	for (uint32_t byte = 0; table[255] == 0; byte++) {
+		crc = byte;
 		for (unsigned bit = 0; bit < 8; bit++)
 			crc = crc >> 1 ^ (0xedb88320u & -(crc & 1));
+		table[byte] = crc;
 	}
+	for (crc = ~0u; len > 0; len--)
+		crc = crc >> 8 ^ table[(crc ^ *p++) & 0xff];
 	return ~crc;
 }
 
