@@ -8,6 +8,31 @@
 # shellcheck source=regress/lab/host.sh
 . "$SRC/regress/lab/host.sh"
 
+# name_property NAME: sets $_property to the variable in which ATF keeps it.
+name_property() {
+	_property=__tc_var_${Test_Case}_$1
+	while [ "${_property#*[.-]}" != "$_property" ]; do
+		_property=${_property%%[.-]*}_${_property#*[.-]}
+	done
+}
+
+# ATF's own versions of these two start three processes for each call.  Kyua
+# lists all properties of all cases, and each case sets its own again.
+if [ "${Parsing_Head:-}${Test_Case_Vars+:}" = false: ]; then
+	atf_set() {
+		$Parsing_Head || _atf_error 128 "atf_set called from the test case's body"
+		Test_Case_Vars="$Test_Case_Vars $1"
+		name_property "$1"
+		shift
+		eval "$_property=\$*"
+	}
+
+	atf_get() {
+		name_property "$1"
+		eval "echo \$$_property"
+	}
+fi
+
 # The part of a case that this process runs.  It is empty when the program only
 # lists its cases, or is no program of ATF.
 case_part='' case_result=/dev/stdout previous=''
@@ -44,6 +69,10 @@ isolate_case() {
 	elif [ "$case_part" = body ]; then
 		ip link set lo up && mkdir -p /run/netns &&
 		    mount -t tmpfs netns /run/netns || exit 1
+		# Killed mounts of other cases leave files there.  For each such file,
+		# a starting daemon or mount would search all processes.
+		(umask 077 && mkdir -p /run/mount.gfs) &&
+		    mount -t tmpfs -o mode=700 holds /run/mount.gfs || exit 1
 		(
 			setsid sh -c "while [ -e .namespaces ] && kill -0 $PPID; do
 			    sleep 2; done" </dev/null >/dev/null 2>&1 &
