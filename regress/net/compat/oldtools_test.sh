@@ -12,6 +12,8 @@ SRC=@SRC@
 O=@O@
 . $SRC/regress/rig/net/labs.sh
 . $SRC/regress/rig/net/old.sh
+# cover_agents needs a mount namespace.
+case "$case_part $*" in body*' options_'*) isolate_case "$@" ;; esac
 
 head() { needs 480 cc losetup pgrep; }
 
@@ -246,8 +248,23 @@ taken() {
 	    "$p $*: status $(cat status.new), not $(cat status.old): $(cat said.new)"
 }
 
+# cover_agents AGENT...: replaces each by a script that prints the same metadata.
+# "clusterd -n" asks for nothing else, and Python needs 0.1 s for each answer.
+cover_agents() {
+	[ "${ISOLATED_CASE:-}" = $$ ] || atf_fail "the case has no mount namespace"
+	for agent; do
+		# An agent's links have metadata of their own.
+		[ ! -L /usr/sbin/$agent ] && [ -z "$(find /usr/sbin -lname "*$agent")" ] &&
+		    echo action=metadata | /usr/sbin/$agent >metadata 2>/dev/null || continue
+		printf '%s\n' '#!/bin/sh' "cat <<'EOF'" "$(cat metadata)" EOF >$agent
+		chmod 755 $agent
+		atf_check mount --bind $agent /usr/sbin/$agent
+	done
+}
+
 options() {
 	old $1
+	cover_agents fence_apc fence_apc_snmp fence_aws fence_ipmilan fence_scsi
 	# Every configuration that was valid still is, with the same meaning.
 	for f in $OLDSRC/regress/conf/*.yaml $OLDSRC/regress/conf/*/*.yaml \
 	    $OLDSRC/conf/*.yaml; do
