@@ -8,7 +8,7 @@
 
 SRC=@SRC@
 O=@O@
-CLEAN=33e3ca58
+CLEAN=3347f7dd
 OLDEST=532
 
 # newer PATTERN: the matching files that are not in the list.
