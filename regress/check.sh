@@ -67,9 +67,13 @@ lane_pair() {
 run_lanes() {
 	lane_pair '' "${LABS:-$(nproc)}" "$(nproc)" $first
 	[ -z "$rest$heavy" ] || sh "$here/releases.sh" "$build" >/dev/null
-	lane_pair rest- "${LABS:-8}" 3 $rest
+	# The models use the time in which the other lanes leave a processor idle.
+	(export LOW_PRIORITY=yes && lane rest-models 1 $(printf '%s\n' $rest | grep ^model/)) &
+	models=$!
+	lane_pair rest- "${LABS:-8}" 3 $(printf '%s\n' $rest | grep -v ^model/)
 	lane rest-heavy 4 $heavy
 	(build=$build/san && lane rest-san 4 $san)
+	wait $models || :
 }
 
 # One line for each reason, with its number of cases and the first of them.

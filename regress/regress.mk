@@ -38,7 +38,7 @@ include regress/mutants/mutants.mk
 
 # The programs that the cases of `make check` start, beside the product.
 CHECK_HELPERS := $(addprefix $(O)/regress/,sim conf/confcheck conf/shared \
-    rig/net/clusterd_mock rig/net/fsload)
+    rig/net/clusterd_mock rig/net/fsload rig/net/jq_start.so)
 
 # The copies of the Kyuafiles list only the tests that have been built.
 KYUAFILES := $(addprefix $(O)/,$(wildcard regress/Kyuafile regress/*/Kyuafile \

@@ -9,10 +9,22 @@
 LSAN_OPTIONS="suppressions=$(cd "$here" && pwd)/lsan.supp:print_suppressions=0"
 export LSAN_OPTIONS
 
+# wrap_jq: makes jq 1.6 start with less work, if it accepts rig/net/jq_start.c.
+wrap_jq() (
+	wrapper=$build/path/jq library=$build/regress/rig/net/jq_start.so
+	jq=$(command -v jq) && [ "$jq" != "$wrapper" ] || exit 0
+	rm -f "$wrapper"
+	[ -e "$library" ] && [ "$(jq --version)" = jq-1.6 ] &&
+	    [ "$(LD_PRELOAD=$library jq -n '[1, 2] | add' 2>&1)" = 3 ] || exit 0
+	printf '#!/bin/sh\nLD_PRELOAD="%s" exec "%s" "$@"\n' "$library" "$jq" >"$wrapper.$$" &&
+	    chmod 755 "$wrapper.$$" && mv "$wrapper.$$" "$wrapper"
+)
+
+mkdir -p "$build/path" && wrap_jq
 # The python3 of a version manager is a script that needs 0.2 s for each start.
 python=$(python3 -c 'import sys; print(sys.executable)' 2>/dev/null) &&
-    mkdir -p "$build/path" && PATH=$build/path:$PATH &&
     { [ "$python" = "$build/path/python3" ] || ln -sf "$python" "$build/path/python3"; }
+PATH=$build/path:$PATH
 
 draw_seed() {
 	od -An -N3 -tu4 /dev/urandom | tr -d ' '

@@ -73,6 +73,26 @@ parts_body() {
 	ends 0 '2 passed, 0 failed, 0 skipped' sh regress/check.sh build
 	ends 0 '6 passed, 0 failed, 0 skipped' sh regress/check.sh build full
 	ends 0 '5 passed, 0 failed, 0 skipped' sh "$SRC/.ci/run"
+	# The models have a lane of their own.
+	program model/e_test one
+	printf '%s\n' '[rest]' model >>regress/targets
+	ends 0 '6 passed, 0 failed, 0 skipped' sh "$SRC/.ci/run"
+	atf_check -o match:'^lane rest-models' cat out
+}
+
+atf_test_case jq
+jq_head() { atf_set descr "jq_start.c changes no filter's bytecode"; atf_set require.progs jq; }
+jq_body() {
+	library=$O/regress/rig/net/jq_start.so
+	jq=$(PATH=$(echo "$PATH" | sed "s|$O/path:||g") && command -v jq)
+	[ "$(LD_PRELOAD=$library "$jq" -n 1 2>&1)" = 1 ] || atf_skip "jq refuses the library"
+	for filter in . '[..]' '.a = 1 | .b |= 2 | .c += 3 | .d //= 4' '@sh "\(.a?)"' \
+	    'label $x | try break $x catch 1' '[limit(2; inputs | paths(scalars))]' \
+	    '{} | with_entries(select(.key | gsub("a"; "b") | IN("c"))) | walk(1.)'; do
+		set -- -n --debug-dump-disasm "if false then $filter else 0 end"
+		atf_check -o save:code "$jq" "$@"
+		atf_check -o file:code env LD_PRELOAD="$library" "$jq" "$@"
+	done
 }
 
 atf_test_case failures
@@ -251,6 +271,7 @@ light_body() {
 
 atf_init_test_cases() {
 	atf_add_test_case parts
+	atf_add_test_case jq
 	atf_add_test_case failures
 	atf_add_test_case progress
 	atf_add_test_case repeats

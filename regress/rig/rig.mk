@@ -12,6 +12,13 @@ WAYS_SRCS := $(sort $(wildcard regress/rig/net/ways*.c))
 $(call prog,regress/rig/net/matrix,$(sort $(wildcard regress/rig/net/matrix*.c)) $(WAYS_SRCS),-pthread)
 $(call prog,regress/rig/net/hop,regress/rig/net/hop.c $(WAYS_SRCS),-pthread)
 
+# suite.sh preloads this library into jq.
+LIBS += $(O)/regress/rig/net/jq_start.so
+SRCS += regress/rig/net/jq_start.c
+$(O)/regress/rig/net/jq_start.so: $(O)/regress/rig/net/jq_start.o
+	$(call say,LD,$@)
+	$(Q)$(CC) $(ALL_CFLAGS) $(ALL_LDFLAGS) -shared -o $@ $< -ldl
+
 # A clusterd that can neither restart this machine nor arm its watchdog.
 $(call prog,regress/rig/net/clusterd_mock,regress/rig/net/as_machine.c $(DAEMON_SRCS),\
     $(TEST_LIBS) -Xlinker --wrap=reboot -Xlinker --wrap=watchdog_system \
