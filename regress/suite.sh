@@ -20,7 +20,8 @@ wrap_jq() (
 	    chmod 755 "$wrapper.$$" && mv "$wrapper.$$" "$wrapper"
 )
 
-mkdir -p "$build/path" && wrap_jq
+mkdir -p "$build/path" "$build/images" && wrap_jq
+export IMAGE_CACHE="$build/images"
 # The python3 of a version manager is a script that needs 0.2 s for each start.
 python=$(python3 -c 'import sys; print(sys.executable)' 2>/dev/null) &&
     { [ "$python" = "$build/path/python3" ] || ln -sf "$python" "$build/path/python3"; }
