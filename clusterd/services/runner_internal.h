@@ -93,7 +93,7 @@ struct service {
 	bool		 started;	/* systemctl start has returned */
 	bool		 released;
 	uint64_t	 probe_at, check_at, deadline;
-	uint64_t	 plugged_at;	/* the network was last in order */
+	uint64_t	 plugged_at;	/* last in order, or without a spare */
 	unsigned	 announcements;	/* that are still to be sent */
 	uint64_t	 stopping_at;	/* since when a unit is stopping */
 	unsigned	 failed_checks;

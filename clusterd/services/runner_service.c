@@ -306,7 +306,7 @@ judge_check(struct service *s, const struct task_result *r)
 
 /* Returns the reason to give the service up without a failure, or NULL. */
 static const char *
-find_departure(const struct service *s, bool has_spare)
+find_departure(const struct service *s)
 {
 	if (find_bar(s) != NULL)
 		return find_bar(s);
@@ -314,8 +314,7 @@ find_departure(const struct service *s, bool has_spare)
 		return "its lock is gone";
 	if (!has_volumes(s))
 		return "a volume is no longer mounted";
-	if (has_spare && runner.view.quorate &&
-	    runner.now - s->plugged_at > UNPLUGGED_US)
+	if (runner.now - s->plugged_at > UNPLUGGED_US)
 		return s->report.obstacle;
 	return NULL;
 }
@@ -338,9 +337,9 @@ repair_parts(struct service *s)
 }
 
 static void
-advance_holder(struct service *s, bool has_spare)
+advance_holder(struct service *s)
 {
-	const char *departure = find_departure(s, has_spare);
+	const char *departure = find_departure(s);
 
 	if (departure != NULL) {
 		begin_release(s, departure);
@@ -416,8 +415,6 @@ service_advance(struct service *s)
 	}
 	if (runner.ticks && runner.machine == NULL)
 		net_survey(s->entry, &s->net);
-	if (s->net.outside[0] == '\0' && s->net.unplugged[0] == '\0')
-		s->plugged_at = runner.now;
 	if (runner.synced)
 		follow_wish(s);
 	update_readiness(s);
@@ -431,8 +428,12 @@ service_advance(struct service *s)
 		    runner.view.quorate && s->probed &&
 		    s->wish.verb != WISH_STOP;
 	}
+	/* After a switch's reboot, a spare may get its carrier back first. */
+	if (place.best == NULL || !runner.view.quorate ||
+	    (s->net.outside[0] == '\0' && s->net.unplugged[0] == '\0'))
+		s->plugged_at = runner.now;
 	if (is_holder(s))
-		advance_holder(s, place.best != NULL);
+		advance_holder(s);
 	else if (s->state >= SERVICE_STOPPING)
 		advance_release(s);
 	else
