@@ -4,9 +4,9 @@
 #
 # admin.sh BUILD [MINUTES [SEED [STEP...]]]: a random administrator works on
 # three or four machines with systemd, while programs on them write and take a
-# lock.  In each step the administrator may edit cluster.yaml, performs one
-# action, and follows the advice of `status`.  After each step admin_judge.sh
-# checks the cluster.
+# lock, and the cluster runs two services.  In each step the administrator may
+# edit cluster.yaml, performs one action, and follows the advice of `status`.
+# After each step admin_judge.sh checks the cluster.
 #
 # A STEP is EDIT:ACTION, from the two lists below; given steps replace the
 # random ones.  The seed decides the steps, but not their timing.  Exits with 1
@@ -16,7 +16,8 @@ set -u
 
 EDITS="none none comment timeout timeout quorum port"
 ACTIONS="nothing reload reload_all restart restart stop_start reboot power power_all switch
-    membership membership standby cluster_stop"
+    membership membership standby cluster_stop move move stop kill_runner kill_in_move
+    client_switch"
 
 O=$1
 minutes=${2:-10}
@@ -32,6 +33,10 @@ export LC_ALL=C
 . "$here/admin_machine.sh"
 # shellcheck source=regress/lab/admin_judge.sh
 . "$here/admin_judge.sh"
+# shellcheck source=regress/lab/admin_services.sh
+. "$here/admin_services.sh"
+# shellcheck source=regress/lab/admin_planted.sh
+. "$here/admin_planted.sh"
 
 nodes="alpha beta gamma delta" members="alpha beta gamma"
 steps=0 edits=0 fences=0 advised=0
@@ -48,7 +53,7 @@ fail() {
 	for m in $nodes; do
 		echo "--- $m"
 		tail -n 25 "$dir/$m/log"
-		on "$m" clustershell -c status
+		on "$m" clustershell -c "status; service"
 	done 2>&1
 	echo "--- the last steps"
 	tail -n 30 "$work/steps"
@@ -267,7 +272,7 @@ add() {
 	copy_file "$some" "$1"
 	members="$members $1" touched=$1
 	must "$1" systemctl daemon-reload
-	must "$1" systemctl enable clusterd early ordered locker
+	must "$1" systemctl enable clusterd early ordered locker db clock
 	must "$1" systemctl restart clusterd
 	must "$1" systemctl start --no-block early locker
 }
@@ -300,6 +305,9 @@ do_standby() {
 	some 2
 	touched=${some% *} other=${some#* }
 	must "$other" clustershell -c "node $touched standby --force"
+	for name in $SERVICES; do
+		! has "$(list_copies "$name")" "$touched" || fail "$name runs on $touched, in standby"
+	done
 	one stays restarts reboots
 	case $one in
 	restarts) must "$touched" systemctl restart clusterd ;;
@@ -352,4 +360,5 @@ else
 	done
 fi
 say "all is well: $steps steps, $advised commands on advice, $(wc -l <"$work/synced") synced lines," \
-    "$(uniq "$work/diary" | wc -l) turns with the lock"
+    "$(uniq "$work/diary" | wc -l) turns with the lock," \
+    "$(cat "$dir"/records/*.starts | wc -l) starts of services"

@@ -10,10 +10,12 @@
 # is unhealthy even before the daemon has noticed it.
 ask() {
 	well=false next=
-	on "$1" clustershell --json -c "status; config diff" 2>/dev/null |
-	    jq -rs --argjson n "$count" '(.[1].data == []) as $same | .[0].data[0] |
-	    "\($same and .quorate and .nodes_up == $n and .fence_pending == 0 and .mounts == 1)" +
-	    " \(.next // "")"' >"$work/asked" 2>/dev/null
+	on "$1" clustershell --json -c "status; config diff; service" >"$work/answers" 2>/dev/null
+	jq -rs --argjson n "$count" --arg stopped "$stopped" '(.[1].data == []) as $same |
+	    ([.[2].data[]? | .state == (if .service == $stopped then "stopped" else "running" end) and
+	    .failed_on == "" and .no_failover == ""] == [true, true]) as $served | .[0].data[0] |
+	    "\($same and $served and .quorate and .nodes_up == $n and .fence_pending == 0 and
+	    .mounts == 1) \(.next // "")"' "$work/answers" >"$work/asked" 2>/dev/null
 	read -r well next <"$work/asked"
 }
 
@@ -54,12 +56,14 @@ follow() {
 	esac
 }
 
-# settle: returns when all members are healthy and give no advice.
+# settle: returns when all members are healthy and give no advice.  Each service
+# then runs unless it is stopped, has a spare, and has failed nowhere.
 settle() {
 	count=$(echo "$members" | wc -w) deadline=$(($(date +%s) + 90)) before='' since=0
 	: >"$work/followed"
 	while :; do
 		check_fences
+		check_overlaps
 		unwell='' adviser='' advice=''
 		for m in $members; do
 			is_on "$m" || power_on "$m"
@@ -155,10 +159,10 @@ check_data() {
 	done
 	sort "$dir"/records/*.synced >"$work/synced"
 	for m in $members; do
-		on "$m" sh -c 'cat /srv/data/*.early /srv/data/*.ordered' >"$work/read" ||
+		on "$m" sh -c 'cat /srv/data/*.early /srv/data/*.ordered /srv/data/*.db' >"$work/read" ||
 		    fail "$m cannot read the volume"
 		# A write that failed may have left a part of its line before the next one.
-		tr -d '\0' <"$work/read" | sed -E 's/(alpha|beta|gamma|delta)\.(early|ordered) /\n&/g' |
+		tr -d '\0' <"$work/read" | sed -E 's/(alpha|beta|gamma|delta)\.(early|ordered|db) /\n&/g' |
 		    sort | comm -23 "$work/synced" - >"$work/lost"
 		[ ! -s "$work/lost" ] ||
 		    fail "$m lacks $(wc -l <"$work/lost") synced lines, such as $(head -n 1 "$work/lost")"
@@ -176,6 +180,7 @@ check() {
 	settle
 	check_progress
 	check_fences
+	check_services
 	check_bystanders
 	check_revision
 	check_edits

@@ -57,6 +57,7 @@ first_file() {
 	for m in $members; do echo "        $m: {}"; done
 	echo "  levels:"
 	for m in $members; do echo "    $m: [[power]]"; done
+	print_services
 }
 
 # service NAME PROGRAM DEPENDENCY
@@ -123,6 +124,7 @@ image() {
 	service early writer ""
 	service ordered writer RequiresMountsFor=/srv/data
 	service locker locker After=clusterd.service
+	write_services "$1/usr/local/bin"
 	# A shutdown without the final reboot(2).
 	printf '[Unit]\nDefaultDependencies=no\nRequires=shutdown.target\nAfter=shutdown.target\n' \
 	    >"$units/down.target"
@@ -132,6 +134,7 @@ image() {
 machines() {
 	"$lab" up -n "$(echo "$nodes" | wc -w)" --root / || fail "the lab does not come up"
 	image "$dir/image"
+	watch_address
 	for m in $nodes; do
 		: >"$dir/$m/log"
 		booted "$m"
@@ -139,7 +142,7 @@ machines() {
 		    fail "no installation on $m"
 	done
 	for m in $members; do
-		on "$m" systemctl -q --no-reload enable clusterd early ordered locker ||
+		on "$m" systemctl -q --no-reload enable clusterd early ordered locker db clock ||
 		    fail "the units cannot be enabled on $m"
 		"$lab" kill "$m"
 		power_on "$m"

@@ -2,7 +2,8 @@
 # SPDX-License-Identifier: ISC
 # Copyright (c) 2026 The clusterd authors
 #
-# A few fixed steps of `make soak-admin`, with all of its checks.
+# A few fixed steps of `make soak-admin`, with all of its checks.  The last step
+# proves that the checks of services find planted defects.
 
 SRC=@SRC@
 O=@O@
@@ -15,7 +16,8 @@ steps_body() {
 	grep -q ' cgroup2 ' /proc/mounts || atf_skip "systemd needs control groups, version 2"
 	named adminsteps
 	lab down
-	sh "$SRC/regress/lab/admin.sh" "$O" 0 1 timeout:reboot comment:power_all >said 2>&1
+	sh "$SRC/regress/lab/admin.sh" "$O" 0 1 timeout:reboot comment:power_all \
+	    none:kill_in_move none:plant >said 2>&1
 	status=$?
 	cat said
 	[ $status = 0 ] || atf_fail "$(grep FAILED said | head -n 1)"
