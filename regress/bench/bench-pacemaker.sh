@@ -6,9 +6,10 @@
 # clusterd's gateway, on corosync with its defaults, and on corosync with a token
 # of 1 s.  Each stack has three nodes and one link.  clusterd always encrypts;
 # corosync by default does not.  Prints medians, also to BUILD/bench/pacemaker.txt.
+# In the rows "service" and "move", clusterd runs a service without pacemaker.
 #
 #   REPS          how often each row is measured (3)
-#   ROWS          of "cpg job failover"
+#   ROWS          of "cpg job failover service move"
 #   SECONDS_EACH  the length of a measurement of throughput (2)
 #   STACKS        of "clusterd corosync token"
 #   PEERS         the folder with cpgbench.c (regress/bench/peers)
@@ -17,7 +18,8 @@ set -u
 
 O=$(cd "$1" && pwd) || exit 1
 top=$(cd "$(dirname "$0")/../.." && pwd)
-REPS=${REPS:-3} ROWS=${ROWS:-cpg job failover} PEERS=${PEERS:-$top/regress/bench/peers}
+REPS=${REPS:-3} ROWS=${ROWS:-cpg job failover service move}
+PEERS=${PEERS:-$top/regress/bench/peers}
 STACKS=${STACKS:-clusterd corosync token}
 stacks=$(echo "$STACKS" | wc -w)
 LAB=${LAB:-benchpcmk}
@@ -31,13 +33,24 @@ values=$O/bench/pacemaker.values
 . "$top/regress/lab/services.sh"
 # shellcheck source=regress/bench/common.sh
 . "$top/regress/bench/common.sh"
+# shellcheck source=regress/bench/service-rows.sh
+. "$top/regress/bench/service-rows.sh"
 takes "8 * $stacks" "$ROWS" "cpg=2 * $REPS * (10 + 4 * ${SECONDS_EACH:-2})" \
-    "job=5 * $REPS" "failover=$stacks * (10 + 40 * $REPS)"
+    "job=5 * $REPS" "failover=$stacks * (10 + 40 * $REPS)" \
+    "service=$stacks * (10 + 12 * $REPS)" "move=$REPS"
 
 die() {
 	tail -n 15 "$D"/*/log 2>/dev/null
 	echo "bench-pacemaker: ${stack:+$stack: }$*" >&2
 	exit 1
+}
+
+# wants ROW...: is one of these rows to be measured?
+wants() {
+	for _row; do
+		case " $ROWS " in *" $_row "*) return 0 ;; esac
+	done
+	return 1
 }
 
 # note ROW VALUE
@@ -146,13 +159,17 @@ move_job() {
 	done
 }
 
-measure() {
-	"$L" up -n 3 --links 1 --no-fs --no-start --serve || exit 1
-	pacemaker_files "$(dummy)"
+write_corosync_conf() {
 	case $stack in
 	token) corosync_conf "token: 1000" "token_coefficient: 0" ;;
 	*) corosync_conf ;;
 	esac >"$D/pcmk/corosync.conf"
+}
+
+measure() {
+	"$L" up -n 3 --links 1 --no-fs --no-start --serve || exit 1
+	pacemaker_files "$(dummy)"
+	write_corosync_conf
 	for n in $NODES; do
 		start_stack "$n"
 	done
@@ -199,6 +216,17 @@ report() {
 		printf format, text, a, b, median("token", key), sprintf("%.2f", a / b),
 		    how " " limit (met ? " met" : " MISSED")
 	}
+	function same_timeout(text,   a, b) {
+		a = median("clusterd", "service.1s")
+		b = median("token", "service")
+		if (a != "-" && b != "-")
+			printf format, text, a, "-", b, sprintf("%.2f", a / b), "-"
+	}
+	function move(key, text,   a, b) {
+		a = median("clusterd", "move." key)
+		b = median("clusterd", "restart." key)
+		printf format, text, a, b, "", a - b, "<= 500" (a - b <= 500 ? " met" : " MISSED")
+	}
 	{ v[$1 " " $2, ++count[$1 " " $2]] = $3 }
 	END {
 		format = "%-48s %9s %9s %9s %6s  %s\n"
@@ -206,25 +234,33 @@ report() {
 		row("failover.other", "power lost -> resource runs elsewhere, ms", "<=", 0.25)
 		row("failover.dc", "the same, if the node was the controller, ms", "<=", 0.25)
 		row("job", "power lost -> job without pacemaker runs, ms", "<=", 0.166)
+		row("service", "power lost -> service address answers, ms", "<=", 0.2)
+		same_timeout("the same, both with a timeout of 1 s, ms")
 		row("latency64", "libcpg, own delivery of 64 B, p50, us", "<=", 1)
 		row("latency16384", "libcpg, own delivery of 16 KiB, p50, us", "<=", 1)
 		row("rate64.beta", "libcpg, 64 B, one sender, messages/s", ">=", 1)
 		row("rate64.all", "libcpg, 64 B, all send, messages/s", ">=", 1)
 		row("rate1024.beta", "libcpg, 1 KiB, one sender, messages/s", ">=", 1)
 		row("rate16384.beta", "libcpg, 16 KiB, one sender, messages/s", ">=", 1)
+		if (!count["clusterd move.ended"])
+			exit
+		printf "\n" format, "", "move", "restart", "", "more", "target"
+		move("answered", "command typed -> new server answers, ms")
+		move("ended", "command typed -> command returns, ms")
 	}'
 }
 
-[ -x "$O/sbin/clusterd-corosync" ] || die "clusterd was built without libqb"
-command -v pacemakerd >/dev/null || die "pacemaker is not installed"
+! wants cpg job failover || [ -x "$O/sbin/clusterd-corosync" ] || die "clusterd was built without libqb"
+[ "$ROWS" = move ] || command -v pacemakerd >/dev/null || die "pacemaker is not installed"
 mkdir -p "$O/bench"
 : >"$values"
 rm -f "$client"
-${CC:-cc} -O2 -o "$client" "$PEERS/cpgbench.c" -lcpg -lquorum 2>/dev/null ||
+! wants cpg || ${CC:-cc} -O2 -o "$client" "$PEERS/cpgbench.c" -lcpg -lquorum 2>/dev/null ||
     echo "bench-pacemaker: libcpg is skipped: it needs $PEERS/cpgbench.c, libcpg-dev and libquorum-dev" >&2
 trap '"$L" down' EXIT
 trap 'exit 130' INT TERM
 for stack in $STACKS; do
-	measure
+	! wants cpg job failover || measure
+	! wants service move || measure_service
 done
 report | tee "$O/bench/pacemaker.txt"

@@ -100,7 +100,27 @@ samples_body() {
 	atf_check -o inline:'first 1\nsecond 2\n' cat kept
 }
 
+atf_test_case answers
+answers_head() {
+	atf_set descr "the client of the rows for services waits for a new server"
+	atf_set require.user root
+	atf_set require.progs "python3 ip unshare"
+}
+answers_body() {
+	# The first server still answers when the command has returned.
+	cat >script <<-'EOF'
+	ip link set lo up
+	unshare -u sh -c 'hostname old; exec python3 "$0"' "$1" &
+	python3 "$1" 127.0.0.1 setsid -f unshare -u sh -c "sleep 0.1; kill $!
+	    hostname new; until python3 $1; do :; done" 2>/dev/null || exit
+	! python3 "$1" 127.0.0.1 false
+	EOF
+	atf_check -o match:'^[0-9]+ [0-9]+ new$' -e match:'false has failed' \
+	    unshare --net --pid --fork sh script $SRC/regress/bench/answers.py
+}
+
 atf_init_test_cases() {
+	atf_add_test_case answers
 	atf_add_test_case durations
 	atf_add_test_case samples
 	atf_add_test_case measures
