@@ -19,7 +19,7 @@ $(call prog,regress/bench/thinfuse,regress/bench/thinfuse.c,-luring)
 SKIPPED += $(O)/regress/bench/thinfuse
 
 .PHONY: bench-cluster bench-stops bench-fence bench-locks bench-capture bench-reload bench-kernel bench-fs bench-vm
-# REPS=3, ROWS="cpg failover"; PEERS: the folder with cpgbench.c.
+# REPS=3, ROWS="cpg job failover service move"; PEERS: the folder with cpgbench.c.
 .PHONY: bench-pacemaker
 bench-pacemaker: product
 	@sh regress/bench/bench-pacemaker.sh $(O)
