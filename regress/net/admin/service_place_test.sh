@@ -166,7 +166,8 @@ refuses() {
 	pattern=$1
 	shift
 	set_services alpha "$@"
-	must alpha "! clustershell reload $CONFIRM >/run/said 2>&1; cat /run/said; grep -E '$pattern' /run/said"
+	must alpha "! clustershell reload $CONFIRM >/run/said 2>&1 && cat /run/said &&
+	    grep -E '$pattern' /run/said"
 }
 
 atf_test_case reloads cleanup

@@ -505,16 +505,10 @@ fixture_ask(struct fix *fx, uint16_t id, uint64_t client, uint32_t type,
 void
 fixture_open(struct fix *fx, uint16_t id, uint64_t client)
 {
-	fixture_open_as(fx, id, client,
-	    RIGHT_OBSERVE | RIGHT_USE | RIGHT_ADMIN | RIGHT_ROOT);
-}
-
-void
-fixture_open_as(struct fix *fx, uint16_t id, uint64_t client, unsigned rights)
-{
 	struct event ev = { .type = EV_CLIENT_OPEN,
 		.client = client,
-		.rights = rights };
+		.rights = ~fx->nodes[id].withheld &
+		    (RIGHT_OBSERVE | RIGHT_USE | RIGHT_ADMIN | RIGHT_ROOT) };
 	struct wbuf w;
 
 	hello_put(&w, "story", 1);

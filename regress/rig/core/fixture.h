@@ -41,6 +41,7 @@ struct fix_log {
 };
 
 struct fix_node {
+	unsigned	 withheld;	/* rights that fixture_open() omits */
 	uint16_t	 id;
 	struct node	*node;		/* NULL: down */
 	uint64_t	 inc;
@@ -134,8 +135,6 @@ void	 fixture_request(struct fix *, uint16_t id, uint32_t type,
 	    const struct wbuf *);
 /* More clients: opened on a node, asking, gone. */
 void	 fixture_open(struct fix *, uint16_t id, uint64_t client);
-void	 fixture_open_as(struct fix *, uint16_t id, uint64_t client,
-	    unsigned rights);
 void	 fixture_ask(struct fix *, uint16_t id, uint64_t client, uint32_t type,
 	    uint32_t msgid, struct wbuf *);	/* frees the payload */
 void	 fixture_close(struct fix *, uint16_t id, uint64_t client);

@@ -268,7 +268,8 @@ ATF_TC_BODY(keys_of_services, tc)
 	struct wbuf w;
 
 	put_if(fx, 1, key, "1", 0, 0);
-	fixture_open_as(fx, 1, PROGRAM + 1, RIGHT_USE);
+	fixture_node(fx, 1)->withheld = RIGHT_ADMIN | RIGHT_ROOT;
+	fixture_open(fx, 1, PROGRAM + 1);
 	story_ask(fx, 1, PROGRAM + 1, M_KV_PUT, 1,
 	    story_put(&w, "bqsd", 0, UINT64_C(0), key, "2"));
 	story_ask(fx, 1, PROGRAM + 1, M_KV_DELETE, 2,
