@@ -6,11 +6,14 @@
 #include <sys/un.h>
 
 #include <errno.h>
+#include <ifaddrs.h>
+#include <net/if.h>
 #include <netinet/in.h>
 #include <unistd.h>
 
 #include "base/address.h"
 #include "base/log.h"
+#include "base/small_file.h"
 #include "base/transport.h"
 #include "sockets.h"
 
@@ -96,6 +99,51 @@ sock_link(const char *addr, uint16_t port, uint8_t dscp)
 	return fd;
 }
 
+/* A loopback interface has all IPv4 addresses of its networks. */
+static bool
+is_on_interface(const struct ifaddrs *i, const struct sockaddr_storage *ss)
+{
+	const struct sockaddr_in *a = (const void *)i->ifa_addr,
+				 *mask = (const void *)i->ifa_netmask,
+				 *b = (const void *)ss;
+	const struct sockaddr_in6 *a6 = (const void *)a, *b6 = (const void *)b;
+	in_addr_t differing;
+
+	if (a == NULL || a->sin_family != ss->ss_family)
+		return false;
+	if (ss->ss_family == AF_INET6)
+		return IN6_ARE_ADDR_EQUAL(&a6->sin6_addr, &b6->sin6_addr);
+	differing = a->sin_addr.s_addr ^ b->sin_addr.s_addr;
+	if ((i->ifa_flags & IFF_LOOPBACK) != 0 && mask != NULL)
+		differing &= mask->sin_addr.s_addr;
+	return differing == 0;
+}
+
+/* With ip_nonlocal_bind, as for keepalived, a bind proves nothing. */
+static bool
+is_bound_freely(const char *addr)
+{
+	struct sockaddr_storage ss;
+	struct ifaddrs *all;
+	bool found = false;
+	char setting[4];
+	socklen_t len;
+
+	if (!net_address(addr, 0, &ss, &len) ||
+	    small_file_text(ss.ss_family == AF_INET ?
+		    "/proc/sys/net/ipv4/ip_nonlocal_bind" :
+		    "/proc/sys/net/ipv6/ip_nonlocal_bind",
+		setting, sizeof(setting)) <= 0 ||
+	    setting[0] == '0')
+		return false;
+	if (getifaddrs(&all) == -1)
+		return true;
+	for (const struct ifaddrs *i = all; i != NULL; i = i->ifa_next)
+		found = found || is_on_interface(i, &ss);
+	freeifaddrs(all);
+	return !found;
+}
+
 bool
 sock_is_local(const char *addr)
 {
@@ -108,7 +156,7 @@ sock_is_local(const char *addr)
 	if (fd == -1)
 		return false;
 	close(fd);
-	return true;
+	return !is_bound_freely(addr);
 }
 
 int
