@@ -6,7 +6,7 @@
  * which the daemon reads.  Each has one line: the state, whether clusterd
  * mounted it, the pid, the mount's device number or 0, and an enum hold_end.
  * Earlier versions neither write nor read that last number.  A list of locked
- * files may follow (libgfs/fuse/locked.h).
+ * files may follow (libgfs/cmd/mount_locked.h).
  *
  * The worker keeps the cause of its end current, so the cause is final when the
  * worker exits, even by SIGKILL.  Its parent then removes the file.  After a
@@ -20,6 +20,7 @@
 #include <sys/types.h>
 
 #include <stdbool.h>
+#include <stdint.h>
 
 #define HOLD_DIR	"/run/mount.gfs"
 /* The flags of mount.gfs; the daemon parses its command line, too. */
@@ -56,6 +57,17 @@ enum hold_writes {
 	HOLD_WRITES_FINE = 0,
 	HOLD_WRITES_HELD,	/* the array refuses them; the mount retries */
 	HOLD_WRITES_LOST	/* the stop has dropped writes to mappings */
+};
+
+#define LOCKED_MAX	4096
+
+/* The layout of the hold file.  line is written with pwrite(2). */
+struct locked {
+	char		 line[64];
+	char		 dir[256];
+	uint64_t	 dev;	/* of the mount; 0: no list */
+	uint64_t	 more;	/* files that did not fit */
+	uint64_t	 file[LOCKED_MAX];	/* 0: free */
 };
 
 /* Opens a running worker's file, which stays readable after its exit; or -1. */
