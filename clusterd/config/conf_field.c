@@ -426,6 +426,7 @@ static const struct field fs_fields[] = {
 	{ "options", TEXT(conf_fs, options, mount_shape), .optional = true },
 	{ "nodes", LIST(conf_fs, nodes, nnodes, 0, CONF_NODES_MAX, number),
 	    .form = FORM_FS_NODES, .optional = true },
+	{ "kill_stale", BOOL(conf_fs, kill_stale), .optional = true },
 	{ .name = NULL },
 };
 

@@ -86,6 +86,7 @@ has_fs(const struct conf *own, const void *item)
 
 	for (i = 0; i < own->nfs; i++)
 		if (own->fs[i].driver == fs->driver &&
+		    (own->fs[i].kill_stale || !fs->kill_stale) &&
 		    strcmp(own->fs[i].device, fs->device) == 0 &&
 		    strcmp(own->fs[i].options, fs->options) == 0 &&
 		    strcmp(own->fs[i].mount, fs->mount) == 0)

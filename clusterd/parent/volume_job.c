@@ -11,6 +11,7 @@
 #include <signal.h>
 #include <unistd.h>
 
+#include "base/log.h"
 #include "config/conf_volume.h"
 #include "process/proc.h"
 #include "volume_loops.h"
@@ -141,6 +142,9 @@ run_job(const void *arg, int fd)
 	case JOB_FLUSH_LOOPS:
 		loops_flush(v->dev, v->dir, users, sizeof(users));
 		break;
+	case JOB_KILL_STALE:
+		volume_kill(a->vs->set->rundir, v->dir, v->live, v->stage);
+		_exit(0);
 	case JOB_FIND_USERS:
 		volume_users_of(v->dir, users, sizeof(users));
 		break;
@@ -182,6 +186,17 @@ job_cancel(struct job *j)
 	j->cancelled = true;
 }
 
+void
+job_log_kills(const struct job *j)
+{
+	char text[2 * VOLUME_TEXT];
+	ssize_t n;
+
+	while (j->pid != 0 && j->kind == JOB_KILL_STALE &&
+	    (n = recv(j->out, text, sizeof(text), MSG_DONTWAIT)) > 0)
+		log_warnx("%.*s", (int)n, text);
+}
+
 bool
 job_reap(struct job *j, char error[VOLUME_TEXT])
 {
@@ -191,6 +206,7 @@ job_reap(struct job *j, char error[VOLUME_TEXT])
 
 	if (j->pid == 0 || waitpid(j->pid, &status, WNOHANG) != j->pid)
 		return false;
+	job_log_kills(j);
 	(void)strlcpy(error, status == 0 ? "" : "it printed no error",
 	    VOLUME_TEXT);
 	while (status != 0 &&

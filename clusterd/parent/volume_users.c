@@ -108,20 +108,27 @@ static void PRINTF_LIKE(2, 3) add_user(struct devices *v, const char *fmt, ...)
  * The kernel names a file of a detached mount by its path within the volume.
  * Other FUSE file systems die, too, so the volume must have that file.
  */
-static bool
-is_dead_loop(const struct devices *v, const struct loop_device *l)
+bool
+volume_has_loop_file(const char *dir, const struct loop_device *l)
 {
-	const char *dir = v->dir[0], *end = strstr(l->file, " (deleted)");
+	const char *end = strstr(l->file, " (deleted)");
 	size_t skip = strncmp(l->file, dir, strlen(dir)) == 0 ? strlen(dir) : 0;
-	bool dead = l->error == ENOTCONN;
 	char path[2 * PATH_MAX];
 
-	for (size_t i = 0; i < v->n; i++)
-		dead = dead || l->dev == v->dev[i];
 	(void)snprintf(path, sizeof(path), "%s%.*s", dir,
 	    end != NULL ? (int)(end - l->file - (ssize_t)skip) : PATH_MAX,
 	    l->file + skip);
-	return dead && access(path, F_OK) == 0;
+	return access(path, F_OK) == 0;
+}
+
+static bool
+is_dead_loop(const struct devices *v, const struct loop_device *l)
+{
+	bool dead = l->error == ENOTCONN;
+
+	for (size_t i = 0; i < v->n; i++)
+		dead = dead || l->dev == v->dev[i];
+	return dead && volume_has_loop_file(v->dir[0], l);
 }
 
 static void

@@ -13,6 +13,7 @@
 
 #include "base/buf.h"
 #include "lock_holders.h"
+#include "volume_loops.h"
 
 /* The reader has any number of mount points.  True if a process is listed. */
 bool	 volume_users(struct rbuf *, const struct lock_holders *, char *text,
@@ -24,5 +25,7 @@ void	 volume_users_of(const char *dir, char *text, size_t size);
  */
 void	 volume_stale_users(const char *dir, const char *record, char *text,
 	    size_t size);
+/* Does the mount on dir have the file of this dead loop device? */
+bool	 volume_has_loop_file(const char *dir, const struct loop_device *);
 
 #endif /* VOLUME_USERS_H */

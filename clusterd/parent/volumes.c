@@ -22,6 +22,9 @@
 #define SEARCH_US UINT64_C(3000000)
 #define USERS_US  UINT64_C(10000000)
 #define FLUSH_US  UINT64_C(60000000)
+#define SWEEP_US  UINT64_C(2000000)
+#define GONE_US	  UINT64_C(60000000) /* writers wait this long for a remount */
+#define SWEEPS	  3
 
 struct volume *
 volume_find(const struct volumes *vs, const char *dir)
@@ -215,6 +218,7 @@ volumes_reap(struct volumes *vs)
 		if (job_reap(&v->flush, error) && !v->flush.cancelled &&
 		    error[0] != '\0')
 			record_loss(v, error);
+		(void)job_reap(&v->killer, error);
 		if (job_reap(&v->search, v->stale) && v->stale[0] != '\0')
 			v->search.next = clock_boot_us() + SEARCH_US;
 	}
@@ -402,13 +406,56 @@ find_stale_users(struct volumes *vs, struct volume *v)
 		v->search.next = UINT64_MAX;
 }
 
+/* A platform restarts its programs at once, so kills wait for the remount. */
+static enum kill_stage
+choose_kill_stage(const struct volume *v)
+{
+	if (!v->entry.kill_stale || v->kernel)
+		return KILL_NOBODY;
+	if (v->live != 0)
+		return v->state == VOL_MOUNTED ? KILL_CONTAINERS : KILL_NOBODY;
+	if (clock_boot_us() - v->down >= GONE_US)
+		return KILL_WRITERS;
+	return v->attempts > 0 ? KILL_LOCKERS : KILL_NOBODY;
+}
+
+/*
+ * A process may fork during a sweep, so each stage has several.  Their number
+ * is limited, because a restarted program may get the same dead bind mount.
+ */
+static void
+kill_stale_users(struct volumes *vs, struct volume *v)
+{
+	const dev_t live = hold_get_device(v->hold);
+	const uint64_t now = clock_boot_us();
+	enum kill_stage stage;
+
+	if (live != 0 && live != v->live)
+		volume_record_device(vs->set->rundir, v->dir, live);
+	if (v->live != 0 || v->down == 0)
+		v->down = now;
+	v->live = live;
+	job_log_kills(&v->killer);
+	if ((stage = choose_kill_stage(v)) != v->stage) {
+		job_cancel(&v->killer);
+		v->stage = stage;
+		v->killer.next = v->sweeps = 0;
+	}
+	if (stage != KILL_NOBODY && v->sweeps < SWEEPS && v->killer.pid == 0 &&
+	    now >= v->killer.next &&
+	    job_start(&v->killer, JOB_KILL_STALE, vs, v)) {
+		v->sweeps++;
+		v->killer.next = now + SWEEP_US;
+	}
+}
+
 static bool
 is_obsolete(const struct volume *v)
 {
 	return v->entry.name[0] == '\0' && v->state == VOL_UNMOUNTED &&
 	    !v->seen && v->worker == 0 && v->job.pid == 0 &&
 	    v->search.pid == 0 && v->flush.pid == 0 && v->users.pid == 0 &&
-	    v->command == 0;
+	    v->killer.pid == 0 && v->command == 0;
 }
 
 bool
@@ -490,6 +537,7 @@ volumes_update(void *arg)
 	else if (vs->scan_at != 0)
 		vs->scan_at = dead_mounts_scan(vs) ? now + delay : 0;
 	TAILQ_FOREACH_SAFE(v, &vs->list, link, next) {
+		kill_stale_users(vs, v);
 		find_stale_users(vs, v);
 		if (is_obsolete(v)) {
 			TAILQ_REMOVE(&vs->list, v, link);
@@ -729,6 +777,7 @@ volumes_free(struct volumes *vs)
 		job_cancel(&v->search);
 		job_cancel(&v->flush);
 		job_cancel(&v->users);
+		job_cancel(&v->killer);
 		free(v);
 	}
 	wbuf_free(&vs->saved);

@@ -29,6 +29,7 @@
 #include "ipc/standby.h"
 #include "mount_points.h"
 #include "reload/setup.h"
+#include "volume_kill.h"
 #include "volumes.h"
 
 #define VOLUME_POLL_US	UINT64_C(1000000)
@@ -55,6 +56,7 @@ enum job_kind {
 	JOB_RESTART_UNIT,
 	JOB_RELOAD_UNITS,
 	JOB_FLUSH_LOOPS,
+	JOB_KILL_STALE,		/* prints a line for each kill */
 	JOB_FIND_USERS,		/* fails with their names */
 	JOB_FIND_STALE		/* the same for the users of earlier mounts */
 };
@@ -101,6 +103,13 @@ struct volume {
 	uint64_t	 command;	/* 0: none */
 	enum volume_command wish;
 	uint64_t	 commanded;	/* us */
+
+	/* For kill_stale. */
+	dev_t		 live;		/* of the mount that serves, or 0 */
+	uint64_t	 down;		/* us: since when live is 0 */
+	enum kill_stage	 stage;
+	unsigned	 sweeps;	/* that were started in this stage */
+	struct job	 killer;
 
 	/* Findings for reports. */
 	struct job	 search;
@@ -169,6 +178,8 @@ void	 volumes_save(struct volumes *);
 bool	 job_start(struct job *, enum job_kind, const struct volumes *,
 	    const struct volume *v);
 void	 job_cancel(struct job *);
+/* Logs the lines that JOB_KILL_STALE has printed so far. */
+void	 job_log_kills(const struct job *);
 /* True if the job has ended now; error is "" after success. */
 bool	 job_reap(struct job *, char error[VOLUME_TEXT]);
 

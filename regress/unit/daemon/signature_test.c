@@ -300,6 +300,22 @@ ATF_TC_BODY(addresses, tc)
 	free(bad);
 }
 
+ATF_TC_WITHOUT_HEAD(kill_stale);
+ATF_TC_BODY(kill_stale, tc)
+{
+	static const char kills[] = ONE
+	    "filesystems: {data: {device: /dev/a, mount: /srv/a, kill_stale: true}}\n";
+
+	begin();
+	put("cluster.yaml", TWO);
+	set_current(TWO);
+	refused(kills, NULL, "filesystems.data is not in the file");
+	put("cluster.yaml", kills);
+	ATF_CHECK_MSG(send_parent(RW_CHECK, kills, NULL), "%s", t.reply.why);
+	set_current(kills);
+	ATF_CHECK_MSG(send_parent(RW_CHECK, TWO, NULL), "%s", t.reply.why);
+}
+
 ATF_TP_ADD_TCS(tp)
 {
 	ATF_TP_ADD_TC(tp, signs_only_edits);
@@ -307,5 +323,6 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, no_replay);
 	ATF_TP_ADD_TC(tp, bad_secrets);
 	ATF_TP_ADD_TC(tp, addresses);
+	ATF_TP_ADD_TC(tp, kill_stale);
 	return atf_no_error();
 }
