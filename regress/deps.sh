@@ -126,7 +126,7 @@ optional() {
 		echo busybox-static crun ctdb dbus gfs2-utils inotify-tools \
 		    libvirt-clients libvirt-daemon-system nfs-kernel-server \
 		    podman python3-impacket qemu-system-x86 qemu-utils samba \
-		    kmod samba-vfs-modules socat systemd \
+		    kmod samba-vfs-modules socat systemd containerd runc \
 		    fence-agents multipath-tools open-iscsi sg3-utils \
 		    targetcli-fb ;;
 	systems:apt-get) echo debootstrap ;;

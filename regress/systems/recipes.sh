@@ -9,7 +9,7 @@
 set -u
 cd "$(dirname "$0")/../.." || exit 1
 : "${O:=build}"
-[ $# -gt 0 ] || set -- libvirt samba containers nfs lun
+[ $# -gt 0 ] || set -- libvirt proxmox kubernetes samba containers nfs lun
 with_tools=regress/recipes/with-tools
 
 skip() {
