@@ -5,11 +5,15 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
+#include <stdio.h>
 #include <unistd.h>
 
 #include "agents.h"
 #include "facts.h"
 #include "base/log.h"
+#include "config/conf_reservation.h"
+#include "process/proc.h"
 #include "process/run.h"
 
 #define ASK_US UINT64_C(15000000)
@@ -150,13 +154,29 @@ find_or_add_agent(const struct conf_device *d)
 	return a;
 }
 
+static bool
+find_program(const struct conf_device *d, struct agent *a, char *why,
+    size_t whysize)
+{
+	char path[PATH_MAX];
+
+	if (d->driver != DRIVER_RESERVATION)
+		return run_find(d->agent, a->path, sizeof(a->path), why,
+		    whysize);
+	if (proc_beside(RESERVE_PROGRAM, path))
+		return strlcpy(a->path, path, sizeof(a->path)) <
+		    sizeof(a->path);
+	snprintf(why, whysize, "%.200s is not installed", path);
+	return false;
+}
+
 const struct agent *
 agents_get(const struct conf_device *d, char *why, size_t whysize)
 {
 	struct agent *a = find_or_add_agent(d);
 	struct stat st;
 
-	if (!run_find(d->agent, a->path, sizeof(a->path), why, whysize))
+	if (!find_program(d, a, why, whysize))
 		return NULL;
 	if (a->asked->run != NULL)
 		return a;

@@ -117,6 +117,8 @@ fence_request(struct rbuf *r)
 		a.revision = rbuf_u64(r);
 	if (rbuf_left(r) > 0)
 		a.outvoted = rbuf_u8(r) != 0;
+	if (rbuf_left(r) > 0)
+		a.unkeyed = rbuf_u32(r);
 	if (!rbuf_done(r) || a.action < FENCE_OFF || a.action > FENCE_UNFENCE)
 		fatalx("engine: malformed M_FENCE_START");
 	revision_ask(&a);
@@ -185,6 +187,7 @@ take_statedir(struct rbuf *r)
 	char dir[PATH_MAX];
 
 	rbuf_str(r, dir, sizeof(dir));
+	jobs_set_node(dir, rbuf_left(r) > 0 ? rbuf_u16(r) : 0);
 	if (!rbuf_done(r))
 		fatalx("parent: malformed M_FENCE_STATEDIR");
 	facts_load(dir);

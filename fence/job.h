@@ -38,6 +38,9 @@ struct job_request {
 	 * already, for the last time, or can mount nothing (unfence.2 and 3).
 	 */
 	bool	 outvoted;
+	/* For driver: reservation. */
+	const struct conf *conf;
+	uint32_t unkeyed;	/* the volumes that do not have our key yet */
 };
 
 /* verdict: enum fence_proof or, after FENCE_TEST, enum fence_plug. */
@@ -49,6 +52,8 @@ struct job_answer {
 };
 
 void	 jobs_init(struct loop *, void (*answer)(const struct job_answer *));
+/* Names this node and its state directory, for driver: reservation. */
+void	 jobs_set_node(const char *statedir, uint16_t node);
 void	 jobs_new(const struct job_request *);
 void	 jobs_cancel(uint32_t req);
 /* The engine has sent a message, as it does every second while it has jobs. */

@@ -70,4 +70,9 @@ void	 job_prepare_status(struct job *);
 bool	 job_run(struct job *, enum phase);
 void	 job_next(struct job *, enum phase);
 
+/* job_reserve.c.  On false, text has the reason. */
+bool	 job_reserve_input(struct job *, const char *action, struct wbuf *);
+/* Answers the request; code is the program's exit status, or -1. */
+void	 job_reserve_done(struct job *, int code);
+
 #endif /* FENCE_JOB_INTERNAL_H */

@@ -84,7 +84,9 @@ agent_run(struct job *j, enum phase phase, uint64_t timeout_us, bool held,
 	struct wbuf w;
 
 	wbuf_init(&w, DEVICE_INPUT_MAX);
-	if (device_input(&ask, &w, secrets, j->text, sizeof(j->text))) {
+	if (j->r.device->driver == DRIVER_RESERVATION ?
+		job_reserve_input(j, ask.action, &w) :
+		device_input(&ask, &w, secrets, j->text, sizeof(j->text))) {
 		what.input = w.data;
 		what.len = w.len;
 		run = phase != PHASE_OFF ? NULL :
@@ -766,6 +768,12 @@ run_done(void *arg, const struct run_result *r)
 		return;
 	}
 	log_output(j, r);
+	if (j->r.device->driver == DRIVER_RESERVATION) {
+		if (!has_exit_code(r, 0) && !(has_exit_code(r, 2) && r->quiet))
+			describe_failure(j, r);
+		job_reserve_done(j, r->timeout || r->signaled ? -1 : r->code);
+		return;
+	}
 	/* The next step may free the run, and r with it. */
 	next_steps[j->phase](j, r);
 }

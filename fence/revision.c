@@ -69,7 +69,9 @@ start_request(const struct asked *a)
 		.timeout_us = a->timeout_us,
 		.fail_time = a->fail_time,
 		.inc = a->inc,
-		.outvoted = a->outvoted };
+		.outvoted = a->outvoted,
+		.unkeyed = a->unkeyed,
+		.conf = conf };
 	ptrdiff_t i;
 
 	r.victim = get_target_node(a->node, a->device);

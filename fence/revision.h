@@ -28,6 +28,7 @@ struct asked {
 	uint64_t timeout_us, fail_time, inc;
 	uint64_t revision; /* 0: not given */
 	bool outvoted;
+	uint32_t unkeyed;
 };
 
 void	 revision_init(struct loop *);

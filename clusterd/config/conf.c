@@ -493,8 +493,15 @@ conf_agent_permits(const struct conf_device *d)
 bool
 conf_agent_reserves(const struct conf_device *d)
 {
-	return strcmp(conf_agent_name(d), "fence_scsi") == 0 ||
+	return d->driver == DRIVER_RESERVATION ||
+	    strcmp(conf_agent_name(d), "fence_scsi") == 0 ||
 	    strcmp(conf_agent_name(d), "fence_mpath") == 0;
+}
+
+bool
+conf_device_runs(const struct conf_device *d)
+{
+	return d->driver == DRIVER_AGENT || d->driver == DRIVER_RESERVATION;
 }
 
 /* Does the word begin with these small letters, whatever its case? */

@@ -56,8 +56,11 @@ struct conf_option {
 };
 
 /* An agent that switches something; the quorum disk, by which a node that still runs
-   ends all that could write; or the watchdog of each machine, which resets it. */
-enum conf_driver { DRIVER_AGENT = 0, DRIVER_DISK, DRIVER_WATCHDOG };
+   ends all that could write; the watchdog of each machine, which resets it; or the
+   reservations of the volumes' disks (conf_reservation.h). */
+enum conf_driver {
+	DRIVER_AGENT = 0, DRIVER_DISK, DRIVER_WATCHDOG, DRIVER_RESERVATION
+};
 
 /* A fence device, ascending by name: one agent with its options, or a driver. */
 struct conf_device {
@@ -296,6 +299,8 @@ bool	 conf_agent_asked(const struct conf_device *);
 bool	 conf_agent_permits(const struct conf_device *);
 /* It fences by reservations of the shared disks, and each node has a key there. */
 bool	 conf_agent_reserves(const struct conf_device *);
+/* The fence process runs a program for it. */
+bool	 conf_device_runs(const struct conf_device *);
 /* True for names whose value is a secret: password, secret_key, apikey, ... */
 bool	 conf_option_secret(const char *name);
 /* A word in which one of these is found, also if it says where a secret lies. */

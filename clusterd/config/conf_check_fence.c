@@ -233,6 +233,8 @@ check_driver(struct check *k, const struct conf_device *d)
 	}
 	if (d->driver == DRIVER_WATCHDOG) {
 		check_watchdog(k, d);
+	} else if (d->driver == DRIVER_RESERVATION) {
+		check_agent_keys(k, d, "reservation");
 	} else if (d->driver == DRIVER_DISK) {
 		check_agent_keys(k, d, "disk");
 		check_disks(k, d);
@@ -473,7 +475,7 @@ check_keys(struct check *k, const struct conf_device *d)
 		   *disks = find_option(d, "devices");
 	unsigned i;
 
-	if (!conf_agent_reserves(d))
+	if (!conf_agent_reserves(d) || d->driver != DRIVER_AGENT)
 		return;
 	if (disks != NULL && has_quorum(k->c, disks)) {
 		begin(k, "W078", "fencing.devices.%s.options.devices", d->name);
@@ -679,6 +681,7 @@ conf_check_fencing(struct check *k)
 		return;
 	}
 	check_interval(k);
+	conf_check_reservation(k);
 	for (i = 0; i < c->ndevices; i++) {
 		check_driver(k, &c->devices[i]);
 		check_secrets(k, &c->devices[i]);

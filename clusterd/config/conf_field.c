@@ -44,7 +44,8 @@ static const char *const providers[] = { "none", "corosync", "heartbeat",
 	"tipc" };
 static const char *const ties[] = { "none", "lowest", "highest" };
 static const char *const qdevices[] = { "none", "disk", "witness" };
-static const char *const drivers[] = { "agent", "disk", "watchdog" };
+static const char *const drivers[] = { "agent", "disk", "watchdog",
+	"reservation" };
 static const char *const sides[] = { "user", "kernel" };
 static const char *const stacks[] = { "none", "corosync" };
 static const char *const loglevels[] = { "info", "debug" };

@@ -76,6 +76,8 @@ ms(uint64_t us)
 
 /* conf_check_fence.c: the section fencing. */
 void	 conf_check_fencing(struct check *);
+/* conf_reservation.c: driver: reservation. */
+void	 conf_check_reservation(struct check *);
 /* conf_provider.c: membership.provider. */
 void	 conf_check_provider(struct check *);
 /* conf_listen.c: the section metrics. */

@@ -16,12 +16,22 @@ find_option(const struct conf_device *d, const char *name)
 	return NULL;
 }
 
+uint32_t
+conf_key_generate(const char *cluster, uint16_t node)
+{
+	uint32_t sum = 0;
+
+	for (const char *c = cluster; *c != '\0'; c++)
+		sum = (sum * 31 + (unsigned char)*c) & 0x7fff;
+	/* No leading zero: agents compare the key as text with the disk's. */
+	return (sum | 0x8000) << 16 | node;
+}
+
 bool
 conf_key_of(const char *cluster, const struct conf_device *d, uint16_t node,
     char key[CONF_KEY_LEN])
 {
 	int t = conf_device_target(d, node);
-	unsigned sum = 0;
 
 	if (t == -1 || find_option(d, "key") != NULL ||
 	    find_option(d, "plug") != NULL || find_option(d, "port") != NULL)
@@ -30,10 +40,8 @@ conf_key_of(const char *cluster, const struct conf_device *d, uint16_t node,
 		(void)strlcpy(key, d->targets[t].port, CONF_KEY_LEN);
 		return true;
 	}
-	for (const char *c = cluster; *c != '\0'; c++)
-		sum = (sum * 31 + (unsigned char)*c) & 0x7fff;
-	/* No leading zero: agents compare the key as text with the disk's. */
-	(void)snprintf(key, CONF_KEY_LEN, "%04x%04x", sum | 0x8000, node);
+	(void)snprintf(key, CONF_KEY_LEN, "%08x",
+	    conf_key_generate(cluster, node));
 	return true;
 }
 
@@ -45,6 +53,14 @@ conf_key_commands(const struct conf *c, const struct conf_device *d,
 	bool scsi = strcmp(conf_agent_name(d), "fence_scsi") == 0, one;
 	char key[CONF_KEY_LEN] = "KEY";
 
+	if (d->driver == DRIVER_RESERVATION) {
+		disks = c->nfs == 1 ? c->fs[0].device : "DISK";
+		(void)snprintf(text, size,
+		    "clusterd-reserve register %s %u %s; and when no node lacks "
+		    "its key any more, on one: clusterd-reserve reserve %s %u %s",
+		    c->cluster, node, disks, c->cluster, node, disks);
+		return;
+	}
 	(void)conf_key_of(c->cluster, d, node, key);
 	one = disks != NULL && disks[0] != '\0' && strchr(disks, ',') == NULL;
 	(void)snprintf(text, size,

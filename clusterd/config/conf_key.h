@@ -12,6 +12,8 @@
 
 #define CONF_KEY_LEN (CONF_NAME_MAX + 1)
 
+/* A generated key: 16 bits for the cluster, then the node id. */
+uint32_t conf_key_generate(const char *cluster, uint16_t node);
 /*
  * Returns the node's unique key: the target's port if set, else a value made
  * from the cluster name and node id, as the agents do under corosync.  False if

@@ -5,6 +5,7 @@
 
 #include <sodium.h>
 
+#include "conf_reservation.h"
 #include "conf_same.h"
 
 #define BYTES_MAX ((size_t)16 * 1024 * 1024) /* above any configuration */
@@ -62,6 +63,17 @@ same_device(const struct conf_device *a, const struct conf_device *b)
 }
 
 static void
+encode_volumes(const struct conf *c, struct wbuf *w)
+{
+	for (unsigned i = 0; i < c->nfs; i++) {
+		wbuf_str(w, c->fs[i].name);
+		wbuf_str(w, c->fs[i].device);
+	}
+	for (unsigned i = 0; i < c->nnodes; i++)
+		wbuf_u32(w, conf_volumes_of(c, c->nodes[i].id));
+}
+
+static void
 encode_fencing(const struct conf *c, bool secrets, struct wbuf *w)
 {
 	const struct conf_node *n;
@@ -83,6 +95,8 @@ encode_fencing(const struct conf *c, bool secrets, struct wbuf *w)
 	for (f = conf_fields; f->name != NULL; f++)
 		if (f->form == FORM_FENCING)
 			encode_row(f, c, secrets, w);
+	if (conf_reservation(c) != NULL)
+		encode_volumes(c, w);
 	ASSERT(!w->err);
 }
 

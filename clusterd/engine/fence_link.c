@@ -75,6 +75,7 @@ fence_link_start(struct fence_link *l, const struct action *act, bool late)
 	wbuf_u64(&w, act->life);
 	wbuf_u64(&w, l->revision);
 	wbuf_u8(&w, act->outvoted);
+	wbuf_u32(&w, act->unkeyed);
 	if (ipc_send(l->ipc, M_FENCE_START, 0, w.data, w.len, -1) != 0)
 		fence_pending_fail(p, absent);
 	wbuf_free(&w);

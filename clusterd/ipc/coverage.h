@@ -18,6 +18,9 @@ enum coverage_verdict {
 	COVERAGE_GAP		/* a storage level lacks a disk of the volume */
 };
 
+/* The cause of every gap with driver: reservation. */
+#define COVERAGE_UNLISTED "filesystems has no entry with its name and its disk"
+
 struct coverage {
 	uint32_t pid;		/* of the mount; 0: the volume is not mounted */
 	uint8_t	 verdict;

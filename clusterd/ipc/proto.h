@@ -127,7 +127,8 @@ enum msg_type {
 				   heard last, s since 1970; u64 incarnation of
 				   the node, 0: any; these two may be left out;
 				   u64 fencing_revision(), 0 or nothing:
-				   whichever; u8 outvoted, or nothing */
+				   whichever; u8 outvoted, or nothing; u32 volumes
+				   without our key yet, or nothing */
 	M_FENCE_CANCEL,		/* u32 req */
 	M_FENCE_DONE,		/* u32 req; u8 ok; u8 enum fence_proof; str text */
 	M_FENCE_ASK,		/* - : are you there? */
@@ -140,7 +141,8 @@ enum msg_type {
 	M_FENCE_IDLE = 220,	/* - : the engine has ended, and so does what it
 				   wanted; the same back when no agent is left */
 	M_FENCE_RESUME,		/* - : see revision_resume() */
-	M_FENCE_STATEDIR,	/* str: the directory for facts_load() */
+	M_FENCE_STATEDIR,	/* str: the directory for facts_load(); u16 this
+				   node, or nothing */
 
 	/* parent <-> the process of the state (state_writer.c) */
 	M_NEXT_LIFE = 250,	/* u64 others have met this incarnation; fd: to its

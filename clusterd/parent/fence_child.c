@@ -107,6 +107,7 @@ send_statedir(struct fence_child *f)
 
 	wbuf_init(&w, PATH_MAX + 8);
 	wbuf_str(&w, f->set->statedir);
+	wbuf_u16(&w, f->set->self);
 	supervise_send_buf(&f->proc, M_FENCE_STATEDIR, &w, -1);
 }
 

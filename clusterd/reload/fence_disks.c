@@ -9,15 +9,23 @@
  * fence_disks.1  A gap needs proof: a disk of the volume was found, and so were
  *     all disks of the level.  A disk whose WWID cannot be read may be another
  *     path to any disk.
+ * fence_disks.2  driver: reservation lists the volumes themselves, so a mount
+ *     has a gap unless it has its entry's device.  A tag needs no search: only
+ *     one disk has its lock table (disk.3 of clusterd-reserve).
  */
 
 #include <stdio.h>
 
 #include "base/log.h"
+#include "config/conf_reservation.h"
 #include "config/conf_same.h"
 #include "config/conf_storage.h"
 #include "host/volume_id.h"
+#include "process/proc.h"
+#include "process/run.h"
 #include "fence_disks.h"
+
+#define PROBE_US UINT64_C(10000000)
 
 struct fence_disks {
 	const struct conf *conf;
@@ -103,6 +111,30 @@ judge_level(const struct fence_disks *f, const struct conf_level *level,
 	}
 }
 
+/* fence_disks.2 */
+static void
+judge_entry(const struct conf_fs *fs, dev_t dev, struct coverage *c)
+{
+	char path[PATH_MAX];
+
+	if (fs != NULL && !volume_is_tag(fs->device)) {
+		strlcpy(path, fs->device, sizeof(path));
+		volume_use_map(path);
+		/* An entry that is not mounted may name a path of a map. */
+		if (c->pid != 0 && disk_stack_device(path) != dev)
+			fs = NULL;
+	}
+	if (dev == 0) {
+		c->verdict = COVERAGE_UNKNOWN;
+		strlcpy(c->cause, "it is not on a block device",
+		    sizeof(c->cause));
+	} else if (fs == NULL) {
+		c->verdict = COVERAGE_GAP;
+		c->nodes = UINT64_MAX;
+		strlcpy(c->cause, COVERAGE_UNLISTED, sizeof(c->cause));
+	}
+}
+
 void
 fence_disks_judge(const struct fence_disks *f, dev_t dev, struct coverage *c)
 {
@@ -112,6 +144,10 @@ fence_disks_judge(const struct fence_disks *f, dev_t dev, struct coverage *c)
 	c->verdict = COVERAGE_FULL;
 	c->nodes = 0;
 	c->cause[0] = '\0';
+	if (conf_reservation(f->conf) != NULL) {
+		judge_entry(fs, dev, c);
+		return;
+	}
 	(void)disk_stack_add(&volume, dev);
 	for (unsigned i = 0; i < f->conf->nnodes; i++) {
 		const struct conf_node *n = &f->conf->nodes[i];
@@ -197,15 +233,73 @@ opens_gap(const struct fence_disks *old, const struct fence_disks *now,
 	return (c->nodes & ~before.nodes) != 0;
 }
 
+struct probe {
+	struct loop *loop;
+	struct run_result result;
+};
+
+static void
+end_probe(void *arg, const struct run_result *r)
+{
+	struct probe *p = arg;
+
+	p->result = *r;
+	loop_stop(p->loop);
+}
+
+/* One disk that the driver cannot reserve would fail every fence. */
+static bool
+fails_probe(const struct conf *old, const struct conf *now, uint16_t self,
+    char *why, size_t size)
+{
+	const struct reserve_request r = { .action = "probe",
+		.self = self,
+		.target = self,
+		.disks = conf_volumes_of(now, self) &
+		    ~conf_volumes_kept(now, old, conf_volumes_of(old, self)) };
+	struct probe p = { .result.signaled = true };
+	char path[PATH_MAX];
+	const char *argv[] = { path, NULL };
+	struct run *run = NULL;
+	struct wbuf w;
+
+	if (r.disks == 0)
+		return false;
+	wbuf_init(&w, sizeof(*now));
+	conf_reservation_put(now, &r, &w);
+	if (proc_beside(RESERVE_PROGRAM, path) &&
+	    (p.loop = loop_new()) != NULL) {
+		run = run_new(p.loop, argv, w.data, w.len, PROBE_US, end_probe,
+		    &p);
+		if (run != NULL)
+			loop_run(p.loop, NULL, NULL);
+		run_free(run);
+		loop_free(p.loop);
+	}
+	wbuf_free(&w);
+	if (!p.result.timeout && !p.result.signaled && p.result.code == 0)
+		return false;
+	strlcpy(why,
+	    p.result.last[0] != '\0' ?
+		p.result.last :
+		"an added disk does not answer: try " RESERVE_PROGRAM " probe",
+	    size);
+	return true;
+}
+
 bool
 fence_disks_refuse(const struct conf *old, const struct conf *now,
     uint16_t self, char *why, size_t size)
 {
-	struct fence_disks *before = fence_disks_new(old);
-	struct fence_disks *after = fence_disks_new(now);
+	struct fence_disks *before, *after;
 	struct coverage c = { .pid = 0 };
 	bool refused = false;
 
+	if (conf_reservation(now) != NULL)
+		return conf_reservation(old) != NULL &&
+		    fails_probe(old, now, self, why, size);
+	before = fence_disks_new(old);
+	after = fence_disks_new(now);
 	for (unsigned i = 0; after != NULL && !refused && i < now->nfs; i++)
 		refused = conf_fs_on_node(&now->fs[i], self) &&
 		    may_change(old, now, &now->fs[i]) &&

@@ -36,6 +36,7 @@ BEGIN {
 	order("clusterd", "corosync", base config)
 	order("clusterd", "metrics", base lib "shell/ui shell/health")
 	order("fence", ".", base config)
+	order("fence", "reserve", base config)
 	order("libgfs", "env format lm common glock journal inode ops volume " \
 	    "tools check fuse cmd", base lib)
 	order("shell", "ui health import cmd .", base config lib)

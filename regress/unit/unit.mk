@@ -4,6 +4,7 @@ $(call archive,regress/unit/kdlm.a,$(call sources,clusterd/kdlm,kdlm.c main.c))
 $(call archive,regress/unit/libdlm.a,$(LIBDLM_SRCS) clusterd/libdlm/threads.c)
 
 SRCS_engine_test := clusterd/engine/heap.c
+SRCS_reserve_test := fence/reserve/keys.c fence/reserve/pr.c
 SRCS_memory_test := clusterd/engine/heap.c
 SRCS_engine_link_test := clusterd/corosync/engine_link.c
 LDFLAGS_conf_prepare_test := -Xlinker --wrap=procfs_find_volume
@@ -13,6 +14,7 @@ LDFLAGS_transport_test := $(if $(findstring WITHOUT_TIPC,$(CPPFLAGS)),,\
 LDFLAGS_diskfence_ack_test := -Xlinker --wrap=machine_identity
 LDFLAGS_fence_job_test := -Xlinker --wrap=clock_boot_us
 LDFLAGS_fence_judge_test := -Xlinker --wrap=log_info
+LDFLAGS_reserve_test := -Xlinker --wrap=ioctl -Xlinker --wrap=sleep
 LDFLAGS_provider_tie_test := -Xlinker --wrap=conf_commit_picked
 LDFLAGS_gateway_test := $(GATEWAY_LIBS) $(TEST_LIBS)
 

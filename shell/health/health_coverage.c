@@ -3,6 +3,7 @@
 
 /* Health checks of volumes whose disks a storage fence may not cover. */
 
+#include "ipc/coverage.h"
 #include "health_check.h"
 
 static void
@@ -13,7 +14,10 @@ report_volumes(struct health *h, const char *kind, const char *fact,
 	unsigned i = 0;
 
 	while (next_fault(h, kind, &i, &r))
-		health_report(h, str(&r, "fs"), num(&r, "since_us"), next,
+		health_report(h, str(&r, "fs"), num(&r, "since_us"),
+		    strcmp(str(&r, "cause"), COVERAGE_UNLISTED) == 0 ?
+			"unmount the volume, add it to filesystems, and reload" :
+			next,
 		    "a storage fence %s volume %s: %s", fact, str(&r, "fs"),
 		    str(&r, "cause"));
 }

@@ -425,7 +425,9 @@ static const struct condition table[] = {
 	    "has rejoined.",
 	    { "The option \"devices\" of fence_scsi or fence_mpath lacks the "
 	      "disk.",
-		"A logical volume or an array was extended to another disk." },
+		"A logical volume or an array was extended to another disk.",
+		"With driver: reservation, the volume is not in "
+		"\"filesystems\"." },
 	    { "Stop clusterd on all nodes, add the disk to \"devices\", and "
 	      "start them.",
 		"If the volume waits now, switch the lost node off, and type "

@@ -228,6 +228,7 @@ struct action {
 	uint64_t		 fail_time;	/* it was heard last, s since 1970; 0:
 						   never here */
 	bool			 outvoted;	/* the victim has no quorum */
+	uint32_t		 unkeyed;	/* as in NOTE_KEYS_DUE */
 	struct share		*rest;		/* of data; NULL: that was all */
 	size_t			 len;
 	uint8_t			 data[];

@@ -115,6 +115,9 @@ enum note_type {
 	NOTE_UNFENCED,
 	/* unfence -> lspace: whether a lost node may have removed our key. */
 	NOTE_KEY_DOUBTED,
+	/* unfence -> fencing, lspace: the volumes on whose disks we have yet to
+	   register (config/conf_reservation.h). */
+	NOTE_KEYS_DUE,
 	/* member -> lspace: this node is a member, and not on probation. */
 	NOTE_ADMITTED,
 	/* fencing -> history (data = struct fence_record): a fence is over. */
@@ -312,6 +315,7 @@ struct note {
 		struct { enum evidence evidence; }	 fenced;
 		struct note_fence_runs			 fence_runs;
 		bool					 key_doubted;
+		uint32_t				 unkeyed;
 		const struct ls_event			*ls;
 		struct note_ls_stage			 ls_stage;
 		struct note_ls_bound			 ls_bound;

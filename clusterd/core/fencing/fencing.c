@@ -862,6 +862,9 @@ fencing_note(struct fencing *f, const struct note *note, struct bus *bus)
 	case NOTE_UNFENCED:
 		f->unfenced = true;
 		break;
+	case NOTE_KEYS_DUE:
+		f->unkeyed = note->unkeyed;
+		break;
 	case NOTE_SYNCED:
 		/* One that is delivered as its view ends is too late. */
 		f->synced = f->primary && !f->wedged &&

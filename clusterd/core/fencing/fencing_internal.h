@@ -211,6 +211,7 @@ struct fencing {
 	bool			 torn;	/* and came into one that can, with locks */
 	bool			 unfenced;	/* NOTE_UNFENCED has come, */
 	bool			 keyed;		/* and then our own FM_LIVES */
+	uint32_t		 unkeyed;	/* NOTE_KEYS_DUE */
 	uint64_t		 keyed_in;	/* view in which we last sent it */
 	unsigned		 nwaiters;
 	struct fence_waiter	 waiters[FENCING_WAITERS];

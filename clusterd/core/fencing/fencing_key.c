@@ -10,6 +10,9 @@
  *     FM_LIVES about itself, which the other members hold and then ignore.
  * fencing_key.2  The rule does not apply where an operator has vouched that the
  *     victim is off, or has requested the fence.
+ * fencing_key.3  In a view that forks, driver: reservation fences only after
+ *     the last registration of this node.  A retry of that could restore a key
+ *     that the victim's next incarnation has removed, and both would write.
  *
  * clusterd-protocol(7), section 8.2.
  */
@@ -51,6 +54,17 @@ key_received(struct fencing *f, uint16_t node, uint64_t inc)
 	f->keyed |= f->synced && node == f->self && inc == f->inc;
 }
 
+/* fencing_key.3 */
+static bool
+may_register(const struct fencing *f, const struct conf_level *l)
+{
+	for (unsigned i = 0; i < l->ndevices; i++)
+		if (f->conf->devices[l->devices[i]].driver ==
+		    DRIVER_RESERVATION)
+			return !f->unfenced || f->unkeyed != 0;
+	return false;
+}
+
 bool
 key_is_late(const struct fencing *f, struct victim *v)
 {
@@ -58,6 +72,12 @@ key_is_late(const struct fencing *f, struct victim *v)
 	    &fencing_conf(f, v)->levels[fencing_level(f, v)];
 	const struct conf_device *d;
 
+	if (view_forks(&f->view) && may_register(f, l)) {
+		strlcpy(v->run.text,
+		    "this node has not registered its key on all disks yet",
+		    sizeof(v->run.text));
+		return true;
+	}
 	if (v->had_key || v->requested || !view_forks(&f->view) ||
 	    f->view.tally.rule == VOTE_OVERRIDE) /* fencing_key.2 */
 		return false;

@@ -53,7 +53,7 @@ successor_start_attempt(const struct fencing *f, struct victim *v,
 	l = &fencing_conf(f, v)->levels[fencing_level(f, v)];
 	for (unsigned i = 0; i < l->ndevices; i++) {
 		d = &f->conf->devices[l->devices[i]];
-		if (d->driver == DRIVER_AGENT) /* fencing_successor.2 */
+		if (conf_device_runs(d)) /* fencing_successor.2 */
 			until = MAX(until, bus->now + d->timeout_us);
 		if (d->driver != DRIVER_WATCHDOG)
 			result_by = MAX(result_by,

@@ -36,13 +36,17 @@
  *            changed what our mounts have cached.  So when that node is fenced,
  *            confirmed or back, we check our key before any volume resumes
  *            here.  Without the key this incarnation ends.
+ * unfence.7  With driver: reservation, a reload may give this node a volume.
+ *            We then register on that disk alone, also after DONE.  Until then
+ *            no mount joins its lockspace (lspace_cover.6), so a fence that
+ *            this registration undoes had nothing to recover there.
  *
  * clusterd-protocol(7), section 8.2.
  */
 
 #include <stdio.h>
 
-#include "config/conf.h"
+#include "config/conf_reservation.h"
 #include "core/view/member.h"
 #include "unfence.h"
 
@@ -63,6 +67,8 @@ struct unfence {
 	unsigned device;  /* the next device; ndevices: DONE */
 	bool doubted;	  /* unfence.6 */
 	unsigned recheck; /* the next device on which to check our key */
+	uint32_t unkeyed; /* the volumes that are still to be registered */
+	bool adding;	  /* the last request was for unfence.7 */
 	uint32_t req;	  /* the running request; 0: none */
 	uint32_t last;
 	unsigned failed; /* times in a row */
@@ -79,7 +85,7 @@ skip_to_needed(struct unfence *u)
 	const struct conf *c = u->conf;
 
 	while (u->device < c->ndevices &&
-	    (c->fence_manual || c->devices[u->device].driver != DRIVER_AGENT ||
+	    (c->fence_manual || !conf_device_runs(&c->devices[u->device]) ||
 		conf_agent_permits(&c->devices[u->device]) ||
 		conf_device_target(&c->devices[u->device], u->self) == -1))
 		u->device++;
@@ -99,6 +105,7 @@ unfence_new(const struct conf *conf, uint16_t self,
 	u->used = used;
 	u->fence_pending = fence_pending;
 	u->arg = arg;
+	u->unkeyed = conf_volumes_of(conf, self);
 	skip_to_needed(u);
 	return u;
 }
@@ -122,11 +129,28 @@ rechecks(const struct unfence *u)
 	return u->doubted && unfence_done(u);
 }
 
+/* unfence.7.  The check of our keys goes first, unless it waits for a fence. */
+static bool
+adds_disks(const struct unfence *u)
+{
+	return u->unkeyed != 0 && unfence_done(u) &&
+	    (!u->doubted || u->fence_pending(u->arg, 0));
+}
+
+static void
+set_unkeyed(struct unfence *u, uint32_t volumes, struct bus *bus)
+{
+	u->unkeyed = volumes;
+	bus_note(bus, NOTE_KEYS_DUE, NULL, 0)->unkeyed = volumes;
+}
+
 static bool
 is_due(const struct unfence *u)
 {
 	if (!u->in || u->req != 0)
 		return false;
+	if (adds_disks(u))
+		return !u->fence_pending(u->arg, u->self);
 	if (rechecks(u))
 		return !u->fence_pending(u->arg, 0);
 	return !unfence_done(u) && !u->fence_pending(u->arg, u->self);
@@ -135,6 +159,8 @@ is_due(const struct unfence *u)
 static unsigned
 get_device(const struct unfence *u)
 {
+	if (u->adding)
+		return (unsigned)(conf_reservation(u->conf) - u->conf->devices);
 	return rechecks(u) ? u->recheck : u->device;
 }
 
@@ -173,7 +199,9 @@ has_lost_rival(const struct view *v)
 bool
 unfence_has(const struct unfence *u, unsigned device)
 {
-	return device < u->device;
+	return device < u->device &&
+	    (u->unkeyed == 0 ||
+		u->conf->devices[device].driver != DRIVER_RESERVATION);
 }
 
 /* The next member that the reservation would cut off if keyless, or NULL. */
@@ -204,13 +232,18 @@ run_next(struct unfence *u, struct bus *bus)
 	/* A key that is registered after the rival's fence is safe from it. */
 	if (u->last == 0 && !u->fence_pending(u->arg, 0))
 		doubt_keys(u, u->conf->ndevices, bus);
-	m = rechecks(u) ? view_find(&u->view, u->self) : next_user(u);
+	u->adding = adds_disks(u);
+	if (u->adding)
+		m = NULL;
+	else
+		m = rechecks(u) ? view_find(&u->view, u->self) : next_user(u);
 	u->checks_key = m != NULL;
 	act = actions_add(bus->out,
 	    u->checks_key ? ACT_FENCE_TEST : ACT_UNFENCE, NULL, 0);
 	/* Fences use lower numbers, tests higher ones. */
 	u->req = act->req = ++u->last | UNFENCE_REQ;
 	act->node = u->checks_key ? m->node : u->self;
+	act->unkeyed = act->node == u->self ? u->unkeyed : 0;
 	act->life = u->checks_key ? m->inc : 0;
 	act->device = (uint16_t)get_device(u);
 	act->code = u->checks_key ? FENCE_TEST : FENCE_UNFENCE;
@@ -234,7 +267,8 @@ unfence_note(struct unfence *u, const struct note *n, struct bus *bus)
 	else if (n->type == NOTE_FENCED) {
 		/* Only a node with a key can have removed the rival's. */
 		if (rechecks(u) && is_due(u) && u->view.n == 1 &&
-		    u->conf->ndevices == 1 && n->fenced.evidence == EVID_FABRIC)
+		    !adds_disks(u) && u->conf->ndevices == 1 &&
+		    n->fenced.evidence == EVID_FABRIC)
 			doubt_keys(u, u->conf->ndevices, bus);
 		run_next(u, bus);
 	} else if (n->type == NOTE_SYNCED && u->view.primary &&
@@ -261,6 +295,13 @@ try_later(struct unfence *u, const char *text, struct bus *bus)
 	u->at = bus->now + pause;
 	(void)snprintf(u->why, sizeof(u->why), "%s",
 	    text[0] != '\0' ? text : "its agent failed");
+	if (u->adding) {
+		bus_event(bus, EVK_FENCE, EVL_WARN,
+		    "fence: this node cannot mount an added volume, because its "
+		    "key is not registered: %s; next attempt in %u s",
+		    u->why, (unsigned)(pause / 1000000));
+		return;
+	}
 	if (rechecks(u)) {
 		bus_event(bus, EVK_FENCE, EVL_WARN,
 		    "fence: volumes wait, because device %s cannot tell whether "
@@ -335,7 +376,7 @@ unfence_finished(struct unfence *u, uint32_t req, bool ok,
 	if (req == 0 || req != u->req)
 		return;
 	u->req = 0;
-	d = &u->conf->devices[u->device];
+	d = &u->conf->devices[u->adding ? get_device(u) : u->device];
 	if (ok && proof == FENCE_FABRIC && !conf_agent_reserves(d))
 		strlcpy(u->storage_agent, d->agent, sizeof(u->storage_agent));
 	if (!ok && is_unfence_needed(d, proof)) {
@@ -349,6 +390,10 @@ unfence_finished(struct unfence *u, uint32_t req, bool ok,
 		    d->name);
 	u->why[0] = '\0';
 	u->failed = 0;
+	if (d->driver == DRIVER_RESERVATION)
+		set_unkeyed(u, 0, bus);
+	if (u->adding)
+		return;
 	u->device++;
 	u->member = 0;
 	skip_to_needed(u);
@@ -384,6 +429,12 @@ unfence_revised(struct unfence *u, const struct conf *old, struct bus *bus)
 	u->failed = 0;
 	u->why[0] = '\0';
 	u->at = bus->now;
+	if (conf_reservation(c) != NULL)
+		set_unkeyed(u,
+		    conf_volumes_of(c, u->self) &
+			~conf_volumes_kept(c, old,
+			    conf_volumes_of(old, u->self) & ~u->unkeyed),
+		    bus);
 	if (u->doubted)
 		doubt_keys(u, 0, bus);
 	if (next != NULL && unfence_done(u))
@@ -405,7 +456,7 @@ unfence_deadline(const struct unfence *u)
 bool
 unfence_is_storage(const struct unfence *u, const struct conf_device *d)
 {
-	return d->driver == DRIVER_AGENT &&
+	return conf_device_runs(d) &&
 	    (conf_agent_reserves(d) || strcmp(d->agent, u->storage_agent) == 0);
 }
 

@@ -25,7 +25,7 @@ struct unfence *unfence_new(const struct conf *, uint16_t self,
     bool (*fence_pending)(const void *, uint16_t), const void *arg);
 void	 unfence_free(struct unfence *);
 /* NOTE_VIEW, NOTE_WEDGE, NOTE_SYNCED, NOTE_FENCED; posts NOTE_UNFENCED once,
-   and NOTE_KEY_DOUBTED. */
+   NOTE_KEY_DOUBTED and NOTE_KEYS_DUE. */
 void	 unfence_note(struct unfence *, const struct note *, struct bus *);
 /* EV_UNFENCED */
 void	 unfence_finished(struct unfence *, uint32_t req, bool ok,

@@ -824,6 +824,10 @@ dispatch(struct lspace *l, const struct note *n, struct bus *b)
 	case NOTE_KEY_DOUBTED:
 		on_key_doubted(l, n->key_doubted, b);
 		break;
+	case NOTE_KEYS_DUE:
+		l->unkeyed = n->unkeyed;
+		lspace_clients_mounts(l, b);
+		break;
 	case NOTE_LS_BOUND:
 		on_bound(l, n, b);
 		break;

@@ -256,6 +256,8 @@ may_join(const struct lspace *l, const struct attach *a)
 
 	if (space_defers_join(l, sp, l->self, l->inc))
 		return false;
+	if (cover_awaits_key(l, a->name))
+		return false;
 	if (l->barred || a->pid == 0)
 		return !l->barred;
 	TAILQ_FOREACH(other, &l->attached, entry)

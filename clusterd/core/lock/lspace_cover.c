@@ -17,11 +17,16 @@
  *     So a member that sees a gap in a lost node's levels orders LO_EXPOSED
  *     for that loss.  The executor does so before it claims the fence.
  *     Without FEATURE_0_3, the executor lets the whole storage fence fail.
+ * lspace_cover.6  driver: reservation covers only the volumes that the file
+ *     gives to the node, once the node has registered there.  The parent may
+ *     take a reload earlier or later, so the core checks that too.
  *
  * clusterd-protocol(7), section 8.3.
  */
 
+#include "config/conf_reservation.h"
 #include "config/conf_storage.h"
+#include "ipc/proto.h"
 #include "lspace_int.h"
 
 static const struct ls_cover *
@@ -34,6 +39,32 @@ find_cover(const struct lspace *l, uint32_t pid, const char *name)
 	return NULL;
 }
 
+bool
+cover_awaits_key(const struct lspace *l, const char *name)
+{
+	if (strncmp(name, KERNEL_SPACE, strlen(KERNEL_SPACE)) == 0)
+		name += strlen(KERNEL_SPACE);
+	return l->unkeyed != 0 &&
+	    (l->unkeyed & conf_volume_bit(l->conf, name)) != 0;
+}
+
+/* lspace_cover.6 */
+static bool
+is_unlisted(const struct lspace *l, const char *name, uint16_t node)
+{
+	return conf_reservation(l->conf) != NULL &&
+	    (conf_volumes_of(l->conf, node) & conf_volume_bit(l->conf, name)) ==
+	    0;
+}
+
+/* The lost mount of a volume that a reload has just taken from its node. */
+static bool
+is_unlisted_loss(const struct lspace *l, const struct space *sp, unsigned i)
+{
+	return sp->lost[i].mount && !sp->lost[i].fenced &&
+	    is_unlisted(l, sp->name, sp->lost[i].who.node);
+}
+
 static bool
 is_exposed(const struct lspace *l, const struct attach *a)
 {
@@ -42,12 +73,14 @@ is_exposed(const struct lspace *l, const struct attach *a)
 
 	for (unsigned i = 0; i < l->nsuspects; i++)
 		nodes |= coverage_bit(l->suspects[i].node); /* lspace_cover.3 */
+	if (is_unlisted(l, a->name, l->self) || cover_awaits_key(l, a->name))
+		return true;
 	if (c != NULL)
 		return (c->is.nodes & nodes) != 0;
 	for (unsigned i = 0; i < l->conf->ndevices; i++)
 		if (conf_storage_disks(&l->conf->devices[i]) != NULL)
 			return true; /* lspace_cover.1 */
-	return false;
+	return conf_reservation(l->conf) != NULL;
 }
 
 static void
@@ -99,7 +132,12 @@ void
 lspace_clients_mounts(struct lspace *l, struct bus *b)
 {
 	const struct attach *a;
+	const struct space *sp;
 
+	TAILQ_FOREACH(sp, &l->spaces, entry)
+		for (unsigned i = 0; i < sp->nlost; i++)
+			if (is_unlisted_loss(l, sp, i))
+				order_exposed(l, sp, &sp->lost[i].who, b);
 	TAILQ_FOREACH(a, &l->attached, entry)
 		announce_mount(l, a, b);
 	for (unsigned i = 0; i < l->ncovers; i++)
@@ -205,10 +243,17 @@ lspace_get_uncovered(const struct lspace *l, size_t i)
 const char *
 lspace_find_missed(const struct lspace *l, uint16_t node)
 {
+	const struct space *sp;
+
+	TAILQ_FOREACH(sp, &l->spaces, entry)
+		for (unsigned i = 0; i < sp->nlost; i++)
+			if (sp->lost[i].who.node == node &&
+			    is_unlisted_loss(l, sp, i))
+				return sp->name;
 	for (unsigned k = 0; k < l->ncovers; k++) {
 		const struct coverage *c = &l->covers[k].is;
-		const struct space *sp = space_named(l, c->fs);
 
+		sp = space_named(l, c->fs);
 		if (sp == NULL || (c->nodes & coverage_bit(node)) == 0)
 			continue;
 		for (unsigned i = 0; i < sp->nlost; i++)

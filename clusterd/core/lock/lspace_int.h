@@ -138,6 +138,7 @@ struct lspace {
 	/* Ours. */
 	bool		 barred;	/* U7 */
 	bool		 key_doubted;	/* NOTE_KEY_DOUBTED */
+	uint32_t	 unkeyed;	/* NOTE_KEYS_DUE */
 	bool		 stopping;	/* after lspace_release_all() */
 	uint32_t	 last_placeholder;
 	unsigned	 nattached;
@@ -226,6 +227,8 @@ void	 lspace_clients_done(struct lspace *, struct space *, struct bus *);
 /* lspace_cover.c */
 /* Tells the others which lockspaces this node is in for a mount (U6, U10). */
 void	 lspace_clients_mounts(struct lspace *, struct bus *);
+/* Is this the lockspace of a volume whose disk does not have our key yet? */
+bool	 cover_awaits_key(const struct lspace *, const char *name);
 /* LO_MOUNT and LO_EXPOSED */
 void	 cover_ordered(struct lspace *, const struct note *,
 	    const struct ls_order *, struct bus *);

@@ -166,7 +166,7 @@ check_nodes(const struct conf *old, const struct conf *now,
 static bool
 is_bound(const struct conf_device *d, const struct paths *p)
 {
-	return d->driver == DRIVER_AGENT ? conf_agent_reserves(d) : p->older;
+	return conf_device_runs(d) ? conf_agent_reserves(d) : p->older;
 }
 
 static const struct conf_device *
@@ -375,5 +375,6 @@ node_conf_applicable(const struct node *n, const struct conf *now, char *why,
 	    !ends_half(n, now, why, size) &&
 	    !node_conf_reuses(n, now, why, size) &&
 	    !node_fence_readdresses(n, now, why, size) &&
+	    !node_fence_moves_disks(n, now, why, size) &&
 	    node_conf_reachable(n, now, why, size);
 }

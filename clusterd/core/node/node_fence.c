@@ -8,6 +8,7 @@
 
 #include <stdio.h>
 
+#include "config/conf_reservation.h"
 #include "core/common/names.h"
 #include "node_internal.h"
 
@@ -315,6 +316,75 @@ node_fence_readdresses(const struct node *n, const struct conf *now, char *why,
 		return true;
 	}
 	return false;
+}
+
+static bool
+awaits_fence(const struct node *n, uint16_t node)
+{
+	struct fencing_info fi;
+
+	for (unsigned i = 0; fencing_info(n->fencing, i, &fi); i++)
+		if (fi.node == node && (fi.state != FS_DONE || fi.cut))
+			return true;
+	return false;
+}
+
+/* The first registration would cut off the mounts by hand of a new volume. */
+static bool
+adds_mounted_volume(const struct node *n, const struct conf *now, char *why,
+    size_t size)
+{
+	struct ls_info ls;
+
+	for (unsigned i = 0; lspace_info(n->lspace, i, &ls); i++) {
+		if (conf_fs_byname(now, ls.name) == NULL ||
+		    conf_fs_byname(n->conf, ls.name) != NULL)
+			continue;
+		snprintf(why, size,
+		    "%s is in use, and its reservation would cut off a mount: "
+		    "first unmount it on all nodes",
+		    ls.name);
+		return true;
+	}
+	return false;
+}
+
+/*
+ * A victim keeps the disks that it had at its loss.  And two names may lead to
+ * one disk, where a node must not register again beside its mount (unfence.5).
+ */
+bool
+node_fence_moves_disks(const struct node *n, const struct conf *now, char *why,
+    size_t size)
+{
+	const struct conf *old = n->conf;
+
+	if (conf_reservation(old) == NULL || conf_reservation(now) == NULL)
+		return false;
+	for (const struct conf_node *cn = old->nodes;
+	     cn < old->nodes + old->nnodes; cn++) {
+		uint32_t had = conf_volumes_of(old, cn->id);
+		uint32_t has = conf_volumes_of(now, cn->id);
+		bool gains = (has & ~conf_volumes_kept(now, old, had)) != 0;
+		bool loses = (had & ~conf_volumes_kept(old, now, has)) != 0;
+
+		if (conf_node(now, cn->id) == NULL || (!gains && !loses))
+			continue;
+		if (awaits_fence(n, cn->id))
+			snprintf(why, size,
+			    "%s awaits its fence, so its volumes cannot change: "
+			    "switch it off, then type: fence confirm %s",
+			    cn->name, cn->name);
+		else if (gains && loses)
+			snprintf(why, size,
+			    "%s would lose a reserved disk and get one: remove "
+			    "the volume with one reload, and add it with another",
+			    cn->name);
+		else
+			continue;
+		return true;
+	}
+	return adds_mounted_volume(n, now, why, size);
 }
 
 void

@@ -135,6 +135,9 @@ void	 node_fence_keep_links(struct node *);
 /* Does the file give such a node only other addresses?  Then why. */
 bool	 node_fence_readdresses(const struct node *, const struct conf *,
 	    char *why, size_t size);
+/* Does the file change a node's reserved disks unsafely?  Then why. */
+bool	 node_fence_moves_disks(const struct node *, const struct conf *,
+	    char *why, size_t size);
 /* node_timers.c: after such a change; all members of the view go by it; then. */
 void	 node_timers_both(struct node *, const struct conf *old);
 void	 node_timers_all(struct node *);

@@ -461,7 +461,7 @@ handle_lspace(struct node *n, const struct note *note)
 		member_note(n->member, note, &n->bus);
 		unfence_note(n->unfence, note, &n->bus);
 	}
-	if (note->type == NOTE_UNFENCED)
+	if (note->type == NOTE_UNFENCED || note->type == NOTE_KEYS_DUE)
 		fencing_note(n->fencing, note, &n->bus);
 	/* Joins wait for both notes (U7 of lspace.c). */
 	if ((note->type == NOTE_UNFENCED || note->type == NOTE_ADMITTED) &&
@@ -492,6 +492,15 @@ handle_event(struct node *n, const struct note *note)
 {
 	report_event(n, note->event.kind, note->event.level,
 	    (const char *)note->data);
+}
+
+static void
+handle_storage(struct node *n, const struct note *note)
+{
+	if (note->type == NOTE_STORE)
+		node_store(n);
+	else
+		device_request(n, note);
 }
 
 /* The routing table. */
@@ -565,6 +574,7 @@ route_note(struct node *n, const struct note *note)
 	case NOTE_ADMITTED:
 	case NOTE_FENCED:
 	case NOTE_KEY_DOUBTED:
+	case NOTE_KEYS_DUE:
 	case NOTE_LS_STAGE:
 	case NOTE_LS_BOUND:
 	case NOTE_MOUNT_ENDED:
@@ -580,10 +590,8 @@ route_note(struct node *n, const struct note *note)
 		handle_client_gone(n, note);
 		break;
 	case NOTE_STORE:
-		node_store(n);
-		break;
 	case NOTE_QDEVICE:
-		device_request(n, note);
+		handle_storage(n, note);
 		break;
 	case NOTE_REVISE:
 		node_conf(n, note->revise.conf);

@@ -204,7 +204,9 @@ unfence(struct site *s, unsigned i, const struct action *a)
 	struct delivery *p = post(s, i, MS, EV_UNFENCED, NULL, 0);
 
 	p->ev.req = a->req;
-	p->ev.ok = true;
+	p->ev.ok = !s->unfences_fail;
+	s->m[i].registrations++;
+	s->m[i].unkeyed = a->unkeyed;
 	s->m[i].keyless &= !uses_keys(&s->m[i], a);
 }
 

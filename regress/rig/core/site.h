@@ -43,6 +43,8 @@ struct machine {
 	unsigned	 fences;	/* number started */
 	struct action	*fence;		/* the last of them */
 	bool		 keyless;	/* for devices with the agent "fence_scsi" */
+	unsigned	 registrations;	/* ACT_UNFENCE */
+	uint32_t	 unkeyed;	/* of the last one */
 	unsigned	 cancels;	/* fences cancelled */
 	unsigned	 answers;	/* M_AST sent to its clients */
 	uint32_t	 error;		/* of the last command */
@@ -60,6 +62,7 @@ struct site {
 	bool		 ports_fail;
 	unsigned	 port_fences;	/* number started */
 	bool		 unfences;	/* lockspaces need this to start */
+	bool		 unfences_fail;
 	bool		 key_checks_fail;
 	uint64_t	 slow_read;	/* delay of PAST_REMOVED, us */
 	/* Called after each step of a machine. */

@@ -1,0 +1,113 @@
+/* SPDX-License-Identifier: ISC */
+/* Copyright (c) 2026 The clusterd authors */
+
+/*
+ * The jobs of driver: reservation.  Each is one run of clusterd-reserve(8),
+ * which reads the keys back itself (keys.1).
+ *
+ * Unlike in judge.5, the victim need not have been seen with its key.  If it
+ * has quorum too, it writes only after it has removed our key, and it never
+ * registers after that (fencing_key.3).
+ */
+
+#include <sys/socket.h>
+
+#include <arpa/inet.h>
+#include <ifaddrs.h>
+#include <limits.h>
+#include <net/if.h>
+#include <stdio.h>
+
+#include "config/conf_reservation.h"
+#include "job_internal.h"
+
+#define NO_CARRIER_US UINT64_C(5000000)
+
+static char statedir[PATH_MAX];
+static uint16_t self;
+
+void
+jobs_set_node(const char *dir, uint16_t node)
+{
+	strlcpy(statedir, dir, sizeof(statedir));
+	self = node;
+}
+
+/* An address that is not one of IP, as that of TIPC, fits any interface. */
+static bool
+has_address(const struct ifaddrs *i, const char *text)
+{
+	const struct sockaddr_in6 *six = (const void *)i->ifa_addr;
+	const struct sockaddr_in *four = (const void *)i->ifa_addr;
+	uint8_t bytes[16];
+
+	if (inet_pton(AF_INET, text, bytes) == 1)
+		return four->sin_family == AF_INET &&
+		    (memcmp(bytes, &four->sin_addr, 4) == 0 || bytes[0] == 127);
+	if (inet_pton(AF_INET6, text, bytes) == 1)
+		return six->sin6_family == AF_INET6 &&
+		    memcmp(bytes, &six->sin6_addr, 16) == 0;
+	return true;
+}
+
+/* The node that has lost its network should lose the race. */
+static bool
+has_carrier(const struct conf_node *n)
+{
+	struct ifaddrs *all;
+	bool found = false;
+
+	if (getifaddrs(&all) == -1)
+		return true;
+	for (const struct ifaddrs *i = all; i != NULL; i = i->ifa_next)
+		for (unsigned k = 0; k < n->nlinks; k++)
+			found |= i->ifa_addr != NULL &&
+			    (i->ifa_flags & IFF_RUNNING) != 0 &&
+			    has_address(i, n->links[k]);
+	freeifaddrs(all);
+	return found;
+}
+
+bool
+job_reserve_input(struct job *j, const char *action, struct wbuf *w)
+{
+	const struct conf_node *me = conf_node(j->r.conf, self);
+	const uint32_t ours = conf_volumes_of(j->r.conf, self);
+	const uint32_t theirs = conf_volumes_of(j->r.conf, j->r.victim->id);
+	struct reserve_request r = { .action = action,
+		.statedir = statedir,
+		.self = self,
+		.target = j->r.victim->id,
+		.disks = ours & theirs };
+
+	if (j->r.action == FENCE_UNFENCE)
+		r.registered = ours & ~j->r.unkeyed;
+	else if (j->r.action == FENCE_TEST)
+		r.disks &= ~j->r.unkeyed;
+	else if (me == NULL || r.disks != theirs ||
+	    (theirs == 0 && !j->r.outvoted)) {
+		strlcpy(j->text,
+		    theirs == 0 ?
+			"that node may have quorum too, and has no disk" :
+			"this node lacks a volume of that node",
+		    sizeof(j->text));
+		return false;
+	} else if (!j->r.outvoted && !has_carrier(me))
+		r.delay = (unsigned)(MIN(NO_CARRIER_US, j->r.timeout_us / 2) /
+		    1000000);
+	conf_reservation_put(j->r.conf, &r, w);
+	return !w->err;
+}
+
+void
+job_reserve_done(struct job *j, int code)
+{
+	if (j->r.action == FENCE_UNFENCE)
+		job_finish_unfence(j, code == 0 ? UNFENCE_DONE : UNFENCE_RETRY);
+	else if (j->r.action == FENCE_OFF && code == 0)
+		job_finish_fence(j, FENCE_FABRIC);
+	else if (j->r.action == FENCE_TEST && (code == 0 || code == 2))
+		job_finish_test(j, code == 0 ? PLUG_ON : PLUG_CUT);
+	else
+		job_fail(j);
+}

@@ -1,0 +1,266 @@
+/* SPDX-License-Identifier: ISC */
+/* Copyright (c) 2026 The clusterd authors */
+
+/*
+ * clusterd-reserve(8).  Without arguments it is the agent of driver:
+ * reservation, and reads the request of fence/job_reserve.c.
+ */
+
+#include <sys/file.h>
+#include <sys/stat.h>
+
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <sysexits.h>
+#include <unistd.h>
+
+#include "base/usage.h"
+#include "config/conf_key.h"
+#include "reserve.h"
+
+enum {
+	BLOCK = 4096,
+	WRITE_REFUSED = 2
+};
+
+static struct disk disks[CONF_FS_MAX];
+
+static const char synopsis[] =
+    "usage: clusterd-reserve probe | register | reserve | write | clear "
+    "cluster id disk\n"
+    "       clusterd-reserve remove cluster id disk victim\n";
+
+static NORETURN void
+usage(void)
+{
+	(void)fputs(synopsis, stderr);
+	exit(EX_USAGE);
+}
+
+static uint64_t
+parse_key(const char *cluster, const char *id)
+{
+	uint16_t node = (uint16_t)strtonum(id, 1, UINT16_MAX, NULL);
+
+	if (node == 0 || cluster[0] == '\0')
+		usage();
+	return conf_key_generate(cluster, node);
+}
+
+/* The agent. */
+
+struct request {
+	char action[16], cluster[CONF_NAME_MAX + 1], statedir[PATH_MAX];
+	uint64_t key, target;
+	unsigned ndisks, delay;
+	bool complete;
+};
+
+/* The value is "NAME DEVICE". */
+static void
+add_disk(struct request *r, char *value, bool registered)
+{
+	struct disk *d = &disks[r->ndisks];
+	const char *name = strsep(&value, " ");
+	char table[128];
+
+	if (value == NULL || r->ndisks++ == NITEMS(disks))
+		usage();
+	(void)snprintf(d->name, sizeof(d->name), "volume %s", name);
+	(void)snprintf(table, sizeof(table), "%s:%s", r->cluster, name);
+	d->registered = registered;
+	if (!disk_open(d, value, table))
+		exit(1);
+}
+
+static void
+read_request(struct request *r)
+{
+	char line[PATH_MAX + 16];
+
+	while (fgets(line, sizeof(line), stdin) != NULL) {
+		char *value = line;
+		const char *name;
+
+		line[strcspn(line, "\n")] = '\0';
+		name = strsep(&value, "=");
+		if (value == NULL)
+			usage();
+		if (strcmp(name, "action") == 0)
+			strlcpy(r->action, value, sizeof(r->action));
+		else if (strcmp(name, "cluster") == 0)
+			strlcpy(r->cluster, value, sizeof(r->cluster));
+		else if (strcmp(name, "statedir") == 0)
+			strlcpy(r->statedir, value, sizeof(r->statedir));
+		else if (strcmp(name, "self") == 0)
+			r->key = parse_key(r->cluster, value);
+		else if (strcmp(name, "target") == 0)
+			r->target = parse_key(r->cluster, value);
+		else if (strcmp(name, "delay") == 0)
+			r->delay = (unsigned)strtonum(value, 0, 3600, NULL);
+		else if (strcmp(name, "disk") == 0)
+			add_disk(r, value, false);
+		else if (strcmp(name, "registered") == 0)
+			add_disk(r, value, true);
+		else if (strcmp(name, "end") == 0)
+			r->complete = true;
+		else
+			usage();
+	}
+}
+
+/*
+ * A command of a run that was killed may still reach the disk, and must not
+ * follow a later run.  The lock lasts until that run and its tools have exited.
+ * Returns the state directory.
+ */
+static int
+exclude_earlier_runs(const struct request *r)
+{
+	int dir = open(r->statedir, O_RDONLY | O_DIRECTORY);
+	int fd = dir == -1 ?
+	    -1 :
+	    openat(dir, "reserve.lock", O_RDONLY | O_CREAT | O_NOFOLLOW, 0600);
+
+	if (fd == -1 || flock(fd, LOCK_EX | LOCK_NB) == -1) {
+		(void)fprintf(stderr, "%s: %s\n", r->statedir,
+		    errno == EWOULDBLOCK ?
+			"an earlier run still waits for a disk: restore its paths" :
+			strerror(errno));
+		exit(1);
+	}
+	return dir;
+}
+
+/*
+ * A host that shares its initiator must not retry: after the other node's
+ * fence, its registration would succeed, and let that node write again.
+ */
+static bool
+unfence(const struct request *r)
+{
+	static const char marker[] = "shared-initiator";
+	int dir = exclude_earlier_runs(r);
+
+	if (faccessat(dir, marker, F_OK, 0) == 0) {
+		(void)fprintf(stderr,
+		    "another node has this host's initiator name or host id: "
+		    "change it, then remove %s/%s\n",
+		    r->statedir, marker);
+		return false;
+	}
+	if (keys_unfence(disks, r->ndisks, r->key))
+		return true;
+	for (unsigned i = 0; i < r->ndisks; i++)
+		if (disks[i].shared)
+			(void)mknodat(dir, marker, S_IFREG | 0600, 0);
+	return false;
+}
+
+static int
+serve_request(void)
+{
+	struct request r = { .ndisks = 0 };
+
+	read_request(&r);
+	/* A request that was cut short may lack a disk. */
+	if (!r.complete || r.key == 0 || r.target == 0)
+		usage();
+	if (strcmp(r.action, "on") == 0)
+		return !unfence(&r);
+	if (strcmp(r.action, "status") == 0)
+		return (int)keys_find(disks, r.ndisks, r.key, r.target);
+	if (strcmp(r.action, "probe") == 0) {
+		while (r.ndisks > 0 && keys_probe(&disks[r.ndisks - 1], r.key))
+			r.ndisks--;
+		return r.ndisks > 0;
+	}
+	if (strcmp(r.action, "off") != 0 || r.target == r.key)
+		usage();
+	(void)exclude_earlier_runs(&r);
+	(void)sleep(r.delay);
+	return !keys_fence(disks, r.ndisks, r.key, r.target);
+}
+
+/* The commands. */
+
+static int
+print_disk(const struct disk *d)
+{
+	static const char *const types[] = { "none", "registrants-only",
+		"all-registrants", "other" };
+	const char *kind = d->nsid != 0 ? "nvme" : "scsi";
+
+	printf("%s type=%s keys=", d->map ? "multipath" : kind, types[d->type]);
+	for (unsigned i = 0; i < d->nkeys; i++)
+		printf("%s%" PRIx64, i > 0 ? "," : "", d->keys[i]);
+	printf("\n");
+	return fflush(stdout) != 0;
+}
+
+/* GFS2 does not use the first 64 KiB. */
+static int
+rewrite_block(const struct disk *d)
+{
+	_Alignas(BLOCK) char block[BLOCK];
+	int fd = open(d->path, O_RDWR | O_DIRECT);
+
+	if (fd != -1 && pread(fd, block, BLOCK, 0) == BLOCK) {
+		if (pwrite(fd, block, BLOCK, 0) == BLOCK)
+			return 0;
+		if (errno == EBADE)
+			return WRITE_REFUSED;
+	}
+	return !disk_fail(d, "%s: check the disk's paths and dmesg",
+	    strerror(errno));
+}
+
+int
+main(int argc, char **argv)
+{
+	static const char *const verbs[] = { "probe", "register", "reserve",
+		"write", "clear", "remove" };
+	enum {
+		PROBE,
+		REGISTER,
+		RESERVE,
+		WRITE,
+		CLEAR,
+		REMOVE
+	};
+	struct disk *d = disks;
+	uint64_t key, victim;
+	size_t verb = 0;
+
+	if (argc == 1 && !isatty(STDIN_FILENO))
+		return serve_request();
+	handle_version("clusterd-reserve", argc, argv);
+	handle_help(synopsis, "clusterd-reserve", argc, argv);
+	while (argc > 1 && verb < NITEMS(verbs) &&
+	    strcmp(argv[1], verbs[verb]) != 0)
+		verb++;
+	if (verb == NITEMS(verbs) || argc != (verb == REMOVE ? 6 : 5))
+		usage();
+	key = parse_key(argv[2], argv[3]);
+	victim = verb == REMOVE ? parse_key(argv[2], argv[5]) : 0;
+	if (victim == key)
+		usage();
+	strlcpy(d->name, argv[4], sizeof(d->name));
+	if (!disk_open(d, argv[4], NULL))
+		return 1;
+	switch (verb) {
+	case PROBE:
+		return keys_probe(d, key) ? print_disk(d) : 1;
+	case RESERVE:
+		return !keys_reserve(d, key);
+	case WRITE:
+		return rewrite_block(d);
+	case REMOVE:
+		return !keys_fence(d, 1, key, victim);
+	default:
+		return !(keys_probe(d, key) && keys_register(d, key) &&
+		    (verb == REGISTER || keys_clear(d, key)));
+	}
+}
