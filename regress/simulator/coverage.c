@@ -30,9 +30,15 @@ coverage_draw(struct sim *s, struct sim_coverage *c, struct conf_device *d)
 	/* The first release takes any storage fence for a power switch. */
 	c->on = world_is(s, WORLD_STORAGE) && !s->mixed &&
 	    (s->seed % 7 == 1 || s->seed % 7 == 4);
+	c->gap_at = s->seed % 7 == 1 ? 0 : (800 + s->seed % 1000) * MS;
+	/* With the driver, every mount waits for a verdict. */
+	if (world_is(s, WORLD_STORAGE) && d->driver == DRIVER_RESERVATION) {
+		c->gap_at = c->on ? c->gap_at : UINT64_MAX;
+		plan_report(s);
+		return;
+	}
 	if (!c->on)
 		return;
-	c->gap_at = s->seed % 7 == 1 ? 0 : (800 + s->seed % 1000) * MS;
 	d->options = calloc(1, sizeof(*d->options));
 	ASSERT(d->options != NULL);
 	d->noptions = 1;

@@ -11,6 +11,9 @@
  * 		reservation
  * 	status	reports a node without a key as off
  *
+ * In the world "driver" it behaves like clusterd-reserve, whose "off" always
+ * needs its own key.
+ *
  * Without a reservation all nodes can write.  Faults: the agent is slow, fails,
  * or outlives its node's daemon; the disks lose all keys and the reservation,
  * until an operator does the repair of unfence.5.
@@ -85,7 +88,14 @@ reserve_draw(struct sim *s, struct conf *c)
 	s->reserve->device = (uint16_t)c->ndevices;
 	alone = chance(s, 40);
 	strlcpy(d->name, "keys", sizeof(d->name));
-	strlcpy(d->agent, "fence_scsi", sizeof(d->agent));
+	if (world_is(s, WORLD_DRIVER)) {
+		d->driver = DRIVER_RESERVATION;
+		c->fs[c->nfs++] = (struct conf_fs){ .name = "vol",
+			.device = "/dev/disk/by-id/vol",
+			.mount = "/vol" };
+		alone &= s->watchdogs == NULL;
+	} else
+		strlcpy(d->agent, "fence_scsi", sizeof(d->agent));
 	d->at_once = 1;
 	d->timeout_us = between(s, 1, 3) * SEC;
 	d->ntargets = c->nnodes;
@@ -185,7 +195,8 @@ off(struct sim *s, unsigned i, unsigned victim, struct event *ev)
 {
 	struct sim_reserve *r = s->reserve;
 
-	if (!r->held || (r->n[victim].key && !r->n[i].key))
+	if (!r->held ||
+	    ((r->n[victim].key || world_is(s, WORLD_DRIVER)) && !r->n[i].key))
 		return false;
 	if (r->n[victim].key && node_on(s, i) && node_on(s, victim) &&
 	    knows(s, i, victim) && uses(s, victim))

@@ -97,6 +97,19 @@ storage_body() {
 	seeds 1 10 -W storage -w -n 3 -T 10
 }
 
+# The same with driver: reservation.  Then the next level is a watchdog, and
+# programs hold persistent locks, as those of services do.
+atf_test_case reservation
+reservation_body() {
+	seeds 1 10 -W driver,storage -n 3 -T 10
+	seeds 1 20 -W driver,storage -r -T 10
+	seeds 1 10 -W driver,reserve -p split -n 3 -T 20
+	seeds 1 10 -W driver,storage,watchdog,orphans -n 3 -T 30
+	[ -z "$remaining" ] || return 0
+	atf_check -o match:'is cut off from the disks' -o match:'is fenced after.*watchdog' \
+	    $SIM -W driver,storage,watchdog,orphans -n 3 -T 30 -s 11 -c 10 -v
+}
+
 # Machines have a DLM of their own, which goes on when processes end.
 atf_test_case kernels
 kernels_body() {
@@ -326,6 +339,7 @@ atf_init_test_cases() {
 	atf_add_test_case disk_fence
 	atf_add_test_case disk_keys
 	atf_add_test_case storage
+	atf_add_test_case reservation
 	atf_add_test_case kernels
 	atf_add_test_case orphans
 	atf_add_test_case interrupted

@@ -99,6 +99,10 @@ storage_event(struct sim *s, const struct sim_event *e)
 	case SS_ISOLATE:
 		sim_trace(s, "n%u loses its network", s->nodes[e->node].id);
 		fault_cut_off(s, e->node, s->until);
+		/* Each restart begins the wait for the watchdog again. */
+		if (world_is(s, WORLD_DRIVER) && s->watchdogs != NULL &&
+		    s->seed % 2 == 1)
+			break;
 		plan(s, SS_RESTART, e->node, draw(s, 300 * MS, 2 * SEC));
 		break;
 	case SS_RESTART:

@@ -112,6 +112,8 @@ static const struct {
 	[WORLD_SICK] = { "sick", false },
 	/* With "early": the clients are jobs, and come and go before a fence. */
 	[WORLD_JOBS] = { "jobs", false },
+	/* With "reserve" or "storage": the device has driver: reservation. */
+	[WORLD_DRIVER] = { "driver", false },
 };
 
 const char *
