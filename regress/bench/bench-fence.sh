@@ -11,20 +11,23 @@
 #   eight  eight nodes lost at once against one; each device takes 2 s.
 #          Eight agents need more CPU and the lab's switch is serial, so the
 #          target is scaled by the same ratio measured by hand
+#   reservation  from the new view to the proof, with driver: reservation against
+#          fence_scsi, in a guest with a SCSI target
 # A cut counts from the node's last packet, up to one heartbeat earlier.  Agents
 # run by hand get the priority that clusterd gives them.
 #   REPS   measurements per row (3); the median counts
-#   ROWS   some of "agent disk eight"
+#   ROWS   some of "agent disk eight reservation"
 
 set -u
 
 O=$(cd "$1" && pwd) || exit 1
 SRC=$(cd "$(dirname "$0")/../.." && pwd)
 REPS=${REPS:-3}
-ROWS=${ROWS:-agent disk eight}
+ROWS=${ROWS:-agent disk eight reservation}
 # shellcheck source=regress/bench/common.sh
 . "$SRC/regress/bench/common.sh"
-takes 0 "$ROWS" "agent=5 + 8 * $REPS" "disk=5 + 4 * $REPS" "eight=15 + 15 * $REPS"
+takes 0 "$ROWS" "agent=5 + 8 * $REPS" "disk=5 + 4 * $REPS" "eight=15 + 15 * $REPS" \
+    "reservation=60 + 50 * $REPS"
 out=$O/bench
 
 atf_fail() {
@@ -299,6 +302,20 @@ row_eight() {
 	part "that of one" "$hand"
 }
 
+row_reservation() {
+	what="reservation, from the new view to the proof"
+	UML_TIMEOUT=$((600 + 200 * REPS)) "$SRC/regress/interop/scsi" \
+	    "sh $SRC/regress/interop/reserve_nodes $SRC $O scsi $REPS" >said 2>&1
+	case $? in
+	0) ;;
+	77) skip "$what" "$(cat said)"; return ;;
+	*) atf_fail "$(cat said)" ;;
+	esac
+	own=$(median $(sed -n 's/^took fence_scsi //p' said))
+	row "$what" "$(median $(sed -n 's/^took reservation //p' said))" \
+	    "fence_scsi" "$own" $((own / 3))
+}
+
 # agents NODES: prints commands that switch NODES off in parallel, and verify
 # it.
 agents() {
@@ -319,7 +336,7 @@ for r in $ROWS; do
 			continue
 		fi
 		;;
-	disk|eight) ;;
+	disk|eight|reservation) ;;
 	*) atf_fail "no row \"$r\"" ;;
 	esac
 	"row_$r"

@@ -9,6 +9,7 @@
 # Exits with 1 if data was lost, a node did not return, or the device never
 # fenced a node.  MINUTES=n stops the cuts after n minutes.  FENCE_SECONDS=n
 # delays each fence by n seconds, in which the survivors must keep working.
+# With the driver reservation, NODES=2 runs a pair with two_node and no switch.
 
 set -u
 
@@ -21,7 +22,7 @@ LAB=${LAB:-cuts-$driver}
 slower=1 disk='' quorum='' answers=1s more='' guests='' levels='[first], [power]'
 membership='detect: fast'
 case $driver:$here in
-scsi:/tmp/* | watchdog:/tmp/*)
+scsi:/tmp/* | reservation:/tmp/* | watchdog:/tmp/*)
 	echo "cuts.sh: guests have a /tmp of their own: move the sources out of it" >&2
 	exit 1 ;;
 esac
@@ -31,7 +32,7 @@ case $driver:${FENCE_SECONDS:-0} in
 	echo "cuts.sh: FENCE_SECONDS needs the driver agent or disk, not $driver" >&2
 	exit 64 ;;
 esac
-if [ "$driver" = scsi ]; then
+if [ "$driver" = scsi ] || [ "$driver" = reservation ]; then
 	O=$(cd "$O" && pwd) || exit 1
 	# The nodes run in a guest, whose disk supports reservations; it is
 	# slow.
@@ -41,7 +42,7 @@ if [ "$driver" = scsi ]; then
 		limit=${UML_TIMEOUT:-7200}
 		UML_PATHS="a b c" UML_DISK=512 UML_MEM=${UML_MEM:-2G} \
 		    UML_TIMEOUT=$limit exec "$here/../interop/scsi" \
-		    "export GUEST=yes LAB=$LAB MINUTES=${MINUTES:-$((limit / 80))}
+		    "export GUEST=yes NODES=${NODES:-3} LAB=$LAB MINUTES=${MINUTES:-$((limit / 80))}
 		    sh $here/cuts.sh $O $driver $cuts $seed"
 	}
 	for m in veth bridge overlay; do
@@ -63,6 +64,11 @@ if [ "$driver" = watchdog ]; then
 fi
 # shellcheck source=regress/lab/work.sh
 . "$here/work.sh"
+count=3 targets='alpha: {}, beta: {}, gamma: {}'
+if [ "$driver:${NODES:-}" = reservation:2 ]; then
+	count=2 nodes='alpha beta' targets='alpha: {}, beta: {}'
+	disk="/dev/sda /dev/sdb" quorum=no levels='[first]'
+fi
 
 # Prints the device's settings for the driver.
 device() {
@@ -70,6 +76,7 @@ device() {
 	agent) echo "agent: $dir/fence_lab, options: {labdir: $dir}" ;;
 	disk) echo "driver: disk, timeout: 5s" ;;
 	scsi) echo "agent: fence_scsi, options: {devices: /dev/sda}, timeout: 90s" ;;
+	reservation) echo "driver: reservation, timeout: 90s" ;;
 	watchdog) echo "driver: watchdog, path: /dev/watchdog1, timeout: 9s" ;;
 	*) fail "no driver \"$driver\" is known here" ;;
 	esac
@@ -78,10 +85,11 @@ device() {
 configure() {
 	first=$(device) || exit 1
 	# Drop the unused device, so that its metadata is not fetched.
-	[ "$driver" != watchdog ] || sed -i '/^    power:/,/^      targets:/d' "$dir/cluster.yaml"
+	[ "$levels" != '[first]' ] || sed -i '/^    power:/,/^      targets:/d' "$dir/cluster.yaml"
 	sed -i -e "s|{detect: fast}|{$membership}|" \
-	    -e "s|^  devices:|  tries: 1\n$more&\n    first: {$first, targets: {alpha: {}, beta: {}, gamma: {}}}|" \
+	    -e "s|^  devices:|  tries: 1\n$more&\n    first: {$first, targets: {$targets}}|" \
 	    -e "s|\[\[power\]\]|[$levels]|" "$dir/cluster.yaml"
+	[ $count = 3 ] || echo 'quorum: {two_node: true}' >>"$dir/cluster.yaml"
 	slow_fences
 	[ "$quorum" = no ] || quorum_disk "$quorum" "$answers"
 	on alpha "$O/sbin/clusterd" -n -f "$dir/cluster.yaml" >"$work/said" 2>&1 ||
@@ -176,7 +184,7 @@ slow_cut() {
 }
 
 cut_links() {
-	draw 3
+	draw $count
 	# shellcheck disable=SC2086
 	set -- $nodes $nodes
 	shift "$drawn"
@@ -192,7 +200,7 @@ cut_links() {
 	some_time
 	draw 8
 	# The guest's nft cannot do that.
-	[ "$drawn$driver" != 1scsi ] || drawn=7
+	[ "$drawn${GUEST:-}" != 1yes ] || drawn=7
 	case $drawn in
 	0) say "$1: one link is cut for $time s"
 	   "$lab" cut "$1" 0
@@ -226,7 +234,7 @@ fences() {
 }
 
 say "driver $driver, seed $seed, $cuts cuts"
-"$lab" up -n 3 --size 1024 --disk "$disk" --detect fast --no-start $guests || fail "the lab does not come up"
+"$lab" up -n $count --size 1024 --disk "$disk" --detect fast --no-start $guests || fail "the lab does not come up"
 configure
 for n in $nodes; do
 	"$lab" boot "$n"

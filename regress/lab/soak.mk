@@ -4,7 +4,8 @@
 soak: all
 	@sh regress/lab/soak.sh $(O) "$(MINUTES)" "$(SEED)"
 
-# The same with link cuts; DRIVER=disk, agent, scsi or watchdog, CUTS=50 SEED=n.
+# The same with link cuts; DRIVER=disk, agent, scsi, reservation or watchdog, CUTS=50
+# SEED=n; with reservation also NODES=2.
 .PHONY: soak-fence
 soak-fence: all
 	@for d in $(or $(DRIVER),agent disk); do \

@@ -5,21 +5,27 @@
 # Proves fencing by SCSI reservations in a guest, with two nodes, the real
 # fence_scsi or fence_mpath, and a volume.  The node that is cut off cannot
 # write, the other continues, and both work when the network is back.  `make
-# deps-scsi` installs the prerequisites.
+# deps-scsi` installs the prerequisites.  The cases driver_* do the same for
+# driver: reservation, also with NVMe: see regress/interop/reserve_nodes.
 
 SRC=@SRC@
 O=@O@
 
-# nodes AGENT PATHS
-nodes() {
+# guest COMMAND...
+guest() {
 	[ -n "${SCSI:-}" ] || atf_skip "a slow guest: make check-scsi has it"
-	UML_TIMEOUT=860 UML_PATHS=$2 "$SRC/regress/interop/scsi" \
-	    "sh $SRC/regress/interop/scsi_nodes $SRC $O $1" >out 2>err
+	"$@" >out 2>err
 	rc=$?
 	[ $rc != 77 ] || atf_skip "$(cat err)"
 	cat out err
 	[ $rc = 0 ] || atf_fail "exit status $rc"
 	grep -q ' done$' out || atf_fail "it did not come to its end"
+}
+
+# nodes SCRIPT PATHS ARGUMENTS
+nodes() {
+	guest env UML_TIMEOUT=860 UML_PATHS="$2" "$SRC/regress/interop/scsi" \
+	    "sh $SRC/regress/interop/$1 $SRC $O $3"
 }
 
 atf_test_case reservations
@@ -28,7 +34,7 @@ reservations_head() {
 	atf_set timeout 900
 }
 reservations_body() {
-	nodes fence_scsi "a b"
+	nodes scsi_nodes "a b" fence_scsi
 }
 
 atf_test_case multipath
@@ -38,10 +44,41 @@ multipath_head() {
 	atf_set timeout 900
 }
 multipath_body() {
-	nodes fence_mpath "a b c d"
+	nodes scsi_nodes "a b c d" fence_mpath
+}
+
+atf_test_case driver_scsi
+driver_scsi_body() {
+	nodes reserve_nodes "a b" scsi
+}
+
+atf_test_case driver_multipath
+driver_multipath_head() {
+	atf_set require.progs "multipathd mpathpersist dmsetup"
+}
+driver_multipath_body() {
+	nodes reserve_nodes "a b c d" multipath
+}
+
+atf_test_case driver_nvme
+driver_nvme_head() {
+	atf_set timeout 2000
+}
+driver_nvme_body() {
+	guest env O="$O" "$SRC/regress/interop/on-kernel" 6.18 \
+	    "sh $SRC/regress/interop/reserve_nodes $SRC $O nvme"
+}
+
+atf_test_case driver_after_fence_scsi
+driver_after_fence_scsi_body() {
+	nodes reserve_nodes "a b" "scsi 1"
 }
 
 atf_init_test_cases() {
 	atf_add_test_case reservations
 	atf_add_test_case multipath
+	atf_add_test_case driver_scsi
+	atf_add_test_case driver_multipath
+	atf_add_test_case driver_nvme
+	atf_add_test_case driver_after_fence_scsi
 }
