@@ -45,7 +45,7 @@ if [ "$driver" = scsi ] || [ "$driver" = reservation ]; then
 		    "export GUEST=yes NODES=${NODES:-3} LAB=$LAB MINUTES=${MINUTES:-$((limit / 80))}
 		    sh $here/cuts.sh $O $driver $cuts $seed"
 	}
-	for m in veth bridge overlay; do
+	for m in veth bridge overlay loop; do
 		modprobe -d /run $m
 	done
 	mount -t hostfs none "$O/$LAB" -o "$O/$LAB"
