@@ -158,6 +158,23 @@ meaning_body() {
 	has 'link 0 is IPv4 on both-4 and IPv6 on both-1'
 }
 
+atf_test_case kept
+kept_head() { atf_set descr "names that are addresses, and valid ids, are kept"; }
+kept_body() {
+	echo "totem {;cluster_name: demo;};nodelist {
+	    node {;name: 192.0.2.1;ring0_addr: 192.0.2.1;nodeid: 1000;}
+	    node {;ring0_addr: 192.0.2.2;nodeid: 65535;};}" | tr ';' '\n' >file
+	atf_check -o save:made -e ignore $CS config import file
+	has 'node1000: .id: 1000, .*full_name: "?192.0.2.1'
+	atf_check -o match:'name: 192.0.2.1$' -o match:'nodeid: 65535$' \
+	    -o not-match:'name: 192.0.2.2' $CS config export made
+	# A quorum device has room only for small ids.
+	echo "quorum {;device {;net {;host: 192.0.2.9;};};}" | tr ';' '\n' >>file
+	atf_check -o save:made -e ignore $CS config import file
+	has 'renumbered: each needs a unique id from 1 to 255'
+	atf_check -e ignore $O/sbin/clusterd -n -f made
+}
+
 atf_test_case large
 large_head() { atf_set descr "files that would take much time or memory are refused"; }
 large_body() {
@@ -275,6 +292,7 @@ atf_init_test_cases() {
 	atf_add_test_case others
 	atf_add_test_case parts
 	atf_add_test_case meaning
+	atf_add_test_case kept
 	atf_add_test_case large
 	atf_add_test_case questions
 	atf_add_test_case script

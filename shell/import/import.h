@@ -55,14 +55,14 @@ void	 import_note(struct import *, enum note, unsigned line,
 
 /* import_nodes.c: the parts that both formats share. */
 void	 import_cluster(struct import *, const char *name, unsigned line);
-/* Adds a node, named after its host; NULL if there are too many. */
+/* Adds a node; without a name, it is named after its host.  NULL: too many. */
 struct conf_node *import_node(struct import *, const char *name,
-	    const char *id, const char *votes, unsigned line);
+	    const char *host, const char *id, const char *votes, unsigned line);
 /* Sets the node's address on a link from an address or host name; "": none. */
 void	 import_link(struct import *, struct conf_node *, unsigned link,
 	    const char *host, unsigned line);
 /* After the last node: ensures unique ids and equal numbers of links. */
-void	 import_nodes(struct import *);
+void	 import_nodes(struct import *, bool quorum_device);
 void	 import_totem(struct import *, struct foreign *totem);
 /*
  * Sets the failure timeout, after the last node.  token and coefficient are

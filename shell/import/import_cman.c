@@ -22,7 +22,7 @@ take_node(struct import *im, struct foreign *f)
 	struct conf_node *n;
 	unsigned link = 0;
 
-	n = import_node(im, name, foreign_value(f, "nodeid"),
+	n = import_node(im, name, "", foreign_value(f, "nodeid"),
 	    foreign_value(f, "votes"), f->line);
 	if (n == NULL)
 		return;
@@ -142,7 +142,7 @@ import_cman(struct import *im, struct foreign *file)
 	while (list != NULL &&
 	    (f = foreign_section(list, "clusternode", f)) != NULL)
 		take_node(im, f);
-	import_nodes(im);
+	import_nodes(im, foreign_section(cluster, "quorumd", NULL) != NULL);
 	while ((f = foreign_section(cluster, "totem", f)) != NULL) {
 		import_totem(im, f);
 		if (foreign_key(f, "token") != NULL)

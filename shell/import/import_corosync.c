@@ -25,7 +25,7 @@ take_node(struct import *im, struct foreign *f)
 	first = foreign_value(f, key);
 	id = foreign_value(f, "nodeid");
 	votes = foreign_value(f, "quorum_votes");
-	n = import_node(im, name[0] != '\0' ? name : first, id, votes, f->line);
+	n = import_node(im, name, first, id, votes, f->line);
 	for (i = 0; n != NULL && i < CONF_LINKS_MAX; i++) {
 		key[4] = (char)('0' + i);
 		import_link(im, n, i, foreign_value(f, key), f->line);
@@ -44,7 +44,7 @@ take_members(struct import *im, struct foreign *totem)
 	while (interface != NULL &&
 	    (f = foreign_section(interface, "member", f)) != NULL) {
 		addr = foreign_value(f, "memberaddr");
-		n = import_node(im, addr, "", "", f->line);
+		n = import_node(im, "", addr, "", "", f->line);
 		if (n != NULL)
 			import_link(im, n, 0, addr, f->line);
 	}
@@ -193,7 +193,7 @@ import_corosync(struct import *im, struct foreign *file)
 {
 	struct foreign *f = NULL, *node;
 	const struct foreign *name = totem_key(file, "cluster_name");
-	bool listed;
+	bool listed, device = false;
 
 	take_families(im, file);
 	while ((f = foreign_section(file, "totem", f)) != NULL)
@@ -208,7 +208,9 @@ import_corosync(struct import *im, struct foreign *file)
 	while (im->c->nnodes == 0 &&
 	    (f = foreign_section(file, "totem", f)) != NULL)
 		take_members(im, f);
-	import_nodes(im);
+	for (f = NULL; (f = foreign_section(file, "quorum", f)) != NULL;)
+		device |= foreign_section(f, "device", NULL) != NULL;
+	import_nodes(im, device);
 	keep_scsi_keys(im, name);
 	im->c->fence_manual = true;
 	import_note(im, NOTE_TODO, im->line,

@@ -173,14 +173,15 @@ keep_name(struct import *im, struct conf_node *n, const char *name,
 }
 
 struct conf_node *
-import_node(struct import *im, const char *name, const char *id,
-    const char *votes, unsigned line)
+import_node(struct import *im, const char *name, const char *host,
+    const char *id, const char *votes, unsigned line)
 {
 	struct conf *c = im->c;
 	struct conf_node *n = &c->nodes[c->nnodes];
 	char addr[CONF_ADDR_LEN], called[CONF_NAME_MAX + 1];
-	bool nameless = name[0] == '\0' || parse_address(name, addr);
 
+	if (name[0] == '\0' && !parse_address(host, addr))
+		name = host;
 	if (c->nnodes == CONF_NODES_MAX) {
 		import_note(im, NOTE_INFO, line,
 		    "left out: a cluster has %d nodes at most", CONF_NODES_MAX);
@@ -189,17 +190,17 @@ import_node(struct import *im, const char *name, const char *id,
 	copy_name(called, sizeof(called), name, false);
 	if (conf_node_byname(c, called) != NULL)
 		copy_name(called, sizeof(called), name, true);
-	if (nameless || conf_node_byname(c, called) != NULL)
+	if (name[0] == '\0' || parse_address(name, addr) ||
+	    conf_node_byname(c, called) != NULL)
 		(void)snprintf(called, sizeof(called), "node%u",
-		    (unsigned)parse_number(id, CONF_QDEVICE_ID_MAX,
-			c->nnodes + 1));
-	if (nameless)
+		    (unsigned)parse_number(id, UINT16_MAX, c->nnodes + 1));
+	if (name[0] == '\0')
 		import_note(im, NOTE_INFO, line,
 		    "the node has no name in the source; it is named %s",
 		    called);
 	memset(n, 0, sizeof(*n));
 	(void)strlcpy(n->name, called, sizeof(n->name));
-	if (!nameless && strcmp(called, name) != 0)
+	if (name[0] != '\0' && strcmp(called, name) != 0)
 		keep_name(im, n, name, line);
 	n->id = (uint16_t)parse_number(id, UINT16_MAX, 0);
 	n->votes = (uint8_t)parse_number(votes, UINT8_MAX, 1);
@@ -272,8 +273,9 @@ join_links(struct import *im)
 
 /* Ids may be missing, or too large if they were derived from addresses. */
 void
-import_nodes(struct import *im)
+import_nodes(struct import *im, bool device)
 {
+	int most = device ? CONF_QDEVICE_ID_MAX : UINT16_MAX;
 	struct conf *c = im->c;
 	bool valid = true;
 	unsigned i;
@@ -285,7 +287,7 @@ import_nodes(struct import *im)
 		    "links");
 	for (i = 0; i < c->nnodes; i++)
 		valid = valid && c->nodes[i].id != 0 &&
-		    c->nodes[i].id <= CONF_QDEVICE_ID_MAX &&
+		    c->nodes[i].id <= most &&
 		    conf_node_index(c, c->nodes[i].id) == (int)i;
 	for (i = 0; !valid && i < c->nnodes; i++)
 		c->nodes[i].id = (uint16_t)(i + 1);
@@ -294,7 +296,7 @@ import_nodes(struct import *im)
 		import_note(im, NOTE_INFO, im->line,
 		    "the nodes were renumbered: each needs a unique id from 1 "
 		    "to %d",
-		    CONF_QDEVICE_ID_MAX);
+		    most);
 }
 
 static void

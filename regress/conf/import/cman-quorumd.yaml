@@ -5,7 +5,7 @@
 #   line 29: rm: write  services: {NAME: {unit: UNIT}}, as in clusterd-services(7)
 # Notes:
 #   line 3: a node counts as lost after 3000 ms, as in the source; without membership.failure_timeout, after 700 ms
-#   line 11: the node has no name in the source; it is named node1
+#   line 11: nodes have short names here; pacemaker and fence agents get their full_name
 # Not needed (with source line numbers):
 #   nodes compare the file itself: config_version (2)
 #   the membership timers replace it: totem.consensus (3)
@@ -14,7 +14,7 @@
 #   quorum.device.timeout sets the disk's timeout: quorumd.tko (6)
 cluster: foo01
 nodes:
-  node1: {id: 1, links: [192.168.122.11]}
+  node1: {id: 1, links: [192.168.122.11], full_name: 192.168.122.11}
   node-02: {id: 2, links: [10.1.0.12]}
 membership: {failure_timeout: 3s}
 quorum:

@@ -4,7 +4,7 @@
 #   line 23: passwd of device node02 is not copied: write it into /etc/cluster/secrets/node02.password, for root only, on every node
 # Notes:
 #   line 5: nodes have short names here; pacemaker and fence agents get their full_name
-#   line 5: the nodes were renumbered: each needs a unique id from 1 to 255
+#   line 5: the nodes were renumbered: each needs a unique id from 1 to 65535
 #   line 5: a node counts as lost after 10000 ms, as with a default token of 10000 ms; without membership.failure_timeout, after 700 ms
 #   line 20: with two_node the faster fence decides; a quorum disk or a witness is better: quorum.device in cluster.yaml(5)
 # Not needed (with source line numbers):

@@ -4,7 +4,7 @@
 #   line 19: two_node is left out: it needs fence devices for both nodes; a quorum disk or a witness also lets one node continue: quorum.device in cluster.yaml(5)
 # Notes:
 #   line 5: the node has no name in the source; it is named node1
-#   line 5: the nodes were renumbered: each needs a unique id from 1 to 255
+#   line 5: the nodes were renumbered: each needs a unique id from 1 to 65535
 #   line 5: a node counts as lost after 3000 ms, as with a default token of 3000 ms; without membership.failure_timeout, after 700 ms
 #   line 8: the node has no name in the source; it is named node2
 # Not needed (with source line numbers):
