@@ -286,6 +286,20 @@ fencing: manual
 	atf_check grep -qF '{alpha: {port: "010"}}' other/cluster.yaml
 }
 
+atf_test_case storage
+storage_head() { atf_set descr "a storage fence needs no answers but the shared disk"; }
+storage_body() {
+	for agent in fence_scsi fence_mpath; do
+		printf 'demo\na 10.0.0.1\nb 10.0.0.2\nc 10.0.0.3\n\n\n%s\n/dev/mapper/data\n' $agent >answers
+		atf_check -o match:"^  mkfs.gfs --config $agent/cluster.yaml data\$" \
+		    $CS config new $agent <answers
+		atf_check -o inline:"      agent: $agent\n" grep agent: $agent/cluster.yaml
+		atf_check -o match:'devices: /dev/mapper/data$' -o not-match:'ip:' \
+		    -o match:'targets: .a: .., b: .., c: ...$' cat $agent/cluster.yaml
+		atf_check -o ignore $CS config export $agent/cluster.yaml
+	done
+}
+
 atf_init_test_cases() {
 	atf_add_test_case examples
 	atf_add_test_case secrets
@@ -296,4 +310,5 @@ atf_init_test_cases() {
 	atf_add_test_case large
 	atf_add_test_case questions
 	atf_add_test_case script
+	atf_add_test_case storage
 }

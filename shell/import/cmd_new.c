@@ -399,6 +399,18 @@ add_driver(struct wizard *m, enum conf_driver driver, const char *name)
 	return true;
 }
 
+/* These agents need only the shared disk, which take_volume() adds. */
+static bool
+add_storage_agent(struct wizard *m, const char *agent)
+{
+	struct conf_device *d = &m->c->devices[m->c->ndevices];
+
+	if (!add_driver(m, DRIVER_AGENT, agent + strlen("fence_")))
+		return false;
+	(void)strlcpy(d->agent, agent, sizeof(d->agent));
+	return true;
+}
+
 /* The name must also be valid for devices and for the password file. */
 static bool
 is_agent(const char *word)
@@ -462,6 +474,9 @@ ask_fencing(struct wizard *m)
 			ok = add_driver(m, DRIVER_DISK, "quiet");
 		else if (strcmp(words[i], "watchdog") == 0)
 			ok = add_driver(m, DRIVER_WATCHDOG, "watchdog");
+		else if (strcmp(words[i], "fence_scsi") == 0 ||
+		    strcmp(words[i], "fence_mpath") == 0)
+			ok = add_storage_agent(m, words[i]);
 		else
 			ok = ask_agent(m, words[i]);
 	}
@@ -483,6 +498,10 @@ take_volume(struct wizard *m, char *line)
 	(void)strlcpy(fs->mount, "/srv/data", sizeof(fs->mount));
 	fs->automatic = true;
 	m->c->nfs = 1;
+	for (unsigned i = 0; i < m->c->ndevices; i++)
+		if (conf_agent_reserves(&m->c->devices[i]))
+			add_option(&m->c->devices[i], "devices", fs->device,
+			    false);
 	return NULL;
 }
 
@@ -579,9 +598,11 @@ print_next_steps(const struct wizard *m)
 	if (c->qdevice.kind == QDEVICE_DISK)
 		text_line(out, "  clusterd -q init -f %s/cluster.yaml",
 		    m->folder);
-	if (c->nfs > 0)
-		text_line(out, "  mkfs.gfs -t %s:data -j %u %s", c->cluster,
-		    2 * c->nnodes, c->fs[0].device);
+	if (c->nfs > 0 && strcmp(m->folder, "/etc/cluster") == 0)
+		text_line(out, "  mkfs.gfs data");
+	else if (c->nfs > 0)
+		text_line(out, "  mkfs.gfs --config %s/cluster.yaml data",
+		    m->folder);
 	text_line(out,
 	    "  copy all that is in %s to /etc/cluster on each node, with scp "
 	    "-rp",
