@@ -10,7 +10,7 @@ endif
 
 # Only these are compiled again for another version.
 VERSIONED := $(patsubst %.c,%.o,$(shell grep -lwE 'VERSION|handle_version' $(wildcard $(sort $(SRCS)))))
-VERSIONED := $(addprefix $(O)/,$(VERSIONED) $(addprefix regress/next/,$(VERSIONED)) sbin/fence_pacemaker)
+VERSIONED := $(addprefix $(O)/,$(VERSIONED) $(addprefix regress/next/,$(VERSIONED)) sbin/fence_pacemaker sbin/clusterd-setup)
 $(VERSIONED): VERSION := $(BUILD_VERSION)
 $(VERSIONED): $(O)/version
 

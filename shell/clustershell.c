@@ -147,6 +147,13 @@ run_command(struct shell *sh, const struct command *cmd)
 }
 
 static int
+refuse_words(struct shell *sh)
+{
+	return shell_error(sh, EX_BAD_USAGE, "E_USAGE", "more than %d words",
+	    WORDS_MAX);
+}
+
+static int
 run_words(struct shell *sh, char *const *words, unsigned n)
 {
 	struct command cmd;
@@ -154,9 +161,16 @@ run_words(struct shell *sh, char *const *words, unsigned n)
 	bool wide = sh->wide;
 	int ex;
 
+	/* These commands check their own words, which may be many. */
+	if (n >= 2 &&
+	    grammar_parse(words, 2, sh->interactive, &cmd, why, sizeof(why))) {
+		if (cmd.verb == V_CREATE || cmd.verb == V_ADD)
+			return cmd_setup(sh, cmd.verb, words + 2, n - 2);
+		if (cmd.verb == V_CHECK_LINKS)
+			return cmd_check_links(sh, words + 2, n - 2);
+	}
 	if (n > WORDS_MAX)
-		return shell_error(sh, EX_BAD_USAGE, "E_USAGE",
-		    "more than %d words", WORDS_MAX);
+		return refuse_words(sh);
 	if (n > 1 && strcmp(words[n - 1], "--wide") == 0) {
 		sh->wide = true;
 		ex = run_words(sh, words, n - 1);
@@ -186,6 +200,8 @@ run_one(struct shell *sh, char *text)
 
 	if (n == 0 || words[0][0] == '#')
 		return EX_DONE;
+	if (n > WORDS_MAX)
+		return refuse_words(sh);
 	return run_words(sh, words, n);
 }
 

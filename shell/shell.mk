@@ -3,3 +3,10 @@ SHELL_SRCS := $(call sources,shell shell/*) clusterd/config/foreign.c $(CONF_SRC
 	$(addprefix clusterd/,ipc/down_note.c base/log.c process/command.c process/metadata.c process/proc.c host/procfs.c process/run_reaper.c)
 $(call prog,bin/clustershell,$(SHELL_SRCS),$(O)/clusterd/libclusterd.a $(O)/clusterd/libcore.a -lreadline -lexpat -lyaml -lsodium)
 INSTALL_BIN += $(O)/bin/clustershell
+
+# The script of `cluster create` and `cluster add`.
+PROGS += $(O)/sbin/clusterd-setup
+$(O)/sbin/clusterd-setup: $(addprefix shell/setup/,main.sh host.sh create.sh add.sh) GNUmakefile
+	@mkdir -p $(@D)
+	$(Q){ sed 's|@VERSION@|$(VERSION)|g' $(filter %.sh,$^) && echo 'main "$$@"'; } >$@ && chmod 755 $@
+INSTALL_SBIN += $(O)/sbin/clusterd-setup

@@ -307,7 +307,20 @@ static const struct token t_stop[] = { END(V_STOP, NULL),
 	{ T_FLAG, "--force", "even if held writes are lost", t_stop_end, V_STOP,
 	    NULL },
 	LAST };
+static const struct token t_create[] = { END(V_CREATE, NULL),
+	{ T_REST, "NAME DISK HOST", "options: see clusterd-setup(8)", t_create,
+	    V_CREATE, NULL },
+	LAST };
+static const struct token t_add[] = { END(V_ADD, NULL),
+	{ T_REST, "HOST", "the new node", t_add, V_ADD, NULL }, LAST };
+static const struct token t_check_links[] = { END(V_CHECK_LINKS, NULL),
+	{ T_REST, "ADDRESS", "", t_check_links, V_CHECK_LINKS, NULL }, LAST };
 static const struct token t_cluster[] = {
+	{ T_WORD, "create", "NAME DISK HOST...: set up a cluster over ssh",
+	    t_create, V_CREATE, NULL },
+	{ T_WORD, "add", "HOST: add a node over ssh", t_add, V_ADD, NULL },
+	{ T_ALIAS, "check-links", "for clusterd-setup", t_check_links,
+	    V_CHECK_LINKS, NULL },
 	{ T_WORD, "stop", "unmount and stop clusterd on every node", t_stop,
 	    V_STOP, NULL },
 	LAST
@@ -509,8 +522,8 @@ static const struct token t_main[] = { { T_WORD, "status",
 	    t_node, V_NONE, NULL },
 	{ T_WORD, "service", "list services, or move, stop or start one",
 	    t_service, V_SHOW, "services" },
-	{ T_WORD, "cluster", "stop the whole cluster", t_cluster, V_NONE,
-	    NULL },
+	{ T_WORD, "cluster", "create a cluster, add a node, or stop all nodes",
+	    t_cluster, V_NONE, NULL },
 	{ T_WORD, "links", "show the links to each peer: state, latency, loss",
 	    t_links, V_SHOW, "links" },
 	{ T_WORD, "capture", "capture and decode the traffic between nodes",
@@ -758,8 +771,10 @@ expected(const struct token *table, const char *begins, char *why,
 	const char *before = "; expected ";
 
 	for (t = table; !grammar_last(t); t++) {
+		if (t->type == T_ALIAS)
+			continue;
 		if (*begins != '\0' &&
-		    (!is_word(t) || t->type == T_ALIAS ||
+		    (!is_word(t) ||
 			strncmp(t->word, begins, strlen(begins)) != 0))
 			continue;
 		strlcat(why, before, whylen);

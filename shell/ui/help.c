@@ -77,7 +77,8 @@ list_forms(FILE *out, const struct token *t, const char *words)
 
 	text_line(out, "  %-28s  %s", words, t->help);
 	for (next = t->next; next != NULL && !grammar_last(next); next++) {
-		if (next->type == T_END || next->next == t->next)
+		if (next->type == T_END || next->type == T_ALIAS ||
+		    next->next == t->next)
 			continue;
 		snprintf(more, sizeof(more), "%s %s", words, next->word);
 		list_forms(out, next, more);

@@ -82,6 +82,7 @@ enum verb {
 	V_NONE = 0, V_IMPORT, V_NEW, V_SHOW, V_STATUS, V_EVENTS, V_LOG, V_HELP, V_QUIT,
 	V_FENCE, V_CONFIRM, V_LEAVE, V_WAIT, V_VERSION,
 	V_STANDBY, V_STANDBY_FORCE, V_RESUME, V_STOP,
+	V_CREATE, V_ADD, V_CHECK_LINKS,
 	V_MOUNT, V_UMOUNT, V_UMOUNT_FORCE, V_GATEWAY, V_COROSYNC,
 	V_JOBS, V_JOBS_STOP, V_JOBS_START,
 	V_SERVICE_MOVE, V_SERVICE_STOP, V_SERVICE_START,
@@ -256,6 +257,9 @@ int	 lock_waits(struct shell *, const char *only, struct table *waits,
 /* cmd_capture.c, cmd_report.c: with their own words. */
 int	 cmd_report(struct shell *, char *const *words, unsigned n);
 int	 cmd_capture(struct shell *, char *const *words, unsigned n);
+/* cmd_setup.c: with the words after the first two. */
+int	 cmd_setup(struct shell *, enum verb, char *const *words, unsigned n);
+int	 cmd_check_links(struct shell *, char *const *words, unsigned n);
 
 /* out_text.c, out_json.c: an answer as a table, or as one JSON line. */
 struct table *table_new(void);

@@ -1,0 +1,319 @@
+#! /usr/bin/env atf-sh
+# shellcheck shell=sh
+# SPDX-License-Identifier: ISC
+# Copyright (c) 2026 The clusterd authors
+#
+# Proves that `cluster create` and `cluster add` refuse unfit hosts and disks
+# without a change, continue after a failure, and format a disk only once.
+# readme_test has real ssh and systemd.
+
+SRC=@SRC@
+O=@O@
+# shellcheck source=/dev/null
+. "$SRC/regress/rig/net/common.sh"
+require_host /dev/fuse /dev/loop-control
+isolate_case "$@"
+# shellcheck source=/dev/null
+. "$SRC/regress/rig/net/hosts.sh"
+
+needs() {
+	atf_set require.user root
+	atf_set require.progs "ip nsenter unshare losetup wipefs mkswap $*"
+	atf_set timeout 600
+}
+
+new_disk() {
+	truncate -s "$2" "$1.img"
+	losetup --find --show "$W/$1.img" >"$1.loop" || atf_skip "no free loop device"
+}
+
+# hosts NAME...: they share the disk data.img, and count the runs of mkfs.gfs.
+hosts() {
+	new_disk data 128M
+	start_hosts || atf_fail "no bridge"
+	printf '#!/bin/sh\necho >>%s/formats\nexec %s/sbin/mkfs.gfs "$@"\n' "$W" "$O" >bin/mkfs.gfs
+	chmod +x bin/mkfs.gfs
+	: >formats
+	number=0
+	for name; do
+		new_host "$name" $((number += 1)) "$(cat data.loop)" || atf_fail "$name does not start"
+	done
+}
+
+clear_away() {
+	rm -f ./*.pid # the hosts then end
+	for image in *.img; do
+		detach "$image" || return
+	done
+}
+
+must() { inside "$@" || atf_fail "failed on $*"; }
+
+# ends STATUS TEXT COMMAND...: the command exits with STATUS, and prints TEXT.
+ends() {
+	status=$1 text=$2
+	shift 2
+	"$@" >said 2>&1
+	found=$?
+	cat said
+	[ $found = "$status" ] || atf_fail "status $found, not $status: $*"
+	said "$text"
+}
+
+said() { tr -s ' \n' ' ' <said | grep -qE -- "$1" || atf_fail "not printed: $1"; }
+create() { "$CS" --yes cluster create demo /run/disk "$@"; }
+
+snapshot() {
+	find ./*/etc/cluster -type f -exec cksum {} + 2>/dev/null
+	stat -c %y ./*.img
+}
+
+# refused TEXT COMMAND...: it changes no file and no disk.
+refused() {
+	snapshot >before
+	ends 1 "$@"
+	said "Nothing was changed"
+	snapshot | diff before - || atf_fail "something was changed"
+}
+
+# scribble BLOCK: writes other data to that block of 4 KiB.
+scribble() { echo data | dd of="$(cat data.loop)" bs=4096 seek="$1" conv=fsync status=none; }
+erase() { dd if=/dev/zero of="$(cat data.loop)" bs=1M count=1 conv=fsync status=none; }
+
+formats() { atf_check -o inline:"$1\n" grep -c '' formats; }
+
+atf_test_case refusals cleanup
+refusals_head() { needs; }
+refusals_body() {
+	hosts alpha beta
+	for host in -oProxyCommand=x 'a;b' '$(id)' 'beta=1 2' "$(printf 'a\nb')"; do
+		ends 64 usage create alpha "$host"
+	done
+	ends 64 "cluster's name" "$CS" cluster create 'a: b' /run/disk alpha beta
+	ends 64 '2 to 64 hosts' create alpha
+	# shellcheck disable=SC2046 # more words than other commands may have
+	refused 'host1: ssh has failed' create $(seq -f host%g 20)
+	refused 'same /etc/machine-id' create alpha 10.0.0.1
+	for file in iscsi/initiatorname.iscsi nvme/hostid; do
+		for host in alpha beta; do
+			must $host "mkdir /etc/${file%/*} && echo InitiatorName=a >/etc/$file"
+		done
+		refused "same .*/etc/$file" create alpha beta
+		must beta "rm /etc/$file"
+	done
+	must beta 'mkdir /etc/cluster && echo other >/etc/cluster/key'
+	refused 'beta belongs to a cluster' create alpha beta
+	must beta 'rm /etc/cluster/key'
+	sed -i 's/"version=/&old/' bin/clusterd-setup
+	refused 'install the same version' create alpha beta
+	cp "$O/sbin/clusterd-setup" bin
+
+	atf_check -o ignore -e ignore mkswap "$(cat data.loop)"
+	refused 'holds a signature .swap' create alpha beta
+	erase
+	scribble 8
+	refused 'holds data of an unknown kind' create alpha beta
+	erase
+	inside beta 'exec 3</run/disk; echo $$ >/run/user; exec sleep 600' &
+	eventually 60 inside beta 'grep -x sleep /proc/$(cat /run/user)/comm' || atf_fail "no user"
+	refused 'beta: /run/disk is in use by sleep' create alpha beta
+	must beta 'kill $(cat /run/user)'
+	wait $! || :
+	for host in alpha beta; do
+		must $host "mount -t tmpfs none /sys/dev/block && cd /sys/dev/block &&
+		    number=\$(cat /sys/block/$(basename "$(cat data.loop)")/dev) && mkdir -p \$number/holders &&
+		    cd \$number && echo 0 >ro && echo 262144 >size && echo naa.$host >wwid"
+	done
+	refused 'different disks under the name /run/disk .the wwid' create alpha beta
+	must beta 'cd /sys/dev/block/* && echo naa.alpha >wwid && : >holders/dm-1'
+	refused 'beta: /run/disk is in use by dm-1' create alpha beta
+	must alpha 'umount /sys/dev/block'
+	must beta 'umount /sys/dev/block'
+	refused 'are on one disk' create alpha beta --quorum-disk "$(cat data.loop)"
+	refused '10.0.0.9, UDP port 5600, cannot be used' create alpha=10.0.0.8 beta=10.0.0.9
+	must beta 'ip route add blackhole 10.0.0.1'
+	refused 'no datagram from 10.0.0.2 reaches 10.0.0.1' create alpha beta
+	must beta 'ip route del blackhole 10.0.0.1'
+
+	snapshot >before
+	echo yes >answer
+	ends 107 'ERASE /run/disk .128 MiB.*Whenever one host is down' \
+	    "$CS" cluster create demo /run/disk alpha beta <answer
+	said 'failure_timeout: 5s fencing: manual'
+	snapshot | diff before - || atf_fail "something was changed without consent"
+
+	# Only the random block tells these disks apart.
+	new_disk other 128M
+	must beta "ln -sf $(cat other.loop) /run/disk"
+	ends 1 'beta: /run/disk lacks the block' create alpha beta
+	atf_check cmp -n 1048576 data.img /dev/zero
+	must beta "ln -sf $(cat data.loop) /run/disk"
+	ends 1 'began with another disk' "$CS" --yes cluster create demo "$(cat other.loop)" alpha beta
+
+	# Data arrives after the checks.
+	echo "[ \$2 != format ] || echo data | dd of=$(cat data.loop) conv=fsync" >hook
+	ends 1 'now holds data of an unknown kind' create alpha beta
+	erase
+	# A second run begins while the first is about to format.
+	echo "[ \$2 != format ] || { rm hook; echo 'beta draft' >breaks
+	    $CS --yes cluster create demo /run/disk beta alpha; }" >hook
+	ends 1 'another run has taken over' create alpha beta
+	atf_check -s exit:1 test -s formats
+}
+refusals_cleanup() { clear_away; }
+
+atf_test_case resumed cleanup
+resumed_head() { needs; }
+resumed_body() {
+	hosts alpha beta
+	new_disk quorum 2M
+	# shellcheck disable=SC2016 # these characters must stay text
+	odd='/run/a b;$(touch x)`*'\''"#,:\n'
+	for host in alpha beta; do
+		must $host "ln -s $(cat quorum.loop) /run/quorum"
+		atf_check nsenter -t "$(cat $host.pid)" -m ln -s /run/disk "$odd"
+	done
+	set -- "$CS" --yes cluster create demo "$odd" --quorum-disk /run/quorum
+	for point in 'beta draft' 'beta put' 'beta find' 'alpha format' 'alpha format after'; do
+		echo "$point" >breaks
+		ends 1 'run the same command again' "$@" alpha beta
+		[ "$point" != 'beta put' ] || cp alpha/etc/cluster/key first.key
+	done
+	formats 1
+	: >steps.log
+	echo 'beta commit' >breaks
+	ends 1 'holds the volume of the cluster demo already' "$@" beta alpha
+	echo 'alpha start' >breaks
+	ends 1 'run the same command again' "$@" beta alpha
+	rm breaks
+	ends 0 'quorum yes' "$@" beta alpha
+	must alpha 'echo kept >/srv/data/file'
+	ends 0 'quorum yes' "$@" alpha beta
+	must beta 'grep kept /srv/data/file'
+	atf_check -s exit:1 grep -E 'mark|clear|reserve|quorum|format|put' steps.log
+	atf_check cmp first.key beta/etc/cluster/key
+	atf_check -o inline:'644\n600\n600\n' stat -c %a beta/etc/cluster/cluster.yaml \
+	    beta/etc/cluster/key beta/etc/cluster/reload.secret
+	atf_check -s exit:1 grep -v ' -- [a-z]* clusterd-setup --host$' ssh.log
+	atf_check -s exit:1 grep -iE 'HostKey|KnownHosts' ssh.log
+
+	# A cluster whose disk looks blank gets no new volume.
+	new_disk other 128M
+	for host in alpha beta; do
+		must $host "ln -s $(cat other.loop) /run/other"
+	done
+	ends 1 'never formats a second time' "$CS" --yes cluster create demo /run/other alpha beta
+	ends 1 'alpha belongs to a cluster' "$CS" --yes cluster create new /run/other alpha beta
+	formats 1
+}
+resumed_cleanup() { clear_away; }
+
+boot() {
+	for host; do
+		power_on "$host" || atf_fail "$host does not start"
+		must "$host" "clusterd ${WITNESS:-}"
+	done
+}
+
+atf_test_case grown cleanup
+grown_head() { needs; }
+grown_body() {
+	hosts alpha beta gamma arbiter
+	ends 0 'Start the witness on arbiter.*quorum yes' create alpha beta --witness 10.0.0.4
+	atf_check test ! -e arbiter/etc/cluster/reload.secret
+	must alpha 'echo kept >/srv/data/file && sync /srv/data/file'
+
+	new_disk other 128M
+	must gamma "ln -sf $(cat other.loop) /run/disk"
+	ends 1 'different disks.*Nothing was changed' add_on alpha --yes gamma
+	must gamma "ln -sf $(cat data.loop) /run/disk && cp $W/beta/etc/machine-id /etc"
+	ends 1 'gamma and beta have the same /etc/machine-id' add_on alpha --yes gamma
+	must gamma 'echo 3 >/etc/machine-id'
+	# The fence device of another node does not become the new node's.
+	cp alpha/etc/cluster/cluster.yaml plain.yaml
+	cat >devices <<-EOF
+	fencing:
+	  devices:
+	    a:
+	      agent: /bin/true
+	      targets: {alpha: {}}
+	    b:
+	      agent: /bin/true
+	      targets: {beta: {}}
+	  levels:
+	    alpha: [[a]]
+	    beta: [[b]]
+	EOF
+	must alpha "sed -i -e '/^fencing/r $W/devices' -e '/^fencing/d' /etc/cluster/cluster.yaml"
+	ends 1 'gamma cannot be added .* automatically' add_on alpha --yes gamma
+	must alpha "cp $W/plain.yaml /etc/cluster/cluster.yaml"
+	ends 107 'gamma: .id: 3, links: .10.0.0.3' add_on alpha gamma </dev/null
+	atf_check test ! -e gamma/etc/cluster
+	: >steps.log
+	echo 'gamma start' >breaks
+	ends 1 'run the same command again' add_on alpha --yes gamma
+	rm breaks
+	ends 0 'quorum yes' add_on beta --yes gamma
+	must gamma 'grep kept /srv/data/file && grep "# A node that is silent" /etc/cluster/cluster.yaml'
+	must arbiter 'grep gamma /etc/cluster/cluster.yaml'
+	atf_check -s exit:1 grep -E 'mark|clear|reserve|quorum|format' steps.log
+
+	power_off alpha beta gamma arbiter || atf_fail "a host stays on"
+	WITNESS=-w boot arbiter
+	boot alpha beta gamma
+	for host in alpha beta gamma; do
+		must $host 'clustershell wait fs data && grep kept /srv/data/file'
+	done
+}
+grown_cleanup() { clear_away; }
+
+# board HOST NOWAYOUT: the host looks like a server with systemd and a watchdog.
+board() {
+	must "$1" "mount --bind /dev/null /proc/cpuinfo && mount -t tmpfs class /sys/class &&
+	    { [ ! -d /sys/hypervisor ] || mount -t tmpfs none /sys/hypervisor; } &&
+	    mkdir -p /run/systemd/system /sys/class/dmi/id /sys/class/watchdog/watchdog0 &&
+	    cd /sys/class && echo Acme >dmi/id/sys_vendor && cd watchdog/watchdog0 &&
+	    echo iTCO_wdt >identity && echo $2 >nowayout && rm -rf /etc/systemd/system.conf*"
+}
+
+atf_test_case watchdog cleanup
+watchdog_head() { needs python3; }
+watchdog_body() {
+	hosts alpha beta gamma
+	# No daemon starts, so nothing opens a watchdog.
+	printf '#!/bin/sh\necho "$*" >>%s/systemctl.log\n[ $1 != start ]\n' "$W" >bin/systemctl
+	printf '#!/bin/sh\n' | tee bin/journalctl >bin/libvirtd
+	chmod +x bin/*
+	board alpha 0
+	board beta 0
+	board gamma 1
+	refused 'two hosts need --witness' create alpha beta --watchdog
+	refused 'gamma: /dev/watchdog cannot be disarmed' create alpha beta gamma --watchdog
+	must gamma "echo 0 >/sys/class/watchdog/watchdog0/nowayout &&
+	    echo RebootWatchdogSec=10min >/etc/systemd/system.conf"
+	refused 'gamma: systemd feeds the watchdog' create alpha beta gamma --watchdog
+	must gamma 'rm /etc/systemd/system.conf'
+	ends 107 'fencing: manual.*--watchdog would use it' \
+	    "$CS" cluster create demo /run/disk alpha beta gamma </dev/null
+	atf_check test ! -e alpha/etc/systemd/system.conf.d
+	ends 1 'The set-up is unfinished' python3 "$SRC/regress/rig/net/terminal.py" 100 \
+	    "$CS" cluster create demo /run/disk alpha beta gamma <<-EOF
+	see fail over, after 232 s
+	enter y
+	see mask sleep.target
+	see Type demo
+	enter demo
+	EOF
+	atf_check -o match:'failure_timeout: 30s' -o match:' timeout: 60s' \
+	    -o match:'gamma: ..watchdog..$' cat gamma/etc/cluster/cluster.yaml
+	atf_check -o inline:'3\n' grep -c daemon-reexec systemctl.log
+	must gamma 'clusterd -n'
+}
+watchdog_cleanup() { clear_away; }
+
+atf_init_test_cases() {
+	atf_add_test_case refusals
+	atf_add_test_case resumed
+	atf_add_test_case grown
+	atf_add_test_case watchdog
+}

@@ -1,0 +1,152 @@
+/* SPDX-License-Identifier: ISC */
+/* Copyright (c) 2026 The clusterd authors */
+
+/*
+ * `cluster create` and `cluster add` run the script clusterd-setup(8).  That
+ * script runs `cluster check-links` on the hosts, to test their UDP port.
+ */
+
+#include <sys/wait.h>
+
+#include <errno.h>
+#include <poll.h>
+#include <unistd.h>
+
+#include "base/address.h"
+#include "config/conf_limits.h"
+#include "process/command.h"
+#include "process/proc.h"
+#include "shell/ui/shell.h"
+
+enum {
+	ROUND_MS = 20,
+	ROUNDS = 1000,	/* until a peer counts as silent */
+	LAST_ROUNDS = 5 /* in which peers that listen get our datagram */
+};
+
+struct peer {
+	struct sockaddr_storage address;
+	socklen_t len;
+	bool heard;
+};
+
+int
+cmd_setup(struct shell *sh, enum verb verb, char *const *words, unsigned n)
+{
+	char path[PATH_MAX], create[] = "create", add[] = "add",
+			     yes[] = "--yes";
+	int error, status;
+	unsigned k = 0;
+	sigset_t mask;
+	char **argv;
+
+	if (sh->json)
+		return shell_error(sh, EX_BAD_USAGE, "E_USAGE",
+		    "this command prints only text: leave out --json");
+	argv = calloc(n + 4, sizeof(*argv));
+	if (argv == NULL)
+		return shell_error(sh, EX_FAILED, "E_MEMORY", "out of memory");
+	if (!proc_beside("../sbin/clusterd-setup", path))
+		strlcpy(path, "clusterd-setup", sizeof(path));
+	argv[k++] = path;
+	argv[k++] = verb == V_CREATE ? create : add;
+	if (sh->yes)
+		argv[k++] = yes;
+	memcpy(argv + k, words, n * sizeof(*argv));
+	fflush(sh->out);
+	error = command_run(path, argv, &status, &mask);
+	sigprocmask(SIG_SETMASK, &mask, NULL);
+	free(argv);
+	if (error != 0)
+		return shell_error(sh, EX_FAILED, "E_FAILED",
+		    "clusterd-setup cannot be started: %s", strerror(error));
+	return WIFEXITED(status) ? WEXITSTATUS(status) : EX_FAILED;
+}
+
+static int
+bind_address(const char *text, uint16_t port)
+{
+	struct sockaddr_storage own;
+	socklen_t len;
+	int fd, error;
+
+	errno = EINVAL;
+	if (!net_address(text, port, &own, &len))
+		return -1;
+	fd = socket(own.ss_family, SOCK_DGRAM | SOCK_NONBLOCK, 0);
+	if (fd == -1 || bind(fd, (struct sockaddr *)&own, len) == 0)
+		return fd;
+	error = errno;
+	close(fd);
+	errno = error;
+	return -1;
+}
+
+/* A datagram holds its sender's address.  Returns the peers newly heard. */
+static unsigned
+hear_peers(int fd, struct peer *peers, char *const *names, unsigned n)
+{
+	char text[CONF_ADDR_LEN + 1];
+	unsigned heard = 0;
+	ssize_t len;
+
+	for (unsigned left = ROUNDS; left > 0; left--) {
+		len = recv(fd, text, sizeof(text) - 1, 0);
+		if (len == -1)
+			break;
+		text[len] = '\0';
+		for (unsigned i = 0; i < n; i++)
+			if (!peers[i].heard && strcmp(text, names[i]) == 0) {
+				peers[i].heard = true;
+				heard++;
+			}
+	}
+	return heard;
+}
+
+/* The words are: both, send or listen; the port; our address; the peers'. */
+int
+cmd_check_links(struct shell *sh, char *const *words, unsigned n)
+{
+	struct peer peers[CONF_NODES_MAX] = { 0 };
+	unsigned i, silent, last = LAST_ROUNDS;
+	char *const *names = words + 3;
+	bool sends, listens, valid;
+	uint16_t port = 0;
+	int fd;
+
+	if (n > 3 && n - 3 <= NITEMS(peers))
+		port = (uint16_t)strtonum(words[1], 1, UINT16_MAX, NULL);
+	n -= 3;
+	for (i = 0, valid = port != 0; valid && i < n; i++)
+		valid = net_address(names[i], port, &peers[i].address,
+		    &peers[i].len);
+	if (!valid)
+		return shell_error(sh, EX_BAD_USAGE, "E_USAGE",
+		    "check-links needs a mode, a port and numeric addresses");
+	sends = strcmp(words[0], "listen") != 0;
+	listens = strcmp(words[0], "send") != 0;
+	fd = bind_address(words[2], listens ? port : 0);
+	if (fd == -1)
+		return shell_error(sh, EX_FAILED, "E_FAILED",
+		    "%s, UDP port %u, cannot be used: %s", words[2], port,
+		    strerror(errno));
+	silent = listens ? n : 0;
+	for (unsigned round = 0; round < ROUNDS && last > 0; round++) {
+		for (i = 0; sends && i < n; i++)
+			(void)sendto(fd, words[2], strlen(words[2]), 0,
+			    (struct sockaddr *)&peers[i].address, peers[i].len);
+		(void)poll(NULL, 0, ROUND_MS);
+		if (silent > 0)
+			silent -= hear_peers(fd, peers, names, n);
+		else
+			last--;
+	}
+	close(fd);
+	for (i = 0; silent > 0 && i < n; i++)
+		if (!peers[i].heard)
+			(void)shell_error(sh, EX_FAILED, "E_FAILED",
+			    "no datagram from %s reaches %s, UDP port %u",
+			    names[i], words[2], port);
+	return silent > 0 ? EX_FAILED : EX_DONE;
+}

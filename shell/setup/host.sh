@@ -1,0 +1,322 @@
+# shellcheck shell=sh
+# SPDX-License-Identifier: ISC
+# Copyright (c) 2026 The clusterd authors
+#
+# The steps that clusterd-setup runs on a host.  A step prints facts, or exits
+# with a message.  main.sh has the invariants.
+
+LOCK=/run/clusterd-setup.lock
+# mkfs.gfs calls a disk blank if it has no signature, and its first 17 blocks of
+# 4 KiB are zero.  The random block is one of these, so it destroys nothing.
+BLOCKS=17 MARK=8
+
+checksum() { [ ! -e "$1" ] || sha256sum <"$1" | cut -c 1-32; }
+is_zero() { [ "$(tr -d '\000' | wc -c)" = 0 ]; }
+has_systemd() { [ -d /run/systemd/system ]; }
+
+# is_running PIDFILE
+is_running() {
+	[ "$(cat "/proc/$(cat "/run/clusterd/$1.pid" 2>/dev/null)/comm" 2>/dev/null)" = clusterd ]
+}
+
+step_facts() {
+	name=${hostname%%.*}
+	case $name in
+	'' | localhost | -* | *[!A-Za-z0-9_-]* | ?????????????????????????????????*)
+		die "this host name cannot be a node's name: set another with hostnamectl" ;;
+	esac
+	id _clusterd >/dev/null && id _gfs >/dev/null ||
+	    die "the users of clusterd are missing: run systemd-sysusers"
+	say "name=$name"
+	say "version=@VERSION@"
+	say "connection=${SSH_CONNECTION:-}"
+	say "machine=$(cat /etc/machine-id 2>/dev/null)"
+	say "initiator=$(sed -n 's/^InitiatorName=//p' /etc/iscsi/initiatorname.iscsi 2>/dev/null)"
+	say "hostid=$(cat /etc/nvme/hostid 2>/dev/null)"
+	say "hostnqn=$(cat /etc/nvme/hostnqn 2>/dev/null)"
+	say "key=$(checksum $ETC/key)"
+	say "secret=$(checksum $ETC/reload.secret)"
+	for file in $DRAFT $CONF; do
+		[ -e "$file" ] || continue
+		say "file=$file"
+		say "text=$(encode "$file")"
+		say "cluster=$(sed -n 's/^cluster: *//p' "$file" | tr -d '"')"
+		say "uuid=$(sed -n 's/^x-volume-uuid: *//p' "$file")"
+	done
+	[ ! -e $CONF ] || say "finished=yes"
+	[ ! -e /var/lib/clusterd/state ] && [ ! -e /var/lib/clusterd/witness ] || say "state=yes"
+	! is_running clusterd && ! is_running witness || say "running=yes"
+	has_systemd || say "direct=yes"
+	[ -c /dev/fuse ] || say "unfit=/dev/fuse is missing: load the module fuse"
+	[ -e $CONF ] || [ -z "$(ls -A /srv/data 2>/dev/null)" ] ||
+	    say "hidden=/srv/data"
+	for program in pveversion libvirtd virtqemud; do
+		! command -v $program >/dev/null || say "hypervisor=$program"
+	done
+}
+
+# read_blocks FIRST COUNT: of those that read_disk has read.
+read_blocks() { dd if="$tmp/start" bs=4096 skip="$1" count="$2" status=none; }
+
+print_hex() { od -An -v -tx1 -j "$1" -N "$2" "$tmp/start" | tr -d ' \n'; }
+
+# print_user: names a kernel device or a program that uses the disk.
+print_user() {
+	for holder in $(ls "$sys/holders") $(losetup -n -O NAME -j "$device"); do
+		say "$holder" && return
+	done
+	# udev opens a disk for a moment after each write.
+	for fd in $(set +f && find /proc/[0-9]*/fd -lname "$device" 2>/dev/null); do
+		program=$(cat "${fd%/fd/*}/comm" 2>/dev/null)
+		case $program in '' | *udev* | scsi_id) ;; *) say "$program ($fd)" && return ;; esac
+	done
+}
+
+# read_disk PATH UUID: sets device, sys and content.  The random block of the
+# run with this UUID counts as blank.
+read_disk() {
+	case $1 in
+	UUID=* | LABEL=*) device=$(findfs "$1") ;;
+	*) device=$(readlink -e "$1") ;;
+	esac
+	[ -b "$device" ] || die "$1 is not a block device here: connect the disk, or correct its name"
+	number=$(stat -c 0x%t:0x%T "$device")
+	sys=$(readlink -e "/sys/dev/block/$((${number%:*})):$((${number#*:}))") &&
+	    timeout 60 dd if="$device" of="$tmp/start" bs=4096 count=$BLOCKS iflag=direct status=none &&
+	    [ "$(wc -c <"$tmp/start")" = $((BLOCKS * 4096)) ] &&
+	    dd if="$device" iflag=nocache count=0 status=none &&
+	    signatures=$(timeout 60 wipefs --no-act --noheadings --output TYPE "$device") ||
+	    die "$1 cannot be read: check the disk and its paths"
+	content=blank
+	if [ "$(print_hex 65536 8)" = 0116197000000001 ]; then
+		content="the GFS2 volume $(print_hex 65792 16 | sed -E 's/(.{8})(.{4})(.{4})(.{4})/\1-\2-\3-\4-/')"
+	elif [ -n "$signatures" ]; then
+		content="a signature ($(say "$signatures" | sort -u | xargs))"
+	elif ! { read_blocks 0 $MARK && read_blocks $((MARK + 1)) $BLOCKS; } | is_zero || {
+		! read_blocks $MARK 1 | is_zero &&
+		    [ "$(read_blocks $MARK 1 | head -c 36 | tr '\000' 0)" != "$2" ]
+	}; then
+		content="data of an unknown kind (checksum $(head -c 512 "$tmp/start" | cksum | cut -d ' ' -f 1))"
+	fi
+}
+
+# step_disk ROLE PATH UUID
+step_disk() {
+	read_disk "$2" "$3"
+	whole=$sys
+	[ ! -e "$sys/partition" ] || whole=${sys%/*}
+	path=$whole
+	! grep -qs ^mpath- "$whole/dm/uuid" || path=$whole/slaves/$(ls "$whole/slaves" | head -n 1)
+	say "$1.wwid=$(cat "$path/wwid" "$path/device/wwid" 2>/dev/null | head -n 1)"
+	say "$1.device=$device"
+	say "$1.whole=$whole"
+	say "$1.size=$(cat "$sys/size")"
+	say "$1.content=$content"
+	say "$1.user=$(print_user)"
+	[ "$(cat "$sys/ro")" = 0 ] || die "$2 is read-only: let this host write to it"
+	case $2 in
+	/dev/[sv]d[a-z]* | /dev/nvme[0-9]* | /dev/dm-*)
+		say "$1.stable=$(find -L /dev/disk/by-id -samefile "$device" 2>/dev/null | sort | tail -n 1)" ;;
+	esac
+	[ "$1" != quorum ] || [ ! -e $DRAFT ] || say "quorum.drafted=$(
+	    clusterd -q show -f $DRAFT "$2" 2>/dev/null | sed -n 's/^cluster  *//p')"
+}
+
+# step_probe CLUSTER ID PATH
+step_probe() {
+	if ! command -v clusterd-reserve >/dev/null; then
+		say "unreserved=clusterd-reserve is not installed"
+	elif ! why=$(timeout 60 clusterd-reserve probe "$@" 2>&1 >/dev/null); then
+		say "unreserved=${why:-$3 does not answer}"
+	fi
+}
+
+step_links() { clustershell cluster check-links "$@"; }
+
+# step_check [TEXT]: checks that configuration, or the draft.
+step_check() {
+	file=$DRAFT
+	[ $# = 0 ] || { file=$tmp/cluster.yaml && decode "$1" >"$file"; }
+	clusterd -n -f "$file" >"$tmp/said" 2>&1 || die "clusterd -n refuses the configuration:
+$(cat "$tmp/said")"
+}
+
+# set_up_systemd FOLDER: the settings that a watchdog needs.
+set_up_systemd() (
+	umask 022
+	mkdir -p "$1/system" "$1/system.conf.d" && ln -sfn /dev/null "$1/system/sleep.target" || exit
+	file=$1/system.conf.d/clusterd.conf
+	grep -qsx RebootWatchdogSec=off "$file" ||
+	    printf '\n[Manager]\nRebootWatchdogSec=off\n' >>"$file"
+)
+
+# step_watchdog TEXT: asks clusterd -n, in a private copy of systemd's settings.
+step_watchdog() {
+	decode "$1" >"$tmp/cluster.yaml"
+	mkdir "$tmp/systemd"
+	# shellcheck disable=SC2016 # for the new shell
+	{
+		{ [ ! -d /etc/systemd ] || cp -a /etc/systemd "$tmp"; } &&
+		    set_up_systemd "$tmp/systemd" &&
+		    unshare --mount sh -c '{ [ ! -d /etc/systemd ] || mount --bind "$0/systemd" /etc/systemd; } &&
+		    exec clusterd -n -f "$0/cluster.yaml"' "$tmp"
+	} >"$tmp/said" 2>&1 && why='' || why=$(head -n 1 "$tmp/said")
+	why=$(sed -En 's/.* (E058|W083): //p' "$tmp/said" | grep . || say "$why")
+	! grep -qsx active /sys/class/watchdog/watchdog0/state ||
+	    why=${why:-"another program feeds /dev/watchdog"}
+	say "unwatched=$why"
+	say "least=$(sed -n 's/.*fix: write  timeout: \([0-9]*s\).*/\1/p' "$tmp/said")"
+	say "wait=$(sed -n 's/.*the others go on after //p' "$tmp/said")"
+}
+
+step_claim() { say "$run" >$LOCK; }
+
+# change_put PATH MODE DATA [replace]: other content stays, unless "replace".
+change_put() {
+	decode "$3" >"$tmp/new" || exit 1
+	if [ -e "$1" ]; then
+		[ "$(checksum "$1")" != "$(checksum "$tmp/new")" ] || return 0
+		[ -n "${4:-}" ] || die "$1 exists with other content: remove it, if no cluster needs it"
+	fi
+	(umask 022 && mkdir -p $ETC) && mkdir -p "${1%/*}" &&
+	    install -m "$2" "$tmp/new" "$1.part" && sync "$1.part" &&
+	    mv "$1.part" "$1" && sync "${1%/*}" || die "$1 cannot be written"
+}
+
+# change_draft TEXT: a run that began earlier may have finished meanwhile.
+change_draft() {
+	[ ! -e $CONF ] || die "$CONF has appeared: another run has finished here"
+	change_put $DRAFT 644 "$1" replace
+}
+
+# change_share FILE: prints that secret, and first makes it if it is missing.
+change_share() {
+	[ -e "$ETC/$1" ] || change_put "$ETC/$1" 600 "$(head -c 32 /dev/urandom | encode)"
+	say "secret=$(encode "$ETC/$1")"
+}
+
+change_systemd() {
+	! has_systemd || { set_up_systemd /etc/systemd && systemctl daemon-reexec; }
+}
+
+# need_blank PATH: setup.4
+need_blank() {
+	uuid=$(sed -n 's/^x-volume-uuid: //p' $DRAFT)
+	[ -n "$uuid" ] && [ ! -e $CONF ] && ! is_running clusterd ||
+	    die "this host has joined a cluster meanwhile, so $1 is not written"
+	read_disk "$1" "$uuid"
+	[ "$content" = blank ] || die "$1 now holds $content, so it is not written"
+	user=$(print_user)
+	[ -z "$user" ] || die "$1 is now in use by $user, so it is not written"
+}
+
+# change_mark PATH [RANDOM]: writes the random block, or zeroes it again.
+change_mark() {
+	need_blank "$1"
+	: >"$tmp/block"
+	[ $# = 1 ] || printf %s "$uuid$2" >"$tmp/block"
+	truncate -s 4096 "$tmp/block" &&
+	    timeout 60 dd if="$tmp/block" of="$device" bs=4096 seek=$MARK oflag=direct \
+	    conv=notrunc,nocreat,fsync status=none || die "$1 cannot be written: check the disk's access rights and reservations"
+}
+
+# change_find PATH RANDOM
+change_find() {
+	need_blank "$1"
+	[ "$(read_blocks $MARK 1 | tr -d '\000')" = "$uuid$2" ] ||
+	    die "$1 lacks the block that the first host has written: it is another disk, or a cache hides writes; give all hosts the same disk, without a cache"
+}
+
+# change_reserve STATUS VERB CLUSTER ID PATH [VICTIM]
+change_reserve() {
+	expected=$1
+	shift
+	need_blank "$4"
+	timeout 60 clusterd-reserve "$@" >/dev/null 2>"$tmp/said"
+	case $?,$expected in
+	0,0 | 2,2) return 0 ;;
+	0,2) why="$4 accepts a write from this host without its key" ;;
+	*) why="clusterd-reserve $1 has failed: $(cat "$tmp/said")" ;;
+	esac
+	die "$why
+The disk has failed the fence trial: repair it, or add --no-reservations."
+}
+
+# change_clear CLUSTER PATH [OPTIONAL]: removes the keys of an earlier run, in
+# which this host may have had another id.  The disk accepts only that id's key.
+change_clear() {
+	need_blank "$2"
+	for id in $(seq 64); do
+		timeout 60 clusterd-reserve clear "$1" "$id" "$2" 2>>"$tmp/said"
+		case $? in 0) return 0 ;; 1) ;; *) break ;; esac
+	done
+	[ -n "${3:-}" ] || die "the keys cannot be cleared: $(head -n 1 "$tmp/said")
+Repair the disk, or add --no-reservations."
+}
+
+change_quorum() {
+	need_blank "$1"
+	clusterd -q init -f $DRAFT >&2
+}
+
+# Without -O, mkfs.gfs also refuses a disk that is not blank.
+change_format() {
+	need_blank "$1"
+	mkfs.gfs -q -U "$uuid" -t "$2:data" -j "$3" "$device"
+}
+
+change_commit() {
+	[ -e $CONF ] || { mv $DRAFT $CONF && sync $ETC; }
+}
+
+# change_start [-w]: a witness restarts, since it reads the file only then.
+change_start() {
+	if has_systemd; then
+		unit=clusterd${1:+-witness}
+		systemctl daemon-reload && systemctl -q enable "$unit" &&
+		    systemctl "${1:+re}start" "$unit" && return
+		journalctl -n 10 -o cat --no-pager -u "$unit" >&2
+		exit 1
+	fi
+	if [ $# = 1 ] && is_running witness; then
+		pid=$(cat /run/clusterd/witness.pid)
+		kill "$pid" && timeout 60 tail --pid="$pid" -s 0.1 -f /dev/null
+	fi
+	is_running clusterd || (umask 022 && clusterd "$@" >"$tmp/said" 2>&1 9>&-) ||
+	    die "clusterd does not start: $(cat "$tmp/said")"
+}
+
+step_wait() { clustershell wait "$@" 120 >/dev/null; }
+step_status() { clustershell status; }
+
+# serve_step: reads the run's id, the step and its arguments.
+serve_step() {
+	who="$hostname: "
+	set --
+	while IFS= read -r line; do
+		set -- "$@" "$line"
+	done
+	[ $# -ge 3 ] || die "the request is incomplete"
+	run=$1 step=$2 left=$(($# - 3))
+	shift 2
+	while [ $((left -= 1)) -ge 0 ]; do
+		set -- "$@" "$1"
+		shift
+	done
+	[ "$1" = end ] || die "the request is incomplete"
+	shift
+	tmp=$(mktemp -d /run/clusterd-setup.XXXXXX) || die "this command needs root, and space in /run"
+	trap 'rm -rf "$tmp"' EXIT
+	trap 'exit 1' HUP INT TERM PIPE
+	# setup.5
+	exec 9>>$LOCK
+	flock -w 600 9 || die "a step of an earlier run has not ended: see ps -ef"
+	if command -v "step_$step" >/dev/null; then
+		"step_$step" "$@"
+	else
+		[ -n "$run" ] && [ "$run" = "$(cat $LOCK)" ] ||
+		    die "another run has taken over, or this host has rebooted"
+		"change_$step" "$@"
+	fi || exit 1
+	exit 0
+}
