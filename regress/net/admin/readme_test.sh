@@ -3,38 +3,46 @@
 # SPDX-License-Identifier: ISC
 # Copyright (c) 2026 The clusterd authors
 #
-# Proves that "Use it" of the README works verbatim on three fresh machines:
-# once with `make install`, once with the packages of `make deb` on a minimal
-# Debian.  Purging the packages leaves only the administrator's files.  The
-# commands are extracted from the README.  The machines lack:
+# Proves that "Use it" of the README works verbatim on three fresh machines,
+# with the packages of `make deb` and sshd on a minimal Debian.  Purging the
+# packages leaves only the administrator's files.  The README's `make install`
+# works too, followed by "Set up a cluster by hand" of clusterd-admin(7).
+# The commands are extracted from these pages.  The machines lack:
 # - Debian's servers: the dependencies are preinstalled.
-# - sshd: the test copies files in place of scp.
+# - sshd for the set-up by hand: the test copies files in place of scp.
 
 SRC=@SRC@
 O=@O@
 # shellcheck disable=SC1091 # as installed
-. "$SRC/regress/rig/net/labs.sh"
+. "$SRC/regress/rig/net/machines.sh"
+# shellcheck disable=SC1091
+. "$SRC/regress/rig/net/sshd.sh"
 NODES="alpha beta gamma"
 
 # written: prints "each COMMAND" or "alpha COMMAND" for each command of "Use
-# it", as the preceding text directs.  The configuration and the answers to
-# `config new` go to files in the lab's directory.
+# it", as the preceding text directs.  The configuration and the answer to
+# `cluster create` go to files in the lab's directory.
 written() {
-	awk -v file="$D/written.yaml" -v answers="$D/answers" '
+	awk -v file="$D/written.yaml" -v answer="$D/answer" '
 	/^## / { here = $0 == "## Use it" }
 	!here { next }
-	/^```/ {
-		code = !code
-		yaml = $0 == "```yaml"
-		if (yaml)
-			print "alpha diff " file " /etc/cluster/cluster.yaml"
-		next
-	}
+	/^```/ { code = !code; yaml = $0 == "```yaml"; next }
 	yaml { print >file; next }
-	code { print where, $0 (/config new/ ? " <" answers : ""); next }
-	/^\| [A-Z]/ { split($0, cell, "`"); print cell[2] >answers }
+	code { print where, $0 (/cluster create/ ? " <" answer : ""); next }
+	/` to accept the plan/ { split($0, cell, "`"); print cell[2] >answer }
 	/[Oo]n each/ { where = "each" }
 	/[Oo]n alpha/ { where = "alpha" }' "$SRC/README.md"
+}
+
+# by_hand: the same for the guide's set-up, and the answers to `config new`.
+by_hand() {
+	awk -v answers="$D/answers" '
+	/^\.S[hs] / { here = /Set up a cluster by hand/ }
+	/^\.(Bd|Ed)/ { code = here && /Bd/; next }
+	!code { next }
+	sub(/# /, " ") { print $0 (/config new/ ? " <" answers : ""); next }
+	{ sub(/^[^:]*: */, ""); print >answers }' "$SRC/man/clusterd-admin.7"
+	echo "alpha diff $D/written.yaml /etc/cluster/cluster.yaml"
 }
 
 # copy "FILE... NODE:FOLDER": replaces an scp from alpha.
@@ -46,17 +54,16 @@ copy() {
 
 # type_in NODE FOLDER COMMAND: runs the command, and answers prompts with y.
 type_in() {
-	echo y | lab sh "$1" -- sh -c "cd $2 && $3" >"$1.out" 2>&1 && return
+	echo y | lab sh "$1" -- sh -c "cd $2 && $3" >"$1.out" 2>&1
+	status=$?
 	cat "$1.out"
+	[ $status != 0 ] || return 0
 	lab sh "$1" -- journalctl -n 30 --no-pager
 	atf_fail "$1: $3"
 }
 
-# use FOLDER SKIP: runs the README's commands, except those that start with
-# SKIP, which belong to the other installation method.
+# use FOLDER: runs the lines of the file "commands".
 use() {
-	written | grep -v "^each $2 " >commands
-	atf_check -o ignore grep '^each systemctl enable' commands
 	while read -r where line <&3; do
 		case $where.$line in
 		each.*)
@@ -93,13 +100,11 @@ machines() {
 
 # shared: checks that all nodes share the volume.
 shared() {
-	cat alpha.out
 	for n in $NODES; do
 		eventually 60 "$L" sh "$n" -- grep ' /srv/data fuse' /proc/mounts ||
 		    atf_fail "$n has not mounted the volume"
 		atf_check -o inline:'enabled\n' "$L" sh "$n" -- systemctl is-enabled clusterd
 	done
-	atf_check "$L" sh alpha -- sh -c 'echo hello >/srv/data/file'
 	atf_check -o inline:'hello\n' "$L" sh gamma -- cat /srv/data/file
 }
 
@@ -126,7 +131,10 @@ source_body() {
 		lab sh "$n" -- sh -c 'userdel _clusterd; userdel _gfs; rm -rf /etc/cluster' 2>/dev/null
 		atf_check "$L" sh "$n" -- test -e "$SRC/README.md"
 	done
-	use "$SRC" apt
+	written >all
+	{ grep '^each make ' all && by_hand && grep '^alpha echo ' all; } >commands
+	atf_check -o ignore grep '^each systemctl enable' commands
+	use "$SRC"
 	shared
 }
 source_cleanup() { clear_away; }
@@ -213,12 +221,21 @@ packages_body() {
 	atf_check -o ignore -e ignore make -s -C "$SRC" O="$O" deb
 	atf_check -o not-match:. dpkg-deb -f "$O"/deb/clusterd_*.deb Recommends
 	minimal root "$O"/deb/clusterd_*.deb
+	add_sshd root
 	mkdir -p root/root/build/deb
 	cp "$O"/deb/*.deb root/root/build/deb
 	machines packages "$PWD/root"
+	# shellcheck disable=SC2086 # a list
+	start_sshd $NODES
 	files gamma >before
-	use /root make
+	written | grep -v '^each make ' >commands
+	atf_check -o save:create sed -n 's/^alpha \(clustershell cluster create\)/\1/p' commands
+	use /root
 	shared
+	# A host with another host key is refused.
+	must alpha "sed -i '/^beta/d; s/^gamma/beta,gamma/' /root/.ssh/known_hosts"
+	atf_check -s exit:1 -e match:'Host key verification failed' \
+	    "$L" sh alpha -- sh -c "$(cat create)"
 	# The package only suggests the libraries of these providers.
 	for p in $(lab sh beta -- dpkg -L clusterd | grep bin/ |
 	    grep -vE 'provider-(corosync|heartbeat)'); do

@@ -51,8 +51,8 @@ install_product() {
 	    systemd-sysusers && systemctl daemon-reload"
 }
 
-# add_package NAME: the nodes get its files, and the host does not.
-add_package() {
+# get_package NAME: unpacks it into the folder $_dir.
+get_package() {
 	_dir=$(cd "$O" && pwd -P)/bench/${LAB_MACHINE:+machine-}$1
 	mkdir -p "$_dir"
 	# Another system's root needs the package of its own release.
@@ -60,6 +60,11 @@ add_package() {
 	    ${LAB_MACHINE:+sh "$SRC/regress/systems/root.sh" enter "$LAB_MACHINE"} \
 	    "$SRC/regress/bench/unpacked" -g "$_dir" "$1" || atf_skip "cannot get $1"
 	mkdir -p "$_dir/etc" "$_dir/var"
+}
+
+# add_package NAME: the nodes get its files, and the host does not.
+add_package() {
+	get_package "$1"
 	must_all "cp -rsn $_dir/usr / && cp -rn $_dir/etc $_dir/var /"
 }
 
