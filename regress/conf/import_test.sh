@@ -220,6 +220,7 @@ questions_body() {
 	enter 
 	see Quorum disk
 	enter /dev/disk/by-id/quorum
+	see Recommended for a shared SCSI or NVMe disk: reservation
 	see Fence
 	enter fence_ipmilan disk
 	see the user
@@ -298,6 +299,12 @@ storage_body() {
 		    -o match:'targets: .a: .., b: .., c: ...$' cat $agent/cluster.yaml
 		atf_check -o ignore $CS config export $agent/cluster.yaml
 	done
+	sed -i 's/fence_mpath/reservation watchdog/' answers
+	atf_check -o ignore $CS config new made <answers
+	atf_check -o match:'driver: reservation' -o match:'c: ..disk., .watchdog..' cat made/cluster.yaml
+	atf_check -o ignore $CS config export made/cluster.yaml
+	sed -i '$d' answers
+	atf_check -s exit:65 -e match:'answer 8: .*needs a shared disk' $CS config new other <answers
 }
 
 atf_init_test_cases() {

@@ -439,9 +439,10 @@ take_fences(struct wizard *m, char *line)
 			       "always the last resort";
 		if (!is_agent(words[i]) && strcmp(words[i], "disk") != 0 &&
 		    strcmp(words[i], "watchdog") != 0 &&
+		    strcmp(words[i], "reservation") != 0 &&
 		    strcmp(words[i], "manual") != 0)
 			return "write agents such as fence_ipmilan, disk, "
-			       "watchdog, or manual";
+			       "reservation, watchdog, or manual";
 		for (j = 0; j < i; j++)
 			if (strcmp(words[i], words[j]) == 0)
 				return "name each of them only once";
@@ -462,6 +463,8 @@ ask_fencing(struct wizard *m)
 		      "(fence_ipmilan, fence_apc_snmp, ...),\n"
 		      "disk (by the quorum disk), watchdog (not in virtual "
 		      "machines), or manual (by you).\n"
+		      "Recommended for a shared SCSI or NVMe disk: reservation "
+		      "(by that disk).\n"
 		      "Name several to fall back on the next when one fails.\n",
 		    stdout);
 	if (!ask_question(m, "Fence (Enter: manual): ", take_fences))
@@ -472,6 +475,8 @@ ask_fencing(struct wizard *m)
 	for (i = 0; ok && i < n; i++) {
 		if (strcmp(words[i], "disk") == 0)
 			ok = add_driver(m, DRIVER_DISK, "quiet");
+		else if (strcmp(words[i], "reservation") == 0)
+			ok = add_driver(m, DRIVER_RESERVATION, "disk");
 		else if (strcmp(words[i], "watchdog") == 0)
 			ok = add_driver(m, DRIVER_WATCHDOG, "watchdog");
 		else if (strcmp(words[i], "fence_scsi") == 0 ||
@@ -488,6 +493,10 @@ take_volume(struct wizard *m, char *line)
 {
 	struct conf_fs *fs = &m->c->fs[0];
 
+	for (unsigned i = 0; line[0] == '\0' && i < m->c->ndevices; i++)
+		if (m->c->devices[i].driver == DRIVER_RESERVATION)
+			return "the fence reservation needs a shared disk: "
+			       "write its path";
 	if (line[0] == '\0')
 		return NULL;
 	if (strcmp(line, m->c->qdevice.path) == 0 ||
@@ -499,7 +508,8 @@ take_volume(struct wizard *m, char *line)
 	fs->automatic = true;
 	m->c->nfs = 1;
 	for (unsigned i = 0; i < m->c->ndevices; i++)
-		if (conf_agent_reserves(&m->c->devices[i]))
+		if (m->c->devices[i].driver == DRIVER_AGENT &&
+		    conf_agent_reserves(&m->c->devices[i]))
 			add_option(&m->c->devices[i], "devices", fs->device,
 			    false);
 	return NULL;
