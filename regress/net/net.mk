@@ -12,7 +12,7 @@ check-providers: all
 	@PROVIDERS=yes $(KYUA) net/provider
 
 check-scsi: all
-	@SCSI=yes $(KYUA) net/fence/scsi_test
+	@SCSI=yes $(KYUA) net/fence/scsi_test net/admin/create_test:scsi
 
 deps-scsi:
 	@sh regress/deps.sh scsi

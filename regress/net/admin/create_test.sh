@@ -311,9 +311,37 @@ watchdog_body() {
 }
 watchdog_cleanup() { clear_away; }
 
+atf_test_case trial cleanup
+trial_head() { needs; }
+trial_body() {
+	hosts alpha beta
+	# This disk claims to have reservations, but accepts every write.
+	printf '#!/bin/sh\n' >bin/clusterd-reserve
+	chmod +x bin/clusterd-reserve
+	ends 1 'two_node: true.*accepts a write from this host without its key' create alpha beta
+	atf_check -s exit:1 test -s formats
+	ends 0 'fencing: manual.*quorum yes' create alpha beta --no-reservations
+	atf_check -s exit:1 grep two_node beta/etc/cluster/cluster.yaml
+}
+trial_cleanup() { clear_away; }
+
+atf_test_case scsi
+scsi_head() { atf_set timeout 1500; }
+scsi_body() {
+	[ -n "${SCSI:-}" ] || atf_skip "a slow guest: make check-scsi has it"
+	UML_TIMEOUT=1450 UML_PATHS="a b c" UML_DISK=128 UML_MEM=1G "$SRC/regress/interop/scsi" \
+	    "sh $SRC/regress/interop/create_hosts $SRC $O" >out 2>err
+	status=$?
+	[ $status != 77 ] || atf_skip "$(cat err)"
+	cat out err
+	[ $status = 0 ] && grep -q ' done$' out || atf_fail "exit status $status"
+}
+
 atf_init_test_cases() {
 	atf_add_test_case refusals
 	atf_add_test_case resumed
 	atf_add_test_case grown
 	atf_add_test_case watchdog
+	atf_add_test_case trial
+	atf_add_test_case scsi
 }
