@@ -110,23 +110,26 @@ keys_probe(struct disk *d, uint64_t key)
 bool
 keys_register(struct disk *d, uint64_t key)
 {
-	enum pr_result result;
+	enum pr_result first, result;
+	bool accepted = false;
 
 	for (unsigned i = 0; i < d->npaths; i++) {
-		result = pr_send(d, i, PR_REGISTER, 0,
+		result = first = pr_send(d, i, PR_REGISTER, 0,
 		    has_key_per_path(d) ? 0 : key);
-		if (result == PR_CONFLICT)
+		if (first != PR_DONE)
 			result = pr_send(d, i, PR_REGISTER, key, key);
-		d->shared = result == PR_CONFLICT;
+		d->shared = first == PR_CONFLICT && result == PR_CONFLICT;
 		if (d->shared)
 			return disk_fail(d,
 			    "another node has this host's initiator name or "
 			    "host id: see clusterd-reserve(8)");
+		accepted |= result == PR_DONE;
 	}
-	if (has_key_per_path(d) && !multipath_register(d, key))
+	/* The list alone may show our key under an earlier initiator name. */
+	if (accepted && has_key_per_path(d) && !multipath_register(d, key))
 		return false;
 	return pr_read(d) &&
-	    (has_key(d, key) ||
+	    ((accepted && has_key(d, key)) ||
 		disk_fail(d,
 		    "the disk has not accepted this node's key: check its "
 		    "paths and dmesg"));

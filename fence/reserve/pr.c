@@ -191,16 +191,21 @@ read_nvme(struct disk *d, int fd, bool wide)
 	return PR_DONE;
 }
 
+/* The path that answers becomes the first: a silent one costs a timeout. */
 bool
 pr_read(struct disk *d)
 {
 	enum pr_result result = PR_FAILED;
 
 	for (unsigned i = 0; i < d->npaths && result != PR_DONE; i++) {
-		result = d->nsid == 0 ? read_scsi(d, d->paths[i]) :
-					read_nvme(d, d->paths[i], true);
+		const int fd = d->paths[i];
+
+		d->paths[i] = d->paths[0];
+		d->paths[0] = fd;
+		result =
+		    d->nsid == 0 ? read_scsi(d, fd) : read_nvme(d, fd, true);
 		if (d->nsid != 0 && result == PR_UNSUPPORTED)
-			result = read_nvme(d, d->paths[i], false);
+			result = read_nvme(d, fd, false);
 	}
 	if (result == PR_UNSUPPORTED)
 		return disk_fail(d,
@@ -260,5 +265,7 @@ pr_send(struct disk *d, unsigned path, enum pr_action action, uint64_t key,
 		return result;
 	/* Some disks cannot keep keys through a power failure. */
 	d->forgets = true;
-	return send_action(d, d->paths[path], action, key, other);
+	result = send_action(d, d->paths[path], action, key, other);
+	d->forgets = result == PR_DONE || result == PR_CONFLICT;
+	return result;
 }

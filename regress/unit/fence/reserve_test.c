@@ -38,7 +38,8 @@ static struct lun {
 	bool persists;
 	bool no_reservations, no_persistence, short_host_ids, cuts_list;
 	bool ignores_preempt;
-	unsigned registrations, aborts;
+	unsigned registrations, aborts, timeouts;
+	unsigned refusals; /* of the next registrations */
 	void (*before_preempt)(void);
 } luns[2];
 static void (*while_asleep)(void);
@@ -61,6 +62,10 @@ __wrap_sleep(unsigned seconds)
 static int
 set_key(struct lun *l, int port, uint64_t key, uint64_t other, bool persists)
 {
+	if (l->refusals > 0) {
+		l->refusals--;
+		return ILLEGAL;
+	}
 	if (persists && l->no_persistence)
 		return ILLEGAL;
 	if (l->keys[port] != key)
@@ -215,6 +220,7 @@ __wrap_ioctl(int fd, unsigned long request, ...)
 	arg = va_arg(ap, void *);
 	va_end(ap);
 	if (l->down[fd % PORTS]) {
+		l->timeouts++;
 		errno = ENODEV;
 		return -1;
 	}
@@ -342,6 +348,18 @@ BOTH_PROTOCOLS(shared_initiator)
 	ATF_CHECK_EQ(A, luns[0].keys[0]);
 }
 
+/* The disk lists B, but under an initiator that the host no longer has. */
+BOTH_PROTOCOLS(refused_registration)
+{
+	start_all(nvme);
+	attach(b, 0, nvme);
+	luns[0].refusals = 2;
+	ATF_CHECK(!keys_register(b, B) && !b->shared);
+	attach(b, 1, nvme);
+	luns[0].refusals = 2;
+	ATF_CHECK(keys_register(b, B) && luns[0].persists);
+}
+
 BOTH_PROTOCOLS(foreign_key)
 {
 	start_all(nvme);
@@ -418,7 +436,15 @@ ATF_TC_BODY(path_is_down, tc)
 	luns[0].down[0] = true;
 	ATF_CHECK(keys_unfence(a, 1, A));
 	ATF_CHECK(luns[0].keys[0] == A && luns[0].keys[4] == A);
+	a->paths[0] = 0;
+	a->paths[1] = 4;
+	luns[0].timeouts = 0;
 	ATF_CHECK(keys_fence(a, 1, A, B));
+	ATF_CHECK_EQ(1, luns[0].timeouts);
+	/* No path has shown that the initiator is free. */
+	luns[0].keys[4] = C;
+	luns[0].refusals = UINT_MAX;
+	ATF_CHECK(!keys_register(a, A) && luns[0].keys[4] == C);
 	multipathd_stores_keys = false;
 	ATF_CHECK(!keys_probe(a, A));
 }
@@ -450,6 +476,7 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, disks_of_all_kinds);
 	ATF_TP_ADD_TC(tp, present_type);
 	ATF_TP_ADD_TC(tp, shared_initiator);
+	ATF_TP_ADD_TC(tp, refused_registration);
 	ATF_TP_ADD_TC(tp, foreign_key);
 	ATF_TP_ADD_TC(tp, only_the_list_is_proof);
 	ATF_TP_ADD_TC(tp, lost_keys);
