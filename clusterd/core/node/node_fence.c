@@ -337,13 +337,17 @@ adds_mounted_volume(const struct node *n, const struct conf *now, char *why,
 	struct ls_info ls;
 
 	for (unsigned i = 0; lspace_info(n->lspace, i, &ls); i++) {
-		if (conf_fs_byname(now, ls.name) == NULL ||
-		    conf_fs_byname(n->conf, ls.name) != NULL)
+		const char *name = ls.name;
+
+		if (strncmp(name, KERNEL_SPACE, strlen(KERNEL_SPACE)) == 0)
+			name += strlen(KERNEL_SPACE);
+		if (conf_fs_byname(now, name) == NULL ||
+		    conf_fs_byname(n->conf, name) != NULL)
 			continue;
 		snprintf(why, size,
 		    "%s is in use, and its reservation would cut off a mount: "
 		    "first unmount it on all nodes",
-		    ls.name);
+		    name);
 		return true;
 	}
 	return false;

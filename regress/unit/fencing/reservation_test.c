@@ -179,6 +179,12 @@ ATF_TC_BODY(refused_reloads, tc)
 	ATF_CHECK(!refuses(s, more, ""));
 	strlcpy(other->fs->device, "/dev/alias", CONF_PATH_LEN);
 	ATF_CHECK(refuses(s, other, "remove the volume with one reload"));
+	mount(s, 1, KERNEL_SPACE "b");
+	ATF_CHECK(refuses(s, more, "first unmount it"));
+	site_free(s);
+	s = start_site(ALL, "a");
+	more = configure(s, ALL, "ab");
+	other = configure(s, ALL, "a");
 	mount(s, 1, "b");
 	ATF_CHECK(refuses(s, more, "first unmount it"));
 	mount(s, VICTIM, "a");
