@@ -233,9 +233,10 @@ print_plan() {
 	say "The plan, for $(for h in $hosts; do name_of "$h"; done | xargs):"
 	item "Write that file and new secrets to $ETC, unless an earlier run made the secrets."
 	[ -z "$reset" ] || plan_watchdog
+	has 1 unreserved || item "Clear this cluster's old keys from the disk."
 	item "Write a random block to the disk, and read it on every node."
 	[ -n "$unreserved" ] ||
-	    item "Clear this cluster's old keys, reserve the disk, and prove that it refuses each node's writes without its key."
+	    item "Reserve the disk, and prove that it refuses each node's writes without its key."
 	[ -z "$quorum" ] || [ -n "$initialized" ] || item "ERASE $quorum, and make it the quorum disk."
 	item "ERASE $disk ($(($(fact 1 data.size) / 2048)) MiB, $(fact 1 data.wwid | grep . || say no WWID)), and make the volume \"data\"."
 	[ -z "$witness" ] || item "Start the witness on $(name_of "$witness"); the nodes need its TCP port 5601."

@@ -60,11 +60,16 @@ read_blocks() { dd if="$tmp/start" bs=4096 skip="$1" count="$2" status=none; }
 
 print_hex() { od -An -v -tx1 -j "$1" -N "$2" "$tmp/start" | tr -d ' \n'; }
 
-# print_user: names a kernel device or a program that uses the disk.
+# print_user: names a kernel device, a mount or a program that uses the disk.
 print_user() {
 	for holder in $(ls "$sys/holders") $(losetup -n -O NAME -j "$device"); do
 		say "$holder" && return
 	done
+	for part in $(set +f && ls "$sys"/*/partition 2>/dev/null); do
+		say "the partition $(basename "${part%/*}")" && return
+	done
+	# A mount stays after wipefs --force.
+	findmnt -nro TARGET --source "$device" | head -n 1 | grep . && return
 	# udev opens a disk for a moment after each write.
 	for fd in $(set +f && find /proc/[0-9]*/fd -lname "$device" 2>/dev/null); do
 		program=$(cat "${fd%/fd/*}/comm" 2>/dev/null)
@@ -72,8 +77,8 @@ print_user() {
 	done
 }
 
-# read_disk PATH UUID: sets device, sys and content.  The random block of the
-# run with this UUID counts as blank.
+# read_disk PATH UUID: sets device, sys, whole, wwid, identity and content.  The
+# random block of the run with this UUID counts as blank.
 read_disk() {
 	case $1 in
 	UUID=* | LABEL=*) device=$(findfs "$1") ;;
@@ -87,6 +92,12 @@ read_disk() {
 	    dd if="$device" iflag=nocache count=0 status=none &&
 	    signatures=$(timeout 60 wipefs --no-act --noheadings --output TYPE "$device") ||
 	    die "$1 cannot be read: check the disk and its paths"
+	whole=$sys
+	[ ! -e "$sys/partition" ] || whole=${sys%/*}
+	path=$whole
+	! grep -qs ^mpath- "$whole/dm/uuid" || path=$whole/slaves/$(ls "$whole/slaves" | head -n 1)
+	wwid=$(cat "$path/wwid" "$path/device/wwid" 2>/dev/null | head -n 1)
+	identity="$1 $(cat "$sys/size") $wwid"
 	content=blank
 	if [ "$(print_hex 65536 8)" = 0116197000000001 ]; then
 		content="the GFS2 volume $(print_hex 65792 16 | sed -E 's/(.{8})(.{4})(.{4})(.{4})/\1-\2-\3-\4-/')"
@@ -103,11 +114,8 @@ read_disk() {
 # step_disk ROLE PATH UUID
 step_disk() {
 	read_disk "$2" "$3"
-	whole=$sys
-	[ ! -e "$sys/partition" ] || whole=${sys%/*}
-	path=$whole
-	! grep -qs ^mpath- "$whole/dm/uuid" || path=$whole/slaves/$(ls "$whole/slaves" | head -n 1)
-	say "$1.wwid=$(cat "$path/wwid" "$path/device/wwid" 2>/dev/null | head -n 1)"
+	say "$1.wwid=$wwid"
+	say "$1.identity=$identity"
 	say "$1.device=$device"
 	say "$1.whole=$whole"
 	say "$1.size=$(cat "$sys/size")"
@@ -122,12 +130,13 @@ step_disk() {
 	    clusterd -q show -f $DRAFT "$2" 2>/dev/null | sed -n 's/^cluster  *//p')"
 }
 
-# step_probe CLUSTER ID PATH
+# step_probe CLUSTER ID PATH: a blank disk with foreign keys is another cluster's.
 step_probe() {
 	if ! command -v clusterd-reserve >/dev/null; then
 		say "unreserved=clusterd-reserve is not installed"
 	elif ! why=$(timeout 60 clusterd-reserve probe "$@" 2>&1 >/dev/null); then
-		say "unreserved=${why:-$3 does not answer}"
+		case $why in '' | *foreign*) die "${why:-$3 does not answer: check its paths}" ;; esac
+		say "unreserved=$why"
 	fi
 }
 
@@ -150,13 +159,28 @@ set_up_systemd() (
 	    printf '\n[Manager]\nRebootWatchdogSec=off\n' >>"$file"
 )
 
+# copy_systemd: the copy has no link where set_up_systemd writes.
+copy_systemd() {
+	cp -a /etc/systemd/. "$tmp/systemd" || return
+	for folder in system system.conf.d; do
+		rm -rf "$tmp/systemd/${folder:?}"
+	done
+	[ ! -d /etc/systemd/system ] || cp -a /etc/systemd/system/. "$tmp/systemd/system" || return
+	[ ! -d /etc/systemd/system.conf.d ] || {
+		mkdir "$tmp/systemd/system.conf.d" &&
+		    find /etc/systemd/system.conf.d/ -maxdepth 1 -name '*.conf' \( -xtype f \
+		    -exec cp -Lt "$tmp/systemd/system.conf.d" {} + -o ! -name clusterd.conf \
+		    -exec cp -at "$tmp/systemd/system.conf.d" {} + \)
+	}
+}
+
 # step_watchdog TEXT: asks clusterd -n, in a private copy of systemd's settings.
 step_watchdog() {
 	decode "$1" >"$tmp/cluster.yaml"
 	mkdir "$tmp/systemd"
 	# shellcheck disable=SC2016 # for the new shell
 	{
-		{ [ ! -d /etc/systemd ] || cp -a /etc/systemd "$tmp"; } &&
+		{ [ ! -d /etc/systemd ] || copy_systemd; } &&
 		    set_up_systemd "$tmp/systemd" &&
 		    unshare --mount sh -c '{ [ ! -d /etc/systemd ] || mount --bind "$0/systemd" /etc/systemd; } &&
 		    exec clusterd -n -f "$0/cluster.yaml"' "$tmp"
@@ -169,7 +193,8 @@ step_watchdog() {
 	say "wait=$(sed -n 's/.*the others go on after //p' "$tmp/said")"
 }
 
-step_claim() { say "$run" >$LOCK; }
+# step_claim IDENTITY...: of the disks in the plan.
+step_claim() { printf '%s\n' "$run" "$@" >$LOCK; }
 
 # change_put PATH MODE DATA [replace]: other content stays, unless "replace".
 change_put() {
@@ -205,6 +230,7 @@ need_blank() {
 	[ -n "$uuid" ] && [ ! -e $CONF ] && ! is_running clusterd ||
 	    die "this host has joined a cluster meanwhile, so $1 is not written"
 	read_disk "$1" "$uuid"
+	grep -qxF -- "$identity" $LOCK || die "$1 is not the disk of the plan any more, so it is not written"
 	[ "$content" = blank ] || die "$1 now holds $content, so it is not written"
 	user=$(print_user)
 	[ -z "$user" ] || die "$1 is now in use by $user, so it is not written"
@@ -314,7 +340,7 @@ serve_step() {
 	if command -v "step_$step" >/dev/null; then
 		"step_$step" "$@"
 	else
-		[ -n "$run" ] && [ "$run" = "$(cat $LOCK)" ] ||
+		[ -n "$run" ] && [ "$run" = "$(head -n 1 $LOCK)" ] ||
 		    die "another run has taken over, or this host has rebooted"
 		"change_$step" "$@"
 	fi || exit 1

@@ -13,7 +13,7 @@
 #          before the first write to a disk.  DRAFT becomes CONF only after all
 #          hosts have read that UUID from the disk.
 # setup.4  A host writes to a raw disk only if it has no CONF, and has just
-#          found the disk blank.  No host does so if any host has CONF.
+#          found the plan's disk blank.  No host does so if any host has CONF.
 # setup.5  A host runs one step at a time, and after consent only the steps of
 #          the run that claimed it last.
 
@@ -233,7 +233,9 @@ consent() {
 		fi
 	fi
 	run=$(cat /proc/sys/kernel/random/uuid) || exit 1
-	each "$2" claim
+	for _h in $2; do
+		on "$_h" claim "$(fact "$_h" data.identity)" "$(fact "$_h" quorum.identity)"
+	done
 }
 
 finish() {

@@ -127,6 +127,9 @@ refusals_body() {
 	refused 'different disks under the name /run/disk .the wwid' create alpha beta
 	must beta 'cd /sys/dev/block/* && echo naa.alpha >wwid && : >holders/dm-1'
 	refused 'beta: /run/disk is in use by dm-1' create alpha beta
+	must beta 'rm /sys/dev/block/*/holders/dm-1 && mkdir /sys/dev/block/$(ls /sys/dev/block)/part1 &&
+	    : >/sys/dev/block/$(ls /sys/dev/block)/part1/partition'
+	refused 'beta: /run/disk is in use by the partition part1' create alpha beta
 	must alpha 'umount /sys/dev/block'
 	must beta 'umount /sys/dev/block'
 	refused 'are on one disk' create alpha beta --quorum-disk "$(cat data.loop)"
@@ -150,6 +153,11 @@ refusals_body() {
 	must beta "ln -sf $(cat data.loop) /run/disk"
 	ends 1 'began with another disk' "$CS" --yes cluster create demo "$(cat other.loop)" alpha beta
 
+	# The name leads to another disk after the checks.
+	new_disk larger 129M
+	echo "[ \$2 != format ] || nsenter -t $(cat alpha.pid) -m ln -sf $(cat larger.loop) /run/disk" >hook
+	ends 1 'is not the disk of the plan' create alpha beta
+	must alpha "ln -sf $(cat data.loop) /run/disk"
 	# Data arrives after the checks.
 	echo "[ \$2 != format ] || echo data | dd of=$(cat data.loop) conv=fsync" >hook
 	ends 1 'now holds data of an unknown kind' create alpha beta
@@ -293,8 +301,11 @@ watchdog_body() {
 	    echo RebootWatchdogSec=10min >/etc/systemd/system.conf"
 	refused 'gamma: systemd feeds the watchdog' create alpha beta gamma --watchdog
 	must gamma 'rm /etc/systemd/system.conf'
+	mkdir managed
+	must beta "ln -s $W/managed /etc/systemd/system.conf.d"
 	ends 107 'fencing: manual.*--watchdog would use it' \
 	    "$CS" cluster create demo /run/disk alpha beta gamma </dev/null
+	atf_check ls managed
 	atf_check test ! -e alpha/etc/systemd/system.conf.d
 	ends 1 'The set-up is unfinished' python3 "$SRC/regress/rig/net/terminal.py" 100 \
 	    "$CS" cluster create demo /run/disk alpha beta gamma <<-EOF
@@ -315,12 +326,17 @@ atf_test_case trial cleanup
 trial_head() { needs; }
 trial_body() {
 	hosts alpha beta
+	# Another cluster has registered, and has not written yet.
+	printf '#!/bin/sh\necho "the disk has the foreign key 0x1" >&2; exit 1\n' >bin/clusterd-reserve
+	chmod +x bin/clusterd-reserve
+	refused 'foreign key 0x1' create alpha beta --no-reservations
+	printf '#!/bin/sh\nexit 124\n' >bin/clusterd-reserve
+	refused 'does not answer' create alpha beta
 	# This disk claims to have reservations, but accepts every write.
 	printf '#!/bin/sh\n' >bin/clusterd-reserve
-	chmod +x bin/clusterd-reserve
 	ends 1 'two_node: true.*accepts a write from this host without its key' create alpha beta
 	atf_check -s exit:1 test -s formats
-	ends 0 'fencing: manual.*quorum yes' create alpha beta --no-reservations
+	ends 0 'fencing: manual.*Clear this cluster.s old keys.*quorum yes' create alpha beta --no-reservations
 	atf_check -s exit:1 grep two_node beta/etc/cluster/cluster.yaml
 }
 trial_cleanup() { clear_away; }
