@@ -146,7 +146,10 @@ in_view(const struct node_view *v, uint16_t node, uint64_t inc)
 static bool
 newer(const struct keyring *a, const struct keyring *b)
 {
-	return a->use == b->use ? a->n < b->n : keyring_later(a->use, b->use);
+	if (a->use != b->use)
+		return keyring_later(a->use, b->use);
+	return a->n != b->n ? a->n < b->n :
+			      keyring_later(a->k[0].gen, b->k[0].gen);
 }
 
 /* Whose file is right: of the newest primary view, or the newest. */

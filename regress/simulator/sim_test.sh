@@ -105,6 +105,7 @@ reservation_body() {
 	seeds 1 20 -W driver,storage -r -T 10
 	seeds 1 10 -W driver,reserve -p split -n 3 -T 20
 	seeds 1 10 -W driver,storage,watchdog,orphans -n 3 -T 30
+	atf_check -o ignore $SIM -W driver,storage,watchdog,orphans -n 3 -T 20 -s 148
 	[ -z "$remaining" ] || return 0
 	atf_check -o match:'is cut off from the disks' -o match:'is fenced after.*watchdog' \
 	    $SIM -W driver,storage,watchdog,orphans -n 3 -T 30 -s 11 -c 10 -v
