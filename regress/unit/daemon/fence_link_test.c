@@ -71,7 +71,7 @@ ipc_send(struct ipc *c, uint32_t type, uint32_t id, const void *data,
 	if (type == M_FENCE_START || type == M_FENCE_SOON) {
 		struct rbuf r;
 
-		len -= type == M_FENCE_START; /* outvoted */
+		len -= type == M_FENCE_START ? 5 : 0; /* outvoted, unkeyed */
 		rbuf_init(&r, (const uint8_t *)data + len - 8, 8);
 		revision = rbuf_u64(&r);
 	}
