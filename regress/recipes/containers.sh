@@ -61,7 +61,8 @@ service() {
 	sees web /web
 
 	step "the service returns after standby"
-	must alpha 'clustershell node alpha standby &&
+	refused alpha 'clustershell node alpha standby' 'mount /web in the container'
+	must alpha 'clustershell --yes node alpha standby --force &&
 	    clustershell -c "node alpha resume; wait fs data 120"'
 	sees web /web
 	must alpha 'systemctl stop web'
