@@ -130,7 +130,7 @@ service_is_spare(const struct service_member *m)
 	    m->report.obstacle[0] == '\0' && !m->report.failed;
 }
 
-/* A lower number is preferred.  Nodes of equal rank go by their ids. */
+/* A lower number is preferred.  The node id orders nodes of equal rank. */
 static unsigned
 get_rank(const struct conf *c, const struct conf_service *s,
     const struct service_wish *wish, const struct service_member *m)
