@@ -8,7 +8,7 @@
 
 SRC=@SRC@
 O=@O@
-CLEAN=3347f7dd
+CLEAN=e2cc4bef
 OLDEST=532
 
 # newer PATTERN: the matching files that are not in the list.
