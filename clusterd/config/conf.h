@@ -95,7 +95,7 @@ struct conf_fs {
 	char		 mount[CONF_PATH_LEN];
 	enum conf_side	 driver;
 	bool		 automatic;		/* mounted by the daemon */
-	bool		 kill_stale;		/* parent/volume_kill.c */
+	bool		 kill_stale;		/* volumes/volume_kill.c */
 	char		 options[CONF_PATH_LEN]; /* of its mounts; "" = none */
 	unsigned	 nnodes;		/* 0: all nodes may mount it */
 	uint16_t	 nodes[CONF_NODES_MAX];	/* ids, ascending */

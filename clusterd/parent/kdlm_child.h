@@ -13,7 +13,7 @@
 #include "config/conf.h"
 #include "selffence/watchdog_feed.h"
 #include "parent.h"
-#include "volumes.h"
+#include "volumes/volumes.h"
 
 #define KDLM_PROGRAM	"clusterd-kdlm"	/* in clusterd's folder */
 

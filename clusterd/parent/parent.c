@@ -42,7 +42,7 @@
 #include "base/log.h"
 #include "base/log_retry.h"
 #include "metrics_child.h"
-#include "mounts.h"
+#include "volumes/mounts.h"
 #include "parent_internal.h"
 #include "lock_holders.h"
 #include "ipc/proto.h"

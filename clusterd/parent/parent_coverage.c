@@ -10,7 +10,7 @@
 #include "host/procfs.h"
 #include "ipc/proto.h"
 #include "reload/fence_disks.h"
-#include "mounts.h"
+#include "volumes/mounts.h"
 #include "parent_internal.h"
 
 #define REPEAT_US UINT64_C(2000000)

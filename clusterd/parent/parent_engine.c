@@ -10,7 +10,7 @@
 #include "ipc/keyfile.h"
 #include "base/log.h"
 #include "beat_child.h"
-#include "mounts.h"
+#include "volumes/mounts.h"
 #include "parent_internal.h"
 #include "lock_holders.h"
 #include "qdevice_child.h"

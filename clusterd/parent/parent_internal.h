@@ -8,7 +8,7 @@
 
 #include "fence_child.h"
 #include "qdevice_child.h"
-#include "volumes.h"
+#include "volumes/volumes.h"
 
 enum child_state {
 	CHILD_OFF = 0,

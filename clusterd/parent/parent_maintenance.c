@@ -27,7 +27,7 @@
 #include "host/procfs.h"
 #include "ipc/proto.h"
 #include "parent_maintenance.h"
-#include "volume_users.h"
+#include "volumes/volume_users.h"
 
 #define POLL_US	 UINT64_C(1000000)
 #define BUSY_US	 UINT64_C(100000) /* while mounts exit */

@@ -12,10 +12,10 @@
 
 #include "ipc/ipc.h"
 #include "lock_holders.h"
-#include "mounts.h"
+#include "volumes/mounts.h"
 #include "parent.h"
 #include "service_child.h"
-#include "volumes.h"
+#include "volumes/volumes.h"
 
 struct fence_notice;
 struct parent_maint;

@@ -29,7 +29,7 @@
 #include "process/metadata.h"
 #include "process/run.h"
 #include "selffence/watchdog.h"
-#include "volume_unit.h"
+#include "volumes/volume_unit.h"
 
 #define INTERVAL_S  3600
 #define METADATA_US UINT64_C(10000000)

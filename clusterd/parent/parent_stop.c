@@ -17,7 +17,7 @@
 #include "ipc/proto.h"
 #include "kdlm_child.h"
 #include "lock_holders.h"
-#include "mounts.h"
+#include "volumes/mounts.h"
 #include "parent_internal.h"
 #include "parent_maintenance.h"
 #include "selffence/diskfence_ack.h"

@@ -16,7 +16,7 @@
 #ifndef SERVICE_CHILD_H
 #define SERVICE_CHILD_H
 
-#include "volumes.h"
+#include "volumes/volumes.h"
 
 struct service_child;
 

@@ -12,11 +12,11 @@
 #include <errno.h>
 #include <stdio.h>
 
-#include "cover.h"
+#include "volumes/cover.h"
 #include "service_guard.h"
 #include "services/service_files.h"
 #include "services/service_unit.h"
-#include "volume_unit.h"
+#include "volumes/volume_unit.h"
 
 #define HEADER                                                                 \
 	"# Written by mount.clusterd; see clusterd-services(7).\n[Unit]\n"

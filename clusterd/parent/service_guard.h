@@ -6,7 +6,7 @@
 #ifndef SERVICE_GUARD_H
 #define SERVICE_GUARD_H
 
-#include "mount_points.h"
+#include "volumes/mount_points.h"
 
 /* Writes to the current directory.  A guard that exists already stays. */
 bool	 guard_write(const struct conf_service *, const struct mount_points *);

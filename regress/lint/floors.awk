@@ -24,7 +24,7 @@ BEGIN {
 	order("clusterd", "base host ipc process config core/common core/link core/view " \
 	    "core/order core/fencing core/service core/lock core/client core/node " \
 	    "core/maintenance core/show qdevice capture privsep state engine selffence " \
-	    "services reload parent .")
+	    "services reload volumes parent .")
 	may["clusterd/services", "clusterd/libclusterd"]
 	# These three work on struct node, and are one layer.
 	may["clusterd/core/node", "clusterd/core/maintenance"]
@@ -42,6 +42,7 @@ BEGIN {
 	order("shell", "ui health import cmd .", base config lib)
 	# Exceptions.
 	except["clusterd/corosync/query.h", "libclusterd/cl_row.h"]
+	except["clusterd/volumes/volume_users.h", "parent/lock_holders.h"]
 	except["libgfs/tools/guard_cluster.c", "libgfs/fuse/ctl.h"]
 	except["libgfs/cmd/volume_name.h", "config/conf_volume.h"]
 }

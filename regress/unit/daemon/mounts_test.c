@@ -21,7 +21,7 @@
 #include <unistd.h>
 
 #include "base/log.h"
-#include "parent/mounts.h"
+#include "volumes/mounts.h"
 
 #define SECOND UINT64_C(1000000)
 

@@ -12,7 +12,7 @@
 #define VOLUME_USERS_H
 
 #include "base/buf.h"
-#include "lock_holders.h"
+#include "parent/lock_holders.h"
 #include "volume_loops.h"
 
 /* The reader has any number of mount points.  True if a process is listed. */
