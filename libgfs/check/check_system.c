@@ -7,6 +7,8 @@
  * Only the state after all replays is judged.
  */
 
+#include "libgfs/inode/bmap.h"
+#include "libgfs/inode/statfs.h"
 #include "libgfs/journal/journal_file.h"
 #include "check_int.h"
 

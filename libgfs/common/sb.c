@@ -11,6 +11,7 @@
 
 #include "libgfs/format/layout.h"
 #include "fs.h"
+#include "sb.h"
 
 /* What follows from the size of a block. */
 static void

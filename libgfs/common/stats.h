@@ -9,7 +9,7 @@
 #ifndef GFS_STATS_H
 #define GFS_STATS_H
 
-#include "fault_report.h"
+#include "libgfs/glock/fault_report.h"
 
 struct gfs;
 

@@ -12,6 +12,7 @@
 #include <stdarg.h>
 #include <stdio.h>
 
+#include "libgfs/volume/recover_ctl.h"
 #include "fs.h"
 
 void
@@ -44,7 +45,7 @@ stop_io(struct gfs *fs)
 static void
 stop_all(struct gfs *fs, enum hold_end cause)
 {
-	fs->withdraw_cause = cause;
+	fs->withdraw.cause = cause;
 	stop_io(fs);
 	gfs_log(fs, "withdrawn: %s", fs->withdraw_why);
 	glock_fail_all(fs);
@@ -102,7 +103,7 @@ void
 gfs_disk_failed(struct gfs *fs, const char *what, int error)
 {
 	if (!fs->withdrawn)
-		fs->disk_error = error;
+		fs->withdraw.disk_error = error;
 	gfs_withdraw_for(fs, error == EBADE ? HOLD_END_FENCED : HOLD_END_DISK,
 	    "cannot %s: %s", what, disk_strerror(error));
 }
@@ -138,7 +139,7 @@ gfs_abort(struct gfs *fs, const char *why)
 enum hold_end
 gfs_end_cause(const struct gfs *fs)
 {
-	return fs->withdraw_cause;
+	return fs->withdraw.cause;
 }
 
 bool

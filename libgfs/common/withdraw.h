@@ -8,6 +8,11 @@
 
 #include "gfs.h"
 
+struct withdraw_state {
+	enum hold_end	 cause;
+	int		 disk_error;	/* of that cause, or 0 */
+};
+
 /* Stops all writes, and logs the first reason. */
 void	 gfs_withdraw(struct gfs *, const char *fmt, ...) PRINTF_LIKE(2, 3);
 /* The same with another cause than HOLD_END_FAULT. */
@@ -21,5 +26,13 @@ void	 gfs_desert(struct gfs *);
 const char *disk_strerror(int error);
 /* The next step for an error that a disk or its path reports, else NULL. */
 const char *disk_remedy(int error);
+
+/* True while no lock can be acquired. */
+bool	 gfs_stands(const struct gfs *);
+/* True if that will last, because the node has no quorum. */
+bool	 gfs_inquorate(const struct gfs *);
+
+/* One line for the operator, through gfs_mount.log. */
+void	 gfs_log(struct gfs *, const char *fmt, ...) PRINTF_LIKE(2, 3);
 
 #endif /* GFS_WITHDRAW_H */

@@ -17,7 +17,7 @@
 
 #include "fuse_caller.h"
 #include "fuse_req.h"
-#include "libgfs/common/fault_report.h"
+#include "libgfs/glock/fault_report.h"
 #include "libgfs/env/dev.h"
 #include "libgfs/env/env_host.h"
 

@@ -11,11 +11,13 @@
 
 #include <errno.h>
 
-#include "ctl.h"
-#include "fuse_req.h"
 #include "libgfs/common/rights.h"
+#include "libgfs/inode/bmap.h"
+#include "libgfs/inode/inode.h"
 #include "libgfs/journal/mmp.h"
 #include "libgfs/volume/scrub_lend.h"
+#include "ctl.h"
+#include "fuse_req.h"
 
 struct request {
 	fuse_req_t req;

@@ -12,8 +12,8 @@
 
 #include "fuse_caller.h"
 #include "fuse_req.h"
-#include "libgfs/common/fault_report.h"
-#include "libgfs/common/shutdown.h"
+#include "libgfs/glock/fault_report.h"
+#include "libgfs/volume/shutdown.h"
 
 enum {
 	NO_COPIES = 44, /* FUSE minor version of Linux 6.16 */

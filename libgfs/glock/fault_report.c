@@ -10,8 +10,9 @@
 #include <stdarg.h>
 #include <stdio.h>
 
-#include "glock_work.h"
 #include "ipc/proto.h"
+#include "libgfs/journal/jindex.h"
+#include "glock_work.h"
 
 #define SECOND_US UINT64_C(1000000)
 #define STUCK_US  (10 * SECOND_US)
@@ -131,7 +132,7 @@ find_awaited_glock(struct gfs *fs, const struct fiber *fiber)
 	const struct gholder *gh;
 	struct glock *gl;
 
-	RB_FOREACH(gl, glock_tree, &fs->glocks)
+	RB_FOREACH(gl, glock_tree, &fs->glocks.tree)
 		TAILQ_FOREACH(gh, &gl->waiters, entry)
 			if (TAILQ_FIRST(&gh->wq.fibers) == fiber)
 				return gl;

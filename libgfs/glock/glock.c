@@ -47,7 +47,7 @@ glock_find(struct gfs *fs, enum glock_type type, uint64_t number)
 
 	key.type = type;
 	key.number = number;
-	return RB_FIND(glock_tree, &fs->glocks, &key);
+	return RB_FIND(glock_tree, &fs->glocks.tree, &key);
 }
 
 int
@@ -75,8 +75,8 @@ glock_get(struct gfs *fs, enum glock_type type, uint64_t number,
 	TAILQ_INIT(&gl->waiters);
 	waitq_init(&gl->wq);
 	LIST_INIT(&gl->bufs);
-	RB_INSERT(glock_tree, &fs->glocks, gl);
-	fs->nglocks++;
+	RB_INSERT(glock_tree, &fs->glocks.tree, gl);
+	fs->glocks.n++;
 	if (type == GL_RGRP)
 		fs->glockd->rgrps++;
 	glock_trim(fs);
@@ -88,7 +88,7 @@ void
 glock_hold(struct glock *gl)
 {
 	if (gl->on_lru) {
-		TAILQ_REMOVE(&gl->fs->glock_lru, gl, lru);
+		TAILQ_REMOVE(&gl->fs->glocks.lru, gl, lru);
 		gl->on_lru = false;
 	}
 	gl->refs++;
@@ -102,7 +102,7 @@ glock_put(struct glock *gl)
 	ASSERT(gl->refs > 0);
 	if (--gl->refs == 0) {
 		ASSERT(TAILQ_EMPTY(&gl->holders) && TAILQ_EMPTY(&gl->waiters));
-		TAILQ_INSERT_TAIL(&gl->fs->glock_lru, gl, lru);
+		TAILQ_INSERT_TAIL(&gl->fs->glocks.lru, gl, lru);
 		gl->on_lru = true;
 		glock_run(gl);
 	}
@@ -116,13 +116,13 @@ glock_free(struct glock *gl)
 	struct glockd *gd = fs->glockd;
 
 	if (gl->on_lru)
-		TAILQ_REMOVE(&fs->glock_lru, gl, lru);
+		TAILQ_REMOVE(&fs->glocks.lru, gl, lru);
 	if (gl->on_work)
 		STAILQ_REMOVE(&gd->work, gl, glock, work);
 	if (gl->on_timer)
 		TAILQ_REMOVE(&gd->timers, gl, timer);
-	RB_REMOVE(glock_tree, &fs->glocks, gl);
-	fs->nglocks--;
+	RB_REMOVE(glock_tree, &fs->glocks.tree, gl);
+	fs->glocks.n--;
 	if (gl->type == GL_RGRP)
 		gd->rgrps--;
 	free(gl);
@@ -134,16 +134,16 @@ glock_trim(struct gfs *fs)
 {
 	/* Each rgrp has a glock for the whole mount: 4096 for a terabyte. */
 	unsigned max =
-	    MIN(fs->glocks_max + fs->glockd->rgrps, (unsigned)GLOCK_MOST);
+	    MIN(fs->glocks.max + fs->glockd->rgrps, (unsigned)GLOCK_MOST);
 	struct glock *gl;
 
-	for (unsigned i = 0; i < 2 && fs->nglocks > max; i++) {
-		gl = TAILQ_FIRST(&fs->glock_lru);
+	for (unsigned i = 0; i < 2 && fs->glocks.n > max; i++) {
+		gl = TAILQ_FIRST(&fs->glocks.lru);
 		if (gl == NULL)
 			return;
 		/* To the far end: it goes as soon as its lock is given back. */
-		TAILQ_REMOVE(&fs->glock_lru, gl, lru);
-		TAILQ_INSERT_TAIL(&fs->glock_lru, gl, lru);
+		TAILQ_REMOVE(&fs->glocks.lru, gl, lru);
+		TAILQ_INSERT_TAIL(&fs->glocks.lru, gl, lru);
 		gl->delayed = false;
 		glock_demand(gl, GLS_UN);
 		glock_run(gl);
@@ -154,7 +154,7 @@ glock_trim(struct gfs *fs)
 size_t
 gfs_inodes_max(const struct gfs *fs)
 {
-	return fs->glocks_max / 5 * 2;
+	return fs->glocks.max / 5 * 2;
 }
 
 void
@@ -436,7 +436,7 @@ glock_fail_all(struct gfs *fs)
 
 	if (fs->glockd == NULL)
 		return;
-	RB_FOREACH(gl, glock_tree, &fs->glocks) {
+	RB_FOREACH(gl, glock_tree, &fs->glocks.tree) {
 		while ((gh = TAILQ_FIRST(&gl->waiters)) != NULL)
 			glock_fail(gl, gh, EIO);
 		env_wake_all(fs->env, &gl->wq);
@@ -456,7 +456,7 @@ drop_round(struct gfs *fs)
 	struct glock *gl, *next;
 	bool found = false;
 
-	RB_FOREACH_SAFE(gl, glock_tree, &fs->glocks, next) {
+	RB_FOREACH_SAFE(gl, glock_tree, &fs->glocks.tree, next) {
 		if (gl->busy || gl->demoting || gl->state != GLS_EX ||
 		    !TAILQ_EMPTY(&gl->holders))
 			continue;
@@ -490,7 +490,7 @@ glock_exit(struct gfs *fs)
 	env_wake_all(fs->env, &gd->wq);
 	while (gd->fibers > 0)
 		env_wait(fs->env, &gd->idle, UINT64_MAX);
-	RB_FOREACH_SAFE(gl, glock_tree, &fs->glocks, next)
+	RB_FOREACH_SAFE(gl, glock_tree, &fs->glocks.tree, next)
 		glock_free(gl);
 	fs->glockd = NULL;
 	free(gd);

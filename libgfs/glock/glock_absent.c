@@ -95,7 +95,7 @@ gfs_regain_locks(struct gfs *fs)
 	unsigned *n = &fs->glockd->rootless;
 
 	glock_ask(fs, GL_INODE, fs->rindex->addr, GLS_SH, 0);
-	if (!fs->root_used || fs->root->gl->state != GLS_UN)
+	if (!fs->namei.root_used || fs->root->gl->state != GLS_UN)
 		*n = 0;
 	else if (++*n % REGAIN_MAX == 0 || (*n & (*n - 1)) == 0)
 		glock_ask(fs, GL_INODE, fs->root->addr, GLS_SH, 0);
@@ -108,7 +108,7 @@ glock_recovered(struct gfs *fs)
 	struct glock *gl;
 
 	if (gd->refusals)
-		RB_FOREACH(gl, glock_tree, &fs->glocks)
+		RB_FOREACH(gl, glock_tree, &fs->glocks.tree)
 			gl->refused = 0;
 	gd->refusals = false;
 	env_wake_all(fs->env, &gd->fence);

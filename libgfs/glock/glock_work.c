@@ -374,13 +374,14 @@ say_refused(struct gfs *fs)
 {
 	struct glockd *gd = fs->glockd;
 
-	if (fs->nglocks <= fs->glocks_max || env_now(fs->env) < gd->quiet_until)
+	if (fs->glocks.n <= fs->glocks.max ||
+	    env_now(fs->env) < gd->quiet_until)
 		return;
 	gd->quiet_until = env_now(fs->env) + 60000000;
 	gfs_log(fs,
 	    "programs are blocked, because this mount uses %u locks, which is "
 	    "clusterd's limit: close some of the open files",
-	    fs->nglocks);
+	    fs->glocks.n);
 }
 
 /*
@@ -548,7 +549,7 @@ glock_resume(struct gfs *fs)
 int
 glock_init(struct gfs *fs, const struct glock_ops *(*ops_for)(enum glock_type))
 {
-	size_t kept = fs->cache_bytes / GLOCK_BYTES;
+	size_t kept = fs->opts.cache_bytes / GLOCK_BYTES;
 	struct glockd *gd;
 
 	gd = calloc(1, sizeof(*gd));
@@ -561,10 +562,10 @@ glock_init(struct gfs *fs, const struct glock_ops *(*ops_for)(enum glock_type))
 	waitq_init(&gd->idle);
 	waitq_init(&gd->settled);
 	waitq_init(&gd->fence);
-	RB_INIT(&fs->glocks);
-	TAILQ_INIT(&fs->glock_lru);
-	fs->nglocks = 0;
-	fs->glocks_max =
+	RB_INIT(&fs->glocks.tree);
+	TAILQ_INIT(&fs->glocks.lru);
+	fs->glocks.n = 0;
+	fs->glocks.max =
 	    (unsigned)MIN(MAX(kept, (size_t)GLOCK_LEAST), (size_t)GLOCK_MOST);
 	fs->glockd = gd;
 	if (env_spawn(fs->env, timer_fiber, fs, "glock timer") == NULL) {
@@ -666,7 +667,7 @@ glock_thaw(struct gfs *fs)
 {
 	struct glock *gl, *next;
 
-	RB_FOREACH_SAFE(gl, glock_tree, &fs->glocks, next) {
+	RB_FOREACH_SAFE(gl, glock_tree, &fs->glocks.tree, next) {
 		if (!gl->parked)
 			continue;
 		gl->parked = false;

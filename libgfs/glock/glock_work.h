@@ -62,7 +62,7 @@ void	 glock_free(struct glock *);
 void	 glock_work_waits(struct gfs *, bool begins);
 /* Ends an expiry: somebody here or elsewhere wants it. */
 void	 glock_keep(struct glock *);
-/* Unused glocks beyond gfs.glocks_max are asked to go. */
+/* Unused glocks beyond glock_table.max are asked to go. */
 void	 glock_trim(struct gfs *);
 /* log_clean_glock(), and of the whole log when many locks are wanted. */
 int	 log_clean_lock(struct glock *, uint32_t lhflags);

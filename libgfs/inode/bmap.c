@@ -21,7 +21,10 @@
 #include <errno.h>
 
 #include "libgfs/journal/cache_int.h"
+#include "bmap.h"
+#include "inode.h"
 #include "ops.h"
+#include "rgrp.h"
 
 enum {
 	AHEAD_MAX = 128, /* B3: indirect blocks in a batch */

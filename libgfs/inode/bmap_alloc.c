@@ -9,7 +9,11 @@
 
 #include <errno.h>
 
+#include "libgfs/journal/log.h"
+#include "bmap.h"
+#include "inode.h"
 #include "ops.h"
+#include "rgrp.h"
 
 /* One indirect block, empty. */
 static int

@@ -17,6 +17,7 @@
  *     the block cache.  Leaves beyond a table are read as usual.
  */
 
+#include "bmap_cache.h"
 #include "ops.h"
 
 void
@@ -24,13 +25,13 @@ bmap_cache_enable(struct ginode *ip)
 {
 	struct gfs *fs = ip->fs;
 	uint64_t want = (ip->size >> fs->bshift) / fs->inptrs, *leaves;
-	size_t max = fs->cache_bytes / 4 / sizeof(*leaves), n;
+	size_t max = fs->opts.cache_bytes / 4 / sizeof(*leaves), n;
 
-	if (want <= ip->nleaves || fs->nleaves >= max)
+	if (want <= ip->nleaves || fs->bmap_cache.nleaves >= max)
 		return;
 	/* The reserve keeps a growing file from being copied at each leaf. */
 	n = (size_t)MIN(want + want / 4,
-	    (uint64_t)(max - fs->nleaves + ip->nleaves));
+	    (uint64_t)(max - fs->bmap_cache.nleaves + ip->nleaves));
 	leaves = calloc(n, sizeof(*leaves));
 	if (leaves == NULL)
 		return;
@@ -39,13 +40,13 @@ bmap_cache_enable(struct ginode *ip)
 	bmap_cache_drop(ip);
 	ip->leaves = leaves;
 	ip->nleaves = n;
-	fs->nleaves += n;
+	fs->bmap_cache.nleaves += n;
 }
 
 void
 bmap_cache_drop(struct ginode *ip)
 {
-	ip->fs->nleaves -= ip->nleaves;
+	ip->fs->bmap_cache.nleaves -= ip->nleaves;
 	free(ip->leaves);
 	ip->leaves = NULL;
 	ip->nleaves = 0;

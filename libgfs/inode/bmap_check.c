@@ -13,7 +13,10 @@
 #include <errno.h>
 
 #include "base/array.h"
+#include "libgfs/journal/cache.h"
+#include "bmap.h"
 #include "ops.h"
+#include "rgrp.h"
 
 enum {
 	RUNS_MAX = 65536 /* per batch */

@@ -19,7 +19,13 @@
 
 #include <errno.h>
 
+#include "libgfs/journal/log.h"
+#include "libgfs/ops/falloc.h"
+#include "bmap.h"
+#include "file.h"
+#include "inode.h"
 #include "ops.h"
+#include "rgrp.h"
 
 /* A walk over the tree, from the first block to go to the last. */
 struct strip {

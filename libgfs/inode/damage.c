@@ -29,6 +29,8 @@
 
 #include "ipc/writes.h"
 #include "libgfs/glock/glock_work.h"
+#include "libgfs/journal/jindex.h"
+#include "libgfs/journal/log.h"
 #include "ops.h"
 
 /*
@@ -84,7 +86,7 @@ cached_name(struct gfs *fs, uint64_t addr, struct dname *name)
 	const struct bh *bh;
 	struct glock *gl;
 
-	RB_FOREACH(gl, glock_tree, &fs->glocks) {
+	RB_FOREACH(gl, glock_tree, &fs->glocks.tree) {
 		ip = gl->type == GL_INODE ? gl->object : NULL;
 		if (ip == NULL || !inode_is(ip, S_IFDIR))
 			continue;
@@ -134,7 +136,7 @@ is_fatal(const struct glock *gl)
 	if (trans_active(fs))
 		return true;
 	/* Until its log starts, a mount reads only the blocks that it needs. */
-	if (fs->gh_mount.gl != NULL || fs->quota_file == NULL)
+	if (fs->locks.mount.gl != NULL || fs->quota_file == NULL)
 		return own || fs->log == NULL;
 	/* The mount can continue despite a damaged root or quota file. */
 	return own && gl != fs->root->gl && gl != fs->quota_file->gl;

@@ -12,7 +12,11 @@
 #include <dirent.h>
 #include <errno.h>
 
+#include "libgfs/journal/log.h"
+#include "dir.h"
+#include "inode.h"
 #include "ops.h"
+#include "rgrp.h"
 
 /* Where a record is: its block, and the record as found there. */
 struct place {

@@ -20,7 +20,12 @@
 
 #include <errno.h>
 
+#include "libgfs/journal/log.h"
+#include "bmap.h"
+#include "dir.h"
+#include "inode.h"
 #include "ops.h"
+#include "rgrp.h"
 
 enum {
 	WALK_YIELD = 64

@@ -15,7 +15,13 @@
 #include <errno.h>
 
 #include "libgfs/journal/cache_int.h"
+#include "libgfs/journal/log.h"
+#include "bmap.h"
+#include "dir.h"
+#include "file.h"
+#include "inode.h"
 #include "ops.h"
+#include "rgrp.h"
 
 #define COOKIE_LOW   31
 #define ITEMS_MAX    (1u << 20)

@@ -9,6 +9,8 @@
 #include <errno.h>
 
 #include "libgfs/format/acl.h"
+#include "libgfs/journal/cache.h"
+#include "bmap.h"
 #include "ea.h"
 #include "ops.h"
 

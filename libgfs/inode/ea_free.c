@@ -13,6 +13,8 @@
 
 #include <errno.h>
 
+#include "libgfs/journal/log.h"
+#include "bmap.h"
 #include "ea.h"
 #include "ops.h"
 

@@ -16,8 +16,12 @@
 
 #include <errno.h>
 
+#include "libgfs/journal/log.h"
+#include "bmap.h"
 #include "ea.h"
+#include "inode.h"
 #include "ops.h"
+#include "rgrp.h"
 
 /* An attribute block, and a copy with its new contents. */
 struct draft {

@@ -15,8 +15,13 @@
 #include <dirent.h>
 #include <errno.h>
 
+#include "libgfs/journal/log.h"
+#include "bmap.h"
+#include "dir.h"
 #include "ea.h"
+#include "inode.h"
 #include "ops.h"
+#include "unlinked.h"
 
 struct ginode *
 inode_find(struct gfs *fs, uint64_t addr)
@@ -189,7 +194,8 @@ inode_found(struct ginode *dir, const struct dir_entry *de, struct ginode **out)
 		iopen_found(ip, dir);
 		/* iopen.4 */
 		if (!env_quiet())
-			fs->sought[ip->addr % NITEMS(fs->sought)] = ip->addr;
+			fs->iopen.recent_lookups[ip->addr %
+			    NITEMS(fs->iopen.recent_lookups)] = ip->addr;
 	}
 	*out = ip;
 	return 0;

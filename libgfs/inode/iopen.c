@@ -26,7 +26,11 @@
 
 #include <errno.h>
 
+#include "inode.h"
+#include "iopen.h"
 #include "ops.h"
+#include "rgrp.h"
+#include "unlinked.h"
 
 enum {
 	RECHECK_US = 200000, /* recheck whether iopen is still needed */
@@ -37,10 +41,10 @@ enum {
 void
 iopen_found(struct ginode *ip, struct ginode *dir)
 {
-	if (dir->names.tenure == 0)
-		dir->names.tenure = ++dir->fs->tenures;
+	if (dir->lease.tenure == 0)
+		dir->lease.tenure = ++dir->fs->iopen.tenures;
 	ip->found_in = dir->addr;
-	ip->found_at = dir->names.tenure;
+	ip->found_at = dir->lease.tenure;
 }
 
 bool
@@ -49,7 +53,7 @@ iopen_has_name(const struct ginode *ip)
 	const struct ginode *dir;
 
 	dir = ip->found_at != 0 ? inode_find(ip->fs, ip->found_in) : NULL;
-	return dir != NULL && dir->names.tenure == ip->found_at;
+	return dir != NULL && dir->lease.tenure == ip->found_at;
 }
 
 /* iopen.1 */
@@ -174,12 +178,12 @@ protect_recent(const struct glock *dir)
 	struct gholder *gh;
 	struct ginode *ip;
 
-	for (size_t i = 0; i < NITEMS(fs->sought); i++)
-		if (recent_lookup(dir, fs->sought[i]) != NULL)
-			glock_ask(fs, GL_IOPEN, fs->sought[i], GLS_SH,
-			    GLF_NOEXP);
-	for (size_t i = 0; i < NITEMS(fs->sought); i++) {
-		uint64_t addr = fs->sought[i];
+	for (size_t i = 0; i < NITEMS(fs->iopen.recent_lookups); i++)
+		if (recent_lookup(dir, fs->iopen.recent_lookups[i]) != NULL)
+			glock_ask(fs, GL_IOPEN, fs->iopen.recent_lookups[i],
+			    GLS_SH, GLF_NOEXP);
+	for (size_t i = 0; i < NITEMS(fs->iopen.recent_lookups); i++) {
+		uint64_t addr = fs->iopen.recent_lookups[i];
 
 		if (recent_lookup(dir, addr) == NULL ||
 		    iopen_get(fs, addr, GLF_REFUSABLE, deadline, &gh) != 0)
@@ -201,7 +205,7 @@ iopen_before_release(struct glock *gl)
 	struct ginode *ip = gl->object;
 	int error;
 
-	if (ip != NULL && ip->names.tenure != 0)
+	if (ip != NULL && ip->lease.tenure != 0)
 		protect_recent(gl);
 	while (open_unprotected(gl) != NULL && !fs->withdrawn) {
 		error = iopen_get(fs, gl->number, 0,

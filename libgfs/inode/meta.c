@@ -10,6 +10,7 @@
 #include <stdarg.h>
 #include <stdio.h>
 
+#include "libgfs/journal/log.h"
 #include "ops.h"
 
 int

@@ -20,7 +20,13 @@
 #include <errno.h>
 #include <stdio.h>
 
+#include "libgfs/journal/jindex.h"
+#include "libgfs/journal/log.h"
+#include "bmap.h"
+#include "file.h"
+#include "inode.h"
 #include "quota.h"
+#include "statfs.h"
 
 enum {
 	SLOT = 16, /* bytes in a change file: change, flags, id */

@@ -29,7 +29,12 @@
 
 #include <errno.h>
 
+#include "libgfs/journal/log.h"
+#include "bmap.h"
+#include "file.h"
+#include "inode.h"
 #include "quota.h"
+#include "unlinked.h"
 
 enum {
 	SLACK_MIN = 1 << 20, /* bytes */

@@ -22,7 +22,12 @@
 
 #include <errno.h>
 
+#include "libgfs/journal/cache.h"
+#include "libgfs/ops/readahead.h"
+#include "file.h"
+#include "inode.h"
 #include "rgrp.h"
+#include "rgrp_int.h"
 
 int
 rgrp_cmp(const struct rgrp *a, const struct rgrp *b)
@@ -334,7 +339,7 @@ rgrp_init(struct gfs *fs)
 		return ENOMEM;
 	RB_INIT(&fs->rgrps->tree);
 	TAILQ_INIT(&fs->rgrps->recent);
-	fs->rgrps->recent_max = fs->cache_bytes / 8 >> fs->bshift;
+	fs->rgrps->recent_max = fs->opts.cache_bytes / 8 >> fs->bshift;
 	waitq_init(&fs->rgrps->zeroed);
 	fs->rgrps->grant_gen = UINT64_MAX;
 	error = rgrp_fresh(fs);

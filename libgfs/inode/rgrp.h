@@ -1,200 +1,78 @@
 /* SPDX-License-Identifier: ISC */
 /* Copyright (c) 2026 The clusterd authors */
 
-/*
- * Resource groups as rgrp.c (index, reading, locks), rgrp_alloc.c
- * (allocating, freeing) and the other rgrp_*.c share them.
- */
+/* Allocates and frees blocks in resource groups. */
 
 #ifndef GFS_RGRP_H
 #define GFS_RGRP_H
 
-#include "libgfs/format/bitmap.h"
-#include "ops.h"
+#include "libgfs/common/fs.h"
 
-/*
- * The spare word of an rgrp's value block: 1 + the index of the block that a scrub
- * watches.  Freeing that block changes the word to RGRP_WATCH_FREED.  The kernel and
- * earlier versions zero the word with each change of the rgrp.
- */
-#define RGRP_LVB_WATCH		28
-#define RGRP_WATCH_FREED	UINT32_MAX
-
-/* One bitmap block of an rgrp. */
-struct rgrp_bits {
-	struct bh	*bh;		/* a reference while loaded */
-	unsigned	 off;		/* of the bitmap in the block */
-	uint32_t	 start;		/* its first block, counted from data0 */
-	uint32_t	 nblocks;
-	/*
-	 * Where searches look; NULL: the bitmap itself.  Blocks freed but not
-	 * yet committed are in use here.
-	 */
-	uint8_t		*clone;
-	uint32_t	 pending;	/* blocks freed but not committed */
-	uint8_t		*freed;		/* not state free: to be discarded; or NULL */
-};
-
-/* Free blocks in a row that are set aside: A7 of rgrp_alloc.c. */
-struct rgrp_aside {
-	LIST_ENTRY(rgrp_aside) entry;
+/* A reservation holds the rgrp's glock in EX. */
+struct rgrp_hold {
+	struct gholder	 gh;
 	struct rgrp	*rg;
-	uint64_t	 blkno;
-	unsigned	 n;
+	struct quota_claim *claim;	/* ends with the hold; or NULL */
 };
-
-struct rgrp {
-	RB_ENTRY(rgrp)	 node;		/* in rgrps.tree by ri.addr */
-	struct gfs	*fs;
-	struct glock	*gl;
-	struct rindex	 ri;
-	unsigned	 index;		/* position on the volume */
-	bool		 current;	/* hdr and unlinked are: rgrp_cache.3 */
-	bool		 loaded;	/* so is all that follows */
-	bool		 failed;	/* the last load has */
-	bool		 outdated;	/* on the disk: rgrp_cache.4 */
-	bool		 recent;	/* on rgrps.recent */
-	TAILQ_ENTRY(rgrp) entry;
-	bool		 check;		/* look for unlinked dinodes once */
-	/* hdr was current once, and is what we know while another has it. */
-	bool		 seen;
-	uint64_t	 refused;	/* when there was no room, or no lock */
-	uint64_t	 unreadable;	/* when the allocator could not read it */
-	uint64_t	 lost;		/* when another node wanted it */
-	struct rgrp_hdr	 hdr;
-	uint32_t	 unlinked;	/* dinodes in that state */
-	uint32_t	 pending;	/* sum over bits */
-	LIST_HEAD(, rgrp_aside) aside;
-	uint32_t	 naside;	/* blocks on that list */
-	struct rgrp_window *windows;	/* rgrp_window.c; oldest first */
-	unsigned	 nwindows;
-	unsigned	 nbits;
-	struct rgrp_bits *bits;
-};
-
-struct rgrps {
-	RB_HEAD(rgrp_tree, rgrp) tree;
-	struct rgrp	**byindex;
-	unsigned	 n;
-	unsigned	 next;		/* where this node tries first */
-	uint64_t	 grant_gen;	/* of the rindex lock when it was read */
-	unsigned	 zero_next, zero_turn;	/* tickets of zero.4 */
-	struct waitq	 zeroed;
-	TAILQ_HEAD(, rgrp) recent;	/* rgrp_cache.1; least recent first */
-	size_t		 nrecent, recent_max;	/* their bitmap blocks */
-	uint64_t	 unloads;	/* so far */
-};
-
-enum { RGRP_BATCH = 64 };	/* rgrps that are loaded together */
-
-/* A walk over the rgrps in ascending order; zeroed at its start. */
-struct rgrp_walk {
-	unsigned	 rgrp;		/* its position */
-	uint32_t	 block;		/* counted from its first data block */
-	unsigned	 from, to;	/* the batch of rgrp_peek() */
-	uint64_t	 known;		/* a bit for each rgrp of the batch */
-};
-
-int	 rgrp_cmp(const struct rgrp *, const struct rgrp *);
-RB_PROTOTYPE(rgrp_tree, rgrp, node, rgrp_cmp)
-
-/* The rgrp whose data area holds the block, or NULL. */
-struct rgrp *rgrp_of(struct gfs *, uint64_t blkno);
+int	 rgrp_init(struct gfs *);		/* reads rindex */
+/* For glops.c; gl->object is the rgrp, or NULL. */
+int	 rgrp_instantiate(struct glock *);
+/* before cache_inval(): lets go of it */
+void	 rgrp_inval(struct glock *);
+void	 rgrp_destroy(struct gfs *);
 /*
- * For grow.c: one that the rindex does not name yet; and its place behind all
- * others, from the moment when the rindex does.
+ * An rgrp with at least n free blocks for the inode, near its goal; outside a
+ * transaction.  EDQUOT: they would exceed a limit of its owner or group.
  */
-int	 rgrp_new(struct gfs *, const struct rindex *, struct rgrp **);
-void	 rgrp_destroy_one(struct rgrp *);
-int	 rgrp_insert(struct rgrp *);
-/* Under the lock of the rindex: takes what is new in it. */
-int	 rgrp_read_index(struct gfs *);
-/* Reads the rindex again if somebody may have grown the volume. */
-int	 rgrp_fresh(struct gfs *);
-/* The lock, with everything loaded. */
-int	 rgrp_lock(struct rgrp *, enum glock_state, unsigned flags,
-	    struct gholder *);
-int	 rgrp_lock_until(struct rgrp *, enum glock_state, unsigned flags,
-	    uint64_t deadline, struct gholder *);
+int	 rgrp_reserve(struct gfs *, struct ginode *near, unsigned n,
+	    struct rgrp_hold *);
 /*
- * The flags for a walk over all rgrps.  If this node kept their locks and were
- * lost, no other node could allocate before its fence.
+ * The same; may_shrink: the caller will ask for less, rather than wait for a
+ * fence.
  */
-static inline unsigned
-rgrp_visit(const struct rgrp *rg)
-{
-	const struct glock *gl = rg->gl;
-	const struct gholder *gh = TAILQ_FIRST(&gl->holders);
+int	 rgrp_reserve_part(struct gfs *, struct ginode *near, unsigned n,
+	    bool may_shrink, struct rgrp_hold *);
+/* rgrp_reserve() for a caller that has made its own quota claim. */
+int	 rgrp_reserve_claimed(struct gfs *, struct ginode *near, unsigned n,
+	    struct rgrp_hold *);
+void	 rgrp_release(struct rgrp_hold *);
+/* Blocks of log space that allocating from this hold may need. */
+unsigned rgrp_log_blocks(const struct rgrp_hold *, unsigned nblocks);
+/* Inside a transaction. *n in: wanted, out: got, consecutive. */
+int	 rgrp_alloc_blocks(struct rgrp_hold *, struct ginode *, uint64_t goal,
+	    unsigned *n, uint64_t *blkno);
+int	 rgrp_alloc_dinode(struct rgrp_hold *, struct ginode *dir,
+	    uint64_t *blkno, uint64_t *generation);
+/* The rgrp of a block, locked EX; for freeing, outside a transaction. */
+int	 rgrp_hold_block(struct gfs *, uint64_t blkno, struct rgrp_hold *);
+bool	 rgrp_contains(const struct rgrp_hold *, uint64_t blkno);
+void	 rgrp_free_blocks(struct rgrp_hold *, struct ginode *, uint64_t blkno,
+	    unsigned n, bool meta);
+void	 rgrp_unlink_dinode(struct rgrp_hold *, uint64_t blkno); /* 3 -> 2 */
+void	 rgrp_name_dinode(struct rgrp_hold *, uint64_t blkno); /* 2 -> 3 */
+void	 rgrp_free_dinode(struct rgrp_hold *, struct ginode *);	/* 2 -> 0 */
 
-	if (gl->state == GLS_UN || (gl->demand && gl->demote == GLS_UN))
-		return GLF_NOCACHE;
-	/* Another walk may have brought the lock here. */
-	return gh != NULL ? gh->flags & GLF_NOCACHE : 0;
-}
-static inline const uint8_t *
-rgrp_search_bits(const struct rgrp_bits *bi)
-{
-	return bi->clone != NULL ? bi->clone : bi->bh->data + bi->off;
-}
+/* The block lies in the data area of some rgrp, or may: R4 of rgrp.c. */
+bool	 rgrp_block_ok(struct gfs *, uint64_t blkno);
+/* The same range, in one rgrp? */
+bool	 rgrp_range_ok(struct gfs *, uint64_t blkno, uint64_t n);
 /*
- * The first block of bits from "from" on and before "to" that has this state
- * and is not set aside, or BM_NONE.  Reduces *n to the length of its run.
+ * The exact test, outside transactions; only unknown blocks wait for the
+ * rindex.
  */
-uint32_t rgrp_find_run(const struct rgrp *, const struct rgrp_bits *,
-	    const uint8_t *bits, unsigned state, uint32_t from, uint32_t to,
-	    uint32_t *n);
+int	 rgrp_confirm(struct ginode *, uint64_t blkno, uint64_t n);
+/* The state of a block under a shared lock. */
+int	 rgrp_read_state(struct gfs *, uint64_t blkno, unsigned *state);
 /*
- * ENOSPC if the volume is sure to have fewer than n free blocks, else 0 or the
- * error of a glock.  It reserves nothing.  The caller holds no rgrp.
+ * Reports damage of the inode unless these blocks of the held rgrp have that
+ * state.
  */
-int	 rgrp_check_room(struct gfs *, uint64_t n);
-/* Queues the next few unlinked dinodes of the volume; ENOENT: the walk is over. */
-int	 rgrp_scan(struct gfs *, struct rgrp_walk *);
-/* Sets aside min to max blocks, the first free ones from goal on; or EAGAIN. */
-int	 rgrp_set_aside(struct rgrp_hold *, uint64_t goal, unsigned min,
-	    unsigned max, struct rgrp_aside *);
-/* Locks their rgrp in EX again, which needs no other node. */
-int	 rgrp_hold_aside(const struct rgrp_aside *, struct rgrp_hold *);
-void	 rgrp_put_back(struct rgrp_aside *);
-/* Nothing here is left to be discarded; in a transaction with one block for it. */
-void	 rgrp_set_trimmed(struct rgrp *);
-/* trim.c: this block was freed, and that is committed. */
-void	 trim_note(struct rgrp *, struct rgrp_bits *, uint32_t i);
-/* The bitmap block that describes block i of the data area. */
-struct rgrp_bits *rgrp_bits_of(struct rgrp *, uint32_t i);
-
-/* rgrp_cache.c.  A holder uses the loaded rgrp. */
-void	 rgrp_cache_touch(struct rgrp *);
-/* Unloads the rgrps beyond the limit.  Never blocks. */
-void	 rgrp_cache_shrink(struct rgrps *);
-/* A clone or the pending discards have ended, so the rgrp may be unloaded. */
-void	 rgrp_cache_settle(struct rgrp *);
-/* Releases the bitmaps unconditionally. */
-void	 rgrp_cache_drop(struct rgrp *);
-bool	 rgrp_has_discards(const struct rgrp *);
-
-/* rgrp_batch.c.  Calls fn for up to RGRP_BATCH rgrps at once, and waits. */
-void	 rgrp_batch(struct gfs *, struct rgrp *const *, unsigned n,
-	    void (*fn)(struct rgrp *, void *), void *arg);
-/*
- * True if hdr and unlinked of the walk's rgrp were current at some time during
- * the walk.  Reads a batch of the rgrps before end, and keeps no new lock.
- */
-bool	 rgrp_peek(struct gfs *, struct rgrp_walk *, unsigned end);
-
-/*
- * rgrp_window.c.  Finds up to *n free blocks in a row, from the goal on and then
- * around, and sets *i, counted from data0.  With an owner, an inode's number, it
- * avoids the windows of other files.  NULL: no block is free.
- */
-#define RGRP_ANYWHERE	0		/* as owner: ignores the windows */
-#define RGRP_NO_FILE	UINT64_MAX	/* avoids all windows */
-struct rgrp_bits *rgrp_find_free(struct rgrp *, uint64_t owner, uint64_t goal,
-	    unsigned *n, uint32_t *i);
-/* The file has got n blocks from i on; its goal and count do not show that yet. */
-void	 rgrp_window_note(struct rgrp *, const struct ginode *, uint32_t i,
-	    unsigned n);
-/* Ends the windows that overlap these blocks. */
-void	 rgrp_window_clear(struct rgrp *, uint32_t i, unsigned n);
+int	 rgrp_expect(const struct rgrp_hold *, struct ginode *, uint64_t blkno,
+	    uint64_t n, unsigned state);
+/* A free block for a dinode, not in the transaction yet; avoid: not this. */
+int	 rgrp_pick_dinode(struct rgrp_hold *, uint64_t goal, uint64_t avoid,
+	    uint64_t *blkno);
+/* Blocks that may be allocated from this hold now. */
+unsigned rgrp_available(const struct rgrp_hold *);
 
 #endif /* GFS_RGRP_H */

@@ -21,8 +21,12 @@
 
 #include <errno.h>
 
+#include "libgfs/journal/log.h"
 #include "quota.h"
 #include "rgrp.h"
+#include "rgrp_int.h"
+#include "statfs.h"
+#include "unlinked.h"
 
 #define UNLINKED_SCAN 64 /* dinodes in one step of the walk */
 #define DRAINS	      20 /* times that a writer waits for files to be freed */
@@ -702,7 +706,7 @@ committed(struct bh *bh, const uint8_t *image)
 	bi->pending = 0;
 	/* One commit can free thousands of bitmaps, and nothing else runs. */
 	len = (bi->nblocks + 3) / 4;
-	if (!rg->fs->discard &&
+	if (!rg->fs->opts.discard &&
 	    memcmp(image + bi->off, real_bits(bi), len) == 0)
 		i = bi->nblocks;
 	for (; i < bi->nblocks; i++) {

@@ -13,7 +13,7 @@
  *     itself, and handles the error.
  */
 
-#include "rgrp.h"
+#include "rgrp_int.h"
 
 struct batch {
 	void (*fn)(struct rgrp *, void *);

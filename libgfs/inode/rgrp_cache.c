@@ -26,7 +26,8 @@
  * Transitions: unknown -> loaded <-> only current; any -> unknown (R3).
  */
 
-#include "rgrp.h"
+#include "libgfs/journal/cache.h"
+#include "rgrp_int.h"
 
 static void
 remove_from_recent(struct rgrp *rg)

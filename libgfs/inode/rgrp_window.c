@@ -16,7 +16,8 @@
  *     run, and a file's own window never moves its search.
  */
 
-#include "rgrp.h"
+#include "inode.h"
+#include "rgrp_int.h"
 
 enum {
 	WINDOW_BYTES = 8 << 20,

@@ -24,8 +24,13 @@
 #include <errno.h>
 #include <stdio.h>
 
+#include "libgfs/journal/jindex.h"
+#include "libgfs/journal/log.h"
+#include "inode.h"
 #include "quota.h"
-#include "rgrp.h"
+#include "rgrp_int.h"
+#include "statfs.h"
+#include "unlinked.h"
 
 #define SYNC_US 30000000
 #define SOON_US 1000000 /* a hundredth of what is free */

@@ -35,8 +35,15 @@
 
 #include <errno.h>
 
+#include "libgfs/journal/log.h"
+#include "bmap.h"
+#include "dir.h"
 #include "ea.h"
+#include "inode.h"
 #include "rgrp.h"
+#include "rgrp_int.h"
+#include "statfs.h"
+#include "unlinked.h"
 
 #define QUEUE_MAX   1024
 #define RETRY_US    20000

@@ -25,7 +25,8 @@
 
 #include <errno.h>
 
-#include "libgfs/common/damage.h"
+#include "libgfs/inode/damage.h"
+#include "cache.h"
 #include "log_int.h"
 
 enum {

@@ -10,6 +10,7 @@
 
 #include "libgfs/common/fs.h"
 #include "libgfs/env/slab.h"
+#include "cache.h"
 
 LIST_HEAD(bucket, bh);
 TAILQ_HEAD(bhq, bh);

@@ -18,6 +18,9 @@
 #include <errno.h>
 #include <stdio.h>
 
+#include "libgfs/inode/bmap.h"
+#include "libgfs/inode/inode.h"
+#include "jindex.h"
 #include "journal_file.h"
 #include "mmp.h"
 

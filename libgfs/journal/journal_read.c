@@ -10,6 +10,7 @@
 
 #include <errno.h>
 
+#include "jindex.h"
 #include "recovery_int.h"
 
 #define UNREADABLE_TYPE UINT32_MAX

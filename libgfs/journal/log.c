@@ -36,6 +36,8 @@
 
 #include <errno.h>
 
+#include "jindex.h"
+#include "log.h"
 #include "log_int.h"
 #include "mmp.h"
 
@@ -227,7 +229,8 @@ logd_main(void *arg)
 {
 	struct logstate *ls = arg;
 	struct gfs *fs = ls->fs;
-	uint64_t period = fs->commit_us != 0 ? fs->commit_us : COMMIT_US;
+	uint64_t period =
+	    fs->opts.commit_us != 0 ? fs->opts.commit_us : COMMIT_US;
 	uint64_t next = env_now(fs->env) + period;
 
 	while (!ls->stopping && !fs->withdrawn) {

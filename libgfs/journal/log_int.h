@@ -10,6 +10,7 @@
 #define GFS_LOG_INT_H
 
 #include "cache_int.h"
+#include "log.h"
 
 struct compound;
 

@@ -11,6 +11,7 @@
 
 #include <errno.h>
 
+#include "jindex.h"
 #include "log_int.h"
 #include "log_sum.h"
 #include "mmp.h"

@@ -50,6 +50,7 @@
 #include <unistd.h>
 
 #include "host/machine.h"
+#include "jindex.h"
 #include "journal_file.h"
 #include "log_int.h"
 #include "mmp.h"

@@ -52,6 +52,8 @@
 
 #include <errno.h>
 
+#include "jindex.h"
+#include "log.h"
 #include "mmp.h"
 #include "recovery_int.h"
 

@@ -10,6 +10,7 @@
 #include <stdio.h>
 
 #include "base/array.h"
+#include "jindex.h"
 #include "log_sum.h"
 #include "recovery_int.h"
 

@@ -226,7 +226,7 @@ int
 trans_close(struct gfs *fs, int error)
 {
 	const struct trans *tr = current(fs);
-	bool durable = fs->sync || (fs->dirsync && tr->names);
+	bool durable = fs->opts.sync || (fs->opts.dirsync && tr->names);
 
 	if (error != 0 && tr->changed)
 		gfs_withdraw(fs, "an operation failed halfway: %s",

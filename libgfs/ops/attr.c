@@ -24,8 +24,13 @@
 
 #include <errno.h>
 
+#include "libgfs/inode/bmap.h"
+#include "libgfs/inode/file.h"
+#include "libgfs/inode/inode.h"
 #include "libgfs/inode/quota.h"
-#include "libgfs/common/size_watch.h"
+#include "libgfs/journal/log.h"
+#include "attr.h"
+#include "size_watch.h"
 #include "xattr.h"
 
 void

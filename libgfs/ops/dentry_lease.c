@@ -29,6 +29,8 @@
  */
 
 #include "libgfs/inode/ops.h"
+#include "libgfs/journal/log.h"
+#include "dentry_lease.h"
 
 enum {
 	HOT = 16,
@@ -42,22 +44,22 @@ enum {
 uint32_t
 gfs_names_epoch(const struct ginode *dir)
 {
-	return dir->names.epoch;
+	return dir->lease.epoch;
 }
 
 uint64_t
 gfs_name_life(struct ginode *dir, uint32_t epoch)
 {
-	struct names *ns = &dir->names;
+	struct dentry_lease *ns = &dir->lease;
 	uint64_t now = env_now(dir->fs->env);
 
 	if (!gfs_steady(dir) || ns->epoch != epoch)
 		return 0; /* dentry_lease.1 */
-	if (ns->asked < HOT) {
-		ns->asked++;
+	if (ns->lookups < HOT) {
+		ns->lookups++;
 		return 0; /* dentry_lease.4 */
 	}
-	if (now < ns->shy_until || now < dir->fs->names_shy_until)
+	if (now < ns->no_leases_until || now < dir->fs->lease.no_leases_until)
 		return 0;		     /* dentry_lease.5 */
 	dir->gl->keep_until = now + KEEP_US; /* dentry_lease.2 */
 	return TIMEOUT_US;
@@ -80,16 +82,16 @@ gfs_names_end(const struct ginode *dir)
 void
 dentry_lease_changed(struct ginode *dir)
 {
-	dir->names.epoch++;
+	dir->lease.epoch++;
 	trans_names(dir->fs);
 }
 
 void
 dentry_lease_reset(struct ginode *dir)
 {
-	dir->names.epoch++;
-	dir->names.asked = 0;
-	dir->names.tenure = 0;
+	dir->lease.epoch++;
+	dir->lease.lookups = 0;
+	dir->lease.tenure = 0;
 }
 
 void
@@ -115,10 +117,10 @@ dentry_lease_contended(struct glock *gl, enum lm_mode wanted)
 	if (wanted == LM_PR)
 		return;
 	if (waits)
-		gl->fs->names_shy_until = now + ALL_BACKOFF_US;
+		gl->fs->lease.no_leases_until = now + ALL_BACKOFF_US;
 	if (dir == NULL)
 		return;
-	dir->names.waited |= waits;
-	dir->names.shy_until =
-	    now + (dir->names.waited ? LONG_BACKOFF_US : BACKOFF_US);
+	dir->lease.peer_waited |= waits;
+	dir->lease.no_leases_until =
+	    now + (dir->lease.peer_waited ? LONG_BACKOFF_US : BACKOFF_US);
 }

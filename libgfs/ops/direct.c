@@ -33,9 +33,16 @@
 
 #include <errno.h>
 
+#include "libgfs/inode/bmap.h"
+#include "libgfs/inode/file.h"
+#include "libgfs/inode/inode.h"
 #include "libgfs/inode/ops.h"
+#include "libgfs/inode/rgrp.h"
 #include "libgfs/journal/cache_int.h"
+#include "libgfs/journal/log.h"
 #include "libgfs/journal/mmp.h"
+#include "direct.h"
+#include "fill.h"
 
 enum {
 	TICK_NS = 4000000,
@@ -137,7 +144,7 @@ transfer_runs(struct gfs *fs, enum io_op op, uint8_t *buf, const struct plan *p)
 {
 	struct iobatch batch;
 
-	fs->direct_used = true;
+	fs->zero.direct_used = true;
 	iobatch_init(&batch);
 	for (size_t i = 0; i < p->n; buf += p->run[i++].len) {
 		if (p->run[i].at == 0)
@@ -293,7 +300,7 @@ direct_write(struct ginode *ip, const struct gfs_write *w)
 	struct gholder gh;
 	int error;
 
-	if (w->append || fs->sync || !whole_sectors(fs, w->len, w->off) ||
+	if (w->append || fs->opts.sync || !whole_sectors(fs, w->len, w->off) ||
 	    (ip->valid && !is_overwrite(ip, w)))
 		return EAGAIN;
 	error = fs_writable(fs);

@@ -27,10 +27,17 @@
 #include <fcntl.h>
 #include <linux/falloc.h>
 
+#include "libgfs/inode/bmap.h"
+#include "libgfs/inode/file.h"
+#include "libgfs/inode/inode.h"
 #include "libgfs/inode/ops.h"
 #include "libgfs/inode/quota.h"
-#include "libgfs/inode/rgrp.h"
-#include "libgfs/common/size_watch.h"
+#include "libgfs/inode/rgrp_int.h"
+#include "libgfs/journal/log.h"
+#include "attr.h"
+#include "falloc.h"
+#include "readahead.h"
+#include "size_watch.h"
 
 enum {
 	PASS_BYTES = 32 << 20, /* falloc.1: written in one pass */

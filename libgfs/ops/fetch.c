@@ -21,8 +21,13 @@
 
 #include <dirent.h>
 
-#include "fetch.h"
+#include "libgfs/inode/dir.h"
+#include "libgfs/inode/inode.h"
+#include "libgfs/inode/rgrp.h"
 #include "libgfs/journal/cache_int.h"
+#include "libgfs/journal/jindex.h"
+#include "fetch.h"
+#include "readahead.h"
 
 enum {
 	LOADERS = 128

@@ -22,7 +22,12 @@
 
 #include <errno.h>
 
+#include "libgfs/inode/bmap.h"
+#include "libgfs/inode/inode.h"
 #include "libgfs/inode/ops.h"
+#include "libgfs/inode/rgrp.h"
+#include "libgfs/journal/log.h"
+#include "fill.h"
 
 enum {
 	FILL_MAX = 1 << 20 /* bytes in one transaction */

@@ -12,7 +12,10 @@
 
 #include <errno.h>
 
+#include "libgfs/inode/inode.h"
 #include "libgfs/inode/ops.h"
+#include "libgfs/journal/log.h"
+#include "attr.h"
 
 /* On a directory, FS_JOURNAL_DATA_FL applies to its new files. */
 static const struct {

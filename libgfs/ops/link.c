@@ -14,7 +14,12 @@
 
 #include <errno.h>
 
+#include "libgfs/inode/dir.h"
+#include "libgfs/inode/inode.h"
 #include "libgfs/inode/ops.h"
+#include "libgfs/inode/rgrp.h"
+#include "libgfs/journal/log.h"
+#include "attr.h"
 
 static int
 link_locked(struct ginode *ip, struct ginode *dir, const struct dname *name)

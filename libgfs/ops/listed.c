@@ -16,6 +16,7 @@
 
 #include <dirent.h>
 
+#include "libgfs/inode/inode.h"
 #include "fetch.h"
 #include "listed.h"
 
@@ -32,7 +33,7 @@ listed_load(struct listed *l)
 	if (l->n == 0 || fetch_halted(l->dir->fs) ||
 	    inode_lock(l->dir, GLS_SH, GLF_TRY, &gh) != 0)
 		return;
-	for (size_t i = 0; i < l->n && l->dir->names.epoch == l->epoch; i++)
+	for (size_t i = 0; i < l->n && l->dir->lease.epoch == l->epoch; i++)
 		if (l->with_dirs || l->v[i].de.type != DT_DIR)
 			l->v[i].ip = fetch_add(&f, l->dir, &l->v[i].de, false);
 	glock_release(&gh);
@@ -52,7 +53,7 @@ try_hold_inode(struct ginode *ip, struct gholder *gh)
 bool
 listed_hold_dir(struct listed *l)
 {
-	return l->dir->names.epoch == l->epoch &&
+	return l->dir->lease.epoch == l->epoch &&
 	    try_hold_inode(l->dir, &l->gh);
 }
 

@@ -7,7 +7,7 @@
 #define GFS_LISTED_H
 
 #include "libgfs/common/gfs.h"
-#include "libgfs/common/glock.h"
+#include "libgfs/glock/glock.h"
 
 struct listed_entry {
 	struct gfs_dirent de;

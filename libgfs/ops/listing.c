@@ -170,7 +170,7 @@ listing_read(struct listings *ls, uint64_t handle, struct ginode *dir,
 	if (cookie != 0 && l != NULL)
 		l->used_at = now;
 	else if (cookie != 0 && dir->entries <= NAMES_MAX &&
-	    now < dir->names.shy_until && has_begun(ls, handle))
+	    now < dir->lease.no_leases_until && has_begun(ls, handle))
 		take_snapshot(ls, handle, dir);
 	else if (cookie == 0)
 		begin_listing(ls, handle, dir);

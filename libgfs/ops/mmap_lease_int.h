@@ -8,7 +8,7 @@
 
 #include "libgfs/common/fs.h"
 #include "mmap_lease.h"
-#include "libgfs/common/size_watch.h"
+#include "size_watch.h"
 
 TAILQ_HEAD(spans, span);
 

@@ -29,6 +29,7 @@
 
 #include <errno.h>
 
+#include "libgfs/inode/inode.h"
 #include "libgfs/inode/ops.h"
 #include "mmap_lease_int.h"
 

@@ -17,7 +17,14 @@
 #include <dirent.h>
 #include <errno.h>
 
+#include "libgfs/inode/dir.h"
+#include "libgfs/inode/inode.h"
 #include "libgfs/inode/quota.h"
+#include "libgfs/inode/rgrp.h"
+#include "libgfs/journal/jindex.h"
+#include "libgfs/journal/log.h"
+#include "attr.h"
+#include "namei.h"
 #include "xattr.h"
 
 enum {
@@ -98,7 +105,7 @@ gfs_lookup(struct ginode *dir, const char *name, struct ginode **out)
 	bool nested;
 	int error;
 
-	dir->fs->root_used |= dir == dir->fs->root;
+	dir->fs->namei.root_used |= dir == dir->fs->root;
 	do {
 		nested = env_set_refusable(true);
 		error = lookup_once(dir, name, out);
@@ -350,11 +357,12 @@ ask_next(struct ginode *dir, struct rgrp_hold *h, uint64_t last)
 	struct gfs *fs = dir->fs;
 	uint64_t next;
 
-	fs->in_a_row =
-	    last == dir->goal + 1 ? MIN(fs->in_a_row + 1, SHOW_REMOTE_MAX) : 0;
-	if (glock_find(fs, GL_INODE, last + 1 + fs->in_a_row / 4) != NULL)
+	fs->namei.in_a_row = last == dir->goal + 1 ?
+	    MIN(fs->namei.in_a_row + 1, SHOW_REMOTE_MAX) :
+	    0;
+	if (glock_find(fs, GL_INODE, last + 1 + fs->namei.in_a_row / 4) != NULL)
 		return;
-	for (unsigned i = 0; i < fs->in_a_row; i++, last = next) {
+	for (unsigned i = 0; i < fs->namei.in_a_row; i++, last = next) {
 		if (rgrp_pick_dinode(h, last + 1, last, &next) != 0 ||
 		    next < last)
 			return;

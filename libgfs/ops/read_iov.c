@@ -11,7 +11,11 @@
 
 #include <errno.h>
 
+#include "libgfs/inode/bmap.h"
+#include "libgfs/inode/inode.h"
 #include "libgfs/inode/ops.h"
+#include "libgfs/journal/cache.h"
+#include "readahead.h"
 
 enum {
 	BLOCKS_MIN = 8,	 /* copying is faster below this */

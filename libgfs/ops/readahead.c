@@ -18,8 +18,11 @@
  * readahead.5  The windows of all recent readers share a quarter of the cache.
  */
 
+#include "libgfs/inode/bmap.h"
+#include "libgfs/inode/file.h"
 #include "libgfs/inode/ops.h"
 #include "libgfs/journal/cache_int.h"
+#include "readahead.h"
 
 enum {
 	RECENT_US = 1000000,
@@ -66,7 +69,7 @@ cache_share_of(const struct gfs *fs, const struct stream *st)
 	for (size_t i = 0; i < STREAMS; i++)
 		n += &v[i] != st && v[i].read_at != 0 &&
 		    st->read_at - v[i].read_at < RECENT_US;
-	return fs->cache_bytes / 4 / n;
+	return fs->opts.cache_bytes / 4 / n;
 }
 
 /* readahead.1: refills when half of the window is left. */
@@ -160,7 +163,7 @@ readahead_written(struct ginode *ip, uint64_t off, size_t len)
 
 	if (st == NULL)
 		return;
-	old = take_range_behind(ip, st, ip->fs->cache_bytes / 16);
+	old = take_range_behind(ip, st, ip->fs->opts.cache_bytes / 16);
 	each_run(ip, old.from, old.to, RELEASE);
 }
 

@@ -19,7 +19,12 @@
 #include <dirent.h>
 #include <errno.h>
 
+#include "libgfs/inode/dir.h"
+#include "libgfs/inode/inode.h"
 #include "libgfs/inode/ops.h"
+#include "libgfs/inode/rgrp.h"
+#include "libgfs/journal/log.h"
+#include "attr.h"
 
 enum {
 	RENAME_TRIES = 200,

@@ -18,8 +18,11 @@
 #include <errno.h>
 #include <limits.h>
 
+#include "libgfs/inode/bmap.h"
 #include "libgfs/inode/ea.h"
+#include "libgfs/inode/inode.h"
 #include "libgfs/inode/ops.h"
+#include "libgfs/inode/rgrp.h"
 #include "libgfs/journal/cache_int.h"
 
 enum {

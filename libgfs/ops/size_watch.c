@@ -33,8 +33,9 @@
 #include <errno.h>
 
 #include "libgfs/glock/glock_work.h"
+#include "libgfs/inode/inode.h"
 #include "libgfs/inode/ops.h"
-#include "libgfs/common/size_watch.h"
+#include "size_watch.h"
 
 enum {
 	POLL_US = 200,

@@ -29,8 +29,9 @@
 
 #include <dirent.h>
 
-#include "statahead.h"
+#include "libgfs/inode/inode.h"
 #include "fetch.h"
+#include "statahead.h"
 
 enum {
 	USED_MIN = 2, /* entries used before prefetch starts */
@@ -191,7 +192,8 @@ is_current(const struct statahead_task *t, const struct dir *d)
 static size_t
 window_size(const struct gfs *fs, enum use u, bool current)
 {
-	size_t n = MIN(fs->cache_bytes / 4 / FETCH_DATA + 1, (size_t)WINDOW);
+	size_t n =
+	    MIN(fs->opts.cache_bytes / 4 / FETCH_DATA + 1, (size_t)WINDOW);
 
 	if (u == LIST)
 		return DIRS_MAX / 8;

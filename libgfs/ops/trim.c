@@ -18,7 +18,10 @@
 #include <errno.h>
 
 #include "ipc/writes.h"
-#include "libgfs/inode/rgrp.h"
+#include "libgfs/inode/rgrp_int.h"
+#include "libgfs/inode/unlinked.h"
+#include "libgfs/journal/log.h"
+#include "trim.h"
 
 enum {
 	BATCH = 64,	   /* requests in flight together */
@@ -97,7 +100,7 @@ trim_note(struct rgrp *rg, struct rgrp_bits *bi, uint32_t i)
 {
 	struct gfs *fs = rg->fs;
 
-	if (!fs->discard || fs->trimmer == NULL)
+	if (!fs->opts.discard || fs->trimmer == NULL)
 		return;
 	/* If out of memory, leave the block to fstrim(8). */
 	if (bi->freed == NULL)
@@ -122,15 +125,15 @@ discard_freed(struct rgrp *rg)
 	for (bi = rg->bits; bi < rg->bits + rg->nbits; bi++) {
 		if (bi->freed == NULL)
 			continue;
-		if (fs->discard && entered && !fs->withdrawn)
+		if (fs->opts.discard && entered && !fs->withdrawn)
 			error = discard_runs(rg, bi,
 			    (struct range){ bi->freed, GFS2_BLKST_USED, 0,
 				bi->nblocks, 1 },
 			    &done);
 		free(bi->freed);
 		bi->freed = NULL;
-		if (error != 0 && fs->discard && !fs->withdrawn) {
-			fs->discard = false; /* trim.3 */
+		if (error != 0 && fs->opts.discard && !fs->withdrawn) {
+			fs->opts.discard = false; /* trim.3 */
 			gfs_log(fs,
 			    "a discard failed (%s): the option discard is "
 			    "turned off",
@@ -201,7 +204,7 @@ trim_start(struct gfs *fs)
 {
 	struct trimmer *t;
 
-	if (!fs->discard)
+	if (!fs->opts.discard)
 		return 0;
 	t = calloc(1, sizeof(*t));
 	if (t == NULL)

@@ -15,8 +15,15 @@
 
 #include <errno.h>
 
+#include "libgfs/inode/bmap.h"
+#include "libgfs/inode/file.h"
+#include "libgfs/inode/inode.h"
 #include "libgfs/inode/ops.h"
-#include "libgfs/common/size_watch.h"
+#include "libgfs/journal/log.h"
+#include "attr.h"
+#include "direct.h"
+#include "readahead.h"
+#include "size_watch.h"
 
 /* Logical blocks. */
 struct range {

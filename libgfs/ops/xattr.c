@@ -21,7 +21,10 @@
 #include <errno.h>
 
 #include "libgfs/format/acl.h"
+#include "libgfs/inode/inode.h"
 #include "libgfs/inode/ops.h"
+#include "libgfs/journal/log.h"
+#include "attr.h"
 #include "xattr.h"
 
 /* The limit of the kernel's gfs2; the format allows more. */

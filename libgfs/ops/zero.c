@@ -20,11 +20,17 @@
 
 #include <errno.h>
 
+#include "libgfs/inode/bmap.h"
+#include "libgfs/inode/file.h"
+#include "libgfs/inode/inode.h"
 #include "libgfs/inode/ops.h"
 #include "libgfs/inode/quota.h"
 #include "libgfs/inode/rgrp.h"
+#include "libgfs/inode/rgrp_int.h"
 #include "libgfs/journal/cache_int.h"
+#include "libgfs/journal/log.h"
 #include "libgfs/journal/mmp.h"
+#include "zero.h"
 
 enum {
 	RUN_MIN = 64,	/* blocks; shorter runs go through the cache */
@@ -38,8 +44,8 @@ share_device(struct gfs *fs, uint64_t began)
 {
 	uint64_t took = env_now(fs->env) - began;
 
-	if (fs->direct_used) {
-		fs->direct_used = false;
+	if (fs->zero.direct_used) {
+		fs->zero.direct_used = false;
 		env_sleep(fs->env, MIN(took, (uint64_t)PAUSE_MAX_US));
 	}
 }

@@ -32,6 +32,7 @@
 #include "base/sanitize.h"
 #include "libgfs/format/layout.h"
 #include "libgfs/journal/journal_file.h"
+#include "libgfs/journal/log.h"
 #include "libgfs/journal/mmp.h"
 #include "libgfs/volume/in_memory.h"
 #include "guard_int.h"

@@ -33,6 +33,8 @@
 #include <stdio.h>
 
 #include "libgfs/glock/glock_work.h"
+#include "libgfs/journal/jindex.h"
+#include "libgfs/journal/log.h"
 #include "libgfs/journal/mmp.h"
 
 enum {

@@ -40,6 +40,12 @@
 #include "base/sanitize.h"
 #include "libgfs/glock/glock_work.h"
 #include "libgfs/inode/ops.h"
+#include "libgfs/inode/statfs.h"
+#include "libgfs/inode/unlinked.h"
+#include "libgfs/journal/jindex.h"
+#include "libgfs/journal/log.h"
+#include "freeze.h"
+#include "recover_ctl.h"
 
 enum {
 	GRACE_US = 5000000,   /* freeze.5 */
@@ -185,7 +191,7 @@ recall_pages(struct gfs *fs)
 	struct glock *gl;
 	bool any = false;
 
-	RB_FOREACH(gl, glock_tree, &fs->glocks)
+	RB_FOREACH(gl, glock_tree, &fs->glocks.tree)
 		if (gl->type == GL_INODE && gl->lent == GLS_EX) {
 			(void)gl->ops->recall(gl);
 			any = true;
@@ -301,7 +307,7 @@ regain_writing_lock(struct freeze *fz)
 	while (!fs->withdrawn &&
 	    (error = glock_acquire_until(fz->writing, GLS_SH,
 		 GLF_NOEXP | GLF_EXACT, read_clock(fz) + SLICE_US,
-		 &fs->gh_freeze)) != 0) {
+		 &fs->locks.freeze)) != 0) {
 		if (error != ETIMEDOUT)
 			env_sleep(fs->env, SLICE_US);
 		/* The next freeze may have begun before the lock came back. */
@@ -340,7 +346,7 @@ yield_to_freeze(struct freeze *fz)
 		thaw_here(fs);
 	/* An unmount that came first keeps the lock to its end. */
 	if (!fz->stop || gfs_frozen(fs)) {
-		glock_release(&fs->gh_freeze);
+		glock_release(&fs->locks.freeze);
 		regain_writing_lock(fz);
 	}
 	fz->yields = false;
@@ -495,9 +501,9 @@ freeze_all(struct freeze *fz)
 		error = write_terms(fz);
 	if (error != 0)
 		return error;
-	glock_release(&fs->gh_freeze);
+	glock_release(&fs->locks.freeze);
 	error =
-	    take_lock(fz, GLN_WRITING, GLS_EX, 0, fz->until, &fs->gh_freeze);
+	    take_lock(fz, GLN_WRITING, GLS_EX, 0, fz->until, &fs->locks.freeze);
 	if (error == 0)
 		error = freeze_here(fz);
 	if (error == 0)
@@ -535,14 +541,14 @@ lead_freeze(struct freeze *fz)
 
 	if (error == 0)
 		error = hold_frozen(fz);
-	if (fs->gh_freeze.state == GLS_EX)
-		glock_release(&fs->gh_freeze);
+	if (fs->locks.freeze.state == GLS_EX)
+		glock_release(&fs->locks.freeze);
 	thaw_here(fs);
 	glock_release(&fz->gh_mount);
 	glock_release(&fz->gh_terms);
 	fz->asked = fz->end = false;
 	answer_request(fz, error);
-	if (fs->gh_freeze.gl == NULL)
+	if (fs->locks.freeze.gl == NULL)
 		regain_writing_lock(fz);
 }
 
@@ -704,7 +710,7 @@ freeze_start(struct gfs *fs)
 	}
 	if (error == 0)
 		error = glock_acquire(fz->writing, GLS_SH,
-		    GLF_NOEXP | GLF_EXACT, &fs->gh_freeze);
+		    GLF_NOEXP | GLF_EXACT, &fs->locks.freeze);
 	if (error != 0)
 		return error;
 	fz->running = env_spawn(fs->env, freeze_main, fz, "freeze") != NULL;

@@ -9,9 +9,14 @@
  */
 
 #include "libgfs/glock/glock_work.h"
+#include "libgfs/inode/inode.h"
+#include "libgfs/inode/rgrp.h"
 #include "libgfs/journal/cache_int.h"
+#include "libgfs/journal/log.h"
 #include "libgfs/journal/mmp.h"
-#include "libgfs/common/size_watch.h"
+#include "libgfs/ops/size_watch.h"
+#include "libgfs/ops/trim.h"
+#include "glops.h"
 
 /*
  * File data goes first: the flush inside log_clean_glock() would write it

@@ -24,8 +24,14 @@
 #include <stdio.h>
 
 #include "libgfs/format/layout.h"
-#include "libgfs/journal/mmp.h"
+#include "libgfs/inode/bmap.h"
+#include "libgfs/inode/file.h"
+#include "libgfs/inode/inode.h"
 #include "libgfs/inode/rgrp.h"
+#include "libgfs/inode/rgrp_int.h"
+#include "libgfs/inode/statfs.h"
+#include "libgfs/journal/log.h"
+#include "libgfs/journal/mmp.h"
 
 enum {
 	BATCH = 8 /* groups per transaction */

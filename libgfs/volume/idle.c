@@ -20,7 +20,9 @@
  */
 
 #include "libgfs/glock/glock_work.h"
-#include "libgfs/inode/rgrp.h"
+#include "libgfs/inode/inode.h"
+#include "libgfs/inode/rgrp_int.h"
+#include "libgfs/journal/cache.h"
 
 enum {
 	IDLE_US = 20000000,
@@ -127,11 +129,11 @@ gfs_release_idle(struct gfs *fs)
 	if (now < gd->round_at || (fs->slots & (fs->slots - 1)) == 0 ||
 	    fs->withdrawn || gfs_stands(fs) || gfs_absent(fs) || fs->held.n > 0)
 		return; /* idle.5 */
-	gl = RB_NFIND(glock_tree, &fs->glocks, &key);
+	gl = RB_NFIND(glock_tree, &fs->glocks.tree, &key);
 	for (unsigned i = 0;
 	     gl != NULL && i < VISITS_MAX && gd->nbusy < DEMOTIONS_MAX;
 	     i++, gl = next) {
-		next = RB_NEXT(glock_tree, &fs->glocks, gl);
+		next = RB_NEXT(glock_tree, &fs->glocks.tree, gl);
 		state = needed_state(gl);
 		if (state < gl->state && is_idle(gl, now)) {
 			glock_demand(gl, state);

@@ -29,7 +29,11 @@
 #include <errno.h>
 #include <stdio.h>
 
+#include "libgfs/inode/inode.h"
 #include "libgfs/inode/ops.h"
+#include "libgfs/journal/jindex.h"
+#include "libgfs/journal/log.h"
+#include "jindex_add.h"
 
 #define CHUNK	   (256u << 10)
 #define QUOTA_SIZE (1u << 20)  /* as in mkfs.gfs2 */

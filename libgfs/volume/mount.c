@@ -11,10 +11,22 @@
 #include <errno.h>
 #include <stdio.h>
 
+#include "libgfs/common/sb.h"
+#include "libgfs/inode/inode.h"
 #include "libgfs/inode/quota.h"
+#include "libgfs/inode/rgrp.h"
+#include "libgfs/inode/statfs.h"
+#include "libgfs/inode/unlinked.h"
+#include "libgfs/journal/jindex.h"
+#include "libgfs/journal/log.h"
 #include "libgfs/journal/mmp.h"
+#include "libgfs/ops/trim.h"
+#include "freeze.h"
+#include "glops.h"
 #include "in_memory.h"
+#include "jindex_add.h"
 #include "mounting.h"
+#include "recover_ctl.h"
 #include "scrub_lend.h"
 
 enum {
@@ -81,7 +93,7 @@ int
 mount_lock(struct gfs *fs)
 {
 	return glock_lock(fs, GL_NONDISK, GLN_MOUNT, GLS_EX,
-	    GLF_NOEXP | GLF_NOCACHE, &fs->gh_mount);
+	    GLF_NOEXP | GLF_NOCACHE, &fs->locks.mount);
 }
 
 static int
@@ -97,9 +109,9 @@ first_locks(struct mounting *m)
 		error = mount_lock(fs);
 	if (error == 0)
 		error = glock_lock(fs, GL_NONDISK, GLN_LIVE, GLS_SH,
-		    GLF_NOEXP | GLF_EXACT, &fs->gh_live);
+		    GLF_NOEXP | GLF_EXACT, &fs->locks.live);
 	if (error == 0)
-		error = glock_lock(fs, GL_META, 0, GLS_SH, 0, &fs->gh_sb);
+		error = glock_lock(fs, GL_META, 0, GLS_SH, 0, &fs->locks.sb);
 	if (error != 0)
 		return mount_say(m, error, "mount locks");
 	/* A tool may have changed it, so that this is the wrong lock space. */
@@ -191,10 +203,11 @@ own_files(struct mounting *m)
 		error = check_uses(m);
 	if (error != 0 || fs->readonly)
 		return error;
-	error = glock_acquire(fs->statfs_local->gl, GLS_EX, 0, &fs->gh_statfs);
+	error =
+	    glock_acquire(fs->statfs_local->gl, GLS_EX, 0, &fs->locks.statfs);
 	if (error == 0)
 		error = glock_acquire(fs->quota_change->gl, GLS_EX, 0,
-		    &fs->gh_quota);
+		    &fs->locks.quota);
 	return mount_say(m, error, "our per-node files");
 }
 
@@ -276,24 +289,24 @@ tear_down(struct gfs *fs)
 {
 	recover_stop(fs);
 	rgrp_destroy(fs);
-	glock_release(&fs->gh_quota);
-	glock_release(&fs->gh_statfs);
+	glock_release(&fs->locks.quota);
+	glock_release(&fs->locks.statfs);
 	put_inode(&fs->quota_file);
 	put_inode(&fs->quota_change);
 	put_inode(&fs->statfs_local);
 	put_inode(&fs->statfs_master);
-	glock_release(&fs->gh_jinode);
+	glock_release(&fs->locks.jinode);
 	jindex_free(fs);
 	put_inode(&fs->rindex);
 	put_inode(&fs->per_node);
 	put_inode(&fs->jindex);
 	put_inode(&fs->root);
 	put_inode(&fs->master);
-	glock_release(&fs->gh_freeze);
-	glock_release(&fs->gh_journal);
-	glock_release(&fs->gh_sb);
-	glock_release(&fs->gh_live);
-	glock_release(&fs->gh_mount);
+	glock_release(&fs->locks.freeze);
+	glock_release(&fs->locks.journal);
+	glock_release(&fs->locks.sb);
+	glock_release(&fs->locks.live);
+	glock_release(&fs->locks.mount);
 	if (fs->lm != NULL) {
 		glock_drop_all(fs);
 		shutdown_stop(fs);
@@ -311,14 +324,14 @@ tear_down(struct gfs *fs)
 static void
 init_holders(struct gfs *fs)
 {
-	gholder_init(&fs->gh_mount);
-	gholder_init(&fs->gh_live);
-	gholder_init(&fs->gh_sb);
-	gholder_init(&fs->gh_journal);
-	gholder_init(&fs->gh_jinode);
-	gholder_init(&fs->gh_statfs);
-	gholder_init(&fs->gh_quota);
-	gholder_init(&fs->gh_freeze);
+	gholder_init(&fs->locks.mount);
+	gholder_init(&fs->locks.live);
+	gholder_init(&fs->locks.sb);
+	gholder_init(&fs->locks.journal);
+	gholder_init(&fs->locks.jinode);
+	gholder_init(&fs->locks.statfs);
+	gholder_init(&fs->locks.quota);
+	gholder_init(&fs->locks.freeze);
 }
 
 /* What was started last stops first, while locks can still be had. */
@@ -356,18 +369,18 @@ new_fs(struct mounting *m, struct env *env)
 	m->fs = fs;
 	fs->env = env;
 	fs->readonly = opts->readonly;
-	fs->noatime = opts->noatime;
-	fs->nodiratime = opts->nodiratime;
-	fs->strictatime = opts->strictatime;
-	fs->discard = opts->discard;
-	fs->cache_bytes =
+	fs->opts.noatime = opts->noatime;
+	fs->opts.nodiratime = opts->nodiratime;
+	fs->opts.strictatime = opts->strictatime;
+	fs->opts.discard = opts->discard;
+	fs->opts.cache_bytes =
 	    opts->cache_bytes != 0 ? opts->cache_bytes : GFS_CACHE;
-	fs->sync = opts->sync;
-	fs->dirsync = opts->dirsync;
+	fs->opts.sync = opts->sync;
+	fs->opts.dirsync = opts->dirsync;
 	fs->lmops = opts->lm;
 	fs->logfn = opts->log;
 	fs->logarg = opts->log_arg;
-	fs->commit_us = opts->commit_us != 0 ? opts->commit_us : 1000000;
+	fs->opts.commit_us = opts->commit_us != 0 ? opts->commit_us : 1000000;
 	waitq_init(&fs->verdicts);
 	waitq_init(&fs->ending.wq);
 	init_holders(fs);
@@ -383,13 +396,13 @@ name_next_step(struct mounting *m, int error)
 
 	if (m->advised)
 		return;
-	if (fs->withdrawn && fs->withdraw_cause == HOLD_END_DAMAGE)
+	if (fs->withdrawn && fs->withdraw.cause == HOLD_END_DAMAGE)
 		strlcpy(m->why, fs->withdraw_why, m->whylen);
 	else if (fs->master != NULL && (error == EUCLEAN || error == ENOENT))
 		strlcat(m->why, "; run fsck.gfs", m->whylen);
 	else if (fs->master != NULL && error != ETIMEDOUT &&
 	    disk_remedy(error) != NULL &&
-	    (!fs->withdrawn || fs->withdraw_cause == HOLD_END_DISK)) {
+	    (!fs->withdrawn || fs->withdraw.cause == HOLD_END_DISK)) {
 		strlcat(m->why, "; ", m->whylen);
 		strlcat(m->why, disk_remedy(error), m->whylen);
 	}
@@ -431,14 +444,14 @@ mount_steps(struct mounting *m, struct env *env, struct gfs **out)
 	if (error == 0)
 		error = mount_say(m, freeze_start(fs), "starting");
 	if (error != 0) {
-		if (held_reason(fs->disk_error) != NULL)
-			error = fs->disk_error;
+		if (held_reason(fs->withdraw.disk_error) != NULL)
+			error = fs->withdraw.disk_error;
 		name_next_step(m, error);
 		stop(fs);
 		tear_down(fs);
 		return error;
 	}
-	glock_release(&fs->gh_mount);
+	glock_release(&fs->locks.mount);
 	quota_notice(fs);
 	*out = fs;
 	return 0;

@@ -10,9 +10,12 @@
 #include <errno.h>
 #include <stdio.h>
 
+#include "libgfs/journal/jindex.h"
 #include "libgfs/journal/journal_file.h"
+#include "libgfs/journal/log.h"
 #include "libgfs/journal/mmp.h"
 #include "mounting.h"
+#include "recover_ctl.h"
 
 #define JOURNAL_US 60000000 /* another mount makes a journal */
 #define LOOK_US	   50000
@@ -46,7 +49,7 @@ await_journal(struct mounting *m)
 	gfs_log(fs,
 	    "no journal is free: waiting until another node creates one");
 	glock_release(&m->unchecked);
-	glock_release(&fs->gh_mount);
+	glock_release(&fs->locks.mount);
 	while (
 	    error == 0 && fs->jid >= fs->njournals && env_now(fs->env) < end) {
 		env_sleep(fs->env, LOOK_US);
@@ -90,12 +93,12 @@ mount_own_journal(struct mounting *m)
 	int error;
 
 	error = glock_lock(fs, GL_JOURNAL, fs->jid, GLS_EX,
-	    GLF_NOEXP | (fs->readonly ? GLF_NOCACHE : 0), &fs->gh_journal);
+	    GLF_NOEXP | (fs->readonly ? GLF_NOCACHE : 0), &fs->locks.journal);
 	if (error == 0)
 		error = glock_lock(fs, GL_INODE,
 		    jindex_inode(fs->journals[fs->jid]), GLS_SH,
 		    GLF_NOEXP | GLF_EXACT | GLF_NOCACHE | GLF_SKIP,
-		    &fs->gh_jinode);
+		    &fs->locks.jinode);
 	return mount_say(m, error, "our journal");
 }
 
@@ -208,9 +211,9 @@ retry_step(struct mounting *m, int (*step)(struct mounting *))
 	while ((error = step(m)) == EROFS && fs->readonly && m->writer &&
 	    env_now(fs->env) < end) {
 		m->why[0] = '\0';
-		glock_release(&fs->gh_jinode);
-		glock_release(&fs->gh_journal);
-		glock_release(&fs->gh_mount);
+		glock_release(&fs->locks.jinode);
+		glock_release(&fs->locks.journal);
+		glock_release(&fs->locks.mount);
 		env_sleep(fs->env, WAY_US);
 		error = mount_say(m, lock_again(m), "mount locks");
 		if (error == 0)

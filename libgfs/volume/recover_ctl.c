@@ -44,7 +44,12 @@
 #include <errno.h>
 #include <stdio.h>
 
+#include "libgfs/inode/unlinked.h"
+#include "libgfs/journal/jindex.h"
 #include "libgfs/journal/journal_file.h"
+#include "libgfs/journal/log.h"
+#include "jindex_add.h"
+#include "recover_ctl.h"
 
 #define GEN_DISABLED   UINT32_MAX /* set by tools/guard_cluster.c */
 #define ENTER_PAUSE_US 15000

@@ -19,7 +19,10 @@
 #include <stdio.h>
 
 #include "libgfs/glock/glock_work.h"
-#include "libgfs/inode/rgrp.h"
+#include "libgfs/inode/inode.h"
+#include "libgfs/inode/rgrp_int.h"
+#include "libgfs/journal/jindex.h"
+#include "libgfs/journal/log.h"
 #include "scrub_lend.h"
 
 enum {

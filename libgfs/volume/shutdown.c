@@ -28,7 +28,8 @@
 #include <errno.h>
 
 #include "libgfs/glock/glock_work.h"
-#include "libgfs/inode/rgrp.h"
+#include "libgfs/inode/rgrp_int.h"
+#include "freeze.h"
 
 enum {
 	QUORUM_TIMEOUT_US = 3000000,
@@ -225,7 +226,7 @@ check_stranded(struct gfs *fs)
 	if (!e->stranded || fs->withdrawn)
 		return;
 	if (!e->clean) {
-		RB_FOREACH(gl, glock_tree, &fs->glocks)
+		RB_FOREACH(gl, glock_tree, &fs->glocks.tree)
 			shutdown_refuse(gl);
 		return;
 	}

@@ -18,8 +18,9 @@
 
 #include <stdio.h>
 
-#include "fuzz.h"
+#include "libgfs/journal/jindex.h"
 #include "libgfs/journal/recovery_int.h"
+#include "fuzz.h"
 #include "regress/rig/core/rig.h"
 
 #define BSIZE	   512

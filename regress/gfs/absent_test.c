@@ -10,9 +10,12 @@
 #include <errno.h>
 #include <stdio.h>
 
-#include "libgfs/common/size_watch.h"
 #include "libgfs/glock/glock_work.h"
 #include "libgfs/inode/rgrp.h"
+#include "libgfs/inode/rgrp_int.h"
+#include "libgfs/inode/statfs.h"
+#include "libgfs/inode/unlinked.h"
+#include "libgfs/ops/size_watch.h"
 #include "regress/rig/gfs/pair.h"
 #include "regress/rig/sh.h"
 
@@ -466,7 +469,7 @@ unlock_unused(void)
 {
 	struct glock *gl;
 
-	TAILQ_FOREACH(gl, &pair.fs[0]->glock_lru, lru)
+	TAILQ_FOREACH(gl, &pair.fs[0]->glocks.lru, lru)
 		if (gl->type == GL_INODE)
 			glock_expire(gl);
 	env_sleep(vol_env(), LONG_US);
@@ -599,7 +602,7 @@ count_held(struct gfs *fs, enum glock_type from, enum glock_type to)
 	struct glock *gl;
 	unsigned n = 0;
 
-	RB_FOREACH(gl, glock_tree, &fs->glocks)
+	RB_FOREACH(gl, glock_tree, &fs->glocks.tree)
 		n += gl->type >= from && gl->type <= to && gl->state != GLS_UN;
 	return n;
 }

@@ -12,7 +12,8 @@
 #include <linux/falloc.h>
 #include <stdio.h>
 
-#include "libgfs/inode/rgrp.h"
+#include "libgfs/inode/inode.h"
+#include "libgfs/inode/rgrp_int.h"
 #include "libgfs/journal/log_int.h"
 #include "regress/rig/gfs/pair.h"
 #include "regress/rig/sh.h"

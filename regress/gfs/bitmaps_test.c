@@ -11,6 +11,8 @@
 #include <malloc.h>
 #include <stdio.h>
 
+#include "libgfs/inode/rgrp.h"
+#include "libgfs/journal/log.h"
 #include "regress/rig/gfs/pair.h"
 #include "regress/rig/gfs/unload.h"
 

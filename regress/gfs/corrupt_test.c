@@ -17,6 +17,9 @@
 #include <unistd.h>
 
 #include "libgfs/common/fs.h"
+#include "libgfs/inode/bmap.h"
+#include "libgfs/inode/inode.h"
+#include "libgfs/journal/cache.h"
 #include "regress/rig/gfs/volume.h"
 
 #define BASE "base.img"

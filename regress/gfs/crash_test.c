@@ -20,6 +20,7 @@
 #include <stdio.h>
 #include <unistd.h>
 
+#include "libgfs/journal/jindex.h"
 #include "libgfs/journal/log_int.h"
 #include "regress/rig/gfs/disk_stub.h"
 
@@ -468,7 +469,7 @@ record_main(void *arg)
 	unsigned total = m->rounds;
 
 	waitq_init(&m->wq);
-	fs->commit_us = 4000;
+	fs->opts.commit_us = 4000;
 	setup_slots(m);
 	place_head(m);
 	ATF_REQUIRE_EQ(0, log_start(fs));

@@ -14,7 +14,13 @@
 #include <stdio.h>
 #include <unistd.h>
 
+#include "libgfs/inode/bmap.h"
+#include "libgfs/inode/dir.h"
+#include "libgfs/inode/inode.h"
 #include "libgfs/inode/rgrp.h"
+#include "libgfs/inode/rgrp_int.h"
+#include "libgfs/inode/unlinked.h"
+#include "libgfs/journal/log.h"
 #include "regress/rig/gfs/pair.h"
 
 #define BASE "base.img"
@@ -527,10 +533,10 @@ meet_walking(void *arg)
 	struct gfs *fs = vol_mount(PAIR_IMG);
 
 	ATF_REQUIRE_EQ(0,
-	    glock_lock(fs, GL_NONDISK, GLN_MOUNT, GLS_EX, 0, &fs->gh_mount));
+	    glock_lock(fs, GL_NONDISK, GLN_MOUNT, GLS_EX, 0, &fs->locks.mount));
 	unlinked_scan(fs);
 	env_sleep(vol_env(), 10000000);
-	glock_release(&fs->gh_mount);
+	glock_release(&fs->locks.mount);
 	ATF_CHECK_EQ(1, fs->state.troubles.n);
 	vol_unmount(fs);
 }

@@ -14,6 +14,8 @@
 #include <linux/fs.h>
 #include <unistd.h>
 
+#include "libgfs/inode/bmap.h"
+#include "libgfs/journal/log.h"
 #include "regress/rig/gfs/pair.h"
 #include "regress/rig/gfs/powercut.h"
 

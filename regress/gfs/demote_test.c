@@ -6,7 +6,7 @@
 #include <stdio.h>
 
 #include "libgfs/glock/glock_work.h"
-#include "libgfs/common/size_watch.h"
+#include "libgfs/ops/size_watch.h"
 #include "regress/rig/gfs/pair.h"
 
 enum {

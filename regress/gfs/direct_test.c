@@ -13,7 +13,9 @@
 #include <linux/fs.h>
 #include <unistd.h>
 
+#include "libgfs/inode/bmap.h"
 #include "libgfs/journal/cache_int.h"
+#include "libgfs/journal/log.h"
 #include "regress/rig/gfs/pair.h"
 #include "regress/rig/gfs/powercut.h"
 
@@ -123,7 +125,7 @@ image(const char *name, size_t size)
 	struct ginode *ip = pair_file(pair.root[0], name, 0, 0);
 	struct extent ext = { 0 };
 
-	ip->fs->noatime = true;
+	ip->fs->opts.noatime = true;
 	ATF_REQUIRE_EQ(0, put(ip, BUFFERED, 0, size, 1));
 	ATF_REQUIRE_EQ(0, gfs_fsync(ip, false));
 	if (ip->height > 0)
@@ -742,14 +744,14 @@ extents_limit_body(void)
 	struct stat huge = { .st_size = 1LL << 55 };
 	struct gfs *fs = ip->fs;
 
-	fs->cache_bytes = MIB;
+	fs->opts.cache_bytes = MIB;
 	ATF_REQUIRE_EQ(0, gfs_setattr(ip, &huge, GFS_SET_SIZE));
 	ATF_REQUIRE_EQ(0, put(ip, DIRECT, 1ULL << 54, BLOCK, 2));
 	expect(ip, DIRECT, 1ULL << 54, BLOCK, 2);
 	expect(ip, DIRECT, LEAF, BLOCK, 1);
-	ATF_REQUIRE_EQ(MIB / 4, fs->nleaves * sizeof(*ip->leaves));
+	ATF_REQUIRE_EQ(MIB / 4, fs->bmap_cache.nleaves * sizeof(*ip->leaves));
 	gfs_iput(ip);
-	ATF_REQUIRE_EQ(0, fs->nleaves);
+	ATF_REQUIRE_EQ(0, fs->bmap_cache.nleaves);
 }
 CASE(extents_limit)
 

@@ -10,7 +10,8 @@
 #include <errno.h>
 #include <linux/falloc.h>
 
-#include "libgfs/inode/rgrp.h"
+#include "libgfs/inode/rgrp_int.h"
+#include "libgfs/ops/trim.h"
 #include "regress/rig/gfs/env_sim.h"
 #include "regress/rig/gfs/pair.h"
 
@@ -99,7 +100,7 @@ punch_holes(void)
 static void
 turn_option_on(void)
 {
-	pair.fs[0]->discard = true;
+	pair.fs[0]->opts.discard = true;
 	ATF_REQUIRE_EQ(0, trim_start(pair.fs[0]));
 }
 
@@ -212,7 +213,7 @@ refused_body(void)
 	turn_option_on();
 	punch_holes();
 	request_rgrp();
-	ATF_CHECK(disk.granted && !pair.fs[0]->discard);
+	ATF_CHECK(disk.granted && !pair.fs[0]->opts.discard);
 	ATF_CHECK(!gfs_withdrawn(pair.fs[0], NULL));
 }
 PAIR_CASE(refused)

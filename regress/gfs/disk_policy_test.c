@@ -11,7 +11,11 @@
 #include <linux/falloc.h>
 #include <stdio.h>
 
+#include "libgfs/inode/bmap.h"
+#include "libgfs/inode/inode.h"
 #include "libgfs/inode/rgrp.h"
+#include "libgfs/inode/rgrp_int.h"
+#include "libgfs/journal/jindex.h"
 #include "libgfs/journal/log_int.h"
 #include "regress/rig/gfs/env_sim.h"
 #include "regress/rig/gfs/pair.h"

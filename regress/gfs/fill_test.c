@@ -14,6 +14,7 @@
 #include <unistd.h>
 
 #include "libgfs/journal/cache_int.h"
+#include "libgfs/journal/log.h"
 #include "regress/rig/gfs/env_sim.h"
 #include "regress/rig/gfs/pair.h"
 #include "regress/rig/gfs/powercut.h"
@@ -72,7 +73,7 @@ expect(uint64_t off, size_t len, uint8_t value)
 static void
 thin_image(struct gfs *fs, uint64_t size)
 {
-	fs->noatime = true;
+	fs->opts.noatime = true;
 	dev_set_traits(fs->dev, SECTOR, true);
 	file = pair_file(fs->root, "f", 0, 0);
 	ATF_REQUIRE_EQ(0, put(size - SECTOR, SECTOR, 0));

@@ -14,6 +14,7 @@
 #include <stdio.h>
 
 #include "libgfs/inode/ops.h"
+#include "libgfs/journal/log.h"
 #include "libgfs/journal/mmp.h"
 #include "regress/rig/gfs/kernel.h"
 #include "regress/rig/gfs/lock_sim.h"

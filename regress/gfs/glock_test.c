@@ -16,7 +16,12 @@
 
 #include "libgfs/common/fs.h"
 #include "libgfs/glock/glock_work.h"
+#include "libgfs/inode/unlinked.h"
+#include "libgfs/journal/jindex.h"
 #include "libgfs/journal/journal_file.h"
+#include "libgfs/journal/log.h"
+#include "libgfs/volume/jindex_add.h"
+#include "libgfs/volume/recover_ctl.h"
 #include "regress/rig/gfs/lock_sim.h"
 
 enum {
@@ -273,7 +278,7 @@ node_mount(struct node *n, unsigned id)
 	fs->env = w->env;
 	fs->lmops = &lm_sim;
 	fs->logfn = say;
-	fs->cache_bytes = GFS_CACHE;
+	fs->opts.cache_bytes = GFS_CACHE;
 	ATF_REQUIRE_EQ(0, glock_init(fs, ops_for));
 	ATF_REQUIRE_EQ(0, recover_init(fs));
 	ATF_REQUIRE_EQ(0,
@@ -287,7 +292,7 @@ node_mount(struct node *n, unsigned id)
 		n->addrs[i].addr = 1000 + i;
 		n->journals[i] = &n->addrs[i];
 	}
-	gholder_init(&fs->gh_journal);
+	gholder_init(&fs->locks.journal);
 	if (first) {
 		for (unsigned i = 0; i < JOURNALS; i++)
 			ATF_REQUIRE_EQ(0, recover_journal(fs, i, &replayed));
@@ -297,7 +302,7 @@ node_mount(struct node *n, unsigned id)
 	}
 	ATF_REQUIRE_EQ(0,
 	    glock_lock(fs, GL_JOURNAL, fs->jid, GLS_EX, GLF_NOEXP,
-		&fs->gh_journal));
+		&fs->locks.journal));
 	ATF_REQUIRE_EQ(0, recover_start(fs));
 	for (unsigned i = 0; i < OBJECTS; i++)
 		w->journal_image[fs->jid][i] = -1;
@@ -314,7 +319,7 @@ node_unmount(struct node *n, bool dead)
 	recover_stop(fs);
 	if (!dead)
 		w->journal_dirty[fs->jid] = false;
-	glock_release(&fs->gh_journal);
+	glock_release(&fs->locks.journal);
 	glock_drop_all(fs);
 	fs->lmops->unmount(fs->lm);
 	glock_exit(fs);
@@ -810,7 +815,7 @@ ATF_TC_BODY(decisions, tc)
 static void
 expiry(struct gfs *fs)
 {
-	unsigned before = fs->nglocks;
+	unsigned before = fs->glocks.n;
 	struct gholder gh;
 	struct glock *gl;
 
@@ -822,12 +827,12 @@ expiry(struct gfs *fs)
 		glock_release(&gh);
 		glock_expire(gl);
 		env_sleep(fs->env, GLOCK_EXPIRE_US / 2);
-		ATF_CHECK_EQ(before + 1, fs->nglocks);
+		ATF_CHECK_EQ(before + 1, fs->glocks.n);
 		ATF_CHECK_EQ(GLS_EX, gl->state);
 		if (again == 0)
 			glock_keep(gl);
 		env_sleep(fs->env, GLOCK_EXPIRE_US);
-		ATF_CHECK_EQ(before + (again == 0), fs->nglocks);
+		ATF_CHECK_EQ(before + (again == 0), fs->glocks.n);
 	}
 }
 
@@ -844,7 +849,7 @@ none_main(void *arg)
 	fs.lmops = &lm_none;
 	gholder_init(&gh);
 	gholder_init(&gh2);
-	fs.cache_bytes = GFS_CACHE;
+	fs.opts.cache_bytes = GFS_CACHE;
 	ATF_REQUIRE_EQ(0, glock_init(&fs, ops_for));
 	ATF_REQUIRE_EQ(0, recover_init(&fs));
 	ATF_REQUIRE_EQ(0,

@@ -10,7 +10,8 @@
 #include <linux/falloc.h>
 #include <stdio.h>
 
-#include "libgfs/inode/rgrp.h"
+#include "libgfs/inode/rgrp_int.h"
+#include "libgfs/journal/log.h"
 #include "regress/rig/gfs/pair.h"
 
 enum {
@@ -165,9 +166,9 @@ many_body(void)
 		(void)snprintf(name, sizeof(name), "%u", i);
 		gfs_iput(pair_file(pair.root[0], name, 0, 0));
 	}
-	ATF_REQUIRE(pair.fs[0]->nglocks > 3000);
+	ATF_REQUIRE(pair.fs[0]->glocks.n > 3000);
 	pass(GONE_S);
-	ATF_REQUIRE(pair.fs[0]->nglocks < 100);
+	ATF_REQUIRE(pair.fs[0]->glocks.n < 100);
 	pair_kill(1);
 	pair_bury(1);
 	ip = pair_file(pair.root[0], "f", 0, 0);

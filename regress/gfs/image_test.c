@@ -10,7 +10,11 @@
 #include <linux/falloc.h>
 #include <stdio.h>
 
+#include "libgfs/inode/bmap.h"
+#include "libgfs/inode/inode.h"
+#include "libgfs/inode/rgrp.h"
 #include "libgfs/journal/cache_int.h"
+#include "libgfs/journal/log.h"
 #include "regress/rig/gfs/env_sim.h"
 #include "regress/rig/gfs/pair.h"
 #include "regress/rig/sh.h"

@@ -11,6 +11,8 @@
 #include <fcntl.h>
 #include <unistd.h>
 
+#include "libgfs/inode/rgrp.h"
+#include "libgfs/inode/unlinked.h"
 #include "regress/rig/gfs/pair.h"
 
 enum {
@@ -94,7 +96,8 @@ make_dir(struct ginode *dir, const char *name)
 static void
 long_ago(void)
 {
-	memset(pair.fs[0]->sought, 0, sizeof(pair.fs[0]->sought));
+	memset(pair.fs[0]->iopen.recent_lookups, 0,
+	    sizeof(pair.fs[0]->iopen.recent_lookups));
 }
 
 /* Node 1 creates "f"; node 0 looks it up, but does not read it. */

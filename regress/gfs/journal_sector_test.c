@@ -16,6 +16,7 @@
 #include <stdio.h>
 #include <time.h>
 
+#include "libgfs/journal/jindex.h"
 #include "libgfs/journal/journal_file.h"
 #include "libgfs/journal/log_int.h"
 #include "libgfs/journal/mmp.h"

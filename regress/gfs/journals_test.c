@@ -16,6 +16,7 @@
 #include <unistd.h>
 
 #include "libgfs/inode/ops.h"
+#include "libgfs/journal/log.h"
 #include "regress/rig/gfs/lock_sim.h"
 #include "regress/rig/gfs/volume.h"
 

@@ -9,6 +9,7 @@
 #include <errno.h>
 #include <stdio.h>
 
+#include "libgfs/inode/inode.h"
 #include "libgfs/inode/ops.h"
 #include "regress/rig/gfs/lock_sim.h"
 #include "regress/rig/gfs/volume.h"

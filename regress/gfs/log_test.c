@@ -15,6 +15,7 @@
 #include <stdio.h>
 #include <unistd.h>
 
+#include "libgfs/journal/jindex.h"
 #include "libgfs/journal/log_int.h"
 #include "regress/rig/gfs/disk_stub.h"
 
@@ -229,7 +230,7 @@ group_main(void *arg)
 	struct log_stats st;
 	int i;
 
-	fs->commit_us = 1000000000;
+	fs->opts.commit_us = 1000000000;
 	ATF_REQUIRE_EQ(0, log_start(fs));
 	env_sim_latency(fs->env, 200, 9);
 	for (i = 0; i < 40; i++)
@@ -258,7 +259,7 @@ timer_main(void *arg)
 	struct gfs *fs = &f->w.fs;
 	struct log_stats st;
 
-	fs->commit_us = 1000;
+	fs->opts.commit_us = 1000;
 	ATF_REQUIRE_EQ(0, log_start(fs));
 	put_one(f, 0, 5);
 	log_stats(fs, &st);
@@ -310,7 +311,7 @@ pressure_main(void *arg)
 	struct log_stats st;
 	unsigned i, k;
 
-	fs->commit_us = 1000000000;
+	fs->opts.commit_us = 1000000000;
 	ATF_REQUIRE_EQ(0, log_start(fs));
 	env_sim_latency(fs->env, 100, 4);
 	for (i = 0; i < 6; i++)
@@ -342,7 +343,7 @@ wrap_main(void *arg)
 	struct gfs *fs = &f->w.fs;
 	unsigned i, round;
 
-	fs->commit_us = 1000000000;
+	fs->opts.commit_us = 1000000000;
 	ATF_REQUIRE_EQ(0, log_start(fs));
 	put_one(f, 500, 7);
 	for (round = 1; round <= 100; round++) {
@@ -403,7 +404,7 @@ callback_main(void *arg)
 	struct fix *f = arg;
 	struct gfs *fs = &f->w.fs;
 
-	fs->commit_us = 1000000000;
+	fs->opts.commit_us = 1000000000;
 	ATF_REQUIRE_EQ(0, log_start(fs));
 	put_one(f, 0, 1);
 	change(f, 2, true);
@@ -446,7 +447,7 @@ clean_main(void *arg)
 	struct log_stats a, b;
 	uint8_t *p = dev_alloc(fs->bsize);
 
-	fs->commit_us = 1000000000;
+	fs->opts.commit_us = 1000000000;
 	ATF_REQUIRE_EQ(0, log_start(fs));
 	put_one(f, 0, 1);
 	put_one(f, 1, 1); /* another lock's */
@@ -488,7 +489,7 @@ pinned_main(void *arg)
 	struct fix *f = arg;
 	struct gfs *fs = &f->w.fs;
 
-	fs->commit_us = 1000000000;
+	fs->opts.commit_us = 1000000000;
 	ATF_REQUIRE_EQ(0, log_start(fs));
 	put_one(f, 0, 1);
 	put_one(f, 1, 1);
@@ -522,7 +523,7 @@ forged_main(void *arg)
 	uint64_t blkno = world_free_block(&f->w, 1);
 	struct bh *bh;
 
-	fs->commit_us = 1000000000;
+	fs->opts.commit_us = 1000000000;
 	ATF_REQUIRE_EQ(0, log_start(fs));
 	/* Behind the descriptor. */
 	h.blkno = (fs->log->head + 1) % fs->log->nblocks;
@@ -558,7 +559,7 @@ reuse_main(void *arg)
 	struct gfs *fs = &f->w.fs;
 	uint64_t blkno = world_free_block(&f->w, 0);
 
-	fs->commit_us = 1000000000;
+	fs->opts.commit_us = 1000000000;
 	ATF_REQUIRE_EQ(0, log_start(fs));
 	put_one(f, 0, 1);
 	ATF_REQUIRE_EQ(0, log_flush(fs, LHF_SYNC));
@@ -586,7 +587,7 @@ free_again_main(void *arg)
 	uint64_t blkno = world_free_block(&f->w, 0);
 	struct bh *bh;
 
-	fs->commit_us = 1000000000;
+	fs->opts.commit_us = 1000000000;
 	ATF_REQUIRE_EQ(0, log_start(fs));
 	put_one(f, 0, 1);
 	ATF_REQUIRE_EQ(0, log_flush(fs, LHF_SYNC));
@@ -624,7 +625,7 @@ owed_main(void *arg)
 	uint64_t blkno = world_free_block(&f->w, 8);
 	struct bh *bh;
 
-	fs->commit_us = 1000000000;
+	fs->opts.commit_us = 1000000000;
 	ATF_REQUIRE_EQ(0, log_start(fs));
 	ATF_REQUIRE_EQ(0, trans_begin(fs, 1, 0));
 	put(f, 0, 1, true);
@@ -741,7 +742,7 @@ failing_main(void *arg)
 	struct gfs *fs = &f->w.fs;
 	int i;
 
-	fs->commit_us = 700;
+	fs->opts.commit_us = 700;
 	ATF_REQUIRE_EQ(0, log_start(fs));
 	env_sim_latency(fs->env, 100, (uint64_t)f->fail_at + 1);
 	dev_set_hook(fs->dev, fail_hook, f);

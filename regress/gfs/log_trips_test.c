@@ -9,6 +9,7 @@
 #include <errno.h>
 #include <stdio.h>
 
+#include "libgfs/journal/jindex.h"
 #include "libgfs/journal/log_int.h"
 #include "regress/rig/gfs/env_sim.h"
 #include "regress/rig/gfs/pair.h"

@@ -13,6 +13,7 @@
 #include <unistd.h>
 
 #include "libgfs/inode/rgrp.h"
+#include "libgfs/inode/rgrp_int.h"
 #include "libgfs/journal/cache_int.h"
 #include "regress/rig/gfs/pair.h"
 #include "regress/rig/gfs/unload.h"

@@ -12,6 +12,9 @@
 #include <fcntl.h>
 #include <unistd.h>
 
+#include "libgfs/common/sb.h"
+#include "libgfs/inode/bmap.h"
+#include "libgfs/journal/jindex.h"
 #include "regress/rig/gfs/disk_stub.h"
 
 /* What each step of the walk needs. */

@@ -12,6 +12,7 @@
 #include <stdio.h>
 #include <unistd.h>
 
+#include "libgfs/journal/log.h"
 #include "libgfs/volume/in_memory.h"
 #include "regress/rig/gfs/pair.h"
 #include "regress/rig/sh.h"

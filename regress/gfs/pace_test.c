@@ -14,6 +14,7 @@
 
 #include "libgfs/env/env_host.h"
 #include "libgfs/inode/ops.h"
+#include "libgfs/journal/log.h"
 #include "regress/rig/gfs/volume.h"
 
 enum {

@@ -10,6 +10,7 @@
 #include <dirent.h>
 #include <stdio.h>
 
+#include "libgfs/inode/inode.h"
 #include "libgfs/journal/cache_int.h"
 #include "libgfs/ops/statahead.h"
 #include "regress/rig/gfs/env_sim.h"

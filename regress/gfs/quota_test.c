@@ -13,6 +13,7 @@
 #include <unistd.h>
 
 #include "libgfs/inode/quota.h"
+#include "libgfs/inode/unlinked.h"
 #include "libgfs/journal/cache_int.h"
 #include "regress/rig/gfs/lock_sim.h"
 #include "regress/rig/gfs/powercut.h"

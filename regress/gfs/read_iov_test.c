@@ -69,7 +69,7 @@ anywhere(void *arg)
 	struct rnd r = { 1 };
 	unsigned shown = 0, at_end = 0, refused = 0;
 
-	fs->noatime = true;
+	fs->opts.noatime = true;
 	fs->cache->maxbufs = 64; /* fewer than a read holds */
 	ATF_REQUIRE_EQ(0,
 	    gfs_create(root, "f", S_IFREG | 0600, 0, 0, NULL, NULL, true, &ip));

@@ -85,7 +85,7 @@ begin(void)
 	struct ginode *root;
 
 	w.fs = vol_mount(IMG);
-	w.fs->cache_bytes = CACHE_MIB * MIB;
+	w.fs->opts.cache_bytes = CACHE_MIB * MIB;
 	w.fs->cache->maxbufs = CACHE_MIB * MIB / BLOCK;
 	root = gfs_root(w.fs);
 	ATF_REQUIRE_EQ(0,
@@ -245,7 +245,7 @@ far_ahead_body(void)
 	put_all(LARGE_MIB * MIB);
 	end();
 	begin();
-	w.fs->cache_bytes = GFS_CACHE;
+	w.fs->opts.cache_bytes = GFS_CACHE;
 	get_all(4 * MIB);
 	ATF_CHECK(w.read >= 8 * MIB);
 }

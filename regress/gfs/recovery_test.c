@@ -13,6 +13,8 @@
 #include <stdio.h>
 #include <unistd.h>
 
+#include "libgfs/inode/inode.h"
+#include "libgfs/journal/jindex.h"
 #include "libgfs/journal/log_int.h"
 #include "regress/rig/gfs/disk_stub.h"
 

@@ -12,7 +12,7 @@
 #include <stdio.h>
 #include <unistd.h>
 
-#include "libgfs/inode/rgrp.h"
+#include "libgfs/inode/rgrp_int.h"
 #include "libgfs/tools/mkfs.h"
 #include "regress/rig/gfs/wreck.h"
 #include "regress/rig/sh.h"

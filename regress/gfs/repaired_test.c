@@ -12,7 +12,8 @@
 #include <stdio.h>
 #include <unistd.h>
 
-#include "libgfs/inode/rgrp.h"
+#include "libgfs/inode/rgrp_int.h"
+#include "libgfs/inode/unlinked.h"
 #include "regress/rig/gfs/pair.h"
 #include "regress/rig/sh.h"
 

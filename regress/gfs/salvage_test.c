@@ -14,6 +14,8 @@
 #include <stdio.h>
 #include <time.h>
 
+#include "libgfs/inode/inode.h"
+#include "libgfs/journal/jindex.h"
 #include "libgfs/journal/log_int.h"
 #include "regress/rig/gfs/faulty_disk.h"
 #include "regress/rig/gfs/pair.h"

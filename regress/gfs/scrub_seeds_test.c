@@ -19,7 +19,8 @@
 #include <unistd.h>
 
 #include "libgfs/format/dirent.h"
-#include "libgfs/inode/rgrp.h"
+#include "libgfs/inode/rgrp_int.h"
+#include "libgfs/journal/jindex.h"
 #include "regress/rig/gfs/lock_sim.h"
 #include "regress/rig/gfs/scrubber.h"
 #include "regress/rig/gfs/unload.h"

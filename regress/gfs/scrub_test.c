@@ -14,7 +14,10 @@
 #include <stdio.h>
 #include <unistd.h>
 
-#include "libgfs/inode/rgrp.h"
+#include "libgfs/inode/bmap.h"
+#include "libgfs/inode/inode.h"
+#include "libgfs/inode/rgrp_int.h"
+#include "libgfs/journal/log.h"
 #include "regress/rig/gfs/pair.h"
 #include "regress/rig/gfs/scrubber.h"
 
@@ -109,14 +112,14 @@ quiet_body(void)
 	unsigned locks;
 
 	populate();
-	locks = pair.fs[0]->nglocks;
+	locks = pair.fs[0]->glocks.n;
 	sound_after(1);
 	inodes = scrubber.result.inodes;
 	gfs_iput(pair_file(pair.root[0], "mine", PAIR_MAX, 1));
 	sound_after(1);
 	ATF_REQUIRE_EQ(inodes + 1, scrubber.result.inodes);
 	env_sleep(vol_env(), SECOND_US);
-	ATF_REQUIRE(pair.fs[0]->nglocks < locks + SCRUB_LOANS / 2);
+	ATF_REQUIRE(pair.fs[0]->glocks.n < locks + SCRUB_LOANS / 2);
 	finish();
 }
 PAIR_CASE(quiet)

@@ -13,8 +13,10 @@
 #include <linux/falloc.h>
 #include <stdio.h>
 
+#include "libgfs/inode/bmap.h"
+#include "libgfs/inode/rgrp_int.h"
+#include "libgfs/inode/statfs.h"
 #include "libgfs/journal/cache_int.h"
-#include "libgfs/inode/rgrp.h"
 #include "regress/rig/gfs/pair.h"
 #include "regress/rig/sh.h"
 

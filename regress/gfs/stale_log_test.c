@@ -14,6 +14,8 @@
 #include <stdio.h>
 #include <unistd.h>
 
+#include "libgfs/inode/bmap.h"
+#include "libgfs/journal/jindex.h"
 #include "libgfs/journal/journal_file.h"
 #include "libgfs/journal/log_int.h"
 #include "regress/rig/gfs/env_sim.h"

@@ -17,6 +17,7 @@
 #include <unistd.h>
 
 #include "libgfs/glock/glock_work.h"
+#include "libgfs/inode/unlinked.h"
 #include "libgfs/journal/cache_int.h"
 #include "regress/rig/gfs/env_sim.h"
 #include "regress/rig/gfs/pair.h"
@@ -287,7 +288,7 @@ release_idle(struct gfs *fs)
 {
 	struct glock *gl;
 
-	RB_FOREACH(gl, glock_tree, &fs->glocks)
+	RB_FOREACH(gl, glock_tree, &fs->glocks.tree)
 		gl->used_at = gl->fair_until = 0;
 	fs->glockd->round_at = 0;
 	gfs_release_idle(fs);

@@ -13,6 +13,8 @@
 #include <linux/fs.h>
 #include <unistd.h>
 
+#include "libgfs/inode/inode.h"
+#include "libgfs/journal/log.h"
 #include "regress/rig/gfs/pair.h"
 #include "regress/rig/gfs/powercut.h"
 

@@ -7,7 +7,9 @@
  * and that it leaves exact counters if the recovery is only slow.
  */
 
-#include "libgfs/inode/rgrp.h"
+#include "libgfs/inode/rgrp_int.h"
+#include "libgfs/inode/statfs.h"
+#include "libgfs/inode/unlinked.h"
 #include "regress/rig/gfs/pair.h"
 
 enum {

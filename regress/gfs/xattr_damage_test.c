@@ -16,6 +16,7 @@
 
 #include "libgfs/inode/ea.h"
 #include "libgfs/inode/ops.h"
+#include "libgfs/inode/rgrp.h"
 #include "regress/rig/gfs/volume.h"
 
 #define BASE "base.img"

@@ -15,7 +15,10 @@
 #include <linux/falloc.h>
 #include <unistd.h>
 
-#include "libgfs/inode/rgrp.h"
+#include "libgfs/inode/bmap.h"
+#include "libgfs/inode/inode.h"
+#include "libgfs/inode/rgrp_int.h"
+#include "libgfs/journal/log.h"
 #include "regress/rig/gfs/pair.h"
 #include "regress/rig/gfs/powercut.h"
 

@@ -17,6 +17,12 @@ function order(top, folders, below,    n, m, i, j, f, b) {
 	}
 }
 
+# The file of libgfs may include these headers of higher layers.
+function upward(file, headers,    h, i) {
+	for (i = split(headers, h, " "); i > 0; i--)
+		except["libgfs/" file, "libgfs/" h[i] ".h"]
+}
+
 BEGIN {
 	base = "clusterd/base clusterd/host clusterd/ipc clusterd/process "
 	config = "clusterd/config "
@@ -45,6 +51,18 @@ BEGIN {
 	except["clusterd/volumes/volume_users.h", "parent/lock_holders.h"]
 	except["libgfs/tools/guard_cluster.c", "libgfs/fuse/ctl.h"]
 	except["libgfs/cmd/volume_name.h", "config/conf_volume.h"]
+	# struct gfs embeds the state of these modules.
+	upward("common/fs.h", "glock/glock journal/held inode/bmap_cache inode/iopen " \
+	    "ops/dentry_lease ops/namei ops/zero volume/mount volume/shutdown")
+	upward("common/stats.h", "glock/fault_report")
+	# For the calls in upward-symbols.
+	upward("common/withdraw.c", "volume/recover_ctl")
+	upward("glock/fault_report.c", "journal/jindex")
+	upward("journal/cache.c", "inode/damage")
+	upward("journal/jindex.c", "inode/bmap inode/inode")
+	upward("inode/bmap_trunc.c", "ops/falloc")
+	upward("inode/file.c", "ops/falloc ops/readahead")
+	upward("inode/rgrp.c", "ops/readahead")
 }
 
 function folder(path) {

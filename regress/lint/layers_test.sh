@@ -3,8 +3,8 @@
 # Copyright (c) 2026 The clusterd authors
 #
 # Proves that no directory of libgfs uses a symbol of a higher layer, apart from
-# those in upward-symbols.  floors.awk cannot see such a use, because the headers
-# in common/ declare functions of all layers.
+# those in upward-symbols.  floors.awk cannot see every such use, because
+# common/fs.h includes the headers of the modules whose state it embeds.
 
 SRC=@SRC@
 O=@O@

@@ -13,8 +13,13 @@
 #include <stdio.h>
 #include <unistd.h>
 
+#include "libgfs/common/sb.h"
+#include "libgfs/inode/bmap.h"
+#include "libgfs/inode/damage.h"
+#include "libgfs/inode/inode.h"
+#include "libgfs/journal/cache.h"
+#include "libgfs/journal/jindex.h"
 #include "disk_stub.h"
-#include "libgfs/common/damage.h"
 
 bool
 fsck_clean(const char *path)
@@ -57,7 +62,7 @@ world_open_bare(struct world *w, const char *path)
 	w->env = env_sim_new();
 	ATF_REQUIRE(w->env != NULL);
 	w->fs.env = w->env;
-	w->fs.cache_bytes = GFS_CACHE;
+	w->fs.opts.cache_bytes = GFS_CACHE;
 	/* Through the page cache: these tests are about order, not O_DIRECT. */
 	w->fd = open(path, O_RDWR | O_CLOEXEC);
 	ATF_REQUIRE(w->fd != -1);

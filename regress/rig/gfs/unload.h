@@ -6,7 +6,7 @@
 #ifndef REGRESS_UNLOAD_H
 #define REGRESS_UNLOAD_H
 
-#include "libgfs/inode/rgrp.h"
+#include "libgfs/inode/rgrp_int.h"
 
 /* From now on, locking an rgrp first unloads all that may be unloaded. */
 static inline void

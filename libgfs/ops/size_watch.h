@@ -6,7 +6,7 @@
 #ifndef GFS_SIZE_WATCH_H
 #define GFS_SIZE_WATCH_H
 
-#include "glock.h"
+#include "libgfs/glock/glock.h"
 
 struct ginode;
 

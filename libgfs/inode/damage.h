@@ -6,7 +6,7 @@
 #ifndef GFS_DAMAGE_H
 #define GFS_DAMAGE_H
 
-#include "glock.h"
+#include "libgfs/glock/glock.h"
 
 /*
  * Reports a damaged block of the inode or resource group that the glock covers;

@@ -88,7 +88,7 @@ struct glock_ops {
 
 /* There is one for each file in memory, so it is packed. */
 struct glock {
-	RB_ENTRY(glock)		 node;		/* in gfs.glocks by (type, number) */
+	RB_ENTRY(glock)		 node;		/* in glock_table, by (type, number) */
 	uint64_t		 number;
 	enum glock_type		 type;
 	unsigned		 refs;
@@ -145,6 +145,14 @@ struct glock {
 	unsigned		 nail;		/* buffers on an AIL list */
 	unsigned		 nrevokes;	/* revokes queued for this lock */
 	unsigned		 ndirty;	/* dirty file-data buffers */
+};
+
+/* All glocks of a mount. */
+struct glock_table {
+	RB_HEAD(glock_tree, glock) tree;
+	TAILQ_HEAD(, glock)	 lru;
+	unsigned		 n;
+	unsigned		 max;		/* unused ones go beyond it */
 };
 
 /* No reference is taken; NULL: there is none. */
@@ -252,5 +260,8 @@ enum glock_state glock_bast_state(enum lm_mode wanted);
 const char *glock_state_name(enum glock_state);
 /* LM_NAME_LEN bytes, no NUL: the name in the lock manager. */
 void	 glock_name(char *dst, enum glock_type, uint64_t number);
+
+/* glock_absent.c: a lock was refused because of a node that awaits its fence. */
+bool	 gfs_absent(const struct gfs *);
 
 #endif /* GFS_GLOCK_H */

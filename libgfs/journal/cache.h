@@ -14,7 +14,7 @@
 #ifndef GFS_CACHE_H
 #define GFS_CACHE_H
 
-#include "glock.h"
+#include "libgfs/glock/glock.h"
 
 struct slab;	/* slab.c */
 struct bd;	/* a buffer's membership in the log, log.c */
