@@ -525,7 +525,7 @@ replay_dirty(struct replay *r, const struct search *s)
 {
 	const struct log_header *head = &s->head;
 	struct gfs *fs = r->fs;
-	uint64_t seq;
+	uint64_t seq, began = env_now(fs->env);
 	int error;
 
 	if (!dev_permitted(fs->dev)) {
@@ -560,9 +560,10 @@ replay_dirty(struct replay *r, const struct search *s)
 		error = close_log(r, s);
 	if (error == 0)
 		gfs_log(fs,
-		    "journal %u: replayed %u of %u blocks, %u "
-		    "revokes",
-		    r->jid, r->written, r->nitems, r->nrevokes);
+		    "journal %u: replayed in %llu ms (%u of %u blocks, %u revokes)",
+		    r->jid,
+		    (unsigned long long)(env_now(fs->env) - began) / 1000,
+		    r->written, r->nitems, r->nrevokes);
 	replay_free(r);
 	return error;
 }

@@ -168,13 +168,10 @@ replay_one(struct mounting *m, unsigned jid)
 	bool replayed = false;
 	int error;
 
-	if (jid == fs->jid) {
+	if (jid == fs->jid)
 		error = recovery_replay(fs, jid, &replayed);
-		if (error == 0 && replayed)
-			gfs_log(fs, "journal %u: replayed", jid);
-	} else {
+	else
 		error = recover_journal(fs, jid, &replayed);
-	}
 	m->replayed |= replayed;
 	return explain_replay(m, jid, error);
 }

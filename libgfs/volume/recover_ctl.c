@@ -438,7 +438,6 @@ recover_journal(struct gfs *fs, unsigned jid, bool *replayed)
 {
 	struct gholder jgh, igh;
 	char why[256];
-	uint64_t began;
 	int error;
 
 	*replayed = false;
@@ -463,7 +462,6 @@ recover_journal(struct gfs *fs, unsigned jid, bool *replayed)
 		glock_release(&jgh);
 		return EROFS;
 	}
-	began = env_now(fs->env);
 	error = glock_lock(fs, GL_INODE, jindex_inode(fs->journals[jid]),
 	    GLS_SH, GLF_NOEXP | GLF_NOCACHE | GLF_EXACT | GLF_SKIP, &igh);
 	if (error == 0)
@@ -471,8 +469,6 @@ recover_journal(struct gfs *fs, unsigned jid, bool *replayed)
 	if (error == EROFS && jid < LM_SLOTS_MAX)
 		error = remember_head(fs->recover, jid);
 	if (error == 0 && *replayed) {
-		gfs_log(fs, "journal %u: replayed in %llu ms", jid,
-		    (unsigned long long)(env_now(fs->env) - began) / 1000);
 		/* What its node was deleting has nobody else to finish it. */
 		unlinked_scan(fs);
 	}

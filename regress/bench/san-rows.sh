@@ -122,7 +122,7 @@ row_twomail() {
 lose_node() {
 	lab kill alpha
 	run 'sanload append crash/f.0' beta
-	sed -n 's/.*replayed [0-9]* of \([0-9]*\) blocks.*/images=\1/p' "$D/beta/log"
+	sed -n 's/.*replayed .*[0-9] of \([0-9]*\) blocks.*/images=\1/p' "$D/beta/log"
 }
 # 20,000 new files fill two thirds of our journal.
 row_replay() {

@@ -235,7 +235,7 @@ ATF_TC_BODY(all_home, tc)
 	ATF_REQUIRE_EQ_MSG(0, r.error, "%s", r.w.log);
 	ATF_CHECK(r.replayed);
 	ATF_CHECK_EQ(130, count_home(&d, 130));
-	ATF_CHECK(strstr(r.w.log, "replayed 130 of 130 blocks") != NULL);
+	ATF_CHECK(strstr(r.w.log, " ms (130 of 130 blocks") != NULL);
 }
 
 ATF_TC_WITHOUT_HEAD(many_revokes);
@@ -250,7 +250,7 @@ ATF_TC_BODY(many_revokes, tc)
 	ATF_REQUIRE_EQ_MSG(0, r.error, "%s", r.w.log);
 	ATF_CHECK_EQ(10, count_home(&d, 200));
 	ATF_CHECK(
-	    strstr(r.w.log, "replayed 10 of 200 blocks, 190 revokes") != NULL);
+	    strstr(r.w.log, " ms (10 of 200 blocks, 190 revokes)") != NULL);
 }
 
 /* A patch to a block of the journal, counted from the first flush. */

@@ -306,7 +306,7 @@ fence_guest() {
 	beta "echo last >/srv/data/last; sync /srv/data/last" &&
 	    alpha "$SHELL_TO --yes -c 'fence beta'" &&
 	    alpha "timeout 300 grep -x last /srv/data/last" &&
-	    grep 'replayed [0-9]* of' "$D/alpha/log" &&
+	    grep 'replayed in [0-9]* ms' "$D/alpha/log" &&
 	    beta "cat /log; ! grep forbidden /log" && lab kill beta &&
 	    lab umount alpha && fsck.gfs2 -n "$D/volume.img"
 }

@@ -183,7 +183,8 @@ killed_body() {
 	grows alpha
 	saved gamma 2
 	# alpha can go on before the replay, if gamma had no lock that it needs.
-	says alpha 'journal 2: replayed in'
+	says alpha 'journal 2: replayed in [0-9]* ms .[0-9]* of [0-9]* blocks'
+	atf_check -o inline:'1\n' grep -c 'journal 2: replayed' $D/alpha/log
 	lab sh alpha -- pkill -KILL python3
 	eventually 20 sh -c "! $L sh alpha -- pgrep python3" ||
 	    atf_fail "the program does not end"
