@@ -3,7 +3,7 @@
 # Copyright (c) 2026 The clusterd authors
 #
 # For the cases beside this file, which regress/systems/recipes.sh runs.  A case
-# takes the literal blocks of one recipe from clusterd-admin(7), in their order.
+# takes the literal blocks of one recipe from clusterd-recipes(7), in order.
 # It exits with 0, with 1, or with 77 if it is skipped; its last line says why.
 
 set -u
@@ -71,7 +71,7 @@ soon() {
 	done
 }
 
-# blocks HEADING: writes the blocks of that subsection to $D/todo/01, 02, ...
+# blocks HEADING [PAGE]: writes that subsection's blocks to $D/todo/01, 02, ...
 blocks() {
 	mkdir -p "$D/todo"
 	awk -v heading=".Ss $1" -v dir="$D/todo" '
@@ -80,7 +80,7 @@ blocks() {
 	file != "" && sub(/\\e$/, "") { printf "%s", $0 >file; next }
 	file != "" { print >file }
 	inside && /^\.Bd/ { file = sprintf("%s/%02d", dir, ++n) }' \
-	    "${PAGE:-$SRC/man/clusterd-admin.7}"
+	    "${PAGE:-$SRC/man/${2:-clusterd-recipes.7}}"
 }
 
 # take NAME: moves the next block to $D/NAME.

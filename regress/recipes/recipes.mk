@@ -1,4 +1,4 @@
-# The recipes of clusterd-admin(7), with the real programs.
+# The recipes of clusterd-recipes(7), with the real programs.
 .PHONY: check-recipes
 check-recipes:
 	@O=$(O) sh regress/systems/recipes.sh $(RECIPES)

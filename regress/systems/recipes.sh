@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: ISC
 # Copyright (c) 2026 The clusterd authors
 #
-# recipes.sh [NAME...]: runs the recipes of clusterd-admin(7) with the real
+# recipes.sh [NAME...]: runs the recipes of clusterd-recipes(7) with the real
 # programs; regress/recipes has the cases.  The programs are installed in an
 # overlay in the build folder, O, and run on the nodes of a lab only.
 

@@ -17,14 +17,12 @@ O=@O@
 NODES="alpha beta gamma"
 CONF=/etc/cluster/cluster.yaml
 
-# blocks PAGE: writes each block to todo/HEADING.NUMBER.  The recipes have
-# their own tests, in regress/recipes, and the services and jobs have
-# service_guide_test and job_units_test.  readme_test has the set-up.
+# blocks PAGE: writes each block to todo/HEADING.NUMBER.  The services and
+# jobs have service_guide_test and job_units_test.  readme_test has the set-up.
 blocks() {
 	mkdir todo
 	awk '
-	/^\.Sh / { recipes = $2 == "RECIPES" }
-	/^\.S[hs] / { skip = recipes || / a service$|by hand$|Keep a (service|job) running/ }
+	/^\.S[hs] / { skip = / a service$|by hand$|Keep a (service|job) running/ }
 	skip { next }
 	/^\.S[hs] / { heading = substr($0, 5); sub(/^\\&/, "", heading); n = 0 }
 	/^\.(Dl|D1) / { print >("todo/" heading ".one-line") }

@@ -97,11 +97,7 @@ shell_body() {
 	done
 	atf_check -o match:'^flood node=3 ' cat said.gamma
 	files beta
-	{
-		# Interactively, the shell would ask for the node's name again.
-		echo 'clustershell() { command clustershell --yes "$@"; }'
-		typed clusterd-fencing.7
-	} >page
+	typed clusterd-fencing.7 >page
 	types beta
 	eventually 30 grep -qx off $D/power/alpha || atf_fail "alpha is on"
 }
@@ -173,14 +169,16 @@ volume_head() { needs 480 mkfs.gfs2 setfacl setfattr; }
 volume_body() {
 	up t-volume -n 1 --no-fs
 	quorate
-	truncate -s 1G vdb
-	typed mount.gfs.8 "s,/dev/vd,$PWD/vd,; s,/mnt,$PWD/mnt," >lines
+	truncate -s 1G DISK
+	for page in mount.gfs.8 gfs.5; do
+		typed $page "s,/dev/disk/by-id/,$PWD/,; s,/mnt,$PWD/mnt,"
+	done >lines
 	{
 		echo "mkdir -p mnt /srv/data"
 		grep -e mkfs -e /srv/data lines
 		echo "cd /srv/data; echo old >file; sync file; setfacl -m u:1:r file"
 		grep setfattr lines
-		echo "cd $PWD; cp --sparse=always vdb vdc"
+		echo "cd $PWD; cp --sparse=always DISK COPY"
 		grep snap lines | sed 's|$|; cat mnt/file; umount.gfs mnt|'
 		echo "umount /srv/data"
 		echo "while pgrep -x mount.gfs; do sleep 0.1; done"
