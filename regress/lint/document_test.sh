@@ -68,6 +68,33 @@ configuration_body() {
 	atf_check -s exit:65 -e match:E004 $O/sbin/clusterd -n -f cluster.yaml
 }
 
+atf_test_case first_screen
+first_screen_body() {
+	head -n 40 $SRC/README.md >screen
+	for line in 'make demo' 'make check' '```yaml' 'filesystems:' \
+	    'alpha# clustershell status' '  fs  *data on /srv/data'; do
+		atf_check grep -q "^$line" screen
+	done
+}
+
+atf_test_case release_notes
+release_notes_body() {
+	version=$(sed -n 's/^VERSION[[:space:]]*:= //p' $SRC/GNUmakefile)
+	atf_check grep -qx "## $version" $SRC/CHANGES.md
+	atf_check grep -q "Version $version " $SRC/README.md
+	atf_check grep -qx "Version:[[:space:]]*$version" $SRC/conf/clusterd.spec
+}
+
+# Every user of pacemaker's agent needs the warning, so it must not stand in the
+# list item of one type.
+atf_test_case fsck_warning
+fsck_warning_body() {
+	awk '/^\.S[hs] / { text = ""; listed = 0 } /^\.Bl/ { listed = 1 }
+	    !listed { text = text " " $0 } /^\.It Cm fstype=gfs2$/ { print text }' \
+	    $SRC/man/mount.gfs.8 >introduction
+	atf_check grep -q 'run_fsck=no.*synced files' introduction
+}
+
 atf_test_case systemd
 systemd_head() { atf_set require.progs systemd-analyze; }
 systemd_body() {
@@ -97,5 +124,8 @@ atf_init_test_cases() {
 	atf_add_test_case links
 	atf_add_test_case targets
 	atf_add_test_case configuration
+	atf_add_test_case first_screen
+	atf_add_test_case release_notes
+	atf_add_test_case fsck_warning
 	atf_add_test_case systemd
 }

@@ -25,9 +25,9 @@ NODES="alpha beta gamma"
 written() {
 	awk -v file="$D/written.yaml" -v answer="$D/answer" '
 	/^## / { here = $0 == "## Use it" }
-	!here { next }
 	/^```/ { code = !code; yaml = $0 == "```yaml"; next }
 	yaml { print >file; next }
+	!here { next }
 	code { print where, $0 (/cluster create/ ? " <" answer : ""); next }
 	/` to accept the plan/ { split($0, cell, "`"); print cell[2] >answer }
 	/[Oo]n each/ { where = "each" }
