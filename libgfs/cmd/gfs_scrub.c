@@ -145,7 +145,7 @@ scrub_main(struct tool *tool, void *arg)
 	if (r.unreadable != 0)
 		warnx(
 		    "%s: block %llu cannot be read, so the scrub is incomplete: "
-		    "see \"Disk errors\" in mount.gfs(8)",
+		    "see \"Disk errors\" in gfs(5)",
 		    j->name, (unsigned long long)r.unreadable);
 	else if (error != 0)
 		warnx("%s: %s", j->name, explain_error(error));

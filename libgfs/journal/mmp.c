@@ -455,7 +455,7 @@ mmp_check_journal(struct gfs *fs)
 		return 0;
 	gfs_withdraw_for(fs, HOLD_END_FOREIGN,
 	    "another mount is writing to journal %u: another cluster uses the "
-	    "volume, see \"THE RIGHT DISK\" in mount.gfs(8)",
+	    "volume, see \"THE RIGHT DISK\" in gfs(5)",
 	    fs->jid);
 	return EIO;
 }

@@ -2,7 +2,7 @@
 /* Copyright (c) 2026 The clusterd authors */
 
 /*
- * Proves the table "Disk errors" of mount.gfs(8), for each kind of request and
+ * Proves the table "Disk errors" of gfs(5), for each kind of request and
  * each kind of error, and the rules of libgfs/journal/held.c.
  */
 

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: ISC
 # Copyright (c) 2026 The clusterd authors
 #
-# Tests attributes on volumes made by other software, as mount.gfs(8) describes
+# Tests attributes on volumes made by other software, as gfs(5) describes
 # them: the older format has no trusted.*, and wherever an ACL applies, one of
 # an unknown version admits only the owner until it is removed.
 

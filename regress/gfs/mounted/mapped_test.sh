@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: ISC
 # Copyright (c) 2026 The clusterd authors
 #
-# Tests the kernel's caches on a single-node volume, as mount.gfs(8) describes
+# Tests the kernel's caches on a single-node volume, as gfs(5) describes
 # them: mappings are coherent with each other and with read(2) and write(2), and
 # are as durable; databases that need mappings work; repeated lookups are served
 # from the kernel's cache; and no cached data is stale.

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: ISC
 # Copyright (c) 2026 The clusterd authors
 #
-# Tests SELinux labels as mount.gfs(8) describes them: those that files have
+# Tests SELinux labels as gfs(5) describes them: those that files have
 # with each option, and those that the kernel's gfs2 finds afterwards.  Only a
 # guest loads the policy.
 

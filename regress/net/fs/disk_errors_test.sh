@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: ISC
 # Copyright (c) 2026 The clusterd authors
 #
-# Proves "Disk errors" of mount.gfs(8) on real mounts, local and shared, and that
+# Proves "Disk errors" of gfs(5) on real mounts, local and shared, and that
 # `health' reports them.  regress/gfs/disk_policy_test.c has the whole table.
 
 SRC=@SRC@

@@ -20,7 +20,7 @@
  *	-v	prints each operation
  *	-w	only these ways, as a pattern of fnmatch(3) with FNM_EXTMATCH
  *
- * The operations stay within the two limits that mount.gfs(8) states for the
+ * The operations stay within the two limits that gfs(5) states for the
  * kernel's cached size; see note_size().
  *
  * A mismatch prints the seed and the last operations; the exit status is 1.
