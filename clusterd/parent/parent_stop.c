@@ -121,7 +121,8 @@ persistent_progress(char *text, size_t size)
 	if (kspaces_other_persistent(SERVICE_SPACE, names, sizeof(names)) > 0)
 		snprintf(text, size,
 		    "waiting for the persistent locks in %s: have their "
-		    "programs unlock them; for orphans: clustershell purge "
+		    "programs unlock them; for orphans, once nothing on this "
+		    "node uses what they protect: clustershell --yes purge "
 		    "LOCKSPACE",
 		    names);
 	else if (kspaces_has_persistent(SERVICE_SPACE))

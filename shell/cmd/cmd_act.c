@@ -25,7 +25,7 @@ static const struct {
 	{ V_FENCE, "fence",
 	    "this switches the node off now; the programs on it are lost" },
 	{ V_CONFIRM, "fence-confirm",
-	    "only if you have verified that the node is off: a node that still "
+	    "go on only if you have verified that the node is off: a node that still "
 	    "runs would corrupt the data" },
 	{ V_LEAVE, "node-leave",
 	    "this stops the services and file systems of that node, then "
@@ -43,10 +43,10 @@ static const struct {
 	{ V_SET, "quorum-set", NULL },
 	{ V_RESET, "quorum-reset", NULL },
 	{ V_UNBLOCK, "quorum-unblock",
-	    "only if every node that is not in the view is off: if such a node "
+	    "go on only if every node that is not in the view is off: if such a node "
 	    "still runs, there may be two clusters" },
 	{ V_OVERRIDE, "quorum-override",
-	    "only if every node that is not in the view is off, and stays off "
+	    "go on only if every node that is not in the view is off, and stays off "
 	    "until it can reach this node: otherwise there are two clusters, "
 	    "and the shared data is corrupted" },
 	{ V_RELOAD, "reload", NULL },
@@ -84,10 +84,13 @@ shell_confirm(struct shell *sh, const char *warning, const char *word)
 {
 	if (confirmed(sh, warning, word))
 		return EX_DONE;
-	return shell_error(sh, EX_UNCONFIRMED, "E_UNCONFIRMED", "%s%s",
-	    sh->interactive ? "refused: the answer was not " :
-			      "refused: this command needs --yes",
-	    sh->interactive ? word : "");
+	if (sh->interactive)
+		return shell_error(sh, EX_UNCONFIRMED, "E_UNCONFIRMED",
+		    "refused: the answer was not %s", word);
+	return shell_error(sh, EX_UNCONFIRMED, "E_UNCONFIRMED",
+	    "refused: this command needs --yes before its first word; "
+	    "warning: %s",
+	    warning);
 }
 
 int

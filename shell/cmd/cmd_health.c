@@ -3,12 +3,17 @@
 
 /* The commands `health` and `explain`. */
 
+#include <sys/statvfs.h>
+
 #include <ctype.h>
 #include <errno.h>
 #include <strings.h>
 
 #include "base/spelling.h"
+#include "report.h"
 #include "shell/health/health.h"
+
+#define STATE_FREE_MIN UINT64_C(64000000) /* bytes */
 
 /*
  * Skips a query that this daemon or socket does not support.  Only a daemon
@@ -62,6 +67,20 @@ fetch_tables(struct shell *sh, struct health *h)
 	h->down = h->why;
 }
 
+/* The engine's sandbox has no files, so the shell looks at the disk. */
+static const char *
+find_full_state_dir(const struct shell *sh)
+{
+	static struct places p;
+	struct statvfs st;
+
+	find_places(sh, &p);
+	if (statvfs(p.state, &st) == -1 || st.f_bavail * 100 >= st.f_blocks ||
+	    (uint64_t)st.f_bavail * st.f_frsize >= STATE_FREE_MIN)
+		return NULL;
+	return p.state;
+}
+
 int
 health_ask(struct shell *sh, struct health *h)
 {
@@ -70,6 +89,7 @@ health_ask(struct shell *sh, struct health *h)
 	if (h->found == NULL)
 		return SEV_UNKNOWN;
 	h->local = sh->at[0] == '\0';
+	h->full_dir = h->local ? find_full_state_dir(sh) : NULL;
 	fetch_tables(sh, h);
 	return health_find(h);
 }

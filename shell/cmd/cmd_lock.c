@@ -384,7 +384,7 @@ cmd_purge(struct shell *sh, const struct command *cmd)
 	int error;
 
 	error = shell_confirm(sh,
-	    "only if nothing on this node uses what the orphans protect: "
+	    "go on only if nothing on this node uses what the orphans protect: "
 	    "other nodes get these locks",
 	    cmd->arg);
 	if (error != EX_DONE)

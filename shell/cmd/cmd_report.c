@@ -37,12 +37,6 @@ static const char *const questions[] = { "status", "health", "nodes", "links",
 static const char *const local_questions[] = { "version", "health", "why lock",
 	"config history", NULL };
 
-/* The files of the local daemon. */
-struct places {
-	char conf[PATH_MAX], state[PATH_MAX];
-	char log[PATH_MAX]; /* "": it logs to no file */
-};
-
 /*
  * Runs fn in a child, and collects its output.  Returns its exit status, or -1
  * after a timeout.
@@ -244,7 +238,7 @@ take_path(char path[PATH_MAX], long long pid, const char *arg)
  * Takes the paths from the running daemon's command line, and the log file from
  * the child that writes it.
  */
-static void
+void
 find_places(const struct shell *sh, struct places *p)
 {
 	char path[PATH_MAX], text[4096], *s, *rest = text;
@@ -253,6 +247,8 @@ find_places(const struct shell *sh, struct places *p)
 	struct stat st;
 	long long pid;
 
+	*p = (struct places){ .conf = "/etc/cluster/cluster.yaml",
+		.state = "/var/lib/clusterd" };
 	snprintf(path, sizeof(path), "%.*sclusterd.pid",
 	    slash == NULL ? 0 : (int)(slash + 1 - socket), socket);
 	(void)read_text(path, text, sizeof(text));
@@ -480,8 +476,7 @@ collect_report(struct shell *sh, struct archive_out *a, const char *conf)
 {
 	static const char *const volumes[] = { " fuse.gfs ", " fuseblk.gfs ",
 		" gfs2 ", NULL };
-	struct places p = { .conf = "/etc/cluster/cluster.yaml",
-		.state = "/var/lib/clusterd" };
+	struct places p;
 
 	find_places(sh, &p);
 	report_conf(a, "cluster.yaml", conf != NULL ? conf : p.conf);

@@ -187,6 +187,98 @@ persistent_lines(FILE *out, const struct table *t)
 }
 
 static void
+print_standby_line(struct shell *sh)
+{
+	struct table *t = cmd_ask_rows(sh, "nodes");
+	const struct cl_field *f;
+	char names[2048] = "";
+	const char *step;
+	unsigned n;
+
+	for (unsigned i = 0; t != NULL && i < table_rows(t); i++) {
+		f = table_get(t, i, &n);
+		step = field_str(f, n, "standby");
+		if (step[0] != '\0')
+			snprintf(names + strlen(names),
+			    sizeof(names) - strlen(names),
+			    strcmp(step, "member") == 0 ? " %s" : " %s (%s)",
+			    field_str(f, n, "node"), step);
+	}
+	table_free(t);
+	if (names[0] != '\0')
+		text_colored(sh->out, COLOR_WARNING, "  standby    %s", names);
+}
+
+static bool
+begins_with_word(const char *text, const char *word)
+{
+	size_t len = strlen(word);
+
+	return strncmp(text, word, len) == 0 &&
+	    (text[len] == ' ' || text[len] == ':');
+}
+
+static bool
+has_volume(const struct table *mounts, const char *name)
+{
+	const struct cl_field *f;
+	unsigned n;
+
+	for (unsigned i = 0; mounts != NULL && i < table_rows(mounts); i++) {
+		f = table_get(mounts, i, &n);
+		if (strcmp(field_str(f, n, "fs"), name) == 0)
+			return true;
+	}
+	return false;
+}
+
+/* missing: the daemon's sentence about a volume that it cannot mount yet. */
+static void
+print_volume_lines(struct shell *sh, const char *missing)
+{
+	struct table *mounts = cmd_ask_rows(sh, "fs");
+	struct table *configured = cmd_ask_rows(sh, "fs-nodes");
+	const char *label = "fs", *name;
+	const struct cl_field *f;
+	char size[16], left[16];
+	unsigned i, n;
+
+	for (i = 0; mounts != NULL && i < table_rows(mounts); i++) {
+		f = table_get(mounts, i, &n);
+		name = field_str(f, n, "fs");
+		text_bytes(size, sizeof(size), field_num(f, n, "size_bytes"));
+		text_bytes(left, sizeof(left), field_num(f, n, "free_bytes"));
+		if (field_num(f, n, "size_bytes") != 0)
+			text_line(sh->out, "  %-10s  %s on %s: %s of %s free",
+			    label, name, field_str(f, n, "mount"), left, size);
+		else if (begins_with_word(missing, name))
+			continue;
+		else
+			text_line(sh->out, "  %-10s  %s on %s: %s", label, name,
+			    field_str(f, n, "mount"),
+			    strcmp(field_str(f, n, "driver"), "kernel") == 0 ?
+				"mounted by the kernel" :
+				"the mount has reported no size yet");
+		label = "";
+	}
+	for (i = 0; configured != NULL && i < table_rows(configured); i++) {
+		f = table_get(configured, i, &n);
+		name = field_str(f, n, "fs");
+		if (field_num(f, n, "self") == 0 || has_volume(mounts, name) ||
+		    begins_with_word(missing, name))
+			continue;
+		text_line(sh->out, "  %-10s  %s is not mounted here", label,
+		    name);
+		label = "";
+	}
+	if (missing[0] != '\0' || label[0] != '\0')
+		text_line(sh->out, "  %-10s  %s", label,
+		    missing[0] != '\0' ? missing : "none mounted here");
+	table_free(configured);
+	table_free(mounts);
+}
+
+static void
 status_text(struct shell *sh, const struct cl_field *f, unsigned n,
     const struct table *gateway, const struct table *provider,
     const struct table *persistent, const struct table *services)
@@ -196,9 +288,8 @@ status_text(struct shell *sh, const struct cl_field *f, unsigned n,
 	uint64_t blocked = field_num(f, n, "lockspaces_blocked");
 	bool stopped = blocked != 0 && lockspace_stopped(sh);
 
-	text_line(out, "%s on %s (epoch %llu)", field_str(f, n, "cluster"),
-	    field_str(f, n, "node"),
-	    (unsigned long long)field_num(f, n, "epoch"));
+	text_line(out, "%s on %s", field_str(f, n, "cluster"),
+	    field_str(f, n, "node"));
 	text_colored(out,
 	    field_num(f, n, "nodes_up") < field_num(f, n, "nodes_total") ?
 		COLOR_WARNING :
@@ -207,6 +298,7 @@ status_text(struct shell *sh, const struct cl_field *f, unsigned n,
 	    (unsigned long long)field_num(f, n, "nodes_up"),
 	    (unsigned long long)field_num(f, n, "nodes_total"),
 	    field_str(f, n, "members"));
+	print_standby_line(sh);
 	text_colored(out,
 	    field_num(f, n, "quorate") != 0 ? COLOR_NONE : COLOR_ERROR,
 	    "  quorum      %-9s votes %llu of %llu, need %llu",
@@ -226,17 +318,13 @@ status_text(struct shell *sh, const struct cl_field *f, unsigned n,
 		field_str(f, n, "fence_text") :
 		"nothing pending");
 	text_colored(out, blocked != 0 ? COLOR_ERROR : COLOR_NONE,
-	    "  lockspaces  %llu joined here, %llu locks%s%s%s",
+	    "  lockspaces  %llu joined here%s%s%s",
 	    (unsigned long long)field_num(f, n, "lockspaces"),
-	    (unsigned long long)field_num(f, n, "locks"),
 	    blocked != 0 ? "; " : "", stopped ? "BLOCKED: " : "",
 	    field_str(f, n, "blocked_text"));
 	if (persistent != NULL)
 		persistent_lines(out, persistent);
-	text_line(out, "  fs          %llu mounted here%s%s",
-	    (unsigned long long)field_num(f, n, "mounts"),
-	    field_str(f, n, "mounts_text")[0] != '\0' ? "; " : "",
-	    field_str(f, n, "mounts_text"));
+	print_volume_lines(sh, field_str(f, n, "mounts_text"));
 	if (services != NULL)
 		services_print_line(out, services);
 	if (gateway != NULL)
@@ -293,12 +381,15 @@ cmd_status(struct shell *sh, const struct command *cmd)
 static void
 log_line(FILE *out, const struct cl_field *f, unsigned n)
 {
+	const char *kind = field_str(f, n, "kind");
+	const char *text = field_str(f, n, "text");
+	bool repeats = begins_with_word(text, kind);
 	char when[64], raw[1024], line[1024];
 
 	text_time(when, sizeof(when), field_num(f, n, "time_us"));
-	snprintf(raw, sizeof(raw), "%s %s %s: %s", when,
-	    field_str(f, n, "level"), field_str(f, n, "kind"),
-	    field_str(f, n, "text"));
+	snprintf(raw, sizeof(raw), "%s %s %s%s%s", when,
+	    field_str(f, n, "level"), repeats ? "" : kind, repeats ? "" : ": ",
+	    text);
 	/* One line, however narrow the terminal is. */
 	text_clean(line, sizeof(line), raw);
 	fprintf(out, "%s\n", line);

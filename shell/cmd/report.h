@@ -22,6 +22,8 @@
 #ifndef REPORT_H
 #define REPORT_H
 
+#include <limits.h>
+
 #include "base/buf.h"
 #include "shell/ui/shell.h"
 
@@ -34,6 +36,15 @@ struct archive_out {
 	struct wbuf	 secrets;	/* each ends in a NUL */
 	struct table	*missing;	/* rows with "what" and "why" */
 };
+
+/* The files of the local daemon. */
+struct places {
+	char	 conf[PATH_MAX], state[PATH_MAX];
+	char	 log[PATH_MAX];		/* "": it logs to no file */
+};
+
+/* cmd_report.c */
+void	 find_places(const struct shell *, struct places *);
 
 /* report_file.c */
 void	 report_missing(struct archive_out *, const char *what, const char *fmt,

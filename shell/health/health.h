@@ -30,6 +30,7 @@ struct health {
 	const char	*down;		/* why it is unreachable, or NULL */
 	const char	*remedy;	/* the command for that, or NULL */
 	const char	*file;		/* error in cluster.yaml, or NULL */
+	const char	*full_dir;	/* state directory, if full; or NULL */
 	bool		 local;		/* the daemon runs on this machine */
 	struct table	*a[A_MAX];	/* NULL: unsupported or denied */
 	/* Rows with code, severity, subject, since_us, text and next. */
@@ -137,5 +138,6 @@ void	 key_change(struct health *);
 void	 peer_version(struct health *);
 void	 restart_pending(struct health *);
 void	 standby_unsaved(struct health *);
+void	 check_state_space(struct health *);
 
 #endif /* HEALTH_H */

@@ -86,6 +86,18 @@ suggest_firewall(const struct health *h, const char *node, char *next,
 	return false;
 }
 
+/* An operator may just be switching such a node off. */
+static bool
+has_unfenced_node(const struct health *h)
+{
+	struct row r;
+
+	for (unsigned i = 0; row_at(h, A_NODES, i, &r); i++)
+		if (is(&r, "state", "lost"))
+			return true;
+	return false;
+}
+
 /* Only if votes are missing: two nodes that need each other are by design. */
 void
 quorum_fragile(struct health *h)
@@ -106,7 +118,7 @@ quorum_fragile(struct health *h)
 	snprintf(next, sizeof(next), "start clusterd on %s",
 	    str(&q, "missing"));
 	(void)suggest_firewall(h, NULL, next, sizeof(next));
-	health_report(h, "", 0, next,
+	health_report(h, "", 0, has_unfenced_node(h) ? "fence" : next,
 	    "%llu of %llu votes are present, %llu are needed: one more lost "
 	    "vote loses quorum",
 	    (unsigned long long)num(&q, "votes"),
@@ -608,9 +620,7 @@ lockspace_blocked(struct health *h)
 			continue;
 		if (num(&r, "early") != 0) {
 			health_report(h, str(&r, "lockspace"),
-			    num(&r, "since_us"), "fence",
-			    "lockspace %s %s: only the fence releases a lost "
-			    "node's locks",
+			    num(&r, "since_us"), "fence", "lockspace %s %s",
 			    str(&r, "lockspace"), str(&r, "activity"));
 			continue;
 		}

@@ -324,6 +324,16 @@ gateway_ring(struct health *h)
 }
 
 void
+check_state_space(struct health *h)
+{
+	if (h->full_dir != NULL)
+		health_report(h, "", 0, "free space on that file system",
+		    "the file system of %s is full, so clusterd cannot save "
+		    "events or a new cluster.yaml",
+		    h->full_dir);
+}
+
+void
 config_error(struct health *h)
 {
 	if (h->file != NULL)

@@ -626,6 +626,13 @@ static const struct condition table[] = {
 	    { "Continue with \"key use\" and \"key drop\"; \"key\" "
 	      "shows which nodes are behind.",
 		"Before \"key use\", \"key abort\" cancels the change." } },
+	{ "STATE_FULL", SEV_WARNING, check_state_space,
+	    "The file system of this node's state directory has less than 1% "
+	    "and less than 64 MB free. Only a shell on the node itself reports "
+	    "this; @NODE and the metrics do not.",
+	    { "Logs or other files have filled /var." },
+	    { "Free space. Until then the node keeps running, but a reload or "
+	      "a standby may fail, and events may be lost." } },
 	{ "STANDBY_UNSAVED", SEV_WARNING, standby_unsaved,
 	    "A node cannot record which nodes are in standby. After a restart "
 	    "it uses its old record until it hears another node.",

@@ -58,6 +58,7 @@ uint64_t
 show_activity(const struct node *nd, const struct ls_info *ls, char *text,
     size_t size)
 {
+	char waiting[48] = "no request here waits yet";
 	uint64_t n;
 
 	if (!show_runs_early(nd, ls)) {
@@ -65,12 +66,18 @@ show_activity(const struct node *nd, const struct ls_info *ls, char *text,
 		return 0;
 	}
 	n = waiting_for_lost(nd, ls);
-	snprintf(text, size, "runs, %llu wait%s for", (unsigned long long)n,
-	    n == 1 ? "s" : "");
+	strlcpy(text, "keeps", size);
 	for (unsigned i = 0; i < ls->nabsent; i++) {
-		strlcat(text, i == 0 ? " " : ", ", size);
+		strlcat(text, i == 0 ? " " : " and ", size);
 		strlcat(text, show_name(nd, ls->absent[i]), size);
+		strlcat(text, "'s", size);
 	}
+	if (n > 0)
+		snprintf(waiting, sizeof(waiting), "%llu %s",
+		    (unsigned long long)n,
+		    n == 1 ? "request here waits" : "requests here wait");
+	strlcat(text, " locks until the fence; ", size);
+	strlcat(text, waiting, size);
 	return n;
 }
 

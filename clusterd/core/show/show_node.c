@@ -303,10 +303,16 @@ show_node(struct show *s, const struct conf_node *cn)
 void
 show_fs_nodes(struct show *s)
 {
-	const struct conf_fs *fs = conf_fs_byname(s->nd->conf, s->arg);
+	const struct conf *c = s->nd->conf;
 
-	if (fs != NULL)
-		ROW(s, { { "self", TRUTH(conf_fs_on_node(fs, s->nd->self)) } });
+	for (const struct conf_fs *fs = c->fs; fs < c->fs + c->nfs; fs++)
+		if (s->arg[0] == '\0' || strcmp(s->arg, fs->name) == 0)
+			ROW(s,
+			    {
+				{ "self",
+				    TRUTH(conf_fs_on_node(fs, s->nd->self)) },
+				{ "fs", STR(fs->name) },
+			    });
 }
 
 void

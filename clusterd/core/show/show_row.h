@@ -150,8 +150,8 @@ const char *show_stage(enum ls_stage);
 /* Does it grant locks here before a fence?  The kernel's DLM does not. */
 bool	 show_runs_early(const struct node *, const struct ls_info *);
 /*
- * Writes "runs, 3 wait for gamma" if it does, else its stage.  Returns the
- * number of this node's requests that wait for a lost node.
+ * Writes whose locks it keeps if it does, else its stage.  Returns the number
+ * of this node's requests that wait for a lost node.
  */
 uint64_t show_activity(const struct node *, const struct ls_info *, char *,
 	    size_t);

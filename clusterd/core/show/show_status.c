@@ -296,6 +296,9 @@ status_fencing(struct show *s, struct advice *a)
 		snprintf(text, sizeof(text),
 		    "%s is cut off from the disks, but not known to be off: %s",
 		    name, now);
+	else if (pending > 0 && first.state == FS_MANUAL)
+		snprintf(text, sizeof(text), "%s waits for an operator: %s",
+		    name, now);
 	else if (pending > 0)
 		snprintf(text, sizeof(text), "%s is being fenced (%s): %s",
 		    name, first.state_name, now);

@@ -233,7 +233,7 @@ units_body() {
 	must_not alpha 'echo lost >/srv/data/file'
 
 	must alpha 'systemctl start --no-block app && systemctl start clusterd remote-fs.target'
-	says_of alpha status "0 mounted here; data is not mounted"
+	says_of alpha status "data is not mounted on /srv/data yet"
 	must_not alpha 'echo lost >/srv/data/file'
 	must beta 'systemctl start clusterd'
 	soon alpha 'systemctl is-active app'

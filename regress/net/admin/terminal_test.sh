@@ -251,7 +251,7 @@ elsewhere_body() {
 	at="$O/bin/clustershell -s r1/observe.sock"
 	atf_check -o inline:'"n2"\n"n2"\n' -x \
 	    "$at --json @n2 nodes | jq '.node, (.data[] | select(.self) | .node)'"
-	atf_check -o match:'^n1:' -o match:'^n3:' -o match:'on n2 .epoch' $at @all status
+	atf_check -o match:'^n1:' -o match:'^n3:' -o match:' on n2$' $at @all status
 	atf_check -o match:'view' $at @n3 log
 	atf_check -s exit:105 -e match:'there is no node "n9"' $at @n9 nodes
 	atf_check -s exit:105 -e match:'no "none" among the fs' $at @n2 fs none

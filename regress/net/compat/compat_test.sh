@@ -338,7 +338,7 @@ tries() {
 # serves ONE OTHER TIMEOUT: features that the first release lacks work between
 # the two nodes: remote commands, a reload, and file locks.
 serves() {
-	atf_check -o match:"on $2 .epoch" $L sh $1 -- $CS -c "@$2 status"
+	atf_check -o match:" on $2\$" $L sh $1 -- $CS -c "@$2 status"
 	sed -i "s/timeout: .*/timeout: $3/" $D/$1/cluster.yaml
 	atf_check -o match:"on all 3 nodes" $L sh $1 -- $CS -c reload
 	atf_check cmp $D/$1/cluster.yaml $D/$2/cluster.yaml

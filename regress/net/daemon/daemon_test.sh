@@ -412,8 +412,11 @@ full_disk_body() {
 	# A signal that is ignored stays so: the limit below is an error then.
 	trap '' XFSZ
 	setup 3
+	set -- $O/bin/clustershell -s r2/control.sock health
+	atf_check -s ignore -o not-match:STATE_FULL "$@"
 	command head -c 1M /dev/zero >s2/fill 2>/dev/null
 	atf_check_equal 0 $(df --output=avail s2 | tail -n 1)
+	atf_check -s not-exit:0 -o match:'STATE_FULL .*s2 is full' "$@"
 	before=$(incarnation 2)
 	lines=$(wc -l <log2)
 	kill -9 $(engine 2)

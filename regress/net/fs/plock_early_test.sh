@@ -51,16 +51,17 @@ image() {
 }
 
 reports() {
+	keeps="keeps gamma's locks until the fence"
 	has alpha fs '.waiting == 1'
 	has alpha lockspaces '.state == "waits for fencing" and .waits_for == "gamma" and
-	    .early and .waiting_for_lost == 3 and .activity == "runs, 3 wait for gamma"'
-	has beta lockspaces '.activity == "runs, 0 wait for gamma"'
-	atf_check -o match:'locks; data runs, 3 wait for gamma$' -o not-match:BLOCKED \
+	    .early and .waiting_for_lost == 3 and (.activity | test("; 3 requests here wait$"))'
+	has beta lockspaces '.activity | test("; no request here waits yet$")'
+	atf_check -o match:"here; data $keeps; 3 requests here wait\$" -o not-match:BLOCKED \
 	    "$L" sh alpha -- "$CS" status
-	atf_check -o match:'ACTIVITY' -o match:'data +runs, 3 wait for gamma' \
+	atf_check -o match:"activity: $keeps" \
 	    "$L" sh alpha -- script -qec "stty cols 80; $CS lockspaces" /dev/null
 	atf_check -s not-exit:0 -o match:'^error +FENCE_MANUAL' \
-	    -o match:'^error +LOCKSPACE_BLOCKED.*data runs, 3 wait for gamma' \
+	    -o match:"^error +LOCKSPACE_BLOCKED.*data $keeps; 3 requests" \
 	    "$L" sh alpha -- "$CS" health
 	has beta "why lock" '.waiter_node == "alpha" and .call == "flock" and .waits_for == "gamma"'
 	has alpha "why lock" '.call == "fcntl" and .holder_node == "gamma"'

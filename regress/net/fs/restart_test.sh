@@ -86,7 +86,7 @@ refused_body() {
 	lab boot alpha
 	says alpha 'fs data: not mounted on /srv/data yet'
 	atf_check -s not-exit:0 -e match:'not connected|connection abort' $L sh alpha -- ls /srv/data
-	atf_check -o match:'0 mounted here; data is not mounted on /srv/data yet: ' $L sh alpha -- $CS -c status
+	atf_check -o match:'fs  +data is not mounted on /srv/data yet: ' $L sh alpha -- $CS -c status
 	atf_check -o match:'not mounted on /srv/data yet, and tried again' $L sh alpha -- $CS -c events
 	atf_check -e ignore $L sh alpha -- umount $(cat $D/loop)
 	# A manual mount need not wait for the next retry.

@@ -202,6 +202,10 @@ static const struct {
 	    { { A_QUORUM,
 		"quorate=1|votes=2|expected=3|needed=2|missing=beta" } },
 	    "2 of 3 votes", "start clusterd on beta", 0 },
+	{ "QUORUM_FRAGILE", ABSENT("lost"),
+	    { { A_QUORUM,
+		"quorate=1|votes=2|expected=3|needed=2|missing=beta" } },
+	    "2 of 3 votes", "fence", 0 },
 	{ "QUORUM_OVERRIDE", ABSENT("absent"),
 	    { { A_QUORUM, "quorate=1|votes=1|needed=1|rule=override" } },
 	    "without a majority", "quorum", 0 },
@@ -467,6 +471,11 @@ ATF_TC_BODY(all, tc)
 	ATF_CHECK(strstr(finding_field(&h, "CONFIG_ERROR", "text"), "line 3") !=
 	    NULL);
 	reset(&h);
+	h.full_dir = "/var/lib/clusterd";
+	ATF_CHECK_EQ(SEV_WARNING, check(&h, NULL, 0, BETA));
+	ATF_CHECK(strstr(finding_field(&h, "STATE_FULL", "text"), "/var/lib") !=
+	    NULL);
+	reset(&h);
 	h.down = "is it running?";
 	h.found = table_new();
 	ATF_CHECK_EQ(SEV_UNKNOWN, health_find(&h));
@@ -480,6 +489,7 @@ ATF_TC_BODY(all, tc)
 				break;
 		ATF_CHECK_MSG(k < NITEMS(cases) ||
 			strcmp(c->code, "CONFIG_ERROR") == 0 ||
+			strcmp(c->code, "STATE_FULL") == 0 ||
 			strcmp(c->code, "DAEMON_DOWN") == 0,
 		    "nothing here raises %s", c->code);
 	}

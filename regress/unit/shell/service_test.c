@@ -51,7 +51,7 @@ nanosleep(const struct timespec *pause, struct timespec *left)
 	return 0;
 }
 
-/* These five replace the interactive shell, and its main program. */
+/* These six replace the interactive shell, and its main program. */
 bool
 interrupt_seen(void)
 {
@@ -72,6 +72,12 @@ interrupt_catch(void)
 void
 interrupt_leave(void)
 {
+}
+
+int
+shell_run(struct shell *s, const char *line)
+{
+	return EX_FAILED;
 }
 
 int
