@@ -65,10 +65,11 @@ sources_body() {
 
 # The words that are typed as they are, without what stands for a value.
 shell_commands() {
-	$O/bin/clustershell -c help | awk '/^ / { print $1 }' | while read c; do
-		$O/bin/clustershell -c "help $c"
-	done | awk -F '  +' '{
-		gsub(/ [A-Z]+/, "", $2)
+	$O/bin/clustershell -c help | awk -F '  +' '/^  [^ ]/ {
+		gsub(/[][|.]/, " ", $2)
+		gsub(/ ([A-Z_]+|-- [A-Z]+)/, "", $2)
+		gsub(/ +/, " ", $2)
+		sub(/ $/, "", $2)
 		print $2
 	}'
 }
@@ -80,7 +81,8 @@ commands_body() {
 	cat >compare.awk <<'EOA'
 	# Of a manual item: "Ic key drop Op Ic absent" is "key drop absent", and
 	# what is behind Ar is a value.
-	FILENAME == "section" && $1 == ".It" {
+	FILENAME == "section" { depth += ($1 == ".Bl") - ($1 == ".El") }
+	FILENAME == "section" && $1 == ".It" && depth == 1 {
 		path = ""
 		value = 0
 		for (i = 2; i <= NF; i++) {
@@ -90,7 +92,7 @@ commands_body() {
 			} else if ($i != "Op" && $i != "Oo" && $i != "Oc" && !value)
 				path = path (path == "" ? "" : " ") dash $i
 		}
-		item[path] = 1
+		item[path] = value
 		next
 	}
 	FILENAME == "section" {
@@ -110,6 +112,9 @@ commands_body() {
 				break
 		}
 		ok = k > 0
+		# The further words are the values of that item.
+		if (ok && item[path])
+			said[path] = 1
 		for (i = k + 1; ok && i <= NF; i++)
 			ok = (path, $i) in word
 		for (p in item)
@@ -129,20 +134,7 @@ EOA
 	atf_check -o empty awk -f compare.awk section help
 }
 
-# Behind @NODE and without a daemon, a command is parsed and has no effect.
-atf_test_case examples
-examples_body() {
-	sed -n 's/\\-/-/g; s/ --yes//; s/^\.Dl alpha# clustershell \([a-z]\)/\1/p' \
-	    $SRC/man/clustershell.8 >examples
-	[ $(wc -l <examples) -ge 70 ] || atf_fail "too few examples were found"
-	while read -r words; do
-		$O/bin/clustershell -s nosuch.sock -c "@beta ${words#watch 5 }" >said 2>&1 || :
-		grep -qE 'cannot run remotely|cannot reach clusterd' said || atf_fail "$words: $(cat said)"
-	done <examples
-}
-
 atf_init_test_cases() {
-	atf_add_test_case examples
 	atf_add_test_case lint
 	atf_add_test_case references
 	atf_add_test_case citations

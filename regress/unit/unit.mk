@@ -18,7 +18,9 @@ LDFLAGS_reserve_test := -Xlinker --wrap=ioctl -Xlinker --wrap=sleep
 LDFLAGS_provider_tie_test := -Xlinker --wrap=conf_commit_picked
 LDFLAGS_gateway_test := $(GATEWAY_LIBS) $(TEST_LIBS)
 
-$(call tests,regress/unit/shell,$(O)/regress/unit/shell.a $(TEST_LIBS))
+SHELL_TEST_LIBS := $(O)/regress/unit/shell.a $(TEST_LIBS) -lreadline -lexpat
+$(call prog,regress/rig/net/parse_command,regress/rig/net/parse_command.c clusterd/base/log.c,$(SHELL_TEST_LIBS))
+$(call tests,regress/unit/shell,$(SHELL_TEST_LIBS))
 $(call tests,regress/unit/kdlm,$(O)/regress/unit/kdlm.a $(TEST_LIBS))
 $(call tests,regress/unit/libdlm,$(O)/regress/unit/libdlm.a $(TEST_LIBS))
 $(call tests,$(filter-out %/shell %/kdlm %/libdlm,$(wildcard regress/unit/*)),\

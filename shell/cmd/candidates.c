@@ -81,12 +81,11 @@ add_token(struct candidate *o, const struct token *t)
 {
 	switch (t->type) {
 	case T_WORD:
-	case T_FLAG:
 	case T_VALUE:
 		offer_word(o, t->word);
 		break;
 	case T_NODE:
-	case T_NODES:
+	case T_TARGET:
 	case T_LOST:
 	case T_AT:
 		add_nodes(o, t->type);
@@ -109,8 +108,8 @@ add_token(struct candidate *o, const struct token *t)
 	}
 }
 
-const struct token *
-candidates_at(const char *line, size_t end)
+void
+candidates_at(const char *line, size_t end, struct choices *c)
 {
 	char copy[1024], *words[WORDS_MAX], *begin;
 	unsigned n;
@@ -118,21 +117,26 @@ candidates_at(const char *line, size_t end)
 	strlcpy(copy, line, MIN(sizeof(copy), end + 1));
 	begin = strrchr(copy, ';');
 	n = grammar_split(begin == NULL ? copy : begin + 1, words, WORDS_MAX);
-	return n > WORDS_MAX ? NULL : grammar_next(words, n);
+	c->n = 0;
+	if (n <= WORDS_MAX)
+		grammar_next(words, n, c);
 }
 
 bool
-candidates_list(struct shell *sh, const struct token *table, const char *begin,
+candidates_list(struct shell *sh, const struct choices *c, const char *begin,
     void (*fn)(void *, const char *), void *arg)
 {
 	struct candidate o = { .sh = sh, .begin = begin, .fn = fn, .arg = arg };
-	const struct token *t;
+	struct choices first;
 	bool file = false;
 
-	for (t = table; t != NULL && !grammar_last(t); t++) {
-		if (t->type == T_COMMAND)
-			file |= candidates_list(sh, grammar_next(NULL, 0),
-			    begin, fn, arg);
+	for (const struct token *t = c->t; t < c->t + c->n; t++) {
+		if (!grammar_shows(c, t))
+			continue;
+		if (t->type == T_COMMAND) {
+			grammar_next(NULL, 0, &first);
+			file |= candidates_list(sh, &first, begin, fn, arg);
+		}
 		add_token(&o, t);
 		file |= t->type == T_FILE;
 	}
@@ -193,6 +197,7 @@ candidates_print(struct shell *sh, const char *line)
 		.begin = "",
 		.fn = print_candidate,
 		.arg = sh->out };
+	struct choices next;
 	char copy[1024], *words[WORDS_MAX];
 	size_t len = strlcpy(copy, line, sizeof(copy));
 	unsigned i, n = grammar_split(copy, words, WORDS_MAX);
@@ -212,8 +217,8 @@ candidates_print(struct shell *sh, const char *line)
 	sh->interactive = true;
 	if (shell_connect(sh) == EX_DONE)
 		shell_refresh(sh);
-	return candidates_list(sh, grammar_next(words + i, n - i), o.begin,
-		   print_candidate, sh->out) ?
+	grammar_next(words + i, n - i, &next);
+	return candidates_list(sh, &next, o.begin, print_candidate, sh->out) ?
 	    EX_NO_FILE :
 	    EX_DONE;
 }

@@ -17,51 +17,6 @@
 #define JOBS_POLL_MS 100
 #define STOP_MS	     86400000 /* mounts write for as long as they have data */
 
-static const struct {
-	enum verb verb;
-	const char *cmd;
-	const char *warning;
-} acts[] = {
-	{ V_FENCE, "fence",
-	    "this switches the node off now; the programs on it are lost" },
-	{ V_CONFIRM, "fence-confirm",
-	    "go on only if you have verified that the node is off: a node that still "
-	    "runs would corrupt the data" },
-	{ V_LEAVE, "node-leave",
-	    "this stops the services and file systems of that node, then "
-	    "clusterd there" },
-	{ V_STOP, "cluster-stop",
-	    "this stops the services and file systems of all nodes, then "
-	    "clusterd on each" },
-	{ V_MOUNT, "mount", NULL },
-	{ V_UMOUNT, "umount", NULL },
-	{ V_UMOUNT_FORCE, "umount-force", NULL },
-	{ V_JOBS_STOP, "jobs-stop", NULL },
-	{ V_JOBS_START, "jobs-start", NULL },
-	{ V_EXPECTED, "quorum-expected", NULL },
-	{ V_VOTES, "quorum-votes", NULL },
-	{ V_SET, "quorum-set", NULL },
-	{ V_RESET, "quorum-reset", NULL },
-	{ V_UNBLOCK, "quorum-unblock",
-	    "go on only if every node that is not in the view is off: if such a node "
-	    "still runs, there may be two clusters" },
-	{ V_OVERRIDE, "quorum-override",
-	    "go on only if every node that is not in the view is off, and stays off "
-	    "until it can reach this node: otherwise there are two clusters, "
-	    "and the shared data is corrupted" },
-	{ V_RELOAD, "reload", NULL },
-	{ V_TRIAL, "reload-confirm", NULL },
-	{ V_KEEP, "config-confirm", NULL },
-	{ V_ROLLBACK, "config-rollback", NULL },
-	{ V_KEY_ADD, "key-add", NULL },
-	{ V_KEY_USE, "key-use", NULL },
-	{ V_KEY_DROP, "key-drop", NULL },
-	{ V_KEY_ABSENT, "key-drop",
-	    "absent nodes that have only the old key cannot join until the key "
-	    "file is copied to them" },
-	{ V_KEY_ABORT, "key-abort", NULL },
-};
-
 static bool
 confirmed(struct shell *sh, const char *warning, const char *node)
 {
@@ -80,9 +35,17 @@ confirmed(struct shell *sh, const char *warning, const char *node)
 }
 
 int
-shell_confirm(struct shell *sh, const char *warning, const char *word)
+shell_confirm(struct shell *sh, const struct command *cmd)
 {
-	if (confirmed(sh, warning, word))
+	const char *warning = cmd->form->warning, *word = cmd->arg;
+	char syntax[128], *words[WORDS_MAX];
+
+	/* Without a value, the word is the last one before the options. */
+	strlcpy(syntax, cmd->form->syntax, sizeof(syntax));
+	syntax[strcspn(syntax, "[")] = '\0';
+	if (word[0] == '\0')
+		word = words[grammar_split(syntax, words, WORDS_MAX) - 1];
+	if (warning == NULL || confirmed(sh, warning, word))
 		return EX_DONE;
 	if (sh->interactive)
 		return shell_error(sh, EX_UNCONFIRMED, "E_UNCONFIRMED",
@@ -96,55 +59,37 @@ shell_confirm(struct shell *sh, const char *warning, const char *word)
 int
 cmd_act(struct shell *sh, const struct command *cmd)
 {
-	char text[1024], arg[544], programs[4096];
-	bool used;
-	const char *again;
-	unsigned i;
+	const char *request = cmd->what, *arg = cmd->arg;
+	bool stop = cmd_is(cmd, "cluster-stop"), used = false;
+	char text[1024], programs[4096];
 	int error;
 
-	for (i = 0; i < NITEMS(acts); i++) {
-		if (acts[i].verb == cmd->verb)
-			break;
-	}
-	ASSERT(i < NITEMS(acts));
-	strlcpy(arg, cmd->arg, sizeof(arg));
-	if (cmd->verb == V_EXPECTED)
-		snprintf(arg, sizeof(arg), "%u", cmd->number);
-	else if (cmd->verb == V_VOTES)
-		snprintf(arg, sizeof(arg), "%s %u", cmd->arg, cmd->number);
-	else if (cmd->verb == V_KEY_ABSENT)
-		strlcpy(arg, "absent", sizeof(arg));
-	if (cmd->verb == V_LEAVE || cmd->verb == V_STOP) {
+	if (cmd_is(cmd, "umount") && cmd->force)
+		request = "umount-force";
+	if (stop || cmd_is(cmd, "node-leave")) {
 		error = gateway_refuses_stop(sh, arg);
 		if (error != EX_DONE)
 			return error;
+		used = stop ?
+		    cluster_has_users(sh, programs, sizeof(programs)) :
+		    node_has_users(sh, arg, programs, sizeof(programs));
 	}
-	used = cmd->verb == V_STOP ?
-	    cluster_has_users(sh, programs, sizeof(programs)) :
-	    cmd->verb == V_LEAVE &&
-		node_has_users(sh, arg, programs, sizeof(programs));
 	if (used && !cmd->force && strstr(programs, USERS_HELD) != NULL)
 		return shell_error(sh, EX_UNCONFIRMED, "E_UNCONFIRMED",
 		    "refused: %s; make the array accept writes, or add --force",
 		    programs);
 	if (used && !sh->json)
 		text_line(sh->out, "%s", programs);
-	again = cmd->verb == V_STOP ? "stop" :
-	    cmd->verb == V_UNBLOCK  ? "unblock" :
-	    cmd->verb == V_OVERRIDE ? "override" :
-				      arg;
-	if (acts[i].warning != NULL &&
-	    shell_confirm(sh, acts[i].warning, again) != EX_DONE)
+	if (shell_confirm(sh, cmd) != EX_DONE)
 		return EX_UNCONFIRMED;
-	if ((cmd->verb == V_RELOAD || cmd->verb == V_TRIAL ||
-		cmd->verb == V_ROLLBACK) &&
-	    sh->interactive && !sh->yes && !config_agreed(sh, cmd))
+	if ((cmd->form->flags & SHOWS_CHANGES) != 0 && sh->interactive &&
+	    !sh->yes && !config_agreed(sh, cmd))
 		return shell_error(sh, EX_UNCONFIRMED, "E_UNCONFIRMED",
 		    "refused: the answer was not yes; nothing was changed");
 	do
-		error = cl_command(sh->cl, acts[i].cmd, arg, text, sizeof(text),
-		    cmd->verb == V_STOP ? STOP_MS : ACT_MS);
-	while (cmd->verb == V_JOBS_STOP && error == EINPROGRESS &&
+		error = cl_command(sh->cl, request, arg, text, sizeof(text),
+		    stop ? STOP_MS : ACT_MS);
+	while (cmd_is(cmd, "jobs-stop") && error == EINPROGRESS &&
 	    poll(NULL, 0, JOBS_POLL_MS) == 0);
 	if (error == ENOENT)
 		return shell_error(sh, EX_NO_OBJECT, "E_NO_OBJECT", "%s",
@@ -156,7 +101,7 @@ cmd_act(struct shell *sh, const struct command *cmd)
 		return shell_cl_error(sh, error, text);
 	if (sh->json) {
 		fputs("{\"api\":1,\"command\":", sh->out);
-		json_string(sh->out, acts[i].cmd);
+		json_string(sh->out, request);
 		fputs(",\"result\":", sh->out);
 		json_string(sh->out, text);
 		if (used) {
@@ -258,8 +203,8 @@ cmd_wait(struct shell *sh, const struct command *cmd)
 {
 	struct timespec now, end, pause = { .tv_nsec = 50000000 };
 	struct awaited a = { .name = cmd->arg,
-		.gateway = cmd->what != NULL && cmd->arg[0] == '\0',
-		.service = cmd->what != NULL && cmd->arg[0] != '\0',
+		.gateway = cmd_is(cmd, "gateway"),
+		.service = cmd_is(cmd, "service"),
 		.why = "clusterd does not answer" };
 
 	if (a.name[0] == '/' && !a.service)

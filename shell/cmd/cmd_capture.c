@@ -13,18 +13,19 @@
 #include "shell/ui/shell.h"
 
 int
-cmd_capture(struct shell *sh, char *const *words, unsigned n)
+cmd_capture(struct shell *sh, const struct command *cmd)
 {
+	char name[] = "capture";
 	char path[PATH_MAX], json[] = "--json", *argv[WORDS_MAX + 2];
 	unsigned i, k = 0;
 	int error, status;
 	sigset_t mask;
 
-	argv[k++] = words[0];
+	argv[k++] = name;
 	if (sh->json)
 		argv[k++] = json;
-	for (i = 1; i < n; i++)
-		argv[k++] = words[i];
+	for (i = 0; i < cmd->nwords; i++)
+		argv[k++] = cmd->words[i];
 	argv[k] = NULL;
 	/* Otherwise search PATH. */
 	if (!proc_beside("../sbin/clusterd-capture", path))

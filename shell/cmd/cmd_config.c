@@ -12,7 +12,7 @@
 bool
 config_agreed(struct shell *sh, const struct command *cmd)
 {
-	bool back = cmd->verb == V_ROLLBACK;
+	bool back = cmd_is(cmd, "config-rollback");
 	struct table *t = table_new();
 	char answer[128], arg[544];
 	bool some;

@@ -47,8 +47,8 @@ text_victims(const struct shell *sh, const struct table *t)
 /*
  * Shows the victims, and the devices if the daemon is new enough to list them.
  */
-static int
-show_fences(struct shell *sh)
+int
+cmd_fence(struct shell *sh, const struct command *cmd)
 {
 	struct table *t, *devices;
 	int ex;
@@ -92,8 +92,8 @@ judge_tests(const struct table *t)
 	return EX_DONE;
 }
 
-static int
-test_devices(struct shell *sh, const struct command *cmd)
+int
+cmd_fence_test(struct shell *sh, const struct command *cmd)
 {
 	struct table *t;
 	char text[512];
@@ -116,8 +116,8 @@ test_devices(struct shell *sh, const struct command *cmd)
 	return ex;
 }
 
-static int
-show_history(struct shell *sh, const struct command *cmd)
+int
+cmd_fence_history(struct shell *sh, const struct command *cmd)
 {
 	char count[16] = "";
 	struct table *t;
@@ -131,19 +131,6 @@ show_history(struct shell *sh, const struct command *cmd)
 	ex = print_table(sh, cmd->what, t);
 	table_free(t);
 	return ex;
-}
-
-int
-cmd_fence(struct shell *sh, const struct command *cmd)
-{
-	switch (cmd->verb) {
-	case V_FENCE_TEST:
-		return test_devices(sh, cmd);
-	case V_FENCE_PAST:
-		return show_history(sh, cmd);
-	default:
-		return show_fences(sh);
-	}
 }
 
 struct wanted {
@@ -170,6 +157,7 @@ cmd_names_node(struct shell *sh, char *const *words, unsigned n,
 {
 	static const char *const later[] = { "test", "plan", "history" };
 	struct wanted w = { 0 };
+	char any[] = "NODE", why[8];
 	unsigned i;
 
 	if (n != 2 || strcmp(words[0], "fence") != 0)
@@ -180,8 +168,8 @@ cmd_names_node(struct shell *sh, char *const *words, unsigned n,
 	if (w.name == NULL || shell_connect(sh) != EX_DONE ||
 	    cl_show(sh->cl, "nodes", "", is_wanted, &w) != 0 || !w.found)
 		return false;
-	memset(cmd, 0, sizeof(*cmd));
-	cmd->verb = V_FENCE;
+	(void)grammar_parse((char *[]){ words[0], any }, 2, false, cmd, why,
+	    sizeof(why));
 	strlcpy(cmd->arg, w.name, sizeof(cmd->arg));
 	return true;
 }

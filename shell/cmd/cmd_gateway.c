@@ -146,10 +146,9 @@ note_off(void *arg, const struct cl_field *f, unsigned n)
 
 /* Like corosync, it exits when a client has stopped the gateway. */
 int
-cmd_gateway_run(struct shell *sh)
+cmd_gateway_run(struct shell *sh, const struct command *cmd)
 {
-	static const struct command wait = { .verb = V_WAIT,
-		.what = "gateway" };
+	static const struct command wait = { .what = "gateway" };
 	static const struct timespec pause = { .tv_nsec = 250000000 };
 	bool off = false;
 	sigset_t stop;

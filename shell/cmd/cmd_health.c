@@ -136,7 +136,7 @@ health_line(FILE *out, const struct cl_field *f, unsigned n)
 }
 
 int
-cmd_health(struct shell *sh)
+cmd_health(struct shell *sh, const struct command *cmd)
 {
 	struct health h;
 	const struct cl_field *f;
@@ -203,8 +203,9 @@ refuse_unknown_code(struct shell *sh, const char *code)
 
 /* Without a code, lists the meaning of each. */
 int
-cmd_explain(struct shell *sh, const char *code)
+cmd_explain(struct shell *sh, const struct command *cmd)
 {
+	const char *code = cmd->arg;
 	struct table *t = table_new();
 	const struct condition *c;
 	const struct cl_field *f;

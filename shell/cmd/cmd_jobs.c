@@ -172,7 +172,7 @@ print_jobs(struct shell *sh, const struct table *rows,
 }
 
 int
-cmd_jobs(struct shell *sh)
+cmd_jobs(struct shell *sh, const struct command *cmd)
 {
 	struct table *rows, *unknown, *nodes;
 	int ex;

@@ -338,7 +338,7 @@ try_job(struct lock_job *job)
 }
 
 int
-cmd_lock(struct shell *sh, char *const *words)
+cmd_lock(struct shell *sh, const struct command *cmd)
 {
 	struct lock_job job = { .sh = sh,
 		.mode = CL_EX,
@@ -346,10 +346,10 @@ cmd_lock(struct shell *sh, char *const *words)
 		.grace_ms = GRACE_MS };
 	struct lock_job attempt;
 	int ex;
-	const char *fault = words == NULL ?
+	const char *fault = !sh->verbatim ?
 	    "give it as the arguments of clustershell, so that the words of "
 	    "its command stay as they are" :
-	    parse_arguments(&job, words + 1);
+	    parse_arguments(&job, cmd->words);
 
 	if (fault != NULL)
 		return shell_error(sh, EX_BAD_USAGE, "E_USAGE",
@@ -383,10 +383,7 @@ cmd_purge(struct shell *sh, const struct command *cmd)
 	int64_t deadline;
 	int error;
 
-	error = shell_confirm(sh,
-	    "go on only if nothing on this node uses what the orphans protect: "
-	    "other nodes get these locks",
-	    cmd->arg);
+	error = shell_confirm(sh, cmd);
 	if (error != EX_DONE)
 		return error;
 	a = (struct answer){ .came = false };

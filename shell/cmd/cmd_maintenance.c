@@ -199,7 +199,7 @@ check_standby(struct shell *sh, const struct command *cmd, char *quorum,
 		text_line(sh->out, "%s", programs);
 		(void)fflush(sh->out);
 	}
-	if (cmd->verb == V_STANDBY_FORCE || (lost == 0 && used == 0))
+	if (cmd->force || (lost == 0 && used == 0))
 		return EX_DONE;
 	return refuse_standby(sh, cmd->arg, lost != 0 ? quorum : NULL,
 	    used != 0 ? programs : NULL);
@@ -212,7 +212,7 @@ send_change(struct shell *sh, const struct command *cmd, const char *name,
 {
 	int error;
 
-	if (cmd->verb == V_STANDBY) {
+	if (cmd_is(cmd, "node-standby") && !cmd->force) {
 		error = cl_command(sh->cl, "node-standby-checked", cmd->arg,
 		    text, TEXT, ASK_MS);
 		if (!is_unknown(error, text))
@@ -226,14 +226,13 @@ static int
 change_standby(struct shell *sh, const struct command *cmd, struct table *held,
     struct table *moved)
 {
-	const char *name =
-	    cmd->verb == V_RESUME ? "node-resume" : "node-standby";
+	const char *name = cmd->what;
+	bool enters = cmd_is(cmd, "node-standby");
 	char quorum[TEXT] = "", programs[TEXT] = "", jobs[TEXT] = "",
 	     text[TEXT];
 	int ex = EX_DONE, error;
 
-	if (cmd->verb != V_RESUME &&
-	    (ex = services_check_standby(sh, cmd, held)) == EX_DONE)
+	if (enters && (ex = services_check_standby(sh, cmd, held)) == EX_DONE)
 		ex = check_standby(sh, cmd, quorum, programs);
 	if (ex != EX_DONE)
 		return ex;
@@ -248,7 +247,7 @@ change_standby(struct shell *sh, const struct command *cmd, struct table *held,
 		ex = services_report_standby(sh, cmd, moved);
 	if (ex != EX_DONE)
 		return ex;
-	if (cmd->verb != V_RESUME)
+	if (enters)
 		jobs_list_names(sh, cmd->arg, jobs, sizeof(jobs));
 	if (!sh->json) {
 		text_line(sh->out, "%s", text);
@@ -261,7 +260,7 @@ change_standby(struct shell *sh, const struct command *cmd, struct table *held,
 	(void)fprintf(sh->out,
 	    "{\"api\":1,\"command\":\"%s\",\"result\":", name);
 	json_string(sh->out, text);
-	if (cmd->verb != V_RESUME) {
+	if (enters) {
 		(void)fputs(",\"quorum\":", sh->out);
 		json_string(sh->out, quorum);
 		(void)fputs(",\"programs\":", sh->out);

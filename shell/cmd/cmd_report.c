@@ -531,15 +531,16 @@ name_archive(struct archive_out *a, const char *given, char path[PATH_MAX])
 }
 
 int
-cmd_report(struct shell *sh, char *const *words, unsigned n)
+cmd_report(struct shell *sh, const struct command *cmd)
 {
+	char *const *words = cmd->words;
 	const char *conf = NULL, *given = NULL;
 	struct archive_out a = { 0 };
 	char path[PATH_MAX];
 	int error;
 
-	for (unsigned i = 1; i < n; i++)
-		if (strcmp(words[i], "-f") == 0 && i + 1 < n)
+	for (unsigned i = 0; i < cmd->nwords; i++)
+		if (strcmp(words[i], "-f") == 0 && i + 1 < cmd->nwords)
 			conf = words[++i];
 		else if (words[i][0] != '-' && given == NULL)
 			given = words[i];

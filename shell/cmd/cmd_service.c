@@ -264,12 +264,12 @@ judge_outcome(struct shell *sh, const struct command *cmd,
 	bool failed;
 	int ex;
 
-	if (cmd->verb == V_SERVICE_STOP && !is(a, "state", "stuck"))
+	if (cmd_is(cmd, "service-stop") && !is(a, "state", "stuck"))
 		return is(a, "state", "stopped") ? EX_DONE : -1;
 	describe_service(a, text);
 	if (!is(a, "state", "running"))
 		return shell_error(sh, EX_FAILED, "E_FAILED", "%s", text);
-	if (cmd->verb != V_SERVICE_MOVE)
+	if (!cmd_is(cmd, "service-move"))
 		return EX_DONE;
 	if ((ex = ask_row(sh, cmd->arg, cmd->node, &target)) != EX_DONE ||
 	    is(a, "node", get(&target, "node")))
@@ -315,9 +315,9 @@ await_wish(struct shell *sh, const struct command *cmd, uint64_t serial,
 int
 cmd_service(struct shell *sh, const struct command *cmd)
 {
-	struct service_wish wish = { .verb = cmd->verb == V_SERVICE_MOVE ?
+	struct service_wish wish = { .verb = cmd_is(cmd, "service-move") ?
 		    WISH_MOVE :
-		    cmd->verb == V_SERVICE_STOP ? WISH_STOP :
+		    cmd_is(cmd, "service-stop") ? WISH_STOP :
 						  WISH_START };
 	struct answer a;
 	char text[TEXT];

@@ -31,7 +31,7 @@ struct peer {
 };
 
 int
-cmd_setup(struct shell *sh, enum verb verb, char *const *words, unsigned n)
+cmd_setup(struct shell *sh, const struct command *cmd)
 {
 	char path[PATH_MAX], create[] = "create", add[] = "add",
 			     yes[] = "--yes";
@@ -43,16 +43,16 @@ cmd_setup(struct shell *sh, enum verb verb, char *const *words, unsigned n)
 	if (sh->json)
 		return shell_error(sh, EX_BAD_USAGE, "E_USAGE",
 		    "this command prints only text: leave out --json");
-	argv = calloc(n + 4, sizeof(*argv));
+	argv = calloc(cmd->nwords + 4, sizeof(*argv));
 	if (argv == NULL)
 		return shell_error(sh, EX_FAILED, "E_MEMORY", "out of memory");
 	if (!proc_beside("../sbin/clusterd-setup", path))
 		strlcpy(path, "clusterd-setup", sizeof(path));
 	argv[k++] = path;
-	argv[k++] = verb == V_CREATE ? create : add;
+	argv[k++] = cmd_is(cmd, "create") ? create : add;
 	if (sh->yes)
 		argv[k++] = yes;
-	memcpy(argv + k, words, n * sizeof(*argv));
+	memcpy(argv + k, cmd->words, cmd->nwords * sizeof(*argv));
 	fflush(sh->out);
 	error = command_run(path, argv, &status, &mask);
 	sigprocmask(SIG_SETMASK, &mask, NULL);
@@ -106,8 +106,10 @@ hear_peers(int fd, struct peer *peers, char *const *names, unsigned n)
 
 /* The words are: both, send or listen; the port; our address; the peers'. */
 int
-cmd_check_links(struct shell *sh, char *const *words, unsigned n)
+cmd_check_links(struct shell *sh, const struct command *cmd)
 {
+	char *const *words = cmd->words;
+	unsigned n = cmd->nwords;
 	struct peer peers[CONF_NODES_MAX] = { 0 };
 	unsigned i, silent, last = LAST_ROUNDS;
 	char *const *names = words + 3;

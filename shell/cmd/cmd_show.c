@@ -416,16 +416,16 @@ print_events(struct shell *sh, const struct command *cmd, unsigned limit,
 		if (field_num(f, n, "seq") <= *last)
 			continue;
 		*last = field_num(f, n, "seq");
-		if (cmd->verb == V_LOG && !sh->json)
+		if (cmd_is(cmd, "log") && !sh->json)
 			log_line(sh->out, f, n);
 		else
 			table_row(some, f,
 			    sh->json ? n : field_until(f, n, "text"));
 	}
-	if (some != NULL && sh->json && (table_rows(some) > 0 || !cmd->follow))
+	if (some != NULL && sh->json && (table_rows(some) > 0 || !cmd->option))
 		json_table(sh->out, sh, "events", some);
-	else if (some != NULL && cmd->verb == V_EVENTS && !sh->json &&
-	    (table_rows(some) > 0 || !cmd->follow))
+	else if (some != NULL && cmd_is(cmd, "events") && !sh->json &&
+	    (table_rows(some) > 0 || !cmd->option))
 		shell_table(sh, "events", some);
 	fflush(sh->out);
 	table_free(some);
@@ -441,7 +441,7 @@ cmd_events(struct shell *sh, const struct command *cmd)
 	int ex;
 
 	ex = print_events(sh, cmd, cmd->number, &last);
-	if (!cmd->follow || ex != EX_DONE)
+	if (!cmd->option || ex != EX_DONE)
 		return ex;
 	interrupt_catch();
 	while (ex == EX_DONE && !interrupt_seen()) {

@@ -365,5 +365,5 @@ cmd_import(struct shell *sh, const struct command *cmd)
 		return shell_error(sh, EX_BAD_FILE, "E_FILE",
 		    "%s is neither a corosync.conf nor a cluster.conf: %s",
 		    cmd->arg, why);
-	return convert_tree(sh, cmd->arg, tree, xml, cmd->follow);
+	return convert_tree(sh, cmd->arg, tree, xml, cmd->option);
 }

@@ -39,36 +39,30 @@ generate(const char *text, int again)
 static char **
 complete(const char *text, int start, int end)
 {
-	const struct token *t = candidates_at(rl_line_buffer, (size_t)start);
+	struct choices next;
 
 	(void)end;
+	candidates_at(rl_line_buffer, (size_t)start, &next);
 	state.n = 0;
 	/* Else readline goes on with the names of files. */
 	rl_attempted_completion_over =
-	    !candidates_list(state.sh, t, text, keep, NULL);
+	    !candidates_list(state.sh, &next, text, keep, NULL);
 	return rl_completion_matches(text, generate);
 }
 
 static int
 explain(int count, int key)
 {
-	const struct token *t;
+	struct choices next;
 	int end = rl_point;
 
 	(void)count;
 	(void)key;
 	while (end > 0 && rl_line_buffer[end - 1] != ' ')
 		end--;
-	t = candidates_at(rl_line_buffer, (size_t)end);
+	candidates_at(rl_line_buffer, (size_t)end, &next);
 	putchar('\n');
-	for (; t != NULL && !grammar_last(t); t++) {
-		if (t->type == T_ALIAS)
-			continue;
-		if (t->type == T_END)
-			printf("  %-12s the command may end here\n", "<Enter>");
-		else
-			printf("  %-12s %s\n", t->word, t->help);
-	}
+	help_print_choices(stdout, &next);
 	rl_on_new_line();
 	return 0;
 }

@@ -1,99 +1,105 @@
 /* SPDX-License-Identifier: ISC */
 /* Copyright (c) 2026 The clusterd authors */
 
-/* `help` lists the commands of grammar.c, by task. */
+/* `help`, and `?` at the prompt, print the rows of commands.c. */
 
 #include "shell.h"
 
-/* Commands that are not named here appear under the last heading. */
-static const struct task {
-	const char *heading;
-	const char *words[32]; /* ends with NULL */
-} tasks[] = {
-	{ "Show the cluster's state",
-	    { "status", "health", "nodes", "links", "provider", "fs", "watch",
-		"@NODE" } },
-	{ "Find the cause of a fault",
-	    { "why", "top", "explain", "events", "log", "report" } },
-	{ "Maintain, stop and start",
-	    { "service", "node", "cluster", "mount", "umount", "wait" } },
-	{ "Change the configuration", { "reload", "config", "key" } },
-	{ "Recover from the loss of nodes", { "fence", "quorum" } },
-	{ "Inspect locks and the network",
-	    { "lockspaces", "locks", "plocks", "timers", "capture" } },
-	{ "Take and free locks", { "lock", "jobs", "purge" } },
-	{ "Inspect programs that use libclusterd",
-	    { "groups", "channels", "levels", "barriers", "kv", "ports" } },
-	{ "Use this shell", { NULL } },
-};
-
-static const struct token *
-find_command(const char *word)
-{
-	const struct token *t;
-
-	for (t = grammar_next(NULL, 0); !grammar_last(t); t++)
-		if (t->type != T_ALIAS && strcmp(t->word, word) == 0)
-			return t;
-	return NULL;
-}
+#define SYNTAX_COLUMNS 28
 
 static bool
-has_task(const char *word)
+has_topic(const struct form *f, const char *topic)
 {
-	const char *const *w;
-	unsigned i;
+	size_t len = strlen(topic);
 
-	for (i = 0; i < NITEMS(tasks); i++)
-		for (w = tasks[i].words; *w != NULL; w++)
-			if (strcmp(*w, word) == 0)
-				return true;
-	return false;
+	return f->syntax != NULL && (f->flags & HIDDEN) == 0 &&
+	    (len == 0 ||
+		(strcspn(f->syntax, " ") == len &&
+		    strncmp(f->syntax, topic, len) == 0));
 }
 
+/* A text that has no room beside its label gets the next line. */
 static void
-list_commands(FILE *out)
+print_pair(FILE *out, const char *label, int len, const char *text)
 {
-	const struct token *t;
-	const char *const *w;
-	unsigned i;
-
-	for (i = 0; i < NITEMS(tasks); i++) {
-		fprintf(out, "%s:\n", tasks[i].heading);
-		for (w = tasks[i].words; *w != NULL; w++)
-			if ((t = find_command(*w)) != NULL)
-				text_line(out, "  %-12s %s", t->word, t->help);
+	if (len > SYNTAX_COLUMNS) {
+		text_line(out, "  %.*s", len, label);
+		len = 0;
 	}
-	for (t = grammar_next(NULL, 0); !grammar_last(t); t++)
-		if (t->type != T_ALIAS && !has_task(t->word))
-			text_line(out, "  %-12s %s", t->word, t->help);
+	text_line(out, "  %-*.*s  %s", SYNTAX_COLUMNS, len, label, text);
 }
 
 static void
-list_forms(FILE *out, const struct token *t, const char *words)
+print_options(FILE *out, const char *options)
 {
-	const struct token *next;
-	char more[128];
+	char copy[1024], label[64], *rest = copy, *line, *text;
 
-	text_line(out, "  %-28s  %s", words, t->help);
-	for (next = t->next; next != NULL && !grammar_last(next); next++) {
-		if (next->type == T_END || next->type == T_ALIAS ||
-		    next->next == t->next)
+	(void)strlcpy(copy, options, sizeof(copy));
+	while ((line = strsep(&rest, "\n")) != NULL) {
+		text = strstr(line, "  ");
+		ASSERT(text != NULL);
+		*text = '\0';
+		(void)snprintf(label, sizeof(label), "    %.56s", line);
+		print_pair(out, label, (int)strlen(label), text + 2);
+	}
+}
+
+static void
+print_examples(FILE *out, const char *topic)
+{
+	bool any = false;
+
+	text_line(out, "Example:");
+	for (const struct form *f = forms; f < forms + nforms; f++)
+		if (has_topic(f, topic) && f->example != NULL) {
+			text_line(out, "  clustershell %s", f->example);
+			any = true;
+		}
+	if (!any)
+		text_line(out, "  clustershell %s", topic);
+}
+
+int
+cmd_help(struct shell *sh, const struct command *cmd)
+{
+	const char *topic = cmd->arg;
+	bool all = topic[0] == '\0', found = false;
+
+	for (const struct form *f = forms; f < forms + nforms; f++) {
+		if (f->syntax == NULL && all)
+			text_line(sh->out, "%s:", f->help);
+		if (!has_topic(f, topic))
 			continue;
-		snprintf(more, sizeof(more), "%s %s", words, next->word);
-		list_forms(out, next, more);
+		found = true;
+		print_pair(sh->out, f->syntax, (int)strlen(f->syntax), f->help);
+		if (!all && f->options != NULL)
+			print_options(sh->out, f->options);
+		if (!all && f->warning != NULL)
+			text_line(sh->out,
+			    "      Needs a confirmation, or --yes: %s",
+			    f->warning);
 	}
+	if (!found)
+		text_line(sh->out, "no command \"%s\"; try: help", topic);
+	else if (!all)
+		print_examples(sh->out, topic);
+	return EX_DONE;
 }
 
 void
-cmd_help(struct shell *sh, const char *topic)
+help_print_choices(FILE *out, const struct choices *c)
 {
-	const struct token *t = find_command(topic);
+	const struct form *last = NULL;
 
-	if (topic[0] == '\0')
-		list_commands(sh->out);
-	else if (t != NULL)
-		list_forms(sh->out, t, t->word);
-	else
-		text_line(sh->out, "no command \"%s\"; try: help", topic);
+	for (const struct token *t = c->t; t < c->t + c->n; t++) {
+		/* At the start of a line, one row stands for each word. */
+		if (t->form == last || (t->form->flags & HIDDEN) != 0 ||
+		    (c->is_start && !grammar_shows(c, t)))
+			continue;
+		last = t->form;
+		print_pair(out, last->syntax, (int)strlen(last->syntax),
+		    last->help);
+		if (!c->is_start && last->options != NULL)
+			print_options(out, last->options);
+	}
 }

@@ -32,6 +32,7 @@ struct shell {
 	bool		 yes;		/* dangerous commands need no typing */
 	bool		 keep_going;
 	bool		 interactive;
+	bool		 verbatim;	/* the command is in argv */
 	bool		 in_place;	/* errors are a part of the answer */
 	char		 at[64];	/* the node that is asked; "": this one */
 	bool		 quit;
@@ -60,13 +61,23 @@ int	 shell_unreachable(struct shell *);
 const char *shell_no_daemon(const struct shell *, int error);
 /* The same for an errno of libclusterd, with the daemon's sentence if any. */
 int	 shell_cl_error(struct shell *, int error, const char *text);
-/* One command, once. */
+
+/* run.c: one command, once. */
 int	 shell_do(struct shell *, const struct command *);
 /* Runs "a; b" or several lines; returns the first failure's exit code. */
 int	 shell_run(struct shell *, const char *line);
 
+/* Why the command cannot be watched or sent to another node, or NULL. */
+const char *shell_check(const struct command *);
+/* One command, as the arguments of the program; they end with NULL. */
+int	 shell_run_words(struct shell *, char *const *words, unsigned n);
+int	 cmd_version(struct shell *, const struct command *);
+int	 cmd_quit(struct shell *, const struct command *);
+
 /* help.c: all commands, or the forms of one. */
-void	 cmd_help(struct shell *, const char *topic);
+int	 cmd_help(struct shell *, const struct command *);
+struct choices;
+void	 help_print_choices(FILE *, const struct choices *);
 
 /* interact.c: asks for one command after the other; the last one's exit code. */
 int	 shell_interact(struct shell *);
@@ -77,59 +88,88 @@ bool	 interrupt_seen(void);
 /* What is typed at the terminal; false: ^C, or the end. */
 bool	 interrupt_or_line(char *line, size_t size);
 
-/* grammar.c: one table of words for parsing, help and completion. */
-enum verb {
-	V_NONE = 0, V_IMPORT, V_NEW, V_SHOW, V_STATUS, V_EVENTS, V_LOG, V_HELP, V_QUIT,
-	V_FENCE, V_CONFIRM, V_LEAVE, V_WAIT, V_VERSION,
-	V_STANDBY, V_STANDBY_FORCE, V_RESUME, V_STOP,
-	V_CREATE, V_ADD, V_CHECK_LINKS,
-	V_MOUNT, V_UMOUNT, V_UMOUNT_FORCE, V_GATEWAY, V_COROSYNC,
-	V_JOBS, V_JOBS_STOP, V_JOBS_START,
-	V_SERVICE_MOVE, V_SERVICE_STOP, V_SERVICE_START,
-	V_EXPECTED, V_VOTES, V_SET, V_RESET, V_UNBLOCK, V_OVERRIDE,
-	V_FENCES, V_FENCE_TEST, V_FENCE_PAST, V_FS, V_TOP,
-	V_HEALTH, V_EXPLAIN, V_WHY, V_WAITING, V_WATCH, V_CAPTURE, V_REPORT, V_LOCK, V_PURGE,
-	V_RELOAD, V_TRIAL, V_KEEP, V_CONFIG, V_ROLLBACK, V_KEY_ADD, V_KEY_USE, V_KEY_DROP, V_KEY_ABSENT, V_KEY_ABORT
+enum form_flag {
+	READ_ONLY	= 1 << 0,	/* `watch` and `@NODE` may run it */
+	LOCAL		= 1 << 1,	/* but not `@NODE`: it reads files */
+	LIVE		= 1 << 2,	/* a terminal watches it by default */
+	NO_DAEMON	= 1 << 3,	/* it connects by itself, if at all */
+	OWN_WORDS	= 1 << 4,	/* it checks the words behind its name */
+	ANY_LENGTH	= 1 << 5,	/* ... and gets them all, also --wide */
+	SHOWS_CHANGES	= 1 << 6,	/* the prompt shows them, and asks */
+	HIDDEN		= 1 << 7	/* no help, completion or prefix */
 };
 
+/* A row of commands.c.  A row with only a help text is a heading. */
+struct form {
+	const char	*syntax;	/* see grammar.c */
+	int		(*run)(struct shell *, const struct command *);
+	const char	*what;		/* the query or request for the daemon */
+	unsigned	 flags;
+	const char	*arg;		/* precedes the values in command.arg */
+	const char	*help;
+	const char	*options;	/* lines of an option, two spaces, a text */
+	const char	*warning;	/* for shell_confirm() */
+	const char	*example;	/* the arguments of clustershell */
+};
+
+extern const struct form forms[];
+extern const unsigned nforms;
+
+struct command {
+	const struct form *form;
+	const char	*what;		/* of the form */
+	char		 arg[512];	/* the values, with spaces between */
+	char		 node[64];	/* TARGET */
+	unsigned	 number;	/* COUNT, PID or SECONDS; 0: none */
+	bool		 force;		/* --force */
+	bool		 option;	/* any other optional flag */
+	char *const	*words;		/* for OWN_WORDS */
+	unsigned	 nwords;
+	unsigned	 every;		/* seconds: watched; 0: done once */
+	char		 at[64];	/* the node to be asked, "all", or "" */
+};
+
+static inline bool
+cmd_is(const struct command *cmd, const char *what)
+{
+	return strcmp(cmd->what, what) == 0;
+}
+
+/* grammar.c */
 enum token_type {
-	T_END = 0, T_WORD, T_NODE, T_NAME, T_NUMBER, T_VOTES, T_FLAG,
-	/* As T_WORD and T_NODE, and one after the other they are the argument. */
-	T_VALUE, T_NODES,
-	T_SECONDS,	/* a duration of whole seconds */
-	T_PID,		/* a process id */
+	T_END = 0,	/* the command may end here */
+	T_WORD,		/* a word or flag of the syntax */
+	T_VALUE,	/* one of several words */
+	T_NAME,		/* any name */
+	T_NODE,
+	T_TARGET,	/* a second node */
 	T_LOST,		/* a node that is not up */
+	T_AT,		/* @ and a node, or @all */
 	T_SPACE,	/* the name of a lockspace */
 	T_FS,		/* of a mounted volume */
 	T_SERVICE,	/* of a service */
 	T_FILE,		/* of a file or folder */
-	T_AT,		/* @ and a node, or @all */
 	T_CODE,		/* of a condition */
+	T_NUMBER,	/* goes into command.arg */
+	T_COUNT,	/* goes into command.number */
+	T_SECONDS,	/* a duration of whole seconds */
 	T_COMMAND,	/* any command follows, from its first word on */
-	T_ALIAS,	/* another word, which help does not show */
-	T_REST		/* any words, which a program checks itself */
+	T_REST		/* any words, which the command checks itself */
 };
 
 struct token {
 	enum token_type	 type;
-	const char	*word;	/* of words, flags, values: itself; else its name
-				   in help */
-	const char	*help;
-	const struct token *next;
-	enum verb	 verb;	/* T_END and flags keep the one before */
-	const char	*what;	/* V_SHOW: the question */
+	char		 word[24];	/* as in the syntax */
+	bool		 optional, repeats;
+	const struct form *form;
+	const char	*rest;		/* of its syntax */
 };
 
-struct command {
-	enum verb	 verb;
-	const char	*what;
-	char		 arg[512];	/* the node, name or values given */
-	char		 node[64];	/* the target of a move */
-	unsigned	 number;	/* 0: none */
-	bool		 force;		/* --force */
-	unsigned	 every;		/* seconds: watched; 0: done once */
-	char		 at[64];	/* the node to be asked, "all", or "" */
-	bool		 follow;
+/* The tokens that may come next, in all rows that match so far. */
+struct choices {
+	bool		 is_start;	/* of a command */
+	unsigned	 n;
+	struct token	 t[256];
 };
 
 /*
@@ -138,19 +178,19 @@ struct command {
  */
 bool	 grammar_parse(char *const *words, unsigned n, bool prefixes,
 	    struct command *, char *why, size_t whylen);
-/* The end of a table, as opposed to "the command may end here". */
-bool	 grammar_last(const struct token *);
-/* The tokens that may follow these words; NULL: the words are wrong. */
-const struct token *grammar_next(char *const *words, unsigned n);
+/* The tokens that may follow these words; none if the words are wrong. */
+void	 grammar_next(char *const *words, unsigned n, struct choices *);
+/* False for a hidden token, and for the repetition of a word in the list. */
+bool	 grammar_shows(const struct choices *, const struct token *);
 #define WORDS_MAX 16 /* of a command */
 /* Splits a line in place; returns the number of words, or max + 1: too many. */
 unsigned grammar_split(char *line, char **words, unsigned max);
 
-/* candidates.c: what may stand at that place of a line; NULL: nothing. */
-const struct token *candidates_at(const char *line, size_t end);
+/* candidates.c: what may stand at that place of a line. */
+void	 candidates_at(const char *line, size_t end, struct choices *);
 /* Calls fn for each word there that begins so; true: or the name of a file. */
-bool	 candidates_list(struct shell *, const struct token *, const char *begin,
-	    void (*fn)(void *, const char *), void *arg);
+bool	 candidates_list(struct shell *, const struct choices *,
+	    const char *begin, void (*fn)(void *, const char *), void *arg);
 /* For the end of a line of another shell; EX_NO_FILE: or the name of a file. */
 int	 candidates_print(struct shell *, const char *line);
 /* complete.c */
@@ -178,6 +218,8 @@ int	 cmd_show(struct shell *, const struct command *);
 int	 cmd_ask(struct shell *, const char *what, const char *arg,
 	    struct table **t);
 int	 cmd_fence(struct shell *, const struct command *);
+int	 cmd_fence_test(struct shell *, const struct command *);
+int	 cmd_fence_history(struct shell *, const struct command *);
 int	 cmd_fs(struct shell *, const struct command *);
 int	 cmd_top(struct shell *, const struct command *);
 struct file_users {
@@ -203,16 +245,19 @@ bool	 cmd_names_node(struct shell *, char *const *words, unsigned n,
 int	 cmd_status(struct shell *, const struct command *);
 int	 cmd_events(struct shell *, const struct command *);
 int	 cmd_act(struct shell *, const struct command *);
-/* Needs --yes, or the word typed again; EX_DONE, or it reports the refusal. */
-int	 shell_confirm(struct shell *, const char *warning, const char *word);
+/*
+ * A row with a warning needs --yes, or its value typed again.  Returns EX_DONE,
+ * or reports the refusal.
+ */
+int	 shell_confirm(struct shell *, const struct command *);
 int	 cmd_wait(struct shell *, const struct command *);
 /* Asks without reporting an error; NULL: there is no row. */
 struct table *cmd_ask_rows(struct shell *, const char *what);
-/* cmd_lock.c.  words: the shell's own arguments; NULL: a line was split. */
-int	 cmd_lock(struct shell *, char *const *words);
+/* cmd_lock.c */
+int	 cmd_lock(struct shell *, const struct command *);
 int	 cmd_purge(struct shell *, const struct command *);
 /* cmd_jobs.c */
-int	 cmd_jobs(struct shell *);
+int	 cmd_jobs(struct shell *, const struct command *);
 /* The jobs that run or wait on that node, with blanks between. */
 void	 jobs_list_names(struct shell *, const char *node, char *text, size_t);
 /* cmd_service.c */
@@ -232,7 +277,7 @@ void	 services_print_line(FILE *, const struct table *);
 void	 service_print_reasons(FILE *, const struct table *service,
 	    const struct table *nodes);
 /* cmd_gateway.c */
-int	 cmd_gateway_run(struct shell *);
+int	 cmd_gateway_run(struct shell *, const struct command *);
 void	 gateway_line(FILE *, const struct table *);
 bool	 gateway_listens(struct shell *, char *why, size_t);
 /* Fails if programs use the gateway of that node; "": of any node. */
@@ -243,8 +288,8 @@ int	 cmd_standby(struct shell *, const struct command *);
 bool	 node_has_users(struct shell *, const char *node, char *text, size_t);
 bool	 cluster_has_users(struct shell *, char *text, size_t size);
 /* cmd_health.c: neither needs a daemon, and health has exit codes of its own. */
-int	 cmd_health(struct shell *);
-int	 cmd_explain(struct shell *, const char *code);
+int	 cmd_health(struct shell *, const struct command *);
+int	 cmd_explain(struct shell *, const struct command *);
 int	 cmd_why(struct shell *, const struct command *);
 int	 cmd_waiting(struct shell *, const struct command *);
 /*
@@ -255,11 +300,11 @@ int	 cmd_waiting(struct shell *, const struct command *);
 int	 lock_waits(struct shell *, const char *only, struct table *waits,
 	    struct table *unknown);
 /* cmd_capture.c, cmd_report.c: with their own words. */
-int	 cmd_report(struct shell *, char *const *words, unsigned n);
-int	 cmd_capture(struct shell *, char *const *words, unsigned n);
-/* cmd_setup.c: with the words after the first two. */
-int	 cmd_setup(struct shell *, enum verb, char *const *words, unsigned n);
-int	 cmd_check_links(struct shell *, char *const *words, unsigned n);
+int	 cmd_report(struct shell *, const struct command *);
+int	 cmd_capture(struct shell *, const struct command *);
+/* cmd_setup.c */
+int	 cmd_setup(struct shell *, const struct command *);
+int	 cmd_check_links(struct shell *, const struct command *);
 
 /* out_text.c, out_json.c: an answer as a table, or as one JSON line. */
 struct table *table_new(void);

@@ -84,7 +84,7 @@ completion_body() {
 	enter dance
 	see unknown word "dance"; see: help
 	enter lo
-	see ambiguous word "lo"; expected lockspaces, locks, lock, log
+	see ambiguous word "lo"; expected log, lockspaces, locks, lock
 	enter quit
 	EOF
 	# `status' shows what is blocked, and why.

@@ -320,14 +320,6 @@ kept_all() {
 	[ ! -s gone ] || atf_fail "$1 that have gone: $(cat gone)"
 }
 
-# commands VERSION: prints the syntax of every command in its help.
-commands() {
-	cs=$(of $1)/bin/clustershell
-	for c in $($cs -c help | awk '{ print $1 }'); do
-		$cs -c "help $c" | sed -n 's/^  \([^ ]\( \?[^ ]\)*\)  .*/\1/p'
-	done
-}
-
 # targets SOURCES: prints the make targets that are not files.
 targets() {
 	env -u MAKEFLAGS make -C $1 -pq help 2>/dev/null |
@@ -385,9 +377,6 @@ names() {
 	third) cmd=libgfs/cmd kdlm=main.c shared= ;;
 	*) cmd=libgfs/cmd kdlm=main.c shared=clusterd/process/proc.c ;;
 	esac
-	commands $1 >was
-	commands new >is
-	kept_all commands
 	$OLD/bin/clustershell -c explain | grep -oE '^[A-Z_]+ \([a-z]+\)' >was
 	$CS -c explain | grep -oE '^[A-Z_]+ \([a-z]+\)' >is
 	kept_all "codes of health"
@@ -427,6 +416,18 @@ names() {
 	mv programs.old was
 	mv programs.new is
 	kept_all "programs and subcommands"
+}
+
+atf_test_case forms
+forms_head() { needs 900 cc python3; }
+forms_body() {
+	for release in $(releases); do
+		old $release
+		atf_check cc -shared -o $release.so $(find $OLD -name grammar.o \
+		    -o -name near.o -o -name spelling.o -o -name duration.o) -lbsd
+		atf_check python3 $SRC/regress/rig/net/old_forms.py ./$release.so \
+		    $O/regress/rig/net/parse_command
+	done
 }
 
 atf_test_case names
@@ -518,6 +519,7 @@ atf_init_test_cases() {
 			atf_add_test_case ${name}_$release
 		done
 	done
+	atf_add_test_case forms
 	atf_add_test_case names
 	atf_add_test_case names_third
 	atf_add_test_case names_fourth

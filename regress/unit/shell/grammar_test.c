@@ -26,103 +26,104 @@ parse(const char *line, bool prefixes, struct command *cmd, char *why)
 /* What each line is. */
 static const struct {
 	const char *line;
-	enum verb verb;
+	int (*run)(struct shell *, const struct command *);
 	const char *what, *arg;
 	unsigned number;
-	bool follow;
-} forms[] = {
-	{ "status", V_STATUS, "status", "", 0, false },
-	{ "nodes", V_SHOW, "nodes", "", 0, false },
-	{ "node alpha", V_SHOW, "nodes", "alpha", 0, false },
-	{ "node alpha leave", V_LEAVE, NULL, "alpha", 0, false },
-	{ "health", V_HEALTH, "health", "", 0, false },
-	{ "explain", V_EXPLAIN, NULL, "", 0, false },
-	{ "locks --waiting", V_WAITING, NULL, "", 0, true },
-	{ "locks --waiting db", V_WAITING, NULL, "db", 0, true },
-	{ "why fs", V_WHY, "fs", "", 0, false },
-	{ "top", V_TOP, NULL, "", 0, false },
-	{ "top data", V_TOP, NULL, "data", 0, false },
-	{ "why config", V_WHY, "config", "", 0, false },
-	{ "watch nodes", V_SHOW, "nodes", "", 0, false },
-	{ "@beta nodes", V_SHOW, "nodes", "", 0, false },
-	{ "watch 9 @all status", V_STATUS, "status", "", 0, false },
-	{ "watch 9s status", V_STATUS, "status", "", 0, false },
-	{ "wait fs data 2m", V_WAIT, NULL, "data", 120, false },
-	{ "fs data", V_FS, "fs", "data", 0, false },
-	{ "watch 5 log 3", V_LOG, "events", "", 3, false },
-	{ "why node beta", V_WHY, "node", "beta", 0, false },
-	{ "explain NODE_LOST", V_EXPLAIN, NULL, "NODE_LOST", 0, false },
-	{ "links", V_SHOW, "links", "", 0, false },
-	{ "timers", V_SHOW, "timers", "", 0, false },
-	{ "quorum", V_SHOW, "quorum", "", 0, false },
-	{ "quorum expected 3", V_EXPECTED, NULL, "", 3, false },
-	{ "quorum votes beta 0", V_VOTES, NULL, "beta", 0, false },
-	{ "quorum votes beta 255", V_VOTES, NULL, "beta", 255, false },
-	{ "quorum options", V_SHOW, "quorum-options", "", 0, false },
-	{ "quorum set last_man_standing true", V_SET, NULL,
+	bool option;
+} lines[] = {
+	{ "status", cmd_status, "status", "", 0, false },
+	{ "nodes", cmd_show, "nodes", "", 0, false },
+	{ "node alpha", cmd_show, "nodes", "alpha", 0, false },
+	{ "node alpha leave", cmd_act, "node-leave", "alpha", 0, false },
+	{ "health", cmd_health, "health", "", 0, false },
+	{ "explain", cmd_explain, NULL, "", 0, false },
+	{ "locks --waiting", cmd_waiting, NULL, "", 0, false },
+	{ "locks --waiting db", cmd_waiting, NULL, "db", 0, false },
+	{ "why fs", cmd_why, "fs", "", 0, false },
+	{ "top", cmd_top, NULL, "", 0, false },
+	{ "top data", cmd_top, NULL, "data", 0, false },
+	{ "why config", cmd_why, "config", "", 0, false },
+	{ "watch nodes", cmd_show, "nodes", "", 0, false },
+	{ "@beta nodes", cmd_show, "nodes", "", 0, false },
+	{ "watch 9 @all status", cmd_status, "status", "", 0, false },
+	{ "watch 9s status", cmd_status, "status", "", 0, false },
+	{ "wait fs data 2m", cmd_wait, NULL, "data", 120, false },
+	{ "fs data", cmd_fs, "fs", "data", 0, false },
+	{ "watch 5 log 3", cmd_events, "log", "", 3, false },
+	{ "why node beta", cmd_why, "node", "beta", 0, false },
+	{ "explain NODE_LOST", cmd_explain, NULL, "NODE_LOST", 0, false },
+	{ "links", cmd_show, "links", "", 0, false },
+	{ "timers", cmd_show, "timers", "", 0, false },
+	{ "quorum", cmd_show, "quorum", "", 0, false },
+	{ "quorum expected 3", cmd_act, "quorum-expected", "3", 0, false },
+	{ "quorum votes beta 0", cmd_act, "quorum-votes", "beta 0", 0, false },
+	{ "quorum votes beta 255", cmd_act, "quorum-votes", "beta 255", 0,
+	    false },
+	{ "quorum options", cmd_show, "quorum-options", "", 0, false },
+	{ "quorum set last_man_standing true", cmd_act, "quorum-set",
 	    "last_man_standing true", 0, false },
-	{ "quorum set tie_breaker lowest", V_SET, NULL, "tie_breaker lowest", 0,
-	    false },
-	{ "quorum set tie_breaker beta gamma alpha", V_SET, NULL,
+	{ "quorum set tie_breaker lowest", cmd_act, "quorum-set",
+	    "tie_breaker lowest", 0, false },
+	{ "quorum set tie_breaker beta gamma alpha", cmd_act, "quorum-set",
 	    "tie_breaker beta gamma alpha", 0, false },
-	{ "quorum set device_votes 0", V_SET, NULL, "device_votes 0", 0,
+	{ "quorum set device_votes 0", cmd_act, "quorum-set", "device_votes 0",
+	    0, false },
+	{ "quorum reset", cmd_act, "quorum-reset", "", 0, false },
+	{ "reload", cmd_act, "reload", "", 0, false },
+	{ "config history", cmd_config, "config-history", "", 0, false },
+	{ "config diff", cmd_config, "config-diff", "", 0, false },
+	{ "config diff 3 5", cmd_config, "config-diff", "3 5", 0, false },
+	{ "config rollback 3", cmd_act, "config-rollback", "3", 0, false },
+	{ "reload --check", cmd_config, "config-check", "", 0, false },
+	{ "quorum unblock", cmd_act, "quorum-unblock", "", 0, false },
+	{ "quorum override", cmd_act, "quorum-override", "", 0, false },
+	{ "lockspaces", cmd_show, "lockspaces", "", 0, false },
+	{ "locks", cmd_show, "locks", "", 0, false },
+	{ "locks data", cmd_show, "locks", "data", 0, false },
+	{ "plocks data", cmd_show, "plocks", "data", 0, false },
+	{ "fence", cmd_fence, "fence", "", 0, false },
+	{ "fence test", cmd_fence_test, "fence-tests", "", 0, false },
+	{ "fence test ipmi-beta", cmd_fence_test, "fence-tests", "ipmi-beta", 0,
 	    false },
-	{ "quorum reset", V_RESET, NULL, "", 0, false },
-	{ "reload", V_RELOAD, NULL, "", 0, false },
-	{ "config history", V_CONFIG, "config-history", "", 0, false },
-	{ "config diff", V_CONFIG, "config-diff", "", 0, false },
-	{ "config diff 3 5", V_CONFIG, "config-diff", "3 5", 0, false },
-	{ "config rollback 3", V_ROLLBACK, NULL, "3", 0, false },
-	{ "reload --check", V_CONFIG, "config-check", "", 0, true },
-	{ "quorum unblock", V_UNBLOCK, NULL, "", 0, false },
-	{ "quorum override", V_OVERRIDE, NULL, "", 0, false },
-	{ "lockspaces", V_SHOW, "lockspaces", "", 0, false },
-	{ "locks", V_SHOW, "locks", "", 0, false },
-	{ "locks data", V_SHOW, "locks", "data", 0, false },
-	{ "plocks data", V_SHOW, "plocks", "data", 0, false },
-	{ "fence", V_FENCES, "fence", "", 0, false },
-	{ "fence test", V_FENCE_TEST, "fence-tests", "", 0, false },
-	{ "fence test ipmi-beta", V_FENCE_TEST, "fence-tests", "ipmi-beta", 0,
-	    false },
-	{ "fence plan beta", V_SHOW, "fence-plan", "beta", 0, false },
-	{ "fence history", V_FENCE_PAST, "fence-history", "", 0, false },
-	{ "fence history 5", V_FENCE_PAST, "fence-history", "", 5, false },
-	{ "fence beta", V_FENCE, NULL, "beta", 0, false },
-	{ "fence confirm beta", V_CONFIRM, NULL, "beta", 0, false },
-	{ "fs", V_FS, "fs", "", 0, false },
-	{ "events", V_EVENTS, "events", "", 0, false },
-	{ "events 20", V_EVENTS, "events", "", 20, false },
-	{ "events 20 --follow", V_EVENTS, "events", "", 20, true },
-	{ "log --follow", V_LOG, "events", "", 0, true },
-	{ "groups", V_SHOW, "groups", "", 0, false },
-	{ "channels", V_SHOW, "channels", "", 0, false },
-	{ "levels", V_SHOW, "levels", "", 0, false },
-	{ "barriers", V_SHOW, "barriers", "", 0, false },
-	{ "kv", V_SHOW, "kv", "", 0, false },
-	{ "ports", V_SHOW, "ports", "", 0, false },
-	{ "key", V_SHOW, "key", "", 0, false },
-	{ "key status", V_SHOW, "key", "", 0, false },
-	{ "key add", V_KEY_ADD, NULL, "", 0, false },
-	{ "key use", V_KEY_USE, NULL, "", 0, false },
-	{ "key drop", V_KEY_DROP, NULL, "", 0, false },
-	{ "key drop absent", V_KEY_ABSENT, NULL, "", 0, false },
-	{ "key abort", V_KEY_ABORT, NULL, "", 0, false },
-	{ "kv app.", V_SHOW, "kv", "app.", 0, false },
-	{ "wait quorum", V_WAIT, NULL, "", 0, false },
-	{ "wait quorum 30", V_WAIT, NULL, "", 30, false },
-	{ "wait service db 5m", V_WAIT, "service", "db", 300, false },
-	{ "service", V_SHOW, "services", "", 0, false },
-	{ "watch services db", V_SHOW, "services", "db", 0, false },
-	{ "service stop", V_SHOW, "services", "stop", 0, false },
-	{ "service db move beta", V_SERVICE_MOVE, NULL, "db", 0, false },
-	{ "service db stop", V_SERVICE_STOP, NULL, "db", 0, false },
-	{ "service db start", V_SERVICE_START, NULL, "db", 0, false },
-	{ "why service db", V_WHY, "service", "db", 0, false },
-	{ "help", V_HELP, NULL, "", 0, false },
-	{ "help fence", V_HELP, NULL, "fence", 0, false },
-	{ "quit", V_QUIT, NULL, "", 0, false },
-	{ "exit", V_QUIT, NULL, "", 0, false },
-	{ "version", V_VERSION, NULL, "", 0, false },
+	{ "fence plan beta", cmd_show, "fence-plan", "beta", 0, false },
+	{ "fence history", cmd_fence_history, "fence-history", "", 0, false },
+	{ "fence history 5", cmd_fence_history, "fence-history", "", 5, false },
+	{ "fence beta", cmd_act, "fence", "beta", 0, false },
+	{ "fence confirm beta", cmd_act, "fence-confirm", "beta", 0, false },
+	{ "fs", cmd_fs, "fs", "", 0, false },
+	{ "events", cmd_events, "events", "", 0, false },
+	{ "events 20", cmd_events, "events", "", 20, false },
+	{ "events 20 --follow", cmd_events, "events", "", 20, true },
+	{ "log --follow", cmd_events, "log", "", 0, true },
+	{ "groups", cmd_show, "groups", "", 0, false },
+	{ "channels", cmd_show, "channels", "", 0, false },
+	{ "levels", cmd_show, "levels", "", 0, false },
+	{ "barriers", cmd_show, "barriers", "", 0, false },
+	{ "kv", cmd_show, "kv", "", 0, false },
+	{ "ports", cmd_show, "ports", "", 0, false },
+	{ "key", cmd_show, "key", "", 0, false },
+	{ "key status", cmd_show, "key", "", 0, false },
+	{ "key add", cmd_act, "key-add", "", 0, false },
+	{ "key use", cmd_act, "key-use", "", 0, false },
+	{ "key drop", cmd_act, "key-drop", "", 0, false },
+	{ "key drop absent", cmd_act, "key-drop", "absent", 0, false },
+	{ "key abort", cmd_act, "key-abort", "", 0, false },
+	{ "kv app.", cmd_show, "kv", "app.", 0, false },
+	{ "wait quorum", cmd_wait, NULL, "", 0, false },
+	{ "wait quorum 30", cmd_wait, NULL, "", 30, false },
+	{ "wait service db 5m", cmd_wait, "service", "db", 300, false },
+	{ "service", cmd_show, "services", "", 0, false },
+	{ "watch services db", cmd_show, "services", "db", 0, false },
+	{ "service stop", cmd_show, "services", "stop", 0, false },
+	{ "service db move beta", cmd_service, "service-move", "db", 0, false },
+	{ "service db stop", cmd_service, "service-stop", "db", 0, false },
+	{ "service db start", cmd_service, "service-start", "db", 0, false },
+	{ "why service db", cmd_why, "service", "db", 0, false },
+	{ "help", cmd_help, NULL, "", 0, false },
+	{ "help fence", cmd_help, NULL, "fence", 0, false },
+	{ "quit", cmd_quit, NULL, "", 0, false },
+	{ "exit", cmd_quit, NULL, "", 0, false },
+	{ "version", cmd_version, NULL, "", 0, false },
 };
 
 ATF_TC_WITHOUT_HEAD(commands);
@@ -132,15 +133,16 @@ ATF_TC_BODY(commands, tc)
 	char why[512];
 	unsigned i;
 
-	for (i = 0; i < NITEMS(forms); i++) {
-		ATF_REQUIRE_MSG(parse(forms[i].line, false, &cmd, why),
-		    "%s: %s", forms[i].line, why);
-		ATF_CHECK_EQ_MSG(forms[i].verb, cmd.verb, "%s", forms[i].line);
-		ATF_CHECK_STREQ(forms[i].arg, cmd.arg);
-		ATF_CHECK_EQ(forms[i].number, cmd.number);
-		ATF_CHECK_EQ(forms[i].follow, cmd.follow);
-		if (forms[i].what != NULL)
-			ATF_CHECK_STREQ(forms[i].what, cmd.what);
+	for (i = 0; i < NITEMS(lines); i++) {
+		ATF_REQUIRE_MSG(parse(lines[i].line, false, &cmd, why),
+		    "%s: %s", lines[i].line, why);
+		ATF_CHECK_EQ_MSG(lines[i].run, cmd.form->run, "%s",
+		    lines[i].line);
+		ATF_CHECK_STREQ(lines[i].arg, cmd.arg);
+		ATF_CHECK_EQ(lines[i].number, cmd.number);
+		ATF_CHECK_EQ(lines[i].option, cmd.option);
+		if (lines[i].what != NULL)
+			ATF_CHECK_STREQ(lines[i].what, cmd.what);
 	}
 }
 
@@ -160,7 +162,7 @@ ATF_TC_BODY(refused, tc)
 		{ "node alpha go", "expected the end, standby, resume, leave" },
 		{ "fence confirm", "not complete" },
 		{ "fence confirm beta now", "unknown word \"now\"" },
-		{ "quorum expected", "not complete; expected VOTES" },
+		{ "quorum expected", "not complete; expected TOTAL" },
 		{ "quorum expected 0", "unknown word \"0\"" },
 		{ "quorum votes beta 256", "unknown word \"256\"" },
 		{ "quorum override now", "unknown word \"now\"" },
@@ -199,11 +201,11 @@ ATF_TC_BODY(prefixes, tc)
 	char why[512];
 
 	ATF_CHECK(parse("st", true, &cmd, why));
-	ATF_CHECK_EQ(V_STATUS, cmd.verb);
+	ATF_CHECK_STREQ("status", cmd.what);
 	ATF_CHECK(parse("watch s", true, &cmd, why));
-	ATF_CHECK_EQ(V_STATUS, cmd.verb);
+	ATF_CHECK_STREQ("status", cmd.what);
 	ATF_CHECK(parse("se s m s", true, &cmd, why));
-	ATF_CHECK_EQ(V_SERVICE_MOVE, cmd.verb);
+	ATF_CHECK_STREQ("service-move", cmd.what);
 	ATF_CHECK_STREQ("s", cmd.arg);
 	ATF_CHECK_STREQ("s", cmd.node);
 	ATF_CHECK(!parse("st", false, &cmd, why));
@@ -218,16 +220,81 @@ ATF_TC_WITHOUT_HEAD(completion);
 ATF_TC_BODY(completion, tc)
 {
 	char *words[] = { (char[]){ "fence" }, (char[]){ "confirm" } };
-	const struct token *t;
+	struct choices c;
 
-	t = grammar_next(words, 0);
-	ATF_REQUIRE(t != NULL);
-	ATF_CHECK_STREQ("status", t->word);
-	t = grammar_next(words, 2);
-	ATF_REQUIRE(t != NULL);
-	ATF_CHECK_EQ(T_LOST, t->type);
+	grammar_next(words, 0, &c);
+	ATF_CHECK_STREQ("status", c.t[0].word);
+	grammar_next(words, 2, &c);
+	ATF_REQUIRE_EQ(1, c.n);
+	ATF_CHECK_EQ(T_LOST, c.t[0].type);
 	words[1] = (char[]){ "--bogus" };
-	ATF_CHECK(grammar_next(words, 2) == NULL);
+	grammar_next(words, 2, &c);
+	ATF_CHECK_EQ(0, c.n);
+}
+
+/* Writes a command for the syntax, with or without its optional words. */
+static void
+fill_syntax(const char *syntax, bool optional, char *line, size_t size)
+{
+	char copy[128], *words[WORDS_MAX], *w;
+	unsigned n;
+
+	strlcpy(copy, syntax, sizeof(copy));
+	n = grammar_split(copy, words, WORDS_MAX);
+	line[0] = '\0';
+	for (unsigned i = 0; i < n; i++) {
+		if (*words[i] == '[' && !optional)
+			continue;
+		w = words[i] + (*words[i] == '[');
+		w[strcspn(w, "|].")] = '\0';
+		strlcat(line,
+		    strcmp(w, "COMMAND") == 0  ? "status" :
+			*w >= 'A' && *w <= 'Z' ? "5" :
+						 w,
+		    size);
+		strlcat(line, " ", size);
+	}
+}
+
+/* No row hides another, and the help of each word has a valid example. */
+ATF_TC_WITHOUT_HEAD(rows);
+ATF_TC_BODY(rows, tc)
+{
+	char line[256], why[512], *text, *example;
+	struct shell sh = { .out = NULL };
+	struct command cmd;
+	size_t len;
+	bool yes;
+
+	for (const struct form *f = forms; f < forms + nforms; f++) {
+		ATF_REQUIRE(f->help != NULL);
+		if (f->syntax == NULL || (f->flags & HIDDEN) != 0)
+			continue;
+		for (int optional = 0; optional < 2; optional++) {
+			fill_syntax(f->syntax, optional, line, sizeof(line));
+			ATF_REQUIRE_MSG(parse(line, false, &cmd, why), "%s: %s",
+			    line, why);
+			ATF_CHECK_MSG(cmd.form == f || f->run == NULL, "%s",
+			    line);
+		}
+		strlcpy(cmd.arg, f->syntax, strcspn(f->syntax, " ") + 1);
+		ATF_REQUIRE((sh.out = open_memstream(&text, &len)) != NULL);
+		(void)cmd_help(&sh, &cmd);
+		ATF_REQUIRE_EQ(0, fclose(sh.out));
+		ATF_REQUIRE(strstr(text, "Example:\n  clustershell ") != NULL);
+		for (char *rest = text;
+		     (example = strsep(&rest, "\n")) != NULL;) {
+			if (strncmp(example, "  clustershell ", 15) != 0)
+				continue;
+			yes = strncmp(example + 15, "--yes ", 6) == 0;
+			ATF_REQUIRE_MSG(parse(example + (yes ? 21 : 15), false,
+					    &cmd, why),
+			    "%s: %s", example, why);
+			ATF_CHECK_EQ_MSG(yes, cmd.form->warning != NULL, "%s",
+			    example);
+		}
+		free(text);
+	}
 }
 
 ATF_TP_ADD_TCS(tp)
@@ -236,5 +303,6 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, refused);
 	ATF_TP_ADD_TC(tp, prefixes);
 	ATF_TP_ADD_TC(tp, completion);
+	ATF_TP_ADD_TC(tp, rows);
 	return atf_no_error();
 }

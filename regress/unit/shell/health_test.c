@@ -13,13 +13,6 @@
 
 #include "shell/health/health.h"
 
-/* A stub for out_json.c, which is linked but not used. */
-const char *
-cl_cluster(const struct cl *cl)
-{
-	return "demo";
-}
-
 /* Adds a row such as "node=beta|self=0"; values of digits become numbers. */
 static void
 add_row(struct table **t, const char *text)
@@ -431,6 +424,32 @@ ATF_TC_BODY(healthy, tc)
 	reset(&h);
 }
 
+/* Advice that begins like a command of the shell must be one. */
+static void
+check_next(const char *next)
+{
+	const char *typed = strstr(next, "type: ");
+	char copy[256], why[512], *rest = copy, *clause, *words[WORDS_MAX];
+	struct command cmd;
+	struct choices first;
+	unsigned n;
+
+	(void)strlcpy(copy, typed != NULL ? typed + 6 : next, sizeof(copy));
+	while ((clause = strsep(&rest, ";")) != NULL) {
+		/* These are a sentence, and mount(8). */
+		if (strchr(clause, ',') != NULL ||
+		    strstr(clause, "mount -") != NULL)
+			continue;
+		n = grammar_split(clause, words, WORDS_MAX);
+		grammar_next(words, 1, &first);
+		if (first.n > 0 || typed != NULL)
+			ATF_CHECK_MSG(grammar_parse(words, n, false, &cmd, why,
+					  sizeof(why)) &&
+				shell_check(&cmd) == NULL,
+			    "%s", next);
+	}
+}
+
 ATF_TC_WITHOUT_HEAD(each);
 ATF_TC_BODY(each, tc)
 {
@@ -449,6 +468,7 @@ ATF_TC_BODY(each, tc)
 		ATF_CHECK_MSG(strstr(field_str(f, n, "next"), cases[i].next) !=
 			NULL,
 		    "%s: %s", cases[i].code, field_str(f, n, "next"));
+		check_next(field_str(f, n, "next"));
 		ATF_CHECK_EQ_MSG(cases[i].since, field_num(f, n, "since_us"),
 		    "%s", cases[i].code);
 		ATF_CHECK(worst >=

@@ -51,7 +51,7 @@ nanosleep(const struct timespec *pause, struct timespec *left)
 	return 0;
 }
 
-/* These six replace the interactive shell, and its main program. */
+/* These replace the interactive shell. */
 bool
 interrupt_seen(void)
 {
@@ -72,32 +72,6 @@ interrupt_catch(void)
 void
 interrupt_leave(void)
 {
-}
-
-int
-shell_run(struct shell *s, const char *line)
-{
-	return EX_FAILED;
-}
-
-int
-shell_do(struct shell *s, const struct command *cmd)
-{
-	switch (cmd->verb) {
-	case V_SHOW:
-		return cmd_show(s, cmd);
-	case V_STATUS:
-		return cmd_status(s, cmd);
-	case V_HEALTH:
-		return cmd_health(s);
-	case V_WHY:
-		return cmd_why(s, cmd);
-	case V_STANDBY:
-	case V_STANDBY_FORCE:
-		return cmd_standby(s, cmd);
-	default:
-		return cmd_service(s, cmd);
-	}
 }
 
 static void
@@ -314,7 +288,7 @@ run(const char *text)
 	ATF_REQUIRE((sh.out = open_memstream(&output, &len)) != NULL);
 	sh.cl = fake_connect(&chan);
 	part = fake_run(&chan, serve_shell, NULL);
-	ex = shell_do(&sh, &cmd);
+	ex = cmd.form->run(&sh, &cmd);
 	shell_disconnect(&sh);
 	fake_join(part);
 	fake_close(NULL, &chan);
