@@ -81,6 +81,7 @@
 #   make bench-fs        compare with other file systems and the raw device
 #   make bench-vm        direct I/O, qcow2 and pgbench beside ext4, on a real disk
 #   make bench-san       round trips on a slow array of up to 50 TB, beside ext4 and XFS
+#   make bench-two       round trips of two active nodes, beside the kernel's gfs2 and ocfs2
 #   make bench-volume    mkfs.gfs, fsck.gfs and gfs scrub, compared with gfs2-utils
 #   make bench-locks     fcntl(2) locks on a volume that two nodes use
 #   make bench-dlm       the lock manager, compared with a release and the kernel's dlm
@@ -118,10 +119,11 @@ NEEDS	:= $(call wants,run,deps check-recipes) \
 	   $(call wants,test,check-fast mutants-mounted gfs-soak) \
 	   $(call wants,check,check) \
 	   $(call wants,rest,%-pacemaker check-full check-rest check-san check-repeat check-kernel soak% transcript-lvm bench-fence bench-kernel) \
-	   $(call wants,bench,$(filter-out bench-vm bench-san,$(filter bench-%,$(MAKECMDGOALS)))) \
+	   $(call wants,bench,$(filter-out bench-vm bench-san bench-two,$(filter bench-%,$(MAKECMDGOALS)))) \
 	   $(call wants,providers,check-providers) \
 	   $(call wants,vm,bench-vm) \
 	   $(call wants,array,bench-san) \
+	   $(call wants,two,bench-two) \
 	   $(call wants,qemu,transcript-vm) \
 	   $(call wants,scsi,deps-scsi check-scsi) \
 	   $(call wants,kernels,check-kernels) \

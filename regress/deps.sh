@@ -12,7 +12,7 @@
 #   check    test, and mandoc
 #   rest     check, lint, and the other cluster stacks and servers that tests run
 #   providers, scsi, kernels, bench, fuzz, model, format, deb, rpm, systems, recipes,
-#   vm, qemu, array, html
+#   vm, qemu, array, two, html
 #            the tools of one make target each
 #
 # deps.sh -l: prints the linker flag of each missing library.
@@ -59,6 +59,7 @@ qemu qemu-system-x86_64 - qemu-system-x86 qemu-system-x86 qemu-x86
 array mkfs.ext4 - e2fsprogs e2fsprogs e2fsprogs
 array mkfs.xfs - xfsprogs xfsprogs xfsprogs
 array rsync - rsync rsync rsync
+two python3 - python3 python3 python3
 html mandoc - mandoc mandoc mandoc
 vm fio - fio fio fio
 vm liburing.h uring liburing-dev liburing-devel liburing-devel
@@ -111,8 +112,8 @@ optional() {
 	scsi:apt-get)
 		echo dmsetup fence-agents multipath-tools open-iscsi \
 		    sg3-utils ;;
-	kernels:apt-get)
-		echo xz-utils
+	kernels:apt-get | two:apt-get)
+		echo kmod xz-utils
 		[ "$(uname -m)" != x86_64 ] || echo qemu-system-x86 ;;
 	fuzz:apt-get) echo clang libclang-rt-dev ;;
 	fuzz:dnf) echo clang compiler-rt ;;
@@ -140,7 +141,7 @@ expand() {
 	build | clients | format | gateway | guest | html | lab) set -- ;;
 	fuzz | model) set -- build ;;
 	run | deb | kyua | rpm) set -- build gateway ;;
-	array | demo | qemu | vm) set -- run lab ;;
+	array | demo | qemu | two | vm) set -- run lab ;;
 	test) set -- run lab kyua ;;
 	lint) set -- kyua format deb ;;
 	check) set -- test ;;

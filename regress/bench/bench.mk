@@ -30,6 +30,10 @@ bench-vm: product $(O)/regress/bench/thinfuse
 .PHONY: bench-san
 bench-san: product $(O)/regress/bench/sanload $(O)/regress/rig/net/array
 	@sh regress/bench/bench-san.sh $(O)
+# ROWS="disk_tail net", SYSTEMS="ours gfs2", PROGRAMS=DIRECTORY, REPS=3.
+.PHONY: bench-two
+bench-two: product $(O)/regress/rig/net/array
+	@sh regress/bench/bench-two.sh $(O)
 # FILES=10000, REPS=1, MEMFS=PROGRAM.
 bench-fs: all
 	@sh regress/bench/bench-fs.sh $(O)
