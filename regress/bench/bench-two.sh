@@ -13,7 +13,7 @@
 #   PROGRAMS  the build directory of the programs to measure (BUILD)
 #   OPTS      options for mount.gfs
 #   REPS      runs of each row, of which the table has the median (1)
-#   DELAY     microseconds for each request to the array (2000)
+#   DELAY     microseconds for each request to the array (5000)
 #   RTT       microseconds for a round trip of the network (100000)
 #   SLOWER    multiplies both for the guests, whose processors are slow (3)
 # A busy machine disturbs the figures less if DELAY and RTT are raised.
@@ -23,7 +23,7 @@ set -u
 O=$(cd "$1" && pwd) && PROGRAMS=$(cd "${PROGRAMS:-$O}" && pwd) || exit 2
 top=$(cd "$(dirname "$0")/../.." && pwd)
 bench=$top/regress/bench tools=$O/bench/ocfs2-tools
-: "${SYSTEMS:=ours gfs2 nocache ocfs2}" "${DELAY:=2000}" "${RTT:=100000}" "${SLOWER:=3}"
+: "${SYSTEMS:=ours gfs2 nocache ocfs2}" "${DELAY:=5000}" "${RTT:=100000}" "${SLOWER:=3}"
 export O PROGRAMS LAB="${LAB:-two$$}" REPS="${REPS:-1}" PYTHONDONTWRITEBYTECODE=1
 export PATH="$PATH:/usr/sbin:/sbin" ARRAY SYSTEM dev
 switch=cl-$LAB-switch guests='' status=0
@@ -88,13 +88,12 @@ boot_guest() {
 	ip -n "$switch" tuntap add "tap$1" mode tap && ip -n "$switch" link set "tap$1" up ||
 	    fail "cannot create a tap device"
 	disk=file=$(readlink "$ARRAY/$1"),format=raw,if=virtio,cache=none,aio=native
-	# The shell holds the pipe open, so that the guest's end closes it.
 	GUEST_SECONDS=7200 QEMU_OPTIONS="-serial pipe:$W/$1 -drive $disk,file.locking=off
 	    -netdev tap,id=net,ifname=tap$1,script=no,downscript=no
 	    -device virtio-net-pci,netdev=net,romfile=,mac=02:00:00:00:00:0$1" \
 	    setsid ip netns exec "$switch" "$top/regress/interop/on-kernel" 6.12 \
 	    "exec </dev/ttyS1 >/dev/ttyS1; stty raw -echo; ${2:-} $(agent_line "$1")" \
-	    >&2 9<>"$W/$1.out" &
+	    >"$W/console$1" 2>&1 &
 	guests="$guests $!"
 }
 
@@ -111,7 +110,7 @@ measure_rival() {
 	ip netns add "$switch" || fail "cannot create a network namespace"
 	boot_guest 1 "$wrapper"
 	boot_guest 2 "$wrapper"
-	run_rows "$SLOWER" tap1 tap2
+	run_rows "$SLOWER" tap1 tap2 || { tail "$W"/console? >&2; return 1; }
 }
 
 remove_system() {

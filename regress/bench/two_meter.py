@@ -31,8 +31,10 @@ class Node:
 
     def __init__(self, path: str) -> None:
         self.name = os.path.basename(path)
-        self.answers = open(f"{path}.out", "rb", buffering=0)
-        self.lines = open(f"{path}.in", "wb", buffering=0)
+        # Neither open waits for the node, which may never start.
+        self.answers = open(os.open(f"{path}.out", os.O_RDONLY | os.O_NONBLOCK), "rb")
+        os.set_blocking(self.answers.fileno(), True)
+        self.lines = open(f"{path}.in", "r+b", buffering=0)
         self.count = 0
 
     def start(self, line: str, repeats: int = 1, processes: int = 1) -> None:
