@@ -60,6 +60,7 @@ enum glock_state
 glock_state_of(enum lm_mode mode)
 {
 	switch (mode) {
+	case LM_CR:
 	case LM_PR:
 		return GLS_SH;
 	case LM_CW:

@@ -326,7 +326,9 @@ request(struct glock *gl)
 		flags |= LM_NOEXP;
 	if (gl->req_flags & GLF_ANY)
 		flags |= gl->target == GLS_SH ? LM_ALTCW : LM_ALTPR;
-	error = fs->lmops->lock(fs->lm, &gl->lm, glock_mode(gl->target), flags);
+	error = fs->lmops->lock(fs->lm, &gl->lm,
+	    (gl->req_flags & GLF_WEAK) != 0 ? LM_CR : glock_mode(gl->target),
+	    flags);
 	if (error != 0) {
 		settle(gl, error);
 		return false;
