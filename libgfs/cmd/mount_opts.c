@@ -144,6 +144,14 @@ one_value(struct mount_opts *o, const char *key, const char *value)
 		    value);
 		return false;
 	}
+	if (strcmp(key, "announce") == 0) {
+		o->background = strcmp(value, "background") == 0;
+		if (o->background || strcmp(value, "wait") == 0)
+			return true;
+		warnx("option announce: \"%s\" is neither wait nor background",
+		    value);
+		return false;
+	}
 	if (strcmp(key, "syncfs") == 0) {
 		o->fuseblk = strcmp(value, "fuseblk") == 0;
 		o->no_syncfs = strcmp(value, "off") == 0;

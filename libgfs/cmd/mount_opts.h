@@ -40,6 +40,7 @@ struct mount_opts {
 	bool		 fuseblk, no_syncfs;	/* mount_sync.h */
 	bool		 no_poll;
 	bool		 no_names;	/* lookupcache=none */
+	bool		 background;	/* announce=background */
 	bool		 localflocks;	/* locks of programs hold on this node */
 	char		 lockproto[64];	/* "": from the superblock */
 	char		 locktable[64];

@@ -51,6 +51,7 @@ static const struct {
 	{ "syncfs", FIELD(no_syncfs) },
 	{ "poll", FIELD(no_poll) },
 	{ "lookupcache", FIELD(no_names) },
+	{ "announce", FIELD(background) },
 	{ "localflocks", FIELD(localflocks) },
 	{ "lockproto", FIELD(lockproto) },
 	{ "locktable", FIELD(locktable) },

@@ -20,6 +20,7 @@
 #include "libgfs/glock/fault_report.h"
 #include "libgfs/env/dev.h"
 #include "libgfs/env/env_host.h"
+#include "libgfs/ops/size_watch.h"
 
 enum {
 	SEND_MIN = 256 << 10, /* bytes of a reply that is worth a thread */
@@ -345,6 +346,8 @@ fuse_op_write(fuse_req_t req, fuse_ino_t ino, const char *buf, size_t size,
 		    pw.w.off + pw.w.put, pw.w.off + size);
 	fuse_direct_ends(req, ino, pw.w.off, cached, pw.w.put == size);
 	invalidate_if_changed(req, n, error);
+	if (!fuse_order_linger(host(req), n))
+		(void)size_watch_await(n->ip);
 	/* After a partial write, report the count instead of the error. */
 	if (error != 0 && pw.w.put == 0)
 		reply_error(req, error);
@@ -402,6 +405,7 @@ copy_some(struct fuse_host *h, struct fnode *from, uint64_t off,
 		*done += pw.w.put;
 	}
 	free(buf);
+	(void)size_watch_await(to->ip);
 	return *done > 0 ? 0 : error;
 }
 
@@ -491,9 +495,11 @@ fuse_op_fsync(fuse_req_t req, fuse_ino_t ino, int datasync,
     struct fuse_file_info *fi)
 {
 	struct fnode *n = fnode_of(host(req), ino);
+	int error;
 
 	fuse_direct_over(req, n->ip);
 	if (n->pages != NULL)
 		mmap_lease_call_ended(n->pages);
-	reply_error(req, gfs_fsync(n->ip, datasync != 0));
+	error = gfs_fsync(n->ip, datasync != 0);
+	reply_error(req, error != 0 ? error : size_watch_await(n->ip));
 }

@@ -30,6 +30,7 @@
 #include <fcntl.h>
 
 #include "libgfs/ops/plock_close.h"
+#include "libgfs/ops/size_watch.h"
 #include "fuse_caller.h"
 #include "fuse_req.h"
 #include "locked.h"
@@ -354,12 +355,17 @@ void
 fuse_locks_flush(fuse_req_t req, struct fnode *n,
     const struct fuse_file_info *fi, int error)
 {
-	const struct locker key = { .owner = find_owner(n, fi->lock_owner) };
-	bool owns = find_locker(n, &key) != NULL;
-	unsigned mask = OWN_PROCESS | (owns ? OWN_FILE : 0);
 	struct fuse_host *h = host(req);
+	struct locker key = { 0 };
 	struct plock_close *c;
+	unsigned mask;
+	bool owns;
 
+	if (size_watch_owed(n->ip) != 0) /* fuse_order.5 */
+		(void)await_writes_in_flush(h, OWN_FILE, true);
+	key.owner = find_owner(n, fi->lock_owner);
+	owns = find_locker(n, &key) != NULL;
+	mask = OWN_PROCESS | (owns ? OWN_FILE : 0);
 	if ((owns || locker_of(n, fi->fh) != NULL) &&
 	    !await_writes_in_flush(h, mask, owns)) {
 		flush_late(req, n, &key, mask, error);

@@ -22,17 +22,29 @@
  *     RELEASE names none.  So a FLUSH counts as a write through that open file
  *     until the writes of its process have finished.
  * fuse_order.4  Requests wait only for earlier ones, so there is no cycle.
+ * fuse_order.5  A WRITE whose size is announced in the background counts as a
+ *     write of no bytes until that has finished (size_watch.10).  One WRITE
+ *     stands for the later ones of its process, open file and round.
  */
 
 #include <linux/fuse.h>
 
+#include "libgfs/ops/size_watch.h"
 #include "fuse_caller.h"
 #include "fuse_host.h"
 
 enum {
 	COPY_FILE_RANGE_64 = 53, /* an opcode of Linux 6.18 */
 	SEARCH_MAX = 1024, /* behind more writes, a request waits regardless */
-	TASK_US = 1000000  /* a task's id may be reused later */
+	LINGERING_MAX = 256, /* fuse_order.5; each has a fiber */
+	TASK_US = 1000000    /* a task's id may be reused later */
+};
+
+/* fuse_order.5 */
+struct lingering {
+	struct fuse_turn turn;
+	struct fuse_host *host;
+	struct fnode *node;
 };
 
 static int
@@ -209,4 +221,47 @@ fuse_order_hold(struct fuse_host *h)
 
 	list_write(h, t);
 	return t;
+}
+
+static void
+linger_main(void *arg)
+{
+	struct lingering *l = arg;
+	struct fuse_host *h = l->host;
+
+	size_watch_outlast(l->node->ip, l->turn.round);
+	fuse_order_remove(h, &l->turn);
+	h->order.lingering--;
+	h->kernel.pin(h, l->node->key, false);
+	free(l);
+}
+
+bool
+fuse_order_linger(struct fuse_host *h, struct fnode *n)
+{
+	struct fuse_turn *t = current_turn(), *w = t;
+	uint64_t round = size_watch_owed(n->ip);
+	struct lingering *l;
+
+	if (round == 0)
+		return true;
+	while ((w = RB_PREV(fuse_turns, &h->order.writes, w)) != NULL &&
+	    w->node == t->node)
+		if (w->round == round && w->fh == t->fh &&
+		    w->process == t->process)
+			return true;
+	l = h->order.lingering < LINGERING_MAX ? malloc(sizeof(*l)) : NULL;
+	if (l == NULL || env_spawn(h->env, linger_main, l, "linger") == NULL) {
+		free(l);
+		return false;
+	}
+	h->order.lingering++;
+	h->kernel.pin(h, n->key, true);
+	fuse_order_remove(h, t);
+	*l = (struct lingering){ *t, h, n };
+	l->turn.round = round;
+	l->turn.off = l->turn.end = 0;
+	waitq_init(&l->turn.wq);
+	list_write(h, &l->turn);
+	return true;
 }

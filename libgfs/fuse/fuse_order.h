@@ -8,6 +8,7 @@
 
 #include "libgfs/env/env.h"
 
+struct fnode;
 struct fuse_host;
 
 /* A request's place in the order of arrival. */
@@ -18,6 +19,7 @@ struct fuse_turn {
 	uint64_t	 arrived;	/* us */
 	uint64_t	 node, fh;
 	uint64_t	 off, end;	/* the bytes of a WRITE */
+	uint64_t	 round;		/* fuse_order.5; or 0 */
 	uint32_t	 task, process;	/* 0: unknown */
 	bool		 listed;	/* among the writes */
 };
@@ -28,6 +30,7 @@ struct fuse_order {
 	uint64_t	 arrivals;
 	unsigned	 waiters;	/* fibers that await a write */
 	unsigned	 holds;		/* fuse_order.3 */
+	unsigned	 lingering;	/* fuse_order.5 */
 	struct fuse_task {
 		uint32_t task, process;
 		uint64_t until;		/* us */
@@ -62,5 +65,7 @@ struct fuse_turn *fuse_order_own(struct fuse_host *, unsigned mask);
 void	 fuse_order_wait(struct fuse_host *, struct fuse_turn *write);
 /* fuse_order.3: lists the request as a write, until fuse_order_remove(). */
 struct fuse_turn *fuse_order_hold(struct fuse_host *);
+/* fuse_order.5: call before a WRITE's reply.  False: the caller must wait. */
+bool	 fuse_order_linger(struct fuse_host *, struct fnode *);
 
 #endif /* GFS_FUSE_ORDER_H */

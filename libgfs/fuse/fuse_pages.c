@@ -141,6 +141,7 @@ fuse_pages_init(struct fuse_host *h, struct fuse_conn_info *conn)
 		.may_refuse = may_refuse,
 		.task = task_state,
 		.pin = pin_node,
+		.background = h->background,
 		.page = (size_t)sysconf(_SC_PAGESIZE) };
 	/*
 	 * Otherwise a few blocked requests would stall the pages of all files.

@@ -686,17 +686,25 @@ mmap_lease_may_be_dirty(const struct mmap_lease *p)
 int
 mmap_lease_open_writer(struct mmap_lease *p)
 {
-	int error =
-	    p->writers == 0 ? drop_file(p, false) : 0; /* mmap_lease.2 */
+	int error = 0;
 
+	p->watch.writers++;
+	if (p->writers == 0 && p->watch.background)
+		error = size_refresh(p); /* size_watch.9 */
+	if (p->writers == 0 && error == 0)
+		error = drop_file(p, false); /* mmap_lease.2 */
 	p->writers += error == 0;
+	p->watch.writers -= error != 0;
 	return error;
 }
 
 void
 mmap_lease_close_writer(struct mmap_lease *p)
 {
+	/* The last close may free the inode. */
+	size_watch_outlast(p->ip, size_watch_owed(p->ip));
 	p->writers--;
+	p->watch.writers--;
 }
 
 struct mmap_lease *

@@ -54,6 +54,7 @@ struct mmap_lease_kernel {
 	size_t	 page;		/* bytes */
 	/* Can the current fill of one page fail?  May block; may be NULL. */
 	bool	(*may_refuse)(void *arg);
+	bool	 background;	/* the mount has announce=background */
 };
 
 struct mmap_lease;
@@ -75,7 +76,7 @@ void	 mmap_lease_free(struct mmap_lease *);	/* accepts NULL */
 
 /* Call before each reply to an open, and before the next function. */
 int	 mmap_lease_opened(struct mmap_lease *);
-/* Counts the opens for writing.  0 or an errno. */
+/* Counts the opens for writing.  0 or an errno.  Both may block. */
 int	 mmap_lease_open_writer(struct mmap_lease *);
 void	 mmap_lease_close_writer(struct mmap_lease *);
 

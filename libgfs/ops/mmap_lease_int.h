@@ -96,6 +96,8 @@ void	 size_init(struct mmap_lease *);
 void	 size_reported(struct mmap_lease *, uint64_t size);
 /* Raises the cached size to at least size.  0 or an errno. */
 int	 size_raise(struct mmap_lease *, uint64_t size, bool drop_replies);
+/* Takes the inode's glock once, and raises the cached size.  0 or an errno. */
+int	 size_refresh(struct mmap_lease *);
 int	 size_before_fill(struct mmap_lease *);
 /* A call under the kernel's inode lock starts to change the file up to end. */
 void	 size_change_begins(struct mmap_lease *, uint64_t end);

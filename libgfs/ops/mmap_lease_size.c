@@ -10,7 +10,7 @@
  *
  * mmap_lease_size.1  Once a call that extended the file has returned on any
  *     node, the cached size is at least the new size.  size_watch.c delivers
- *     the size.
+ *     the size, and states the exception for announce=background.
  * mmap_lease_size.2  gfs_told.least and .most bound the cached size.  If the
  *     file is longer than least, the size is raised before the reply to an
  *     open, read, write or fill.  That covers files that were not open, and
@@ -248,9 +248,55 @@ on_size_reported(struct size_watch *w, uint64_t size)
 	size_reported((struct mmap_lease *)w, size);
 }
 
+static void
+announce_rounds(void *arg)
+{
+	struct mmap_lease *p = arg;
+
+	size_watch_run_rounds(p->ip);
+	mmap_lease_done(p);
+}
+
+static bool
+on_size_deferred(struct size_watch *w)
+{
+	return mmap_lease_spawn((struct mmap_lease *)w, announce_rounds,
+	    "announce");
+}
+
+int
+size_refresh(struct mmap_lease *p)
+{
+	struct gholder gh;
+	int error = inode_lock(p->ip, GLS_SH, 0, &gh);
+
+	glock_release(&gh);
+	return error != 0 ? error : mmap_lease_push_size(p, false);
+}
+
+static void
+refresh_main(void *arg)
+{
+	(void)size_refresh(arg);
+	mmap_lease_done(arg);
+}
+
+/* size_watch.11 */
+static void
+on_size_doubted(struct size_watch *w)
+{
+	struct mmap_lease *p = (struct mmap_lease *)w;
+
+	if (!p->ip->valid && p->ip->opens > 0)
+		(void)mmap_lease_spawn(p, refresh_main, "size");
+}
+
 void
 size_init(struct mmap_lease *p)
 {
+	p->watch.background = p->kernel->background;
+	p->watch.deferred = on_size_deferred;
+	p->watch.doubted = on_size_doubted;
 	p->watch.announced = on_size_announced;
 	p->watch.reported = on_size_reported;
 	p->ends.from = p->ip->told.least;

@@ -26,6 +26,27 @@
  *     node can have the file open, so none of these locks is taken.  Other
  *     files cache them until shortly after the last close, so they cost few
  *     messages unless a second node has the file open.
+ * size_watch.7  When nodes append in turn, GL_SIZE moves without a callback.
+ *     A node releases it with the inode's glock, and shares it as soon as it
+ *     has written a size for a watcher.  The first answer after a node's own
+ *     announcement caches GL_SIZE, so that the lock keeps its master.
+ *
+ * With announce=background, a buffered append may return before its
+ * announcement.  A kernel cuts off writeback at its cached size, so only nodes
+ * that cannot write may learn the size late.
+ *
+ * size_watch.8  Such a mount holds GL_WATCH in LM_CR while the file is open
+ *     only for reading.  All other watchers, also those of earlier versions,
+ *     hold LM_PR.  So a grant in DF proves that no watcher can write.  The
+ *     prover holds GL_SIZE in EX, so no watcher is in the middle of an answer.
+ * size_watch.9  The proof lasts until the inode's glock leaves EX.  An open for
+ *     writing takes that glock, and the node releases it only with LM_PR.
+ * size_watch.10  One fiber announces the latest size, in rounds.  It has no
+ *     holder, which would block the next append.  Instead the inode's glock
+ *     leaves EX only after the last round; no append starts meanwhile.  Calls
+ *     that may not return early wait for the round that covers them.
+ * size_watch.11  A node may fail before its last round.  So after a recovery
+ *     the readers of size_watch.8 read the size from the inode.
  *
  * These locks cover no block, so they need not wait for journal replay.
  */
@@ -50,7 +71,7 @@ struct announcement {
 
 static int
 acquire_holder(struct gfs *fs, enum glock_type type, uint64_t number,
-    enum glock_state state, struct gholder **out)
+    enum glock_state state, unsigned flags, struct gholder **out)
 {
 	struct gholder *gh = malloc(sizeof(*gh));
 	int error;
@@ -60,7 +81,8 @@ acquire_holder(struct gfs *fs, enum glock_type type, uint64_t number,
 		return ENOMEM;
 	gholder_init(gh);
 	/* Under a cached EX a new watcher would look like an announcement. */
-	error = glock_lock(fs, type, number, state, GLF_NOEXP | GLF_EXACT, gh);
+	flags |= GLF_NOEXP | GLF_EXACT;
+	error = glock_lock(fs, type, number, state, flags, gh);
 	if (error == 0)
 		*out = gh;
 	else
@@ -85,6 +107,13 @@ watch_of(const struct glock *gl)
 	const struct ginode *ip = gl->object;
 
 	return ip != NULL ? ip->watch : NULL;
+}
+
+/* size_watch.8 */
+static bool
+may_lag(const struct size_watch *w)
+{
+	return w != NULL && w->background && w->writers == 0;
 }
 
 /* The field for a holder that this inode needs but lacks, or NULL. */
@@ -126,7 +155,8 @@ supply_holder(struct glock *gl, enum glock_type type)
 	if (missing_holder(gl, type) == NULL)
 		return 0;
 	error = acquire_holder(gl->fs, type, gl->number,
-	    type == GL_WATCH ? GLS_SH : GLS_EX, &gh);
+	    type == GL_WATCH ? GLS_SH : GLS_EX,
+	    type == GL_WATCH && may_lag(watch_of(gl)) ? GLF_WEAK : 0, &gh);
 	place = missing_holder(gl, type);
 	if (error != 0 || place == NULL) {
 		release_holder(&gh);
@@ -147,6 +177,38 @@ supply_retry(struct glock *gl, enum glock_type type)
 		env_sleep(gl->fs->env, RETRY_US);
 }
 
+/* size_watch.9.  The caller's node holds the inode's glock, or GL_SIZE. */
+static void
+supply_watch(struct glock *gl)
+{
+	struct size_watch *w;
+
+	for (;;) {
+		supply_retry(gl, GL_WATCH);
+		w = watch_of(gl);
+		if (w == NULL || w->watching == NULL || may_lag(w) ||
+		    w->watching->gl->lm.mode != LM_CR)
+			return;
+		w->watching->flags |= GLF_NOCACHE;
+		release_holder(&w->watching);
+	}
+}
+
+/*
+ * Releases an unused lock, at once or after its pending request.  A new holder
+ * cancels that: an announcement's value block would vanish with the lock.
+ */
+static void
+release_unused(struct glock *gl)
+{
+	if (gl == NULL || gl->refs > 0 || (gl->demand && !gl->expires))
+		return;
+	glock_keep(gl);
+	glock_demand(gl, GLS_UN);
+	gl->expires = true;
+	glock_run(gl);
+}
+
 void
 size_watch_start(struct ginode *ip, struct size_watch *w)
 {
@@ -162,16 +224,70 @@ size_watch_stop(struct ginode *ip)
 	release_holder(&ip->watch->watching);
 	release_holder(&ip->watch->appending);
 	ip->watch = NULL;
-	for (unsigned type = GL_WATCH; type <= GL_APPEND; type++)
-		if ((gl = glock_find(ip->fs, type, ip->addr)) != NULL &&
-		    gl->refs == 0)
+	for (unsigned type = GL_WATCH; type <= GL_APPEND; type++) {
+		gl = glock_find(ip->fs, type, ip->addr);
+		if (gl == NULL || gl->refs > 0)
+			continue;
+		/* A lock that is still requested cannot expire. */
+		if (gl->busy)
+			release_unused(gl);
+		else
 			glock_expire(gl);
+	}
 }
 
-/* size_watch.6 ends. */
+/*
+ * These are only tries.  A queued request for GL_SIZE in EX could keep a
+ * watcher from answering another node's announcement.
+ */
+void
+size_watch_expect_append(struct ginode *ip)
+{
+	if (ip->gl->unshared)
+		return;
+	for (unsigned type = GL_WATCH; type <= GL_APPEND; type++)
+		glock_ask(ip->fs, type, ip->addr, GLS_EX, GLF_TRY);
+}
+
+uint64_t
+size_watch_owed(const struct ginode *ip)
+{
+	const struct size_watch *w = ip->watch;
+
+	return w != NULL && w->ended < w->owed ? w->owed : 0;
+}
+
+void
+size_watch_outlast(struct ginode *ip, uint64_t round)
+{
+	while (round != 0 && ip->watch->ended < round)
+		env_wait(ip->fs->env, &ip->gl->wq, UINT64_MAX);
+}
+
+int
+size_watch_await(struct ginode *ip)
+{
+	uint64_t round = size_watch_owed(ip);
+
+	while (size_watch_owed(ip) != 0 && ip->watch->ended < round) {
+		if (env_stopped())
+			return EINTR;
+		env_wait(ip->fs->env, &ip->gl->wq, UINT64_MAX);
+	}
+	return 0;
+}
+
+/* size_watch.6 and size_watch.9 end. */
 void
 size_watch_share(struct glock *gl)
 {
+	struct size_watch *w;
+
+	/* size_watch.10 */
+	while ((w = watch_of(gl)) != NULL && w->ended < w->owed)
+		env_wait(gl->fs->env, &gl->wq, UINT64_MAX);
+	if (w != NULL)
+		w->only_readers = false;
 	if (gl->unshared) {
 		gl->unshared = false;
 		supply_retry(gl, GL_APPEND);
@@ -182,7 +298,10 @@ size_watch_share(struct glock *gl)
 void
 size_watch_before_release(struct glock *gl)
 {
-	supply_retry(gl, GL_WATCH);
+	/* size_watch.7.  No announcement is running, so no size is lost. */
+	if (watch_of(gl) != NULL)
+		release_unused(glock_find(gl->fs, GL_SIZE, gl->number));
+	supply_watch(gl);
 }
 
 /* size_watch.2; resumable after EINTR. */
@@ -190,6 +309,7 @@ static int
 announce_size(struct glock *inode, struct announcement *a)
 {
 	struct gfs *fs = inode->fs;
+	struct size_watch *w;
 	struct gholder gh;
 	int error;
 
@@ -203,6 +323,12 @@ announce_size(struct glock *inode, struct announcement *a)
 		glock_hold(a->written);
 		od_put64(gh.gl->lm.lvb, a->formal);
 		od_put64(gh.gl->lm.lvb + 8, a->size);
+		if ((w = watch_of(inode)) != NULL) {
+			if (w->watched) /* size_watch.7 */
+				glock_demand(gh.gl, GLS_SH);
+			w->watched = false;
+			w->had_turn = true;
+		}
 		glock_release(&gh);
 	}
 	if (watch_of(inode) != NULL)
@@ -227,6 +353,14 @@ finish_announcement(void *arg)
 	env_wake_all(fs->env, &fs->glockd->idle);
 }
 
+/* size_watch.10: the next round announces the present size. */
+static void
+join_round(struct ginode *ip)
+{
+	ip->watch->size = ip->size;
+	ip->watch->owed = ip->watch->begun + 1;
+}
+
 void
 size_watch_announce(struct ginode *ip, uint64_t old_size)
 {
@@ -234,6 +368,13 @@ size_watch_announce(struct ginode *ip, uint64_t old_size)
 			    *later;
 	struct gfs *fs = ip->fs;
 
+	if (size_watch_owed(ip) != 0) {
+		if (ip->size > old_size)
+			join_round(ip);
+		env_halfway(false);
+		(void)size_watch_await(ip);
+		return;
+	}
 	if (ip->size <= old_size || ip->gl->unshared ||
 	    !fs->lmops->clustered(fs->lm))
 		return;
@@ -254,6 +395,89 @@ size_watch_announce(struct ginode *ip, uint64_t old_size)
 	fs->glockd->fibers++;
 }
 
+static bool
+is_cached(const struct ginode *ip, enum glock_type type)
+{
+	const struct glock *gl = glock_find(ip->fs, type, ip->addr);
+
+	return gl != NULL && gl->state == GLS_EX && !gl->busy;
+}
+
+/* size_watch.8.  A failed try proves nothing, so the caller then waits. */
+static bool
+prove_only_readers(struct ginode *ip)
+{
+	struct gholder size, watch;
+	int error;
+
+	gholder_init(&size);
+	gholder_init(&watch);
+	env_halfway(false);
+	error = glock_lock(ip->fs, GL_SIZE, ip->addr, GLS_EX, GLF_NOEXP, &size);
+	if (error == 0) {
+		release_holder(&ip->watch->watching);
+		error = glock_lock(ip->fs, GL_WATCH, ip->addr, GLS_DF,
+		    GLF_NOEXP | GLF_TRY, &watch);
+	}
+	glock_release(&watch);
+	glock_release(&size);
+	return error == 0;
+}
+
+/* Starts the fiber of size_watch.10, if that is safe and saves a wait. */
+static bool
+start_rounds(struct ginode *ip)
+{
+	struct size_watch *w = ip->watch;
+
+	if (w == NULL || !w->background || w->writers == 0 ||
+	    ip->gl->unshared ||
+	    (is_cached(ip, GL_SIZE) && is_cached(ip, GL_WATCH)))
+		return false;
+	if (!w->only_readers && !w->watched)
+		w->only_readers = prove_only_readers(ip);
+	return w->only_readers && w->deferred(w);
+}
+
+void
+size_watch_announce_append(struct ginode *ip, uint64_t old_size)
+{
+	if (ip->size <= old_size)
+		return;
+	if (size_watch_owed(ip) != 0 || start_rounds(ip))
+		join_round(ip);
+	else
+		size_watch_announce(ip, old_size);
+}
+
+/* size_watch.10 */
+void
+size_watch_run_rounds(struct ginode *ip)
+{
+	struct size_watch *w = ip->watch;
+
+	while (w->ended < w->owed) {
+		struct announcement a = { .formal = ip->formal,
+			.size = w->size };
+
+		w->begun++;
+		(void)announce_size(ip->gl, &a);
+		w->ended++;
+		env_wake_all(ip->fs->env, &ip->gl->wq);
+	}
+}
+
+/* size_watch.11 */
+void
+size_watch_recovered(struct gfs *fs)
+{
+	struct glock *gl;
+
+	RB_FOREACH(gl, glock_tree, &fs->glocks.tree)
+		if (gl->type == GL_INODE && may_lag(watch_of(gl)))
+			watch_of(gl)->doubted(watch_of(gl));
+}
+
 /* size_watch.3 */
 void
 size_watch_answer(struct ginode *ip, void (*fn)(struct size_watch *, uint64_t))
@@ -264,11 +488,13 @@ size_watch_answer(struct ginode *ip, void (*fn)(struct size_watch *, uint64_t))
 	while (w->watching != NULL && w->watching->gl->demand) {
 		gholder_init(&gh);
 		if (glock_lock(ip->fs, GL_SIZE, ip->addr, GLS_SH,
-			GLF_NOEXP | GLF_NOCACHE, &gh) == 0 &&
+			GLF_NOEXP | (w->had_turn ? 0 : GLF_NOCACHE),
+			&gh) == 0 &&
 		    od_get64(gh.gl->lm.lvb) == ip->formal)
 			fn(w, od_get64(gh.gl->lm.lvb + 8));
+		w->had_turn = false; /* size_watch.7 */
 		release_holder(&w->watching);
-		supply_retry(ip->gl, GL_WATCH);
+		supply_watch(ip->gl);
 		glock_release(&gh);
 	}
 }
@@ -279,6 +505,9 @@ size_watch_append_lock(struct ginode *ip)
 {
 	int error;
 
+	/* The request has no holder, so it keeps the lock order. */
+	if (!gfs_frozen(ip->fs))
+		glock_ask(ip->fs, GL_INODE, ip->addr, GLS_EX, 0);
 	ip->watch->may_append = true;
 	error = ip->gl->unshared ? 0 : supply_holder(ip->gl, GL_APPEND);
 	ip->watch->may_append = error == 0;
@@ -304,6 +533,8 @@ on_lock_wanted(struct glock *gl, enum lm_mode mode)
 	struct ginode *ip = inode_find(gl->fs, gl->number);
 	struct size_watch *w = ip != NULL ? ip->watch : NULL;
 
+	if (w != NULL && gl->type == GL_WATCH && mode == LM_PR)
+		w->watched = true;
 	if (w != NULL && gl->type == GL_WATCH && w->watching != NULL)
 		w->announced(w);
 	if (w != NULL && gl->type == GL_APPEND && w->appending != NULL)

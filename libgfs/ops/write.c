@@ -191,6 +191,19 @@ write_whole(struct ginode *ip, struct gfs_write *w, uint64_t off)
 	return undo ? write_or_undo(ip, w, off) : fill_and_write(ip, w, off);
 }
 
+/* size_watch.10: only a buffered write at the end may return early. */
+static void
+announce_write(struct ginode *ip, const struct gfs_write *w, uint64_t off,
+    uint64_t old_size)
+{
+	if (w->direct || w->sync || ip->fs->opts.sync ||
+	    (ip->diskflags & GFS2_DIF_SYNC) != 0 ||
+	    (off != old_size && ip->size > old_size))
+		size_watch_announce(ip, old_size);
+	else
+		size_watch_announce_append(ip, old_size);
+}
+
 static int
 write_locked(struct ginode *ip, struct gfs_write *w)
 {
@@ -221,7 +234,7 @@ write_locked(struct ginode *ip, struct gfs_write *w)
 		readahead_written_direct(ip, off, w->put);
 	else if (error == 0)
 		readahead_written(ip, off, w->put);
-	size_watch_announce(ip, size);
+	announce_write(ip, w, off, size);
 	glock_release(&gh);
 	return error;
 }

@@ -13,6 +13,7 @@
 #include <linux/fuse.h>
 
 #include "libgfs/ops/plock_close.h"
+#include "libgfs/ops/size_watch.h"
 #include "libgfs/fuse/fuse_caller.h"
 #include "libgfs/fuse/fuse_req.h"
 #include "libgfs/cmd/mount_locked.h"
@@ -139,6 +140,17 @@ bool
 gfs_withdrawn(const struct gfs *fs, const char **why)
 {
 	return false;
+}
+
+uint64_t
+size_watch_owed(const struct ginode *ip)
+{
+	return 0;
+}
+
+void
+size_watch_outlast(struct ginode *ip, uint64_t round)
+{
 }
 
 void

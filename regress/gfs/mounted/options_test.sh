@@ -75,6 +75,7 @@ refused_body() {
 	refuses lockproto=lock_gulm 'neither lock_nolock nor lock_dlm'
 	refuses locktable= 'its value is missing'
 	refuses lookupcache=positive 'neither all nor none'
+	refuses announce=never 'neither wait nor background'
 	refuses context= 'its value is missing'
 	refuses "context=$(printf %0256d 0)" 'its value is too long'
 	refuses 'context="u:r:t:s0:c0,c1' 'the closing quote is missing'

@@ -169,7 +169,8 @@ options_body() {
 	start 100M $first
 	system_mount
 	for option in quota=on discard commit=5 cache=16 localflocks spectator \
-	    lookupcache=none dirsync nodiratime locktable=a:b user=nobody; do
+	    lookupcache=none dirsync nodiratime locktable=a:b user=nobody \
+	    announce=background; do
 		refuses $option "${option%=*}"
 	done
 	refuses strictatime noatime
