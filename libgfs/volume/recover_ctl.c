@@ -48,6 +48,7 @@
 #include "libgfs/journal/jindex.h"
 #include "libgfs/journal/journal_file.h"
 #include "libgfs/journal/log.h"
+#include "libgfs/ops/size_watch.h"
 #include "jindex_add.h"
 #include "recover_ctl.h"
 
@@ -265,6 +266,7 @@ up_done(void *arg, unsigned slot, uint32_t generation)
 	r->work = true;
 	env_wake_all(fs->env, &r->wq);
 	glock_recovered(fs);
+	size_watch_recovered(fs);
 	jindex_add_wake(fs);
 }
 

@@ -20,6 +20,7 @@
 #include "libgfs/journal/jindex.h"
 #include "libgfs/journal/journal_file.h"
 #include "libgfs/journal/log.h"
+#include "libgfs/ops/size_watch.h"
 #include "libgfs/volume/jindex_add.h"
 #include "libgfs/volume/recover_ctl.h"
 #include "regress/rig/gfs/lock_sim.h"
@@ -202,6 +203,11 @@ jindex_load(struct gfs *fs, char *why, size_t whylen)
 
 void
 jindex_add_wake(struct gfs *fs)
+{
+}
+
+void
+size_watch_recovered(struct gfs *fs)
 {
 }
 
