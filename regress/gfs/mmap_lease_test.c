@@ -51,6 +51,8 @@ static struct world {
 	uint64_t calls;
 } w;
 
+static bool background; /* announce=background */
+
 static unsigned
 draw(unsigned n)
 {
@@ -290,8 +292,10 @@ one_run(bool copies)
 		resize(i, 0);
 		resize(i, HEAD);
 	}
-	for (unsigned i = 0; i < NODES; i++)
+	for (unsigned i = 0; i < NODES; i++) {
 		kernel_start(&w.kernel[i], w.fs[i], &w.rnd, copies);
+		w.kernel[i].ops.background = background;
+	}
 	run_all(maps);
 	for (unsigned i = 0; i < NODES; i++)
 		kernel_stop(&w.kernel[i], w.fs[i]);
@@ -326,6 +330,13 @@ ATF_TC_WITHOUT_HEAD(with_copies);
 ATF_TC_BODY(with_copies, tc)
 {
 	on_volume(mapped, &w);
+}
+
+ATF_TC_WITHOUT_HEAD(in_background);
+ATF_TC_BODY(in_background, tc)
+{
+	background = true;
+	on_volume(mapped, NULL);
 }
 
 /* A SETATTR reply undoes the raise, and a write arrives before its result. */
@@ -630,12 +641,18 @@ old_announcement(void)
 	struct kfile *a = &w.kernel[0].file[1], *b = &w.kernel[1].file[1];
 	struct stat st = { .st_size = 4 };
 	uint8_t bytes[100] = { 0 };
+	struct gholder gh;
 
 	kernel_open(a, true);
 	kernel_write(a, 0, bytes, sizeof(bytes), 0);
 	ATF_REQUIRE_EQ(0, mmap_lease_truncate(a->pages, &st, GFS_SET_SIZE));
 	mmap_lease_size_replied(a->ip, true);
 	a->size = 4;
+	/* A cached lock of a third node preserves the value block. */
+	gholder_init(&gh);
+	ATF_REQUIRE_EQ(0,
+	    glock_lock(w.fs[2], GL_SIZE, a->ip->addr, GLS_SH, 0, &gh));
+	glock_release(&gh);
 	kernel_open(b, true);
 	kernel_write(b, 0, bytes, 1, 0);
 	kernel_write(a, 0, bytes, 1, 0);
@@ -950,6 +967,7 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, late_name);
 	ATF_TP_ADD_TC(tp, mappings);
 	ATF_TP_ADD_TC(tp, with_copies);
+	ATF_TP_ADD_TC(tp, in_background);
 	ATF_TP_ADD_TC(tp, late_size);
 	return atf_no_error();
 }

@@ -1,0 +1,72 @@
+#! /usr/bin/env atf-sh
+# SPDX-License-Identifier: ISC
+# Copyright (c) 2026 The clusterd authors
+#
+# Proves with real mounts that an append under announce=background does not wait
+# for a reader, that fsync, close and unlock do, and that a mount of an earlier
+# release counts as a writer.
+
+SRC=@SRC@
+O=@O@
+# shellcheck source=regress/rig/net/labs.sh
+. "$SRC/regress/rig/net/labs.sh"
+# shellcheck source=regress/rig/net/old.sh
+. "$SRC/regress/rig/net/old.sh"
+
+# start VERSION: of beta, which finds the option in cluster.yaml if it is new.
+start() {
+	up "announce-$1" -n 2 --detect wan --size 128 --no-start
+	version beta "$1"
+	[ "$1" != new ] ||
+	    sed -i 's|/srv/data}|/srv/data, options: announce=background}|' "$D/cluster.yaml"
+	for n in alpha beta; do
+		lab boot $n
+	done
+	quorate
+	on alpha "$O/sbin/mount.gfs $D/volume /srv/data \
+	    -o announce=background,socket=/run/clusterd/control.sock" ||
+	    atf_fail "alpha cannot mount"
+}
+
+# run MODE: on alpha, where /dev/fd/5 is the mount of beta.
+run() {
+	on alpha "cd $PWD && python3 $SRC/regress/rig/net/announce.py $1 /srv/data /dev/fd/5 \
+	    5<&0 </dev/null && touch passed" <"/proc/$(cat "$D/beta/pid")/root/srv/data" |
+	    while read -r signal; do
+		on beta "pkill -$signal -x mount.gfs" </dev/null && touch "$signal"
+	done
+	[ -e passed ] || atf_fail "announce.py failed"
+}
+
+atf_test_case readers cleanup
+readers_head() { needs 300 python3; }
+readers_body() {
+	start new
+	atf_check -o ignore "$L" sh beta -- "$CS" -c "mount data"
+	run readers
+}
+readers_cleanup() { cleanup; }
+
+beside() {
+	needs_mappings
+	old "$1"
+	start "$1"
+	lab mount beta || atf_fail "beta cannot mount"
+	run earlier
+}
+
+atf_test_case third cleanup
+third_head() { needs 480 python3; }
+third_body() { beside third; }
+third_cleanup() { cleanup; }
+
+atf_test_case fourth cleanup
+fourth_head() { needs 480 python3; }
+fourth_body() { beside fourth; }
+fourth_cleanup() { cleanup; }
+
+atf_init_test_cases() {
+	atf_add_test_case readers
+	atf_add_test_case third
+	atf_add_test_case fourth
+}
