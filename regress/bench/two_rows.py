@@ -177,7 +177,7 @@ def disk_rm(a: Node, b: Node, m: Meter) -> None:
     b.expect(TREE)
 
 
-@row("32 programs on a deliver to one maildir")
+@row("32 programs on a deliver to one maildir", 2.5)
 def disk_spool(a: Node, b: Node, m: Meter) -> None:
     a(MAILDIR)
     with m.counting(160):
