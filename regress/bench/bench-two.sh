@@ -137,8 +137,8 @@ for SYSTEM in $SYSTEMS; do
 	esac
 done
 count="$(echo "$rows" | wc -w) * $REPS"
-takes 0 "$SYSTEMS" "ours=3 + $count * 2.5" "nocache=3 + $count / 2" \
-    "gfs2=60 + $count * 15" "ocfs2=80 + $count * 25"
+takes 0 "$SYSTEMS" "ours=3 + $count * 3" "nocache=3 + $count" \
+    "gfs2=60 + $count * 17" "ocfs2=80 + $count * 40"
 [ "$(id -u)" -eq 0 ] || fail "this benchmark needs root"
 W=$(mktemp -d) && mkdir -p "$O/bench" && : >"$W/figures" || exit 2
 ARRAY=$W/array
