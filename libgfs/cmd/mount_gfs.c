@@ -300,6 +300,7 @@ begin(struct worker *w, char *why, size_t len)
 		w->host.locked = locked_new(w->hold, w->dev, w->o->dir);
 	w->host.no_names = w->o->no_names;
 	w->host.background = w->o->background;
+	w->host.has_spool = w->o->spool;
 	w->host.no_syncfs = w->o->no_syncfs;
 	if (error == 0)
 		error = notifier_start(&w->host.teller, w->env, w->base,

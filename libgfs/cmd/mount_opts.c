@@ -298,6 +298,8 @@ one_option(struct mount_opts *o, char *word)
 		o->localflocks = true;
 	else if (strcmp(word, "poll") == 0 || strcmp(word, "nopoll") == 0)
 		o->no_poll = word[0] == 'n';
+	else if (strcmp(word, "spool") == 0 || strcmp(word, "nospool") == 0)
+		o->spool = word[0] == 's';
 	else if (strcmp(word, "discard") == 0)
 		o->discard = true;
 	else if (strcmp(word, "nodiscard") == 0)

@@ -41,6 +41,7 @@ struct mount_opts {
 	bool		 no_poll;
 	bool		 no_names;	/* lookupcache=none */
 	bool		 background;	/* announce=background */
+	bool		 spool;
 	bool		 localflocks;	/* locks of programs hold on this node */
 	char		 lockproto[64];	/* "": from the superblock */
 	char		 locktable[64];

@@ -52,6 +52,7 @@ static const struct {
 	{ "poll", FIELD(no_poll) },
 	{ "lookupcache", FIELD(no_names) },
 	{ "announce", FIELD(background) },
+	{ "spool", FIELD(spool) },
 	{ "localflocks", FIELD(localflocks) },
 	{ "lockproto", FIELD(lockproto) },
 	{ "locktable", FIELD(locktable) },

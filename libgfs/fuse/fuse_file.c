@@ -500,6 +500,7 @@ fuse_op_fsync(fuse_req_t req, fuse_ino_t ino, int datasync,
 	fuse_direct_over(req, n->ip);
 	if (n->pages != NULL)
 		mmap_lease_call_ended(n->pages);
-	error = gfs_fsync(n->ip, datasync != 0);
+	error = spool_fsync(&host(req)->spool, fuse_req_ctx(req)->pid, n->ip,
+	    datasync != 0);
 	reply_error(req, error != 0 ? error : size_watch_await(n->ip));
 }

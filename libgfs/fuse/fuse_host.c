@@ -237,6 +237,10 @@ process(struct request *r)
 	fuse_waits_add(&h->waits, &r->waiting);
 	fuse_load_begin(h, &r->waiting, in->opcode);
 	fnode_requested(h, &r->caller);
+	if (in->opcode != FUSE_LOOKUP && in->opcode != FUSE_GETATTR &&
+	    in->opcode != FUSE_GETXATTR && in->opcode != FUSE_OPENDIR &&
+	    in->opcode != FUSE_FSYNCDIR)
+		spool_forget_task(&h->spool, (pid_t)in->pid);
 	subjects(&r->buf, id);
 	for (unsigned i = 0; i < NITEMS(id) && error == 0 && id[i] != 0; i++)
 		error = fnode_pin(h, id[i], &n[i]);
@@ -578,6 +582,7 @@ fuse_host_start(struct fuse_host *h, struct env *env, struct event_base *base,
 	h->alone = alone;
 	h->locks = locks;
 	waitq_init(&h->wq);
+	h->spool.wq = &h->wq;
 	h->ahead.ended = &h->wq;
 	h->ahead.listings = &h->listings;
 	if (!alone)

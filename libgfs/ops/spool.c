@@ -5,7 +5,8 @@
  * A mail server syncs a new file, renames it into a directory, opens that
  * directory and syncs it.  The kernel locks the directory during the fsync, so
  * each task would need a commit of its own.  The open holds no such lock, so
- * the tasks share a commit there.
+ * the tasks share a commit there.  That needs the mount option spool, because
+ * spool.2 is weaker than F7 of file.c.
  *
  * spool.1  A directory is the spool once two tasks are between such an open and
  *     its fsync at one time.  That ends after CREDIT syncs of a single task, or

@@ -53,6 +53,15 @@ def deliver(sender: str) -> str:
     return f"put m/tmp/{name} 6000 synced; rename m/tmp/{name} m/new/{name}; syncdir m/new"
 
 
+def use_option(a: Node, m: Meter, option: str) -> None:
+    """Mounts both nodes again with the option, or skips the row."""
+    m.need_own_mount("only mount.gfs has this option")
+    a(f"node knows {option}")
+    if a.count == 0:
+        raise Skipped("this mount.gfs does not know the option")
+    m.drop_locks(option)
+
+
 @row("b reads a's new files by name", 4)
 def disk_byname(a: Node, b: Node, m: Meter) -> None:
     a("mkdir d%i; put d%i/f 16384", 40)
@@ -177,11 +186,18 @@ def disk_rm(a: Node, b: Node, m: Meter) -> None:
     b.expect(TREE)
 
 
-@row("32 programs on a deliver to one maildir", 2.5)
-def disk_spool(a: Node, b: Node, m: Meter) -> None:
+@row("32 programs on a deliver to one maildir")
+def disk_deliver(a: Node, b: Node, m: Meter) -> None:
     a(MAILDIR)
     with m.counting(160):
         a(deliver("a"), 5, 32)
+
+
+@row("the same with the option spool", 2.5)
+def disk_spool(a: Node, b: Node, m: Meter) -> None:
+    use_option(a, m, "spool")
+    disk_deliver(a, b, m)
+    m.drop_locks()
 
 
 @row("create an empty file", 0.3)
@@ -281,11 +297,7 @@ def net_watched(a: Node, b: Node, m: Meter) -> float:
 
 @row("the same with announce=background", 0.2)
 def net_background(a: Node, b: Node, m: Meter) -> float:
-    m.need_own_mount("only mount.gfs has this option")
-    a("node knows announce=background")
-    if a.count == 0:
-        raise Skipped("this mount.gfs does not know the option")
-    m.drop_locks("announce=background")
+    use_option(a, m, "announce=background")
     seconds = net_watched(a, b, m)
     m.drop_locks()
     return seconds

@@ -169,7 +169,7 @@ options_body() {
 	start 100M $first
 	system_mount
 	for option in quota=on discard commit=5 cache=16 localflocks spectator \
-	    lookupcache=none dirsync nodiratime locktable=a:b user=nobody \
+	    lookupcache=none spool dirsync nodiratime locktable=a:b user=nobody \
 	    announce=background; do
 		refuses $option "${option%=*}"
 	done

@@ -2,7 +2,7 @@
 # Copyright (c) 2026 The clusterd authors
 """spool.py COMMAND...: the deliveries of spool_test.sh, in the current directory.
 
-COMMAND prints the number of the disk's flushes.
+COMMAND prints the number of the disk's flushes.  SPOOL is spool or nospool.
 """
 
 import itertools
@@ -46,9 +46,27 @@ def open_spool() -> int:
     sys.exit("no open of the spool has committed")
 
 
+def check_default() -> None:
+    """Without the option, the fsync saves the changes of other threads too."""
+    with ThreadPoolExecutor(8) as pool:
+        for _ in range(5):
+            list(pool.map(deliver_mail, range(8)))
+            move_mail()
+            fd = os.open("new", os.O_RDONLY)
+            before = count_flushes()
+            pool.submit(os.mkdir, f"other{next(NAMES)}").result()
+            os.fsync(fd)
+            if count_flushes() == before:
+                sys.exit("the fsync has omitted a change of another thread")
+            os.close(fd)
+
+
 def main() -> None:
     os.mkdir("tmp")
     os.mkdir("new")
+    if os.environ["SPOOL"] == "nospool":
+        check_default()
+        return
     fd = open_spool()
     before = count_flushes()
     os.mkdir("other")
