@@ -144,6 +144,9 @@ glock_trim(struct gfs *fs)
 		/* To the far end: it goes as soon as its lock is given back. */
 		TAILQ_REMOVE(&fs->glocks.lru, gl, lru);
 		TAILQ_INSERT_TAIL(&fs->glocks.lru, gl, lru);
+		/* The demand would outlast the next holder's value block. */
+		if (gl->busy)
+			continue;
 		gl->delayed = false;
 		glock_demand(gl, GLS_UN);
 		glock_run(gl);

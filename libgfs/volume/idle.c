@@ -90,6 +90,8 @@ inode_needs(const struct glock *gl)
 static enum glock_state
 needed_state(const struct glock *gl)
 {
+	const struct ginode *ip;
+
 	switch (gl->type) {
 	case GL_INODE:
 		return inode_needs(gl);
@@ -101,6 +103,13 @@ needed_state(const struct glock *gl)
 		return is_marked(gl) ? GLS_EX : GLS_UN;
 	case GL_IOPEN:
 		return GLS_UN;
+	case GL_WATCH:
+	case GL_SIZE:
+	case GL_APPEND:
+		ip = inode_find(gl->fs, gl->number);
+		return gl->refs > 0 || (ip != NULL && ip->watch != NULL) ?
+		    GLS_EX :
+		    GLS_UN;
 	case GL_NONDISK:
 		return gl->number == GLN_RENAME ? GLS_UN : GLS_EX;
 	default:

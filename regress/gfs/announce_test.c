@@ -8,6 +8,7 @@
  * of kernel.c.  The test can keep their kernels from accepting a size.
  */
 
+#include "libgfs/glock/glock_work.h"
 #include "libgfs/inode/inode.h"
 #include "libgfs/ops/mmap_lease_int.h"
 #include "regress/rig/gfs/kernel.h"
@@ -53,12 +54,24 @@ glock_of(struct lm_lock *l)
 	return (void *)((char *)l - offsetof(struct glock, lm));
 }
 
+/* The locks of recover_ctl.c are no glocks, so the name must tell. */
+static unsigned long
+type_of(const struct lm_lock *l)
+{
+	char type[9] = { 0 };
+
+	memcpy(type, l->name, 8);
+	return strtoul(type, NULL, 16);
+}
+
 static int
 count_lock(struct lm *lm, struct lm_lock *l, enum lm_mode mode, unsigned flags)
 {
 	const struct glock *gl = glock_of(l);
 
-	w.requests += gl->type >= GL_WATCH;
+	if (type_of(l) < GL_WATCH)
+		return lm_sim.lock(lm, l, mode, flags);
+	w.requests++;
 	if (w.delays && gl->type == GL_SIZE) {
 		w.delays = false;
 		w.delayed = l;
@@ -73,7 +86,7 @@ count_lock(struct lm *lm, struct lm_lock *l, enum lm_mode mode, unsigned flags)
 static void
 count_callback(void *fs, struct lm_lock *l, enum lm_mode wanted)
 {
-	w.size_callbacks += glock_of(l)->type == GL_SIZE;
+	w.size_callbacks += type_of(l) == GL_SIZE;
 	glock_bast(fs, l, wanted);
 }
 
@@ -269,6 +282,57 @@ closed_early_body(void)
 	kernel_close(file(0), true);
 	env_sleep(vol_env(), EXPIRED_US);
 	ATF_CHECK_EQ(0, count_held(0));
+	stop();
+}
+
+/* Another node's request cancels the expiry; the idle release remains. */
+static void
+closed_before_reader_body(void)
+{
+	struct gholder reader;
+
+	start(0);
+	kernel_open(file(0), true);
+	size_watch_expect_append(file(0)->ip);
+	env_sleep(vol_env(), QUIET_US);
+	kernel_close(file(0), true);
+	gholder_init(&reader);
+	ATF_REQUIRE_EQ(0,
+	    glock_lock(w.fs[1], GL_WATCH, file(1)->ip->addr, GLS_SH, 0,
+		&reader));
+	glock_release(&reader);
+	for (unsigned i = 0; i < 40; i++) {
+		gfs_release_idle(w.fs[0]);
+		env_sleep(vol_env(), QUIET_US);
+	}
+	ATF_CHECK_EQ(0, count_held(0));
+	stop();
+}
+
+/* A mount with too many glocks must not drop an announced size. */
+static void
+trimmed_body(void)
+{
+	struct glock_table *table;
+	unsigned max;
+
+	start(0);
+	table = &w.fs[0]->glocks;
+	kernel_open(file(1), false);
+	kernel_open(file(0), true);
+	w.delays = true;
+	size_watch_expect_append(file(0)->ip);
+	TAILQ_REMOVE(&table->lru, glock_of(w.delayed), lru);
+	TAILQ_INSERT_HEAD(&table->lru, glock_of(w.delayed), lru);
+	max = table->max;
+	table->max = 0;
+	glock_trim(w.fs[0]);
+	table->max = max;
+	ATF_REQUIRE(!finishes(append_once));
+	ATF_REQUIRE_EQ(0,
+	    lm_sim.lock(w.fs[0]->lm, w.delayed, LM_EX, w.delayed_flags));
+	end_stall();
+	require_size(1, w.size);
 	stop();
 }
 
@@ -610,6 +674,8 @@ on_volume(void (*body)(void))
 
 CASE(together)
 CASE(closed_early)
+CASE(closed_before_reader)
+CASE(trimmed)
 CASE(reopened)
 CASE(in_turn)
 CASE(idle_reader)
@@ -625,6 +691,8 @@ ATF_TP_ADD_TCS(tp)
 {
 	ATF_TP_ADD_TC(tp, together);
 	ATF_TP_ADD_TC(tp, closed_early);
+	ATF_TP_ADD_TC(tp, closed_before_reader);
+	ATF_TP_ADD_TC(tp, trimmed);
 	ATF_TP_ADD_TC(tp, reopened);
 	ATF_TP_ADD_TC(tp, in_turn);
 	ATF_TP_ADD_TC(tp, idle_reader);
