@@ -13,7 +13,13 @@
  *     the whole cluster, so the way up from a directory stays as it is and a
  *     directory cannot be moved below itself;
  * N2  a whiteout is made before, without a name, and gets the old one in the
- *     transaction that moves it: the name is never free.
+ *     transaction that moves it: the name is never free;
+ * N3  only a directory that changes its parent needs the rename lock.  If the
+ *     lookup or the locked inodes show one, the rename takes that lock and
+ *     starts over;
+ * N4  other renames may replace a file again and again.  So after QUICK_TRIES
+ *     both directories stay locked from the lookup on.  Only files are waited
+ *     for under those locks, which is the order of unlink.
  */
 
 #include <dirent.h>
@@ -27,6 +33,7 @@
 #include "attr.h"
 
 enum {
+	QUICK_TRIES = 3,
 	RENAME_TRIES = 200,
 	WALK_MAX = 1 << 16
 };
@@ -39,7 +46,10 @@ struct rename {
 	struct ginode *target; /* that is in its way, or NULL */
 	struct ginode *white;  /* that gets the old name, or NULL */
 	bool noreplace, exchange, whiteout;
-	bool again; /* not the first try */
+	bool again;		/* not the first try */
+	bool mistyped;		/* N3: an entry has called a directory a file */
+	struct gholder moves;	/* the rename lock */
+	struct gholder dirs[2]; /* N4 */
 };
 
 static int
@@ -55,6 +65,19 @@ look(struct ginode *dir, const struct dname *name, struct ginode **ip,
 	error = namei_find(dir, name, ip, type);
 	glock_release(&gh);
 	return error;
+}
+
+static bool
+holds_dirs(const struct rename *r)
+{
+	return r->dirs[0].gl != NULL;
+}
+
+static void
+release_dirs(struct rename *r)
+{
+	glock_release(&r->dirs[0]);
+	glock_release(&r->dirs[1]);
 }
 
 /* EINVAL if dir is ip or lies below it.  N1 */
@@ -84,23 +107,35 @@ not_below(struct ginode *ip, struct ginode *dir)
 	return error;
 }
 
-/* Finds both ends; nothing stays locked. */
+/* Finds both ends. */
 static int
 find(struct rename *r)
 {
 	unsigned otype = 0, ntype = 0;
 	int error;
 
-	error = look(r->odir, &r->oname, &r->ip, &otype);
+	error = (holds_dirs(r) ? namei_find : look)(r->odir, &r->oname, &r->ip,
+	    &otype);
 	if (error != 0)
 		return error;
-	error = look(r->ndir, &r->nname, &r->target, &ntype);
+	error = (holds_dirs(r) ? namei_find : look)(r->ndir, &r->nname,
+	    &r->target, &ntype);
 	if (error == ENOENT)
 		error = r->exchange ? ENOENT : 0;
 	else if (error == 0 && r->noreplace)
 		error = EEXIST;
+	if (r->mistyped)
+		otype = ntype = DT_DIR;
+	if (otype == DT_DIR || ntype == DT_DIR)
+		release_dirs(r); /* N4 */
 	if (error != 0 || r->odir == r->ndir)
 		return error;
+	if ((otype == DT_DIR || (r->exchange && ntype == DT_DIR)) &&
+	    r->moves.gl == NULL) {
+		error = glock_lock(r->fs, GL_NONDISK, GLN_RENAME, GLS_EX, 0,
+		    &r->moves);
+		return error != 0 ? error : EAGAIN; /* N3 */
+	}
 	if (otype == DT_DIR)
 		error = not_below(r->ip, r->ndir);
 	if (error == 0 && r->exchange && ntype == DT_DIR)
@@ -165,6 +200,11 @@ check(struct rename *r)
 		error = same(r->odir, &r->oname, r->ip);
 	if (error == 0)
 		error = same(r->ndir, &r->nname, t);
+	if (error == 0 && r->odir != r->ndir && r->moves.gl == NULL &&
+	    (dir || (r->exchange && inode_is(t, S_IFDIR)))) {
+		r->mistyped = true;
+		return EAGAIN; /* N3 */
+	}
 	if (error == 0)
 		error = may_move(r->odir, r->ip, r->ndir);
 	if (error == 0 && t != NULL)
@@ -396,6 +436,36 @@ change(struct rename *r)
 	return error;
 }
 
+/* Skips inodes that are NULL.  The caller releases gh in any case. */
+static int
+lock_all(struct rename *r, struct ginode **ips, struct gholder *gh, unsigned n)
+{
+	unsigned i;
+	int error = 0;
+
+	for (i = 0; i < n; i++) {
+		gholder_init(&gh[i]);
+		/* The directories' locks may go, and each time, before all are here. */
+		if (ips[i] != NULL && error == 0 &&
+		    ((r->again && !holds_dirs(r)) || !iopen_safe(ips[i])))
+			error = iopen_hold(ips[i]);
+	}
+	if (error != 0)
+		return error;
+	for (i = 0; i < n; i++) {
+		if (ips[i] == NULL)
+			continue;
+		glock_hold(ips[i]->gl);
+		gh[i].gl = ips[i]->gl;
+	}
+	/* From here on the array's locks are ours to release. */
+	error = glock_acquire_all(r->fs, gh, n);
+	for (i = 0; i < n && error == 0; i++)
+		if (ips[i] != NULL)
+			error = inode_locked(ips[i], GLS_EX);
+	return error;
+}
+
 /* Locks all, checks all, does it. */
 static int
 lock_and_change(struct rename *r)
@@ -403,36 +473,16 @@ lock_and_change(struct rename *r)
 	struct ginode *ips[5] = { r->odir, r->ndir, r->ip, r->target,
 		r->white };
 	struct gholder gh[5];
-	unsigned i;
-	int error = 0;
+	int error;
 
-	for (i = 0; i < NITEMS(ips); i++) {
-		gholder_init(&gh[i]);
-		/* The directories' locks may go, and each time, before all are here. */
-		if (ips[i] != NULL && error == 0 &&
-		    (r->again || !iopen_safe(ips[i])))
-			error = iopen_hold(ips[i]);
-	}
-	if (error != 0)
-		return error;
-	for (i = 0; i < NITEMS(ips); i++) {
-		if (ips[i] == NULL)
-			continue;
-		glock_hold(ips[i]->gl);
-		gh[i].gl = ips[i]->gl;
-	}
-	/* From here on the array's locks are ours to release. */
-	error = glock_acquire_all(r->fs, gh, NITEMS(gh));
-	if (error != 0)
-		return error;
-	for (i = 0; i < NITEMS(ips) && error == 0; i++)
-		if (ips[i] != NULL)
-			error = inode_locked(ips[i], GLS_EX);
+	if (holds_dirs(r))
+		ips[0] = ips[1] = NULL;
+	error = lock_all(r, ips, gh, NITEMS(gh));
 	if (error == 0)
 		error = check(r);
 	if (error == 0)
 		error = change(r);
-	for (i = 0; i < NITEMS(gh); i++)
+	for (unsigned i = 0; i < NITEMS(gh); i++)
 		glock_release(&gh[i]);
 	return error;
 }
@@ -452,13 +502,18 @@ make_whiteout(struct rename *r)
 }
 
 static int
-rename_once(struct rename *r)
+rename_once(struct rename *r, unsigned tries)
 {
-	int error;
+	struct ginode *dirs[2] = { r->odir, r->ndir };
+	int error = 0;
 
 	r->ip = NULL;
 	r->target = NULL;
-	error = find(r);
+	/* N4.  Making a whiteout needs the directory's lock. */
+	if (tries >= QUICK_TRIES && r->whiteout == (r->white != NULL))
+		error = lock_all(r, dirs, r->dirs, NITEMS(dirs));
+	if (error == 0)
+		error = find(r);
 	/* Two names of one inode: nothing is done, by the standard. */
 	if (error == 0 && r->ip != r->target) {
 		if (r->whiteout && r->white == NULL)
@@ -466,6 +521,7 @@ rename_once(struct rename *r)
 		if (error == 0)
 			error = lock_and_change(r);
 	}
+	release_dirs(r);
 	/* An end of it was freed meanwhile: find() says what holds now. */
 	if (error == ESTALE && r->ip != NULL && !r->ndir->gone)
 		error = EAGAIN;
@@ -479,23 +535,18 @@ rename_once(struct rename *r)
 static int
 try_often(struct rename *r)
 {
-	struct gholder gh;
 	unsigned tries;
 	int error = 0;
 
-	gholder_init(&gh);
-	if (r->odir != r->ndir)
-		error =
-		    glock_lock(r->fs, GL_NONDISK, GLN_RENAME, GLS_EX, 0, &gh);
 	for (tries = 0; error == 0 && tries < RENAME_TRIES; tries++) {
-		error = rename_once(r);
+		error = rename_once(r, tries);
 		if (error != EAGAIN)
 			break;
 		error = 0;
 		r->again = true;
 		env_yield(r->fs->env);
 	}
-	glock_release(&gh);
+	glock_release(&r->moves);
 	return tries == RENAME_TRIES ? EAGAIN : error;
 }
 

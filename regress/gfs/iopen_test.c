@@ -525,6 +525,8 @@ rename_into_freed_directory_body(void)
 	ATF_REQUIRE_EQ(0, gfs_rmdir(pair.root[1], "d"));
 	spoil(gfs_ino(d));
 	ATF_REQUIRE_EQ(ESTALE, gfs_rename(pair.root[0], "f", d, "f", 0));
+	ATF_REQUIRE_EQ(ESTALE,
+	    gfs_rename(pair.root[0], "f", d, "f", GFS_RENAME_WHITEOUT));
 	gfs_iput(d);
 }
 PAIR_CASE(rename_into_freed_directory)
