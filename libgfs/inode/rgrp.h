@@ -72,6 +72,11 @@ int	 rgrp_expect(const struct rgrp_hold *, struct ginode *, uint64_t blkno,
 /* A free block for a dinode, not in the transaction yet; avoid: not this. */
 int	 rgrp_pick_dinode(struct rgrp_hold *, uint64_t goal, uint64_t avoid,
 	    uint64_t *blkno);
+/* rgrp_ahead.c.  A free block whose inode locks have been requested, or 0. */
+uint64_t rgrp_ahead_take(struct rgrp_hold *, const struct ginode *dir,
+	    bool is_dir);
+/* For glops.c: the rgrp leaves EX. */
+void	 rgrp_ahead_end(struct glock *);
 /* Blocks that may be allocated from this hold now. */
 unsigned rgrp_available(const struct rgrp_hold *);
 

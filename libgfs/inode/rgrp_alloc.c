@@ -22,6 +22,7 @@
 #include <errno.h>
 
 #include "libgfs/journal/log.h"
+#include "inode.h"
 #include "quota.h"
 #include "rgrp.h"
 #include "rgrp_int.h"
@@ -267,12 +268,12 @@ load_ahead(struct gfs *fs, unsigned at, unsigned left, enum pass pass,
  * and after a successful read of the superblock, unless it had room when last read.
  */
 static int
-try_all(struct gfs *fs, unsigned start, unsigned n, enum pass pass,
-    struct rgrp_hold *h)
+try_all(struct gfs *fs, unsigned start, unsigned n, bool for_file,
+    enum pass pass, struct rgrp_hold *h)
 {
 	struct rgrps *rs = fs->rgrps;
 	unsigned flags = pass <= PASS_TRY ? GLF_TRY : 0, i;
-	unsigned probes = 0, ahead = 0;
+	unsigned probes = 0, ahead = 0, kept;
 	struct rgrp *rg;
 	int error, result = ENOSPC;
 	bool bad;
@@ -292,7 +293,9 @@ try_all(struct gfs *fs, unsigned start, unsigned n, enum pass pass,
 			continue;
 		bad =
 		    !rg->loaded && lately(fs, rg->unreadable) && disk_reads(fs);
-		error = try_rgrp(rg, n, flags, h);
+		/* rgrp_window.4 */
+		kept = pass <= PASS_TRY && for_file ? rgrp_window_kept(rg) : 0;
+		error = try_rgrp(rg, n + kept, flags, h);
 		if (error == EIO && !fs->withdrawn) {
 			rg->unreadable = env_now(fs->env);
 			if (pass == PASS_FLUSHED && result == ENOSPC &&
@@ -323,7 +326,7 @@ try_flushed(struct gfs *fs, unsigned start, unsigned n, struct rgrp_hold *h)
 		more = unlinked_drain(fs);
 		error = log_flush(fs, LHF_NORMAL);
 		if (error == 0)
-			error = try_all(fs, start, n, PASS_FLUSHED, h);
+			error = try_all(fs, start, n, false, PASS_FLUSHED, h);
 	}
 	return error == ENOSPC && unlinked_postponed(fs) ? EHOSTDOWN : error;
 }
@@ -332,6 +335,7 @@ static int
 reserve_once(struct gfs *fs, struct ginode *near, unsigned n,
     struct rgrp_hold *h)
 {
+	bool for_dir = near != NULL && inode_is(near, S_IFDIR);
 	struct rgrp *rg;
 	enum pass pass;
 	unsigned start;
@@ -344,10 +348,14 @@ reserve_once(struct gfs *fs, struct ginode *near, unsigned n,
 	if (error != 0)
 		return error;
 	rg = near != NULL && near->goal != 0 ? rgrp_of(fs, near->goal) : NULL;
+	/* Nodes that take turns in a directory each stay in their own rgrp. */
+	if (rg != NULL && for_dir && !eligible(rg, n, PASS_GOAL))
+		rg = NULL;
 	start = rg != NULL ? rg->index : fs->rgrps->next;
 	for (pass = PASS_GOAL; pass < PASS_END; pass++) {
-		error = pass == PASS_FLUSHED ? try_flushed(fs, start, n, h) :
-					       try_all(fs, start, n, pass, h);
+		error = pass == PASS_FLUSHED ?
+		    try_flushed(fs, start, n, h) :
+		    try_all(fs, start, n, !for_dir, pass, h);
 		if (!found_none(error))
 			break;
 	}
@@ -567,7 +575,7 @@ rgrp_set_aside(struct rgrp_hold *h, uint64_t goal, unsigned min, unsigned max,
 
 	a->n = MIN(max, rgrp_available(h));
 	if ((rg->naside > 0 && rg->gl->demand) ||
-	    rgrp_find_free(rg, RGRP_ANYWHERE, goal, &a->n, &i) == NULL ||
+	    rgrp_find_free(rg, RGRP_ZEROED, goal, &a->n, &i) == NULL ||
 	    a->n < min)
 		return EAGAIN;
 	a->rg = rg;

@@ -45,6 +45,12 @@ struct rgrp_aside {
 	unsigned	 n;
 };
 
+/* Creates of files, or of directories: rgrp_ahead.3. */
+struct rgrp_ahead {
+	uint8_t		 made;		/* since the last pause */
+	uint8_t		 expected;	/* before the rgrp leaves; 0: unknown */
+};
+
 struct rgrp {
 	RB_ENTRY(rgrp)	 node;		/* in rgrps.tree by ri.addr */
 	struct gfs	*fs;
@@ -63,11 +69,13 @@ struct rgrp {
 	uint64_t	 refused;	/* when there was no room, or no lock */
 	uint64_t	 unreadable;	/* when the allocator could not read it */
 	uint64_t	 lost;		/* when another node wanted it */
+	uint64_t	 created;	/* when this node last made an inode */
 	struct rgrp_hdr	 hdr;
 	uint32_t	 unlinked;	/* dinodes in that state */
 	uint32_t	 pending;	/* sum over bits */
 	LIST_HEAD(, rgrp_aside) aside;
 	uint32_t	 naside;	/* blocks on that list */
+	struct rgrp_ahead ahead[2];	/* files, directories */
 	struct rgrp_window *windows;	/* rgrp_window.c; oldest first */
 	unsigned	 nwindows;
 	unsigned	 nbits;
@@ -190,12 +198,25 @@ bool	 rgrp_peek(struct gfs *, struct rgrp_walk *, unsigned end);
  * avoids the windows of other files.  NULL: no block is free.
  */
 #define RGRP_ANYWHERE	0		/* as owner: ignores the windows */
+#define RGRP_FILES	1		/* owns the windows for files' dinodes */
+#define RGRP_DIRS	2		/* likewise for directories */
+#define RGRP_ZEROED	3		/* avoids only those two */
 #define RGRP_NO_FILE	UINT64_MAX	/* avoids all windows */
 struct rgrp_bits *rgrp_find_free(struct rgrp *, uint64_t owner, uint64_t goal,
 	    unsigned *n, uint32_t *i);
 /* The file has got n blocks from i on; its goal and count do not show that yet. */
 void	 rgrp_window_note(struct rgrp *, const struct ginode *, uint32_t i,
 	    unsigned n);
+/* Adds up to n free blocks from the goal on to the owner's windows. */
+void	 rgrp_window_extend(struct rgrp *, uint64_t owner, uint64_t goal,
+	    unsigned n);
+/* Lists up to max free blocks of the owner's windows; returns their number. */
+unsigned rgrp_window_list(struct rgrp *, uint64_t owner, uint64_t *blkno,
+	    unsigned max);
+/* Removes a listed block, and the blocks before it, from those windows. */
+void	 rgrp_window_pass(struct rgrp *, uint64_t owner, uint64_t blkno);
+/* The blocks in the windows for dinodes. */
+unsigned rgrp_window_kept(const struct rgrp *);
 /* Ends the windows that overlap these blocks. */
 void	 rgrp_window_clear(struct rgrp *, uint32_t i, unsigned n);
 

@@ -14,6 +14,9 @@
  *     search succeeds.  So windows never cause ENOSPC.
  * rgrp_window.3  No window overlaps a zeroed run while zero.c allocates that
  *     run, and a file's own window never moves its search.
+ * rgrp_window.4  The windows for dinodes (rgrp_ahead.c) count as those of a
+ *     closed file, but zeroed runs avoid them too.  A write that would need
+ *     their blocks first tries the rgrps that need no wait.
  */
 
 #include "inode.h"
@@ -21,7 +24,8 @@
 
 enum {
 	WINDOW_BYTES = 8 << 20,
-	FILE_MIN = 8,	  /* blocks; smaller files stay close together */
+	FILE_MIN = 8,  /* blocks; smaller files stay close together */
+	RUNS_MAX = 16, /* windows for the dinodes of files, or of directories */
 	WINDOWS_MAX = 128 /* in one rgrp */
 };
 
@@ -38,7 +42,8 @@ foreign_end(const struct rgrp *rg, uint64_t owner, uint32_t i, uint32_t *n)
 	for (unsigned k = 0; owner != RGRP_ANYWHERE && k < rg->nwindows; k++) {
 		const struct rgrp_window *w = &rg->windows[k];
 
-		if (w->owner == owner || w->to <= i)
+		if (w->owner == owner || w->to <= i ||
+		    (owner == RGRP_ZEROED && w->owner > RGRP_DIRS))
 			continue;
 		if (w->from <= i)
 			return w->to;
@@ -66,6 +71,15 @@ find_free_run(const struct rgrp *rg, const struct rgrp_bits *bi, uint64_t owner,
 	return bi->start + at;
 }
 
+static bool
+is_free(const struct rgrp *rg, const struct rgrp_bits *bi, uint32_t i)
+{
+	uint32_t n = 1;
+
+	return rgrp_find_run(rg, bi, rgrp_search_bits(bi), GFS2_BLKST_FREE,
+		   i - bi->start, i - bi->start + 1, &n) != BM_NONE;
+}
+
 static void
 end_window(struct rgrp *rg, unsigned k)
 {
@@ -90,8 +104,9 @@ shrink_windows(struct rgrp *rg)
 	return any;
 }
 
-struct rgrp_bits *
-rgrp_find_free(struct rgrp *rg, uint64_t owner, uint64_t goal, unsigned *n,
+/* rgrp_find_free(), but the windows stay as they are. */
+static struct rgrp_bits *
+find_outside(struct rgrp *rg, uint64_t owner, uint64_t goal, unsigned *n,
     uint32_t *i)
 {
 	struct rgrp_bits *bi;
@@ -101,17 +116,41 @@ rgrp_find_free(struct rgrp *rg, uint64_t owner, uint64_t goal, unsigned *n,
 	if (goal >= rg->ri.data0 && goal - rg->ri.data0 < rg->ri.data)
 		from = (uint32_t)(goal - rg->ri.data0);
 	first = (unsigned)(rgrp_bits_of(rg, from) - rg->bits);
+	/* The last round searches the part before the goal. */
+	for (unsigned k = 0; k <= rg->nbits; k++) {
+		bi = &rg->bits[(first + k) % rg->nbits];
+		*i = find_free_run(rg, bi, owner, k == 0 ? from : bi->start, n);
+		if (*i != BM_NONE)
+			return bi;
+	}
+	return NULL;
+}
+
+struct rgrp_bits *
+rgrp_find_free(struct rgrp *rg, uint64_t owner, uint64_t goal, unsigned *n,
+    uint32_t *i)
+{
+	struct rgrp_bits *bi;
+
 	do {
-		/* The last round searches the part before the goal. */
-		for (unsigned k = 0; k <= rg->nbits; k++) {
-			bi = &rg->bits[(first + k) % rg->nbits];
-			*i = find_free_run(rg, bi, owner,
-			    k == 0 ? from : bi->start, n);
-			if (*i != BM_NONE)
-				return bi;
-		}
+		bi = find_outside(rg, owner, goal, n, i);
+		if (bi != NULL)
+			return bi;
 	} while (shrink_windows(rg));
 	return NULL;
+}
+
+static void
+add_window(struct rgrp *rg, uint64_t owner, uint32_t from, uint32_t n)
+{
+	if (rg->windows == NULL)
+		rg->windows = calloc(WINDOWS_MAX, sizeof(*rg->windows));
+	if (rg->windows == NULL)
+		return;
+	if (rg->nwindows == WINDOWS_MAX)
+		end_window(rg, 0);
+	rg->windows[rg->nwindows++] =
+	    (struct rgrp_window){ owner, from, from + n };
 }
 
 /* rgrp_window.1 */
@@ -138,14 +177,71 @@ rgrp_window_note(struct rgrp *rg, const struct ginode *ip, uint32_t i,
 	    find_free_run(rg, rgrp_bits_of(rg, i), ip->addr, i + n, &len) !=
 		i + n)
 		return;
-	if (rg->windows == NULL)
-		rg->windows = calloc(WINDOWS_MAX, sizeof(*rg->windows));
-	if (rg->windows == NULL)
-		return;
-	if (rg->nwindows == WINDOWS_MAX)
-		end_window(rg, 0);
-	rg->windows[rg->nwindows++] =
-	    (struct rgrp_window){ ip->addr, i + n, i + n + len };
+	add_window(rg, ip->addr, i + n, len);
+}
+
+void
+rgrp_window_extend(struct rgrp *rg, uint64_t owner, uint64_t goal, unsigned n)
+{
+	unsigned runs = 0, len;
+	uint32_t i;
+
+	for (unsigned k = 0; k < rg->nwindows; k++)
+		runs += rg->windows[k].owner == owner;
+	for (; n > 0 && runs < RUNS_MAX; n -= len, runs++) {
+		len = n;
+		if (find_outside(rg, RGRP_NO_FILE, goal, &len, &i) == NULL)
+			return;
+		add_window(rg, owner, i, len);
+		goal = rg->ri.data0 + i + len;
+	}
+}
+
+unsigned
+rgrp_window_list(struct rgrp *rg, uint64_t owner, uint64_t *blkno, unsigned max)
+{
+	unsigned n = 0;
+
+	for (unsigned k = 0; k < rg->nwindows; k++) {
+		const struct rgrp_window *w = &rg->windows[k];
+		const struct rgrp_bits *bi = rgrp_bits_of(rg, w->from);
+
+		for (uint32_t i = w->from;
+		     w->owner == owner && i < w->to && n < max; i++)
+			if (is_free(rg, bi, i))
+				blkno[n++] = rg->ri.data0 + i;
+	}
+	return n;
+}
+
+void
+rgrp_window_pass(struct rgrp *rg, uint64_t owner, uint64_t blkno)
+{
+	uint32_t i = (uint32_t)(blkno - rg->ri.data0);
+	bool found = false;
+
+	for (unsigned k = 0; k < rg->nwindows && !found;) {
+		struct rgrp_window *w = &rg->windows[k];
+
+		found = w->owner == owner && w->from <= i && i < w->to;
+		if (found && i + 1 < w->to)
+			w->from = i + 1;
+		else if (w->owner == owner)
+			end_window(rg, k);
+		else
+			k++;
+	}
+}
+
+unsigned
+rgrp_window_kept(const struct rgrp *rg)
+{
+	unsigned n = 0;
+
+	for (unsigned k = 0; k < rg->nwindows; k++)
+		if (rg->windows[k].owner <= RGRP_DIRS)
+			n += rg->windows[k].to - rg->windows[k].from;
+	return n;
 }
 
 void

@@ -29,7 +29,6 @@
 
 enum {
 	PICKS = 4,
-	SHOW_REMOTE_MAX = 64,
 	CREATE_TRIES = 100,
 	QUICK_TRIES = 10,
 	BLOCK_WAIT_US = 1000000 /* at each later try */
@@ -314,6 +313,14 @@ pick(struct ginode *dir, bool is_dir, struct rgrp_hold *h, struct gholder *gh,
 	unsigned i = 0, refused = 0;
 	int error = EAGAIN;
 
+	/* A retry returns to the blocks whose locks it has asked for. */
+	if (*last == 0)
+		blkno = rgrp_ahead_take(h, dir, is_dir);
+	if (blkno != 0) {
+		error = inode_new(dir, blkno, is_dir, gh, out);
+		goal = blkno + 1;
+		i = error != EHOSTDOWN;
+	}
 	while ((error == EAGAIN && i < PICKS) ||
 	    (error == EHOSTDOWN && refused < rgrp_available(h))) {
 		error = rgrp_pick_dinode(h, goal, blkno, &blkno);
@@ -347,29 +354,6 @@ place(struct ginode *dir, bool is_dir, unsigned n, struct rgrp_hold *h,
 	return error;
 }
 
-/*
- * Small files take one block after the other: the locks of the next come meanwhile.  Many at
- * a time, which wakes the lock manager once; but no more than have come in a row.
- */
-static void
-ask_next(struct ginode *dir, struct rgrp_hold *h, uint64_t last)
-{
-	struct gfs *fs = dir->fs;
-	uint64_t next;
-
-	fs->namei.in_a_row = last == dir->goal + 1 ?
-	    MIN(fs->namei.in_a_row + 1, SHOW_REMOTE_MAX) :
-	    0;
-	if (glock_find(fs, GL_INODE, last + 1 + fs->namei.in_a_row / 4) != NULL)
-		return;
-	for (unsigned i = 0; i < fs->namei.in_a_row; i++, last = next) {
-		if (rgrp_pick_dinode(h, last + 1, last, &next) != 0 ||
-		    next < last)
-			return;
-		glock_ask(fs, GL_INODE, next, GLS_EX, GLF_TRY_1CB);
-	}
-}
-
 static int
 create_new(struct ginode *dir, const struct newinode *ni, uint64_t *last,
     struct ginode **out)
@@ -394,7 +378,6 @@ create_new(struct ginode *dir, const struct newinode *ni, uint64_t *last,
 	if (error == 0)
 		error = place(dir, S_ISDIR(ni->mode), n, &h, &gh, last, &ip);
 	if (error == 0) {
-		ask_next(dir, &h, ip->addr);
 		error = make(ip, dir, ni, &x, &h);
 		glock_release(&gh);
 		if (error != 0) {

@@ -12,7 +12,6 @@ struct ginode;
 
 struct namei_state {
 	bool		 root_used;	/* a name in the root was looked up */
-	unsigned	 in_a_row;	/* new inodes in consecutive blocks */
 };
 
 int	 namei_find(struct ginode *dir, const struct dname *, struct ginode **,

@@ -213,7 +213,8 @@ work(void)
 	ATF_REQUIRE_EQ(0, gfs_rename(dir, "b", sub, "c", 0));
 	pair_expect(ip, PAIR_MAX, 3);
 	ATF_REQUIRE_EQ(0, gfs_unlink(sub, "c"));
-	ATF_REQUIRE_EQ(0, make(dir, "d", S_IFDIR));
+	ATF_REQUIRE_EQ(0, make(sub, "d", S_IFDIR));
+	ATF_REQUIRE_EQ(0, gfs_rename(sub, "d", dir, "d", 0));
 	gfs_iput(ip);
 	gfs_iput(sub);
 	gfs_iput(dir);
@@ -260,6 +261,13 @@ static int
 unlink_far(void)
 {
 	return gfs_unlink(mine, "far");
+}
+
+/* The rename lock is held when the root's lock is refused. */
+static int
+move_to_root(void)
+{
+	return gfs_rename(mine, "mover", pair.root[0], "mover", 0);
 }
 
 static int
@@ -362,10 +370,11 @@ CASE(root_regained)
 static void
 directory_released_body(void)
 {
-	static int (*const fns[])(
-	    void) = { link_theirs, unlink_far, rename_theirs, find_subdir };
+	static int (*const fns[])(void) = { link_theirs, unlink_far,
+		rename_theirs, find_subdir, move_to_root };
 	struct call calls[NITEMS(fns)], killed;
 
+	ATF_REQUIRE_EQ(0, make(mine, "mover", S_IFDIR));
 	lose();
 	for (size_t i = 0; i < NITEMS(fns); i++) {
 		waits(&calls[i], fns[i]);
@@ -385,6 +394,7 @@ rgrp_passed_body(void)
 	const struct rgrps *rs = pair.fs[0]->rgrps;
 	struct call c;
 
+	mine->goal = rs->byindex[rs->n - 1]->ri.data0;
 	file = pair_file(mine, "large", 1, 0);
 	take_other_rgrps();
 	/* The search comes here last. */

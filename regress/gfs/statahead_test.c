@@ -41,6 +41,7 @@ static struct world {
 		char name[16];
 		uint64_t ino;
 	} listed[FILES];
+	uint64_t last_block; /* of the newest file */
 	unsigned nlisted, started, running;
 	void (*body)(void);
 } w;
@@ -60,6 +61,7 @@ make(unsigned node, unsigned number, size_t size)
 		true, &ip));
 	ATF_REQUIRE_EQ(0, gfs_write(ip, bytes, size, 0, false, &put));
 	ino = gfs_ino(ip);
+	w.last_block = ip->goal;
 	gfs_iput(ip);
 	env_sleep(vol_env(), CALL_US);
 	return ino;
@@ -270,6 +272,8 @@ CASE(polled)
 static void
 replaced_body(void)
 {
+	unsigned fetched = 0, reused = 0;
+	uint64_t inos[FILES];
 	struct stat st;
 
 	list();
@@ -277,7 +281,7 @@ replaced_body(void)
 		ATF_REQUIRE_EQ(0, gfs_unlink(w.dir[0], w.listed[i].name));
 	env_sleep(vol_env(), 6000000);
 	for (unsigned i = 0; i < FILES; i++)
-		make(0, i, 8192);
+		inos[i] = make(0, i, 8192);
 	for (unsigned i = 0; i < FILES; i++)
 		statahead_shown(&w.ahead, TASK, w.dir[1], 1, 1);
 	env_sleep(vol_env(), 1000000);
@@ -285,8 +289,15 @@ replaced_body(void)
 	ATF_REQUIRE_EQ(0, gfs_getattr(w.dir[1], &st));
 	statahead_shown(&w.ahead, TASK, w.dir[1], 1, 1);
 	env_sleep(vol_env(), 1000000);
-	ATF_CHECK_MSG(count(1, GLS_SH) > 0, "the prefetch has not resumed");
-	ATF_CHECK_MSG(count(1, GLS_SH) < FILES / 2, "locks of blocks of data");
+	for (unsigned i = 0; i < FILES; i++) {
+		if (state(1, inos[i]) != GLS_SH)
+			continue;
+		fetched++;
+		for (unsigned k = 0; k < FILES; k++)
+			reused += w.listed[k].ino == inos[i];
+	}
+	ATF_CHECK_MSG(fetched > 0, "the prefetch has not resumed");
+	ATF_CHECK_MSG(count(1, GLS_SH) == reused, "locks of blocks of data");
 }
 CASE(replaced)
 
@@ -305,7 +316,7 @@ recovery_body(void)
 	uint64_t last;
 
 	list();
-	/* With data blocks, so that the next glock is not prefetched. */
+	/* The first create of node 1 prefetches no glock. */
 	last = make(1, FILES, 8192);
 	w.fs[1]->recovering = true;
 	for (unsigned i = 0; i < FILES; i++)
@@ -354,8 +365,10 @@ next_file_body(void)
 		had += state(0, make(0, i, 0) + 1) == GLS_EX;
 	ATF_CHECK(had > FILES * 9 / 10);
 	had = 0;
-	for (unsigned i = 0; i < FILES; i++)
-		had += state(0, make(0, FILES + i, 8192) + 1) == GLS_EX;
+	for (unsigned i = 0; i < FILES; i++) {
+		make(0, FILES + i, 8192);
+		had += state(0, w.last_block) == GLS_EX;
+	}
 	ATF_CHECK_MSG(had < FILES / 10, "locks for %u blocks of data", had);
 }
 CASE(next_file)
