@@ -85,8 +85,10 @@ static const struct glock_ops glops_inode = {
 static int
 rgrp_sync(struct glock *gl)
 {
-	int error = log_clean_lock(gl, LHF_RGRP_DEMOTE);
+	int error;
 
+	rgrp_ahead_end(gl);
+	error = log_clean_lock(gl, LHF_RGRP_DEMOTE);
 	if (error == 0)
 		trim_leave(gl);
 	return error;
