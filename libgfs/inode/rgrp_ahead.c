@@ -15,7 +15,8 @@
  *     number next time.  If another node has just created in the directory, one
  *     lock is enough, because it arrives during that node's next turn.
  * rgrp_ahead.4  When the rgrp leaves EX, the windows end and their locks are
- *     released.  Otherwise the next node would try those blocks in vain.
+ *     released.  Otherwise the next node would try those blocks in vain.  A
+ *     window that ends for lack of room leaves its locks to idle.c.
  */
 
 #include "libgfs/glock/glock_work.h"

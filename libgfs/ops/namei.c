@@ -319,6 +319,7 @@ pick(struct ginode *dir, bool is_dir, struct rgrp_hold *h, struct gholder *gh,
 	if (blkno != 0) {
 		error = inode_new(dir, blkno, is_dir, gh, out);
 		goal = blkno + 1;
+		refused = error == EHOSTDOWN;
 		i = error != EHOSTDOWN;
 	}
 	while ((error == EAGAIN && i < PICKS) ||

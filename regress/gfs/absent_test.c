@@ -473,6 +473,27 @@ all_blocks_refused_body(void)
 }
 CASE(all_blocks_refused)
 
+/* The rgrp's only free block is one whose lock was requested ahead. */
+static void
+last_block_refused_body(void)
+{
+	struct rgrp *rg = my_rgrp();
+	char name[16];
+
+	file = pair_file(mine, "large", 1, 0);
+	while (rg->hdr.free > 400)
+		ATF_REQUIRE_EQ(0, append());
+	while (rg->hdr.free > 1) {
+		(void)snprintf(name, sizeof(name), "%u", rg->hdr.free);
+		gfs_iput(pair_file(mine, name, 0, 0));
+	}
+	take_free_blocks(1, 1);
+	lose();
+	goes_on(create_file);
+	fence(SOON_US);
+}
+CASE(last_block_refused)
+
 /* Node 0 unlocks what it holds unused. */
 static void
 unlock_unused(void)
@@ -655,6 +676,7 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, no_false_enospc);
 	ATF_TP_ADD_TC(tp, blocks_passed);
 	ATF_TP_ADD_TC(tp, all_blocks_refused);
+	ATF_TP_ADD_TC(tp, last_block_refused);
 	ATF_TP_ADD_TC(tp, absent_master);
 	ATF_TP_ADD_TC(tp, free_postponed);
 	ATF_TP_ADD_TC(tp, emptied);
