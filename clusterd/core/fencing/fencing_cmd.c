@@ -57,6 +57,30 @@ waiting_victim(const struct fencing *f, uint16_t node)
 	return NULL;
 }
 
+/* The operator may have typed the wrong name, so a pending fence comes first. */
+static void
+explain_no_victim(const struct fencing *f, uint16_t node, char *why,
+    size_t whylen)
+{
+	const bool is_member = view_find(&f->view, node) != NULL;
+	const struct conf_node *n = conf_node(f->conf, node);
+	char name[FENCING_NAME], other[FENCING_NAME], hint[128] = "";
+	unsigned i = 0;
+
+	fencing_name(f, node, name);
+	while (i < f->n && f->v[i].state == FS_DONE)
+		i++;
+	if (i < f->n)
+		snprintf(hint, sizeof(hint), "; node %s waits for a fence",
+		    fencing_name(f, f->v[i].node, other));
+	else if (!is_member && !f->conf->fence_manual && n != NULL &&
+	    n->nlevels > 0)
+		snprintf(hint, sizeof(hint),
+		    "; if locks still wait for it, type: fence %s", name);
+	snprintf(why, whylen, "nothing was confirmed: node %s %s%s", name,
+	    is_member ? "is a running member" : "waits for no fence", hint);
+}
+
 /*
  * The incarnation the command is about, or a refusal: 0 and a sentence.
  */
@@ -76,10 +100,7 @@ check_command(const struct fencing *f, enum fence_msg cmd, uint16_t node,
 	switch (cmd) {
 	case FM_CONFIRM:
 		if (v == NULL) {
-			snprintf(why, whylen,
-			    "node %s waits for no fence; if locks still wait "
-			    "for it, type: fence %s",
-			    name, name);
+			explain_no_victim(f, node, why, whylen);
 			return ENOENT;
 		}
 		who = alive_any_listener(f, v);

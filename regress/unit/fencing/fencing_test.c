@@ -353,6 +353,10 @@ ATF_TC_BODY(manual_waits_for_the_operator, tc)
 	/* About the wrong node, an unknown one, or nonsense: refused. */
 	fixture_command(fx, 1, "fence-confirm", "node2");
 	ATF_CHECK_EQ(ENOENT, fixture_node(fx, 1)->result);
+	ATF_CHECK_STREQ(
+	    "nothing was confirmed: node node2 is a running member; "
+	    "node node3 waits for a fence",
+	    fixture_node(fx, 1)->text);
 	fixture_command(fx, 1, "fence-confirm", "nobody");
 	ATF_CHECK_EQ(ENOENT, fixture_node(fx, 1)->result);
 	fixture_command(fx, 1, "fence-confrim", "node3");
@@ -365,6 +369,29 @@ ATF_TC_BODY(manual_waits_for_the_operator, tc)
 	ATF_CHECK_EQ(FS_DONE, fi.state);
 	ATF_CHECK_EQ(EVID_MANUAL, fi.evidence);
 	same_tables(fx, 1, 2);
+	/* Without a device, the command "fence node3" would be refused. */
+	fixture_command(fx, 1, "fence-confirm", "node3");
+	ATF_CHECK_EQ(ENOENT, fixture_node(fx, 1)->result);
+	ATF_CHECK_STREQ("nothing was confirmed: node node3 waits for no fence",
+	    fixture_node(fx, 1)->text);
+	fixture_free(fx);
+}
+
+ATF_TC_WITHOUT_HEAD(confirm_suggests_no_fence_of_a_member);
+ATF_TC_BODY(confirm_suggests_no_fence_of_a_member, tc)
+{
+	struct fix *fx = begin(3, true, false);
+
+	fixture_node(fx, 3)->norestart = true;
+	fixture_crash(fx, 3);
+	fixture_settle(fx, BIT(1) | BIT(2));
+	fixture_run(fx, 30 * SECOND);
+	fixture_command(fx, 1, "fence-confirm", "node2");
+	ATF_CHECK_STREQ("nothing was confirmed: node node2 is a running member",
+	    fixture_node(fx, 1)->text);
+	fixture_command(fx, 1, "fence-confirm", "node3");
+	ATF_CHECK(
+	    strstr(fixture_node(fx, 1)->text, "type: fence node3") != NULL);
 	fixture_free(fx);
 }
 
@@ -907,6 +934,7 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, rejoin_averts);
 	ATF_TP_ADD_TC(tp, older_life_starts_anew);
 	ATF_TP_ADD_TC(tp, manual_waits_for_the_operator);
+	ATF_TP_ADD_TC(tp, confirm_suggests_no_fence_of_a_member);
 	ATF_TP_ADD_TC(tp, confirm_is_refused_while_heard);
 	ATF_TP_ADD_TC(tp, operator_fences_a_live_node);
 	ATF_TP_ADD_TC(tp, order_outlives_its_executor);
