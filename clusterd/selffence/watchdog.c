@@ -271,9 +271,8 @@ watchdog_suitable(const struct watchdog_system *s, const char *path,
 		return set_fault(f,
 		    "use the agent of its host, such as fence_virsh, and "
 		    "driver: disk",
-		    "this is a virtual machine, or cannot tell: it may be "
-		    "paused together with its watchdog, and write when it "
-		    "resumes");
+		    "this may be a virtual machine, whose watchdog does not "
+		    "run while the machine is paused");
 	if (!read_attr(s, path, "identity", text, sizeof(text))) {
 		/* The IPMI driver has no entry in the watchdog class. */
 		if (strcmp(path, DEFAULT_PATH) == 0 &&

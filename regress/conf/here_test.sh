@@ -157,7 +157,7 @@ watchdog_body() {
 	    "$@"
 	echo 'flags : fpu hypervisor' >machine/proc/cpuinfo
 	atf_check -s not-exit:0 -e not-match:W083 -e match:fence_virsh \
-	    -e match:':8:[0-9]+: error E058: this is a virtual machine' "$@"
+	    -e match:':8:[0-9]+: error E058: this may be a virtual machine' "$@"
 	# The file may be checked on a machine that is not a node.
 	sed -i 's/127\.0\.0\./203.0.113./' cluster.yaml
 	atf_check -e not-match:'E058|W083' -e match:'^device dog: ' "$@"

@@ -142,7 +142,7 @@ ATF_TC_BODY(unsuitable, tc)
 	put("/sys/class/dmi/id/sys_vendor", "QEMU\n");
 	refused("virtual machine", "fence_virsh");
 	ATF_REQUIRE_EQ(0, unlink("machine/sys/class/dmi/id/sys_vendor"));
-	refused("cannot tell", "driver: disk");
+	refused("may be a virtual machine", "driver: disk");
 	put("/sys/hypervisor/type", "xen\n");
 	refused("virtual machine", "driver: disk");
 	ATF_REQUIRE_EQ(0, unlink("machine" CLASS "identity"));
