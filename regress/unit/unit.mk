@@ -20,6 +20,8 @@ LDFLAGS_gateway_test := $(GATEWAY_LIBS) $(TEST_LIBS)
 
 SHELL_TEST_LIBS := $(O)/regress/unit/shell.a $(TEST_LIBS) -lreadline -lexpat
 $(call prog,regress/rig/net/parse_command,regress/rig/net/parse_command.c clusterd/base/log.c,$(SHELL_TEST_LIBS))
+$(O)/regress/lint/commands_test $(O)/regress/net/compat/oldtools_test: \
+    | $(O)/regress/rig/net/parse_command
 $(call tests,regress/unit/shell,$(SHELL_TEST_LIBS))
 $(call tests,regress/unit/kdlm,$(O)/regress/unit/kdlm.a $(TEST_LIBS))
 $(call tests,regress/unit/libdlm,$(O)/regress/unit/libdlm.a $(TEST_LIBS))

@@ -422,10 +422,10 @@ print_events(struct shell *sh, const struct command *cmd, unsigned limit,
 			table_row(some, f,
 			    sh->json ? n : field_until(f, n, "text"));
 	}
-	if (some != NULL && sh->json && (table_rows(some) > 0 || !cmd->option))
+	if (some != NULL && sh->json && (table_rows(some) > 0 || !cmd->follow))
 		json_table(sh->out, sh, "events", some);
 	else if (some != NULL && cmd_is(cmd, "events") && !sh->json &&
-	    (table_rows(some) > 0 || !cmd->option))
+	    (table_rows(some) > 0 || !cmd->follow))
 		shell_table(sh, "events", some);
 	fflush(sh->out);
 	table_free(some);
@@ -441,7 +441,7 @@ cmd_events(struct shell *sh, const struct command *cmd)
 	int ex;
 
 	ex = print_events(sh, cmd, cmd->number, &last);
-	if (!cmd->option || ex != EX_DONE)
+	if (!cmd->follow || ex != EX_DONE)
 		return ex;
 	interrupt_catch();
 	while (ex == EX_DONE && !interrupt_seen()) {

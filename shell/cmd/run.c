@@ -36,8 +36,7 @@ shell_do(struct shell *sh, const struct command *cmd)
 const char *
 shell_check(const struct command *cmd)
 {
-	/* The only option of a read-only command is --follow. */
-	bool looks = (cmd->form->flags & READ_ONLY) != 0 && !cmd->option;
+	bool looks = (cmd->form->flags & READ_ONLY) != 0 && !cmd->follow;
 
 	if (cmd->at[0] != '\0' && (!looks || (cmd->form->flags & LOCAL) != 0))
 		return "this command cannot run remotely: run it on the node "

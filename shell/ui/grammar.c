@@ -7,9 +7,12 @@
  *   word, --flag  typed as they are; abbreviated only at the prompt
  *   NAME          a value; placeholders[] gives its type
  *   a|b           either; such a word is a value, too
- *   [x]           optional
+ *   [x]           optional; x is one word
  *   X...          one or more
  *   COMMAND       any other command, to the end of the line
+ *
+ * A flag with a value needs a row of its own, like "reload --confirm TIME".  A
+ * row has at most one optional flag besides --force.
  *
  * The parser keeps a list of the tokens that may come next in any row.  Each
  * word selects the rows that go on.  A word of a row wins over a value.
@@ -227,6 +230,12 @@ accepts_value(const struct token *t, const char *word)
 		(void)strtonum(word, p->min, p->max, &error);
 		return error == NULL;
 	default:
+		/*
+		 * An empty word stands for an omitted value.  The rows that
+		 * change a service share their SERVICE with an optional one.
+		 */
+		if (word[0] == '\0')
+			return t->optional && t->type != T_SERVICE;
 		return word[0] != '-';
 	}
 }
@@ -303,8 +312,10 @@ take(const struct token *t, const char *word, struct command *cmd)
 		    t->type == T_VALUE ? t->word : word);
 	else if (strcmp(t->word, "--force") == 0)
 		cmd->force = true;
-	else if (t->optional && t->word[0] == '-')
+	else if (t->optional && t->word[0] == '-') {
 		cmd->option = true;
+		cmd->follow |= strcmp(t->word, "--follow") == 0;
+	}
 }
 
 static const char *

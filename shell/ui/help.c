@@ -62,9 +62,16 @@ print_examples(FILE *out, const char *topic)
 int
 cmd_help(struct shell *sh, const struct command *cmd)
 {
-	const char *topic = cmd->arg;
-	bool all = topic[0] == '\0', found = false;
+	char topic[sizeof(cmd->arg)];
+	bool all = cmd->arg[0] == '\0', found = false;
+	struct choices c;
 
+	/* The parser resolves a synonym or a prefix. */
+	(void)strlcpy(topic, cmd->arg, sizeof(topic));
+	grammar_next((char *[]){ topic }, 1, &c);
+	if (!all && c.n > 0)
+		(void)strlcpy(topic, c.t[0].form->syntax,
+		    strcspn(c.t[0].form->syntax, " ") + 1);
 	for (const struct form *f = forms; f < forms + nforms; f++) {
 		if (f->syntax == NULL && all)
 			text_line(sh->out, "%s:", f->help);

@@ -108,7 +108,7 @@ struct form {
 	const char	*arg;		/* precedes the values in command.arg */
 	const char	*help;
 	const char	*options;	/* lines of an option, two spaces, a text */
-	const char	*warning;	/* for shell_confirm() */
+	const char	*warning;	/* if run calls shell_confirm() */
 	const char	*example;	/* the arguments of clustershell */
 };
 
@@ -123,6 +123,7 @@ struct command {
 	unsigned	 number;	/* COUNT, PID or SECONDS; 0: none */
 	bool		 force;		/* --force */
 	bool		 option;	/* any other optional flag */
+	bool		 follow;	/* that flag is --follow */
 	char *const	*words;		/* for OWN_WORDS */
 	unsigned	 nwords;
 	unsigned	 every;		/* seconds: watched; 0: done once */

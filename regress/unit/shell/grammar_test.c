@@ -216,6 +216,127 @@ ATF_TC_BODY(prefixes, tc)
 	ATF_CHECK_STREQ("alpha", cmd.arg);
 }
 
+/* The first words of each release; a new release adds its list. */
+static const char *const released[] = {
+	"status nodes node links timers quorum key reload groups channels "
+	"levels barriers kv ports lockspaces locks fence fs events log wait "
+	"help version quit",
+	"status health explain why nodes node links capture timers quorum key "
+	"reload config groups channels levels barriers kv ports lockspaces "
+	"locks plocks fence fs events log wait watch help version quit",
+	"status health explain why report nodes node cluster links capture "
+	"timers quorum provider key reload config groups channels levels "
+	"barriers kv ports lockspaces locks purge lock plocks fence fs events "
+	"log wait watch help version quit",
+	"status health explain why report nodes node cluster links capture "
+	"timers quorum provider key reload config groups channels levels "
+	"barriers kv ports lockspaces locks purge lock jobs plocks fence fs "
+	"top mount umount events log wait watch help version quit",
+};
+
+/* Each prefix that fits only this one of the words must still select it. */
+static void
+check_prefixes(const char *word, char *const *words, unsigned n)
+{
+	char prefix[32], first[32];
+	struct choices c;
+	const char *syntax;
+	unsigned fits;
+
+	for (size_t len = 1; len <= strlen(word); len++) {
+		fits = 0;
+		for (unsigned i = 0; i < n; i++)
+			fits += strncmp(words[i], word, len) == 0;
+		if (fits > 1 && word[len] != '\0')
+			continue;
+		strlcpy(prefix, word, len + 1);
+		grammar_next((char *[]){ prefix }, 1, &c);
+		syntax = c.n > 0 ? c.t[0].form->syntax : "";
+		strlcpy(first, syntax, strcspn(syntax, " ") + 1);
+		ATF_CHECK_MSG(strcmp(first, word) == 0,
+		    "\"%s\" meant %s: add it to synonyms in grammar.c", prefix,
+		    word);
+	}
+}
+
+ATF_TC_WITHOUT_HEAD(released_prefixes);
+ATF_TC_BODY(released_prefixes, tc)
+{
+	char copy[512], *words[64];
+	unsigned n;
+
+	for (unsigned i = 0; i < NITEMS(released); i++) {
+		strlcpy(copy, released[i], sizeof(copy));
+		n = grammar_split(copy, words, NITEMS(words));
+		ATF_REQUIRE(n <= NITEMS(words));
+		for (unsigned k = 0; k < n; k++)
+			check_prefixes(words[k], words, n);
+	}
+}
+
+/* An unset variable of a script gives an empty word, written as _ here. */
+ATF_TC_WITHOUT_HEAD(empty_words);
+ATF_TC_BODY(empty_words, tc)
+{
+	static const struct {
+		const char *line;
+		bool valid;
+	} table[] = { { "service _ stop", false }, { "why node _", false },
+		{ "service db move _", false }, { "quorum votes _ 3", false },
+		{ "fence _", false }, { "wait fs _", false }, { "kv _", true },
+		{ "locks _", true }, { "fence test _", true },
+		{ "lock job -- echo _", true } };
+	char copy[64], why[512], *words[WORDS_MAX];
+	struct command cmd;
+	unsigned n;
+
+	for (unsigned i = 0; i < NITEMS(table); i++) {
+		strlcpy(copy, table[i].line, sizeof(copy));
+		n = grammar_split(copy, words, WORDS_MAX);
+		copy[strcspn(table[i].line, "_")] = '\0';
+		ATF_CHECK_EQ_MSG(table[i].valid,
+		    grammar_parse(words, n, false, &cmd, why, sizeof(why)),
+		    "%s", table[i].line);
+	}
+}
+
+ATF_TC_WITHOUT_HEAD(watched_flags);
+ATF_TC_BODY(watched_flags, tc)
+{
+	struct command cmd;
+	char why[512];
+
+	ATF_REQUIRE(parse("watch events --follow", false, &cmd, why));
+	ATF_CHECK(shell_check(&cmd) != NULL);
+	ATF_REQUIRE(parse("@beta log --follow", false, &cmd, why));
+	ATF_CHECK(shell_check(&cmd) != NULL);
+	/* A command with any other flag finishes by itself. */
+	ATF_REQUIRE(parse("watch @beta links", false, &cmd, why));
+	cmd.option = true;
+	ATF_CHECK(shell_check(&cmd) == NULL);
+}
+
+ATF_TC_WITHOUT_HEAD(help_topics);
+ATF_TC_BODY(help_topics, tc)
+{
+	static const char *const table[][2] = { { "exit", "  quit " },
+		{ "services", "  service [SERVICE] " }, { "lev", "  levels " },
+		{ "s", "  status " }, { "lo", "no command \"lo\"" } };
+	struct shell sh = { .out = NULL };
+	struct command cmd;
+	char *text;
+	size_t len;
+
+	for (unsigned i = 0; i < NITEMS(table); i++) {
+		strlcpy(cmd.arg, table[i][0], sizeof(cmd.arg));
+		ATF_REQUIRE((sh.out = open_memstream(&text, &len)) != NULL);
+		(void)cmd_help(&sh, &cmd);
+		ATF_REQUIRE_EQ(0, fclose(sh.out));
+		ATF_CHECK_MSG(strstr(text, table[i][1]) == text, "%s", text);
+		free(text);
+	}
+}
+
 ATF_TC_WITHOUT_HEAD(completion);
 ATF_TC_BODY(completion, tc)
 {
@@ -256,6 +377,45 @@ fill_syntax(const char *syntax, bool optional, char *line, size_t size)
 	}
 }
 
+/* The parser would misread these rows. */
+static void
+check_syntax(const struct form *f)
+{
+	char copy[128], *words[WORDS_MAX];
+	unsigned n, flags = 0;
+
+	strlcpy(copy, f->syntax, sizeof(copy));
+	n = grammar_split(copy, words, WORDS_MAX);
+	for (unsigned i = 0; i < n && (f->flags & OWN_WORDS) == 0; i++) {
+		ATF_CHECK_MSG(*words[i] != '[' || strchr(words[i], ']') != NULL,
+		    "%s: brackets hold one word; write two rows", f->syntax);
+		flags += strncmp(words[i], "[-", 2) == 0 &&
+		    strcmp(words[i], "[--force]") != 0;
+	}
+	ATF_CHECK_MSG(flags <= 1, "%s: two flags would share command.option",
+	    f->syntax);
+}
+
+static void
+check_warning(const struct form *f)
+{
+	static const char *const dangerous[] = { "node NODE leave [--force]",
+		"cluster stop [--force]", "key drop absent",
+		"fence confirm LOST_NODE", "fence NODE", "quorum unblock",
+		"quorum override", "purge LOCKSPACE [PID]" };
+	const bool confirms = f->run == cmd_act || f->run == cmd_purge;
+	bool listed = false;
+
+	for (unsigned i = 0; i < NITEMS(dangerous); i++)
+		listed |= strcmp(dangerous[i], f->syntax) == 0;
+	ATF_CHECK_EQ_MSG(listed, f->warning != NULL,
+	    "%s: exactly the rows in dangerous[] have a warning", f->syntax);
+	ATF_CHECK_MSG(confirms || f->warning == NULL,
+	    "%s: its function does not call shell_confirm()", f->syntax);
+	ATF_CHECK_MSG(!confirms || (f->flags & READ_ONLY) == 0,
+	    "%s: a request is not READ_ONLY", f->syntax);
+}
+
 /* No row hides another, and the help of each word has a valid example. */
 ATF_TC_WITHOUT_HEAD(rows);
 ATF_TC_BODY(rows, tc)
@@ -268,7 +428,11 @@ ATF_TC_BODY(rows, tc)
 
 	for (const struct form *f = forms; f < forms + nforms; f++) {
 		ATF_REQUIRE(f->help != NULL);
-		if (f->syntax == NULL || (f->flags & HIDDEN) != 0)
+		if (f->syntax == NULL)
+			continue;
+		check_syntax(f);
+		check_warning(f);
+		if ((f->flags & HIDDEN) != 0)
 			continue;
 		for (int optional = 0; optional < 2; optional++) {
 			fill_syntax(f->syntax, optional, line, sizeof(line));
@@ -302,6 +466,10 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, commands);
 	ATF_TP_ADD_TC(tp, refused);
 	ATF_TP_ADD_TC(tp, prefixes);
+	ATF_TP_ADD_TC(tp, released_prefixes);
+	ATF_TP_ADD_TC(tp, empty_words);
+	ATF_TP_ADD_TC(tp, watched_flags);
+	ATF_TP_ADD_TC(tp, help_topics);
 	ATF_TP_ADD_TC(tp, completion);
 	ATF_TP_ADD_TC(tp, rows);
 	return atf_no_error();
