@@ -498,14 +498,18 @@ service_print_reasons(FILE *out, const struct table *service,
 	if (!is(&a, "no_failover", ""))
 		text_line(out, "it would not fail over: %s",
 		    get(&a, "no_failover"));
+	(void)snprintf(text, TEXT, "waits for the service's lock%s%s%s",
+	    is(&a, "waits_for", "") ? "" : " until ", get(&a, "waits_for"),
+	    is(&a, "waits_for", "") ? "" : " is known to be off");
 	for (unsigned i = 0; i < table_rows(nodes); i++) {
 		load_row(nodes, i, &a);
 		failed = field_num(a.f, a.n, "failed") != 0;
 		text_line(out, "  %s: %s%s%s", get(&a, "node"),
-		    !is(&a, "obstacle", "")	 ? get(&a, "obstacle") :
-			!is(&a, "state", "idle") ? get(&a, "state") :
-			failed			 ? "failed" :
-						   "ready",
+		    !is(&a, "obstacle", "")	   ? get(&a, "obstacle") :
+			is(&a, "state", "waiting") ? text :
+			!is(&a, "state", "idle")   ? get(&a, "state") :
+			failed			   ? "failed" :
+						     "ready",
 		    is(&a, "error", "") ? "" : "; last error: ",
 		    get(&a, "error"));
 	}

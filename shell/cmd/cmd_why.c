@@ -111,6 +111,8 @@ print_past(FILE *out, const struct table *past)
 	char when[64];
 	unsigned i, n;
 
+	if (table_rows(past) > 0)
+		text_line(out, "Earlier events:");
 	for (i = 0; i < table_rows(past); i++) {
 		f = table_get(past, i, &n);
 		text_time(when, sizeof(when), field_num(f, n, "time_us"));
@@ -131,41 +133,79 @@ print_cause(FILE *out, const struct cl_field *f, unsigned n)
 	    field_str(f, n, "text"));
 }
 
-/* slow: the causes of load.h, or NULL.  Without a subject, no verdict. */
+/* Without a subject, no verdict. */
 static void
 print_explanation(FILE *out, const char *subject, const struct table *now,
-    const struct table *slow, const struct table *past)
+    const struct table *past)
 {
 	const struct cl_field *f;
-	unsigned i, n, causes = slow == NULL ? 0 : table_rows(slow);
+	unsigned i, n;
 
-	if (subject != NULL && table_rows(now) + causes == 0)
+	if (subject != NULL && table_rows(now) == 0)
 		text_line(out, "%s: nothing is wrong now", subject);
 	for (i = 0; i < table_rows(now); i++) {
 		f = table_get(now, i, &n);
 		health_line(out, f, n);
 	}
-	for (i = 0; i < causes; i++) {
-		f = table_get(slow, i, &n);
-		print_cause(out, f, n);
-	}
 	print_past(out, past);
 }
 
-static void
+/* Prints the conditions that may block a volume, or the others; counts them. */
+static unsigned
+print_conditions(FILE *out, const struct table *now, bool blocking)
+{
+	const struct cl_field *f;
+	unsigned n, count = 0;
+
+	for (unsigned i = 0; i < table_rows(now); i++) {
+		f = table_get(now, i, &n);
+		if (blocking !=
+		    (field_is(f, n, "severity", "error") ||
+			strncmp(field_str(f, n, "code"), "FS_", 3) == 0))
+			continue;
+		health_line(out, f, n);
+		count++;
+	}
+	return count;
+}
+
+/* Returns the number of lines. */
+static unsigned
 print_silent(FILE *out, const struct table *unknown)
 {
 	const struct cl_field *f;
-	unsigned n;
+	unsigned n, count = 0;
 
 	for (unsigned i = 0; i < table_rows(unknown); i++) {
 		f = table_get(unknown, i, &n);
-		if (field_is(f, n, "state", "silent") ||
-		    field_is(f, n, "state", "stalled"))
-			text_line(out,
-			    "fs: not checked on %s, which does not answer",
-			    field_str(f, n, "node"));
+		if (!field_is(f, n, "state", "silent") &&
+		    !field_is(f, n, "state", "stalled"))
+			continue;
+		text_line(out, "fs: not checked on %s, which does not answer",
+		    field_str(f, n, "node"));
+		count++;
 	}
+	return count;
+}
+
+/* The answer comes first, and then the warnings that do not explain a wait. */
+static void
+print_fs(FILE *out, const struct table *now, const struct load *l,
+    const struct table *past)
+{
+	unsigned n, lines = print_conditions(out, now, true);
+	const struct cl_field *f;
+
+	for (unsigned i = 0; i < table_rows(l->causes); i++, lines++) {
+		f = table_get(l->causes, i, &n);
+		print_cause(out, f, n);
+	}
+	if (print_silent(out, l->unknown) + lines == 0)
+		text_line(out,
+		    "fs: nothing blocks or slows a volume now; for a program "
+		    "that waits in flock or fcntl, see: why lock");
+	(void)print_conditions(out, now, false);
+	print_past(out, past);
 }
 
 static int
@@ -179,9 +219,7 @@ why_fs(struct shell *sh, const struct table *now, const struct table *past)
 	if (error == 0 && sh->json)
 		json_members(sh->out, sh, "why", now, more, NITEMS(more));
 	else if (error == 0)
-		print_explanation(sh->out, "fs", now, l.causes, past);
-	if (error == 0 && !sh->json)
-		print_silent(sh->out, l.unknown);
+		print_fs(sh->out, now, &l, past);
 	load_free(&l);
 	return error == 0 ? EX_DONE : shell_cl_error(sh, error, "");
 }
@@ -194,10 +232,10 @@ print_lock(FILE *out, const struct table *now, const struct table *past,
 	bool error = false;
 	unsigned i, n;
 
-	if (!waits && table_rows(now) == 0 && !unknown)
-		text_line(out, "lock: nothing is wrong now: no program waits");
-	else if (!waits)
-		text_line(out, "lock: no program waits%s",
+	if (!waits)
+		text_line(out,
+		    "lock: no program waits for flock, fcntl or a named lock%s; "
+		    "for other calls, see: why fs; locks --waiting",
 		    unknown ? " on the nodes that answer" : "");
 	for (i = 0; i < table_rows(now); i++) {
 		f = table_get(now, i, &n);
@@ -245,7 +283,7 @@ why_service(struct shell *sh, const char *name, const struct table *now,
 		json_members(sh->out, sh, "why", now, more, NITEMS(more));
 	} else if (ex == EX_DONE && table_rows(service) > 0) {
 		service_print_reasons(sh->out, service, nodes);
-		print_explanation(sh->out, NULL, now, NULL, past);
+		print_explanation(sh->out, NULL, now, past);
 	}
 	table_free(nodes);
 	table_free(service);
@@ -325,8 +363,7 @@ cmd_why(struct shell *sh, const struct command *cmd)
 		json_tables(sh->out, sh, "why", now, "events", past);
 	else
 		print_explanation(sh->out,
-		    cmd->arg[0] != '\0' ? cmd->arg : cmd->what, now, NULL,
-		    past);
+		    cmd->arg[0] != '\0' ? cmd->arg : cmd->what, now, past);
 	table_free(past);
 	table_free(now);
 	health_free(&h);

@@ -86,14 +86,11 @@ suggest_firewall(const struct health *h, const char *node, char *next,
 	return false;
 }
 
-/* An operator may just be switching such a node off. */
 static bool
-has_unfenced_node(const struct health *h)
+find_node_in_state(const struct health *h, const char *state, struct row *r)
 {
-	struct row r;
-
-	for (unsigned i = 0; row_at(h, A_NODES, i, &r); i++)
-		if (is(&r, "state", "lost"))
+	for (unsigned i = 0; row_at(h, A_NODES, i, r); i++)
+		if (is(r, "state", state))
 			return true;
 	return false;
 }
@@ -102,7 +99,7 @@ has_unfenced_node(const struct health *h)
 void
 quorum_fragile(struct health *h)
 {
-	struct row q;
+	struct row q, r;
 	uint64_t left;
 	char next[255];
 
@@ -117,8 +114,14 @@ quorum_fragile(struct health *h)
 		return;
 	snprintf(next, sizeof(next), "start clusterd on %s",
 	    str(&q, "missing"));
-	(void)suggest_firewall(h, NULL, next, sizeof(next));
-	health_report(h, "", 0, has_unfenced_node(h) ? "fence" : next,
+	if (!suggest_firewall(h, NULL, next, sizeof(next)) &&
+	    find_node_in_state(h, "fenced", &r))
+		snprintf(next, sizeof(next),
+		    "switch %s on if it is off, and start clusterd there",
+		    str(&r, "node"));
+	/* An operator may just be switching a lost node off. */
+	health_report(h, "", 0,
+	    find_node_in_state(h, "lost", &r) ? "why fence" : next,
 	    "%llu of %llu votes are present, %llu are needed: one more lost "
 	    "vote loses quorum",
 	    (unsigned long long)num(&q, "votes"),
@@ -210,8 +213,8 @@ node_lost(struct health *h)
 	for (i = 0; get_peer_row(h, i, &r); i++)
 		if (is(&r, "state", "lost"))
 			health_report(h, str(&r, "node"),
-			    fence_time(h, str(&r, "node"), "lost_us"), "fence",
-			    "%s is lost and not fenced yet%s%s",
+			    fence_time(h, str(&r, "node"), "lost_us"),
+			    "why fence", "%s is lost and not fenced yet%s%s",
 			    str(&r, "node"),
 			    str(&r, "admission")[0] != '\0' ? "; " : "",
 			    str(&r, "admission"));
@@ -377,7 +380,7 @@ confirm_advice(const struct health *h, const char *node, const char *first,
     char *next, size_t size)
 {
 	if (is_node_up(h, node))
-		strlcpy(next, "fence", size);
+		strlcpy(next, "why fence", size);
 	else
 		snprintf(next, size,
 		    "%sswitch %s off by hand, make sure that it is off, then "
@@ -620,12 +623,12 @@ lockspace_blocked(struct health *h)
 			continue;
 		if (num(&r, "early") != 0) {
 			health_report(h, str(&r, "lockspace"),
-			    num(&r, "since_us"), "fence", "lockspace %s %s",
+			    num(&r, "since_us"), "why fence", "lockspace %s %s",
 			    str(&r, "lockspace"), str(&r, "activity"));
 			continue;
 		}
 		health_report(h, str(&r, "lockspace"), num(&r, "since_us"),
-		    blocker[0] == '\0' ? "lockspaces" : "fence",
+		    blocker[0] == '\0' ? "lockspaces" : "why fence",
 		    "lockspace %s grants no locks: its recovery %s%s",
 		    str(&r, "lockspace"),
 		    blocker[0] == '\0' ? "does not finish, state: " :

@@ -218,7 +218,7 @@ fs_unresponsive(struct health *h)
 void
 fs_recovery(struct health *h)
 {
-	report_faults(h, "recovery", "gets no locks", "fence; events");
+	report_faults(h, "recovery", "gets no locks", "why fence");
 }
 
 void

@@ -32,6 +32,12 @@ await() {
 	eventually 90 prints "$@" || atf_fail "$2 on $1 lacks \"$3\": $(cat printed)"
 }
 
+# await_verdict NODE COMMAND PATTERN: the first line must match.
+await_verdict() {
+	await "$@"
+	atf_check -o match:"$3" head -n 1 printed
+}
+
 start_cluster() {
 	named output
 	cat >cluster.yaml <<-EOF
@@ -67,6 +73,8 @@ play_locked() {
 	on alpha exec flock /srv/data/report true &
 	await alpha 'why lock' 'flock.*alpha'
 	check_scene locked
+	await_verdict alpha 'why fs' '^fs: nothing blocks or slows .* see: why lock$'
+	atf_check -o match:FENCE_NONE -o match:'^Earlier events:$' cat printed
 	on beta pkill -xf "'sleep 600'"
 	wait
 }
@@ -87,6 +95,8 @@ play_lost() {
 	await alpha status 'gamma waits for an operator: it has no fence device$'
 	await alpha health "data keeps gamma's locks until the fence"
 	atf_check -o not-match:'start clusterd' -o match:QUORUM_FRAGILE cat printed
+	await_verdict alpha 'why fs' '^error +NODE_LOST .* next: why fence$'
+	await alpha 'why lock' '^lock: no program waits for flock, .* see: why fs'
 	atf_check -s exit:107 -e match:'needs --yes.*would corrupt the data' \
 	    "$L" sh alpha -- "$CS" fence confirm gamma
 	check_scene lost

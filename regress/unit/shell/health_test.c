@@ -152,7 +152,7 @@ static const struct {
 	    "status", 0 },
 	{ "NODE_LOST", ABSENT("lost"),
 	    { { A_FENCE, "node=beta|state=pending|lost_us=7000000" } },
-	    "beta is lost", "fence", 7000000 },
+	    "beta is lost", "why fence", 7000000 },
 	{ "FENCE_FAILED", ABSENT("lost"),
 	    { { A_FENCE,
 		"node=beta|state=pending|attempt=2|lost_us=8|text=login "
@@ -171,12 +171,12 @@ static const struct {
 	    { { A_LOCKSPACES,
 		"lockspace=data|joined=1|state=waits for fencing|waits_for="
 		"beta|since_us=3" } },
-	    "lockspace data grants no locks", "fence", 3 },
+	    "lockspace data grants no locks", "why fence", 3 },
 	{ "LOCKSPACE_BLOCKED", ABSENT("lost"),
 	    { { A_LOCKSPACES,
 		"lockspace=data|joined=1|state=waits for fencing|waits_for="
 		"beta|since_us=3|early=1|activity=runs, 3 wait for beta" } },
-	    "lockspace data runs, 3 wait for beta", "fence", 3 },
+	    "lockspace data runs, 3 wait for beta", "why fence", 3 },
 	{ "FS_MISSING", BETA,
 	    { { A_STATUS, "mounts_text=data is not mounted: no such disk" } },
 	    "no such disk", "events", 0 },
@@ -195,10 +195,14 @@ static const struct {
 	    { { A_QUORUM,
 		"quorate=1|votes=2|expected=3|needed=2|missing=beta" } },
 	    "2 of 3 votes", "start clusterd on beta", 0 },
+	{ "QUORUM_FRAGILE", ABSENT("fenced"),
+	    { { A_QUORUM,
+		"quorate=1|votes=2|expected=3|needed=2|missing=beta" } },
+	    "2 of 3 votes", "switch beta on", 0 },
 	{ "QUORUM_FRAGILE", ABSENT("lost"),
 	    { { A_QUORUM,
 		"quorate=1|votes=2|expected=3|needed=2|missing=beta" } },
-	    "2 of 3 votes", "fence", 0 },
+	    "2 of 3 votes", "why fence", 0 },
 	{ "QUORUM_OVERRIDE", ABSENT("absent"),
 	    { { A_QUORUM, "quorate=1|votes=1|needed=1|rule=override" } },
 	    "without a majority", "quorum", 0 },
@@ -278,7 +282,7 @@ static const struct {
 	    { { A_FAULTS,
 		"fs=data|mount=/srv/data|since_us=7|"
 		"kind=recovery|cause=not fenced" } },
-	    "gets no locks: not fenced", "fence", 7 },
+	    "gets no locks: not fenced", "why fence", 7 },
 	{ "FS_STUCK", BETA,
 	    { { A_FAULTS,
 		"fs=data|mount=/srv/data|since_us=7|"
@@ -524,7 +528,7 @@ ATF_TC_BODY(member_stays_on, tc)
 	struct health h = { .down = NULL };
 
 	(void)check(&h, c, NITEMS(c), BETA);
-	ATF_CHECK_STREQ("fence", finding_field(&h, "FENCE_FAILED", "next"));
+	ATF_CHECK_STREQ("why fence", finding_field(&h, "FENCE_FAILED", "next"));
 	reset(&h);
 }
 

@@ -516,7 +516,12 @@ ATF_TC_BODY(obstacles, tc)
 	site_run(site, SECOND);
 	expect_health("SERVICE_DOWN", "it may still run on m2");
 	expect("why service db", EX_DONE, "NODE_LOST");
+	expect("why fence", EX_DONE, "\nEarlier events:\n  ");
 	models[0].mute = false;
+	models[0].report.state = SERVICE_LOCKING;
+	expect("why service db", EX_DONE,
+	    "  m0: waits for the service's lock until m2 is known to be off");
+	models[0].report.state = SERVICE_IDLE;
 	put_wish((struct service_wish){ get_wish().serial + 1, WISH_STOP, 0 });
 	expect_health(NULL, NULL);
 	expect("service db stop", EX_TIMEOUT, "it may still run on m2");
