@@ -316,8 +316,7 @@ load_services(const struct conf *c)
 		s->entry = &c->services[runner.n];
 		s->report.revision = conf_service_revision(c, s->entry);
 		s->plugged_at = runner.now;
-		service_read_wish(runner.args.statedir, s->entry->name,
-		    &s->wish);
+		service_load_wish(s);
 	}
 	if (runner.machine != NULL)
 		return;

@@ -21,6 +21,9 @@
  *     only after a release has ended.
  * runner.4  No service starts while the lockspace waits for a fence.  The lost
  *     node may run the same unit or address under an earlier name.
+ * runner.5  A stored wish that cannot be read may be the newest "stop".  The
+ *     node then reports the highest serial, so that no node starts the service
+ *     (service_keys.3).  A holder shows that the shared wish is in force.
  */
 
 #ifndef RUNNER_INTERNAL_H
@@ -73,6 +76,7 @@ struct service {
 	enum service_state state;
 	struct service_report report;
 	struct service_wish wish;	/* the newest that this node knows */
+	char		 unread[SERVICE_TEXT];	/* runner.5: the error, or "" */
 
 	/* The keys, as last seen. */
 	struct service_wish shared;
@@ -141,6 +145,7 @@ bool	 lock_is_blocked(const struct conf_service *);
 /* runner_service.c */
 void	 service_advance(struct service *);
 void	 service_resume(struct service *);
+void	 service_load_wish(struct service *);
 /* Has a probe shown that nothing runs without the lock? */
 bool	 service_is_clean(const struct service *);
 

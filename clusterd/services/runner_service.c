@@ -3,6 +3,7 @@
 
 /* The next step of one service on this node; see runner_internal.h. */
 
+#include <errno.h>
 #include <stdio.h>
 
 #include "base/log.h"
@@ -92,6 +93,37 @@ service_resume(struct service *s)
 				  "its start or stop was interrupted");
 }
 
+void
+service_load_wish(struct service *s)
+{
+	const bool failed_before = s->unread[0] != '\0';
+
+	s->unread[0] = '\0';
+	if (service_read_wish(runner.args.statedir, s->entry->name, &s->wish))
+		return;
+	(void)snprintf(s->unread, SERVICE_TEXT,
+	    "the last command in %.60s/service.%s cannot be read: %s; repair or "
+	    "remove that file",
+	    runner.args.statedir, s->entry->name,
+	    errno == EBADMSG ? "it is damaged" : strerror(errno));
+	if (!failed_before)
+		log_warnx("service %s: %s", s->entry->name, s->unread);
+}
+
+/* runner.5 */
+static void
+recover_wish(struct service *s, const struct service_member *holder)
+{
+	if (holder != NULL && holder->report.state != SERVICE_STOPPING) {
+		log_warnx("service %s: this node replaces its unreadable "
+			  "command by that of the running service",
+		    s->entry->name);
+		s->unread[0] = '\0';
+		s->report.unsaved = true;
+	} else if (runner.ticks)
+		service_load_wish(s);
+}
+
 /* The obstacles that end the service at once; NULL if there is none. */
 static const char *
 find_bar(const struct service *s)
@@ -115,7 +147,7 @@ update_readiness(struct service *s)
 {
 	static const char unmounted[] =
 	    "a volume of the service is not mounted; see: health";
-	const char *why = find_bar(s);
+	const char *why = s->unread[0] != '\0' ? s->unread : find_bar(s);
 
 	if (why == NULL && s->probe.obstacle[0] != '\0')
 		why = s->probe.obstacle;
@@ -131,7 +163,7 @@ update_readiness(struct service *s)
 		why = has_volumes(s) ? "" : unmounted;
 	s->report.mounting = why == unmounted;
 	(void)strlcpy(s->report.obstacle, why, SERVICE_TEXT);
-	s->report.serial = s->wish.serial;
+	s->report.serial = why == s->unread ? UINT64_MAX : s->wish.serial;
 	s->report.state = s->state;
 	if (s->state > SERVICE_LOCKING || s->net.present[0] == '\0')
 		return;
@@ -415,7 +447,7 @@ service_advance(struct service *s)
 	}
 	if (runner.ticks && runner.machine == NULL)
 		net_survey(s->entry, &s->net);
-	if (runner.synced)
+	if (runner.synced && s->unread[0] == '\0')
 		follow_wish(s);
 	update_readiness(s);
 	if (runner.synced && (self = runner_list_members(s, members)) != NULL) {
@@ -428,6 +460,8 @@ service_advance(struct service *s)
 		    runner.view.quorate && s->probed &&
 		    s->wish.verb != WISH_STOP;
 	}
+	if (s->unread[0] != '\0')
+		recover_wish(s, place.holder);
 	/* After a switch's reboot, a spare may get its carrier back first. */
 	if (place.best == NULL || !runner.view.quorate ||
 	    (s->net.outside[0] == '\0' && s->net.unplugged[0] == '\0'))

@@ -267,7 +267,7 @@ service_write_record(const struct conf *c)
 	    write_lines(SERVICE_RECORD, c->services, c->nservices);
 }
 
-void
+bool
 service_read_wish(const char *statedir, const char *name,
     struct service_wish *wish)
 {
@@ -275,13 +275,17 @@ service_read_wish(const char *statedir, const char *name,
 	unsigned long long field[4];
 
 	(void)snprintf(path, sizeof(path), WISH, statedir, name);
-	(void)small_file_text(path, text, sizeof(text));
+	memset(wish, 0, sizeof(*wish));
+	if (small_file_text(path, text, sizeof(text)) == -1)
+		return errno == ENOENT;
 	for (size_t i = 0; i < NITEMS(field); i++)
 		field[i] = strtoull(p, &p, 10);
-	memset(wish, 0, sizeof(*wish));
-	if (*p == '\n' && field[0] == 1 && field[2] <= WISH_MOVE)
-		*wish = (struct service_wish){ field[1],
-			(enum wish_verb)field[2], (uint16_t)field[3] };
+	errno = EBADMSG;
+	if (*p != '\n' || field[0] != 1 || field[2] > WISH_MOVE)
+		return false;
+	*wish = (struct service_wish){ field[1], (enum wish_verb)field[2],
+		(uint16_t)field[3] };
+	return true;
 }
 
 bool

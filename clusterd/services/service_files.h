@@ -54,8 +54,8 @@ bool	 service_read_record(struct service_list *);
 bool	 service_is_recorded(const struct conf *);
 bool	 service_write_record(const struct conf *);
 
-/* A missing or damaged file gives zeros. */
-void	 service_read_wish(const char *statedir, const char *name,
+/* A missing file gives zeros.  So does a failure. */
+bool	 service_read_wish(const char *statedir, const char *name,
 	    struct service_wish *);
 bool	 service_write_wish(const char *statedir, const char *name,
 	    const struct service_wish *);

@@ -76,8 +76,8 @@ judge_removal(const struct conf_service *s, const struct conf *now,
 	struct service_wish wish;
 	const char *unit;
 
-	service_read_wish(statedir, s->name, &wish);
-	if (wish.verb != WISH_STOP || (has_units && is_held(s->name))) {
+	if (!service_read_wish(statedir, s->name, &wish) ||
+	    wish.verb != WISH_STOP || (has_units && is_held(s->name))) {
 		SAY(text,
 		    "a removal, or another unit or address, needs a stop: first "
 		    "type  service %s stop",

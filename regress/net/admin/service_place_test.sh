@@ -105,6 +105,35 @@ moves_body() {
 }
 moves_cleanup() { cleanup; }
 
+atf_test_case unreadable cleanup
+unreadable_head() { needs 900 make systemctl; }
+unreadable_body() {
+	up_service_lab unreadable -n 2
+	add_server db 'exec sleep 999'
+	start_cluster 'db: {unit: db}'
+	runs_on alpha db
+	wish=/var/lib/clusterd/service.db
+
+	# A running service shows which command is in force, so the file is replaced.
+	must beta "systemctl stop clusterd && echo damaged >$wish && systemctl start clusterd"
+	soon beta "grep -x '1 0 0 0' $wish"
+	has_spares alpha db beta
+
+	# alpha has missed a stop, and beta cannot read it.
+	must beta 'clustershell service db stop'
+	stop_cluster alpha beta
+	must alpha "rm $wish"
+	must beta "mv $wish /run/wish && ln -s / $wish"
+	must_all 'systemctl start clusterd'
+	soon alpha 'clustershell why service db | grep "service.db .*cannot be read: Is a directory"'
+	shows alpha db '.state == "waiting" and .silent == "beta" and .spares == "alpha"'
+	reports alpha 'SERVICE_DOWN.*beta'
+	must beta "ln -sfT /run/wish $wish"
+	shows alpha db '.state == "stopped" and .silent == ""'
+	has_started db alpha
+}
+unreadable_cleanup() { cleanup; }
+
 atf_test_case failures cleanup
 failures_head() { needs 900 make systemctl; }
 failures_body() {
@@ -228,6 +257,7 @@ reloads_cleanup() { cleanup; }
 
 atf_init_test_cases() {
 	atf_add_test_case moves
+	atf_add_test_case unreadable
 	atf_add_test_case failures
 	atf_add_test_case reloads
 }
