@@ -20,6 +20,7 @@
 #include "base/compat_linux.h"
 #include "base/file.h"
 #include "base/log.h"
+#include "base/sanitize.h"
 #include "base/small_file.h"
 #include "host/all_mounts.h"
 #include "ipc/hold_file.h"
@@ -305,10 +306,7 @@ judge_process(struct sweep *s, pid_t pid)
 		(s->stage >= KILL_CONTAINERS && has_lost_mount(s, pid))) &&
 	    procfs_command(pid, name, sizeof(name)) && !is_spared(pid, name) &&
 	    pidfd_send_signal(fd, SIGKILL, NULL, 0) == 0) {
-		/* Any user can choose a name, and it reaches terminals. */
-		for (char *p = name; *p != '\0'; p++)
-			if (*p < ' ' || *p > '~')
-				*p = '?';
+		sanitize_text(name);
 		dprintf(STDERR_FILENO,
 		    "kill_stale: killed process %d (%s), which had %s on a dead "
 		    "mount of %.200s",

@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "base/file.h"
+#include "base/sanitize.h"
 #include "base/small_file.h"
 #include "host/all_mounts.h"
 #include "ipc/standby.h"
@@ -81,6 +82,12 @@ is_in_service(const struct devices *v, pid_t pid)
 	    strstr(groups, "/clusterd.slice/") != NULL;
 }
 
+static bool
+ends_before_mounts(const struct devices *v, pid_t pid)
+{
+	return is_in_movable_job(v, pid) || is_in_service(v, pid);
+}
+
 static void PRINTF_LIKE(2, 3) add_user(struct devices *v, const char *fmt, ...)
 {
 	char one[NAME_SIZE], *mark;
@@ -90,9 +97,7 @@ static void PRINTF_LIKE(2, 3) add_user(struct devices *v, const char *fmt, ...)
 	(void)vsnprintf(one, sizeof(one), fmt, ap);
 	va_end(ap);
 	/* Any user can choose a name, and it reaches terminals. */
-	for (char *p = one; *p != '\0'; p++)
-		if (*p < ' ' || *p > '~')
-			*p = '?';
+	sanitize_text(one);
 	while ((mark = strstr(one, USERS_HELD)) != NULL)
 		*mark = '?';
 	if (strlen(v->text) + strlen(one) + SUFFIX_MAX >= v->size) {
@@ -239,10 +244,16 @@ list_mounts(struct devices *v)
 	struct all_mounts all = { .n = 0 };
 	const struct procfs_mount *m = &all.m;
 	dev_t overlay = 0;
+	bool ends = false;
 	char name[32];
+	pid_t pid = 0;
 
-	while (all_mounts_next(&all))
-		for (size_t i = 0; i < v->n; i++) {
+	while (all_mounts_next(&all)) {
+		/* The namespace is visited again for its next process. */
+		if (m->pid != pid && (ends = ends_before_mounts(v, m->pid)))
+			all.n--;
+		pid = m->pid;
+		for (size_t i = 0; i < v->n && !ends; i++) {
 			if (m->dev == v->dev[i] && !is_copy(m) &&
 			    procfs_command(m->pid, name, sizeof(name)))
 				add_user(v,
@@ -256,6 +267,7 @@ list_mounts(struct devices *v)
 			overlay = m->dev;
 			add_user(v, "the overlay %s", m->dir);
 		}
+	}
 }
 
 /* Returns true if a process is among them. */
@@ -277,7 +289,7 @@ list_users(struct devices *v, char *text, size_t size)
 		return false;
 	while ((pid = procfs_next_pid(d)) != 0)
 		if (procfs_uses(pid, ways, is_on_device, v) &&
-		    !is_in_movable_job(v, pid) && !is_in_service(v, pid) &&
+		    !ends_before_mounts(v, pid) &&
 		    procfs_command(pid, name, sizeof(name)))
 			add_user(v, "%s (%d)", name, (int)pid);
 	closedir(d);

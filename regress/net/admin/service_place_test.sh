@@ -105,6 +105,27 @@ moves_body() {
 }
 moves_cleanup() { cleanup; }
 
+atf_test_case container cleanup
+container_head() { needs 900 make systemctl; }
+container_body() {
+	up_service_lab container -n 3
+	add_server db 'mkdir -p /srv/data/db
+	    exec unshare -m sh -c "mount --bind /srv/data/db /mnt && : >/run/bound && exec sleep 999"'
+	start_cluster 'db: {unit: db, volumes: [data], nodes: [alpha, beta]}'
+	runs_on alpha db
+	has_spares alpha db beta
+
+	# The service's mount ends with it, unless another program shares its namespace.
+	soon alpha 'test -e /run/bound'
+	must alpha 'systemd-run -u visit -p Type=exec \
+	    nsenter -m -t $(systemctl show -P MainPID db) tail -f /dev/null'
+	soon alpha 'pgrep -x tail'
+	must beta 'clustershell node alpha standby 2>&1 | grep "/mnt in the container of tail"'
+	must alpha 'systemctl stop visit && clustershell node alpha standby'
+	runs_on beta db
+}
+container_cleanup() { cleanup; }
+
 atf_test_case unreadable cleanup
 unreadable_head() { needs 900 make systemctl; }
 unreadable_body() {
@@ -257,6 +278,7 @@ reloads_cleanup() { cleanup; }
 
 atf_init_test_cases() {
 	atf_add_test_case moves
+	atf_add_test_case container
 	atf_add_test_case unreadable
 	atf_add_test_case failures
 	atf_add_test_case reloads
