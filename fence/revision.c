@@ -204,6 +204,17 @@ revision_cancel_all(void)
 		drop_waiting(LIST_FIRST(&waiting));
 }
 
+/* job_reserve.c reads the links, but their change must not restart a fence. */
+static void
+copy_links(struct conf *to, const struct conf *from)
+{
+	for (unsigned i = 0; i < to->nnodes; i++) {
+		to->nodes[i].nlinks = from->nodes[i].nlinks;
+		memcpy(to->nodes[i].links, from->nodes[i].links,
+		    sizeof(to->nodes[i].links));
+	}
+}
+
 void
 revision_conf(struct conf *c)
 {
@@ -215,6 +226,7 @@ revision_conf(struct conf *c)
 	}
 	/* Other changes do not concern agents. */
 	if (same_fencing(next != NULL ? next : conf, c)) {
+		copy_links(next != NULL ? next : conf, c);
 		conf_free(c);
 		return;
 	}

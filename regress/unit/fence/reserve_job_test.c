@@ -12,6 +12,7 @@
 
 #include "config/conf_same.h"
 #include "fence/job_internal.h"
+#include "fence/revision.h"
 #include "reload/fence_disks.h"
 
 /* No interface has an address of 192.0.2.0/24, which is for documentation. */
@@ -112,6 +113,24 @@ ATF_TC_BODY(revision, tc)
 	conf_free(now);
 }
 
+/* The fence process follows new links, although its revision stays. */
+ATF_TC_WITHOUT_HEAD(links);
+ATF_TC_BODY(links, tc)
+{
+	struct conf *kept = configure(), *now = configure();
+	const struct job_request r = { .conf = kept, .action = FENCE_OFF };
+
+	revision_conf(kept);
+	ATF_CHECK(asks(1, 2, r, "delay=5\n"));
+	strlcpy(now->nodes[0].links[1], "127.0.0.1", CONF_ADDR_LEN);
+	now->nodes[0].nlinks = 2;
+	ATF_REQUIRE_EQ(fencing_revision(kept), fencing_revision(now));
+	revision_conf(now);
+	ATF_CHECK(asks(1, 2, r, "delay=0\n"));
+	revision_conf(configure());
+	ATF_CHECK(asks(1, 2, r, "delay=5\n"));
+}
+
 static enum coverage_verdict
 judge(const struct fence_disks *f, const char *name)
 {
@@ -141,6 +160,7 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, disks);
 	ATF_TP_ADD_TC(tp, carrier);
 	ATF_TP_ADD_TC(tp, revision);
+	ATF_TP_ADD_TC(tp, links);
 	ATF_TP_ADD_TC(tp, coverage);
 	return atf_no_error();
 }
