@@ -37,15 +37,17 @@ has_key(const struct disk *d, uint64_t key)
 
 /* The keys of a cluster differ only in the node id (conf_key.h). */
 static bool
-check_users(const struct disk *d, uint64_t key)
+check_users(struct disk *d, uint64_t key)
 {
+	d->foreign = true;
 	for (unsigned i = 0; i < d->nkeys; i++)
 		if (d->keys[i] >> 16 != key >> 16)
 			return disk_fail(d,
 			    "the disk has the foreign key 0x%" PRIx64
 			    ": see clusterd-reserve(8)",
 			    d->keys[i]);
-	return d->type != PR_OTHER ||
+	d->foreign = d->type == PR_OTHER;
+	return !d->foreign ||
 	    disk_fail(d,
 		"the disk has a foreign type of reservation: see "
 		"clusterd-reserve(8)");

@@ -22,7 +22,8 @@
 
 enum {
 	BLOCK = 4096,
-	WRITE_REFUSED = 2
+	WRITE_REFUSED = 2,
+	PROBE_FOREIGN = 3
 };
 
 static struct disk disks[CONF_FS_MAX];
@@ -252,7 +253,9 @@ main(int argc, char **argv)
 		return 1;
 	switch (verb) {
 	case PROBE:
-		return keys_probe(d, key) ? print_disk(d) : 1;
+		if (keys_probe(d, key))
+			return print_disk(d);
+		return d->foreign ? PROBE_FOREIGN : 1;
 	case RESERVE:
 		return !keys_reserve(d, key);
 	case WRITE:

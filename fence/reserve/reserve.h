@@ -30,6 +30,7 @@ struct disk {
 	bool	 registered;		/* by this incarnation, earlier */
 	bool	 forgets;		/* it has refused to store keys */
 	bool	 shared;		/* its initiator has another key */
+	bool	 foreign;		/* another cluster uses it */
 	uint32_t nsid;			/* 0: SCSI */
 	unsigned npaths;		/* those that are up */
 	int	 paths[DISK_PATHS_MAX];

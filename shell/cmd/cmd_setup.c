@@ -3,7 +3,7 @@
 
 /*
  * `cluster create` and `cluster add` run the script clusterd-setup(8).  That
- * script runs `cluster check-links` on the hosts, to test their UDP port.
+ * script runs `cluster check-links` on the hosts, to test their ports.
  */
 
 #include <sys/wait.h>
@@ -64,16 +64,20 @@ cmd_setup(struct shell *sh, const struct command *cmd)
 }
 
 static int
-bind_address(const char *text, uint16_t port)
+bind_address(const char *text, uint16_t port, int type)
 {
 	struct sockaddr_storage own;
 	socklen_t len;
-	int fd, error;
+	int fd, error, reuse = type == SOCK_STREAM;
 
 	errno = EINVAL;
 	if (!net_address(text, port, &own, &len))
 		return -1;
-	fd = socket(own.ss_family, SOCK_DGRAM | SOCK_NONBLOCK, 0);
+	fd = socket(own.ss_family, type | SOCK_NONBLOCK, 0);
+	/* Our closed connections must not keep the witness from its port. */
+	if (fd != -1)
+		(void)setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &reuse,
+		    sizeof(reuse));
 	if (fd == -1 || bind(fd, (struct sockaddr *)&own, len) == 0)
 		return fd;
 	error = errno;
@@ -104,7 +108,63 @@ hear_peers(int fd, struct peer *peers, char *const *names, unsigned n)
 	return heard;
 }
 
-/* The words are: both, send or listen; the port; our address; the peers'. */
+/* Stands in for the witness, until that many nodes have connected. */
+static int
+accept_nodes(struct shell *sh, const char *text, uint16_t port, unsigned left)
+{
+	struct pollfd p = { .fd = bind_address(text, port, SOCK_STREAM),
+		.events = POLLIN };
+
+	if (p.fd == -1 || listen(p.fd, CONF_NODES_MAX) == -1)
+		return shell_error(sh, EX_FAILED, "E_FAILED",
+		    "%s, TCP port %u, cannot be used: %s", text, port,
+		    strerror(errno));
+	while (left > 0 && poll(&p, 1, ROUNDS * ROUND_MS) == 1)
+		left -= close(accept(p.fd, NULL, NULL)) == 0;
+	close(p.fd);
+	return left == 0 ?
+	    EX_DONE :
+	    shell_error(sh, EX_FAILED, "E_FAILED",
+		"not all nodes reach %s, TCP port %u", text, port);
+}
+
+/* A refusal is retried, since the other host may not listen yet. */
+static int
+call_witness(struct shell *sh, const char *text, uint16_t port,
+    const char *node)
+{
+	const struct timeval limit = { .tv_sec = ROUNDS * ROUND_MS / 1000 };
+	struct sockaddr_storage to;
+	int fd, error = EINVAL;
+	socklen_t len;
+
+	for (unsigned i = 0; i < ROUNDS && net_address(text, port, &to, &len);
+	     i++) {
+		fd = socket(to.ss_family, SOCK_STREAM, 0);
+		error = 0;
+		if (fd == -1 ||
+		    setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &limit,
+			sizeof(limit)) == -1 ||
+		    connect(fd, (struct sockaddr *)&to, len) == -1)
+			error = errno == EINPROGRESS ? ETIMEDOUT : errno;
+		if (fd != -1)
+			close(fd);
+		if (error != ECONNREFUSED)
+			break;
+		(void)poll(NULL, 0, ROUND_MS);
+	}
+	return error == 0 ?
+	    EX_DONE :
+	    shell_error(sh, EX_FAILED, "E_FAILED",
+		"%s does not reach the witness at %s, TCP port %u: %s; check the routes and firewalls",
+		node, text, port, strerror(error));
+}
+
+/*
+ * The words are: both, send or listen; the UDP port; our address; the peers'.
+ * Or: accept or connect; the witness's port and address; the number of nodes,
+ * or our name.
+ */
 int
 cmd_check_links(struct shell *sh, const struct command *cmd)
 {
@@ -119,6 +179,11 @@ cmd_check_links(struct shell *sh, const struct command *cmd)
 
 	if (n > 3 && n - 3 <= NITEMS(peers))
 		port = (uint16_t)strtonum(words[1], 1, UINT16_MAX, NULL);
+	if (port != 0 && strcmp(words[0], "accept") == 0)
+		return accept_nodes(sh, words[2], port,
+		    (unsigned)strtonum(words[3], 1, CONF_NODES_MAX, NULL));
+	if (port != 0 && strcmp(words[0], "connect") == 0)
+		return call_witness(sh, words[2], port, words[3]);
 	n -= 3;
 	for (i = 0, valid = port != 0; valid && i < n; i++)
 		valid = net_address(names[i], port, &peers[i].address,
@@ -128,7 +193,7 @@ cmd_check_links(struct shell *sh, const struct command *cmd)
 		    "check-links needs a mode, a port and numeric addresses");
 	sends = strcmp(words[0], "listen") != 0;
 	listens = strcmp(words[0], "send") != 0;
-	fd = bind_address(words[2], listens ? port : 0);
+	fd = bind_address(words[2], listens ? port : 0, SOCK_DGRAM);
 	if (fd == -1)
 		return shell_error(sh, EX_FAILED, "E_FAILED",
 		    "%s, UDP port %u, cannot be used: %s", words[2], port,

@@ -157,6 +157,8 @@ add_main() {
 	fi
 	check_new_disks
 	has 1 running || check_new_links
+	[ -z "$witness" ] || ! has "$witness" running ||
+	    on 1 links connect "$(setting quorum.device.port)" "$(setting quorum.device.witness)" "$new"
 	reset=''
 	for device in $(sed -n 's/^fencing\.devices\.\(.*\)\.driver=watchdog$/\1/p' "$tmp/conf"); do
 		has 1 running || ! is_set "fencing.devices.$device.targets.$new" || reset=yes

@@ -92,8 +92,8 @@ check_disks() {
 	    die "$(name_of "$finished") belongs to the cluster $cluster, whose volume $uuid is not on $disk: name that volume's disk; this command never formats a second time"
 	[ -z "$recorded" ] || decode "$(fact "$recorded" text)" | grep -qF "{device: $(quote "$disk"), " ||
 	    die "an earlier run began with another disk, and may have formatted it: name that disk, or empty $ETC on all hosts"
-	check_blank data "$disk"
 	check_disk data "$disk"
+	check_blank data "$disk"
 	initialized=''
 	[ -n "$quorum" ] || return 0
 	each "$nodes" disk quorum "$quorum" "$uuid"
@@ -106,8 +106,17 @@ check_disks() {
 		[ "$(fact "$h" quorum.drafted)" != "$cluster" ] ||
 		    ! decode "$(fact "$h" text)" | grep -qF "{path: $(quote "$quorum")}" || initialized=yes
 	done
-	[ -n "$initialized" ] || check_blank quorum "$quorum"
 	check_disk quorum "$quorum"
+	[ -n "$initialized" ] || check_blank quorum "$quorum"
+}
+
+# await_steps REMEDY: exits if one of the steps in pids fails.
+await_steps() {
+	failed=''
+	for pid in $pids; do
+		wait "$pid" || failed=yes
+	done
+	[ -z "$failed" ] || die "$1"
 }
 
 # A node's default address is its end of an ssh connection.
@@ -125,17 +134,26 @@ check_links() {
 	done
 	on 1 check "$(print_conf | encode)"
 	for link in $(seq "$(count_links 1)"); do
-		pids='' failed=''
+		pids=''
 		for h in $nodes; do
 			on "$h" links both $PORT "$(address "$h" "$link")" \
 			    $(addresses "$(without "$h" "$nodes")" "$link") &
 			pids="$pids $!"
 		done
-		for pid in $pids; do
-			wait "$pid" || failed=yes
-		done
-		[ -z "$failed" ] || die "Open UDP port $PORT between the hosts, or choose their addresses with HOST=ADDRESS."
+		await_steps "Open UDP port $PORT between the hosts, or choose their addresses with HOST=ADDRESS."
 	done
+}
+
+# The witness does not run yet, so its host accepts one connection per node.
+check_witness() {
+	set -- "$WITNESS_PORT" "$(fact "$witness" links)"
+	on "$witness" links accept "$@" "$size" &
+	pids=$!
+	for h in $nodes; do
+		on "$h" links connect "$@" "$(name_of "$h")" &
+		pids="$pids $!"
+	done
+	await_steps "Open TCP port $1 from all nodes to the witness, or correct its address with --witness HOST=ADDRESS."
 }
 
 # print_device NAME DRIVER [TIMEOUT]
@@ -239,7 +257,7 @@ print_plan() {
 	    item "Reserve the disk, and prove that it refuses each node's writes without its key."
 	[ -z "$quorum" ] || [ -n "$initialized" ] || item "ERASE $quorum, and make it the quorum disk."
 	item "ERASE $disk ($(($(fact 1 data.size) / 2048)) MiB, $(fact 1 data.wwid | grep . || say no WWID)), and make the volume \"data\"."
-	[ -z "$witness" ] || item "Start the witness on $(name_of "$witness"); the nodes need its TCP port 5601."
+	[ -z "$witness" ] || item "Start the witness on $(name_of "$witness")."
 	plan_start "$hosts"
 	[ -z "$unreserved" ] || item "Use no reservations: $unreserved"
 	[ -n "$reset" ] || item "Use no watchdog: $unwatched"
@@ -354,6 +372,7 @@ create_main() {
 		check_disks
 		choose_settings
 		check_links
+		[ -z "$witness" ] || check_witness
 		offer_watchdog
 		print_plan
 		consent "$cluster" "$hosts"

@@ -132,12 +132,13 @@ step_disk() {
 
 # step_probe CLUSTER ID PATH: a blank disk with foreign keys is another cluster's.
 step_probe() {
-	if ! command -v clusterd-reserve >/dev/null; then
-		say "unreserved=clusterd-reserve is not installed"
-	elif ! why=$(timeout 60 clusterd-reserve probe "$@" 2>&1 >/dev/null); then
-		case $why in '' | *foreign*) die "${why:-$3 does not answer: check its paths}" ;; esac
-		say "unreserved=$why"
-	fi
+	why=$(timeout 60 clusterd-reserve probe "$@" 2>&1 >/dev/null)
+	case $? in
+	0) ;;
+	1) say "unreserved=${why:-clusterd-reserve has failed}" ;;
+	127) say "unreserved=clusterd-reserve is not installed" ;;
+	*) die "${why:-$3 does not answer: check its paths}" ;;
+	esac
 }
 
 step_links() { clustershell cluster check-links "$@"; }

@@ -26,7 +26,7 @@ export PATH LC_ALL
 ETC=/etc/cluster
 CONF=$ETC/cluster.yaml
 DRAFT=$ETC/unfinished.yaml
-PORT=5600
+PORT=5600 WITNESS_PORT=5601
 USAGE="usage: clustershell cluster create [option ...] name disk host ...
        clustershell cluster add host"
 hostname=$(uname -n)

@@ -83,7 +83,7 @@ erase() { dd if=/dev/zero of="$(cat data.loop)" bs=1M count=1 conv=fsync status=
 formats() { atf_check -o inline:"$1\n" grep -c '' formats; }
 
 atf_test_case refusals cleanup
-refusals_head() { needs; }
+refusals_head() { needs mkfs.ext2; }
 refusals_body() {
 	hosts alpha beta
 	for host in -oProxyCommand=x 'a;b' '$(id)' 'beta=1 2' "$(printf 'a\nb')"; do
@@ -119,6 +119,12 @@ refusals_body() {
 	refused 'beta: /run/disk is in use by sleep' create alpha beta
 	must beta 'kill $(cat /run/user)'
 	wait $! || :
+	# The advice to erase the disk must not appear for a mounted one.
+	atf_check -o ignore -e ignore mkfs.ext2 -q "$(cat data.loop)"
+	must beta 'mkdir /run/old && mount -o ro /run/disk /run/old'
+	refused 'beta: /run/disk is in use by /run/old' create alpha beta
+	must beta 'umount /run/old'
+	erase
 	for host in alpha beta; do
 		must $host "mount -t tmpfs none /sys/dev/block && cd /sys/dev/block &&
 		    number=\$(cat /sys/block/$(basename "$(cat data.loop)")/dev) && mkdir -p \$number/holders &&
@@ -227,6 +233,10 @@ atf_test_case grown cleanup
 grown_head() { needs; }
 grown_body() {
 	hosts alpha beta gamma arbiter
+	must beta 'ip route add prohibit 10.0.0.4'
+	refused 'beta does not reach the witness at 10.0.0.4, TCP port 5601.*Open TCP port' \
+	    create alpha beta --witness 10.0.0.4
+	must beta 'ip route del prohibit 10.0.0.4'
 	ends 0 'Start the witness on arbiter.*quorum yes' create alpha beta --witness 10.0.0.4
 	atf_check test ! -e arbiter/etc/cluster/reload.secret
 	must alpha 'echo kept >/srv/data/file && sync /srv/data/file'
@@ -236,7 +246,9 @@ grown_body() {
 	ends 1 'different disks.*Nothing was changed' add_on alpha --yes gamma
 	must gamma "ln -sf $(cat data.loop) /run/disk && cp $W/beta/etc/machine-id /etc"
 	ends 1 'gamma and beta have the same /etc/machine-id' add_on alpha --yes gamma
-	must gamma 'echo 3 >/etc/machine-id'
+	must gamma 'echo 3 >/etc/machine-id && ip route add prohibit 10.0.0.4'
+	ends 1 'gamma does not reach the witness.*Nothing was changed' add_on alpha --yes gamma
+	must gamma 'ip route del prohibit 10.0.0.4'
 	# The fence device of another node does not become the new node's.
 	cp alpha/etc/cluster/cluster.yaml plain.yaml
 	cat >devices <<-EOF
@@ -327,11 +339,14 @@ trial_head() { needs; }
 trial_body() {
 	hosts alpha beta
 	# Another cluster has registered, and has not written yet.
-	printf '#!/bin/sh\necho "the disk has the foreign key 0x1" >&2; exit 1\n' >bin/clusterd-reserve
+	printf '#!/bin/sh\necho "the disk has the key 0x1" >&2; exit 3\n' >bin/clusterd-reserve
 	chmod +x bin/clusterd-reserve
-	refused 'foreign key 0x1' create alpha beta --no-reservations
+	refused 'has the key 0x1' create alpha beta --no-reservations
 	printf '#!/bin/sh\nexit 124\n' >bin/clusterd-reserve
 	refused 'does not answer' create alpha beta
+	# Only the exit status counts: the message has the disk's name.
+	printf '#!/bin/sh\necho "/dev/foreign: no reservations" >&2; exit 1\n' >bin/clusterd-reserve
+	ends 107 'Use no reservations: alpha: /dev/foreign' "$CS" cluster create demo /run/disk alpha beta </dev/null
 	# This disk claims to have reservations, but accepts every write.
 	printf '#!/bin/sh\n' >bin/clusterd-reserve
 	ends 1 'two_node: true.*accepts a write from this host without its key' create alpha beta

@@ -365,6 +365,7 @@ BOTH_PROTOCOLS(foreign_key)
 	start_all(nvme);
 	luns[1].keys[1] = 0x1234;
 	ATF_CHECK(!keys_probe(&a[1], A) && !keys_fence(a, 2, A, B));
+	ATF_CHECK(a[1].foreign && !a[0].foreign);
 	ATF_CHECK_EQ(KEY_UNKNOWN, keys_find(a, 2, A, C));
 }
 
