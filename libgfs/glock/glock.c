@@ -445,13 +445,13 @@ glock_fail_all(struct gfs *fs)
 		env_wake_all(fs->env, &gl->wq);
 	}
 	env_wake_all(fs->env, &fs->glockd->idle);
-	env_wake_all(fs->env, &fs->glockd->settled);
 	env_wake_all(fs->env, &fs->glockd->fence);
 }
 
 /*
  * Locks in EX have value blocks to leave behind, and perhaps something to
- * write; the others go with the lock space.  False: there are none left.
+ * write; the others go with the lock space, which is safe for images under SH
+ * only because the log has stopped.  False: there are none left.
  */
 static bool
 drop_round(struct gfs *fs)

@@ -73,7 +73,7 @@ struct gholder {
 
 /* What each type of lock does; one table per type in glops.c. */
 struct glock_ops {
-	/* Before giving up EX: everything of this lock is on disk (3.3). */
+	/* W1 of glock_work.c.  Called by a holder, it empties the lock's log. */
 	int	(*sync)(struct glock *);
 	/* Before dropping to UN (data_only: DF): forget what was cached. */
 	void	(*inval)(struct glock *, bool data_only);
@@ -106,6 +106,7 @@ struct glock {
 	bool			 busy:1;	/* request in flight */
 	bool			 demoting:1;	/* sync/inval running */
 	bool			 demand:1;	/* demote is valid */
+	bool			 remote:1;	/* ... and from another node */
 	bool			 instantiated:1;
 	bool			 instantiating:1; /* a holder runs instantiate */
 	bool			 parked:1;	/* granted during recovery: NOEXP only */
@@ -135,7 +136,7 @@ struct glock {
 	uint64_t		 keep_until;	/* us; it stays in SH at least */
 	uint64_t		 grant_gen;	/* grows with every grant */
 	uint64_t		 flushed_gen;	/* at the last fsync: F8 of file.c */
-	uint64_t		 owed;		/* a compound: log_owed() */
+	uint64_t		 owed;		/* a compound: log_owed(), glops.3 */
 	TAILQ_HEAD(, gholder)	 holders;	/* granted */
 	TAILQ_HEAD(, gholder)	 waiters;	/* first come first served */
 	struct waitq		 wq;
@@ -147,6 +148,13 @@ struct glock {
 	unsigned		 nrevokes;	/* revokes queued for this lock */
 	unsigned		 ndirty;	/* dirty file-data buffers */
 };
+
+/* May a replay, now or after the next commit, write a block of the lock? */
+static inline bool
+glock_in_log(const struct glock *gl)
+{
+	return gl->nlog > 0 || gl->nail > 0 || gl->nrevokes > 0;
+}
 
 /* All glocks of a mount. */
 struct glock_table {

@@ -103,6 +103,7 @@ glock_demand(struct glock *gl, enum glock_state st)
 		st = GLS_UN;
 	gl->demand = true;
 	gl->demote = st;
+	gl->remote = false;
 	gl->expires = false;
 }
 

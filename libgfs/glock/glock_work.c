@@ -9,12 +9,15 @@
  *
  * Invariants, beyond those of glock_state.c:
  *  W1  A lock leaves EX only after ops->sync() returned 0.  When it fails
- *      the mount withdraws and the lock stays where it is.
+ *      the mount withdraws and the lock stays where it is.  The same holds
+ *      for a lock that leaves SH for UN or DF while the log has images of it
+ *      (glops.1), whatever the cause of that demotion.
  *  W2  A lock reaches UN (DF) only after ops->inval() dropped what it (its
  *      file data) covered.
  *  W3  While fs->recovering, a new grant serves requests flagged NOEXP only;
  *      the lock is parked until glock_thaw().  It can be given up, since
- *      the recovery of another node may need the very lock (statfs).
+ *      the recovery of another node may need the very lock (statfs).  A
+ *      conversion to EX is such a grant: a dead node's SH may cover images.
  *  W4  After a withdrawal nothing is asked for and nothing is given up.
  *  W5  UN is no lock at all, not NL: a lock manager serves conversions
  *      before new requests, so nodes that convert NL to EX in turn could
@@ -256,11 +259,18 @@ work_queue(struct glock *gl)
 		worker_start(fs);
 }
 
+/* W1 */
+static bool
+needs_sync(const struct glock *gl)
+{
+	return gl->ops->sync != NULL && gl->target != GLS_EX &&
+	    (gl->state == GLS_EX || glock_in_log(gl));
+}
+
 static bool
 needs_work(const struct glock *gl)
 {
-	if (gl->state == GLS_EX && gl->target != GLS_EX &&
-	    gl->ops->sync != NULL)
+	if (needs_sync(gl))
 		return true;
 	return gl->state != GLS_UN && gl->ops->inval != NULL &&
 	    (gl->target == GLS_UN || gl->target == GLS_DF);
@@ -302,6 +312,8 @@ request(struct glock *gl)
 	unsigned flags = 0;
 	int error;
 
+	ASSERT(
+	    gl->target == GLS_SH || gl->target == GLS_EX || !glock_in_log(gl));
 	set_state(gl, true, false);
 	gl->changed |= gl->target == GLS_UN || gl->target == GLS_DF;
 	if (gl->target == GLS_UN && !gl->lm.exists) {
@@ -452,8 +464,7 @@ demote(struct glock *gl)
 	struct gfs *fs = gl->fs;
 	int error = 0;
 
-	if (gl->state == GLS_EX && gl->target != GLS_EX &&
-	    gl->ops->sync != NULL)
+	if (needs_sync(gl))
 		error = gl->ops->sync(gl);
 	if (error != 0)
 		gfs_withdraw(fs,
@@ -562,7 +573,6 @@ glock_init(struct gfs *fs, const struct glock_ops *(*ops_for)(enum glock_type))
 	TAILQ_INIT(&gd->timers);
 	waitq_init(&gd->wq);
 	waitq_init(&gd->idle);
-	waitq_init(&gd->settled);
 	waitq_init(&gd->fence);
 	RB_INIT(&fs->glocks.tree);
 	TAILQ_INIT(&fs->glocks.lru);
@@ -646,6 +656,7 @@ glock_bast(void *arg, struct lm_lock *lml, enum lm_mode wanted)
 	if (!gl->demand)
 		gl->delayed = gl->lingers = gl->ops->hold_time && stays(gl);
 	glock_demand(gl, glock_bast_state(wanted));
+	gl->remote = true;
 	env_wake_all(fs->env, &gl->wq);
 	glock_run(gl);
 }

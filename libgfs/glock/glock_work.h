@@ -41,11 +41,6 @@ struct glockd {
 	uint64_t		 round_at;	/* us; not before */
 	enum glock_type		 next_type;	/* the round continues at this glock */
 	uint64_t		 next_number;
-	/* log_settle.c */
-	uint64_t		 burst_began;	/* us */
-	unsigned		 burst;		/* locks cleaned since */
-	bool			 settling;
-	struct waitq		 settled;
 	uint64_t		 quiet_until;	/* us: about refused requests */
 	bool			 paused;	/* demotions wait */
 	bool			 inline_work;	/* the timer fiber demotes */
@@ -64,8 +59,6 @@ void	 glock_work_waits(struct gfs *, bool begins);
 void	 glock_keep(struct glock *);
 /* Unused glocks beyond glock_table.max are asked to go. */
 void	 glock_trim(struct gfs *);
-/* log_clean_glock(), and of the whole log when many locks are wanted. */
-int	 log_clean_lock(struct glock *, uint32_t lhflags);
 /* A waiter leaves the queue with this result and is woken. */
 void	 glock_fail(struct glock *, struct gholder *, int error);
 /* glock_absent.c: the request in flight has ended with EHOSTDOWN. */

@@ -6,11 +6,28 @@
  * that are not home yet: the log's tail may not pass them.  AIL2 holds those
  * that are, and whose images a recovery would still replay: freeing such a
  * block, or giving its lock away, needs a revoke.
+ *
+ * ail.1  A demotion sweeps: it writes home the buffers of the other locks too,
+ *     because the other node mostly wants those next.  Once all are home, one
+ *     header releases every lock.
+ * ail.2  A sweep of more than one trip waits until the single demotions have
+ *     cost as much.  It writes SWEEP_MAX buffers at most, the oldest first.
+ * ail.3  A sweep waits for no held write (W5 of writeback.c), so demotions may
+ *     wait for a sweep.
+ * ail.4  If images stay in the log under SH (glops.1) and all are home, the log
+ *     fiber's next round moves the tail.  Otherwise a later writer would need
+ *     this node's disk, and a damaged journal could reach files in use.
  */
 
 #include <errno.h>
 
 #include "log_int.h"
+
+enum {
+	TRIP_BUFFERS = 128,		     /* that are written at one time */
+	DEMOTION_BUFFERS = 4 * TRIP_BUFFERS, /* the cost of a single demotion */
+	SWEEP_MAX = 32 * TRIP_BUFFERS
+};
 
 /* Home and nothing younger pinned: only then may the tail pass. */
 static bool
@@ -39,8 +56,9 @@ ail_sort(struct logstate *ls)
 }
 
 /* Pinned ones are left out by cache_writeback() (L5); they move later. */
-int
-ail_write(struct logstate *ls, size_t max)
+static int
+write_oldest(struct logstate *ls, size_t max,
+    int (*writeback)(struct gfs *, struct bh **, size_t))
 {
 	struct compound *c;
 	struct bh **v;
@@ -67,10 +85,53 @@ ail_write(struct logstate *ls, size_t max)
 			v[n++] = bd->bh;
 		}
 	}
-	error = cache_writeback(ls->fs, v, n);
+	error = writeback(ls->fs, v, n);
 	for (i = 0; i < n; i++)
 		cache_put(v[i]);
 	free(v);
+	return error;
+}
+
+int
+ail_write(struct logstate *ls, size_t max)
+{
+	return write_oldest(ls, max, cache_writeback);
+}
+
+/* Counts the buffers that are not home, but stops above max. */
+static size_t
+count_unwritten(struct logstate *ls, size_t max)
+{
+	const struct compound *c;
+	const struct bd *bd;
+	size_t n = 0;
+
+	for (c = ail_sort(ls); c != NULL; c = TAILQ_NEXT(c, entry))
+		TAILQ_FOREACH(bd, &c->ail1, ail_entry)
+			if (!is_home(bd->bh) && ++n > max)
+				return n;
+	return n;
+}
+
+int
+ail_sweep(struct logstate *ls)
+{
+	size_t max, n;
+	int error;
+
+	while (ls->sweeping)
+		env_wait(ls->fs->env, &ls->wq_flush, UINT64_MAX);
+	max = MIN(TRIP_BUFFERS + ls->credit, (unsigned)SWEEP_MAX);
+	n = count_unwritten(ls, max);
+	if (n > max && max < SWEEP_MAX) { /* ail.2 */
+		ls->credit += DEMOTION_BUFFERS;
+		return 0;
+	}
+	ls->credit = 0;
+	ls->sweeping = true;
+	error = write_oldest(ls, MIN(n, max), cache_try_writeback);
+	ls->sweeping = false;
+	env_wake_all(ls->fs->env, &ls->wq_flush);
 	return error;
 }
 

@@ -65,6 +65,8 @@ void	 cache_detach(struct bh *);
  * each; the array is sorted.  0 or EIO (the mount is then withdrawn).
  */
 int	 cache_writeback(struct gfs *, struct bh **, size_t n);
+/* W5: the same, but some buffers may stay dirty. */
+int	 cache_try_writeback(struct gfs *, struct bh **, size_t n);
 /* Everything on the ordered list at this moment; the same result. */
 int	 cache_write_ordered(struct gfs *);
 /* ... only some of what was left behind: a commit may become due meanwhile. */

@@ -17,7 +17,8 @@
  *	L6  a block with an image in a flush has no revoke in that flush;
  *	L7  a block whose image may be replayed is not used for anything that
  *	    is not logged, and no other node may change it, before a revoke
- *	    for it is committed;
+ *	    for it, or a tail behind that image, is committed.  Other nodes
+ *	    may read it earlier, once it is home and stable (glops.1);
  *	L8  the tail a header names was computed at its seal: every compound
  *	    before it was home by then, and the device flush of L2 came after;
  *	L9  free log space always covers the open compound, the reservations
@@ -166,6 +167,23 @@ flush_header(struct logstate *ls, uint32_t flags)
 	return ls->frozen ? 0 : flush_once(ls, flags); /* L11 */
 }
 
+/* L8.  A commit that is sealed already has an older tail. */
+int
+log_move_tail(struct glock *gl, uint32_t flags)
+{
+	struct logstate *ls = gl->fs->log;
+	uint64_t want = ls->open->number;
+	int error = 0;
+
+	while (error == 0 && gl->nail > 0 && ls->done < want) {
+		if (ls->flushing)
+			env_wait(ls->fs->env, &ls->wq_flush, UINT64_MAX);
+		else
+			error = flush_header(ls, flags);
+	}
+	return error;
+}
+
 /* Nothing runs between the end of the flush and the look at its place. */
 int
 log_sign(struct gfs *fs, uint64_t *seq, uint32_t *blkno)
@@ -222,7 +240,7 @@ ail_too_big(const struct logstate *ls)
  * durable that no program asks for.  The period counts from the beginning of a
  * round, which saves all that is there by then: whatever is changed waits for
  * the longer of a period and a round, and then for a round.  Rounds without
- * changes ask nothing of the disk.
+ * changes ask nothing of the disk, except for ail.4.
  */
 static void
 logd_main(void *arg)
@@ -248,6 +266,9 @@ logd_main(void *arg)
 		if (fs->cache->nordered > 0)
 			cache_write_ordered(fs);
 		log_flush(fs, LHF_NORMAL);
+		if (ls->done < ls->shared && !ls->flushing &&
+		    ail_sort(ls) == NULL)
+			(void)flush_header(ls, LHF_NORMAL); /* ail.4 */
 		if (ls->space_wanted || ail_too_big(ls) ||
 		    log_used(ls) >= ls->nblocks / 5 * 4) {
 			ls->space_wanted = false;

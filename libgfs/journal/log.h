@@ -47,7 +47,7 @@ int	 trans_begin_times(struct gfs *);
  */
 void	 trans_add_meta(struct bh *);
 void	 trans_add_jdata(struct bh *);
-/* The same for a dinode in which only the times change; see log_owed(). */
+/* The same for a dinode after an overwrite or a read; see log_owed(). */
 void	 trans_add_times(struct bh *);
 /* A metadata or jdata block was freed: revoke it, forget its buffer. */
 void	 trans_add_revoke(struct glock *, uint64_t blkno);
@@ -67,13 +67,15 @@ bool	 trans_active(struct gfs *);	/* this fiber is inside one */
 int	 log_flush(struct gfs *, uint32_t lhflags);
 /* Would log_flush() now wait for a commit that has not begun? */
 bool	 log_has_changes(const struct gfs *);
-/* Does a change under this lock, other than of times, await its commit? */
+/* Does a change await its commit, other than of times or of stuffed bytes? */
 bool	 log_owed(const struct glock *);
 /*
  * The part of demotion that concerns the log: the lock's metadata is
- * logged, written home, revoked, and that revoke is durable.
+ * logged, home and stable, and no replay writes it any more (L7).
  */
 int	 log_clean_glock(struct glock *, uint32_t lhflags);
+/* The same for SH, but the images stay in the log: glops.1. */
+int	 log_share_glock(struct glock *, uint32_t lhflags);
 /*
  * Does a part of that early if the log has many blocks of the lock, because a
  * demotion stops all users of the file.  Needs no holder.

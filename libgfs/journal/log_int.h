@@ -84,6 +84,7 @@ struct logstate {
 	struct compoundq	 committed;	/* oldest first */
 	uint64_t		 done;		/* number of the last committed */
 	uint64_t		 moved_to;	/* L12: the last such compound */
+	uint64_t		 shared;	/* ail.4: this compound is due */
 
 	bool			 sealing;	/* no new transactions */
 	bool			 flushing;
@@ -93,13 +94,15 @@ struct logstate {
 	bool			 stopping;
 	bool			 frozen;	/* L11 */
 	bool			 logd_alive;
+	bool			 sweeping;	/* ail_sweep() writes */
+	unsigned		 credit;	/* buffers: ail.2 */
 	uint32_t		 flush_flags;	/* asked for by waiters */
 	uint64_t		 ail_total;	/* buffers on any AIL */
 
 	struct waitq		 wq_check;	/* checking ended */
 	struct waitq		 wq_gate;	/* sealing ended */
 	struct waitq		 wq_idle;	/* open->active fell to 0 */
-	struct waitq		 wq_flush;	/* a flush ended */
+	struct waitq		 wq_flush;	/* a flush or a sweep ended */
 	struct waitq		 wq_space;	/* log space was freed */
 	struct waitq		 wq_logd;
 
@@ -133,6 +136,8 @@ void	 revokes_free(struct compound *, bool committed);
 uint32_t log_used(const struct logstate *);
 uint32_t log_free(const struct logstate *);
 void	 log_kick(struct logstate *);
+/* All is home: waits for a commit, which may be empty, to release the lock. */
+int	 log_move_tail(struct glock *, uint32_t flags);
 struct compound *compound_new(uint64_t number);
 
 /* log_write.c: one flush; only log.c calls it, with ls->flushing set. */
@@ -143,6 +148,8 @@ int	 log_write_flush(struct logstate *, uint32_t flags);
 struct compound *ail_sort(struct logstate *);
 /* Writes home up to max buffers of the oldest compounds, and waits. */
 int	 ail_write(struct logstate *, size_t max);
+/* For a demotion: writes home the buffers of all locks, if that pays. */
+int	 ail_sweep(struct logstate *);
 /* The durable tail passed every compound below number. */
 void	 ail_release(struct logstate *, uint64_t number);
 /* Everything is given up: the mount ends without a clean journal. */

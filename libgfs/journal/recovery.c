@@ -4,15 +4,18 @@
 /*
  * Replay of a journal, ours at mount or a dead node's.  It works on the
  * device and bypasses the block cache: the locks that protect the blocks are
- * free or frozen, so at most a mount in progress has some of them cached,
- * clean, and those copies are brought up to date.
+ * free, frozen or in SH.  A mount in progress may have some of the blocks
+ * cached, clean, and those copies are brought up to date.  Under SH any node
+ * may read them meanwhile: the replay writes the bytes that are there
+ * (glops.1).
  *
  * Invariants
  *	R1  nothing is written before the whole active log has been read and
  *	    found sound;
  *	R2  an image at position w is replayed unless a revoke of its block
  *	    stands at r with w < r, or the log has a later image of it;
- *	    positions count from the tail;
+ *	    positions count from the tail.  An earlier image must not be
+ *	    written even for a moment, because of those readers;
  *	R3  the clean header is written only after every home block is stable,
  *	    so a crash during replay leaves it to be done again, with the same
  *	    outcome;

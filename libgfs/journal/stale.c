@@ -9,8 +9,9 @@
  *          sound journal its home block has no later version.  This node writes
  *          a version home only after the header that commits it (L5 of log.c),
  *          so a torn commit has written nothing.  Another node changes the
- *          block only after a committed revoke (L7), and an interrupted replay
- *          has written only images of this log.  The kernel has the same rules.
+ *          block only after a committed revoke or tail (L7); under SH it only
+ *          reads.  An interrupted replay has written only images of this log.
+ *          The kernel has the same rules.
  * stale.2  Only the header of a resource group tells a later version from an
  *          earlier one: its counter of inode generations never falls.  So a
  *          higher counter at home proves that the log is stale, and a mount

@@ -601,17 +601,25 @@ write_logged(struct glock *gl)
 	return error;
 }
 
+/* Does the device show all metadata of the lock? */
+static bool
+is_all_home(const struct glock *gl)
+{
+	unsigned logged = gl->nail;
+	struct bh *bh = NULL;
+
+	while ((bh = next_logged(gl, bh, &logged)) != NULL)
+		if (bh->flags & (BH_DIRTY | BH_WRITING))
+			return false;
+	return gl->nlog == 0;
+}
+
 int
 log_write_home(struct glock *gl, bool *home)
 {
-	struct bh *bh = NULL;
 	int error = gl->nail > 0 ? write_logged(gl) : 0;
-	unsigned logged = gl->nail;
 
-	*home = gl->nlog == 0;
-	while ((bh = next_logged(gl, bh, &logged)) != NULL)
-		if (bh->flags & (BH_DIRTY | BH_WRITING))
-			*home = false;
+	*home = is_all_home(gl);
 	return error;
 }
 
@@ -632,10 +640,40 @@ log_limit_glock(struct glock *gl)
 	gl->limiting = false;
 }
 
+/* ail.1 */
+static int
+write_logged_and_sweep(struct glock *gl)
+{
+	int error = ail_sweep(gl->fs->log);
+
+	return error != 0 || is_all_home(gl) ? error : write_logged(gl);
+}
+
+int
+log_share_glock(struct glock *gl, uint32_t lhflags)
+{
+	struct gfs *fs = gl->fs;
+	int error = fs->withdrawn ? EIO : 0;
+
+	while (error == 0 && (gl->nrevokes > 0 || !is_all_home(gl)))
+		error = gl->nlog > 0 || gl->nrevokes > 0 ?
+		    log_flush(fs, lhflags) :
+		    write_logged_and_sweep(gl);
+	if (error != 0 || !glock_in_log(gl))
+		return error;
+	fs->log->shared = fs->log->open->number; /* ail.4 */
+	/*
+	 * The disk may lose the home writes, also those of an earlier sweep.  A
+	 * reader would then keep the old blocks in its cache, past the replay.
+	 */
+	return cache_flush_device(fs);
+}
+
 int
 log_clean_glock(struct glock *gl, uint32_t lhflags)
 {
 	struct gfs *fs = gl->fs;
+	bool tried = false;
 	int error = 0;
 
 	if (fs->withdrawn)
@@ -644,13 +682,20 @@ log_clean_glock(struct glock *gl, uint32_t lhflags)
 		return 0;
 	ASSERT(!trans_active(fs));
 	/*
-	 * Usually two rounds: commit; then home, revoke, commit.  Each one
-	 * looks anew, since flushes of others may have done part of it.
+	 * Usually two rounds: commit; then home, and a header with a new tail.
+	 * A buffer that is not home holds the tail back, so revokes are needed
+	 * then.  Each round looks anew, since flushes of others may have done
+	 * part of it.
 	 */
-	while (
-	    error == 0 && (gl->nlog > 0 || gl->nail > 0 || gl->nrevokes > 0)) {
+	while (error == 0 && glock_in_log(gl)) {
 		if (gl->nlog == 0 && gl->nail > 0) {
-			error = write_logged(gl);
+			error = tried ? write_logged(gl) :
+					write_logged_and_sweep(gl);
+			if (error == 0 && !tried && ail_sort(fs->log) == NULL)
+				error = log_move_tail(gl, lhflags);
+			tried = true;
+			if (error == 0 && gl->nail == 0)
+				continue;
 			if (error == 0)
 				error = revoke_logged(gl);
 		}

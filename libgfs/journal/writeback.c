@@ -15,7 +15,9 @@
  *	W3  a failed write leaves the buffer dirty and withdraws the mount, unless
  *	    held.c retries it;
  *	W4  one flush of the device at a time: it may fail and lose what was
- *	    written, and one beside it succeed, which must not count then.
+ *	    written, and one beside it succeed, which must not count then;
+ *	W5  an optional write is not held, and waits for no other write.  If the
+ *	    array refuses it (held.1), its buffers stay dirty and nothing fails.
  */
 
 #include <errno.h>
@@ -69,8 +71,9 @@ without_copy(struct gfs *fs, struct bh **v, size_t n)
  */
 static size_t
 start_run(struct gfs *fs, struct bh **v, size_t i, size_t n, struct run *r,
-    struct iobatch *batch)
+    struct iobatch *batch, bool optional)
 {
+	uint8_t *data;
 	size_t k, max = RUN_BYTES >> fs->bshift;
 
 	for (k = 1; k < max && i + k < n; k++)
@@ -96,15 +99,20 @@ start_run(struct gfs *fs, struct bh **v, size_t i, size_t n, struct run *r,
 		v[i + k]->flags |= BH_WRITING;
 		cache_settle(v[i + k]);
 	}
-	held_submit(fs, v[i]->gl, IO_WRITE, v[i]->blkno,
-	    r->copy != NULL ? r->copy : v[i]->data, r->n, batch);
+	data = r->copy != NULL ? r->copy : v[i]->data;
+	if (optional)
+		dev_submit(fs->dev, IO_WRITE, v[i]->blkno << fs->bshift, data,
+		    r->n << fs->bshift, batch);
+	else
+		held_submit(fs, v[i]->gl, IO_WRITE, v[i]->blkno, data, r->n,
+		    batch);
 	return r->n;
 }
 
 /* Waits for the requests and returns their buffers to the cache. */
 static int
 finish_runs(struct gfs *fs, struct bh **v, struct run *runs, size_t nruns,
-    struct iobatch *batch)
+    struct iobatch *batch, bool optional)
 {
 	struct bh *bh;
 	size_t i, k;
@@ -124,6 +132,8 @@ finish_runs(struct gfs *fs, struct bh **v, struct run *runs, size_t nruns,
 		}
 		free(runs[i].copy);
 	}
+	if (optional && held_reason(error) != NULL)
+		error = 0;
 	if (error != 0)
 		gfs_disk_failed(fs, "write to the device", error);
 	/* Who waits for less dirty data goes on at the pace of the disk. */
@@ -132,8 +142,8 @@ finish_runs(struct gfs *fs, struct bh **v, struct run *runs, size_t nruns,
 	return error == 0 ? 0 : EIO;
 }
 
-int
-cache_writeback(struct gfs *fs, struct bh **v, size_t n)
+static int
+write_buffers(struct gfs *fs, struct bh **v, size_t n, bool optional)
 {
 	struct run runs[WINDOW_RUNS];
 	struct iobatch batch;
@@ -149,12 +159,14 @@ cache_writeback(struct gfs *fs, struct bh **v, size_t n)
 			/* W1; never wait with requests of our own in flight. */
 			if ((v[i]->flags & BH_WRITING) && nruns > 0)
 				break;
-			cache_wait_write(v[i]);
-			if (!wants_write(v[i])) {
+			if (!optional)
+				cache_wait_write(v[i]);
+			if (!wants_write(v[i]) || (v[i]->flags & BH_WRITING)) {
 				i++;
 				continue;
 			}
-			k = start_run(fs, v, i, n, &runs[nruns], &batch);
+			k = start_run(fs, v, i, n, &runs[nruns], &batch,
+			    optional);
 			if (k == 0) {
 				gfs_withdraw(fs, "out of memory");
 				error = EIO;
@@ -164,10 +176,23 @@ cache_writeback(struct gfs *fs, struct bh **v, size_t n)
 			bytes += k << fs->bshift;
 			nruns++;
 		}
-		if (nruns > 0 && finish_runs(fs, v, runs, nruns, &batch) != 0)
+		if (nruns > 0 &&
+		    finish_runs(fs, v, runs, nruns, &batch, optional) != 0)
 			error = EIO;
 	}
 	return error;
+}
+
+int
+cache_writeback(struct gfs *fs, struct bh **v, size_t n)
+{
+	return write_buffers(fs, v, n, false);
+}
+
+int
+cache_try_writeback(struct gfs *fs, struct bh **v, size_t n)
+{
+	return write_buffers(fs, v, n, true);
 }
 
 /* Writes a collected array, then lets go of it. */

@@ -3,13 +3,24 @@
 
 /*
  * What each type of glock does before it is given up and after it is
- * granted.  The order matters: file data and metadata are home, and the
- * revokes that keep an old image of them from being replayed are durable,
- * before the lock leaves this node (gl->state EX -> anything).
+ * granted.
+ *
+ * glops.1  Before a lock leaves EX, its file data and metadata are home and
+ *     stable.  Before it falls to UN or DF, no replay can write an image of its
+ *     blocks any more (L7 of log.c).  In SH the images may stay in the log:
+ *     the last image of each block equals its home, a replay writes no other
+ *     (R2 of recovery.c), and no node gets EX before that replay (W3 of
+ *     glock_work.c).  A return from SH to EX needs no write.
+ * glops.2  The images stay only if another node asks for SH, and only for a
+ *     file or directory that is no system file.  A recovery changes system
+ *     files before the other journals are replayed.
+ * glops.3  They do not stay if the file was only overwritten since its last
+ *     demotion, because F5 of file.c needs a log without them.
  */
 
 #include "libgfs/glock/glock_work.h"
 #include "libgfs/inode/inode.h"
+#include "libgfs/inode/ops.h"
 #include "libgfs/inode/rgrp.h"
 #include "libgfs/journal/cache_int.h"
 #include "libgfs/journal/log.h"
@@ -18,25 +29,43 @@
 #include "libgfs/ops/trim.h"
 #include "glops.h"
 
-/*
- * File data goes first: the flush inside log_clean_glock() would write it
- * anyway (ordered data), and so it travels together.
- */
+/* glops.2, glops.3 */
+static bool
+may_keep_images(const struct glock *gl)
+{
+	const struct ginode *ip = gl->object;
+
+	/* A holder that calls ops->sync() needs a log without the lock. */
+	if (!gl->demoting || gl->target != GLS_SH || !gl->remote)
+		return false;
+	return ip != NULL && ip->valid &&
+	    (inode_is(ip, S_IFREG) || inode_is(ip, S_IFDIR)) &&
+	    (ip->diskflags & GFS2_DIF_SYSTEM) == 0 && gl->owed != 0;
+}
+
+/* glops.1 */
 static int
 inode_sync(struct glock *gl)
 {
-	int error;
+	int error = 0;
 
 	glock_work_waits(gl->fs, true);
 	size_watch_share(gl);
 	glock_work_waits(gl->fs, false);
-	error = cache_write_data(gl);
+	/* A commit writes the file data beside the log, which saves a trip. */
+	if (gl->nlog > 0)
+		error = log_flush(gl->fs, LHF_INODE_DEMOTE);
 	if (error == 0)
-		error = log_clean_lock(gl, LHF_INODE_DEMOTE);
+		error = cache_write_data(gl);
+	if (error == 0 && may_keep_images(gl))
+		error = log_share_glock(gl, LHF_INODE_DEMOTE);
+	else if (error == 0)
+		error = log_clean_glock(gl, LHF_INODE_DEMOTE);
 	/* F5 of file.c: what another node has seen is durable all the same. */
 	if (error == 0 && gl->unlogged)
 		error = cache_flush_device(gl->fs);
 	gl->unlogged = false;
+	gl->owed = 0;
 	return error;
 }
 
@@ -88,7 +117,7 @@ rgrp_sync(struct glock *gl)
 	int error;
 
 	rgrp_ahead_end(gl);
-	error = log_clean_lock(gl, LHF_RGRP_DEMOTE);
+	error = log_clean_glock(gl, LHF_RGRP_DEMOTE);
 	if (error == 0)
 		trim_leave(gl);
 	return error;
