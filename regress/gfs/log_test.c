@@ -455,11 +455,11 @@ clean_main(void *arg)
 	log_stats(fs, &a);
 	ATF_REQUIRE_EQ(0, log_clean_glock(gl, LHF_INODE_DEMOTE));
 	log_stats(fs, &b);
-	/* One flush for the images, one for the revokes. */
+	/* One flush for the images, one for the tail. */
 	ATF_CHECK_EQ(a.headers + 2, b.headers);
 	ATF_CHECK_EQ(0, gl->nlog + gl->nail + gl->nrevokes);
 	ATF_CHECK_EQ(1, on_disk(f, 0));
-	ATF_CHECK_EQ(0, on_disk(f, 1));
+	ATF_CHECK_EQ(1, on_disk(f, 1)); /* ail.1 */
 	/* Nothing to do is nothing done. */
 	ATF_REQUIRE_EQ(0, log_clean_glock(gl, LHF_INODE_DEMOTE));
 	log_stats(fs, &a);

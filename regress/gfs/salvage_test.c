@@ -78,6 +78,27 @@ settle_log(struct gfs *node)
 	ATF_REQUIRE(log_used(node->log) <= 1);
 }
 
+static int
+refuse_block(void *blkno, enum io_op op, uint64_t off, const void *data,
+    size_t len)
+{
+	uint64_t at = *(uint64_t *)blkno * FAULTY_BSIZE;
+
+	return data != NULL && off <= at && at < off + len ? ENOSPC : 0;
+}
+
+/* A dinode that cannot go home makes the victim's hand-overs write revokes. */
+static void
+hold_tail(void)
+{
+	static uint64_t blkno;
+	struct ginode *ip = pair_file(pair.root[victim], "held", 0, 0);
+
+	blkno = ip->addr;
+	dev_set_hook(ip->fs->dev, refuse_block, &blkno);
+	sync_and_put(ip);
+}
+
 static void
 play_and_crash(void *scene)
 {
@@ -189,6 +210,13 @@ play_other_log(void)
 }
 
 static void
+play_other_log_revoked(void)
+{
+	hold_tail();
+	play_other_log();
+}
+
+static void
 expect_other_change(void *arg)
 {
 	struct ginode *ip;
@@ -209,8 +237,11 @@ static void
 try_other_log(void)
 {
 	for (victim = 0; victim < 2; victim++) {
-		make_scene(NULL, play_other_log);
+		make_scene(NULL, play_other_log_revoked);
 		lose_each_revoke(expect_other_change);
+		try_place(head.blkno, expect_other_change);
+		/* Here the head has released the locks by its tail. */
+		make_scene(NULL, play_other_log);
 		try_place(head.blkno, expect_other_change);
 	}
 }
@@ -342,7 +373,10 @@ static void
 play_other_limit(void)
 {
 	struct gfs *other = pair.fs[!victim];
-	uint64_t freed = free_dinodes(pair.root[victim]);
+	uint64_t freed;
+
+	hold_tail();
+	freed = free_dinodes(pair.root[victim]);
 
 	log_dinode(other->quota_file);
 	other->quota_file->goal = freed;

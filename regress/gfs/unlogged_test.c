@@ -367,7 +367,7 @@ static struct {
  * A digit selects the node; w, r, f, s and m are write, read, fsync, sync and
  * chmod.
  */
-static const char script[] = "0w1w0wf1wsw0r1wmwfwf0wwsmsw1r0w1mw0wf";
+static const char script[] = "0w1w0wf1wsw0r1wmwfwf0wwsmsw1r0w1mw0wf1mw0rmwf1r";
 
 static int
 play(char what, struct ginode *ip, unsigned kind, unsigned *writer)

@@ -7,15 +7,18 @@
  * bystander, which allocates and frees blocks in a directory of its own.
  *
  * The oracle "replay" applies to all modes: a replay writes no block that a
- * survivor has read or written since the last loss.
+ * survivor has written since the last loss.  If a survivor has read the block,
+ * the replay writes the very bytes that it got (glops.1).
  */
 
 #include <atf-c.h>
 #include <errno.h>
 #include <stdio.h>
+#include <unistd.h>
 
 #include "coherence.h"
 #include "libgfs/common/fs.h"
+#include "libgfs/journal/log_sum.h"
 
 enum {
 	FENCE_US = 2000000,
@@ -27,6 +30,8 @@ enum {
 
 /* By sector: the survivor that used it last, or 0. */
 static uint8_t used_by[SECTORS];
+/* The sum of the bytes that its reads got; 0 if they differ, or if written. */
+static uint32_t seen[SECTORS];
 
 static void
 fence_fiber(void *arg)
@@ -60,6 +65,29 @@ replay_reset(void)
 	memset(used_by, 0, sizeof(used_by));
 }
 
+static uint32_t
+sum_sector(const uint8_t *p)
+{
+	return log_sum_finish(log_sum_add(0, p, SECTOR));
+}
+
+static void
+note_read(const struct path *p, uint64_t sector, size_t n)
+{
+	uint8_t *buf = malloc(n * SECTOR);
+	uint32_t sum;
+
+	ATF_REQUIRE(buf != NULL &&
+	    pread(p->fd, buf, n * SECTOR, (off_t)(sector * SECTOR)) ==
+		(ssize_t)(n * SECTOR));
+	for (size_t i = 0; i < n; i++, sector++) {
+		sum = sum_sector(buf + i * SECTOR);
+		seen[sector] =
+		    used_by[sector] == 0 || seen[sector] == sum ? sum : 0;
+	}
+	free(buf);
+}
+
 /* Recovery itself reads system directories before their replay, uncached. */
 void
 replay_note(const struct path *p, enum io_op op, uint64_t off, size_t len)
@@ -72,6 +100,11 @@ replay_note(const struct path *p, enum io_op op, uint64_t off, size_t len)
 	    op == IO_FLUSH)
 		return;
 	ATF_REQUIRE((off + len) / SECTOR <= SECTORS);
+	/* No replay comes before the first loss, which sets model_unsure. */
+	if (op == IO_READ && model_unsure)
+		note_read(p, off / SECTOR, len / SECTOR);
+	else
+		memset(seen + off / SECTOR, 0, len / SECTOR * sizeof(*seen));
 	memset(used_by + off / SECTOR, (int)m->id, len / SECTOR);
 }
 
@@ -83,12 +116,14 @@ void __wrap_cache_patch(struct gfs *, uint64_t, const uint8_t *);
 void
 __wrap_cache_patch(struct gfs *fs, uint64_t blkno, const uint8_t *image)
 {
-	unsigned user = used_by[(blkno << fs->bshift) / SECTOR];
+	uint64_t sector = (blkno << fs->bshift) / SECTOR;
 
-	ATF_REQUIRE_MSG(user == 0 || fs->withdrawn,
-	    "replay: block %llu is overwritten, but mount %u has used it since "
-	    "the loss",
-	    (unsigned long long)blkno, user);
+	for (size_t at = 0; at < fs->bsize; at += SECTOR, sector++)
+		ATF_REQUIRE_MSG(used_by[sector] == 0 || fs->withdrawn ||
+			seen[sector] == sum_sector(image + at),
+		    "replay: block %llu is overwritten, but mount %u has used it "
+		    "since the loss",
+		    (unsigned long long)blkno, used_by[sector]);
 	__real_cache_patch(fs, blkno, image);
 }
 /* NOLINTEND(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp) */
