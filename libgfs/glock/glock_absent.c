@@ -4,10 +4,10 @@
 /*
  * Keeps a mount working while a member is absent: lost, and not yet fenced.
  * The absent node keeps its locks, and its journal holds only blocks under
- * those (W1); under SH they are at home too (glops.1).  The lock manager refuses
- * each request that depends on that node with EHOSTDOWN, and completes unlocks
- * and demotions without that node.  This file only decides which callers wait,
- * and where.
+ * those (W1); under SH they are at home too (glops.1).  The lock manager
+ * refuses each request that depends on that node with EHOSTDOWN, and completes
+ * unlocks and demotions without that node.  This file only decides which
+ * callers wait, and where.
  *
  * absent.1  A refusal is valid until the next recovery.  The refused callers
  *     wait outside the glock's queue, so the state that this node holds still
