@@ -297,12 +297,13 @@ prepare(enum change change, const char *name)
 	}
 	if (change != CREATE)
 		ATF_REQUIRE_EQ(0, gfs_fsync(ip, false));
-	/* After a hand-over the dinode is written in place (F5). */
+	/* After a hand-over to a writer the dinode is written in place (F5). */
 	if (change == STUFFED) {
 		struct ginode *there = pair_find(pair.root[1], name);
 
-		pair_expect(there, 99, 1);
+		ATF_REQUIRE_EQ(0, pair_write(there, 99, 1));
 		gfs_iput(there);
+		pair_expect(ip, 99, 1);
 	}
 	return ip;
 }
@@ -421,6 +422,7 @@ overtake(bool sync_directory)
 	struct ginode *ip = prepare(STUFFED, "f");
 
 	ATF_REQUIRE_EQ(0, pair_write(ip, 99, 2));
+	ATF_REQUIRE(ip->gl->unlogged);
 	gfs_iput(pair_file(pair.root[0], "other", 0, 0));
 	spawn(chmod_main, ip);
 	ATF_REQUIRE_EQ(0, gfs_fsync(sync_directory ? pair.root[0] : ip, false));

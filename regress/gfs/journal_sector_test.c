@@ -213,6 +213,8 @@ play_scene(void *arg)
 	gfs_iput(dir);
 	if (scene == SETTLED)
 		settle_log(pair.fs[1]);
+	if (scene == HANDOVER)
+		pair_refuse_sweeps(1);
 	if (shared)
 		reuse_blocks(own, freed);
 	gfs_iput(own);

@@ -78,27 +78,6 @@ settle_log(struct gfs *node)
 	ATF_REQUIRE(log_used(node->log) <= 1);
 }
 
-static int
-refuse_block(void *blkno, enum io_op op, uint64_t off, const void *data,
-    size_t len)
-{
-	uint64_t at = *(uint64_t *)blkno * FAULTY_BSIZE;
-
-	return data != NULL && off <= at && at < off + len ? ENOSPC : 0;
-}
-
-/* A dinode that cannot go home makes the victim's hand-overs write revokes. */
-static void
-hold_tail(void)
-{
-	static uint64_t blkno;
-	struct ginode *ip = pair_file(pair.root[victim], "held", 0, 0);
-
-	blkno = ip->addr;
-	dev_set_hook(ip->fs->dev, refuse_block, &blkno);
-	sync_and_put(ip);
-}
-
 static void
 play_and_crash(void *scene)
 {
@@ -212,7 +191,7 @@ play_other_log(void)
 static void
 play_other_log_revoked(void)
 {
-	hold_tail();
+	pair_refuse_sweeps(victim);
 	play_other_log();
 }
 
@@ -373,11 +352,9 @@ static void
 play_other_limit(void)
 {
 	struct gfs *other = pair.fs[!victim];
-	uint64_t freed;
+	uint64_t freed = free_dinodes(pair.root[victim]);
 
-	hold_tail();
-	freed = free_dinodes(pair.root[victim]);
-
+	pair_refuse_sweeps(victim);
 	log_dinode(other->quota_file);
 	other->quota_file->goal = freed;
 	set_limit(other, USER, LIMIT);

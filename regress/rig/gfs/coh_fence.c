@@ -18,6 +18,7 @@
 
 #include "coherence.h"
 #include "libgfs/common/fs.h"
+#include "libgfs/journal/log_int.h"
 #include "libgfs/journal/log_sum.h"
 
 enum {
@@ -112,6 +113,15 @@ replay_note(const struct path *p, enum io_op op, uint64_t off, size_t len)
 /* NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp) */
 void __real_cache_patch(struct gfs *, uint64_t, const uint8_t *);
 void __wrap_cache_patch(struct gfs *, uint64_t, const uint8_t *);
+int __real_ail_sweep(struct logstate *);
+int __wrap_ail_sweep(struct logstate *);
+
+/* Sweeps leave few revokes to replay, so some mounts do without them. */
+int
+__wrap_ail_sweep(struct logstate *ls)
+{
+	return (t.seed + ls->fs->jid) % 2 == 0 ? 0 : __real_ail_sweep(ls);
+}
 
 void
 __wrap_cache_patch(struct gfs *fs, uint64_t blkno, const uint8_t *image)

@@ -4,8 +4,10 @@
  * Two simulated mounts of one volume; see pair.h.
  */
 
+#include <errno.h>
 #include <stdio.h>
 
+#include "libgfs/journal/log_int.h"
 #include "pair.h"
 
 struct pair pair;
@@ -66,6 +68,22 @@ pair_deliver(void)
 	ATF_REQUIRE_EQ(0,
 	    lm_sim.lock(pair.fs[0]->lm, late.lock, late.mode, late.flags));
 	late.lock = NULL;
+}
+
+static int
+refuse_sweep(void *arg, enum io_op op, uint64_t off, const void *data,
+    size_t len)
+{
+	const struct gfs *fs = arg;
+
+	return op == IO_WRITE && fs->log != NULL && fs->log->sweeping ? ENOSPC :
+									0;
+}
+
+void
+pair_refuse_sweeps(unsigned node)
+{
+	dev_set_hook(pair.fs[node]->dev, refuse_sweep, pair.fs[node]);
 }
 
 static void

@@ -39,6 +39,9 @@ void	 pair_bury(unsigned node);
 void	 pair_delay(enum glock_type, uint64_t number);
 void	 pair_deliver(void);
 
+/* The array refuses the node's sweeps (ail.3), so its hand-overs revoke. */
+void	 pair_refuse_sweeps(unsigned node);
+
 /* Creates a file of size bytes, all with this value. */
 struct ginode *pair_file(struct ginode *dir, const char *name, size_t size,
 	    uint8_t value);
