@@ -24,7 +24,7 @@ enum {
 };
 
 static struct {
-	uint64_t root, dir, leaf, rgrp, file;
+	uint64_t root, dir, leaf, rgrp, file, last_file;
 } at;
 
 static uint64_t
@@ -84,6 +84,9 @@ populate(void *arg)
 	at.dir = dir->addr;
 	at.file = ip->addr;
 	at.rgrp = rgrp_of(pair.fs[0], at.file)->ri.addr;
+	gfs_iput(ip);
+	ip = pair_find(dir, name_of(FILES - 1));
+	at.last_file = ip->addr;
 	gfs_iput(ip);
 	gfs_iput(dir);
 	pair_down();
@@ -258,12 +261,11 @@ CASE(converted)
 CASE(ignored_fields)
 {
 	prepare();
-	poke(at.leaf, offsetof(struct gfs2_leaf, lf_inode), 8, at.file);
+	/* The first file's block becomes a directory, which would be damage. */
+	poke(at.leaf, offsetof(struct gfs2_leaf, lf_inode), 8, at.last_file);
 	poke(OD_SB_OFFSET / BSIZE, offsetof(struct gfs2_sb, sb_master_dir), 8,
 	    777);
-	vol_check(PAIR_IMG);
-	/* The leaf's owner becomes another directory. */
-	usable_with_damage(FILES);
+	usable(FILES);
 }
 
 ATF_TP_ADD_TCS(tp)
