@@ -51,7 +51,7 @@ struct statfs_fiber {
 	bool quota;	 /* quota_work() is due */
 	bool look;	 /* at the change files of others */
 	uint32_t looked; /* gfs.generation when that was done last */
-	bool missed;	 /* a read failed then */
+	bool missed;	 /* a read or a lock failed then */
 	bool orphans;	 /* as in our change file */
 	uint64_t last;	 /* us: the change was added */
 	uint64_t period; /* ... and is again so much later */
@@ -312,7 +312,9 @@ collect(struct gfs *fs, bool *moved)
 	for (unsigned jid = 0;
 	     jid < LM_SLOTS_MAX && error != ENOENT && error != EINTR; jid++) {
 		error = jid == fs->jid ? 0 : collect_one(fs, jid, moved);
-		fs->statfs_fiber->missed |= error == EIO;
+		/* Without a mount in that slot, the lock was refused only now. */
+		fs->statfs_fiber->missed |= error == EIO ||
+		    (error == EAGAIN && (fs->slots >> jid & 1) == 0);
 		alone &= error == 0 || error == ENOENT;
 	}
 	return alone;
@@ -473,6 +475,10 @@ statfs_main(void *arg)
 
 		env_halfway(false);
 		attend(fs, sf);
+		if (last && sf->missed) {
+			sf->look = true;
+			attend(fs, sf);
+		}
 		if (last)
 			break;
 		if (sf->read && !sf->stop)
