@@ -7,6 +7,7 @@
 # write, the other continues, and both work when the network is back.  `make
 # deps-scsi` installs the prerequisites.  The cases driver_* do the same for
 # driver: reservation, also with NVMe: see regress/interop/reserve_nodes.
+# The cases create_* run `cluster create` on such disks, and with watchdogs.
 
 SRC=@SRC@
 O=@O@
@@ -74,6 +75,47 @@ driver_after_fence_scsi_body() {
 	nodes reserve_nodes "a b" "scsi 1"
 }
 
+atf_test_case driver_after_fence_mpath
+driver_after_fence_mpath_head() {
+	atf_set require.progs "fence_mpath multipathd mpathpersist dmsetup"
+	atf_set timeout 900
+}
+driver_after_fence_mpath_body() {
+	nodes reserve_nodes "a b c d" "multipath 1"
+}
+
+atf_test_case create_multipath
+create_multipath_head() {
+	atf_set require.progs "multipathd mpathpersist dmsetup"
+	atf_set timeout 900
+}
+create_multipath_body() {
+	export UML_DISK=128 UML_MEM=1G
+	nodes create_pair "a b c d" multipath
+}
+
+atf_test_case create_nvme
+create_nvme_head() {
+	atf_set timeout 2000
+}
+create_nvme_body() {
+	guest env O="$O" "$SRC/regress/interop/on-kernel" 6.18 \
+	    "NVME_DISK=128 sh $SRC/regress/interop/create_pair $SRC $O nvme"
+}
+
+atf_test_case create_watchdog cleanup
+create_watchdog_head() {
+	atf_set require.user root
+	atf_set require.progs "linux.uml socat"
+	atf_set timeout 1500
+}
+create_watchdog_body() {
+	guest sh "$SRC/regress/interop/create_watchdog" "$SRC" "$O"
+}
+create_watchdog_cleanup() {
+	[ -z "${SCSI:-}" ] || O=$O LAB=create-watchdog "$SRC/regress/lab/lab" down || :
+}
+
 atf_init_test_cases() {
 	atf_add_test_case reservations
 	atf_add_test_case multipath
@@ -81,4 +123,8 @@ atf_init_test_cases() {
 	atf_add_test_case driver_multipath
 	atf_add_test_case driver_nvme
 	atf_add_test_case driver_after_fence_scsi
+	atf_add_test_case driver_after_fence_mpath
+	atf_add_test_case create_multipath
+	atf_add_test_case create_nvme
+	atf_add_test_case create_watchdog
 }
