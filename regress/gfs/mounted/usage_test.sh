@@ -111,12 +111,13 @@ limits_body() {
 		atf_check -s exit:1 -e match:'only root may' \
 		    sh -c "cd mnt && $AS_USER ./gfs quota $verb ."
 	done
-	# Stores into cached pages pass the limit.  The pages are read first: after
-	# a writeback, which can come at any time, a further hole raises SIGBUS.
+	# Stores into cached pages pass the limit.  After a writeback, which can come
+	# at any time, a further hole raises SIGBUS.  So the pages are locked in memory
+	# first: the kernel may reclaim a page that was only read.
 	truncate -s 3M mnt/f
-	atf_check sh -c "cd mnt && $AS_USER /usr/bin/python3 -c \"import mmap, os
+	atf_check sh -c "cd mnt && $AS_USER /usr/bin/python3 -c \"import ctypes, mmap, os
 m = mmap.mmap(os.open('f', os.O_RDWR), 0)
-m.read()
+assert ctypes.CDLL(None).mlock(ctypes.byref(ctypes.c_char.from_buffer(m, 2 << 20)), 1 << 20) == 0
 for at in 4 << 19, 5 << 19:
     m[at:at + (1 << 19)] = bytes(1 << 19)
     m.flush()\""
