@@ -11,6 +11,7 @@
  */
 
 #include <errno.h>
+#include <fcntl.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
@@ -517,9 +518,14 @@ CASE(space_runs_out)
 static void
 half_made(bool all)
 {
+	int fd = open(IMG, O_RDWR);
+	uint8_t master[512];
 	fsblkcnt_t before;
+	off_t at;
 
 	cluster();
+	at = (off_t)(nodes[0].fs->master->addr << nodes[0].fs->bshift);
+	ATF_REQUIRE(pread(fd, master, sizeof(master), at) == sizeof(master));
 	env_sim_latency(vol_env(), 3000, 1);
 	before = vol_free(nodes[0].fs);
 	begin_mount(2);
@@ -534,8 +540,13 @@ half_made(bool all)
 		die(1);
 	gfs_abort(nodes[2].waiting, "killed by the test");
 	ATF_REQUIRE(mount_result(2) != 0);
-	if (all)
+	if (all) {
+		/* The power cut loses the master directory's last home write. */
+		ATF_REQUIRE(
+		    pwrite(fd, master, sizeof(master), at) == sizeof(master));
 		up(1);
+	}
+	close(fd);
 	await_recovery(1);
 	ATF_CHECK_EQ(before, vol_free(nodes[1].fs));
 	up(0);
