@@ -154,7 +154,7 @@ asked_body() {
 	atf_check -s exit:1 -e match:'alpha runs an earlier clusterd, which cannot answer' \
 	    $L sh beta -- $CS -c '@alpha status'
 	atf_check -s exit:1 -o match:'^alpha:$' -o match:'alpha runs an earlier clusterd' \
-	    -o match:'on beta .epoch' -o match:'on gamma .epoch' \
+	    -o match:' on beta$' -o match:' on gamma$' \
 	    $L sh beta -- $CS -c '@all status'
 	atf_check -s exit:1 grep -hE 'malformed|reset|refused|assert' $D/*/log
 }
