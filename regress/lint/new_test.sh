@@ -8,7 +8,7 @@
 
 SRC=@SRC@
 O=@O@
-CLEAN=e2cc4bef
+CLEAN=80de20ab
 OLDEST=532
 
 # newer PATTERN: the matching files that are not in the list.
