@@ -5,7 +5,8 @@
 # Three nodes use an iSCSI disk through two paths each, with fence_mpath.  qemu's
 # guest on alpha and writers on alpha and beta lose nothing and see no error,
 # while paths fail, the LUN grows, and gamma is fenced with writes queued.
-# gamma then needs a reboot, and mounts the volume after it.
+# gamma mounts the volume again, after a reboot unless its mount has seen the
+# array refuse its writes.
 #
 # All machines are user-mode-linux guests; delta is the array.  Link 0 connects
 # the nodes, and links 1 and 2 are the paths.
@@ -196,8 +197,12 @@ reboot_gamma() {
 fence() {
 	overwrite="dd of=/srv/data/block bs=4096 conv=notrunc,sync oflag=direct"
 	must gamma "echo old | $overwrite && sync /srv/data/block"
+	# Without its disk, gamma could not hand the folder over, or open the file.
+	must beta 'ls -f /srv/data'
+	must gamma "mkfifo /run/word && setsid -f sh -c 'cat /run/word | $overwrite' >/run/late 2>&1"
+	soon gamma 'ls -l /proc/$(pgrep -x dd)/fd | grep /srv/data/block'
 	links cut gamma 1 2
-	must gamma "setsid -f sh -c 'echo gamma | $overwrite' >/run/late 2>&1"
+	must gamma 'echo gamma >/run/word'
 	raw_write
 	paths gamma 0
 	must gamma "clustershell why fs | grep FS_SILENT && [ \$(pgrep -cx dd) = 2 ]"
@@ -212,10 +217,16 @@ fence() {
 	    grep "Invalid exchange" /run/raw && grep error /run/late'
 	grep "not authorised for registration" "$D/gamma/multipathd.log" ||
 	    fail "multipathd has not missed gamma's key"
-	soon gamma '! pgrep -x clusterd && clustershell health 2>&1 | grep "needs a reboot"'
-	keys gamma 0
-	reboot_gamma
-	must gamma 'clustershell wait fs data 140 && grep -a beta /srv/data/block'
+	soon gamma 'clustershell wait quorum 1 ||
+	    { ! pgrep -x clusterd && clustershell health 2>&1 | grep "needs a reboot"; }'
+	if grep "needs a reboot" "$D/said"; then
+		keys gamma 0
+		reboot_gamma
+	fi
+	for _ in 1 2 3; do
+		! on gamma 'clustershell wait fs data 140' || break
+	done
+	must gamma 'grep -a beta /srv/data/block'
 	keys gamma 2
 	cmp -n 65536 /dev/zero "$D/volume.img" || fail "gamma's write has landed"
 	must alpha 'grep -a beta /srv/data/block'
