@@ -541,7 +541,7 @@ half_made(bool all)
 	gfs_abort(nodes[2].waiting, "killed by the test");
 	ATF_REQUIRE(mount_result(2) != 0);
 	if (all) {
-		/* The power cut loses the master directory's last home write. */
+		/* The cut loses the master directory's last home write. */
 		ATF_REQUIRE(
 		    pwrite(fd, master, sizeof(master), at) == sizeof(master));
 		up(1);
