@@ -70,6 +70,14 @@ driver_nvme_body() {
 	    "sh $SRC/regress/interop/reserve_nodes $SRC $O nvme"
 }
 
+atf_test_case driver_nvme_oldest
+driver_nvme_oldest_head() {
+	atf_set timeout 2000
+}
+driver_nvme_oldest_body() {
+	guest sh "$SRC/regress/interop/reserve_oldest" "$SRC" "$O"
+}
+
 atf_test_case driver_after_fence_scsi
 driver_after_fence_scsi_body() {
 	nodes reserve_nodes "a b" "scsi 1"
@@ -122,6 +130,7 @@ atf_init_test_cases() {
 	atf_add_test_case driver_scsi
 	atf_add_test_case driver_multipath
 	atf_add_test_case driver_nvme
+	atf_add_test_case driver_nvme_oldest
 	atf_add_test_case driver_after_fence_scsi
 	atf_add_test_case driver_after_fence_mpath
 	atf_add_test_case create_multipath
