@@ -252,7 +252,7 @@ measure() {
 	qcow* | pgbench | beside) order="ext4 ${systems#ext4 minimal }" ;;
 	esac
 	prepare "$files"
-	for _ in $(seq "$REPS"); do
+	for turn in $(seq "$REPS"); do
 		for each in $order; do
 			use "$each"
 			rate=$($command 2>"$W/log") && [ -n "$rate" ] ||
@@ -261,6 +261,9 @@ measure() {
 			echo "$label|$each|$rate" | measured
 		done
 		order="${order#* } ${order%% *}"
+		# A sample can slow the next one, so ours and base change places.
+		[ -z "$BASE" ] || [ $((turn % 4)) != 0 ] ||
+		    order=$(echo "$order" | sed 's/ours/@/; s/base/ours/; s/@/base/')
 	done
 }
 
