@@ -9,7 +9,8 @@
  *
  * ail.1  A demotion sweeps: it writes home the buffers of the other locks too,
  *     because the other node mostly wants those next.  Once all are home, one
- *     header releases every lock.
+ *     header releases every lock.  A system file's lock does not sweep: a node
+ *     that works alone releases it after each update of statfs or quota.
  * ail.2  A sweep of more than one trip waits until the single demotions have
  *     cost as much.  It writes SWEEP_MAX buffers at most, the oldest first.
  * ail.3  A sweep waits for no held write (W5 of writeback.c), so demotions may

@@ -74,7 +74,9 @@ bool	 log_owed(const struct glock *);
  * logged, home and stable, and no replay writes it any more (L7).
  */
 int	 log_clean_glock(struct glock *, uint32_t lhflags);
-/* The same for SH, but the images stay in the log: glops.1. */
+/* The same, but no block of another lock goes home: ail.1. */
+int	 log_revoke_glock(struct glock *, uint32_t lhflags);
+/* log_clean_glock() for SH, but the images stay in the log: glops.1. */
 int	 log_share_glock(struct glock *, uint32_t lhflags);
 /*
  * Does a part of that early if the log has many blocks of the lock, because a

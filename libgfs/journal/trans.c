@@ -669,11 +669,11 @@ log_share_glock(struct glock *gl, uint32_t lhflags)
 	return cache_flush_device(fs);
 }
 
-int
-log_clean_glock(struct glock *gl, uint32_t lhflags)
+static int
+clean_glock(struct glock *gl, uint32_t lhflags, bool sweep)
 {
 	struct gfs *fs = gl->fs;
-	bool tried = false;
+	bool tried = !sweep;
 	int error = 0;
 
 	if (fs->withdrawn)
@@ -703,4 +703,16 @@ log_clean_glock(struct glock *gl, uint32_t lhflags)
 			error = log_flush(fs, lhflags);
 	}
 	return error;
+}
+
+int
+log_clean_glock(struct glock *gl, uint32_t lhflags)
+{
+	return clean_glock(gl, lhflags, true);
+}
+
+int
+log_revoke_glock(struct glock *gl, uint32_t lhflags)
+{
+	return clean_glock(gl, lhflags, false);
 }

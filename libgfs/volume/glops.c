@@ -29,6 +29,12 @@
 #include "libgfs/ops/trim.h"
 #include "glops.h"
 
+static bool
+is_system_file(const struct ginode *ip)
+{
+	return ip != NULL && (ip->diskflags & GFS2_DIF_SYSTEM) != 0;
+}
+
 /* glops.2, glops.3 */
 static bool
 may_keep_images(const struct glock *gl)
@@ -59,6 +65,8 @@ inode_sync(struct glock *gl)
 		error = cache_write_data(gl);
 	if (error == 0 && may_keep_images(gl))
 		error = log_share_glock(gl, LHF_INODE_DEMOTE);
+	else if (error == 0 && is_system_file(gl->object))
+		error = log_revoke_glock(gl, LHF_INODE_DEMOTE);
 	else if (error == 0)
 		error = log_clean_glock(gl, LHF_INODE_DEMOTE);
 	/* F5 of file.c: what another node has seen is durable all the same. */

@@ -13,6 +13,7 @@
 
 #include "libgfs/glock/glock_work.h"
 #include "libgfs/inode/inode.h"
+#include "libgfs/inode/statfs.h"
 #include "libgfs/journal/log_int.h"
 #include "regress/rig/gfs/pair.h"
 #include "regress/rig/gfs/replayable.h"
@@ -619,6 +620,28 @@ many_files_body(void)
 
 CASE(many_files)
 
+/* A large job updates the statfs file often, and each update releases its lock. */
+static void
+statfs_update_body(void)
+{
+	struct ginode *ip = pair_file(a->root, "large", 0, 0);
+	unsigned logged;
+
+	ATF_REQUIRE_EQ(0, gfs_fallocate(ip, 0, 0, 16UL << 20));
+	ATF_REQUIRE_EQ(0, gfs_fsync(ip, false));
+	start_counting();
+	logged = ip->gl->nail;
+	ATF_REQUIRE_MSG(logged > 4, "the large file was swept while it grew");
+	gfs_iput(pair_file(a->root, "small", STUFFED, 1));
+	ATF_REQUIRE_EQ(0, statfs_sync(a->fs));
+	env_sleep(vol_env(), SECOND / 10);
+	ATF_REQUIRE_EQ(GLS_UN, a->fs->statfs_master->gl->state);
+	ATF_REQUIRE(a->blocks > 0);
+	ATF_REQUIRE_EQ_MSG(logged, ip->gl->nail, "the large file was swept");
+	gfs_iput(ip);
+}
+CASE(statfs_update)
+
 ATF_TP_ADD_TCS(tp)
 {
 	ATF_TP_ADD_TC(tp, reader);
@@ -644,5 +667,6 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, beside_commit);
 	ATF_TP_ADD_TC(tp, full_array);
 	ATF_TP_ADD_TC(tp, many_files);
+	ATF_TP_ADD_TC(tp, statfs_update);
 	return atf_no_error();
 }
