@@ -620,7 +620,7 @@ many_files_body(void)
 
 CASE(many_files)
 
-/* A large job updates the statfs file often, and each update releases its lock. */
+/* A large job often updates the statfs file, which releases its lock. */
 static void
 statfs_update_body(void)
 {
