@@ -340,7 +340,7 @@ attempt_if_space(struct gfs *fs, uint64_t *need, char *why, size_t whylen)
 	return ENOSPC;
 }
 
-/* Runs until no journal is missing, creation fails, or membership changes. */
+/* Runs until no journal is missing, or membership changes. */
 static void
 add_missing_journals(struct gfs *fs)
 {
@@ -374,9 +374,7 @@ add_missing_journals(struct gfs *fs)
 			    "a node cannot mount the volume: there is no "
 			    "journal for it, and none can be created: %s",
 			    why[0] != '\0' ? why : strerror(error));
-		/* Space may be freed while the joining node waits. */
-		if (error != ENOSPC)
-			return;
+		/* Space or the disk may come back while the new node waits. */
 		logged = true;
 		from = env_now(fs->env) + GRACE_US;
 	}

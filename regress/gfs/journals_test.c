@@ -18,6 +18,7 @@
 
 #include "libgfs/inode/ops.h"
 #include "libgfs/journal/log.h"
+#include "regress/rig/gfs/env_sim.h"
 #include "regress/rig/gfs/lock_sim.h"
 #include "regress/rig/gfs/volume.h"
 
@@ -514,6 +515,45 @@ space_runs_out_body(void *arg)
 
 CASE(space_runs_out)
 
+/* The creator's reads are counted, and the one with this number fails. */
+static unsigned reads, bad_read;
+static int creator_fd;
+
+static struct sim_fate
+fail_one_read(void *arg, int fd, enum io_op op, uint64_t off, size_t len)
+{
+	struct sim_fate fate = { 0 };
+
+	if (creator_fd == -1)
+		creator_fd = fd; /* the creator mounts first */
+	if (fd == creator_fd && op == IO_READ && nodes[2].mounting &&
+	    ++reads == bad_read)
+		fate.error = EIO;
+	return fate;
+}
+
+static void
+mount_with_bad_read(void *arg)
+{
+	reads = 0;
+	creator_fd = -1;
+	env_sim_disk(vol_env(), fail_one_read, NULL);
+	cluster();
+	write_file(up(2), "third");
+	read_file(nodes[0].fs, "third");
+	all_down();
+}
+
+ATF_TC_WITHOUT_HEAD(any_read_fails_once);
+ATF_TC_BODY(any_read_fails_once, tc)
+{
+	do {
+		fprintf(stderr, "read %u fails\n", ++bad_read);
+		run(mount_with_bad_read);
+	} while (reads >= bad_read);
+	ATF_CHECK_MSG(bad_read > 1, "the creator has read nothing");
+}
+
 /* The creator and the new node die; with `all`, so does the second node. */
 static void
 half_made(bool all)
@@ -773,6 +813,7 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, files_in_new_space);
 	ATF_TP_ADD_TC(tp, no_space);
 	ATF_TP_ADD_TC(tp, space_runs_out);
+	ATF_TP_ADD_TC(tp, any_read_fails_once);
 	ATF_TP_ADD_TC(tp, half_made_survivor);
 	ATF_TP_ADD_TC(tp, half_made_power_cut);
 	ATF_TP_ADD_TC(tp, copy_without_journal);
