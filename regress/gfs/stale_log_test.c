@@ -871,6 +871,44 @@ ATF_TC_BODY(survivor, tc)
 	vol_run(die_with_stale_log, NULL);
 }
 
+/* Both nodes append in turn; the first one dies after the hand-over. */
+static void
+hand_over_and_crash(void *arg)
+{
+	pair_up();
+	fs = pair.fs[0];
+	journal = jindex_map(fs->journals[fs->jid], 0);
+	append_files("a");
+	fs = pair.fs[1];
+	append_files("a");
+	OK(gfs_sync(fs));
+	OK(ail_write(fs->log, SIZE_MAX));
+	vol_copy(PAIR_IMG, CRASHED);
+	pair_down();
+}
+
+/* L7 of log.c: the lost header has moved the tail, and had no revokes. */
+ATF_TC_WITHOUT_HEAD(lost_tail);
+ATF_TC_BODY(lost_tail, tc)
+{
+	struct log_header head;
+	uint32_t kept;
+
+	vol_make(PAIR_IMG, 64, BSIZE, 2);
+	wreck.sb.bsize = BSIZE;
+	vol_run(hand_over_and_crash, NULL);
+	wreck_reset(CRASHED);
+	head = newest_header();
+	kept = (head.blkno + JOURNAL - 1) % JOURNAL;
+	ATF_REQUIRE(header_at(kept).seq == head.seq - 1 &&
+	    header_at(kept).tail != head.tail);
+	cut_log(kept, head.blkno);
+	wreck_repair();
+	wreck_expect("mount the volume to replay the log");
+	vol_check(WRECK_IMG);
+	expect_files("a", 2);
+}
+
 /* The kernel's log is replayed if it is sound, and refused if it is stale. */
 ATF_TC_WITHOUT_HEAD(kernel_log);
 ATF_TC_BODY(kernel_log, tc)
@@ -923,6 +961,7 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, lost_overwrite);
 	ATF_TP_ADD_TC(tp, lost_in_one_tick);
 	ATF_TP_ADD_TC(tp, survivor);
+	ATF_TP_ADD_TC(tp, lost_tail);
 	ATF_TP_ADD_TC(tp, kernel_log);
 	ATF_TP_ADD_TC(tp, read_error);
 	return atf_no_error();
