@@ -586,6 +586,22 @@ full_array_body(void)
 }
 CASE(full_array)
 
+/* W5 of writeback.c.  Unlike a refused write, a failed one may land later. */
+static void
+failed_sweep_body(void)
+{
+	grow(a, "g", 2);
+	ATF_REQUIRE_EQ(0, gfs_sync(a->fs));
+	trio.unmapped = gfs_ino(trio_find(a, "g"));
+	trio.write_error = EIO;
+	ATF_REQUIRE_EQ(EIO, ail_sweep(a->fs->log));
+	ATF_REQUIRE(a->fs->withdrawn);
+	trio.unmapped = 0;
+	kill_a();
+	expect(b, "g", 2);
+}
+CASE(failed_sweep)
+
 /* ail.2.  b takes a's new files one by one, however slowly. */
 static void
 many_files_body(void)
@@ -666,6 +682,7 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, pinned_again);
 	ATF_TP_ADD_TC(tp, beside_commit);
 	ATF_TP_ADD_TC(tp, full_array);
+	ATF_TP_ADD_TC(tp, failed_sweep);
 	ATF_TP_ADD_TC(tp, many_files);
 	ATF_TP_ADD_TC(tp, statfs_update);
 	return atf_no_error();

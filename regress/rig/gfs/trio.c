@@ -88,7 +88,7 @@ judge_request(void *arg, enum io_op op, uint64_t off, const void *data,
 		return EIO;
 	if (data != NULL && off <= trio.unmapped * BSIZE &&
 	    trio.unmapped * BSIZE < off + len)
-		return ENOSPC;
+		return trio.write_error != 0 ? trio.write_error : ENOSPC;
 	submitter = n;
 	return 0;
 }

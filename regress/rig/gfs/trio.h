@@ -38,6 +38,7 @@ struct trio {
 	bool		 loses;		/* their unflushed writes are lost */
 	bool		 unnoticed;	/* the caller uses simlm_kill() */
 	uint64_t	 unmapped;	/* a block whose writes get ENOSPC */
+	int		 write_error;	/* instead of ENOSPC, unless 0 */
 };
 extern struct trio trio;
 
