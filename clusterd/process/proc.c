@@ -228,10 +228,11 @@ proc_child_init(enum proc_role role, const struct proc_opts *o)
 {
 	char name[32];
 	struct stat st;
+	bool by_hand = fstat(PROC_FD, &st) == -1 || !S_ISSOCK(st.st_mode);
 
 	snprintf(name, sizeof(name), "clusterd: %s", proc_role_name(role));
-	log_inherit(name, o->foreground, o->verbose, PROC_LOG);
-	if (fstat(PROC_FD, &st) == -1 || !S_ISSOCK(st.st_mode))
+	log_inherit(name, o->foreground, o->verbose, by_hand ? -1 : PROC_LOG);
+	if (by_hand)
 		fatalx("%s: started by hand: this role is for the daemon's own "
 		       "use",
 		    name);

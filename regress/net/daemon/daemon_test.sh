@@ -351,6 +351,10 @@ settings_body() {
 	atf_check -s exit:1 -e match:"started by hand" $C -F -d -C r </dev/null 3<&-
 	atf_check -s exit:1 -e match:"started by hand" $C -E -d -C r </dev/null 3<&-
 	atf_check -s exit:1 -e match:"started by hand" $C -B -d -C r </dev/null 3<&-
+	# The caller's descriptor 4 is not the daemon's log.
+	atf_check -s exit:1 -e match:"started by hand" \
+	    sh -c "exec $C -F -d -C r </dev/null 3<&- 4>other"
+	atf_check -o empty cat other
 	[ ! -e r/clusterd.pid ] || atf_fail "a pid file was made for nothing"
 }
 
