@@ -155,6 +155,23 @@ pin_header(struct gfs2_log_header *h, uint32_t blocks, uint64_t seed)
 }
 
 void
+make_empty_volume(const char *image, unsigned mib, unsigned bsize,
+    unsigned journals, const char *options)
+{
+	const char *cache = getenv("IMAGE_CACHE");
+
+	need_program("mkfs.gfs2");
+	/* ext4 would write a truncated file to the disk when it is closed. */
+	(void)unlink(image);
+	sh("o='-b %u -j %u %s'; f=\"%s/fresh %u $o\"; [ -e \"$f\" ] || "
+	   "{ truncate -s %uM \"$f.$$\" && mkfs.gfs2 -O -q -J 8 $o \"$f.$$\" && "
+	   "mv \"$f.$$\" \"$f\"; } && cp \"$f\" %s",
+	    bsize, journals, options,
+	    cache != NULL && access(cache, W_OK) == 0 ? cache : ".", mib, mib,
+	    image);
+}
+
+void
 pin_journals(const char *image, uint64_t seed)
 {
 	int fd = open(image, O_RDWR | O_CLOEXEC);

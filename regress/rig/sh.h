@@ -24,6 +24,14 @@ void	 sh(const char *fmt, ...) PRINTF_LIKE(1, 2);
 void	 need_program(const char *name);
 
 /*
+ * Replaces the image by an empty volume of mkfs.gfs2, with journals of 8 MB
+ * unless the options have -J.  The folder $IMAGE_CACHE keeps one volume for
+ * each set of arguments, so two such volumes may have the same UUID.
+ */
+void	 make_empty_volume(const char *image, unsigned mib, unsigned bsize,
+	    unsigned journals, const char *options);
+
+/*
  * mkfs.gfs2 puts the head of each journal at a random block, and a simulated run
  * depends on where the log wraps.  This moves the heads of a new volume, made with
  * -J 8, to blocks that the seed selects.

@@ -35,15 +35,7 @@ fsck_clean(const char *path)
 void
 volume_make(const char *path, unsigned bsize, unsigned mb, unsigned journals)
 {
-	int fd;
-
-	need_program("mkfs.gfs2");
-	fd = open(path, O_RDWR | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
-	ATF_REQUIRE(fd != -1);
-	ATF_REQUIRE(ftruncate(fd, (off_t)mb << 20) == 0);
-	close(fd);
-	sh("mkfs.gfs2 -O -K -q -p lock_nolock -j %u -J 8 -b %u %s", journals,
-	    bsize, path);
+	make_empty_volume(path, mb, bsize, journals, "-p lock_nolock");
 	pin_journals(path, 0);
 }
 

@@ -13,48 +13,29 @@
 bool vol_options, vol_damaged;
 static struct env *running;
 
-static void
-make(const char *path, unsigned bsize, unsigned journals)
-{
-	need_program("mkfs.gfs2");
-	sh("mkfs.gfs2 -O -q -p lock_nolock -b %u -j %u -J 8 %s", bsize,
-	    journals, path);
-	pin_journals(path, vol_seed(0));
-}
-
-static int
-empty_file(const char *path)
-{
-	int fd;
-
-	/* ext4 would write a truncated file to the disk when it is closed. */
-	(void)unlink(path);
-	fd = open(path, O_RDWR | O_CREAT | O_EXCL, 0600);
-	ATF_REQUIRE(fd != -1);
-	return fd;
-}
-
 void
 vol_make(const char *path, unsigned mib, unsigned bsize, unsigned journals)
 {
-	int fd = empty_file(path);
-
-	ATF_REQUIRE(ftruncate(fd, (off_t)mib << 20) == 0);
-	close(fd);
-	make(path, bsize, journals);
+	make_empty_volume(path, mib, bsize, journals, "-p lock_nolock");
+	pin_journals(path, vol_seed(0));
 }
 
 void
 vol_make_filled(const char *path, unsigned mib, unsigned bsize, uint8_t byte)
 {
 	static uint8_t buf[1 << 20];
-	int fd = empty_file(path);
+	int fd;
 
+	need_program("mkfs.gfs2");
+	(void)unlink(path);
+	fd = open(path, O_RDWR | O_CREAT | O_EXCL, 0600);
+	ATF_REQUIRE(fd != -1);
 	memset(buf, byte, sizeof(buf));
 	while (mib-- > 0)
 		ATF_REQUIRE(write(fd, buf, sizeof(buf)) == sizeof(buf));
 	close(fd);
-	make(path, bsize, 1);
+	sh("mkfs.gfs2 -O -q -p lock_nolock -b %u -j 1 -J 8 %s", bsize, path);
+	pin_journals(path, vol_seed(0));
 }
 
 void

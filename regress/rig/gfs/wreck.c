@@ -185,13 +185,11 @@ wreck_make(unsigned bsize, unsigned files, unsigned bits)
 	uint8_t b[OD_BSIZE_MAX];
 	struct rgrp_hdr h;
 	uint64_t addr = OD_SB_OFFSET / bsize + 1;
+	char options[64];
 
-	need_program("mkfs.gfs2");
-	sh("rm -f %s && truncate -s 120M %s && mkfs.gfs2 "
-	   "-O -q -K -p lock_nolock "
-	   "-b %u -j 2 -J %u -r 32 %s",
-	    WRECK_BASE, WRECK_BASE, bsize, MAX(wreck.journal_mb, 8u),
-	    WRECK_BASE);
+	(void)snprintf(options, sizeof(options), "-p lock_nolock -r 32 -J %u",
+	    MAX(wreck.journal_mb, 8u));
+	make_empty_volume(WRECK_BASE, 120, bsize, 2, options);
 	if (wreck.journal_mb == 0)
 		pin_journals(WRECK_BASE, vol_seed(0));
 	vol_run(fill, (unsigned[]){ bsize, files, bits });
