@@ -182,7 +182,9 @@ agents_get(const struct conf_device *d, char *why, size_t whysize)
 		return a;
 	if (stat(a->path, &st) == -1)
 		memset(&st, 0, sizeof(st));
-	if (a->known && !a->asked->again && same_file(&st, &a->asked->st))
+	if (!same_file(&st, &a->asked->st))
+		a->version++;
+	else if (a->known && !a->asked->again)
 		return a;
 	a->asked->st = st;
 	request_metadata(a, d);

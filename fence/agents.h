@@ -21,6 +21,7 @@ struct agent {
 	char	 name[CONF_PATH_LEN];		/* as in the configuration */
 	char	 user[CONF_NAME_MAX + 1];	/* runs as this user */
 	char	 path[CONF_PATH_LEN];
+	unsigned version;	   /* counts the changes of its file */
 	bool	 known;		   /* the metadata query has finished */
 	struct metadata *md;	   /* NULL: it has none */
 	bool	 python;	   /* a Python script */

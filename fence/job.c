@@ -369,6 +369,7 @@ begin_job(struct job *j)
 
 	loop_timer_free(j->timer);
 	j->timer = NULL;
+	j->version = j->agent->version;
 	j->deadline = MIN(clock_boot_us() + j->r.timeout_us,
 	    j->since + 2 * j->r.timeout_us);
 	if (!agent_kind_known(j->agent) &&

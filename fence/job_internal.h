@@ -30,6 +30,7 @@ struct job {
 	struct loop *loop;
 	struct job_request r;
 	const struct agent *agent;
+	unsigned version; /* of the agent, whose queries count */
 	enum phase phase;
 	bool hurries;	   /* no longer waits for metadata */
 	unsigned asked;	   /* status queries so far */

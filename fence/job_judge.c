@@ -14,6 +14,8 @@
  * judge.5  Storage that was already off counts only if the victim was seen on,
  *          or cannot get quorum.  A missing key also needs a reservation on
  *          each disk.
+ * judge.6  A query counts only if the agent's file has not changed meanwhile:
+ *          the query's input and meaning depend on that file's metadata.
  */
 
 #include <ctype.h>
@@ -273,8 +275,7 @@ ask_again(struct job *j, unsigned most)
 	}
 	if (j->asked >= most) {
 		job_finish_fence(j,
-		    j->r.device->trusted && agent_kind_known(j->agent) &&
-			    j->agent->md == NULL ?
+		    j->r.device->trusted && j->agent->md == NULL ?
 			FENCE_WORD :
 			FENCE_UNPROVEN);
 		return;
@@ -516,15 +517,7 @@ judge_fabric_fence(struct job *j)
 static void
 accept_off_status(struct job *j)
 {
-	/* The agent's file was replaced, and its new metadata is pending. */
-	if (!agent_kind_known(j->agent) && j->r.action == FENCE_OFF) {
-		await_metadata(j);
-		return;
-	}
-	if (!agent_kind_known(j->agent)) {
-		job_no_metadata(j);
-		job_fail(j);
-	} else if (j->r.action == FENCE_TEST) {
+	if (j->r.action == FENCE_TEST) {
 		plug_state_set(&j->r, false);
 		/*
 		 * A running node may lack write access; the plug is still its
@@ -748,6 +741,30 @@ ahead_done(void *arg, const struct run_result *r)
 	j->ahead = NULL;
 }
 
+static bool
+is_agent_replaced(const struct job *j)
+{
+	char why[256];
+
+	(void)agents_get(j->r.device, why, sizeof(why));
+	return j->version != j->agent->version;
+}
+
+/* judge.6: a fence asks the new agent again; the engine repeats a test. */
+static void
+discard_query(struct job *j)
+{
+	j->version = j->agent->version;
+	if (j->r.action == FENCE_OFF) {
+		await_metadata(j);
+		return;
+	}
+	snprintf(j->text, sizeof(j->text),
+	    "%s was replaced during the test, which will be repeated",
+	    conf_agent_name(j->r.device));
+	job_fail_test(j, PLUG_BUSY);
+}
+
 static void
 run_done(void *arg, const struct run_result *r)
 {
@@ -772,6 +789,11 @@ run_done(void *arg, const struct run_result *r)
 		if (!has_exit_code(r, 0) && !(has_exit_code(r, 2) && r->quiet))
 			describe_failure(j, r);
 		job_reserve_done(j, r->timeout || r->signaled ? -1 : r->code);
+		return;
+	}
+	if (j->phase != PHASE_OFF && j->phase != PHASE_ON &&
+	    is_agent_replaced(j)) {
+		discard_query(j);
 		return;
 	}
 	/* The next step may free the run, and r with it. */

@@ -388,7 +388,7 @@ enum fence_action {
 /* In M_FENCE_DONE after FENCE_TEST, in place of enum fence_proof. */
 enum fence_plug {
 	PLUG_UNKNOWN = 0, PLUG_ON, PLUG_OFF,
-	PLUG_BUSY,	/* a fence has interrupted the test; never sent */
+	PLUG_BUSY,	/* the test was interrupted; never sent */
 	/*
 	 * The node may not write to the disks.  This is sent only for a node
 	 * that needs that right; earlier versions read it as PLUG_UNKNOWN.

@@ -156,24 +156,48 @@ ATF_TC_BODY(new_agent, tc)
 {
 	static const char *const agents[] = { "port", "port at_once: 1" };
 	struct answer a;
+	pid_t status;
 
 	script("port",
 	    "if [ $action = metadata ] && [ -e new ]; then\n"
 	    "touch telling; until [ -e tell ]; do sleep 0.02; done; fi\n" STORAGE
 	    "[ $action != off ] || exit 0\n"
-	    "touch asked; until [ -e go ]; do sleep 0.02; done; touch gone; exit 2");
+	    "[ $action != list ] || touch listed; echo $PPID >asked\n"
+	    "until [ -e go ]; do sleep 0.02; done; exit 2");
 	setup(agents, NITEMS(agents));
 	ask(1, 2, 0, 0);
-	sh("until [ -e asked ]; do sleep 0.02; done\n"
-	   "touch new; cp -p fence_port next; echo >>next; mv next fence_port");
+	status = wait_pid("asked");
+	sh("touch new; cp -p fence_port next; echo >>next; mv next fence_port");
 	request(FENCE_TEST, 2, 3, 1, 0);
-	sh("until [ -e telling ]; do sleep 0.02; done\n"
-	   "touch go; until [ -e gone ]; do sleep 0.02; done; touch tell");
+	sh("until [ -e telling ]; do sleep 0.02; done; touch go");
+	ATF_REQUIRE(goes_away(status));
+	sh("touch tell");
 	a = answer();
 	if (a.req == 2)
 		a = answer();
 	ATF_CHECK_EQ(1, a.req);
 	ATF_CHECK_EQ(FENCE_FABRIC, a.verified);
+	/* Neither version has a list. */
+	sh("[ ! -e listed ]");
+	finish();
+}
+
+/* "off" installs a version without a status, and no other request notices. */
+ATF_TC(new_agent_no_status);
+ATF_TC_HEAD(new_agent_no_status, tc)
+{
+	atf_tc_set_md_var(tc, "require.user", "root");
+}
+ATF_TC_BODY(new_agent_no_status, tc)
+{
+	static const char *const agents[] = { "port" };
+
+	script("port",
+	    STORAGE "[ $action = off ] || exit 2\n"
+		    "sed -i 's/name=.status./name=\"reboot\"/' $0");
+	setup(agents, NITEMS(agents));
+	ask(1, 2, 0, 0);
+	ATF_CHECK_EQ(FENCE_UNPROVEN, answer().verified);
 	finish();
 }
 
@@ -875,6 +899,7 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, proofs);
 	ATF_TP_ADD_TC(tp, late_metadata);
 	ATF_TP_ADD_TC(tp, new_agent);
+	ATF_TP_ADD_TC(tp, new_agent_no_status);
 	ATF_TP_ADD_TC(tp, no_metadata);
 	ATF_TP_ADD_TC(tp, custom_script);
 	ATF_TP_ADD_TC(tp, at_once);

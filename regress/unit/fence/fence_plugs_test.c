@@ -239,6 +239,39 @@ ATF_TC_BODY(two_plugs, tc)
 	finish();
 }
 
+/* A status that ends during an upgrade of the agent makes no group known. */
+ATF_TC(two_plugs_new_agent);
+ATF_TC_HEAD(two_plugs_new_agent, tc)
+{
+	atf_tc_set_md_var(tc, "require.user", "root");
+}
+ATF_TC_BODY(two_plugs_new_agent, tc)
+{
+	pid_t status;
+
+	write_strip();
+	sh("sed -i 's/echo .Success: Already OFF./rm 1,9; "
+	   "echo Success: Powered OFF/\n"
+	   "s/^status)/& echo $PPID >asked; "
+	   "until [ -e go ]; do sleep 0.02; done;/' fence_strip");
+	more_options = ", plug: \"1,9\"";
+	setup(agents, 1);
+	/* Only plug 1 exists, and the list fails. */
+	sh("touch 1,9");
+	request(FENCE_TEST, 1, 2, 0, 0);
+	status = wait_pid("asked");
+	sh("sed -i 's/^metadata)/& touch telling; "
+	   "until [ -e tell ]; do sleep 0.02; done;/' fence_strip");
+	request(FENCE_TEST, 2, 3, 0, 0);
+	sh("until [ -e telling ]; do sleep 0.02; done; touch go");
+	ATF_REQUIRE(goes_away(status));
+	sh("touch tell");
+	ATF_CHECK_EQ(PLUG_BUSY, answer().verified);
+	ATF_CHECK(!answer().ok);
+	ATF_CHECK(!is_fenced(2));
+	finish();
+}
+
 /* For an agent with its own words, the test runs the list, not the fence. */
 ATF_TC(own_words);
 ATF_TC_HEAD(own_words, tc)
@@ -408,6 +441,7 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, known);
 	ATF_TP_ADD_TC(tp, bad_disk);
 	ATF_TP_ADD_TC(tp, two_plugs);
+	ATF_TP_ADD_TC(tp, two_plugs_new_agent);
 	ATF_TP_ADD_TC(tp, own_words);
 	ATF_TP_ADD_TC(tp, old_key);
 	ATF_TP_ADD_TC(tp, unreserved);
