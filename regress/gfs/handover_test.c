@@ -27,7 +27,8 @@ enum {
 	RECORD = 100,
 	COMMIT_TRIPS = 4, /* body and data, flush, header, flush */
 	HOME_TRIPS = 2,	  /* write, flush */
-	HEADER_TRIPS = 2
+	HEADER_TRIPS = 2,
+	SWEEP_BUFFERS = 4096
 };
 
 static struct trio_node *const a = &trio.node[0], *const b = &trio.node[1],
@@ -286,6 +287,28 @@ then_revokes_body(void)
 }
 CASE(then_revokes)
 
+/* glops.1.  A pending revoke is committed before the lock falls to SH. */
+static void
+pending_revoke_body(void)
+{
+	struct ginode *ip = trio_find(a, "f");
+	struct gholder gh;
+
+	grow(a, "f", 2);
+	ATF_REQUIRE_EQ(0, gfs_sync(a->fs));
+	ATF_REQUIRE_EQ(0, ail_sweep(a->fs->log));
+	ATF_REQUIRE_EQ(0, inode_lock(ip, GLS_EX, 0, &gh));
+	ATF_REQUIRE_EQ(0, trans_begin(a->fs, 0, 1));
+	trans_add_revoke(ip->gl, ip->addr);
+	trans_end(a->fs);
+	glock_release(&gh);
+	ATF_REQUIRE(ip->gl->nrevokes == 1 && replayable_has(ip->addr));
+	expect(b, "f", 2);
+	ATF_REQUIRE(ip->gl->state == GLS_SH && !replayable_has(ip->addr));
+	write_and_replay();
+}
+CASE(pending_revoke)
+
 /* ail.4 */
 static void
 then_period_body(void)
@@ -503,6 +526,33 @@ next_locks_body(void)
 }
 CASE(next_locks)
 
+static void
+sweep_log(void *log)
+{
+	ATF_REQUIRE_EQ(0, ail_sweep(log));
+}
+
+/* ail.3.  A second demotion waits for the sweep, and then needs no revoke. */
+static void
+two_sweeps_body(void)
+{
+	struct logstate *ls = a->fs->log;
+	char name[16];
+
+	for (unsigned i = 0; i < 500; i++) {
+		(void)snprintf(name, sizeof(name), "%u", i);
+		gfs_iput(pair_file(a->root, name, 1, 1));
+	}
+	ATF_REQUIRE_EQ(0, gfs_sync(a->fs));
+	ls->credit = SWEEP_BUFFERS; /* as after some demotions */
+	ATF_REQUIRE(env_spawn(vol_env(), sweep_log, ls, "sweep") != NULL);
+	env_sleep(vol_env(), 1);
+	ATF_REQUIRE(ls->credit == 0 && ail_sort(ls) != NULL);
+	sweep_log(ls);
+	ATF_REQUIRE_MSG(ail_sort(ls) == NULL, "the first sweep still writes");
+}
+CASE(two_sweeps)
+
 /* The dinode of g is committed, not home, and pinned again. */
 static void
 pinned_again_body(void)
@@ -636,6 +686,50 @@ many_files_body(void)
 
 CASE(many_files)
 
+static unsigned
+count_dirty(struct logstate *ls)
+{
+	const struct compound *compound;
+	const struct bd *bd;
+	unsigned n = 0;
+
+	TAILQ_FOREACH(compound, &ls->committed, entry)
+		TAILQ_FOREACH(bd, &compound->ail1, ail_entry)
+			n += (bd->bh->flags & BH_DIRTY) != 0;
+	return n;
+}
+
+static void
+sweep_long_log(void *arg)
+{
+	struct gfs *fs = vol_mount(TRIO_IMG);
+	struct ginode *root = gfs_root(fs);
+	unsigned dirty;
+	char name[16];
+
+	for (unsigned i = 0; i < SWEEP_BUFFERS; i++) {
+		(void)snprintf(name, sizeof(name), "%u", i);
+		gfs_iput(pair_file(root, name, 1, 1));
+	}
+	ATF_REQUIRE_EQ(0, gfs_sync(fs));
+	dirty = count_dirty(fs->log);
+	ATF_REQUIRE_MSG(dirty > SWEEP_BUFFERS, "only %u are dirty", dirty);
+	for (unsigned i = 0; i < 100 && count_dirty(fs->log) == dirty; i++)
+		ATF_REQUIRE_EQ(0, ail_sweep(fs->log));
+	ATF_CHECK_EQ(dirty - SWEEP_BUFFERS, count_dirty(fs->log));
+	gfs_iput(root);
+	vol_unmount(fs);
+}
+
+/* ail.2.  With small blocks, the journal holds more than one sweep writes. */
+ATF_TC_WITHOUT_HEAD(long_log);
+ATF_TC_BODY(long_log, tc)
+{
+	vol_make(TRIO_IMG, TRIO_MIB, 512, 1);
+	vol_run(sweep_long_log, NULL);
+	vol_check(TRIO_IMG);
+}
+
 /* A large job often updates the statfs file, which releases its lock. */
 static void
 statfs_update_body(void)
@@ -668,6 +762,7 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, then_trimming);
 	ATF_TP_ADD_TC(tp, then_idle);
 	ATF_TP_ADD_TC(tp, then_revokes);
+	ATF_TP_ADD_TC(tp, pending_revoke);
 	ATF_TP_ADD_TC(tp, then_period);
 	ATF_TP_ADD_TC(tp, journaled_data);
 	ATF_TP_ADD_TC(tp, unasked);
@@ -679,11 +774,13 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, frozen);
 	ATF_TP_ADD_TC(tp, overwritten);
 	ATF_TP_ADD_TC(tp, next_locks);
+	ATF_TP_ADD_TC(tp, two_sweeps);
 	ATF_TP_ADD_TC(tp, pinned_again);
 	ATF_TP_ADD_TC(tp, beside_commit);
 	ATF_TP_ADD_TC(tp, full_array);
 	ATF_TP_ADD_TC(tp, failed_sweep);
 	ATF_TP_ADD_TC(tp, many_files);
+	ATF_TP_ADD_TC(tp, long_log);
 	ATF_TP_ADD_TC(tp, statfs_update);
 	return atf_no_error();
 }
