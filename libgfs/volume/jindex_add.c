@@ -371,8 +371,8 @@ add_missing_journals(struct gfs *fs)
 			continue;
 		if (!logged && !a->stop && !fs->withdrawn)
 			gfs_log(fs,
-			    "a node cannot mount the volume: there is no "
-			    "journal for it, and none can be created: %s",
+			    "cannot create a journal for a new node: %s; "
+			    "retrying while that node's mount waits",
 			    why[0] != '\0' ? why : strerror(error));
 		/* Space or the disk may come back while the new node waits. */
 		logged = true;

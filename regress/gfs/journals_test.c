@@ -39,6 +39,7 @@ struct node {
 	struct gfs *waiting; /* valid while it mounts */
 	int error;
 	bool mounting;
+	bool waits; /* for a journal */
 	bool readonly, copy, slow;
 	char why[512];
 };
@@ -52,8 +53,9 @@ static uint64_t seed;
 static void
 log_line(void *arg, const char *line)
 {
-	const struct node *n = arg;
+	struct node *n = arg;
 
+	n->waits |= strstr(line, "no journal is free") != NULL;
 	fprintf(stderr, "node %u: %s\n", n->opts.node, line);
 }
 
@@ -554,6 +556,34 @@ ATF_TC_BODY(any_read_fails_once, tc)
 	ATF_CHECK_MSG(bad_read > 1, "the creator has read nothing");
 }
 
+static int joiner_fd;
+
+static struct sim_fate
+fail_joiner_read(void *arg, int fd, enum io_op op, uint64_t off, size_t len)
+{
+	struct sim_fate fate = { 0 };
+
+	joiner_fd = MAX(joiner_fd, fd); /* the new node mounts last */
+	if (fd == joiner_fd && op == IO_READ && nodes[2].waits && ++reads == 1)
+		fate.error = EIO;
+	return fate;
+}
+
+/* A mount that cannot read while it waits fails, and leaves nothing locked. */
+static void
+joiner_read_fails_body(void *arg)
+{
+	env_sim_disk(vol_env(), fail_joiner_read, NULL);
+	cluster();
+	begin_mount(2);
+	refused(2, EIO, "");
+	write_file(up(2), "third");
+	read_file(nodes[0].fs, "third");
+	all_down();
+}
+
+CASE(joiner_read_fails)
+
 /* The creator and the new node die; with `all`, so does the second node. */
 static void
 half_made(bool all)
@@ -814,6 +844,7 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, no_space);
 	ATF_TP_ADD_TC(tp, space_runs_out);
 	ATF_TP_ADD_TC(tp, any_read_fails_once);
+	ATF_TP_ADD_TC(tp, joiner_read_fails);
 	ATF_TP_ADD_TC(tp, half_made_survivor);
 	ATF_TP_ADD_TC(tp, half_made_power_cut);
 	ATF_TP_ADD_TC(tp, copy_without_journal);
