@@ -183,7 +183,9 @@ gather(struct model *s, unsigned mask, struct round *rd)
 	struct flush *f;
 	uint16_t n;
 
-	memset(rd, 0, sizeof(*rd));
+	/* The other flushes stay zero; they make up most of the round. */
+	memset(rd, 0, offsetof(struct round, flush[NODES]));
+	memset(rd->blobs, 0, sizeof(*rd) - offsetof(struct round, blobs));
 	for (n = 1; n <= NODES; n++) {
 		if ((mask >> n & 1) == 0)
 			continue;
@@ -477,7 +479,7 @@ start(struct model *s, unsigned long number)
 		rng_u64(&s->rng);
 	bus_init(&s->bus);
 	s->conf = conf_new();
-	s->views = calloc(VIEWS, sizeof(*s->views));
+	s->views = reallocarray(NULL, VIEWS, sizeof(*s->views));
 	ATF_REQUIRE(s->conf != NULL && s->views != NULL);
 	s->conf->quorum.wait_for_all = false;
 	s->conf->quorum.last_man_standing = chance(s, 50);
