@@ -332,7 +332,7 @@ check check-fast:
 check-full check-rest check-san:
 	@+$(MAKE) $(PARALLEL) all
 	@+$(MAKE) $(PARALLEL) O=$(O)/san SAN=address,undefined WERROR= \
-	    CFLAGS='-Og -g1' product $(addprefix $(O)/san/regress/,$(SAN_TESTS))
+	    CFLAGS='-O0 -g1' product $(addprefix $(O)/san/regress/,$(SAN_TESTS))
 	@sh regress/check.sh $(O) $(@:check-%=%)
 
 check-repeat:
