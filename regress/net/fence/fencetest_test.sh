@@ -100,7 +100,8 @@ history_body() {
 	quorate
 	atf_check -o ignore $L sh alpha -- $CS --yes -c "fence gamma"
 	[ "$(cat $D/power/gamma)" = off ] || atf_fail "gamma is on"
-	knows beta || atf_fail "beta: $(past beta)"
+	# The command returns when alpha has the result; beta may get it later.
+	eventually 30 knows beta || atf_fail "beta: $(past beta)"
 	for n in alpha beta; do
 		lab kill $n
 	done
