@@ -160,14 +160,15 @@ find_program(const struct conf_device *d, struct agent *a, char *why,
 {
 	char path[PATH_MAX];
 
-	if (d->driver != DRIVER_RESERVATION)
-		return run_find(d->agent, a->path, sizeof(a->path), why,
-		    whysize);
-	if (proc_beside(RESERVE_PROGRAM, path))
-		return strlcpy(a->path, path, sizeof(a->path)) <
-		    sizeof(a->path);
-	snprintf(why, whysize, "%.200s is not installed", path);
-	return false;
+	/* Running jobs use a->path, so a failed search must not change it. */
+	if (d->driver != DRIVER_RESERVATION) {
+		if (!run_find(d->agent, path, sizeof(a->path), why, whysize))
+			return false;
+	} else if (!proc_beside(RESERVE_PROGRAM, path)) {
+		snprintf(why, whysize, "%.200s is not installed", path);
+		return false;
+	}
+	return strlcpy(a->path, path, sizeof(a->path)) < sizeof(a->path);
 }
 
 const struct agent *

@@ -275,7 +275,8 @@ ask_again(struct job *j, unsigned most)
 	}
 	if (j->asked >= most) {
 		job_finish_fence(j,
-		    j->r.device->trusted && j->agent->md == NULL ?
+		    j->r.device->trusted && j->agent->md == NULL &&
+			    !j->agent->reserves ?
 			FENCE_WORD :
 			FENCE_UNPROVEN);
 		return;
@@ -741,28 +742,35 @@ ahead_done(void *arg, const struct run_result *r)
 	j->ahead = NULL;
 }
 
+/* An upgrade may also remove the file for a moment. */
 static bool
 is_agent_replaced(const struct job *j)
 {
 	char why[256];
 
-	(void)agents_get(j->r.device, why, sizeof(why));
-	return j->version != j->agent->version;
+	return agents_get(j->r.device, why, sizeof(why)) == NULL ||
+	    j->version != j->agent->version;
 }
 
-/* judge.6: a fence asks the new agent again; the engine repeats a test. */
+/*
+ * judge.6.  A fence asks the new agent again, unless the old one has reported
+ * "on".  The engine repeats a test, and a fence that has failed.
+ */
 static void
 discard_query(struct job *j)
 {
 	j->version = j->agent->version;
-	if (j->r.action == FENCE_OFF) {
+	if (j->r.action == FENCE_OFF && !j->on && j->asked < ASKS) {
 		await_metadata(j);
 		return;
 	}
 	snprintf(j->text, sizeof(j->text),
-	    "%s was replaced during the test, which will be repeated",
+	    "%s was replaced or removed while it ran; clusterd will retry",
 	    conf_agent_name(j->r.device));
-	job_fail_test(j, PLUG_BUSY);
+	if (j->r.action == FENCE_OFF)
+		job_fail(j);
+	else
+		job_fail_test(j, PLUG_BUSY);
 }
 
 static void

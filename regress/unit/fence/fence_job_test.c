@@ -201,6 +201,41 @@ ATF_TC_BODY(new_agent_no_status, tc)
 	finish();
 }
 
+/* None of these agents has proved anything when its file changes. */
+ATF_TC(changing_agents);
+ATF_TC_HEAD(changing_agents, tc)
+{
+	atf_tc_set_md_var(tc, "require.user", "root");
+}
+ATF_TC_BODY(changing_agents, tc)
+{
+	static const char *const agents[] = { "removed", "restless",
+		"on trusted: true", "scsi trusted: true" };
+	struct answer a;
+
+	/* A list that cannot be executed is no proof that there is none. */
+	script("removed", "[ $action != status ] || { rm $0; exit 2; }");
+	script("restless", "[ $action = off ] || { echo >>$0; exit 2; }");
+	/* The first status is on, and the next version has no status. */
+	script("on",
+	    STORAGE "[ $action != off ] || exit 0\n"
+		    "[ -e asked ] || { touch asked; exit 0; }\n"
+		    "sed -i 's/name=.status./name=\"reboot\"/' $0");
+	/* The next version is broken. */
+	script("scsi",
+	    KEYS "[ $action != off ] || exit 0\n"
+		 "sed -i '2i exit 1' $0");
+	setup(agents, NITEMS(agents));
+	for (uint16_t i = 0; i < NITEMS(agents); i++)
+		ask(i, 2, i, 0);
+	for (size_t i = 0; i < NITEMS(agents); i++) {
+		a = answer();
+		ATF_CHECK_MSG(!a.ok || a.verified == FENCE_UNPROVEN, "%s: %s",
+		    agents[a.req], a.text);
+	}
+	finish();
+}
+
 /* Without metadata, an agent's result proves nothing. */
 ATF_TC(no_metadata);
 ATF_TC_HEAD(no_metadata, tc)
@@ -900,6 +935,7 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, late_metadata);
 	ATF_TP_ADD_TC(tp, new_agent);
 	ATF_TP_ADD_TC(tp, new_agent_no_status);
+	ATF_TP_ADD_TC(tp, changing_agents);
 	ATF_TP_ADD_TC(tp, no_metadata);
 	ATF_TP_ADD_TC(tp, custom_script);
 	ATF_TP_ADD_TC(tp, at_once);
