@@ -226,8 +226,8 @@ ATF_TC_BODY(changing_agents, tc)
 	    KEYS "[ $action != off ] || exit 0\n"
 		 "sed -i '2i exit 1' $0");
 	setup(agents, NITEMS(agents));
-	for (uint16_t i = 0; i < NITEMS(agents); i++)
-		ask(i, 2, i, 0);
+	for (size_t i = 0; i < NITEMS(agents); i++)
+		ask((uint32_t)i, 2, (uint16_t)i, 0);
 	for (size_t i = 0; i < NITEMS(agents); i++) {
 		a = answer();
 		ATF_CHECK_MSG(!a.ok || a.verified == FENCE_UNPROVEN, "%s: %s",
