@@ -133,7 +133,7 @@ state_body() {
 	soon counted gamma 3
 	soon counted beta 3
 	atf_check -o inline:'go on with 2\n' head -n 1 gamma.out
-	atf_check -o match:'"with_state": *2' $L sh beta -- $CS --json -c groups
+	soon sh -c "$L sh beta -- $CS --json -c groups | grep -q '\"with_state\": *2'"
 }
 state_cleanup() { cleanup; }
 
@@ -211,14 +211,14 @@ kv_body() {
 	soon grep -qx 'begin to work' alpha.out
 	run beta cl_kv master >beta.out 2>&1 &
 	soon grep -qx 'node 1 is it' beta.out
-	atf_check -o match:'master +6 +[0-9]+ +alpha' $L sh gamma -- $CS -c kv
+	soon sh -c "$L sh gamma -- $CS -c kv | grep -qE 'master +6 +[0-9]+ +alpha'"
 	atf_check -o match:'master' $L sh gamma -- $CS -c "kv mas"
 	atf_check -s not-exit:0 -e ignore -o ignore $L sh gamma -- $CS -c "kv no"
 	# With its node goes what it owns, and the other one takes its place.
 	$L kill alpha
 	soon grep -qx 'node 2 is it' beta.out
 	soon grep -qx 'begin to work' beta.out
-	atf_check -o match:'master +6 +[0-9]+ +beta' $L sh gamma -- $CS -c kv
+	soon sh -c "$L sh gamma -- $CS -c kv | grep -qE 'master +6 +[0-9]+ +beta'"
 	atf_check -s exit:1 grep -x stop beta.out
 }
 kv_cleanup() { cleanup; }

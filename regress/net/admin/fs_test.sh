@@ -169,7 +169,8 @@ given_up_body() {
 	    $D/gamma/log || { tail -n 30 $D/gamma/log; atf_fail "gamma goes on"; }
 	kill -CONT $(cat stopped)
 	atf_check -o match:'^synced$' $L sh alpha -- timeout 60 cat /srv/inner/f
-	atf_check -o match:'fence: gamma is fenced' cat $D/alpha/log
+	eventually 30 grep -q 'fence: gamma is fenced' $D/alpha/log ||
+	    atf_fail "alpha logs no fence of gamma"
 	atf_check -e ignore $L sh alpha -- umount /srv/inner
 }
 given_up_cleanup() { silent_cleanup; }

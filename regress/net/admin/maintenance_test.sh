@@ -185,7 +185,8 @@ stop_body() {
 	ended alpha beta gamma
 	atf_check -s exit:1 -e ignore "$L" sh gamma -- kill -0 "$pid"
 	for n in alpha beta gamma; do
-		grep -q 'engine: ended: left the cluster' "$D/$n/log" || fail "$n has not left"
+		eventually 30 grep -q 'engine: ended: left the cluster' "$D/$n/log" ||
+		    fail "$n has not left"
 		lab kill $n
 	done
 	lab start alpha

@@ -187,6 +187,7 @@ reloads_body() {
 	# A node that was down does not accept a new admin_group from the
 	# others.
 	stop gamma
+	shows alpha '.quorate and .nodes_up == 2'
 	echo "control: {admin_group: root}" >>next
 	give next alpha beta
 	atf_check -o match:"on all 2 nodes" "$L" sh alpha -- "$CS" -c reload

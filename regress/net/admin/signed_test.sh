@@ -97,6 +97,7 @@ one_edit_body() {
 
 	# Gamma misses two revisions, and gets the text from nodes that were restarted.
 	stop gamma
+	is beta '.quorate and .votes == 2'
 	file 3 one two >"$D/beta/cluster.yaml"
 	reloads beta
 	file 4 one two three >"$D/alpha/cluster.yaml"

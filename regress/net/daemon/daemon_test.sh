@@ -256,7 +256,7 @@ stop_body() {
 	seen 3 "left the cluster"
 	# The others know that it left, and did not have to find out.
 	members 1 2
-	atf_check -o ignore grep "n3.*announced a clean leave" log1
+	seen 1 "n3.*announced a clean leave"
 	atf_check_equal "" "$(lost 1 n3)"
 }
 stop_cleanup() { stop_all; }
@@ -476,8 +476,7 @@ outlived_body() {
 		start 2
 		members 2 3
 	done
-	atf_check -o match:"out of service: n[13] knows a later incarnation" \
-	    grep "engine: out of service" log2
+	seen 2 "engine: out of service: n[13] knows a later incarnation"
 	seen 2 "engine: in service" $lines
 	# It is above what the others knew, for good.
 	atf_check test "$(incarnation 2)" -gt $((0x2000000000000000))

@@ -70,6 +70,9 @@ confirm_body() {
 	lab sh gamma -- pkill -STOP -f 'clusterd: engine'
 	says alpha "gamma waits for the operator"
 	for n in alpha beta; do
+		# The node may not have synchronized the new view yet.
+		eventually 30 sh -c "$L sh $n -- $CS --yes -c 'fence confirm gamma' 2>&1 |
+		    grep 'is not off'" || atf_fail "$n does not refuse"
 		atf_check -s not-exit:0 -e match:'is not off: .* hears' $L sh $n -- $CS --yes -c 'fence confirm gamma'
 	done
 	lab kill gamma

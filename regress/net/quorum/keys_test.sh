@@ -76,7 +76,9 @@ under_load_body() {
 	    atf_fail "the load does not begin"
 	for round in 1 2; do
 		insist 1 "key add"
+		seen 2 "key: generation $round is added to"
 		insist 2 "key use"
+		seen 3 "key: generation $round is used from now on"
 		insist 3 "key drop"
 		for i in 1 2 3; do
 			eventually 10 step $i "steady $round" ||

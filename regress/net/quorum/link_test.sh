@@ -195,7 +195,7 @@ outage() {
 	lab sh beta -- $4
 	eventually 20 link_is beta alpha $1 up || { lab log beta | tail; atf_fail "link $1 stays down"; }
 	eventually 20 link_is alpha beta $1 up || atf_fail "link $1 stays down"
-	logged beta 1 "link $1: can send again, after [1-9][0-9]* datagrams were lost" ||
+	eventually 30 logged beta 1 "link $1: can send again, after [1-9][0-9]* datagrams were lost" ||
 	    { lab log beta | tail; atf_fail "beta does not say that all is well"; }
 }
 

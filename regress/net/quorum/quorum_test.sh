@@ -41,6 +41,20 @@ last_man_standing_body() {
 }
 last_man_standing_cleanup() { cleanup; }
 
+# order NODE COMMAND PATTERN [OPTION]: each order forms a view, and the next
+# order gets status 75 until its node has synchronized that view.
+order() {
+	eventually 30 is_answered "$1" "$2" ${4:-} &&
+	    [ $answer_status -eq 0 ] && grep -q -- "$3" answer ||
+	    atf_fail "$2: status $answer_status: $(cat answer)"
+}
+
+is_answered() {
+	cs "$@" >answer 2>&1
+	answer_status=$?
+	[ $answer_status -ne 75 ]
+}
+
 atf_test_case orders cleanup
 orders_head() { head; }
 orders_body() {
@@ -50,10 +64,8 @@ orders_body() {
 	is gamma '.quorate and .expected == 5 and .needed == 3 and .set_by_operator'
 	atf_check -s not-exit:0 -e match:"would not be enough" \
 	    $L sh beta -- $CS -c "quorum expected 6"
-	atf_check -o match:"3 votes are expected" \
-	    $L sh beta -- $CS -c "quorum reset"
-	atf_check -o match:"5 votes are expected" \
-	    $L sh beta -- $CS -c "quorum votes alpha 3"
+	order beta "quorum reset" "3 votes are expected"
+	order beta "quorum votes alpha 3" "5 votes are expected"
 	is gamma '.expected == 5'
 	$L kill beta
 	$L kill gamma
@@ -74,8 +86,8 @@ options_body() {
 	    $L sh alpha -- $CS -c "quorum set magic true"
 	atf_check -o match:"last_man_standing is true now" \
 	    $L sh beta -- $CS -c "quorum set last_man_standing true"
-	atf_check -o match:'"result":"tie_breaker is gamma beta now' \
-	    $L sh alpha -- $CS --json -c "quorum set tie_breaker gamma beta"
+	order alpha "quorum set tie_breaker gamma beta" \
+	    '"result":"tie_breaker is gamma beta now' --json
 	for n in alpha beta gamma; do
 		is $n '.set_by_operator and (.options | contains(
 		    "last_man_standing: true") and contains("gamma beta"))'

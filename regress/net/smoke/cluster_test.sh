@@ -74,7 +74,7 @@ membership_body() {
 	await_status gamma '.quorate and .nodes_up == 3'
 	atf_check "$L" kill beta
 	await_status alpha '.quorate and .nodes_up == 2'
-	atf_check -o match:'beta: lost, because silent' cat "$D/alpha/log" "$D/gamma/log"
+	soon alpha "grep 'beta: lost, because silent' $D/alpha/log $D/gamma/log"
 }
 membership_cleanup() { cleanup; }
 
@@ -167,6 +167,8 @@ disk_fence_body() {
 	atf_check "$L" cut gamma
 	await_fence quiet
 	atf_check -o inline:'on\n' cat "$D/power/gamma"
+	# gamma soon opens the disk for its next mount, and fsck.gfs would refuse.
+	atf_check "$L" kill gamma
 	check_volume alpha beta
 }
 disk_fence_cleanup() { cleanup; }
