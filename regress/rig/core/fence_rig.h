@@ -11,6 +11,22 @@
 
 #define SECOND	UINT64_C(1000000)
 
+/* Shell text that prints an agent's metadata, with these extra actions. */
+#define ACTIONS(status)                                                        \
+	"[ $action = metadata ] && echo '<resource-agent><longdesc>status</"   \
+	"longdesc><actions><action name=\"off\" />" status                     \
+	"<action name=\"metadata\" /></actions></resource-agent>' && exit 0\n"
+
+/* The metadata of a fabric agent, which cuts off the storage. */
+#define STORAGE                                                                \
+	ACTIONS("<action name=\"on\" automatic=\"1\"/>"                        \
+		"<action name=\"status\"/>")
+
+/* The same, with a monitor action. */
+#define KEYS                                                                   \
+	ACTIONS("<action name=\"on\" automatic=\"1\"/>"                        \
+		"<action name=\"status\"/><action name=\"monitor\"/>")
+
 extern struct msgchan parent, engine;
 extern pid_t fence;
 

@@ -19,22 +19,6 @@
 #include "regress/rig/core/fence_rig.h"
 #include "regress/rig/sh.h"
 
-/* Shell text that prints an agent's metadata, with these extra actions. */
-#define ACTIONS(status)                                                        \
-	"[ $action = metadata ] && echo '<resource-agent><longdesc>status</"   \
-	"longdesc><actions><action name=\"off\" />" status                     \
-	"<action name=\"metadata\" /></actions></resource-agent>' && exit 0\n"
-
-/* The metadata of a fabric agent, which cuts off the storage. */
-#define STORAGE                                                                \
-	ACTIONS("<action name=\"on\" automatic=\"1\"/>"                        \
-		"<action name=\"status\"/>")
-
-/* The same, with a monitor action. */
-#define KEYS                                                                   \
-	ACTIONS("<action name=\"on\" automatic=\"1\"/>"                        \
-		"<action name=\"status\"/><action name=\"monitor\"/>")
-
 #define ALL_ACTIONS                                                            \
 	ACTIONS("<action name=\"status\"/><action name=\"monitor\"/>"          \
 		"<action name=\"list\"/>")
@@ -142,96 +126,6 @@ ATF_TC_BODY(late_metadata, tc)
 		ATF_CHECK_EQ_MSG(i != 1, a.ok, "%s: %s", agents[i], a.text);
 		ATF_CHECK_EQ_MSG(i == 0 ? FENCE_FABRIC : FENCE_UNPROVEN,
 		    a.verified, "%s", agents[i]);
-	}
-	finish();
-}
-
-/* The agent is upgraded while the old version queries the status. */
-ATF_TC(new_agent);
-ATF_TC_HEAD(new_agent, tc)
-{
-	atf_tc_set_md_var(tc, "require.user", "root");
-}
-ATF_TC_BODY(new_agent, tc)
-{
-	static const char *const agents[] = { "port", "port at_once: 1" };
-	struct answer a;
-	pid_t status;
-
-	script("port",
-	    "if [ $action = metadata ] && [ -e new ]; then\n"
-	    "touch telling; until [ -e tell ]; do sleep 0.02; done; fi\n" STORAGE
-	    "[ $action != off ] || exit 0\n"
-	    "[ $action != list ] || touch listed; echo $PPID >asked\n"
-	    "until [ -e go ]; do sleep 0.02; done; exit 2");
-	setup(agents, NITEMS(agents));
-	ask(1, 2, 0, 0);
-	status = wait_pid("asked");
-	sh("touch new; cp -p fence_port next; echo >>next; mv next fence_port");
-	request(FENCE_TEST, 2, 3, 1, 0);
-	sh("until [ -e telling ]; do sleep 0.02; done; touch go");
-	ATF_REQUIRE(goes_away(status));
-	sh("touch tell");
-	a = answer();
-	if (a.req == 2)
-		a = answer();
-	ATF_CHECK_EQ(1, a.req);
-	ATF_CHECK_EQ(FENCE_FABRIC, a.verified);
-	/* Neither version has a list. */
-	sh("[ ! -e listed ]");
-	finish();
-}
-
-/* "off" installs a version without a status, and no other request notices. */
-ATF_TC(new_agent_no_status);
-ATF_TC_HEAD(new_agent_no_status, tc)
-{
-	atf_tc_set_md_var(tc, "require.user", "root");
-}
-ATF_TC_BODY(new_agent_no_status, tc)
-{
-	static const char *const agents[] = { "port" };
-
-	script("port",
-	    STORAGE "[ $action = off ] || exit 2\n"
-		    "sed -i 's/name=.status./name=\"reboot\"/' $0");
-	setup(agents, NITEMS(agents));
-	ask(1, 2, 0, 0);
-	ATF_CHECK_EQ(FENCE_UNPROVEN, answer().verified);
-	finish();
-}
-
-/* None of these agents has proved anything when its file changes. */
-ATF_TC(changing_agents);
-ATF_TC_HEAD(changing_agents, tc)
-{
-	atf_tc_set_md_var(tc, "require.user", "root");
-}
-ATF_TC_BODY(changing_agents, tc)
-{
-	static const char *const agents[] = { "removed", "restless",
-		"on trusted: true", "scsi trusted: true" };
-	struct answer a;
-
-	/* A list that cannot be executed is no proof that there is none. */
-	script("removed", "[ $action != status ] || { rm $0; exit 2; }");
-	script("restless", "[ $action = off ] || { echo >>$0; exit 2; }");
-	/* The first status is on, and the next version has no status. */
-	script("on",
-	    STORAGE "[ $action != off ] || exit 0\n"
-		    "[ -e asked ] || { touch asked; exit 0; }\n"
-		    "sed -i 's/name=.status./name=\"reboot\"/' $0");
-	/* The next version is broken. */
-	script("scsi",
-	    KEYS "[ $action != off ] || exit 0\n"
-		 "sed -i '2i exit 1' $0");
-	setup(agents, NITEMS(agents));
-	for (size_t i = 0; i < NITEMS(agents); i++)
-		ask((uint32_t)i, 2, (uint16_t)i, 0);
-	for (size_t i = 0; i < NITEMS(agents); i++) {
-		a = answer();
-		ATF_CHECK_MSG(!a.ok || a.verified == FENCE_UNPROVEN, "%s: %s",
-		    agents[a.req], a.text);
 	}
 	finish();
 }
@@ -933,9 +827,6 @@ ATF_TP_ADD_TCS(tp)
 {
 	ATF_TP_ADD_TC(tp, proofs);
 	ATF_TP_ADD_TC(tp, late_metadata);
-	ATF_TP_ADD_TC(tp, new_agent);
-	ATF_TP_ADD_TC(tp, new_agent_no_status);
-	ATF_TP_ADD_TC(tp, changing_agents);
 	ATF_TP_ADD_TC(tp, no_metadata);
 	ATF_TP_ADD_TC(tp, custom_script);
 	ATF_TP_ADD_TC(tp, at_once);
