@@ -8,7 +8,7 @@
 FUZZ_SECONDS	?= 60
 FUZZ_TARGETS	:= datagram peer ordered client msg conf confmsg store ondisk corosync \
 		   clmsg fence journal qdevice qdisk witness words metadata capture provider rings
-FUZZ_TARGETS	+= volume tipc
+FUZZ_TARGETS	+= volume tipc service scan reserve
 FUZZ_TARGETS	+= deadlock $(if $(HAVE_QB),channel)
 TARGETS		?= $(FUZZ_TARGETS)
 
@@ -45,6 +45,9 @@ FUZZ_SRCS_metadata := clusterd/process/metadata.c clusterd/base/log.c
 FUZZ_SRCS_provider := $(FUZZ_SRCS_confmsg) clusterd/config/provider_report.c \
 		   clusterd/ipc/gateway_status.c
 FUZZ_SRCS_tipc	:= clusterd/host/tipc_bearers.c clusterd/base/log.c
+FUZZ_SRCS_service := $(FUZZ_SRCS_confmsg) clusterd/config/service_keys.c
+FUZZ_SRCS_scan	:= fence/agent_scan.c clusterd/base/buf.c clusterd/base/log.c
+FUZZ_SRCS_reserve := fence/reserve/pr.c clusterd/base/buf.c clusterd/base/log.c
 FUZZ_SRCS_rings	:= $(RINGS_SRCS) $(addprefix clusterd/,base/buf.c ipc/hello.c ipc/replies.c base/log.c)
 FUZZ_LIBS	:= -lsodium
 FUZZ_SRCS_corosync := $(RINGS_SRCS) \
@@ -70,6 +73,7 @@ $(O)/regress/fuzz/planted_replay: $(O)/regress/fuzz/planted.o \
 	$(call say,LD,$@)
 	$(Q)$(CC) $(ALL_CFLAGS) -pie $(ALL_LDFLAGS) -o $@ $^ $(FUZZ_LIBS) -lbsd
 PROGS += $(O)/regress/fuzz/planted_replay
+$(O)/regress/fuzz/fuzz_test: | $(patsubst %,$(O)/regress/fuzz/%_replay,$(FUZZ_TARGETS) planted)
 
 # The seeds of the core's targets come from a real cluster.
 $(call prog,regress/fuzz/seeds,regress/fuzz/seeds.c regress/rig/core/rig.c $(RIG_rig),$(TEST_LIBS))

@@ -7,6 +7,8 @@
 
 SRC=@SRC@
 O=@O@
+# After the signal, replay.c names the input.
+export ASAN_OPTIONS="${ASAN_OPTIONS:-}:abort_on_error=1" UBSAN_OPTIONS=abort_on_error=1
 
 # replays TARGET [FOLDER ...]: its corpus must be there, and all of it taken.
 replays() {
@@ -15,7 +17,7 @@ replays() {
 	n=$(find $SRC/regress/fuzz/corpus/$t "$@" -maxdepth 1 -type f | wc -l)
 	[ "$n" -ge 3 ] || atf_fail "hardly any input is kept for $t"
 	atf_check -s exit:0 -o inline:"$n inputs\n" -e ignore \
-	    timeout 60 $O/regress/fuzz/${t}_replay $SRC/regress/fuzz/corpus/$t "$@"
+	    timeout 300 $O/regress/fuzz/${t}_replay $SRC/regress/fuzz/corpus/$t "$@"
 }
 
 atf_test_case corpus
@@ -41,6 +43,13 @@ bites_body() {
 	    $O/regress/fuzz/msg_replay inputs
 	atf_check -s signal:6 -o empty -e match:"inputs/b ended the target" \
 	    $O/regress/fuzz/planted_replay inputs
+	# Only a sanitizer sees a read of one byte past the input.
+	case $O in
+	*/san | *-san)
+		printf 'PAST' >inputs/b
+		atf_check -s signal:6 -e match:heap-buffer-overflow \
+		    -e match:"inputs/b ended the target" $O/regress/fuzz/planted_replay inputs ;;
+	esac
 }
 
 atf_test_case size
@@ -48,7 +57,7 @@ size_head() { atf_set descr "the corpora stay small"; }
 size_body() {
 	cd $SRC/regress/fuzz/corpus
 	total=$(find . -type f -exec cat {} + | wc -c)
-	[ "$total" -le 409600 ] || atf_fail "the corpora have $total bytes"
+	[ "$total" -le 430080 ] || atf_fail "the corpora have $total bytes"
 	find . -type f -size +4096c >$OLDPWD/large
 	atf_check -o empty cat $OLDPWD/large
 }

@@ -91,6 +91,8 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
 #ifdef PLANTED
 	/* For the test that the suite sees a target fail. */
 	ASSERT(len < 4 || memcmp(data, "BITE", 4) != 0);
+	if (len == 4 && memcmp(data, "PAST", 4) == 0)
+		(void)*(const volatile uint8_t *)(data + len);
 #endif
 	ASSERT(socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, sv) == 0);
 	msgchan_init(&chan, sv[0], 1 << 20);
