@@ -324,15 +324,18 @@ deps:
 PARALLEL = --no-print-directory $(if $(filter -j%,$(MAKEFLAGS)),,-j$$(nproc))
 SAN_TESTS = rig/net/fsload gfs/mounted/guarded \
     $(sort $(shell sed -n 's/:.*//; /^[a-z]/p' regress/sanitized))
+# $(call timed,NAME) COMMAND adds a step to the table that check.sh prints.
+timed	= $(if $(DRY_RUN),,sh regress/timed.sh $(O)/times '$(1)')
 check check-fast:
-	@+$(MAKE) $(PARALLEL) product $(CHECK_HELPERS) \
-	    $$(sh regress/targets.sh -p check | sed 's|^|$(O)/regress/|')
+	@+$(call timed,build for check) $(MAKE) $(PARALLEL) product \
+	    $(CHECK_HELPERS) $$(sh regress/targets.sh -p check | sed 's|^|$(O)/regress/|')
 	@sh regress/check.sh $(O) $(@:check-%=%)
 
 check-full check-rest check-san:
-	@+$(MAKE) $(PARALLEL) all
-	@+$(MAKE) $(PARALLEL) O=$(O)/san SAN=address,undefined WERROR= \
-	    CFLAGS='-O0 -g1' product $(addprefix $(O)/san/regress/,$(SAN_TESTS))
+	@+$(call timed,build of the rest) $(MAKE) $(PARALLEL) all $(O)/regress/mutants/objects
+	@+$(call timed,build with sanitizers) $(MAKE) $(PARALLEL) O=$(O)/san \
+	    SAN=address,undefined WERROR= CFLAGS='-O0 -g1' \
+	    product $(addprefix $(O)/san/regress/,$(SAN_TESTS))
 	@sh regress/check.sh $(O) $(@:check-%=%)
 
 check-repeat:

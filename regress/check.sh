@@ -1,12 +1,14 @@
 #!/bin/sh
 # check.sh BUILD [PART]: runs a part of the suite with kyua, shows its progress,
 # tells why tests failed or were skipped, and ends with "N passed, N failed,
-# N skipped".  BUILD/kyua.log has each case.  V=1 also prints the slowest cases.
+# N skipped".  BUILD/kyua.log has each case.  The summary has the times of the builds
+# and lanes, and the slowest programs.  V=1 also prints the slowest cases.
 #
 #   check   the section "check" of regress/targets; the default
 #   fast    its part in unit, conf and simulator
 #   san     the tests in regress/sanitized, on the build in BUILD/san
-#   rest    the sections "rest" and "heavy", and "san"
+#   rest    the sections "rest" and "heavy", and "san"; of the planted bugs and
+#           models, only those that choose.sh selects
 #   full    all sections, and "san"
 #   sum     runs nothing, and adds up the last "check" and the "rest" after it
 #
@@ -21,14 +23,28 @@ logs=$build
 log=$logs/kyua.log
 . "$here/suite.sh"
 export TEST_SEED="${TEST_SEED:-$(draw_seed)}"
+TIMES_FILE=$logs/times
+unset CHOSEN_MUTANTS CHOSEN_MODELS
 
 # lane NAME WIDTH TEST...: runs these, WIDTH cases at a time.
 lane() {
-	name=$1 began=$(date +%s)
+	name=$1
 	shift
-	[ $# -gt 1 ] || return 0
-	run_cases "$logs/kyua-$name" "$build/logs" "$@"
-	echo "lane $name: $(($(date +%s) - began)) s" >>"$logs/kyua-$name.log"
+	[ $# -le 1 ] || run_cases "$logs/kyua-$name" "$build/logs" "$@"
+}
+
+# choose mutants|models: prints the names that must run, and notes the others.
+choose() {
+	sh "$here/choose.sh" "$build" "$1" | awk -v kind="$1" -v to="$logs/kyua-rest.omitted" '
+	{ count[$2]++ }
+	$2 == "omitted" { omitted = omitted " " $1 }
+	$2 != "omitted" { printf "%s ", $1 }
+	END {
+		if (omitted != "")
+			printf "%s: %d have changed and %d others were drawn; %d are left to " \
+			    "make check-full:%s\n", kind, count["changed"], count["share"],
+			    count["omitted"], omitted >>to
+	}'
 }
 
 # show_progress PROGRAMS: prints each failure at once, and the count every 30 s.
@@ -66,14 +82,28 @@ lane_pair() {
 
 run_lanes() {
 	lane_pair '' "${LABS:-$(nproc)}" "$(nproc)" $first
-	[ -z "$rest$heavy" ] || sh "$here/releases.sh" "$build" >/dev/null
+	[ -z "$rest$heavy" ] || sh "$here/timed.sh" "$TIMES_FILE" 'build of the releases' \
+	    sh "$here/releases.sh" "$build" >/dev/null
 	# The models use the time in which the other lanes leave a processor idle.
 	(export LOW_PRIORITY=yes && lane rest-models 1 $(printf '%s\n' $rest | grep ^model/)) &
 	models=$!
-	lane_pair rest- "${LABS:-8}" 3 $(printf '%s\n' $rest | grep -v ^model/)
+	lane_pair rest- "${LABS:-8}" 3 $(printf '%s\n' $rest | grep -vE '^(model|simulator)/')
+	# The heavy cases often wait, and the simulator never does.
+	lane rest-simulator 1 $(printf '%s\n' $rest | grep ^simulator/) &
+	simulator=$!
 	lane rest-heavy 4 $heavy
 	(build=$build/san && lane rest-san 4 $san)
-	wait $models || :
+	wait $models $simulator || :
+}
+
+# The cases of a program run beside others, so these seconds include waiting.
+list_slowest_programs() {
+	list_durations "$log" | sed 's/:.*//' | awk '
+	$2 != "model/model_test" { seconds[$2] += $1; cases[$2]++ }
+	END {
+		for (name in seconds)
+			printf "%7.0f s  %s (%d)\n", seconds[name], name, cases[name]
+	}' | sort -rn | head -n "$1"
 }
 
 # One line for each reason, with its number of cases and the first of them.
@@ -105,6 +135,10 @@ esac
 
 if [ "$part" != sum ]; then
 	rm -f "$logs"/kyua-$lanes.*
+	if [ "$part" = rest ]; then
+		CHOSEN_MUTANTS=$(choose mutants) CHOSEN_MODELS=$(choose models)
+		export CHOSEN_MUTANTS CHOSEN_MODELS
+	fi
 	started=$(date +%s)
 	total=$(for tests in "$first" "$rest" "$heavy" "$san"; do
 		[ -z "$tests" ] || echo "$tests" | cut -d : -f 1 | sort -u
@@ -122,7 +156,18 @@ if [ "$part" != sum ]; then
 	[ -z "${V:-}" ] || list_durations "$log" | sort -rn |
 	    awk 'NR == 1 { print "slowest:" } NR <= 20 { printf "  %4d s  %s\n", $1, $2 }'
 	summarize_skips
+	[ "$part" != rest ] || [ ! -e "$logs/kyua-rest.omitted" ] ||
+	    fmt -t -w 100 "$logs/kyua-rest.omitted"
 	sh "$here/releases.sh" -n
 fi
-grep '^lane ' "$log"
+echo "slowest programs, with the number of their cases:"
+if [ "$part" = sum ]; then
+	list_slowest_programs 20
+	sh "$here/timed.sh" "$TIMES_FILE.sum"
+else
+	list_slowest_programs 5
+	sh "$here/timed.sh" "$TIMES_FILE"
+	[ ! -e "$TIMES_FILE" ] || cat "$TIMES_FILE" >>"$TIMES_FILE.sum"
+	rm -f "$TIMES_FILE"
+fi
 print_totals "$log"

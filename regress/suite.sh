@@ -38,15 +38,18 @@ list_cases() {
 
 # run_cases RESULTS LOGS WIDTH TEST...: runs WIDTH cases at a time.  RESULTS.log gets
 # a line for each case, and RESULTS.report the output of the failed cases.  Their
-# daemons' logs stay in LOGS/PROGRAM/CASE.
+# daemons' logs stay in LOGS/PROGRAM/CASE.  If TIMES_FILE is set, it gets the times.
 run_cases() (
 	results=$1 width=$3
 	export TEST_LOGS="$2"
 	shift 3
 	rm -f "$results.db" "$results.db-journal"
 	: >"$results.report"
-	kyua -v parallelism="$width" test -k "$build/regress/Kyuafile" \
-	    -r "$results.db" "$@" >"$results.log"
+	set -- kyua -v parallelism="$width" test -k "$build/regress/Kyuafile" \
+	    -r "$results.db" "$@"
+	[ -z "${TIMES_FILE:-}" ] ||
+	    set -- sh "$here/timed.sh" "$TIMES_FILE" "lane ${results##*/kyua-}" "$@"
+	"$@" >"$results.log"
 	status=$?
 	prune_logs "$results.log"
 	[ $status -ne 0 ] || exit 0

@@ -8,7 +8,7 @@
 
 SRC=@SRC@
 O=@O@
-CLEAN=80de20ab
+CLEAN=$(grep '^[0-9a-f]' $SRC/regress/proven)
 OLDEST=532
 
 # newer PATTERN: the matching files that are not in the list.

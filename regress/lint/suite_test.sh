@@ -16,6 +16,7 @@ body_of() {
 	lab*) echo "mkdir $PWD/labs/$1; sleep 0.2; ls $PWD/labs | wc -l >>$PWD/crowds; rmdir $PWD/labs/$1" ;;
 	third) echo "echo \$TEST_SEED >>$PWD/seeds; [ \$(wc -l <$PWD/seeds) != 3 ]" ;;
 	waits) echo "until grep ' of 2 programs' $PWD/live; do sleep 0.1; done" ;;
+	chosen) echo "echo \$CHOSEN_MUTANTS / \$CHOSEN_MODELS >$PWD/chosen" ;;
 	skips*) echo 'atf_skip no tool' ;;
 	*) echo : ;;
 	esac
@@ -53,8 +54,9 @@ tree() {
 	echo net/c_test >regress/sanitized
 	ln -s . build/san
 	cp "$SRC/regress/check.sh" "$SRC/regress/suite.sh" "$SRC/regress/repeat.sh" \
-	    "$SRC/regress/targets.sh" regress
+	    "$SRC/regress/targets.sh" "$SRC/regress/timed.sh" regress
 	: >regress/releases.sh
+	: >regress/choose.sh
 	printf 'check check-rest:\n\t@sh %s build $(@:check-%%=%%)\n' \
 	    regress/check.sh >GNUmakefile
 }
@@ -78,6 +80,38 @@ parts_body() {
 	printf '%s\n' '[rest]' model >>regress/targets
 	ends 0 '6 passed, 0 failed, 0 skipped' sh "$SRC/.ci/run"
 	atf_check -o match:'^lane rest-models' cat out
+}
+
+atf_test_case times
+times_head() { atf_set descr ".ci/run ends with the times of its steps, and the slowest programs"; }
+times_body() {
+	tree two
+	ends 0 '5 passed, 0 failed, 0 skipped' sh "$SRC/.ci/run"
+	tac out | sed '/^slowest programs/q' >summary
+	for step in 'make check' 'make check-rest' 'lane net' 'lane rest-heavy' \
+	    'build of the releases'; do
+		atf_check -o inline:'1\n' grep -cE "^$step( +[0-9]+){4}\$" summary
+	done
+	atf_check -o match:' s  unit/a_test \(2\)$' cat summary
+	# The kernel ends the child when it has used this much processor time.
+	atf_check -s exit:3 -e ignore sh regress/timed.sh steps 'busy step' \
+	    sh -c '(ulimit -t 1 && while :; do :; done); exit 3'
+	atf_check -o match:'^busy step +0 +[1-9][0-9]* +[12] +[1-9]' sh regress/timed.sh steps
+}
+
+atf_test_case omits
+omits_head() { atf_set descr "only check-rest omits planted bugs and models, and names them"; }
+omits_body() {
+	tree chosen
+	printf '%s\n' 'echo "$2-1 changed"; echo "$2-2 share"; echo "$2-3 omitted"' \
+	    >regress/choose.sh
+	ends 0 '3 passed, 0 failed, 0 skipped' sh regress/check.sh build rest
+	atf_check -o match:'^mutants: 1 have changed and 1 others .* 1 are left .*: mutants-3$' \
+	    -o match:'^models: .*: models-3$' cat out
+	atf_check -o inline:'mutants-1 mutants-2 / models-1 models-2\n' cat chosen
+	ends 0 '6 passed, 0 failed, 0 skipped' env CHOSEN_MUTANTS=1 sh regress/check.sh build full
+	atf_check -o not-match:'are left' cat out
+	atf_check -o inline:'/\n' cat chosen
 }
 
 atf_test_case jq
@@ -271,6 +305,8 @@ light_body() {
 
 atf_init_test_cases() {
 	atf_add_test_case parts
+	atf_add_test_case times
+	atf_add_test_case omits
 	atf_add_test_case jq
 	atf_add_test_case failures
 	atf_add_test_case progress

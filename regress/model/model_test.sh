@@ -2,7 +2,8 @@
 # SPDX-License-Identifier: ISC
 # Copyright (c) 2026 The clusterd authors
 #
-# Proves that Spin finds no error in the models, and finds each planted bug.
+# Proves that Spin finds no error in the models, and finds each planted bug.  If
+# CHOSEN_MODELS is set, only the searches with those names run.
 
 SRC=@SRC@
 
@@ -14,7 +15,14 @@ runs_body() {
 		renice 19 $$ || :
 		echo 19 >/proc/self/autogroup || :
 	fi
-	sh "$SRC/regress/model/model.sh" "$PWD" || atf_fail "a verdict is not ok"
+	# model.sh reads the list beside itself.
+	atf_check cp -R "$SRC/regress/model" chosen
+	[ -z "${CHOSEN_MODELS:-}" ] || awk -v names=" $CHOSEN_MODELS " \
+	    '!/^#/ && index(names, " " $2 " ")' "$SRC/regress/model/runs" >chosen/runs
+	sh chosen/model.sh "$PWD" >table || { cat table; atf_fail "a verdict is not ok"; }
+	cat table
+	[ -z "${CHOSEN_MODELS:-}" ] ||
+	    atf_check_equal "$(echo "$CHOSEN_MODELS" | wc -w)" "$(grep -c '^[^ ]* *ok ' table)"
 }
 
 atf_init_test_cases() {

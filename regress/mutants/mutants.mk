@@ -16,5 +16,14 @@ mutants: $(O)/regress/sim $(O)/regress/gfs/mount.a \
 	    $(foreach c,$(CATCHERS),$(c)_OBJS='$(strip $(LINK_$(call catcher,$(c))))') \
 	    sh regress/mutants/mutants.sh $(O) $(ONLY)
 
+# For choose.sh: a line for each catcher, with its objects from regress/.
+rig_objects = $(patsubst $(O)/%.o,%,$(filter $(O)/regress/%.o,$(1))) \
+    $(if $(filter %/rig/gfs.a,$(1)),$(basename $(GFS_RIG_SRCS)))
+.PHONY: $(O)/regress/mutants/objects
+$(O)/regress/mutants/objects:
+	@mkdir -p $(@D)
+	$(Q)printf '%s\n' 'sim $(call rig_objects,$(LINK_regress/sim))' \
+	    $(foreach c,$(CATCHERS),'$(c) $(call rig_objects,$(LINK_$(call catcher,$(c))))') >$@
+
 mutants-mounted: all
 	@+MOUNTED=1 $(MAKE) --no-print-directory mutants

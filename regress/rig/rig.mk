@@ -1,5 +1,6 @@
 # Code that tests share: an archive for those of libgfs, and programs for the scripts.
-$(call archive,regress/rig/gfs.a,$(call sources,regress/rig regress/rig/gfs,disk_stub.c coh_model.c))
+GFS_RIG_SRCS := $(call sources,regress/rig regress/rig/gfs,disk_stub.c coh_model.c)
+$(call archive,regress/rig/gfs.a,$(GFS_RIG_SRCS))
 
 $(foreach p,aio_write counter diskload fsload noise ranges replay,\
     $(call prog,regress/rig/net/$(p),regress/rig/net/$(p).c,))
