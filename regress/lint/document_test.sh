@@ -80,9 +80,24 @@ first_screen_body() {
 atf_test_case release_notes
 release_notes_body() {
 	version=$(sed -n 's/^VERSION[[:space:]]*:= //p' $SRC/GNUmakefile)
-	atf_check grep -qx "## $version" $SRC/CHANGES.md
+	atf_check -o match:"^## $version " grep -m 1 '^## ' $SRC/CHANGES.md
 	atf_check grep -q "Version $version " $SRC/README.md
 	atf_check grep -qx "Version:[[:space:]]*$version" $SRC/conf/clusterd.spec
+}
+
+# Each release has its date, the newest comes first, and each but the first begins
+# with the checks for an upgrade.  Only the tree's own version may be unreleased.
+atf_test_case release_order
+release_order_body() {
+	grep '^## ' $SRC/CHANGES.md >headings
+	atf_check sort -c -r -u -V -k 2,2 headings
+	atf_check sort -c -r -s -k 3,3 headings
+	sed '1{/ (unreleased)$/d;}' headings >released
+	atf_check -s exit:1 grep -vxE '## [0-9.]+ \([0-9]{4}(-[0-9]{2}){2}\)' released
+	atf_check -o empty awk '/^## / { release = $2; next }
+	    NF && release != "" && release != "0.1.0" &&
+	    $0 != "**Check when you upgrade**" { print release }
+	    NF { release = "" }' $SRC/CHANGES.md
 }
 
 # Every user of pacemaker's agent needs the warning, so it must not stand in the
@@ -126,6 +141,7 @@ atf_init_test_cases() {
 	atf_add_test_case configuration
 	atf_add_test_case first_screen
 	atf_add_test_case release_notes
+	atf_add_test_case release_order
 	atf_add_test_case fsck_warning
 	atf_add_test_case systemd
 }

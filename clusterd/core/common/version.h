@@ -93,6 +93,8 @@
 #define FEATURE_FAILOVER FEATURE_BIT(31)
 /* Every change of version 0.3. */
 #define FEATURE_0_3	FEATURE_BIT(35)
+/* Every change of version 0.4. */
+#define FEATURE_0_4	FEATURE_BIT(36)
 
 /* The features of a view with a node of each release in regress/release-list. */
 #define FEATURES_SECOND	(FEATURES_FIRST | FEATURE_BEQUEST | FEATURE_EVIDENCE | \
@@ -105,8 +107,9 @@
 			    FEATURE_TAGS | FEATURE_CANCEL | FEATURE_FS_NODES | \
 			    FEATURE_SICK | FEATURE_COMMANDS | FEATURE_ADMIT | \
 			    FEATURE_FAILOVER)
+#define FEATURES_FIFTH	(FEATURES_FOURTH | FEATURE_0_3)
 /* ... and of this build. */
-#define FEATURES	(FEATURES_FOURTH | FEATURE_0_3)
+#define FEATURES	(FEATURES_FIFTH | FEATURE_0_4)
 #ifdef WIRE_NEXT
 #define WIRE_VERSION	2
 #define FEATURE_PAD	FEATURE_BIT(1)
