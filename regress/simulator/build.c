@@ -4,7 +4,7 @@
 /*
  * The builds of the core that a node may run: this one, the version after it
  * (core/common/version.h), whose names begin with next_ in this program, and
- * four that are told to lack what an earlier version did not have.
+ * five that are told to lack what an earlier version did not have.
  *
  * INV_WIRE  a view has the features that the builds of all its members have,
  *	no more and no less; and nobody is sent a frame that it does not know.
@@ -46,6 +46,7 @@ static const struct build build_second = { "second", FEATURES_SECOND,
 static const struct build build_third = { "third", FEATURES_THIRD, THIS_CORE };
 static const struct build build_fourth = { "fourth", FEATURES_FOURTH,
 	THIS_CORE };
+static const struct build build_fifth = { "fifth", FEATURES_FIFTH, THIS_CORE };
 const struct build build_next = { "next", WIRE_FEATURES | 2, next_node_new,
 	next_node_free, next_node_step, next_node_deadline, next_node_check,
 	next_node_get_view, next_node_over, next_node_get_load,
@@ -111,14 +112,14 @@ static const struct build *
 pick_release(const struct sim *s, unsigned node, const struct build *picked)
 {
 	static const struct build *const releases[] = { &build_second,
-		&build_third, &build_fourth, &build_fourth };
+		&build_third, &build_fourth, &build_fourth, &build_fifth };
 	struct rng rng;
 	uint64_t k;
 
 	if (s->seed % 5 != 1)
 		return picked;
 	sim_generator(s, 31, node, s->nodes[node].life, &rng);
-	k = rng_below(&rng, NITEMS(releases) + 2);
+	k = rng_below(&rng, NITEMS(releases) + 1);
 	return k < NITEMS(releases) ? releases[k] : picked;
 }
 

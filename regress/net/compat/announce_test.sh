@@ -3,8 +3,8 @@
 # Copyright (c) 2026 The clusterd authors
 #
 # Proves with real mounts that an append under announce=background does not wait
-# for a reader, that fsync, close and unlock do, and that a mount of an earlier
-# release counts as a writer.
+# for a reader, that fsync, close and unlock do, and that a mount of a release
+# without that option counts as a writer.
 
 SRC=@SRC@
 O=@O@
@@ -13,11 +13,11 @@ O=@O@
 # shellcheck source=regress/rig/net/old.sh
 . "$SRC/regress/rig/net/old.sh"
 
-# start VERSION: of beta, which finds the option in cluster.yaml if it is new.
+# start VERSION: of beta, which finds the option in cluster.yaml if it knows it.
 start() {
 	up "announce-$1" -n 2 --detect wan --size 128 --no-start
 	version beta "$1"
-	[ "$1" != new ] ||
+	[ "$1" != new ] && [ "$1" != fifth ] ||
 	    sed -i 's|/srv/data}|/srv/data, options: announce=background}|' "$D/cluster.yaml"
 	for n in alpha beta; do
 		lab boot $n
@@ -38,14 +38,25 @@ run() {
 	[ -e passed ] || atf_fail "announce.py failed"
 }
 
-atf_test_case readers cleanup
-readers_head() { needs 300 python3; }
-readers_body() {
-	start new
+# read_on VERSION: of beta.
+read_on() {
+	start "$1"
 	atf_check -o ignore "$L" sh beta -- "$CS" -c "mount data"
 	run readers
 }
+
+atf_test_case readers cleanup
+readers_head() { needs 300 python3; }
+readers_body() { read_on new; }
 readers_cleanup() { cleanup; }
+
+atf_test_case fifth cleanup
+fifth_head() { needs 480 python3; }
+fifth_body() {
+	old fifth
+	read_on fifth
+}
+fifth_cleanup() { cleanup; }
 
 beside() {
 	needs_mappings
@@ -69,4 +80,5 @@ atf_init_test_cases() {
 	atf_add_test_case readers
 	atf_add_test_case third
 	atf_add_test_case fourth
+	atf_add_test_case fifth
 }

@@ -20,6 +20,7 @@ mixed() {
 	case $* in *second*) old second ;; esac
 	case $* in *third*) old third ;; esac
 	case $* in *fourth*) old fourth ;; esac
+	case $* in *fifth*) old fifth ;; esac
 	up $1 -n 3 --no-start
 	version alpha $2
 	version beta $3
@@ -245,6 +246,16 @@ fourth_replays_head() { head; }
 fourth_replays_body() { replayed_by c-replays4 new fourth; }
 fourth_replays_cleanup() { cleanup; }
 
+atf_test_case fifth_dies cleanup
+fifth_dies_head() { head; }
+fifth_dies_body() { replayed_by c-fifth fifth new; }
+fifth_dies_cleanup() { cleanup; }
+
+atf_test_case fifth_replays cleanup
+fifth_replays_head() { head; }
+fifth_replays_body() { replayed_by c-replays5 new fifth; }
+fifth_replays_cleanup() { cleanup; }
+
 # shares_view VERSION: alpha starts with VERSION, and joins beta and gamma.  Sets
 # features to those of the view, and writes beta's health to the file "health".
 shares_view() {
@@ -261,7 +272,7 @@ shares_view() {
 	is beta '.votes == 2'
 }
 
-# The fourth release differs from this version only in bit 35.
+# The fifth release adds only bit 35 to the fourth, and this version only bit 36.
 atf_test_case features cleanup
 features_head() { head; }
 features_body() {
@@ -273,12 +284,15 @@ features_body() {
 	lab boot gamma
 	for release in $(releases); do
 		shares_view $release
-		atf_check_equal "$release 0" "$release $((features >> 32))"
+		case $release in
+		fifth) atf_check_equal $((before | 1 << 35)) $features ;;
+		*) atf_check_equal "$release 0" "$release $((features >> 32))" ;;
+		esac
+		before=$features
 		atf_check -o match:'PEER_VERSION.*an older version runs on alpha' cat health
 	done
-	fourth=$features
 	shares_view new
-	atf_check_equal $((fourth | 1 << 35)) $features
+	atf_check_equal $((before | 1 << 36)) $features
 	atf_check -o not-match:PEER_VERSION cat health
 	atf_check -s exit:1 grep -hE 'malformed|assert' $D/*/log
 }
@@ -324,6 +338,8 @@ three_body() {
 	becomes alpha third beta gamma
 	old fourth
 	becomes beta fourth alpha gamma
+	old fifth
+	becomes alpha fifth beta gamma
 	becomes gamma new alpha beta
 	sound
 	atf_check -s exit:1 grep -hE 'malformed|reset|refused|assert' $D/*/log
@@ -387,6 +403,11 @@ services_fourth_head() { needs 480 mkfs.gfs2 flock; }
 services_fourth_body() { services fourth; }
 services_fourth_cleanup() { cleanup; }
 
+atf_test_case services_fifth cleanup
+services_fifth_head() { needs 480 mkfs.gfs2 flock; }
+services_fifth_body() { services fifth; }
+services_fifth_cleanup() { cleanup; }
+
 # A mount and its node's daemon are upgraded separately, in either order.
 programs() {
 	mixed c-programs-$1 $1 new new
@@ -415,6 +436,11 @@ programs_fourth_head() { head; }
 programs_fourth_body() { programs fourth; }
 programs_fourth_cleanup() { cleanup; }
 
+atf_test_case programs_fifth cleanup
+programs_fifth_head() { head; }
+programs_fifth_body() { programs fifth; }
+programs_fifth_cleanup() { cleanup; }
+
 atf_init_test_cases() {
 	atf_add_test_case slot
 	atf_add_test_case upgrade
@@ -428,13 +454,17 @@ atf_init_test_cases() {
 	atf_add_test_case third_replays
 	atf_add_test_case fourth_dies
 	atf_add_test_case fourth_replays
+	atf_add_test_case fifth_dies
+	atf_add_test_case fifth_replays
 	atf_add_test_case features
 	atf_add_test_case observers
 	atf_add_test_case three
 	atf_add_test_case services
 	atf_add_test_case services_third
 	atf_add_test_case services_fourth
+	atf_add_test_case services_fifth
 	atf_add_test_case programs
 	atf_add_test_case programs_third
 	atf_add_test_case programs_fourth
+	atf_add_test_case programs_fifth
 }

@@ -24,7 +24,8 @@ mount_alpha() {
 replays() {
 	before=$(lines beta)
 	atf_check "$L" sh alpha -- pkill -KILL -x mount.gfs
-	says beta "journal [0-9]+: replayed $2 of" "$before"
+	# Since 0.3.0, the duration precedes the numbers.
+	says beta "journal [0-9]+: replayed (in [0-9]+ ms .)?$2 of" "$before"
 	must_at beta "echo last >>$1"
 	echo last >>"$1"
 	eventually 60 on alpha '! pgrep -x mount.gfs' || atf_fail "the mount does not end"

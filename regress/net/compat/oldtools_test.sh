@@ -5,8 +5,8 @@
 # Proves that the interfaces of each earlier release still work: its shell with
 # our daemon and ours with its daemon, for every command, field and exit code;
 # programs built against it, with our library and daemon; options,
-# configurations, key files, quorum disks and witnesses; flags, metrics and make
-# targets.
+# configurations, key files, quorum disks and witnesses; flags, metrics, installed
+# files and make targets.
 
 SRC=@SRC@
 O=@O@
@@ -370,6 +370,38 @@ keys() {
 	    /^\t\{ "[a-z]/ { print table, $2 }' $1/clusterd/config/conf_field.c
 }
 
+# list_installed SOURCES BUILD: prints the files of `make install`, among them the
+# programs, units and manuals.
+list_installed() {
+	rm -rf root
+	env -u MAKEFLAGS make -s -C $1 -o product O=$2 install DESTDIR=$PWD/root \
+	    prefix=/usr >&2 && find root ! -type d
+}
+
+# list_options WORD: prints the options in the release's help for that command.
+list_options() {
+	$OLD/bin/clustershell -c "help $1" | sed -n 's/^  *\(--[a-z-]*\).*/\1/p' | grep .
+}
+
+# These commands parse their own words, so the case "forms" misses their options.
+check_own_words() {
+	list_options cluster >options || atf_fail "cluster has no options"
+	for option in $(grep -vx -e --force options); do
+		atf_check -s exit:64 -e match:'needs a name, a disk' $CS cluster create $option 5s
+	done
+	list_options lock >options || atf_fail "lock has no options"
+	for option in $(cat options); do
+		taken bin/clustershell -s none lock $option job -- true
+		taken bin/clustershell -s none lock $option 5s job -- true
+	done
+	for verb in $(sed -n '/ verbs\[/,/;/p' $OLDSRC/fence/reserve/main.c |
+	    grep -o '"[a-z]*"' | tr -d '"'); do
+		taken sbin/clusterd-reserve $verb demo 1 none
+		taken sbin/clusterd-reserve $verb demo 1 none 2
+	done
+	[ -n "${verb:-}" ] || atf_fail "clusterd-reserve has no verbs"
+}
+
 names() {
 	old $1
 	case $1 in
@@ -416,15 +448,27 @@ names() {
 	mv programs.old was
 	mv programs.new is
 	kept_all "programs and subcommands"
+	# The fifth release installs all files of the earlier ones.
+	[ $1 != third ] && [ $1 != fourth ] || return 0
+
+	list_installed $OLDSRC build >was || atf_fail "the $1 release cannot be installed"
+	list_installed $SRC $O >is || atf_fail "this version cannot be installed"
+	kept_all "installed files"
+	check_own_words
 }
 
 atf_test_case forms
 forms_head() { needs 900 cc python3; }
 forms_body() {
+	echo 'void assert_failed(void) { __builtin_trap(); }' >assert.c
 	for release in $(releases); do
 		old $release
-		atf_check cc -shared -o $release.so $(find $OLD -name grammar.o \
-		    -o -name near.o -o -name spelling.o -o -name duration.o) -lbsd
+		# The parser calls none of the functions that commands.c names.
+		rows=$(find $OLD -path '*/shell/cmd/commands.o')
+		atf_check cc -shared -o $release.so assert.c $(find $OLD -name grammar.o \
+		    -o -name near.o -o -name spelling.o -o -name duration.o) $rows -lbsd \
+		    $([ -z "$rows" ] ||
+			nm -u $rows | sed -n 's/.* \(cmd_.*\)/-Wl,--defsym=\1=grammar_split/p')
 		atf_check python3 $SRC/regress/rig/net/old_forms.py ./$release.so \
 		    $O/regress/rig/net/parse_command
 	done
@@ -442,6 +486,10 @@ atf_test_case names_fourth
 names_fourth_head() { needs 480 make mkfs.gfs2; }
 names_fourth_body() { names fourth; }
 
+atf_test_case names_fifth
+names_fifth_head() { needs 480 make mkfs.gfs2; }
+names_fifth_body() { names fifth; }
+
 # metrics NODE: prints every family with its type, and every series with its
 # label names.  Series of clusterd_health are omitted: they exist only during a
 # fault.
@@ -451,11 +499,26 @@ metrics() {
 	sed -n 's/^# TYPE //p; /^clusterd_health{/d; /^clusterd_/{ s/="[^"]*"//g; s/ .*//p; }' page | sort -u
 }
 
-# The second release added metrics, and answers about a volume.
+# Without systemd, no node can run db.  Both have reported that once it is down.
+check_services() {
+	for n in alpha beta; do
+		eventually 30 on $n "$CS --json service | jq -en 'inputs.data[0].state == \"down\"'" ||
+		    atf_fail "db is not down on $n"
+	done
+	questions="$questions; service; why service db"
+	for pair in old:alpha old:beta new:beta new:alpha; do
+		shell ${pair%:*} ${pair#*:} 'wait service web' 2>answer
+		atf_check_equal "$pair 105" "$pair $?"
+	done
+}
+
+# The second release added metrics, and answers about a volume.  The fourth added
+# jobs, and the fifth services.
 volume() {
 	old $1
 	up o-volume-$1 -n 2 --no-start
 	echo "metrics: {listen: /run/clusterd/metrics}" >>$D/cluster.yaml
+	[ $1 != fifth ] || echo "services: {db: {unit: none}}" >>$D/cluster.yaml
 	version alpha $1
 	for n in alpha beta; do
 		lab boot $n
@@ -466,10 +529,11 @@ volume() {
 		lab sh $n -- flock -s /srv/data/f sh -c "touch $PWD/held.$n; sleep 480" &
 		eventually 30 test -e held.$n || atf_fail "$n gets no lock"
 	done
+	questions="fs; fs data; plocks; locks data; lockspaces; status"
+	[ $1 != fifth ] || check_services
 	metrics alpha >was
 	metrics beta >is
 	kept_all metrics
-	questions="fs; fs data; plocks; locks data; lockspaces; status"
 	if [ $1 != second ] && [ $1 != third ]; then
 		questions="$questions; jobs"
 		lab sh alpha -- $OLD/bin/clustershell lock job -- \
@@ -502,6 +566,11 @@ volume_fourth_head() { needs 480 mkfs.gfs2 python3 flock; }
 volume_fourth_body() { volume fourth; }
 volume_fourth_cleanup() { cleanup; }
 
+atf_test_case volume_fifth cleanup
+volume_fifth_head() { needs 480 mkfs.gfs2 python3 flock; }
+volume_fifth_body() { volume fifth; }
+volume_fifth_cleanup() { cleanup; }
+
 # Each of these runs against each release.
 both="shells orders quorum_disk witness options"
 for name in $both; do
@@ -523,7 +592,9 @@ atf_init_test_cases() {
 	atf_add_test_case names
 	atf_add_test_case names_third
 	atf_add_test_case names_fourth
+	atf_add_test_case names_fifth
 	atf_add_test_case volume
 	atf_add_test_case volume_third
 	atf_add_test_case volume_fourth
+	atf_add_test_case volume_fifth
 }

@@ -7,7 +7,8 @@
 # incarnations, the disk fence slots, and the record of failed writes to the
 # quorum disk.  The third adds signatures, removed nodes, standby, the gateway's
 # ring number and the undo file of fsck.gfs.  The fourth adds the checksums of the
-# log, and the files .mounts, gateway-unit, fenced, rebooted and down.  Real
+# log, and the files .mounts, gateway-unit, fenced, rebooted and down.  The fifth
+# adds the file plugs; services_test and setup_test have its other files.  Real
 # programs of those releases write each of them.
 
 # shellcheck disable=SC1091,SC2086
@@ -375,13 +376,92 @@ reboots() {
 	atf_check -o inline:'1\n' grep -c reset $D/power.log
 }
 
+# write_agent NAME ACTIONS: a plug is on while the file NAME.PLUG exists.  The list
+# always fails, and the metadata fails while NAME.mute exists.
+write_agent() {
+	cat >$D/fence_$1 <<-END
+	#!/bin/sh
+	while IFS='=' read -r key value; do
+		case \$key in action) action=\$value ;; plug) plug=$D/$1.\$value ;; esac
+	done
+	case \$action in
+	metadata) [ ! -e $D/$1.mute ] &&
+	    echo '<actions><action name="off"/><action name="status"/>$2</actions>' ;;
+	on) touch \$plug ;;
+	off) rm \$plug 2>/dev/null || echo 'Success: Already OFF' ;;
+	status) [ -e \$plug ] || exit 2 ;;
+	list) echo 'Timeout: No Response' >&2; exit 1 ;;
+	esac
+	END
+	chmod 755 $D/fence_$1
+}
+
+# has_facts NODE COUNT: a fact has 16 bytes.
+has_facts() {
+	[ "$(wc -c <$D/$1/state/plugs)" -eq $(($2 * 16)) ]
+}
+
+# After a cold start without gamma, each device of gamma depends on one kind of
+# fact: "mute" has had metadata, "moved" had another key, "keys" has the same key,
+# and the plug of "strip" was on.
+plugs() {
+	old $release
+	up stored-plugs-$release -n 3 --no-fs --no-start --detect wan --fencing manual
+	write_agent mute ''
+	write_agent moved '<action name="on" automatic="1"/>'
+	write_agent keys '<action name="on" automatic="1"/>'
+	write_agent strip '<action name="list"/>'
+	touch $D/strip.gamma $D/mute.gamma
+	sed -i '/^fencing/,$d' $D/cluster.yaml
+	cat >>$D/cluster.yaml <<-END
+	fencing:
+	  tries: 1
+	  on_join_delay: 1s
+	  devices:
+	    mute: {agent: $D/fence_mute, targets: {gamma: {}}}
+	    moved: {agent: $D/fence_moved, targets: {gamma: {port: first}}}
+	    keys: {agent: $D/fence_keys, targets: {alpha: {}, beta: {}, gamma: {}}}
+	    strip: {agent: $D/fence_strip, targets: {gamma: {}}}
+	  levels: {alpha: [[keys]], beta: [[keys]], gamma: [[mute], [moved], [keys, strip]]}
+	END
+	for n in alpha beta gamma; do
+		version $n $release
+		lab boot $n
+	done
+	for n in alpha beta gamma; do
+		is $n '.votes == 3'
+		says $n "device keys has unfenced it"
+	done
+	says gamma "device moved has unfenced it"
+	atf_check -o match:' 0 failed' $L sh alpha -- $OLD/bin/clustershell -c "fence test"
+	for n in alpha beta; do
+		eventually 60 has_facts $n 22 || atf_fail "$n has stored: $(wc -c $D/$n/state/plugs)"
+	done
+	for n in alpha beta gamma; do
+		lab kill $n
+	done
+	rm $D/*.gamma $D/moved.first
+	touch $D/mute.mute
+	sed -i 's/port: first/port: second/' $D/cluster.yaml
+	for n in alpha beta; do
+		version $n new
+		lab start $n
+	done
+	eventually 60 cs alpha "quorum unblock" --yes || atf_fail "$(cs alpha quorum)"
+	says alpha "fence: gamma is fenced"
+	atf_check -o match:'device mute: .*did not print its metadata' \
+	    -o match:'device moved: .*an earlier key' -o match:'device keys: cut off' \
+	    -o match:'device strip: off' cat $D/alpha/log $D/beta/log
+}
+
 # A case is called NAME_RELEASE, but only NAME for the second release.
 cases=
-for release in second third fourth; do
+for release in second third fourth fifth; do
 	case $release in
 	second) names="histories disk_fence failed_writes" ;;
 	third) names="$names signatures removed standby ring undo" ;;
 	fourth) names="$names checksums units fence_notice reboots" ;;
+	fifth) names="$names plugs" ;;
 	esac
 	for name in $names; do
 		c=${name}_$release

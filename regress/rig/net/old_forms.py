@@ -4,10 +4,10 @@
 """Checks that our parser accepts every command that an earlier one accepts.
 
 old_forms.py LIBRARY PARSER
-    LIBRARY is the release's grammar.c as a shared object, and PARSER is
-    rig/net/parse_command.  Walks through the release's tables, with every prefix of
-    each word and with several values.  Prints each command that we refuse, or
-    whose abbreviation has another meaning here.
+    LIBRARY is the release's grammar.c, with its commands.c if it has one, as a shared
+    object.  PARSER is rig/net/parse_command.  Walks through the release's tables,
+    with every prefix of each word and with several values.  Prints each command
+    that we refuse, or whose abbreviation has another meaning here.
 """
 
 import ctypes
@@ -17,6 +17,8 @@ from collections.abc import Iterator
 
 VALUES = ["7", "x", "@x", "0", "1", "255", "1000000", "2147483647", "+3", "5m", "-x"]
 DEPTH = 7
+# Each command behind `watch` and `@NODE` would only take time.
+INNER = ("status", "events", "watch", "@x")
 
 Words = tuple[str, ...]
 
@@ -61,8 +63,7 @@ class Grammar:
             if token.word is None and token.verb == 0:
                 break
             if token.word == b"COMMAND" and token.next is None:
-                # Each command behind each of these would only take time.
-                yield from ("status", "events", "watch", "@x")
+                yield from INNER
             elif token.word is not None and token.word.islower():
                 yield token.word.decode()
         yield from [v for v in VALUES if self.find_table((*words, v))][:1]
@@ -74,6 +75,69 @@ class Grammar:
         for word in set(self.list_words(words)) if len(words) < DEPTH else ():
             if words.count(word) < 2 and self.find_table((*words, word)):
                 yield from self.walk((*words, word))
+
+
+class RowToken(ctypes.Structure):
+    """The struct token of 0.3.0."""
+
+    _fields_ = [
+        ("type", ctypes.c_int),
+        ("word", ctypes.c_char * 24),
+        ("optional", ctypes.c_bool),
+        ("repeats", ctypes.c_bool),
+        ("form", ctypes.c_void_p),
+        ("rest", ctypes.c_char_p),
+    ]
+
+
+class Choices(ctypes.Structure):
+    """The struct choices of 0.3.0."""
+
+    _fields_ = [
+        ("is_start", ctypes.c_bool),
+        ("n", ctypes.c_uint),
+        ("t", RowToken * 256),
+    ]
+
+
+class Command(ctypes.Structure):
+    """The struct command of 0.3.0, up to its pointer into the arguments."""
+
+    _fields_ = [
+        ("form_and_what", ctypes.c_void_p * 2),
+        ("arg_and_node", ctypes.c_char * (512 + 64)),
+        ("number", ctypes.c_uint),
+        ("flags", ctypes.c_bool * 3),
+        ("words", ctypes.c_void_p),
+    ]
+
+
+class RowGrammar(Grammar):
+    """The parser of a release that has a row for each command."""
+
+    def parse(self, words: Words, prefixes: bool) -> bytes:
+        """Omits the pointer, which differs between equal commands."""
+        raw, pointer = super().parse(words, prefixes), Command.words
+        return raw[: pointer.offset] + raw[pointer.offset + pointer.size :]
+
+    def list_tokens(self, words: Words) -> list[RowToken]:
+        """Returns the tokens that may follow."""
+        choices = Choices()
+        self.code.grammar_next(make_argv(words), len(words), ctypes.byref(choices))
+        return choices.t[: choices.n]
+
+    def find_table(self, words: Words) -> int:
+        """Returns the number of tokens that may follow."""
+        return len(self.list_tokens(words))
+
+    def list_words(self, words: Words) -> Iterator[str]:
+        """Yields the words that may follow, and one valid value."""
+        for token in self.list_tokens(words):
+            if token.word == b"COMMAND":
+                yield from INNER
+            elif token.word.islower():
+                yield token.word.decode()
+        yield from [v for v in VALUES if self.find_table((*words, v))][:1]
 
 
 def make_argv(words: Words) -> ctypes.Array:
@@ -99,7 +163,8 @@ def ask_parser(argv: list[str], commands: list[Words]) -> dict[Words, str]:
 
 def main() -> int:
     """Compares the two parsers, without and with abbreviations."""
-    old = Grammar(sys.argv[1])
+    has_rows = hasattr(ctypes.CDLL(sys.argv[1]), "nforms")
+    old = (RowGrammar if has_rows else Grammar)(sys.argv[1])
     commands = sorted(old.walk(()))
     assert len(commands) > 50, commands
     pairs = [(c, v) for c in commands for v in list_variants(c)]

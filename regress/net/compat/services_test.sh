@@ -1,0 +1,117 @@
+#! /usr/bin/env atf-sh
+# shellcheck shell=sh
+# SPDX-License-Identifier: ISC
+# Copyright (c) 2026 The clusterd authors
+#
+# Proves on whole machines that this version takes over the services of the fifth
+# release.  It reads the keys clusterd.service/, the held files, the record
+# .services and the wishes service.NAME.  Each step leaves it only one source.
+
+SRC=@SRC@
+O=@O@
+# shellcheck source=/dev/null
+. "$SRC/regress/rig/net/service_lab.sh"
+# shellcheck source=regress/rig/net/old.sh
+. "$SRC/regress/rig/net/old.sh"
+
+WEB=10.99.1.51
+
+# start_release RELEASE: db is moved to beta, web runs there, idle is stopped, and
+# broken has failed there.
+start_release() {
+	old "$1"
+	up_service_lab "$1" -n 2 --fencing manual
+	mv "$D/root.d" "$D/new.d"
+	atf_check -o ignore env -u MAKEFLAGS make -s -C "$OLDSRC" -o product O=build install \
+	    DESTDIR="$D/root.d" prefix=/usr
+	for name in db db-helper web idle; do
+		add_server $name 'exec sleep 999'
+	done
+	add_server broken 'exit 1'
+	start_cluster "db: {unit: [db, db-helper], volumes: [data], address: $V4/24}" \
+	    "web: {unit: web, address: $WEB/24, nodes: [beta]}" \
+	    'idle: {unit: idle}' 'broken: {unit: broken, nodes: [beta]}'
+	runs_on alpha db
+	has_spares alpha db beta
+	must alpha 'clustershell service db move beta && clustershell service idle stop'
+	runs_on beta db
+	runs_on beta web
+	has_spares alpha db alpha
+	shows alpha broken '.state == "failed"'
+}
+
+# Like a package, it restarts nothing.
+install_new() {
+	must "$1" "cp -r --remove-destination $D/new.d/usr / && systemctl daemon-reload"
+}
+
+stop_and_forget() {
+	must "$1" 'systemctl stop clusterd && rm /var/lib/clusterd/service.*'
+}
+
+# list_services NODE: prints the fields that are the same on all nodes.
+list_services() {
+	on "$1" 'clustershell --json service' |
+	    jq -ec '.data[] | {service, state, node, wish, serial, spares, failed_on, error, silent}'
+}
+
+nodes_agree() {
+	list_services alpha >on_alpha && list_services beta >on_beta && cmp on_alpha on_beta
+}
+
+# Alpha learns the wishes and beta's reports from the keys, and beta obeys alpha.
+check_keys() {
+	stop_and_forget alpha
+	install_new alpha
+	must alpha 'systemctl start clusterd'
+	has_spares alpha db alpha
+	shows alpha db '.state == "running" and .node == "beta" and .wish == "beta"'
+	shows alpha idle '.wish == "stopped"'
+	shows alpha broken '.failed_on == "beta" and .error != ""'
+	eventually 120 nodes_agree || atf_fail "the versions differ: $(diff on_alpha on_beta | tr '\n' ' ')"
+	must alpha 'clustershell service web stop && clustershell service web start'
+	runs_on beta web
+	has_started web 'beta beta'
+}
+
+# The release's daemon dies after the installation.  Its unit ends web by the held
+# file.  The next daemon ends db by the record, and has no quorum to start it.
+check_release() {
+	stop_and_forget alpha
+	install_new beta
+	must beta 'systemctl cat db | grep zz-clusterd && systemctl cat db-helper | grep zz-clusterd &&
+	    systemctl show -p Requires clusterd-service-db.target | grep srv-data.mount'
+	must beta 'pkill -STOP -f "^clusterd: services" && rm /run/clusterd/services/db.held'
+	must beta 'pkill -KILL -F /run/clusterd/clusterd.pid'
+	soon beta 'systemctl is-failed clusterd && ! systemctl is-active web'
+	has_address '' $WEB
+	has_address beta $V4
+	must beta 'systemctl start clusterd'
+	soon beta '! ls /run/clusterd/services/*.held && ! systemctl is-active db db-helper'
+	soon beta "! ip address | grep -F ' $V4/'"
+}
+
+# After the full stop, only beta's files have the wishes.
+check_wishes() {
+	idle_starts=$(xargs <"$D/starts.idle")
+	must alpha 'systemctl start clusterd'
+	runs_on beta db
+	shows alpha db '.wish == "beta"'
+	shows alpha idle '.wish == "stopped"'
+	has_started db 'alpha beta beta'
+	has_started idle "$idle_starts"
+}
+
+atf_test_case fifth cleanup
+fifth_head() { needs 900 make systemctl; }
+fifth_body() {
+	start_release fifth
+	check_keys
+	check_release
+	check_wishes
+}
+fifth_cleanup() { cleanup; }
+
+atf_init_test_cases() {
+	atf_add_test_case fifth
+}
