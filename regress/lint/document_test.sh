@@ -100,6 +100,17 @@ release_order_body() {
 	    NF { release = "" }' $SRC/CHANGES.md
 }
 
+# The limits of mixed versions have one section for each release, the newest first.
+# The newest release may have none.
+atf_test_case version_limits
+version_limits_body() {
+	page=$SRC/man/clusterd-versions.7
+	awk '/^[a-z]/ { print $2 }' $SRC/regress/release-list | tac >releases
+	atf_check -o file:releases awk '/^\.It 0\./ { print $4 }' $page
+	sed -n "/($(head -n 1 releases))/d; s/^\.Sh WITH .*(\(.*\))/\1/p" $page >sections
+	atf_check -o file:sections sed 1d releases
+}
+
 # Every user of pacemaker's agent needs the warning, so it must not stand in the
 # list item of one type.
 atf_test_case fsck_warning
@@ -142,6 +153,7 @@ atf_init_test_cases() {
 	atf_add_test_case first_screen
 	atf_add_test_case release_notes
 	atf_add_test_case release_order
+	atf_add_test_case version_limits
 	atf_add_test_case fsck_warning
 	atf_add_test_case systemd
 }
