@@ -30,7 +30,7 @@
 #
 # Further tests:
 #   make check-rest      the tests that CI runs after make check
-#   make check-san       the demo and the volume tools with AddressSanitizer and UBSan
+#   make check-san       the demo, volume tools and decoders with AddressSanitizer and UBSan
 #   make check-repeat    repeat cases beside busy processors (CASES=quick TIMES=100)
 #   make check-pacemaker pacemaker, dlm_controld and sbd, on corosync and on clusterd
 #   make check-providers membership providers, with corosync, heartbeat and TIPC
