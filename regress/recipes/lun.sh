@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: ISC
 # Copyright (c) 2026 The clusterd authors
 #
-# Three nodes use an iSCSI disk through two paths each, with fence_mpath.  qemu's
+# Three nodes use an iSCSI disk with reservations, through two paths each.  qemu's
 # guest on alpha and writers on alpha and beta lose nothing and see no error,
 # while paths fail, the LUN grows, and gamma is fenced with writes queued.
 # gamma mounts the volume again, after a reboot unless its mount has seen the
@@ -131,13 +131,25 @@ without_queueing() {
 	must gamma 'sort -u /sys/class/iscsi_session/*/recovery_tmo | grep -x 5'
 }
 
+# The guests have no sshd, so the command runs here, and the lab carries its steps.
+create() {
+	mkdir "$D/bin"
+	cat >"$D/bin/ssh" <<-EOF
+	#!/bin/sh
+	while [ "\$1" != -- ]; do shift; done
+	cat >"$D/\$2/request"
+	exec "$L" sh "\$2" -- sh -c "$O/sbin/clusterd-setup --host <$D/\$2/request"
+	EOF
+	chmod +x "$D/bin/ssh"
+	take create
+	PATH=$D/bin:$O/sbin:$O/bin:$PATH \
+	    sh -c "$(sed 's/^alpha# //; s/cluster create/& --yes/' "$D/create")" ||
+	    fail "cluster create has failed"
+	must "$NODES" 'grep "driver: reservation" /etc/cluster/cluster.yaml'
+}
+
 cluster() {
-	take cluster.yaml
-	# A guest of a busy machine pauses, and starts programs slowly.
-	echo 'membership: {detect: wan, failure_timeout: 15s}' >>"$D/cluster.yaml"
-	sed -i 's/^fencing:/&\n  timeout: 120s/' "$D/cluster.yaml"
-	must "$NODES" "mkdir /etc/cluster && cp -p $D/cluster.yaml $D/key /etc/cluster"
-	example
+	create
 	for node in $NODES; do
 		keys "$node" 2
 	done
@@ -249,7 +261,7 @@ nothing_lost() {
 	fsck.gfs2 -n "$D/volume.img" || fail "fsck.gfs2 finds damage"
 }
 
-needs linux.uml socat targetcli iscsiadm multipathd fence_mpath fsck.gfs2 \
+needs linux.uml socat targetcli iscsiadm multipathd fsck.gfs2 \
     qemu-img qemu-system-x86_64
 guests
 blocks "From a LUN to a running guest"
