@@ -64,11 +64,14 @@ mount_entry(const struct volumes *vs, const struct volume *v)
 			options, device, v->dir, NULL });
 	if (!proc_beside(MOUNTS_PROGRAM, program))
 		exit_job(MOUNTS_PROGRAM " is missing: install clusterd again");
-	/* With -r, a concurrent mount by hand succeeds too. */
+	/*
+	 * With -r, a concurrent mount by hand succeeds too.  The source depends
+	 * on the entry's own words (mount_source.3).
+	 */
 	run_program(program,
 	    (const char *[]){ MOUNTS_PROGRAM,
-		volume_is_attached(v) ? "-ro" : "-o", options, device, v->dir,
-		NULL });
+		volume_is_attached(v) ? "-ro" : "-o", options, v->entry.device,
+		v->dir, NULL });
 }
 
 /* A disk that was attached again may have the name of another. */

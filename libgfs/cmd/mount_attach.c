@@ -102,7 +102,8 @@ create_on_loop(int fs, const char *source)
 
 /* Creates the FUSE superblock, and collects the per-mount options in *attr. */
 static bool
-create_superblock(int fs, const struct mount_opts *o, int fuse, unsigned *attr)
+create_superblock(int fs, const struct mount_opts *o, const char *source,
+    int fuse, unsigned *attr)
 {
 	char list[sizeof(o->fuse)], *rest = list, *option;
 
@@ -115,7 +116,7 @@ create_superblock(int fs, const struct mount_opts *o, int fuse, unsigned *attr)
 		    o->noatime ? MOUNT_ATTR_NOATIME : MOUNT_ATTR_STRICTATIME;
 	if (o->nodiratime)
 		*attr |= MOUNT_ATTR_NODIRATIME;
-	if (!set_channel(fs, o->device, fuse) ||
+	if (!set_channel(fs, source, fuse) ||
 	    !set_option(fs, "subtype", "gfs") ||
 	    !set_option(fs, "max_read", "1048576") ||
 	    (o->readonly && !set_option(fs, "ro", NULL)))
@@ -126,7 +127,7 @@ create_superblock(int fs, const struct mount_opts *o, int fuse, unsigned *attr)
 		    !set_option(fs, option, NULL))
 			return false;
 	if (o->fuseblk)
-		return create_on_loop(fs, o->device);
+		return create_on_loop(fs, source);
 	return fsconfig(fs, FSCONFIG_CMD_CREATE, NULL, NULL, 0) == 0;
 }
 
@@ -159,7 +160,8 @@ mount_channel(char *why, size_t len)
 }
 
 int
-mount_make(const struct mount_opts *o, int fuse, char *why, size_t len)
+mount_make(const struct mount_opts *o, const char *source, int fuse, char *why,
+    size_t len)
 {
 	unsigned attr;
 	int fs, mount = -1;
@@ -169,7 +171,7 @@ mount_make(const struct mount_opts *o, int fuse, char *why, size_t len)
 		close(fs);
 		return -1;
 	}
-	if (fs != -1 && create_superblock(fs, o, fuse, &attr))
+	if (fs != -1 && create_superblock(fs, o, source, fuse, &attr))
 		mount = fsmount(fs, FSMOUNT_CLOEXEC, attr);
 	if (mount == -1 && errno == EINVAL &&
 	    o->label[MOUNT_DEFCONTEXT][0] != '\0')

@@ -17,8 +17,8 @@ int	 mount_channel(char *why, size_t len);
 /*
  * Creates a detached FUSE mount.  Returns its descriptor, or -1 and a message.
  */
-int	 mount_make(const struct mount_opts *, int fuse, char *why,
-	    size_t len);
+int	 mount_make(const struct mount_opts *, const char *source, int fuse,
+	    char *why, size_t len);
 /* The same for mount_sync.h, of the type fuseblk; or -1 with errno. */
 int	 mount_make_empty(int device, int fuse);
 /*

@@ -47,6 +47,7 @@
 #include "mount_claim.h"
 #include "mount_locked.h"
 #include "mount_gfs.h"
+#include "mount_source.h"
 #include "mount_sync.h"
 #include "mount_tab.h"
 #include "mount_opts.h"
@@ -87,6 +88,7 @@ struct worker {
 	FILE *table;	     /* mountinfo, opened before chroot(2) */
 	int status;	     /* pipe to the command, -1: told already */
 	struct event *asker; /* ... and whether it still waits */
+	const char *source;  /* in the mount table */
 	int exitcode;
 	bool clustered;
 	bool withdrawn; /* said in the log */
@@ -287,7 +289,11 @@ begin(struct worker *w, char *why, size_t len)
 		w->fuse = mount_channel(why, len);
 	if (w->fuse == -1)
 		return -1;
-	mount = mount_make(w->o, w->fuse, why, len);
+	w->source = w->o->device;
+	if (w->clustered)
+		w->source =
+		    source_choose(w->o, w->fs->table, inspect_has_searched());
+	mount = mount_make(w->o, w->source, w->fuse, why, len);
 	if (mount == -1)
 		return -1;
 	w->dev = users_device(mount, "");
@@ -363,7 +369,7 @@ tell(struct worker *w)
 		gfs_release_idle(w->fs);
 	tell_oldest(w, owed);
 	fuse_load_report(&w->host, w->o->dir);
-	gfs_tell(w->fs, w->o->device, n, longest, owed);
+	gfs_tell(w->fs, w->source, n, longest, owed);
 	if (w->o->disk_us != 0 && owed >= w->o->disk_us)
 		gfs_give_up(w->fs, w->o->device, w->o->disk_us);
 }
@@ -743,10 +749,13 @@ static void
 record_mount(const struct mount_opts *o)
 {
 	char options[sizeof(o->tab) + 64];
+	struct procfs_volume m;
 
 	snprintf(options, sizeof(options), "%s%s", o->tab,
 	    o->configured ? ",x-clusterd.unit=\"like,bind,mounts\"" : "");
-	tab_add(o->device, o->dir, options);
+	if (!procfs_find_volume(o->dir, VOLUME_GFS, &m))
+		strlcpy(m.source, o->device, sizeof(m.source));
+	tab_add(m.source, o->dir, options);
 }
 
 /* The exit code of the command, or EX_DIRTY. */

@@ -19,6 +19,8 @@ bool	 inspect_device(struct mount_opts *o, char path[PATH_MAX],
 void	 inspect_fuse_timeout(void);
 /* Repeats the warnings of those two in the log and the cluster's events. */
 void	 inspect_log_warnings(struct gfs *);
+/* Has inspect_device() replaced the name that the caller gave? */
+bool	 inspect_has_searched(void);
 
 /* mount_login.c: moves the process out of a login's control group, or warns. */
 void	 login_leave(const char *dir);

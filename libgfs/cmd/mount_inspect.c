@@ -29,6 +29,7 @@ enum {
 
 static char warnings[5][VOLUME_WHY];
 static unsigned nwarnings;
+static bool searched;
 
 static void PRINTF_LIKE(1, 2) add_warning(const char *fmt, ...)
 {
@@ -147,6 +148,7 @@ inspect_device(struct mount_opts *o, char path[PATH_MAX], char why[VOLUME_WHY])
 	if (volume_resolve(o->device, path, why) != 0)
 		return false;
 	await_map(path);
+	searched = strcmp(o->device, path) != 0;
 	o->device = path;
 	/* libblkid cannot use O_DIRECT.  The mount reports a failed open. */
 	fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
@@ -156,6 +158,12 @@ inspect_device(struct mount_opts *o, char path[PATH_MAX], char why[VOLUME_WHY])
 	ok = accept_contents(o, fd, why);
 	close(fd);
 	return ok;
+}
+
+bool
+inspect_has_searched(void)
+{
+	return searched;
 }
 
 void

@@ -48,7 +48,9 @@ mount_by_name(int argc, char **argv, int status)
 	}
 	for (int i = 1; i < first; i++)
 		args[n++] = argv[i];
-	args[n++] = volume_device(argv[first], VOLUME_TO_MOUNT, status);
+	/* The source depends on the entry's own words (mount_source.3). */
+	(void)volume_device(argv[first], VOLUME_TO_MOUNT, status);
+	args[n++] = fs->device;
 	args[n] = first + 1 < argc ? argv[first + 1] : fs->mount;
 	execv(program, (char *const *)(uintptr_t)args);
 	err(status, "%s", program);

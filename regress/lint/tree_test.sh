@@ -56,7 +56,7 @@ includes_body() {
 		    grep -v '^regress/' | xargs awk -f regress/lint/floors.awk
 		# libgfs knows the cluster only through its lock backend and the guard.
 		grep -nE 'libclusterd/(clusterd|cl_row).h|<clusterd.h>' libgfs/*/*.[ch] |
-		    grep -vE '^libgfs/(lm/lock_cluster[a-z_]*|tools/guard_cluster|cmd/mount_gfs)\.[ch]:'
+		    grep -vE '^libgfs/(lm/lock_cluster[a-z_]*|tools/guard_cluster|cmd/mount_(gfs|source))\.[ch]:'
 		# FUSE stays in its own files, readline in the shell.
 		grep -rlE '#include <fuse' libgfs clusterd fence shell | grep -vE '^libgfs/(fuse/|cmd/mount_gfs)'
 		grep -rlE '#include <readline' libgfs clusterd fence

@@ -10,10 +10,52 @@
 #include <strings.h>
 
 #include "base/spelling.h"
+#include "libclusterd/cl.h"
 #include "report.h"
 #include "shell/health/health.h"
 
 #define STATE_FREE_MIN UINT64_C(64000000) /* bytes */
+#define PEER_WAIT_MS   2000
+
+struct peer {
+	const char *name;
+	struct table *mounts;
+};
+
+static bool
+add_peer_mount(void *arg, const struct cl_field *f, unsigned n)
+{
+	const struct peer *p = arg;
+	const struct cl_field row[] = { text_field("node", p->name),
+		text_field("fs", field_str(f, n, "fs")),
+		text_field("device", field_str(f, n, "device")) };
+
+	return table_row(p->mounts, row, NITEMS(row));
+}
+
+/* A node that has just failed is still up, and must not delay the report. */
+static void
+fetch_peer_mounts(struct shell *sh, struct health *h, struct table *t)
+{
+	const struct table *nodes = h->a[A_NODES];
+	struct peer p = { .mounts = t };
+	const struct cl_field *f;
+	char what[64];
+	unsigned n;
+
+	if (nodes == NULL || h->a[A_FS] == NULL || table_rows(h->a[A_FS]) == 0)
+		return;
+	for (unsigned i = 0; i < table_rows(nodes); i++) {
+		f = table_get(nodes, i, &n);
+		p.name = field_str(f, n, "node");
+		snprintf(what, sizeof(what), "@%s fs", p.name);
+		if (field_num(f, n, "self") == 0 &&
+		    strcmp(field_str(f, n, "state"), "up") == 0 &&
+		    cl_show_within(sh->cl, PEER_WAIT_MS, what, "",
+			add_peer_mount, &p) == ETIMEDOUT)
+			return;
+	}
+}
 
 /*
  * Skips a query that this daemon or socket does not support.  Only a daemon
@@ -27,6 +69,10 @@ fetch_table(struct shell *sh, struct health *h, enum answer a)
 
 	if (t == NULL)
 		return ENOMEM;
+	if (a == A_PEER_FS) {
+		fetch_peer_mounts(sh, h, h->a[a] = t);
+		return 0;
+	}
 	error = shell_show(sh, health_table_name(a), a == A_FILE ? "here" : "",
 	    table_row, t);
 	if (error == 0) {

@@ -63,7 +63,7 @@ health_table_name(enum answer a)
 	static const char *const questions[A_MAX] = { "status", "nodes",
 		"quorum", "links", "timers", "fence", "fence-devices",
 		"lockspaces", "key", "fs", "fs-troubles", "gateway", "provider",
-		"limits", "job-failures", "services", "config-check" };
+		"limits", "job-failures", "services", NULL, "config-check" };
 
 	return questions[a];
 }

@@ -23,7 +23,7 @@ enum severity {
 enum answer {
 	A_STATUS = 0, A_NODES, A_QUORUM, A_LINKS, A_TIMERS, A_FENCE, A_DEVICES,
 	A_LOCKSPACES, A_KEY, A_FS, A_FAULTS, A_GATEWAY, A_PROVIDER, A_LIMITS,
-	A_JOB_FAILURES, A_SERVICES, A_FILE, A_MAX
+	A_JOB_FAILURES, A_SERVICES, A_PEER_FS, A_FILE, A_MAX
 };
 
 struct health {
@@ -53,7 +53,10 @@ struct condition {
 const struct condition *health_condition(unsigned i);
 const char *health_severity(enum severity);
 
-/* The table's name in an M_SHOW request. */
+/*
+ * The table's name in an M_SHOW request.  NULL for A_PEER_FS, which has node,
+ * fs and device of the other nodes' mounts.
+ */
 const char *health_table_name(enum answer);
 /* health.c: fills found; returns the highest severity, or 0. */
 int	 health_find(struct health *);
@@ -101,6 +104,7 @@ void	 fs_write_error(struct health *);
 void	 fs_writes_held(struct health *);
 void	 fs_no_queue(struct health *);
 void	 fs_one_path(struct health *);
+void	 check_fs_source(struct health *);
 void	 fs_full(struct health *);
 void	 fs_nearly_full(struct health *);
 void	 check_limits(struct health *);

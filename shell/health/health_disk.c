@@ -88,6 +88,28 @@ fs_one_path(struct health *h)
 		    str(&r, "mount"), str(&r, "cause"));
 }
 
+/* A mount that is starting has no device yet. */
+void
+check_fs_source(struct health *h)
+{
+	struct row own, peer;
+
+	for (unsigned i = 0; row_at(h, A_FS, i, &own); i++)
+		for (unsigned k = 0; row_at(h, A_PEER_FS, k, &peer); k++) {
+			if (!is(&peer, "fs", str(&own, "fs")) ||
+			    is(&peer, "device", str(&own, "device")) ||
+			    is(&peer, "device", "") || is(&own, "device", ""))
+				continue;
+			health_report(h, str(&own, "fs"), 0,
+			    "explain FS_SOURCE",
+			    "%s has the source %s here, but %s on %s: Samba's "
+			    "clients of these nodes do not exclude each other",
+			    str(&own, "fs"), str(&own, "device"),
+			    str(&peer, "device"), str(&peer, "node"));
+			break;
+		}
+}
+
 static void
 report_space(struct health *h, bool full)
 {

@@ -334,6 +334,19 @@ static const struct condition table[] = {
 	    { "Unmount the volume on this node, run \"multipath\", and mount "
 	      "it again.",
 		"Name the volume by UUID= in cluster.yaml(5)." } },
+	{ "FS_SOURCE", SEV_WARNING, check_fs_source,
+	    "The mounts of a volume have different sources. Samba identifies "
+	    "files by the source, so clients of two nodes can open one file "
+	    "exclusively, and corrupt it. Other programs are not affected.",
+	    { "The volume has stayed mounted on some node since an earlier "
+	      "version, which shows the node's own name of the disk.",
+		"The volume was mounted by hand or by fstab with different "
+		"paths, or only some nodes use multipath." },
+	    { "Until the sources agree, run Samba on one node only.",
+		"Upgrade all nodes, and name the volume by UUID= in "
+		"cluster.yaml(5).",
+		"Then type \"umount VOLUME\" on all nodes, and only after that "
+		"\"mount VOLUME\"." } },
 	{ "FS_FROZEN", SEV_WARNING, fs_frozen,
 	    "A volume is frozen, so calls that change it wait on all nodes. "
 	    "The message names the node that has asked for the freeze, and "

@@ -14,6 +14,7 @@
 
 #include "core/node/node_internal.h"
 #include "ipc/proto.h"
+#include "ipc/shares.h"
 #include "show_row.h"
 
 static const struct {
@@ -46,6 +47,7 @@ static const struct {
 	{ "plocks", NULL, show_plocks, false },
 	{ "plocks-wanted", NULL, show_plocks_wanted, false },
 	{ "fs", NULL, show_fs, true },
+	{ SHOW_SOURCES, NULL, show_fs, false },
 	{ "fs-files", NULL, show_fs_files, false },
 	{ "fs-troubles", NULL, show_fs_faults, false },
 	{ SHOW_LOAD, show_fs_load, NULL, false },

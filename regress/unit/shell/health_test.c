@@ -60,6 +60,7 @@ static const char *const healthy_rows[A_MAX] = {
 	    "lockspace=data|joined=1|state=running|since_us=99|storage_fenced=beta",
 	[A_KEY] = "node=alpha|step=steady|failed=",
 	[A_FS] = "fs=data|mount=/srv/data|device=/dev/sdb|disk_silent_us=0",
+	[A_PEER_FS] = "node=beta|fs=data|device=/dev/sdb",
 };
 
 struct change {
@@ -329,6 +330,9 @@ static const struct {
 		"fs=data|mount=/srv/data|since_us=7|"
 		"kind=onepath|cause=/dev/sdb" } },
 	    "/dev/sdb, a single path", "run multipath", 7 },
+	{ "FS_SOURCE", BETA,
+	    { { A_PEER_FS, "node=beta|fs=data|device=/dev/sdc" } },
+	    "/dev/sdb here, but /dev/sdc on beta", "explain FS_SOURCE", 0 },
 	{ "FENCE_MISSES_DISK", BETA,
 	    { { A_FAULTS, "fs=data|since_us=7|kind=uncovered|cause=why" } },
 	    "does not free volume data: why", "add the disk", 7 },
