@@ -11,13 +11,16 @@
 #include <signal.h>
 #include <unistd.h>
 
+#include "base/log.h"
 #include "process/helper.h"
 #include "core/common/cell.h"
 #include "host/procfs.h"
+#include "ipc/shares.h"
 #include "lock_program.h"
+#include "nfs_clients.h"
 
 enum {
-	HELPERS_MAX = 4,
+	HELPERS_MAX = 4, /* for each question */
 	TIMEOUT_S = 3,
 	ROW_BYTES = 2048,
 	COMMAND_SIZE = 32
@@ -29,12 +32,13 @@ struct lookup {
 	struct ipc *(*engine)(void);
 	uint64_t client;
 	uint32_t msgid;
+	bool expires; /* SHOW_EXPIRE */
 	bool answered;
 	unsigned long long pid, inode; /* inode 0: no file */
 	char dir[256];		       /* of the volume */
 };
 
-static struct lookup lookups[HELPERS_MAX];
+static struct lookup lookups[HELPERS_MAX], expiries[HELPERS_MAX];
 
 /* The helper. */
 
@@ -125,6 +129,28 @@ run_lookup(struct loop *loop, int fd, const void *arg)
 	    ipc_send(parent, M_RELOAD_ROW, 0, w.data, w.len, -1) == -1);
 }
 
+/* Sends a row only if a client was expired. */
+static void
+run_expiry(struct loop *loop, int fd, const void *arg)
+{
+	static const struct ipc_ops no_ops;
+	const struct lookup *l = arg;
+	const struct cell row[] = { { "inode", NUM(l->inode) } };
+	struct ipc *parent = ipc_new(loop, fd, ROW_BYTES, &no_ops, NULL);
+	struct procfs_volume v;
+	struct wbuf w;
+
+	signal(SIGALRM, SIG_DFL);
+	alarm(TIMEOUT_S);
+	if (!procfs_find_volume(l->dir, VOLUME_GFS, &v) ||
+	    !nfs_expire_holder(v.dev, l->inode))
+		_exit(0);
+	wbuf_init(&w, ROW_BYTES);
+	cell_put_reload_row(&w, l->client, l->msgid, row, NITEMS(row));
+	_exit(w.err ||
+	    ipc_send(parent, M_RELOAD_ROW, 0, w.data, w.len, -1) == -1);
+}
+
 /* The parent. */
 
 static void
@@ -166,7 +192,13 @@ helper_ended(void *arg, int error)
 	(void)error;
 	kill(l->helper_pid, SIGKILL);
 	(void)waitpid(l->helper_pid, NULL, 0);
-	finish_lookup(l, "reading /proc took too long");
+	if (l->expires && l->answered)
+		log_info("%s: an NFS client was expired, because its lease had "
+			 "run out and its lock on inode %llu was wanted",
+		    l->dir, l->inode);
+	finish_lookup(l,
+	    l->expires ? "no NFS client was expired" :
+			 "reading /proc took too long");
 	ipc_free(l->helper);
 	l->helper = NULL;
 }
@@ -189,7 +221,7 @@ lock_program_message(struct loop *loop, struct ipc *(*engine)(void),
 {
 	static const struct ipc_ops ops = { .message = helper_message,
 		.lost = helper_ended };
-	struct lookup asked = { .engine = engine }, *l = lookups;
+	struct lookup asked = { .engine = engine }, *l, *end;
 	char what[32], arg[512];
 	struct rbuf r;
 	int fd = -1;
@@ -202,12 +234,16 @@ lock_program_message(struct loop *loop, struct ipc *(*engine)(void),
 	(void)rbuf_u8(&r);
 	rbuf_str(&r, what, sizeof(what));
 	rbuf_str(&r, arg, sizeof(arg));
-	if (r.err || strcmp(what, SHOW_PROGRAM) != 0)
+	asked.expires = !r.err && strcmp(what, SHOW_EXPIRE) == 0;
+	if (r.err || (!asked.expires && strcmp(what, SHOW_PROGRAM) != 0))
 		return false;
-	while (l < lookups + HELPERS_MAX && l->helper != NULL)
+	l = asked.expires ? expiries : lookups;
+	end = l + HELPERS_MAX;
+	while (l < end && l->helper != NULL)
 		l++;
-	if (l < lookups + HELPERS_MAX && parse_lookup(arg, &asked))
-		fd = helper_start("lock program", run_lookup, &asked,
+	if (l < end && parse_lookup(arg, &asked))
+		fd = helper_start("lock program",
+		    asked.expires ? run_expiry : run_lookup, &asked,
 		    &asked.helper_pid);
 	if (fd == -1) {
 		finish_lookup(&asked,

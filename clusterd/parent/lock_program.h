@@ -3,7 +3,8 @@
 
 /*
  * Answers SHOW_PROGRAM for the engine, which cannot read /proc: the name of a
- * lock's holder or waiter, and the path of the locked file.
+ * lock's holder or waiter, and the path of the locked file.  Also performs
+ * SHOW_EXPIRE.
  */
 
 #ifndef LOCK_PROGRAM_H

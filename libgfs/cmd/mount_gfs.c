@@ -39,6 +39,7 @@
 #include "libgfs/journal/held.h"
 #include "libgfs/volume/shutdown.h"
 #include "libgfs/fuse/fuse_caller.h"
+#include "libgfs/fuse/fuse_nfs.h"
 #include "libgfs/fuse/fuse_pages.h"
 #include "libgfs/lm/lock_cluster.h"
 #include "mount_attach.h"
@@ -365,8 +366,10 @@ tell(struct worker *w)
 	statfs_watch(w->fs);
 	gfs_regain_locks(w->fs);
 	/* A lock that a lost node masters returns only after the fence. */
-	if (!lm_has_lost_member(w->fs->lm))
+	if (!lm_has_lost_member(w->fs->lm)) {
 		gfs_release_idle(w->fs);
+		fuse_locks_probe_waiters(&w->host);
+	}
 	tell_oldest(w, owed);
 	fuse_load_report(&w->host, w->o->dir);
 	gfs_tell(w->fs, w->source, n, longest, owed);

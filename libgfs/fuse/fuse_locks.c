@@ -29,9 +29,11 @@
 #include <errno.h>
 #include <fcntl.h>
 
+#include "ipc/shares.h"
 #include "libgfs/ops/plock_close.h"
 #include "libgfs/ops/size_watch.h"
 #include "fuse_caller.h"
+#include "fuse_nfs.h"
 #include "fuse_req.h"
 #include "locked.h"
 
@@ -39,6 +41,7 @@ enum {
 	WAITERS_MAX = 4096, /* blocked lock requests */
 	HOLDS_MAX = 256,    /* fuse_order.3; each has a fiber */
 	STALL_US = 1000000, /* the age of a write that has stalled */
+	PROBES_MAX = 16,    /* for waiting requests, each second */
 	POLL_US = 200,
 	CLOSE_CPU_US = 1000 /* more than the rest of a close(2) needs */
 };
@@ -183,6 +186,48 @@ request_after_closes(struct fuse_host *h, struct fnode *n, enum lm_plock what,
 	plock_close_await(n->ip);
 	pl->range = range;
 	return request_lock(h, n, what, pl);
+}
+
+/* Retries for as long as the conflict leads to the expiry of an NFS client. */
+static int
+request_after_expiry(struct fuse_host *h, struct fnode *n, enum lm_plock what,
+    struct gfs_plock *pl)
+{
+	struct lm_range range = pl->range;
+	bool may_be_nfs;
+	int error;
+
+	range.file = gfs_ino(n->ip);
+	do {
+		pl->range = range;
+		error = request_after_closes(h, n, what, pl);
+		/* Only a test names the holder. */
+		may_be_nfs = error == EAGAIN ||
+		    (error == 0 && what == LM_PLOCK_TEST && pl->found &&
+			(pl->range.pid & PID_NFS_CLIENT) != 0);
+	} while (may_be_nfs && fuse_nfs_expire_holder(h, &range));
+	return error;
+}
+
+/* The waiters take turns.  A request that has just begun to wait has none. */
+void
+fuse_locks_probe_waiters(struct fuse_host *h)
+{
+	static unsigned first;
+	const struct fuse_waiting *w;
+	const struct gfs_plock *pl;
+	unsigned n = 0;
+
+	TAILQ_FOREACH(w, &h->waits.all, entry) {
+		if (w->signalled != interrupt_request || !w->for_program ||
+		    env_now(h->env) < w->since + STALL_US)
+			continue;
+		pl = w->arg;
+		if (n >= first && n < first + PROBES_MAX)
+			fuse_nfs_start_probe(h, &pl->range);
+		n++;
+	}
+	first = first + PROBES_MAX < n ? first + PROBES_MAX : 0;
 }
 
 static void
@@ -506,7 +551,7 @@ set_lock(fuse_req_t req, struct fnode *n, enum lm_plock what,
 	}
 	if (!add_locker(h, n, &key))
 		return ENOLCK;
-	error = request_after_closes(h, n, what, pl);
+	error = request_after_expiry(h, n, what, pl);
 	key.had = pl->range.exclusive ? HAD_EXCLUSIVE : HAD_SHARED;
 	if ((error == 0 || error == EINTR) && !add_locker(h, n, &key)) {
 		unlock_range(h, n, &key, 0, UINT64_MAX);
@@ -538,7 +583,7 @@ fuse_op_getlk(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi,
 	int error;
 
 	from_flock(&pl, lock, find_owner(n, fi->lock_owner));
-	error = request_after_closes(host(req), n, LM_PLOCK_TEST, &pl);
+	error = request_after_expiry(host(req), n, LM_PLOCK_TEST, &pl);
 	if (error != 0) {
 		reply_error(req, error);
 		return;
@@ -550,7 +595,8 @@ fuse_op_getlk(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi,
 		lock->l_len = pl.range.end >= INT64_MAX ?
 		    0 :
 		    (off_t)(pl.range.end - pl.range.start + 1);
-		lock->l_pid = pl.range.here ? (pid_t)pl.range.pid : 0;
+		lock->l_pid =
+		    pl.range.here ? (pid_t)(pl.range.pid & ~PID_NFS_CLIENT) : 0;
 	}
 	fuse_reply_lock(req, lock);
 }
@@ -563,6 +609,7 @@ fuse_op_setlk(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi,
 	struct gfs_plock pl;
 
 	from_flock(&pl, lock, find_owner(n, fi->lock_owner));
+	pl.range.pid = fuse_nfs_mark_pid(host(req), pl.range.pid);
 	reply_error(req,
 	    set_lock(req, n,
 		lock->l_type == F_UNLCK ? LM_PLOCK_UNLOCK :

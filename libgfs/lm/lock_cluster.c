@@ -375,6 +375,12 @@ lm_load_receiver(const struct lm *lm)
 	return lm->takes_load && !lm->dead ? lm->cl : NULL;
 }
 
+struct cl_lockspace *
+lm_get_lockspace(const struct lm *lm)
+{
+	return lm->dead ? NULL : lm->ls;
+}
+
 static int
 join(struct lm *lm, const char *name, const struct lm_cluster_opts *o,
     char *why, size_t whylen)

@@ -29,6 +29,8 @@ bool	 lm_view_has_machine(void *cl, uint32_t machine);
 struct lm;
 /* The connection to clusterd, or NULL if that does not accept M_MOUNT_LOAD. */
 struct cl *lm_load_receiver(const struct lm *);
+/* NULL once the mount has lost its lockspace. */
+struct cl_lockspace *lm_get_lockspace(const struct lm *);
 /* Has a node with a mount left the view since the last recovery? */
 bool	 lm_has_lost_member(const struct lm *);
 

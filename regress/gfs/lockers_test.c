@@ -15,6 +15,7 @@
 #include "libgfs/ops/plock_close.h"
 #include "libgfs/ops/size_watch.h"
 #include "libgfs/fuse/fuse_caller.h"
+#include "libgfs/fuse/fuse_nfs.h"
 #include "libgfs/fuse/fuse_req.h"
 #include "libgfs/cmd/mount_locked.h"
 
@@ -209,6 +210,23 @@ plock_close_none(struct ginode *ip)
 void
 plock_close_await(struct ginode *ip)
 {
+}
+
+uint32_t
+fuse_nfs_mark_pid(const struct fuse_host *host, uint32_t pid)
+{
+	return pid;
+}
+
+void
+fuse_nfs_start_probe(struct fuse_host *host, const struct lm_range *r)
+{
+}
+
+bool
+fuse_nfs_expire_holder(struct fuse_host *host, const struct lm_range *r)
+{
+	return false;
 }
 
 void

@@ -155,6 +155,9 @@ decode_lock(struct site *at, const struct cl_field *f, unsigned n)
 		strlcpy(l.call, field_str(f, n, "call"), sizeof(l.call));
 		take_mode(field_num(f, n, "waits") != 0 ? l.wanted : l.held,
 		    field_str(f, n, "mode"));
+		/* The pid of an NFS client's lock is any thread of nfsd. */
+		l.named = strlcpy(l.command, field_str(f, n, "holder"),
+			      sizeof(l.command)) > 0;
 	}
 	l.file = l.inode == UNKNOWN ? glock_inode(&l) : l.inode;
 	return l;

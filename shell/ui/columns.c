@@ -32,7 +32,7 @@ static const struct {
 	{ "services", "service state node ?wish ?failed_on ?error ?why" },
 	{ "plocks",
 	    "lockspace inode call mode start end waits node pid since_us "
-	    "?waits_for" },
+	    "?waits_for ?holder" },
 	{ "events", "time_us level text" },
 };
 

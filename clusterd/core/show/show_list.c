@@ -12,6 +12,7 @@
 #include "config/service_keys.h"
 #include "core/lock/dlm_orphan.h"
 #include "core/node/node_internal.h"
+#include "ipc/shares.h"
 #include "show_row.h"
 
 /* Resources checked per call. */
@@ -368,9 +369,10 @@ next_plock(struct show *s, bool only_wanted)
 		{ "end", NUM(l.end) },
 		{ "waits", TRUTH(l.waits) },
 		{ "node", STR(show_name(s->nd, l.node)) },
-		{ "pid", NUM(l.pid) },
+		{ "pid", NUM(l.pid & ~PID_NFS_CLIENT) },
 		{ "since_us", NUM(ago(s, l.since)) },
 		{ "waits_for", STR(show_node_or(s->nd, l.absent, "")) },
+		{ "holder", STR(l.pid & PID_NFS_CLIENT ? "NFS client" : "") },
 	    });
 	return true;
 }

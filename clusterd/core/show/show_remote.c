@@ -18,7 +18,8 @@
  * show_remote.4  Only an administrator gets an answer to SHOW_PROGRAM, and the
  *     paths in SHOW_MOVES, faults and events.  The asking node vouches for that
  *     with a byte that versions without the check do not send.  It removes the
- *     paths that those versions send to anybody.
+ *     paths that those versions send to anybody.  SHOW_EXPIRE is also only
+ *     for administrators.
  *
  * clusterd-protocol(7), section 10.2.
  */
@@ -31,6 +32,7 @@
 #include "core/common/names.h"
 #include "core/common/version.h"
 #include "core/node/node_internal.h"
+#include "ipc/shares.h"
 #include "show_row.h"
 
 #define PIECE 16384		  /* bytes of rows, or one longer row */
@@ -240,7 +242,8 @@ mount_point(const struct node *n, const char *lockspace)
 }
 
 static void
-ask_parent(struct node *n, uint64_t client, uint32_t msgid, const char *arg)
+ask_parent(struct node *n, uint64_t client, uint32_t msgid, const char *what,
+    const char *arg)
 {
 	uint64_t pid = take_number(&arg), inode = take_number(&arg);
 	char text[320];
@@ -250,13 +253,14 @@ ask_parent(struct node *n, uint64_t client, uint32_t msgid, const char *arg)
 	(void)snprintf(text, sizeof(text), "%llu %llu %s",
 	    (unsigned long long)pid, (unsigned long long)inode,
 	    mount_point(n, arg));
-	node_reload(n, client, msgid, SHOW_PROGRAM, text);
+	node_reload(n, client, msgid, what, text);
 }
 
 static bool
 is_program(const char *what)
 {
-	return strcmp(what, SHOW_PROGRAM) == 0;
+	return strcmp(what, SHOW_PROGRAM) == 0 ||
+	    strcmp(what, SHOW_EXPIRE) == 0;
 }
 
 static bool
@@ -320,7 +324,7 @@ ask_here(struct node *n, const struct note *ask, const char *what,
 	struct wbuf w;
 
 	if (is_program(what)) {
-		ask_parent(n, ask->client, ask->msgid, arg);
+		ask_parent(n, ask->client, ask->msgid, what, arg);
 		return;
 	}
 	wbuf_init(&w, 512);
@@ -414,7 +418,9 @@ show_remote_request(struct remote_queries *as, const struct note *note)
 	if (what[0] == '@') {
 		(void)strsep(&question, " ");
 		cn = node_named(as->n->conf, what + 1);
-	}
+	} else if (strcmp(what, SHOW_EXPIRE) == 0)
+		cn = conf_node(as->n->conf,
+		    (uint16_t)take_number(&(const char *){ arg }));
 	if (cn == NULL || question == NULL || strlen(question) > 31) {
 		bus_client_result(&as->n->bus, note->client, note->msgid,
 		    ENODEV, "there is no node \"%s\"; see: nodes", what + 1);
@@ -640,7 +646,7 @@ receive_query(struct remote_queries *as, uint16_t node, uint64_t number,
 	if (program) {
 		a->all = true; /* the core has no rows to add */
 		a->msgid = (uint32_t)++as->numbers;
-		ask_parent(as->n, a->turn.client, a->msgid, s->arg);
+		ask_parent(as->n, a->turn.client, a->msgid, s->what, s->arg);
 		return;
 	}
 	if (enqueue_answer(a))

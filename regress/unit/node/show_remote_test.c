@@ -10,6 +10,7 @@
 #include <atf-c.h>
 #include <errno.h>
 
+#include "ipc/shares.h"
 #include "regress/rig/core/rig.h"
 
 /* Clients of node 2 query node 1. */
@@ -220,6 +221,10 @@ ATF_TC_BODY(program, tc)
 
 	listen_to(&h, CLIENT);
 	ask(r, CLIENT, "@node1 " SHOW_PROGRAM);
+	rig_run(r, 20 * RIG_MS);
+	ATF_CHECK_EQ(EPERM, h.error);
+	listen_to(&h, CLIENT + 2);
+	ask(r, CLIENT + 2, "@node1 " SHOW_EXPIRE);
 	rig_run(r, 20 * RIG_MS);
 	ATF_CHECK_EQ(EPERM, h.error);
 
