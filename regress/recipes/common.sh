@@ -119,8 +119,17 @@ lab_up() {
 	"$L" up -n 3 --links 1 --detect wan "$@" || fail "lab up failed"
 }
 
-# machines: nodes with systemd and the product; gamma keeps the quorum.  As on
-# real machines, the disk has another name on each node, and a common link.
+# name_disk link|label|uuid: prints that form of "device".
+name_disk() {
+	case $1 in
+	link) echo /dev/shared ;;
+	label) echo LABEL=demo:data ;;
+	uuid) echo "UUID=$(blkid -p -o value -s UUID "$D/volume.img")" ;;
+	esac
+}
+
+# machines [FORM]: nodes with systemd and the product; gamma keeps the quorum.  As
+# on real machines, the disk has another name on each node, and a common link.
 machines() {
 	needs /lib/systemd/systemd
 	grep -qw cgroup2 /proc/filesystems || skip "systemd needs cgroup2"
@@ -135,7 +144,7 @@ machines() {
 	membership: {detect: wan}
 	fencing: manual
 	filesystems:
-	  data: {device: /dev/shared, mount: /srv/data, auto: true}
+	  data: {device: '$(name_disk "${1:-link}")', mount: /srv/data, auto: true}
 	EOF
 	cat >"$D/hosts" <<-EOF
 	127.0.0.1 localhost
@@ -149,6 +158,7 @@ machines() {
 		    grep -E "running|degraded"'
 		must "$_name" "ip address add 10.0.0.$_id/24 dev eth0 &&
 		    cp -a $(cat "$D/loop") /dev/disk$_id &&
+		    { [ ${1:-link} = link ] || rm -f /dev/loop[0-9]*; } &&
 		    ln -s disk$_id /dev/shared && cp $D/hosts /etc &&
 		    cp -r $D/new/usr / && rm -rf /etc/cluster &&
 		    mkdir /etc/cluster &&

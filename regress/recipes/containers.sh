@@ -4,7 +4,7 @@
 #
 # Containers of podman keep the volume across remounts, and do not hold up an
 # unmount or standby.  Also proves what the recipe says of user namespaces and
-# of overlayfs.
+# of overlayfs, and that a user's own containers can have their storage there.
 
 # shellcheck source=/dev/null
 . "${0%/*}/common.sh"
@@ -17,9 +17,12 @@ RESTART='systemctl restart clusterd && clustershell wait fs data 120'
 prepare_podman() {
 	mkdir -p "$D/image/bin"
 	cp "$(command -v busybox)" "$D/image/bin"
-	for name in sh cat touch chown rm sleep; do
+	for name in sh cat touch chown rm sleep mkdir; do
 		ln -s busybox "$D/image/bin/$name"
 	done
+	mkdir "$D/image/www"
+	echo one >"$D/image/www/index"
+	chown -R 33:33 "$D/image/www"
 	tar -cf "$D/image.tar" -C "$D/image" .
 	cat >"$D/containers.conf" <<-EOF
 	[containers]
@@ -120,13 +123,39 @@ overlays() {
 	refused alpha 'cat /mnt/serial' 'not connected|Stale file handle'
 }
 
-needs podman crun busybox
-machines
+rootless() {
+	step "a user's own container, with its storage on the volume"
+	must alpha 'groupadd -g 2000 team && useradd -m -u 4000 -G team ann &&
+	    install -d -o ann -g ann /srv/data/ann /run/ann &&
+	    install -d -m 2770 -g team /srv/data/team'
+	podman="cd / && runuser -u ann -- env XDG_RUNTIME_DIR=/run/ann podman"
+	podman="$podman --root /srv/data/ann/alpha --storage-driver overlay"
+	must alpha "$podman import -q $D/image.tar app"
+	must alpha "$podman run --rm --user 33:33 app sh -ec 'echo two >>/www/index
+	    mkdir /www/cache; touch /www/new; cat /proc/mounts' | grep upperdir=/srv/data/ann"
+
+	step "the container shares the directory of a group"
+	run="$podman run --group-add keep-groups -v /srv/data/team:/team"
+	must alpha "$run --rm app touch /team/file"
+	must beta 'stat -c %u:%g /srv/data/team/file | grep -x 4000:2000'
+
+	step "a container that dies loses its lock"
+	must alpha "$run -v $(command -v flock):/flock -v /lib:/lib -v /lib64:/lib64 \
+	    -d --name holder app /flock /team/file sleep 1000"
+	soon beta '! flock -n /srv/data/team/file true'
+	must alpha "$podman kill holder"
+	soon beta 'flock -n /srv/data/team/file true'
+	must alpha "$podman rm -f holder && $podman system migrate"
+}
+
+needs podman crun busybox newuidmap
+machines uuid
 blocks "Use the volume in containers"
 prepare_podman
 service
 propagation
 control /srv/data/web:/web:rslave /web
 control /srv:/srv /srv/data/web
+rootless
 overlays
 finish "$(podman --version)"

@@ -25,11 +25,11 @@ guests() {
 		done
 		mkdir -p /run/lib
 		ln -s /usr/lib/uml/modules /run/lib
-		modprobe -d /run -a nfsd nfsv4"
+		modprobe -d /run -a nfsd nfsv4 veth"
 	done
-	for node in $NODES; do
-		"$L" mount "$node" || fail "$node does not mount the volume"
-	done
+	# handles() mounts it by its path.
+	must alpha "$O/sbin/mount.gfs $(name_disk uuid) /srv/data"
+	must beta "$O/sbin/mount.gfs $(name_disk label) /srv/data"
 }
 
 # In place of systemd, a script runs the commands of nfs-server.service, and
@@ -81,6 +81,75 @@ locks() {
 	refused gamma "$LOCK /run/alpha/locked" BlockingIOError
 	must beta 'rm /run/second'
 	soon gamma "$LOCK /run/alpha/locked"
+}
+
+# as USER SERVER COMMAND: on the client, with the supplementary group 2000.
+as() {
+	must gamma "cd /run/$2 && umask 022 &&
+	    setpriv --reuid $1 --regid $1 --groups 2000 sh -ec '$3'"
+}
+
+group() {
+	step "members of a group share its directory, through both servers"
+	must alpha 'cd /srv/data && mkdir team && chgrp 2000 team && chmod 2770 team &&
+	    install -d -o 1000 -g 1000 own'
+	as 1000 alpha 'echo one >team/doc; chmod 660 team/doc; ls team'
+	as 1001 beta 'echo two >>team/doc; mkdir team/sub; ls team'
+	as 1001 alpha 'echo three >>team/doc'
+	as 1000 alpha 'mkdir own/dir; chgrp 2000 own/dir; chmod 2770 own/dir'
+	as 1001 beta 'touch own/dir/file'
+	must beta 'stat -c %a:%g /srv/data/own/dir | grep -x 2770:2000'
+	# Another node has changed the directory.
+	must beta 'chmod 2750 /srv/data/team && chmod 2770 /srv/data/team'
+	as 1001 alpha 'touch team/later'
+	must beta 'chmod 2750 /srv/data/team'
+	as 1001 alpha '! touch team/refused'
+}
+
+# add_client NAME NUMBER: a client of alpha in its own network, which locks the
+# file NAME.  Its link on alpha has that name, too.
+add_client() {
+	must alpha "set -e
+	install -m 666 /dev/null /srv/data/$1
+	ip netns add $1
+	ip link add $1 type veth peer name eth0 netns $1
+	ip link set $1 up
+	ip route add 10.0.0.$2 dev $1
+	ip -n $1 address add 10.0.0.$2/24 dev eth0
+	ip -n $1 link set eth0 up
+	mkdir /run/$1
+	nsenter --net=/run/netns/$1 unshare -u sh -c \
+	    'hostname $1 && mount -t nfs4 10.0.0.1:/data /run/$1'"
+	hold alpha "/run/$1/$1" "$1.held"
+}
+
+# courtesy COUNT: alpha has so many clients whose lease has run out.
+courtesy() {
+	soon alpha "[ \$(cat /proc/fs/nfsd/clients/*/info | grep -c 'status: courtesy') = $1 ]"
+}
+
+dead_clients() {
+	step "a conflict frees the lock of a dead client, and no other lock"
+	add_client tried 101
+	add_client waited 102
+	add_client spared 103
+	hold gamma /run/alpha/locked live
+	must beta "setsid -f /usr/bin/python3 -S -c 'import fcntl
+fcntl.lockf(open(\"/srv/data/waited\", \"r+\"), fcntl.LOCK_EX)
+open(\"/run/granted\", \"w\")' >/dev/null 2>&1"
+	soon beta "$O/bin/clustershell why lock | grep 'NFS client.* on alpha holds'"
+	must alpha 'for name in tried waited spared; do ip link set $name down; done'
+	soon beta 'test -e /run/granted'
+	courtesy 2
+	refused beta "$LOCK /srv/data/locked" BlockingIOError
+	must gamma "$LOCK /run/beta/tried"
+	courtesy 1
+	must alpha 'ip link set spared up && ip route add 10.0.0.103 dev spared'
+	courtesy 0
+	refused beta "$LOCK /srv/data/spared" BlockingIOError
+	refused beta "$LOCK /srv/data/locked" BlockingIOError
+	must gamma 'rm /run/live'
+	soon beta "$LOCK /srv/data/locked"
 }
 
 # A client's working directory and open file are handles; no path leads to them
@@ -151,6 +220,8 @@ must gamma 'mkdir /run/alpha /run/beta &&
 delegation fresh
 must gamma 'grep -x newer /run/alpha/fresh'
 locks
+dead_clients
+group
 
 step "control: with leases"
 must alpha 'sysctl fs.leases-enable=1'

@@ -3,7 +3,8 @@
 # Copyright (c) 2026 The clusterd authors
 #
 # Clients of two Samba servers with CTDB exclude each other, by share modes and
-# by byte-range locks.
+# by byte-range locks, with each form of "device".  They can use the directory of
+# a supplementary group, and the file of a client that has died.
 
 # shellcheck source=/dev/null
 . "${0%/*}/common.sh"
@@ -21,9 +22,19 @@ serving() {
 	soon "$NODES" "ctdb nodestatus all && ss -Hltn sport 445 | grep ."
 }
 
+# rename_disk FORM: the servers start again, on a volume that nobody had mounted.
+rename_disk() {
+	must "$NODES" 'systemctl stop ctdb'
+	must "$NODES gamma" "clustershell umount data && sed -i \
+	    \"s|device: [^,]*|device: '$(name_disk "$1")'|\" /etc/cluster/cluster.yaml"
+	must alpha 'clustershell reload'
+	must "$NODES" 'clustershell mount data && systemctl start ctdb'
+	serving
+}
+
 needs smbd ctdbd inotifywait $PYTHON
 $PYTHON -c 'import impacket' || skip "python3-impacket is not installed"
-machines
+machines label
 cp "$SRC/regress/recipes/smb_clients.py" "$D"
 blocks "Start services after the volume" clusterd-admin.7
 take volume.conf
@@ -35,16 +46,19 @@ take smb.conf
 # A real-time ctdbd could starve the host, whose processors the nodes share.
 must "$NODES" "cp $D/nodes-file /etc/ctdb/nodes && cp $D/ctdb.conf /etc/ctdb &&
     printf '[legacy]\nrealtime scheduling = false\n' >>/etc/ctdb/ctdb.conf &&
-    cp $D/smb.conf /etc/samba && useradd -u 4000 client &&
+    cp $D/smb.conf /etc/samba && groupadd -g 2000 team &&
+    useradd -u 4000 -G team client &&
     install -D -m 644 -t /etc/systemd/system/ctdb.service.d $D/volume.conf &&
     systemctl daemon-reload"
-must alpha 'install -d -o client /srv/data/share'
+must alpha 'install -d -o client /srv/data/share &&
+    install -d -m 2770 -g team /srv/data/share/team'
 example
 serving
 must alpha "printf 'secret\nsecret\n' | smbpasswd -s -a client"
 # The nodes of a lab share a kernel, so their device numbers always differ.
 EXCLUDED='^open=refused overlap=refused beside=granted fcntl=refused'
-EXCLUDED="$EXCLUDED read=refused released=granted\$"
+EXCLUDED="$EXCLUDED read=refused released=granted team=granted"
+EXCLUDED="$EXCLUDED alive=refused dead=granted\$"
 
 step "the recipe"
 clients "$EXCLUDED"
@@ -58,6 +72,22 @@ done
 step "beta restarts clusterd, and with it CTDB"
 must beta 'systemctl restart clusterd && clustershell wait fs data 120'
 serving
+clients "$EXCLUDED"
+
+for form in uuid link; do
+	step "device is a $form"
+	rename_disk $form
+	clients "$EXCLUDED"
+done
+
+step "control: different sources, of which health warns"
+must "$NODES" 'systemctl stop ctdb'
+must "$NODES gamma" 'clustershell umount data'
+must "$NODES" 'mount.gfs /dev/disk[12] /srv/data && systemctl start ctdb'
+serving
+clients '^open=granted'
+must alpha 'clustershell health | grep FS_SOURCE'
+rename_disk label
 clients "$EXCLUDED"
 
 step "control: without fileid"

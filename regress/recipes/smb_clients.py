@@ -7,8 +7,11 @@ SECOND are refused, and which of this process in FOLDER, the share's path.
 """
 
 import fcntl
+import os
+import signal
 import struct
 import sys
+import time
 from typing import Callable
 
 from impacket import nt_errors, smb3, smb3structs, smbconnection
@@ -71,6 +74,34 @@ def attempt(name: str, request: Callable[[], object]) -> str:
     return f"{name}=refused"
 
 
+def share_team_file(first: Client, second: Client) -> None:
+    """The user may enter this directory only through a supplementary group."""
+    name = f"team/{os.getpid()}"
+    first.open(name, SHARE_ALL)
+    first.smb.writeFile(first.tree, first.file, bytes(10))
+    second.open(name, SHARE_ALL)
+    second.read(0)
+
+
+def outlive_holder(server: str, other: Client) -> list[str]:
+    """A client opens a file exclusively, and is killed."""
+    holder = os.fork()
+    if holder == 0:
+        client = Client(server)
+        client.open("orphan", SHARE_NONE)
+        os.kill(os.getpid(), signal.SIGSTOP)
+        os._exit(1)
+    os.waitpid(holder, os.WUNTRACED)
+    alive = attempt("alive", lambda: other.open("orphan", SHARE_ALL))
+    os.kill(holder, signal.SIGKILL)
+    deadline = time.monotonic() + 60
+    while True:
+        dead = attempt("dead", lambda: other.open("orphan", SHARE_ALL))
+        if dead == "dead=granted" or time.monotonic() > deadline:
+            return [alive, dead]
+        time.sleep(0.2)
+
+
 def main() -> None:
     first, second = Client(sys.argv[1]), Client(sys.argv[2])
     first.open("exclusive", SHARE_NONE)
@@ -89,7 +120,8 @@ def main() -> None:
         results.append(attempt("read", lambda: first.read(50)))
     first.lock(0, UNLOCK)
     results.append(attempt("released", lambda: second.lock(0)))
-    print(*results)
+    results.append(attempt("team", lambda: share_team_file(first, second)))
+    print(*results, *outlive_holder(sys.argv[1], second))
     first.smb.close()
     second.smb.close()
 
