@@ -41,6 +41,7 @@
 
 #include "core/common/version.h"
 #include "ipc/proto.h"
+#include "ipc/shares.h"
 #include "plock_int.h"
 
 struct plock *
@@ -571,6 +572,8 @@ handle_request(struct plock *p, struct pl_space *ps, const struct note *n)
 		pl_answer(p, ps, op, EINVAL, NULL);
 		return;
 	}
+	if (!p->marks)
+		op->want.pid &= ~PID_NFS_CLIENT;
 	sweep_files(p, ps);
 	if (is_nearly_full(ps))
 		pl_recall_all(p);
@@ -722,6 +725,7 @@ on_view(struct plock *p, const struct view *v)
 		return;
 	p->common = (v->features & FEATURE_PLOCK) != 0;
 	p->safe = p->common && (v->features & FEATURE_EARLY) != 0;
+	p->marks = (v->features & FEATURE_0_4) != 0;
 	if (p->common) {
 		if (p->refuses)
 			bus_event(p->b, EVK_LOCKSPACE, EVL_INFO,

@@ -150,6 +150,7 @@ struct plock {
 	uint16_t	 self;
 	bool		 common;	/* all members have FEATURE_PLOCK */
 	bool		 safe;		/* ... and FEATURE_EARLY */
+	bool		 marks;		/* all members know PID_NFS_CLIENT */
 	bool		 refuses;	/* the refusal is logged */
 	uint64_t	 next_id;
 	uint64_t	 deadline;	/* us: of an intent or an idle file */

@@ -15,6 +15,7 @@
 #include "core/lock/plock.h"
 #include "core/view/member.h"
 #include "ipc/proto.h"
+#include "ipc/shares.h"
 
 #define NODES	 2
 #define LSID	 1
@@ -45,6 +46,7 @@ static struct inst node[NODES + 1];
 static struct note *order[MESSAGES];
 static unsigned nordered, ndone;
 static uint64_t file = 1; /* the file in requests */
+static uint32_t pid = 1;  /* likewise */
 static bool unchecked;	  /* skips the quadratic plock_check() */
 
 enum ls_stage
@@ -199,7 +201,7 @@ ask_bytes(unsigned self, uint64_t client, uint32_t lsid, enum what what,
 	wbuf_u8(&w, 3);
 	wbuf_u64(&w, file);
 	wbuf_u64(&w, 7);
-	wbuf_u32(&w, 1);
+	wbuf_u32(&w, pid);
 	wbuf_u64(&w, start);
 	wbuf_u64(&w, last);
 	n = calloc(1, sizeof(*n) + w.len);
@@ -515,6 +517,29 @@ ATF_TC_BODY(full_of_waiters, tc)
 	end();
 }
 
+/* Members of 0.3 would show the mark of an NFS client as a part of the pid. */
+ATF_TC_WITHOUT_HEAD(nfs_mark);
+ATF_TC_BODY(nfs_mark, tc)
+{
+	const struct view old = { .primary = true, .features = FEATURES_FIFTH };
+	const struct note n = { .type = NOTE_VIEW, .view = &old };
+	struct plock_cursor at = { 0 };
+	struct plock_info info;
+
+	begin();
+	pid = 5 | PID_NFS_CLIENT;
+	ask_bytes(1, 10, 1, LOCK, 1, 0, 0);
+	settle();
+	plock_note(node[1].p, &n, &node[1].bus);
+	ask_bytes(1, 10, 1, LOCK, 2, 9, 9);
+	settle();
+	for (unsigned i = 0; i < 2; i++) {
+		ATF_REQUIRE(plock_next(node[1].p, &at, &info));
+		ATF_CHECK_EQ(info.start == 0 ? pid : 5, info.pid);
+	}
+	end();
+}
+
 /* Each lock is listed once, waiters after holders, in constant time each. */
 ATF_TC_WITHOUT_HEAD(listed);
 ATF_TC_BODY(listed, tc)
@@ -580,6 +605,7 @@ ATF_TP_ADD_TCS(tp)
 {
 	ATF_TP_ADD_TC(tp, unanswered);
 	ATF_TP_ADD_TC(tp, listed);
+	ATF_TP_ADD_TC(tp, nfs_mark);
 	ATF_TP_ADD_TC(tp, leaves_before_answer);
 	ATF_TP_ADD_TC(tp, gone_before_it_runs);
 	ATF_TP_ADD_TC(tp, joined_twice);
