@@ -385,25 +385,48 @@ sandbox_mount(void)
 	return enter(&b);
 }
 
-int
-sandbox_mount_threads(void)
+static void
+allow_threads(struct box *b)
 {
 	static const int threads[] = { SCMP_SYS(set_robust_list),
 		SCMP_SYS(rseq) };
 	const unsigned flags = is_s390() ? 1 : 0;
-	struct box b = begin_mount();
 
-	allow(&b, threads, NITEMS(threads));
+	allow(b, threads, NITEMS(threads));
 #ifdef SANITIZED
 	/* Each new thread calls pthread_getattr_np(3). */
-	allow(&b, (const int[]){ SCMP_SYS(sched_getaffinity) }, 1);
+	allow(b, (const int[]){ SCMP_SYS(sched_getaffinity) }, 1);
 #endif
-	rule(&b, SCMP_ACT_ALLOW, SCMP_SYS(clone),
+	rule(b, SCMP_ACT_ALLOW, SCMP_SYS(clone),
 	    masked(flags, CLONE_THREAD, CLONE_THREAD));
 	/* Its flags are in memory; the C library falls back on clone(2). */
-	if (b.rc == 0)
-		b.rc = seccomp_rule_add(b.ctx, SCMP_ACT_ERRNO(ENOSYS),
+	if (b->rc == 0)
+		b->rc = seccomp_rule_add(b->ctx, SCMP_ACT_ERRNO(ENOSYS),
 		    SCMP_SYS(clone3), 0);
+}
+
+int
+sandbox_mount_threads(void)
+{
+	struct box b = begin_mount();
+
+	allow_threads(&b);
+	return enter(&b);
+}
+
+int
+sandbox_prober(void)
+{
+	static const int paths[] = { SCMP_SYS(statx), SCMP_SYS(chdir),
+		SCMP_SYS(fchdir) };
+	const struct scmp_arg_cmp only_path = masked(2, O_PATH, O_PATH);
+	struct box b = begin(SCMP_ACT_ERRNO(EPERM));
+
+	allow_threads(&b);
+	allow(&b, paths, NITEMS(paths));
+	rule(&b, SCMP_ACT_ALLOW, SCMP_SYS(openat), only_path);
+	rule(&b, SCMP_ACT_ALLOW, SCMP_SYS(open_by_handle_at), only_path);
+	rule(&b, SCMP_ACT_ALLOW, SCMP_SYS(unshare), equals(0, CLONE_FS));
 	return enter(&b);
 }
 

@@ -48,6 +48,11 @@ int	 sandbox_mount(void);
 /* The same, and threads can be started, but no process. */
 int	 sandbox_mount_threads(void);
 /*
+ * For gfs-prober: threads can be started, and files opened only with O_PATH, so
+ * their attributes can be read, but no contents.  Anything else is refused.
+ */
+int	 sandbox_prober(void);
+/*
  * For clusterd-kdlm: as the engine, and folders can be made and removed, and files
  * opened that are there.  The end of this process restarts the machine, so anything
  * else ends nothing.  It is refused as by a kernel that does not have it (ENOSYS): a C

@@ -5,7 +5,8 @@
  * mount.gfs: one mounted volume.  Three processes: the command, which waits
  * until the mount is live and reports; the keeper, which stays root, does
  * nothing but wait, and passes on that it is told to end; and the worker, which
- * mounts, drops root and serves, with a teller (fuse_notify.c) beside it.
+ * mounts, drops root and serves, with a teller (fuse_notify.c) beside it, and
+ * on a shared volume a prober (fuse_probe.c).
  *
  * However the worker ends, the dead mount point stays: programs get an error
  * instead of writing into the empty directory below.  umount(8) removes it, and
@@ -41,6 +42,7 @@
 #include "libgfs/fuse/fuse_caller.h"
 #include "libgfs/fuse/fuse_nfs.h"
 #include "libgfs/fuse/fuse_pages.h"
+#include "libgfs/fuse/fuse_probe.h"
 #include "libgfs/lm/lock_cluster.h"
 #include "mount_attach.h"
 #include "libgfs/env/env_host.h"
@@ -247,6 +249,24 @@ teller_lost(void *arg)
 		gfs_abort(w->fs, "its process " NOTIFIER_NAME " has ended");
 }
 
+static bool
+guard_prober(void *arg)
+{
+	const struct worker *w = arg;
+
+	probe_set_mount(w->o->dir, w->dev);
+	return mount_privdrop_prober(w->o);
+}
+
+/* The mount goes on: programs that kill a volume's users can hit the prober. */
+static void
+prober_lost(void *arg)
+{
+	struct worker *w = arg;
+
+	probe_report(&w->host, "it has ended", "mount the volume again");
+}
+
 /* The last close of a mount can wait for replies, which this thread sends. */
 static int
 discard(const struct worker *w, int mount)
@@ -310,8 +330,13 @@ begin(struct worker *w, char *why, size_t len)
 	w->host.has_spool = w->o->spool;
 	w->host.no_syncfs = w->o->no_syncfs;
 	if (error == 0)
-		error = notifier_start(&w->host.teller, w->env, w->base,
-		    w->fuse, w->host.proc, guard_teller, teller_lost, w);
+		error = notifier_start(&w->host.teller, &notifier_teller,
+		    w->env, w->base, w->fuse, w->host.proc, guard_teller,
+		    teller_lost, w);
+	if (error == 0 && w->clustered)
+		error = notifier_start(&w->host.prober, &notifier_prober,
+		    w->env, w->base, -1, w->host.proc, guard_prober,
+		    prober_lost, w);
 	if (error == 0)
 		error = fuse_pages_guard(&w->host);
 	if (error != 0) {

@@ -44,6 +44,8 @@ int	 multipath_unqueued(void);
  * warns of a missing user; the notifier may start threads.
  */
 bool	 mount_privdrop(const struct mount_opts *, int proc, bool worker);
+/* For the prober: keeps the root directory and CAP_DAC_READ_SEARCH. */
+bool	 mount_privdrop_prober(const struct mount_opts *);
 
 /*
  * mount_remount.c: changes the kernel's flags, such as ro, and no option of the

@@ -9,8 +9,10 @@
  */
 
 #include <sys/prctl.h>
+#include <sys/syscall.h>
 
 #include <grp.h>
+#include <linux/capability.h>
 #include <pwd.h>
 #include <unistd.h>
 
@@ -41,6 +43,15 @@ user_of(const struct mount_opts *o, bool warn)
 	return pw;
 }
 
+static bool
+become_user(const struct passwd *pw)
+{
+	return pw == NULL ||
+	    (setgroups(1, &pw->pw_gid) == 0 &&
+		setresgid(pw->pw_gid, pw->pw_gid, pw->pw_gid) == 0 &&
+		setresuid(pw->pw_uid, pw->pw_uid, pw->pw_uid) == 0);
+}
+
 bool
 mount_privdrop(const struct mount_opts *o, int proc, bool worker)
 {
@@ -54,10 +65,7 @@ mount_privdrop(const struct mount_opts *o, int proc, bool worker)
 		log_warn("%s: chroot", o->dir);
 		return false;
 	}
-	if (pw != NULL &&
-	    (setgroups(1, &pw->pw_gid) == -1 ||
-		setresgid(pw->pw_gid, pw->pw_gid, pw->pw_gid) == -1 ||
-		setresuid(pw->pw_uid, pw->pw_uid, pw->pw_uid) == -1)) {
+	if (!become_user(pw)) {
 		log_warn("%s: dropping root", o->dir);
 		return false;
 	}
@@ -66,4 +74,34 @@ mount_privdrop(const struct mount_opts *o, int proc, bool worker)
 		return false;
 	}
 	return true;
+}
+
+/* A container may lack the capability: the process then keeps none. */
+static bool
+keep_only_search(void)
+{
+	struct __user_cap_header_struct head = { _LINUX_CAPABILITY_VERSION_3,
+		0 };
+	struct __user_cap_data_struct had[2] = { 0 }, keep[2] = { 0 };
+
+	if (syscall(SYS_capget, &head, had) == -1)
+		return false;
+	keep[0].permitted = had[0].permitted & 1U << CAP_DAC_READ_SEARCH;
+	keep[0].effective = keep[0].permitted;
+	return syscall(SYS_capset, &head, keep) == 0;
+}
+
+/* A process that is not dumpable hides its root directory from the server. */
+bool
+mount_privdrop_prober(const struct mount_opts *o)
+{
+	const struct passwd *pw = geteuid() == 0 ? user_of(o, false) : NULL;
+
+	(void)prctl(PR_SET_KEEPCAPS, 1, 0, 0, 0);
+	if (chdir("/") == 0 && prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) == 0 &&
+	    become_user(pw) && keep_only_search() &&
+	    prctl(PR_SET_DUMPABLE, 0, 0, 0, 0) == 0 && sandbox_prober() == 0)
+		return true;
+	log_warn("%s: giving up the prober's privileges", o->dir);
+	return false;
 }

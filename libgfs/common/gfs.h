@@ -131,6 +131,8 @@ void	 gfs_peek(const struct ginode *, struct stat *);
 struct gfs_sized {
 	uint64_t	 said, said_until;	/* mmap_lease_size.3 */
 	bool		 grew;		/* set when another node has made it longer */
+	bool		 shrunk;	/* mmap_lease_lower.5 */
+	uint32_t	 task;		/* mmap_lease_lower.3 */
 };
 struct gfs_sized *gfs_sized(struct ginode *);
 /* Just after an operation on names in it; for gfs_name_life(). */

@@ -440,6 +440,7 @@ fuse_op_copy(fuse_req_t req, fuse_ino_t from, off_t off,
 	c->who.noatime = (fi->fh & FH_NOATIME) != 0;
 	fuse_direct_over(req, inode(req, to));
 	fuse_resized(req, to);
+	gfs_sized(inode(req, to))->task = c->task; /* mmap_lease_lower.3 */
 	error = copy_some(host(req), fnode_of(host(req), from), (uint64_t)off,
 	    fnode_of(host(req), to), (uint64_t)at, len, &done);
 	invalidate_if_changed(req, fnode_of(host(req), to), error);
@@ -487,6 +488,7 @@ fuse_op_flush(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
 
 	fuse_direct_over(req, n->ip);
 	mmap_lease_task_returned(n->pages, (uint32_t)fuse_req_ctx(req)->pid);
+	mmap_lease_await_probe(n->pages);
 	fuse_locks_flush(req, n, fi, lost ? n->lost : 0);
 }
 

@@ -217,6 +217,19 @@ fuse_host_sync(struct fuse_host *h)
 	return error;
 }
 
+/* mmap_lease_lower.3.  fuse_op_copy() notes its own target. */
+static void
+note_last_task(const struct request *r, struct fnode *n[2])
+{
+	const struct fuse_in_header *in = r->buf.mem;
+	const struct fnode *file = n[in->opcode == FUSE_LINK];
+
+	if (file != NULL &&
+	    (in->opcode == FUSE_SETATTR || in->opcode == FUSE_FALLOCATE ||
+		in->opcode == FUSE_LINK || r->job.kind == JOB_WRITE))
+		gfs_sized(file->ip)->task = in->pid;
+}
+
 static void
 process(struct request *r)
 {
@@ -244,6 +257,8 @@ process(struct request *r)
 	subjects(&r->buf, id);
 	for (unsigned i = 0; i < NITEMS(id) && error == 0 && id[i] != 0; i++)
 		error = fnode_pin(h, id[i], &n[i]);
+	if (error == 0)
+		note_last_task(r, n);
 	if (error != 0)
 		reply_status(h, r->caller.unique,
 		    fuse_final_error(h, r->caller.task, error));
@@ -617,6 +632,7 @@ fuse_host_stop(struct fuse_host *h)
 
 	/* What it waits for is not read any more. */
 	notifier_stop(&h->teller);
+	notifier_stop(&h->prober);
 	while (h->inflight + h->parked + h->ahead.running > 0) {
 		statahead_stop(&h->ahead, h->env);
 		/* Requests of a withdrawn volume should end soon, with EIO. */

@@ -13,6 +13,7 @@
  *
  * The notifier knows nothing of the volume.  A command may block for as long as
  * a request waits for another node, so each command has its own thread.
+ * fuse_probe.c runs a second process in this way, with commands of its own.
  */
 
 #include <sys/ioctl.h>
@@ -50,28 +51,17 @@ enum command_kind {
 	CMD_BARRIER
 };
 
-struct command {
-	uint64_t tag, id;
-	uint64_t off, end; /* for CMD_GROW: flags and size */
-	uint64_t kind;
-};
-
-struct answer {
-	uint64_t tag;
-	int32_t status;
-	uint32_t thread;
-};
-
 /* A command for which a fiber of the mount waits. */
 struct notifier_wait {
 	LIST_ENTRY(notifier_wait) entry;
 	struct waitq wq;
-	struct answer last; /* thread 0: none yet */
+	struct notifier_answer last; /* thread 0: none yet */
 };
 
 /* The notifier process. */
 
 static struct {
+	const struct notifier_role *role;
 	int mount, channel;
 	void *unreadable;
 	pthread_attr_t attr;
@@ -100,7 +90,7 @@ invalidate_inode(uint64_t id, int64_t off, int64_t len)
 }
 
 static int
-drop_pages(const struct command *o)
+drop_pages(const struct notifier_command *o)
 {
 	if (o->off > INT64_MAX)
 		return 0;
@@ -109,18 +99,24 @@ drop_pages(const struct command *o)
 }
 
 static void
-send_answer(const struct command *o, int32_t status)
+send_answer(const struct notifier_command *o, struct notifier_answer a)
 {
-	const struct answer a = { o->tag, status, (uint32_t)gettid() };
-
+	a.tag = o->tag;
+	a.thread = (uint32_t)gettid();
 	/* Fails only if the mount has exited, which the next read shows. */
 	(void)!write(self.mount, &a, sizeof(a));
 }
 
-static int
-drop_unlocked(const struct command *o)
+void
+notifier_begin(const struct notifier_command *o)
 {
-	send_answer(o, BEGUN);
+	send_answer(o, (struct notifier_answer){ .status = BEGUN });
+}
+
+static int
+drop_unlocked(const struct notifier_command *o)
+{
+	notifier_begin(o);
 	return drop_pages(o);
 }
 
@@ -131,7 +127,7 @@ drop_unlocked(const struct command *o)
  * enough.
  */
 static int
-grow_file(const struct command *o)
+grow_file(const struct notifier_command *o)
 {
 	struct {
 		struct fuse_out_header h;
@@ -146,7 +142,7 @@ grow_file(const struct command *o)
 
 	if (error != 0)
 		return error;
-	send_answer(o, BEGUN);
+	notifier_begin(o);
 	if (writev(self.channel, iov, NITEMS(iov)) == -1 && errno != EFAULT &&
 	    errno != ENOENT)
 		return errno;
@@ -157,7 +153,7 @@ grow_file(const struct command *o)
 
 /* Invalidates an entry of the file: the kernel locks before it checks types. */
 static int
-pass_barrier(const struct command *o)
+pass_barrier(const struct notifier_command *o)
 {
 	struct {
 		struct fuse_out_header h;
@@ -170,6 +166,23 @@ pass_barrier(const struct command *o)
 
 	return error == ENOTDIR ? 0 : error;
 }
+
+static struct notifier_answer
+notify_kernel(const struct notifier_command *o)
+{
+	static int (*const run[])(
+	    const struct notifier_command *) = { [CMD_DROP] = drop_pages,
+		[CMD_DROP_UNLOCKED] = drop_unlocked,
+		[CMD_GROW] = grow_file,
+		[CMD_BARRIER] = pass_barrier };
+	struct notifier_answer a = { .status = EINVAL };
+
+	if (o->kind < NITEMS(run))
+		a.status = run[o->kind](o);
+	return a;
+}
+
+const struct notifier_role notifier_teller = { NOTIFIER_NAME, notify_kernel };
 
 static void *worker_main(void *);
 
@@ -190,19 +203,13 @@ add_thread(void)
 static void *
 worker_main(void *arg)
 {
-	static int (*const run[])(
-	    const struct command *) = { [CMD_DROP] = drop_pages,
-		[CMD_DROP_UNLOCKED] = drop_unlocked,
-		[CMD_GROW] = grow_file,
-		[CMD_BARRIER] = pass_barrier };
-	struct command o;
+	struct notifier_command o;
 
-	while (read(self.mount, &o, sizeof(o)) == sizeof(o) &&
-	    o.kind < NITEMS(run)) {
+	while (read(self.mount, &o, sizeof(o)) == sizeof(o)) {
 		/* If this fails, the next command waits for this one. */
 		if (--self.idle == 0)
 			(void)add_thread();
-		send_answer(&o, run[o.kind](&o));
+		send_answer(&o, self.role->run(&o));
 		if (self.idle >= IDLE_MAX)
 			break;
 		self.idle++;
@@ -273,7 +280,7 @@ notifier_main(int proc, bool (*guard)(void *), void *arg)
 	/* The notifier must outlive the mount. */
 	(void)signal(SIGTERM, SIG_IGN);
 	(void)signal(SIGINT, SIG_IGN);
-	close_others(self.mount, self.channel, proc);
+	close_others(self.mount, self.channel, self.channel != -1 ? proc : -1);
 	self.unreadable =
 	    mmap(NULL, 1, PROT_NONE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
 	if (self.unreadable == MAP_FAILED ||
@@ -285,31 +292,54 @@ notifier_main(int proc, bool (*guard)(void *), void *arg)
 		_exit(1);
 	while (poll(&mount, 1, -1) != 1)
 		continue;
-	refuse_all();
+	if (self.channel != -1)
+		refuse_all();
 	_exit(0);
 }
 
 /* The mount's side. */
 
-static void
-read_answers(evutil_socket_t fd, short what, void *arg)
+/* False if the process has exited. */
+static bool
+take_answers(struct notifier *t)
 {
-	struct notifier *t = arg;
 	struct notifier_wait *w;
-	struct answer a;
+	struct notifier_answer a;
 	ssize_t n;
 
-	while ((n = read(fd, &a, sizeof(a))) == sizeof(a))
+	while ((n = read(t->fd, &a, sizeof(a))) == sizeof(a))
 		LIST_FOREACH(w, &t->waits, entry)
 			if (w->last.tag == a.tag) {
 				w->last = a;
 				if (a.status != BEGUN)
 					env_wake_all(t->env, &w->wq);
 			}
-	if (n != -1 || (errno != EAGAIN && errno != EINTR)) {
+	return n == -1 && (errno == EAGAIN || errno == EINTR);
+}
+
+static void
+read_answers(evutil_socket_t fd, short what, void *arg)
+{
+	struct notifier *t = arg;
+
+	if (!take_answers(t)) {
 		notifier_stop(t);
 		t->lost(t->arg);
 	}
+}
+
+bool
+notifier_has_thread(struct notifier *t, uint32_t thread)
+{
+	const struct notifier_wait *w;
+
+	if (t->ev == NULL || LIST_EMPTY(&t->waits) || thread == 0)
+		return false;
+	(void)take_answers(t);
+	LIST_FOREACH(w, &t->waits, entry)
+		if (w->last.thread == thread)
+			return true;
+	return false;
 }
 
 /* Clones the FUSE channel; -1 on error. */
@@ -335,7 +365,7 @@ fork_named(void)
 	pid_t pid;
 
 	(void)prctl(PR_GET_NAME, name);
-	(void)prctl(PR_SET_NAME, NOTIFIER_NAME);
+	(void)prctl(PR_SET_NAME, self.role->name);
 	pid = fork();
 	if (pid != 0)
 		(void)prctl(PR_SET_NAME, name);
@@ -343,8 +373,9 @@ fork_named(void)
 }
 
 int
-notifier_start(struct notifier *t, struct env *env, struct event_base *base,
-    int fuse, int proc, bool (*guard)(void *), void (*lost)(void *), void *arg)
+notifier_start(struct notifier *t, const struct notifier_role *role,
+    struct env *env, struct event_base *base, int fuse, int proc,
+    bool (*guard)(void *), void (*lost)(void *), void *arg)
 {
 	int pair[2], error;
 	pid_t pid = -1;
@@ -357,8 +388,9 @@ notifier_start(struct notifier *t, struct env *env, struct event_base *base,
 	if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, pair) == -1)
 		return errno;
 	self.mount = pair[1];
-	self.channel = channel_like(fuse);
-	if (self.channel != -1)
+	self.role = role;
+	self.channel = fuse != -1 ? channel_like(fuse) : -1;
+	if (self.channel != -1 || fuse == -1)
 		pid = fork_named();
 	if (pid == 0)
 		notifier_main(proc, guard, arg);
@@ -407,30 +439,43 @@ is_blocked(const struct notifier *t, uint32_t thread, unsigned *npolls)
 	return *npolls >= (state == 'D' ? 2 : UNSEEN_POLLS);
 }
 
-static int
-run_command(struct notifier *t, struct command o)
+struct notifier_answer
+notifier_run(struct notifier *t, struct notifier_command o, bool polls,
+    uint64_t deadline)
 {
 	struct notifier_wait w = { .last = { .status = BEGUN } };
-	bool polls = o.kind == CMD_GROW || o.kind == CMD_DROP_UNLOCKED;
 	unsigned npolls = 0;
 
 	o.tag = w.last.tag = ++t->last_tag;
 	while (t->ev != NULL && write(t->fd, &o, sizeof(o)) != sizeof(o)) {
-		if (errno != EAGAIN)
-			return ENOTCONN;
+		if (errno != EAGAIN || env_now(t->env) >= deadline)
+			return (struct notifier_answer){ .status = ENOTCONN };
 		env_sleep(t->env, POLL_US);
 	}
 	waitq_init(&w.wq);
 	LIST_INSERT_HEAD(&t->waits, &w, entry);
 	while (t->ev != NULL && w.last.status == BEGUN) {
-		if (w.last.thread != 0 && is_blocked(t, w.last.thread, &npolls))
+		if (polls && w.last.thread != 0 &&
+		    is_blocked(t, w.last.thread, &npolls))
 			w.last.status = 0;
+		else if (env_now(t->env) >= deadline)
+			w.last.status = ETIMEDOUT;
 		else
 			env_wait(t->env, &w.wq,
-			    polls ? env_now(t->env) + POLL_US : UINT64_MAX);
+			    polls ? env_now(t->env) + POLL_US : deadline);
 	}
 	LIST_REMOVE(&w, entry);
-	return w.last.status == BEGUN ? ENOTCONN : w.last.status;
+	if (w.last.status == BEGUN)
+		w.last.status = ENOTCONN;
+	return w.last;
+}
+
+static int
+run_command(struct notifier *t, struct notifier_command o)
+{
+	bool polls = o.kind == CMD_GROW || o.kind == CMD_DROP_UNLOCKED;
+
+	return notifier_run(t, o, polls, UINT64_MAX).status;
 }
 
 int
@@ -438,7 +483,7 @@ notifier_drop(struct notifier *t, uint64_t id, uint64_t off, uint64_t end)
 {
 	ASSERT(off < end);
 	return run_command(t,
-	    (struct command){ .kind = CMD_DROP,
+	    (struct notifier_command){ .kind = CMD_DROP,
 		.id = id,
 		.off = off,
 		.end = end });
@@ -450,7 +495,7 @@ notifier_drop_unlocked(struct notifier *t, uint64_t id, uint64_t off,
 {
 	ASSERT(off < end);
 	return run_command(t,
-	    (struct command){ .kind = CMD_DROP_UNLOCKED,
+	    (struct notifier_command){ .kind = CMD_DROP_UNLOCKED,
 		.id = id,
 		.off = off,
 		.end = end });
@@ -461,7 +506,7 @@ notifier_grow(struct notifier *t, uint64_t id, uint64_t size, unsigned flags)
 {
 	ASSERT(size > 0);
 	return run_command(t,
-	    (struct command){ .kind = CMD_GROW,
+	    (struct notifier_command){ .kind = CMD_GROW,
 		.id = id,
 		.off = flags,
 		.end = size });
@@ -471,5 +516,5 @@ int
 notifier_barrier(struct notifier *t, uint64_t id)
 {
 	return run_command(t,
-	    (struct command){ .kind = CMD_BARRIER, .id = id });
+	    (struct notifier_command){ .kind = CMD_BARRIER, .id = id });
 }

@@ -12,6 +12,29 @@
 
 #define NOTIFIER_NAME	"gfs-teller"
 
+struct notifier_command {
+	uint64_t	 tag, id;
+	uint64_t	 off, end;	/* to grow a file: flags and size */
+	uint64_t	 kind;
+};
+
+struct notifier_answer {
+	uint64_t	 tag;
+	int32_t		 status;	/* 0 or an errno */
+	uint32_t	 thread;
+	uint64_t	 size;		/* the rest is for fuse_probe.c */
+	uint32_t	 mode, uid, gid;
+	int32_t		 fd;
+};
+
+struct notifier_role {
+	const char	*name;
+	/* Runs in a thread of the process. */
+	struct notifier_answer (*run)(const struct notifier_command *);
+};
+
+extern const struct notifier_role notifier_teller;
+
 struct notifier {
 	struct env	*env;
 	struct event	*ev;		/* NULL: not running */
@@ -25,13 +48,22 @@ struct notifier {
 /*
  * Call as root, once the channel fuse has a file system.  guard confines the
  * new process, and returns false on failure.  lost is called if the process
- * exits before notifier_stop().  0 or an errno.
+ * exits before notifier_stop().  If fuse is -1, the process gets neither a
+ * channel nor proc.  0 or an errno.
  */
-int	 notifier_start(struct notifier *, struct env *, struct event_base *,
-	    int fuse, int proc, bool (*guard)(void *), void (*lost)(void *),
-	    void *arg);
+int	 notifier_start(struct notifier *, const struct notifier_role *,
+	    struct env *, struct event_base *, int fuse, int proc,
+	    bool (*guard)(void *), void (*lost)(void *), void *arg);
 /* Waiting fibers get ENOTCONN. */
 void	 notifier_stop(struct notifier *);
+
+/* In a fiber.  polls: a command that blocks in the kernel counts as done. */
+struct notifier_answer notifier_run(struct notifier *, struct notifier_command,
+	    bool polls, uint64_t deadline);
+/* In the process: tells the mount which thread runs the command. */
+void	 notifier_begin(const struct notifier_command *);
+/* Has this thread begun a command for which a fiber waits? */
+bool	 notifier_has_thread(struct notifier *, uint32_t thread);
 
 /* In fibers; see struct mmap_lease_kernel.  0 or an errno. */
 int	 notifier_drop(struct notifier *, uint64_t id, uint64_t off,

@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "fuse_caller.h"
+#include "fuse_probe.h"
 #include "fuse_req.h"
 #include "libgfs/glock/fault_report.h"
 #include "libgfs/volume/shutdown.h"
@@ -57,6 +58,24 @@ pass_barrier(void *arg, uint64_t id)
 	struct fuse_host *h = arg;
 
 	return notifier_barrier(&h->teller, id);
+}
+
+static int
+open_probe(void *arg, uint64_t id, int *fd)
+{
+	return probe_open(arg, fnode_of(arg, id), fd);
+}
+
+static int
+stat_probe(void *arg, int fd, bool sync, struct stat *st)
+{
+	return probe_stat(arg, fd, sync, st);
+}
+
+static void
+close_probe(void *arg, int fd)
+{
+	probe_close(arg, fd);
 }
 
 static bool
@@ -141,6 +160,9 @@ fuse_pages_init(struct fuse_host *h, struct fuse_conn_info *conn)
 		.may_refuse = may_refuse,
 		.task = task_state,
 		.pin = pin_node,
+		.open = open_probe,
+		.stat = stat_probe,
+		.close = close_probe,
 		.background = h->background,
 		.page = (size_t)sysconf(_SC_PAGESIZE) };
 	/*
@@ -164,6 +186,16 @@ fuse_pages_open(struct fuse_host *h, struct fnode *n, bool writer)
 	mmap_lease_task_returned(n->pages, c->task);
 	error = mmap_lease_opened(n->pages);
 	return error == 0 && writer ? mmap_lease_open_writer(n->pages) : error;
+}
+
+int
+fuse_pages_getattr(struct fuse_host *h, struct ginode *ip, struct stat *st)
+{
+	const struct fuse_caller *c = env_caller();
+
+	if (probe_sent(h, c->task))
+		return gfs_getattr(ip, st);
+	return mmap_lease_getattr(ip, st);
 }
 
 bool

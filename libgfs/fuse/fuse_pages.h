@@ -17,6 +17,8 @@ int	 fuse_pages_open(struct fuse_host *, struct fnode *, bool writer);
 /* In a fiber: serves the writeback of dirty pages.  0 or an errno. */
 int	 fuse_pages_write_back(struct fuse_host *, struct fnode *,
 	    const void *buf, size_t len, uint64_t off);
+/* In a request's fiber: gfs_getattr() for any reply but a truncation's. */
+int	 fuse_pages_getattr(struct fuse_host *, struct ginode *, struct stat *);
 /* For gfs_loss; the argument is the host. */
 bool	 fuse_pages_recall(void *, struct ginode *);
 /*

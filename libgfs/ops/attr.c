@@ -202,8 +202,8 @@ lock_to_look(struct ginode *ip, struct gholder *gh)
 {
 	int error;
 
-	if (ip != ip->fs->root)
-		return inode_lock(ip, GLS_SH, GLF_ANY, gh);
+	if (ip != ip->fs->root) /* GLF_LENT: mmap_lease_lower.2 */
+		return inode_lock(ip, GLS_SH, GLF_ANY | GLF_LENT, gh);
 	do
 		error = inode_lock_soon(ip, GLS_SH, GLF_ANY, gh);
 	while (error == ETIMEDOUT && !gfs_stands(ip->fs));

@@ -39,7 +39,8 @@
  *     waited for DEADLOCK_US with no writeback or truncation of the file.
  * mmap_lease.11  While the volume is frozen, a file that is open for writing
  *     gets no first fill, since a store could follow (gate.3).
- * mmap_lease.12  Only a short fill lowers a cached size that is too large.  The
+ * mmap_lease.12  A cached size that is too large is lowered before each fill
+ *     (mmap_lease_lower.c).  If that fails, only a short fill lowers it.  The
  *     kernel ignores that if a notification has crossed the request, and then
  *     takes the zeroes after the end for data.  So short read-ahead that had to
  *     wait is refused, and the kernel asks again, page by page.  The glock
@@ -212,7 +213,9 @@ drain_copies(struct mmap_lease *p, const struct span *gate)
 	    p->appends.arrived == p->appends.answered) {
 		if (env_wait(p->env, &p->wq, deadline) != ETIMEDOUT)
 			continue;
-		if (is_stalled(p, &seen) && p->kernel->call_waits(p->arg))
+		/* A wait for mmap_lease_lower.c ends by itself. */
+		if (is_stalled(p, &seen) && p->kernel->call_waits(p->arg) &&
+		    env_now(p->env) >= p->lower.give_up_at + DEADLOCK_US)
 			break; /* mmap_lease.10 */
 		deadline = env_now(p->env) + DEADLOCK_US;
 	}
@@ -225,7 +228,7 @@ drain_copies(struct mmap_lease *p, const struct span *gate)
 static int
 await_fills(struct mmap_lease *p, const struct span *gate)
 {
-	while (overlaps_any(&p->fills, gate, false)) {
+	while (overlaps_any(&p->fills, gate, false) || p->lower.holding) {
 		if (env_stopped())
 			return EINTR;
 		env_wait(p->env, &p->wq, UINT64_MAX);
@@ -314,7 +317,8 @@ close_gate(struct mmap_lease *p, struct span *gate, bool locked)
 	int error;
 
 	TAILQ_INSERT_TAIL(&p->gates, gate, entry);
-	if (!p->filled && !overlaps_any(&p->fills, gate, false))
+	if (!p->filled && !overlaps_any(&p->fills, gate, false) &&
+	    !p->lower.holding)
 		return 0;
 	gate->waits = true;
 	while (p->taken) {
@@ -399,7 +403,7 @@ is_last_page(const struct mmap_lease *p, const struct span *s)
 {
 	return p->recalling && p->filled &&
 	    s->end - s->off == p->kernel->page && s->end > p->ip->size &&
-	    p->ip->told.most > p->ip->size &&
+	    size_most(p) > p->ip->size &&
 	    env_now(p->env) < p->hold_until + REFILL_US;
 }
 
@@ -413,6 +417,7 @@ pass_gates(struct mmap_lease *p, struct span *s)
 	if (spans_overlap(s, &p->dropping))
 		deadline = env_now(p->env) + p->grace;
 	while (overlaps_any(&p->gates, s, true)) {
+		pass |= p->lower.holding; /* mmap_lease_lower.2 */
 		if (pass && !overlaps_any(&p->gates, s, false)) {
 			p->passed++;
 			env_wake_all(p->env, &p->wq);
@@ -433,6 +438,8 @@ pass_gates(struct mmap_lease *p, struct span *s)
 		deadline = env_now(p->env) + p->grace;
 		if (p->drops != drop || p->dropping.end == 0)
 			deadline = UINT64_MAX;
+		else if (p->ip->gl->lent == GLS_SH)
+			pass = true; /* a truncation may wait for this drop */
 		else
 			pass = is_stalled(p, &seen); /* mmap_lease.4 */
 	}
@@ -461,7 +468,7 @@ fill_past_end(struct mmap_lease *p, size_t len)
 static bool
 should_refuse(struct mmap_lease *p, const struct span *s)
 {
-	if (p->ip->told.most <= p->ip->size || (p->filled && p->refill.end > 0))
+	if (size_most(p) <= p->ip->size || (p->filled && p->refill.end > 0))
 		return false;
 	if (s->end - s->off > p->kernel->page)
 		return true;
@@ -489,7 +496,8 @@ note_reader(struct mmap_lease *p, const struct span *s, uint32_t task,
 	*r = (struct reader){ .awaited = true,
 		.task = task,
 		.fills = r->fills + 1 };
-	if (refused || (shrunk && s->end - s->off == p->kernel->page))
+	if (refused ||
+	    (size_most(p) > p->ip->size && s->end - s->off == p->kernel->page))
 		r->unseen_until =
 		    env_now(p->env) + (p->writers > 0 ? REFILL_US : UNSEEN_US);
 }
@@ -521,11 +529,37 @@ hold_pages(struct mmap_lease *p, const struct span *s, bool refused)
 }
 
 int
+mmap_lease_lend(struct mmap_lease *p, void *buf, size_t len, uint64_t off,
+    size_t *got)
+{
+	bool entered = p->writers > 0 && gate_try(p->ip->fs);
+	int error;
+
+	error = gfs_lend(p->ip, p->writers > 0, buf, len, off,
+	    got); /* mmap_lease.1 */
+	if (entered)
+		gate_leave(p->ip->fs);
+	return error;
+}
+
+static int
+admit_fill(struct mmap_lease *p, struct span *s)
+{
+	struct gfs *fs = p->ip->fs;
+	int error;
+
+	while ((error = pass_gates(p, s)) == 0 && p->writers > 0 &&
+	    gate_blocks(fs, p->ip) && (error = gate_await(fs, p->ip)) == 0)
+		continue; /* mmap_lease.11 */
+	s->waits = false;
+	return error;
+}
+
+int
 mmap_lease_fill(struct mmap_lease *p, struct span *s, uint32_t task, void *buf,
     size_t len, uint64_t off, size_t *got)
 {
-	struct gfs *fs = p->ip->fs;
-	bool entered, waits;
+	bool waits;
 	int error;
 
 	*s = span_of(p, off, len);
@@ -533,17 +567,13 @@ mmap_lease_fill(struct mmap_lease *p, struct span *s, uint32_t task, void *buf,
 	waits = !gfs_steady(p->ip) || overlaps_any(&p->gates, s, true) ||
 	    (p->writers > 0 && !p->filled);
 	TAILQ_INSERT_TAIL(&p->fills, s, entry);
-	while ((error = pass_gates(p, s)) == 0 && p->writers > 0 &&
-	    gate_blocks(fs, p->ip) && (error = gate_await(fs, p->ip)) == 0)
-		continue; /* mmap_lease.11 */
-	s->waits = false;
-	if (error != 0)
-		return error;
-	entered = p->writers > 0 && gate_try(fs);
-	error = gfs_lend(p->ip, p->writers > 0, buf, len, off,
-	    got); /* mmap_lease.1 */
-	if (entered)
-		gate_leave(fs);
+	while ((error = admit_fill(p, s)) == 0 &&
+	    (error = mmap_lease_lend(p, buf, len, off, got)) == 0 &&
+	    lower_is_due(p, task)) {
+		s->waits = waits = true; /* mmap_lease_lower.4 */
+		if ((error = lower_await(p)) != 0)
+			break;
+	}
 	if (error == 0 && waits && *got < len && should_refuse(p, s)) {
 		note_reader(p, s, task, true);
 		hold_pages(p, s, true);
@@ -595,6 +625,7 @@ mmap_lease_truncate(struct mmap_lease *p, const struct stat *st, unsigned mask)
 	int error;
 
 	count_write(p, true); /* mmap_lease.10 */
+	lower_await_stats(p);
 	error = gfs_setattr(p->ip, st, mask);
 	count_write(p, false);
 	/* An older size must not reach the kernel after the reply. */
@@ -666,6 +697,7 @@ mmap_lease_fallocate(struct mmap_lease *p, int mode, uint64_t off, uint64_t len)
 	struct span gate = span_of(p, off, len);
 	int error = zeroes ? close_gate(p, &gate, true) : 0; /* mmap_lease.6 */
 
+	lower_await_stats(p);
 	if (error == 0)
 		error = gfs_fallocate(p->ip, mode, off, len);
 	if (zeroes)
@@ -735,6 +767,7 @@ mmap_lease_free(struct mmap_lease *p)
 {
 	if (p == NULL)
 		return;
+	p->ip->told.most = size_most(p); /* no write is in flight */
 	size_watch_stop(p->ip);
 	gfs_unlend(p->ip);
 	free(p);

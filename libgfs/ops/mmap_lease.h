@@ -55,6 +55,13 @@ struct mmap_lease_kernel {
 	/* Can the current fill of one page fail?  May block; may be NULL. */
 	bool	(*may_refuse)(void *arg);
 	bool	 background;	/* the mount has announce=background */
+	/*
+	 * For mmap_lease_lower.c, or NULL: a descriptor of the file, and its
+	 * stat(2).  Without sync that call returns the cached size.  0 or an errno.
+	 */
+	int	(*open)(void *arg, uint64_t id, int *fd);
+	int	(*stat)(void *arg, int fd, bool sync, struct stat *);
+	void	(*close)(void *arg, int fd);
 };
 
 struct mmap_lease;
@@ -121,6 +128,10 @@ void	 mmap_lease_await_append(struct mmap_lease *);
  * so that the kernel will discard the reply to an earlier request.
  */
 bool	 mmap_lease_size(struct mmap_lease *);
+/* gfs_getattr() for a reply, open or not; see mmap_lease_lower.1. */
+int	 mmap_lease_getattr(struct ginode *, struct stat *);
+/* Call before the reply to close(2): mmap_lease_lower.7.  Accepts NULL. */
+void	 mmap_lease_await_probe(struct mmap_lease *);
 /* May the file have dirty pages?  Accepts NULL. */
 bool	 mmap_lease_may_be_dirty(const struct mmap_lease *);
 /* Call right after reading the attributes for SETATTR or LINK, open or not. */

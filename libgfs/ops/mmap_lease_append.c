@@ -177,10 +177,14 @@ mmap_lease_call_ended(struct mmap_lease *p)
 	size_change_begins(p, 0);
 }
 
-/* A reply with the true size would undo mmap_lease_append.3. */
+/*
+ * A reply with the true size would undo mmap_lease_append.3.  During
+ * mmap_lease_lower.2 the append waits for that reply.
+ */
 void
 mmap_lease_await_append(struct mmap_lease *p)
 {
-	while (p->appends.raises > 0 && !p->ip->fs->withdrawn && !env_stopped())
+	while (p->appends.raises > 0 && !p->lower.holding &&
+	    !p->ip->fs->withdrawn && !env_stopped())
 		env_wait(p->env, &p->wq, env_now(p->env) + UNSEEN_US);
 }

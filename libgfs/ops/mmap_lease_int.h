@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 /* Copyright (c) 2026 The clusterd authors */
 
-/* The state shared by mmap_lease.c, mmap_lease_size.c, mmap_lease_append.c. */
+/* The state shared by mmap_lease.c and mmap_lease_*.c. */
 
 #ifndef GFS_MMAP_LEASE_INT_H
 #define GFS_MMAP_LEASE_INT_H
@@ -42,6 +42,17 @@ struct reader {
 	uint64_t	 unseen_until;	/* us */
 };
 
+/* mmap_lease_lower.c */
+struct lowering {
+	uint64_t	 most;		/* bounds the cached size, like told.most */
+	uint64_t	 changed_at;	/* us: the last reply that sets the size late */
+	uint64_t	 give_up_at;	/* us, or 0 */
+	bool		 running;	/* the fiber */
+	bool		 holding;	/* an attempt runs */
+	int		 fd;
+	unsigned	 stats;		/* calls with sync in flight */
+};
+
 struct mmap_lease {
 	struct size_watch	 watch;		/* first: callbacks cast it */
 	struct env	*env;
@@ -76,10 +87,12 @@ struct mmap_lease {
 	unsigned	 raising;	/* calls of grow in flight */
 	uint64_t	 reported;	/* least size replied during them */
 	uint64_t	 doubted;	/* size to raise again, or 0 */
+	bool		 extended;	/* mmap_lease_size.5: by this node */
 	bool		 answering, repairing;	/* these fibers run */
 	struct stat	 last;		/* for mmap_lease_size() */
 
 	struct appends	 appends;
+	struct lowering	 lower;
 };
 
 /*
@@ -89,6 +102,9 @@ struct mmap_lease {
 bool	 mmap_lease_spawn(struct mmap_lease *, void (*fn)(void *),
 	    const char *name);
 void	 mmap_lease_done(struct mmap_lease *);
+/* mmap_lease.1: takes the glock for pages, and reads.  0 or an errno. */
+int	 mmap_lease_lend(struct mmap_lease *, void *buf, size_t len,
+	    uint64_t off, size_t *got);
 
 /* mmap_lease_size.c */
 void	 size_init(struct mmap_lease *);
@@ -99,10 +115,22 @@ int	 size_raise(struct mmap_lease *, uint64_t size, bool drop_replies);
 /* Takes the inode's glock once, and raises the cached size.  0 or an errno. */
 int	 size_refresh(struct mmap_lease *);
 int	 size_before_fill(struct mmap_lease *);
+/* Call after reading the attributes.  True if it has blocked. */
+bool	 size_before_reply(struct mmap_lease *);
 /* A call under the kernel's inode lock starts to change the file up to end. */
 void	 size_change_begins(struct mmap_lease *, uint64_t end);
 /* That call has succeeded up to end, in the kernel's offsets. */
 void	 size_change_ends(struct mmap_lease *, uint64_t end, bool append);
+
+/* mmap_lease_lower.c */
+/* The largest size that the kernel may have cached. */
+uint64_t size_most(const struct mmap_lease *);
+/* Must this task's fill wait?  Call with the glock. */
+bool	 lower_is_due(struct mmap_lease *, uint32_t task);
+/* Waits until the fill may try again.  0 or an errno. */
+int	 lower_await(struct mmap_lease *);
+/* mmap_lease_lower.2: call before a change of the size that has no gate. */
+void	 lower_await_stats(struct mmap_lease *);
 
 /* mmap_lease_append.c */
 void	 append_init(struct mmap_lease *);

@@ -6,7 +6,7 @@
  * kernel uses that size, without a request, for asynchronous reads, mappings,
  * sendfile(2), copy_file_range(2), RWF_APPEND and writeback, and it truncates
  * to that size when an asynchronous write fails.  The mount can raise the size
- * at any time, but only a reply can lower it.
+ * at any time, but only a reply can lower it (mmap_lease_lower.c).
  *
  * mmap_lease_size.1  Once a call that extended the file has returned on any
  *     node, the cached size is at least the new size.  size_watch.c delivers
@@ -25,6 +25,10 @@
  *     every size that the kernel may have cached or put into a request.  A size
  *     is removed only when a call under the kernel's inode lock has replaced
  *     it, or when no descriptor can write.
+ * mmap_lease_size.5  A reply with a larger size makes its task truncate the
+ *     pages too, perhaps after the file has grown again.  Such a reply can
+ *     overtake that to a write.  So if the file has had pages, the size is raised
+ *     before any reply with attributes.
  */
 
 #include <errno.h>
@@ -168,6 +172,7 @@ size_raise(struct mmap_lease *p, uint64_t size, bool drop_replies)
 	if (size == 0)
 		return 0;
 	t->most = MAX(t->most, size);
+	p->lower.most = MAX(p->lower.most, size);
 	ends_add(&p->ends, size);
 	if (p->raising++ == 0)
 		p->reported = UINT64_MAX;
@@ -245,7 +250,10 @@ on_size_announced(struct size_watch *w)
 static void
 on_size_reported(struct size_watch *w, uint64_t size)
 {
-	size_reported((struct mmap_lease *)w, size);
+	struct mmap_lease *p = (struct mmap_lease *)w;
+
+	p->lower.most = MAX(p->lower.most, size);
+	size_reported(p, size);
 }
 
 static void
@@ -300,7 +308,9 @@ size_init(struct mmap_lease *p)
 	p->watch.announced = on_size_announced;
 	p->watch.reported = on_size_reported;
 	p->ends.from = p->ip->told.least;
-	p->ends.to = p->ip->told.most;
+	p->ends.to = p->lower.most = p->ip->told.most;
+	if (p->ip->sized.said_until != 0)
+		p->lower.changed_at = p->ip->sized.said_until - LATE_US;
 	gfs_peek(p->ip, &p->last);
 }
 
@@ -314,7 +324,7 @@ await_recall(struct mmap_lease *p)
 	uint64_t deadline = env_now(p->env) + LATE_US;
 
 	if (!p->recalling || p->ip->size > p->kernel->page ||
-	    p->ip->told.most <= p->ip->size)
+	    size_most(p) <= p->ip->size)
 		return false;
 	while (env_now(p->env) < deadline &&
 	    (p->recalling || (p->ip->valid && !gfs_steady(p->ip))))
@@ -357,6 +367,9 @@ size_change_ends(struct mmap_lease *p, uint64_t end, bool append)
 	struct gfs_told *t = &p->ip->told;
 
 	size_change_begins(p, end);
+	p->extended |= end > t->least;
+	p->lower.most = MAX(p->lower.most, end);
+	p->lower.changed_at = env_now(p->env);
 	/*
 	 * Only a write that extends the file keeps the inode lock until its
 	 * reply.
@@ -372,15 +385,33 @@ size_change_ends(struct mmap_lease *p, uint64_t end, bool append)
  * The kernel checks permissions against the last reply that it kept, so a reply
  * with a new mode or owner must not be invalidated.
  */
+static bool
+has_new_rights(const struct mmap_lease *p)
+{
+	return p->last.st_mode != p->ip->mode || p->last.st_uid != p->ip->uid ||
+	    p->last.st_gid != p->ip->gid;
+}
+
+/* mmap_lease_size.5 */
+bool
+size_before_reply(struct mmap_lease *p)
+{
+	if ((p->hold_until == 0 && TAILQ_EMPTY(&p->fills)) ||
+	    (!p->extended && !too_small(p) && p->raising == 0) ||
+	    has_new_rights(p))
+		return false;
+	p->extended = false;
+	(void)size_raise(p, p->ip->size, false);
+	return true;
+}
+
 bool
 mmap_lease_size(struct mmap_lease *p)
 {
-	struct stat was = p->last;
+	bool new_rights = has_new_rights(p);
 
 	gfs_peek(p->ip, &p->last);
-	if (!too_small(p) || in_doubt(p, p->ip->size) ||
-	    was.st_mode != p->last.st_mode || was.st_uid != p->last.st_uid ||
-	    was.st_gid != p->last.st_gid)
+	if (!too_small(p) || in_doubt(p, p->ip->size) || new_rights)
 		return false;
 	(void)mmap_lease_push_size(p, false);
 	return true;
@@ -397,6 +428,9 @@ mmap_lease_size_replied(struct ginode *ip, bool truncated)
 
 	ip->sized.said = ip->size;
 	ip->sized.said_until = env_now(ip->fs->env) + LATE_US;
+	ip->sized.shrunk = truncated && ip->told.most > ip->size;
+	if (p != NULL)
+		p->lower.changed_at = env_now(p->env);
 	/*
 	 * The kernel does not wait for asynchronous writes before it truncates.
 	 */

@@ -20,6 +20,7 @@ export O
 	net/fs/datapath_test:alone
 	net/fs/datapath_test:shared
 	net/fs/datapath_test:held_back
+	net/fs/shrink_test:decisions
 	gfs/mounted/mapped_test:many
 }"
 

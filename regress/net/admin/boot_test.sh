@@ -139,7 +139,7 @@ released() {
 
 # ended SIGNAL: sends the signal to all processes of the mount.
 ended() {
-	must alpha "pkill -$1 -x 'mount.gfs|gfs-teller'"
+	must alpha "pkill -$1 -x 'mount.gfs|gfs-teller|gfs-prober'"
 	soon alpha '! pgrep -x mount.gfs'
 }
 

@@ -17,15 +17,15 @@ is_off() {
 	! "$L" sh alpha -- true 2>/dev/null
 }
 
-# runs_in PATTERN: the control group of all three processes.
+# runs_in PATTERN: the control group of all four processes.
 runs_in() {
-	must alpha 'for p in $(pgrep -x "mount.gfs|gfs-teller"); do cat /proc/$p/cgroup; done |
-	    grep -c "^0::.*/'"$1"'$" | grep -x 3'
+	must alpha 'for p in $(pgrep -x "mount.gfs|gfs-teller|gfs-prober"); do cat /proc/$p/cgroup; done |
+	    grep -c "^0::.*/'"$1"'$" | grep -x 4'
 }
 
 unmount_volume() {
 	must alpha 'umount /srv/data'
-	soon alpha '! pgrep -x "mount.gfs|gfs-teller"'
+	soon alpha '! pgrep -x "mount.gfs|gfs-teller|gfs-prober"'
 }
 
 atf_test_case outlasts cleanup

@@ -4,7 +4,7 @@
 #
 # Proves that sendfile(2) sends no zeroes from past the end of a file that
 # another node has shortened, although the kernel ignores the end of its first
-# read.
+# read, and gfs-prober cannot reach the mount.
 
 SRC=@SRC@
 O=@O@
@@ -60,6 +60,7 @@ shorten() {
 	fi
 	exec 9>go
 	eventually 30 grep -q open said || atf_fail "the program does not start"
+	atf_check "$L" sh alpha -- mount -t tmpfs cover /srv/data
 	atf_check "$L" sh beta -- truncate -s "$2" /srv/data/page
 	server=$(lab sh beta -- pgrep -n -x mount.gfs)
 	lab sh beta -- kill -STOP "$server"
@@ -68,6 +69,7 @@ shorten() {
 	lab sh beta -- kill -CONT "$server"
 	wait $! || atf_fail "$(cat said)"
 	atf_check -o inline:"$2 0\n" tail -n 1 said
+	atf_check "$L" sh alpha -- umount -i /srv/data
 }
 
 atf_test_case pages cleanup

@@ -525,7 +525,7 @@ kernel_start(struct kernel *k, struct gfs *fs, struct rnd *rnd, bool copies)
 		.rnd = rnd,
 		.copies = copies,
 		.ops = { drop, grow, settle, copies ? barrier : NULL,
-		    call_waits, task, pin, KERNEL_PAGE, NULL, false } };
+		    call_waits, task, pin, .page = KERNEL_PAGE } };
 	waitq_init(&k->wq);
 	gfs_on_loss(fs, &loss, k);
 	for (unsigned i = 0; i < KERNEL_FILES; i++) {

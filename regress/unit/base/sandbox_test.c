@@ -18,6 +18,7 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <sched.h>
 #include <signal.h>
 #include <stdio.h>
 #include <syslog.h>
@@ -250,6 +251,40 @@ ATF_TC_BODY(mount, tc)
 	fd = open("volume", O_RDWR | O_CREAT, 0600);
 	ATF_REQUIRE(fd != -1 && dup2(fd, 10) == 10);
 	status = boxed_by(sandbox_mount, serve_volume);
+	ATF_CHECK_MSG(WIFEXITED(status) && WEXITSTATUS(status) == 42,
+	    "status 0x%x", (unsigned)status);
+}
+
+/* Each refusal has its own exit code. */
+static void
+probe_files(void)
+{
+	struct file_handle handle = { 0 };
+	struct statx st;
+	int fd = open(".", O_PATH | O_CLOEXEC);
+
+	if (statx(fd, "", AT_EMPTY_PATH, STATX_SIZE, &st) == -1 ||
+	    fchdir(fd) == -1 || unshare(CLONE_FS) == -1)
+		_exit(1);
+	if (open(".", O_RDONLY | O_CLOEXEC) != -1 || errno != EPERM)
+		_exit(2);
+	if (open_by_handle_at(AT_FDCWD, &handle, O_RDONLY) != -1 ||
+	    errno != EPERM)
+		_exit(3);
+	if (unshare(CLONE_NEWUSER) != -1 || errno != EPERM)
+		_exit(4);
+	if (socket(AF_UNIX, SOCK_STREAM, 0) != -1 || errno != EPERM)
+		_exit(5);
+	if (fork() != -1 || errno != EPERM)
+		_exit(6);
+	_exit(42);
+}
+
+ATF_TC_WITHOUT_HEAD(prober);
+ATF_TC_BODY(prober, tc)
+{
+	int status = boxed_by(sandbox_prober, probe_files);
+
 	ATF_CHECK_MSG(WIFEXITED(status) && WEXITSTATUS(status) == 42,
 	    "status 0x%x", (unsigned)status);
 }
@@ -517,6 +552,7 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, forbidden);
 	ATF_TP_ADD_TC(tp, allowed);
 	ATF_TP_ADD_TC(tp, mount);
+	ATF_TP_ADD_TC(tp, prober);
 	ATF_TP_ADD_TC(tp, kdlm);
 	ATF_TP_ADD_TC(tp, capture);
 	ATF_TP_ADD_TC(tp, abort_is_an_abort);

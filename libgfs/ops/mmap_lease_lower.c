@@ -1,0 +1,334 @@
+/* SPDX-License-Identifier: ISC */
+/* Copyright (c) 2026 The clusterd authors */
+
+/*
+ * Lowers the kernel's cached size of an open file that has shrunk.  With a size
+ * that is too large, the kernel takes the zeroes after the end for data.  It may
+ * ignore a short fill.  A task whose reply has another size waits for the locked
+ * pages past that size, and then zeroes them, even if the file has grown again.
+ * So the mount makes that call itself, and reads the cached size back.
+ *
+ * mmap_lease_lower.1  While the cached size may be too large, no fill is
+ *     answered, and no reply has attributes, except that to a truncation.
+ * mmap_lease_lower.2  An attempt lends the glock, and keeps gates from closing,
+ *     until each stat(2) has returned.  So no node writes meanwhile.  That call
+ *     may wait for any page, so all fills pass.  Truncations and fallocate(2)
+ *     wait for it too, but only for BRIEF_US: it may need the writeback that a
+ *     truncation holds back.
+ * mmap_lease_lower.3  A reply to WRITE, SETATTR, LINK or FALLOCATE can raise the
+ *     cached size whenever its task runs.  The kernel's inode lock orders those
+ *     calls, so an attempt waits for the task of the last one.  Some kernels
+ *     first wait for the written pages: a blocked task causes a second attempt.
+ * mmap_lease_lower.4  The kernel discards the reply to stat(2) while it
+ *     truncates or copies, and those calls may wait for a gate or another node.
+ *     So between attempts nothing is held, and fills count as waiting.
+ * mmap_lease_lower.5  A truncation lowers the cached size only when its task
+ *     runs, so the fills of other tasks wait for a check too.
+ * mmap_lease_lower.6  If the file cannot be opened, or the size stays for
+ *     GIVE_UP_US, mmap_lease.12 applies for that long.
+ * mmap_lease_lower.7  close(2) waits for our descriptor, which would make an
+ *     unmount fail.
+ */
+
+#include <errno.h>
+
+#include "mmap_lease_int.h"
+
+enum {
+	POLL_US = 250,
+	REPEAT_US =
+	    400000, /* stat(2) waits for a page, but the size is wrong */
+	GIVE_UP_US = 5000000,
+	TASK_CPU_US = 2000, /* mmap_lease_lower.3 */
+	UNSEEN_US = 100000,
+	BRIEF_US = 1000000
+};
+
+uint64_t
+size_most(const struct mmap_lease *p)
+{
+	return MIN(p->lower.most, p->ip->told.most);
+}
+
+static bool
+is_too_large(const struct mmap_lease *p)
+{
+	const struct ginode *ip = p->ip;
+
+	return size_most(p) > ip->size ||
+	    (ip->sized.shrunk && env_now(p->env) < ip->sized.said_until);
+}
+
+/* mmap_lease_lower.6 */
+static bool
+has_given_up(const struct mmap_lease *p)
+{
+	const struct lowering *l = &p->lower;
+	uint64_t now = env_now(p->env);
+
+	return l->give_up_at != 0 && now >= l->give_up_at &&
+	    (l->running || now < l->give_up_at + GIVE_UP_US);
+}
+
+static void
+give_up(struct mmap_lease *p)
+{
+	p->lower.give_up_at = env_now(p->env);
+	env_wake_all(p->env, &p->wq);
+}
+
+static void
+log_timeout(const struct mmap_lease *p)
+{
+	gfs_log(p->ip->fs,
+	    "inode %llu: the kernel has kept an old size for 5 s, so sendfile(2) "
+	    "may send zeroes: see whether gfs-prober is stopped, or waits for a fence",
+	    (unsigned long long)p->ip->addr);
+}
+
+static bool
+is_needed(const struct mmap_lease *p)
+{
+	return p->kernel->open != NULL && p->ip->opens > 0 && is_too_large(p) &&
+	    !has_given_up(p);
+}
+
+/* Has a write passed its gate, or is a raise in flight? */
+static bool
+is_changing(const struct mmap_lease *p)
+{
+	const struct span *gate;
+
+	TAILQ_FOREACH(gate, &p->gates, entry)
+		if (!gate->waits)
+			return true;
+	return p->raising > 0;
+}
+
+/* mmap_lease_lower.3.  True if the task is blocked. */
+static bool
+await_last_task(struct mmap_lease *p, uint64_t deadline)
+{
+	enum mmap_lease_task state;
+	uint64_t first = 0, ran = 0;
+
+	/* A write that waits for us has the inode lock. */
+	while (p->writes == 0 && env_now(p->env) < deadline) {
+		state = p->kernel->task(p->arg, p->ip->sized.task, &ran);
+		if (state == TASK_ASLEEP || state == TASK_BUSY)
+			return state == TASK_BUSY;
+		if (first == 0)
+			first = ran;
+		if (ran != 0 ?
+			ran - first >= TASK_CPU_US :
+			env_now(p->env) >= p->lower.changed_at + UNSEEN_US)
+			break;
+		env_sleep(p->env, POLL_US);
+	}
+	return false;
+}
+
+static void
+stat_main(void *arg)
+{
+	struct mmap_lease *p = arg;
+	struct stat st;
+
+	(void)p->kernel->stat(p->arg, p->lower.fd, true, &st);
+	p->lower.stats--;
+	mmap_lease_done(p);
+}
+
+static bool
+check_size(struct mmap_lease *p)
+{
+	struct ginode *ip = p->ip;
+	uint64_t said_until = ip->sized.said_until;
+	struct stat st;
+
+	if (p->kernel->stat(p->arg, p->lower.fd, false, &st) != 0 ||
+	    (uint64_t)st.st_size > ip->size ||
+	    ip->sized.said_until != said_until)
+		return false;
+	p->lower.most = ip->size;
+	ip->sized.shrunk = false;
+	env_wake_all(p->env, &p->wq);
+	return true;
+}
+
+/* Returns when the size is right, or the kernel has discarded all replies. */
+static bool
+stat_and_check(struct mmap_lease *p, uint64_t deadline)
+{
+	uint64_t pause = POLL_US, repeat_at = 0;
+	bool pending;
+
+	size_reported(p, p->ip->size);
+	do {
+		if (env_now(p->env) >= repeat_at) {
+			p->lower.stats +=
+			    mmap_lease_spawn(p, stat_main, "stat");
+			repeat_at = env_now(p->env) + REPEAT_US;
+			pause = POLL_US;
+		}
+		env_wait(p->env, &p->wq, env_now(p->env) + pause);
+		pause += pause / 4;
+		pending = p->lower.stats > 0;
+		if (check_size(p))
+			return true;
+	} while (pending && env_now(p->env) < deadline);
+	if (env_now(p->env) >= deadline) {
+		log_timeout(p);
+		give_up(p);
+	}
+	return false;
+}
+
+/* mmap_lease_lower.2.  True if the size was lowered for a blocked task. */
+static bool
+make_attempt(struct mmap_lease *p)
+{
+	bool lowered = false, blocked = false;
+	uint64_t deadline;
+	size_t got;
+	int error;
+
+	p->lower.holding = true;
+	p->passed++;
+	env_wake_all(p->env, &p->wq);
+	error = mmap_lease_lend(p, NULL, 0, 0, &got);
+	deadline = env_now(p->env) + GIVE_UP_US;
+	/* A write may wait for a thaw, and the freeze for this loan. */
+	while (error == 0 && is_changing(p) && !gfs_frozen(p->ip->fs) &&
+	    env_now(p->env) < deadline)
+		env_wait(p->env, &p->wq, env_now(p->env) + UNSEEN_US);
+	if (error == 0 && !is_changing(p) && is_too_large(p)) {
+		blocked = await_last_task(p, deadline);
+		lowered = stat_and_check(p, env_now(p->env) + GIVE_UP_US);
+	}
+	/* The waiters run while the glock is here. */
+	env_wake_all(p->env, &p->wq);
+	env_yield(p->env);
+	while (p->lower.stats > 0)
+		env_wait(p->env, &p->wq, UINT64_MAX);
+	p->lower.holding = false;
+	if (!p->filled && TAILQ_EMPTY(&p->fills))
+		gfs_unlend(p->ip);
+	env_wake_all(p->env, &p->wq);
+	return lowered && blocked;
+}
+
+/* The time that an attempt waits for the glock or a write does not count. */
+static void
+repeat_attempts(struct mmap_lease *p)
+{
+	uint64_t pause = POLL_US, paused = 0, most;
+	bool repeated = false;
+
+	while (is_needed(p) &&
+	    (p->writers == 0 || !gate_blocks(p->ip->fs, p->ip))) {
+		most = size_most(p);
+		if (make_attempt(p) && !repeated) {
+			repeated = true; /* mmap_lease_lower.3 */
+			p->lower.most = MAX(p->lower.most, most);
+		} else if (is_needed(p) && paused >= GIVE_UP_US) {
+			log_timeout(p);
+			give_up(p);
+		} else if (is_needed(p)) {
+			env_sleep(p->env, pause);
+			paused += pause;
+			pause = MIN(2 * pause, (uint64_t)REPEAT_US);
+		}
+	}
+}
+
+static void
+lower_main(void *arg)
+{
+	struct mmap_lease *p = arg;
+
+	if (p->kernel->open(p->arg, p->id, &p->lower.fd) != 0) {
+		give_up(p);
+	} else {
+		if (has_given_up(p))
+			log_timeout(p);
+		p->lower.give_up_at = 0;
+		repeat_attempts(p);
+		p->kernel->close(p->arg, p->lower.fd);
+	}
+	p->lower.running = false;
+	mmap_lease_done(p);
+}
+
+bool
+lower_is_due(struct mmap_lease *p, uint32_t task)
+{
+	if (task != 0 && task == p->ip->sized.task)
+		p->ip->sized.shrunk = false; /* mmap_lease_lower.5 */
+	return is_needed(p);
+}
+
+int
+lower_await(struct mmap_lease *p)
+{
+	struct lowering *l = &p->lower;
+
+	if (!l->running) {
+		l->running = mmap_lease_spawn(p, lower_main, "lower");
+		if (!l->running)
+			return ENOMEM;
+		l->give_up_at = env_now(p->env) + GIVE_UP_US;
+	}
+	env_wake_all(p->env, &p->wq);
+	while (l->running && is_needed(p)) {
+		if (env_stopped())
+			return EINTR;
+		env_wait(p->env, &p->wq,
+		    l->give_up_at != 0 ? l->give_up_at : UINT64_MAX);
+	}
+	return 0;
+}
+
+/*
+ * A frozen volume stays readable, and none of its files grows.  If a third raise
+ * is due, a whole write has crossed the request, so the kernel discards the reply.
+ */
+int
+mmap_lease_getattr(struct ginode *ip, struct stat *st)
+{
+	struct mmap_lease *p;
+	unsigned raises = 0;
+	bool again = true;
+	int error = 0;
+
+	while (again && error == 0 && (error = gfs_getattr(ip, st)) == 0) {
+		p = (struct mmap_lease *)ip->watch;
+		if (p == NULL || gfs_frozen(ip->fs))
+			break;
+		p->kernel->pin(p->arg, p->id, true);
+		if (size_most(p) > ip->size && is_needed(p))
+			error = lower_await(p);
+		else
+			again = raises++ < 2 && size_before_reply(p);
+		p->kernel->pin(p->arg, p->id, false);
+	}
+	return error;
+}
+
+void
+mmap_lease_await_probe(struct mmap_lease *p)
+{
+	uint64_t deadline = p != NULL ? env_now(p->env) + BRIEF_US : 0;
+
+	while (p != NULL && p->lower.running && env_now(p->env) < deadline)
+		env_wait(p->env, &p->wq, deadline);
+}
+
+void
+lower_await_stats(struct mmap_lease *p)
+{
+	uint64_t deadline = env_now(p->env) + BRIEF_US;
+
+	while (p->lower.stats > 0 && env_now(p->env) < deadline)
+		env_wait(p->env, &p->wq, deadline);
+}
