@@ -19,7 +19,7 @@
  * mmap_lease.4  A later fill may still block the kernel's invalidation.  If
  *     that stalls, the fill is let through and the invalidation is repeated.
  *     So dropping never waits for another node, and it terminates because the
- *     stall timeout doubles each time.
+ *     stall timeout grows to the duration of the last round.
  * mmap_lease.5  Before Linux 6.16, writeback uses copies of pages.  The kernel
  *     may drop a page before it sends the copy, and holds copies back during
  *     some calls, all of which hold the kernel's inode lock.  So the glock
@@ -66,7 +66,7 @@ enum {
 	READER_POLL_US = 1000,
 	UNSEEN_US = 2000000,
 	GRACE_US = 1000, /* mmap_lease.4: first stall timeout */
-	GRACE_DOUBLED = 12,
+	GRACE_MAX_US = 4000000,
 	DEADLOCK_US = 1000000
 };
 
@@ -280,9 +280,23 @@ await_use(struct mmap_lease *p)
 }
 
 static int
+drop_once(struct mmap_lease *p, const struct span *gate, bool locked)
+{
+	int error = p->passed == 0 ? drop_gaps(p, gate) : 0;
+
+	if (p->kernel->barrier == NULL || p->writers == 0)
+		return error;
+	if (error == 0 && p->passed == 0 && !locked)
+		error = drain_copies(p, gate);
+	if (error == 0 && p->passed == 0)
+		await_copies(p);
+	return error;
+}
+
+static int
 drop_all(struct mmap_lease *p, const struct span *gate, bool locked)
 {
-	unsigned round = 0;
+	uint64_t grace = GRACE_US, began;
 	int error;
 
 	do {
@@ -291,17 +305,11 @@ drop_all(struct mmap_lease *p, const struct span *gate, bool locked)
 			return error;
 		p->passed = 0;
 		await_use(p);
-		p->grace = (uint64_t)GRACE_US
-		    << MIN(round, (unsigned)GRACE_DOUBLED);
-		round++;
-		if (p->passed == 0)
-			error = drop_gaps(p, gate);
-		if (p->kernel->barrier == NULL || p->writers == 0)
-			continue;
-		if (error == 0 && p->passed == 0 && !locked)
-			error = drain_copies(p, gate);
-		if (error == 0 && p->passed == 0)
-			await_copies(p);
+		p->grace = grace;
+		began = env_now(p->env);
+		error = drop_once(p, gate, locked);
+		grace = MIN(MIN(2 * grace, (uint64_t)GRACE_MAX_US),
+		    MAX(grace, env_now(p->env) - began + GRACE_US));
 	} while (error == 0 && p->passed > 0);
 	return error;
 }

@@ -29,6 +29,7 @@ enum {
 	STALL_US = 2000000, /* less than any timeout of the mount */
 	HANG_US = 30000000,
 	CHANGES = 300,
+	BLOCKED_DROPS = 16,
 	SENDER = 1, /* tasks */
 	WRITER
 };
@@ -41,7 +42,8 @@ enum program {
 	EXTENDS = 16,
 	UNDOES = 32, /* a late task raises the size after the first stat(2) */
 	INVALIDATES = 64, /* an append waits for the page before it raises */
-	PROBE_HANGS = 128 /* only progress is checked */
+	BLOCKS = 128,	  /* late fills block many drops in a row */
+	PROBE_HANGS = 256 /* only progress is checked */
 };
 
 static struct gfs *fs[2];
@@ -56,7 +58,7 @@ static struct {
 	size_t data; /* bytes of the page */
 	bool valid, locked, truncating, undoes, stop;
 	enum mmap_lease_task writer;
-	unsigned fibers, descriptors, probes, sends, timeouts;
+	unsigned fibers, descriptors, probes, sends, timeouts, drops;
 } k;
 
 static void
@@ -151,6 +153,11 @@ drop_page(void *arg, uint64_t id, uint64_t off, uint64_t end)
 {
 	lag(WAY_US);
 	k.version++;
+	if (off == 0 && (programs & BLOCKS) != 0 && k.drops++ < BLOCKED_DROPS) {
+		k.valid = false;
+		for (unsigned i = 0; i < 100 && !k.locked; i++)
+			lag(WAY_US);
+	}
 	if (off == 0)
 		invalidate_page();
 	lag(WAY_US);
@@ -498,6 +505,7 @@ CASE(beside_fallocate, STATS | EXTENDS)
 CASE(beside_all, STATS | APPENDS | TRUNCATES)
 CASE(size_undone, READ_ONLY | UNDOES)
 CASE(late_invalidation, APPENDS | INVALIDATES)
+CASE(blocked_drops, READ_ONLY | BLOCKS)
 CASE(hung_prober, READ_ONLY | STATS | PROBE_HANGS)
 
 ATF_TP_ADD_TCS(tp)
@@ -510,6 +518,7 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, beside_all);
 	ATF_TP_ADD_TC(tp, size_undone);
 	ATF_TP_ADD_TC(tp, late_invalidation);
+	ATF_TP_ADD_TC(tp, blocked_drops);
 	ATF_TP_ADD_TC(tp, hung_prober);
 	return atf_no_error();
 }
