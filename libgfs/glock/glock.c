@@ -398,7 +398,7 @@ sort_holders(struct gholder *gh, struct glock **gls, unsigned *order,
  * pause for different times.
  */
 int
-glock_acquire_all(struct gfs *fs, struct gholder *gh, unsigned n)
+glock_try_all(struct gfs *fs, struct gholder *gh, unsigned n, unsigned rounds)
 {
 	struct glock *gls[ALL_MAX];
 	unsigned order[ALL_MAX + 1], count, got;
@@ -417,7 +417,7 @@ glock_acquire_all(struct gfs *fs, struct gholder *gh, unsigned n)
 		for (got = 0; got < count && error == 0; got++)
 			error = glock_acquire_until(gls[order[got]], GLS_EX, 0,
 			    deadline, &gh[order[got]]);
-		if (error != ETIMEDOUT)
+		if (error != ETIMEDOUT || round == rounds)
 			break;
 		for (unsigned i = 0; i < n; i++)
 			glock_release(&gh[i]);
@@ -429,6 +429,12 @@ glock_acquire_all(struct gfs *fs, struct gholder *gh, unsigned n)
 		glock_put(gls[i]);
 	}
 	return error;
+}
+
+int
+glock_acquire_all(struct gfs *fs, struct gholder *gh, unsigned n)
+{
+	return glock_try_all(fs, gh, n, 0);
 }
 
 void

@@ -204,6 +204,9 @@ int	 glock_lock(struct gfs *, enum glock_type, uint64_t number,
  * (rename).  gh[i].gl is set by the caller, with a reference.
  */
 int	 glock_acquire_all(struct gfs *, struct gholder *gh, unsigned n);
+/* Likewise, but gives up with ETIMEDOUT after so many time-outs; 0: never. */
+int	 glock_try_all(struct gfs *, struct gholder *gh, unsigned n,
+	    unsigned rounds);
 
 /*
  * glock_absent.c.  Ends an attempt that began with env_set_refusable(true), which

@@ -26,6 +26,16 @@
  * dentry_lease.6  The same backoff applies when dentry_lease.3 extends a
  *     contended glock, or a program that keeps moving files there would hold it
  *     forever.
+ *
+ * An entry without a timeout still serves the call that has looked it up:
+ *
+ * dentry_lease.7  A change of a name takes the glocks of its directory and its
+ *     inodes in EX.  So no other node has changed a name while the glock of the
+ *     directory or of the inode has stayed here.  Stamps order those periods.
+ * dentry_lease.8  The kernel does not cache a directory's attributes for
+ *     WATCH_US after a LOOKUP has raced with a change, or another node has
+ *     asked to change the directory during its backoff.  fuse_names.2 needs
+ *     those requests.
  */
 
 #include "libgfs/inode/ops.h"
@@ -36,6 +46,7 @@ enum {
 	HOT = 16,
 	TIMEOUT_US = 100000,
 	KEEP_US = 500000,
+	WATCH_US = 5000000,
 	BACKOFF_US = 5000000,
 	LONG_BACKOFF_US = 120000000,
 	ALL_BACKOFF_US = 2000000
@@ -92,6 +103,37 @@ dentry_lease_reset(struct ginode *dir)
 	dir->lease.epoch++;
 	dir->lease.lookups = 0;
 	dir->lease.tenure = 0;
+	dir->lease.stamp = 0;
+	if (dir->lease.attrs_cached)
+		dir->lease.attrs_ended = ++dir->fs->lease.stamps;
+	dir->lease.attrs_cached = false;
+}
+
+void
+dentry_lease_watch(struct ginode *dir)
+{
+	dir->lease.watched_until = env_now(dir->fs->env) + WATCH_US;
+}
+
+bool
+dentry_lease_hid_check(const struct ginode *ip, uint64_t stamp)
+{
+	return ip->lease.attrs_cached || ip->lease.attrs_ended > stamp;
+}
+
+uint64_t
+dentry_lease_stamp(struct ginode *ip)
+{
+	if (ip->valid && ip->lease.stamp == 0)
+		ip->lease.stamp = ++ip->fs->lease.stamps;
+	return ip->fs->lease.stamps;
+}
+
+bool
+dentry_lease_stayed(const struct ginode *ip, uint64_t stamp)
+{
+	return ip != NULL && ip->valid && ip->lease.stamp != 0 &&
+	    ip->lease.stamp <= stamp;
 }
 
 void
@@ -120,6 +162,8 @@ dentry_lease_contended(struct glock *gl, enum lm_mode wanted)
 		gl->fs->lease.no_leases_until = now + ALL_BACKOFF_US;
 	if (dir == NULL)
 		return;
+	if (now < dir->lease.no_leases_until && gfs_is_dir(dir))
+		dentry_lease_watch(dir);
 	dir->lease.peer_waited |= waits;
 	dir->lease.no_leases_until =
 	    now + (dir->lease.peer_waited ? LONG_BACKOFF_US : BACKOFF_US);

@@ -163,7 +163,7 @@ remove_name(struct ginode *dir, struct ginode *ip, const struct dname *name,
 
 static int
 remove_locked(struct ginode *dir, struct ginode *ip, const struct dname *name,
-    bool rmdir)
+    bool rmdir, const struct namei_seen *seen)
 {
 	struct gfs *fs = dir->fs;
 	struct rgrp_hold h;
@@ -175,6 +175,8 @@ remove_locked(struct ginode *dir, struct ginode *ip, const struct dname *name,
 	if (error == 0 && ip->nlink == 0)
 		error =
 		    damage_found(ip->gl, ip->addr, "dinode has no links left");
+	if (error == 0 && namei_is_outdated(seen, ip))
+		error = ESTALE;
 	if (error == 0 && (rmdir || ip->nlink == 1)) {
 		error = rgrp_hold_block(fs, ip->addr, &h);
 		if (error == 0)
@@ -192,7 +194,8 @@ remove_locked(struct ginode *dir, struct ginode *ip, const struct dname *name,
 }
 
 static int
-remove_once(struct ginode *dir, const char *name, bool rmdir)
+remove_once(struct ginode *dir, const char *name, bool rmdir,
+    const struct namei_seen *seen)
 {
 	struct gholder dgh, gh;
 	struct ginode *ip = NULL;
@@ -213,7 +216,7 @@ remove_once(struct ginode *dir, const char *name, bool rmdir)
 	if (error == 0)
 		error = inode_lock(ip, GLS_EX, 0, &gh);
 	if (error == 0) {
-		error = remove_locked(dir, ip, &n, rmdir);
+		error = remove_locked(dir, ip, &n, rmdir, seen);
 		glock_release(&gh);
 	}
 	glock_release(&dgh);
@@ -223,8 +226,9 @@ remove_once(struct ginode *dir, const char *name, bool rmdir)
 	return error;
 }
 
-static int
-remove_entry(struct ginode *dir, const char *name, bool rmdir)
+int
+namei_remove(struct ginode *dir, const char *name, bool rmdir,
+    const struct namei_seen *seen)
 {
 	bool nested;
 	int error = gate_enter(dir->fs, NULL);
@@ -233,7 +237,7 @@ remove_entry(struct ginode *dir, const char *name, bool rmdir)
 		return error;
 	do {
 		nested = env_set_refusable(true);
-		error = remove_once(dir, name, rmdir);
+		error = remove_once(dir, name, rmdir, seen);
 	} while (glock_retry(dir->fs, nested, &error));
 	gate_leave(dir->fs);
 	return error;
@@ -242,11 +246,11 @@ remove_entry(struct ginode *dir, const char *name, bool rmdir)
 int
 gfs_unlink(struct ginode *dir, const char *name)
 {
-	return remove_entry(dir, name, false);
+	return namei_remove(dir, name, false, &(struct namei_seen){ 0 });
 }
 
 int
 gfs_rmdir(struct ginode *dir, const char *name)
 {
-	return remove_entry(dir, name, true);
+	return namei_remove(dir, name, true, &(struct namei_seen){ 0 });
 }

@@ -41,6 +41,15 @@ dname_is_dot(const struct dname *n)
 	    (n->len == 1 || (n->len == 2 && n->s[1] == '.'));
 }
 
+bool
+namei_is_outdated(const struct namei_seen *seen, const struct ginode *ip)
+{
+	if (ip == NULL)
+		return seen->known && seen->addr != 0;
+	return seen->known &&
+	    (seen->addr != ip->addr || seen->formal != ip->formal);
+}
+
 int
 namei_find(struct ginode *dir, const struct dname *name, struct ginode **out,
     unsigned *type)

@@ -19,12 +19,21 @@
  *     starts over;
  * N4  other renames may replace a file again and again.  So after QUICK_TRIES
  *     both directories stay locked from the lookup on.  Only files are waited
- *     for under those locks, which is the order of unlink.
+ *     for under those locks, which is the order of unlink;
+ * N5  the two names are looked up at different moments.  So a result that
+ *     follows from both, EEXIST or the empty success, counts only if they are
+ *     unchanged under the locks of both directories;
+ * N6  on a slow cluster, renames between the same directories take each other's
+ *     locks away in every round.  So after QUICK_ROUNDS time-outs or QUICK_TRIES
+ *     a rename between directories waits its turn at the rename lock;
+ * N7  a caller can keep those locks on this node from its own lookups to its
+ *     rename.  They still serve all local requests (S7 of glock_state.c).
  */
 
 #include <dirent.h>
 #include <errno.h>
 
+#include "libgfs/glock/glock_work.h"
 #include "libgfs/inode/dir.h"
 #include "libgfs/inode/inode.h"
 #include "libgfs/inode/ops.h"
@@ -34,6 +43,7 @@
 
 enum {
 	QUICK_TRIES = 3,
+	QUICK_ROUNDS = 2,
 	RENAME_TRIES = 200,
 	WALK_MAX = 1 << 16
 };
@@ -45,7 +55,10 @@ struct rename {
 	struct ginode *ip;     /* that moves */
 	struct ginode *target; /* that is in its way, or NULL */
 	struct ginode *white;  /* that gets the old name, or NULL */
+	const struct namei_seen *seen;
 	bool noreplace, exchange, whiteout;
+	bool outdated;		/* the caller has seen other inodes */
+	bool crowded;		/* N6 */
 	bool again;		/* not the first try */
 	bool mistyped;		/* N3: an entry has called a directory a file */
 	struct gholder moves;	/* the rename lock */
@@ -107,6 +120,26 @@ not_below(struct ginode *ip, struct ginode *dir)
 	return error;
 }
 
+/* N5 */
+static bool
+changes_nothing(const struct rename *r)
+{
+	return r->ip == r->target || (r->noreplace && r->target != NULL);
+}
+
+static int
+lock_moves(struct rename *r)
+{
+	return glock_lock(r->fs, GL_NONDISK, GLN_RENAME, GLS_EX, 0, &r->moves);
+}
+
+/* N6 */
+static bool
+may_queue(const struct rename *r)
+{
+	return r->odir != r->ndir && r->moves.gl == NULL;
+}
+
 /* Finds both ends. */
 static int
 find(struct rename *r)
@@ -122,18 +155,15 @@ find(struct rename *r)
 	    &r->target, &ntype);
 	if (error == ENOENT)
 		error = r->exchange ? ENOENT : 0;
-	else if (error == 0 && r->noreplace)
-		error = EEXIST;
 	if (r->mistyped)
 		otype = ntype = DT_DIR;
 	if (otype == DT_DIR || ntype == DT_DIR)
 		release_dirs(r); /* N4 */
-	if (error != 0 || r->odir == r->ndir)
+	if (error != 0 || r->odir == r->ndir || changes_nothing(r))
 		return error;
 	if ((otype == DT_DIR || (r->exchange && ntype == DT_DIR)) &&
 	    r->moves.gl == NULL) {
-		error = glock_lock(r->fs, GL_NONDISK, GLN_RENAME, GLS_EX, 0,
-		    &r->moves);
+		error = lock_moves(r);
 		return error != 0 ? error : EAGAIN; /* N3 */
 	}
 	if (otype == DT_DIR)
@@ -459,11 +489,23 @@ lock_all(struct rename *r, struct ginode **ips, struct gholder *gh, unsigned n)
 		gh[i].gl = ips[i]->gl;
 	}
 	/* From here on the array's locks are ours to release. */
-	error = glock_acquire_all(r->fs, gh, n);
+	error = glock_try_all(r->fs, gh, n, may_queue(r) ? QUICK_ROUNDS : 0);
+	if (error == ETIMEDOUT) {
+		r->crowded = true;
+		return EAGAIN;
+	}
 	for (i = 0; i < n && error == 0; i++)
 		if (ips[i] != NULL)
 			error = inode_locked(ips[i], GLS_EX);
 	return error;
+}
+
+static bool
+note_outdated(struct rename *r)
+{
+	r->outdated = namei_is_outdated(&r->seen[0], r->ip) ||
+	    namei_is_outdated(&r->seen[1], r->target);
+	return r->outdated;
 }
 
 /* Locks all, checks all, does it. */
@@ -480,10 +522,30 @@ lock_and_change(struct rename *r)
 	error = lock_all(r, ips, gh, NITEMS(gh));
 	if (error == 0)
 		error = check(r);
-	if (error == 0)
+	if (error == 0 && !note_outdated(r))
 		error = change(r);
 	for (unsigned i = 0; i < NITEMS(gh); i++)
 		glock_release(&gh[i]);
+	return error;
+}
+
+/* N5.  Two names of one inode: nothing is done, by the standard. */
+static int
+confirm_names(struct rename *r)
+{
+	struct ginode *dirs[2] = { r->odir, r->ndir };
+	int error = 0;
+
+	if (!holds_dirs(r))
+		error = lock_all(r, dirs, r->dirs, NITEMS(dirs));
+	if (error == 0)
+		error = same(r->odir, &r->oname, r->ip);
+	if (error == 0)
+		error = same(r->ndir, &r->nname, r->target);
+	if (error == 0 && r->noreplace)
+		return EEXIST;
+	if (error == 0)
+		(void)note_outdated(r);
 	return error;
 }
 
@@ -509,13 +571,17 @@ rename_once(struct rename *r, unsigned tries)
 
 	r->ip = NULL;
 	r->target = NULL;
+	if (may_queue(r) && (r->crowded || tries >= QUICK_TRIES))
+		error = lock_moves(r);
 	/* N4.  Making a whiteout needs the directory's lock. */
-	if (tries >= QUICK_TRIES && r->whiteout == (r->white != NULL))
+	if (error == 0 && tries >= QUICK_TRIES &&
+	    r->whiteout == (r->white != NULL))
 		error = lock_all(r, dirs, r->dirs, NITEMS(dirs));
 	if (error == 0)
 		error = find(r);
-	/* Two names of one inode: nothing is done, by the standard. */
-	if (error == 0 && r->ip != r->target) {
+	if (error == 0 && changes_nothing(r))
+		error = confirm_names(r);
+	else if (error == 0) {
 		if (r->whiteout && r->white == NULL)
 			error = make_whiteout(r);
 		if (error == 0)
@@ -551,13 +617,14 @@ try_often(struct rename *r)
 }
 
 int
-gfs_rename(struct ginode *odir, const char *oname, struct ginode *ndir,
-    const char *nname, unsigned flags)
+namei_rename(struct ginode *odir, const char *oname, struct ginode *ndir,
+    const char *nname, unsigned flags, const struct namei_seen seen[2])
 {
 	struct rename r = { .fs = odir->fs, .odir = odir, .ndir = ndir };
 	bool nested;
 	int error;
 
+	r.seen = seen;
 	r.noreplace = (flags & GFS_RENAME_NOREPLACE) != 0;
 	r.exchange = (flags & GFS_RENAME_EXCHANGE) != 0;
 	r.whiteout = (flags & GFS_RENAME_WHITEOUT) != 0;
@@ -586,5 +653,58 @@ gfs_rename(struct ginode *odir, const char *oname, struct ginode *ndir,
 		inode_put(r.white);
 	}
 	gate_leave(r.fs);
+	return r.outdated ? ESTALE : error;
+}
+
+int
+gfs_rename(struct ginode *odir, const char *oname, struct ginode *ndir,
+    const char *nname, unsigned flags)
+{
+	static const struct namei_seen any[2];
+
+	return namei_rename(odir, oname, ndir, nname, flags, any);
+}
+
+/* N7, in the order of a rename. */
+int
+namei_keep(struct namei_kept *k, struct ginode *odir, struct ginode *ndir,
+    bool moves, uint64_t us)
+{
+	struct rename r = { .fs = odir->fs, .odir = odir, .ndir = ndir };
+	bool nested = env_set_refusable(true);
+	int error = moves || odir != ndir ? lock_moves(&r) : 0;
+
+	*k = (struct namei_kept){ { odir, ndir }, r.moves.gl };
+	if (error == 0)
+		error = lock_all(&r, k->dirs, r.dirs, NITEMS(k->dirs));
+	(void)env_set_refusable(nested);
+	for (unsigned i = 0; i < NITEMS(k->dirs) && error == 0; i++) {
+		inode_hold(k->dirs[i]);
+		k->dirs[i]->lease.keepers++;
+		glock_lend(k->dirs[i]->gl, GLS_EX);
+	}
+	if (error == 0 && k->moves != NULL) {
+		glock_hold(k->moves);
+		r.fs->lease.keepers++;
+		k->moves->keep_until = env_now(r.fs->env) + us;
+	}
+	release_dirs(&r);
+	glock_release(&r.moves);
 	return error;
+}
+
+void
+namei_end_keep(struct namei_kept *k)
+{
+	if (k->moves != NULL && --k->moves->fs->lease.keepers == 0) {
+		k->moves->keep_until = 0;
+		glock_run(k->moves);
+	}
+	glock_put(k->moves);
+	/* The glock of an inode that is gone may have a successor. */
+	for (unsigned i = 0; i < NITEMS(k->dirs); i++)
+		if (--k->dirs[i]->lease.keepers == 0 && !k->dirs[i]->gone)
+			glock_lend(k->dirs[i]->gl, GLS_UN);
+	for (unsigned i = 0; i < NITEMS(k->dirs); i++)
+		inode_put(k->dirs[i]);
 }

@@ -2,10 +2,10 @@
 /* Copyright (c) 2026 The clusterd authors */
 
 /*
- * Proves N1, N3 and N4 of libgfs/ops/rename.c with two simulated mounts: only a
- * directory's move needs the rename lock, and no order of moves makes a loop.
- * The test holds that lock itself in place of a slow rename, or of a mount of
- * an earlier release, which takes the lock for files too.
+ * Proves N1, N3 to N5 and N7 of libgfs/ops/rename.c with two simulated mounts:
+ * only a directory's move needs the rename lock, and no order of moves makes a
+ * loop.  The test holds that lock itself in place of a slow rename, or of a
+ * mount of an earlier release, which takes the lock for files too.
  */
 
 #include <errno.h>
@@ -307,6 +307,64 @@ one_target_body(void)
 }
 PAIR_CASE(one_target)
 
+/* N5: node 1 makes the same rename between the two lookups of node 0. */
+static void
+lose_claim(unsigned flags)
+{
+	struct call c;
+
+	set_up();
+	make_file(x[1], "job");
+	make_file(y[1], "other");
+	c = (struct call){ x[0], y[0], "job", "job", .flags = flags };
+	pair_delay(GL_INODE, y[0]->addr);
+	ATF_REQUIRE(begin(&c));
+	ATF_REQUIRE_EQ(0, gfs_rename(x[1], "job", y[1], "job", 0));
+	pair_deliver();
+	ATF_CHECK_EQ(ENOENT, end(&c));
+	tear_down();
+}
+
+static void
+claimed_body(void)
+{
+	lose_claim(0);
+}
+PAIR_CASE(claimed)
+
+static void
+claimed_noreplace_body(void)
+{
+	lose_claim(GFS_RENAME_NOREPLACE);
+}
+PAIR_CASE(claimed_noreplace)
+
+/* N7: node 0 moves a directory while node 1 waits for the locks. */
+static void
+kept_body(void)
+{
+	struct namei_kept kept;
+	struct call c, other;
+
+	set_up();
+	make_dir(x[1], "d");
+	ATF_REQUIRE_EQ(0,
+	    namei_keep(&kept, x[0], y[0], true, (uint64_t)MOMENTS * MOMENT_US));
+	c = (struct call){ x[0], y[0], "d", .new_name = "d" };
+	other = (struct call){ x[1], y[1], "d", .new_name = "e" };
+	ATF_REQUIRE(begin(&other));
+	ATF_REQUIRE_MSG(!begin(&c), "the kept locks do not serve their node");
+	ATF_CHECK_EQ(0, c.error);
+	ATF_REQUIRE(!other.done);
+	namei_end_keep(&kept);
+	env_sleep(vol_env(), MOMENT_US);
+	ATF_REQUIRE_MSG(other.done, "a lock is still kept");
+	ATF_CHECK_EQ(ENOENT, other.error);
+	hold_rename_lock();
+	tear_down();
+}
+PAIR_CASE(kept)
+
 ATF_TP_ADD_TCS(tp)
 {
 	ATF_TP_ADD_TC(tp, files);
@@ -317,5 +375,8 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, moved_while_waiting);
 	ATF_TP_ADD_TC(tp, wrong_type);
 	ATF_TP_ADD_TC(tp, one_target);
+	ATF_TP_ADD_TC(tp, claimed);
+	ATF_TP_ADD_TC(tp, claimed_noreplace);
+	ATF_TP_ADD_TC(tp, kept);
 	return atf_no_error();
 }
