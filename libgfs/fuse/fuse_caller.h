@@ -36,6 +36,8 @@ char	 fuse_task_state(int proc, uint32_t task);
 uint32_t fuse_task_process(int proc, uint32_t task);
 /* Is the task exiting, or not visible?  Signals no longer reach such a task. */
 bool	 fuse_task_may_be_exiting(int proc, uint32_t task);
+/* Is the task a thread of the kernel's NFS server? */
+bool	 fuse_task_is_nfsd(int proc, uint32_t task);
 /* The task's CPU time in us; 0 if unknown. */
 uint64_t fuse_task_cpu_us(int proc, uint32_t task);
 

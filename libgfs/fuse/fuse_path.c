@@ -5,11 +5,11 @@
  * Paths for `top`.  GFS2 stores no way from a file to its directory, and a
  * search would take glocks from other nodes.  So each FUSE node remembers where
  * the kernel last found it.  The kernel keeps the ancestors of an open file.
- * A path is only shown: another machine may have renamed the file since.
+ * A path proves no name: another machine may have renamed the file since.
  */
 
 #include "libgfs/common/fs.h"
-#include "fuse_host.h"
+#include "fuse_names.h"
 
 struct fnode_link {
 	uint64_t parent; /* a node id */
@@ -21,7 +21,7 @@ static bool
 is_at(const struct fnode *n, uint64_t parent, const char *name)
 {
 	return n != NULL && n->link != NULL && n->link->parent == parent &&
-	    strcmp(n->link->name, name) == 0;
+	    (name == NULL || strcmp(n->link->name, name) == 0);
 }
 
 void
@@ -46,9 +46,32 @@ fuse_path_set(struct fuse_host *h, struct fnode *n, uint64_t parent,
 	memcpy(n->link->name, name, size);
 }
 
+bool
+fuse_path_has(struct fuse_host *h, const struct ginode *ip, uint64_t parent,
+    const char *name)
+{
+	struct fnode *n = NULL;
+
+	while ((n = fnode_next_twin(h, fnode_key(ip), n)) != NULL)
+		if (n->gen == gfs_gen(ip) && is_at(n, parent, name))
+			return true;
+	return false;
+}
+
+uint64_t
+fuse_path_last(struct fuse_host *h, const struct ginode *ip, char *name,
+    size_t size)
+{
+	const struct fnode *n = fnode_next_twin(h, fnode_key(ip), NULL);
+	bool known = n != NULL && n->link != NULL;
+
+	strlcpy(name, known ? n->link->name : "", size);
+	return known ? n->link->parent : 0;
+}
+
 /* A RENAME has no node id, but the kernel has just looked up its names. */
-static struct fnode *
-just_found(struct fuse_host *h, uint64_t parent, const char *name)
+struct fnode *
+fuse_path_find(struct fuse_host *h, uint64_t parent, const char *name)
 {
 	const struct fuse_nodes *ns = &h->nodes;
 	struct fnode *n;
@@ -66,9 +89,9 @@ void
 fuse_path_renamed(struct fuse_host *h, uint64_t from, const char *name,
     uint64_t to, const char *newname, bool exchange)
 {
-	struct fnode *back = exchange ? just_found(h, to, newname) : NULL;
+	struct fnode *back = exchange ? fuse_path_find(h, to, newname) : NULL;
 
-	fuse_path_set(h, just_found(h, from, name), to, newname);
+	fuse_path_set(h, fuse_path_find(h, from, name), to, newname);
 	fuse_path_set(h, back, from, name);
 }
 

@@ -14,7 +14,8 @@
 #include "fuse_pages.h"
 
 enum {
-	READ_MAX = BUFFER_DATA /* bytes that one request reads */
+	READ_MAX = BUFFER_DATA, /* bytes that one request reads */
+	FUSE_RETRY_TRIES = 100	/* a damaged entry may be stale each time */
 };
 
 #define FH_UNCHECKED (UINT64_C(1) << 63) /* opendir skipped its access check */

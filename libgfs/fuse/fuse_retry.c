@@ -19,11 +19,10 @@
 #include <errno.h>
 
 #include "fuse_caller.h"
-#include "fuse_req.h"
+#include "fuse_names.h"
 
 enum {
-	CREDIT = 8,  /* each name may be looked up twice, and be a link */
-	TRIES = 100, /* a damaged entry may be stale each time */
+	CREDIT = 8, /* each name may be looked up twice, and be a link */
 	KEEP_US = 5000000,
 	POLL_US = 100000
 };
@@ -44,6 +43,7 @@ void
 fuse_retry_begin(uint32_t task)
 {
 	retries[task % NITEMS(retries)] = (struct retry){ task, CREDIT };
+	fuse_names_expect_retry(task);
 }
 
 /* NULL if the caller is not retrying. */
@@ -132,7 +132,7 @@ fuse_retry_lookup(fuse_req_t req, struct ginode *dir, const char *name,
 	if (error != 0 || gfs_is_dir(*ip) || !spend_credit(req))
 		return error;
 	error = open_inode(dir, *ip);
-	for (unsigned i = 1; error == ESTALE && i < TRIES; i++) {
+	for (unsigned i = 1; error == ESTALE && i < FUSE_RETRY_TRIES; i++) {
 		error = gfs_lookup(dir, name, ip); /* fuse_retry.3 */
 		if (error == 0)
 			error = open_inode(dir, *ip);
@@ -162,7 +162,7 @@ fuse_retry_create(fuse_req_t req, struct ginode *dir, const char *name,
 	bool retrying = !exclusive && spend_credit(req);
 	int error = ESTALE;
 
-	for (unsigned i = 0; error == ESTALE && i < TRIES; i++) {
+	for (unsigned i = 0; error == ESTALE && i < FUSE_RETRY_TRIES; i++) {
 		error =
 		    gfs_create(dir, name, mode, 0, 0, NULL, &cred, true, ip);
 		*existed = error == EEXIST && !exclusive;

@@ -13,10 +13,11 @@ WAYS_SRCS := $(sort $(wildcard regress/rig/net/ways*.c))
 $(call prog,regress/rig/net/matrix,$(sort $(wildcard regress/rig/net/matrix*.c)) $(WAYS_SRCS),-pthread)
 $(call prog,regress/rig/net/hop,regress/rig/net/hop.c $(WAYS_SRCS),-pthread)
 
-# suite.sh preloads this library into jq.
-LIBS += $(O)/regress/rig/net/jq_start.so
-SRCS += regress/rig/net/jq_start.c
-$(O)/regress/rig/net/jq_start.so: $(O)/regress/rig/net/jq_start.o
+# suite.sh preloads the first library into jq, and tests the second into mount.gfs.
+PRELOADS := $(addprefix regress/rig/net/,jq_start stall)
+LIBS += $(PRELOADS:%=$(O)/%.so)
+SRCS += $(PRELOADS:%=%.c)
+$(PRELOADS:%=$(O)/%.so): %.so: %.o
 	$(call say,LD,$@)
 	$(Q)$(CC) $(ALL_CFLAGS) $(ALL_LDFLAGS) -shared -o $@ $< -ldl
 
