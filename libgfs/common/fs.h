@@ -57,7 +57,6 @@ struct ea_memo {
 	bool		 caps;		/* the program has capabilities */
 	int		 error;		/* why access is NULL, or 0 */
 	int		 inherit_error;
-	uint32_t	 sum;		/* of the bytes of access */
 	struct acl	*access;	/* the lists; NULL: there is none */
 	struct acl	*inherit;
 };

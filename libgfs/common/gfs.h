@@ -92,10 +92,16 @@ int	 gfs_access(struct ginode *, unsigned want);
 int	 gfs_access_soon(struct ginode *, unsigned want);
 /* The permissions and size that gfs_getattr() returned; the kernel may cache them. */
 struct gfs_told {
-	uint32_t	 mode, uid, gid;	/* at first */
-	uint32_t	 sum;		/* of the first access control list */
-	bool		 any, acl;	/* these are known */
-	bool		 other;		/* something else was said since */
+	uint32_t	 mode, uid, gid;	/* the latest */
+	uint32_t	 changes;	/* of these, that it has not made itself */
+	uint32_t	 proven;	/* changes, when it last had the values */
+	uint32_t	 former;	/* A6 of attr.c; 0: none; ~0: several */
+	bool		 any;		/* the values are known */
+	bool		 changed;	/* they have changed, through any node */
+	bool		 other;		/* it may use other values, for good */
+	bool		 guessed;	/* the last reply had no glock */
+	bool		 chowned;	/* A4 of attr.c */
+	bool		 new_owner;	/* A5 of attr.c */
 	bool		 setid;		/* set-id bits, at any time */
 	uint64_t	 least, most;	/* bound the size that it has cached */
 };

@@ -51,6 +51,13 @@ load_cred(struct rights_cred *w)
 		load(w);
 }
 
+enum cred_origin
+rights_origin(struct rights_cred *w)
+{
+	load_cred(w);
+	return w->origin;
+}
+
 static bool
 is_mapped(const struct id_range *r, size_t n, uint32_t id)
 {

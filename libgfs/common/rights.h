@@ -23,6 +23,14 @@ struct id_range {
 	uint32_t	 first, count;
 };
 
+/* Only for CRED_SHOWN are the groups and capabilities more than assumed. */
+enum cred_origin {
+	CRED_SHOWN,
+	CRED_BORROWED,	/* the task acts with other credentials than its own */
+	CRED_NFSD,	/* so does a thread of the kernel's NFS server */
+	CRED_UNSEEN	/* the task may be of either kind */
+};
+
 /* The credentials of a caller. */
 struct rights_cred {
 	uint32_t	 uid, gid;
@@ -38,6 +46,7 @@ struct rights_cred {
 	/* The ids that are mapped in the caller's user namespace. */
 	struct id_range	*uids, *gids;
 	size_t		 nuids, ngids;
+	enum cred_origin origin;
 };
 
 #define MAY_READ	4
@@ -63,6 +72,7 @@ uint32_t rights_mode(struct rights_cred *, const struct perms *,
 uint32_t rights_setid_cleared(struct rights_cred *, const struct perms *,
 	    unsigned mask);
 
+enum cred_origin rights_origin(struct rights_cred *);
 bool	 rights_in_group(struct rights_cred *, uint32_t gid);
 /* Is the caller the owner, or does it have CAP_FOWNER? */
 bool	 rights_is_owner(struct rights_cred *, const struct perms *);

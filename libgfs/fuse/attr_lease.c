@@ -29,7 +29,7 @@
  *
  * If a reply is discarded because it raced with an invalidation or a write, its
  * task uses the previous mode, as does a second task that races with the next
- * invalidation.  rights.c rechecks any access that this allows by mistake.
+ * invalidation.  fuse_mode.c ensures that this mode is not outdated.
  */
 
 #include "attr_lease.h"

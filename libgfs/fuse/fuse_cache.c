@@ -83,7 +83,7 @@ double
 fuse_cache_attr(const struct fuse_host *h, struct fnode *n,
     enum attr_lease_reply answer)
 {
-	if (gfs_withdrawn(h->fs, NULL))
+	if (gfs_withdrawn(h->fs, NULL) || !fuse_mode_is_proven(n))
 		return 0;
 	/* fuse_node.4: a task that accepts an offer must send a request. */
 	if (n->task != 0)

@@ -11,7 +11,8 @@
  *     group.  Otherwise the task acts with other credentials, as an NFS server
  *     does, and the caller counts as unknown.
  * fuse_caller.2  An unknown caller has no supplementary groups.  It has all
- *     capabilities if it is root, and none otherwise.
+ *     capabilities if it is root, and none otherwise.  attr.c leaves its
+ *     checks to the kernel where that is safe.
  * fuse_caller.3  The server is not root, and hidepid may hide other processes
  *     from it.  So it uses its own detached /proc.
  */
@@ -181,6 +182,18 @@ assume_credentials(struct rights_cred *w)
 	w->caps = UINT64_MAX;
 }
 
+/* Any program can take the name, but only a kernel thread has no memory. */
+static enum cred_origin
+classify_hidden(const char *status)
+{
+	if (status == NULL)
+		return CRED_UNSEEN;
+	if (strstr(status, "\nVmSize:") != NULL)
+		return CRED_BORROWED;
+	return strstr(status, "Name:\tnfsd\n") == status ? CRED_NFSD :
+							   CRED_UNSEEN;
+}
+
 static void
 load_credentials(struct rights_cred *w)
 {
@@ -191,6 +204,7 @@ load_credentials(struct rights_cred *w)
 
 	if (text == NULL || !acts_as(find_field(text, "\nUid:"), w->uid) ||
 	    !acts_as(find_field(text, "\nGid:"), w->gid)) {
+		w->origin = classify_hidden(text);
 		free(text);
 		assume_credentials(w);
 		return;
@@ -360,6 +374,7 @@ fuse_caller_init(struct fuse_caller *c, int proc, const void *msg, size_t len)
 	c->task = is_write_back(msg, len) ? 0 : h.pid;
 	c->node = h.nodeid;
 	c->unique = h.unique;
+	c->opcode = h.opcode;
 }
 
 void

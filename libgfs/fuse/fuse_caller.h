@@ -14,6 +14,7 @@ struct fuse_caller {
 	struct rights_cred	 who;		/* first: it is cast */
 	int			 proc;
 	uint32_t		 task;		/* 0: not visible here */
+	uint32_t		 opcode;
 	uint64_t		 node;		/* the request's node id */
 	uint64_t		 unique;	/* the request's id */
 	struct fuse_turn	*turn;		/* fuse_order.h */

@@ -54,6 +54,7 @@ fuse_await_writes(struct fuse_host *h, const struct fnode *n,
 {
 	struct fuse_turn *w;
 
+	fuse_mode_await_quiet(h, n);
 	while ((w = fuse_order_overlapping(h, n->key, off, len)) != NULL &&
 	    !may_overtake(h, n, access, w)) {
 		if (env_stopped())

@@ -189,6 +189,8 @@ wake_all(struct fuse_host *h, struct ginode *ip)
 		lru_remove(ns, n);
 		n->ip = gfs_ihold(ip);
 		gfs_told_also(ip, &n->told);
+		n->mode.proven = gfs_told(ip).proven;
+		n->mode.locked = UINT32_MAX;
 		lru_insert(h, n);
 	}
 	return are_twins(key, first) ? key : 0;
@@ -251,6 +253,7 @@ fall_asleep(struct fuse_host *h, struct fnode *n)
 	}
 	lru_remove(&h->nodes, n);
 	n->told = gfs_told(ip);
+	n->told.proven = n->mode.proven;
 	n->ip = NULL;
 	lru_insert(h, n);
 	gfs_iput(ip);
@@ -525,6 +528,7 @@ fnode_requested(struct fuse_host *h, const struct fuse_caller *c)
 	if (n == NULL)
 		return;
 	n->asker = c->task;
+	fuse_mode_note_request(h, n, c);
 }
 
 void
@@ -556,6 +560,7 @@ count_lookup(struct fuse_host *h, struct fnode *n, struct ginode *ip,
 	if (n != NULL) {
 		n->nlookup++;
 		move_to_tail(&h->nodes.awake, n);
+		fuse_mode_note_entry(h, n, false);
 	} else if (key != 0 && (n = calloc(1, sizeof(*n))) != NULL) {
 		n->key = key;
 		n->gen = gfs_gen(ip);
@@ -563,6 +568,7 @@ count_lookup(struct fuse_host *h, struct fnode *n, struct ginode *ip,
 		n->nlookup = 1;
 		RB_INSERT(fnode_tree, &h->nodes.tree, n);
 		lru_insert(h, n);
+		fuse_mode_note_entry(h, n, true);
 	}
 	gfs_iput(ip);
 	return n;
@@ -658,10 +664,12 @@ fnode_forget(struct fuse_host *h, struct fnode *n, uint64_t count)
 	n->nlookup -= MIN(count, n->nlookup);
 	if (n == h->nodes.root)
 		n->nlookup = MAX(n->nlookup, UINT64_C(1));
-	if (n->nlookup == 0)
+	if (n->nlookup == 0) {
 		attr_lease_end(&n->lease);
-	else if (count > 0)
+	} else if (count > 0) {
+		fuse_mode_note_forget(h, n);
 		fuse_cache_raced(h, n);
+	}
 	if (n->opens > 0 || n->pins > 0)
 		return;
 	mmap_lease_free(n->pages);

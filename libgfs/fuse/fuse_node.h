@@ -7,6 +7,7 @@
 #define GFS_FUSE_NODE_H
 
 #include "attr_lease.h"
+#include "fuse_mode.h"
 #include "libgfs/ops/mmap_lease.h"
 
 struct fuse_caller;
@@ -40,6 +41,7 @@ struct fnode {
 	uint64_t	 filled_upto;	/* the newest open file with a fill */
 	bool		 inval_queue;
 	struct attr_lease	 lease;		/* on shared volumes */
+	struct fuse_mode	 mode;
 	struct mmap_lease	*pages; /* on shared volumes, while open */
 	TAILQ_ENTRY(fnode) inval_entry;	/* in fuse_host.inval_queue */
 	SLIST_HEAD(, locker) lockers;	/* fuse_locks.c */

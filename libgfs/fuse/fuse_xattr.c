@@ -61,7 +61,12 @@ fuse_op_listxattr(fuse_req_t req, fuse_ino_t ino, size_t size)
 static void
 reply_set(fuse_req_t req, fuse_ino_t ino, int error)
 {
-	fuse_cache_set(host(req), fnode_of(host(req), ino));
+	struct fnode *n = fnode_of(host(req), ino);
+
+	/* xattr.6: a late reply could give the previous mode a timeout. */
+	if (!fuse_mode_is_proven(n))
+		fuse_cache_changed(host(req), n);
+	fuse_cache_set(host(req), n);
 	reply_error(req, error);
 }
 

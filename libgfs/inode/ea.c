@@ -179,7 +179,7 @@ ea_get(struct ginode *ip, const struct ea_name *name, void *buf, size_t size,
 }
 
 static int
-get_acl(struct ginode *ip, const char *s, struct acl **acl, uint32_t *sum)
+get_acl(struct ginode *ip, const char *s, struct acl **acl)
 {
 	struct ea_name name = { GFS2_EATYPE_SYS, s, strlen(s) };
 	uint8_t *buf;
@@ -187,17 +187,14 @@ get_acl(struct ginode *ip, const char *s, struct acl **acl, uint32_t *sum)
 	int error = ea_get(ip, &name, NULL, 0, &len);
 
 	*acl = NULL;
-	*sum = 0;
 	if (error != 0 || len == 0)
 		return error == ENODATA ? 0 : error;
 	buf = malloc(len);
 	if (buf == NULL)
 		return ENOMEM;
 	error = ea_get(ip, &name, buf, len, &len);
-	if (error == 0) {
-		*sum = od_crc32(buf, len);
+	if (error == 0)
 		error = acl_decode(buf, len, acl);
-	}
 	free(buf);
 	return error;
 }
@@ -218,14 +215,13 @@ ea_cache_load(struct ginode *ip)
 	struct ea_memo m;
 	struct ea_rec r;
 	struct bh *bh;
-	uint32_t sum;
 	int error;
 
 	memset(&m, 0, sizeof(m));
-	m.error = get_acl(ip, EA_ACL_ACCESS, &m.access, &m.sum);
+	m.error = get_acl(ip, EA_ACL_ACCESS, &m.access);
 	if (inode_is(ip, S_IFDIR))
 		error = m.inherit_error =
-		    get_acl(ip, EA_ACL_DEFAULT, &m.inherit, &sum);
+		    get_acl(ip, EA_ACL_DEFAULT, &m.inherit);
 	else if ((error = ea_find(ip, &caps, &bh, &r)) == 0) {
 		m.caps = true;
 		cache_put(bh);

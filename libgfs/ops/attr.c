@@ -7,17 +7,30 @@
  * of their own, so a crash between the two leaves a smaller file with its old
  * owner, never a half-set owner.
  *
- * The kernel judges a request before it sends it, by the attributes that it
- * remembers, and another node may have changed them since.  So:
+ * The kernel checks a request before it sends it, by its cached attributes.
+ * It knows the caller's credentials, which /proc may hide from us.  So its
+ * verdict stands, unless it may have used outdated attributes:
  *
- *  A1  permissions are judged again (rights.c) under the lock that covers the
- *      change, for the caller that the fiber runs for;
- *  A2  where owner, group and mode are what the kernel has always been told,
- *      it remembers no others, and its verdict holds: it knows more of the
- *      caller than can be found out from here; the same goes for the access
- *      control list, if the kernel has asked for it;
+ *  A1  permissions are then checked again (rights.c) under the lock that covers
+ *      the change, for the caller that the fiber runs for;
+ *  A2  after a change of mode, owner or group that the kernel has not made
+ *      itself, A1 applies until the kernel is proven to have the new values.
+ *      A call that starts after the change waits for that proof (fuse_mode.c),
+ *      so a hidden caller keeps the kernel's verdict.  If the proof fails, A1
+ *      applies to every caller, until the inode leaves memory;
  *  A3  nothing is granted that the kernel refused, since that never comes
- *      here.
+ *      here;
+ *  A4  the kernel checks ownership without refreshing its attributes, so a
+ *      proof can overtake a wrong verdict.  After such a change of the owner,
+ *      the group or the special bits, A1 stays for sticky directories, hard
+ *      links, set-id programs and file capabilities;
+ *  A5  for other changes of attributes, it stays until a SETATTR has ended
+ *      after the proof: the kernel checks those under its inode lock.  The NFS
+ *      server refreshes the attributes first, so it needs only the proof;
+ *  A6  the NFS server lets the cached owner read and write without any check.
+ *      So A1 stays for its requests in the name of a former owner.
+ *
+ * ACLs need no such rule: the kernel fetches them anew (attr_lease.6).
  */
 
 #include <sys/sysmacros.h>
@@ -32,6 +45,9 @@
 #include "attr.h"
 #include "size_watch.h"
 #include "xattr.h"
+
+#define SETID	(S_ISUID | S_ISGID)
+#define SEVERAL UINT32_MAX /* former owners */
 
 void
 gfs_peek(const struct ginode *ip, struct stat *st)
@@ -60,11 +76,62 @@ perms_of(const struct ginode *ip)
 	return p;
 }
 
-/* All but the access control list. */
-static bool
-as_told(const struct gfs_told *t, uint32_t mode, uint32_t uid, uint32_t gid)
+/* A6.  Root needs no ownership. */
+static void
+add_former_owner(struct gfs_told *t, uint32_t uid)
 {
-	return t->mode == mode && t->uid == uid && t->gid == gid;
+	if (uid != 0)
+		t->former = t->former == 0 || t->former == uid ? uid : SEVERAL;
+}
+
+/* Records in t that the kernel may still have the values of old. */
+static void
+note_difference(struct gfs_told *t, const struct gfs_told *old)
+{
+	uint32_t bits = t->mode ^ old->mode;
+	bool owners = t->uid != old->uid || t->gid != old->gid;
+
+	if (!old->any || (bits == 0 && !owners))
+		return;
+	t->changes++;
+	t->changed = true;
+	t->other |= old->guessed;
+	t->new_owner |= owners;
+	t->chowned |= owners || (bits & (SETID | S_ISVTX)) != 0 || old->setid;
+	if (t->uid != old->uid)
+		add_former_owner(t, old->uid);
+}
+
+/* The record as it would be after a reply with the current values. */
+static struct gfs_told
+predict_told(const struct ginode *ip)
+{
+	struct gfs_told t = ip->told;
+
+	t.mode = ip->mode;
+	t.uid = ip->uid;
+	t.gid = ip->gid;
+	note_difference(&t, &ip->told);
+	return t;
+}
+
+void
+attr_note_mode(struct ginode *ip)
+{
+	ip->told = predict_told(ip);
+}
+
+void
+attr_adopt_mode(struct ginode *ip)
+{
+	struct gfs_told *t = &ip->told;
+
+	if (env_caller() == NULL)
+		return;
+	t->changed |= predict_told(ip).changed;
+	t->mode = ip->mode;
+	t->uid = ip->uid;
+	t->gid = ip->gid;
 }
 
 struct gfs_told
@@ -73,6 +140,7 @@ gfs_told(const struct ginode *ip)
 	return ip->told;
 }
 
+/* more is not newer than the inode's record. */
 static void
 add_told(struct ginode *ip, const struct gfs_told *more)
 {
@@ -88,13 +156,14 @@ add_told(struct ginode *ip, const struct gfs_told *more)
 		t->least = MIN(t->least, more->least);
 		t->most = MAX(t->most, more->most);
 	}
-	if (more->acl && !t->acl)
-		t->sum = more->sum;
-	t->other |= more->other ||
-	    (more->any && !as_told(t, more->mode, more->uid, more->gid)) ||
-	    (more->acl && t->sum != more->sum);
+	note_difference(t, more);
+	add_former_owner(t, more->former);
+	t->changes += more->changes != more->proven;
 	t->any |= more->any;
-	t->acl |= more->acl;
+	t->changed |= more->changed;
+	t->other |= more->other;
+	t->chowned |= more->chowned;
+	t->new_owner |= more->new_owner;
 	t->setid |= more->setid;
 }
 
@@ -120,35 +189,42 @@ tell(struct ginode *ip)
 		    !S_ISDIR(ip->mode) && (ip->mode & (S_ISUID | S_ISGID)) != 0,
 		.least = ip->size, .most = ip->size };
 
+	ip->told = predict_told(ip);
 	add_told(ip, &now);
 	if (ip->watch != NULL)
 		ip->watch->reported(ip->watch, ip->size);
 }
 
-/* A2: the caller who must be judged again, or NULL. */
-struct rights_cred *
-attr_in_doubt(const struct ginode *ip)
+/* A6 */
+static bool
+may_pass_as_owner(const struct gfs_told *t, struct rights_cred *w)
 {
-	const struct gfs_told *t = &ip->told;
-
-	if (t->any && !t->other && as_told(t, ip->mode, ip->uid, ip->gid) &&
-	    (!t->acl || t->sum == ip->ea.sum))
-		return NULL;
-	return env_caller();
+	return S_ISREG(t->mode) && t->former != 0 && w->uid != t->uid &&
+	    (t->former == w->uid || t->former == SEVERAL) &&
+	    (rights_origin(w) == CRED_NFSD || rights_origin(w) == CRED_UNSEEN);
 }
 
-void
-attr_told_acl(struct ginode *ip)
+struct rights_cred *
+attr_in_doubt(const struct ginode *ip, enum attr_check check)
 {
-	const struct gfs_told now = { .sum = ip->ea.sum, .acl = true };
+	const struct gfs_told t = predict_told(ip);
+	struct rights_cred *w = env_caller();
+	bool proven = t.changes == t.proven;
 
-	add_told(ip, &now);
+	if (w == NULL || !t.any || t.other || may_pass_as_owner(&t, w))
+		return w;
+	if (check == CHECK_OWNER && t.chowned)
+		return w; /* A4 */
+	if (check == CHECK_CHANGE && t.new_owner)
+		return proven && rights_origin(w) == CRED_NFSD ? NULL :
+								 w; /* A5 */
+	return proven || rights_origin(w) != CRED_SHOWN ? NULL : w; /* A2 */
 }
 
 int
 attr_may(const struct ginode *ip, unsigned want)
 {
-	struct rights_cred *w = attr_in_doubt(ip);
+	struct rights_cred *w = attr_in_doubt(ip, CHECK_ACCESS);
 	struct perms p = perms_of(ip);
 
 	if (w == NULL)
@@ -162,27 +238,30 @@ attr_may(const struct ginode *ip, unsigned want)
 int
 attr_may_remove(const struct ginode *dir, const struct ginode *ip)
 {
-	struct rights_cred *w = attr_in_doubt(dir);
+	struct rights_cred *w = attr_in_doubt(dir, CHECK_OWNER);
 	struct perms d = perms_of(dir), p = perms_of(ip);
 
 	if (w == NULL)
-		w = attr_in_doubt(ip);
+		w = attr_in_doubt(ip, CHECK_OWNER);
 	return w == NULL ? 0 : rights_sticky(w, &d, &p);
 }
 
 int
 attr_may_link(const struct ginode *ip)
 {
-	struct rights_cred *w = attr_in_doubt(ip);
+	struct rights_cred *w = attr_in_doubt(ip, CHECK_OWNER);
 	struct perms p = perms_of(ip);
 
-	return w == NULL ? 0 : rights_link(w, &p);
+	/* The NFS server does not apply fs.protected_hardlinks. */
+	if (w == NULL || rights_origin(w) == CRED_NFSD)
+		return 0;
+	return rights_link(w, &p);
 }
 
 uint32_t
 attr_new_mode(const struct ginode *dir, uint32_t mode)
 {
-	struct rights_cred *w = attr_in_doubt(dir);
+	struct rights_cred *w = attr_in_doubt(dir, CHECK_OWNER);
 	struct perms p = perms_of(dir);
 	struct stat st = { .st_mode = mode };
 
@@ -245,10 +324,9 @@ gfs_access_soon(struct ginode *ip, unsigned want)
 bool
 gfs_setid_doubt(const struct ginode *ip)
 {
-	const struct gfs_told *t = &ip->told;
+	const struct gfs_told t = predict_told(ip);
 
-	return t->setid &&
-	    (t->other || !as_told(t, ip->mode, ip->uid, ip->gid));
+	return t.setid && (t.changed || t.other);
 }
 
 int
@@ -263,6 +341,7 @@ gfs_getattr(struct ginode *ip, struct stat *st)
 		return error;
 	gfs_peek(ip, st);
 	tell(ip);
+	ip->told.guessed = error != 0;
 	ip->overtaken |= ip->direct_writers > 0; /* direct.9 */
 	if (error == 0)
 		glock_release(&gh);
@@ -374,7 +453,10 @@ static int
 judge_change(const struct ginode *ip, struct stat *st, unsigned *mask)
 {
 	struct perms p = perms_of(ip);
-	struct rights_cred *w = attr_in_doubt(ip);
+	bool program = !S_ISDIR(ip->mode) && (*mask & GFS_SET_MODE) != 0 &&
+	    (st->st_mode & SETID) != 0;
+	struct rights_cred *w =
+	    attr_in_doubt(ip, program ? CHECK_OWNER : CHECK_CHANGE);
 	uint32_t lost;
 	int error;
 
@@ -415,6 +497,7 @@ gfs_setattr(struct ginode *ip, const struct stat *values, unsigned mask)
 	error = inode_begin(ip, &gh);
 	if (error != 0)
 		return error;
+	attr_note_mode(ip);
 	if ((mask & GFS_SET_GROW) != 0 && st.st_size <= (off_t)ip->size)
 		mask &= ~(unsigned)(GFS_SET_SIZE | GFS_SET_OPEN);
 	mask &= ~(unsigned)GFS_SET_GROW;
@@ -434,7 +517,22 @@ gfs_setattr(struct ginode *ip, const struct stat *values, unsigned mask)
 		if ((mask & GFS_SET_SIZE) != 0)
 			error = fs_halfway(ip->fs, error);
 	}
+	if (error == 0)
+		attr_adopt_mode(ip);
 	inode_end(ip, &gh);
+	return error;
+}
+
+/* Needs no proof: only execve(2) gains by these bits (gfs_setid_doubt()). */
+static int
+clear_mode_bits(struct ginode *ip, uint32_t lost)
+{
+	const struct stat st = { .st_mode = ip->mode & ~lost };
+	int error;
+
+	attr_note_mode(ip);
+	error = set_others(ip, &st, GFS_SET_MODE);
+	attr_adopt_mode(ip);
 	return error;
 }
 
@@ -444,23 +542,19 @@ attr_end_setid(struct ginode *ip)
 	struct rights_cred *w = env_caller();
 	int error = xattr_clear_caps(ip);
 	struct perms p = perms_of(ip);
-	struct stat st;
 	uint32_t lost;
 
 	lost = w == NULL ? 0 : rights_setid_cleared(w, &p, GFS_SET_SIZE);
 	if (error != 0 || lost == 0)
 		return error;
-	memset(&st, 0, sizeof(st));
-	st.st_mode = ip->mode & ~lost;
 	ip->ended_setid = true;
-	return set_others(ip, &st, GFS_SET_MODE);
+	return clear_mode_bits(ip, lost);
 }
 
 int
 gfs_end_setid(struct ginode *ip, bool may_write)
 {
 	struct rights_cred *w = env_caller();
-	struct stat st = { 0 };
 	struct gholder gh;
 	struct perms p;
 	uint32_t lost = 0;
@@ -473,9 +567,8 @@ gfs_end_setid(struct ginode *ip, bool may_write)
 	    w != NULL && rights_is_owner(w, &p))
 		lost = rights_setid_cleared(w, &p,
 		    may_write ? GFS_SET_SIZE : GFS_SET_UID);
-	st.st_mode = ip->mode & ~lost;
 	if (lost != 0)
-		error = set_others(ip, &st, GFS_SET_MODE);
+		error = clear_mode_bits(ip, lost);
 	inode_end(ip, &gh);
 	return error;
 }

@@ -14,6 +14,9 @@
  * xattr.5  Before such a change the kernel removes them itself, in the caller's
  *          name.  So a caller that may make the change, or may have the file
  *          open, needs no CAP_SETFCAP.
+ * xattr.6  The reply to a change of the ACL has no mode, so the kernel may keep
+ *          the old one.  That needs a proof (A2 of attr.c), unless the old mode
+ *          grants nothing more, with any ACL.
  */
 
 #include <linux/capability.h>
@@ -93,7 +96,7 @@ may_get(const struct ginode *ip, const struct ea_name *n)
 static bool
 may_clear_caps(const struct ginode *ip)
 {
-	struct rights_cred *w = attr_in_doubt(ip);
+	struct rights_cred *w = attr_in_doubt(ip, CHECK_OWNER);
 	struct perms p = perms_of(ip);
 
 	if (ip->diskflags & GFS2_DIF_IMMUTABLE)
@@ -106,11 +109,22 @@ may_clear_caps(const struct ginode *ip)
 		rights_capable(w, &p, CAP_CHOWN));
 }
 
+/* The kernel checks the owner of a sticky directory before it refreshes it. */
+static enum attr_check
+classify_check(const struct ginode *ip, const struct ea_name *n)
+{
+	if (n->type == GFS2_EATYPE_SYS)
+		return CHECK_CHANGE;
+	if (n->type == GFS2_EATYPE_USR && (ip->mode & S_ISVTX) == 0)
+		return CHECK_ACCESS;
+	return CHECK_OWNER;
+}
+
 /* xattr.1 */
 static int
 may_set(const struct ginode *ip, const struct ea_name *n)
 {
-	struct rights_cred *w = attr_in_doubt(ip);
+	struct rights_cred *w = attr_in_doubt(ip, classify_check(ip, n));
 	struct perms p = perms_of(ip);
 
 	if (ip->diskflags & (GFS2_DIF_IMMUTABLE | GFS2_DIF_APPENDONLY))
@@ -149,8 +163,6 @@ gfs_getxattr(struct ginode *ip, const char *name, void *buf, size_t size,
 	error = may_get(ip, &n);
 	if (error == 0)
 		error = ea_get(ip, &n, buf, size, len);
-	if (same_name(&n, &access_name))
-		attr_told_acl(ip);
 	glock_release(&gh);
 	return error;
 }
@@ -264,11 +276,20 @@ set_access(struct ginode *ip, const struct ea_item *it, const struct acl *acl)
 	return error == ENODATA ? set_mode_alone(ip, mode) : error;
 }
 
+/* xattr.6.  The kernel ignores the ACL of a mode without group bits. */
+static bool
+grants_no_more(uint32_t old, uint32_t mode)
+{
+	return (old & ~mode) == 0 &&
+	    ((old & S_IRWXG) != 0 || (old & S_IRWXO) == 0);
+}
+
 static int
 set_acl(struct ginode *ip, const struct ea_item *it)
 {
 	bool access = same_name(&it->name, &access_name);
 	struct acl *acl = NULL;
+	uint32_t old = ip->mode;
 	int error = 0;
 
 	if (inode_is(ip, S_IFLNK))
@@ -280,7 +301,12 @@ set_acl(struct ginode *ip, const struct ea_item *it)
 	if (acl != NULL && acl->n > ENTRIES_MAX(ip->fs->bsize)) {
 		error = EINVAL;
 	} else if (access) {
+		attr_note_mode(ip);
 		error = set_access(ip, it, acl);
+		if (grants_no_more(old, ip->mode))
+			attr_adopt_mode(ip);
+		else
+			attr_note_mode(ip);
 	} else if (acl == NULL) {
 		error = remove_attribute(ip, &default_name, NULL, NULL);
 		error = error == ENODATA ? 0 : error;

@@ -4,12 +4,13 @@
 /*
  * Tests when libgfs/common/rights.c is applied: an operation is checked against
  * the current modes and owners if they differ from those sent to the kernel;
- * otherwise the kernel's verdict stands.
+ * otherwise, and after a proof, the kernel's verdict stands.
  */
 
 #include <errno.h>
 #include <limits.h>
 
+#include "libgfs/common/fs.h"
 #include "libgfs/common/rights.h"
 #include "regress/rig/gfs/volume.h"
 
@@ -158,7 +159,7 @@ judged(void *arg)
 	ATF_CHECK_EQ(0, gfs_write(file, "x", 1, 0, false, &put));
 	ATF_CHECK_EQ(0, gfs_getattr(file, &st));
 	ATF_CHECK_EQ(0755, st.st_mode & ALLPERMS);
-	/* Replies may race, so after one change every call is checked. */
+	/* Replies may race, so a reply is no proof. */
 	elsewhere(file, 0666);
 	ATF_CHECK_EQ(0, gfs_getattr(file, &st));
 	elsewhere(file, 0600);
@@ -176,6 +177,154 @@ judged(void *arg)
 	vol_unmount(fs);
 }
 
+/* As fuse_mode.c does when the prober has read the values back. */
+static void
+prove(struct ginode *ip)
+{
+	struct stat st;
+
+	ATF_REQUIRE_EQ(0, gfs_getattr(ip, &st));
+	ip->told.proven = ip->told.changes;
+}
+
+static int
+give(struct ginode *ip, uint32_t uid, uint32_t gid)
+{
+	const struct stat st = { .st_uid = uid, .st_gid = gid };
+
+	return gfs_setattr(ip, &st, GFS_SET_UID | GFS_SET_GID);
+}
+
+static void
+give_elsewhere(struct ginode *ip, uint32_t uid, uint32_t gid)
+{
+	env_set_caller(NULL);
+	ATF_REQUIRE_EQ(0, give(ip, uid, gid));
+	env_set_caller(&bob);
+}
+
+/* Returns the mode that is stored, or a negative errno. */
+static int
+change_mode(struct ginode *ip, uint32_t mode)
+{
+	const struct stat st = { .st_mode = mode };
+	int error = gfs_setattr(ip, &st, GFS_SET_MODE);
+
+	return error != 0 ? -error : (int)(ip->mode & ALLPERMS);
+}
+
+/* Sets the mode by an ACL without further entries. */
+static void
+set_plain_acl(struct ginode *ip, uint8_t group, uint8_t other)
+{
+	const uint8_t acl[] = { 2, 0, 0, 0, 1, 0, 6, 0, 255, 255, 255, 255, 4,
+		0, group, 0, 255, 255, 255, 255, 32, 0, other, 0, 255, 255, 255,
+		255 };
+
+	ATF_REQUIRE_EQ(0,
+	    gfs_setxattr(ip, "system.posix_acl_access", acl, sizeof(acl), 0));
+}
+
+/* No mode lets bob execute a file, so a refusal shows a second check. */
+static bool
+is_rechecked(struct ginode *ip)
+{
+	return gfs_access(ip, MAY_EXEC) == EACCES;
+}
+
+static void
+check_access(struct ginode *ip)
+{
+	ATF_CHECK_EQ(0, give(ip, bob.uid, 50));
+	ATF_CHECK_EQ(02640, change_mode(ip, 02640));
+	ATF_CHECK(!is_rechecked(ip));
+	prove(ip);
+	ATF_CHECK(gfs_setid_doubt(ip));
+	ATF_CHECK_EQ(0640, change_mode(ip, 0640));
+
+	/* xattr.6 */
+	set_plain_acl(ip, 6, 4);
+	ATF_CHECK(!is_rechecked(ip));
+	set_plain_acl(ip, 6, 0);
+	ATF_CHECK(is_rechecked(ip));
+	prove(ip);
+	ATF_CHECK(!is_rechecked(ip));
+
+	/* A2 */
+	elsewhere(ip, 0600);
+	ATF_CHECK(is_rechecked(ip));
+	bob.origin = CRED_NFSD;
+	ATF_CHECK(!is_rechecked(ip));
+
+	/* A6 */
+	give_elsewhere(ip, 0, 50);
+	prove(ip);
+	ATF_CHECK(is_rechecked(ip));
+	bob.uid++;
+	ATF_CHECK(!is_rechecked(ip));
+	ip->told.other = true; /* a proof has failed */
+	ATF_CHECK(is_rechecked(ip));
+	bob.uid--;
+}
+
+static void
+check_ownership(void)
+{
+	/* A5 */
+	bob.origin = CRED_NFSD;
+	give_elsewhere(sub, bob.uid, 50);
+	ATF_CHECK_EQ(0770, change_mode(sub, 02770));
+	prove(sub);
+	ATF_CHECK_EQ(02770, change_mode(sub, 02770));
+
+	/* A4: the kernel has checked before the proof. */
+	give_elsewhere(file, bob.uid, 50);
+	prove(file);
+	ATF_CHECK_EQ(0755, change_mode(file, 02755));
+	bob.origin = CRED_BORROWED;
+	give_elsewhere(file, 0, 0);
+	elsewhere(dir, 01777);
+	prove(file);
+	prove(dir);
+	ATF_CHECK_EQ(-EPERM, change_mode(file, 0777));
+	ATF_CHECK_EQ(EPERM, gfs_link(file, dir, "link"));
+	ATF_CHECK_EQ(EPERM, gfs_unlink(dir, "file"));
+	ATF_CHECK_EQ(EPERM, gfs_setxattr(dir, "user.x", "x", 1, 0));
+}
+
+static void
+check_proven(void *arg)
+{
+	struct gfs *fs = vol_mount(IMG);
+	struct ginode *root = gfs_root(fs);
+
+	dir = make(root, "dir", S_IFDIR | 0777, 1000);
+	sub = make(dir, "sub", S_IFDIR | 0777, bob.uid);
+	file = make(dir, "file", S_IFREG | 0644, bob.uid);
+	hers = make(dir, "other", S_IFREG | 0644, bob.uid);
+	env_set_caller(&bob);
+	check_access(hers);
+	check_ownership();
+	env_set_caller(NULL);
+	gfs_iput(hers);
+	gfs_iput(file);
+	gfs_iput(sub);
+	gfs_iput(dir);
+	gfs_iput(root);
+	vol_unmount(fs);
+}
+
+ATF_TC(proven);
+ATF_TC_HEAD(proven, tc)
+{
+	atf_tc_set_md_var(tc, "require.progs", "mkfs.gfs2");
+}
+ATF_TC_BODY(proven, tc)
+{
+	vol_make(IMG, 64, 4096, 1);
+	vol_run(check_proven, NULL);
+}
+
 ATF_TC(judged_again);
 ATF_TC_HEAD(judged_again, tc)
 {
@@ -191,5 +340,6 @@ ATF_TC_BODY(judged_again, tc)
 ATF_TP_ADD_TCS(tp)
 {
 	ATF_TP_ADD_TC(tp, judged_again);
+	ATF_TP_ADD_TC(tp, proven);
 	return atf_no_error();
 }
