@@ -35,6 +35,7 @@ enum cred_origin {
 struct rights_cred {
 	uint32_t	 uid, gid;
 	bool		 noatime;	/* it reads with O_NOATIME */
+	bool		 keeps_setgid;	/* says the kernel, for a new ACL */
 	/*
 	 * Loads the fields below, at most once, when a check needs them.  NULL
 	 * if they are loaded.

@@ -73,6 +73,8 @@ fuse_cache_init_reply(const struct fuse_host *h, struct fuse_init_out *out)
 		out->flags |= FUSE_INIT_EXT | FUSE_HANDLE_KILLPRIV;
 		FUSE_REPLY_FLAGS2(out) |= FUSE_FLAGS2_ALLOW_MMAP;
 	}
+	if (h->long_setxattr)
+		out->flags |= LONG_SETXATTR;
 	if (h->gets_syncfs) {
 		out->flags |= FUSE_INIT_EXT;
 		FUSE_REPLY_FLAGS2(out) |= FUSE_FLAGS2_HAS_SYNCFS;

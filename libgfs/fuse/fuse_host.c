@@ -242,6 +242,9 @@ process(struct request *r)
 	translate(&r->buf);
 	/* Whatever it does, it does for whom the kernel names. */
 	fuse_caller_init(&r->caller, h->proc, r->buf.mem, r->buf.size);
+	if (in->opcode == FUSE_SETXATTR && h->long_setxattr)
+		r->caller.who.keeps_setgid =
+		    fuse_shorten_setxattr(r->buf.mem, r->buf.size);
 	r->caller.turn = &r->turn;
 	env_set_caller(&r->caller.who);
 	r->waiting.caller = &r->caller;
@@ -303,6 +306,9 @@ negotiate(struct fuse_host *h, const struct fuse_buf *b)
 	ssize_t n = -1;
 
 	h->minor = read_offer(b, offsetof(struct fuse_init_in, minor));
+	h->long_setxattr =
+	    (read_offer(b, offsetof(struct fuse_init_in, flags)) &
+		LONG_SETXATTR) != 0;
 	h->no_mmap = !h->alone && (flags2 & FUSE_FLAGS2_ALLOW_MMAP) == 0;
 	h->gets_syncfs =
 	    !h->no_syncfs && (flags2 & FUSE_FLAGS2_HAS_SYNCFS) != 0;

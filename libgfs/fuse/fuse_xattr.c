@@ -6,12 +6,14 @@
 #include <sys/xattr.h>
 
 #include <errno.h>
+#include <linux/fuse.h>
 
 #include "fuse_req.h"
 
-/* The kernel's limits: XATTR_SIZE_MAX, XATTR_LIST_MAX. */
 enum {
-	ANSWER_MAX = 65536
+	ANSWER_MAX = 65536, /* XATTR_SIZE_MAX and XATTR_LIST_MAX */
+	SHORT_SETXATTR = 8, /* FUSE_COMPAT_SETXATTR_IN_SIZE of Linux 5.13 */
+	KILL_SGID = 1	    /* FUSE_SETXATTR_ACL_KILL_SGID */
 };
 
 #define ACL_PREFIX "system.posix_acl_"
@@ -56,6 +58,21 @@ void
 fuse_op_listxattr(fuse_req_t req, fuse_ino_t ino, size_t size)
 {
 	reply_get_or_list(req, ino, NULL, size);
+}
+
+/* libfuse before 3.15 knows only the short form of the request. */
+bool
+fuse_shorten_setxattr(void *msg, size_t len)
+{
+	const size_t at = sizeof(struct fuse_in_header) + SHORT_SETXATTR;
+	uint32_t more[2]; /* flags and padding */
+	char *p = msg;
+
+	if (len < at + sizeof(more))
+		return false;
+	memcpy(more, p + at, sizeof(more));
+	memmove(p + at, p + at + sizeof(more), len - at - sizeof(more));
+	return (more[0] & KILL_SGID) == 0;
 }
 
 static void

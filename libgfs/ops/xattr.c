@@ -265,7 +265,10 @@ set_access(struct ginode *ip, const struct ea_item *it, const struct acl *acl)
 		return error == ENODATA ? 0 : error;
 	}
 	plain = acl_is_mode(acl, &mode);
-	if (w != NULL) {
+	if (w != NULL &&
+	    (!w->keeps_setgid ||
+		attr_in_doubt(ip, S_ISDIR(mode) ? CHECK_CHANGE : CHECK_OWNER) !=
+		    NULL)) {
 		memset(&st, 0, sizeof(st));
 		st.st_mode = mode;
 		mode = (mode & S_IFMT) | rights_mode(w, &p, GFS_SET_MODE, &st);

@@ -150,6 +150,8 @@ def share_own() -> None:
     os.chown("own", -1, STAFF)
     os.chmod("own", 0o2770)
     assert os.stat("own").st_mode & 0o7777 == 0o2770, "chmod has lost set-group-id"
+    set_acl("own", 0o770, 7)
+    assert os.stat("own").st_mode & 0o7777 == 0o2770, "setfacl has lost set-group-id"
     touch("own/doc")
     os.chmod("own/doc", 0o660)
 
@@ -158,6 +160,8 @@ def check_groups() -> None:
     check_directories()
     expect("owner", 0, member(share_own))
     expect("colleague", 0, user(1002, [STAFF], lambda: touch("own/doc")))
+    expect("owner outside the group", 0, user(1000, [], lambda: set_acl("own", 0o770, 7)))
+    assert os.stat("own").st_mode & 0o7777 == 0o770, "setfacl has kept set-group-id"
 
 
 def change_image(name: str) -> None:
