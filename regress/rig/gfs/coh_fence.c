@@ -101,8 +101,8 @@ replay_note(const struct path *p, enum io_op op, uint64_t off, size_t len)
 	    op == IO_FLUSH)
 		return;
 	ATF_REQUIRE((off + len) / SECTOR <= SECTORS);
-	/* No replay comes before the first loss, which sets model_unsure. */
-	if (op == IO_READ && model_unsure)
+	/* No replay comes before the first loss. */
+	if (op == IO_READ && memchr(t.died, true, sizeof(t.died)) != NULL)
 		note_read(p, off / SECTOR, len / SECTOR);
 	else
 		memset(seen + off / SECTOR, 0, len / SECTOR * sizeof(*seen));
