@@ -285,7 +285,8 @@ tell_losses(const struct fsck *f, const struct check_result *res)
 	if (res->lost_journal)
 		(void)print_status(f, FSCK_DAMAGED,
 		    "the repair loses a journal or a part of it, and may lose "
-		    "changes of its node unless that node had unmounted");
+		    "changes of its node unless that node had unmounted, and "
+		    "other nodes' changes of the files that are named");
 }
 
 static enum status

@@ -44,6 +44,9 @@
  *            doubt replaces one of their blocks.
  * salvage.11 The quota file changes without a new version of its dinode.  So no
  *            image in doubt replaces one of its blocks.
+ * salvage.12 A change time may come from a wrong clock, so another node's
+ *            change can look like an earlier version.  The report names each
+ *            file whose home block differs from an image in doubt.
  */
 
 #include <errno.h>
@@ -139,25 +142,24 @@ static int
 judge_image(struct replay *r, struct item *it, const uint8_t *home, bool moved)
 {
 	int order = compare_versions(r, it, home);
-	bool doubt = it->pos < r->doubt_end && moved, same, contested, named;
+	bool doubt = it->pos < r->doubt_end, same, contested, named;
 	const uint8_t *image;
 	int error = replay_block(r, it->pos, &image);
 
 	if (error != 0)
 		return error;
 	same = memcmp(image, home, r->fs->bsize) == 0;
-	contested = doubt && !same && order == 0 &&
+	contested = doubt && moved && !same && order == 0 &&
 	    (od_get32(home) == GFS2_MAGIC || it->jdata);
 	it->skip = it->pos < r->loss_end && !same &&
 	    (order < 0 || (order == 0 && is_homeless_image(r, home)) ||
 		(contested && is_standalone(home)));
-	/* A change time may come from a wrong clock. */
-	named = it->skip || (doubt && order > 0);
+	named = it->skip || (doubt && !same); /* salvage.12 */
 	if (!it->skip)
 		it->skip = !guess_image(r, it,
 		    (contested ? GUESS_CONTESTED : 0) |
 			(is_owner(r, it, home, same) ? GUESS_OWNER : 0));
-	if (named || (contested && it->skip))
+	if (named)
 		r->file->lost(r->file->arg, it->blkno);
 	return 0;
 }

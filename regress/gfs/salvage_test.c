@@ -321,6 +321,40 @@ ATF_TC_BODY(erased, tc)
 	try_place(head.blkno, expect_named_inode);
 }
 
+/* By the times, the other node's change is earlier than the victim's. */
+static void
+play_slow_writer(void)
+{
+	struct ginode *ip = pair_file(pair.root[victim], "f", 100, 1);
+
+	settle_log(ip->fs);
+	OK(pair_write(ip, 200, 2));
+	sync_and_put(ip);
+	ip = pair_find(pair.root[!victim], "f");
+	OK(pair_write(ip, 300, 3));
+	log_dinode(ip);
+	sync_and_put(ip);
+	settle_log(pair.fs[!victim]);
+}
+
+static void
+expect_named_file(void *arg)
+{
+	begin_run();
+	repair_and_mount();
+	ATF_REQUIRE_MATCH("/f: ", faulty.report);
+	vol_unmount(fs);
+}
+
+/* salvage.12.  The victim has died before the header of L13. */
+ATF_TC_WITHOUT_HEAD(writer_behind);
+ATF_TC_BODY(writer_behind, tc)
+{
+	slow_clock = true;
+	make_scene(NULL, play_slow_writer);
+	try_place(head.blkno, expect_named_file);
+}
+
 static void
 set_limit(struct gfs *node, uint32_t id, uint64_t limit)
 {
@@ -462,6 +496,7 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, other_log);
 	ATF_TP_ADD_TC(tp, other_log_behind);
 	ATF_TP_ADD_TC(tp, erased);
+	ATF_TP_ADD_TC(tp, writer_behind);
 	ATF_TP_ADD_TC(tp, other_limit);
 	ATF_TP_ADD_TC(tp, two_limits);
 	ATF_TP_ADD_TC(tp, replacement_cut);
