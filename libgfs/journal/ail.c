@@ -196,7 +196,7 @@ drop_pinned(struct compound *c)
 		bd->bh->flags &= ~BH_PINNED;
 		bd_free(bd);
 	}
-	revokes_free(c, true);
+	revokes_end(&c->revokes, NULL);
 	free(c->body);
 	free(c);
 }
@@ -212,6 +212,7 @@ ail_drop_all(struct logstate *ls)
 	if (ls->sealed != NULL)
 		drop_pinned(ls->sealed);
 	ls->open = ls->sealed = NULL;
+	revokes_end(&ls->revoked, NULL);
 	while ((c = TAILQ_FIRST(&ls->committed)) != NULL) {
 		while ((bd = TAILQ_FIRST(&c->ail1)) != NULL)
 			bd_free(bd);

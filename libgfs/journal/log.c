@@ -29,7 +29,13 @@
  *	    a block begins, and no header is written, before that of the thaw;
  *	L12 an unlogged dinode (F5 of file.c) that is logged during a flush is
  *	    no longer among its file data, so the callers of that flush also wait
- *	    for the next one.
+ *	    for the next one;
+ *	L13 a replay takes a damaged last header for a torn one, and revokes have
+ *	    no checksum, so no single block stays the only record of a hand-over.
+ *	    On a shared volume, a header that takes images out of the log, or
+ *	    that a reader relies on (glops.1), gets a successor in the log
+ *	    fiber's next round.  The successor of any commit repeats its revokes.
+ *	    The header of an unmount releases no image.
  *
  * A buffer: clean -> open (pinned) -> sealed (pinned) -> AIL1 (dirty)
  *	-> AIL2 (clean) -> out of the log; from any AIL back to open.
@@ -240,7 +246,7 @@ ail_too_big(const struct logstate *ls)
  * durable that no program asks for.  The period counts from the beginning of a
  * round, which saves all that is there by then: whatever is changed waits for
  * the longer of a period and a round, and then for a round.  Rounds without
- * changes ask nothing of the disk, except for ail.4.
+ * changes ask nothing of the disk, except for L13 and ail.4.
  */
 static void
 logd_main(void *arg)
@@ -249,7 +255,7 @@ logd_main(void *arg)
 	struct gfs *fs = ls->fs;
 	uint64_t period =
 	    fs->opts.commit_us != 0 ? fs->opts.commit_us : COMMIT_US;
-	uint64_t next = env_now(fs->env) + period;
+	uint64_t next = env_now(fs->env) + period, due;
 
 	while (!ls->stopping && !fs->withdrawn) {
 		if (!ls->kicked && !fs->cache->behind)
@@ -263,12 +269,13 @@ logd_main(void *arg)
 		}
 		ls->kicked = false;
 		next = env_now(fs->env) + period;
+		/* The round's own commit gets its successor in the next one. */
+		due = ls->due;
 		if (fs->cache->nordered > 0)
 			cache_write_ordered(fs);
 		log_flush(fs, LHF_NORMAL);
-		if (ls->done < ls->shared && !ls->flushing &&
-		    ail_sort(ls) == NULL)
-			(void)flush_header(ls, LHF_NORMAL); /* ail.4 */
+		if (ls->done < due && !ls->flushing)
+			(void)flush_header(ls, LHF_NORMAL); /* L13, ail.4 */
 		if (ls->space_wanted || ail_too_big(ls) ||
 		    log_used(ls) >= ls->nblocks / 5 * 4) {
 			ls->space_wanted = false;
@@ -309,6 +316,7 @@ log_start(struct gfs *fs)
 	ls->head = ls->tail = (h.blkno + 1) % ls->nblocks;
 	ls->seq = h.seq + 1;
 	TAILQ_INIT(&ls->committed);
+	RB_INIT(&ls->revoked);
 	waitq_init(&ls->wq_check);
 	waitq_init(&ls->wq_gate);
 	waitq_init(&ls->wq_idle);
@@ -403,6 +411,8 @@ log_stop(struct gfs *fs)
 	log_kick(ls);
 	while (ls->logd_alive || ls->flushing)
 		env_wait(fs->env, &ls->wq_flush, UINT64_MAX);
+	if (error == 0 && ls->ail_total > 0 && fs->lmops->clustered(fs->lm))
+		error = flush_header(ls, LHF_NORMAL); /* L13 */
 	/* The very last: nothing may follow the header that says clean. */
 	if (error == 0)
 		error = flush_header(ls, LHF_UNMOUNT | GFS2_LFC_SHUTDOWN);

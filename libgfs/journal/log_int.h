@@ -39,7 +39,7 @@ TAILQ_HEAD(bdq, bd);
 struct revoke {
 	RB_ENTRY(revoke)	 node;
 	uint64_t		 blkno;
-	struct glock		*gl;
+	struct glock		*gl;	/* NULL: committed once; L13 */
 	bool			 cancelled; /* used again: not written */
 };
 
@@ -84,7 +84,8 @@ struct logstate {
 	struct compoundq	 committed;	/* oldest first */
 	uint64_t		 done;		/* number of the last committed */
 	uint64_t		 moved_to;	/* L12: the last such compound */
-	uint64_t		 shared;	/* ail.4: this compound is due */
+	uint64_t		 due;		/* L13: this one, even if empty */
+	struct revokes		 revoked;	/* L13: by the last commit */
 
 	bool			 sealing;	/* no new transactions */
 	bool			 flushing;
@@ -130,7 +131,10 @@ uint32_t log_revoke_blocks(const struct gfs *, unsigned nrevokes);
 /* Log blocks of the open compound if it were flushed now, header included. */
 uint32_t compound_need(const struct gfs *, const struct compound *);
 void	 bd_leave_ail(struct bd *);
-void	 revokes_free(struct compound *, bool committed);
+/* Frees the locks of these revokes.  Unless keep is NULL, new ones go there. */
+void	 revokes_end(struct revokes *, struct revokes *keep);
+/* L13: at the seal, adds the last commit's revokes to the open compound. */
+void	 revokes_repeat(struct logstate *);
 
 /* log.c */
 uint32_t log_used(const struct logstate *);

@@ -193,6 +193,8 @@ seal(struct logstate *ls, uint32_t flags)
 	ls->sealing = true;
 	while (c->active > 0)
 		env_wait(fs->env, &ls->wq_idle, UINT64_MAX);
+	ls->stats.revokes += c->nrevokes;
+	revokes_repeat(ls);
 	next = compound_new(c->number + 1);
 	error = next == NULL ? ENOMEM : build_body(fs, c);
 	if (error == 0 && !fs->withdrawn) {
@@ -332,6 +334,8 @@ commit_bd(struct compound *c, struct bd *bd)
 static void
 commit(struct logstate *ls, struct compound *c)
 {
+	bool shared = ls->fs->lmops->clustered(ls->fs->lm);
+	uint64_t logged;
 	struct bd *bd;
 
 	TAILQ_INSERT_TAIL(&ls->committed, c, entry);
@@ -342,13 +346,15 @@ commit(struct logstate *ls, struct compound *c)
 	}
 	ls->stats.flushes++;
 	ls->stats.blocks += c->nblocks + 1;
-	ls->stats.revokes += c->nrevokes;
-	revokes_free(c, true);
+	revokes_end(&c->revokes, shared ? &ls->revoked : NULL);
 	free(c->body);
 	c->body = NULL;
 	ls->tail = c->tail;
 	ls->done = c->number;
+	logged = ls->ail_total;
 	ail_release(ls, c->keep);
+	if (shared && (ls->ail_total < logged || !RB_EMPTY(&ls->revoked)))
+		ls->due = ls->open->number; /* L13 */
 }
 
 /* Ordered data goes out beside the body, on a fiber of its own. */

@@ -44,13 +44,17 @@
  *	    such block;
  *	R13 a replay passes an unreadable block only if R2 skips its image, or
  *	    if the numbers of R6 prove that it is a header.  Any other stops a
- *	    mount, and is a loss for the checker (salvage.c);
+ *	    mount, and is a loss for the checker (salvage.c).  The same proof
+ *	    passes a damaged header;
  *	R14 the clean header passes no readable block that refuses the write.
  *	    The kernel's search ends at an old header there, and would repeat
- *	    the replay.  Only the checker goes on, and it replaces the journal.
+ *	    the replay.  Only the checker goes on, and it replaces the journal;
+ *	R15 a mount's replay hands the node's locks over, so it writes two clean
+ *	    headers (L13 of log.c), and succeeds even if the disk refuses the
+ *	    second.  The checker writes one: its plan keeps no order of headers.
  *
  * Transitions: find head -> flush -> (clean: done) -> scan tail..head
- *	-> resolve -> compare with home -> write home -> flush -> clean header
+ *	-> resolve -> compare with home -> write home -> flush -> clean headers
  */
 
 #include <errno.h>
@@ -478,12 +482,9 @@ clean_header(struct replay *r, const struct log_header *head)
 	if (h.mark.session != 0)
 		h.mark.session = OD_MARK_NOBODY;
 	lh_encode(&h, p, fs->bsize, r->jid);
-	/* R3: stable before anything says that it is. */
-	error = replay_flush(fs);
-	if (error == 0)
-		error = replay_wrote(r, h.addr,
-		    (fua ? dev_write_fua : dev_write)(fs->dev,
-			h.addr << fs->bshift, p, fs->bsize));
+	error = replay_wrote(r, h.addr,
+	    (fua ? dev_write_fua : dev_write)(fs->dev, h.addr << fs->bshift, p,
+		fs->bsize));
 	if (is_medium_error(error))
 		r->bad->role = "which fsck.gfs -y --lose can replace"; /* R14 */
 	if (error == 0 && !fua)
@@ -494,11 +495,13 @@ clean_header(struct replay *r, const struct log_header *head)
 
 /*
  * R12: writes a clean header into each readable block behind the head, until no
- * unreadable block can be a later head.  Mostly one header is enough.
+ * unreadable block can be a later head.  Mostly one header is enough for that.
  */
 static int
 close_log(struct replay *r, const struct search *s)
 {
+	bool twice = r->file == NULL && (s->head.flags & LHF_UNMOUNT) == 0;
+	bool closed = false;
 	uint32_t n = jindex_blocks(r->j), next, hidden;
 	struct log_header last = s->head;
 	uint64_t seq;
@@ -506,19 +509,26 @@ close_log(struct replay *r, const struct search *s)
 
 	if (r->file != NULL && r->file->unwritable)
 		return 0;
+	/* R3: stable before anything says that it is. */
+	if ((error = replay_flush(r->fs)) != 0)
+		return error;
 	for (uint32_t i = 1; i < n; i++, last.seq++, last.blkno = next) {
 		next = (last.blkno + 1) % n;
 		if ((i > 1 || s->hidden != 0) &&
 		    seq_at(r->fs, r->j, next, &seq) == ENODATA)
 			continue;
-		if ((error = clean_header(r, &last)) != 0)
-			return error;
+		error = clean_header(r, &last);
+		/* R15.  Any other error than a refusal has withdrawn (R5). */
+		if (error != 0)
+			return closed && !r->fs->withdrawn ? 0 : error;
 		if (r->file != NULL)
 			r->file->closed = i;
 		/* The journal is clean, so a failed read fails nothing. */
 		(void)journal_follow_chain(r->fs, r->j, next, NULL, &hidden);
-		if (i > s->hidden && hidden == 0)
+		closed = i > s->hidden && hidden == 0;
+		if (closed && !twice) /* R15 */
 			break;
+		twice = false;
 	}
 	return 0;
 }

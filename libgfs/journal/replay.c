@@ -322,6 +322,21 @@ pass_lost_block(struct replay *r, uint32_t *pos, uint64_t *next)
 	return 0;
 }
 
+/* R13: a header within the log says nothing that its neighbours do not. */
+static int
+pass_damaged_header(struct replay *r, uint32_t *pos, uint64_t *next,
+    const char *what)
+{
+	bool header;
+	int error = prove_header(r, *pos, *next, &header);
+
+	if (error != 0 || !header)
+		return error != 0 ? error : corrupt(r, *pos, what);
+	(void)corrupt(r, (*pos)++, "the replay passes a damaged log header");
+	*next += *next != 0;
+	return 0;
+}
+
 /* salvage.2: a commit has the dinode of each file that it changes. */
 static void
 end_commit(struct replay *r)
@@ -361,10 +376,7 @@ replay_scan(struct replay *r)
 				return error;
 			continue;
 		}
-		if (meta_check(p, GFS2_METATYPE_LH) == OD_OK) {
-			e = lh_decode(&h, p, fs->bsize, (r->tail + pos) % n);
-			if (e != OD_OK)
-				return corrupt(r, pos, "damaged log header");
+		if (lh_decode(&h, p, fs->bsize, (r->tail + pos) % n) == OD_OK) {
 			if (!is_in_sequence(r, h.seq, next))
 				break;
 			next = h.seq + 1;
@@ -373,9 +385,15 @@ replay_scan(struct replay *r)
 			continue;
 		}
 		e = ld_decode(&d, p, fs->bsize);
-		if (e == OD_MAGIC || e == OD_TYPE)
-			return corrupt(r, pos,
-			    "neither a log header nor a descriptor");
+		if (e == OD_MAGIC || e == OD_TYPE) {
+			error = pass_damaged_header(r, &pos, &next,
+			    meta_check(p, GFS2_METATYPE_LH) == OD_OK ?
+				"damaged log header" :
+				"neither a log header nor a descriptor");
+			if (error != 0)
+				return error;
+			continue;
+		}
 		if (e != OD_OK || d.length > r->len - pos)
 			return corrupt(r, pos, "damaged log descriptor");
 		if (d.type == GFS2_LOG_DESC_REVOKE)

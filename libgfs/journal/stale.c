@@ -34,7 +34,8 @@
  *          leaves the decision to the user if three signs agree: the block
  *          behind the head is no metadata, a file has changed after the
  *          journal's last header, and no image is newer than its home.  A mount
- *          replays that log.
+ *          replays that log.  After L13 of log.c, the loss of one header
+ *          undoes no change of another node.
  * stale.6  The block behind the head may also be torn, or of the last lap.  If
  *          a replay leaves a damaged volume, the checker also plans without it.
  *          Fewer findings, or files that the replay removes, then take the

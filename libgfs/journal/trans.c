@@ -287,16 +287,49 @@ revoke_add(struct gfs *fs, struct glock *gl, uint64_t blkno)
 
 /* At the commit, or when the log is given up. */
 void
-revokes_free(struct compound *c, bool committed)
+revokes_end(struct revokes *tree, struct revokes *keep)
 {
 	struct revoke *r;
+	bool counted;
 
-	while ((r = RB_ROOT(&c->revokes)) != NULL) {
-		RB_REMOVE(revokes, &c->revokes, r);
-		if (!r->cancelled && committed)
+	while ((r = RB_ROOT(tree)) != NULL) {
+		RB_REMOVE(revokes, tree, r);
+		counted = !r->cancelled && r->gl != NULL;
+		if (counted)
 			r->gl->nrevokes--;
-		free(r);
+		r->gl = NULL;
+		if (counted && keep != NULL)
+			RB_INSERT(revokes, keep, r);
+		else
+			free(r);
 	}
+}
+
+/*
+ * A tail that passes the revoked images is a second record too, so a header that
+ * releases every lock gets no body.  A log without room soon moves its tail.
+ */
+void
+revokes_repeat(struct logstate *ls)
+{
+	const struct compound *oldest = ail_sort(ls);
+	struct compound *c = ls->open;
+	const struct bh *bh;
+	struct revoke *r;
+
+	while (oldest != NULL && oldest->number < ls->done &&
+	    compound_need(ls->fs, c) + LOG_KEEP + ls->nblocks / 32 <
+		log_free(ls) &&
+	    (r = RB_ROOT(&ls->revoked)) != NULL) {
+		RB_REMOVE(revokes, &ls->revoked, r);
+		bh = cache_find(ls->fs->cache, r->blkno);
+		if ((bh == NULL || bh->bd == NULL) && /* L6 */
+		    RB_INSERT(revokes, &c->revokes, r) == NULL)
+			c->nrevokes++;
+		else
+			free(r);
+	}
+	revokes_end(&ls->revoked, NULL);
 }
 
 void
@@ -661,7 +694,7 @@ log_share_glock(struct glock *gl, uint32_t lhflags)
 		    write_logged_and_sweep(gl);
 	if (error != 0 || !glock_in_log(gl))
 		return error;
-	fs->log->shared = fs->log->open->number; /* ail.4 */
+	fs->log->due = fs->log->open->number; /* L13, ail.4 */
 	/*
 	 * The disk may lose the home writes, also those of an earlier sweep.  A
 	 * reader would then keep the old blocks in its cache, past the replay.

@@ -4,6 +4,9 @@ $(call archive,regress/gfs/mount.a,$(MOUNT_GFS_SRCS))
 LDFLAGS_fault_test := -Xlinker --wrap=malloc -Xlinker --wrap=calloc -Xlinker --wrap=aligned_alloc
 LDFLAGS_repair_loss_test := -Xlinker --wrap=check_loops
 LDFLAGS_coherence_test := -Xlinker --wrap=cache_patch -Xlinker --wrap=ail_sweep
+LDFLAGS_handover_cut_test := -Xlinker --wrap=ail_sweep
+LDFLAGS_journal_sector_test := -Xlinker --wrap=revokes_repeat
+LDFLAGS_salvage_test := $(LDFLAGS_journal_sector_test)
 LDFLAGS_other_kernels_test := -lfuse3 $(foreach f,gfs_sync fuse_pages_save fnodes_start \
     fnode_requested fnode_pin,-Xlinker --wrap=$f)
 $(O)/regress/gfs/lockers_test.o: ALL_CPPFLAGS += $(FUSE_CFLAGS)

@@ -4,13 +4,16 @@
 /*
  * Cuts the power at each write and flush of some hand-overs, with and without
  * the loss of the write cache.  No change may be lost that was synced, or that
- * another node has seen, whichever program replays the journals.
+ * another node has seen, whichever program replays the journals.  That also
+ * holds if the last header is damaged after a round of the log (L13 of log.c).
  */
 
 #include <errno.h>
 #include <stdio.h>
 
-#include "libgfs/journal/log.h"
+#include "libgfs/journal/jindex.h"
+#include "libgfs/journal/log_int.h"
+#include "regress/rig/gfs/faulty_disk.h"
 #include "regress/rig/gfs/pair.h"
 #include "regress/rig/gfs/trio.h"
 #include "regress/rig/sh.h"
@@ -20,17 +23,20 @@
 enum {
 	FIRST = 5000, /* bytes of the file before the script */
 	RECORD = 100,
-	STEPS_MAX = 32,
+	STEPS_MAX = 40,
+	ROUNDS = 2, /* in the script */
 	STATES_MAX = 64
 };
 
 /*
  * A letter from a to c selects the node.  w appends a record to the file and
  * creates a name in the directory, r reads both, o overwrites the first byte,
- * s syncs, and p changes another file.  The hand-overs go to SH, back to EX,
- * from SH to UN by a header and by revokes, and from EX to UN.
+ * s syncs, p changes another file, t is a round of the log, and n turns sweeps
+ * off or on.  The hand-overs go to SH, back to EX, from SH to UN by a header
+ * and by revokes, and from EX to UN.  The first round writes an empty header,
+ * and the second repeats revokes.
  */
-static const char script[] = "awbrawbrbwsawpsbrapbwawbrbosar";
+static const char script[] = "awbrawbrbwsatnwpsbrapbwsatnwbrbosar";
 
 /* What the volume must show, and may show, after the replay. */
 struct promise {
@@ -39,10 +45,23 @@ struct promise {
 };
 
 static struct {
-	unsigned at; /* the request that fails */
-	bool loses, all, reached;
+	unsigned at;	 /* the request that fails */
+	unsigned rounds; /* or the script ends after so many, */
+	uint64_t head;	 /* and this is the block of a's last header */
+	bool loses, all, reached, no_sweeps;
 	struct promise promise;
 } cut;
+
+/* NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp) */
+int __real_ail_sweep(struct logstate *);
+int __wrap_ail_sweep(struct logstate *);
+
+int
+__wrap_ail_sweep(struct logstate *ls)
+{
+	return cut.no_sweeps ? 0 : __real_ail_sweep(ls);
+}
+/* NOLINTEND(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp) */
 
 static const char *
 name_of(unsigned step)
@@ -115,6 +134,22 @@ read_steps(struct ginode *dir, struct ginode *file, struct promise *p)
 	return 0;
 }
 
+static void
+play_round(struct logstate *ls)
+{
+	uint64_t blocks = ls->stats.blocks;
+
+	log_kick(ls);
+	env_sleep(vol_env(), 10000);
+	if (cut.rounds > 0) /* no request fails */
+		ATF_REQUIRE_EQ(blocks + 1 + cut.no_sweeps, ls->stats.blocks);
+	if (cut.rounds == 0 || --cut.rounds > 0)
+		return;
+	cut.head =
+	    jindex_map(ls->journal, (ls->head + ls->nblocks - 1) % ls->nblocks);
+	trio_cut();
+}
+
 /* A node's own records are promised only by its sync. */
 static int
 play_step(struct trio_node *n, unsigned step, unsigned *unsynced)
@@ -134,6 +169,12 @@ play_step(struct trio_node *n, unsigned step, unsigned *unsynced)
 		return file == NULL ? EIO : pair_write(file, 1, 2);
 	case 'p':
 		return append(trio_find(n, "g"), step);
+	case 't':
+		play_round(n->fs->log);
+		return 0;
+	case 'n':
+		cut.no_sweeps = !cut.no_sweeps;
+		return 0;
 	default:
 		if (file != NULL && (error = gfs_sync(n->fs)) == 0) {
 			p->kept[*unsynced] |= *unsynced != 0;
@@ -206,6 +247,25 @@ crash_at(unsigned at, bool loses, bool all)
 	vol_copy(BASE_IMG, TRIO_IMG);
 	vol_run(play_script, NULL);
 	return cut.reached;
+}
+
+/* All nodes die after this round, and one bit of a's last header changes. */
+static void
+damage_head(unsigned round)
+{
+	uint8_t b[FAULTY_BSIZE];
+
+	(void)fprintf(stderr, "damage after round %u\n", round);
+	memset(&cut, 0, sizeof(cut));
+	cut.rounds = round;
+	cut.loses = cut.all = true;
+	vol_copy(BASE_IMG, TRIO_IMG);
+	vol_run(play_script, NULL);
+	ATF_REQUIRE(cut.head != 0);
+	faulty_open(TRIO_IMG);
+	faulty_read(cut.head, b);
+	b[offsetof(struct gfs2_log_header, lh_tail)] ^= 1;
+	faulty_write(cut.head, b);
 }
 
 struct result {
@@ -288,10 +348,16 @@ CASE(all_nodes_and_cache, true, true)
 static bool
 reach_next_state(struct result *r)
 {
+	static unsigned damaged;
+
 	if (cut.at > 0 && !cut.reached)
 		return false;
-	while (crash_at(cut.at + 1, true, true) && trio.fatal_op != IO_FLUSH)
-		continue;
+	if (damaged < ROUNDS)
+		damage_head(++damaged);
+	else
+		while (crash_at(cut.at + 1, true, true) &&
+		    trio.fatal_op != IO_FLUSH)
+			continue;
 	*r = (struct result){ cut.promise, true };
 	return true;
 }

@@ -309,7 +309,7 @@ pending_revoke_body(void)
 }
 CASE(pending_revoke)
 
-/* ail.4 */
+/* ail.4, and L13 of log.c for that header. */
 static void
 then_period_body(void)
 {
@@ -317,7 +317,7 @@ then_period_body(void)
 
 	log_stats(a->fs, &before);
 	env_sleep(vol_env(), 5 * commit_us);
-	ATF_REQUIRE(count_headers() == 1 && !replayable_has(gl->number));
+	ATF_REQUIRE(count_headers() == 2 && !replayable_has(gl->number));
 	start_counting();
 	grow(b, "f", 3);
 	EXPECT_TRIPS(0);

@@ -75,6 +75,17 @@ static char why[256];
 static char found_name[24]; /* of /d in lost+found */
 static bool blank; /* the sectors are zeroes, as in a copy of the disk */
 
+/* The kernel and earlier versions repeat no revokes, so a lost one matters. */
+/* NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp) */
+void __wrap_revokes_repeat(struct logstate *);
+
+void
+__wrap_revokes_repeat(struct logstate *ls)
+{
+	revokes_end(&ls->revoked, NULL);
+}
+/* NOLINTEND(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp) */
+
 static const char *
 name_file(unsigned i)
 {
@@ -590,11 +601,14 @@ trace_replay(bool by_checker, uint32_t at, uint32_t nbad)
 
 static uint32_t read_end[2]; /* by the mount, and by the checker */
 
-/* R12: with this block unreadable, a replay writes a second clean header. */
+/*
+ * R12: with the block behind its clean headers unreadable, a replay writes one
+ * more.  A mount's replay has two (R15).
+ */
 static uint32_t
-find_second_behind(void)
+find_behind(uint32_t distance)
 {
-	return (head.blkno + 2) % JOURNAL;
+	return (head.blkno + distance) % JOURNAL;
 }
 
 /* An unneeded block changes no write.  The mount only lends its journals. */
@@ -610,7 +624,8 @@ compare_replays(void *arg)
 		read_end[by] = sound.read_end;
 		for (uint32_t at = 0; at < sound.read_end; at++)
 			ATF_REQUIRE_MSG(roles[at] != UNNEEDED ||
-				at == find_second_behind() ||
+				at == find_behind(2) ||
+				(by == 0 && at == find_behind(3)) ||
 				trace_replay(by, at, 1).writes == sound.writes,
 			    "place %u changes the replay", at);
 	}
@@ -637,7 +652,8 @@ try_each_block(enum scene which)
 		faulty.nbad = JOURNAL - read_end[by];
 		vol_run(expect_no_cost, &(bool){ by });
 	}
-	try_place(find_second_behind(), 1);
+	try_place(find_behind(2), 1);
+	try_place(find_behind(3), 1);
 	try_place(0, 1);
 	try_place(JOURNAL - 1, 1);
 }

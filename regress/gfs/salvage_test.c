@@ -36,6 +36,17 @@ static struct log_header head;
 static uint64_t inode; /* that the case looks for */
 static struct gfs *fs;
 
+/* The kernel and earlier versions repeat no revokes, so a lost one matters. */
+/* NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp) */
+void __wrap_revokes_repeat(struct logstate *);
+
+void
+__wrap_revokes_repeat(struct logstate *ls)
+{
+	revokes_end(&ls->revoked, NULL);
+}
+/* NOLINTEND(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp) */
+
 /* The simulated clock begins years before the real one, which mkfs uses. */
 static void
 set_clock(unsigned seconds)

@@ -4,7 +4,8 @@
 #
 # Proves that each earlier release replays the images that this version leaves
 # in its log under SH: as a peer that holds the lock too, and after a power cut
-# in each state of a hand-over.
+# in each state of a hand-over.  Those states include the header and the repeated
+# revokes of the log's next round, and damage to that header.
 
 SRC=@SRC@
 O=@O@

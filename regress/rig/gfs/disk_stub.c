@@ -46,14 +46,24 @@ world_of(struct gfs *fs)
 	    struct world *)(void *)((uint8_t *)fs - offsetof(struct world, fs));
 }
 
+/* The log of a shared volume writes more; L13 of log.c. */
+static bool
+is_clustered(struct lm *lm)
+{
+	return true;
+}
+
 void
 world_open_bare(struct world *w, const char *path)
 {
+	static const struct lm_ops ops = { .clustered = is_clustered };
+
 	memset(w, 0, sizeof(*w));
 	strlcpy(w->path, path, sizeof(w->path));
 	w->env = env_sim_new();
 	ATF_REQUIRE(w->env != NULL);
 	w->fs.env = w->env;
+	w->fs.lmops = &ops;
 	w->fs.opts.cache_bytes = GFS_CACHE;
 	/* Through the page cache: these tests are about order, not O_DIRECT. */
 	w->fd = open(path, O_RDWR | O_CLOEXEC);

@@ -206,13 +206,28 @@ find_heads(void)
 		find_head(j);
 }
 
+/* Each log is read alone, since it may revoke an image that another one has. */
 void
 replayable_reread(void)
 {
-	memset(images, 0, nblocks * sizeof(*images));
-	for (unsigned i = 0; i < JOURNALS; i++)
+	struct image *all = calloc(nblocks, sizeof(*all));
+
+	ATF_REQUIRE(all != NULL);
+	for (unsigned i = 0; i < JOURNALS && journals[i].map != NULL; i++) {
+		memset(images, 0, nblocks * sizeof(*images));
 		journals[i].head.seq = 0;
-	find_heads();
+		find_head(&journals[i]);
+		for (uint64_t b = 0; b < nblocks; b++) {
+			if (images[b].seq == 0 || find_image(b) == NULL)
+				continue;
+			ATF_REQUIRE_MSG(all[b].seq == 0,
+			    "journals %u and %u would both replay block %llu",
+			    i, all[b].jid, (unsigned long long)b);
+			all[b] = images[b];
+		}
+	}
+	free(images);
+	images = all;
 }
 
 static bool
