@@ -17,9 +17,10 @@
  *     wait, and start again.  So are fibers that work for the whole mount.
  * absent.3  Callers retry after each recovery, and every RETRY_US: a survivor
  *     may have freed space or renamed a file.
- * absent.4  Every path needs the root's glock, and every allocation that of the
- *     rindex.  A mount takes both back soon after another node's change, in
- *     case that node is lost later.  It asks less often if changes continue.
+ * absent.4  Every path needs the root's glock, every allocation that of the
+ *     rindex, and iopen.5 that of per_node.  A mount takes them back soon after
+ *     another node's change, in case that node is lost later.  It asks less
+ *     often for the root's if changes continue.
  */
 
 #include <errno.h>
@@ -96,6 +97,7 @@ gfs_regain_locks(struct gfs *fs)
 	unsigned *n = &fs->glockd->rootless;
 
 	glock_ask(fs, GL_INODE, fs->rindex->addr, GLS_SH, 0);
+	glock_ask(fs, GL_INODE, fs->per_node->addr, GLS_SH, 0);
 	if (!fs->namei.root_used || fs->root->gl->state != GLS_UN)
 		*n = 0;
 	else if (++*n % REGAIN_MAX == 0 || (*n & (*n - 1)) == 0)

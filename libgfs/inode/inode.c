@@ -174,6 +174,11 @@ inode_found(struct ginode *dir, const struct dir_entry *de, struct ginode **out)
 	struct ginode *ip;
 	int error;
 
+	/* iopen.3, iopen.5: a stale handle has brought that one in. */
+	if ((dir->diskflags & GFS2_DIF_SYSTEM) != 0 &&
+	    (ip = inode_find(fs, de->num.addr)) != NULL && ip->formal == 0 &&
+	    !iopen_safe(ip))
+		inode_forget(ip);
 	/* Both locks are on their way at the same time. */
 	if (iopen && (dir->diskflags & GFS2_DIF_SYSTEM) == 0 &&
 	    inode_find(fs, de->num.addr) == NULL)
@@ -211,7 +216,11 @@ inode_guess(struct gfs *fs, uint64_t addr, struct ginode **out)
 		return ESTALE;
 	if (ip != NULL) {
 		*out = gfs_ihold(ip);
-		return 0;
+		/* iopen.5: statfs.c may be trying another mount's change file. */
+		error = ip->known ? 0 : iopen_exclude_journals(ip);
+		if (error != 0)
+			inode_put(ip);
+		return error;
 	}
 	error = inode_alloc(fs, addr, out);
 	if (error == 0)

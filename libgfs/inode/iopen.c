@@ -22,10 +22,17 @@
  *          may be about to open such a file while another node replaces it.
  *          That node's first attempt to free the file fails, which spares the
  *          program an ESTALE.
+ * iopen.5  A mount holds the glocks of its journal and its change files until
+ *          it ends, and a queued request is never cancelled.  A new journal may
+ *          lie in freed blocks.  So an inode without protection asks for its
+ *          glock only after the files of all journals are excluded.
  */
 
 #include <errno.h>
+#include <stdio.h>
 
+#include "libgfs/journal/jindex.h"
+#include "dir.h"
 #include "inode.h"
 #include "iopen.h"
 #include "ops.h"
@@ -102,7 +109,81 @@ iopen_put(struct gholder **ghp)
 	free(gh);
 }
 
-/* iopen.1: is the block still a dinode? */
+/*
+ * Unlike gfs_lookup(), this needs no rights and no lock of the file.  A missing
+ * or damaged entry gives the address 0.  ESTALE: the file is in ip's block.
+ */
+static int
+exclude_file(const struct ginode *ip, struct ginode *dir, const char *stem,
+    unsigned jid, uint64_t *addr)
+{
+	struct gfs *fs = ip->fs;
+	struct dir_entry de;
+	struct gholder gh;
+	struct dname name;
+	char text[32];
+	int error;
+
+	(void)snprintf(text, sizeof(text), "%s%u", stem, jid);
+	error = dname_init(&name, dir == fs->master ? stem : text);
+	if (error == 0) /* J3 of jindex.c */
+		error = inode_lock(dir, GLS_SH,
+		    dir == fs->jindex ? GLF_NOCACHE : 0, &gh);
+	if (error != 0)
+		return error;
+	error = dir_search(dir, &name, &de);
+	glock_release(&gh);
+	*addr = error == 0 ? de.num.addr : 0;
+	if (error == ENOENT || error == EUCLEAN)
+		return 0;
+	return *addr == ip->addr ? ESTALE : error;
+}
+
+/* The journal's file moves from the master directory to the index. */
+static int
+exclude_new_journal(const struct ginode *ip, unsigned jid)
+{
+	struct gfs *fs = ip->fs;
+	uint64_t *known = &fs->iopen.new_journals[jid], addr;
+	int error;
+
+	if (*known != 0)
+		return *known == ip->addr ? ESTALE : 0;
+	error = exclude_file(ip, fs->master, JOURNAL_UNNAMED, jid, &addr);
+	return error != 0 ? error :
+			    exclude_file(ip, fs->jindex, "journal", jid, known);
+}
+
+/*
+ * The change files are made before their journal (jindex_add.c), and the glock
+ * of per_node stays here until then.  So most calls need no other node.
+ */
+int
+iopen_exclude_journals(const struct ginode *ip)
+{
+	struct gfs *fs = ip->fs;
+	uint64_t addr = 0;
+	int error = 0;
+
+	/* A system file that this mount has loaded is no stale inode. */
+	if (!fs->lmops->clustered(fs->lm) || mount_has(fs, ip->addr))
+		return 0;
+	for (unsigned jid = 0; jid < LM_SLOTS_MAX && error == 0; jid++) {
+		error =
+		    exclude_file(ip, fs->per_node, "statfs_change", jid, &addr);
+		if (error == 0)
+			error = exclude_file(ip, fs->per_node, "quota_change",
+			    jid, &addr);
+		if (error != 0 || jid < fs->njournals)
+			continue;
+		if (addr == 0)
+			break;
+		error = exclude_new_journal(ip, jid);
+	}
+	return error;
+}
+
+/* iopen.1: is the block still a dinode?  iopen.5: and not that of a journal? */
 static int
 check_state(struct ginode *ip)
 {
@@ -116,7 +197,7 @@ check_state(struct ginode *ip)
 	if (error == 0 && state != GFS2_BLKST_DINODE &&
 	    state != GFS2_BLKST_UNLINKED)
 		error = ESTALE;
-	return error;
+	return error != 0 ? error : iopen_exclude_journals(ip);
 }
 
 /*

@@ -16,6 +16,7 @@ struct glock;
 struct iopen_state {
 	uint64_t	 tenures;	/* the last dentry_lease.tenure given */
 	uint64_t	 recent_lookups[61];	/* inodes, hashed; iopen.4 */
+	uint64_t	 new_journals[LM_SLOTS_MAX];	/* inodes; iopen.5 */
 };
 
 /* A peer wants iopen: let go unless open here. Any context. */
@@ -31,6 +32,8 @@ void	 iopen_found(struct ginode *, struct ginode *dir);
 bool	 iopen_has_name(const struct ginode *);
 /* Can no other node have freed it? */
 bool	 iopen_safe(const struct ginode *);
+/* iopen.5.  ESTALE: the block now holds a file of a journal. */
+int	 iopen_exclude_journals(const struct ginode *);
 /* The iopen lock in SH, unless held; ESTALE: the inode was freed. */
 int	 iopen_hold(struct ginode *);
 /* Takes and releases that lock for an inode that is not in the table. */

@@ -195,7 +195,12 @@ delete_orphan(struct ginode *ip, struct unlinked *ul)
 	gholder_init(&gh);
 	gholder_init(&iopen);
 	ul->locking++;
-	error = glock_acquire(ip->gl, GLS_EX, GLF_SKIP, &gh);
+	error = ip->valid ? 0 : iopen_exclude_journals(ip); /* iopen.5 */
+	/* The load of a journal forgets the old inode of its block. */
+	if (error == 0 && ip->gone)
+		error = ESTALE;
+	if (error == 0)
+		error = glock_acquire(ip->gl, GLS_EX, GLF_SKIP, &gh);
 	ul->locking--;
 	if (error == 0)
 		error = check_orphan(ip);
@@ -397,6 +402,11 @@ try_one(struct gfs *fs, uint64_t addr)
 		return 0;
 	}
 	error = rgrp_read_state(fs, addr, &state);
+	/* The node that wanted it has freed it. */
+	if (error == 0 && state < GFS2_BLKST_UNLINKED &&
+	    (ip = inode_find(fs, addr)) != NULL && ip->wanted &&
+	    !iopen_safe(ip))
+		inode_forget(ip);
 	if (error != 0 || state != GFS2_BLKST_UNLINKED)
 		return outcome(error);
 	error = inode_get(fs, addr, 0, &ip);

@@ -8,6 +8,9 @@
 
 #include "libgfs/common/fs.h"
 
+/* An unfinished journal in the master directory, as in gfs2_jadd. */
+#define JOURNAL_UNNAMED	"new_inode"
+
 /* Is this inode one of the file system's own, and how many times? */
 bool	 mount_has(const struct gfs *, uint64_t addr);
 unsigned mount_count_uses(const struct gfs *, uint64_t addr);

@@ -36,8 +36,7 @@
 #include "jindex_add.h"
 
 #define CHUNK	   (256u << 10)
-#define QUOTA_SIZE (1u << 20)  /* as in mkfs.gfs2 */
-#define UNNAMED	   "new_inode" /* as in gfs2_jadd */
+#define QUOTA_SIZE (1u << 20) /* as in mkfs.gfs2 */
 #define GRACE_US   2000000
 #define POLL_US	   100000
 
@@ -195,13 +194,13 @@ make_journal(struct gfs *fs)
 		    next_file_name(fs, stems[F_QUOTA]).s, QUOTA_SIZE,
 		    fill_quota);
 	if (error == 0)
-		error = make_file(fs->master, UNNAMED, journal_size(fs),
+		error = make_file(fs->master, JOURNAL_UNNAMED, journal_size(fs),
 		    fill_journal);
 	if (error == 0)
 		error = sync_and_release(fs->per_node);
 	if (error != 0)
 		return error;
-	return gfs_rename(fs->master, UNNAMED, fs->jindex,
+	return gfs_rename(fs->master, JOURNAL_UNNAMED, fs->jindex,
 	    next_file_name(fs, "journal").s, GFS_RENAME_NOREPLACE);
 }
 
@@ -213,7 +212,7 @@ make_journal(struct gfs *fs)
 static int
 remove_leftovers(struct gfs *fs)
 {
-	int error = gfs_unlink(fs->master, UNNAMED);
+	int error = gfs_unlink(fs->master, JOURNAL_UNNAMED);
 
 	for (unsigned i = FILES; i-- > 0 && (error == 0 || error == ENOENT);)
 		error =
