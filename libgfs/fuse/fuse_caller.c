@@ -297,13 +297,11 @@ fuse_task_may_be_exiting(int proc, uint32_t task)
 	return read_status_number(proc, task, "\nFDSize:") == 0;
 }
 
-/* Any program can take the name, but only a kernel thread has no memory. */
 bool
 fuse_task_is_nfsd(int proc, uint32_t task)
 {
 	char *text = task == 0 ? NULL : read_task_file(proc, task, "status");
-	bool is = text != NULL && strstr(text, "Name:\tnfsd\n") == text &&
-	    strstr(text, "\nVmSize:") == NULL;
+	bool is = classify_hidden(text) == CRED_NFSD;
 
 	free(text);
 	return is;
