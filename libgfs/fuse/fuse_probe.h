@@ -22,12 +22,13 @@ void	 probe_set_mount(const char *dir, dev_t);
 int	 probe_open(struct fuse_host *, const struct fnode *, int *fd);
 void	 probe_close(struct fuse_host *, int fd);
 /*
- * In a fiber: reads the size, mode, owner and group.  With sync the kernel sends
- * GETATTR; otherwise it returns what it has cached.  0 or an errno.
+ * In a fiber: reads the size, mode, owner and group.  With sync the kernel
+ * sends GETATTR; otherwise it returns what it has cached.  0 or an errno.
  */
 int	 probe_stat(struct fuse_host *, int fd, bool sync, struct stat *);
 /* Logs that the prober does not work, once until it has worked again. */
-void	 probe_report(struct fuse_host *, const char *cause, const char *remedy);
+void	 probe_report(struct fuse_host *, const char *cause,
+	    const char *remedy);
 /* Is the sender of a request a thread of the prober? */
 bool	 probe_sent(struct fuse_host *, uint32_t task);
 

@@ -57,7 +57,8 @@ struct mmap_lease_kernel {
 	bool	 background;	/* the mount has announce=background */
 	/*
 	 * For mmap_lease_lower.c, or NULL: a descriptor of the file, and its
-	 * stat(2).  Without sync that call returns the cached size.  0 or an errno.
+	 * stat(2).  Without sync that call returns the cached size.  0 or an
+	 * errno.
 	 */
 	int	(*open)(void *arg, uint64_t id, int *fd);
 	int	(*stat)(void *arg, int fd, bool sync, struct stat *);

@@ -44,8 +44,8 @@ struct reader {
 
 /* mmap_lease_lower.c */
 struct lowering {
-	uint64_t	 most;		/* bounds the cached size, like told.most */
-	uint64_t	 changed_at;	/* us: the last reply that sets the size late */
+	uint64_t	 most;		/* bounds the cached size */
+	uint64_t	 changed_at;	/* us: the last reply of rule 3 */
 	uint64_t	 give_up_at;	/* us, or 0 */
 	bool		 running;	/* the fiber */
 	bool		 holding;	/* an attempt runs */

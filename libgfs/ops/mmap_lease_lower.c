@@ -3,10 +3,10 @@
 
 /*
  * Lowers the kernel's cached size of an open file that has shrunk.  With a size
- * that is too large, the kernel takes the zeroes after the end for data.  It may
- * ignore a short fill.  A task whose reply has another size waits for the locked
- * pages past that size, and then zeroes them, even if the file has grown again.
- * So the mount makes that call itself, and reads the cached size back.
+ * that is too large, the kernel takes the zeroes after the end for data.  It
+ * may ignore a short fill.  A task whose reply has another size waits for the
+ * locked pages past that size, and then zeroes them, even if the file has grown
+ * again.  So the mount makes that call itself, and reads the cached size back.
  *
  * mmap_lease_lower.1  While the cached size may be too large, no fill is
  *     answered, and no reply has attributes, except that to a truncation.
@@ -15,10 +15,11 @@
  *     may wait for any page, so all fills pass.  Truncations and fallocate(2)
  *     wait for it too, but only for BRIEF_US: it may need the writeback that a
  *     truncation holds back.
- * mmap_lease_lower.3  A reply to WRITE, SETATTR, LINK or FALLOCATE can raise the
- *     cached size whenever its task runs.  The kernel's inode lock orders those
- *     calls, so an attempt waits for the task of the last one.  Some kernels
- *     first wait for the written pages: a blocked task causes a second attempt.
+ * mmap_lease_lower.3  A reply to WRITE, SETATTR, LINK or FALLOCATE can raise
+ *     the cached size whenever its task runs.  The kernel's inode lock orders
+ *     those calls, so an attempt waits for the task of the last one.  Some
+ *     kernels first wait for the written pages: a blocked task causes a second
+ *     attempt.
  * mmap_lease_lower.4  The kernel discards the reply to stat(2) while it
  *     truncates or copies, and those calls may wait for a gate or another node.
  *     So between attempts nothing is held, and fills count as waiting.
@@ -290,8 +291,9 @@ lower_await(struct mmap_lease *p)
 }
 
 /*
- * A frozen volume stays readable, and none of its files grows.  If a third raise
- * is due, a whole write has crossed the request, so the kernel discards the reply.
+ * A frozen volume stays readable, and none of its files grows.  If a third
+ * raise is due, a whole write has crossed the request, so the kernel discards
+ * the reply.
  */
 int
 mmap_lease_getattr(struct ginode *ip, struct stat *st)

@@ -27,8 +27,8 @@
  *     it, or when no descriptor can write.
  * mmap_lease_size.5  A reply with a larger size makes its task truncate the
  *     pages too, perhaps after the file has grown again.  Such a reply can
- *     overtake that to a write.  So if the file has had pages, the size is raised
- *     before any reply with attributes.
+ *     overtake that to a write.  So if the file has had pages, the size is
+ *     raised before any reply with attributes.
  */
 
 #include <errno.h>

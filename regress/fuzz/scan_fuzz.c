@@ -4,10 +4,10 @@
 /*
  * The output of a fence agent's "off" and "list", as agent_scan.c searches it.
  *
- * Input: a line with the plugs, a line with the separator, then the output.  The
- * results are the same whether the output arrives whole or byte by byte.  A plug
- * or a phrase is found only if the output has it, and an incomplete list proves
- * no absence.
+ * Input: a line with the plugs, a line with the separator, then the output.
+ * The results are the same whether the output arrives whole or byte by byte.  A
+ * plug or a phrase is found only if the output has it, and an incomplete list
+ * proves no absence.
  */
 
 #include "base/buf.h"

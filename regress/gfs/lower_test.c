@@ -2,12 +2,12 @@
 /* Copyright (c) 2026 The clusterd authors */
 
 /*
- * Proves mmap_lease_lower.c against a model of the kernel's size and of the only
- * page of a file.  A valid page must have the file's data up to the cached
+ * Proves mmap_lease_lower.c against a model of the kernel's size and of the
+ * only page of a file.  A valid page must have the file's data up to the cached
  * size.  In the model:
  *
- * - The end of a short fill, and the size in a reply to GETATTR, count only if no
- *   other event has crossed the request, and no truncation runs.
+ * - The end of a short fill, and the size in a reply to GETATTR, count only if
+ *   no other event has crossed the request, and no truncation runs.
  * - A task that takes another size from a reply waits for the locked page, and
  *   zeroes it from that size on.
  * - An append raises the cached size by its length when its task runs.
