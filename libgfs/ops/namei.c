@@ -428,7 +428,12 @@ create_once(struct ginode *dir, const struct newinode *ni, uint64_t *last,
 	if (error != 0)
 		return error;
 	error = namei_may_change(dir);
-	if (error == 0 && ni->name == NULL) {
+	/* Another node may have created the name, and then changed the mode. */
+	if (error == EACCES && ni->name != NULL &&
+	    attr_may(dir, MAY_EXEC) == 0 &&
+	    dir_search(dir, ni->name, &de) == 0) {
+		error = create_found(dir, ni, &de, out);
+	} else if (error == 0 && ni->name == NULL) {
 		error = create_new(dir, ni, last, out);
 	} else if (error == 0) {
 		error = dir_search(dir, ni->name, &de);

@@ -112,7 +112,10 @@ judged(void *arg)
 	elsewhere(dir, 0755);
 	names(EACCES);
 	ATF_CHECK_EQ(0, lookup());
+	/* open(2) of an existing name needs only the right to search. */
+	ATF_CHECK_EQ(EEXIST, create("file", S_IFREG | 0600));
 	elsewhere(dir, 0766);
+	ATF_CHECK_EQ(EACCES, create("file", S_IFREG | 0600));
 	names(EACCES);
 	ATF_CHECK_EQ(EACCES, lookup());
 	ATF_CHECK_EQ(0, gfs_access(dir, MAY_READ));
