@@ -2,26 +2,29 @@
 # SPDX-License-Identifier: ISC
 # Copyright (c) 2026 The clusterd authors
 #
-# calls.sh alone|shared matrix|hop [OPTION...]: creates a small volume, for one
-# node or for a lab, runs regress/rig/net/matrix or hop on it, unmounts, and
+# calls.sh alone|shared matrix|hop|linear [OPTION...]: creates a small volume, for
+# one node or for a lab, runs that program of regress/rig/net on it, unmounts, and
 # runs fsck.gfs2.  The programs' sources list their options.  The images are in
-# memory.
-#   O        the build with the two programs
+# memory.  In place of the volume, linear also runs on tmpfs or ext4.
+#   O        the build with the programs
 #   PRODUCT  the build under test (O)
 #   KNOWN    the list of known differences; /dev/null shows all
 #   LAB      the lab's name
-#   OPTIONS  mount options of a single-node volume
+#   OPTIONS  mount options of the volume
 
 set -u
 here=$(cd "$(dirname "$0")" && pwd)
 build=$(cd "${O:-$here/../../build}" && pwd) || exit 2
 case ${1:-}.${2:-} in
-alone.matrix | shared.matrix | alone.hop | shared.hop) volume=$1 program=$2 ;;
+alone.matrix | shared.matrix | alone.hop | shared.hop) ;;
+alone.linear | shared.linear | tmpfs.linear | ext4.linear) ;;
 *)
-	echo "usage: calls.sh alone|shared matrix|hop [OPTION...]" >&2
+	echo "usage: calls.sh alone|shared matrix|hop|linear [OPTION...]" >&2
+	echo "       calls.sh tmpfs|ext4 linear [OPTION...]" >&2
 	exit 64
 	;;
 esac
+volume=$1 program=$2
 shift 2
 
 # A private mount namespace removes our mounts however this process exits.
@@ -67,6 +70,15 @@ down_alone() {
 	"$O/sbin/umount.gfs" "$dirs"
 }
 
+up_tmpfs() {
+	image='' dirs=$W
+}
+
+up_ext4() {
+	image='' dirs=$W/local
+	make_local
+}
+
 # The program runs in alpha's PID namespace, so that alpha's mount sees the
 # caller.  It reaches the mounts of all nodes through /proc.
 up_shared() {
@@ -74,7 +86,7 @@ up_shared() {
 	lab up -n "$1" --detect wan --size $(($2 + 8 * $1)) >/dev/null &&
 	    lab wait quorate 300 || return
 	for node in $(lab nodes); do
-		lab mount "$node" || return
+		lab mount "$node" "${OPTIONS:-}" || return
 		last=/proc/$(cat "$D/$node/pid")/root/srv/data
 		dirs="$dirs $last"
 	done
@@ -118,10 +130,13 @@ if [ "$program" = matrix ]; then
 else
 	"up_$volume" 3 200 || die "cannot set the volume up"
 fi
+# linear puts each of its programs into the namespace of its own node.
+[ "$program" != linear ] || enter=
 # shellcheck disable=SC2086 # they are words
 $enter "$build/regress/rig/net/$program" "$@" $dirs
 status=$?
 [ $status -lt 2 ] || [ ! -e "$D" ] || tail -n 5 "$D"/*/log
+[ -n "$image" ] || exit $status
 "down_$volume" || die "cannot unmount the volume"
 fsck.gfs2 -n "$image" >"$W/fsck" 2>&1 || {
 	cat "$W/fsck"

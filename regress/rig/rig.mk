@@ -9,6 +9,7 @@ $(foreach p,as_kdlm as_kernel as_mount hoard locker owns setlife witness_peer wo
     $(O)/clusterd/kdlm/libplock.a $(TEST_LIBS)))
 $(call prog,regress/rig/net/stale,$(sort $(wildcard regress/rig/net/stale*.c)),)
 $(call prog,regress/rig/net/array,$(sort $(wildcard regress/rig/net/array*.c)),)
+$(call prog,regress/rig/net/linear,$(sort $(wildcard regress/rig/net/linear*.c)),-pthread)
 WAYS_SRCS := $(sort $(wildcard regress/rig/net/ways*.c))
 $(call prog,regress/rig/net/matrix,$(sort $(wildcard regress/rig/net/matrix*.c)) $(WAYS_SRCS),-pthread)
 $(call prog,regress/rig/net/hop,regress/rig/net/hop.c $(WAYS_SRCS),-pthread)
