@@ -131,5 +131,6 @@ while has_more_rounds; do
 	set_repeat_command
 	play_round
 done
+check_calls $((minutes * 12))
 check_run
 say "all is well: $round rounds, $advised commands on advice"

@@ -255,6 +255,17 @@ check_round() {
 	done
 }
 
+# check_calls SECONDS: concurrent calls get the answers of a local file system.
+check_calls() {
+	[ "$1" -gt 0 ] || return 0
+	set -- -e -s "$TEST_SEED" -T "$1"
+	for node in $nodes; do
+		set -- "$@" "/proc/$(cat "$dir/$node/pid")/root/srv/more"
+	done
+	"$rig/linear" "$@" >"$work/calls" 2>&1 || fail "concurrent calls: $(cat "$work/calls")"
+	say "concurrent calls: $(sed -n '$s/^# //p' "$work/calls")"
+}
+
 print_statistics() {
 	say "fences: $(ask alpha --json fence history 500 | jq -r '
 	    [.data[] | .evidence // .result] | group_by(.) | map("\(length) \(.[0])") | join(", ")')"

@@ -1,0 +1,28 @@
+#! /usr/bin/env atf-sh
+# SPDX-License-Identifier: ISC
+# Copyright (c) 2026 The clusterd authors
+#
+# Proves that concurrent calls on three nodes get the answers of one local file
+# system, except for the wrong errors that gfs(5) states.  OPTIONS has mount options.
+
+SRC=@SRC@
+O=@O@
+export O
+# shellcheck source=regress/rig/case.sh
+. "$SRC/regress/rig/case.sh"
+require_host /dev/fuse /dev/loop-control
+
+atf_test_case shared
+shared_head() { atf_set require.progs "ip nsenter unshare mkfs.gfs2 fsck.gfs2"; }
+shared_body() {
+	sh "$SRC/regress/lab/calls.sh" shared linear -e -s 1 -c 100 >said 2>&1
+	status=$?
+	cat said
+	[ $status = 0 ] || atf_fail "$(grep -m 1 -v 'not judged' said)"
+	# Calls that never overlap would prove nothing.
+	atf_check -o match:'^# 100 rounds .* [0-9]{3,} began during another' cat said
+}
+
+atf_init_test_cases() {
+	atf_add_test_case shared
+}
