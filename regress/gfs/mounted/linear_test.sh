@@ -137,6 +137,19 @@ excuses_body() {
 		rejects "$call"
 		atf_check -s exit:1 -o match:rejected "$LINEAR" -e -r history
 	done
+
+	before='A1 1 2 open a write creat = ok
+	    A2 3 4 open a = ok
+	    B1 5 6 open a = ok
+	    A1 10 50 append FILE 2 A = ok
+	    A2 11 20 read FILE 0 4 = ok AA'
+	rejects 'A2 30 40 sendfile FILE 0 4 = ok'
+	atf_check -o match:'Unfinished write' "$LINEAR" -e -r history
+	for call in 'A2 30 40 sendfile FILE 0 4 = ok AA00' 'A2 51 60 sendfile FILE 0 4 = ok' \
+	    'B1 30 40 sendfile FILE 0 4 = ok' 'A2 30 40 read FILE 0 4 = ok'; do
+		rejects "$call"
+		atf_check -s exit:1 -o match:rejected "$LINEAR" -e -r history
+	done
 }
 
 atf_test_case report

@@ -3,7 +3,7 @@
 # Copyright (c) 2026 The clusterd authors
 #
 # Proves that concurrent calls on three nodes get the answers of one local file
-# system, except for the wrong errors that gfs(5) states.  OPTIONS has mount options.
+# system, except for the differences that gfs(5) states.  OPTIONS has mount options.
 
 SRC=@SRC@
 O=@O@

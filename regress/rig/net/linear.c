@@ -16,7 +16,7 @@
  *
  *	-b	the search of a round gives up after so many states
  *	-c	so many rounds, with the seeds from -s on; the default is 1
- *	-e	excuses the wrong errors that gfs(5) states; see linear_known.c
+ *	-e	excuses the differences that gfs(5) states; see linear_known.c
  *	-k	keeps going after a rejected round
  *	-l	for a local file system: calls start in pairs, without pauses;
  *		each round is judged again with longer calls
@@ -80,7 +80,7 @@ judge_history(const char *title)
 		print_history(0, NULL);
 	}
 	if (outcome.verdict == REJECTED && excuses &&
-	    drop_known_failures(&history) > 0) {
+	    drop_excused_calls(&history) > 0) {
 		outcome = search_order(&history, max_states);
 		excused += outcome.verdict == ACCEPTED;
 	}

@@ -123,7 +123,7 @@ void		 make_call(struct call *, int fds[SLOTS]);
 const char	*draw_round(struct history *, unsigned seed, const char *theme);
 
 /* linear_known.c */
-size_t		 drop_known_failures(struct history *);
+size_t		 drop_excused_calls(struct history *);
 
 /* linear_programs.c */
 void		 start_programs(char *const dirs[], size_t count, bool outside);

@@ -2,9 +2,10 @@
 /* Copyright (c) 2026 The clusterd authors */
 
 /*
- * The wrong errors that gfs(5) states under CORNER CASES.  The kernel derives
- * them from answers of different moments, so each needs a rival: a successful
- * change by another node.  A success, a listing or a read is never excused.
+ * The differences that gfs(5) states under CORNER CASES.  The kernel derives
+ * wrong errors from answers of different moments, so each needs a rival: a
+ * successful change by another node.  A successful change, a listing, and the
+ * bytes of sendfile(2) and splice(2) are never excused.
  */
 
 #include <errno.h>
@@ -61,10 +62,33 @@ static const struct {
 	{ "Contended mode", is_contended_mode },
 };
 
+/*
+ * Has the call seen a running change of a file, before that change's node sends
+ * the file?  The sending call stays in the history, so its bytes are judged.
+ */
+static bool
+is_ahead_of_sender(const struct history *h, const struct call *c,
+    const struct call *change)
+{
+	if ((c->kind != STAT && c->kind != READ) || !overlaps(c, change))
+		return false;
+	if (change->kind != TRUNCATE && change->kind != APPEND &&
+	    (change->flags & TRUNC) == 0)
+		return false;
+	for (const struct call *s = h->calls; s < h->calls + h->count; s++)
+		if (s->kind >= SENDFILE && s->start > c->end &&
+		    s->start < change->end &&
+		    s->program / PER_NODE == change->program / PER_NODE)
+			return true;
+	return false;
+}
+
 static const char *
 find_excuse(const struct history *h, const struct call *c)
 {
 	for (const struct call *r = h->calls; r < h->calls + h->count; r++) {
+		if (r->error == 0 && is_ahead_of_sender(h, c, r))
+			return "Unfinished write";
 		if (r->error != 0 || r->start > c->end ||
 		    r->program / PER_NODE == c->program / PER_NODE)
 			continue;
@@ -77,7 +101,7 @@ find_excuse(const struct history *h, const struct call *c)
 
 /* Prints the calls that it drops, and returns their count. */
 size_t
-drop_known_failures(struct history *h)
+drop_excused_calls(struct history *h)
 {
 	size_t all = h->count;
 
