@@ -227,7 +227,8 @@ migration_body() {
 # The commands that the page lists as replacements exist.
 atf_test_case commands
 commands_body() {
-	awk '/^\.Sh/ { on = /COMMANDS/ } on && /^\.It/ && sub(/.* Ic /, "") {
+	awk '/^\.Sh/ { on = /COMMANDS/ } { gsub(/ Ar [A-Z]+( Ic)?/, " [A-Z]+") }
+	    on && /^\.It/ && sub(/.* Ic /, "") {
 		gsub(/ No then Ic | , /, "\n")
 		print
 	}' $SRC/man/clusterd-migration.7 >commands
