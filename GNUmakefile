@@ -80,6 +80,7 @@
 #   make bench-fence     time to fence a lost node, compared with the bare tools
 #   make bench-kernel    the kernel's gfs2 on clusterd and on corosync (slow)
 #   make bench-fs        compare with other file systems and the raw device
+#   make bench-programs  requests and processor time of nginx, databases and tools, beside ext4
 #   make bench-vm        direct I/O, qcow2 and pgbench beside ext4, on a real disk
 #   make bench-san       round trips on a slow array of up to 50 TB, beside ext4 and XFS
 #   make bench-two       round trips of two active nodes, beside the kernel's gfs2 and ocfs2
@@ -120,11 +121,12 @@ NEEDS	:= $(call wants,run,deps check-recipes) \
 	   $(call wants,test,check-fast mutants-mounted gfs-soak) \
 	   $(call wants,check,check) \
 	   $(call wants,rest,%-pacemaker check-full check-rest check-san check-repeat check-kernel soak% transcript-lvm bench-fence bench-kernel) \
-	   $(call wants,bench,$(filter-out bench-vm bench-san bench-two,$(filter bench-%,$(MAKECMDGOALS)))) \
+	   $(call wants,bench,$(filter-out bench-vm bench-san bench-two bench-programs,$(filter bench-%,$(MAKECMDGOALS)))) \
 	   $(call wants,providers,check-providers) \
 	   $(call wants,vm,bench-vm) \
 	   $(call wants,array,bench-san) \
 	   $(call wants,two,bench-two) \
+	   $(call wants,programs,bench-programs) \
 	   $(call wants,qemu,transcript-vm) \
 	   $(call wants,scsi,deps-scsi check-scsi) \
 	   $(call wants,kernels,check-kernels) \

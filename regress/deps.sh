@@ -12,7 +12,7 @@
 #   check    test, and mandoc
 #   rest     check, lint, and the other cluster stacks and servers that tests run
 #   providers, scsi, kernels, bench, fuzz, model, format, deb, rpm, systems, recipes,
-#   vm, qemu, array, two, html
+#   vm, qemu, array, two, programs, html
 #            the tools of one make target each
 #
 # deps.sh -l: prints the linker flag of each missing library.
@@ -60,6 +60,12 @@ array mkfs.ext4 - e2fsprogs e2fsprogs e2fsprogs
 array mkfs.xfs - xfsprogs xfsprogs xfsprogs
 array rsync - rsync rsync rsync
 two python3 - python3 python3 python3
+programs git - git git git
+programs mkfs.ext4 - e2fsprogs e2fsprogs e2fsprogs
+programs python3 - python3 python3 python3
+programs qemu-img - qemu-utils qemu-img qemu-tools
+programs rsync - rsync rsync rsync
+programs sqlite3 - sqlite3 sqlite sqlite3
 html mandoc - mandoc mandoc mandoc
 vm fio - fio fio fio
 vm liburing.h uring liburing-dev liburing-devel liburing-devel
@@ -141,7 +147,7 @@ expand() {
 	build | clients | format | gateway | guest | html | lab) set -- ;;
 	fuzz | model) set -- build ;;
 	run | deb | kyua | rpm) set -- build gateway ;;
-	array | demo | qemu | two | vm) set -- run lab ;;
+	array | demo | programs | qemu | two | vm) set -- run lab ;;
 	test) set -- run lab kyua ;;
 	lint) set -- kyua format deb ;;
 	check) set -- test ;;

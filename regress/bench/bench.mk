@@ -35,6 +35,10 @@ bench-san: product $(O)/regress/bench/sanload $(O)/regress/rig/net/array
 bench-two: product $(O)/regress/rig/net/array
 	@sh regress/bench/bench-two.sh $(O)
 # FILES=10000, REPS=1, MEMFS=PROGRAM.
+.PHONY: bench-programs
+bench-programs: product $(O)/regress/rig/net/count_requests.so
+	@sh regress/bench/bench-programs.sh $(O)
+
 bench-fs: all
 	@sh regress/bench/bench-fs.sh $(O)
 # PARTS="lab recovery guests", REPS=3; PEERS: the folder with dlmbench.c.
