@@ -277,7 +277,7 @@ attach(struct load *l, struct ynode *y)
 
 /* Y2, depth.  A map or list as a key is legal YAML, but no key of ours. */
 static void
-open_node(struct load *l, enum ykind kind, struct yplace at)
+open_node(struct load *l, enum ykind kind, bool flow, struct yplace at)
 {
 	struct ynode *y;
 
@@ -296,15 +296,24 @@ open_node(struct load *l, enum ykind kind, struct yplace at)
 	y = add_node(l, kind, at);
 	if (y == NULL)
 		return;
+	y->flow = flow;
 	attach(l, y);
 	l->top = y;
 	l->depth++;
 }
 
-/* The events are balanced: libyaml closes nothing that it did not open. */
+/*
+ * The events are balanced: libyaml closes nothing that it did not open.  It ends
+ * a block only at the next token, behind any comments.
+ */
 static void
-close_node(struct load *l)
+close_node(struct load *l, const yaml_event_t *ev)
 {
+	const struct ynode *last = STAILQ_LAST(&l->top->items, ynode, entry);
+
+	l->top->end = l->top->flow || last == NULL ?
+	    place(&ev->end_mark, NULL) :
+	    last->end;
 	l->top = l->top->parent;
 	l->depth--;
 }
@@ -326,6 +335,7 @@ add_scalar(struct load *l, const yaml_event_t *ev, struct yplace at)
 	if (y == NULL)
 		return;
 	y->plain = ev->data.scalar.style == YAML_PLAIN_SCALAR_STYLE;
+	y->end = place(&ev->end_mark, NULL);
 	y->text = calloc(1, len + 1);
 	if (y->text == NULL) {
 		report_add(l->r, "E010", at, "out of memory");
@@ -399,14 +409,18 @@ take(struct load *l, const yaml_event_t *ev)
 		start_document(l, ev, at);
 		break;
 	case YAML_MAPPING_START_EVENT:
-		open_node(l, Y_MAP, at);
+		open_node(l, Y_MAP,
+		    ev->data.mapping_start.style == YAML_FLOW_MAPPING_STYLE,
+		    at);
 		break;
 	case YAML_SEQUENCE_START_EVENT:
-		open_node(l, Y_SEQ, at);
+		open_node(l, Y_SEQ,
+		    ev->data.sequence_start.style == YAML_FLOW_SEQUENCE_STYLE,
+		    at);
 		break;
 	case YAML_MAPPING_END_EVENT:
 	case YAML_SEQUENCE_END_EVENT:
-		close_node(l);
+		close_node(l, ev);
 		break;
 	case YAML_SCALAR_EVENT:
 		add_scalar(l, ev, at);

@@ -2,7 +2,7 @@
 /* Copyright (c) 2026 The clusterd authors */
 
 /*
- * Between the sources that read cluster.yaml (CONF_SRCS), and nobody else:
+ * Between the sources that read cluster.yaml (CONF_SRCS), and its editor:
  * the text as a tree with positions (conf_yaml.c), the walk over it by the table
  * of fields (conf_schema.c), the readers of values (conf_value.c, conf_addr.c,
  * conf_fence.c, conf_qdevice.c) and the collector of errors (conf_error.c).
@@ -53,7 +53,9 @@ enum ykind { Y_SCALAR = 0, Y_SEQ, Y_MAP };
 struct ynode {
 	enum ykind		 kind;
 	bool			 plain;	/* a scalar without quotes */
+	bool			 flow;	/* a map or list in brackets */
 	struct yplace		 at;
+	struct yplace		 end;	/* behind its last character */
 	char			*text;	/* scalar: NUL-terminated; else NULL */
 	struct ynode		*parent;	/* NULL: the root */
 	struct ynode		*key;	/* of a value in a map; else NULL */

@@ -25,6 +25,7 @@
 struct show {
 	const char *device;
 	bool all;
+	bool facts; /* lines KEY=VALUE, for clusterd-setup(8) */
 };
 
 /* Scripts read these lines of tunegfs2 -l. */
@@ -68,6 +69,46 @@ print_journal(struct gfs *fs, unsigned jid)
 	else
 		printf("%s; last used by %s\n", state, sb_writer_text(&h).s);
 	return 0;
+}
+
+/* Returns true if the journal has nothing to replay, and no user. */
+static bool
+print_journal_facts(struct gfs *fs, unsigned jid)
+{
+	const char *state = "dirty";
+	struct log_header h;
+	bool read = recovery_head(fs, fs->journals[jid], &h) == 0;
+	bool clean = read && (h.flags & GFS2_LOG_HEAD_UNMOUNT) != 0 &&
+	    (h.flags & GFS2_LOG_HEAD_FLUSH_FREEZE) == 0;
+	bool unused = clean && h.sec == 0;
+
+	if (!read)
+		state = "damaged";
+	else if (h.flags & GFS2_LOG_HEAD_FLUSH_FREEZE)
+		state = "frozen";
+	else if (unused)
+		state = "unused";
+	else if (clean)
+		state = h.flags & GFS2_LOG_HEAD_RECOVERY ? "replayed" : "clean";
+	printf("journal.%u.state=%s\njournal.%u.writer=%s\n", jid, state, jid,
+	    read && !unused ? sb_writer_text(&h).s : "");
+	return clean;
+}
+
+/* fs is NULL if the system files cannot be read. */
+static void
+print_facts(const struct sb *sb, struct gfs *fs)
+{
+	unsigned unclean = 0;
+
+	printf("uuid=%s\n", sb_uuid_text(sb).s);
+	printf("locktable=%s\n", sb_safe_text(sb->locktable).s);
+	printf("lockproto=%s\n", sb_safe_text(sb->lockproto).s);
+	if (fs == NULL)
+		return;
+	for (unsigned jid = 0; jid < fs->njournals; jid++)
+		unclean += !print_journal_facts(fs, jid);
+	printf("journals=%u\nunclean=%u\n", fs->njournals, unclean);
 }
 
 static int
@@ -114,7 +155,9 @@ show_volume(struct tool *t, void *arg)
 		return 1;
 	}
 	error = guard_inspect(t->env, dev, &sb, &fs, why, sizeof(why));
-	if (sb.bsize != 0) {
+	if (sb.bsize != 0 && s->facts) {
+		print_facts(&sb, error == 0 ? fs : NULL);
+	} else if (sb.bsize != 0) {
 		print_sb(&sb);
 		error = s->all ? error : 0;
 	}
@@ -134,16 +177,21 @@ show_volume(struct tool *t, void *arg)
 	return error != 0;
 }
 
+static int
+show_device(struct show s)
+{
+	struct stat st;
+
+	if (stat(s.device, &st) == 0 && !S_ISBLK(st.st_mode) &&
+	    !S_ISREG(st.st_mode))
+		errx(1, "%s: not a block device or a file", s.device);
+	return tool_run(show_volume, &s, 1);
+}
+
 int
 cmd_show(const char *device, bool all)
 {
-	struct show s = { device, all };
-	struct stat st;
-
-	if (stat(device, &st) == 0 && !S_ISBLK(st.st_mode) &&
-	    !S_ISREG(st.st_mode))
-		errx(1, "%s: not a block device or a file", device);
-	return tool_run(show_volume, &s, 1);
+	return show_device((struct show){ .device = device, .all = all });
 }
 
 int
@@ -153,6 +201,9 @@ cmd_info(int argc, char **argv)
 	static char source[PATH_MAX];
 	struct procfs_file f;
 
+	if (argc == 3 && strcmp(argv[1], "--facts") == 0)
+		return show_device(
+		    (struct show){ .device = argv[2], .facts = true });
 	if (argc != 2 || argv[1][0] == '-')
 		cmd_usage();
 	if (!procfs_stat(AT_FDCWD, argv[1], &f) || !f.is_dir ||

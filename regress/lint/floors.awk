@@ -49,6 +49,8 @@ BEGIN {
 	# Exceptions.
 	except["clusterd/corosync/query.h", "libclusterd/cl_row.h"]
 	except["clusterd/volumes/volume_users.h", "parent/lock_holders.h"]
+	except["shell/cmd/cmd_facts.c", "core/view/tolerance.h"]
+	except["shell/cmd/cmd_facts.c", "selffence/watchdog.h"]
 	except["libgfs/tools/guard_cluster.c", "libgfs/fuse/ctl.h"]
 	except["libgfs/cmd/volume_name.h", "config/conf_volume.h"]
 	# struct gfs embeds the state of these modules.

@@ -63,7 +63,8 @@ health_table_name(enum answer a)
 	static const char *const questions[A_MAX] = { "status", "nodes",
 		"quorum", "links", "timers", "fence", "fence-devices",
 		"lockspaces", "key", "fs", "fs-troubles", "gateway", "provider",
-		"limits", "job-failures", "services", NULL, "config-check" };
+		"limits", "job-failures", "services", "tolerance", NULL,
+		"config-check" };
 
 	return questions[a];
 }

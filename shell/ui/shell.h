@@ -306,6 +306,9 @@ int	 cmd_capture(struct shell *, const struct command *);
 /* cmd_setup.c */
 int	 cmd_setup(struct shell *, const struct command *);
 int	 cmd_check_links(struct shell *, const struct command *);
+/* cmd_facts.c, cmd_edit.c */
+int	 cmd_facts(struct shell *, const struct command *);
+int	 cmd_edit(struct shell *, const struct command *);
 
 /* out_text.c, out_json.c: an answer as a table, or as one JSON line. */
 struct table *table_new(void);

@@ -31,6 +31,8 @@ static const struct {
 	{ "limits", show_limits, NULL, false },
 	{ "quorum", show_quorum, NULL, false },
 	{ "quorum-options", show_options, NULL, false },
+	{ "tolerance", show_tolerance, NULL, false },
+	{ "known-nodes", show_known_nodes, NULL, false },
 	{ "fence", show_fence, NULL, false },
 	{ "fence-tests", show_fence_tests, NULL, true },
 	{ "fence-devices", show_fence_devices, NULL, false },

@@ -11,6 +11,7 @@
 #include "core/common/names.h"
 #include "core/node/node_internal.h"
 #include "core/link/seal.h"
+#include "core/view/tolerance.h"
 #include "show_row.h"
 #include "core/common/version.h"
 
@@ -516,6 +517,40 @@ show_quorum(struct show *s)
 	    });
 	add_device(s, &q);
 	ROW(s, { { "options", STR(options) }, { "differs", STR(differs) } });
+}
+
+/* The device counts only if the next view would count it, too. */
+void
+show_tolerance(struct show *s)
+{
+	const struct node *nd = s->nd;
+	const struct view *v = member_view(nd->member);
+	struct vote_nodes present = { .n = 0 };
+	struct quorum_info q;
+	struct device_info d;
+	char why[LONG];
+	bool quorate = show_quorate(nd, &q, why, sizeof(why));
+
+	member_device(nd->member, &d);
+	for (unsigned i = 0; quorate && v != NULL && i < v->n; i++)
+		vote_add(&present, v->members[i].node);
+	if (q.device == QUORUM_DEVICE_VOTES && d.works && !d.blank)
+		vote_add(&present, VOTER_DEVICE);
+	ROW(s,
+	    { { "survives",
+		NUM(tolerance_count(nd->conf, &q.elect, &present)) } });
+}
+
+/* Each node that this machine's configuration has had, also a removed one. */
+void
+show_known_nodes(struct show *s)
+{
+	const struct conf_known *known = s->nd->conf->known;
+
+	for (unsigned i = 0; known != NULL && i < known->n; i++)
+		ROW(s,
+		    { { "node", STR(known->v[i].name) },
+			{ "id", NUM(known->v[i].id) } });
 }
 
 /* The quorum options that an operator can change, one per row. */

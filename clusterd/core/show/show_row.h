@@ -113,6 +113,8 @@ void	 show_links(struct show *);
 void	 show_nodes(struct show *);
 void	 show_fs_nodes(struct show *);
 void	 show_quorum(struct show *);
+void	 show_tolerance(struct show *);
+void	 show_known_nodes(struct show *);
 void	 show_options(struct show *);
 void	 show_keys(struct show *);
 /* node_gateway.c */

@@ -1,0 +1,36 @@
+/* SPDX-License-Identifier: ISC */
+/* Copyright (c) 2026 The clusterd authors */
+
+/*
+ * `cluster facts`, for clusterd-setup(8): lines KEY=VALUE about a file, or
+ * about the running cluster.  A value is one line of text, and never a secret.
+ */
+
+#ifndef FACTS_H
+#define FACTS_H
+
+#include "config/conf.h"
+#include "shell/ui/shell.h"
+
+struct facts_file {
+	struct conf	*conf;		/* NULL: it has errors */
+	char		*text;		/* NULL: it cannot be read */
+	size_t		 len;
+	struct conf_errors errs;
+};
+
+/* cmd_facts.c.  Prints errors, and returns an exit code.  Always close f. */
+int	 facts_load_file(struct facts_file *, const char *path);
+void	 facts_close_file(struct facts_file *);
+void	 facts_print_errors(const struct conf_errors *, const char *path,
+	    const char *text, size_t len);
+void	 facts_print(FILE *, const char *fmt, ...) PRINTF_LIKE(2, 3);
+void	 facts_print_change(FILE *, const char *path, const char *from,
+	    const char *to);
+/* Returns the exit code, or a failure if the output is incomplete. */
+int	 facts_flush(struct shell *, int ex);
+
+/* facts_running.c */
+int	 facts_print_running(struct shell *);
+
+#endif /* FACTS_H */
