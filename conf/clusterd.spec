@@ -56,6 +56,7 @@ Requires:	util-linux
 Requires(post):	/usr/bin/systemd-sysusers
 Requires(post):	/usr/bin/systemd-tmpfiles
 Suggests:	(fence-agents-all or fence-agents)
+Suggests:	openssh-clients
 
 %description
 Several machines share one disk, and all mount the same GFS2 volume.  When a

@@ -101,7 +101,7 @@ optional() {
 		    dmsetup fdisk fence-agents fence-virt gdbmtool ipmitool iputils-ping \
 		    libcap2-bin libdlm-dev liblmdb0 logrotate lvm2-lockd openipmi \
 		    pacemaker pacemaker-cli-utils psmisc resource-agents \
-		    rrdtool rsync sbd snmp snmpsim sqlite3 strace tcpdump \
+		    rrdtool rsync sbd snmp snmpsim sqlite3 strace sudo tcpdump \
 		    tdb-tools
 		# Where each agent is a package, fence-agents lacks this one.
 		apt-cache pkgnames fence-agents-sbd

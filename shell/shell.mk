@@ -5,9 +5,10 @@ SHELL_SRCS := $(call sources,shell shell/*) clusterd/config/foreign.c $(CONF_SRC
 $(call prog,bin/clustershell,$(SHELL_SRCS),$(O)/clusterd/libclusterd.a $(O)/clusterd/libcore.a -lreadline -lexpat -lyaml -lsodium)
 INSTALL_BIN += $(O)/bin/clustershell
 
-# The script of `cluster create` and `cluster add`.
+# The script of the commands that use ssh.
 PROGS += $(O)/sbin/clusterd-setup
-$(O)/sbin/clusterd-setup: $(addprefix shell/setup/,main.sh host.sh create.sh add.sh) GNUmakefile
+$(O)/sbin/clusterd-setup: shell/setup/main.sh \
+    $(filter-out %/main.sh,$(sort $(wildcard shell/setup/*.sh))) GNUmakefile
 	@mkdir -p $(@D)
 	$(Q){ sed 's|@VERSION@|$(VERSION)|g' $(filter %.sh,$^) && echo 'main "$$@"'; } >$@ && chmod 755 $@
 INSTALL_SBIN += $(O)/sbin/clusterd-setup

@@ -2,7 +2,7 @@
 /* Copyright (c) 2026 The clusterd authors */
 
 /*
- * `cluster create` and `cluster add` run the script clusterd-setup(8).  That
+ * The `cluster` commands that use ssh run the script clusterd-setup(8).  That
  * script runs `cluster check-links` on the hosts, to test their ports.
  */
 
@@ -33,8 +33,7 @@ struct peer {
 int
 cmd_setup(struct shell *sh, const struct command *cmd)
 {
-	char path[PATH_MAX], create[] = "create", add[] = "add",
-			     yes[] = "--yes";
+	char path[PATH_MAX], verb[16], yes[] = "--yes";
 	int error, status;
 	unsigned k = 0;
 	sigset_t mask;
@@ -49,7 +48,8 @@ cmd_setup(struct shell *sh, const struct command *cmd)
 	if (!proc_beside("../sbin/clusterd-setup", path))
 		strlcpy(path, "clusterd-setup", sizeof(path));
 	argv[k++] = path;
-	argv[k++] = cmd_is(cmd, "create") ? create : add;
+	strlcpy(verb, cmd->what, sizeof(verb));
+	argv[k++] = verb;
 	if (sh->yes)
 		argv[k++] = yes;
 	memcpy(argv + k, cmd->words, cmd->nwords * sizeof(*argv));

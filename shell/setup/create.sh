@@ -18,7 +18,6 @@ parse_create() {
 			esac
 			shift
 			;;
-		--yes) yes=yes ;;
 		--watchdog) watchdog=wanted ;;
 		--no-reservations) unreserved="you gave --no-reservations" ;;
 		'' | -*) misuse "unknown word \"$1\"" ;;
@@ -44,7 +43,8 @@ parse_create() {
 	[ -z "$arbiter" ] || [ -z "$quorum" ] || misuse "give either --witness or --quorum-disk"
 	nodes=$(seq $count) size=$count
 	if [ -n "$arbiter" ]; then
-		case $arbiter in *=*) list_host "$arbiter" ;; *) list_host "$arbiter=$arbiter" ;; esac
+		list_host "$arbiter"
+		has $count links || ! is_numeric "$bare" || note $count links "$bare"
 		witness=$count
 	fi
 	hosts="$nodes $witness"
@@ -119,19 +119,11 @@ await_steps() {
 	[ -z "$failed" ] || die "$1"
 }
 
-# A node's default address is its end of an ssh connection.
 check_links() {
-	# shellcheck disable=SC2086 # a list
-	remote=$(first_with connection $nodes)
-	for h in $nodes; do
-		has "$h" links || if has "$h" local; then
-			note "$h" links "$(fact "${remote:-$h}" connection | cut -d ' ' -f 1)"
-		else
-			note "$h" links "$(fact "$h" connection | cut -d ' ' -f 3)"
-		fi
-		has "$h" links && [ "$(count_links "$h")" = "$(count_links 1)" ] ||
-		    die "$(name_of "$h") needs one address on each network: write HOST=ADDRESS,... for all hosts"
-	done
+	find_addresses "$nodes"
+	[ -z "$witness" ] || has "$witness" links || find_address "$witness" "$hosts"
+	[ -z "$witness" ] || is_numeric "$(fact "$witness" links)" ||
+	    die "the witness needs one numeric address: write --witness $(fact "$witness" ssh)=ADDRESS"
 	on 1 check "$(print_conf | encode)"
 	for link in $(seq "$(count_links 1)"); do
 		pids=''
@@ -265,6 +257,7 @@ print_plan() {
 	[ -n "$reset" ] || item "Use no watchdog: $unwatched"
 	[ -z "$reset" ] ||
 	    item "With the watchdog's timeout of $reset, a lost node's services fail over after $(fact 1 wait)."
+	plan_addresses "$nodes"
 	say "An operator is needed:"
 	if [ "$(fact 1 frees)" = nothing ]; then
 		item "After each failure of a node, because nothing fences it.  Its files stay blocked until you switch it off and type \"fence confirm NODE\"."

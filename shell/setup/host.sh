@@ -29,7 +29,7 @@ step_facts() {
 	    die "the users of clusterd are missing: run systemd-sysusers"
 	say "name=$name"
 	say "version=@VERSION@"
-	say "connection=${SSH_CONNECTION:-}"
+	say "connection=$connection"
 	say "machine=$(cat /etc/machine-id 2>/dev/null)"
 	say "initiator=$(sed -n 's/^InitiatorName=//p' /etc/iscsi/initiatorname.iscsi 2>/dev/null)"
 	say "hostid=$(cat /etc/nvme/hostid 2>/dev/null)"
@@ -46,12 +46,34 @@ step_facts() {
 	[ ! -e $CONF ] || say "finished=yes"
 	[ ! -e /var/lib/clusterd/state ] && [ ! -e /var/lib/clusterd/witness ] || say "state=yes"
 	! is_running clusterd && ! is_running witness || say "running=yes"
+	[ ! -e /var/lib/clusterd/witness ] && ! is_running witness || say "witness=yes"
 	has_systemd || say "direct=yes"
 	[ -c /dev/fuse ] || say "unfit=/dev/fuse is missing: load the module fuse"
 	[ -e $CONF ] || [ -z "$(ls -A /srv/data 2>/dev/null)" ] ||
 	    say "hidden=/srv/data"
 	for program in pveversion libvirtd virtqemud; do
 		! command -v $program >/dev/null || say "hypervisor=$program"
+	done
+}
+
+# list_interface ADDRESS [SELECTOR...]: prints the interface that has the address.
+list_interface() { ip -o address show to "$@" 2>/dev/null | awk '{ print $2 }' | grep -m 1 .; }
+
+# step_named SOURCE NAME: the source address of a connection may be any address of
+# its interface.  An address of the host's name there is meant to last.
+step_named() {
+	for named in $(getent ahosts "$2" | cut -d ' ' -f 1 | uniq) "$1"; do
+		case $1,$named in *:*,*:* | *.*,*.*) ;; *) continue ;; esac
+		[ "$(list_interface "$named")" != "$(list_interface "$1" || say none)" ] || break
+	done
+	say "named=$named"
+}
+
+# step_lifetimes ADDRESS,...: for IPv4, the selector "temporary" means secondary.
+step_lifetimes() {
+	for own in $(say "$1" | tr , ' '); do
+		case $own in *:*) ! list_interface "$own" temporary >/dev/null || say "temporary=$own" ;; esac
+		! list_interface "$own" dynamic >/dev/null || say "leased=$own"
 	done
 }
 
@@ -304,12 +326,18 @@ change_commit() {
 	[ -e $CONF ] || { mv $DRAFT $CONF && sync $ETC; }
 }
 
-# change_start [-w]: a witness restarts, since it reads the file only then.
-change_start() {
+# change_enable [-w]
+change_enable() {
+	! has_systemd || { systemctl daemon-reload && systemctl -q enable "clusterd${1:+-witness}"; }
+}
+
+change_start() { change_enable "$@" && change_launch "$@"; }
+
+# change_launch [-w]: a witness restarts, since it reads the file only then.
+change_launch() {
 	if has_systemd; then
 		unit=clusterd${1:+-witness}
-		systemctl daemon-reload && systemctl -q enable "$unit" &&
-		    systemctl "${1:+re}start" "$unit" && return
+		systemctl "${1:+re}start" "$unit" && return
 		journalctl -n 10 -o cat --no-pager -u "$unit" >&2
 		exit 1
 	fi
@@ -321,12 +349,15 @@ change_start() {
 	    die "clusterd does not start: $(cat "$tmp/said")"
 }
 
-step_wait() { clustershell wait "$@" 120 >/dev/null; }
+# A wait changes nothing, so it must not delay a later run.
+step_wait() { flock -u 9 && clustershell wait "$@" 120 >/dev/null; }
+
 step_status() { clustershell status; }
 
-# serve_step: reads the run's id, the step and its arguments.
+# serve_step CONNECTION: reads the run's id, the step and its arguments.
 serve_step() {
-	who="$hostname: "
+	who="$hostname: " connection=$1
+	printf %s "$GREETING"
 	set --
 	while IFS= read -r line; do
 		set -- "$@" "$line"
@@ -345,6 +376,7 @@ serve_step() {
 	trap 'exit 1' HUP INT TERM PIPE
 	# setup.5
 	exec 9>>$LOCK
+	flock -n 9 || say "${who}waiting for a step of an earlier run to end..." >&2
 	flock -w 600 9 || die "a step of an earlier run has not ended: see ps -ef"
 	if command -v "step_$step" >/dev/null; then
 		"step_$step" "$@"

@@ -16,72 +16,6 @@ isolate_case "$@"
 # shellcheck source=/dev/null
 . "$SRC/regress/rig/net/hosts.sh"
 
-needs() {
-	atf_set require.user root
-	atf_set require.progs "ip nsenter unshare losetup wipefs mkswap $*"
-	atf_set timeout 600
-}
-
-new_disk() {
-	truncate -s "$2" "$1.img"
-	losetup --find --show "$W/$1.img" >"$1.loop" || atf_skip "no free loop device"
-}
-
-# hosts NAME...: they share the disk data.img, and count the runs of mkfs.gfs.
-hosts() {
-	new_disk data 128M
-	start_hosts || atf_fail "no bridge"
-	printf '#!/bin/sh\necho >>%s/formats\nexec %s/sbin/mkfs.gfs "$@"\n' "$W" "$O" >bin/mkfs.gfs
-	chmod +x bin/mkfs.gfs
-	: >formats
-	number=0
-	for name; do
-		new_host "$name" $((number += 1)) "$(cat data.loop)" || atf_fail "$name does not start"
-	done
-}
-
-clear_away() {
-	rm -f ./*.pid # the hosts then end
-	for image in *.img; do
-		detach "$image" || return
-	done
-}
-
-must() { inside "$@" || atf_fail "failed on $*"; }
-
-# ends STATUS TEXT COMMAND...: the command exits with STATUS, and prints TEXT.
-ends() {
-	status=$1 text=$2
-	shift 2
-	"$@" >said 2>&1
-	found=$?
-	cat said
-	[ $found = "$status" ] || atf_fail "status $found, not $status: $*"
-	said "$text"
-}
-
-said() { tr -s ' \n' ' ' <said | grep -qE -- "$1" || atf_fail "not printed: $1"; }
-create() { "$CS" --yes cluster create demo /run/disk "$@"; }
-
-snapshot() {
-	find ./*/etc/cluster -type f -exec cksum {} + 2>/dev/null
-	stat -c %y ./*.img
-}
-
-# refused TEXT COMMAND...: it changes no file and no disk.
-refused() {
-	snapshot >before
-	ends 1 "$@"
-	said "Nothing was changed"
-	snapshot | diff before - || atf_fail "something was changed"
-}
-
-# scribble BLOCK: writes other data to that block of 4 KiB.
-scribble() { echo data | dd of="$(cat data.loop)" bs=4096 seek="$1" conv=fsync status=none; }
-erase() { dd if=/dev/zero of="$(cat data.loop)" bs=1M count=1 conv=fsync status=none; }
-
-formats() { atf_check -o inline:"$1\n" grep -c '' formats; }
-
 atf_test_case refusals cleanup
 refusals_head() { needs mkfs.ext2; }
 refusals_body() {
@@ -208,7 +142,7 @@ resumed_body() {
 	atf_check cmp first.key beta/etc/cluster/key
 	atf_check -o inline:'644\n600\n600\n' stat -c %a beta/etc/cluster/cluster.yaml \
 	    beta/etc/cluster/key beta/etc/cluster/reload.secret
-	atf_check -s exit:1 grep -v ' -- [a-z]* clusterd-setup --host$' ssh.log
+	atf_check -s exit:1 grep -v -e ' -- [a-z]* clusterd-setup --host$' -e '^-O exit' ssh.log
 	atf_check -s exit:1 grep -iE 'HostKey|KnownHosts' ssh.log
 
 	# A cluster whose disk looks blank gets no new volume.
@@ -221,13 +155,6 @@ resumed_body() {
 	formats 1
 }
 resumed_cleanup() { clear_away; }
-
-boot() {
-	for host; do
-		power_on "$host" || atf_fail "$host does not start"
-		must "$host" "clusterd ${WITNESS:-}"
-	done
-}
 
 atf_test_case grown cleanup
 grown_head() { needs; }
@@ -287,14 +214,27 @@ grown_body() {
 }
 grown_cleanup() { clear_away; }
 
-# board HOST NOWAYOUT: the host looks like a server with systemd and a watchdog.
-board() {
-	must "$1" "mount --bind /dev/null /proc/cpuinfo && mount -t tmpfs class /sys/class &&
-	    { [ ! -d /sys/hypervisor ] || mount -t tmpfs none /sys/hypervisor; } &&
-	    mkdir -p /run/systemd/system /sys/class/dmi/id /sys/class/watchdog/watchdog0 &&
-	    cd /sys/class && echo Acme >dmi/id/sys_vendor && cd watchdog/watchdog0 &&
-	    echo iTCO_wdt >identity && echo $2 >nowayout && rm -rf /etc/systemd/system.conf*"
+atf_test_case users cleanup
+users_head() { needs sudo setpriv; }
+users_body() {
+	hosts alpha beta gamma
+	new_user alpha beta gamma || atf_fail "no user"
+	chmod go+x . && touch no-root remote
+	refused 'beta: ssh has failed: check "ssh root@beta"' cluster_on alpha create demo /run/disk alpha beta
+	ends 64 "not a user's name" create -oProxyCommand=x@alpha beta --user -x
+	ends 64 "not a user's name" create 'a b@alpha' beta
+	must beta 'sed -i s/NOPASSWD:// /etc/sudoers'
+	refused 'beta: sudo does not run clusterd-setup' create admin@alpha beta
+	must beta 'sed -i "s/) /) NOPASSWD:/" /etc/sudoers'
+	# The login shell sets the terminal's title.
+	printf '\033]0;beta\007' >beta.noise
+	: >callers.log
+	AS=admin ends 0 'alpha: .id: 1, links: .10.0.0.1.*beta: .id: 2, links: .10.0.0.2.*witness: "10.0.0.3".*quorum yes' \
+	    cluster_on alpha create --yes demo /run/disk alpha admin@beta --witness gamma
+	atf_check -o inline:'admin\n' sort -u callers.log
+	ends 0 'quorum yes' create --user admin alpha beta
 }
+users_cleanup() { clear_away; }
 
 atf_test_case watchdog cleanup
 watchdog_head() { needs python3; }
@@ -375,6 +315,7 @@ atf_init_test_cases() {
 	atf_add_test_case refusals
 	atf_add_test_case resumed
 	atf_add_test_case grown
+	atf_add_test_case users
 	atf_add_test_case watchdog
 	atf_add_test_case trial
 	atf_add_test_case scsi

@@ -6,10 +6,8 @@
 # network, processes, host name, /etc, /run, /srv and /var/lib, with its files in
 # the current folder.  The caller needs a network namespace of its own.
 #
-# bin/ssh stands in for ssh, and logs its arguments to ssh.log and the steps to
-# steps.log.  If the file "breaks" has "HOST STEP", the connection fails before
-# that step; with "HOST STEP after", the step runs first.  A script "hook" gets
-# the host and the step beforehand.
+# bin/ssh stands in for ssh: see ssh.sh for its logs, and for the files that make
+# it fail.  The functions from needs on are for ATF.
 
 W=$PWD
 CS=$O/bin/clustershell
@@ -18,28 +16,15 @@ start_hosts() {
 	mkdir bin
 	# A copy of the script prefers the programs beside it, so tests can replace them.
 	cp "$O/sbin/clusterd-setup" bin
-	cat >bin/ssh <<-EOF
+	printf '#!/bin/sh\nW=%s O=%s PATH=%s\n. %s\n' "$W" "$O" "$W/bin:$O/sbin:$O/bin:$PATH" \
+	    "$SRC/regress/rig/net/ssh.sh" >bin/ssh
+	# The script runs a step on its own host through env.
+	cat >bin/env <<-EOF
 	#!/bin/sh
-	cd "$W" || exit
-	printf '%s\n' "\$*" >>ssh.log
-	while [ "\$1" != -- ]; do shift; done
-	host=\$2
-	shift 2
-	[ ! -e "\$host.name" ] || read -r host <"\$host.name"
-	[ -s "\$host.pid" ] || exit 255
-	request=\$(cat) step=\${request#*
-	}
-	step=\${step%%[!a-z]*} broken=
-	echo "\$host \$step" >>steps.log
-	[ ! -e hook ] || sh ./hook "\$host" "\$step"
-	[ ! -e breaks ] || read -r broken <breaks
-	[ "\$broken" != "\$host \$step" ] || exit 255
-	read -r pid <"\$host.pid" && read -r address <"\$host.address"
-	printf '%s\n' "\$request" | PATH=$W/bin:$O/sbin:$O/bin:\$PATH \
-	    SSH_CONNECTION="10.0.0.254 1 \$address 22" nsenter -t "\$pid" -m -n -p -u sh -c "\$*" || exit
-	[ "\$broken" != "\$host \$step after" ] || exit 255
+	[ "\$1 \$2" = '-u SSH_CONNECTION' ] && [ -e "$W/remote" ] || exec $(command -v env) "\$@"
+	exec ssh -- "\$(uname -n)" "clusterd-setup --host ''"
 	EOF
-	chmod +x bin/ssh
+	chmod +x bin/ssh bin/env
 	PATH=$W/bin:$O/sbin:$O/bin:$PATH
 	ip link add switch type bridge && ip link set switch up
 }
@@ -101,12 +86,113 @@ inside() {
 	nsenter -t "$_pid" -m -n -p -u sh -c "$*"
 }
 
-# add_on HOST ARGUMENT...: runs `cluster add` there.  It stays outside the host's
-# processes, so that bin/ssh can enter the other hosts.
-add_on() {
+# new_user HOST...: the user admin may use sudo without a password.
+new_user() {
+	for _host; do
+		inside "$_host" "echo admin:x:4321:4321::/:/bin/sh >>/etc/passwd &&
+		    echo admin:x:4321: >>/etc/group && echo 'admin:*:1::::::' >>/etc/shadow &&
+		    echo 127.0.1.1 $_host.example.com $_host >>/etc/hosts &&
+		    printf '%s\n' 'Defaults env_reset, !syslog, secure_path=\"$PATH\"' \
+		    'admin ALL=(ALL) NOPASSWD: ALL' >/etc/sudoers" || return
+	done
+}
+
+# cluster_on HOST WORD...: runs `clustershell cluster` there, as sudo of the user
+# $AS if that is set.  The command stays outside the host's processes, so that
+# bin/ssh can enter the other hosts.
+cluster_on() {
 	_pid=$(cat "$W/$1.pid")
 	shift
 	# shellcheck disable=SC2016 # for the new shell
 	nsenter -t "$_pid" -m -n -u unshare -m --propagation unchanged sh -c \
-	    'mount --bind /run/outer /proc && exec "$0" cluster add "$@"' "$CS" "$@"
+	    'mount --bind /run/outer /proc && exec "$@"' sh \
+	    ${AS:+setpriv --reuid "$AS" --regid "$AS" --init-groups sudo -n} "$CS" cluster "$@"
+}
+
+add_on() {
+	_member=$1
+	shift
+	cluster_on "$_member" add "$@"
+}
+
+needs() {
+	atf_set require.user root
+	atf_set require.progs "ip nsenter unshare losetup wipefs mkswap $*"
+	atf_set timeout 600
+}
+
+new_disk() {
+	truncate -s "$2" "$1.img"
+	losetup --find --show "$W/$1.img" >"$1.loop" || atf_skip "no free loop device"
+}
+
+# hosts NAME...: they share the disk data.img, and count the runs of mkfs.gfs.
+hosts() {
+	new_disk data 128M
+	start_hosts || atf_fail "no bridge"
+	printf '#!/bin/sh\necho >>%s/formats\nexec %s/sbin/mkfs.gfs "$@"\n' "$W" "$O" >bin/mkfs.gfs
+	chmod +x bin/mkfs.gfs
+	: >formats
+	number=0
+	for name; do
+		new_host "$name" $((number += 1)) "$(cat data.loop)" || atf_fail "$name does not start"
+	done
+}
+
+clear_away() {
+	rm -f ./*.pid # the hosts then end
+	for image in *.img; do
+		detach "$image" || return
+	done
+}
+
+must() { inside "$@" || atf_fail "failed on $*"; }
+
+# ends STATUS TEXT COMMAND...: the command exits with STATUS, and prints TEXT.
+ends() {
+	status=$1 text=$2
+	shift 2
+	"$@" >said 2>&1
+	found=$?
+	cat said
+	[ $found = "$status" ] || atf_fail "status $found, not $status: $*"
+	said "$text"
+}
+
+said() { tr -s ' \n' ' ' <said | grep -qE -- "$1" || atf_fail "not printed: $1"; }
+create() { "$CS" --yes cluster create demo /run/disk "$@"; }
+
+snapshot() {
+	find ./*/etc/cluster -type f -exec cksum {} + 2>/dev/null
+	stat -c %y ./*.img
+}
+
+# refused TEXT COMMAND...: it changes no file and no disk.
+refused() {
+	snapshot >before
+	ends 1 "$@"
+	said "Nothing was changed"
+	snapshot | diff before - || atf_fail "something was changed"
+}
+
+# scribble BLOCK: writes other data to that block of 4 KiB.
+scribble() { echo data | dd of="$(cat data.loop)" bs=4096 seek="$1" conv=fsync status=none; }
+erase() { dd if=/dev/zero of="$(cat data.loop)" bs=1M count=1 conv=fsync status=none; }
+
+formats() { atf_check -o inline:"$1\n" grep -c '' formats; }
+
+boot() {
+	for host; do
+		power_on "$host" || atf_fail "$host does not start"
+		must "$host" "clusterd ${WITNESS:-}"
+	done
+}
+
+# board HOST NOWAYOUT: the host looks like a server with systemd and a watchdog.
+board() {
+	must "$1" "mount --bind /dev/null /proc/cpuinfo && mount -t tmpfs class /sys/class &&
+	    { [ ! -d /sys/hypervisor ] || mount -t tmpfs none /sys/hypervisor; } &&
+	    mkdir -p /run/systemd/system /sys/class/dmi/id /sys/class/watchdog/watchdog0 &&
+	    cd /sys/class && echo Acme >dmi/id/sys_vendor && cd watchdog/watchdog0 &&
+	    echo iTCO_wdt >identity && echo $2 >nowayout && rm -rf /etc/systemd/system.conf*"
 }
