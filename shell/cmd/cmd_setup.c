@@ -8,6 +8,10 @@
 
 #include <sys/wait.h>
 
+#include <linux/filter.h>
+#include <netinet/in.h>
+#include <netinet/udp.h>
+
 #include <errno.h>
 #include <poll.h>
 #include <unistd.h>
@@ -20,8 +24,17 @@
 
 enum {
 	ROUND_MS = 20,
-	ROUNDS = 1000,	/* until a peer counts as silent */
-	LAST_ROUNDS = 5 /* in which peers that listen get our datagram */
+	ROUNDS = 1000,	 /* until a peer counts as silent */
+	LAST_ROUNDS = 5, /* in which peers that listen get our datagram */
+	TEXT_MAX = 48,	 /* clusterd drops so short a datagram silently */
+	IP_HEADER_MAX = 60
+};
+
+/* Our end of a link. */
+struct probe {
+	int fd, family;
+	uint16_t port;
+	bool raw; /* the socket sends and receives UDP headers */
 };
 
 struct peer {
@@ -73,7 +86,8 @@ bind_address(const char *text, uint16_t port, int type)
 	errno = EINVAL;
 	if (!net_address(text, port, &own, &len))
 		return -1;
-	fd = socket(own.ss_family, type | SOCK_NONBLOCK, 0);
+	fd = socket(own.ss_family, type | SOCK_NONBLOCK,
+	    type == SOCK_RAW ? IPPROTO_UDP : 0);
 	/* Our closed connections must not keep the witness from its port. */
 	if (fd != -1)
 		(void)setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &reuse,
@@ -86,25 +100,79 @@ bind_address(const char *text, uint16_t port, int type)
 	return -1;
 }
 
+/*
+ * A running clusterd has the port.  A raw socket uses that port beside it, and
+ * gets a copy of each datagram that has passed the firewall.  The filter keeps
+ * the daemon's long datagrams from filling the socket's buffer.
+ */
+static bool
+set_up_raw(const struct probe *p)
+{
+	struct sock_filter code[] = { BPF_STMT(BPF_LD | BPF_W | BPF_LEN, 0),
+		BPF_JUMP(BPF_JMP | BPF_JGT | BPF_K,
+		    IP_HEADER_MAX + sizeof(struct udphdr) + TEXT_MAX, 0, 1),
+		BPF_STMT(BPF_RET | BPF_K, 0),
+		BPF_STMT(BPF_RET | BPF_K, UINT16_MAX) };
+	const struct sock_fprog filter = { NITEMS(code), code };
+	const int sum_at = offsetof(struct udphdr, uh_sum);
+
+	return setsockopt(p->fd, SOL_SOCKET, SO_ATTACH_FILTER, &filter,
+		   sizeof(filter)) == 0 &&
+	    (p->family != AF_INET6 ||
+		setsockopt(p->fd, IPPROTO_IPV6, IPV6_CHECKSUM, &sum_at,
+		    sizeof(sum_at)) == 0);
+}
+
+/* Over IPv4, a checksum of 0 means none. */
+static void
+send_text(const struct probe *p, const char *text, const struct peer *to)
+{
+	size_t len = strnlen(text, TEXT_MAX);
+	struct udphdr h = { .uh_sport = htons(p->port),
+		.uh_dport = htons(p->port),
+		.uh_ulen = htons((uint16_t)(sizeof(h) + len)) };
+	size_t at = p->raw ? sizeof(h) : 0;
+	uint8_t data[sizeof(h) + TEXT_MAX];
+
+	memcpy(data, &h, at);
+	memcpy(data + at, text, len);
+	(void)sendto(p->fd, data, at + len, 0,
+	    (const struct sockaddr *)&to->address, to->len);
+}
+
+/* False if none is left.  The text of a datagram for another port is empty. */
+static bool
+receive_text(const struct probe *p, char text[TEXT_MAX + 1])
+{
+	uint8_t data[IP_HEADER_MAX + sizeof(struct udphdr) + TEXT_MAX] = { 0 };
+	ssize_t len = recv(p->fd, data, sizeof(data), 0);
+	struct udphdr h = { .uh_dport = htons(p->port) };
+	size_t at = 0;
+
+	if (p->raw) {
+		at = p->family == AF_INET ? (size_t)(data[0] & 0xf) * 4 : 0;
+		memcpy(&h, data + at, sizeof(h));
+		at += sizeof(h);
+	}
+	memcpy(text, data + at, TEXT_MAX);
+	text[h.uh_dport == htons(p->port) ? TEXT_MAX : 0] = '\0';
+	return len != -1;
+}
+
 /* A datagram holds its sender's address.  Returns the peers newly heard. */
 static unsigned
-hear_peers(int fd, struct peer *peers, char *const *names, unsigned n)
+hear_peers(const struct probe *p, struct peer *peers, char *const *names,
+    unsigned n)
 {
-	char text[CONF_ADDR_LEN + 1];
+	char text[TEXT_MAX + 1];
 	unsigned heard = 0;
-	ssize_t len;
 
-	for (unsigned left = ROUNDS; left > 0; left--) {
-		len = recv(fd, text, sizeof(text) - 1, 0);
-		if (len == -1)
-			break;
-		text[len] = '\0';
+	for (unsigned left = ROUNDS; left > 0 && receive_text(p, text); left--)
 		for (unsigned i = 0; i < n; i++)
 			if (!peers[i].heard && strcmp(text, names[i]) == 0) {
 				peers[i].heard = true;
 				heard++;
 			}
-	}
 	return heard;
 }
 
@@ -161,7 +229,8 @@ call_witness(struct shell *sh, const char *text, uint16_t port,
 }
 
 /*
- * The words are: both, send or listen; the UDP port; our address; the peers'.
+ * The words are: both, or beside if clusterd may have the port; the UDP port;
+ * our address; the peers'.
  * Or: accept or connect; the witness's port and address; the number of nodes,
  * or our name.
  */
@@ -173,9 +242,9 @@ cmd_check_links(struct shell *sh, const struct command *cmd)
 	struct peer peers[CONF_NODES_MAX] = { 0 };
 	unsigned i, silent, last = LAST_ROUNDS;
 	char *const *names = words + 3;
-	bool sends, listens, valid;
 	uint16_t port = 0;
-	int fd;
+	struct probe p;
+	bool valid;
 
 	if (n > 3 && n - 3 <= NITEMS(peers))
 		port = (uint16_t)strtonum(words[1], 1, UINT16_MAX, NULL);
@@ -185,35 +254,38 @@ cmd_check_links(struct shell *sh, const struct command *cmd)
 	if (port != 0 && strcmp(words[0], "connect") == 0)
 		return call_witness(sh, words[2], port, words[3]);
 	n -= 3;
-	for (i = 0, valid = port != 0; valid && i < n; i++)
+	p = (struct probe){ .port = port,
+		.raw = port != 0 && strcmp(words[0], "beside") == 0 };
+	/* A raw socket takes a port for a protocol's number. */
+	if (p.raw)
+		port = 0;
+	for (i = 0, valid = p.port != 0; valid && i < n; i++)
 		valid = net_address(names[i], port, &peers[i].address,
 		    &peers[i].len);
 	if (!valid)
 		return shell_error(sh, EX_BAD_USAGE, "E_USAGE",
 		    "check-links needs a mode, a port and numeric addresses");
-	sends = strcmp(words[0], "listen") != 0;
-	listens = strcmp(words[0], "send") != 0;
-	fd = bind_address(words[2], listens ? port : 0, SOCK_DGRAM);
-	if (fd == -1)
+	p.family = peers[0].address.ss_family;
+	p.fd = bind_address(words[2], port, p.raw ? SOCK_RAW : SOCK_DGRAM);
+	if (p.fd == -1 || (p.raw && !set_up_raw(&p)))
 		return shell_error(sh, EX_FAILED, "E_FAILED",
-		    "%s, UDP port %u, cannot be used: %s", words[2], port,
+		    "%s, UDP port %u, cannot be used: %s", words[2], p.port,
 		    strerror(errno));
-	silent = listens ? n : 0;
+	silent = n;
 	for (unsigned round = 0; round < ROUNDS && last > 0; round++) {
-		for (i = 0; sends && i < n; i++)
-			(void)sendto(fd, words[2], strlen(words[2]), 0,
-			    (struct sockaddr *)&peers[i].address, peers[i].len);
+		for (i = 0; i < n; i++)
+			send_text(&p, words[2], &peers[i]);
 		(void)poll(NULL, 0, ROUND_MS);
 		if (silent > 0)
-			silent -= hear_peers(fd, peers, names, n);
+			silent -= hear_peers(&p, peers, names, n);
 		else
 			last--;
 	}
-	close(fd);
+	close(p.fd);
 	for (i = 0; silent > 0 && i < n; i++)
 		if (!peers[i].heard)
 			(void)shell_error(sh, EX_FAILED, "E_FAILED",
 			    "no datagram from %s reaches %s, UDP port %u",
-			    names[i], words[2], port);
+			    names[i], words[2], p.port);
 	return silent > 0 ? EX_FAILED : EX_DONE;
 }

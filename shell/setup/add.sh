@@ -2,195 +2,368 @@
 # SPDX-License-Identifier: ISC
 # Copyright (c) 2026 The clusterd authors
 #
-# `cluster add`, on a member.  The new host has the number 1.  No step writes to
-# a raw disk.  main.sh has the invariants.
+# `cluster add`, on a member.  The new host has the number 1.  members.sh and
+# main.sh have further invariants.
+#
+# add.1  The links and the disks are proven before the host gets a secret, and
+#        before a reload.  No step writes to a raw disk.
+# add.2  A new node has no vote until it has joined, has mounted its volumes, and
+#        starts at boot.  A comment in the configuration keeps its future votes.
+# add.3  A daemon that this run has started, and that fails, is stopped again.
+#        It could mount a copy of the disk while the other nodes are off.
 
-# read_conf FILE: stores its normal form as lines "SECTION.NAME.KEY=VALUE".
-read_conf() {
-	clusterd -nv -f "$1" 2>"$tmp/said" >"$tmp/normal" || return
-	awk '{
-		depth = (match($0, /[^ ]/) - 1) / 2
-		key = $1; gsub(/[":]/, "", key)
-		path[depth] = (depth > 0 ? path[depth - 1] "." : "") key
-		sub(/^[^:]*: */, "")
-		sub(/^\{file: /, "file:") && sub(/\}$/, "")
-		if (sub(/^\[/, "")) gsub(/[]" ]/, "")
-		print path[depth] "=" $0
-	}' "$tmp/normal" | sed -E '/=(file:)?"/{s/"//; s/"$//; s/\\(.)/\1/g;}' >"$tmp/conf"
-}
+PROOF=.clusterd-add
 
-setting() { awk -v key="$1=" 'index($0, key) == 1 { print substr($0, length(key) + 1) }' "$tmp/conf"; }
-is_set() { grep -q "^$1=" "$tmp/conf"; }
-
-# list_names SECTION
-list_names() { sed -n "s/^$1\\.\\([^.=]*\\)=.*/\\1/p" "$tmp/conf"; }
-
-# Reaches a member by its name, or else by its first address.
-list_members() {
-	own=$(clustershell --json status | grep -o '"node": *"[^"]*"' | head -n 1 | cut -d '"' -f 4)
-	for member in $(without "$new" "$(list_names nodes)"); do
-		list_host "$member=$(setting "nodes.$member.links")"
-		nodes="$nodes $count"
-		[ "$member" != "$own" ] || { note $count local yes && me=$count; }
-		ask $count facts 2>/dev/null && continue
-		note $count ssh "$(address $count 1)"
-		on $count facts
-	done
-	[ -n "${me:-}" ] || die "$new is the name of this node: run the command on another member"
-	is_set quorum.device.witness || return 0
-	list_host "$(setting quorum.device.witness)"
-	witness=$count
-	on $witness facts
-	[ "$(fact $witness key)" = "$(fact "$me" key)" ] ||
-	    die "the witness lacks this cluster's key in $ETC/key: add the node by hand, as clusterd-admin(7) says"
-}
-
-# Adds the node to the nodes, to the devices that list all nodes without a port,
-# and to the levels.  A third node ends two_node.
-extend_conf() {
-	id=$(($(sed -n 's/^nodes\.[^.]*\.id=//p' "$tmp/conf" | sort -n | tail -n 1) + 1))
-	awk -v line="$(print_node 1 $id)" -v name="$(quote "$new")" -v n="$(list_names nodes | wc -l)" '
-	FNR == NR { if (/^  [^ #]+: +\{id: .*\}/) node = FNR
-		if (/^    [^ #]+: +\[\[/) level = FNR
-		next }
-	$0 == "quorum: {two_node: true}" { next }
-	/^ +targets: \{.*\}$/ && n > 1 && gsub(/\{\}/, "{}") == n { sub(/\}$/, ", " name ": {}}") }
-	{ print }
-	FNR == node { print line }
-	FNR == level { sub(/[^ ]+:/, name ":"); print }' "$tmp/old" "$tmp/old" >"$tmp/new"
-	read_conf "$tmp/new" && is_set "nodes.$new.id" && return
-	grep -A 3 ': error ' "$tmp/said" >&2
-	die "$new cannot be added to this $CONF automatically: write the node and its fence devices there, and run the command again"
-}
+# is_listed NAME LIST: an empty list has all names.
+is_listed() { case ,$2, in ,, | *,"$1",*) ;; *) false ;; esac; }
 
 check_new_host() {
 	! has 1 unfit || die "$new: $(fact 1 unfit)"
 	if has 1 key || has 1 file || has 1 state || has 1 running; then
 		# A clone of a member has the key too, and that member's state.
-		[ "$(fact 1 key)" = "$(checksum "$keyfile")" ] &&
-		    { ! has 1 state || decode "$(fact 1 text)" | grep -qE "^ +\"?$new\"?:"; } ||
-		    die "$new belongs to a cluster, or is a clone of a node: empty $ETC and /var/lib/clusterd there, if no cluster needs them"
+		decode "$(fact 1 text)" >"$tmp/theirs"
+		[ "$(fact 1 key)" = "$(checksum "$keyfile")" ] && {
+			! has 1 state || clustershell cluster facts "$tmp/theirs" | grep -qxF "nodes.$new="
+		} || die "$new belongs to a cluster, or is a clone of a node: empty $ETC and /var/lib/clusterd there, if no cluster needs them"
 	fi
-	state=$(clustershell --json node "$new" 2>/dev/null | sed -n 's/.*"state": *"\([^"]*\)".*/\1/p')
-	case $state in
-	'' | absent | fenced) ;;
-	*) has 1 finished || die "the cluster has a node $new, which is $state: give the new host another name, or see \"Replace a dead node\" in clusterd-admin(7)" ;;
-	esac
 }
 
-check_shared_disk() {
-	each "$me 1" disk added "$1" none
-	check_same_disk "$me 1" added "$1"
-	has 1 running || check_unused 1 added "$1"
+step_incarnation() { read_state && say "incarnation=$(state "node.$1.incarnation")"; }
+
+# Sets joined if the host is a member, or the lost node whose return ends a fence.
+check_name() {
+	joined=''
+	if is_member "$new"; then
+		has 1 running && on 1 incarnation "$new" &&
+		    [ "$(fact 1 incarnation)" = "$(state "node.$new.incarnation")" ] ||
+		    die "the cluster has a member $new, which is another machine: give the new host another name"
+		joined=yes
+	elif state "node.$new.fence" | grep -qvx -e '' -e 'done'; then
+		has 1 state || die "the fence of the former $new is not finished: see \"Replace a dead node\" in clusterd-admin(7)"
+		joined=yes
+	elif state "node.$new.state" | grep -qx -e joining -e held && ! has 1 running; then
+		die "another machine runs as $new: switch it off, or give the new host another name"
+	fi
+	lost=$(sed -n 's/^node\.\([^.]*\)\.state=lost$/\1/p' "$tmp/state" | grep -vxF -m 1 "$new")
+	[ -z "$lost" ] || die "$lost is lost, and mounts wait for its fence: see \"clustershell why fence\""
 }
 
-check_new_disks() {
-	volumes=''
+# Prints a pattern for the edits that a node which was written by hand needs.
+print_own_edits() {
+	printf %s "nodes\\.$new|fencing\\.(levels|devices\\.[^.]*\\.targets)\\.$new"
+	grep -E '^(filesystems|services)\.[^.]*\.nodes=' "$tmp/before" | while IFS='=' read -r key list; do
+		[ "$(without "$new" "$(setting "$key" | tr , ' ')" | paste -sd ,)" != "$list" ] || printf %s "|$key"
+	done
+	[ -n "$counted" ] || printf %s '|quorum\.two_node'
+	for device in $(setting "fencing.levels.$new" | tr , ' '); do
+		grep -qxF "fencing.devices.$device=" "$tmp/before" || printf %s "|fencing\\.devices\\.$device"
+	done
+}
+
+# Writes $tmp/entered: this node's file with the new node.  Sets votes.
+enter_node() {
+	cp "$tmp/conf" "$tmp/before"
+	if read_conf "$tmp/file" 2>/dev/null && is_set "nodes.$new"; then
+		check_edits "$(print_own_edits)"
+		note 1 links "$(setting "nodes.$new.links")"
+		votes=$(setting "nodes.$new.votes")
+		[ "$votes" != 0 ] ||
+		    votes=$(sed -n "s/^$UNFINISHED $new its votes yet: //p" "$tmp/file" | grep -m 1 -x '[0-9]\+' || say 0)
+		forget_adding "$new" <"$tmp/file" >"$tmp/entered"
+		return
+	fi
+	check_edits ''
+	find_addresses 1
+	[ "$(count_links 1)" = "$(count_links "$me")" ] ||
+	    die "$new needs one address on each of the cluster's networks: write HOST=ADDRESS,..."
+	check_families "1 $me"
+	votes=1
+	clustershell cluster edit "$tmp/file" add "$new" "$(state next_id)" "$(fact 1 links)" \
+	    votes "$new" 0 >"$tmp/entered" ||
+	    die "$new cannot be added to $conf automatically: write the node and its fence devices there, without a reload, and run the command again"
+}
+
+# Writes $tmp/first, with which the node joins, and $tmp/last.  add.2
+write_texts() {
+	paired=$(setting quorum.two_node)
+	counted=$(setting "nodes.$new.votes" | grep -vx 0)
+	enter_node
+	if [ -n "$counted" ] || [ "$votes" = 0 ]; then
+		cp "$tmp/entered" "$tmp/first" && cp "$tmp/entered" "$tmp/last"
+		return
+	fi
+	set -- votes "$new" "$(say "$votes" | sed 's/^1$/default/')"
+	[ "$paired" = false ] || set -- "$@" two_node false
+	clustershell cluster edit "$tmp/entered" "$@" >"$tmp/last" &&
+	    text=$(clustershell cluster edit "$tmp/entered" votes "$new" 0 two_node "$paired") ||
+	    die "$new cannot join without a vote first: leave the section quorum as it is until the node is added"
+	printf '%s\n' "$text" "$UNFINISHED $new its votes yet: $votes" >"$tmp/first"
+}
+
+# compare_disk HOST PATH
+compare_disk() {
+	each "$1 1" disk added "$2" none
+	check_same_disk "$1 1" added "$2"
+	has 1 running || check_unused 1 added "$2"
+}
+
+# step_writable FOLDER: only mount.gfs tells where a file's blocks are.
+step_writable() { say "writable=$(findmnt -nr -O rw -o FSTYPE -M "$1" | grep -m 1 ^fuse)"; }
+
+# find_member VOLUME: sets member to one that may have it, and succeeds if that
+# member can write to it.
+find_member() {
+	member=''
+	for h in $nodes; do
+		is_listed "$(fact "$h" node)" "$(setting "filesystems.$1.nodes")" || continue
+		member=$h
+		is_listed "$1" ",$(state "node.$(fact "$h" node).mounted")" || continue
+		on "$h" writable "$(setting "filesystems.$1.mount")"
+		! has "$h" writable || return 0
+	done
+	return 1
+}
+
+# needs_proof VOLUME: the node would mount a copy at once, as its first user.  A
+# WWID is no proof, since a cloned guest's disk can keep it.
+needs_proof() {
+	[ -z "$joined" ] && [ "$(setting "filesystems.$1.auto")" = true ] &&
+	    [ "$(setting "filesystems.$1.driver")" != kernel ] &&
+	    [ "$(setting "filesystems.$1.nodes")" != "$new" ] &&
+	    ! is_listed ro ",$(setting "filesystems.$1.options")"
+}
+
+# Sets volumes to those that the node mounts, proofs to HOST:VOLUME, and unproven.
+check_volumes() {
+	volumes='' proofs='' unproven=''
 	for fs in $(list_names filesystems); do
-		case ,$(setting "filesystems.$fs.nodes"), in ,, | *,"$new",*) ;; *) continue ;; esac
+		is_listed "$new" "$(setting "filesystems.$fs.nodes")" || continue
 		path=$(setting "filesystems.$fs.device")
-		check_shared_disk "$path"
 		[ "$(setting "filesystems.$fs.auto")" != true ] || volumes="$volumes $fs"
+		progress "Comparing the disk of the volume $fs"
+		if [ -z "$joined" ] && state health | grep -E "^[a-z]* FS_(FROZEN|WRITES_HELD|STUCK|UNRESPONSIVE) $fs:" >&2; then
+			die "the volume $fs takes no writes now, so the disk of $new cannot be proven"
+		elif find_member "$fs"; then
+			proofs="$proofs $member:$fs"
+		elif needs_proof "$fs"; then
+			die "$new may have a copy of $path: mount the volume $fs on a member, so that a write can prove the disk"
+		else
+			unproven="$unproven $fs"
+		fi
+		compare_disk "$member" "$path"
 		! has 1 hidden || [ "$(setting "filesystems.$fs.mount")" != /srv/data ] ||
 		    die "$new: the volume would hide the files in /srv/data: move them away"
 		grep -q '\.driver=reservation$' "$tmp/conf" || continue
 		on 1 probe "$(setting cluster)" "$(setting "nodes.$new.id")" "$(fact 1 added.device)"
 		! has 1 unreserved || die "$new cannot be fenced: $(fact 1 unreserved)"
 	done
-	! is_set quorum.device.path || check_shared_disk "$(setting quorum.device.path)"
 }
 
-# The members' daemons have the port, so only the new host can listen.
-check_new_links() {
-	port=$(setting transport.port)
-	for link in $(seq "$(count_links 1)"); do
-		own=$(address 1 "$link")
-		case $own in tipc:*) continue ;; esac
-		rm -f "$tmp/heard"
-		{
-			try 1 links listen "$port" "$own" $(addresses "$nodes" "$link")
-			say $? >"$tmp/heard"
-		} &
-		until [ -s "$tmp/heard" ]; do
-			for h in $nodes; do
-				on "$h" links send "$port" "$(address "$h" "$link")" "$own"
-			done
-		done
-		[ "$(cat "$tmp/heard")" = 0 ] ||
-		    die "Open UDP port $port between the hosts, or choose the address with HOST=ADDRESS."
+# step_peek PATH OFFSET LENGTH
+step_peek() {
+	read_disk "$1" none
+	timeout 60 dd if="$device" of="$tmp/block" iflag=direct,skip_bytes skip="$2" bs="$3" count=1 status=none ||
+	    die "$1 cannot be read: check the disk and its paths"
+	say "block=$(checksum "$tmp/block")"
+}
+
+# change_scribble FOLDER ROUND: makes the file PROOF, and later overwrites it.
+change_scribble() {
+	if [ "$2" = 1 ]; then
+		change_unscribble "$1" && timeout 60 dd if=/dev/null of="$1/$PROOF" conv=excl status=none || return
+		# With journaled data, fsync would write only to the journal.
+		chattr -j "$1/$PROOF" 2>/dev/null
+	fi
+	head -c 16384 /dev/urandom >"$tmp/random" &&
+	    timeout 60 dd if="$tmp/random" of="$1/$PROOF" bs=16384 oflag=nofollow,nonblock conv=notrunc,fsync status=none &&
+	    gfs map "$1/$PROOF" >"$tmp/map" && length=$(stat -f -c %S "$1") ||
+	    die "$1/$PROOF cannot be written: see \"clustershell why fs\", and df"
+	truncate -s "$length" "$tmp/random"
+	say "block=$(checksum "$tmp/random")"
+	say "length=$length"
+	say "offset=$(awk 'NR == 2 { print $3 }' "$tmp/map")"
+}
+
+change_unscribble() { timeout 60 rm -f "$1/$PROOF"; }
+
+# prove_volume HOST VOLUME: the second round finds a cache that keeps old blocks.
+prove_volume() {
+	progress "Proving that $new has the disk of the volume $2"
+	path=$(setting "filesystems.$2.device") folder=$(setting "filesystems.$2.mount") writer=$1
+	for round in 1 2; do
+		on "$1" scribble "$folder" $round
+		on 1 peek "$path" "$(fact "$1" offset)" "$(fact "$1" length)"
+		[ "$(fact 1 block)" = "$(fact "$1" block)" ] ||
+		    die "$new: $path lacks the block that $(name_of "$1") has written: it is a copy of the disk, or a cache hides writes; give all hosts the same disk, without a cache"
 	done
+	on "$1" unscribble "$folder"
+	writer=''
 }
 
-copy_secrets() {
-	{
-		say "$keyfile"
-		[ ! -e "${keyfile%/*}/reload.secret" ] || say "${keyfile%/*}/reload.secret"
-		sed -n 's/^fencing\.[^=]*=file://p' "$tmp/conf" | sort -u
-	} >"$tmp/secrets"
+# The members write their records at each change of the view, so a copy differs
+# at the latest when the new node has joined.  Such a change can also come
+# between our two reads.
+compare_quorum_disk() {
+	path=$(setting quorum.device.path)
+	[ -n "$path" ] || return 0
+	progress "Comparing the records on the quorum disk"
+	for _ in 1 2 3; do
+		each "$me 1" peek "$path" 0 1048576
+		[ "$(fact 1 block)" != "$(fact "$me" block)" ] || return 0
+	done
+	die "$new: $path lacks the members' records: it is a copy of the quorum disk, or a cache hides writes; give all hosts the same disk, without a cache"
+}
+
+check_new_links() {
+	port=$(setting transport.port) mode=both
+	! has 1 running || mode=beside
+	for link in $(seq "$(count_links 1)"); do
+		theirs=$(address 1 "$link")
+		case $theirs in tipc:*) continue ;; esac
+		progress "Testing UDP port $port between $theirs and the members"
+		on 1 links $mode "$port" "$theirs" $(addresses "$nodes" "$link") &
+		pids=$!
+		for h in $nodes; do
+			on "$h" links beside "$port" "$(address "$h" "$link")" "$theirs" &
+			pids="$pids $!"
+		done
+		await_steps "Open UDP port $port between $new and all nodes, in both directions, or choose the address with HOST=ADDRESS."
+	done
+	[ -z "$witness" ] || ! has "$witness" running ||
+	    on 1 links connect "$(setting quorum.device.port)" "$(setting quorum.device.witness)" "$new"
+}
+
+check_watchdog() {
+	reset=''
+	for device in $(list_names fencing.devices); do
+		[ -n "$joined" ] || [ "$(setting "fencing.devices.$device.driver")" != watchdog ] ||
+		    ! is_set "fencing.devices.$device.targets.$new" || reset=yes
+	done
+	# A daemon that runs there may feed the watchdog.
+	[ -z "$reset" ] || has 1 running || on 1 watchdog "$(encode "$tmp/last")"
+	! has 1 unwatched || die "$new cannot use the cluster's watchdog: $(fact 1 unwatched)"
+}
+
+plan_add() {
+	say "The plan, for the cluster $(setting cluster):"
+	if [ -z "$joined" ]; then
+		[ -z "$proofs" ] || item "Write a random file to each mounted volume, and read it from the disk on $new."
+		[ -z "$unproven" ] ||
+		    item "Warning: no member can write to these volumes now, so only the size, the WWID and the UUID of their disks were compared:$unproven."
+		! has 1 running || item "Stop clusterd on $new, where it runs outside the cluster."
+		[ -z "$counted" ] || has 1 state ||
+		    item "Warning: this host replaces the node $new.  The former machine must be off, and must never start with its old files."
+		item "Copy the configuration and the secrets to $new."
+		[ -z "$reset" ] || plan_watchdog
+		plan_addresses 1
+	fi
+	plan_change "$tmp/last"
+	item "Start clusterd on $new, and enable it at boot."
+	! has 1 direct || item "$new has no systemd: make it run clusterd at boot yourself."
+	cmp -s "$tmp/first" "$tmp/last" ||
+	    item "$new gets its vote in a second reload, after it has joined and mounted."
+}
+
+prepare_host() {
+	read_conf "$tmp/last" || exit 1
+	for proof in $proofs; do
+		prove_volume "${proof%%:*}" "${proof#*:}"
+	done
+	progress "Copying the configuration and the secrets to $new"
+	copied=yes
+	! has 1 running || on 1 stop
+	setting secret >"$tmp/secrets"
 	while IFS= read -r file; do
 		secret=$(encode "$file") || exit 1
-		on 1 put "$file" 600 "$secret"
+		on 1 put "$file" 600 "$secret" "$(fact 1 finished)"
 	done <"$tmp/secrets"
+	[ -z "$reset" ] || on 1 systemd
+	on 1 check "$(encode "$tmp/last")"
+	on 1 put $CONF "$(stat -c %a "$conf")" "$(encode "$tmp/first")" replace
+}
+
+# await_node WORD...: waits on the new host, and shows its health if that fails.
+await_node() {
+	ask 1 wait "$@" && return
+	try 1 health >&2
+	die "$new has not joined, or lacks a volume"
+}
+
+step_health() { clustershell health || :; }
+
+join_node() {
+	progress "Starting clusterd on $new, and waiting until it has joined and mounted"
+	[ -n "$joined" ] || launched=yes
+	on 1 launch
+	await_node quorum
+	read_state || exit 1
+	for fs in $volumes; do
+		[ -n "$(state "node.$new.standby")" ] || await_node fs "$fs"
+	done
+	compare_quorum_disk
+	launched=''
+	on 1 enable
+}
+
+# A test can also fail on only one node, so a failure is left to the operator.
+test_fence() {
+	grep -q '^fencing\.devices\.[^.]*\.agent=' "$tmp/conf" || return 0
+	progress "Testing the fence devices of $new"
+	clustershell fence test "$new" >"$tmp/said" 2>&1 || say "$(cat "$tmp/said")
+Warning: a fence test has failed.  If no node can fence $new, its failure blocks the volumes." >&2
+}
+
+# Undoes what must not stay, and tells what remains.
+end_add() {
+	if [ "$status" != 0 ] && [ -n "$run" ]; then
+		[ -z "$writer" ] || ask "$writer" unscribble "$folder" || say "The file $folder/$PROOF may remain."
+		[ -z "$launched" ] || ask 1 stop || say "clusterd may still run on $new." # add.3
+		if ! read_state; then
+			say "See \"clustershell nodes\" on a member for the state of $new."
+		elif [ -z "$(state "node.$new.id")" ]; then
+			say "The cluster is as it was.${copied:+  $new may have its secrets in $ETC${witness:+, and the witness may have the new file}.}"
+		elif [ "$(state "node.$new.votes")" = 0 ]; then
+			say "$new is a node without a vote, so quorum is as it was.  To undo that, type \"clustershell cluster remove $new\"."
+		else
+			say "$new is a node with a vote, and is $(state "node.$new.state")."
+		fi
+	fi >&2
+	unlock_nodes
 }
 
 add_main() {
-	for word; do
-		case $word in --yes) yes=yes ;; *) list_host "$word" ;; esac
-	done
-	[ $count = 1 ] || misuse "name one host"
-	clustershell wait quorum 5 >/dev/null || die "run this command on a node that has quorum"
-	cp $CONF "$tmp/old" && cp $CONF "$tmp/new" && read_conf "$tmp/old" ||
-	    die "$CONF cannot be used: see clusterd -n"
-	keyfile=$(setting transport.key | sed 's/^file://')
+	[ $# = 1 ] || misuse "name one host"
+	list_host "$1"
+	begin_change
+	progress "Checking the hosts"
 	on 1 facts
-	new=$(name_of 1)
-	list_members
+	new=$(name_of 1) writer='' launched='' copied=''
+	[ "$new" != "$own" ] || die "$new is the name of this node: run the command on another member"
+	list_members "$new"
 	check_machines "1 $nodes $witness"
 	check_new_host
-	has 1 links || note 1 links "$(fact 1 connection | cut -d ' ' -f 3)"
-	if is_set "nodes.$new.id"; then
-		note 1 links "$(setting "nodes.$new.links")"
-	elif [ "$(count_links 1)" = "$(count_links "$me")" ]; then
-		extend_conf
-	else
-		die "$new needs one address on each of the cluster's networks: write HOST=ADDRESS,..."
-	fi
-	check_new_disks
-	has 1 running || check_new_links
-	[ -z "$witness" ] || ! has "$witness" running ||
-	    on 1 links connect "$(setting quorum.device.port)" "$(setting quorum.device.witness)" "$new"
-	reset=''
-	for device in $(sed -n 's/^fencing\.devices\.\(.*\)\.driver=watchdog$/\1/p' "$tmp/conf"); do
-		has 1 running || ! is_set "fencing.devices.$device.targets.$new" || reset=yes
-	done
-	[ -z "$reset" ] || on 1 watchdog "$(encode "$tmp/new")"
-	! has 1 unwatched || die "$new cannot use the cluster's watchdog: $(fact 1 unwatched)"
+	check_name
+	write_texts
+	read_conf "$tmp/last" || exit 1
+	check_volumes
+	! is_set quorum.device.path || compare_disk "$me" "$(setting quorum.device.path)"
+	compare_quorum_disk
+	[ -n "$joined" ] || check_new_links
+	check_watchdog
+	plan_add
 
-	say "The plan, for the cluster $(setting cluster):"
-	item "Copy the configuration and the secrets to $new."
-	[ -z "$reset" ] || plan_watchdog
-	item "Reload $CONF on all nodes, with these changes:"
-	{
-		edits=$(clustershell config diff 2>&1) || say "$edits"
-		grep -vxFf "$tmp/old" "$tmp/new" || say "(no new lines)"
-	} | sed 's/^/      /'
-	! grep -qx 'quorum: {two_node: true}' "$tmp/old" || item "End two_node: two of three nodes have quorum."
-	[ -z "$witness" ] || item "Copy that file to the witness, and restart the witness."
-	plan_start 1
-	consent "$new" "1 $me $witness"
-	copy_secrets
-	[ -z "$reset" ] || on 1 systemd
-	on 1 check "$(encode "$tmp/new")"
-	[ "$(checksum $CONF)" = "$(checksum "$tmp/old")" ] || die "$CONF has changed meanwhile"
-	on "$me" put "$(readlink -f $CONF)" "$(stat -L -c %a $CONF)" "$(encode "$tmp/new")" replace
-	clustershell reload >/dev/null || exit 1
-	each "$witness" put $CONF "$(stat -L -c %a $CONF)" "$(encode $CONF)" replace
-	each "$witness" start -w
-	has 1 running || on 1 put $CONF "$(stat -L -c %a $CONF)" "$(encode $CONF)" replace
-	on 1 start
-	on 1 wait quorum
-	for fs in $volumes; do
-		on 1 wait fs "$fs"
-	done
+	at_exit=end_add unfinished="Remove the cause, and run the same command again: it continues."
+	consent "$new" "1 $nodes $witness"
+	[ -n "$joined" ] || prepare_host
+	update_witness "$tmp/last"
+	progress "Reloading the configuration with $new"
+	reload_text "$tmp/first"
+	join_node
+	if ! cmp -s "$tmp/first" "$tmp/last"; then
+		progress "Giving $new its vote"
+		read_state && is_member "$new" || die "$new has left again: see \"clustershell why node $new\""
+		reload_text "$tmp/last"
+	fi
+	test_fence
 	clustershell status
 }

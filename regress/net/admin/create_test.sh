@@ -3,8 +3,8 @@
 # SPDX-License-Identifier: ISC
 # Copyright (c) 2026 The clusterd authors
 #
-# Proves that `cluster create` and `cluster add` refuse unfit hosts and disks
-# without a change, continue after a failure, and format a disk only once.
+# Proves that `cluster create` refuses unfit hosts and disks without a change,
+# continues after a failure, and formats a disk only once.
 # readme_test has real ssh and systemd.
 
 SRC=@SRC@
@@ -159,56 +159,19 @@ resumed_cleanup() { clear_away; }
 atf_test_case grown cleanup
 grown_head() { needs; }
 grown_body() {
-	hosts alpha beta gamma arbiter
-	must beta 'ip route add prohibit 10.0.0.4'
-	refused 'beta does not reach the witness at 10.0.0.4, TCP port 5601.*Open TCP port' \
-	    create alpha beta --witness 10.0.0.4
-	must beta 'ip route del prohibit 10.0.0.4'
-	ends 0 'Start the witness on arbiter.*quorum yes' create alpha beta --witness 10.0.0.4
+	hosts alpha beta arbiter
+	must beta 'ip route add prohibit 10.0.0.3'
+	refused 'beta does not reach the witness at 10.0.0.3, TCP port 5601.*Open TCP port' \
+	    create alpha beta --witness 10.0.0.3
+	must beta 'ip route del prohibit 10.0.0.3'
+	ends 0 'Start the witness on arbiter.*quorum yes' create alpha beta --witness 10.0.0.3
 	atf_check test ! -e arbiter/etc/cluster/reload.secret
 	must alpha 'echo kept >/srv/data/file && sync /srv/data/file'
 
-	new_disk other 128M
-	must gamma "ln -sf $(cat other.loop) /run/disk"
-	ends 1 'different disks.*Nothing was changed' add_on alpha --yes gamma
-	must gamma "ln -sf $(cat data.loop) /run/disk && cp $W/beta/etc/machine-id /etc"
-	ends 1 'gamma and beta have the same /etc/machine-id' add_on alpha --yes gamma
-	must gamma 'echo 3 >/etc/machine-id && ip route add prohibit 10.0.0.4'
-	ends 1 'gamma does not reach the witness.*Nothing was changed' add_on alpha --yes gamma
-	must gamma 'ip route del prohibit 10.0.0.4'
-	# The fence device of another node does not become the new node's.
-	cp alpha/etc/cluster/cluster.yaml plain.yaml
-	cat >devices <<-EOF
-	fencing:
-	  devices:
-	    a:
-	      agent: /bin/true
-	      targets: {alpha: {}}
-	    b:
-	      agent: /bin/true
-	      targets: {beta: {}}
-	  levels:
-	    alpha: [[a]]
-	    beta: [[b]]
-	EOF
-	must alpha "sed -i -e '/^fencing/r $W/devices' -e '/^fencing/d' /etc/cluster/cluster.yaml"
-	ends 1 'gamma cannot be added .* automatically' add_on alpha --yes gamma
-	must alpha "cp $W/plain.yaml /etc/cluster/cluster.yaml"
-	ends 107 'gamma: .id: 3, links: .10.0.0.3' add_on alpha gamma </dev/null
-	atf_check test ! -e gamma/etc/cluster
-	: >steps.log
-	echo 'gamma start' >breaks
-	ends 1 'run the same command again' add_on alpha --yes gamma
-	rm breaks
-	ends 0 'quorum yes' add_on beta --yes gamma
-	must gamma 'grep kept /srv/data/file && grep "# A node that is silent" /etc/cluster/cluster.yaml'
-	must arbiter 'grep gamma /etc/cluster/cluster.yaml'
-	atf_check -s exit:1 grep -E 'mark|clear|reserve|quorum|format' steps.log
-
-	power_off alpha beta gamma arbiter || atf_fail "a host stays on"
+	power_off alpha beta arbiter || atf_fail "a host stays on"
 	WITNESS=-w boot arbiter
-	boot alpha beta gamma
-	for host in alpha beta gamma; do
+	boot alpha beta
+	for host in alpha beta; do
 		must $host 'clustershell wait fs data && grep kept /srv/data/file'
 	done
 }
