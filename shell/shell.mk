@@ -1,7 +1,7 @@
 # clustershell.  The only program that links readline.
 SHELL_SRCS := $(call sources,shell shell/*) clusterd/config/foreign.c $(CONF_SRCS) \
 	$(addprefix clusterd/,ipc/down_note.c base/log.c process/command.c process/metadata.c process/proc.c host/procfs.c process/run_reaper.c \
-	config/conf_diff.c host/machine.c selffence/watchdog.c)
+	config/conf_diff.c host/machine.c host/sockets.c host/tipc_bearers.c reload/link_host.c selffence/watchdog.c)
 $(call prog,bin/clustershell,$(SHELL_SRCS),$(O)/clusterd/libclusterd.a $(O)/clusterd/libcore.a -lreadline -lexpat -lyaml -lsodium)
 INSTALL_BIN += $(O)/bin/clustershell
 

@@ -137,3 +137,16 @@ same_fence_disks(const struct conf *a, const struct conf *b)
 			return false;
 	return true;
 }
+
+const char *
+conf_node_needs_stop(const struct conf *old, const struct conf *now,
+    uint16_t id)
+{
+	if (conf_needs_kernel(old) || conf_needs_kernel(now))
+		return "the kernel's lock manager learns of nodes only at its start";
+	if (id > CONF_OWN_PLACE_MAX &&
+	    (old->qdevice.kind == QDEVICE_DISK ||
+		now->qdevice.kind == QDEVICE_DISK))
+		return "its block on the quorum disk may be another node's spare";
+	return NULL;
+}

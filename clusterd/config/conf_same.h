@@ -26,4 +26,10 @@ bool	 same_fencing(const struct conf *, const struct conf *);
  */
 uint64_t fencing_revision(const struct conf *);
 
+/* On a quorum disk, the block of a higher id may be another node's spare. */
+#define CONF_OWN_PLACE_MAX 64
+/* Why no reload can add or remove the node with this id; NULL: one can. */
+const char *conf_node_needs_stop(const struct conf *old, const struct conf *now,
+	    uint16_t id);
+
 #endif /* CONF_SAME_H */

@@ -10,6 +10,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
+#include <unistd.h>
 
 #include "host/procfs.h"
 #include "base/sanitize.h"
@@ -92,18 +93,35 @@ print_journal_facts(struct gfs *fs, unsigned jid)
 		state = h.flags & GFS2_LOG_HEAD_RECOVERY ? "replayed" : "clean";
 	printf("journal.%u.state=%s\njournal.%u.writer=%s\n", jid, state, jid,
 	    read && !unused ? sb_writer_text(&h).s : "");
+	if (read)
+		printf("journal.%u.host=%s\njournal.%u.sequence=%llu\n", jid,
+		    sb_safe_text(h.mark.session != 0 ? h.mark.host : "").s, jid,
+		    (unsigned long long)h.seq);
 	return clean;
+}
+
+/* The kernel refuses an exclusive open of a block device that it has mounted. */
+static bool
+is_busy(const char *device)
+{
+	int fd = open(device, O_RDONLY | O_EXCL | O_CLOEXEC);
+
+	if (fd == -1)
+		return errno == EBUSY;
+	close(fd);
+	return false;
 }
 
 /* fs is NULL if the system files cannot be read. */
 static void
-print_facts(const struct sb *sb, struct gfs *fs)
+print_facts(const char *device, const struct sb *sb, struct gfs *fs)
 {
 	unsigned unclean = 0;
 
 	printf("uuid=%s\n", sb_uuid_text(sb).s);
 	printf("locktable=%s\n", sb_safe_text(sb->locktable).s);
 	printf("lockproto=%s\n", sb_safe_text(sb->lockproto).s);
+	printf("busy=%s\n", is_busy(device) ? "true" : "false");
 	if (fs == NULL)
 		return;
 	for (unsigned jid = 0; jid < fs->njournals; jid++)
@@ -156,7 +174,7 @@ show_volume(struct tool *t, void *arg)
 	}
 	error = guard_inspect(t->env, dev, &sb, &fs, why, sizeof(why));
 	if (sb.bsize != 0 && s->facts) {
-		print_facts(&sb, error == 0 ? fs : NULL);
+		print_facts(s->device, &sb, error == 0 ? fs : NULL);
 	} else if (sb.bsize != 0) {
 		print_sb(&sb);
 		error = s->all ? error : 0;

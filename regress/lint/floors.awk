@@ -49,6 +49,8 @@ BEGIN {
 	# Exceptions.
 	except["clusterd/corosync/query.h", "libclusterd/cl_row.h"]
 	except["clusterd/volumes/volume_users.h", "parent/lock_holders.h"]
+	# The set-up script gets the answers of the daemon's own rules.
+	except["shell/cmd/cmd_facts.c", "reload/link_host.h"]
 	except["shell/cmd/cmd_facts.c", "core/view/tolerance.h"]
 	except["shell/cmd/cmd_facts.c", "selffence/watchdog.h"]
 	except["libgfs/tools/guard_cluster.c", "libgfs/fuse/ctl.h"]

@@ -3,7 +3,7 @@
 
 /*
  * `cluster edit`, for clusterd-setup(8): prints a cluster.yaml in which nodes
- * and votes are changed.  Only the file and the result of the last edit must be
+ * or votes are changed.  Only the file and the result of the last edit must be
  * valid, so the edits look up nodes and devices in the file as it was.
  */
 
@@ -279,6 +279,52 @@ set_two_node(struct edit *e, char *const *words)
 	return EX_DONE;
 }
 
+/* A value that the file lacks has the default, 1. */
+static long long
+get_votes(const struct ynode *map)
+{
+	const struct ynode *y = ynode_get(map, "votes");
+
+	return y == NULL ? 1 : strtoll(y->text, NULL, 10);
+}
+
+/* The quorum device must have fewer votes than the nodes (E093). */
+static void
+limit_device_votes(struct edit *e)
+{
+	struct ynode *device = yaml_edit_find(&e->yaml, "quorum.device");
+	const struct ynode *y, *nodes = yaml_edit_find(&e->yaml, "nodes");
+	long long votes = 0;
+	char value[24];
+
+	if (device == NULL || nodes == NULL)
+		return;
+	STAILQ_FOREACH(y, &nodes->items, entry)
+		votes += get_votes(y);
+	snprintf(value, sizeof(value), "%lld", votes - 1);
+	if (votes == 1)
+		yaml_edit_drop(&e->yaml, device);
+	else if (votes > 1 && get_votes(device) >= votes)
+		set_key(e, "quorum.device", "votes", value);
+}
+
+/* Volumes. */
+
+static int
+set_auto(struct edit *e, char *const *words)
+{
+	if (conf_fs_byname(e->conf, words[0]) == NULL)
+		return shell_error(e->sh, EX_BAD_FILE, "E_FILE",
+		    "%s has no volume \"%s\"; see: fs", e->path, words[0]);
+	if (strcmp(words[1], "true") != 0 && strcmp(words[1], "false") != 0)
+		return shell_error(e->sh, EX_BAD_USAGE, "E_USAGE",
+		    "auto needs a volume's name, and true or false");
+	yaml_edit_set(&e->yaml,
+	    yaml_edit_find(&e->yaml, "filesystems.%s", words[0]), NULL, "auto",
+	    words[1]);
+	return EX_DONE;
+}
+
 /* The command. */
 
 static int
@@ -289,7 +335,8 @@ apply_edits(struct edit *e, char *const *words, unsigned n)
 		unsigned nwords;
 		int (*apply)(struct edit *, char *const *);
 	} edits[] = { { "add", 3, add_node }, { "remove", 1, remove_node },
-		{ "votes", 2, set_votes }, { "two_node", 1, set_two_node } };
+		{ "votes", 2, set_votes }, { "two_node", 1, set_two_node },
+		{ "auto", 2, set_auto } };
 	int ex = EX_DONE;
 	size_t i;
 
@@ -300,11 +347,13 @@ apply_edits(struct edit *e, char *const *words, unsigned n)
 		if (i == NITEMS(edits) || n <= edits[i].nwords)
 			return shell_error(e->sh, EX_BAD_USAGE, "E_USAGE",
 			    "an edit is: add NAME ID ADDRESSES, remove NAME, "
-			    "votes NAME VOTES, or two_node true|false");
+			    "votes NAME VOTES, two_node true|false, or "
+			    "auto VOLUME true|false");
 		ex = edits[i].apply(e, words + 1);
 		words += edits[i].nwords + 1;
 		n -= edits[i].nwords + 1;
 	}
+	limit_device_votes(e);
 	if (ex != EX_DONE || !e->yaml.failed)
 		return ex;
 	return shell_error(e->sh, EX_BAD_FILE, "E_FILE",

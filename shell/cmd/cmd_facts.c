@@ -9,10 +9,12 @@
 #include <unistd.h>
 
 #include "config/conf_diff.h"
+#include "config/conf_same.h"
 #include "config/conf_storage.h"
 #include "core/view/tolerance.h"
 #include "facts.h"
 #include "ipc/watchdog_rules.h"
+#include "reload/link_host.h"
 #include "selffence/watchdog.h"
 #include "yaml_edit.h"
 
@@ -250,6 +252,22 @@ print_watchdog(FILE *out, const struct conf *c, bool here)
 	    (unsigned)(least / SECOND_US), (unsigned)(us / SECOND_US));
 }
 
+/* As for the daemon, the host name counts only if no IP address matches. */
+static void
+print_self(FILE *out, const struct conf *c)
+{
+	const struct conf_node *self = link_host_named(c);
+	unsigned found = 0;
+
+	for (unsigned i = 0; i < c->nnodes; i++)
+		if (link_host_has_address(&c->nodes[i])) {
+			self = &c->nodes[i];
+			found++;
+		}
+	if (self != NULL && found <= 1)
+		fprintf(out, "self=%s\n", self->name);
+}
+
 static void
 print_derived(FILE *out, const struct conf *c, bool here)
 {
@@ -261,6 +279,8 @@ print_derived(FILE *out, const struct conf *c, bool here)
 		    words[conf_fence_frees(c, &c->nodes[i], NULL)]);
 	print_watchdog(out, c, here);
 	print_secret_files(out, c);
+	if (here)
+		print_self(out, c);
 }
 
 /* The command. */
@@ -292,6 +312,22 @@ print_difference(void *out, const struct conf_change *c)
 	facts_print_change(out, c->path, c->from, c->to);
 }
 
+/* Of the nodes that only the first file has. */
+static void
+print_refusals(FILE *out, const struct conf *c, const struct conf *other)
+{
+	const struct conf_node *n;
+	const char *why;
+
+	for (n = c->nodes; n < c->nodes + c->nnodes; n++) {
+		why = conf_node_needs_stop(c, other, n->id);
+		if (why != NULL && conf_node(other, n->id) == NULL)
+			facts_print(out,
+			    "refused=no reload can add or remove %s, because %s: stop the cluster, and change cluster.yaml on all nodes",
+			    n->name, why);
+	}
+}
+
 static int
 print_changes(struct shell *sh, char *const *paths)
 {
@@ -303,6 +339,10 @@ print_changes(struct shell *sh, char *const *paths)
 	if (ex == EX_DONE &&
 	    !conf_diff(from.conf, to.conf, print_difference, sh->out))
 		ex = shell_error(sh, EX_FAILED, "E_MEMORY", "out of memory");
+	if (ex == EX_DONE) {
+		print_refusals(sh->out, from.conf, to.conf);
+		print_refusals(sh->out, to.conf, from.conf);
+	}
 	facts_close_file(&from);
 	facts_close_file(&to);
 	return ex;

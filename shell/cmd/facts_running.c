@@ -8,6 +8,7 @@
 
 #include <dirent.h>
 
+#include "config/conf_same.h"
 #include "facts.h"
 #include "libclusterd/cl.h"
 #include "report.h"
@@ -80,6 +81,19 @@ print_mounted(struct shell *sh, const struct row *node)
 		    (int)MAX(list.len, 1u) - 1,
 		    list.len > 0 ? (const char *)list.data + 1 : "");
 	wbuf_free(&list);
+}
+
+/* The last row about a node is its newest fence. */
+static void
+print_evidence(FILE *out, const struct health *h, const char *node)
+{
+	const char *evidence = "";
+	struct row r;
+
+	for (unsigned i = 0; row_at(h, A_FENCE, i, &r); i++)
+		if (is(&r, "node", node))
+			evidence = str(&r, "evidence");
+	facts_print(out, "node.%s.evidence=%s", node, evidence);
 }
 
 static void
@@ -184,6 +198,18 @@ print_ids(FILE *out, const struct used_ids *u, unsigned limit)
 		}
 }
 
+/* The highest id that a reload can add. */
+static unsigned
+find_id_limit(const struct health *h)
+{
+	struct row q;
+
+	if (!only_row(h, A_QUORUM, &q) || is(&q, "device", ""))
+		return UINT16_MAX;
+	return str(&q, "device")[0] == '/' ? CONF_OWN_PLACE_MAX :
+					     CONF_QDEVICE_ID_MAX;
+}
+
 static void
 print_history(struct shell *sh, const struct health *h, struct used_ids *u)
 {
@@ -197,13 +223,10 @@ print_history(struct shell *sh, const struct health *h, struct used_ids *u)
 	(void)shell_show(sh, "known-nodes", "", note_row, u);
 	for (unsigned i = 0; row_at(h, A_NODES, i, &r); i++)
 		(void)note_row(u, r.f, r.n);
-	print_ids(sh->out, u,
-	    only_row(h, A_QUORUM, &r) && !is(&r, "device", "") ?
-		CONF_QDEVICE_ID_MAX :
-		UINT16_MAX);
+	print_ids(sh->out, u, find_id_limit(h));
 	for (unsigned i = 0; row_at(h, A_NODES, i, &r); i++)
 		u->names[(uint16_t)num(&r, "id")][0] = '\0';
-	for (unsigned id = 1; id <= UINT16_MAX; id++)
+	for (unsigned id = UINT16_MAX; id > 0; id--)
 		if (u->names[id][0] != '\0')
 			facts_print(sh->out, "former=%s %u", u->names[id], id);
 }
@@ -231,8 +254,10 @@ facts_print_running(struct shell *sh)
 		print_conditions(sh->out, &h);
 		print_drift(sh->out, &h);
 		print_history(sh, &h, u);
-		for (unsigned i = 0; row_at(&h, A_NODES, i, &r); i++)
+		for (unsigned i = 0; row_at(&h, A_NODES, i, &r); i++) {
+			print_evidence(sh->out, &h, str(&r, "node"));
 			print_mounted(sh, &r);
+		}
 	}
 	health_free(&h);
 	free(u);

@@ -16,9 +16,7 @@
 #include "core/common/version.h"
 #include "node_internal.h"
 
-/* On a quorum disk, the block of a higher id may be another node's spare. */
-#define OWN_PLACE_MAX 64
-#define KEYS_TEXT     96
+#define KEYS_TEXT 96
 
 struct paths {
 	void (*found)(void *, const char *);
@@ -139,8 +137,7 @@ node_is_fixed(uint16_t id, const struct conf *old, const struct conf *now,
 	bool disk = old->qdevice.kind == QDEVICE_DISK ||
 	    now->qdevice.kind == QDEVICE_DISK;
 
-	return has_kernel_dlm(old, now) ||
-	    (disk && (p->older || id > OWN_PLACE_MAX));
+	return conf_node_needs_stop(old, now, id) != NULL || (disk && p->older);
 }
 
 static void
