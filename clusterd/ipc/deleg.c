@@ -28,6 +28,7 @@ get_list(const struct deleg_list *l, struct deleg_range *r)
 		r[i].exclusive =
 		    atomic_load_explicit(&w[3], memory_order_relaxed) >> 32 !=
 		    0;
+		r[i].since = atomic_load_explicit(&w[4], memory_order_relaxed);
 	}
 	return (unsigned)n;
 }
@@ -47,33 +48,42 @@ put_list(struct deleg_list *l, const struct deleg_range *r, unsigned n)
 		atomic_store_explicit(&w[3],
 		    (uint64_t)r[i].exclusive << 32 | r[i].pid,
 		    memory_order_relaxed);
+		atomic_store_explicit(&w[4], r[i].since, memory_order_relaxed);
 	}
+}
+
+static uint64_t
+pack_space(const struct deleg_key *k)
+{
+	return (uint64_t)k->whole << 32 | k->space;
 }
 
 /* The engine's side. */
 
 unsigned
-deleg_slot(uint64_t space, uint64_t file)
+deleg_slot(const struct deleg_key *k)
 {
-	return (unsigned)((file ^ file >> 17 ^ space * 31) % DELEG_SLOTS);
+	return (unsigned)((k->file + pack_space(k) * 31) % DELEG_SLOTS);
 }
 
 void
-deleg_grant(struct deleg *l, unsigned place, uint64_t space, uint64_t file,
+deleg_grant(struct deleg_table *l, const struct deleg_key *k,
     const struct deleg_range *r, unsigned n)
 {
-	struct deleg_slot *p = &l->place[place];
+	struct deleg_slot *p = &l->place[deleg_slot(k)];
 	uint64_t state = atomic_load(&p->state);
 
 	ASSERT(n <= DELEG_RANGES);
-	atomic_store_explicit(&p->space, space, memory_order_relaxed);
-	atomic_store_explicit(&p->file, file, memory_order_relaxed);
+	atomic_store_explicit(&p->client, k->client, memory_order_relaxed);
+	atomic_store_explicit(&p->space, pack_space(k), memory_order_relaxed);
+	atomic_store_explicit(&p->file, k->file, memory_order_relaxed);
 	put_list(&p->list[state & SECOND], r, n); /* deleg.2 */
 	atomic_store(&p->state, (state + GENERATION) | DELEGATED);
 }
 
 unsigned
-deleg_read(struct deleg *l, unsigned place, bool back, struct deleg_range *r)
+deleg_read(struct deleg_table *l, unsigned place, bool back,
+    struct deleg_range *r)
 {
 	struct deleg_slot *p = &l->place[place];
 	unsigned n, tries = 0;
@@ -92,18 +102,21 @@ deleg_read(struct deleg *l, unsigned place, bool back, struct deleg_range *r)
 }
 
 uint64_t
-deleg_generation(struct deleg *l, unsigned place)
+deleg_generation(struct deleg_table *l, unsigned place)
 {
 	return atomic_load(&l->place[place].state) / GENERATION;
 }
 
 void
-deleg_revoke_all(struct deleg *l)
+deleg_revoke_all(struct deleg *page)
 {
-	unsigned i;
-
-	for (i = 0; i < DELEG_SLOTS; i++)
-		atomic_fetch_and(&l->place[i].state, ~DELEGATED);
+	for (unsigned t = 0; t < DELEG_TABLES; t++) {
+		if (atomic_load(&page->client[t]) == 0)
+			continue;
+		for (unsigned i = 0; i < DELEG_SLOTS; i++)
+			atomic_fetch_and(&page->table[t].place[i].state,
+			    ~DELEGATED);
+	}
 }
 
 /* The client's side. */
@@ -173,24 +186,35 @@ merge_ranges(struct deleg_range *r, unsigned n, struct deleg_range *want)
 	return n;
 }
 
-enum deleg_result
-deleg_apply(struct deleg *l, uint64_t space, uint64_t file, enum deleg_op what,
-    const struct deleg_range *want, struct deleg_range *found)
+/* deleg.6 */
+static bool
+has_key(const struct deleg_slot *p, const struct deleg_key *k)
 {
-	struct deleg_slot *p = &l->place[deleg_slot(space, file)];
+	return atomic_load(&p->client) == k->client &&
+	    atomic_load(&p->space) == pack_space(k) &&
+	    atomic_load(&p->file) == k->file;
+}
+
+enum deleg_result
+deleg_apply(struct deleg_table *l, const struct deleg_key *k,
+    enum deleg_op what, const struct deleg_range *want,
+    struct deleg_range *found)
+{
+	struct deleg_slot *p = &l->place[deleg_slot(k)];
 	/* A split and the new range need two more entries. */
 	struct deleg_range r[DELEG_RANGES + 2], new = *want;
 	uint64_t state = atomic_load(&p->state), next = state;
 	const struct deleg_range *c = NULL;
 	unsigned n;
 
-	if ((state & DELEGATED) == 0 ||
-	    atomic_load_explicit(&p->space, memory_order_relaxed) != space ||
-	    atomic_load_explicit(&p->file, memory_order_relaxed) != file)
+	if ((state & DELEGATED) == 0 || !has_key(p, k))
 		return DELEG_ASK;
 	n = get_list(&p->list[state & SECOND], r);
 	if (what != DELEG_UNLOCK)
 		c = find_conflict(r, n, want);
+	/* A refused conversion of flock(2) releases the old lock. */
+	if (c != NULL && k->whole)
+		return DELEG_ASK;
 	if (c == NULL && what != DELEG_TEST) {
 		n = cut_range(r, n, want);
 		if (what == DELEG_LOCK) {

@@ -16,8 +16,11 @@
  *          changed.
  * deleg.4  The client decides nothing about a file while a request for that
  *          file is pending at the engine: that would reorder the requests.
- *
- * Only one thread of one client can hold delegations.
+ * deleg.5  A table has one client, with one thread: a client may write to a
+ *          list long after the revocation.  So a table passes to the next
+ *          client only when the last one has unmapped it.
+ * deleg.6  A slot names its client.  The engine may still be serving the
+ *          table's previous client, which has the same lockspace numbers.
  */
 
 #ifndef DELEG_H
@@ -28,49 +31,68 @@
 #include "base/compat.h"
 #include "writes.h"
 
-#define DELEG_FILE   "locks"	/* beside the sockets */
-#define DELEG_SLOTS  64
+#define DELEG_FILE   "delegations" /* beside the sockets */
+#define DELEG_TABLES 16
+#define DELEG_KERNEL 0		/* the table of clusterd-kdlm; mounts follow */
+#define DELEG_SLOTS  47
 #define DELEG_RANGES 32		/* a file with more is not delegated */
+#define DELEG_ALIGN  65536	/* a multiple of every page size */
+
+struct deleg_key {
+	uint64_t	 client;
+	uint32_t	 space;		/* the client's id for the lockspace */
+	bool		 whole;		/* the file's flock(2) locks */
+	uint64_t	 file;
+};
 
 /* Ranges of one owner do not overlap. */
 struct deleg_range {
 	uint64_t	 owner, start, end;	/* inclusive */
+	uint64_t	 since;		/* clock_steady_us(); 0: unknown */
 	uint32_t	 pid;
 	bool		 exclusive;
 };
 
 struct deleg_list {
 	_Atomic uint64_t n;
-	_Atomic uint64_t word[DELEG_RANGES][4];
+	_Atomic uint64_t word[DELEG_RANGES][5];
 };
 
 struct deleg_slot {
 	_Atomic uint64_t state;
-	_Atomic uint64_t space, file;
+	_Atomic uint64_t client, space, file;
 	struct deleg_list list[2];
 };
 
-struct deleg {
-	char		 boot[BOOT_LEN]; /* page_open() */
-	_Atomic uint64_t client;	 /* holds the delegations; or 0 */
+/* The padding lets a mount map its own table and nothing else. */
+struct deleg_table {
 	struct deleg_slot place[DELEG_SLOTS];
+	char		 pad[2 * DELEG_ALIGN -
+			    DELEG_SLOTS * sizeof(struct deleg_slot)];
+};
+
+struct deleg {
+	char		 boot[BOOT_LEN];	/* page_open() */
+	_Atomic uint64_t client[DELEG_TABLES];	/* of each table; or 0 */
+	char		 pad[DELEG_ALIGN - BOOT_LEN - DELEG_TABLES * 8];
+	struct deleg_table table[DELEG_TABLES];
 };
 
 /* The engine's side. */
 
 /* The slot for this file; several files hash to each slot. */
-unsigned deleg_slot(uint64_t space, uint64_t file);
+unsigned deleg_slot(const struct deleg_key *);
 /* Delegates a file.  The slot must be free. */
-void	 deleg_grant(struct deleg *, unsigned place, uint64_t space,
-	    uint64_t file, const struct deleg_range *, unsigned n);
+void	 deleg_grant(struct deleg_table *, const struct deleg_key *,
+	    const struct deleg_range *, unsigned n);
 /*
  * Copies the slot's ranges, at most DELEG_RANGES, and returns their number.
  * The client wrote them.  With back, revokes the delegation first.
  */
-unsigned deleg_read(struct deleg *, unsigned place, bool back,
+unsigned deleg_read(struct deleg_table *, unsigned place, bool back,
 	    struct deleg_range *);
 /* Grows by one with each deleg_grant(), and with each change by the client. */
-uint64_t deleg_generation(struct deleg *, unsigned place);
+uint64_t deleg_generation(struct deleg_table *, unsigned place);
 /* Revokes all delegations of an earlier engine. */
 void	 deleg_revoke_all(struct deleg *);
 
@@ -84,7 +106,7 @@ enum deleg_result {
 	DELEG_BUSY	/* *found conflicts */
 };
 
-enum deleg_result deleg_apply(struct deleg *, uint64_t space, uint64_t file,
+enum deleg_result deleg_apply(struct deleg_table *, const struct deleg_key *,
 	    enum deleg_op, const struct deleg_range *want,
 	    struct deleg_range *found);
 

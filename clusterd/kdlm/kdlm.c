@@ -653,8 +653,7 @@ kdlm_begin(const char *socket, struct msgchan *parent,
 	    sizeof(*deleg));
 	if (deleg == NULL)
 		fatal("cannot open the table of plock delegations");
-	atomic_store(&deleg->client, cl_client(me.cl));
-	plock_use_deleg(deleg, cl_node(me.cl));
+	plock_use_deleg(deleg, cl_client(me.cl), cl_node(me.cl));
 	me.trigger = reboot_open("");
 	if (me.trigger == -1)
 		fatal("/proc/sysrq-trigger");

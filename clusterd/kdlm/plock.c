@@ -41,7 +41,8 @@ static struct {
 	int fd;
 	bool cancels;
 	struct cl_lockspace *(*space)(uint32_t, uint32_t *);
-	struct deleg *deleg; /* NULL: no delegations */
+	struct deleg_table *deleg; /* NULL: no delegations */
+	uint64_t client;
 	uint32_t self;
 	struct requests ordered, waits; /* kdlm_plock.1 */
 	struct requests closes;		/* kdlm_plock.3 */
@@ -62,9 +63,11 @@ plock_begin(int fd, bool cancels,
 }
 
 void
-plock_use_deleg(struct deleg *deleg, uint32_t self)
+plock_use_deleg(struct deleg *page, uint64_t client, uint32_t self)
 {
-	pl.deleg = deleg;
+	atomic_store(&page->client[DELEG_KERNEL], client);
+	pl.deleg = &page->table[DELEG_KERNEL];
+	pl.client = client;
 	pl.self = self;
 }
 
@@ -269,6 +272,9 @@ has_request(const struct requests *requests, const struct dlm_plock_info *i)
 static bool
 decide_locally(const struct dlm_plock_info *i, uint32_t lsid)
 {
+	const struct deleg_key key = { .client = pl.client,
+		.space = lsid,
+		.file = i->number };
 	const struct deleg_range want = { .owner = i->owner,
 		.pid = i->pid,
 		.exclusive = i->ex != 0,
@@ -284,7 +290,7 @@ decide_locally(const struct dlm_plock_info *i, uint32_t lsid)
 	    has_request(&pl.ordered, i) || has_request(&pl.waits, i) ||
 	    has_request(&pl.closes, i))
 		return false;
-	lr = deleg_apply(pl.deleg, lsid, i->number,
+	lr = deleg_apply(pl.deleg, &key,
 	    test				 ? DELEG_TEST :
 		i->optype == DLM_PLOCK_OP_UNLOCK ? DELEG_UNLOCK :
 						   DELEG_LOCK,

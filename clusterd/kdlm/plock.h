@@ -21,7 +21,7 @@ struct deleg;
 void	 plock_begin(int fd, bool cancels,
 	    struct cl_lockspace *(*space)(uint32_t number, uint32_t *lsid));
 /* Enables delegations (ipc/deleg.h).  self: our node id. */
-void	 plock_use_deleg(struct deleg *, uint32_t self);
+void	 plock_use_deleg(struct deleg *, uint64_t client, uint32_t self);
 /* The descriptor to poll; -1 while the queue to clusterd is full. */
 int	 plock_fd(void);
 void	 plock_dispatch(void);

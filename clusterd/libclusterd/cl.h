@@ -105,6 +105,8 @@ struct cl_plock_ask {
 	uint32_t		 id;
 	cl_plock_fn		 done;
 	void			*arg;
+	unsigned		 slot;		/* these two: cl_deleg.c */
+	uint64_t		 sent;
 };
 
 struct cl_subscription {
@@ -198,6 +200,7 @@ struct cl {
 	struct rbuf		 asts;		/* the rest of an M_AST_BATCH in chan.in */
 	void			(*batch_begun)(void *);	/* of a mount, or NULL */
 	void			*batch_arg;
+	struct cl_deleg		*deleg;		/* of a mount, or NULL */
 };
 
 /* cl_open() with a socket that somebody else has connected, which it owns. */
@@ -281,5 +284,11 @@ void	 cl_state_free(struct cl_group *);
 void	 cl_lock_free_all(struct cl *);
 bool	 cl_plock_message(struct cl *, const struct msg *);
 void	 cl_plock_free_all(struct cl_lockspace *);
+
+/* cl_deleg.c: counts each file lock request from before it is sent. */
+void	 cl_deleg_begin(struct cl_lockspace *, const struct cl_plock *,
+	    struct cl_plock_ask *);
+void	 cl_deleg_end(struct cl *, const struct cl_plock_ask *, bool answered);
+void	 cl_deleg_free(struct cl *);
 
 #endif /* CL_H */

@@ -377,6 +377,7 @@ cl_close(struct cl *cl)
 	cl_mount_flush(cl);
 	cl_group_free_all(cl);
 	cl_lock_free_all(cl);
+	cl_deleg_free(cl);
 	cl_event_free_all(cl);
 	cl_dgram_free_all(cl);
 	cl_kv_free_all(cl);

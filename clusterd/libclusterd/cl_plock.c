@@ -42,8 +42,10 @@ cl_plock(struct cl_lockspace *ls, enum cl_plock_what what,
 	wbuf_u32(&w, pl->pid);
 	wbuf_u64(&w, pl->start);
 	wbuf_u64(&w, pl->end);
+	cl_deleg_begin(ls, pl, a);
 	error = cl_send(ls->cl, M_PLOCK, a->id, &w);
 	if (error != 0) {
+		cl_deleg_end(ls->cl, a, false);
 		free(a);
 		return error;
 	}
@@ -109,6 +111,7 @@ cl_plock_message(struct cl *cl, const struct msg *m)
 	if (m->type == M_RESULT && error == EPROTONOSUPPORT)
 		error = EOPNOTSUPP;
 	LIST_REMOVE(a, entry);
+	cl_deleg_end(cl, a, m->type == M_PLOCK_DONE);
 	a->done(a->arg, error, sort == 0 ? NULL : &found);
 	free(a);
 	return true;
@@ -121,6 +124,7 @@ cl_plock_free_all(struct cl_lockspace *ls)
 
 	while ((a = LIST_FIRST(&ls->plocks)) != NULL) {
 		LIST_REMOVE(a, entry);
+		cl_deleg_end(ls->cl, a, false);
 		free(a);
 	}
 }

@@ -237,5 +237,10 @@ int	 cl_mount_troubles(struct cl *, const struct cl_mount_trouble *,
  */
 int	 cl_mount_batch(struct cl *, void (*begun)(void *), void *arg);
 void	 cl_mount_flush(struct cl *);
+/* Before the first join: the engine may delegate the file locks of a mount. */
+int	 cl_mount_delegate(struct cl *, const char *socket);
+/* True if the file is delegated and done() was called; else use cl_plock(). */
+bool	 cl_mount_decide(struct cl_lockspace *, enum cl_plock_what,
+	    const struct cl_plock *, cl_plock_fn done, void *arg);
 
 #endif /* CLUSTERD_SERVICES_H */

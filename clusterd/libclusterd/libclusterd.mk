@@ -7,6 +7,7 @@ CL_SRCS := clusterd/libclusterd/cl_conn.c clusterd/libclusterd/cl_member.c \
 	clusterd/libclusterd/cl_ask.c clusterd/libclusterd/cl_event.c \
 	clusterd/libclusterd/cl_level.c clusterd/libclusterd/cl_kv.c \
 	clusterd/libclusterd/cl_dgram.c clusterd/libclusterd/cl_row.c \
+	clusterd/libclusterd/cl_deleg.c clusterd/ipc/deleg.c \
 	clusterd/ipc/lock_batch.c clusterd/ipc/replies.c \
 	clusterd/ipc/msg.c clusterd/base/buf.c clusterd/ipc/hello.c
 $(call archive,clusterd/libclusterd.a,$(CL_SRCS))

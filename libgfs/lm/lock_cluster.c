@@ -7,7 +7,8 @@
  * name in the volume's lock table must be that of the cluster we are in.
  *
  * Invariants:
- *  L1  Upcalls happen in cl_dispatch() only, never inside a downcall.
+ *  L1  Upcalls happen in cl_dispatch() only, never inside a downcall.  But a
+ *      request for a delegated file lock is answered at once (ipc/deleg.h).
  *  L2  A slot that disappears is reported, whether its node died or left: a
  *      mount whose process died on a healthy node has left, too, with a
  *      dirty journal.  For a clean one recovery finds nothing to do.
@@ -27,6 +28,7 @@
 #include <unistd.h>
 
 #include "base/buf.h"
+#include "ipc/deleg.h"
 #include "ipc/proto.h"
 #include "libclusterd/cl_row.h"
 #include "libgfs/env/env_host.h"
@@ -381,10 +383,27 @@ lm_get_lockspace(const struct lm *lm)
 	return lm->dead ? NULL : lm->ls;
 }
 
+/* Without them the engine decides all file locks, as an earlier one does. */
+static void
+take_delegations(struct lm *lm, const char *socket)
+{
+	int error = cl_mount_delegate(lm->cl, socket);
+	char line[160];
+
+	if (error == 0 || error == ENOENT)
+		return;
+	snprintf(line, sizeof(line),
+	    "its file locks are slower, because it cannot use the file %s "
+	    "beside the socket of clusterd: %s",
+	    DELEG_FILE, error == EAGAIN ? "too many mounts" : strerror(error));
+	(void)cl_mount_say(lm->cl, line);
+}
+
 static int
 join(struct lm *lm, const char *name, const struct lm_cluster_opts *o,
     char *why, size_t whylen)
 {
+	const char *path = o->socket != NULL ? o->socket : CL_SOCKET;
 	int error;
 
 	/*
@@ -414,9 +433,9 @@ join(struct lm *lm, const char *name, const struct lm_cluster_opts *o,
 	lm->takes_load = cl_show(lm->cl, SHOW_LOAD, "", skip_rows, NULL) == 0;
 	/* Without it a mount that stands still says less. */
 	(void)cl_watch_views(lm->cl, got_view, lm);
+	take_delegations(lm, path);
 	/* L4 */
-	error = env_host_note(lm->env,
-	    o->socket != NULL ? o->socket : CL_SOCKET, o->cached, &lm->writes);
+	error = env_host_note(lm->env, path, o->cached, &lm->writes);
 	if (error != 0) {
 		snprintf(why, whylen,
 		    "the file " WRITES_FILE " beside the socket of clusterd "
@@ -816,11 +835,14 @@ cluster_plock(struct lm *lm, enum lm_plock what, const struct lm_range *r,
 	a->lm = lm;
 	a->done = done;
 	a->arg = arg;
+	LIST_INSERT_HEAD(&lm->asked, a, entry);
+	if (cl_mount_decide(lm->ls, whats[what], &pl, got_plock, a))
+		return 0;
 	error = cl_plock(lm->ls, whats[what], &pl, got_plock, a, id);
-	if (error != 0)
+	if (error != 0) {
+		LIST_REMOVE(a, entry);
 		free(a);
-	else
-		LIST_INSERT_HEAD(&lm->asked, a, entry);
+	}
 	return error;
 }
 

@@ -4,8 +4,9 @@
 /*
  * Programs that lock files of a shared volume (-W files).  Each client of the
  * lockspace acts for two programs, which request range and whole-file locks,
- * blocking or not, cancel them and unlock.  The first client of a node handles
- * the files that its engine has delegated to it (ipc/deleg.h).
+ * blocking or not, cancel them and unlock.  A client handles the files that its
+ * engine has delegated to it (ipc/deleg.h), in the table of its predecessor.
+ * In every fourth run a node's second client takes no delegations.
  *
  * INV_FILE_EXCLUDE  The locks that programs rely on are compatible, byte by
  *     byte, across all nodes, whether running, paused, partitioned or excluded.
@@ -152,14 +153,17 @@ decide(struct sim *s, unsigned node, struct sim_client *c,
 		.pid = 1,
 		.start = o->start,
 		.end = o->end };
+	const struct deleg_key key = { c->id, LSID, o->file == FLOCK, o->file };
+	const ptrdiff_t table = c - s->nodes[node].clients;
 	struct deleg *lend = s->nodes[node].lend;
 	enum deleg_result lr;
 
-	if (lend == NULL || c != s->nodes[node].clients || o->file == FLOCK ||
+	if (lend == NULL || (table > 0 && s->seed % 4 == 3) ||
 	    is_under_way(c, o->file))
 		return false;
-	atomic_store(&lend->client, c->id);
-	lr = deleg_apply(lend, LSID, o->file, whats[o->what], &want, NULL);
+	atomic_store(&lend->client[table], c->id);
+	lr =
+	    deleg_apply(&lend->table[table], &key, whats[o->what], &want, NULL);
 	if (lr == DELEG_ASK || (lr == DELEG_BUSY && o->wait))
 		return false;
 	sim_trace(s,

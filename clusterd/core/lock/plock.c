@@ -58,6 +58,7 @@ plock_new(const struct lspace *lspace, uint16_t self, struct deleg *delegs)
 	p->self = self;
 	p->deadline = UINT64_MAX;
 	TAILQ_INIT(&p->spaces);
+	LIST_INIT(&p->delegated);
 	return p;
 }
 
@@ -773,7 +774,7 @@ plock_check(const struct plock *p)
 			ASSERT(pf->owner == 0 ||
 			    TAILQ_EMPTY(&f->waits)); /* plock.4 */
 			ASSERT(pf->in_flight == 0 || !TAILQ_EMPTY(&pf->ops));
-			ASSERT(pf->delegated == 0 ||
+			ASSERT(pf->delegated == NULL ||
 			    (pf->owner == p->self && !pf->publishes &&
 				TAILQ_EMPTY(&pf->ops) &&
 				pl_runs(p, ps))); /* plock.7 */

@@ -14,13 +14,15 @@
  *   is recalled before the request is handled (plock.4).
  * - The client exits or leaves.  Its files are recalled, and their locks are
  *   dropped with the rest.
- * - The engine exits.  The client cannot know at once and keeps granting, but
- *   the others wait until its machine has restarted (ipc/kernel_spaces.h).
+ * - The engine exits or hangs.  clusterd-kdlm cannot know at once and keeps
+ *   granting, but the others wait until its machine has restarted
+ *   (ipc/kernel_spaces.h).  A mount stops granting by itself (cl_deleg.2).
  * - This node is lost.  The others treat the files that it owns as locked until
  *   its fence (plock_epoch.3).
  * - The client's requests and local grants could overtake each other: deleg.4.
  */
 
+#include "ipc/shares.h"
 #include "plock_int.h"
 
 /* Converts a delegated range to an entry of this node's table. */
@@ -31,37 +33,23 @@ as_range(const struct plock *p, const struct pl_file *pf,
 	const struct range as = { .who = { .node = p->self,
 				      .client = pf->last,
 				      .number = r->owner },
-		.pid = r->pid,
+		.pid = p->marks ? r->pid : r->pid & ~PID_NFS_CLIENT,
 		.exclusive = r->exclusive,
 		.start = r->start,
-		.end = r->end };
+		.end = r->end,
+		.since = r->since };
 
 	return as;
-}
-
-/*
- * Clients keep no times: after any change, a lock counts as held since `now'.
- */
-static uint64_t
-held_since(const struct plock *p, const struct pl_file *pf, unsigned i,
-    uint64_t now)
-{
-	return i < pf->f.n &&
-		deleg_generation(p->delegs, pf->delegated - 1) == pf->turns ?
-	    pf->f.held[i].since :
-	    now;
 }
 
 unsigned
 pl_peek(const struct plock *p, const struct pl_file *pf, struct range *held)
 {
 	struct deleg_range r[DELEG_RANGES];
-	unsigned n = deleg_read(p->delegs, pf->delegated - 1, false, r);
+	unsigned n = deleg_read(pf->delegated, pf->slot, false, r);
 
-	for (unsigned i = 0; i < n; i++) {
+	for (unsigned i = 0; i < n; i++)
 		held[i] = as_range(p, pf, &r[i]);
-		held[i].since = held_since(p, pf, i, 0);
-	}
 	return n;
 }
 
@@ -69,21 +57,19 @@ void
 pl_recall(struct plock *p, struct pl_file *pf)
 {
 	struct deleg_range r[DELEG_RANGES];
-	uint64_t since[DELEG_RANGES];
 	struct range one;
 	unsigned i, n;
 
-	if (pf->delegated == 0)
+	if (pf->delegated == NULL)
 		return;
-	n = deleg_read(p->delegs, pf->delegated - 1, true, r);
-	for (i = 0; i < n; i++)
-		since[i] = held_since(p, pf, i, p->b->now);
-	p->delegated[pf->delegated - 1] = NULL;
-	pf->delegated = 0;
+	n = deleg_read(pf->delegated, pf->slot, true, r);
+	LIST_REMOVE(pf, delegated_entry);
+	pf->delegated = NULL;
 	range_drop_owner(&pf->f, p->self, 0);
 	for (i = 0; i < n; i++) {
 		one = as_range(p, pf, &r[i]);
-		one.since = since[i];
+		if (one.since == 0 || one.since > p->b->now)
+			one.since = p->b->now;
 		/* The client wrote it, so validate it. */
 		if (one.start <= one.end &&
 		    range_conflict(&pf->f, &one) == NULL)
@@ -94,33 +80,46 @@ pl_recall(struct plock *p, struct pl_file *pf)
 void
 pl_recall_all(struct plock *p)
 {
-	unsigned i;
-
-	for (i = 0; i < DELEG_SLOTS; i++)
-		if (p->delegated[i] != NULL)
-			pl_recall(p, p->delegated[i]);
+	while (!LIST_EMPTY(&p->delegated))
+		pl_recall(p, LIST_FIRST(&p->delegated));
 }
 
-/*
- * The last requester, if it takes delegations and holds all the file's locks.
- */
+/* The last requester, if it holds all the file's locks. */
 static const struct pl_user *
-delegate_of(const struct plock *p, const struct pl_space *ps,
-    const struct pl_file *pf)
+find_only_user(const struct pl_space *ps, const struct pl_file *pf)
 {
-	uint64_t client = atomic_load(&p->delegs->client);
 	const struct pl_user *u;
-	unsigned i;
 
+	for (unsigned i = 0; i < pf->f.n; i++)
+		if (pf->f.held[i].who.client != pf->last)
+			return NULL;
 	STAILQ_FOREACH(u, &ps->users, entry)
 		if (u->number == pf->last)
 			break;
-	if (u == NULL || client == 0 || u->client != client)
-		return NULL;
-	for (i = 0; i < pf->f.n; i++)
-		if (pf->f.held[i].who.client != u->number)
-			return NULL;
 	return u;
+}
+
+/* NULL if the client takes no delegations. */
+static struct deleg_table *
+find_table(const struct plock *p, uint64_t client)
+{
+	for (unsigned i = 0; i < DELEG_TABLES; i++)
+		if (atomic_load(&p->delegs->client[i]) == client)
+			return &p->delegs->table[i];
+	return NULL;
+}
+
+/* The occupant may be a file of the table's previous client (deleg.6). */
+static void
+free_slot(struct plock *p, const struct deleg_table *table, unsigned slot)
+{
+	struct pl_file *pf;
+
+	LIST_FOREACH(pf, &p->delegated, delegated_entry)
+		if (pf->delegated == table && pf->slot == slot)
+			break;
+	if (pf != NULL)
+		pl_recall(p, pf);
 }
 
 void
@@ -129,28 +128,33 @@ pl_delegate(struct plock *p, struct pl_space *ps, struct pl_file *pf)
 	struct deleg_range r[DELEG_RANGES];
 	const struct range *held = pf->f.held;
 	const struct pl_user *u;
-	unsigned i, place;
+	struct deleg_key key;
+	struct deleg_table *table;
 
 	if (p->delegs == NULL || !p->common || pf->owner != p->self ||
 	    pf->publishes || !TAILQ_EMPTY(&pf->ops) ||
-	    pf->f.kind != RANGE_FCNTL || pf->f.n > DELEG_RANGES / 2)
+	    pf->f.n > DELEG_RANGES / 2)
 		return;
 	if (pl_absent_intent(ps, pf, NULL) != 0) /* plock_intent.3 */
 		return;
-	u = delegate_of(p, ps, pf);
-	if (u == NULL)
+	u = find_only_user(ps, pf);
+	if (u == NULL || (table = find_table(p, u->client)) == NULL)
 		return;
-	for (i = 0; i < pf->f.n; i++)
+	for (unsigned i = 0; i < pf->f.n; i++)
 		r[i] = (struct deleg_range){ .owner = held[i].who.number,
 			.start = held[i].start,
 			.end = held[i].end,
+			.since = held[i].since,
 			.pid = held[i].pid,
 			.exclusive = held[i].exclusive };
-	place = deleg_slot(u->lsid, pf->f.number);
-	if (p->delegated[place] != NULL)
-		pl_recall(p, p->delegated[place]);
-	p->delegated[place] = pf;
-	pf->delegated = place + 1;
-	pf->turns = deleg_generation(p->delegs, place) + 1;
-	deleg_grant(p->delegs, place, u->lsid, pf->f.number, r, pf->f.n);
+	key = (struct deleg_key){ .client = u->client,
+		.space = u->lsid,
+		.whole = pf->f.kind == RANGE_FLOCK,
+		.file = pf->f.number };
+	pf->slot = deleg_slot(&key);
+	free_slot(p, table, pf->slot);
+	pf->delegated = table;
+	LIST_INSERT_HEAD(&p->delegated, pf, delegated_entry);
+	pf->turns = deleg_generation(table, pf->slot) + 1;
+	deleg_grant(table, &key, r, pf->f.n);
 }

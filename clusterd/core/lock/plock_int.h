@@ -100,11 +100,10 @@ struct pl_file {
 	struct pl_ops	 waiting;	/* in f.waits */
 	uint64_t	 shared;	/* us: last use by another node, or 0 */
 	uint64_t	 last;		/* pl_user.number of last requester */
-	/*
-	 * 1 + its slot if delegated to that user, else 0.  f is stale
-	 * meanwhile.
-	 */
-	unsigned	 delegated;
+	/* That user's table, or NULL.  f is stale while it is delegated. */
+	struct deleg_table *delegated;
+	unsigned	 slot;
+	LIST_ENTRY(pl_file) delegated_entry;
 	uint64_t	 turns;		/* deleg_generation() while unchanged */
 	bool		 intends;	/* we have sent this intent: */
 	struct range	 intent;
@@ -156,8 +155,8 @@ struct plock {
 	uint64_t	 deadline;	/* us: of an intent or an idle file */
 	TAILQ_HEAD(, pl_space) spaces;
 	struct bus	*b;		/* of the running call */
-	struct deleg	*delegs;		/* NULL: no delegations */
-	struct pl_file	*delegated[DELEG_SLOTS]; /* by slot, or NULL */
+	struct deleg	*delegs;	/* NULL: no delegations */
+	LIST_HEAD(, pl_file) delegated;
 };
 
 /* plock.c */

@@ -150,8 +150,8 @@ watch_owned(struct plock *p, struct pl_file *pf)
 {
 	uint64_t turns = pf->seen_turns;
 
-	if (pf->delegated != 0)
-		turns = deleg_generation(p->delegs, pf->delegated - 1);
+	if (pf->delegated != NULL)
+		turns = deleg_generation(pf->delegated, pf->slot);
 	if (turns != pf->seen_turns && turns != pf->turns)
 		pf->used_at = p->b->now;
 	pf->seen_turns = turns;

@@ -72,6 +72,33 @@ next_queued(const struct pl_file *pf, struct plock_cursor *at)
 	return NULL;
 }
 
+static bool
+is_after(const struct range *r, uint64_t start, uint64_t owner)
+{
+	return r->start > start || (r->start == start && r->who.number > owner);
+}
+
+/*
+ * The client reorders a delegated file's locks between two calls, so an index
+ * would skip some.  The file has no waiters: their part of the cursor is free.
+ */
+static const struct range *
+next_delegated(const struct range *r, unsigned n, struct plock_cursor *at)
+{
+	const struct range *next = NULL;
+
+	for (; n > 0; n--, r++)
+		if ((at->n == 0 || is_after(r, at->byte, at->age)) &&
+		    (next == NULL || is_after(next, r->start, r->who.number)))
+			next = r;
+	if (next != NULL) {
+		at->n++;
+		at->byte = next->start;
+		at->age = next->who.number;
+	}
+	return next;
+}
+
 /* The file's next entry: held locks, then waiters, then queued requests. */
 static bool
 next_file_entry(const struct plock *p, const struct pl_space *ps,
@@ -82,15 +109,14 @@ next_file_entry(const struct plock *p, const struct pl_space *ps,
 	struct range now[DELEG_RANGES];
 	const struct range *r = f->held;
 	const struct range_wait *w;
-	unsigned n = f->n;
 
-	if (pf->delegated != 0) {
-		n = pl_peek(p, pf, now);
-		r = now;
-	}
 	info->queued = false;
-	info->waits = at->n >= n;
-	if (!info->waits) {
+	info->waits = pf->delegated == NULL && at->n >= f->n;
+	if (pf->delegated != NULL) {
+		r = next_delegated(now, pl_peek(p, pf, now), at);
+		if (r == NULL)
+			return false;
+	} else if (!info->waits) {
 		r += at->n++;
 	} else if ((w = range_wait_next(f, at->exclusive, at->byte, at->age)) !=
 	    NULL) {

@@ -70,7 +70,7 @@ late() {
 }
 
 free() {
-	[ "$(locks "$1" "$2" try 0 1)" = held ]
+	[ "$(locks "$1" "$2" try 0 "${3:-1}")" = held ]
 }
 
 end_granted() {
@@ -168,6 +168,50 @@ programs_body() {
 	atf_check -o ignore -e ignore fsck.gfs2 -n "$D/volume.img"
 }
 programs_cleanup() { cleanup; }
+
+# The mount decides the locks of a file that only its node uses (ipc/deleg.h).
+atf_test_case delegated cleanup
+delegated_head() { needs 300 mkfs.gfs2 python3 strace; }
+delegated_body() {
+	up plock-delegated -n 2
+	mounted
+
+	# Of 1000 calls, about ten in each second reach the engine.
+	server=$("$L" sh alpha -- pgrep -n -x mount.gfs)
+	"$L" sh alpha -- strace -e trace=sendmsg -p "$server" 2>sent &
+	eventually 20 grep -q attached sent || atf_fail "strace: $(cat sent)"
+	gives "" locks alpha alone pairs 0 250
+	atf_check "$L" sh alpha -- pkill -x strace
+	wait
+	n=$(grep -c '^sendmsg' sent)
+	atf_check test "$n" -gt 0 -a "$n" -lt 450
+
+	# Each time beta comes, alpha has had the file to itself.
+	holds b alpha n busy
+	for round in 1 2; do
+		eventually 60 unknown beta || atf_fail "$round: alpha does not own the file"
+		cs alpha plocks --json | jq -en 'inputs | .data[] | select(.start == 2)' ||
+		    atf_fail "$round: not shown"
+		gives "write 2 1 $(pid_of alpha 'n busy')" locks alpha n test 2 1
+		gives "EAGAIN" locks alpha n try 2 1
+		gives "EAGAIN" locks beta n try 2 1
+		gives "" locks beta n add 0 50
+	done
+	gives "" at alpha "touch n.stop"
+	wait
+	gives "$(($(tail -n 1 b) + 100))" at beta "cat n"
+
+	# A killed mount's locks are released.
+	holds k alpha k busy
+	atf_check "$L" sh alpha -- kill -9 "$server"
+	eventually 60 free beta k 3 || atf_fail "the locks of a dead mount stay"
+}
+delegated_cleanup() { cleanup; }
+
+# unknown NODE: NODE knows no lock, since other nodes own the locked files.
+unknown() {
+	[ "$(cs "$1" plocks --json | jq '.data | length')" = 0 ]
+}
 
 atf_test_case deaths cleanup
 deaths_head() { needs 300 mkfs.gfs2 python3; }
@@ -325,6 +369,7 @@ script_cleanup() { cleanup; }
 
 atf_init_test_cases() {
 	atf_add_test_case programs
+	atf_add_test_case delegated
 	atf_add_test_case mixed
 	atf_add_test_case deaths
 	atf_add_test_case script

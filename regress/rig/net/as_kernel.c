@@ -53,11 +53,14 @@ static const uint8_t types[] = { 1, 1, 2, 3, 4, 2 };
 static void
 print_delegated(uint64_t file)
 {
+	const struct deleg_key key = { .client = cl_client(ls->cl),
+		.space = ls->lsid,
+		.file = file };
 	const struct deleg_range want = { .owner = UINT64_MAX };
 
 	printf("delegated %llu %d\n", (unsigned long long)file,
-	    deleg_apply(lend, ls->lsid, file, DELEG_TEST, &want, NULL) !=
-		DELEG_ASK);
+	    deleg_apply(&lend->table[DELEG_KERNEL], &key, DELEG_TEST, &want,
+		NULL) != DELEG_ASK);
 }
 
 static void
@@ -136,9 +139,8 @@ main(int argc, char *argv[])
 	lend = page_open(argv[1], DELEG_FILE, sizeof(*lend));
 	if (lend == NULL)
 		err(1, "%s", DELEG_FILE);
-	atomic_store(&lend->client, cl_client(cl));
 	plock_begin(fds[1], argv[2][0] == '1', space);
-	plock_use_deleg(lend, cl_node(cl));
+	plock_use_deleg(lend, cl_client(cl), cl_node(cl));
 	for (;;) {
 		p[0].fd = cl_fd(cl);
 		p[1].fd = joined ? STDIN_FILENO : -1;

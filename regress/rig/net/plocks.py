@@ -15,6 +15,10 @@ plocks.py FILE ACTION [START [LEN]]
     cross   locks byte 0, waits for "go" to exist, then for byte 1
     back    locks byte 1, makes "go", then waits for byte 0
     count   adds 1 to the number in the file, 300 times, under a lock
+    busy    holds byte 2 and counts under a lock of byte 0 until FILE.stop exists; says
+            "held" after 50 times, and how often at the end
+    add     counts under a lock of byte 0, LEN times
+    pairs   takes and releases a lock of fcntl(2) and one of flock(2), LEN times each
     open    opens and closes the file 2000 times
     fast    locks and unlocks for a second, says how often
     crowd   locks byte 0 and has LEN threads wait for it, says "held", releases it when
@@ -72,13 +76,35 @@ def test(fd: int, start: int, length: int) -> None:
         say(f"{sort} {found[2]} {found[3]} {found[4]}")
 
 
-def count(fd: int) -> None:
-    """Increments the file's number under a lock."""
-    for _ in range(300):
-        set_lock(fd, fcntl.F_SETLKW, fcntl.F_WRLCK, 0, 0)
+def count(fd: int, times: int, length: int) -> None:
+    """Increments the file's number under a lock of that length."""
+    for _ in range(times):
+        set_lock(fd, fcntl.F_SETLKW, fcntl.F_WRLCK, 0, length)
         number = int(os.pread(fd, 20, 0) or b"0")
         os.pwrite(fd, b"%d" % (number + 1), 0)
-        set_lock(fd, fcntl.F_SETLK, fcntl.F_UNLCK, 0, 0)
+        set_lock(fd, fcntl.F_SETLK, fcntl.F_UNLCK, 0, length)
+
+
+def busy(fd: int, path: str) -> None:
+    """The mount decides most of these locks, the one of byte 2 too."""
+    count(fd, 50, 1)
+    set_lock(fd, fcntl.F_SETLK, fcntl.F_WRLCK, 2, 1)
+    say("held")
+    times = 50
+    while not os.path.exists(path + ".stop"):
+        count(fd, 1, 1)
+        times += 1
+        time.sleep(0.005)
+    say(str(times))
+
+
+def pairs(fd: int, times: int) -> None:
+    """Four calls each time."""
+    for _ in range(times):
+        set_lock(fd, fcntl.F_SETLKW, fcntl.F_WRLCK, 0, 1)
+        fcntl.flock(fd, fcntl.LOCK_EX)
+        set_lock(fd, fcntl.F_SETLK, fcntl.F_UNLCK, 0, 1)
+        fcntl.flock(fd, fcntl.LOCK_UN)
 
 
 def late(fd: int, path: str, start: int, length: int) -> None:
@@ -244,7 +270,13 @@ def act(path: str, action: str, start: int, length: int) -> None:
     elif action == "late":
         late(fd, path, start, length)
     elif action == "count":
-        count(fd)
+        count(fd, 300, 0)
+    elif action == "add":
+        count(fd, length, 1)
+    elif action == "busy":
+        busy(fd, path)
+    elif action == "pairs":
+        pairs(fd, length)
     elif action == "fast":
         fast(fd)
     elif action == "crowd":

@@ -20,6 +20,11 @@
 #define BYTES	12
 
 static struct deleg page;
+static struct deleg_table *const table = &page.table[DELEG_TABLES - 1];
+static const struct deleg_key key = { 2, SPACE, false, FILE_NO };
+/* This file has the same slot. */
+static const struct deleg_key rival = { 2, SPACE, false,
+	FILE_NO + DELEG_SLOTS };
 
 static struct deleg_range
 any(unsigned owners)
@@ -41,7 +46,8 @@ as_range(const struct deleg_range *r)
 		.pid = r->pid,
 		.exclusive = r->exclusive,
 		.start = r->start,
-		.end = r->end
+		.end = r->end,
+		.since = r->since
 	};
 
 	return as;
@@ -52,8 +58,7 @@ static void
 compare(const struct range_file *f)
 {
 	struct deleg_range r[DELEG_RANGES];
-	unsigned n = deleg_read(&page, deleg_slot(SPACE, FILE_NO), false, r), i,
-		 j;
+	unsigned n = deleg_read(table, deleg_slot(&key), false, r), i, j;
 	struct range as;
 
 	ATF_REQUIRE_EQ(f->n, n);
@@ -63,6 +68,7 @@ compare(const struct range_file *f)
 			if (range_same(&f->held[j].who, &as.who) &&
 			    f->held[j].start == as.start &&
 			    f->held[j].end == as.end &&
+			    f->held[j].since == as.since &&
 			    f->held[j].exclusive == as.exclusive)
 				break;
 		ATF_REQUIRE(j < n);
@@ -83,20 +89,21 @@ ATF_TC_BODY(matches_engine, tc)
 	srand(1);
 	range_init(&t, sizeof(*f));
 	f = range_file(&t, RANGE_FCNTL, FILE_NO, true);
-	deleg_grant(&page, deleg_slot(SPACE, FILE_NO), SPACE, FILE_NO, NULL, 0);
+	deleg_grant(table, &key, NULL, 0);
 	for (i = 0; i < 100000; i++) {
 		want = any(4);
+		want.since = i;
 		as = as_range(&want);
 		switch (rand() % 4) {
 		case 0:
-			lr = deleg_apply(&page, SPACE, FILE_NO, DELEG_UNLOCK,
-			    &want, NULL);
+			lr =
+			    deleg_apply(table, &key, DELEG_UNLOCK, &want, NULL);
 			ATF_REQUIRE_EQ(DELEG_DONE, lr);
 			range_unlock(&t, f, &as);
 			break;
 		case 1:
-			lr = deleg_apply(&page, SPACE, FILE_NO, DELEG_TEST,
-			    &want, &found);
+			lr =
+			    deleg_apply(table, &key, DELEG_TEST, &want, &found);
 			c = range_conflict(f, &as);
 			ATF_REQUIRE_EQ(c == NULL ? DELEG_DONE : DELEG_BUSY, lr);
 			if (c == NULL)
@@ -106,8 +113,8 @@ ATF_TC_BODY(matches_engine, tc)
 			ATF_REQUIRE_EQ(c->start, found.start);
 			break;
 		default:
-			lr = deleg_apply(&page, SPACE, FILE_NO, DELEG_LOCK,
-			    &want, &found);
+			lr =
+			    deleg_apply(table, &key, DELEG_LOCK, &want, &found);
 			ATF_REQUIRE_EQ(range_lock(&t, f, &as, false, 0) ==
 				    RANGE_DONE ?
 				DELEG_DONE :
@@ -126,14 +133,14 @@ ATF_TC_BODY(needs_engine, tc)
 {
 	struct deleg_range want = { .owner = 1, .exclusive = true },
 			   r[DELEG_RANGES];
-	unsigned slot = deleg_slot(SPACE, FILE_NO), i;
+	unsigned slot = deleg_slot(&key), i;
 
-#define DO(what) deleg_apply(&page, SPACE, FILE_NO, what, &want, NULL)
+#define DO(what) deleg_apply(table, &key, what, &want, NULL)
 	ATF_CHECK_EQ(DELEG_ASK, DO(DELEG_LOCK));
-	deleg_grant(&page, slot, SPACE, FILE_NO + DELEG_SLOTS, NULL, 0);
+	deleg_grant(table, &rival, NULL, 0);
 	ATF_CHECK_EQ(DELEG_ASK, DO(DELEG_LOCK));
-	ATF_CHECK_EQ(0, deleg_read(&page, slot, true, r));
-	deleg_grant(&page, slot, SPACE, FILE_NO, NULL, 0);
+	ATF_CHECK_EQ(0, deleg_read(table, slot, true, r));
+	deleg_grant(table, &key, NULL, 0);
 	/* A request that does not fit changes nothing. */
 	for (i = 0; i < DELEG_RANGES; i++, want.start += 2) {
 		want.end = want.start;
@@ -141,16 +148,54 @@ ATF_TC_BODY(needs_engine, tc)
 	}
 	want.end = want.start;
 	ATF_CHECK_EQ(DELEG_ASK, DO(DELEG_LOCK));
-	ATF_CHECK_EQ(DELEG_RANGES, deleg_read(&page, slot, false, r));
+	ATF_CHECK_EQ(DELEG_RANGES, deleg_read(table, slot, false, r));
 	want.start = want.end = 0;
 	ATF_CHECK_EQ(DELEG_DONE, DO(DELEG_UNLOCK));
-	ATF_CHECK_EQ(DELEG_RANGES - 1, deleg_read(&page, slot, true, r));
+	ATF_CHECK_EQ(DELEG_RANGES - 1, deleg_read(table, slot, true, r));
 	ATF_CHECK_EQ(DELEG_ASK, DO(DELEG_UNLOCK));
 	/* A restarted engine revokes all delegations. */
-	deleg_grant(&page, slot, SPACE, FILE_NO, r, 3);
+	deleg_grant(table, &key, r, 3);
 	ATF_CHECK_EQ(DELEG_DONE, DO(DELEG_TEST));
+	page.client[DELEG_TABLES - 1] = key.client;
 	deleg_revoke_all(&page);
 	ATF_CHECK_EQ(DELEG_ASK, DO(DELEG_TEST));
+}
+
+/* deleg.6 */
+ATF_TC_WITHOUT_HEAD(other_key);
+ATF_TC_BODY(other_key, tc)
+{
+	const struct deleg_range want = { .owner = 1 };
+	struct deleg_key other[] = { key, key, key };
+
+	other[0].client++;
+	other[1].space += DELEG_SLOTS;
+	other[2].whole = true;
+	while (deleg_slot(&other[2]) != deleg_slot(&key))
+		other[2].space++;
+	for (unsigned i = 0; i < NITEMS(other); i++) {
+		ATF_REQUIRE_EQ(deleg_slot(&key), deleg_slot(&other[i]));
+		deleg_grant(table, &other[i], NULL, 0);
+		ATF_CHECK_EQ(DELEG_ASK, DO(DELEG_LOCK));
+	}
+}
+
+/* The engine decides a refused flock(2), which releases the old lock. */
+ATF_TC_WITHOUT_HEAD(whole_file);
+ATF_TC_BODY(whole_file, tc)
+{
+	const struct deleg_key whole = { 2, SPACE, true, FILE_NO };
+	struct deleg_range want = { .end = UINT64_MAX };
+
+	deleg_grant(table, &whole, NULL, 0);
+	ATF_CHECK_EQ(DELEG_ASK, DO(DELEG_LOCK));
+	for (want.owner = 1; want.owner <= 2; want.owner++)
+		ATF_CHECK_EQ(DELEG_DONE,
+		    deleg_apply(table, &whole, DELEG_LOCK, &want, NULL));
+	want.owner = 1;
+	want.exclusive = true;
+	ATF_CHECK_EQ(DELEG_ASK,
+	    deleg_apply(table, &whole, DELEG_LOCK, &want, NULL));
 }
 
 /* Recalls at arbitrary moments. */
@@ -166,21 +211,21 @@ engine(int sig)
 {
 	const struct deleg_range other = { .owner = 99, .end = 99 };
 	static struct deleg_range r[DELEG_RANGES], one[DELEG_RANGES];
-	unsigned slot = deleg_slot(SPACE, FILE_NO), i;
+	unsigned slot = deleg_slot(&key), i;
 	static unsigned n;
 
 	if (signals++ % 2 == 0) {
-		deleg_grant(&page, slot, SPACE, FILE_NO, r, n);
+		deleg_grant(table, &key, r, n);
 		return;
 	}
-	n = deleg_read(&page, slot, true, r);
+	n = deleg_read(table, slot, true, r);
 	for (i = 0; i < n; i++)
 		wrong += r[i].start != (r[i].owner - 1) * 10 ||
 		    r[i].end != r[i].start;
 	/* Another file uses the slot meanwhile. */
 	if (signals % 3 == 0) {
-		deleg_grant(&page, slot, SPACE, 0, &other, 1);
-		wrong += deleg_read(&page, slot, true, one) != 1 ||
+		deleg_grant(table, &rival, &other, 1);
+		wrong += deleg_read(table, slot, true, one) != 1 ||
 		    one[0].owner != 99;
 	}
 }
@@ -197,10 +242,10 @@ step(unsigned i, bool has[OWNERS])
 	enum deleg_result lr;
 
 	tester.owner = OWNERS + 1;
-	lr = deleg_apply(&page, SPACE, FILE_NO, DELEG_TEST, &tester, NULL);
+	lr = deleg_apply(table, &key, DELEG_TEST, &tester, NULL);
 	ATF_REQUIRE(lr == DELEG_ASK || (lr == DELEG_BUSY) == has[i]);
-	lr = deleg_apply(&page, SPACE, FILE_NO,
-	    has[i] ? DELEG_UNLOCK : DELEG_LOCK, &want, NULL);
+	lr = deleg_apply(table, &key, has[i] ? DELEG_UNLOCK : DELEG_LOCK, &want,
+	    NULL);
 	ATF_REQUIRE(lr != DELEG_BUSY);
 	if (lr == DELEG_DONE)
 		has[i] = !has[i];
@@ -229,6 +274,8 @@ ATF_TP_ADD_TCS(tp)
 {
 	ATF_TP_ADD_TC(tp, matches_engine);
 	ATF_TP_ADD_TC(tp, needs_engine);
+	ATF_TP_ADD_TC(tp, other_key);
+	ATF_TP_ADD_TC(tp, whole_file);
 	ATF_TP_ADD_TC(tp, recalled);
 	return atf_no_error();
 }

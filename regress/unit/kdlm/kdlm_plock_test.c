@@ -293,6 +293,10 @@ ATF_TC_BODY(refused, tc)
 	gets(0, &u);
 }
 
+static struct deleg page;
+static struct deleg_table *const table = &page.table[DELEG_KERNEL];
+static const struct deleg_key key = { .client = 9, .space = DATA, .file = 1 };
+
 /* kdlm_plock.4: answers about delegated files keep their order too. */
 ATF_TC_WITHOUT_HEAD(delegated);
 ATF_TC_BODY(delegated, tc)
@@ -302,17 +306,16 @@ ATF_TC_BODY(delegated, tc)
 		.start = 12,
 		.end = 20,
 		.exclusive = true };
-	static struct deleg page;
 	struct dlm_plock_info a, b, w, r;
 	struct deleg_range now[DELEG_RANGES];
-	unsigned place = deleg_slot(DATA, 1);
+	unsigned place = deleg_slot(&key);
 
 	begin(true);
-	plock_use_deleg(&page, 3);
+	plock_use_deleg(&page, key.client, 3);
 	/* An older request still waits for clusterd. */
 	a = want(DLM_PLOCK_OP_LOCK, false, DATA, 2);
 	ATF_REQUIRE_EQ(1, nasked);
-	deleg_grant(&page, place, DATA, 1, &other, 1);
+	deleg_grant(table, &key, &other, 1);
 	b = want(DLM_PLOCK_OP_LOCK, false, DATA, 1);
 	gets_nothing();
 	answer(0, 0, NULL);
@@ -331,8 +334,8 @@ ATF_TC_BODY(delegated, tc)
 	ATF_REQUIRE_EQ(2, nasked);
 	b = want(DLM_PLOCK_OP_GET, false, DATA, 1);
 	ATF_REQUIRE_EQ(3, nasked);
-	ATF_CHECK_EQ(1, deleg_read(&page, place, true, now));
-	deleg_grant(&page, place, DATA, 1, NULL, 0);
+	ATF_CHECK_EQ(1, deleg_read(table, place, true, now));
+	deleg_grant(table, &key, NULL, 0);
 	answer(2, 0, NULL);
 	gets(0, &b);
 	b = want(DLM_PLOCK_OP_UNLOCK, false, DATA, 1);
@@ -344,10 +347,10 @@ ATF_TC_BODY(delegated, tc)
 
 	w = want(DLM_PLOCK_OP_LOCK, true, DATA, 1);
 	gets(0, &w);
-	ATF_CHECK_EQ(1, deleg_read(&page, place, false, now));
+	ATF_CHECK_EQ(1, deleg_read(table, place, false, now));
 	b = want(DLM_PLOCK_OP_UNLOCK, false, DATA, 1);
 	gets(0, &b);
-	ATF_CHECK_EQ(0, deleg_read(&page, place, false, now));
+	ATF_CHECK_EQ(0, deleg_read(table, place, false, now));
 	ATF_CHECK_EQ(4, nasked);
 }
 
@@ -362,17 +365,16 @@ ATF_TC_BODY(delegated_and_closed, tc)
 		.number = 1,
 		.end = INT64_MAX,
 		.owner = 99 };
-	unsigned place = deleg_slot(DATA, 1);
+	unsigned place = deleg_slot(&key);
 	struct deleg_range now[DELEG_RANGES];
-	static struct deleg page;
 	struct dlm_plock_info a;
 
 	begin(true);
-	plock_use_deleg(&page, 3);
+	plock_use_deleg(&page, key.client, 3);
 	ATF_REQUIRE_EQ(sizeof(i), write(kernel, &i, sizeof(i)));
 	plock_dispatch();
 	ATF_REQUIRE_EQ(1, nasked);
-	deleg_grant(&page, place, DATA, 1, NULL, 0);
+	deleg_grant(table, &key, NULL, 0);
 	a = want(DLM_PLOCK_OP_LOCK, false, DATA, 1);
 	ATF_REQUIRE_EQ(2, nasked);
 	answer(0, 0, NULL);
@@ -384,7 +386,7 @@ ATF_TC_BODY(delegated_and_closed, tc)
 	plock_dispatch();
 	gets_nothing();
 	ATF_CHECK_EQ(2, nasked);
-	ATF_CHECK_EQ(0, deleg_read(&page, place, true, now));
+	ATF_CHECK_EQ(0, deleg_read(table, place, true, now));
 }
 
 ATF_TP_ADD_TCS(tp)

@@ -59,7 +59,6 @@ struct inst {
 	struct plock *p;
 	struct bus bus;
 	struct actions out;
-	struct deleg page;
 	struct program programs[PROGRAMS];
 	unsigned heard; /* ordered messages applied */
 	bool lost;
@@ -168,17 +167,20 @@ request(struct program *p, uint32_t type, struct wbuf *w)
 	collect(p->in);
 }
 
+static struct deleg pages[NODES + 1];
+
 /* The first client of a node decides locks in delegated files by itself. */
 static bool
 by_delegation(struct program *p)
 {
+	const struct deleg_key key = { p->client, LSID, false, p->file };
 	const struct deleg_range want = { .exclusive = p->mode == WRITE,
 		.start = p->start,
 		.end = p->end };
 
 	if (p != p->in->programs || p->type != PL_LOCK ||
-	    deleg_apply(&p->in->page, LSID, p->file, DELEG_LOCK, &want, NULL) ==
-		DELEG_ASK)
+	    deleg_apply(pages[ID(p->in)].table, &key, DELEG_LOCK, &want,
+		NULL) == DELEG_ASK)
 		return false;
 	answered(p, 0);
 	return true;
@@ -375,12 +377,12 @@ begin(uint64_t features)
 		actions_init(&in->out);
 		in->bus.out = &in->out;
 		in->bus.now = 1;
-		in->p = plock_new(&in->l, ID(in), &in->page);
+		in->p = plock_new(&in->l, ID(in), &pages[ID(in)]);
 		ATF_REQUIRE(in->p != NULL);
 		for (unsigned k = 0; k < PROGRAMS; k++)
 			in->programs[k] = (struct program){ .in = in,
 				.client = 10U * ID(in) + k };
-		in->page.client = in->programs[0].client;
+		pages[ID(in)].client[0] = in->programs[0].client;
 	}
 	view(features, false);
 	run();

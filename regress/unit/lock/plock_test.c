@@ -14,6 +14,7 @@
 #include "core/common/version.h"
 #include "core/lock/plock.h"
 #include "core/view/member.h"
+#include "ipc/deleg.h"
 #include "ipc/proto.h"
 #include "ipc/shares.h"
 
@@ -47,6 +48,7 @@ static struct note *order[MESSAGES];
 static unsigned nordered, ndone;
 static uint64_t file = 1; /* the file in requests */
 static uint32_t pid = 1;  /* likewise */
+static struct deleg page; /* of node 1 */
 static bool unchecked;	  /* skips the quadratic plock_check() */
 
 enum ls_stage
@@ -168,7 +170,7 @@ begin(void)
 		in->bus.now = 1;
 		for (k = 0; k < ASKS; k++)
 			in->answer[k] = NONE;
-		in->p = plock_new(&in->l, (uint16_t)i, NULL);
+		in->p = plock_new(&in->l, (uint16_t)i, i == 1 ? &page : NULL);
 		ATF_REQUIRE(in->p != NULL);
 		plock_note(in->p, &n, &in->bus);
 	}
@@ -540,6 +542,96 @@ ATF_TC_BODY(nfs_mark, tc)
 	end();
 }
 
+/* Client 10 or 11 of node 1 locks a byte by itself; false if it may not. */
+static bool
+lock_delegated(uint64_t client, uint64_t byte, uint64_t since)
+{
+	const struct deleg_key key = { client, 1, false, file };
+	const struct deleg_range want = { 7, byte, byte, since, pid, true };
+
+	return deleg_apply(&page.table[1], &key, DELEG_LOCK, &want, NULL) ==
+	    DELEG_DONE;
+}
+
+/* A delegate's locks keep their ages and lose their marks, as all others do. */
+ATF_TC_WITHOUT_HEAD(delegated);
+ATF_TC_BODY(delegated, tc)
+{
+	const struct view old = { .primary = true, .features = FEATURES_FIFTH };
+	const struct note n = { .type = NOTE_VIEW, .view = &old };
+	struct plock_info info;
+
+	begin();
+	plock_note(node[1].p, &n, &node[1].bus);
+	page.client[1] = 10;
+	pid = 5 | PID_NFS_CLIENT;
+	ask_bytes(1, 10, 1, LOCK, 1, 0, 0);
+	settle();
+	node[1].bus.now = 3;
+	ask_bytes(1, 10, 1, LOCK, 2, 2, 2);
+	ATF_REQUIRE(lock_delegated(10, 4, 5));
+	node[1].bus.now = 9;
+	for (unsigned recalled = 0; recalled < 2; recalled++) {
+		struct plock_cursor at = { 0 };
+
+		for (unsigned i = 0; i < 3; i++) {
+			ATF_REQUIRE(plock_next(node[1].p, &at, &info));
+			ATF_CHECK_EQ(info.start + 1, info.since);
+			ATF_CHECK_EQ(5, info.pid);
+		}
+		plock_note(node[1].p, &n, &node[1].bus);
+	}
+	ATF_CHECK(!lock_delegated(10, 6, 9));
+	end();
+}
+
+/* A listing shows each lock that stays, while the delegate changes others. */
+ATF_TC_WITHOUT_HEAD(listed_delegated);
+ATF_TC_BODY(listed_delegated, tc)
+{
+	const struct deleg_key key = { 10, 1, false, file };
+	const struct deleg_range first = { .owner = 7 };
+	struct plock_cursor at = { 0 };
+	struct plock_info info;
+
+	begin();
+	page.client[1] = 10;
+	ask_bytes(1, 10, 1, LOCK, 1, 0, 0);
+	settle();
+	ask_bytes(1, 10, 1, LOCK, 2, 2, 2);
+	ATF_REQUIRE(plock_next(node[1].p, &at, &info) && info.start == 0);
+	ATF_REQUIRE_EQ(DELEG_DONE,
+	    deleg_apply(&page.table[1], &key, DELEG_UNLOCK, &first, NULL));
+	ATF_CHECK(plock_next(node[1].p, &at, &info) && info.start == 2);
+	ATF_CHECK(!plock_next(node[1].p, &at, &info));
+	end();
+}
+
+/* deleg.6: client 11 gets the table before the engine knows that 10 is gone. */
+ATF_TC_WITHOUT_HEAD(next_delegate);
+ATF_TC_BODY(next_delegate, tc)
+{
+	begin();
+	page.client[1] = 10;
+	ask_bytes(1, 10, 1, LOCK, 1, 0, 0);
+	settle();
+	ask_bytes(1, 10, 1, LOCK, 2, 2, 2);
+	ATF_REQUIRE(lock_delegated(10, 4, 0));
+	page.client[1] = 11;
+	ATF_CHECK(!lock_delegated(11, 4, 0));
+	/* This file takes the slot, and the first file keeps its locks. */
+	file += DELEG_SLOTS;
+	ask_bytes(1, 11, 1, LOCK, 3, 0, 0);
+	settle();
+	ask_bytes(1, 11, 1, LOCK, 4, 2, 2);
+	ATF_CHECK(lock_delegated(11, 6, 0));
+	file -= DELEG_SLOTS;
+	ask_bytes(2, 20, 1, LOCK, 5, 4, 4);
+	settle();
+	ATF_CHECK_EQ(NONE, node[2].answer[5]);
+	end();
+}
+
 /* Each lock is listed once, waiters after holders, in constant time each. */
 ATF_TC_WITHOUT_HEAD(listed);
 ATF_TC_BODY(listed, tc)
@@ -606,6 +698,9 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, unanswered);
 	ATF_TP_ADD_TC(tp, listed);
 	ATF_TP_ADD_TC(tp, nfs_mark);
+	ATF_TP_ADD_TC(tp, delegated);
+	ATF_TP_ADD_TC(tp, listed_delegated);
+	ATF_TP_ADD_TC(tp, next_delegate);
 	ATF_TP_ADD_TC(tp, leaves_before_answer);
 	ATF_TP_ADD_TC(tp, gone_before_it_runs);
 	ATF_TP_ADD_TC(tp, joined_twice);

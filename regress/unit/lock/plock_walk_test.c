@@ -55,7 +55,7 @@ struct inst {
 	struct news news[16];
 	unsigned heard; /* ordered messages applied */
 	unsigned nnews;
-	struct deleg page;
+	uint64_t delegate;	   /* the client with a table */
 	unsigned asked[FILES + 1]; /* the delegate's pending requests */
 };
 
@@ -67,6 +67,7 @@ struct process {
 };
 
 static struct inst node[NODES + 1];
+static struct deleg pages[NODES + 1];
 static struct note *order[MESSAGES];
 static unsigned nordered;
 static struct process process[PROCESSES];
@@ -119,7 +120,7 @@ collect(struct inst *in)
 		ATF_REQUIRE_EQ(NONE, answer[act->msgid]);
 		rbuf_init(&r, act->data, act->len);
 		answer[act->msgid] = (int)rbuf_u32(&r);
-		if (client_of[act->msgid] == in->page.client)
+		if (client_of[act->msgid] == in->delegate)
 			in->asked[file_of[act->msgid]]--;
 		free(act);
 	}
@@ -275,12 +276,13 @@ request(struct process *p, uint32_t type, const struct wbuf *w)
 	collect(in);
 }
 
-/* Decides by delegation, like clusterd-kdlm; false: the daemon must decide. */
+/* Decides by delegation, like a mount; false: the daemon must decide. */
 static bool
-by_delegation(const struct process *p, enum pl_type what, unsigned flags,
-    uint64_t file, uint64_t start, uint64_t end)
+by_delegation(const struct process *p, enum pl_type what, unsigned kind,
+    unsigned flags, uint64_t file, uint64_t start, uint64_t end)
 {
 	struct inst *in = &node[p->node];
+	const struct deleg_key key = { p->client, 1, kind == 2, file };
 	const struct deleg_range want = { .owner = p->owner,
 		.pid = (uint32_t)p->owner,
 		.exclusive = (flags & PL_EXCLUSIVE) != 0,
@@ -288,9 +290,9 @@ by_delegation(const struct process *p, enum pl_type what, unsigned flags,
 		.end = end };
 	enum deleg_result lr;
 
-	if (p->client != in->page.client || in->asked[file] > 0) /* deleg.4 */
+	if (p->client != in->delegate || in->asked[file] > 0) /* deleg.4 */
 		return false;
-	lr = deleg_apply(&in->page, 1, file,
+	lr = deleg_apply(pages[p->node].table, &key,
 	    what == PL_LOCK ? DELEG_LOCK : DELEG_UNLOCK, &want, NULL);
 	if (lr == DELEG_ASK || (lr == DELEG_BUSY && (flags & PL_WAITS) != 0))
 		return false;
@@ -310,9 +312,9 @@ ask(struct process *p, enum pl_type what, unsigned kind, unsigned flags,
 	left[nasks] = false;
 	client_of[nasks] = p->client;
 	file_of[nasks] = file;
-	if (kind == 1 && by_delegation(p, what, flags, file, start, end))
+	if (by_delegation(p, what, kind, flags, file, start, end))
 		return nasks;
-	if (p->client == node[p->node].page.client)
+	if (p->client == node[p->node].delegate)
 		node[p->node].asked[file]++;
 	wbuf_init(&w, 64);
 	wbuf_u32(&w, 1);
@@ -400,7 +402,7 @@ drop_client(uint64_t client)
 	for (p = process; p < process + PROCESSES; p++)
 		if (p->client == client)
 			begin(p);
-	if (node[client / 10].page.client == client)
+	if (node[client / 10].delegate == client)
 		memset(node[client / 10].asked, 0, sizeof(node->asked));
 }
 
@@ -423,8 +425,9 @@ open_one(struct inst *in)
 	actions_init(&in->out);
 	in->bus.out = &in->out;
 	in->bus.now = 1;
-	in->page.client = 10 * (uint64_t)(in - node);
-	in->p = plock_new(&in->l, (uint16_t)(in - node), &in->page);
+	in->delegate = 10 * (uint64_t)(in - node);
+	pages[in - node].client[0] = in->delegate;
+	in->p = plock_new(&in->l, (uint16_t)(in - node), &pages[in - node]);
 	ATF_REQUIRE(in->p != NULL);
 }
 
