@@ -19,4 +19,5 @@ include clusterd/kdlm/kdlm.mk
 include clusterd/corosync/rings.mk clusterd/corosync/corosync.mk
 include clusterd/capture/capture.mk
 include clusterd/metrics/metrics.mk
+include clusterd/alerts/alerts.mk
 include clusterd/provider/provider.mk

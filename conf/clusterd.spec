@@ -57,6 +57,7 @@ Requires(post):	/usr/bin/systemd-sysusers
 Requires(post):	/usr/bin/systemd-tmpfiles
 Suggests:	(fence-agents-all or fence-agents)
 Suggests:	openssh-clients
+Suggests:	/usr/sbin/sendmail
 
 %description
 Several machines share one disk, and all mount the same GFS2 volume.  When a

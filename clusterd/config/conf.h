@@ -196,6 +196,16 @@ struct conf_provider {
 /* The stack whose clients a gateway serves. */
 enum conf_serve { SERVE_NONE = 0, SERVE_COROSYNC };
 
+/* Alerts go to the recipients or to the program, never to both. */
+struct conf_alerts {
+	unsigned	 nmail;
+	char		 mail[CONF_RECIPIENTS_MAX][CONF_ARG_LEN];
+	unsigned	 nargs;
+	char		 args[CONF_ARGS_MAX][CONF_ARG_LEN]; /* the first: a path */
+	unsigned	 naccepted;	/* warnings of health */
+	char		 accepted[CONF_ACCEPTED_MAX][CONF_CODE_LEN];
+};
+
 enum conf_loglevel { CONF_LOG_INFO = 0, CONF_LOG_DEBUG };
 
 struct conf {
@@ -259,6 +269,7 @@ struct conf {
 	char		 observer_group[CONF_NAME_MAX + 1];	/* "" = everyone */
 	char		 metrics_listen[CONF_PATH_LEN];	/* conf_listen.h; "" = none */
 	bool		 metrics_remote;	/* other machines may ask, too */
+	struct conf_alerts alerts;
 
 	enum conf_loglevel log_level;
 	/* BLAKE2b of what all nodes must have alike: the normal form without

@@ -610,4 +610,5 @@ conf_check(const struct conf *c, bool partial,
 	check_filesystems(&k);
 	conf_check_services(&k);
 	conf_check_metrics(&k);
+	conf_check_alerts(&k);
 }

@@ -7,6 +7,7 @@
  * to earlier ones.
  */
 
+#include "conf_alerts.h"
 #include "conf_field.h"
 #include "provider_report.h"
 #include "conf_links.h"
@@ -192,6 +193,11 @@ static const struct shape listen_shape = { conf_listen_ok, "E008",
 	"ADDRESS:PORT, with an IPv6 address in [], or the absolute path of a "
 	"socket",
 	NULL };
+static const struct shape recipient_shape = { conf_recipient_ok, "E008",
+	"a mail address without a name, as in ops@example.org, or a local user",
+	NULL };
+static const struct shape code_shape = { conf_code_ok, "E008",
+	"the code of a warning of health, as in FENCE_NONE", NULL };
 static const struct shape addr_shape = { conf_addr_ok, NULL, NULL, NULL };
 static const struct shape link_addr_shape = { conf_link_ok, NULL, NULL, NULL };
 
@@ -520,6 +526,33 @@ static const struct field metrics_fields[] = {
 	{ .name = NULL },
 };
 
+static const struct field recipient[] = {
+	{ "", .kind = F_TEXT, .size = CONF_ARG_LEN, .shape = &recipient_shape },
+	{ .name = NULL },
+};
+static const struct field code[] = {
+	{ "", .kind = F_TEXT, .size = CONF_CODE_LEN, .shape = &code_shape },
+	{ .name = NULL },
+};
+
+static const struct field alerts_fields[] = {
+	{ "mail",
+	    LIST(conf, alerts.mail, alerts.nmail, 0, CONF_RECIPIENTS_MAX,
+		recipient),
+	    .form = FORM_ONE_OR_MORE, .optional = true,
+	    .needs = "a mail address, or a list of addresses" },
+	{ "run",
+	    LIST(conf, alerts.args, alerts.nargs, 0, CONF_ARGS_MAX, argument),
+	    .form = FORM_RUN, .optional = true,
+	    .needs = "a list: [PROGRAM, ARGUMENT, ...]" },
+	{ "accept",
+	    LIST(conf, alerts.accepted, alerts.naccepted, 0, CONF_ACCEPTED_MAX,
+		code),
+	    .form = FORM_ONE_OR_MORE, .optional = true,
+	    .needs = "a list: [CODE, ...]" },
+	{ .name = NULL },
+};
+
 const struct field conf_fields[] = {
 	{ "schema", .form = FORM_SCHEMA },
 	{ "cluster", NAME(conf, cluster, cluster_shape),
@@ -556,6 +589,7 @@ const struct field conf_fields[] = {
 	{ "log", MAP(log_fields) },
 	{ "control", MAP(control_fields) },
 	{ "metrics", MAP(metrics_fields) },
+	{ "alerts", MAP(alerts_fields) },
 	{ .name = NULL },
 };
 

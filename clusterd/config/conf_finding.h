@@ -82,6 +82,8 @@ void	 conf_check_reservation(struct check *);
 void	 conf_check_provider(struct check *);
 /* conf_listen.c: the section metrics. */
 void	 conf_check_metrics(struct check *);
+/* conf_alerts.c: the section alerts. */
+void	 conf_check_alerts(struct check *);
 /* conf_service.c: the section services. */
 void	 conf_check_services(struct check *);
 /* conf_corosync.c: compares with the corosync.conf at path. */

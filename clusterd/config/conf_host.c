@@ -25,6 +25,7 @@
 #include "process/proc.h"
 #include "base/spelling.h"
 #include "process/run.h"
+#include "conf_alerts.h"
 #include "conf_finding.h"
 #include "conf_host.h"
 #include "conf_program.h"
@@ -495,6 +496,24 @@ check_program(struct check *k, const struct conf_service *s, const char *key,
 	end(k);
 }
 
+static void
+check_mailer(struct check *k)
+{
+	const char *path = conf_find_mailer(&k->c->alerts);
+	const bool mail = k->c->alerts.nmail > 0;
+	char why[200];
+
+	if (path == NULL || is_on_volume(k->c, path) ||
+	    conf_judge_program(path, "", why, sizeof(why)) == PROGRAM_TRUSTED)
+		return;
+	begin(k, mail ? "W127" : "W128", "alerts.%s", mail ? "mail" : "run");
+	text(k, "this machine cannot send alerts with %s: %s", path, why);
+	fix(k, "%s",
+	    mail ? "install a mail server, such as postfix, exim or msmtp-mta" :
+		   "install the program, and let only root change it");
+	end(k);
+}
+
 /* until is the deadline for running agents. */
 static void
 check_host(const struct conf *c, uint64_t until,
@@ -526,6 +545,7 @@ check_host(const struct conf *c, uint64_t until,
 	check_group(&k, "admin_group", c->admin_group);
 	check_group(&k, "observer_group", c->observer_group);
 	check_provider(&k);
+	check_mailer(&k);
 	for (i = 0; i < c->nfs; i++)
 		check_volume(&k, &c->fs[i]);
 	for (i = 0; i < c->nservices; i++) {

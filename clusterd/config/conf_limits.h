@@ -30,6 +30,9 @@
 #define CONF_UNIT_LEN		128
 #define CONF_ADDRESSES_MAX	16	/* of one service */
 #define CONF_INTERFACE_LEN	16	/* IF_NAMESIZE */
+#define CONF_RECIPIENTS_MAX	8	/* of alerts.mail */
+#define CONF_ACCEPTED_MAX	64	/* codes of alerts.accept */
+#define CONF_CODE_LEN		32	/* a code of health, with its NUL */
 
 /* Ranges that other files need; durations are in us.  See conf_field.c, too. */
 #define CONF_FAILURE_MIN	UINT64_C(200000)

@@ -10,7 +10,7 @@
 #include "conf_same.h"
 
 enum {
-	CONF_MSG_VERSION = 15,
+	CONF_MSG_VERSION = 16,
 	QUORUM_MAX = 65536 /* above any that is encoded */
 };
 

@@ -7,6 +7,7 @@
 
 #include <stdio.h>
 
+#include "conf_alerts.h"
 #include "conf_confirm.h"
 #include "conf_same.h"
 #include "conf_trust.h"
@@ -175,6 +176,13 @@ has_metrics(const struct conf *own, const void *item)
 	    own->metrics_remote == now->metrics_remote;
 }
 
+/* Root runs the program, and the recipients learn the state of the cluster. */
+static bool
+has_alerts(const struct conf *own, const void *item)
+{
+	return conf_same_destination(&own->alerts, item);
+}
+
 /* The parent binds this port as root, for the engine. */
 static bool
 has_port(const struct conf *own, const void *item)
@@ -296,6 +304,9 @@ conf_trusted(const struct conf *c, const struct conf *const *own, unsigned n,
 		is_known(&s, has_kernel, NULL, "lockspaces", "")) &&
 	    (c->metrics_listen[0] == '\0' ||
 		is_known(&s, has_metrics, c, "metrics.listen", "")) &&
+	    (conf_find_mailer(&c->alerts) == NULL ||
+		is_known(&s, has_alerts, &c->alerts, "alerts.",
+		    c->alerts.nmail > 0 ? "mail" : "run")) &&
 	    is_known(&s, has_key, c->keyfile, "transport.key", "") &&
 	    is_known(&s, has_admins, c->admin_group, "control.admin_group",
 		"") &&

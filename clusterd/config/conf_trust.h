@@ -3,8 +3,8 @@
 
 /*
  * Checks the privileged parts of a new configuration: programs, their options
- * and plugs, users, groups, disks, mount points, services, secrets, ports and
- * addresses.
+ * and plugs, users, groups, disks, mount points, services, secrets, ports,
+ * addresses and the recipients of alerts.
  * A compromised engine could get any text committed, so these parts must appear
  * in a file that an administrator has installed on this machine or signed.
  */

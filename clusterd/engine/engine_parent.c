@@ -364,6 +364,9 @@ parent_message(void *arg, const struct msg *m)
 	case M_GATEWAY_STATUS:
 		pass_to_core(EV_GATEWAY, m);
 		break;
+	case M_ALERTS_STATUS:
+		pass_to_core(EV_ALERTS, m);
+		break;
 	case M_MAINT:
 		pass_to_core(EV_MAINT, m);
 		break;

@@ -26,6 +26,8 @@
 #define SHOW_LOAD	"fs-load"
 /* The answer has paths only for administrators. */
 #define SHOW_MOVES	"fs-moves"
+/* A command, which the engine passes to the parent in an M_RELOAD. */
+#define ALERTS_TEST	"alerts-test"
 
 #define PARENT_QUEUE	(8 * 1024 * 1024)	/* bytes waiting for a child */
 #define ENGINE_QUEUE	(4 * 1024 * 1024)	/* bytes waiting for the parent */
@@ -205,6 +207,22 @@ enum msg_type {
 	/* parent -> engine */
 	M_PROVIDER = 390,	/* u64 us: when it was read, by CLOCK_BOOTTIME;
 				   provider_report_put() */
+
+	/* parent <-> clusterd-alerts */
+	M_ALERTS_START = 400,	/* str run directory; str state directory; str
+				   cluster; str node; u8 it is sendmail; u32 n;
+				   n x str: the command */
+	M_ALERTS_POLL,		/* u64 us: the daemon's start, by CLOCK_BOOTTIME;
+				   u64 the same of its stop, or 0; fd:
+				   connection to the engine, if one is needed.
+				   The answer: u8 it needs one; u8 it is quiet */
+	M_ALERTS_TEST,		/* - : the answer has alerts_put_status() */
+	M_ALERTS_STATUS,	/* alerts_put_status(); from the parent to the
+				   engine, too, at each poll */
+	/* clusterd-alerts <-> its sender */
+	M_ALERTS_SEND,		/* bytes: the command's input; none: only judge
+				   the program.  The answer: as M_ALERTS_TEST's,
+				   with id 1 if the state directory is full */
 
 	/* client -> engine; msg.id is echoed in every answer */
 	M_HELLO = 1000,		/* u32 version; str program; u32 pid; u32 options,

@@ -27,6 +27,7 @@
 #include <stdio.h>
 #include <unistd.h>
 
+#include "alerts_child.h"
 #include "beat_child.h"
 #include "process/closer.h"
 #include "reload/conf_cmd.h"
@@ -220,6 +221,7 @@ take_conf(struct conf *now)
 		diskfence_ack_record(parent.diskfence, s->store->path, s->self);
 	take_quorum(qdevice_child_follows(&parent.qdevice, old));
 	metrics_child_conf(parent.metrics);
+	alerts_child_conf(parent.alerts);
 	provider_child_conf(parent.provider);
 	gateway_child_conf(parent.gateway);
 	conf_free(old);
@@ -258,6 +260,10 @@ engine_reload(const struct msg *m)
 		gateway_child_follow_unit(parent.gateway,
 		    strcmp(w.arg, "start") == 0);
 		engine_answer(w.client, w.msgid, "");
+		return;
+	}
+	if (valid && strcmp(w.what, ALERTS_TEST) == 0) {
+		alerts_child_test(parent.alerts, w.client, w.msgid);
 		return;
 	}
 	if (valid && w.what[0] == '\0')
@@ -626,6 +632,7 @@ init(struct parent_setup *set)
 	parent.maint = parent_maint_new(parent.loop, set, parent.mounts,
 	    parent.volumes, parent.programs, parent.services, engine_channel);
 	parent.metrics = metrics_child_new(parent.loop, set);
+	parent.alerts = alerts_child_new(parent.loop);
 	parent.provider = provider_child_new(parent.loop, set, &parent.engine);
 	parent.gateway = gateway_child_new(parent.loop, set, &parent.engine);
 	parent.file = conf_cmd_new(parent.loop, set, &conf_cmd_ops);
@@ -678,6 +685,7 @@ parent_run(struct parent_setup *set)
 	fence_child_start(&parent.fence);
 	qdevice_child_start(&parent.qdevice);
 	metrics_child_conf(parent.metrics);
+	alerts_child_conf(parent.alerts);
 	provider_child_conf(parent.provider);
 	if (!earlier_users())
 		engine_start(NULL);
@@ -701,6 +709,7 @@ parent_run(struct parent_setup *set)
 	qdevice_child_free(&parent.qdevice);
 	kdlm_child_free(parent.kdlm);
 	metrics_child_free(parent.metrics);
+	alerts_child_free(parent.alerts);
 	gateway_child_free(parent.gateway);
 	provider_child_free(parent.provider);
 	diskfence_ack_free(parent.diskfence);

@@ -41,6 +41,7 @@ struct parent {
 	struct kdlm_child *kdlm;
 	struct service_child *services;
 	struct metrics_child *metrics;
+	struct alerts_child *alerts;
 	struct gateway_child *gateway;
 	struct provider_child *provider;
 	struct diskfence_ack *diskfence;

@@ -47,6 +47,8 @@ proc_role_name(enum proc_role role)
 		return "metrics";
 	case ROLE_GATEWAY:
 		return "gateway";
+	case ROLE_ALERTS:
+		return "alerts";
 	}
 	return "unknown";
 }

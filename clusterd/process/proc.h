@@ -20,7 +20,7 @@
 #define PROC_USER	"_clusterd"
 
 enum proc_role { ROLE_PARENT = 0, ROLE_ENGINE, ROLE_FENCE, ROLE_BEAT,
-	ROLE_QDEVICE, ROLE_WITNESS, ROLE_METRICS, ROLE_GATEWAY };
+	ROLE_QDEVICE, ROLE_WITNESS, ROLE_METRICS, ROLE_GATEWAY, ROLE_ALERTS };
 
 /* What a child is told on its command line: nothing that is secret. */
 struct proc_opts {

@@ -330,7 +330,7 @@ launch(struct run *r, const struct run_what *what)
 	if (r->pid == 0) {
 		k = (struct reaper_args){ what->argv, what->user, in[0], out[1],
 			r->apart ? err[1] : out[1], ctl[1], r->group.procs,
-			r->group.kill, what->urgent };
+			r->group.kill, what->urgent, what->detaches };
 		run_reaper(&k);
 	}
 	saved = errno;

@@ -32,6 +32,8 @@ struct run_what {
 	bool	 urgent;	/* others on a busy machine get less than it does */
 	bool	 leaves_reads;	/* its children may be stuck on a disk, and
 				   harmless: its exit ends the run */
+	bool	 detaches;	/* it is a mailer: its children outlive its
+				   success, and may write large files */
 	const char *user;	/* whom it runs as; NULL, "": as we are */
 };
 

@@ -147,7 +147,8 @@ exec_program(const struct reaper_args *k)
 		raise_priority();
 	for (i = 0; i < NITEMS(limits); i++) {
 		rl.rlim_cur = rl.rlim_max = limits[i].max;
-		(void)setrlimit(limits[i].what, &rl);
+		if (!k->detaches || limits[i].what != RLIMIT_FSIZE)
+			(void)setrlimit(limits[i].what, &rl);
 	}
 	umask(077);
 	if (chdir("/") == -1 ||
@@ -246,6 +247,7 @@ run_reaper(const struct reaper_args *k)
 {
 	struct reaper_status result = { .code = CLD_EXITED, .status = 127 };
 	siginfo_t si = { .si_pid = 0 };
+	bool spares = false;
 	pid_t agent;
 	int pidfd;
 
@@ -277,10 +279,15 @@ run_reaper(const struct reaper_args *k)
 	    waitid(P_PIDFD, (id_t)pidfd, &si, WEXITED | WNOWAIT) == 0) {
 		result.code = si.si_code;
 		result.status = si.si_status;
+		spares = k->detaches && si.si_code == CLD_EXITED &&
+		    si.si_status == 0;
 		/* Until the agent is reaped, its pid cannot be reused. */
-		kill(-agent, SIGKILL);
+		if (!spares)
+			kill(-agent, SIGKILL);
 	}
 	(void)send(REAPER_FD, &result, sizeof(result), MSG_NOSIGNAL);
+	if (spares)
+		_exit(0);
 	/* cgroup.kill is atomic, so forking does not escape it. */
 	if (k->kill != -1)
 		(void)!write(KILL_FD, "1", 1);

@@ -28,6 +28,7 @@ struct reaper_args {
 	int	 ctl;		/* the channel */
 	int	 procs, kill;	/* of its cgroup, or -1 */
 	bool	 urgent;
+	bool	 detaches;	/* see struct run_what */
 };
 
 /* The main function of the forked reaper. */

@@ -30,6 +30,7 @@
 #include "host/procfs.h"
 #include "conf_prepare.h"
 #include "host/volume_id.h"
+#include "config/conf_alerts.h"
 #include "config/conf_host.h"
 #include "config/conf_links.h"
 #include "config/conf_listen.h"
@@ -97,7 +98,7 @@ static void
 keep_fatal(void *arg, const struct conf_finding *f)
 {
 	static const char *const fatal_ones[] = { "W045", "W065", "W068",
-		"W085", "W102", "W108" };
+		"W085", "W102", "W108", "W128" };
 	struct revision_msg *w = arg;
 	unsigned i;
 
@@ -110,7 +111,7 @@ keep_fatal(void *arg, const struct conf_finding *f)
 }
 
 /*
- * Checks only the devices, groups and provider that changed: old faults refuse
+ * Checks only the devices, groups and programs that changed: old faults refuse
  * nothing.
  */
 static void
@@ -134,6 +135,8 @@ check_host(const struct conf *old, const struct conf *now,
 		part->observer_group[0] = '\0';
 	if (conf_provider_eq(&old->provider, &now->provider))
 		part->provider.kind = PROVIDER_NONE;
+	if (conf_same_destination(&old->alerts, &now->alerts))
+		part->alerts.nargs = 0;
 	conf_host(part, keep_fatal, w);
 	free(part->devices);
 	free(part);

@@ -210,6 +210,23 @@ judges() {
 	done
 }
 
+atf_test_case alerts
+alerts_head() {
+	atf_set require.user root
+	atf_set descr "a missing sendmail or program of alerts gets a warning"
+}
+alerts_body() {
+	printf '%s\n' 'cluster: demo' 'nodes: {alpha: {id: 1, links: [10.0.0.1]}}' \
+	    'fencing: manual' "alerts: {run: [$PWD/page]}" >cluster.yaml
+	atf_check -o ignore -e match:'W128: .*page: No such file' $O/sbin/clusterd -n -f cluster.yaml
+	install -m 755 /dev/null page
+	atf_check -o ignore -e not-match:W128 $O/sbin/clusterd -n -f cluster.yaml
+	sed -i 's/^alerts:.*/alerts: {mail: root}/' cluster.yaml
+	want=match:'W127: .*sendmail: No such file'
+	[ ! -e /usr/sbin/sendmail ] || want=not-match:W127
+	atf_check -o ignore -e "$want" $O/sbin/clusterd -n -f cluster.yaml
+}
+
 atf_test_case programs
 programs_head() {
 	atf_set require.user root
@@ -253,6 +270,7 @@ programs_body() {
 }
 
 atf_init_test_cases() {
+	atf_add_test_case alerts
 	atf_add_test_case programs
 	atf_add_test_case mount_options
 	atf_add_test_case machine

@@ -41,6 +41,7 @@ BEGIN {
 	order("clusterd", "provider", base config)
 	order("clusterd", "corosync", base config)
 	order("clusterd", "metrics", base lib "shell/ui shell/health")
+	order("clusterd", "alerts", base config lib "shell/ui shell/health")
 	order("fence", ".", base config)
 	order("fence", "reserve", base config)
 	order("libgfs", "env format lm common glock journal inode ops volume " \

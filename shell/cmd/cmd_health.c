@@ -3,8 +3,6 @@
 
 /* The commands `health` and `explain`. */
 
-#include <sys/statvfs.h>
-
 #include <ctype.h>
 #include <errno.h>
 #include <strings.h>
@@ -14,31 +12,14 @@
 #include "report.h"
 #include "shell/health/health.h"
 
-#define STATE_FREE_MIN UINT64_C(64000000) /* bytes */
-#define PEER_WAIT_MS   2000
-
-struct peer {
-	const char *name;
-	struct table *mounts;
-};
-
-static bool
-add_peer_mount(void *arg, const struct cl_field *f, unsigned n)
-{
-	const struct peer *p = arg;
-	const struct cl_field row[] = { text_field("node", p->name),
-		text_field("fs", field_str(f, n, "fs")),
-		text_field("device", field_str(f, n, "device")) };
-
-	return table_row(p->mounts, row, NITEMS(row));
-}
+#define PEER_WAIT_MS 2000
 
 /* A node that has just failed is still up, and must not delay the report. */
 static void
 fetch_peer_mounts(struct shell *sh, struct health *h, struct table *t)
 {
 	const struct table *nodes = h->a[A_NODES];
-	struct peer p = { .mounts = t };
+	struct health_peer p = { .mounts = t };
 	const struct cl_field *f;
 	char what[64];
 	unsigned n;
@@ -52,7 +33,7 @@ fetch_peer_mounts(struct shell *sh, struct health *h, struct table *t)
 		if (field_num(f, n, "self") == 0 &&
 		    strcmp(field_str(f, n, "state"), "up") == 0 &&
 		    cl_show_within(sh->cl, PEER_WAIT_MS, what, "",
-			add_peer_mount, &p) == ETIMEDOUT)
+			health_add_peer_mount, &p) == ETIMEDOUT)
 			return;
 	}
 }
@@ -118,13 +99,9 @@ static const char *
 find_full_state_dir(const struct shell *sh)
 {
 	static struct places p;
-	struct statvfs st;
 
 	find_places(sh, &p);
-	if (statvfs(p.state, &st) == -1 || st.f_bavail * 100 >= st.f_blocks ||
-	    (uint64_t)st.f_bavail * st.f_frsize >= STATE_FREE_MIN)
-		return NULL;
-	return p.state;
+	return health_is_full(p.state) ? p.state : NULL;
 }
 
 int
@@ -157,7 +134,9 @@ health_free(struct health *h)
 void
 health_line(FILE *out, const struct cl_field *f, unsigned n)
 {
-	const char *severity = field_str(f, n, "severity");
+	const char *severity = field_num(f, n, "accepted") != 0 ?
+	    "accepted" :
+	    field_str(f, n, "severity");
 	enum color color = color_of("severity", severity);
 	char since[32] = "", line[1024], *p;
 	uint64_t us = field_num(f, n, "since_us");
@@ -193,12 +172,14 @@ cmd_health(struct shell *sh, const struct command *cmd)
 		return shell_error(sh, worst, "E_MEMORY", "out of memory");
 	if (sh->json)
 		json_table(sh->out, sh, "health", h.found);
-	else if (table_rows(h.found) == 0)
+	else if (worst == 0)
 		fputs("healthy\n", sh->out);
-	for (i = 0; !sh->json && i < table_rows(h.found); i++) {
-		f = table_get(h.found, i, &n);
-		health_line(sh->out, f, n);
-	}
+	for (unsigned accepted = 0; !sh->json && accepted <= 1; accepted++)
+		for (i = 0; i < table_rows(h.found); i++) {
+			f = table_get(h.found, i, &n);
+			if (field_num(f, n, "accepted") == accepted)
+				health_line(sh->out, f, n);
+		}
 	health_free(&h);
 	return worst;
 }

@@ -3,9 +3,13 @@
 
 /* Runs the checks of health_table.c, and records what they find. */
 
+#include <sys/statvfs.h>
+
 #include <stdarg.h>
 
 #include "health_check.h"
+
+#define STATE_FREE_MIN UINT64_C(64000000) /* bytes */
 
 static struct cl_field
 word_field(const char *name, const char *text)
@@ -34,11 +38,23 @@ shorten_text(char *text, size_t size)
 	strlcpy(text + at, " ...", sizeof(" ..."));
 }
 
+/* Only a warning can be accepted. */
+static bool
+is_accepted(const struct health *h)
+{
+	struct row r;
+
+	for (unsigned i = 0; row_at(h, A_ACCEPTED, i, &r); i++)
+		if (is(&r, "code", h->now->code))
+			return h->now->severity == SEV_WARNING;
+	return false;
+}
+
 void
 health_report(struct health *h, const char *subject, uint64_t since,
     const char *next, const char *fmt, ...)
 {
-	struct cl_field f[6];
+	struct cl_field f[7];
 	char text[sizeof(f[0].str) + 1];
 	va_list ap;
 
@@ -54,7 +70,9 @@ health_report(struct health *h, const char *subject, uint64_t since,
 	f[3].num = since;
 	f[4] = word_field("text", text);
 	f[5] = word_field("next", next);
-	(void)table_row(h->found, f, NITEMS(f));
+	f[6] = number_field("accepted", 1);
+	f[6].type = CL_F_BOOL;
+	(void)table_row(h->found, f, NITEMS(f) - !is_accepted(h));
 }
 
 const char *
@@ -63,8 +81,8 @@ health_table_name(enum answer a)
 	static const char *const questions[A_MAX] = { "status", "nodes",
 		"quorum", "links", "timers", "fence", "fence-devices",
 		"lockspaces", "key", "fs", "fs-troubles", "gateway", "provider",
-		"limits", "job-failures", "services", "tolerance", NULL,
-		"config-check" };
+		"limits", "job-failures", "services", "tolerance", "alerts",
+		"alerts-accepted", NULL, "config-check" };
 
 	return questions[a];
 }
@@ -78,7 +96,7 @@ health_find(struct health *h)
 	for (i = 0; (h->now = health_condition(i)) != NULL; i++) {
 		before = table_rows(h->found);
 		h->now->check(h);
-		if (table_rows(h->found) > before)
+		if (table_rows(h->found) > before && !is_accepted(h))
 			worst = MAX(worst, (int)h->now->severity);
 		/* Advice about the other nodes would mislead. */
 		if (table_rows(h->found) > before &&
@@ -86,6 +104,26 @@ health_find(struct health *h)
 			break;
 	}
 	return worst;
+}
+
+bool
+health_add_peer_mount(void *arg, const struct cl_field *f, unsigned n)
+{
+	const struct health_peer *p = arg;
+	const struct cl_field row[] = { text_field("node", p->name),
+		text_field("fs", field_str(f, n, "fs")),
+		text_field("device", field_str(f, n, "device")) };
+
+	return table_row(p->mounts, row, NITEMS(row));
+}
+
+bool
+health_is_full(const char *dir)
+{
+	struct statvfs st;
+
+	return statvfs(dir, &st) == 0 && st.f_bavail * 100 < st.f_blocks &&
+	    (uint64_t)st.f_bavail * st.f_frsize < STATE_FREE_MIN;
 }
 
 void

@@ -23,7 +23,8 @@ enum severity {
 enum answer {
 	A_STATUS = 0, A_NODES, A_QUORUM, A_LINKS, A_TIMERS, A_FENCE, A_DEVICES,
 	A_LOCKSPACES, A_KEY, A_FS, A_FAULTS, A_GATEWAY, A_PROVIDER, A_LIMITS,
-	A_JOB_FAILURES, A_SERVICES, A_TOLERANCE, A_PEER_FS, A_FILE, A_MAX
+	A_JOB_FAILURES, A_SERVICES, A_TOLERANCE, A_ALERTS, A_ACCEPTED,
+	A_PEER_FS, A_FILE, A_MAX
 };
 
 struct health {
@@ -33,7 +34,10 @@ struct health {
 	const char	*full_dir;	/* state directory, if full; or NULL */
 	bool		 local;		/* the daemon runs on this machine */
 	struct table	*a[A_MAX];	/* NULL: unsupported or denied */
-	/* Rows with code, severity, subject, since_us, text and next. */
+	/*
+	 * Rows with code, severity, subject, since_us, text and next.  A
+	 * warning that alerts.accept lists also has the field accepted.
+	 */
 	struct table	*found;
 	const struct condition *now;	/* the one being checked */
 	char		 why[640];	/* storage for down */
@@ -58,8 +62,16 @@ const char *health_severity(enum severity);
  * fs and device of the other nodes' mounts.
  */
 const char *health_table_name(enum answer);
-/* health.c: fills found; returns the highest severity, or 0. */
+/* health.c: fills found; returns the highest severity that is not accepted. */
 int	 health_find(struct health *);
+/* A row function for the answer to "@NAME fs", which fills A_PEER_FS. */
+struct health_peer {
+	const char	*name;
+	struct table	*mounts;
+};
+bool	 health_add_peer_mount(void *peer, const struct cl_field *, unsigned n);
+/* Is the file system of the state directory too full for the daemon? */
+bool	 health_is_full(const char *dir);
 
 /* cmd_health.c: queries the daemon, then checks.  Call health_free() after. */
 int	 health_ask(struct shell *, struct health *);
@@ -109,6 +121,8 @@ void	 fs_full(struct health *);
 void	 fs_nearly_full(struct health *);
 void	 check_limits(struct health *);
 void	 check_job_failures(struct health *);
+void	 check_alerts(struct health *);
+void	 check_accepted(struct health *);
 void	 check_service_down(struct health *);
 void	 check_service_failed(struct health *);
 void	 check_service_failed_over(struct health *);

@@ -698,6 +698,22 @@ static const struct condition table[] = {
 		"The machine is virtual, and was paused." },
 	    { "Find the cause of the delay.",
 		"Or choose a slower membership.detect in cluster.yaml(5)." } },
+	{ "ALERTS_FAILING", SEV_WARNING, check_alerts,
+	    "A node cannot send its alerts. It keeps them, and retries. "
+	    "Meanwhile another member reports the cluster's conditions.",
+	    { "sendmail, or the program of alerts.run, is missing, or a user "
+	      "other than root could change it.",
+		"That program fails, or has run for more than ten seconds." },
+	    { "Install or repair the mail server or the program.",
+		"Then type \"alerts test\" on that node. The waiting alerts "
+		"follow the test." } },
+	{ "ALERTS_ACCEPT", SEV_WARNING, check_accepted,
+	    "A code in alerts.accept of cluster.yaml(5) has no effect.",
+	    { "The code is misspelled.",
+		"The code is that of an error, and only warnings can be "
+		"accepted." },
+	    { "Correct or remove the code, then \"reload\". \"explain\" lists "
+	      "all codes." } },
 	{ "CONFIG_ERROR", SEV_WARNING, config_error,
 	    "This node's cluster.yaml(5) has an error. clusterd keeps "
 	    "running, but a restart would fail.",
@@ -725,7 +741,7 @@ static const struct condition table[] = {
 		"Before \"key use\", \"key abort\" cancels the change." } },
 	{ "STATE_FULL", SEV_WARNING, check_state_space,
 	    "The file system of this node's state directory has less than 1% "
-	    "and less than 64 MB free. Only a shell on the node itself reports "
+	    "and less than 64 MB free. Only the node's own shell and alerts report "
 	    "this; @NODE and the metrics do not.",
 	    { "Logs or other files have filled /var." },
 	    { "Free space. Until then the node keeps running, but a reload or "

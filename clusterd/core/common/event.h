@@ -60,6 +60,7 @@ enum event_type {
 			   by here, and is on the disk, and conf is what it says, or
 			   data = why not */
 	EV_GATEWAY,	/* data: M_GATEWAY_STATUS */
+	EV_ALERTS,	/* data: M_ALERTS_STATUS */
 	EV_MAINT,	/* data: M_MAINT */
 	EV_PROVIDER,	/* data: struct provider_report, as it is in memory */
 	EV_CARRIER,	/* carrier; repeated while no peer is heard, if there is

@@ -355,6 +355,9 @@ dispatch(struct node *n, const struct event *ev)
 	case EV_GATEWAY:
 		node_gateway_event(n, ev);
 		break;
+	case EV_ALERTS:
+		node_note_alerts(n, ev);
+		break;
 	case EV_PROVIDER:
 		node_provider_event(n, ev);
 		break;

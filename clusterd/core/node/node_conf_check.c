@@ -8,6 +8,7 @@
 
 #include <stdio.h>
 
+#include "config/conf_alerts.h"
 #include "config/conf_same.h"
 #include "config/conf_confirm.h"
 #include "config/conf_links.h"
@@ -50,7 +51,7 @@ is_live(const char *path)
 		"transport.links", "transport.mtu", "transport.relay",
 		"transport.dscp", "membership", "fencing", "filesystems",
 		"services", "log", "control", "metrics", "serve", "serve_name",
-		"serve_timeout" };
+		"serve_timeout", "alerts" };
 	unsigned i;
 
 	for (i = 0; i < NITEMS(live); i++)
@@ -303,10 +304,17 @@ ends_half(const struct node *n, const struct conf *now, char *why, size_t size)
 }
 
 static bool
-has_new_service_key(const struct conf *c, char *why, size_t size)
+has_new_key(const struct conf *c, char *why, size_t size)
 {
 	const char *key;
 
+	if (conf_find_mailer(&c->alerts) != NULL || c->alerts.naccepted > 0) {
+		(void)strlcpy(why,
+		    "alerts needs clusterd 0.4.0, and a member runs an older "
+		    "version: upgrade all nodes first",
+		    size);
+		return true;
+	}
 	for (unsigned i = 0; i < c->nservices; i++) {
 		if ((key = conf_service_find_new_key(&c->services[i])) == NULL)
 			continue;
@@ -330,7 +338,7 @@ node_conf_applicable(const struct node *n, const struct conf *now, char *why,
 	struct node_remap places;
 
 	if (v != NULL && (v->features & FEATURE_0_4) == 0 &&
-	    has_new_service_key(now, why, size))
+	    has_new_key(now, why, size))
 		return false;
 	if (v != NULL && (v->features & FEATURE_PROVIDER) == 0 &&
 	    n->conf->provider.kind == PROVIDER_NONE &&

@@ -6,6 +6,7 @@
 #ifndef CORE_NODE_INTERNAL_H
 #define CORE_NODE_INTERNAL_H
 
+#include "ipc/alerts_status.h"
 #include "ipc/gateway_status.h"
 #include "core/service/barrier.h"
 #include "core/show/show_remote.h"
@@ -117,6 +118,9 @@ struct node {
 	struct maint		*maint;
 	struct gateway_status	 gateway;	/* from the parent */
 	uint64_t		 gateway_since;
+	struct alerts_status	 alerts;	/* from the parent */
+	uint64_t		 alerts_since;	/* of its fault */
+	uint64_t		 alerts_heard;
 	struct provider_log	 provider_log;
 	struct plock		*plock;
 	struct dlm		*dlm;
@@ -186,6 +190,8 @@ uint64_t node_proof_deadline(const struct node *);
 const char *node_proof_why(const struct node *);
 /* node_gateway.c: EV_GATEWAY */
 void	 node_gateway_event(struct node *, const struct event *);
+/* node_alerts.c: EV_ALERTS */
+void	 node_note_alerts(struct node *, const struct event *);
 /* node_provider.c: EV_PROVIDER */
 void	 node_provider_event(struct node *, const struct event *);
 /* NOTE_PEER_AWAITED, NOTE_PEER_DOWN, NOTE_LEASE */

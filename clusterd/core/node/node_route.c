@@ -265,6 +265,9 @@ route_command(struct node *n, const struct note *note)
 	case CMD_GATEWAY:
 		node_reload(n, note->client, note->msgid, GATEWAY_UNIT, c.name);
 		break;
+	case CMD_ALERTS_TEST:
+		node_reload(n, note->client, note->msgid, ALERTS_TEST, "");
+		break;
 	case CMD_RELOAD:
 		node_reload(n, note->client, note->msgid, "", "");
 		break;

@@ -65,6 +65,8 @@ static const struct {
 	{ "ports", NULL, show_ports, false },
 	{ "gateway", show_gateway, NULL, false },
 	{ "provider", show_provider, NULL, false },
+	{ "alerts", show_alerts, NULL, false },
+	{ "alerts-accepted", show_accepted, NULL, false },
 	{ "key", show_keys, NULL, false },
 };
 

@@ -11,6 +11,7 @@
 #include "command.h"
 #include "core/common/names.h"
 #include "ipc/gateway_status.h"
+#include "ipc/proto.h"
 
 static const char key_orders[] =
     "keys are changed with add, use, drop and abort";
@@ -135,6 +136,7 @@ static const struct {
 	{ "reload-confirm", CMD_TRIAL, get_name },
 	{ "config-confirm", CMD_KEEP, NULL },
 	{ GATEWAY_UNIT, CMD_GATEWAY, get_name },
+	{ ALERTS_TEST, CMD_ALERTS_TEST, NULL },
 };
 
 bool

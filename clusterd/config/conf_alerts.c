@@ -1,0 +1,62 @@
+/* SPDX-License-Identifier: ISC */
+/* Copyright (c) 2026 The clusterd authors */
+
+#include "conf_alerts.h"
+#include "conf_finding.h"
+
+#define CAPITALS "ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_"
+#define WORD	 CAPITALS "abcdefghijklmnopqrstuvwxyz"
+
+bool
+conf_recipient_ok(const char *s)
+{
+	const char *at = s + strspn(s, WORD ".-+=");
+
+	if (strspn(s, WORD) == 0)
+		return false;
+	return *at == '\0' ||
+	    (*at == '@' && strspn(at + 1, WORD) > 0 &&
+		at[1 + strspn(at + 1, WORD ".-")] == '\0');
+}
+
+bool
+conf_code_ok(const char *s)
+{
+	return s[0] >= 'A' && s[0] <= 'Z' && s[strspn(s, CAPITALS)] == '\0';
+}
+
+const char *
+conf_find_mailer(const struct conf_alerts *a)
+{
+	return a->nmail > 0 ? SENDMAIL : a->nargs > 0 ? a->args[0] : NULL;
+}
+
+bool
+conf_same_destination(const struct conf_alerts *a, const struct conf_alerts *b)
+{
+	bool same = a->nmail == b->nmail && a->nargs == b->nargs;
+
+	for (unsigned i = 0; same && i < a->nmail; i++)
+		same = strcmp(a->mail[i], b->mail[i]) == 0;
+	for (unsigned i = 0; same && i < a->nargs; i++)
+		same = strcmp(a->args[i], b->args[i]) == 0;
+	return same;
+}
+
+void
+conf_check_alerts(struct check *k)
+{
+	const struct conf_alerts *a = &k->c->alerts;
+
+	if (a->nmail > 0 && a->nargs > 0) {
+		begin(k, "E126", "alerts.run");
+		text(k, "alerts has both mail and run");
+		fix(k, "remove one of them; the program can send a mail, too");
+		end(k);
+	} else if (!k->partial && a->nargs > 0 && !conf_path_ok(a->args[0])) {
+		begin(k, "E008", "alerts.run");
+		text(k,
+		    "alerts.run needs the absolute path of a program first");
+		end(k);
+	}
+}

@@ -1,0 +1,145 @@
+#! /usr/bin/env atf-sh
+# shellcheck shell=sh
+# SPDX-License-Identifier: ISC
+# Copyright (c) 2026 The clusterd authors
+#
+# Proves alerts by mail on whole machines, under the unit clusterd.service.  A
+# sendmail that records its input gets a fence, a failover and the loss of quorum.
+# Debian's exim, postfix and msmtp deliver to a mailbox of the lab's only node.
+# shellcheck disable=SC2016 # scripts for the nodes
+
+SRC=@SRC@
+O=@O@
+# shellcheck source=/dev/null
+. "$SRC/regress/rig/net/service_lab.sh"
+
+# mailed NODE PATTERN: the node has sent a mail with such a line, soon.
+mailed() {
+	for _ in $(seq 180); do
+		grep -qE -- "$2" "$D/mail.$1" && return
+		sleep 1
+	done
+	cat "$D"/mail.*
+	give_up "$1" "$2" "no mail"
+}
+
+atf_test_case faults cleanup
+faults_head() { needs 900 systemctl; }
+faults_body() {
+	up_service_lab mail --no-fs
+	echo 'alerts: {mail: [ops@example.org, root], accept: ENGINE_LATE}' >>"$D/cluster.yaml"
+	add_server db 'exec sleep 999'
+	printf '%s\n' '#!/bin/sh' "{ echo \"sendmail \$*\"; cat; } >>$D/mail.\$(hostname)" >"$D/sendmail"
+	for node in alpha beta gamma; do
+		: >"$D/mail.$node"
+		await_boot $node
+		must $node "rm -f /usr/sbin/sendmail && install $D/sendmail /usr/sbin"
+	done
+	start_cluster 'db: {unit: db}'
+	runs_once db
+	has_spares alpha db "$(lab nodes | grep -vx "$(cat "$D/holder")" | xargs | sed 's/ /, /')"
+	must alpha 'clustershell service db move gamma && clustershell service db move alpha'
+	runs_on alpha db
+	follow_manual gamma clusterd-admin.7 'alerts test'
+	atf_check -o inline:'sendmail -oi -- ops@example.org root\n' sed -n 1p "$D/mail.gamma"
+	mailed gamma '^Subject: \[demo\] gamma: test$'
+
+	# A recipient must be in the file of each node, or be signed.
+	must beta 'mv /etc/cluster/reload.secret /root'
+	must alpha "sed -i.old s/ops@/spy@/ $FILE"
+	atf_check -s not-exit:0 -e match:'alerts.mail' "$L" sh alpha -- clustershell reload
+	must alpha "mv $FILE.old $FILE"
+
+	# By the time of this mail, beta has also seen where the service runs.
+	must beta "echo 'log: {level: debug}' >>$FILE"
+	mailed beta '^Subject: \[demo\] beta: CONFIG_DRIFT$'
+	atf_check -s exit:1 grep -E 'fence|failover' "$D"/mail.*
+	atf_check "$L" kill alpha
+	mailed beta '^  alpha was fenced by power; cause: '
+	mailed beta '^  service db has failed over from alpha to (beta|gamma), because its node'
+	mailed beta '^  next: why service db; find the fault in the log of alpha$'
+	mailed beta 'Z  warning NODE_FENCED alpha$'
+	atf_check -s exit:1 grep -E 'NODE_FENCED' "$D/mail.gamma"
+	boot alpha
+	mailed beta 'Z  NODE_FENCED alpha ended$'
+
+	# The lowest member of each part reports that it has no quorum.
+	atf_check "$L" cut gamma
+	must alpha 'systemctl stop clusterd'
+	mailed beta 'Z  error QUORUM_LOST$'
+}
+faults_cleanup() { cleanup; }
+
+# up_mailer NAME PACKAGES OPTION...: only the node gets and runs the packages.
+up_mailer() {
+	debs=$(cd "$O" && pwd -P)/bench/mail-$1
+	mkdir -p "$debs/partial"
+	# shellcheck disable=SC2086 # several packages
+	apt-get install -qq -y --download-only --no-install-recommends --reinstall \
+	    -o Dir::Cache::archives="$debs" -o Debug::NoLocking=1 $2 ||
+	    atf_skip "cannot get $2"
+	name=$1
+	shift 2
+	up_machines "mail-$name" -n 1 --no-fs --fencing manual --detect wan "$@"
+	cp -r "$debs" "$D/debs"
+	await_boot alpha
+	must alpha "echo '127.0.1.1 alpha.lab.invalid alpha' >>/etc/hosts &&
+	    printf '#!/bin/sh\nexit 101\n' >/usr/sbin/policy-rc.d && chmod 755 /usr/sbin/policy-rc.d &&
+	    echo 'postfix postfix/main_mailer_type select Local only' | debconf-set-selections &&
+	    DEBIAN_FRONTEND=noninteractive dpkg -i $D/debs/*.deb && useradd -m ops"
+	install_product
+	must alpha 'systemctl start clusterd'
+	quote_manual clusterd-admin.7 'alerts: {mail' | sed 's/example.org/localhost/' >"$D/line"
+	must alpha "cat $D/line >>$FILE && clustershell reload"
+}
+
+# arrives SUBJECT: the mailbox is emptied afterwards.
+arrives() {
+	soon alpha "grep -x 'Subject: .demo. alpha: $1' /var/mail/ops"
+	must alpha 'cat /var/mail/ops && grep -q "^From: " /var/mail/ops &&
+	    grep -q "^Date: " /var/mail/ops && : >/var/mail/ops'
+}
+
+# No daemon of exim runs, so only the child that sendmail leaves can deliver.
+check_exim() {
+	must alpha 'clustershell alerts test'
+	arrives test
+	must alpha "echo 'log: {level: debug}' >>$FILE"
+	arrives CONFIG_DRIFT
+}
+
+atf_test_case exim cleanup
+exim_head() { needs 900 systemctl apt-get; }
+exim_body() {
+	up_mailer exim exim4-daemon-light
+	check_exim
+}
+exim_cleanup() { cleanup; }
+
+atf_test_case guest cleanup
+guest_head() { needs 1800 systemctl apt-get linux.uml; }
+guest_body() {
+	up_mailer guest exim4-daemon-light --guests
+	check_exim
+}
+guest_cleanup() { cleanup; }
+
+atf_test_case postfix cleanup
+postfix_head() { needs 900 systemctl apt-get; }
+postfix_body() {
+	up_mailer postfix 'postfix msmtp'
+	must alpha 'systemctl start postfix postfix@- && clustershell alerts test'
+	arrives test
+	must alpha 'ln -sf /usr/bin/msmtp /usr/sbin/sendmail &&
+	    printf "account default\nhost 127.0.0.1\nfrom root@localhost\n" >/etc/msmtprc &&
+	    clustershell alerts test'
+	arrives test
+}
+postfix_cleanup() { cleanup; }
+
+atf_init_test_cases() {
+	atf_add_test_case faults
+	atf_add_test_case exim
+	atf_add_test_case guest
+	atf_add_test_case postfix
+}

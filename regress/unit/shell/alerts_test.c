@@ -1,0 +1,586 @@
+/* SPDX-License-Identifier: ISC */
+/* Copyright (c) 2026 The clusterd authors */
+
+/*
+ * Proves the invariants of alerts/alerts.h on three nodes in virtual time:
+ * which node sends what, and when.  Also proves that odd text stays text, and
+ * that a recipient or a program needs the trust of conf_trust.c.
+ */
+
+#include <atf-c.h>
+
+#include "alerts/alerts.h"
+#include "config/conf_trust.h"
+
+enum {
+	ALPHA,
+	BETA,
+	GAMMA,
+	NODES
+};
+
+#define ALL  07u
+#define WALL SECONDS(1800000000)
+
+static const char *const names[NODES] = { "alpha", "beta", "gamma" };
+
+static struct node {
+	struct alerts *alerts;
+	uint64_t started, stopping;
+	bool off, cut, fails, active, mounted, down;
+	unsigned mails, attempts;
+	char log[65536]; /* "EVENT CODE SUBJECT;" for each delivered alert */
+} nodes[NODES];
+
+static struct {
+	const char *code, *severity;
+	char subject[16];
+	unsigned seen_by; /* a bit for each node */
+	bool accepted;
+} conditions[300];
+
+static struct table *history;
+static const char *service_node, *service_state, *failed_on;
+static bool service_stopped;
+static uint64_t now;
+
+#define ROW(t, ...)                                                            \
+	do {                                                                   \
+		const struct cl_field f_[] = { __VA_ARGS__ };                  \
+		ATF_REQUIRE(table_row(t, f_, NITEMS(f_)));                     \
+	} while (0)
+
+static bool
+is_member(unsigned self, unsigned i)
+{
+	return i == self ||
+	    (!nodes[i].off && !nodes[i].cut && !nodes[self].cut);
+}
+
+static void
+fill_tables(unsigned self, struct health *h)
+{
+	unsigned members = 0;
+
+	for (unsigned i = 0; i < NODES; i++) {
+		members += is_member(self, i);
+		ROW(h->a[A_NODES], text_field("node", names[i]),
+		    number_field("self", i == self),
+		    number_field("incarnation", is_member(self, i)));
+		/* The answers of a lost member are still in the survey. */
+		ROW(h->a[A_ALERTS], text_field("node", names[i]),
+		    text_field("state",
+			nodes[i].active && !nodes[i].fails ? "ok" : "paused"));
+		if (nodes[i].mounted)
+			ROW(h->a[A_PEER_FS], text_field("node", names[i]),
+			    text_field("fs", "data"));
+	}
+	ROW(h->a[A_STATUS], number_field("quorate", members > 1));
+	ROW(h->a[A_SERVICES], text_field("service", "db"),
+	    text_field("state", service_state),
+	    text_field("node", service_node),
+	    text_field("failed_on", failed_on),
+	    number_field("wanted", !service_stopped));
+}
+
+static void
+deliver(struct node *n)
+{
+	struct table *t = table_new();
+	const struct cl_field *f;
+	unsigned k;
+
+	if (queue_begin(&n->alerts->queue, now, WALL + now, t)) {
+		n->attempts++;
+		n->mails += !n->fails;
+		ATF_REQUIRE(table_rows(t) <= ALERTS_BATCH);
+		for (unsigned i = 0; !n->fails && i < table_rows(t); i++) {
+			f = table_get(t, i, &k);
+			(void)snprintf(strchr(n->log, '\0'),
+			    sizeof(n->log) - strlen(n->log), "%s %s %s;",
+			    field_str(f, k, "event"), field_str(f, k, "code"),
+			    field_str(f, k, "subject"));
+		}
+		queue_end(&n->alerts->queue, now, !n->fails);
+	}
+	table_free(t);
+}
+
+static void
+poll_node(unsigned self)
+{
+	struct node *n = &nodes[self];
+	struct alert_poll p = { now, WALL + now, n->started, n->stopping,
+		names[self], .history = history };
+	struct health *h = &p.health;
+
+	for (unsigned a = 0; a < A_MAX; a++)
+		h->a[a] = table_new();
+	h->found = table_new();
+	h->down = n->down ? "down" : NULL;
+	if (!n->down)
+		fill_tables(self, h);
+	for (unsigned i = 0; i < NITEMS(conditions); i++)
+		if (conditions[i].seen_by & 1u << self)
+			ROW(h->found, text_field("code", conditions[i].code),
+			    text_field("severity", conditions[i].severity),
+			    text_field("subject", conditions[i].subject),
+			    number_field("accepted", conditions[i].accepted));
+	n->active = alerts_decide(n->alerts, &p);
+	deliver(n);
+	for (unsigned a = 0; a < A_MAX; a++)
+		table_free(h->a[a]);
+	table_free(h->found);
+}
+
+static void
+pass(unsigned seconds)
+{
+	for (; seconds >= 2; seconds -= 2) {
+		now += SECONDS(2);
+		for (unsigned i = 0; i < NODES; i++)
+			if (!nodes[i].off)
+				poll_node(i);
+	}
+}
+
+static void
+boot(unsigned i)
+{
+	free(nodes[i].alerts);
+	nodes[i].alerts = calloc(1, sizeof(struct alerts));
+	ATF_REQUIRE(nodes[i].alerts != NULL);
+	nodes[i].started = now;
+	nodes[i].off = false;
+}
+
+static void
+set_service(const char *state, const char *node, const char *failed)
+{
+	service_state = state;
+	service_node = node;
+	failed_on = failed;
+}
+
+static void
+begin(void)
+{
+	now = SECONDS(1000);
+	history = table_new();
+	set_service("running", "gamma", "");
+	for (unsigned i = 0; i < NODES; i++)
+		boot(i);
+	pass(4);
+}
+
+/* Entry i of the conditions, which the nodes in the mask see. */
+static void
+set(unsigned i, const char *code, const char *subject, unsigned seen_by)
+{
+	const struct condition *c;
+
+	for (unsigned k = 0; (c = health_condition(k)) != NULL; k++)
+		if (strcmp(c->code, code) == 0)
+			break;
+	ATF_REQUIRE(c != NULL);
+	conditions[i].code = code;
+	conditions[i].severity = health_severity(c->severity);
+	(void)strlcpy(conditions[i].subject, subject,
+	    sizeof(conditions[i].subject));
+	conditions[i].seen_by = seen_by;
+}
+
+static void
+fence(const char *node)
+{
+	ROW(history, number_field("time_us", WALL + now),
+	    text_field("node", node), text_field("result", "fenced"));
+}
+
+/* All that the three nodes have delivered since the last check. */
+#define SENT(alpha, beta, gamma)                                               \
+	do {                                                                   \
+		ATF_CHECK_STREQ(alpha, nodes[ALPHA].log);                      \
+		ATF_CHECK_STREQ(beta, nodes[BETA].log);                        \
+		ATF_CHECK_STREQ(gamma, nodes[GAMMA].log);                      \
+		nodes[ALPHA].log[0] = nodes[BETA].log[0] =                     \
+		    nodes[GAMMA].log[0] = '\0';                                \
+	} while (0)
+
+static unsigned
+count(unsigned node, const char *text)
+{
+	unsigned n = 0;
+
+	for (const char *p = nodes[node].log; (p = strstr(p, text)) != NULL;
+	     p++)
+		n++;
+	return n;
+}
+
+ATF_TC_WITHOUT_HEAD(appears_and_ends);
+ATF_TC_BODY(appears_and_ends, tc)
+{
+	begin();
+	set(0, "SERVICE_DOWN", "db", ALL);
+	pass(8);
+	conditions[0].seen_by = 0;
+	pass(60);
+	set(0, "SERVICE_DOWN", "db", ALL);
+	set(1, "LINK_DOWN", "0", 1u << GAMMA);
+	set(2, "LINK_DOWN", "0", 1u << GAMMA);
+	pass(8);
+	SENT("", "", "");
+	pass(16);
+	SENT("appeared SERVICE_DOWN db;", "", "");
+	pass(4000);
+	SENT("", "", "appeared LINK_DOWN 0;");
+	memset(conditions, 0, sizeof(conditions));
+	pass(8);
+	SENT("", "", "");
+	pass(4);
+	SENT("ended SERVICE_DOWN db;", "", "ended LINK_DOWN 0;");
+}
+
+ATF_TC_WITHOUT_HEAD(volume);
+ATF_TC_BODY(volume, tc)
+{
+	begin();
+	nodes[BETA].mounted = nodes[GAMMA].mounted = true;
+	set(0, "FS_FULL", "data", 1u << BETA | 1u << GAMMA);
+	pass(60);
+	SENT("", "appeared FS_FULL data;", "");
+}
+
+ATF_TC_WITHOUT_HEAD(no_quorum);
+ATF_TC_BODY(no_quorum, tc)
+{
+	begin();
+	set(0, "SERVICE_DOWN", "db", ALL);
+	pass(20);
+	SENT("appeared SERVICE_DOWN db;", "", "");
+	nodes[ALPHA].cut = nodes[BETA].cut = true;
+	set(0, "QUORUM_LOST", "", ALL);
+	pass(600);
+	SENT("appeared QUORUM_LOST ;", "appeared QUORUM_LOST ;",
+	    "appeared QUORUM_LOST ;");
+	nodes[ALPHA].cut = nodes[BETA].cut = false;
+	set(0, "SERVICE_DOWN", "db", ALL);
+	pass(20);
+	SENT("ended QUORUM_LOST ;", "ended QUORUM_LOST ;",
+	    "ended QUORUM_LOST ;");
+	nodes[ALPHA].down = true;
+	set(0, "DAEMON_DOWN", "", 1u << ALPHA);
+	pass(60);
+	SENT("appeared DAEMON_DOWN ;", "", "");
+}
+
+ATF_TC_WITHOUT_HEAD(lowest_dies);
+ATF_TC_BODY(lowest_dies, tc)
+{
+	begin();
+	fence("gamma");
+	pass(700);
+	SENT("fence  gamma;", "", "");
+	/* alpha takes this fence, and dies before it can send. */
+	fence("gamma");
+	pass(2);
+	nodes[ALPHA].log[0] = '\0';
+	nodes[ALPHA].off = true;
+	set(0, "NODE_ABSENT", "alpha", ALL);
+	pass(40);
+	SENT("", "fence  gamma;appeared NODE_ABSENT alpha;", "");
+	boot(ALPHA);
+	conditions[0].seen_by = 0;
+	pass(700);
+	SENT("", "ended NODE_ABSENT alpha;", "");
+	/* alpha is back before the next poll. */
+	fence("alpha");
+	boot(ALPHA);
+	pass(4);
+	SENT("", "fence  alpha;", "");
+}
+
+ATF_TC_WITHOUT_HEAD(lowest_fails);
+ATF_TC_BODY(lowest_fails, tc)
+{
+	begin();
+	nodes[ALPHA].fails = true;
+	fence("gamma");
+	set(0, "ALERTS_FAILING", "alpha", ALL);
+	pass(3600);
+	SENT("", "fence  gamma;appeared ALERTS_FAILING alpha;", "");
+	ATF_CHECK(nodes[ALPHA].attempts >= 15 && nodes[ALPHA].attempts <= 20);
+	nodes[ALPHA].fails = false;
+	conditions[0].seen_by = 0;
+	pass(302);
+	SENT("fence  gamma;", "ended ALERTS_FAILING alpha;", "");
+}
+
+ATF_TC_WITHOUT_HEAD(failover);
+ATF_TC_BODY(failover, tc)
+{
+	begin();
+	set_service("running", "beta", ""); /* a move */
+	pass(4);
+	set_service("running", "gamma", "alpha");
+	pass(4);
+	SENT("", "", "");
+	set_service("running", "beta", "alpha, gamma");
+	pass(4);
+	SENT("failover  db;", "", "");
+	/* The fence is in the history before the service's row shows it. */
+	fence("beta");
+	pass(2);
+	set_service("starting", "gamma", "");
+	pass(100);
+	set_service("running", "gamma", "");
+	pass(4);
+	SENT("fence  beta;failover  db;", "", "");
+	/* An operator has stopped the service before the fence. */
+	service_stopped = true;
+	set_service("stopped", "", "");
+	pass(4);
+	fence("gamma");
+	pass(4);
+	service_stopped = false;
+	set_service("running", "beta", "");
+	pass(4);
+	SENT("fence  gamma;", "", "");
+}
+
+/* The lowest member returns while the service starts, and knows no better. */
+ATF_TC_WITHOUT_HEAD(deputy);
+ATF_TC_BODY(deputy, tc)
+{
+	begin();
+	nodes[ALPHA].off = true;
+	pass(4);
+	set_service("starting", "beta", "gamma");
+	boot(ALPHA);
+	pass(100);
+	set_service("running", "beta", "gamma");
+	pass(4);
+	SENT("", "failover  db;", "");
+}
+
+ATF_TC_WITHOUT_HEAD(start_and_stop);
+ATF_TC_BODY(start_and_stop, tc)
+{
+	begin();
+	set(0, "QUORUM_WAIT_ALL", "", ALL);
+	for (unsigned i = 0; i < NODES; i++)
+		boot(i);
+	pass(200);
+	conditions[0].seen_by = 0;
+	pass(20);
+	SENT("", "", "");
+
+	/* An error that outlasts the start; beta does not wait for alpha. */
+	boot(ALPHA);
+	set(0, "FS_MISSING", "data", 1u << ALPHA);
+	set(1, "FENCE_MANUAL", "gamma", 1u << BETA);
+	pass(290);
+	SENT("", "appeared FENCE_MANUAL gamma;", "");
+	pass(30);
+	SENT("appeared FS_MISSING data;", "", "");
+
+	nodes[GAMMA].stopping = now;
+	set(2, "FS_STUCK", "data", 1u << GAMMA);
+	pass(290);
+	SENT("", "", "");
+	pass(30);
+	SENT("", "", "appeared FS_STUCK data;");
+}
+
+ATF_TC_WITHOUT_HEAD(accepted);
+ATF_TC_BODY(accepted, tc)
+{
+	struct health h = { .found = table_new() };
+
+	begin();
+	set(0, "FENCE_NONE", "", ALL);
+	pass(40);
+	SENT("appeared FENCE_NONE ;", "", "");
+	conditions[0].accepted = true;
+	pass(100);
+	conditions[0].seen_by = 0;
+	pass(100);
+	SENT("", "", "");
+
+	h.a[A_ACCEPTED] = table_new();
+	h.a[A_QUORUM] = table_new();
+	h.file = "an error";
+	ROW(h.a[A_ACCEPTED], text_field("code", "CONFIG_ERROR"));
+	ATF_CHECK_EQ(0, health_find(&h));
+	ROW(h.a[A_ACCEPTED], text_field("code", "QUORUM_LOST"));
+	ROW(h.a[A_QUORUM], number_field("quorate", 0));
+	ATF_CHECK_EQ(SEV_ERROR, health_find(&h));
+	table_free(h.a[A_ACCEPTED]);
+	table_free(h.a[A_QUORUM]);
+	table_free(h.found);
+}
+
+/* At any rhythm: some alert, few of them, and the last one is true. */
+ATF_TC_WITHOUT_HEAD(flapping);
+ATF_TC_BODY(flapping, tc)
+{
+	static const unsigned halves[] = { 4, 14, 100 };
+
+	begin();
+	nodes[GAMMA].off = true;
+	for (size_t i = 0; i < NITEMS(halves); i++) {
+		nodes[ALPHA].log[0] = '\0';
+		for (unsigned t = 0; t < 3600; t += halves[i]) {
+			set(0, "FS_SILENT", "data", t / halves[i] % 2 == 0);
+			pass(halves[i]);
+		}
+		conditions[0].seen_by = 0;
+		pass(4100);
+		ATF_CHECK(count(ALPHA, "appeared") >= 1);
+		ATF_CHECK(count(ALPHA, "appeared") <= 3);
+		ATF_CHECK_EQ(count(ALPHA, "appeared"), count(ALPHA, "ended"));
+	}
+}
+
+ATF_TC_WITHOUT_HEAD(flood);
+ATF_TC_BODY(flood, tc)
+{
+	char subject[16];
+
+	begin();
+	for (unsigned i = 0; i < 30; i++) {
+		fence("gamma");
+		pass(10);
+	}
+	ATF_CHECK_EQ(11, nodes[ALPHA].mails);
+	pass(180);
+	ATF_CHECK_EQ(30, count(ALPHA, "fence"));
+
+	/* More conditions than the queue holds, and then an event. */
+	nodes[ALPHA].fails = true;
+	for (unsigned i = 0; i < NITEMS(conditions); i++) {
+		(void)snprintf(subject, sizeof(subject), "%u", i);
+		set(i, "JOB_FAILING", subject, 1u << ALPHA);
+	}
+	pass(20);
+	fence("gamma");
+	pass(2);
+	nodes[ALPHA].fails = false;
+	for (unsigned i = 0; i < 30; i++) {
+		now += SECONDS(60);
+		pass(2);
+	}
+	ATF_CHECK_EQ(NITEMS(conditions), count(ALPHA, "appeared"));
+	ATF_CHECK_EQ(1, count(ALPHA, "omitted"));
+}
+
+static char *
+format(unsigned nto, const struct alert *a, unsigned times)
+{
+	static const char *const to[] = { "a@example.org", "b" };
+	const struct alert_envelope e = { "demo", "alpha", nto, to };
+	struct table *t = table_new();
+	char *text = NULL;
+	size_t len;
+	FILE *out = open_memstream(&text, &len);
+
+	while (times-- > 0)
+		alert_add_row(t, a);
+	alerts_format(out, &e, WALL, t);
+	ATF_REQUIRE_EQ(0, fclose(out));
+	table_free(t);
+	return text;
+}
+
+ATF_TC_WITHOUT_HEAD(text);
+ATF_TC_BODY(text, tc)
+{
+	struct alert a = { .code = "JOB_FAILING",
+		.severity = "error",
+		.subject = "x\r\nBcc: y =?utf-8?q?\xc3\xa4?=",
+		.text = "\n.\n~!id \"\\ \x1b[2J \xff \xc3\xa4",
+		.next = "%s" };
+	char *s = format(2, &a, 2);
+
+	ATF_CHECK(
+	    strstr(s,
+		"To: a@example.org,\n b\nSubject: [demo] alpha: JOB_FAILING x__Bcc_ y __utf-8_q_____, and 1 more\nAuto-") ==
+	    s);
+	ATF_CHECK(strstr(s, "\n  ?.?~!id \"\\ ?[2J ? \xc3\xa4\n  next: %s\n") !=
+	    NULL);
+	free(s);
+	s = format(0, &a, 1);
+	ATF_CHECK(
+	    strstr(s, "\"text\":\"?.?~!id \\\"\\\\ ?[2J ? \xc3\xa4\"") != NULL);
+	ATF_CHECK_STREQ("\n", strchr(s, '\n'));
+	free(s);
+
+	/* The largest batch fits into a message to the sender. */
+	memset(a.subject, '"', sizeof(a.subject) - 1);
+	memset(a.text, '\1', sizeof(a.text) - 1);
+	memset(a.next, '"', sizeof(a.next) - 1);
+	s = format(0, &a, ALERTS_BATCH);
+	ATF_CHECK(strlen(s) + ALERTS_BATCH * sizeof(a.text) < 65000);
+	free(s);
+}
+
+static struct conf *
+parse(const char *alerts)
+{
+	static struct conf_errors errors;
+	char text[256];
+	struct conf *c;
+
+	(void)snprintf(text, sizeof(text),
+	    "cluster: c\nnodes: {a: {id: 1, links: [10.0.0.1]}}\n"
+	    "fencing: manual\nalerts: {%s}\n",
+	    alerts);
+	c = conf_parse(text, strlen(text), &errors);
+	ATF_REQUIRE(c != NULL);
+	return c;
+}
+
+static bool
+is_trusted(const char *wanted, const char *in_file)
+{
+	struct conf *c = parse(wanted), *own = parse(in_file);
+	const struct conf *files[] = { own };
+	char key[64];
+	const bool ok = conf_trusted(c, files, 1, key, sizeof(key));
+
+	conf_free(c);
+	conf_free(own);
+	return ok;
+}
+
+ATF_TC_WITHOUT_HEAD(trust);
+ATF_TC_BODY(trust, tc)
+{
+	ATF_CHECK(is_trusted("mail: a, accept: FENCE_NONE", "mail: [a]"));
+	ATF_CHECK(is_trusted("accept: FENCE_NONE", "mail: a"));
+	ATF_CHECK(is_trusted("run: [/p, x]", "run: [/p, x]"));
+	ATF_CHECK(!is_trusted("mail: b", "mail: a"));
+	ATF_CHECK(!is_trusted("mail: [a, b]", "mail: a"));
+	ATF_CHECK(!is_trusted("run: [/p]", "mail: a"));
+	ATF_CHECK(!is_trusted("run: [/p]", "run: [/p, x]"));
+	ATF_CHECK(!is_trusted("run: [/p, y]", "run: [/p, x]"));
+}
+
+ATF_TP_ADD_TCS(tp)
+{
+	ATF_TP_ADD_TC(tp, appears_and_ends);
+	ATF_TP_ADD_TC(tp, volume);
+	ATF_TP_ADD_TC(tp, no_quorum);
+	ATF_TP_ADD_TC(tp, lowest_dies);
+	ATF_TP_ADD_TC(tp, lowest_fails);
+	ATF_TP_ADD_TC(tp, failover);
+	ATF_TP_ADD_TC(tp, deputy);
+	ATF_TP_ADD_TC(tp, start_and_stop);
+	ATF_TP_ADD_TC(tp, accepted);
+	ATF_TP_ADD_TC(tp, flapping);
+	ATF_TP_ADD_TC(tp, flood);
+	ATF_TP_ADD_TC(tp, text);
+	ATF_TP_ADD_TC(tp, trust);
+	return atf_no_error();
+}
