@@ -76,6 +76,18 @@ shell_body() {
 	atf_check -o empty cat found
 }
 
+atf_test_case setup
+setup_head() {
+	atf_set descr "the joined set-up script has no unset or unused variable, and no function twice"
+	atf_set require.progs shellcheck
+}
+setup_body() {
+	atf_check shellcheck -f gcc -s sh -S warning -e SC2046 \
+	    -o check-unassigned-uppercase $O/sbin/clusterd-setup
+	sed -n 's/^\([a-z_]*\)() .*/\1/p' $O/sbin/clusterd-setup | sort >functions
+	atf_check uniq -d functions
+}
+
 atf_test_case python
 python_head() {
 	atf_set descr "every function has type annotations"
@@ -91,5 +103,6 @@ atf_init_test_cases() {
 	atf_add_test_case list
 	atf_add_test_case c
 	atf_add_test_case shell
+	atf_add_test_case setup
 	atf_add_test_case python
 }

@@ -107,6 +107,9 @@ const struct form forms[] = {
     .options = "--witness [HOST=]ADDRESS  set up a witness, for its vote\n"
 	"--quorum-disk DISK  add the vote of a quorum disk\n"
 	"--watchdog  use the hosts' watchdogs\n"
+	"--keep-volume  use the GFS2 volume that is on the disk\n"
+	"--others-off  confirm that its former hosts are off\n"
+	"--user USER  log in as this user, with sudo\n"
 	"--no-reservations  do not fence by reservations\n"
 	"--failure-timeout TIME  declare a node lost after this silence",
     .example = "cluster create demo /dev/disk/by-id/DISK alpha beta gamma" },

@@ -5,8 +5,12 @@
 # `cluster create`.  The number of a host is its node id.  main.sh has the
 # invariants.
 
+UNCLEAN='dirty|frozen|damaged'
+WAIVED='you gave --no-reservations'
+
 parse_create() {
 	cluster='' disk='' quorum='' arbiter='' timeout='' watchdog='' unreserved=''
+	keep='' alone='' volume=data
 	while [ $# -gt 0 ]; do
 		case $1 in
 		--witness | --quorum-disk | --failure-timeout)
@@ -19,7 +23,9 @@ parse_create() {
 			shift
 			;;
 		--watchdog) watchdog=wanted ;;
-		--no-reservations) unreserved="you gave --no-reservations" ;;
+		--keep-volume) keep=yes ;;
+		--others-off) alone=yes ;;
+		--no-reservations) unreserved=$WAIVED ;;
 		'' | -*) misuse "unknown word \"$1\"" ;;
 		*)
 			if [ -z "$cluster" ]; then
@@ -41,6 +47,7 @@ parse_create() {
 		case $path in /*) ;; *) misuse "name a disk by its path, such as /dev/disk/by-id/DISK" ;; esac
 	done
 	[ -z "$arbiter" ] || [ -z "$quorum" ] || misuse "give either --witness or --quorum-disk"
+	[ -z "$alone" ] || [ -n "$keep" ] || misuse "--others-off belongs to --keep-volume"
 	nodes=$(seq $count) size=$count
 	if [ -n "$arbiter" ]; then
 		list_host "$arbiter"
@@ -48,6 +55,11 @@ parse_create() {
 		witness=$count
 	fi
 	hosts="$nodes $witness"
+}
+
+# read_text HOST: reads its configuration, or else its draft.
+read_text() {
+	decode "$(fact "$1" text)" >"$tmp/text" && read_conf "$tmp/text" || exit 1
 }
 
 # Sets uuid, and accepts only new hosts and those of an earlier run.
@@ -63,6 +75,8 @@ check_records() {
 		else
 			continue
 		fi
+		! has "$h" witness ||
+		    die "$(name_of "$h") is the witness of another cluster: name another machine, or give it a second witness by hand, as THE WITNESS in clusterd(8) says"
 		die "$(name_of "$h") belongs to a cluster, since it has $found: remove it from that cluster as clusterd-admin(7) says, and empty $ETC and /var/lib/clusterd"
 	done
 	compare same "$hosts" uuid "belong to different clusters named $cluster: empty $ETC on the hosts whose cluster is not needed"
@@ -73,11 +87,27 @@ check_records() {
 	[ -n "$finished" ] || compare same "$hosts" key "have different keys: empty $ETC on all hosts"
 }
 
+# list_writers HOST ROLE STATES: the last writers of the journals in those states.
+list_writers() {
+	for journal in $(seq 0 $(($(fact "$1" "$2.journals") - 1))); do
+		! fact "$1" "$2.journal.$journal.state" | grep -qxE "$3" ||
+		    say "journal $journal by $(fact "$1" "$2.journal.$journal.writer" | grep . || say "an unknown machine")"
+	done | paste -sd ';' | sed 's/;/; /g'
+}
+
 # check_blank ROLE PATH
 check_blank() {
+	erase="if nobody needs that data, erase it with wipefs -a, and zero its first MiB with dd"
 	for h in $nodes; do
-		[ "$(fact "$h" "$1.content")" = blank ] ||
-		    die "$(name_of "$h"): $2 holds $(fact "$h" "$1.content"): name another disk; or, if nobody needs that data, erase it with wipefs -a, and zero its first MiB with dd"
+		[ "$(fact "$h" "$1.content")" != blank ] || continue
+		found="$(name_of "$h"): $2 holds $(fact "$h" "$1.content")"
+		has "$h" "$1.uuid" || die "$found: name another disk; or, $erase"
+		found="$found with the lock table \"$(fact "$h" "$1.locktable")\""
+		ways='Name another disk.  To join the cluster of that volume, type "cluster add" on one of its nodes.  To make a new cluster for the volume, add --keep-volume.'
+		[ "$(fact "$h" "$1.unclean")" = 0 ] || die "$found, which is in use, or needs a replay or a repair ($(list_writers "$h" "$1" "$UNCLEAN")).
+$ways"
+		die "$found ($(list_writers "$h" "$1" 'clean|replayed' | grep . || say "never mounted")).
+$ways  Or, $erase."
 	done
 }
 
@@ -90,10 +120,25 @@ check_disk() {
 check_disks() {
 	[ -z "$finished" ] ||
 	    die "$(name_of "$finished") belongs to the cluster $cluster, whose volume $uuid is not on $disk: name that volume's disk; this command never formats a second time"
-	[ -z "$recorded" ] || decode "$(fact "$recorded" text)" | grep -qF "{device: $(quote "$disk"), " ||
-	    die "an earlier run began with another disk, and may have formatted it: name that disk, or empty $ETC on all hosts"
+	[ -z "$recorded" ] || check_drafted_disk
 	check_disk data "$disk"
 	check_blank data "$disk"
+}
+
+check_drafted_disk() {
+	read_text "$recorded"
+	case $(setting filesystems.data.device) in
+	"$disk") return ;;
+	UUID=*)
+		each "$nodes" locate "UUID=$uuid"
+		# shellcheck disable=SC2086 # a list
+		first_with located $nodes >/dev/null || return 0
+		;;
+	esac
+	die "an earlier run began with another disk, and may have formatted it: name that disk, or empty $ETC on all hosts"
+}
+
+check_quorum_disk() {
 	initialized=''
 	[ -n "$quorum" ] || return 0
 	each "$nodes" disk quorum "$quorum" "$uuid"
@@ -102,9 +147,7 @@ check_disks() {
 			! has "$h" data.$key || [ "$(fact "$h" data.$key)" != "$(fact "$h" quorum.$key)" ] ||
 			    die "$quorum and $disk are on one disk, where a fenced node could not vote: name another quorum disk, or use --witness"
 		done
-		# A draft names a quorum disk only if that disk was blank.
-		[ "$(fact "$h" quorum.drafted)" != "$cluster" ] ||
-		    ! decode "$(fact "$h" text)" | grep -qF "{path: $(quote "$quorum")}" || initialized=yes
+		! has "$h" quorum.initialized || initialized=yes
 	done
 	check_disk quorum "$quorum"
 	[ -n "$initialized" ] || check_blank quorum "$quorum"
@@ -184,9 +227,14 @@ print_conf() (
 		done
 	fi
 	say "filesystems:"
-	say "  data: {device: $(quote "$disk"), mount: /srv/data, auto: true}"
+	# A name such as /dev/sdb may change.  Reservations need the disk before it has a volume.
+	! has 1 data.unstable || [ -z "$unreserved" ] || disk=UUID=$uuid
+	say "  $(quote "$volume"): {device: $(quote "$disk"), mount: /srv/$volume, auto: $([ -z "$keep" ] && say true || say false)}"
 	say "x-volume-uuid: $uuid"
+	[ -z "$keep" ] || say "x-keep-volume: true"
 )
+
+read_plan() { print_conf >"$tmp/text" && read_conf "$tmp/text" || exit 1; }
 
 choose_settings() {
 	# shellcheck disable=SC2086 # a list
@@ -195,7 +243,7 @@ choose_settings() {
 	[ "$size" -gt 2 ] || [ -n "$quorum$witness" ] || pair=yes
 	for h in $nodes; do
 		! has "$h" unfit || die "$(name_of "$h"): $(fact "$h" unfit)"
-		! has "$h" hidden || die "$(name_of "$h"): the volume would hide the files in /srv/data: move them away"
+		! has "$h" hidden || die "$(name_of "$h"): the volume would hide the files in /srv/$volume: move them away"
 		on "$h" probe "$cluster" "$h" "$disk"
 		! has "$h" unreserved || unreserved=${unreserved:-"$(name_of "$h"): $(fact "$h" unreserved)"}
 	done
@@ -205,10 +253,9 @@ choose_settings() {
 offer_watchdog() {
 	unwatched=${pair:+"two hosts need --witness or --quorum-disk for a watchdog"}
 	if [ -z "$unwatched" ]; then
-		# clusterd -n answers a timeout that is too short with the least.
-		on 1 watchdog "$(reset=1s print_conf | encode)"
-		reset=$(fact 1 least)
-		[ -n "$reset" ] || unwatched="clusterd -n accepts no timeout: $(fact 1 unwatched)"
+		read_plan
+		reset=$(setting watchdog.least) delay=$(setting watchdog.wait)
+		[ -n "$reset" ] || unwatched="the failure timeout is too long for a watchdog"
 	fi
 	text=$(print_conf | encode)
 	for h in $nodes; do
@@ -222,7 +269,7 @@ offer_watchdog() {
 		answer=''
 		if [ -z "$yes" ] && [ -t 0 ]; then
 			say "A watchdog resets a host that hangs or is isolated, so that its services"
-			printf 'fail over, after %s.  Use the watchdogs? [y/n] ' "$(fact 1 wait)"
+			printf 'fail over, after %s.  Use the watchdogs? [y/n] ' "$delay"
 			read -r answer
 		fi
 		case $answer in [Yy] | [Yy]es) ;; *) unwatched="all hosts have one, and --watchdog would use it" ;; esac
@@ -231,24 +278,32 @@ offer_watchdog() {
 }
 
 plan_start() {
-	item "Start clusterd, and enable it at boot.  The volume is mounted on /srv/data."
+	item "Start clusterd, and enable it at boot.  The volume is mounted on /srv/$volume."
 	for h in $1; do
 		! has "$h" direct || item "$(name_of "$h") has no systemd: make it run clusterd at boot yourself."
 	done
 }
 
+describe_disk() { say "$disk ($(($(fact 1 data.size) / 2048)) MiB, $(fact 1 data.wwid | grep . || say no WWID))"; }
+
+plan_format() {
+	has 1 unreserved || item "Clear this cluster's old keys from the disk."
+	item "Write a random block to the disk, and read it on every node."
+	[ -n "$unreserved" ] ||
+	    item "Reserve the disk, and prove that it refuses each node's writes without its key."
+	item "ERASE $(describe_disk), and make the volume \"data\"."
+}
+
 print_plan() {
+	read_plan
+	frees=$(setting "frees.$(name_of 1)")
 	say "The configuration of the cluster $cluster:"
 	print_conf | sed 's/^/    /'
 	say "The plan, for $(for h in $hosts; do name_of "$h"; done | xargs):"
 	item "Write that file and new secrets to $ETC, unless an earlier run made the secrets."
 	[ -z "$reset" ] || plan_watchdog
-	has 1 unreserved || item "Clear this cluster's old keys from the disk."
-	item "Write a random block to the disk, and read it on every node."
-	[ -n "$unreserved" ] ||
-	    item "Reserve the disk, and prove that it refuses each node's writes without its key."
 	[ -z "$quorum" ] || [ -n "$initialized" ] || item "ERASE $quorum, and make it the quorum disk."
-	item "ERASE $disk ($(($(fact 1 data.size) / 2048)) MiB, $(fact 1 data.wwid | grep . || say no WWID)), and make the volume \"data\"."
+	if [ -n "$keep" ]; then plan_keeping; else plan_format; fi
 	[ -z "$witness" ] || item "Start the witness on $(name_of "$witness")."
 	plan_start "$hosts"
 	[ -z "$unreserved" ] || item "Use no reservations: $unreserved"
@@ -256,12 +311,15 @@ print_plan() {
 	[ -n "$unreserved" ] || ! h=$(first_with warning $nodes) || item "Warning: $(fact "$h" warning)"
 	[ -n "$reset" ] || item "Use no watchdog: $unwatched"
 	[ -z "$reset" ] ||
-	    item "With the watchdog's timeout of $reset, a lost node's services fail over after $(fact 1 wait)."
+	    item "With the watchdog's timeout of $reset, a lost node's services fail over after $delay."
 	plan_addresses "$nodes"
+	plan_warnings
+	! has 1 data.unstable || [ -n "$unreserved" ] ||
+	    item "Warning W107: $disk can be another disk after a boot, and that node then mounts nothing.  Give the disk a lasting link with a rule of udev, and name that link."
 	say "An operator is needed:"
-	if [ "$(fact 1 frees)" = nothing ]; then
+	if [ "$frees" = nothing ]; then
 		item "After each failure of a node, because nothing fences it.  Its files stay blocked until you switch it off and type \"fence confirm NODE\"."
-	elif [ "$(fact 1 frees)" != all ]; then
+	elif [ "$frees" != all ]; then
 		item "For the services and the programs' locks of a failed node, because a reservation stops only its writes.  They wait until it returns, or you switch it off and type \"fence confirm NODE\".  The volume recovers by itself."
 	fi
 	[ -z "$pair" ] || [ -z "$unreserved" ] ||
@@ -280,10 +338,10 @@ share_secrets() {
 	done
 }
 
-# Both blocks are written before one is read: the disks may be one disk.
+# prove_disks [DISK]: all blocks are written before one is read, since DISK and the
+# quorum disk may be one disk.
 prove_disks() {
-	set -- "$disk"
-	[ -z "$quorum" ] || [ -n "$initialized" ] || set -- "$disk" "$quorum"
+	[ -z "$quorum" ] || [ -n "$initialized" ] || set -- "$@" "$quorum"
 	for path; do
 		on 1 mark "$path" "$run$path"
 	done
@@ -317,20 +375,27 @@ try_fence() {
 	done
 }
 
-make_volume() {
+write_drafts() {
+	progress "Writing the configuration and the secrets to $(names "$hosts")"
 	each "$hosts" draft "$(print_conf | encode)"
 	share_secrets
 	[ -z "$reset" ] || each "$nodes" systemd
 	each "$nodes" check
+}
+
+make_quorum_disk() { [ -z "$quorum" ] || [ -n "$initialized" ] || on 1 quorum "$quorum"; }
+
+make_volume() {
+	progress "Testing that all nodes share the disk"
 	# A reservation that stays would make the random block fail.
 	has 1 unreserved || on 1 clear "$cluster" "$disk" "$unreserved"
-	prove_disks
-	say "All nodes share the disk."
-	[ -n "$unreserved" ] || try_fence
-	[ -z "$quorum" ] || [ -n "$initialized" ] || on 1 quorum "$quorum"
+	prove_disks "$disk"
+	[ -n "$unreserved" ] || { progress "Trying the fence" && try_fence; }
+	make_quorum_disk
+	progress "Making the volume"
 	on 1 format "$disk" "$cluster" "$size"
-	say "The volume is made."
 	each "$nodes" disk data "$disk" "$uuid"
+	check_volume
 }
 
 check_volume() {
@@ -340,44 +405,72 @@ check_volume() {
 	done
 }
 
-plan_rest() {
+# Accepts only the hosts of the run that has made or kept the volume.
+check_recorded_hosts() {
 	for h in $hosts; do
 		has "$h" uuid && has "$h" key ||
 		    die "$(name_of "$h") is not a host of the cluster $cluster: leave it out, and use \"cluster add\" afterwards"
 		has "$h" finished || compare same "$hosts" text "have different configurations: name the hosts of the run that made the volume"
-		[ "$h" = "$witness" ] || decode "$(fact "$h" text)" | grep -qE "^ +\"?$(name_of "$h")\"?:" ||
+		read_text "$h"
+		[ "$h" = "$witness" ] || is_set "nodes.$(name_of "$h").id" ||
 		    die "$(name_of "$h") is not a node in its $(fact "$h" file): name the hosts of the run that made the volume"
 	done
 	check_volume
+	! is_set x-keep-volume || name_volume
+}
+
+plan_rest() {
 	say "$disk holds the volume of the cluster $cluster already.  The plan:"
 	item "Keep the volume, the secrets and the configuration."
 	plan_start "$hosts"
 }
 
+# Makes the checks that follow those of the volume's disk, and prints the plan.
+plan_cluster() {
+	check_quorum_disk
+	choose_settings
+	[ -z "$keep" ] || check_old_keys
+	progress "Testing the network"
+	check_links
+	[ -z "$witness" ] || check_witness
+	offer_watchdog
+	print_plan
+}
+
+# start_hosts start|launch
+start_hosts() {
+	progress "Starting clusterd on $(names "$hosts")"
+	each "$witness" "$1" -w
+	each "$nodes" "$1"
+}
+
 create_main() {
 	parse_create "$@"
+	progress "Checking the hosts and the disk"
 	each "$hosts" facts
 	check_machines "$hosts"
 	check_records
 	each "$nodes" disk data "$disk" "$uuid"
-	if [ "$(fact 1 data.content)" = "the GFS2 volume $uuid" ]; then
+	# shellcheck disable=SC2086 # a list
+	if h=$(first_with keeping $hosts) || { [ -n "$keep" ] && [ -z "$recorded" ]; }; then
+		[ -n "$keep" ] || die "$(name_of "$h") has the draft of a run with --keep-volume: add that option, or empty $ETC on all hosts"
+		keep_volume
+		return
+	fi
+	if [ -n "$keep" ] || [ "$(fact 1 data.uuid)" = "$uuid" ]; then
+		check_recorded_hosts
 		plan_rest
 		consent "$cluster" "$hosts"
 	else
 		check_disks
-		choose_settings
-		check_links
-		[ -z "$witness" ] || check_witness
-		offer_watchdog
-		on 1 frees "$(print_conf | encode)"
-		print_plan
+		plan_cluster
 		consent "$cluster" "$hosts"
+		write_drafts
 		make_volume
-		check_volume
 	fi
 	each "$hosts" commit
-	each "$witness" start -w
-	each "$nodes" start
-	each "$nodes" wait fs data
+	start_hosts start
+	progress "Waiting for the volume"
+	each "$nodes" wait fs "$volume"
 	try 1 status
 }

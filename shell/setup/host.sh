@@ -40,8 +40,10 @@ step_facts() {
 		[ -e "$file" ] || continue
 		say "file=$file"
 		say "text=$(encode "$file")"
-		say "cluster=$(sed -n 's/^cluster: *//p' "$file" | tr -d '"')"
-		say "uuid=$(sed -n 's/^x-volume-uuid: *//p' "$file")"
+		read_conf "$file" 2>/dev/null
+		say "cluster=$(setting cluster)"
+		say "uuid=$(setting x-volume-uuid)"
+		[ "$file" = $CONF ] || say "keeping=$(setting x-keep-volume)"
 	done
 	[ ! -e $CONF ] || say "finished=yes"
 	[ ! -e /var/lib/clusterd/state ] && [ ! -e /var/lib/clusterd/witness ] || say "state=yes"
@@ -80,7 +82,11 @@ step_lifetimes() {
 # read_blocks FIRST COUNT: of those that read_disk has read.
 read_blocks() { dd if="$tmp/start" bs=4096 skip="$1" count="$2" status=none; }
 
-print_hex() { od -An -v -tx1 -j "$1" -N "$2" "$tmp/start" | tr -d ' \n'; }
+# volume_fact KEY: of the GFS2 volume that read_disk has found.
+volume_fact() { print_values "$1" <"$tmp/volume"; }
+
+# print_heads: any commit to a journal changes this checksum.
+print_heads() { grep -E '^(uuid|lock[a-z]*|journal\.[0-9]+\.(state|sequence))=' "$tmp/volume" | cksum; }
 
 # print_user: names a kernel device, a mount or a program that uses the disk.
 print_user() {
@@ -121,8 +127,10 @@ read_disk() {
 	wwid=$(cat "$path/wwid" "$path/device/wwid" 2>/dev/null | head -n 1)
 	identity="$1 $(cat "$sys/size") $wwid"
 	content=blank
-	if [ "$(print_hex 65536 8)" = 0116197000000001 ]; then
-		content="the GFS2 volume $(print_hex 65792 16 | sed -E 's/(.{8})(.{4})(.{4})(.{4})/\1-\2-\3-\4-/')"
+	timeout 120 gfs info --facts "$device" >"$tmp/volume" 2>/dev/null
+	[ $? -le 1 ] || die "gfs info cannot read $1: check the disk and its paths"
+	if [ -n "$(volume_fact uuid)" ]; then
+		content="the GFS2 volume $(volume_fact uuid)"
 	elif [ -n "$signatures" ]; then
 		content="a signature ($(say "$signatures" | sort -u | xargs))"
 	elif ! { read_blocks 0 $MARK && read_blocks $((MARK + 1)) $BLOCKS; } | is_zero || {
@@ -143,14 +151,20 @@ step_disk() {
 	say "$1.size=$(cat "$sys/size")"
 	say "$1.content=$content"
 	say "$1.user=$(print_user)"
+	say "$1.heads=$(print_heads)"
+	sed "s/^/$1./" "$tmp/volume"
 	[ "$(cat "$sys/ro")" = 0 ] || die "$2 is read-only: let this host write to it"
 	case $2 in
-	/dev/[sv]d[a-z]* | /dev/nvme[0-9]* | /dev/dm-*)
+	/dev/[sv]d[a-z]* | /dev/xvd[a-z]* | /dev/nvme[0-9]* | /dev/dm-*)
+		say "$1.unstable=yes"
 		say "$1.stable=$(find -L /dev/disk/by-id -samefile "$device" 2>/dev/null | sort | tail -n 1)" ;;
 	esac
-	[ "$1" != quorum ] || [ ! -e $DRAFT ] || say "quorum.drafted=$(
-	    clusterd -q show -f $DRAFT "$2" 2>/dev/null | sed -n 's/^cluster  *//p')"
+	# A draft names a quorum disk only if that disk was blank.
+	[ "$1" != quorum ] || [ ! -e $DRAFT ] || ! read_conf $DRAFT || [ "$(setting quorum.device.path)" != "$2" ] ||
+	    ! clusterd -q show -f $DRAFT "$2" >/dev/null 2>&1 || say "quorum.initialized=yes"
 }
+
+step_locate() { say "located=$(findfs "$1" 2>/dev/null)"; }
 
 # step_probe CLUSTER ID PATH: a blank disk with foreign keys is another cluster's.
 step_probe() {
@@ -171,14 +185,6 @@ step_check() {
 	[ $# = 0 ] || { file=$tmp/cluster.yaml && decode "$1" >"$file"; }
 	clusterd -n -f "$file" >"$tmp/said" 2>&1 || die "clusterd -n refuses the configuration:
 $(cat "$tmp/said")"
-}
-
-# step_frees TEXT: the resources that the fence of a dead node frees.
-step_frees() {
-	decode "$1" >"$tmp/cluster.yaml"
-	clusterd -nv -f "$tmp/cluster.yaml" 2>&1 >/dev/null |
-	    sed -n 's/^node .*: if it is dead, its fence frees /frees=/p' | grep -m 1 . ||
-	    die "clusterd -n refuses the configuration"
 }
 
 # set_up_systemd FOLDER: the settings that a watchdog needs.
@@ -205,7 +211,7 @@ copy_systemd() {
 	}
 }
 
-# step_watchdog TEXT: asks clusterd -n, in a private copy of systemd's settings.
+# step_watchdog TEXT: asks the parser, in a private copy of systemd's settings.
 step_watchdog() {
 	decode "$1" >"$tmp/cluster.yaml"
 	mkdir "$tmp/systemd"
@@ -214,14 +220,12 @@ step_watchdog() {
 		{ [ ! -d /etc/systemd ] || copy_systemd; } &&
 		    set_up_systemd "$tmp/systemd" &&
 		    unshare --mount sh -c '{ [ ! -d /etc/systemd ] || mount --bind "$0/systemd" /etc/systemd; } &&
-		    exec clusterd -n -f "$0/cluster.yaml"' "$tmp"
-	} >"$tmp/said" 2>&1 && why='' || why=$(head -n 1 "$tmp/said")
-	why=$(sed -En 's/.* (E058|W083): //p' "$tmp/said" | grep . || say "$why")
+		    exec clustershell cluster facts "$0/cluster.yaml" --here' "$tmp"
+	} >"$tmp/conf" 2>"$tmp/said" && why='' || why=$(setting error | cat - "$tmp/said" | grep . || say "the check has failed")
+	why=${why:-$(setting watchdog.unfit)}
 	! grep -qsx active /sys/class/watchdog/watchdog0/state ||
 	    why=${why:-"another program feeds /dev/watchdog"}
-	say "unwatched=$why"
-	say "least=$(sed -n 's/.*fix: write  timeout: \([0-9]*s\).*/\1/p' "$tmp/said")"
-	say "wait=$(sed -n 's/.*the others go on after //p' "$tmp/said")"
+	say "unwatched=$why" | head -n 1
 }
 
 # step_claim IDENTITY...: of the disks in the plan.
@@ -255,17 +259,19 @@ change_systemd() {
 	! has_systemd || { set_up_systemd /etc/systemd && systemctl daemon-reexec; }
 }
 
-# need_blank PATH: setup.4
-need_blank() {
-	uuid=$(sed -n 's/^x-volume-uuid: //p' $DRAFT)
-	[ -n "$uuid" ] && [ ! -e $CONF ] && ! is_running clusterd ||
+# need_planned PATH CONTENT: setup.4
+need_planned() {
+	[ -e $DRAFT ] && [ ! -e $CONF ] && ! is_running clusterd ||
 	    die "this host has joined a cluster meanwhile, so $1 is not written"
+	read_conf $DRAFT && uuid=$(setting x-volume-uuid) && [ -n "$uuid" ] || die "$DRAFT is damaged: remove it"
 	read_disk "$1" "$uuid"
 	grep -qxF -- "$identity" $LOCK || die "$1 is not the disk of the plan any more, so it is not written"
-	[ "$content" = blank ] || die "$1 now holds $content, so it is not written"
+	[ "$content" = "$2" ] || die "$1 now holds $content, so it is not written"
 	user=$(print_user)
 	[ -z "$user" ] || die "$1 is now in use by $user, so it is not written"
 }
+
+need_blank() { need_planned "$1" blank; }
 
 # change_mark PATH [RANDOM]: writes the random block, or zeroes it again.
 change_mark() {
@@ -299,11 +305,13 @@ change_reserve() {
 The disk has failed the fence trial: repair it, or add --no-reservations."
 }
 
-# change_clear CLUSTER PATH [OPTIONAL]: removes the keys of an earlier run, in
-# which this host may have had another id.  The disk accepts only that id's key.
-change_clear() {
-	need_blank "$2"
-	for id in $(seq 64); do
+# change_clear CLUSTER PATH [OPTIONAL]: removes the keys of an earlier run.
+change_clear() { need_blank "$2" && clear_keys "$@"; }
+
+# This host may have had another id, and the disk then accepts only that id's key.
+clear_keys() {
+	keys=$(timeout 60 clusterd-reserve probe "$1" 1 "$2" 2>/dev/null)
+	for id in $(seq 64) $(for key in $(say "${keys##*keys=}" | tr , ' '); do say $((0x$key & 65535)); done); do
 		timeout 60 clusterd-reserve clear "$1" "$id" "$2" 2>>"$tmp/said"
 		case $? in 0) return 0 ;; 1) ;; *) break ;; esac
 	done

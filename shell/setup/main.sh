@@ -383,16 +383,23 @@ plan_watchdog() {
 	item "For the watchdog, mask sleep.target, write RebootWatchdogSec=off to /etc/systemd/system.conf.d/clusterd.conf, and re-execute systemd."
 }
 
+# prompt TEXT: sets answer.
+prompt() {
+	printf %s "$1"
+	read -r answer || answer=''
+	[ -t 0 ] || say
+}
+
+refuse() {
+	say "refused: $1" >&2
+	exit 107
+}
+
 # consent WORD HOSTS: setup.1, setup.5
 consent() {
 	if [ -z "$yes" ]; then
-		printf 'Type %s to go on: ' "$1"
-		read -r answer || answer=''
-		[ -t 0 ] || say
-		if [ "$answer" != "$1" ]; then
-			say "refused: the answer was not $1; a script needs --yes" >&2
-			exit 107
-		fi
+		prompt "Type $1 to go on: "
+		[ "$answer" = "$1" ] || refuse "the answer was not $1; a script needs --yes"
 	fi
 	run=$(cat /proc/sys/kernel/random/uuid) || exit 1
 	for _h in $2; do

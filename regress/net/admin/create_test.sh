@@ -38,9 +38,16 @@ refusals_body() {
 	must beta 'mkdir /etc/cluster && echo other >/etc/cluster/key'
 	refused 'beta belongs to a cluster' create alpha beta
 	must beta 'rm /etc/cluster/key'
-	sed -i 's/"version=/&old/' bin/clusterd-setup
+	must beta 'mkdir /var/lib/clusterd && : >/var/lib/clusterd/witness'
+	refused 'beta is the witness of another cluster.*THE WITNESS in clusterd.8' create alpha beta
+	must beta 'rm -r /var/lib/clusterd'
+	sed -i '/"version=/s/"$/0"/' bin/clusterd-setup
 	refused 'install the same version' create alpha beta
-	cp "$O/sbin/clusterd-setup" bin
+	# From here on, the hosts' build of the same sources has another number of commits.
+	sed '/"version=/s/+[0-9]*/+9/' "$O/sbin/clusterd-setup" >bin/clusterd-setup
+	mkdir tools && find /usr/bin/ -maxdepth 1 ! -name ssh ! -type d -exec ln -st tools {} +
+	refused 'no ssh to reach alpha: install the OpenSSH client' \
+	    env PATH="$W/tools" "$CS" cluster create demo /run/disk alpha beta
 
 	atf_check -o ignore -e ignore mkswap "$(cat data.loop)"
 	refused 'holds a signature .swap' create alpha beta
@@ -82,7 +89,7 @@ refusals_body() {
 	echo yes >answer
 	ends 107 'ERASE /run/disk .128 MiB.*Whenever one host is down' \
 	    "$CS" cluster create demo /run/disk alpha beta <answer
-	said 'failure_timeout: 5s fencing: manual'
+	said 'Checking the hosts and the disk.*failure_timeout: 5s fencing: manual.*Warning W052'
 	snapshot | diff before - || atf_fail "something was changed without consent"
 
 	# Only the random block tells these disks apart.
@@ -177,6 +184,63 @@ grown_body() {
 }
 grown_cleanup() { clear_away; }
 
+# planned STATUS TEXT WORD...: on alpha, without consent.
+planned() {
+	status=$1 text=$2
+	shift 2
+	ends "$status" "$text" cluster_on alpha create demo /run/disk "$@" </dev/null
+}
+
+atf_test_case addresses cleanup
+addresses_head() { needs getent; }
+addresses_body() {
+	hosts alpha beta gamma
+	# Debian's installer writes this line.
+	must alpha 'echo 127.0.1.1 alpha.example.com alpha other-name >/etc/hosts'
+	echo beta >beta.example.com.name
+	echo gamma >gamma.example.com.name
+	planned 107 'alpha: .id: 1, links: .10.0.0.1.*witness: "10.0.0.3"' \
+	    alpha.example.com beta.example.com --witness gamma.example.com
+	# ssh leads back to this machine.
+	echo alpha >other-name.name
+	echo 127.0.1.1 >alpha.address
+	echo 10.0.0.1 >beta.source
+	planned 107 'alpha: .id: 1, links: .10.0.0.1' other-name beta
+	ends 1 'alpha: the ssh connection shows no address .* write other-name=ADDRESS' create other-name beta
+	planned 1 'beta: gamma is no numeric address .* write beta=ADDRESS' alpha beta=gamma
+	planned 1 'alpha and beta have an IPv4 and an IPv6 address' alpha beta=fd00::2
+
+	must beta 'ip address add fd00::2/64 dev eth0 nodad'
+	must alpha 'cd /proc/sys/net/ipv6/conf/eth0 && echo 0 >accept_dad && echo 2 >use_tempaddr &&
+	    ip address add fd00::1/64 dev eth0 nodad &&
+	    ip address add fd00::5/64 dev eth0 nodad mngtmpaddr valid_lft 3000 preferred_lft 3000'
+	eventually 60 inside alpha 'ip -6 address show temporary | grep inet6' || atf_fail "no temporary address"
+	inside alpha 'ip -6 -o address show temporary' | awk '{ sub("/.*", "", $4); print $4 }' >beta.source
+	echo fd00::2 >beta.address
+	planned 1 'alpha: fd00:.* is a temporary address.*write alpha=ADDRESS' alpha beta
+	must alpha 'echo fd00::1 alpha >/etc/hosts'
+	planned 107 'alpha: .id: 1, links: ."fd00::1"' alpha beta
+	planned 107 'the address fd00::5 of alpha is leased' alpha=fd00::5 beta
+}
+addresses_cleanup() { clear_away; }
+
+atf_test_case unstable_name cleanup
+unstable_name_head() { needs; }
+unstable_name_body() {
+	hosts alpha beta
+	own_devices alpha /dev/sdb && own_devices beta /dev/sdb || atf_fail "no devices"
+	set -- cluster create demo /dev/sdb alpha beta
+	printf '#!/bin/sh\n' >bin/clusterd-reserve && chmod +x bin/clusterd-reserve
+	ends 107 'device: /dev/sdb.*Warning W107' "$CS" "$@" </dev/null
+	rm bin/clusterd-reserve
+	echo 'alpha format' >breaks
+	ends 1 'device: "UUID=.*run the same command again' "$CS" --yes "$@"
+	rm breaks
+	ends 0 'quorum yes' "$CS" --yes "$@"
+	must beta 'clustershell umount data && mv /dev/sdb /dev/sdc && clustershell mount data'
+}
+unstable_name_cleanup() { clear_away; }
+
 atf_test_case users cleanup
 users_head() { needs sudo setpriv; }
 users_body() {
@@ -195,7 +259,11 @@ users_body() {
 	AS=admin ends 0 'alpha: .id: 1, links: .10.0.0.1.*beta: .id: 2, links: .10.0.0.2.*witness: "10.0.0.3".*quorum yes' \
 	    cluster_on alpha create --yes demo /run/disk alpha admin@beta --witness gamma
 	atf_check -o inline:'admin\n' sort -u callers.log
-	ends 0 'quorum yes' create --user admin alpha beta
+	# A step of an earlier run still holds beta.
+	inside beta "flock /run/clusterd-setup.lock sh -c ': >/run/held
+	    until grep -q \"earlier run\" $W/said; do sleep 0.1; done'" &
+	eventually 60 inside beta test -e /run/held || atf_fail "no earlier step"
+	ends 0 'beta: waiting for a step of an earlier run.*quorum yes' create --user admin alpha beta
 }
 users_cleanup() { clear_away; }
 
@@ -262,24 +330,34 @@ trial_body() {
 }
 trial_cleanup() { clear_away; }
 
-atf_test_case scsi
-scsi_head() { atf_set timeout 1500; }
-scsi_body() {
+# in_guest SCRIPT
+in_guest() {
 	[ -n "${SCSI:-}" ] || atf_skip "a slow guest: make check-scsi has it"
 	UML_TIMEOUT=1450 UML_PATHS="a b c" UML_DISK=128 UML_MEM=1G "$SRC/regress/interop/scsi" \
-	    "sh $SRC/regress/interop/create_hosts $SRC $O" >out 2>err
+	    "sh $SRC/regress/interop/$1 $SRC $O" >out 2>err
 	status=$?
 	[ $status != 77 ] || atf_skip "$(cat err)"
 	cat out err
 	[ $status = 0 ] && grep -q ' done$' out || atf_fail "exit status $status"
 }
 
+atf_test_case scsi
+scsi_head() { atf_set timeout 1500; }
+scsi_body() { in_guest create_hosts; }
+
+atf_test_case scsi_kept
+scsi_kept_head() { atf_set timeout 1500; }
+scsi_kept_body() { in_guest create_kept; }
+
 atf_init_test_cases() {
 	atf_add_test_case refusals
 	atf_add_test_case resumed
 	atf_add_test_case grown
+	atf_add_test_case addresses
+	atf_add_test_case unstable_name
 	atf_add_test_case users
 	atf_add_test_case watchdog
 	atf_add_test_case trial
 	atf_add_test_case scsi
+	atf_add_test_case scsi_kept
 }

@@ -20,11 +20,11 @@ CONF=/etc/cluster/cluster.yaml
 # blocks PAGE: writes each block to todo/HEADING.NUMBER.  The services and
 # jobs have service_guide_test, job_units_test and recipes/servers.sh.  readme_test
 # has the set-up, and make check-scsi the commands that need an array.
-# mail_test has the alerts.
+# mail_test has the alerts, and keep_test the restore.
 blocks() {
 	mkdir todo
 	awk '
-	/^\.S[hs] / { skip = / a service$|HAProxy$|by (hand|mail)$|Keep a (service|job) running/ }
+	/^\.S[hs] / { skip = / a service$|HAProxy$|by (hand|mail)$| Restore$|Keep a (service|job) running/ }
 	skip { next }
 	/^\.S[hs] / { heading = substr($0, 5); sub(/^\\&/, "", heading); n = 0 }
 	/^\.(Dl|D1) / { print >("todo/" heading ".one-line") }

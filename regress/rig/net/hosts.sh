@@ -97,6 +97,21 @@ new_user() {
 	done
 }
 
+# own_devices HOST PATH: the host has its own /dev, in which its disk is PATH.
+own_devices() {
+	inside "$1" "mkdir -p /run/dev/disk/by-id && cp -a /dev/null /dev/zero /dev/urandom /dev/fuse \
+	    /dev/fd $(cat "$1.disk") /run/dev && mount --bind /run/dev /dev && ln -s $(cat "$1.disk") $2"
+}
+
+# reinstall HOST...: after a power failure, each has a new machine id and no files.
+reinstall() {
+	power_off "$@" || return
+	for _name; do
+		rm -rf "${_name:?}" && new_host "$_name" "$(cut -d . -f 4 "$_name.address")" "$(cat "$_name.disk")" &&
+		    inside "$_name" 'tr -d - </proc/sys/kernel/random/uuid >/etc/machine-id' || return
+	done
+}
+
 # cluster_on HOST WORD...: runs `clustershell cluster` there, as sudo of the user
 # $AS if that is set.  The command stays outside the host's processes, so that
 # bin/ssh can enter the other hosts.
