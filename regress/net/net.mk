@@ -12,7 +12,8 @@ check-providers: all
 	@PROVIDERS=yes $(KYUA) net/provider
 
 check-scsi: all
-	@SCSI=yes $(KYUA) net/fence/scsi_test net/admin/create_test:scsi
+	@SCSI=yes $(KYUA) net/fence/scsi_test net/admin/create_test:scsi \
+	    net/admin/create_test:scsi_kept
 
 deps-scsi:
 	@sh regress/deps.sh scsi

@@ -96,8 +96,9 @@ print_user() {
 	for part in $(set +f && ls "$sys"/*/partition 2>/dev/null); do
 		say "the partition $(basename "${part%/*}")" && return
 	done
-	# A mount stays after wipefs --force.
-	findmnt -nro TARGET --source "$device" | head -n 1 | grep . && return
+	# A mount stays after wipefs --force.  One of mount.gfs counts only while its
+	# process has the disk open: a stopped clusterd leaves dead mounts.
+	findmnt -nro TARGET -t nofuse.gfs --source "$device" | head -n 1 | grep . && return
 	# udev opens a disk for a moment after each write.
 	for fd in $(set +f && find /proc/[0-9]*/fd -lname "$device" 2>/dev/null); do
 		program=$(cat "${fd%/fd/*}/comm" 2>/dev/null)

@@ -261,7 +261,7 @@ users_body() {
 	atf_check -o inline:'admin\n' sort -u callers.log
 	# A step of an earlier run still holds beta.
 	inside beta "flock /run/clusterd-setup.lock sh -c ': >/run/held
-	    until grep -q \"earlier run\" $W/said; do sleep 0.1; done'" &
+	    until grep -q \"waiting for a step\" $W/said; do sleep 0.1; done'" &
 	eventually 60 inside beta test -e /run/held || atf_fail "no earlier step"
 	ends 0 'beta: waiting for a step of an earlier run.*quorum yes' create --user admin alpha beta
 }

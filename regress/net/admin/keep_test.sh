@@ -176,8 +176,12 @@ interrupted_body() {
 	ends 0 'quorum yes' keep alpha beta
 	first=$(grep -n -m 1 claim steps.log | cut -d : -f 1) last=$(wc -l <steps.log)
 	for step in $(seq "$first" $((last - 1))); do
-		must alpha 'clustershell umount data' && must beta 'clustershell umount data'
-		reinstall alpha beta || atf_fail "no new hosts"
+		# The hosts keep their dead mounts.
+		must alpha 'clustershell --yes cluster stop'
+		for host in alpha beta; do
+			eventually 60 inside $host '! pgrep -x clusterd' || atf_fail "$host does not stop"
+			must $host 'rm -r /etc/cluster/* /var/lib/clusterd'
+		done
 		: >steps.log
 		echo "$step after" >breaks
 		ends 1 'run the same command again' keep alpha beta
