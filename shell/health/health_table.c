@@ -757,8 +757,9 @@ static const struct condition table[] = {
 	    "A node's clusterd or mount is running a program that an upgrade "
 	    "has replaced.",
 	    { "The package was upgraded, which restarts nothing." },
-	    { "On one node at a time: stop the programs that use its "
-	      "volumes, then \"systemctl restart clusterd\"." } },
+	    { "Type \"cluster upgrade\".",
+		"Or, on one node at a time: stop the programs that use its "
+		"volumes, then \"systemctl restart clusterd\"." } },
 	{ "PEER_VERSION", SEV_WARNING, peer_version,
 	    "Some members run an older version than this node. Features that "
 	    "they lack are off until all members are upgraded.",

@@ -262,8 +262,11 @@ upgrade() {
 	section="Upgrade node by node"
 	must beta 'cd /usr/sbin && cp clusterd new && echo >>new && mv new clusterd'
 	shows alpha health 'any(.code == "RESTART_PENDING" and .subject == "beta")'
+	example 1
+	said "programs on beta use its volumes: .*sleep"
 	example
 	said "$("$O/sbin/clusterd" --version | sed 's/.*+//')"
+	must alpha 'clustershell cluster upgrade | grep "All members run"'
 	app beta "start stop start stop start stop start"
 	healthy
 }

@@ -1,0 +1,85 @@
+#! /usr/bin/env atf-sh
+# shellcheck shell=sh
+# SPDX-License-Identifier: ISC
+# Copyright (c) 2026 The clusterd authors
+#
+# Proves that apt and `cluster upgrade` take three machines with systemd from the
+# package of the fifth release to ours, while two services write to the volume.
+# No synced write is lost, no node is fenced, and no journal is replayed.
+
+SRC=@SRC@
+O=@O@
+# shellcheck source=/dev/null
+. "$SRC/regress/rig/net/machines.sh"
+# shellcheck source=/dev/null
+. "$SRC/regress/rig/net/sshd.sh"
+# shellcheck source=regress/rig/net/old.sh
+. "$SRC/regress/rig/net/old.sh"
+
+# Other tests use the release's build, so a copy makes the package.
+make_packages() {
+	old fifth
+	cp -a "$OLDSRC/." release
+	atf_check -o ignore -e ignore env -u MAKEFLAGS make -s -C release -j"$(nproc)" O=build \
+	    WARN=-w HARDEN='-fPIC -fno-common -fno-strict-aliasing' CFLAGS='-O0 -pipe' deb
+	atf_check -o ignore -e ignore make -s -C "$SRC" O="$O" deb
+}
+
+# Each start of a service has a diary of its own.
+add_services() {
+	mkdir "$D/diaries"
+	cat >"$D/load" <<-EOF
+	name=\$1-\$(hostname)-\$\$
+	exec $O/regress/rig/net/fsload run /srv/data "\$name" \$\$ "$D/diaries/\$name" 20
+	EOF
+	for service in one two; do
+		printf '%s\n' '[Service]' "ExecStart=/bin/sh $D/load $service" >"$D/$service.service"
+	done
+	must_all "cp $D/one.service $D/two.service /etc/systemd/system && systemctl daemon-reload"
+	must alpha "printf '%s\n' services: '  one: {unit: one, volumes: [data]}' \
+	    '  two: {unit: two, volumes: [data]}' >>/etc/cluster/cluster.yaml &&
+	    clustershell -c 'reload; wait service one; wait service two'"
+}
+
+install_package() {
+	cp "$1"/clusterd_*.deb "$D/clusterd.deb"
+	must_all "dpkg -i $D/clusterd.deb >/dev/null"
+}
+
+atf_test_case upgrade cleanup
+upgrade_head() { needs 1800 dh dpkg /lib/systemd/systemd; }
+upgrade_body() {
+	grep -q ' cgroup2 ' /proc/mounts || atf_skip "systemd needs control groups, version 2"
+	[ "$O" = "$SRC/build" ] || atf_skip "only the default build is packaged"
+	make_packages
+	up upgrade-package --root / --links 1 --own-mkfs
+	for node in alpha beta gamma; do
+		await_boot $node
+		ip -n "cl-$LAB-$node" address add "10.0.0.$((number += 1))/24" dev eth0
+	done
+	must_all 'rm -rf /etc/cluster /etc/iscsi /etc/nvme'
+	add_package openssh-server
+	start_sshd alpha beta gamma
+	install_package release/build/deb
+	must alpha "dd if=/dev/zero of=$D/volume bs=1M count=1 conv=fsync status=none"
+	must alpha "clustershell --yes cluster create demo $D/volume alpha beta gamma --failure-timeout 30s"
+	add_services
+	install_package "$O/deb"
+	must alpha 'clustershell health | grep RESTART_PENDING'
+
+	must alpha 'clustershell --yes cluster upgrade'
+	version=$("$O/sbin/clusterd" --version | cut -d ' ' -f 2)
+	must alpha "clustershell --json nodes | jq -en 'inputs.data |
+	    all(.version == \"$version\" and .state == \"up\" and .restart == null)'"
+	must_all 'clustershell -c "wait fs data 1; wait service one 1; wait service two 1"'
+	must alpha "clustershell --json fence history | jq -en 'inputs.data == []'"
+	must_all '! journalctl -u clusterd -o cat | grep ": replayed"'
+	must alpha 'clustershell --yes -c "service one stop; service two stop"'
+	[ "$(find "$D/diaries" -type f -size +0 | wc -l)" -ge 4 ] || atf_fail "the services have not moved"
+	must beta "$O/regress/rig/net/fsload verify /srv/data $D/diaries/*"
+}
+upgrade_cleanup() { cleanup; }
+
+atf_init_test_cases() {
+	atf_add_test_case upgrade
+}

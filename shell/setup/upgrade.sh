@@ -1,0 +1,211 @@
+# shellcheck shell=sh
+# SPDX-License-Identifier: ISC
+# Copyright (c) 2026 The clusterd authors
+#
+# `cluster upgrade`, on a member.  main.sh and members.sh have more invariants.
+#
+# upgrade.1  A daemon restarts only in standby, and only if its file is in force.
+# upgrade.2  From before its standby until it works again, a node has the file
+#            UPGRADING, with its record: the facts "had", "known" and "parked".
+#            A second run finishes that node first, and judges it by that record.
+
+UPGRADING=$ETC/upgrading
+
+# runs_installed PIDFILE
+runs_installed() {
+	is_running "$1" && cmp -s "/proc/$(cat "/run/clusterd/$1.pid")/exe" "$(command -v clusterd)"
+}
+
+# These functions run on a node, after read_node.
+read_node() { read_state && own=$(state self) || die "clusterd does not answer: see its log"; }
+is_current() { runs_installed clusterd && [ -z "$(state "node.$own.restart")" ]; }
+list_errors() { state health | sed -n 's/^error //p; s/^unknown //p'; }
+
+# The next node's standby relies on all of these.
+list_abilities() {
+	[ "$(state quorum.quorate)" != true ] || say "quorum"
+	[ "$(state quorum.device_voting)" != true ] || say "the vote of the quorum device"
+	state "node.$own.mounted" | tr , '\n' | sed -n 's/./the volume &/p'
+	sed -En "s/^service\\.([^=]*)\\.(node|spares)=(.*[ ,])?$own([ ,].*)?\$/the ability to run \\1/p" "$tmp/state"
+}
+
+need_no_drift() {
+	[ "$(state drift)" = false ] ||
+	    die "CONFIG_DRIFT: a restart would bring the edits of $(state file) into force: see \"clustershell config diff\", and reload or undo them"
+}
+
+# Prints the node's record, and whether the node needs a restart.
+step_inspect() {
+	if [ -e $UPGRADING ]; then
+		say "begun=yes" && cat $UPGRADING
+		is_running clusterd || return 0
+	fi
+	read_node
+	need_no_drift
+	is_current || say "outdated=$(state "node.$own.version" | grep . || say "an earlier version")"
+	clusterd -n -f "$(state file)" >"$tmp/said" 2>&1 || die "the installed version refuses the configuration:
+$(cat "$tmp/said")"
+	[ ! -e $UPGRADING ] || return 0
+	say "parked=$(state "node.$own.standby")"
+	list_abilities | sed 's/^/had=/'
+	list_errors | sed 's/^/known=/; s/: .*//'
+}
+
+step_inspect_witness() { runs_installed witness || say "outdated=yes"; }
+
+list_losses() {
+	list_abilities >"$tmp/has"
+	look_up "$tmp/record" had | grep -vxFf "$tmp/has"
+}
+
+list_new_errors() {
+	look_up "$tmp/record" known | sed 's/$/: /' >"$tmp/known"
+	list_errors | grep -vFf "$tmp/known"
+}
+
+# await_none FUNCTION SECONDS TEXT: exits unless the function's list becomes empty.
+await_none() {
+	_end=$(($(date +%s) + $2))
+	while read_node && "$1" >"$tmp/list"; do
+		[ "$(date +%s)" -lt $_end ] || die "$3
+$(sed 's/^/    /' "$tmp/list")"
+		sleep 0.5
+	done
+}
+
+# step_settle RECORD
+step_settle() {
+	exec 9>&-
+	decode "$1" >"$tmp/record"
+	await_none list_losses 120 "this node no longer has, for the reason that \"clustershell health\" gives:"
+	await_none list_new_errors 10 "health has new errors:"
+}
+
+change_forget() { rm -f $UPGRADING && sync $ETC; }
+
+# change_restart [-w]: upgrade.1
+change_restart() {
+	! has_systemd || systemctl daemon-reload || return
+	[ $# = 0 ] || { change_launch -w; return; }
+	if is_running clusterd; then
+		read_node
+		! is_current || return 0
+		need_no_drift
+		[ "$(state "node.$own.standby")" = member ] || die "this node is not in standby any more"
+		# systemd also starts the units again that stop with the daemon.
+		if has_systemd; then systemctl try-restart clusterd; else change_stop; fi
+	fi
+	change_launch
+	clustershell wait quorum 120 >/dev/null && read_node || exit 1
+	is_current || die "the restarted daemon is not the installed version: see \"clustershell nodes\""
+}
+
+# Sets pending to the hosts that need work: upgrade.2, and this node last.
+list_pending() {
+	for name in $absent; do
+		list_member "$name" 2>/dev/null && ask $count inspect 2>/dev/null && has $count begun || continue
+		nodes="$nodes $count" absent=$(without "$name" "$absent" | xargs)
+	done
+	check_machines "$nodes $witness"
+	pending=''
+	for h in $(without "$me" "$nodes") $me; do
+		on "$h" inspect
+		for key in parked had known; do
+			answers "$h" $key | sed "s/^/$key=/"
+		done >"$tmp/record.$h"
+		if has "$h" begun; then
+			pending="$h $pending"
+		elif has "$h" outdated; then
+			pending="$pending $h"
+		fi
+	done
+	each "$witness" inspect_witness
+	[ -z "$witness" ] || has "$witness" outdated || witness=''
+}
+
+plan_upgrade() {
+	say "The plan, for the cluster $(setting cluster) and the installed version @VERSION@:"
+	for h in $pending; do
+		text="Put $(fact "$h" node) in standby, restart its clusterd, resume it, and wait for its volumes."
+		! has "$h" parked || text="Restart clusterd on $(fact "$h" node), which stays in standby."
+		! has "$h" outdated || text="$text  It runs $value."
+		! has "$h" begun || text="$text  An earlier run has begun that."
+		item "$text"
+	done
+	[ -z "$witness" ] || item "Restart the witness."
+	[ -z "$pending" ] || item "Services move to other nodes.  Jobs without --movable end with their daemon."
+	for h in $pending; do
+		look_up "$tmp/record.$h" known
+	done | sort -u | while IFS= read -r error; do
+		item "Warning: go on despite this error of health: $error."
+	done
+}
+
+# move_lock HOST: takes the cluster lock elsewhere, since it ends with the daemon.
+move_lock() {
+	[ "$locker" = "$1" ] || return 0
+	read_state || exit 1
+	for other in $(without "$1" "$nodes"); do
+		is_member "$(fact "$other" node)" && lock_nodes "$other" && return
+	done
+	die "$name is the only member, so its restart would stop the cluster: upgrade it by hand, as clusterd-admin(7) says"
+}
+
+enter_standby() {
+	progress "Putting $name in standby"
+	clustershell node "$name" standby && return
+	# A refusal has changed nothing.
+	[ $? != 107 ] || has "$1" begun || { on "$1" forget && unfinished=$continues; }
+	exit 1
+}
+
+upgrade_node() {
+	name=$(fact "$1" node) record=$(encode "$tmp/record.$1")
+	need_lock
+	move_lock "$1"
+	has "$1" begun || on "$1" settle "$record"
+	unfinished="$name may be in standby.  $continues
+To leave $name as it is instead, remove $UPGRADING there."
+	on "$1" put $UPGRADING 644 "$record" replace
+	! has "$1" outdated || enter_standby "$1"
+	progress "Restarting clusterd on $name"
+	on "$1" restart
+	if ! has "$1" parked; then
+		progress "Resuming $name, and waiting for its volumes"
+		clustershell node "$name" resume >/dev/null || exit 1
+	fi
+	on "$1" settle "$record"
+	on "$1" forget
+	unfinished=$continues
+}
+
+upgrade_witness() {
+	read_state || exit 1
+	for name in $(list_names nodes); do
+		is_member "$name" || [ "$(state quorum.device_voting)" != true ] ||
+		    die "the witness is not restarted, because quorum may depend on its vote: first start $name"
+	done
+	progress "Restarting the witness"
+	on "$witness" restart -w
+	each "$nodes" witnessed
+}
+
+upgrade_main() {
+	[ $# = 0 ] || misuse "this command takes no host"
+	continues="The upgrade is unfinished.  Remove the cause, and run the command again: it continues."
+	unfinished=$continues
+	begin_change
+	list_members
+	list_pending
+	if [ -n "$pending$witness" ]; then
+		plan_upgrade
+		consent "$(setting cluster)" "$pending $witness"
+		for h in $pending; do
+			upgrade_node "$h"
+		done
+		[ -z "$witness" ] || upgrade_witness
+	fi
+	say "All members run clusterd @VERSION@."
+	[ -z "$absent" ] || say "These nodes are absent, and get their installed version when they start: $absent."
+	[ -z "$lost_witness" ] || say "The witness $lost_witness does not answer: run the command again when it does."
+}
