@@ -4,7 +4,8 @@
 #
 #   build    the compiler and the libraries
 #   gateway  libqb, for clusterd-corosync; clients: the headers of corosync
-#   run      build, gateway, and the users of the engine and of mounts
+#   provider the headers for clusterd-provider-corosync
+#   run      build, gateway, provider, and the users of the engine and of mounts
 #   demo     run, and the tools of the lab
 #   kyua     build, kyua and ATF
 #   test     demo, kyua, and gfs2-utils as a judge
@@ -80,6 +81,9 @@ optional() {
 	qemu:* | vm:*) echo gfs2-utils ;;
 	gateway:apt-get) echo libqb-dev ;;
 	gateway:*) echo libqb-devel ;;
+	provider:apt-get) echo libcmap-dev libquorum-dev ;;
+	provider:dnf) echo corosynclib-devel ;;
+	provider:zypper) echo libcorosync-devel ;;
 	clients:apt-get)
 		echo libcfg-dev libcmap-dev libcpg-dev libquorum-dev \
 		    libvotequorum-dev ;;
@@ -144,9 +148,9 @@ optional() {
 expand() {
 	echo "$1"
 	case $1 in
-	build | clients | format | gateway | guest | html | lab) set -- ;;
+	build | clients | format | gateway | guest | html | lab | provider) set -- ;;
 	fuzz | model) set -- build ;;
-	run | deb | kyua | rpm) set -- build gateway ;;
+	run | deb | kyua | rpm) set -- build gateway provider ;;
 	array | demo | programs | qemu | two | vm) set -- run lab ;;
 	test) set -- run lab kyua ;;
 	lint) set -- kyua format deb ;;

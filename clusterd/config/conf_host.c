@@ -458,6 +458,9 @@ check_provider(struct check *k)
 	text(k, "this machine cannot run the provider: %s", why);
 	if (p->kind == PROVIDER_RUN)
 		fix(k, "it must be an executable that only root can write");
+	else if (p->kind == PROVIDER_COROSYNC)
+		fix(k,
+		    "install libcmap-dev and libquorum-dev (with dnf, corosynclib-devel), then build and install clusterd again");
 	else
 		fix(k,
 		    "build clusterd on a machine that has the headers of %s: "

@@ -99,6 +99,7 @@ provider_body() {
 	# A daemon looks for the provider in its own folder.
 	cp $O/sbin/clusterd .
 	atf_check -e match:"W045.*clusterd-provider-corosync is not installed" \
+	    -e match:"fix: install libcmap-dev and libquorum-dev" \
 	    ./clusterd -n -f cluster.yaml
 }
 

@@ -90,13 +90,17 @@ managers_body() {
 		system "${m%:*}" 0
 		deps || atf_fail "$m: $(said)"
 		atf_check -o inline:"libqb-${m##*-}\n${m#*:}\n" \
-		    grep -vx epel-release installed
+		    grep -vE 'epel-release|corosync|cmap|quorum' installed
+		has installed '^libquorum-dev$|corosync.*-devel$'
 		mv calls first
 		deps || atf_fail "$m, again: $(said)"
 		atf_check test ! -s out -a ! -e calls
 	done
 	has first ' epel-release$'
-	has first ' --enablerepo=crb libqb-devel'
+	has first ' --enablerepo=crb corosynclib-devel libqb-devel'
+	system apt-get 0
+	deps deb || atf_fail "$(said)"
+	atf_check -o inline:'libcmap-dev\nlibquorum-dev\n' grep -E 'cmap|quorum' installed
 }
 
 atf_test_case unavailable
