@@ -23,6 +23,9 @@ enum {
 	KEY_LEN = 32
 };
 
+/* As `cluster create` writes it; the default suits only an unloaded machine. */
+#define FAILURE_TIMEOUT_US UINT64_C(5000000)
+
 struct wizard {
 	struct shell *sh;
 	struct conf *c;
@@ -662,6 +665,7 @@ cmd_new(struct shell *sh, const struct command *cmd)
 		(void)shell_error(sh, EX_FAILED, "E_MEMORY", "out of memory");
 	} else {
 		m->sh = sh;
+		m->c->failure_timeout_us = FAILURE_TIMEOUT_US;
 		m->folder = cmd->arg[0] == '\0' ? "/etc/cluster" : cmd->arg;
 		m->terminal = isatty(STDIN_FILENO);
 		ex = run_wizard(m);

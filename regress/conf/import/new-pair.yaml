@@ -2,6 +2,7 @@ cluster: pair
 nodes:
   alpha: {id: 1, links: [10.0.0.1, 10.1.0.1]}
   beta: {id: 2, links: [10.0.0.2, 10.1.0.2]}
+membership: {failure_timeout: 5s}
 quorum:
   device: {path: /dev/disk/by-id/quorum}
 fencing:
