@@ -18,6 +18,7 @@
 #include "fence_pending.h"
 #include "qdevice_link.h"
 #include "qdevice/qdisk_format.h"
+#include "qdevice/witness_client.h"
 
 #define FENCE_MORE_US UINT64_C(500000) /* the process knows a better reason */
 #define DOUBT_LOOK_US UINT64_C(250000)
@@ -248,7 +249,7 @@ qdevice_link_new(struct loop *loop, void (*input)(struct event *),
 	l->writes = writes;
 	l->look = loop_timer_new(loop, look_at_writes, l);
 	l->failed = loop_timer_new(loop, fail, l);
-	wbuf_init(&l->answer, QDISK_ANSWER_MAX);
+	wbuf_init(&l->answer, QDISK_ANSWER_MAX + WITNESS_TRAILER);
 	return l;
 }
 

@@ -123,10 +123,16 @@ static void
 done(void *arg, uint32_t req, bool ok, const void *data, size_t len)
 {
 	bool orphan = self.orphan;
+	struct wbuf w;
 
 	self.busy = false;
+	wbuf_init(&w, QDISK_ANSWER_MAX + WITNESS_TRAILER);
+	wbuf_bytes(&w, data, len);
+	if (ok && self.conf->qdevice.kind == QDEVICE_WITNESS)
+		witness_client_describe(self.store, &w);
 	if (self.engine != NULL && !orphan)
-		tell(req, ok, data, len);
+		tell(req, ok && !w.err, w.data, w.len);
+	wbuf_free(&w);
 	if (self.waits)
 		ask();
 }

@@ -54,7 +54,9 @@ struct client {
 	struct frames f;
 	struct loop_io *io;
 	struct witness_end end;
-	bool stale; /* its key is not the best any more */
+	bool stale;    /* its key is not the best any more */
+	bool outdated; /* by the last WELCOME, it lacks one of our features */
+	uint8_t gen;   /* and shares this key with us */
 	bool told_older;
 	uint8_t older_for; /* generation in use when that was said */
 
@@ -164,14 +166,24 @@ send_ask(struct client *c)
 	flush(c);
 }
 
+static uint8_t
+get_newest_key(const struct client *c)
+{
+	return c->keys.k[c->keys.n - 1].gen;
+}
+
+/* We offer the newest key first, so that WELCOME shows whether it is there. */
 static void
 send_hello(struct client *c)
 {
+	struct keyring offer = c->keys;
 	uint8_t nonce[WITNESS_NONCE];
 
+	offer.use = get_newest_key(c);
 	randombytes_buf(nonce, sizeof(nonce));
-	witness_hello(&c->end, c->conf->cluster, &c->keys, c->self, nonce,
+	witness_hello(&c->end, c->conf->cluster, &offer, c->self, nonce,
 	    &c->f.out);
+	keyring_forget(&offer);
 	c->state = CLIENT_GREETING;
 	flush(c);
 }
@@ -275,7 +287,7 @@ not_greeted(struct client *c, enum witness_bad bad,
 static void
 say_older(struct client *c)
 {
-	if (c->end.gen == c->keys.use) {
+	if (c->end.gen == c->keys.use || c->end.gen == get_newest_key(c)) {
 		c->told_older = false;
 		return;
 	}
@@ -302,6 +314,10 @@ greeted(struct client *c, const uint8_t *body, size_t len)
 		return;
 	}
 	say_older(c);
+	c->gen = c->end.gen;
+	c->outdated = c->end.features != WITNESS_FEATURES;
+	/* Before 0.4, a witness keeps the connection when it gets a new key. */
+	c->stale = c->outdated && c->gen != get_newest_key(c);
 	c->state = CLIENT_READY;
 	frames_limit(&c->f, WITNESS_ANSWER_MAX);
 	if (c->busy)
@@ -442,4 +458,13 @@ witness_client_keys(void *store, const struct keyring *keys)
 		if (c->busy)
 			call(c);
 	}
+}
+
+void
+witness_client_describe(const void *store, struct wbuf *w)
+{
+	const struct client *c = store;
+
+	wbuf_u8(w, c->outdated);
+	wbuf_u8(w, c->gen);
 }

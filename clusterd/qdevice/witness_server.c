@@ -59,7 +59,6 @@ struct conn {
 	struct loop_timer *limit;
 	uint64_t number; /* of its welcome; 0: GREETING */
 	bool asked;	 /* and not answered yet */
-	struct keyring_key key;
 	struct witness_end end;
 	char from[INET6_ADDRSTRLEN];
 };
@@ -234,9 +233,6 @@ greet(struct conn *c, const uint8_t *body, size_t len)
 		drop(c, bad);
 		return false;
 	}
-	c->key.gen = c->end.gen;
-	memcpy(c->key.key, keyring_find(&self.keys, c->end.gen),
-	    sizeof(c->key.key));
 	c->state = CONN_WELCOMED;
 	c->number = witness_desk_welcome(self.desk);
 	frames_limit(&c->f, WITNESS_ASK_MAX);
@@ -442,12 +438,13 @@ take_keys(struct rbuf *r)
 
 	if (!keyring_get(r, &ring) || !rbuf_done(r))
 		fatalx("parent: malformed M_KEY");
-	self.keys = ring;
-	keyring_forget(&ring);
+	/* The nodes connect again, and so learn which keys are here now. */
 	TAILQ_FOREACH_SAFE(c, &self.conns, entry, next) {
-		if (c->number != 0 && !keyring_has(&self.keys, &c->key))
+		if (c->number != 0 && !keyring_same(&self.keys, &ring))
 			conn_close(c);
 	}
+	self.keys = ring;
+	keyring_forget(&ring);
 }
 
 static void

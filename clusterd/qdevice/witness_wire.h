@@ -29,7 +29,8 @@
 #include "ipc/keyring.h"
 
 #define WITNESS_VERSION	1
-#define WITNESS_FEATURES 0u	/* bits that this version knows */
+#define WITNESS_0_4	1u	/* a feature: this end is of 0.4 or later */
+#define WITNESS_FEATURES WITNESS_0_4	/* bits that this version knows */
 #define WITNESS_NONCE	32
 #define WITNESS_HEAD	4	/* bytes of the length before each body */
 

@@ -56,8 +56,9 @@ shell_confirm(struct shell *sh, const struct command *cmd)
 	    warning);
 }
 
-int
-cmd_act(struct shell *sh, const struct command *cmd)
+static int
+run_request(struct shell *sh, const struct command *cmd,
+    const struct table *warnings)
 {
 	const char *request = cmd->what, *arg = cmd->arg;
 	bool stop = cmd_is(cmd, "cluster-stop"), used = false;
@@ -108,10 +109,29 @@ cmd_act(struct shell *sh, const struct command *cmd)
 			fputs(",\"programs\":", sh->out);
 			json_string(sh->out, programs);
 		}
+		if (warnings != NULL) {
+			fputs(",\"warnings\":", sh->out);
+			json_rows(sh->out, warnings);
+		}
 		fputs("}\n", sh->out);
 	} else
 		text_line(sh->out, "%s", text);
 	return EX_DONE;
+}
+
+/* The prompt buffers sh->out, but warnings must come before its question. */
+int
+cmd_act(struct shell *sh, const struct command *cmd)
+{
+	struct table *warnings = NULL;
+	int ex;
+
+	if (cmd_is(cmd, "reload") || cmd_is(cmd, "reload-confirm"))
+		warnings = config_print_warnings(sh,
+		    sh->interactive ? stdout : sh->out);
+	ex = run_request(sh, cmd, warnings);
+	table_free(warnings);
+	return ex;
 }
 
 struct awaited {

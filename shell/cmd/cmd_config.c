@@ -3,7 +3,39 @@
 
 /* The commands that show cluster.yaml and its revisions. */
 
-#include "shell/ui/shell.h"
+#include "facts.h"
+#include "report.h"
+
+/*
+ * The daemon's answer has no room for warnings, so the shell reads the file too.
+ * The daemon reports any error.
+ */
+struct table *
+config_print_warnings(struct shell *sh, FILE *out)
+{
+	struct table *t = table_new();
+	const struct conf_error *e;
+	static struct places p;
+	struct facts_file f;
+
+	find_places(sh, &p);
+	f.conf = conf_load(p.conf, &f.errs, &f.text, &f.len);
+	for (unsigned i = 0; f.conf != NULL && t != NULL && i < f.errs.n; i++) {
+		e = &f.errs.e[i];
+		const struct cl_field row[] = { text_field("code", e->code),
+			number_field("line", e->line),
+			text_field("text", e->text),
+			text_field("fix", e->fix) };
+
+		(void)table_row(t, row, NITEMS(row));
+		if (!sh->json)
+			text_colored(out, COLOR_WARNING, "warning %s: %s%s%s",
+			    e->code, e->text,
+			    e->fix[0] != '\0' ? "; fix: " : "", e->fix);
+	}
+	facts_close_file(&f);
+	return t;
+}
 
 /*
  * Shows an interactive user the changes, and asks for confirmation.  It writes
@@ -40,7 +72,7 @@ config_agreed(struct shell *sh, const struct command *cmd)
 int
 cmd_config(struct shell *sh, const struct command *cmd)
 {
-	struct table *t = table_new();
+	struct table *t = table_new(), *warnings = NULL;
 	int error;
 
 	if (t == NULL)
@@ -50,13 +82,16 @@ cmd_config(struct shell *sh, const struct command *cmd)
 		table_free(t);
 		return shell_cl_error(sh, error, cl_show_end(sh->cl));
 	}
+	if (cmd_is(cmd, "config-check"))
+		warnings = config_print_warnings(sh, sh->out);
 	if (sh->json)
-		json_table(sh->out, sh, cmd->what, t);
+		json_tables(sh->out, sh, cmd->what, t, "warnings", warnings);
 	else {
 		if (table_rows(t) > 0)
 			shell_table(sh, cmd->what, t);
 		text_line(sh->out, "%s", cl_show_end(sh->cl));
 	}
+	table_free(warnings);
 	table_free(t);
 	return EX_DONE;
 }

@@ -8,6 +8,7 @@
 #include <strings.h>
 
 #include "base/spelling.h"
+#include "host/sockets.h"
 #include "libclusterd/cl.h"
 #include "report.h"
 #include "shell/health/health.h"
@@ -113,6 +114,7 @@ health_ask(struct shell *sh, struct health *h)
 		return SEV_UNKNOWN;
 	h->local = sh->at[0] == '\0';
 	h->full_dir = h->local ? find_full_state_dir(sh) : NULL;
+	h->has_address = h->local ? sock_is_local : NULL;
 	fetch_tables(sh, h);
 	return health_find(h);
 }

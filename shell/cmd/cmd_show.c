@@ -95,6 +95,26 @@ quorum_text(struct shell *sh)
 	table_free(t);
 }
 
+/* A view keeps the votes of a device that has failed since. */
+static void
+print_device_fault(struct shell *sh)
+{
+	struct table *t = cmd_ask_rows(sh, "quorum");
+	const struct cl_field *f;
+	unsigned n;
+
+	if (t == NULL)
+		return;
+	f = table_get(t, 0, &n);
+	if (field_str(f, n, "device_why")[0] != '\0')
+		text_colored(sh->out, COLOR_WARNING, "              %s %s",
+		    field_num(f, n, "device_voting") != 0 ?
+			"but" :
+			"without the quorum device:",
+		    field_str(f, n, "device_why"));
+	table_free(t);
+}
+
 /* True unless each recovering lockspace grants locks before the fence. */
 static bool
 lockspace_stopped(struct shell *sh)
@@ -308,6 +328,8 @@ status_text(struct shell *sh, const struct cl_field *f, unsigned n,
 	    (unsigned long long)field_num(f, n, "votes_needed"));
 	if (field_num(f, n, "quorate") == 0)
 		quorum_text(sh);
+	else
+		print_device_fault(sh);
 	if (provider != NULL)
 		provider_line(out, provider);
 	links_line(sh, field_num(f, n, "links_up"),

@@ -32,6 +32,8 @@ struct health {
 	const char	*remedy;	/* the command for that, or NULL */
 	const char	*file;		/* error in cluster.yaml, or NULL */
 	const char	*full_dir;	/* state directory, if full; or NULL */
+	/* Does the daemon's machine have the IP address?  NULL: unknown. */
+	bool		(*has_address)(const char *);
 	bool		 local;		/* the daemon runs on this machine */
 	struct table	*a[A_MAX];	/* NULL: unsupported or denied */
 	/*
@@ -144,6 +146,7 @@ void	 node_fenced(struct health *);
 void	 node_held(struct health *);
 void	 node_absent(struct health *);
 void	 quorum_fragile(struct health *);
+void	 check_quorum_tolerance(struct health *);
 void	 quorum_override(struct health *);
 void	 quorum_device(struct health *);
 void	 quorum_changed(struct health *);
@@ -154,6 +157,7 @@ void	 fence_device(struct health *);
 void	 check_fence_forgets(struct health *);
 void	 check_fence_old_key(struct health *);
 void	 fence_untested(struct health *);
+void	 check_link_address(struct health *);
 void	 link_down(struct health *);
 void	 link_narrow(struct health *);
 void	 link_impaired(struct health *);

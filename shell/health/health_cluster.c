@@ -129,6 +129,23 @@ quorum_fragile(struct health *h)
 	    (unsigned long long)num(&q, "needed"));
 }
 
+/* Missing votes have conditions of their own, or belong to a standby. */
+void
+check_quorum_tolerance(struct health *h)
+{
+	struct row status, q, t;
+
+	if (!only_row(h, A_TOLERANCE, &t) || num(&t, "survives") != 0 ||
+	    !only_row(h, A_STATUS, &status) || num(&status, "nodes_up") < 2 ||
+	    !only_row(h, A_QUORUM, &q) || num(&q, "quorate") == 0 ||
+	    !is(&q, "missing", "") || !is(&q, "device_why", ""))
+		return;
+	health_report(h, "", 0,
+	    "add a node, a witness or a quorum disk; see: explain QUORUM_NO_TOLERANCE",
+	    "the failure of one node can end quorum, although all %llu votes are present",
+	    (unsigned long long)num(&q, "votes"));
+}
+
 void
 quorum_override(struct health *h)
 {
@@ -332,6 +349,10 @@ peer_version(struct health *h)
 	if (older.n > 0)
 		health_report(h, "", 0, "nodes", "an older version runs on %s",
 		    older.text);
+	if (only_row(h, A_TOLERANCE, &r) && is(&r, "witness_version", "older"))
+		health_report(h, "witness", 0,
+		    "upgrade the witness, then there: systemctl restart clusterd-witness",
+		    "an older version runs on the witness");
 }
 
 /* A daemon that shows no version is older than this program. */
@@ -629,6 +650,42 @@ report_links(struct health *h, const char *field, const char *value,
 			health_report(h, name, since, "links",
 			    "link %s%s %s %s", name, tipc ? " (TIPC)" : "",
 			    what, peers.text);
+	}
+}
+
+static bool
+is_link_used(const struct health *h, uint64_t link)
+{
+	struct row r;
+
+	for (unsigned i = 0; row_at(h, A_LINKS, i, &r); i++)
+		if (!is(&r, "local", "") && num(&r, "link") == link &&
+		    !is(&r, "state", "down"))
+			return true;
+	return false;
+}
+
+/*
+ * The first peer's rows name each link once.  A link that works has its address,
+ * also if this program runs in another network namespace.
+ */
+void
+check_link_address(struct health *h)
+{
+	struct row r;
+	char name[64];
+
+	for (unsigned i = 0; h->has_address != NULL &&
+	     row_at(h, A_LINKS, i, &r) && num(&r, "link") == i;
+	     i++) {
+		if (is(&r, "local", "") || is(&r, "transport", "tipc") ||
+		    is_link_used(h, i) || h->has_address(str(&r, "local")))
+			continue;
+		link_name(&r, name, sizeof(name));
+		health_report(h, name, 0,
+		    "give the address back to this machine; see: ip address",
+		    "this machine has lost %s, its address on link %s",
+		    str(&r, "local"), name);
 	}
 }
 

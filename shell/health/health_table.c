@@ -550,6 +550,17 @@ static const struct condition table[] = {
 	    { "Start the missing nodes.",
 		"For a long absence, lower the expected votes with "
 		"\"quorum expected\"." } },
+	{ "QUORUM_NO_TOLERANCE", SEV_WARNING, check_quorum_tolerance,
+	    "No vote is missing, but the failure of one node would end quorum, "
+	    "and so stop the other nodes.",
+	    { "Two nodes have neither a quorum device nor two_node, perhaps "
+	      "because a third was removed.",
+		"One node has half of the votes or more, or breaks the tie of "
+		"a pair." },
+	    { "Add a third node, or a witness or a quorum disk as "
+	      "quorum.device.",
+		"Or set two_node, if both nodes have a fence device; see "
+		"\"Keep quorum with two nodes\" in clusterd-admin(7)." } },
 	{ "QUORUM_OVERRIDE", SEV_WARNING, quorum_override,
 	    "An operator has forced quorum on this partition, which has no "
 	    "majority.",
@@ -665,6 +676,15 @@ static const struct condition table[] = {
 	      "shortly.",
 		"fencing.test_interval is 0s, which disables the tests." },
 	    { "Type \"fence test\"; it switches nothing off." } },
+	{ "LINK_ADDRESS", SEV_WARNING, check_link_address,
+	    "This machine no longer has its address of a link, so that link is "
+	    "down. Only a shell on the node itself reports this; @NODE and the "
+	    "metrics do not.",
+	    { "The address was temporary, or its lease has ended.",
+		"The interface is down, or its settings were changed." },
+	    { "Give the address back to the machine, as a static one.",
+		"Then, to move the link to another address, edit cluster.yaml "
+		"and use \"reload --confirm\"." } },
 	{ "LINK_DOWN", SEV_WARNING, link_down,
 	    "A link to a member is down. Traffic uses the other links.",
 	    { "A cable, a switch or an interface has failed.",
@@ -761,10 +781,11 @@ static const struct condition table[] = {
 		"Or, on one node at a time: stop the programs that use its "
 		"volumes, then \"systemctl restart clusterd\"." } },
 	{ "PEER_VERSION", SEV_WARNING, peer_version,
-	    "Some members run an older version than this node. Features that "
-	    "they lack are off until all members are upgraded.",
-	    { "An upgrade is in progress, or has missed a node." },
-	    { "Upgrade the listed nodes, one at a time." } },
+	    "Some members, or the witness, run an older version than this node. "
+	    "Features that members lack are off until all are upgraded.",
+	    { "An upgrade is in progress, or has missed a node or the witness." },
+	    { "Upgrade the listed nodes, one at a time.",
+		"Upgrade the witness, and restart it." } },
 };
 
 const struct condition *

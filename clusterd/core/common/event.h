@@ -152,8 +152,8 @@ enum action_type {
 	 * req, timeout_us; data: u8[16] uuid and our block, to be written to
 	 * the quorum device of that uuid, or nothing.  Then all its blocks
 	 * are read and given as EV_QDEVICE: u8[16] uuid; u32 count; of each
-	 * block that was ever written: u16 node; u8 damaged; blob.  If not
-	 * all of that could be done, ok is false and data a text.
+	 * written block: u16 node; u8 damaged; blob; then a struct witness_info
+	 * from a witness.  After any failure, ok is false and data a text.
 	 */
 	ACT_QDEVICE,
 	/*

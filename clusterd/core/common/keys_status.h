@@ -23,4 +23,11 @@ struct keys_status {
 	struct keys_holder holders[CONF_NODES_MAX];
 };
 
+/* What the witness has shown on the connection of its last good answer. */
+struct witness_info {
+	bool		 known;		/* there was such an answer */
+	bool		 outdated;	/* u8: it is of an older version */
+	uint8_t		 gen;		/* u8: the newest key that we share */
+};
+
 #endif /* KEYS_STATUS_H */

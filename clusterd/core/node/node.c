@@ -407,12 +407,23 @@ send_all(struct node *n)
 	node_drain(n);
 }
 
+/* "key drop" should succeed as soon as the witness has got the key in use. */
+static void
+await_witness_key(struct node *n)
+{
+	const struct keyring *ring = keys_ring(n->keys);
+
+	if (ring->n == 2 && ring->use == ring->k[1].gen)
+		member_await_witness_key(n->member, ring->use, n->now);
+}
+
 /* Everything that follows from the step, up to the datagrams. */
 static void
 finish(struct node *n)
 {
 	backpressure_step(n);
 	settle(n);
+	await_witness_key(n);
 	if (maint_step(n->maint))
 		node_begin_leave(n, maint_leave_reason(n->maint));
 	if (n->bus.n > 0)

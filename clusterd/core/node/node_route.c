@@ -202,6 +202,7 @@ static void
 route_command(struct node *n, const struct note *note)
 {
 	struct note order = *note;
+	struct device_info device;
 	struct command c;
 	char why[512];
 
@@ -235,7 +236,8 @@ route_command(struct node *n, const struct note *note)
 	case CMD_KEY_USE:
 	case CMD_KEY_DROP:
 	case CMD_KEY_ABORT:
-		keys_request(n->keys, &order, &n->bus);
+		member_device(n->member, &device);
+		keys_request(n->keys, &order, &device.witness, &n->bus);
 		break;
 	case CMD_STANDBY:
 	case CMD_STANDBY_CHECKED:

@@ -30,7 +30,8 @@ struct keys *keys_new(const struct conf *, uint16_t self, uint64_t inc,
 	    const struct keyring *, const uint8_t secret[32],
 	    uint64_t (*old_heard)(const void *), const void *arg);
 /* The operator's CMD_KEY_*, in note->request.command (command.h) */
-void	 keys_request(struct keys *, const struct note *, struct bus *);
+void	 keys_request(struct keys *, const struct note *,
+	    const struct witness_info *, struct bus *);
 /* EV_KEYS_STORED */
 void	 keys_stored(struct keys *, bool ok, const char *why, struct bus *);
 void	 keys_timer(struct keys *, struct bus *);

@@ -16,6 +16,9 @@
 #include "core/common/names.h"
 #include "core/view/command.h"
 
+#define COPY_TO_WITNESS                                                        \
+	"copy the key file to the witness, send the witness SIGHUP"
+
 static bool
 is_member(const struct keys *k, uint16_t node)
 {
@@ -199,9 +202,12 @@ keys_done_text(const struct keys *k, enum keys_msg type, char *text,
 		break;
 	case KM_USE:
 		snprintf(text, size,
-		    "generation %u is used; next: key drop, once key shows "
+		    "generation %u is used; next: %skey drop, once key shows "
 		    "every node done%s%s",
 		    k->now.use,
+		    k->conf->qdevice.kind == QDEVICE_WITNESS ? COPY_TO_WITNESS
+			"; then " :
+							       "",
 		    names[0] == '\0' ? "" : "; away without it: ", names);
 		break;
 	default:
@@ -239,8 +245,17 @@ give_order(struct keys *k, const struct note *note, enum keys_msg type,
 	svc_order(&k->svc, note, &w, bus);
 }
 
+/* Only this node knows that, so the order is not judged by it again. */
+static bool
+strands_witness(const struct keys *k, const struct witness_info *w)
+{
+	return k->conf->qdevice.kind == QDEVICE_WITNESS &&
+	    (!w->known || w->gen != k->now.use);
+}
+
 void
-keys_request(struct keys *k, const struct note *note, struct bus *bus)
+keys_request(struct keys *k, const struct note *note,
+    const struct witness_info *witness, struct bus *bus)
 {
 	static const enum keys_msg types[] = {
 		[CMD_KEY_ADD] = KM_ADD,
@@ -261,8 +276,12 @@ keys_request(struct keys *k, const struct note *note, struct bus *bus)
 		return;
 	}
 	gen = about(k, type);
-	if (keys_may(k, type, gen, c->absent, &error, why, sizeof(why)))
-		give_order(k, note, type, gen, c->absent, bus);
-	else
+	if (!keys_may(k, type, gen, c->absent, &error, why, sizeof(why)))
 		svc_refuse(note, bus, error, why);
+	else if (type == KM_DROP && !c->absent && strands_witness(k, witness))
+		svc_refuse(note, bus, EBUSY,
+		    "the witness has not shown the new key, and would lose its "
+		    "vote: " COPY_TO_WITNESS ", and retry; or key drop absent");
+	else
+		give_order(k, note, type, gen, c->absent, bus);
 }

@@ -90,6 +90,7 @@ static void
 show_link(struct show *s, const struct conf_node *peer, unsigned l)
 {
 	const struct node *nd = s->nd;
+	const struct conf_node *self = conf_node(nd->conf, nd->self);
 	const char *name = nd->conf->links[l].name;
 	struct link_info info;
 	const char *state;
@@ -118,6 +119,7 @@ show_link(struct show *s, const struct conf_node *peer, unsigned l)
 		{ "transport", STR(transport_of(peer->links[l])->name) },
 		{ "rejected", STR(rejects) },
 		{ "quality", STR(info.quality) },
+		{ "local", STR(self != NULL ? self->links[l] : NULL) },
 	    });
 }
 
@@ -139,7 +141,7 @@ show_relay(struct show *s, const struct conf_node *peer)
 		{ "flaps", NOTHING }, { "carries", TRUTH(true) },
 		{ "mode", NOTHING }, { "datagram_max", NOTHING },
 		{ "transport", NOTHING }, { "rejected", STR("") },
-		{ "quality", NOTHING } });
+		{ "quality", NOTHING }, { "local", NOTHING } });
 }
 
 void
@@ -167,7 +169,7 @@ show_links(struct show *s)
 		{ "flaps", NOTHING }, { "carries", NOTHING },
 		{ "mode", NOTHING }, { "datagram_max", NOTHING },
 		{ "transport", NOTHING }, { "rejected", STR(rejects) },
-		{ "quality", NOTHING } });
+		{ "quality", NOTHING }, { "local", NOTHING } });
 }
 
 /* Nodes and quorum. */
@@ -434,7 +436,7 @@ show_firewall(const struct node *nd, const char *deaf, char *text, size_t size)
 {
 	snprintf(text, size,
 	    "open UDP port %u in the firewall of %s: clusterd runs there, but "
-	    "does not hear this node",
+	    "does not hear this node; or see health there",
 	    nd->conf->port, deaf);
 }
 
@@ -526,6 +528,7 @@ show_tolerance(struct show *s)
 	const struct node *nd = s->nd;
 	const struct view *v = member_view(nd->member);
 	struct vote_nodes present = { .n = 0 };
+	const char *version = NULL;
 	struct quorum_info q;
 	struct device_info d;
 	char why[LONG];
@@ -536,9 +539,15 @@ show_tolerance(struct show *s)
 		vote_add(&present, v->members[i].node);
 	if (q.device == QUORUM_DEVICE_VOTES && d.works && !d.blank)
 		vote_add(&present, VOTER_DEVICE);
+	if (d.witness.known)
+		version = d.witness.outdated ? "older" : "current";
 	ROW(s,
-	    { { "survives",
-		NUM(tolerance_count(nd->conf, &q.elect, &present)) } });
+	    {
+		{ "survives",
+		    NUM(tolerance_count(nd->conf, &q.elect, &present)) },
+		{ "witness_version", STR(version) },
+		{ "witness_key", NUM(d.witness.known ? d.witness.gen : NONE) },
+	    });
 }
 
 /* Each node that this machine's configuration has had, also a removed one. */
@@ -574,6 +583,34 @@ show_options(struct show *s)
 
 /* Keys. */
 
+/* The witness gets its keys by hand, and never sends with an older one. */
+static void
+show_witness_key(struct show *s)
+{
+	struct device_info d;
+	struct keys_info ki;
+	bool holds;
+
+	member_device(s->nd->member, &d);
+	keys_get(s->nd->keys, s->nd->self, &ki);
+	holds = d.witness.known &&
+	    d.witness.gen == (ki.step == KEYS_ADDED ? ki.other : ki.use);
+	ROW(s,
+	    {
+		{ "node", STR("(witness)") },
+		{ "member", TRUTH(d.works) },
+		{ "step", STR(keys_step_name(ki.step)) },
+		{ "generation", NUM(d.witness.known ? d.witness.gen : NONE) },
+		{ "other", NOTHING },
+		{ "holds", TRUTH(ki.step != KEYS_STEADY ? holds : NONE) },
+		{ "done",
+		    TRUTH(ki.step != KEYS_STEADY ?
+			    holds && ki.step == KEYS_USED :
+			    NONE) },
+		{ "failed", STR("") },
+	    });
+}
+
 void
 show_keys(struct show *s)
 {
@@ -597,4 +634,6 @@ show_keys(struct show *s)
 			{ "failed", STR(ki.failed) },
 		    });
 	}
+	if (conf->qdevice.kind == QDEVICE_WITNESS)
+		show_witness_key(s);
 }

@@ -9,6 +9,7 @@
 #include "config/conf.h"
 #include "config/provider_report.h"
 #include "core/common/bus.h"
+#include "core/common/keys_status.h"
 #include "vote.h"
 
 #define MEMBER_BLOB_MAX	(896 * 1024)	/* of the order, in one message */
@@ -152,6 +153,7 @@ struct device_info {
 	bool		 blank;		/* nothing is remembered on it for sure */
 	uint64_t	 answered_at;	/* when it could be read; 0: never */
 	char		 why[256];	/* it does not work */
+	struct witness_info witness;
 };
 
 /* The membership provider as this node last heard it. */
@@ -245,6 +247,8 @@ uint64_t member_session(const struct member *, uint16_t node);
  */
 bool	 member_whole(const struct member *, uint16_t node);
 void	 member_device(const struct member *, struct device_info *);
+/* Reads a witness often, while its answers show another key than this one. */
+void	 member_await_witness_key(struct member *, uint8_t gen, uint64_t now);
 /* Is the view primary by the votes of the quorum device, and not without? */
 bool	 member_needs_device(const struct member *);
 /* The view has no quorum, and the device has given its vote to other nodes. */

@@ -476,6 +476,17 @@ member_device(const struct member *m, struct device_info *info)
 	info->blank = d->blank;
 	info->answered_at = d->answered_at;
 	strlcpy(info->why, d->why, sizeof(info->why));
+	info->witness = d->witness;
+}
+
+/* An outdated witness logs a new connection for each of these reads. */
+void
+member_await_witness_key(struct member *m, uint8_t gen, uint64_t now)
+{
+	struct device *d = &m->device;
+
+	if (d->works && d->witness.known && d->witness.gen != gen)
+		device_poll(d, now + (d->witness.outdated ? 500000 : 100000));
 }
 
 void

@@ -71,6 +71,7 @@ struct look {
 	unsigned damaged; /* somebody else's; 0: none */
 	uint8_t uuid[DEVICE_UUID];
 	struct device_block mine, newest;
+	struct witness_info witness;
 };
 
 bool
@@ -272,6 +273,11 @@ get_look(const struct device *d, const struct note *note, struct look *l)
 			damaged = !device_block_decode(&b, p, len);
 		look_at(d, node, damaged, &b, l);
 	}
+	if (d->conf->qdevice.kind == QDEVICE_WITNESS && rbuf_left(&r) > 0) {
+		l->witness.known = true;
+		l->witness.outdated = rbuf_u8(&r) != 0;
+		l->witness.gen = rbuf_u8(&r);
+	}
 	return rbuf_done(&r);
 }
 
@@ -363,6 +369,7 @@ answer(struct device *d, const struct look *l, bool wrote, uint64_t epoch,
 {
 	char why[DEVICE_WHY_MAX];
 
+	d->witness = l->witness;
 	if (l->own_damaged) {
 		d->known = false;
 		if (d->state == DEVICE_RECORDING)
@@ -418,6 +425,7 @@ device_changed(struct device *d, struct bus *bus)
 	d->write_failed = false;
 	d->answered_at = d->took = 0;
 	d->why[0] = '\0';
+	d->witness = (struct witness_info){ .known = false };
 	d->poll_at = UINT64_MAX;
 	memset(&d->own, 0, sizeof(d->own));
 	memset(d->uuid, 0, sizeof(d->uuid));

@@ -11,6 +11,7 @@
 
 #include "config/conf.h"
 #include "core/common/bus.h"
+#include "core/common/keys_status.h"
 
 #define DEVICE_BLOCKS	255	/* node ids 1 to 255 have one */
 #define DEVICE_UUID	16
@@ -72,6 +73,7 @@ struct device {
 	bool		 write_failed;	/* the last write failed, but no read since */
 	bool		 blank;		/* it remembers nothing for sure */
 	char		 why[DEVICE_WHY_MAX];
+	struct witness_info witness;
 };
 
 /* Is there one? */

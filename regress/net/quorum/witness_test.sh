@@ -265,13 +265,61 @@ full_cleanup() {
 # insist NODE COMMAND: as long as the answer is "try again".
 insist() {
 	end=$(($(date +%s) + 30))
-	until $L sh $1 -- $CS -c "$2" >order 2>&1; do
+	until $L sh $1 -- $CS --yes -c "$2" >order 2>&1; do
 		ex=$?
 		[ $ex -eq 75 ] && [ $(date +%s) -le $end ] ||
 		    atf_fail "$2: status $ex: $(cat order)"
 		sleep 0.05
 	done
 }
+
+refuses_drop() {
+	$L sh alpha -- $CS key drop >order 2>&1
+	[ $? -eq 1 ] && grep 'witness has not shown the new key' order
+}
+
+# witness_row FILTER: of `key` on alpha.
+witness_row() {
+	$L sh alpha -- $CS --json key >row &&
+	    jq -en "inputs | .data[] | select(.node == \"(witness)\") | $1" row >/dev/null
+}
+
+# The witness gets the key late, while alpha is connected with the old one.
+rotate_with_witness() {
+	insist alpha "key add"
+	insist alpha "key use"
+	eventually 30 refuses_drop || atf_fail "$(cat order)"
+	cp -p $D/alpha/key $D/witness/key
+	$L witness hup
+	eventually 30 witness_row '.holds and .done' || atf_fail "$(cat row)"
+	insist alpha "key drop"
+	is alpha '.device_voting and .device_why == ""'
+}
+
+# The witness is of 0.3.0, and then beta too.
+atf_test_case outdated cleanup
+outdated_head() { needs 900 pgrep; }
+outdated_body() {
+	. $SRC/regress/rig/net/old.sh
+	old fifth
+	both w-outdated no
+	mkdir -p $D/witness
+	cp -p $D/key $D/witness/key
+	version witness fifth
+	$L witness start
+	is alpha '.device_voting and .votes == 3'
+	atf_check -s exit:1 -o match:'PEER_VERSION .*runs on the witness' $L sh alpha -- $CS health
+	rotate_with_witness
+
+	version beta fifth
+	$L kill beta
+	$L start beta
+	is beta '.quorate and .votes == 3'
+	atf_check -o match:'^self=beta$' -o match:'^node.beta.version=0\.3\.0' -o match:'^node.alpha.mounted=$' \
+	    -o match:'^drift=false$' -o match:'^next_id=3$' -o match:'^in_force=/' \
+	    $L sh beta -- $CS cluster facts --running
+}
+outdated_cleanup() { cleanup; }
 
 atf_test_case new_key cleanup
 new_key_head() { head; }
@@ -282,13 +330,17 @@ new_key_body() {
 	$L witness start
 	insist alpha "key add"
 	insist alpha "key use"
+	atf_check -o match:'next: copy the key file to the witness' cat order
 	for n in alpha beta; do
 		says $n "the witness 10.99.2.254 port 5601 has only the older key \(generation 0, and 1 is in use\): copy the key file there and send the witness SIGHUP, before key drop"
 		is $n '.quorate and .votes == 3 and .device_voting'
 	done
 	a=$(lines alpha)
-	insist alpha "key drop"
+	eventually 30 refuses_drop || atf_fail "$(cat order)"
+	witness_row '.member and .generation == 0 and .holds == false' || atf_fail "$(cat row)"
+	insist alpha "key drop absent"
 	says alpha "quorum device: without a vote, because the witness 10.99.2.254 port 5601 does not have the key of this node \(generation 1\): copy the key file there, then send the witness SIGHUP" $a
+	atf_check -o match:'but the next view will not count the device' $L sh alpha -- $CS status
 	says witness "refused, because this witness has none of its keys: .*\(no such key: [0-9]* so far\)"
 	cp -p $D/alpha/key $D/witness/key
 	$L witness hup
@@ -297,6 +349,8 @@ new_key_body() {
 	for n in alpha beta; do
 		is $n '.quorate and .votes == 3 and .device_voting'
 	done
+	rotate_with_witness
+	atf_check -o not-match:'QUORUM_|PEER_VERSION' -s ignore $L sh alpha -- $CS health
 }
 new_key_cleanup() { cleanup; }
 
@@ -397,6 +451,7 @@ atf_init_test_cases() {
 	atf_add_test_case wrong_key
 	atf_add_test_case full
 	atf_add_test_case new_key
+	atf_add_test_case outdated
 	atf_add_test_case strangers
 	atf_add_test_case connections
 	atf_add_test_case settings

@@ -48,7 +48,8 @@ add_row(struct table **t, const char *text)
 
 /* The rows of a healthy cluster of three nodes. */
 static const char *const healthy_rows[A_MAX] = {
-	[A_STATUS] = "stop_us=20000|mounts_text=",
+	[A_STATUS] = "stop_us=20000|mounts_text=|nodes_up=3",
+	[A_TOLERANCE] = "survives=1|witness_version=current",
 	[A_NODES] = SELF,
 	[A_QUORUM] = QUORATE,
 	[A_LINKS] = "peer=beta|link=0|state=up",
@@ -68,6 +69,12 @@ struct change {
 	const char *row; /* replaces the healthy row; NULL: none */
 };
 
+static bool
+has_address(const char *address)
+{
+	return strcmp(address, "fd00::dead") != 0;
+}
+
 static int
 check(struct health *h, const struct change *c, unsigned n, const char *beta)
 {
@@ -83,6 +90,7 @@ check(struct health *h, const struct change *c, unsigned n, const char *beta)
 			add_row(&h->a[a], healthy_rows[a]);
 	}
 	add_row(&h->a[A_NODES], beta);
+	h->has_address = has_address;
 	h->found = table_new();
 	return health_find(h);
 }
@@ -204,6 +212,14 @@ static const struct {
 	    { { A_QUORUM,
 		"quorate=1|votes=2|expected=3|needed=2|missing=beta" } },
 	    "2 of 3 votes", "why fence", 0 },
+	{ "QUORUM_NO_TOLERANCE", BETA, { { A_TOLERANCE, "survives=0" } },
+	    "one node can end quorum", "a witness", 0 },
+	{ "PEER_VERSION", BETA,
+	    { { A_TOLERANCE, "survives=1|witness_version=older" } },
+	    "runs on the witness", "restart clusterd-witness", 0 },
+	{ "LINK_ADDRESS", BETA,
+	    { { A_LINKS, "peer=beta|link=0|state=down|local=fd00::dead" } },
+	    "has lost fd00::dead", "ip address", 0 },
 	{ "QUORUM_OVERRIDE", ABSENT("absent"),
 	    { { A_QUORUM, "quorate=1|votes=1|needed=1|rule=override" } },
 	    "without a majority", "quorum", 0 },
@@ -601,6 +617,39 @@ ATF_TC_BODY(service_orphans, tc)
 	reset(&h);
 }
 
+/* Another condition tells more, or nothing is wrong. */
+ATF_TC_WITHOUT_HEAD(quiet);
+ATF_TC_BODY(quiet, tc)
+{
+	static const struct change c[][2] = {
+		{ { A_TOLERANCE, "survives=0" }, { A_STATUS, "nodes_up=1" } },
+		{ { A_TOLERANCE, "survives=0" }, { A_QUORUM, "quorate=0" } },
+		{ { A_TOLERANCE, "survives=0" },
+		    { A_QUORUM, "quorate=1|missing=gamma" } },
+		{ { A_TOLERANCE, "survives=0" },
+		    { A_QUORUM, "quorate=1|device_why=off" } },
+		{ { A_LINKS, "peer=beta|link=0|state=up|local=fd00::dead" } },
+		{ { A_LINKS, "peer=beta|link=0|state=down|local=fd00::1" } },
+	};
+	struct health h = { .down = NULL };
+	const struct cl_field *f;
+	const char *code;
+	unsigned n;
+
+	for (size_t i = 0; i < NITEMS(c); i++) {
+		(void)check(&h, c[i], NITEMS(c[i]), BETA);
+		for (unsigned k = 0; k < table_rows(h.found); k++) {
+			f = table_get(h.found, k, &n);
+			code = field_str(f, n, "code");
+			ATF_CHECK_MSG(strcmp(code, "QUORUM_NO_TOLERANCE") !=
+				    0 &&
+				strcmp(code, "LINK_ADDRESS") != 0,
+			    "%zu: %s", i, code);
+		}
+		reset(&h);
+	}
+}
+
 /* Quorum that survives one more loss is not fragile. */
 ATF_TC_WITHOUT_HEAD(spare_votes);
 ATF_TC_BODY(spare_votes, tc)
@@ -663,6 +712,7 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, member_stays_on);
 	ATF_TP_ADD_TC(tp, other_processor);
 	ATF_TP_ADD_TC(tp, service_orphans);
+	ATF_TP_ADD_TC(tp, quiet);
 	ATF_TP_ADD_TC(tp, spare_votes);
 	ATF_TP_ADD_TC(tp, explained);
 	return atf_no_error();
