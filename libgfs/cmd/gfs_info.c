@@ -100,7 +100,7 @@ print_journal_facts(struct gfs *fs, unsigned jid)
 	return clean;
 }
 
-/* The kernel refuses an exclusive open of a block device that it has mounted. */
+/* The kernel refuses an exclusive open of a device that it has mounted. */
 static bool
 is_busy(const char *device)
 {

@@ -257,6 +257,7 @@ nodes:
   alpha: {id: 1, links: [10.0.0.1]}
   beta: {id: 2, links: [10.0.0.2]}
   gamma: {id: 3, links: [10.0.0.3]}
+membership: {failure_timeout: 5s}
 fencing: manual
 ' cat made/cluster.yaml
 	rm made/cluster.yaml
@@ -295,7 +296,7 @@ storage_body() {
 		atf_check -o match:"^  mkfs.gfs --config $agent/cluster.yaml data\$" \
 		    $CS config new $agent <answers
 		atf_check -o inline:"      agent: $agent\n" grep agent: $agent/cluster.yaml
-		atf_check -o match:'devices: /dev/mapper/data$' -o not-match:'ip:' \
+		atf_check -o match:'devices: /dev/mapper/data$' -o not-match:' ip:' \
 		    -o match:'targets: .a: .., b: .., c: ...$' cat $agent/cluster.yaml
 		atf_check -o ignore $CS config export $agent/cluster.yaml
 	done
@@ -303,6 +304,9 @@ storage_body() {
 	atf_check -o ignore $CS config new made <answers
 	atf_check -o match:'driver: reservation' -o match:'c: ..reservation., .watchdog..' cat made/cluster.yaml
 	atf_check -o ignore $CS config export made/cluster.yaml
+	# A quorum disk makes the watchdog's least timeout longer.
+	sed '6s|^|/dev/quorum|' answers | $CS config new voting >/dev/null
+	atf_check -o match:^quorum.device.path= $CS cluster facts voting/cluster.yaml
 	sed -i '$d' answers
 	atf_check -s exit:65 -e match:'answer 8: .*needs a shared disk' $CS config new other <answers
 }

@@ -7,8 +7,8 @@
 #include "report.h"
 
 /*
- * The daemon's answer has no room for warnings, so the shell reads the file too.
- * The daemon reports any error.
+ * The daemon's answer has no room for warnings, so the shell reads the file
+ * too.  The daemon reports any error.
  */
 struct table *
 config_print_warnings(struct shell *sh, FILE *out)

@@ -666,8 +666,8 @@ is_link_used(const struct health *h, uint64_t link)
 }
 
 /*
- * The first peer's rows name each link once.  A link that works has its address,
- * also if this program runs in another network namespace.
+ * The first peer's rows name each link once.  A link that works has its
+ * address, also if this program runs in another network namespace.
  */
 void
 check_link_address(struct health *h)

@@ -17,6 +17,7 @@
 
 #include "config/conf_signature.h"
 #include "import.h"
+#include "ipc/watchdog_rules.h"
 #include "shell/ui/shell.h"
 
 enum {
@@ -533,6 +534,24 @@ ask_all_questions(struct wizard *m)
 		"Shared disk for a volume (Enter: none): ", take_volume);
 }
 
+/* The least timeout depends on defaults that only the parser fills in. */
+static void
+fit_watchdog(struct conf *c, struct conf_device *d)
+{
+	struct conf_errors errs;
+	struct conf *parsed;
+	struct wbuf text;
+
+	d->timeout_us = WDRULE_MAX_TIMEOUT;
+	wbuf_init(&text, CONF_PRINT_MAX);
+	conf_print_brief(c, &text);
+	parsed = conf_parse((const char *)text.data, text.len, &errs);
+	d->timeout_us = MAX(conf_watchdog_least(parsed != NULL ? parsed : c),
+	    CONF_WATCHDOG_US);
+	conf_free(parsed);
+	wbuf_free(&text);
+}
+
 static void
 secret_path(const struct wizard *m, unsigned i, char *path, size_t size)
 {
@@ -640,6 +659,9 @@ run_wizard(struct wizard *m)
 			text_line(stdout, "nothing was written");
 		return m->terminal ? EX_FAILED : EX_BAD_FILE;
 	}
+	for (unsigned i = 0; i < m->c->ndevices; i++)
+		if (m->c->devices[i].driver == DRIVER_WATCHDOG)
+			fit_watchdog(m->c, &m->c->devices[i]);
 	why = write_all(m, path, sizeof(path));
 	if (why != NULL) {
 		remove_secrets(m);
