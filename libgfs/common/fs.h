@@ -86,6 +86,7 @@ struct ginode {
 	bool			 ceded;		/* the kernel may cache stale names */
 	bool			 unhurried;	/* gfs_unhurried() */
 	bool			 ended_setid;	/* by a write: gfs_setid_ended() */
+	bool			 kept;		/* the kernel's pages: mmap_lease.14 */
 	struct rgrp_hold	*res;		/* bmap_map() allocates from here */
 	uint64_t		 zeroed_to;	/* falloc.3: up to this block, */
 	uint32_t		 zeroed_in;	/* in this gfs.generation */

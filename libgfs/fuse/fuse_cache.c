@@ -13,7 +13,8 @@
  *     We force their writeback before a search for holes, and before the mount
  *     stops on its own.
  * fuse_cache.3  An open drops the pages if atime is due for an update, because
- *     the kernel does not report reads from its cache.
+ *     the kernel does not report reads from its cache.  If a large file has
+ *     pages, the open sets atime instead.  Shared volumes do the same.
  * fuse_cache.4  A withdrawn volume must return errors, so nothing stays cached.
  * fuse_cache.5  A dead mount must fail every path lookup.  So the root's
  *     attributes have a timeout of one second, and mount.gfs invalidates
@@ -22,18 +23,25 @@
  * On a shared volume, other nodes can change anything:
  *
  * fuse_cache.6  Attributes are cached while this node has the inode's glock
- *     (attr_lease.c).  Entries follow dentry_lease.c, and pages, which only
- *     mappings have, follow mmap_lease.c.
+ *     (attr_lease.c).  Entries follow dentry_lease.c, and pages follow
+ *     mmap_lease.c.  The target of a symbolic link never changes.
  * fuse_cache.7  A directory with several FUSE nodes gets no entry leases,
  *     because the kernel sees a change in only one of them.  For the same
  *     reason, a change of attributes invalidates all of them.
+ * fuse_cache.8  read(2) and write(2) bypass the pages.  The kernel drops all
+ *     pages when such a descriptor is mapped, so that of execve(2) is exempt.
+ * fuse_cache.9  A reply with another size drops all pages.  Its task may be
+ *     late, and has then zeroed valid bytes of the last page.
  */
 
 #include <errno.h>
 #include <fcntl.h>
 #include <linux/fuse.h>
 
+#include "fuse_caller.h"
 #include "fuse_req.h"
+#include "libgfs/common/fs.h"
+#include "libgfs/inode/file.h"
 
 #include "clusterd/base/compat_linux.h"
 
@@ -42,16 +50,18 @@
 #define TIMEOUT_ROOT_S	 1.0  /* fuse_cache.5 */
 
 enum {
-	RETRY_US = 200
+	RETRY_US = 200,
+	LARGE_FILE = 1 << 20 /* fuse_cache.3: bytes */
 };
 
 void
 fuse_cache_init(struct fuse_host *h, struct fuse_conn_info *conn)
 {
-	unsigned want = FUSE_CAP_READDIRPLUS | FUSE_CAP_READDIRPLUS_AUTO;
+	unsigned want = FUSE_CAP_READDIRPLUS | FUSE_CAP_READDIRPLUS_AUTO |
+	    FUSE_CAP_CACHE_SYMLINKS;
 
-	if (h->alone)
-		want |= FUSE_CAP_CACHE_SYMLINKS | FUSE_CAP_EXPLICIT_INVAL_DATA;
+	if (h->alone) /* fuse_cache.9 */
+		want |= FUSE_CAP_EXPLICIT_INVAL_DATA;
 	conn->want |= conn->capable & want;
 	fuse_pages_init(h, conn);
 }
@@ -128,12 +138,31 @@ fuse_cache_twin(struct fuse_host *h, struct fnode *n)
 	return true;
 }
 
-void
-fuse_cache_open(const struct fuse_host *h, struct fnode *n,
-    struct fuse_file_info *fi)
+/* fuse_cache.3.  False: the open must drop the pages. */
+static bool
+settle_atime(struct fuse_host *h, struct fnode *n, int flags)
 {
-	fi->direct_io = !h->alone;
-	fi->keep_cache = h->alone && !gfs_atime_due(n->ip); /* fuse_cache.3 */
+	if ((flags & O_ACCMODE) == O_WRONLY || !gfs_atime_due(n->ip))
+		return true;
+	if (n->ip->size <= LARGE_FILE ||
+	    !(h->alone ? n->had_fill : gfs_lent(n->ip)))
+		return false;
+	if ((flags & (O_NOATIME | O_DIRECT)) == 0) {
+		inode_accessed(n->ip);
+		fuse_cache_changed(h, n);
+	}
+	return true;
+}
+
+void
+fuse_cache_open(struct fuse_host *h, struct fnode *n, struct fuse_file_info *fi)
+{
+	const struct fuse_caller *c = env_caller();
+
+	/* fuse_cache.8 */
+	fi->direct_io = !h->alone && (fi->flags & FOR_EXECVE) == 0;
+	fi->keep_cache = settle_atime(h, n, fi->flags) &&
+	    (h->alone || mmap_lease_keep(n->pages, c->task));
 	/* Nothing was written, and kernel-local locks need no FLUSH. */
 	FUSE_SET_NOFLUSH(fi, !h->locks && (fi->flags & O_ACCMODE) == O_RDONLY);
 }

@@ -27,8 +27,8 @@ double	 fuse_cache_name(struct fuse_host *, struct fnode *dir, uint32_t epoch);
  * its twins' entry leases expire.  True if it slept.
  */
 bool	 fuse_cache_twin(struct fuse_host *, struct fnode *);
-/* Sets the cache flags for the reply to open(2) or opendir(3). */
-void	 fuse_cache_open(const struct fuse_host *, struct fnode *,
+/* In a fiber: sets the cache flags for the reply to open(2) or opendir(3). */
+void	 fuse_cache_open(struct fuse_host *, struct fnode *,
 	    struct fuse_file_info *);
 void	 fuse_cache_opendir(const struct fuse_host *, const struct fnode *,
 	    struct fuse_file_info *);

@@ -195,6 +195,7 @@ fuse_op_read(fuse_req_t req, fuse_ino_t ino, size_t size, off_t off,
 		read_direct(req, n, size, (uint64_t)off);
 		return;
 	}
+	n->had_fill = true;
 	if (off == 0)
 		statahead_read(&host(req)->ahead, fuse_req_ctx(req)->pid,
 		    n->ip);

@@ -39,6 +39,7 @@ struct fnode {
 	int		 lost;		/* errno of a failed writeback */
 	uint64_t	 lost_upto;	/* affects handles up to this one */
 	uint64_t	 filled_upto;	/* the newest open file with a fill */
+	bool		 had_fill;	/* on a local volume */
 	bool		 inval_queue;
 	struct attr_lease	 lease;		/* on shared volumes */
 	struct fuse_mode	 mode;

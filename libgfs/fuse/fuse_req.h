@@ -15,6 +15,7 @@
 
 enum {
 	READ_MAX = BUFFER_DATA, /* bytes that one request reads */
+	FOR_EXECVE = 0x20,	/* the kernel's own flag of open(2) */
 	FUSE_RETRY_TRIES = 100	/* a damaged entry may be stale each time */
 };
 

@@ -51,11 +51,17 @@
  *     runs.  So after a short fill a recall waits until that task opens or
  *     closes the file, sleeps with no fill pending, or has used READER_CPU_US.
  *     Only the wait for a task that is not visible has a timeout.
+ * mmap_lease.14  Only an open reaches the pages of a closed file, so those need
+ *     no recall.  They count as filled again if the glock has stayed since the
+ *     last close, and none was stored into.  Otherwise the kernel drops them in
+ *     every open, until a fill proves that one such open has finished.  An open
+ *     that keeps a partial last page counts as its short fill (mmap_lease.13).
  */
 
 #include <errno.h>
 #include <fcntl.h>
 
+#include "libgfs/glock/glock.h"
 #include "mmap_lease_int.h"
 
 enum {
@@ -362,7 +368,7 @@ drop_pages(struct mmap_lease *p, bool locked)
 	int error = close_gate(p, &gate, locked);
 
 	if (error == 0)
-		p->filled = false;
+		p->filled = p->lost = false;
 	open_gate(p, &gate);
 	return error;
 }
@@ -640,6 +646,7 @@ mmap_lease_write_back(struct mmap_lease *p, const void *buf, size_t len,
 
 	count_write(p, true);
 	error = gfs_write_back(p->ip, buf, len, off); /* mmap_lease.8 */
+	p->lost |= error != 0;
 	count_write(p, false);
 	return error;
 }
@@ -742,7 +749,28 @@ mmap_lease_fallocate(struct mmap_lease *p, int mode, uint64_t off, uint64_t len)
 bool
 mmap_lease_has_had_pages(const struct mmap_lease *p)
 {
-	return p != NULL && (p->hold_until != 0 || !TAILQ_EMPTY(&p->fills));
+	return p != NULL &&
+	    (p->filled || p->hold_until != 0 || !TAILQ_EMPTY(&p->fills));
+}
+
+bool
+mmap_lease_keep(struct mmap_lease *p, uint32_t task)
+{
+	struct span last = span_of(p, p->ip->size, 1);
+
+	if (!p->filled || p->lost)
+		return false;
+	if (p->hold_until == 0)
+		p->hold_until = env_now(p->env);
+	if (last.off < p->ip->size)
+		note_reader(p, &last, task, false);
+	return true;
+}
+
+void
+mmap_lease_discard(struct ginode *ip)
+{
+	ip->kept = false;
 }
 
 bool
@@ -794,10 +822,12 @@ mmap_lease_new(struct env *env, struct ginode *ip,
 	size_init(p);
 	append_init(p);
 	size_watch_start(ip, &p->watch);
+	p->filled = ip->kept && gfs_steady(ip); /* mmap_lease.14 */
+	if (p->filled)
+		glock_lend(ip->gl, GLS_SH);
 	return p;
 }
 
-/* No drop is needed: the kernel drops a file's pages at the next open. */
 void
 mmap_lease_free(struct mmap_lease *p)
 {
@@ -805,6 +835,7 @@ mmap_lease_free(struct mmap_lease *p)
 		return;
 	p->ip->told.most = size_most(p); /* no write is in flight */
 	p->ip->told.least = MAX(p->ip->told.least, p->expected);
+	p->ip->kept = p->filled && p->written == 0; /* mmap_lease.14 */
 	size_watch_stop(p->ip);
 	gfs_unlend(p->ip);
 	free(p);

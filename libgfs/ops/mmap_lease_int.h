@@ -66,6 +66,7 @@ struct mmap_lease {
 	struct waitq	 wq;
 	struct spans	 fills, gates;
 	bool		 filled;	/* the kernel may have pages */
+	bool		 lost;		/* one of them has failed its writeback */
 	uint64_t	 hold_until;	/* us: mmap_lease.9 */
 	struct span	 refill;	/* mmap_lease.12: pages still to come */
 	uint64_t	 refill_until;	/* us: its time limit */

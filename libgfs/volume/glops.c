@@ -93,6 +93,8 @@ inode_drop(struct glock *gl, bool data_only)
 	size_watch_before_release(gl);
 	iopen_before_release(gl);
 	glock_work_waits(fs, false);
+	if (gl->object != NULL)
+		((struct ginode *)gl->object)->kept = false; /* mmap_lease.14 */
 	if (fs->loss != NULL && gl->object != NULL)
 		fs->loss->lost(fs->loss_arg, gl->object);
 	if (!data_only)

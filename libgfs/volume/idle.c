@@ -9,7 +9,8 @@
  *     lock, is released IDLE_US after its last use, by an ordinary demotion.
  * idle.2  Open and mapped files keep their locks, and the resource group in
  *     which they allocate.  So do system files (absent.4 of glock_absent.c).
- * idle.3  A lock that covers cached file data only falls to SH.
+ * idle.3  A lock that covers cached file data, or the kernel's pages, only
+ *     falls to SH.
  * idle.4  So do the root, and the directories that lead to a lock of idle.2 or
  *     idle.3: a path must neither need the disk nor wait for a fence.
  * idle.5  Nothing is released by the only mount, or while locks are known to be
@@ -79,7 +80,7 @@ inode_needs(const struct glock *gl)
 			rg->gl->needed_in = fs->glockd->round;
 		return GLS_EX;
 	}
-	if (covers_data(gl)) {
+	if (covers_data(gl) || (ip != NULL && ip->kept)) {
 		mark_path(ip);
 		return GLS_SH;
 	}
