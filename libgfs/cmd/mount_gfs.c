@@ -41,6 +41,7 @@
 #include "libgfs/journal/held.h"
 #include "libgfs/volume/shutdown.h"
 #include "libgfs/fuse/fuse_caller.h"
+#include "libgfs/fuse/fuse_listed.h"
 #include "libgfs/fuse/fuse_nfs.h"
 #include "libgfs/fuse/fuse_pages.h"
 #include "libgfs/fuse/fuse_probe.h"
@@ -90,6 +91,7 @@ struct worker {
 	struct fuse_host host;
 	int fuse;	     /* mount_channel() */
 	int keeper;	     /* its socket, or -1 */
+	int deposit;	     /* for socket_deposit(), or -1 */
 	dev_t dev;	     /* of the mount */
 	FILE *table;	     /* mountinfo, opened before chroot(2) */
 	int status;	     /* pipe to the command, -1: told already */
@@ -329,6 +331,8 @@ begin(struct worker *w, char *why, size_t len)
 	if (w->clustered)
 		w->host.locked = locked_new(w->hold, w->dev, w->o->dir);
 	w->host.no_names = w->o->no_names;
+	w->host.caches_reads = w->o->caches_reads;
+	w->host.caches_writes = w->o->caches_writes;
 	w->host.background = w->o->background;
 	w->host.has_spool = w->o->spool;
 	w->host.no_syncfs = w->o->no_syncfs;
@@ -343,6 +347,8 @@ begin(struct worker *w, char *why, size_t len)
 	if (error == 0 && w->keeper != -1)
 		error = notifier_attach(&w->host.parent, w->env, w->base,
 		    w->keeper);
+	if (error == 0 && w->clustered && w->deposit != -1)
+		error = socket_deposit(w->fs, w->deposit);
 	if (error == 0)
 		error = fuse_pages_guard(&w->host);
 	if (error != 0) {
@@ -562,11 +568,12 @@ asker_gone(evutil_socket_t status, short what, void *arg)
 
 static int
 run_worker(const struct mount_opts *o, int fd, const struct hold *hold,
-    const char *proto, int fuse, int keeper, int status)
+    const char *proto, int fuse, int keeper, int deposit, int status)
 {
 	struct worker w = { .o = o,
 		.fuse = fuse,
 		.keeper = keeper,
+		.deposit = deposit,
 		.hold = hold,
 		.status = status };
 	struct lm_cluster_opts lmo = { NULL,
@@ -630,6 +637,9 @@ run_worker(const struct mount_opts *o, int fd, const struct hold *hold,
 	}
 	env_host_loop(w.env, o->no_poll ? 0 : POLL_US);
 	report(&w, EX_FAIL, "stopped before the mount was ready");
+	/* fuse_listed.2: the next call may wait for the disk. */
+	if (!listed_is_empty())
+		notifier_stop(&w.host.teller);
 	/* What is cut off may arrive later, and nobody could say that it is over. */
 	env_host_settle(w.env);
 	return w.exitcode;
@@ -748,12 +758,17 @@ keeper(const struct mount_opts *o, int fd, struct hold *hold, const char *proto,
 	char why[256];
 	pid_t pid;
 	bool shared = strcmp(proto, "lock_nolock") != 0;
-	int code, fuse, user = 0, pair[2] = { -1, -1 };
+	int code, fuse, user = 0, pair[2] = { -1, -1 }, deposit[2] = { -1, -1 };
 
 	/* The worker cannot open it again; keep() does it for both. */
 	log_init("mount.gfs", o->foreground, o->verbose);
 	hold_namespace(o);
 	fuse = mount_channel(why, sizeof(why));
+	if (shared && o->caches_reads &&
+	    (listed_init() != 0 ||
+		socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0,
+		    deposit) == -1))
+		return EX_SYSTEM_MOUNT;
 	if ((shared &&
 		socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, pair) ==
 		    -1) ||
@@ -761,15 +776,20 @@ keeper(const struct mount_opts *o, int fd, struct hold *hold, const char *proto,
 		return EX_SYSTEM_MOUNT;
 	if (shared)
 		close(pair[pid == 0]);
+	if (deposit[0] != -1)
+		close(deposit[pid == 0]);
 	if (pid == 0)
-		_exit(run_worker(o, fd, hold, proto, fuse, pair[0], status));
+		_exit(run_worker(o, fd, hold, proto, fuse, pair[0], deposit[0],
+		    status));
 	close(status);
 	close(fd);
 	if (shared)
 		syscall_start_reader(pair[1]);
 	code = keep(pid);
 	(void)hold_read(hold, &last);
-	mount_dead(fuse, last.dev);
+	mount_dead(notifier_drop_listed(fuse), last.dev);
+	if (deposit[1] != -1)
+		close(deposit[1]); /* fuse_listed.3 */
 	if (shared)
 		user = locked_user(hold, o->dir);
 	if (user != 0)

@@ -22,6 +22,12 @@ void	 inspect_log_warnings(struct gfs *);
 /* Has inspect_device() replaced the name that the caller gave? */
 bool	 inspect_has_searched(void);
 
+/*
+ * mount_socket.c: sends a copy of the mount's socket to clusterd.  The copy stays
+ * open until the other end of this socket is closed.  0 or an errno.
+ */
+int	 socket_deposit(struct gfs *, int fd);
+
 /* mount_login.c: moves the process out of a login's control group, or warns. */
 void	 login_leave(const char *dir);
 

@@ -144,6 +144,16 @@ one_value(struct mount_opts *o, const char *key, const char *value)
 		    value);
 		return false;
 	}
+	if (strcmp(key, "pagecache") == 0) {
+		o->caches_writes = strcmp(value, "all") == 0;
+		o->caches_reads =
+		    o->caches_writes || strcmp(value, "read") == 0;
+		if (o->caches_reads || strcmp(value, "none") == 0)
+			return true;
+		warnx("option pagecache: \"%s\" is not none, read or all",
+		    value);
+		return false;
+	}
 	if (strcmp(key, "announce") == 0) {
 		o->background = strcmp(value, "background") == 0;
 		if (o->background || strcmp(value, "wait") == 0)

@@ -40,6 +40,7 @@ struct mount_opts {
 	bool		 fuseblk, no_syncfs;	/* mount_sync.h */
 	bool		 no_poll;
 	bool		 no_names;	/* lookupcache=none */
+	bool		 caches_reads, caches_writes;	/* pagecache */
 	bool		 background;	/* announce=background */
 	bool		 spool;
 	bool		 localflocks;	/* locks of programs hold on this node */

@@ -51,6 +51,8 @@ static const struct {
 	{ "syncfs", FIELD(no_syncfs) },
 	{ "poll", FIELD(no_poll) },
 	{ "lookupcache", FIELD(no_names) },
+	{ "pagecache", FIELD(caches_reads) },
+	{ "pagecache", FIELD(caches_writes) },
 	{ "announce", FIELD(background) },
 	{ "spool", FIELD(spool) },
 	{ "localflocks", FIELD(localflocks) },

@@ -32,6 +32,10 @@
  *     pages when such a descriptor is mapped, so that of execve(2) is exempt.
  * fuse_cache.9  A reply with another size drops all pages.  Its task may be
  *     late, and has then zeroed valid bytes of the last page.
+ * fuse_cache.10  With the option pagecache, some descriptors are cached: their
+ *     read(2) and write(2) use the pages.  mmap_lease.c keeps any choice
+ *     coherent, apart from the races that gfs(5) lists.  Those need a change by
+ *     another node or by an uncached descriptor, so such files are avoided.
  */
 
 #include <errno.h>
@@ -39,9 +43,12 @@
 #include <linux/fuse.h>
 
 #include "fuse_caller.h"
+#include "fuse_listed.h"
 #include "fuse_req.h"
 #include "libgfs/common/fs.h"
 #include "libgfs/inode/file.h"
+#include "libgfs/inode/inode.h"
+#include "libgfs/inode/ops.h"
 
 #include "clusterd/base/compat_linux.h"
 
@@ -51,6 +58,7 @@
 
 enum {
 	RETRY_US = 200,
+	QUIET_S = 60,	     /* fuse_cache.10 */
 	LARGE_FILE = 1 << 20 /* fuse_cache.3: bytes */
 };
 
@@ -77,9 +85,9 @@ void
 fuse_cache_init_reply(const struct fuse_host *h, struct fuse_init_out *out)
 {
 	out->flags |= FUSE_PARALLEL_DIROPS;
-	if (h->alone)
+	if (h->alone || h->caches_writes)
 		out->flags |= FUSE_HANDLE_KILLPRIV_V2;
-	else {
+	if (!h->alone) {
 		out->flags |= FUSE_INIT_EXT | FUSE_HANDLE_KILLPRIV;
 		FUSE_REPLY_FLAGS2(out) |= FUSE_FLAGS2_ALLOW_MMAP;
 	}
@@ -138,6 +146,41 @@ fuse_cache_twin(struct fuse_host *h, struct fnode *n)
 	return true;
 }
 
+/* fuse_cache.10 */
+static bool
+should_cache(const struct fuse_host *h, const struct fnode *n, int flags)
+{
+	const struct ginode *ip = n->ip;
+
+	if (h->alone || h->ended || h->unreachable || gfs_is_dir(ip) ||
+	    (flags & (O_DIRECT | O_APPEND | FOR_EXECVE)) != 0 ||
+	    n->writers > n->cached_writers)
+		return false;
+	if ((flags & O_ACCMODE) != O_RDONLY)
+		return h->caches_writes && (flags & O_ACCMODE) == O_RDWR;
+	return h->caches_reads &&
+	    (ip->gl->state == GLS_EX || ip->kept || gfs_lent(ip) ||
+		inode_now(h->fs).tv_sec - ip->ctime.tv_sec >= QUIET_S);
+}
+
+void
+fuse_cache_choose(struct fuse_host *h, struct fnode *n,
+    struct fuse_file_info *fi)
+{
+	if (!should_cache(h, n, fi->flags) ||
+	    (n->cached == 0 && !listed_add(n->key))) /* fuse_listed.1 */
+		return;
+	fi->fh |= FH_CACHED;
+	n->cached++;
+}
+
+void
+fuse_cache_close(struct fnode *n, const struct fuse_file_info *fi)
+{
+	if ((fi->fh & FH_CACHED) != 0 && --n->cached == 0)
+		listed_remove(n->key);
+}
+
 /* fuse_cache.3.  False: the open must drop the pages. */
 static bool
 settle_atime(struct fuse_host *h, struct fnode *n, int flags)
@@ -160,7 +203,8 @@ fuse_cache_open(struct fuse_host *h, struct fnode *n, struct fuse_file_info *fi)
 	const struct fuse_caller *c = env_caller();
 
 	/* fuse_cache.8 */
-	fi->direct_io = !h->alone && (fi->flags & FOR_EXECVE) == 0;
+	fi->direct_io = !h->alone && (fi->flags & FOR_EXECVE) == 0 &&
+	    (fi->fh & FH_CACHED) == 0;
 	fi->keep_cache = settle_atime(h, n, fi->flags) &&
 	    (h->alone || mmap_lease_keep(n->pages, c->task));
 	/* Nothing was written, and kernel-local locks need no FLUSH. */

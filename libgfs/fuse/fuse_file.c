@@ -141,14 +141,14 @@ read_direct(fuse_req_t req, struct fnode *n, size_t size, uint64_t off)
 }
 
 /*
- * The kernel never reports a store, so a quota can only refuse the page.  On a
- * local volume read(2) fills pages too: there the file must have had a store.
+ * The kernel never reports a store, so a quota can only refuse the page.  If
+ * read(2) fills pages too, the file must have had a store.
  */
 static bool
 may_get_stores(const struct fnode *n, const struct fuse_file_info *fi)
 {
 	return (fi->fh & FH_MAPPABLE) != 0 && fi->lock_owner == 0 &&
-	    (n->pages != NULL || n->written > 0);
+	    ((n->pages != NULL && (fi->fh & FH_CACHED) == 0) || n->written > 0);
 }
 
 static void
@@ -183,6 +183,9 @@ fuse_op_read(fuse_req_t req, fuse_ino_t ino, size_t size, off_t off,
 
 	fuse_direct_over(req, n->ip);
 	size = MIN(size, (size_t)READ_MAX);
+	/* Before Linux 6.6 a direct read does not write its pages back. */
+	if (!fill && host(req)->no_mmap && n->cached_writers > 0)
+		fuse_pages_collect(host(req), n, false);
 	/* A write on a shared volume may wait for the pages of a fill. */
 	error = fill ?
 	    0 :
@@ -261,7 +264,10 @@ invalidate_if_changed(fuse_req_t req, struct fnode *n, int error)
 static int
 write_node(struct fuse_host *h, struct fnode *n, struct mmap_lease_write *pw)
 {
-	int error = fuse_await_writes(h, n, ACCESS_WRITE, pw->w.off, pw->w.len);
+	/* An earlier write may wait for a page that a cached write has locked. */
+	int error = pw->cached ?
+	    0 :
+	    fuse_await_writes(h, n, ACCESS_WRITE, pw->w.off, pw->w.len);
 
 	if (error != 0) {
 		pw->w.append = false; /* for mmap_lease_replied() */
@@ -329,7 +335,9 @@ fuse_op_write(fuse_req_t req, fuse_ino_t ino, const char *buf, size_t size,
 		write_back(req, n, buf, size, off);
 		return;
 	}
-	if (pw.w.direct || n->pages != NULL)
+	/* fcntl(2) can set O_DIRECT later, and such a write has a lock owner. */
+	pw.cached = (fi->fh & FH_CACHED) != 0 && fi->lock_owner == 0;
+	if (pw.w.direct || (n->pages != NULL && !pw.cached))
 		pw.w.may_be_short = may_be_short;
 	/*
 	 * A write within the cached size may be delayed, so it proves nothing.
@@ -495,6 +503,7 @@ fuse_op_flush(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
 
 	fuse_direct_over(req, n->ip);
 	mmap_lease_task_returned(n->pages, (uint32_t)fuse_req_ctx(req)->pid);
+	fuse_pages_drop_unsent(host(req), n, fi->fh);
 	mmap_lease_await_probe(n->pages);
 	fuse_locks_flush(req, n, fi, lost ? n->lost : 0);
 }

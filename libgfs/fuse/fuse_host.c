@@ -16,6 +16,8 @@
  *  F3  The nodes that a request is about are awake, and stay, while it is served.
  *  F4  The data of a WRITE is received at the start of a page, and a direct write keeps
  *      that buffer, so the device can use it.  Only in a crowd are small ones copied.
+ *  F5  The kernel numbers its requests in steps of two.  When its queue is empty, each
+ *      missing number is a request that a killed caller has taken back.
  */
 
 #define FUSE_USE_VERSION 34
@@ -30,9 +32,11 @@
 
 #include "base/compat_linux.h"
 #include "host/memlimit.h"
+#include "libgfs/common/withdraw.h"
 #include "libgfs/env/env_host.h"
 #include "fuse_caller.h"
 #include "fuse_cache.h"
+#include "fuse_listed.h"
 #include "fuse_pages.h"
 
 enum {
@@ -451,8 +455,13 @@ static void
 dispatch(struct request *r)
 {
 	struct fuse_host *h = r->host;
+	const struct fuse_in_header *in = r->buf.mem;
 	struct request *other;
 
+	if (in->opcode != FUSE_INTERRUPT) { /* F5 */
+		h->last_unique = MAX(h->last_unique, in->unique);
+		h->nuniques++;
+	}
 	h->inflight++;
 	fuse_order_add(h, &r->turn, r->buf.mem, r->buf.size);
 	other = request_of(
@@ -466,6 +475,12 @@ dispatch(struct request *r)
 		if (other->waiting.fiber != NULL)
 			env_stop(h->env, other->waiting.fiber);
 	pace(h);
+}
+
+static uint32_t
+count_missing(const struct fuse_host *h)
+{
+	return (uint32_t)(h->last_unique / 2 - h->nuniques);
 }
 
 /* One request; false: there is none. */
@@ -497,7 +512,9 @@ receive(struct fuse_host *h)
 		return true;
 	}
 	fuse_buffer_put(&h->buffers, data, 0);
-	if (error != EAGAIN && error != EINTR)
+	if (error == EAGAIN)
+		h->cancelled = count_missing(h); /* F5 */
+	else if (error != EINTR)
 		fuse_host_end(h); /* also when a caller would get no answer */
 	return false;
 }
@@ -546,6 +563,14 @@ fuse_host_settle(struct fuse_host *h)
 	while (receive(h))
 		continue;
 	env_yield(h->env);
+}
+
+uint32_t
+fuse_host_count_cancelled(struct fuse_host *h)
+{
+	if (count_missing(h) != h->cancelled)
+		fuse_host_settle(h);
+	return h->cancelled;
 }
 
 /* Under a limit of address space, stacks must leave room for the cache and the log. */
@@ -634,6 +659,27 @@ fuse_host_start(struct fuse_host *h, struct env *env, struct event_base *base,
 	return 0;
 }
 
+/* fuse_listed.2.  On false the process exits, so the changes are saved first. */
+static bool
+await_listed(struct fuse_host *h)
+{
+	uint64_t deadline = env_now(h->env) + LISTED_DROP_S * UINT64_C(1000000);
+
+	if (!listed_is_empty())
+		(void)gfs_sync(h->fs);
+	while (!listed_is_empty()) {
+		if (env_now(h->env) >= deadline) {
+			gfs_log(h->fs,
+			    "not unmounted cleanly, because " NOTIFIER_NAME
+			    " has not dropped the pages of the open files; all "
+			    "changes are in the journal, which is replayed");
+			return false;
+		}
+		env_sleep(h->env, TICK_US);
+	}
+	return true;
+}
+
 bool
 fuse_host_stop(struct fuse_host *h)
 {
@@ -659,6 +705,8 @@ fuse_host_stop(struct fuse_host *h)
 		fuse_waits_interrupt_all(&h->waits);
 		deadline = env_now(h->env) + END_WAIT_US;
 	}
+	if (!await_listed(h))
+		return false;
 	statahead_stop(&h->ahead, h->env);
 	listings_free(&h->listings);
 	fuse_waits_stop(&h->waits);

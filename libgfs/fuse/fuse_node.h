@@ -33,6 +33,9 @@ struct fnode {
 	unsigned	 writers;	/* those open for writing */
 	uint32_t	 changer;	/* last task to resize it, or 0 */
 	unsigned	 mappable;	/* open files with FH_MAPPABLE */
+	unsigned	 cached;	/* open files with FH_CACHED */
+	unsigned	 cached_writers; /* those with both flags */
+	uint32_t	 cancelled;	/* fuse_host.cancelled at their last check */
 	unsigned	 collectors;	/* fibers that await its writeback */
 	unsigned	 writing;	/* writebacks in flight */
 	unsigned	 written;	/* writebacks finished */

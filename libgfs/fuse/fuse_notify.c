@@ -21,6 +21,7 @@
 #include <sys/prctl.h>
 #include <sys/socket.h>
 #include <sys/uio.h>
+#include <sys/wait.h>
 
 #include <errno.h>
 #include <fcntl.h>
@@ -29,9 +30,11 @@
 #include <pthread.h>
 #include <signal.h>
 #include <stdatomic.h>
+#include <time.h>
 #include <unistd.h>
 
 #include "fuse_caller.h"
+#include "fuse_listed.h"
 #include "libgfs/ops/mmap_lease.h"
 #include "fuse_notify.h"
 
@@ -246,19 +249,46 @@ next_request(struct fuse_in_header *in)
 }
 
 static void
-refuse_all(void)
+refuse_request(int pause)
 {
 	struct pollfd channel = { .fd = self.channel, .events = POLLIN };
 	struct fuse_out_header out = { .len = sizeof(out), .error = -ENOTCONN };
 	struct fuse_in_header in;
 
-	for (int pause = 0; self.threads > 0; pause = POLL_MS) {
-		(void)poll(&channel, 1, pause);
-		if (!next_request(&in))
-			continue;
-		out.unique = in.unique;
-		(void)send_kernel(&out, sizeof(out));
+	(void)poll(&channel, 1, pause);
+	if (!next_request(&in))
+		return;
+	out.unique = in.unique;
+	(void)send_kernel(&out, sizeof(out));
+}
+
+static void
+drop_file(uint64_t id)
+{
+	(void)invalidate_inode(id, 0, 0);
+}
+
+static void *
+drain_main(void *arg)
+{
+	listed_drain(drop_file);
+	self.threads--;
+	return NULL;
+}
+
+static void
+refuse_all(void)
+{
+	pthread_t thread;
+
+	/* fuse_listed.2 */
+	if (!listed_is_empty()) {
+		self.threads++;
+		if (pthread_create(&thread, &self.attr, drain_main, NULL) != 0)
+			self.threads--;
 	}
+	for (int pause = 0; self.threads > 0; pause = POLL_MS)
+		refuse_request(pause);
 }
 
 static void
@@ -356,6 +386,40 @@ channel_like(int fuse)
 	close(fd);
 	errno = error;
 	return -1;
+}
+
+static time_t
+read_seconds(void)
+{
+	struct timespec now = { 0 };
+
+	(void)clock_gettime(CLOCK_MONOTONIC, &now);
+	return now.tv_sec;
+}
+
+/*
+ * Closing the server's channel fails the requests that the server had read.  The
+ * drops cannot be interrupted, so a child without the socket makes them.
+ */
+int
+notifier_drop_listed(int fuse)
+{
+	time_t deadline = read_seconds() + LISTED_DROP_S;
+	pid_t pid;
+
+	if (listed_is_empty() || (self.channel = channel_like(fuse)) == -1)
+		return fuse;
+	close(fuse);
+	pid = fork();
+	if (pid == 0) {
+		close_others(self.channel, -1, -1);
+		listed_drain(drop_file);
+		_exit(0);
+	}
+	while (pid != -1 && waitpid(pid, NULL, WNOHANG) == 0 &&
+	    read_seconds() < deadline)
+		refuse_request(POLL_MS);
+	return self.channel;
 }
 
 /* The child needs its own name even before it first runs. */
@@ -469,7 +533,7 @@ notifier_run(struct notifier *t, struct notifier_command o, bool polls,
 	while (t->ev != NULL && w.last.status == BEGUN) {
 		if (polls && w.last.thread != 0 &&
 		    is_blocked(t, w.last.thread, &npolls))
-			w.last.status = 0;
+			w.last.status = EAGAIN;
 		else if (env_now(t->env) >= deadline)
 			w.last.status = ETIMEDOUT;
 		else
@@ -516,12 +580,15 @@ notifier_drop_unlocked(struct notifier *t, uint64_t id, uint64_t off,
 int
 notifier_grow(struct notifier *t, uint64_t id, uint64_t size, unsigned flags)
 {
+	int error;
+
 	ASSERT(size > 0);
-	return run_command(t,
+	error = run_command(t,
 	    (struct notifier_command){ .kind = CMD_GROW,
 		.id = id,
 		.off = flags,
 		.end = size });
+	return error == EAGAIN ? 0 : error;
 }
 
 int

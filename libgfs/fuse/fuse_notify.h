@@ -57,10 +57,12 @@ int	 notifier_start(struct notifier *, const struct notifier_role *,
 /* Uses a process that already answers on this socket.  0 or an errno. */
 int	 notifier_attach(struct notifier *, struct env *, struct event_base *,
 	    int fd);
+/* In the parent: fuse_listed.3.  Returns the channel that replaces this one. */
+int	 notifier_drop_listed(int fuse);
 /* Waiting fibers get ENOTCONN. */
 void	 notifier_stop(struct notifier *);
 
-/* In a fiber.  polls: a command that blocks in the kernel counts as done. */
+/* In a fiber.  polls: EAGAIN as soon as the command blocks in the kernel. */
 struct notifier_answer notifier_run(struct notifier *, struct notifier_command,
 	    bool polls, uint64_t deadline);
 /* In the process: tells the mount which thread runs the command. */
@@ -74,7 +76,7 @@ int	 notifier_drop(struct notifier *, uint64_t id, uint64_t off,
 int	 notifier_grow(struct notifier *, uint64_t id, uint64_t size,
 	    unsigned flags);
 int	 notifier_barrier(struct notifier *, uint64_t id);
-/* Like notifier_drop(), but returns at the first locked page. */
+/* Like notifier_drop(), but returns EAGAIN at the first locked page. */
 int	 notifier_drop_unlocked(struct notifier *, uint64_t id, uint64_t off,
 	    uint64_t end);
 

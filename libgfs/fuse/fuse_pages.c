@@ -45,6 +45,14 @@ drop_pages(void *arg, uint64_t id, uint64_t off, uint64_t end)
 }
 
 static int
+drop_unlocked(void *arg, uint64_t id, uint64_t off, uint64_t end)
+{
+	struct fuse_host *h = arg;
+
+	return notifier_drop_unlocked(&h->teller, id, off, end);
+}
+
+static int
 grow_file(void *arg, uint64_t id, uint64_t size, unsigned flags)
 {
 	struct fuse_host *h = arg;
@@ -153,6 +161,7 @@ void
 fuse_pages_init(struct fuse_host *h, struct fuse_conn_info *conn)
 {
 	h->kernel = (struct mmap_lease_kernel){ .drop = drop_pages,
+		.drop_unlocked = drop_unlocked,
 		.grow = grow_file,
 		.settle = settle_host,
 		.barrier = conn->proto_minor < NO_COPIES ? pass_barrier : NULL,
@@ -172,7 +181,7 @@ fuse_pages_init(struct fuse_host *h, struct fuse_conn_info *conn)
 }
 
 int
-fuse_pages_open(struct fuse_host *h, struct fnode *n, bool writer)
+fuse_pages_open(struct fuse_host *h, struct fnode *n, bool writer, bool cached)
 {
 	const struct fuse_caller *c = env_caller();
 	int error;
@@ -185,7 +194,26 @@ fuse_pages_open(struct fuse_host *h, struct fnode *n, bool writer)
 		return ENOMEM;
 	mmap_lease_task_returned(n->pages, c->task);
 	error = mmap_lease_opened(n->pages);
-	return error == 0 && writer ? mmap_lease_open_writer(n->pages) : error;
+	if (error == 0 && writer)
+		error = mmap_lease_open_writer(n->pages, cached);
+	return error;
+}
+
+/*
+ * A writer that is killed takes its unread request back, and newer kernels leave
+ * the copied bytes in valid pages.  No request names that file.
+ */
+void
+fuse_pages_drop_unsent(struct fuse_host *h, struct fnode *n, uint64_t fh)
+{
+	uint32_t cancelled;
+
+	if (!is_cached_writer(fh))
+		return;
+	cancelled = fuse_host_count_cancelled(h);
+	if (cancelled != n->cancelled &&
+	    drop_pages(h, n->key, 0, MMAP_LEASE_END) == 0)
+		n->cancelled = cancelled;
 }
 
 int

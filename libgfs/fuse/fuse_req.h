@@ -22,7 +22,14 @@ enum {
 #define FH_UNCHECKED (UINT64_C(1) << 63) /* opendir skipped its access check */
 #define FH_MAPPABLE (UINT64_C(1) << 62) /* a file opened with O_RDWR */
 #define FH_NOATIME (UINT64_C(1) << 61) /* a file opened with O_NOATIME */
-#define FH_NUMBER (FH_NOATIME - 1) /* the mask for the number of the open */
+#define FH_CACHED (UINT64_C(1) << 60) /* fuse_cache.10 */
+#define FH_NUMBER (FH_CACHED - 1) /* the mask for the number of the open */
+
+static inline bool
+is_cached_writer(uint64_t fh)
+{
+	return (fh & FH_CACHED) != 0 && (fh & FH_MAPPABLE) != 0;
+}
 
 static inline struct fuse_host *
 host(fuse_req_t req)

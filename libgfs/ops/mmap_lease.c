@@ -2,16 +2,17 @@
 /* Copyright (c) 2026 The clusterd authors */
 
 /*
- * Keeps the kernel's page cache of a shared volume coherent.  read(2) and
- * write(2) bypass the page cache.  The kernel fills pages for mappings, and
- * never reports a store into one.  regress/rig/gfs/kernel.c models the kernel
- * behaviour that these rules assume.
+ * Keeps the kernel's page cache of a shared volume coherent.  The kernel fills
+ * pages for mappings, and never reports a store into one.  read(2) and write(2)
+ * bypass the pages, unless their descriptor is cached (mmap_lease_cached.c).
+ * regress/rig/gfs/kernel.c models the kernel behaviour that these rules assume.
  *
  * mmap_lease.1  From the first fill until the kernel has dropped all pages,
  *     this node keeps the file's glock (S7 of glock_state.c): in EX if the file
  *     is open for writing, else in SH.  The glock serves all local requests
  *     meanwhile, even if contended.
- * mmap_lease.2  So the first open for writing drops the pages.
+ * mmap_lease.2  So the first open for writing drops the pages, unless it is
+ *     cached, and gets EX without a wait.
  * mmap_lease.3  Pages are dropped behind a gate: a range in which new fills
  *     wait.  Fills that are already running finish first.  The pages of waiting
  *     fills are skipped: they hold no data yet, and the kernel would block on
@@ -61,7 +62,7 @@
 #include <errno.h>
 #include <fcntl.h>
 
-#include "libgfs/glock/glock.h"
+#include "libgfs/inode/inode.h"
 #include "mmap_lease_int.h"
 
 enum {
@@ -77,14 +78,15 @@ enum {
 	RECALL_ROUNDS = 8 /* mmap_lease_lower.8 */
 };
 
-static bool
+bool
 spans_overlap(const struct span *a, const struct span *b)
 {
 	return a->off < b->end && b->off < a->end;
 }
 
-static bool
-overlaps_any(const struct spans *list, const struct span *s, bool waiting_too)
+bool
+spans_overlap_any(const struct spans *list, const struct span *s,
+    bool waiting_too)
 {
 	const struct span *other;
 
@@ -94,8 +96,7 @@ overlaps_any(const struct spans *list, const struct span *s, bool waiting_too)
 	return false;
 }
 
-/* Rounds the range out to whole pages. */
-static struct span
+struct span
 span_of(const struct mmap_lease *p, uint64_t off, uint64_t len)
 {
 	uint64_t mask = p->kernel->page - 1;
@@ -134,11 +135,9 @@ is_stalled(const struct mmap_lease *p, uint64_t *seen)
 
 /* Dropping pages. */
 
-/*
- * mmap_lease.3: the first range of the gate from off on with no waiting fill.
- */
-static struct span
-next_gap(const struct mmap_lease *p, const struct span *gate, uint64_t off)
+struct span
+lease_next_gap(const struct mmap_lease *p, const struct span *gate,
+    uint64_t off)
 {
 	struct span gap = { .off = off, .end = gate->end };
 	const struct span *f = TAILQ_FIRST(&p->fills);
@@ -160,23 +159,26 @@ next_gap(const struct mmap_lease *p, const struct span *gate, uint64_t off)
 static int
 drop_gaps(struct mmap_lease *p, const struct span *gate)
 {
-	struct span gap = next_gap(p, gate, gate->off);
+	struct span gap = lease_next_gap(p, gate, gate->off);
+	bool whole = gate->off == 0 && gate->end == MMAP_LEASE_END;
 	int error = 0;
 
+	p->revived_end = 0;
 	for (; error == 0 && gap.off < gate->end;
-	     gap = next_gap(p, gate, gap.end)) {
+	     gap = lease_next_gap(p, gate, gap.end)) {
 		p->dropping = gap;
 		p->drops++;
 		error = p->kernel->drop(p->arg, p->id, gap.off, gap.end);
 		p->dropping.end = 0;
 	}
+	if (whole && error == 0)
+		p->valid_end = p->revived_end; /* mmap_lease_cached.2 */
 	env_wake_all(p->env, &p->wq);
 	return error;
 }
 
-/* mmap_lease.5: waits for the copies that the kernel has sent. */
-static void
-await_copies(struct mmap_lease *p)
+void
+lease_await_copies(struct mmap_lease *p)
 {
 	uint64_t seen;
 
@@ -201,8 +203,8 @@ barrier_main(void *arg)
 }
 
 /*
- * mmap_lease.5: waits for the copies that the kernel holds back.  An append
- * holds the inode lock until its reply, so it serves as the barrier too.
+ * mmap_lease.5: waits for the copies that the kernel holds back.  An append or a
+ * cached write has the inode lock until its reply, so it is a barrier too.
  */
 static int
 drain_copies(struct mmap_lease *p, const struct span *gate)
@@ -217,7 +219,7 @@ drain_copies(struct mmap_lease *p, const struct span *gate)
 	p->draining = true;
 	env_wake_all(p->env, &p->wq);
 	while (p->barrier_passed != p->barriers && p->passed == 0 &&
-	    p->appends.arrived == p->appends.answered) {
+	    p->appends.arrived == p->appends.answered && !p->cached.arrived) {
 		if (env_wait(p->env, &p->wq, deadline) != ETIMEDOUT)
 			continue;
 		/* A wait for mmap_lease_lower.c ends by itself. */
@@ -231,11 +233,18 @@ drain_copies(struct mmap_lease *p, const struct span *gate)
 	return 0;
 }
 
+static bool
+is_busy(const struct mmap_lease *p, const struct span *gate)
+{
+	return spans_overlap_any(&p->fills, gate, false) || p->lower.holding ||
+	    p->cached.running;
+}
+
 /* A fill may wait for another node, so a killed caller gets EINTR. */
 static int
 await_fills(struct mmap_lease *p, const struct span *gate)
 {
-	while (overlaps_any(&p->fills, gate, false) || p->lower.holding) {
+	while (is_busy(p, gate)) {
 		if (env_stopped())
 			return EINTR;
 		env_wait(p->env, &p->wq, UINT64_MAX);
@@ -261,7 +270,7 @@ is_reading(struct mmap_lease *p)
 	p->kernel->settle(p->arg);
 	return r->fills != fills ||
 	    (p->refill.off < p->refill.end &&
-		overlaps_any(&p->fills, &p->refill, false));
+		spans_overlap_any(&p->fills, &p->refill, false));
 }
 
 void
@@ -296,7 +305,7 @@ drop_once(struct mmap_lease *p, const struct span *gate, bool locked)
 	if (error == 0 && p->passed == 0 && !locked)
 		error = drain_copies(p, gate);
 	if (error == 0 && p->passed == 0)
-		await_copies(p);
+		lease_await_copies(p);
 	return error;
 }
 
@@ -332,14 +341,13 @@ close_gate(struct mmap_lease *p, struct span *gate, bool locked)
 	int error;
 
 	TAILQ_INSERT_TAIL(&p->gates, gate, entry);
-	if (!p->filled && !overlaps_any(&p->fills, gate, false) &&
-	    !p->lower.holding)
+	if (!p->filled && !is_busy(p, gate))
 		return 0;
 	gate->waits = true;
 	while (p->taken) {
 		if (locked && p->draining && p->passed == 0) {
 			gate->waits = false;
-			await_copies(p);
+			lease_await_copies(p);
 			return 0;
 		}
 		if (env_stopped())
@@ -367,8 +375,10 @@ drop_pages(struct mmap_lease *p, bool locked)
 	struct span gate = span_of(p, 0, MMAP_LEASE_END);
 	int error = close_gate(p, &gate, locked);
 
-	if (error == 0)
+	if (error == 0) {
 		p->filled = p->lost = false;
+		p->valid_end = 0;
+	}
 	open_gate(p, &gate);
 	return error;
 }
@@ -440,16 +450,16 @@ is_last_page(const struct mmap_lease *p, const struct span *s)
 
 /* mmap_lease.3.  No fill passes a gate whose pages are gone: it opens soon. */
 static int
-pass_gates(struct mmap_lease *p, struct span *s)
+pass_gates(struct mmap_lease *p, struct span *s, bool urgent)
 {
 	uint64_t drop = p->drops, seen = p->written, deadline = UINT64_MAX;
 	bool pass = is_refill(p, s) || is_last_page(p, s);
 
 	if (spans_overlap(s, &p->dropping))
 		deadline = env_now(p->env) + p->grace;
-	while (overlaps_any(&p->gates, s, true)) {
-		pass |= p->lower.holding; /* mmap_lease_lower.2 */
-		if (pass && !overlaps_any(&p->gates, s, false)) {
+	while (spans_overlap_any(&p->gates, s, true)) {
+		pass |= urgent || p->lower.holding; /* mmap_lease_lower.2 */
+		if (pass && !spans_overlap_any(&p->gates, s, false)) {
 			p->passed++;
 			env_wake_all(p->env, &p->wq);
 			break;
@@ -490,7 +500,7 @@ fill_past_end(struct mmap_lease *p, size_t len)
 
 	if (len > p->kernel->page)
 		return EAGAIN;
-	while (overlaps_any(&p->fills, &last, false) && !env_stopped())
+	while (spans_overlap_any(&p->fills, &last, false) && !env_stopped())
 		env_wait(p->env, &p->wq, UINT64_MAX);
 	return 0;
 }
@@ -542,6 +552,8 @@ hold_pages(struct mmap_lease *p, const struct span *s, bool refused)
 	struct span *refill = &p->refill;
 	uint64_t now = env_now(p->env);
 
+	p->valid_end = MAX(p->valid_end, s->end);
+	p->revived_end = MAX(p->revived_end, s->end);
 	if (!p->filled)
 		refill->off = refill->end = 0;
 	if (refused) {
@@ -559,6 +571,14 @@ hold_pages(struct mmap_lease *p, const struct span *s, bool refused)
 	    now + HOLD_US;
 }
 
+void
+lease_hold_written(struct mmap_lease *p, const struct span *s)
+{
+	if (!p->filled)
+		p->reader = (struct reader){ 0 };
+	hold_pages(p, s, false);
+}
+
 int
 mmap_lease_lend(struct mmap_lease *p, void *buf, size_t len, uint64_t off,
     size_t *got)
@@ -573,13 +593,13 @@ mmap_lease_lend(struct mmap_lease *p, void *buf, size_t len, uint64_t off,
 	return error;
 }
 
-static int
-admit_fill(struct mmap_lease *p, struct span *s)
+int
+lease_admit(struct mmap_lease *p, struct span *s, bool urgent)
 {
 	struct gfs *fs = p->ip->fs;
 	int error;
 
-	while ((error = pass_gates(p, s)) == 0 && p->writers > 0 &&
+	while ((error = pass_gates(p, s, urgent)) == 0 && p->writers > 0 &&
 	    gate_blocks(fs, p->ip) && (error = gate_await(fs, p->ip)) == 0)
 		continue; /* mmap_lease.11 */
 	s->waits = false;
@@ -595,10 +615,10 @@ mmap_lease_fill(struct mmap_lease *p, struct span *s, uint32_t task, void *buf,
 
 	*s = span_of(p, off, len);
 	s->waits = true;
-	waits = !gfs_steady(p->ip) || overlaps_any(&p->gates, s, true) ||
+	waits = !gfs_steady(p->ip) || spans_overlap_any(&p->gates, s, true) ||
 	    (p->writers > 0 && !p->filled);
 	TAILQ_INSERT_TAIL(&p->fills, s, entry);
-	while ((error = admit_fill(p, s)) == 0 &&
+	while ((error = lease_admit(p, s, false)) == 0 &&
 	    (error = mmap_lease_lend(p, buf, len, off, got)) == 0 &&
 	    lower_is_due(p)) {
 		s->waits = waits = true; /* mmap_lease_lower.4 */
@@ -619,6 +639,7 @@ mmap_lease_fill(struct mmap_lease *p, struct span *s, uint32_t task, void *buf,
 	if (error == 0) {
 		note_reader(p, s, task, false);
 		hold_pages(p, s, false);
+		cached_note_fill(p, s, task);
 	}
 	return error;
 }
@@ -704,21 +725,24 @@ int
 mmap_lease_write(struct mmap_lease *p, struct mmap_lease_write *pw)
 {
 	struct gfs_write *w = &pw->w;
+	bool locks;
 	int error;
 
 	w->append = w->append && mmap_lease_may_be_size(p, w->off);
-	if (!w->append)
+	/* The holder of that lock may wait for a page that this write locks. */
+	locks = w->append && !pw->cached;
+	if (!locks)
 		mmap_lease_call_ended(p);
 	size_change_begins(p, w->off + w->len);
 	p->writes++;
-	error = w->append ? append_begin(p, pw) : 0;
+	error = locks ? append_begin(p, pw) : 0;
 	if (error == 0)
-		error = write_gated(p, w);
+		error = pw->cached ? cached_write(p, pw) : write_gated(p, w);
 	if (w->put > 0) {
 		size_change_ends(p, w->off + w->put, w->append);
 		size_push_rest(p);
 	}
-	if (w->append)
+	if (locks)
 		append_end(p, pw);
 	p->writes--;
 	return error;
@@ -779,15 +803,36 @@ mmap_lease_may_be_dirty(const struct mmap_lease *p)
 	return p != NULL && p->filled && p->writers > 0;
 }
 
-int
-mmap_lease_open_writer(struct mmap_lease *p)
+/* mmap_lease.2.  Two nodes that waited here would wait for each other. */
+static bool
+lend_exclusively(struct mmap_lease *p)
 {
+	struct ginode *ip = p->ip;
+	struct gholder gh;
+	bool lent;
+
+	if (!p->filled || gate_blocks(ip->fs, NULL) || !gate_try(ip->fs))
+		return false;
+	lent = inode_lock(ip, GLS_EX, GLF_TRY, &gh) == 0 && p->filled &&
+	    !p->taken && !p->recalling;
+	if (lent)
+		glock_lend(ip->gl, GLS_EX);
+	glock_release(&gh);
+	gate_leave(ip->fs);
+	return lent;
+}
+
+int
+mmap_lease_open_writer(struct mmap_lease *p, bool cached)
+{
+	bool keeps;
 	int error = 0;
 
 	p->watch.writers++;
 	if (p->writers == 0 && p->watch.background)
 		error = size_refresh(p); /* size_watch.9 */
-	if (p->writers == 0 && error == 0)
+	keeps = cached && p->writers == 0 && error == 0 && lend_exclusively(p);
+	if (p->writers == 0 && error == 0 && !keeps)
 		error = drop_file(p, false); /* mmap_lease.2 */
 	p->writers += error == 0;
 	p->watch.writers -= error != 0;
@@ -823,8 +868,10 @@ mmap_lease_new(struct env *env, struct ginode *ip,
 	append_init(p);
 	size_watch_start(ip, &p->watch);
 	p->filled = ip->kept && gfs_steady(ip); /* mmap_lease.14 */
-	if (p->filled)
+	if (p->filled) {
+		p->valid_end = MMAP_LEASE_END;
 		glock_lend(ip->gl, GLS_SH);
+	}
 	return p;
 }
 

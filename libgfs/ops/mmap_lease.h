@@ -3,8 +3,9 @@
 
 /*
  * The kernel's cached pages of an open file on a shared volume, which serve
- * mappings, executables and sendfile(2).  The rules are in mmap_lease.c.  The
- * module is independent of FUSE.  Its functions run in fibers and may block.
+ * mappings, executables, sendfile(2) and cached descriptors.  The rules are in
+ * mmap_lease.c.  The module is independent of FUSE.  Its functions run in
+ * fibers and may block.
  */
 
 #ifndef GFS_MMAP_LEASE_H
@@ -63,6 +64,12 @@ struct mmap_lease_kernel {
 	int	(*open)(void *arg, uint64_t id, int *fd);
 	int	(*stat)(void *arg, int fd, bool sync, struct stat *);
 	void	(*close)(void *arg, int fd);
+	/*
+	 * For cached writes: like drop, but returns EAGAIN when it waits for a
+	 * page.  The rest of the range is then dropped at some later time.
+	 */
+	int	(*drop_unlocked)(void *arg, uint64_t id, uint64_t off,
+		    uint64_t end);
 };
 
 struct mmap_lease;
@@ -91,7 +98,7 @@ bool	 mmap_lease_keep(struct mmap_lease *, uint32_t task);
 /* Call before a truncation of a file that is not open. */
 void	 mmap_lease_discard(struct ginode *);
 /* Counts the opens for writing.  0 or an errno.  Both may block. */
-int	 mmap_lease_open_writer(struct mmap_lease *);
+int	 mmap_lease_open_writer(struct mmap_lease *, bool cached);
 void	 mmap_lease_close_writer(struct mmap_lease *);
 
 /* Fills pages.  Call mmap_lease_filled() after the reply, even an error. */
@@ -108,6 +115,7 @@ int	 mmap_lease_write_back(struct mmap_lease *, const void *buf, size_t len,
 struct mmap_lease_write {
 	struct gfs_write w;	/* append is cleared for RWF_NOAPPEND */
 	uint32_t	 task;
+	bool		 cached; /* the kernel has copied it into the pages */
 };
 /* Call mmap_lease_replied() after the reply, even an error. */
 int	 mmap_lease_write(struct mmap_lease *, struct mmap_lease_write *);

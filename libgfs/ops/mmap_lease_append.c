@@ -162,7 +162,7 @@ mmap_lease_replied(struct mmap_lease *p, const struct mmap_lease_write *w)
 {
 	struct appends *a = &p->appends;
 
-	if (!w->w.append)
+	if (!w->w.append || w->cached)
 		return;
 	a->answered++;
 	a->answered_at = env_now(p->env);

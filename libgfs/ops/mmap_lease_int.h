@@ -55,6 +55,16 @@ struct lowering {
 	unsigned	 stats;		/* calls with sync in flight */
 };
 
+/* mmap_lease_cached.c */
+struct cached {
+	bool		 arrived;	/* a write, until it is finished */
+	bool		 running;	/* it has passed the gates */
+	struct span	 tail;		/* a page for drops to skip, or empty */
+	uint64_t	 fills;		/* since the last write */
+	uint64_t	 marks[16];	/* a bit for each of their pages */
+	uint32_t	 filler;	/* the task of all of them, or 0 */
+};
+
 struct mmap_lease {
 	struct size_watch	 watch;		/* first: callbacks cast it */
 	struct env	*env;
@@ -67,6 +77,8 @@ struct mmap_lease {
 	struct spans	 fills, gates;
 	bool		 filled;	/* the kernel may have pages */
 	bool		 lost;		/* one of them has failed its writeback */
+	uint64_t	 valid_end;	/* no page from here on is valid */
+	uint64_t	 revived_end;	/* the same, since a drop began */
 	uint64_t	 hold_until;	/* us: mmap_lease.9 */
 	struct span	 refill;	/* mmap_lease.12: pages still to come */
 	uint64_t	 refill_until;	/* us: its time limit */
@@ -97,6 +109,7 @@ struct mmap_lease {
 
 	struct appends	 appends;
 	struct lowering	 lower;
+	struct cached	 cached;
 };
 
 /*
@@ -109,6 +122,26 @@ void	 mmap_lease_done(struct mmap_lease *);
 /* mmap_lease.1: takes the glock for pages, and reads.  0 or an errno. */
 int	 mmap_lease_lend(struct mmap_lease *, void *buf, size_t len,
 	    uint64_t off, size_t *got);
+/* Rounds the range out to whole pages. */
+struct span span_of(const struct mmap_lease *, uint64_t off, uint64_t len);
+bool	 spans_overlap(const struct span *, const struct span *);
+bool	 spans_overlap_any(const struct spans *, const struct span *,
+	    bool waiting_too);
+/* mmap_lease.3: the gate's first range from off on with no waiting fill. */
+struct span lease_next_gap(const struct mmap_lease *, const struct span *gate,
+	    uint64_t off);
+/* Waits at the gates, unless urgent, and for a thaw.  0 or an errno. */
+int	 lease_admit(struct mmap_lease *, struct span *, bool urgent);
+/* mmap_lease.5: waits for the copies that the kernel has sent. */
+void	 lease_await_copies(struct mmap_lease *);
+/* mmap_lease.9: a write has made these pages valid. */
+void	 lease_hold_written(struct mmap_lease *, const struct span *);
+
+/* mmap_lease_cached.c */
+int	 cached_write(struct mmap_lease *, struct mmap_lease_write *);
+/* Call right before the reply to a fill. */
+void	 cached_note_fill(struct mmap_lease *, const struct span *,
+	    uint32_t task);
 
 /* mmap_lease_size.c */
 void	 size_init(struct mmap_lease *);

@@ -422,7 +422,7 @@ default_writer_body(void)
 static void
 open_writer(void)
 {
-	ATF_REQUIRE_EQ(0, mmap_lease_open_writer(file(1)->pages));
+	ATF_REQUIRE_EQ(0, mmap_lease_open_writer(file(1)->pages, false));
 	require_size(1, w.size);
 }
 

@@ -503,7 +503,7 @@ use_open_file(void)
 	k.writer = TASK_ASLEEP;
 	lease = mmap_lease_new(vol_env(), here, &kernel, NULL, 0);
 	ATF_REQUIRE(lease != NULL && mmap_lease_opened(lease) == 0);
-	ATF_REQUIRE(!writer || mmap_lease_open_writer(lease) == 0);
+	ATF_REQUIRE(!writer || mmap_lease_open_writer(lease, false) == 0);
 	mmap_lease_open_reader(lease);
 	if ((programs & UNAPPLIED) != 0)
 		observe_unapplied();

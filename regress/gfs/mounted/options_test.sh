@@ -75,6 +75,7 @@ refused_body() {
 	refuses lockproto=lock_gulm 'neither lock_nolock nor lock_dlm'
 	refuses locktable= 'its value is missing'
 	refuses lookupcache=positive 'neither all nor none'
+	refuses pagecache=write 'not none, read or all'
 	refuses announce=never 'neither wait nor background'
 	refuses context= 'its value is missing'
 	refuses "context=$(printf %0256d 0)" 'its value is too long'

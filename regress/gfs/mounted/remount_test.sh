@@ -170,7 +170,7 @@ options_body() {
 	system_mount
 	for option in quota=on discard commit=5 cache=16 localflocks spectator \
 	    lookupcache=none spool dirsync nodiratime locktable=a:b user=nobody \
-	    announce=background; do
+	    announce=background pagecache=read; do
 		refuses $option "${option%=*}"
 	done
 	refuses strictatime noatime

@@ -494,7 +494,7 @@ kernel_open(struct kfile *f, bool writer)
 	ATF_REQUIRE(f->pages != NULL);
 	ATF_REQUIRE_EQ(0, mmap_lease_opened(f->pages));
 	if (writer)
-		ATF_REQUIRE_EQ(0, mmap_lease_open_writer(f->pages));
+		ATF_REQUIRE_EQ(0, mmap_lease_open_writer(f->pages, false));
 	lag(k, TASK_US);
 	drop_range(f, 0, KERNEL_PAGES);
 }

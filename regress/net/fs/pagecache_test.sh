@@ -1,0 +1,87 @@
+#! /usr/bin/env atf-sh
+# SPDX-License-Identifier: ISC
+# Copyright (c) 2026 The clusterd authors
+#
+# Proves for each value of the option pagecache which calls need no request, and that the
+# kernel's pages are right after another node's change and after the end of the mount.
+#   ROUNDS  the length of the races (100; 2000 with preempted readers)
+
+SRC=@SRC@
+O=@O@
+# shellcheck source=regress/rig/net/labs.sh
+. "$SRC/regress/rig/net/labs.sh"
+
+# mount_alpha MODE: its server counts the requests.  The default is not named.
+mount_alpha() {
+	mode=$1 option=pagecache=$1
+	[ "$mode" != none ] || option=defaults
+	atf_check -e ignore "$L" sh alpha -- env FUSE_COUNT="$D/count" \
+	    LD_PRELOAD="$O/regress/rig/net/count_requests.so" \
+	    ASAN_OPTIONS="${ASAN_OPTIONS:-}:verify_asan_link_order=0" \
+	    "$O/sbin/mount.gfs" "$(cat "$D/loop")" /srv/data -o "nopoll,$option"
+}
+
+# two LAB MODE
+two() {
+	up "pagecache-$1" -n 2 --detect wan --size 128
+	quorate
+	mount_alpha "$2"
+	lab mount beta "nopoll,pagecache=$2" || atf_fail "beta cannot mount"
+}
+
+# check CHECK...: runs pagecache.py on alpha; beta is the other node.
+check() {
+	FUSE_COUNT=$D/count GFS=$O/sbin/gfs nsenter -t "$(cat "$D/alpha/pid")" -m -p -n -- \
+	    python3 "$SRC/regress/rig/net/pagecache.py" "$mode" /srv/data /proc/self/fd/7 \
+	    "$(on alpha pgrep -nx mount.gfs)" "$@" 7<"/proc/$(cat "$D/beta/pid")/root/srv/data" ||
+		atf_fail "pagecache=$mode: see the output of: $*"
+}
+
+# remount_alpha MODE
+remount_alpha() {
+	lab umount alpha || atf_fail "alpha cannot unmount"
+	mount_alpha "$1"
+}
+
+# end_mount CHECK: the check ends the mount.
+end_mount() {
+	check "$1"
+	eventually 60 on alpha '! pgrep -x mount.gfs' || atf_fail "the mount stays after $1"
+	mount_alpha "$mode"
+}
+
+atf_test_case modes cleanup
+modes_head() { needs 900 python3 pgrep; }
+modes_body() {
+	two modes all
+	check kept reads writes mixed killed_writer reopen shrink counters frozen
+	remount_alpha read
+	check kept reads reopen shrink counters
+	for way in killed killed_with_teller terminated; do
+		end_mount $way
+	done
+	remount_alpha none
+	check kept reads reopen
+	atf_check -s exit:1 grep -E 'gfs-prober|not unmounted cleanly' "$D/alpha/log" "$D/beta/log"
+}
+modes_cleanup() { cleanup; }
+
+atf_test_case preempted cleanup
+preempted_head() { needs 3000 python3 pgrep; }
+preempted_body() {
+	export ROUNDS="${ROUNDS:-2000}"
+	two preempted none
+	for value in none read all; do
+		remount_alpha $value
+		check preempted
+		[ $value = none ] || for _ in 1 2 3 4 5; do
+			end_mount killed
+		done
+	done
+}
+preempted_cleanup() { cleanup; }
+
+atf_init_test_cases() {
+	atf_add_test_case modes
+	atf_add_test_case preempted
+}
