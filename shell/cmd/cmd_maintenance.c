@@ -184,7 +184,9 @@ check_standby(struct shell *sh, const struct command *cmd, char *quorum,
 {
 	int lost, used;
 
-	lost =
+	/* `cluster remove` ignores quorum: it takes the node's vote next. */
+	lost = cmd->option ?
+	    0 :
 	    cl_command(sh->cl, "node-without", cmd->arg, quorum, TEXT, ASK_MS);
 	if (lost != 0 && lost != EBUSY)
 		return report_failure(sh, lost, quorum);
@@ -195,7 +197,8 @@ check_standby(struct shell *sh, const struct command *cmd, char *quorum,
 	if (used != 0 && used != EBUSY && used != ETIME)
 		return report_failure(sh, used, programs);
 	if (!sh->json) {
-		text_line(sh->out, "%s", quorum);
+		if (!cmd->option)
+			text_line(sh->out, "%s", quorum);
 		text_line(sh->out, "%s", programs);
 		(void)fflush(sh->out);
 	}
@@ -212,7 +215,7 @@ send_change(struct shell *sh, const struct command *cmd, const char *name,
 {
 	int error;
 
-	if (cmd_is(cmd, "node-standby") && !cmd->force) {
+	if (cmd_is(cmd, "node-standby") && !cmd->force && !cmd->option) {
 		error = cl_command(sh->cl, "node-standby-checked", cmd->arg,
 		    text, TEXT, ASK_MS);
 		if (!is_unknown(error, text))

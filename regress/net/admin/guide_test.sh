@@ -7,13 +7,15 @@
 # machines with systemd.  Every literal block is extracted from the page; an
 # unused block fails the test.
 #
-# The machines have no sshd: the test copies files in place of scp, and Ansible
-# connects through a script.  A daemon restart replaces a reboot.
+# alpha reaches the machines with ssh.  The test copies files in place of scp, and
+# Ansible connects through a script.  A daemon restart replaces a reboot.
 
 SRC=@SRC@
 O=@O@
 # shellcheck source=/dev/null
-. "$SRC/regress/rig/net/labs.sh"
+. "$SRC/regress/rig/net/machines.sh"
+# shellcheck source=/dev/null
+. "$SRC/regress/rig/net/sshd.sh"
 NODES="alpha beta gamma"
 CONF=/etc/cluster/cluster.yaml
 
@@ -85,7 +87,7 @@ take() {
 }
 
 # example [STATUS]: runs the next block.  Its first command must exit with
-# STATUS.
+# STATUS.  A question gets $ANSWER.
 example() {
 	take
 	: >said
@@ -102,7 +104,7 @@ example() {
 			must "$who" "mkdir $D/sent && cp ${line#scp } $D/sent"
 			must "${to%:*}" "cp -rp $D/sent/. ${to#*:} && rm -r $D/sent"
 			;;
-		*) must "$who" "{ $line; } >$D/out.\$(hostname) 2>&1; [ \$? = ${1:-0} ] ||
+		*) must "$who" "echo ${ANSWER:-} | { $line; } >$D/out.\$(hostname) 2>&1; [ \$? = ${1:-0} ] ||
 		    ! cat $D/out.\$(hostname)" ;;
 		esac
 		cat "$D"/out.* 2>/dev/null | tee -a said
@@ -135,6 +137,7 @@ machines() {
 	disk=$(losetup --find --show "$D/disk.img") || atf_skip "no free loop device"
 	atf_check -o ignore make -s -C "$SRC" O="$O" install DESTDIR="$D/new" prefix=/usr
 	rm "$D/new/usr/sbin/fsck.gfs2" # the nodes have gfs2-utils
+	add_sshd "$D/new"
 	awk '/^```/ { on = /yaml/; next } on' "$SRC/README.md" >cluster.yaml
 	# Booting nodes load the host, and pause the others.
 	echo "membership: {failure_timeout: 2s}" >>cluster.yaml
@@ -151,8 +154,11 @@ machines() {
 		ip -n "cl-$LAB-$n" addr add "10.0.0.$i/24" dev eth0
 	done
 	equip "$NODES delta"
+	# shellcheck disable=SC2086 # a list
+	start_sshd $NODES delta
 	must "$NODES" "nft 'add table inet filter; add chain inet filter input {
 	    type filter hook input priority 0; policy drop; }'"
+	cp cluster.yaml "$D/cluster.yaml.first"
 	tar -cf "$D/conf.tar" cluster.yaml key reload.secret
 	must "$NODES" "tar -xf $D/conf.tar -C /etc/cluster && systemctl daemon-reload &&
 	    systemctl enable --now clusterd"
@@ -204,6 +210,12 @@ configuration() {
 	must beta "cp /root/plain $CONF"
 }
 
+erased() {
+	must "$1" '! pgrep -x clusterd && ! pgrep -x mount.gfs && ! systemctl is-enabled clusterd &&
+	    ! find /etc/cluster /var/lib/clusterd -type f | grep . && ! systemctl cat srv-data.mount &&
+	    mkdir -p /srv/data && touch /srv/data/local && rm /srv/data/local'
+}
+
 nodes() {
 	section="Add a node"
 	take
@@ -214,11 +226,9 @@ nodes() {
 	shows gamma nodes 'map(.state) == ["up", "up", "up", "up"]'
 
 	section="Remove a node"
-	example
-	must alpha "sed -i /delta/d $CONF"
-	example
+	ANSWER=delta example
 	shows gamma nodes 'length == 3'
-	must delta '! pgrep -x clusterd && ! pgrep -x mount.gfs && ! test -e /etc/cluster/key'
+	erased delta
 	healthy
 }
 
@@ -299,9 +309,17 @@ manager() {
 	mounted delta
 	shows gamma nodes 'map(.state) == ["up", "up", "up", "up"]'
 	healthy
-	must delta 'systemctl disable --now clusterd'
-	must alpha "sed -i /delta/d $CONF && clustershell reload"
+
+	section="Remove a dead node"
+	must delta 'systemctl stop clusterd'
+	ip -n "cl-$LAB-delta" addr del 10.0.0.4/24 dev eth0
+	ANSWER=delta example
+	said "keeps its secrets"
 	healthy
+	ip -n "cl-$LAB-delta" addr add 10.0.0.4/24 dev eth0
+	must delta 'systemctl start clusterd'
+	must alpha 'clustershell --yes cluster remove delta'
+	erased delta
 }
 
 volume() {
@@ -395,7 +413,9 @@ replacement() {
 	rm -r "$D/gamma/own/"* || fail "gamma's files stay"
 	lab on gamma
 	equip gamma
-	example
+	serve_ssh gamma
+	must alpha "tail -n 1 $D/known_hosts >>/root/.ssh/known_hosts"
+	ANSWER=gamma example
 	NODES="alpha beta gamma"
 	must gamma 'test -e /srv/data/db.lock'
 	mounted "$NODES"
@@ -421,6 +441,42 @@ removal() {
 	must alpha 'fsck.gfs -n /dev/sdb'
 }
 
+# The volume returns, and the cluster shrinks to a pair with a witness.
+end() {
+	section="Give a pair a witness"
+	must "$NODES" "printf '[Service]\nExecStart=sleep 1000\n' >/etc/systemd/system/idle.service &&
+	    systemctl daemon-reload"
+	must alpha "grep -A 1 ^filesystems: $D/cluster.yaml.first >>$CONF &&
+	    echo 'services: {idle: {unit: idle, volumes: [data], nodes: [gamma, beta]}}' >>$CONF &&
+	    clustershell reload"
+	mounted "$NODES"
+	must alpha 'clustershell wait service idle && clustershell service idle move gamma &&
+	    clustershell service idle hold'
+	must alpha 'clustershell --yes cluster remove gamma 2>&1 | grep "holds service idle"'
+	must alpha 'clustershell service idle resume && clustershell --yes cluster remove gamma'
+	soon beta 'systemctl is-active idle'
+	erased gamma
+	NODES="alpha beta"
+	take
+	cp block "$D/line"
+	must alpha "cat $D/line >>$CONF"
+	example
+	shows "$NODES" quorum '.[0] | .votes == 3 and .device_voting'
+
+	section="Take a cluster apart"
+	must "$NODES" 'systemctl enable --now app'
+	must beta 'echo unsynced >/srv/data/farewell'
+	example
+	example
+	example
+	erased "$NODES delta"
+	example
+	said farewell
+	example
+	must alpha 'clustershell --yes cluster create other /dev/disk/by-id/wwn-* alpha beta delta'
+	mounted "$NODES delta"
+}
+
 atf_test_case examples cleanup
 examples_head() { needs 900 mkfs.gfs2 /lib/systemd/systemd make nft ansible-playbook; }
 examples_body() {
@@ -428,7 +484,7 @@ examples_body() {
 	blocks "$SRC/man/clusterd-admin.7"
 	machines
 	for step in firewall configuration nodes services maintenance upgrade full_stop \
-	    manager volume troubles replacement removal; do
+	    manager volume troubles replacement removal end; do
 		echo "=== $(date +%T) $step"
 		$step
 	done

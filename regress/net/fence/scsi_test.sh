@@ -174,6 +174,16 @@ create_watchdog_cleanup() {
 	[ -z "${SCSI:-}" ] || O=$O LAB=create-watchdog "$SRC/regress/lab/lab" down || :
 }
 
+atf_test_case members
+members_head() {
+	atf_set descr "cluster add and cluster remove give and take a node's key"
+	atf_set timeout 900
+}
+members_body() {
+	export UML_DISK=128 UML_MEM=1G
+	nodes members_hosts "a b c" ""
+}
+
 atf_init_test_cases() {
 	atf_add_test_case reservations
 	atf_add_test_case multipath
@@ -191,4 +201,5 @@ atf_init_test_cases() {
 	atf_add_test_case create_multipath
 	atf_add_test_case create_nvme
 	atf_add_test_case create_watchdog
+	atf_add_test_case members
 }

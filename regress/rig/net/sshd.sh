@@ -20,17 +20,22 @@ add_sshd() {
 	done
 }
 
+# serve_ssh NODE: also appends its host key to $D/known_hosts.
+serve_ssh() {
+	must "$1" "mkdir -p /run/sshd /root/.ssh && cp $D/login.pub /root/.ssh/authorized_keys &&
+	    ssh-keygen -q -t ed25519 -N '' -f /run/sshd.key &&
+	    echo $1 \$(cat /run/sshd.key.pub) >>$D/known_hosts &&
+	    echo 'sshd:*:990:65534::/run/sshd:/bin/false' >>/etc/passwd &&
+	    /usr/sbin/sshd -f /dev/null -h /run/sshd.key -o PasswordAuthentication=no"
+}
+
 # start_sshd NODE...: root on the first node can log in on all.  The nodes have
 # the addresses from 10.0.0.1 on.
 start_sshd() {
 	must "$1" "ssh-keygen -q -t ed25519 -N '' -f $D/login"
 	_number=0
 	for _each; do
-		must "$_each" "mkdir -p /run/sshd /root/.ssh && cp $D/login.pub /root/.ssh/authorized_keys &&
-		    ssh-keygen -q -t ed25519 -N '' -f /run/sshd.key &&
-		    echo $_each \$(cat /run/sshd.key.pub) >>$D/known_hosts &&
-		    echo 'sshd:*:990:65534::/run/sshd:/bin/false' >>/etc/passwd &&
-		    /usr/sbin/sshd -f /dev/null -h /run/sshd.key -o PasswordAuthentication=no"
+		serve_ssh "$_each"
 		must "$1" "echo 10.0.0.$((_number += 1)) $_each >>/etc/hosts"
 	done
 	must "$1" "cp -p $D/login /root/.ssh/id_ed25519 && cp $D/known_hosts /root/.ssh"
