@@ -32,7 +32,8 @@ forget_older(void *p, size_t size)
 	char boot[BOOT_LEN];
 
 	if (read_boot_id(boot) && memcmp(boot, p, sizeof(boot)) != 0) {
-		if (*(char *)p != '\0') /* a new file stays out of memory */
+		/* A new file has no boot id, and need not be paged in. */
+		if (*(char *)p != '\0')
 			memset(p, 0, size);
 		memcpy(p, boot, sizeof(boot));
 	}
