@@ -37,6 +37,7 @@ struct cache {
 	uint64_t		 flushed;
 	bool			 flushing;	/* W4 of writeback.c */
 	struct waitq		 flush_ended;
+	unsigned		 flushes_due;	/* direct.10 */
 };
 
 /* The limits for dirty and logged buffers are shares of this number. */

@@ -29,6 +29,8 @@
  *     not cache the result: it has invalidated its caches at the submission.
  *     So a page fill waits, at the gate of mmap_lease.6 or in
  *     gfs_await_direct(), and attributes are invalidated again.
+ * direct.10  Without FUA, a synchronous write waits up to GATHER_US while
+ *     others are at the device.  The last of them flushes for all.
  */
 
 #include <errno.h>
@@ -46,6 +48,7 @@
 
 enum {
 	TICK_NS = 4000000,
+	GATHER_US = 1000,
 	FEW_RUNS = 16 /* these fit on the stack */
 };
 
@@ -236,6 +239,7 @@ write_planned(struct ginode *ip, enum io_op op, const struct gfs_write *w,
 {
 	struct gfs *fs = ip->fs;
 	void *buf = (void *)(uintptr_t)w->buf, *copy = NULL;
+	bool flushes = w->sync && op == IO_WRITE;
 	int error = mmp_check_journal(fs);
 
 	if (error == 0)
@@ -247,7 +251,9 @@ write_planned(struct ginode *ip, enum io_op op, const struct gfs_write *w,
 			return ENOMEM;
 		buf = memcpy(copy, buf, w->len);
 	}
+	fs->cache->flushes_due += flushes;
 	error = transfer_runs(fs, op, buf, p);
+	fs->cache->flushes_due -= flushes;
 	dev_free(copy);
 	if (error != 0) /* direct.8 */
 		error = disk_write_failed(ip->gl, "write to the device", error);
@@ -278,6 +284,19 @@ write_holes(struct ginode *ip, enum io_op op, const struct gfs_write *w)
 	return ip->fs->withdrawn ? EIO : error;
 }
 
+/* direct.10 */
+static int
+flush_together(struct gfs *fs)
+{
+	struct cache *c = fs->cache;
+	uint64_t upto = c->written, deadline = env_now(fs->env) + GATHER_US;
+
+	while (c->flushed < upto && c->flushes_due > 0 &&
+	    env_wait(fs->env, &c->flush_ended, deadline) != ETIMEDOUT)
+		continue;
+	return c->flushed < upto ? cache_flush_device(fs) : 0;
+}
+
 /* direct.7.  The commit of a new block also makes its first data durable. */
 static int
 make_durable(struct ginode *ip, enum io_op op, bool data_only)
@@ -286,7 +305,7 @@ make_durable(struct ginode *ip, enum io_op op, bool data_only)
 		return gfs_fsync(ip, false);
 	if (log_owed(ip->gl))
 		return log_flush(ip->fs, LHF_NORMAL);
-	return op == IO_WRITE_FUA ? 0 : cache_flush_device(ip->fs);
+	return op == IO_WRITE_FUA ? 0 : flush_together(ip->fs);
 }
 
 int

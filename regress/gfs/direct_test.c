@@ -16,6 +16,7 @@
 #include "libgfs/inode/bmap.h"
 #include "libgfs/journal/cache_int.h"
 #include "libgfs/journal/log.h"
+#include "regress/rig/gfs/env_sim.h"
 #include "regress/rig/gfs/pair.h"
 #include "regress/rig/gfs/powercut.h"
 
@@ -52,6 +53,7 @@ static struct {
 	unsigned requests[IO_DISCARD + 1];
 	unsigned in_place; /* writes straight from mem */
 	bool holds;	   /* the writes from mem, and the reads of block 0 */
+	bool passes;	   /* ... except for new ones */
 	unsigned held;
 	int error; /* of writes from mem */
 } disk;
@@ -63,7 +65,8 @@ on_request(void *arg, enum io_op op, uint64_t off, const void *data, size_t len)
 
 	disk.requests[op]++;
 	disk.in_place += ours;
-	if (disk.holds && (ours || (op == IO_READ && off == block0))) {
+	if (disk.holds && !disk.passes &&
+	    (ours || (op == IO_READ && off == block0))) {
 		disk.held++;
 		while (disk.holds)
 			env_sleep(vol_env(), 100);
@@ -358,6 +361,40 @@ dsync_commits_body(void)
 	}
 }
 CASE(dsync_commits)
+
+/* direct.10 */
+static void
+dsync_together_body(void)
+{
+	struct ginode *ip = image("f", 2 * BLOCK);
+	struct call slow, fast;
+
+	dev_set_traits(ip->fs->dev, SECTOR, false);
+	env_sim_fixed(vol_env(), 50);
+	for (unsigned stalls = 0; stalls < 2; stalls++) {
+		start_held(&slow, dsync_twos, ip);
+		disk.passes = true;
+		start(&fast, dsync_twos, ip);
+		env_sleep(vol_env(), stalls ? LONG_US : 400);
+		ATF_REQUIRE_EQ(stalls, fast.done);
+		disk.holds = false;
+		ATF_REQUIRE_EQ(0, finish(&fast));
+		ATF_REQUIRE_EQ(1, disk.requests[IO_FLUSH]);
+		ATF_REQUIRE_EQ(0, finish(&slow));
+		ATF_REQUIRE_EQ(1 + stalls, disk.requests[IO_FLUSH]);
+		memset(&disk, 0, sizeof(disk));
+	}
+	/* A write that needs no flush is not waited for. */
+	start_held(&slow, write_twos, ip);
+	disk.passes = true;
+	start(&fast, dsync_twos, ip);
+	env_sleep(vol_env(), 400);
+	ATF_REQUIRE(fast.done);
+	disk.holds = false;
+	ATF_REQUIRE_EQ(0, finish(&slow));
+	gfs_iput(ip);
+}
+CASE(dsync_together)
 
 static int
 cut(struct ginode *ip)
@@ -814,6 +851,7 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, dirty_buffers);
 	ATF_TP_ADD_TC(tp, new_block);
 	ATF_TP_ADD_TC(tp, dsync_commits);
+	ATF_TP_ADD_TC(tp, dsync_together);
 	ATF_TP_ADD_TC(tp, holder_stays);
 	ATF_TP_ADD_TC(tp, hand_over);
 	ATF_TP_ADD_TC(tp, times_first);
