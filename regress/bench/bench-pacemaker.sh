@@ -37,7 +37,7 @@ values=$O/bench/pacemaker.values
 . "$top/regress/bench/service-rows.sh"
 takes "8 * $stacks" "$ROWS" "cpg=2 * $REPS * (10 + 4 * ${SECONDS_EACH:-2})" \
     "job=5 * $REPS" "failover=$stacks * (10 + 40 * $REPS)" \
-    "service=$stacks * (10 + 12 * $REPS)" "move=$REPS"
+    "service=($stacks + 2) * (10 + 12 * $REPS)" "move=$REPS"
 
 die() {
 	tail -n 15 "$D"/*/log 2>/dev/null
@@ -216,6 +216,12 @@ report() {
 		printf format, text, a, b, median("token", key), sprintf("%.2f", a / b),
 		    how " " limit (met ? " met" : " MISSED")
 	}
+	function created(text,   a, b) {
+		a = median("clusterd", "service.created")
+		b = median("corosync", "service")
+		if (a != "-" && b != "-")
+			printf format, text, a, b, "-", sprintf("%.2f", a / b), "-"
+	}
 	function same_timeout(text,   a, b) {
 		a = median("clusterd", "service.1s")
 		b = median("token", "service")
@@ -236,6 +242,7 @@ report() {
 		row("job", "power lost -> job without pacemaker runs, ms", "<=", 0.166)
 		row("service", "power lost -> service address answers, ms", "<=", 0.2)
 		same_timeout("the same, both with a timeout of 1 s, ms")
+		created("the same, with the file of cluster create, ms")
 		row("latency64", "libcpg, own delivery of 64 B, p50, us", "<=", 1)
 		row("latency16384", "libcpg, own delivery of 16 KiB, p50, us", "<=", 1)
 		row("rate64.beta", "libcpg, 64 B, one sender, messages/s", ">=", 1)

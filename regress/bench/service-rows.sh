@@ -23,8 +23,9 @@ time_command() {
 	read -r answered ended holder <"$D/times"
 }
 
+# up_machines [OPTION]: of the lab, for a disk.
 up_machines() {
-	"$L" up -n 3 --links 1 --no-fs --root / || exit 1
+	"$L" up -n 3 --links 1 "${1:---no-fs}" --root / || exit 1
 	ip -n "cl-$LAB-switch" address add 10.99.0.200/24 dev br0
 	cp "$top/regress/bench/answers.py" "$D"
 	printf '%s\n' '[Service]' "ExecStart=/usr/bin/python3 -IS $D/answers.py" >"$D/web.service"
@@ -62,14 +63,36 @@ await_holder() {
 	    die "the service is not ready: $(on alpha clustershell why service web 2>&1)"
 }
 
+install_product() {
+	make -s -C "$top" -o product O="$O" install DESTDIR="$D/root.d" prefix=/usr >"$D/said" 2>&1 ||
+	    die "make install: $(cat "$D/said")"
+	must "$NODES" "cp -r $D/root.d/usr / && rm -rf /etc/cluster /etc/iscsi /etc/nvme && systemd-sysusers"
+}
+
+# Adds the power switch and a service on the volume to the file of `cluster create`.
+create_service() {
+	install_product
+	dd if=/dev/zero of="$D/volume" bs=1M count=1 conv=fsync status=none && mkdir "$D/bin" || exit 1
+	cat >"$D/bin/ssh" <<-EOF
+	#!/bin/sh
+	while [ "\$1" != -- ]; do shift; done
+	[ \$# = 2 ] || exec "$L" sh "\$2" -- clusterd-setup --host
+	EOF
+	chmod +x "$D/bin/ssh"
+	PATH=$D/bin:$PATH "$O/bin/clustershell" --yes cluster create demo "$D/volume" \
+	    alpha=10.99.0.1 beta=10.99.0.2 gamma=10.99.0.3 >"$D/said" 2>&1 || die "$(cat "$D/said")"
+	sed -n '/^filesystems:/q; /^fencing:/,$p' "$D/cluster.yaml" >"$D/added"
+	echo "services: {web: {unit: web, volumes: [data], address: $ADDRESS/24}}" >>"$D/added"
+	must alpha "sed -i '/^fencing: manual/d' /etc/cluster/cluster.yaml &&
+	    cat $D/added >>/etc/cluster/cluster.yaml && clustershell reload"
+}
+
 # start_service MEMBERSHIP: with that section of cluster.yaml.
 start_service() {
 	sed -i "/^filesystems:/,\$d; s/^membership: .*/membership: $1/" "$D/cluster.yaml"
 	echo "services: {web: {unit: web, address: $ADDRESS/24}}" >>"$D/cluster.yaml"
-	make -s -C "$top" -o product O="$O" install DESTDIR="$D/root.d" prefix=/usr >"$D/said" 2>&1 ||
-	    die "make install: $(cat "$D/said")"
-	must "$NODES" "cp -r $D/root.d/usr / && mkdir -p /etc/cluster &&
-	    cp -p $D/cluster.yaml $D/key /etc/cluster && systemd-sysusers && systemctl enable clusterd"
+	install_product
+	must "$NODES" "mkdir /etc/cluster && cp -p $D/cluster.yaml $D/key /etc/cluster && systemctl enable clusterd"
 	must "$NODES" "systemctl start clusterd"
 }
 
@@ -148,12 +171,17 @@ measure_service() {
 		;;
 	esac
 	"$L" down
-	# For the comparison with the stack "token".
+	# For the comparison with the stack "token", and with the timeout of a new cluster.
 	if [ "$stack" = clusterd ] && wants service; then
 		victim=''
 		up_machines
 		start_service "{failure_timeout: 1s}"
 		time_service service.1s
+		"$L" down
+		victim=''
+		up_machines --own-mkfs
+		create_service
+		time_service service.created
 		"$L" down
 	fi
 }
