@@ -4,10 +4,12 @@
 #
 # `cluster upgrade`, on a member.  main.sh and members.sh have more invariants.
 #
-# upgrade.1  A daemon restarts only in standby, and only if its file is in force.
+# upgrade.1  A running daemon restarts only in standby, and only if its file is in
+#            force.  A stopped one takes the members' file when it joins.
 # upgrade.2  From before its standby until it works again, a node has the file
 #            UPGRADING, with its record: the facts "had", "known" and "parked".
-#            A second run finishes that node first, and judges it by that record.
+#            A second run finishes that node first, and judges it by that record,
+#            unless the installed version has changed since.
 
 UPGRADING=$ETC/upgrading
 
@@ -36,17 +38,17 @@ need_no_drift() {
 
 # Prints the node's record, and whether the node needs a restart.
 step_inspect() {
-	if [ -e $UPGRADING ]; then
-		say "begun=yes" && cat $UPGRADING
-		is_running clusterd || return 0
-	fi
+	begun=$(grep -sxF "begun=@VERSION@" $UPGRADING)
+	[ -z "$begun" ] || cat $UPGRADING
+	is_running clusterd || return 0
 	read_node
+	grep -q "^node\.$own\.mounted=" "$tmp/state" || die "clusterd does not list its volumes: see \"clustershell fs\""
 	need_no_drift
 	is_current || say "outdated=$(state "node.$own.version" | grep . || say "an earlier version")"
 	clusterd -n -f "$(state file)" >"$tmp/said" 2>&1 || die "the installed version refuses the configuration:
 $(cat "$tmp/said")"
-	[ ! -e $UPGRADING ] || return 0
-	say "parked=$(state "node.$own.standby")"
+	[ -z "$begun" ] || return 0
+	say "parked=$(state "node.$own.standby" | grep -vx leaving)"
 	list_abilities | sed 's/^/had=/'
 	list_errors | sed 's/^/known=/; s/: .*//'
 }
@@ -103,16 +105,14 @@ change_restart() {
 # Sets pending to the hosts that need work: upgrade.2, and this node last.
 list_pending() {
 	for name in $absent; do
-		list_member "$name" 2>/dev/null && ask $count inspect 2>/dev/null && has $count begun || continue
+		list_member "$name" 2>/dev/null && ask $count inspect && has $count begun || continue
 		nodes="$nodes $count" absent=$(without "$name" "$absent" | xargs)
 	done
 	check_machines "$nodes $witness"
 	pending=''
 	for h in $(without "$me" "$nodes") $me; do
 		on "$h" inspect
-		for key in parked had known; do
-			answers "$h" $key | sed "s/^/$key=/"
-		done >"$tmp/record.$h"
+		{ say "begun=@VERSION@" && grep -E '^(parked|had|known)=' "$tmp/answer.$h"; } >"$tmp/record.$h"
 		if has "$h" begun; then
 			pending="$h $pending"
 		elif has "$h" outdated; then
@@ -159,14 +159,20 @@ enter_standby() {
 	exit 1
 }
 
+# settle_nodes HOST: a new version can also harm the other nodes.
+settle_nodes() {
+	for h in $1 $(without "$1" "$nodes"); do
+		[ "$h" != "$1" ] && has "$h" begun || on "$h" settle "$(encode "$tmp/record.$h")"
+	done
+}
+
 upgrade_node() {
-	name=$(fact "$1" node) record=$(encode "$tmp/record.$1")
+	name=$(fact "$1" node)
 	need_lock
 	move_lock "$1"
-	has "$1" begun || on "$1" settle "$record"
 	unfinished="$name may be in standby.  $continues
 To leave $name as it is instead, remove $UPGRADING there."
-	on "$1" put $UPGRADING 644 "$record" replace
+	on "$1" put $UPGRADING 644 "$(encode "$tmp/record.$1")" replace
 	! has "$1" outdated || enter_standby "$1"
 	progress "Restarting clusterd on $name"
 	on "$1" restart
@@ -174,12 +180,14 @@ To leave $name as it is instead, remove $UPGRADING there."
 		progress "Resuming $name, and waiting for its volumes"
 		clustershell node "$name" resume >/dev/null || exit 1
 	fi
-	on "$1" settle "$record"
+	settle_nodes "$1"
 	on "$1" forget
+	note "$1" begun ''
 	unfinished=$continues
 }
 
 upgrade_witness() {
+	need_lock
 	read_state || exit 1
 	for name in $(list_names nodes); do
 		is_member "$name" || [ "$(state quorum.device_voting)" != true ] ||
@@ -197,11 +205,13 @@ upgrade_main() {
 	begin_change
 	list_members
 	list_pending
+	[ -z "$pending" ] || [ "$(setting survives)" != 0 ] ||
+	    die "the cluster would lose quorum during a restart: follow \"Stop and start the whole cluster\" in clusterd-admin(7), or first add a witness"
 	if [ -n "$pending$witness" ]; then
 		plan_upgrade
 		consent "$(setting cluster)" "$pending $witness"
-		for h in $pending; do
-			upgrade_node "$h"
+		for next in $pending; do
+			upgrade_node "$next"
 		done
 		[ -z "$witness" ] || upgrade_witness
 	fi

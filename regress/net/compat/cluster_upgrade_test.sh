@@ -106,6 +106,11 @@ check_new_error() {
 	eventually 120 shows beta health 'all(.code != "FS_FULL")' || atf_fail "the volume stays full"
 }
 
+needs_long() {
+	atf_set require.progs "ip nsenter unshare losetup wipefs jq"
+	atf_set timeout 3600
+}
+
 atf_test_case fifth cleanup
 fifth_head() { needs jq; }
 fifth_body() {
@@ -127,7 +132,7 @@ fifth_body() {
 fifth_cleanup() { clear_away; }
 
 atf_test_case states cleanup
-states_head() { needs jq; }
+states_head() { needs_long; }
 states_body() {
 	start_cluster new
 	install_version new
@@ -135,8 +140,23 @@ states_body() {
 	ends 0 'All members run clusterd' upgrade
 	is_upgraded
 
-	# An operator's standby stays, so the other node cannot follow.
+	# alpha loses its volume in beta's turn.
 	install_version new
+	cat >hook <<-EOF
+	[ "\$1 \$2" != 'beta restart' ] || nsenter -t $(cat alpha.pid) -m -p clustershell umount data
+	EOF
+	daemons=$(list_daemons alpha)
+	ends 1 'Resuming beta.*alpha: this node no longer has.*the volume data' upgrade
+	rm hook
+	atf_check_equal "$daemons" "$(list_daemons alpha)"
+	must alpha 'clustershell mount data'
+	ends 0 'All members run clusterd' upgrade
+	is_upgraded
+
+	# An operator's standby stays, despite the record of another version.  So the
+	# other node cannot follow.
+	install_version new
+	must beta 'echo begun=0.3.9 >/etc/cluster/upgrading'
 	must alpha 'clustershell node beta standby'
 	ends 1 'beta, which stays in standby.*Restarting clusterd on beta.*refused: .*quorum' upgrade
 	shows alpha 'node beta' '.[0] | .state == "standby" and .restart == null' ||
@@ -167,10 +187,7 @@ states_cleanup() { clear_away; }
 
 # Interrupts each step in three ways, and finishes from either node.
 atf_test_case sweep cleanup
-sweep_head() {
-	atf_set require.progs "ip nsenter unshare losetup wipefs jq"
-	atf_set timeout 3600
-}
+sweep_head() { needs_long; }
 sweep_body() {
 	start_cluster new
 	install_version new
