@@ -312,7 +312,7 @@ change_clear() { need_blank "$2" && clear_keys "$@"; }
 # This host may have had another id, and the disk then accepts only that id's key.
 clear_keys() {
 	keys=$(timeout 60 clusterd-reserve probe "$1" 1 "$2" 2>/dev/null)
-	for id in $(seq 64) $(for key in $(say "${keys##*keys=}" | tr , ' '); do say $((0x$key & 65535)); done); do
+	for id in $(for key in $(say "${keys##*keys=}" | tr , ' '); do say $((0x$key & 65535)); done) $(seq 64); do
 		timeout 60 clusterd-reserve clear "$1" "$id" "$2" 2>>"$tmp/said"
 		case $? in 0) return 0 ;; 1) ;; *) break ;; esac
 	done

@@ -126,6 +126,8 @@ check_all_named() {
 			done
 			[ -n "$other" ] || die "an earlier run began with $member: name that host too, or stop clusterd and empty $ETC and /var/lib/clusterd on all hosts of that run"
 		done
+		[ -z "$finished" ] || [ "$(list_names nodes | wc -l)" = "$size" ] ||
+		    die "$(name_of "$h") began a cluster with fewer nodes: name only $(list_names nodes | xargs), and use \"cluster add\" afterwards"
 		[ -z "$finished" ] || [ -n "$witness" ] || ! is_set quorum.device.witness ||
 		    die "an earlier run began with a witness: add --witness $(setting quorum.device.witness)"
 		! is_set "filesystems.$volume.auto" || proven=yes
@@ -170,9 +172,9 @@ mount_in_turn() {
 	order=$(for h in $nodes; do say "$(setting "nodes.$(name_of "$h").id") $h"; done | sort -n | cut -d ' ' -f 2)
 	for h in $order; do
 		progress "Mounting the volume on $(name_of "$h")"
-		ask "$h" mount "$volume" || { explain "$h" mount $? >&2 && undo_mounts; }
+		(on "$h" mount "$volume") || undo_mounts
 	done
-	each "$nodes" wait fs "$volume"
+	(each "$nodes" wait fs "$volume") || undo_mounts
 }
 
 undo_mounts() {
@@ -194,6 +196,7 @@ keep_volume() {
 	else
 		check_recorded_hosts
 		check_unmarked_journals
+		on 1 probe "$cluster" 1 "$disk"
 		plan_rest
 	fi
 	confirm_others_off

@@ -39,7 +39,7 @@ kept() {
 atf_test_case moved cleanup
 moved_head() { needs mkfs.gfs2 python3; }
 moved_body() {
-	hosts alpha beta
+	hosts alpha beta gamma
 	refused 'holds no GFS2 volume' keep alpha beta
 	old_volume -p lock_dlm -t pcs:shared
 	refused 'lock table "pcs:shared" .journal 0 by .*--keep-volume.*wipefs' create alpha beta
@@ -87,6 +87,8 @@ moved_body() {
 	must alpha '! findmnt -t fuse.gfs,fuseblk.gfs /srv/shared && grep "auto: false" /etc/cluster/cluster.yaml'
 	atf_check -s exit:1 grep enable steps.log
 	must beta "ln -sf $(cat data.loop) /run/disk"
+	ends 1 'began with alpha: name that host too' keep beta gamma
+	ends 1 'began a cluster with fewer nodes' keep alpha beta gamma
 	echo 'alpha enable' >breaks
 	ends 1 'run the same command again' keep beta alpha
 	rm breaks
