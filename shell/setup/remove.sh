@@ -273,7 +273,7 @@ stop_leaver() {
 }
 
 remove_entry() {
-	unfinished="$leaver is still a node, perhaps in standby.  $again; or keep the node, with \"clustershell node $leaver resume\"."
+	unfinished="$leaver is still a node, perhaps in standby.  $again; or, to keep the node, type: clustershell node $leaver resume"
 	read_state || exit 1
 	check_leaver
 	if [ -n "$machine" ]; then
@@ -303,7 +303,7 @@ remove_keys() {
 		done 3<"$tmp/reserved"
 	done
 	clustershell fence test "$reservation" >/dev/null ||
-	    say "Warning: the test of the reservations has failed: see \"clustershell health\"."
+	    say "Warning: the test of the reservations has failed; see: clustershell health"
 }
 
 erase_leaver() {

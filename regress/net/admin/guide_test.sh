@@ -128,7 +128,7 @@ equip() {
 }
 
 # machines: starts four machines with the software, the README's disk and
-# addresses, and a closed firewall.
+# addresses, and a firewall that is closed for UDP.
 machines() {
 	grep -q ' cgroup2 ' /proc/mounts || atf_skip "systemd needs control groups, version 2"
 	up guide -n 4 --root / --no-fs
@@ -157,7 +157,7 @@ machines() {
 	# shellcheck disable=SC2086 # a list
 	start_sshd $NODES delta
 	must "$NODES" "nft 'add table inet filter; add chain inet filter input {
-	    type filter hook input priority 0; policy drop; }'"
+	    type filter hook input priority 0; policy drop; meta l4proto tcp accept; }'"
 	cp cluster.yaml "$D/cluster.yaml.first"
 	tar -cf "$D/conf.tar" cluster.yaml key reload.secret
 	must "$NODES" "tar -xf $D/conf.tar -C /etc/cluster && systemctl daemon-reload &&
