@@ -120,7 +120,8 @@ said() {
 # equip NODES: gives new machines the software and the disk.
 equip() {
 	soon "$1" 'systemctl is-system-running | grep -E "running|degraded"'
-	must "$1" "cp -r $D/new/usr / && rm -rf /etc/cluster && mkdir /etc/cluster &&
+	must "$1" "cp -r $D/new/usr / && rm -rf /etc/cluster /etc/iscsi /etc/nvme &&
+	    mkdir /etc/cluster &&
 	    mknod /dev/sdb b $(stat -c '0x%t 0x%T' "$disk") &&
 	    mkdir -p /dev/disk/by-id && ln -s ../../sdb /dev/disk/by-id/wwn-0x5000c500a1b2c3d4 &&
 	    cp $D/app.service /etc/systemd/system &&
