@@ -8,7 +8,7 @@
  * alerts.1  A node reports its own conditions.  It reports the cluster's unless
  *     a lower member has answered that it watches them, and can send.
  * alerts.2  The node that has reported a condition also reports its end, and
- *     only with quorum: without it, many conditions are unknown.
+ *     only with quorum and all answers: else conditions may be unknown.
  * alerts.3  Every node records each fence and failover.  It sends those of the
  *     last HANDOVER_US when it becomes responsible.
  * alerts.4  An alert leaves the queue only after a successful delivery.
@@ -92,6 +92,7 @@ struct alert_poll {
 	uint64_t	 started;	/* the daemon */
 	uint64_t	 stopping;	/* since then, or 0 */
 	const char	*self;
+	bool		 partial;	/* a member has not answered */
 	/* After health_find().  A_ALERTS also has the members' rows. */
 	struct health	 health;
 	struct table	*history;	/* read after A_SERVICES; may be NULL */

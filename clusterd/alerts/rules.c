@@ -213,21 +213,27 @@ report_condition(const struct round *k, const struct alert_condition *c,
 	return queue_add(&k->a->queue, &e);
 }
 
-/* Returns the row's entry, else a new one, else NULL. */
+/*
+ * Returns the row's entry, else a new one, else NULL.  A full table gives up an
+ * entry that only remembers a past condition.
+ */
 static struct alert_condition *
 find_condition(struct alerts *a, const struct row *r)
 {
 	struct alert_condition *c, *unused = NULL;
 
-	for (c = a->conditions; c < a->conditions + ALERTS_CONDITIONS; c++)
-		if (c->code[0] == '\0')
-			unused = c;
-		else if (is(r, "code", c->code) &&
+	for (c = a->conditions; c < a->conditions + ALERTS_CONDITIONS; c++) {
+		if (is(r, "code", c->code) &&
 		    strncmp(str(r, "subject"), c->subject,
 			sizeof(c->subject) - 1) == 0)
 			return c;
+		if (c->code[0] == '\0' ||
+		    (unused == NULL && !c->reported && c->absent_us > 0))
+			unused = c;
+	}
 	if ((c = unused) == NULL)
 		return NULL;
+	memset(c, 0, sizeof(*c));
 	(void)strlcpy(c->severity, str(r, "severity"), sizeof(c->severity));
 	(void)strlcpy(c->subject, str(r, "subject"), sizeof(c->subject));
 	(void)strlcpy(c->code, str(r, "code"), sizeof(c->code));
@@ -282,7 +288,8 @@ measure_end(const struct alert_condition *c)
 static void
 note_absence(const struct round *k, struct alert_condition *c)
 {
-	if (c->reported && (!k->quorate || k->quiet)) /* alerts.2 */
+	if (c->reported &&
+	    (!k->quorate || k->quiet || k->p->partial)) /* alerts.2 */
 		return;
 	c->absent_us += k->step;
 	if (!c->reported) {

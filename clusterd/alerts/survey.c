@@ -37,6 +37,7 @@ ask_members(struct survey *s, struct cl *cl, const struct alert_poll *p)
 	s->alerts = make_table();
 	s->mounts = peer.mounts = make_table();
 	s->due = p->now;
+	s->partial = false;
 	for (unsigned i = 0;
 	     timeouts < TIMEOUTS_MAX && row_at(&p->health, A_NODES, i, &r);
 	     i++) {
@@ -51,6 +52,7 @@ ask_members(struct survey *s, struct cl *cl, const struct alert_poll *p)
 		if (error == 0)
 			error = cl_show_within(cl, PEER_MS, what, "",
 			    health_add_peer_mount, &peer);
+		s->partial |= error != 0;
 		timeouts += error == ETIMEDOUT;
 	}
 	return timeouts;
@@ -114,6 +116,7 @@ survey_fetch(struct survey *s, struct cl *cl, struct alert_poll *p)
 		if (p->now >= s->due || num(&r, "epoch") != s->epoch)
 			timeouts = ask_members(s, cl, p);
 		s->epoch = num(&r, "epoch");
+		p->partial = s->partial;
 		describe_file(h);
 		copy_rows(h->a[A_ALERTS], s->alerts);
 		copy_rows(h->a[A_PEER_FS], s->mounts);

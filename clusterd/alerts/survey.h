@@ -13,6 +13,7 @@ struct survey {
 	struct table	*alerts, *mounts;
 	uint64_t	 epoch;		/* of the view that was asked */
 	uint64_t	 due;		/* us */
+	bool		 partial;	/* a member has not answered */
 };
 
 /*

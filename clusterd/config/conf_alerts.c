@@ -43,6 +43,25 @@ conf_same_destination(const struct conf_alerts *a, const struct conf_alerts *b)
 	return same;
 }
 
+static void
+check_program(struct check *k, const char *path)
+{
+	for (const struct conf_fs *fs = k->c->fs; fs < k->c->fs + k->c->nfs;
+	     fs++) {
+		const size_t len = strlen(fs->mount);
+
+		if (len == 0 || strncmp(path, fs->mount, len) != 0 ||
+		    path[len] != '/')
+			continue;
+		begin(k, "E129", "alerts.run");
+		text(k,
+		    "the program of alerts is on volume %s, which a fault can block",
+		    fs->name);
+		fix(k, "copy it to each node, for example to /usr/local/sbin");
+		end(k);
+	}
+}
+
 void
 conf_check_alerts(struct check *k)
 {
@@ -58,5 +77,6 @@ conf_check_alerts(struct check *k)
 		text(k,
 		    "alerts.run needs the absolute path of a program first");
 		end(k);
-	}
+	} else if (a->nargs > 0)
+		check_program(k, a->args[0]);
 }

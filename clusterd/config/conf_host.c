@@ -506,7 +506,7 @@ check_mailer(struct check *k)
 	const bool mail = k->c->alerts.nmail > 0;
 	char why[200];
 
-	if (path == NULL || is_on_volume(k->c, path) ||
+	if (path == NULL ||
 	    conf_judge_program(path, "", why, sizeof(why)) == PROGRAM_TRUSTED)
 		return;
 	begin(k, mail ? "W127" : "W128", "alerts.%s", mail ? "mail" : "run");

@@ -23,6 +23,19 @@ mailed() {
 	give_up "$1" "$2" "no mail"
 }
 
+# fail_job NODE: raises JOB_FAILING, with a name that would add a header.
+fail_job() {
+	cat >"$D/job" <<-'EOF'
+	name=$(printf 'a\r\nBcc: root\n.\n=?x?=\377')
+	for i in $(seq 3 8); do
+		NOTIFY_SOCKET=none clustershell lock --movable "$name" -- false
+		sleep "$i"
+	done &
+	EOF
+	must "$1" "sh $D/job >/dev/null 2>&1 </dev/null"
+}
+ODD_JOB='JOB_FAILING a__Bcc_ root_.___x___'
+
 atf_test_case faults cleanup
 faults_head() { needs 900 systemctl; }
 faults_body() {
@@ -51,8 +64,9 @@ faults_body() {
 	must alpha "mv $FILE.old $FILE"
 
 	# By the time of this mail, beta has also seen where the service runs.
-	must beta "echo 'log: {level: debug}' >>$FILE"
-	mailed beta '^Subject: \[demo\] beta: CONFIG_DRIFT$'
+	fail_job beta
+	mailed beta "^Subject: .demo. beta: $ODD_JOB"
+	atf_check -s exit:1 grep -E '^(Bcc|[.]$)' "$D/mail.beta"
 	atf_check -s exit:1 grep -E 'fence|failover' "$D"/mail.*
 	atf_check "$L" kill alpha
 	mailed beta '^  alpha was fenced by power; cause: '
@@ -83,10 +97,18 @@ up_mailer() {
 	up_machines "mail-$name" -n 1 --no-fs --fencing manual --detect wan "$@"
 	cp -r "$debs" "$D/debs"
 	await_boot alpha
-	must alpha "echo '127.0.1.1 alpha.lab.invalid alpha' >>/etc/hosts &&
-	    printf '#!/bin/sh\nexit 101\n' >/usr/sbin/policy-rc.d && chmod 755 /usr/sbin/policy-rc.d &&
-	    echo 'postfix postfix/main_mailer_type select Local only' | debconf-set-selections &&
-	    DEBIAN_FRONTEND=noninteractive dpkg -i $D/debs/*.deb && useradd -m ops"
+	cat >"$D/install" <<-EOF
+	echo '127.0.1.1 alpha.lab.invalid alpha' >>/etc/hosts
+	printf '#!/bin/sh\nexit 101\n' >/usr/sbin/policy-rc.d
+	chmod 755 /usr/sbin/policy-rc.d
+	echo 'postfix postfix/main_mailer_type select Local only' | debconf-set-selections
+	DEBIAN_FRONTEND=noninteractive dpkg -i --no-triggers $D/debs/*.deb
+	useradd -m ops
+	EOF
+	# A busy guest can lose the connection of a long command.
+	must alpha "setsid -f sh -c 'sh -e $D/install; echo status \$?' >$D/installed 2>&1"
+	eventually 900 grep -q '^status' "$D/installed" || give_up alpha install "never ended"
+	atf_check -o match:'^status 0' cat "$D/installed"
 	install_product
 	must alpha 'systemctl start clusterd'
 	quote_manual clusterd-admin.7 'alerts: {mail' | sed 's/example.org/localhost/' >"$D/line"
@@ -96,16 +118,15 @@ up_mailer() {
 # arrives SUBJECT: the mailbox is emptied afterwards.
 arrives() {
 	soon alpha "grep -x 'Subject: .demo. alpha: $1' /var/mail/ops"
-	must alpha 'cat /var/mail/ops && grep -q "^From: " /var/mail/ops &&
-	    grep -q "^Date: " /var/mail/ops && : >/var/mail/ops'
+	must alpha 'cd /var/mail && cat ops && grep -q ^From: ops && grep -q ^Date: ops && : >ops'
 }
 
 # No daemon of exim runs, so only the child that sendmail leaves can deliver.
 check_exim() {
 	must alpha 'clustershell alerts test'
 	arrives test
-	must alpha "echo 'log: {level: debug}' >>$FILE"
-	arrives CONFIG_DRIFT
+	fail_job alpha
+	arrives "$ODD_JOB"
 }
 
 atf_test_case exim cleanup
@@ -130,9 +151,8 @@ postfix_body() {
 	up_mailer postfix 'postfix msmtp'
 	must alpha 'systemctl start postfix postfix@- && clustershell alerts test'
 	arrives test
-	must alpha 'ln -sf /usr/bin/msmtp /usr/sbin/sendmail &&
-	    printf "account default\nhost 127.0.0.1\nfrom root@localhost\n" >/etc/msmtprc &&
-	    clustershell alerts test'
+	must alpha 'printf "account default\nhost 127.0.0.1\nfrom root@localhost\n" >/etc/msmtprc'
+	must alpha 'ln -sf /usr/bin/msmtp /usr/sbin/sendmail && clustershell alerts test'
 	arrives test
 }
 postfix_cleanup() { cleanup; }

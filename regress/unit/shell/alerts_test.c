@@ -41,7 +41,7 @@ static struct {
 
 static struct table *history;
 static const char *service_node, *service_state, *failed_on;
-static bool service_stopped;
+static bool service_stopped, partial;
 static uint64_t now;
 
 #define ROW(t, ...)                                                            \
@@ -111,7 +111,7 @@ poll_node(unsigned self)
 {
 	struct node *n = &nodes[self];
 	struct alert_poll p = { now, WALL + now, n->started, n->stopping,
-		names[self], .history = history };
+		names[self], .partial = partial, .history = history };
 	struct health *h = &p.health;
 
 	for (unsigned a = 0; a < A_MAX; a++)
@@ -269,6 +269,10 @@ ATF_TC_BODY(no_quorum, tc)
 	pass(20);
 	SENT("ended QUORUM_LOST ;", "ended QUORUM_LOST ;",
 	    "ended QUORUM_LOST ;");
+	conditions[0].seen_by = 0;
+	partial = true;
+	pass(60);
+	SENT("", "", "");
 	nodes[ALPHA].down = true;
 	set(0, "DAEMON_DOWN", "", 1u << ALPHA);
 	pass(60);
@@ -475,6 +479,19 @@ ATF_TC_BODY(flood, tc)
 	ATF_CHECK_EQ(1, count(ALPHA, "omitted"));
 }
 
+/* Past conditions must not keep a new one out of the table. */
+ATF_TC_WITHOUT_HEAD(full_table);
+ATF_TC_BODY(full_table, tc)
+{
+	begin();
+	for (unsigned i = 0; i < ALERTS_CONDITIONS; i++)
+		nodes[ALPHA].alerts->conditions[i] =
+		    (struct alert_condition){ "JOB_FAILING", .ends = 1 };
+	set(0, "FS_DEAD", "data", 1u << ALPHA);
+	pass(20);
+	SENT("appeared FS_DEAD data;", "", "");
+}
+
 static char *
 format(unsigned nto, const struct alert *a, unsigned times)
 {
@@ -580,6 +597,7 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, accepted);
 	ATF_TP_ADD_TC(tp, flapping);
 	ATF_TP_ADD_TC(tp, flood);
+	ATF_TP_ADD_TC(tp, full_table);
 	ATF_TP_ADD_TC(tp, text);
 	ATF_TP_ADD_TC(tp, trust);
 	return atf_no_error();
