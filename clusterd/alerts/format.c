@@ -31,7 +31,7 @@ put_title(FILE *out, const struct row *r)
 static void
 put_headers(FILE *out, const struct alert_envelope *e, const struct table *t)
 {
-	struct row r;
+	struct row r = { .n = 0 };
 
 	for (unsigned i = 0; i < e->nto; i++)
 		fprintf(out, "%s %s", i == 0 ? "To:" : ",\n", e->to[i]);
