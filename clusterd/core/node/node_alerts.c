@@ -1,13 +1,9 @@
 /* SPDX-License-Identifier: ISC */
 /* Copyright (c) 2026 The clusterd authors */
 
-/* Keeps the status of this node's alerts, and answers queries about them. */
+/* Keeps the status of this node's alerts, for show_alerts.c. */
 
-#include "config/conf_alerts.h"
-#include "core/show/show_row.h"
 #include "node_internal.h"
-
-#define FRESH_US UINT64_C(10000000) /* the parent reports every 2 seconds */
 
 void
 node_note_alerts(struct node *n, const struct event *ev)
@@ -16,43 +12,4 @@ node_note_alerts(struct node *n, const struct event *ev)
 		n->alerts_since = n->now;
 	n->alerts_heard = n->now;
 	(void)alerts_get_status(ev->data, ev->len, &n->alerts);
-}
-
-/* No row without a recipient or a program.  A program may print a secret. */
-void
-show_alerts(struct show *s)
-{
-	const struct node *nd = s->nd;
-	const bool fails = nd->alerts.fault[0] != '\0';
-	const bool active =
-	    nd->alerts.active && nd->now < nd->alerts_heard + FRESH_US;
-	const enum pending file =
-	    conf_commit_pending(nd->conf_commit, nd->self);
-
-	if (conf_find_mailer(&nd->conf->alerts) == NULL)
-		return;
-	ROW(s,
-	    {
-		{ "node", STR(show_name(nd, nd->self)) },
-		{ "state",
-		    STR(fails	   ? "failing" :
-			    active ? "ok" :
-				     "paused") },
-		{ "since_us", NUM(ago(s, fails ? nd->alerts_since : 0)) },
-		{ "fault", STR(nd->alerts.fault) },
-		{ "output", STR(s->admin ? nd->alerts.output : "") },
-		{ "file",
-		    STR(file == PENDING_NO	   ? "" :
-			    file == PENDING_ERRORS ? "invalid" :
-						     "edited") },
-	    });
-}
-
-void
-show_accepted(struct show *s)
-{
-	const struct conf_alerts *a = &s->nd->conf->alerts;
-
-	for (unsigned i = 0; i < a->naccepted; i++)
-		ROW(s, { { "code", STR(a->accepted[i]) } });
 }

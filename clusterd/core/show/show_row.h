@@ -119,7 +119,7 @@ void	 show_options(struct show *);
 void	 show_keys(struct show *);
 /* node_gateway.c */
 void	 show_gateway(struct show *);
-/* node_alerts.c */
+/* show_alerts.c */
 void	 show_alerts(struct show *);
 void	 show_accepted(struct show *);
 /* node_provider.c */

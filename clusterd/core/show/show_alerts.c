@@ -1,0 +1,49 @@
+/* SPDX-License-Identifier: ISC */
+/* Copyright (c) 2026 The clusterd authors */
+
+/* The queries "alerts" and "alerts-accepted". */
+
+#include "config/conf_alerts.h"
+#include "core/node/node_internal.h"
+#include "show_row.h"
+
+#define FRESH_US UINT64_C(10000000) /* the parent reports every 2 seconds */
+
+/* No row without a recipient or a program.  A program may print a secret. */
+void
+show_alerts(struct show *s)
+{
+	const struct node *nd = s->nd;
+	const bool fails = nd->alerts.fault[0] != '\0';
+	const bool active =
+	    nd->alerts.active && nd->now < nd->alerts_heard + FRESH_US;
+	const enum pending file =
+	    conf_commit_pending(nd->conf_commit, nd->self);
+
+	if (conf_find_mailer(&nd->conf->alerts) == NULL)
+		return;
+	ROW(s,
+	    {
+		{ "node", STR(show_name(nd, nd->self)) },
+		{ "state",
+		    STR(fails	   ? "failing" :
+			    active ? "ok" :
+				     "paused") },
+		{ "since_us", NUM(ago(s, fails ? nd->alerts_since : 0)) },
+		{ "fault", STR(nd->alerts.fault) },
+		{ "output", STR(s->admin ? nd->alerts.output : "") },
+		{ "file",
+		    STR(file == PENDING_NO	   ? "" :
+			    file == PENDING_ERRORS ? "invalid" :
+						     "edited") },
+	    });
+}
+
+void
+show_accepted(struct show *s)
+{
+	const struct conf_alerts *a = &s->nd->conf->alerts;
+
+	for (unsigned i = 0; i < a->naccepted; i++)
+		ROW(s, { { "code", STR(a->accepted[i]) } });
+}
