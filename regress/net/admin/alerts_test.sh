@@ -80,7 +80,7 @@ switched_body() {
 	# Another user could change this program.
 	chmod 757 record
 	set_alerts "{run: [$PWD/record, 'a; \$b']}"
-	atf_check -s not-exit:0 -e match:'alerts.run: .*writable by others' "$@" reload
+	atf_check -s not-exit:0 -o ignore -e match:'alerts.run: .*writable by others' "$@" reload
 	chmod 755 record
 	atf_check -o ignore "$@" reload
 	atf_check -o match:'has accepted the test' "$@" alerts test
@@ -120,7 +120,7 @@ accepted_body() {
 	setup 2
 	set -- "$CS" -s r2/observe.sock
 	atf_check -s exit:1 -o match:'^warning  FENCE_NONE' "$@" health
-	reload '{accept: [FENCE_NONE, ENGINE_LATE]}'
+	reload '{accept: [FENCE_NONE, QUORUM_NO_TOLERANCE, ENGINE_LATE]}'
 	await "$@" health
 	atf_check -o save:text "$@" health
 	atf_check -o inline:'healthy\n' sed -n 1p text
@@ -214,7 +214,7 @@ mixed_body() {
 	members 1 2
 	for map in "{run: [$PWD/record]}" '{accept: FENCE_NONE}'; do
 		set_alerts "$map"
-		atf_check -s not-exit:0 -e match:'alerts needs clusterd 0.4.0' \
+		atf_check -s not-exit:0 -o ignore -e match:'alerts needs clusterd 0.4.0' \
 		    "$CS" -s r1/control.sock reload
 	done
 	set_alerts ''

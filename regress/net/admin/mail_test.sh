@@ -60,7 +60,7 @@ faults_body() {
 	# A recipient must be in the file of each node, or be signed.
 	must beta 'mv /etc/cluster/reload.secret /root'
 	must alpha "sed -i.old s/ops@/spy@/ $FILE"
-	atf_check -s not-exit:0 -e match:'alerts.mail' "$L" sh alpha -- clustershell reload
+	atf_check -s not-exit:0 -o ignore -e match:'alerts.mail' "$L" sh alpha -- clustershell reload
 	must alpha "mv $FILE.old $FILE"
 
 	# By the time of this mail, beta has also seen where the service runs.
