@@ -148,6 +148,8 @@ machines() {
 	ExecStartPre=sh -c 'echo start >>/srv/data/app.%H'
 	ExecStart=sh -c 'exec sleep 1000 >>/srv/data/app.%H'
 	ExecStop=sh -c 'echo stop >>/srv/data/app.%H'
+	[Install]
+	WantedBy=multi-user.target
 	EOF
 	i=0
 	for n in $NODES delta; do
