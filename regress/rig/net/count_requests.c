@@ -3,7 +3,7 @@
 
 /*
  * A library to preload into mount.gfs, also of an earlier release.  It counts
- * the FUSE requests in the file $FUSE_COUNT, as one 64-bit word for each opcode.
+ * FUSE requests in the file $FUSE_COUNT, in one 64-bit word for each opcode.
  */
 
 #include <sys/mman.h>
