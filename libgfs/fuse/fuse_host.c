@@ -661,14 +661,14 @@ fuse_host_start(struct fuse_host *h, struct env *env, struct event_base *base,
 
 /* fuse_listed.2.  On false the process exits, so the changes are saved first. */
 static bool
-await_listed(struct fuse_host *h)
+await_listed(struct fuse_host *h, bool has_teller)
 {
 	uint64_t deadline = env_now(h->env) + LISTED_DROP_S * UINT64_C(1000000);
 
 	if (!listed_is_empty())
 		(void)gfs_sync(h->fs);
 	while (!listed_is_empty()) {
-		if (env_now(h->env) >= deadline) {
+		if (!has_teller || env_now(h->env) >= deadline) {
 			gfs_log(h->fs,
 			    "not unmounted cleanly, because " NOTIFIER_NAME
 			    " has not dropped the pages of the open files; all "
@@ -684,7 +684,7 @@ bool
 fuse_host_stop(struct fuse_host *h)
 {
 	uint64_t deadline = env_now(h->env) + END_WAIT_US;
-	bool withdrawn = false;
+	bool withdrawn = false, has_teller = h->teller.ev != NULL;
 
 	/* What it waits for is not read any more. */
 	notifier_stop(&h->teller);
@@ -705,7 +705,7 @@ fuse_host_stop(struct fuse_host *h)
 		fuse_waits_interrupt_all(&h->waits);
 		deadline = env_now(h->env) + END_WAIT_US;
 	}
-	if (!await_listed(h))
+	if (!await_listed(h, has_teller))
 		return false;
 	statahead_stop(&h->ahead, h->env);
 	listings_free(&h->listings);

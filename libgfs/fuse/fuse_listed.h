@@ -9,7 +9,7 @@
 #include "base/compat.h"
 
 /* The longest wait for the drop of all listed files. */
-#define LISTED_DROP_S 60
+#define LISTED_DROP_S 20
 
 /* Call before the processes of the mount are forked.  0 or an errno. */
 int	 listed_init(void);

@@ -565,6 +565,16 @@ notifier_drop(struct notifier *t, uint64_t id, uint64_t off, uint64_t end)
 		.end = end });
 }
 
+void
+notifier_drop_file(struct notifier *t, uint64_t id, uint64_t deadline)
+{
+	const struct notifier_command o = { .kind = CMD_DROP,
+		.id = id,
+		.end = MMAP_LEASE_END };
+
+	(void)notifier_run(t, o, false, deadline);
+}
+
 int
 notifier_drop_unlocked(struct notifier *t, uint64_t id, uint64_t off,
     uint64_t end)

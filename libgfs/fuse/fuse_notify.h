@@ -76,6 +76,8 @@ int	 notifier_drop(struct notifier *, uint64_t id, uint64_t off,
 int	 notifier_grow(struct notifier *, uint64_t id, uint64_t size,
 	    unsigned flags);
 int	 notifier_barrier(struct notifier *, uint64_t id);
+/* Drops all pages, but waits for that only until the deadline. */
+void	 notifier_drop_file(struct notifier *, uint64_t id, uint64_t deadline);
 /* Like notifier_drop(), but returns EAGAIN at the first locked page. */
 int	 notifier_drop_unlocked(struct notifier *, uint64_t id, uint64_t off,
 	    uint64_t end);

@@ -23,6 +23,7 @@ enum {
 	WIDTH = 16,	    /* initial number of parallel files */
 	WIDTH_MAX = 1024,   /* each needs a notifier thread */
 	WIDEN_US = 100000,
+	UNSENT_US = 2000000,
 	TASK_POLL_US = 1000,
 	TASK_CPU_US = 2000 /* from a request to the wait for its page */
 };
@@ -211,9 +212,11 @@ fuse_pages_drop_unsent(struct fuse_host *h, struct fnode *n, uint64_t fh)
 	if (!is_cached_writer(fh))
 		return;
 	cancelled = fuse_host_count_cancelled(h);
-	if (cancelled != n->cancelled &&
-	    drop_pages(h, n->key, 0, MMAP_LEASE_END) == 0)
-		n->cancelled = cancelled;
+	if (cancelled == n->cancelled)
+		return;
+	/* A page may wait for a fence or a thaw; the drop then ends later. */
+	notifier_drop_file(&h->teller, n->key, env_now(h->env) + UNSENT_US);
+	n->cancelled = cancelled;
 }
 
 int

@@ -786,7 +786,7 @@ mmap_lease_keep(struct mmap_lease *p, uint32_t task)
 		return false;
 	if (p->hold_until == 0)
 		p->hold_until = env_now(p->env);
-	if (last.off < p->ip->size)
+	if (last.off < p->ip->size && !p->reader.awaited)
 		note_reader(p, &last, task, false);
 	return true;
 }
