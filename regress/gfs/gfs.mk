@@ -23,13 +23,15 @@ $(O)/regress/interop/kernel-gfs2: regress/interop/kernel-gfs2
 	@mkdir -p $(@D)
 	$(Q)cp $< $@
 
-# Many seeds of coherence_test and crash_test, and all steps of fault_test.
+# Many seeds of coherence_test, crash_test and cached_test, and all steps of fault_test.
 .PHONY: gfs-soak
-gfs-soak: $(addprefix $(O)/regress/gfs/,coherence_test crash_test fault_test)
+gfs-soak: $(addprefix $(O)/regress/gfs/,cached_test coherence_test crash_test fault_test)
 	@mkdir -p $(O)/regress/gfs/soak
 	@cd $(O)/regress/gfs/soak && \
 	    COH_SEEDS=$(FIRST)-$$(($(FIRST) + $(SEEDS) - 1)) ../coherence_test soak
 	@cd $(O)/regress/gfs/soak && \
 	    CRASH_SEEDS=$(FIRST)-$$(($(FIRST) + $(SEEDS) - 1)) ../crash_test soak
+	@cd $(O)/regress/gfs/soak && for tc in counts with_copies; do \
+		SEED=$(FIRST) ROUNDS=$(SEEDS) ../cached_test $$tc || exit 1; done
 	@cd $(O)/regress/gfs/soak && for tc in reads writes flushes allocations; do \
 		FAULT_ALL=1 ../fault_test $$tc || exit 1; done

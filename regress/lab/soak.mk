@@ -1,4 +1,5 @@
-# Three nodes under load, and faults that overlap; MINUTES=10 ROUNDS=n SEED=n FAULTS=disk.
+# Three nodes under load, and faults that overlap; MINUTES=10 ROUNDS=n SEED=n FAULTS=disk
+# PAGECACHE=read.
 # Here and in soak-fence, FENCE_SECONDS=20 delays each fence.
 .PHONY: soak
 soak: all

@@ -9,6 +9,7 @@
 #
 #   FAULTS           kinds of steps, or groups of them; by default all
 #   ROUNDS=n         runs n rounds, whatever MINUTES is
+#   PAGECACHE=value  mounts with pagecache=read or all, and adds cached readers
 #   FENCE_SECONDS=n  delays each fence by n seconds
 #
 # The seed decides the steps, their nodes and their delays, but not the timing of
@@ -47,6 +48,12 @@ done
 case ${ROUNDS:-} in
 *[!0-9]*)
 	echo "ROUNDS is a whole number, not $ROUNDS" >&2
+	exit 64 ;;
+esac
+case ${PAGECACHE:=none} in
+none | read | all) ;;
+*)
+	echo "PAGECACHE is none, read or all, not $PAGECACHE" >&2
 	exit 64 ;;
 esac
 for part in work soak_work soak_steps soak_disk soak_judge; do
@@ -119,6 +126,7 @@ has_more_rounds() {
 set_repeat_command() {
 	again="make soak SEED=$TEST_SEED ROUNDS=$round${FAULTS:+ FAULTS=\"$FAULTS\"}"
 	[ "$FENCE_SECONDS" = 0 ] || again="$again FENCE_SECONDS=$FENCE_SECONDS"
+	[ "$PAGECACHE" = none ] || again="$again PAGECACHE=$PAGECACHE"
 }
 
 round=0 deck=

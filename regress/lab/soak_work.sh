@@ -76,6 +76,8 @@ configure() {
 	    -e 's/\[\[power\]\]/[[power], [quiet]]/' \
 	    -e "s|mount: /srv/data}|&\n  more: {device: $dir/more, mount: /srv/more}|" \
 	    -e 's|mount: /srv/[a-z]*|&, auto: true|g' "$dir/cluster.yaml"
+	[ "$PAGECACHE" = none ] ||
+	    sed -i "s|mount: /srv/[a-z]*|&, options: pagecache=$PAGECACHE|" "$dir/cluster.yaml"
 	quorum_disk "" 10s
 	slow_fences
 }
@@ -133,6 +135,7 @@ build_cluster() {
 
 cat >"$work/programs" <<EOF
 work=$work rig=$rig bin=$O/bin volumes='$volumes' counters='$counters' seed=$TEST_SEED
+pagecache=$PAGECACHE watcher=$here/../rig/net/watch_count.py
 EOF
 cat >>"$work/programs" <<'EOF'
 node=$1 part=$2
@@ -191,6 +194,12 @@ run_service() {
 	    "$rig/counter" none "/srv/$volume/job" "$diary" 300 1
 }
 
+watch_service() {
+	python3 "$watcher" "/srv/$volume/job" "$work/watch.$volume.$node" \
+	    "$work/count.$volume.job.alpha" "$work/count.$volume.job.beta" \
+	    "$work/count.$volume.job.gamma" >>"$work/wrong"
+}
+
 # A machine that has just booted has bare mount points.
 until is_mounted data; do sleep 0.5; done
 sh "$work/saver" "$node" "$work/saved.$node" 1 &
@@ -200,6 +209,7 @@ repeat data write_blocks thin thin "vm.$node/thin" 0 &
 repeat data write_blocks common thin vm.all/thin "$part" &
 for volume in $volumes; do
 	repeat "$volume" change_files &
+	[ "$pagecache" = none ] || repeat "$volume" watch_service &
 	for counter in $counters; do
 		repeat "$volume" count "$counter" &
 	done
@@ -214,6 +224,7 @@ list_diaries() {
 	for writer in $writers; do echo "direct.$1.$writer"; done
 	for volume in $volumes; do
 		echo "diary.$volume.$1"
+		[ "$PAGECACHE" = none ] || echo "watch.$volume.$1"
 		for counter in $counters; do echo "count.$volume.$counter.$1"; done
 	done
 }

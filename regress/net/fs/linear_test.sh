@@ -25,6 +25,16 @@ shared_body() {
 	done
 }
 
+atf_test_case cached
+cached_head() { shared_head; }
+cached_body() {
+	for value in read all; do
+		OPTIONS=pagecache=$value sh "$SRC/regress/lab/calls.sh" shared linear -e -t pages -s 1 -c 25 ||
+			atf_fail "pagecache=$value: see the output"
+	done
+}
+
 atf_init_test_cases() {
 	atf_add_test_case shared
+	atf_add_test_case cached
 }

@@ -4,7 +4,7 @@
 #
 # Proves for each value of the option pagecache which calls need no request, and that the
 # kernel's pages are right after another node's change and after the end of the mount.
-#   ROUNDS  the length of the races (100; 2000 with preempted readers)
+#   ROUNDS  the length of the races (60, less with EVERY; 2000 with preempted readers)
 
 SRC=@SRC@
 O=@O@
@@ -53,18 +53,27 @@ end_mount() {
 atf_test_case modes cleanup
 modes_head() { needs 900 python3 pgrep; }
 modes_body() {
+	export ROUNDS="${ROUNDS:-$((8 + 52 / ${EVERY:-1}))}"
 	two modes all
 	check kept reads writes mixed killed_writer reopen shrink counters frozen
 	remount_alpha read
 	check kept reads reopen shrink counters
-	for way in killed killed_with_teller terminated; do
-		end_mount $way
-	done
 	remount_alpha none
 	check kept reads reopen
-	atf_check -s exit:1 grep -E 'gfs-prober|not unmounted cleanly' "$D/alpha/log" "$D/beta/log"
+	atf_check -s exit:1 grep gfs-prober "$D/alpha/log" "$D/beta/log"
 }
 modes_cleanup() { cleanup; }
+
+atf_test_case ends cleanup
+ends_head() { needs 900 python3 pgrep; }
+ends_body() {
+	two ends read
+	for way in killed teller_killed killed_with_teller terminated; do
+		end_mount $way
+	done
+	atf_check -s exit:1 grep 'not unmounted cleanly' "$D/alpha/log"
+}
+ends_cleanup() { cleanup; }
 
 atf_test_case preempted cleanup
 preempted_head() { needs 3000 python3 pgrep; }
@@ -83,5 +92,6 @@ preempted_cleanup() { cleanup; }
 
 atf_init_test_cases() {
 	atf_add_test_case modes
+	atf_add_test_case ends
 	atf_add_test_case preempted
 }

@@ -2,7 +2,7 @@
 /* Copyright (c) 2026 The clusterd authors */
 
 /*
- * Models how Linux caches the pages of a file opened with FOPEN_DIRECT_IO:
+ * Models how Linux caches the pages of a file:
  *
  * - A fault locks its page and the missing ones around it until the mount
  *   replies.  The task runs a moment later, and retries if the page is gone.
@@ -15,7 +15,10 @@
  * - A large write(2) is sent in parts; an append begins at the cached size.
  * - read(2) and write(2) first write their pages back, and write(2) invalidates
  *   them.
- * - open(2) invalidates all pages.
+ * - A cached write(2) copies into the pages, and then sends a request.  A page
+ *   that is still invalid stays locked, and ends that request.  After a failure
+ *   the valid pages keep the bytes, as in Linux 7.3.
+ * - open(2) invalidates all pages when its task runs, unless it may keep them.
  * - The size in a SETATTR reply applies whenever its task runs, and truncates
  *   the pages.
  */
@@ -29,6 +32,7 @@ enum {
 	AHEAD = 4,	/* pages around a fault */
 	WAY_US = 300,	/* latency to or from the mount */
 	TASK_US = 1500, /* scheduling delay; sometimes tenfold */
+	POLL_US = 1000,
 	SLOW_US = 100000
 };
 
@@ -37,6 +41,8 @@ struct request {
 	unsigned first, n;
 	size_t len;
 	bool held;
+	bool done; /* an invalidation */
+	bool abandoned;
 	unsigned releases;
 	uint8_t bytes[2 * AHEAD * KERNEL_PAGE];
 };
@@ -211,6 +217,46 @@ drop(void *arg, uint64_t id, uint64_t off, uint64_t end)
 	return 0;
 }
 
+static void
+drop_main(void *arg)
+{
+	struct request *r = arg;
+
+	drop_range(r->f, r->first, r->first + r->n);
+	r->done = true;
+	while (!r->abandoned)
+		await(r->f->k);
+	answered(r);
+}
+
+static bool
+is_blocked(const struct request *r)
+{
+	for (unsigned i = r->first; i < r->first + r->n; i++)
+		if (r->f->page[i].there)
+			return r->f->page[i].locked;
+	return false;
+}
+
+static int
+drop_unlocked(void *arg, uint64_t id, uint64_t off, uint64_t end)
+{
+	struct kernel *k = arg;
+	struct request *r;
+	unsigned polls = 0;
+
+	lag(k, WAY_US);
+	r = send(&k->file[id], drop_main, page_end(off),
+	    page_end(end) - page_end(off));
+	while (!r->done && polls < 2) {
+		env_sleep(k->env, POLL_US);
+		polls = is_blocked(r) ? polls + 1 : 0;
+	}
+	r->abandoned = true;
+	env_wake_all(k->env, &k->wq);
+	return r->done ? 0 : EAGAIN;
+}
+
 static int
 grow(void *arg, uint64_t id, uint64_t size, unsigned flags)
 {
@@ -297,7 +343,8 @@ fill(void *arg)
 	size_t got;
 	int error;
 
-	lag(f->k, WAY_US);
+	f->fills++;
+	lag(f->k, f->k->caches ? TASK_US : WAY_US);
 	error = mmap_lease_fill(f->pages, &span, 0, r->bytes,
 	    (size_t)r->n * KERNEL_PAGE, (uint64_t)r->first * KERNEL_PAGE, &got);
 	ATF_REQUIRE(error == 0 || (error == EAGAIN && r->n > 1));
@@ -432,6 +479,82 @@ kernel_write(struct kfile *f, uint64_t off, const void *bytes, size_t len,
 	unlock(f->k, &f->busy);
 }
 
+/* Returns the bytes of one request.  Sets *locked if the last page stays so. */
+static size_t
+copy_into_pages(struct kfile *f, uint64_t off, const uint8_t *bytes, size_t len,
+    struct kpage **locked)
+{
+	struct kpage *p;
+	size_t n, done;
+
+	for (done = 0; done < len && *locked == NULL; done += n, off += n) {
+		p = &f->page[off / KERNEL_PAGE];
+		n = MIN(len - done, (size_t)(KERNEL_PAGE - off % KERNEL_PAGE));
+		lock(f->k, &p->locked);
+		memcpy(p->bytes + off % KERNEL_PAGE, bytes + done, n);
+		p->there = true;
+		p->filled |= n == KERNEL_PAGE;
+		if (p->filled)
+			unlock(f->k, &p->locked);
+		else
+			*locked = p;
+	}
+	return done;
+}
+
+static int
+write_pages(struct kfile *f, struct mmap_lease_write *pw)
+{
+	struct gfs_write *w = &pw->w;
+	struct kpage *locked = NULL;
+	int error;
+
+	w->len = copy_into_pages(f, w->off, w->buf, w->len, &locked);
+	for (unsigned i = w->off / KERNEL_PAGE; i < page_end(w->off + w->len);
+	     i++)
+		await_written(f, i);
+	lag(f->k, rnd_below(f->k->rnd, 8) == 0 ? 10 * TASK_US : WAY_US);
+	error = mmap_lease_write(f->pages, pw);
+	mmap_lease_replied(f->pages, pw);
+	lag(f->k, WAY_US);
+	if (locked != NULL) {
+		locked->there = false;
+		unlock(f->k, &locked->locked);
+	}
+	return error;
+}
+
+int
+kernel_write_cached(struct kfile *f, uint64_t off, const void *bytes,
+    size_t len, bool append)
+{
+	struct mmap_lease_write pw = { .cached = true };
+	size_t done = 0;
+	int error = 0;
+
+	env_yield(f->k->env); /* the lock of a page is fair */
+	lock(f->k, &f->busy);
+	if (append)
+		off = f->size;
+	for (; error == 0 && done < len; done += pw.w.put) {
+		pw.w = (struct gfs_write){ .buf = (const uint8_t *)bytes + done,
+			.len = len - done,
+			.off = off + done,
+			.append = append };
+		error = write_pages(f, &pw);
+	}
+	if (done > 0)
+		f->size = MAX(f->size, off + done);
+	unlock(f->k, &f->busy);
+	return error;
+}
+
+void
+kernel_map_direct(struct kfile *f)
+{
+	drop_range(f, 0, KERNEL_PAGES);
+}
+
 void
 kernel_hold_copies(struct kfile *f)
 {
@@ -485,6 +608,7 @@ void
 kernel_open(struct kfile *f, bool writer)
 {
 	struct kernel *k = f->k;
+	bool keeps;
 
 	ATF_REQUIRE_EQ(0, gfs_opened(f->ip));
 	f->opens++;
@@ -494,9 +618,11 @@ kernel_open(struct kfile *f, bool writer)
 	ATF_REQUIRE(f->pages != NULL);
 	ATF_REQUIRE_EQ(0, mmap_lease_opened(f->pages));
 	if (writer)
-		ATF_REQUIRE_EQ(0, mmap_lease_open_writer(f->pages, false));
+		ATF_REQUIRE_EQ(0, mmap_lease_open_writer(f->pages, k->caches));
+	keeps = mmap_lease_keep(f->pages, 0);
 	lag(k, TASK_US);
-	drop_range(f, 0, KERNEL_PAGES);
+	if (!keeps)
+		drop_range(f, 0, KERNEL_PAGES);
 }
 
 /* Also unmaps the file. */
@@ -525,7 +651,8 @@ kernel_start(struct kernel *k, struct gfs *fs, struct rnd *rnd, bool copies)
 		.rnd = rnd,
 		.copies = copies,
 		.ops = { drop, grow, settle, copies ? barrier : NULL,
-		    call_waits, task, pin, .page = KERNEL_PAGE } };
+		    call_waits, task, pin, .page = KERNEL_PAGE,
+		    .drop_unlocked = drop_unlocked } };
 	waitq_init(&k->wq);
 	gfs_on_loss(fs, &loss, k);
 	for (unsigned i = 0; i < KERNEL_FILES; i++) {

@@ -38,6 +38,7 @@ struct kfile {
 	struct ginode	*ip;
 	struct mmap_lease	*pages;
 	unsigned	 opens, pins;
+	unsigned	 fills;		/* requests so far */
 	uint64_t	 size;
 	bool		 busy;		/* the kernel's inode lock */
 	bool		 in_write;
@@ -50,6 +51,7 @@ struct kernel {
 	struct env	*env;
 	struct rnd	*rnd;
 	bool		 copies;	/* as before Linux 6.16 */
+	bool		 caches;	/* opens for writing are cached */
 	struct mmap_lease_kernel ops;
 	struct kfile	 file[KERNEL_FILES];
 	struct waitq	 wq;
@@ -73,6 +75,11 @@ bool	 kernel_store(struct kfile *, uint64_t off, uint32_t);
 uint32_t kernel_read(struct kfile *, uint64_t off);
 void	 kernel_write(struct kfile *, uint64_t off, const void *, size_t,
 	    unsigned how);
+/* Through a cached descriptor, whose reads are like loads.  0 or an errno. */
+int	 kernel_write_cached(struct kfile *, uint64_t off, const void *, size_t,
+	    bool append);
+/* mmap(2) of a direct descriptor, which drops all pages without a request. */
+void	 kernel_map_direct(struct kfile *);
 /* close(2) of a second descriptor, by a slow task. */
 void	 kernel_hold_copies(struct kfile *);
 /* Background writeback of some pages. */

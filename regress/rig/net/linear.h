@@ -45,7 +45,8 @@ enum flag {
 	NOREPLACE = 1 << 6,
 	EXCHANGE = 1 << 7,
 	WHITEOUT = 1 << 8,
-	OFTEN = 1 << 9		/* STAT is repeated until names are cached */
+	OFTEN = 1 << 9,		/* STAT is repeated until names are cached */
+	LATE = 1 << 10		/* O_APPEND is set after the open */
 };
 
 /* The descriptors of a program.  A successful OPEN replaces one of them. */

@@ -68,12 +68,15 @@ fail_call(int error)
 static int
 call_open(const struct call *c, int fds[SLOTS], const char *path)
 {
-	int fd =
-	    openat(fds[c->path.base], path, translate_flags(c->flags), 0600);
+	int late = (c->flags & LATE) != 0 ? O_APPEND : 0;
+	int fd = openat(fds[c->path.base], path,
+	    translate_flags(c->flags) & ~late, 0600);
 
 	/* A whiteout gives either error, by the mount option nodev. */
 	if (fd == -1)
 		return fail_call(errno == ENXIO ? EACCES : errno);
+	if (late != 0 && fcntl(fd, F_SETFL, late) != 0)
+		err(2, "fcntl");
 	if (fds[find_slot(c)] != -1)
 		close(fds[find_slot(c)]);
 	fds[find_slot(c)] = fd;

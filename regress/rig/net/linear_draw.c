@@ -59,6 +59,12 @@ static const struct theme {
 		[READ] = 1,
 		[SENDFILE] = 4,
 		[SPLICE] = 2 } },
+	{ "pages", 1, 10, 0, 0,
+	    { [TRUNCATE] = 4,
+		[APPEND] = 8,
+		[STAT] = 1,
+		[READ] = 6,
+		[SENDFILE] = 1 } },
 	{ "all", 3, 4, 50, 50,
 	    { 4, 2, 2, 2, 2, 2, 4, 1, 2, 2, 2, 2, 1, 1, 1 } },
 };
@@ -316,6 +322,36 @@ draw_player(unsigned players)
 	return program;
 }
 
+/*
+ * A node caches a file that it has just changed.  Only one program writes, since
+ * cached appends are not atomic across nodes.
+ */
+static void
+open_cached(unsigned players)
+{
+	const struct path file = { TOP_FD, 1, { 0 } };
+	unsigned writer = draw_player(players);
+
+	add_alone((struct call){ .program = writer,
+	    .kind = OPEN,
+	    .path = file,
+	    .flags = CREAT });
+	for (unsigned i = 0; i < PROGRAMS; i++) {
+		if ((players >> i & 1) == 0)
+			continue;
+		add_alone((struct call){ .program = i,
+		    .kind = CHMOD,
+		    .path = file,
+		    .value = 0600 });
+		add_alone(
+		    (struct call){ .program = i, .kind = OPEN, .path = file });
+	}
+	add_alone((struct call){ .program = writer,
+	    .kind = OPEN,
+	    .path = file,
+	    .flags = WRITE | LATE });
+}
+
 static void
 draw_tree(unsigned players)
 {
@@ -400,7 +436,10 @@ draw_round(struct history *h, unsigned seed, const char *name)
 		if (i % PER_NODE == 0 ||
 		    draw_chance(theme->names == 1 ? 70 : 35))
 			players |= 1U << i;
-	draw_tree(players);
+	if (strcmp(theme->name, "pages") == 0)
+		open_cached(players);
+	else
+		draw_tree(players);
 	/* Cached names make the other nodes wait, so few rounds have them. */
 	cached = draw_below(theme->waves * 16);
 	for (unsigned i = 0; i < theme->waves; i++) {

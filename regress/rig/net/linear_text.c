@@ -33,7 +33,8 @@ static const struct {
 	[SENDFILE] = { "sendfile", "vl" },
 	[SPLICE] = { "splice", "vl" } };
 static const char *const flag_names[] = { "write", "creat", "excl", "trunc",
-	"directory", "nofollow", "noreplace", "exchange", "whiteout", "often" };
+	"directory", "nofollow", "noreplace", "exchange", "whiteout", "often",
+	"late" };
 static const char *const slot_names[SLOTS] = { ".", "DIR", "FILE" };
 
 static unsigned line_number;

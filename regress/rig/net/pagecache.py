@@ -406,6 +406,10 @@ def killed() -> None:
     outlive(lambda: os.kill(SERVER, signal.SIGKILL))
 
 
+def teller_killed() -> None:
+    outlive(lambda: os.kill(find_teller(), signal.SIGKILL))
+
+
 def killed_with_teller() -> None:
     """Only the parent can act, and is late."""
     parent, teller = find_parent(), find_teller()
@@ -419,6 +423,7 @@ def killed_with_teller() -> None:
 
 
 CHECKS = {f.__name__: f for f in (kept, reads, writes, mixed, killed_writer, reopen, shrink, preempted,
-                                  counters, frozen, terminated, killed, killed_with_teller)}
+                                  counters, frozen, terminated, killed, teller_killed,
+                                  killed_with_teller)}
 for name in sys.argv[5:]:
     CHECKS[name]()
