@@ -140,7 +140,7 @@ def make_model(names: list[str]) -> dict[str, Any]:
         "services": {"db": {"unit": "db", "nodes": random.sample(names, 2)}},
     }
     if len(names) == 2 and random.random() < 0.7:
-        model["quorum"] = random.choice([{}, {"wait_for_all": True}]) | {"two_node": True}
+        model["quorum"] = random.choice([{"two_node": True}, {"two_node": True, "wait_for_all": True}])
     elif random.random() < 0.5:
         model["quorum"] = random.choice([{}, {"tie_breaker": names[-2:]}])
     if random.random() < 0.3:

@@ -678,8 +678,8 @@ static const struct condition table[] = {
 	    { "Type \"fence test\"; it switches nothing off." } },
 	{ "LINK_ADDRESS", SEV_WARNING, check_link_address,
 	    "This machine no longer has its address of a link, so that link is "
-	    "down. Only a shell on the node itself reports this; @NODE and the "
-	    "metrics do not.",
+	    "down. Only a shell on the node itself reports this; @NODE, the "
+	    "metrics and the alerts do not.",
 	    { "The address was temporary, or its lease has ended.",
 		"The interface is down, or its settings were changed." },
 	    { "Give the address back to the machine, as a static one.",

@@ -484,9 +484,13 @@ void
 member_await_witness_key(struct member *m, uint8_t gen, uint64_t now)
 {
 	struct device *d = &m->device;
+	uint64_t at = now + (d->witness.outdated ? 500000 : 100000);
 
-	if (d->works && d->witness.known && d->witness.gen != gen)
-		device_poll(d, now + (d->witness.outdated ? 500000 : 100000));
+	if (!d->works || !d->witness.known || d->witness.gen == gen ||
+	    d->poll_at <= at)
+		return;
+	device_poll(d, at);
+	member_timers(m);
 }
 
 void

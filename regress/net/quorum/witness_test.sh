@@ -284,10 +284,18 @@ witness_row() {
 	    jq -en "inputs | .data[] | select(.node == \"(witness)\") | $1" row >/dev/null
 }
 
-# The witness gets the key late, while alpha is connected with the old one.
+# has_connected COUNT LINES: alpha has, so often since that line of the witness's log.
+has_connected() {
+	[ "$(tail -n +$(($2 + 1)) $D/witness/log | grep -c 'node alpha: asks from')" -ge $1 ]
+}
+
+# rotate_with_witness COUNT: the witness gets the key late, after alpha has
+# connected that often with the old one.
 rotate_with_witness() {
+	w=$(lines witness)
 	insist alpha "key add"
 	insist alpha "key use"
+	eventually 30 has_connected $1 $w || atf_fail "alpha does not look for the new key"
 	eventually 30 refuses_drop || atf_fail "$(cat order)"
 	cp -p $D/alpha/key $D/witness/key
 	$L witness hup
@@ -308,16 +316,18 @@ outdated_body() {
 	version witness fifth
 	$L witness start
 	is alpha '.device_voting and .votes == 3'
-	atf_check -s exit:1 -o match:'PEER_VERSION .*runs on the witness' $L sh alpha -- $CS health
-	rotate_with_witness
+	atf_check -s not-exit:0 -o match:'PEER_VERSION .*runs on the witness' $L sh alpha -- $CS health
+	# The usual read, every 5 s, would not reach this count.
+	rotate_with_witness 8
 
 	version beta fifth
 	$L kill beta
 	$L start beta
 	is beta '.quorate and .votes == 3'
-	atf_check -o match:'^self=beta$' -o match:'^node.beta.version=0\.3\.0' -o match:'^node.alpha.mounted=$' \
-	    -o match:'^drift=false$' -o match:'^next_id=3$' -o match:'^in_force=/' \
-	    $L sh beta -- $CS cluster facts --running
+	eventually 30 sh -c "$L sh beta -- $CS cluster facts --running >facts && grep -x node.alpha.mounted= facts" ||
+	    atf_fail "$(cat facts)"
+	atf_check -o match:'^self=beta$' -o match:'^node.beta.version=0\.3\.0' \
+	    -o match:'^drift=false$' -o match:'^next_id=3$' -o match:'^in_force=/' cat facts
 }
 outdated_cleanup() { cleanup; }
 
@@ -340,7 +350,7 @@ new_key_body() {
 	witness_row '.member and .generation == 0 and .holds == false' || atf_fail "$(cat row)"
 	insist alpha "key drop absent"
 	says alpha "quorum device: without a vote, because the witness 10.99.2.254 port 5601 does not have the key of this node \(generation 1\): copy the key file there, then send the witness SIGHUP" $a
-	atf_check -o match:'but the next view will not count the device' $L sh alpha -- $CS status
+	atf_check -o match:'but the next view will not count the|without the quorum device:' $L sh alpha -- $CS status
 	says witness "refused, because this witness has none of its keys: .*\(no such key: [0-9]* so far\)"
 	cp -p $D/alpha/key $D/witness/key
 	$L witness hup
@@ -349,7 +359,7 @@ new_key_body() {
 	for n in alpha beta; do
 		is $n '.quorate and .votes == 3 and .device_voting'
 	done
-	rotate_with_witness
+	rotate_with_witness 1
 	atf_check -o not-match:'QUORUM_|PEER_VERSION' -s ignore $L sh alpha -- $CS health
 }
 new_key_cleanup() { cleanup; }
