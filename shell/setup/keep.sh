@@ -23,7 +23,7 @@ step_former() {
 	done
 	! (set +f && grep -qsxE 'dlm_controld|pacemakerd' /proc/[0-9]*/comm) ||
 	    die "dlm_controld or pacemakerd runs, and could mount the volume with the kernel's gfs2: stop and disable it"
-	for source in $(findmnt --fstab --evaluate -nro SOURCE -t gfs2); do
+	for source in $(findmnt --fstab --evaluate -nro SOURCE -t gfs2 2>/dev/null); do
 		[ "$(readlink -e "$source")" != "$(readlink -e "$1")" ] ||
 		    die "/etc/fstab mounts the volume with the kernel's gfs2: remove that line"
 	done
