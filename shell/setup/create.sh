@@ -331,8 +331,10 @@ share_secrets() {
 	for file in key reload.secret; do
 		# shellcheck disable=SC2086 # a list
 		from=$(first_with "${file#reload.}" $nodes)
-		secret=$(try "${from:-1}" share $file | sed -n 's/^secret=//p')
-		[ -n "$secret" ] || die "$(name_of "${from:-1}"): $ETC/$file cannot be made"
+		# ask would store the secret in a file.
+		secret=$(try "${from:-1}" share $file) || die "$(explain "${from:-1}" share $?)"
+		secret=${secret#secret=}
+		[ -n "$secret" ] || die "$(name_of "${from:-1}"): $ETC/$file cannot be read"
 		each "$nodes" put $ETC/$file 600 "$secret"
 		[ $file != key ] || each "$witness" put $ETC/key 600 "$secret"
 	done
