@@ -156,6 +156,9 @@ failing_body() {
 	# The program of n3 still runs, and holds up neither a reload nor an engine.
 	sed -i '/^log:/d' c.yaml
 	reload "{run: [$PWD/record], accept: [ENGINE_LATE, LINK_IMPAIRED]}"
+	# A node without locks would need no fence.
+	"$CS" -s r3/control.sock lock job -- sh -c ': >locked; exec sleep 999' >job.log 2>&1 &
+	await test -e locked
 	kill -9 "$(engine 3)"
 	await grep -q '"event":"fence".*n3 was lost, and came back' sent
 	members 3 3
