@@ -256,7 +256,7 @@ users_body() {
 	# The login shell sets the terminal's title.
 	printf '\033]0;beta\007' >beta.noise
 	: >callers.log
-	AS=admin ends 0 'alpha: .id: 1, links: .10.0.0.1.*beta: .id: 2, links: .10.0.0.2.*witness: "10.0.0.3".*quorum yes' \
+	AS='admin' ends 0 'alpha: .id: 1, links: .10.0.0.1.*beta: .id: 2, links: .10.0.0.2.*witness: "10.0.0.3".*quorum yes' \
 	    cluster_on alpha create --yes demo /run/disk alpha admin@beta --witness gamma
 	atf_check -o inline:'admin\n' sort -u callers.log
 	# A step of an earlier run still holds beta.
