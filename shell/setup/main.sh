@@ -266,11 +266,15 @@ compare() {
 # same_version A B: a version is RELEASE+COMMITS.HASH, and COMMITS is 0 without git.
 same_version() { [ "$(printf '%s\n' "$1" "$2" | sed -E 's/\+[0-9]+\./+/' | uniq | wc -l)" = 1 ]; }
 
-check_machines() {
+check_versions() {
 	for _a in $1; do
 		same_version "$(fact "$_a" version)" @VERSION@ ||
 		    die "$(label "$_a") has clusterd $(fact "$_a" version), and this machine has @VERSION@: install the same version on all hosts"
 	done
+}
+
+check_machines() {
+	check_versions "$1"
 	compare unique "$1" machine "have the same /etc/machine-id, so they are one machine, or clones: on a clone, remove that file, run systemd-machine-id-setup, and reboot"
 	compare unique "$1" initiator "have the same iSCSI initiator name, so the disk takes them for one host: change /etc/iscsi/initiatorname.iscsi on one, and log in again"
 	for _file in hostid hostnqn; do

@@ -108,7 +108,7 @@ list_pending() {
 		list_member "$name" 2>/dev/null && ask $count inspect && has $count begun || continue
 		nodes="$nodes $count" absent=$(without "$name" "$absent" | xargs)
 	done
-	check_machines "$nodes $witness"
+	check_versions "$nodes $witness"
 	pending=''
 	for h in $(without "$me" "$nodes") $me; do
 		on "$h" inspect
