@@ -45,11 +45,37 @@ print_sb(const struct sb *sb)
 	printf("Lock table: %s\n", sb_safe_text(sb->locktable).s);
 }
 
+/* From JOURNAL_DIRTY on, a journal may have a user, or something to replay. */
+enum journal_use {
+	JOURNAL_UNUSED,
+	JOURNAL_CLEAN,
+	JOURNAL_REPLAYED,
+	JOURNAL_DIRTY,
+	JOURNAL_FROZEN,
+	JOURNAL_DAMAGED
+};
+
+static const char *const use_names[] = { "unused", "clean", "replayed", "dirty",
+	"frozen", "damaged" };
+
+static enum journal_use
+judge_head(const struct log_header *h)
+{
+	if (h->flags & GFS2_LOG_HEAD_FLUSH_FREEZE)
+		return JOURNAL_FROZEN;
+	if ((h->flags & GFS2_LOG_HEAD_UNMOUNT) == 0)
+		return JOURNAL_DIRTY;
+	if (h->sec == 0)
+		return JOURNAL_UNUSED;
+	return h->flags & GFS2_LOG_HEAD_RECOVERY ? JOURNAL_REPLAYED :
+						   JOURNAL_CLEAN;
+}
+
 static int
 print_journal(struct gfs *fs, unsigned jid)
 {
 	const struct journal *j = fs->journals[jid];
-	const char *state = "in use, or awaits replay";
+	enum journal_use use;
 	struct log_header h;
 	int error = recovery_head(fs, j, &h);
 
@@ -59,16 +85,14 @@ print_journal(struct gfs *fs, unsigned jid)
 		printf("%s\n", error == EUCLEAN ? "damaged" : strerror(error));
 		return error;
 	}
-	if (h.flags & GFS2_LOG_HEAD_FLUSH_FREEZE)
-		state = "frozen";
-	else if (h.flags & GFS2_LOG_HEAD_RECOVERY)
-		state = "replayed";
-	else if (h.flags & GFS2_LOG_HEAD_UNMOUNT)
-		state = "clean";
-	if (h.sec == 0 && (h.flags & GFS2_LOG_HEAD_UNMOUNT))
+	use = judge_head(&h);
+	if (use == JOURNAL_UNUSED)
 		printf("never used\n");
 	else
-		printf("%s; last used by %s\n", state, sb_writer_text(&h).s);
+		printf("%s; last used by %s\n",
+		    use == JOURNAL_DIRTY ? "in use, or awaits replay" :
+					   use_names[use],
+		    sb_writer_text(&h).s);
 	return 0;
 }
 
@@ -76,28 +100,18 @@ print_journal(struct gfs *fs, unsigned jid)
 static bool
 print_journal_facts(struct gfs *fs, unsigned jid)
 {
-	const char *state = "dirty";
 	struct log_header h;
 	bool read = recovery_head(fs, fs->journals[jid], &h) == 0;
-	bool clean = read && (h.flags & GFS2_LOG_HEAD_UNMOUNT) != 0 &&
-	    (h.flags & GFS2_LOG_HEAD_FLUSH_FREEZE) == 0;
-	bool unused = clean && h.sec == 0;
+	enum journal_use use = read ? judge_head(&h) : JOURNAL_DAMAGED;
 
-	if (!read)
-		state = "damaged";
-	else if (h.flags & GFS2_LOG_HEAD_FLUSH_FREEZE)
-		state = "frozen";
-	else if (unused)
-		state = "unused";
-	else if (clean)
-		state = h.flags & GFS2_LOG_HEAD_RECOVERY ? "replayed" : "clean";
-	printf("journal.%u.state=%s\njournal.%u.writer=%s\n", jid, state, jid,
-	    read && !unused ? sb_writer_text(&h).s : "");
+	printf("journal.%u.state=%s\njournal.%u.writer=%s\n", jid,
+	    use_names[use], jid,
+	    read && use != JOURNAL_UNUSED ? sb_writer_text(&h).s : "");
 	if (read)
 		printf("journal.%u.host=%s\njournal.%u.sequence=%llu\n", jid,
 		    sb_safe_text(h.mark.session != 0 ? h.mark.host : "").s, jid,
 		    (unsigned long long)h.seq);
-	return clean;
+	return use < JOURNAL_DIRTY;
 }
 
 /* The kernel refuses an exclusive open of a device that it has mounted. */
