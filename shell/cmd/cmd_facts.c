@@ -10,6 +10,7 @@
 
 #include "config/conf_diff.h"
 #include "config/conf_same.h"
+#include "config/conf_signature.h"
 #include "config/conf_storage.h"
 #include "core/view/tolerance.h"
 #include "facts.h"
@@ -18,21 +19,22 @@
 #include "selffence/watchdog.h"
 #include "yaml_edit.h"
 
+#define FACT_MAX  (2 * PATH_MAX) /* bytes of a line, or of a list's entry */
 #define SECOND_US UINT64_C(1000000)
 
 static void
 print_clean(FILE *out, const char *s)
 {
-	for (unsigned len; *s != '\0'; s += MAX(len, 1u)) {
-		len = text_rune(s);
-		fwrite(len == 0 ? "?" : s, 1, MAX(len, 1u), out);
-	}
+	char clean[FACT_MAX];
+
+	text_clean(clean, sizeof(clean), s);
+	fputs(clean, out);
 }
 
 void
 facts_print(FILE *out, const char *fmt, ...)
 {
-	char line[2 * PATH_MAX];
+	char line[FACT_MAX];
 	va_list ap;
 
 	va_start(ap, fmt);
@@ -214,7 +216,7 @@ print_secret_files(FILE *out, const struct conf *c)
 	char path[PATH_MAX];
 
 	facts_print(out, "secret=%s", c->keyfile);
-	snprintf(path, sizeof(path), "%.*s/reload.secret",
+	snprintf(path, sizeof(path), "%.*s/" SIG_SECRET,
 	    (int)(strrchr(c->keyfile, '/') - c->keyfile), c->keyfile);
 	if (access(path, F_OK) == 0)
 		facts_print(out, "secret=%s", path);

@@ -274,28 +274,42 @@ find_places(const struct shell *sh, struct places *p)
 }
 
 /* The names of revisions begin with their number (revisions.h). */
+static int
+is_revision(const struct dirent *e)
+{
+	return strtoll(e->d_name, NULL, 10) > 0;
+}
+
+int
+walk_revisions(const char *state, void (*visit)(void *, const char *),
+    void *arg, char *path, size_t size)
+{
+	struct dirent **list;
+	int n;
+
+	snprintf(path, size, "%s/config", state);
+	n = scandir(path, &list, is_revision, versionsort);
+	for (int i = 0; i < n; i++) {
+		snprintf(path, size, "%s/config/%s", state, list[i]->d_name);
+		if (visit != NULL)
+			visit(arg, path);
+		free(list[i]);
+	}
+	if (n != -1)
+		free(list);
+	return n;
+}
+
 static void
 put_revision(struct archive_out *a, const char *state)
 {
 	static const char name[] = "last-revision.yaml";
-	char dir[PATH_MAX + 8], path[2 * PATH_MAX] = "";
-	long long number, last = 0;
-	const struct dirent *e;
-	DIR *d;
+	char path[2 * PATH_MAX];
+	int n = walk_revisions(state, NULL, NULL, path, sizeof(path));
 
-	snprintf(dir, sizeof(dir), "%s/config", state);
-	d = opendir(dir);
-	if (d == NULL) {
-		report_missing(a, name, "%s: %s", dir, strerror(errno));
-		return;
-	}
-	while ((e = readdir(d)) != NULL)
-		if ((number = strtoll(e->d_name, NULL, 10)) > last) {
-			last = number;
-			snprintf(path, sizeof(path), "%s/%s", dir, e->d_name);
-		}
-	closedir(d);
-	if (last > 0)
+	if (n == -1)
+		report_missing(a, name, "%s: %s", path, strerror(errno));
+	else if (n > 0)
 		report_conf(a, name, path);
 }
 

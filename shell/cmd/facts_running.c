@@ -6,8 +6,6 @@
  * know yields no facts, so the daemon may be of an earlier release.
  */
 
-#include <dirent.h>
-
 #include "config/conf_same.h"
 #include "facts.h"
 #include "libclusterd/cl.h"
@@ -137,8 +135,9 @@ note_row(void *arg, const struct cl_field *f, unsigned n)
 }
 
 static void
-note_file(struct used_ids *u, const char *path)
+note_file(void *arg, const char *path)
 {
+	struct used_ids *u = arg;
 	struct facts_file f;
 
 	f.conf = conf_load(path, &f.errs, &f.text, &f.len);
@@ -148,52 +147,20 @@ note_file(struct used_ids *u, const char *path)
 	facts_close_file(&f);
 }
 
-/* The names of revisions begin with their number (revisions.h). */
-static int
-is_revision(const struct dirent *e)
-{
-	return strtoll(e->d_name, NULL, 10) > 0;
-}
-
-static void
-note_revisions(FILE *out, struct used_ids *u, const char *state)
-{
-	char dir[PATH_MAX + 8], path[2 * PATH_MAX];
-	struct dirent **list;
-	int n;
-
-	snprintf(dir, sizeof(dir), "%s/config", state);
-	n = scandir(dir, &list, is_revision, versionsort);
-	for (int i = 0; i < n; i++) {
-		snprintf(path, sizeof(path), "%s/%s", dir, list[i]->d_name);
-		note_file(u, path);
-		free(list[i]);
-	}
-	if (n > 0)
-		facts_print(out, "in_force=%s", path);
-	if (n != -1)
-		free(list);
-}
-
 /*
  * A node that has joined late may not know the low ids, so the next id is above
  * all others unless that exceeds the limit.
  */
 static void
-print_ids(FILE *out, const struct used_ids *u, unsigned limit)
+print_next_id(FILE *out, const struct used_ids *u, unsigned limit)
 {
-	unsigned last = 0;
+	unsigned id = UINT16_MAX;
 
-	fputs("used_ids=", out);
-	for (unsigned id = 1; id <= UINT16_MAX; id++)
-		if (u->names[id][0] != '\0') {
-			fprintf(out, "%s%u", last == 0 ? "" : ",", id);
-			last = id;
-		}
-	fputc('\n', out);
-	for (last = last < limit ? last + 1 : 1; last <= limit; last++)
-		if (u->names[last][0] == '\0') {
-			fprintf(out, "next_id=%u\n", last);
+	while (id > 0 && u->names[id][0] == '\0')
+		id--;
+	for (id = id < limit ? id + 1 : 1; id <= limit; id++)
+		if (u->names[id][0] == '\0') {
+			fprintf(out, "next_id=%u\n", id);
 			return;
 		}
 }
@@ -214,16 +181,18 @@ static void
 print_history(struct shell *sh, const struct health *h, struct used_ids *u)
 {
 	static struct places p;
+	char last[2 * PATH_MAX];
 	struct row r;
 
 	find_places(sh, &p);
 	facts_print(sh->out, "file=%s", p.conf);
 	note_file(u, p.conf);
-	note_revisions(sh->out, u, p.state);
+	if (walk_revisions(p.state, note_file, u, last, sizeof(last)) > 0)
+		facts_print(sh->out, "in_force=%s", last);
 	(void)shell_show(sh, "known-nodes", "", note_row, u);
 	for (unsigned i = 0; row_at(h, A_NODES, i, &r); i++)
 		(void)note_row(u, r.f, r.n);
-	print_ids(sh->out, u, find_id_limit(h));
+	print_next_id(sh->out, u, find_id_limit(h));
 	for (unsigned i = 0; row_at(h, A_NODES, i, &r); i++)
 		u->names[(uint16_t)num(&r, "id")][0] = '\0';
 	for (unsigned id = UINT16_MAX; id > 0; id--)

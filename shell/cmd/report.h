@@ -45,6 +45,12 @@ struct places {
 
 /* cmd_report.c */
 void	 find_places(const struct shell *, struct places *);
+/*
+ * Visits the stored revisions, oldest first; visit may be NULL.  Returns their
+ * number, with the newest one in path; or -1, with their folder in path.
+ */
+int	 walk_revisions(const char *state, void (*visit)(void *, const char *),
+	    void *arg, char *path, size_t size);
 
 /* report_file.c */
 void	 report_missing(struct archive_out *, const char *what, const char *fmt,

@@ -546,7 +546,6 @@ show_tolerance(struct show *s)
 		{ "survives",
 		    NUM(tolerance_count(nd->conf, &q.elect, &present)) },
 		{ "witness_version", STR(version) },
-		{ "witness_key", NUM(d.witness.known ? d.witness.gen : NONE) },
 	    });
 }
 

@@ -56,7 +56,7 @@ shrink_body() {
 	atf_check -o not-match:gamma "$CS" cluster facts "$(sed -n 's/^in_force=//p' said)"
 	# The record of removed nodes outlasts the revisions.
 	atf_check sh -c "rm \$(grep -l gamma $D/alpha/state/config/*)"
-	expect 'cluster facts --running' '^used_ids=1,2,3$'
+	expect 'cluster facts --running' '^next_id=4$'
 
 	edit two_node true
 	atf_check -o save:answer "$L" sh alpha -- "$CS" --json reload
