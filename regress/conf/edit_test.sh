@@ -117,6 +117,10 @@ device_body() {
 	has_facts pair 'quorum: {device: {witness: 203.0.113.9, votes: 1}} # far away' \
 	    'filesystems: {data: {device: /dev/x, mount: /srv/data, auto: true}}'
 	atf_check -o not-match:quorum "$CS" cluster edit pair remove beta
+
+	atf_check -o save:later "$CS" cluster edit pair pending gamma 2
+	atf_check -o match:'^x-pending-votes-of-id-3=2$' "$CS" cluster facts later
+	atf_check -o file:pair "$CS" cluster edit later pending gamma 0
 }
 
 atf_test_case layouts
@@ -134,7 +138,35 @@ examples_body() {
 	atf_check -o inline:'3\n' awk '$2 >= 30 { n++ } END { print n }' "done"
 }
 
+# set_head FLAGS: rewrites the newest header of journal 1 with these flags and a
+# time.  "lost" spoils all headers of that journal.
+set_head() {
+	atf_check python3 - "$1" <<-'EOF'
+	import mmap, struct, sys, zlib
+	file = open("disk", "r+b")
+	disk = mmap.mmap(file.fileno(), 0)
+	heads = [at for at in range(0, len(disk), 4096) if disk[at:at + 8] == b"\1\x16\x19\x70\0\0\0\x08"]
+	heads = heads[len(heads) // 2:]
+	if sys.argv[1] == "lost":
+	    for at in heads:
+	        disk[at + 44] ^= 1
+	    sys.exit()
+	at = max(heads, key=lambda at: disk[at + 24:at + 32])
+	struct.pack_into(">I", disk, at + 32, int(sys.argv[1], 0))
+	struct.pack_into(">IIIQ", disk, at + 44, 0, 0, 0, 1700000000)
+	struct.pack_into(">I", disk, at + 44, zlib.crc32(disk[at:at + 48]))
+	EOF
+}
+
+# has_state FLAGS STATE UNCLEAN
+has_state() {
+	set_head "$1"
+	atf_check -o save:facts "$O/sbin/gfs" info --facts disk
+	has_facts facts journal.0.state=unused "journal.1.state=$2" "unclean=$3"
+}
+
 atf_test_case volume
+volume_head() { atf_set require.progs python3; }
 volume_body() {
 	truncate -s 64M disk
 	atf_check -s exit:1 -e ignore "$O/sbin/gfs" info --facts disk
@@ -143,6 +175,20 @@ volume_body() {
 	atf_check -o save:facts "$O/sbin/gfs" info --facts disk
 	has_facts facts uuid=$uuid locktable=demo:data lockproto=lock_dlm busy=false journals=2 \
 	    journal.1.state=unused unclean=0
+	has_state 0x1 clean 0
+	has_state 0x21 replayed 0
+	has_state 0x2 dirty 1
+	# A freeze counts also if the header says that the journal is clean.
+	has_state 0x11 frozen 1
+	has_state lost damaged 1
+	atf_check -o not-match:'^journal.1.(host|sequence)=' cat facts
+
+	# Without its system files, the volume has no count of unclean journals.
+	atf_check -o save:info "$O/sbin/gfs" tune -l disk
+	atf_check dd if=/dev/zero of=disk bs=4096 count=1 conv=notrunc status=none \
+	    seek="$(sed -n 's/^Master inode: //p' info)"
+	atf_check -s exit:1 -e match:fsck.gfs -o match:"^uuid=$uuid" -o not-match:^unclean= \
+	    "$O/sbin/gfs" info --facts disk
 }
 
 atf_init_test_cases() {

@@ -260,6 +260,30 @@ set_votes(struct edit *e, char *const *words)
 			   drop_from_list(e, name, "quorum.tie_breaker");
 }
 
+/* Keeps the votes that `cluster add` has not given yet; 0 drops the record. */
+static int
+set_pending(struct edit *e, char *const *words)
+{
+	const struct conf_node *n = conf_node_byname(e->conf, words[0]);
+	struct yaml_edit *yaml = &e->yaml;
+	const char *wrong;
+	long long votes = strtonum(words[1], 0, UINT8_MAX, &wrong);
+	char key[CONF_NAME_MAX + 1];
+
+	if (n == NULL)
+		return refuse_name(e, words[0]);
+	if (wrong != NULL)
+		return shell_error(e->sh, EX_BAD_USAGE, "E_USAGE",
+		    "pending needs a node's name, and 0 to 255");
+	snprintf(key, sizeof(key), "x-pending-votes-of-id-%u", n->id);
+	if (votes == 0)
+		yaml_edit_drop(yaml, yaml_edit_find(yaml, "%s", key));
+	else
+		yaml_edit_set(yaml, yaml->tree.root,
+		    yaml_edit_find(yaml, "nodes"), key, words[1]);
+	return EX_DONE;
+}
+
 static int
 set_two_node(struct edit *e, char *const *words)
 {
@@ -336,7 +360,7 @@ apply_edits(struct edit *e, char *const *words, unsigned n)
 		int (*apply)(struct edit *, char *const *);
 	} edits[] = { { "add", 3, add_node }, { "remove", 1, remove_node },
 		{ "votes", 2, set_votes }, { "two_node", 1, set_two_node },
-		{ "auto", 2, set_auto } };
+		{ "pending", 2, set_pending }, { "auto", 2, set_auto } };
 	int ex = EX_DONE;
 	size_t i;
 
@@ -347,8 +371,8 @@ apply_edits(struct edit *e, char *const *words, unsigned n)
 		if (i == NITEMS(edits) || n <= edits[i].nwords)
 			return shell_error(e->sh, EX_BAD_USAGE, "E_USAGE",
 			    "an edit is: add NAME ID ADDRESSES, remove NAME, "
-			    "votes NAME VOTES, two_node true|false, or "
-			    "auto VOLUME true|false");
+			    "votes NAME VOTES, pending NAME VOTES, "
+			    "two_node true|false, or auto VOLUME true|false");
 		ex = edits[i].apply(e, words + 1);
 		words += edits[i].nwords + 1;
 		n -= edits[i].nwords + 1;
