@@ -43,10 +43,11 @@ has_state() { read_state && [ "$(state "$1")" = "$2" ]; }
 # await_state KEY VALUE
 await_state() { await has_state "$@"; }
 
-# step_hold: holds the lock until nobody has its output open.
+# step_hold: holds the lock until nobody has its output open.  SIGPIPE may be
+# ignored, as below a systemd unit.
 step_hold() {
 	exec 9>&-
-	clustershell lock --wait 10 clusterd-setup -- sh -c 'echo held; while sleep 0.3; do echo; done'
+	clustershell lock --wait 10 clusterd-setup -- sh -c 'echo held; while sleep 0.3; do echo || exit; done'
 }
 
 # lock_nodes HOST: members.1.  Only tail keeps the pipe open, since a daemon that
@@ -104,6 +105,7 @@ begin_change() {
 	me=$count
 	note $me local yes
 	at_exit=unlock_nodes
+	progress "Taking the cluster lock"
 	lock_nodes $me
 	# This step waits for the reload of a killed run.
 	on $me facts
@@ -215,8 +217,7 @@ change_reload() {
 reload_text() {
 	cmp -s "$1" "$tmp/old" && cmp -s "$1" "$tmp/file" && return
 	need_lock
-	on "$me" reload "$conf" "$(checksum "$tmp/file")" "$(encode "$1")"
-	read_state || exit 1
+	ask "$me" reload "$conf" "$(checksum "$tmp/file")" "$(encode "$1")" && read_state || exit 1
 	read_texts
 	[ -z "$(list_changes "$tmp/old" "$1")" ] || die "another reload has replaced $conf meanwhile"
 }

@@ -170,8 +170,15 @@ unfit_body() {
 	must arbiter "cp $W/beta/etc/cluster/key /etc/cluster && kill -HUP \$(cat /run/clusterd/witness.pid)"
 	retry 'key drop'
 	has_spare_vote
+	# The restart of the witness does not end a quorum that depends on it.
+	must alpha 'clustershell mount data && clustershell wait fs data'
+	stop beta
+	reaches 'node beta' '.[0].state == "absent"'
+	inside alpha 'clustershell log 1000' | grep -ciE 'quorum.*lost|lost.*quorum|no quorum' >losses || :
 	ends 0 'quorum yes' add_on alpha --yes gamma
 	has_joined gamma
+	inside alpha 'clustershell log 1000' | tee log | grep -ciE 'quorum.*lost|lost.*quorum|no quorum' | cmp - losses ||
+	    atf_fail "alpha has lost quorum: $(cat log)"
 
 	power_off alpha beta gamma arbiter || atf_fail "a host stays on"
 	WITNESS=-w boot arbiter
@@ -243,7 +250,7 @@ quorum_disk_body() {
 quorum_disk_cleanup() { clear_away; }
 
 # reinstall HOST
-reinstall() { must "$1" 'rm -rf /etc/cluster /var/lib/clusterd'; }
+reinstall() { must "$1" 'mount.clusterd -u && rm -rf /etc/cluster /var/lib/clusterd'; }
 
 atf_test_case by_hand cleanup
 by_hand_head() { needs jq; }
@@ -342,11 +349,23 @@ together_body() {
 	stop beta
 	must beta 'clusterd && clustershell wait fs data 120'
 	echo delta >answer
-	ends 1 '' wait $second
+	! wait $second || atf_fail "the command has gone on"
 	atf_check -o match:'the cluster lock is lost' cat second
 	ends 0 'quorum yes' add_on beta --yes delta
 	has_joined gamma
 	has_joined delta
+
+	# A lost holder keeps the lock until its fence.
+	add_on beta delta <>answer >third 2>&1 &
+	third=$!
+	eventually 120 grep 'to go on' third || atf_fail "no question: $(cat third)"
+	power_off beta || atf_fail "beta stays on"
+	echo no >answer
+	wait $third || :
+	reaches 'node beta' '.[0].state == "lost"'
+	ends 1 'a lost node is not proven off' add_on alpha --yes delta
+	retry '--yes fence confirm beta'
+	ends 0 'absent nodes.*: beta.*quorum yes' add_on alpha --yes delta
 }
 together_cleanup() { clear_away; }
 
@@ -354,11 +373,17 @@ together_cleanup() { clear_away; }
 # last words are true, and a second run adds gamma.  Then gamma is removed again.
 survives() {
 	: >steps.log
-	add_on alpha --yes gamma >said 2>&1
+	(CS=${FRONT:-$CS} && add_on alpha --yes gamma) >said 2>&1
 	found=$?
 	echo "== $(cat breaks): $(tail -n 1 steps.log): status $found: $(tail -n 2 said)"
+	case $(cat breaks),$found in
+	*kill,137 | reload*,137) ;;
+	[0-9]*,1) [ "$(wc -l <steps.log)" -ge "$(cut -d ' ' -f 1 breaks)" ] || atf_fail "it has failed earlier" ;;
+	# A member that does not answer by its name is tried by its address.
+	[0-9]*,0) sed -n "$(cut -d ' ' -f 1 breaks)p" steps.log | grep -qx 'beta facts' || atf_fail "no failure" ;;
+	*) atf_fail "the command was not interrupted" ;;
+	esac
 	rm breaks
-	[ $found != 0 ] || atf_fail "the command was not interrupted"
 	has_spare_vote
 	! grep -qE 'Nothing was changed|cluster is as it was' said || lacks gamma
 	! grep -q 'without a vote' said || reaches 'node gamma' '.[0].votes == 0'
@@ -382,9 +407,11 @@ kill_at_reload() {
 	[ $2 = before ] || $CS reload
 	pid=\$PPID pids=
 	while grep -q clusterd-setup /proc/\$pid/cmdline; do
+		out=\$(readlink /proc/\$pid/fd/1 | grep '^/tmp/clusterd-setup\.') && folder=\${out%/*}
 		pids="\$pid \$pids" pid=\$(sed -n 's/^PPid:\t//p' /proc/\$pid/status)
 	done
 	kill -KILL \$pids
+	rm -rf "\${folder:?}"
 	EOF
 	chmod +x bin/clustershell
 	: >reloads
@@ -396,9 +423,13 @@ killed_head() { needs jq; }
 killed_body() {
 	hosts alpha beta gamma
 	cluster 'alpha beta' "$SWITCH"
+	# Only the copy of the script runs the programs beside it.  systemd, too, lets
+	# its units ignore SIGPIPE.
+	printf '#!/bin/sh\ntrap "" PIPE\nshift\nexec %s/bin/clusterd-setup "$@"\n' "$W" >bin/front
+	chmod +x bin/front
 	for point in ${POINTS:-2,before}; do
 		kill_at_reload "${point%,*}" "${point#*,}"
-		survives alpha
+		FRONT=$W/bin/front survives alpha
 	done
 }
 killed_cleanup() { clear_away; }
