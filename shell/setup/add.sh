@@ -6,7 +6,8 @@
 # main.sh have further invariants.
 #
 # add.1  The links and the disks are proven before the host gets a secret, and
-#        before a reload.  No step writes to a raw disk.
+#        before a reload.  Only a fresh copy of the quorum disk is found later,
+#        before the vote.  No step writes to a raw disk.
 # add.2  A new node has no vote until it has joined, has mounted its volumes, and
 #        starts at boot.  A comment in the configuration keeps its future votes.
 # add.3  A daemon that this run has started, and that fails, is stopped again.
@@ -30,7 +31,7 @@ check_new_host() {
 
 step_incarnation() { read_state && say "incarnation=$(state "node.$1.incarnation")"; }
 
-# Sets joined if the host is a member, or the lost node whose return ends a fence.
+# Sets joined if the host is a member, or a lost node that tries to return.
 check_name() {
 	joined=''
 	if is_member "$new"; then
@@ -39,7 +40,9 @@ check_name() {
 		    die "the cluster has a member $new, which is another machine: give the new host another name"
 		joined=yes
 	elif state "node.$new.fence" | grep -qvx -e '' -e 'done'; then
-		has 1 state || die "the fence of the former $new is not finished: see \"Replace a dead node\" in clusterd-admin(7)"
+		# The start of any machine with that id would count as the node's return.
+		has 1 running ||
+		    die "the fence of $new is not finished: if this host is that machine, start clusterd there; otherwise see \"Replace a dead node\" in clusterd-admin(7)"
 		joined=yes
 	elif state "node.$new.state" | grep -qx -e joining -e held && ! has 1 running; then
 		die "another machine runs as $new: switch it off, or give the new host another name"
@@ -133,6 +136,17 @@ needs_proof() {
 	    ! is_listed ro ",$(setting "filesystems.$1.options")"
 }
 
+# check_folder DISK FOLDER: pacemaker or dlm_controld may belong to a cluster that
+# serves corosync's clients, follows corosync, or has kernel locks.
+check_folder() {
+	if grep -qxE 'serve=corosync|membership\.provider=corosync|lockspaces=kernel|filesystems\..*\.driver=kernel' "$tmp/conf"; then
+		[ "$2" = /srv/data ] || return 0
+	else
+		on 1 former "$1" "$2"
+	fi
+	! has 1 hidden || die "$new: the volume would hide the files in $2: move them away"
+}
+
 # Sets volumes to those that the node mounts, proofs to HOST:VOLUME, and unproven.
 check_volumes() {
 	volumes='' proofs='' unproven=''
@@ -151,8 +165,7 @@ check_volumes() {
 			unproven="$unproven $fs"
 		fi
 		compare_disk "$member" "$path"
-		! has 1 hidden || [ "$(setting "filesystems.$fs.mount")" != /srv/data ] ||
-		    die "$new: the volume would hide the files in /srv/data: move them away"
+		[ -n "$joined" ] || check_folder "$path" "$(setting "filesystems.$fs.mount")"
 		grep -q '\.driver=reservation$' "$tmp/conf" || continue
 		on 1 probe "$(setting cluster)" "$(setting "nodes.$new.id")" "$(fact 1 added.device)"
 		! has 1 unreserved || die "$new cannot be fenced: $(fact 1 unreserved)"
@@ -249,7 +262,7 @@ plan_add() {
 	if [ -z "$joined" ]; then
 		[ -z "$proofs" ] || item "Write a random file to each mounted volume, and read it from the disk on $new."
 		[ -z "$unproven" ] ||
-		    item "Warning: no member can write to these volumes now, so only the size, the WWID and the UUID of their disks were compared:$unproven."
+		    item "Warning: no member writes to these volumes through mount.gfs, so a copy would pass: only the size, the WWID and the UUID of their disks were compared:$unproven."
 		! has 1 running || item "Stop clusterd on $new, where it runs outside the cluster."
 		[ -z "$counted" ] || has 1 state ||
 		    item "Warning: this host replaces the node $new.  The former machine must be off, and must never start with its old files."

@@ -100,6 +100,7 @@ proofs_body() {
 	must alpha "gfs freeze /srv/data -- dd if=/run/disk of=$W/copy.img bs=1M iflag=direct conv=sparse status=none"
 	new_disk copy 128M
 	must gamma "ln -sf $(cat copy.loop) /run/disk"
+	eventually 60 inside alpha '! clustershell health | grep FS_FROZEN' || atf_fail "still frozen"
 	refuses 'Proving that gamma has the disk.*it is a copy of the disk' gamma
 	must alpha 'test ! -e /srv/data/.clusterd-add'
 	must gamma "ln -sf $(cat data.loop) /run/disk"
@@ -134,13 +135,18 @@ unfit_body() {
 	refuses 'gamma does not reach the witness' gamma
 	must gamma 'ip route del prohibit 10.0.0.4'
 	refuses 'alpha is the name of this node' alpha
-	must gamma 'hostname beta'
+	must gamma 'echo /run/disk /srv/data gfs2 defaults >/etc/fstab'
+	refuses '/etc/fstab mounts the volume' gamma
+	must gamma ': >/etc/fstab && mkdir /srv/data && : >/srv/data/own'
+	refuses 'would hide the files in /srv/data' gamma
+	must gamma 'rm /srv/data/own && hostname beta'
 	refuses 'has a member beta, which is another machine' gamma
 	must gamma 'hostname gamma'
 	must beta 'gfs freeze -t 10m /srv/data'
 	eventually 60 inside alpha 'clustershell health | grep FS_FROZEN' || atf_fail "not frozen"
 	refuses 'takes no writes now' gamma
 	must beta 'gfs thaw /srv/data'
+	eventually 60 inside alpha '! clustershell health | grep FS_FROZEN' || atf_fail "still frozen"
 	must arbiter "sed -i s/demo/other/ $CONF"
 	refuses "on the witness 10.0.0.4 is not this cluster's" gamma
 	must arbiter "sed -i s/other/demo/ $CONF"
@@ -174,10 +180,10 @@ unfit_body() {
 	must alpha 'clustershell mount data && clustershell wait fs data'
 	stop beta
 	reaches 'node beta' '.[0].state == "absent"'
-	inside alpha 'clustershell log 1000' | grep -ciE 'quorum.*lost|lost.*quorum|no quorum' >losses || :
+	inside alpha 'clustershell log 1000' | grep -c 'quorum: absent' >losses || :
 	ends 0 'quorum yes' add_on alpha --yes gamma
 	has_joined gamma
-	inside alpha 'clustershell log 1000' | tee log | grep -ciE 'quorum.*lost|lost.*quorum|no quorum' | cmp - losses ||
+	inside alpha 'clustershell log 1000' | tee log | grep -c 'quorum: absent' | cmp - losses ||
 	    atf_fail "alpha has lost quorum: $(cat log)"
 
 	power_off alpha beta gamma arbiter || atf_fail "a host stays on"
@@ -301,13 +307,12 @@ returned_body() {
 	ends 0 'Stop clusterd on gamma.*nodes.gamma.id: .none. -> 5.*quorum yes' add_on alpha --yes gamma
 	has_joined gamma
 
-	# A fresh machine must not end the fence of a node that may still run.
+	# A restored copy of a machine must not end the fence of a node that may still run.
 	power_off delta && power_on delta || atf_fail "delta does not start"
 	reaches 'node delta' '.[0].state == "lost"'
 	refuses 'delta is lost' gamma
-	must delta 'mv /var/lib/clusterd /var/lib/saved'
-	refuses 'the fence of the former delta is not finished' delta
-	must delta 'mv /var/lib/saved /var/lib/clusterd'
+	refuses 'the fence of delta is not finished' delta
+	must delta clusterd
 	ends 0 'quorum yes' add_on alpha --yes delta
 	has_joined delta
 }
@@ -390,6 +395,7 @@ survives() {
 	# The next run repeats the steps that change nothing.
 	grep -q claim steps.log || return 0
 	ends 0 'quorum yes' add_on "$1" --yes gamma >/dev/null
+	! grep -q 'edits of that file' said || atf_fail "the first run has left an edit"
 	has_joined gamma
 	reaches quorum '.[0] | (.two_node | not) and .votes == .expected'
 	stop gamma

@@ -221,10 +221,9 @@ erased() {
 
 nodes() {
 	section="Add a node"
-	take
-	cp block "$D/line"
+	mv "todo/$section.2" "$D/line" || atf_fail "$section: the page has no entry for the node"
 	must alpha "sed -i '/^  gamma:/r $D/line' $CONF"
-	example
+	ANSWER=delta example
 	must delta 'test -e /srv/data/here && systemctl cat srv-data.mount'
 	shows gamma nodes 'map(.state) == ["up", "up", "up", "up"]'
 
