@@ -26,7 +26,8 @@ VALUE = "77"
 PLACEHOLDER = re.compile(
     r"%[-.*\d]*l*[a-zA-Z]|\$\{?\w+\}?|\$@|\$\(.*?\)|\{\{.*?\}\}|\b[A-Z_]{3,}\b"
 )
-WORD = re.compile(r""" *("[^"]*"|'[^']*'|[^\s;|&<>()`"'#\\]+)""")
+# A quotation mark directly after a word ends the command.
+WORD = re.compile(r""" *((?<!\S)(?:"[^"]*"|'[^']*')|[^\s;|&<>()`"'#\\]+)""")
 C_TOKEN = re.compile(r"""/\*.*?\*/|'(?:\\.|[^'\\])'|((?:"(?:\\.|[^"\\\n])*"\s*)+)""", re.S)
 FLAGS = {"--json", "--wide", "--yes", "--keep-going"}
 MACROS = {"Cm", "Dl", "Ic", "It", "Li", "No", "Ns", "Pa", "Pq", "Ql", "Dq", "Sq"}

@@ -37,8 +37,9 @@ faults_body() {
 	EOF
 	echo 'Run `clustershell @all reload`.' >page.md
 	echo 'f("clustershell purge " "%s", x); f("type: fence confrim %s");' >source.c
-	atf_check -s exit:1 -o save:found $check page.7 page.md source.c
-	atf_check -o inline:'page.7:1\npage.7:2\npage.md:1\nsource.c:1\nsource.c:1\n7 commands\n' \
+	printf '%s\n' 'die "see \"clustershell jobs\", or \"clustershell jbos\""' >script.sh
+	atf_check -s exit:1 -o save:found $check page.7 page.md source.c script.sh
+	atf_check -o inline:'page.7:1\npage.7:2\npage.md:1\nsource.c:1\nsource.c:1\nscript.sh:1\n9 commands\n' \
 	    cut -d : -f 1,2 found
 }
 
