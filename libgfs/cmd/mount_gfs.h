@@ -23,8 +23,8 @@ void	 inspect_log_warnings(struct gfs *);
 bool	 inspect_has_searched(void);
 
 /*
- * mount_socket.c: sends a copy of the mount's socket to clusterd.  The copy stays
- * open until the other end of this socket is closed.  0 or an errno.
+ * mount_socket.c: sends a copy of the mount's socket to clusterd.  The copy
+ * stays open until the other end of this socket is closed.  0 or an errno.
  */
 int	 socket_deposit(struct gfs *, int fd);
 

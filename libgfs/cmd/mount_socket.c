@@ -2,8 +2,9 @@
 /* Copyright (c) 2026 The clusterd authors */
 
 /*
- * fuse_listed.3: clusterd frees the locks of a mount when its process has exited
- * and its socket is closed.  A descriptor in an unread message keeps it open.
+ * fuse_listed.3: clusterd frees the locks of a mount when its process has
+ * exited and its socket is closed.  A descriptor in an unread message keeps the
+ * socket open.
  */
 
 #include <sys/socket.h>

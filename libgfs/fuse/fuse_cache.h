@@ -27,7 +27,10 @@ double	 fuse_cache_name(struct fuse_host *, struct fnode *dir, uint32_t epoch);
  * its twins' entry leases expire.  True if it slept.
  */
 bool	 fuse_cache_twin(struct fuse_host *, struct fnode *);
-/* fuse_cache.10: may set FH_CACHED.  Call the second at the close, or a failure. */
+/*
+ * fuse_cache.10: may set FH_CACHED.  Call the second at the close, or after a
+ * failure.
+ */
 void	 fuse_cache_choose(struct fuse_host *, struct fnode *,
 	    struct fuse_file_info *);
 void	 fuse_cache_close(struct fnode *, const struct fuse_file_info *);

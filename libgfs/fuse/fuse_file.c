@@ -264,7 +264,7 @@ invalidate_if_changed(fuse_req_t req, struct fnode *n, int error)
 static int
 write_node(struct fuse_host *h, struct fnode *n, struct mmap_lease_write *pw)
 {
-	/* An earlier write may wait for a page that a cached write has locked. */
+	/* An earlier write may wait for a cached write's locked page. */
 	int error = pw->cached ?
 	    0 :
 	    fuse_await_writes(h, n, ACCESS_WRITE, pw->w.off, pw->w.len);
@@ -335,7 +335,7 @@ fuse_op_write(fuse_req_t req, fuse_ino_t ino, const char *buf, size_t size,
 		write_back(req, n, buf, size, off);
 		return;
 	}
-	/* fcntl(2) can set O_DIRECT later, and such a write has a lock owner. */
+	/* fcntl(2) can set O_DIRECT later; such a write has a lock owner. */
 	pw.cached = (fi->fh & FH_CACHED) != 0 && fi->lock_owner == 0;
 	if (pw.w.direct || (n->pages != NULL && !pw.cached))
 		pw.w.may_be_short = may_be_short;

@@ -4,7 +4,7 @@
 /*
  * Lists the files whose read(2) the kernel answers from its pages.  Such a call
  * reaches no process, so it would return old bytes after the end of the mount.
- * The list is in memory that the server shares with the notifier and its parent.
+ * The server shares the list's memory with the notifier and its parent.
  *
  * fuse_listed.1  A file is listed before the reply to its first cached open,
  *     and until its last such descriptor is released or the mount has ended.

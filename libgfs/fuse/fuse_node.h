@@ -35,7 +35,7 @@ struct fnode {
 	unsigned	 mappable;	/* open files with FH_MAPPABLE */
 	unsigned	 cached;	/* open files with FH_CACHED */
 	unsigned	 cached_writers; /* those with both flags */
-	uint32_t	 cancelled;	/* fuse_host.cancelled at their last check */
+	uint32_t	 cancelled;	/* the host's, at their last check */
 	unsigned	 collectors;	/* fibers that await its writeback */
 	unsigned	 writing;	/* writebacks in flight */
 	unsigned	 written;	/* writebacks finished */

@@ -398,8 +398,8 @@ read_seconds(void)
 }
 
 /*
- * Closing the server's channel fails the requests that the server had read.  The
- * drops cannot be interrupted, so a child without the socket makes them.
+ * Closing the server's channel fails the requests that the server had read.
+ * The drops cannot be interrupted, so a child without the socket makes them.
  */
 int
 notifier_drop_listed(int fuse)

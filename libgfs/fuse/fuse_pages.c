@@ -201,8 +201,8 @@ fuse_pages_open(struct fuse_host *h, struct fnode *n, bool writer, bool cached)
 }
 
 /*
- * A writer that is killed takes its unread request back, and newer kernels leave
- * the copied bytes in valid pages.  No request names that file.
+ * A writer that is killed takes its unread request back, and newer kernels
+ * leave the copied bytes in valid pages.  No request names that file.
  */
 void
 fuse_pages_drop_unsent(struct fuse_host *h, struct fnode *n, uint64_t fh)

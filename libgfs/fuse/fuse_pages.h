@@ -15,8 +15,9 @@ void	 fuse_pages_init(struct fuse_host *, struct fuse_conn_info *);
 /* In a fiber, for each open.  0 or an errno. */
 int	 fuse_pages_open(struct fuse_host *, struct fnode *, bool writer,
 	    bool cached);
-/* In a fiber, at a close: removes the bytes of killed writers from the pages. */
-void	 fuse_pages_drop_unsent(struct fuse_host *, struct fnode *, uint64_t fh);
+/* In a fiber, at a close: drops the bytes of killed writers from the pages. */
+void	 fuse_pages_drop_unsent(struct fuse_host *, struct fnode *,
+	    uint64_t fh);
 /* In a fiber: serves the writeback of dirty pages.  0 or an errno. */
 int	 fuse_pages_write_back(struct fuse_host *, struct fnode *,
 	    const void *buf, size_t len, uint64_t off);

@@ -203,8 +203,8 @@ barrier_main(void *arg)
 }
 
 /*
- * mmap_lease.5: waits for the copies that the kernel holds back.  An append or a
- * cached write has the inode lock until its reply, so it is a barrier too.
+ * mmap_lease.5: waits for the copies that the kernel holds back.  An append or
+ * a cached write has the inode lock until its reply, so it is a barrier too.
  */
 static int
 drain_copies(struct mmap_lease *p, const struct span *gate)

@@ -93,7 +93,10 @@ void	 mmap_lease_free(struct mmap_lease *);	/* accepts NULL */
 int	 mmap_lease_opened(struct mmap_lease *);
 /* Notes an open that allows reading. */
 void	 mmap_lease_open_reader(struct mmap_lease *);
-/* mmap_lease.14: may this task's open keep the pages?  Call right before the reply. */
+/*
+ * mmap_lease.14: may this task's open keep the pages?  Call right before the
+ * reply.
+ */
 bool	 mmap_lease_keep(struct mmap_lease *, uint32_t task);
 /* Call before a truncation of a file that is not open. */
 void	 mmap_lease_discard(struct ginode *);

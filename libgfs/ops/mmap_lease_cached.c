@@ -11,17 +11,17 @@
  *     need the glock in EX.  Fills of its range wait until it has written.
  * mmap_lease_cached.2  A drop may neither wait for a locked tail, nor skip a
  *     valid one.  A tail from valid_end on is invalid, so the write may wait,
- *     and drops skip that page.  Any other write is served at once, and the drop
- *     is repeated.  Each repetition lowers valid_end, so a recall terminates.
+ *     and drops skip that page.  Any other write is served at once, and the
+ *     drop is repeated.  Each repetition lowers valid_end, so a recall ends.
  * mmap_lease_cached.3  The kernel may drop a page after the copy, unseen.  A
  *     fill then fetches the old bytes, and a store would write them back later.
  *     So if a page was filled since the last write, the range is dropped before
  *     the write.  Only a write within one page is exempt, if its own task has
  *     sent all those fills.
- * mmap_lease_cached.4  The pages must not keep bytes that are not written there:
- *     after a failure, and if an append finds another end.
- * mmap_lease_cached.5  The write waits for mmap_lease_lower.2.  That stat(2) may
- *     wait for the tail, so a write with a tail waits only for TAIL_US.
+ * mmap_lease_cached.4  The pages must not keep bytes that are not written
+ *     there: after a failure, and if an append finds another end.
+ * mmap_lease_cached.5  The write waits for mmap_lease_lower.2.  That stat(2)
+ *     may wait for the tail, so a write with a tail waits only for TAIL_US.
  */
 
 #include <errno.h>

@@ -76,7 +76,7 @@ struct mmap_lease {
 	struct waitq	 wq;
 	struct spans	 fills, gates;
 	bool		 filled;	/* the kernel may have pages */
-	bool		 lost;		/* one of them has failed its writeback */
+	bool		 lost;		/* a page has failed its writeback */
 	uint64_t	 valid_end;	/* no page from here on is valid */
 	uint64_t	 revived_end;	/* the same, since a drop began */
 	uint64_t	 hold_until;	/* us: mmap_lease.9 */

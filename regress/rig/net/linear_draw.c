@@ -323,8 +323,8 @@ draw_player(unsigned players)
 }
 
 /*
- * A node caches a file that it has just changed.  Only one program writes, since
- * cached appends are not atomic across nodes.
+ * A node caches a file that it has just changed.  Only one program writes,
+ * since cached appends are not atomic across nodes.
  */
 static void
 open_cached(unsigned players)
