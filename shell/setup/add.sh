@@ -136,13 +136,15 @@ needs_proof() {
 	    ! is_listed ro ",$(setting "filesystems.$1.options")"
 }
 
-# check_folder DISK FOLDER: pacemaker or dlm_controld may belong to a cluster that
-# serves corosync's clients, follows corosync, or has kernel locks.
+# check_folder DISK FOLDER: pacemaker or a line in fstab is intended if a member
+# has it too.
 check_folder() {
-	if grep -qxE 'serve=corosync|membership\.provider=corosync|lockspaces=kernel|filesystems\..*\.driver=kernel' "$tmp/conf"; then
-		[ "$2" = /srv/data ] || return 0
-	else
+	if ask "${member:-$me}" former "$1" "$2" 2>/dev/null; then
 		on 1 former "$1" "$2"
+	elif [ $? = 255 ]; then
+		die "$(explain "${member:-$me}" former 255)"
+	elif [ "$2" != /srv/data ]; then
+		return 0
 	fi
 	! has 1 hidden || die "$new: the volume would hide the files in $2: move them away"
 }
@@ -257,7 +259,17 @@ check_watchdog() {
 	! has 1 unwatched || die "$new cannot use the cluster's watchdog: $(fact 1 unwatched)"
 }
 
+# step_warnings TEXT: prints the warnings of clusterd -n about this machine.  W085
+# is about a password file, which the host gets later.
+step_warnings() {
+	decode "$1" >"$tmp/cluster.yaml" && read_conf "$tmp/cluster.yaml" || return
+	{ say W085 && setting warning | cut -d ' ' -f 1; } | sed 's/.*/^&:/' >"$tmp/shown"
+	clusterd -n -f "$tmp/cluster.yaml" 2>&1 | sed -n 's/^[^ ]*: warning //p' |
+	    grep -vf "$tmp/shown" | sed 's/^/finding=/'
+}
+
 plan_add() {
+	on 1 warnings "$(encode "$tmp/last")"
 	say "The plan, for the cluster $(setting cluster):"
 	if [ -z "$joined" ]; then
 		[ -z "$proofs" ] || item "Write a random file to each mounted volume, and read it from the disk on $new."
@@ -271,6 +283,10 @@ plan_add() {
 		plan_addresses 1
 	fi
 	plan_change "$tmp/last"
+	answers 1 finding | while IFS= read -r finding; do
+		item "Warning on $new: $finding"
+	done
+	[ "$votes" != 0 ] || item "Warning: $new has votes: 0 in the file, and stays without a vote."
 	item "Start clusterd on $new, and enable it at boot."
 	! has 1 direct || item "$new has no systemd: make it run clusterd at boot yourself."
 	cmp -s "$tmp/first" "$tmp/last" ||

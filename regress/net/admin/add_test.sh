@@ -92,10 +92,15 @@ proofs_body() {
 	ARBITER=arbiter cluster 'alpha beta' 'fencing: manual' 'quorum: {device: {witness: 10.0.0.4}}'
 
 	must alpha "sed -i s/10s/11s/ $CONF"
-	refuses 'edits that are not in force: membership.failure_timeout: 10s -> 11s' gamma
+	# Only the new host lacks this program.
+	for host in alpha beta; do
+		must $host 'cp /bin/true /etc/cluster/notify'
+	done
+	must alpha "echo 'alerts: {run: [/etc/cluster/notify]}' >>$CONF"
+	refuses 'edits that are not in force: .*membership.failure_timeout: 10s -> 11s' gamma
 	ends 107 'failure_timeout: 10s -> 11s.*W052.*survives: 1 before, 1 after' add_on alpha gamma </dev/null
-	said 'nodes.gamma.id: .none. -> 3'
-	must alpha "sed -i s/11s/10s/ $CONF"
+	said 'nodes.gamma.id: .none. -> 3.*Warning on gamma: W12'
+	must alpha "sed -i 's/11s/10s/; /^alerts/d' $CONF"
 
 	must alpha "gfs freeze /srv/data -- dd if=/run/disk of=$W/copy.img bs=1M iflag=direct conv=sparse status=none"
 	new_disk copy 128M
@@ -137,6 +142,12 @@ unfit_body() {
 	refuses 'alpha is the name of this node' alpha
 	must gamma 'echo /run/disk /srv/data gfs2 defaults >/etc/fstab'
 	refuses '/etc/fstab mounts the volume' gamma
+	for host in alpha beta; do
+		must $host 'echo /run/disk /srv/data gfs2 noauto >/etc/fstab'
+	done
+	ends 107 'The plan' add_on alpha gamma </dev/null
+	must alpha ': >/etc/fstab'
+	must beta ': >/etc/fstab'
 	must gamma ': >/etc/fstab && mkdir /srv/data && : >/srv/data/own'
 	refuses 'would hide the files in /srv/data' gamma
 	must gamma 'rm /srv/data/own && hostname beta'
@@ -281,7 +292,7 @@ by_hand_body() {
 	must alpha "sed -i -e '/^  beta:/a\\  delta: {id: 8, votes: 0, links: [10.0.0.4]}' \
 	    -e 's/beta: {port: 2}/&, delta: {port: 4}/; s/beta: ..power../&, delta: [[power]]/' $CONF"
 	ends 0 'Skip the absent nodes.*: beta.*quorum yes' add_on alpha --yes delta
-	ends 0 'quorum yes' add_on alpha --yes delta
+	ends 0 'stays without a vote.*quorum yes' add_on alpha --yes delta
 	has_joined delta 0
 
 	# A new machine replaces a dead node.
