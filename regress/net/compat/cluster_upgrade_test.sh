@@ -112,7 +112,7 @@ needs_long() {
 }
 
 atf_test_case fifth cleanup
-fifth_head() { needs jq; }
+fifth_head() { needs jq sudo; }
 fifth_body() {
 	old fifth
 	start_cluster fifth
@@ -122,11 +122,14 @@ fifth_body() {
 	ends 1 'beta may be in standby' upgrade
 	rm breaks
 	daemons=$(list_daemons beta)
-	ends 0 'All members run clusterd' upgrade
+	new_user beta arbiter || atf_fail "no user"
+	: >no-root
+	ends 0 'All members run clusterd' cluster_on alpha upgrade --yes --user admin
+	rm no-root
 	atf_check_equal "$daemons" "$(list_daemons beta)"
 	is_upgraded
 	daemons=$(list_daemons alpha beta arbiter)
-	ends 0 '^All members run clusterd' upgrade beta
+	ends 0 'cluster lock\.* All members run clusterd' upgrade beta
 	atf_check_equal "$daemons" "$(list_daemons alpha beta arbiter)"
 }
 fifth_cleanup() { clear_away; }
