@@ -111,18 +111,27 @@ def read_pages(path: str, flags: int = os.O_RDONLY) -> bytes:
     return data
 
 
+def sends_pages() -> bool:
+    """Some kernels, such as 6.1, turn sendfile(2) of a direct descriptor into direct reads."""
+    with opened(create(bytes(PAGE))[0]) as fd, open(os.memfd_create("copy"), "rb") as copy:
+        for _ in range(2):
+            before = count(READ)
+            os.sendfile(copy.fileno(), fd, 0, PAGE)
+        return count(READ) == before
+
+
 def kept() -> None:
     """Pages and links outlast a close, but no change."""
-    data = os.urandom(4 * MIB)
+    data, most = os.urandom(4 * MIB), 0 if sends_pages() else 1000
     here, there = create(data)
     send(here)
-    with requests(READ, 0, 0, "a second sendfile"):
+    with requests(READ, 0, most, "a second sendfile"):
         require(send(here), data, "kept pages")
-    with open(there, "rb") as f, requests(READ, 0, 0, "after another node's read"):
+    with open(there, "rb") as f, requests(READ, 0, most, "after another node's read"):
         f.read()
         send(here)
     os.utime(here, (1, 2))
-    with requests(READ, 0, 0, "a large file whose atime is due"):
+    with requests(READ, 0, most, "a large file whose atime is due"):
         send(here)
     assert os.stat(here).st_atime > 2, "atime has stayed"
     os.truncate(here, PAGE + 1)
@@ -373,7 +382,7 @@ def outlive(end: Callable[[], object], resume: Optional[Callable[[], object]] = 
     writer = start(lambda: os.pwrite(os.open(there, os.O_WRONLY), b"b", 4 * MIB - 1))
     written = False
     if resume is not None:
-        time.sleep(1)
+        time.sleep(4)
         written = os.waitpid(writer, os.WNOHANG)[0] != 0
         resume()
     assert not written, "the other node has written while the pages were there"
