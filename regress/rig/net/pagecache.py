@@ -244,8 +244,8 @@ def reopen() -> None:
         os.chmod(here, 0o644)
 
         def check() -> None:
-            for fetch in random.sample([send, read_pages], 2):
-                require(fetch(here), data, "after the change")
+            for sends in random.sample([False, True], 2):
+                require(send(here) if sends else read_pages(here), data, "after the change")
         finish([start(check) for _ in range(3)])
 
 
