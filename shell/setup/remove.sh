@@ -66,6 +66,7 @@ list_own_secrets() {
 change_erase() {
 	need_identity "$@"
 	! is_running clusterd || die "clusterd has been started again, so nothing is erased"
+	{ say $CONF && setting secret; } | xargs -d '\n' readlink -f -- >"$tmp/targets"
 	list_mounts | xargs -r -d '\n' umount -l && mount.clusterd -u &&
 	    mkdir -p /var/lib/clusterd &&
 	    find /var/lib/clusterd/ -mindepth 1 -maxdepth 1 ! -name 'witness*' -exec rm -rf {} + &&
@@ -73,9 +74,9 @@ change_erase() {
 	    list_own_secrets | xargs -d '\n' rm -f -- "$keyfile.new" $DRAFT "$UPGRADING" &&
 	    sync -f /var/lib/clusterd $ETC &&
 	    rm "$keyfile" $CONF && sync $ETC || exit 1 # remove.5
-	say "kept=$(setting secret | while IFS= read -r file; do
+	say "kept=$(while IFS= read -r file; do
 		[ ! -e "$file" ] || say "$file"
-	done | paste -sd ' ')"
+	done <"$tmp/targets" | sort -u | paste -sd ' ')"
 	! has_systemd || systemctl daemon-reload
 }
 
@@ -96,6 +97,13 @@ name_node() {
 
 is_configured() { is_set "nodes.$leaver.id"; }
 leaver_state() { state "node.$leaver.$1"; }
+
+is_silent() {
+	case $(leaver_state state) in held | joining) return 1 ;; esac
+	! is_member "$leaver" && [ "$(leaver_state links_up)" = 0 ]
+}
+
+has_ended() { read_state && is_silent; }
 
 ask_identity() {
 	ask "$1" facts 2>"$tmp/unreached.$1" && same_version "$(fact "$1" version)" @VERSION@ &&
@@ -123,17 +131,24 @@ judge_machine() {
 	[ -n "$machine" ]
 }
 
+# A name that a machine gives itself counts only for that machine: the node of that
+# name may be a successor, or belong to another cluster.
 find_leaver() {
-	machine='' doubt='' cluster=$(setting cluster)
+	machine='' doubt='' cluster=$(setting cluster) first=''
 	ask_identity 1
-	name_node "$(fact 1 ssh)" || name_node "$(fact 1 is.node | grep . || fact 1 ssh)" ||
-	    die "the cluster has no node $(fact 1 ssh): name one of $(list_names nodes | xargs)"
+	if name_node "$(fact 1 ssh)"; then
+		judge_machine 1 || first=$(setting "nodes.$leaver.links" | cut -d , -f 1)
+	elif has 1 is.node && name_node "$value"; then
+		judge_machine 1 ||
+		    die "$doubt, so it is not this cluster's $leaver: to erase that machine, see \"Take a cluster apart\" in clusterd-admin(7)"
+	else
+		die "the cluster has no node $(fact 1 ssh): name one of $(list_names nodes | xargs)"
+	fi
 	[ "$leaver" != "$own" ] || die "$leaver is this node: run the command on another member"
-	first=$(setting "nodes.$leaver.links" | cut -d , -f 1)
-	judge_machine 1 || case $first in
-	'' | tipc:* | "$(fact 1 ssh)") ;;
-	*) list_host "$first" && ask_identity $count; judge_machine $count ;;
-	esac
+	case $first in '' | tipc:* | "$(fact 1 ssh)") return ;; esac
+	list_host "$first"
+	ask_identity $count
+	judge_machine $count
 }
 
 # remove.3.  The cluster lock may wait for a fence, too.
@@ -148,7 +163,7 @@ check_fences() {
 check_leaver() {
 	check_fences
 	[ -z "$machine" ] || return 0
-	! is_member "$leaver" && [ "$(leaver_state links_up)" = 0 ] && [ "$(leaver_state state)" != held ] ||
+	is_silent ||
 	    die "$leaver runs, but $doubt: name its [USER@]HOST; or type \"clustershell node $leaver leave\", switch the machine off, and add --switched-off"
 	case $(leaver_state state),$(leaver_state evidence),$(setting fencing.power_on) in
 	fenced,power, | fenced,power,false) proof="a fence device has switched it off" && return ;;
@@ -284,8 +299,8 @@ remove_entry() {
 	progress "Taking the vote of $leaver"
 	reload_text "$tmp/voteless"
 	stop_leaver
-	[ -z "$machine" ] || await_state "node.$leaver.incarnation" '' ||
-	    die "$leaver is a member again: another machine may have its files and addresses"
+	[ -z "$machine" ] || await has_ended ||
+	    die "$leaver is still heard: another machine may have its files and addresses"
 	check_leaver
 	progress "Removing $leaver from $conf"
 	reload_text "$tmp/last"
@@ -314,7 +329,7 @@ erase_leaver() {
 	fi
 	progress "Erasing the configuration, the secrets and the state of $leaver"
 	on_machine erase
-	! has "$machine" kept || say "Other programs may use these password files, so they stay there: $value"
+	! has "$machine" kept || say "Other programs may use these files, so they stay there with their secrets: $value"
 }
 
 # None of these steps needs another, so a failure does not end the run.
@@ -344,6 +359,8 @@ remove_main() {
 		prepare_texts
 		read_conf "$tmp/last" || exit 1
 		check_remaining_votes
+	elif clustershell cluster facts "$tmp/file" | grep -q "^nodes\\.$leaver\\.id="; then
+		die "$leaver is only in an edit of $conf that is not in force: undo that edit"
 	fi
 	list_witness
 	compare unique "$machine $witness" machine "are one machine, so the witness would lose its key: first move the witness"

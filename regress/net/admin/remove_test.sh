@@ -128,7 +128,14 @@ shrunk_body() {
 	boot gamma
 	must gamma 'cp /etc/cluster/key /run/key && echo other >/etc/cluster/key'
 	ends 0 'No machine is erased, since gamma has another key' remove gamma
-	must gamma "test -e $CONF && cp /run/key /etc/cluster/key &&
+	# Its file makes it a former beta, or another cluster's.  Our beta was not named.
+	echo gamma >old.name
+	must gamma "cp /run/key /etc/cluster/key && cp $CONF /run/file"
+	for edit in 's/id: 2/id: 7/' 's/^cluster: demo/cluster: other/'; do
+		must gamma "sed '$edit; s/10.0.0.3/10.0.0.8/; s/10.0.0.2/10.0.0.3/' /run/file >$CONF"
+		refused "old is another node .*not this cluster's beta" remove old
+	done
+	must gamma "cp /run/file $CONF &&
 	    echo kept | tee /etc/cluster/other.yaml >/var/lib/clusterd/witness.other"
 	ends 0 'Erasing' remove gamma
 	must gamma 'rm /etc/cluster/other.yaml /var/lib/clusterd/witness.other'
@@ -184,7 +191,8 @@ resumed_body() {
 	ends 1 'may remain: its secrets and state' remove gamma
 	rm breaks
 	gone gamma
-	ends 0 'stay there: /etc/shared.password' cluster_on beta remove --yes gamma
+	must gamma "mv $CONF /etc/linked.yaml && ln -s /etc/linked.yaml $CONF"
+	ends 0 'stay there with their secrets: /etc/linked.yaml /etc/shared.password' cluster_on beta remove --yes gamma
 	erased gamma
 
 	# The pair survives a failure, and the fence proves that beta is off.

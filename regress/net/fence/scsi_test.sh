@@ -177,11 +177,11 @@ create_watchdog_cleanup() {
 atf_test_case members
 members_head() {
 	atf_set descr "cluster add and cluster remove give and take a node's key"
-	atf_set timeout 900
+	atf_set timeout 1500
 }
 members_body() {
-	export UML_DISK=128 UML_MEM=1G
-	nodes members_hosts "a b c" ""
+	guest env UML_TIMEOUT=1450 UML_PATHS="a b c" UML_DISK=128 UML_MEM=1G \
+	    "$SRC/regress/interop/scsi" "sh $SRC/regress/interop/members_hosts $SRC $O"
 }
 
 atf_init_test_cases() {
