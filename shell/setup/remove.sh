@@ -155,7 +155,7 @@ find_leaver() {
 check_fences() {
 	node=$(grep -v '=done$' "$tmp/state" | sed -n 's/^node\.\([^.]*\)\.fence=..*/\1/p' | head -n 1)
 	[ -z "$node" ] && [ "$(state status.fence_pending)" = 0 ] ||
-	    die "the fence of ${node:=NODE} is not finished, and this command never confirms one: let that node rejoin, or switch it off and type \"clustershell fence confirm $node\""
+	    die "the fence of ${node:=NODE} is not finished, and this command never confirms one: let that node rejoin, or switch it off and type \"clustershell --yes fence confirm $node\""
 }
 
 # remove.3.  Sets proof for a node without a machine.  The state "fenced" implies
@@ -164,7 +164,7 @@ check_leaver() {
 	check_fences
 	[ -z "$machine" ] || return 0
 	is_silent ||
-	    die "$leaver runs, but $doubt: name its [USER@]HOST; or type \"clustershell node $leaver leave\", switch the machine off, and add --switched-off"
+	    die "$leaver runs, but $doubt: name its [USER@]HOST; or type \"clustershell --yes node $leaver leave\", switch the machine off, and add --switched-off"
 	case $(leaver_state state),$(leaver_state evidence),$(setting fencing.power_on) in
 	fenced,power, | fenced,power,false) proof="a fence device has switched it off" && return ;;
 	fenced,manual,*) proof="an operator has confirmed that it is off" && return ;;
