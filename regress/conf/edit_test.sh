@@ -78,6 +78,10 @@ here_body() {
 	write_conf 3 'fencing:' '  levels: {alpha: [[dog]], beta: [[dog]], gamma: [[dog]]}' \
 	    "  devices: {dog: {driver: watchdog, path: $PWD/none, targets: {alpha: {}, beta: {}, gamma: {}}}}"
 	atf_check -o match:'^watchdog.unfit=.*; fix: ' -o not-match:^self= "$CS" cluster facts c.yaml --here
+	write_conf 2 'fencing: manual' 'filesystems: {data: {device: /dev/sdb, mount: /srv/data}}' \
+	    "transport: {key: {file: $PWD/key}}"
+	atf_check -o match:'^finding=W107 filesystems.data.device: .*; fix: ' -o not-match:W052 -e ignore \
+	    "$O/sbin/clusterd" -M -f c.yaml
 }
 
 atf_test_case refusals
