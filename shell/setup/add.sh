@@ -9,7 +9,7 @@
 #        before a reload.  Only a fresh copy of the quorum disk is found later,
 #        before the vote.  No step writes to a raw disk.
 # add.2  A new node has no vote until it has joined, has mounted its volumes, and
-#        starts at boot.  A comment in the configuration keeps its future votes.
+#        starts at boot.  An x- key of the configuration keeps its future votes.
 # add.3  A daemon that this run has started, and that fails, is stopped again.
 #        It could mount a copy of the disk while the other nodes are off.
 
@@ -71,8 +71,8 @@ enter_node() {
 		note 1 links "$(setting "nodes.$new.links")"
 		votes=$(setting "nodes.$new.votes")
 		[ "$votes" != 0 ] ||
-		    votes=$(sed -n "s/^$UNFINISHED $new its votes yet: //p" "$tmp/file" | grep -m 1 -x '[0-9]\+' || say 0)
-		forget_adding "$new" <"$tmp/file" >"$tmp/entered"
+		    votes=$(setting "x-pending-votes-of-id-$(setting "nodes.$new.id")" | grep -x '[0-9]\+' || say 0)
+		clustershell cluster edit "$tmp/file" pending "$new" 0 >"$tmp/entered" || exit 1
 		return
 	fi
 	check_edits ''
@@ -98,9 +98,9 @@ write_texts() {
 	set -- votes "$new" "$(say "$votes" | sed 's/^1$/default/')"
 	[ "$paired" = false ] || set -- "$@" two_node false
 	clustershell cluster edit "$tmp/entered" "$@" >"$tmp/last" &&
-	    text=$(clustershell cluster edit "$tmp/entered" votes "$new" 0 two_node "$paired") ||
+	    clustershell cluster edit "$tmp/entered" votes "$new" 0 two_node "$paired" \
+	    pending "$new" "$votes" >"$tmp/first" ||
 	    die "$new cannot join without a vote first: leave the section quorum as it is until the node is added"
-	printf '%s\n' "$text" "$UNFINISHED $new its votes yet: $votes" >"$tmp/first"
 }
 
 # compare_disk HOST PATH
@@ -373,6 +373,8 @@ add_main() {
 	check_new_host
 	check_name
 	write_texts
+	why=$(clustershell cluster facts --changes "$tmp/old" "$tmp/last" | print_values refused)
+	[ -z "$why" ] || die "$new cannot be added while the cluster runs: $why"
 	read_conf "$tmp/last" || exit 1
 	check_volumes
 	! is_set quorum.device.path || compare_disk "$me" "$(setting quorum.device.path)"

@@ -13,7 +13,6 @@
 #            replaces a text that somebody else has written.
 # members.3  No step changes the view while the witness restarts.
 
-UNFINISHED='# cluster add has not given'
 locker='' absent='' lost_witness=''
 
 read_state() { clustershell cluster facts --running >"$tmp/state"; }
@@ -25,9 +24,6 @@ is_member() { [ -n "$(state "node.$1.incarnation")" ]; }
 
 # list_changes OLD NEW
 list_changes() { clustershell cluster facts --changes "$1" "$2" | print_values change; }
-
-# forget_adding NAME: a filter for a configuration.
-forget_adding() { sed "/^$UNFINISHED $1 /d"; }
 
 # await COMMAND...: polls for two minutes.
 await() {

@@ -193,8 +193,7 @@ offer_two_node() {
 prepare_texts() {
 	set -- votes "$leaver" 0
 	[ "$(setting "nodes.$leaver.votes")" = 0 ] || set -- "$@" two_node false
-	forget_adding "$leaver" <"$tmp/file" >"$tmp/first"
-	clustershell cluster edit "$tmp/first" "$@" >"$tmp/voteless" &&
+	clustershell cluster edit "$tmp/file" "$@" pending "$leaver" 0 >"$tmp/voteless" &&
 	    clustershell cluster edit "$tmp/voteless" remove "$leaver" >"$tmp/last" || exit 1
 	offer_two_node
 	why=$(clustershell cluster facts --changes "$tmp/old" "$tmp/last" | print_values refused)

@@ -54,7 +54,7 @@ cluster() {
 }
 
 # shows COMMAND FILTER: alpha's answer passes that test of jq.
-shows() { inside alpha "clustershell --json $1" | jq -e ".data | $2"; }
+shows() { inside alpha "clustershell --json $1" | jq -en "input | .data | $2"; }
 reaches() { eventually 120 shows "$@" || atf_fail "$1 never has $2: $(inside alpha "clustershell $1")"; }
 lacks() { shows nodes "all(.name != \"$1\" and .node != \"$1\")" || atf_fail "$1 is a node"; }
 
@@ -62,7 +62,7 @@ lacks() { shows nodes "all(.name != \"$1\" and .node != \"$1\")" || atf_fail "$1
 has_joined() {
 	reaches "node $1" ".[0] | .state == \"up\" and .votes == ${2:-1}"
 	must "$1" "grep kept /srv/data/file && ! ls -A /srv/data /etc/cluster | grep -E 'clusterd-add|before' &&
-	    grep 'A comment stays' $CONF && ! grep 'cluster add' $CONF"
+	    grep 'A comment stays' $CONF && ! grep x-pending $CONF"
 }
 
 # The cluster has quorum without any one of its votes.
@@ -393,7 +393,8 @@ survives() {
 	found=$?
 	echo "== $(cat breaks): $(tail -n 1 steps.log): status $found: $(tail -n 2 said)"
 	case $(cat breaks),$found in
-	*kill,137 | reload*,137) ;;
+	reload*,137) ;;
+	*' links'*,1) grep -qx "$(cut -d ' ' -f 1,2 breaks)" steps.log || atf_fail "it has failed earlier" ;;
 	[0-9]*,1) [ "$(wc -l <steps.log)" -ge "$(cut -d ' ' -f 1 breaks)" ] || atf_fail "it has failed earlier" ;;
 	# A member that does not answer by its name is tried by its address.
 	[0-9]*,0) sed -n "$(cut -d ' ' -f 1 breaks)p" steps.log | grep -qx 'beta facts' || atf_fail "no failure" ;;
@@ -420,8 +421,10 @@ survives() {
 kill_at_reload() {
 	cat >bin/clustershell <<-EOF
 	#!/bin/sh
-	[ "\$1" = reload ] && echo >>$W/reloads && [ \$(wc -l <$W/reloads) = $1 ] || exec $CS "\$@"
-	[ $2 = before ] || $CS reload
+	if [ "\$1" != reload ]; then exec $CS "\$@"; fi
+	echo >>$W/reloads
+	if [ \$(wc -l <$W/reloads) != $1 ]; then exec $CS "\$@"; fi
+	if [ $2 = after ]; then $CS reload; fi
 	pid=\$PPID pids=
 	while grep -q clusterd-setup /proc/\$pid/cmdline; do
 		out=\$(readlink /proc/\$pid/fd/1 | grep '^/tmp/clusterd-setup\.') && folder=\${out%/*}
@@ -467,6 +470,7 @@ sweep() {
 	echo 'gamma enable' >breaks
 	add_on alpha --yes gamma >said 2>&1
 	# The second reload follows.
+	cp steps.log all.log
 	steps=$(($(wc -l <steps.log) + 1)) turn=0
 	stop gamma
 	reinstall gamma
@@ -476,7 +480,9 @@ sweep() {
 	for step in $(seq $steps); do
 		for way in '' ' after' ' kill'; do
 			[ $(((turn += 1) % ${SWEEP:-1})) = 0 ] && [ "$step$way" != '1 after' ] || continue
-			echo "$step$way" >breaks
+			# The hosts run the step "links" at once, so its numbers vary.
+			point=$(sed -n "${step}p" all.log | grep ' links$' || echo "$step")
+			echo "$point$way" >breaks
 			survives "$([ $((step % 2)) = 0 ] && echo alpha || echo beta)"
 		done
 	done
