@@ -49,18 +49,30 @@ def read_counts(system: System) -> Tuple[int, ...]:
     return counts
 
 
+def list_processes() -> List[int]:
+    return [int(name) for name in os.listdir("/proc") if name.isdigit()]
+
+
+def read_processor_seconds(pid: int) -> float:
+    """Includes the children that the process has reaped."""
+    if pid == os.getpid():
+        usage = resource.getrusage(resource.RUSAGE_CHILDREN)
+        return usage.ru_utime + usage.ru_stime
+    with open(f"/proc/{pid}/stat") as file:
+        reaped = file.read().rsplit(")", 1)[1].split()[13:15]
+    own = time.clock_gettime(~pid << 3 | 2)  # as clock_getcpuclockid(3) does
+    return own + sum(map(int, reaped)) / os.sysconf("SC_CLK_TCK")
+
+
 def sum_processor_seconds() -> float:
-    usage = resource.getrusage(resource.RUSAGE_CHILDREN)
-    seconds = usage.ru_utime + usage.ru_stime
-    for pid in (int(name) for name in os.listdir("/proc") if name.isdigit()):
-        if pid == os.getpid():
-            continue
-        # The process may have exited.
-        with contextlib.suppress(OSError), open(f"/proc/{pid}/stat") as file:
-            reaped = file.read().rsplit(")", 1)[1].split()[13:15]
-            own = time.clock_gettime(~pid << 3 | 2)  # as clock_getcpuclockid(3) does
-            seconds += own + sum(map(int, reaped)) / os.sysconf("SC_CLK_TCK")
-    return seconds
+    """Retries if a process is reaped meanwhile, since its time moves to its parent."""
+    for _ in range(1000):
+        pids = list_processes()
+        with contextlib.suppress(OSError):
+            seconds = sum(map(read_processor_seconds, pids))
+            if pids == list_processes():
+                return seconds
+    raise Broken("the processor time of the node's processes cannot be read")
 
 
 def take_sample(system: System, work: Work) -> Sample:
