@@ -89,6 +89,11 @@ moved_body() {
 	must beta "ln -sf $(cat data.loop) /run/disk"
 	ends 1 'began with alpha: name that host too' keep beta gamma
 	ends 1 'began a cluster with fewer nodes' keep alpha beta gamma
+	# The kernel's gfs2 has used a journal meanwhile: it leaves no host's name.
+	printf '#!/bin/sh\n%s/sbin/gfs "$@" | sed "s/state=.*/state=dirty/; s/host=.*/host=/"\n' "$O" >bin/gfs
+	chmod +x bin/gfs
+	ends 1 'a host outside this cluster has used it.*Nothing was changed' keep alpha beta
+	rm bin/gfs
 	echo 'alpha enable' >breaks
 	ends 1 'run the same command again' keep beta alpha
 	rm breaks
