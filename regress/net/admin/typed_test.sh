@@ -187,7 +187,7 @@ volume_body() {
 	types alpha
 	atf_check -o match:'^old$' cat said.alpha
 	# Two of the lines need an SELinux policy: see gfs/mounted/selinux_test.
-	[ $(grep -c . lines) -eq 10 ] || atf_fail "other lines: $(cat lines)"
+	[ $(grep -c . lines) -eq 11 ] || atf_fail "other lines: $(cat lines)"
 }
 volume_cleanup() { cleanup; }
 
