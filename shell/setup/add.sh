@@ -262,10 +262,8 @@ check_watchdog() {
 # step_warnings TEXT: prints the warnings of clusterd -n about this machine.  W085
 # is about a password file, which the host gets later.
 step_warnings() {
-	decode "$1" >"$tmp/cluster.yaml" && read_conf "$tmp/cluster.yaml" || return
-	{ say W085 && setting warning | cut -d ' ' -f 1; } | sed 's/.*/^&:/' >"$tmp/shown"
-	clusterd -n -f "$tmp/cluster.yaml" 2>&1 | sed -n 's/^[^ ]*: warning //p' |
-	    grep -vf "$tmp/shown" | sed 's/^/finding=/'
+	decode "$1" >"$tmp/cluster.yaml" || return
+	clusterd -M -f "$tmp/cluster.yaml" 2>/dev/null | grep -v '^finding=W085 ' || :
 }
 
 plan_add() {
