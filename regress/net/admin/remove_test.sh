@@ -206,12 +206,16 @@ resumed_body() {
 resumed_cleanup() { clear_away; }
 
 atf_test_case devices cleanup
-devices_head() { needs; }
+devices_head() { needs sudo; }
 devices_body() {
 	hosts alpha beta gamma arbiter
 	ends 0 'quorum yes' create alpha beta gamma --witness 10.0.0.4
 	refused 'no node arbiter' remove arbiter
-	ends 0 '1 before, 1 after.*Restarting the witness' remove gamma
+	new_user gamma arbiter || atf_fail "no user"
+	: >no-root
+	ends 0 '1 before, 1 after.*Restarting the witness' remove admin@gamma
+	rm no-root
+	erased gamma
 	must arbiter "! grep gamma $CONF"
 	power_off beta || atf_fail "beta stays on"
 	knows node.beta.fence=manual
@@ -255,6 +259,7 @@ atf_test_case walk cleanup
 walk_head() { needs; }
 walk_body() {
 	hosts alpha beta gamma delta arbiter
+	echo >remote # so that each daemon starts among its host's processes
 	ends 0 'quorum yes' cluster_on alpha create --yes demo /run/disk alpha beta --witness 10.0.0.5
 	writes alpha beta
 	for node in gamma delta; do
@@ -287,35 +292,35 @@ walk_body() {
 }
 walk_cleanup() { clear_away; }
 
-# sweep HOW: interrupts the first step of a removal, then the second of another
-# removal, and so on.
+# sweep HOW: each run is interrupted one step later than the run before it.  The
+# steps before the claims change nothing, but a kill there leaves the lock behind.
 sweep() {
 	hosts alpha beta gamma arbiter
-	ends 0 'quorum yes' create alpha beta --witness 10.0.0.4
-	point=0 interrupted=yes
-	while [ -n "$interrupted" ]; do
-		ends 0 'quorum yes' add_on alpha --yes gamma
-		point=$((point + 1))
-		echo "=== $point $1"
-		: >steps.log
-		echo "$point${1:+ $1}" >breaks
-		echo >remote
-		remove gamma
-		[ "$(wc -l <steps.log)" -ge $point ] || interrupted=''
-		rm -f remote breaks
+	ends 0 'quorum yes' create alpha beta gamma --witness 10.0.0.4
+	echo >remote
+	: >steps.log
+	points='alpha:claim gamma:claim arbiter:claim alpha:reload gamma:retire alpha:reload
+	    gamma:erase arbiter:put arbiter:start alpha:witnessed'
+	[ "$1" != kill ] || points="gamma:identify $points"
+	for point in $points; do
+		echo "${point%:*} ${point#*:}${1:+ $1}" | tee breaks
+		! remove gamma || atf_fail "not interrupted: $point"
 		writes alpha beta
-		ends 0 'gamma is removed' remove gamma
-		gone gamma
-		erased gamma
-		must arbiter "! grep gamma $CONF"
-		knows quorum.device_voting=true
 	done
-	[ $point -gt 10 ] || atf_fail "only $point steps"
+	rm breaks
+	ends 0 'gamma is removed' remove gamma
+	gone gamma
+	erased gamma
+	must arbiter "! grep gamma $CONF"
+	# A new step needs a point.
+	# shellcheck disable=SC2086 # a list
+	printf '%s\n' $points | tr : ' ' >swept
+	atf_check -s exit:1 grep -vE -f swept -e ' (hold|facts|identify)$' steps.log
 }
 
 for how in before after kill; do
 	atf_test_case sweep_$how cleanup
-	eval "sweep_${how}_head() { atf_set require.user root; atf_set timeout 3000; }
+	eval "sweep_${how}_head() { needs; }
 	    sweep_${how}_body() { sweep '${how#before}'; }
 	    sweep_${how}_cleanup() { clear_away; }"
 done
