@@ -71,7 +71,7 @@ change_erase() {
 	    mkdir -p /var/lib/clusterd &&
 	    find /var/lib/clusterd/ -mindepth 1 -maxdepth 1 ! -name 'witness*' -exec rm -rf {} + &&
 	    find $ETC/ ! -type d \( -name 'cluster.yaml.*' -o -name '*.part' \) -delete &&
-	    list_own_secrets | xargs -d '\n' rm -f -- "$keyfile.new" $DRAFT "$UPGRADING" &&
+	    list_own_secrets | xargs -d '\n' rm -f -- "$keyfile.new" $DRAFT "$UPGRADING" /run/clusterd/alerts &&
 	    sync -f /var/lib/clusterd $ETC &&
 	    rm "$keyfile" $CONF && sync $ETC || exit 1 # remove.5
 	say "kept=$(while IFS= read -r file; do

@@ -203,6 +203,8 @@ upgrade_main() {
 	continues="The upgrade is unfinished.  Remove the cause, and run the command again: it continues."
 	unfinished=$continues
 	begin_change
+	[ "$(setting serve)" != corosync ] ||
+	    die "this command does not move pacemaker's resources, and the cluster has serve: corosync: restart the nodes by hand, as clusterd-pacemaker(7) says"
 	list_members
 	list_pending
 	[ -z "$pending" ] || [ "$(setting survives)" != 0 ] ||

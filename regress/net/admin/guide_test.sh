@@ -223,12 +223,12 @@ nodes() {
 	section="Add a node"
 	mv "todo/$section.2" "$D/line" || atf_fail "$section: the page has no entry for the node"
 	must alpha "sed -i '/^  gamma:/r $D/line' $CONF"
-	ANSWER=delta example
+	ANSWER="delta" example
 	must delta 'test -e /srv/data/here && systemctl cat srv-data.mount'
 	shows gamma nodes 'map(.state) == ["up", "up", "up", "up"]'
 
 	section="Remove a node"
-	ANSWER=delta example
+	ANSWER="delta" example
 	shows gamma nodes 'length == 3'
 	erased delta
 	healthy
@@ -315,7 +315,7 @@ manager() {
 	section="Remove a dead node"
 	must delta 'systemctl stop clusterd'
 	ip -n "cl-$LAB-delta" addr del 10.0.0.4/24 dev eth0
-	ANSWER=delta example
+	ANSWER="delta" example
 	said "keeps its secrets"
 	healthy
 	ip -n "cl-$LAB-delta" addr add 10.0.0.4/24 dev eth0
@@ -417,7 +417,7 @@ replacement() {
 	equip gamma
 	serve_ssh gamma
 	must alpha "tail -n 1 $D/known_hosts >>/root/.ssh/known_hosts"
-	ANSWER=gamma example
+	ANSWER="gamma" example
 	NODES="alpha beta gamma"
 	must gamma 'test -e /srv/data/db.lock'
 	mounted "$NODES"

@@ -137,8 +137,9 @@ shrunk_body() {
 	done
 	must gamma "cp /run/file $CONF &&
 	    echo kept | tee /etc/cluster/other.yaml >/var/lib/clusterd/witness.other"
+	must gamma 'touch /run/clusterd/alerts'
 	ends 0 'Erasing' remove gamma
-	must gamma 'rm /etc/cluster/other.yaml /var/lib/clusterd/witness.other'
+	must gamma 'test ! -e /run/clusterd/alerts && rm /etc/cluster/other.yaml /var/lib/clusterd/witness.other'
 	erased gamma
 
 	# The pair has quorum only together.

@@ -63,7 +63,8 @@ start_cluster() {
 # shows HOST COMMAND FILTER
 shows() { inside "$1" clustershell --json "$2" | jq -en "inputs.data | $3" >/dev/null; }
 
-upgrade() { cluster_on "${1:-alpha}" upgrade --yes; }
+upgrade_on() { cluster_on "$1" upgrade --yes; }
+upgrade() { upgrade_on alpha; }
 list_daemons() { for host in "$@"; do inside "$host" 'cat /run/clusterd/*.pid'; done | xargs; }
 
 is_upgraded() {
@@ -88,6 +89,14 @@ check_refusals() {
 	ends 1 'refused: .*sleep.*run the command again' upgrade
 	must beta 'pkill -f "^sleep 1000" && test ! -e /etc/cluster/upgrading'
 	atf_check_equal "$daemons" "$(list_daemons alpha beta arbiter)"
+}
+
+# refuse_fact EDIT TEXT: sed changes the parser's facts.
+refuse_fact() {
+	printf '#!/bin/sh\n[ "$2" = facts ] || exec %s "$@"\n%s "$@" | sed %s\n' "$CS" "$CS" "$1" >bin/clustershell
+	chmod +x bin/clustershell
+	ends 1 "$2.*Nothing was changed" upgrade
+	rm bin/clustershell
 }
 
 # The volume becomes full during beta's turn.
@@ -129,7 +138,7 @@ fifth_body() {
 	atf_check_equal "$daemons" "$(list_daemons beta)"
 	is_upgraded
 	daemons=$(list_daemons alpha beta arbiter)
-	ends 0 'cluster lock\.* All members run clusterd' upgrade beta
+	ends 0 'cluster lock\.* All members run clusterd' upgrade_on beta
 	atf_check_equal "$daemons" "$(list_daemons alpha beta arbiter)"
 }
 fifth_cleanup() { clear_away; }
@@ -139,6 +148,8 @@ states_head() { needs_long; }
 states_body() {
 	start_cluster new
 	install_version new
+	refuse_fact s/^frees.alpha=nothing/serve=corosync/ "does not move pacemaker's resources"
+	refuse_fact s/^survives=1/survives=0/ 'would lose quorum during a restart'
 	check_new_error
 	ends 0 'All members run clusterd' upgrade
 	is_upgraded
@@ -210,7 +221,7 @@ sweep_body() {
 			    must beta 'grep -q kept /srv/data/file'
 			# The next run repeats the steps that change nothing.
 			grep -q claim steps.log || continue
-			ends 0 'All members run clusterd' upgrade \
+			ends 0 'All members run clusterd' upgrade_on \
 			    "$([ $(((turn += 1) % 2)) = 0 ] && echo alpha || echo beta)" >/dev/null
 			is_upgraded
 		done
