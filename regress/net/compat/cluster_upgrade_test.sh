@@ -93,9 +93,16 @@ check_refusals() {
 
 # refuse_fact EDIT TEXT: sed changes the parser's facts.
 refuse_fact() {
-	printf '#!/bin/sh\n[ "$2" = facts ] || exec %s "$@"\n%s "$@" | sed %s\n' "$CS" "$CS" "$1" >bin/clustershell
+	cat >bin/clustershell <<-EOF
+	#!/bin/sh
+	case \$2 in
+	upgrade) exec $W/bin/clusterd-setup upgrade --yes ;;
+	facts) $CS "\$@" | sed $1 ;;
+	*) exec $CS "\$@" ;;
+	esac
+	EOF
 	chmod +x bin/clustershell
-	ends 1 "$2.*Nothing was changed" upgrade
+	CS=$W/bin/clustershell ends 1 "$2.*Nothing was changed" upgrade
 	rm bin/clustershell
 }
 
