@@ -114,8 +114,12 @@ run_request(struct shell *sh, const struct command *cmd,
 			json_rows(sh->out, warnings);
 		}
 		fputs("}\n", sh->out);
-	} else
+	} else {
+		/* A refused request prints nothing on the standard output. */
+		if (!sh->interactive)
+			config_print_warnings(sh->out, warnings);
 		text_line(sh->out, "%s", text);
+	}
 	return EX_DONE;
 }
 
@@ -127,8 +131,9 @@ cmd_act(struct shell *sh, const struct command *cmd)
 	int ex;
 
 	if (cmd_is(cmd, "reload") || cmd_is(cmd, "reload-confirm"))
-		warnings = config_print_warnings(sh,
-		    sh->interactive ? stdout : sh->out);
+		warnings = config_read_warnings(sh);
+	if (sh->interactive && !sh->json)
+		config_print_warnings(stdout, warnings);
 	ex = run_request(sh, cmd, warnings);
 	table_free(warnings);
 	return ex;

@@ -11,7 +11,7 @@
  * too.  The daemon reports any error.
  */
 struct table *
-config_print_warnings(struct shell *sh, FILE *out)
+config_read_warnings(struct shell *sh)
 {
 	struct table *t = table_new();
 	const struct conf_error *e;
@@ -28,13 +28,25 @@ config_print_warnings(struct shell *sh, FILE *out)
 			text_field("fix", e->fix) };
 
 		(void)table_row(t, row, NITEMS(row));
-		if (!sh->json)
-			text_colored(out, COLOR_WARNING, "warning %s: %s%s%s",
-			    e->code, e->text,
-			    e->fix[0] != '\0' ? "; fix: " : "", e->fix);
 	}
 	facts_close_file(&f);
 	return t;
+}
+
+void
+config_print_warnings(FILE *out, const struct table *t)
+{
+	const struct cl_field *f;
+	const char *fix;
+	unsigned n;
+
+	for (unsigned i = 0; t != NULL && i < table_rows(t); i++) {
+		f = table_get(t, i, &n);
+		fix = field_str(f, n, "fix");
+		text_colored(out, COLOR_WARNING, "warning %s: %s%s%s",
+		    field_str(f, n, "code"), field_str(f, n, "text"),
+		    fix[0] != '\0' ? "; fix: " : "", fix);
+	}
 }
 
 /*
@@ -83,10 +95,11 @@ cmd_config(struct shell *sh, const struct command *cmd)
 		return shell_cl_error(sh, error, cl_show_end(sh->cl));
 	}
 	if (cmd_is(cmd, "config-check"))
-		warnings = config_print_warnings(sh, sh->out);
+		warnings = config_read_warnings(sh);
 	if (sh->json)
 		json_tables(sh->out, sh, cmd->what, t, "warnings", warnings);
 	else {
+		config_print_warnings(sh->out, warnings);
 		if (table_rows(t) > 0)
 			shell_table(sh, cmd->what, t);
 		text_line(sh->out, "%s", cl_show_end(sh->cl));

@@ -235,8 +235,9 @@ void	 fs_find_users(const struct shell *, const char *mount, uint64_t inode,
 /* Copies rows that have a mount and an inode, and adds path and programs if known. */
 struct table *fs_with_users(const struct shell *, const struct table *);
 int	 cmd_config(struct shell *, const struct command *);
-/* Prints the warnings of the daemon's file, unless --json; returns them. */
-struct table *config_print_warnings(struct shell *, FILE *);
+/* The warnings of the daemon's file.  NULL counts as none. */
+struct table *config_read_warnings(struct shell *);
+void	 config_print_warnings(FILE *, const struct table *);
 bool	 config_agreed(struct shell *, const struct command *);
 /* import.c, export_corosync.c, cmd_new.c: without the daemon. */
 int	 cmd_export_corosync(struct shell *, const struct command *);
