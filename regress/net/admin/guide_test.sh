@@ -140,8 +140,8 @@ machines() {
 	rm "$D/new/usr/sbin/fsck.gfs2" # the nodes have gfs2-utils
 	add_sshd "$D/new"
 	awk '/^```/ { on = /yaml/; next } on' "$SRC/README.md" >cluster.yaml
-	# Booting nodes load the host, and pause the others.
-	echo "membership: {failure_timeout: 2s}" >>cluster.yaml
+	# A shorter timeout saves time, but booting nodes pause the others.
+	sed -i "s/failure_timeout: 5s/failure_timeout: 2s/" cluster.yaml
 	(umask 077; head -c 32 /dev/urandom >key; head -c 32 /dev/urandom >reload.secret)
 	cat >"$D/app.service" <<-EOF
 	[Service]
