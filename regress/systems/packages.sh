@@ -76,7 +76,6 @@ machines() {
 	disk=$(losetup --find --show "$image") || fail "no free loop device"
 	awk '/^```/ { on = /yaml/; next } on' "$top/README.md" |
 	    sed 's/10\.0\.0\./10.99.0./' >"$dir/cluster.yaml"
-	echo "membership: {detect: wan}" >>"$dir/cluster.yaml"
 	(umask 077; head -c 32 /dev/urandom >"$dir/key")
 	on "$nodes" "mknod /dev/sdb b $(stat -c '0x%t 0x%T' "$disk")
 	    mkdir -p /dev/disk/by-id; ln -sf ../../sdb /dev/disk/by-id/wwn-0x5000c500a1b2c3d4
