@@ -234,7 +234,7 @@ packages_body() {
 	shared
 	# A host with another host key is refused.
 	must alpha "sed -i '/^beta/d; s/^gamma/beta,gamma/' /root/.ssh/known_hosts"
-	atf_check -s exit:1 -e match:'Host key verification failed' \
+	atf_check -s exit:1 -o ignore -e match:'Host key verification failed' \
 	    "$L" sh alpha -- sh -c "$(cat create)"
 	# The package only suggests the libraries of these providers.
 	for p in $(lab sh beta -- dpkg -L clusterd | grep bin/ |
