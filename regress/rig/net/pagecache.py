@@ -59,11 +59,17 @@ def await_releases(path: str) -> None:
     os.statvfs(path)
 
 
+def postpone_atime(path: str) -> None:
+    """A new file's atime is due in the next second, and an open then drops its pages."""
+    os.utime(path, (time.time() + 3600, time.time()))
+
+
 def create(data: bytes) -> Tuple[str, str]:
     """Returns the file's path on both nodes.  This node has its lock, so readers are cached."""
     name = next(names)
     with open(f"{HERE}/{name}", "wb") as f:
         f.write(data)
+    postpone_atime(f"{HERE}/{name}")
     await_releases(HERE)
     return f"{HERE}/{name}", f"{THERE}/{name}"
 
@@ -146,6 +152,7 @@ def kept() -> None:
 
     program = f"{HERE}/{next(names)}"
     shutil.copy("/bin/sh", program)
+    postpone_atime(program)
     os.symlink(program, program + ".link")
     await_releases(HERE)
     for most in 1000, 1000, 0:
