@@ -40,7 +40,7 @@ need_no_drift() {
 step_inspect() {
 	begun=$(grep -sxF "begun=@VERSION@" $UPGRADING)
 	[ -z "$begun" ] || cat $UPGRADING
-	is_running clusterd || return 0
+	is_running clusterd || { say "stopped=yes" && return; }
 	read_node
 	grep -q "^node\.$own\.mounted=" "$tmp/state" || die "clusterd does not list its volumes: see \"clustershell fs\""
 	need_no_drift
@@ -115,6 +115,8 @@ list_pending() {
 		{ say "begun=@VERSION@" && grep -E '^(parked|had|known)=' "$tmp/answer.$h"; } >"$tmp/record.$h"
 		if has "$h" begun; then
 			pending="$h $pending"
+		elif has "$h" stopped; then
+			die "$(fact "$h" node) is a member, but $(fact "$h" ssh) runs no clusterd: check that this name leads to that node"
 		elif has "$h" outdated; then
 			pending="$pending $h"
 		fi

@@ -23,7 +23,7 @@ struct keys_status {
 	struct keys_holder holders[CONF_NODES_MAX];
 };
 
-/* What the witness has shown on the connection of its last good answer. */
+/* The witness's properties, from the connection of its last good answer. */
 struct witness_info {
 	bool		 known;		/* there was such an answer */
 	bool		 outdated;	/* u8: it is of an older version */
