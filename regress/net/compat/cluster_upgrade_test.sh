@@ -80,9 +80,9 @@ is_upgraded() {
 
 check_refusals() {
 	daemons=$(list_daemons alpha beta arbiter)
-	must beta 'mv /run/clusterd/clusterd.pid /run'
+	echo arbiter >beta.name
 	ends 1 'beta is a member, but beta runs no clusterd' upgrade
-	must beta 'mv /run/clusterd.pid /run/clusterd'
+	rm beta.name
 	must beta "sed -i s/10s/20s/ $CONF"
 	ends 1 'beta: CONFIG_DRIFT.*Nothing was changed' upgrade
 	must beta "sed -i s/20s/10s/ $CONF"
