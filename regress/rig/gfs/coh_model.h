@@ -35,6 +35,7 @@ struct op {
 	uint32_t	 off, len;
 	uint8_t		 val;
 	bool		 ended;		/* false: it was cut short by a death */
+	bool		 spans_commit;	/* one has begun while it ran */
 	bool		 late;		/* it ended after one: error is a clue */
 	int		 error;
 	bool		 failed;	/* by a fault, with error */
