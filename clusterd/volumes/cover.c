@@ -287,9 +287,10 @@ cover_put(const struct conf_fs *fs, bool systemd)
 		cover_remove(dir, false);
 		return 0;
 	}
-	if (cover_top(dir) != TOP_OTHER)
-		return 0;
-	return mount_cover(dir, fs->driver == SIDE_KERNEL);
+	if (cover_top(dir) == TOP_OTHER &&
+	    mount_cover(dir, fs->driver == SIDE_KERNEL) == -1)
+		return -1;
+	return 1;
 }
 
 /* mount(2) can only mount on top, so a clone of that cover goes beneath. */

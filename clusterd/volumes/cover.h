@@ -36,7 +36,7 @@ void	 cover_resolve(const char *mount, char dir[PATH_MAX]);
 bool	 cover_untrusted(const char *mount);
 enum cover_top cover_top(const char *dir);
 void	 cover_make_folders(const char *mount);
-/* Makes the folder and protects it; 0, or -1 with errno. */
+/* Makes the folder and protects it: 1 by a mount, else 0; or -1 with errno. */
 int	 cover_put(const struct conf_fs *, bool systemd);
 /* Keeps the folder protected when its dead volume is detached; Linux 6.5. */
 void	 cover_put_beneath(const char *dir);

@@ -146,13 +146,16 @@ volumes_load(struct volumes *vs)
 		log_warnx("%s: malformed: the rest is not mounted again", path);
 }
 
-void
+bool
 volume_cover(const struct volumes *vs, const struct conf_fs *fs)
 {
-	if (cover_put(fs, vs->systemd) == -1)
+	int mounted = cover_put(fs, vs->systemd);
+
+	if (mounted == -1)
 		log_warn("fs %s: %s cannot be protected from writes until the "
 			 "volume is mounted",
 		    fs->name, fs->mount);
+	return mounted == 1;
 }
 
 /* Until the cluster accepts a tentative file, the old mount points stay. */
@@ -197,19 +200,20 @@ apply_entry(struct volumes *vs, const struct conf_fs *fs)
 {
 	char dir[PATH_MAX];
 	struct volume *v;
-	bool same;
+	bool same, covered = false;
 
 	cover_resolve(fs->mount, dir);
 	v = volume_find(vs, dir);
 	same = v != NULL && is_same_entry(&v->entry, fs);
 	if (!same && cover_wanted(fs)) {
 		/* This makes the folder, so that links in its path resolve. */
-		volume_cover(vs, fs);
+		covered = volume_cover(vs, fs);
 		cover_resolve(fs->mount, dir);
 	}
 	v = volume_get(vs, dir);
 	v->entry = *fs;
 	v->hides = true;
+	v->mounted_over |= covered;
 	if (cover_wanted(fs) || v->program[0] == '\0')
 		(void)strlcpy(v->fs, fs->name, sizeof(v->fs));
 	if (same || (v->state == VOL_MOUNTED && volume_is_attached(v)))

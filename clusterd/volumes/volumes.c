@@ -67,6 +67,7 @@ volume_set_state(struct volume *v, enum volume_state state)
 	v->why[0] = '\0';
 	v->job.next = v->search.next = v->flush.next = 0;
 	v->hides |= state == VOL_MOUNTED; /* until it is checked */
+	v->mounted_over |= state == VOL_MOUNTED;
 }
 
 /* A FUSE mount may be dead. */
@@ -288,7 +289,7 @@ observe_volume(struct volumes *vs, struct volume *v)
 
 /* Only call this when no worker runs. */
 static void
-detach_dead_mounts(struct volumes *vs, const struct volume *v)
+detach_dead_mounts(struct volumes *vs, struct volume *v)
 {
 	if (volume_is_automatic(v) &&
 	    procfs_find_volume(v->dir, VOLUME_GFS, NULL))
@@ -297,7 +298,7 @@ detach_dead_mounts(struct volumes *vs, const struct volume *v)
 	    umount2(v->dir, MNT_DETACH | UMOUNT_NOFOLLOW) == 0)
 		vs->scan_at = 1;
 	if (volume_is_automatic(v))
-		volume_cover(vs, &v->entry);
+		v->mounted_over = volume_cover(vs, &v->entry);
 }
 
 static void
@@ -331,7 +332,7 @@ mount_when_due(struct volumes *vs, struct volume *v)
 	else if (clock_boot_us() >= v->job.next) {
 		if (volume_is_automatic(v) && v->worker == 0 &&
 		    v->attempts == 0)
-			volume_cover(vs, &v->entry);
+			v->mounted_over = volume_cover(vs, &v->entry);
 		start_job(vs, v, JOB_MOUNT);
 	}
 }
@@ -359,17 +360,19 @@ unmount_volume(struct volumes *vs, struct volume *v)
 		    "the operator unmounts it");
 }
 
-/* Any program may unmount the volume, its dead mount or its cover. */
+/*
+ * Any program may unmount the volume, its dead mount or its cover, even before
+ * the mount table has shown it to us.
+ */
 static void
 restore_cover(const struct volumes *vs, struct volume *v)
 {
-	const enum cover_top was = v->top;
-
-	v->top = volume_is_automatic(v) ? cover_top(v->dir) : TOP_OTHER;
-	if (volume_is_automatic(v) && v->top == TOP_OTHER && was != TOP_OTHER) {
-		volume_cover(vs, &v->entry);
-		v->top = cover_top(v->dir);
-	}
+	if (!volume_is_automatic(v))
+		return;
+	if (cover_top(v->dir) != TOP_OTHER)
+		v->mounted_over = true;
+	else if (v->mounted_over)
+		v->mounted_over = volume_cover(vs, &v->entry);
 }
 
 static void

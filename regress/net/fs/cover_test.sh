@@ -3,7 +3,7 @@
 # Copyright (c) 2026 The clusterd authors
 #
 # Proves that a program cannot write to the bare mount point while the daemon
-# unmounts a volume and mounts it again.
+# unmounts a volume and mounts it again, and that a cover returns.
 
 SRC=@SRC@
 O=@O@
@@ -11,7 +11,7 @@ O=@O@
 . "$SRC/regress/rig/net/volumes.sh"
 
 atf_test_case unmounts cleanup
-unmounts_head() { needs 300; }
+unmounts_head() { needs 300 strace; }
 unmounts_body() {
 	printf '6.5\n%s\n' "$(uname -r)" | sort -C -V || atf_skip "needs Linux 6.5"
 	named cover
@@ -28,6 +28,15 @@ unmounts_body() {
 	must alpha '[ $(grep -c " /srv/data " /proc/mounts) = 1 ]'
 	must alpha 'mkdir /run/bare && mount --bind /srv /run/bare'
 	atf_check -o empty "$L" sh alpha -- ls -A /run/bare/data
+
+	# The cover also returns if it is unmounted before the daemon has seen it.
+	must alpha 'clustershell -c "umount data --force"'
+	on alpha 'strace -qq -o /dev/null -e trace=mount -e inject=mount:delay_exit=1000000 \
+	    -p $(cat /run/clusterd/clusterd.pid)' &
+	soon alpha 'grep "^TracerPid:.[1-9]" /proc/$(cat /run/clusterd/clusterd.pid)/status'
+	must alpha 'umount -l /srv/data'
+	soon alpha 'umount -l /srv/data'
+	soon alpha 'grep "^clusterd-cover /srv/data " /proc/mounts'
 }
 unmounts_cleanup() { cleanup; }
 
