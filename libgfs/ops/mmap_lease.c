@@ -19,8 +19,10 @@
  *     them.
  * mmap_lease.4  A later fill may still block the kernel's invalidation.  If
  *     that stalls, the fill is let through and the invalidation is repeated.
- *     So dropping never waits for another node, and it terminates because the
- *     stall timeout grows to the duration of the last round.
+ *     So dropping never waits for another node.  A busy program would lock its
+ *     next page before each repetition reaches the kernel.  So a repetition
+ *     first waits for that request, for at most the stall timeout, and then
+ *     skips its pages.  That timeout grows to the duration of the last round.
  * mmap_lease.5  Before Linux 6.16, writeback uses copies of pages.  The kernel
  *     may drop a page before it sends the copy, and holds copies back during
  *     some calls, all of which hold the kernel's inode lock.  So the glock
@@ -252,6 +254,21 @@ await_fills(struct mmap_lease *p, const struct span *gate)
 	return 0;
 }
 
+/* mmap_lease.4 */
+static int
+await_next_request(struct mmap_lease *p, const struct span *gate, uint64_t us)
+{
+	int error = await_fills(p, gate);
+	uint64_t deadline = env_now(p->env) + us;
+
+	while (error == 0 && p->next_due && env_now(p->env) < deadline) {
+		env_wait(p->env, &p->wq, deadline);
+		error = await_fills(p, gate);
+	}
+	p->next_due = false;
+	return error;
+}
+
 /* mmap_lease.13 */
 static bool
 is_reading(struct mmap_lease *p)
@@ -316,7 +333,7 @@ drop_all(struct mmap_lease *p, const struct span *gate, bool locked)
 	int error;
 
 	do {
-		error = await_fills(p, gate);
+		error = await_next_request(p, gate, grace);
 		if (error != 0 || !p->filled)
 			return error;
 		p->passed = 0;
@@ -455,12 +472,16 @@ pass_gates(struct mmap_lease *p, struct span *s, bool urgent)
 	uint64_t drop = p->drops, seen = p->written, deadline = UINT64_MAX;
 	bool pass = is_refill(p, s) || is_last_page(p, s);
 
+	if (p->next_due)
+		env_wake_all(p->env, &p->wq);
+	p->next_due = false;
 	if (spans_overlap(s, &p->dropping))
 		deadline = env_now(p->env) + p->grace;
 	while (spans_overlap_any(&p->gates, s, true)) {
 		pass |= urgent || p->lower.holding; /* mmap_lease_lower.2 */
 		if (pass && !spans_overlap_any(&p->gates, s, false)) {
 			p->passed++;
+			p->next_due = true;
 			env_wake_all(p->env, &p->wq);
 			break;
 		}

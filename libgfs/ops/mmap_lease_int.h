@@ -91,6 +91,7 @@ struct mmap_lease {
 	uint64_t	 drops;		/* number of invalidations */
 	uint64_t	 grace;		/* us: the stall timeout */
 	unsigned	 passed;	/* fills let through; mmap_lease.4 */
+	bool		 next_due;	/* no request has followed the last */
 	unsigned	 writing;	/* writebacks, truncations in flight */
 	uint64_t	 written;	/* count of their starts and ends */
 	bool		 draining;	/* mmap_lease.5: awaiting copies */

@@ -29,7 +29,8 @@ enum {
 	WORD = sizeof(uint32_t),
 	SIZE = 7 * PAGE + 100,
 	OPENS = 6,
-	CALLS = 30, /* at most, per open */
+	CALLS = 30,	/* at most, per open */
+	DROPS_MAX = 10, /* for one recall */
 	STUCK_US = 20000000
 };
 
@@ -346,6 +347,48 @@ ATF_TC_BODY(busy_writer, tc)
 	run_on_volume(race_busy_writer);
 }
 
+/* The first program reads and writes by turns, until the second has finished. */
+static void
+outrun_drops(void *arg)
+{
+	unsigned node = w.started++, i = w.seed % NITEMS(regions);
+	struct kfile *f = file_on(node);
+	uint64_t drops;
+
+	kernel_open(f, node == 0);
+	while (node == 0 && w.running > 1) {
+		check_count(f, i);
+		raise_count(f, i, false);
+	}
+	for (unsigned n = 0; node == 1 && n < 20; n++, w.calls++) {
+		env_sleep(vol_env(), 5000);
+		drops = file_on(0)->pages->drops;
+		check_count(f, i);
+		drops = file_on(0)->pages->drops - drops;
+		ATF_REQUIRE_MSG(drops <= DROPS_MAX, "seed %llu: %llu drops",
+		    (unsigned long long)w.seed, (unsigned long long)drops);
+	}
+	kernel_close(f, node == 0);
+	w.running--;
+}
+
+static void
+race_late_drops(void)
+{
+	w.kernel[0].drop_delay = 900;
+	for (unsigned n = 0; n < NITEMS(regions); n++, w.seed++)
+		run_programs(outrun_drops, 2);
+}
+
+/* mmap_lease.4: the writer locks its next page before each drop begins. */
+ATF_TC_WITHOUT_HEAD(late_drops);
+ATF_TC_BODY(late_drops, tc)
+{
+	run_on_volume(race_late_drops);
+	copies = true;
+	run_on_volume(race_late_drops);
+}
+
 static void
 check_unwritten(void)
 {
@@ -407,6 +450,7 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, with_copies);
 	ATF_TP_ADD_TC(tp, kept);
 	ATF_TP_ADD_TC(tp, busy_writer);
+	ATF_TP_ADD_TC(tp, late_drops);
 	ATF_TP_ADD_TC(tp, unwritten);
 	ATF_TP_ADD_TC(tp, late_fill);
 	return atf_no_error();

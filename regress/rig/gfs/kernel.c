@@ -211,6 +211,8 @@ drop(void *arg, uint64_t id, uint64_t off, uint64_t end)
 {
 	struct kernel *k = arg;
 
+	if (k->drop_delay > 0)
+		env_sleep(k->env, k->drop_delay);
 	lag(k, WAY_US);
 	drop_range(&k->file[id], page_end(off), page_end(end));
 	lag(k, WAY_US);

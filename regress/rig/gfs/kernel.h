@@ -52,6 +52,7 @@ struct kernel {
 	struct rnd	*rnd;
 	bool		 copies;	/* as before Linux 6.16 */
 	bool		 caches;	/* opens for writing are cached */
+	unsigned	 drop_delay;	/* us: programs run before a drop */
 	struct mmap_lease_kernel ops;
 	struct kfile	 file[KERNEL_FILES];
 	struct waitq	 wq;
