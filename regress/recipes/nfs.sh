@@ -4,6 +4,7 @@
 #
 # The kernel's NFS server on alpha and beta exports the volume to gamma.  Each
 # node is a user-mode-linux guest with its own kernel, and without systemd.
+# OPTIONS are the servers' mount options, such as pagecache=all.
 
 # shellcheck source=/dev/null
 . "${0%/*}/common.sh"
@@ -28,8 +29,8 @@ guests() {
 		modprobe -d /run -a nfsd nfsv4 veth"
 	done
 	# handles() mounts it by its path.
-	must alpha "$O/sbin/mount.gfs $(name_disk uuid) /srv/data"
-	must beta "$O/sbin/mount.gfs $(name_disk label) /srv/data"
+	must alpha "$O/sbin/mount.gfs -o ${OPTIONS:-defaults} $(name_disk uuid) /srv/data"
+	must beta "$O/sbin/mount.gfs -o ${OPTIONS:-defaults} $(name_disk label) /srv/data"
 }
 
 # In place of systemd, a script runs the commands of nfs-server.service, and

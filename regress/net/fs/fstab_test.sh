@@ -42,7 +42,8 @@ shared() {
 	atf_check -o inline:'fuse.gfs\n' "$L" sh beta -- findmnt -no FSTYPE /srv/data
 }
 
-# answers NODE: counts the mount's replies during 2000 lookups of one name.
+# answers NODE [COMMAND]: counts the mount's replies during 2000 lookups of one name,
+# or during 2000 runs of the command with that file as its input.
 answers() {
 	# shellcheck disable=SC2016 # for the shell there
 	"$L" sh "$1" -- sh -c 'writes() {
@@ -51,8 +52,8 @@ answers() {
 	    }
 	    cd /srv/data/d || exit
 	    before=$(writes)
-	    for i in $(seq 2000); do [ -e name ] || exit; done
-	    echo $(($(writes) - before))'
+	    for i in $(seq 2000); do $0 || exit; done <name
+	    echo $(($(writes) - before))' "${2:-test -e name}"
 }
 
 atf_test_case lines cleanup
@@ -61,7 +62,7 @@ lines_body() {
 	installed fstab-lines
 	on alpha mount -t gfs2 -o noatime,acl,nodebug "$device" /srv/data
 	echo "UUID=$(blkid -p -o value -s UUID "$device") /srv/data gfs2" \
-	    "defaults,noatime,nodev,_netdev,quota=off,lookupcache=none 0 0" >fstab
+	    "defaults,noatime,nodev,_netdev,quota=off,lookupcache=none,pagecache=read 0 0" >fstab
 	on beta mount -a --fstab "$PWD/fstab"
 	shared one
 	# A mounted volume is not mounted twice.
@@ -71,11 +72,16 @@ lines_body() {
 	atf_check_equal 1 "$(wc -l <found)"
 
 	# The options apply: only beta's kernel sends every lookup.
-	on alpha sh -c 'mkdir /srv/data/d && touch /srv/data/d/name'
+	on alpha sh -c 'mkdir /srv/data/d && seq 2000 >/srv/data/d/name'
 	none=$(answers beta)
 	all=$(answers alpha)
 	[ "$none" -ge 2000 ] || atf_fail "$none answers with lookupcache=none"
 	[ "$all" -lt 2000 ] || atf_fail "$all answers without it"
+	on beta sh -c 'seq 2000 >/srv/data/d/name'
+	cached=$(answers beta 'read line')
+	uncached=$(answers alpha 'read line')
+	[ "$cached" -lt 2000 ] || atf_fail "$cached answers with pagecache=read"
+	[ "$uncached" -ge 2000 ] || atf_fail "$uncached answers without it"
 
 	on beta umount /srv/data
 	atf_check -s exit:1 -e match:'option errors=panic: an error stops only' \

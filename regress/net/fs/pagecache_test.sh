@@ -10,6 +10,8 @@ SRC=@SRC@
 O=@O@
 # shellcheck source=regress/rig/net/labs.sh
 . "$SRC/regress/rig/net/labs.sh"
+# shellcheck source=regress/rig/net/old.sh
+. "$SRC/regress/rig/net/old.sh"
 
 # mount_alpha MODE: its server counts the requests.  The default is not named.
 mount_alpha() {
@@ -55,7 +57,7 @@ modes_head() { needs 900 python3 pgrep; }
 modes_body() {
 	export ROUNDS="${ROUNDS:-$((8 + 52 / ${EVERY:-1}))}"
 	two modes all
-	check kept reads writes mixed killed_writer reopen shrink counters frozen
+	check kept reads writes mixed killed_writer reopen shrink counters busy frozen
 	remount_alpha read
 	check kept reads reopen shrink counters
 	remount_alpha none
@@ -90,8 +92,30 @@ preempted_body() {
 }
 preempted_cleanup() { cleanup; }
 
+# The releases know nothing of the option, and recall the pages like any other node.
+atf_test_case releases cleanup
+releases_head() { needs 900 python3 pgrep; }
+releases_body() {
+	export ROUNDS="${ROUNDS:-40}"
+	for release in $(releases); do
+		old "$release"
+		up pagecache-releases -n 2 --detect wan --size 128 --no-start
+		version beta "$release"
+		lab boot alpha && lab boot beta || atf_fail "$release does not start"
+		quorate
+		mount_alpha all
+		lab mount beta || atf_fail "$release cannot mount"
+		check reopen counters busy
+		remount_alpha read
+		check reopen counters
+		cleanup || atf_fail "the lab with $release has failed"
+	done
+}
+releases_cleanup() { cleanup; }
+
 atf_init_test_cases() {
 	atf_add_test_case modes
 	atf_add_test_case ends
 	atf_add_test_case preempted
+	atf_add_test_case releases
 }

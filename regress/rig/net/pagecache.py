@@ -348,6 +348,31 @@ def counters() -> None:
             check(fd)
 
 
+def busy() -> None:
+    """The other node gets a file whose one page is read and written here without a pause."""
+    here, there = create(bytes(PAGE))
+    stop = mmap.mmap(-1, 1)
+
+    def repeat(call: Callable[[int], object]) -> None:
+        with opened(here, os.O_RDWR) as fd:
+            while not stop[0]:
+                call(fd)
+
+    def read_changes() -> None:
+        last = bytes(8)
+        for _ in range(10):
+            with opened(there) as fd:
+                while (found := os.pread(fd, 8, 0)) == last:
+                    time.sleep(0.01)
+            last = found
+
+    programs = [start(lambda: repeat(lambda fd: os.pread(fd, 8, 0))),
+                start(lambda: repeat(lambda fd: os.pwrite(fd, os.urandom(8), 0)))]
+    finish([start(read_changes)])
+    stop[0] = 1
+    finish(programs)
+
+
 def frozen() -> None:
     """A freeze gets past a busy writer, whose file stays readable on the other node."""
     here, there = create(bytes(PAGE))
@@ -439,7 +464,7 @@ def killed_with_teller() -> None:
 
 
 CHECKS = {f.__name__: f for f in (kept, reads, writes, mixed, killed_writer, reopen, shrink, preempted,
-                                  counters, frozen, terminated, killed, teller_killed,
+                                  counters, busy, frozen, terminated, killed, teller_killed,
                                   killed_with_teller)}
 for name in sys.argv[5:]:
     CHECKS[name]()
