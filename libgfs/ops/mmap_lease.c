@@ -137,6 +137,13 @@ is_stalled(const struct mmap_lease *p, uint64_t *seen)
 
 /* Dropping pages. */
 
+/* Does the page belong to a waiting request, and hold no data? */
+static bool
+is_skipped(const struct mmap_lease *p, const struct span *f)
+{
+	return f->waits && (f != &p->cached.tail || f->off >= p->valid_end);
+}
+
 struct span
 lease_next_gap(const struct mmap_lease *p, const struct span *gate,
     uint64_t off)
@@ -145,13 +152,13 @@ lease_next_gap(const struct mmap_lease *p, const struct span *gate,
 	const struct span *f = TAILQ_FIRST(&p->fills);
 
 	while (f != NULL && gap.off < gate->end) {
-		if (f->waits && f->off <= gap.off && gap.off < f->end) {
+		if (is_skipped(p, f) && f->off <= gap.off && gap.off < f->end) {
 			gap.off = f->end;
 			gap.end = gate->end;
 			f = TAILQ_FIRST(&p->fills);
 			continue;
 		}
-		if (f->waits && f->off > gap.off)
+		if (is_skipped(p, f) && f->off > gap.off)
 			gap.end = MIN(gap.end, f->off);
 		f = TAILQ_NEXT(f, entry);
 	}
@@ -159,20 +166,36 @@ lease_next_gap(const struct mmap_lease *p, const struct span *gate,
 }
 
 static int
-drop_gaps(struct mmap_lease *p, const struct span *gate)
+drop_gaps(struct mmap_lease *p, uint64_t off, uint64_t end)
 {
-	struct span gap = lease_next_gap(p, gate, gate->off);
-	bool whole = gate->off == 0 && gate->end == MMAP_LEASE_END;
+	const struct span range = { .off = off, .end = end };
+	struct span gap = lease_next_gap(p, &range, off);
 	int error = 0;
 
-	p->revived_end = 0;
-	for (; error == 0 && gap.off < gate->end;
-	     gap = lease_next_gap(p, gate, gap.end)) {
+	for (; error == 0 && gap.off < end;
+	     gap = lease_next_gap(p, &range, gap.end)) {
 		p->dropping = gap;
 		p->drops++;
+		env_wake_all(p->env, &p->wq);
 		error = p->kernel->drop(p->arg, p->id, gap.off, gap.end);
 		p->dropping.end = 0;
 	}
+	return error;
+}
+
+static int
+drop_behind_gate(struct mmap_lease *p, const struct span *gate)
+{
+	const struct span tail = p->cached.tail; /* mmap_lease_cached.2 */
+	bool whole = gate->off == 0 && gate->end == MMAP_LEASE_END;
+	int error;
+
+	p->revived_end = 0;
+	if (!spans_overlap(&tail, gate))
+		error = drop_gaps(p, gate->off, gate->end);
+	else if ((error = drop_gaps(p, gate->off, tail.off)) == 0 &&
+	    (error = drop_gaps(p, tail.end, gate->end)) == 0)
+		error = drop_gaps(p, tail.off, tail.end);
 	if (whole && error == 0)
 		p->valid_end = p->revived_end; /* mmap_lease_cached.2 */
 	env_wake_all(p->env, &p->wq);
@@ -315,7 +338,7 @@ await_use(struct mmap_lease *p)
 static int
 drop_once(struct mmap_lease *p, const struct span *gate, bool locked)
 {
-	int error = p->passed == 0 ? drop_gaps(p, gate) : 0;
+	int error = p->passed == 0 ? drop_behind_gate(p, gate) : 0;
 
 	if (p->kernel->barrier == NULL || p->writers == 0)
 		return error;
@@ -392,10 +415,8 @@ drop_pages(struct mmap_lease *p, bool locked)
 	struct span gate = span_of(p, 0, MMAP_LEASE_END);
 	int error = close_gate(p, &gate, locked);
 
-	if (error == 0) {
+	if (error == 0)
 		p->filled = p->lost = false;
-		p->valid_end = 0;
-	}
 	open_gate(p, &gate);
 	return error;
 }
@@ -465,9 +486,21 @@ is_last_page(const struct mmap_lease *p, const struct span *s)
 	    env_now(p->env) < p->hold_until + REFILL_US;
 }
 
+/*
+ * For a request that has waited since before the drop.  mmap_lease.5: a write
+ * under the inode lock may need any page.  mmap_lease_cached.2: a tail that is
+ * not skipped may be locked.
+ */
+static bool
+may_block_drop(const struct mmap_lease *p, bool writes)
+{
+	return p->draining ||
+	    (writes && spans_overlap(&p->cached.tail, &p->dropping));
+}
+
 /* mmap_lease.3.  No fill passes a gate whose pages are gone: it opens soon. */
 static int
-pass_gates(struct mmap_lease *p, struct span *s, bool urgent)
+pass_gates(struct mmap_lease *p, struct span *s, bool writes)
 {
 	uint64_t drop = p->drops, seen = p->written, deadline = UINT64_MAX;
 	bool pass = is_refill(p, s) || is_last_page(p, s);
@@ -478,7 +511,7 @@ pass_gates(struct mmap_lease *p, struct span *s, bool urgent)
 	if (spans_overlap(s, &p->dropping))
 		deadline = env_now(p->env) + p->grace;
 	while (spans_overlap_any(&p->gates, s, true)) {
-		pass |= urgent || p->lower.holding; /* mmap_lease_lower.2 */
+		pass |= p->lower.holding; /* mmap_lease_lower.2 */
 		if (pass && !spans_overlap_any(&p->gates, s, false)) {
 			p->passed++;
 			p->next_due = true;
@@ -488,10 +521,7 @@ pass_gates(struct mmap_lease *p, struct span *s, bool urgent)
 		if (env_stopped())
 			return EINTR;
 		pass = false;
-		/*
-		 * mmap_lease.5: a write under the inode lock may need any page.
-		 */
-		if (p->draining && p->drops != drop) {
+		if (p->drops != drop && may_block_drop(p, writes)) {
 			drop = p->drops;
 			deadline = env_now(p->env) + p->grace;
 		}
@@ -573,8 +603,6 @@ hold_pages(struct mmap_lease *p, const struct span *s, bool refused)
 	struct span *refill = &p->refill;
 	uint64_t now = env_now(p->env);
 
-	p->valid_end = MAX(p->valid_end, s->end);
-	p->revived_end = MAX(p->revived_end, s->end);
 	if (!p->filled)
 		refill->off = refill->end = 0;
 	if (refused) {
@@ -590,6 +618,15 @@ hold_pages(struct mmap_lease *p, const struct span *s, bool refused)
 	p->hold_until = refill->off < refill->end ?
 	    MIN(now + REFILL_US, p->refill_until) :
 	    now + HOLD_US;
+}
+
+void
+lease_note_valid(struct mmap_lease *p, const struct span *s)
+{
+	if (s->off == s->end)
+		return;
+	p->valid_end = MAX(p->valid_end, s->end);
+	p->revived_end = MAX(p->revived_end, s->end);
 }
 
 void
@@ -615,12 +652,12 @@ mmap_lease_lend(struct mmap_lease *p, void *buf, size_t len, uint64_t off,
 }
 
 int
-lease_admit(struct mmap_lease *p, struct span *s, bool urgent)
+lease_admit(struct mmap_lease *p, struct span *s, bool writes)
 {
 	struct gfs *fs = p->ip->fs;
 	int error;
 
-	while ((error = pass_gates(p, s, urgent)) == 0 && p->writers > 0 &&
+	while ((error = pass_gates(p, s, writes)) == 0 && p->writers > 0 &&
 	    gate_blocks(fs, p->ip) && (error = gate_await(fs, p->ip)) == 0)
 		continue; /* mmap_lease.11 */
 	s->waits = false;
@@ -660,6 +697,7 @@ mmap_lease_fill(struct mmap_lease *p, struct span *s, uint32_t task, void *buf,
 	if (error == 0) {
 		note_reader(p, s, task, false);
 		hold_pages(p, s, false);
+		lease_note_valid(p, s);
 		cached_note_fill(p, s, task);
 	}
 	return error;

@@ -10,9 +10,10 @@
  * mmap_lease_cached.1  The write passes the gates like a fill, and its pages
  *     need the glock in EX.  Fills of its range wait until it has written.
  * mmap_lease_cached.2  A drop may neither wait for a locked tail, nor skip a
- *     valid one.  A tail from valid_end on is invalid, so the write may wait,
- *     and drops skip that page.  Any other write is served at once, and the
- *     drop is repeated.  Each repetition lowers valid_end, so a recall ends.
+ *     valid one.  A tail from valid_end on is invalid, and drops skip it.  Any
+ *     other is dropped last.  If that stalls, the write is let through, as in
+ *     mmap_lease.4.  The other pages are gone by then, which lowers valid_end
+ *     for the next write, so a recall ends.
  * mmap_lease_cached.3  The kernel may drop a page after the copy, unseen.  A
  *     fill then fetches the old bytes, and a store would write them back later.
  *     So if a page was filled since the last write, the range is dropped before
@@ -58,9 +59,6 @@ cached_note_fill(struct mmap_lease *p, const struct span *s, uint32_t task)
 		return;
 	(void)visit_marks(p, s, true);
 	c->filler = c->fills++ == 0 || c->filler == task ? task : 0;
-	/* The fill has locked the tail, so the write has not. */
-	if (spans_overlap(s, &c->tail))
-		c->tail.off = c->tail.end = 0;
 }
 
 static bool
@@ -115,12 +113,12 @@ drop_range(struct mmap_lease *p, const struct span *s)
 }
 
 static int
-admit_write(struct mmap_lease *p, struct span *s, bool has_tail, bool urgent)
+admit_write(struct mmap_lease *p, struct span *s, bool has_tail)
 {
 	uint64_t deadline = has_tail ? env_now(p->env) + TAIL_US : UINT64_MAX;
 	int error;
 
-	while ((error = lease_admit(p, s, urgent)) == 0 && p->lower.holding &&
+	while ((error = lease_admit(p, s, true)) == 0 && p->lower.holding &&
 	    env_now(p->env) < deadline) { /* mmap_lease_cached.5 */
 		if (env_stopped())
 			return EINTR;
@@ -170,18 +168,17 @@ cached_write(struct mmap_lease *p, struct mmap_lease_write *pw)
 	struct cached *c = &p->cached;
 	bool has_tail = w->off + w->len < copied.end ||
 	    w->off > copied.end - p->kernel->page;
-	bool urgent;
 	int error;
 
-	if (has_tail)
+	if (has_tail) {
 		full.end -= p->kernel->page;
-	urgent = has_tail && full.end < p->valid_end; /* mmap_lease_cached.2 */
-	if (has_tail && !urgent)
 		c->tail = (struct span){ .off = full.end, .end = copied.end };
+	}
+	lease_note_valid(p, &full);
 	c->tail.waits = c->arrived = true;
 	TAILQ_INSERT_TAIL(&p->fills, &c->tail, entry);
 	env_wake_all(p->env, &p->wq); /* mmap_lease.5 */
-	error = admit_write(p, &gate, has_tail, urgent);
+	error = admit_write(p, &gate, has_tail);
 	if (error == 0) {
 		c->running = true;
 		TAILQ_INSERT_TAIL(&p->gates, &gate, entry);

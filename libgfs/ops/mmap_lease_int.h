@@ -59,7 +59,7 @@ struct lowering {
 struct cached {
 	bool		 arrived;	/* a write, until it is finished */
 	bool		 running;	/* it has passed the gates */
-	struct span	 tail;		/* a page for drops to skip, or empty */
+	struct span	 tail;		/* mmap_lease_cached.2; or empty */
 	uint64_t	 fills;		/* since the last write */
 	uint64_t	 marks[16];	/* a bit for each of their pages */
 	uint32_t	 filler;	/* the task of all of them, or 0 */
@@ -131,8 +131,10 @@ bool	 spans_overlap_any(const struct spans *, const struct span *,
 /* mmap_lease.3: the gate's first range from off on with no waiting fill. */
 struct span lease_next_gap(const struct mmap_lease *, const struct span *gate,
 	    uint64_t off);
-/* Waits at the gates, unless urgent, and for a thaw.  0 or an errno. */
-int	 lease_admit(struct mmap_lease *, struct span *, bool urgent);
+/* A fill or cached write waits at the gates, and for a thaw.  0 or an errno. */
+int	 lease_admit(struct mmap_lease *, struct span *, bool writes);
+/* mmap_lease_cached.2: these pages are valid, or will be with the reply. */
+void	 lease_note_valid(struct mmap_lease *, const struct span *);
 /* mmap_lease.5: waits for the copies that the kernel has sent. */
 void	 lease_await_copies(struct mmap_lease *);
 /* mmap_lease.9: a write has made these pages valid. */

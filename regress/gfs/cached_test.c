@@ -30,7 +30,7 @@ enum {
 	SIZE = 7 * PAGE + 100,
 	OPENS = 6,
 	CALLS = 30,	/* at most, per open */
-	DROPS_MAX = 10, /* for one recall */
+	DROPS_MAX = 45, /* for one recall */
 	STUCK_US = 20000000
 };
 
@@ -51,6 +51,12 @@ static struct world {
 	uint32_t begun[NITEMS(regions)], done[NITEMS(regions)];
 	unsigned started, running;
 	uint64_t calls;
+	enum {
+		BY_TURNS,
+		BESIDE_READER,
+		DESCENDING
+	} pattern; /* of writes */
+	bool recalled;
 } w;
 
 static bool copies; /* as before Linux 6.16 */
@@ -347,28 +353,54 @@ ATF_TC_BODY(busy_writer, tc)
 	run_on_volume(race_busy_writer);
 }
 
-/* The first program reads and writes by turns, until the second has finished. */
+static void
+recall_pages(void)
+{
+	struct kfile *f = file_on(1);
+	uint64_t drops;
+
+	kernel_open(f, false);
+	for (unsigned n = 0; n < 20; n++, w.calls++) {
+		env_sleep(vol_env(), 5000);
+		drops = file_on(0)->pages->drops;
+		check_count(f, w.seed % NITEMS(regions));
+		drops = file_on(0)->pages->drops - drops;
+		ATF_REQUIRE_MSG(drops <= DROPS_MAX,
+		    "seed %llu, pattern %d: %llu drops",
+		    (unsigned long long)w.seed, w.pattern,
+		    (unsigned long long)drops);
+	}
+	kernel_close(f, false);
+	w.recalled = true;
+}
+
+/* The first program is on another node.  The others work until it has ended. */
 static void
 outrun_drops(void *arg)
 {
-	unsigned node = w.started++, i = w.seed % NITEMS(regions);
-	struct kfile *f = file_on(node);
-	uint64_t drops;
+	static const uint8_t zeroes[PAGE + WORD];
+	unsigned me = w.started++, i = w.seed % NITEMS(regions), step = 0;
+	struct kfile *f = file_on(0);
 
-	kernel_open(f, node == 0);
-	while (node == 0 && w.running > 1) {
-		check_count(f, i);
-		raise_count(f, i, false);
+	kernel_open(f, true);
+	if (me == 0)
+		recall_pages();
+	while (!w.recalled) {
+		if (me == 2 || w.pattern == BY_TURNS)
+			(void)load_word(f, regions[i].off);
+		if (me == 2)
+			env_sleep(vol_env(), 5);
+		else if (w.pattern != DESCENDING)
+			raise_count(f, i, false);
+		else
+			ATF_REQUIRE_EQ(0,
+			    kernel_write_cached(f,
+				(uint64_t)(KERNEL_PAGES - 2 - step++ % 50) *
+				    PAGE,
+				zeroes, i % 2 == 0 ? WORD : PAGE + WORD,
+				false));
 	}
-	for (unsigned n = 0; node == 1 && n < 20; n++, w.calls++) {
-		env_sleep(vol_env(), 5000);
-		drops = file_on(0)->pages->drops;
-		check_count(f, i);
-		drops = file_on(0)->pages->drops - drops;
-		ATF_REQUIRE_MSG(drops <= DROPS_MAX, "seed %llu: %llu drops",
-		    (unsigned long long)w.seed, (unsigned long long)drops);
-	}
-	kernel_close(f, node == 0);
+	kernel_close(f, true);
 	w.running--;
 }
 
@@ -376,17 +408,65 @@ static void
 race_late_drops(void)
 {
 	w.kernel[0].drop_delay = 900;
-	for (unsigned n = 0; n < NITEMS(regions); n++, w.seed++)
-		run_programs(outrun_drops, 2);
+	for (w.pattern = 0; w.pattern <= DESCENDING; w.pattern++)
+		for (unsigned n = 0; n < NITEMS(regions); n++, w.seed++) {
+			w.recalled = false;
+			run_programs(outrun_drops,
+			    w.pattern == BESIDE_READER ? 3 : 2);
+		}
 }
 
-/* mmap_lease.4: the writer locks its next page before each drop begins. */
+/* mmap_lease.4, mmap_lease_cached.2: programs lock pages before each drop. */
 ATF_TC_WITHOUT_HEAD(late_drops);
 ATF_TC_BODY(late_drops, tc)
 {
 	run_on_volume(race_late_drops);
 	copies = true;
 	run_on_volume(race_late_drops);
+}
+
+/* Another node's write begins a recall, and a local write waits at its gate. */
+static void
+meet_at_gate(void *arg)
+{
+	const uint32_t word = 2;
+	struct kfile *f = file_on(0);
+	unsigned me = w.started++;
+
+	env_sleep(vol_env(), (uint64_t)me * 100000);
+	if (me == 0)
+		write_word(1, 1);
+	else if (me == 1)
+		ATF_REQUIRE_EQ(0,
+		    kernel_write_cached(f, 8, &word, WORD, false));
+	else {
+		ATF_REQUIRE(f->pages->cached.arrived);
+		f->pages->taken = false;
+		env_wake_all(vol_env(), &f->pages->wq);
+	}
+	w.running--;
+}
+
+static void
+check_written_tail(void)
+{
+	const uint32_t words[PAGE / WORD] = { 0 };
+	struct kfile *f = file_on(0);
+
+	kernel_open(f, true);
+	ATF_REQUIRE_EQ(0, kernel_write_cached(f, 0, words, PAGE, false));
+	f->pages->taken = true; /* as if another drop were running */
+	run_programs(meet_at_gate, 3);
+	ATF_CHECK_EQ(1, load_word(f, 0));
+	ATF_CHECK_EQ(2, load_word(f, 8));
+	kernel_close(f, true);
+}
+
+/* mmap_lease_cached.2: an earlier write has made the tail valid. */
+ATF_TC_WITHOUT_HEAD(written_tail);
+ATF_TC_BODY(written_tail, tc)
+{
+	run_on_volume(check_written_tail);
 }
 
 static void
@@ -451,6 +531,7 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, kept);
 	ATF_TP_ADD_TC(tp, busy_writer);
 	ATF_TP_ADD_TC(tp, late_drops);
+	ATF_TP_ADD_TC(tp, written_tail);
 	ATF_TP_ADD_TC(tp, unwritten);
 	ATF_TP_ADD_TC(tp, late_fill);
 	return atf_no_error();

@@ -60,6 +60,7 @@ static struct {
 	uint64_t size, version;
 	size_t data; /* bytes of the page */
 	bool valid, locked, truncating, undoes, stop;
+	bool awaits_drop; /* the next fill is late */
 	enum mmap_lease_task writer;
 	unsigned fibers, descriptors, probes, sends, timeouts, drops;
 } k;
@@ -158,9 +159,10 @@ drop_page(void *arg, uint64_t id, uint64_t off, uint64_t end)
 	lag(WAY_US);
 	k.version++;
 	if (off == 0 && (programs & BLOCKS) != 0 && k.drops++ < BLOCKED_DROPS) {
-		k.valid = false;
+		k.valid = k.awaits_drop = false;
 		for (unsigned i = 0; i < 100 && !k.locked; i++)
 			lag(WAY_US);
+		k.awaits_drop = k.drops < BLOCKED_DROPS;
 	}
 	if (off == 0)
 		invalidate_page();
@@ -261,7 +263,7 @@ send_page(void)
 	char page[PAGE];
 	struct span s;
 
-	if (k.valid || k.size == 0)
+	if (k.valid || k.size == 0 || (k.awaits_drop && lease->recalling))
 		return;
 	k.locked = true;
 	lag(WAY_US);
