@@ -186,16 +186,16 @@ drop_gaps(struct mmap_lease *p, uint64_t off, uint64_t end)
 static int
 drop_behind_gate(struct mmap_lease *p, const struct span *gate)
 {
-	const struct span tail = p->cached.tail; /* mmap_lease_cached.2 */
+	const struct span last = p->cached.range; /* mmap_lease_cached.2 */
 	bool whole = gate->off == 0 && gate->end == MMAP_LEASE_END;
 	int error;
 
 	p->revived_end = 0;
-	if (!spans_overlap(&tail, gate))
+	if (!whole || last.end == 0)
 		error = drop_gaps(p, gate->off, gate->end);
-	else if ((error = drop_gaps(p, gate->off, tail.off)) == 0 &&
-	    (error = drop_gaps(p, tail.end, gate->end)) == 0)
-		error = drop_gaps(p, tail.off, tail.end);
+	else if ((error = drop_gaps(p, 0, last.off)) == 0 &&
+	    (error = drop_gaps(p, last.end, gate->end)) == 0)
+		error = drop_gaps(p, last.off, last.end);
 	if (whole && error == 0)
 		p->valid_end = p->revived_end; /* mmap_lease_cached.2 */
 	env_wake_all(p->env, &p->wq);
@@ -350,7 +350,7 @@ drop_once(struct mmap_lease *p, const struct span *gate, bool locked)
 }
 
 static int
-drop_all(struct mmap_lease *p, const struct span *gate, bool locked)
+drop_all(struct mmap_lease *p, struct span *gate, bool locked)
 {
 	uint64_t grace = GRACE_US, began;
 	int error;
@@ -360,10 +360,15 @@ drop_all(struct mmap_lease *p, const struct span *gate, bool locked)
 		if (error != 0 || !p->filled)
 			return error;
 		p->passed = 0;
+		p->write_passed = false;
 		await_use(p);
 		p->grace = grace;
 		began = env_now(p->env);
 		error = drop_once(p, gate, locked);
+		if (p->write_passed) {
+			gate->off = 0; /* mmap_lease_cached.2 */
+			gate->end = MMAP_LEASE_END;
+		}
 		grace = MIN(MIN(2 * grace, (uint64_t)GRACE_MAX_US),
 		    MAX(grace, env_now(p->env) - began + GRACE_US));
 	} while (error == 0 && p->passed > 0);
@@ -488,14 +493,22 @@ is_last_page(const struct mmap_lease *p, const struct span *s)
 
 /*
  * For a request that has waited since before the drop.  mmap_lease.5: a write
- * under the inode lock may need any page.  mmap_lease_cached.2: a tail that is
- * not skipped may be locked.
+ * under the inode lock may need any page.  mmap_lease_cached.2: a page of the
+ * write that is not skipped may be locked.
  */
 static bool
 may_block_drop(const struct mmap_lease *p, bool writes)
 {
 	return p->draining ||
-	    (writes && spans_overlap(&p->cached.tail, &p->dropping));
+	    (writes && spans_overlap(&p->cached.range, &p->dropping));
+}
+
+/* mmap_lease.3, mmap_lease_cached.1 */
+static bool
+must_wait(const struct mmap_lease *p, const struct span *s, bool writes)
+{
+	return spans_overlap_any(&p->gates, s, true) ||
+	    (!writes && spans_overlap(s, &p->cached.range));
 }
 
 /* mmap_lease.3.  No fill passes a gate whose pages are gone: it opens soon. */
@@ -510,10 +523,11 @@ pass_gates(struct mmap_lease *p, struct span *s, bool writes)
 	p->next_due = false;
 	if (spans_overlap(s, &p->dropping))
 		deadline = env_now(p->env) + p->grace;
-	while (spans_overlap_any(&p->gates, s, true)) {
+	while (must_wait(p, s, writes)) {
 		pass |= p->lower.holding; /* mmap_lease_lower.2 */
 		if (pass && !spans_overlap_any(&p->gates, s, false)) {
 			p->passed++;
+			p->write_passed |= writes;
 			p->next_due = true;
 			env_wake_all(p->env, &p->wq);
 			break;

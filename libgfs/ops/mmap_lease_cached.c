@@ -8,12 +8,14 @@
  * and unlocked, or invalid and locked until the reply.
  *
  * mmap_lease_cached.1  The write passes the gates like a fill, and its pages
- *     need the glock in EX.  Fills of its range wait until it has written.
+ *     need the glock in EX.  From its arrival on, fills of its range wait until
+ *     it has written, unless they stall a drop.
  * mmap_lease_cached.2  A drop may neither wait for a locked tail, nor skip a
- *     valid one.  A tail from valid_end on is invalid, and drops skip it.  Any
- *     other is dropped last.  If that stalls, the write is let through, as in
- *     mmap_lease.4.  The other pages are gone by then, which lowers valid_end
- *     for the next write, so a recall ends.
+ *     valid one.  A tail from valid_end on is invalid, and drops skip it.  The
+ *     write's other pages are dropped last.  If that stalls, the write is let
+ *     through, as in mmap_lease.4.  The rest of the file is gone by then, which
+ *     lowers valid_end for the next write, so the repetitions end.  For that, a
+ *     smaller gate grows to the whole file.
  * mmap_lease_cached.3  The kernel may drop a page after the copy, unseen.  A
  *     fill then fetches the old bytes, and a store would write them back later.
  *     So if a page was filled since the last write, the range is dropped before
@@ -175,6 +177,7 @@ cached_write(struct mmap_lease *p, struct mmap_lease_write *pw)
 		c->tail = (struct span){ .off = full.end, .end = copied.end };
 	}
 	lease_note_valid(p, &full);
+	c->range = copied;
 	c->tail.waits = c->arrived = true;
 	TAILQ_INSERT_TAIL(&p->fills, &c->tail, entry);
 	env_wake_all(p->env, &p->wq); /* mmap_lease.5 */

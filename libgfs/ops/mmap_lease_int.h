@@ -59,6 +59,7 @@ struct lowering {
 struct cached {
 	bool		 arrived;	/* a write, until it is finished */
 	bool		 running;	/* it has passed the gates */
+	struct span	 range;		/* its pages, or empty */
 	struct span	 tail;		/* mmap_lease_cached.2; or empty */
 	uint64_t	 fills;		/* since the last write */
 	uint64_t	 marks[16];	/* a bit for each of their pages */
@@ -91,6 +92,7 @@ struct mmap_lease {
 	uint64_t	 drops;		/* number of invalidations */
 	uint64_t	 grace;		/* us: the stall timeout */
 	unsigned	 passed;	/* fills let through; mmap_lease.4 */
+	bool		 write_passed;	/* one of them is a cached write */
 	bool		 next_due;	/* no request has followed the last */
 	unsigned	 writing;	/* writebacks, truncations in flight */
 	uint64_t	 written;	/* count of their starts and ends */

@@ -54,6 +54,7 @@ static struct world {
 	enum {
 		BY_TURNS,
 		BESIDE_READER,
+		BESIDE_DIRECT,
 		DESCENDING
 	} pattern; /* of writes */
 	bool recalled;
@@ -353,6 +354,16 @@ ATF_TC_BODY(busy_writer, tc)
 	run_on_volume(race_busy_writer);
 }
 
+/* Like an asynchronous direct write, this one lacks the inode lock. */
+static void
+write_unlocked(uint64_t off, uint32_t word, bool cached)
+{
+	struct mmap_lease_write pw = { .cached = cached,
+		.w = { .buf = &word, .len = WORD, .off = off } };
+
+	ATF_REQUIRE_EQ(0, mmap_lease_write(file_on(0)->pages, &pw));
+}
+
 static void
 recall_pages(void)
 {
@@ -363,7 +374,12 @@ recall_pages(void)
 	for (unsigned n = 0; n < 20; n++, w.calls++) {
 		env_sleep(vol_env(), 5000);
 		drops = file_on(0)->pages->drops;
-		check_count(f, w.seed % NITEMS(regions));
+		if (w.pattern == BESIDE_DIRECT) {
+			/* The writer's tail then lies below a valid page. */
+			(void)load_word(file_on(0), 4 * PAGE);
+			write_unlocked(80, n, false);
+		} else
+			check_count(f, w.seed % NITEMS(regions));
 		drops = file_on(0)->pages->drops - drops;
 		ATF_REQUIRE_MSG(drops <= DROPS_MAX,
 		    "seed %llu, pattern %d: %llu drops",
@@ -374,7 +390,7 @@ recall_pages(void)
 	w.recalled = true;
 }
 
-/* The first program is on another node.  The others work until it has ended. */
+/* The first program needs the pages dropped.  The others work until it ends. */
 static void
 outrun_drops(void *arg)
 {
@@ -382,6 +398,8 @@ outrun_drops(void *arg)
 	unsigned me = w.started++, i = w.seed % NITEMS(regions), step = 0;
 	struct kfile *f = file_on(0);
 
+	if (w.pattern == BESIDE_DIRECT)
+		i %= 3;
 	kernel_open(f, true);
 	if (me == 0)
 		recall_pages();
@@ -469,6 +487,48 @@ ATF_TC_BODY(written_tail, tc)
 	run_on_volume(check_written_tail);
 }
 
+/* A fill and then a write of the same page wait at the gate of a recall. */
+static void
+queue_at_gate(void *arg)
+{
+	struct kfile *f = file_on(0);
+	unsigned me = w.started++;
+
+	env_sleep(vol_env(), (uint64_t)me * 100000);
+	if (me == 0)
+		write_word(1, 1);
+	else if (me == 1)
+		ATF_CHECK_EQ(2, load_word(f, 6 * PAGE));
+	else if (me == 2)
+		write_unlocked(6 * PAGE, 2, true);
+	else {
+		f->pages->taken = false;
+		env_wake_all(vol_env(), &f->pages->wq);
+	}
+	w.running--;
+}
+
+static void
+check_fill_order(void)
+{
+	const uint32_t words[PAGE / WORD] = { 0 };
+	struct kfile *f = file_on(0);
+
+	kernel_open(f, true);
+	ATF_REQUIRE_EQ(0, kernel_write_cached(f, 0, words, PAGE, false));
+	f->pages->taken = true;
+	run_programs(queue_at_gate, 4);
+	ATF_CHECK_EQ_MSG(1, f->fills, "the first fill had the old bytes");
+	kernel_close(f, true);
+}
+
+/* mmap_lease_cached.1 */
+ATF_TC_WITHOUT_HEAD(fill_order);
+ATF_TC_BODY(fill_order, tc)
+{
+	run_on_volume(check_fill_order);
+}
+
 static void
 check_unwritten(void)
 {
@@ -532,6 +592,7 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, busy_writer);
 	ATF_TP_ADD_TC(tp, late_drops);
 	ATF_TP_ADD_TC(tp, written_tail);
+	ATF_TP_ADD_TC(tp, fill_order);
 	ATF_TP_ADD_TC(tp, unwritten);
 	ATF_TP_ADD_TC(tp, late_fill);
 	return atf_no_error();
