@@ -88,12 +88,12 @@ struct mmap_lease {
 
 	/* One fiber at a time may drop pages. */
 	bool		 taken;
+	bool		 write_passed;	/* a cached write was let through */
+	bool		 next_due;	/* no request since the last pass */
 	struct span	 dropping;	/* being invalidated, or empty */
 	uint64_t	 drops;		/* number of invalidations */
 	uint64_t	 grace;		/* us: the stall timeout */
 	unsigned	 passed;	/* fills let through; mmap_lease.4 */
-	bool		 write_passed;	/* one of them is a cached write */
-	bool		 next_due;	/* no request has followed the last */
 	unsigned	 writing;	/* writebacks, truncations in flight */
 	uint64_t	 written;	/* count of their starts and ends */
 	bool		 draining;	/* mmap_lease.5: awaiting copies */
