@@ -32,6 +32,8 @@ int	 rgrp_reserve(struct gfs *, struct ginode *near, unsigned n,
  */
 int	 rgrp_reserve_part(struct gfs *, struct ginode *near, unsigned n,
 	    bool may_shrink, struct rgrp_hold *);
+/* The most free blocks that one rgrp had when it was last read. */
+unsigned rgrp_find_most_free(const struct gfs *);
 /* rgrp_reserve() for a caller that has made its own quota claim. */
 int	 rgrp_reserve_claimed(struct gfs *, struct ginode *near, unsigned n,
 	    struct rgrp_hold *);

@@ -412,6 +412,17 @@ rgrp_reserve(struct gfs *fs, struct ginode *near, unsigned n,
 	return rgrp_reserve_part(fs, near, n, false, h);
 }
 
+unsigned
+rgrp_find_most_free(const struct gfs *fs)
+{
+	unsigned most = 0;
+
+	for (unsigned i = 0; i < fs->rgrps->n; i++)
+		if (fs->rgrps->byindex[i]->seen)
+			most = MAX(most, fs->rgrps->byindex[i]->hdr.free);
+	return most;
+}
+
 /* Stops at n.  EHOSTDOWN: a lost node keeps an rgrp. */
 static int
 count_free(struct gfs *fs, uint64_t n, uint64_t *sum)

@@ -14,6 +14,7 @@
 #include <string.h>
 
 #include "libgfs/inode/ops.h"
+#include "libgfs/journal/log.h"
 #include "regress/rig/gfs/lock_sim.h"
 #include "regress/rig/sh.h"
 #include "regress/rig/gfs/volume.h"
@@ -293,6 +294,52 @@ ATF_TC_BODY(freed, tc)
 	on_volume(100, 32, on_freed);
 }
 
+static void
+keep_changing(void *arg)
+{
+	struct node *nd = arg;
+	const struct stat st = { 0 };
+
+	while (!nd->ready) {
+		ATF_REQUIRE_EQ(0, gfs_setattr(nd->dir, &st, GFS_SET_MTIME_NOW));
+		env_sleep(vol_env(), 50);
+	}
+	nd->ready = false;
+}
+
+/* Beside other changes, each search of the whole volume costs a commit. */
+static void
+on_refused(void *arg)
+{
+	struct node *nd = &nodes[0];
+	struct log_stats before, after;
+	struct ginode *ip;
+	size_t put;
+
+	up();
+	fill(nd, "all");
+	ATF_REQUIRE_EQ(0, gfs_lookup(nd->old, "all", &ip));
+	env_sim_latency(vol_env(), 2000, 1);
+	ATF_REQUIRE(env_spawn(vol_env(), keep_changing, nd, "changes") != NULL);
+	env_sleep(vol_env(), 1000);
+	log_stats(nd->fs, &before);
+	ATF_CHECK_EQ(ENOSPC, gfs_write(ip, bytes, CHUNK, 0, true, &put));
+	log_stats(nd->fs, &after);
+	ATF_CHECK_EQ_MSG(2, after.flushes - before.flushes, "%llu commits",
+	    (unsigned long long)(after.flushes - before.flushes));
+	for (nd->ready = true; nd->ready;)
+		env_sleep(vol_env(), 1000);
+	gfs_iput(ip);
+	down();
+}
+
+/* A write searches a full volume twice, and not for each half of its size. */
+ATF_TC_WITHOUT_HEAD(refused);
+ATF_TC_BODY(refused, tc)
+{
+	on_volume(100, 32, on_refused);
+}
+
 ATF_TP_ADD_TCS(tp)
 {
 	ATF_TP_ADD_TC(tp, aged);
@@ -300,5 +347,6 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, one_group);
 	ATF_TP_ADD_TC(tp, full);
 	ATF_TP_ADD_TC(tp, freed);
+	ATF_TP_ADD_TC(tp, refused);
 	return atf_no_error();
 }
