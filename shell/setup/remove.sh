@@ -161,6 +161,8 @@ check_fences() {
 # remove.3.  Sets proof for a node without a machine.  The state "fenced" implies
 # that the node has not joined since that fence.
 check_leaver() {
+	# The attempts to log in may have taken long.
+	read_state || exit 1
 	check_fences
 	[ -z "$machine" ] || return 0
 	is_silent ||
@@ -288,7 +290,6 @@ stop_leaver() {
 
 remove_entry() {
 	unfinished="$leaver is still a node, perhaps in standby.  $again; or, to keep the node, type: clustershell node $leaver resume"
-	read_state || exit 1
 	check_leaver
 	if [ -n "$machine" ]; then
 		progress "Moving the services of $leaver, and unmounting its volumes"

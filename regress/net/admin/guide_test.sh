@@ -315,6 +315,7 @@ manager() {
 	section="Remove a dead node"
 	must delta 'systemctl stop clusterd'
 	ip -n "cl-$LAB-delta" addr del 10.0.0.4/24 dev eth0
+	shows alpha 'node delta' '.[0].links_up == 0'
 	ANSWER="delta" example
 	said "keeps its secrets"
 	healthy

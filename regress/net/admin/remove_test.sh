@@ -177,9 +177,16 @@ resumed_body() {
 	knows node.gamma.incarnation=
 
 	# A clean stop is no proof, and the operator's word does not hold for a member.
-	echo none | tee gamma.name >10.0.0.3.name
-	knows node.gamma.links_up=0
+	# The node runs when the command begins, but no longer when ssh has failed.
+	must gamma clusterd
+	knows 'node.gamma.incarnation=..*'
+	echo 'gamma facts' >breaks
+	echo "[ \$1 = gamma ] || exit 0; rm hook
+	    nsenter -t $(cat gamma.pid) -m -p pkill -F /run/clusterd/clusterd.pid
+	    until clustershell cluster facts --running | grep -qx node.gamma.links_up=0; do sleep 0.1; done" >hook
 	refused 'gamma may still run: no fence has proven' remove gamma
+	rm breaks
+	echo none | tee gamma.name >10.0.0.3.name
 	echo "[ \$2 != claim ] || { rm hook; nsenter -t $(cat gamma.pid) -m -n -p -u clusterd
 	    until clustershell cluster facts --running | grep node.gamma.incarnation=.; do sleep 0.1; done
 	    } >/dev/null 2>&1" >hook
