@@ -33,7 +33,9 @@ add_server() {
 	shift 2
 	: >"$D/alive.$_name"
 	: >"$D/starts.$_name"
-	printf '%s\n' "exec 8<$D/alive.$_name" "flock -n 8 || echo $_name on \$(hostname) >>$D/twice" \
+	# The test's own look at the lock is shared, and must not count as a second copy.
+	printf '%s\n' "exec 8<$D/alive.$_name" \
+	    "flock -n -s 8 && flock -w 20 8 || echo $_name on \$(hostname) >>$D/twice" \
 	    "hostname >>$D/starts.$_name" "$_script" >"$D/run.$_name"
 	add_unit "$_name.service" '[Install]' WantedBy=multi-user.target \
 	    '[Service]' "ExecStart=sh $D/run.$_name" "$@"
@@ -84,7 +86,7 @@ shows() {
 # runs_on NODE SERVICE: the cluster and systemd agree on that, soon.
 runs_on() {
 	shows "$1" "$2" ".state == \"running\" and .node == \"$1\""
-	soon "$1" "! flock -n $D/alive.$2 true && tail -n 1 $D/starts.$2 | grep -qx $1"
+	soon "$1" "! flock -n -s $D/alive.$2 true && tail -n 1 $D/starts.$2 | grep -qx $1"
 	[ ! -s "$D/twice" ] || give_up "$1" "$(cat "$D/twice")" "two copies"
 }
 
