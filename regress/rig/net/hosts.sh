@@ -170,7 +170,7 @@ ends() {
 	"$@" >said 2>&1
 	found=$?
 	cat said
-	[ $found = "$status" ] || atf_fail "status $found, not $status: $*"
+	[ $found = "$status" ] || atf_fail "status $found, not $status: $*: $(tail -n 4 said | paste -sd ' ')"
 	said "$text"
 }
 
