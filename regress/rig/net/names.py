@@ -217,7 +217,9 @@ def taken() -> None:
             os.fstat(b.parent)
         expect("EEXIST", race(lambda: a.link(b), LOOKUP, b, lambda: far_a.link(far_b),
                               far_a.beside("c").make), apart)
-    for state, kind in () if HIDDEN else itertools.product(("quiet", "cached", "contended"), range(4)):
+    if HIDDEN or not os.path.exists("/proc/self/syscall"):  # as in User-mode Linux
+        return
+    for state, kind in itertools.product(("quiet", "cached", "contended"), range(4)):
         a, b, far_a, far_b = new_names()
         far_a.make()
         if state == "contended":
