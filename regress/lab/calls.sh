@@ -107,7 +107,7 @@ pause_on_request() {
 
 down_shared() {
 	for node in $(lab nodes); do
-		lab umount "$node" || return
+		lab umount "$node" || { tail -n 30 "$D/$node/log"; return 1; }
 	done
 }
 
