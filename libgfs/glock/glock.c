@@ -481,10 +481,15 @@ drop_round(struct gfs *fs)
 void
 glock_drop_all(struct gfs *fs)
 {
+	struct glockd *gd = fs->glockd;
+
+	/* A fiber other than the timer may make a further request. */
 	do {
-		while (!fs->withdrawn && fs->glockd->nbusy > 0)
-			env_wait(fs->env, &fs->glockd->idle, UINT64_MAX);
+		while (!fs->withdrawn && (gd->nbusy > 0 || gd->fibers > 1))
+			env_wait(fs->env, &gd->idle, UINT64_MAX);
 	} while (!fs->withdrawn && drop_round(fs));
+	/* The other glocks may still expire, or get a callback. */
+	gd->dropped = true;
 }
 
 void

@@ -223,7 +223,10 @@ void	 gfs_regain_locks(struct gfs *);
 /* idle.c; likewise. */
 void	 gfs_release_idle(struct gfs *);
 
-/* Unmount: gives back every lock held in EX, waits for all that is under way. */
+/*
+ * Unmount: gives back every lock held in EX, and waits for all that is under
+ * way.  No glock sends a request afterwards.
+ */
 void	 glock_drop_all(struct gfs *);
 
 /* Before the first and after the last glock; the backend is up in between. */

@@ -175,7 +175,7 @@ glock_run(struct glock *gl)
 	struct gholder *gh;
 	uint64_t now;
 
-	while (!fs->withdrawn) {
+	while (!fs->withdrawn && !fs->glockd->dropped) {
 		now = env_now(fs->env);
 		if (now >= gl->hold_until)
 			gl->retry = false;

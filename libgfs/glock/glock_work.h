@@ -43,6 +43,7 @@ struct glockd {
 	uint64_t		 next_number;
 	uint64_t		 quiet_until;	/* us: about refused requests */
 	bool			 paused;	/* demotions wait */
+	bool			 dropped;	/* no request may follow */
 	bool			 inline_work;	/* the timer fiber demotes */
 	bool			 stop;
 };
