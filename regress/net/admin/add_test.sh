@@ -394,8 +394,8 @@ survives() {
 	echo "== $(cat breaks): $(tail -n 1 steps.log): status $found: $(tail -n 2 said)"
 	case $(cat breaks),$found in
 	reload*,137) ;;
-	*' links'*,1) grep -qx "$(cut -d ' ' -f 1,2 breaks)" steps.log || atf_fail "it has failed earlier" ;;
-	[0-9]*,1) [ "$(wc -l <steps.log)" -ge "$(cut -d ' ' -f 1 breaks)" ] || atf_fail "it has failed earlier" ;;
+	*' links'*,1) grep -qx "$(cut -d ' ' -f 1,2 breaks)" steps.log || atf_fail "it has failed earlier: $(tail -n 4 said | paste -sd " ")" ;;
+	[0-9]*,1) [ "$(wc -l <steps.log)" -ge "$(cut -d ' ' -f 1 breaks)" ] || atf_fail "it has failed earlier: $(tail -n 4 said | paste -sd " ")" ;;
 	# A member that does not answer by its name is tried by its address.
 	[0-9]*,0) sed -n "$(cut -d ' ' -f 1 breaks)p" steps.log | grep -qx 'beta facts' || atf_fail "no failure" ;;
 	*) atf_fail "the command was not interrupted" ;;
