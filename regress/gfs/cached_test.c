@@ -443,6 +443,32 @@ ATF_TC_BODY(late_drops, tc)
 	run_on_volume(race_late_drops);
 }
 
+static void
+end_other_drop(void *arg)
+{
+	struct mmap_lease *p = arg;
+
+	env_sleep(vol_env(), 500000);
+	ATF_REQUIRE(p->cached.arrived);
+	p->taken = false;
+	env_wake_all(vol_env(), &p->wq);
+}
+
+/* Writes the first page, and delays recalls as another drop would. */
+static struct kfile *
+open_with_slow_recall(void)
+{
+	const uint32_t words[PAGE / WORD] = { 0 };
+	struct kfile *f = file_on(0);
+
+	kernel_open(f, true);
+	ATF_REQUIRE_EQ(0, kernel_write_cached(f, 0, words, PAGE, false));
+	f->pages->taken = true;
+	ATF_REQUIRE(
+	    env_spawn(vol_env(), end_other_drop, f->pages, "drop") != NULL);
+	return f;
+}
+
 /* Another node's write begins a recall, and a local write waits at its gate. */
 static void
 meet_at_gate(void *arg)
@@ -454,27 +480,18 @@ meet_at_gate(void *arg)
 	env_sleep(vol_env(), (uint64_t)me * 100000);
 	if (me == 0)
 		write_word(1, 1);
-	else if (me == 1)
+	else
 		ATF_REQUIRE_EQ(0,
 		    kernel_write_cached(f, 8, &word, WORD, false));
-	else {
-		ATF_REQUIRE(f->pages->cached.arrived);
-		f->pages->taken = false;
-		env_wake_all(vol_env(), &f->pages->wq);
-	}
 	w.running--;
 }
 
 static void
 check_written_tail(void)
 {
-	const uint32_t words[PAGE / WORD] = { 0 };
-	struct kfile *f = file_on(0);
+	struct kfile *f = open_with_slow_recall();
 
-	kernel_open(f, true);
-	ATF_REQUIRE_EQ(0, kernel_write_cached(f, 0, words, PAGE, false));
-	f->pages->taken = true; /* as if another drop were running */
-	run_programs(meet_at_gate, 3);
+	run_programs(meet_at_gate, 2);
 	ATF_CHECK_EQ(1, load_word(f, 0));
 	ATF_CHECK_EQ(2, load_word(f, 8));
 	kernel_close(f, true);
@@ -499,25 +516,17 @@ queue_at_gate(void *arg)
 		write_word(1, 1);
 	else if (me == 1)
 		ATF_CHECK_EQ(2, load_word(f, 6 * PAGE));
-	else if (me == 2)
+	else
 		write_unlocked(6 * PAGE, 2, true);
-	else {
-		f->pages->taken = false;
-		env_wake_all(vol_env(), &f->pages->wq);
-	}
 	w.running--;
 }
 
 static void
 check_fill_order(void)
 {
-	const uint32_t words[PAGE / WORD] = { 0 };
-	struct kfile *f = file_on(0);
+	struct kfile *f = open_with_slow_recall();
 
-	kernel_open(f, true);
-	ATF_REQUIRE_EQ(0, kernel_write_cached(f, 0, words, PAGE, false));
-	f->pages->taken = true;
-	run_programs(queue_at_gate, 4);
+	run_programs(queue_at_gate, 3);
 	ATF_CHECK_EQ_MSG(1, f->fills, "the first fill had the old bytes");
 	kernel_close(f, true);
 }
