@@ -219,6 +219,19 @@ transaction_body() {
 }
 transaction_cleanup() { cleanup; }
 
+# systemd reads the mount table at most five times a second, and then pauses.  Until
+# the unit is active, its stop does nothing, and a waiting start would undo an unmount.
+mount_with_unit() {
+	soon alpha 'clustershell mount data && systemctl is-active srv-data.mount'
+}
+
+is_covered_after() {
+	must alpha "$1"
+	eventually 90 on alpha 'grep "^clusterd-cover /srv/data " /proc/mounts' ||
+	    give_up alpha "$1" "no cover, but \"$(on alpha 'findmnt -no FSTYPE /srv/data')\","
+	must alpha '! touch /srv/data/lost'
+}
+
 atf_test_case revision cleanup
 revision_head() { needs 600 mkfs.gfs2 make /lib/systemd/systemd; }
 revision_body() {
@@ -236,13 +249,12 @@ revision_body() {
 
 	# A folder with a file has a placeholder, which returns after every unmount.
 	must alpha 'mkdir /run/bare && mount --bind --make-private /srv /run/bare &&
-	    chattr -i /run/bare/data && touch /run/bare/data/old && clustershell wait fs data'
-	for unmount in 'umount /srv/data' 'umount -l /srv/data' \
-	    'clustershell mount data && systemctl stop srv-data.mount'; do
-		must alpha "$unmount"
-		soon alpha 'grep "^clusterd-cover /srv/data " /proc/mounts'
-		must alpha '! touch /srv/data/lost'
-	done
+	    chattr -i /run/bare/data && touch /run/bare/data/old'
+	mount_with_unit
+	is_covered_after 'umount /srv/data'
+	is_covered_after 'umount -l /srv/data'
+	mount_with_unit
+	is_covered_after 'systemctl stop srv-data.mount'
 	must alpha 'rm /run/bare/data/old && umount -l /run/bare'
 
 	must alpha "systemctl stop clusterd && echo 'lgo: typo' >>$FILE"
@@ -333,7 +345,7 @@ disk_body() {
 	have_restarted
 
 	for unmount in 'umount -l /srv/data' 'systemctl stop srv-data.mount'; do
-		soon alpha 'clustershell mount data && systemctl is-active srv-data.mount'
+		mount_with_unit
 		must alpha "systemctl stop steady fragile && $unmount"
 		reports alpha FS_UNMOUNTED
 		atf_check "$L" unplug alpha sdb
