@@ -130,17 +130,30 @@ struct span span_of(const struct mmap_lease *, uint64_t off, uint64_t len);
 bool	 spans_overlap(const struct span *, const struct span *);
 bool	 spans_overlap_any(const struct spans *, const struct span *,
 	    bool waiting_too);
-/* mmap_lease.3: the gate's first range from off on with no waiting fill. */
-struct span lease_next_gap(const struct mmap_lease *, const struct span *gate,
-	    uint64_t off);
 /* A fill or cached write waits at the gates, and for a thaw.  0 or an errno. */
 int	 lease_admit(struct mmap_lease *, struct span *, bool writes);
 /* mmap_lease_cached.2: these pages are valid, or will be with the reply. */
 void	 lease_note_valid(struct mmap_lease *, const struct span *);
-/* mmap_lease.5: waits for the copies that the kernel has sent. */
-void	 lease_await_copies(struct mmap_lease *);
 /* mmap_lease.9: a write has made these pages valid. */
 void	 lease_hold_written(struct mmap_lease *, const struct span *);
+
+/* mmap_lease_drop.c */
+/*
+ * Closes the gate and drops its pages.  The caller must open the gate, even
+ * after an error.  locked: the caller holds the kernel's inode lock, so another
+ * drop may be waiting for the caller.
+ */
+int	 lease_close_gate(struct mmap_lease *, struct span *gate, bool locked);
+void	 lease_open_gate(struct mmap_lease *, struct span *gate);
+/* Drops all pages, and ends their hold on the glock.  0 or an errno. */
+int	 lease_drop_file(struct mmap_lease *, bool locked);
+/* mmap_lease.4, mmap_lease.10: no progress since the call that set *seen? */
+bool	 lease_is_stalled(const struct mmap_lease *, uint64_t *seen);
+/* mmap_lease.3: the gate's first range from off on with no waiting fill. */
+struct span lease_next_gap(const struct mmap_lease *, const struct span *gate,
+	    uint64_t off);
+/* mmap_lease.5: waits for the copies that the kernel has sent. */
+void	 lease_await_copies(struct mmap_lease *);
 
 /* mmap_lease_cached.c */
 int	 cached_write(struct mmap_lease *, struct mmap_lease_write *);
