@@ -483,9 +483,8 @@ glock_drop_all(struct gfs *fs)
 {
 	struct glockd *gd = fs->glockd;
 
-	/* A fiber other than the timer may make a further request. */
 	do {
-		while (!fs->withdrawn && (gd->nbusy > 0 || gd->fibers > 1))
+		while (!fs->withdrawn && gd->nbusy > 0)
 			env_wait(fs->env, &gd->idle, UINT64_MAX);
 	} while (!fs->withdrawn && drop_round(fs));
 	/* The other glocks may still expire, or get a callback. */
