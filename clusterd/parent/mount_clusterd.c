@@ -286,7 +286,7 @@ each_volume(const char *file, int action, const char *unitdir)
 			if (cover_top(dir) == TOP_VOLUME &&
 			    !unit_restart(dir, 0, false))
 				status = EX_FAIL;
-		} else if (cover_put(fs, true) == -1) {
+		} else if (cover_put(fs, true) == COVER_FAILED) {
 			warn("%s cannot be protected from writes", fs->mount);
 			status = EX_FAIL;
 		}

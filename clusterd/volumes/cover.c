@@ -267,30 +267,30 @@ mount_cover(const char *dir, bool kernel)
 	return rc;
 }
 
-int
+enum cover_result
 cover_put(const struct conf_fs *fs, bool systemd)
 {
 	char dir[PATH_MAX];
 
 	if (cover_untrusted(fs->mount)) {
 		errno = EPERM;
-		return -1;
+		return COVER_FAILED;
 	}
 	cover_resolve(fs->mount, dir);
 	if (mounts_on(dir).autofs)
-		return 0;
+		return COVER_LASTING;
 	if (cover_top(dir) == TOP_OTHER) {
 		cover_make_folders(fs->mount);
 		cover_resolve(fs->mount, dir);
 	}
 	if (systemd && make_immutable(dir)) {
 		cover_remove(dir, false);
-		return 0;
+		return COVER_LASTING;
 	}
 	if (cover_top(dir) == TOP_OTHER &&
 	    mount_cover(dir, fs->driver == SIDE_KERNEL) == -1)
-		return -1;
-	return 1;
+		return COVER_FAILED;
+	return COVER_MOUNTED;
 }
 
 /* mount(2) can only mount on top, so a clone of that cover goes beneath. */

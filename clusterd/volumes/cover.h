@@ -28,6 +28,13 @@ enum cover_top {
 	TOP_VOLUME	/* also a dead one */
 };
 
+/* The result of the last attempt to protect a folder. */
+enum cover_result {
+	COVER_FAILED = -1,
+	COVER_LASTING,	/* it needs no mount */
+	COVER_MOUNTED	/* any program may unmount that */
+};
+
 /* Does the daemon mount this volume by itself? */
 bool	 cover_wanted(const struct conf_fs *);
 /* Returns the name in the mount table, which the other functions need. */
@@ -36,8 +43,8 @@ void	 cover_resolve(const char *mount, char dir[PATH_MAX]);
 bool	 cover_untrusted(const char *mount);
 enum cover_top cover_top(const char *dir);
 void	 cover_make_folders(const char *mount);
-/* Makes the folder and protects it: 1 by a mount, else 0; or -1 with errno. */
-int	 cover_put(const struct conf_fs *, bool systemd);
+/* Makes the folder and protects it.  A failure sets errno. */
+enum cover_result cover_put(const struct conf_fs *, bool systemd);
 /* Keeps the folder protected when its dead volume is detached; Linux 6.5. */
 void	 cover_put_beneath(const char *dir);
 void	 cover_remove(const char *dir, bool systemd);

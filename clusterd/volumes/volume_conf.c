@@ -146,16 +146,22 @@ volumes_load(struct volumes *vs)
 		log_warnx("%s: malformed: the rest is not mounted again", path);
 }
 
-bool
-volume_cover(const struct volumes *vs, const struct conf_fs *fs)
+static enum cover_result
+cover_entry(const struct volumes *vs, const struct conf_fs *fs, bool warns)
 {
-	int mounted = cover_put(fs, vs->systemd);
+	enum cover_result result = cover_put(fs, vs->systemd);
 
-	if (mounted == -1)
+	if (result == COVER_FAILED && warns)
 		log_warn("fs %s: %s cannot be protected from writes until the "
 			 "volume is mounted",
 		    fs->name, fs->mount);
-	return mounted == 1;
+	return result;
+}
+
+void
+volume_cover(const struct volumes *vs, struct volume *v)
+{
+	v->cover = cover_entry(vs, &v->entry, v->cover != COVER_FAILED);
 }
 
 /* Until the cluster accepts a tentative file, the old mount points stay. */
@@ -200,20 +206,22 @@ apply_entry(struct volumes *vs, const struct conf_fs *fs)
 {
 	char dir[PATH_MAX];
 	struct volume *v;
-	bool same, covered = false;
+	enum cover_result cover = COVER_LASTING;
+	bool same;
 
 	cover_resolve(fs->mount, dir);
 	v = volume_find(vs, dir);
 	same = v != NULL && is_same_entry(&v->entry, fs);
 	if (!same && cover_wanted(fs)) {
 		/* This makes the folder, so that links in its path resolve. */
-		covered = volume_cover(vs, fs);
+		cover = cover_entry(vs, fs, true);
 		cover_resolve(fs->mount, dir);
 	}
 	v = volume_get(vs, dir);
 	v->entry = *fs;
 	v->hides = true;
-	v->mounted_over |= covered;
+	if (cover != COVER_LASTING)
+		v->cover = cover;
 	if (cover_wanted(fs) || v->program[0] == '\0')
 		(void)strlcpy(v->fs, fs->name, sizeof(v->fs));
 	if (same || (v->state == VOL_MOUNTED && volume_is_attached(v)))

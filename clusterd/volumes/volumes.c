@@ -67,7 +67,8 @@ volume_set_state(struct volume *v, enum volume_state state)
 	v->why[0] = '\0';
 	v->job.next = v->search.next = v->flush.next = 0;
 	v->hides |= state == VOL_MOUNTED; /* until it is checked */
-	v->mounted_over |= state == VOL_MOUNTED;
+	if (state == VOL_MOUNTED)
+		v->cover = COVER_MOUNTED;
 }
 
 /* A FUSE mount may be dead. */
@@ -298,7 +299,7 @@ detach_dead_mounts(struct volumes *vs, struct volume *v)
 	    umount2(v->dir, MNT_DETACH | UMOUNT_NOFOLLOW) == 0)
 		vs->scan_at = 1;
 	if (volume_is_automatic(v))
-		v->mounted_over = volume_cover(vs, &v->entry);
+		volume_cover(vs, v);
 }
 
 static void
@@ -332,7 +333,7 @@ mount_when_due(struct volumes *vs, struct volume *v)
 	else if (clock_boot_us() >= v->job.next) {
 		if (volume_is_automatic(v) && v->worker == 0 &&
 		    v->attempts == 0)
-			v->mounted_over = volume_cover(vs, &v->entry);
+			volume_cover(vs, v);
 		start_job(vs, v, JOB_MOUNT);
 	}
 }
@@ -362,7 +363,7 @@ unmount_volume(struct volumes *vs, struct volume *v)
 
 /*
  * Any program may unmount the volume, its dead mount or its cover, even before
- * the mount table has shown it to us.
+ * the mount table has shown it to us.  A failed attempt is repeated.
  */
 static void
 restore_cover(const struct volumes *vs, struct volume *v)
@@ -370,9 +371,9 @@ restore_cover(const struct volumes *vs, struct volume *v)
 	if (!volume_is_automatic(v))
 		return;
 	if (cover_top(v->dir) != TOP_OTHER)
-		v->mounted_over = true;
-	else if (v->mounted_over)
-		v->mounted_over = volume_cover(vs, &v->entry);
+		v->cover = COVER_MOUNTED;
+	else if (v->cover != COVER_LASTING)
+		volume_cover(vs, v);
 }
 
 static void

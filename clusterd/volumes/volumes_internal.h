@@ -75,6 +75,7 @@ struct volume {
 	struct conf_fs	 entry;		/* name "": there is none */
 	enum volume_state state;
 	bool		 kernel;	/* uses the kernel's gfs2 */
+	enum cover_result cover;	/* any later mount counts as one */
 
 	/* The last mount. */
 	char		 program[PATH_MAX];	/* "": unknown */
@@ -115,7 +116,6 @@ struct volume {
 	struct job	 search;
 	char		 stale[VOLUME_TEXT];
 	bool		 hides;
-	bool		 mounted_over;	/* since the last volume_cover() */
 	bool		 seen;		/* in some mount namespace */
 	bool		 undecided;	/* the worker has no device number */
 };
@@ -167,8 +167,8 @@ bool	 volume_is_automatic(const struct volume *);
 bool	 volume_uses_entry(const struct volumes *, const struct volume *);
 /* Was it mounted for an entry that no longer exists? */
 bool	 volume_is_removed(const struct volumes *, const struct volume *);
-/* Protects the folder.  True if a mount does that, which may go at any time. */
-bool	 volume_cover(const struct volumes *, const struct conf_fs *);
+/* Protects the folder.  Only the first failure in a row is logged. */
+void	 volume_cover(const struct volumes *, struct volume *);
 void	 volume_read_command_line(struct volume *);
 void	 volumes_apply_conf(struct volumes *);
 void	 volumes_load(struct volumes *);

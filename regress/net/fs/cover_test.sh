@@ -10,6 +10,16 @@ O=@O@
 # shellcheck source=/dev/null
 . "$SRC/regress/rig/net/volumes.sh"
 
+TRACED='grep "^TracerPid:.[1-9]" /proc/$(cat /run/clusterd/clusterd.pid)/status'
+
+# inject_into_mount FAULT: replaces the fault of the daemon's calls of mount(2).
+inject_into_mount() {
+	soon alpha "pkill -x strace; ! $TRACED"
+	on alpha "strace -qq -o /dev/null -e trace=mount -e inject=mount:$1 \
+	    -p \$(cat /run/clusterd/clusterd.pid)" &
+	soon alpha "$TRACED"
+}
+
 atf_test_case unmounts cleanup
 unmounts_head() { needs 300 strace; }
 unmounts_body() {
@@ -31,12 +41,16 @@ unmounts_body() {
 
 	# The cover also returns if it is unmounted before the daemon has seen it.
 	must alpha 'clustershell -c "umount data --force"'
-	on alpha 'strace -qq -o /dev/null -e trace=mount -e inject=mount:delay_exit=1000000 \
-	    -p $(cat /run/clusterd/clusterd.pid)' &
-	soon alpha 'grep "^TracerPid:.[1-9]" /proc/$(cat /run/clusterd/clusterd.pid)/status'
+	inject_into_mount delay_exit=1000000
 	must alpha 'umount -l /srv/data'
 	soon alpha 'umount -l /srv/data'
 	soon alpha 'grep "^clusterd-cover /srv/data " /proc/mounts'
+
+	# The daemon repeats a failed attempt, and warns once.
+	inject_into_mount error=ENOMEM:when=1..3
+	must alpha 'umount -l /srv/data'
+	soon alpha 'grep "^clusterd-cover /srv/data " /proc/mounts'
+	atf_check -o inline:'1\n' grep -c 'cannot be protected from writes' "$D/alpha/log"
 }
 unmounts_cleanup() { cleanup; }
 
