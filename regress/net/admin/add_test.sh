@@ -181,6 +181,14 @@ unfit_body() {
 	rm hook
 	must gamma "ln -sf $(cat data.loop) /run/disk"
 
+	# The witness gets its old file back if it does not start with the new one.
+	echo "[ \$2 != start ] || { rm hook; nsenter -t $(cat arbiter.pid) -m sh -c 'echo [ >>$CONF'; }" >hook
+	ends 1 'witness has not started with the new file.*The cluster is as it was' add_on alpha --yes gamma
+	must arbiter "cmp $CONF $W/conf/cluster.yaml"
+	must arbiter 'kill -0 $(cat /run/clusterd/witness.pid)'
+	has_spare_vote
+	reinstall gamma
+
 	for step in add use; do
 		retry "key $step"
 	done
@@ -283,6 +291,7 @@ by_hand_body() {
 	rm breaks
 	ends 0 'quorum yes' add_on beta --yes gamma
 	said 'Testing the fence devices of gamma'
+	atf_check -s exit:1 grep 'a fence test has failed' said
 	has_joined gamma 2
 	must gamma "grep 'port: 3' $CONF && ! grep two_node $CONF"
 
@@ -292,7 +301,10 @@ by_hand_body() {
 	must alpha "sed -i -e '/^  beta:/a\\  delta: {id: 8, votes: 0, links: [10.0.0.4]}' \
 	    -e 's/beta: {port: 2}/&, delta: {port: 4}/; s/beta: ..power../&, delta: [[power]]/' $CONF"
 	ends 0 'Skip the absent nodes.*: beta.*quorum yes' add_on alpha --yes delta
-	ends 0 'stays without a vote.*quorum yes' add_on alpha --yes delta
+	# A failed fence test only causes a warning.
+	must alpha 'mount --bind /bin/false /bin/true'
+	ends 0 'stays without a vote.*a fence test has failed.*quorum yes' add_on alpha --yes delta
+	must alpha 'umount -l /bin/true'
 	has_joined delta 0
 
 	# A new machine replaces a dead node.
