@@ -177,9 +177,11 @@ ends() {
 said() { tr -s ' \n' ' ' <said | grep -qE -- "$1" || atf_fail "not printed: $1"; }
 create() { "$CS" --yes cluster create demo /run/disk "$@"; }
 
+describe_disks() { stat -c %y ./*.img; }
+
 snapshot() {
 	find ./*/etc/cluster -type f -exec cksum {} + 2>/dev/null
-	stat -c %y ./*.img
+	describe_disks
 }
 
 # refused TEXT COMMAND...: it changes no file and no disk.
