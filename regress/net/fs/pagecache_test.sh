@@ -13,14 +13,14 @@ O=@O@
 # shellcheck source=regress/rig/net/old.sh
 . "$SRC/regress/rig/net/old.sh"
 
-# mount_alpha MODE: its server counts the requests.  The default is not named.
+# mount_alpha MODE [OPTION]: its server counts the requests.  The default is not named.
 mount_alpha() {
 	mode=$1 option=pagecache=$1
 	[ "$mode" != none ] || option=defaults
 	atf_check -e ignore "$L" sh alpha -- env FUSE_COUNT="$D/count" \
 	    LD_PRELOAD="$O/regress/rig/net/count_requests.so" \
 	    ASAN_OPTIONS="${ASAN_OPTIONS:-}:verify_asan_link_order=0" \
-	    "$O/sbin/mount.gfs" "$(cat "$D/loop")" /srv/data -o "nopoll,$option"
+	    "$O/sbin/mount.gfs" "$(cat "$D/loop")" /srv/data -o "nopoll,$option${2:+,$2}"
 }
 
 # two LAB MODE
@@ -39,10 +39,10 @@ check() {
 		atf_fail "pagecache=$mode: see the output of: $*"
 }
 
-# remount_alpha MODE
+# remount_alpha MODE [OPTION]
 remount_alpha() {
 	lab umount alpha || atf_fail "alpha cannot unmount"
-	mount_alpha "$1"
+	mount_alpha "$@"
 }
 
 # end_mount CHECK: the check ends the mount.
@@ -57,7 +57,10 @@ modes_head() { needs 900 python3 pgrep; }
 modes_body() {
 	export ROUNDS="${ROUNDS:-$((8 + 52 / ${EVERY:-1}))}"
 	two modes all
-	check kept reads writes mixed killed_writer reopen shrink counters busy frozen
+	check kept synced mixed reopen shrink counters busy frozen
+	# These count a writer's requests, and other tests call sync(2).
+	remount_alpha all syncfs=off
+	check reads writes killed_writer
 	remount_alpha read
 	check kept reads reopen shrink counters
 	remount_alpha none

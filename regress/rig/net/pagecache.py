@@ -193,6 +193,17 @@ def writes() -> None:
         require(f.read(16 * PAGE), b"y" * 16 * PAGE, "the other node")
 
 
+def synced() -> None:
+    """A sync of the volume drops a cached writer's pages, since a mapping may have changed them."""
+    data = os.urandom(MIB)
+    here = create(data)[0]
+    with opened(here, os.O_RDWR) as fd:
+        os.pread(fd, MIB, 0)
+        subprocess.run([os.environ["GFS"], "sync", HERE], check=True)
+        with requests(READ, 1, 1000, "after a sync"):
+            require(os.pread(fd, MIB, 0), data, "the contents")
+
+
 def mixed() -> None:
     """Cached descriptors beside direct ones, mappings, late flags and a set-id bit."""
     here, there = create(b"a" * (PAGE + 1))
@@ -463,8 +474,8 @@ def killed_with_teller() -> None:
     outlive(end, lambda: os.kill(parent, signal.SIGCONT))
 
 
-CHECKS = {f.__name__: f for f in (kept, reads, writes, mixed, killed_writer, reopen, shrink, preempted,
-                                  counters, busy, frozen, terminated, killed, teller_killed,
-                                  killed_with_teller)}
+CHECKS = {f.__name__: f for f in (kept, reads, writes, synced, mixed, killed_writer, reopen, shrink,
+                                  preempted, counters, busy, frozen, terminated, killed,
+                                  teller_killed, killed_with_teller)}
 for name in sys.argv[5:]:
     CHECKS[name]()
