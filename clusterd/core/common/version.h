@@ -95,6 +95,8 @@
 #define FEATURE_0_3	FEATURE_BIT(35)
 /* Every change of version 0.4. */
 #define FEATURE_0_4	FEATURE_BIT(36)
+/* Every change of version 0.5. */
+#define FEATURE_0_5	FEATURE_BIT(37)
 
 /* The features of a view with a node of each release in regress/release-list. */
 #define FEATURES_SECOND	(FEATURES_FIRST | FEATURE_BEQUEST | FEATURE_EVIDENCE | \
@@ -108,8 +110,9 @@
 			    FEATURE_SICK | FEATURE_COMMANDS | FEATURE_ADMIT | \
 			    FEATURE_FAILOVER)
 #define FEATURES_FIFTH	(FEATURES_FOURTH | FEATURE_0_3)
+#define FEATURES_SIXTH	(FEATURES_FIFTH | FEATURE_0_4)
 /* ... and of this build. */
-#define FEATURES	(FEATURES_FIFTH | FEATURE_0_4)
+#define FEATURES	(FEATURES_SIXTH | FEATURE_0_5)
 #ifdef WIRE_NEXT
 #define WIRE_VERSION	2
 #define FEATURE_PAD	FEATURE_BIT(1)
