@@ -272,7 +272,7 @@ shares_view() {
 	is beta '.votes == 2'
 }
 
-# The fifth release adds only bit 35 to the fourth, and this version only bit 36.
+# From the fifth release on, each version adds exactly one bit.
 atf_test_case features cleanup
 features_head() { head; }
 features_body() {
@@ -286,13 +286,14 @@ features_body() {
 		shares_view $release
 		case $release in
 		fifth) atf_check_equal $((before | 1 << 35)) $features ;;
+		sixth) atf_check_equal $((before | 1 << 36)) $features ;;
 		*) atf_check_equal "$release 0" "$release $((features >> 32))" ;;
 		esac
 		before=$features
 		atf_check -o match:'PEER_VERSION.*an older version runs on alpha' cat health
 	done
 	shares_view new
-	atf_check_equal $((before | 1 << 36)) $features
+	atf_check_equal $((before | 1 << 37)) $features
 	atf_check -o not-match:PEER_VERSION cat health
 	atf_check -s exit:1 grep -hE 'malformed|assert' $D/*/log
 }
