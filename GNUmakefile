@@ -6,7 +6,7 @@
 #   make                 build everything whose libraries are installed
 #   make check           build, run the quick tests (5 minutes on two cores)
 #   make check-fast      unit and configuration tests, and a few simulator seeds
-#   make check-full      all tests: labs, linters, planted bugs, guests, long runs
+#   make check-full      the whole suite: labs, linters, planted bugs, guests, long runs
 #   make install         install; honours DESTDIR, prefix and the like
 #   make deb             Debian packages, in build/deb
 #   make rpm             RPM packages, in build/rpm
@@ -200,13 +200,16 @@ INSTALL_HDR :=
 # $(call sources,FOLDERS,EXCEPT) is the .c files of FOLDERS, without the names EXCEPT.
 sources = $(filter-out $(addprefix %/,$(2)),$(sort $(wildcard $(addsuffix /*.c,$(1)))))
 
+# The object with the version of the program $(1); see conf/version.mk.
+version_object = $(O)/$(if $(filter regress/%,$(1)),clusterd/base/)build_version.o
+
 # $(call prog,NAME,SOURCES,LIBRARIES) adds a program built from SOURCES.
 define prog_
 PROGS += $(O)/$(1)
 SKIPPED += $(if $(filter $(MISSING),$(3)),$(O)/$(1))
-LINK_$(1) := $(patsubst %.c,$(O)/%.o,$(2)) $(3) -lbsd
+LINK_$(1) := $(patsubst %.c,$(O)/%.o,$(2)) $(call version_object,$(1)) $(3) -lbsd
 SRCS += $(2)
-$(O)/$(1): $(patsubst %.c,$(O)/%.o,$(2)) $(filter %.a %.so %.so.0,$(3))
+$(O)/$(1): $(patsubst %.c,$(O)/%.o,$(2)) $(call version_object,$(1)) $(filter %.a %.so %.so.0,$(3))
 	$$(call say,LD,$$@)
 	@mkdir -p $$(@D)
 	$$(Q)$$(CC) $$(ALL_CFLAGS) -pie $$(ALL_LDFLAGS) -o $$@ $$(filter %.o,$$^) $(filter %.a %.so %.so.0,$(3)) $(filter -%,$(3)) -lbsd

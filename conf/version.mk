@@ -8,9 +8,13 @@ BUILD_VERSION := $(VERSION)+$(shell cat .version 2>/dev/null || { test -e .git &
 	    2>/dev/null | LC_ALL=C sort | xargs -d '\n' cksum | sha256sum | cut -c1-7)
 endif
 
-# Only these are compiled again for another version.
-VERSIONED := $(patsubst %.c,%.o,$(shell grep -lwE 'VERSION|handle_version' $(wildcard $(sort $(SRCS)))))
-VERSIONED := $(addprefix $(O)/,$(VERSIONED) $(addprefix regress/next/,$(VERSIONED)) sbin/fence_pacemaker sbin/clusterd-setup)
+# Only the product is linked again for another version.  The programs of regress/ have
+# the usual object of this source, which names only the release.
+SRCS	+= clusterd/base/build_version.c
+$(O)/build_version.o: clusterd/base/build_version.c GNUmakefile
+	$(call compile)
+
+VERSIONED := $(addprefix $(O)/,build_version.o sbin/fence_pacemaker sbin/clusterd-setup)
 $(VERSIONED): VERSION := $(BUILD_VERSION)
 $(VERSIONED): $(O)/version
 

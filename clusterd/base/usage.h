@@ -10,12 +10,14 @@
 #include <stdlib.h>
 #include <string.h>
 
+extern const char build_version[];	/* see conf/version.mk */
+
 static inline void
 handle_version(const char *program, int argc, char **argv)
 {
 	if (argc != 2 || strcmp(argv[1], "--version") != 0)
 		return;
-	printf("%s %s\n", program, VERSION);
+	printf("%s %s\n", program, build_version);
 	exit(fflush(stdout) == 0 ? 0 : 1);
 }
 

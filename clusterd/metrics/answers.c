@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 /* Copyright (c) 2026 The clusterd authors */
 
+#include "base/usage.h"
 #include "answers.h"
 #include "count.h"
 
@@ -143,7 +144,7 @@ answers_complete(struct answers *a, const char *down, struct count *c)
 		a->t[i] = table_new();
 	f[0] = number_field("up", down == NULL);
 	f[1] = number_field("health", (uint64_t)evaluate_health(a, down));
-	f[2] = text_field("version", VERSION);
+	f[2] = text_field("version", build_version);
 	(void)table_row(a->t[Q_SELF], f, NITEMS(f));
 	add_rejected_rows(a);
 	add_fence_rows(a, c);

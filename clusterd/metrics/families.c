@@ -6,6 +6,7 @@
  * Programs choose their own lockspace names, so only those of volumes appear.
  */
 
+#include "base/usage.h"
 #include "answers.h"
 #include "families.h"
 
@@ -80,7 +81,7 @@ static const struct family table[] = {
 	    .help = "Always 1: the version, the cluster and this node.",
 	    .from = A_STATUS,
 	    .value = V_ONE,
-	    .labels = { FIXED("version", VERSION),
+	    .labels = { FIXED("version", build_version),
 		{ "cluster", "cluster", NULL }, { "node", "node", NULL } } },
 	{ .name = "clusterd_health_status",
 	    .help = "The most severe condition: 0 none, 1 warning, 2 error, 3 "

@@ -20,6 +20,7 @@
 
 #include "base/file.h"
 #include "base/small_file.h"
+#include "base/usage.h"
 #include "config/service_keys.h"
 #include "ipc/kernel_spaces.h"
 #include "base/log.h"
@@ -504,7 +505,7 @@ update_state(void *arg)
 	wbuf_u8(&w, MAINT_STATE);
 	standby_put(&w, &up->saved);
 	wbuf_u8(&w, busy);
-	wbuf_str(&w, VERSION);
+	wbuf_str(&w, build_version);
 	wbuf_str(&w, up->restart);
 	volumes_list_missing(up->volumes, missing, sizeof(missing));
 	wbuf_str(&w, missing);

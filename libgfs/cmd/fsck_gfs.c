@@ -537,7 +537,7 @@ take_option(struct fsck *f, int ch)
 		fputs(synopsis, stdout);
 		exit(FSCK_CLEAN);
 	case 'V':
-		printf("fsck.gfs %s\n", VERSION);
+		printf("fsck.gfs %s\n", build_version);
 		exit(FSCK_CLEAN);
 	case 'r': /* fsck(8): ask */
 	case 'v': /* fsck.gfs2 */

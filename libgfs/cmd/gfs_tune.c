@@ -10,6 +10,7 @@
 #include <stdio.h>
 #include <sysexits.h>
 
+#include "base/usage.h"
 #include "libgfs/format/layout.h"
 #include "libgfs/tools/guard.h"
 #include "libgfs/tools/sb_text.h"
@@ -138,7 +139,7 @@ cmd_tune(int argc, char **argv)
 			t.uuid = optarg;
 			break;
 		case 'V':
-			printf("%s %s\n", getprogname(), VERSION);
+			printf("%s %s\n", getprogname(), build_version);
 			return 0;
 		case 'A':
 			t.guard.alone = true;

@@ -194,7 +194,7 @@ parse_option(struct mkfs_opts *o, int ch)
 		exit_if_wrong(optarg, sb_set_uuid(&m->sb, optarg));
 		break;
 	case 'V':
-		printf("%s %s\n", getprogname(), VERSION);
+		printf("%s %s\n", getprogname(), build_version);
 		exit(fflush(stdout) == 0 ? 0 : MKFS_FAILED);
 	case 'A':
 		o->guard.alone = true;

@@ -240,6 +240,22 @@ dist_body() {
 	atf_check -o match:"\+$commits\." cat clusterd-*/build/version
 }
 
+# Any edit or commit changes the version.  Empty files stand in for a whole build.
+atf_test_case version
+version_head() { atf_set descr "another version compiles one file, and links no test"; }
+version_body() {
+	(cd "$SRC" && find clusterd fence libgfs regress shell -type d) >folders
+	sed 's|.*|o/& o/regress/next/&|' folders | xargs mkdir -p o/bin o/sbin o/lib o/regress/next/sbin
+	build BUILD_VERSION=1 "$PWD/o/version" && build -t BUILD_VERSION=1 all || atf_fail "$(said)"
+	build -n BUILD_VERSION=2 all || atf_fail "$(said)"
+	atf_check -o inline:'1\n' grep -c -e ' -c -o ' out
+	has out '-o [^ ]*/o/sbin/clusterd '
+	lacks out '-o [^ ]*/o/regress/'
+	# In any other source, the macro would name only the release.
+	atf_check -o inline:'clusterd/base/build_version.c\n' \
+	    env -C "$SRC" grep -rlw --include='*.[ch]' VERSION clusterd fence libgfs shell
+}
+
 # Without -i, umount(8) runs the umount.gfs that this machine has installed.
 atf_test_case installed
 installed_body() {
@@ -249,7 +265,7 @@ installed_body() {
 
 atf_init_test_cases() {
 	for c in managers unavailable by_hand libraries warnings fortify flags \
-	    reproducible dist installed; do
+	    reproducible dist version installed; do
 		atf_add_test_case $c
 	done
 }

@@ -7,10 +7,10 @@ catcher = $(basename $(firstword $(wildcard \
 
 # All bugs of MUTANTS that need no real mount, or those named in ONLY.
 # Planted copies have no comments, so FALLTHROUGH is missing from them.
-mutants: $(O)/regress/sim $(O)/regress/gfs/mount.a \
+mutants: $(O)/regress/sim $(O)/regress/gfs/mount.a $(O)/build_version.o \
     $(foreach c,$(CATCHERS),$(O)/$(call catcher,$(c)))
 	@JOBS='$(JOBS)' CC_CORE='$(CC) $(ALL_CPPFLAGS) $(ALL_CFLAGS) $(FUSE_CFLAGS) -Wno-implicit-fallthrough' \
-	    MOUNT_OBJS='$(O)/regress/gfs/mount.a $(MOUNT_GFS_LIBS) -lbsd' \
+	    MOUNT_OBJS='$(O)/regress/gfs/mount.a $(O)/build_version.o $(MOUNT_GFS_LIBS) -lbsd' \
 	    LD_SIM='$(CC) $(ALL_CFLAGS) -pie $(ALL_LDFLAGS)' \
 	    SIM_OBJS='$(strip $(LINK_regress/sim))' \
 	    $(foreach c,$(CATCHERS),$(c)_OBJS='$(strip $(LINK_$(call catcher,$(c))))') \

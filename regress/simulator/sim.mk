@@ -20,7 +20,7 @@ $(NEXT_LIB): $(NEXT_OBJS)
 # The daemon of the next version, with which the current one must interoperate.
 NEXT_DAEMON := $(O)/regress/next/sbin/clusterd
 PROGS += $(NEXT_DAEMON)
-$(NEXT_DAEMON): $(NEXT_OBJS) $(patsubst %.c,$(O)/regress/next/%.o,\
+$(NEXT_DAEMON): $(call version_object,regress/next) $(NEXT_OBJS) $(patsubst %.c,$(O)/regress/next/%.o,\
 	    $(DAEMON_SRCS) $(CONF_SRCS)) $(patsubst %.c,$(O)/%.o,$(FENCE_SRCS) $(filter clusterd/libclusterd/%,$(CL_SRCS)))
 	$(call say,LD,$@)
 	@mkdir -p $(@D)

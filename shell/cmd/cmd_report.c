@@ -20,6 +20,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "base/usage.h"
 #include "config/conf.h"
 #include "report.h"
 
@@ -475,8 +476,8 @@ put_readme(struct archive_out *a)
 	text_time(now, sizeof(now), (uint64_t)time(NULL) * 1000000);
 	wbuf_init(&w, REPORT_MEMBER_MAX);
 	report_printf(&w,
-	    "Report of clustershell %s, made on %s at %s\n%s %s %s\n", VERSION,
-	    u.nodename, now, u.sysname, u.release, u.machine);
+	    "Report of clustershell %s, made on %s at %s\n%s %s %s\n",
+	    build_version, u.nodename, now, u.sysname, u.release, u.machine);
 	for (unsigned i = 0; i < table_rows(a->missing); i++) {
 		f = table_get(a->missing, i, &n);
 		report_printf(&w, "missing: %s: %s\n", field_str(f, n, "what"),

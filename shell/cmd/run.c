@@ -3,12 +3,13 @@
 
 /* Parses a line, and runs each command as its row in commands.c says. */
 
+#include "base/usage.h"
 #include "shell/ui/shell.h"
 
 int
 cmd_version(struct shell *sh, const struct command *cmd)
 {
-	text_line(sh->out, "clustershell %s", VERSION);
+	text_line(sh->out, "clustershell %s", build_version);
 	return EX_DONE;
 }
 
