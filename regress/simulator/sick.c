@@ -5,7 +5,8 @@
  * The world "sick": once the cluster is complete, the network of its leader or
  * of another node turns bad, and stays so through that node's restarts.
  * Nothing else fails.  A quarter of the seeds are controls, in which no node is
- * sick.
+ * sick.  The worlds "shutdown" and "storage" stop or isolate any node, so beside
+ * them no node counts as healthy, and the first two oracles do not apply.
  *
  * INV_HEALTHY_STAY  If the healthy nodes have quorum, each keeps its
  *     incarnation, and stays in a primary view with the other healthy nodes.
@@ -14,7 +15,8 @@
  *     does not cover a node that was found sick, and came back only to end its
  *     fence: it needs no further fence for PROBATION_TIMEOUTS.  Nor does it
  *     cover a fence that the admission of a node would end: while no agent
- *     runs, no member refuses that node for more than a failure timeout.
+ *     runs, no member refuses that node for more than a failure timeout,
+ *     unless two proposals in a row have failed to admit it.
  * INV_NOT_SICK  No node is called sick if it is healthy or has one good link,
  *     if all paths are equally bad, or if the processors are only busy.
  *
@@ -64,6 +66,7 @@ struct sim_sick {
 	uint64_t victim;   /* its last incarnation whose fence was stuck */
 	uint64_t stuck_at; /* ... as last seen */
 	uint64_t open_at[SIM_NODES_MAX]; /* this node last did not refuse it */
+	uint64_t held_until[SIM_NODES_MAX]; /* for its failed admissions */
 };
 
 static uint64_t
@@ -164,6 +167,18 @@ has_cut_path(const struct sim *s, unsigned node)
 	return false;
 }
 
+/* unit/view/sick_test proves that the node counts the attempts correctly. */
+static void
+note_hold(struct sim *s, unsigned node, const char *line)
+{
+	static const char held[] = ": held back for ";
+	const char *at = strstr(line, held);
+
+	if (at != NULL && strstr(at, "to admit it have failed") != NULL)
+		s->sick->held_until[node] =
+		    s->now + strtoull(at + strlen(held), NULL, 10) * MS;
+}
+
 void
 sick_traced(struct sim *s, unsigned node, const char *line)
 {
@@ -171,7 +186,10 @@ sick_traced(struct sim *s, unsigned node, const char *line)
 	unsigned accused;
 	char name[16];
 
-	if (k == NULL || strstr(line, ": sick, because") == NULL)
+	if (k == NULL)
+		return;
+	note_hold(s, node, line);
+	if (strstr(line, ": sick, because") == NULL)
 		return;
 	/* A cut and a second fault give this node bad paths to two peers. */
 	accused = (unsigned)strtoul(line + 1, NULL, 10) - 1;
@@ -198,7 +216,8 @@ begin(struct sim *s)
 	    (unsigned)node_index(s, s->nodes[0].view.leader) :
 	    (unsigned)draw(s, 0, s->n - 1);
 	k->began = k->granted_at = s->now;
-	k->spared = chk_quorum_spares(s, k->node);
+	k->spared = chk_quorum_spares(s, k->node) &&
+	    !world_is(s, WORLD_SHUTDOWN) && !world_is(s, WORLD_STORAGE);
 	s->until = s->now + k->duration;
 	for (unsigned i = 0; i < s->n; i++)
 		k->lives[i] = s->nodes[i].life;
@@ -291,7 +310,7 @@ check_admission(struct sim *s, unsigned i)
 {
 	struct sim_sick *k = s->sick;
 
-	if (!refuses_return(s, i))
+	if (!refuses_return(s, i) || s->now < k->held_until[i])
 		k->open_at[i] = s->now;
 	else if (s->now - k->open_at[i] > s->conf->failure_timeout_us)
 		sim_fail(s, INV_HEALTHY_WORK,

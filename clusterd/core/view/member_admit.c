@@ -62,9 +62,12 @@ admit_peer(const struct member *m, const struct peer *p, uint64_t now)
 		return ADMIT_NO_SESSION;
 	if (p->fork != FORK_NONE)
 		return p->fork == FORK_WAIT ? ADMIT_RACE : ADMIT_LOST_RACE;
-	if ((fence_runs || held) && m->view.primary &&
-	    view_find(&m->view, p->node) == NULL) /* member_admit.1 */
-		return fence_runs ? ADMIT_FENCE_RUNS : p->held_for;
+	if ((fence_runs || held || now < p->join_after) && m->view.primary &&
+	    view_find(&m->view, p->node) == NULL) { /* member_admit.1 */
+		if (fence_runs)
+			return ADMIT_FENCE_RUNS;
+		return held ? p->held_for : ADMIT_FLAPS;
+	}
 	if (!p->known)
 		return ADMIT_NO_STATUS;
 	if (p->st.leaving)
@@ -101,7 +104,7 @@ uint64_t
 admit_get_deadline(const struct member *m, const struct peer *p)
 {
 	const uint64_t ends[] = { p->avoid_until, p->refused_until,
-		p->held_until, p->fence_until,
+		p->held_until, p->join_after, p->fence_until,
 		p->fork == FORK_WAIT ? out_get_race_end(m, p) : 0 };
 	uint64_t first = UINT64_MAX;
 
@@ -145,11 +148,11 @@ uint64_t
 member_held_until(const struct member *m, uint16_t node)
 {
 	const struct peer *p = find_peer(m, node);
+	uint64_t until = p != NULL ? MAX(p->held_until, p->join_after) : 0;
 
-	if (p == NULL || p->held_until <= m->now ||
-	    !admit_holds_back(admit_peer(m, p, m->now)))
+	if (until <= m->now || !admit_holds_back(admit_peer(m, p, m->now)))
 		return 0;
-	return p->held_until;
+	return until;
 }
 
 bool

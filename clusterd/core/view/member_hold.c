@@ -17,7 +17,11 @@
  *       nobody is held any more;
  *   H2  only a node without quorum waits, and once for each loss of quorum;
  *   H3  the wait ends before a watchdog would end an engine (ipc/watchdog_rules.h), and
- *       before a node that does not wait passes the coordinator over.
+ *       before a node that does not wait passes the coordinator over;
+ *   H4  the members order no message while they try to admit a node.  So after
+ *       FAILED_JOINS failed attempts in a row, its session must outlast a hold,
+ *       even if its return would end a fence.  All members must know this rule:
+ *       one that held the node back alone could be replaced by that node.
  *
  * clusterd-protocol(7), section 6.3.
  */
@@ -26,6 +30,7 @@
 #include "member_internal.h"
 
 #define FREE_LOSSES  3 /* that cost nothing */
+#define FAILED_JOINS 2 /* H4 */
 #define DOUBLED_MOST 4 /* the longest hold is 16 failure timeouts, */
 #define HOLD_MAX     UINT64_C(20000000) /* but no more than this, us */
 #define FORGET	     64 /* failure timeouts without a loss: all is forgotten */
@@ -39,13 +44,15 @@ hold_lost(const struct member *m, struct peer *p, bool clean)
 	bool again = p->lost_inc == p->inc &&
 	    !(m->have_view && view_has(&m->view, p->node, p->inc));
 
+	p->failed_joins += p->joining;
+	p->joining = false;
 	if (clean || m->now - p->up_at > FORGET * m->conf->failure_timeout_us)
-		p->losses = 0;
+		p->losses = p->failed_joins = 0;
 	/* Who was lost, and ends when it hears so, costs nobody anything more. */
 	if (!clean && !again)
 		p->losses++;
 	if (clean)
-		p->held_until = 0;
+		p->held_until = p->join_after = 0;
 	p->lost_inc = p->inc;
 }
 
@@ -89,11 +96,55 @@ hold_sick(const struct member *m, struct peer *p, bool needed)
 }
 
 void
+hold_note_proposal(struct member *m, const struct node_set *proposed)
+{
+	for (struct peer *p = m->peers; p < m->peers + m->npeers; p++)
+		p->joining |= m->view.primary &&
+		    view_find(&m->view, p->node) == NULL &&
+		    set_has(proposed, p->node, p->inc);
+}
+
+/* H4 */
+static void
+delay_join(const struct member *m, struct peer *p, struct bus *bus)
+{
+	if (p->failed_joins < FAILED_JOINS || !m->view.primary ||
+	    (m->view.features & FEATURE_0_5) == 0)
+		return;
+	p->join_after = m->now + get_hold_time(m, p->failed_joins);
+	bus_event(bus, EVK_NODE, EVL_WARN,
+	    "%s: held back for %llu ms, because %u attempts in a row to admit "
+	    "it have failed; check its network",
+	    bus_name(bus, p->node),
+	    (unsigned long long)((p->join_after - m->now) / 1000),
+	    p->failed_joins);
+}
+
+/* An admission also fails if the joiner keeps its session, but does not answer. */
+static void
+end_joins(struct member *m, struct bus *bus)
+{
+	for (struct peer *p = m->peers; p < m->peers + m->npeers; p++) {
+		if (view_find(&m->view, p->node) != NULL) {
+			p->failed_joins = 0;
+			p->join_after = 0;
+		} else if (p->joining) {
+			p->failed_joins++;
+			delay_join(m, p, bus);
+		}
+		p->joining = false;
+	}
+}
+
+void
 hold_heard(struct member *m, struct peer *p, struct bus *bus)
 {
 	uint64_t hold;
 
+	if (m->now - p->up_at > FORGET * m->conf->failure_timeout_us)
+		p->failed_joins = 0;
 	p->up_at = m->now;
+	delay_join(m, p, bus);
 	if (p->losses < FREE_LOSSES)
 		return;
 	hold = get_hold_time(m, p->losses - FREE_LOSSES);
@@ -102,7 +153,7 @@ hold_heard(struct member *m, struct peer *p, struct bus *bus)
 		p->held_for = ADMIT_FLAPS;
 	}
 	p->excused = sick_excuses_hold(m, p);
-	if (admit_holds_back(admit_peer(m, p, m->now)))
+	if (!p->excused && admit_holds_back(admit_peer(m, p, m->now)))
 		bus_event(bus, EVK_NODE, EVL_WARN,
 		    "%s: held back for %llu ms, because it was lost %u times "
 		    "in a row, and this view has quorum without that node",
@@ -121,8 +172,10 @@ hold_take_rest(struct member *m, uint32_t ms)
 }
 
 void
-hold_entered(struct member *m, bool was_primary)
+hold_entered(struct member *m, bool was_primary, struct bus *bus)
 {
+	if (!m->view.passing)
+		end_joins(m, bus);
 	if (!was_primary || m->view.primary)
 		return;
 	m->quorum_until = provider_quorum_until(m);

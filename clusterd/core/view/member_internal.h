@@ -146,6 +146,9 @@ struct peer {
 	uint64_t	 up_at;		/* its last session */
 	uint64_t	 held_until;
 	enum admission	 held_for;
+	bool		 joining;	/* a proposal that we accepted admits it */
+	unsigned	 failed_joins;	/* in a row; H4 of member_hold.c */
+	uint64_t	 join_after;	/* the end of the hold for them */
 	uint64_t	 fence_until, fence_inc; /* NOTE_FENCE_RUNS */
 	uint64_t	 fence_result_by;
 	uint64_t	 fenced_inc;	/* the last one that was fenced, or 0 */
@@ -399,8 +402,10 @@ void	 hold_heard(struct member *, struct peer *, struct bus *);
 void	 hold_sick(const struct member *, struct peer *, bool needed);
 /* A member has passed on the rest of our own hold. */
 void	 hold_take_rest(struct member *, uint32_t ms);
+/* This node has accepted a proposal with these members. */
+void	 hold_note_proposal(struct member *, const struct node_set *);
 /* A view was entered. */
-void	 hold_entered(struct member *, bool was_primary);
+void	 hold_entered(struct member *, bool was_primary, struct bus *);
 /* Quorum returns: is the view put off for members of the last primary one? */
 bool	 hold_awaits(struct member *, struct bus *);
 

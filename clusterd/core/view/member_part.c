@@ -120,6 +120,7 @@ part_propose(struct member *m, const struct note *note, struct rbuf *r,
 	member_use_epoch(m, epoch, bus);
 	m->promised = epoch;
 	m->coord = note->node;
+	hold_note_proposal(m, &s);
 	m->phase = PH_WEDGED;
 	bus_note(bus, NOTE_WEDGE, NULL, 0);
 }
@@ -604,7 +605,7 @@ enter(struct member *m, struct bus *bus)
 	if (m->view.primary)
 		enter_primary(m, bus);
 	device_entered(m);
-	hold_entered(m, was_primary);
+	hold_entered(m, was_primary, bus);
 	provider_entered(m, bus);
 	say_view(m, bus);
 	n = bus_note(bus, NOTE_VIEW, &m->view, sizeof(m->view));

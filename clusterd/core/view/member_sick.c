@@ -34,6 +34,7 @@
  * member_sick.7  No hold keeps out a node whose return ends a fence, if all
  *     members know this rule and the node knows probation.  Its probation then
  *     lasts at least for the rest of the hold, unless quorum needs the node.
+ *     The exception is the hold for failed admissions (H4 of member_hold.c).
  *
  * clusterd-protocol(7), section 6.15.
  */

@@ -328,6 +328,70 @@ ATF_TC_BODY(hold_beside_0_3, tc)
 	}
 }
 
+/* Machine 0 loses its network as soon as the members stop to admit it. */
+static void
+break_admission(struct site *s, unsigned machine)
+{
+	if (machine == 1 && member_unsettled(s->m[1].node->member))
+		s->m[0].unplugged = true;
+}
+
+/* Returns how long machine 0 waits to end its fence after so many failures. */
+static uint64_t
+fail_admissions(struct site *s, unsigned failures)
+{
+	uint64_t waited = 0;
+
+	site_join(s, 0, "vol", true);
+	site_run(s, 10 * TIMEOUT);
+	site_off(s, BIT(0));
+	SITE_REQUIRE(s, site_settle(s, BIT(1) | BIT(2), 10 * SECOND));
+	site_boot(s, BIT(0));
+	for (unsigned i = 0; i < failures; i++) {
+		s->oracle = break_admission;
+		for (unsigned k = 0; !s->m[0].unplugged; k++) {
+			SITE_REQUIRE(s, k < 300);
+			site_run(s, 100 * MS);
+		}
+		s->oracle = NULL;
+		site_run(s, 2 * TIMEOUT);
+		SITE_REQUIRE(s, is_fence_open(s));
+		site_plug(s, BIT(0), true);
+	}
+	for (; is_fence_open(s) && waited < 30 * SECOND; waited += 10 * MS)
+		site_run(s, 10 * MS);
+	site_run(s, 20 * TIMEOUT);
+	SITE_REQUIRE(s, site_settle(s, THREE, 30 * SECOND));
+	return waited;
+}
+
+/* H4 of member_hold.c.  Each success resets the count. */
+ATF_TC_WITHOUT_HEAD(failed_admissions);
+ATF_TC_BODY(failed_admissions, tc)
+{
+	static const struct {
+		unsigned failures, timeouts;
+	} rows[] = { { 2, 4 }, { 1, 0 }, { 3, 8 } };
+
+	/* The joiner is old, a member is old, or no machine is. */
+	for (unsigned old = 0; old <= 4; old += 2) {
+		struct site *s = site_new(1);
+		struct conf *c = site_conf(s, THREE);
+
+		c->fence_manual = true;
+		conf_hash(c);
+		s->m[old].lacks = FEATURE_0_5;
+		site_boot(s, THREE);
+		SITE_REQUIRE(s, site_settle(s, THREE, 10 * SECOND));
+		for (unsigned i = 0; i < NITEMS(rows); i++)
+			ATF_CHECK_EQ_MSG(old == 2 ? 0 : rows[i].timeouts,
+			    fail_admissions(s, rows[i].failures) / TIMEOUT,
+			    "old %u, row %u", old, i);
+		SITE_REQUIRE(s, s->m[1].deaths + s->m[2].deaths == 0);
+		site_free(s);
+	}
+}
+
 /* Both ends name the reason. */
 ATF_TC_WITHOUT_HEAD(hold_is_explained);
 ATF_TC_BODY(hold_is_explained, tc)
@@ -477,6 +541,7 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, probation_ends);
 	ATF_TP_ADD_TC(tp, hold_delays_only_lockspaces);
 	ATF_TP_ADD_TC(tp, hold_beside_0_3);
+	ATF_TP_ADD_TC(tp, failed_admissions);
 	ATF_TP_ADD_TC(tp, hold_is_explained);
 	ATF_TP_ADD_TC(tp, tie_breaker);
 	ATF_TP_ADD_TC(tp, one_lacks_disk);
