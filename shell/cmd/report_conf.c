@@ -57,10 +57,25 @@ withhold_arguments(struct archive_out *a, char args[][CONF_ARG_LEN], unsigned n)
 	}
 }
 
+/* Walks the schema, so that no list of arguments can be forgotten. */
+static void
+withhold_programs(struct archive_out *a, const struct field *f, void *obj)
+{
+	for (; f->name != NULL; f++)
+		if (f->form == FORM_RUN)
+			withhold_arguments(a, field_first(f, obj),
+			    field_count(f, obj));
+		else if (f->kind == F_MAP)
+			withhold_programs(a, f->sub, obj);
+		else if (f->kind == F_LIST || f->kind == F_NAMED)
+			for (unsigned i = 0; i < field_count(f, obj); i++)
+				withhold_programs(a, f->sub,
+				    (char *)field_first(f, obj) + i * f->size);
+}
+
 static void
 withhold_secrets(struct archive_out *a, struct conf *c)
 {
-	struct conf_heuristic *h;
 	struct conf_option *o;
 	unsigned i, j;
 
@@ -74,11 +89,7 @@ withhold_secrets(struct archive_out *a, struct conf *c)
 				o->hidden = true;
 			}
 		}
-	for (i = 0; i < c->qdevice.nheuristics; i++) {
-		h = &c->qdevice.heuristics[i];
-		withhold_arguments(a, h->args, h->nargs);
-	}
-	withhold_arguments(a, c->provider.args, c->provider.nargs);
+	withhold_programs(a, conf_fields, c);
 }
 
 static bool
