@@ -150,3 +150,18 @@ groups:
     annotations:
       summary: "Programs on {{ $labels.instance }} wait for files of {{ $labels.fs }} that other nodes use"
       description: "See which files: clustershell top"
+  # These two cover each condition of health, also those of later versions.
+  - alert: ClusterdError
+    expr: clusterd_health{severity="error"} == 1
+    for: 2m
+    labels: {severity: critical}
+    annotations:
+      summary: "{{ $labels.instance }} has the error {{ $labels.code }}"
+      description: "See the fault and its next step: clustershell health"
+  - alert: ClusterdWarning
+    expr: clusterd_health_status == 1
+    for: 10m
+    labels: {severity: warning}
+    annotations:
+      summary: "{{ $labels.instance }} has a warning that alerts.accept does not list"
+      description: "See the fault and its next step: clustershell health"

@@ -15,19 +15,6 @@
 #define GRACE_US SECONDS(300)  /* after a start, and during a stop */
 #define STEP_US	 SECONDS(5)    /* the most that one poll counts */
 
-/* All members see these alike.  Any other code is reported by each node. */
-static const char cluster_codes[] =
-    "ALERTS_ACCEPT ALERTS_FAILING FENCE_CUT_OFF FENCE_DEVICE FENCE_FAILED "
-    "FENCE_FORGETS FENCE_MANUAL FENCE_NONE FENCE_OLD_KEY FENCE_UNTESTED "
-    "FS_PEER_MISSING KEY_CHANGE KEY_FILE NODE_ABSENT NODE_BELOW_FENCED "
-    "NODE_FENCED NODE_HELD NODE_LOST NODE_STALLED QUORUM_FRAGILE QUORUM_LOST "
-    "QUORUM_NO_TOLERANCE QUORUM_OVERRIDE QUORUM_WAIT_ALL RESTART_PENDING "
-    "SERVICE_DOWN SERVICE_FAILED SERVICE_FAILED_OVER SERVICE_HELD "
-    "SERVICE_KILLED SERVICE_NO_FAILOVER SERVICE_OUTSIDE SERVICE_STUCK "
-    "SERVICE_UNGUARDED SERVICE_UNPROVEN SERVICE_UNTRUSTED STANDBY_UNSAVED";
-/* Only the members that have mounted the volume see these. */
-static const char volume_codes[] = "FS_FROZEN FS_FULL FS_NEARLY_FULL FS_SOURCE";
-
 struct round {
 	struct alerts *a;
 	const struct alert_poll *p;
@@ -243,12 +230,13 @@ find_condition(struct alerts *a, const struct row *r)
 static bool
 is_ours(const struct round *k, const struct row *r)
 {
+	const enum scope scope = health_find_code(str(r, "code"))->scope;
+
 	if (is(r, "code", "ALERTS_FAILING") && is(r, "subject", k->p->self))
 		return false;
-	if (has_word(volume_codes, str(r, "code")))
+	if (scope == SCOPE_VOLUME)
 		return is_responsible(k->h, str(r, "subject"), "");
-	return !has_word(cluster_codes, str(r, "code")) ||
-	    is_responsible(k->h, NULL, "");
+	return scope != SCOPE_CLUSTER || is_responsible(k->h, NULL, "");
 }
 
 static void

@@ -3,7 +3,8 @@
 # Copyright (c) 2026 The clusterd authors
 #
 # Proves with Prometheus's own evaluator that each alert of prometheus-rules.yml
-# fires on its fault, alone, and that none fires on a healthy node.
+# fires on its fault, alone, and that none fires on a healthy node.  Each
+# condition of health fires an alert, unless it is accepted.
 
 RULES=@SRC@/conf/prometheus-rules.yml
 
@@ -35,6 +36,9 @@ list_healthy() {
 	service_state service="off",state="held" 0+0
 	health code="SERVICE_UNPROVEN" 0+0
 	health code="JOB_FAILING" 0+0
+	health code="FS_DEAD",severity="error" 0+0
+	health code="FENCE_NONE",severity="warning" 1+0
+	health_status - 0+0
 	fs_size_bytes fs="data" 1000+0
 	fs_free_bytes fs="data" 60+0
 	fs_blocked_seconds fs="data" 50+0
@@ -71,6 +75,8 @@ list_faults() {
 	VolumeBlocked fs_blocked_seconds 70+0
 	SlowDisk fs_disk_request_seconds_total 0+60
 	VolumeContended fs_call_lock_seconds_sum 0+24
+	Error health 1+0 FS_DEAD
+	Warning health_status 1+0
 	EOF
 }
 
@@ -108,6 +114,33 @@ fire_body() {
 	atf_check -o match:SUCCESS promtool test rules tests.yml
 }
 
+# Each code is the only condition of an instance that has the code as its name.
+atf_test_case codes
+codes_head() { atf_set require.progs promtool; }
+codes_body() {
+	@O@/bin/clustershell -c explain | sed -n 's/^\([A-Z_]*\) (\([a-z]*\)).*/\1 \2/p' >codes
+	atf_check grep -qx 'FS_MISSING error' codes
+	cp "$RULES" rules.yml
+	printf 'rule_files: [rules.yml]\ntests:\n- interval: 1m\n  input_series:\n' >tests.yml
+	while read -r code severity; do
+		case $severity in warning) status=1 ;; error) status=2 ;; *) status=3 ;; esac
+		printf "  - {series: 'clusterd_%s{instance=\"$code\",%s}', values: %s+0x12}\n" \
+		    health "code=\"$code\",severity=\"$severity\"" 1 \
+		    health_status '' $status up '' $((status < 3))
+	done <codes >>tests.yml
+	cat >>tests.yml <<-'EOF'
+	  promql_expr_test:
+	  - expr: clusterd_health unless on (instance) ALERTS{alertstate="firing"}
+	    eval_time: 12m
+	  - expr: >-
+	      clusterd_health{severity!="warning"}
+	      unless on (instance) ALERTS{alertstate="firing",severity="critical"}
+	    eval_time: 3m
+	EOF
+	atf_check -o match:SUCCESS promtool test rules tests.yml
+}
+
 atf_init_test_cases() {
 	atf_add_test_case fire
+	atf_add_test_case codes
 }

@@ -200,6 +200,12 @@ add_part_row(struct table *t, const struct condition *c, const char *name,
 static void
 explain_condition(struct table *t, const struct condition *c)
 {
+	static const char *const senders[] = {
+		[SCOPE_NODE] = "From each node that has the condition.",
+		[SCOPE_CLUSTER] = "From the senders of the cluster.",
+		[SCOPE_VOLUME] = "From the senders of the volume.",
+		[SCOPE_SHELL] = "None.",
+	};
 	unsigned i;
 
 	add_part_row(t, c, "meaning", c->means);
@@ -207,6 +213,7 @@ explain_condition(struct table *t, const struct condition *c)
 		add_part_row(t, c, "cause", c->causes[i]);
 	for (i = 0; i < HEALTH_LINES && c->remedies[i] != NULL; i++)
 		add_part_row(t, c, "remedy", c->remedies[i]);
+	add_part_row(t, c, "alert", senders[c->scope]);
 }
 
 static int

@@ -4,6 +4,7 @@
 /*
  * The table of health conditions.  `health` runs the check of each row,
  * `explain` prints the rows, and clusterd-health(7) is generated from them.
+ * The alerts and the rules for Prometheus follow their severities and scopes.
  * Every row has a check function, so every documented code can be raised.
  */
 
@@ -17,6 +18,14 @@ enum severity {
 	SEV_WARNING = 1,	/* working, but the next fault may stop it */
 	SEV_ERROR = 2,		/* something is blocked or missing */
 	SEV_UNKNOWN = 3		/* the daemon is unreachable */
+};
+
+/* The nodes that see a condition.  It decides which of them send the alert. */
+enum scope {
+	SCOPE_NODE = 0,		/* each node sees its own */
+	SCOPE_CLUSTER,		/* all members see it alike */
+	SCOPE_VOLUME,		/* so do those that mount the subject */
+	SCOPE_SHELL		/* only clustershell can find it */
 };
 
 /* The tables that are requested from the daemon. */
@@ -49,6 +58,7 @@ struct health {
 struct condition {
 	const char	*code;		/* stable across versions */
 	enum severity	 severity;
+	enum scope	 scope;
 	void		(*check)(struct health *);
 	const char	*means;
 	const char	*causes[HEALTH_LINES];	/* ends at NULL */
@@ -57,6 +67,8 @@ struct condition {
 
 /* health_table.c: condition i, most urgent first; NULL after the last. */
 const struct condition *health_condition(unsigned i);
+/* NULL: there is no such code. */
+const struct condition *health_find_code(const char *);
 const char *health_severity(enum severity);
 
 /*

@@ -32,9 +32,7 @@ check_accepted(struct health *h)
 	struct row r;
 
 	for (unsigned i = 0; row_at(h, A_ACCEPTED, i, &r); i++) {
-		for (unsigned k = 0; (c = health_condition(k)) != NULL; k++)
-			if (is(&r, "code", c->code))
-				break;
+		c = health_find_code(str(&r, "code"));
 		if (c == NULL || c->severity != SEV_WARNING)
 			health_report(h, str(&r, "code"), 0,
 			    "correct alerts.accept in cluster.yaml, then type: "
