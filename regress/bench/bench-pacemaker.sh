@@ -30,6 +30,8 @@ NODES="alpha beta gamma"
 client=$O/bench/cpgbench
 values=$O/bench/pacemaker.values
 # shellcheck source=/dev/null
+. "$top/regress/lab/on.sh"
+# shellcheck source=/dev/null
 . "$top/regress/lab/services.sh"
 # shellcheck source=regress/bench/common.sh
 . "$top/regress/bench/common.sh"

@@ -3,11 +3,12 @@
 # Copyright (c) 2026 The clusterd authors
 #
 # Runs pacemaker in a lab, on corosync or on clusterd's gateway.  For tests,
-# benchmarks and transcripts: set L, the lab command, and D, the lab's folder.
+# benchmarks and transcripts: read on.sh, and set D, the lab's folder.
 # pacemaker fences with the lab's power switch, and logs each fence in D/fenced.
 # Its resource "service" is a file, which shows from outside where it runs.
 
 OCF=/usr/lib/ocf/resource.d
+ON_SECONDS=${ON_SECONDS:-90}
 
 # within SECONDS COMMAND...: polls until the command succeeds.
 within() {
@@ -17,13 +18,6 @@ within() {
 		[ "$(date +%s)" -le "$_end" ] || return 1
 		sleep 0.2
 	done
-}
-
-# on NODE SCRIPT
-on() {
-	_node=$1
-	shift
-	timeout "${ON_SECONDS:-90}" "$L" sh "$_node" -- sh -c "$*"
 }
 
 # corosync_conf [TOTEM-LINE...]: for the lab's nodes, which have no syslog and

@@ -16,6 +16,8 @@ export O LAB
 L=$here/lab
 D=${LABROOT:-/tmp/clusterd-lab}/$LAB
 # shellcheck source=/dev/null
+. "$here/on.sh"
+# shellcheck source=/dev/null
 . "$here/services.sh"
 
 fail() {

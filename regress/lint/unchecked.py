@@ -13,6 +13,8 @@ subshell  atf_fail or atf_check runs in a pipeline, a $(...), a (...) or the bac
           It ends that subshell only, and the case passes unless the status is looked at.
 empty     "jq -e" 1.6 says yes when its input is empty: write jq -en 'inputs | ...'.
 unused    A test case is never added.
+redefined A test defines a function of its rig again, and so changes the rig's checks.
+          The tests in regress/lint/old-files are exempt.
 """
 
 import re
@@ -24,6 +26,7 @@ from pathlib import Path
 
 from shell_syntax import Command, Pipeline, Statement, Unparsed, parse
 
+OLD_FILES = Path(__file__).with_name("old-files").read_text().split()
 ASSIGNMENT = re.compile(r"\w+=")
 FAILS = re.compile(r'return (1|"?\$\w)')
 ENDS = {"return", "exit"}  # with the status of the command before
@@ -81,13 +84,19 @@ def definitions(path: Path) -> dict[str, Function]:
             inner = list(commands(command.bodies[0]))
             fails = any(FAILS.match(" ".join(argv(c))) for c in inner)
             found[command.words[0]] = Function(command.bodies[0], set(map(name, inner)), fails)
-        elif name(command) == ".":
-            file = argv(command)[1].strip('"')
-            for other in Path(file.removeprefix("$SRC/")), path.parent / Path(file).name:
-                if other.suffix == ".sh" and other.is_file() and other != path:
-                    found |= definitions(other)
-                    break
+        else:
+            found |= find_sourced(path, command)
     return found
+
+
+def find_sourced(path: Path, command: Command) -> dict[str, Function]:
+    """The functions that this command of a script reads from another file."""
+    if name(command) == ".":
+        file = argv(command)[1].strip('"')
+        for other in Path(file.removeprefix("$SRC/")), path.parent / Path(file).name:
+            if other.suffix == ".sh" and other.is_file() and other != path:
+                return definitions(other)
+    return {}
 
 
 class Script:
@@ -203,6 +212,11 @@ class Script:
             if name(command) == "atf_test_case" and argv(command)[1] not in added:
                 if "$" not in argv(command)[1] + "".join(added):
                     self.found.add((command.line, f"unused: {argv(command)[1]}"))
+        if self.path.name.endswith("_test.sh") and str(self.path) not in OLD_FILES:
+            rig = {function for c in every for function in find_sourced(self.path, c)}
+            for command in every:
+                if command.kind == "function" and command.words[0] in rig:
+                    self.found.add((command.line, f"redefined: {command.words[0]}"))
         return sorted(self.found)
 
 

@@ -26,11 +26,13 @@ kinds_head() { atf_set require.progs python3; }
 kinds_body() {
 	cat >helpers.sh <<-'END'
 	asks() { [ -e "$1" ]; }
+	on() { :; }
 	insists() { asks "$1" || atf_fail no; }
 	END
 	# Each wrong line names its kind.
-	cat >sample.sh <<-'END'
+	cat >sample_test.sh <<-'END'
 	. ./helpers.sh
+	on() { echo; } # redefined
 	atf_test_case added
 	atf_test_case forgotten # unused
 	added_body() {
@@ -67,8 +69,8 @@ kinds_body() {
 	}
 	atf_init_test_cases() { atf_add_test_case added; }
 	END
-	grep -n '# [a-z]*$' sample.sh | sed 's/:.*# /: /' >wrong
-	atf_check -o save:said python3 -B "$UNCHECKED" sample.sh
+	grep -n '# [a-z]*$' sample_test.sh | sed 's/:.*# /: /' >wrong
+	atf_check -o save:said python3 -B "$UNCHECKED" sample_test.sh
 	atf_check -o file:wrong cut -d : -f 2,3 said
 }
 

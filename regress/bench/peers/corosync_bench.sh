@@ -19,6 +19,8 @@ export LAB="${LAB:-corosync$$}"
 L=$here/../../lab/lab
 D=${LABROOT:-/tmp/clusterd-lab}/$LAB
 client=$D/cpgbench
+# shellcheck source=regress/lab/on.sh
+. "$here/../../lab/on.sh"
 # shellcheck source=regress/lab/services.sh
 . "$here/../../lab/services.sh"
 

@@ -10,10 +10,9 @@ O=@O@
 # shellcheck source=regress/gfs/mounted/alone.sh
 . "$SRC/regress/gfs/mounted/alone.sh"
 
-leave() {
+leave_overlay() {
 	umount -l "$1/merged" 2>/dev/null
-	umount -l "$1/mnt" 2>/dev/null
-	:
+	leave "$1"
 }
 
 atf_test_case nameless cleanup
@@ -48,7 +47,7 @@ nameless_body() {
 	done
 	stop
 }
-nameless_cleanup() { leave "$PWD"; }
+nameless_cleanup() { leave_overlay "$PWD"; }
 
 atf_test_case overlay cleanup
 overlay_head() { needs getfattr; }
@@ -75,7 +74,7 @@ overlay_body() {
 	atf_check umount merged
 	stop
 }
-overlay_cleanup() { leave "$PWD"; }
+overlay_cleanup() { leave_overlay "$PWD"; }
 
 atf_init_test_cases() {
 	atf_add_test_case nameless

@@ -53,10 +53,10 @@ cluster() {
 	must alpha 'echo kept >/srv/data/file && sync /srv/data/file'
 }
 
-# shows COMMAND FILTER: alpha's answer passes that test of jq.
-shows() { inside alpha "clustershell --json $1" | jq -en "input | .data | $2"; }
-reaches() { eventually 120 shows "$@" || atf_fail "$1 never has $2: $(inside alpha "clustershell $1")"; }
-lacks() { shows nodes "all(.name != \"$1\" and .node != \"$1\")" || atf_fail "$1 is a node"; }
+# has_rows COMMAND FILTER: alpha's answer passes that test of jq.
+has_rows() { inside alpha "clustershell --json $1" | jq -en "input | .data | $2"; }
+reaches() { eventually 120 has_rows "$@" || atf_fail "$1 never has $2: $(inside alpha "clustershell $1")"; }
+lacks() { has_rows nodes "all(.name != \"$1\" and .node != \"$1\")" || atf_fail "$1 is a node"; }
 
 # has_joined HOST [VOTES]
 has_joined() {
@@ -187,7 +187,7 @@ unfit_body() {
 	must arbiter "cmp $CONF $W/conf/cluster.yaml"
 	must arbiter 'kill -0 $(cat /run/clusterd/witness.pid)'
 	has_spare_vote
-	reinstall gamma
+	erase_node gamma
 
 	for step in add use; do
 		retry "key $step"
@@ -274,8 +274,8 @@ quorum_disk_body() {
 }
 quorum_disk_cleanup() { clear_away; }
 
-# reinstall HOST
-reinstall() { must "$1" 'mount.clusterd -u && rm -rf /etc/cluster /var/lib/clusterd'; }
+# erase_node HOST
+erase_node() { must "$1" 'mount.clusterd -u && rm -rf /etc/cluster /var/lib/clusterd'; }
 
 atf_test_case by_hand cleanup
 by_hand_head() { needs jq; }
@@ -309,7 +309,7 @@ by_hand_body() {
 
 	# A new machine replaces a dead node.
 	power_on beta || atf_fail "beta does not start"
-	reinstall beta
+	erase_node beta
 	ends 0 'this host replaces the node beta.*quorum yes' add_on gamma --yes beta
 	has_joined beta
 }
@@ -423,7 +423,7 @@ survives() {
 	has_joined gamma
 	reaches quorum '.[0] | (.two_node | not) and .votes == .expected'
 	stop gamma
-	reinstall gamma
+	erase_node gamma
 	must alpha "cp $W/conf/cluster.yaml $CONF && rm -f $CONF.before-*"
 	retry reload
 	has_spare_vote
@@ -485,7 +485,7 @@ sweep() {
 	cp steps.log all.log
 	steps=$(($(wc -l <steps.log) + 1)) turn=0
 	stop gamma
-	reinstall gamma
+	erase_node gamma
 	must alpha "cp $W/conf/cluster.yaml $CONF"
 	retry reload
 	# The first step holds the lock until the end.

@@ -13,11 +13,7 @@ O=@O@
 # shellcheck source=/dev/null
 . "$SRC/regress/rig/net/labs.sh"
 
-on() {
-	_node=$1
-	shift
-	timeout 90 "$L" sh "$_node" -- sh -c "$*"
-}
+ON_SECONDS=90
 
 must() {
 	on "$@" || atf_fail "failed on $*"

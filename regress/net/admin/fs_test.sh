@@ -13,12 +13,6 @@ O=@O@
 
 head() { needs 300 mkfs.gfs2 losetup; }
 
-# says NODE COMMAND FILTER: waits until the JSON answer satisfies FILTER.
-says() {
-	eventually 40 sh -c "$L sh $1 -- $CS --json -c '$2' | jq -en 'inputs | $3' >/dev/null" ||
-		atf_fail "$1 never says $3: $(lab sh $1 -- $CS --json -c "$2")"
-}
-
 atf_test_case turns cleanup
 turns_head() { head; }
 turns_body() {
@@ -27,13 +21,13 @@ turns_body() {
 	for n in alpha beta; do
 		lab mount $n || atf_fail "$n cannot mount"
 	done
-	says alpha fs '.data[0] | .journal == 0 and .free_bytes > 0 and .size_bytes > .free_bytes'
-	says beta 'fs data' '.data[0].journal == 1 and .files == []'
+	await_json alpha fs '.[0] | .journal == 0 and .free_bytes > 0 and .size_bytes > .free_bytes'
+	await_json beta 'fs data' '.[0].journal == 1 and $answer.files == []'
 	for n in alpha beta; do
 		lab sh $n -- sh -c 'exec 3>>"/srv/data/a hot
 file"; while [ ! -e "$1" ]; do echo x >&3; done' sh $PWD/over &
 	done
-	says alpha fs '.files[0] | (.path == "/srv/data/a hot\nfile") and .turns > 0 and
+	await_json alpha fs '$answer.files[0] | (.path == "/srv/data/a hot\nfile") and .turns > 0 and
 	    (.programs | test("^sh \\([0-9]+\\)"))'
 	# A newline in a file name is masked.  Programs of other nodes are not
 	# shown.
@@ -45,7 +39,7 @@ file"; while [ ! -e "$1" ]; do echo x >&3; done' sh $PWD/over &
 	    $L sh alpha -- $CS -c '@beta fs'
 	touch over
 	wait
-	says alpha fs '.files == []'
+	await_json alpha fs '$answer.files == []'
 }
 turns_cleanup() { cleanup; }
 
@@ -82,7 +76,7 @@ paths_body() {
 		lab sh $n -- python3 $PWD/contend.py $PWD/over $n &
 	done
 	far=$(lab sh alpha -- stat -c %i /srv/data/far/away/log)
-	says alpha fs '[.files[] | {key: (.path // "\(.inode)"), value: (.programs != null)}] |
+	await_json alpha fs '[$answer.files[] | {key: (.path // "\(.inode)"), value: (.programs != null)}] |
 	    from_entries | .["/srv/data/a/b/work"] == true and .["/srv/data/a/spool"] == false and
 	    .["/srv/data/a/b/brief"] == false and .["'$far'"] == false'
 	eventually 20 sh -c "$L sh alpha -- $CS -c fs |
@@ -128,19 +122,19 @@ silent_body() {
 	quorate
 	inner alpha
 	atf_check $L sh alpha -- sh -c 'echo synced >/srv/inner/f; sync /srv/inner/f'
-	says alpha health '[.data[] | select(.code == "FS_SILENT")] == []'
+	await_json alpha health '[.[] | select(.code == "FS_SILENT")] == []'
 	pgrep -f "mount.gfs $PWD/outer.img" >stopped
 	kill -STOP $(cat stopped)
 	lab sh alpha -- sh -c 'echo more >>/srv/inner/f; sync /srv/inner/f; echo ended' >written &
-	says alpha fs '.data[0] | .disk_silent_us >= 5000000 and .waiting == 1 and .waits_us > 1000000'
-	says alpha health '.data[] | select(.code == "FS_SILENT") | .subject == "inner"'
+	await_json alpha fs '.[0] | .disk_silent_us >= 5000000 and .waiting == 1 and .waits_us > 1000000'
+	await_json alpha health '.[] | select(.code == "FS_SILENT") | .subject == "inner"'
 	atf_check -o match:"next .*disk $(cat loop) of /srv/inner has not answered for" \
 	    $L sh alpha -- $CS -c status
 	atf_check -o match:'disk .* has not answered for [0-9.]* s' $L sh alpha -- $CS -c fs
 	kill -CONT $(cat stopped)
-	says alpha fs '.data[0] | .disk_silent_us == 0 and .waiting == 0'
+	await_json alpha fs '.[0] | .disk_silent_us == 0 and .waiting == 0'
 	eventually 20 grep -q ended written || atf_fail "the write has not gone on"
-	says alpha events '[.data[].text | select(test("answers again"))] | length == 1'
+	await_json alpha events '[.[].text | select(test("answers again"))] | length == 1'
 	atf_check -o inline:'synced\nmore\n' $L sh alpha -- cat /srv/inner/f
 	atf_check -e ignore $L sh alpha -- umount /srv/inner
 }

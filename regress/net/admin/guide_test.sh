@@ -18,6 +18,7 @@ O=@O@
 . "$SRC/regress/rig/net/sshd.sh"
 NODES="alpha beta gamma"
 CONF=/etc/cluster/cluster.yaml
+ON_SECONDS=150
 
 # blocks PAGE: writes each block to todo/HEADING.NUMBER.  The services and
 # jobs have service_guide_test, job_units_test and recipes/servers.sh.  readme_test
@@ -43,20 +44,15 @@ fail() {
 	atf_fail "$section: $1"
 }
 
-# on NODE COMMAND: the node "admin" is the machine that runs the test.
-on() {
-	if [ "$1" = admin ]; then
-		sh -c "$2"
-	else
-		"$L" sh "$1" -- timeout 150 sh -c "$2"
-	fi </dev/null
-}
-
-# must NODES COMMAND: runs on all NODES in parallel, and must succeed.
-must() {
+# must_each NODES COMMAND: runs on all NODES in parallel, and must succeed.  The
+# node "admin" is the machine that runs the test.
+must_each() {
 	_pids=
 	for _n in $1; do
-		on "$_n" "$2" &
+		case $_n in
+		admin) sh -c "$2" ;;
+		*) on "$_n" "$2" ;;
+		esac &
 		_pids="$_pids $!"
 	done
 	for _p in $_pids; do
@@ -64,20 +60,20 @@ must() {
 	done
 }
 
-soon() {
+soon_each() {
 	for _n in $1; do
 		eventually 60 on "$_n" "$2" || fail "never true on $_n: $2"
 	done
 }
 
-# shows NODE COMMAND FILTER: waits until the answer's rows satisfy FILTER.
-shows() {
-	soon "$1" "clustershell --json -c '$2' | jq -en 'inputs | .data | $3'"
+# await_rows NODE COMMAND FILTER: waits until the answer's rows satisfy FILTER.
+await_rows() {
+	soon_each "$1" "clustershell --json -c '$2' | jq -en 'inputs | .data | $3'"
 }
 
 # The README's cluster has no fence device, and a busy machine may be late.
 healthy() {
-	shows "$NODES" health 'map(.code) - ["FENCE_NONE", "ENGINE_LATE"] == []'
+	await_rows "$NODES" health 'map(.code) - ["FENCE_NONE", "ENGINE_LATE"] == []'
 }
 
 # take: moves the section's next block to the file "block".
@@ -101,10 +97,10 @@ example() {
 		case $line in
 		scp\ -rp\ *)
 			to=${line##* } line=${line% *}
-			must "$who" "mkdir $D/sent && cp ${line#scp } $D/sent"
-			must "${to%:*}" "cp -rp $D/sent/. ${to#*:} && rm -r $D/sent"
+			must_each "$who" "mkdir $D/sent && cp ${line#scp } $D/sent"
+			must_each "${to%:*}" "cp -rp $D/sent/. ${to#*:} && rm -r $D/sent"
 			;;
-		*) must "$who" "echo ${ANSWER:-} | { $line; } >$D/out.\$(hostname) 2>&1; [ \$? = ${1:-0} ] ||
+		*) must_each "$who" "echo ${ANSWER:-} | { $line; } >$D/out.\$(hostname) 2>&1; [ \$? = ${1:-0} ] ||
 		    ! cat $D/out.\$(hostname)" ;;
 		esac
 		cat "$D"/out.* 2>/dev/null | tee -a said
@@ -119,8 +115,8 @@ said() {
 
 # equip NODES: gives new machines the software and the disk.
 equip() {
-	soon "$1" 'systemctl is-system-running | grep -E "running|degraded"'
-	must "$1" "cp -r $D/new/usr / && rm -rf /etc/cluster /etc/iscsi /etc/nvme &&
+	soon_each "$1" 'systemctl is-system-running | grep -E "running|degraded"'
+	must_each "$1" "cp -r $D/new/usr / && rm -rf /etc/cluster /etc/iscsi /etc/nvme &&
 	    mkdir /etc/cluster &&
 	    mknod /dev/sdb b $(stat -c '0x%t 0x%T' "$disk") &&
 	    mkdir -p /dev/disk/by-id && ln -s ../../sdb /dev/disk/by-id/wwn-0x5000c500a1b2c3d4 &&
@@ -159,16 +155,16 @@ machines() {
 	equip "$NODES delta"
 	# shellcheck disable=SC2086 # a list
 	start_sshd $NODES delta
-	must "$NODES" "nft 'add table inet filter; add chain inet filter input {
+	must_each "$NODES" "nft 'add table inet filter; add chain inet filter input {
 	    type filter hook input priority 0; policy drop; meta l4proto tcp accept; }'"
 	cp cluster.yaml "$D/cluster.yaml.first"
 	tar -cf "$D/conf.tar" cluster.yaml key reload.secret
-	must "$NODES" "tar -xf $D/conf.tar -C /etc/cluster && systemctl daemon-reload &&
+	must_each "$NODES" "tar -xf $D/conf.tar -C /etc/cluster && systemctl daemon-reload &&
 	    systemctl enable --now clusterd"
 }
 
 mounted() {
-	must "$1" 'clustershell wait fs data && touch /srv/data/here'
+	must_each "$1" 'clustershell wait fs data && touch /srv/data/here'
 }
 
 # app NODES WORDS: the service's file on the volume must end with WORDS.
@@ -198,13 +194,13 @@ configuration() {
 	must beta "echo 'transport: {dscp: 7}' >>$CONF"
 	example
 	said "log.level"
-	soon "$NODES" "grep debug $CONF"
+	soon_each "$NODES" "grep debug $CONF"
 	section="An edit has no effect, or is gone"
 	example 1
 	said "dscp: 7"
 	section="Change the configuration"
 	example
-	soon "$NODES" "! grep debug $CONF"
+	soon_each "$NODES" "! grep debug $CONF"
 
 	# A byte order mark, CRLF and a missing last newline are no edit.
 	must beta "cp $CONF /root/plain && sed -i '1s/^/\xef\xbb\xbf/; s/\$/\r/' $CONF &&
@@ -214,7 +210,7 @@ configuration() {
 }
 
 erased() {
-	must "$1" '! pgrep -x clusterd && ! pgrep -x mount.gfs && ! systemctl is-enabled clusterd &&
+	must_each "$1" '! pgrep -x clusterd && ! pgrep -x mount.gfs && ! systemctl is-enabled clusterd &&
 	    ! find /etc/cluster /var/lib/clusterd -type f | grep . && ! systemctl cat srv-data.mount &&
 	    mkdir -p /srv/data && touch /srv/data/local && rm /srv/data/local'
 }
@@ -225,11 +221,11 @@ nodes() {
 	must alpha "sed -i '/^  gamma:/r $D/line' $CONF"
 	ANSWER="delta" example
 	must delta 'test -e /srv/data/here && systemctl cat srv-data.mount'
-	shows gamma nodes 'map(.state) == ["up", "up", "up", "up"]'
+	await_rows gamma nodes 'map(.state) == ["up", "up", "up", "up"]'
 
 	section="Remove a node"
 	ANSWER="delta" example
-	shows gamma nodes 'length == 3'
+	await_rows gamma nodes 'length == 3'
 	erased delta
 	healthy
 }
@@ -238,7 +234,7 @@ services() {
 	section="Start units after the volume"
 	take
 	cp block "$D/volume.conf"
-	must "$NODES" "install -D -m 644 -t /etc/systemd/system/app.service.d $D/volume.conf"
+	must_each "$NODES" "install -D -m 644 -t /etc/systemd/system/app.service.d $D/volume.conf"
 	example
 	app "$NODES" start
 	section="A unit waits for the volume"
@@ -273,7 +269,7 @@ maintenance() {
 upgrade() {
 	section="Upgrade node by node"
 	must beta 'cd /usr/sbin && cp clusterd new && echo >>new && mv new clusterd'
-	shows alpha health 'any(.code == "RESTART_PENDING" and .subject == "beta")'
+	await_rows alpha health 'any(.code == "RESTART_PENDING" and .subject == "beta")'
 	example 1
 	said "programs on beta use its volumes: .*sleep"
 	example
@@ -287,11 +283,11 @@ full_stop() {
 	section="Stop and start the whole cluster"
 	must gamma 'echo unsynced >/srv/data/last'
 	example
-	soon "$NODES" '! pgrep -x clusterd && ! pgrep -x mount.gfs'
+	soon_each "$NODES" '! pgrep -x clusterd && ! pgrep -x mount.gfs'
 	example
 	must alpha 'grep unsynced /srv/data/last'
 	app "$NODES" "stop start"
-	shows alpha "fence history" 'length == 0'
+	await_rows alpha "fence history" 'length == 0'
 }
 
 manager() {
@@ -309,13 +305,13 @@ manager() {
 	sed -i "/^  gamma:/r $D/line" cluster.yaml
 	example
 	mounted delta
-	shows gamma nodes 'map(.state) == ["up", "up", "up", "up"]'
+	await_rows gamma nodes 'map(.state) == ["up", "up", "up", "up"]'
 	healthy
 
 	section="Remove a dead node"
 	must delta 'systemctl stop clusterd'
 	ip -n "cl-$LAB-delta" addr del 10.0.0.4/24 dev eth0
-	shows alpha 'node delta' '.[0].links_up == 0'
+	await_rows alpha 'node delta' '.[0].links_up == 0'
 	ANSWER="delta" example
 	said "keeps its secrets"
 	healthy
@@ -345,7 +341,7 @@ volume() {
 	section="Check a volume"
 	example
 	said "alpha: none beta: none gamma: none"
-	must "$NODES" '! pgrep -x mount.gfs'
+	must_each "$NODES" '! pgrep -x mount.gfs'
 	example
 	said "/dev/sdb: no damage"
 	app "$NODES" "stop start"
@@ -381,7 +377,7 @@ troubles() {
 	section="Programs hang after a node has failed"
 	lab kill gamma
 	NODES="alpha beta"
-	shows alpha health 'any(.code == "FENCE_MANUAL")'
+	await_rows alpha health 'any(.code == "FENCE_MANUAL")'
 	[ ! -e "$D/got" ] || fail "beta has the lock before the fence"
 	example
 	said "fence confirm gamma"
@@ -392,17 +388,17 @@ troubles() {
 	must alpha 'tar -tf /var/tmp/clusterd-report-*.tar | grep beta'
 
 	section="The daemon does not start"
-	must "$NODES" 'systemctl stop app'
+	must_each "$NODES" 'systemctl stop app'
 	must alpha 'clustershell --yes cluster stop'
-	soon "$NODES" '! systemctl is-active clusterd'
+	soon_each "$NODES" '! systemctl is-active clusterd'
 	must beta "echo 'lgo: {}' >>$CONF && ! systemctl start clusterd"
 	example 65
 	said 'unknown key "lgo".*clusterd.service'
 	must beta "sed -i /lgo/d $CONF"
 
 	section="There is no quorum after a start"
-	must "$NODES" 'systemctl start clusterd'
-	shows alpha status '.[0] | .nodes_up == 2 and (.quorate | not)'
+	must_each "$NODES" 'systemctl start clusterd'
+	await_rows alpha status '.[0] | .nodes_up == 2 and (.quorate | not)'
 	example
 	said gamma
 	mounted "$NODES"
@@ -428,7 +424,7 @@ replacement() {
 removal() {
 	# regress/systems/packages.sh runs the real updatedb.
 	section="Keep updatedb off the volumes"
-	must "$NODES" "echo 'PRUNEFS=\"nfs\"' >/etc/updatedb.conf"
+	must_each "$NODES" "echo 'PRUNEFS=\"nfs\"' >/etc/updatedb.conf"
 	example
 	must alpha ". /etc/updatedb.conf && findmnt -t \$(echo \$PRUNEFS | tr ' ' ,) /srv/data"
 
@@ -438,7 +434,7 @@ removal() {
 	example
 	example
 	for node in $NODES; do
-		soon "$node" '! pgrep -x mount.gfs && ! systemctl cat srv-data.mount'
+		soon_each "$node" '! pgrep -x mount.gfs && ! systemctl cat srv-data.mount'
 	done
 	healthy
 	must alpha 'fsck.gfs -n /dev/sdb'
@@ -447,7 +443,7 @@ removal() {
 # The volume returns, and the cluster shrinks to a pair with a witness.
 end() {
 	section="Give a pair a witness"
-	must "$NODES" "printf '[Service]\nExecStart=sleep 1000\n' >/etc/systemd/system/idle.service &&
+	must_each "$NODES" "printf '[Service]\nExecStart=sleep 1000\n' >/etc/systemd/system/idle.service &&
 	    systemctl daemon-reload"
 	must alpha "grep -A 1 ^filesystems: $D/cluster.yaml.first >>$CONF &&
 	    echo 'services: {idle: {unit: idle, volumes: [data], nodes: [gamma, beta]}}' >>$CONF &&
@@ -464,10 +460,10 @@ end() {
 	cp block "$D/line"
 	must alpha "cat $D/line >>$CONF"
 	example
-	shows "$NODES" quorum '.[0] | .votes == 3 and .device_voting'
+	await_rows "$NODES" quorum '.[0] | .votes == 3 and .device_voting'
 
 	section="Take a cluster apart"
-	must "$NODES" 'systemctl enable --now app'
+	must_each "$NODES" 'systemctl enable --now app'
 	must beta 'echo unsynced >/srv/data/farewell'
 	example
 	example

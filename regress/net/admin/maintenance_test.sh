@@ -62,19 +62,7 @@ term() {
 	ended "$1"
 }
 
-holds() {
-	cs "$1" "$2" --json | jq -en "inputs | $3"
-}
-
-# shows NODE COMMAND FILTER
-shows() {
-	eventually 30 holds "$@" || {
-		cs "$1" "$2"
-		fail "on $1, $2 does not show: $3"
-	}
-}
-
-healthy() { shows "$1" health '.data == []'; }
+healthy() { await_json "$1" health '. == []'; }
 
 # mapper NODE FILE: stores into a mapping of a sparse file that it has closed.
 mapper() {
@@ -129,13 +117,13 @@ standby_body() {
 	lab boot alpha
 	lab boot gamma
 	mounted alpha gamma
-	shows gamma 'node beta' '.data[0] | .state == "standby" and .standby == "away"'
+	await_json gamma 'node beta' '.[0] | .state == "standby" and .standby == "away"'
 	healthy gamma
 
 	lab start beta
-	shows alpha 'node beta' '.data[0].standby == "member"'
+	await_json alpha 'node beta' '.[0].standby == "member"'
 	healthy beta
-	shows beta fs '.data == []'
+	await_json beta fs '. == []'
 	atf_check -o match:'has left standby' "$L" sh gamma -- "$CS" -c 'node beta resume'
 	mounted beta
 
@@ -156,8 +144,8 @@ unsaved_body() {
 		atf_check mkdir "$D/beta/state/standby"
 		atf_check -s not-exit:0 -o ignore -e match:'cannot record it.*standby: Is a directory' \
 		    "$L" sh alpha -- "$CS" -c "node beta $change"
-		shows gamma health 'any(.data[]; .code == "STANDBY_UNSAVED" and .subject == "beta")'
-		shows beta status '.data[0].next | test("cannot record standby")'
+		await_json gamma health 'any(.[]; .code == "STANDBY_UNSAVED" and .subject == "beta")'
+		await_json beta status '.[0].next | test("cannot record standby")'
 		atf_check rmdir "$D/beta/state/standby"
 		healthy alpha
 		atf_check test -s "$D/beta/state/standby"
@@ -179,7 +167,7 @@ stop_body() {
 	atf_check "$L" sh gamma -- kill -STOP "$pid"
 	cs alpha 'cluster stop' --yes >said 2>&1 &
 	stop=$!
-	shows beta status '.data[0] | .quorate and (.next | test("waits for the mounts of .*gamma"))'
+	await_json beta status '.[0] | .quorate and (.next | test("waits for the mounts of .*gamma"))'
 	atf_check "$L" sh gamma -- kill -CONT "$pid"
 	wait $stop || fail "cluster stop: $(cat said)"
 	ended alpha beta gamma
@@ -193,7 +181,7 @@ stop_body() {
 	lab start beta
 	mounted alpha
 	stored alpha table
-	shows alpha fence '.data == []'
+	await_json alpha fence '. == []'
 
 	# The mount of gamma waits for quorum, and gamma joins during a stop.
 	: >"$D/gamma/log"
@@ -201,18 +189,18 @@ stop_body() {
 	lab cut gamma
 	lab boot gamma
 	mounted beta
-	shows gamma fs '.data[0].pid > 0'
+	await_json gamma fs '.[0].pid > 0'
 	pid=$(cs beta fs --json | jq '.data[0].pid')
 	atf_check "$L" sh beta -- kill -STOP "$pid"
 	cs alpha 'cluster stop' --yes >said 2>&1 &
-	shows beta status '.data[0].next | test("waits for the mounts of .*beta")'
+	await_json beta status '.[0].next | test("waits for the mounts of .*beta")'
 	lab heal gamma
 	eventually 30 grep -q 'stopping the mount .*: the cluster stops' "$D/gamma/log" ||
 	    fail "gamma keeps its mount during the stop"
-	shows gamma fs '.data == []'
+	await_json gamma fs '. == []'
 	atf_check "$L" sh beta -- kill -CONT "$pid"
 	ended alpha beta
-	shows gamma fs '.data[0].pid > 0'
+	await_json gamma fs '.[0].pid > 0'
 }
 stop_cleanup() { cleanup; }
 
@@ -233,16 +221,16 @@ upgrade_body() {
 	lab boot alpha
 	lab boot beta
 	quorate alpha beta
-	shows alpha nodes "all(.data[]; .version == \"$("$O/sbin/clusterd" --version | cut -d' ' -f2)\")"
+	await_json alpha nodes "all(.[]; .version == \"$("$O/sbin/clusterd" --version | cut -d' ' -f2)\")"
 	atf_check "$L" sh beta -- "$PWD/own/sbin/mount.gfs" "$D/volume" /srv/data
 	replace clusterd
 	replace mount.gfs more
-	shows alpha 'node beta' '.data[0].restart == "the mount of data"'
+	await_json alpha 'node beta' '.[0].restart == "the mount of data"'
 	replace clusterd more
-	shows alpha health 'any(.data[]; .code == "RESTART_PENDING" and .subject == "beta" and (.text | endswith(": clusterd, the mount of data")))'
+	await_json alpha health 'any(.[]; .code == "RESTART_PENDING" and .subject == "beta" and (.text | endswith(": clusterd, the mount of data")))'
 	term beta
 	lab boot beta
-	shows alpha 'node beta' '.data[0] | .state == "up" and .restart == null'
+	await_json alpha 'node beta' '.[0] | .state == "up" and .restart == null'
 }
 upgrade_cleanup() { cleanup; }
 

@@ -17,8 +17,8 @@ O=@O@
 HOST=127.78.$((PORT / 200)).$((PORT % 200 + 1))
 WEB=$HOST:9745
 
-# head [PROGRAM]: the case also requires PROGRAM.
-head() {
+# require_tools [PROGRAM]: the case also requires PROGRAM.
+require_tools() {
 	atf_set require.user root
 	atf_set require.progs "pgrep unshare ip ss jq prlimit python3 ${1:-}"
 	atf_set timeout 600
@@ -51,7 +51,7 @@ stood() { awk -v s="$1 " 'index($0, s) == 1 { print $NF }' page; }
 metrics() { pgrep -P "$(cat pid1)" -f '^clusterd: metrics'; }
 
 atf_test_case served cleanup
-served_head() { head; }
+served_head() { require_tools; }
 served_body() {
 	begin 2
 	is 'clusterd_link_up{peer="n2",link="1"}' 1
@@ -82,7 +82,7 @@ served_body() {
 served_cleanup() { stop_all; }
 
 atf_test_case promtool cleanup
-promtool_head() { head promtool; }
+promtool_head() { require_tools promtool; }
 promtool_body() {
 	begin 2
 	is clusterd_quorate 1
@@ -92,7 +92,7 @@ promtool_body() {
 promtool_cleanup() { stop_all; }
 
 atf_test_case documented cleanup
-documented_head() { head; }
+documented_head() { require_tools; }
 documented_body() {
 	begin 1
 	is clusterd_up 1
@@ -114,7 +114,7 @@ documented_body() {
 documented_cleanup() { stop_all; }
 
 atf_test_case requests cleanup
-requests_head() { head; }
+requests_head() { require_tools; }
 requests_body() {
 	begin 1
 	is clusterd_up 1
@@ -160,7 +160,7 @@ requests_body() {
 requests_cleanup() { stop_all; }
 
 atf_test_case confined cleanup
-confined_head() { head; }
+confined_head() { require_tools; }
 confined_body() {
 	begin 1 "$PWD/web.sock"
 	WHERE=$PWD/web.sock
@@ -189,7 +189,7 @@ confined_cleanup() { stop_all; }
 
 atf_test_case engine cleanup
 engine_head() {
-	head
+	require_tools
 	atf_set descr "counters survive an engine restart, and answers are cached"
 }
 engine_body() {
@@ -217,7 +217,7 @@ kept() {
 engine_cleanup() { stop_all; }
 
 atf_test_case live cleanup
-live_head() { head; }
+live_head() { require_tools; }
 live_body() {
 	setup 1
 	[ -z "$(metrics)" ] || atf_fail "the metrics process runs without metrics.listen"

@@ -60,21 +60,15 @@ stop() {
 	done
 }
 
-status_has() {
-	cs "$1" status --json | jq -en "inputs | .data[0] | $2"
-}
-
-# shows NODE FILTER: waits until NODE's status satisfies FILTER.
-shows() {
-	eventually 60 status_has "$@" || atf_fail "not on $1: $2"
-}
+# await_status NODE FILTER
+await_status() { await_json "$1" status ".[0] | $2"; }
 
 # in_force FILE NODE...: the nodes are in one view, and have applied FILE.
 in_force() {
 	f=$1
 	shift
 	for n; do
-		shows "$n" ".quorate and .nodes_up == $# and .next == \"\""
+		await_status "$n" ".quorate and .nodes_up == $# and .next == \"\""
 		eventually 30 cmp "$f" "$D/$n/cluster.yaml" ||
 		    atf_fail "$n has not $f"
 		atf_check -o match:"nothing in it has changed" \
@@ -96,7 +90,7 @@ restarts_body() {
 	for node in alpha beta; do
 		stop $node
 		start $node
-		shows $node '.nodes_up == 3 and (.next | test("edited on alpha, beta, gamma"))'
+		await_status $node '.nodes_up == 3 and (.next | test("edited on alpha, beta, gamma"))'
 		atf_check cmp second "$D/$node/cluster.yaml"
 	done
 	stop gamma
@@ -107,7 +101,7 @@ restarts_body() {
 	give first alpha beta gamma
 	stop alpha
 	start alpha
-	shows alpha '.nodes_up == 3'
+	await_status alpha '.nodes_up == 3'
 	stop beta gamma
 	start beta gamma
 	in_force first alpha beta gamma
@@ -117,7 +111,7 @@ restarts_body() {
 	echo "# rack 4" >>"$D/alpha/cluster.yaml"
 	give third beta
 	start beta alpha gamma
-	shows beta '.quorate and .nodes_up == 3 and (.next | test("edited on beta,"))'
+	await_status beta '.quorate and .nodes_up == 3 and (.next | test("edited on beta,"))'
 	atf_check grep -q "rack 4" "$D/alpha/cluster.yaml"
 	atf_check cmp third "$D/beta/cluster.yaml"
 }
@@ -133,7 +127,7 @@ other_port_body() {
 	give second alpha beta
 	stop alpha
 	start alpha
-	shows alpha '.quorate and (.next | test("type: reload --confirm"))'
+	await_status alpha '.quorate and (.next | test("type: reload --confirm"))'
 	stop alpha beta
 	start alpha beta
 	in_force second alpha beta
@@ -151,7 +145,7 @@ two_ports_body() {
 	echo "transport: {port: 5700}" >>"$D/alpha/cluster.yaml"
 	echo "transport: {port: 5800}" >>"$D/beta/cluster.yaml"
 	start alpha beta
-	shows alpha '.quorate and (.next | test("edited on alpha, beta,"))'
+	await_status alpha '.quorate and (.next | test("edited on alpha, beta,"))'
 }
 two_ports_cleanup() { cleanup; }
 
@@ -175,25 +169,25 @@ reloads_body() {
 
 	# Without quorum the file stays pending, and the next reload spreads it.
 	stop beta gamma
-	shows alpha '.quorate | not'
+	await_status alpha '.quorate | not'
 	echo "quorum: {wait_for_all: false}" >>next
 	give next alpha
 	atf_check -o match:"reload once more" "$L" sh alpha -- "$CS" -c reload
 	start beta gamma
-	shows beta '.nodes_up == 3 and (.next | test("edited on alpha,"))'
+	await_status beta '.nodes_up == 3 and (.next | test("edited on alpha,"))'
 	atf_check -o match:"on all 3 nodes" "$L" sh alpha -- "$CS" -c reload
 	in_force next alpha beta gamma
 
 	# A node that was down does not accept a new admin_group from the
 	# others.
 	stop gamma
-	shows alpha '.quorate and .nodes_up == 2'
+	await_status alpha '.quorate and .nodes_up == 2'
 	echo "control: {admin_group: root}" >>next
 	give next alpha beta
 	atf_check -o match:"on all 2 nodes" "$L" sh alpha -- "$CS" -c reload
 	start gamma
-	shows gamma '.next | test("control.admin_group .* scp .* gamma:")'
-	shows alpha '.next | test("gamma runs, but stays out")'
+	await_status gamma '.next | test("control.admin_group .* scp .* gamma:")'
+	await_status alpha '.next | test("gamma runs, but stays out")'
 	give next gamma
 	stop gamma
 	start gamma
@@ -211,14 +205,14 @@ split_body() {
 	begin pend-split first alpha beta
 	lab cut beta
 	for node in alpha beta; do
-		shows $node '.quorate and .nodes_up == 1'
+		await_status $node '.quorate and .nodes_up == 1'
 		cp first $node.yaml
 		echo "transport: {dscp: ${#node}}" >>$node.yaml
 		give $node.yaml $node
 		atf_check -o match:"in force" "$L" sh $node -- "$CS" -c reload
 	done
 	lab heal beta
-	shows alpha '.quorate and .nodes_up == 2'
+	await_status alpha '.quorate and .nodes_up == 2'
 	eventually 30 cmp "$D/alpha/cluster.yaml" "$D/beta/cluster.yaml" ||
 	    atf_fail "two files"
 	cat "$D"/*/cluster.yaml* >all
@@ -243,7 +237,7 @@ all_processes_body() {
 	give second beta
 	stop beta
 	start beta
-	shows beta '.quorate and .nodes_up == 2 and (.next | test("edited on beta"))'
+	await_status beta '.quorate and .nodes_up == 2 and (.next | test("edited on beta"))'
 	atf_check -o ignore "$L" sh alpha -- "$CS" --yes -c "fence beta"
 	says alpha "beta is fenced"
 }

@@ -19,8 +19,7 @@ isolate_case "$@"
 
 CONF=/etc/cluster/cluster.yaml
 
-# The running nodes write to the disks at any time, but not up to the superblock.
-describe_disks() { head -c $((17 * 4096)) data.img | cksum; }
+DISKS_IN_USE=yes
 
 remove() { cluster_on alpha remove --yes "$@"; }
 plan() { cluster_on alpha remove "$@" </dev/null; }

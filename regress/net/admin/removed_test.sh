@@ -33,21 +33,8 @@ conf() {
 	for n; do echo "    $n: [[power]]"; done
 }
 
-# shows NODE COMMAND PATTERN: waits for a match; the answer stays in "said".
-shows() {
-	end=$(($(date +%s) + 30))
-	until cs $1 "$2" >said 2>&1; grep -q -- "$3" said; do
-		if [ $(date +%s) -gt $end ]; then
-			cat said
-			tail -n 20 $D/*/log
-			atf_fail "$2 on $1 does not say: $3"
-		fi
-		sleep 0.05
-	done
-}
-
 no_override() {
-	atf_check -s exit:1 grep override said
+	atf_check -s exit:1 grep override answer
 }
 
 atf_test_case majority cleanup
@@ -75,18 +62,18 @@ majority_body() {
 	echo "fencing: manual" >>$D/alpha/cluster.yaml
 	atf_check -o ignore $L sh alpha -- $CS --yes -c reload
 	atf_check mv $D/fence_lab.back $D/fence_lab
-	shows alpha status 'type: fence confirm beta'
+	await_text alpha status 'type: fence confirm beta'
 
 	# The names survive a restart.
 	$L kill alpha
 	$L start alpha
-	shows alpha health 'type: fence confirm gamma'
+	await_text alpha health 'type: fence confirm gamma'
 	version gamma second
 	$L start beta
 	$L start gamma
-	shows beta status 'next .*was removed.*systemctl disable --now clusterd'
+	await_text beta status 'next .*was removed.*systemctl disable --now clusterd'
 	no_override
-	shows beta health 'NODE_REMOVED .*was removed.*alpha.*type there: reload'
+	await_text beta health 'NODE_REMOVED .*was removed.*alpha.*type there: reload'
 	no_override
 	atf_check -s not-exit:0 -e match:'was removed' \
 	    $L sh beta -- $CS --yes -c "quorum override"
@@ -103,13 +90,13 @@ majority_body() {
 	$L kill alpha
 	$L kill beta
 	$L start beta
-	shows beta status 'was removed'
+	await_text beta status 'was removed'
 	$L kill beta
 	$L start alpha
 	eventually 30 $L sh alpha -- $CS --yes -c "fence confirm beta" ||
 	    atf_fail "beta is off, and cannot be confirmed"
 	$L start beta
-	shows beta status 'was removed'
+	await_text beta status 'was removed'
 	conf alpha beta >$D/alpha/cluster.yaml
 	atf_check -o ignore $L sh alpha -- $CS --yes -c reload
 	is beta '.quorate and .votes == 2'
@@ -130,11 +117,11 @@ firewall_body() {
 	for n in alpha beta gamma; do
 		atf_check -o ignore $L boot $n
 	done
-	shows gamma status 'next  *check that no firewall drops UDP port 5600'
-	shows gamma health 'next: check that no firewall drops UDP port 5600'
-	shows alpha status 'next  *open UDP port 5600 in the firewall of gamma'
+	await_text gamma status 'next  *check that no firewall drops UDP port 5600'
+	await_text gamma health 'next: check that no firewall drops UDP port 5600'
+	await_text alpha status 'next  *open UDP port 5600 in the firewall of gamma'
 	no_override
-	shows alpha health 'gamma runs, .*next: open UDP port 5600 in the firewall of gamma'
+	await_text alpha health 'gamma runs, .*next: open UDP port 5600 in the firewall of gamma'
 }
 firewall_cleanup() { cleanup; }
 

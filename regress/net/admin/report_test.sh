@@ -12,7 +12,7 @@ O=@O@
 CS="$O/bin/clustershell -s r1/control.sock"
 
 # Every secret has "Geheim" in it.
-conf() {
+print_conf() {
 	(umask 077; echo Geheim-in-a-file >password; echo Geheim-to-sign-the-file-with-it >reload.secret)
 	cat <<-EOF
 	cluster: daemontest
@@ -66,7 +66,7 @@ archive_head() { head; }
 # shellcheck disable=SC2086
 archive_body() {
 	umask 0022
-	setup 2
+	setup 2 print_conf
 	echo "an agent says Geheim-in-a-file and Geheim-unknown-name" >>log1
 	# The errors of a file that was corrected since.
 	sed -e 's/^  n2: .*/  n2: {id: 2, links: [admin:Geheim-earlier@pdu]}/' c.yaml >earlier.yaml
@@ -136,7 +136,7 @@ atf_test_case terminal cleanup
 terminal_head() { head; }
 # shellcheck disable=SC2086
 terminal_body() {
-	setup 2
+	setup 2 print_conf
 	screen 80 nodes
 	atf_check -o match:'^  n2 .* up ' -o not-match:'FEATURES|INCARNATION' cat screen
 	atf_check -o inline:'3\n' grep -c . screen

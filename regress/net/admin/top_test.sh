@@ -39,7 +39,7 @@ holds() {
 	    jq -en "def on(n): .data[] | select(.node == n); inputs | $filter" said
 }
 
-shows() {
+await_figures() {
 	eventually 50 holds "$@" || atf_fail "$1 never has $2: $(cat said)"
 }
 
@@ -90,18 +90,18 @@ slow_disk_body() {
 	atf_check "$L" sh beta -- sh -c 'echo >>/srv/data/own && sync /srv/data/own'
 	writer beta /srv/data/own yes
 	writer beta /srv/data/own2 yes
-	shows top '.files == [] and on("alpha").waits_for == null and (on("beta") |
+	await_figures top '.files == [] and on("alpha").waits_for == null and (on("beta") |
 	    .waits_for == "slow disk" and .disk_us > 10 * .lock_us and
 	    .latency_us >= .disk_us + .lock_us and .request_us >= 30000 and
 	    .calls_per_s > 0 and .written_bytes_per_s > 0)'
-	shows 'why fs' '[.slow[] | .cause, .nodes] == ["slow disk", "beta"]'
+	await_figures 'why fs' '[.slow[] | .cause, .nodes] == ["slow disk", "beta"]'
 	prints 'why fs' '^data: slow disk /.* on beta: a request takes'
 	prints top '^beta .* slow disk$'
 	prints 'top other' '^no node reports a mount of other$'
 
 	# No call finishes any more, and the mount still does not look idle.
 	atf_check "$L" array beta stall any
-	shows top 'on("beta") | .calls_per_s == 0 and .waiting > 0 and
+	await_figures top 'on("beta") | .calls_per_s == 0 and .waiting > 0 and
 	    .waits_for == "slow disk"'
 	prints top ' still waiting, for up to '
 	atf_check -o save:page "$L" sh beta -- python3 "$SCRAPE" get 127.0.0.1:9745 open
@@ -128,13 +128,13 @@ contended_file_body() {
 	writer beta $dir/log no
 	writer gamma $dir/log no
 	# alpha, which is asked, has never seen the file.
-	shows top '(.files[0] | .path == "'$dir'/log" and .nodes == "beta gamma") and
+	await_figures top '(.files[0] | .path == "'$dir'/log" and .nodes == "beta gamma") and
 	    any(on("beta", "gamma"); .waits_for == "locks") and on("alpha").waits_for == null'
 	prints 'why fs' "^data: contended file $dir/log on beta gamma: "
 	prints top " $dir/log +beta gamma$"
 
 	# An observer gets no path, from another node or from its own.
-	shows top '.files[0] | .nodes == "beta gamma" and .path == null' \
+	await_figures top '.files[0] | .nodes == "beta gamma" and .path == null' \
 	    -s /run/clusterd/observe.sock
 	atf_check -o not-match:var/log "$L" sh beta -- "$CS" \
 	    -s /run/clusterd/observe.sock -c 'top; why fs'
@@ -142,7 +142,7 @@ contended_file_body() {
 	# Only gamma learns the new name: long, wide, and partly not text.
 	name=$(printf '\346\227\245%.0s' $(seq 80); printf '\033[2J\n\377\342\200\256.1')
 	atf_check "$L" sh gamma -- mv $dir/log "$dir/$name"
-	shows top '.files[0].path | startswith("...") and endswith("\u001b[2J\n\ufffd\u202e.1")'
+	await_figures top '.files[0].path | startswith("...") and endswith("\u001b[2J\n\ufffd\u202e.1")'
 	prints top ' \.\.\.[^?]+\?\[2J\?\?\?\.1 +beta gamma$'
 	prints 'why fs' '\?\[2J\?\?\?\.1 on beta gamma: '
 	touch over
@@ -172,10 +172,10 @@ no_figures_body() {
 	prints 'why fs' '^data: no figures on beta: mount.gfs does not respond'
 	atf_check "$L" sh beta -- pkill -CONT -x mount.gfs
 	atf_check "$L" sh beta -- pkill -STOP -f 'clusterd: engine'
-	shows top 'on("alpha").state == "ok" and
+	await_figures top 'on("alpha").state == "ok" and
 	    (.unknown[0] | .node == "beta" and (.state | test("silent|stalled")))'
 	atf_check "$L" sh beta -- pkill -CONT -f 'clusterd: engine'
-	shows top 'on("beta").state == "ok"'
+	await_figures top 'on("beta").state == "ok"'
 }
 no_figures_cleanup() { cleanup; }
 
@@ -194,7 +194,7 @@ earlier_body() {
 	version gamma third
 	atf_check "$L" mount beta
 	atf_check "$L" mount gamma
-	shows top '.unknown == [{node: "beta", state: "earlier"}] and
+	await_figures top '.unknown == [{node: "beta", state: "earlier"}] and
 	    [.data[].state] == ["ok", "earlier"]'
 	atf_check -o match:'^beta +no figures: runs an earlier release' \
 	    "$L" sh beta -- "$CS" top

@@ -53,15 +53,15 @@ start_cluster() {
 	must alpha 'clustershell wait fs data 120 && echo kept >/srv/data/file && sync /srv/data/file'
 	must beta 'clustershell -c "wait fs data 120; mount extra"'
 	for host in alpha beta; do
-		eventually 120 shows $host quorum '.[0] | .device_voting and (.device_why // "") == ""' ||
+		eventually 120 has_rows $host quorum '.[0] | .device_voting and (.device_why // "") == ""' ||
 		    atf_fail "the witness does not vote for $host"
 	done
 	# A restarted daemon must be among its host's processes.
 	: >remote
 }
 
-# shows HOST COMMAND FILTER
-shows() { inside "$1" clustershell --json "$2" | jq -en "inputs.data | $3" >/dev/null; }
+# has_rows HOST COMMAND FILTER
+has_rows() { inside "$1" clustershell --json "$2" | jq -en "inputs.data | $3" >/dev/null; }
 
 upgrade_on() { cluster_on "$1" upgrade --yes; }
 upgrade() { upgrade_on alpha; }
@@ -69,13 +69,13 @@ list_daemons() { for host in "$@"; do inside "$host" 'cat /run/clusterd/*.pid'; 
 
 is_upgraded() {
 	for host in alpha beta; do
-		shows $host nodes 'all(.state == "up" and .restart == null and .standby == null)' ||
+		has_rows $host nodes 'all(.state == "up" and .restart == null and .standby == null)' ||
 		    atf_fail "$host: $(inside $host clustershell --wide nodes)"
 		must $host 'grep -q kept /srv/data/file && test ! -e /etc/cluster/upgrading'
 	done
 	must beta 'mountpoint -q /srv/extra'
 	must arbiter "cmp /proc/\$(cat /run/clusterd/witness.pid)/exe $W/bin/clusterd"
-	shows alpha 'fence history' 'length == 0' || atf_fail "a node was fenced"
+	has_rows alpha 'fence history' 'length == 0' || atf_fail "a node was fenced"
 }
 
 check_refusals() {
@@ -122,7 +122,7 @@ check_new_error() {
 	ends 1 'An earlier run has begun.*new errors: FS_FULL' upgrade
 	atf_check_equal "$daemons" "$(list_daemons alpha arbiter)"
 	must alpha 'rm /srv/data/full'
-	eventually 120 shows beta health 'all(.code != "FS_FULL")' || atf_fail "the volume stays full"
+	eventually 120 has_rows beta health 'all(.code != "FS_FULL")' || atf_fail "the volume stays full"
 }
 
 needs_long() {
@@ -183,7 +183,7 @@ states_body() {
 	must beta 'echo begun=0.3.9 >/etc/cluster/upgrading'
 	must alpha 'clustershell node beta standby'
 	ends 1 'beta, which stays in standby.*Restarting clusterd on beta.*refused: .*quorum' upgrade
-	shows alpha 'node beta' '.[0] | .state == "standby" and .restart == null' ||
+	has_rows alpha 'node beta' '.[0] | .state == "standby" and .restart == null' ||
 	    atf_fail "beta is not restarted in standby"
 	must beta 'clustershell -c "node beta resume; wait fs data; wait fs extra"'
 	ends 0 'All members run clusterd' upgrade
@@ -204,7 +204,7 @@ states_body() {
 	ends 1 'Restarting the witness' upgrade
 	rm breaks
 	must beta 'clustershell --yes node beta leave'
-	eventually 120 shows alpha 'node beta' '.[0].state == "absent"' || atf_fail "beta stays"
+	eventually 120 has_rows alpha 'node beta' '.[0].state == "absent"' || atf_fail "beta stays"
 	ends 1 'quorum may depend on its vote: first start beta' upgrade
 }
 states_cleanup() { clear_away; }
@@ -226,7 +226,7 @@ sweep_body() {
 			upgrade >said 2>&1
 			echo "== $step$way: status $?: $(tail -n 1 steps.log): $(tail -n 2 said)"
 			rm breaks
-			shows alpha quorum '.[0].quorate' || atf_fail "alpha has no quorum"
+			has_rows alpha quorum '.[0].quorate' || atf_fail "alpha has no quorum"
 			inside alpha 'grep -q kept /srv/data/file' 2>/dev/null ||
 			    must beta 'grep -q kept /srv/data/file'
 			# The next run repeats the steps that change nothing.

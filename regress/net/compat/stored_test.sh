@@ -213,12 +213,6 @@ signatures() {
 	atf_check cmp $D/alpha/cluster.yaml $D/gamma/cluster.yaml
 }
 
-# shows NODE COMMAND PATTERN [OPTION]: soon.
-shows() {
-	eventually 30 sh -c "$L sh $1 -- $CS ${4:-} -c '$2' 2>&1 | grep -q -- '$3'" ||
-	    atf_fail "$2 on $1 lacks \"$3\": $(cs $1 "$2" 2>&1)"
-}
-
 # Each upgraded node runs alone, and so has only its own files.
 removed() {
 	conf
@@ -227,11 +221,11 @@ removed() {
 	sed -i '/^  gamma:/d' $D/alpha/cluster.yaml
 	atf_check -o ignore $L sh alpha -- $OLD/bin/clustershell --yes -c reload
 	lab boot gamma
-	shows gamma status 'was removed'
+	await_text gamma status 'was removed'
 	ends alpha
 	ends beta
 	upgrade gamma
-	shows gamma status 'was removed'
+	await_text gamma status 'was removed'
 	ends gamma
 	version alpha new
 	lab boot alpha
@@ -251,7 +245,7 @@ standby() {
 	ends gamma
 	ends beta
 	upgrade alpha
-	shows alpha 'node gamma' '"standby": *"away"' --json
+	await_json alpha 'node gamma' '.[0].standby == "away"'
 }
 
 # Prints the number of the last ring in alpha's log.
@@ -334,7 +328,7 @@ units() {
 	atf_check $L sh alpha -- $O/sbin/mount.clusterd -s
 	version alpha new
 	lab boot alpha
-	shows alpha 'why gateway' 'its unit is stopped'
+	await_text alpha 'why gateway' 'its unit is stopped'
 }
 
 fence_notice() {
@@ -343,7 +337,7 @@ fence_notice() {
 	fenced alpha 0
 	eventually 30 test -s $D/gamma/state/fenced || atf_fail "gamma stores no notice"
 	upgrade gamma
-	shows gamma status 'has fenced this node'
+	await_text gamma status 'has fenced this node'
 }
 
 # Gives alpha a write in doubt, after which its machine needs a reboot.
@@ -368,7 +362,7 @@ reboots() {
 	for v in $release new; do
 		doubt
 		ended alpha
-		shows alpha health 'the last automatic reboot was less than an hour ago'
+		await_text alpha health 'the last automatic reboot was less than an hour ago'
 		lab kill alpha
 		version alpha new
 		lab start alpha

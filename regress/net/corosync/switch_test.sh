@@ -24,12 +24,6 @@ ring() {
 	    atf_fail "no ring of $2 on $1: $(cs "$1" 'status; why gateway')"
 }
 
-# shows NODE COMMAND TEXT
-shows() {
-	eventually 60 on "$1" "$CS -c '$2' 2>&1 | tr -s ' \n' ' ' | grep -q '$3'" ||
-	    atf_fail "$2 on $1 lacks \"$3\": $(cs "$1" "$2" 2>&1)"
-}
-
 # pair LAB: alpha and beta, each with its own file.
 pair() {
 	[ -x "$O/sbin/clusterd-corosync" ] || atf_skip "built without libqb"
@@ -50,25 +44,25 @@ reload_body() {
 	lab boot alpha
 	lab boot beta
 	quorate
-	shows alpha "wait gateway 1" "does not have serve: corosync"
+	await_phrase alpha "wait gateway 1" "does not have serve: corosync"
 
 	echo "serve: corosync" >>"$D/alpha/cluster.yaml"
 	atf_check -o ignore -e match:"W110.*there is no program" \
 	    "$D/bare/sbin/clusterd" -n -f "$D/alpha/cluster.yaml"
-	shows alpha reload "beta.*there is no program .*/clusterd-corosync"
+	await_phrase alpha reload "beta.*there is no program .*/clusterd-corosync"
 	ln -s "$O/sbin/clusterd-corosync" "$D/bare/sbin"
 	cs alpha reload || atf_fail "serve is refused"
 	ring alpha 2
 	ring beta 2
-	shows beta status "gateway corosync: ring [0-9]* of 2 nodes, quorate"
+	await_phrase beta status "gateway corosync: ring [0-9]* of 2 nodes, quorate"
 
 	# The gateway hangs, and cannot be started again.
 	rm "$D/bare/sbin/clusterd-corosync"
 	on beta "pkill -STOP -f '^clusterd: gateway'" || atf_fail "no gateway on beta"
 	says beta "gateway: process [0-9]+ has not answered"
-	shows beta health "GATEWAY_DOWN.*there is no program"
-	shows beta "why gateway" "did not answer, and was killed"
-	shows alpha health "GATEWAY_RING.* 1 of the 2 members"
+	await_phrase beta health "GATEWAY_DOWN.*there is no program"
+	await_phrase beta "why gateway" "did not answer, and was killed"
+	await_phrase alpha health "GATEWAY_RING.* 1 of the 2 members"
 	ln -s "$O/sbin/clusterd-corosync" "$D/bare/sbin"
 	cs beta reload || atf_fail "reload fails"
 	ring alpha 2
@@ -91,8 +85,8 @@ beside_body() {
 	start_corosync alpha || atf_fail "no corosync"
 	lab boot alpha
 	lab boot beta
-	shows alpha health "GATEWAY_DOWN.*disable --now corosync"
-	shows beta health "GATEWAY_RING.* 1 of the 2 members"
+	await_phrase alpha health "GATEWAY_DOWN.*disable --now corosync"
+	await_phrase beta health "GATEWAY_RING.* 1 of the 2 members"
 	on alpha corosync-cfgtool -s || atf_fail "corosync was disturbed"
 	stop alpha corosync || atf_fail "corosync does not exit"
 	cs alpha reload || atf_fail "reload fails"

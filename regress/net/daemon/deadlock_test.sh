@@ -23,7 +23,7 @@ said() {
 }
 
 waits() {
-	[ "$(ask 1 "locks --waiting" "[.data[] | select(.waiter_pid == $(cat "mnt-$1") and
+	[ "$(ask_as_admin 1 "locks --waiting" "[.data[] | select(.waiter_pid == $(cat "mnt-$1") and
 	    .waiter_since_us > $2)] | length")" = 1 ]
 }
 
@@ -34,7 +34,7 @@ go() {
 }
 
 # Administrators see processes.
-ask() {
+ask_as_admin() {
 	"$O/bin/clustershell" -s "r$1/control.sock" --json -c "$2" | jq -r "$3"
 }
 
@@ -52,7 +52,7 @@ cycles_body() {
 	said second "b:z:EX Success"
 	said first "a:y:EX Success"
 	atf_check -o match:'^lockspace a: client ([0-9]+) gets EDEADLK, because of a cycle of 3: client \1 \(n2\) wants EX on x -> owner 11 \(n1\) wants EX on y -> owner 12 \(n3\) wants EX on z of b$' \
-	    echo "$(ask 2 events '.data[].text | select(test("EDEADLK"))')"
+	    echo "$(ask_as_admin 2 events '.data[].text | select(test("EDEADLK"))')"
 
 	# The numbers 1 and 2 of lockspace a are not those of b; the last pair has no owners.
 	owns a1 1 1 a:p:EX "$PWD/end"
@@ -63,8 +63,8 @@ cycles_body() {
 	owns right 3 0 a:r:EX a:l:PR
 	touch go-a2 go-b1 go-left
 	go right 2500000
-	atf_check -o inline:'4\n' echo "$(ask 3 "locks --waiting" '.data | length')"
-	atf_check -o inline:'b\n' echo "$(ask 3 "locks --waiting b" '.data[].lockspace')"
+	atf_check -o inline:'4\n' echo "$(ask_as_admin 3 "locks --waiting" '.data | length')"
+	atf_check -o inline:'b\n' echo "$(ask_as_admin 3 "locks --waiting b" '.data[].lockspace')"
 	atf_check -o match:"^owns .pid $(cat mnt-left). on n1 waits for r of lockspace a in mode PR, for" \
 	    -o match:"^  owns .pid $(cat mnt-right). on n3 holds r of lockspace a in mode EX, for" \
 	    "$O/bin/clustershell" -s r2/control.sock locks --waiting

@@ -60,15 +60,6 @@ said() {
 	eventually 30 has_said "$@" || atf_fail "$1: $(xargs <"$1"), not $2"
 }
 
-passes() {
-	cs "$1" "$2" --json >answer && jq -en "inputs | .data | $3" answer
-}
-
-# shows NODE COMMAND FILTER: waits until the rows satisfy FILTER.
-shows() {
-	eventually 30 passes "$@" || atf_fail "not on $1: $3: $(cat answer)"
-}
-
 atf_test_case adopted cleanup
 adopted_head() {
 	atf_set descr "an orphan excludes others until it is adopted or purged"
@@ -78,7 +69,7 @@ adopted_body() {
 	begins
 	gives "ok ok ok ok" alpha open,vg lock,lv,EX,p lock,plain,EX lock,two,PR,p
 	gives "ok EAGAIN ok ENOENT" beta open,vg lock,lv,PR,n lock,plain,EX lock,lv,EX,o
-	shows alpha locks 'length == 2 and all(.persistent | test("^orphan of [1-9]"))'
+	await_json alpha locks 'length == 2 and all(.persistent | test("^orphan of [1-9]"))'
 	pid=$(jq -r '.data[0].persistent | ltrimstr("orphan of ")' answer)
 	atf_check -o match:'persistent  vg: 2 locks, 2 orphaned; to free them: purge vg' \
 	    "$L" sh alpha -- "$CS" status
@@ -88,10 +79,10 @@ adopted_body() {
 
 	# The adopter hears of a request that came while the lock was an orphan.
 	behind waiter beta open,vg lock,lv,PR
-	shows beta locks 'any(.requested == "PR")'
+	await_json beta locks 'any(.requested == "PR")'
 	atf_check -o match:"an orphan of pid $pid on alpha holds lv " -o match:"on alpha: purge vg $pid\$" \
 	    "$L" sh gamma -- "$CS" locks --waiting
-	shows gamma "locks --waiting" ".[0] | .holder_orphan and .holder_pid == $pid"
+	await_json gamma "locks --waiting" ".[0] | .holder_orphan and .holder_pid == $pid"
 	gives "ok EAGAIN ENOENT ok ok" alpha open,vg,e lock,lv,PR,o lock,none,EX,o lock,lv,EX,op bast
 	atf_check -o inline:'ok\n' cat waiter
 	# Without the flag an adopted lock ends with its program.
@@ -100,13 +91,13 @@ adopted_body() {
 
 	# Only the latest request counts, and a leave orphans like an exit.
 	gives "ok ok ok ok ok ok" alpha open,vg lock,no,EX,p convert,-,PR lock,yes,NL convert,-,EX,p leave
-	shows alpha locks 'map(.resource) | sort == ["two", "yes"]'
+	await_json alpha locks 'map(.resource) | sort == ["two", "yes"]'
 	atf_check -s exit:107 -e match:'needs --yes' "$L" sh alpha -- "$CS" purge vg
 	atf_check -s exit:105 -e match:'in no lockspace' "$L" sh alpha -- "$CS" --yes purge other
 	atf_check -o match:'^1 orphan purged' "$L" sh alpha -- "$CS" --yes purge vg "$pid"
 	gives "ok ok EAGAIN" beta open,vg lock,two,EX lock,yes,EX,n
 	gives "ok" alpha purge,vg,0
-	shows alpha lockspaces 'all(.joined | not)'
+	await_json alpha lockspaces 'all(.joined | not)'
 
 	# A stop waits for the purge, and is clean then, although the lockspace is kept.
 	gives "ok ok" alpha open,vg,k lock,lv,EX,p
@@ -116,7 +107,7 @@ adopted_body() {
 	atf_check -o match:'^1 orphan purged' "$L" sh alpha -- "$CS" --yes purge vg
 	says alpha "engine: ended: left the cluster"
 	gives "ok ok" beta open,vg lock,lv,EX
-	shows beta nodes 'any(.node == "alpha" and .state == "absent" and .fence == null)'
+	await_json beta nodes 'any(.node == "alpha" and .state == "absent" and .fence == null)'
 	atf_check -s exit:1 grep -q 'machine is restarted' "$D/alpha/log"
 }
 adopted_cleanup() { cleanup; }
@@ -162,7 +153,7 @@ overtaken_body() {
 	# shellcheck disable=SC2046
 	atf_check -o ignore "$L" sh alpha -- "$LOCKER" $SOCKET open,vg,k $(seq -f lock,%g,EX,p 2500)
 	atf_check -o match:'^2500 orphans purged' "$L" sh alpha -- "$CS" --yes purge vg
-	shows alpha lockspaces '.[0] | .joined and .locks == 0 and .persistent == 0'
+	await_json alpha lockspaces '.[0] | .joined and .locks == 0 and .persistent == 0'
 }
 overtaken_cleanup() { cleanup; }
 
@@ -186,11 +177,11 @@ bound_body() {
 
 	gives "ok ok" alpha open,vg lock,lv,EX,p
 	behind waiter beta open,vg lock,lv,EX
-	shows beta locks 'any(.requested == "EX")'
+	await_json beta locks 'any(.requested == "EX")'
 	signals alpha KILL engine
 	# The reboot does not wait for the log, so its last line may be missing.
 	eventually 30 is_off alpha || atf_fail "alpha still runs"
-	shows beta fence 'any(.node == "alpha" and .state != "done")'
+	await_json beta fence 'any(.node == "alpha" and .state != "done")'
 	atf_check -o inline:'ok\n' cat waiter
 	# It is refused while beta has heard alpha recently.
 	eventually 30 cs beta "fence confirm alpha" --yes || atf_fail "no fence of alpha"
@@ -201,7 +192,7 @@ bound_body() {
 	quorate
 	gives "ok ok" gamma open,vg lock,lv,EX,p
 	signals gamma KILL parent
-	shows beta fence 'any(.node == "gamma" and .state != "done")'
+	await_json beta fence 'any(.node == "gamma" and .state != "done")'
 	"$L" boot gamma >/dev/null 2>&1 || :
 	says gamma "an earlier clusterd had persistent locks in vg.*restart this machine"
 	atf_check "$L" sh gamma -- true
@@ -230,7 +221,7 @@ stops_body() {
 	gives "ok ok" beta open,vg lock,lv,EX,p
 	cs alpha "cluster stop" --yes >stop 2>&1 &
 	says beta "waiting for the persistent locks in vg"
-	shows beta locks 'any(.granted == "EX")'
+	await_json beta locks 'any(.granted == "EX")'
 	atf_check -o ignore "$L" sh alpha -- pgrep -f '^clusterd: engine'
 	atf_check -o match:'^1 orphan purged' "$L" sh beta -- "$CS" --yes purge vg
 	wait $! || atf_fail "cluster stop: $(cat stop)"
@@ -249,7 +240,7 @@ kept_body() {
 	gives ok alpha open,vg,kx,600
 	gives "EEXIST ok ok" alpha open,vg,kx open,vg,e open,vg,k
 	gives "ENOENT ok" beta open,vg,e open,vg,kx
-	shows alpha lockspaces '.[0] | .joined and .kept == 2 and .rights == "0:0 0600"'
+	await_json alpha lockspaces '.[0] | .joined and .kept == 2 and .rights == "0:0 0600"'
 	gives "ok ok ok ok EBUSY" alpha open,vg lock,lv,EX,p leave release,vg release,vg
 	gives "ok ENOENT ok ok" alpha release,vg,f open,vg,e open,vg,kx release,vg
 	gives ENOENT alpha release,vg
@@ -265,7 +256,7 @@ kept_body() {
 	AS=$owner gives "ok EPERM EPERM" gamma open,mine lock,lv,EX,p lock,lv,EX,o
 	gives ok beta open,mine,k
 	AS=$owner gives ok alpha open,mine,,660
-	shows gamma lockspaces 'any(.rights == "4001:5001 0660")'
+	await_json gamma lockspaces 'any(.rights == "4001:5001 0660")'
 	AS="--reuid 4002 --regid 5002 --groups 5001" gives ok gamma open,mine
 	AS="--reuid 4002 --regid 5002 --clear-groups" gives EACCES gamma open,mine,,666
 
@@ -293,7 +284,7 @@ null_mode_body() {
 	said holder "ok ok holds"
 	for node in beta gamma; do
 		gives "ok ok EAGAIN" $node open,vg lock,lv,NL convert,-,EX,pn
-		shows $node lockspaces '.[0].orphans == 1'
+		await_json $node lockspaces '.[0].orphans == 1'
 	done
 	gives "ok ok" beta open,vg lock,lv,NL,op
 	before=$(lines beta)

@@ -11,8 +11,8 @@ O=@O@
 
 MISSING='(kernel has no|built without) TIPC'
 
-# shows COMMAND TEXT: on node 1.
-shows() {
+# has_line COMMAND TEXT: on node 1.
+has_line() {
 	$O/bin/clustershell -s r1/control.sock -c "$1" | grep -- "$2"
 }
 
@@ -40,9 +40,9 @@ missing_body() {
 	start 2
 	seen 1 "link 2: tipc:1 port $PORT: .*; see  clusterd -n"
 	members 1 2
-	eventually 30 shows status '2/3 up  *over TIPC: 0/1$' ||
+	eventually 30 has_line status '2/3 up  *over TIPC: 0/1$' ||
 	    atf_fail "status lacks the TIPC link"
-	eventually 30 shows "why node n2" 'LINK_DOWN.*link 2 (TIPC) is down to n2' ||
+	eventually 30 has_line "why node n2" 'LINK_DOWN.*link 2 (TIPC) is down to n2' ||
 	    atf_fail "why lacks the TIPC link"
 }
 missing_cleanup() { stop_all; }

@@ -12,7 +12,7 @@ SRC=@SRC@
 O=@O@
 . $SRC/regress/rig/net/daemons.sh
 
-conf() {
+print_conf() {
 	cat <<-END
 	cluster: daemontest
 	transport: {port: $PORT}
@@ -43,9 +43,9 @@ restarted_head() {
 }
 restarted_body() {
 	truncate -s 2M a.img b.img c.img
-	conf >c.yaml
+	print_conf >c.yaml
 	atf_check -o ignore -e ignore $C -q init -f c.yaml
-	setup 3
+	setup 3 print_conf
 	eventually 30 there || atf_fail "not all nodes use all disks"
 	kill -9 "$(cat pid3)"
 	gone "$(cat pid3)"

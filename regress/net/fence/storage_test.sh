@@ -154,12 +154,6 @@ disks_cleanup() {
 	return $found
 }
 
-# shows NODE COMMAND PATTERN: the output has the pattern, soon.
-shows() {
-	eventually 60 sh -c "$L sh $1 -- $CS -c '$2' | grep -q '$3'" ||
-	    atf_fail "$2 lacks $3: $(cs $1 "$2")"
-}
-
 atf_test_case second_disk cleanup
 second_disk_head() {
 	atf_set descr "a volume outside the agent's disks waits for a confirmation"
@@ -175,14 +169,14 @@ second_disk_body() {
 		atf_check $L sh $n -- sh -c "mkdir /srv/more &&
 		    $O/sbin/mount.gfs $PWD/more /srv/more"
 	done
-	shows alpha health 'FENCE_MISSES_DISK.*volume more: its disk loop'
+	await_text alpha health 'FENCE_MISSES_DISK.*volume more: its disk loop'
 	atf_check -s ignore -o not-match:'volume data' $L sh alpha -- $CS -c health
 	atf_check $L sh gamma -- sh -c 'for v in data more; do
 	    echo one | dd of=/srv/$v/file conv=fsync status=none; done'
 	lab kill gamma
 	atf_check -o inline:'one\n' timeout 60 $L sh alpha -- cat /srv/data/file
-	shows alpha status 'more waits until gamma is back, or off, because its disk'
-	shows alpha 'why fs' 'is not in fencing.devices.disk.options.devices'
+	await_text alpha status 'more waits until gamma is back, or off, because its disk'
+	await_text alpha 'why fs' 'is not in fencing.devices.disk.options.devices'
 	state_is "cut off" || atf_fail "gamma is not cut off: $(cs alpha fence)"
 	confirm
 	atf_check -o inline:'one\n' timeout 60 $L sh alpha -- cat /srv/more/file
@@ -213,7 +207,7 @@ reload_body() {
 	echo "  old: {device: $PWD/old, mount: /srv/old}" >>cluster.yaml
 	up storage-reload -f cluster.yaml
 	is alpha '.quorate and .missing == ""'
-	shows beta health 'FENCE_MISSES_DISK.*volume old'
+	await_text beta health 'FENCE_MISSES_DISK.*volume old'
 
 	gap='its disk loop[0-9]* is not in fencing.devices'
 	uuid=$(blkid -p -s UUID -o value new) || atf_fail "no UUID"
@@ -225,7 +219,7 @@ reload_body() {
 	reloads exit:0 . ''
 	reloads not-exit:0 "filesystems.both: $gap" 's/, other\]/]/'
 	reloads exit:0 . 's/, other\]/, vague]/g'
-	shows beta health 'FENCE_DISKS_UNKNOWN.*volume both'
+	await_text beta health 'FENCE_DISKS_UNKNOWN.*volume both'
 }
 reload_cleanup() { disks_cleanup; }
 

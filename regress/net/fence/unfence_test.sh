@@ -69,7 +69,7 @@ says_next() {
 # Starts all three nodes, and waits until each is unfenced.
 start_all() {
 	for i in 1 2 3; do
-		start $i
+		start_isolated $i
 	done
 	for i in 1 2 3; do
 		members $i 3
@@ -137,7 +137,7 @@ sg_persist() {
 	mknod lun b 7 250
 }
 
-start() {
+start_isolated() {
 	mkdir -p s$1 r$1
 	unshare -m --propagation private sh -c 'umount -i -l -a -t fuse.gfs;
 	    mount -t tmpfs none /run && exec "$@"' sh \
@@ -175,7 +175,7 @@ real_agent_body() {
 	    timeout 60 $O/bin/clustershell -s r1/control.sock --yes -c "fence n2"
 	atf_check_equal 2 "$(keys)"
 	line=$(($(wc -l <log2) + 1))
-	start 2
+	start_isolated 2
 	seen 2 "this node may write to the shared disks, because device disk" $line
 	atf_check_equal 3 "$(keys)"
 }
@@ -283,7 +283,7 @@ starts_over_body() {
 	MEMBERSHIP='failure_timeout: 10s, stall_timeout: 30s' PATIENCE=120
 	driver
 	for i in 1 2 3; do
-		start $i
+		start_isolated $i
 	done
 	line=1
 	for attempt in 1 2; do

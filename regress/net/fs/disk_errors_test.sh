@@ -19,14 +19,8 @@ tell() {
 	array all "$@" || atf_fail "the array refuses: $*"
 }
 
-# shows NODE CODE PATTERN
-shows() {
-	cs "$1" health | grep -q " $2 .*$3"
-}
-
-reports() {
-	eventually 50 shows "$@" || atf_fail "$1 lacks $2: $(cs "$1" health)"
-}
+# reports NODE CODE PATTERN
+reports() { await_text "$1" health " $2 .*$3"; }
 
 two() {
 	up "$1" -n 2 --detect wan --array --size 128
@@ -44,13 +38,13 @@ shared_body() {
 	atf_check "$L" array alpha bad block="$inode"
 	atf_check -s exit:1 -o match:' good$' -e match:'bad.*Input/output' \
 	    "$L" sh alpha -- ls -l $V
-	reports alpha FS_READ_ERROR "disk /dev/.*/bad: block $inode: medium error ([0-9]* req"
+	reports alpha FS_READ_ERROR "disk /dev/.*/bad: block $inode: medium error \([0-9]* req"
 
 	on alpha "fallocate -l 8M $V/image && sync $V/image" || atf_fail "no image"
 	atf_check "$L" array all full
 	atf_check -s exit:1 -e match:'No space' \
 	    "$L" sh alpha -- sh -c "$PUT of=$V/image seek=1000 oflag=direct conv=notrunc"
-	reports alpha FS_WRITE_ERROR '/image: the array has no space (1 request)'
+	reports alpha FS_WRITE_ERROR '/image: the array has no space \(1 request\)'
 	on alpha "$PUT of=$V/image seek=1000 conv=notrunc,fsync" &
 	writer=$!
 	reports alpha FS_WRITES_HELD 'the array has no space.*add space'

@@ -13,9 +13,7 @@ O=@O@
 # shellcheck source=regress/lab/loops.sh
 . "$SRC/regress/lab/loops.sh"
 
-on() {
-	lab sh "$1" -- timeout 100 sh -c "$2"
-}
+ON_SECONDS=100
 
 is_frozen() {
 	cs "$1" health --json | jq -en 'inputs | any(.data[]; .code == "FS_FROZEN")'

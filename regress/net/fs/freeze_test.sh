@@ -14,10 +14,7 @@ O=@O@
 GFS=$O/sbin/gfs
 NODES="alpha beta gamma"
 
-# on NODE COMMAND: runs in the volume.
-on() {
-	lab sh "$1" -- timeout 100 sh -c "cd /srv/data && $2"
-}
+ON_SECONDS=100
 
 # cluster LAB [OPTIONS]
 cluster() {
@@ -47,7 +44,7 @@ has_condition() {
 
 writable() {
 	for n in "$@"; do
-		on $n "echo $n >>writable" || atf_fail "$n cannot write"
+		at $n "echo $n >>writable" || atf_fail "$n cannot write"
 	done
 }
 
@@ -56,7 +53,7 @@ snapshot_head() { needs 240 mkfs.gfs2 fsck.gfs2 python3; }
 snapshot_body() {
 	needs_mappings
 	cluster fz-snap strictatime,discard
-	on alpha 'mkdir busy calm && truncate -s 8192 calm/mapped &&
+	at alpha 'mkdir busy calm && truncate -s 8192 calm/mapped &&
 	    dd if=/dev/zero of=busy/direct bs=64k count=4 status=none' ||
 	    atf_fail "no files"
 	cat >store.py <<-EOF
@@ -68,21 +65,21 @@ snapshot_body() {
 	    m[4096] = (m[4096] + 1) % 256
 	    time.sleep(0.05)
 	EOF
-	on gamma "python3 $PWD/store.py" &
+	at gamma "python3 $PWD/store.py" &
 	pids=$!
 	for n in $NODES; do
-		on $n "while [ ! -e $PWD/stop ]; do echo $n >>busy/log &&
+		at $n "while [ ! -e $PWD/stop ]; do echo $n >>busy/log &&
 		    dd if=/dev/zero of=busy/direct bs=4k count=8 oflag=direct conv=notrunc status=none &&
 		    sleep 0.05 || exit; done" &
 		pids="$pids $!"
-		on $n "echo unsynced >calm/$n" || atf_fail "$n cannot write"
+		at $n "echo unsynced >calm/$n" || atf_fail "$n cannot write"
 	done
 	eventually 60 test -e stored || atf_fail "no store"
 
 	atf_check $L sh alpha -- $GFS freeze -t 2m /srv/data
 	before=$(written)
 	cp --sparse=always $D/volume.img copy.img
-	on beta 'touch busy/late' &
+	at beta 'touch busy/late' &
 	pids="$pids $!"
 	for n in $NODES; do
 		atf_check -o inline:'unsynced\n' $L sh $n -- cat /srv/data/calm/beta
@@ -187,16 +184,16 @@ atf_test_case quota cleanup
 quota_head() { needs 240 mkfs.gfs2 fsck.gfs2 setpriv; }
 quota_body() {
 	cluster fz-quota quota=on
-	on alpha "chmod 777 . && $GFS quota set -u 1234 -l 10M ." || atf_fail "no limit"
+	at alpha "chmod 777 . && $GFS quota set -u 1234 -l 10M ." || atf_fail "no limit"
 	for n in $NODES; do
-		on $n "setpriv --reuid=1234 --regid=1234 --clear-groups \
+		at $n "setpriv --reuid=1234 --regid=1234 --clear-groups \
 		    dd if=/dev/zero of=$n bs=64k count=400" 2>said.$n &
 	done
 	wait
 	for n in $NODES; do
 		atf_check -o match:'Disk quota exceeded' cat said.$n
 	done
-	kb=$(on beta 'du -ck alpha beta gamma' | awk 'END { print $1 }')
+	kb=$(at beta 'du -ck alpha beta gamma' | awk 'END { print $1 }')
 	echo "$kb KB are used"
 	# The bound: 1 MB, and a write with its indirect blocks on each node.
 	[ "$kb" -gt 10200 ] || atf_fail "refused at $kb KB"
@@ -211,8 +208,8 @@ mapped_quota_head() { needs 240 mkfs.gfs2 fsck.gfs2 setpriv python3; }
 mapped_quota_body() {
 	needs_mappings
 	cluster fz-mapped quota=on
-	on alpha "chmod 777 . && $GFS quota set -u 1234 -l 1M ." || atf_fail "no limit"
-	on beta "setpriv --reuid=1234 --regid=1234 --clear-groups /usr/bin/python3 -" \
+	at alpha "chmod 777 . && $GFS quota set -u 1234 -l 1M ." || atf_fail "no limit"
+	at beta "setpriv --reuid=1234 --regid=1234 --clear-groups /usr/bin/python3 -" \
 	    <$SRC/regress/rig/net/mapped_quota.py || atf_fail "the limit does not hold"
 	finish
 }

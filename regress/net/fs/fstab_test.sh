@@ -15,8 +15,8 @@ O=@O@
 OCF=/usr/lib/ocf
 AGENT=$OCF/resource.d/heartbeat/Filesystem
 
-# on NODE COMMAND...: must succeed without output.
-on() {
+# check_on NODE COMMAND...: must succeed without output.
+check_on() {
 	n=$1
 	shift
 	atf_check "$L" sh "$n" -- "$@"
@@ -30,14 +30,14 @@ installed() {
 	quorate
 	device=$(cat "$D/loop")
 	for n in alpha beta; do
-		on $n sh -c "umount -l /usr/sbin &&
+		check_on $n sh -c "umount -l /usr/sbin &&
 		    mount -t overlay sbin -o lowerdir=$PWD/root/usr/sbin:/usr/sbin /usr/sbin"
 	done
 }
 
 # shared TEXT: both nodes share the volume through mount.gfs.
 shared() {
-	on alpha sh -c "echo $1 >/srv/data/f"
+	check_on alpha sh -c "echo $1 >/srv/data/f"
 	atf_check -o inline:"$1\n" "$L" sh beta -- cat /srv/data/f
 	atf_check -o inline:'fuse.gfs\n' "$L" sh beta -- findmnt -no FSTYPE /srv/data
 }
@@ -60,33 +60,33 @@ atf_test_case lines cleanup
 lines_head() { needs 300 mkfs.gfs2 fsck.gfs2 make findmnt blkid; }
 lines_body() {
 	installed fstab-lines
-	on alpha mount -t gfs2 -o noatime,acl,nodebug "$device" /srv/data
+	check_on alpha mount -t gfs2 -o noatime,acl,nodebug "$device" /srv/data
 	echo "UUID=$(blkid -p -o value -s UUID "$device") /srv/data gfs2" \
 	    "defaults,noatime,nodev,_netdev,quota=off,lookupcache=none,pagecache=read 0 0" >fstab
-	on beta mount -a --fstab "$PWD/fstab"
+	check_on beta mount -a --fstab "$PWD/fstab"
 	shared one
 	# A mounted volume is not mounted twice.
-	on beta mount -a --fstab "$PWD/fstab"
+	check_on beta mount -a --fstab "$PWD/fstab"
 	atf_check -o match:'^rw,nodev,' -o save:found "$L" sh beta -- \
 	    findmnt -no OPTIONS /srv/data
 	atf_check_equal 1 "$(wc -l <found)"
 
 	# The options apply: only beta's kernel sends every lookup.
-	on alpha sh -c 'mkdir /srv/data/d && seq 2000 >/srv/data/d/name'
+	check_on alpha sh -c 'mkdir /srv/data/d && seq 2000 >/srv/data/d/name'
 	none=$(answers beta)
 	all=$(answers alpha)
 	[ "$none" -ge 2000 ] || atf_fail "$none answers with lookupcache=none"
 	[ "$all" -lt 2000 ] || atf_fail "$all answers without it"
-	on beta sh -c 'seq 2000 >/srv/data/d/name'
+	check_on beta sh -c 'seq 2000 >/srv/data/d/name'
 	cached=$(answers beta 'read line')
 	uncached=$(answers alpha 'read line')
 	[ "$cached" -lt 2000 ] || atf_fail "$cached answers with pagecache=read"
 	[ "$uncached" -ge 2000 ] || atf_fail "$uncached answers without it"
 
-	on beta umount /srv/data
+	check_on beta umount /srv/data
 	atf_check -s exit:1 -e match:'option errors=panic: an error stops only' \
 	    "$L" sh beta -- mount -t gfs2 -o errors=panic "$device" /srv/data
-	on alpha umount /srv/data
+	check_on alpha umount /srv/data
 	atf_check -o ignore -e ignore fsck.gfs2 -n "$device"
 }
 lines_cleanup() { cleanup; }
@@ -125,7 +125,7 @@ filesystem_body() {
 	installed fstab-agent
 	grep -vw gfs2 /proc/filesystems >filesystems
 	for n in alpha beta; do
-		on $n mount --bind "$PWD/filesystems" /proc/filesystems
+		check_on $n mount --bind "$PWD/filesystems" /proc/filesystems
 	done
 
 	# Without gfs2 in the kernel the agent refuses, unless mount(8) detects
@@ -143,7 +143,7 @@ filesystem_body() {
 	starts
 
 	# The plain monitor mistakes a dead mount for a running one.
-	on alpha pkill -TERM '^mount.gfs'
+	check_on alpha pkill -TERM '^mount.gfs'
 	eventually 30 sh -c "! $L sh alpha -- pgrep '^mount.gfs'" || atf_fail "it does not end"
 	agent 0 alpha monitor
 	agent 1 alpha monitor OCF_CHECK_LEVEL=20

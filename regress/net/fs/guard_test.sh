@@ -23,12 +23,6 @@ start() {
 	V=$(cat "$D/loop")
 }
 
-on() {
-	node=$1
-	shift
-	"$L" sh "$node" -- "$@"
-}
-
 # tunes NODE DEVICE OPTION...
 tunes() {
 	node=$1

@@ -16,15 +16,15 @@ O=@O@
 
 ID=01234567-89ab-cdef-0123-456789abcdef
 
-on() { nsenter -t "$(cat machine)" -m env -C "$PWD" PATH="$O/sbin:$O/bin:$PATH" sh -c "$1"; }
+in_machine() { nsenter -t "$(cat machine)" -m env -C "$PWD" PATH="$O/sbin:$O/bin:$PATH" sh -c "$1"; }
 
 must() {
-	on "$1" >said 2>&1 || { cat said log1; atf_fail "$1"; }
+	in_machine "$1" >said 2>&1 || { cat said log1; atf_fail "$1"; }
 }
 
 # fails COMMAND MESSAGE
 fails() {
-	! on "$1" >said 2>&1 || atf_fail "no failure: $1"
+	! in_machine "$1" >said 2>&1 || atf_fail "no failure: $1"
 	atf_check -o match:"$2" cat said
 }
 
@@ -67,7 +67,7 @@ format() {
 
 boot() {
 	: >log1
-	on 'echo $$ >pid1; exec clusterd -d -f c.yaml -k key -N n1 -S s1 -R r1' >>log1 2>&1 &
+	in_machine 'echo $$ >pid1; exec clusterd -d -f c.yaml -k key -N n1 -S s1 -R r1' >>log1 2>&1 &
 	seen 1 "engine: in service"
 }
 
@@ -78,12 +78,12 @@ stop() {
 
 halt() {
 	stop
-	on 'umount -i -l -a -t fuse.gfs; rm r1/mounts' || :
+	in_machine 'umount -i -l -a -t fuse.gfs; rm r1/mounts' || :
 }
 
 # has DIR NAME
 has() {
-	eventually 60 on "grep -qx $2 $1/name" ||
+	eventually 60 in_machine "grep -qx $2 $1/name" ||
 	    { cat log1; atf_fail "$1 does not have the volume $2"; }
 }
 
@@ -97,7 +97,7 @@ refused() {
 clear_away() {
 	stop_all
 	found=$?
-	[ ! -s machine ] || { on 'umount -i -l -a -t fuse.gfs'; kill "$(cat machine)"; }
+	[ ! -s machine ] || { in_machine 'umount -i -l -a -t fuse.gfs'; kill "$(cat machine)"; }
 	detach disks || found=1
 	return $found
 }
@@ -207,7 +207,7 @@ tags_body() {
 	boot
 	has data data
 	has logs other
-	mount=$(on 'stat -c %d data; pgrep -o -f "mount.gfs.* $PWD/data"')
+	mount=$(in_machine 'stat -c %d data; pgrep -o -f "mount.gfs.* $PWD/data"')
 	ln -s sdb dev/by-id
 	for device in /dev/by-id UUID=$ID; do
 		entries $device LABEL=daemontest:other
@@ -215,7 +215,7 @@ tags_body() {
 	done
 	must 'clusterd -n -f c.yaml -k key'
 	atf_check -o not-match:W107 cat said
-	atf_check_equal "$mount" "$(on 'stat -c %d data; pgrep -o -f "mount.gfs.* $PWD/data"')"
+	atf_check_equal "$mount" "$(in_machine 'stat -c %d data; pgrep -o -f "mount.gfs.* $PWD/data"')"
 	for device in /dev/sdc LABEL=daemontest:other LABEL=none; do
 		entries $device LABEL=daemontest:other
 		fails "$reload" 'filesystems.data is mounted'

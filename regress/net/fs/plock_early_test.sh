@@ -11,10 +11,8 @@ O=@O@
 # shellcheck source=/dev/null
 . "$SRC/regress/rig/net/labs.sh"
 
-# at NODE COMMAND: runs in the volume, and is killed if it waits for the fence.
-at() {
-	"$L" sh "$1" -- timeout -s KILL 30 sh -c "cd /srv/data && $2"
-}
+# A command fails if it waits for the fence.
+ON_SECONDS=30
 
 # gives TEXT NODE COMMAND: the command prints exactly TEXT.
 gives() {

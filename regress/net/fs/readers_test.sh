@@ -11,12 +11,8 @@ O=@O@
 # shellcheck source=regress/rig/net/labs.sh
 . "$SRC/regress/rig/net/labs.sh"
 
-# on NODE COMMAND...: a hang is a failure.
-on() {
-	node=$1
-	shift
-	timeout -s KILL 60 "$L" sh "$node" -- "$@"
-}
+# A hang is a failure.
+ON_SECONDS=60
 
 # mount_as NODE OPTION
 mount_as() {
@@ -27,7 +23,7 @@ mount_as() {
 # writer_dies NODE TEXT: kills NODE with TEXT in its journal, and waits until
 # beta notices.
 writer_dies() {
-	on "$1" sh -c "echo $2 >/srv/data/f && sync /srv/data/f" ||
+	on "$1" "echo $2 >/srv/data/f && sync /srv/data/f" ||
 	    atf_fail "$1 cannot write"
 	seen=$(lines beta)
 	lab kill "$1"

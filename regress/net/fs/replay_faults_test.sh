@@ -15,11 +15,6 @@ O=@O@
 
 V=/srv/data
 
-# shows NODE PATTERN
-shows() {
-	cs "$1" health | grep -q "$2"
-}
-
 atf_test_case unwritable cleanup
 unwritable_head() { needs 200 mkfs.gfs2 losetup; }
 unwritable_body() {
@@ -31,8 +26,7 @@ unwritable_body() {
 	inode=$(on alpha "echo one >$V/f && sync $V/f && stat -c %i $V/f")
 	atf_check "$L" array all fail write ENODATA block="$inode"
 	on alpha "echo two >$V/g && chmod 600 $V/f && sync $V/g $V/f; umount $V" || :
-	eventually 50 shows beta "FS_WRITE_ERROR .*journal 0.* block $inode," ||
-	    atf_fail "beta does not name the block: $(cs beta health)"
+	await_text beta health "FS_WRITE_ERROR .*journal 0.* block $inode,"
 	atf_check "$L" array all heal
 	atf_check -o inline:'one\ntwo\n' "$L" sh beta -- cat $V/f $V/g
 }

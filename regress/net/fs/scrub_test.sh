@@ -14,11 +14,7 @@ O=@O@
 
 GFS=$O/sbin/gfs
 
-on() {
-	node=$1
-	shift
-	timeout -s KILL 120 "$L" sh "$node" -- sh -c "$*"
-}
+ON_SECONDS=120
 
 has() {
 	cs "$1" health --json | jq -en "inputs | [.data[] | select(.code | startswith(\"FS_\"))] | $2"

@@ -12,11 +12,7 @@ O=@O@
 # shellcheck source=/dev/null
 . "$SRC/regress/rig/net/software.sh"
 
-T=$PWD
-
-at() {
-	"$L" sh "$1" -- env T="$T" sh -c "cd /srv/data && $2"
-}
+export T="$PWD"
 
 fail() {
 	atf_fail "$@"

@@ -75,12 +75,6 @@ epoch() {
 	cs alpha status --json | jq .epoch
 }
 
-# shows NODE COMMAND TEXT: waits until the command prints TEXT.
-shows() {
-	eventually 60 sh -c "$L sh $1 -- $CS -c '$2' | grep -E -- '$3'" ||
-	    atf_fail "$2 on $1 lacks '$3': $(cs $1 "$2" 2>&1)"
-}
-
 reload() {
 	atf_check -o ignore $L sh alpha -- $CS -c "reload $*"
 }
@@ -135,7 +129,7 @@ without_ip_body() {
 	lab boot alpha
 	lab boot gamma
 	all_up
-	shows alpha status 'links +2/2 up +over TIPC: 2/2$'
+	await_text alpha status 'links +2/2 up +over TIPC: 2/2$'
 	atf_check -s not-exit:0 -o match:"only links over UDP can be captured" $L sh alpha -- \
 	    sh -c "$O/sbin/clusterd-capture -f $D/alpha/cluster.yaml -k $D/alpha/key 2>&1"
 	for n in $(lab nodes); do
@@ -156,7 +150,7 @@ without_ip_body() {
 
 	share gamma beta
 	lab kill gamma
-	shows alpha "fence history" 'gamma.*power'
+	await_text alpha "fence history" 'gamma.*power'
 	atf_check $L sh alpha -- cmp $D/data /srv/data/file
 	share beta alpha
 	lab on gamma
@@ -190,19 +184,19 @@ beside_udp_body() {
 	    $L sh alpha -- sh -c "$CS -c reload 2>&1"
 	bearers gamma 1500 vec1
 	reload
-	shows alpha status 'links +4/4 up +over TIPC: 2/2$'
+	await_text alpha status 'links +4/4 up +over TIPC: 2/2$'
 	all_up
 	atf_check $L mount alpha
 	atf_check $L mount gamma
 
 	lab cut gamma 0
-	shows alpha health 'LINK_DOWN.*link 0 is down to gamma'
+	await_text alpha health 'LINK_DOWN.*link 0 is down to gamma'
 	share gamma alpha
 	lab heal gamma 0
 	all_up
 	lab cut gamma 1
-	shows alpha health 'LINK_DOWN.*link 1 .TIPC. is down to gamma'
-	shows alpha "why node gamma" 'link 1 .TIPC. is down'
+	await_text alpha health 'LINK_DOWN.*link 1 .TIPC. is down to gamma'
+	await_text alpha "why node gamma" 'link 1 .TIPC. is down'
 	share gamma alpha
 	lab heal gamma 1
 	all_up
@@ -222,7 +216,7 @@ beside_udp_body() {
 		reload --confirm 300s
 		eventually 60 cs beta "config confirm" ||
 		    atf_fail "$links is not confirmed: $(cs beta links)"
-		shows gamma status 'links +2/2 up'
+		await_text gamma status 'links +2/2 up'
 		all_up
 		share alpha gamma
 	done
@@ -241,7 +235,7 @@ provider_body() {
 	guests tipc-prov --no-fs
 	configure '10.99.0.@' "$TIMERS, provider: tipc, provider_timeout: 4m"
 	boot_all
-	shows alpha health 'PROVIDER.*kernel has no TIPC'
+	await_text alpha health 'PROVIDER.*kernel has no TIPC'
 	for n in $(lab nodes); do
 		bearers $n 1500 vec1
 	done
@@ -282,7 +276,7 @@ silent_for() {
 
 # reports NODE MEMBERS: waits until the provider there lists exactly these.
 reports() {
-	shows $1 status "provider +tipc: - $2\$"
+	await_text $1 status "provider +tipc: - $2\$"
 }
 
 atf_init_test_cases() {

@@ -34,8 +34,9 @@ conf() {
 	done
 }
 
+# setup NODES [FUNCTION]: the function prints the configuration instead of conf.
 setup() {
-	conf "$1" >c.yaml
+	"${2:-conf}" "$1" >c.yaml
 	(umask 077; command head -c 32 /dev/urandom >key)
 	for i in $(seq "$1"); do
 		start $i

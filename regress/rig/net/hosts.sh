@@ -177,7 +177,15 @@ ends() {
 said() { tr -s ' \n' ' ' <said | grep -qE -- "$1" || atf_fail "not printed: $1"; }
 create() { "$CS" --yes cluster create demo /run/disk "$@"; }
 
-describe_disks() { stat -c %y ./*.img; }
+# Running nodes write to the disks at any time, but not up to the superblock.  A test
+# with such nodes sets DISKS_IN_USE.
+describe_disks() {
+	if [ -n "${DISKS_IN_USE:-}" ]; then
+		head -c $((17 * 4096)) data.img | cksum
+	else
+		stat -c %y ./*.img
+	fi
+}
 
 snapshot() {
 	find ./*/etc/cluster -type f -exec cksum {} + 2>/dev/null

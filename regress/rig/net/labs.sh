@@ -6,6 +6,8 @@
 
 . $SRC/regress/rig/net/common.sh
 . $SRC/regress/lab/logs.sh
+. $SRC/regress/lab/on.sh
+. $SRC/regress/rig/net/await.sh
 require_host /dev/fuse /dev/loop-control
 keep_case_logs "$@"
 
@@ -15,19 +17,6 @@ CS=$O/bin/clustershell
 
 lab() {
 	$L "$@"
-}
-
-# on NODE WORD...: runs the words as a line of shell.  Tests that need a timeout
-# or another environment define their own on() or at(), after they read this file.
-on() {
-	_node=$1
-	shift
-	"$L" sh "$_node" -- sh -c "$*"
-}
-
-# at NODE LINE: runs the line in the volume.
-at() {
-	"$L" sh "$1" -- sh -c "cd /srv/data && $2"
 }
 
 # must_at NODE LINE: runs the line in the volume; the test fails if the line does.

@@ -7,10 +7,8 @@
 # shellcheck source=/dev/null
 . "$SRC/regress/rig/net/labs.sh"
 
-# on NODE LINE: runs a line of shell, which finds the programs of the build.
-on() {
-	timeout 120 "$L" sh "$1" -- sh -c "PATH=\$PATH:$O/bin:$O/sbin; $2"
-}
+ON_SECONDS=120
+ON_PATH=$O/bin:$O/sbin
 
 give_up() {
 	cs "$1" 'events 30; health'
