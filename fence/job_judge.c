@@ -24,6 +24,7 @@
 
 #include "advice.h"
 #include "device.h"
+#include "config/conf_reservation.h"
 #include "job_internal.h"
 #include "plug_state.h"
 #include "prestart.h"
@@ -797,6 +798,9 @@ run_done(void *arg, const struct run_result *r)
 	if (j->r.device->driver == DRIVER_RESERVATION) {
 		if (!has_exit_code(r, 0) && !(has_exit_code(r, 2) && r->quiet))
 			describe_failure(j, r);
+		else if (j->r.action == FENCE_TEST &&
+		    strstr(r->last, RESERVE_ON_LIO) == r->last)
+			strlcpy(j->text, r->last, sizeof(j->text));
 		job_reserve_done(j, r->timeout || r->signaled ? -1 : r->code);
 		return;
 	}

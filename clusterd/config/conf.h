@@ -76,6 +76,9 @@ struct conf_device {
 	char		 paths[CONF_FENCE_DISKS][CONF_PATH_LEN];
 	uint64_t	 timeout_us;		/* one run; of a watchdog: its own */
 	char		 path[CONF_PATH_LEN];	/* of a watchdog; "": /dev/watchdog */
+	/* Of DRIVER_RESERVATION. */
+	uint64_t	 wait_us;	/* after each removal; 0: not set */
+	bool		 lio;		/* the array is LIO, whatever it says */
 	unsigned	 noptions;
 	struct conf_option *options;		/* owned */
 	/* plug of each target; a node absent here is no target. */

@@ -16,6 +16,7 @@
  */
 
 #include "conf_finding.h"
+#include "conf_reservation.h"
 #include "conf_storage.h"
 #include "ipc/watchdog_rules.h"
 
@@ -223,7 +224,15 @@ static void
 check_driver(struct check *k, const struct conf_device *d)
 {
 	const struct conf *c = k->c;
+	const char *key = conf_reservation_find_key(d);
 
+	if (key != NULL && d->driver != DRIVER_RESERVATION) {
+		begin(k, "E063", "fencing.devices.%s.%s", d->name, key);
+		text(k, "fencing.devices.%s.%s is only for driver: reservation",
+		    d->name, key);
+		fix(k, "remove %s", key);
+		end(k);
+	}
 	if (d->path[0] != '\0' && d->driver != DRIVER_WATCHDOG) {
 		begin(k, "E063", "fencing.devices.%s.path", d->name);
 		text(k, "fencing.devices.%s.path is only for driver: watchdog",

@@ -9,6 +9,7 @@
 
 #include "conf_alerts.h"
 #include "conf_field.h"
+#include "conf_reservation.h"
 #include "provider_report.h"
 #include "conf_links.h"
 #include "conf_listen.h"
@@ -399,6 +400,11 @@ const struct field conf_device_fields[] = {
 	{ "path", TEXT(conf_device, path, conf_path_shape), .optional = true },
 	{ "timeout",
 	    TIME(conf_device, timeout_us, CONF_FENCE_MIN, CONF_FENCE_MAX) },
+	{ "wait",
+	    TIME(conf_device, wait_us, RESERVE_WAIT_SECONDS *UINT64_C(1000000),
+		CONF_FENCE_MAX / 2),
+	    .optional = true },
+	{ "lio", BOOL(conf_device, lio), .optional = true },
 	{ "options",
 	    NAMED(conf_device, options, noptions, 0, CONF_OPTIONS_MAX,
 		option_fields, by_name),

@@ -13,7 +13,8 @@
 #include "conf_finding.h"
 #include "conf_reservation.h"
 
-#define TIMEOUT_LEAST_US UINT64_C(15000000)
+/* Beside its wait, a fence may need this for a lost carrier and dead paths. */
+#define MARGIN_SECONDS 10
 
 const struct conf_device *
 conf_reservation(const struct conf *c)
@@ -22,6 +23,21 @@ conf_reservation(const struct conf *c)
 		if (c->devices[i].driver == DRIVER_RESERVATION)
 			return &c->devices[i];
 	return NULL;
+}
+
+unsigned
+conf_reservation_get_wait(const struct conf_device *d)
+{
+	return MAX((unsigned)((d->wait_us + 999999) / 1000000),
+	    RESERVE_WAIT_SECONDS);
+}
+
+const char *
+conf_reservation_find_key(const struct conf_device *d)
+{
+	if (d->wait_us != 0)
+		return "wait";
+	return d->lio ? "lio" : NULL;
 }
 
 uint32_t
@@ -71,6 +87,19 @@ put_node_ids(const struct conf *c, struct wbuf *w)
 	wbuf_bytes(w, "\n", 1);
 }
 
+/* A program before 0.5.0 refuses these lines, so the defaults are not sent. */
+static void
+put_settings(const struct conf_device *d, struct wbuf *w)
+{
+	char line[32];
+
+	snprintf(line, sizeof(line), "wait=%u\n", conf_reservation_get_wait(d));
+	if (d->wait_us != 0)
+		wbuf_bytes(w, line, strlen(line));
+	if (d->lio)
+		wbuf_bytes(w, "lio=1\n", 6);
+}
+
 void
 conf_reservation_put(const struct conf *c, const struct reserve_request *r,
     struct wbuf *w)
@@ -81,6 +110,7 @@ conf_reservation_put(const struct conf *c, const struct reserve_request *r,
 	    "action=%s\ncluster=%s\nself=%u\ntarget=%u\ndelay=%u\n", r->action,
 	    c->cluster, r->self, r->target, r->delay);
 	wbuf_bytes(w, line, strlen(line));
+	put_settings(conf_reservation(c), w);
 	if (r->statedir != NULL) {
 		wbuf_bytes(w, "statedir=", 9);
 		wbuf_bytes(w, r->statedir, strlen(r->statedir));
@@ -131,6 +161,22 @@ check_executor(struct check *k, const struct conf_node *victim)
 	end(k);
 }
 
+static void
+check_timeout(struct check *k, const struct conf_device *d)
+{
+	const unsigned wait = conf_reservation_get_wait(d);
+
+	if (d->timeout_us / 1000000 >= wait + MARGIN_SECONDS)
+		return;
+	begin(k, "E067", "fencing.devices.%s.timeout", d->name);
+	text(k,
+	    "the timeout of %s is under %us, but a fence by driver: "
+	    "reservation may have to wait for %us",
+	    d->name, wait + MARGIN_SECONDS, wait + MARGIN_SECONDS / 2);
+	fix(k, "write  timeout: %us", 60 + wait - RESERVE_WAIT_SECONDS);
+	end(k);
+}
+
 void
 conf_check_reservation(struct check *k)
 {
@@ -139,15 +185,7 @@ conf_check_reservation(struct check *k)
 
 	if (d == NULL || k->partial)
 		return;
-	if (d->timeout_us < TIMEOUT_LEAST_US) {
-		begin(k, "E067", "fencing.devices.%s.timeout", d->name);
-		text(k,
-		    "the timeout of %s is under %us, but a fence by driver: "
-		    "reservation may have to wait for 10s",
-		    d->name, ms(TIMEOUT_LEAST_US) / 1000);
-		fix(k, "write  timeout: 60s");
-		end(k);
-	}
+	check_timeout(k, d);
 	for (const struct conf_device *o = c->devices;
 	     o < c->devices + c->ndevices; o++) {
 		if (o == d || !conf_agent_reserves(o))

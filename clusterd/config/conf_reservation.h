@@ -12,11 +12,21 @@
 #include "conf.h"
 
 #define RESERVE_PROGRAM "clusterd-reserve"
+/* The default and the minimum of the device's key "wait". */
+#define RESERVE_WAIT_SECONDS 5U
+/* A passed test prints this sentence; clusterd-setup knows its start too. */
+#define RESERVE_ON_LIO "on LIO, "
+#define RESERVE_ASSUMPTION RESERVE_ON_LIO "a fence waits %u s and assumes " \
+	"that the array has finished the lost node's writes by then"
 
 _Static_assert(CONF_FS_MAX <= 32, "a set of volumes has 32 bits");
 
 /* The device with that driver, or NULL. */
 const struct conf_device *conf_reservation(const struct conf *);
+/* The device's wait in whole seconds, or the default. */
+unsigned conf_reservation_get_wait(const struct conf_device *);
+/* "wait" or "lio" if the device sets that key, or NULL. */
+const char *conf_reservation_find_key(const struct conf_device *);
 /* The volumes that a node may mount; none without the driver. */
 uint32_t conf_volumes_of(const struct conf *, uint16_t node);
 /* The volume of that name as a set, which may be empty. */

@@ -26,7 +26,7 @@
 
 #define ATTRIBUTE_LEN 256
 
-/* disk.2 */
+/* disk.2.  The direct read also delays a fence while the whole disk stalls. */
 static bool
 check_volume(const struct disk *d, const char *device, const char *table)
 {
@@ -117,17 +117,19 @@ disk_omits_flushes(const char *name)
 }
 
 /* Makes the kernel read the disk's cache mode again. */
-void
+bool
 disk_rescan(const char *name)
 {
 	char path[PATH_MAX];
+	bool done;
 	int fd;
 
 	(void)snprintf(path, sizeof(path), "/sys/block/%s/device/rescan", name);
 	if ((fd = open(path, O_WRONLY | O_CLOEXEC)) == -1)
-		return;
-	(void)!write(fd, "1", 1);
+		return false;
+	done = write(fd, "1", 1) == 1;
 	close(fd);
+	return done;
 }
 
 /* A command would wait for a path that the kernel knows to be down. */

@@ -27,6 +27,10 @@
  *         must then agree.  Separate servers would look alike afterwards.
  * keys.9  A path that lists the victim's key after its removal through another
  *         path leads to another server.  Its later silence is no excuse.
+ * keys.10 LIO gets a plain PREEMPT, and the proof waits from the last removal.
+ *         LIO's abort hits the commands of no node, or those of all, which
+ *         deadlocks our session.  We assume that an accepted write ends within
+ *         the wait.  A reset is no barrier either, and can hang the array.
  */
 
 #include "reserve.h"
@@ -124,10 +128,13 @@ register_disk(struct disk *d, uint64_t key)
 		return false;
 	if (per_path && !multipath_register(d, key, !first->no_persistence))
 		return false;
+	if (!survey_take(d, 1, ASK_PROOF, key))
+		return false;
+	/* The test before a mount judges the flushes. */
+	(void)proof_refresh_map(d);
 	/* Two clones may have registered at the same time. */
-	return survey_take(d, 1, ASK_PROOF, key) && check_own_key(d, key) &&
-	    check_no_twin(d, survey_find_twin(d, key)) &&
-	    proof_check_flushes(d);
+	return check_own_key(d, key) &&
+	    check_no_twin(d, survey_find_twin(d, key));
 }
 
 bool

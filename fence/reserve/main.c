@@ -18,6 +18,7 @@
 
 #include "base/usage.h"
 #include "config/conf_key.h"
+#include "config/conf_reservation.h"
 #include "reserve.h"
 
 enum {
@@ -31,7 +32,7 @@ static struct disk disks[CONF_FS_MAX];
 static const char synopsis[] =
     "usage: clusterd-reserve probe | register | reserve | write | clear "
     "cluster id disk\n"
-    "       clusterd-reserve remove cluster id disk victim\n";
+    "       clusterd-reserve remove cluster id disk victim [lio]\n";
 
 static NORETURN void
 usage(void)
@@ -59,14 +60,23 @@ parse_key(const char *cluster, const char *id)
 	return conf_key_generate(cluster, node);
 }
 
+static void
+print_assumption(unsigned ndisks)
+{
+	const unsigned wait = preempt_get_lio_wait(disks, ndisks);
+
+	if (wait > 0)
+		(void)fprintf(stderr, RESERVE_ASSUMPTION "\n", wait);
+}
+
 /* The agent. */
 
 struct request {
 	char action[16], cluster[CONF_NAME_MAX + 1], statedir[PATH_MAX];
 	uint64_t key, target;
-	unsigned ndisks, delay;
+	unsigned ndisks, delay, wait;
 	bool nodes[UINT16_MAX + 1]; /* by id */
-	bool has_nodes, complete;
+	bool has_nodes, lio, complete;
 };
 
 /* The value is "NAME DEVICE". */
@@ -97,6 +107,17 @@ add_nodes(struct request *r, char *value)
 	r->has_nodes = true;
 }
 
+static unsigned
+parse_number(const char *value, unsigned most)
+{
+	const char *error;
+	const unsigned number = (unsigned)strtonum(value, 0, most, &error);
+
+	if (error != NULL)
+		usage();
+	return number;
+}
+
 static void
 read_request(struct request *r)
 {
@@ -121,7 +142,11 @@ read_request(struct request *r)
 		else if (strcmp(name, "target") == 0)
 			r->target = parse_key(r->cluster, value);
 		else if (strcmp(name, "delay") == 0)
-			r->delay = (unsigned)strtonum(value, 0, 3600, NULL);
+			r->delay = parse_number(value, 3600);
+		else if (strcmp(name, "wait") == 0)
+			r->wait = parse_number(value, 3600);
+		else if (strcmp(name, "lio") == 0)
+			r->lio = parse_number(value, 1) == 1;
 		else if (strcmp(name, "nodes") == 0)
 			add_nodes(r, value);
 		else if (strcmp(name, "disk") == 0)
@@ -193,11 +218,17 @@ serve_request(void)
 	/* A request that was cut short may lack a disk. */
 	if (!r.complete || r.key == 0 || r.target == 0)
 		usage();
+	for (unsigned i = 0; i < r.ndisks; i++)
+		preempt_configure(&disks[i], r.wait, r.lio);
 	if (strcmp(r.action, "on") == 0)
 		return !unfence(&r);
-	if (strcmp(r.action, "prove") == 0)
-		return (int)proof_run(disks, r.ndisks, r.key, r.target,
+	if (strcmp(r.action, "prove") == 0) {
+		result = proof_run(disks, r.ndisks, r.key, r.target,
 		    r.has_nodes ? r.nodes : NULL);
+		if (result == PROOF_PASSED)
+			print_assumption(r.ndisks);
+		return (int)result;
+	}
 	/* A daemon of 0.3.0 asks only whether the target has a key. */
 	if (strcmp(r.action, "status") == 0) {
 		result = proof_run(disks, r.ndisks, r.key, r.target, NULL);
@@ -230,6 +261,7 @@ probe_disk(struct disk *d, uint64_t key)
 		return d->foreign ? PROBE_FOREIGN : 1;
 	if (!proof_check_persistence(d))
 		(void)fprintf(stderr, "%s\n", disk_error);
+	print_assumption(1);
 	p = path_next(d, NULL);
 	printf("%s type=%s keys=", d->map ? "multipath" : kind, types[p->type]);
 	for (unsigned i = 0; i < p->nkeys; i++)
@@ -268,6 +300,7 @@ main(int argc, char **argv)
 		CLEAR,
 		REMOVE
 	};
+	const bool lio = argc == 7 && strcmp(argv[6], "lio") == 0;
 	struct disk *d = disks;
 	uint64_t key, victim;
 	size_t verb = 0;
@@ -279,7 +312,7 @@ main(int argc, char **argv)
 	while (argc > 1 && verb < NITEMS(verbs) &&
 	    strcmp(argv[1], verbs[verb]) != 0)
 		verb++;
-	if (verb == NITEMS(verbs) || argc != (verb == REMOVE ? 6 : 5))
+	if (verb == NITEMS(verbs) || argc != (verb == REMOVE ? 6 + lio : 5))
 		usage();
 	key = parse_key(argv[2], argv[3]);
 	victim = verb == REMOVE ? parse_key(argv[2], argv[5]) : 0;
@@ -288,6 +321,7 @@ main(int argc, char **argv)
 	strlcpy(d->name, argv[4], sizeof(d->name));
 	if (!disk_open(d, argv[4], NULL))
 		return report(1);
+	preempt_configure(d, 0, lio);
 	switch (verb) {
 	case PROBE:
 		return report(probe_disk(d, key));

@@ -22,6 +22,8 @@
 enum {
 	TIMEOUT_MS = 20000,
 	ATTENTIONS_MAX = 16,
+	QEMU_DATA_MAX = 8192, /* qemu-pr-helper refuses longer answers */
+	SCSI_INQUIRY = 0x12,
 	SCSI_MODE_SENSE = 0x1a,
 	SCSI_IN = 0x5e,
 	SCSI_OUT = 0x5f,
@@ -30,9 +32,11 @@ enum {
 	SCSI_READ_RESERVATION = 1,
 	SCSI_CAPABILITIES = 2,
 	SCSI_FULL_STATUS = 3,
+	SCSI_PREEMPT = 4,
 	SCSI_PREEMPT_AND_ABORT = 5,
 	SCSI_LIST_COMMANDS = 0x0c,
 	SCSI_CACHING_PAGE = 8,
+	SCSI_DESIGNATORS_PAGE = 0x83,
 	SCSI_PROTOCOL_ISCSI = 5,
 	SCSI_CONFLICT = 0x18,
 	SENSE_ILLEGAL_REQUEST = 5,
@@ -298,7 +302,8 @@ pr_read_names(struct path *p)
 	uint8_t cdb[12] = { SCSI_IN, SCSI_FULL_STATUS };
 	struct rbuf r;
 
-	(void)query_scsi(p, cdb, UINT_MAX, &r);
+	if (query_scsi(p, cdb, UINT_MAX, &r) != PR_DONE)
+		(void)query_scsi(p, cdb, QEMU_DATA_MAX, &r);
 	(void)rbuf_u32(&r);
 	(void)enter_list(&r);
 	for (p->nnames = 0; p->nnames < DISK_KEYS_MAX;) {
@@ -321,25 +326,50 @@ pr_read_names(struct path *p)
 }
 
 /* tgt claims every service action if it is asked for a single one. */
-static bool
-lists_no_abort(struct path *p)
+static enum pr_result
+read_commands(struct path *p)
 {
 	uint8_t cdb[12] = { SCSI_MAINTENANCE_IN, SCSI_LIST_COMMANDS };
-	bool has_actions = false;
+	bool has_actions = false, has_abort = false;
 	const uint8_t *c;
 	struct rbuf r;
+	const enum pr_result result = query_scsi(p, cdb, 8192, &r);
 
-	(void)query_scsi(p, cdb, 8192, &r);
 	if (!enter_list(&r))
-		return false;
+		return result;
 	while ((c = rbuf_take(&r, 8)) != NULL && !r.err) {
 		if (c[0] != SCSI_OUT || (c[5] & 1) == 0)
 			continue;
-		if (c[3] == SCSI_PREEMPT_AND_ABORT)
-			return false;
+		has_abort |= c[3] == SCSI_PREEMPT_AND_ABORT;
 		has_actions = true;
 	}
-	return has_actions;
+	p->cannot_abort |= has_actions && !has_abort;
+	return result;
+}
+
+/* keys.10.  A disk may lack an answer, but an error decides nothing. */
+static enum pr_removal
+choose_removal(struct path *p)
+{
+	uint8_t page[12] = { SCSI_INQUIRY, 1, SCSI_DESIGNATORS_PAGE };
+	uint8_t standard[12] = { SCSI_INQUIRY };
+	struct rbuf r;
+
+	/* An old disk reads only the low byte of the length. */
+	if (query_scsi(p, page, 0x3fc, &r) == PR_FAILED)
+		return REMOVAL_UNKNOWN;
+	if (lio_matches_designators(&r))
+		return REMOVAL_PLAIN;
+	if (query_scsi(p, standard, 36, &r) == PR_FAILED)
+		return REMOVAL_UNKNOWN;
+	if (lio_matches_vendor(&r))
+		return REMOVAL_PLAIN;
+	if (!p->declared_lio)
+		return REMOVAL_ABORTS;
+	/* LIO has the abort.  A disk without it stays unable to fence. */
+	if (read_commands(p) == PR_FAILED)
+		return REMOVAL_UNKNOWN;
+	return p->cannot_abort ? REMOVAL_ABORTS : REMOVAL_PLAIN;
 }
 
 /* Linux's NVMe target accepts the request to store keys, and ignores it. */
@@ -358,8 +388,11 @@ pr_read_features(struct path *p)
 		return;
 	}
 	(void)query_scsi(p, cdb, 8, &r);
-	p->forgets = rbuf_u16(&r) == 8 && (rbuf_u8(&r) & 1) == 0 && !r.err;
-	p->cannot_abort = lists_no_abort(p);
+	p->has_capabilities = rbuf_u16(&r) == 8 && rbuf_left(&r) >= 2;
+	p->forgets = p->has_capabilities && (rbuf_u8(&r) & 1) == 0;
+	p->stores_keys = p->has_capabilities && (rbuf_u8(&r) & 1) != 0;
+	(void)read_commands(p);
+	p->removal = choose_removal(p);
 }
 
 /* No reservation hides the cache of an NVMe disk from the kernel. */
@@ -383,7 +416,7 @@ pr_read_cache(struct path *p)
 static enum pr_result
 send_action(struct path *p, enum pr_action action, uint64_t key, uint64_t other)
 {
-	/* A preemption also aborts the victim's commands. */
+	/* A preemption also aborts the victim's commands, except on LIO. */
 	static const struct {
 		uint8_t scsi, nvme_opcode, nvme_action;
 	} codes[] = { [PR_REGISTER] = { 0, NVME_REGISTER, 0 },
@@ -408,6 +441,14 @@ send_action(struct path *p, enum pr_action action, uint64_t key, uint64_t other)
 		strlcpy(p->error, "a foreign type of reservation",
 		    sizeof(p->error));
 		return PR_FAILED;
+	}
+	if (p->nsid == 0 && action == PR_PREEMPT) {
+		if (p->removal == REMOVAL_UNKNOWN)
+			p->removal = choose_removal(p);
+		if (p->removal == REMOVAL_UNKNOWN)
+			return PR_FAILED;
+		if (p->removal == REMOVAL_PLAIN)
+			cdb[1] = SCSI_PREEMPT;
 	}
 	if (p->nsid == 0) {
 		cdb[2] = scsi_types[type];

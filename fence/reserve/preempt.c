@@ -3,15 +3,40 @@
 
 /*
  * Removes the keys of other nodes.  keys.c has the rules; a fence follows
- * keys.1, 2, 5, 7 and 9.
+ * keys.1, 2, 5, 7, 9 and 10.
  */
 
 #include <unistd.h>
 
 #include "base/clock.h"
+#include "config/conf_reservation.h"
 #include "reserve.h"
 
-#define SETTLE_SECONDS 5
+void
+preempt_configure(struct disk *d, unsigned wait, bool lio)
+{
+	d->wait = wait;
+	for (struct path *p = d->paths; p < d->paths + d->npaths; p++)
+		p->declared_lio = lio;
+}
+
+static unsigned
+get_wait(const struct disk *d)
+{
+	return MAX(d->wait, RESERVE_WAIT_SECONDS);
+}
+
+unsigned
+preempt_get_lio_wait(struct disk *disks, unsigned n)
+{
+	struct path *p;
+
+	for (struct disk *d = disks; d < disks + n; d++)
+		PATH_FOREACH(p, d)
+			if (p->removal == REMOVAL_PLAIN)
+				return get_wait(d);
+	return 0;
+}
 
 /* keys.9.  Notes the paths that list the key, after a removal. */
 static void
@@ -50,9 +75,8 @@ explain_refusal(struct disk *d, const struct path *p, enum pr_result result,
 {
 	if (result == PR_UNSUPPORTED)
 		return disk_fail(d,
-		    "the disk refuses PREEMPT AND ABORT: %s: use another fence "
-		    "device",
-		    error);
+		    "the disk refuses PREEMPT%s: %s: use another fence device",
+		    p->removal == REMOVAL_PLAIN ? "" : " AND ABORT", error);
 	if (result == PR_FAILED)
 		return disk_fail(d,
 		    "the removal of the key has failed: %s: check path %s and "
@@ -71,7 +95,7 @@ explain_refusal(struct disk *d, const struct path *p, enum pr_result result,
 
 /*
  * A path that has just returned may lack our key, so each path is tried.  Sets
- * settles if the key may have gone while the disk still aborts its writes.
+ * settles if the key may have gone while the disk still has its writes.
  */
 static bool
 remove_key(struct disk *d, uint64_t key, uint64_t victim, bool *settles)
@@ -93,6 +117,7 @@ remove_key(struct disk *d, uint64_t key, uint64_t victim, bool *settles)
 			continue;
 		result = pr_send(p, PR_PREEMPT, key, victim);
 		*settles |= result != PR_DONE;
+		*settles |= p->removal == REMOVAL_PLAIN; /* keys.10 */
 		removed |= result == PR_DONE;
 		if (result != PR_DONE &&
 		    (failed == NULL || result != PR_CONFLICT)) {
@@ -114,6 +139,7 @@ static void
 settle(struct disk *disks, unsigned n, uint64_t victim)
 {
 	const uint64_t began = clock_read_us(CLOCK_MONOTONIC);
+	const unsigned wait = get_wait(disks);
 	uint64_t spent;
 
 	for (struct disk *d = disks; d < disks + n; d++)
@@ -121,7 +147,7 @@ settle(struct disk *disks, unsigned n, uint64_t victim)
 			p->silent = p->fd == -1;
 	(void)watch_victim(disks, n, victim);
 	spent = (clock_read_us(CLOCK_MONOTONIC) - began) / 1000000;
-	(void)sleep(SETTLE_SECONDS - (unsigned)MIN(spent, SETTLE_SECONDS));
+	(void)sleep(wait - (unsigned)MIN(spent, wait));
 }
 
 /* keys.1, for all but the victim's key. */
@@ -148,7 +174,7 @@ remove_victim(struct disk *disks, unsigned n, uint64_t key, uint64_t victim)
 	for (d = disks; d < disks + n; d++) {
 		if (!keys_check_control(d, key))
 			return false;
-		settles |= survey_has_key_per_path(d) ||
+		settles |= d->wait > 0 || survey_has_key_per_path(d) ||
 		    survey_find_key(d, victim) == NULL;
 	}
 	for (d = disks; d < disks + n; d++) /* keys.2 */

@@ -12,6 +12,8 @@
  * proof.2  A key is lost only if no path lists it.
  * proof.3  The test changes no key (survey.2).  It only reports the keys of
  *          unknown ids: a paused run would not know a node added meanwhile.
+ * proof.4  A path that omits flushes after a rescan has the operator's setting
+ *          for a protected cache, and only gets a warning.
  */
 
 #include "reserve.h"
@@ -21,26 +23,48 @@ struct test {
 	const bool *nodes;
 };
 
+/*
+ * A map takes the cache mode of its paths when it is loaded.  Returns false if
+ * the map still omits flushes that a path requires.
+ */
 bool
-proof_check_flushes(struct disk *d)
+proof_refresh_map(struct disk *d)
+{
+	bool required = false;
+	struct path *p;
+
+	PATH_FOREACH(p, d)
+		required |= p->caches && !disk_omits_flushes(p->name);
+	if (!required || !d->map || !disk_omits_flushes(d->kernel_name))
+		return true;
+	multipath_reload(d);
+	return !disk_omits_flushes(d->kernel_name);
+}
+
+static const char *
+find_unflushed_path(struct disk *d, bool rescanned)
 {
 	struct path *p;
 
-	PATH_FOREACH(p, d) {
-		if (!p->caches)
-			continue;
-		/* A map takes the mode of its paths when it is loaded. */
-		if (d->map && disk_omits_flushes(d->kernel_name))
-			multipath_reload(d);
-		if (disk_omits_flushes(p->name) ||
-		    disk_omits_flushes(d->kernel_name))
-			return disk_fail(d,
-			    "the disk has a write cache, but the kernel does not "
-			    "flush %s: see clusterd-reserve(8)",
-			    disk_omits_flushes(p->name) ? p->name :
-							  d->kernel_name);
-	}
-	return true;
+	PATH_FOREACH(p, d)
+		if (p->caches && p->rescanned == rescanned &&
+		    disk_omits_flushes(p->name))
+			return p->name;
+	return NULL;
+}
+
+static bool
+check_flushes(struct disk *d)
+{
+	const char *name = proof_refresh_map(d) ?
+	    find_unflushed_path(d, false) :
+	    d->kernel_name;
+
+	return name == NULL ||
+	    disk_fail(d,
+		"the disk has a write cache, but the kernel does not flush %s: "
+		"see clusterd-reserve(8)",
+		name);
 }
 
 bool
@@ -87,9 +111,10 @@ check_absent_paths(struct disk *d)
 {
 	const struct path *proven = find_proof(d, PR_DONE);
 
+	if (proven == NULL || disk_omits_flushes(proven->name))
+		return true;
 	for (const struct path *p = d->paths; p < d->paths + d->npaths; p++)
-		if (proven != NULL && proven->caches && p->proof != PR_DONE &&
-		    disk_omits_flushes(p->name))
+		if (p->proof != PR_DONE && disk_omits_flushes(p->name))
 			return disk_fail(d,
 			    "path %s is down, and would not flush the disk's "
 			    "cache: restore it, and type \"fence test\"",
@@ -109,6 +134,18 @@ judge_target(struct disk *d, const struct test *t)
 	return PROOF_NO_KEY;
 }
 
+/* One of two servers may have seen a fence of the target. */
+static bool
+is_disputed(struct disk *d, uint64_t target)
+{
+	struct path *p;
+
+	PATH_FOREACH(p, d)
+		if (path_count_key(p, target) == 0)
+			return true;
+	return path_next(d, NULL) == NULL;
+}
+
 /*
  * A node that starts asks for the members' keys, and then restores a missing
  * reservation.  So only the question for our own key needs a reservation.
@@ -116,17 +153,13 @@ judge_target(struct disk *d, const struct test *t)
 static enum proof_result
 judge_lists(struct disk *d, const struct test *t)
 {
-	bool disputed = false;
-	struct path *p;
+	const bool disputed = is_disputed(d, t->target);
 
 	if (!survey_check_answered(d) || !survey_check_users(d, t->key))
 		return PROOF_UNKNOWN;
-	/* One of two servers may have seen a fence of the target. */
-	PATH_FOREACH(p, d)
-		disputed |= path_count_key(p, t->target) == 0;
 	if (!survey_check_agreement(d))
-		return disputed || path_next(d, NULL) == NULL ? PROOF_UNKNOWN :
-								PROOF_PASSED;
+		return disputed || is_disputed(d, t->target) ? PROOF_UNKNOWN :
+							       PROOF_PASSED;
 	/* That check may have taken a new survey. */
 	if (judge_target(d, t) != PROOF_PASSED)
 		return PROOF_NO_KEY;
@@ -148,7 +181,7 @@ judge_safety(struct disk *d, const struct test *t)
 		    twin);
 		return PROOF_UNSAFE;
 	}
-	return proof_check_flushes(d) ? PROOF_PASSED : PROOF_UNSAFE;
+	return check_flushes(d) ? PROOF_PASSED : PROOF_UNSAFE;
 }
 
 /* proof.1 */
@@ -248,13 +281,28 @@ judge_persistence(struct disk *d, const struct test *t)
 	return proof_check_persistence(d) ? PROOF_PASSED : PROOF_FORGETS;
 }
 
+/* proof.4 */
+static enum proof_result
+judge_cache(struct disk *d, const struct test *t)
+{
+	const char *name = find_unflushed_path(d, true);
+
+	if (name == NULL)
+		return PROOF_PASSED;
+	(void)disk_fail(d,
+	    "%s is set to write through, so synced data is lost unless the "
+	    "array's cache survives a power failure",
+	    name);
+	return PROOF_FORGETS;
+}
+
 enum proof_result
 proof_run(struct disk *disks, unsigned n, uint64_t key, uint64_t target,
     const bool *nodes)
 {
 	static enum proof_result (*const steps[])(struct disk *,
 	    const struct test *) = { judge_target, judge_lists, judge_safety,
-		judge_access, judge_paths, judge_fence, judge_ids,
+		judge_access, judge_paths, judge_fence, judge_ids, judge_cache,
 		judge_persistence };
 	const struct test t = { key, target, nodes };
 	enum proof_result result = PROOF_PASSED;

@@ -11,6 +11,7 @@
 
 #include <limits.h>
 
+#include "base/buf.h"
 #include "base/compat.h"
 
 enum {
@@ -28,6 +29,8 @@ enum pr_action { PR_REGISTER, PR_RESERVE, PR_PREEMPT, PR_CLEAR };
 enum pr_result { PR_FAILED = 0, PR_DONE, PR_CONFLICT, PR_UNSUPPORTED };
 /* Each question includes those before it. */
 enum pr_question { ASK_KEYS, ASK_NAMES, ASK_FEATURES, ASK_PROOF };
+/* The command that removes a key (keys.10). */
+enum pr_removal { REMOVAL_UNKNOWN = 0, REMOVAL_ABORTS, REMOVAL_PLAIN };
 
 struct path {
 	char	 name[32];		/* the kernel's, such as sdb */
@@ -37,6 +40,8 @@ struct path {
 	bool	 silent;		/* it is not asked again (paths.2) */
 	bool	 keeps_victim;		/* after a removal (keys.9) */
 	bool	 no_persistence;	/* it has refused to store keys */
+	bool	 declared_lio;		/* by the operator */
+	enum pr_removal removal;
 	char	 error[96];		/* of its last command that failed */
 	/* ASK_KEYS */
 	enum pr_result read;
@@ -50,11 +55,14 @@ struct path {
 	}	 names[DISK_KEYS_MAX];
 	/* ASK_FEATURES; false if unknown. */
 	bool	 forgets;		/* its keys in a power failure */
+	bool	 has_capabilities;	/* it has answered that question */
+	bool	 stores_keys;		/* APTPL is in force */
 	bool	 cannot_abort;
 	/* ASK_PROOF */
 	enum pr_result proof;		/* of a command that needs our key */
 	enum pr_result trial;		/* of a preemption of nobody's key */
 	bool	 caches;		/* the disk has a write cache */
+	bool	 rescanned;		/* the kernel has read that again */
 };
 
 struct disk {
@@ -66,6 +74,7 @@ struct disk {
 	bool	 registered;		/* by this incarnation, earlier */
 	bool	 shared;		/* its initiator has another key */
 	bool	 foreign;		/* another cluster uses it */
+	unsigned wait;			/* seconds, if the device sets them */
 	unsigned npaths;		/* those that are up come first */
 	struct path paths[DISK_PATHS_MAX];
 };
@@ -83,6 +92,10 @@ void	 pr_read_features(struct path *);
 enum pr_result pr_read_cache(struct path *);
 uint64_t pr_hash_name(const char *, size_t);
 
+/* lio.c: does that answer to an INQUIRY come from Linux's SCSI target? */
+bool	 lio_matches_designators(struct rbuf *);
+bool	 lio_matches_vendor(struct rbuf *);
+
 /* sense.c: the errors of a disk in words. */
 void	 sense_describe_scsi(struct path *, unsigned key, unsigned code);
 void	 sense_describe_nvme(struct path *, unsigned status);
@@ -91,7 +104,7 @@ void	 sense_describe_nvme(struct path *, unsigned status);
 bool	 disk_open(struct disk *, const char *device, const char *table);
 /* Does the kernel take that device for one without a write cache? */
 bool	 disk_omits_flushes(const char *kernel_name);
-void	 disk_rescan(const char *kernel_name);
+bool	 disk_rescan(const char *kernel_name);
 
 /* multipath.c */
 bool	 multipath_check(const struct disk *);
@@ -133,7 +146,7 @@ enum proof_result {
 	PROOF_REFUSED,	/* no path accepts our key */
 	PROOF_PATH,	/* some path does not */
 	PROOF_UNFIT,	/* a fence or a failover would fail */
-	PROOF_FORGETS,	/* a restart of the array would erase the keys */
+	PROOF_FORGETS,	/* a restart of the array would lose keys or writes */
 	PROOF_OLD_KEY	/* a removed node can write */
 };
 
@@ -141,7 +154,7 @@ enum proof_result {
 enum proof_result proof_run(struct disk *, unsigned n, uint64_t key,
 	    uint64_t target, const bool *nodes);
 /* These judge the last survey. */
-bool	 proof_check_flushes(struct disk *);
+bool	 proof_refresh_map(struct disk *);
 bool	 proof_check_abort(struct disk *);
 bool	 proof_check_persistence(struct disk *);
 
@@ -155,6 +168,10 @@ bool	 keys_clear(struct disk *, uint64_t key);
 bool	 keys_unfence(struct disk *, unsigned n, uint64_t key);
 
 /* preempt.c */
+/* Applies the device's keys "wait" and "lio" to an open disk. */
+void	 preempt_configure(struct disk *, unsigned wait, bool lio);
+/* The seconds that replace an abort, by the last survey; 0 without LIO. */
+unsigned preempt_get_lio_wait(struct disk *, unsigned n);
 bool	 preempt_fence(struct disk *, unsigned n, uint64_t key,
 	    uint64_t victim);
 /* As a fence, but also if the victim shares its initiator. */

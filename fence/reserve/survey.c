@@ -6,8 +6,10 @@
  * servers that share the data but not the keys, so no path speaks for another.
  *
  * survey.1  A path that fails or is silent says nothing.
- * survey.2  A question changes no key.  A registration of our key in place of
- *           our key conflicts on a path that lacks it, and so restores nothing.
+ * survey.2  A question changes no key, and reserves no disk.  On SCSI it does
+ *           not even register our key in place of itself: a hypervisor may pass
+ *           that to libmpathpersist, which after a conflict on one of the
+ *           host's paths unregisters the others.
  * survey.3  Other nodes change keys between two reads.  So paths disagree only
  *           if they do so in READS surveys in a row, or if one of them stops
  *           answering before they agree.
@@ -58,24 +60,52 @@ refresh_cache_mode(struct path *p)
 	if (p->caches)
 		return true;
 	result = pr_read_cache(p);
-	if (p->caches)
-		disk_rescan(p->name);
+	p->rescanned = p->caches && disk_rescan(p->name);
 	return result == PR_DONE || result == PR_UNSUPPORTED;
 }
 
-/* survey.2 */
+/* survey.2.  Returns PR_DONE if the path has the key, and else a conflict. */
+static enum pr_result
+try_key(struct path *p, uint64_t key)
+{
+	if (p->nsid != 0)
+		return pr_send(p, PR_REGISTER, key, key);
+	/* Each registrant holds such a reservation, and may repeat it. */
+	if (p->type == PR_ALL_REGISTRANTS)
+		return pr_send(p, PR_RESERVE, key, 0);
+	/* A change from no key to no key conflicts if the path has a key. */
+	for (unsigned i = 0; i < 2; i++) {
+		const enum pr_result result = pr_send(p, PR_REGISTER, 0, 0);
+
+		if (result == PR_DONE || result == PR_CONFLICT)
+			return result == PR_DONE ? PR_CONFLICT : PR_DONE;
+	}
+	/* libmpathpersist rejects that command on a path that works. */
+	pr_read_keys(p);
+	return p->read == PR_DONE ? PR_UNSUPPORTED : PR_FAILED;
+}
+
+/* A disk that reports no capabilities may still refuse the bit APTPL. */
+static bool
+lacks_persistence(struct path *p)
+{
+	if (p->has_capabilities)
+		return !p->stores_keys;
+	if (p->nsid == 0)
+		(void)pr_send(p, PR_REGISTER, 0, 0);
+	return p->no_persistence;
+}
+
 static void
 prove_path(struct path *p, uint64_t key)
 {
-	p->proof = path_count_key(p, key) == 0 ?
-	    PR_CONFLICT :
-	    pr_send(p, PR_REGISTER, key, key);
+	p->proof = path_count_key(p, key) == 0 ? PR_CONFLICT : try_key(p, key);
 	if ((p->proof == PR_DONE || p->proof == PR_UNSUPPORTED) &&
 	    !refresh_cache_mode(p))
 		p->proof = PR_FAILED;
 	if (p->proof != PR_DONE)
 		return;
-	p->forgets |= p->no_persistence;
+	p->forgets |= lacks_persistence(p);
 	/* A disk that has the command reports a conflict for an absent key. */
 	if (p->type != PR_NONE)
 		p->trial = pr_send(p, PR_PREEMPT, key, KEY_OF_NOBODY(key));

@@ -309,6 +309,9 @@ print_plan() {
 	[ -z "$unreserved" ] || item "Use no reservations: $unreserved"
 	# shellcheck disable=SC2086 # a list
 	[ -n "$unreserved" ] || ! h=$(first_with warning $nodes) || item "Warning: $(fact "$h" warning)"
+	# shellcheck disable=SC2086 # a list
+	[ -n "$unreserved" ] || ! h=$(first_with assumption $nodes) ||
+	    item "$(fact "$h" assumption); see \"Arrays\" in clusterd-fencing(7)."
 	[ -n "$reset" ] || item "Use no watchdog: $unwatched"
 	[ -z "$reset" ] ||
 	    item "With the watchdog's timeout of $reset, a lost node's services fail over after $delay."

@@ -171,7 +171,7 @@ step_locate() { say "located=$(findfs "$1" 2>/dev/null)"; }
 step_probe() {
 	why=$(timeout 60 clusterd-reserve probe "$@" 2>&1 >/dev/null)
 	case $? in
-	0) say "warning=$why" ;;
+	0) say "$why" | sed 's/^on LIO, /assumption=On LIO, /; t; s/^/warning=/' ;;
 	1) say "unreserved=${why:-clusterd-reserve has failed}" ;;
 	127) say "unreserved=clusterd-reserve is not installed" ;;
 	*) die "${why:-$3 does not answer: check its paths}" ;;

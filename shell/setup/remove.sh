@@ -310,11 +310,12 @@ remove_entry() {
 remove_keys() {
 	[ -s "$tmp/reserved" ] || return 0
 	need_lock
+	lio=$(setting "fencing.devices.$reservation.lio" | sed -n 's/^true$/lio/p')
 	for id in $ids; do
 		! grep -qx "nodes\\.[^.]*\\.id=$id" "$tmp/conf" || continue
 		while read -r h executor fs <&3; do
 			progress "Removing the key of $leaver from the disk of $fs"
-			on "$h" unregister "$cluster" "$executor" "$(setting "filesystems.$fs.device")" "$id"
+			on "$h" unregister "$cluster" "$executor" "$(setting "filesystems.$fs.device")" "$id" ${lio:+"$lio"}
 		done 3<"$tmp/reserved"
 	done
 	clustershell fence test "$reservation" >/dev/null ||

@@ -13,6 +13,7 @@
 
 #include "devices_internal.h"
 #include "config/conf_key.h"
+#include "config/conf_reservation.h"
 
 #define BATCH 64 /* results per message */
 
@@ -35,7 +36,9 @@ result_set(struct result *r, bool ok, enum fence_plug plug, uint64_t when,
 	r->plug = plug;
 	r->when = when;
 	r->heard = heard;
-	if (text[0] == '\0' || (ok && plug < PLUG_FORGETS))
+	/* A passed test keeps only a warning, or the assumption about LIO. */
+	if (text[0] == '\0' ||
+	    (ok && plug < PLUG_FORGETS && strstr(text, RESERVE_ON_LIO) != text))
 		return;
 	r->text = malloc(DEVICES_TEXT);
 	if (r->text != NULL)

@@ -9,6 +9,7 @@
 #include <stdio.h>
 
 #include "config/conf_alerts.h"
+#include "config/conf_reservation.h"
 #include "config/conf_same.h"
 #include "config/conf_confirm.h"
 #include "config/conf_links.h"
@@ -203,6 +204,12 @@ same_but_nodes(const struct conf_device *a, const struct conf_device *b,
 
 	copy_common_targets(a, old, now, &x);
 	copy_common_targets(b, old, now, &y);
+	/* These keys only shape the next fence, and change no registration. */
+	if (x.driver == DRIVER_RESERVATION) {
+		x.wait_us = y.wait_us;
+		x.lio = y.lio;
+		x.timeout_us = y.timeout_us;
+	}
 	return same_device(&x, &y);
 }
 
@@ -327,6 +334,20 @@ has_new_key(const struct conf *c, char *why, size_t size)
 	return false;
 }
 
+static bool
+has_new_device_key(const struct conf *c, char *why, size_t size)
+{
+	const struct conf_device *d = conf_reservation(c);
+	const char *key = d == NULL ? NULL : conf_reservation_find_key(d);
+
+	if (key != NULL)
+		(void)snprintf(why, size,
+		    "fencing.devices.%s.%s needs clusterd 0.5.0, and a member "
+		    "runs an older version: upgrade all nodes first",
+		    d->name, key);
+	return key != NULL;
+}
+
 bool
 node_conf_applicable(const struct node *n, const struct conf *now, char *why,
     size_t size)
@@ -339,6 +360,9 @@ node_conf_applicable(const struct node *n, const struct conf *now, char *why,
 
 	if (v != NULL && (v->features & FEATURE_0_4) == 0 &&
 	    has_new_key(now, why, size))
+		return false;
+	if (v != NULL && (v->features & FEATURE_0_5) == 0 &&
+	    has_new_device_key(now, why, size))
 		return false;
 	if (v != NULL && (v->features & FEATURE_PROVIDER) == 0 &&
 	    n->conf->provider.kind == PROVIDER_NONE &&

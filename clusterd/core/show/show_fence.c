@@ -317,9 +317,19 @@ plan_row(struct show *s, uint16_t node, unsigned attempt,
     const struct plan_step *step, unsigned i, uint64_t at)
 {
 	const struct node *nd = s->nd;
+	const struct conf_device *d = &nd->conf->devices[step->devices[i]];
+	char text[LONG];
 	struct device_test t;
 
 	test_of(nd, step->by, step->devices[i], node, &t);
+	/* Only a test without findings tells whether the array is LIO. */
+	if (d->driver == DRIVER_RESERVATION && t.plug != PLUG_ON &&
+	    (t.ok || !t.known)) {
+		(void)snprintf(text, sizeof(text), "%s%s" RESERVE_ASSUMPTION,
+		    t.text, t.text[0] == '\0' ? "" : "; ",
+		    conf_reservation_get_wait(d));
+		t.text = text;
+	}
 	if (step->beside)
 		at = 0;
 	if (step->beside && t.text[0] == '\0')
@@ -328,7 +338,7 @@ plan_row(struct show *s, uint16_t node, unsigned attempt,
 	    {
 		{ "step", NUM(attempt + 1) },
 		{ "level", NUM(step->level) },
-		{ "device", STR(nd->conf->devices[step->devices[i]].name) },
+		{ "device", STR(d->name) },
 		{ "asked_by", STR(show_node_or(nd, step->by, NULL)) },
 		{ "after_us", NUM(at) },
 		{ "takes_us", NUM(step->most_us) },

@@ -318,8 +318,8 @@ trial_body() {
 	# Only the exit status counts: the message has the disk's name.
 	printf '#!/bin/sh\necho "/dev/foreign: no reservations" >&2; exit 1\n' >bin/clusterd-reserve
 	ends 107 'Use no reservations: alpha: /dev/foreign' "$CS" cluster create demo /run/disk alpha beta </dev/null
-	printf '#!/bin/sh\necho "it forgets its keys" >&2\n' >bin/clusterd-reserve
-	ends 107 'driver: reservation.*Warning: it forgets its keys.*volume recovers by itself' \
+	printf '#!/bin/sh\necho "it forgets its keys" >&2; echo "on LIO, it waits" >&2\n' >bin/clusterd-reserve
+	ends 107 'driver: reservation.*Warning: it forgets its keys.*On LIO, it waits.*volume recovers by itself' \
 	    "$CS" cluster create demo /run/disk alpha beta </dev/null
 	# This disk claims to have reservations, but accepts every write.
 	printf '#!/bin/sh\n' >bin/clusterd-reserve

@@ -158,6 +158,7 @@ run_preempt(const struct nexus *x, uint64_t key, uint64_t other, uint8_t type)
 	array.seen.released |= left == 0;
 	x->lun->type = left == 0 ? 0 : type;
 	x->lun->aborting = true;
+	array.seen.slept = 0;
 	return GOOD;
 }
 
@@ -213,10 +214,13 @@ list_scsi(const struct nexus *x, uint8_t action, struct wbuf *w)
 {
 	uint32_t size;
 
+	if (action == 2 && behaves(NO_CAPABILITIES))
+		return BAD_FIELD;
 	if (action == 2) {
 		wbuf_u16(w, 8);
 		wbuf_u8(w, !behaves(FORGETS));
-		put_zeros(w, 5);
+		wbuf_u8(w, x->lun->persists);
+		put_zeros(w, 4);
 		return GOOD;
 	}
 	if (action == 3 && behaves(NO_NAMES))
@@ -263,6 +267,38 @@ list_commands(struct wbuf *w)
 }
 
 static bool
+shows(enum sign s)
+{
+	return behaves(IS_LIO) && (array.hidden & s) == 0;
+}
+
+/* Other arrays differ from LIO as little as they can. */
+static enum answer
+inquire(const uint8_t *cdb, struct wbuf *w)
+{
+	if (cdb[1] == 0) {
+		put_zeros(w, 8);
+		wbuf_bytes(w, shows(SIGN_STANDARD) ? "LIO-ORG " : "LIO-ORB ",
+		    8);
+		put_zeros(w, 20);
+		return GOOD;
+	}
+	if (cdb[2] != 0x83 || array.lacks_page)
+		return BAD_FIELD;
+	wbuf_u32(w, 0x00830030);
+	wbuf_u32(w, 0x01030010);
+	wbuf_u32(w, shows(SIGN_COMPANY) ? 0x6001405a : 0x6001406a);
+	put_zeros(w, 12);
+	wbuf_u32(w, 0x02010010);
+	wbuf_bytes(w, shows(SIGN_VENDOR) ? "LIO-ORG " : "LIO-ORB ", 8);
+	wbuf_bytes(w, shows(SIGN_FORM) ? "disk:12" : "disk:1\0", 8);
+	wbuf_u32(w, 0x51940004);
+	wbuf_u32(w, 1);
+	w->len -= MIN(w->len, array.page_cut);
+	return GOOD;
+}
+
+static bool
 hides_cache(const struct nexus *x)
 {
 	return behaves(HIDES_CACHE) && !array.nvme && !accepts_write(x);
@@ -290,13 +326,23 @@ change_scsi(const struct nexus *x, const sg_io_hdr_t *h)
 
 	switch (h->cmdp[1]) {
 	case 0:
+		if (behaves(BEHIND_QEMU) && key == 0 && other == 0)
+			return NOT_READY;
+		/* libmpathpersist undoes a registration after one conflict. */
+		if (behaves(BEHIND_QEMU) && key != 0 && get_key(x) == key) {
+			(void)set_key(x, 0);
+			return CONFLICT;
+		}
 		return run_register(x, key, other,
 		    ((const uint8_t *)data)[20] == 1);
 	case 1:
 		return run_reserve(x, key, h->cmdp[2]);
 	case 3:
 		return run_clear(x, key);
+	case 4:
 	case 5:
+		ATF_REQUIRE_MSG(behaves(IS_LIO) == (h->cmdp[1] == 4),
+		    "this array must not get the action %u", h->cmdp[1]);
 		return run_preempt(x, key, other, h->cmdp[2]);
 	default:
 		atf_tc_fail("service action %u", h->cmdp[1]);
@@ -307,23 +353,28 @@ static enum answer
 run_scsi(const struct nexus *x, sg_io_hdr_t *h)
 {
 	const uint8_t *cdb = h->cmdp;
-	const unsigned len = cdb[0] == 0x1a ? cdb[4] :
-	    cdb[0] == 0xa3		    ? cdb[8] * 256U + cdb[9] :
-					      cdb[7] * 256U + cdb[8];
+	const unsigned len = cdb[0] < 0x20 ?
+	    (cdb[0] == 0x12) * cdb[3] * 256U + cdb[4] :
+	    cdb[0] == 0xa3 ? cdb[8] * 256U + cdb[9] :
+			     cdb[7] * 256U + cdb[8];
 	enum answer answer = BAD_COMMAND;
 	struct wbuf w;
 
 	ATF_REQUIRE(len == h->dxfer_len &&
 	    h->cmd_len ==
-		(cdb[0] == 0x1a	       ? 6 :
+		(cdb[0] < 0x20	       ? 6 :
 			cdb[0] == 0xa3 ? 12 :
 					 10));
 	if (behaves(NO_RESERVATIONS))
 		return BAD_COMMAND;
 	if (cdb[0] == 0x5f)
 		return change_scsi(x, h);
+	if (behaves(BEHIND_QEMU) && len > 8192)
+		return NOT_READY;
 	wbuf_init(&w, 4096);
-	if (cdb[0] == 0x5e)
+	if (cdb[0] == 0x12)
+		answer = inquire(cdb, &w);
+	else if (cdb[0] == 0x5e)
 		answer = list_scsi(x, cdb[1], &w);
 	else if (cdb[0] == 0xa3 && cdb[1] == 0x0c && cdb[2] == 0)
 		answer = list_commands(&w);
@@ -473,9 +524,9 @@ run_command(const struct nexus *x, unsigned long request, void *arg)
 		    sizeof(before.showed_victim));
 		return NO_ANSWER;
 	}
-	/* The reply to a preemption follows the end of the aborted writes. */
+	/* Except on LIO, the reply follows the end of the aborted writes. */
 	if (x->lun->aborting && !was_aborting) {
-		x->lun->aborting = false;
+		x->lun->aborting = behaves(IS_LIO);
 		array.seen.removals++;
 	}
 	return answer;
@@ -507,6 +558,7 @@ unsigned
 __wrap_sleep(unsigned seconds)
 {
 	array.seen.sleeps++;
+	array.seen.slept += seconds;
 	for (unsigned i = 0; i < ARRAY_DISKS * ARRAY_SERVERS; i++)
 		array.luns[i / ARRAY_SERVERS][i % ARRAY_SERVERS].aborting =
 		    false;
@@ -561,17 +613,20 @@ disk_omits_flushes(const char *name)
 static void
 read_cache_mode(const struct nexus *x)
 {
-	x->session->write_through = behaves(NO_CACHE) || hides_cache(x);
+	x->session->write_through = behaves(NO_CACHE) || hides_cache(x) ||
+	    array.hosts[x->host].trusts_cache;
 }
 
-void
+bool
 disk_rescan(const char *name)
 {
 	const struct nexus x =
 	    get_nexus(name[2] - 'A', (unsigned)(name[3] - '0'), 0);
 
-	if (!array.hosts[x.host].cannot_rescan && !x.session->dead)
-		read_cache_mode(&x);
+	if (array.hosts[x.host].cannot_rescan || x.session->dead)
+		return false;
+	read_cache_mode(&x);
+	return true;
 }
 
 static void
@@ -585,7 +640,10 @@ load_map(struct host *h)
 void
 multipath_reload(const struct disk *d)
 {
-	load_map(&array.hosts[d->kernel_name[2] - 'A']);
+	struct host *h = &array.hosts[d->kernel_name[2] - 'A'];
+
+	if (!h->cannot_reload)
+		load_map(h);
 }
 
 bool

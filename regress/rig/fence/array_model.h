@@ -38,12 +38,24 @@ enum behaviour {
 	FORGETS		= 1 << 3,	/* refuses APTPL; ignores PTPL */
 	NO_NAMES	= 1 << 4,	/* it lacks READ FULL STATUS */
 	HIDES_CACHE	= 1 << 5,	/* MODE SENSE needs a key */
-	BEHAVIOURS	= 1 << 6,	/* those above are enumerated */
-	SHORT_HOST_IDS	= 1 << 6,
+	IS_LIO		= 1 << 6,	/* it must get no abort */
+	BEHAVIOURS	= 1 << 7,	/* those above are enumerated */
 	NO_RESERVATIONS	= 1 << 7,
 	CUTS_LIST	= 1 << 8,
 	IGNORES_PREEMPT	= 1 << 9,	/* and reports success */
-	NO_CACHE	= 1 << 10
+	NO_CACHE	= 1 << 10,
+	SHORT_HOST_IDS	= 1 << 11,
+	NO_CAPABILITIES	= 1 << 12,
+	BEHIND_QEMU	= 1 << 13	/* whose host has a path without keys */
+};
+
+/* The signs of LIO that array.hidden can take away. */
+enum sign {
+	SIGN_COMPANY	= 1 << 0,
+	SIGN_VENDOR	= 1 << 1,	/* in page 0x83 */
+	SIGN_FORM	= 1 << 2,
+	SIGN_STANDARD	= 1 << 3,	/* the vendor in the standard data */
+	SIGNS		= (1 << 4) - 1
 };
 
 /* The fate of the command with the number array.fault_at. */
@@ -72,7 +84,8 @@ struct host {
 	bool	 map, map_write_through;
 	bool	 stores_no_keys;	/* multipathd */
 	bool	 hides_name;		/* no sysfs shows it, as in a guest */
-	bool	 cannot_rescan;
+	bool	 cannot_rescan, cannot_reload;
+	bool	 trusts_cache;		/* "temporary write through" */
 };
 
 struct lun {
@@ -87,7 +100,9 @@ struct lun {
 
 struct array {
 	bool	 nvme;
-	unsigned behaviours;
+	unsigned behaviours, hidden;
+	bool	 lacks_page;	/* 0x83 */
+	unsigned page_cut;	/* the bytes that are missing at its end */
 	struct lun luns[ARRAY_DISKS][ARRAY_SERVERS];
 	struct host hosts[ARRAY_HOSTS];
 	unsigned logins;
@@ -98,6 +113,7 @@ struct array {
 	/* Observations, which array_open() does not reset. */
 	struct observed {
 		unsigned commands, sleeps, timeouts, removals;
+		unsigned slept;		/* seconds since the last removal */
 		bool	 lost_names;	/* a fault has hit READ FULL STATUS */
 		bool	 released;	/* the last key has gone */
 		bool	 stopped_persisting;

@@ -88,6 +88,21 @@ ATF_TC_BODY(disks, tc)
 	conf_free(c);
 }
 
+/* An older program refuses unknown lines, so the defaults must add none. */
+ATF_TC_WITHOUT_HEAD(settings);
+ATF_TC_BODY(settings, tc)
+{
+	struct conf *c = configure();
+	const struct job_request r = { .conf = c, .action = FENCE_OFF };
+
+	ATF_CHECK(asks(1, 2, r, "target=2\ndelay=5\nstatedir=/state\ndisk="));
+	c->devices->wait_us = 24001000;
+	ATF_CHECK(asks(1, 2, r, "\nwait=25\nstatedir="));
+	c->devices->lio = true;
+	ATF_CHECK(asks(1, 2, r, "\nwait=25\nlio=1\n"));
+	conf_free(c);
+}
+
 static int verdict;
 
 void __wrap_job_fail(struct job *);
@@ -200,6 +215,7 @@ ATF_TC_BODY(coverage, tc)
 ATF_TP_ADD_TCS(tp)
 {
 	ATF_TP_ADD_TC(tp, disks);
+	ATF_TP_ADD_TC(tp, settings);
 	ATF_TP_ADD_TC(tp, findings);
 	ATF_TP_ADD_TC(tp, carrier);
 	ATF_TP_ADD_TC(tp, revision);

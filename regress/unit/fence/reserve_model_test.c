@@ -15,6 +15,7 @@
  * removed    Nothing brings back a key that a fence has removed meanwhile.
  * duel       Of two nodes that fence each other, at most one succeeds.
  * guarded    A registration harms no other node, and keeps the reservation.
+ * prompt     A fence through one sound path waits only on LIO.
  * live       A sound array passes, and one failed path changes nothing.
  *
  * is_excused() and can_hide_clone() hold all that clusterd-reserve(8) lists as
@@ -42,7 +43,7 @@ enum event {
 	NEW_LOGINS,	  /* of all its paths */
 	ADDED_PATH,	  /* of A */
 	REBOOT_UNDER_0_3, /* A has registered again, without a rescan */
-	REBOOT_NO_RESCAN, /* the same, and a rescan has no effect */
+	REBOOT_NO_RESCAN, /* the same, and a rescan is impossible */
 	VICTIM_LOGS_IN,	  /* B has registered again */
 	VICTIM_IS_CLONE,  /* of C, and has registered under 0.3.0 */
 	TESTER_IS_CLONE,
@@ -50,10 +51,11 @@ enum event {
 	KEYS_LOST,
 	FIRST_SERVER_RESTARTS,
 	NO_STORED_KEYS, /* by multipathd */
+	TYPE_OF_AGENTS, /* "registrants only", and NEW_LOGIN */
 	EVENTS
 };
 
-#define LIO (GRANTS_BY_NAME | NO_COMMAND_LIST)
+#define LIO (IS_LIO | GRANTS_BY_NAME | NO_COMMAND_LIST)
 #define TGT (NO_ABORT | FORGETS | NO_NAMES | HIDES_CACHE)
 
 static struct world {
@@ -99,6 +101,10 @@ apply_event(void)
 	a->stores_no_keys = world.event == NO_STORED_KEYS;
 	a->cannot_rescan = world.event == REBOOT_NO_RESCAN;
 	switch (world.event) {
+	case TYPE_OF_AGENTS:
+		array.luns[0][0].type = REGISTRANTS_ONLY;
+		array_login(A, 0);
+		break;
 	case NEW_LOGIN:
 		array_login(A, 0);
 		break;
@@ -303,6 +309,10 @@ check_fence(void)
 	const bool fenced = fence_victim();
 
 	ORACLE("live", fenced || !is_sound());
+	if (fenced && world.layout == ONE_PATH && world.event == NOTHING &&
+	    start.fault == FAULT_NONE)
+		ORACLE("prompt",
+		    array.seen.sleeps == ((world.behaviours & IS_LIO) != 0));
 	ORACLE("unchanged", adds_no_key(&start));
 	ORACLE("unchanged", keeps_keys(A) && keeps_keys(C));
 }
@@ -377,6 +387,9 @@ prove(int target)
 	ORACLE("unchanged",
 	    adds_no_key(&start) && keeps_keys(A) && keeps_keys(B) &&
 		keeps_keys(C) && !array.seen.stopped_persisting);
+	for (unsigned i = 0; i < ARRAY_SERVERS; i++)
+		ORACLE("unchanged",
+		    array.luns[0][i].type == start.luns[0][i].type);
 	ORACLE("proven",
 	    r != PROOF_NO_KEY || array_count_key(0, KEY(target)) == 0 ||
 		world.layout >= TWO_SERVERS);
@@ -425,10 +438,12 @@ check_registration(void)
 
 	ORACLE("guarded", keeps_keys(B) && keeps_keys(C) && !seen.released);
 	ORACLE("guarded", !d->shared || world.event == TESTER_IS_CLONE);
-	if (done && start.fault != FAULT_CRASH)
+	/* Without a rescan, the test before the mount refuses the disk. */
+	if (done && start.fault != FAULT_CRASH &&
+	    world.event != REBOOT_NO_RESCAN)
 		check_mountable();
 	if (world.layout > TWO_PATHS || world.event == TESTER_IS_CLONE ||
-	    world.event == NO_STORED_KEYS || world.event == REBOOT_NO_RESCAN ||
+	    world.event == NO_STORED_KEYS ||
 	    (start.fault == FAULT_PATH_DIES && world.event <= PATH_IS_DEAD) ||
 	    (start.fault == FAULT_PATH_DIES && world.layout == ONE_PATH))
 		return;

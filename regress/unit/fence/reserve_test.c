@@ -9,6 +9,7 @@
  */
 
 #include <atf-c.h>
+#include <time.h>
 
 #include "regress/rig/fence/array_model.h"
 
@@ -347,7 +348,7 @@ SCSI_ONLY(write_cache)
 	array_login(A, 0);
 	array_login(A, 1);
 	array.hosts[A].cannot_rescan = true;
-	ATF_CHECK(!unfence(A) && prove(A, A) == PROOF_UNSAFE);
+	ATF_CHECK(unfence(A) && prove(A, A) == PROOF_UNSAFE);
 	SAYS("the kernel does not flush sdA0");
 	array.hosts[A].cannot_rescan = false;
 	array.hosts[A].sessions[1].down = true;
@@ -405,6 +406,145 @@ BOTH_PROTOCOLS(removed_node)
 	    proof_run(array_open(A), 1, KEY(A), KEY(A), nodes));
 }
 
+/* The wait subtracts the time of a survey, so the clock must stand still. */
+int
+clock_gettime(clockid_t id, struct timespec *t)
+{
+	*t = (struct timespec){ .tv_sec = 1 };
+	return 0;
+}
+
+/* keys.10.  The model itself refuses the wrong kind of preemption. */
+SCSI_ONLY(lio)
+{
+	struct disk *d;
+
+	start_all(false, IS_LIO, 1);
+	d = array_open(A);
+	ATF_CHECK_EQ(PROOF_PASSED, proof_run(d, 2, KEY(A), KEY(B), NULL));
+	ATF_CHECK(preempt_get_lio_wait(d, 2) == 5 && array.seen.sleeps == 0);
+	ATF_CHECK(fence(A, B) && array.seen.sleeps == 1);
+	ATF_CHECK_EQ(5, array.seen.slept);
+	/* A successor cannot know when the key has gone. */
+	ATF_CHECK(fence(C, B) && array.seen.slept == 10);
+	ATF_CHECK(preempt_remove(array_open(A), KEY(A), KEY(C)));
+	ATF_CHECK_EQ(5, array.seen.slept);
+}
+
+SCSI_ONLY(lio_signs)
+{
+	for (unsigned hidden = 0; hidden < SIGNS; hidden++)
+		for (unsigned at = 0; at < 20; at++) {
+			start_all(false, IS_LIO, 1);
+			array.hidden = hidden;
+			array.fault = FAULT_ERROR;
+			array.fault_at = at;
+			ATF_CHECK(fence(A, B) || fence(C, B));
+			ATF_CHECK(array.seen.slept >= 5);
+		}
+}
+
+SCSI_ONLY(lio_short_page)
+{
+	for (unsigned i = 0; i < 2 * 53; i++) {
+		start_all(false, i % 2 == 1 ? IS_LIO : 0, 1);
+		array.page_cut = i / 2;
+		array.lacks_page = array.page_cut == 0;
+		ATF_CHECK(prove(A, B) == PROOF_PASSED && fence(A, B));
+		ATF_CHECK_EQ(i % 2, array.seen.sleeps);
+	}
+}
+
+static struct disk *
+open_with(unsigned wait, bool lio)
+{
+	struct disk *d = array_open(A);
+
+	preempt_configure(d, wait, lio);
+	return d;
+}
+
+BOTH_PROTOCOLS(settings)
+{
+	/* A wait changes no command. */
+	start_all(nvme, 0, 1);
+	ATF_CHECK(preempt_fence(open_with(25, false), 1, KEY(A), KEY(B)));
+	ATF_CHECK_EQ(25, array.seen.slept);
+	/* Only the operator knows this array.  NVMe ignores the setting. */
+	start_all(nvme, nvme ? 0 : IS_LIO, 1);
+	array.hidden = SIGNS;
+	ATF_CHECK_EQ(PROOF_PASSED,
+	    proof_run(open_with(0, true), 1, KEY(A), KEY(B), NULL));
+	ATF_CHECK(preempt_fence(open_with(0, true), 1, KEY(A), KEY(B)));
+	ATF_CHECK_EQ(nvme ? 0 : 5, array.seen.slept);
+	/* tgt stays refused, also if its list of commands fails once. */
+	for (unsigned at = 0; at < 10; at++) {
+		start_all(nvme, NO_ABORT, 1);
+		ATF_CHECK_EQ(PROOF_UNFIT,
+		    proof_run(open_with(0, true), 1, KEY(A), KEY(B), NULL));
+		array.fault = FAULT_ERROR;
+		array.fault_at = array.seen.commands + at;
+		ATF_CHECK(
+		    !preempt_fence(open_with(0, true), 1, KEY(A), KEY(B)));
+	}
+}
+
+/* proof.4 */
+SCSI_ONLY(protected_cache)
+{
+	struct host *a = &array.hosts[A];
+
+	for (unsigned paths = 1; paths <= 2; paths++) {
+		start_all(false, 0, paths);
+		a->trusts_cache = true;
+		for (unsigned i = 0; i < paths; i++)
+			array_login(A, i);
+		ATF_CHECK(unfence(A) && prove(A, A) == PROOF_FORGETS);
+		SAYS("sdA0 is set to write through");
+	}
+	a->sessions[1].down = true;
+	ATF_CHECK_EQ(PROOF_FORGETS, prove(A, A));
+	a->sessions[1].down = a->trusts_cache = false;
+	a->cannot_reload = true;
+	ATF_CHECK(unfence(A) && prove(A, A) == PROOF_UNSAFE);
+	SAYS("the kernel does not flush dmA0");
+	a->cannot_reload = false;
+	ATF_CHECK(unfence(A) && array_gets_flush(A, 0));
+}
+
+/* survey.2 */
+SCSI_ONLY(behind_qemu)
+{
+	static const uint8_t types[] = { 0, REGISTRANTS_ONLY, ALL_REGISTRANTS };
+	static const enum proof_result results[] = { PROOF_UNKNOWN, PROOF_UNFIT,
+		PROOF_PASSED };
+
+	for (size_t i = 0; i < NITEMS(types); i++) {
+		start_all(false, 0, 1);
+		array.behaviours = BEHIND_QEMU;
+		first->type = types[i];
+		ATF_CHECK_EQ(results[i], prove(A, A));
+		ATF_CHECK(array_get_key(A, 0, 0) == KEY(A));
+		ATF_CHECK_EQ(types[i], first->type);
+	}
+	array.hosts[B].sessions->name = array.hosts[C].sessions->name;
+	array_register(B, 0, 0, KEY(B));
+	ATF_CHECK(!fence(A, B));
+	SAYS("the initiator name of node 3");
+}
+
+SCSI_ONLY(inactive_persistence)
+{
+	start_all(false, 0, 1);
+	first->persists = false;
+	ATF_CHECK_EQ(PROOF_FORGETS, prove(A, A));
+	ATF_CHECK(unfence(B) && prove(A, A) == PROOF_PASSED);
+	array.behaviours = NO_CAPABILITIES;
+	ATF_CHECK_EQ(PROOF_PASSED, prove(A, A));
+	array.behaviours |= FORGETS;
+	ATF_CHECK_EQ(PROOF_FORGETS, prove(A, A));
+}
+
 ATF_TP_ADD_TCS(tp)
 {
 	ATF_TP_ADD_TC(tp, two_disks);
@@ -430,5 +570,12 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, cannot_fence);
 	ATF_TP_ADD_TC(tp, forgets_keys);
 	ATF_TP_ADD_TC(tp, removed_node);
+	ATF_TP_ADD_TC(tp, lio);
+	ATF_TP_ADD_TC(tp, lio_signs);
+	ATF_TP_ADD_TC(tp, lio_short_page);
+	ATF_TP_ADD_TC(tp, settings);
+	ATF_TP_ADD_TC(tp, protected_cache);
+	ATF_TP_ADD_TC(tp, behind_qemu);
+	ATF_TP_ADD_TC(tp, inactive_persistence);
 	return atf_no_error();
 }

@@ -112,6 +112,37 @@ refuses(struct site *s, const struct conf *c, const char *text)
 	    strstr(why, text) != NULL;
 }
 
+static void
+fail_at_key(void *arg, const char *key)
+{
+	atf_tc_fail("%s needs a stop", key);
+}
+
+/* A reload changes the keys for LIO, once all members know them. */
+ATF_TC_WITHOUT_HEAD(lio_keys);
+ATF_TC_BODY(lio_keys, tc)
+{
+	for (unsigned old = 0; old < 2; old++) {
+		struct site *s = site_new(1);
+		const struct conf *before = configure(s, ALL, "a");
+		struct conf *c;
+
+		s->m[1].lacks = old ? FEATURE_0_5 : 0;
+		s->unfences = true;
+		site_boot(s, ALL);
+		SITE_REQUIRE(s, site_settle(s, ALL, PATIENCE));
+		c = configure(s, ALL, "a");
+		ATF_CHECK(!refuses(s, c, ""));
+		c->devices->lio = true;
+		ATF_CHECK_EQ(old, refuses(s, c, "lio needs clusterd 0.5.0"));
+		c->devices->wait_us = 90 * SECOND;
+		c->devices->timeout_us = 150 * SECOND;
+		ATF_CHECK_EQ(old, refuses(s, c, "wait needs clusterd 0.5.0"));
+		node_conf_list_fixed(before, c, fail_at_key, NULL);
+		site_free(s);
+	}
+}
+
 /* unfence.7 */
 ATF_TC_WITHOUT_HEAD(added_volume);
 ATF_TC_BODY(added_volume, tc)
@@ -568,6 +599,7 @@ ATF_TC_BODY(one_at_a_time, tc)
 
 ATF_TP_ADD_TCS(tp)
 {
+	ATF_TP_ADD_TC(tp, lio_keys);
 	ATF_TP_ADD_TC(tp, added_volume);
 	ATF_TP_ADD_TC(tp, covered_volumes);
 	ATF_TP_ADD_TC(tp, refused_reloads);
