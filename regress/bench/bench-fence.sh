@@ -12,7 +12,7 @@
 #          Eight agents need more CPU and the lab's switch is serial, so the
 #          target is scaled by the same ratio measured by hand
 #   reservation  from the new view to the proof, with driver: reservation against
-#          fence_scsi, in a guest with a SCSI target
+#          fence_scsi, in a guest with LIO; the target adds the wait of 5 s there
 # A cut counts from the node's last packet, up to one heartbeat earlier.  Agents
 # run by hand get the priority that clusterd gives them.
 #   REPS   measurements per row (3); the median counts
@@ -312,8 +312,9 @@ row_reservation() {
 	*) atf_fail "$(cat said)" ;;
 	esac
 	own=$(median $(sed -n 's/^took fence_scsi //p' said))
-	row "$what" "$(median $(sed -n 's/^took reservation //p' said))" \
-	    "fence_scsi" "$own" $((own / 3))
+	whole=$(median $(sed -n 's/^took reservation //p' said))
+	row "$what" "$whole" "fence_scsi" "$own" $((5000 + own / 3))
+	part "without the wait of 5 s on LIO" $((whole - 5000))
 }
 
 # agents NODES: prints commands that switch NODES off in parallel, and verify

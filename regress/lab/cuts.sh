@@ -10,7 +10,9 @@
 # fenced a node.  MINUTES=n stops the cuts after n minutes.  FENCE_SECONDS=n
 # delays each fence by n seconds, in which the survivors must keep working.
 # With the driver reservation, NODES=2 runs a pair with two_node and no switch.
-# With that driver, a third of the faults are new logins to the array.
+# With that driver the disk answers in 20 ms.  A third of the faults are new logins
+# to the array, and a third are fences beside busy survivors; FAULTS=fences makes
+# only those.
 
 set -u
 
@@ -41,14 +43,16 @@ if [ "$driver" = scsi ] || [ "$driver" = reservation ]; then
 		mkdir -p "$O/$LAB"
 		# Stop cutting early enough to leave time for the checks.
 		limit=${UML_TIMEOUT:-7200}
+		[ "$driver" = scsi ] || export UML_DELAY=20
 		UML_PATHS="a b c" UML_DISK=512 UML_MEM=${UML_MEM:-2G} \
 		    UML_TIMEOUT=$limit exec "$here/../interop/scsi" \
 		    "export GUEST=yes NODES=${NODES:-3} LAB=$LAB MINUTES=${MINUTES:-$((limit / 80))}
-		    sh $here/cuts.sh $O $driver $cuts $seed"
+		    FAULTS=${FAULTS:-} sh $here/cuts.sh $O $driver $cuts $seed"
 	}
 	for m in veth bridge overlay loop; do
 		modprobe -d /run $m
 	done
+	dmesg -n 1
 	mount -t hostfs none "$O/$LAB" -o "$O/$LAB"
 	slower=4 disk="/dev/sda /dev/sdb /dev/sdc" quorum=/dev/ubdb answers=10s
 	membership='heartbeat: 1500ms, failure_timeout: 5s, stall_timeout: 15s'
@@ -65,6 +69,8 @@ if [ "$driver" = watchdog ]; then
 fi
 # shellcheck source=regress/lab/work.sh
 . "$here/work.sh"
+# These faults bring their own load, so the other programs leave the guest more time.
+[ "${FAULTS:-}" != fences ] || rest=15 pause=1000
 count=3 targets='alpha: {}, beta: {}, gamma: {}'
 if [ "$driver:${NODES:-}" = reservation:2 ]; then
 	count=2 nodes='alpha beta' targets='alpha: {}, beta: {}'
@@ -236,6 +242,88 @@ log_in_again() {
 	holds_key "$1" || fail "$1 has mounted without a key, and cannot fence: $(cat "$work/said")"
 }
 
+# Reads and writes 1 MiB at once, until the file $2 exists.
+cat >"$work/bulk" <<'EOF'
+set -e
+cd "/srv/data/vm.$1"
+dd if=/dev/zero of=bulk bs=1M count=2 oflag=direct conv=notrunc status=none
+until [ -e "$2" ]; do
+	dd if=bulk of=bulk bs=1M iflag=direct oflag=direct conv=notrunc status=none
+	: >"$2.not.$1"
+	sleep 1
+done
+EOF
+
+# The node's block in the slowest part of the disk; see regress/interop/scsi.
+find_block() {
+	case $1 in alpha) echo 8 ;; beta) echo 9 ;; gamma) echo 10 ;; esac
+}
+
+sum_block() { dd if=/run/disk bs=4k skip="$(find_block "$1")" count=1 status=none | cksum; }
+
+# keep_writing NODE: the array nearly always has a write of the node's session.
+keep_writing() {
+	set -- "$(cat "$dir/$1/disk")" "$(find_block "$1")"
+	until [ -e "$work/enough" ]; do
+		dd if=/dev/urandom of="$1" bs=4k seek="$2" count=1 oflag=direct status=none || return
+	done
+}
+
+# await FAILURE COMMAND...
+await() {
+	failure=$1 tries=$((45 * slower))
+	shift
+	until "$@"; do
+		[ $((tries -= 1)) -gt 0 ] || fail "$failure"
+		sleep 1
+	done
+}
+
+list_fences() { grep -h 'is fenced after .*(fabric)\|is cut off from the disks' "$dir"/*/log; }
+find_victim() {
+	victim=$(list_fences | grep -vxFf "$work/known" | sed -n '1s/.* \([a-z]*\) is \(fenced\|cut\).*/\1/p')
+	[ -n "$victim" ]
+}
+
+# fence_busy NODE: the node is lost until a fence; of a pair, either node may win.
+# No survivor may see an error, and no write of the victim may land afterwards.
+fence_busy() {
+	all_work
+	rm -f "$work"/enough* "$work"/ended.*
+	dmesg -C
+	for node in $nodes; do
+		cp "$work/load.$node" "$work/errors.$node"
+		{ keep_writing "$node"; echo $? >"$work/ended.raw.$node"; } 2>"$work/raw.$node" &
+		{
+			on "$node" sh "$work/bulk" "$node" "$work/enough"
+			echo $? >"$work/ended.bulk.$node"
+		} 2>"$work/bulk.$node" &
+	done
+	for node in $nodes; do
+		await "$node moves no data" test -e "$work/enough.not.$node"
+	done
+	list_fences >"$work/known"
+	draw 2
+	if [ "$drawn" = 0 ]; then power kill "$1"; else "$lab" cut "$1"; fi
+	await "the fence of $1 hangs" find_victim
+	sum=$(sum_block "$victim")
+	: >"$work/enough"
+	await "a write of $victim hangs" test -s "$work/ended.raw.$victim"
+	[ "$sum" = "$(sum_block "$victim")" ] || fail "a write of $victim has landed after its fence"
+	for node in $nodes; do
+		[ "$node" != "$victim" ] || continue
+		for job in raw bulk; do
+			await "the survivor $node hangs" test -s "$work/ended.$job.$node"
+			grep -qx 0 "$work/ended.$job.$node" || fail "the survivor $node: $(cat "$work/$job.$node")"
+		done
+		diff "$work/errors.$node" "$work/load.$node" || fail "the survivor $node has errors"
+	done
+	! dmesg | grep 'conn error' || fail "the array has dropped a connection"
+	say "$victim: fenced beside busy survivors"
+	[ "$drawn" = 0 ] || "$lab" heal "$1"
+	await "a program of $victim hangs" test -s "$work/ended.bulk.$victim"
+}
+
 cut_links() {
 	draw $count
 	# shellcheck disable=SC2086
@@ -245,9 +333,12 @@ cut_links() {
 		cut_guest "$1"
 		return
 	}
-	if [ "$driver" = reservation ] && draw 3 && [ "$drawn" = 0 ]; then
-		log_in_again "$1"
-		return
+	if [ "$driver" = reservation ]; then
+		draw 3
+		case ${FAULTS:-$drawn} in
+		0) log_in_again "$1"; return ;;
+		1 | fences) fence_busy "$1"; return ;;
+		esac
 	fi
 	# In the other half of the cuts the links return before a slow fence.
 	if [ "$FENCE_SECONDS" -gt 0 ] && draw 2 && [ "$drawn" = 0 ]; then
@@ -305,7 +396,7 @@ while [ $i -lt "$cuts" ] && [ "$(date +%s)" -lt $end ]; do
 	i=$((i + 1))
 	draw 4
 	# Sometimes the next cut comes before the cluster has recovered.
-	[ "$drawn" = 0 ] || all_work
+	[ "$drawn" = 0 ] || [ "${FAULTS:-}" = fences ] || all_work
 done
 all_work
 fences

@@ -9,6 +9,7 @@
 # driver: reservation, also with NVMe: see regress/interop/reserve_nodes.
 # The cases faults_* change logins, paths and keys, on LIO and on tgt: see
 # regress/interop/reserve_faults.
+# The cases load_* fence on a slow and busy LIO: see regress/interop/reserve_load.
 # The cases create_* run `cluster create` on such disks, and with watchdogs.
 
 SRC=@SRC@
@@ -128,6 +129,36 @@ faults_tgt_body() {
 	nodes reserve_faults " " "tgt_unfit tgt_flush tgt_reconnect"
 }
 
+atf_test_case load_holders
+load_holders_head() {
+	atf_set descr "the holder is the executor, a third node or the victim, under any vendor"
+	atf_set require.progs "multipathd mpathpersist dmsetup"
+	atf_set timeout 900
+}
+load_holders_body() {
+	nodes reserve_faults " " "holders vendor company"
+}
+
+atf_test_case load_stalls
+load_stalls_head() {
+	atf_set descr "writes stall in the array, or the executor dies"
+	atf_set require.progs "multipathd mpathpersist dmsetup"
+	atf_set timeout 900
+}
+load_stalls_body() {
+	nodes reserve_faults " " "silent_victim successor stalled_disk long_stall held_data"
+}
+
+atf_test_case load_mounts
+load_mounts_head() {
+	atf_set descr "the holder dies beside a busy mount; a host trusts the cache"
+	atf_set require.progs "multipathd mpathpersist dmsetup"
+	atf_set timeout 900
+}
+load_mounts_body() {
+	nodes reserve_faults " " "busy_mount busy_map protected_cache"
+}
+
 atf_test_case driver_after_fence_scsi
 driver_after_fence_scsi_body() {
 	nodes reserve_nodes "a b" "scsi 1"
@@ -196,6 +227,9 @@ atf_init_test_cases() {
 	atf_add_test_case faults_arrays
 	atf_add_test_case faults_keys
 	atf_add_test_case faults_tgt
+	atf_add_test_case load_holders
+	atf_add_test_case load_stalls
+	atf_add_test_case load_mounts
 	atf_add_test_case driver_after_fence_scsi
 	atf_add_test_case driver_after_fence_mpath
 	atf_add_test_case create_multipath
