@@ -234,6 +234,8 @@ is_ours(const struct round *k, const struct row *r)
 
 	if (is(r, "code", "ALERTS_FAILING") && is(r, "subject", k->p->self))
 		return false;
+	if (scope == SCOPE_PLANNED)
+		return is_responsible(k->h, NULL, "");
 	if (scope == SCOPE_VOLUME)
 		return is_responsible(k->h, str(r, "subject"), "");
 	return scope != SCOPE_CLUSTER || is_responsible(k->h, NULL, "");

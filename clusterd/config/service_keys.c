@@ -103,6 +103,7 @@ service_encode_report(struct wbuf *w, const struct service_report *p)
 	wbuf_u8(w, p->unguarded);
 	wbuf_str(w, p->distrust);
 	wbuf_str(w, p->output);
+	wbuf_u32(w, p->interruptions);
 	while (!w->err && w->len < SERVICE_REPORT_LEN)
 		wbuf_u8(w, 0);
 }
@@ -137,6 +138,7 @@ service_decode_report(const void *data, size_t len, struct service_report *p)
 		p->unguarded = rbuf_u8(&r) != 0;
 		rbuf_str(&r, p->distrust, sizeof(p->distrust));
 		rbuf_str(&r, p->output, sizeof(p->output));
+		p->interruptions = rbuf_u32(&r);
 	}
 	if (r.err || p->state > SERVICE_STUCK)
 		memset(p, 0, sizeof(*p));

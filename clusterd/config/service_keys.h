@@ -102,6 +102,8 @@ struct service_report {
 	char		 distrust[SERVICE_BRIEF]; /* why a program is not run */
 	/* The last line of a failed check; only administrators may see it. */
 	char		 output[SERVICE_BRIEF];
+	/* Releases and restarts without a command; error has the cause. */
+	uint32_t	 interruptions;
 };
 
 struct service_member {

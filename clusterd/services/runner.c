@@ -182,6 +182,7 @@ restore_reports(uint64_t incarnation)
 		now->round = was->round;
 		now->beat = was->beat;
 		now->starts += was->starts;
+		now->interruptions += was->interruptions;
 		if (was->revision == now->revision && !now->failed) {
 			now->failed = was->failed;
 			now->retries = was->retries;

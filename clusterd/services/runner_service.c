@@ -91,6 +91,15 @@ begin_release(struct service *s, const char *why)
 	s->deadline = runner.now + s->entry->stop_us + RELEASE_LATE_US;
 }
 
+/* Tells the alerts of a release or restart that no operator has asked for. */
+static const char *
+note_interruption(struct service *s, const char *why)
+{
+	s->report.interruptions++;
+	(void)strlcpy(s->report.error, why, SERVICE_TEXT);
+	return s->report.error;
+}
+
 /* service_keys.5 */
 static void
 fail_service(struct service *s, const char *why)
@@ -99,8 +108,7 @@ fail_service(struct service *s, const char *why)
 	s->report.retries = s->ran;
 	if (s->ran && s->report.crashes < UINT8_MAX)
 		s->report.crashes++;
-	(void)strlcpy(s->report.error, why, SERVICE_TEXT);
-	begin_release(s, s->report.error);
+	begin_release(s, note_interruption(s, why));
 }
 
 static void
@@ -354,6 +362,10 @@ restarts_often(struct service *s, unsigned restarts)
 	if (runner.now - s->restarted_at > SERIES_US || restarts < s->restarts)
 		s->restarts =
 		    MIN(restarts, s->probed ? s->probe.restarts : ~0U);
+	if (s->probed && s->probe.state != UNITS_UNKNOWN &&
+	    restarts > s->probe.restarts && !is_paused(s))
+		(void)note_interruption(s,
+		    "its unit has ended, and systemd has restarted it");
 	s->restarted_at = runner.now;
 	return restarts - s->restarts >= RESTARTS_MAX;
 }
@@ -392,7 +404,9 @@ judge_probe(struct service *s, const struct units_probe *p)
 		fail_service(s, failure);
 	else if (p->halt == HALT_OVER && !is_paused(s) && !s->halted &&
 	    s->lock != LOCK_NONE)
-		begin_start(s, "the end of another unit has stopped it");
+		begin_start(s,
+		    note_interruption(s,
+			"the end of another unit has stopped it"));
 	else if (p->state == UNITS_HALTED || p->state == UNITS_FAILED) {
 		if (s->state == SERVICE_STARTING)
 			(void)service_set_permit(s->entry->name, PERMIT_USED);
@@ -532,6 +546,8 @@ advance_holder(struct service *s, const struct service_place *p)
 	if ((departure = find_departure(s)) == NULL)
 		s->leaves_since = 0;
 	else if (may_leave(s, p)) {
+		if (find_bar(s) == NULL)
+			(void)note_interruption(s, departure);
 		begin_release(s, departure);
 		return;
 	}

@@ -247,9 +247,10 @@ volumes_report(struct volumes *vs)
 		    cover_hides(v->dir);
 		if (v->hides)
 			add_row(&r, "hidden", v->fs, v->dir, "", "");
-		if (v->disk_failed != 0 && v->state != VOL_FAILED &&
-		    clock_boot_us() - v->disk_failed < VOLUME_HOUR_US)
-			add_row(&r, "remounted", v->fs, v->dir, "", "");
+		if (v->replaced != 0 && v->state != VOL_FAILED &&
+		    clock_boot_us() - v->replaced < VOLUME_HOUR_US)
+			add_row(&r, "remounted", v->fs, v->dir,
+			    "its mount.gfs has ended unexpectedly", "");
 		if (vs->units &&
 		    unit_list_refused(v->dir, units, sizeof(units)))
 			add_row(&r, "units", v->fs, v->dir, units, "");

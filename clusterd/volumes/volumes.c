@@ -253,8 +253,7 @@ choose_state_after_exit(const struct volumes *vs, struct volume *v)
 		memmove(v->remounts, v->remounts + 1,
 		    sizeof(v->remounts) - sizeof(now));
 		v->remounts[REMOUNTS_PER_HOUR - 1] = now;
-		if (v->end == HOLD_END_DISK)
-			v->disk_failed = now;
+		v->replaced = now;
 		volume_set_state(v, VOL_WANTED);
 		v->job.next = now + (VOLUME_POLL_US << 2 * recent);
 	}

@@ -202,7 +202,10 @@ explain_condition(struct table *t, const struct condition *c)
 {
 	static const char *const senders[] = {
 		[SCOPE_NODE] = "From each node that has the condition.",
+		[SCOPE_MOUNT] = "From the node of the mount.",
 		[SCOPE_CLUSTER] = "From the senders of the cluster.",
+		[SCOPE_PLANNED] =
+		    "From the senders of the cluster, after an hour.",
 		[SCOPE_VOLUME] = "From the senders of the volume.",
 		[SCOPE_SHELL] = "None.",
 	};

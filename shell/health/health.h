@@ -23,8 +23,10 @@ enum severity {
 /* The nodes that see a condition.  It decides which of them send the alert. */
 enum scope {
 	SCOPE_NODE = 0,		/* each node sees its own */
+	SCOPE_MOUNT,		/* ... while it has mounted the subject */
 	SCOPE_CLUSTER,		/* all members see it alike */
-	SCOPE_VOLUME,		/* so do those that mount the subject */
+	SCOPE_PLANNED,		/* ... and planned work causes it for a while */
+	SCOPE_VOLUME,		/* all that have mounted the subject see it */
 	SCOPE_SHELL		/* only clustershell can find it */
 };
 
@@ -142,6 +144,7 @@ void	 check_service_failed(struct health *);
 void	 check_service_failed_over(struct health *);
 void	 check_service_stuck(struct health *);
 void	 check_service_failover(struct health *);
+void	 check_service_unready(struct health *);
 void	 check_service_unguarded(struct health *);
 void	 check_service_unproven(struct health *);
 void	 check_service_untrusted(struct health *);
@@ -157,6 +160,7 @@ void	 provider_differs(struct health *);
 void	 node_fenced(struct health *);
 void	 node_held(struct health *);
 void	 node_absent(struct health *);
+void	 check_node_away(struct health *);
 void	 quorum_fragile(struct health *);
 void	 check_quorum_tolerance(struct health *);
 void	 quorum_override(struct health *);

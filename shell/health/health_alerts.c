@@ -16,12 +16,14 @@ check_alerts(struct health *h)
 		if (!is(&r, "state", "failing"))
 			continue;
 		(void)snprintf(next, sizeof(next),
-		    "on %s, repair that program, then type: alerts test",
+		    h->local ?
+			"on %s, repair that program, then type: alerts test" :
+			"on %s: health",
 		    str(&r, "node"));
 		health_report(h, str(&r, "node"), num(&r, "since_us"), next,
-		    "%s cannot send alerts: %s%s%s", str(&r, "node"),
-		    str(&r, "fault"), is(&r, "output", "") ? "" : ": ",
-		    str(&r, "output"));
+		    "%s cannot send alerts, so its own alerts are waiting: %s%s%s",
+		    str(&r, "node"), str(&r, "fault"),
+		    is(&r, "output", "") ? "" : ": ", str(&r, "output"));
 	}
 }
 

@@ -12,6 +12,8 @@
 #define RECOVERY_US UINT64_C(10000000)
 /* Nodes test their fence devices at least weekly, unless tests are off. */
 #define TESTED_US (UINT64_C(30) * 24 * 3600 * 1000000)
+/* A reboot in standby is shorter than this. */
+#define AWAY_US UINT64_C(3600000000)
 
 /* Quorum. */
 
@@ -325,6 +327,41 @@ node_absent(struct health *h)
 			    str(&r, "node"),
 			    str(&r, "admission")[0] != '\0' ? ": " : "",
 			    str(&r, "admission"));
+	}
+}
+
+/* A node that was never heard has been away since this node has had quorum. */
+static uint64_t
+measure_silence(const struct health *h, const char *node)
+{
+	uint64_t us = UINT64_MAX;
+	struct row r;
+
+	for (unsigned i = 0; row_at(h, A_LINKS, i, &r); i++)
+		if (is(&r, "peer", node) && num(&r, "heard_us") != 0)
+			us = MIN(us, num(&r, "heard_us"));
+	if (us != UINT64_MAX)
+		return us;
+	return only_row(h, A_QUORUM, &r) ? num(&r, "since_us") : 0;
+}
+
+void
+check_node_away(struct health *h)
+{
+	char next[96];
+	struct row r;
+	uint64_t us;
+
+	for (unsigned i = 0; get_peer_row(h, i, &r); i++) {
+		if (!is(&r, "state", "standby") || num(&r, "incarnation") != 0)
+			continue;
+		us = measure_silence(h, str(&r, "node"));
+		snprintf(next, sizeof(next), "on %s: systemctl status clusterd",
+		    str(&r, "node"));
+		if (us >= AWAY_US)
+			health_report(h, str(&r, "node"), us, next,
+			    "%s is in standby, and has been away for over an hour",
+			    str(&r, "node"));
 	}
 }
 

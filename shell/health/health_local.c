@@ -154,7 +154,8 @@ fs_unmounted(struct health *h)
 void
 fs_remounted(struct health *h)
 {
-	report_faults(h, "remounted", "has lost its mount to a disk error",
+	report_faults(h, "remounted",
+	    "has lost its mount and its unsynced data",
 	    "check the kernel log and the disk; \"fs\" names the device");
 }
 

@@ -100,6 +100,12 @@ check_service_failover(struct health *h)
 }
 
 void
+check_service_unready(struct health *h)
+{
+	report_field(h, "unready", "lacks a node");
+}
+
+void
 check_service_unguarded(struct health *h)
 {
 	report_field(h, "unguarded_on",

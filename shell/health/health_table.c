@@ -90,7 +90,7 @@ static const struct condition table[] = {
 		"and type \"fence confirm\" with its name. A node that is "
 		"still running would corrupt the volume." } },
 	{ "FENCE_MANUAL", SEV_ERROR, SCOPE_CLUSTER, fence_manual,
-	    "An operator must switch off a lost node.",
+	    "The fence of a lost node waits for an operator.",
 	    { "The node has no fence device, or none of its devices can "
 	      "fence it." },
 	    { "Switch the node off by hand, verify that it is off, and "
@@ -129,7 +129,7 @@ static const struct condition table[] = {
 	    { "The message gives the reason; clusterd retries "
 	      "automatically.",
 		"See mount.gfs(8) for the requirements of a mount." } },
-	{ "FS_SILENT", SEV_ERROR, SCOPE_NODE, fs_silent,
+	{ "FS_SILENT", SEV_ERROR, SCOPE_MOUNT, fs_silent,
 	    "The disk of a mounted volume has not answered for more than five "
 	    "seconds. Reads and writes on the volume are blocked.",
 	    { "A cable, a switch or the storage itself has failed.",
@@ -140,7 +140,7 @@ static const struct condition table[] = {
 		"If it does not, and other nodes can use the disk, type "
 		"\"fence\" with this node's name on one of them, so that "
 		"they can continue." } },
-	{ "FS_WITHDRAWN", SEV_ERROR, SCOPE_NODE, fs_withdrawn,
+	{ "FS_WITHDRAWN", SEV_ERROR, SCOPE_MOUNT, fs_withdrawn,
 	    "A mount on this node has withdrawn to protect the volume. Local "
 	    "programs get errors; other nodes continue.",
 	    { "The mount has found damage on the volume.",
@@ -162,7 +162,7 @@ static const struct condition table[] = {
 	      "\"health\" gives.",
 		"Then unmount and repeat each bind mount, and restart the "
 		"containers that use the volume." } },
-	{ "FS_UNRESPONSIVE", SEV_ERROR, SCOPE_NODE, fs_unresponsive,
+	{ "FS_UNRESPONSIVE", SEV_ERROR, SCOPE_MOUNT, fs_unresponsive,
 	    "A mount's process has not reported to clusterd for ten seconds. "
 	    "Local programs are blocked, and other nodes may be too.",
 	    { "The process was stopped by a signal or a debugger, or "
@@ -171,7 +171,7 @@ static const struct condition table[] = {
 	    { "Resume the process: \"fs\" shows its PID.",
 		"Or kill it and mount the volume again; unsynced data is "
 		"lost." } },
-	{ "FS_WRITES_HELD", SEV_ERROR, SCOPE_NODE, fs_writes_held,
+	{ "FS_WRITES_HELD", SEV_ERROR, SCOPE_MOUNT, fs_writes_held,
 	    "The array refuses writes of a mount, which retries them "
 	    "each second. Calls that depend on these writes wait, also "
 	    "on other nodes.",
@@ -182,7 +182,7 @@ static const struct condition table[] = {
 		"Do not rely on removing files: that needs the journal, "
 		"which may wait too. An unmount now loses the unsynced "
 		"data." } },
-	{ "FS_WRITE_ERROR", SEV_ERROR, SCOPE_NODE, fs_write_error,
+	{ "FS_WRITE_ERROR", SEV_ERROR, SCOPE_MOUNT, fs_write_error,
 	    "The disk has refused a direct write, whose program got the "
 	    "error, or the replay of a journal, which is retried. The "
 	    "condition lasts for ten minutes after the last error.",
@@ -192,7 +192,7 @@ static const struct condition table[] = {
 	    { "Add space to the array, or make the disk writable.",
 		"Resume the guests that have paused.",
 		"After a medium error, repair the disk or copy it." } },
-	{ "FS_READ_ERROR", SEV_ERROR, SCOPE_NODE, fs_read_error,
+	{ "FS_READ_ERROR", SEV_ERROR, SCOPE_MOUNT, fs_read_error,
 	    "The disk has failed reads. The calls that needed them got "
 	    "EIO; other files work, unless a journal cannot be replayed. "
 	    "The condition lasts for ten minutes "
@@ -203,7 +203,7 @@ static const struct condition table[] = {
 	    { "Check the kernel log, the disk and its paths.",
 		"Restore a file that stays unreadable. For a journal, see "
 		"BAD SECTORS IN A JOURNAL in fsck.gfs(8)." } },
-	{ "FS_RECOVERY", SEV_ERROR, SCOPE_NODE, fs_recovery,
+	{ "FS_RECOVERY", SEV_ERROR, SCOPE_MOUNT, fs_recovery,
 	    "A mount has waited ten seconds for the recovery of another "
 	    "node's failed mount. It gets no new locks meanwhile.",
 	    { "That node is not fenced yet.",
@@ -212,7 +212,7 @@ static const struct condition table[] = {
 	    { "Resolve pending fences first: \"fence\".",
 		"Otherwise \"events\" on each node shows which journal "
 		"cannot be replayed, and why." } },
-	{ "FS_STUCK", SEV_ERROR, SCOPE_NODE, fs_stuck,
+	{ "FS_STUCK", SEV_ERROR, SCOPE_MOUNT, fs_stuck,
 	    "A system call on a volume has been blocked for ten seconds. The "
 	    "message names the oldest call. Waits for other programs' file "
 	    "locks do not count.",
@@ -224,7 +224,7 @@ static const struct condition table[] = {
 	      "node. The call then continues.",
 		"To find an inode's path once the volume responds: find "
 		"MOUNT -xdev -inum NUMBER." } },
-	{ "FS_DAMAGED", SEV_ERROR, SCOPE_NODE, fs_damaged,
+	{ "FS_DAMAGED", SEV_ERROR, SCOPE_MOUNT, fs_damaged,
 	    "A mount or \"gfs scrub\" on this node has found damaged metadata, "
 	    "or has replayed a journal with a wrong checksum. "
 	    "Calls that need this metadata fail; other files work. The "
@@ -234,7 +234,7 @@ static const struct condition table[] = {
 	    { "Copy the files that you need, unmount the volume on all "
 	      "nodes, and run fsck.gfs(8).",
 		"To find an inode's path: find MOUNT -xdev -inum NUMBER." } },
-	{ "FS_STORES_LOST", SEV_ERROR, SCOPE_NODE, fs_stores_lost,
+	{ "FS_STORES_LOST", SEV_ERROR, SCOPE_MOUNT, fs_stores_lost,
 	    "Changes to a shared memory mapping could not be written to the "
 	    "file. The condition lasts for an hour after the last loss, or "
 	    "until the volume is unmounted.",
@@ -358,7 +358,7 @@ static const struct condition table[] = {
 		"The program cannot save its data, and so refuses to exit." },
 	    { "Read the unit's journal on that node, and check the data.",
 		"Raise the timeout, then type \"service NAME start\"." } },
-	{ "SERVICE_HELD", SEV_WARNING, SCOPE_CLUSTER, check_service_held,
+	{ "SERVICE_HELD", SEV_WARNING, SCOPE_PLANNED, check_service_held,
 	    "An operator holds a service for maintenance. The cluster does not "
 	    "check, restart or move it.",
 	    { "An operator has typed \"service NAME hold\"." },
@@ -383,7 +383,7 @@ static const struct condition table[] = {
 	    "Less than 10% of a volume is free.", { "Files have grown." },
 	    { "Remove files, or enlarge the disk and run \"gfs grow "
 	      "MOUNT\"." } },
-	{ "FS_NO_QUEUE", SEV_WARNING, SCOPE_NODE, fs_no_queue,
+	{ "FS_NO_QUEUE", SEV_WARNING, SCOPE_MOUNT, fs_no_queue,
 	    "A multipath map beneath a volume fails requests while it "
 	    "has no path. A write that fails in this way ends the "
 	    "mount, and the node must be fenced. The check cannot see a "
@@ -444,11 +444,13 @@ static const struct condition table[] = {
 		"An operator has unmounted the volume there." },
 	    { "Type \"@NODE health\" for the reason." } },
 	{ "FS_REMOUNTED", SEV_WARNING, SCOPE_NODE, fs_remounted,
-	    "A disk error has ended a mount within the last hour, and "
-	    "clusterd replaces that mount. Unsynced data was lost.",
+	    "A mount has failed within the last hour, and clusterd replaces "
+	    "that mount. Unsynced data was lost.",
 	    { "The disk has refused a write, or has failed a read in the "
-	      "middle of a change." },
-	    { "Check the kernel log and the storage." } },
+	      "middle of a change.",
+		"The mount's process was killed, has crashed, or had no memory." },
+	    { "Check the kernel log and the storage.",
+		"Check the files that programs were writing." } },
 	{ "FS_UNITS", SEV_WARNING, SCOPE_NODE, fs_units,
 	    "Within the last hour, units have stopped with a volume, and "
 	    "systemd has refused to start them with it.",
@@ -546,6 +548,13 @@ static const struct condition table[] = {
 	    { "Start clusterd there, and read its log.",
 		"If the node is permanently gone, remove it from "
 		"cluster.yaml(5), then \"reload\"." } },
+	{ "NODE_AWAY", SEV_WARNING, SCOPE_CLUSTER, check_node_away,
+	    "A node in standby has been away for an hour. The cluster lacks its "
+	    "vote, so the next failure may end quorum.",
+	    { "The node has not come back from a reboot.",
+		"Its maintenance takes longer." },
+	    { "After the maintenance, start the node and its clusterd.",
+		"For a long absence, list this code in alerts.accept." } },
 	{ "QUORUM_FRAGILE", SEV_WARNING, SCOPE_CLUSTER, quorum_fragile,
 	    "Votes are missing, and the loss of one more node would lose "
 	    "quorum.",
@@ -634,6 +643,14 @@ static const struct condition table[] = {
 	      "each node.",
 		"Add a fence level with a power switch or a watchdog: see "
 		"clusterd-fencing(7)." } },
+	{ "SERVICE_UNREADY", SEV_WARNING, SCOPE_CLUSTER, check_service_unready,
+	    "A service runs, but one of its nodes is not ready for it. A node "
+	    "in standby is not reported.",
+	    { "The service's ready program fails there.",
+		"The node lacks systemd, the unit, or the network of the address." },
+	    { "Type \"why service\" with its name, and remove the obstacle.",
+		"If that node shall never run the service, set \"nodes\" in the "
+		"service's entry." } },
 	{ "JOB_NO_FAILOVER", SEV_WARNING, SCOPE_NODE, check_job_failover,
 	    "A job runs or waits on a node that depends on a storage fence, or "
 	    "on a fence request. If that node loses power or hangs, its jobs "
@@ -725,10 +742,13 @@ static const struct condition table[] = {
 		"Or choose a slower membership.detect in cluster.yaml(5)." } },
 	{ "ALERTS_FAILING", SEV_WARNING, SCOPE_CLUSTER, check_alerts,
 	    "A node cannot send its alerts. It keeps them, and retries. "
-	    "Meanwhile another member reports the cluster's conditions.",
+	    "Meanwhile other members report the cluster's conditions, but not "
+	    "those of that node.",
 	    { "sendmail, or the program of alerts.run, is missing, or a user "
 	      "other than root could change it.",
-		"That program fails, or has run for more than ten seconds." },
+		"That program fails, or has run for more than ten seconds.",
+		"The mail server's file system is full.",
+		"The last \"alerts test\" has failed." },
 	    { "Install or repair the mail server or the program.",
 		"Then type \"alerts test\" on that node. The waiting alerts "
 		"follow the test." } },
@@ -757,7 +777,7 @@ static const struct condition table[] = {
 	    "after a restart.",
 	    { "Its disk is full or read-only." },
 	    { "Fix the disk; clusterd retries automatically." } },
-	{ "KEY_CHANGE", SEV_WARNING, SCOPE_CLUSTER, key_change,
+	{ "KEY_CHANGE", SEV_WARNING, SCOPE_PLANNED, key_change,
 	    "A change of the cluster key is unfinished.",
 	    { "An operator is changing the key, or waits for an absent "
 	      "node." },
@@ -778,14 +798,14 @@ static const struct condition table[] = {
 	      "or its disk has failed." },
 	    { "Free space, or repair the disk. clusterd retries the write "
 	      "every second." } },
-	{ "RESTART_PENDING", SEV_WARNING, SCOPE_CLUSTER, restart_pending,
+	{ "RESTART_PENDING", SEV_WARNING, SCOPE_PLANNED, restart_pending,
 	    "A node's clusterd or mount is running a program that an upgrade "
 	    "has replaced.",
 	    { "The package was upgraded, which restarts nothing." },
 	    { "Type \"cluster upgrade\".",
 		"Or, on one node at a time: stop the programs that use its "
 		"volumes, then \"systemctl restart clusterd\"." } },
-	{ "PEER_VERSION", SEV_WARNING, SCOPE_NODE, peer_version,
+	{ "PEER_VERSION", SEV_WARNING, SCOPE_PLANNED, peer_version,
 	    "Some members, or the witness, run an older version than this node. "
 	    "Features that members lack are off until all are upgraded.",
 	    { "An upgrade is in progress, or has missed a node or the witness." },

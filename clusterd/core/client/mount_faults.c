@@ -184,6 +184,11 @@ log_fault(const struct mount_fault_row *row, struct bus *bus)
 		bus_event(bus, EVK_FS, EVL_WARN,
 		    "fs %s: not mounted again, because %s; next: %s", row->fs,
 		    cause, row->next);
+	else if (has_kind(row, "remounted"))
+		bus_event(bus, EVK_FS, EVL_WARN,
+		    "fs %s: the mount on %s has failed, and is replaced; its "
+		    "unsynced data is lost",
+		    row->fs, row->dir);
 	else if (has_kind(row, "hidden"))
 		bus_event(bus, EVK_FS, EVL_WARN,
 		    "fs %s: the volume hides files in the directory %s of this "

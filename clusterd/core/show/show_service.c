@@ -202,17 +202,36 @@ has_distrust(const struct service_member *m)
 	return m->report.distrust[0] != '\0';
 }
 
+/* Standby is no fault, and a missing mount has conditions of its own. */
+static void
+find_unready(const struct show *s, const struct survey *v, char text[LONG])
+{
+	struct maint_info info;
+
+	text[0] = '\0';
+	for (const struct service_member *m = v->members;
+	     v->place.holder != NULL && m < v->members + v->n; m++) {
+		maint_info(s->nd->maint, m->node, &info);
+		if (m->report.obstacle[0] != '\0' && !m->report.mounting &&
+		    !info.standby && info.settled &&
+		    conf_service_rank(s->nd->conf, v->entry, m->node) != 0)
+			(void)snprintf(text, LONG, "%s is not ready: %s",
+			    show_name(s->nd, m->node), m->report.obstacle);
+	}
+}
+
 /* Adds the faults that do not change the state of the service. */
 static void
 add_faults(struct show *s, const struct survey *v)
 {
 	const struct service_member *m = find_member(v, has_distrust);
 	char killed[SERVICE_TEXT], unguarded[SERVICE_TEXT];
-	char unproven[LONG], untrusted[LONG] = "";
+	char unproven[LONG], unready[LONG], untrusted[LONG] = "";
 
 	list_members(s, v, has_killed, killed);
 	list_members(s, v, is_unguarded, unguarded);
 	find_unproven(s, v, unproven);
+	find_unready(s, v, unready);
 	if (m != NULL)
 		(void)snprintf(untrusted, LONG, "on %s, %s",
 		    show_name(s->nd, m->node), m->report.distrust);
@@ -225,6 +244,7 @@ add_faults(struct show *s, const struct survey *v)
 		{ "outside",
 		    TRUTH(v->place.holder != NULL &&
 			v->place.holder->report.outside) },
+		{ "unready", STR(unready) },
 	    });
 }
 
@@ -482,6 +502,7 @@ show_report(struct show *s, const struct survey *v, const struct conf_node *n,
 			    m != NULL ? "it has not reported yet" :
 					"it is not a member; see: nodes") },
 		{ "error", STR(error) },
+		{ "interruptions", NUM(r->interruptions) },
 	    });
 }
 

@@ -70,7 +70,7 @@ withdrawn_body() {
 	MORE=--array
 	start 1 "$DATA, auto: true}"
 	fail_one_write EILSEQ
-	reports alpha 'FS_REMOUNTED.*disk error: cannot'
+	reports alpha 'FS_REMOUNTED.*unsynced data: cannot'
 	works alpha
 	fail_one_write EBADE
 	reports alpha 'FS_WITHDRAWN.*next: without quorum, repair the network; else restart'

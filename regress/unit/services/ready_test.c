@@ -169,8 +169,33 @@ ATF_TC_BODY(guards, tc)
 	AWAIT(5 * SECOND, runs_on(BETA));
 }
 
+/* The alerts rely on this count, which a new runner keeps. */
+ATF_TC_WITHOUT_HEAD(interruptions);
+ATF_TC_BODY(interruptions, tc)
+{
+	begin("db: {unit: db, volumes: [data], ready: [/bin/true], "
+	      "check_interval: 1s}");
+	alpha->check_fails = true;
+	SOON(runs_on(BETA));
+	REQUIRE(cluster_get_report(0, ALPHA).interruptions == 1);
+	beta->orders.mounted = 0;
+	SOON(runs_on(GAMMA));
+	REQUIRE(cluster_get_report(0, BETA).interruptions == 1);
+	REQUIRE(strstr(cluster_get_report(0, BETA).error, "volume") != NULL);
+	systemd_crash(last, &last->units[0]);
+	SOON(!runs_on(GAMMA));
+	SOON(runs_on(GAMMA));
+	farm_kill_runner(last);
+	alpha->check_fails = false;
+	(void)strlcpy(last->orders.leave, "standby",
+	    sizeof(last->orders.leave));
+	SOON(runs_on(ALPHA));
+	REQUIRE(cluster_get_report(0, GAMMA).interruptions == 1);
+}
+
 ATF_TP_ADD_TCS(tp)
 {
+	ATF_TP_ADD_TC(tp, interruptions);
 	ATF_TP_ADD_TC(tp, leaves_in_time);
 	ATF_TP_ADD_TC(tp, gateway_down);
 	ATF_TP_ADD_TC(tp, faults);

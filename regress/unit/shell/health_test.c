@@ -297,7 +297,7 @@ static const struct {
 	    "beta cannot record standby: full", "free space", 0 },
 	{ "FS_REMOUNTED", BETA,
 	    { { A_FAULTS, "fs=data|mount=/d|kind=remounted|cause=EROFS" } },
-	    "disk error: EROFS", "kernel log", 0 },
+	    "unsynced data: EROFS", "kernel log", 0 },
 	{ "FS_UNITS", BETA,
 	    { { A_FAULTS, "fs=data|mount=/d|kind=units|cause=db.service" } },
 	    "start again: db.service", "systemctl start", 0 },
@@ -409,6 +409,15 @@ static const struct {
 	{ "SERVICE_NO_FAILOVER", BETA,
 	    { { A_SERVICES, "service=db|state=running|no_failover=no unit" } },
 	    "would not fail over: no unit", "why service db", 0 },
+	{ "SERVICE_UNREADY", BETA,
+	    { { A_SERVICES, "service=db|state=running|unready=no unit" } },
+	    "lacks a node: no unit", "why service db", 0 },
+	{ "NODE_AWAY", ABSENT("standby"),
+	    { { A_LINKS, "peer=beta|link=0|state=down|heard_us=3600000000" } },
+	    "away for over an hour", "systemctl status", 3600000000 },
+	{ "NODE_AWAY", ABSENT("standby"),
+	    { { A_QUORUM, QUORATE "|since_us=3700000000" } },
+	    "away for over an hour", "systemctl status", 3700000000 },
 	{ "SERVICE_UNGUARDED", BETA,
 	    { { A_SERVICES, "service=db|state=running|unguarded_on=beta" } },
 	    "lack its guard: beta", "why service db", 0 },
@@ -430,7 +439,7 @@ static const struct {
 	{ "ALERTS_FAILING", BETA,
 	    { { A_ALERTS,
 		"node=alpha|state=failing|since_us=7|fault=status 1|output=no" } },
-	    "alpha cannot send alerts: status 1: no", "alerts test", 7 },
+	    "its own alerts are waiting: status 1: no", "on alpha: health", 7 },
 	{ "ALERTS_ACCEPT", BETA, { { A_ACCEPTED, "code=NODE_LOST" } },
 	    "only a warning can be accepted", "reload", 0 },
 	{ "JOB_FAILING", BETA,
@@ -593,6 +602,19 @@ ATF_TC_BODY(member_stays_on, tc)
 	reset(&h);
 }
 
+ATF_TC_WITHOUT_HEAD(short_standby);
+ATF_TC_BODY(short_standby, tc)
+{
+	static const struct change c[] = {
+		{ A_LINKS, "peer=beta|link=0|state=down|heard_us=3500000000" },
+		{ A_QUORUM, QUORATE "|since_us=9000000000" },
+	};
+	struct health h = { .down = NULL };
+
+	ATF_CHECK_EQ(0, check(&h, c, NITEMS(c), ABSENT("standby")));
+	reset(&h);
+}
+
 /* Bit 32 is AES, which beta's processor lacks. */
 ATF_TC_WITHOUT_HEAD(other_processor);
 ATF_TC_BODY(other_processor, tc)
@@ -710,6 +732,7 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, each);
 	ATF_TP_ADD_TC(tp, all);
 	ATF_TP_ADD_TC(tp, member_stays_on);
+	ATF_TP_ADD_TC(tp, short_standby);
 	ATF_TP_ADD_TC(tp, other_processor);
 	ATF_TP_ADD_TC(tp, service_orphans);
 	ATF_TP_ADD_TC(tp, quiet);
