@@ -26,22 +26,61 @@ put_title(FILE *out, const struct row *r)
 		    out);
 	if (is(r, "event", "ended"))
 		fputs(" ended", out);
+	if (is(r, "event", "reminder"))
+		fputs(" continues", out);
+}
+
+static const char *
+name_severity(const struct row *r)
+{
+	if (is(r, "event", "ended"))
+		return "ended";
+	return is(r, "code", "") ? "warning" : str(r, "severity");
+}
+
+/*
+ * The lowest rank gives the subject: errors, events, warnings, and then ends.  A
+ * fence that needs an operator says more than the loss of its node.
+ */
+static unsigned
+rank_alert(const struct row *r)
+{
+	const bool lost = is(r, "code", "NODE_LOST");
+	const struct condition *c;
+	unsigned i = 0;
+
+	while ((c = health_condition(i)) != NULL &&
+	    strcmp(c->code, lost ? "FENCE_MANUAL" : str(r, "code")) != 0 &&
+	    (c->severity != SEV_WARNING || !is(r, "code", "")))
+		i++;
+	return (is(r, "event", "ended") ? UINT16_MAX : 0) + 3 * i +
+	    !is(r, "code", "") + lost;
+}
+
+static struct row
+find_worst(const struct table *t)
+{
+	struct row r, worst = { .n = 0 };
+
+	for (unsigned i = 0; i < table_rows(t); i++) {
+		r.f = table_get(t, i, &r.n);
+		if (i == 0 || rank_alert(&r) < rank_alert(&worst))
+			worst = r;
+	}
+	return worst;
 }
 
 static void
 put_headers(FILE *out, const struct alert_envelope *e, const struct table *t)
 {
-	struct row r = { .n = 0 };
+	const struct row r = find_worst(t);
 
 	for (unsigned i = 0; i < e->nto; i++)
 		fprintf(out, "%s %s", i == 0 ? "To:" : ",\n", e->to[i]);
-	fprintf(out, "\nSubject: [%s] %s: ", e->cluster, e->node);
-	/* The first alert that is no end. */
-	for (unsigned i = 0; i < table_rows(t); i++) {
-		r.f = table_get(t, i, &r.n);
-		if (!is(&r, "event", "ended"))
-			break;
-	}
+	fputs("\nSubject: ", out);
+	if (!is(&r, "event", "test"))
+		fprintf(out, "%s: ", name_severity(&r));
+	fprintf(out, "[%s] %s: ", e->cluster, e->node);
 	put_title(out, &r);
 	if (table_rows(t) > 1)
 		fprintf(out, ", and %u more", table_rows(t) - 1);
@@ -52,18 +91,49 @@ put_headers(FILE *out, const struct alert_envelope *e, const struct table *t)
 	    out);
 }
 
+static bool
+is_present(const struct row *r)
+{
+	return is(r, "event", "appeared") || is(r, "event", "reminder");
+}
+
+static void
+put_codes(FILE *out, const struct table *t)
+{
+	const char *heading = "For the causes and remedies, type:\n";
+	const struct condition *c;
+	struct row r;
+
+	for (unsigned k = 0; (c = health_condition(k)) != NULL; k++)
+		for (unsigned i = 0; i < table_rows(t); i++) {
+			r.f = table_get(t, i, &r.n);
+			if (is_present(&r) && is(&r, "code", c->code)) {
+				fprintf(out, "%s  explain %s\n", heading,
+				    c->code);
+				heading = "";
+				break;
+			}
+		}
+}
+
 static void
 put_mail(FILE *out, const struct alert_envelope *e, const struct table *t)
 {
 	char when[64];
-	struct row r;
+	struct row r = find_worst(t);
 
 	put_headers(out, e, t);
+	if (is_present(&r))
+		fprintf(out,
+		    "An operator %s.  This mail may be out of date: the commands\n"
+		    "below show the present state, and the step to take now.\n\n",
+		    is(&r, "severity", "warning") ? "should look" :
+						    "is needed");
 	for (unsigned i = 0; i < table_rows(t); i++) {
 		r.f = table_get(t, i, &r.n);
 		text_time(when, sizeof(when), num(&r, "time_us"));
 		fprintf(out, "%s  ", when);
-		if (is(&r, "event", "appeared"))
+		if (is_present(&r))
 			fprintf(out, "%s ", str(&r, "severity"));
 		put_title(out, &r);
 		fprintf(out, "\n  %s%s\n  next: %s\n\n",
@@ -74,6 +144,7 @@ put_mail(FILE *out, const struct alert_envelope *e, const struct table *t)
 	    "Node %s of cluster %s has sent this mail.  Commands without the\n"
 	    "name of a program are those of clustershell(8) on that node.\n",
 	    e->node, e->cluster);
+	put_codes(out, t);
 }
 
 void

@@ -32,7 +32,7 @@
 
 #define SLOW_S	      10
 #define SENDMAIL_ARGS 3 /* before the recipients */
-#define STATE_FORMAT  1 /* raise it with each change of struct alerts */
+#define STATE_FORMAT  2 /* raise it with each change of struct alerts */
 
 /* The sender's work. */
 enum job {
@@ -52,8 +52,10 @@ static struct {
 	char rundir[PATH_MAX], statedir[PATH_MAX];
 	char args[CONF_ARGS_MAX][CONF_ARG_LEN];
 	enum job job;
-	uint64_t began; /* us: of the job */
+	uint64_t began;	 /* us: of the job */
+	uint64_t polled; /* us: alerts.6 needs the time of the poll */
 	bool wants_test, state_full;
+	bool test_failed; /* so a mere check proves nothing */
 } me;
 
 static void
@@ -103,7 +105,7 @@ choose_job(bool check)
 		me.wants_test = false;
 		alert_add_row(t, &test);
 		begin_job(JOB_TEST, t);
-	} else if (queue_begin(q, clock_boot_us(), test.wall, t))
+	} else if (queue_begin(q, me.polled, test.wall, t))
 		begin_job(JOB_ALERTS, t);
 	else if (check && q->failures == 0)
 		begin_job(JOB_CHECK, t);
@@ -121,11 +123,14 @@ end_job(void *arg, const struct msg *m)
 	if (me.job == JOB_ALERTS)
 		queue_end(&me.alerts->queue, clock_boot_us(),
 		    s.fault[0] == '\0');
+	if (me.job != JOB_CHECK)
+		me.test_failed = me.job == JOB_TEST && s.fault[0] != '\0' &&
+		    strstr(s.fault, SENDER_CANNOT_RUN) != s.fault;
+	if (me.job != JOB_CHECK || !me.test_failed)
+		send_status(M_ALERTS_STATUS, &s);
 	if (me.job == JOB_TEST) {
 		send_status(M_ALERTS_TEST, &s);
 		me.alerts->queue.retry = 0;
-	} else {
-		send_status(M_ALERTS_STATUS, &s);
 	}
 	me.job = JOB_NONE;
 	choose_job(false);
@@ -154,6 +159,7 @@ take_poll(const struct msg *m)
 		me.cl = NULL;
 	}
 	answer[1] = !alerts_decide(me.alerts, &p);
+	me.polled = p.now;
 	survey_release(&p);
 	if (me.job != JOB_NONE && p.now > me.began + SECONDS(SLOW_S)) {
 		(void)snprintf(slow.fault, sizeof(slow.fault),
@@ -219,6 +225,7 @@ static struct alerts *
 map_state(void)
 {
 	const off_t size = sizeof(struct alerts) + STATE_FORMAT;
+	const off_t old_size = ALERTS_OLD_SIZE + 1;
 	char path[PATH_MAX + sizeof(ALERTS_FILE)];
 	void *p = MAP_FAILED;
 	struct stat st;
@@ -227,14 +234,16 @@ map_state(void)
 	(void)snprintf(path, sizeof(path), "%s/" ALERTS_FILE, me.rundir);
 	fd = open(path, O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600);
 	if (fd != -1 && fstat(fd, &st) == 0 &&
-	    (st.st_size == size || ftruncate(fd, 0) == 0) &&
+	    (st.st_size == size || st.st_size == old_size ||
+		ftruncate(fd, 0) == 0) &&
 	    (errno = posix_fallocate(fd, 0, size)) == 0)
 		p = mmap(NULL, (size_t)size, PROT_READ | PROT_WRITE, MAP_SHARED,
 		    fd, 0);
 	if (p == MAP_FAILED) {
 		log_warn("a restart will repeat alerts: %s", path);
 		p = calloc(1, sizeof(struct alerts));
-	}
+	} else if (st.st_size == old_size)
+		alerts_upgrade(p);
 	if (p == NULL)
 		fatalx("no memory");
 	if (fd != -1)

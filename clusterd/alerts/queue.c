@@ -10,6 +10,13 @@
 #define RETRY_FIRST_US SECONDS(5)
 #define RETRY_LAST_US  SECONDS(300)
 
+static bool
+is_new_error(const struct alert *a)
+{
+	return a->event == ALERT_APPEARED &&
+	    strcmp(a->severity, "warning") != 0;
+}
+
 bool
 queue_add(struct alert_queue *q, const struct alert *a)
 {
@@ -17,6 +24,8 @@ queue_add(struct alert_queue *q, const struct alert *a)
 		return false;
 	q->v[q->n] = *a;
 	q->n++;
+	if (is_new_error(a))
+		q->retry = 0;
 	return true;
 }
 
@@ -27,39 +36,16 @@ remove_alert(struct alert_queue *q, unsigned i)
 	q->n--;
 }
 
-void
-queue_review(struct alert_queue *q, uint64_t now, bool take_over)
+/* alerts.5.  A full queue would keep an error out. */
+bool
+queue_is_due(const struct alert_queue *q, uint64_t now)
 {
-	for (unsigned i = q->n; i-- > 0;)
-		if (q->v[i].expires != 0 && now >= q->v[i].expires)
-			remove_alert(q, i);
-		else if (take_over)
-			q->v[i].expires = 0;
-}
+	const bool allowed = q->refilled <= now + (BURST - 1) * REFILL_US;
+	bool due = q->n == ALERTS_QUEUE;
 
-/* Without control characters, the JSON of a batch fits into one message. */
-static struct cl_field
-clean_field(const char *name, const char *text)
-{
-	char clean[256];
-
-	text_clean(clean, sizeof(clean), text);
-	return text_field(name, clean);
-}
-
-void
-alert_add_row(struct table *t, const struct alert *a)
-{
-	static const char *const events[] = { "appeared", "ended", "fence",
-		"failover", "omitted", "test" };
-	const struct cl_field f[] = { number_field("time_us", a->wall),
-		text_field("event", events[a->event]),
-		text_field("code", a->code),
-		text_field("severity", a->severity),
-		clean_field("subject", a->subject),
-		clean_field("text", a->text), clean_field("next", a->next) };
-
-	(void)table_row(t, f, NITEMS(f));
+	for (const struct alert *a = q->v; a < q->v + q->n; a++)
+		due |= now >= a->due && (allowed || is_new_error(a));
+	return due && now >= q->retry;
 }
 
 static void
@@ -80,11 +66,11 @@ add_omitted(struct alert_queue *q, uint64_t wall)
 bool
 queue_begin(struct alert_queue *q, uint64_t now, uint64_t wall, struct table *t)
 {
-	if (now < q->retry || q->refilled > now + (BURST - 1) * REFILL_US)
+	if (!queue_is_due(q, now))
 		return false;
 	add_omitted(q, wall);
 	for (struct alert *a = q->v; a < q->v + q->n; a++) {
-		a->sending = a->expires == 0 && table_rows(t) < ALERTS_BATCH;
+		a->sending = table_rows(t) < ALERTS_BATCH;
 		if (a->sending)
 			alert_add_row(t, a);
 	}
@@ -102,6 +88,7 @@ queue_end(struct alert_queue *q, uint64_t now, bool delivered)
 	}
 	q->failures = 0;
 	q->refilled = MAX(q->refilled, now) + REFILL_US;
+	q->refilled = MIN(q->refilled, now + BURST * REFILL_US);
 	for (unsigned i = q->n; i-- > 0;)
 		if (q->v[i].sending)
 			remove_alert(q, i);

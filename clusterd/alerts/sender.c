@@ -35,6 +35,29 @@ send_result(const struct alerts_status *s)
 	wbuf_free(&w);
 }
 
+/* The cause may be in any line.  The log gets an output that does not fit. */
+static void
+copy_output(struct alerts_status *s, const struct run_result *r)
+{
+	static const char more[] = " ... (see the log)";
+	char text[RUN_TAIL + 1];
+	size_t n = 0;
+
+	for (size_t i = 0; i < r->outlen && n < RUN_TAIL; i++)
+		if ((uint8_t)r->out[i] > '~')
+			text[n++] = '?';
+		else if (r->out[i] > ' ')
+			text[n++] = r->out[i];
+		else if (n > 0 && text[n - 1] != ' ')
+			text[n++] = ' ';
+	text[n - (n > 0 && text[n - 1] == ' ')] = '\0';
+	if (strlcpy(s->output, text, sizeof(s->output)) < sizeof(s->output))
+		return;
+	memcpy(s->output + sizeof(s->output) - sizeof(more), more,
+	    sizeof(more));
+	log_warnx("alerts: %s", text);
+}
+
 static void
 end_run(void *arg, const struct run_result *r)
 {
@@ -49,7 +72,7 @@ end_run(void *arg, const struct run_result *r)
 		    r->signaled ? "was ended by signal" : "exited with status",
 		    r->code);
 	if (s.fault[0] != '\0')
-		(void)strlcpy(s.output, r->last, sizeof(s.output));
+		copy_output(&s, r);
 	run_free(sender.run);
 	sender.run = NULL;
 	send_result(&s);
@@ -90,8 +113,8 @@ begin_run(void *arg, const struct msg *m)
 			return;
 		(void)strlcpy(why, strerror(errno), sizeof(why));
 	}
-	(void)snprintf(s.fault, sizeof(s.fault), "cannot run %.70s: %.110s",
-	    what.argv[0], why);
+	(void)snprintf(s.fault, sizeof(s.fault),
+	    SENDER_CANNOT_RUN " %.70s: %.110s", what.argv[0], why);
 	send_result(&s);
 }
 

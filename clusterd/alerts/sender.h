@@ -12,6 +12,9 @@
 #include "base/loop.h"
 #include "config/conf_limits.h"
 
+/* Begins each fault that a check finds, too. */
+#define SENDER_CANNOT_RUN "cannot run"
+
 struct sender_setup {
 	const char	*argv[CONF_ARGS_MAX + 1];
 	const char	*statedir;

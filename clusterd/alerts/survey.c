@@ -97,6 +97,9 @@ fetch_tables(struct cl *cl, struct alert_poll *p)
 			error = cl_show(cl, health_table_name((enum answer)a),
 			    "", table_row, p->health.a[a]);
 	}
+	p->reports = make_table();
+	if (error == 0)
+		error = cl_show(cl, "service-nodes", "", table_row, p->reports);
 	if (error != 0)
 		return error;
 	(void)snprintf(last, sizeof(last), "%d", ALERTS_FENCES);
@@ -140,6 +143,7 @@ survey_release(struct alert_poll *p)
 		table_free(p->health.a[a]);
 	table_free(p->health.found);
 	table_free(p->history);
+	table_free(p->reports);
 	memset(&p->health, 0, sizeof(p->health));
-	p->history = NULL;
+	p->history = p->reports = NULL;
 }

@@ -12,7 +12,7 @@
 
 struct alerts_status {
 	char	 fault[200];	/* "": none */
-	char	 output[200];	/* its last line; for administrators */
+	char	 output[420];	/* as one line; for administrators */
 	bool	 active;	/* the node watches the conditions now */
 };
 

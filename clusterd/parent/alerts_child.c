@@ -87,13 +87,13 @@ end_test(struct alerts_child *c, const struct alerts_status *s)
 	char text[512];
 
 	if (s->fault[0] != '\0')
-		(void)snprintf(text, sizeof(text),
-		    "the test has failed: %s%s%s", s->fault,
-		    s->output[0] != '\0' ? ": " : "", s->output);
+		(void)snprintf(text, sizeof(text), "the test has failed: %s%s",
+		    s->fault, s->output[0] != '\0' ? ": " : "");
 	else
 		(void)snprintf(text, sizeof(text),
 		    "%s has accepted the test on this node; check that it arrives, and repeat the test on each node",
 		    conf_find_mailer(&c->conf));
+	(void)strlcat(text, s->output, sizeof(text));
 	answer_client(c->client, c->msgid, s->fault[0] == '\0', text);
 	c->client = 0;
 }

@@ -1,6 +1,6 @@
 # Unit tests, in a folder for each part of the product.
 $(call archive,regress/unit/shell.a,$(call sources,shell/*) \
-    $(addprefix clusterd/alerts/,format.c queue.c rules.c))
+    $(addprefix clusterd/alerts/,format.c queue.c rules.c wording.c))
 $(call archive,regress/unit/kdlm.a,$(call sources,clusterd/kdlm,kdlm.c main.c))
 $(call archive,regress/unit/libdlm.a,$(LIBDLM_SRCS) clusterd/libdlm/threads.c)
 $(call archive,regress/unit/reserve.a,$(call sources,fence/reserve,main.c))

@@ -4,7 +4,7 @@
 # Copyright (c) 2026 The clusterd authors
 #
 # Proves the section alerts with a program that records its input: a reload
-# switches alerts on and off, the lowest member reports the cluster's conditions,
+# switches alerts on and off, two members report the cluster's conditions,
 # a failing or slow program shows in health and is replaced and retried, and
 # accepted warnings are silent.  mail_test.sh covers mail, fences and failovers.
 
@@ -36,7 +36,7 @@ write_program() {
 	#!/bin/sh
 	cd $PWD && read -r json || exit 9
 	node=\${json#*'"node":"'} && node=\${node%%'"'*}
-	[ ! -e fail.\$node ] || { echo 'token s3cret is refused'; exit 7; }
+	[ ! -e fail.\$node ] || { echo 'token s3cret is refused'; echo sorry; exit 7; }
 	while [ -e slow.\$node ]; do sleep 1; done
 	grep NoNewPrivs /proc/self/status >rights
 	printf '%s\n' "\$#:\$1" >arguments
@@ -100,10 +100,13 @@ switched_body() {
 	chown root record
 	await is_clear 1 ALERTS_FAILING
 	: >fail.n1
-	atf_check -s not-exit:0 -e match:'exited with status 7: token' "$@" alerts test
+	atf_check -s not-exit:0 -e match:'exited with status 7: token s3cret is refused sorry' "$@" alerts test
+	reports 1 'ALERTS_FAILING.*status 7.*alerts test' || atf_fail "health hides the failed test"
 	atf_check_equal 1 "$(count n1 test '')"
 
 	rm fail.n1
+	atf_check -o ignore "$@" alerts test
+	is_clear 1 ALERTS || atf_fail "the failed test has remained"
 	reload "{run: [$PWD/record, other]}"
 	await is_new 1 "$pid"
 	atf_check -o ignore "$@" alerts test
@@ -167,16 +170,15 @@ failing_body() {
 
 	await has_sent n2 appeared FENCE_NONE
 	await has_sent n2 appeared ALERTS_FAILING
-	atf_check -o match:'n1 cannot send alerts' -o not-match:s3cret cat sent
-	await has_sent n2 ended CONFIG_DRIFT
+	atf_check -o match:'n1 cannot send alerts[^}]*on n1: health' -o not-match:s3cret cat sent
 
 	# The waiting alerts survive the process, and are sent once.
 	kill -9 "$(watcher 1)"
 	rm fail.n1
 	await has_sent n1 appeared FENCE_NONE
 	await is_clear 1 ALERTS_FAILING
-	await has_sent n2 ended ALERTS_FAILING
-	atf_check_equal '1 1 0' "$(for n in n1 n2 n3; do count $n appeared FENCE_NONE; done | xargs)"
+	await has_sent n2 ended CONFIG_DRIFT
+	atf_check_equal '1 1' "$(for n in n1 n2; do count $n appeared FENCE_NONE; done | xargs)"
 }
 failing_cleanup() { stop_all; }
 
@@ -201,6 +203,8 @@ hung_body() {
 	: >slow.n1
 	atf_check -s not-exit:0 -e match:'did not finish within 60 s' \
 	    "$CS" -s r1/control.sock alerts test
+	rm slow.n1
+	atf_check -o ignore "$CS" -s r1/control.sock alerts test
 	await is_clear 1 ALERTS_FAILING
 }
 hung_cleanup() { stop_all; }

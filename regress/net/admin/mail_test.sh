@@ -42,13 +42,14 @@ faults_body() {
 	up_service_lab mail --no-fs
 	echo 'alerts: {mail: [ops@example.org, root], accept: ENGINE_LATE}' >>"$D/cluster.yaml"
 	add_server db 'exec sleep 999'
+	add_server web 'exec sleep 998'
 	printf '%s\n' '#!/bin/sh' "{ echo \"sendmail \$*\"; cat; } >>$D/mail.\$(hostname)" >"$D/sendmail"
 	for node in alpha beta gamma; do
 		: >"$D/mail.$node"
 		await_boot $node
 		must $node "rm -f /usr/sbin/sendmail && install $D/sendmail /usr/sbin"
 	done
-	start_cluster 'db: {unit: db}'
+	start_cluster 'db: {unit: db}' 'web: {unit: web, nodes: [gamma]}'
 	runs_once db
 	has_spares alpha db "$(lab nodes | grep -vx "$(cat "$D/holder")" | xargs | sed 's/ /, /')"
 	must alpha 'clustershell service db move gamma && clustershell service db move alpha'
@@ -65,19 +66,21 @@ faults_body() {
 
 	# By the time of this mail, beta has also seen where the service runs.
 	fail_job beta
-	mailed beta "^Subject: .demo. beta: $ODD_JOB"
+	mailed beta "^Subject: error: .demo. beta: $ODD_JOB"
 	atf_check -s exit:1 grep -E '^(Bcc|[.]$)' "$D/mail.beta"
-	atf_check -s exit:1 grep -E 'fence|failover' "$D"/mail.*
+	atf_check -s exit:1 grep -E 'fence|failover|interruption' "$D"/mail.*
+	must gamma 'systemctl kill -s KILL web'
 	atf_check "$L" kill alpha
 	mailed beta '^  alpha was fenced by power; cause: '
 	mailed beta '^  service db has failed over from alpha to (beta|gamma), because its node'
 	mailed beta '^  next: why service db; find the fault in the log of alpha$'
+	mailed beta '^  service web has started again on gamma, because '
 	mailed beta 'Z  warning NODE_FENCED alpha$'
-	atf_check -s exit:1 grep -E 'NODE_FENCED' "$D/mail.gamma"
+	mailed gamma '^  alpha was fenced by power; cause: '
 	boot alpha
-	mailed beta 'Z  NODE_FENCED alpha ended$'
+	soon beta '! clustershell health | grep NODE_'
 
-	# The lowest member of each part reports that it has no quorum.
+	# Each part reports that it has no quorum.
 	atf_check "$L" cut gamma
 	must alpha 'systemctl stop clusterd'
 	mailed beta 'Z  error QUORUM_LOST$'
@@ -117,7 +120,7 @@ up_mailer() {
 
 # arrives SUBJECT: the mailbox is emptied afterwards.
 arrives() {
-	soon alpha "grep -x 'Subject: .demo. alpha: $1' /var/mail/ops"
+	soon alpha "grep -xE 'Subject: (error: )?.demo. alpha: $1' /var/mail/ops"
 	must alpha 'cd /var/mail && cat ops && grep -q ^From: ops && grep -q ^Date: ops && : >ops'
 }
 

@@ -43,6 +43,7 @@ killed_body() {
 		signal_mount alpha KILL
 		works alpha
 	done
+	reports alpha 'FS_REMOUNTED.*ended unexpectedly'
 	reports alpha 'FS_STALE.*/srv/data.*sleep \('
 	must alpha 'pkill -xf "sleep 999"'
 	reports_nothing alpha

@@ -28,9 +28,10 @@ reports() {
 	soon "$1" "clustershell health | grep -E '$2'"
 }
 
-# reports_nothing NODE: waits until health has no condition of a volume.
+# reports_nothing NODE: waits until health has no condition of a volume, other than
+# the record of a replaced mount.
 reports_nothing() {
-	soon "$1" 'clustershell wait quorum && ! clustershell health | grep FS_'
+	soon "$1" 'clustershell wait quorum && ! clustershell health | grep -v FS_REMOUNTED | grep FS_'
 }
 
 # print_conf NODES ENTRY...

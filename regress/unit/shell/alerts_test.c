@@ -27,7 +27,9 @@ static const char *const names[NODES] = { "alpha", "beta", "gamma" };
 static struct node {
 	struct alerts *alerts;
 	uint64_t started, stopping;
-	bool off, cut, fails, active, mounted, down;
+	bool off, cut, fails, active, mounted, down, standby;
+	bool old; /* its answer is that of 0.4.0 */
+	unsigned interruptions;
 	unsigned mails, attempts;
 	char log[65536]; /* "EVENT CODE SUBJECT;" for each delivered alert */
 } nodes[NODES];
@@ -66,15 +68,19 @@ fill_tables(unsigned self, struct health *h)
 		members += is_member(self, i);
 		ROW(h->a[A_NODES], text_field("node", names[i]),
 		    number_field("self", i == self),
-		    number_field("incarnation", is_member(self, i)));
+		    number_field("incarnation", is_member(self, i)),
+		    text_field("standby", nodes[i].standby ? "member" : ""));
 		/* The answers of a lost member are still in the survey. */
 		ROW(h->a[A_ALERTS], text_field("node", names[i]),
-		    text_field("state",
+		    text_field(nodes[i].old ? "state" : "sender",
 			nodes[i].active && !nodes[i].fails ? "ok" : "paused"));
 		if (nodes[i].mounted)
 			ROW(h->a[A_PEER_FS], text_field("node", names[i]),
 			    text_field("fs", "data"));
 	}
+	if (nodes[self].mounted)
+		ROW(h->a[A_FS], text_field("fs", "data"),
+		    number_field("size_bytes", 1));
 	ROW(h->a[A_STATUS], number_field("quorate", members > 1));
 	ROW(h->a[A_SERVICES], text_field("service", "db"),
 	    text_field("state", service_state),
@@ -117,6 +123,15 @@ poll_node(unsigned self)
 	for (unsigned a = 0; a < A_MAX; a++)
 		h->a[a] = table_new();
 	h->found = table_new();
+	p.reports = table_new();
+	for (unsigned i = 0; i < NODES; i++)
+		ROW(p.reports, text_field("service", "db"),
+		    text_field("node", names[i]), number_field("id", i + 1),
+		    text_field("state",
+			is_member(self, i) ? "idle" : "unknown"),
+		    text_field("error", "it fell; restart it"),
+		    number_field("interruptions",
+			is_member(self, i) ? nodes[i].interruptions : 0));
 	h->down = n->down ? "down" : NULL;
 	if (!n->down)
 		fill_tables(self, h);
@@ -131,6 +146,7 @@ poll_node(unsigned self)
 	for (unsigned a = 0; a < A_MAX; a++)
 		table_free(h->a[a]);
 	table_free(h->found);
+	table_free(p.reports);
 }
 
 static void
@@ -167,7 +183,7 @@ begin(void)
 {
 	now = SECONDS(1000);
 	history = table_new();
-	set_service("running", "gamma", "");
+	set_service("down", "", "");
 	for (unsigned i = 0; i < NODES; i++)
 		boot(i);
 	pass(4);
@@ -177,11 +193,8 @@ begin(void)
 static void
 set(unsigned i, const char *code, const char *subject, unsigned seen_by)
 {
-	const struct condition *c;
+	const struct condition *c = health_find_code(code);
 
-	for (unsigned k = 0; (c = health_condition(k)) != NULL; k++)
-		if (strcmp(c->code, code) == 0)
-			break;
 	ATF_REQUIRE(c != NULL);
 	conditions[i].code = code;
 	conditions[i].severity = health_severity(c->severity);
@@ -194,7 +207,8 @@ static void
 fence(const char *node)
 {
 	ROW(history, number_field("time_us", WALL + now),
-	    text_field("node", node), text_field("result", "fenced"));
+	    number_field("incarnation", now), text_field("node", node),
+	    text_field("result", "fenced"));
 }
 
 /* All that the three nodes have delivered since the last check. */
@@ -206,6 +220,8 @@ fence(const char *node)
 		nodes[ALPHA].log[0] = nodes[BETA].log[0] =                     \
 		    nodes[GAMMA].log[0] = '\0';                                \
 	} while (0)
+
+#define BOTH(log) SENT(log, log, "")
 
 static unsigned
 count(unsigned node, const char *text)
@@ -231,15 +247,16 @@ ATF_TC_BODY(appears_and_ends, tc)
 	set(2, "LINK_DOWN", "0", 1u << GAMMA);
 	pass(8);
 	SENT("", "", "");
-	pass(16);
-	SENT("appeared SERVICE_DOWN db;", "", "");
+	pass(8);
+	BOTH("appeared SERVICE_DOWN db;");
 	pass(4000);
 	SENT("", "", "appeared LINK_DOWN 0;");
 	memset(conditions, 0, sizeof(conditions));
-	pass(8);
+	pass(58);
 	SENT("", "", "");
 	pass(4);
-	SENT("ended SERVICE_DOWN db;", "", "ended LINK_DOWN 0;");
+	SENT("ended SERVICE_DOWN db;", "ended SERVICE_DOWN db;",
+	    "ended LINK_DOWN 0;");
 }
 
 ATF_TC_WITHOUT_HEAD(volume);
@@ -248,8 +265,18 @@ ATF_TC_BODY(volume, tc)
 	begin();
 	nodes[BETA].mounted = nodes[GAMMA].mounted = true;
 	set(0, "FS_FULL", "data", 1u << BETA | 1u << GAMMA);
+	set(1, "FS_DAMAGED", "data", 1u << BETA);
 	pass(60);
-	SENT("", "appeared FS_FULL data;", "");
+	SENT("", "appeared FS_FULL data;appeared FS_DAMAGED data;",
+	    "appeared FS_FULL data;");
+	/* Without the mount, beta cannot know of an end. */
+	nodes[BETA].mounted = false;
+	memset(conditions, 0, sizeof(conditions));
+	pass(200);
+	SENT("", "", "ended FS_FULL data;");
+	nodes[BETA].mounted = true;
+	pass(62);
+	ATF_CHECK_EQ(2, count(BETA, "ended"));
 }
 
 ATF_TC_WITHOUT_HEAD(no_quorum);
@@ -258,7 +285,7 @@ ATF_TC_BODY(no_quorum, tc)
 	begin();
 	set(0, "SERVICE_DOWN", "db", ALL);
 	pass(20);
-	SENT("appeared SERVICE_DOWN db;", "", "");
+	BOTH("appeared SERVICE_DOWN db;");
 	nodes[ALPHA].cut = nodes[BETA].cut = true;
 	set(0, "QUORUM_LOST", "", ALL);
 	pass(600);
@@ -266,12 +293,12 @@ ATF_TC_BODY(no_quorum, tc)
 	    "appeared QUORUM_LOST ;");
 	nodes[ALPHA].cut = nodes[BETA].cut = false;
 	set(0, "SERVICE_DOWN", "db", ALL);
-	pass(20);
+	pass(62);
 	SENT("ended QUORUM_LOST ;", "ended QUORUM_LOST ;",
 	    "ended QUORUM_LOST ;");
 	conditions[0].seen_by = 0;
 	partial = true;
-	pass(60);
+	pass(100);
 	SENT("", "", "");
 	nodes[ALPHA].down = true;
 	set(0, "DAEMON_DOWN", "", 1u << ALPHA);
@@ -285,24 +312,29 @@ ATF_TC_BODY(lowest_dies, tc)
 	begin();
 	fence("gamma");
 	pass(700);
-	SENT("fence  gamma;", "", "");
-	/* alpha takes this fence, and dies before it can send. */
+	BOTH("fence  gamma;");
 	fence("gamma");
 	pass(2);
-	nodes[ALPHA].log[0] = '\0';
 	nodes[ALPHA].off = true;
 	set(0, "NODE_ABSENT", "alpha", ALL);
 	pass(40);
-	SENT("", "fence  gamma;appeared NODE_ABSENT alpha;", "");
+	SENT("", "fence  gamma;appeared NODE_ABSENT alpha;",
+	    "appeared NODE_ABSENT alpha;");
 	boot(ALPHA);
 	conditions[0].seen_by = 0;
 	pass(700);
-	SENT("", "ended NODE_ABSENT alpha;", "");
+	SENT("", "ended NODE_ABSENT alpha;", "ended NODE_ABSENT alpha;");
 	/* alpha is back before the next poll. */
 	fence("alpha");
 	boot(ALPHA);
-	pass(4);
-	SENT("", "fence  alpha;", "");
+	pass(12);
+	SENT("", "fence  alpha;", "fence  alpha;");
+	/* After a restart, the history has another node's copy. */
+	ROW(history, number_field("time_us", WALL + now - SECONDS(12) + 1000),
+	    number_field("incarnation", now - SECONDS(12)),
+	    text_field("node", "alpha"));
+	pass(60);
+	SENT("", "", "");
 }
 
 ATF_TC_WITHOUT_HEAD(lowest_fails);
@@ -313,34 +345,72 @@ ATF_TC_BODY(lowest_fails, tc)
 	fence("gamma");
 	set(0, "ALERTS_FAILING", "alpha", ALL);
 	pass(3600);
-	SENT("", "fence  gamma;appeared ALERTS_FAILING alpha;", "");
+	SENT("", "fence  gamma;appeared ALERTS_FAILING alpha;",
+	    "fence  gamma;appeared ALERTS_FAILING alpha;");
 	ATF_CHECK(nodes[ALPHA].attempts >= 15 && nodes[ALPHA].attempts <= 20);
 	nodes[ALPHA].fails = false;
 	conditions[0].seen_by = 0;
 	pass(302);
-	SENT("fence  gamma;", "ended ALERTS_FAILING alpha;", "");
+	SENT("fence  gamma;", "ended ALERTS_FAILING alpha;",
+	    "ended ALERTS_FAILING alpha;");
+}
+
+/* A member of 0.4.0 leaves its alerts to any lower member. */
+ATF_TC_WITHOUT_HEAD(old_members);
+ATF_TC_BODY(old_members, tc)
+{
+	begin();
+	nodes[ALPHA].old = nodes[BETA].old = true;
+	set(0, "SERVICE_DOWN", "db", 1u << GAMMA);
+	pass(16);
+	SENT("", "", "appeared SERVICE_DOWN db;");
+}
+
+ATF_TC_WITHOUT_HEAD(old_state);
+ATF_TC_BODY(old_state, tc)
+{
+	static const struct alert_queue old = { .n = 2,
+		.v = { { ALERT_FENCE, .due = 1, .subject = "beta" },
+		    { ALERT_FENCE, .subject = "gamma" } } };
+
+	begin();
+	set(0, "FENCE_NONE", "", ALL);
+	fence("gamma");
+	pass(40);
+	BOTH("fence  gamma;appeared FENCE_NONE ;");
+	ATF_CHECK(sizeof(long) != 8 || ALERTS_OLD_SIZE == 310600);
+	memcpy((char *)nodes[ALPHA].alerts + ALERTS_OLD_SIZE - sizeof(old),
+	    &old, sizeof(old));
+	memset(nodes[ALPHA].alerts->fences, 1, sizeof(nodes->alerts->fences));
+	alerts_upgrade(nodes[ALPHA].alerts);
+	pass(100);
+	SENT("fence  gamma;", "", "");
 }
 
 ATF_TC_WITHOUT_HEAD(failover);
 ATF_TC_BODY(failover, tc)
 {
 	begin();
-	set_service("running", "beta", ""); /* a move */
+	set_service("running", "beta", "");
 	pass(4);
-	set_service("running", "gamma", "alpha");
-	pass(4);
+	set_service("running", "gamma", "alpha"); /* a move */
+	pass(40);
 	SENT("", "", "");
 	set_service("running", "beta", "alpha, gamma");
-	pass(4);
-	SENT("failover  db;", "", "");
-	/* The fence is in the history before the service's row shows it. */
-	fence("beta");
-	pass(2);
-	set_service("starting", "gamma", "");
-	pass(100);
+	pass(12);
+	BOTH("failover  db;");
 	set_service("running", "gamma", "");
-	pass(4);
-	SENT("fence  beta;failover  db;", "", "");
+	pass(300);
+	/* The fence is in the history before the service's row shows it. */
+	fence("gamma");
+	pass(2);
+	set_service("starting", "beta", "");
+	pass(100);
+	set_service("running", "beta", "");
+	pass(12);
+	BOTH("fence  gamma;failover  db;");
+	set_service("running", "gamma", "");
+	pass(300);
 	/* An operator has stopped the service before the fence. */
 	service_stopped = true;
 	set_service("stopped", "", "");
@@ -349,8 +419,39 @@ ATF_TC_BODY(failover, tc)
 	pass(4);
 	service_stopped = false;
 	set_service("running", "beta", "");
+	pass(40);
+	BOTH("fence  gamma;");
+}
+
+/* No poll sees the service down, and no node is marked as failed. */
+ATF_TC_WITHOUT_HEAD(interruption);
+ATF_TC_BODY(interruption, tc)
+{
+	begin();
+	set_service("running", "gamma", "");
+	nodes[GAMMA].interruptions++;
 	pass(4);
-	SENT("fence  gamma;", "", "");
+	ATF_CHECK_STREQ(
+	    "service db has started again on gamma, because it fell",
+	    nodes[ALPHA].alerts->queue.v[0].text);
+	pass(10);
+	BOTH("interruption  db;");
+	for (unsigned i = 0; i < 30; i++) {
+		nodes[(GAMMA + i) % NODES].interruptions++;
+		set_service("running", names[i % NODES], "");
+		pass(8);
+	}
+	SENT("", "", "");
+	pass(60);
+	ATF_CHECK_EQ(30, count(ALPHA, "failover"));
+	/* Old counts are no news after a split or a boot. */
+	nodes[ALPHA].cut = true;
+	pass(4);
+	nodes[ALPHA].cut = false;
+	boot(BETA);
+	nodes[BETA].interruptions = 0;
+	pass(400);
+	ATF_CHECK(nodes[ALPHA].mails == 2 && nodes[BETA].mails == 2);
 }
 
 /* The lowest member returns while the service starts, and knows no better. */
@@ -359,13 +460,55 @@ ATF_TC_BODY(deputy, tc)
 {
 	begin();
 	nodes[ALPHA].off = true;
-	pass(4);
+	nodes[GAMMA].interruptions++;
 	set_service("starting", "beta", "gamma");
+	pass(4);
 	boot(ALPHA);
 	pass(100);
 	set_service("running", "beta", "gamma");
-	pass(4);
-	SENT("", "failover  db;", "");
+	pass(12);
+	SENT("", "failover  db;", "failover  db;");
+}
+
+/* One mail for the start, one for each day, and one for the end. */
+ATF_TC_WITHOUT_HEAD(incident);
+ATF_TC_BODY(incident, tc)
+{
+	begin();
+	set(0, "NODE_LOST", "gamma", ALL);
+	set(1, "QUORUM_FRAGILE", "", ALL);
+	pass(10);
+	set(2, "SERVICE_DOWN", "db", ALL);
+	pass(100);
+	for (unsigned i = 0; i < 50; i++) {
+		now += SECONDS(3600);
+		pass(2);
+	}
+	ATF_CHECK_EQ(6, count(ALPHA, "reminder"));
+	for (unsigned i = 0; i < 3; i++) {
+		conditions[i].seen_by = 0;
+		pass(22);
+	}
+	ATF_CHECK_EQ(3, count(ALPHA, "ended"));
+	ATF_CHECK_EQ(4, nodes[ALPHA].mails);
+}
+
+ATF_TC_WITHOUT_HEAD(planned);
+ATF_TC_BODY(planned, tc)
+{
+	begin();
+	nodes[GAMMA].standby = true;
+	set(0, "SERVICE_DOWN", "db", ALL);
+	set(1, "RESTART_PENDING", "beta", ALL);
+	set(2, "PEER_VERSION", "", ALL);
+	set(3, "SERVICE_HELD", "web", ALL);
+	set(4, "SERVICE_NO_FAILOVER", "db", ALL);
+	pass(26);
+	conditions[0].seen_by = 0;
+	pass(3500);
+	SENT("", "", "");
+	pass(100);
+	ATF_CHECK_EQ(4, count(ALPHA, "appeared"));
 }
 
 ATF_TC_WITHOUT_HEAD(start_and_stop);
@@ -380,12 +523,12 @@ ATF_TC_BODY(start_and_stop, tc)
 	pass(20);
 	SENT("", "", "");
 
-	/* An error that outlasts the start; beta does not wait for alpha. */
+	/* An error that outlasts the start; gamma does not wait for alpha. */
 	boot(ALPHA);
 	set(0, "FS_MISSING", "data", 1u << ALPHA);
-	set(1, "FENCE_MANUAL", "gamma", 1u << BETA);
+	set(1, "FENCE_MANUAL", "gamma", 1u << GAMMA);
 	pass(290);
-	SENT("", "appeared FENCE_MANUAL gamma;", "");
+	SENT("", "", "appeared FENCE_MANUAL gamma;");
 	pass(30);
 	SENT("appeared FS_MISSING data;", "", "");
 
@@ -405,7 +548,7 @@ ATF_TC_BODY(accepted, tc)
 	begin();
 	set(0, "FENCE_NONE", "", ALL);
 	pass(40);
-	SENT("appeared FENCE_NONE ;", "", "");
+	BOTH("appeared FENCE_NONE ;");
 	conditions[0].accepted = true;
 	pass(100);
 	conditions[0].seen_by = 0;
@@ -432,7 +575,7 @@ ATF_TC_BODY(flapping, tc)
 	static const unsigned halves[] = { 4, 14, 100 };
 
 	begin();
-	nodes[GAMMA].off = true;
+	nodes[GAMMA].off = nodes[ALPHA].mounted = true;
 	for (size_t i = 0; i < NITEMS(halves); i++) {
 		nodes[ALPHA].log[0] = '\0';
 		for (unsigned t = 0; t < 3600; t += halves[i]) {
@@ -458,7 +601,10 @@ ATF_TC_BODY(flood, tc)
 		pass(10);
 	}
 	ATF_CHECK_EQ(11, nodes[ALPHA].mails);
-	pass(180);
+	/* The limit holds up no error. */
+	set(0, "FENCE_MANUAL", "gamma", ALL);
+	pass(16);
+	ATF_CHECK_EQ(1, count(ALPHA, "appeared FENCE_MANUAL"));
 	ATF_CHECK_EQ(30, count(ALPHA, "fence"));
 
 	/* More conditions than the queue holds, and then an event. */
@@ -475,7 +621,7 @@ ATF_TC_BODY(flood, tc)
 		now += SECONDS(60);
 		pass(2);
 	}
-	ATF_CHECK_EQ(NITEMS(conditions), count(ALPHA, "appeared"));
+	ATF_CHECK_EQ(NITEMS(conditions), count(ALPHA, "appeared JOB"));
 	ATF_CHECK_EQ(1, count(ALPHA, "omitted"));
 }
 
@@ -522,9 +668,10 @@ ATF_TC_BODY(text, tc)
 
 	ATF_CHECK(
 	    strstr(s,
-		"To: a@example.org,\n b\nSubject: [demo] alpha: JOB_FAILING x__Bcc_ y __utf-8_q_____, and 1 more\nAuto-") ==
+		"To: a@example.org,\n b\nSubject: error: [demo] alpha: JOB_FAILING x__Bcc_ y __utf-8_q_____, and 1 more\nAuto-") ==
 	    s);
-	ATF_CHECK(strstr(s, "\n  ?.?~!id \"\\ ?[2J ? \xc3\xa4\n  next: %s\n") !=
+	ATF_CHECK(
+	    strstr(s, "\n  ?.?~!id \"\\ ?[2J ? \xc3\xa4\n  next: health\n") !=
 	    NULL);
 	free(s);
 	s = format(0, &a, 1);
@@ -534,12 +681,80 @@ ATF_TC_BODY(text, tc)
 	free(s);
 
 	/* The largest batch fits into a message to the sender. */
+	a.code[0] = '\0';
 	memset(a.subject, '"', sizeof(a.subject) - 1);
 	memset(a.text, '\1', sizeof(a.text) - 1);
 	memset(a.next, '"', sizeof(a.next) - 1);
 	s = format(0, &a, ALERTS_BATCH);
 	ATF_CHECK(strlen(s) + ALERTS_BATCH * sizeof(a.text) < 65000);
 	free(s);
+}
+
+/* No code passes a step of health on, in its next or in its text. */
+ATF_TC_WITHOUT_HEAD(no_step);
+ATF_TC_BODY(no_step, tc)
+{
+	static const char *const texts[] = { "fact: cause; STEP",
+		"an operator must switch STEP off: now",
+		"fact, so restart STEP", "fact: type: fence STEP",
+		"fact: \"quorum override\" STEP" };
+	static const char steps[] =
+	    "STEP|[Ss]witch.* off|fence confirm|quorum (override|unblock)|[Rr]estart |register";
+	struct alert a = { .subject = "db", .next = "STEP" };
+	const struct condition *c;
+	char *s;
+
+	for (unsigned i = 0; (c = health_condition(i)) != NULL; i++)
+		for (unsigned k = 0; k < 2 * NITEMS(texts); k++) {
+			(void)strlcpy(a.code, c->code, sizeof(a.code));
+			(void)strlcpy(a.text, texts[k / 2], sizeof(a.text));
+			s = format(k % 2, &a, 1);
+			ATF_CHECK_MSG(!atf_utils_grep_string("%s", s, steps),
+			    "%s", s);
+			ATF_CHECK(k > 1 || strstr(s, "fact: cause") != NULL);
+			free(s);
+		}
+}
+
+ATF_TC_WITHOUT_HEAD(subject);
+ATF_TC_BODY(subject, tc)
+{
+	static const struct {
+		const char *code, *severity, *text;
+		enum alert_event event;
+	} worse[] = {
+		{ "QUORUM_LOST", "error", "ended: [c] n: QUORUM_LOST ended",
+		    ALERT_ENDED },
+		{ "LINK_DOWN", "warning",
+		    "warning: [c] n: LINK_DOWN continues,", ALERT_REMINDER },
+		{ "", "", "warning: [c] n: fence,", ALERT_FENCE },
+		{ "FS_STUCK", "error", "An operator is needed",
+		    ALERT_APPEARED },
+		{ "NODE_LOST", "error", "error: [c] n: NODE_LOST,",
+		    ALERT_APPEARED },
+		{ "FENCE_MANUAL", "error", "error: [c] n: FENCE_MANUAL,",
+		    ALERT_APPEARED },
+		{ "FS_STUCK", "error",
+		    "MANUAL\n  explain FS_STUCK\n  explain LINK_DOWN\n",
+		    ALERT_APPEARED },
+	};
+	const struct alert_envelope e = { "c", "n", 1, names };
+	struct table *t = table_new();
+	char text[4096];
+
+	for (size_t i = 0; i < NITEMS(worse); i++) {
+		struct alert a = { .event = worse[i].event };
+		FILE *out = fmemopen(text, sizeof(text), "w");
+
+		(void)strlcpy(a.code, worse[i].code, sizeof(a.code));
+		(void)strlcpy(a.severity, worse[i].severity,
+		    sizeof(a.severity));
+		alert_add_row(t, &a);
+		alerts_format(out, &e, WALL, t);
+		ATF_REQUIRE_EQ(0, fclose(out));
+		ATF_CHECK_MSG(strstr(text, worse[i].text) != NULL, "%s", text);
+	}
+	table_free(t);
 }
 
 static struct conf *
@@ -599,6 +814,13 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, flood);
 	ATF_TP_ADD_TC(tp, full_table);
 	ATF_TP_ADD_TC(tp, text);
+	ATF_TP_ADD_TC(tp, old_members);
+	ATF_TP_ADD_TC(tp, old_state);
+	ATF_TP_ADD_TC(tp, interruption);
+	ATF_TP_ADD_TC(tp, incident);
+	ATF_TP_ADD_TC(tp, planned);
+	ATF_TP_ADD_TC(tp, no_step);
+	ATF_TP_ADD_TC(tp, subject);
 	ATF_TP_ADD_TC(tp, trust);
 	return atf_no_error();
 }
