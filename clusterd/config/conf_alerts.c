@@ -10,9 +10,9 @@
 bool
 conf_recipient_ok(const char *s)
 {
-	const char *at = s + strspn(s, WORD ".-+=");
+	const char *at = s + strspn(s, WORD ".-+='");
 
-	if (strspn(s, WORD) == 0)
+	if (strspn(s, WORD "+") == 0)
 		return false;
 	return *at == '\0' ||
 	    (*at == '@' && strspn(at + 1, WORD) > 0 &&
@@ -62,11 +62,29 @@ check_program(struct check *k, const char *path)
 	}
 }
 
+static void
+check_recipient(struct check *k, const char *to)
+{
+	static const char *const words[] = { "off", "false", "null", "no",
+		"none" };
+
+	for (size_t i = 0; i < NITEMS(words); i++) {
+		if (strcmp(to, words[i]) != 0)
+			continue;
+		begin(k, "W132", "alerts.mail");
+		text(k, "the alerts go to the local user \"%s\"", to);
+		fix(k, "to send no mail, remove the key mail");
+		end(k);
+	}
+}
+
 void
 conf_check_alerts(struct check *k)
 {
 	const struct conf_alerts *a = &k->c->alerts;
 
+	for (unsigned i = 0; i < a->nmail; i++)
+		check_recipient(k, a->mail[i]);
 	if (a->nmail > 0 && a->nargs > 0) {
 		begin(k, "E126", "alerts.run");
 		text(k, "alerts has both mail and run");

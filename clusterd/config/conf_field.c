@@ -195,7 +195,8 @@ static const struct shape listen_shape = { conf_listen_ok, "E008",
 	"socket",
 	NULL };
 static const struct shape recipient_shape = { conf_recipient_ok, "E008",
-	"a mail address without a name, as in ops@example.org, or a local user",
+	"a mail address without a name, as in ops@example.org, or a local "
+	"user; write several as [A, B]",
 	NULL };
 static const struct shape code_shape = { conf_code_ok, "E008",
 	"the code of a warning of health, as in FENCE_NONE", NULL };

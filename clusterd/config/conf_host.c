@@ -500,6 +500,18 @@ check_program(struct check *k, const struct conf_service *s, const char *key,
 }
 
 static void
+check_service_user(struct check *k, const struct conf_service *s)
+{
+	if (s->check_user[0] == '\0' || getpwnam(s->check_user) != NULL)
+		return;
+	begin(k, "W133", "services.%s.check_user", s->name);
+	text(k, "this machine has no user %s, so it cannot run check or ready",
+	    s->check_user);
+	fix(k, "correct the name, or create that user on each node");
+	end(k);
+}
+
+static void
 check_mailer(struct check *k)
 {
 	const char *path = conf_find_mailer(&k->c->alerts);
@@ -552,6 +564,7 @@ check_host(const struct conf *c, uint64_t until,
 	for (i = 0; i < c->nfs; i++)
 		check_volume(&k, &c->fs[i]);
 	for (i = 0; i < c->nservices; i++) {
+		check_service_user(&k, &c->services[i]);
 		check_program(&k, &c->services[i], "check",
 		    c->services[i].args[0]);
 		check_program(&k, &c->services[i], "ready",

@@ -96,6 +96,21 @@ theirs(const struct ynode *y)
 	return foreign_word(name);
 }
 
+/* In {mail: A, B}, YAML takes B for a key without a value. */
+static bool
+follows_comma(const struct ynode *y, const struct field *keys)
+{
+	const struct field *f, *last = NULL;
+	const struct ynode *other;
+
+	STAILQ_FOREACH(other, &y->parent->items, entry)
+		if (other->index < y->index &&
+		    (f = find_key(keys, other->key->text)) != NULL)
+			last = other->kind == Y_SCALAR ? f : NULL;
+	return last != NULL && last->form == FORM_ONE_OR_MORE &&
+	    y->parent->flow && y->kind == Y_SCALAR && y->text[0] == '\0';
+}
+
 /*
  * The most helpful thing first: a key that comes later, a word from elsewhere, a
  * typing error, a key that belongs elsewhere.
@@ -117,6 +132,10 @@ unknown_key(struct walk *w, const struct ynode *y, const struct field *keys)
 	}
 	ynode_path(y, path, sizeof(path));
 	e = report_add(w->r, "E004", y->key->at, "unknown key \"%s\"", path);
+	if (follows_comma(y, keys)) {
+		report_hint(e, "write several values as a list: [A, B]");
+		return;
+	}
 	if (conf_foreign_space(name, name + strlen(name)) > 0) {
 		report_fix(e,
 		    "it begins with a Unicode space: retype it; it may have "

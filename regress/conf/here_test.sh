@@ -267,6 +267,9 @@ programs_body() {
 	judges own/given nobody
 	judges own/given daemon 'own/given belongs to user'
 	judges own/loose nobody 'own/loose is writable'
+	atf_check -o ignore -e not-match:W133 $O/sbin/clusterd -n -f cluster.yaml
+	sed -i s/nobody/nosuchuser/ cluster.yaml
+	atf_check -o ignore -e match:'W133: .*no user nosuchuser' $O/sbin/clusterd -n -f cluster.yaml
 }
 
 atf_init_test_cases() {
