@@ -63,6 +63,7 @@
 #include "libgfs/format/layout.h"
 #include "libgfs/common/stats.h"
 #include "libgfs/volume/in_memory.h"
+#include "libgfs/tools/guard.h"
 
 /* Exit codes of mount(8). */
 enum {
@@ -207,8 +208,12 @@ volume_proto(int fd, char *proto, size_t protolen, char *why, size_t whylen)
 
 /* The option goes before the superblock; a contradiction is refused. */
 static bool
-choose_proto(const struct mount_opts *o, char *proto, size_t len)
+choose_proto(struct mount_opts *o, char *proto, size_t len)
 {
+	/* A replay on the device would end the mounts of a running cluster. */
+	if (o->readonly && strcmp(o->lockproto, "lock_nolock") == 0 &&
+	    strcmp(proto, "lock_nolock") != 0)
+		o->spectator = true;
 	if (o->lockproto[0] != '\0') {
 		strlcpy(proto, o->lockproto, len);
 		return true;
@@ -488,18 +493,28 @@ serve(struct worker *w)
 	return code;
 }
 
+static int
+mount_volume(struct worker *w, char *why, size_t len)
+{
+	const struct mount_opts *o = w->o;
+	struct tool tool = { w->env, w->base };
+	int error = 0;
+
+	if (o->spectator)
+		return mount_in_memory(w->env, w->gm, &w->fs, why, len);
+	if (!w->clustered && !o->readonly)
+		error = guard_check_nolock(&tool, w->gm->fd,
+		    o->socket[0] != '\0' ? o->socket : NULL, why, len);
+	return error != 0 ? error : gfs_mount(w->env, w->gm, &w->fs, why, len);
+}
+
 static void
 main_fiber(void *arg)
 {
 	struct worker *w = arg;
 	char why[512];
-	int error;
+	int error = mount_volume(w, why, sizeof(why));
 
-	if (w->o->spectator)
-		error =
-		    mount_in_memory(w->env, w->gm, &w->fs, why, sizeof(why));
-	else
-		error = gfs_mount(w->env, w->gm, &w->fs, why, sizeof(why));
 	if (error == 0)
 		w->clustered = mount_is_shared(w->fs);
 	else if (w->o->replay && held_reason(error) != NULL)
@@ -822,7 +837,7 @@ record_mount(const struct mount_opts *o)
 
 /* The exit code of the command, or EX_DIRTY. */
 static int
-attempt(const struct mount_opts *o)
+attempt(struct mount_opts *o)
 {
 	struct hold_record word;
 	struct hold hold;

@@ -290,6 +290,9 @@ write_header(struct logstate *ls, struct compound *c)
 	if (fs->quota_change != NULL)
 		h.quota_addr = fs->quota_change->addr;
 	h.local = c->local;
+	if ((c->flags & GFS2_LFC_SHUTDOWN) != 0 &&
+	    !fs->lmops->clustered(fs->lm)) /* mmp.12 */
+		memset(jindex_mark(fs->journals[fs->jid]), 0, sizeof(h.mark));
 	h.mark = *jindex_mark(fs->journals[fs->jid]);
 	lh_encode(&h, p, fs->bsize, fs->jid);
 	error = write_stable(fs, h.addr, p);

@@ -38,6 +38,12 @@
  *        unclean journals: those members have no mount.  A mark names its
  *        writer by listing it last, twice; earlier versions name none.  Its
  *        other machines prove nothing here: one may have left a live cluster.
+ * mmp.11 A lock_nolock mount of a shared volume watches recent journals as in
+ *        mmp.3, also unmarked ones.  It cannot tell an idle mount from a crashed
+ *        one, so mount.gfs also asks the cluster (guard.6).
+ * mmp.12 Such a mount is a group of its own, whose number is its session, so
+ *        that mmp.1 keeps the cluster out.  Its mark names no writer, because
+ *        its machine may be a member.  Its last header has no mark.
  */
 
 #include <sys/random.h>
@@ -60,6 +66,9 @@ enum {
 	HEADER_GAP_US = 2200000, /* longest gap between busy headers */
 	CHECK_US = 1000000	 /* mmp.7: least time between checks */
 };
+
+#define REPLAY_STEPS                                                           \
+	"mount it once with -o lockproto=lock_nolock, unmount, and mount again"
 
 uint32_t mmp_machine_id;
 
@@ -161,11 +170,17 @@ struct heads {
 	unsigned n;
 };
 
+/* mmp.9 */
+static bool
+is_unclean(const struct log_header *h)
+{
+	return (h->flags & (LHF_UNMOUNT | LHF_FREEZE)) != LHF_UNMOUNT;
+}
+
 static bool
 in_use(const struct log_header *h)
 {
-	return h->mark.session != 0 &&
-	    (h->flags & (LHF_UNMOUNT | LHF_FREEZE)) != LHF_UNMOUNT; /* mmp.9 */
+	return h->mark.session != 0 && is_unclean(h);
 }
 
 /* Whether this machine was ever in the group. */
@@ -249,20 +264,34 @@ refuse_mount(struct gfs *fs, const struct log_header *h, bool now, char *why,
 	if (localtime_r(&sec, &tm) == NULL ||
 	    strftime(when, sizeof(when), "%Y-%m-%d %H:%M:%S", &tm) == 0)
 		strlcpy(when, "(no time)", sizeof(when));
-	snprintf(why, whylen,
-	    "another cluster with the lock table %s has the volume in use, or "
-	    "crashed with it: machine %s wrote to it last, at %s%s. If that "
-	    "is a machine of this cluster, mount the volume there first; if "
-	    "not, unmount it there. Only if that cluster is permanently off: "
-	    "mount it once with -o lockproto=lock_nolock, unmount, and mount "
-	    "again",
-	    fs->table, host, when, now ? ", and is still writing" : "");
+	if (now)
+		snprintf(why, whylen,
+		    "the volume is in use under other locks: machine %s wrote to "
+		    "it at %s, and is still writing. Unmount it there, or mount "
+		    "it as a node of that machine's cluster, without lockproto "
+		    "and locktable",
+		    host, when);
+	else if (h->mark.group == h->mark.session) /* mmp.12 */
+		snprintf(why, whylen,
+		    "machine %s has the volume mounted with lock_nolock, or "
+		    "crashed with it; it wrote last at %s. Unmount it there. "
+		    "Only if that mount has crashed: " REPLAY_STEPS,
+		    host, when);
+	else
+		snprintf(why, whylen,
+		    "another cluster with the lock table %s has the volume in use, "
+		    "or crashed with it: machine %s wrote to it last, at %s. If "
+		    "that is a machine of this cluster, mount the volume there "
+		    "first; if not, unmount it there. Only if that cluster is "
+		    "permanently off: " REPLAY_STEPS,
+		    fs->table, host, when);
 	return EBUSY;
 }
 
 /* mmp.3 */
 static int
-watch_heads(struct gfs *fs, const struct heads *v, char *why, size_t whylen)
+watch_heads(struct gfs *fs, const struct heads *v,
+    bool (*is_open)(const struct log_header *), char *why, size_t whylen)
 {
 	uint64_t wall = env_wall_ns(fs->env) / 1000000000;
 	struct log_header now;
@@ -270,12 +299,12 @@ watch_heads(struct gfs *fs, const struct heads *v, char *why, size_t whylen)
 	unsigned i;
 
 	for (i = 0; i < v->n; i++)
-		recent |= in_use(&v->h[i]) && v->h[i].sec + RECENT_S > wall;
+		recent |= is_open(&v->h[i]) && v->h[i].sec + RECENT_S > wall;
 	if (!recent)
 		return 0;
 	env_sleep(fs->env, HEADER_GAP_US);
 	for (i = 0; i < v->n; i++)
-		if (in_use(&v->h[i]) &&
+		if (is_open(&v->h[i]) &&
 		    recovery_head(fs, fs->journals[i], &now) == 0 &&
 		    now.seq != v->h[i].seq)
 			return refuse_mount(fs, &now, true, why, whylen);
@@ -324,7 +353,7 @@ check_groups(struct gfs *fs, const struct heads *v, char *why, size_t whylen)
 			last = h;
 		crashed |= in_use(h);
 	}
-	error = watch_heads(fs, v, why, whylen);
+	error = watch_heads(fs, v, in_use, why, whylen);
 	if (error != 0)
 		return error;
 	memset(&m, 0, sizeof(m));
@@ -337,6 +366,19 @@ check_groups(struct gfs *fs, const struct heads *v, char *why, size_t whylen)
 	if (m.group != stored)
 		(void)cluster_group(fs, m.group);
 	return 0;
+}
+
+/* mmp.11, mmp.12 */
+static int
+check_nolock(struct gfs *fs, const struct heads *v, char *why, size_t whylen)
+{
+	struct log_mark *m = jindex_mark(fs->journals[fs->jid]);
+
+	set_mark(fs, m);
+	m->group = m->session;
+	m->nmachines = MIN(m->nmachines, 1U);
+	m->table = od_crc32(fs->sb.locktable, strlen(fs->sb.locktable));
+	return watch_heads(fs, v, is_unclean, why, whylen);
 }
 
 int
@@ -364,8 +406,10 @@ mmp_first(struct gfs *fs, char *why, size_t whylen)
 			error = 0;
 		}
 	}
-	if (error == 0)
+	if (error == 0 && fs->lmops->clustered(fs->lm))
 		error = check_groups(fs, &v, why, whylen);
+	else if (error == 0)
+		error = check_nolock(fs, &v, why, whylen);
 	/* Saves replay a second search for the heads. */
 	for (i = 0; i < v.n && error == 0; i++)
 		if (v.h[i].seq != 0 && readable)
@@ -416,6 +460,47 @@ header_at(struct gfs *fs, uint32_t blkno, struct log_header *h)
 	return valid;
 }
 
+/* A group keeps its machines when it gets a new number (mmp.8). */
+static bool
+is_own_cluster(struct gfs *fs, const struct log_mark *m)
+{
+	return m->session != 0 && m->group != m->session &&
+	    (m->group == jindex_mark(fs->journals[fs->jid])->group ||
+		has_machine(m, own_machine_id()));
+}
+
+/*
+ * Has our own cluster written this header into our journal?  A replay copies
+ * our mark, whichever mount makes it.  But a foreign mount is a first mounter,
+ * and so goes on to write journal 0.
+ */
+static bool
+is_fenced_by_peer(struct gfs *fs, const struct log_header *found)
+{
+	struct log_header first;
+
+	return is_own_cluster(fs, &found->mark) &&
+	    (recovery_head(fs, fs->journals[0], &first) != 0 ||
+		first.sec < found->sec || is_own_cluster(fs, &first.mark));
+}
+
+/* Quorum disproves no fence: the loser of a pair has it, or a paused node. */
+static void
+withdraw_for_header(struct gfs *fs, const struct log_header *found)
+{
+	if (gfs_inquorate(fs) ||
+	    (fs->lmops->clustered(fs->lm) && is_fenced_by_peer(fs, found)))
+		gfs_withdraw_for(fs, HOLD_END_FENCED,
+		    "another mount has written to journal %u: another node has "
+		    "probably fenced this node; repair the network between them",
+		    fs->jid);
+	else
+		gfs_withdraw_for(fs, HOLD_END_FOREIGN,
+		    "another mount is writing to journal %u: another cluster "
+		    "uses the volume, see \"THE RIGHT DISK\" in gfs(5)",
+		    fs->jid);
+}
+
 /* mmp.7.  A commit has made its check, and needs another only for held.6. */
 int
 mmp_check_journal(struct gfs *fs)
@@ -423,6 +508,7 @@ mmp_check_journal(struct gfs *fs)
 	struct logstate *ls = fs->log;
 	uint64_t now = env_now(fs->env), seq, session, *checked_at;
 	struct log_header last, next = { 0 };
+	const struct log_header *found = NULL;
 	uint32_t at;
 
 	if (ls == NULL || (ls->sealed != NULL && fs->held.n == 0))
@@ -445,24 +531,16 @@ mmp_check_journal(struct gfs *fs)
 		last.seq = 0;
 	if (!header_at(fs, at, &next))
 		next.seq = 0;
+	if (last.seq != 0 &&
+	    (last.seq != seq - 1 || last.mark.session != session))
+		found = &last;
+	else if (next.seq >= seq && next.mark.session != session)
+		found = &next;
+	if (ls->seq != seq)
+		found = NULL;
+	if (found != NULL)
+		withdraw_for_header(fs, found);
 	ls->checking = false;
 	env_wake_all(fs->env, &ls->wq_check);
-	if (ls->seq != seq)
-		return 0;
-	if ((last.seq == 0 ||
-		(last.seq == seq - 1 && last.mark.session == session)) &&
-	    (next.seq < seq || next.mark.session == session))
-		return 0;
-	if (gfs_inquorate(fs))
-		gfs_withdraw_for(fs, HOLD_END_FENCED,
-		    "another mount has written to journal %u: this node has no "
-		    "quorum, so the other nodes have probably fenced it; repair "
-		    "its network",
-		    fs->jid);
-	else
-		gfs_withdraw_for(fs, HOLD_END_FOREIGN,
-		    "another mount is writing to journal %u: another cluster "
-		    "uses the volume, see \"THE RIGHT DISK\" in gfs(5)",
-		    fs->jid);
-	return EIO;
+	return found != NULL ? EIO : 0;
 }

@@ -21,6 +21,9 @@
  *     changed since the other checks, the tool undoes that and stops.
  * guard.5  A journal that was written in the last seconds is watched, and the
  *     volume is in use if its head moves.
+ * guard.6  A writable lock_nolock mount passes guard.2, unless the superblock
+ *     and the journals show a local volume.  It does not hold the lock space,
+ *     because a copy must not keep the cluster from the original; see mmp.12.
  */
 
 #include <errno.h>
@@ -200,6 +203,32 @@ find_newest_head(const struct guard *g)
 	return last;
 }
 
+/* guard.3.  Adds the users of all open journals to the reason in g->why. */
+static int
+offer_alone(struct guard *g)
+{
+	char hosts[GUARD_WHY / 3] = "";
+	unsigned n = 0;
+
+	for (const struct log_header *h = g->heads; h < g->heads + g->nheads;
+	     h++) {
+		if (!is_dirty(h))
+			continue;
+		strlcat(hosts, n++ > 0 ? ", " : "", sizeof(hosts));
+		strlcat(hosts,
+		    h->mark.session != 0 ? h->mark.host : "an unknown machine",
+		    sizeof(hosts));
+	}
+	if (n == 0)
+		return guard_say(g, ENOTCONN, "%s; " ALONE, g->why);
+	return guard_say(g, ENOTCONN,
+	    "%s; %u %s open, by %s%s, and an idle mount looks like a crashed "
+	    "one; " ALONE,
+	    g->why, n, n == 1 ? "journal is" : "journals are", hosts,
+	    strlen(hosts) == sizeof(hosts) - 1 ? "... (gfs info lists all)" :
+						 "");
+}
+
 /* guard.3.  g->why says why the cluster cannot be asked. */
 static int
 refuse_unasked(struct guard *g)
@@ -207,7 +236,7 @@ refuse_unasked(struct guard *g)
 	const struct log_header *h = find_newest_head(g);
 
 	return guard_say(g, ENOTCONN,
-	    "other machines may have the volume mounted%s%s%s, and %s; " ALONE,
+	    "other machines may have the volume mounted%s%s%s, and %s",
 	    h != NULL ? " (its last writer was " : "",
 	    h != NULL ? sb_writer_text(h).s : "", h != NULL ? ")" : "", g->why);
 }
@@ -223,14 +252,14 @@ check_strangers(struct guard *g, const char *table, uint64_t group)
 	if (h != NULL)
 		return guard_say(g, ENOTCONN,
 		    "another cluster with the lock table %s has the volume in "
-		    "use, or crashed with it: its last writer was %s; " ALONE,
+		    "use, or crashed with it: its last writer was %s",
 		    table, sb_writer_text(h).s);
 	for (h = g->heads; h < g->heads + g->nheads; h++)
 		if (h->mark.session != 0 && is_dirty(h) &&
 		    h->mark.table != od_crc32(table, strlen(table)))
 			return guard_say(g, ENOTCONN,
 			    "the volume is in use under another lock table, or "
-			    "such a mount crashed: its last writer was %s; " ALONE,
+			    "such a mount crashed: its last writer was %s",
 			    sb_writer_text(h).s);
 	for (h = g->heads; h < g->heads + g->nheads; h++)
 		if (h->mark.session == 0 &&
@@ -238,7 +267,7 @@ check_strangers(struct guard *g, const char *table, uint64_t group)
 			return guard_say(g, ENOTCONN,
 			    "journal %u was last written by the kernel's gfs2, "
 			    "an old mount.gfs or a lock_nolock mount (%s), which "
-			    "clusterd may not know of; " ALONE,
+			    "clusterd may not know of",
 			    (unsigned)(h - g->heads), sb_writer_text(h).s);
 	return 0;
 }
@@ -295,8 +324,29 @@ check_others(struct guard *g)
 		    "%s, so the volume's users cannot be found; " ALONE,
 		    valid ? "damage hides the journals" :
 			    "there is no valid GFS2 superblock");
-	return asked != 0 ? refuse_unasked(g) :
-			    check_strangers(g, table, group);
+	error =
+	    asked != 0 ? refuse_unasked(g) : check_strangers(g, table, group);
+	return error != 0 ? offer_alone(g) : 0;
+}
+
+/* guard.6.  The mount itself watches the journals of a shared volume (mmp.11). */
+static int
+check_nolock(struct guard *g)
+{
+	const char *table = g->sb.locktable;
+	bool local = strcmp(g->sb.lockproto, "lock_nolock") == 0,
+	     marked = false;
+	int error = read_heads(g, &g->heads, &g->nheads);
+
+	for (unsigned i = 0; i < g->nheads; i++)
+		marked |=
+		    g->heads[i].mark.session != 0 && is_dirty(&g->heads[i]);
+	if (error != 0 || (local && !marked))
+		return error;
+	error = guard_other_table(g, od_crc32(table, strlen(table)));
+	if (error == 0)
+		error = check_other_tables(g, table);
+	return error == 0 && local ? watch_heads(g) : error;
 }
 
 static int
@@ -322,24 +372,60 @@ open_device(struct guard *g)
 	return 0;
 }
 
-int
-guard_open(struct tool *tool, const struct guard_opts *opts, struct guard **out,
-    char *why, size_t whylen)
+static struct guard *
+new_guard(struct tool *tool, const struct guard_opts *opts, char *why,
+    size_t whylen)
 {
 	struct guard *g = calloc(1, sizeof(*g));
-	int error;
 
-	*out = NULL;
 	if (g == NULL || (g->sb_bytes = dev_alloc(DEV_ALIGN)) == NULL) {
 		free(g);
 		snprintf(why, whylen, "out of memory");
-		return ENOMEM;
+		return NULL;
 	}
+	why[0] = '\0';
 	g->tool = tool;
 	g->opts = *opts;
 	g->fd = -1;
 	g->why = why;
 	g->whylen = whylen;
+	return g;
+}
+
+int
+guard_check_nolock(struct tool *tool, int fd, const char *socket, char *why,
+    size_t whylen)
+{
+	const struct guard_opts opts = { .socket = socket };
+	struct guard *g = new_guard(tool, &opts, why, whylen);
+	int error;
+
+	if (g == NULL)
+		return ENOMEM;
+	error = dev_open(tool->env, NULL, fd, true, &g->dev);
+	if (error == 0)
+		error = read_sb(g->dev, g->sb_bytes, &g->sb);
+	if (error != 0)
+		guard_say(g, error, "cannot read the superblock: %s",
+		    strerror(error));
+	else if (g->sb.bsize != 0 && (error = check_nolock(g)) != 0)
+		guard_say(g, error,
+		    "lock_nolock is refused, because %s. To share the volume, mount it with the cluster's locks; to read a copy, add the option spectator",
+		    why);
+	guard_close(g);
+	return error;
+}
+
+int
+guard_open(struct tool *tool, const struct guard_opts *opts, struct guard **out,
+    char *why, size_t whylen)
+{
+	struct guard *g = new_guard(tool, opts, why, whylen);
+	int error;
+
+	*out = NULL;
+	if (g == NULL)
+		return ENOMEM;
 	error = open_device(g);
 	if (error == 0)
 		error = guard_claim(g);

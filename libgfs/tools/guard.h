@@ -62,6 +62,10 @@ int	 guard_end(struct guard *, const struct sb *, char *why, size_t whylen);
 const char *guard_strerror(const struct guard *, int error);
 void	 guard_close(struct guard *);	/* NULL is allowed */
 
+/* guard.6, for the device that is open as fd.  socket may be NULL. */
+int	 guard_check_nolock(struct tool *, int fd, const char *socket, char *why,
+	    size_t whylen);
+
 /*
  * mount_inspect() of a device that a tool may have marked; needs no guard.  If
  * the superblock is valid, *sb has it, else its bsize is 0.

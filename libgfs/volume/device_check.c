@@ -150,11 +150,11 @@ device_check_start(struct gfs *fs)
 	uint32_t blkno;
 	int error;
 
-	if (!fs->lmops->clustered(fs->lm))
+	if (jindex_mark(fs->journals[fs->jid])->session == 0)
 		return 0;
 	/* mmp.1: shows the volume as in use, even if the mount stays idle. */
 	error = log_sign(fs, &seq, &blkno);
-	if (error != 0)
+	if (error != 0 || !fs->lmops->clustered(fs->lm))
 		return error;
 	s = calloc(1, sizeof(*s));
 	if (s == NULL)

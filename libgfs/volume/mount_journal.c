@@ -113,7 +113,10 @@ mount_check_disk(struct mounting *m)
 	struct log_mark theirs;
 	int error;
 
-	if (!fs->lmops->clustered(fs->lm))
+	/* The second pass of mount_in_memory() has the overlay as its device. */
+	if (!fs->lmops->clustered(fs->lm) &&
+	    (strcmp(fs->sb.lockproto, "lock_nolock") == 0 ||
+		(m->dev != NULL && m->overlay == NULL)))
 		return 0;
 	if (m->first)
 		return mount_say(m, mmp_first(fs, m->why, m->whylen),

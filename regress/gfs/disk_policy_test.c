@@ -662,7 +662,7 @@ doubt_in_body_body(void)
 }
 PAIR_CASE(doubt_in_body)
 
-/* held.6: another machine replays the journal while a commit is held. */
+/* held.6: another cluster writes to the journal while a commit is held. */
 static void
 take_over(enum hold_end end)
 {
@@ -679,7 +679,7 @@ take_over(enum hold_end end)
 	h.seq++;
 	h.blkno = (h.blkno + 1) % jindex_blocks(j);
 	h.addr = jindex_map(j, h.blkno);
-	h.mark.session = OD_MARK_NOBODY;
+	h.mark = (struct log_mark){ .session = 7, .group = 8 };
 	lh_encode(&h, buf, BLOCK, 0);
 	ATF_REQUIRE_EQ(0, dev_write(fs->dev, h.addr * BLOCK, buf, BLOCK));
 	pass(2);

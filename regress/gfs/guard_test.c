@@ -272,7 +272,7 @@ TOOL_TC(alone)
 	make(t, 12, "lock_dlm");
 	stranger_logs(1, 0, 1000, "far\033[m");
 	refused(t, ENOTCONN,
-	    "last writer was machine far\\?.*no-daemon.*--alone");
+	    "last writer was machine far\\?.*no-daemon.*1 journal is open, by far\\?.*--alone");
 	opts.readonly = true;
 	guard_close(opened(t));
 	opts.readonly = false;

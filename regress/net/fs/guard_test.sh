@@ -5,6 +5,7 @@
 # Proves that mkfs.gfs, gfs tune and fsck.gfs refuse a volume that any node has
 # mounted, and name the node; that they accept a copy of it; and that no mount
 # starts while a tool runs.  gfs/mounted/mkfs_test.sh has the users on one machine.
+# A mount with lock_nolock follows the same rules, or writes nothing.
 
 SRC=@SRC@
 O=@O@
@@ -123,6 +124,45 @@ repair_body() {
 	    "$L" sh beta -- "$O/sbin/fsck.gfs" --undo-file "$PWD/undo" --undo "$V"
 }
 repair_cleanup() { cleanup; }
+
+# The image file is a second path to the disk, as another machine would have.
+atf_test_case nolock cleanup
+nolock_head() { needs 240 mkfs.gfs2 fsck.gfs2 losetup; }
+nolock_body() {
+	start guard-nolock -n 3 --fencing manual
+	mount="$O/sbin/mount.gfs -o lockproto=lock_nolock" disk=$D/volume.img
+	atf_check "$L" sh beta -- sh -c "$mount $disk /srv/data"
+	mount_fails alpha 'has the volume mounted with lock_nolock'
+	atf_check "$L" umount beta
+	for node in alpha gamma; do
+		atf_check "$L" sh $node -- unshare -u sh -c "hostname $node && $O/sbin/mount.gfs $V /srv/data"
+		atf_check "$L" sh $node -- sh -c "echo $node >>/srv/data/f && sync /srv/data/f"
+	done
+	for node in alpha beta; do
+		atf_check -s exit:32 -e match:'lock_nolock is refused.*in use on alpha, gamma' \
+		    "$L" sh $node -- sh -c "$mount,locktable=demo:other $disk /mnt"
+	done
+	# A frozen volume has open journals, and no writer.
+	atf_check -o ignore "$L" sh alpha -- "$O/sbin/gfs" freeze /srv/data
+	cp --sparse=always "$disk" copy.img
+	atf_check -o ignore "$L" sh alpha -- "$O/sbin/gfs" thaw /srv/data
+	atf_check -s exit:8 -o ignore -e match:'2 journals are open, by alpha, gamma.*--alone' \
+	    "$O/sbin/fsck.gfs" -y --socket "$PWD/none" copy.img
+	atf_check "$L" sh beta -- sh -c "$mount $PWD/copy.img /srv/data && rm /srv/data/f"
+	atf_check "$L" umount beta
+	# This mount is refused for as long as the members write.
+	eventually 60 "$L" sh beta -- sh -c "$mount,ro,socket=$PWD/none $disk /srv/data" ||
+	    atf_fail "no read-only mount"
+	atf_check -s exit:32 -e match:'ro of the first mount' "$L" sh beta -- \
+	    "$O/sbin/mount.gfs" -o remount,rw "$disk" /srv/data
+	atf_check "$L" umount beta
+	for node in alpha gamma; do
+		atf_check "$L" sh $node -- sh -c "echo $node >>/srv/data/f && sync /srv/data/f"
+		atf_check "$L" umount $node
+	done
+	atf_check -o ignore -e ignore fsck.gfs2 -n "$V"
+}
+nolock_cleanup() { lab_and_copies; }
 
 atf_test_case hidden cleanup
 hidden_head() { needs 400 mkfs.gfs2 losetup; }
@@ -287,7 +327,7 @@ second_body() { earlier second; }
 second_cleanup() { cleanup; }
 
 atf_init_test_cases() {
-	for name in mounted repair hidden lost stranger first second; do
+	for name in mounted repair nolock hidden lost stranger first second; do
 		atf_add_test_case $name
 	done
 }
