@@ -193,10 +193,11 @@ void
 fs_hidden(struct health *h)
 {
 	report_faults(h, "hidden",
-	    "hides files that were written on this node while the volume was "
-	    "not mounted",
+	    "hides files on this node's own disk: an old copy, or files that were "
+	    "written while the volume was not mounted",
 	    "mount --bind the parent directory on /mnt, move the files from there "
-	    "to the volume, umount /mnt");
+	    "to a new local directory, umount /mnt; then compare them with the "
+	    "volume's files, which may be newer");
 }
 
 void

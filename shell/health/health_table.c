@@ -427,8 +427,10 @@ static const struct condition table[] = {
 	    { "A program wrote there while the volume was not mounted.",
 		"The directory was not empty when it became a mount point." },
 	    { "For /srv/data, \"mount --bind /srv /mnt\" shows the "
-	      "files in /mnt/data. Move or remove them, then \"umount "
-	      "/mnt\".",
+	      "files in /mnt/data. Move them to a new local directory, then "
+	      "\"umount /mnt\".",
+		"Compare them with the volume's files, which may be newer. Do not "
+		"move them to the volume: that replaces its files for all nodes.",
 		"From the next boot on, units wait for the volume." } },
 	{ "FS_UNMOUNTED", SEV_WARNING, SCOPE_NODE, fs_unmounted,
 	    "An automatic volume is not mounted on this node, and clusterd "
