@@ -17,7 +17,7 @@ O=@O@
 start() {
 	up "announce-$1" -n 2 --detect wan --size 128 --no-start
 	version beta "$1"
-	[ "$1" != new ] && [ "$1" != fifth ] ||
+	[ "$1" = third ] || [ "$1" = fourth ] ||
 	    sed -i 's|/srv/data}|/srv/data, options: announce=background}|' "$D/cluster.yaml"
 	for n in alpha beta; do
 		lab boot $n
@@ -58,6 +58,14 @@ fifth_body() {
 }
 fifth_cleanup() { cleanup; }
 
+atf_test_case sixth cleanup
+sixth_head() { needs 480 python3; }
+sixth_body() {
+	old sixth
+	read_on sixth
+}
+sixth_cleanup() { cleanup; }
+
 beside() {
 	needs_mappings
 	old "$1"
@@ -81,4 +89,5 @@ atf_init_test_cases() {
 	atf_add_test_case third
 	atf_add_test_case fourth
 	atf_add_test_case fifth
+	atf_add_test_case sixth
 }

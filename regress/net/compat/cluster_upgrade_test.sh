@@ -3,9 +3,9 @@
 # SPDX-License-Identifier: ISC
 # Copyright (c) 2026 The clusterd authors
 #
-# Proves that `cluster upgrade` restarts the nodes and the witness of the fifth
-# release one at a time, that it stops for an edit, a program or a new error, and
-# that a second run finishes after any interruption.  package_test has systemd.
+# Proves that `cluster upgrade` restarts the nodes and the witness of the fifth and
+# sixth release one at a time, that it stops for an edit, a program or a new error,
+# and that a second run finishes after any interruption.  package_test has systemd.
 
 SRC=@SRC@
 O=@O@
@@ -78,6 +78,7 @@ is_upgraded() {
 	has_rows alpha 'fence history' 'length == 0' || atf_fail "a node was fenced"
 }
 
+# check_refusals NUMBER: the version that the daemons run.
 check_refusals() {
 	daemons=$(list_daemons alpha beta arbiter)
 	echo arbiter >beta.name
@@ -86,7 +87,7 @@ check_refusals() {
 	must beta "sed -i s/10s/20s/ $CONF"
 	ends 1 'beta: CONFIG_DRIFT.*Nothing was changed' upgrade
 	must beta "sed -i s/20s/10s/ $CONF"
-	ends 107 'Put beta in standby.*It runs 0.3.0.*Put alpha in standby.*Restart the witness' \
+	ends 107 "Put beta in standby.*It runs $1.*Put alpha in standby.*Restart the witness" \
 	    cluster_on alpha upgrade </dev/null
 	must beta 'setsid -f sleep 1000 </srv/data/file >/dev/null 2>&1'
 	ends 1 'refused: .*sleep.*run the command again' upgrade
@@ -130,13 +131,22 @@ needs_long() {
 	atf_set timeout 3600
 }
 
-atf_test_case fifth cleanup
-fifth_head() { needs jq sudo; }
-fifth_body() {
-	old fifth
-	start_cluster fifth
+# The release's own run leaves beta in standby, with the file "upgrading".  That
+# record may be old, so it does not end a standby (upgrade.2).
+check_old_record() {
+	install_version old
+	cp "$OLD/sbin/clusterd-setup" bin
+	echo 'beta restart' >breaks
+	CS=$OLD/bin/clustershell ends 1 'beta may be in standby' upgrade
+	rm breaks
+	must beta 'grep "^begun=0\.4\.0" /etc/cluster/upgrading'
+	cp "$O/sbin/clusterd-setup" bin
 	install_version new
-	check_refusals
+	ends 107 'beta, which stays in standby. It runs 0.4.0' cluster_on alpha upgrade </dev/null
+	must beta 'clustershell -c "node beta resume; wait fs data 120; wait fs extra 120"'
+}
+
+check_upgrade() {
 	echo 'beta restart after' >breaks
 	ends 1 'beta may be in standby' upgrade
 	rm breaks
@@ -151,7 +161,28 @@ fifth_body() {
 	ends 0 'cluster lock\.* All members run clusterd' upgrade_on beta
 	atf_check_equal "$daemons" "$(list_daemons alpha beta arbiter)"
 }
+
+atf_test_case fifth cleanup
+fifth_head() { needs jq sudo; }
+fifth_body() {
+	old fifth
+	start_cluster fifth
+	install_version new
+	check_refusals 0.3.0
+	check_upgrade
+}
 fifth_cleanup() { clear_away; }
+
+atf_test_case sixth cleanup
+sixth_head() { needs jq sudo; }
+sixth_body() {
+	old sixth
+	start_cluster sixth
+	check_old_record
+	check_refusals 0.4.0
+	check_upgrade
+}
+sixth_cleanup() { clear_away; }
 
 atf_test_case states cleanup
 states_head() { needs_long; }
@@ -241,6 +272,7 @@ sweep_cleanup() { clear_away; }
 
 atf_init_test_cases() {
 	atf_add_test_case fifth
+	atf_add_test_case sixth
 	atf_add_test_case states
 	atf_add_test_case sweep
 }

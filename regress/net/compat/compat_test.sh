@@ -21,6 +21,7 @@ mixed() {
 	case $* in *third*) old third ;; esac
 	case $* in *fourth*) old fourth ;; esac
 	case $* in *fifth*) old fifth ;; esac
+	case $* in *sixth*) old sixth ;; esac
 	up $1 -n 3 --no-start
 	version alpha $2
 	version beta $3
@@ -256,6 +257,16 @@ fifth_replays_head() { head; }
 fifth_replays_body() { replayed_by c-replays5 new fifth; }
 fifth_replays_cleanup() { cleanup; }
 
+atf_test_case sixth_dies cleanup
+sixth_dies_head() { head; }
+sixth_dies_body() { replayed_by c-sixth sixth new; }
+sixth_dies_cleanup() { cleanup; }
+
+atf_test_case sixth_replays cleanup
+sixth_replays_head() { head; }
+sixth_replays_body() { replayed_by c-replays6 new sixth; }
+sixth_replays_cleanup() { cleanup; }
+
 # shares_view VERSION: alpha starts with VERSION, and joins beta and gamma.  Sets
 # features to those of the view, and writes beta's health to the file "health".
 shares_view() {
@@ -341,6 +352,8 @@ three_body() {
 	becomes beta fourth alpha gamma
 	old fifth
 	becomes alpha fifth beta gamma
+	old sixth
+	becomes beta sixth alpha gamma
 	becomes gamma new alpha beta
 	sound
 	atf_check -s exit:1 grep -hE 'malformed|reset|refused|assert' $D/*/log
@@ -409,6 +422,11 @@ services_fifth_head() { needs 480 mkfs.gfs2 flock; }
 services_fifth_body() { services fifth; }
 services_fifth_cleanup() { cleanup; }
 
+atf_test_case services_sixth cleanup
+services_sixth_head() { needs 480 mkfs.gfs2 flock; }
+services_sixth_body() { services sixth; }
+services_sixth_cleanup() { cleanup; }
+
 # A mount and its node's daemon are upgraded separately, in either order.
 programs() {
 	mixed c-programs-$1 $1 new new
@@ -442,6 +460,11 @@ programs_fifth_head() { head; }
 programs_fifth_body() { programs fifth; }
 programs_fifth_cleanup() { cleanup; }
 
+atf_test_case programs_sixth cleanup
+programs_sixth_head() { head; }
+programs_sixth_body() { programs sixth; }
+programs_sixth_cleanup() { cleanup; }
+
 atf_init_test_cases() {
 	atf_add_test_case slot
 	atf_add_test_case upgrade
@@ -457,6 +480,8 @@ atf_init_test_cases() {
 	atf_add_test_case fourth_replays
 	atf_add_test_case fifth_dies
 	atf_add_test_case fifth_replays
+	atf_add_test_case sixth_dies
+	atf_add_test_case sixth_replays
 	atf_add_test_case features
 	atf_add_test_case observers
 	atf_add_test_case three
@@ -464,8 +489,10 @@ atf_init_test_cases() {
 	atf_add_test_case services_third
 	atf_add_test_case services_fourth
 	atf_add_test_case services_fifth
+	atf_add_test_case services_sixth
 	atf_add_test_case programs
 	atf_add_test_case programs_third
 	atf_add_test_case programs_fourth
 	atf_add_test_case programs_fifth
+	atf_add_test_case programs_sixth
 }

@@ -386,9 +386,11 @@ list_options() {
 # These commands parse their own words, so the case "forms" misses their options.
 check_own_words() {
 	list_options cluster >options || atf_fail "cluster has no options"
-	for option in $(grep -vx -e --force options); do
+	for option in $(grep -vx -e --force -e --switched-off options); do
 		atf_check -s exit:64 -e match:'needs a name, a disk' $CS cluster create $option 5s
 	done
+	! grep -qx -e --switched-off options ||
+	    atf_check -s exit:64 -e match:'name one' $CS cluster remove --switched-off
 	list_options lock >options || atf_fail "lock has no options"
 	for option in $(cat options); do
 		taken bin/clustershell -s none lock $option job -- true
@@ -490,6 +492,10 @@ atf_test_case names_fifth
 names_fifth_head() { needs 480 make mkfs.gfs2; }
 names_fifth_body() { names fifth; }
 
+atf_test_case names_sixth
+names_sixth_head() { needs 480 make mkfs.gfs2; }
+names_sixth_body() { names sixth; }
+
 # metrics NODE: prints every family with its type, and every series with its
 # label names.  Series of clusterd_health are omitted: they exist only during a
 # fault.
@@ -512,13 +518,15 @@ check_services() {
 	done
 }
 
+has_services() { [ $1 != second ] && [ $1 != third ] && [ $1 != fourth ]; }
+
 # The second release added metrics, and answers about a volume.  The fourth added
 # jobs, and the fifth services.
 volume() {
 	old $1
 	up o-volume-$1 -n 2 --no-start
 	echo "metrics: {listen: /run/clusterd/metrics}" >>$D/cluster.yaml
-	[ $1 != fifth ] || echo "services: {db: {unit: none}}" >>$D/cluster.yaml
+	! has_services $1 || echo "services: {db: {unit: none}}" >>$D/cluster.yaml
 	version alpha $1
 	for n in alpha beta; do
 		lab boot $n
@@ -530,7 +538,7 @@ volume() {
 		eventually 30 test -e held.$n || atf_fail "$n gets no lock"
 	done
 	questions="fs; fs data; plocks; locks data; lockspaces; status"
-	[ $1 != fifth ] || check_services
+	! has_services $1 || check_services
 	metrics alpha >was
 	metrics beta >is
 	kept_all metrics
@@ -571,6 +579,11 @@ volume_fifth_head() { needs 480 mkfs.gfs2 python3 flock; }
 volume_fifth_body() { volume fifth; }
 volume_fifth_cleanup() { cleanup; }
 
+atf_test_case volume_sixth cleanup
+volume_sixth_head() { needs 480 mkfs.gfs2 python3 flock; }
+volume_sixth_body() { volume sixth; }
+volume_sixth_cleanup() { cleanup; }
+
 # Each of these runs against each release.
 both="shells orders quorum_disk witness options"
 for name in $both; do
@@ -593,8 +606,10 @@ atf_init_test_cases() {
 	atf_add_test_case names_third
 	atf_add_test_case names_fourth
 	atf_add_test_case names_fifth
+	atf_add_test_case names_sixth
 	atf_add_test_case volume
 	atf_add_test_case volume_third
 	atf_add_test_case volume_fourth
 	atf_add_test_case volume_fifth
+	atf_add_test_case volume_sixth
 }

@@ -4,8 +4,8 @@
 # Copyright (c) 2026 The clusterd authors
 #
 # Proves that apt and `cluster upgrade` take three machines with systemd from the
-# package of the fifth release to ours, while two services write to the volume.
-# No synced write is lost, no node is fenced, and no journal is replayed.
+# package of the fifth or sixth release to ours, while two services write to the
+# volume.  No synced write is lost, no node is fenced, and no journal is replayed.
 
 SRC=@SRC@
 O=@O@
@@ -16,13 +16,14 @@ O=@O@
 # shellcheck source=regress/rig/net/old.sh
 . "$SRC/regress/rig/net/old.sh"
 
-# Other tests use the release's build, so a copy makes the package.
+# make_packages RELEASE: other tests use its build, so a copy makes the package.
 make_packages() {
-	old fifth
+	old "$1"
 	cp -a "$OLDSRC/." release
 	atf_check -o ignore -e ignore env -u MAKEFLAGS make -s -C release -j"$(nproc)" O=build \
 	    WARN=-w HARDEN='-fPIC -fno-common -fno-strict-aliasing' CFLAGS='-O0 -pipe' deb
-	atf_check -o ignore -e ignore make -s -C "$SRC" O="$O" deb
+	atf_check -o ignore -e ignore flock "$O/deb.lock" \
+	    sh -c "make -s -C '$SRC' O='$O' deb && mkdir new && cp '$O'/deb/*.deb new"
 }
 
 # Each start of a service has a diary of its own.
@@ -46,13 +47,12 @@ install_package() {
 	must_all "dpkg -i $D/clusterd.deb >/dev/null"
 }
 
-atf_test_case upgrade cleanup
-upgrade_head() { needs 1800 dh dpkg /lib/systemd/systemd; }
-upgrade_body() {
+# upgrade_from RELEASE
+upgrade_from() {
 	grep -q ' cgroup2 ' /proc/mounts || atf_skip "systemd needs control groups, version 2"
 	[ "$O" = "$SRC/build" ] || atf_skip "only the default build is packaged"
-	make_packages
-	up upgrade-package --root / --links 1 --own-mkfs
+	make_packages "$1"
+	up "package-$1" --root / --links 1 --own-mkfs
 	for node in alpha beta gamma; do
 		await_boot $node
 		ip -n "cl-$LAB-$node" address add "10.0.0.$((number += 1))/24" dev eth0
@@ -64,7 +64,7 @@ upgrade_body() {
 	must alpha "dd if=/dev/zero of=$D/volume bs=1M count=1 conv=fsync status=none"
 	must alpha "clustershell --yes cluster create demo $D/volume alpha beta gamma --failure-timeout 30s"
 	add_services
-	install_package "$O/deb"
+	install_package new
 	must alpha 'clustershell health | grep RESTART_PENDING'
 
 	must alpha 'clustershell --yes cluster upgrade'
@@ -78,8 +78,18 @@ upgrade_body() {
 	[ "$(find "$D/diaries" -type f -size +0 | wc -l)" -ge 4 ] || atf_fail "the services have not moved"
 	must beta "$O/regress/rig/net/fsload verify /srv/data $D/diaries/*"
 }
-upgrade_cleanup() { cleanup; }
+
+atf_test_case fifth cleanup
+fifth_head() { needs 1800 dh dpkg /lib/systemd/systemd; }
+fifth_body() { upgrade_from fifth; }
+fifth_cleanup() { cleanup; }
+
+atf_test_case sixth cleanup
+sixth_head() { needs 1800 dh dpkg /lib/systemd/systemd; }
+sixth_body() { upgrade_from sixth; }
+sixth_cleanup() { cleanup; }
 
 atf_init_test_cases() {
-	atf_add_test_case upgrade
+	atf_add_test_case fifth
+	atf_add_test_case sixth
 }

@@ -4,7 +4,7 @@
 # Copyright (c) 2026 The clusterd authors
 #
 # Proves on whole machines that this version takes over the services of the fifth
-# release.  It reads the keys clusterd.service/, the held files, the record
+# and sixth release.  It reads the keys clusterd.service/, the held files, the record
 # .services and the wishes service.NAME.  Each step leaves it only one source.
 # Also proves a failover in both directions between the two versions.
 
@@ -17,22 +17,24 @@ O=@O@
 
 WEB=10.99.1.51
 
-# start_release RELEASE: db is moved to beta, web runs there, idle is stopped, and
-# broken has failed there.
+# start_release RELEASE [ENTRY...]: db is moved to beta, web runs there, idle is
+# stopped, and broken has failed there.
 start_release() {
 	old "$1"
 	up_service_lab "$1" -n 2 --fencing manual
+	shift
 	mv "$D/root.d" "$D/new.d"
 	atf_check -o ignore env -u MAKEFLAGS make -s -C "$OLDSRC" -o product O=build install \
 	    DESTDIR="$D/root.d" prefix=/usr
-	for name in db db-helper web idle; do
+	for name in db db-helper web idle kept; do
 		add_server $name 'exec sleep 999'
 	done
 	add_server extra true
+	add_server slow 'trap "" TERM; exec sleep 999'
 	add_server broken 'exit 1'
 	start_cluster "db: {unit: [db, db-helper], volumes: [data], address: $V4/24}" \
 	    "web: {unit: web, address: $WEB/24, nodes: [beta]}" \
-	    'idle: {unit: idle}' 'broken: {unit: broken, nodes: [beta]}'
+	    'idle: {unit: idle}' 'broken: {unit: broken, nodes: [beta]}' "$@"
 	runs_on alpha db
 	has_spares alpha db beta
 	must alpha 'clustershell service db move beta && clustershell service idle stop'
@@ -77,6 +79,7 @@ check_keys() {
 }
 
 check_new_keys() {
+	must alpha 'clustershell service db hold 2>&1 | grep "a member runs version 0.3.0"'
 	for entry in 'address: 10.99.1.52/24' 'unit: extra, ready: [/bin/true]'; do
 		must alpha "cp $FILE /run/good && echo '  new: {$entry}' >>$FILE &&
 		    ! clustershell reload >/run/said 2>&1 && cp /run/good $FILE &&
@@ -86,7 +89,6 @@ check_new_keys() {
 
 # Each version takes over from the other, and alpha stores nothing that beta lacks.
 check_failover() {
-	must alpha 'clustershell service db hold 2>&1 | grep "a member runs version 0.3.0"'
 	must beta 'systemctl kill -s KILL db'
 	runs_on alpha db
 	has_address alpha $V4
@@ -140,6 +142,28 @@ fifth_body() {
 }
 fifth_cleanup() { cleanup; }
 
+# The hold is in the tail of a wish, and in the second line of its file.  The kill
+# is in the tail of a report.
+atf_test_case sixth cleanup
+sixth_head() { needs 900 make systemctl; }
+sixth_body() {
+	start_release sixth 'kept: {unit: kept, nodes: [beta]}' \
+	    'slow: {unit: slow, nodes: [beta], stop_timeout: 1s}'
+	runs_on beta kept
+	runs_on beta slow
+	must beta 'clustershell service kept hold && { clustershell service slow stop || :; }'
+	shows beta slow '.killed_on == "beta"'
+	check_keys
+	shows alpha kept '.wish == "held" and .node == "beta"'
+	shows alpha slow '.killed_on == "beta"'
+	check_failover
+	check_release
+	check_wishes
+	shows alpha kept '.wish == "held"'
+}
+sixth_cleanup() { cleanup; }
+
 atf_init_test_cases() {
 	atf_add_test_case fifth
+	atf_add_test_case sixth
 }

@@ -3,8 +3,9 @@
 # SPDX-License-Identifier: ISC
 # Copyright (c) 2026 The clusterd authors
 #
-# Proves that this version continues a `cluster create` of the fifth release from
-# its unfinished.yaml, before and after the format, and adds a node to that file.
+# Proves that this version continues a `cluster create` of the fifth or sixth
+# release from its unfinished.yaml, before and after the format, and adds a node to
+# that file.  It also obeys the sixth's keys x-keep-volume and x-pending-votes-of-id-N.
 
 SRC=@SRC@
 O=@O@
@@ -25,32 +26,23 @@ install_version() {
 	done
 }
 
-# break_release STEP: the release's run fails at that step of alpha.
+# break_release STEP [OPTION...]: the release's run fails at that step of alpha.
 break_release() {
 	install_version old
 	echo "alpha $1" >breaks
+	shift
 	atf_check -s exit:1 -o ignore -e match:'run the same command again' \
-	    "$OLD/bin/clustershell" --yes cluster create demo /run/disk alpha beta
+	    "$OLD/bin/clustershell" --yes cluster create demo /run/disk "$@" alpha beta
 	rm breaks
 	cp beta/etc/cluster/unfinished.yaml beta/etc/cluster/key .
 	install_version new
 }
 
-atf_test_case fifth cleanup
-fifth_head() {
-	atf_set require.user root
-	atf_set require.progs "ip nsenter unshare losetup wipefs"
-	atf_set timeout 600
-}
-fifth_body() {
-	old fifth
-	truncate -s 128M data.img
-	disk=$(losetup --find --show "$PWD/data.img") || atf_skip "no free loop device"
-	start_hosts || atf_fail "no bridge"
-	number=0
-	for name in alpha beta gamma; do
-		new_host $name $((number += 1)) "$disk" || atf_fail "$name does not start"
-	done
+# continue_create RELEASE
+continue_create() {
+	old "$1"
+	hosts alpha beta gamma
+	disk=$(cat data.loop)
 
 	# The plan keeps the UUID and the disk of the draft.
 	break_release format
@@ -71,11 +63,47 @@ fifth_body() {
 	add_on alpha --yes gamma || atf_fail "gamma cannot be added"
 	inside gamma 'grep kept /srv/data/file' || atf_fail "gamma lacks the file"
 }
-fifth_cleanup() {
-	rm -f ./*.pid # the hosts then end
-	[ ! -e data.img ] || detach data.img
+
+atf_test_case fifth cleanup
+fifth_head() { needs; }
+fifth_body() { continue_create fifth; }
+fifth_cleanup() { clear_away; }
+
+atf_test_case sixth cleanup
+sixth_head() { needs; }
+sixth_body() { continue_create sixth; }
+sixth_cleanup() { clear_away; }
+
+atf_test_case sixth_keys cleanup
+sixth_keys_head() { needs; }
+sixth_keys_body() {
+	old sixth
+	hosts alpha beta gamma
+	atf_check -o ignore -e ignore mkfs.gfs -O --alone -j 3 -J 8 -t demo:data "$(cat data.loop)"
+	set -- --keep-volume --others-off --no-reservations
+	break_release rekey "$@"
+	atf_check grep -qx 'x-keep-volume: true' unfinished.yaml
+	refused 'has the draft of a run with --keep-volume' create alpha beta
+	break_release enable "$@"
+	ends 0 'quorum yes' create "$@" alpha beta
+	atf_check -s exit:1 grep -E ' (mark|clear|reserve|format)$' steps.log
+	must beta 'mountpoint /srv/data && test ! -e /etc/cluster/unfinished.yaml'
+
+	# Without the key, gamma would stay without a vote.
+	install_version old
+	echo 'gamma enable' >breaks
+	CS=$OLD/bin/clustershell ends 1 'gamma is a node without a vote' add_on alpha --yes gamma
+	rm breaks
+	must alpha 'grep -x "x-pending-votes-of-id-3: 1" /etc/cluster/cluster.yaml'
+	install_version new
+	ends 0 'Giving gamma its vote' add_on alpha --yes gamma
+	must alpha 'clustershell cluster facts --running | grep -x node.gamma.votes=1 &&
+	    ! grep x-pending /etc/cluster/cluster.yaml'
 }
+sixth_keys_cleanup() { clear_away; }
 
 atf_init_test_cases() {
 	atf_add_test_case fifth
+	atf_add_test_case sixth
+	atf_add_test_case sixth_keys
 }

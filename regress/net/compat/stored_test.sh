@@ -8,8 +8,9 @@
 # quorum disk.  The third adds signatures, removed nodes, standby, the gateway's
 # ring number and the undo file of fsck.gfs.  The fourth adds the checksums of the
 # log, and the files .mounts, gateway-unit, fenced, rebooted and down.  The fifth
-# adds the file plugs; services_test and setup_test have its other files.  Real
-# programs of those releases write each of them.
+# adds the file plugs, and the sixth the findings of a reservation's test.  Real
+# programs of those releases write each of them.  services_test, setup_test and
+# cluster_upgrade_test have the other files.
 
 # shellcheck disable=SC1091,SC2086
 SRC=@SRC@
@@ -448,14 +449,56 @@ plugs() {
 	    -o match:'device strip: off' cat $D/alpha/log $D/beta/log
 }
 
+# mock_reserve NODE VERSION: the node's tests end with the status in its file "finding".
+mock_reserve() {
+	mkdir -p $D/$1/mock/sbin
+	cp "$(of $2)/sbin/clusterd" $D/$1/mock/sbin
+	cat >$D/$1/mock/sbin/clusterd-reserve <<-END
+	#!/bin/sh
+	grep -qx action=prove && [ -e $D/$1/finding ] && read -r status <$D/$1/finding || exit 0
+	echo "volume data: finding \$status" >&2
+	exit \$status
+	END
+	chmod 755 $D/$1/mock/sbin/clusterd-reserve
+	echo $D/$1/mock >$D/$1/build
+}
+
+# The statuses 3 to 8 are sent as the plug values 5 to 10.  With 4 or 5, beta would
+# leave; unit/fencing/plug_values_test has those too.
+findings() {
+	old $release
+	up stored-findings-$release -n 3 --no-fs --no-start --detect wan --fencing manual
+	sed -i '/^fencing/,$d' $D/cluster.yaml
+	cat >>$D/cluster.yaml <<-END
+	fencing:
+	  devices: {keys: {driver: reservation, targets: {alpha: {}, beta: {}, gamma: {}}}}
+	  levels: {alpha: [[keys]], beta: [[keys]], gamma: [[keys]]}
+	filesystems: {data: {device: /dev/disk/by-id/data, mount: /srv/data}}
+	END
+	for pair in alpha:new beta:$release gamma:new; do
+		mock_reserve ${pair%:*} ${pair#*:}
+		lab boot ${pair%:*}
+	done
+	for n in alpha beta gamma; do
+		is $n '.votes == 3'
+		says $n "device keys has unfenced it"
+	done
+	for pair in 8:old_key 7:forgets 6:failed 3:failed; do
+		echo ${pair%:*} >$D/beta/finding
+		cs alpha 'fence test' || :
+		await_json alpha fence "\$answer.devices[0].${pair#*:} | test(\"finding ${pair%:*}\")"
+	done
+}
+
 # A case is called NAME_RELEASE, but only NAME for the second release.
 cases=
-for release in second third fourth fifth; do
+for release in second third fourth fifth sixth; do
 	case $release in
 	second) names="histories disk_fence failed_writes" ;;
 	third) names="$names signatures removed standby ring undo" ;;
 	fourth) names="$names checksums units fence_notice reboots" ;;
 	fifth) names="$names plugs" ;;
+	sixth) names="$names findings" ;;
 	esac
 	for name in $names; do
 		c=${name}_$release
