@@ -4,7 +4,7 @@
 #
 # Proves that the oracles of the simulator bite: each bug that is planted on
 # purpose (regress/mutants/MUTANTS) is caught within its number of seeds.
-# Those that need real mounts are left to `make mutants-mounted`.  If CHOSEN_MUTANTS
+# Those that need real mounts are left to mounted_test.  If CHOSEN_MUTANTS
 # is set, only the bugs with those numbers are tried.
 
 SRC=@SRC@
@@ -20,8 +20,8 @@ every_planted_bug_is_caught_body() {
 	[ "$n" -ge 8 ] || atf_fail "only $n bugs are planted"
 	[ -z "${CHOSEN_MUTANTS:-}" ] || n=$(echo "$CHOSEN_MUTANTS" | wc -w)
 	# One job more than processors, since some catchers wait for a deadline.
-	atf_check -o save:out make -C $SRC --no-print-directory O=$O mutants \
-	    JOBS=$(($(nproc) + 1)) ONLY="${CHOSEN_MUTANTS:-}"
+	atf_check -o save:out flock $O/mutants.lock make -C $SRC --no-print-directory O=$O \
+	    mutants JOBS=$(($(nproc) + 1)) ONLY="${CHOSEN_MUTANTS:-}"
 	cat out
 	[ "$(grep -c '^[0-9]' out)" -eq "$n" ] || atf_fail "not all were tried"
 }
