@@ -337,12 +337,12 @@ check check-fast:
 	    $(CHECK_HELPERS) $$(sh regress/targets.sh -p check | sed 's|^|$(O)/regress/|')
 	@sh regress/check.sh $(O) $(@:check-%=%)
 
+# check.sh runs this build while the heavy cases wait.
+BUILD_SAN = $(MAKE) --no-print-directory -j$$(nproc) O=$(O)/san SAN=address,undefined WERROR= \
+    CFLAGS='-O0 -g1' product $(addprefix $(O)/san/regress/,$(SAN_TESTS))
 check-full check-rest check-san:
 	@+$(call timed,build of the rest) $(MAKE) $(PARALLEL) all $(O)/regress/mutants/objects
-	@+$(call timed,build with sanitizers) $(MAKE) $(PARALLEL) O=$(O)/san \
-	    SAN=address,undefined WERROR= CFLAGS='-O0 -g1' \
-	    product $(addprefix $(O)/san/regress/,$(SAN_TESTS))
-	@sh regress/check.sh $(O) $(@:check-%=%)
+	@sh regress/check.sh $(O) $(@:check-%=%) $(BUILD_SAN)
 
 check-repeat:
 	@+$(MAKE) $(PARALLEL) all

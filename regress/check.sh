@@ -1,6 +1,6 @@
 #!/bin/sh
-# check.sh BUILD [PART]: runs a part of the suite with kyua, shows its progress,
-# tells why tests failed or were skipped, and ends with "N passed, N failed,
+# check.sh BUILD [PART [COMMAND...]]: runs a part of the suite with kyua, shows its
+# progress, tells why tests failed or were skipped, and ends with "N passed, N failed,
 # N skipped".  BUILD/kyua.log has each case.  The summary has the times of the builds
 # and lanes, and the slowest programs.  V=1 also prints the slowest cases.
 #
@@ -12,12 +12,13 @@
 #   full    all sections, and "san"
 #   sum     runs nothing, and adds up the last "check" and the "rest" after it
 #
-# The daemons' logs of a failed case stay in BUILD/logs.
+# COMMAND builds BUILD/san.  The daemons' logs of a failed case stay in BUILD/logs.
 # shellcheck disable=SC2046,SC2086 # lists of words
 set -u
 
 build=$(cd "$1" && pwd) || exit 1
 part=${2:-check}
+shift $(($# < 2 ? $# : 2))
 here=$(dirname "$0")
 logs=$build
 log=$logs/kyua.log
@@ -80,6 +81,17 @@ lane_pair() {
 	wait $! || : # its log has the results
 }
 
+# build_san [COMMAND...]: a failure counts as a broken case.
+build_san() {
+	[ $# -eq 0 ] || sh "$here/timed.sh" "$TIMES_FILE" 'build with sanitizers' "$@" \
+	    >"$logs/san.out" 2>&1 || {
+		tail -n 40 "$logs/san.out" >"$logs/kyua-rest-san.report"
+		echo "san  ->  broken: the build with sanitizers has failed" >"$logs/kyua-rest-san.log"
+		return 1
+	}
+}
+
+# run_lanes [COMMAND...]
 run_lanes() {
 	lane_pair '' "${LABS:-$(nproc)}" "$(nproc)" $first
 	[ -z "$rest$heavy" ] || sh "$here/timed.sh" "$TIMES_FILE" 'build of the releases' \
@@ -87,13 +99,21 @@ run_lanes() {
 	# The models use the time in which the other lanes leave a processor idle.
 	(export LOW_PRIORITY=yes && lane rest-models 1 $(printf '%s\n' $rest | grep ^model/)) &
 	models=$!
-	lane_pair rest- "${LABS:-8}" 3 $(printf '%s\n' $rest | grep -vE '^(model|simulator)/')
-	# The heavy cases often wait, and the simulator never does.
-	lane rest-simulator 1 $(printf '%s\n' $rest | grep ^simulator/) &
-	simulator=$!
-	lane rest-heavy 4 $heavy
-	(build=$build/san && lane rest-san 4 $san)
-	wait $models $simulator || :
+	lane_pair rest- "${LABS:-8}" 3 \
+	    $(printf '%s\n' $rest | grep -vE '^(model|mutants|simulator)/')
+	lane rest-compat "${LABS:-8}" $(printf '%s\n' $heavy | grep ^net/compat/)
+	# The heavy cases often wait, and these three steps never do.
+	(
+		lane rest-simulator 1 $(printf '%s\n' $rest | grep ^simulator/)
+		lane rest-mutants 1 $(printf '%s\n' $rest | grep ^mutants/)
+		build_san "$@"
+	) &
+	computing=$!
+	lane rest-heavy 4 $(printf '%s\n' $heavy | grep -v ^net/compat/)
+	if wait $computing; then
+		(build=$build/san && lane rest-san 4 $san)
+	fi
+	wait $models || :
 }
 
 # The cases of a program run beside others, so these seconds include waiting.
@@ -143,10 +163,10 @@ if [ "$part" != sum ]; then
 	total=$(for tests in "$first" "$rest" "$heavy" "$san"; do
 		[ -z "$tests" ] || echo "$tests" | cut -d : -f 1 | sort -u
 	done | wc -l)
-	echo "$total test programs with TEST_SEED=$TEST_SEED; each result goes to $1/kyua*.log"
+	echo "$total test programs with TEST_SEED=$TEST_SEED; each result goes to $logs/kyua*.log"
 	show_progress "$total" &
 	progress=$!
-	run_lanes
+	run_lanes "$@"
 	kill $progress
 fi
 cat "$logs"/kyua-$lanes.log >"$log"

@@ -26,6 +26,7 @@ if [ "$1" = -n ]; then
 fi
 cd "$1" || exit 1
 O=$PWD
+unset BUILD_VERSION # each release has its own
 
 # name_archive RELEASE: the name depends on everything that makes builds differ.
 name_archive() {

@@ -80,6 +80,22 @@ parts_body() {
 	printf '%s\n' '[rest]' model >>regress/targets
 	ends 0 '6 passed, 0 failed, 0 skipped' sh "$SRC/.ci/run"
 	atf_check -o match:'^lane rest-models' cat out
+	# So do the planted bugs and the earlier releases; each case runs once.
+	program mutants/f_test one
+	program net/compat/g_test one
+	printf '%s\n' mutants '[heavy]' net/compat >>regress/targets
+	ends 0 '6 passed, 0 failed, 0 skipped' sh regress/check.sh build rest
+	atf_check -o match:'^lane rest-mutants' -o match:'^lane rest-compat' cat out
+}
+
+atf_test_case sanitizers
+sanitizers_head() { atf_set descr "the cases with sanitizers need their build"; }
+sanitizers_body() {
+	tree two
+	rm build/san
+	ends 0 '3 passed, 0 failed, 0 skipped' sh regress/check.sh build rest ln -s . build/san
+	ends 1 '2 passed, 1 failed, 0 skipped' sh regress/check.sh build rest sh -c 'echo why; false'
+	atf_check -o match:'^why$' cat out
 }
 
 atf_test_case times
@@ -305,6 +321,7 @@ light_body() {
 
 atf_init_test_cases() {
 	atf_add_test_case parts
+	atf_add_test_case sanitizers
 	atf_add_test_case times
 	atf_add_test_case omits
 	atf_add_test_case jq
