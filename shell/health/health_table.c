@@ -679,20 +679,25 @@ static const struct condition table[] = {
 	{ "FENCE_FORGETS", SEV_WARNING, SCOPE_CLUSTER, check_fence_forgets,
 	    "A reserved disk loses its keys when the array restarts. Every "
 	    "host can then write, and a queued write of a fenced node can "
-	    "replace newer data.",
+	    "replace newer data. Or the disk gets no flushes, and may lose "
+	    "synced data when the array's power fails.",
 	    { "The array cannot store reservations (APTPL or PTPL), or that "
-	      "feature is off." },
+	      "feature is off.",
+		"A node's cache_type in sysfs is set to write through." },
 	    { "Enable the feature on the array, and restart clusterd on one "
 	      "node.",
 		"Or use a power switch as the first fence level.",
 		"Or switch each fenced node off before the array restarts: see "
-		"clusterd-fencing(7)." } },
+		"clusterd-fencing(7).",
+		"For write through: undo that setting, unless the array's cache "
+		"is protected." } },
 	{ "FENCE_OLD_KEY", SEV_WARNING, SCOPE_CLUSTER, check_fence_old_key,
 	    "A reserved disk has the key of a node that is no longer in "
 	    "cluster.yaml. That machine can still write to the disk.",
 	    { "The node was removed, and its key was not." },
 	    { "On a member, run \"clusterd-reserve remove\" for each disk, with "
-	      "that member's id and the removed id. Then type \"fence test\"." } },
+	      "that member's id and the removed id, and the word lio if the "
+	      "device has that key. Then type \"fence test\"." } },
 	{ "FENCE_UNTESTED", SEV_WARNING, SCOPE_CLUSTER, fence_untested,
 	    "No node has used this fence device successfully for 30 days, or "
 	    "since the cluster was started.",

@@ -259,7 +259,7 @@ driver() {
 		case \$k in action) action=\$v ;; self) self=\$v ;; esac
 	done
 	[ \$action != on ] || rm -f $PWD/login.\$self
-	[ -e $PWD/login.\$self ] || exit 0
+	[ -e $PWD/login.\$self ] || exec echo "on LIO, it waits"
 	echo "volume data: path sdx refuses this node's key" >&2
 	exit 4
 	EOF
@@ -296,6 +296,9 @@ starts_over_body() {
 	seen 2 "device keys has unfenced it" $line
 	members 1 3
 	atf_check_equal '' "$(lost 1 n2)"
+	for command in 'fence test' 'fence plan n1'; do
+		atf_check -o match:'on LIO, it waits' $O/bin/clustershell -s r1/control.sock -c "$command"
+	done
 }
 starts_over_cleanup() { stop_all; }
 
