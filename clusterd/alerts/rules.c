@@ -10,7 +10,8 @@
 #define ERROR_US   SECONDS(10)
 #define WARNING_US SECONDS(30)
 #define PLANNED_US SECONDS(3600)
-#define YOUNG_US   SECONDS(3) /* alerts.6 */
+#define RETURN_US  SECONDS(20) /* an error whose end was not reported */
+#define YOUNG_US   SECONDS(3)  /* alerts.6 */
 
 /* An alert then waits this long for the others of its incident. */
 #define GATHER_US SECONDS(4)
@@ -340,6 +341,7 @@ static void
 note_presence(struct round *k, const struct row *r)
 {
 	struct alert_condition *c = find_condition(k->a, r);
+	bool returned;
 
 	if (c == NULL || c->seen == k->p->now)
 		return;
@@ -353,10 +355,14 @@ note_presence(struct round *k, const struct row *r)
 	if (k->quiet || !is_ours(k, c))
 		return;
 	(void)strlcpy(c->text, str(r, "text"), sizeof(c->text));
+	returned = c->held_us < RETURN_US &&
+	    c->held_us + k->step >= RETURN_US && !is(r, "severity", "warning");
 	c->held_us += k->step;
-	if (!c->reported && c->held_us > measure_start(k, c))
+	if (!c->reported && c->held_us > measure_start(k, c)) {
 		c->reported = report_condition(k, c, ALERT_APPEARED, GATHER_US);
-	else if (c->reported && k->p->now >= k->a->reminded + REMIND_US)
+		c->held_us = MAX(c->held_us, RETURN_US);
+	} else if (c->reported &&
+	    (returned || k->p->now >= k->a->reminded + REMIND_US))
 		(void)report_condition(k, c, ALERT_REMINDER, 0);
 }
 
@@ -388,15 +394,16 @@ note_absence(const struct round *k, struct alert_condition *c)
 {
 	if (c->reported && !is_in_sight(k, c)) {
 		c->reported = k->p->now < c->seen + FLAP_US;
+		c->held_us = 0;
 		return;
 	}
 	if (c->reported &&
 	    (!k->quorate || k->quiet || k->p->partial)) /* alerts.2 */
 		return;
 	c->absent_us += k->step;
+	if (c->absent_us > (c->reported ? END_US : FORGET_US))
+		c->held_us = 0;
 	if (!c->reported) {
-		if (c->absent_us > FORGET_US)
-			c->held_us = 0;
 		if (c->absent_us > (c->ends > 0 ? FLAP_US : FORGET_US))
 			memset(c, 0, sizeof(*c));
 	} else if (c->absent_us > measure_end(c) &&

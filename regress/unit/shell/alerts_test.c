@@ -590,6 +590,22 @@ ATF_TC_BODY(flapping, tc)
 	}
 }
 
+/* Each loss needs the operator, although the late ends are not reported. */
+ATF_TC_WITHOUT_HEAD(returns);
+ATF_TC_BODY(returns, tc)
+{
+	begin();
+	for (unsigned i = 1; i <= 6; i++) {
+		set(0, "FENCE_MANUAL", "gamma", ALL);
+		pass(24);
+		ATF_CHECK_EQ(i,
+		    count(ALPHA, "appeared") + count(ALPHA, "reminder"));
+		pass(60);
+		conditions[0].seen_by = 0;
+		pass(120);
+	}
+}
+
 ATF_TC_WITHOUT_HEAD(flood);
 ATF_TC_BODY(flood, tc)
 {
@@ -811,6 +827,7 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, start_and_stop);
 	ATF_TP_ADD_TC(tp, accepted);
 	ATF_TP_ADD_TC(tp, flapping);
+	ATF_TP_ADD_TC(tp, returns);
 	ATF_TP_ADD_TC(tp, flood);
 	ATF_TP_ADD_TC(tp, full_table);
 	ATF_TP_ADD_TC(tp, text);
