@@ -163,6 +163,14 @@ job_fail_test(struct job *j, enum fence_plug plug)
 }
 
 void
+job_fail_keyless(struct job *j)
+{
+	ASSERT(j->r.action == FENCE_OFF);
+	answer_job(j, (struct job_answer){ .verdict = FENCE_NO_KEY }, "failed",
+	    false);
+}
+
+void
 job_finish_on(struct job *j)
 {
 	ASSERT(j->r.action == FENCE_ON);

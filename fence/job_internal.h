@@ -59,6 +59,7 @@ void	 job_fail(struct job *);
 void	 job_finish_fence(struct job *, enum fence_proof);
 void	 job_finish_test(struct job *, enum fence_plug);
 void	 job_fail_test(struct job *, enum fence_plug);
+void	 job_fail_keyless(struct job *);
 void	 job_finish_on(struct job *);
 void	 job_finish_unfence(struct job *, enum unfence_result);
 void	 job_free(struct job *);

@@ -109,6 +109,8 @@ job_reserve_done(struct job *j, int code)
 		job_finish_unfence(j, code == 0 ? UNFENCE_DONE : UNFENCE_RETRY);
 	else if (j->r.action == FENCE_OFF && code == 0)
 		job_finish_fence(j, FENCE_FABRIC);
+	else if (j->r.action == FENCE_OFF && code == 2)
+		job_fail_keyless(j);
 	else if (j->r.action == FENCE_TEST && (code == 0 || code == 2))
 		job_finish_test(j, code == 0 ? PLUG_ON : PLUG_CUT);
 	else if (j->r.action == FENCE_TEST && code >= FIRST_FINDING &&

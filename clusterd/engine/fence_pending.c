@@ -105,7 +105,8 @@ fence_pending_done(struct ipc **channel, const struct msg *m)
 	p = find_request(w.req);
 	if (p == NULL || p->channel != channel)
 		return true;
-	if (p->answer != EV_FENCE_TESTED && w.verified > FENCE_QUIET)
+	if (p->answer != EV_FENCE_TESTED && w.verified > FENCE_QUIET &&
+	    (w.ok || w.verified != FENCE_NO_KEY))
 		return false;
 	answer_request(p, w.ok, (uint8_t)w.verified, w.text);
 	return true;

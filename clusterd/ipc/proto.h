@@ -434,7 +434,8 @@ enum fence_proof {
 	FENCE_WORD,		/* the agent has no status, and is trusted */
 	FENCE_FABRIC,		/* the node may run, but reaches no disk */
 	FENCE_QUIET,		/* its parent reports that all has stopped */
-	FENCE_RESET		/* its watchdog must have reset it */
+	FENCE_RESET,		/* its watchdog must have reset it */
+	FENCE_NO_KEY		/* of a failure: a disk lacks this node's key */
 };
 
 /* Of M_PLOCK, and in the order. */

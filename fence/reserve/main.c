@@ -244,7 +244,14 @@ serve_request(void)
 		usage();
 	(void)exclude_earlier_runs(&r);
 	(void)sleep(r.delay);
-	return !preempt_fence(disks, r.ndisks, r.key, r.target);
+	if (preempt_fence(disks, r.ndisks, r.key, r.target))
+		return 0;
+	/* The daemon must learn that it may have lost the race (proof.2). */
+	for (struct disk *d = disks; d < disks + r.ndisks; d++)
+		if (path_next(d, NULL) != NULL &&
+		    survey_find_key(d, r.key) == NULL)
+			return PROOF_NO_KEY;
+	return 1;
 }
 
 /* The commands. */

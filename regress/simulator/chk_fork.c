@@ -51,6 +51,9 @@ chk_fork_action(struct sim *s, unsigned i, const struct action *act)
 	const struct sim_node *other = &s->nodes[i == 0];
 
 	if (act->type == ACT_FENCE_START) {
+		if (act->code == FENCE_OFF && reserve_is_loser(s, i))
+			sim_fail(s, INV_STALE,
+			    "n%u fences after it has lost a fence", n->id);
 		n->running_req = act->req;
 		n->running_inc = act->life;
 	} else if (act->type == ACT_FENCE_CANCEL)
@@ -75,9 +78,7 @@ chk_fork_step(struct sim *s, unsigned i)
 	struct sim_node *n = &s->nodes[i];
 	struct ls_info ls;
 
-	if (!s->race)
-		return;
-	if (member_served(n->core->member))
+	if (s->race && member_served(n->core->member))
 		n->primary_inc = n->inc;
 	if (s->reserve == NULL)
 		return;
@@ -86,7 +87,7 @@ chk_fork_step(struct sim *s, unsigned i)
 		    ls.since <= n->ran_at || strcmp(ls.name, "vol") != 0 ||
 		    !n->clients[0].joined)
 			continue;
-		if (reserve_is_cut(s, i))
+		if ((s->race && reserve_is_cut(s, i)) || reserve_is_loser(s, i))
 			sim_fail(s, INV_STALE,
 			    "lockspace %s resumes on n%u, which has lost its key",
 			    ls.name, n->id);

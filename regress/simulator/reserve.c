@@ -22,6 +22,13 @@
  * array again: some or all of their paths then refuse their key, which stays
  * listed.  Only the first node has programs, so the others can start over.
  *
+ * In the world "register", an operator registers any node's key at any time,
+ * and types "fence test".
+ *
+ * INV_STALE  An incarnation that has been told that its key is gone, while it
+ *     had no quorum or after its rival's fence, starts no fence and removes no
+ *     key, and no volume resumes there (chk_fork.c).  A key that is restored
+ *     before the node is told is excused.
  * INV_CUT_OFF  No member that uses lockspaces loses disk access through another
  *     member's key.  A node starts over only without a client in a lockspace,
  *     and not together with another member.
@@ -39,12 +46,19 @@ enum step {
 	RS_NOTHING,  /* it was killed earlier */
 	RS_LOSE,
 	RS_REPAIR,
-	RS_LOGIN
+	RS_LOGIN,
+	RS_REGISTER
 };
 
 struct disk_user {
 	bool key;
-	uint64_t fenced;       /* the incarnation that lost its key */
+	uint64_t fenced;     /* the incarnation that lost its key */
+	uint64_t registered; /* the incarnation that has been told so */
+	uint64_t ousted; /* the one whose key a node outside its view removed */
+	uint64_t loser;	 /* the one that INV_STALE is about */
+	uint32_t
+	    early; /* a test of its key that began before the registration */
+	uint32_t missed;       /* the last request that has not found its key */
 	enum fence_plug stale; /* PLUG_PATH or PLUG_REFUSED, or 0 */
 	uint64_t last_client;  /* of all nodes, at the last login */
 	uint64_t left;	       /* the incarnation that left last */
@@ -128,6 +142,8 @@ reserve_draw(struct sim *s, struct conf *c)
 		(void)plan(s, RS_LOSE, between(s, 1, 8) * SEC);
 	if (reserve_has_logins(s))
 		(void)plan(s, RS_LOGIN, between(s, 1, 4) * SEC);
+	if (world_is(s, WORLD_REGISTER))
+		(void)plan(s, RS_REGISTER, SEC);
 }
 
 void
@@ -264,6 +280,29 @@ reserve_is_cut(const struct sim *s, unsigned i)
 	    s->reserve->n[i].fenced == s->nodes[i].inc;
 }
 
+bool
+reserve_is_loser(const struct sim *s, unsigned i)
+{
+	return s->reserve != NULL && s->reserve->n[i].loser == s->nodes[i].inc;
+}
+
+void
+reserve_check_input(struct sim *s, unsigned i, const struct event *ev)
+{
+	const struct sim_node *n = &s->nodes[i];
+	struct disk_user *u;
+
+	if (s->reserve == NULL)
+		return;
+	u = &s->reserve->n[i];
+	if (ev->type == EV_UNFENCED && unfence_done(n->core->unfence))
+		u->registered = n->inc;
+	if (ev->req != 0 && ev->req == u->missed && u->registered == n->inc &&
+	    (ev->type == EV_FENCE_TESTED || ev->type == EV_FENCE_DONE) &&
+	    (!n->view.primary || (s->race && u->ousted == n->inc)))
+		u->loser = n->inc;
+}
+
 /* The agent. */
 
 static bool
@@ -284,6 +323,8 @@ off(struct sim *s, unsigned i, unsigned victim, struct event *ev)
 	 * Without its own key it cannot know why the victim has none (job.c).
 	 */
 	ev->proof = r->n[i].key ? FENCE_FABRIC : FENCE_UNPROVEN;
+	if (r->n[victim].key && !knows(s, i, victim))
+		r->n[victim].ousted = r->n[victim].registered;
 	r->n[victim].key = false;
 	if (ev->proof == FENCE_FABRIC)
 		r->n[victim].fenced = s->nodes[victim].inc;
@@ -298,6 +339,7 @@ on(struct sim *s, unsigned i)
 
 	r->n[i].key = true;
 	r->n[i].stale = PLUG_UNKNOWN;
+	r->n[i].missed = 0;
 	chk_key(s, i);
 	if (r->held)
 		return;
@@ -327,6 +369,11 @@ done(struct sim *s, const struct sim_event *e)
 		ev.type = EV_FENCE_DONE;
 		s->fences--;
 		ev.ok = e->ok && same && off(s, e->node, e->other, &ev);
+		if (ev.ok && reserve_is_loser(s, e->node) &&
+		    STAILQ_EMPTY(&s->nodes[e->node].held))
+			sim_fail(s, INV_STALE,
+			    "n%u removes a key after it has lost a fence",
+			    s->nodes[e->node].id);
 		break;
 	case FENCE_UNFENCE:
 		ev.type = EV_UNFENCED;
@@ -348,6 +395,14 @@ done(struct sim *s, const struct sim_event *e)
 		ev.proof = ev.plug = 0;
 		ev.data = (const uint8_t *)why;
 		ev.len = sizeof(why) - 1;
+	}
+	if (same && e->ok && !r->n[e->node].key) {
+		if (e->link == FENCE_OFF && world_is(s, WORLD_DRIVER))
+			ev.proof = FENCE_NO_KEY;
+		if (ev.proof == FENCE_NO_KEY ||
+		    (e->link == FENCE_TEST && e->other == e->node &&
+			e->req != r->n[e->node].early))
+			r->n[e->node].missed = e->req;
 	}
 	/* The checks continue only if the tested node has its key. */
 	if (for_key(e->req) &&
@@ -383,6 +438,9 @@ reserve_asked(struct sim *s, unsigned i, const struct action *act)
 	e->link = act->type == ACT_FENCE_START ? FENCE_OFF :
 	    act->type == ACT_UNFENCE	       ? FENCE_UNFENCE :
 						 FENCE_TEST;
+	if (e->link == FENCE_TEST && e->other == i &&
+	    r->n[i].registered != s->nodes[i].inc)
+		r->n[i].early = act->req;
 	if (e->link == FENCE_OFF)
 		s->fences++;
 	return true;
@@ -484,6 +542,22 @@ log_in(struct sim *s)
 	}
 }
 
+static void
+register_any(struct sim *s)
+{
+	const unsigned i = (unsigned)between(s, 0, s->n - 1);
+
+	if (s->phase != PH_FAULTS)
+		return;
+	(void)plan(s, RS_REGISTER, between(s, 10 * MS, 2 * SEC / s->n));
+	if (chance(s, 50)) {
+		sim_trace(s, "the operator registers the key of n%u",
+		    s->nodes[i].id);
+		s->reserve->n[i].key = true;
+	} else if (node_on(s, i) && !s->nodes[i].paused)
+		operator_orders(s, i, "fence-test", "");
+}
+
 void
 reserve_event(struct sim *s, const struct sim_event *e)
 {
@@ -509,6 +583,9 @@ reserve_event(struct sim *s, const struct sim_event *e)
 		break;
 	case RS_LOGIN:
 		log_in(s);
+		break;
+	case RS_REGISTER:
+		register_any(s);
 		break;
 	}
 }

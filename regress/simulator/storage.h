@@ -24,5 +24,9 @@ void	 reserve_check_close(struct sim *, unsigned node);
 /* ACT_STOPPED, with its code. */
 void	 reserve_start_over(struct sim *, unsigned node, uint8_t count);
 uint8_t	 reserve_get_start_overs(const struct sim *, unsigned node);
+/* The node has handled the event. */
+void	 reserve_check_input(struct sim *, unsigned node, const struct event *);
+/* Has this incarnation been told that it has lost a fence? */
+bool	 reserve_is_loser(const struct sim *, unsigned node);
 
 #endif /* SIM_STORAGE_H */

@@ -117,6 +117,8 @@ static const struct {
 	[WORLD_DRIVER] = { "driver", false },
 	/* A UPS shuts all nodes down, and a majority returns (shutdown.c). */
 	[WORLD_SHUTDOWN] = { "shutdown", false },
+	/* With "storage": an operator registers any node's key at any time. */
+	[WORLD_REGISTER] = { "register", false },
 };
 
 const char *

@@ -33,6 +33,7 @@ struct client {
 	uint64_t id;
 	unsigned rights;
 	uint32_t uid, pid;
+	uint32_t command; /* the id of its last request, if that is a command */
 	bool greeted;
 	bool watches;
 	bool gateway;
@@ -413,6 +414,7 @@ request(struct client_layer *cl, struct client *c, const struct event *ev,
 	}
 	c->gateway |= joins_gateways(ev);
 	c->shares |= takes_part(ev);
+	c->command = ev->msgtype == M_COMMAND ? ev->msgid : 0;
 	c->uses |= (rights_table[i].right & (RIGHT_USE | RIGHT_ROOT)) != 0;
 	if (c->uses && cl->retired != NULL) {
 		client_close(cl, c->id, cl->retired, bus);
@@ -556,6 +558,17 @@ client_close_all(struct client_layer *cl, const char *why, struct bus *bus)
 		close_client(bus, c->id, why);
 		drop(cl, c, true, true, bus);
 	}
+}
+
+void
+client_defer_commands(struct client_layer *cl, const char *why, struct bus *bus)
+{
+	struct client *c;
+
+	RB_FOREACH(c, client_tree, &cl->clients)
+		if (c->command != 0)
+			bus_client_result(bus, c->id, c->command, EAGAIN, "%s",
+			    why);
 }
 
 void

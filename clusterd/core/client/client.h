@@ -29,6 +29,10 @@ void	 client_event(struct client_layer *, const struct event *,
 /* NOTE_VIEW, NOTE_QUORUM, NOTE_LEASE (told to watchers), NOTE_PEER_* (the reasons of
    later views), and NOTE_REQUEST for M_WATCH_VIEWS and M_MOUNT*. */
 void	 client_note(struct client_layer *, const struct note *, struct bus *);
+/* Before a close, fails the last commands with EAGAIN.  libclusterd ignores a
+   second result. */
+void	 client_defer_commands(struct client_layer *, const char *why,
+	    struct bus *);
 /* The node leaves: every client is closed and gone. */
 void	 client_close_all(struct client_layer *, const char *why, struct bus *);
 /* Has a connected program joined a group or a level, or put a key that it owns? */

@@ -325,6 +325,12 @@ devices_cannot_ack(struct devices *d, const char *why, struct bus *bus)
 	devices_wake_at(d, bus->now);
 }
 
+static bool
+has_registered(const struct devices *d, const struct pair *p)
+{
+	return d->has_access != NULL && d->has_access(d->access_arg, p->device);
+}
+
 static void
 start_test(struct devices *d, struct test_run *run, unsigned pair,
     struct bus *bus)
@@ -335,6 +341,9 @@ start_test(struct devices *d, struct test_run *run, unsigned pair,
 
 	/* Fence requests use the lower numbers. */
 	run->req = ++d->req | UINT32_C(1) << 31;
+	if (p->target == d->self && has_registered(d, p) &&
+	    conf_agent_reserves(&d->conf->devices[p->device]))
+		run->req |= OWN_KEY_REQ;
 	run->pair = pair;
 	run->began = d->pos;
 	run->inc = m == NULL ? 0 : m->inc;
@@ -401,12 +410,6 @@ uint64_t
 devices_deadline(const struct devices *d)
 {
 	return d->next;
-}
-
-static bool
-has_registered(const struct devices *d, const struct pair *p)
-{
-	return d->has_access != NULL && d->has_access(d->access_arg, p->device);
 }
 
 /* devices.4.  Each node reports only its own key. */

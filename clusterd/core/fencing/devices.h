@@ -16,6 +16,8 @@
 
 #define DEVICES_PAIRS_MAX 4096	/* further pairs are not tested */
 #define DEVICES_TEXT	  128
+/* In the number of any test that looks for a key that we have registered. */
+#define OWN_KEY_REQ	  (UINT32_C(1) << 28)
 
 struct devices;
 
@@ -30,6 +32,8 @@ void	 devices_write_access(struct devices *, bool (*has)(const void *,
 	    unsigned), const void *arg);
 /* The result of this node's last test of that target by driver: reservation. */
 enum fence_plug devices_get_access(const struct devices *, uint16_t target);
+/* Tests the device with driver: reservation soon, if there is one. */
+void	 devices_test_reservation(struct devices *, struct bus *);
 /* Repeats those tests soon, unless this node's has the result of a proof. */
 void	 devices_compare_access(struct devices *, enum fence_plug,
 	    struct bus *);

@@ -96,8 +96,6 @@ void	 devices_wake_at(struct devices *, uint64_t when);
 bool	 devices_pair_matches(const struct conf *, const struct pair *,
 	    const char *arg);
 
-/* Tests the device with driver: reservation soon, if there is one. */
-void	 devices_test_reservation(struct devices *, struct bus *);
 bool	 devices_runs(const struct devices *, unsigned pair);
 
 /* devices_report.c: messages between members */

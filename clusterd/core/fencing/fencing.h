@@ -79,6 +79,10 @@ void	 fencing_move(struct fencing *, const struct node_remap *);
 void	 fencing_revised(struct fencing *, struct bus *);
 /* The other nodes may have formed a primary view without this one. */
 void	 fencing_stop_agents(struct fencing *, struct bus *);
+/* Does a device fence by removing a key? */
+bool	 fencing_uses_keys(const struct fencing *);
+/* This incarnation has lost a fence, and runs no device from now on. */
+void	 fencing_concede(struct fencing *, struct bus *);
 void	 fencing_timer(struct fencing *, struct bus *);
 uint64_t fencing_deadline(const struct fencing *);
 void	 fencing_check(const struct fencing *);

@@ -209,6 +209,7 @@ struct fencing {
 	bool			 armed_reported;	/* in this view */
 	bool			 sure;	/* this life was in a view that cannot fork, */
 	bool			 torn;	/* and came into one that can, with locks */
+	bool			 conceded;	/* fencing_key.4 */
 	bool			 unfenced;	/* NOTE_UNFENCED has come, */
 	bool			 keyed;		/* and then our own FM_LIVES */
 	uint32_t		 unkeyed;	/* NOTE_KEYS_DUE */

@@ -13,6 +13,8 @@
  * fencing_key.3  In a view that forks, driver: reservation fences only after
  *     the last registration of this node.  A retry of that could restore a key
  *     that the victim's next incarnation has removed, and both would write.
+ * fencing_key.4  An incarnation that has lost a fence (node_key.2) fails each
+ *     attempt without a device, whatever an operator has vouched for.
  *
  * clusterd-protocol(7), section 8.2.
  */
@@ -21,9 +23,14 @@
 
 #include "fencing_internal.h"
 
-static bool
-has_reservations(const struct conf *c)
+static const char conceded[] =
+    "the fencing node has lost its own key, and may have been fenced";
+
+bool
+fencing_uses_keys(const struct fencing *f)
 {
+	const struct conf *c = f->conf;
+
 	for (unsigned i = 0; i < c->ndevices; i++) {
 		if (conf_agent_reserves(&c->devices[i]))
 			return true;
@@ -37,7 +44,7 @@ key_announce(struct fencing *f, struct bus *bus)
 	struct wbuf w;
 
 	if (!f->unfenced || f->keyed || !f->synced ||
-	    f->keyed_in == f->view.epoch || !has_reservations(f->conf))
+	    f->keyed_in == f->view.epoch || !fencing_uses_keys(f))
 		return;
 	f->keyed_in = f->view.epoch;
 	wbuf_init(&w, 16);
@@ -52,6 +59,19 @@ void
 key_received(struct fencing *f, uint16_t node, uint64_t inc)
 {
 	f->keyed |= f->synced && node == f->self && inc == f->inc;
+}
+
+/* fencing_key.4 */
+void
+fencing_concede(struct fencing *f, struct bus *bus)
+{
+	f->conceded = true;
+	for (struct victim *v = f->v; v < f->v + f->n; v++) {
+		if (!v->run.on)
+			continue;
+		run_cancel(f, v, bus);
+		run_result(v, false, 0, conceded, bus);
+	}
 }
 
 /* fencing_key.3 */
@@ -72,6 +92,10 @@ key_is_late(const struct fencing *f, struct victim *v)
 	    &fencing_conf(f, v)->levels[fencing_level(f, v)];
 	const struct conf_device *d;
 
+	if (f->conceded) {
+		strlcpy(v->run.text, conceded, sizeof(v->run.text));
+		return true;
+	}
 	if (view_forks(&f->view) && may_register(f, l)) {
 		strlcpy(v->run.text,
 		    "this node has not registered its key on all disks yet",

@@ -41,6 +41,10 @@
  *            We then register on that disk alone, also after DONE.  Until then
  *            no mount joins its lockspace (lspace_cover.6), so a fence that
  *            this registration undoes had nothing to recover there.
+ * unfence.8  An incarnation that has lost a fence (node_key.2) keeps the doubt
+ *            of unfence.6, registers nowhere, and fails that check even if its
+ *            key is back.  The check waits only for the fence of a rival: the
+ *            next incarnation could register, and cut off the winner.
  *
  * clusterd-protocol(7), section 8.2.
  */
@@ -49,6 +53,7 @@
 
 #include "config/conf_reservation.h"
 #include "core/view/member.h"
+#include "devices.h"
 #include "fencing_msg.h"
 #include "unfence.h"
 
@@ -69,6 +74,7 @@ struct unfence {
 	bool asked;	  /* for the members' tests, in this view */
 	unsigned device;  /* the next device; ndevices: DONE */
 	bool doubted;	  /* unfence.6 */
+	bool conceded;	  /* unfence.8 */
 	unsigned recheck; /* the next device on which to check our key */
 	uint32_t unkeyed; /* the volumes that are still to be registered */
 	bool adding;	  /* the last request was for unfence.7 */
@@ -148,7 +154,7 @@ rechecks(const struct unfence *u)
 static bool
 adds_disks(const struct unfence *u)
 {
-	return u->unkeyed != 0 && unfence_done(u) &&
+	return u->unkeyed != 0 && unfence_done(u) && !u->conceded &&
 	    (!u->doubted || u->fence_pending(u->arg, 0));
 }
 
@@ -164,6 +170,8 @@ is_due(const struct unfence *u)
 {
 	if (!u->in || u->req != 0)
 		return false;
+	if (u->conceded && !view_forks(&u->view))
+		return true;
 	if (adds_disks(u))
 		return !u->fence_pending(u->arg, u->self);
 	if (rechecks(u))
@@ -186,6 +194,8 @@ doubt_keys(struct unfence *u, unsigned device, struct bus *bus)
 	const struct conf *c = u->conf;
 	bool was = u->doubted;
 
+	if (u->conceded)
+		device = 0;
 	while (device < c->ndevices &&
 	    (c->fence_manual || !conf_agent_reserves(&c->devices[device]) ||
 		conf_device_target(&c->devices[device], u->self) == -1))
@@ -195,6 +205,29 @@ doubt_keys(struct unfence *u, unsigned device, struct bus *bus)
 	u->why[0] = '\0';
 	if (was != u->doubted)
 		bus_note(bus, NOTE_KEY_DOUBTED, NULL, 0)->key_doubted = !was;
+}
+
+static void
+cancel_request(struct unfence *u, struct bus *bus)
+{
+	if (u->req != 0)
+		actions_add(bus->out, ACT_FENCE_CANCEL, NULL, 0)->req = u->req;
+	u->req = 0;
+}
+
+void
+unfence_concede(struct unfence *u, struct bus *bus)
+{
+	u->conceded = true;
+	u->at = bus->now;
+	cancel_request(u, bus);
+	doubt_keys(u, 0, bus);
+}
+
+bool
+unfence_doubts_key(const struct unfence *u)
+{
+	return u->doubted;
 }
 
 /* unfence.6.  With two_node, a node that is back may have been alone. */
@@ -236,6 +269,17 @@ next_user(struct unfence *u)
 	return NULL;
 }
 
+/* unfence.6 */
+static void
+end_incarnation(struct bus *bus)
+{
+	static const char why[] =
+	    "its key is gone from the shared disks: another node may have "
+	    "fenced it; see: status";
+
+	bus_note(bus, NOTE_DIE, why, sizeof(why));
+}
+
 static void
 run_next(struct unfence *u, struct bus *bus)
 {
@@ -244,6 +288,10 @@ run_next(struct unfence *u, struct bus *bus)
 
 	if (!is_due(u) || bus->now < u->at)
 		return;
+	if (u->conceded) {
+		end_incarnation(bus);
+		return;
+	}
 	/* A key that is registered after the rival's fence is safe from it. */
 	if (u->last == 0 && !u->fence_pending(u->arg, 0))
 		doubt_keys(u, u->conf->ndevices, bus);
@@ -256,7 +304,8 @@ run_next(struct unfence *u, struct bus *bus)
 	act = actions_add(bus->out,
 	    u->checks_key ? ACT_FENCE_TEST : ACT_UNFENCE, NULL, 0);
 	/* Fences use lower numbers, tests higher ones. */
-	u->req = act->req = ++u->last | UNFENCE_REQ;
+	u->req = act->req = ++u->last | UNFENCE_REQ |
+	    (m != NULL && m->node == u->self ? OWN_KEY_REQ : 0);
 	act->node = u->checks_key ? m->node : u->self;
 	act->unkeyed = act->node == u->self ? u->unkeyed : 0;
 	act->life = u->checks_key ? m->inc : 0;
@@ -338,12 +387,8 @@ static void
 take_own_key(struct unfence *u, bool ok, enum fence_plug plug, const char *text,
     struct bus *bus)
 {
-	static const char why[] =
-	    "its key is gone from the shared disks: another node may have "
-	    "fenced it; if that node stays off, type: quorum unblock";
-
 	if (ok && plug == PLUG_CUT) {
-		bus_note(bus, NOTE_DIE, why, sizeof(why));
+		end_incarnation(bus);
 	} else if (ok && (plug == PLUG_ON || plug > PLUG_CUT)) {
 		u->failed = 0;
 		doubt_keys(u, u->recheck + 1, bus);
@@ -431,13 +476,8 @@ unfence_revised(struct unfence *u, const struct conf *old, struct bus *bus)
 	const char *next =
 	    u->device == old->ndevices ? NULL : old->devices[u->device].name;
 	const struct conf *c = u->conf;
-	struct action *act;
 
-	if (u->req != 0) {
-		act = actions_add(bus->out, ACT_FENCE_CANCEL, NULL, 0);
-		act->req = u->req;
-		u->req = 0;
-	}
+	cancel_request(u, bus);
 	u->device = 0;
 	while (u->device < c->ndevices &&
 	    (next == NULL || strcmp(c->devices[u->device].name, next) < 0))

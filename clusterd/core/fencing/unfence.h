@@ -36,6 +36,10 @@ bool	 unfence_key_checked(struct unfence *, uint32_t req, bool ok,
 /* As fencing_revised(); old is the previous configuration. */
 void	 unfence_revised(struct unfence *, const struct conf *old,
 	    struct bus *);
+/* This incarnation has lost a fence (unfence.8). */
+void	 unfence_concede(struct unfence *, struct bus *);
+/* May a lost node have removed our key (unfence.6)? */
+bool	 unfence_doubts_key(const struct unfence *);
 void	 unfence_timer(struct unfence *, struct bus *);
 uint64_t unfence_deadline(const struct unfence *);
 /* The node may use lockspaces, and with them the disks. */

@@ -198,6 +198,8 @@ node_fence_note(struct node *n, const struct note *note)
 	unfence_note(n->unfence, note, &n->bus);
 	if (note->type == NOTE_ORDERED)
 		node_proof_take_claim(n, note);
+	if (note->type == NOTE_VIEW)
+		node_key_restart(n);
 }
 
 /* EV_FENCE_DONE, EV_FENCE_TESTED, EV_PAST, EV_UNFENCED */
@@ -227,6 +229,7 @@ node_fence_event(struct node *n, const struct event *ev)
 		    (enum fence_plug)ev->plug, text, &n->bus);
 		node_proof_observe(n);
 	}
+	node_key_observe(n, ev);
 }
 
 /* Returns false for an entry whose machine is known to be harmless. */
@@ -421,4 +424,5 @@ node_fence_conf(struct node *n, const struct conf *old)
 	unfence_revised(n->unfence, old, &n->bus);
 	devices_revised(n->devices, old, &n->bus);
 	node_proof_cancel(n);
+	node_key_restart(n);
 }

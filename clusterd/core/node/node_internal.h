@@ -70,10 +70,22 @@ struct access_proof {
 	uint64_t	 at;		/* us: the next attempt */
 	uint64_t	 yields;	/* us: the end of another node's turn */
 	bool		 was_idle;	/* at the last attempt */
+	bool		 awaits_tests;	/* of the members' keys */
 	bool		 passed;	/* this incarnation has had full access */
 	bool		 leaves;	/* to start over */
 	uint8_t		 start_overs;	/* in a row */
 	char		 why[256];	/* the last failure */
+};
+
+/* node_key.c */
+struct key_watch {
+	uint64_t	 seen_at;	/* us: a sighting that is undecided, or 0 */
+	bool		 lost;		/* this incarnation has lost a fence */
+	bool		 beaten;	/* a disk has an absent node's key, not ours */
+	uint64_t	 at;		/* us: the next step */
+	uint32_t	 req, last;	/* req 0: no poll runs */
+	uint16_t	 device, peer;	/* its position in the configuration */
+	bool		 own;		/* it asks for our key */
 };
 
 struct node {
@@ -109,6 +121,7 @@ struct node {
 	struct history		*history;	/* of fences */
 	struct unfence		*unfence;
 	struct access_proof	 proof;
+	struct key_watch	 key;
 	struct victim_links	*victim_links;	/* node_fence.c */
 	struct lspace		*lspace;
 	struct svc		*svc[SVC_MAX];	/* services; others are NULL */
@@ -188,6 +201,12 @@ void	 node_proof_timer(struct node *);
 uint64_t node_proof_deadline(const struct node *);
 /* The failure for which a mount waits, or NULL. */
 const char *node_proof_why(const struct node *);
+/* node_key.c: EV_FENCE_DONE and EV_FENCE_TESTED, whichever module has asked. */
+void	 node_key_observe(struct node *, const struct event *);
+/* After a new view, or a change of the fencing section. */
+void	 node_key_restart(struct node *);
+void	 node_key_timer(struct node *);
+uint64_t node_key_deadline(const struct node *);
 /* node_gateway.c: EV_GATEWAY */
 void	 node_gateway_event(struct node *, const struct event *);
 /* node_alerts.c: EV_ALERTS */

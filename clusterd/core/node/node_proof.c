@@ -145,6 +145,10 @@ node_proof_take_claim(struct node *n, const struct note *note)
 	(void)snprintf(why, sizeof(why),
 	    "it starts over to register its key again (attempt %u of %u): %s",
 	    p->start_overs, START_OVERS, p->why);
+	client_defer_commands(n->client,
+	    "this node starts over to register its key again, which takes a "
+	    "few seconds; then repeat the command",
+	    &n->bus);
 	node_begin_leave(n, why);
 }
 
@@ -204,7 +208,7 @@ node_proof_timer(struct node *n)
 	p->scope = p->whole ? list_registered(n) : p->singly & -p->singly;
 	p->singly &= ~p->scope;
 	act = actions_add(n->bus.out, ACT_FENCE_TEST, NULL, 0);
-	p->req = act->req = ++p->last | PROOF_REQ;
+	p->req = act->req = ++p->last | PROOF_REQ | OWN_KEY_REQ;
 	act->code = FENCE_TEST;
 	act->node = n->self;
 	act->life = n->inc;
@@ -266,6 +270,11 @@ node_proof_finish(struct node *n, const struct event *ev, const char *text)
 		claim_turn(n, text);
 		return true;
 	}
+	/* The tests that is_only_loss() reads may precede a registration. */
+	if (p->whole && plug == PLUG_CUT && may_start_over(n)) {
+		p->awaits_tests = true;
+		devices_test_reservation(n->devices, &n->bus);
+	}
 	p->passed |= p->whole && has_full_access(plug);
 	if (p->whole || plug != PLUG_ON || (p->blocked & p->scope) != 0)
 		devices_compare_access(n->devices, plug, &n->bus);
@@ -287,6 +296,10 @@ node_proof_observe(struct node *n)
 {
 	n->proof.passed |=
 	    has_full_access(devices_get_access(n->devices, n->self));
+	if (n->proof.awaits_tests && is_only_loss(n)) {
+		n->proof.awaits_tests = false;
+		n->proof.at = n->now;
+	}
 }
 
 /* The numbers of the volumes may have changed. */

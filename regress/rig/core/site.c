@@ -189,7 +189,10 @@ site_finish_fence(struct site *s, unsigned i)
 	}
 	if (uses_keys(&s->m[i], a)) {
 		p->ev.ok = !s->m[i].keyless;
-		p->ev.proof = FENCE_FABRIC;
+		p->ev.proof =
+		    !p->ev.ok && conf_reservation(s->m[i].conf) != NULL ?
+		    FENCE_NO_KEY :
+		    FENCE_FABRIC;
 		s->m[address(&s->m[i], a->node)].keyless |= p->ev.ok;
 		return;
 	}

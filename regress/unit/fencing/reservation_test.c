@@ -3,9 +3,11 @@
 
 /*
  * Tests, with complete nodes, when driver: reservation registers, which volumes
- * its fence frees, which reloads it refuses, and when a node proves its access
- * or starts over.
+ * its fence frees, which reloads it refuses, when a node proves its access or
+ * starts over, and that a node that has lost a fence stays out.
  */
+
+#include <errno.h>
 
 #include "config/conf_reservation.h"
 #include "core/common/version.h"
@@ -597,6 +599,170 @@ ATF_TC_BODY(one_at_a_time, tc)
 	site_free(s);
 }
 
+/* After the array has forgotten all keys, each idle node gets its turn. */
+ATF_TC_WITHOUT_HEAD(array_restart);
+ATF_TC_BODY(array_restart, tc)
+{
+	struct site *s = start_site(ALL, "a");
+	bool mounted[3] = { false };
+
+	site_run(s, PATIENCE);
+	for (unsigned i = 0; i < 3; i++) {
+		s->m[i].keyless = true;
+		s->m[i].finding = PLUG_REFUSED;
+	}
+	site_send_command(s, 0, "fence-test", "");
+	for (unsigned step = 0; step < 3 * 80; step++) {
+		const unsigned i = step % 3;
+
+		site_run(s, SECOND / 3);
+		if (s->m[i].registrations == 2 && !mounted[i])
+			mount(s, i, "a");
+		mounted[i] = s->m[i].registrations == 2;
+	}
+	ATF_CHECK(mounted[0] && mounted[1] && mounted[2] && runs(s, "a"));
+	site_free(s);
+}
+
+ATF_TC_WITHOUT_HEAD(command_at_start_over);
+ATF_TC_BODY(command_at_start_over, tc)
+{
+	static const char *const commands[][2] = { { "mount", "a" },
+		{ "fence-test", "" } };
+
+	for (unsigned i = 0; i < NITEMS(commands); i++) {
+		struct site *s = start_site(ALL, "a");
+
+		s->m[0].finding = PLUG_REFUSED;
+		site_send_command(s, 0, commands[i][0], commands[i][1]);
+		mount(s, 0, "a");
+		ATF_CHECK(s->m[0].start_overs == 1 && s->m[0].error == EAGAIN);
+		ATF_CHECK(strstr(s->m[0].answer, "starts over") != NULL);
+		site_free(s);
+	}
+}
+
+static bool
+has_mount(const struct site *s, unsigned at)
+{
+	const struct client_layer *cl = s->m[at].node->client;
+	const struct client_mount *m;
+
+	return client_mounts(cl, &m) > 0 && client_known(cl, m->client);
+}
+
+enum sighting {
+	BY_FENCE,
+	BY_POLL,       /* while its own fence waits for the disk */
+	BY_EARLY_TEST, /* before it misses the other node */
+	BY_EARLY_PROOF
+};
+
+/* m1 fences m0, and an operator restores m0's key when m0 has seen that. */
+static struct site *
+lose_race(enum sighting by)
+{
+	struct site *s = start_site(OTHERS, "ab");
+
+	mount(s, 0, "a");
+	mount(s, 1, "a");
+	site_run(s, PATIENCE);
+	if (by == BY_EARLY_TEST) {
+		devices_test_reservation(s->m[0].node->devices,
+		    &s->m[0].node->bus);
+		site_run(s, 900 * MS);
+	}
+	s->fences_hang = by == BY_POLL;
+	s->m[0].keyless = true;
+	site_plug(s, BIT(0), false);
+	if (by == BY_EARLY_PROOF)
+		mount(s, 0, "b");
+	site_run(s,
+	    by == BY_POLL      ? 4 * SECOND :
+		by == BY_FENCE ? SECOND :
+				 200 * MS);
+	site_off(s, BIT(1));
+	s->m[0].keyless = s->fences_hang = false;
+	s->m[0].fences = 0;
+	return s;
+}
+
+/* node_key.2, node_key.3, fencing_key.4 and unfence.8 */
+ATF_TC_WITHOUT_HEAD(loser_of_pair);
+ATF_TC_BODY(loser_of_pair, tc)
+{
+	for (enum sighting by = BY_FENCE; by <= BY_EARLY_PROOF; by++) {
+		struct site *s = lose_race(by);
+
+		ATF_CHECK_EQ(by == BY_POLL, s->m[0].cancels);
+		site_run(s, 3 * PATIENCE);
+		ATF_CHECK_MSG(!has_mount(s, 0), "sighting %d", by);
+		(void)site_command(s, 0, "fence", "m1");
+		mount(s, 0, "a");
+		mount(s, 0, "b");
+		site_run(s, PATIENCE);
+		ATF_CHECK(!runs(s, "a") && !runs(s, "b"));
+		ATF_CHECK(s->m[0].fences == 0 && s->m[0].deaths == 0);
+		ATF_CHECK_EQ(0, site_command(s, 0, "fence-confirm", "m1"));
+		ATF_CHECK(s->m[0].deaths == 1 && s->m[0].registrations == 1);
+		site_free(s);
+	}
+}
+
+/* The fenced one of three gets its key, an override and two confirmations. */
+ATF_TC_WITHOUT_HEAD(loser_of_three);
+ATF_TC_BODY(loser_of_three, tc)
+{
+	struct site *s = start_site(ALL, "a");
+
+	mount(s, 0, "a");
+	site_plug(s, BIT(0), false);
+	site_run(s, PATIENCE);
+	ATF_CHECK(s->m[0].keyless && !has_mount(s, 0));
+	s->m[0].keyless = false;
+	site_off(s, ALL & ~BIT(0));
+	ATF_CHECK_EQ(0, site_command(s, 0, "quorum-override", ""));
+	site_run(s, PATIENCE);
+	ATF_CHECK_EQ(0, site_command(s, 0, "fence-confirm", "m1"));
+	ATF_CHECK(s->m[0].fences == 0 && s->m[0].deaths == 0);
+	ATF_CHECK_EQ(0, site_command(s, 0, "fence-confirm", "m2"));
+	site_run(s, PATIENCE);
+	mount(s, 0, "a");
+	ATF_CHECK(s->m[0].deaths == 1 && runs(s, "a"));
+	site_free(s);
+}
+
+/* Keys that the array has forgotten end no mount, unless an exposed node tests. */
+ATF_TC_WITHOUT_HEAD(forgotten_keys);
+ATF_TC_BODY(forgotten_keys, tc)
+{
+	struct site *s = start_site(OTHERS, "a");
+
+	mount(s, 0, "a");
+	s->m[0].keyless = true;
+	test_devices(s, 0);
+	s->m[0].keyless = false;
+	site_off(s, BIT(1));
+	site_run(s, PATIENCE);
+	ATF_CHECK(s->m[1].keyless && has_mount(s, 0) && runs(s, "a"));
+	site_free(s);
+
+	s = start_site(ALL, "a");
+	for (unsigned i = 0; i < 3; i++)
+		mount(s, i, "a");
+	site_run(s, PATIENCE);
+	s->m[0].keyless = s->m[1].keyless = s->m[2].keyless = true;
+	site_plug(s, ALL, false);
+	site_run(s, PATIENCE);
+	test_devices(s, 2);
+	ATF_CHECK(has_mount(s, 0) && has_mount(s, 1) && !has_mount(s, 2));
+	s->m[0].keyless = s->m[1].keyless = s->m[2].keyless = false;
+	site_plug(s, ALL, true);
+	site_run(s, PATIENCE);
+	ATF_CHECK(s->m[0].deaths == 0 && s->m[2].deaths == 1 && runs(s, "a"));
+	site_free(s);
+}
+
 ATF_TP_ADD_TCS(tp)
 {
 	ATF_TP_ADD_TC(tp, lio_keys);
@@ -614,5 +780,10 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, lost_key_is_reported);
 	ATF_TP_ADD_TC(tp, removed_key);
 	ATF_TP_ADD_TC(tp, one_at_a_time);
+	ATF_TP_ADD_TC(tp, array_restart);
+	ATF_TP_ADD_TC(tp, command_at_start_over);
+	ATF_TP_ADD_TC(tp, loser_of_pair);
+	ATF_TP_ADD_TC(tp, loser_of_three);
+	ATF_TP_ADD_TC(tp, forgotten_keys);
 	return atf_no_error();
 }
