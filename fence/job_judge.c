@@ -422,11 +422,7 @@ is_proven_on(const struct job *j, const struct run_result *r)
 static void
 ask_operator(struct job *j)
 {
-	size_t len = strlen(j->text);
-
-	snprintf(j->text + len, sizeof(j->text) - len,
-	    ": switch it off, and type \"fence confirm %s\"",
-	    j->r.victim->name);
+	strlcat(j->text, "; see: why fence", sizeof(j->text));
 	job_finish_fence(j, FENCE_UNPROVEN);
 }
 

@@ -96,6 +96,9 @@ fetch_tables(struct cl *cl, struct alert_poll *p)
 		if (a != A_PEER_FS && a != A_FILE)
 			error = cl_show(cl, health_table_name((enum answer)a),
 			    "", table_row, p->health.a[a]);
+		/* After an upgrade, an older daemon may start this program. */
+		if (a == A_ADVICE && (error == ENOENT || error == EINVAL))
+			error = 0;
 	}
 	p->reports = make_table();
 	if (error == 0)

@@ -646,9 +646,8 @@ check_delay(struct check *k, const struct conf_device *d)
 	end(k);
 }
 
-/* Seconds before the node's first level starts to switch it off. */
-static unsigned
-head_start(const struct conf *c, const struct conf_node *n)
+unsigned
+conf_head_start(const struct conf *c, const struct conf_node *n)
 {
 	unsigned j, delay = 0;
 
@@ -712,16 +711,17 @@ check_race(struct check *k)
 	/* With fence_mpath, a node without its key can remove no other. */
 	if ((all_levels_use(c, voters[0], conf_agent_reserves) &&
 		all_levels_use(c, voters[1], conf_agent_reserves)) ||
-	    head_start(c, voters[0]) != head_start(c, voters[1]))
+	    conf_head_start(c, voters[0]) != conf_head_start(c, voters[1]))
 		return;
 	text(k,
 	    "%s, and fencing waits equally long for both nodes (%u s): "
 	    "when the link breaks, %s and %s switch each other off",
-	    rule, head_start(c, voters[0]), voters[0]->name, voters[1]->name);
+	    rule, conf_head_start(c, voters[0]), voters[0]->name,
+	    voters[1]->name);
 	fix(k,
 	    "use a quorum.device instead of %s; or add  delay: %u  to "
 	    "the options of the device that fences %s, which then survives",
-	    rule, head_start(c, voters[0]) + 15, voters[0]->name);
+	    rule, conf_head_start(c, voters[0]) + 15, voters[0]->name);
 	end(k);
 }
 

@@ -46,28 +46,20 @@ conf_key_of(const char *cluster, const struct conf_device *d, uint16_t node,
 }
 
 void
-conf_key_commands(const struct conf *c, const struct conf_device *d,
-    uint16_t node, char *text, size_t size)
+conf_key_command(const struct conf *c, const struct conf_device *d,
+    uint16_t node, const char *disk, char *text, size_t size)
 {
 	const char *disks = find_option(d, "devices");
 	bool scsi = strcmp(conf_agent_name(d), "fence_scsi") == 0, one;
 	char key[CONF_KEY_LEN] = "KEY";
 
 	if (d->driver == DRIVER_RESERVATION) {
-		disks = c->nfs == 1 ? c->fs[0].device : "DISK";
-		(void)snprintf(text, size,
-		    "clusterd-reserve register %s %u %s; and when no node lacks "
-		    "its key any more, on one: clusterd-reserve reserve %s %u %s",
-		    c->cluster, node, disks, c->cluster, node, disks);
+		(void)snprintf(text, size, "clusterd-reserve register %s %u %s",
+		    c->cluster, node, disk);
 		return;
 	}
 	(void)conf_key_of(c->cluster, d, node, key);
 	one = disks != NULL && disks[0] != '\0' && strchr(disks, ',') == NULL;
-	(void)snprintf(text, size,
-	    scsi ?
-		"sg_persist -n -o -I -S %s -d %s; and when no node lacks its "
-		"key any more, on one: sg_persist -n -o -R -T 5 -K %s -d %s" :
-		"mpathpersist -o -I -S %s -d %s; and when no node lacks its "
-		"key any more, on one: mpathpersist -o -R -T 5 -K %s -d %s",
-	    key, one ? disks : "DISK", key, one ? disks : "DISK");
+	(void)snprintf(text, size, "%s -o -I -S %s -d %s",
+	    scsi ? "sg_persist -n" : "mpathpersist", key, one ? disks : "DISK");
 }

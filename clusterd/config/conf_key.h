@@ -21,11 +21,8 @@ uint32_t conf_key_generate(const char *cluster, uint16_t node);
  */
 bool	 conf_key_of(const char *cluster, const struct conf_device *,
 	    uint16_t node, char key[CONF_KEY_LEN]);
-/*
- * Formats the commands with which an administrator registers the node's key
- * again and restores the reservation.
- */
-void	 conf_key_commands(const struct conf *, const struct conf_device *,
-	    uint16_t node, char *text, size_t size);
+/* Formats the command that registers the node's key; an agent has its disks. */
+void	 conf_key_command(const struct conf *, const struct conf_device *,
+	    uint16_t node, const char *disk, char *text, size_t size);
 
 #endif /* CONF_KEY_H */

@@ -295,10 +295,9 @@ change_votes(struct client *c, const char *command, const char *arg)
 {
 	if (!rings_ring(gateway.rings)->quorate) { /* votequorum.1 */
 		if (service_may_log())
-			log_warnx("gateway: process %d cannot change votes, "
-				  "because this node has no quorum; if the "
-				  "other nodes are off, type in clustershell: "
-				  "quorum override",
+			log_warnx(
+			    "gateway: process %d cannot change votes, because this "
+			    "node has no quorum; see: clustershell status",
 			    (int)c->cred.pid);
 		return CS_ERR_ACCESS;
 	}

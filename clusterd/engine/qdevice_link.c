@@ -82,14 +82,15 @@ static const char *
 doubt_text(uint32_t doubt)
 {
 	if (doubt & WRITES_CACHED)
-		return "it cannot answer a fence request, since a volume used "
-		       "the page cache: use losetup --direct-io=on, and reboot it";
+		return "it cannot answer a fence request until its reboot, "
+		       "since a volume used the page cache: use losetup "
+		       "--direct-io=on";
 	if (doubt & (WRITES_CUT | WRITES_FAILED))
-		return "it cannot answer a fence request, since a write of a "
-		       "mount was cut off or failed: reboot that machine";
+		return "it cannot answer a fence request until its reboot, "
+		       "since a write of a mount was cut off or failed";
 	if (doubt & WRITES_UNSEEN)
-		return "it cannot answer a fence request, since the writes of "
-		       "a mount were not recorded: reboot that machine";
+		return "it cannot answer a fence request until its reboot, "
+		       "since the writes of a mount were not recorded";
 	return NULL;
 }
 

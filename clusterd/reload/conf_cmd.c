@@ -152,9 +152,9 @@ take_group(gid_t *gid, const char *old, const char *now)
 	gr = getgrnam(now);
 	*gid = gr == NULL ? 0 : gr->gr_gid;
 	if (gr == NULL)
-		log_warnx(
-		    "control: the group %s cannot be found, so only root has "
-		    "access: see  getent group %s, then restart clusterd",
+		log_warnx("control: the group %s cannot be found, so only root "
+			  "has access until clusterd starts again: see  getent "
+			  "group %s",
 		    now, now);
 }
 

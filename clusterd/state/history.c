@@ -297,8 +297,9 @@ run_history(const void *arg, int fd)
 
 	for (i = 0; i < PAST_OF; i++) {
 		if (history_file_open(&self.a[i], t->state, i) == -1)
-			log_warn("%s: %s cannot be recorded; check the disk, "
-				 "then restart clusterd",
+			log_warn(
+			    "%s: %s cannot be recorded until clusterd starts "
+			    "again; check the disk",
 			    self.a[i].path, kinds[i].what);
 		/* Finds the last sequence number. */
 		else

@@ -48,8 +48,8 @@ report_failure(struct report *r, const struct volume *v)
 		first = "unmount it on all nodes, run fsck.gfs, then: ";
 	} else if (v->end == HOLD_END_FENCED) {
 		cause = "this node was probably fenced, or has lost its key";
-		first = "without quorum, repair the network; else restart "
-			"clusterd, or register the node's key, then: ";
+		first = "clustershell fence test, follow clustershell status, "
+			"then: ";
 	} else if (v->end == HOLD_END_FOREIGN) {
 		cause = "another cluster writes to the volume";
 		first = "stop that cluster, run fsck.gfs, then: ";
@@ -195,8 +195,8 @@ static void
 report_state(struct report *r, struct volume *v)
 {
 	static const char fenced[] =
-	    "the other nodes have probably fenced this node, or it has lost its "
-	    "key; without quorum, repair the network";
+	    "the other nodes have probably fenced this node, or it "
+	    "has lost its key; see: status";
 	char next[VOLUME_TEXT];
 
 	switch (v->state) {

@@ -88,8 +88,8 @@ explain_refusal(struct disk *d, const struct path *p, enum pr_result result,
 		    "have fenced this one",
 		    p->name);
 	return disk_fail(d,
-	    "path %s refuses this node's key, as after a new login: see "
-	    "\"register\" in clusterd-reserve(8)",
+	    "path %s refuses this node's key, as after a new "
+	    "login; see: health",
 	    p->name);
 }
 

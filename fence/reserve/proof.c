@@ -193,6 +193,11 @@ judge_access(struct disk *d, const struct test *t)
 	if (find_proof(d, PR_DONE) != NULL ||
 	    find_proof(d, PR_UNSUPPORTED) != NULL)
 		return PROOF_PASSED;
+	if (p != NULL && survey_find_key(d, t->key) == NULL) {
+		(void)disk_fail(d,
+		    "this node has no key, after a fence or a loss of keys");
+		return PROOF_REFUSED;
+	}
 	if (p != NULL) {
 		(void)disk_fail(d,
 		    "path %s refuses this node's key, as after a new login, and "

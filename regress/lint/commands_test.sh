@@ -27,6 +27,19 @@ messages_body() {
 	atf_check -o match:'^[0-9]{3} commands$' env -C "$SRC" $check $files
 }
 
+# Beside advice.c, only the help, "explain" and "fence plan" have these commands (advice.6).
+atf_test_case dangerous
+dangerous_body() {
+	# A space may stand between two parts of a string.
+	words=$(echo 'fence confirm|quorum (override|unblock)|reserve register|off by hand' |
+	    sed 's/ /[\\s"]+/g')
+	(cd "$SRC" && grep -rlzP --include='*.c' "(?m)^(?!\s*/?\*).*($words)" clusterd fence libgfs shell) |
+	    LC_ALL=C sort >found
+	printf '%s\n' clusterd/config/conf_key.c clusterd/core/show/advice.c \
+	    clusterd/core/show/show_fence.c shell/cmd/commands.c shell/health/health_table.c >allowed
+	atf_check diff allowed found
+}
+
 atf_test_case faults
 faults_head() { atf_set require.progs python3; }
 faults_body() {
@@ -46,5 +59,6 @@ faults_body() {
 atf_init_test_cases() {
 	atf_add_test_case documents
 	atf_add_test_case messages
+	atf_add_test_case dangerous
 	atf_add_test_case faults
 }

@@ -154,6 +154,7 @@ one() {
 	reserve/*)	options='-W reserve -p split -n 3 -T 20' ;;
 	storage/*)	options='-W storage -n 3 -T 10' ;;
 	keys/*)		options='-W storage -r -T 10' ;;
+	register/*)	options='-W driver,storage,register -r -T 20' ;;
 	logins/*)	options='-W driver,storage,reserve -n 3 -T 20' ;;
 	kernel/*)	options='-W kernel' ;;
 	orphans/*)	options='-W orphans -n 3 -T 3' ;;

@@ -72,19 +72,29 @@ command(struct sim *s, unsigned node, const char *cmd, unsigned target)
 	operator_orders(s, node, cmd, s->conf->nodes[target].name);
 }
 
+void
+operator_ask(const struct sim_node *n, void (*question)(struct show *),
+    struct wbuf *rows)
+{
+	struct bus bus = { .work = 0 };
+	struct show show = { .nd = n->core, .bus = &bus, .sink = rows };
+
+	wbuf_init(&show.row, SHOW_SINK_MAX);
+	question(&show);
+	wbuf_free(&show.row);
+}
+
+/* On a loser, the status refers to `why'. */
 static bool
 shows_text(const struct sim_node *n, const char *text)
 {
-	struct bus bus = { .work = 0 };
 	struct wbuf rows;
-	struct show show = { .nd = n->core, .bus = &bus, .sink = &rows };
 	bool found;
 
 	wbuf_init(&rows, SHOW_SINK_MAX);
-	wbuf_init(&show.row, SHOW_SINK_MAX);
-	show_status(&show);
+	operator_ask(n, show_status, &rows);
+	operator_ask(n, show_advice, &rows);
 	found = memmem(rows.data, rows.len, text, strlen(text)) != NULL;
-	wbuf_free(&show.row);
 	wbuf_free(&rows);
 	return found;
 }
@@ -103,11 +113,18 @@ operator_is_advised(const struct sim *s, unsigned node, const char *text)
 static bool
 wants_confirmation(const struct sim *s, unsigned at, unsigned victim)
 {
+	static const char *const steps[] = { "off by hand",
+		"is surely off, type: fence confirm",
+		"is off, type: fence confirm" };
 	char text[CONF_NAME_MAX + 64];
 
-	snprintf(text, sizeof(text), "switch %s off by hand",
-	    s->conf->nodes[victim].name);
-	return operator_is_advised(s, at, text);
+	for (unsigned i = 0; i < NITEMS(steps); i++) {
+		snprintf(text, sizeof(text), " %s %s",
+		    s->conf->nodes[victim].name, steps[i]);
+		if (operator_is_advised(s, at, text))
+			return true;
+	}
+	return false;
 }
 
 /* An earlier release has completed the fence of a node that is only cut off. */
@@ -165,6 +182,7 @@ operator_acts(struct sim *s)
 	bool needed;
 
 	operator_next(s);
+	chk_advice(s);
 	if (shutdown_has_operator(s))
 		return;
 	hang_up(s);

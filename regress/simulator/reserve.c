@@ -281,6 +281,12 @@ reserve_is_cut(const struct sim *s, unsigned i)
 }
 
 bool
+reserve_is_ousted(const struct sim *s, unsigned i)
+{
+	return s->reserve != NULL && s->reserve->n[i].ousted == s->nodes[i].inc;
+}
+
+bool
 reserve_is_loser(const struct sim *s, unsigned i)
 {
 	return s->reserve != NULL && s->reserve->n[i].loser == s->nodes[i].inc;

@@ -103,6 +103,8 @@ atf_test_case reservation
 reservation_body() {
 	seeds 1 10 -W driver,storage -n 3 -T 10
 	seeds 1 20 -W driver,storage -r -T 10
+	seeds 1 20 -W driver,storage,register -r -T 20
+	seeds 1 5 -W driver,storage,register -n 3 -T 20
 	seeds 1 10 -W driver,storage,reserve -n 3 -T 20
 	seeds 1 10 -W driver,reserve -p split -n 3 -T 20
 	seeds 1 10 -W driver,storage,watchdog,orphans -n 3 -T 30

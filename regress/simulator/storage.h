@@ -26,6 +26,8 @@ void	 reserve_start_over(struct sim *, unsigned node, uint8_t count);
 uint8_t	 reserve_get_start_overs(const struct sim *, unsigned node);
 /* The node has handled the event. */
 void	 reserve_check_input(struct sim *, unsigned node, const struct event *);
+/* Has a node outside its view removed the key of this incarnation? */
+bool	 reserve_is_ousted(const struct sim *, unsigned node);
 /* Has this incarnation been told that it has lost a fence? */
 bool	 reserve_is_loser(const struct sim *, unsigned node);
 

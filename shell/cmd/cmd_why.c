@@ -208,6 +208,32 @@ print_fs(FILE *out, const struct table *now, const struct load *l,
 	print_past(out, past);
 }
 
+/* A node that has lost to others learns only here how to go on without them. */
+static void
+print_way_out(FILE *out, const struct table *advice)
+{
+	const struct cl_field *f;
+	unsigned n;
+
+	if (advice == NULL || table_rows(advice) == 0)
+		return;
+	f = table_get(advice, 0, &n);
+	if (!field_is(f, n, "way_out", ""))
+		text_line(out,
+		    "A failed ping does not prove that a node is off; %s",
+		    field_str(f, n, "way_out"));
+}
+
+static void
+print_json(struct shell *sh, const struct table *now, const struct table *past,
+    const struct table *advice)
+{
+	const struct json_member more[] = { { "events", past },
+		{ "advice", advice } };
+
+	json_members(sh->out, sh, "why", now, more, advice != NULL ? 2 : 1);
+}
+
 static int
 why_fs(struct shell *sh, const struct table *now, const struct table *past)
 {
@@ -360,10 +386,12 @@ cmd_why(struct shell *sh, const struct command *cmd)
 	else if (service)
 		ex = why_service(sh, cmd->arg, now, past);
 	else if (sh->json)
-		json_tables(sh->out, sh, "why", now, "events", past);
+		print_json(sh, now, past, h.a[A_ADVICE]);
 	else
 		print_explanation(sh->out,
 		    cmd->arg[0] != '\0' ? cmd->arg : cmd->what, now, past);
+	if (ex == EX_DONE && !sh->json)
+		print_way_out(sh->out, h.a[A_ADVICE]);
 	table_free(past);
 	table_free(now);
 	health_free(&h);

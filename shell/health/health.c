@@ -75,6 +75,21 @@ health_report(struct health *h, const char *subject, uint64_t since,
 	(void)table_row(h->found, f, NITEMS(f) - !is_accepted(h));
 }
 
+/* An older daemon gives no advice, and runs beside us before each upgrade. */
+const char *
+health_guard_restart(const struct health *h, const char *step)
+{
+	struct row r;
+
+	if (only_row(h, A_ADVICE, &r))
+		return is(&r, "before_restart", "") ? step :
+						      str(&r, "before_restart");
+	if (only_row(h, A_QUORUM, &r) && num(&r, "quorate") != 0 &&
+	    num(&r, "votes") >= num(&r, "expected"))
+		return step;
+	return "first bring the missing voters back; see: quorum";
+}
+
 const char *
 health_table_name(enum answer a)
 {
@@ -82,7 +97,7 @@ health_table_name(enum answer a)
 		"quorum", "links", "timers", "fence", "fence-devices",
 		"lockspaces", "key", "fs", "fs-troubles", "gateway", "provider",
 		"limits", "job-failures", "services", "tolerance", "alerts",
-		"alerts-accepted", NULL, "config-check" };
+		"alerts-accepted", "advice", NULL, "config-check" };
 
 	return questions[a];
 }

@@ -57,6 +57,9 @@ bool	 next_fault(const struct health *, const char *kind, unsigned *i,
 	    struct row *);
 void	 file_name(const struct row *, char *name, size_t size);
 
+/* Returns a step that restarts something, or the step that must come first. */
+const char *health_guard_restart(const struct health *, const char *step);
+
 /* A list of up to NAMES_MAX names; n counts all of them. */
 struct names {
 	char text[200];

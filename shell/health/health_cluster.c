@@ -248,9 +248,11 @@ node_below_fenced(struct health *h)
 	for (unsigned i = 0; row_at(h, A_NODES, i, &r); i++) {
 		if (num(&r, "below_fenced") == 0)
 			continue;
-		snprintf(next, sizeof(next), "restart clusterd on %s",
+		snprintf(next, sizeof(next),
+		    "node %s standby; then restart clusterd there, and resume the node",
 		    str(&r, "node"));
-		health_report(h, str(&r, "node"), 0, next,
+		health_report(h, str(&r, "node"), 0,
+		    health_guard_restart(h, next),
 		    "%s would lose its locks without a fence", str(&r, "node"));
 	}
 }
@@ -388,16 +390,29 @@ peer_version(struct health *h)
 		    older.text);
 	if (only_row(h, A_TOLERANCE, &r) && is(&r, "witness_version", "older"))
 		health_report(h, "witness", 0,
-		    "upgrade the witness, then there: systemctl restart clusterd-witness",
+		    health_guard_restart(h,
+			"upgrade the witness, then there: systemctl restart clusterd-witness"),
 		    "an older version runs on the witness");
+}
+
+/* `cluster upgrade' names the programs that a restart would harm. */
+static const char *
+choose_upgrade(const struct health *h)
+{
+	struct row r;
+
+	if (only_row(h, A_GATEWAY, &r))
+		return "upgrade node by node, as clusterd-pacemaker(7) says";
+	if (only_row(h, A_TOLERANCE, &r) && num(&r, "survives") == 0)
+		return "follow \"Stop and start the whole cluster\" in clusterd-admin(7)";
+	return "cluster upgrade";
 }
 
 /* A daemon that shows no version is older than this program. */
 void
 restart_pending(struct health *h)
 {
-	const char *what;
-	char next[160];
+	const char *what, *next = health_guard_restart(h, choose_upgrade(h));
 	struct row r;
 	unsigned i;
 
@@ -408,8 +423,6 @@ restart_pending(struct health *h)
 			what = "clusterd";
 		if (what[0] == '\0')
 			continue;
-		snprintf(next, sizeof(next),
-		    "on %s: systemctl restart clusterd", str(&r, "node"));
 		health_report(h, str(&r, "node"), 0, next,
 		    "%s still runs programs that an upgrade has replaced: %s",
 		    str(&r, "node"), what);
@@ -432,50 +445,41 @@ standby_unsaved(struct health *h)
 
 /* Fencing. */
 
-/* Never advises switching off a member: it may be working. */
-static void
-confirm_advice(const struct health *h, const char *node, const char *first,
-    char *next, size_t size)
+/* The daemon decides the dangerous steps; an older one only in status. */
+static const char *
+get_step(const struct health *h, const struct row *r, const char *field,
+    const char *fallback)
 {
-	if (is_node_up(h, node))
-		strlcpy(next, "why fence", size);
-	else
-		snprintf(next, size,
-		    "%sswitch %s off by hand, make sure that it is off, then "
-		    "type: fence confirm %s",
-		    first, node, node);
+	struct row advice;
+
+	if (!only_row(h, A_ADVICE, &advice))
+		return "status";
+	return is(r, field, "") ? fallback : str(r, field);
 }
 
 void
 fence_manual(struct health *h)
 {
 	struct row r;
-	char next[255];
-	unsigned i;
 
-	for (i = 0; row_at(h, A_FENCE, i, &r); i++) {
-		if (!is(&r, "state", "manual"))
-			continue;
-		confirm_advice(h, str(&r, "node"), "", next, sizeof(next));
-		health_report(h, str(&r, "node"), num(&r, "lost_us"), next,
-		    "an operator must switch %s off: %s", str(&r, "node"),
-		    str(&r, "now"));
-	}
+	for (unsigned i = 0; row_at(h, A_FENCE, i, &r); i++)
+		if (is(&r, "state", "manual"))
+			health_report(h, str(&r, "node"), num(&r, "lost_us"),
+			    get_step(h, &r, "next", "why fence"),
+			    "the fence of %s needs an operator: %s",
+			    str(&r, "node"), str(&r, "now"));
 }
 
 void
 fence_failed(struct health *h)
 {
 	struct row r;
-	char next[255];
-	unsigned i;
 
-	for (i = 0; row_at(h, A_FENCE, i, &r); i++) {
+	for (unsigned i = 0; row_at(h, A_FENCE, i, &r); i++) {
 		if (!is(&r, "state", "pending") || num(&r, "attempt") == 0)
 			continue;
-		confirm_advice(h, str(&r, "node"),
-		    "repair its fence device, or ", next, sizeof(next));
-		health_report(h, str(&r, "node"), num(&r, "lost_us"), next,
+		health_report(h, str(&r, "node"), num(&r, "lost_us"),
+		    get_step(h, &r, "next", "why fence"),
 		    "fencing %s has failed %llu time%s: %s", str(&r, "node"),
 		    (unsigned long long)num(&r, "attempt"),
 		    num(&r, "attempt") == 1 ? "" : "s", str(&r, "text"));
@@ -486,15 +490,12 @@ void
 fence_cut_off(struct health *h)
 {
 	struct row r;
-	char next[255];
-	unsigned i;
 
-	for (i = 0; row_at(h, A_FENCE, i, &r); i++) {
+	for (unsigned i = 0; row_at(h, A_FENCE, i, &r); i++) {
 		if (!is(&r, "state", "cut off"))
 			continue;
-		confirm_advice(h, str(&r, "node"), "let it rejoin, or ", next,
-		    sizeof(next));
-		health_report(h, str(&r, "node"), num(&r, "done_us"), next,
+		health_report(h, str(&r, "node"), num(&r, "done_us"),
+		    get_step(h, &r, "next", "why fence"),
 		    "%s is cut off from the disks, but its programs may still "
 		    "run: %s",
 		    str(&r, "node"), str(&r, "now"));
@@ -577,7 +578,8 @@ report_devices(struct health *h, const char *field, const char *before,
 		snprintf(test, sizeof(test), "fence test %s",
 		    str(&r, "device"));
 		health_report(h, str(&r, "device"), 0,
-		    str(&r, "repair")[0] != '\0' ? str(&r, "repair") : test,
+		    is(&r, "repair", "") ? test :
+					   get_step(h, &r, "repair", test),
 		    "%s %s%s %s", before, str(&r, "device"), after,
 		    str(&r, field));
 	}

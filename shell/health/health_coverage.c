@@ -26,7 +26,8 @@ void
 fence_misses_disk(struct health *h)
 {
 	report_volumes(h, "uncovered", "does not free",
-	    "stop clusterd on all nodes, and add the disk to that option");
+	    health_guard_restart(h,
+		"stop clusterd on all nodes, and add the disk to that option"));
 }
 
 void

@@ -156,7 +156,8 @@ fs_remounted(struct health *h)
 {
 	report_faults(h, "remounted",
 	    "has lost its mount and its unsynced data",
-	    "check the kernel log and the disk; \"fs\" names the device");
+	    "why fs; if that shows no cause, check the kernel log "
+	    "and the disk");
 }
 
 void

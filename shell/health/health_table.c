@@ -86,15 +86,15 @@ static const struct condition table[] = {
 	    { "The device is unreachable, or refuses the login.",
 		"The device has lost power together with the node." },
 	    { "Repair the device: \"fence test\" shows its error.",
-		"Or switch the node off by hand, verify that it is off, "
-		"and type \"fence confirm\" with its name. A node that is "
-		"still running would corrupt the volume." } },
+		"Or follow \"why fence\", which says whether to switch "
+		"the node off and confirm that. The confirmation of a "
+		"running node would corrupt the volume." } },
 	{ "FENCE_MANUAL", SEV_ERROR, SCOPE_CLUSTER, fence_manual,
 	    "The fence of a lost node waits for an operator.",
 	    { "The node has no fence device, or none of its devices can "
 	      "fence it." },
-	    { "Switch the node off by hand, verify that it is off, and "
-	      "type \"fence confirm\" with its name.",
+	    { "Follow \"why fence\", which says whether to switch "
+	      "the node off and confirm that.",
 		"Configure a fence device for the node: see "
 		"clusterd-fencing(7)." } },
 	{ "FENCE_ACCESS", SEV_ERROR, SCOPE_NODE, check_fence_access,
@@ -339,7 +339,8 @@ static const struct condition table[] = {
 	    "member is lost, its locks are released while it may still write.",
 	    { "The node was reinstalled while a clock was wrong, and joined "
 	      "under an earlier release." },
-	    { "Restart clusterd on that node, or upgrade it." } },
+	    { "While all nodes are up, put that node in standby, "
+	      "restart or upgrade its clusterd, and resume it." } },
 	{ "SERVICE_FAILED_OVER", SEV_WARNING, SCOPE_CLUSTER,
 	    check_service_failed_over,
 	    "A service has failed on some nodes, and runs on another "
@@ -499,8 +500,8 @@ static const struct condition table[] = {
 	    { "The node has only a storage fence, such as fence_scsi.",
 		"Its later fence levels fail, or have not finished yet." },
 	    { "Repair the node or its network, so that it rejoins.",
-		"Or switch the node off by hand, verify that it is off, "
-		"and type \"fence confirm\" with its name.",
+		"Or follow \"why fence\", which says whether to switch "
+		"the node off and confirm that.",
 		"Add a level that switches the node off: see "
 		"clusterd-fencing(7)." } },
 	{ "FENCE_MISSES_DISK", SEV_WARNING, SCOPE_NODE, fence_misses_disk,
@@ -514,8 +515,7 @@ static const struct condition table[] = {
 		"\"filesystems\"." },
 	    { "Stop clusterd on all nodes, add the disk to \"devices\", and "
 	      "start them.",
-		"If the volume waits now, switch the lost node off, and type "
-		"\"fence confirm\" with its name." } },
+		"If the volume waits now, follow \"why fence\"." } },
 	{ "FENCE_DISKS_UNKNOWN", SEV_WARNING, SCOPE_NODE, fence_disks_unknown,
 	    "This node cannot tell whether a storage fence covers the disks of "
 	    "a volume. The volume recovers after that fence, which corrupts it "
@@ -684,8 +684,9 @@ static const struct condition table[] = {
 	    { "The array cannot store reservations (APTPL or PTPL), or that "
 	      "feature is off.",
 		"A node's cache_type in sysfs is set to write through." },
-	    { "Enable the feature on the array, and restart clusterd on one "
-	      "node.",
+	    { "Enable the feature on the array. Then, while all "
+	      "nodes are up, put one in standby, restart its "
+	      "clusterd, and resume it.",
 		"Or use a power switch as the first fence level.",
 		"Or switch each fenced node off before the array restarts: see "
 		"clusterd-fencing(7).",
@@ -809,15 +810,18 @@ static const struct condition table[] = {
 	    "A node's clusterd or mount is running a program that an upgrade "
 	    "has replaced.",
 	    { "The package was upgraded, which restarts nothing." },
-	    { "Type \"cluster upgrade\".",
-		"Or, on one node at a time: stop the programs that use its "
-		"volumes, then \"systemctl restart clusterd\"." } },
+	    { "First bring back any missing node. Then type "
+	      "\"cluster upgrade\".",
+		"Or, while all nodes are up, on one at a time: stop "
+		"the programs that use its volumes, then \"systemctl "
+		"restart clusterd\"." } },
 	{ "PEER_VERSION", SEV_WARNING, SCOPE_PLANNED, peer_version,
 	    "Some members, or the witness, run an older version than this node. "
 	    "Features that members lack are off until all are upgraded.",
 	    { "An upgrade is in progress, or has missed a node or the witness." },
 	    { "Upgrade the listed nodes, one at a time.",
-		"Upgrade the witness, and restart it." } },
+		"Upgrade the witness, and restart it while all nodes "
+		"are up." } },
 };
 
 const struct condition *

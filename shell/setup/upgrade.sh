@@ -150,7 +150,7 @@ move_lock() {
 	for other in $(without "$1" "$nodes"); do
 		is_member "$(fact "$other" node)" && lock_nodes "$other" && return
 	done
-	die "$name is the only member, so its restart would stop the cluster: upgrade it by hand, as clusterd-admin(7) says"
+	die "$name is the only member, so its restart would stop the cluster: see \"clustershell health\""
 }
 
 enter_standby() {

@@ -255,8 +255,8 @@ test_watchdog(struct devices *d, uint32_t req, const struct view_member *m,
 	    armed	  ? PLUG_ON :
 		m == NULL ? PLUG_BUSY :
 			    PLUG_UNKNOWN,
-	    "that node has not reported an armed watchdog: if the device is "
-	    "new, restart clusterd there",
+	    "that node has not reported an armed watchdog: a new "
+	    "device is armed when its daemon starts",
 	    bus);
 }
 

@@ -30,6 +30,9 @@ void	 devices_watchdogs(struct devices *,
 /* has(arg, device): has the device unfenced our incarnation? */
 void	 devices_write_access(struct devices *, bool (*has)(const void *,
 	    unsigned), const void *arg);
+/* is_fencing(arg): do devices still have to fence a node? */
+void	 devices_watch_fences(struct devices *,
+	    bool (*is_fencing)(const void *), const void *arg);
 /* The result of this node's last test of that target by driver: reservation. */
 enum fence_plug devices_get_access(const struct devices *, uint16_t target);
 /* Tests the device with driver: reservation soon, if there is one. */

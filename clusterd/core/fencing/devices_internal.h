@@ -52,7 +52,7 @@ struct test_run {
 struct test_waiter {
 	uint64_t	 client;
 	uint32_t	 msgid;
-	uint64_t	 asked, until;
+	uint64_t	 began, asked;
 	char		 arg[CONF_NAME_MAX + 1];
 };
 
@@ -64,6 +64,8 @@ struct devices {
 	const void	*armed_arg;
 	bool		(*has_access)(const void *, unsigned);
 	const void	*access_arg;
+	bool		(*is_fencing)(const void *);
+	const void	*fencing_arg;
 
 	struct view	 view;
 	bool		 synced;

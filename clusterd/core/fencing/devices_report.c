@@ -12,7 +12,6 @@
 #include <stdio.h>
 
 #include "devices_internal.h"
-#include "config/conf_key.h"
 #include "config/conf_reservation.h"
 
 #define BATCH 64 /* results per message */
@@ -205,15 +204,10 @@ static void
 log_lost_key(const struct devices *d, uint16_t by, const struct pair *p,
     struct bus *bus)
 {
-	const struct conf_device *dev = &d->conf->devices[p->device];
-	char remedy[320];
-
-	conf_key_commands(d->conf, dev, by, remedy, sizeof(remedy));
 	bus_event(bus, EVK_FENCE, EVL_WARN,
 	    "fence: %s has lost its key on the disks of device %s: if all "
-	    "have, none can be cut off from them; while it is up, type there: "
-	    "%s",
-	    bus_name(bus, by), dev->name, remedy);
+	    "have, none can be cut off from them; see: health",
+	    bus_name(bus, by), d->conf->devices[p->device].name);
 }
 
 /* One event per device, however many targets it has. */

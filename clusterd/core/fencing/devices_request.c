@@ -14,6 +14,16 @@
 #include "devices_internal.h"
 
 #define TIMEOUT_US UINT64_C(100000000) /* clusterctl waits longer */
+/* A fence that keeps failing may leave its device no time for a test. */
+#define FENCING_US UINT64_C(20000000)
+
+void
+devices_watch_fences(struct devices *d, bool (*is_fencing)(const void *),
+    const void *arg)
+{
+	d->is_fencing = is_fencing;
+	d->fencing_arg = arg;
+}
 
 static struct test_waiter *
 new_waiter(struct devices *d, const struct note *note, const char *arg,
@@ -24,7 +34,7 @@ new_waiter(struct devices *d, const struct note *note, const char *arg,
 	w->client = note->client;
 	w->msgid = note->msgid;
 	w->asked = 0;
-	w->until = now + TIMEOUT_US;
+	w->began = now;
 	strlcpy(w->arg, arg, sizeof(w->arg));
 	return w;
 }
@@ -135,13 +145,16 @@ count_all(const struct devices *d, const struct test_waiter *w, struct count *c)
 }
 
 static void
-answer_waiter(const struct test_waiter *w, const struct count *c,
+answer_waiter(const struct test_waiter *w, const struct count *c, bool fencing,
     struct bus *bus)
 {
-	char rest[64] = "";
+	char rest[96] = "";
 
 	if (c->missing > 0)
-		snprintf(rest, sizeof(rest), "; %u timed out", c->missing);
+		snprintf(rest, sizeof(rest), "; %u timed out%s", c->missing,
+		    fencing ?
+			", because a fence uses the devices; see: why fence" :
+			"");
 	bus_client_result(bus, w->client, w->msgid, 0, "%u test%s, %u failed%s",
 	    c->tests, c->tests == 1 ? "" : "s", c->failed, rest);
 }
@@ -154,13 +167,17 @@ test_cmd_poll(struct devices *d, struct bus *bus)
 	unsigned i = 0;
 
 	while (i < d->nwaiters) {
+		const bool fencing =
+		    d->is_fencing != NULL && d->is_fencing(d->fencing_arg);
+
 		count_all(d, &d->waiters[i], &c);
 		if ((c.missing > 0 || d->waiters[i].asked == 0 || early) &&
-		    bus->now < d->waiters[i].until) {
+		    bus->now < d->waiters[i].began +
+			    (fencing ? FENCING_US : TIMEOUT_US)) {
 			i++;
 			continue;
 		}
-		answer_waiter(&d->waiters[i], &c, bus);
+		answer_waiter(&d->waiters[i], &c, fencing, bus);
 		d->waiters[i] = d->waiters[--d->nwaiters];
 	}
 	return d->nwaiters == 0 ? UINT64_MAX : bus->now + DEVICES_POLL_US;

@@ -575,7 +575,8 @@ got_confirm(struct fencing *f, struct victim *v, uint16_t node, struct rbuf *r,
 	else if (all && v->heard_by != 0)
 		cmd_answer(f, node, FM_CONFIRM, EBUSY,
 		    "nothing was confirmed, because that machine is heard: "
-		    "switch it off by hand, wait a second, and try again",
+		    "if you have just switched it off, wait a second, and "
+		    "try again",
 		    bus);
 	else
 		fencing_finish(f, v, EVID_MANUAL,
@@ -609,8 +610,7 @@ tell_operator(struct fencing *f, const struct victim *v, struct bus *bus)
 	    fence_cancel_due(f, v) ?
 		"it is back, and is left alone" :
 		v->state == FS_MANUAL ?
-		"switch it off by hand, then type \"fence confirm\" with "
-		"its name" :
+		"see: why fence" :
 		"its devices are tried again until it is off or "
 		"back: \"fence\" shows what is done");
 	cmd_answer(f, v->node, FM_REQUEST, EIO, said, bus);

@@ -106,9 +106,9 @@ check_command(const struct fencing *f, enum fence_msg cmd, uint16_t node,
 		who = alive_any_listener(f, v);
 		if (who != 0) {
 			snprintf(why, whylen,
-			    "node %s is not off: node %s hears that machine; "
-			    "switch the machine off by hand, wait a second, "
-			    "and try again",
+			    "node %s is not off: node %s hears that machine; if "
+			    "you have just switched it off, wait a second, and try "
+			    "again",
 			    name, fencing_name(f, who, other));
 			return EBUSY;
 		}

@@ -482,20 +482,17 @@ end_by_watchdog(struct fencing *f, struct victim *v, struct bus *bus)
 static void
 nag(struct fencing *f, struct victim *v, struct bus *bus)
 {
-	char name[FENCING_NAME];
-
 	if (v->nag_at == 0 || v->nag_at > bus->now || !f->primary)
 		return;
 	v->nag_at = bus->now + FENCING_NAG_US;
 	bus_event(bus, EVK_FENCE, EVL_WARN,
-	    "fence: %s waits for the operator, because %s; make sure that the "
-	    "node is off, then type: fence confirm %s",
+	    "fence: %s waits for the operator, because %s; see: "
+	    "why fence",
 	    bus_name(bus, v->node),
 	    victim_is_cut(v) ?
 		"it is cut off from the disks, but its programs may run" :
 		v->state == FS_MANUAL ? "it has no fence device" :
-					"its devices fail",
-	    fencing_name(f, v->node, name));
+					"its devices fail");
 }
 
 void

@@ -264,8 +264,8 @@ say_waits(const struct lspace *l, const struct space *sp, struct bus *b)
 		return;
 	bus_event(b, EVK_LOCKSPACE, EVL_WARN,
 	    "lockspace %s: waits, because %s %s", sp->name, bus_name(b, node),
-	    cut ? "is cut off from the disks, but its programs may still rely "
-		  "on locks: start it again, or switch it off; see: fence" :
+	    cut ? "is cut off from the disks, but its programs may still "
+		  "rely on locks; see: why fence" :
 		  "is lost and not fenced");
 }
 

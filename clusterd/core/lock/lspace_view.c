@@ -204,8 +204,8 @@ warn_below_fenced(const struct lspace *l, const struct view *v, struct bus *b)
 		if (!m->fresh && m->inc <= lspace_fenced_inc(l, m->node))
 			bus_event(b, EVK_FENCE, EVL_WARN,
 			    "fence: %s would lose its locks without a fence, "
-			    "because its incarnation is below a fenced one: "
-			    "restart clusterd on that node",
+			    "because its incarnation is below a fenced one; see: "
+			    "health",
 			    bus_name(b, m->node));
 }
 

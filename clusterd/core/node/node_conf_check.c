@@ -303,9 +303,9 @@ ends_half(const struct node *n, const struct conf *now, char *why, size_t size)
 	    conf_quorum_eq(n->conf, now))
 		return false;
 	snprintf(why, size,
-	    "half of the votes have quorum by the provider, and would lose it "
-	    "(%s): first start another node; or, if the others are surely off: "
-	    "quorum override",
+	    "half of the votes have quorum by the provider, and "
+	    "would lose it (%s): first start another node, or see "
+	    "override in clustershell(8)",
 	    obstacle != NULL ? obstacle : "nodes or votes change");
 	return true;
 }
@@ -403,8 +403,9 @@ node_conf_applicable(const struct node *n, const struct conf *now, char *why,
 		add_path(&p, "quorum.two_node", "");
 	if (keys[0] != '\0') {
 		snprintf(why, size,
-		    "%s: a node still has its watchdog armed: first restart "
-		    "clusterd on each node, one after the other",
+		    "%s: a node still has its watchdog armed: first "
+		    "restart clusterd on each node, one after the other, "
+		    "while all are up",
 		    keys);
 		return false;
 	}

@@ -58,6 +58,17 @@ fence_pending(const void *arg, uint16_t node)
 	return false;
 }
 
+static bool
+is_fencing(const void *arg)
+{
+	struct fencing_info fi;
+
+	for (unsigned i = 0; fencing_info(arg, i, &fi); i++)
+		if (fi.state == FS_PENDING)
+			return true;
+	return false;
+}
+
 static const char *
 relied_on(const void *arg, uint16_t node, uint64_t inc)
 {
@@ -127,6 +138,7 @@ node_fence_new(struct node *n, uint64_t watchdog_us)
 	fencing_arm(n->fencing, watchdog_us);
 	fencing_recall(n->fencing, member_get_stored(n->member));
 	devices_watchdogs(n->devices, get_armed_timeout, n->fencing);
+	devices_watch_fences(n->devices, is_fencing, n->fencing);
 	devices_write_access(n->devices, has_access, n->unfence);
 	return true;
 }
@@ -318,13 +330,10 @@ node_fence_readdresses(const struct node *n, const struct conf *now, char *why,
 		if (kept > 0 && (fi.witnessed || kept == was.n))
 			continue;
 		snprintf(why, size,
-		    "%s awaits its fence, and %s: switch the old machine off, "
-		    "then type: fence confirm %s",
-		    cn->name,
+		    "%s awaits its fence, and %s; see: why fence", cn->name,
 		    kept == 0 && was.n > 0 ?
 			"would keep none of its addresses" :
-			"its old addresses are not known",
-		    cn->name);
+			"its old addresses are not known");
 		return true;
 	}
 	return false;
@@ -388,9 +397,9 @@ node_fence_moves_disks(const struct node *n, const struct conf *now, char *why,
 			continue;
 		if (awaits_fence(n, cn->id))
 			snprintf(why, size,
-			    "%s awaits its fence, so its volumes cannot change: "
-			    "switch it off, then type: fence confirm %s",
-			    cn->name, cn->name);
+			    "%s awaits its fence, so its volumes cannot change; "
+			    "see: why fence",
+			    cn->name);
 		else if (gains && loses)
 			snprintf(why, size,
 			    "%s would lose a reserved disk and get one: remove "

@@ -68,8 +68,9 @@ concede_fence(struct node *n)
 	n->key.lost = true;
 	n->key.seen_at = 0;
 	bus_event(&n->bus, EVK_FENCE, EVL_WARN,
-	    "fence: this node ends its mounts, and fences no node, because its "
-	    "key is gone and another node may have fenced it; see: status");
+	    "fence: the mounts here are withdrawn, and this node "
+	    "fences no other, because its key is gone and another "
+	    "node may have fenced it; see: status");
 	unfence_concede(n->unfence, &n->bus);
 	fencing_concede(n->fencing, &n->bus);
 	for (unsigned i = client_mounts(n->client, &m); i-- > 0;)

@@ -7,6 +7,7 @@
 
 #include <stdio.h>
 
+#include "advice.h"
 #include "config/conf_reservation.h"
 #include "core/common/names.h"
 #include "core/fencing/plan.h"
@@ -19,7 +20,7 @@ show_fence(struct show *s)
 	const struct node *nd = s->nd;
 	struct fencing_info f;
 	const char *evidence;
-	char number[8], now[LONG], asked[64];
+	char number[8], now[LONG], next[LONG], asked[64];
 	unsigned i;
 	bool done;
 
@@ -33,8 +34,13 @@ show_fence(struct show *s)
 		evidence =
 		    f.harmless ? "used nothing" : evidence_name(f.evidence);
 		now[0] = '\0';
-		if (!done)
+		if (!done) {
 			plan_now(nd->fencing, i, nd->now, now, sizeof(now));
+			advice_decide_step(nd,
+			    (struct next_step){ .kind = STEP_FENCE,
+				.node = f.node },
+			    next, sizeof(next));
+		}
 		ROW(s,
 		    {
 			{ "node", STR(show_victim(nd, f.node, number)) },
@@ -49,6 +55,7 @@ show_fence(struct show *s)
 			{ "text", STR(f.text) },
 			{ "now", STR(done ? NULL : now) },
 			{ "asked", STR(asked) },
+			{ "next", STR(done ? NULL : next) },
 		    });
 	}
 }
@@ -220,20 +227,12 @@ static void
 describe_repair(const struct node *nd, const struct conf_device *d,
     const struct device_test *t, char *text, size_t size)
 {
-	if (t->by == 0)
-		text[0] = '\0';
-	else if (d->driver != DRIVER_RESERVATION)
-		(void)strlcpy(text, "events, which shows the commands", size);
-	else
-		(void)snprintf(text, size,
-		    "on %s, while it is up: " RESERVE_PROGRAM
-		    " register %s %u %s; %sthen: fence test %s",
-		    show_name(nd, t->by), nd->conf->cluster, t->by,
-		    find_disk(nd->conf, t->text),
-		    t->plug != PLUG_CUT ?
-			"" :
-			"when all members have keys, the same with reserve; ",
-		    d->name);
+	text[0] = '\0';
+	if (t->by != 0)
+		advice_decide_step(nd,
+		    (struct next_step){ STEP_REGISTER, t->by, d,
+			find_disk(nd->conf, t->text), t->plug == PLUG_CUT },
+		    text, size);
 }
 
 const char *

@@ -7,6 +7,7 @@
 
 #include <stdio.h>
 
+#include "advice.h"
 #include "base/transport.h"
 #include "core/common/names.h"
 #include "core/node/node_internal.h"
@@ -340,6 +341,7 @@ show_quorate(const struct node *nd, struct quorum_info *q, char *text,
     size_t size)
 {
 	quorum_get(nd->quorum, q);
+	q->outvoted = member_is_outvoted(nd->member);
 	if (removal_why(nd->removal, text, size))
 		return false;
 	if (q->quorate && !lease_held(nd->lease)) {
@@ -367,23 +369,6 @@ show_unreached(const struct node *nd, char *names, size_t size)
 	return n > 0;
 }
 
-/* Has none of these nodes been heard since we started? */
-static bool
-never_heard(const struct node *nd, const struct vote_nodes *nodes)
-{
-	struct link_info info;
-	unsigned i, l;
-
-	for (i = 0; i < nodes->n; i++) {
-		for (l = 0; l < nd->conf->nlinks; l++) {
-			link_get(nd->link, nodes->v[i], l, &info);
-			if (info.last_heard != 0)
-				return false;
-		}
-	}
-	return nodes->n > 0;
-}
-
 uint16_t
 show_refused(const struct node *nd, char *text, size_t size)
 {
@@ -404,31 +389,6 @@ show_refused(const struct node *nd, char *text, size_t size)
 	if (other != 0)
 		snprintf(text, size, "%s %s", show_name(nd, other), advice);
 	return other;
-}
-
-void
-show_restore(const struct node *nd, const struct quorum_info *q, char *text,
-    size_t size)
-{
-	char raw[LIST];
-	size_t len = 0;
-
-	if (removal_why(nd->removal, raw, sizeof(raw))) {
-		removal_next(nd->removal, text, size);
-		return;
-	}
-	if (maint_fence_text(nd->maint, text, size))
-		return;
-	if (!q->quorate && show_unreached(nd, raw, sizeof(raw))) {
-		show_firewall(nd, raw, text, size);
-		return;
-	}
-	if (!q->quorate && show_refused(nd, raw, sizeof(raw)) != 0)
-		len = (size_t)snprintf(text, size, "%.160s; ", raw);
-	else if (!q->quorate && never_heard(nd, &q->missing))
-		len = (size_t)snprintf(text, size,
-		    "check that no firewall drops UDP port %u; ", q->port);
-	quorum_restore(nd->conf, q, text + len, size - len);
 }
 
 void
@@ -494,7 +454,8 @@ show_quorum(struct show *s)
 		strlcat(missing, show_name(nd, q.missing.v[i]),
 		    sizeof(missing));
 	}
-	show_restore(nd, &q, restore, sizeof(restore));
+	advice_decide_step(nd, (struct next_step){ .kind = STEP_QUORUM },
+	    restore, sizeof(restore));
 	quorum_options(nd->quorum, options, sizeof(options));
 	quorum_differs(nd->quorum, differs, sizeof(differs));
 	ADD(s,

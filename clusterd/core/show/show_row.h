@@ -101,10 +101,8 @@ void	 show_count_links(const struct node *, uint16_t peer, unsigned *up,
 uint16_t show_refused(const struct node *, char *, size_t);
 /* Nodes that call this one and get no answer; false: there are none. */
 bool	 show_unreached(const struct node *, char *names, size_t size);
-/* Advice about those, and advice for quorum; "": nothing. */
+/* Advice about those. */
 void	 show_firewall(const struct node *, const char *deaf, char *, size_t size);
-void	 show_restore(const struct node *, const struct quorum_info *, char *,
-	    size_t size);
 /* What "fence confirm" takes for that node: its name, or else its number. */
 const char *show_victim(const struct node *, uint16_t id, char number[8]);
 bool	 show_quorate(const struct node *, struct quorum_info *, char *text,
@@ -117,6 +115,8 @@ void	 show_tolerance(struct show *);
 void	 show_known_nodes(struct show *);
 void	 show_options(struct show *);
 void	 show_keys(struct show *);
+/* advice.c */
+void	 show_advice(struct show *);
 /* node_gateway.c */
 void	 show_gateway(struct show *);
 /* show_alerts.c */

@@ -12,6 +12,7 @@
 #include "core/common/names.h"
 #include "core/node/node_internal.h"
 #include "core/service/kv.h"
+#include "advice.h"
 #include "show_row.h"
 
 struct survey {
@@ -283,8 +284,7 @@ explain_absence(const struct show *s, const struct survey *v, char why[LONG])
 		conf_service_rank(s->nd->conf, v->entry, v->lost) != 0))
 		(void)snprintf(why, LONG, "it may still run on %s, which is %s",
 		    show_name(s->nd, v->lost),
-		    v->cut ? "only cut off from the disks; start that node "
-			     "again, or switch it off; see: fence" :
+		    v->cut ? "only cut off from the disks; see: why fence" :
 			     "lost and not fenced; see: fence");
 	else if (v->wish.pause == PAUSE_HALT) {
 		(void)snprintf(why, LONG,
@@ -340,6 +340,12 @@ explain_holder(const struct show *s, const struct survey *v,
 		    "another program has stopped its unit on %s, which keeps "
 		    "the lock; type: service %s start",
 		    node, v->entry->name);
+	else if (m->report.state == SERVICE_STUCK &&
+	    advice_get_standing(s->nd) != STANDING_WHOLE)
+		(void)snprintf(why, LONG,
+		    "a process or an address of it remains on %s; remove that, "
+		    "since a fence could end quorum now",
+		    node);
 	else if (m->report.state == SERVICE_STUCK && v->wish.fenced != 0)
 		(void)snprintf(why, LONG,
 		    "a process or an address of it remains on %s, and on_stuck "

@@ -8,6 +8,7 @@
 
 #include <stdio.h>
 
+#include "advice.h"
 #include "core/common/names.h"
 #include "core/fencing/plan.h"
 #include "core/lock/dlm_list.h"
@@ -151,8 +152,8 @@ status_devices(const struct node *nd, struct advice *a)
 	device = nd->conf->devices[t.device].name;
 	if (t.plug == PLUG_CUT)
 		snprintf(a->next, sizeof(a->next),
-		    "%s has lost its key on the disks of device %s: \"events\" "
-		    "shows the commands to type",
+		    "%s has lost its key on the disks of device %s; see: "
+		    "health",
 		    show_name(nd, t.by), device);
 	else
 		snprintf(a->next, sizeof(a->next),
@@ -182,6 +183,7 @@ status_edited(const struct node *nd, struct advice *a)
 	enum pending first = PENDING_NO, p;
 	const struct conf_node *n;
 	char list[sizeof(a->next) / 2] = ""; /* the advice must fit, too */
+	char before[sizeof(a->next) / 4] = "";
 
 	if (a->next[0] != '\0')
 		return;
@@ -193,10 +195,15 @@ status_edited(const struct node *nd, struct advice *a)
 		strlcat(list, list[0] == '\0' ? "" : ", ", sizeof(list));
 		strlcat(list, n->name, sizeof(list));
 	}
+	if (first == PENDING_STOP)
+		advice_decide_step(nd,
+		    (struct next_step){ .kind = STEP_RESTART }, before,
+		    sizeof(before));
 	if (first != PENDING_NO)
 		snprintf(a->next, sizeof(a->next),
-		    "cluster.yaml was edited on %s, and %s", list,
-		    advice[first]);
+		    "cluster.yaml was edited on %s, and %s%s", list,
+		    before[0] != '\0' ? "cannot be reloaded; " : advice[first],
+		    before);
 }
 
 /*
@@ -211,13 +218,6 @@ status_other_file(const struct node *nd, struct advice *a)
 		return;
 	if (conf_commit_trouble(nd->conf_commit, text, sizeof(text)))
 		names_fit(text, a->next, sizeof(a->next));
-	else if (conf_commit_is_waiting(nd->conf_commit))
-		strlcpy(a->next,
-		    "this node started with an edited cluster.yaml, which "
-		    "waits for all of its nodes: start them with the same "
-		    "file; if the others are off, and stay off, type: quorum "
-		    "unblock",
-		    sizeof(a->next));
 }
 
 /* Without a confirmation, the old file is restored. */
@@ -255,12 +255,12 @@ status_planned(const struct node *nd, struct advice *a)
 
 /* Nothing else can be fixed without quorum. */
 static void
-status_quorum(const struct node *nd, const struct quorum_info *q,
-    struct advice *a)
+status_quorum(const struct node *nd, struct advice *a)
 {
 	char text[LONG / 2], why[LONG / 4];
 
-	show_restore(nd, q, text, sizeof(text));
+	advice_decide_step(nd, (struct next_step){ .kind = STEP_QUORUM }, text,
+	    sizeof(text));
 	if (removal_why(nd->removal, why, sizeof(why)))
 		snprintf(a->next, sizeof(a->next), "this node was removed; %s",
 		    text);
@@ -274,7 +274,6 @@ static void
 status_fencing(struct show *s, struct advice *a)
 {
 	struct fencing_info f, first = { .node = 0 };
-	const struct view *v = member_view(s->nd->member);
 	unsigned i, at = 0, pending = 0;
 	char text[LONG], now[LONG - 128], number[8];
 	const char *name;
@@ -307,19 +306,16 @@ status_fencing(struct show *s, struct advice *a)
 	if (first.node != 0 &&
 	    first.node == show_refused(s->nd, now, sizeof(now)))
 		len = strlcpy(a->next, now, sizeof(a->next));
-	/*
-	 * Never advise this for a member: it is working.  Another key does not
-	 * replace the advice, because an old datagram may have been replayed.
-	 */
-	if (pending > 0 && (first.state == FS_MANUAL || first.attempt > 0) &&
-	    (v == NULL || view_find(v, first.node) == NULL))
-		snprintf(a->next + len, sizeof(a->next) - len,
-		    "%s%sswitch %s off by hand, make sure that it is off, then "
-		    "type: fence confirm %s",
-		    len > 0 ? "; otherwise " : "",
-		    first.state == FS_MANUAL ? "" :
-					       "repair its fence device, or ",
-		    name, name);
+	/* The step stays, because an old datagram may have been replayed. */
+	now[0] = '\0';
+	if (pending > 0)
+		advice_decide_step(s->nd,
+		    (struct next_step){ .kind = STEP_FENCE,
+			.node = first.node },
+		    now, sizeof(now));
+	if (now[0] != '\0')
+		snprintf(a->next + len, sizeof(a->next) - len, "%s%s",
+		    len > 0 ? "; otherwise " : "", now);
 	ADD(s,
 	    { { "fence_pending", NUM(pending) }, { "fence_text", STR(text) } });
 }
@@ -471,7 +467,7 @@ show_status(struct show *s)
 	} else
 		strlcpy(a.next, why, sizeof(a.next));
 	status_fencing(s, &a);
-	status_quorum(nd, &q, &a);
+	status_quorum(nd, &a);
 	status_other_file(nd, &a);
 	status_stalled(nd, v, &a);
 	status_trial(nd, &a);

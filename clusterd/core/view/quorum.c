@@ -77,8 +77,8 @@ list_absent(const struct conf *conf, const struct quorum_info *q, char *text,
 	len = strlen(text);
 	if (q->device == QUORUM_DEVICE_AWAY)
 		snprintf(text + len, size - len,
-		    ", without the quorum device (not reached, or it votes for "
-		    "other nodes)");
+		    ", without the quorum device (%sit votes for other nodes)",
+		    q->outvoted ? "" : "not reached, or ");
 }
 
 static void
@@ -167,24 +167,15 @@ quorum_restore(const struct conf *conf, const struct quorum_info *q, char *text,
 	if (q->missing.n == 0)
 		strlcpy(text,
 		    "start every node that is off, because one of these nodes "
-		    "must remember the last view; or, if all other nodes are "
-		    "surely off: quorum override",
+		    "must remember the last view",
 		    size);
-	else if (q->waits_for_all || q->advice == ADVICE_VETO)
-		snprintf(text, size,
-		    "start %s; or, if these nodes are surely off: quorum "
-		    "unblock",
-		    names);
-	else if (q->contested || q->votes >= q->needed)
-		snprintf(text, size,
-		    "start %s; or, if these nodes are surely off: quorum "
-		    "override",
-		    names);
+	else if (q->waits_for_all || q->advice == ADVICE_VETO || q->contested ||
+	    q->votes >= q->needed)
+		snprintf(text, size, "start %s", names);
 	else
 		snprintf(text, size,
 		    "%u more vote%s needed: start %s, or repair the network "
-		    "(firewalls must pass UDP port %u); or, if these nodes are "
-		    "surely off: quorum override",
+		    "(firewalls must pass UDP port %u)",
 		    q->needed - q->votes,
 		    q->needed - q->votes == 1 ? " is" : "s are", names,
 		    q->port);
@@ -218,6 +209,8 @@ quorum_device_why(const struct quorum_info *q, const struct device_info *d,
 	else if (q->device == QUORUM_DEVICE_AWAY && d->blank)
 		why = "the device is new: it votes after the nodes had quorum "
 		      "without it";
+	else if (q->outvoted)
+		why = "the device votes for other nodes";
 	else if (q->device == QUORUM_DEVICE_AWAY)
 		why = "the leader did not reach the device, or the device "
 		      "votes for other nodes";

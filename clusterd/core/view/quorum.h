@@ -24,6 +24,7 @@ struct quorum_info {
 	bool		 two_node;
 	bool		 waits_for_all;	/* some voter was never seen yet */
 	bool		 contested;	/* a later primary view may exist */
+	bool		 outvoted;	/* the device has chosen other nodes */
 	enum view_advice advice;
 	enum vote_rule	 rule;		/* that made the view primary */
 	uint16_t	 tie;		/* node that breaks a tie; 0: none */

@@ -138,9 +138,9 @@ quorum_request(struct quorum *q, const struct note *note, struct bus *bus)
 	} else if (q->info.rule == VOTE_PROVIDER) {
 		error = EBUSY;
 		strlcpy(why,
-		    "votes cannot change while the provider gives quorum to half "
-		    "of them: start another node; or, if the others are surely "
-		    "off: quorum override",
+		    "votes cannot change while the provider gives quorum "
+		    "to half of them: start another node, or see override "
+		    "in clustershell(8)",
 		    sizeof(why));
 	} else if (q->nwaiters == QUORUM_WAITERS) {
 		error = EAGAIN;

@@ -201,9 +201,12 @@ no_reservation_body() {
 }
 no_reservation_cleanup() { stop_all; }
 
-# types NODE TEXT: runs the command that node 1 suggests for NODE's lost key.
+# types NUMBER: runs the command that this node's health has for its lost key.
 types() {
-	sed -n "s/.*: $1 has lost its key.*\($2[^;]*\).*/\1/p" log1 | tail -n 1 >typed
+	eventually 30 sh -c "$O/bin/clustershell -s r$1/control.sock -c health |
+	    grep 'on n$1, while it is up: .*the same with -R -T 5 -K in place of -I -S' >advice" ||
+	    atf_fail "n$1 names no command"
+	sed "s/.*while it is up: \([^;]*\).*/\1/; q" advice >typed
 	grep -q "^sg_persist.* -d $PWD/lun$" typed || atf_fail "nothing to type for $1: $(cat typed log1)"
 	(PATH=$PWD:$PATH; sh ./typed) || atf_fail "failed: $(cat typed)"
 }
@@ -228,7 +231,7 @@ lost_keys_body() {
 			seen $i "n$n has lost its key on the disks of device disk"
 		done
 	done
-	says_next 'n1 has lost its key .* device disk: "events" shows the commands'
+	says_next 'n1 has lost its key .* device disk; see: health'
 	# unfence.5
 	atf_check_equal 0 "$(keys)"
 
@@ -239,9 +242,9 @@ lost_keys_body() {
 	atf_check_equal 0 "$(keys)"
 	[ ! -e holder ] || atf_fail "$(cat holder) has reserved the disk"
 
-	types n1 "sg_persist -n -o -I"
-	types n2 "sg_persist -n -o -I"
-	types n2 "sg_persist -n -o -R"
+	types 1
+	types 2
+	(PATH=$PWD:$PATH; sed 's/-I -S/-R -T 5 -K/' typed | sh) || atf_fail "no reservation"
 	seen 3 "this node may write to the shared disks, because device disk" $line
 	atf_check_equal 3 "$(keys)"
 	atf_check -o match:'9 tests, 0 failed' \

@@ -74,7 +74,7 @@ withdrawn_body() {
 	reports alpha 'FS_REMOUNTED.*unsynced data: cannot'
 	works alpha
 	fail_one_write EBADE
-	reports alpha 'FS_WITHDRAWN.*next: without quorum, repair the network; else restart'
+	reports alpha 'FS_WITHDRAWN.*next: clustershell fence test, follow clustershell status'
 	must alpha 'clustershell mount data && touch /srv/data/file'
 }
 withdrawn_cleanup() { cleanup; }

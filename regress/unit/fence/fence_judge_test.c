@@ -463,7 +463,7 @@ take_answer(const struct job_answer *a)
 {
 	w.answered = true;
 	w.answer = *a;
-	w.names_remedy = strstr(a->text, "type \"fence confirm beta\"") != NULL;
+	w.names_remedy = strstr(a->text, "see: why fence") != NULL;
 }
 
 static void

@@ -262,7 +262,7 @@ is_refused(const struct site *s, const struct conf *c)
 	char why[256];
 
 	return !node_conf_applicable(s->m[0].node, c, why, sizeof(why)) &&
-	    strstr(why, "fence confirm m2") != NULL;
+	    strstr(why, "m2 awaits its fence") != NULL;
 }
 
 static struct site *

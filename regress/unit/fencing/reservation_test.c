@@ -228,7 +228,7 @@ ATF_TC_BODY(refused_reloads, tc)
 	s->fences_hang = true;
 	lose_victim(s);
 	other->nfs = 0;
-	ATF_CHECK(refuses(s, other, "fence confirm m2"));
+	ATF_CHECK(refuses(s, other, "m2 awaits its fence"));
 	site_free(s);
 }
 
@@ -732,7 +732,7 @@ ATF_TC_BODY(loser_of_three, tc)
 	site_free(s);
 }
 
-/* Keys that the array has forgotten end no mount, unless an exposed node tests. */
+/* Forgotten keys end no mount, unless an exposed node tests. */
 ATF_TC_WITHOUT_HEAD(forgotten_keys);
 ATF_TC_BODY(forgotten_keys, tc)
 {

@@ -50,6 +50,7 @@ add_row(struct table **t, const char *text)
 static const char *const healthy_rows[A_MAX] = {
 	[A_STATUS] = "stop_us=20000|mounts_text=|nodes_up=3",
 	[A_TOLERANCE] = "survives=1|witness_version=current",
+	[A_ADVICE] = "standing=whole|before_restart=|way_out=",
 	[A_NODES] = SELF,
 	[A_QUORUM] = QUORATE,
 	[A_LINKS] = "peer=beta|link=0|state=up",
@@ -156,7 +157,7 @@ static const struct {
 		    "quorate=0|why=it was removed|restore=stop clusterd" } },
 	    "was removed", "stop clusterd", 0 },
 	{ "NODE_BELOW_FENCED", BETA "|below_fenced=1", { { .row = NULL } },
-	    "beta would lose its locks", "restart clusterd on beta", 0 },
+	    "beta would lose its locks", "node beta standby", 0 },
 	{ "NODE_STALLED", ABSENT("stalled"), { { .row = NULL } }, "beta hangs",
 	    "status", 0 },
 	{ "NODE_LOST", ABSENT("lost"),
@@ -164,17 +165,20 @@ static const struct {
 	    "beta is lost", "why fence", 7000000 },
 	{ "FENCE_FAILED", ABSENT("lost"),
 	    { { A_FENCE,
+		""
 		"node=beta|state=pending|attempt=2|lost_us=8|text=login "
-		"refused" } },
-	    "fencing beta has failed 2 times: login refused",
-	    "repair its fence device, or switch beta off by hand, make sure that it is off, then type: fence confirm beta",
-	    8 },
+		"refused|next=the step" } },
+	    "fencing beta has failed 2 times: login refused", "the step", 8 },
 	{ "FENCE_CUT_OFF", ABSENT("fenced"),
-	    { { A_FENCE, "node=beta|state=cut off|done_us=6|now=no device" } },
+	    { { A_FENCE,
+		"node=beta|state=cut off|done_us=6|now=no "
+		"device|next=fence confirm beta" } },
 	    "beta is cut off from the disks, but its programs may still run",
 	    "fence confirm beta", 6 },
 	{ "FENCE_MANUAL", ABSENT("lost"),
-	    { { A_FENCE, "node=beta|state=manual|now=it has no device" } },
+	    { { A_FENCE,
+		"node=beta|state=manual|now=it has no "
+		"device|next=fence confirm beta" } },
 	    "it has no device", "fence confirm beta", 0 },
 	{ "LOCKSPACE_BLOCKED", ABSENT("lost"),
 	    { { A_LOCKSPACES,
@@ -482,7 +486,16 @@ static const struct {
 	{ "KEY_CHANGE", BETA, { { A_KEY, "node=alpha|step=added|failed=" } },
 	    "added", "key use", 0 },
 	{ "RESTART_PENDING", BETA "|restart=clusterd", { { .row = NULL } },
-	    "beta", "systemctl restart clusterd", 0 },
+	    "beta", "cluster upgrade", 0 },
+	{ "RESTART_PENDING", BETA "|restart=clusterd",
+	    { { A_ADVICE, "before_restart=first bring gamma back" } }, "beta",
+	    "first bring gamma back", 0 },
+	{ "RESTART_PENDING", BETA "|restart=clusterd",
+	    { { A_TOLERANCE, "survives=0" } }, "beta",
+	    "Stop and start the whole cluster", 0 },
+	{ "RESTART_PENDING", BETA "|restart=clusterd",
+	    { { A_GATEWAY, "serve=corosync|state=ring" } }, "beta",
+	    "clusterd-pacemaker", 0 },
 	{ "PEER_VERSION", "node=beta|self=0|state=up|protocol=1|features=3",
 	    { { .row = NULL } }, "beta", "nodes", 0 },
 };
@@ -616,6 +629,30 @@ ATF_TC_BODY(short_standby, tc)
 	reset(&h);
 }
 
+/* A daemon of 0.4.0 does not know the question "advice". */
+ATF_TC_WITHOUT_HEAD(older_daemon);
+ATF_TC_BODY(older_daemon, tc)
+{
+	for (unsigned whole = 0; whole < 2; whole++) {
+		struct health h = { .found = table_new() };
+
+		add_row(&h.a[A_QUORUM],
+		    whole ? QUORATE : "quorate=1|votes=1|expected=2");
+		add_row(&h.a[A_NODES], SELF "|restart=clusterd");
+		add_row(&h.a[A_FENCE], "node=beta|state=manual");
+		add_row(&h.a[A_DEVICES],
+		    DEVICE "alpha: no key|repair=register");
+		(void)health_find(&h);
+		ATF_CHECK_STREQ("status",
+		    finding_field(&h, "FENCE_MANUAL", "next"));
+		ATF_CHECK_STREQ("status",
+		    finding_field(&h, "FENCE_DEVICE", "next"));
+		ATF_CHECK_MATCH(whole ? "^cluster upgrade" : "^first bring",
+		    finding_field(&h, "RESTART_PENDING", "next"));
+		reset(&h);
+	}
+}
+
 /* Bit 32 is AES, which beta's processor lacks. */
 ATF_TC_WITHOUT_HEAD(other_processor);
 ATF_TC_BODY(other_processor, tc)
@@ -739,5 +776,6 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, quiet);
 	ATF_TP_ADD_TC(tp, spare_votes);
 	ATF_TP_ADD_TC(tp, explained);
+	ATF_TP_ADD_TC(tp, older_daemon);
 	return atf_no_error();
 }

@@ -93,10 +93,8 @@ ATF_TC_BODY(many_missing, tc)
 	ATF_CHECK_STREQ("25 more votes are needed: start node 200, node 201, "
 			"node 202, node 203, node 204, node 205, node 206, "
 			"node 207, node 208, node 209, node 210, node 211, "
-			"node 212, node 213 and 42 more, or repair the "
-			"network (firewalls must pass UDP port 5600); "
-			"or, if these nodes are surely off: quorum "
-			"override",
+			"node 212, node 213 and 42 more, or repair the network "
+			"(firewalls must pass UDP port 5600)",
 	    text);
 }
 
@@ -132,9 +130,7 @@ ATF_TC_BODY(reasons, tc)
 	quorum_why(NULL, &q, text, sizeof(text));
 	ATF_CHECK(strstr(text, "wait_for_all") != NULL);
 	quorum_restore(NULL, &q, text, sizeof(text));
-	ATF_CHECK_STREQ("start node 3, node 4; or, if these nodes are surely "
-			"off: quorum unblock",
-	    text);
+	ATF_CHECK_STREQ("start node 3, node 4", text);
 	q.waits_for_all = false;
 	q.votes = 4;
 	q.missing.n = 0;
@@ -146,8 +142,7 @@ ATF_TC_BODY(reasons, tc)
 			"node 1, node 2",
 	    text);
 	quorum_restore(NULL, &q, text, sizeof(text));
-	ATF_CHECK(strstr(text, "start every node") != NULL &&
-	    strstr(text, "quorum override") != NULL);
+	ATF_CHECK(strstr(text, "start every node") != NULL);
 	q.votes = 2;
 	q.blank.n = 0;
 	vote_add(&q.missing, 3);
@@ -156,10 +151,8 @@ ATF_TC_BODY(reasons, tc)
 	q.port = 5600;
 	quorum_restore(NULL, &q, text, sizeof(text));
 	ATF_CHECK_STREQ(
-	    "1 more vote is needed: start node 3, node 4, or repair "
-	    "the network (firewalls must pass UDP port 5600); "
-	    "or, if these nodes are surely off: "
-	    "quorum override",
+	    "1 more vote is needed: start node 3, node 4, or "
+	    "repair the network (firewalls must pass UDP port 5600)",
 	    text);
 	q.quorate = true;
 	quorum_restore(NULL, &q, text, sizeof(text));
