@@ -241,8 +241,9 @@ describe_race(const struct node *nd, const char *victim, char *text,
 	(void)list_voters(nd, !is_member(nd, best->id), names);
 	(void)snprintf(text, size,
 	    "if both run, repair the network, or switch only %s off, unless it "
-	    "has fenced %s; once %s is surely off, type: fence confirm %s",
-	    names, best->name, victim, victim);
+	    "has fenced its peer or alone has quorum or clients; once %s is "
+	    "surely off, type: fence confirm %s",
+	    names, victim, victim);
 }
 
 /* A member is working, and its fence ends by itself. */

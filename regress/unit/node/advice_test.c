@@ -123,7 +123,8 @@ ATF_TC_BODY(three, tc)
 	site_free(s);
 }
 
-/* advice.3 */
+/* advice.3.  The preferred node may have rebooted, or lost its cables. */
+#define UNLESS ", unless .* alone has quorum or clients;"
 ATF_TC_WITHOUT_HEAD(race);
 ATF_TC_BODY(race, tc)
 {
@@ -139,8 +140,8 @@ ATF_TC_BODY(race, tc)
 		site_plug(s, PAIR, false);
 		for (unsigned i = 0; i < 2; i++)
 			EXPECT(i, !i, STANDING_RIVAL,
-			    delays ? "network, or switch only m0 off" :
-				     "network, or switch only m1 off",
+			    delays ? "network, or switch only m0 off" UNLESS :
+				     "network, or switch only m1 off" UNLESS,
 			    NOTHING_SAID, "^why fence$", "^why fence$",
 			    NOTHING_SAID);
 	}
