@@ -566,8 +566,10 @@ next_look(const struct member *m)
 		d = MIN(d, m->defer_until);
 	if (m->start_at > m->now)
 		d = MIN(d, m->start_at);
-	if (m->round.state != ROUND_NONE)
+	if (m->round.state != ROUND_NONE) {
 		d = MIN(d, MIN(m->round.deadline, m->round.device_until));
+		d = MIN(d, m->round.join_until);
+	}
 	d = MIN(d, device_deadline(&m->device));
 	d = MIN(d, provider_deadline(m));
 	if (m->device_at > m->now)
@@ -797,6 +799,8 @@ member_overslept(struct member *m, uint64_t late)
 	/* The others had no chance to answer us, or to form our view. */
 	m->round.deadline += late;
 	m->round.limit += late;
+	if (m->round.join_until != UINT64_MAX)
+		m->round.join_until += late;
 	if (m->need_since != UINT64_MAX)
 		m->need_since += late;
 	done(m, false);

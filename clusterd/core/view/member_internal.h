@@ -232,6 +232,7 @@ struct round {
 	uint64_t	 device_until;	/* all else is there; UINT64_MAX */
 	uint64_t	 deadline;
 	uint64_t	 limit;		/* ... for an engine that is stalled */
+	uint64_t	 join_until;	/* ... for a joiner; or UINT64_MAX */
 	unsigned	 attempt;
 	const struct conf *revised;	/* the view's new file, or NULL */
 	char		 cause[CAUSE_LEN];

@@ -22,6 +22,7 @@
 
 #include <stdio.h>
 
+#include "ipc/watchdog_rules.h"
 #include "member_internal.h"
 
 /* Positions of a cluster that starts from nothing, by its first epoch. */
@@ -45,6 +46,36 @@ step_limit(const struct member *m)
 }
 
 /*
+ * The members renew no lease during a round, and so feed no watchdog.  Both steps
+ * of a joiner, and then a round without it, must end before their engines are killed.
+ */
+static uint64_t
+get_join_limit(const struct member *m)
+{
+	return wdrule_grace(m->armed) / 3;
+}
+
+/* Does the round admit a node to members that have quorum without it? */
+static bool
+has_spare_joiner(const struct member *m)
+{
+	static const struct vote_nodes none;
+	const struct node_set *s = &m->round.members;
+	struct vote_nodes voters = { .n = 0 };
+	struct tally t;
+
+	for (unsigned i = 0; i < s->n; i++) {
+		if (view_has(&m->view, s->v[i].node, s->v[i].inc))
+			vote_add(&voters, s->v[i].node);
+	}
+	if (!m->view.primary || voters.n == s->n)
+		return false;
+	if (m->view.device)
+		vote_add(&voters, VOTER_DEVICE);
+	return electorate_wins(&m->view.elect, &voters, &none, &t);
+}
+
+/*
  * Whose engine is stalled while its machine answers has as long in a view change
  * as outside of one; it would be fenced for a pause of a second.
  */
@@ -53,6 +84,9 @@ step_begins(struct member *m, uint64_t now)
 {
 	m->round.deadline = now + step_limit(m);
 	m->round.limit = now + MAX(step_limit(m), m->conf->stall_timeout_us);
+	m->round.join_until = m->armed != 0 && has_spare_joiner(m) ?
+	    now + get_join_limit(m) :
+	    UINT64_MAX;
 }
 
 void
@@ -708,19 +742,53 @@ any_stalls(struct member *m, uint64_t now)
 	return false;
 }
 
+/* Returns whether any node, or with only_joiners any joiner, has not answered. */
+static bool
+avoid_late(struct member *m, bool only_joiners, struct bus *bus)
+{
+	const struct round *rd = &m->round;
+	uint64_t limit = only_joiners ? get_join_limit(m) : step_limit(m);
+	struct peer *p;
+	bool found = false;
+
+	for (unsigned i = 0; i < rd->members.n; i++) {
+		p = member_peer(m, rd->members.v[i].node);
+		if (rd->answered[i] || p == NULL ||
+		    (only_joiners && view_has(&m->view, p->node, p->inc)))
+			continue;
+		p->avoid_until = bus->now + 2 * step_limit(m);
+		m->device_due = false;
+		bus_event(bus, EVK_VIEW, EVL_WARN,
+		    "%s: left out of the next view, because it did not answer "
+		    "the proposal of view %llu within %llu ms",
+		    bus_name(bus, p->node), (unsigned long long)rd->epoch,
+		    (unsigned long long)(limit / 1000));
+		found = true;
+	}
+	return found;
+}
+
 /* Those who did not answer in time are left out of the next attempt. */
 void
 round_timer(struct member *m, struct bus *bus)
 {
 	struct round *rd = &m->round;
-	struct peer *p;
-	unsigned i;
 
 	if (rd->state == ROUND_NONE)
 		return;
 	if (bus->now >= rd->device_until) {
 		round_flushed(m, bus);
 		return;
+	}
+	if (bus->now >= rd->join_until) {
+		/* Our own message may still wait for the disk. */
+		rd->join_until = m->mute != 0 ?
+		    bus->now + m->conf->heartbeat_us :
+		    UINT64_MAX;
+		if (m->mute == 0 && avoid_late(m, true, bus)) {
+			round_abort(m, 0, bus);
+			return;
+		}
 	}
 	if (bus->now < rd->deadline)
 		return;
@@ -732,19 +800,6 @@ round_timer(struct member *m, struct bus *bus)
 		rd->deadline = bus->now + m->conf->heartbeat_us;
 		return;
 	}
-	for (i = 0; i < rd->members.n; i++) {
-		if (rd->answered[i])
-			continue;
-		p = member_peer(m, rd->members.v[i].node);
-		if (p == NULL)
-			continue;
-		p->avoid_until = bus->now + 2 * step_limit(m);
-		m->device_due = false;
-		bus_event(bus, EVK_VIEW, EVL_WARN,
-		    "%s: left out of the next view, because it did not answer "
-		    "the proposal of view %llu within %llu ms",
-		    bus_name(bus, p->node), (unsigned long long)rd->epoch,
-		    (unsigned long long)(step_limit(m) / 1000));
-	}
+	(void)avoid_late(m, false, bus);
 	round_abort(m, 0, bus);
 }
