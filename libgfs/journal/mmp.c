@@ -39,8 +39,8 @@
  *        writer by listing it last, twice; earlier versions name none.  Its
  *        other machines prove nothing here: one may have left a live cluster.
  * mmp.11 A lock_nolock mount of a shared volume watches recent journals as in
- *        mmp.3, also unmarked ones.  It cannot tell an idle mount from a crashed
- *        one, so mount.gfs also asks the cluster (guard.6).
+ *        mmp.3, also unmarked ones.  It cannot tell an idle mount from a
+ *        crashed one, so mount.gfs also asks the cluster (guard.6).
  * mmp.12 Such a mount is a group of its own, whose number is its session, so
  *        that mmp.1 keeps the cluster out.  Its mark names no writer, because
  *        its machine may be a member.  Its last header has no mark.

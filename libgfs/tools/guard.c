@@ -329,7 +329,7 @@ check_others(struct guard *g)
 	return error != 0 ? offer_alone(g) : 0;
 }
 
-/* guard.6.  The mount itself watches the journals of a shared volume (mmp.11). */
+/* guard.6.  The mount watches the journals of a shared volume (mmp.11). */
 static int
 check_nolock(struct guard *g)
 {

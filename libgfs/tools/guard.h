@@ -63,8 +63,8 @@ const char *guard_strerror(const struct guard *, int error);
 void	 guard_close(struct guard *);	/* NULL is allowed */
 
 /* guard.6, for the device that is open as fd.  socket may be NULL. */
-int	 guard_check_nolock(struct tool *, int fd, const char *socket, char *why,
-	    size_t whylen);
+int	 guard_check_nolock(struct tool *, int fd, const char *socket,
+	    char *why, size_t whylen);
 
 /*
  * mount_inspect() of a device that a tool may have marked; needs no guard.  If

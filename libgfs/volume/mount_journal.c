@@ -113,7 +113,7 @@ mount_check_disk(struct mounting *m)
 	struct log_mark theirs;
 	int error;
 
-	/* The second pass of mount_in_memory() has the overlay as its device. */
+	/* The second pass of mount_in_memory() writes only to the overlay. */
 	if (!fs->lmops->clustered(fs->lm) &&
 	    (strcmp(fs->sb.lockproto, "lock_nolock") == 0 ||
 		(m->dev != NULL && m->overlay == NULL)))
