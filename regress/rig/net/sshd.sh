@@ -20,12 +20,14 @@ add_sshd() {
 	done
 }
 
-# serve_ssh NODE: also appends its host key to $D/known_hosts.
+# serve_ssh NODE: also appends its host key to $D/known_hosts.  The node's copy of
+# this machine's .bashrc may start a version manager at each login, so it is hidden.
 serve_ssh() {
 	must "$1" "mkdir -p /run/sshd /root/.ssh && cp $D/login.pub /root/.ssh/authorized_keys &&
 	    ssh-keygen -q -t ed25519 -N '' -f /run/sshd.key &&
 	    echo $1 \$(cat /run/sshd.key.pub) >>$D/known_hosts &&
 	    echo 'sshd:*:990:65534::/run/sshd:/bin/false' >>/etc/passwd &&
+	    { [ ! -e /root/.bashrc ] || mount --bind /dev/null /root/.bashrc; } &&
 	    /usr/sbin/sshd -f /dev/null -h /run/sshd.key -o PasswordAuthentication=no"
 }
 
