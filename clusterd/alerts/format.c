@@ -39,7 +39,7 @@ name_severity(const struct row *r)
 }
 
 /*
- * The lowest rank gives the subject: errors, events, warnings, and then ends.  A
+ * The lowest rank gives the subject: errors, events, warnings, then ends.  A
  * fence that needs an operator says more than the loss of its node.
  */
 static unsigned

@@ -232,10 +232,38 @@ mixed_body() {
 }
 mixed_cleanup() { stop_all; }
 
+# A member of 0.4.0 does not rely on a lower one.  Its upgrade keeps its state.
+atf_test_case upgraded cleanup
+upgraded_head() { head 900; }
+upgraded_body() {
+	old sixth
+	write_program
+	conf 2 >c.yaml
+	set_alerts "{run: [$PWD/record]}"
+	(umask 077; command head -c 32 /dev/urandom >key)
+	start 1
+	C=$OLDSRC/build/sbin/clusterd start 2
+	await has_sent n1 appeared FENCE_NONE
+	await has_sent n2 appeared FENCE_NONE
+	: >fail.n2
+	echo 'log: {level: debug}' >>c.yaml
+	await reports 2 ALERTS_FAILING
+	sed -i '/^log:/d' c.yaml
+	kill "$(cat pid2)"
+	wait "$(cat pid2)" || atf_fail "n2 has not stopped cleanly"
+	rm fail.n2
+	start 2
+	await has_sent n2 appeared CONFIG_DRIFT
+	await has_sent n2 ended CONFIG_DRIFT
+	atf_check_equal 1 "$(count n2 appeared FENCE_NONE)"
+}
+upgraded_cleanup() { stop_all; }
+
 atf_init_test_cases() {
 	atf_add_test_case switched
 	atf_add_test_case accepted
 	atf_add_test_case failing
 	atf_add_test_case hung
 	atf_add_test_case mixed
+	atf_add_test_case upgraded
 }

@@ -6,6 +6,7 @@
 # Proves alerts by mail on whole machines, under the unit clusterd.service.  A
 # sendmail that records its input gets a fence, a failover and the loss of quorum.
 # Debian's exim, postfix and msmtp deliver to a mailbox of the lab's only node.
+# The cases count_* print the table of incidents in clusterd-health(7).
 # shellcheck disable=SC2016 # scripts for the nodes
 
 SRC=@SRC@
@@ -87,6 +88,85 @@ faults_body() {
 }
 faults_cleanup() { cleanup; }
 
+# up_counting NAME OPTION...: db runs on gamma, and each mail is a file in D/mails.
+up_counting() {
+	up_service_lab "$@" --size 128
+	add_server db 'exec sleep 999999'
+	mkdir "$D/mails"
+	printf '%s\n' '#!/bin/sh' "cat >$D/mails/\$(date +%s.%N).\$(hostname)" >"$D/sendmail"
+	for node in alpha beta gamma; do
+		await_boot $node
+		must $node "rm -f /usr/sbin/sendmail && install $D/sendmail /usr/sbin"
+	done
+	sed -i 's/^membership.*/membership: {failure_timeout: 5s}/' "$D/cluster.yaml"
+	start_cluster 'db: {unit: db, volumes: [data]}'
+}
+
+# count_mails MOST FAULT REPAIR: no node sends more mails.  The sleeps are the length
+# of the fault, and the time in which further mails would come.
+count_mails() {
+	soon alpha 'clustershell service db move gamma'
+	must alpha "echo 'alerts: {mail: ops, accept: [ENGINE_LATE, FENCE_NONE, SERVICE_NO_FAILOVER]}' \
+	    >>$FILE && clustershell reload"
+	sleep 15
+	began=$(date +%s)
+	eval "$2" || atf_fail "failed: $2"
+	sleep 60
+	eval "$3" || atf_fail "failed: $3"
+	sleep 110
+	echo "incident: $2"
+	find "$D/mails" -type f -printf '%f\n' | sort >mails
+	while read -r mail; do
+		echo "after $((${mail%%.*} - began)) s: $(sed -n '/^Subject/,$p' "$D/mails/$mail")"
+	done <mails
+	[ "$1" = 0 ] || [ -s mails ] || atf_fail "no mail: $2"
+	atf_check awk -F . "++sent[\$3] > $1" mails
+	# Without alerts, the nodes forget the incident.
+	must alpha "sed -i /^alerts/d $FILE && clustershell reload"
+	rm -f "$D"/mails/*
+}
+
+restart_in_turn() {
+	for node in gamma beta alpha; do
+		must $node "clustershell node $node standby && systemctl restart clusterd &&
+		    clustershell -c 'wait quorum 60; node $node resume; wait fs data 60'"
+	done
+}
+
+atf_test_case count_nodes cleanup
+count_nodes_head() { needs 1500 systemctl; }
+count_nodes_body() {
+	up_counting count-nodes
+	count_mails 2 'lab kill gamma' 'boot gamma'
+	count_mails 0 'must_all "cd /usr/sbin && cp clusterd new && echo >>new && mv new clusterd"' \
+	    restart_in_turn
+	count_mails 2 'on gamma systemctl stop clusterd' 'on gamma systemctl start clusterd'
+	count_mails 2 'on gamma systemctl kill -s KILL db' 'on gamma clustershell service db start'
+}
+count_nodes_cleanup() { cleanup; }
+
+atf_test_case count_links cleanup
+count_links_head() { needs 1500 systemctl; }
+count_links_body() {
+	up_counting count-links --fencing manual
+	count_mails 2 'lab cut gamma 1' 'lab heal gamma 1'
+	count_mails 3 'lab switch down' 'lab switch up'
+	count_mails 3 'lab cut gamma' 'lab kill gamma &&
+	    on alpha clustershell --yes fence confirm gamma && lab heal gamma && boot gamma'
+}
+count_links_cleanup() { cleanup; }
+
+atf_test_case count_disks cleanup
+count_disks_head() { needs 1500 systemctl; }
+count_disks_body() {
+	up_counting count-disks --array
+	count_mails 2 'lab array all stall any && on gamma "setsid -f touch /srv/data/new >/dev/null 2>&1"' \
+	    'lab array all heal'
+	count_mails 2 '! on gamma "cat /dev/zero >/srv/data/big"' 'on gamma rm /srv/data/big'
+	count_mails 1 'on gamma "clustershell --json fs | jq .data[0].pid | xargs kill -9"' :
+}
+count_disks_cleanup() { cleanup; }
+
 # up_mailer NAME PACKAGES OPTION...: only the node gets and runs the packages.
 up_mailer() {
 	debs=$(cd "$O" && pwd -P)/bench/mail-$1
@@ -162,6 +242,9 @@ postfix_cleanup() { cleanup; }
 
 atf_init_test_cases() {
 	atf_add_test_case faults
+	atf_add_test_case count_nodes
+	atf_add_test_case count_links
+	atf_add_test_case count_disks
 	atf_add_test_case exim
 	atf_add_test_case guest
 	atf_add_test_case postfix
