@@ -50,6 +50,7 @@ service_encode_wish(struct wbuf *w, const struct service_wish *wish)
 	wbuf_u64(w, wish->command);
 	wbuf_u16(w, wish->fenced);
 	wbuf_u64(w, wish->fenced_inc);
+	wbuf_u8(w, (uint8_t)wish->resume);
 }
 
 /* A later version may append fields to both values. */
@@ -76,6 +77,9 @@ service_decode_wish(const void *data, size_t len, struct service_wish *wish)
 		wish->command = wish->serial;
 	if (r.err || wish->verb != WISH_STOP || wish->pause > PAUSE_HOLD)
 		wish->pause = PAUSE_NONE;
+	wish->resume = rbuf_u8(&r);
+	if (wish->pause == PAUSE_NONE || wish->resume > RESUME_FAILED)
+		wish->resume = RESUME_NONE;
 }
 
 void
@@ -104,6 +108,8 @@ service_encode_report(struct wbuf *w, const struct service_report *p)
 	wbuf_str(w, p->distrust);
 	wbuf_str(w, p->output);
 	wbuf_u32(w, p->interruptions);
+	wbuf_u8(w, p->resumes);
+	wbuf_u8(w, p->unchecked);
 	while (!w->err && w->len < SERVICE_REPORT_LEN)
 		wbuf_u8(w, 0);
 }
@@ -139,6 +145,8 @@ service_decode_report(const void *data, size_t len, struct service_report *p)
 		rbuf_str(&r, p->distrust, sizeof(p->distrust));
 		rbuf_str(&r, p->output, sizeof(p->output));
 		p->interruptions = rbuf_u32(&r);
+		p->resumes = rbuf_u8(&r) != 0;
+		p->unchecked = rbuf_u8(&r) != 0;
 	}
 	if (r.err || p->state > SERVICE_STUCK)
 		memset(p, 0, sizeof(*p));
@@ -161,6 +169,13 @@ service_name_state(enum service_state state)
 		"running", "halted", "stopping", "stuck" };
 
 	return names[state];
+}
+
+enum service_state
+service_get_shown_state(const struct service_report *r)
+{
+	return r->state == SERVICE_RUNNING && r->unchecked ? SERVICE_STARTING :
+							     r->state;
 }
 
 bool

@@ -18,6 +18,7 @@
  *     had been running there, the node waits only 2 seconds without a spare,
  *     and twice as long after each further failure.
  * service_keys.6  A halt and a hold are "stop" to each node but the holder.
+ *     Only the keeper of a hold may lock meanwhile.
  * service_keys.7  Both values have a fixed size, so a full store accepts each
  *     change.  Version 0.3.0 writes them without their tails.
  *
@@ -39,6 +40,8 @@
 #define SERVICE_REPORT_LEN 728
 /* An error that begins in this way belongs to the report's output. */
 #define SERVICE_CHECK_FAILED "its check has failed"
+/* The beginning of that obstacle, also in version 0.4.0. */
+#define SERVICE_READY_FAILED "its ready program has failed"
 #define SERVICE_ROUND_US UINT64_C(900000000)
 /* A runner that has shown no progress for so long proves nothing. */
 #define SERVICE_PROOF_US UINT64_C(60000000)
@@ -46,6 +49,8 @@
 /* These numbers are sent and stored. */
 enum wish_verb { WISH_START = 0, WISH_STOP, WISH_MOVE };
 enum wish_pause { PAUSE_NONE = 0, PAUSE_HALT, PAUSE_HOLD };
+/* These are only sent, so a full stop leaves the pause as it was. */
+enum wish_resume { RESUME_NONE = 0, RESUME_ASKED, RESUME_FAILED };
 
 /* The last command of an operator, or note of a runner.  All zero: none. */
 struct service_wish {
@@ -57,6 +62,7 @@ struct service_wish {
 	uint64_t	 command;	/* the serial of the last command */
 	uint16_t	 fenced;	/* the victim of on_stuck; 0: none */
 	uint64_t	 fenced_inc;	/* its incarnation */
+	enum wish_resume resume;	/* the keeper's try to end the pause */
 };
 
 /* These numbers are sent.  From SERVICE_STARTING on a node is the holder. */
@@ -104,6 +110,8 @@ struct service_report {
 	char		 output[SERVICE_BRIEF];
 	/* Releases and restarts without a command; error has the cause. */
 	uint32_t	 interruptions;
+	bool		 resumes;	/* the runner obeys RESUME_ASKED */
+	bool		 unchecked;	/* running, but no check has passed */
 };
 
 struct service_member {
@@ -148,6 +156,8 @@ void	 service_decode_report(const void *, size_t, struct service_report *);
 bool	 service_is_newer(const struct service_wish *,
 	    const struct service_wish *than);
 const char *service_name_state(enum service_state);
+/* The state for users: a service is starting until its check has passed. */
+enum service_state service_get_shown_state(const struct service_report *);
 /* service_keys.1 */
 bool	 service_has_report(const struct service_member *);
 /* Is the member ready, and neither the holder nor failed? */

@@ -75,9 +75,11 @@ write_target(const struct conf_service *s, const struct mount_points *points)
 	fprintf(f,
 	    HEADER "Description=Cluster service %s\nAfter=clusterd.service\n",
 	    s->name);
+	/* systemd forgets the history of a stopped unit that no unit names. */
 	for (unsigned i = 0; i < s->nunits; i++)
-		if (is_service(s->units[i]))
-			fprintf(f, "Before=%s\n", s->units[i]);
+		fprintf(f, "%s=%s\n",
+		    is_service(s->units[i]) ? "Before" : "PropagatesReloadTo",
+		    s->units[i]);
 	for (unsigned i = 0; i < points->n; i++) {
 		cover_resolve(points->fs[i].mount, dir);
 		if (conf_service_has_volume(s, points->fs[i].name) &&

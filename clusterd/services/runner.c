@@ -179,6 +179,8 @@ restore_reports(uint64_t incarnation)
 		now->incarnation = incarnation;
 		if (was->incarnation != incarnation)
 			continue;
+		runner.services[i].answered |= runner.services[i].started &&
+		    was->state == SERVICE_RUNNING && !was->unchecked;
 		now->round = was->round;
 		now->beat = was->beat;
 		now->starts += was->starts;
@@ -329,7 +331,7 @@ load_services(const struct conf *c)
 		s = &all[runner.n];
 		s->entry = &c->services[runner.n];
 		s->report.revision = conf_service_revision(c, s->entry);
-		s->report.extended = true;
+		s->report.extended = s->report.resumes = true;
 		s->plugged_at = runner.now;
 		service_load_wish(s);
 	}

@@ -8,6 +8,7 @@
  *
  *   IDLE <-> LOCKING       the keys choose this node, or no longer do
  *   LOCKING -> STARTING    the lock is persistent: addresses, permit, start
+ *   LOCKING -> HALTED      the same under a hold, without the start
  *   IDLE -> STARTING       an earlier runner has left the held file
  *   STARTING, RUNNING, HALTED
  *                          follow the state of the units
@@ -30,12 +31,16 @@
  *     shared wish.  So an isolated node cannot halt a service that has left it.
  *     A note starts nothing, moves nothing, and clears no failure.
  * runner.7  A holder examines its units before it leaves by itself, so that it
- *     stores an operator's stop first.
+ *     stores an operator's stop or start first.
  * runner.8  Under a halt or a hold, the holder starts and stops no unit, and
  *     counts no failure.  It leaves only if it cannot keep the service.
  * runner.9  A stuck holder is fenced only after the other members have stored
  *     that.  No service has a second one fenced until a start, or 15 minutes
  *     of running.
+ * runner.10  The exception to runner.8 is one start for each RESUME_ASKED.  The
+ *     pause ends only if the units stay active.  A failure keeps the lock and
+ *     the pause, since its cause may be a server that was started by hand.
+ * runner.11  No check or timeout counts while lock_is_blocked().
  */
 
 #ifndef RUNNER_INTERNAL_H
@@ -52,7 +57,9 @@
 #define RUNNER_TICK_US	UINT64_C(1000000)
 
 enum task_kind {
-	TASK_GUARD, TASK_PROBE, TASK_START, TASK_CHECK, TASK_READY, TASK_RELEASE
+	TASK_GUARD, TASK_PROBE, TASK_START, TASK_CHECK, TASK_READY,
+	TASK_RELEASE,
+	TASK_TARGET	/* in place of the start, under a pause */
 };
 
 struct task_result {
@@ -135,6 +142,13 @@ struct service {
 	bool		 released;
 	bool		 examined;	/* by a probe after leaves_since */
 	bool		 answered;	/* a check has succeeded */
+	bool		 is_early;	/* this check may fail freely */
+	bool		 told_recovery;	/* in the log */
+	bool		 steady;	/* active in two probes in a row */
+	bool		 resuming;	/* runner.10 */
+	uint64_t	 tried_serial;	/* of the last RESUME_ASKED */
+	uint32_t	 ended_units;	/* with no start since ended_runs */
+	uint64_t	 ended_runs[CONF_UNITS_MAX];
 	uint64_t	 entered_at;	/* of the state */
 	uint64_t	 task_at, check_at, deadline;
 	uint64_t	 asked_at;	/* of the oldest unanswered probe */
@@ -204,7 +218,10 @@ void	 lock_acquire(struct service *);
 void	 lock_drop(struct service *);
 /* Joins and leaves the lockspace, and adopts or purges its orphans. */
 void	 lock_tend_space(void);
-/* runner.4.  With an entry, its volumes and their disks count too. */
+/*
+ * runner.4.  With an entry, it is also true while a volume makes its programs
+ * wait for a cause that a move would not cure.
+ */
 bool	 lock_is_blocked(const struct conf_service *);
 
 /* runner_note.c */
@@ -213,6 +230,17 @@ void	 note_advance(struct service *, const struct service_member *,
 	    const struct service_place *);
 /* Shall an operator's stop become the shared wish? */
 bool	 note_is_halt_due(const struct service *, const struct service_place *);
+
+/* runner_pause.c */
+/* Call it on a holder, before the probe replaces the last one. */
+void	 pause_note_probe(struct service *, const struct units_probe *);
+/* Does an operator ask this node to end the pause? */
+bool	 pause_is_resume_asked(const struct service *);
+/* Shall "start" become the shared wish? */
+bool	 pause_is_over(const struct service *);
+/* Shall this member take the lock of its hold again? */
+bool	 pause_may_lock(const struct service *, const struct service_member *,
+	    const struct service_place *);
 
 /* runner_ready.c */
 /* Runs the program when it is due, and sets ready.leaves. */

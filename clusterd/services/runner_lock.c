@@ -198,6 +198,29 @@ note_mount(void *arg, const struct cl_field *f, unsigned n)
 	return true;
 }
 
+/* A move may cure a call that waits for this node's own mount. */
+static bool
+note_trouble(void *arg, const struct cl_field *f, unsigned n)
+{
+	const char *fs = "", *kind = "", *cause = "";
+	struct question *q = arg;
+
+	for (; n > 0; f++, n--) {
+		if (strcmp(f->name, "fs") == 0)
+			fs = f->str;
+		if (strcmp(f->name, "kind") == 0)
+			kind = f->str;
+		if (strcmp(f->name, "cause") == 0)
+			cause = f->str;
+	}
+	q->blocked |= conf_service_has_volume(q->entry, fs) &&
+	    (strcmp(kind, "frozen") == 0 || strcmp(kind, "held") == 0 ||
+		strcmp(kind, "recovery") == 0 ||
+		(strcmp(kind, "waits") == 0 &&
+		    strstr(cause, "another node") != NULL));
+	return true;
+}
+
 bool
 lock_is_blocked(const struct conf_service *entry)
 {
@@ -207,7 +230,9 @@ lock_is_blocked(const struct conf_service *entry)
 	runner.wake_at = runner.now;
 	return !runner.view.quorate ||
 	    cl_show(runner.cl, "lockspaces", "", note_lockspace, &q) != 0 ||
-	    (entry != NULL &&
-		cl_show(runner.cl, "fs", "", note_mount, &q) != 0) ||
+	    (entry != NULL && entry->nvolumes > 0 &&
+		(cl_show(runner.cl, "fs", "", note_mount, &q) != 0 ||
+		    cl_show(runner.cl, "fs-troubles", "", note_trouble, &q) !=
+			0)) ||
 	    q.blocked;
 }

@@ -34,6 +34,7 @@ propose_pause(struct service *s, enum wish_verb verb, enum wish_pause pause)
 
 	note->verb = verb;
 	note->pause = pause;
+	note->resume = RESUME_NONE;
 	note->keeper = runner.args.self;
 }
 
@@ -150,8 +151,13 @@ note_advance(struct service *s, const struct service_member *members,
 		return;
 	if (note_is_halt_due(s, p))
 		propose_pause(s, WISH_STOP, PAUSE_HALT);
-	else if (runs && s->wish.pause == PAUSE_HALT)
+	else if (pause_is_over(s))
 		propose_pause(s, WISH_START, PAUSE_NONE);
+	else if (pause_is_resume_asked(s) && !s->resuming)
+		begin_note(s)->resume =
+		    s->state >= SERVICE_STARTING && s->state <= SERVICE_HALTED ?
+		    RESUME_FAILED :
+		    RESUME_NONE;
 	else if (s->wish.verb == WISH_STOP)
 		return;
 	else if (runs && s->wish.fenced != 0 &&

@@ -56,8 +56,7 @@ judge_run(struct service *s, bool ok, const char *why, const char *output)
 		log_warnx("service %s: its ready program has failed: %s%s%s",
 		    s->entry->name, why, output[0] != '\0' ? ": " : "", output);
 		(void)snprintf(r->obstacle, SERVICE_TEXT,
-		    "its ready program has failed: %.140s; see the log there",
-		    why);
+		    SERVICE_READY_FAILED ": %.140s; see the log there", why);
 	}
 	r->due_at = 0;
 	r->judged = true;

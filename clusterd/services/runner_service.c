@@ -45,6 +45,13 @@ is_paused(const struct service *s)
 	return s->wish.pause != PAUSE_NONE || s->unread[0] != '\0';
 }
 
+/* runner.10 */
+static bool
+is_supervised(const struct service *s)
+{
+	return !is_paused(s) || s->resuming;
+}
+
 /* The only function that changes the state; why is NULL or the cause. */
 static void
 enter_state(struct service *s, enum service_state state, const char *why)
@@ -52,8 +59,8 @@ enter_state(struct service *s, enum service_state state, const char *why)
 	static const unsigned next[] = {
 		[SERVICE_IDLE] =
 		    STATE(LOCKING) | STATE(STARTING) | STATE(STOPPING),
-		[SERVICE_LOCKING] =
-		    STATE(IDLE) | STATE(STARTING) | STATE(STOPPING),
+		[SERVICE_LOCKING] = STATE(IDLE) | STATE(STARTING) |
+		    STATE(HALTED) | STATE(STOPPING),
 		[SERVICE_STARTING] = HOLDING | STATE(STOPPING),
 		[SERVICE_RUNNING] = HOLDING | STATE(STOPPING),
 		[SERVICE_HALTED] = HOLDING | STATE(STOPPING),
@@ -85,7 +92,7 @@ begin_release(struct service *s, const char *why)
 	enter_state(s, SERVICE_STOPPING, why);
 	(void)service_set_permit(s->entry->name, PERMIT_NONE);
 	task_cancel(&s->task);
-	s->released = s->ran = false;
+	s->released = s->ran = s->resuming = false;
 	s->report.outcome = STOP_CLEAN;
 	s->task_at = s->leaves_since = 0;
 	s->deadline = runner.now + s->entry->stop_us + RELEASE_LATE_US;
@@ -100,10 +107,26 @@ note_interruption(struct service *s, const char *why)
 	return s->report.error;
 }
 
+/* runner.10 */
+static void
+fail_resume(struct service *s, const char *why)
+{
+	log_warnx("service %s: its start has failed, so it stays %s: %s",
+	    s->entry->name, s->wish.pause == PAUSE_HOLD ? "held" : "halted",
+	    why);
+	(void)strlcpy(s->report.error, why, SERVICE_TEXT);
+	s->resuming = false;
+	s->task_at = 0;
+}
+
 /* service_keys.5 */
 static void
 fail_service(struct service *s, const char *why)
 {
+	if (s->resuming) {
+		fail_resume(s, why);
+		return;
+	}
 	s->report.failed = true;
 	s->report.retries = s->ran;
 	if (s->ran && s->report.crashes < UINT8_MAX)
@@ -115,7 +138,7 @@ static void
 await_units(struct service *s, const char *why)
 {
 	enter_state(s, SERVICE_STARTING, why);
-	s->answered = false;
+	s->answered = s->told_recovery = false;
 	s->deadline = runner.now + s->entry->start_us;
 }
 
@@ -124,16 +147,21 @@ static void
 begin_start(struct service *s, const char *cause)
 {
 	char why[SERVICE_TEXT] = "its permit cannot be written to " SERVICE_DIR;
+	const bool is_first = !is_holder(s);
 
 	ASSERT(
 	    s->held && s->lock >= LOCK_PERSISTENT && s->lock != LOCK_UNLOCKING);
-	s->report.starts += s->state != SERVICE_RUNNING;
 	task_cancel(&s->task);
-	await_units(s, cause);
+	if (is_supervised(s)) {
+		s->report.starts += s->state != SERVICE_RUNNING;
+		await_units(s, cause);
+	} else
+		enter_state(s, SERVICE_HALTED, "an operator holds it here");
 	s->started = s->released = false;
 	s->announce_at = s->announce_pause = 0;
 	s->task_at = s->restarts = 0;
 	if (!net_add_addresses(runner.args.conf, s->entry, why) ||
+	    (is_first && !service_set_permit_time(s->entry->name)) ||
 	    !service_set_permit(s->entry->name, PERMIT_GIVEN))
 		fail_service(s, why);
 }
@@ -147,9 +175,10 @@ service_resume(struct service *s)
 	s->lock = LOCK_ORPHAN;
 	await_units(s, NULL);
 	s->started = s->ran = permit == PERMIT_USED;
-	if (s->started)
+	if (s->wish.pause != PAUSE_NONE)
+		enter_state(s, SERVICE_HALTED, NULL);
+	else if (s->started)
 		enter_state(s, SERVICE_RUNNING, NULL);
-	s->check_at = runner.now + s->entry->check_us;
 	if (s->obsolete || permit == PERMIT_NONE)
 		begin_release(s,
 		    s->obsolete ? "its entry has changed" :
@@ -212,6 +241,8 @@ update_readiness(struct service *s)
 	    "a volume of the service is not mounted; see: health";
 	const char *why = s->unread[0] != '\0' ? s->unread : find_bar(s);
 
+	if (why == NULL && is_holder(s))
+		why = ready_find_obstacle(s, true);
 	if (why == NULL && s->probe.obstacle[0] != '\0')
 		why = s->probe.obstacle;
 	if (why == NULL && s->probe.unguarded != 0)
@@ -236,6 +267,8 @@ update_readiness(struct service *s)
 	    s->asked_at != 0 && runner.now - s->asked_at >= SERVICE_PROOF_US;
 	s->report.outside = is_holder(s) && s->probe.outside;
 	s->report.state = s->state;
+	s->report.unchecked =
+	    s->state == SERVICE_RUNNING && s->entry->nargs > 0 && !s->answered;
 	if (is_holder(s) || is_releasing(s) || s->net.present[0] == '\0')
 		return;
 	/* The address may be the machine's own, so it is not removed. */
@@ -252,6 +285,7 @@ apply_wish(struct service *s, const struct service_member *members)
 	const bool is_note = s->shared.command == s->wish.command;
 
 	s->wish = s->shared;
+	s->resuming = false;
 	s->report.unsaved = true;
 	if (is_note) /* runner.6 */
 		return;
@@ -270,7 +304,7 @@ apply_wish(struct service *s, const struct service_member *members)
 			begin_release(s, "an operator moves it");
 	/* The last probe may be older than a stop of the unit. */
 	if (is_holder(s) && s->lock != LOCK_NONE &&
-	    (s->started || s->task.pid == 0))
+	    (s->task.kind != TASK_START || s->task.pid == 0))
 		begin_start(s, "an operator starts it");
 }
 
@@ -328,7 +362,7 @@ advance_spare(struct service *s, bool chosen)
 	if (task_take(&s->task)) {
 		note_probe(s, &s->task.result.probe);
 		if (s->probe.obstacle[0] == '\0' && !s->probe.exposed &&
-		    s->probe.distrust[0] == '\0')
+		    !s->probe.queued && s->probe.distrust[0] == '\0')
 			s->task_at = runner.now + SPARE_US;
 		if (s->probe.running != 0 || service_has_processes(s->entry)) {
 			begin_release(s, "it runs without its lock");
@@ -379,7 +413,9 @@ find_failure(struct service *s, const struct units_probe *p)
 
 	if (s->probe.state != UNITS_STOPPING)
 		s->stopping_at = runner.now;
-	if (is_paused(s) || s->halted || p->state == UNITS_HALTED)
+	if (s->resuming && p->state == UNITS_HALTED)
+		return "another program has stopped its unit";
+	if (!is_supervised(s) || s->halted || p->state == UNITS_HALTED)
 		return NULL;
 	if (p->state == UNITS_FAILED)
 		return p->cause;
@@ -396,6 +432,7 @@ judge_probe(struct service *s, const struct units_probe *p)
 {
 	const char *failure = find_failure(s, p);
 
+	pause_note_probe(s, p);
 	note_probe(s, p);
 	s->started = true;
 	s->examined = p->state != UNITS_UNKNOWN;
@@ -408,7 +445,7 @@ judge_probe(struct service *s, const struct units_probe *p)
 		    note_interruption(s,
 			"the end of another unit has stopped it"));
 	else if (p->state == UNITS_HALTED || p->state == UNITS_FAILED) {
-		if (s->state == SERVICE_STARTING)
+		if (s->state == SERVICE_STARTING || s->task.kind == TASK_TARGET)
 			(void)service_set_permit(s->entry->name, PERMIT_USED);
 		enter_state(s, SERVICE_HALTED,
 		    "another program has stopped its unit");
@@ -416,34 +453,58 @@ judge_probe(struct service *s, const struct units_probe *p)
 	} else if (p->state == UNITS_STARTING && s->state != SERVICE_STARTING)
 		await_units(s, NULL);
 	else if (p->state == UNITS_ACTIVE && s->state != SERVICE_RUNNING) {
+		if (s->state == SERVICE_HALTED)
+			await_units(s, NULL);
 		(void)service_set_permit(s->entry->name, PERMIT_USED);
 		enter_state(s, SERVICE_RUNNING, NULL);
 		s->ran = true;
 		s->announce_at = s->announce_pause = 0;
 		s->cpu_time = service_get_cpu_time(s->entry);
-		s->check_at = runner.now + s->entry->check_us;
+		s->check_at = 0;
 	}
 }
 
 /* A unit may be active while its database still replays a long log. */
 static bool
-is_recovering(struct service *s)
+is_recovering(struct service *s, const char *failure)
 {
 	const uint64_t before = s->cpu_time;
 
 	s->cpu_time = service_get_cpu_time(s->entry);
-	return !s->answered && runner.now < s->deadline &&
-	    s->cpu_time > before + s->entry->check_us / BUSY_SHARE;
+	if (s->answered || runner.now >= s->deadline ||
+	    s->cpu_time <= before + s->entry->check_us / BUSY_SHARE)
+		return false;
+	if (!s->told_recovery)
+		log_warnx(
+		    "service %s: its check has failed: %s; the service is "
+		    "busy, so it may recover until start_timeout",
+		    s->entry->name, failure);
+	s->told_recovery = true;
+	return true;
 }
 
-/* A volume that waits for quorum, a fence or its disk would block anywhere. */
+/* Until the first success, the first interval has a check each second. */
+static void
+start_check(struct service *s)
+{
+	s->is_early =
+	    !s->answered && runner.now - s->entered_at < s->entry->check_us;
+	s->check_at =
+	    runner.now + (s->is_early ? RUNNER_TICK_US : s->entry->check_us);
+	task_start(&s->task, TASK_CHECK, s->entry);
+}
+
+/* runner.11 */
 static void
 judge_check(struct service *s, const struct task_result *r)
 {
 	const bool timed_out = runner.now >= s->check_at;
 
 	s->answered |= r->ok;
-	if (r->ok || is_recovering(s) || lock_is_blocked(s->entry)) {
+	if (r->ok && s->is_early)
+		s->check_at = runner.now + s->entry->check_us;
+	if (r->ok || s->is_early || is_recovering(s, r->text) ||
+	    lock_is_blocked(s->entry)) {
 		s->failed_checks = 0;
 		return;
 	}
@@ -486,8 +547,8 @@ find_departure(const struct service *s)
 static bool
 may_leave(struct service *s, const struct service_place *p)
 {
-	if (!s->started || is_paused(s) || s->lock == LOCK_NONE ||
-	    s->entry->nunits == 0)
+	if (!s->started || (is_paused(s) && s->wish.pause != PAUSE_HALT) ||
+	    s->lock == LOCK_NONE || s->entry->nunits == 0)
 		return true;
 	if (s->leaves_since == 0) {
 		s->leaves_since = runner.now;
@@ -495,7 +556,7 @@ may_leave(struct service *s, const struct service_place *p)
 		s->task_at = 0;
 		task_cancel(&s->task);
 	}
-	return (s->examined && !note_is_halt_due(s, p)) ||
+	return (s->examined && !note_is_halt_due(s, p) && !pause_is_over(s)) ||
 	    runner_is_due(s->leaves_since +
 		(runner.view.quorate ? SERVICE_PROOF_US : LEAVE_US));
 }
@@ -523,16 +584,41 @@ repair_parts(struct service *s)
 	}
 }
 
+/* runner.10.  The new round also clears the failures of version 0.4.0. */
+static void
+begin_resume(struct service *s, const struct service_place *p)
+{
+	s->tried_serial = s->wish.serial;
+	s->resuming = true;
+	s->report.round = p->round + 1;
+	s->report.crashes = 0;
+	begin_start(s, "an operator starts it");
+}
+
+/* runner.11.  Call it once in each tick. */
+static void
+suspend_timeouts(struct service *s)
+{
+	if ((s->state == SERVICE_STARTING || s->report.unchecked ||
+		s->probe.state == UNITS_STOPPING) &&
+	    lock_is_blocked(s->entry)) {
+		s->deadline += RUNNER_TICK_US;
+		s->stopping_at = runner.now;
+	}
+}
+
 static void
 advance_holder(struct service *s, const struct service_place *p)
 {
 	const char *departure;
 
+	if (pause_is_resume_asked(s) && s->tried_serial != s->wish.serial &&
+	    s->lock != LOCK_NONE)
+		begin_resume(s, p);
 	/* runner.8 */
-	if (is_paused(s)) {
-		if (s->task.kind != TASK_PROBE)
+	if (!is_supervised(s)) {
+		if (s->task.kind == TASK_START || s->task.kind == TASK_CHECK)
 			task_cancel(&s->task);
-		s->started = true;
 		s->sickness[0] = '\0';
 	}
 	if (task_take(&s->task)) {
@@ -551,10 +637,12 @@ advance_holder(struct service *s, const struct service_place *p)
 		begin_release(s, departure);
 		return;
 	}
-	if (runner.ticks)
+	if (runner.ticks) {
 		repair_parts(s);
+		suspend_timeouts(s);
+	}
 	if (s->state == SERVICE_STARTING && runner_is_due(s->deadline)) {
-		if (is_paused(s) || lock_is_blocked(s->entry))
+		if (!is_supervised(s) || lock_is_blocked(s->entry))
 			await_units(s, NULL);
 		else
 			fail_service(s,
@@ -563,13 +651,15 @@ advance_holder(struct service *s, const struct service_place *p)
 	if (!is_holder(s) || s->task.pid != 0)
 		return;
 	if (runner_is_due(s->task_at))
-		start_task(s, s->started ? TASK_PROBE : TASK_START, PROBE_US);
-	else if (s->state == SERVICE_RUNNING && !is_paused(s) &&
-	    s->probe.state != UNITS_STOPPING && s->entry->nargs > 0 &&
-	    runner_is_due(s->check_at)) {
-		s->check_at = runner.now + s->entry->check_us;
-		task_start(&s->task, TASK_CHECK, s->entry);
-	}
+		start_task(s,
+		    s->started		 ? TASK_PROBE :
+			is_supervised(s) ? TASK_START :
+					   TASK_TARGET,
+		    PROBE_US);
+	else if (s->state == SERVICE_RUNNING && is_supervised(s) &&
+	    runner.synced && s->probe.state != UNITS_STOPPING &&
+	    s->entry->nargs > 0 && runner_is_due(s->check_at))
+		start_check(s);
 }
 
 /* After a failure a kill is not reported, so the error keeps the cause. */
@@ -637,9 +727,10 @@ service_advance(struct service *s)
 		service_expire_failure(&s->report, &place, &s->timers,
 		    runner.now);
 		chosen = service_is_chosen(self, &place, &s->timers, runner.now,
-			     runner.now - runner.quorate_since) &&
-		    runner.view.quorate && s->probed && !s->awaits_guard &&
-		    s->wish.verb != WISH_STOP;
+		    runner.now - runner.quorate_since);
+		if (s->wish.verb == WISH_STOP)
+			chosen = pause_may_lock(s, self, &place);
+		chosen &= runner.view.quorate && s->probed && !s->awaits_guard;
 	}
 	ready_advance(s, members, &place);
 	if (s->unread[0] != '\0')

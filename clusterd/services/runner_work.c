@@ -87,6 +87,12 @@ task_work(enum task_kind kind, const struct conf_service *entry,
 	case TASK_PROBE:
 		units_probe(entry, &r->probe);
 		break;
+	case TASK_TARGET:
+		/* The target stops the units before their volumes. */
+		(void)units_control(entry, (const char *[]){ "start", NULL },
+		    UINT32_MAX, SYSTEMCTL_US, r->text);
+		units_probe(entry, &r->probe);
+		break;
 	case TASK_START:
 		units_start(runner.args.conf, entry, find_paused(), &r->probe);
 		break;
@@ -100,7 +106,7 @@ task_work(enum task_kind kind, const struct conf_service *entry,
 		r->outcome = service_release(entry, progress);
 		break;
 	}
-	if (kind == TASK_PROBE || kind == TASK_START)
+	if (kind == TASK_PROBE || kind == TASK_START || kind == TASK_TARGET)
 		complete_probe(entry, &r->probe);
 	if (r->probe.state == UNITS_HALTED && service_is_held(entry->name))
 		r->probe.halt =

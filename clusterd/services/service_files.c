@@ -10,11 +10,13 @@
 #include <limits.h>
 #include <stdio.h>
 
+#include "base/clock.h"
 #include "base/file.h"
 #include "base/small_file.h"
 #include "service_files.h"
 
 #define HELD	 SERVICE_DIR "/%s.held"
+#define SINCE	 SERVICE_DIR "/%s.since"
 #define WISH	 "%s/service.%s"
 #define PAUSE_US 10000
 
@@ -269,6 +271,28 @@ service_get_permit(const char *name)
 }
 
 bool
+service_set_permit_time(const char *name)
+{
+	char path[PATH_MAX], text[24];
+
+	(void)snprintf(path, sizeof(path), SINCE, name);
+	(void)snprintf(text, sizeof(text), "%llu\n",
+	    (unsigned long long)clock_read_us(CLOCK_MONOTONIC));
+	return file_replace(path, text, strlen(text)) == 0;
+}
+
+uint64_t
+service_get_permit_time(const char *name)
+{
+	char path[PATH_MAX], text[24];
+
+	(void)snprintf(path, sizeof(path), SINCE, name);
+	return small_file_text(path, text, sizeof(text)) > 0 ?
+	    strtoull(text, NULL, 10) :
+	    0;
+}
+
+bool
 service_set_new(const char *name, bool is_new)
 {
 	char path[PATH_MAX];
@@ -359,7 +383,7 @@ service_read_wish(const char *statedir, const char *name,
 		return false;
 	*wish = (struct service_wish){ head[1], (enum wish_verb)head[2],
 		(uint16_t)head[3], (enum wish_pause)tail[0], (uint16_t)tail[1],
-		tail[2], (uint16_t)tail[3], tail[4] };
+		tail[2], (uint16_t)tail[3], tail[4], RESUME_NONE };
 	return true;
 }
 

@@ -8,6 +8,7 @@
  *                             addresses of this service.
  *   RUN/services/NAME.permit  systemd may start its units.  The file is empty
  *                             until they have been active.
+ *   RUN/services/NAME.since   The monotonic time of the last new permit.
  *   RUN/services/UNIT.stop    The guard writes it when a run ends under the
  *                             permit: systemd's jobs, and then the run's
  *                             InvocationID=.
@@ -62,6 +63,9 @@ bool	 service_is_held(const char *name);
 bool	 service_has_held(void);
 bool	 service_set_permit(const char *name, enum permit_state);
 enum permit_state service_get_permit(const char *name);
+bool	 service_set_permit_time(const char *name);
+/* In microseconds, as systemd's timestamps; 0 if it is unknown. */
+uint64_t service_get_permit_time(const char *name);
 bool	 service_set_new(const char *name, bool is_new);
 bool	 service_is_new(const char *name);
 

@@ -72,6 +72,46 @@ unit_was_stopped_by_job(const char *unit)
 	    (inactive && had_job(&e, unit, "restart "));
 }
 
+static uint64_t
+hash_last_line(const char *text)
+{
+	uint64_t hash = 0;
+
+	for (const char *p = text; *p != '\0'; p++)
+		if (*p != '\n')
+			hash = hash * 65599 + (uint8_t)*p;
+		else if (p[1] != '\0')
+			hash = 0;
+	return hash;
+}
+
+/* systemd may forget a unit once the target has stopped. */
+uint64_t
+unit_identify_run(const char *unit)
+{
+	struct run_end e;
+
+	if (!unit_is("InvocationID", ""))
+		return hash_last_line(unit_get("InvocationID"));
+	read_end(unit, &e);
+	return hash_last_line(e.jobs);
+}
+
+bool
+unit_ends_with_target(const struct conf_service *s, const char *unit,
+    uint64_t run)
+{
+	char target[SERVICE_NAME_LEN];
+	struct run_end e;
+
+	(void)snprintf(target, sizeof(target), SERVICE_TARGET, s->name);
+	read_end(unit, &e);
+	if (hash_last_line(e.jobs) == run)
+		return had_job(&e, target, "");
+	return unit_show(target) &&
+	    (unit_is_stopped() || unit_get_number("Job") != 0);
+}
+
 /* systemd stops the bound unit after a failure, and passes that stop back. */
 bool
 unit_has_failed_in_cycle(void)

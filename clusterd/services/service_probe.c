@@ -6,6 +6,7 @@
 #include <stdio.h>
 
 #include "base/small_file.h"
+#include "service_files.h"
 #include "service_unit.h"
 
 #define FOREVER_US UINT64_C(1000000000000)
@@ -135,9 +136,18 @@ has_stop_job(const char *unit)
 	    units_have_said(" stop ");
 }
 
+/* The result is also "no" before any test, and after a skip by the guard. */
+static bool
+is_skipped(const struct conf_service *s)
+{
+	return unit_is("ConditionResult", "no") &&
+	    unit_get_number("ConditionTimestampMonotonic") >
+	    service_get_permit_time(s->name);
+}
+
 /* A unit that a socket starts, or that its own condition skips, may rest. */
 static enum units_state
-judge_unit(const char *unit, bool first, char *cause)
+judge_unit(const char *unit, bool skipped, char *cause)
 {
 	const bool may_rest = !unit_is("TriggeredBy", "");
 
@@ -153,8 +163,7 @@ judge_unit(const char *unit, bool first, char *cause)
 		return UNITS_STARTING;
 	if (unit_is("ActiveState", "failed") && !unit_was_stopped_by_job(unit))
 		return UNITS_FAILED;
-	if (!unit_is_stopped() || may_rest ||
-	    (!first && unit_is("ConditionResult", "no")))
+	if (!unit_is_stopped() || may_rest || skipped)
 		return UNITS_ACTIVE;
 	SAY(cause, "%.60s does not stay active; see: systemctl status %.60s",
 	    unit, unit);
@@ -177,6 +186,24 @@ find_timed(const struct conf_service *s)
 			    << k;
 	}
 	return timed;
+}
+
+/* This replaces the properties that unit_show() has fetched. */
+static enum units_state
+judge_run(const struct conf_service *s, unsigned i, struct units_probe *p,
+    char *cause)
+{
+	const bool stopped = unit_is_stopped();
+	enum units_state state;
+
+	p->runs[i] = unit_identify_run(s->units[i]);
+	state = judge_unit(s->units[i], i > 0 && is_skipped(s), cause);
+	if (state >= UNITS_HALTED || (stopped && state != UNITS_ACTIVE))
+		p->down |= 1U << i;
+	if (state == UNITS_HALTED && service_is_held(s->name) &&
+	    unit_ends_with_target(s, s->units[i], p->runs[i]))
+		p->with_target |= 1U << i;
+	return state;
 }
 
 void
@@ -210,11 +237,15 @@ units_probe(const struct conf_service *s, struct units_probe *p)
 		p->unguarded |= (uint32_t)!is_guarded(s, s->units[i]) << i;
 		if (strncmp(unit_get("UnitFileState"), "enabled", 7) == 0)
 			p->enabled |= 1U << i;
+		p->queued |= unit_is_stopped() && unit_get_number("Job") != 0;
 		if ((timed >> i & 1) != 0)
 			continue;
+		if (unit_is("UnitFileState", "disabled") &&
+		    unit_is("TriggeredBy", ""))
+			p->disabled |= 1U << i;
 		p->restarts += (unsigned)unit_get_number("NRestarts");
 		ended = unit_get_number("ActiveExitTimestampMonotonic");
-		state = judge_unit(s->units[i], i == 0, cause);
+		state = judge_run(s, i, p, cause);
 		p->failed |= (uint32_t)(state == UNITS_FAILED) << i;
 		/* The end of one unit may stop or break the others. */
 		if (state >= UNITS_HALTED ? ended >= first_end :

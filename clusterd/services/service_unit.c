@@ -117,7 +117,8 @@ unit_show(const char *unit)
 		"ActiveEnterTimestampMonotonic,ActiveExitTimestampMonotonic,"
 		"InactiveEnterTimestampMonotonic,ExecMainExitTimestampMonotonic,"
 		"ControlPID,InvocationID,ExecMainStatus,MainPID,ExecStop,TimeoutStopUSec,"
-		"Wants,Requires,Requisite,BindsTo,BoundBy,Before",
+		"Wants,Requires,Requisite,BindsTo,BoundBy,Before,"
+		"ConditionTimestampMonotonic",
 		unit, NULL };
 	char why[SERVICE_TEXT];
 

@@ -42,8 +42,13 @@ struct units_probe {
 	uint32_t	 loaded;
 	uint32_t	 unguarded;
 	uint32_t	 enabled;
+	uint32_t	 disabled;	/* it could be enabled */
+	uint32_t	 down;		/* it has ended, and may not rest */
+	uint32_t	 with_target;	/* unit_ends_with_target() */
 	uint32_t	 failed;	/* UNITS_FAILED */
 	uint32_t	 unstopped;	/* STOP_FAILED */
+	uint64_t	 runs[CONF_UNITS_MAX];	/* unit_identify_run() */
+	bool		 queued;	/* a stopped unit has a job */
 	unsigned	 restarts;	/* the sum of NRestarts= */
 	bool		 outside;	/* a main process left the slice */
 	char		 slow[CONF_UNIT_LEN];	/* may outlast stop_timeout */
@@ -90,6 +95,11 @@ void	 units_name_slice(const char *service, char name[SERVICE_NAME_LEN]);
 /* service_halt.c */
 /* For a stopped unit whose properties have been fetched. */
 bool	 unit_was_stopped_by_job(const char *unit);
+/* Returns a hash of the InvocationID= of its last run; 0 if that is unknown. */
+uint64_t unit_identify_run(const char *unit);
+/* Is a stop of the target, as in a shutdown, the end of that run? */
+bool	 unit_ends_with_target(const struct conf_service *, const char *unit,
+	    uint64_t run);
 /* May the unit's own failure have caused its stop job? */
 bool	 unit_has_failed_in_cycle(void);
 enum halt_origin units_explain_halt(const struct conf *,

@@ -194,7 +194,7 @@ replace_wish(struct shell *sh, const struct command *cmd,
 	(void)clock_gettime(CLOCK_REALTIME, &now);
 	wish->serial = MAX(p->wish.serial + 1,
 	    (uint64_t)now.tv_sec * 1000000 + (uint64_t)now.tv_nsec / 1000);
-	if (wish->verb != WISH_MOVE)
+	if (wish->node == 0)
 		wish->node = p->wish.node;
 	wish->command = wish->serial;
 	if (!cmd_is(cmd, "service-start")) {
@@ -225,18 +225,60 @@ refuse_held(struct shell *sh, const char *name)
 	    name, name);
 }
 
+/* Finds the holder; its id stays 0 unless it can end a pause by itself. */
+static int
+find_resumer(struct shell *sh, const char *name, uint16_t *id)
+{
+	struct table *t = table_new();
+	const int error = t == NULL ?
+	    ENOMEM :
+	    shell_show(sh, "service-nodes", name, table_row, t);
+	struct answer row;
+
+	for (unsigned i = 0; error == 0 && i < table_rows(t); i++) {
+		load_row(t, i, &row);
+		if (field_num(row.f, row.n, "resumes") != 0 &&
+		    (is(&row, "state", "starting") ||
+			is(&row, "state", "running") ||
+			is(&row, "state", "halted")))
+			*id = (uint16_t)field_num(row.f, row.n, "id");
+	}
+	table_free(t);
+	return error == 0 ? EX_DONE : shell_cl_error(sh, error, "");
+}
+
+/*
+ * With a holder, a start keeps the pause until the units are active.  Without
+ * one, it prefers the node of a hold, which may have an upgraded program.
+ */
+static void
+adapt_start(struct service_wish *wish, const struct service_wish *was,
+    bool has_holder)
+{
+	if (was->pause != PAUSE_NONE && wish->keeper != 0) {
+		wish->verb = WISH_STOP;
+		wish->pause = was->pause;
+		wish->resume = RESUME_ASKED;
+	} else if (was->pause == PAUSE_HOLD && !has_holder)
+		wish->node = was->keeper;
+}
+
 /* A refused put returns the present wish, so no get is needed. */
 static int
 write_wish(struct shell *sh, const struct command *cmd,
-    struct service_wish *wish)
+    struct service_wish *wish, bool has_holder)
 {
+	const struct service_wish typed = *wish;
 	struct put p = { .version = 0 };
 	int error = ESTALE;
 
 	for (int i = 0; i < PUT_TRIES && error == ESTALE; i++) {
+		*wish = typed;
 		if (p.wish.pause == PAUSE_HOLD && wish->verb != WISH_STOP &&
 		    !cmd_is(cmd, "service-resume"))
 			return refuse_held(sh, cmd->arg);
+		if (wish->verb == WISH_START)
+			adapt_start(wish, &p.wish, has_holder);
 		error = replace_wish(sh, cmd, wish, &p);
 	}
 	return error == 0 ? EX_DONE : shell_cl_error(sh, error, p.why);
@@ -253,7 +295,7 @@ check_hold(struct shell *sh, const struct command *cmd, const struct answer *a,
 
 	if (error != 0)
 		return shell_cl_error(sh, error, "");
-	/* The wish of resume is a plain start, which 0.3.0 understands. */
+	/* A resume ends in a plain start, which 0.3.0 understands. */
 	if (cmd_is(cmd, "service-resume") && is(a, "wish", "held"))
 		return EX_DONE;
 	if ((field_num(row.f, row.n, "features") & FEATURE_HOLD) == 0)
@@ -390,9 +432,11 @@ cmd_service(struct shell *sh, const struct command *cmd)
 		ex = check_move(sh, cmd, &a, &wish.node);
 	if (ex == EX_DONE && (holds || cmd_is(cmd, "service-resume")))
 		ex = check_hold(sh, cmd, &a, &wish.keeper);
+	if (ex == EX_DONE && wish.verb == WISH_START)
+		ex = find_resumer(sh, cmd->arg, &wish.keeper);
 	if (ex != EX_DONE)
 		return ex;
-	if ((ex = write_wish(sh, cmd, &wish)) == EX_DONE)
+	if ((ex = write_wish(sh, cmd, &wish, !is(&a, "node", ""))) == EX_DONE)
 		ex = await_wish(sh, cmd, wish.serial, &a);
 	if (ex != EX_DONE && interrupt_seen())
 		return shell_error(sh, EX_FAILED, "E_INTERRUPTED",

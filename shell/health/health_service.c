@@ -34,7 +34,8 @@ check_service_down(struct health *h)
 		if (is(&r, "state", "starting") || is(&r, "state", "stopping"))
 			report_service(h, &r, "is down", text);
 		else if (is(&r, "state", "down") || is(&r, "state", "halted") ||
-		    is(&r, "state", "waiting"))
+		    is(&r, "state", "waiting") ||
+		    (is(&r, "state", "running") && !is(&r, "obstacle", "")))
 			report_service(h, &r, "is down",
 			    str(&r,
 				is(&r, "obstacle", "") ? "why" : "obstacle"));

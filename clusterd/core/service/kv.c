@@ -180,6 +180,8 @@ log_service(const char *key, const struct kv_entry *old, const uint8_t *data,
 	service_decode_report(data, len, &now);
 	if (was.incarnation != now.incarnation)
 		memset(&was, 0, sizeof(was));
+	was.state = service_get_shown_state(&was);
+	now.state = service_get_shown_state(&now);
 	if (now.outcome == STOP_KILLED && was.outcome != STOP_KILLED)
 		bus_event(bus, EVK_CLIENT, EVL_WARN, "service %s on %s: %s",
 		    name, bus_name(bus, node), now.error);

@@ -335,7 +335,11 @@ explain_holder(const struct show *s, const struct survey *v,
 	const char *node = show_name(s->nd, m->node);
 
 	why[0] = '\0';
-	if (m->report.state == SERVICE_HALTED)
+	if (m->report.unchecked)
+		(void)snprintf(why, LONG,
+		    "its check has not succeeded yet on %s; see the log there",
+		    node);
+	else if (m->report.state == SERVICE_HALTED)
 		(void)snprintf(why, LONG,
 		    "another program has stopped its unit on %s, which keeps "
 		    "the lock; type: service %s start",
@@ -358,6 +362,33 @@ explain_holder(const struct show *s, const struct survey *v,
 		    node, node);
 }
 
+/* A try to end a pause counts only while its node has the service. */
+static enum wish_resume
+get_resume(const struct survey *v)
+{
+	const struct service_member *m = v->place.holder;
+
+	return m != NULL && m->node == v->wish.keeper &&
+		v->place.stuck == NULL && m->report.state < SERVICE_STOPPING ?
+	    v->wish.resume :
+	    RESUME_NONE;
+}
+
+/* The reason why the holder serves no client; "" if none is known. */
+static void
+find_holder_obstacle(const struct show *s, const struct survey *v,
+    char text[LONG])
+{
+	const struct service_report *r = &v->place.holder->report;
+
+	if (get_resume(v) == RESUME_FAILED)
+		append_error(s, r, text);
+	else if (r->state == SERVICE_RUNNING && v->wish.pause == PAUSE_NONE &&
+	    strstr(r->obstacle, SERVICE_READY_FAILED) == r->obstacle)
+		(void)snprintf(text, LONG, "on %s, %s",
+		    show_name(s->nd, v->place.holder->node), r->obstacle);
+}
+
 static const char *
 explain_state(const struct show *s, const struct survey *v,
     const struct service_member *m, char why[LONG])
@@ -367,6 +398,19 @@ explain_state(const struct show *s, const struct survey *v,
 		(void)strlcpy(why, "this node has no quorum; see: why quorum",
 		    LONG);
 		return "unknown";
+	}
+	if (get_resume(v) == RESUME_ASKED) {
+		why[0] = '\0';
+		return "starting";
+	}
+	if (get_resume(v) == RESUME_FAILED) {
+		(void)snprintf(why, LONG,
+		    "its start has failed on %s, which keeps the lock; end any "
+		    "copy that was started by hand, or repair the service, "
+		    "and type: service %s %s",
+		    show_name(s->nd, v->wish.keeper), v->entry->name,
+		    v->wish.pause == PAUSE_HOLD ? "resume" : "start");
+		return v->wish.pause == PAUSE_HOLD ? "held" : "halted";
 	}
 	if (v->wish.pause == PAUSE_HOLD &&
 	    (m == NULL || m->report.state < SERVICE_STOPPING)) {
@@ -382,7 +426,7 @@ explain_state(const struct show *s, const struct survey *v,
 	if (m == NULL)
 		return explain_absence(s, v, why);
 	explain_holder(s, v, m, why);
-	return service_name_state(m->report.state);
+	return service_name_state(service_get_shown_state(&m->report));
 }
 
 static const char *
@@ -449,6 +493,8 @@ show_services(struct show *s)
 	state = explain_state(s, &v, m, why);
 	if (strcmp(state, "down") == 0)
 		find_obstacle(s, &v, obstacle);
+	else if (v.quorate && v.place.holder != NULL)
+		find_holder_obstacle(s, &v, obstacle);
 	ADD(s,
 	    {
 		{ "service", STR(v.entry->name) },
@@ -458,7 +504,8 @@ show_services(struct show *s)
 		{ "wish", STR(name_wish(s, &v.wish)) },
 		{ "wanted",
 		    TRUTH(v.wish.verb != WISH_STOP ||
-			v.wish.pause == PAUSE_HALT) },
+			v.wish.pause == PAUSE_HALT ||
+			get_resume(&v) == RESUME_ASKED) },
 		{ "spares", STR(spares) },
 		{ "failed_on", STR(failed) },
 		{ "error", STR(error) },
@@ -468,7 +515,8 @@ show_services(struct show *s)
 		{ "waits_for", STR(show_node_or(s->nd, v.lost, "")) },
 		{ "runs_here",
 		    TRUTH(v.self != NULL &&
-			v.self->report.state == SERVICE_RUNNING) },
+			service_get_shown_state(&v.self->report) ==
+			    SERVICE_RUNNING) },
 		{ "starts", NUM(v.self != NULL ? v.self->report.starts : 0) },
 		{ "serial", ID(v.wish.command) },
 		{ "silent",
@@ -499,7 +547,8 @@ show_report(struct show *s, const struct survey *v, const struct conf_node *n,
 		{ "node", STR(n->name) },
 		{ "id", NUM(n->id) },
 		{ "state",
-		    STR(known ? service_name_state(r->state) : "unknown") },
+		    STR(known ? service_name_state(service_get_shown_state(r)) :
+				"unknown") },
 		{ "ready", TRUTH(known && r->obstacle[0] == '\0') },
 		{ "failed", TRUTH(r->failed) },
 		{ "starts", NUM(r->starts) },
@@ -509,6 +558,7 @@ show_report(struct show *s, const struct survey *v, const struct conf_node *n,
 					"it is not a member; see: nodes") },
 		{ "error", STR(error) },
 		{ "interruptions", NUM(r->interruptions) },
+		{ "resumes", TRUTH(r->resumes) },
 	    });
 }
 

@@ -8,6 +8,7 @@
 #include <atf-c.h>
 #include <stdarg.h>
 #include <stdio.h>
+#include <time.h>
 #include <ucontext.h>
 #include <unistd.h>
 
@@ -222,6 +223,14 @@ clock_boot_us(void)
 }
 
 int
+clock_gettime(clockid_t id, struct timespec *now)
+{
+	now->tv_sec = (time_t)(farm.now / SECOND);
+	now->tv_nsec = (long)(farm.now % SECOND * 1000);
+	return 0;
+}
+
+int
 usleep(useconds_t us)
 {
 	farm_sleep(us);
@@ -294,7 +303,8 @@ run_program(const struct run_what *what)
 	if (strstr(what->argv[0], "systemctl") != NULL)
 		code = systemd_control(what->argv + 1, what->timeout_us, out,
 		    sizeof(out));
-	else if (farm.disk_silent || farm.here->check_hangs) {
+	else if (farm.disk_silent || farm.trouble != NULL ||
+	    farm.here->check_hangs) {
 		farm_sleep(what->timeout_us);
 		code = -1;
 	} else {
@@ -350,6 +360,7 @@ farm_power_off(struct machine *m)
 	m->fence_at = farm.now + 2 * SECOND;
 	lose_member(m);
 	systemd_boot(m);
+	memset(m->strays, 0, sizeof(m->strays));
 	memset(m->addresses, 0, sizeof(m->addresses));
 	for (struct file *f = m->files; f < m->files + FILES; f++)
 		if (strncmp(f->path, "/run/", 5) == 0)

@@ -16,6 +16,7 @@
  * farm.2  No runner starts a service that an operator has stopped.
  * farm.3  In the end each wanted service runs, or the reports have a cause that
  *     health shows.
+ * farm.4  No unit starts while another machine has a stray server of it.
  */
 
 #ifndef FARM_H
@@ -43,7 +44,10 @@ enum habit {
 	ANNOUNCES_END = 1 << 5,	/* sends STOPPING=1 before it crashes */
 	ESCAPES = 1 << 6,	/* its main process is outside the slice */
 	IGNORES_STOP = 1 << 7,	/* its ExecStop= begins with a dash */
-	IS_BOUND = 1 << 8	/* BindsTo= names the unit that it requires */
+	IS_BOUND = 1 << 8,	/* BindsTo= names the unit that it requires */
+	DIES_SOON = 1 << 9,	/* a second after it is active */
+	IS_SKIPPED = 1 << 10,	/* by a condition of its own */
+	IS_FORGOTTEN = 1 << 11	/* by systemd, while it is inactive */
 };
 
 /* The units of the services come first, and then their targets. */
@@ -65,6 +69,9 @@ struct unit {
 	bool		 stop_killed;	/* ExecStop= */
 	unsigned	 runs;
 	uint64_t	 began, rose, fell, ended, exited;
+	uint64_t	 tested;	/* its conditions */
+	bool		 passed;
+	bool		 delayed;	/* its start job waits */
 };
 
 struct file {
@@ -111,6 +118,7 @@ struct machine {
 	struct unit	 units[UNITS];
 	struct file	 files[FILES];
 	bool		 addresses[SERVICES];
+	bool		 strays[SERVICES];	/* started without systemd */
 	bool		 unplugged, systemd_hangs, check_fails, disk_full;
 	uint64_t	 check_us;	/* of its programs check and ready */
 	bool		 check_hangs, etc_full;
@@ -133,6 +141,7 @@ struct farm {
 	struct key	 keys[SERVICES][1 + MACHINES];	/* by node id */
 	bool		 rests[SERVICES];	/* farm.2 */
 	bool		 disk_silent;
+	const struct cl_field *trouble;	/* of the volume: fs, kind, cause */
 	bool		 needs_all_votes;
 	bool		 has_old_member;	/* gamma's reports are old */
 	bool		 disturbed;	/* this copy has had its fault */

@@ -387,8 +387,10 @@ cl_show(struct cl *cl, const char *what, const char *filter,
 
 	if (strcmp(what, "fs") == 0)
 		(void)row(arg, fs, NITEMS(fs));
-	else
+	else if (strcmp(what, "lockspaces") == 0)
 		(void)row(arg, space, is_blocked() ? 1 : 2);
+	else if (farm.trouble != NULL)
+		(void)row(arg, farm.trouble, 3);
 	return 0;
 }
 

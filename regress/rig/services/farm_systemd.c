@@ -154,11 +154,18 @@ systemd_crash(struct machine *m, struct unit *u)
 static void
 advance_start(struct machine *m, struct unit *u)
 {
-	if (u->requires != NULL && u->requires->job != JOB_NONE)
+	if (u->delayed || (u->requires != NULL && u->requires->job != JOB_NONE))
 		return;
+	if (is_stopped(u)) {
+		u->tested = ++farm.now;
+		u->passed = has_permit(m, u) && (u->habits & IS_SKIPPED) == 0;
+	}
 	if (is_stopped(u) && u->is_target)
 		set_state(u, ACTIVE);
-	else if (is_stopped(u) && has_permit(m, u)) {
+	else if (is_stopped(u) && u->passed) {
+		EACH_MACHINE(other)
+		if (other != m && other->strays[u->service])
+			farm_fail("%s starts beside a stray server", u->name);
 		if (farm.rests[u->service])
 			farm_fail("%s starts after an operator's stop",
 			    u->name);
@@ -212,6 +219,9 @@ systemd_advance(struct machine *m)
 			else
 				end_run(m, u, "success", 0);
 		}
+		if (u->state == ACTIVE && (u->habits & DIES_SOON) != 0 &&
+		    farm.now >= u->rose + SECOND)
+			systemd_crash(m, u);
 		if (job == JOB_START)
 			advance_start(m, u);
 		else if (job == JOB_STOP)
@@ -268,6 +278,14 @@ show_unit(const struct unit *u, char *out, size_t size)
 	char slice[SERVICE_NAME_LEN];
 
 	units_name_slice(name_service(u), slice);
+	if ((u->habits & IS_FORGOTTEN) != 0 && u->state == INACTIVE &&
+	    u->job == JOB_NONE) {
+		(void)snprintf(out, size,
+		    "Id=%s\nLoadState=loaded\nActiveState=inactive\nSlice=%s\n"
+		    "ConditionResult=no\nPartOf=" SERVICE_TARGET "\n",
+		    u->name, slice, name_service(u));
+		return;
+	}
 	(void)snprintf(out, size,
 	    "Id=%s\nLoadState=loaded\nActiveState=%s\nJob=%s\nResult=%s\nSlice=%s\n"
 	    "PartOf=" SERVICE_TARGET
@@ -275,7 +293,8 @@ show_unit(const struct unit *u, char *out, size_t size)
 	    "InvocationID=run-%u-end\nExecMainStatus=%d\nTimeoutStopUSec=1min 30s\n"
 	    "InactiveExitTimestampMonotonic=%llu\nActiveEnterTimestampMonotonic=%llu\n"
 	    "ActiveExitTimestampMonotonic=%llu\nInactiveEnterTimestampMonotonic=%llu\n"
-	    "ExecMainExitTimestampMonotonic=%llu\n%s",
+	    "ExecMainExitTimestampMonotonic=%llu\n"
+	    "ConditionTimestampMonotonic=%llu\nConditionResult=%s\n%s",
 	    u->name, states[u->state], u->job != JOB_NONE ? "7" : "", u->result,
 	    slice, name_service(u),
 	    u->requires != NULL ? u->requires->name : "",
@@ -286,7 +305,8 @@ show_unit(const struct unit *u, char *out, size_t size)
 	    is_script && u->state == DEACTIVATING,
 	    (u->habits & IS_BOUND) != 0 ? u->requires->name : "", u->runs,
 	    u->status, NUMBER(u->began), NUMBER(u->rose), NUMBER(u->fell),
-	    NUMBER(u->ended), NUMBER(u->exited),
+	    NUMBER(u->ended), NUMBER(u->exited), NUMBER(u->tested),
+	    u->passed ? "yes" : "no",
 	    u->stop_killed ?
 		"ExecStop={ path=/stop ; code=killed ; status=9/KILL }\n" :
 		"");

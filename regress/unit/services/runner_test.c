@@ -79,7 +79,7 @@ begin(const char *services)
 	farm_explore(true);
 }
 
-/* Like the shell's commands; only a start removes the mark of on_stuck. */
+/* Like the commands of 0.4.0, whose start ends a pause at once. */
 static void
 command(unsigned service, enum wish_verb verb, enum wish_pause pause,
     unsigned to)
@@ -89,6 +89,8 @@ command(unsigned service, enum wish_verb verb, enum wish_pause pause,
 	wish.command = wish.serial = farm.now;
 	wish.verb = verb;
 	wish.pause = pause;
+	wish.keeper = ALPHA + 1;
+	wish.resume = RESUME_NONE;
 	if (verb == WISH_MOVE)
 		wish.node = (uint16_t)(to + 1);
 	if (verb == WISH_START)
@@ -410,7 +412,262 @@ CASE(hold)
 	command(DB, WISH_STOP, PAUSE_HOLD, NOWHERE);
 	restart_cluster();
 	farm_run(MINUTE);
-	REQUIRE(is_released(DB) && cluster_get_wish(DB).pause == PAUSE_HOLD);
+	REQUIRE(db->runs == 3 && cluster_get_wish(DB).pause == PAUSE_HOLD);
+	farm_end();
+}
+
+/* Asks alpha to end the pause, and returns whether that has succeeded. */
+static bool
+resume(void)
+{
+	struct service_wish wish = cluster_get_wish(DB);
+
+	wish.command = wish.serial = farm.now;
+	wish.resume = RESUME_ASKED;
+	farm.rests[DB] = false;
+	cluster_put_wish(DB, &wish);
+	AWAIT(11 * MINUTE, cluster_get_wish(DB).resume != RESUME_ASKED);
+	return cluster_get_wish(DB).verb == WISH_START;
+}
+
+static void
+expect_failed_resume(enum wish_pause pause)
+{
+	REQUIRE(!resume());
+	farm.rests[DB] = true;
+	farm_run(QUIET_US);
+	REQUIRE(cluster_get_wish(DB).pause == pause &&
+	    cluster_get_wish(DB).resume == RESUME_FAILED);
+	REQUIRE(alpha->addresses[DB] && !cluster_get_report(DB, ALPHA).failed);
+}
+
+/* A server that was started by hand breaks the start in each possible way. */
+CASE(resume_hold)
+{
+	begin(CHECKED);
+	command(DB, WISH_STOP, PAUSE_HOLD, NOWHERE);
+	stop_by_hand(db);
+	alpha->strays[DB] = true;
+	db->habits = FAILS_START;
+	expect_failed_resume(PAUSE_HOLD);
+	farm_explore(false);
+	db->habits = DIES_SOON;
+	expect_failed_resume(PAUSE_HOLD);
+	db->habits = 0;
+	db->start_us = 11 * MINUTE;
+	expect_failed_resume(PAUSE_HOLD);
+	alpha->check_fails = true;
+	expect_failed_resume(PAUSE_HOLD);
+	alpha->strays[DB] = alpha->check_fails = false;
+	farm_explore(true);
+	REQUIRE(resume() && runs_on(DB, ALPHA));
+	farm_explore(false);
+	systemd_crash(alpha, db);
+	SOON(runs_on(DB, BETA));
+	farm_end();
+}
+
+CASE(resume_halt)
+{
+	begin(PLAIN);
+	farm_explore(false);
+	beta->units[DB].habits = FAILS_START;
+	move_db(BETA);
+	SOON(runs_on(DB, ALPHA) && cluster_get_report(DB, BETA).failed);
+	stop_by_hand(db);
+	await_halt();
+	alpha->strays[DB] = true;
+	db->habits = DIES_SOON;
+	expect_failed_resume(PAUSE_HALT);
+	alpha->strays[DB] = false;
+	db->habits = 0;
+	REQUIRE(resume() && !cluster_get_report(DB, BETA).failed);
+	farm_end();
+}
+
+/* The unit is enabled, and its job from the boot comes after the daemon. */
+CASE(hold_and_reboot)
+{
+	struct service_wish wish;
+
+	begin(PLAIN);
+	farm_explore(false);
+	command(DB, WISH_STOP, PAUSE_HOLD, NOWHERE);
+	farm_power_off(alpha);
+	wish = cluster_get_wish(DB);
+	wish.command = ++wish.serial;
+	wish.resume = RESUME_ASKED;
+	cluster_put_wish(DB, &wish);
+	farm_run(MINUTE);
+	REQUIRE(is_released(DB));
+	farm_boot(alpha);
+	db->delayed = true;
+	systemd_add_job(alpha, db, JOB_START);
+	farm_run(QUIET_US);
+	db->delayed = false;
+	farm_explore(true);
+	SOON(alpha->addresses[DB] && alpha->units[1].state == ACTIVE);
+	farm_explore(false);
+	farm_run(MINUTE);
+	start_by_hand(db);
+	farm_run(QUIET_US);
+	REQUIRE(runs_on(DB, ALPHA) && cluster_get_wish(DB).pause == PAUSE_HOLD);
+	REQUIRE(resume() && db->runs == 2);
+	farm_end();
+}
+
+/* No probe lies between the operator's last command and the shutdown. */
+CASE(halt_and_reboot)
+{
+	static const struct {
+		unsigned habits;
+		uint64_t start_us, stop_us;
+		bool starts, stops, moves;
+	} rows[] = {
+		{ .starts = true, .moves = true },
+		{ IS_FORGOTTEN, .starts = true, .moves = true },
+		{ EXITS_143, .start_us = MINUTE, .starts = true,
+		    .moves = true },
+		{ .stop_us = SECOND, .starts = true, .moves = true },
+		{ .starts = true, .stops = true },
+		{ IS_FORGOTTEN, .starts = true, .stops = true },
+		{ FAILS_START, .starts = true },
+		{ .habits = IS_FORGOTTEN },
+		{ .stop_us = MINUTE },
+	};
+
+	begin(PLAIN);
+	farm_explore(false);
+	for (size_t i = 0; i < NITEMS(rows); i++) {
+		db->habits = rows[i].habits;
+		db->start_us = rows[i].start_us;
+		db->stop_us = rows[i].stop_us;
+		stop_by_hand(db);
+		await_halt();
+		farm_run(3 * SECOND);
+		if (rows[i].starts)
+			start_by_hand(db);
+		if (rows[i].stops)
+			stop_by_hand(db);
+		systemd_add_job(alpha, &alpha->units[1], JOB_STOP);
+		set_standby(alpha, true);
+		farm_run(2 * QUIET_US);
+		if (runs_on(DB, BETA) != rows[i].moves || alpha->addresses[DB])
+			farm_fail("row %zu has the wrong result", i);
+		db->start_us = db->habits = 0;
+		set_standby(alpha, false);
+		farm_run(SECOND);
+		move_db(ALPHA);
+		SOON(runs_on(DB, ALPHA));
+	}
+	farm_end();
+}
+
+CASE(halt_and_reload)
+{
+	begin(PLAIN);
+	farm_explore(false);
+	stop_by_hand(db);
+	await_halt();
+	alpha->systemd_hangs = true;
+	farm_kill_runner(alpha);
+	farm_run(QUIET_US);
+	REQUIRE(is_in(DB, ALPHA, SERVICE_HALTED));
+	farm_end();
+}
+
+/* systemd has forgotten the second unit, or the guard has skipped it. */
+CASE(later_unit)
+{
+	begin("db: {unit: [db, web]}");
+	farm_explore(false);
+	command(DB, WISH_STOP, PAUSE_HOLD, NOWHERE);
+	web->habits = IS_FORGOTTEN;
+	stop_by_hand(web);
+	REQUIRE(resume() && web->works);
+
+	web->habits = 0;
+	command(DB, WISH_STOP, PAUSE_HOLD, NOWHERE);
+	restart_cluster();
+	systemd_add_job(alpha, web, JOB_START);
+	SOON(is_in(DB, ALPHA, SERVICE_HALTED));
+	start_by_hand(db);
+	farm_run(QUIET_US);
+	REQUIRE(resume() && web->works);
+
+	beta->units[WEB].habits = IS_SKIPPED;
+	move_db(BETA);
+	SOON(runs_on(DB, BETA));
+	farm_kill_runner(beta);
+	farm_run(QUIET_US);
+	REQUIRE(runs_on(DB, BETA));
+	farm_end();
+}
+
+/* A server that needs 25 seconds outlasts only two checks that count. */
+CASE(first_check)
+{
+	begin(CHECKED);
+	farm_explore(false);
+	REQUIRE(!cluster_get_report(DB, ALPHA).unchecked);
+	beta->check_fails = true;
+	move_db(BETA);
+	farm_run(25 * SECOND);
+	REQUIRE(runs_on(DB, BETA) && cluster_get_report(DB, BETA).unchecked);
+	farm_kill_runner(beta);
+	farm_run(SECOND);
+	REQUIRE(cluster_get_report(DB, BETA).unchecked);
+	beta->check_fails = false;
+	AWAIT(2 * SECOND, !cluster_get_report(DB, BETA).unchecked);
+	beta->check_us = 5 * SECOND;
+	farm_kill_runner(beta);
+	farm_run(SECOND);
+	REQUIRE(!cluster_get_report(DB, BETA).unchecked);
+	farm_end();
+}
+
+static void
+suffer_trouble(const char *fs, const char *kind, const char *cause, uint64_t us)
+{
+	static struct cl_field row[] = { { .name = "fs" }, { .name = "kind" },
+		{ .name = "cause" } };
+
+	(void)strlcpy(row[0].str, fs, sizeof(row[0].str));
+	(void)strlcpy(row[1].str, kind, sizeof(row[1].str));
+	(void)strlcpy(row[2].str, cause, sizeof(row[2].str));
+	farm.trouble = row;
+	farm_run(us);
+	farm.trouble = NULL;
+}
+
+CASE(waiting_volume)
+{
+	begin(ENTRY("volumes: [data], check: [/bin/true], start_timeout: 1m, "
+		    "on_stuck: fence"));
+	farm_explore(false);
+	suffer_trouble("data", "frozen", "", MINUTE);
+	suffer_trouble("data", "held", "", MINUTE);
+	suffer_trouble("data", "recovery", "", MINUTE);
+	suffer_trouble("data", "waits", "another node does not release",
+	    MINUTE);
+	REQUIRE(runs_on(DB, ALPHA) && db->runs == 1);
+	suffer_trouble("other", "frozen", "", 45 * SECOND);
+	REQUIRE(runs_on(DB, BETA));
+	farm_run(20 * SECOND);
+	suffer_trouble("data", "waits", "busy on this node", 45 * SECOND);
+	REQUIRE(runs_on(DB, GAMMA));
+
+	/* The thaw comes just before start_timeout. */
+	db->start_us = 80 * SECOND;
+	move_db(ALPHA);
+	suffer_trouble("data", "frozen", "", 55 * SECOND);
+	AWAIT(MINUTE, runs_on(DB, ALPHA));
+
+	db->habits = IS_IMMORTAL;
+	move_db(BETA);
+	suffer_trouble("data", "frozen", "", MINUTE);
+	REQUIRE(farm.fences == 0);
+	SOON(farm.fences == 1);
 	farm_end();
 }
 
@@ -600,6 +857,14 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, isolated_halt);
 	ATF_TP_ADD_TC(tp, old_member);
 	ATF_TP_ADD_TC(tp, hold);
+	ATF_TP_ADD_TC(tp, resume_hold);
+	ATF_TP_ADD_TC(tp, resume_halt);
+	ATF_TP_ADD_TC(tp, hold_and_reboot);
+	ATF_TP_ADD_TC(tp, halt_and_reboot);
+	ATF_TP_ADD_TC(tp, halt_and_reload);
+	ATF_TP_ADD_TC(tp, later_unit);
+	ATF_TP_ADD_TC(tp, first_check);
+	ATF_TP_ADD_TC(tp, waiting_volume);
 	ATF_TP_ADD_TC(tp, dependent);
 	ATF_TP_ADD_TC(tp, bound);
 	ATF_TP_ADD_TC(tp, ordered);

@@ -147,6 +147,24 @@ put_wish(struct service_wish wish)
 }
 
 static void
+answer_resume(struct model *m, struct service_wish note)
+{
+	struct wbuf w;
+
+	m->delay = 0;
+	m->report.state = m->broken ? SERVICE_HALTED : SERVICE_RUNNING;
+	(void)strlcpy(m->report.error, "the unit has failed", SERVICE_TEXT);
+	note.serial++;
+	if (m->broken)
+		note.resume = RESUME_FAILED;
+	else
+		note.verb = WISH_START;
+	service_encode_wish(&w, &note);
+	put_key(0, 0, &w);
+	wbuf_free(&w);
+}
+
+static void
 step_runner(struct model *m, uint16_t id, const struct service_wish *wish,
     const struct service_place *p)
 {
@@ -154,6 +172,9 @@ step_runner(struct model *m, uint16_t id, const struct service_wish *wish,
 	const bool moves = wish->verb == WISH_MOVE && wish->node != id &&
 	    p->best != NULL && p->best->node == wish->node;
 
+	if (wish->resume == RESUME_ASKED && wish->keeper == id &&
+	    r->serial == wish->serial && m->delay-- == 0)
+		answer_resume(m, *wish);
 	if (r->serial != wish->serial &&
 	    (wish->verb == WISH_START || wish->node == id))
 		r->failed = false;
@@ -540,6 +561,43 @@ ATF_TC_BODY(hold, tc)
 	expect("service db hold", EX_FAILED, "a member runs version 0.3.0");
 }
 
+/* In the other cases, the holder ends no pause by itself, as in 0.4.0. */
+ATF_TC_WITHOUT_HEAD(resume);
+ATF_TC_BODY(resume, tc)
+{
+	begin();
+	models[0].report.resumes = models[0].broken = true;
+	put_wish((struct service_wish){ 1, WISH_STOP, .pause = PAUSE_HALT,
+	    .keeper = 1 });
+	expect("service db start", EX_FAILED,
+	    "is halted: the unit has failed; its start has failed on m0");
+	expect("service db hold", EX_DONE, "held on m0");
+	expect("service db resume", EX_FAILED, "is held: the unit has failed");
+	expect("service db move m1", EX_FAILED, "an operator holds");
+	models[0].broken = false;
+	models[0].delay = 20;
+	expect("service db resume", EX_DONE, "running on m0\n");
+
+	expect("service db stop", EX_DONE, "stopped");
+	put_wish((struct service_wish){ get_wish().serial + 1, WISH_STOP,
+	    .pause = PAUSE_HOLD, .keeper = 3 });
+	expect("service db resume", EX_DONE, "running on m2\n");
+}
+
+ATF_TC_WITHOUT_HEAD(evidence);
+ATF_TC_BODY(evidence, tc)
+{
+	begin();
+	models[0].report.unchecked = true;
+	expect_health("SERVICE_DOWN", "it is starting on m0");
+	expect("why service db", EX_DONE, "check has not succeeded yet on m0");
+	models[0].report.unchecked = false;
+	set_obstacle(0, "its ready program has failed: status 3");
+	freeze_report(0);
+	expect_health("SERVICE_DOWN", "on m0, its ready program has failed");
+	expect("why service db", EX_DONE, "service db is running on m0\n");
+}
+
 ATF_TC_WITHOUT_HEAD(kills);
 ATF_TC_BODY(kills, tc)
 {
@@ -767,6 +825,8 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, failures);
 	ATF_TP_ADD_TC(tp, standby);
 	ATF_TP_ADD_TC(tp, hold);
+	ATF_TP_ADD_TC(tp, resume);
+	ATF_TP_ADD_TC(tp, evidence);
 	ATF_TP_ADD_TC(tp, kills);
 	ATF_TP_ADD_TC(tp, obstacles);
 	return atf_no_error();
