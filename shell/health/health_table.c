@@ -128,7 +128,7 @@ static const struct condition table[] = {
 		"The disk is missing, or the volume needs repair." },
 	    { "The message gives the reason; clusterd retries "
 	      "automatically.",
-		"See mount.gfs(8) for the requirements of a mount." } },
+		"See mount.gfs(8) for the messages of a failed mount." } },
 	{ "FS_SILENT", SEV_ERROR, SCOPE_MOUNT, fs_silent,
 	    "The disk of a mounted volume has not answered for more than five "
 	    "seconds. Reads and writes on the volume are blocked.",
