@@ -392,6 +392,9 @@ chk_sick(struct sim *s)
 		s->until = s->now; /* the other oracles say why */
 	if (k->began != 0 && k->scope == NO_PATH)
 		load_processors(s);
+	/* member_sick.1: beside an early release, no node is found sick. */
+	for (unsigned i = 0; k->began != 0 && i < s->n; i++)
+		k->spared &= (s->nodes[i].build->features & FEATURE_SICK) != 0;
 	if (k->began == 0 || !k->spared || k->scope >= ALL_PATHS)
 		return;
 	for (unsigned i = 0; i < s->n; i++) {

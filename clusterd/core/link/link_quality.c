@@ -240,7 +240,7 @@ static bool
 has_short_outage(const struct link_layer *l, const struct peer *p,
     const struct path *path)
 {
-	return is_clean_here(l, path) &&
+	return is_clean_here(l, path) && !lacks_beats(l, p, path) &&
 	    path->last_heard + l->conf->failure_timeout_us > p->came;
 }
 
