@@ -20,6 +20,7 @@
 
 #include "base/small_file.h"
 #include "conf_load.h"
+#include "conf_path.h"
 #include "conf_yaml.h"
 
 /* A finding of conf_check() knows a path; here it gets a place. */
@@ -161,63 +162,47 @@ add_first(struct conf_errors *errs, const char *code, const char *text,
 }
 
 /*
- * One file or folder; false: it was refused.  what: how it is called, "" for the
- * configuration itself.
+ * Returns the name of the flaw in a message, or NULL if the flaw does not count.
+ * what names the directories of an agent; it is "" for the configuration.
  */
-static bool
-guard_one(const char *path, const char *what, struct conf_errors *errs)
+static const char *
+name_flaw(const struct path_flaw *flaw, const char *what)
 {
-	char text[sizeof(errs->e[0].text)], fix[sizeof(errs->e[0].fix)];
-	struct stat st;
-	bool folder;
+	if (S_ISDIR(flaw->st.st_mode))
+		return what[0] == '\0' ? flaw->path : what;
+	return S_ISREG(flaw->st.st_mode) && what[0] == '\0' ? "the file" : NULL;
+}
 
-	if (stat(path, &st) == -1 ||
-	    (!S_ISREG(st.st_mode) && !S_ISDIR(st.st_mode)))
+/* Judges the real path of a file; false: it was refused. */
+static bool
+guard_way(const char *path, const char *what, struct conf_errors *errs)
+{
+	char real[PATH_MAX], text[PATH_MAX + 100], fix[PATH_MAX + 20];
+	struct path_flaws f;
+	const char *name;
+
+	if (realpath(path, real) == NULL)
 		return true;
-	folder = S_ISDIR(st.st_mode);
-	if (what[0] == '\0')
-		what = folder ? path : "the file";
-	/* In a sticky folder, as /tmp is, others cannot replace anything. */
-	if ((st.st_mode & (S_IWGRP | S_IWOTH)) != 0 &&
-	    !(folder && (st.st_mode & S_ISVTX) != 0)) {
+	(void)path_find_flaws(real, geteuid(), &f);
+	if ((name = name_flaw(&f.writable, what)) != NULL) {
 		snprintf(text, sizeof(text),
 		    "users other than root can write %s (mode %04o), and so "
 		    "decide what runs as root",
-		    what, (unsigned)(st.st_mode & 07777));
-		snprintf(fix, sizeof(fix), "chmod go-w %s", path);
+		    name, (unsigned)(f.writable.st.st_mode & 07777));
+		snprintf(fix, sizeof(fix), "chmod go-w %s", f.writable.path);
 		add_first(errs, "E081", text, fix);
 		return false;
 	}
 	/* One is enough: a user's files lie in his folder. */
-	if (st.st_uid != 0 && st.st_uid != geteuid() &&
+	if ((name = name_flaw(&f.foreign, what)) != NULL &&
 	    strcmp(errs->e[0].code, "W082") != 0) {
 		snprintf(text, sizeof(text),
 		    "user %u owns %s, and so decides what runs as root",
-		    (unsigned)st.st_uid, what);
-		snprintf(fix, sizeof(fix), "chown root %s", path);
+		    (unsigned)f.foreign.st.st_uid, name);
+		snprintf(fix, sizeof(fix), "chown root %s", f.foreign.path);
 		add_first(errs, "W082", text, fix);
 	}
 	return true;
-}
-
-/* The file, unless it is left to others, and every folder on the way to it. */
-static bool
-guard_way(const char *path, bool self, const char *what,
-    struct conf_errors *errs)
-{
-	char *real = realpath(path, NULL), *slash;
-	bool ok = true;
-
-	if (real == NULL)
-		return true;
-	if (self)
-		ok = guard_one(real, what, errs);
-	while (ok && (slash = strrchr(real, '/')) != NULL && slash[1] != '\0') {
-		slash[slash == real] = '\0';
-		ok = guard_one(real, what, errs);
-	}
-	free(real);
-	return ok;
 }
 
 /* A link can be replaced where it stands, too. */
@@ -233,35 +218,70 @@ guard_link(const char *path, struct conf_errors *errs)
 	if (slash != NULL)
 		snprintf(dir, sizeof(dir), "%.*s", (int)(slash - path) + 1,
 		    path);
-	return guard_way(dir, true, "", errs);
+	return guard_way(dir, "", errs);
+}
+
+/* Finds an agent or a provider, as run_find() does. */
+static bool
+find_program(const char *name, char path[PATH_MAX])
+{
+	static const char *const folders[] = { "/usr/sbin", "/usr/local/sbin",
+		"/usr/libexec/clusterd" };
+
+	strlcpy(path, name, PATH_MAX);
+	for (size_t i = 0; path[0] != '/' && i < NITEMS(folders); i++) {
+		snprintf(path, PATH_MAX, "%s/%s", folders[i], name);
+		if (access(path, F_OK) == -1)
+			strlcpy(path, name, PATH_MAX);
+	}
+	return path[0] == '/';
+}
+
+/* Only a warning: the cluster cannot do without its agents and its provider. */
+static void
+warn_program(const char *name, struct conf_errors *errs)
+{
+	char path[PATH_MAX], why[200], text[PATH_MAX];
+	struct path_flaws f;
+
+	if (name[0] == '\0' || strcmp(errs->e[0].code, "W082") == 0 ||
+	    !find_program(name, path) ||
+	    !path_find_flaws(path, geteuid(), &f) ||
+	    !path_describe_flaw(&f, why, sizeof(why)))
+		return;
+	/* run_find() refuses such a file, and W045 or W065 says so. */
+	if (S_ISREG(f.foreign.st.st_mode) || S_ISREG(f.writable.st.st_mode))
+		return;
+	snprintf(text, sizeof(text),
+	    "another user can replace the program %s: %s",
+	    strrchr(path, '/') + 1, why);
+	add_first(errs, "W082", text,
+	    "let only root change the program, and each directory and link on its path");
 }
 
 /* The file of an agent is looked at whenever it runs. */
 static bool
 guard_agent(const struct conf_device *d, struct conf_errors *errs)
 {
-	static const char *const folders[] = { "/usr/sbin", "/usr/local/sbin",
-		"/usr/libexec/clusterd" };
 	char path[PATH_MAX], what[CONF_NAME_MAX + 40];
 
-	strlcpy(path, d->agent, sizeof(path));
-	for (size_t i = 0; path[0] != '/' && i < NITEMS(folders); i++) {
-		snprintf(path, sizeof(path), "%s/%s", folders[i], d->agent);
-		if (access(path, F_OK) == -1)
-			strlcpy(path, d->agent, sizeof(path));
-	}
 	snprintf(what, sizeof(what), "the directory of the agent of %s",
 	    d->name);
-	return path[0] != '/' || guard_way(path, false, what, errs);
+	if (find_program(d->agent, path) && !guard_way(path, what, errs))
+		return false;
+	warn_program(d->agent, errs);
+	return true;
 }
 
 static bool
 guard_all(const char *path, const struct conf *c, struct conf_errors *errs)
 {
-	bool ok = guard_way(path, true, "", errs) && guard_link(path, errs);
+	bool ok = guard_way(path, "", errs) && guard_link(path, errs);
 
 	for (unsigned i = 0; c != NULL && ok && i < c->ndevices; i++)
 		ok = guard_agent(&c->devices[i], errs);
+	if (c != NULL && ok && c->provider.kind == PROVIDER_RUN)
+		warn_program(c->provider.args[0], errs);
 	return ok;
 }
 

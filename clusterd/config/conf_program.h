@@ -1,17 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 /* Copyright (c) 2026 The clusterd authors */
 
-/*
- * Decides whether the check or the ready program of a service may run.
- *
- * conf_program.1  Each directory and link on the way to the program, and the
- *     program itself, belongs to root or to the user who runs it.  Neither
- *     group nor others can write to them.  So no other user can change the
- *     program, even after this test.
- * conf_program.2  The way may cross a sticky directory, but only into another
- *     directory: a user can move root's files and links there, but no directory
- *     that the user cannot write to.
- */
+/* Decides by conf_path.h whether a program of services or alerts may run. */
 
 #ifndef CONF_PROGRAM_H
 #define CONF_PROGRAM_H

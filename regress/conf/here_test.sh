@@ -272,7 +272,50 @@ programs_body() {
 	atf_check -o ignore -e match:'W133: .*no user nosuchuser' $O/sbin/clusterd -n -f cluster.yaml
 }
 
+# check_roles PROGRAM CODE...: the findings for the program as an agent, a
+# provider, a check and a mailer; "-" is none.
+check_roles() {
+	program=$PWD/$1 found=
+	shift
+	device="{agent: $program, targets: {alpha: {}}}"
+	for keys in "{devices: {sw: $device}, levels: {alpha: [[sw]]}}" \
+	    "manual\nmembership: {provider: {run: [$program]}}" \
+	    "manual\nservices: {db: {unit: db, check: [$program]}}" \
+	    "manual\nalerts: {run: [$program]}"; do
+		printf '%b\n' 'cluster: demo' "fencing: $keys" \
+		    'nodes: {alpha: {id: 1, links: [10.0.0.1]}}' >cluster.yaml
+		found="$found $($O/sbin/clusterd -n -f cluster.yaml 2>&1 |
+		    grep -owE 'E[0-9]{3}|W(045|065|082|125|128)' || echo -)"
+	done
+	atf_check_equal "$program $*" "$program$found"
+}
+
+atf_test_case roles
+roles_head() {
+	atf_set require.user root
+	atf_set descr "one rule judges a program in each role; agents still run"
+}
+roles_body() {
+	for folder in good group owned sticky; do
+		mkdir -m 755 $folder
+		agent $folder/fence_run '<action name="status"/>'
+		sed -i "/required=/d; 1a touch $PWD/ran" $folder/fence_run
+		ln -s ../good/fence_run $folder/fence_link
+	done
+	chmod 2775 group && chown nobody owned && chmod 1777 sticky ||
+	    atf_fail "no folders"
+	check_roles good/fence_link - - - -
+	check_roles group/fence_run E081 W082 W125 W128
+	for path in owned/fence_run owned/fence_link group/fence_link \
+	    sticky/fence_run sticky/fence_link; do
+		rm ran
+		check_roles $path W082 W082 W125 W128
+		atf_check test -e ran
+	done
+}
+
 atf_init_test_cases() {
+	atf_add_test_case roles
 	atf_add_test_case alerts
 	atf_add_test_case programs
 	atf_add_test_case mount_options
