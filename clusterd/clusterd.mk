@@ -8,7 +8,7 @@ DAEMON_SRCS := $(call sources,clusterd $(addprefix clusterd/,privsep state engin
 # mount.clusterd also guards and releases services.
 GUARD_SRCS := $(addprefix clusterd/,parent/service_guard.c base/loop.c host/cgroup.c \
 	      $(addprefix services/service_,files.c net.c nfsd.c release.c unit.c) \
-	      $(addprefix process/,run.c run_reaper.c tail.c))
+	      $(addprefix process/,run.c run_reaper.c run_wait.c tail.c))
 
 $(call archive,clusterd/libcore.a,$(CORE_SRCS))
 $(call prog,sbin/mount.clusterd,clusterd/parent/mount_clusterd.c clusterd/volumes/cover.c clusterd/volumes/mount_points.c clusterd/volumes/volume_unit.c clusterd/base/file.c clusterd/base/log.c clusterd/host/fuse_abort.c clusterd/host/procfs.c $(GUARD_SRCS) $(CONF_SRCS),$(O)/clusterd/libcore.a $(LOOP_LIBS) -lsodium -lyaml)

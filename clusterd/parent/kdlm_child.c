@@ -23,7 +23,7 @@
 #include "ipc/kernel_spaces.h"
 #include "ipc/proto.h"
 #include "kdlm_child.h"
-#include "process/run.h"
+#include "process/run_wait.h"
 #include "process/supervise.h"
 #include "selffence/watchdog.h"
 
@@ -305,51 +305,30 @@ kdlm_child_free(struct kdlm_child *k)
 }
 
 /* The check of clusterd -n. */
-
-struct answer {
-	struct loop *loop;
-	struct check k;
-};
-
-static void
-report_check(void *arg, const struct run_result *r)
-{
-	struct answer *a = arg;
-
-	loop_stop(a->loop);
-	if (r->code == 0 && !r->timeout && !r->signaled)
-		return;
-	begin(&a->k, "W098", "%s",
-	    a->k.c->lockspaces == SIDE_KERNEL ? "lockspaces" : "filesystems");
-	text(&a->k, "%s",
-	    r->last[0] != '\0' ? r->last : KDLM_PROGRAM " does not work here");
-	end(&a->k);
-}
-
 void
 kdlm_check(const struct conf *c,
     void (*report)(void *, const struct conf_finding *), void *arg)
 {
-	struct answer a = { .k = { .c = c, .report = report, .arg = arg } };
+	struct check k = { .c = c, .report = report, .arg = arg };
 	char path[PATH_MAX];
 	const char *argv[] = { path, "-n", NULL };
-	struct run *run = NULL;
+	const struct run_what what = { .argv = argv, .timeout_us = CHECK_US };
+	struct run_result r;
 
 	if (!conf_needs_kernel(c))
 		return;
 	if (!proc_beside(KDLM_PROGRAM, path)) {
-		begin(&a.k, "W098", "lockspaces");
-		text(&a.k, "there is no program %s", path);
-		fix(&a.k, "install clusterd again");
-		end(&a.k);
+		begin(&k, "W098", "lockspaces");
+		text(&k, "there is no program %s", path);
+		fix(&k, "install clusterd again");
+		end(&k);
 		return;
 	}
-	a.loop = loop_new();
-	if (a.loop != NULL)
-		run =
-		    run_new(a.loop, argv, NULL, 0, CHECK_US, report_check, &a);
-	if (run != NULL)
-		loop_run(a.loop, NULL, NULL);
-	run_free(run);
-	loop_free(a.loop);
+	if (run_and_wait(&what, &r, NULL))
+		return;
+	begin(&k, "W098", "%s",
+	    c->lockspaces == SIDE_KERNEL ? "lockspaces" : "filesystems");
+	text(&k, "%s",
+	    r.last[0] != '\0' ? r.last : KDLM_PROGRAM " does not work here");
+	end(&k);
 }

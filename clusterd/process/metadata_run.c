@@ -4,20 +4,17 @@
 /* Runs a fence agent to get its metadata. */
 
 #include <errno.h>
-#include <signal.h>
 #include <stdio.h>
 
 #include "metadata.h"
-#include "run.h"
+#include "run_wait.h"
 
-struct run *
-metadata_run(struct loop *loop, const char *path, const char *user,
-    uint64_t timeout_us, void (*done)(void *, const struct run_result *),
-    void *arg)
+static struct run_what
+make_request(const char *const *argv, const char *user, uint64_t timeout_us)
 {
 	static const char input[] = "action=metadata\n";
-	const char *argv[] = { path, NULL };
-	struct run_what what = { .argv = argv,
+
+	return (struct run_what){ .argv = argv,
 		.input = input,
 		.len = sizeof(input) - 1,
 		.timeout_us = timeout_us,
@@ -25,6 +22,15 @@ metadata_run(struct loop *loop, const char *path, const char *user,
 		.apart = true,
 		.group = true,
 		.user = user };
+}
+
+struct run *
+metadata_run(struct loop *loop, const char *path, const char *user,
+    uint64_t timeout_us, void (*done)(void *, const struct run_result *),
+    void *arg)
+{
+	const char *argv[] = { path, NULL };
+	const struct run_what what = make_request(argv, user, timeout_us);
 
 	return run_start(loop, &what, done, arg);
 }
@@ -45,40 +51,22 @@ metadata_result(const struct run_result *r, char *why, size_t whysize)
 	return NULL;
 }
 
-struct asked {
-	struct loop *loop;
-	struct metadata *md;
-	char *why;
-	size_t whysize;
-};
-
-static void
-on_agent_done(void *arg, const struct run_result *r)
-{
-	struct asked *a = arg;
-
-	a->md = metadata_result(r, a->why, a->whysize);
-	loop_stop(a->loop);
-}
-
 struct metadata *
 metadata_ask(const char *path, const char *user, uint64_t timeout_us, char *why,
     size_t whysize)
 {
-	struct asked a = { .loop = loop_new(), .why = why, .whysize = whysize };
-	/* An agent need not read its input. */
-	void (*before)(int) = signal(SIGPIPE, SIG_IGN);
-	struct run *run = NULL;
+	const char *argv[] = { path, NULL };
+	const struct run_what what = make_request(argv, user, timeout_us);
+	char *out = malloc(what.keep);
+	struct metadata *md = NULL;
+	struct run_result r;
 
-	if (a.loop != NULL)
-		run = metadata_run(a.loop, path, user, timeout_us,
-		    on_agent_done, &a);
-	if (run != NULL)
-		loop_run(a.loop, NULL, NULL);
-	else
+	if (out == NULL)
 		snprintf(why, whysize, "%s: %s", path, strerror(errno));
-	run_free(run);
-	loop_free(a.loop);
-	(void)signal(SIGPIPE, before);
-	return a.md;
+	else if (!run_and_wait(&what, &r, out) && r.code == -1)
+		snprintf(why, whysize, "%s: %s", path, r.last);
+	else
+		md = metadata_result(&r, why, whysize);
+	free(out);
+	return md;
 }

@@ -22,7 +22,7 @@
 #include "config/conf_storage.h"
 #include "host/volume_id.h"
 #include "process/proc.h"
-#include "process/run.h"
+#include "process/run_wait.h"
 #include "fence_disks.h"
 
 #define PROBE_US UINT64_C(10000000)
@@ -233,20 +233,6 @@ opens_gap(const struct fence_disks *old, const struct fence_disks *now,
 	return (c->nodes & ~before.nodes) != 0;
 }
 
-struct probe {
-	struct loop *loop;
-	struct run_result result;
-};
-
-static void
-end_probe(void *arg, const struct run_result *r)
-{
-	struct probe *p = arg;
-
-	p->result = *r;
-	loop_stop(p->loop);
-}
-
 /* One disk that the driver cannot reserve would fail every fence. */
 static bool
 fails_probe(const struct conf *old, const struct conf *now, uint16_t self,
@@ -257,36 +243,31 @@ fails_probe(const struct conf *old, const struct conf *now, uint16_t self,
 		.target = self,
 		.disks = conf_volumes_of(now, self) &
 		    ~conf_volumes_kept(now, old, conf_volumes_of(old, self)) };
-	struct probe p = { .result.signaled = true };
+	struct run_result result = { .last = "" };
 	char path[PATH_MAX];
 	const char *argv[] = { path, NULL };
-	struct run *run = NULL;
+	bool ok = false;
 	struct wbuf w;
 
 	if (r.disks == 0)
 		return false;
 	wbuf_init(&w, sizeof(*now));
 	conf_reservation_put(now, &r, &w);
-	if (proc_beside(RESERVE_PROGRAM, path) &&
-	    (p.loop = loop_new()) != NULL) {
+	if (proc_beside(RESERVE_PROGRAM, path)) {
 		const struct run_what what = { .argv = argv,
 			.input = w.data,
 			.len = w.len,
 			.timeout_us = PROBE_US,
 			.leaves_reads = true };
 
-		run = run_start(p.loop, &what, end_probe, &p);
-		if (run != NULL)
-			loop_run(p.loop, NULL, NULL);
-		run_free(run);
-		loop_free(p.loop);
+		ok = run_and_wait(&what, &result, NULL);
 	}
 	wbuf_free(&w);
-	if (!p.result.timeout && !p.result.signaled && p.result.code == 0)
+	if (ok)
 		return false;
 	strlcpy(why,
-	    p.result.last[0] != '\0' ?
-		p.result.last :
+	    result.last[0] != '\0' ?
+		result.last :
 		"an added disk does not answer: try " RESERVE_PROGRAM " probe",
 	    size);
 	return true;

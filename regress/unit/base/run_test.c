@@ -20,7 +20,7 @@
 #include <stdio.h>
 #include <unistd.h>
 
-#include "process/run.h"
+#include "process/run_wait.h"
 
 #define SECOND UINT64_C(1000000)
 
@@ -405,8 +405,34 @@ ATF_TC_BODY(leaves_reads, tc)
 	ATF_CHECK(!result.timeout && !result.signaled && result.code == 7);
 }
 
+ATF_TC_WITHOUT_HEAD(waits);
+ATF_TC_BODY(waits, tc)
+{
+	static const char unread[1 << 20];
+	const char *argv[] = { "/bin/sh", "-c", "exec <&-; echo 123456", NULL };
+	char out[4];
+	struct run_what what = { .argv = argv,
+		.input = unread,
+		.len = sizeof(unread),
+		.keep = sizeof(out),
+		.timeout_us = 60 * SECOND };
+
+	(void)signal(SIGPIPE, SIG_DFL);
+	ATF_CHECK(run_and_wait(&what, &result, out));
+	ATF_CHECK(result.cut && result.out == out && result.outlen == 4);
+	ATF_CHECK(memcmp(out, "456\n", 4) == 0);
+	argv[2] = "echo no; exit 3";
+	ATF_CHECK(!run_and_wait(&what, &result, NULL));
+	ATF_CHECK(result.code == 3 && result.outlen == 0);
+	ATF_CHECK_STREQ("no", result.last);
+	argv[2] = "trap 'exit 0' TERM; sleep 600 & wait";
+	what.timeout_us = SECOND / 5;
+	ATF_CHECK(!run_and_wait(&what, &result, NULL) && result.timeout);
+}
+
 ATF_TP_ADD_TCS(tp)
 {
+	ATF_TP_ADD_TC(tp, waits);
 	ATF_TP_ADD_TC(tp, leaves_reads);
 	ATF_TP_ADD_TC(tp, success);
 	ATF_TP_ADD_TC(tp, failure);
