@@ -106,7 +106,7 @@ run_lanes() {
 	(
 		lane rest-simulator 1 $(printf '%s\n' $rest | grep ^simulator/)
 		lane rest-mutants 1 $(printf '%s\n' $rest | grep ^mutants/)
-		build_san "$@"
+		build_san "$@" || exit 1
 	) &
 	computing=$!
 	lane rest-heavy 4 $(printf '%s\n' $heavy | grep -v ^net/compat/)
