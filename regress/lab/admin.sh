@@ -3,12 +3,17 @@
 # Copyright (c) 2026 The clusterd authors
 #
 # admin.sh BUILD [MINUTES [SEED [STEP...]]]: a random administrator works on
-# three or four machines with systemd, while programs on them write and take a
+# two to four machines with systemd, while programs on them write and take a
 # lock, and the cluster runs three services.  In each step the administrator may
 # edit cluster.yaml, performs one action, and follows the advice of `status`.
-# After each step admin_judge.sh checks the cluster.
+# After each step admin_judge.sh checks the cluster.  During an incident
+# (admin_incidents.sh), admin_told.sh and admin_obey.sh judge what operators read.
 #
-# A STEP is EDIT:ACTION, from the two lists below; given steps replace the
+#   SHAPE=name       three (the default), manual, two_node or witness
+#   FAULT_SECONDS=n  each incident lasts up to n seconds before the operators come
+#   OBEY=n           they obey n steps; "all": every dangerous step that is offered
+#
+# A STEP is EDIT:ACTION, from the lists below; given steps replace the
 # random ones.  The seed decides the steps, but not their timing.  Exits with 1
 # if a check fails.
 
@@ -16,8 +21,19 @@ set -u
 
 EDITS="none none comment timeout timeout quorum port"
 ACTIONS="nothing reload reload_all restart restart stop_start reboot power power_all switch
-    membership membership standby cluster_stop move move stop kill_runner kill_in_move
-    client_switch hold hold unready stuck"
+    standby cluster_stop move move stop kill_runner kill_in_move client_switch hold hold unready"
+INCIDENTS="dead dead split broken_split dead_switch second_fault kill_mount kill_service package
+    dead_package"
+
+shape=${SHAPE:-three}
+case $shape in
+three) ACTIONS="$ACTIONS membership membership stuck" ;;
+manual) ACTIONS="$ACTIONS membership membership" EDITS="none none comment mail mail quorum port" ;;
+two_node | witness) ACTIONS="$ACTIONS stuck" ;;
+*)
+	echo "SHAPE is three, manual, two_node or witness, not $shape" >&2
+	exit 64 ;;
+esac
 
 O=$1
 minutes=${2:-10}
@@ -27,20 +43,22 @@ here=$(cd "$(dirname "$0")" && pwd)
 src=${SRC:-$here/../..}
 LAB=${LAB:-soakadmin}
 export LC_ALL=C
-# shellcheck source=regress/lab/work.sh
-. "$here/work.sh"
-# shellcheck source=regress/lab/admin_machine.sh
-. "$here/admin_machine.sh"
-# shellcheck source=regress/lab/admin_judge.sh
-. "$here/admin_judge.sh"
-# shellcheck source=regress/lab/admin_services.sh
-. "$here/admin_services.sh"
-# shellcheck source=regress/lab/admin_planted.sh
-. "$here/admin_planted.sh"
+for part in work advice admin_machine admin_judge admin_services admin_told admin_obey \
+    admin_incidents admin_planted; do
+	# shellcheck source=/dev/null
+	. "$here/$part.sh"
+done
 
-nodes="alpha beta gamma delta" members="alpha beta gamma"
+# The machines, the cluster's nodes, and the shape's keys in the section quorum.
+case $shape in
+two_node) nodes="alpha beta" members=$nodes votes=", two_node: true" ;;
+witness) nodes="alpha beta gamma" members="alpha beta" votes=", device: {witness: $WITNESS}" ;;
+*) nodes="alpha beta gamma delta" members="alpha beta gamma" votes='' ;;
+esac
+again="SHAPE=$shape${FAULT_SECONDS:+ FAULT_SECONDS=$FAULT_SECONDS}${OBEY:+ OBEY=$OBEY}"
+again="$again sh $0 $O $minutes $seed $*"
 steps=0 edits=0 fences=0 advised=0
-# In this step: the nodes whose programs may fail, and those that have lost their power.
+# In this step: the nodes whose programs may fail, and those that may be fenced.
 touched=$members crashed=
 : >"$work/edits"
 : >"$work/steps"
@@ -55,6 +73,7 @@ fail() {
 		tail -n 25 "$dir/$m/log"
 		on "$m" clustershell -c "status; service"
 	done 2>&1
+	cp -pr "$dir/records" "$work"
 	echo "--- the last steps"
 	tail -n 30 "$work/steps"
 	say "FAILED in step $steps of seed $TEST_SEED: $*"
@@ -66,7 +85,11 @@ try() {
 	at=$1
 	shift
 	note "  $at# $*"
-	on "$at" "$@" >"$work/said.$at" 2>&1 </dev/null
+	(
+		# That command restarts one node after the other.
+		case $* in *"cluster upgrade") slower=5 ;; esac
+		on "$at" "$@"
+	) >"$work/said.$at" 2>&1 </dev/null
 }
 
 must() {
@@ -76,6 +99,10 @@ must() {
 has() {
 	case " $1 " in *" $2 "*) return 0 ;; esac
 	return 1
+}
+
+is_pair() {
+	has "two_node witness" "$shape"
 }
 
 without() {
@@ -140,12 +167,14 @@ edit() {
 	one yes yes yes no
 	alike=$one
 	one true false
+	[ "$shape" != two_node ] || one=true
 	for m in $edited; do
 		[ "$m" != "${edited%% *}" ] && [ $alike = yes ] || edits=$((edits + 1))
 		case $1 in
 		comment) text="# note $edits." script="1i $text" ;;
 		timeout) text="timeout: $((20000 + edits))ms" script="s/^  timeout: .*/  $text/" ;;
-		quorum) text="{wait_for_all: $one} # $edits." script="s/^quorum: .*/quorum: $text/" ;;
+		quorum) text="{wait_for_all: $one$votes} # $edits." script="s/^quorum: .*/quorum: $text/" ;;
+		mail) text="mail: ops$edits," script="s/mail: ops[0-9]*,/$text/" ;;
 		port) text="{port: $((6000 + edits))}" script="s/^transport: .*/transport: $text/" ;;
 		*) fail "no such edit: $1" ;;
 		esac
@@ -200,6 +229,7 @@ do_restart() {
 }
 
 start_all() {
+	excuse_outage
 	some 4
 	for m in $some; do
 		must "$m" systemctl start clusterd
@@ -253,9 +283,16 @@ do_power_all() {
 	cut_power 4
 }
 
+# One node of a split pair gets quorum and fences the other: with two_node at once, and
+# with a witness if that answers before the other node does.
+allow_race() {
+	! is_pair || touched=$members crashed=$members
+}
+
 do_switch() {
 	one 1 3 5 10
 	note "  the switch is down for $one s"
+	allow_race
 	"$lab" switch down
 	sleep "$one"
 	"$lab" switch up
@@ -274,12 +311,12 @@ add() {
 	must "$1" systemctl daemon-reload
 	must "$1" systemctl enable clusterd early ordered locker db clock
 	must "$1" systemctl restart clusterd
-	must "$1" systemctl start --no-block early locker
+	must "$1" systemctl start --no-block early locker login.socket
 }
 
 # remove NODE: sometimes NODE starts once more, with a file that still lists it.
 remove() {
-	must "$1" systemctl disable --now early ordered locker clusterd
+	must "$1" systemctl disable --now early ordered locker guest clusterd
 	members=$(without "$members" "$1")
 	some 1
 	note "  $some: edit: remove $1"
@@ -290,6 +327,7 @@ remove() {
 }
 
 do_membership() {
+	! is_pair || return 0
 	# Nodes cannot be added or removed together with a port change.
 	[ "$kind" != port ] || settle
 	for spare in $nodes; do
@@ -347,7 +385,7 @@ step() {
 	check
 }
 
-say "seed $seed"
+say "seed $seed, shape $shape"
 machines
 check
 if [ $# -gt 0 ]; then
@@ -355,10 +393,12 @@ if [ $# -gt 0 ]; then
 else
 	while [ "$(date +%s)" -lt $((began + minutes * 60)) ]; do
 		# shellcheck disable=SC2086
-		one $EDITS && kind=$one && one $ACTIONS
+		one $EDITS && kind=$one && one "$ACTIONS" "$INCIDENTS" && one $one
 		step "$kind:$one"
 	done
 fi
 say "all is well: $steps steps, $advised commands on advice, $(wc -l <"$work/synced") synced lines," \
     "$(uniq "$work/diary" | wc -l) turns with the lock," \
-    "$(cat "$dir"/records/*.starts | wc -l) starts of services"
+    "$(cat "$dir"/records/*.starts | wc -l) starts of services," \
+    "$(wc -l <"$dir/records/client.served") answers to the client," \
+    "$(find "$dir/records/mail" -type f | wc -l) mails"

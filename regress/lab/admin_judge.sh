@@ -11,13 +11,15 @@
 ask() {
 	well=false next=
 	on "$1" clustershell --json -c "status; config diff; service" >"$work/answers" 2>/dev/null
-	jq -rs --argjson n "$count" --arg stopped "$stopped" --arg held "$held" '
+	jq -rs --argjson n "$count" --arg stopped "$stopped" --arg held "$held" --arg shape "$shape" '
 	    (.[1].data == []) as $same |
 	    ([.[2].data[]? | .state == ({($stopped): "stopped", ($held): "held"}[.service] // "running") and
-	    .failed_on == "" and .no_failover == ""] == [true, true, true]) as $served | .[0].data[0] |
+	    .failed_on == "" and (.no_failover == "" or $shape == "manual")] ==
+	    [true, true, true]) as $served | .[0].data[0] |
 	    "\($same and $served and .quorate and .nodes_up == $n and .fence_pending == 0 and
 	    .mounts == 1) \(.next // "")"' "$work/answers" >"$work/asked" 2>/dev/null
 	read -r well next <"$work/asked"
+	[ -z "$next" ] || look_up_advice "status on $1" "$next"
 }
 
 # copy_file FROM TO: copies cluster.yaml, and keeps a backup of the old one.
@@ -33,26 +35,22 @@ reload() {
 }
 
 # follow NODE SECONDS: runs the command that NODE has been advising for SECONDS.
-# Fails if there is nothing to run yet.  Nodes are never "surely off" here.
+# Fails if there is nothing to run yet.  All faults are repaired, so the cluster
+# must need no other response than these.
 follow() {
-	case $2.$next in
-	[01].*) return 1 ;;
-	*"was edited on "*"then type: reload"*)
-		there=${next#*edited on }
-		reload "${there%%,*}" "${next##*type: }" ;;
-	*"type: config confirm")
-		must "$1" clustershell -c "config confirm" ;;
+	[ -n "$next" ] && [ "$2" -ge 2 ] || return 1
+	look_up_advice "status on $1" "$next"
+	response=$(echo "$responses" | head -n 1)
+	# shellcheck disable=SC2086
+	case $2.$response in
+	*.reload\ *) obey_$response ;;
+	*".type config confirm") must "$1" clustershell config confirm ;;
+	*".repair device") [ "$responses" = "$response" ] && obey_type fence test power ;;
 	# The nodes may still find each other by themselves.
 	?.*) return 1 ;;
-	*"copy this node's file there"*)
-		there=$(echo "$next" | grep -oE "$(echo "$nodes" | tr ' ' '|')" | head -n 1)
-		touched="$touched $there"
-		copy_file "$1" "$there"
-		must "$there" systemctl restart clusterd ;;
-	*"copy one file to all nodes"* | *"start them with the same file"*)
-		touched=$members
-		for there in $members; do copy_file "$1" "$there"; done
-		for there in $members; do must "$there" systemctl restart clusterd; done ;;
+	*.copy*)
+		echo "$1 $response: status: $next" >"$work/chosen"
+		obey_chosen ;;
 	*) return 1 ;;
 	esac
 }
@@ -65,6 +63,7 @@ settle() {
 	while :; do
 		check_fences
 		check_overlaps
+		check_told
 		unwell='' adviser='' advice=''
 		for m in $members; do
 			is_on "$m" || power_on "$m"
@@ -83,20 +82,20 @@ settle() {
 			echo "$next" >>"$work/followed"
 			before='' advised=$((advised + 1))
 		fi
-		sleep 0.2
+		sleep 0.5
 	done
 }
 
 # Checks.
 
 # The switch logs only requests for machines that are on.  A machine that has lost its
-# power may be fenced once while it boots.
+# power may be fenced once while it boots, and so may one that is cut off.
 check_fences() {
 	tail -n +$((fences + 1)) "$dir/power.log" >"$work/fenced"
 	while IFS=: read -r victim _; do
 		fences=$((fences + 1))
 		has "$crashed" "$victim" || fail "$victim was healthy, and is fenced"
-		note "$victim is fenced while it boots"
+		note "$victim is fenced"
 		crashed=$(without "$crashed" "$victim")
 	done <"$work/fenced"
 }
@@ -108,15 +107,16 @@ check_progress() {
 	for m in $members; do
 		# systemd stops this service with the volume, and does not
 		# restart it.
-		on "$m" systemctl start --no-block ordered
+		on "$m" systemctl start --no-block ordered guest
 	done
 	for m in $members; do
-		for record in early.synced ordered.synced locker.turns; do
-			# shellcheck disable=SC3013
-			until [ "$dir/records/$m.$record" -nt "$work/mark" ]; do
+		for record in $m.early.synced $m.ordered.synced $m.locker.turns $m.guest.served \
+		    client.served; do
+			until is_newer "$dir/records/$record" "$work/mark"; do
 				check_fences
-				[ "$(date +%s)" -lt "$deadline" ] || fail "$m: ${record%.*} gets nothing done"
-				sleep 0.1
+				check_told
+				[ "$(date +%s)" -lt "$deadline" ] || fail "${record%.*} gets nothing done"
+				sleep 0.3
 			done
 		done
 	done
@@ -187,5 +187,6 @@ check() {
 	check_edits
 	check_data
 	check_lock
+	check_numbers
 	touched='' crashed=''
 }

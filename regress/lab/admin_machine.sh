@@ -5,6 +5,8 @@
 # The workloads keep their records in the lab's directory, which survives every
 # fault.
 
+WITNESS=10.99.0.3 PYTHON="/usr/bin/python3 -IS /usr/local/bin"
+
 # root NODE: prints the folder with the files that the machine has changed.
 root() {
 	echo "$dir/$1/own/upper"
@@ -28,36 +30,49 @@ power_on() {
 	"$lab" on "$1" || fail "$1 cannot be switched on"
 }
 
-# node_line NODE: its line in the section nodes of cluster.yaml.
-node_line() {
-	id=$(grep -nx "$1" "$dir/nodes" | cut -d: -f1)
-	echo "  $1: {id: $id, links: [10.99.0.$id, 10.99.1.$id]}"
+find_id() {
+	grep -nx "$1" "$dir/nodes" | cut -d: -f1
 }
 
-# first_file: each node has three lines that begin with its name.  The steps edit
+list_addresses() {
+	find_id "$1" | sed 's/.*/10.99.0.&, 10.99.1.&/'
+}
+
+# node_line NODE: its line in the section nodes of cluster.yaml.
+node_line() {
+	echo "  $1: {id: $(find_id "$1"), links: [$(list_addresses "$1")]}"
+}
+
+# first_file: each node has up to three lines that begin with its name.  The steps edit
 # the other keys.  Booting nodes load the host, so the timeouts are long.
 first_file() {
+	accepted=
+	[ "$shape" != manual ] || accepted=", SERVICE_NO_FAILOVER"
 	echo "cluster: demo"
 	echo "nodes:"
 	for m in $members; do node_line "$m"; done
 	cat <<-EOF
 	transport: {port: 5600}
 	membership: {heartbeat: 200ms, failure_timeout: 3s, stall_timeout: 15s}
-	quorum: {wait_for_all: true}
+	quorum: {wait_for_all: true$votes}
+	alerts: {mail: ops, accept: [ENGINE_LATE, LINK_IMPAIRED, FENCE_NONE, FENCE_UNTESTED$accepted]}
 	filesystems:
 	  data: {device: $dir/volume, mount: /srv/data, auto: true}
+	EOF
+	print_services
+	[ "$shape" != manual ] || { echo "fencing: manual"; return; }
+	cat <<-EOF
 	fencing:
 	  timeout: 20s
 	  devices:
 	    power:
-	      agent: $dir/fence_lab
+	      agent: $dir/fence_strip
 	      options: {labdir: $dir}
 	      targets:
 	EOF
 	for m in $members; do echo "        $m: {}"; done
 	echo "  levels:"
 	for m in $members; do echo "    $m: [[power]]"; done
-	print_services
 }
 
 # service NAME PROGRAM DEPENDENCY
@@ -108,6 +123,54 @@ programs() {
 	EOF
 }
 
+# The power strip has one session, so that a fence race has one winner.
+write_agent() {
+	cat >"$dir/fence_strip" <<-EOF
+	#!/bin/sh
+	request=\$(cat)
+	case \$request in
+	*action=metadata*) ;;
+	*) [ ! -e $dir/broken ] || { echo "no route to host" >&2; exit 1; } ;;
+	esac
+	echo "\$request" | flock $dir/fence_lab $dir/fence_lab
+	EOF
+	chmod 755 "$dir/fence_strip"
+}
+
+# write_tools FOLDER: sendmail writes to records/mail, and needs no network.
+write_tools() {
+	mkdir "$dir/records/mail" "$dir/ssh" "$units/sockets.target.wants"
+	cp "$here/admin_clients.py" "$here/admin_ssh.py" "$1/usr/local/bin"
+	cat >"$1/usr/sbin/sendmail" <<-EOF
+	#!/bin/sh
+	name=\$(date +%s.%N).\$(uname -n)
+	cat >$dir/records/\$name && mv $dir/records/\$name $dir/records/mail
+	EOF
+	printf '#!/bin/sh\nexec %s "$@"\n' "$PYTHON/admin_ssh.py $dir/ssh" >"$1/usr/bin/ssh"
+	chmod 755 "$1/usr/sbin/sendmail" "$1/usr/bin/ssh"
+	printf '%s\n' '[Socket]' "ListenStream=$dir/ssh/%H" SocketMode=0600 Accept=yes \
+	    >"$units/login.socket"
+	printf '%s\n' '[Service]' StandardInput=socket "ExecStart=$PYTHON/admin_ssh.py" \
+	    >"$units/login@.service"
+	ln -s ../login.socket "$units/sockets.target.wants"
+	ln -s gamma "$dir/ssh/$WITNESS"
+	printf '%s\n' '[Service]' "ExecStart=$PYTHON/admin_clients.py guest $dir/records/%H.guest" \
+	    TimeoutStopSec=5s >"$units/guest.service"
+}
+
+# The client sits beside the switch, on the network of db's address.
+start_client() (
+	: >"$dir/records/client.served"
+	ip -n "cl-$LAB-switch" address add 10.99.1.253/24 dev br1
+	exec >/dev/null 2>&1 8>&-
+	{
+		nsenter --net="/run/netns/cl-$LAB-switch" /usr/bin/python3 "$here/admin_clients.py" \
+		    client "$dir/records/client" "$ADDRESS" &
+		tail -s 0.2 --pid=$$ -f /dev/null
+		kill $!
+	} &
+)
+
 # image FOLDER: builds the files that each machine gets.
 image() {
 	units=$1/etc/systemd/system
@@ -125,6 +188,8 @@ image() {
 	service ordered writer RequiresMountsFor=/srv/data
 	service locker locker After=clusterd.service
 	write_services "$1/usr/local/bin"
+	write_agent
+	write_tools "$1"
 	# A shutdown without the final reboot(2).
 	printf '[Unit]\nDefaultDependencies=no\nRequires=shutdown.target\nAfter=shutdown.target\n' \
 	    >"$units/down.target"
@@ -139,13 +204,17 @@ machines() {
 	for m in $nodes; do
 		: >"$dir/$m/log"
 		booted "$m"
-		on "$m" sh -ec "cp -r --preserve=mode $dir/image/usr $dir/image/etc /" ||
+		on "$m" sh -ec "cp -r --remove-destination --preserve=mode $dir/image/usr $dir/image/etc /" ||
 		    fail "no installation on $m"
 	done
+	[ "$shape" != witness ] ||
+	    must gamma sh -c 'systemctl daemon-reload && systemctl start login.socket clusterd-witness'
 	for m in $members; do
 		on "$m" systemctl -q --no-reload enable clusterd early ordered locker db clock ||
 		    fail "the units cannot be enabled on $m"
 		"$lab" kill "$m"
 		power_on "$m"
 	done
+	start_client
+	excuse_outage
 }

@@ -13,10 +13,12 @@ stopped='' held='' displaced=$SERVICES
 patience=60
 
 print_services() {
+	on_stuck="on_stuck: fence, "
+	[ "$shape" != manual ] || on_stuck=
 	cat <<-EOF
 	services:
 	  db: {unit: db, volumes: [data], address: $ADDRESS/24}
-	  clock: {unit: [spring, clock], ordered: true, on_stuck: fence, stop_timeout: 20s}
+	  clock: {unit: [spring, clock], ordered: true, ${on_stuck}stop_timeout: 20s}
 	  front:
 	    address: $FRONT/32
 	    interface: eth1
@@ -32,7 +34,10 @@ write_services() {
 	exec 8>>"$2/${1#*.}.alive"
 	flock -n 8 || echo "a second copy of ${1#*.} has started on ${1%.*}" >>"$2/twice"
 	echo "${1%.*}" >>"$2/${1#*.}.starts"
-	[ "${1#*.}" = clock ] || exec sh /usr/local/bin/writer "$@"
+	if [ "${1#*.}" = db ]; then
+		/usr/bin/python3 -IS /usr/local/bin/admin_clients.py server &
+		exec sh /usr/local/bin/writer "$@"
+	fi
 	check_order() {
 		[ -e /run/spring/wound ] || echo "clock has $3 without spring on ${1%.*}" >>"$2/twice"
 	}

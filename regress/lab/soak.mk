@@ -13,7 +13,8 @@ soak-fence: all
 		sh regress/lab/cuts.sh $(O) $$d $(or $(CUTS),50) $(SEED) || exit 1; \
 	done
 
-# Whole machines and a random administrator; MINUTES=10 SEED=n.
+# Whole machines and a random administrator; MINUTES=10 SEED=n SHAPE=three, manual,
+# two_node or witness.
 .PHONY: soak-admin
 soak-admin: all
 	@sh regress/lab/admin.sh $(O) "$(MINUTES)" "$(SEED)"

@@ -56,7 +56,7 @@ none | read | all) ;;
 	echo "PAGECACHE is none, read or all, not $PAGECACHE" >&2
 	exit 64 ;;
 esac
-for part in work soak_work soak_steps soak_disk soak_judge; do
+for part in work advice soak_work soak_steps soak_disk soak_judge; do
 	# shellcheck source=/dev/null
 	. "$here/$part.sh"
 done

@@ -36,16 +36,19 @@ read_health() {
 # something, and $delay to the seconds in which the cluster may still do without.
 find_advice() {
 	while read -r line; do
-		advice=${line##*; next: } delay=15
+		case $line in *"; next: "?*) ;; *) continue ;; esac
+		look_up_advice "health on $1" "${line##*; next: }"
+		advice="clustershell ${responses#type }" delay=15
 		# That fence test can only pass after the remedy in the text.
-		case $line in *"used by $1: "*"reboot that machine;"*) advice=reboot ;; esac
-		case $advice in
+		case $line in *"used by $1: "*"a fence request until its reboot"*) responses=reboot ;; esac
+		case $responses in
 		reboot)
+			advice=reboot
 			[ -z "$(find "$dir/$1/state" -name rebooted -mmin -60)" ] || delay=1 ;;
-		"clustershell mount "*)
+		"type mount "*)
 			case $line in *"three times in an hour"* | FS_UNMOUNTED*) delay=1 ;; esac ;;
-		"key use" | "key drop" | "fence test "*) advice="clustershell $advice" delay=2 ;;
-		"reload --check") advice="clustershell reload" delay=2 ;;
+		"type "*) delay=2 ;;
+		# The faults have ended, so the cluster must do without the other responses.
 		*) continue ;;
 		esac
 		return 0

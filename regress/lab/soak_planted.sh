@@ -11,7 +11,7 @@ O=$1 minutes=0 seed=1 round=0
 here=$(cd "$(dirname "$0")" && pwd)
 LAB=${LAB:-planted}
 PAGECACHE=none
-for part in work soak_work soak_steps soak_disk soak_judge; do
+for part in work advice soak_work soak_steps soak_disk soak_judge; do
 	# shellcheck source=/dev/null
 	. "$here/$part.sh"
 done

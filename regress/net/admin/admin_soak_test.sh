@@ -2,28 +2,58 @@
 # SPDX-License-Identifier: ISC
 # Copyright (c) 2026 The clusterd authors
 #
-# A few fixed steps of `make soak-admin`, with all of its checks.  The last step
-# proves that the checks of services find planted defects.
+# A few fixed steps of `make soak-admin`, with all of its checks.  The steps named
+# "plant" prove that these checks find planted defects.
 
 SRC=@SRC@
 O=@O@
 # shellcheck source=/dev/null
 . "$SRC/regress/rig/net/labs.sh"
 
-atf_test_case steps cleanup
-steps_head() { needs 900 mkfs.gfs2 flock make /lib/systemd/systemd; }
-steps_body() {
+# run_steps LAB STEP...
+run_steps() {
 	grep -q ' cgroup2 ' /proc/mounts || atf_skip "systemd needs control groups, version 2"
-	named adminsteps
+	named "$1"
+	shift
 	lab down
-	sh "$SRC/regress/lab/admin.sh" "$O" 0 1 timeout:reboot comment:power_all \
-	    none:kill_in_move none:plant >said 2>&1
+	sh "$SRC/regress/lab/admin.sh" "$O" 0 1 "$@" >said 2>&1
 	status=$?
 	cat said
-	[ $status = 0 ] || atf_fail "$(grep FAILED said | head -n 1)"
+	[ $status = 0 ] || atf_fail "$(grep 'FAILED in' said | head -n 1)"
+}
+
+needs_machines() {
+	needs 900 mkfs.gfs2 flock make nft /usr/bin/python3 /lib/systemd/systemd
+}
+
+atf_test_case steps cleanup
+steps_head() { needs_machines; }
+steps_body() {
+	export SHAPE=three OBEY=all FAULT_SECONDS=0
+	run_steps adminsteps timeout:reboot comment:power_all none:kill_in_move none:plant \
+	    none:second_fault none:package
 }
 steps_cleanup() { cleanup; }
 
+atf_test_case pair cleanup
+pair_head() { needs_machines; }
+pair_body() {
+	export SHAPE=two_node OBEY=all FAULT_SECONDS=0
+	run_steps adminpair none:kill_mount none:dead_switch
+	atf_check -o match:'switched off by hand' cat said
+}
+pair_cleanup() { cleanup; }
+
+atf_test_case planted cleanup
+planted_head() { needs_machines; }
+planted_body() {
+	export SHAPE=two_node OBEY=all FAULT_SECONDS=0
+	run_steps adminplanted none:plant_silence none:plant_advice none:dead_package
+}
+planted_cleanup() { cleanup; }
+
 atf_init_test_cases() {
 	atf_add_test_case steps
+	atf_add_test_case pair
+	atf_add_test_case planted
 }
