@@ -155,6 +155,7 @@ one() {
 	storage/*)	options='-W storage -n 3 -T 10' ;;
 	keys/*)		options='-W storage -r -T 10' ;;
 	register/*)	options='-W driver,storage,register -r -T 20' ;;
+	minority/*)	options='-W driver,storage,register -n 3 -T 20' ;;
 	logins/*)	options='-W driver,storage,reserve -n 3 -T 20' ;;
 	kernel/*)	options='-W kernel' ;;
 	orphans/*)	options='-W orphans -n 3 -T 3' ;;

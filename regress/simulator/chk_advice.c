@@ -88,6 +88,8 @@ check_node(struct sim *s, unsigned i)
 	keys = list_named(s, &rows, "on ", ", while it is up");
 	wbuf_free(&rows);
 	for (unsigned k = 0; k < s->n; k++) {
+		if (is_serving(s, k))
+			only &= ~(UINT64_C(1) << k);
 		if ((off >> k & 1) != 0 && is_serving(s, k))
 			sim_fail(s, INV_ADVICE,
 			    "n%u orders n%u off, which serves", s->nodes[i].id,
@@ -106,7 +108,7 @@ chk_advice(struct sim *s)
 {
 	uint64_t off[SIM_NODES_MAX];
 
-	if (!are_views_stable(s))
+	if (!are_views_stable(s) || reserve_is_undone(s))
 		return;
 	for (unsigned i = 0; i < s->n; i++) {
 		off[i] = is_awake(s, i) ? check_node(s, i) : 0;

@@ -28,7 +28,7 @@
  * INV_STALE  An incarnation that has been told that its key is gone, while it
  *     had no quorum or after its rival's fence, starts no fence and removes no
  *     key, and no volume resumes there (chk_fork.c).  A key that is restored
- *     before the node is told is excused.
+ *     before the node is told is excused, with the harm to that node's victims.
  * INV_CUT_OFF  No member that uses lockspaces loses disk access through another
  *     member's key.  A node starts over only without a client in a lockspace,
  *     and not together with another member.
@@ -71,6 +71,7 @@ struct sim_reserve {
 	uint16_t device;
 	bool held;     /* the disks are reserved */
 	uint64_t lost; /* time of the last key loss; 0: never */
+	bool undone; /* a node has fenced with a key whose loss it never saw */
 	struct disk_user n[SIM_NODES_MAX];
 	struct sim_coverage coverage;
 	struct rng rng;
@@ -276,7 +277,7 @@ reserve_get_start_overs(const struct sim *s, unsigned i)
 bool
 reserve_is_cut(const struct sim *s, unsigned i)
 {
-	return !s->reserve->n[i].key &&
+	return !s->reserve->undone && !s->reserve->n[i].key &&
 	    s->reserve->n[i].fenced == s->nodes[i].inc;
 }
 
@@ -284,6 +285,12 @@ bool
 reserve_is_ousted(const struct sim *s, unsigned i)
 {
 	return s->reserve != NULL && s->reserve->n[i].ousted == s->nodes[i].inc;
+}
+
+bool
+reserve_is_undone(const struct sim *s)
+{
+	return s->reserve != NULL && s->reserve->undone;
 }
 
 bool
@@ -305,7 +312,8 @@ reserve_check_input(struct sim *s, unsigned i, const struct event *ev)
 		u->registered = n->inc;
 	if (ev->req != 0 && ev->req == u->missed && u->registered == n->inc &&
 	    (ev->type == EV_FENCE_TESTED || ev->type == EV_FENCE_DONE) &&
-	    (!n->view.primary || (s->race && u->ousted == n->inc)))
+	    (!n->view.primary ||
+		(s->race && u->ousted == n->inc && !s->reserve->undone)))
 		u->loser = n->inc;
 }
 
@@ -329,6 +337,8 @@ off(struct sim *s, unsigned i, unsigned victim, struct event *ev)
 	 * Without its own key it cannot know why the victim has none (job.c).
 	 */
 	ev->proof = r->n[i].key ? FENCE_FABRIC : FENCE_UNPROVEN;
+	r->undone |= world_is(s, WORLD_REGISTER) && r->n[i].key &&
+	    reserve_is_ousted(s, i) && !reserve_is_loser(s, i);
 	if (r->n[victim].key && !knows(s, i, victim))
 		r->n[victim].ousted = r->n[victim].registered;
 	r->n[victim].key = false;

@@ -6,7 +6,8 @@
  * runs on while the other nodes restart again and again.  The first client of
  * each node is a mount, which ends when the key is removed.  The others are
  * programs in a second lockspace, and keep their locks on the isolated node.
- * Power switches, where they exist, usually fail.
+ * Power switches, where they exist, usually fail.  With "register", the
+ * isolated node may also await the fence of a node that rejoins the others.
  *
  * INV_LOCK_EXCLUDE sees two holders if a program gets the locks of the isolated
  * node, or if a mount gets them before the key is removed.
@@ -19,7 +20,8 @@
 enum step {
 	SS_ISOLATE = STORAGE_STEPS,
 	SS_RESTART, /* node: the isolated one, which is spared */
-	SS_BOOT
+	SS_BOOT,
+	SS_CRASH /* node: it returns when the next one is isolated */
 };
 
 static uint64_t
@@ -55,8 +57,11 @@ storage_draw(struct sim *s)
 	/* No node starts over while the isolated one awaits its fence. */
 	if (reserve_has_logins(s) && s->seed % 3 != 0)
 		return;
-	plan(s, SS_ISOLATE, (unsigned)draw(s, 0, s->n - 1),
-	    draw(s, 1500 * MS, 2500 * MS));
+	plan(s,
+	    world_is(s, WORLD_REGISTER) && !s->race && s->seed % 2 == 0 ?
+		SS_CRASH :
+		SS_ISOLATE,
+	    (unsigned)draw(s, 0, s->n - 1), draw(s, 1500 * MS, 2500 * MS));
 }
 
 void
@@ -111,6 +116,12 @@ storage_event(struct sim *s, const struct sim_event *e)
 	case SS_RESTART:
 		restart_survivors(s, e->node);
 		plan(s, SS_RESTART, e->node, draw(s, 300 * MS, 3 * SEC));
+		break;
+	case SS_CRASH:
+		if (node_on(s, e->node))
+			node_crash(s, e->node, "a power cut");
+		plan(s, SS_ISOLATE, (e->node + 1) % s->n, 1500 * MS);
+		plan(s, SS_BOOT, e->node, 2 * SEC);
 		break;
 	case SS_BOOT:
 		node_later(s, e->node, 0);

@@ -28,6 +28,8 @@ uint8_t	 reserve_get_start_overs(const struct sim *, unsigned node);
 void	 reserve_check_input(struct sim *, unsigned node, const struct event *);
 /* Has a node outside its view removed the key of this incarnation? */
 bool	 reserve_is_ousted(const struct sim *, unsigned node);
+/* Has an operator undone a fence, and its victim then cut off the winner? */
+bool	 reserve_is_undone(const struct sim *);
 /* Has this incarnation been told that it has lost a fence? */
 bool	 reserve_is_loser(const struct sim *, unsigned node);
 
