@@ -253,7 +253,7 @@ lost_keys_body() {
 lost_keys_cleanup() { stop_all; }
 
 # A copy of clusterd finds this clusterd-reserve beside itself.  The disk refuses
-# the key of node N while the file login.N exists.
+# the key of node N while the file login.N exists.  A fence misses its own key.
 driver() {
 	mkdir sbin && cp "$C" sbin && C=$PWD/sbin/clusterd || atf_fail "no copy"
 	cat >sbin/clusterd-reserve <<-EOF
@@ -261,6 +261,7 @@ driver() {
 	while IFS='=' read -r k v; do
 		case \$k in action) action=\$v ;; self) self=\$v ;; esac
 	done
+	[ \$action != off ] || exit 2
 	[ \$action != on ] || rm -f $PWD/login.\$self
 	[ -e $PWD/login.\$self ] || exec echo "on LIO, it waits"
 	echo "volume data: path sdx refuses this node's key" >&2
@@ -305,7 +306,31 @@ starts_over_body() {
 }
 starts_over_cleanup() { stop_all; }
 
+atf_test_case loser cleanup
+loser_head() {
+	atf_set descr "a node whose fence has missed its own key ends, although later tests find the key"
+	head 300
+}
+loser_body() {
+	driver
+	sed -i 's/, n3: [^ ]*\(}}}\)$/\1/; s/, n3: ..keys..//; /^  n3:/d; /^quorum/d' c.yaml
+	echo 'quorum: {two_node: true}' >>c.yaml
+	start_isolated 1
+	start_isolated 2
+	seen 1 "device keys has unfenced it"
+	shell="$O/bin/clustershell -s r1/control.sock --yes"
+	atf_check -o ignore $shell fence test
+	kill -9 $(cat pid2) $(engine 2) $(fence 2) $(beat 2) || :
+	seen 1 "this node fences no other"
+	atf_check -s ignore -o match:'n2 has probably fenced this node.*why quorum' $shell status
+	atf_check -o match:'verified that n2 is off, type: fence confirm n2' $shell why quorum
+	eventually 30 $shell fence confirm n2 || atf_fail "no confirmation"
+	seen 1 "goes out of service, because its key is gone"
+}
+loser_cleanup() { stop_all; }
+
 atf_init_test_cases() {
+	atf_add_test_case loser
 	atf_add_test_case starts_over
 	atf_add_test_case comes_back
 	atf_add_test_case real_agent
