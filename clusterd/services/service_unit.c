@@ -10,7 +10,7 @@
 #include <unistd.h>
 
 #include "base/small_file.h"
-#include "process/run.h"
+#include "process/run_wait.h"
 #include "service_unit.h"
 
 #define SYSTEMCTL "/bin/systemctl"
@@ -23,29 +23,6 @@ enum {
 /* The output of the last command, after a newline. */
 static char output[OUTPUT_MAX + 2];
 
-struct command {
-	struct loop *loop;
-	char *why, *last;
-	bool ok;
-};
-
-static void
-on_command_end(void *arg, const struct run_result *r)
-{
-	struct command *c = arg;
-
-	loop_stop(c->loop);
-	(void)snprintf(output, sizeof(output), "\n%.*s", (int)r->outlen,
-	    r->out);
-	c->ok = !r->timeout && !r->signaled && r->code == 0;
-	if (r->timeout)
-		SAY(c->why, "it did not end in time");
-	else
-		SAY(c->why, "%s %d", r->signaled ? "signal" : "status",
-		    r->code);
-	(void)strlcpy(c->last, r->last, SERVICE_BRIEF);
-}
-
 bool
 run_command(const char *const *argv, const char *user, uint64_t timeout_us,
     char why[SERVICE_TEXT], char last[SERVICE_BRIEF])
@@ -54,18 +31,19 @@ run_command(const char *const *argv, const char *user, uint64_t timeout_us,
 		.user = user,
 		.timeout_us = timeout_us,
 		.keep = OUTPUT_MAX };
-	struct command c = { .loop = loop_new(), .why = why, .last = last };
-	struct run *run = NULL;
+	struct run_result r;
+	const bool ok = run_and_wait(&what, &r, output + 1);
 
-	if (c.loop != NULL)
-		run = run_start(c.loop, &what, on_command_end, &c);
-	if (run != NULL)
-		loop_run(c.loop, NULL, NULL);
+	output[0] = '\n';
+	output[r.outlen + 1] = '\0';
+	if (r.timeout)
+		SAY(why, "it did not end in time");
+	else if (r.code == -1)
+		SAY(why, "it could not start");
 	else
-		SAY(why, "%s", strerror(errno));
-	run_free(run);
-	loop_free(c.loop);
-	return c.ok;
+		SAY(why, "%s %d", r.signaled ? "signal" : "status", r.code);
+	(void)strlcpy(last, r.last, SERVICE_BRIEF);
+	return ok;
 }
 
 static bool
