@@ -68,11 +68,17 @@ refresh_cache_mode(struct path *p)
 static enum pr_result
 try_key(struct path *p, uint64_t key)
 {
+	enum pr_result repeated = PR_UNSUPPORTED;
+
 	if (p->nsid != 0)
 		return pr_send(p, PR_REGISTER, key, key);
 	/* Each registrant holds such a reservation, and may repeat it. */
-	if (p->type == PR_ALL_REGISTRANTS)
-		return pr_send(p, PR_RESERVE, key, 0);
+	if (p->type == PR_ALL_REGISTRANTS) {
+		repeated = pr_send(p, PR_RESERVE, key, 0);
+		/* LIO answers a new session of a known name with an error. */
+		if (repeated == PR_DONE || repeated == PR_CONFLICT)
+			return repeated;
+	}
 	/* A change from no key to no key conflicts if the path has a key. */
 	for (unsigned i = 0; i < 2; i++) {
 		const enum pr_result result = pr_send(p, PR_REGISTER, 0, 0);
@@ -82,7 +88,7 @@ try_key(struct path *p, uint64_t key)
 	}
 	/* libmpathpersist rejects that command on a path that works. */
 	pr_read_keys(p);
-	return p->read == PR_DONE ? PR_UNSUPPORTED : PR_FAILED;
+	return p->read == PR_DONE ? repeated : PR_FAILED;
 }
 
 /* A disk that reports no capabilities may still refuse the bit APTPL. */

@@ -123,6 +123,9 @@ run_register(const struct nexus *x, uint64_t key, uint64_t other, bool persists)
 static enum answer
 run_reserve(const struct nexus *x, uint64_t key, uint8_t type)
 {
+	if (behaves(IS_LIO) && x->lun->type != 0 && get_key(x) == 0 &&
+	    accepts_write(x))
+		return NOT_READY;
 	if (get_key(x) != key || (x->lun->type != 0 && x->lun->type != type))
 		return CONFLICT;
 	x->lun->type = type;

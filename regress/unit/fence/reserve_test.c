@@ -431,6 +431,14 @@ SCSI_ONLY(lio)
 	ATF_CHECK_EQ(5, array.seen.slept);
 }
 
+SCSI_ONLY(lio_new_login)
+{
+	start_all(false, IS_LIO | GRANTS_BY_NAME, 1);
+	array_login(A, 0);
+	ATF_CHECK_EQ(PROOF_REFUSED, prove(A, A));
+	ATF_CHECK_EQ(0, array_get_key(A, 0, 0));
+}
+
 SCSI_ONLY(lio_signs)
 {
 	for (unsigned hidden = 0; hidden < SIGNS; hidden++)
@@ -571,6 +579,7 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, forgets_keys);
 	ATF_TP_ADD_TC(tp, removed_node);
 	ATF_TP_ADD_TC(tp, lio);
+	ATF_TP_ADD_TC(tp, lio_new_login);
 	ATF_TP_ADD_TC(tp, lio_signs);
 	ATF_TP_ADD_TC(tp, lio_short_page);
 	ATF_TP_ADD_TC(tp, settings);
