@@ -35,8 +35,8 @@
  * runner.8  Under a halt or a hold, the holder starts and stops no unit, and
  *     counts no failure.  It leaves only if it cannot keep the service.
  * runner.9  A stuck holder is fenced only after the other members have stored
- *     that.  No service has a second one fenced until a start, or 15 minutes
- *     of running.
+ *     that.  No service has a second one fenced until a start, a stop, or 15
+ *     minutes of running.
  * runner.10  The exception to runner.8 is one start for each RESUME_ASKED.  The
  *     pause ends only if the units stay active.  A failure keeps the lock and
  *     the pause, since its cause may be a server that was started by hand.
@@ -153,7 +153,7 @@ struct service {
 	uint64_t	 task_at, check_at, deadline;
 	uint64_t	 asked_at;	/* of the oldest unanswered probe */
 	uint64_t	 leaves_since;	/* runner.7; 0: it stays */
-	uint64_t	 blocked_at;	/* a release has last waited */
+	uint64_t	 blocked_at;	/* a start or stop has last waited */
 	uint64_t	 fence_at;
 	uint64_t	 plugged_at;	/* last in order, or without a spare */
 	uint64_t	 announce_at, announce_pause;

@@ -8,6 +8,8 @@
 
 #include "runner_internal.h"
 
+#define THAWED_US (3 * RUNNER_TICK_US)
+
 /*
  * A shutdown may stop a unit again before any probe has seen it active.  So a
  * new run proves the start, unless that run has failed or was stopped alone.
@@ -35,9 +37,14 @@ track_runs(struct service *s, const struct units_probe *p)
 void
 pause_note_probe(struct service *s, const struct units_probe *p)
 {
-	/* A unit with Type=simple is active before its program can fail. */
+	/*
+	 * A unit with Type=simple is active before its program can fail, and
+	 * that program may first wait for its volume.
+	 */
 	s->steady = s->state == SERVICE_RUNNING && p->state == UNITS_ACTIVE &&
-	    s->probe.state == UNITS_ACTIVE && p->restarts == s->probe.restarts;
+	    s->probe.state == UNITS_ACTIVE &&
+	    memcmp(p->runs, s->probe.runs, sizeof(p->runs)) == 0 &&
+	    runner.now - s->blocked_at > THAWED_US;
 	if (p->state != UNITS_UNKNOWN)
 		track_runs(s, p);
 }

@@ -600,10 +600,10 @@ static void
 suspend_timeouts(struct service *s)
 {
 	if ((s->state == SERVICE_STARTING || s->report.unchecked ||
-		s->probe.state == UNITS_STOPPING) &&
+		s->resuming || s->probe.state == UNITS_STOPPING) &&
 	    lock_is_blocked(s->entry)) {
 		s->deadline += RUNNER_TICK_US;
-		s->stopping_at = runner.now;
+		s->stopping_at = s->blocked_at = runner.now;
 	}
 }
 

@@ -13,6 +13,7 @@
 #include <netinet/in.h>
 #include <netpacket/packet.h>
 
+#include <linux/ip.h>
 #include <linux/rtnetlink.h>
 
 #include <errno.h>
@@ -164,6 +165,19 @@ read_reply(int fd, struct location *l)
 }
 
 static int
+ask_kernel(const void *request, size_t len, struct location *l)
+{
+	int fd = socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC, NETLINK_ROUTE);
+	int error;
+
+	if (fd == -1)
+		return errno;
+	error = send(fd, request, len, 0) == -1 ? errno : read_reply(fd, l);
+	close(fd);
+	return error;
+}
+
+static int
 send_request(uint16_t type, uint16_t flags, unsigned index, unsigned prefix,
     struct location *l)
 {
@@ -174,11 +188,7 @@ send_request(uint16_t type, uint16_t flags, unsigned index, unsigned prefix,
 				 (uint16_t)(NLM_F_REQUEST | flags), 1, 0 },
 		.message = { (uint8_t)a->family, (uint8_t)prefix, 0, 0,
 		    index } };
-	int fd = socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC, NETLINK_ROUTE);
-	int error;
 
-	if (fd == -1)
-		return errno;
 	if (type != RTM_GETADDR)
 		add_attribute(&r, IFA_LOCAL, a->bytes, a->len);
 	if (type == RTM_NEWADDR && a->family == AF_INET6) {
@@ -186,10 +196,44 @@ send_request(uint16_t type, uint16_t flags, unsigned index, unsigned prefix,
 		add_attribute(&r, IFA_CACHEINFO, &deprecated,
 		    sizeof(deprecated));
 	}
-	error = send(fd, &r, r.header.nlmsg_len, 0) == -1 ? errno :
-							    read_reply(fd, l);
-	close(fd);
-	return error;
+	return ask_kernel(&r, r.header.nlmsg_len, l);
+}
+
+/*
+ * Without promote_secondaries, the deletion of a subnet's first address also
+ * deletes the others, which may include the node's own.
+ */
+static void
+promote_secondaries(struct location *l)
+{
+	const struct {
+		struct nlmsghdr header;
+		struct ifinfomsg message;
+		struct rtattr families, family, settings, setting; /* nested */
+		uint32_t value;
+	} r = { .header = { sizeof(r), RTM_SETLINK, NLM_F_REQUEST | NLM_F_ACK,
+		    1, 0 },
+		.message = { .ifi_index = (int)l->owner },
+		.families = { 4 * RTA_LENGTH(0) + sizeof(r.value),
+		    IFLA_AF_SPEC },
+		.family = { 3 * RTA_LENGTH(0) + sizeof(r.value), AF_INET },
+		.settings = { 2 * RTA_LENGTH(0) + sizeof(r.value),
+		    IFLA_INET_CONF },
+		.setting = { RTA_LENGTH(sizeof(r.value)),
+		    IPV4_DEVCONF_PROMOTE_SECONDARIES },
+		.value = 1 };
+
+	(void)ask_kernel(&r, sizeof(r), l);
+}
+
+/* The address must go even if the promotion fails. */
+static int
+delete_address(struct location *l)
+{
+	if (l->address.family == AF_INET)
+		promote_secondaries(l);
+	return send_request(RTM_DELADDR, NLM_F_ACK, l->owner, l->owner_prefix,
+	    l);
 }
 
 /* Returns 0 or an errno. */
@@ -362,9 +406,7 @@ net_remove_addresses(const struct conf_service *s)
 
 	for (unsigned i = 0; i < s->naddresses; i++) {
 		while ((error = locate_address(s, i, &l)) == 0 &&
-		    l.owner != 0 &&
-		    send_request(RTM_DELADDR, NLM_F_ACK, l.owner,
-			l.owner_prefix, &l) == 0)
+		    l.owner != 0 && delete_address(&l) == 0)
 			continue;
 		absent = absent && error == 0 && l.owner == 0;
 	}

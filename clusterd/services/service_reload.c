@@ -7,6 +7,7 @@
  */
 
 #include <stdio.h>
+#include <strings.h>
 
 #include "service_files.h"
 #include "service_net.h"
@@ -92,6 +93,20 @@ judge_removal(const struct conf_service *s, const struct conf *now,
 		    unit, unit);
 }
 
+/* This node would release the service, and so end the operator's work. */
+static void
+judge_eviction(const struct conf_service *s, const char *statedir, char *text)
+{
+	struct service_wish wish;
+
+	if (service_read_wish(statedir, s->name, &wish) &&
+	    wish.pause == PAUSE_HOLD && is_held(s->name))
+		SAY(text,
+		    "an operator holds it on a node that it would have to "
+		    "leave: first type  service %s resume",
+		    s->name);
+}
+
 /* An address that is in force keeps its length, or its service would end. */
 static void
 judge_prefixes(const struct conf_service *s, const struct conf_service *was,
@@ -128,12 +143,20 @@ collect_warnings(const struct conf_service *s, const struct units_probe *p,
 
 	if (p->distrust[0] != '\0')
 		add_warning(warning, s->name, p->distrust);
-	if (p->slow[0] == '\0' || s->stop_us != CONF_STOP_US)
-		return;
-	SAY(text,
-	    "%.60s allows a longer stop, but is killed after 90s: set stop_timeout",
-	    p->slow);
-	add_warning(warning, s->name, text);
+	if (p->slow[0] != '\0' && s->stop_us == CONF_STOP_US) {
+		SAY(text,
+		    "%.60s allows a longer stop, but is killed after 90s: "
+		    "set stop_timeout",
+		    p->slow);
+		add_warning(warning, s->name, text);
+	}
+	if (p->disabled != 0) {
+		SAY(text,
+		    "an upgrade may not restart a disabled unit: type on each "
+		    "node  systemctl enable %.60s",
+		    s->units[ffs((int)p->disabled) - 1]);
+		add_warning(warning, s->name, text);
+	}
 }
 
 /* A node that may not run the service must only be free of it. */
@@ -190,6 +213,9 @@ services_may_change(const struct conf *old, const struct conf *now,
 		other = conf_service_byname(now, name = s->name);
 		if (other == NULL || !conf_service_same_parts(s, other))
 			judge_removal(s, now, statedir, machine == NULL, text);
+		else if (machine == NULL &&
+		    conf_service_rank(now, other, self) == 0)
+			judge_eviction(s, statedir, text);
 	}
 	for (unsigned i = 0; text[0] == '\0' && i < now->nservices; i++) {
 		s = &now->services[i];

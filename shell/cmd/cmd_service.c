@@ -197,7 +197,7 @@ replace_wish(struct shell *sh, const struct command *cmd,
 	if (wish->node == 0)
 		wish->node = p->wish.node;
 	wish->command = wish->serial;
-	if (!cmd_is(cmd, "service-start")) {
+	if (!cmd_is(cmd, "service-start") && !cmd_is(cmd, "service-stop")) {
 		wish->fenced = p->wish.fenced;
 		wish->fenced_inc = p->wish.fenced_inc;
 	}
@@ -225,26 +225,48 @@ refuse_held(struct shell *sh, const char *name)
 	    name, name);
 }
 
-/* Finds the holder; its id stays 0 unless it can end a pause by itself. */
-static int
-find_resumer(struct shell *sh, const char *name, uint16_t *id)
+static bool
+copy_resumer(void *arg, const struct cl_field *f, unsigned n)
 {
-	struct table *t = table_new();
-	const int error = t == NULL ?
-	    ENOMEM :
-	    shell_show(sh, "service-nodes", name, table_row, t);
-	struct answer row;
+	return field_num(f, n, "resumes") == 0 || copy_row(arg, f, n);
+}
 
-	for (unsigned i = 0; error == 0 && i < table_rows(t); i++) {
-		load_row(t, i, &row);
-		if (field_num(row.f, row.n, "resumes") != 0 &&
-		    (is(&row, "state", "starting") ||
-			is(&row, "state", "running") ||
-			is(&row, "state", "halted")))
+/*
+ * Finds the holder, if it can end a pause by itself.  The node of a hold may
+ * first have to take the lock again, unless its volume does not come back.
+ */
+static int
+await_resumer(struct shell *sh, const char *name, struct answer *a,
+    uint16_t *id)
+{
+	struct answer row = { .node = NULL };
+	struct patience p = { 0 };
+	int error, ex;
+
+	do {
+		row.n = 0;
+		if ((ex = ask_row(sh, name, NULL, a)) != EX_DONE)
+			return ex;
+		error =
+		    shell_show(sh, "service-nodes", name, copy_resumer, &row);
+		if (error != 0)
+			return shell_cl_error(sh, error, "");
+		if (row.n == 0 || is(&row, "state", "starting") ||
+		    is(&row, "state", "running") ||
+		    is(&row, "state", "halted")) {
 			*id = (uint16_t)field_num(row.f, row.n, "id");
-	}
-	table_free(t);
-	return error == 0 ? EX_DONE : shell_cl_error(sh, error, "");
+			return EX_DONE;
+		}
+	} while (pause_poll(&p, a));
+	if (is(&row, "state", "idle") && !is(&row, "obstacle", "") &&
+	    !interrupt_seen())
+		return EX_DONE;
+	return interrupt_seen() ?
+	    EX_FAILED :
+	    shell_error(sh, EX_TIMEOUT, "E_TIMEOUT",
+		"nothing was changed: %s has not taken the lock of its hold "
+		"again; see: why service %s",
+		get(&row, "node"), name);
 }
 
 /*
@@ -277,7 +299,8 @@ write_wish(struct shell *sh, const struct command *cmd,
 		if (p.wish.pause == PAUSE_HOLD && wish->verb != WISH_STOP &&
 		    !cmd_is(cmd, "service-resume"))
 			return refuse_held(sh, cmd->arg);
-		if (wish->verb == WISH_START)
+		if (wish->verb == WISH_START ||
+		    (wish->verb == WISH_MOVE && wish->node == wish->keeper))
 			adapt_start(wish, &p.wish, has_holder);
 		error = replace_wish(sh, cmd, wish, &p);
 	}
@@ -432,8 +455,10 @@ cmd_service(struct shell *sh, const struct command *cmd)
 		ex = check_move(sh, cmd, &a, &wish.node);
 	if (ex == EX_DONE && (holds || cmd_is(cmd, "service-resume")))
 		ex = check_hold(sh, cmd, &a, &wish.keeper);
-	if (ex == EX_DONE && wish.verb == WISH_START)
-		ex = find_resumer(sh, cmd->arg, &wish.keeper);
+	if (ex == EX_DONE &&
+	    (wish.verb == WISH_START ||
+		(wish.verb == WISH_MOVE && is(&a, "state", "halted"))))
+		ex = await_resumer(sh, cmd->arg, &a, &wish.keeper);
 	if (ex != EX_DONE)
 		return ex;
 	if ((ex = write_wish(sh, cmd, &wish, !is(&a, "node", ""))) == EX_DONE)

@@ -270,9 +270,11 @@ static const struct condition table[] = {
 	      "node, and read the unit's journal there.",
 		"Fix the cause, then type \"service NAME start\"." } },
 	{ "SERVICE_DOWN", SEV_ERROR, SCOPE_CLUSTER, check_service_down,
-	    "A service runs nowhere, although no operator has stopped "
-	    "it with clustershell(8). This is also true while its "
-	    "units stop and start, as during each move.",
+	    "A service runs nowhere, although no operator has "
+	    "stopped it with clustershell(8). This is also true "
+	    "while its units stop and start, as during each move, "
+	    "until its check has succeeded, and while its ready "
+	    "program fails on its own node.",
 	    { "No node is ready: each is in standby, or lacks systemd, "
 	      "the unit, a volume, or the network of the address.",
 		"A lost node may still run the service, and is not known "

@@ -72,6 +72,13 @@ fencing_new(const struct conf *conf, uint16_t self, uint64_t inc,
 }
 
 void
+fencing_watch_services(struct fencing *f,
+    const char *(*stuck)(const void *, uint16_t, uint64_t))
+{
+	f->stuck = stuck;
+}
+
+void
 fencing_free(struct fencing *f)
 {
 	free(f);
@@ -381,6 +388,10 @@ static void
 open_entry(struct fencing *f, struct victim *v, const char *why,
     struct bus *bus)
 {
+	const char *service = v->requested && f->stuck != NULL ?
+	    f->stuck(f->used_arg, v->node, v->inc) :
+	    NULL;
+
 	if (!v->requested && fencing_is_back(f, v)) {
 		fencing_finish(f, v, EVID_REJOIN, "a newer incarnation is back",
 		    bus);
@@ -397,9 +408,16 @@ open_entry(struct fencing *f, struct victim *v, const char *why,
 		v->nag_at = bus->now;
 		return;
 	}
-	bus_event(bus, EVK_FENCE, EVL_WARN,
-	    "fence: %s must be fenced, because %s", bus_name(bus, v->node),
-	    v->requested ? "the operator requested it" : why);
+	if (service != NULL)
+		bus_event(bus, EVK_FENCE, EVL_WARN,
+		    "fence: %s must be fenced, because service %s is stuck "
+		    "there, and has on_stuck: fence",
+		    bus_name(bus, v->node), service);
+	else
+		bus_event(bus, EVK_FENCE, EVL_WARN,
+		    "fence: %s must be fenced, because %s",
+		    bus_name(bus, v->node),
+		    v->requested ? "the operator requested it" : why);
 	(void)run_stay_off(f, v->node, bus);
 	fencing_assign(f, v, bus);
 }

@@ -37,6 +37,9 @@ void	 fencing_free(struct fencing *);
 /* misses(arg, node): a volume that a storage fence would wrongly free, or NULL. */
 void	 fencing_watch_gaps(struct fencing *,
 	    const char *(*misses)(const void *, uint16_t));
+/* stuck(arg, node, inc): the service whose on_stuck fences it, or NULL. */
+void	 fencing_watch_services(struct fencing *,
+	    const char *(*stuck)(const void *, uint16_t, uint64_t));
 /* NOTE_VIEW, NOTE_WEDGE, NOTE_LEASE, NOTE_SYNCED, NOTE_ORDERED, NOTE_SNAP_WANT,
    NOTE_SNAP_LOAD, NOTE_PEER_*, NOTE_REQUEST (M_COMMAND), NOTE_CLIENT_GONE,
    NOTE_UNFENCED. */

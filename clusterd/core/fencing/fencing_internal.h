@@ -168,6 +168,7 @@ struct fencing {
 	const char		*(*relied_on)(const void *, uint16_t, uint64_t);
 	bool			(*may_run)(const void *, uint16_t, uint64_t);
 	const char		*(*misses)(const void *, uint16_t); /* or NULL */
+	const char		*(*stuck)(const void *, uint16_t, uint64_t);
 	const void		*used_arg;
 
 	bool			 has_state;

@@ -10,7 +10,9 @@
 
 #include "core/common/version.h"
 #include "config/conf_reservation.h"
+#include "config/service_keys.h"
 #include "core/common/names.h"
+#include "core/service/kv.h"
 #include "node_internal.h"
 
 /*
@@ -87,6 +89,20 @@ find_missed_volume(const void *arg, uint16_t node)
 	return lspace_find_missed(((const struct node *)arg)->lspace, node);
 }
 
+static const char *
+find_stuck_service(const void *arg, uint16_t node, uint64_t inc)
+{
+	const struct node *n = arg;
+	struct service_wish wish;
+
+	for (unsigned i = 0; i < n->conf->nservices; i++) {
+		kv_get_wish(n->svc[SVC_KV], n->conf->services[i].name, &wish);
+		if (wish.fenced == node && wish.fenced_inc == inc)
+			return n->conf->services[i].name;
+	}
+	return NULL;
+}
+
 /* Before FEATURE_0_4, a fence counts only if no device has completed it. */
 static bool
 return_ends_fence(const void *arg, uint16_t node, uint64_t inc)
@@ -135,6 +151,7 @@ node_fence_new(struct node *n, uint64_t watchdog_us)
 	lspace_bar(n->lspace, true);
 	link_watch_records(n->link, find_recorded_inc, n);
 	fencing_watch_gaps(n->fencing, find_missed_volume);
+	fencing_watch_services(n->fencing, find_stuck_service);
 	fencing_arm(n->fencing, watchdog_us);
 	fencing_recall(n->fencing, member_get_stored(n->member));
 	devices_watchdogs(n->devices, get_armed_timeout, n->fencing);

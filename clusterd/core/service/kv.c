@@ -512,3 +512,16 @@ kv_get_value(const struct svc *svc, const char *key, size_t *len)
 	*len = e == NULL ? 0 : e->len;
 	return e == NULL ? NULL : e->data;
 }
+
+void
+kv_get_wish(const struct svc *kv, const char *service,
+    struct service_wish *wish)
+{
+	char key[SERVICE_KEY_LEN];
+	const void *data;
+	size_t len;
+
+	service_name_key(key, service, 0);
+	data = kv_get_value(kv, key, &len);
+	service_decode_wish(data, len, wish);
+}

@@ -49,4 +49,9 @@ bool	 kv_info_after(const struct svc *, const char *key, struct kv_info *);
 /* NULL, with a length of 0, if there is no such key. */
 const void *kv_get_value(const struct svc *, const char *key, size_t *len);
 
+struct service_wish;
+/* The wish of a service; all zero if there is none. */
+void	 kv_get_wish(const struct svc *, const char *service,
+	    struct service_wish *);
+
 #endif /* CORE_KV_H */

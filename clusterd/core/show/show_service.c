@@ -56,8 +56,7 @@ survey_next(struct show *s, struct survey *v)
 	memset(v, 0, sizeof(*v));
 	v->entry = &c->services[s->at++];
 	v->quorate = show_quorate(s->nd, &q, text, LONG);
-	data = find_value(s, v, 0, &len);
-	service_decode_wish(data, len, &v->wish);
+	kv_get_wish(s->nd->svc[SVC_KV], v->entry->name, &v->wish);
 	for (; view != NULL && v->n < view->n; v->n++) {
 		struct service_member *m = &v->members[v->n];
 
@@ -328,12 +327,33 @@ explain_absence(const struct show *s, const struct survey *v, char why[LONG])
 	return "waiting";
 }
 
+/* Returns the service whose record forbids a fence of m, or NULL: runner.9. */
+static const char *
+find_fence_record(const struct show *s, const struct service_member *m,
+    struct service_wish *wish)
+{
+	const struct conf *c = s->nd->conf;
+
+	for (unsigned i = 0; i < c->nservices; i++) {
+		kv_get_wish(s->nd->svc[SVC_KV], c->services[i].name, wish);
+		if (wish->fenced != 0 &&
+		    (wish->fenced != m->node ||
+			wish->fenced_inc != m->incarnation))
+			return c->services[i].name;
+	}
+	return NULL;
+}
+
 static void
 explain_holder(const struct show *s, const struct survey *v,
     const struct service_member *m, char why[LONG])
 {
-	const char *node = show_name(s->nd, m->node);
+	const char *node = show_name(s->nd, m->node), *recorded = NULL;
+	struct service_wish record = { .fenced = 0 };
 
+	if (m->report.state == SERVICE_STUCK &&
+	    v->entry->on_stuck == ON_STUCK_FENCE)
+		recorded = find_fence_record(s, m, &record);
 	why[0] = '\0';
 	if (m->report.unchecked)
 		(void)snprintf(why, LONG,
@@ -344,17 +364,17 @@ explain_holder(const struct show *s, const struct survey *v,
 		    "another program has stopped its unit on %s, which keeps "
 		    "the lock; type: service %s start",
 		    node, v->entry->name);
+	else if (recorded != NULL)
+		(void)snprintf(why, LONG,
+		    "a process or an address of it remains on %s; remove that, "
+		    "since on_stuck waits after its fence of %s for service %s",
+		    node, show_name(s->nd, record.fenced), recorded);
 	else if (m->report.state == SERVICE_STUCK &&
 	    advice_get_standing(s->nd) != STANDING_WHOLE)
 		(void)snprintf(why, LONG,
 		    "a process or an address of it remains on %s; remove that, "
 		    "since a fence could end quorum now",
 		    node);
-	else if (m->report.state == SERVICE_STUCK && v->wish.fenced != 0)
-		(void)snprintf(why, LONG,
-		    "a process or an address of it remains on %s, and on_stuck "
-		    "has already fenced %s; remove what remains, or type: fence %s",
-		    node, show_name(s->nd, v->wish.fenced), node);
 	else if (m->report.state == SERVICE_STUCK)
 		(void)snprintf(why, LONG,
 		    "a process or an address of it remains on %s; remove that, "
@@ -530,6 +550,20 @@ show_services(struct show *s)
 	return true;
 }
 
+/* Would this member end a pause, now or when it has its lock again? */
+static bool
+would_resume(const struct survey *v, const struct service_member *m)
+{
+	if (v->place.holder != NULL)
+		return m == v->place.holder && m->report.resumes &&
+		    (m->report.state != SERVICE_STOPPING ||
+			v->wish.pause == PAUSE_HOLD);
+	return v->wish.pause == PAUSE_HOLD && v->wish.keeper == m->node &&
+	    (!service_has_report(m) ||
+		(m->report.resumes &&
+		    (service_is_spare(m) || m->report.mounting)));
+}
+
 /* The member is NULL for a node outside the view. */
 static void
 show_report(struct show *s, const struct survey *v, const struct conf_node *n,
@@ -558,7 +592,7 @@ show_report(struct show *s, const struct survey *v, const struct conf_node *n,
 					"it is not a member; see: nodes") },
 		{ "error", STR(error) },
 		{ "interruptions", NUM(r->interruptions) },
-		{ "resumes", TRUTH(r->resumes) },
+		{ "resumes", TRUTH(m != NULL && would_resume(v, m)) },
 	    });
 }
 

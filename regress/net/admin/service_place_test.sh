@@ -295,6 +295,7 @@ reloads_body() {
 	add_server db 'exec sleep 999'
 	add_server web 'exec sleep 999'
 	add_unit web.socket '[Socket]' ListenStream=/run/web.sock '[Install]' WantedBy=sockets.target
+	add_unit never.timer '[Unit]' ConditionPathExists=/none '[Timer]' OnActiveSec=1d Unit=tidy.service
 	add_unit tidy.timer '[Timer]' OnActiveSec=1d
 	add_unit tidy.service '[Service]' Type=oneshot "ExecStart=touch $D/tidied"
 	add_unit all.service '[Unit]' Wants=part.service '[Service]' ExecStart=true
@@ -320,7 +321,7 @@ reloads_body() {
 	# gamma misses the reload, and boots with the unit enabled.
 	atf_check "$L" kill gamma
 	set_services alpha 'db: {unit: db, volumes: [data], nodes: [gamma]}' \
-	    'web: {unit: [web, web.socket, tidy.timer, tidy]}'
+	    'web: {unit: [web, web.socket, tidy.timer, never.timer, tidy]}'
 	soon alpha 'clustershell reload'
 	runs_on alpha web
 	must alpha "systemctl is-active tidy.timer web.socket && [ ! -e $D/tidied ]"
@@ -332,6 +333,14 @@ reloads_body() {
 	    journalctl -o cat | grep -E "service db: released$|fs data: mounted on" |
 	    tail -n 2 | head -n 1 | grep released'
 	runs_on gamma db
+
+	must alpha 'clustershell service web hold && systemctl stop tidy.timer'
+	refuses 'first type  *service web resume' 'db: {unit: db, volumes: [data], nodes: [gamma]}' \
+	    'web: {unit: [web, web.socket, tidy.timer, never.timer, tidy], nodes: [beta]}'
+	must alpha 'clustershell service web resume && systemctl is-active tidy.timer'
+	set_services alpha 'db: {unit: db, volumes: [data], nodes: [gamma, alpha]}' \
+	    'web: {unit: [web, web.socket, tidy.timer, never.timer, tidy]}'
+	must alpha 'systemctl disable db && clustershell reload | grep "systemctl enable db"'
 
 	refuses 'service db stop' "$db"
 	refuses 'service db stop'

@@ -54,6 +54,7 @@ check_address() {
 	has_run beta 4
 	has_front beta 1
 	must alpha 'clustershell why service front | grep "beta: its ready program has failed: status 1; "'
+	reports alpha 'SERVICE_DOWN.*front.*on beta, its ready program has failed'
 	must beta 'journalctl -u clusterd | grep "status 1: secret"'
 
 	# The first announcements are over by now, and further ones follow.
@@ -61,8 +62,12 @@ check_address() {
 	eventually 180 is_known_at "$(on beta 'cat /sys/class/net/eth1/address')" ||
 	    atf_fail "the address is not announced again"
 
+	# Otherwise a release may delete the node's own address too.
+	promotes=/proc/sys/net/ipv4/conf/eth1/promote_secondaries
+	atf_check ip netns exec "cl-$LAB-beta" sh -c "echo 0 >$promotes"
 	set_mood alpha true
 	has_front alpha 1
+	must beta "grep -x 1 $promotes"
 	set_mood beta true
 	has_spares alpha front beta
 	set_mood alpha 'exec sleep 999'

@@ -156,6 +156,11 @@ sixth_body() {
 	check_keys
 	shows alpha kept '.wish == "held" and .node == "beta"'
 	shows alpha slow '.killed_on == "beta"'
+	# Alpha ends a hold on a node of each version.
+	must alpha 'clustershell service kept resume && clustershell service kept hold &&
+	    clustershell -c "service idle move alpha; service idle hold; service idle resume"'
+	shows beta idle '.state == "running" and .wish == "alpha"'
+	must alpha 'clustershell service idle stop'
 	check_failover
 	check_release
 	check_wishes

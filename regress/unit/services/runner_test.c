@@ -416,9 +416,8 @@ CASE(hold)
 	farm_end();
 }
 
-/* Asks alpha to end the pause, and returns whether that has succeeded. */
-static bool
-resume(void)
+static void
+ask_resume(void)
 {
 	struct service_wish wish = cluster_get_wish(DB);
 
@@ -426,6 +425,13 @@ resume(void)
 	wish.resume = RESUME_ASKED;
 	farm.rests[DB] = false;
 	cluster_put_wish(DB, &wish);
+}
+
+/* Returns whether alpha has ended the pause. */
+static bool
+resume(void)
+{
+	ask_resume();
 	AWAIT(11 * MINUTE, cluster_get_wish(DB).resume != RESUME_ASKED);
 	return cluster_get_wish(DB).verb == WISH_START;
 }
@@ -638,6 +644,22 @@ suffer_trouble(const char *fs, const char *kind, const char *cause, uint64_t us)
 	farm.trouble = row;
 	farm_run(us);
 	farm.trouble = NULL;
+}
+
+/* The server notices the stray one only after the thaw. */
+CASE(frozen_resume)
+{
+	begin(PLAIN);
+	farm_explore(false);
+	command(DB, WISH_STOP, PAUSE_HOLD, NOWHERE);
+	stop_by_hand(db);
+	alpha->strays[DB] = true;
+	ask_resume();
+	suffer_trouble("data", "frozen", "", MINUTE);
+	farm_run(SECOND);
+	systemd_crash(alpha, db);
+	SOON(cluster_get_wish(DB).resume == RESUME_FAILED);
+	farm_end();
 }
 
 CASE(waiting_volume)
@@ -865,6 +887,7 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, later_unit);
 	ATF_TP_ADD_TC(tp, first_check);
 	ATF_TP_ADD_TC(tp, waiting_volume);
+	ATF_TP_ADD_TC(tp, frozen_resume);
 	ATF_TP_ADD_TC(tp, dependent);
 	ATF_TP_ADD_TC(tp, bound);
 	ATF_TP_ADD_TC(tp, ordered);

@@ -545,11 +545,14 @@ ATF_TC_BODY(hold, tc)
 	    "first type: service db resume");
 	expect("service db resume", EX_DONE, "running on m0\n");
 	expect("service db hold", EX_DONE, "held on m0");
+	ATF_CHECK_EQ(3, get_wish().fenced);
 	expect("service db stop", EX_DONE, "service db is stopped\n");
 	expect("service db hold", EX_FAILED, "a hold needs a node that has");
 
-	/* Only a start permits another fence by on_stuck. */
-	ATF_CHECK_EQ(3, get_wish().fenced);
+	/* Only a stop or a start permits another fence by on_stuck. */
+	ATF_CHECK_EQ(0, get_wish().fenced);
+	put_wish((struct service_wish){ get_wish().serial + 1, WISH_STOP,
+	    .fenced = 3 });
 	expect("service db start", EX_DONE, "running on m0\n");
 	ATF_CHECK_EQ(0, get_wish().fenced);
 
@@ -571,6 +574,7 @@ ATF_TC_BODY(resume, tc)
 	    .keeper = 1 });
 	expect("service db start", EX_FAILED,
 	    "is halted: the unit has failed; its start has failed on m0");
+	expect("service db move m0", EX_FAILED, "its start has failed on m0");
 	expect("service db hold", EX_DONE, "held on m0");
 	expect("service db resume", EX_FAILED, "is held: the unit has failed");
 	expect("service db move m1", EX_FAILED, "an operator holds");
@@ -581,7 +585,34 @@ ATF_TC_BODY(resume, tc)
 	expect("service db stop", EX_DONE, "stopped");
 	put_wish((struct service_wish){ get_wish().serial + 1, WISH_STOP,
 	    .pause = PAUSE_HOLD, .keeper = 3 });
+	models[2].report.resumes = true;
+	expect("service db resume", EX_TIMEOUT, "m2 has not taken the lock");
+	models[2].report.resumes = false;
 	expect("service db resume", EX_DONE, "running on m2\n");
+}
+
+ATF_TC_WITHOUT_HEAD(on_stuck);
+ATF_TC_BODY(on_stuck, tc)
+{
+	struct wbuf w;
+
+	begin();
+	site->m[0].node->conf->services->on_stuck = ON_STUCK_FENCE;
+	models[1].report.state = SERVICE_STUCK;
+	put_wish((struct service_wish){ 1, .fenced = 3 });
+	expect("why service db", EX_DONE, "its fence of m2 for service db");
+	put_wish((struct service_wish){ 2, .fenced = 2,
+	    .fenced_inc = models[1].report.incarnation });
+	expect("why service db", EX_DONE, "remains on m1; remove that, or");
+
+	wbuf_init(&w, 64);
+	wbuf_str(&w, "fence");
+	wbuf_str(&w, "m1");
+	send_request(0, RUNNER,
+	    &(struct msg){ .type = M_COMMAND, .data = w.data, .len = w.len });
+	wbuf_free(&w);
+	site_run(site, SECOND);
+	expect("events", EX_DONE, "fenced, because service db is stuck there");
 }
 
 ATF_TC_WITHOUT_HEAD(evidence);
@@ -827,6 +858,7 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, hold);
 	ATF_TP_ADD_TC(tp, resume);
 	ATF_TP_ADD_TC(tp, evidence);
+	ATF_TP_ADD_TC(tp, on_stuck);
 	ATF_TP_ADD_TC(tp, kills);
 	ATF_TP_ADD_TC(tp, obstacles);
 	return atf_no_error();
