@@ -27,6 +27,7 @@
 #include "ipc/standby.h"
 #include "host/procfs.h"
 #include "ipc/proto.h"
+#include "libraries.h"
 #include "parent_maintenance.h"
 #include "volumes/volume_users.h"
 
@@ -96,6 +97,7 @@ struct parent_maint {
 	struct search searches[SEARCHES];
 	struct compared compared[COMPARED];
 	unsigned ncompared;
+	struct libraries libraries;
 	char restart[STANDBY_TEXT];
 };
 
@@ -106,26 +108,7 @@ send_engine(struct parent_maint *up, const struct wbuf *w)
 		(void)ipc_send(up->engine(), M_MAINT, 0, w->data, w->len, -1);
 }
 
-static bool
-same_bytes(const char *a, const char *b)
-{
-	FILE *f = fopen(a, "re"), *g = fopen(b, "re");
-	bool same = f != NULL && g != NULL;
-	char x[8192], y[8192];
-	size_t n = sizeof(x);
-
-	while (same && n == sizeof(x)) {
-		n = fread(x, 1, sizeof(x), f);
-		same = fread(y, 1, sizeof(y), g) == n && memcmp(x, y, n) == 0;
-	}
-	if (f != NULL)
-		(void)fclose(f);
-	if (g != NULL)
-		(void)fclose(g);
-	return same;
-}
-
-/* Has the process's executable been replaced by a different one? */
+/* Has the process's executable, or a library, been replaced by another? */
 static bool
 is_outdated(struct parent_maint *up, pid_t pid)
 {
@@ -136,6 +119,8 @@ is_outdated(struct parent_maint *up, pid_t pid)
 	struct compared *c;
 	ssize_t n;
 
+	if (libraries_are_replaced(&up->libraries, pid))
+		return true;
 	(void)snprintf(link, sizeof(link), "/proc/%d/exe", (int)pid);
 	n = readlink(link, path, sizeof(path) - 1);
 	if (n < tail || memcmp(path + n - tail, deleted, (size_t)tail) != 0)
@@ -152,7 +137,7 @@ is_outdated(struct parent_maint *up, pid_t pid)
 			return c->differ;
 	c = &up->compared[up->ncompared++ % COMPARED];
 	*c = (struct compared){ old.st_ino, now.st_ino, now.st_ctim,
-		!same_bytes(link, path) };
+		!libraries_compare_files(link, path) };
 	return c->differ;
 }
 
@@ -498,6 +483,7 @@ update_state(void *arg)
 		send_fence(up);
 	if (up->unsaved)
 		save_standby(up);
+	libraries_poll(&up->libraries, up->mounts);
 	(void)strlcpy(up->restart, is_outdated(up, getpid()) ? "clusterd" : "",
 	    sizeof(up->restart));
 	mounts_each(up->mounts, check_mount, up);

@@ -216,6 +216,9 @@ upgrade_head() { needs 300 mkfs.gfs2; }
 upgrade_body() {
 	mkdir -p own/sbin
 	cp "$O"/sbin/clusterd "$O"/sbin/mount.gfs own/sbin
+	cp "$(ldd own/sbin/clusterd | awk '/libsodium/ { print $3 }')" own/sbin
+	library=$(cd own/sbin && echo libsodium*)
+	export LD_LIBRARY_PATH="$PWD/own/sbin"
 	up upgrades -n 2 --no-start
 	echo "$PWD/own" >"$D/beta/build"
 	lab boot alpha
@@ -224,6 +227,7 @@ upgrade_body() {
 	await_json alpha nodes "all(.[]; .version == \"$("$O/sbin/clusterd" --version | cut -d' ' -f2)\")"
 	atf_check "$L" sh beta -- "$PWD/own/sbin/mount.gfs" "$D/volume" /srv/data
 	replace clusterd
+	replace "$library"
 	replace mount.gfs more
 	await_json alpha 'node beta' '.[0].restart == "the mount of data"'
 	replace clusterd more
@@ -231,6 +235,8 @@ upgrade_body() {
 	term beta
 	lab boot beta
 	await_json alpha 'node beta' '.[0] | .state == "up" and .restart == null'
+	replace "$library" more
+	await_json alpha 'node beta' '.[0].restart == "clusterd"'
 }
 upgrade_cleanup() { cleanup; }
 
