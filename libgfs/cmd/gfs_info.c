@@ -140,6 +140,9 @@ print_facts(const char *device, const struct sb *sb, struct gfs *fs)
 		return;
 	for (unsigned jid = 0; jid < fs->njournals; jid++)
 		unclean += !print_journal_facts(fs, jid);
+	if (fs->njournals > 0)
+		printf("journal_mb=%u\n",
+		    jindex_blocks(fs->journals[0]) >> (20 - fs->bshift));
 	printf("journals=%u\nunclean=%u\n", fs->njournals, unclean);
 }
 

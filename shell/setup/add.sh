@@ -63,10 +63,43 @@ print_own_edits() {
 	done
 }
 
+refuse_replacement() {
+	die "$1.  A machine replaces a node only with that node's name and" \
+	    "addresses.  Otherwise, if $2 is dead, first type" \
+	    "\"clustershell cluster remove $2\", and then add the host."
+}
+
+# The host must have the addresses of its entry, and no reload can change them.
+check_entry() {
+	entry=$(setting "nodes.$new.links")
+	former=$(look_up "$tmp/before" "nodes.$new.links")
+	given=$(fact 1 links | grep . || say "$entry")
+	[ -n "$former" ] || [ "$given" = "$entry" ] ||
+	    die "$conf gives $new the address $entry, not $given: correct one"
+	[ -n "$former" ] || return 0
+	[ "$entry" = "$former" ] || refuse_replacement \
+	    "$new has the address $former, not $entry: undo that edit" "$new"
+	[ "$given" = "$former" ] ||
+	    refuse_replacement "$new has the address $former, not $given" "$new"
+	on 1 lifetimes "$former"
+	! has 1 lacking ||
+	    refuse_replacement "the host lacks the address $value of $new" "$new"
+}
+
+check_addresses_free() {
+	for other in $(list_names nodes); do
+		for link in $(fact 1 links | tr , ' '); do
+			! is_listed "$link" ",$(setting "nodes.$other.links")" ||
+			    refuse_replacement "$link is the address of $other" "$other"
+		done
+	done
+}
+
 # Writes $tmp/entered: this node's file with the new node.  Sets votes.
 enter_node() {
 	cp "$tmp/conf" "$tmp/before"
 	if read_conf "$tmp/file" 2>/dev/null && is_set "nodes.$new"; then
+		check_entry
 		check_edits "$(print_own_edits)"
 		note 1 links "$(setting "nodes.$new.links")"
 		votes=$(setting "nodes.$new.votes")
@@ -77,6 +110,7 @@ enter_node() {
 	fi
 	check_edits ''
 	find_addresses 1
+	check_addresses_free
 	[ "$(count_links 1)" = "$(count_links "$me")" ] ||
 	    die "$new needs one address on each of the cluster's networks: write HOST=ADDRESS,..."
 	check_families "1 $me"
@@ -149,6 +183,35 @@ check_folder() {
 	! has 1 hidden || die "$new: the volume would hide the files in $2: move them away"
 }
 
+step_space() {
+	space=$(timeout 60 stat -f -c '%f * %S' "$1") || return
+	# shellcheck disable=SC2004 # an expression
+	say "free=$((($space) >> 20))"
+}
+
+# check_space VOLUME: each node needs a journal, with a quota file of 1 MB.
+check_space() {
+	users=$(setting "filesystems.$1.nodes" | tr , ' ' | grep . ||
+	    list_names nodes)
+	has "$member" added.journals && [ "$value" -lt "$(say "$users" | wc -w)" ] &&
+	    needs_proof "$1" || return 0
+	need=$(($(fact "$member" added.journal_mb) + 1))
+	on "$member" space "$(setting "filesystems.$1.mount")"
+	[ "$(fact "$member" free)" -ge $need ] ||
+	    die "the volume $1 needs $need MB for the journal of $new, and has" \
+	    "$(fact "$member" free) MB free: remove files, or grow the volume"
+}
+
+# compare_journals PATH: a difference proves nothing while the volume is written.
+compare_journals() {
+	heads=$(fact "$member" added.heads)
+	[ -n "$member" ] && [ "$heads" != "$(fact 1 added.heads)" ] || return 0
+	on "$member" disk added "$1" none
+	[ "$heads" != "$(fact "$member" added.heads)" ] ||
+	    die "$new and $(name_of "$member") find different journals on $1, so" \
+	    "one has a copy of the disk: give all hosts the same disk"
+}
+
 # Sets volumes to those that the node mounts, proofs to HOST:VOLUME, and unproven.
 check_volumes() {
 	volumes='' proofs='' unproven=''
@@ -167,6 +230,10 @@ check_volumes() {
 			unproven="$unproven $fs"
 		fi
 		compare_disk "$member" "$path"
+		case $unproven in
+		*" $fs") compare_journals "$path" ;;
+		*) check_space "$fs" ;;
+		esac
 		[ -n "$joined" ] || check_folder "$path" "$(setting "filesystems.$fs.mount")"
 		grep -q '\.driver=reservation$' "$tmp/conf" || continue
 		on 1 probe "$(setting cluster)" "$(setting "nodes.$new.id")" "$(fact 1 added.device)"
@@ -272,7 +339,7 @@ plan_add() {
 	if [ -z "$joined" ]; then
 		[ -z "$proofs" ] || item "Write a random file to each mounted volume, and read it from the disk on $new."
 		[ -z "$unproven" ] ||
-		    item "Warning: no member writes to these volumes through mount.gfs, so a copy would pass: only the size, the WWID and the UUID of their disks were compared:$unproven."
+		    item "Warning: no member writes to these volumes through mount.gfs, so an equal copy would pass: only the size, the WWID, the UUID and the journals of their disks were compared:$unproven."
 		! has 1 running || item "Stop clusterd on $new, where it runs outside the cluster."
 		[ -z "$counted" ] || has 1 state ||
 		    item "Warning: this host replaces the node $new.  The former machine must be off, and must never start with its old files."

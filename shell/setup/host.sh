@@ -76,6 +76,8 @@ step_lifetimes() {
 	for own in $(say "$1" | tr , ' '); do
 		case $own in *:*) ! list_interface "$own" temporary >/dev/null || say "temporary=$own" ;; esac
 		! list_interface "$own" dynamic >/dev/null || say "leased=$own"
+		! ip -o address show to "$own" >"$tmp/said" 2>&1 ||
+		    [ -s "$tmp/said" ] || say "lacking=$own"
 	done
 }
 

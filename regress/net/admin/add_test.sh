@@ -341,6 +341,59 @@ returned_body() {
 }
 returned_cleanup() { clear_away; }
 
+# One node of a pair without a third vote dies, and is replaced.
+atf_test_case replaced cleanup
+replaced_head() { needs jq; }
+replaced_body() {
+	hosts alpha beta
+	cluster 'alpha beta' 'fencing: manual'
+	reinstall beta || atf_fail "no new host"
+	reaches quorum '.[0].quorate | not'
+	retry '--yes quorum override'
+	retry '--yes fence confirm beta'
+	way='first type "clustershell cluster remove beta"'
+	refuses "address 10.0.0.2, not 10.0.0.22.*$way" beta=10.0.0.22
+	must alpha "sed -i s/10.0.0.2/10.0.0.22/ $CONF"
+	refuses "undo that edit.*$way" beta
+	must alpha "sed -i s/10.0.0.22/10.0.0.2/ $CONF"
+	must beta 'ip address del 10.0.0.2/24 dev eth0'
+	refuses "lacks the address 10.0.0.2.*$way" beta
+	must beta 'ip address add 10.0.0.2/24 dev eth0 && hostname other'
+	refuses "10.0.0.2 is the address of beta.*$way" beta
+	must beta 'hostname beta'
+	ends 0 'quorum yes' add_on alpha --yes beta
+	has_joined beta
+
+	# The way that the refusals name.
+	echo 10.0.0.22 >beta.address
+	reinstall beta || atf_fail "no new host"
+	reaches quorum '.[0].quorate | not'
+	retry '--yes quorum override'
+	retry '--yes fence confirm beta'
+	ends 0 'beta is removed' cluster_on alpha remove --yes beta
+	ends 0 'quorum yes' add_on alpha --yes beta
+	has_joined beta
+}
+replaced_cleanup() { clear_away; }
+
+atf_test_case volumes cleanup
+volumes_head() { needs jq; }
+volumes_body() {
+	hosts alpha beta
+	new_disk spare 128M
+	new_disk copy 128M
+	must alpha "ln -s $(cat spare.loop) /run/spare"
+	must beta "ln -s $(cat copy.loop) /run/spare"
+	cluster alpha '  spare: {device: /run/spare, mount: /srv/spare}' 'fencing: manual'
+	must alpha "mkfs.gfs -q spare && dd if=/run/spare of=$(cat copy.loop) bs=1M conv=fsync,sparse &&
+	    clustershell mount spare && : >/srv/spare/new && clustershell umount spare"
+	refuses 'different journals on /run/spare' beta
+	must beta "ln -sf $(cat spare.loop) /run/spare"
+	must alpha 'fallocate -l $(($(df -m --output=avail /srv/data | tail -n 1) - 5))M /srv/data/big'
+	refuses 'needs 9 MB for the journal of beta' beta
+}
+volumes_cleanup() { clear_away; }
+
 atf_test_case together cleanup
 together_head() { needs jq; }
 together_body() {
@@ -409,7 +462,7 @@ survives() {
 	*' links'*,1) grep -qx "$(cut -d ' ' -f 1,2 breaks)" steps.log || atf_fail "it has failed earlier: $(tail -n 4 said | paste -sd " ")" ;;
 	[0-9]*,1) [ "$(wc -l <steps.log)" -ge "$(cut -d ' ' -f 1 breaks)" ] || atf_fail "it has failed earlier: $(tail -n 4 said | paste -sd " ")" ;;
 	# A member that does not answer by its name is tried by its address.
-	[0-9]*,0) sed -n "$(cut -d ' ' -f 1 breaks)p" steps.log | grep -qx 'beta facts' || atf_fail "no failure" ;;
+	[0-9]*,0) sed -n "$(cut -d ' ' -f 1 breaks)p" steps.log | grep -qxE 'beta (facts|identify)' || atf_fail "no failure" ;;
 	*) atf_fail "the command was not interrupted" ;;
 	esac
 	rm breaks
@@ -520,7 +573,7 @@ sweep_witness_cleanup() { clear_away; }
 
 atf_init_test_cases() {
 	for case in proofs unfit links quorum_disk by_hand returned together killed \
-	    killed_everywhere sweep_pair sweep_witness; do
+	    replaced volumes killed_everywhere sweep_pair sweep_witness; do
 		atf_add_test_case $case
 	done
 }
