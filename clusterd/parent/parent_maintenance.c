@@ -408,6 +408,12 @@ struct search_args {
 	const struct lock_holders *holders;
 };
 
+static bool
+is_movable(const void *holders, pid_t pid, bool ancestor)
+{
+	return lock_holders_is_movable(holders, pid);
+}
+
 static void
 run_search(const void *arg, int fd)
 {
@@ -424,7 +430,7 @@ run_search(const void *arg, int fd)
 		    "locks), ",
 		    names);
 	len = strlen(text);
-	r.programs = volume_users(&a.dirs, a.holders, text + len,
+	r.programs = volume_users(&a.dirs, is_movable, a.holders, text + len,
 			 sizeof(r.text) - len) ||
 	    len > 0;
 	if (len > 0 && text[len] == '\0')

@@ -23,8 +23,8 @@ enum {
 };
 
 struct devices {
-	const struct lock_holders
-	    *holders; /* their movable jobs do not count */
+	volume_user_ends *ends; /* NULL: all users count */
+	const void *arg;
 	bool dead;
 	size_t n;
 	dev_t dev[DEVICES_MAX];
@@ -61,11 +61,11 @@ add_device(struct devices *v, const char *dir)
 }
 
 static bool
-is_in_movable_job(const struct devices *v, pid_t pid)
+is_excused(const struct devices *v, pid_t user)
 {
-	for (; v->holders != NULL && pid > 1;
+	for (pid_t pid = user; v->ends != NULL && pid > 1;
 	     pid = (pid_t)procfs_number(pid, "status", "PPid:"))
-		if (lock_holders_is_movable(v->holders, pid))
+		if (v->ends(v->arg, pid, pid != user))
 			return true;
 	return false;
 }
@@ -77,7 +77,7 @@ is_in_service(const struct devices *v, pid_t pid)
 	char path[32], groups[1024];
 
 	(void)snprintf(path, sizeof(path), "/proc/%d/cgroup", (int)pid);
-	return v->holders != NULL &&
+	return v->ends != NULL &&
 	    small_file_text(path, groups, sizeof(groups)) > 0 &&
 	    strstr(groups, "/clusterd.slice/") != NULL;
 }
@@ -85,7 +85,7 @@ is_in_service(const struct devices *v, pid_t pid)
 static bool
 ends_before_mounts(const struct devices *v, pid_t pid)
 {
-	return is_in_movable_job(v, pid) || is_in_service(v, pid);
+	return is_excused(v, pid) || is_in_service(v, pid);
 }
 
 static void PRINTF_LIKE(2, 3) add_user(struct devices *v, const char *fmt, ...)
@@ -304,10 +304,10 @@ list_users(struct devices *v, char *text, size_t size)
 }
 
 bool
-volume_users(struct rbuf *r, const struct lock_holders *holders, char *text,
-    size_t size)
+volume_users(struct rbuf *r, volume_user_ends *ends, const void *arg,
+    char *text, size_t size)
 {
-	struct devices v = { .holders = holders };
+	struct devices v = { .ends = ends, .arg = arg };
 	static char dirs[DEVICES_MAX][PATH_MAX];
 
 	while (rbuf_left(r) > 0 && !r->err && v.n < DEVICES_MAX) {

@@ -12,12 +12,14 @@
 #define VOLUME_USERS_H
 
 #include "base/buf.h"
-#include "parent/lock_holders.h"
 #include "volume_loops.h"
 
+/* Does this user, or the job that this ancestor leads, end in time? */
+typedef bool volume_user_ends(const void *arg, pid_t, bool ancestor);
+
 /* The reader has any number of mount points.  True if a process is listed. */
-bool	 volume_users(struct rbuf *, const struct lock_holders *, char *text,
-	    size_t size);
+bool	 volume_users(struct rbuf *, volume_user_ends *, const void *arg,
+	    char *text, size_t size);
 void	 volume_users_of(const char *dir, char *text, size_t size);
 /*
  * The users of earlier mounts on dir.  The file record keeps the device numbers

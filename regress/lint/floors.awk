@@ -49,11 +49,12 @@ BEGIN {
 	order("shell", "ui health import cmd .", base config lib)
 	# Exceptions.
 	except["clusterd/corosync/query.h", "libclusterd/cl_row.h"]
-	except["clusterd/volumes/volume_users.h", "parent/lock_holders.h"]
 	# The set-up script gets the answers of the daemon's own rules.
 	except["shell/cmd/cmd_facts.c", "reload/link_host.h"]
 	except["shell/cmd/cmd_facts.c", "core/view/tolerance.h"]
 	except["shell/cmd/cmd_facts.c", "selffence/watchdog.h"]
+	except["shell/cmd/facts_work.c", "volumes/cover.h"]
+	except["shell/cmd/facts_work.c", "volumes/volume_users.h"]
 	except["libgfs/tools/guard_cluster.c", "libgfs/fuse/ctl.h"]
 	except["libgfs/cmd/volume_name.h", "config/conf_volume.h"]
 	# struct gfs embeds the state of these modules.

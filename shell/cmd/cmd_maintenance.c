@@ -3,7 +3,8 @@
 
 /*
  * `node NAME standby` and `node NAME resume`, and the warning of `node NAME
- * leave`.
+ * leave`.  With `cluster drain --surveyed`, clusterd-setup judges the services,
+ * and --force overrides only the users of the volumes.
  */
 
 #include <errno.h>
@@ -144,20 +145,23 @@ await_change(struct shell *sh, const char *node)
 
 /* Either reason may be NULL. */
 static int
-refuse_standby(struct shell *sh, const char *node, const char *quorum,
+refuse_standby(struct shell *sh, const struct command *cmd, const char *quorum,
     const char *programs)
 {
 	const char *remedy = "stop the programs";
+	char force[TEXT] = "";
 
+	if (cmd_is(cmd, "node-standby"))
+		(void)snprintf(force, TEXT,
+		    ", or type: node %.64s standby --force", cmd->arg);
 	if (quorum != NULL)
 		remedy = "bring more votes into service";
 	else if (programs != NULL && strstr(programs, USERS_HELD) != NULL)
 		remedy = "make the array accept writes";
 	return shell_error(sh, EX_UNCONFIRMED, "E_UNCONFIRMED",
-	    "refused: %s%s%s; %s, or type: node %s standby --force",
-	    quorum != NULL ? quorum : "",
+	    "refused: %s%s%s; %s%s", quorum != NULL ? quorum : "",
 	    quorum != NULL && programs != NULL ? "; " : "",
-	    programs != NULL ? programs : "", remedy, node);
+	    programs != NULL ? programs : "", remedy, force);
 }
 
 /* With drain, movable jobs end first if devices or mounts may be theirs. */
@@ -204,7 +208,7 @@ check_standby(struct shell *sh, const struct command *cmd, char *quorum,
 	}
 	if (cmd->force || (lost == 0 && used == 0))
 		return EX_DONE;
-	return refuse_standby(sh, cmd->arg, lost != 0 ? quorum : NULL,
+	return refuse_standby(sh, cmd, lost != 0 ? quorum : NULL,
 	    used != 0 ? programs : NULL);
 }
 
@@ -215,7 +219,9 @@ send_change(struct shell *sh, const struct command *cmd, const char *name,
 {
 	int error;
 
-	if (cmd_is(cmd, "node-standby") && !cmd->force && !cmd->option) {
+	if (!cmd->option &&
+	    (cmd_is(cmd, "node-surveyed") ||
+		(cmd_is(cmd, "node-standby") && !cmd->force))) {
 		error = cl_command(sh->cl, "node-standby-checked", cmd->arg,
 		    text, TEXT, ASK_MS);
 		if (!is_unknown(error, text))
@@ -229,25 +235,28 @@ static int
 change_standby(struct shell *sh, const struct command *cmd, struct table *held,
     struct table *moved)
 {
-	const char *name = cmd->what;
-	bool enters = cmd_is(cmd, "node-standby");
+	const bool enters = !cmd_is(cmd, "node-resume");
+	const char *name = enters ? "node-standby" : cmd->what;
+	struct command services = *cmd;
 	char quorum[TEXT] = "", programs[TEXT] = "", jobs[TEXT] = "",
 	     text[TEXT];
 	int ex = EX_DONE, error;
 
-	if (enters && (ex = services_check_standby(sh, cmd, held)) == EX_DONE)
+	services.force |= cmd_is(cmd, "node-surveyed");
+	if (enters &&
+	    (ex = services_check_standby(sh, &services, held)) == EX_DONE)
 		ex = check_standby(sh, cmd, quorum, programs);
 	if (ex != EX_DONE)
 		return ex;
 	error = send_change(sh, cmd, name, text);
 	if (error == EBUSY)
-		return refuse_standby(sh, cmd->arg, text, NULL);
+		return refuse_standby(sh, cmd, text, NULL);
 	ex = error != 0 ? report_failure(sh, error, text) :
 			  services_await_standby(sh, held, moved);
 	if (ex == EX_DONE)
 		ex = await_change(sh, cmd->arg);
 	if (ex == EX_DONE)
-		ex = services_report_standby(sh, cmd, moved);
+		ex = services_report_standby(sh, &services, moved);
 	if (ex != EX_DONE)
 		return ex;
 	if (enters)

@@ -122,6 +122,8 @@ const struct form forms[] = {
     .example = "cluster remove gamma" },
 { "cluster drain NODE [--ignore-quorum]", cmd_standby, "node-standby", HIDDEN,
     .help = "for clusterd-setup" },
+{ "cluster drain NODE --surveyed [--ignore-quorum] [--force]", cmd_standby,
+    "node-surveyed", HIDDEN, .help = "for clusterd-setup" },
 { "cluster upgrade [OPTION...]", cmd_setup, "upgrade",
     NO_DAEMON | OWN_WORDS | ANY_LENGTH,
     .help = "restart each node with the installed version",

@@ -33,4 +33,7 @@ int	 facts_flush(struct shell *, int ex);
 /* facts_running.c */
 int	 facts_print_running(struct shell *);
 
+/* facts_work.c */
+int	 facts_print_work(struct shell *, char *const *words, unsigned n);
+
 #endif /* FACTS_H */

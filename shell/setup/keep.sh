@@ -145,6 +145,10 @@ plan_keeping() {
 	[ "$(fact 1 data.journals)" -ge "$size" ] ||
 	    item "Add journals to the volume's $(fact 1 data.journals), until each node has one.  That takes free space."
 	item "Mount the volume on one node after the other, and then set auto: true."
+	item "Warning: the new configuration has no services, so a unit that is" \
+	    "enabled, or that retries its start, would use the data on all nodes" \
+	    "at once.  First mask such units.  If you have the former $ETC," \
+	    "follow \"Restore\" in clusterd-admin(7) instead."
 }
 
 # keep.2

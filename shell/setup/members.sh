@@ -113,14 +113,31 @@ begin_change() {
 	note $me links "$(setting "nodes.$own.links")"
 }
 
-# list_member NAME: reaches the node by its name, or else by its first address.
-list_member() {
-	list_host "$1=$(setting "nodes.$1.links")"
+# is_node HOST NAME: a name may lead to another machine, even of another cluster.
+is_node() {
+	if is_member "$2"; then
+		[ "$(fact "$1" is.incarnation)" = "$(state "node.$2.incarnation")" ]
+	else
+		[ "$(fact "$1" is.node)" = "$2" ] &&
+		    [ "$(fact "$1" is.key)" = "$(checksum "$keyfile")" ]
+	fi
+}
+
+# reach_member NAME HOST
+reach_member() {
+	list_host "$2=$(setting "nodes.$1.links")"
 	note $count node "$1"
 	note $count name "$1"
-	ask $count facts 2>/dev/null && return
-	note $count ssh "$(address $count 1)"
-	ask $count facts
+	ask $count facts || return
+	ask $count identify || { (check_versions $count); return 1; }
+	is_node $count "$1" ||
+	    (die "$2 is not the machine that runs $1: check where ssh leads")
+}
+
+# list_member NAME: reaches the node by its name, or else by its first address.
+list_member() {
+	reach_member "$1" "$1" 2>/dev/null ||
+	    reach_member "$1" "$(address $count 1)"
 }
 
 print_witness() { grep -E '^(cluster|quorum\.device\.(witness|port)|transport\.key)=' "$1"; }

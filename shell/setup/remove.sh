@@ -15,6 +15,7 @@
 # remove.4  The reservation keys go after the entry: a node that can still join
 #           would register again.  No other id's key is removed.
 # remove.5  The files that identify the machine are erased last.
+# remove.6  No machine is erased while a service that it may run is down.
 
 # Sets self_name, keyfile and identity.
 read_identity() {
@@ -47,10 +48,17 @@ list_mounts() {
 	done
 }
 
+# Units that wait for a volume would start when its mount unit is removed.
+cancel_units() {
+	has_systemd || return 0
+	(set +f && grep -lsx Type=clusterd /run/systemd/generator.late/*.mount) |
+	    sed 's,.*/,,' | xargs -r -d '\n' systemctl stop --
+}
+
 # change_retire IDENTITY KEY: only a mount without processes fails at once.
 change_retire() {
 	need_identity "$@"
-	change_stop && list_mounts >"$tmp/mounts" || exit 1
+	change_stop && cancel_units && list_mounts >"$tmp/mounts" || exit 1
 	while IFS= read -r dir; do
 		timeout 30 stat -f "$dir" >/dev/null 2>&1
 		[ $? = 1 ] || die "$dir is still mounted, although clusterd has ended: unmount it, or reboot"
@@ -242,9 +250,36 @@ find_reserved_disks() {
 	done
 }
 
+# remove.6 also holds after an interrupted run.  Sets allowed.
+check_work() {
+	survey "$machine" "$leaver"
+	[ -z "$obstacles" ] || die "refused: $obstacles"
+	allowed=$(for name in $(list_names services); do
+		! may_run "$name" "$leaver" || say "$name"
+	done)
+	stay_up "$allowed" "$(leaver_state standby | sed "s/..*/$WATCH/")" ||
+	    die "service $down is down, and may need $leaver: start or resume" \
+	    "that node, repair the service, or type" \
+	    "\"clustershell service $down stop\""
+}
+
+warn_of_losses() {
+	sed "/^job\\.$leaver=/d; s/^[^=]*=//" "$tmp/jobs" >"$tmp/others"
+	{ list_jobs "$leaver"; found "$machine" job; } | grep -vxFf "$tmp/others" |
+	    plan_list "Warning: no other node waits for these jobs; enable them on one"
+	found "$machine" scrub |
+	    plan_list "Warning: these scrubs end; enable them on another node"
+}
+
 plan_entry() {
 	[ -n "$machine" ] || item "Do not stop $leaver, since $proof."
 	[ -z "$machine" ] || item "Put $leaver in standby: its services move, and its volumes are unmounted."
+	if [ -n "$machine" ]; then
+		found "$machine" moving | plan_list "These services move"
+		found "$machine" unit | plan_list "These units stop for good"
+		list_jobs "$leaver" | plan_list "These jobs end there"
+		warn_of_losses | tee "$tmp/losses"
+	fi
 	item "Take its vote, by a first reload."
 	[ -z "$machine" ] || item "Stop and disable clusterd on $(fact "$machine" ssh)."
 	plan_change "$tmp/last"
@@ -293,15 +328,20 @@ remove_entry() {
 	check_leaver
 	if [ -n "$machine" ]; then
 		progress "Moving the services of $leaver, and unmounting its volumes"
-		clustershell cluster drain "$leaver" --ignore-quorum || exit 1
+		check_work
+		vacate "$machine" "$leaver" --ignore-quorum || exit 1
 	fi
 	unfinished="$leaver is still a node, but may be in standby, stopped, and without its vote.  Failures of nodes that the cluster survives without that vote: $(clustershell cluster facts "$tmp/voteless" | print_values survives).  $again; or keep the node, as \"Removing a node\" in clusterd-setup(8) says."
 	progress "Taking the vote of $leaver"
 	reload_text "$tmp/voteless"
+	need_services "$allowed"
+	stopped=yes
 	stop_leaver
 	[ -z "$machine" ] || await has_ended ||
 	    die "$leaver is still heard: another machine may have its files and addresses"
 	check_leaver
+	need_services "$allowed"
+	vacated=''
 	progress "Removing $leaver from $conf"
 	reload_text "$tmp/last"
 }
@@ -343,8 +383,17 @@ remove_remains() {
 	[ -z "$left" ] || die "These parts of $leaver may remain: $left."
 }
 
+has_returned() { read_state && is_member "$leaver"; }
+
+end_removal() {
+	[ -z "$stopped" ] || ! owes_service ||
+	    { ask "$machine" start && await has_returned; }
+	give_back >&2
+	unlock_nodes
+}
+
 remove_main() {
-	switched_off='' obstacle=''
+	switched_off='' obstacle='' allowed='' stopped=''
 	for word; do
 		case $word in --switched-off) switched_off=yes ;; *) list_host "$word" ;; esac
 	done
@@ -367,7 +416,9 @@ remove_main() {
 	compare unique "$machine $witness" machine "are one machine, so the witness would lose its key: first move the witness"
 	find_reserved_disks
 	read_conf "$tmp/old" || exit 1
+	[ -z "$machine" ] || ! is_configured || check_work
 	plan_removal
+	at_exit=end_removal
 	consent "$leaver" "$me $machine $witness $(cut -d ' ' -f 1 "$tmp/reserved" | grep -vx "$me")"
 
 	# Once the entry is gone, an address leads only to a machine, and not to a node.
@@ -376,5 +427,6 @@ remove_main() {
 	if is_configured; then remove_entry; else stop_leaver; fi
 	remove_remains
 	say "$leaver is removed."
+	[ ! -e "$tmp/losses" ] || cat "$tmp/losses"
 	clustershell status
 }

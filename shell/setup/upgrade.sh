@@ -2,12 +2,14 @@
 # SPDX-License-Identifier: ISC
 # Copyright (c) 2026 The clusterd authors
 #
-# `cluster upgrade`, on a member.  main.sh and members.sh have more invariants.
+# `cluster upgrade`, on a member.  main.sh, members.sh and work.sh have more
+# invariants.
 #
 # upgrade.1  A running daemon restarts only in standby, and only if its file is in
 #            force.  A stopped one takes the members' file when it joins.
 # upgrade.2  From before its standby until it works again, a node has the file
-#            UPGRADING, with its record: the facts "had", "known" and "parked".
+#            UPGRADING, with its record: the facts "had", "known", "unit" and
+#            "parked".
 #            A second run finishes that node first, and judges it by that record,
 #            unless the installed version has changed since.
 
@@ -29,6 +31,8 @@ list_abilities() {
 	[ "$(state quorum.device_voting)" != true ] || say "the vote of the quorum device"
 	state "node.$own.mounted" | tr , '\n' | sed -n 's/./the volume &/p'
 	sed -En "s/^service\\.([^=]*)\\.(node|spares)=(.*[ ,])?$own([ ,].*)?\$/the ability to run \\1/p" "$tmp/state"
+	sed -En 's/^service\.(.*)\.state=(running|stopped|halted|held)$/\1/p' \
+	    "$tmp/state" | sed 's/^/the service /'
 }
 
 need_no_drift() {
@@ -53,11 +57,23 @@ $(cat "$tmp/said")"
 	list_errors | sed 's/^/known=/; s/: .*//'
 }
 
-step_inspect_witness() { runs_installed witness || say "outdated=yes"; }
+step_inspect_witness() {
+	runs_installed witness && ! grep -q '\.so.* (deleted)$' \
+	    "/proc/$(cat /run/clusterd/witness.pid)/maps" || say "outdated=yes"
+}
 
 list_losses() {
 	list_abilities >"$tmp/has"
 	look_up "$tmp/record" had | grep -vxFf "$tmp/has"
+}
+
+# A unit may also have finished its work, or have been stopped.
+list_failed_units() {
+	for unit in $(look_up "$tmp/record" unit); do
+		! systemctl -q is-failed -- "$unit" &&
+		    ! systemctl list-jobs --no-legend -- "$unit" | grep -q waiting ||
+		    say "$unit"
+	done | grep .
 }
 
 list_new_errors() {
@@ -80,6 +96,8 @@ step_settle() {
 	exec 9>&-
 	decode "$1" >"$tmp/record"
 	await_none list_losses 120 "this node no longer has, for the reason that \"clustershell health\" gives:"
+	await_none list_failed_units 120 \
+	    "these units have not returned; see \"systemctl status\":"
 	await_none list_new_errors 10 "health has new errors:"
 }
 
@@ -109,20 +127,58 @@ list_pending() {
 		nodes="$nodes $count" absent=$(without "$name" "$absent" | xargs)
 	done
 	check_versions "$nodes $witness"
-	pending=''
+	begun='' parked='' pending=''
 	for h in $(without "$me" "$nodes") $me; do
 		on "$h" inspect
-		{ say "begun=@VERSION@" && grep -E '^(parked|had|known)=' "$tmp/answer.$h"; } >"$tmp/record.$h"
+		{ say "begun=@VERSION@" && grep -E '^(parked|had|known|unit)=' "$tmp/answer.$h"; } >"$tmp/record.$h"
 		if has "$h" begun; then
-			pending="$h $pending"
+			begun="$h $begun"
 		elif has "$h" stopped; then
-			die "$(fact "$h" node) is a member, but $(fact "$h" ssh) runs no clusterd: check that this name leads to that node"
+			die "clusterd has stopped on $(fact "$h" node)"
+		elif has "$h" outdated && has "$h" parked; then
+			parked="$parked $h"
 		elif has "$h" outdated; then
 			pending="$pending $h"
 		fi
 	done
+	pending=$begun$parked$pending
 	each "$witness" inspect_witness
 	[ -z "$witness" ] || has "$witness" outdated || witness=''
+}
+
+# The daemon's count of the votes leaves out all nodes in standby.  A node that
+# is in standby already only needs the other members to have quorum.
+survey_node() {
+	name=$(fact "$1" node)
+	survey "$1" "$name"
+	votes=$(($(state quorum.votes) - $(state "node.$name.votes")))
+	[ -n "$(state "node.$name.standby")" ] &&
+	    [ -z "$(state quorum.device_why)" ] &&
+	    [ $votes -ge "$(state quorum.needed)" ] ||
+	    obstacles=$({ say "$obstacles" && found "$1" quorum |
+	    sed 's/$/; first start or resume the other nodes/'; } | grep .)
+}
+
+# Nodes in standby come first, and their turn may remove the others' obstacles.
+check_obstacles() {
+	: >"$tmp/obstacles"
+	for h in $pending; do
+		survey_node "$h"
+		[ -z "$obstacles" ] || say "$obstacles" >>"$tmp/obstacles"
+	done
+	[ ! -s "$tmp/obstacles" ] || [ -n "$begun$parked" ] ||
+	    die "$(sed 's/^/refused: /' "$tmp/obstacles")
+Remove these obstacles, and run the command again.  For programs that you move
+by hand, such as guests, see \"Upgrade node by node\" in clusterd-admin(7)."
+}
+
+plan_work() {
+	name=$(fact "$1" node)
+	found "$1" moving | plan_list "These services move from $name"
+	found "$1" bound | plan_list \
+	    "Warning: only $name may run these services, so they stop and return"
+	found "$1" unit | plan_list "These units on $name stop and return"
+	list_jobs "$name" | plan_list "These jobs on $name end, or move"
 }
 
 plan_upgrade() {
@@ -133,9 +189,13 @@ plan_upgrade() {
 		! has "$h" outdated || text="$text  It runs $value."
 		! has "$h" begun || text="$text  An earlier run has begun that."
 		item "$text"
+		plan_work "$h"
 	done
+	while IFS= read -r text; do
+		item "Warning: the command stops if this obstacle remains: $text."
+	done <"$tmp/obstacles"
 	[ -z "$witness" ] || item "Restart the witness."
-	[ -z "$pending" ] || item "Services move to other nodes.  Jobs without --movable end with their daemon."
+	[ -z "$pending" ] || item "Jobs without --movable end with their daemon."
 	for h in $pending; do
 		look_up "$tmp/record.$h" known
 	done | sort -u | while IFS= read -r error; do
@@ -154,8 +214,9 @@ move_lock() {
 }
 
 enter_standby() {
+	[ "$(state "node.$name.standby")" != member ] || return 0
 	progress "Putting $name in standby"
-	clustershell node "$name" standby && return
+	vacate "$1" "$name" && return
 	# A refusal has changed nothing.
 	[ $? != 107 ] || has "$1" begun || { on "$1" forget && unfinished=$continues; }
 	exit 1
@@ -168,20 +229,42 @@ settle_nodes() {
 	done
 }
 
+# check_turn HOST: the node may have changed since the plan.
+check_turn() {
+	survey_node "$1"
+	[ -z "$obstacles" ] || die "refused: $obstacles"
+	has "$1" begun || [ "$(fact "$1" parked | wc -l)" = \
+	    "$(state "node.$name.standby" | grep -cvx -e '' -e leaving)" ] ||
+	    die "an operator has changed the standby of $name since the plan"
+	grep ^unit= "$tmp/survey.$1" >>"$tmp/record.$1" || :
+}
+
+# A node that works with its old daemon again needs no record.
+end_upgrade() {
+	if give_back && [ -z "$restarted" ] && ask "$vacated" forget; then
+		unfinished=$continues
+	fi >&2
+	unlock_nodes
+}
+
 upgrade_node() {
 	name=$(fact "$1" node)
 	need_lock
+	! has "$1" outdated || check_turn "$1"
+	restarted=''
 	move_lock "$1"
 	unfinished="$name may be in standby.  $continues
 To leave $name as it is instead, remove $UPGRADING there."
 	on "$1" put $UPGRADING 644 "$(encode "$tmp/record.$1")" replace
 	! has "$1" outdated || enter_standby "$1"
 	progress "Restarting clusterd on $name"
+	restarted=yes
 	on "$1" restart
 	if ! has "$1" parked; then
 		progress "Resuming $name, and waiting for its volumes"
 		clustershell node "$name" resume >/dev/null || exit 1
 	fi
+	vacated=''
 	settle_nodes "$1"
 	on "$1" forget
 	note "$1" begun ''
@@ -212,7 +295,9 @@ upgrade_main() {
 	[ -z "$pending" ] || [ "$(setting survives)" != 0 ] ||
 	    die "the cluster would lose quorum during a restart: follow \"Stop and start the whole cluster\" in clusterd-admin(7), or first add a witness"
 	if [ -n "$pending$witness" ]; then
+		check_obstacles
 		plan_upgrade
+		at_exit=end_upgrade
 		consent "$(setting cluster)" "$pending $witness"
 		for next in $pending; do
 			upgrade_node "$next"

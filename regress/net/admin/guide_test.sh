@@ -23,11 +23,12 @@ ON_SECONDS=150
 # blocks PAGE: writes each block to todo/HEADING.NUMBER.  The services and
 # jobs have service_guide_test, job_units_test and recipes/servers.sh.  readme_test
 # has the set-up, and make check-scsi the commands that need an array.
-# mail_test has the alerts, and keep_test the restore.
+# mail_test has the alerts, and keep_test the restore, reinstallation and new array.
 blocks() {
 	mkdir todo
 	awk '
 	/^\.S[hs] / { skip = / a service$|HAProxy$|by (hand|mail)$| Restore$|Keep a (service|job) running/ }
+	/^\.Ss (Reinstall a node|Move a volume to)/ { skip = 1 }
 	skip { next }
 	/^\.S[hs] / { heading = substr($0, 5); sub(/^\\&/, "", heading); n = 0 }
 	/^\.(Dl|D1) / { print >("todo/" heading ".one-line") }
@@ -270,12 +271,13 @@ upgrade() {
 	section="Upgrade node by node"
 	must beta 'cd /usr/sbin && cp clusterd new && echo >>new && mv new clusterd'
 	await_rows alpha health 'any(.code == "RESTART_PENDING" and .subject == "beta")'
-	example 1
-	said "programs on beta use its volumes: .*sleep"
+	example
+	said "These units on beta stop and return: app.service"
+	app beta "start stop start stop start stop start"
 	example
 	said "$("$O/sbin/clusterd" --version | sed 's/.*+//')"
 	must alpha 'clustershell cluster upgrade | grep "All members run"'
-	app beta "start stop start stop start stop start"
+	app beta "start stop start stop start stop start stop start"
 	healthy
 }
 

@@ -81,17 +81,18 @@ is_upgraded() {
 # check_refusals NUMBER: the version that the daemons run.
 check_refusals() {
 	daemons=$(list_daemons alpha beta arbiter)
-	echo arbiter >beta.name
-	ends 1 'beta is a member, but beta runs no clusterd' upgrade
-	rm beta.name
+	echo alpha | tee beta.name >10.0.0.2.name
+	ends 1 '10.0.0.2 is not the machine that runs beta' upgrade
+	echo beta >10.0.0.2.name
 	must beta "sed -i s/10s/20s/ $CONF"
 	ends 1 'beta: CONFIG_DRIFT.*Nothing was changed' upgrade
 	must beta "sed -i s/20s/10s/ $CONF"
 	ends 107 "Put beta in standby.*It runs $1.*Put alpha in standby.*Restart the witness" \
 	    cluster_on alpha upgrade </dev/null
+	rm beta.name
 	must beta 'setsid -f sleep 1000 </srv/data/file >/dev/null 2>&1'
-	ends 1 'refused: .*sleep.*run the command again' upgrade
-	must beta 'pkill -f "^sleep 1000" && test ! -e /etc/cluster/upgrading'
+	ends 1 'refused: .*sleep.*run the command again.*Nothing was changed' upgrade
+	must beta 'pkill -f "^sleep 1000" && ! grep -s ^begun= /etc/cluster/upgrading | grep -vF =0.4.0'
 	atf_check_equal "$daemons" "$(list_daemons alpha beta arbiter)"
 }
 
