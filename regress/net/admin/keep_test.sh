@@ -106,43 +106,57 @@ moved_body() {
 }
 moved_cleanup() { clear_away; }
 
-# example ANSWER...: runs the next block of "Restore".
+# example ANSWER...: runs the next block of $section.  The hosts have no systemd.
 example() {
 	printf '%s\n' "$@" >answers
 	block=$((block + 1))
-	awk -v n=$block '/^\.S[hs] / { here = $0 == ".Ss Restore" }
+	awk -v n=$block -v name="${section:-Restore}" '
+	    /^\.S[hs] / { here = $0 == ".Ss " name }
 	    /^\.(Bd|Ed)/ { code = here && /Bd/ && ++seen == n; next }
 	    code && sub(/\\e$/, "") { printf "%s", $0; next }
 	    code' "$SRC/man/clusterd-admin.7" >block
+	[ -s block ] || atf_fail "no example $block"
 	while read -r prompt line <&3; do
 		echo "$prompt $line"
-		# shellcheck disable=SC2086 # the command's words
-		case $line in
-		'clustershell cluster '*) cluster_on "${prompt%#}" ${line#* * } <answers ;;
-		*) inside "${prompt%#}" "$line" ;;
-		esac || atf_fail "the example fails: $line"
+		for host in $(echo "${prompt%#}" | sed "s/each/${NODES:-alpha beta gamma}/"); do
+			# shellcheck disable=SC2086 # the command's words
+			case $line in
+			'clustershell cluster '*) cluster_on "$host" ${line#* * } <answers ;;
+			*daemon-reload) ;;
+			*'enable --now clusterd') inside "$host" clusterd ;;
+			*'enable --now clusterd-witness') inside "$host" clusterd -w ;;
+			*'disable --now clusterd') eventually 60 inside "$host" '! pgrep -x clusterd' ;;
+			*) inside "$host" "$line" ;;
+			esac || atf_fail "the example fails on $host: $line"
+		done
 	done 3<block
 }
 
-# equip: the hosts find the guide's disk, and alpha the archives.
+# equip HOST...: they find the guide's disk and archives.
 equip() {
-	for host in alpha beta gamma; do
-		own_devices $host /dev/disk/by-id/DISK || atf_fail "$host has no disk"
+	for host; do
+		own_devices "$host" /dev/disk/by-id/DISK || atf_fail "$host has no disk"
+		must "$host" "mkdir -p $W/backups /var/backups && mount --bind $W/backups /var/backups"
 	done
-	must alpha "mkdir -p $W/backups /var/backups && mount --bind $W/backups /var/backups"
+}
+
+renew() {
+	reinstall "$@" || atf_fail "no new hosts"
+	equip "$@"
 }
 
 atf_test_case restore cleanup
 restore_head() { needs tar; }
 restore_body() {
 	hosts alpha beta gamma delta epsilon
-	equip
+	equip alpha beta gamma
 	: >remote
 	block=0
 	ends 0 'quorum yes' "$CS" --yes cluster create demo /dev/disk/by-id/DISK alpha beta gamma
 	must alpha 'echo saved >/srv/data/file && echo "log: {level: debug}" >>/etc/cluster/cluster.yaml &&
-	    clustershell reload'
+	    clustershell reload && truncate -s 300M /srv/data/thin'
 	example
+	atf_check find backups -type f '(' -size +1024k -o -perm /077 ')'
 	must beta 'echo synced >/srv/data/later && sync /srv/data/later'
 
 	# Further hosts are given the disk of this cluster.
@@ -151,24 +165,63 @@ restore_body() {
 	atf_check -s exit:1 grep -E 'wipefs|erase' said
 	ends 1 'is in use, or awaits a replay.*by machine alpha.*Nothing was changed' keep delta epsilon
 
-	reinstall alpha beta gamma || atf_fail "no new hosts"
-	equip
+	renew alpha beta gamma
 	refused 'awaits a replay.*fsck.gfs -y --alone' keep alpha beta gamma
 	example
-	example off demo
-	example
-	must gamma 'grep saved /srv/data/file && grep synced /srv/data/later && grep debug /etc/cluster/cluster.yaml'
+	block=6
+	ends 0 'First mask such units' example off demo
+	must gamma 'grep saved /srv/data/file && grep synced /srv/data/later'
 	formats 1
 
-	reinstall alpha beta gamma || atf_fail "no new hosts"
-	equip
-	atf_check dd if=/dev/zero of="$(cat data.loop)" bs=1M count=1 conv=fsync status=none
-	example demo
-	must gamma 'grep saved /srv/data/file && test ! -e /srv/data/later'
-	example
-	atf_check test ! -s block
+	renew alpha beta gamma
+	erase
+	for block in 5 2 4; do
+		example
+	done
+	must gamma 'grep saved /srv/data/file && test ! -e /srv/data/later -a -s /srv/data/thin &&
+	    grep debug /etc/cluster/cluster.yaml'
 }
 restore_cleanup() { clear_away; }
+
+# A pair with a witness is restored, has a node reinstalled, and changes its array.
+atf_test_case tasks cleanup
+tasks_head() { needs tar; }
+tasks_body() {
+	NODES='alpha beta' block=0
+	hosts alpha beta delta
+	equip alpha beta delta
+	ends 0 'quorum yes' "$CS" --yes cluster create demo /dev/disk/by-id/DISK alpha beta --witness delta
+	example
+	must beta 'echo synced >/srv/data/file && sync /srv/data/file'
+	renew alpha beta delta
+	for block in 1 2 3 4; do
+		example
+	done
+	must beta 'grep synced /srv/data/file'
+	eventually 120 inside alpha 'clustershell cluster facts --running | grep -x quorum.votes=3' ||
+	    atf_fail "the witness does not vote"
+
+	section='Reinstall a node' block=0
+	example
+	must alpha 'clustershell --yes node beta leave'
+	eventually 60 inside beta '! pgrep -x clusterd' || atf_fail "beta does not stop"
+	renew beta
+	example beta
+	must beta 'clustershell wait fs data 120 && echo last >/srv/data/file'
+
+	section='Move a volume to a new array' block=0
+	new_disk new 160M
+	for host in $NODES; do
+		must "$host" "cd /dev/disk/by-id && ln -s DISK OLD &&
+		    mknod $(cat new.loop) b $(stat -c '0x%t 0x%T' "$(cat new.loop)") && ln -s $(cat new.loop) NEW"
+	done
+	must alpha 'sed -i s/DISK/OLD/ /etc/cluster/cluster.yaml && clustershell reload'
+	example
+	erase
+	example
+	must alpha 'grep last /srv/data/file'
+}
+tasks_cleanup() { clear_away; }
 
 # The connection fails after each step that follows the consent.
 atf_test_case interrupted cleanup
@@ -205,5 +258,6 @@ interrupted_cleanup() { clear_away; }
 atf_init_test_cases() {
 	atf_add_test_case moved
 	atf_add_test_case restore
+	atf_add_test_case tasks
 	atf_add_test_case interrupted
 }
