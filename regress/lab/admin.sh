@@ -8,6 +8,7 @@
 # edit cluster.yaml, performs one action, and follows the advice of `status`.
 # After each step admin_judge.sh checks the cluster.  During an incident
 # (admin_incidents.sh), admin_told.sh and admin_obey.sh judge what operators read.
+# admin_guide.sh adds the tasks of the guide.
 #
 #   SHAPE=name       three (the default), manual, two_node or witness
 #   FAULT_SECONDS=n  each incident lasts up to n seconds before the operators come
@@ -44,7 +45,7 @@ src=${SRC:-$here/../..}
 LAB=${LAB:-soakadmin}
 export LC_ALL=C
 for part in work advice admin_machine admin_judge admin_services admin_told admin_obey \
-    admin_incidents admin_planted; do
+    admin_incidents admin_planted admin_guide; do
 	# shellcheck source=/dev/null
 	. "$here/$part.sh"
 done
@@ -393,7 +394,8 @@ if [ $# -gt 0 ]; then
 else
 	while [ "$(date +%s)" -lt $((began + minutes * 60)) ]; do
 		# shellcheck disable=SC2086
-		one $EDITS && kind=$one && one "$ACTIONS" "$INCIDENTS" && one $one
+		one $EDITS && kind=$one &&
+		    one "$ACTIONS" "$INCIDENTS" "$TASKS" && one $one
 		step "$kind:$one"
 	done
 fi

@@ -190,6 +190,7 @@ image() {
 	write_services "$1/usr/local/bin"
 	write_agent
 	write_tools "$1"
+	write_task_units "$1"
 	# A shutdown without the final reboot(2).
 	printf '[Unit]\nDefaultDependencies=no\nRequires=shutdown.target\nAfter=shutdown.target\n' \
 	    >"$units/down.target"

@@ -52,7 +52,27 @@ planted_body() {
 }
 planted_cleanup() { cleanup; }
 
+atf_test_case tasks cleanup
+tasks_head() { needs_machines; }
+tasks_body() {
+	export SHAPE=two_node FAULT_SECONDS=40
+	run_steps admintasks none:backup none:freeze none:held_work \
+	    none:service_package none:plant_task none:maintenance none:scrub \
+	    none:check_volume none:stop_all none:restore
+}
+tasks_cleanup() { cleanup; }
+
+atf_test_case upgrade cleanup
+upgrade_head() { needs_machines; }
+upgrade_body() {
+	export SHAPE=two_node
+	run_steps adminupgrade none:upgrade
+}
+upgrade_cleanup() { cleanup; }
+
 atf_init_test_cases() {
+	atf_add_test_case tasks
+	atf_add_test_case upgrade
 	atf_add_test_case steps
 	atf_add_test_case pair
 	atf_add_test_case planted
