@@ -393,7 +393,7 @@ ATF_TC_BODY(votes_without_quorum, tc)
 	c = client("votequorum");
 	ATF_REQUIRE_EQ(ACCESS, call32(c, 1, 1)); /* expected votes */
 	ATF_REQUIRE_EQ(ACCESS, call32(c, 2, 5)); /* this node's votes */
-	logged("no quorum.*quorum override");
+	logged("no quorum.*clustershell status");
 	ATF_REQUIRE_EQ(UNSUPPORTED, call32(c, 5, 0)); /* a quorum device */
 	logged("quorum.device of cluster.yaml");
 	ATF_REQUIRE_EQ(OK, call32(c, 0, 0));

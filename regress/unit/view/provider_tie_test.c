@@ -328,7 +328,7 @@ check_refused(const struct site *s, const struct conf *c, const char *cause)
 
 	ATF_REQUIRE(!node_conf_applicable(s->m[2].node, c, why, sizeof(why)));
 	ATF_CHECK_MSG(strstr(why, cause) != NULL &&
-		strstr(why, "quorum override") != NULL,
+		strstr(why, "see override") != NULL,
 	    "%s", why);
 }
 
