@@ -6,7 +6,7 @@
 #   make                 build everything whose libraries are installed
 #   make check           build, run the quick tests (5 minutes on two cores)
 #   make check-fast      unit and configuration tests, and a few simulator seeds
-#   make check-full      the whole suite: labs, linters, planted bugs, guests, long runs
+#   make check-full      the whole suite, with planted bugs, guests and long runs
 #   make install         install; honours DESTDIR, prefix and the like
 #   make deb             Debian packages, in build/deb
 #   make rpm             RPM packages, in build/rpm

@@ -527,8 +527,8 @@ CASE(halt_and_reboot)
 {
 	static const struct {
 		unsigned habits;
-		uint64_t start_us, stop_us;
 		bool starts, stops, moves;
+		uint64_t start_us, stop_us;
 	} rows[] = {
 		{ .starts = true, .moves = true },
 		{ IS_FORGOTTEN, .starts = true, .moves = true },
