@@ -111,7 +111,7 @@ reservation_body() {
 	atf_check -o ignore $SIM -W driver,storage,watchdog,orphans -n 3 -T 20 -s 148
 	[ -z "$remaining" ] || return 0
 	atf_check -o match:'is cut off from the disks' -o match:'is fenced after.*watchdog' \
-	    $SIM -W driver,storage,watchdog,orphans -n 3 -T 30 -s 11 -c 10 -v
+	    $SIM -W driver,storage,watchdog,orphans -n 3 -T 30 -s 49 -c 13 -v
 }
 
 # Machines have a DLM of their own, which goes on when processes end.

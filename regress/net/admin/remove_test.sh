@@ -325,7 +325,7 @@ sweep() {
 	# A new step needs a point.
 	# shellcheck disable=SC2086 # a list
 	printf '%s\n' $points | tr : ' ' >swept
-	atf_check -s exit:1 grep -vE -f swept -e ' (hold|facts|identify)$' steps.log
+	atf_check -s exit:1 grep -vE -f swept -e ' (hold|facts|identify|survey)$' steps.log
 }
 
 for how in before after kill; do
