@@ -687,6 +687,7 @@ fnodes_start(struct fuse_host *h)
 	RB_INIT(&ns->tree);
 	TAILQ_INIT(&ns->awake);
 	TAILQ_INIT(&ns->asleep);
+	LIST_INIT(&ns->writable);
 	RB_INIT(&ns->names);
 	waitq_init(&ns->wq);
 	ns->prunes = true;
@@ -705,6 +706,7 @@ fnodes_stop(struct fuse_host *h)
 	env_wake_all(h->env, &ns->wq);
 	while (ns->tidying)
 		env_wait(h->env, &h->wq, UINT64_MAX);
+	LIST_INIT(&ns->writable);
 	while ((n = RB_ROOT(&ns->tree)) != NULL) {
 		mmap_lease_free(n->pages);
 		for (; n->opens > 0; n->opens--)

@@ -31,6 +31,7 @@ struct fnode {
 	unsigned	 pins;		/* requests that refer to it */
 	unsigned	 opens;		/* open files and directories */
 	unsigned	 writers;	/* those open for writing */
+	LIST_ENTRY(fnode) writable;	/* while it has writers */
 	uint32_t	 changer;	/* last task to resize it, or 0 */
 	unsigned	 mappable;	/* open files with FH_MAPPABLE */
 	unsigned	 cached;	/* open files with FH_CACHED */
@@ -68,6 +69,7 @@ struct fuse_nodes {
 	struct fnode		*root;
 	struct fnode		*last;		/* cache for fnode_of() */
 	struct fnode_list	 awake, asleep;
+	LIST_HEAD(, fnode)	 writable;	/* open for writing */
 	RB_HEAD(fnode_names, fnode) names;	/* directories, if shared */
 	struct fnode_offer	 offers[256];	/* hashed by task */
 	uint64_t		 found[64];	/* fuse_path.c: last keys */

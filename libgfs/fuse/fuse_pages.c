@@ -305,12 +305,16 @@ list_node_ids(const struct fuse_host *h, bool stored, size_t *count)
 	*count = 0;
 	if (ids == NULL)
 		return NULL;
+	if (stored) {
+		LIST_FOREACH(n, &ns->writable, writable)
+			if (may_have_stores(h, n))
+				ids[(*count)++] = fnode_id(h, n);
+		return ids;
+	}
 	TAILQ_FOREACH(n, &ns->awake, lru)
-		if (!stored || may_have_stores(h, n))
-			ids[(*count)++] = fnode_id(h, n);
+		ids[(*count)++] = fnode_id(h, n);
 	TAILQ_FOREACH(n, &ns->asleep, lru)
-		if (!stored)
-			ids[(*count)++] = n->key;
+		ids[(*count)++] = n->key;
 	return ids;
 }
 
@@ -464,9 +468,9 @@ count_dirty_holes(void *arg)
 	const struct fnode *n;
 	uint64_t sum = 0;
 
-	if (h->ended || h->writers == 0)
+	if (h->ended)
 		return 0;
-	TAILQ_FOREACH(n, &h->nodes.awake, lru)
+	LIST_FOREACH(n, &h->nodes.writable, writable)
 		if (mmap_lease_may_be_dirty(n->pages))
 			sum += holes_of(n->ip);
 	return sum;
