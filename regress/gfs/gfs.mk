@@ -9,7 +9,9 @@ LDFLAGS_journal_sector_test := -Xlinker --wrap=revokes_repeat
 LDFLAGS_salvage_test := $(LDFLAGS_journal_sector_test)
 LDFLAGS_other_kernels_test := -lfuse3 $(foreach f,gfs_sync fuse_pages_save fnodes_start \
     fnode_requested fnode_pin,-Xlinker --wrap=$f)
-$(O)/regress/gfs/lockers_test.o: ALL_CPPFLAGS += $(FUSE_CFLAGS)
+LDFLAGS_fuse_names_test := -lfuse3 -Xlinker --wrap=syscall_creates_name
+$(O)/regress/gfs/lockers_test.o $(O)/regress/gfs/fuse_names_test.o: \
+    ALL_CPPFLAGS += $(FUSE_CFLAGS)
 
 $(call tests,regress/gfs,$(O)/regress/rig/gfs.a $(O)/regress/gfs/mount.a \
     $(GFS_TOOL_LIBS) -utune_process -lseccomp)
