@@ -182,7 +182,10 @@ assume_credentials(struct rights_cred *w)
 	w->caps = UINT64_MAX;
 }
 
-/* Any program can take the name, but only a kernel thread has no memory. */
+/*
+ * Any program can take the name nfsd, and has no memory once its first thread
+ * has exited.  The real uid of the kernel's server stays 0.
+ */
 static enum cred_origin
 classify_hidden(const char *status)
 {
@@ -190,8 +193,10 @@ classify_hidden(const char *status)
 		return CRED_UNSEEN;
 	if (strstr(status, "\nVmSize:") != NULL)
 		return CRED_BORROWED;
-	return strstr(status, "Name:\tnfsd\n") == status ? CRED_NFSD :
-							   CRED_UNSEEN;
+	return strstr(status, "Name:\tnfsd\n") == status &&
+		strstr(status, "\nUid:\t0\t") != NULL ?
+	    CRED_NFSD :
+	    CRED_UNSEEN;
 }
 
 static void

@@ -35,9 +35,8 @@
 #include "libgfs/common/withdraw.h"
 #include "libgfs/env/env_host.h"
 #include "fuse_caller.h"
-#include "fuse_cache.h"
 #include "fuse_listed.h"
-#include "fuse_pages.h"
+#include "fuse_req.h"
 
 enum {
 	LOAD_MAX = 128 << 20, /* F2: bytes */

@@ -35,6 +35,7 @@
 #include "fuse_caller.h"
 #include "fuse_nfs.h"
 #include "fuse_req.h"
+#include "fuse_task.h"
 #include "locked.h"
 
 enum {
@@ -42,8 +43,7 @@ enum {
 	HOLDS_MAX = 256,    /* fuse_order.3; each has a fiber */
 	STALL_US = 1000000, /* the age of a write that has stalled */
 	PROBES_MAX = 16,    /* for waiting requests, each second */
-	POLL_US = 200,
-	CLOSE_CPU_US = 1000 /* more than the rest of a close(2) needs */
+	POLL_US = 200
 };
 
 /* RELEASE follows FLUSH within this time, unless the caller gets no CPU. */
@@ -317,16 +317,11 @@ static void
 await_caller(struct fuse_host *h, const struct fnode *n, uint64_t deadline)
 {
 	const struct fuse_caller *c = env_caller();
-	uint64_t ran = fuse_task_cpu_us(c->proc, c->task);
-	char state;
+	struct task_watch w = { c->task, .step = STEP_CLOSE };
 
-	while (!SLIST_EMPTY(&n->lockers) && env_now(h->env) < deadline) {
-		state = fuse_task_state(c->proc, c->task);
-		if ((state != 'R' && state != 'D') ||
-		    fuse_task_cpu_us(c->proc, c->task) >= ran + CLOSE_CPU_US)
-			return;
+	while (!SLIST_EMPTY(&n->lockers) && env_now(h->env) < deadline &&
+	    fuse_poll_task(h, &w) == TASK_RUNNABLE)
 		env_sleep(h->env, POLL_US);
-	}
 }
 
 /* plock_close.1.  No RELEASE comes if the open file has another descriptor. */
@@ -609,7 +604,8 @@ fuse_op_setlk(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi,
 	struct gfs_plock pl;
 
 	from_flock(&pl, lock, find_owner(n, fi->lock_owner));
-	pl.range.pid = fuse_nfs_mark_pid(host(req), pl.range.pid);
+	if (task_identify(host(req), pl.range.pid)->is_nfsd)
+		pl.range.pid |= PID_NFS_CLIENT; /* fuse_nfs.h */
 	reply_error(req,
 	    set_lock(req, n,
 		lock->l_type == F_UNLCK ? LM_PLOCK_UNLOCK :

@@ -33,13 +33,13 @@
 #include "fuse_caller.h"
 #include "fuse_probe.h"
 #include "fuse_req.h"
+#include "fuse_task.h"
 #include "libgfs/common/fs.h"
 
 enum {
 	POLL_US = 250,
 	GIVE_UP_US = 10000000,
-	TASK_CPU_US = 10000, /* far more than it takes to apply a reply */
-	PAUSE_US = 250	     /* times the number of the attempt */
+	PAUSE_US = 250 /* times the number of the attempt */
 };
 
 struct proof {
@@ -133,27 +133,18 @@ is_creating(const struct fuse_host *h, uint32_t task)
 	return false;
 }
 
-/*
- * fuse_mode.3: a reply wakes its task, which is in one of these states until it
- * has applied the reply.  False: there is no evidence.
- */
+/* fuse_mode.3.  False: there is no evidence. */
 static bool
-await_task(struct fuse_host *h, uint32_t task, const char *states,
+await_task(struct fuse_host *h, uint32_t task, enum task_step step,
     uint64_t deadline)
 {
-	uint64_t ran = fuse_task_cpu_us(h->proc, task);
-	char state;
+	struct task_watch w = { task, .step = step };
+	enum task_state state;
 
-	while ((state = fuse_task_state(h->proc, task)) != '\0') {
-		if (strchr(states, state) == NULL ||
-		    (ran != 0 &&
-			fuse_task_cpu_us(h->proc, task) >= ran + TASK_CPU_US))
-			return true;
-		if (env_now(h->env) >= deadline)
-			break;
+	while ((state = fuse_poll_task(h, &w)) == TASK_RUNNABLE &&
+	    env_now(h->env) < deadline)
 		env_sleep(h->env, POLL_US);
-	}
-	return false;
+	return state != TASK_RUNNABLE && state != TASK_UNSEEN;
 }
 
 /* Only a creator can block before that, to allocate the inode. */
@@ -165,9 +156,9 @@ await_replies(struct fuse_host *h, struct fuse_mode *m, uint64_t deadline)
 	m->made = m->set = false;
 	if (old.made &&
 	    (is_creating(h, old.maker) ||
-		!await_task(h, old.maker, "RD", deadline)))
+		!await_task(h, old.maker, STEP_CREATE, deadline)))
 		return false;
-	return !old.set || await_task(h, old.setter, "R", deadline);
+	return !old.set || await_task(h, old.setter, STEP_SET_MODE, deadline);
 }
 
 void

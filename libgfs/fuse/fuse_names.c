@@ -41,59 +41,22 @@
 #include "libgfs/inode/inode.h"
 
 enum {
-	HIDDEN_ANSWERS = 256, /* of task 0; others have two */
-	FORGET_US = 5000000,  /* after a task's last request */
 	KEEP_US = 2000000,
-	IDLE_US = 100000, /* a call may end without a request */
-	CALL_CPU_US = 20000,
-	CALL_LOOKUPS = 4, /* each name may be looked up twice */
+	IDLE_US = 100000,  /* a call may end without a request */
+	CALL_LOOKUPS = 4,  /* each name may be looked up twice */
+	OPEN_REQUESTS = 8, /* fuse_retry.c: a name may also be a link */
 	POLL_US = 10000
-};
-
-struct answer {
-	struct fuse_name name;
-	struct namei_seen seen;
-	uint64_t given; /* us */
-	uint64_t stamp; /* dentry_lease.7: the name had the inode then */
-	uint32_t epoch; /* of the directory */
-	bool is_dir;
-	bool checked; /* a GETATTR has followed */
-};
-
-enum attempt {
-	ATTEMPT_FIRST,
-	ATTEMPT_REFUSED, /* the retry has not reached the names */
-	ATTEMPT_SECOND
-};
-
-struct asker {
-	LIST_ENTRY(asker) entry;
-	uint32_t id;
-	uint64_t active;      /* us */
-	uint64_t check_stamp; /* at its last GETATTR of a directory */
-	enum attempt attempt;
-	struct fuse_name names[2]; /* of the refused call */
-	bool repeats;		   /* fuse_names.3: names[1] */
-	uint64_t offered;	   /* fuse_names.6: a node id, or 0 */
-	struct keeper *keeper;	   /* or NULL */
-	uint64_t count;		   /* of all answers */
-	uint64_t closed;	   /* so many belong to finished attempts */
-	unsigned size;
-	struct answer ring[];
 };
 
 /* fuse_names.5 */
 struct keeper {
 	struct fuse_host *host;
-	struct asker *task; /* NULL: the call has ended */
+	struct fuse_task *task; /* NULL: the call has ended */
 	struct namei_kept kept;
-	uint64_t cpu_us; /* of the task, at the start */
+	struct task_watch watch;
 	unsigned lookups;
 	struct waitq wq;
 };
-
-/* Hashed by id.  Global, since a process serves one mount. */
-static LIST_HEAD(, asker) tasks[256];
 
 /* Tasks and their answers. */
 
@@ -105,58 +68,9 @@ caller_id(void)
 	return c->task;
 }
 
-/* node 0: any. */
-static bool
-has_request(struct fuse_host *h, uint32_t id, uint64_t node)
-{
-	const struct fuse_waiting *w;
-
-	TAILQ_FOREACH(w, &h->waits.all, entry)
-		if (w->caller->task == id &&
-		    (node == 0 || w->caller->node == node))
-			return true;
-	return false;
-}
-
-static struct asker *
-find_task(uint32_t id)
-{
-	struct asker *t;
-
-	LIST_FOREACH(t, &tasks[id % NITEMS(tasks)], entry)
-		if (t->id == id)
-			break;
-	return t;
-}
-
-/* NULL if there is no memory. */
-static struct asker *
-add_task(struct fuse_host *h, uint64_t now)
-{
-	uint32_t id = caller_id();
-	unsigned size = id == 0 ? HIDDEN_ANSWERS : 2;
-	struct asker *t, *next;
-
-	for (t = LIST_FIRST(&tasks[id % NITEMS(tasks)]); t != NULL; t = next) {
-		next = LIST_NEXT(t, entry);
-		if (now - t->active < FORGET_US || t->keeper != NULL ||
-		    has_request(h, t->id, 0))
-			continue;
-		LIST_REMOVE(t, entry);
-		free(t);
-	}
-	t = calloc(1, sizeof(*t) + size * sizeof(t->ring[0]));
-	if (t == NULL)
-		return NULL;
-	t->id = id;
-	t->size = size;
-	LIST_INSERT_HEAD(&tasks[id % NITEMS(tasks)], t, entry);
-	return t;
-}
-
 /* Age 0 is the latest.  NULL: it is forgotten, or among the first skip. */
 static struct answer *
-answer_at(struct asker *t, unsigned age, uint64_t skip)
+answer_at(struct fuse_task *t, unsigned age, uint64_t skip)
 {
 	if (age >= t->size || skip + age >= t->count)
 		return NULL;
@@ -194,7 +108,7 @@ directory_of(struct fuse_host *h, const struct fuse_name *name)
  * call depends on these answers, and overlayfs goes on without another LOOKUP.
  */
 static void
-forget_directory(struct asker *t, uint64_t parent)
+forget_directory(struct fuse_task *t, uint64_t parent)
 {
 	for (unsigned i = 0; i < t->size; i++)
 		if (t->ring[i].name.parent == parent)
@@ -204,7 +118,7 @@ forget_directory(struct asker *t, uint64_t parent)
 /* The retry. */
 
 static void
-set_attempt(struct asker *t, enum attempt attempt)
+set_attempt(struct fuse_task *t, enum attempt attempt)
 {
 	if (t->keeper != NULL) {
 		t->keeper->task = NULL;
@@ -220,7 +134,8 @@ set_attempt(struct asker *t, enum attempt attempt)
 }
 
 static void
-expect_retry(struct asker *t, struct fuse_name first, struct fuse_name second)
+expect_retry(struct fuse_task *t, struct fuse_name first,
+    struct fuse_name second)
 {
 	set_attempt(t, ATTEMPT_REFUSED);
 	t->names[0] = first;
@@ -228,7 +143,7 @@ expect_retry(struct asker *t, struct fuse_name first, struct fuse_name second)
 }
 
 static bool
-is_refused_name(const struct asker *t, const struct fuse_name *name)
+is_refused_name(const struct fuse_task *t, const struct fuse_name *name)
 {
 	return is_same_name(name, &t->names[0]) ||
 	    is_same_name(name, &t->names[1]);
@@ -236,24 +151,21 @@ is_refused_name(const struct asker *t, const struct fuse_name *name)
 
 /* The call is over.  Task 0 may have others in progress. */
 static void
-end_call(struct asker *t, const struct fuse_name *name)
+end_call(struct fuse_task *t, const struct fuse_name *name)
 {
 	if (t->id != 0 || t->names[0].parent == 0 || is_refused_name(t, name))
 		set_attempt(t, ATTEMPT_FIRST);
 }
 
 /* The caller's record, for a new request.  NULL: nothing is checked. */
-static struct asker *
+static struct fuse_task *
 enter_task(struct fuse_host *h, uint64_t now)
 {
-	struct asker *t = find_task(caller_id());
+	struct fuse_task *t =
+	    h->alone || h->fs->readonly ? NULL : task_get(h, caller_id());
 
-	if (h->alone || h->fs->readonly)
-		return NULL;
-	if (t == NULL)
-		t = add_task(h, now);
 	if (t != NULL && t->attempt != ATTEMPT_FIRST &&
-	    now - t->active >= FORGET_US)
+	    now - t->active >= TASK_FORGET_US)
 		set_attempt(t, ATTEMPT_FIRST);
 	if (t != NULL)
 		t->active = now;
@@ -261,18 +173,13 @@ enter_task(struct fuse_host *h, uint64_t now)
 }
 
 static bool
-may_be_in_call(const struct keeper *k)
+may_be_in_call(struct keeper *k)
 {
-	struct fuse_host *h = k->host;
-	const struct asker *t = k->task;
-	char state;
+	const struct fuse_task *t = k->task;
 
-	if (has_request(h, t->id, t->names[0].parent) ||
-	    has_request(h, t->id, t->names[1].parent))
-		return true;
-	state = fuse_task_state(h->proc, t->id);
-	return (state == 'R' || state == 'D') &&
-	    fuse_task_cpu_us(h->proc, t->id) < k->cpu_us + CALL_CPU_US;
+	return task_has_request(k->host, t->id, t->names[0].parent) ||
+	    task_has_request(k->host, t->id, t->names[1].parent) ||
+	    fuse_poll_task(k->host, &k->watch) == TASK_RUNNABLE;
 }
 
 static void
@@ -299,7 +206,7 @@ keeper_main(void *arg)
 
 /* fuse_names.5.  After a failure the retry runs like a first attempt. */
 static void
-keep_directories(struct fuse_host *h, struct asker *t, struct ginode *dir,
+keep_directories(struct fuse_host *h, struct fuse_task *t, struct ginode *dir,
     struct ginode *other, bool moves)
 {
 	struct keeper *k = calloc(1, sizeof(*k));
@@ -317,7 +224,7 @@ keep_directories(struct fuse_host *h, struct asker *t, struct ginode *dir,
 	}
 	k->host = h;
 	k->task = t;
-	k->cpu_us = fuse_task_cpu_us(h->proc, t->id);
+	k->watch = (struct task_watch){ t->id, .step = STEP_RETRY };
 	waitq_init(&k->wq);
 	t->keeper = k;
 	h->parked++;
@@ -328,7 +235,7 @@ static void
 begin_retry(struct fuse_lookup *l)
 {
 	struct fuse_host *h = host(l->req);
-	struct asker *t = l->task;
+	struct fuse_task *t = l->task;
 	struct ginode *dir = directory_of(h, &l->name), *other, *ip;
 
 	if (gfs_lookup(dir, l->text, &ip) != 0)
@@ -426,8 +333,8 @@ conflicts(const struct fuse_lookup *l, struct answer *a,
 		return false;
 	/* fuse_names.7 */
 	if ((id == 0 || a->checked) &&
-	    (a->given + FORGET_US < l->began ||
-		(id != 0 && !fuse_task_is_nfsd(h->proc, id)) ||
+	    (a->given + TASK_FORGET_US < l->began ||
+		(id != 0 && !task_identify(h, id)->is_nfsd) ||
 		(a->is_dir && !is_old_sibling(l, ip))))
 		return false;
 	if (!has_both_names(l, &first, ip))
@@ -445,7 +352,7 @@ conflicts_with_cache(const struct fuse_lookup *l, const struct ginode *ip)
 	uint64_t stamp = MAX(ip->lease.cached_stamp, l->task->check_stamp);
 
 	if (ip->lease.cached_stamp == 0 || l->retries ||
-	    ip->lease.cached_until + FORGET_US < l->began ||
+	    ip->lease.cached_until + TASK_FORGET_US < l->began ||
 	    dentry_lease_stayed(ip, stamp) ||
 	    dentry_lease_stayed(directory_of(h, &l->name), stamp))
 		return false;
@@ -459,7 +366,7 @@ conflicts_with_cache(const struct fuse_lookup *l, const struct ginode *ip)
 static const struct fuse_name *
 find_conflict(const struct fuse_lookup *l, const struct ginode *ip)
 {
-	struct asker *t = l->task;
+	struct fuse_task *t = l->task;
 	struct answer *a;
 
 	for (unsigned age = 0; (a = answer_at(t, age, t->closed)) != NULL;
@@ -477,7 +384,7 @@ fuse_names_begin(struct fuse_lookup *l, fuse_req_t req, fuse_ino_t parent,
     const char *name)
 {
 	struct fuse_host *h = host(req);
-	struct asker *t;
+	struct fuse_task *t;
 
 	*l = (struct fuse_lookup){ req, .name.parent = parent, .text = name };
 	if (h->alone)
@@ -532,16 +439,16 @@ fuse_names_lookup(struct fuse_lookup *l, struct ginode **ip)
 }
 
 static int
-refusal_error(const struct fuse_host *h)
+refusal_error(struct fuse_host *h)
 {
-	return fuse_task_is_nfsd(h->proc, caller_id()) ? ETIMEDOUT : ESTALE;
+	return task_identify(h, caller_id())->is_nfsd ? ETIMEDOUT : ESTALE;
 }
 
 int
 fuse_names_finish(struct fuse_lookup *l, struct fnode *n, int error)
 {
 	struct fuse_host *h = host(l->req);
-	struct asker *t = l->task;
+	struct fuse_task *t = l->task;
 	struct answer *a;
 	uint64_t stamp;
 
@@ -581,7 +488,7 @@ fuse_names_finish(struct fuse_lookup *l, struct fnode *n, int error)
 
 /* Which of task 0's answers the kernel uses is unknown, so all must hold. */
 static const struct answer *
-find_answer(struct asker *t, const struct ginode *dir,
+find_answer(struct fuse_task *t, const struct ginode *dir,
     const struct fuse_name *name)
 {
 	const struct answer *latest = NULL, *a;
@@ -594,7 +501,7 @@ find_answer(struct asker *t, const struct ginode *dir,
 		if (latest == NULL)
 			latest = a;
 		else if (t->id == 0 && a->is_dir &&
-		    a->given + FORGET_US > latest->given &&
+		    a->given + TASK_FORGET_US > latest->given &&
 		    a->seen.addr != latest->seen.addr &&
 		    !dentry_lease_stayed(dir, a->stamp))
 			return a;
@@ -618,7 +525,7 @@ describe_inode(struct ginode *ip)
 
 /* fuse_names.4: the inode that the kernel has under the name. */
 static struct namei_seen
-recall_answer(struct fuse_host *h, struct asker *t,
+recall_answer(struct fuse_host *h, struct fuse_task *t,
     const struct fuse_name *name, const char *text)
 {
 	struct ginode *dir = directory_of(h, name), *ip;
@@ -638,7 +545,7 @@ recall_answer(struct fuse_host *h, struct asker *t,
 		a = describe_inode(gfs_lookup(dir, text, &ip) == 0 ? ip : NULL);
 	else if (own != NULL)
 		a = *own;
-	else if (t->active < leased + FORGET_US &&
+	else if (t->active < leased + TASK_FORGET_US &&
 	    (n = fuse_path_find(h, name->parent, text)) != NULL &&
 	    n->ip != NULL)
 		a = describe_inode(gfs_ihold(n->ip));
@@ -650,7 +557,7 @@ recall_answer(struct fuse_host *h, struct asker *t,
 }
 
 static int
-finish_change(struct fuse_host *h, struct asker *t,
+finish_change(struct fuse_host *h, struct fuse_task *t,
     const struct fuse_name names[2], int error)
 {
 	t->active = env_now(h->env);
@@ -671,7 +578,7 @@ int
 fuse_names_remove(struct fuse_host *h, fuse_ino_t parent, const char *text,
     bool rmdir)
 {
-	struct asker *t = enter_task(h, env_now(h->env));
+	struct fuse_task *t = enter_task(h, env_now(h->env));
 	struct fuse_name name = make_name(parent, text);
 	struct namei_seen seen = { .known = false };
 	int error;
@@ -688,7 +595,7 @@ int
 fuse_names_rename(struct fuse_host *h, fuse_ino_t parent, const char *text,
     fuse_ino_t newparent, const char *newtext, unsigned flags)
 {
-	struct asker *t = enter_task(h, env_now(h->env));
+	struct fuse_task *t = enter_task(h, env_now(h->env));
 	const struct fuse_name names[2] = { make_name(parent, text),
 		make_name(newparent, newtext) };
 	struct namei_seen seen[2] = { 0 };
@@ -712,7 +619,7 @@ fuse_names_rename(struct fuse_host *h, fuse_ino_t parent, const char *text,
 void
 fuse_names_checked(struct fuse_host *h, const struct fnode *n)
 {
-	struct asker *t = find_task(caller_id());
+	struct fuse_task *t = task_find(caller_id());
 	uint64_t node = fnode_id(h, n);
 
 	if (t == NULL && !h->alone && gfs_is_dir(n->ip))
@@ -735,12 +642,14 @@ fuse_names_checked(struct fuse_host *h, const struct fnode *n)
 void
 fuse_names_opened(const struct ginode *ip)
 {
-	struct asker *t = find_task(caller_id());
+	struct fuse_task *t = task_find(caller_id());
 	struct answer *a;
 
 	if (t == NULL)
 		return;
 	end_call(t, &(struct fuse_name){ 0 });
+	if (t->id != 0)
+		t->credit = 0;
 	/* One of task 0's answers with this file has served the open(2). */
 	for (unsigned age = t->id == 0 ? t->size : 0; age > 0; age--) {
 		a = answer_at(t, age - 1, t->closed);
@@ -754,19 +663,23 @@ fuse_names_opened(const struct ginode *ip)
 void
 fuse_names_created(fuse_ino_t parent)
 {
-	struct asker *t = find_task(caller_id());
+	struct fuse_task *t = task_find(caller_id());
 
 	if (t != NULL)
 		forget_directory(t, parent);
 }
 
 void
-fuse_names_expect_retry(uint32_t task)
+fuse_expect_retry(struct fuse_host *h, uint32_t task)
 {
 	static const struct fuse_name unknown;
-	struct asker *t = find_task(task);
+	struct fuse_task *t = h->alone ? NULL : task_get(h, task);
 
-	if (t != NULL && t->keeper == NULL && t->attempt != ATTEMPT_REFUSED)
+	if (t == NULL)
+		return;
+	t->credit = OPEN_REQUESTS;
+	if (!h->fs->readonly && t->keeper == NULL &&
+	    t->attempt != ATTEMPT_REFUSED)
 		expect_retry(t, unknown, unknown);
 }
 
@@ -780,7 +693,7 @@ fuse_names_cached(const struct fnode *dir, struct fnode *n)
 bool
 fuse_names_is_retrying(void)
 {
-	const struct asker *t = find_task(caller_id());
+	const struct fuse_task *t = task_find(caller_id());
 
 	return t != NULL &&
 	    (t->keeper != NULL || t->attempt == ATTEMPT_REFUSED);

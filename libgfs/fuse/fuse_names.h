@@ -7,17 +7,12 @@
 #define GFS_FUSE_NAMES_H
 
 #include "fuse_req.h"
-
-/* A name in the kernel's tree. */
-struct fuse_name {
-	uint64_t	 parent;	/* a node id */
-	uint64_t	 hash;		/* of the parent and the text */
-};
+#include "fuse_task.h"
 
 /* A LOOKUP in progress. */
 struct fuse_lookup {
 	fuse_req_t	 req;
-	struct asker	*task;		/* NULL: nothing is checked */
+	struct fuse_task *task;		/* NULL: nothing is checked */
 	struct fuse_name name;
 	const char	*text;
 	uint64_t	 began;		/* us */
@@ -50,8 +45,6 @@ void	 fuse_names_checked(struct fuse_host *, const struct fnode *);
 void	 fuse_names_opened(const struct ginode *);
 /* The task has created a name in this directory. */
 void	 fuse_names_created(fuse_ino_t parent);
-/* This task gets ESTALE, for any reason. */
-void	 fuse_names_expect_retry(uint32_t task);
 /* A reply gives the node's entry in dir a timeout. */
 void	 fuse_names_cached(const struct fnode *dir, struct fnode *);
 /* fuse_names.6: true if the task must get no offer. */

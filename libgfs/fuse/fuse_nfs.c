@@ -4,9 +4,7 @@
 /* See fuse_nfs.h.  A process serves one mount, so the tables are static. */
 
 #include <errno.h>
-#include <fcntl.h>
 #include <stdio.h>
-#include <unistd.h>
 
 #include "ipc/shares.h"
 #include "libclusterd/cl.h"
@@ -16,9 +14,8 @@
 #include "fuse_nfs.h"
 
 enum {
-	PIDS = 64,
 	PROBES = 64,
-	VALID_US = 1000000, /* of a pid's mark, and of a probe's failure */
+	VALID_US = 1000000, /* of a probe's failure */
 	PATIENCE_US = 4000000
 };
 
@@ -35,45 +32,6 @@ struct probe {
 
 static struct probe probes[PROBES];
 static bool asking, waiting; /* fuse_nfs.3 */
-
-/* Any user can name a program nfsd.  The real uid of the server stays 0. */
-static bool
-is_nfs_server(int proc, uint32_t pid)
-{
-	static const char name[] = "Name:\tnfsd\n";
-	char path[32], status[512];
-	ssize_t n;
-	int fd;
-
-	snprintf(path, sizeof(path), "%u/status", pid);
-	if ((fd = openat(proc, path, O_RDONLY | O_CLOEXEC)) == -1)
-		return false;
-	n = read(fd, status, sizeof(status) - 1);
-	close(fd);
-	status[MAX(n, 0)] = '\0';
-	return strncmp(status, name, sizeof(name) - 1) == 0 &&
-	    strstr(status, "\nUid:\t0\t") != NULL;
-}
-
-uint32_t
-fuse_nfs_mark_pid(const struct fuse_host *h, uint32_t pid)
-{
-	static struct {
-		uint32_t marked;
-		uint64_t until;
-	} known[PIDS];
-	const unsigned i = pid % PIDS;
-
-	if (pid == 0)
-		return 0;
-	if ((known[i].marked & ~PID_NFS_CLIENT) != pid ||
-	    env_now(h->env) >= known[i].until) {
-		known[i].marked =
-		    pid | (is_nfs_server(h->proc, pid) ? PID_NFS_CLIENT : 0);
-		known[i].until = env_now(h->env) + VALID_US;
-	}
-	return known[i].marked;
-}
 
 static void
 end_probe(struct probe *p, bool expired)

@@ -23,8 +23,6 @@
 
 struct fuse_host;
 
-/* Returns the pid, with PID_NFS_CLIENT if it is the NFS server's. */
-uint32_t fuse_nfs_mark_pid(const struct fuse_host *, uint32_t pid);
 /* For a request that waits: starts a probe for a dead client in its way. */
 void	 fuse_nfs_start_probe(struct fuse_host *, const struct lm_range *);
 /* The same, and waits a few seconds at most.  True if a client was expired. */

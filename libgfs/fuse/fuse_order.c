@@ -31,13 +31,12 @@
 
 #include "libgfs/ops/size_watch.h"
 #include "fuse_caller.h"
-#include "fuse_host.h"
+#include "fuse_task.h"
 
 enum {
 	COPY_FILE_RANGE_64 = 53, /* an opcode of Linux 6.18 */
-	SEARCH_MAX = 1024, /* behind more writes, a request waits regardless */
-	LINGERING_MAX = 256, /* fuse_order.5; each has a fiber */
-	TASK_US = 1000000    /* a task's id may be reused later */
+	SEARCH_MAX = 1024,  /* behind more writes, a request waits regardless */
+	LINGERING_MAX = 256 /* fuse_order.5; each has a fiber */
 };
 
 /* fuse_order.5 */
@@ -56,18 +55,6 @@ compare_turns(const struct fuse_turn *a, const struct fuse_turn *b)
 }
 
 RB_GENERATE_INTERNAL(fuse_turns, fuse_turn, entry, compare_turns, UNUSED static)
-
-static uint32_t
-find_process(struct fuse_host *h, uint32_t task)
-{
-	struct fuse_task *t = &h->order.tasks[task % NITEMS(h->order.tasks)];
-	uint64_t now = env_now(h->env);
-
-	if (t->task != task || now >= t->until)
-		*t = (struct fuse_task){ task, fuse_task_process(h->proc, task),
-			now + TASK_US };
-	return t->process;
-}
 
 /* True for a write. */
 static bool
@@ -126,7 +113,7 @@ static void
 list_write(struct fuse_host *h, struct fuse_turn *t)
 {
 	if (h->locks && t->process == 0)
-		t->process = find_process(h, t->task);
+		t->process = task_identify(h, t->task)->process;
 	t->listed = true;
 	RB_INSERT(fuse_turns, &h->order.writes, t);
 }
@@ -195,7 +182,7 @@ fuse_order_own(struct fuse_host *h, unsigned mask)
 	struct fuse_turn *t = current_turn(), *w;
 
 	if (t->process == 0 && !RB_EMPTY(&h->order.writes))
-		t->process = find_process(h, t->task);
+		t->process = task_identify(h, t->task)->process;
 	RB_FOREACH_REVERSE(w, fuse_turns, &h->order.writes) {
 		if (w->number >= t->number) /* fuse_order.4 */
 			continue;

@@ -31,10 +31,6 @@ struct fuse_order {
 	unsigned	 waiters;	/* fibers that await a write */
 	unsigned	 holds;		/* fuse_order.3 */
 	unsigned	 lingering;	/* fuse_order.5 */
-	struct fuse_task {
-		uint32_t task, process;
-		uint64_t until;		/* us */
-	}		 tasks[256];	/* a cache, hashed by task */
 };
 
 #define ORDER_POLL_US	250000

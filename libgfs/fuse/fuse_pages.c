@@ -13,6 +13,7 @@
 #include "fuse_caller.h"
 #include "fuse_probe.h"
 #include "fuse_req.h"
+#include "fuse_task.h"
 #include "libgfs/glock/fault_report.h"
 #include "libgfs/volume/shutdown.h"
 
@@ -24,8 +25,7 @@ enum {
 	WIDTH_MAX = 1024,   /* each needs a notifier thread */
 	WIDEN_US = 100000,
 	UNSENT_US = 2000000,
-	TASK_POLL_US = 1000,
-	TASK_CPU_US = 2000 /* from a request to the wait for its page */
+	TASK_POLL_US = 1000
 };
 
 /* A writeback of all mapped files. */
@@ -96,18 +96,6 @@ call_waits(void *arg)
 	return fuse_waits_long(&h->waits, &longest) > 0;
 }
 
-static enum mmap_lease_task
-task_state(void *arg, uint32_t task, uint64_t *ran)
-{
-	const struct fuse_host *h = arg;
-	char state = fuse_task_state(h->proc, task);
-
-	if (state != 'R' && state != 'D')
-		return state == '\0' ? TASK_UNSEEN : TASK_ASLEEP;
-	*ran = fuse_task_cpu_us(h->proc, task);
-	return state == 'R' ? TASK_RUNNABLE : TASK_BUSY;
-}
-
 /*
  * Read-ahead can fail, but the request does not identify it.  A task that waits
  * for a request of its own sleeps interruptibly until it has sent
@@ -121,15 +109,14 @@ may_refuse(void *arg)
 {
 	const struct fuse_caller *c = env_caller();
 	struct fuse_host *h = arg;
-	uint64_t ran = fuse_task_cpu_us(h->proc, c->task);
-	char state;
+	struct task_watch w = { c->task, .step = STEP_AWAIT_PAGE };
+	enum task_state state;
 
-	while ((state = fuse_task_state(h->proc, c->task)) == 'R' && ran != 0 &&
-	    fuse_task_cpu_us(h->proc, c->task) - ran < TASK_CPU_US)
+	while ((state = fuse_poll_task(h, &w)) == TASK_RUNNABLE)
 		env_sleep(h->env, TASK_POLL_US);
-	if (state == '\0' || state == 'R')
+	if (state == TASK_UNSEEN || state == TASK_COMPUTES)
 		return c->first_fill;
-	if (state != 'D')
+	if (state != TASK_BUSY)
 		return false;
 	fuse_host_settle(h);
 	return !fuse_waits_self(&h->waits)->interrupted;
@@ -168,7 +155,7 @@ fuse_pages_init(struct fuse_host *h, struct fuse_conn_info *conn)
 		.barrier = conn->proto_minor < NO_COPIES ? pass_barrier : NULL,
 		.call_waits = call_waits,
 		.may_refuse = may_refuse,
-		.task = task_state,
+		.task = task_read_proc,
 		.pin = pin_node,
 		.open = open_probe,
 		.stat = stat_probe,

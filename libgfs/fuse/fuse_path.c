@@ -2,9 +2,10 @@
 /* Copyright (c) 2026 The clusterd authors */
 
 /*
- * Paths for `top`.  GFS2 stores no way from a file to its directory, and a
- * search would take glocks from other nodes.  So each FUSE node remembers where
- * the kernel last found it.  The kernel keeps the ancestors of an open file.
+ * Remembers where the kernel last found each FUSE node.  fuse_names.c decides
+ * renames and removals by these places, and `top` shows them as paths.  GFS2
+ * stores no way from a file to its directory, and a search would take glocks
+ * from other nodes.  The kernel keeps the ancestors of an open file.
  * A path proves no name: another machine may have renamed the file since.
  */
 

@@ -8,6 +8,7 @@
 
 #define FUSE_USE_VERSION 34
 
+#include <errno.h>
 #include <fuse_lowlevel.h>
 
 #include "fuse_cache.h"
@@ -35,6 +36,22 @@ static inline struct fuse_host *
 host(fuse_req_t req)
 {
 	return fuse_req_userdata(req);
+}
+
+/* fuse_names.c: the task gets ESTALE, so the kernel retries its call. */
+void	 fuse_expect_retry(struct fuse_host *, uint32_t task);
+
+/*
+ * The errno to send to this task for a handler's result.
+ * A stopping mount interrupts callers that got no signal.  They must not see
+ * EINTR, which the kernel turns into its internal errno 512 for a lock.
+ */
+static inline int
+fuse_final_error(struct fuse_host *h, uint32_t task, int error)
+{
+	if (error == ESTALE)
+		fuse_expect_retry(h, task);
+	return error == EINTR && h->ended ? ENOTCONN : error;
 }
 
 /* Replaces fuse_reply_err() wherever the error can be EINTR or ESTALE. */
@@ -113,10 +130,7 @@ int	 fuse_open_reply(fuse_req_t, const struct fuse_file_info *);
 int	 fuse_create_reply(fuse_req_t, const struct fuse_entry_param *,
 	    const struct fuse_file_info *);
 
-/* fuse_retry.c: call when a task gets ESTALE, and when it opens a file. */
-void	 fuse_retry_begin(uint32_t task);
-void	 fuse_retry_end(fuse_req_t);
-/* Replaces gfs_lookup(). */
+/* fuse_retry.c: replaces gfs_lookup(). */
 int	 fuse_retry_lookup(fuse_req_t, struct ginode *dir, const char *name,
 	    struct ginode **);
 /*

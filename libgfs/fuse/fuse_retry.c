@@ -6,7 +6,7 @@
  * requests, and between them another node can create the name, or free the file
  * that the name had.  The reply is then ESTALE, after which the kernel repeats
  * the call, but only once.  So a task that got ESTALE counts as retrying, until
- * it opens a file or has used up CREDIT requests.
+ * it opens a file or has used up its credit of requests.
  *
  * fuse_retry.1  A file that a retrying task looks up stays open for KEEP_US, so
  *     that no node frees it before the task's OPEN.
@@ -19,10 +19,10 @@
 #include <errno.h>
 
 #include "fuse_caller.h"
-#include "fuse_names.h"
+#include "fuse_req.h"
+#include "fuse_task.h"
 
 enum {
-	CREDIT = 8, /* each name may be looked up twice, and be a link */
 	KEEP_US = 5000000,
 	POLL_US = 100000
 };
@@ -33,47 +33,16 @@ struct kept {
 	struct ginode *ip;
 };
 
-/* Hashed by task.  Global, since a process serves one mount. */
-static struct retry {
-	uint32_t task;
-	unsigned credit;
-} retries[256];
-
-void
-fuse_retry_begin(uint32_t task)
-{
-	retries[task % NITEMS(retries)] = (struct retry){ task, CREDIT };
-	fuse_names_expect_retry(task);
-}
-
-/* NULL if the caller is not retrying. */
-static struct retry *
-find_retry(fuse_req_t req)
-{
-	uint32_t task = (uint32_t)fuse_req_ctx(req)->pid;
-	struct retry *r = &retries[task % NITEMS(retries)];
-
-	return !host(req)->alone && r->task == task && r->credit > 0 ? r : NULL;
-}
-
+/* False if the caller is not retrying. */
 static bool
 spend_credit(fuse_req_t req)
 {
-	struct retry *r = find_retry(req);
+	struct fuse_task *t = task_find((uint32_t)fuse_req_ctx(req)->pid);
 
-	if (r != NULL)
-		r->credit--;
-	return r != NULL;
-}
-
-/* All tasks outside our PID namespace are task 0; another may be retrying. */
-void
-fuse_retry_end(fuse_req_t req)
-{
-	struct retry *r = find_retry(req);
-
-	if (r != NULL && r->task != 0)
-		r->credit = 0;
+	if (t == NULL || t->credit == 0)
+		return false;
+	t->credit--;
+	return true;
 }
 
 /* Opens the inode, and proves that it exists.  An error drops the reference. */

@@ -15,7 +15,7 @@
 #include <errno.h>
 
 #include "fuse_caller.h"
-#include "fuse_req.h"
+#include "fuse_host.h"
 
 #define POLL_US 250000
 #define LONG_US 1000000
@@ -141,18 +141,6 @@ fuse_waits_interrupt_all(struct fuse_waits *ws)
 	TAILQ_FOREACH(w, &ws->all, entry)
 		if (!w->write_back)
 			env_stop(ws->env, w->fiber);
-}
-
-/*
- * A stopping mount interrupts callers that got no signal.  They must not see
- * EINTR, which the kernel turns into its internal errno 512 for a lock.
- */
-int
-fuse_final_error(const struct fuse_host *h, uint32_t task, int error)
-{
-	if (error == ESTALE)
-		fuse_retry_begin(task);
-	return error == EINTR && h->ended ? ENOTCONN : error;
 }
 
 void

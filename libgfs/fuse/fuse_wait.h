@@ -9,7 +9,6 @@
 #include "libgfs/env/meter.h"
 
 struct fuse_caller;
-struct fuse_host;
 
 struct fuse_waiting {
 	TAILQ_ENTRY(fuse_waiting) entry;
@@ -51,8 +50,6 @@ struct fuse_waiting *fuse_waits_self(struct fuse_waits *);
 unsigned fuse_waits_long(const struct fuse_waits *, uint64_t *longest);
 /* At shutdown: interrupts all requests except writeback. */
 void	 fuse_waits_interrupt_all(struct fuse_waits *);
-/* The errno to send to this task for a handler's result. */
-int	 fuse_final_error(const struct fuse_host *, uint32_t task, int error);
 /* Handles FUSE_INTERRUPT for this request. */
 void	 fuse_waits_signal(struct fuse_waits *, uint64_t unique);
 

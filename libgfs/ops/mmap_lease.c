@@ -53,8 +53,7 @@
  * mmap_lease.13  The reading task asks for those pages, applies the end of a
  *     single page, and compares its pages with the cached size, whenever it
  *     runs.  So after a short fill a recall waits until that task opens or
- *     closes the file, sleeps with no fill pending, or has used READER_CPU_US.
- *     Only the wait for a task that is not visible has a timeout.
+ *     closes the file, sleeps with no fill pending, or computes (task_watch.c).
  * mmap_lease.14  Only an open reaches the pages of a closed file, so those need
  *     no recall.  They count as filled again if the glock has stayed since the
  *     last close, and none was stored into.  Otherwise the kernel drops them in
@@ -71,8 +70,7 @@
 enum {
 	HOLD_US = 3000,
 	REFILL_US = 100000, /* mmap_lease.12: for each page */
-	REFILL_MAX_US = 500000,
-	UNSEEN_US = 2000000
+	REFILL_MAX_US = 500000
 };
 
 bool
@@ -248,12 +246,12 @@ note_reader(struct mmap_lease *p, const struct span *s, uint32_t task,
 		(p->writers > 0 && !shrunk)))
 		return;
 	*r = (struct reader){ .awaited = true,
-		.task = task,
+		.watch = { task, STEP_COPY, .since = env_now(p->env) },
 		.fills = r->fills + 1 };
 	if (refused ||
 	    (size_most(p) > p->ip->size && s->end - s->off == p->kernel->page))
-		r->unseen_until =
-		    env_now(p->env) + (p->writers > 0 ? REFILL_US : UNSEEN_US);
+		r->watch.step =
+		    p->writers > 0 ? STEP_REFILL_WRITTEN : STEP_REFILL;
 }
 
 /*

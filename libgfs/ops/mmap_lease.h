@@ -12,15 +12,9 @@
 #define GFS_MMAP_LEASE_H
 
 #include "libgfs/common/gfs.h"
+#include "task_watch.h"
 
 #define MMAP_LEASE_END	UINT64_MAX	/* past the end of any file */
-
-enum mmap_lease_task {
-	TASK_UNSEEN,	/* not visible in /proc */
-	TASK_RUNNABLE,
-	TASK_BUSY,	/* uninterruptible */
-	TASK_ASLEEP	/* sleeping, or exited */
-};
 
 enum {
 	/* Invalidate the replies in flight, even if the size is unchanged. */
@@ -48,8 +42,7 @@ struct mmap_lease_kernel {
 	int	(*barrier)(void *arg, uint64_t id);
 	/* Has any request of the mount been blocked for a second? */
 	bool	(*call_waits)(void *arg);
-	/* Sets *ran to the task's CPU time in us, or 0. */
-	enum mmap_lease_task (*task)(void *arg, uint32_t task, uint64_t *ran);
+	task_read_fn *task;
 	/* A fiber of this module starts or exits; the lease must outlive it. */
 	void	(*pin)(void *arg, uint64_t id, bool begins);
 	size_t	 page;		/* bytes */

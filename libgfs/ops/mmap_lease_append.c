@@ -27,7 +27,6 @@ enum {
 	REQUEST_BYTES = 1 << 20, /* its page count is the segment limit */
 	HOLD_US = 10000,	 /* least hold time of a busy lock */
 	PAUSE_US = 500,		 /* the lock is idle after this */
-	COMPUTES_US = 10000,	 /* mmap_lease_append.2: CPU time */
 	RAISES_MAX = 64,	 /* mmap_lease_append.4 */
 	BUSY_US = 1000000,
 	UNSEEN_US = 100000
@@ -49,26 +48,6 @@ is_unlock_due(const struct mmap_lease *p)
 	    env_now(p->env) >= p->appends.locked_at + HOLD_US;
 }
 
-/* mmap_lease_append.2, mmap_lease_append.4; a request may still be unread. */
-static bool
-task_has_left(struct mmap_lease *p)
-{
-	struct appends *a = &p->appends;
-	uint64_t idle = env_now(p->env) - a->answered_at, ran = 0;
-
-	switch (p->kernel->task(p->arg, a->task, &ran)) {
-	case TASK_ASLEEP:
-		return true;
-	case TASK_RUNNABLE:
-	case TASK_BUSY:
-		if (a->ran == 0)
-			a->ran = ran;
-		return ran >= a->ran + COMPUTES_US || idle >= BUSY_US;
-	default:
-		return idle >= UNSEEN_US;
-	}
-}
-
 static bool
 between_calls(struct mmap_lease *p)
 {
@@ -76,11 +55,13 @@ between_calls(struct mmap_lease *p)
 	uint64_t arrived = a->arrived;
 
 	if (a->answered != arrived ||
-	    env_now(p->env) < a->answered_at + PAUSE_US)
+	    env_now(p->env) < a->sender.since + PAUSE_US)
 		return false;
 	if (!a->unfinished)
 		return true;
-	if (!task_has_left(p))
+	/* mmap_lease_append.2, mmap_lease_append.4; a request may be unread. */
+	if (env_now(p->env) < a->sender.since + BUSY_US &&
+	    lease_poll_task(p, &a->sender) == TASK_RUNNABLE)
 		return false;
 	p->kernel->settle(p->arg);
 	return a->arrived == arrived;
@@ -148,7 +129,6 @@ append_end(struct mmap_lease *p, const struct mmap_lease_write *w)
 	a->unfinished =
 	    w->w.put == w->w.len && w->w.len >= REQUEST_BYTES / p->kernel->page;
 	a->next = w->w.off + w->w.len;
-	a->task = w->task;
 	if (!a->unfinished || !is_unlock_due(p))
 		return;
 	a->raises++;
@@ -165,8 +145,8 @@ mmap_lease_replied(struct mmap_lease *p, const struct mmap_lease_write *w)
 	if (!w->w.append || w->cached)
 		return;
 	a->answered++;
-	a->answered_at = env_now(p->env);
-	a->ran = 0;
+	a->sender = (struct task_watch){ w->task, STEP_APPEND,
+		.since = env_now(p->env) };
 	env_wake_all(p->env, &p->wq);
 }
 

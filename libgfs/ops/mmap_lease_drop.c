@@ -12,7 +12,6 @@
 #include "mmap_lease_int.h"
 
 enum {
-	READER_CPU_US = 2000, /* mmap_lease.13 */
 	READER_POLL_US = 1000,
 	GRACE_US = 1000, /* mmap_lease.4: first stall timeout */
 	GRACE_MAX_US = 4000000,
@@ -190,16 +189,11 @@ static bool
 is_reading(struct mmap_lease *p)
 {
 	struct reader *r = &p->reader;
-	uint64_t ran = 0, fills = r->fills;
-	enum mmap_lease_task state = p->kernel->task(p->arg, r->task, &ran);
+	uint64_t fills = r->fills;
+	enum task_state state = lease_poll_task(p, &r->watch);
 
-	if (state == TASK_RUNNABLE && ran != 0) {
-		if (r->ran == 0)
-			r->ran = ran;
-		return ran - r->ran < READER_CPU_US;
-	}
-	if (state == TASK_RUNNABLE || state == TASK_UNSEEN)
-		return env_now(p->env) < r->unseen_until;
+	if (state != TASK_ASLEEP && state != TASK_BUSY)
+		return state == TASK_RUNNABLE;
 	p->kernel->settle(p->arg);
 	return r->fills != fills ||
 	    (p->refill.off < p->refill.end &&
@@ -209,7 +203,7 @@ is_reading(struct mmap_lease *p)
 void
 mmap_lease_task_returned(struct mmap_lease *p, uint32_t task)
 {
-	if (p != NULL && p->reader.task == task)
+	if (p != NULL && p->reader.watch.task == task)
 		p->reader.awaited = false;
 }
 

@@ -26,9 +26,8 @@ struct appends {
 	uint64_t	 arrived, answered;	/* requests */
 	bool		 unfinished;	/* the last call may continue */
 	uint64_t	 next;		/* offset of its next part */
-	uint32_t	 task;		/* its sender */
-	uint64_t	 answered_at, locked_at;	/* us */
-	uint64_t	 ran;		/* us: its first CPU time seen, or 0 */
+	struct task_watch sender;	/* since the last reply */
+	uint64_t	 locked_at;	/* us */
 	unsigned	 raises; /* uses of mmap_lease_append.3 */
 	bool		 yielding;	/* the yield fiber runs */
 };
@@ -36,10 +35,8 @@ struct appends {
 /* mmap_lease.13: the task of the last short fill. */
 struct reader {
 	bool		 awaited;
-	uint32_t	 task;
+	struct task_watch watch;
 	uint64_t	 fills;		/* noted since the pages were dropped */
-	uint64_t	 ran;		/* us: its first CPU time seen, or 0 */
-	uint64_t	 unseen_until;	/* us */
 };
 
 /* mmap_lease_lower.c */
@@ -114,6 +111,12 @@ struct mmap_lease {
 	struct lowering	 lower;
 	struct cached	 cached;
 };
+
+static inline enum task_state
+lease_poll_task(const struct mmap_lease *p, struct task_watch *w)
+{
+	return task_poll(w, env_now(p->env), p->kernel->task, p->arg);
+}
 
 /*
  * mmap_lease.c: runs fn(p) in a fiber, which must call mmap_lease_done() last.

@@ -47,7 +47,6 @@ enum {
 	REPEAT_US =
 	    400000, /* stat(2) waits for a page, but the size is wrong */
 	GIVE_UP_US = 5000000,
-	TASK_CPU_US = 2000, /* mmap_lease_lower.3 */
 	UNSEEN_US = 100000,
 	BRIEF_US = 1000000,
 	IDLE_POLLS = 3
@@ -118,20 +117,17 @@ is_changing(const struct mmap_lease *p)
 static bool
 await_last_task(struct mmap_lease *p, uint64_t deadline)
 {
-	enum mmap_lease_task state;
-	uint64_t first = 0, ran = 0;
+	struct task_watch w = { .step = STEP_SET_SIZE };
+	enum task_state state;
 
 	/* A write that waits for us has the inode lock. */
 	while (p->writes == 0 && env_now(p->env) < deadline) {
-		state = p->kernel->task(p->arg, p->ip->sized.task, &ran);
-		if (state == TASK_ASLEEP || state == TASK_BUSY)
+		if (w.task != p->ip->sized.task)
+			w.ran = 0;
+		w.task = p->ip->sized.task;
+		w.since = p->lower.changed_at;
+		if ((state = lease_poll_task(p, &w)) != TASK_RUNNABLE)
 			return state == TASK_BUSY;
-		if (first == 0)
-			first = ran;
-		if (ran != 0 ?
-			ran - first >= TASK_CPU_US :
-			env_now(p->env) >= p->lower.changed_at + UNSEEN_US)
-			break;
 		env_sleep(p->env, POLL_US);
 	}
 	return false;

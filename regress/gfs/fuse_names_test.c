@@ -13,7 +13,7 @@
 #include <stdio.h>
 
 #include "libgfs/fuse/fuse_caller.h"
-#include "libgfs/fuse/fuse_req.h"
+#include "libgfs/fuse/fuse_names.h"
 #include "libgfs/fuse/fuse_syscall.h"
 #include "regress/rig/gfs/pair.h"
 
@@ -117,7 +117,7 @@ serve_create(uint64_t dir, const char *name)
 		false, &ip, &existed));
 	if (last.error != 0)
 		return;
-	fuse_retry_end(&last);
+	fuse_names_opened(ip);
 	gfs_closed(ip);
 	gfs_iput(ip);
 }
@@ -369,6 +369,9 @@ check_created(void)
 {
 	put_name("a", S_IFREG);
 	EXPECT(ESTALE, CREATE, "a");
+	sender = NEIGHBOUR;
+	EXPECT(ESTALE, CREATE, "a");
+	sender = USER;
 	EXPECT(0, CREATE, "a");
 	EXPECT(ESTALE, CREATE, "a");
 }

@@ -23,12 +23,12 @@ enum {
 
 static struct gfs *fs[NODES];
 static struct {
-	enum mmap_lease_task state;
+	enum task_state state;
 	uint64_t ran;
 	bool overtaken;
 } sender;
 
-static enum mmap_lease_task
+static enum task_state
 sender_state(void *arg, uint32_t task, uint64_t *ran)
 {
 	*ran = sender.ran;

@@ -127,7 +127,7 @@ fuse_task_cpu_us(int proc, uint32_t task)
 }
 
 void
-fuse_retry_begin(uint32_t task)
+fuse_expect_retry(struct fuse_host *host, uint32_t task)
 {
 }
 
@@ -212,10 +212,10 @@ plock_close_await(struct ginode *ip)
 {
 }
 
-uint32_t
-fuse_nfs_mark_pid(const struct fuse_host *host, uint32_t pid)
+bool
+fuse_task_is_nfsd(int proc, uint32_t task)
 {
-	return pid;
+	return false;
 }
 
 void

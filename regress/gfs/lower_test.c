@@ -61,7 +61,7 @@ static struct {
 	size_t data; /* bytes of the page */
 	bool valid, locked, truncating, undoes, stop;
 	bool awaits_drop; /* the next fill is late */
-	enum mmap_lease_task writer;
+	enum task_state writer;
 	unsigned fibers, descriptors, probes, sends, timeouts, drops;
 } k;
 
@@ -184,7 +184,7 @@ settle(void *arg)
 {
 }
 
-static enum mmap_lease_task
+static enum task_state
 task_state(void *arg, uint32_t task, uint64_t *ran)
 {
 	*ran = 1;

@@ -93,6 +93,18 @@ fuse_task_cpu_us(int proc, uint32_t task)
 	return 1;
 }
 
+uint32_t
+fuse_task_process(int proc, uint32_t task)
+{
+	return task;
+}
+
+bool
+fuse_task_is_nfsd(int proc, uint32_t task)
+{
+	return false;
+}
+
 struct fnode *
 fnode_next_twin(struct fuse_host *host, uint64_t key, struct fnode *n)
 {

@@ -290,7 +290,7 @@ call_waits(void *arg)
 }
 
 /* One task at a time writes to a file, so the task id is the file number. */
-static enum mmap_lease_task
+static enum task_state
 task(void *arg, uint32_t file, uint64_t *ran)
 {
 	const struct kernel *k = arg;

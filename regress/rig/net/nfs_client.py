@@ -11,10 +11,13 @@ lock is released, as the kernel does within the write.  With "returns", the clie
 renews its lease at that moment instead, so ctl must stay empty.
 """
 
+import ctypes
 import fcntl
 import os
 import signal
 import sys
+import threading
+import time
 from pathlib import Path
 
 
@@ -33,7 +36,8 @@ def describe_state(kind: str, path: str) -> str:
 
 def main() -> None:
     folder, (status, locked, opened) = Path(sys.argv[1]), sys.argv[2:5]
-    Path("/proc/self/comm").write_text("nfsd")
+    while "VmSize" in Path("/proc/self/status").read_text():
+        time.sleep(0.01)
     file = os.open(locked, os.O_RDWR)
     fcntl.lockf(file, fcntl.LOCK_EX, 10)
     folder.mkdir(parents=True)
@@ -42,7 +46,6 @@ def main() -> None:
         + describe_state("lock", locked)
     )
     (folder / "ctl").touch()
-    signal.pthread_sigmask(signal.SIG_BLOCK, {signal.SIGIO})
     ctl = os.open(folder / "ctl", os.O_RDONLY)
     fcntl.fcntl(ctl, fcntl.F_SETLEASE, fcntl.F_RDLCK)
     write_info(folder, status)
@@ -56,4 +59,8 @@ def main() -> None:
     signal.pause()
 
 
-main()
+# Without its first thread a process shows no memory, like a thread of the kernel.
+Path("/proc/self/comm").write_text("nfsd")
+signal.pthread_sigmask(signal.SIG_BLOCK, {signal.SIGIO})
+threading.Thread(target=main).start()
+ctypes.CDLL(None).pthread_exit(None)
