@@ -56,6 +56,7 @@ Requires:	util-linux
 Requires(post):	/usr/bin/systemd-sysusers
 Requires(post):	/usr/bin/systemd-tmpfiles
 Suggests:	(fence-agents-all or fence-agents)
+Suggests:	libvirt-client
 Suggests:	openssh-clients
 Suggests:	/usr/sbin/sendmail
 

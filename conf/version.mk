@@ -14,7 +14,8 @@ SRCS	+= clusterd/base/build_version.c
 $(O)/build_version.o: clusterd/base/build_version.c GNUmakefile
 	$(call compile)
 
-VERSIONED := $(addprefix $(O)/,build_version.o sbin/fence_pacemaker sbin/clusterd-setup)
+VERSIONED := $(addprefix $(O)/,build_version.o sbin/fence_pacemaker sbin/clusterd-setup \
+    sbin/clusterd-guest)
 $(VERSIONED): VERSION := $(BUILD_VERSION)
 $(VERSIONED): $(O)/version
 

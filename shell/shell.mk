@@ -14,3 +14,10 @@ $(O)/sbin/clusterd-setup: shell/setup/main.sh \
 	@mkdir -p $(@D)
 	$(Q){ sed 's|@VERSION@|$(VERSION)|g' $(filter %.sh,$^) && echo 'main "$$@"'; } >$@ && chmod 755 $@
 INSTALL_SBIN += $(O)/sbin/clusterd-setup
+
+# The script that runs guests of libvirt as services.
+PROGS += $(O)/sbin/clusterd-guest
+$(O)/sbin/clusterd-guest: clusterd/services/guest.sh
+	@mkdir -p $(@D)
+	$(Q)sed 's|@VERSION@|$(VERSION)|g' $< >$@ && chmod 755 $@
+INSTALL_SBIN += $(O)/sbin/clusterd-guest

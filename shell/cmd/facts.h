@@ -30,6 +30,9 @@ void	 facts_print_change(FILE *, const char *path, const char *from,
 /* Returns the exit code, or a failure if the output is incomplete. */
 int	 facts_flush(struct shell *, int ex);
 
+/* facts_guest.c */
+int	 facts_print_guest(struct shell *, char *const *words, unsigned n);
+
 /* facts_running.c */
 int	 facts_print_running(struct shell *);
 

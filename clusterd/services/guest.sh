@@ -1,0 +1,351 @@
+#!/bin/sh
+# SPDX-License-Identifier: ISC
+# Copyright (c) 2026 The clusterd authors
+#
+# clusterd-guest(8): the calls of libvirt for a service with the key "guest".
+# The runner decides; see runner_move.c.  The last line of output is the message.
+#
+# guest.1  Each qemu begins paused, and is resumed only inside the service's slice.
+#     So a request that libvirt completes after a release runs no guest.
+# guest.2  A start resumes an existing qemu only if the held file says "arrived",
+#     and tries that once: another qemu that has the image may change the disk.
+# guest.3  A migration begins at most once, and never after its abort.  Its process
+#     holds the lock of the migration's folder, whose files record its progress.
+# guest.4  After a migration has succeeded, the source is never resumed.
+
+set -u
+PATH=${PATH:-/usr/bin:/bin}:${0%/*}/../bin
+LC_ALL=C
+export PATH LC_ALL
+umask 077
+
+ABORTED=10 COPYING=11 UNMOUNTED=12
+SERVICES=/run/clusterd/services
+USAGE='usage: only clusterd runs this program; see clusterd-guest(8)'
+NEWLINE='
+'
+
+fail() {
+	printf '%s\n' "$1" >&2
+	exit "${2:-1}"
+}
+
+# --- libvirt -----------------------------------------------------------------
+
+# ask_at URI SECONDS WORD...: runs virsh, and sets answer.  0 means no timeout.
+ask_at() {
+	_uri=$1 _seconds=$2
+	shift 2
+	answer=$(timeout --foreground -s KILL "$_seconds" virsh -q -c "$_uri" "$@" 2>&1)
+}
+
+ask() {
+	ask_at qemu:///system 10 "$@"
+}
+
+# Prints libvirt's words in the answer as one line.
+quote_error() {
+	printf '%s\n' "$answer" | tr -s '\r\n' '  ' |
+	    sed '/error: /!s/.*/virsh has not answered/; s/.*error: //; s/ $//'
+}
+
+# Sets pid and uuid, also without libvirt's daemon.  virsh gets the UUID, because
+# it takes a name such as 100 for the number of another guest.
+find_qemu() {
+	pid=''
+	{ read -r pid <"/run/libvirt/qemu/$name.pid"; } 2>/dev/null
+	uuid=$(sed -zn "/^guest=$name,/,\${/^-uuid\$/{n;p;q}}" \
+	    "/proc/${pid:-none}/cmdline" 2>/dev/null | tr -d '\0')
+	[ -n "$uuid" ]
+}
+
+print_slice() {
+	printf 'clusterd-%s.slice\n' "$(printf %s "$name" | sed 's/-/\\x2d/g')"
+}
+
+is_in_slice() {
+	grep -s ^0:: "/proc/$pid/cgroup" | grep -qF "/clusterd.slice/$(print_slice)/"
+}
+
+# qemu's own announcement to the switches came while the guest was paused.
+announce_guest() {
+	ask qemu-monitor-command "$uuid" --hmp announce_self || :
+}
+
+# --- the definition ----------------------------------------------------------
+
+# has_move PATTERN: compares "PHASE,PEER,SERIAL," of the held file.
+has_move() {
+	grep -qs " move=$1" "$SERVICES/$name.held"
+}
+
+# with_entry FUNCTION: calls it with the XML and the mount points of the service.
+with_entry() {
+	[ -s "$SERVICES/$name.guest" ] ||
+	    fail "$name is no guest of this node; see: clustershell service"
+	while IFS= read -r _path; do
+		set -- "$@" "$_path"
+	done <"$SERVICES/$name.guest"
+	"$@"
+}
+
+# has_volumes XML MOUNT...: a dead mount fails each request.
+has_volumes() {
+	shift
+	for mount; do
+		mountpoint -q -- "$mount" && stat -f -- "$mount" >/dev/null 2>&1 || return
+	done
+}
+
+# read_facts XML OWNER MOUNT...: sets facts; see facts_guest.c.
+read_facts() {
+	facts=$(clustershell cluster facts --guest "$name" "$@" 2>&1) ||
+	    fail "$(printf '%s\n' "$facts" | sed -n 's/.*clustershell: //p')"
+}
+
+print_fact() {
+	printf '%s\n' "$facts" | sed -n "/^\$/q; s/^$1=//p"
+}
+
+# check_node XML MOUNT...
+check_node() {
+	command -v virsh >/dev/null ||
+	    fail "libvirt is not installed: install it, or name other nodes in the service"
+	ask list --all --persistent --uuid --name ||
+	    fail "libvirt does not answer: start its daemon ($(quote_error))"
+	grep -qs . /sys/fs/cgroup/cgroup.controllers &&
+	    [ "$(systemctl show -P LoadState systemd-machined)" = loaded ] ||
+	    fail "libvirt needs systemd-machined and cgroup controllers: install systemd-container"
+	has_volumes "$@" || fail "$mount is not mounted; see: why fs" $UNMOUNTED
+	_xml=$1
+	shift
+	read_facts "$_xml" "${owner:-none}" "$@"
+	# Otherwise "virsh start" or autostart would run the guest without the lock.
+	_defined=$(printf '%s\n' "$answer" | sed -n \
+	    -e "/^$(print_fact uuid) /I{s/ .*//p;q}" -e "s/^\([^ ]*\) $name *\$/\1/p")
+	[ -z "$_defined" ] ||
+	    fail "libvirt has its own definition of $name here: type virsh undefine --keep-nvram $_defined"
+	# The second look excuses a qemu that has just exited.
+	! find_qemu || is_in_slice || ! find_qemu ||
+	    fail "$name runs here outside its service: shut it down with virsh shutdown $uuid"
+}
+
+# --- the unit ----------------------------------------------------------------
+
+# create_guest XML MOUNT...: it may wait for the volume, so it has no timeout.
+create_guest() {
+	ask capabilities || fail "libvirt does not answer: start its daemon ($(quote_error))"
+	owner=$(printf '%s\n' "$answer" |
+	    sed -n '/<baselabel.*>+[0-9]*:+[0-9]*</{s/[^>]*>//; s/<.*//p; q}')
+	check_node "$@"
+	! find_qemu || fail "a qemu of $name exists already, and its memory may be out of date"
+	print_fact file | xargs -r -d '\n' chown -h -- "$(print_fact owner)" || exit 1
+	printf '%s\n' "${facts#*"$NEWLINE$NEWLINE"}" >"$state/xml" || exit 1
+	ask_at qemu:///system 0 create --paused "$state/xml" ||
+	    fail "libvirt cannot start $name: $(quote_error)"
+}
+
+# Sets answer.  A restart of libvirt's daemon must not cost the only copy.
+await_state() {
+	while find_qemu; do
+		! ask domstate "$uuid" || return 0
+		sleep 0.2
+	done
+	fail "the qemu of $name has exited; see /var/log/libvirt/qemu/$name.log"
+}
+
+start_guest() {
+	rm -rf "$state" && mkdir -p "$state" || exit 1
+	has_move arrived, || with_entry create_guest # guest.2
+	await_state
+	if ! is_in_slice; then # guest.1
+		ask destroy "$uuid"
+		fail "libvirt has started $name outside its slice; see: systemctl status systemd-machined"
+	fi
+	[ -e "$SERVICES/$name.permit" ] || fail "this node no longer has the service $name"
+	if [ "$answer" != running ] && ! ask_at qemu:///system 0 resume "$uuid"; then
+		_why=$(quote_error)
+		await_state
+		[ "$answer" = running ] || fail "libvirt cannot resume $name: $_why"
+	fi
+	! has_move arrived, || announce_guest
+	echo "$pid" >"$state/pid"
+}
+
+# A guest that is booting misses the request, so the request is repeated.  systemd
+# ends qemu when this function returns, or at the timeout.
+stop_guest() {
+	while find_qemu && [ "$pid" = "${MAINPID:-}" ] && ! has_move copied, &&
+	    (with_entry has_volumes); do
+		_migrates=''
+		mkdir -p "$state/$(sed -n 's/.* move=[a-z]*,[0-9]*,\([0-9]*\),.*/\1/p' \
+		    "$SERVICES/$name.held")" # guest.3: it may not have begun yet
+		for job in "$state"/*/; do
+			[ ! -d "$job" ] || end_migration || _migrates=yes
+			[ ! -e "$job/copied" ] || return 0 # guest.4
+		done
+		if [ -z "$_migrates" ] && ask domstate "$uuid"; then
+			[ "$answer" != paused ] || ask resume "$uuid"
+			ask shutdown "$uuid"
+		fi
+		timeout 3 tail -s 0.1 --pid="$pid" -f /dev/null
+	done
+	return 0
+}
+
+# --- the migration -----------------------------------------------------------
+
+# check_live XML MOUNT...: a disk may have been attached since the boot.
+check_live() {
+	ask domstate "$uuid" || fail "libvirt does not answer on the source: $(quote_error)"
+	[ "$answer" = running ] ||
+	    fail "the guest is $answer: type virsh resume $uuid on its node, or use --cold"
+	ask dumpxml "$uuid" || fail "libvirt does not answer on the source: $(quote_error)"
+	printf '%s\n' "$answer" >"$job/xml"
+	shift
+	read_facts "$job/xml" none "$@"
+}
+
+# reach_target NODE HOST: sets uri, and answer to the figures of that node's memory.
+reach_target() {
+	_why=''
+	for _host; do
+		uri="qemu+ssh://$_host/system?no_tty=1&$tag"
+		! ask_at "$uri" 15 nodememstats || return 0
+		_why=${_why:-$(quote_error)}
+	done
+	fail "root cannot reach libvirt on $1 by ssh, with a key that has no passphrase: $_why"
+}
+
+# Huge pages are not among the free memory, and qemu fails at once without them.
+check_memory() {
+	_free=$(printf '%s\n' "$answer" |
+	    awk -F : '/^(free|buffers|cached)/ { n += $2 } END { printf "%d", n / 1024 }')
+	_needed=$(awk -F '[<>]' '$2 ~ /^currentMemory/ { n = $3 } $2 ~ /^hugepages/ { n = 0 }
+	    END { printf "%d", n / 1024 }' "$job/xml")
+	[ "$_free" -ge "$_needed" ] ||
+	    fail "$1 has $_free MiB of memory left, and the guest needs $_needed: choose another node"
+}
+
+# copy_guest SERIAL NODE ADDRESS: the process of the transient unit.
+copy_guest() {
+	exec 8<"$job"
+	flock 8 && [ ! -e "$job/log" ] && [ ! -e "$job/aborted" ] &&
+	    has_move "sending,[0-9]*,$1," || exit 0 # guest.3
+	exec >"$job/log" 2>&1
+	case $3 in
+	*:*) address=[$3] ;;
+	*) address=$3 ;;
+	esac
+	find_qemu || fail "the guest does not run"
+	with_entry check_live
+	reach_target "$2" "$address"
+	check_memory "$2"
+	[ ! -e "$job/aborted" ] || fail "the migration was aborted"
+	# libvirt does not know that the volumes are shared, so it needs --unsafe.
+	if ! virsh -q -c qemu:///system migrate --live --p2p --suspend --auto-converge \
+	    --abort-on-error --unsafe --verbose --migrateuri "tcp://$address" \
+	    "$uuid" "$uri" >"$job/virsh" 2>&1; then
+		answer=$(cat "$job/virsh")
+		fail "libvirt: $(quote_error)"
+	fi
+	! find_qemu || { ask domstate "$uuid" && [ "$answer" = paused ]; } || ! find_qemu ||
+	    fail "the guest may have run on the source after the copy"
+	: >"$job/copied"
+}
+
+# send_guest SERIAL NODE ADDRESS
+send_guest() {
+	[ ! -e "$job/aborted" ] || [ -e "$job/log" ] || fail "the migration was aborted"
+	if [ ! -e "$job/log" ]; then
+		# This fails if the call of an earlier runner has just started the unit.
+		_why=$(systemd-run -q --collect --slice="$(print_slice)" \
+		    --unit="clusterd-migration-$name-$1" -- "$0" copy "$name" "$@" 2>&1)
+		_tries=0
+		until [ -e "$job/log" ]; do
+			[ $((_tries += 1)) -le 200 ] ||
+			    fail "systemd has not started the migration: ${_why:-see its journal}"
+			sleep 0.05
+		done
+	fi
+	if ! flock -w 1 "$job" true; then
+		_percent=$(sed -n 's/.*: \[ *\([0-9][0-9]*\)[.0-9]* %.*/\1/p' "$job/virsh" 2>/dev/null)
+		echo "${_percent:-0}"
+		exit $COPYING
+	fi
+	[ -e "$job/copied" ] ||
+	    fail "$(tail -n 1 "$job/log" | grep . || echo "the migration's process was killed")"
+}
+
+# libvirt's job outlives virsh, and may leave the guest paused.
+recover_source() {
+	[ -e "$job/virsh" ] && [ ! -e "$job/copied" ] && find_qemu || return 0
+	ask domjobabort "$uuid"
+	ask domjobinfo "$uuid" && printf '%s\n' "$answer" | grep -q '^Job type: *None' &&
+	    ask domstate --reason "$uuid" || return
+	case $answer in
+	"paused (user)" | "paused (I/O error)") ;;
+	paused*) ask resume "$uuid" || return ;;
+	esac
+	announce_guest
+}
+
+# One attempt to end the migration in $job, which may have succeeded.
+end_migration() {
+	[ ! -e "$job/ended" ] || return 0
+	: >"$job/aborted"
+	if ! flock -n "$job" true; then
+		[ ! -e "$job/virsh" ] || ! find_qemu || ask domjobabort "$uuid"
+	fi
+	{
+		flock -w 1 8 && { [ -e "$job/ended" ] || recover_source; } && : >"$job/ended"
+	} 8<"$job"
+}
+
+# libvirt waits for a target that hangs, perhaps with the guest paused.  The tag in
+# the URI marks the ssh of this migration.
+cut_connection() {
+	kill $(grep -lsz "virt-ssh-[h]elper .*$tag" /proc/[0-9]*/cmdline |
+	    cut -d / -f 3) 2>/dev/null
+}
+
+abort_migration() {
+	_began=$(date +%s)
+	until end_migration; do
+		_seconds=$(($(date +%s) - _began))
+		[ $_seconds -lt 3 ] || cut_connection
+		[ $_seconds -lt 6 ] ||
+		    fail "libvirt has not ended the migration; see: virsh domjobinfo $name"
+		sleep 0.2
+	done
+	[ -e "$job/copied" ] || exit $ABORTED
+}
+
+usage() {
+	fail "$USAGE" 64
+}
+
+case ${1:-} in
+--version) echo "clusterd-guest @VERSION@" && exit ;;
+--help) echo "$USAGE" && exit ;;
+esac
+[ $# -ge 2 ] || usage
+verb=$1 name=$2 state=/run/clusterd/guests/$2 owner=''
+shift 2
+case $name in '' | -* | *[!A-Za-z0-9_-]*) usage ;; esac
+case $verb,$# in
+send,3 | copy,3 | abort,1)
+	case $1 in '' | *[!0-9]*) usage ;; esac
+	job=$state/$1 tag=clusterd=$name.$1.migration
+	[ -d "$job" ] || mkdir -p "$job" || exit 1
+	;;
+esac
+case $verb,$# in
+ready,[1-9]*) check_node "$@" ;;
+start,0) start_guest ;;
+stop,0) stop_guest ;;
+send,3) send_guest "$@" ;;
+copy,3) copy_guest "$@" ;;
+abort,1) abort_migration ;;
+*) usage ;;
+esac
