@@ -376,6 +376,8 @@ fuse_op_fallocate(fuse_req_t req, fuse_ino_t ino, int mode, off_t off,
 
 	fuse_direct_over(req, n->ip);
 	fuse_resized(req, ino);
+	fuse_mode_note_allocation(host(req), n,
+	    (mode & FALLOC_FL_KEEP_SIZE) == 0);
 	error = fuse_await_writes(host(req), n, ACCESS_WRITE, (uint64_t)off,
 	    (uint64_t)len);
 	if (error == 0 && n->pages != NULL)
@@ -385,6 +387,7 @@ fuse_op_fallocate(fuse_req_t req, fuse_ino_t ino, int mode, off_t off,
 		error =
 		    gfs_fallocate(n->ip, mode, (uint64_t)off, (uint64_t)len);
 	invalidate_if_changed(req, n, error);
+	fuse_mode_note_allocation(host(req), n, false);
 	reply_error(req, error);
 }
 

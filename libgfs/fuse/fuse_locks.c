@@ -147,7 +147,7 @@ interrupt_request(void *arg)
 	gfs_plock_signal(arg);
 }
 
-/* Sends a request to the lock manager and waits; a signal cancels it. */
+/* Sends a request to the lock manager and waits; a signal may cancel it. */
 static int
 request_lock(struct fuse_host *h, struct fnode *n, enum lm_plock what,
     struct gfs_plock *pl)

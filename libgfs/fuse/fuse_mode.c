@@ -17,6 +17,8 @@
  *     the proof first waits for the node's creator, and for the task of the
  *     last SETATTR or LINK, which the kernel's inode lock orders.  The creator
  *     has run when a request names a node that is only in its locked parent.
+ *     A task is awaited once: that wait, or a later call of the task, settles
+ *     all earlier replies to it.
  * fuse_mode.4  A late reply can recreate an evicted inode with previous values.
  *     So a FORGET that leaves lookups counts as a change.
  * fuse_mode.5  If the proof fails, or takes GIVE_UP_US, the GETATTR is
@@ -24,7 +26,9 @@
  *     of attr.c applies for good.
  * fuse_mode.6  The proof holds no glock: a truncation that waits for one makes
  *     the kernel discard every reply.  So do steady reads and writes, which
- *     therefore pause during the later attempts.
+ *     therefore pause during the later attempts.  So does an allocation, which
+ *     may take minutes: the proof waits for its end, and after ALLOCATION_US
+ *     each GETATTR is answered as in fuse_mode.5.
  */
 
 #include <errno.h>
@@ -39,6 +43,7 @@
 enum {
 	POLL_US = 250,
 	GIVE_UP_US = 10000000,
+	ALLOCATION_US = 1000000,
 	PAUSE_US = 250 /* times the number of the attempt */
 };
 
@@ -46,6 +51,8 @@ struct proof {
 	struct fuse_host *host;
 	struct fnode *node;
 };
+
+static uint64_t replies; /* fuse_mode.3; a process serves one mount */
 
 bool
 fuse_mode_is_proven(const struct fnode *n)
@@ -60,17 +67,47 @@ has_twin(struct fuse_host *h, const struct fnode *n)
 	    NULL;
 }
 
+/* Reads, writes and releases can arrive after later requests of their task. */
+static bool
+is_synchronous(uint32_t opcode)
+{
+	return opcode == FUSE_LOOKUP || opcode == FUSE_GETATTR ||
+	    opcode == FUSE_SETATTR || opcode == FUSE_OPEN ||
+	    opcode == FUSE_CREATE || opcode == FUSE_MKNOD ||
+	    opcode == FUSE_MKDIR || opcode == FUSE_LINK;
+}
+
+/* fuse_mode.3.  Task 0 stands for many tasks. */
+static void
+settle_replies(struct fuse_host *h, uint32_t task, uint64_t upto)
+{
+	struct fuse_task *t = h->alone || task == 0 ? NULL : task_get(h, task);
+
+	if (t != NULL)
+		t->applied = MAX(t->applied, upto);
+}
+
+static bool
+is_applied(const struct mode_reply *r)
+{
+	const struct fuse_task *t = task_find(r->task);
+
+	return r->number <= (t != NULL ? t->applied : 0);
+}
+
 void
 fuse_mode_note_request(struct fuse_host *h, struct fnode *n,
     const struct fuse_caller *c)
 {
 	struct fuse_mode *m = &n->mode;
 
+	if (is_synchronous(c->opcode))
+		settle_replies(h, c->task, replies);
 	/* fuse_mode.3.  These two may name a node that the kernel lacks. */
 	if (m->made_in != 0 && c->opcode != FUSE_LOOKUP &&
 	    c->opcode != FUSE_FORGET) {
 		m->made_in = 0;
-		m->made = false;
+		m->made.number = 0;
 	}
 	if (n->ip == NULL ||
 	    (c->opcode != FUSE_SETATTR && c->opcode != FUSE_SETXATTR))
@@ -94,12 +131,10 @@ fuse_mode_note_entry(struct fuse_host *h, struct fnode *n, bool is_new)
 	if (c == NULL || h->alone)
 		return;
 	if (c->opcode == FUSE_LINK) {
-		m->setter = c->task;
-		m->set = true;
+		m->set = (struct mode_reply){ ++replies, c->task };
 	} else if (c->opcode == FUSE_CREATE || c->opcode == FUSE_MKNOD ||
 	    c->opcode == FUSE_MKDIR) {
-		m->maker = c->task;
-		m->made = true;
+		m->made = (struct mode_reply){ ++replies, c->task };
 		m->made_in = is_new ? c->node : 0;
 		n->ip->told.changes += !is_new;
 	} else if (m->made_in != 0 && m->made_in != c->node) {
@@ -121,44 +156,55 @@ fuse_mode_note_forget(struct fuse_host *h, struct fnode *n)
 		t->changes += t->changed;
 }
 
-/* The reply to CREATE is sent some time after its attributes were read. */
-static bool
-is_creating(const struct fuse_host *h, uint32_t task)
+/* The opcode of the task's synchronous request in progress, or 0. */
+static uint32_t
+find_call(struct fuse_host *h, uint32_t task)
 {
 	const struct fuse_waiting *w;
 
-	TAILQ_FOREACH(w, &h->waits.all, entry)
-		if (w->caller->task == task && w->caller->opcode == FUSE_CREATE)
-			return true;
-	return false;
+	TAILQ_FOREACH_REVERSE(w, &h->waits.all, fuse_waiting_list, entry)
+		if (w->caller->task == task &&
+		    is_synchronous(w->caller->opcode))
+			return w->caller->opcode;
+	return 0;
 }
 
 /* fuse_mode.3.  False: there is no evidence. */
 static bool
-await_task(struct fuse_host *h, uint32_t task, enum task_step step,
+await_task(struct fuse_host *h, const struct mode_reply *r, enum task_step step,
     uint64_t deadline)
 {
-	struct task_watch w = { task, .step = step };
+	struct task_watch w = { r->task, .step = step };
+	uint32_t call = find_call(h, r->task);
+	uint64_t sent = call == 0 ? replies : 0;
 	enum task_state state;
 
-	while ((state = fuse_poll_task(h, &w)) == TASK_RUNNABLE &&
-	    env_now(h->env) < deadline)
+	while (!is_applied(r)) {
+		state = fuse_poll_task(h, &w);
+		/* The reply to CREATE is sent some time after it was noted. */
+		if (state == TASK_UNSEEN ||
+		    (step == STEP_CREATE && call == FUSE_CREATE))
+			return false;
+		/* A blocked task may be the creator of another node. */
+		if (state == TASK_ASLEEP || state == TASK_COMPUTES)
+			settle_replies(h, r->task, sent);
+		if (state != TASK_RUNNABLE)
+			break;
+		if (env_now(h->env) >= deadline)
+			return false;
 		env_sleep(h->env, POLL_US);
-	return state != TASK_RUNNABLE && state != TASK_UNSEEN;
+	}
+	return true;
 }
 
-/* Only a creator can block before that, to allocate the inode. */
 static bool
 await_replies(struct fuse_host *h, struct fuse_mode *m, uint64_t deadline)
 {
 	const struct fuse_mode old = *m;
 
-	m->made = m->set = false;
-	if (old.made &&
-	    (is_creating(h, old.maker) ||
-		!await_task(h, old.maker, STEP_CREATE, deadline)))
-		return false;
-	return !old.set || await_task(h, old.setter, STEP_SET_MODE, deadline);
+	m->made.number = m->set.number = 0;
+	return await_task(h, &old.made, STEP_CREATE, deadline) &&
+	    await_task(h, &old.set, STEP_SET_MODE, deadline);
 }
 
 void
@@ -169,6 +215,25 @@ fuse_mode_await_quiet(struct fuse_host *h, const struct fnode *n)
 	while (until != 0 && until == n->mode.quiet_until &&
 	    env_wait(h->env, &h->wq, until) != ETIMEDOUT)
 		continue;
+}
+
+void
+fuse_mode_note_allocation(struct fuse_host *h, struct fnode *n, bool begins)
+{
+	n->mode.allocating = begins;
+	n->mode.skip_from = 0;
+	env_wake_all(h->env, &h->wq);
+}
+
+/* fuse_mode.6.  True if the allocation was a long one. */
+static bool
+outlast_allocation(struct fuse_host *h, const struct fuse_mode *m)
+{
+	uint64_t began = env_now(h->env);
+
+	while (m->allocating)
+		(void)env_wait(h->env, &h->wq, UINT64_MAX);
+	return env_now(h->env) >= began + ALLOCATION_US;
 }
 
 /* fuse_mode.2.  EAGAIN: the kernel has kept other values. */
@@ -209,8 +274,11 @@ prove_mode(struct fuse_host *h, struct fnode *n, int fd)
 
 	if (fuse_lowlevel_notify_inval_inode(h->se, fnode_id(h, n), -1, 0) != 0)
 		return false;
-	while ((error = read_back(h, n, fd, pause)) == EAGAIN &&
-	    env_now(h->env) < deadline) {
+	while ((error = read_back(h, n, fd, pause)) == EAGAIN) {
+		if (outlast_allocation(h, &n->mode))
+			deadline = env_now(h->env) + GIVE_UP_US;
+		if (env_now(h->env) >= deadline)
+			break;
 		env_sleep(h->env, pause);
 		pause += PAUSE_US;
 	}
@@ -258,6 +326,13 @@ prove_main(void *arg)
 	h->kernel.pin(h, n->key, false);
 }
 
+/* fuse_mode.6 */
+static bool
+is_skipped(const struct fuse_host *h, const struct fuse_mode *m)
+{
+	return m->skip_from != 0 && env_now(h->env) >= m->skip_from;
+}
+
 /* The proof has its own fiber, so that the callers can be killed. */
 static int
 await_proof(struct fuse_host *h, struct fnode *n)
@@ -266,16 +341,17 @@ await_proof(struct fuse_host *h, struct fnode *n)
 	uint64_t deadline =
 	    env_now(h->env) + (n->ip->told.guessed ? 0 : GIVE_UP_US);
 	uint32_t changes = n->ip->told.changes;
+	struct fuse_mode *m = &n->mode;
 	struct proof *p;
 
-	while (n->mode.proven < changes) {
+	while (m->proven < changes) {
 		if (env_stopped())
 			return EINTR;
 		if (env_now(h->env) >= deadline) {
 			end_proof(h, n, changes, false);
 			break;
 		}
-		if (!n->mode.proving) {
+		if (!m->proving) {
 			p = malloc(sizeof(*p));
 			if (p == NULL ||
 			    env_spawn(h->env, prove_main, p, "prove") == NULL) {
@@ -283,10 +359,17 @@ await_proof(struct fuse_host *h, struct fnode *n)
 				return ENOMEM;
 			}
 			*p = (struct proof){ h, n };
-			n->mode.proving = true;
+			m->proving = true;
 			h->kernel.pin(h, n->key, true);
 		}
-		(void)env_wait(h->env, &h->wq, deadline);
+		if (m->allocating && m->skip_from == 0)
+			m->skip_from = env_now(h->env) + ALLOCATION_US;
+		if (is_skipped(h, m)) {
+			end_proof(h, n, 0, false); /* the proof stays due */
+			break;
+		}
+		(void)env_wait(h->env, &h->wq,
+		    m->allocating ? MIN(deadline, m->skip_from) : deadline);
 	}
 	return 0;
 }
@@ -297,6 +380,7 @@ fuse_mode_prepare_reply(struct fuse_host *h, struct fnode *n, int error,
 {
 	const struct fuse_caller *c = env_caller();
 	struct gfs_told *t = &n->ip->told;
+	bool skips;
 
 	/* A twin misses the change, and after an error so does this node. */
 	if (c->opcode == FUSE_SETATTR && t->changed &&
@@ -306,13 +390,12 @@ fuse_mode_prepare_reply(struct fuse_host *h, struct fnode *n, int error,
 		if (error != 0)
 			fuse_cache_changed(h, n);
 	}
-	if (c->opcode == FUSE_SETATTR) {
-		n->mode.setter = c->task; /* fuse_mode.3 */
-		n->mode.set = true;
-	}
+	if (c->opcode == FUSE_SETATTR)
+		n->mode.set = (struct mode_reply){ ++replies, c->task };
 	if (c->opcode == FUSE_SETATTR || error != 0 || fuse_mode_is_proven(n) ||
 	    probe_sent(h, c->task))
 		return error;
+	skips = is_skipped(h, &n->mode);
 	error = await_proof(h, n);
-	return error != 0 ? error : fuse_pages_getattr(h, n->ip, st);
+	return error != 0 || skips ? error : fuse_pages_getattr(h, n->ip, st);
 }

@@ -14,14 +14,21 @@ struct fuse_caller;
 struct fuse_host;
 struct stat;
 
+/* fuse_mode.3: a reply that its task may not have applied. */
+struct mode_reply {
+	uint64_t	 number;	/* 0: none */
+	uint32_t	 task;
+};
+
 /* The state of a FUSE node. */
 struct fuse_mode {
 	uint64_t	 made_in;	/* its only parent so far, or 0 */
 	uint64_t	 quiet_until;	/* fuse_mode.6; us */
 	uint32_t	 proven;	/* gfs_told.changes at the last proof */
 	uint32_t	 locked;	/* the same, at a later SETATTR */
-	uint32_t	 maker, setter;	/* fuse_mode.3: tasks */
-	bool		 made, set;	/* their replies may be in flight */
+	struct mode_reply made, set;
+	uint64_t	 skip_from;	/* us: GETATTR waits no more; or 0 */
+	bool		 allocating;	/* fuse_mode.6 */
 	bool		 proving;
 };
 
@@ -36,6 +43,10 @@ int	 fuse_mode_prepare_reply(struct fuse_host *, struct fnode *, int error,
 
 /* fuse_mode.6: call before a program's read or write.  May wait briefly. */
 void	 fuse_mode_await_quiet(struct fuse_host *, const struct fnode *);
+
+/* fuse_mode.6: a fallocate(2) that may change the size begins or ends. */
+void	 fuse_mode_note_allocation(struct fuse_host *, struct fnode *,
+	    bool begins);
 
 /* For fuse_node.c: a request has begun; a lookup or a FORGET was counted. */
 void	 fuse_mode_note_request(struct fuse_host *, struct fnode *,

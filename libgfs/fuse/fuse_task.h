@@ -40,6 +40,7 @@ struct fuse_task {
 	LIST_ENTRY(fuse_task) entry;
 	uint32_t	 id;
 	uint64_t	 used;		/* us: the last task_get() */
+	uint64_t	 applied;	/* fuse_mode.3: up to this reply */
 
 	/* For task_identify(). */
 	uint64_t	 known_until;	/* us */

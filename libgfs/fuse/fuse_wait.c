@@ -20,6 +20,15 @@
 #define POLL_US 250000
 #define LONG_US 1000000
 
+/* A nonblocking lock request gets EINTR only if the cluster stalls. */
+static void
+pass_signal(const struct fuse_waits *ws, const struct fuse_waiting *w)
+{
+	if (w->interrupted && w->signalled != NULL &&
+	    (w->for_program || env_now(ws->env) >= w->since + LONG_US))
+		w->signalled(w->arg);
+}
+
 /* One thread may have thousands of requests, and reading /proc takes time. */
 static void
 poll_older(struct fuse_waits *ws, uint64_t since)
@@ -38,6 +47,7 @@ poll_older(struct fuse_waits *ws, uint64_t since)
 			s->task = w->caller->task;
 			s->dies = fuse_caller_killed(w->caller);
 		}
+		pass_signal(ws, w);
 		if (s->dies)
 			env_stop(ws->env, w->fiber);
 		(void)env_pace(ws->env);
@@ -151,8 +161,7 @@ fuse_waits_signal(struct fuse_waits *ws, uint64_t unique)
 	TAILQ_FOREACH(w, &ws->all, entry)
 		if (w->unique == unique) {
 			w->interrupted = true;
-			if (w->signalled != NULL)
-				w->signalled(w->arg);
+			pass_signal(ws, w);
 			if (fuse_caller_killed(w->caller))
 				env_stop(ws->env, w->fiber);
 			return;

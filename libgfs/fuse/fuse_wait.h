@@ -16,7 +16,7 @@ struct fuse_waiting {
 	const struct fuse_caller *caller;
 	uint64_t		 unique;	/* the kernel's request id */
 	uint64_t		 since;		/* us */
-	void			(*signalled)(void *); /* on any signal */
+	void			(*signalled)(void *); /* cancels a plock */
 	void			*arg;
 	bool			 for_program;	/* waits for a plock */
 	bool			 interrupted;	/* got FUSE_INTERRUPT */

@@ -232,6 +232,7 @@ fuse_nfs_expire_holder(struct fuse_host *host, const struct lm_range *r)
 void
 gfs_plock_signal(struct gfs_plock *pl)
 {
+	pl->signalled = true;
 }
 
 int
@@ -246,8 +247,8 @@ gfs_plock(struct ginode *ip, enum lm_plock what, struct gfs_plock *pl)
 	}
 	do
 		env_sleep(h.env, ANSWER_US);
-	while (t.blocked && !env_stopped());
-	return env_stopped() ? EINTR : 0;
+	while (t.blocked && !env_stopped() && !pl->signalled);
+	return env_stopped() || pl->signalled ? EINTR : 0;
 }
 
 /* Requests. */
@@ -477,6 +478,33 @@ signalled_body(void)
 	call(release(1));
 }
 
+/* Only a request that blocks, or that the cluster holds up, is interrupted. */
+static void
+timer_body(void)
+{
+	static const struct {
+		int sleep;
+		uint32_t answer_us;
+		int error;
+	} rows[] = { { 0, SECOND * 9 / 10, 0 }, { 0, 2 * SECOND, EINTR },
+		{ 1, 0, EINTR } };
+	struct fuse_req r;
+
+	for (unsigned i = 0; i < NITEMS(rows); i++) {
+		r = setlk(1, 0, 0);
+		r.sleep = rows[i].sleep;
+		t.blocked = true;
+		begin(&r);
+		env_sleep(h.env, ANSWER_US);
+		fuse_waits_signal(&h.waits, r.waiting.unique);
+		env_sleep(h.env, rows[i].answer_us);
+		t.blocked = false;
+		env_sleep(h.env, SECOND);
+		ATF_REQUIRE_EQ_MSG(rows[i].error, r.error, "row %u", i);
+		call(release(1));
+	}
+}
+
 /* The last request plays a write-back. */
 static void
 waits_body(void)
@@ -569,6 +597,12 @@ ATF_TC_BODY(signalled, tc)
 	run(signalled_body);
 }
 
+ATF_TC_WITHOUT_HEAD(timer);
+ATF_TC_BODY(timer, tc)
+{
+	run(timer_body);
+}
+
 ATF_TC_WITHOUT_HEAD(waits);
 ATF_TC_BODY(waits, tc)
 {
@@ -583,6 +617,7 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, reopened);
 	ATF_TP_ADD_TC(tp, unknown);
 	ATF_TP_ADD_TC(tp, signalled);
+	ATF_TP_ADD_TC(tp, timer);
 	ATF_TP_ADD_TC(tp, waits);
 	return atf_no_error();
 }

@@ -22,7 +22,9 @@ enum {
 	PARENT = 5, /* a node id */
 	USER = 10,  /* tasks */
 	LATE = 11,
-	UNSEEN = 0
+	BUSY = 12, /* computes */
+	UNSEEN = 0,
+	SECOND = 1000000
 };
 
 static struct fuse_host h;
@@ -34,6 +36,7 @@ static struct {
 	unsigned polls;	  /* of that task, until it runs */
 	char state;	  /* of that task, until then */
 	bool writing;	  /* discards replies, unless it pauses */
+	bool allocating;  /* discards all replies */
 	unsigned proofs, invalidations;
 } kernel;
 
@@ -65,7 +68,8 @@ int
 probe_stat(struct fuse_host *host, int fd, bool sync, struct stat *st)
 {
 	ATF_CHECK_EQ(kernel.proofs, kernel.invalidations);
-	if (sync && (!kernel.writing || node.mode.quiet_until != 0))
+	if (sync && !kernel.allocating &&
+	    (!kernel.writing || node.mode.quiet_until != 0))
 		gfs_peek(node.ip, &kernel.cached);
 	*st = kernel.cached;
 	return 0;
@@ -80,6 +84,8 @@ probe_sent(struct fuse_host *host, uint32_t task)
 char
 fuse_task_state(int proc, uint32_t task)
 {
+	if (task == BUSY)
+		return 'R';
 	if (task != LATE || kernel.polls == 0)
 		return task == UNSEEN ? '\0' : 'S';
 	if (--kernel.polls == 0)
@@ -90,7 +96,7 @@ fuse_task_state(int proc, uint32_t task)
 uint64_t
 fuse_task_cpu_us(int proc, uint32_t task)
 {
-	return 1;
+	return task == BUSY ? env_now(h.env) : 1;
 }
 
 uint32_t
@@ -212,7 +218,103 @@ check_setter(void)
 	set_caller(FUSE_SETATTR, LATE, node.key);
 	answer_request(&kernel.late);
 	delay_task('R');
+	begin_request(FUSE_WRITE, LATE); /* submitted long ago */
 	change_elsewhere(0700, 0);
+	ATF_CHECK_EQ(0700, check_permission());
+}
+
+static struct mode_reply
+set_times(uint32_t task)
+{
+	struct stat st;
+
+	begin_request(FUSE_SETATTR, task);
+	answer_request(&st);
+	return node.mode.set;
+}
+
+/* The node plays the file that got this reply.  True if its proof waits. */
+static bool
+is_awaited(struct mode_reply reply)
+{
+	uint64_t began;
+
+	change_elsewhere((node.ip->mode & ALLPERMS) ^ S_IROTH, 0);
+	node.mode.set = reply;
+	began = env_now(h.env);
+	(void)check_permission();
+	return env_now(h.env) > began;
+}
+
+/* fuse_mode.3: a later call or one wait settles all earlier replies. */
+static void
+check_busy_setter(void)
+{
+	struct mode_reply first = set_times(BUSY), last = set_times(BUSY);
+
+	ATF_CHECK(!is_awaited(first));
+	ATF_CHECK(is_awaited(last));
+
+	/* A task with the same hash evicts the record. */
+	env_sleep(h.env, 10UL * SECOND);
+	begin_request(FUSE_OPEN, BUSY + 256);
+	ATF_CHECK(is_awaited(first));
+	ATF_CHECK(!is_awaited(last));
+	ATF_CHECK(is_awaited(set_times(BUSY)));
+}
+
+/* A task that is blocked, or still waits for a reply, settles no other node. */
+static void
+check_unsettled(void)
+{
+	const struct fuse_caller link = { .task = LATE, .opcode = FUSE_LINK };
+	struct fuse_waiting w = { .caller = &link };
+	struct mode_reply reply = set_times(LATE);
+
+	TAILQ_INSERT_TAIL(&h.waits.all, &w, entry);
+	ATF_CHECK(!is_awaited(reply));
+	TAILQ_REMOVE(&h.waits.all, &w, entry);
+	delay_task('D');
+	ATF_CHECK(!is_awaited(reply));
+	delay_task('R');
+	ATF_CHECK(is_awaited(reply));
+}
+
+static void
+allocate_main(void *us)
+{
+	kernel.allocating = true;
+	fuse_mode_note_allocation(&h, &node, true);
+	env_sleep(h.env, *(uint64_t *)us);
+	fuse_mode_note_allocation(&h, &node, false);
+	env_sleep(h.env, 1000);
+	kernel.allocating = false;
+}
+
+/* fuse_mode.6: a check waits for a short allocation, and not for a long one. */
+static void
+check_allocation(void)
+{
+	uint64_t us = SECOND / 2, began;
+	struct stat st;
+
+	change_elsewhere(0750, 50);
+	ATF_REQUIRE(env_spawn(h.env, allocate_main, &us, "short") != NULL);
+	ATF_CHECK_EQ(0750, check_permission());
+	ATF_CHECK(!node.ip->told.other);
+
+	us = 60UL * SECOND;
+	change_elsewhere(0700, 50);
+	ATF_REQUIRE(env_spawn(h.env, allocate_main, &us, "long") != NULL);
+	began = env_now(h.env);
+	for (unsigned i = 0; i < 3; i++) {
+		begin_request(FUSE_GETATTR, USER);
+		answer_request(&st);
+	}
+	ATF_CHECK(env_now(h.env) < began + 2UL * SECOND);
+	ATF_CHECK(!fuse_mode_is_proven(&node) && node.ip->told.other);
+	node.ip->told.other = false;
+	env_sleep(h.env, us);
 	ATF_CHECK_EQ(0700, check_permission());
 }
 
@@ -240,13 +342,17 @@ check_rules(void *arg)
 
 	h = (struct fuse_host){ .env = fs->env, .fs = fs };
 	h.kernel.pin = pin_node;
+	TAILQ_INIT(&h.waits.all);
 	waitq_init(&h.wq);
 	ATF_REQUIRE_EQ(0,
 	    gfs_create(root, "d", S_IFDIR | 0777, 0, 0, NULL, &cred, true,
 		&node.ip));
 	check_creator();
 	check_setter();
+	check_busy_setter();
+	check_unsettled();
 	check_new_owner();
+	check_allocation();
 
 	/* fuse_mode.6 */
 	kernel.writing = true;
@@ -265,6 +371,7 @@ check_rules(void *arg)
 	ATF_CHECK(!node.ip->told.other);
 	begin_request(FUSE_SETATTR, UNSEEN);
 	answer_request(&st);
+	begin_request(FUSE_OPEN, UNSEEN); /* perhaps by another task */
 	change_elsewhere(0700, 50);
 	(void)check_permission();
 	ATF_CHECK(node.ip->told.other);
