@@ -127,6 +127,8 @@ struct conf_service {
 	char		 interface[CONF_INTERFACE_LEN];	/* "": by subnet */
 	bool		 ordered;		/* units start one by one */
 	enum conf_on_stuck on_stuck;
+	char		 guest[CONF_PATH_LEN];	/* libvirt's XML; "": none */
+	uint64_t	 migrate_us;
 };
 
 /* Which links data goes over; the first is the default. */

@@ -510,6 +510,11 @@ const struct field conf_service_fields[] = {
 	{ "ordered", BOOL(conf_service, ordered), .optional = true },
 	{ "on_stuck", WORD(conf_service, on_stuck, responses),
 	    .optional = true },
+	{ "guest", TEXT(conf_service, guest, conf_path_shape),
+	    .optional = true },
+	{ "migrate_timeout",
+	    TIME(conf_service, migrate_us, 1000000, 86400000000),
+	    .optional = true, .preset = CONF_MIGRATE_US },
 	{ .name = NULL },
 };
 

@@ -454,4 +454,6 @@ schema_walk(struct walk *w)
 	walk_map(w, w->root, conf_fields, w->c);
 	if (w->c->nnodes > 0)
 		w->c->nlinks = w->c->nodes[0].nlinks;
+	for (unsigned i = 0; i < w->c->nservices; i++)
+		conf_service_add_guest_unit(&w->c->services[i]);
 }

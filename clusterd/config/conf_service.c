@@ -5,6 +5,7 @@
 
 #include <arpa/inet.h>
 #include <sodium.h>
+#include <stdio.h>
 
 #include "conf_field.h"
 #include "conf_finding.h"
@@ -12,9 +13,12 @@
 #include "conf_service.h"
 #include "conf_storage.h"
 
+#define GUEST_UNIT "clusterd-guest@"
+
 enum {
 	ENTRY_MAX = 65536, /* bytes, encoded */
 	FIFTH_FIELDS = 9,  /* the rows of an entry that 0.3.0 has */
+	SIXTH_FIELDS = 14, /* and 0.4.0 */
 	SERVICE_TYPES = 4  /* the first of the suffixes */
 };
 
@@ -50,6 +54,12 @@ conf_unit_suffix(const char *name)
 	return "";
 }
 
+static bool
+is_guest_unit(const char *name)
+{
+	return strncmp(name, GUEST_UNIT, strlen(GUEST_UNIT)) == 0;
+}
+
 bool
 conf_unit_ok(const char *name)
 {
@@ -63,7 +73,8 @@ conf_unit_ok(const char *name)
 			return false;
 	return len > 0 && len <= CONF_UNIT_STEM_MAX &&
 	    name[strspn(name, allowed)] == '\0' && name[len - 1] != '@' &&
-	    strchr("-.@", name[0]) == NULL && strncmp(name, "clusterd", 8) != 0;
+	    strchr("-.@", name[0]) == NULL &&
+	    (strncmp(name, "clusterd", 8) != 0 || is_guest_unit(name));
 }
 
 const struct conf_service *
@@ -111,6 +122,32 @@ conf_service_has_volume(const struct conf_service *s, const char *name)
 	return false;
 }
 
+void
+conf_service_add_guest_unit(struct conf_service *s)
+{
+	char unit[CONF_UNIT_LEN];
+
+	(void)snprintf(unit, sizeof(unit), GUEST_UNIT "%s.service", s->name);
+	if (s->guest[0] != '\0' && s->nunits == 0)
+		(void)strlcpy(s->units[s->nunits++], unit, CONF_UNIT_LEN);
+}
+
+bool
+conf_service_is_guest(const struct conf_service *s)
+{
+	return s->nunits > 0 && is_guest_unit(s->units[0]);
+}
+
+bool
+conf_service_migrates(const struct conf *c, const struct conf_service *s)
+{
+	unsigned allowed = 0;
+
+	for (unsigned i = 0; conf_service_is_guest(s) && i < c->nnodes; i++)
+		allowed += conf_service_rank(c, s, c->nodes[i].id) != 0;
+	return allowed > 1;
+}
+
 bool
 conf_service_same_parts(const struct conf_service *a,
     const struct conf_service *b)
@@ -147,27 +184,28 @@ conf_service_find_new_key(const struct conf_service *s)
 	const struct field *f = &conf_service_fields[FIFTH_FIELDS];
 	static const struct conf_service none;
 
-	for (; f->name != NULL; f++)
+	for (; f < conf_service_fields + SIXTH_FIELDS; f++)
 		if (!same_field(f, s, &none))
 			return f->name;
 	return s->nunits == 0 ? "address without unit" : NULL;
 }
 
-/* An entry without new keys has the revision that 0.3.0 computes. */
+/* An entry without new keys has the revision that earlier versions compute. */
 uint64_t
 conf_service_revision(const struct conf *c, const struct conf_service *s)
 {
-	struct field fifth[FIFTH_FIELDS + 1] = { { .name = NULL } };
+	const size_t rows =
+	    conf_service_find_new_key(s) == NULL ? FIFTH_FIELDS : SIXTH_FIELDS;
+	struct field old[SIXTH_FIELDS + 1] = { { .name = NULL } };
 	uint8_t hash[crypto_generichash_BYTES_MIN];
 	const struct conf_fs *fs;
 	struct wbuf w;
 	struct rbuf r;
 
 	wbuf_init(&w, ENTRY_MAX);
-	memcpy(fifth, conf_service_fields, FIFTH_FIELDS * sizeof(fifth[0]));
-	field_encode(conf_service_find_new_key(s) == NULL ? fifth :
-							    conf_service_fields,
-	    s, true, &w);
+	memcpy(old, conf_service_fields, rows * sizeof(old[0]));
+	field_encode(s->guest[0] == '\0' ? old : conf_service_fields, s, true,
+	    &w);
 	for (unsigned i = 0; i < s->nvolumes; i++) {
 		if ((fs = conf_fs_byname(c, s->volumes[i])) == NULL)
 			continue;
@@ -267,6 +305,61 @@ check_parts(struct check *k, const struct conf_service *s)
 	end(k);
 }
 
+static bool
+is_on_own_volume(const struct conf *c, const struct conf_service *s)
+{
+	for (const struct conf_fs *fs = c->fs; fs < c->fs + c->nfs; fs++) {
+		size_t len = strlen(fs->mount);
+
+		while (len > 0 && fs->mount[len - 1] == '/')
+			len--;
+		if (conf_service_has_volume(s, fs->name) &&
+		    strncmp(s->guest, fs->mount, len) == 0 &&
+		    s->guest[len] == '/')
+			return strstr(s->guest, "/../") == NULL;
+	}
+	return false;
+}
+
+static void
+report_guest(struct check *k, const struct conf_service *s, const char *key,
+    const char *fact, const char *remedy)
+{
+	begin(k, "E134", "services.%s.%s", s->name, key);
+	text(k, "service %s %s", s->name, fact);
+	fix(k, "%s", remedy);
+	end(k);
+}
+
+static void
+check_guest(struct check *k, const struct conf_service *s)
+{
+	const bool is_guest = s->guest[0] != '\0';
+	struct conf_service own = *s;
+
+	own.nunits = 0;
+	conf_service_add_guest_unit(&own);
+	for (unsigned i = 0; !is_guest && i < s->nunits; i++)
+		if (is_guest_unit(s->units[i]))
+			report_guest(k, s, "unit", "has the unit of a guest",
+			    "write  guest: FILE  instead");
+	if (!is_guest && s->migrate_us != CONF_MIGRATE_US)
+		report_guest(k, s, "migrate_timeout",
+		    "is no guest, so it never migrates",
+		    "remove migrate_timeout");
+	if (!is_guest)
+		return;
+	if (!conf_service_same_parts(s, &own))
+		report_guest(k, s, "unit", "has both a guest and a unit",
+		    "remove unit; clusterd has its own for a guest");
+	if (s->naddresses > 0)
+		report_guest(k, s, "address", "has both a guest and an address",
+		    "remove address, and set it inside the guest");
+	if (!is_on_own_volume(k->c, s))
+		report_guest(k, s, "guest", "has its XML outside its volumes",
+		    "put the file on a volume, and list that in  volumes");
+}
+
 static void
 report_shared(struct check *k, const struct conf_service *s, const char *key,
     const char *value, const char *section, const char *owner)
@@ -351,6 +444,7 @@ conf_check_services(struct check *k)
 		if (k->partial)
 			continue;
 		check_parts(k, &c->services[i]);
+		check_guest(k, &c->services[i]);
 		check_nodes(k, &c->services[i]);
 	}
 	if (c->nservices * c->nnodes <= CONF_REPORTS_MAX)

@@ -12,6 +12,7 @@
 #define CONF_UNIT_STEM_MAX (CONF_UNIT_LEN - sizeof(".service"))
 
 #define CONF_STOP_US	UINT64_C(90000000)	/* the default stop_timeout */
+#define CONF_MIGRATE_US	UINT64_C(600000000)	/* and migrate_timeout */
 
 struct service_address {
 	int		 family;	/* AF_INET or AF_INET6 */
@@ -32,6 +33,13 @@ const struct conf_service *conf_service_byname(const struct conf *,
 bool	 conf_service_has_unit(const struct conf_service *, const char *);
 bool	 conf_service_has_address(const struct conf_service *, const char *);
 bool	 conf_service_has_volume(const struct conf_service *, const char *);
+/* The parser gives each entry with the key guest the unit that we ship. */
+void	 conf_service_add_guest_unit(struct conf_service *);
+/* Judges by that unit, so it also works for a held file. */
+bool	 conf_service_is_guest(const struct conf_service *);
+/* Is it a guest that at least two nodes may run? */
+bool	 conf_service_migrates(const struct conf *,
+	    const struct conf_service *);
 /* Do both have the same units, addresses and interface? */
 bool	 conf_service_same_parts(const struct conf_service *,
 	    const struct conf_service *);

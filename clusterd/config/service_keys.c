@@ -3,6 +3,7 @@
 
 /* Encodes the keys of services, and chooses a node; see service_keys.h. */
 
+#include <sodium.h>
 #include <stdio.h>
 
 #include "service_keys.h"
@@ -51,6 +52,9 @@ service_encode_wish(struct wbuf *w, const struct service_wish *wish)
 	wbuf_u16(w, wish->fenced);
 	wbuf_u64(w, wish->fenced_inc);
 	wbuf_u8(w, (uint8_t)wish->resume);
+	wbuf_u16(w, wish->target);
+	wbuf_u8(w, wish->prefers);
+	wbuf_u16(w, wish->origin);
 }
 
 /* A later version may append fields to both values. */
@@ -80,6 +84,11 @@ service_decode_wish(const void *data, size_t len, struct service_wish *wish)
 	wish->resume = rbuf_u8(&r);
 	if (wish->pause == PAUSE_NONE || wish->resume > RESUME_FAILED)
 		wish->resume = RESUME_NONE;
+	wish->target = rbuf_u16(&r);
+	wish->prefers = rbuf_u8(&r) != 0;
+	wish->origin = rbuf_u16(&r);
+	if (wish->verb != WISH_START)
+		wish->target = 0;
 }
 
 void
@@ -110,6 +119,10 @@ service_encode_report(struct wbuf *w, const struct service_report *p)
 	wbuf_u32(w, p->interruptions);
 	wbuf_u8(w, p->resumes);
 	wbuf_u8(w, p->unchecked);
+	wbuf_u8(w, (uint8_t)p->move.phase);
+	wbuf_u16(w, p->move.peer);
+	wbuf_u64(w, p->move.serial);
+	wbuf_u8(w, p->move.percent);
 	while (!w->err && w->len < SERVICE_REPORT_LEN)
 		wbuf_u8(w, 0);
 }
@@ -147,7 +160,13 @@ service_decode_report(const void *data, size_t len, struct service_report *p)
 		p->interruptions = rbuf_u32(&r);
 		p->resumes = rbuf_u8(&r) != 0;
 		p->unchecked = rbuf_u8(&r) != 0;
+		p->move.phase = rbuf_u8(&r);
+		p->move.peer = rbuf_u16(&r);
+		p->move.serial = rbuf_u64(&r);
+		p->move.percent = rbuf_u8(&r);
 	}
+	if (p->move.phase > MOVE_DONE)
+		p->move.phase = MOVE_NONE;
 	if (r.err || p->state > SERVICE_STUCK)
 		memset(p, 0, sizeof(*p));
 }
@@ -171,6 +190,28 @@ service_name_state(enum service_state state)
 	return names[state];
 }
 
+const char *
+service_name_phase(enum move_phase phase)
+{
+	static const char *const names[] = { "", "queued", "offered", "sending",
+		"aborting", "copied", "asking", "receiving", "arrived", "sent",
+		"failed", "done" };
+
+	return names[phase];
+}
+
+bool
+service_is_moving(const struct service_report *r)
+{
+	return r->move.phase != MOVE_NONE && r->move.phase < MOVE_SENT;
+}
+
+bool
+service_is_receiving(const struct service_report *r)
+{
+	return service_is_moving(r) && r->move.phase >= MOVE_ASKING;
+}
+
 enum service_state
 service_get_shown_state(const struct service_report *r)
 {
@@ -192,14 +233,32 @@ service_is_spare(const struct service_member *m)
 	    m->report.obstacle[0] == '\0' && !m->report.failed;
 }
 
-/* A lower number is preferred.  The node id orders nodes of equal rank. */
+/* All versions must compute the same hash, or they choose different nodes. */
+unsigned
+service_rank_node(const struct conf *c, const struct conf_service *s,
+    const struct service_wish *wish, uint16_t node)
+{
+	const uint8_t key[crypto_shorthash_KEYBYTES] = { (uint8_t)node,
+		(uint8_t)(node >> 8) };
+	uint8_t hash[crypto_shorthash_BYTES];
+
+	if (node == wish->node)
+		return 0;
+	if (s->nnodes > 0 || !conf_service_is_guest(s))
+		return conf_service_rank(c, s, node);
+	(void)crypto_shorthash(hash, (const uint8_t *)s->name, strlen(s->name),
+	    key);
+	return 1U + (unsigned)(hash[0] << 16 | hash[1] << 8 | hash[2]);
+}
+
+/* The node id orders nodes of equal rank. */
 static unsigned
 get_rank(const struct conf *c, const struct conf_service *s,
     const struct service_wish *wish, const struct service_member *m)
 {
 	if (m == NULL)
 		return UINT32_MAX;
-	return m->node == wish->node ? 0 : conf_service_rank(c, s, m->node);
+	return service_rank_node(c, s, wish, m->node);
 }
 
 void
@@ -226,6 +285,8 @@ service_find_place(const struct conf *c, const struct conf_service *s,
 		p->round = MAX(p->round, r->round);
 		if (!r->extended)
 			p->old = m;
+		if (service_is_receiving(r))
+			p->receiver = m;
 		rank = get_rank(c, s, wish, m);
 		/* A node also stops a unit that has run without the lock. */
 		if (r->state == SERVICE_STUCK)
@@ -242,6 +303,7 @@ service_find_place(const struct conf *c, const struct conf_service *s,
 	if (get_rank(c, s, wish, p->mounting) >= get_rank(c, s, wish, p->best))
 		p->mounting = NULL;
 	p->open &= p->holder == NULL && p->stuck == NULL;
+	p->open &= p->receiver == NULL;
 }
 
 /* service_keys.4 */

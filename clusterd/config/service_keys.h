@@ -21,6 +21,7 @@
  *     Only the keeper of a hold may lock meanwhile.
  * service_keys.7  Both values have a fixed size, so a full store accepts each
  *     change.  Version 0.3.0 writes them without their tails.
+ * service_keys.8  No spare locks while a member has the copy of a guest.
  *
  * clusterd-protocol(7), section 8.8.
  */
@@ -33,6 +34,8 @@
 #define SERVICE_SPACE	"clusterd:services"	/* the lockspace */
 /* The wish is PREFIX NAME, and a report PREFIX NAME/NODE-ID. */
 #define SERVICE_PREFIX	"clusterd.service/"
+/* An ephemeral key of `standby`: the node with this id accepts no guest. */
+#define SERVICE_VACATE_KEY SERVICE_PREFIX ".vacate/%u"
 #define SERVICE_KEY_LEN	64
 #define SERVICE_TEXT	200
 #define SERVICE_BRIEF	128
@@ -42,6 +45,10 @@
 #define SERVICE_CHECK_FAILED "its check has failed"
 /* The beginning of that obstacle, also in version 0.4.0. */
 #define SERVICE_READY_FAILED "its ready program has failed"
+/* Two obstacles of guests. */
+#define SERVICE_VACATES	"the node prepares for standby"
+#define SERVICE_ABORT_HANGS "the guest may be paused, because libvirt does " \
+	"not end its migration; see the log there"
 #define SERVICE_ROUND_US UINT64_C(900000000)
 /* A runner that has shown no progress for so long proves nothing. */
 #define SERVICE_PROOF_US UINT64_C(60000000)
@@ -63,6 +70,26 @@ struct service_wish {
 	uint16_t	 fenced;	/* the victim of on_stuck; 0: none */
 	uint64_t	 fenced_inc;	/* its incarnation */
 	enum wish_resume resume;	/* the keeper's try to end the pause */
+	/* These are for guests, and are only sent. */
+	uint16_t	 target;	/* of a migration, until it has ended */
+	bool		 prefers;	/* its success sets node */
+	uint16_t	 origin;	/* a standby has moved it from there */
+};
+
+/* A node's part in a migration; see services/runner_move.c.  They are sent. */
+enum move_phase {
+	MOVE_NONE = 0,
+	MOVE_QUEUED, MOVE_OFFERED, MOVE_SENDING, MOVE_ABORTING, MOVE_COPIED,
+	MOVE_ASKING, MOVE_RECEIVING, MOVE_ARRIVED,	/* on the target */
+	MOVE_SENT, MOVE_FAILED, MOVE_DONE		/* the results */
+};
+
+struct service_move {
+	enum move_phase	 phase;
+	uint16_t	 peer;
+	uint64_t	 serial;	/* of the command */
+	uint8_t		 percent;	/* of the copy */
+	uint64_t	 deadline;	/* of the phase; it is not sent */
 };
 
 /* These numbers are sent.  From SERVICE_STARTING on a node is the holder. */
@@ -112,6 +139,7 @@ struct service_report {
 	uint32_t	 interruptions;
 	bool		 resumes;	/* the runner obeys RESUME_ASKED */
 	bool		 unchecked;	/* running, but no check has passed */
+	struct service_move move;
 };
 
 struct service_member {
@@ -124,6 +152,7 @@ struct service_member {
 struct service_place {
 	const struct service_member *holder;
 	const struct service_member *stuck;
+	const struct service_member *receiver;	/* service_keys.8 */
 	const struct service_member *silent;	/* on the entry or the wish */
 	const struct service_member *best;	/* the first of the spares */
 	/* Preferred to best, and perhaps ready in a moment. */
@@ -156,6 +185,14 @@ void	 service_decode_report(const void *, size_t, struct service_report *);
 bool	 service_is_newer(const struct service_wish *,
 	    const struct service_wish *than);
 const char *service_name_state(enum service_state);
+const char *service_name_phase(enum move_phase);
+/* Does the node take part in a migration that has no result yet? */
+bool	 service_is_moving(const struct service_report *);
+/* The same, as the target. */
+bool	 service_is_receiving(const struct service_report *);
+/* The place of an allowed node in the order of preference; lower is earlier. */
+unsigned service_rank_node(const struct conf *, const struct conf_service *,
+	    const struct service_wish *, uint16_t node);
 /* The state for users: a service is starting until its check has passed. */
 enum service_state service_get_shown_state(const struct service_report *);
 /* service_keys.1 */

@@ -20,9 +20,12 @@
 
 #define HEADER                                                                 \
 	"# Written by mount.clusterd; see clusterd-services(7).\n[Unit]\n"
-/* systemd does not remember whether a job has ended a unit. */
+/*
+ * systemd does not remember whether a job has ended a unit.  A guest lacks its
+ * permit during a migration, so its held file stands in.
+ */
 #define RECORD_JOBS                                                            \
-	"ExecStopPost=-+/bin/sh -c '[ ! -e " SERVICE_PERMIT " ] || "           \
+	"ExecStopPost=-+/bin/sh -c '[ ! -e " SERVICE_DIR "/%s.%s ] || "        \
 	"{ /bin/systemctl --full list-jobs && echo $$INVOCATION_ID; } "        \
 	">\"" SERVICE_JOBS "\"' %%n\n"
 
@@ -58,7 +61,11 @@ write_dropin(const struct conf_service *s, unsigned index)
 		fprintf(f,
 		    "\n[Service]\nExecCondition=+test -e " SERVICE_PERMIT
 		    "\nSlice=%s\n" RECORD_JOBS,
-		    service, slice, service, "$$0");
+		    service, slice, service,
+		    conf_service_is_guest(s) ? "held" : "permit", "$$0");
+	if (conf_service_is_guest(s))
+		fprintf(f, "TimeoutStopSec=%lluus\n",
+		    (unsigned long long)s->stop_us);
 	return fclose(f) == 0;
 }
 

@@ -34,8 +34,8 @@ find_service(const char *name)
 	return entry == NULL ? NULL : &runner.services[entry - c->services];
 }
 
-static struct service_report *
-find_report(const struct service *s, uint32_t node)
+struct service_report *
+runner_find_report(const struct service *s, uint32_t node)
 {
 	int i = conf_node_index(runner.args.conf, (uint16_t)node);
 
@@ -55,7 +55,7 @@ runner_list_members(const struct service *s,
 
 		members[i] = (struct service_member){ .node = (uint16_t)m->node,
 			.incarnation = m->incarnation };
-		report = find_report(s, m->node);
+		report = runner_find_report(s, m->node);
 		if (m->node == runner.args.self) {
 			self = &members[i];
 			report = &s->report;
@@ -72,11 +72,15 @@ static void
 note_key(const struct cl_kv_entry *e, bool exists)
 {
 	const size_t len = exists ? e->len : 0;
-	char name[CONF_NAME_MAX + 1];
+	char name[CONF_NAME_MAX + 1], vacate[SERVICE_KEY_LEN];
 	struct service_report *report;
 	struct service *s;
 	uint16_t node;
 
+	(void)snprintf(vacate, sizeof(vacate), SERVICE_VACATE_KEY,
+	    runner.args.self);
+	if (strcmp(e->key, vacate) == 0)
+		runner.vacates = exists;
 	if (!service_parse_key(e->key, name, &node))
 		return;
 	if ((s = find_service(name)) == NULL) {
@@ -85,7 +89,7 @@ note_key(const struct cl_kv_entry *e, bool exists)
 	} else if (node == 0) {
 		service_decode_wish(e->data, len, &s->shared);
 		s->shared_version = exists ? e->version : 0;
-	} else if ((report = find_report(s, node)) != NULL) {
+	} else if ((report = runner_find_report(s, node)) != NULL) {
 		service_decode_report(e->data, len, report);
 		s->heard_at[report - s->reports] = clock_boot_us();
 	}
@@ -160,7 +164,7 @@ publish_keys(struct service *s)
 		s->report.beat++;
 	}
 	service_encode_report(&now, &s->report);
-	service_encode_report(&was, find_report(s, runner.args.self));
+	service_encode_report(&was, runner_find_report(s, runner.args.self));
 	if (!wbuf_equal(&now, &was))
 		put_key(s, runner.args.self, &now);
 	wbuf_free(&now);
@@ -174,9 +178,12 @@ restore_reports(uint64_t incarnation)
 	for (unsigned i = 0; i < runner.args.conf->nservices; i++) {
 		struct service_report *now = &runner.services[i].report;
 		const struct service_report *was =
-		    find_report(&runner.services[i], runner.args.self);
+		    runner_find_report(&runner.services[i], runner.args.self);
 
 		now->incarnation = incarnation;
+		/* Only the held file can continue a migration. */
+		if (now->move.serial == 0 && !service_is_moving(was))
+			now->move = was->move;
 		if (was->incarnation != incarnation)
 			continue;
 		runner.services[i].answered |= runner.services[i].started &&
@@ -251,6 +258,7 @@ send_status(void)
 	for (struct service *s = runner.services;
 	     s < runner.services + runner.n; s++) {
 		now.guarded &= runner.machine != NULL || s->obsolete ||
+		    s->shares ||
 		    (s->probed && s->probe.state != UNITS_UNKNOWN &&
 			s->state < SERVICE_STOPPING);
 		now.drained &= s->state <= SERVICE_LOCKING ||
@@ -281,8 +289,9 @@ update_all(void *arg)
 	for (struct service *s = runner.services;
 	     s < runner.services + runner.n; s++) {
 		service_advance(s);
-		/* service_keys.2 */
-		if (runner.synced && !s->obsolete && !has_obsolete() &&
+		/* service_keys.2.  A paused guest waits for no other entry. */
+		if (runner.synced && !s->obsolete &&
+		    (!has_obsolete() || s->report.move.serial != 0) &&
 		    (s->probed || s->held || runner.machine != NULL))
 			publish_keys(s);
 	}

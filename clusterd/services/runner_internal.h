@@ -7,6 +7,7 @@
  * enter_state() allows only these changes:
  *
  *   IDLE <-> LOCKING       the keys choose this node, or no longer do
+ *                          the target of a migration also waits in LOCKING
  *   LOCKING -> STARTING    the lock is persistent: addresses, permit, start
  *   LOCKING -> HALTED      the same under a hold, without the start
  *   IDLE -> STARTING       an earlier runner has left the held file
@@ -50,6 +51,7 @@
 #include "libclusterd/clusterd.h"
 #include "runner.h"
 #include "service_files.h"
+#include "service_guest.h"
 #include "service_net.h"
 #include "service_release.h"
 #include "service_unit.h"
@@ -58,7 +60,7 @@
 
 enum task_kind {
 	TASK_GUARD, TASK_PROBE, TASK_START, TASK_CHECK, TASK_READY,
-	TASK_RELEASE,
+	TASK_RELEASE, TASK_EXAMINE, TASK_SEND, TASK_ABORT,
 	TASK_TARGET	/* in place of the start, under a pause */
 };
 
@@ -68,6 +70,7 @@ struct task_result {
 	char		 text[SERVICE_TEXT];
 	char		 output[SERVICE_BRIEF];	/* a program's last line */
 	enum stop_outcome outcome;
+	enum guest_status status;
 	struct units_probe probe;
 };
 
@@ -94,6 +97,18 @@ struct readiness {
 	bool		 leaves;
 	char		 obstacle[SERVICE_TEXT];
 };
+
+/* The runs of guest_examine(); see runner_guest.c. */
+struct guest_state {
+	struct task	 task;
+	uint64_t	 next_at;
+	bool		 judged;	/* since its volumes were mounted */
+	bool		 recorded;	/* guest_write_entry() */
+	char		 obstacle[SERVICE_TEXT];
+};
+
+/* The step that a migration leaves to runner_service.c. */
+enum move_step { STEP_ORDINARY, STEP_WAIT, STEP_START, STEP_RELEASE };
 
 enum lock_state {
 	LOCK_NONE = 0,
@@ -127,12 +142,16 @@ struct service {
 	enum lock_state	 lock;
 	struct cl_lock	*handle;
 	uint64_t	 lock_at;
+	bool		 is_pr;		/* the mode; a guess for an orphan */
+	bool		 converts;	/* the persistent lock's mode */
+	bool		 shares;	/* runner_move.2: no permit until EX */
 	bool		 held;		/* the held file may exist */
 
 	struct task	 task;
 	struct units_probe probe;
 	struct net_survey net;
 	struct readiness ready;
+	struct guest_state guest;
 	bool		 is_new, was_held;	/* runner_guard.2 */
 	bool		 awaits_guard;
 	bool		 probed;
@@ -140,6 +159,7 @@ struct service {
 	bool		 ran;		/* it has run under this lock */
 	bool		 halted;	/* by an operator */
 	bool		 released;
+	bool		 is_copy;	/* a peer has the released guest */
 	bool		 examined;	/* by a probe after leaves_since */
 	bool		 answered;	/* a check has succeeded */
 	bool		 is_early;	/* this check may fail freely */
@@ -185,6 +205,7 @@ struct runner {
 	struct ipc	*parent;
 	struct runner_status sent;
 	bool		 has_keys;
+	bool		 vacates;	/* SERVICE_VACATE_KEY */
 	bool		 synced;	/* view and keys are known */
 	struct task	 guard_task;
 	uint64_t	 guard_at;
@@ -206,16 +227,26 @@ bool	 runner_is_due(uint64_t at);
 /* The members with their reports; returns this node's, or NULL. */
 const struct service_member *runner_list_members(const struct service *,
 	    struct service_member[CONF_NODES_MAX]);
+/* The last report in the keys, also of a lost node; NULL for an unknown one. */
+struct service_report *runner_find_report(const struct service *,
+	    uint32_t node);
 
 /* runner_guard.c */
 void	 guard_note_probe(struct service *, const struct units_probe *);
 /* Sets awaits_guard. */
 void	 guard_advance(struct service *, const struct service_member *);
 
+/* runner_guest.c */
+void	 guest_advance(struct service *, bool has_volumes);
+/* NULL for any other service, and if this node can take the guest. */
+const char *guest_find_obstacle(const struct service *);
+
 /* runner_lock.c */
 /* Takes the next step towards the persistent lock, or away from it. */
 void	 lock_acquire(struct service *);
 void	 lock_drop(struct service *);
+/* Takes the next step; true if the persistent lock has that mode. */
+bool	 lock_convert(struct service *, enum cl_mode);
 /* Joins and leaves the lockspace, and adopts or purges its orphans. */
 void	 lock_tend_space(void);
 /*
@@ -223,6 +254,21 @@ void	 lock_tend_space(void);
  * wait for a cause that a move would not cure.
  */
 bool	 lock_is_blocked(const struct conf_service *);
+/* Unlike lock_is_blocked(), it is false while a node only joins or leaves. */
+bool	 lock_awaits_fence(void);
+
+/* runner_move.c */
+/* Begins the migration of the wish, on the holder. */
+void	 move_begin(struct service *);
+/* Continues the part that an earlier runner has left in the held file. */
+void	 move_resume(struct service *, enum permit_state);
+/* loss is NULL, or the reason why this node cannot have the guest. */
+enum move_step move_advance(struct service *, const struct service_member *,
+	    const char *loss);
+/* Call it before a release removes the permit. */
+void	 move_end(struct service *);
+/* Call it after the release; false while the node must keep its lock. */
+bool	 move_commit(struct service *);
 
 /* runner_note.c */
 /* Sets the note that the service needs, and carries out on_stuck. */

@@ -47,6 +47,12 @@ on_completion(void *arg, const struct cl_ast *ast)
 {
 	struct service *s = arg;
 
+	/* An orphan is adopted only in its mode. */
+	if (s->lock == LOCK_ADOPTING && ast->status == EAGAIN)
+		s->is_pr = !s->is_pr;
+	else if (!ast->unlocked)
+		s->is_pr = ast->mode == CL_PR;
+	s->converts = false;
 	if (ast->status != 0 && s->lock != LOCK_UNLOCKING)
 		s->lock_at = clock_boot_us() + RUNNER_TICK_US;
 	/* An orphan is busy until its conversion has been cancelled. */
@@ -54,12 +60,18 @@ on_completion(void *arg, const struct cl_ast *ast)
 		s->lock = s->lock == LOCK_ADOPTING && ast->status != ENOENT ?
 		    LOCK_ORPHAN :
 		    LOCK_NONE;
-	else if (s->lock == LOCK_UNLOCKING)
+	else if (s->lock == LOCK_UNLOCKING || s->lock == LOCK_PERSISTENT)
 		return;
 	else if (s->lock == LOCK_REQUESTED || ast->status != 0)
 		s->lock = LOCK_PLAIN;
 	else
 		s->lock = LOCK_PERSISTENT;
+}
+
+static enum cl_mode
+get_mode(const struct service *s)
+{
+	return s->is_pr ? CL_PR : CL_EX;
 }
 
 /* A request that the library refuses is repeated in a later turn. */
@@ -68,7 +80,7 @@ request_lock(struct service *s, unsigned flags, enum lock_state next)
 {
 	if (runner.space.joined &&
 	    cl_lock(runner.space.handle, s->entry->name, strlen(s->entry->name),
-		CL_EX, flags, on_completion, NULL, s, &s->handle) == 0)
+		get_mode(s), flags, on_completion, NULL, s, &s->handle) == 0)
 		s->lock = next;
 }
 
@@ -77,19 +89,34 @@ lock_acquire(struct service *s)
 {
 	if (!runner_is_due(s->lock_at))
 		return;
-	if (s->lock == LOCK_NONE)
+	if (s->lock == LOCK_NONE) {
+		s->is_pr = s->shares;
 		request_lock(s, 0, LOCK_REQUESTED);
+	}
 	if (s->lock != LOCK_PLAIN)
 		return;
 	s->held = true;
-	if (!service_write_held(s->entry)) { /* runner.1 */
+	if (!service_write_move(s->entry, &s->report.move)) { /* runner.1 */
 		(void)snprintf(s->report.error, SERVICE_TEXT,
 		    "cannot write to " SERVICE_DIR ": %s", strerror(errno));
 		s->report.failed = true;
 		s->report.retries = false;
 		runner.wake_at = runner.now;
-	} else if (cl_convert(s->handle, CL_EX, CL_LKF_PERSISTENT, NULL) == 0)
+	} else if (cl_convert(s->handle, get_mode(s), CL_LKF_PERSISTENT,
+		       NULL) == 0)
 		s->lock = LOCK_CONVERTING;
+}
+
+/* runner_move.1.  A conversion that fails leaves the lock as it was. */
+bool
+lock_convert(struct service *s, enum cl_mode mode)
+{
+	if (s->lock != LOCK_PERSISTENT || s->converts)
+		return false;
+	if (get_mode(s) != mode && runner_is_due(s->lock_at))
+		s->converts =
+		    cl_convert(s->handle, mode, CL_LKF_PERSISTENT, NULL) == 0;
+	return get_mode(s) == mode;
 }
 
 void
@@ -161,16 +188,18 @@ lock_tend_space(void)
 
 struct question {
 	const struct conf_service *entry;
-	bool blocked;
+	bool blocked, awaits_fence;
 };
 
 static bool
 note_lockspace(void *arg, const struct cl_field *f, unsigned n)
 {
 	struct question *q = arg;
-	bool matters = false, runs = false;
+	bool matters = false, runs = false, waits = false;
 
 	for (; n > 0; f++, n--) {
+		if (strcmp(f->name, "waits_for") == 0)
+			waits = f->str[0] != '\0';
 		if (strcmp(f->name, "state") == 0)
 			runs = strcmp(f->str, "running") == 0;
 		if (strcmp(f->name, "lockspace") == 0)
@@ -179,6 +208,7 @@ note_lockspace(void *arg, const struct cl_field *f, unsigned n)
 				conf_service_has_volume(q->entry, f->str));
 	}
 	q->blocked |= matters && !runs;
+	q->awaits_fence |= matters && waits;
 	return true;
 }
 
@@ -235,4 +265,14 @@ lock_is_blocked(const struct conf_service *entry)
 		    cl_show(runner.cl, "fs-troubles", "", note_trouble, &q) !=
 			0)) ||
 	    q.blocked;
+}
+
+bool
+lock_awaits_fence(void)
+{
+	struct question q = { .entry = NULL };
+
+	runner.wake_at = runner.now;
+	return cl_show(runner.cl, "lockspaces", "", note_lockspace, &q) != 0 ||
+	    q.awaits_fence;
 }

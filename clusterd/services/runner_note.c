@@ -38,6 +38,19 @@ propose_pause(struct service *s, enum wish_verb verb, enum wish_pause pause)
 	note->keeper = runner.args.self;
 }
 
+/* Only a migration that has succeeded changes the preferred node. */
+static void
+propose_move_end(struct service *s)
+{
+	struct service_wish *note = begin_note(s);
+
+	if (note->prefers && note->target == runner.args.self)
+		note->node = note->origin = note->target;
+	if (note->origin == runner.args.self)
+		note->origin = 0;
+	note->target = 0;
+}
+
 bool
 note_is_halt_due(const struct service *s, const struct service_place *p)
 {
@@ -160,6 +173,9 @@ note_advance(struct service *s, const struct service_member *members,
 		    RESUME_NONE;
 	else if (s->wish.verb == WISH_STOP)
 		return;
+	else if (runs && s->shared.target != 0 &&
+	    !service_is_moving(&s->report))
+		propose_move_end(s);
 	else if (runs && s->wish.fenced != 0 &&
 	    runner.now - s->entered_at >= SERVICE_ROUND_US)
 		begin_note(s)->fenced = 0;

@@ -52,6 +52,13 @@ is_supervised(const struct service *s)
 	return !is_paused(s) || s->resuming;
 }
 
+/* runner.2 and runner_move.2 */
+static bool
+may_start(const struct service *s)
+{
+	return s->lock != LOCK_NONE && !s->shares;
+}
+
 /* The only function that changes the state; why is NULL or the cause. */
 static void
 enter_state(struct service *s, enum service_state state, const char *why)
@@ -90,6 +97,7 @@ static void
 begin_release(struct service *s, const char *why)
 {
 	enter_state(s, SERVICE_STOPPING, why);
+	move_end(s);
 	(void)service_set_permit(s->entry->name, PERMIT_NONE);
 	task_cancel(&s->task);
 	s->released = s->ran = s->resuming = false;
@@ -151,6 +159,7 @@ begin_start(struct service *s, const char *cause)
 
 	ASSERT(
 	    s->held && s->lock >= LOCK_PERSISTENT && s->lock != LOCK_UNLOCKING);
+	ASSERT(!s->shares);
 	task_cancel(&s->task);
 	if (is_supervised(s)) {
 		s->report.starts += s->state != SERVICE_RUNNING;
@@ -173,13 +182,19 @@ service_resume(struct service *s)
 
 	s->held = true;
 	s->lock = LOCK_ORPHAN;
+	if (!s->obsolete)
+		move_resume(s, permit);
+	if (s->shares && service_is_receiving(&s->report)) {
+		enter_state(s, SERVICE_LOCKING, NULL);
+		return;
+	}
 	await_units(s, NULL);
-	s->started = s->ran = permit == PERMIT_USED;
+	s->started = s->ran = permit == PERMIT_USED || s->shares;
 	if (s->wish.pause != PAUSE_NONE)
 		enter_state(s, SERVICE_HALTED, NULL);
 	else if (s->started)
 		enter_state(s, SERVICE_RUNNING, NULL);
-	if (s->obsolete || permit == PERMIT_NONE)
+	if (s->obsolete || (permit == PERMIT_NONE && !s->shares))
 		begin_release(s,
 		    s->obsolete ? "its entry has changed" :
 				  "its start or stop was interrupted");
@@ -239,8 +254,12 @@ update_readiness(struct service *s)
 {
 	static const char unmounted[] =
 	    "a volume of the service is not mounted; see: health";
+	const bool unexamined =
+	    conf_service_is_guest(s->entry) && !s->guest.judged;
 	const char *why = s->unread[0] != '\0' ? s->unread : find_bar(s);
 
+	if (why == NULL)
+		why = guest_find_obstacle(s);
 	if (why == NULL && is_holder(s))
 		why = ready_find_obstacle(s, true);
 	if (why == NULL && s->probe.obstacle[0] != '\0')
@@ -257,10 +276,13 @@ update_readiness(struct service *s)
 		why =
 		    "the service is new, and a member lacks its guard; see: health";
 	s->report.mounting = why == NULL &&
-	    (!has_volumes(s) || (s->entry->nready > 0 && !s->ready.judged));
+	    (!has_volumes(s) || unexamined ||
+		(s->entry->nready > 0 && !s->ready.judged));
 	if (why == NULL)
 		why = has_volumes(s) ? ready_find_obstacle(s, is_holder(s)) :
 				       unmounted;
+	if (why == NULL && unexamined && !is_holder(s))
+		why = "it has not examined the guest yet";
 	(void)strlcpy(s->report.obstacle, why == NULL ? "" : why, SERVICE_TEXT);
 	s->report.serial = why == s->unread ? UINT64_MAX : s->wish.serial;
 	s->report.stale =
@@ -295,6 +317,10 @@ apply_wish(struct service *s, const struct service_member *members)
 		return;
 	s->report.failed = false;
 	s->report.crashes = 0;
+	if (s->wish.target != 0 && is_holder(s)) {
+		move_begin(s);
+		return;
+	}
 	for (unsigned i = 0; i < runner.view.nmembers; i++)
 		if (s->wish.verb == WISH_MOVE && is_holder(s) &&
 		    members[i].node == s->wish.node &&
@@ -303,7 +329,7 @@ apply_wish(struct service *s, const struct service_member *members)
 		    members[i].report.obstacle[0] == '\0')
 			begin_release(s, "an operator moves it");
 	/* The last probe may be older than a stop of the unit. */
-	if (is_holder(s) && s->lock != LOCK_NONE &&
+	if (is_holder(s) && may_start(s) &&
 	    (s->task.kind != TASK_START || s->task.pid == 0))
 		begin_start(s, "an operator starts it");
 }
@@ -314,6 +340,10 @@ follow_wish(struct service *s)
 	struct service_member members[CONF_NODES_MAX];
 	const bool is_new = service_is_newer(&s->shared, &s->wish);
 
+	/* runner_move.5 */
+	if (service_is_moving(&s->report) &&
+	    s->shared.command != s->report.move.serial)
+		return;
 	if (is_new) {
 		(void)runner_list_members(s, members);
 		apply_wish(s, members);
@@ -372,6 +402,14 @@ advance_spare(struct service *s, bool chosen)
 		runner.wake_at = runner.now;
 		return;
 	}
+	/* libvirt starts a qemu without the unit, and so without its guard. */
+	if (conf_service_is_guest(s->entry) && s->probed &&
+	    (runner.ticks || chosen) && service_has_processes(s->entry)) {
+		begin_release(s, "it runs without its lock");
+		return;
+	}
+	if (chosen)
+		s->report.move.phase = MOVE_NONE;
 	if (runner.guards_loaded && s->task.pid == 0 &&
 	    runner_is_due(s->task_at))
 		start_task(s, TASK_PROBE, PROBE_US);
@@ -428,6 +466,13 @@ find_failure(struct service *s, const struct units_probe *p)
 }
 
 static void
+use_permit(const struct service *s)
+{
+	if (!s->shares)
+		(void)service_set_permit(s->entry->name, PERMIT_USED);
+}
+
+static void
 judge_probe(struct service *s, const struct units_probe *p)
 {
 	const char *failure = find_failure(s, p);
@@ -440,13 +485,13 @@ judge_probe(struct service *s, const struct units_probe *p)
 	if (failure != NULL)
 		fail_service(s, failure);
 	else if (p->halt == HALT_OVER && !is_paused(s) && !s->halted &&
-	    s->lock != LOCK_NONE)
+	    may_start(s))
 		begin_start(s,
 		    note_interruption(s,
 			"the end of another unit has stopped it"));
 	else if (p->state == UNITS_HALTED || p->state == UNITS_FAILED) {
 		if (s->state == SERVICE_STARTING || s->task.kind == TASK_TARGET)
-			(void)service_set_permit(s->entry->name, PERMIT_USED);
+			use_permit(s);
 		enter_state(s, SERVICE_HALTED,
 		    "another program has stopped its unit");
 		s->halted |= p->halt == HALT_OPERATOR;
@@ -455,7 +500,7 @@ judge_probe(struct service *s, const struct units_probe *p)
 	else if (p->state == UNITS_ACTIVE && s->state != SERVICE_RUNNING) {
 		if (s->state == SERVICE_HALTED)
 			await_units(s, NULL);
-		(void)service_set_permit(s->entry->name, PERMIT_USED);
+		use_permit(s);
 		enter_state(s, SERVICE_RUNNING, NULL);
 		s->ran = true;
 		s->announce_at = s->announce_pause = 0;
@@ -524,16 +569,25 @@ judge_check(struct service *s, const struct task_result *r)
 	s->task_at = 0;
 }
 
+/* Returns the reason why this node cannot have the service, or NULL. */
+static const char *
+find_loss(const struct service *s)
+{
+	if (find_bar(s) != NULL)
+		return find_bar(s);
+	if (s->lock == LOCK_NONE &&
+	    (is_holder(s) || s->report.move.phase == MOVE_RECEIVING ||
+		s->report.move.phase == MOVE_ARRIVED))
+		return "its lock is gone";
+	return has_volumes(s) ? NULL : "a volume is no longer mounted";
+}
+
 /* Returns the reason to give the service up without a failure, or NULL. */
 static const char *
 find_departure(const struct service *s)
 {
-	if (find_bar(s) != NULL)
-		return find_bar(s);
-	if (s->lock == LOCK_NONE)
-		return "its lock is gone";
-	if (!has_volumes(s))
-		return "a volume is no longer mounted";
+	if (find_loss(s) != NULL)
+		return find_loss(s);
 	if (is_paused(s) || s->halted)
 		return NULL;
 	if (s->ready.leaves)
@@ -568,8 +622,8 @@ repair_parts(struct service *s)
 	char why[SERVICE_TEXT];
 
 	(void)net_add_addresses(runner.args.conf, s->entry, why);
-	if (service_get_permit(s->entry->name) == PERMIT_NONE &&
-	    service_write_held(s->entry))
+	if (!s->shares && service_get_permit(s->entry->name) == PERMIT_NONE &&
+	    service_write_move(s->entry, &s->report.move))
 		(void)service_set_permit(s->entry->name,
 		    s->started ? PERMIT_USED : PERMIT_GIVEN);
 	/* A switch may drop the first broadcasts of a port that has come up. */
@@ -613,7 +667,7 @@ advance_holder(struct service *s, const struct service_place *p)
 	const char *departure;
 
 	if (pause_is_resume_asked(s) && s->tried_serial != s->wish.serial &&
-	    s->lock != LOCK_NONE)
+	    may_start(s))
 		begin_resume(s, p);
 	/* runner.8 */
 	if (!is_supervised(s)) {
@@ -662,12 +716,16 @@ advance_holder(struct service *s, const struct service_place *p)
 		start_check(s);
 }
 
-/* After a failure a kill is not reported, so the error keeps the cause. */
+/*
+ * After a failure a kill is not reported, so the error keeps the cause.  The
+ * kill of a guest's second copy loses nothing.
+ */
 static void
 note_release(struct service *s, enum stop_outcome outcome)
 {
 	s->released = true;
-	s->report.outcome = s->report.failed ? STOP_CLEAN : outcome;
+	s->report.outcome =
+	    s->report.failed || s->is_copy ? STOP_CLEAN : outcome;
 	if (s->report.outcome != STOP_KILLED)
 		return;
 	(void)strlcpy(s->report.error,
@@ -683,6 +741,8 @@ advance_release(struct service *s)
 	if (task_take(&s->task))
 		note_release(s, s->task.result.outcome);
 	if (s->released) {
+		if (!move_commit(s))
+			return;
 		lock_drop(s); /* runner.3 */
 		if (s->lock != LOCK_NONE)
 			return;
@@ -702,6 +762,40 @@ advance_release(struct service *s)
 	enter_state(s, SERVICE_STUCK, s->report.error);
 }
 
+/* Takes the step of a migration; false if the ordinary step is due. */
+static bool
+advance_move(struct service *s, const struct service_member *members)
+{
+	const enum move_step step = move_advance(s, members, find_loss(s));
+	const char *why = find_loss(s);
+
+	if (step != STEP_ORDINARY && s->state == SERVICE_IDLE)
+		enter_state(s, SERVICE_LOCKING, "it migrates to this node");
+	if (step == STEP_START)
+		begin_start(s, "it has migrated to this node");
+	if (step != STEP_RELEASE)
+		return step != STEP_ORDINARY;
+	if (s->report.move.phase == MOVE_COPIED)
+		why = "its target has the whole copy";
+	else if (why == NULL)
+		why = "its migration has failed";
+	else if (s->report.move.phase == MOVE_ARRIVED || is_holder(s))
+		(void)note_interruption(s, why);
+	begin_release(s, why);
+	return true;
+}
+
+static void
+take_step(struct service *s, const struct service_place *p, bool chosen)
+{
+	if (is_holder(s))
+		advance_holder(s, p);
+	else if (is_releasing(s))
+		advance_release(s);
+	else
+		advance_spare(s, chosen);
+}
+
 void
 service_advance(struct service *s)
 {
@@ -719,6 +813,7 @@ service_advance(struct service *s)
 		net_survey(runner.args.conf, s->entry, &s->net);
 	if (runner.synced && s->unread[0] == '\0')
 		follow_wish(s);
+	guest_advance(s, has_volumes(s) && find_bar(s) == NULL);
 	update_readiness(s);
 	if (runner.synced && (self = runner_list_members(s, members)) != NULL) {
 		service_find_place(runner.args.conf, s->entry, &s->shared,
@@ -739,12 +834,8 @@ service_advance(struct service *s)
 	if (place.best == NULL || !runner.view.quorate ||
 	    (s->net.outside[0] == '\0' && s->net.unplugged[0] == '\0'))
 		s->plugged_at = runner.now;
-	if (is_holder(s))
-		advance_holder(s, &place);
-	else if (is_releasing(s))
-		advance_release(s);
-	else
-		advance_spare(s, chosen);
+	if (!advance_move(s, members))
+		take_step(s, &place, chosen);
 	update_readiness(s);
 	note_advance(s, members, &place);
 }

@@ -3,8 +3,8 @@
 
 /*
  * The children that do the runner's blocking work.  Each inherits the lock of
- * the files, so no later runner or release begins before it has exited.  A run
- * of the program ready changes nothing, and so does without that lock.
+ * the files, so no later runner or release begins before it has exited.  A test
+ * of readiness changes nothing, and so does without that lock.
  */
 
 #include <sys/prctl.h>
@@ -39,16 +39,16 @@ static void
 run_task(const void *arg, int fd)
 {
 	const struct task_args *a = arg;
+	const bool tests = a->kind == TASK_READY || a->kind == TASK_EXAMINE;
 	struct task_result r = { .final = true, .ok = true };
 
-	(void)child_forked("service task", fd,
-	    a->kind == TASK_READY ? -1 : runner.files);
+	(void)child_forked("service task", fd, tests ? -1 : runner.files);
 	if (getppid() != a->runner)
 		_exit(1);
-	if (a->kind == TASK_READY)
+	if (tests)
 		(void)prctl(PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0);
 	task_work(a->kind, a->entry, send_progress, &r);
-	while (a->kind == TASK_READY && (wait(NULL) != -1 || errno == EINTR))
+	while (tests && (wait(NULL) != -1 || errno == EINTR))
 		continue; /* runner_ready.1 */
 	_exit(send(PROC_FD, &r, sizeof(r), MSG_NOSIGNAL) == -1);
 }

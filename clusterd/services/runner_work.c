@@ -76,6 +76,12 @@ find_paused(void)
 	return paused;
 }
 
+static const struct service_move *
+get_move(const struct conf_service *entry)
+{
+	return &runner.services[entry - runner.args.conf->services].report.move;
+}
+
 void
 task_work(enum task_kind kind, const struct conf_service *entry,
     release_progress_fn progress, struct task_result *r)
@@ -104,6 +110,16 @@ task_work(enum task_kind kind, const struct conf_service *entry,
 		break;
 	case TASK_RELEASE:
 		r->outcome = service_release(entry, progress);
+		break;
+	case TASK_EXAMINE:
+		r->status = guest_examine(runner.args.conf, entry, r->text);
+		break;
+	case TASK_SEND:
+		r->status = guest_send(runner.args.conf, entry, get_move(entry),
+		    r->text);
+		break;
+	case TASK_ABORT:
+		r->status = guest_abort(entry, get_move(entry), r->text);
 		break;
 	}
 	if (kind == TASK_PROBE || kind == TASK_START || kind == TASK_TARGET)

@@ -18,6 +18,7 @@
 #define HELD	 SERVICE_DIR "/%s.held"
 #define SINCE	 SERVICE_DIR "/%s.since"
 #define WISH	 "%s/service.%s"
+#define MOVE	 " move=%s,"
 #define PAUSE_US 10000
 
 enum {
@@ -52,7 +53,8 @@ put_word(struct wbuf *w, const char *prefix, const char *word)
 }
 
 static void
-put_lines(struct wbuf *w, const struct conf_service *v, unsigned n)
+put_lines(struct wbuf *w, const struct conf_service *v, unsigned n,
+    const char *tail)
 {
 	char number[24];
 
@@ -72,17 +74,18 @@ put_lines(struct wbuf *w, const struct conf_service *v, unsigned n)
 			put_word(w, " interface=", s->interface);
 		if (s->ordered)
 			put_word(w, " ordered=", "yes");
-		wbuf_u8(w, '\n');
+		put_word(w, tail, "\n");
 	}
 }
 
 static bool
-write_lines(const char *path, const struct conf_service *v, unsigned n)
+write_lines(const char *path, const struct conf_service *v, unsigned n,
+    const char *tail)
 {
 	struct wbuf w;
 	bool ok;
 
-	put_lines(&w, v, n);
+	put_lines(&w, v, n, tail);
 	errno = ENOMEM;
 	ok = !w.err && file_replace(path, w.data, w.len) == 0;
 	wbuf_free(&w);
@@ -113,7 +116,7 @@ parse_word(char *word, struct conf_service *s)
 	else if (strcmp(key, "ordered") == 0)
 		s->ordered = true;
 	else
-		return false;
+		return strcmp(key, "move") == 0;
 	return true;
 }
 
@@ -165,13 +168,45 @@ remove_file(const char *path)
 }
 
 bool
-service_write_held(const struct conf_service *s)
+service_write_move(const struct conf_service *s, const struct service_move *m)
 {
-	char path[PATH_MAX];
+	char path[PATH_MAX], word[WISH_MAX] = "";
 
+	if (m->phase != MOVE_NONE)
+		(void)snprintf(word, sizeof(word), MOVE "%u,%llu,%llu",
+		    service_name_phase(m->phase), m->peer,
+		    (unsigned long long)m->serial,
+		    (unsigned long long)m->deadline);
 	(void)snprintf(path, sizeof(path), HELD, s->name);
 	(void)mkdir(SERVICE_DIR, 0755);
-	return write_lines(path, s, 1);
+	return write_lines(path, s, 1, word);
+}
+
+bool
+service_write_held(const struct conf_service *s)
+{
+	return service_write_move(s,
+	    &(struct service_move){ .phase = MOVE_NONE });
+}
+
+void
+service_read_move(const char *name, struct service_move *m)
+{
+	char path[PATH_MAX], text[sizeof(struct conf_service)] = "", *p;
+	char word[WISH_MAX];
+
+	(void)snprintf(path, sizeof(path), HELD, name);
+	(void)small_file_text(path, text, sizeof(text));
+	*m = (struct service_move){ .phase = MOVE_NONE };
+	for (enum move_phase i = MOVE_QUEUED; i <= MOVE_DONE; i++) {
+		(void)snprintf(word, sizeof(word), MOVE, service_name_phase(i));
+		if ((p = strstr(text, word)) == NULL)
+			continue;
+		m->peer = (uint16_t)strtoul(p + strlen(word), &p, 10);
+		m->serial = strtoull(p + (*p == ','), &p, 10);
+		m->deadline = strtoull(p + (*p == ','), &p, 10);
+		m->phase = *p == '\n' ? i : MOVE_NONE;
+	}
 }
 
 bool
@@ -326,7 +361,7 @@ service_is_recorded(const struct conf *c)
 
 	if (c->nservices == 0)
 		return n == -1;
-	put_lines(&w, c->services, c->nservices);
+	put_lines(&w, c->services, c->nservices, "");
 	same =
 	    !w.err && n == (ssize_t)w.len && memcmp(text, w.data, w.len) == 0;
 	wbuf_free(&w);
@@ -351,7 +386,7 @@ service_write_record(const struct conf *c)
 {
 	return c->nservices == 0 ?
 	    remove_file(SERVICE_RECORD) :
-	    write_lines(SERVICE_RECORD, c->services, c->nservices);
+	    write_lines(SERVICE_RECORD, c->services, c->nservices, "");
 }
 
 static bool
@@ -383,7 +418,7 @@ service_read_wish(const char *statedir, const char *name,
 		return false;
 	*wish = (struct service_wish){ head[1], (enum wish_verb)head[2],
 		(uint16_t)head[3], (enum wish_pause)tail[0], (uint16_t)tail[1],
-		tail[2], (uint16_t)tail[3], tail[4], RESUME_NONE };
+		tail[2], (uint16_t)tail[3], tail[4], .resume = RESUME_NONE };
 	return true;
 }
 

@@ -13,6 +13,8 @@
  *                             permit: systemd's jobs, and then the run's
  *                             InvocationID=.
  *   RUN/services/NAME.new     No node is known to have held the service.
+ *   RUN/services/NAME.guest   For clusterd-guest(8): a line with the path of
+ *                             the XML, and one for each mount point.
  *   RUN/services/in-force     The revision in force has services.
  *   RUN/services/lock         One runner or one release works at a time.
  *   /etc/cluster/.services    The services of the revision in force, for the
@@ -23,7 +25,7 @@
  * A held file has one line of this form, and the record one for each service:
  *
  *   1 NAME STOP-TIMEOUT-US [unit=UNIT | volume=NAME | address=ADDRESS] ...
- *       [interface=NAME] [ordered=yes]
+ *       [interface=NAME] [ordered=yes] [move=PHASE,PEER-ID,SERIAL,DEADLINE-US]
  */
 
 #ifndef SERVICE_FILES_H
@@ -52,6 +54,11 @@ enum permit_state { PERMIT_NONE = 0, PERMIT_GIVEN, PERMIT_USED };
 /* Returns the locked descriptor, or -1 if another process keeps the lock. */
 int	 service_lock_files(void);
 bool	 service_write_held(const struct conf_service *);
+/* Writes the held file, with the node's part in a migration. */
+bool	 service_write_move(const struct conf_service *,
+	    const struct service_move *);
+/* Gives MOVE_NONE if the held file has no valid part. */
+void	 service_read_move(const char *name, struct service_move *);
 bool	 service_remove_held(const char *name);
 bool	 service_is_listed(const struct service_list *, const char *name);
 bool	 service_read_held(struct service_list *);

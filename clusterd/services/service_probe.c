@@ -227,7 +227,7 @@ units_probe(const struct conf_service *s, struct units_probe *p)
 		p->unstopped |= (uint32_t)(unit_judge_stop() == STOP_FAILED)
 		    << i;
 		p->outside |= is_outside(s);
-		if (stops_slowly(s))
+		if (stops_slowly(s) && !conf_service_is_guest(s))
 			(void)strlcpy(p->slow, s->units[i], sizeof(p->slow));
 		if (!unit_is_stopped() ||
 		    (!unit_is("ControlGroup", "") &&

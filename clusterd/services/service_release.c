@@ -177,6 +177,16 @@ have_units_stopped(struct release *r)
 	return r->remains[0] == '\0';
 }
 
+/* A qemu without its unit must not complete a migration, or write on. */
+static void
+kill_copy(const struct conf_service *s)
+{
+	char group[GROUP_LEN];
+
+	if (conf_service_is_guest(s) && find_slice(s, group))
+		(void)kill_group(group);
+}
+
 /* service_release.1 and 2, in that order. */
 static bool
 is_gone(struct release *r)
@@ -188,6 +198,7 @@ is_gone(struct release *r)
 	if (service_set_permit(s->name, PERMIT_NONE)) {
 		if (!have_units_stopped(r))
 			return false;
+		kill_copy(s);
 		empty = !service_has_processes(s);
 		for (unsigned i = 0; i < s->nunits; i++)
 			empty = empty &&
@@ -263,7 +274,8 @@ cut_services(const struct service_list *l)
 
 		(void)service_set_permit(s->name, PERMIT_NONE);
 		(void)net_remove_addresses(s);
-		if (!stops)
+		/* A guest also lacks its permit during a migration. */
+		if (!stops || conf_service_is_guest(s))
 			kill_processes(&(struct release){ .service = s });
 	}
 }

@@ -10,6 +10,7 @@
 #include <strings.h>
 
 #include "service_files.h"
+#include "service_guest.h"
 #include "service_net.h"
 #include "service_program.h"
 #include "service_release.h"
@@ -159,6 +160,17 @@ collect_warnings(const struct conf_service *s, const struct units_probe *p,
 	}
 }
 
+/* A node in standby cannot read the XML. */
+static void
+judge_guest(const struct conf *c, const struct conf_service *s, char *obstacle)
+{
+	char why[SERVICE_TEXT];
+	const enum guest_status status = guest_examine(c, s, why);
+
+	if (status != GUEST_OK && status != GUEST_UNMOUNTED)
+		SAY(obstacle, "%s", why);
+}
+
 /* A node that may not run the service must only be free of it. */
 static void
 judge_entry(const struct conf_service *s, const struct conf *old,
@@ -179,6 +191,9 @@ judge_entry(const struct conf_service *s, const struct conf *old,
 		programs_examine(s, p.obstacle, p.distrust);
 		collect_warnings(s, &p, warning);
 	}
+	if (may_run && machine == NULL && conf_service_is_guest(s) &&
+	    (was == NULL || strcmp(was->guest, s->guest) != 0))
+		judge_guest(now, s, p.obstacle);
 	net_survey(now, s, &net);
 	if (may_run && machine != NULL)
 		SAY(text, "%s", machine);

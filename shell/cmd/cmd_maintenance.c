@@ -184,7 +184,7 @@ ask_users(struct shell *sh, const char *node, bool drain, char *text)
 /* Reports what standby would cost, and refuses any cost without --force. */
 static int
 check_standby(struct shell *sh, const struct command *cmd, char *quorum,
-    char *programs)
+    char *programs, bool prints)
 {
 	int lost, used;
 
@@ -200,7 +200,7 @@ check_standby(struct shell *sh, const struct command *cmd, char *quorum,
 		return EX_DONE;
 	if (used != 0 && used != EBUSY && used != ETIME)
 		return report_failure(sh, used, programs);
-	if (!sh->json) {
+	if (prints) {
 		if (!cmd->option)
 			text_line(sh->out, "%s", quorum);
 		text_line(sh->out, "%s", programs);
@@ -212,28 +212,53 @@ check_standby(struct shell *sh, const struct command *cmd, char *quorum,
 	    used != 0 ? programs : NULL);
 }
 
-/* Without --force the daemon counts the votes again, if its version can. */
+/*
+ * Without --force the daemon counts the votes again, and looks for guests, if
+ * its version can.
+ */
 static int
 send_change(struct shell *sh, const struct command *cmd, const char *name,
     char *text)
 {
+	const char *checked =
+	    cmd->option ? "node-standby-vacant" : "node-standby-checked";
 	int error;
 
-	if (!cmd->option &&
-	    (cmd_is(cmd, "node-surveyed") ||
-		(cmd_is(cmd, "node-standby") && !cmd->force))) {
-		error = cl_command(sh->cl, "node-standby-checked", cmd->arg,
-		    text, TEXT, ASK_MS);
+	if (cmd_is(cmd, "node-surveyed") ||
+	    (cmd_is(cmd, "node-standby") && !cmd->force)) {
+		error = cl_command(sh->cl,
+		    cmd->cold ? "node-standby-cold" : checked, cmd->arg, text,
+		    TEXT, ASK_MS);
+		if (cmd->cold && is_unknown(error, text))
+			error = cl_command(sh->cl, checked, cmd->arg, text,
+			    TEXT, ASK_MS);
 		if (!is_unknown(error, text))
 			return error;
 	}
 	return cl_command(sh->cl, name, cmd->arg, text, TEXT, ASK_MS);
 }
 
+/* Migrations take minutes, so the checks are repeated after them. */
+static int
+prepare_standby(struct shell *sh, const struct command *cmd,
+    const struct command *services, struct evacuation *guests, char *quorum,
+    char *programs)
+{
+	int ex = check_standby(sh, cmd, quorum, programs, !sh->json);
+
+	if (ex != EX_DONE ||
+	    (ex = guests_vacate(sh, cmd->arg, guests)) != EX_DONE ||
+	    guests->moved == 0)
+		return ex;
+	ex = services_check_standby(sh, services, NULL);
+	return ex != EX_DONE ? ex :
+			       check_standby(sh, cmd, quorum, programs, false);
+}
+
 /* The two tables get the node's services, before and after the change. */
 static int
 change_standby(struct shell *sh, const struct command *cmd, struct table *held,
-    struct table *moved)
+    struct table *moved, struct evacuation *guests)
 {
 	const bool enters = !cmd_is(cmd, "node-resume");
 	const char *name = enters ? "node-standby" : cmd->what;
@@ -245,7 +270,8 @@ change_standby(struct shell *sh, const struct command *cmd, struct table *held,
 	services.force |= cmd_is(cmd, "node-surveyed");
 	if (enters &&
 	    (ex = services_check_standby(sh, &services, held)) == EX_DONE)
-		ex = check_standby(sh, cmd, quorum, programs);
+		ex = prepare_standby(sh, cmd, &services, guests, quorum,
+		    programs);
 	if (ex != EX_DONE)
 		return ex;
 	error = send_change(sh, cmd, name, text);
@@ -257,6 +283,8 @@ change_standby(struct shell *sh, const struct command *cmd, struct table *held,
 		ex = await_change(sh, cmd->arg);
 	if (ex == EX_DONE)
 		ex = services_report_standby(sh, &services, moved);
+	if (ex == EX_DONE && !enters && cmd->option)
+		ex = guests_return(sh, cmd->arg);
 	if (ex != EX_DONE)
 		return ex;
 	if (enters)
@@ -290,10 +318,13 @@ int
 cmd_standby(struct shell *sh, const struct command *cmd)
 {
 	struct table *held = table_new(), *moved = table_new();
+	struct evacuation guests = { .cold = cmd->cold,
+		.forced = cmd->force && cmd_is(cmd, "node-standby") };
 	int ex = held == NULL || moved == NULL ?
 	    shell_cl_error(sh, ENOMEM, "") :
-	    change_standby(sh, cmd, held, moved);
+	    change_standby(sh, cmd, held, moved, &guests);
 
+	guests_admit(sh, &guests);
 	table_free(held);
 	table_free(moved);
 	return ex;

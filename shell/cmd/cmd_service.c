@@ -11,17 +11,16 @@
 #include <poll.h>
 #include <time.h>
 
-#include "config/service_keys.h"
+#include "cmd_service.h"
 #include "ipc/session_bits.h"
-#include "shell/ui/shell.h"
 
 enum {
 	PUT_MS = 15000,
 	PUT_TRIES = 100,
 	IDLE_MS = 60000, /* exceeds the wait for a preferred node's volumes */
 	PAUSE_MAX_MS = 100,
-	NAMED_MAX = 8,
-	TEXT = 1024
+	PROGRESS_MS = 5000,
+	NAMED_MAX = 8
 };
 
 #define FEATURE_HOLD FEATURE_BIT(36) /* FEATURE_0_4 of the view */
@@ -29,25 +28,6 @@ enum {
 #define KILLED                                                                 \
 	"%s has killed service %s, because it had not stopped in time; "       \
 	"check the service's data, and raise its stop_timeout"
-
-/* A copy of one row. */
-struct answer {
-	struct cl_field f[CL_FIELDS_MAX];
-	unsigned n;
-	const char *node; /* selects the row by name or id; NULL: any */
-};
-
-static const char *
-get(const struct answer *a, const char *name)
-{
-	return field_str(a->f, a->n, name);
-}
-
-static bool
-is(const struct answer *a, const char *name, const char *value)
-{
-	return strcmp(get(a, name), value) == 0;
-}
 
 static bool
 copy_row(void *arg, const struct cl_field *f, unsigned n)
@@ -65,7 +45,7 @@ copy_row(void *arg, const struct cl_field *f, unsigned n)
 	return true;
 }
 
-static void
+void
 load_row(const struct table *t, unsigned i, struct answer *a)
 {
 	const struct cl_field *f = table_get(t, i, &a->n);
@@ -73,8 +53,7 @@ load_row(const struct table *t, unsigned i, struct answer *a)
 	memcpy(a->f, f, a->n * sizeof(*f));
 }
 
-/* Gets the row of the service, or else its row for the node. */
-static int
+int
 ask_row(struct shell *sh, const char *name, const char *node, struct answer *a)
 {
 	int error;
@@ -90,7 +69,7 @@ ask_row(struct shell *sh, const char *name, const char *node, struct answer *a)
 	return error == 0 ? EX_DONE : shell_cl_error(sh, error, "");
 }
 
-static void
+void
 describe_service(const struct answer *a, char text[TEXT])
 {
 	const bool failed = is(a, "state", "failed");
@@ -108,27 +87,28 @@ describe_service(const struct answer *a, char text[TEXT])
 
 /* Waiting. */
 
-struct patience {
-	unsigned total_ms;
-	unsigned idle_ms; /* since a unit was last starting or stopping */
-};
-
 static bool
 is_changing(const struct answer *a)
 {
-	return is(a, "state", "starting") || is(a, "state", "stopping");
+	return is(a, "state", "starting") || is(a, "state", "stopping") ||
+	    (is(a, "state", "migrating") && is(a, "obstacle", "") &&
+		is(a, "unproven", ""));
 }
 
-/* The runners will not change these states without a further cause. */
-static bool
+bool
+is_serving(const struct answer *a)
+{
+	return is(a, "state", "running") || is(a, "state", "migrating");
+}
+
+bool
 is_at_rest(const struct answer *a)
 {
 	return !is_changing(a) && !is(a, "state", "waiting") &&
 	    !is(a, "state", "unknown");
 }
 
-/* Sleeps for a twentieth of the time so far; false after the timeout. */
-static bool
+bool
 pause_poll(struct patience *p, const struct answer *a)
 {
 	const unsigned ms = MIN(p->total_ms / 20 + 2, (unsigned)PAUSE_MAX_MS);
@@ -141,7 +121,7 @@ pause_poll(struct patience *p, const struct answer *a)
 	return p->idle_ms < IDLE_MS && !interrupt_seen();
 }
 
-static int
+int
 report_timeout(struct shell *sh, const struct answer *a, const char *effect)
 {
 	char text[TEXT];
@@ -159,14 +139,6 @@ report_timeout(struct shell *sh, const struct answer *a, const char *effect)
 
 /* The wish. */
 
-struct put {
-	bool done;
-	int error;
-	char why[256];
-	uint64_t version; /* of the key afterwards; 0: there is none */
-	struct service_wish wish;
-};
-
 static void
 note_put(void *arg, int error, const char *why, const struct cl_kv_entry *e)
 {
@@ -180,12 +152,33 @@ note_put(void *arg, int error, const char *why, const struct cl_kv_entry *e)
 	}
 }
 
+int
+change_key(struct shell *sh, const char *key, const struct wbuf *w,
+    unsigned flags, struct put *p)
+{
+	struct pollfd pfd = { .fd = cl_fd(sh->cl), .events = POLLIN };
+	int error;
+
+	*p = (struct put){ .version = p->version };
+	error = w == NULL ?
+	    cl_kv_delete(sh->cl, key, flags, p->version, note_put, p) :
+	    cl_kv_put(sh->cl, key, w->data, w->len, flags, p->version, note_put,
+		p);
+	while (error == 0 && !p->done)
+		error = poll(&pfd, 1, PUT_MS) == 0 ? ETIMEDOUT :
+						     cl_dispatch(sh->cl);
+	if (p->done)
+		return p->error;
+	/* A late answer must not reach p. */
+	shell_disconnect(sh);
+	return error;
+}
+
 /* Replaces the wish that p describes, if the key still has that version. */
 static int
 replace_wish(struct shell *sh, const struct command *cmd,
     struct service_wish *wish, struct put *p)
 {
-	struct pollfd pfd = { .fd = cl_fd(sh->cl), .events = POLLIN };
 	char key[SERVICE_KEY_LEN];
 	struct timespec now;
 	struct wbuf w;
@@ -196,6 +189,8 @@ replace_wish(struct shell *sh, const struct command *cmd,
 	    (uint64_t)now.tv_sec * 1000000 + (uint64_t)now.tv_nsec / 1000);
 	if (wish->node == 0)
 		wish->node = p->wish.node;
+	if (wish->verb != WISH_MOVE && p->wish.origin != 0)
+		wish->origin = p->wish.origin;
 	wish->command = wish->serial;
 	if (!cmd_is(cmd, "service-start") && !cmd_is(cmd, "service-stop")) {
 		wish->fenced = p->wish.fenced;
@@ -203,17 +198,8 @@ replace_wish(struct shell *sh, const struct command *cmd,
 	}
 	service_name_key(key, cmd->arg, 0);
 	service_encode_wish(&w, wish);
-	*p = (struct put){ .version = p->version };
-	error = cl_kv_put(sh->cl, key, w.data, w.len, CL_KV_IF, p->version,
-	    note_put, p);
+	error = change_key(sh, key, &w, CL_KV_IF, p);
 	wbuf_free(&w);
-	while (error == 0 && !p->done)
-		error = poll(&pfd, 1, PUT_MS) == 0 ? ETIMEDOUT :
-						     cl_dispatch(sh->cl);
-	if (p->done)
-		return p->error;
-	/* A late answer must not reach p. */
-	shell_disconnect(sh);
 	return error;
 }
 
@@ -299,6 +285,10 @@ write_wish(struct shell *sh, const struct command *cmd,
 		if (p.wish.pause == PAUSE_HOLD && wish->verb != WISH_STOP &&
 		    !cmd_is(cmd, "service-resume"))
 			return refuse_held(sh, cmd->arg);
+		if (wish->target != 0 && p.wish.verb == WISH_STOP)
+			return shell_error(sh, EX_FAILED, "E_FAILED",
+			    "refused: an operator has just stopped service %s; see: service",
+			    cmd->arg);
 		if (wish->verb == WISH_START ||
 		    (wish->verb == WISH_MOVE && wish->node == wish->keeper))
 			adapt_start(wish, &p.wish, has_holder);
@@ -339,8 +329,7 @@ check_hold(struct shell *sh, const struct command *cmd, const struct answer *a,
 	return ex;
 }
 
-/* Refuses a move that would stop the service, and start it nowhere. */
-static int
+int
 check_move(struct shell *sh, const struct command *cmd, struct answer *a,
     uint16_t *id)
 {
@@ -407,13 +396,31 @@ judge_outcome(struct shell *sh, const struct command *cmd,
 	    get(&target, failed ? "error" : "obstacle"));
 }
 
-static int
-await_wish(struct shell *sh, const struct command *cmd, uint64_t serial,
-    struct answer *a)
+static void
+print_progress(struct shell *sh, const struct answer *a,
+    const struct patience *p, unsigned *due_ms)
 {
+	char text[TEXT];
+
+	if (sh->json || !is(a, "state", "migrating") || p->total_ms < *due_ms)
+		return;
+	*due_ms = p->total_ms + PROGRESS_MS;
+	describe_service(a, text);
+	text_line(sh->out, "%s", text);
+	(void)fflush(sh->out);
+}
+
+static int
+await_wish(struct shell *sh, const struct command *cmd,
+    const struct service_wish *wish, struct answer *a)
+{
+	const uint64_t serial = wish->serial;
+	char source[CONF_NAME_MAX + 1];
 	struct patience p = { 0 };
+	unsigned due_ms = 0;
 	int ex;
 
+	(void)strlcpy(source, get(a, "node"), sizeof(source));
 	do {
 		if ((ex = ask_row(sh, cmd->arg, NULL, a)) != EX_DONE)
 			return ex;
@@ -431,10 +438,27 @@ await_wish(struct shell *sh, const struct command *cmd, uint64_t serial,
 			    "record it for the next start; free space in the "
 			    "state directory there, or repair that disk",
 			    get(a, "unsaved_on"));
+		print_progress(sh, a, &p, &due_ms);
+		if (is_at_rest(a) && wish->target != 0)
+			return guest_judge_outcome(sh, cmd, a, source);
 		if (is_at_rest(a) && (ex = judge_outcome(sh, cmd, a)) != -1)
 			return ex;
 	} while (pause_poll(&p, a));
 	return report_timeout(sh, a, "the command stays in force");
+}
+
+int
+carry_out_wish(struct shell *sh, const struct command *cmd,
+    struct service_wish *wish, struct answer *a)
+{
+	int ex = write_wish(sh, cmd, wish, !is(a, "node", ""));
+
+	if (ex == EX_DONE)
+		ex = await_wish(sh, cmd, wish, a);
+	if (ex != EX_DONE && interrupt_seen())
+		return shell_error(sh, EX_FAILED, "E_INTERRUPTED",
+		    "the cluster may still do it; see: service");
+	return ex;
 }
 
 int
@@ -448,11 +472,15 @@ cmd_service(struct shell *sh, const struct command *cmd)
 	struct answer a;
 	char text[TEXT];
 	int ex = ask_row(sh, cmd->arg, NULL, &a);
+	const bool migrates = wish.verb == WISH_MOVE && !cmd->cold &&
+	    get_number(&a, "migrates") != 0;
 
 	if (ex == EX_DONE && is(&a, "state", "unknown"))
 		return shell_cl_error(sh, ENONET, "");
 	if (ex == EX_DONE && wish.verb == WISH_MOVE)
 		ex = check_move(sh, cmd, &a, &wish.node);
+	if (ex == EX_DONE && migrates)
+		ex = guest_await_rest(sh, &a, false);
 	if (ex == EX_DONE && (holds || cmd_is(cmd, "service-resume")))
 		ex = check_hold(sh, cmd, &a, &wish.keeper);
 	if (ex == EX_DONE &&
@@ -461,12 +489,10 @@ cmd_service(struct shell *sh, const struct command *cmd)
 		ex = await_resumer(sh, cmd->arg, &a, &wish.keeper);
 	if (ex != EX_DONE)
 		return ex;
-	if ((ex = write_wish(sh, cmd, &wish, !is(&a, "node", ""))) == EX_DONE)
-		ex = await_wish(sh, cmd, wish.serial, &a);
-	if (ex != EX_DONE && interrupt_seen())
-		return shell_error(sh, EX_FAILED, "E_INTERRUPTED",
-		    "the cluster may still do it; see: service");
-	if (ex != EX_DONE)
+	if (migrates && is_serving(&a))
+		wish = (struct service_wish){ .target = wish.node,
+			.prefers = true };
+	if ((ex = carry_out_wish(sh, cmd, &wish, &a)) != EX_DONE)
 		return ex;
 	if (cmd_is(cmd, "service-stop"))
 		(void)snprintf(text, TEXT, "service %s is stopped", cmd->arg);
@@ -503,7 +529,7 @@ service_check_running(struct shell *sh, const char *name, char *why,
 		return error;
 	describe_service(&a, text);
 	(void)strlcpy(why, text, size);
-	return is(&a, "state", "running") ? 0 : EAGAIN;
+	return is_serving(&a) ? 0 : EAGAIN;
 }
 
 /* Standby. */
@@ -539,7 +565,7 @@ services_check_standby(struct shell *sh, const struct command *cmd,
 			    "see: why service %s; stop the service, or type: "
 			    "node %s standby --force",
 			    get(&a, "service"), get(&a, "service"), cmd->arg);
-		else if (!table_row(held, a.f, a.n))
+		else if (held != NULL && !table_row(held, a.f, a.n))
 			ex = shell_cl_error(sh, ENOMEM, "");
 	}
 	table_free(t);
@@ -631,7 +657,7 @@ services_print_line(FILE *out, const struct table *t)
 		load_row(t, i < all ? i : i - all, &a);
 		if (is(&a, "state", "running") != (i >= all))
 			continue;
-		running += i >= all;
+		running += is_serving(&a);
 		if (i < all && !is_changing(&a) && !is(&a, "state", "stopped"))
 			color = COLOR_ERROR;
 		len = strlen(list);
@@ -675,11 +701,12 @@ service_print_reasons(FILE *out, const struct table *service,
 		load_row(nodes, i, &a);
 		failed = field_num(a.f, a.n, "failed") != 0;
 		text_line(out, "  %s: %s%s%s", get(&a, "node"),
-		    !is(&a, "obstacle", "")	   ? get(&a, "obstacle") :
-			is(&a, "state", "waiting") ? text :
-			!is(&a, "state", "idle")   ? get(&a, "state") :
-			failed			   ? "failed" :
-						     "ready",
+		    !is(&a, "obstacle", "")		 ? get(&a, "obstacle") :
+			is(&a, "migration", "receiving") ? "receives its copy" :
+			is(&a, "state", "waiting")	 ? text :
+			!is(&a, "state", "idle")	 ? get(&a, "state") :
+			failed				 ? "failed" :
+							   "ready",
 		    is(&a, "error", "") ? "" : "; last error: ",
 		    get(&a, "error"));
 	}

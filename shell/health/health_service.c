@@ -35,7 +35,9 @@ check_service_down(struct health *h)
 			report_service(h, &r, "is down", text);
 		else if (is(&r, "state", "down") || is(&r, "state", "halted") ||
 		    is(&r, "state", "waiting") ||
-		    (is(&r, "state", "running") && !is(&r, "obstacle", "")))
+		    ((is(&r, "state", "running") ||
+			 is(&r, "state", "migrating")) &&
+			!is(&r, "obstacle", "")))
 			report_service(h, &r, "is down",
 			    str(&r,
 				is(&r, "obstacle", "") ? "why" : "obstacle"));

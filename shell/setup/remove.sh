@@ -276,6 +276,7 @@ plan_entry() {
 	[ -z "$machine" ] || item "Put $leaver in standby: its services move, and its volumes are unmounted."
 	if [ -n "$machine" ]; then
 		found "$machine" moving | plan_list "These services move"
+		found "$machine" guest | plan_list "These of them migrate"
 		found "$machine" unit | plan_list "These units stop for good"
 		list_jobs "$leaver" | plan_list "These jobs end there"
 		warn_of_losses | tee "$tmp/losses"

@@ -8,8 +8,8 @@
 # upgrade.1  A running daemon restarts only in standby, and only if its file is in
 #            force.  A stopped one takes the members' file when it joins.
 # upgrade.2  From before its standby until it works again, a node has the file
-#            UPGRADING, with its record: the facts "had", "known", "unit" and
-#            "parked".
+#            UPGRADING, with its record: the facts "had", "known", "unit",
+#            "guest" and "parked".
 #            A second run finishes that node first, and judges it by that record,
 #            unless the installed version has changed since.
 
@@ -31,7 +31,8 @@ list_abilities() {
 	[ "$(state quorum.device_voting)" != true ] || say "the vote of the quorum device"
 	state "node.$own.mounted" | tr , '\n' | sed -n 's/./the volume &/p'
 	sed -En "s/^service\\.([^=]*)\\.(node|spares)=(.*[ ,])?$own([ ,].*)?\$/the ability to run \\1/p" "$tmp/state"
-	sed -En 's/^service\.(.*)\.state=(running|stopped|halted|held)$/\1/p' \
+	sed -En 's/^service\.(.*)\.state=(running|stopped|halted|held)$/\1/p
+	    s/^service\.(.*)\.state=migrating$/\1/p' \
 	    "$tmp/state" | sed 's/^/the service /'
 }
 
@@ -130,7 +131,7 @@ list_pending() {
 	begun='' parked='' pending=''
 	for h in $(without "$me" "$nodes") $me; do
 		on "$h" inspect
-		{ say "begun=@VERSION@" && grep -E '^(parked|had|known|unit)=' "$tmp/answer.$h"; } >"$tmp/record.$h"
+		{ say "begun=@VERSION@" && grep -E '^(parked|had|known|unit|guest)=' "$tmp/answer.$h"; } >"$tmp/record.$h"
 		if has "$h" begun; then
 			begun="$h $begun"
 		elif has "$h" stopped; then
@@ -169,12 +170,13 @@ check_obstacles() {
 	[ ! -s "$tmp/obstacles" ] || [ -n "$begun$parked" ] ||
 	    die "$(sed 's/^/refused: /' "$tmp/obstacles")
 Remove these obstacles, and run the command again.  For programs that you move
-by hand, such as guests, see \"Upgrade node by node\" in clusterd-admin(7)."
+by hand, see \"Upgrade node by node\" in clusterd-admin(7)."
 }
 
 plan_work() {
 	name=$(fact "$1" node)
 	found "$1" moving | plan_list "These services move from $name"
+	found "$1" guest | plan_list "These of them migrate, and return"
 	found "$1" bound | plan_list \
 	    "Warning: only $name may run these services, so they stop and return"
 	found "$1" unit | plan_list "These units on $name stop and return"
@@ -236,7 +238,7 @@ check_turn() {
 	has "$1" begun || [ "$(fact "$1" parked | wc -l)" = \
 	    "$(state "node.$name.standby" | grep -cvx -e '' -e leaving)" ] ||
 	    die "an operator has changed the standby of $name since the plan"
-	grep ^unit= "$tmp/survey.$1" >>"$tmp/record.$1" || :
+	grep -E '^(unit|guest)=' "$tmp/survey.$1" >>"$tmp/record.$1" || :
 }
 
 # A node that works with its old daemon again needs no record.
@@ -245,6 +247,14 @@ end_upgrade() {
 		unfinished=$continues
 	fi >&2
 	unlock_nodes
+}
+
+# return_guests HOST
+return_guests() {
+	for guest in $(look_up "$tmp/record.$1" guest | sort -u); do
+		! is_set "services.$guest.guest" ||
+		    clustershell cluster drain --return "$guest" "$name" || exit 1
+	done
 }
 
 upgrade_node() {
@@ -266,6 +276,7 @@ To leave $name as it is instead, remove $UPGRADING there."
 	fi
 	vacated=''
 	settle_nodes "$1"
+	return_guests "$1"
 	on "$1" forget
 	note "$1" begun ''
 	unfinished=$continues

@@ -113,6 +113,8 @@ sort_services() {
 			[ "$(state "service.$_s.wanted")" = true ] || continue
 			is_bound "$_s" "$1" && say "bound=$_s" && continue
 			say "moving=$_s"
+			[ "$(state "service.$_s.migrates")" != true ] ||
+			    say "guest=$_s"
 			[ -z "$(state "service.$_s.spares")" ] ||
 			    [ -n "$(state "service.$_s.waits_for")" ] || continue
 			_why="no other node can take over service $_s"
@@ -146,7 +148,7 @@ plan_list() {
 list_down() {
 	for _s in $1; do
 		case $(service_state "$_s") in
-		running | stopped | halted | held) ;;
+		running | migrating | stopped | halted | held) ;;
 		*) say "$_s" ;;
 		esac
 	done

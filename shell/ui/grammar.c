@@ -12,7 +12,7 @@
  *   COMMAND       any other command, to the end of the line
  *
  * A flag with a value needs a row of its own, like "reload --confirm TIME".  A
- * row has at most one optional flag besides --force.
+ * row has at most one optional flag besides --force and --cold.
  *
  * The parser keeps a list of the tokens that may come next in any row.  Each
  * word selects the rows that go on.  A word of a row wins over a value.
@@ -312,6 +312,8 @@ take(const struct token *t, const char *word, struct command *cmd)
 		    t->type == T_VALUE ? t->word : word);
 	else if (strcmp(t->word, "--force") == 0)
 		cmd->force = true;
+	else if (strcmp(t->word, "--cold") == 0)
+		cmd->cold = true;
 	else if (t->optional && t->word[0] == '-') {
 		cmd->option = true;
 		cmd->follow |= strcmp(t->word, "--follow") == 0;

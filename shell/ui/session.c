@@ -17,7 +17,7 @@ shell_error(struct shell *sh, int ex, const char *code, const char *fmt, ...)
 	va_start(ap, fmt);
 	vsnprintf(text, sizeof(text), fmt, ap);
 	va_end(ap);
-	if (sh->json) {
+	if (sh->json && !sh->warns) {
 		fputs("{\"error\":{\"code\":", sh->out);
 		json_string(sh->out, code);
 		fputs(",\"message\":", sh->out);

@@ -34,6 +34,7 @@ struct shell {
 	bool		 interactive;
 	bool		 verbatim;	/* the command is in argv */
 	bool		 in_place;	/* errors are a part of the answer */
+	bool		 warns;		/* the command survives its errors */
 	char		 at[64];	/* the node that is asked; "": this one */
 	bool		 quit;
 	FILE		*out;
@@ -122,6 +123,7 @@ struct command {
 	char		 node[64];	/* TARGET */
 	unsigned	 number;	/* COUNT, PID or SECONDS; 0: none */
 	bool		 force;		/* --force */
+	bool		 cold;		/* --cold */
 	bool		 option;	/* any other optional flag */
 	bool		 follow;	/* that flag is --follow */
 	char *const	*words;		/* for OWN_WORDS */
@@ -264,12 +266,29 @@ int	 cmd_purge(struct shell *, const struct command *);
 int	 cmd_jobs(struct shell *, const struct command *);
 /* The jobs that run or wait on that node, with blanks between. */
 void	 jobs_list_names(struct shell *, const char *node, char *text, size_t);
+/* cmd_guest.c */
+/*
+ * Migrates the guests of a node before its standby.  The node then accepts no
+ * guest until guests_admit(), or until the shell ends.
+ */
+struct evacuation {
+	bool		 cold, forced;	/* the caller sets these */
+	bool		 has_guests;	/* the cluster */
+	unsigned	 moved;
+	uint16_t	 closed;	/* the node's id, or 0 */
+};
+int	 guests_vacate(struct shell *, const char *node, struct evacuation *);
+void	 guests_admit(struct shell *, const struct evacuation *);
+/* Migrates the node's own guests back to it. */
+int	 guests_return(struct shell *, const char *node);
+int	 cmd_guest_return(struct shell *, const struct command *);
+
 /* cmd_service.c */
 int	 cmd_service(struct shell *, const struct command *);
 /* 0 if it runs on any node, EAGAIN with its state in why, or another error. */
 int	 service_check_running(struct shell *, const char *name, char *why,
 	    size_t);
-/* Adds the node's services to held; refuses one that cannot move. */
+/* Adds the node's services to held, if any; refuses one that cannot move. */
 int	 services_check_standby(struct shell *, const struct command *,
 	    struct table *held);
 /* Waits for those services, and adds their new rows to moved. */

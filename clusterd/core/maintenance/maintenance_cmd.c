@@ -15,7 +15,9 @@
 #include <errno.h>
 #include <stdio.h>
 
+#include "config/service_keys.h"
 #include "core/common/version.h"
+#include "core/service/kv.h"
 #include "maintenance_internal.h"
 
 #define ANSWER_US UINT64_C(10000000) /* longer than a parent's search */
@@ -346,6 +348,47 @@ order_standby(struct maint *u, struct maint_waiter *w, char *text, size_t size)
 	return WAITS;
 }
 
+/* Would the standby of this member reboot that service's guest? */
+static bool
+has_guest(const struct maint *u, const struct view_member *m,
+    const struct conf_service *s)
+{
+	char key[SERVICE_KEY_LEN];
+	struct service_report r;
+	struct service_wish wish;
+	const void *data;
+	size_t len;
+
+	kv_get_wish(u->n->svc[SVC_KV], s->name, &wish);
+	service_name_key(key, s->name, m->node);
+	data = kv_get_value(u->n->svc[SVC_KV], key, &len);
+	service_decode_report(data, len, &r);
+	return conf_service_migrates(u->n->conf, s) &&
+	    r.incarnation == m->inc && wish.verb != WISH_STOP &&
+	    (r.state == SERVICE_STARTING || r.state == SERVICE_RUNNING ||
+		service_is_receiving(&r));
+}
+
+static int
+check_guests(const struct maint *u, uint16_t node, char *text, size_t size)
+{
+	const struct view_member *m =
+	    view_find(member_view(u->n->member), node);
+	const struct conf *c = u->n->conf;
+
+	for (unsigned i = 0; m != NULL && i < c->nservices; i++) {
+		if (standby_find(&u->table, node).on ||
+		    !has_guest(u, m, &c->services[i]))
+			continue;
+		(void)snprintf(text, size,
+		    "refused: %s has or receives the guest %s; repeat the "
+		    "command, which migrates it",
+		    maint_name(u, node), c->services[i].name);
+		return EEXIST;
+	}
+	return 0;
+}
+
 static int
 run_command(struct maint *u, const struct command *c, struct maint_waiter *w,
     char *text, size_t size)
@@ -385,10 +428,13 @@ run_command(struct maint *u, const struct command *c, struct maint_waiter *w,
 		return pass_volume_command(u, c, w);
 	if (c->type == CMD_WITHOUT)
 		return quorum_without(u, c->node, text, size);
-	if (c->type == CMD_STANDBY_CHECKED)
+	if ((c->type == CMD_STANDBY_CHECKED || c->type == CMD_STANDBY_VACANT) &&
+	    (error = check_guests(u, c->node, text, size)) != 0)
+		return error;
+	if (c->type == CMD_STANDBY_CHECKED || c->type == CMD_STANDBY_COLD)
 		return order_standby(u, w, text, size);
 	if (c->type != CMD_STOP)
-		return set_standby(u, c->node, c->type == CMD_STANDBY, text,
+		return set_standby(u, c->node, c->type != CMD_RESUME, text,
 		    size);
 	error = stop_order(u, text, size);
 	return error == 0 ? WAITS : error;
@@ -401,6 +447,7 @@ maint_command(struct maint *u, const struct note *note, const struct command *c)
 	struct maint_waiter w = { .client = note->client,
 		.msgid = note->msgid,
 		.node = c->node,
+		.type = c->type,
 		.until = UINT64_MAX };
 	char text[512] = "too many commands are under way";
 	int error =
@@ -415,7 +462,7 @@ maint_command(struct maint *u, const struct note *note, const struct command *c)
 bool
 maint_ordered(struct maint *u, const struct note *note)
 {
-	struct command c = { .type = CMD_STANDBY_CHECKED };
+	struct command c = { .node = 0 };
 	struct maint_decided seen, *d;
 	struct maint_waiter *w;
 	struct standby_table t;
@@ -445,6 +492,7 @@ maint_ordered(struct maint *u, const struct note *note)
 		    w->number != number)
 			continue;
 		c.node = w->node;
+		c.type = w->type;
 		(void)strlcpy(c.name, maint_name(u, c.node), sizeof(c.name));
 		if (current)
 			describe_change(c.name, true, text, sizeof(text));

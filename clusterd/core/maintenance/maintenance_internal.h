@@ -90,6 +90,7 @@ struct maint_waiter {
 	uint32_t msgid;
 	uint16_t node;		/* the queried node; 0: cluster stop */
 	uint64_t number, until;
+	enum command_type type;
 	bool	 ordered;	/* it waits for MAINT_ORDERED_STANDBY */
 };
 

@@ -348,6 +348,21 @@ has_new_device_key(const struct conf *c, char *why, size_t size)
 	return key != NULL;
 }
 
+static bool
+has_guest(const struct conf *c, char *why, size_t size)
+{
+	for (unsigned i = 0; i < c->nservices; i++) {
+		if (!conf_service_is_guest(&c->services[i]))
+			continue;
+		(void)snprintf(why, size,
+		    "services.%s: guest needs clusterd 0.5.0, and a member "
+		    "runs an older version: upgrade all nodes first",
+		    c->services[i].name);
+		return true;
+	}
+	return false;
+}
+
 bool
 node_conf_applicable(const struct node *n, const struct conf *now, char *why,
     size_t size)
@@ -362,7 +377,7 @@ node_conf_applicable(const struct node *n, const struct conf *now, char *why,
 	    has_new_key(now, why, size))
 		return false;
 	if (v != NULL && (v->features & FEATURE_0_5) == 0 &&
-	    has_new_device_key(now, why, size))
+	    (has_new_device_key(now, why, size) || has_guest(now, why, size)))
 		return false;
 	if (v != NULL && (v->features & FEATURE_PROVIDER) == 0 &&
 	    n->conf->provider.kind == PROVIDER_NONE &&

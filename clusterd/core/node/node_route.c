@@ -241,6 +241,8 @@ route_command(struct node *n, const struct note *note)
 		break;
 	case CMD_STANDBY:
 	case CMD_STANDBY_CHECKED:
+	case CMD_STANDBY_COLD:
+	case CMD_STANDBY_VACANT:
 	case CMD_RESUME:
 	case CMD_USERS:
 	case CMD_DRAIN:

@@ -163,6 +163,20 @@ met(const struct kv_entry *e, unsigned flags, uint64_t expected)
 	return (flags & KV_IF) == 0 || expected == (e == NULL ? 0 : e->version);
 }
 
+static void
+log_migration(const char *name, uint16_t node, const struct service_report *r,
+    struct bus *bus)
+{
+	if (r->move.phase == MOVE_SENDING)
+		bus_event(bus, EVK_CLIENT, EVL_INFO,
+		    "service %s: migrating to %s", name,
+		    bus_name(bus, r->move.peer));
+	else if (r->move.phase == MOVE_FAILED)
+		bus_event(bus, EVK_CLIENT, EVL_WARN,
+		    "service %s: its migration from %s has failed: %s", name,
+		    bus_name(bus, node), r->error);
+}
+
 /* Each member logs the changes of services; old is the value before. */
 static void
 log_service(const char *key, const struct kv_entry *old, const uint8_t *data,
@@ -178,6 +192,9 @@ log_service(const char *key, const struct kv_entry *old, const uint8_t *data,
 	service_decode_report(old == NULL ? NULL : old->data,
 	    old == NULL ? 0 : old->len, &was);
 	service_decode_report(data, len, &now);
+	if (now.move.phase != was.move.phase ||
+	    now.move.serial != was.move.serial)
+		log_migration(name, node, &now, bus);
 	if (was.incarnation != now.incarnation)
 		memset(&was, 0, sizeof(was));
 	was.state = service_get_shown_state(&was);

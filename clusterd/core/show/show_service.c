@@ -202,6 +202,12 @@ has_distrust(const struct service_member *m)
 	return m->report.distrust[0] != '\0';
 }
 
+static bool
+is_vacating(const struct service_member *m)
+{
+	return strcmp(m->report.obstacle, SERVICE_VACATES) == 0;
+}
+
 /* Standby is no fault, and a missing mount has conditions of its own. */
 static void
 find_unready(const struct show *s, const struct survey *v, char text[LONG])
@@ -213,7 +219,7 @@ find_unready(const struct show *s, const struct survey *v, char text[LONG])
 	     v->place.holder != NULL && m < v->members + v->n; m++) {
 		maint_info(s->nd->maint, m->node, &info);
 		if (m->report.obstacle[0] != '\0' && !m->report.mounting &&
-		    !info.standby && info.settled &&
+		    !is_vacating(m) && !info.standby && info.settled &&
 		    conf_service_rank(s->nd->conf, v->entry, m->node) != 0)
 			(void)snprintf(text, LONG, "%s is not ready: %s",
 			    show_name(s->nd, m->node), m->report.obstacle);
@@ -245,6 +251,8 @@ add_faults(struct show *s, const struct survey *v)
 		    TRUTH(v->place.holder != NULL &&
 			v->place.holder->report.outside) },
 		{ "unready", STR(unready) },
+		{ "migrates",
+		    TRUTH(conf_service_migrates(s->nd->conf, v->entry)) },
 	    });
 }
 
@@ -277,6 +285,13 @@ explain_absence(const struct show *s, const struct survey *v, char why[LONG])
 {
 	const struct service_place *p = &v->place;
 
+	if (p->receiver != NULL) {
+		(void)snprintf(why, LONG, "its copy on %s is paused until %s%s",
+		    show_name(s->nd, p->receiver->node),
+		    show_node_or(s->nd, v->lost, "that node has the lock"),
+		    v->lost != 0 ? " is known to be off; see: fence" : "");
+		return "waiting";
+	}
 	/* After a stop, the lost node may still follow an earlier entry. */
 	if (v->lost != 0 &&
 	    (v->wish.verb == WISH_STOP ||
@@ -403,10 +418,34 @@ find_holder_obstacle(const struct show *s, const struct survey *v,
 
 	if (get_resume(v) == RESUME_FAILED)
 		append_error(s, r, text);
-	else if (r->state == SERVICE_RUNNING && v->wish.pause == PAUSE_NONE &&
-	    strstr(r->obstacle, SERVICE_READY_FAILED) == r->obstacle)
+	else if (strcmp(r->obstacle, SERVICE_ABORT_HANGS) == 0 ||
+	    (r->state == SERVICE_RUNNING && v->wish.pause == PAUSE_NONE &&
+		strstr(r->obstacle, SERVICE_READY_FAILED) == r->obstacle))
 		(void)snprintf(text, LONG, "on %s, %s",
 		    show_name(s->nd, v->place.holder->node), r->obstacle);
+}
+
+/* From the switch on, a guest is stopping and starting like any service. */
+static bool
+explain_migration(const struct show *s, const struct survey *v,
+    const struct service_member *m, char why[LONG])
+{
+	const struct service_report *r = &m->report;
+	const bool sends = service_is_moving(r) && !service_is_receiving(r);
+	const char *target =
+	    show_node_or(s->nd, sends ? r->move.peer : v->wish.target, "");
+
+	if (r->state != SERVICE_RUNNING || target[0] == '\0')
+		return false;
+	if (r->move.phase == MOVE_SENDING)
+		(void)snprintf(why, LONG, "%u%% of its memory is copied to %s",
+		    r->move.percent, target);
+	else if (r->move.phase == MOVE_ABORTING)
+		(void)snprintf(why, LONG, "the copy to %s is being aborted: %s",
+		    target, r->error);
+	else
+		(void)snprintf(why, LONG, "its target is %s", target);
+	return true;
 }
 
 static const char *
@@ -419,6 +458,8 @@ explain_state(const struct show *s, const struct survey *v,
 		    LONG);
 		return "unknown";
 	}
+	if (m != NULL && explain_migration(s, v, m, why))
+		return "migrating";
 	if (get_resume(v) == RESUME_ASKED) {
 		why[0] = '\0';
 		return "starting";
@@ -473,7 +514,8 @@ explain_risk(const struct show *s, const struct survey *v, char text[LONG])
 	    v->place.holder->report.state == SERVICE_STOPPING ||
 	    (n = conf_node(c, v->place.holder->node)) == NULL)
 		return;
-	if (v->place.best == NULL && find_member(v, will_retry) == NULL) {
+	if (v->place.best == NULL && find_member(v, will_retry) == NULL &&
+	    find_member(v, is_vacating) == NULL) {
 		find_obstacle(s, v, text);
 		if (text[0] == '\0')
 			(void)strlcpy(text,
@@ -564,6 +606,28 @@ would_resume(const struct survey *v, const struct service_member *m)
 		    (service_is_spare(m) || m->report.mounting)));
 }
 
+/* The node to which `resume --return` brings a guest. */
+static uint16_t
+find_home(const struct conf *c, const struct survey *v)
+{
+	unsigned best = UINT32_MAX, rank;
+	uint16_t home = 0;
+
+	for (const struct conf_node *n = c->nodes; n < c->nodes + c->nnodes;
+	     n++) {
+		if (conf_service_rank(c, v->entry, n->id) == 0)
+			continue;
+		if (n->id == v->wish.origin)
+			return n->id;
+		if ((rank = service_rank_node(c, v->entry, &v->wish, n->id)) <
+		    best) {
+			best = rank;
+			home = n->id;
+		}
+	}
+	return home;
+}
+
 /* The member is NULL for a node outside the view. */
 static void
 show_report(struct show *s, const struct survey *v, const struct conf_node *n,
@@ -593,6 +657,9 @@ show_report(struct show *s, const struct survey *v, const struct conf_node *n,
 		{ "error", STR(error) },
 		{ "interruptions", NUM(r->interruptions) },
 		{ "resumes", TRUTH(m != NULL && would_resume(v, m)) },
+		{ "next", TRUTH(m != NULL && m == v->place.best) },
+		{ "home", TRUTH(find_home(s->nd->conf, v) == n->id) },
+		{ "migration", STR(service_name_phase(r->move.phase)) },
 	    });
 }
 

@@ -111,6 +111,8 @@ static const struct {
 	{ "node-leave", CMD_LEAVE, get_node },
 	{ "node-standby", CMD_STANDBY, get_node },
 	{ "node-standby-checked", CMD_STANDBY_CHECKED, get_node },
+	{ "node-standby-cold", CMD_STANDBY_COLD, get_node },
+	{ "node-standby-vacant", CMD_STANDBY_VACANT, get_node },
 	{ "node-resume", CMD_RESUME, get_node },
 	{ "node-users", CMD_USERS, get_node },
 	{ "node-drain", CMD_DRAIN, get_node },

@@ -24,6 +24,8 @@ enum command_type {
 	/* node; CMD_STOP: nothing */
 	CMD_STANDBY, CMD_STANDBY_CHECKED, CMD_RESUME, CMD_USERS, CMD_WITHOUT,
 	CMD_DRAIN, CMD_STOP,
+	/* node; like CMD_STANDBY_CHECKED, but only for quorum or for guests */
+	CMD_STANDBY_COLD, CMD_STANDBY_VACANT,
 	/* In the order of enum volume_command; three name a volume. */
 	CMD_MOUNT, CMD_UMOUNT, CMD_UMOUNT_FORCE, CMD_JOBS_STOP, CMD_JOBS_START,
 	CMD_RELOAD,

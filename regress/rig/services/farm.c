@@ -21,13 +21,15 @@
 enum {
 	PROCESSES = 24,
 	STACK = 512 * 1024,
+	NO_SUCH_FAULT = 99, /* the exit status of a copy */
 	OUTPUT = 2048
 };
 
 enum fault {
 	KILL_RUNNER,
 	KILL_ENGINE,
-	POWER_LOSS
+	POWER_LOSS,
+	OWN_FAULTS /* the test's follow */
 };
 
 static struct process {
@@ -93,7 +95,8 @@ start_process(struct machine *m, void (*main)(void))
 {
 	struct process *p = processes;
 
-	while (p->machine != NULL)
+	/* A process that has just been killed may still use its stack. */
+	while (p->machine != NULL || p == current)
 		REQUIRE(++p < processes + PROCESSES);
 	if (p->stack == NULL)
 		REQUIRE((p->stack = malloc(STACK)) != NULL);
@@ -297,12 +300,15 @@ static void
 run_program(const struct run_what *what)
 {
 	char out[OUTPUT] = "";
+	struct run_result r = { .out = out };
 	int code = farm.here->check_fails;
 
 	farm_sleep(MS);
 	if (strstr(what->argv[0], "systemctl") != NULL)
 		code = systemd_control(what->argv + 1, what->timeout_us, out,
 		    sizeof(out));
+	else if (strcmp(what->argv[0], "clusterd-guest") == 0)
+		code = libvirt_control(what->argv + 1, r.last, sizeof(r.last));
 	else if (farm.disk_silent || farm.trouble != NULL ||
 	    farm.here->check_hangs) {
 		farm_sleep(what->timeout_us);
@@ -311,11 +317,10 @@ run_program(const struct run_what *what)
 		farm_sleep(farm.here->check_us);
 		farm.here->failed_checks += farm.here->check_fails;
 	}
-	current->done(current->arg,
-	    &(struct run_result){ .timeout = code == -1,
-		.code = code,
-		.out = out,
-		.outlen = strlen(out) });
+	r.timeout = code == -1;
+	r.code = code;
+	r.outlen = strlen(out);
+	current->done(current->arg, &r);
 }
 
 void
@@ -354,12 +359,21 @@ lose_member(struct machine *m)
 }
 
 void
+farm_kill_engine(struct machine *m)
+{
+	lose_member(m);
+	(void)start_process(m, run_release);
+}
+
+void
 farm_power_off(struct machine *m)
 {
 	m->on = m->isolated = false;
 	m->fence_at = farm.now + 2 * SECOND;
 	lose_member(m);
 	systemd_boot(m);
+	for (unsigned i = 0; i < SERVICES; i++)
+		libvirt_kill(m, i);
 	memset(m->strays, 0, sizeof(m->strays));
 	memset(m->addresses, 0, sizeof(m->addresses));
 	for (struct file *f = m->files; f < m->files + FILES; f++)
@@ -377,7 +391,7 @@ farm_boot(struct machine *m)
 }
 
 static void
-suffer_fault(enum fault fault)
+suffer_fault(unsigned fault)
 {
 	struct machine *m = farm.here;
 
@@ -391,34 +405,38 @@ suffer_fault(enum fault fault)
 		farm_kill_runner(m);
 	else if (fault == POWER_LOSS)
 		farm_power_off(m);
-	else
-		lose_member(m);
-	if (fault == KILL_ENGINE) {
-		current->machine = m; /* its stack is still in use */
-		(void)start_process(m, run_release);
-		current->machine = NULL;
-	}
-	(void)setcontext(&scheduler);
+	else if (fault == KILL_ENGINE)
+		farm_kill_engine(m);
+	else if (farm.disturb == NULL || !farm.disturb(fault - OWN_FAULTS))
+		_exit(NO_SUCH_FAULT);
+	if (current->machine == NULL)
+		(void)setcontext(&scheduler);
 }
 
 void
 farm_step(const char *what)
 {
 	static const char *const names[] = { "a kill of the runner",
-		"a kill of the engine", "a power loss" };
+		"a kill of the engine", "a power loss", "the test's fault" };
 	int status;
 	pid_t pid;
 
-	for (unsigned f = 0; explores && current != NULL && f < NITEMS(names);
+	for (unsigned f = 0; explores && current != NULL &&
+	     (f < OWN_FAULTS || farm.disturb != NULL);
 	     f++) {
 		(void)snprintf(fault_text, sizeof(fault_text),
-		    "%s on node %d at %llu ms, before: %s", names[f],
+		    "%s (%d) on node %d at %llu ms, before: %s",
+		    names[MIN(f, (unsigned)OWN_FAULTS)], (int)f - OWN_FAULTS,
 		    (int)(farm.here - farm.machines + 1),
 		    (unsigned long long)(farm.now / MS), what);
 		REQUIRE((pid = fork()) != -1);
-		if (pid == 0)
+		if (pid == 0) {
 			suffer_fault(f);
+			return;
+		}
 		REQUIRE(waitpid(pid, &status, 0) == pid);
+		if (WIFEXITED(status) && WEXITSTATUS(status) == NO_SUCH_FAULT)
+			return;
 		if (status != 0)
 			farm_fail("status %#x after %s", status, fault_text);
 	}
@@ -501,6 +519,8 @@ farm_end(void)
 	farm_run(5 * SECOND);
 	for (unsigned i = 0; i < farm.conf->nservices; i++)
 		AWAIT(5 * MINUTE, is_explained(i));
+	if (farm.judge != NULL)
+		farm.judge();
 	if (farm.disturbed)
 		_exit(0);
 }
@@ -511,8 +531,10 @@ farm_end(void)
 static uint64_t
 advance_machine(struct machine *m)
 {
+	const uint64_t copy = libvirt_advance(m);
 	uint64_t next = systemd_advance(m);
 
+	next = MIN(next, copy);
 	if (m->spawn_at != 0 && m->spawn_at <= farm.now) {
 		m->spawn_at = 0;
 		(void)start_process(m, run_runner);

@@ -17,6 +17,8 @@
  * farm.3  In the end each wanted service runs, or the reports have a cause that
  *     health shows.
  * farm.4  No unit starts while another machine has a stray server of it.
+ * farm.5  At most one qemu runs a guest, and its memory is as new as its disk.
+ *     A machine has the permit, and boots or resumes a copy, only with EX.
  */
 
 #ifndef FARM_H
@@ -30,7 +32,7 @@
 #define STATE_DIR "/var/lib/clusterd"
 
 enum { ALPHA, BETA, GAMMA, MACHINES, NOWHERE = MACHINES };
-enum { SERVICES = 2, UNITS = 6, FILES = 20, ANSWERS = 8 };
+enum { SERVICES = 2, UNITS = 6, FILES = 24, ANSWERS = 8 };
 
 enum unit_state { INACTIVE, ACTIVATING, ACTIVE, DEACTIVATING, FAILED };
 enum job { JOB_NONE, JOB_START, JOB_STOP };
@@ -82,10 +84,30 @@ struct file {
 
 struct lock {
 	bool		 wanted, granted, persistent, orphan;
+	bool		 converts;
+	bool		 queues;	/* another program waits for EX */
+	enum cl_mode	 mode, asked;
 	bool		 answers;
 	struct cl_ast	 answer;
 	void		(*ast)(void *, const struct cl_ast *);
 	void		*arg;
+};
+
+enum qemu_state { QEMU_NONE, QEMU_RUNS, QEMU_PAUSED, QEMU_INCOMING };
+enum copy_state { COPY_NONE, COPY_RUNS, COPY_SWITCHES, COPY_OK, COPY_FAILED };
+
+/* A guest on one machine, and the last migration from there. */
+struct qemu {
+	enum qemu_state	 state;
+	uint64_t	 memory;	/* its copy of the disk's counter */
+	enum copy_state	 copy;
+	uint64_t	 serial, due;
+	struct machine	*target;
+};
+
+struct guest {
+	uint64_t	 disk;		/* a running qemu raises it */
+	unsigned	 boots, copies;
 };
 
 /* It ends with its runner. */
@@ -115,6 +137,10 @@ struct machine {
 	struct runner_orders orders;
 	struct connection connection;
 	struct lock	 locks[SERVICES];
+	struct qemu	 qemus[SERVICES];
+	bool		 libvirt_is_down, is_unreachable, loses_answer;
+	bool		 vacates;	/* SERVICE_VACATE_KEY */
+	unsigned	 shows;		/* runs of systemctl show */
 	struct unit	 units[UNITS];
 	struct file	 files[FILES];
 	bool		 addresses[SERVICES];
@@ -140,6 +166,11 @@ struct farm {
 	uint64_t	 epoch, version;
 	struct key	 keys[SERVICES][1 + MACHINES];	/* by node id */
 	bool		 rests[SERVICES];	/* farm.2 */
+	struct guest	 guests[SERVICES];
+	uint64_t	 copy_us;	/* of a migration */
+	/* More faults for each step; false if there is none of that number. */
+	bool		(*disturb)(unsigned number);
+	void		(*judge)(void);	/* at the end of each copy */
 	bool		 disk_silent;
 	const struct cl_field *trouble;	/* of the volume: fs, kind, cause */
 	bool		 needs_all_votes;
@@ -181,6 +212,7 @@ void	 farm_wake(const struct machine *);
 void	 farm_check_copies(void);
 bool	 farm_has_work(const struct machine *, unsigned service);
 void	 farm_kill_runner(struct machine *);
+void	 farm_kill_engine(struct machine *);
 void	 farm_power_off(struct machine *);
 void	 farm_boot(struct machine *);
 
@@ -188,6 +220,8 @@ void	 farm_boot(struct machine *);
 void	 cluster_change_view(void);
 void	 cluster_disconnect(struct machine *);
 void	 cluster_free_locks(struct machine *);
+/* Would a further node get that lock in EX? */
+bool	 cluster_is_free(unsigned service);
 void	 cluster_put_wish(unsigned service, const struct service_wish *);
 struct service_wish cluster_get_wish(unsigned service);
 struct service_report cluster_get_report(unsigned service, unsigned machine);
@@ -195,6 +229,15 @@ struct service_report cluster_get_report(unsigned service, unsigned machine);
 /* farm_files.c */
 struct file *files_find(struct machine *, const char *format, const char *name);
 void	 files_write(struct machine *, const char *path, const char *text);
+
+/* farm_libvirt.c */
+/* Returns the time of the next change. */
+uint64_t libvirt_advance(struct machine *);
+/* The start of a guest's unit; false if it fails. */
+bool	 libvirt_start(struct machine *, unsigned service);
+void	 libvirt_kill(struct machine *, unsigned service);
+/* Runs clusterd-guest(8), and returns its status. */
+int	 libvirt_control(const char *const *words, char *out, size_t size);
 
 /* farm_systemd.c */
 void	 systemd_boot(struct machine *);

@@ -43,7 +43,8 @@ cluster_disconnect(struct machine *m)
 	for (struct lock *l = m->locks; l < m->locks + SERVICES; l++)
 		*l = (struct lock){ .granted = l->persistent,
 			.persistent = l->persistent,
-			.orphan = l->persistent };
+			.orphan = l->persistent,
+			.mode = l->mode };
 	wake_all();
 }
 
@@ -173,6 +174,10 @@ deliver_keys(struct connection *c)
 				.data = k->data,
 				.len = k->len - is_cut });
 		}
+	(void)snprintf(key, sizeof(key), SERVICE_VACATE_KEY, runner.args.self);
+	if (farm.here->vacates != runner.vacates)
+		(farm.here->vacates ? c->keys->is : c->keys->was)(NULL,
+		    &(struct cl_kv_entry){ .key = key });
 	c->version = farm.version;
 	if (!c->ready)
 		c->keys->ready(NULL);
@@ -185,7 +190,9 @@ static void
 answer_lock(struct lock *l, int status, bool unlocked)
 {
 	l->answers = true;
-	l->answer = (struct cl_ast){ .status = status, .unlocked = unlocked };
+	l->answer = (struct cl_ast){ .status = status,
+		.mode = l->mode,
+		.unlocked = unlocked };
 	wake_all();
 }
 
@@ -203,7 +210,10 @@ cl_lock(struct cl_lockspace *space, const void *name, size_t len,
 	l->ast = ast;
 	l->arg = arg;
 	*handle = (struct cl_lock *)l;
-	if ((flags & CL_LKF_ORPHAN) != 0) {
+	l->asked = mode;
+	if ((flags & CL_LKF_ORPHAN) != 0 && l->orphan && l->mode != mode)
+		answer_lock(l, EAGAIN, true);
+	else if ((flags & CL_LKF_ORPHAN) != 0) {
 		answer_lock(l, l->orphan ? 0 : ENOENT, !l->orphan);
 		l->orphan = false;
 	} else
@@ -223,7 +233,13 @@ cl_convert(struct cl_lock *handle, enum cl_mode mode, unsigned flags,
 	REQUIRE(
 	    service_is_held(farm.conf->services[l - farm.here->locks].name));
 	l->persistent = (flags & CL_LKF_PERSISTENT) != 0;
-	answer_lock(l, 0, false);
+	REQUIRE(flags == CL_LKF_PERSISTENT && !l->converts);
+	l->asked = mode;
+	l->converts = mode > l->mode;
+	l->mode = MIN(l->mode, mode);
+	if (!l->converts)
+		answer_lock(l, 0, false);
+	farm_wake(farm.here);
 	return 0;
 }
 
@@ -233,11 +249,20 @@ cl_unlock(struct cl_lock *handle, unsigned flags, const uint8_t *lvb)
 	struct lock *l = (struct lock *)handle;
 
 	farm_step("unlock");
-	l->wanted = false;
+	l->wanted = l->converts = false;
 	if (!l->orphan)
 		l->granted = l->persistent = false;
 	answer_lock(l, 0, true);
 	return 0;
+}
+
+bool
+cluster_is_free(unsigned service)
+{
+	EACH_MACHINE(m)
+	if (m->locks[service].granted)
+		return false;
+	return true;
 }
 
 static void
@@ -247,9 +272,15 @@ deliver_lock(unsigned service)
 	bool is_free = !is_blocked();
 
 	EACH_MACHINE(m)
-	is_free &= !m->locks[service].granted;
-	if (l->wanted && is_free) {
-		l->wanted = false;
+	is_free &= !m->locks[service].granted ||
+	    (m == farm.here && l->converts) ||
+	    (l->asked == CL_PR && m->locks[service].mode == CL_PR &&
+		!m->locks[service].converts);
+	EACH_MACHINE(m)
+	is_free &= l->converts || !m->locks[service].queues;
+	if ((l->wanted || l->converts) && is_free) {
+		l->wanted = l->converts = false;
+		l->mode = l->asked;
 		l->granted = true;
 		answer_lock(l, 0, false);
 	}
@@ -383,12 +414,14 @@ cl_show(struct cl *cl, const char *what, const char *filter,
 		{ "disk_silent_us", CL_F_U64, farm.disk_silent, "" } };
 	const struct cl_field space[] = { { "lockspace", CL_F_STR, 0,
 					      SERVICE_SPACE },
-		{ "state", CL_F_STR, 0, "running" } };
+		is_blocked() ?
+		    (struct cl_field){ "waits_for", CL_F_STR, 0, "a node" } :
+		    (struct cl_field){ "state", CL_F_STR, 0, "running" } };
 
 	if (strcmp(what, "fs") == 0)
 		(void)row(arg, fs, NITEMS(fs));
 	else if (strcmp(what, "lockspaces") == 0)
-		(void)row(arg, space, is_blocked() ? 1 : 2);
+		(void)row(arg, space, NITEMS(space));
 	else if (farm.trouble != NULL)
 		(void)row(arg, farm.trouble, 3);
 	return 0;

@@ -28,6 +28,12 @@ has_permit(struct machine *m, const struct unit *u)
 	return files_find(m, SERVICE_PERMIT, name_service(u)) != NULL;
 }
 
+static bool
+is_guest(const struct unit *u)
+{
+	return conf_service_is_guest(&farm.conf->services[u->service]);
+}
+
 static void
 reset_unit(struct unit *u, unsigned service, bool is_target)
 {
@@ -124,11 +130,12 @@ end_run(struct machine *m, struct unit *u, const char *result, int status)
 	char path[256], text[512];
 
 	u->result = result;
+	libvirt_kill(m, u->service);
 	if ((u->habits & IS_SCRIPT) == 0) {
 		u->status = status;
 		u->exited = ++farm.now;
 	}
-	if (has_permit(m, u)) {
+	if (has_permit(m, u) || is_guest(u)) {
 		list_jobs(m, NULL, text, sizeof(text));
 		(void)snprintf(text + strlen(text), sizeof(text) - strlen(text),
 		    "run-%u-end\n", u->runs);
@@ -175,7 +182,8 @@ advance_start(struct machine *m, struct unit *u)
 		u->runs++;
 		u->result = "success";
 		u->stop_killed = false;
-		u->works = (u->habits & FAILS_START) == 0;
+		u->works = (u->habits & FAILS_START) == 0 &&
+		    (!is_guest(u) || libvirt_start(m, u->service));
 		u->due = farm.now + u->start_us;
 	}
 	if (u->state == ACTIVATING && u->due <= farm.now && !u->works)
@@ -249,7 +257,7 @@ systemd_is_populated(struct machine *m, unsigned service)
 	EACH_UNIT(u, m)
 	if (u->service == service && is_in_slice(u))
 		return true;
-	return false;
+	return m->qemus[service].state != QEMU_NONE;
 }
 
 void
@@ -267,6 +275,7 @@ systemd_kill_slice(struct machine *m, unsigned service)
 		else if (!is_stopped(u))
 			end_run(m, u, "signal", SIGKILL);
 	}
+	libvirt_kill(m, service);
 }
 
 static void
@@ -369,6 +378,7 @@ systemd_control(const char *const *words, uint64_t timeout_us, char *out,
 		farm_step("the end of systemctl");
 		return await_jobs(names, job, timeout_us, out, size);
 	}
+	farm.here->shows += strcmp(verb, "show") == 0;
 	if (strcmp(verb, "show") == 0)
 		show_unit(find_unit(names[1]), out, size);
 	else if (strcmp(verb, "list-jobs") == 0)

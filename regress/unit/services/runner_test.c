@@ -50,15 +50,6 @@ runs_on(unsigned service, unsigned machine)
 }
 
 static bool
-is_released(unsigned service)
-{
-	EACH_MACHINE(m)
-	if (m->locks[service].granted)
-		return false;
-	return true;
-}
-
-static bool
 have_all_stored(unsigned service)
 {
 	for (unsigned i = 0; i < MACHINES; i++)
@@ -180,7 +171,7 @@ CASE(stop)
 {
 	begin(PLAIN);
 	command(DB, WISH_STOP, PAUSE_NONE, NOWHERE);
-	SOON(is_released(DB));
+	SOON(cluster_is_free(DB));
 	farm_explore(false);
 	restart_cluster();
 	farm_run(MINUTE);
@@ -302,7 +293,7 @@ CASE(halt_and_standby)
 	begin(PLAIN);
 	stop_by_hand(db);
 	set_standby(alpha, true);
-	SOON(is_released(DB));
+	SOON(cluster_is_free(DB));
 	await_halt();
 	farm_run(QUIET_US);
 	farm_explore(false);
@@ -505,7 +496,7 @@ CASE(hold_and_reboot)
 	wish.resume = RESUME_ASKED;
 	cluster_put_wish(DB, &wish);
 	farm_run(MINUTE);
-	REQUIRE(is_released(DB));
+	REQUIRE(cluster_is_free(DB));
 	farm_boot(alpha);
 	db->delayed = true;
 	systemd_add_job(alpha, db, JOB_START);

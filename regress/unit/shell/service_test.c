@@ -1,401 +1,13 @@
 /* SPDX-License-Identifier: ISC */
 /* Copyright (c) 2026 The clusterd authors */
 
-/*
- * Tests the shell's commands and health conditions for services.  A thread
- * passes the shell's requests to a simulated cluster of three nodes.  A model
- * of the service runners takes one step before each request.
- */
+/* Tests the shell's commands and health conditions for services and guests. */
 
 #include <errno.h>
-#include <poll.h>
-#include <time.h>
 
-#include "config/service_keys.h"
-#include "core/common/version.h"
-#include "core/service/kv.h"
-#include "ipc/hello.h"
 #include "regress/rig/core/fake_daemon.h"
 #include "regress/rig/core/site.h"
-#include "shell/health/health.h"
-
-enum {
-	NODES = 3,
-	RUNNER = 1,
-	SHELL = 2,
-	OBSERVER = 3
-};
-
-static struct model {
-	struct service_report report;
-	struct wbuf sent;
-	bool mute;	/* reports nothing */
-	bool broken;	/* each start fails */
-	bool immortal;	/* a stop gets stuck */
-	bool slow;	/* a stop ends with a kill */
-	unsigned delay; /* steps of its next start */
-} models[NODES];
-
-static struct site *site;
-static struct conf *conf;
-static struct msgchan chan;
-static struct shell sh;
-static bool (*site_act)(void *, unsigned, unsigned, struct action *);
-static uint64_t client = SHELL;
-static bool overtake; /* another command follows the shell's */
-static bool answered; /* the last request of the shell */
-static char *output;
-
-/* The shell counts its pauses, so its timeouts pass at once. */
-int
-nanosleep(const struct timespec *pause, struct timespec *left)
-{
-	return 0;
-}
-
-/* These replace the interactive shell. */
-bool
-interrupt_seen(void)
-{
-	return false;
-}
-
-bool
-interrupt_or_line(char *line, size_t size)
-{
-	return false;
-}
-
-void
-interrupt_catch(void)
-{
-}
-
-void
-interrupt_leave(void)
-{
-}
-
-static void
-send_request(unsigned at, uint64_t from, const struct msg *m)
-{
-	struct event ev = { .type = EV_CLIENT_DATA,
-		.client = from,
-		.msgtype = m->type,
-		.msgid = m->id,
-		.data = m->data,
-		.len = m->len };
-
-	site_event(site, at, &ev);
-}
-
-static void
-open_client(unsigned at, uint64_t id, unsigned rights)
-{
-	struct event ev = { .type = EV_CLIENT_OPEN,
-		.client = id,
-		.pid = 1,
-		.rights = RIGHT_OBSERVE | RIGHT_USE | rights };
-	struct wbuf w;
-
-	site_event(site, at, &ev);
-	hello_put(&w, "test", 1);
-	send_request(at, id,
-	    &(struct msg){ .type = M_HELLO, .data = w.data, .len = w.len });
-	wbuf_free(&w);
-}
-
-static void
-put_key(unsigned at, uint16_t node, const struct wbuf *value)
-{
-	char key[SERVICE_KEY_LEN];
-	struct wbuf w;
-
-	service_name_key(key, "db", node);
-	wbuf_init(&w, 2 * SERVICE_VALUE_MAX);
-	wbuf_u8(&w, 0);
-	wbuf_u64(&w, 0);
-	wbuf_str(&w, key);
-	wbuf_blob(&w, value->data, value->len);
-	send_request(at, RUNNER,
-	    &(struct msg){ .type = M_KV_PUT, .data = w.data, .len = w.len });
-	wbuf_free(&w);
-	site_run(site, 20 * MS);
-}
-
-static struct service_wish
-get_wish(void)
-{
-	struct service_wish wish;
-	size_t len;
-	const void *data = kv_get_value(site->m[0].node->svc[SVC_KV],
-	    SERVICE_PREFIX "db", &len);
-
-	service_decode_wish(data, len, &wish);
-	return wish;
-}
-
-static void
-put_wish(struct service_wish wish)
-{
-	struct wbuf w;
-
-	wish.command = wish.serial;
-	service_encode_wish(&w, &wish);
-	put_key(0, 0, &w);
-	wbuf_free(&w);
-}
-
-static void
-answer_resume(struct model *m, struct service_wish note)
-{
-	struct wbuf w;
-
-	m->delay = 0;
-	m->report.state = m->broken ? SERVICE_HALTED : SERVICE_RUNNING;
-	(void)strlcpy(m->report.error, "the unit has failed", SERVICE_TEXT);
-	note.serial++;
-	if (m->broken)
-		note.resume = RESUME_FAILED;
-	else
-		note.verb = WISH_START;
-	service_encode_wish(&w, &note);
-	put_key(0, 0, &w);
-	wbuf_free(&w);
-}
-
-static void
-step_runner(struct model *m, uint16_t id, const struct service_wish *wish,
-    const struct service_place *p)
-{
-	struct service_report *r = &m->report;
-	const bool moves = wish->verb == WISH_MOVE && wish->node != id &&
-	    p->best != NULL && p->best->node == wish->node;
-
-	if (wish->resume == RESUME_ASKED && wish->keeper == id &&
-	    r->serial == wish->serial && m->delay-- == 0)
-		answer_resume(m, *wish);
-	if (r->serial != wish->serial &&
-	    (wish->verb == WISH_START || wish->node == id))
-		r->failed = false;
-	r->serial = wish->serial;
-	if (r->state == SERVICE_IDLE && p->open && p->silent == NULL &&
-	    p->best != NULL && p->best->node == id) {
-		r->state = SERVICE_STARTING;
-		r->starts++;
-	} else if (r->state == SERVICE_STARTING && m->delay > 0)
-		m->delay--;
-	else if (r->state == SERVICE_STARTING) {
-		r->failed = m->broken;
-		r->state = m->broken ? SERVICE_STOPPING : SERVICE_RUNNING;
-		(void)strlcpy(r->error, m->broken ? "the unit has failed" : "",
-		    SERVICE_TEXT);
-	} else if (r->state == SERVICE_RUNNING &&
-	    ((wish->verb == WISH_STOP && wish->pause == PAUSE_NONE) || moves ||
-		r->obstacle[0] != '\0'))
-		r->state = SERVICE_STOPPING;
-	else if (r->state == SERVICE_STOPPING) {
-		r->state = m->immortal ? SERVICE_STUCK : SERVICE_IDLE;
-		r->outcome = m->slow ? STOP_KILLED : STOP_CLEAN;
-	}
-}
-
-static void
-step_runners(void)
-{
-	const struct service_wish wish = get_wish();
-	struct service_member members[NODES];
-	struct service_place place;
-	unsigned n = 0;
-	struct wbuf w;
-
-	for (unsigned i = 0; i < NODES; i++)
-		if (site->m[i].node != NULL)
-			members[n++] =
-			    (struct service_member){ (uint16_t)(i + 1),
-				    models[i].report.incarnation,
-				    models[i].report };
-	service_find_place(conf, conf->services, &wish, members, n, &place);
-	for (unsigned i = 0; i < NODES; i++) {
-		struct model *m = &models[i];
-
-		if (site->m[i].node == NULL || m->mute)
-			continue;
-		step_runner(m, (uint16_t)(i + 1), &wish, &place);
-		service_encode_report(&w, &m->report);
-		if (w.len != m->sent.len ||
-		    memcmp(w.data, m->sent.data, w.len) != 0)
-			put_key(i, (uint16_t)(i + 1), &w);
-		wbuf_free(&m->sent);
-		m->sent = w;
-	}
-}
-
-/* Publishes the report as it is, and stops that runner. */
-static void
-freeze_report(unsigned i)
-{
-	struct wbuf w;
-
-	service_encode_report(&w, &models[i].report);
-	put_key(i, (uint16_t)(i + 1), &w);
-	wbuf_free(&w);
-	models[i].mute = true;
-}
-
-static void
-set_obstacle(unsigned i, const char *text)
-{
-	(void)strlcpy(models[i].report.obstacle, text, SERVICE_TEXT);
-}
-
-/* The simulator has no parent, so this carries out a standby of node mN. */
-static void
-answer_command(const struct msg *m)
-{
-	char name[64], arg[64];
-	struct rbuf r;
-
-	rbuf_init(&r, m->data, m->len);
-	rbuf_str(&r, name, sizeof(name));
-	rbuf_str(&r, arg, sizeof(arg));
-	if (strncmp(name, "node-standby", strlen("node-standby")) == 0)
-		set_obstacle((unsigned)(arg[1] - '0'), "it is in standby");
-	fake_result(&chan, m->id, 0, "done");
-}
-
-static bool
-pass_answer(void *arg, unsigned at, unsigned from, struct action *a)
-{
-	if (a->type == ACT_CLIENT_SEND && a->client == client && at == 0) {
-		answered |= a->msgtype == M_RESULT || a->msgtype == M_KV_DONE;
-		ATF_REQUIRE_EQ(0,
-		    msg_send(&chan, a->msgtype, a->msgid, a->data, a->len, -1));
-	}
-	return site_act(arg, at, from, a);
-}
-
-static void
-serve_shell(struct msgchan *c, void *arg)
-{
-	struct pollfd pfd = { .fd = c->fd, .events = POLLIN };
-	struct msg m;
-	int n;
-
-	while ((n = msg_recv(c, &m)) == 1 || (n == -1 && errno == EAGAIN)) {
-		if (n != 1) {
-			(void)msg_flush(c);
-			pfd.events = POLLIN | (msg_pending(c) ? POLLOUT : 0);
-			(void)poll(&pfd, 1, -1);
-			continue;
-		}
-		step_runners();
-		if (m.type == M_COMMAND)
-			answer_command(&m);
-		else if (memmem(m.data, m.len, "config-", 7) != NULL)
-			fake_result(&chan, m.id, ENOENT, "there is no parent");
-		else {
-			answered = false;
-			send_request(0, client, &m);
-			for (int i = 0; !answered; i++) {
-				SITE_REQUIRE(site, i < 5000);
-				site_run(site, MS);
-			}
-		}
-		if (overtake && get_wish().verb == WISH_STOP)
-			put_wish((struct service_wish){
-			    .serial = get_wish().serial + 1 });
-	}
-}
-
-/* Runs the command on m0; output gets its answer, or its error. */
-static int
-run(const char *text)
-{
-	char line[128], why[512], *words[WORDS_MAX];
-	struct fake_part *part;
-	struct command cmd;
-	size_t len;
-	int ex;
-
-	(void)strlcpy(line, text, sizeof(line));
-	ATF_REQUIRE_MSG(grammar_parse(words,
-			    grammar_split(line, words, WORDS_MAX), false, &cmd,
-			    why, sizeof(why)),
-	    "%s", why);
-	free(output);
-	ATF_REQUIRE((sh.out = open_memstream(&output, &len)) != NULL);
-	sh.cl = fake_connect(&chan);
-	part = fake_run(&chan, serve_shell, NULL);
-	ex = cmd.form->run(&sh, &cmd);
-	shell_disconnect(&sh);
-	fake_join(part);
-	fake_close(NULL, &chan);
-	ATF_REQUIRE_EQ(0, fclose(sh.out));
-	printf("> %s\n%s", text, output);
-	return ex;
-}
-
-static void
-expect(const char *command, int ex, const char *text)
-{
-	const int got = run(command);
-
-	ATF_REQUIRE_MSG(got == ex && strstr(output, text) != NULL,
-	    "%s: status %d, not %d with \"%s\": %s", command, got, ex, text,
-	    output);
-}
-
-/* NULL: health must have no condition of services. */
-static void
-expect_health(const char *code, const char *text)
-{
-	const char *line;
-
-	ATF_REQUIRE(run("health") != SEV_UNKNOWN);
-	line = strstr(output, "SERVICE_");
-	ATF_REQUIRE_MSG(code == NULL ?
-		line == NULL :
-		line != NULL && strncmp(line, code, strlen(code)) == 0 &&
-		    strstr(line, text) != NULL,
-	    "%s", output);
-}
-
-static void
-settle(void)
-{
-	for (int i = 0; i < 15; i++)
-		step_runners();
-}
-
-/* Afterwards db runs on m0. */
-static void
-begin(void)
-{
-	site = site_new(1);
-	conf = site_conf(site, 07);
-	conf->services = calloc(1, sizeof(*conf->services));
-	ATF_REQUIRE(conf->services != NULL);
-	conf->nservices = 1;
-	(void)strlcpy(conf->services->name, "db", CONF_NAME_MAX);
-	site->unfences = true;
-	site_boot(site, 07);
-	SITE_REQUIRE(site, site_settle(site, 07, 10 * SECOND));
-	site_run(site, SECOND);
-	for (unsigned i = 0; i < NODES; i++) {
-		open_client(i, RUNNER, RIGHT_ADMIN);
-		models[i].report.incarnation =
-		    member_view(site->m[0].node->member)->members[i].inc;
-		models[i].report.revision =
-		    conf_service_revision(conf, conf->services);
-	}
-	open_client(0, SHELL, RIGHT_ADMIN);
-	open_client(0, OBSERVER, 0);
-	site_act = site->runner.act;
-	site->runner.act = pass_answer;
-	sh.in_place = true;
-	settle();
-}
+#include "regress/rig/services/shell_site.h"
 
 ATF_TC_WITHOUT_HEAD(commands);
 ATF_TC_BODY(commands, tc)
@@ -843,8 +455,106 @@ ATF_TC_BODY(full_store, tc)
 	ATF_CHECK(strstr(output, "396336 of 524288 key-value bytes") != NULL);
 }
 
+static unsigned
+count_starts(void)
+{
+	return models[0].report.starts + models[1].report.starts +
+	    models[2].report.starts;
+}
+
+static int
+send_command(const char *name, const char *node)
+{
+	struct cl *cl = fake_connect(&chan);
+	struct fake_part *part;
+	char text[256];
+	int error;
+
+	passes_commands = true;
+	part = fake_run(&chan, serve_shell, NULL);
+	error = cl_command(cl, name, node, text, sizeof(text), 60000);
+	cl_close(cl);
+	fake_join(part);
+	fake_close(NULL, &chan);
+	passes_commands = false;
+	return error;
+}
+
+ATF_TC_WITHOUT_HEAD(guest_moves);
+ATF_TC_BODY(guest_moves, tc)
+{
+	has_guest = true;
+	begin();
+	models[1].broken = true;
+	expect("service db move m1", EX_FAILED,
+	    "running on m0, because its migration to m1 has failed: no ssh");
+	expect("node m0 standby", EX_FAILED, "has failed: no ssh");
+	expect("cluster drain m0 --surveyed --force", EX_FAILED, "no ssh");
+	expect_health(NULL, NULL);
+
+	/* The copy outlasts the shell's timeout. */
+	models[1].broken = false;
+	models[0].delay = 800;
+	expect("node m0 standby", EX_DONE, "40% of its memory is copied to m1");
+	ATF_REQUIRE_EQ(0, get_wish().node);
+	set_obstacle(0, "");
+	expect("node m2 resume --return", EX_DONE, "done");
+	expect("node m0 resume", EX_DONE, "done");
+	ATF_REQUIRE_EQ(SERVICE_RUNNING, models[1].report.state);
+	expect("node m0 resume --return", EX_DONE, "running on m0");
+	expect("cluster drain --return db m1", EX_DONE, "running on m1");
+	expect("service db move m2", EX_DONE, "running on m2");
+	ATF_REQUIRE(get_wish().node == 3 && count_starts() == 1);
+
+	expect("service db move m1 --cold", EX_DONE, "running on m1");
+	expect("node m1 standby --cold", EX_DONE, "db is not migrated");
+	models[2].broken = true;
+	expect("node m0 standby --force", EX_DONE, "db is not migrated");
+	ATF_REQUIRE_EQ(4, count_starts());
+}
+
+ATF_TC_WITHOUT_HEAD(guest_in_flight);
+ATF_TC_BODY(guest_in_flight, tc)
+{
+	has_guest = interrupts = true;
+	begin();
+	models[0].delay = UINT32_MAX;
+	expect("node m0 standby", EX_FAILED, "may still do it");
+	interrupts = interrupted = false;
+	expect_health(NULL, NULL);
+	expect("status", EX_DONE, "1/1 running: db migrating on m0");
+	expect("node m1 standby", EX_FAILED, "db is migrating to m1");
+	ATF_CHECK_EQ(EEXIST, send_command("node-standby-checked", "m0"));
+	ATF_CHECK_EQ(EEXIST, send_command("node-standby-vacant", "m1"));
+
+	set_obstacle(0, SERVICE_ABORT_HANGS);
+	freeze_report(0);
+	expect_health("SERVICE_DOWN", "may be paused");
+	models[0].report.state = SERVICE_IDLE;
+	freeze_report(0);
+	expect_health("SERVICE_DOWN", "its copy on m1 is paused");
+	ATF_CHECK_EQ(0, send_command("node-standby-cold", "m1"));
+	ATF_CHECK_EQ(0, send_command("node-standby-vacant", "m2"));
+}
+
+ATF_TC_WITHOUT_HEAD(guest_beside_old);
+ATF_TC_BODY(guest_beside_old, tc)
+{
+	char why[256] = "";
+
+	has_guest = true;
+	lacks = FEATURE_0_5;
+	begin();
+	ATF_CHECK(
+	    !node_conf_applicable(site->m[0].node, conf, why, sizeof(why)));
+	ATF_CHECK_MATCH("guest needs clusterd 0.5.0", why);
+}
+
 ATF_TP_ADD_TCS(tp)
 {
+	ATF_TP_ADD_TC(tp, guest_beside_old);
+	ATF_TP_ADD_TC(tp, guest_moves);
+	ATF_TP_ADD_TC(tp, guest_in_flight);
 	ATF_TP_ADD_TC(tp, full_store);
 	ATF_TP_ADD_TC(tp, conditions);
 	ATF_TP_ADD_TC(tp, expiry);

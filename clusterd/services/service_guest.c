@@ -1,0 +1,114 @@
+/* SPDX-License-Identifier: ISC */
+/* Copyright (c) 2026 The clusterd authors */
+
+/* Runs clusterd-guest(8); see service_guest.h. */
+
+#include <limits.h>
+#include <stdio.h>
+
+#include "base/file.h"
+#include "config/conf_links.h"
+#include "process/proc.h"
+#include "process/run_wait.h"
+#include "service_files.h"
+#include "service_guest.h"
+#include "service_unit.h"
+
+#define SCRIPT	  "clusterd-guest"
+#define SCRIPT_US UINT64_C(60000000)
+
+enum {
+	WORDS_MAX = CONF_FS_MAX + 4,
+	SERIAL_LEN = 24
+};
+
+static enum guest_status
+run_script(const char *const *words, char text[SERVICE_TEXT])
+{
+	char path[PATH_MAX];
+	const char *argv[WORDS_MAX + 1] = { path };
+	const struct run_what what = { .argv = argv, .timeout_us = SCRIPT_US };
+	struct run_result r;
+
+	if (!proc_beside(SCRIPT, path)) {
+		SAY(text, "%.100s is missing: install clusterd again", path);
+		return GUEST_ERROR;
+	}
+	for (size_t i = 0; words[i] != NULL; i++)
+		argv[i + 1] = words[i];
+	(void)run_and_wait(&what, &r, NULL);
+	if (r.timeout || r.signaled || r.last[0] == '\0')
+		SAY(text, SCRIPT " %s has not answered; check libvirt",
+		    words[0]);
+	else
+		(void)strlcpy(text, r.last, SERVICE_TEXT);
+	return r.timeout || r.signaled ? GUEST_UNKNOWN : r.code;
+}
+
+/* The path of the XML, and the mount points. */
+static void
+list_paths(const struct conf *c, const struct conf_service *s,
+    const char **paths)
+{
+	*paths++ = s->guest;
+	for (const struct conf_fs *fs = c->fs; fs < c->fs + c->nfs; fs++)
+		if (conf_service_has_volume(s, fs->name))
+			*paths++ = fs->mount;
+	*paths = NULL;
+}
+
+enum guest_status
+guest_examine(const struct conf *c, const struct conf_service *s,
+    char text[SERVICE_TEXT])
+{
+	const char *words[WORDS_MAX] = { "ready", s->name };
+
+	list_paths(c, s, words + 2);
+	return run_script(words, text);
+}
+
+bool
+guest_write_entry(const struct conf *c, const struct conf_service *s)
+{
+	char file[PATH_MAX], text[WORDS_MAX * CONF_PATH_LEN] = "";
+	const char *paths[WORDS_MAX];
+
+	list_paths(c, s, paths);
+	for (size_t i = 0; paths[i] != NULL; i++) {
+		(void)strlcat(text, paths[i], sizeof(text));
+		(void)strlcat(text, "\n", sizeof(text));
+	}
+	(void)snprintf(file, sizeof(file), SERVICE_DIR "/%s.guest", s->name);
+	return file_replace(file, text, strlen(text)) == 0;
+}
+
+enum guest_status
+guest_send(const struct conf *c, const struct conf_service *s,
+    const struct service_move *m, char text[SERVICE_TEXT])
+{
+	const struct conf_node *n = conf_node(c, m->peer);
+	const int link = conf_ip_link(c);
+	char serial[SERIAL_LEN];
+
+	if (n == NULL) {
+		SAY(text, "its target has been removed");
+		return GUEST_ERROR;
+	}
+	(void)snprintf(serial, SERIAL_LEN, "%llu",
+	    (unsigned long long)m->serial);
+	return run_script((const char *[]){ "send", s->name, serial, n->name,
+			      link == -1 ? n->name : n->links[link], NULL },
+	    text);
+}
+
+enum guest_status
+guest_abort(const struct conf_service *s, const struct service_move *m,
+    char text[SERVICE_TEXT])
+{
+	char serial[SERIAL_LEN];
+
+	(void)snprintf(serial, SERIAL_LEN, "%llu",
+	    (unsigned long long)m->serial);
+	return run_script((const char *[]){ "abort", s->name, serial, NULL },
+	    text);
+}
