@@ -116,13 +116,6 @@ fuse_cache_attr(const struct fuse_host *h, struct fnode *n,
 	return h->alone ? TIMEOUT_LOCAL_S : TIMEOUT_SHARED_S;
 }
 
-static bool
-has_twin(struct fuse_host *h, const struct fnode *n)
-{
-	return fnode_next_twin(h, n->key, fnode_next_twin(h, n->key, NULL)) !=
-	    NULL;
-}
-
 double
 fuse_cache_name(struct fuse_host *h, struct fnode *dir, uint32_t epoch)
 {
@@ -130,7 +123,7 @@ fuse_cache_name(struct fuse_host *h, struct fnode *dir, uint32_t epoch)
 		return 0;
 	if (h->alone)
 		return TIMEOUT_LOCAL_S;
-	if (h->no_names || has_twin(h, dir))
+	if (h->no_names || fnode_has_twin(h, dir->key))
 		return 0; /* fuse_cache.7 */
 	return (double)gfs_name_life(dir->ip, epoch) / 1e6;
 }
@@ -140,7 +133,7 @@ fuse_cache_twin(struct fuse_host *h, struct fnode *n)
 {
 	uint64_t end = gfs_names_end(n->ip);
 
-	if (env_now(h->env) >= end || !has_twin(h, n))
+	if (env_now(h->env) >= end || !fnode_has_twin(h, n->key))
 		return false;
 	env_wait(h->env, NULL, end); /* fuse_cache.7 */
 	return true;
@@ -332,6 +325,6 @@ fuse_cache_changed(struct fuse_host *h, struct fnode *n)
 void
 fuse_cache_set(struct fuse_host *h, struct fnode *n)
 {
-	if (!h->alone && has_twin(h, n))
+	if (!h->alone && fnode_has_twin(h, n->key))
 		invalidate_attributes(h, n->key); /* fuse_cache.7 */
 }

@@ -114,14 +114,32 @@ fuse_direct_ends(fuse_req_t req, fuse_ino_t ino, uint64_t off, uint64_t cached,
 	f->size = (uint64_t)st.st_size;
 }
 
+void
+fuse_resized(fuse_req_t req, fuse_ino_t ino)
+{
+	fnode_of(host(req), ino)->changer = (uint32_t)fuse_req_ctx(req)->pid;
+}
+
+/*
+ * Until its truncation, the kernel lets no other thread extend or truncate the
+ * file.  So once another thread does, a similar request is a real ftruncate(2).
+ */
+static bool
+may_truncate(fuse_req_t req, fuse_ino_t ino)
+{
+	const struct fnode *n = fnode_of(host(req), ino);
+
+	return n->changer == 0 ||
+	    n->changer == (uint32_t)fuse_req_ctx(req)->pid;
+}
+
 unsigned
 fuse_direct_size_mask(fuse_req_t req, fuse_ino_t ino, off_t size)
 {
 	struct failed *f = find_failure(req, inode(req, ino));
 	unsigned mask = GFS_SET_SIZE;
 
-	if (f != NULL && (uint64_t)size >= f->size &&
-	    fuse_may_truncate(req, ino))
+	if (f != NULL && (uint64_t)size >= f->size && may_truncate(req, ino))
 		mask = (uint64_t)size <= f->cached &&
 			mmap_lease_may_be_size(fnode_of(host(req), ino)->pages,
 			    (uint64_t)size) ?

@@ -100,8 +100,8 @@ describe_entry(struct reply *r, fuse_ino_t dir, struct listed_entry *le,
 	    (fnode_next_twin(host(r->req), fnode_key(le->ip), NULL) != NULL ||
 		!listed_hold(le)))
 		return NULL;
-	return fuse_found(r->req, dir, le->de.name, gfs_ihold(le->ip), true, e,
-	    &error);
+	return fuse_found(r->req, dir, le->de.name, 0, gfs_ihold(le->ip), true,
+	    e, &error);
 }
 
 /* Fills buf and nodes.  Returns the length. */

@@ -1,14 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 /* Copyright (c) 2026 The clusterd authors */
 
-/*
- * FUSE requests on the data of open files: read, write, copy and sync.
- *
- * After a failed write the kernel may truncate the file (fuse_direct.c).  Until
- * then it lets no other thread extend or truncate the file.  So once another
- * thread does, the kernel's truncation will not come, and a similar request is
- * a real ftruncate(2).
- */
+/* FUSE requests on the data of open files: read, write, copy and sync. */
 
 #include <errno.h>
 #include <fcntl.h>
@@ -233,21 +226,6 @@ fuse_op_read(fuse_req_t req, fuse_ino_t ino, size_t size, off_t off,
 	else
 		reply_read(req, buf, got);
 	free(buf);
-}
-
-void
-fuse_resized(fuse_req_t req, fuse_ino_t ino)
-{
-	fnode_of(host(req), ino)->changer = (uint32_t)fuse_req_ctx(req)->pid;
-}
-
-bool
-fuse_may_truncate(fuse_req_t req, fuse_ino_t ino)
-{
-	const struct fnode *n = fnode_of(host(req), ino);
-
-	return n->changer == 0 ||
-	    n->changer == (uint32_t)fuse_req_ctx(req)->pid;
 }
 
 /* Invalidates attributes after an error, cleared set-id bits, or direct.9. */
@@ -524,4 +502,18 @@ fuse_op_fsync(fuse_req_t req, fuse_ino_t ino, int datasync,
 	error = spool_fsync(&host(req)->spool, fuse_req_ctx(req)->pid, n->ip,
 	    datasync != 0);
 	reply_error(req, error != 0 ? error : size_watch_await(n->ip));
+}
+
+/* The kernel does not await the writeback of a FUSE mount's mapped pages. */
+int
+fuse_host_sync(struct fuse_host *h)
+{
+	int error;
+
+	h->parked++;
+	fuse_pages_save(h);
+	error = gfs_sync(h->fs);
+	h->parked--;
+	env_wake_all(h->env, &h->wq);
+	return error;
 }

@@ -206,20 +206,6 @@ reply_status(struct fuse_host *h, uint64_t unique, int error)
 	(void)!write(fuse_session_fd(h->se), &out, sizeof(out));
 }
 
-/* The kernel does not wait for the writeback of a FUSE mount's mapped pages. */
-int
-fuse_host_sync(struct fuse_host *h)
-{
-	int error;
-
-	h->parked++;
-	fuse_pages_save(h);
-	error = gfs_sync(h->fs);
-	h->parked--;
-	env_wake_all(h->env, &h->wq);
-	return error;
-}
-
 /* mmap_lease_lower.3.  fuse_op_copy() notes its own target. */
 static void
 note_last_task(const struct request *r, struct fnode *n[2])
@@ -242,7 +228,7 @@ process(struct request *r)
 {
 	const struct fuse_in_header *in = r->buf.mem;
 	struct fuse_host *h = r->host;
-	struct fnode *n[2] = { NULL, NULL };
+	struct fnode *n[2] = { NULL, NULL }, *named;
 	uint64_t id[2];
 	int error = 0;
 
@@ -260,6 +246,8 @@ process(struct request *r)
 	fuse_waits_add(&h->waits, &r->waiting);
 	fuse_load_begin(h, &r->waiting, in->opcode);
 	fnode_requested(h, &r->caller);
+	if ((named = fnode_of(h, in->nodeid)) != NULL)
+		fuse_mode_note_request(h, named, &r->caller);
 	if (in->opcode != FUSE_LOOKUP && in->opcode != FUSE_GETATTR &&
 	    in->opcode != FUSE_GETXATTR && in->opcode != FUSE_OPENDIR &&
 	    in->opcode != FUSE_FSYNCDIR)

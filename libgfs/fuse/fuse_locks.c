@@ -54,19 +54,6 @@ enum {
 	HAD_EXCLUSIVE = 2
 };
 
-/* A possible lock owner. */
-struct locker {
-	SLIST_ENTRY(locker) entry;
-	uint64_t number; /* the kernel's */
-	uint64_t owner;	 /* the lock manager's: number, or its alias */
-	uint64_t fh;
-	uint64_t start, end; /* covers all its requests */
-	bool whole;
-	unsigned had;	/* the modes that it was granted */
-	bool released;	/* its unlock is in flight, or it is abandoned */
-	bool abandoned; /* its unlock waits for writes */
-};
-
 static bool
 add_locker(const struct fuse_host *h, struct fnode *n, const struct locker *key)
 {
@@ -463,17 +450,6 @@ fuse_locks_release(fuse_req_t req, struct fnode *n, uint64_t fh)
 		unlock_released(h, n, l);
 		drop_locker(h, n, l);
 		plock_close_wake(n->ip);
-	}
-}
-
-void
-fuse_locks_free(struct fnode *n)
-{
-	struct locker *l;
-
-	while ((l = SLIST_FIRST(&n->lockers)) != NULL) {
-		SLIST_REMOVE_HEAD(&n->lockers, entry);
-		free(l);
 	}
 }
 

@@ -54,19 +54,6 @@ struct proof {
 
 static uint64_t replies; /* fuse_mode.3; a process serves one mount */
 
-bool
-fuse_mode_is_proven(const struct fnode *n)
-{
-	return n->mode.proven == n->ip->told.changes;
-}
-
-static bool
-has_twin(struct fuse_host *h, const struct fnode *n)
-{
-	return fnode_next_twin(h, n->key, fnode_next_twin(h, n->key, NULL)) !=
-	    NULL;
-}
-
 /* Reads, writes and releases can arrive after later requests of their task. */
 static bool
 is_synchronous(uint32_t opcode)
@@ -115,7 +102,7 @@ fuse_mode_note_request(struct fuse_host *h, struct fnode *n,
 	/* A5 of attr.c: both hold the kernel's inode lock. */
 	if (m->locked == n->ip->told.changes)
 		n->ip->told.new_owner = false;
-	if (fuse_mode_is_proven(n) && !has_twin(h, n))
+	if (fuse_mode_is_proven(n) && !fnode_has_twin(h, n->key))
 		m->locked = m->proven;
 }
 
@@ -384,7 +371,7 @@ fuse_mode_prepare_reply(struct fuse_host *h, struct fnode *n, int error,
 
 	/* A twin misses the change, and after an error so does this node. */
 	if (c->opcode == FUSE_SETATTR && t->changed &&
-	    (error != 0 || has_twin(h, n))) {
+	    (error != 0 || fnode_has_twin(h, n->key))) {
 		t->changes++;
 		t->chowned = t->new_owner = true;
 		if (error != 0)

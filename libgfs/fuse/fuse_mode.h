@@ -32,8 +32,6 @@ struct fuse_mode {
 	bool		 proving;
 };
 
-/* fuse_mode.1: may a reply for this awake node have a cache timeout? */
-bool	 fuse_mode_is_proven(const struct fnode *);
 /*
  * Call when the attributes for a reply to GETATTR or SETATTR have been read,
  * with the result of that.  May wait, and read them again.  Returns the result.
@@ -48,7 +46,7 @@ void	 fuse_mode_await_quiet(struct fuse_host *, const struct fnode *);
 void	 fuse_mode_note_allocation(struct fuse_host *, struct fnode *,
 	    bool begins);
 
-/* For fuse_node.c: a request has begun; a lookup or a FORGET was counted. */
+/* A request has begun; a lookup or a FORGET was counted. */
 void	 fuse_mode_note_request(struct fuse_host *, struct fnode *,
 	    const struct fuse_caller *);
 void	 fuse_mode_note_entry(struct fuse_host *, struct fnode *, bool is_new);

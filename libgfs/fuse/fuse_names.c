@@ -257,11 +257,10 @@ held_together(const struct fuse_lookup *l, const struct answer *a,
 {
 	struct fuse_host *h = host(l->req);
 	const struct ginode *dir = directory_of(h, &l->name);
-	uint64_t key = fnode_key(dir);
 
 	/* The kernel's lock does not cover the directory's other FUSE nodes. */
 	if (a->name.parent == l->name.parent && a->epoch != l->epoch &&
-	    fnode_next_twin(h, key, fnode_next_twin(h, key, NULL)) != NULL)
+	    fnode_has_twin(h, fnode_key(dir)))
 		return false;
 	return dentry_lease_stayed(dir, a->stamp) ||
 	    dentry_lease_stayed(ip, a->stamp) ||

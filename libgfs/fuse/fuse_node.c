@@ -127,6 +127,12 @@ fnode_next_twin(struct fuse_host *h, uint64_t key, struct fnode *n)
 	return n != NULL && are_twins(n->key, key) ? n : NULL;
 }
 
+bool
+fnode_has_twin(struct fuse_host *h, uint64_t key)
+{
+	return fnode_next_twin(h, key, fnode_next_twin(h, key, NULL)) != NULL;
+}
+
 /* Like fnode_next_twin(), but only for awake nodes of exactly this inode. */
 static struct fnode *
 next_of_inode(struct fuse_host *h, const struct ginode *ip, struct fnode *n)
@@ -525,10 +531,8 @@ fnode_requested(struct fuse_host *h, const struct fuse_caller *c)
 	if (o->task != 0 && o->task == c->task)
 		decide_offer(h, o, fnode_of(h, o->key), fnode_of(h, c->node));
 	n = fnode_of(h, c->node);
-	if (n == NULL)
-		return;
-	n->asker = c->task;
-	fuse_mode_note_request(h, n, c);
+	if (n != NULL)
+		n->asker = c->task;
 }
 
 void
@@ -540,8 +544,6 @@ fnode_moved(struct fuse_host *h, const struct fnode *from, const char *name,
 	struct fnode *there = find_by_name(ns, old);
 	struct fnode *back = exchange ? find_by_name(ns, new) : NULL;
 
-	fuse_path_renamed(h, fnode_id(h, from), name, fnode_id(h, to), newname,
-	    exchange);
 	set_name(ns, there, new);
 	set_name(ns, back, old);
 	if (there != NULL)
@@ -638,6 +640,7 @@ fnode_free(struct fuse_host *h, struct fnode *n)
 {
 	struct fuse_nodes *ns = &h->nodes;
 	struct ginode *ip = n->ip;
+	struct locker *l;
 
 	clear_name(ns, n);
 	if (n->inval_queue)
@@ -646,7 +649,10 @@ fnode_free(struct fuse_host *h, struct fnode *n)
 	RB_REMOVE(fnode_tree, &ns->tree, n);
 	if (ns->last == n)
 		ns->last = NULL;
-	fuse_locks_free(n);
+	while ((l = SLIST_FIRST(&n->lockers)) != NULL) {
+		SLIST_REMOVE_HEAD(&n->lockers, entry);
+		free(l);
+	}
 	free(n->again);
 	free(n->link);
 	free(n);

@@ -13,6 +13,19 @@
 struct fuse_caller;
 struct fuse_host;
 
+/* A possible owner of file locks; see fuse_locks.c. */
+struct locker {
+	SLIST_ENTRY(locker) entry;
+	uint64_t	 number;	/* the kernel's */
+	uint64_t	 owner;	/* the lock manager's: number, or its alias */
+	uint64_t	 fh;
+	uint64_t	 start, end;	/* covers all its requests */
+	bool		 whole;
+	unsigned	 had;		/* the modes that it was granted */
+	bool		 released;	/* unlock in flight, or abandoned */
+	bool		 abandoned;	/* its unlock waits for writes */
+};
+
 struct fnode {
 	RB_ENTRY(fnode)	 entry;		/* by key */
 	TAILQ_ENTRY(fnode) lru;		/* awake or asleep, by last use */
@@ -92,6 +105,14 @@ uint64_t fnode_id(const struct fuse_host *, const struct fnode *);
 uint64_t fnode_key(const struct ginode *);
 /* Iterates over the twins of key.  Starts from NULL, and ends with NULL. */
 struct fnode *fnode_next_twin(struct fuse_host *, uint64_t key, struct fnode *);
+bool	 fnode_has_twin(struct fuse_host *, uint64_t key);
+
+/* fuse_mode.1: may a reply for this awake node have a cache timeout? */
+static inline bool
+fuse_mode_is_proven(const struct fnode *n)
+{
+	return n->mode.proven == gfs_told(n->ip).changes;
+}
 
 /* In a fiber: wakes the node, and pins it.  0 or an errno. */
 int	 fnode_pin(struct fuse_host *, uint64_t id, struct fnode **);

@@ -68,15 +68,15 @@ inode(fuse_req_t req, fuse_ino_t ino)
 	return fnode_of(host(req), ino)->ip;
 }
 
+/* fuse_dir.c */
 /*
- * Fills in the reply for a directory entry, and counts a lookup.  Consumes the
+ * Fills in the reply for a directory entry, and counts a lookup.  in is 0 for
+ * "..", and for a file handle, which alone gives an id.  Consumes the
  * reference.  Returns NULL and sets *error on failure.
  */
-struct fnode *fuse_found(fuse_req_t, fuse_ino_t dir, const char *name,
-	    struct ginode *, bool lookup, struct fuse_entry_param *,
-	    int *error);
-
-/* fuse_dir.c */
+struct fnode *fuse_found(fuse_req_t, fuse_ino_t in, const char *name,
+	    uint64_t id, struct ginode *, bool lookup,
+	    struct fuse_entry_param *, int *error);
 /* Makes the access check that opendir skipped.  True: an error was sent. */
 bool	 fuse_refuse_listing(fuse_req_t, fuse_ino_t,
 	    const struct fuse_file_info *);
@@ -99,9 +99,6 @@ enum fuse_access {
 /* fuse_order.1: waits for earlier writes to these bytes.  0 or EINTR. */
 int	 fuse_await_writes(struct fuse_host *, const struct fnode *,
 	    enum fuse_access, uint64_t off, uint64_t len);
-void	 fuse_resized(fuse_req_t, fuse_ino_t);
-/* Could this size change be the kernel's truncation after a failed write? */
-bool	 fuse_may_truncate(fuse_req_t, fuse_ino_t);
 void	 fuse_op_read(fuse_req_t, fuse_ino_t, size_t, off_t,
 	    struct fuse_file_info *);
 void	 fuse_op_write(fuse_req_t, fuse_ino_t, const char *, size_t, off_t,
@@ -122,6 +119,8 @@ void	 fuse_direct_ends(fuse_req_t, fuse_ino_t, uint64_t off,
 	    uint64_t cached, bool ok);
 /* Call when a request shows that the thread has left its last write. */
 void	 fuse_direct_over(fuse_req_t, struct ginode *);
+/* Call when a request may change the size. */
+void	 fuse_resized(fuse_req_t, fuse_ino_t);
 /* The GFS_SET_* mask for a truncation that may be the kernel's own. */
 unsigned fuse_direct_size_mask(fuse_req_t, fuse_ino_t, off_t size);
 

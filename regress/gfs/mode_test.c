@@ -111,10 +111,10 @@ fuse_task_is_nfsd(int proc, uint32_t task)
 	return false;
 }
 
-struct fnode *
-fnode_next_twin(struct fuse_host *host, uint64_t key, struct fnode *n)
+bool
+fnode_has_twin(struct fuse_host *host, uint64_t key)
 {
-	return n == NULL ? &node : NULL;
+	return false;
 }
 
 uint64_t

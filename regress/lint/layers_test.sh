@@ -5,28 +5,37 @@
 # Proves that no directory of libgfs uses a symbol of a higher layer, apart from
 # those in upward-symbols.  floors.awk cannot see every such use, because
 # common/fs.h includes the headers of the modules whose state it embeds.
+# In fuse/ each file is a layer, in the order of libgfs(7).
 
 SRC=@SRC@
 O=@O@
 
+fuse_files() {
+	sed -n '/^.Sh THE FUSE LAYER/,/^.El/p' $SRC/man/libgfs.7 |
+	    grep -o '[a-z_]*\.c\>' | sed 's,^,fuse/,'
+}
+
 # The directories of libgfs, from the lowest, as floors.awk orders them.
 layers() {
 	sed -n '/order("libgfs",/,/)/p' $SRC/regress/lint/floors.awk |
-	    tr -d '\n"\134' | cut -d, -f2
+	    tr -d '\n"\134' | cut -d, -f2 | sed "s,fuse,$(fuse_files | xargs),"
 }
 
-# symbols SOURCES OBJECTS: prints "DIRECTORY SYMBOL TYPE ..." for each global
+# sources TOP LAYER
+sources() { (cd "$1" && find "$2" -name '*.c'); }
+
+# symbols SOURCES OBJECTS: prints "LAYER SYMBOL TYPE ..." for each global
 # symbol.  It goes by the sources, since a moved file leaves its object behind.
 symbols() {
 	for dir in $(layers); do
-		[ -d "$1/$dir" ] || continue
-		(cd "$1/$dir" && printf '%s\n' *.c) | sed 's/c$/o/' |
-		    (cd "$2/$dir" && xargs nm -gP) >one || return 1
-		sed "s/^/$dir /" one
+		[ -e "$1/$dir" ] || continue
+		sources "$1" "$dir" | sed 's/c$/o/' |
+		    (cd "$2" && xargs nm -gP) >one || return 1
+		sed "s,^,$dir ," one
 	done
 }
 
-# upward: reads symbols, and prints "DIRECTORY SYMBOL" for each use of a higher
+# upward: reads symbols, and prints "LAYER SYMBOL" for each use of a higher
 # layer.  Compilers and sanitizers add names with a leading "_" or with a ".".
 upward() {
 	awk -v layers="$(layers)" '
@@ -52,6 +61,9 @@ read_tree() {
 atf_test_case no_new_use
 no_new_use_head() { atf_set descr "each use of a higher layer is listed"; }
 no_new_use_body() {
+	fuse_files | sort >ordered
+	sources $SRC/libgfs fuse | sort >present
+	atf_check diff ordered present
 	read_tree
 	upward <table >found
 	atf_check -o empty comm -23 found listed
@@ -63,7 +75,7 @@ list_shrinks_head() { atf_set descr "a use that has ended leaves the list"; }
 list_shrinks_body() {
 	read_tree
 	while read -r dir symbol; do
-		if grep -qw "$symbol" "$SRC/libgfs/$dir"/*.c; then
+		if grep -rqw --include='*.c' "$symbol" "$SRC/libgfs/$dir"; then
 			echo "$dir $symbol U"
 		fi
 	done <listed >>table
@@ -81,6 +93,15 @@ check_bites_body() {
 	atf_check cc -c -o cmd/a.o cmd/a.c
 	symbols . . | upward >found
 	atf_check -o inline:'env high\nenv n\n' cat found
+
+	mkdir fuse
+	for suffix in c o; do
+		mv env/a.$suffix fuse/fuse_task.$suffix
+		mv cmd/a.$suffix fuse/fuse_host.$suffix
+	done
+	rmdir env cmd
+	symbols . . | upward >found
+	atf_check -o inline:'fuse/fuse_task.c high\nfuse/fuse_task.c n\n' cat found
 }
 
 atf_init_test_cases() {
