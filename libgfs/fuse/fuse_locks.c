@@ -42,8 +42,7 @@ enum {
 	WAITERS_MAX = 4096, /* blocked lock requests */
 	HOLDS_MAX = 256,    /* fuse_order.3; each has a fiber */
 	STALL_US = 1000000, /* the age of a write that has stalled */
-	PROBES_MAX = 16,    /* for waiting requests, each second */
-	POLL_US = 200
+	PROBES_MAX = 16	    /* for waiting requests, each second */
 };
 
 /* RELEASE follows FLUSH within this time, unless the caller gets no CPU. */
@@ -308,7 +307,7 @@ await_caller(struct fuse_host *h, const struct fnode *n, uint64_t deadline)
 
 	while (!SLIST_EMPTY(&n->lockers) && env_now(h->env) < deadline &&
 	    fuse_poll_task(h, &w) == TASK_RUNNABLE)
-		env_sleep(h->env, POLL_US);
+		env_sleep(h->env, TASK_POLL_US);
 }
 
 /* plock_close.1.  No RELEASE comes if the open file has another descriptor. */

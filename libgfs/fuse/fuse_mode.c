@@ -41,7 +41,6 @@
 #include "libgfs/common/fs.h"
 
 enum {
-	POLL_US = 250,
 	GIVE_UP_US = 10000000,
 	ALLOCATION_US = 1000000,
 	PAUSE_US = 250 /* times the number of the attempt */
@@ -179,7 +178,7 @@ await_task(struct fuse_host *h, const struct mode_reply *r, enum task_step step,
 			break;
 		if (env_now(h->env) >= deadline)
 			return false;
-		env_sleep(h->env, POLL_US);
+		env_sleep(h->env, TASK_POLL_US);
 	}
 	return true;
 }

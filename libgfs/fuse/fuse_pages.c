@@ -24,8 +24,7 @@ enum {
 	WIDTH = 16,	    /* initial number of parallel files */
 	WIDTH_MAX = 1024,   /* each needs a notifier thread */
 	WIDEN_US = 100000,
-	UNSENT_US = 2000000,
-	TASK_POLL_US = 1000
+	UNSENT_US = 2000000
 };
 
 /* A writeback of all mapped files. */

@@ -10,6 +10,7 @@
 #include "libgfs/ops/namei.h"
 
 enum {
+	TASK_POLL_US = 250,
 	TASK_FORGET_US = 5000000	/* after a task's last request */
 };
 

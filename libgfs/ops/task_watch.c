@@ -10,8 +10,7 @@
 #include "task_watch.h"
 
 enum {
-	CLOSE_CPU_US = 1000,
-	PAGE_CPU_US = 2000,
+	BRIEF_CPU_US = 2000,
 	REPLY_CPU_US = 10000,
 	CALL_CPU_US = 20000,
 	UNSEEN_US = 100000,
@@ -24,15 +23,16 @@ static const struct limit {
 	bool may_block;	    /* an uninterruptible sleep is part of the step */
 	bool needs_clock;   /* a task without CPU time counts as not visible */
 } limits[] = {
-	[STEP_COPY] = { PAGE_CPU_US, 0, .needs_clock = true },
-	[STEP_REFILL] = { PAGE_CPU_US, REFILL_US, .needs_clock = true },
-	[STEP_REFILL_WRITTEN] = { PAGE_CPU_US, UNSEEN_US, .needs_clock = true },
-	[STEP_AWAIT_PAGE] = { PAGE_CPU_US, 0, .needs_clock = true },
-	[STEP_SET_SIZE] = { PAGE_CPU_US, UNSEEN_US, .needs_clock = true },
+	[STEP_COPY] = { BRIEF_CPU_US, 0, .needs_clock = true },
+	[STEP_REFILL] = { BRIEF_CPU_US, REFILL_US, .needs_clock = true },
+	[STEP_REFILL_WRITTEN] = { BRIEF_CPU_US, UNSEEN_US,
+	    .needs_clock = true },
+	[STEP_AWAIT_PAGE] = { BRIEF_CPU_US, 0, .needs_clock = true },
+	[STEP_SET_SIZE] = { BRIEF_CPU_US, UNSEEN_US, .needs_clock = true },
 	[STEP_SET_MODE] = { REPLY_CPU_US, 0, .may_block = false },
 	[STEP_CREATE] = { REPLY_CPU_US, 0, .may_block = true },
 	[STEP_APPEND] = { REPLY_CPU_US, UNSEEN_US, .may_block = true },
-	[STEP_CLOSE] = { CLOSE_CPU_US, 0, .may_block = true },
+	[STEP_CLOSE] = { BRIEF_CPU_US, 0, .may_block = true },
 	[STEP_RETRY] = { CALL_CPU_US, 0, .may_block = true },
 };
 
