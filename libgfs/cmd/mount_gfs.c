@@ -4,9 +4,9 @@
 /*
  * mount.gfs: one mounted volume.  Three processes: the command, which waits
  * until the mount is live and reports; the keeper, which stays root, waits,
- * passes on that it is told to end, and answers for fuse_syscall.c; and the
- * worker, which mounts, drops root and serves, with a teller (fuse_notify.c)
- * beside it, and on a shared volume a prober (fuse_probe.c).
+ * passes on that it is told to end, answers for fuse_syscall.c, and on a shared
+ * volume keeps a prober running (mount_prober.c); and the worker, which mounts,
+ * drops root and serves, with a teller (fuse_notify.c) beside it.
  *
  * However the worker ends, the dead mount point stays: programs get an error
  * instead of writing into the empty directory below.  umount(8) removes it, and
@@ -82,6 +82,14 @@ enum {
 	PATIENCE_MS = 5000 /* then the command says that it waits */
 };
 
+/* The sockets between the worker and the keeper of a shared volume. */
+enum link {
+	LINK_SYSCALL,
+	LINK_PROBER,
+	LINK_DEPOSIT,
+	LINKS
+};
+
 struct worker {
 	const struct mount_opts *o;
 	const struct gfs_mount *gm;
@@ -91,8 +99,7 @@ struct worker {
 	struct gfs *fs;
 	struct fuse_host host;
 	int fuse;	     /* mount_channel() */
-	int keeper;	     /* its socket, or -1 */
-	int deposit;	     /* for socket_deposit(), or -1 */
+	const int *links;    /* by enum link */
 	dev_t dev;	     /* of the mount */
 	FILE *table;	     /* mountinfo, opened before chroot(2) */
 	int status;	     /* pipe to the command, -1: told already */
@@ -100,6 +107,7 @@ struct worker {
 	const char *source;  /* in the mount table */
 	int exitcode;
 	bool clustered;
+	bool displaced; /* the mount is covered, or has moved */
 	bool withdrawn; /* said in the log */
 };
 
@@ -259,24 +267,6 @@ teller_lost(void *arg)
 		gfs_abort(w->fs, "its process " NOTIFIER_NAME " has ended");
 }
 
-static bool
-guard_prober(void *arg)
-{
-	const struct worker *w = arg;
-
-	probe_set_mount(w->o->dir, w->dev);
-	return mount_privdrop_prober(w->o);
-}
-
-/* The mount goes on: programs that kill a volume's users can hit the prober. */
-static void
-prober_lost(void *arg)
-{
-	struct worker *w = arg;
-
-	probe_report(&w->host, "it has ended", "mount the volume again");
-}
-
 /* The last close of a mount can wait for replies, which this thread sends. */
 static int
 discard(const struct worker *w, int mount)
@@ -342,20 +332,19 @@ begin(struct worker *w, char *why, size_t len)
 	w->host.has_spool = w->o->spool;
 	w->host.no_syncfs = w->o->no_syncfs;
 	if (error == 0)
-		error = notifier_start(&w->host.teller, &notifier_teller,
-		    w->env, w->base, w->fuse, w->host.proc, guard_teller,
-		    teller_lost, w);
-	if (error == 0 && w->clustered)
-		error = notifier_start(&w->host.prober, &notifier_prober,
-		    w->env, w->base, -1, w->host.proc, guard_prober,
-		    prober_lost, w);
-	if (error == 0 && w->keeper != -1)
+		error = notifier_start(&w->host.teller, w->env, w->base,
+		    w->fuse, w->host.proc, guard_teller, teller_lost, w);
+	if (error == 0 && w->links[LINK_SYSCALL] != -1)
 		error = notifier_attach(&w->host.parent, w->env, w->base,
-		    w->keeper);
-	if (error == 0 && w->clustered && w->deposit != -1)
-		error = socket_deposit(w->fs, w->deposit);
+		    w->links[LINK_SYSCALL]);
+	if (error == 0 && w->clustered && w->o->caches_reads)
+		error = socket_deposit(w->fs, w->links[LINK_DEPOSIT]);
 	if (error == 0)
 		error = fuse_pages_guard(&w->host);
+	if (error == 0 && w->clustered)
+		error = probe_start(&w->host, w->links[LINK_PROBER], w->dev);
+	else if (w->links[LINK_PROBER] != -1)
+		close(w->links[LINK_PROBER]);
 	if (error != 0) {
 		snprintf(why, len, "serving it: %s", strerror(error));
 		return discard(w, mount);
@@ -391,6 +380,28 @@ tell_oldest(struct worker *w, uint64_t owed)
 	}
 }
 
+/* A regular look at the directory itself could make an unmount fail. */
+static void
+note_displacement(struct worker *w)
+{
+	struct procfs_mount m = { .table = w->table };
+	bool listed = false, on_top = false;
+
+	if (m.table == NULL ||
+	    poll(&(struct pollfd){ fileno(m.table), POLLPRI, 0 }, 1, 0) != 1)
+		return;
+	/* procfs_next_mount() would close the table at its end. */
+	while (ungetc(getc(m.table), m.table) != EOF && procfs_next_mount(&m)) {
+		listed |= m.dev == w->dev;
+		if (strcmp(m.dir, w->o->dir) == 0)
+			on_top = m.dev == w->dev;
+	}
+	free(m.line);
+	if ((w->table = m.table) != NULL)
+		rewind(w->table);
+	w->displaced = listed && !on_top;
+}
+
 /* clusterd shows it. */
 static void
 tell(struct worker *w)
@@ -405,6 +416,8 @@ tell(struct worker *w)
 	if (map != -1)
 		fault_report(w->fs, LM_UNQUEUED, 0,
 		    "map dm-%d lacks queue_if_no_path", map);
+	note_displacement(w);
+	probe_watch(&w->host, w->displaced);
 	statfs_watch(w->fs);
 	gfs_regain_locks(w->fs);
 	/* A lock that a lost node masters returns only after the fence. */
@@ -583,12 +596,11 @@ asker_gone(evutil_socket_t status, short what, void *arg)
 
 static int
 run_worker(const struct mount_opts *o, int fd, const struct hold *hold,
-    const char *proto, int fuse, int keeper, int deposit, int status)
+    const char *proto, int fuse, const int *links, int status)
 {
 	struct worker w = { .o = o,
 		.fuse = fuse,
-		.keeper = keeper,
-		.deposit = deposit,
+		.links = links,
 		.hold = hold,
 		.status = status };
 	struct lm_cluster_opts lmo = { NULL,
@@ -773,40 +785,41 @@ keeper(const struct mount_opts *o, int fd, struct hold *hold, const char *proto,
 	char why[256];
 	pid_t pid;
 	bool shared = strcmp(proto, "lock_nolock") != 0;
-	int code, fuse, user = 0, pair[2] = { -1, -1 }, deposit[2] = { -1, -1 };
+	int code, fuse, user = 0, pair[2] = { -1, -1 }, ours[LINKS],
+			theirs[LINKS];
 
 	/* The worker cannot open it again; keep() does it for both. */
 	log_init("mount.gfs", o->foreground, o->verbose);
 	hold_namespace(o);
 	fuse = mount_channel(why, sizeof(why));
-	if (shared && o->caches_reads &&
-	    (listed_init() != 0 ||
-		socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0,
-		    deposit) == -1))
-		return EX_SYSTEM_MOUNT;
-	if ((shared &&
-		socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, pair) ==
-		    -1) ||
+	for (int i = 0; i < LINKS; i++) {
+		if (shared &&
+		    socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0,
+			pair) == -1)
+			return EX_SYSTEM_MOUNT;
+		theirs[i] = pair[0];
+		ours[i] = pair[1];
+	}
+	if ((shared && o->caches_reads && listed_init() != 0) ||
 	    (pid = fork()) == -1)
 		return EX_SYSTEM_MOUNT;
-	if (shared)
-		close(pair[pid == 0]);
-	if (deposit[0] != -1)
-		close(deposit[pid == 0]);
+	for (int i = 0; shared && i < LINKS; i++)
+		close(pid == 0 ? ours[i] : theirs[i]);
 	if (pid == 0)
-		_exit(run_worker(o, fd, hold, proto, fuse, pair[0], deposit[0],
-		    status));
+		_exit(run_worker(o, fd, hold, proto, fuse, theirs, status));
 	close(status);
 	close(fd);
-	if (shared)
-		syscall_start_reader(pair[1]);
+	if (shared) {
+		syscall_start_reader(ours[LINK_SYSCALL]);
+		prober_start_keeper(o, ours[LINK_PROBER]);
+	}
 	code = keep(pid);
 	(void)hold_read(hold, &last);
 	mount_dead(notifier_drop_listed(fuse), last.dev);
-	if (deposit[1] != -1)
-		close(deposit[1]); /* fuse_listed.3 */
-	if (shared)
+	if (shared) {
+		close(ours[LINK_DEPOSIT]); /* fuse_listed.3 */
 		user = locked_user(hold, o->dir);
+	}
 	if (user != 0)
 		log_warnx("%s: the mount has ended, and process %d still has a "
 			  "file open that was locked there: the volume is not "

@@ -53,6 +53,9 @@ bool	 mount_privdrop(const struct mount_opts *, int proc, bool worker);
 /* For the prober: keeps the root directory and CAP_DAC_READ_SEARCH. */
 bool	 mount_privdrop_prober(const struct mount_opts *);
 
+/* mount_prober.c: in the root process; fd is the probers' end of the socket. */
+void	 prober_start_keeper(const struct mount_opts *, int fd);
+
 /*
  * mount_remount.c: changes the kernel's flags, such as ro, and no option of the
  * server.  Returns an exit code of mount(8), or -1 if no remount is requested.

@@ -145,7 +145,7 @@ should_cache(const struct fuse_host *h, const struct fnode *n, int flags)
 {
 	const struct ginode *ip = n->ip;
 
-	if (h->alone || h->ended || h->unreachable || gfs_is_dir(ip) ||
+	if (h->alone || h->ended || h->prober_error != 0 || gfs_is_dir(ip) ||
 	    (flags & (O_DIRECT | O_APPEND | FOR_EXECVE)) != 0 ||
 	    n->writers > n->cached_writers)
 		return false;

@@ -57,6 +57,7 @@ enum command_kind {
 /* A command for which a fiber of the mount waits. */
 struct notifier_wait {
 	LIST_ENTRY(notifier_wait) entry;
+	const struct notifier_command *command;
 	struct waitq wq;
 	struct notifier_answer last; /* thread 0: none yet */
 };
@@ -65,6 +66,7 @@ struct notifier_wait {
 
 static struct {
 	const struct notifier_role *role;
+	uint64_t incarnation;
 	int mount, channel;
 	void *unreadable;
 	pthread_attr_t attr;
@@ -185,7 +187,7 @@ notify_kernel(const struct notifier_command *o)
 	return a;
 }
 
-const struct notifier_role notifier_teller = { NOTIFIER_NAME, notify_kernel };
+static const struct notifier_role teller = { NOTIFIER_NAME, notify_kernel };
 
 static void *worker_main(void *);
 
@@ -209,6 +211,8 @@ worker_main(void *arg)
 	struct notifier_command o;
 
 	while (read(self.mount, &o, sizeof(o)) == sizeof(o)) {
+		if (o.incarnation != self.incarnation)
+			continue;
 		/* If this fails, the next command waits for this one. */
 		if (--self.idle == 0)
 			(void)add_thread();
@@ -310,7 +314,7 @@ notifier_main(int proc, bool (*guard)(void *), void *arg)
 	/* The notifier must outlive the mount. */
 	(void)signal(SIGTERM, SIG_IGN);
 	(void)signal(SIGINT, SIG_IGN);
-	close_others(self.mount, self.channel, self.channel != -1 ? proc : -1);
+	close_others(self.mount, self.channel, proc);
 	self.unreadable =
 	    mmap(NULL, 1, PROT_NONE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
 	if (self.unreadable == MAP_FAILED ||
@@ -337,13 +341,15 @@ take_answers(struct notifier *t)
 	struct notifier_answer a;
 	ssize_t n;
 
-	while ((n = read(t->fd, &a, sizeof(a))) == sizeof(a))
-		LIST_FOREACH(w, &t->waits, entry)
-			if (w->last.tag == a.tag) {
+	while ((n = read(t->fd, &a, sizeof(a))) == sizeof(a)) {
+		t->incarnation += a.tag == 0;
+		LIST_FOREACH(w, &t->waits, entry) {
+			if (w->last.tag == a.tag)
 				w->last = a;
-				if (a.status != BEGUN)
-					env_wake_all(t->env, &w->wq);
-			}
+			if (w->last.status != BEGUN || a.tag == 0)
+				env_wake_all(t->env, &w->wq);
+		}
+	}
 	return n == -1 && (errno == EAGAIN || errno == EINTR);
 }
 
@@ -359,18 +365,18 @@ read_answers(evutil_socket_t fd, short what, void *arg)
 	}
 }
 
-bool
-notifier_has_thread(struct notifier *t, uint32_t thread)
+const struct notifier_command *
+notifier_find_command(struct notifier *t, uint32_t thread)
 {
 	const struct notifier_wait *w;
 
 	if (t->ev == NULL || LIST_EMPTY(&t->waits) || thread == 0)
-		return false;
+		return NULL;
 	(void)take_answers(t);
 	LIST_FOREACH(w, &t->waits, entry)
 		if (w->last.thread == thread)
-			return true;
-	return false;
+			return w->command;
+	return NULL;
 }
 
 /* Clones the FUSE channel; -1 on error. */
@@ -424,17 +430,53 @@ notifier_drop_listed(int fuse)
 
 /* The child needs its own name even before it first runs. */
 static pid_t
-fork_named(void)
+fork_named(const struct notifier_role *role)
 {
 	char name[16];
 	pid_t pid;
 
 	(void)prctl(PR_GET_NAME, name);
-	(void)prctl(PR_SET_NAME, self.role->name);
+	(void)prctl(PR_SET_NAME, role->name);
 	pid = fork();
 	if (pid != 0)
 		(void)prctl(PR_SET_NAME, name);
+	else
+		self.role = role;
 	return pid;
+}
+
+int
+notifier_run_process(const struct notifier_role *role, int fd,
+    uint64_t incarnation, bool (*guard)(void *), void *arg)
+{
+	const struct notifier_answer ended = { .tag = 0 };
+	pid_t pid = fork_named(role);
+	int status = -1;
+
+	if (pid == 0) {
+		self.incarnation = incarnation;
+		self.mount = fd;
+		self.channel = -1;
+		notifier_main(-1, guard, arg);
+	}
+	if (pid != -1)
+		(void)waitpid(pid, &status, 0);
+	(void)send(fd, &ended, sizeof(ended), MSG_NOSIGNAL);
+	return status;
+}
+
+void
+notifier_start_thread(void *(*run)(void *), int fd)
+{
+	sigset_t all, before;
+	pthread_t thread;
+
+	/* Signals must interrupt the main thread's wait. */
+	sigfillset(&all);
+	pthread_sigmask(SIG_SETMASK, &all, &before);
+	if (pthread_create(&thread, NULL, run, NULL) != 0)
+		close(fd);
+	pthread_sigmask(SIG_SETMASK, &before, NULL);
 }
 
 int
@@ -453,9 +495,8 @@ notifier_attach(struct notifier *t, struct env *env, struct event_base *base,
 }
 
 int
-notifier_start(struct notifier *t, const struct notifier_role *role,
-    struct env *env, struct event_base *base, int fuse, int proc,
-    bool (*guard)(void *), void (*lost)(void *), void *arg)
+notifier_start(struct notifier *t, struct env *env, struct event_base *base,
+    int fuse, int proc, bool (*guard)(void *), void (*lost)(void *), void *arg)
 {
 	int pair[2], error;
 	pid_t pid = -1;
@@ -468,10 +509,9 @@ notifier_start(struct notifier *t, const struct notifier_role *role,
 	if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, pair) == -1)
 		return errno;
 	self.mount = pair[1];
-	self.role = role;
-	self.channel = fuse != -1 ? channel_like(fuse) : -1;
-	if (self.channel != -1 || fuse == -1)
-		pid = fork_named();
+	self.channel = channel_like(fuse);
+	if (self.channel != -1)
+		pid = fork_named(&teller);
 	if (pid == 0)
 		notifier_main(proc, guard, arg);
 	error = errno;
@@ -519,10 +559,11 @@ struct notifier_answer
 notifier_run(struct notifier *t, struct notifier_command o, bool polls,
     uint64_t deadline)
 {
-	struct notifier_wait w = { .last = { .status = BEGUN } };
+	struct notifier_wait w = { .command = &o, .last = { .status = BEGUN } };
 	unsigned npolls = 0;
 
 	o.tag = w.last.tag = ++t->last_tag;
+	o.incarnation = t->incarnation;
 	while (t->ev != NULL && write(t->fd, &o, sizeof(o)) != sizeof(o)) {
 		if (errno != EAGAIN || env_now(t->env) >= deadline)
 			return (struct notifier_answer){ .status = ENOTCONN };
@@ -530,7 +571,8 @@ notifier_run(struct notifier *t, struct notifier_command o, bool polls,
 	}
 	waitq_init(&w.wq);
 	LIST_INSERT_HEAD(&t->waits, &w, entry);
-	while (t->ev != NULL && w.last.status == BEGUN) {
+	while (t->ev != NULL && t->incarnation == o.incarnation &&
+	    w.last.status == BEGUN) {
 		if (polls && w.last.thread != 0 &&
 		    is_blocked(t, w.last.thread, &npolls))
 			w.last.status = EAGAIN;

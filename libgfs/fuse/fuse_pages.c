@@ -159,6 +159,7 @@ fuse_pages_init(struct fuse_host *h, struct fuse_conn_info *conn)
 		.open = open_probe,
 		.stat = stat_probe,
 		.close = close_probe,
+		.raise_check = &h->raise_check,
 		.background = h->background,
 		.page = (size_t)sysconf(_SC_PAGESIZE) };
 	/*

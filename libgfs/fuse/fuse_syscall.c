@@ -12,8 +12,6 @@
 #include <sys/syscall.h>
 
 #include <errno.h>
-#include <pthread.h>
-#include <signal.h>
 #include <unistd.h>
 
 #include "fuse_caller.h"
@@ -66,16 +64,8 @@ reader_main(void *arg)
 void
 syscall_start_reader(int fd)
 {
-	sigset_t all, before;
-	pthread_t thread;
-
 	server = fd;
-	/* Signals must interrupt the main thread's wait. */
-	sigfillset(&all);
-	pthread_sigmask(SIG_SETMASK, &all, &before);
-	if (pthread_create(&thread, NULL, reader_main, NULL) != 0)
-		close(fd);
-	pthread_sigmask(SIG_SETMASK, &before, NULL);
+	notifier_start_thread(reader_main, fd);
 }
 
 /* The server. */

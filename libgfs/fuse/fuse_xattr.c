@@ -8,6 +8,7 @@
 #include <errno.h>
 #include <linux/fuse.h>
 
+#include "fuse_probe.h"
 #include "fuse_req.h"
 
 enum {
@@ -51,7 +52,12 @@ reply_get_or_list(fuse_req_t req, fuse_ino_t ino, const char *name, size_t size)
 void
 fuse_op_getxattr(fuse_req_t req, fuse_ino_t ino, const char *name, size_t size)
 {
-	reply_get_or_list(req, ino, name, size);
+	/* The kernel caches no error, and then uses the prober's capability. */
+	if (strcmp(name, ACL_PREFIX "access") == 0 &&
+	    probe_passes(host(req), ino, (uint32_t)fuse_req_ctx(req)->pid))
+		fuse_reply_err(req, EACCES);
+	else
+		reply_get_or_list(req, ino, name, size);
 }
 
 void

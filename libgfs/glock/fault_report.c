@@ -40,6 +40,8 @@ static const struct {
 	    4 },
 	[LM_HELD] = { NULL, NULL, 0, 1 }, /* held.c logs it */
 	[LM_UNQUEUED] = { "multipath does not queue", QUEUE_REMEDY, 0, 1 },
+	[LM_INEXACT] = { "programs may get zeroes, or old sizes and modes",
+	    "see clustershell -c health", 0, 1 },
 };
 
 static void

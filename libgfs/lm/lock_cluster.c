@@ -652,7 +652,8 @@ send_troubles(struct lm *lm, const struct lm_state *st)
 		[LM_UNREADABLE] = "unreadable",
 		[LM_REFUSED] = "refused",
 		[LM_HELD] = "held",
-		[LM_UNQUEUED] = "unqueued" };
+		[LM_UNQUEUED] = "unqueued",
+		[LM_INEXACT] = "inexact" };
 	struct cl_mount_trouble list[LM_FAULTS];
 	const struct lm_fault *t = st->troubles;
 	char cause[LM_FAULTS][sizeof(t->cause) + 40];

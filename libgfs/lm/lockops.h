@@ -91,7 +91,7 @@ struct lm_range {
 #define LM_FAULTS 16
 enum lm_fault_kind {
 	LM_WAITS = 0, LM_RECOVERY, LM_LOST, LM_DAMAGED, LM_FROZEN,
-	LM_UNREADABLE, LM_REFUSED, LM_HELD, LM_UNQUEUED
+	LM_UNREADABLE, LM_REFUSED, LM_HELD, LM_UNQUEUED, LM_INEXACT
 };
 struct lm_fault {
 	enum lm_fault_kind kind;

@@ -25,6 +25,12 @@ enum {
 	GROW_NO_PAGES = 2
 };
 
+/* Whether grow works on this kernel; a mount reads one size back. */
+struct raise_check {
+	uint64_t	 due;		/* us; UINT64_MAX after a success */
+	bool		 failed;
+};
+
 /* Operations on the kernel's cache. */
 struct mmap_lease_kernel {
 	/*
@@ -57,6 +63,7 @@ struct mmap_lease_kernel {
 	int	(*open)(void *arg, uint64_t id, int *fd);
 	int	(*stat)(void *arg, int fd, bool sync, struct stat *);
 	void	(*close)(void *arg, int fd);
+	struct raise_check *raise_check;	/* or NULL */
 	/*
 	 * For cached writes: like drop, but returns EAGAIN when it waits for a
 	 * page.  The rest of the range is then dropped at some later time.

@@ -45,10 +45,13 @@ struct lowering {
 	uint64_t	 changed_at;	/* us: the last reply of rule 3 */
 	uint64_t	 give_up_at;	/* us, or 0 */
 	bool		 running;	/* the fiber */
+	bool		 wanted;	/* a call waits for it */
 	bool		 holding;	/* an attempt runs */
 	bool		 unfinished;	/* mmap_lease_lower.8 */
 	bool		 unanswered;	/* its task still sleeps */
+	bool		 orphaned;	/* fd has ended with its prober */
 	int		 fd;
+	uint64_t	 raised;	/* the size to read back, or 0 */
 	unsigned	 stats;		/* calls with sync in flight */
 };
 
@@ -185,6 +188,8 @@ void	 size_push_rest(struct mmap_lease *);
 /* mmap_lease_lower.c */
 /* The largest size that the kernel may have cached. */
 uint64_t size_most(const struct mmap_lease *);
+/* Reads lower.raised back in the background, if that check is due. */
+void	 lower_check_raise(struct mmap_lease *);
 /* Must a fill wait?  Call with the glock. */
 bool	 lower_is_due(const struct mmap_lease *);
 /* Waits until the fill may try again.  0 or an errno. */

@@ -90,7 +90,7 @@ log_timeout(const struct mmap_lease *p)
 {
 	gfs_log(p->ip->fs,
 	    "inode %llu: the kernel has kept an old size for 5 s, so sendfile(2) "
-	    "may send zeroes: see whether gfs-prober is stopped, or waits for a fence",
+	    "may send zeroes: see whether gfs-prober is stopped",
 	    (unsigned long long)p->ip->addr);
 }
 
@@ -150,9 +150,10 @@ check_size(struct mmap_lease *p)
 	struct ginode *ip = p->ip;
 	uint64_t said_until = ip->sized.said_until;
 	struct stat st;
+	int error = p->kernel->stat(p->arg, p->lower.fd, false, &st);
 
-	if (p->kernel->stat(p->arg, p->lower.fd, false, &st) != 0 ||
-	    (uint64_t)st.st_size > ip->size ||
+	p->lower.orphaned = error == ENOTCONN;
+	if (error != 0 || (uint64_t)st.st_size > ip->size ||
 	    ip->sized.said_until != said_until)
 		return false;
 	p->lower.most = ip->size;
@@ -237,7 +238,7 @@ repeat_attempts(struct mmap_lease *p)
 	uint64_t pause = POLL_US, paused = 0, most;
 	bool repeated = false;
 
-	while (lower_is_due(p) &&
+	while (lower_is_due(p) && !p->lower.orphaned &&
 	    (p->writers == 0 || !gate_blocks(p->ip->fs, p->ip))) {
 		most = size_most(p);
 		if (make_attempt(p) && !repeated) {
@@ -254,22 +255,79 @@ repeat_attempts(struct mmap_lease *p)
 	}
 }
 
+/* Any other event that could change the cached size clears lower.raised. */
+static void
+read_raise_back(struct mmap_lease *p)
+{
+	struct raise_check *c = p->kernel->raise_check;
+	struct stat st;
+
+	if (c == NULL || c->due == UINT64_MAX || p->lower.raised == 0 ||
+	    p->ip->told.least < p->lower.raised ||
+	    p->kernel->stat(p->arg, p->lower.fd, false, &st) != 0 ||
+	    p->lower.raised == 0)
+		return;
+	c->failed = (uint64_t)st.st_size < p->lower.raised;
+	if (!c->failed)
+		c->due = UINT64_MAX;
+}
+
+/* False if the file cannot be opened, or the prober has ended. */
+static bool
+probe_file(struct mmap_lease *p)
+{
+	p->lower.orphaned = false;
+	p->lower.give_up_at = env_now(p->env) + GIVE_UP_US;
+	if (p->kernel->open(p->arg, p->id, &p->lower.fd) != 0)
+		return false;
+	if (has_given_up(p))
+		log_timeout(p);
+	p->lower.give_up_at = 0;
+	read_raise_back(p);
+	if (p->lower.wanted)
+		repeat_attempts(p);
+	/* A waiter may arrive during the close. */
+	if (p->lower.give_up_at == 0)
+		p->lower.give_up_at = env_now(p->env) + GIVE_UP_US;
+	env_wake_all(p->env, &p->wq);
+	p->kernel->close(p->arg, p->lower.fd);
+	if (!has_given_up(p))
+		p->lower.give_up_at = 0;
+	return !p->lower.orphaned;
+}
+
 static void
 lower_main(void *arg)
 {
 	struct mmap_lease *p = arg;
+	bool probed = probe_file(p);
 
-	if (p->kernel->open(p->arg, p->id, &p->lower.fd) != 0) {
+	if (p->lower.orphaned)
+		probed = probe_file(p);
+	if (!probed)
 		give_up(p);
-	} else {
-		if (has_given_up(p))
-			log_timeout(p);
-		p->lower.give_up_at = 0;
-		repeat_attempts(p);
-		p->kernel->close(p->arg, p->lower.fd);
-	}
-	p->lower.running = false;
+	p->lower.running = p->lower.wanted = false;
 	mmap_lease_done(p);
+}
+
+static bool
+start_fiber(struct mmap_lease *p)
+{
+	if (!p->lower.running && mmap_lease_spawn(p, lower_main, "lower")) {
+		p->lower.running = true;
+		p->lower.give_up_at = env_now(p->env) + GIVE_UP_US;
+	}
+	return p->lower.running;
+}
+
+void
+lower_check_raise(struct mmap_lease *p)
+{
+	struct raise_check *c = p->kernel->raise_check;
+
+	if (c != NULL && env_now(p->env) >= c->due && p->lower.raised != 0 &&
+	    p->ip->opens > 0 && start_fiber(p))
+		c->due = env_now(p->env) + GIVE_UP_US;
 }
 
 int
@@ -277,12 +335,9 @@ lower_await(struct mmap_lease *p)
 {
 	struct lowering *l = &p->lower;
 
-	if (!l->running) {
-		l->running = mmap_lease_spawn(p, lower_main, "lower");
-		if (!l->running)
-			return ENOMEM;
-		l->give_up_at = env_now(p->env) + GIVE_UP_US;
-	}
+	if (!start_fiber(p))
+		return ENOMEM;
+	l->wanted = true;
 	env_wake_all(p->env, &p->wq);
 	while (l->running && lower_is_due(p)) {
 		if (env_stopped())

@@ -113,6 +113,7 @@ size_reported(struct mmap_lease *p, uint64_t size)
 	t->least = MIN(t->least, size);
 	t->most = MAX(t->most, size);
 	p->reported = MIN(p->reported, size);
+	p->lower.raised = 0;
 	p->doubted = MIN(p->doubted, size);
 	p->expected = MIN(p->expected, size);
 	ends_add(&p->ends, size);
@@ -176,6 +177,10 @@ size_raise(struct mmap_lease *p, uint64_t size, bool drop_replies)
 		flags |= GROW_NO_PAGES;
 	if (size == 0)
 		return 0;
+	/* Only this raise can give the kernel that size; nothing can undo it. */
+	if (drop_replies && size > t->most && p->raising + p->writes == 0 &&
+	    p->ip->sized.said_until <= env_now(p->env) && !p->lower.running)
+		p->lower.raised = size;
 	t->most = MAX(t->most, size);
 	p->lower.most = MAX(p->lower.most, size);
 	ends_add(&p->ends, size);
@@ -196,6 +201,7 @@ size_raise(struct mmap_lease *p, uint64_t size, bool drop_replies)
 	t->least = MAX(t->least, MIN(sure, p->reported));
 	if (p->writers == 0)
 		ends_raise(&p->ends, t->least);
+	lower_check_raise(p);
 	return 0;
 }
 
@@ -402,6 +408,7 @@ mmap_lease_opened(struct mmap_lease *p)
 void
 size_change_begins(struct mmap_lease *p, uint64_t end)
 {
+	p->lower.raised = 0;
 	lower_end_resize(p);
 	if (p->ip->sized.said_until != 0 && p->writes == 0) {
 		p->ip->sized.said_until = 0; /* mmap_lease_size.3 */

@@ -84,6 +84,7 @@ restart these programs => none
 (repair the disk, or )?unmount the volume on all nodes( and copy it|, then run fsck.gfs) => storage
 wait, or run gfs thaw on that node => none
 "fs" names the process; continue it, or kill it and mount again => storage
+(uncover the mount|allow CAP_DAC_READ_SEARCH|continue or kill that gfs-prober).* => storage
 add space to the array, or make the disk writable => storage
 remove the cause.*, then (mount it|write the file) again.* => storage
 remove files, or enlarge the disk and run: gfs grow FACT => storage

@@ -130,6 +130,7 @@ void	 fs_stores_lost(struct health *);
 void	 fs_read_error(struct health *);
 void	 fs_write_error(struct health *);
 void	 fs_writes_held(struct health *);
+void	 fs_inexact(struct health *);
 void	 fs_no_queue(struct health *);
 void	 fs_one_path(struct health *);
 void	 check_fs_source(struct health *);

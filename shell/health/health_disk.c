@@ -76,6 +76,34 @@ fs_no_queue(struct health *h)
 	    "multipathd reconfigure");
 }
 
+/* The mount words the cause; see probe_watch() in libgfs. */
+static const char *
+choose_exact_next(const char *cause)
+{
+	if (strstr(cause, "has moved") != NULL)
+		return "uncover the mount, or bind the volume to that directory again";
+	if (strstr(cause, "lacks a right") != NULL)
+		return "allow CAP_DAC_READ_SEARCH, unshare and open_by_handle_at, "
+		       "then mount the volume again";
+	if (strstr(cause, "not answer") != NULL)
+		return "continue or kill that gfs-prober; the mount restarts it";
+	return strstr(cause, "the kernel") != NULL ?
+	    "explain FS_INEXACT" :
+	    "unmount it, and mount it as before";
+}
+
+void
+fs_inexact(struct health *h)
+{
+	struct row r;
+
+	for (unsigned i = 0; next_fault(h, "inexact", &i, &r);)
+		health_report(h, str(&r, "fs"), num(&r, "since_us"),
+		    choose_exact_next(str(&r, "cause")),
+		    "%s may show zeroes, or old sizes and modes: %s",
+		    str(&r, "mount"), str(&r, "cause"));
+}
+
 void
 fs_one_path(struct health *h)
 {

@@ -386,6 +386,21 @@ static const struct condition table[] = {
 	    "Less than 10% of a volume is free.", { "Files have grown." },
 	    { "Remove files, or enlarge the disk and run \"gfs grow "
 	      "MOUNT\"." } },
+	{ "FS_INEXACT", SEV_WARNING, SCOPE_MOUNT, fs_inexact,
+	    "A mount cannot keep the kernel's cache exact. After another "
+	    "node has changed an open file, programs may get zeroes at its "
+	    "end, its old size, or the rights of its old mode.",
+	    { "The mount has moved or is covered, or only a bind mount of it "
+	      "remains.",
+		"gfs-prober is stopped, cannot be restarted, or lacks a right, "
+		"as in some containers.",
+		"The kernel breaks an assumption that libgfs(7) lists." },
+	    { "Remove the covering mount, or bind the volume to its first "
+	      "directory again.",
+		"Kill a stopped gfs-prober, which is then restarted. In a "
+		"container, allow CAP_DAC_READ_SEARCH, unshare and "
+		"open_by_handle_at, and mount again.",
+		"Return to the previous kernel, and report the message." } },
 	{ "FS_NO_QUEUE", SEV_WARNING, SCOPE_MOUNT, fs_no_queue,
 	    "A multipath map beneath a volume fails requests while it "
 	    "has no path. A write that fails in this way ends the "

@@ -358,6 +358,11 @@ static const struct {
 		"fs=data|mount=/srv/data|since_us=7|"
 		"kind=held|cause=why" } },
 	    "/dev/sdb blocks writes", "add space", 7 },
+	{ "FS_INEXACT", BETA,
+	    { { A_FAULTS,
+		"fs=data|mount=/srv/data|since_us=7|"
+		"kind=inexact|cause=it lacks a right" } },
+	    "/srv/data may show zeroes", "allow CAP_DAC_READ_SEARCH", 7 },
 	{ "FS_NO_QUEUE", BETA,
 	    { { A_FAULTS,
 		"fs=data|mount=/srv/data|since_us=7|"
