@@ -145,7 +145,7 @@ should_cache(const struct fuse_host *h, const struct fnode *n, int flags)
 {
 	const struct ginode *ip = n->ip;
 
-	if (h->alone || h->ended || h->prober_error != 0 || gfs_is_dir(ip) ||
+	if (h->alone || h->ended || h->prober_error != 0 ||
 	    (flags & (O_DIRECT | O_APPEND | FOR_EXECVE)) != 0 ||
 	    n->writers > n->cached_writers)
 		return false;
@@ -160,18 +160,20 @@ void
 fuse_cache_choose(struct fuse_host *h, struct fnode *n,
     struct fuse_file_info *fi)
 {
-	if (!should_cache(h, n, fi->flags) ||
-	    (n->cached == 0 && !listed_add(n->key))) /* fuse_listed.1 */
-		return;
-	fi->fh |= FH_CACHED;
-	n->cached++;
+	n->users++;
+	if (!n->listed && !gfs_is_dir(n->ip))
+		n->listed = listed_add(n->key); /* fuse_listed.1 */
+	if (n->listed && should_cache(h, n, fi->flags))
+		fi->fh |= FH_CACHED;
 }
 
 void
-fuse_cache_close(struct fnode *n, const struct fuse_file_info *fi)
+fuse_cache_close(struct fnode *n)
 {
-	if ((fi->fh & FH_CACHED) != 0 && --n->cached == 0)
-		listed_remove(n->key);
+	if (--n->users > 0 || !n->listed)
+		return;
+	listed_remove(n->key);
+	n->listed = false;
 }
 
 /* fuse_cache.3.  False: the open must drop the pages. */

@@ -33,7 +33,7 @@ bool	 fuse_cache_twin(struct fuse_host *, struct fnode *);
  */
 void	 fuse_cache_choose(struct fuse_host *, struct fnode *,
 	    struct fuse_file_info *);
-void	 fuse_cache_close(struct fnode *, const struct fuse_file_info *);
+void	 fuse_cache_close(struct fnode *);
 /* In a fiber: sets the cache flags for the reply to open(2) or opendir(3). */
 void	 fuse_cache_open(struct fuse_host *, struct fnode *,
 	    struct fuse_file_info *);

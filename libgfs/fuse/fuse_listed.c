@@ -2,12 +2,13 @@
 /* Copyright (c) 2026 The clusterd authors */
 
 /*
- * Lists the files whose read(2) the kernel answers from its pages.  Such a call
- * reaches no process, so it would return old bytes after the end of the mount.
+ * Lists the open files of a mount with the option pagecache.  A read(2) or
+ * sendfile(2) from their pages reaches no process, so it would return old bytes
+ * after the end of the mount.
  * The server shares the list's memory with the notifier and its parent.
  *
- * fuse_listed.1  A file is listed before the reply to its first cached open,
- *     and until its last such descriptor is released or the mount has ended.
+ * fuse_listed.1  A file is listed from the reply to its first open until its
+ *     last release.  If the list is full, it gets no cached descriptor.
  * fuse_listed.2  When the server stops or exits, the notifier drops the pages
  *     of the listed files, and refuses requests meanwhile.  The server releases
  *     its locks only when the list is empty.

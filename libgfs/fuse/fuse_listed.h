@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 /* Copyright (c) 2026 The clusterd authors */
 
-/* The files that have cached descriptors.  See fuse_listed.c. */
+/* The open files of a mount with pagecache.  See fuse_listed.c. */
 
 #ifndef GFS_FUSE_LISTED_H
 #define GFS_FUSE_LISTED_H

@@ -47,8 +47,8 @@ struct fnode {
 	LIST_ENTRY(fnode) writable;	/* while it has writers */
 	uint32_t	 changer;	/* last task to resize it, or 0 */
 	unsigned	 mappable;	/* open files with FH_MAPPABLE */
-	unsigned	 cached;	/* open files with FH_CACHED */
-	unsigned	 cached_writers; /* those with both flags */
+	unsigned	 users;		/* opens before fuse_cache_close() */
+	unsigned	 cached_writers; /* mappable, with FH_CACHED */
 	uint32_t	 cancelled;	/* the host's, at their last check */
 	unsigned	 collectors;	/* fibers that await its writeback */
 	unsigned	 writing;	/* writebacks in flight */
@@ -57,6 +57,7 @@ struct fnode {
 	uint64_t	 lost_upto;	/* affects handles up to this one */
 	uint64_t	 filled_upto;	/* the newest open file with a fill */
 	bool		 had_fill;	/* on a local volume */
+	bool		 listed;	/* fuse_listed.1 */
 	bool		 inval_queue;
 	struct attr_lease	 lease;		/* on shared volumes */
 	struct fuse_mode	 mode;
