@@ -90,6 +90,7 @@ struct ginode {
 	struct rgrp_hold	*res;		/* bmap_map() allocates from here */
 	uint64_t		 zeroed_to;	/* falloc.3: up to this block, */
 	uint32_t		 zeroed_in;	/* in this gfs.generation */
+	uint32_t		 atime_retry;	/* s: after a refused try for EX */
 	struct dentry_lease	 lease;
 	struct size_watch	*watch;		/* size_watch.c; or NULL */
 	struct gfs_sized	 sized;

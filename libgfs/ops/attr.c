@@ -478,11 +478,13 @@ judge_change(const struct ginode *ip, struct stat *st, unsigned *mask)
 	return 0;
 }
 
-/* Other than to say that it was used just now. */
+/* Other than to say that it was used just now, which sets both times. */
 static bool
 more_than_now(unsigned mask)
 {
 	return (mask & (GFS_SET_MODE | GFS_SET_UID | GFS_SET_GID)) != 0 ||
+	    ((mask & GFS_SET_ATIME_NOW) == 0) !=
+	    ((mask & GFS_SET_MTIME_NOW) == 0) ||
 	    ((mask & GFS_SET_ATIME) != 0 && (mask & GFS_SET_ATIME_NOW) == 0) ||
 	    ((mask & GFS_SET_MTIME) != 0 && (mask & GFS_SET_MTIME_NOW) == 0);
 }
@@ -567,8 +569,10 @@ gfs_end_setid(struct ginode *ip, bool may_write)
 	    w != NULL && rights_is_owner(w, &p))
 		lost = rights_setid_cleared(w, &p,
 		    may_write ? GFS_SET_SIZE : GFS_SET_UID);
-	if (lost != 0)
-		error = clear_mode_bits(ip, lost);
+	/* The change time is new even if no bit ends. */
+	error = (ip->diskflags & GFS2_DIF_IMMUTABLE) != 0 ?
+	    EPERM :
+	    clear_mode_bits(ip, lost);
 	inode_end(ip, &gh);
 	return error;
 }
