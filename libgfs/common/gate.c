@@ -35,17 +35,26 @@ gate_blocks(const struct gfs *fs, const struct ginode *ip)
 }
 
 int
-gate_await(struct gfs *fs, const struct ginode *ip)
+gate_await_change(struct gfs *fs)
 {
 	struct gate *g = &fs->gate;
 
-	while (!fs->withdrawn && gate_blocks(fs, ip)) {
-		if (env_stopped())
-			return EINTR;
+	if (!fs->withdrawn && env_stopped())
+		return EINTR;
+	if (!fs->withdrawn)
 		(void)env_wait(fs->env, &g->wq,
 		    g->state == GATE_FROZEN ? UINT64_MAX : g->until);
-	}
 	return fs->withdrawn ? EIO : 0;
+}
+
+int
+gate_await(struct gfs *fs, const struct ginode *ip)
+{
+	int error = fs->withdrawn ? EIO : 0;
+
+	while (error == 0 && gate_blocks(fs, ip))
+		error = gate_await_change(fs);
+	return error;
 }
 
 static void

@@ -37,6 +37,8 @@ bool	 gate_try(struct gfs *);
 void	 gate_leave(struct gfs *);
 /* Waits as gate_enter() does, but does not enter.  0, EINTR or EIO. */
 int	 gate_await(struct gfs *, const struct ginode *ip);
+/* One step of that wait, for a caller with a condition of its own. */
+int	 gate_await_change(struct gfs *);
 /* Would that wait? */
 bool	 gate_blocks(const struct gfs *, const struct ginode *ip);
 

@@ -169,7 +169,8 @@ fuse_pages_init(struct fuse_host *h, struct fuse_conn_info *conn)
 }
 
 int
-fuse_pages_open(struct fuse_host *h, struct fnode *n, bool writer, bool cached)
+fuse_pages_open(struct fuse_host *h, struct fnode *n, bool writer,
+    enum mmap_lease_writer kind)
 {
 	const struct fuse_caller *c = env_caller();
 	int error;
@@ -183,7 +184,7 @@ fuse_pages_open(struct fuse_host *h, struct fnode *n, bool writer, bool cached)
 	mmap_lease_task_returned(n->pages, c->task);
 	error = mmap_lease_opened(n->pages);
 	if (error == 0 && writer)
-		error = mmap_lease_open_writer(n->pages, cached);
+		error = mmap_lease_open_writer(n->pages, kind);
 	return error;
 }
 

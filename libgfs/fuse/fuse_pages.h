@@ -14,7 +14,7 @@ struct fuse_conn_info;
 void	 fuse_pages_init(struct fuse_host *, struct fuse_conn_info *);
 /* In a fiber, for each open.  0 or an errno. */
 int	 fuse_pages_open(struct fuse_host *, struct fnode *, bool writer,
-	    bool cached);
+	    enum mmap_lease_writer);
 /* In a fiber, at a close: drops the bytes of killed writers from the pages. */
 void	 fuse_pages_drop_unsent(struct fuse_host *, struct fnode *,
 	    uint64_t fh);

@@ -13,7 +13,7 @@
  *     is open for writing, else in SH.  The glock serves all local requests
  *     meanwhile, even if contended.
  * mmap_lease.2  So the first open for writing drops the pages, unless it is
- *     cached, and gets EX without a wait.
+ *     cached, and gets EX without a wait.  So does the first that can map them.
  * mmap_lease.3  Pages are dropped behind a gate: a range in which new fills
  *     wait.  Fills that are already running finish first.  The pages of waiting
  *     fills are skipped: they hold no data yet, and the kernel would block on
@@ -41,8 +41,9 @@
  *     node that waits for this file, and the kernel does not identify the
  *     holder.  We assume that deadlock, and abandon mmap_lease.5, if a call has
  *     waited for DEADLOCK_US with no writeback or truncation of the file.
- * mmap_lease.11  While the volume is frozen, a file that is open for writing
- *     gets no first fill, since a store could follow (gate.3).
+ * mmap_lease.11  While the volume freezes, a file that is open for writing gets
+ *     no first fill (gate.3).  If a store could follow, that lasts until the
+ *     thaw.  A write that waits for the thaw has no gate.
  * mmap_lease.12  A cached size that is too large is lowered before each fill
  *     (mmap_lease_lower.c).  If that fails, only a short fill lowers it.  The
  *     kernel ignores that if a notification has crossed the request, and then
@@ -311,14 +312,22 @@ mmap_lease_lend(struct mmap_lease *p, void *buf, size_t len, uint64_t off,
 	return error;
 }
 
+bool
+lease_awaits_thaw(const struct mmap_lease *p)
+{
+	const struct gfs *fs = p->ip->fs;
+
+	return gate_blocks(fs, p->ip) &&
+	    (fs->gate.state == GATE_FROZEN ? p->mappers : p->writers) > 0;
+}
+
 int
 lease_admit(struct mmap_lease *p, struct span *s, bool writes)
 {
-	struct gfs *fs = p->ip->fs;
 	int error;
 
-	while ((error = pass_gates(p, s, writes)) == 0 && p->writers > 0 &&
-	    gate_blocks(fs, p->ip) && (error = gate_await(fs, p->ip)) == 0)
+	while ((error = pass_gates(p, s, writes)) == 0 &&
+	    lease_awaits_thaw(p) && (error = gate_await_change(p->ip->fs)) == 0)
 		continue; /* mmap_lease.11 */
 	s->waits = false;
 	return error;
@@ -328,6 +337,7 @@ int
 mmap_lease_fill(struct mmap_lease *p, struct span *s, uint32_t task, void *buf,
     size_t len, uint64_t off, size_t *got)
 {
+	unsigned releases = p->lower.releases;
 	bool waits;
 	int error;
 
@@ -338,7 +348,7 @@ mmap_lease_fill(struct mmap_lease *p, struct span *s, uint32_t task, void *buf,
 	TAILQ_INSERT_TAIL(&p->fills, s, entry);
 	while ((error = lease_admit(p, s, false)) == 0 &&
 	    (error = mmap_lease_lend(p, buf, len, off, got)) == 0 &&
-	    lower_is_due(p)) {
+	    lower_is_due(p) && releases == p->lower.releases) {
 		s->waits = waits = true; /* mmap_lease_lower.4 */
 		if ((error = lower_await(p)) != 0)
 			break;
@@ -397,8 +407,7 @@ mmap_lease_truncate(struct mmap_lease *p, const struct stat *st, unsigned mask)
 	int error;
 
 	count_write(p, true); /* mmap_lease.10 */
-	lower_begin_resize(p);
-	error = gfs_setattr(p->ip, st, mask);
+	error = truncate_between_appends(p->ip, p, st, mask);
 	count_write(p, false);
 	/* An older size must not reach the kernel after the reply. */
 	if (error == 0)
@@ -418,6 +427,22 @@ append_from(const struct mmap_lease *p, uint64_t off)
 	return p->filled ? MIN(off, p->ip->size) : 0;
 }
 
+/* mmap_lease.6, mmap_lease.11.  After an error the gate is open. */
+static int
+close_for_change(struct mmap_lease *p, struct span *gate)
+{
+	int error;
+
+	while ((error = gate_await(p->ip->fs, p->ip)) == 0 &&
+	    ((error = lease_close_gate(p, gate, true)) != 0 ||
+		gate_blocks(p->ip->fs, p->ip))) {
+		lease_open_gate(p, gate);
+		if (error != 0)
+			break;
+	}
+	return error;
+}
+
 static int
 write_gated(struct mmap_lease *p, struct gfs_write *w)
 {
@@ -428,14 +453,13 @@ write_gated(struct mmap_lease *p, struct gfs_write *w)
 		gate = w->append ?
 		    span_of(p, append_from(p, w->off), MMAP_LEASE_END) :
 		    span_of(p, w->off, w->len);
-		error = lease_close_gate(p, &gate, true); /* mmap_lease.6 */
-		if (error != 0 || !w->append ||
-		    gate.off <= append_from(p, w->off))
+		if ((error = close_for_change(p, &gate)) != 0)
+			return error;
+		if (!w->append || gate.off <= append_from(p, w->off))
 			break;
 		lease_open_gate(p, &gate);
 	}
-	if (error == 0)
-		error = gfs_write_as(p->ip, w);
+	error = gfs_write_as(p->ip, w);
 	lease_open_gate(p, &gate);
 	return error;
 }
@@ -473,12 +497,12 @@ mmap_lease_fallocate(struct mmap_lease *p, int mode, uint64_t off, uint64_t len)
 	bool zeroes =
 	    (mode & (FALLOC_FL_PUNCH_HOLE | FALLOC_FL_ZERO_RANGE)) != 0;
 	struct span gate = span_of(p, off, len);
-	int error =
-	    zeroes ? lease_close_gate(p, &gate, true) : 0; /* mmap_lease.6 */
+	int error = zeroes ? close_for_change(p, &gate) : 0;
 
+	if (error != 0)
+		return error;
 	lower_begin_resize(p);
-	if (error == 0)
-		error = gfs_fallocate(p->ip, mode, off, len);
+	error = gfs_fallocate(p->ip, mode, off, len);
 	if (zeroes)
 		lease_open_gate(p, &gate);
 	if (error == 0 && (mode & FALLOC_FL_KEEP_SIZE) == 0)
@@ -511,10 +535,12 @@ mmap_lease_keep(struct mmap_lease *p, uint32_t task)
 	return true;
 }
 
-void
-mmap_lease_discard(struct ginode *ip)
+int
+mmap_lease_truncate_closed(struct ginode *ip, const struct stat *st,
+    unsigned mask)
 {
 	ip->kept = false;
+	return mask != 0 ? truncate_between_appends(ip, NULL, st, mask) : 0;
 }
 
 bool
@@ -543,29 +569,35 @@ lend_exclusively(struct mmap_lease *p)
 }
 
 int
-mmap_lease_open_writer(struct mmap_lease *p, bool cached)
+mmap_lease_open_writer(struct mmap_lease *p, enum mmap_lease_writer kind)
 {
-	bool keeps;
+	bool keeps, cached = kind == WRITER_CACHED, maps = kind != WRITER_ONLY;
 	int error = 0;
 
 	p->watch.writers++;
 	if (p->writers == 0 && p->watch.background)
 		error = size_refresh(p); /* size_watch.9 */
 	keeps = cached && p->writers == 0 && error == 0 && lend_exclusively(p);
-	if (p->writers == 0 && error == 0 && !keeps)
+	if ((maps ? p->mappers : p->writers) == 0 && error == 0 && !keeps)
 		error = lease_drop_file(p, false); /* mmap_lease.2 */
 	p->writers += error == 0;
+	p->mappers += error == 0 && maps;
+	p->cachers += error == 0 && cached;
 	p->watch.writers -= error != 0;
 	return error;
 }
 
 void
-mmap_lease_close_writer(struct mmap_lease *p)
+mmap_lease_close_writer(struct mmap_lease *p, enum mmap_lease_writer kind)
 {
 	/* The last close may free the inode. */
 	size_watch_outlast(p->ip, size_watch_owed(p->ip));
 	p->writers--;
+	p->mappers -= kind != WRITER_ONLY;
+	p->cachers -= kind == WRITER_CACHED;
 	p->watch.writers--;
+	if (gfs_frozen(p->ip->fs))
+		env_wake_all(p->env, &p->ip->fs->gate.wq); /* mmap_lease.11 */
 }
 
 struct mmap_lease *

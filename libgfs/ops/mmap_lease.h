@@ -74,6 +74,13 @@ struct mmap_lease_kernel {
 
 struct mmap_lease;
 
+/* A descriptor that is open for writing. */
+enum mmap_lease_writer {
+	WRITER_MAPS,	/* O_RDWR */
+	WRITER_CACHED,	/* the same, and write(2) uses the pages */
+	WRITER_ONLY	/* O_WRONLY, which cannot be mapped */
+};
+
 /* A range that is being filled, or a gate.  The caller owns the memory. */
 struct span {
 	TAILQ_ENTRY(span) entry;
@@ -98,11 +105,9 @@ void	 mmap_lease_open_reader(struct mmap_lease *);
  * reply.
  */
 bool	 mmap_lease_keep(struct mmap_lease *, uint32_t task);
-/* Call before a truncation of a file that is not open. */
-void	 mmap_lease_discard(struct ginode *);
 /* Counts the opens for writing.  0 or an errno.  Both may block. */
-int	 mmap_lease_open_writer(struct mmap_lease *, bool cached);
-void	 mmap_lease_close_writer(struct mmap_lease *);
+int	 mmap_lease_open_writer(struct mmap_lease *, enum mmap_lease_writer);
+void	 mmap_lease_close_writer(struct mmap_lease *, enum mmap_lease_writer);
 
 /* Fills pages.  Call mmap_lease_filled() after the reply, even an error. */
 int	 mmap_lease_fill(struct mmap_lease *, struct span *, uint32_t task,
@@ -130,6 +135,9 @@ int	 mmap_lease_fallocate(struct mmap_lease *, int mode, uint64_t off,
 	    uint64_t len);
 /* gfs_setattr() with a size. */
 int	 mmap_lease_truncate(struct mmap_lease *, const struct stat *,
+	    unsigned mask);
+/* The same for a file that has no lease. */
+int	 mmap_lease_truncate_closed(struct ginode *, const struct stat *,
 	    unsigned mask);
 
 /*

@@ -21,12 +21,15 @@
  *     requests.
  */
 
+#include <errno.h>
+
 #include "mmap_lease_int.h"
 
 enum {
 	REQUEST_BYTES = 1 << 20, /* its page count is the segment limit */
 	HOLD_US = 10000,	 /* least hold time of a busy lock */
 	PAUSE_US = 500,		 /* the lock is idle after this */
+	TRUNCATE_US = 4000000,	 /* ends before mmap_lease_lower.6 applies */
 	RAISES_MAX = 64,	 /* mmap_lease_append.4 */
 	BUSY_US = 1000000,
 	UNSEEN_US = 100000
@@ -135,6 +138,37 @@ append_end(struct mmap_lease *p, const struct mmap_lease_write *w)
 	if (p->ip->told.least <= a->next)
 		/* mmap_lease_append.3 */
 		(void)size_raise(p, a->next + 1, true);
+}
+
+/*
+ * size_watch.5.  The kernel holds writeback back during a truncation.  So an
+ * append that waits for this node's dirty pages cannot be awaited.
+ */
+int
+truncate_between_appends(struct ginode *ip, struct mmap_lease *p,
+    const struct stat *st, unsigned mask)
+{
+	int error = gate_await(ip->fs, ip);
+	uint64_t deadline = env_now(ip->fs->env) + TRUNCATE_US;
+	bool waits = (mask & (GFS_SET_SIZE | GFS_SET_GROW)) == GFS_SET_SIZE &&
+	    (p == NULL || p->appends.arrived == p->appends.answered);
+	struct gholder gh;
+
+	if (error != 0)
+		return error;
+	gholder_init(&gh);
+	if (waits && p != NULL)
+		unlock_append(p);
+	do {
+		waits =
+		    waits && size_watch_exclude_appends(ip, &gh) == ETIMEDOUT;
+		if (p != NULL)
+			lower_begin_resize(p);
+	} while (waits && env_now(ip->fs->env) < deadline &&
+	    !(mmap_lease_may_be_dirty(p) && p->recalling));
+	error = gfs_setattr(ip, st, mask);
+	size_watch_admit_appends(ip, &gh);
+	return error;
 }
 
 void

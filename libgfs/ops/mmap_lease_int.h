@@ -52,6 +52,7 @@ struct lowering {
 	bool		 orphaned;	/* fd has ended with its prober */
 	int		 fd;
 	uint64_t	 raised;	/* the size to read back, or 0 */
+	unsigned	 releases;	/* of the waiting fills: rule 6 */
 	unsigned	 stats;		/* calls with sync in flight */
 };
 
@@ -74,6 +75,7 @@ struct mmap_lease {
 	void		*arg;
 	uint64_t	 id;
 	unsigned	 writers;
+	unsigned	 mappers, cachers;	/* among the writers */
 	struct waitq	 wq;
 	struct spans	 fills, gates;
 	bool		 filled;	/* the kernel may have pages */
@@ -136,6 +138,8 @@ struct span span_of(const struct mmap_lease *, uint64_t off, uint64_t len);
 bool	 spans_overlap(const struct span *, const struct span *);
 bool	 spans_overlap_any(const struct spans *, const struct span *,
 	    bool waiting_too);
+/* mmap_lease.11 */
+bool	 lease_awaits_thaw(const struct mmap_lease *);
 /* A fill or cached write waits at the gates, and for a thaw.  0 or an errno. */
 int	 lease_admit(struct mmap_lease *, struct span *, bool writes);
 /* mmap_lease_cached.2: these pages are valid, or will be with the reply. */
@@ -203,6 +207,9 @@ void	 lower_await_resize(struct mmap_lease *);
 
 /* mmap_lease_append.c */
 void	 append_init(struct mmap_lease *);
+/* gfs_setattr() between the appends of other nodes.  The lease may be NULL. */
+int	 truncate_between_appends(struct ginode *, struct mmap_lease *,
+	    const struct stat *, unsigned mask);
 int	 append_begin(struct mmap_lease *, const struct mmap_lease_write *);
 void	 append_end(struct mmap_lease *, const struct mmap_lease_write *);
 

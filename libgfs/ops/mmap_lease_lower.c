@@ -27,7 +27,10 @@
  *     runs, so the fills of other tasks wait for a check too.  If pages are
  *     cached, so do the replies that show the new size.
  * mmap_lease_lower.6  If the file cannot be opened, or the size stays for
- *     GIVE_UP_US, mmap_lease.12 applies for that long.
+ *     GIVE_UP_US, mmap_lease.12 applies for that long.  The kernel also
+ *     discards replies during a cached write past its size, which may wait,
+ *     unseen, for the page of a fill.  So if such a write is possible, the
+ *     waiting fills go on after STUCK_US without any write.
  * mmap_lease_lower.7  close(2) waits for our descriptor, which would make an
  *     unmount fail.
  * mmap_lease_lower.8  A truncation waits for all locked pages while the kernel
@@ -47,6 +50,7 @@ enum {
 	REPEAT_US =
 	    400000, /* stat(2) waits for a page, but the size is wrong */
 	GIVE_UP_US = 5000000,
+	STUCK_US = 100000,
 	UNSEEN_US = 100000,
 	BRIEF_US = 1000000,
 	IDLE_POLLS = 3
@@ -231,6 +235,15 @@ make_attempt(struct mmap_lease *p)
 	return lowered && blocked;
 }
 
+/* mmap_lease_lower.6, after a failed attempt. */
+static bool
+may_block_writer(const struct mmap_lease *p, uint64_t pause)
+{
+	return p->cachers > 0 && p->writes + p->writing == 0 &&
+	    pause >= STUCK_US &&
+	    env_now(p->env) >= p->lower.changed_at + STUCK_US;
+}
+
 /* The time that an attempt waits for the glock or a write does not count. */
 static void
 repeat_attempts(struct mmap_lease *p)
@@ -238,8 +251,7 @@ repeat_attempts(struct mmap_lease *p)
 	uint64_t pause = POLL_US, paused = 0, most;
 	bool repeated = false;
 
-	while (lower_is_due(p) && !p->lower.orphaned &&
-	    (p->writers == 0 || !gate_blocks(p->ip->fs, p->ip))) {
+	while (lower_is_due(p) && !p->lower.orphaned && !lease_awaits_thaw(p)) {
 		most = size_most(p);
 		if (make_attempt(p) && !repeated) {
 			repeated = true; /* mmap_lease_lower.3 */
@@ -248,6 +260,11 @@ repeat_attempts(struct mmap_lease *p)
 			log_timeout(p);
 			give_up(p);
 		} else if (lower_is_due(p)) {
+			if (may_block_writer(p, pause)) {
+				p->lower.releases++;
+				env_wake_all(p->env, &p->wq);
+				pause = POLL_US;
+			}
 			env_sleep(p->env, pause);
 			paused += pause;
 			pause = MIN(2 * pause, (uint64_t)REPEAT_US);
@@ -334,12 +351,13 @@ int
 lower_await(struct mmap_lease *p)
 {
 	struct lowering *l = &p->lower;
+	unsigned releases = l->releases;
 
 	if (!start_fiber(p))
 		return ENOMEM;
 	l->wanted = true;
 	env_wake_all(p->env, &p->wq);
-	while (l->running && lower_is_due(p)) {
+	while (l->running && lower_is_due(p) && releases == l->releases) {
 		if (env_stopped())
 			return EINTR;
 		env_wait(p->env, &p->wq,
@@ -419,8 +437,7 @@ lower_keep_glock(struct mmap_lease *p)
 {
 	size_t got;
 
-	if ((p->writers > 0 && gate_blocks(p->ip->fs, p->ip)) ||
-	    mmap_lease_lend(p, NULL, 0, 0, &got) != 0)
+	if (lease_awaits_thaw(p) || mmap_lease_lend(p, NULL, 0, 0, &got) != 0)
 		return;
 	/* mmap_lease.1: the first open for writing may have come meanwhile. */
 	if (p->writers > 0 && p->ip->gl->lent == GLS_SH)

@@ -20,8 +20,8 @@
  *     miss the next announcement.
  * size_watch.4  A watcher never waits for the inode's glock in size_watch.3.
  * size_watch.5  An append that arrives in several requests holds GL_APPEND
- *     between them.  That lock is taken before the inode's glock; readers do
- *     not need it.
+ *     between them.  That lock is taken before the inode's glock.  A truncation
+ *     takes it too, but waits only for a limited time.  Readers do not need it.
  * size_watch.6  If a file's glock has stayed here since its creation, no other
  *     node can have the file open, so none of these locks is taken.  Other
  *     files cache them until shortly after the last close, so they cost few
@@ -215,25 +215,29 @@ size_watch_start(struct ginode *ip, struct size_watch *w)
 	ip->watch = w;
 }
 
+static void
+expire_unused(struct ginode *ip, enum glock_type type)
+{
+	struct glock *gl = glock_find(ip->fs, type, ip->addr);
+
+	if (gl == NULL || gl->refs > 0)
+		return;
+	/* A lock that is still requested cannot expire. */
+	if (gl->busy)
+		release_unused(gl);
+	else
+		glock_expire(gl);
+}
+
 /* If this node kept the locks and were lost, the next writer would wait. */
 void
 size_watch_stop(struct ginode *ip)
 {
-	struct glock *gl;
-
 	release_holder(&ip->watch->watching);
 	release_holder(&ip->watch->appending);
 	ip->watch = NULL;
-	for (unsigned type = GL_WATCH; type <= GL_APPEND; type++) {
-		gl = glock_find(ip->fs, type, ip->addr);
-		if (gl == NULL || gl->refs > 0)
-			continue;
-		/* A lock that is still requested cannot expire. */
-		if (gl->busy)
-			release_unused(gl);
-		else
-			glock_expire(gl);
-	}
+	for (unsigned type = GL_WATCH; type <= GL_APPEND; type++)
+		expire_unused(ip, type);
 }
 
 /*
@@ -528,6 +532,34 @@ size_watch_append_unlock(struct ginode *ip)
 {
 	ip->watch->may_append = false;
 	release_holder(&ip->watch->appending);
+}
+
+int
+size_watch_exclude_appends(struct ginode *ip, struct gholder *gh)
+{
+	struct gfs *fs = ip->fs;
+	struct glock *gl;
+	int error;
+
+	if (ip->gl->unshared || !fs->lmops->clustered(fs->lm))
+		return 0;
+	if ((error = glock_get(fs, GL_APPEND, ip->addr, &gl)) != 0)
+		return error;
+	/* The two requests share one round trip. */
+	if (!gl->busy)
+		glock_ask(fs, GL_INODE, ip->addr, GLS_EX, 0);
+	error = glock_acquire_until(gl, GLS_EX, GLF_NOEXP | GLF_REFUSABLE,
+	    env_now(fs->env) + RETRY_US, gh);
+	glock_put(gl);
+	return error;
+}
+
+void
+size_watch_admit_appends(struct ginode *ip, struct gholder *gh)
+{
+	glock_release(gh);
+	if (ip->watch == NULL)
+		expire_unused(ip, GL_APPEND);
 }
 
 bool

@@ -66,6 +66,12 @@ void	 size_watch_answer(struct ginode *,
 int	 size_watch_append_lock(struct ginode *);
 void	 size_watch_append_unlock(struct ginode *);
 bool	 size_watch_append_contended(const struct size_watch *);
+/*
+ * The same for a truncation, of any file: ETIMEDOUT after a short wait.  Call
+ * the second function in any case.
+ */
+int	 size_watch_exclude_appends(struct ginode *, struct gholder *);
+void	 size_watch_admit_appends(struct ginode *, struct gholder *);
 
 /* For glops.c: before an inode's glock leaves EX; before it is released. */
 void	 size_watch_share(struct glock *);

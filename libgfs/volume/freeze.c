@@ -254,6 +254,7 @@ freeze_here(struct freeze *fz)
 	if (error != 0)
 		return error;
 	fs->gate.state = GATE_FROZEN;
+	env_wake_all(fs->env, &fs->gate.wq); /* mmap_lease.11 */
 	return log_freeze(fs);
 }
 

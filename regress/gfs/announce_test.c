@@ -422,7 +422,7 @@ default_writer_body(void)
 static void
 open_writer(void)
 {
-	ATF_REQUIRE_EQ(0, mmap_lease_open_writer(file(1)->pages, false));
+	ATF_REQUIRE_EQ(0, mmap_lease_open_writer(file(1)->pages, WRITER_MAPS));
 	require_size(1, w.size);
 }
 
@@ -437,7 +437,7 @@ new_writer_body(void)
 	require_waiting_append();
 	require_waiting_append();
 	/* The next announcement ends the writer's LM_PR. */
-	mmap_lease_close_writer(file(1)->pages);
+	mmap_lease_close_writer(file(1)->pages, WRITER_MAPS);
 	append(0);
 	env_sleep(vol_env(), QUIET_US);
 	leave_pending();

@@ -505,7 +505,7 @@ use_open_file(void)
 	k.writer = TASK_ASLEEP;
 	lease = mmap_lease_new(vol_env(), here, &kernel, NULL, 0);
 	ATF_REQUIRE(lease != NULL && mmap_lease_opened(lease) == 0);
-	ATF_REQUIRE(!writer || mmap_lease_open_writer(lease, false) == 0);
+	ATF_REQUIRE(!writer || mmap_lease_open_writer(lease, WRITER_MAPS) == 0);
 	mmap_lease_open_reader(lease);
 	if ((programs & UNAPPLIED) != 0)
 		observe_unapplied();
@@ -518,7 +518,7 @@ use_open_file(void)
 	ATF_CHECK(k.sends > 0 && k.probes > 0);
 	ATF_CHECK_EQ((programs & PROBE_HANGS) != 0, k.timeouts > 0);
 	if (writer)
-		mmap_lease_close_writer(lease);
+		mmap_lease_close_writer(lease, WRITER_MAPS);
 	gfs_closed(here);
 	mmap_lease_free(lease);
 }

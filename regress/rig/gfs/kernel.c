@@ -620,7 +620,9 @@ kernel_open(struct kfile *f, bool writer)
 	ATF_REQUIRE(f->pages != NULL);
 	ATF_REQUIRE_EQ(0, mmap_lease_opened(f->pages));
 	if (writer)
-		ATF_REQUIRE_EQ(0, mmap_lease_open_writer(f->pages, k->caches));
+		ATF_REQUIRE_EQ(0,
+		    mmap_lease_open_writer(f->pages,
+			k->caches ? WRITER_CACHED : WRITER_MAPS));
 	keeps = mmap_lease_keep(f->pages, 0);
 	lag(k, TASK_US);
 	if (!keeps)
@@ -633,7 +635,8 @@ kernel_close(struct kfile *f, bool writer)
 {
 	if (writer) {
 		flush_range(f, 0, KERNEL_PAGES, true);
-		mmap_lease_close_writer(f->pages);
+		mmap_lease_close_writer(f->pages,
+		    f->k->caches ? WRITER_CACHED : WRITER_MAPS);
 	}
 	gfs_closed(f->ip);
 	f->opens--;
