@@ -665,6 +665,66 @@ on_volume(void (*body)(void))
 	vol_fsck(IMG);
 }
 
+static void
+empty_file(void)
+{
+	const struct stat st = { .st_size = 0 };
+	struct kfile *f = file(1);
+
+	ATF_REQUIRE_EQ(0,
+	    f->pages != NULL ?
+		mmap_lease_truncate(f->pages, &st, GFS_SET_SIZE) :
+		mmap_lease_truncate_closed(f->ip, &st, GFS_SET_SIZE));
+	mmap_lease_size_replied(f->ip, false);
+}
+
+/* Node 0 stays in the middle of an append.  True if the truncation ends. */
+static bool
+truncate_in_append(uint64_t us)
+{
+	struct mmap_lease_write pw = { .w = { .buf = "a",
+					   .len = 1,
+					   .off = file(0)->size,
+					   .append = true } };
+	bool ended;
+
+	ATF_REQUIRE_EQ(0, mmap_lease_write(file(0)->pages, &pw));
+	(void)finishes(empty_file);
+	env_sleep(vol_env(), us);
+	ended = w.running == 0;
+	file(0)->size = MAX(file(0)->size, pw.w.off + 1);
+	mmap_lease_replied(file(0)->pages, &pw);
+	end_stall();
+	return ended;
+}
+
+/* size_watch.5, by a path and by a descriptor. */
+static void
+truncation_body(void)
+{
+	start(0);
+	kernel_open(file(0), true);
+	ATF_CHECK(!truncate_in_append(0));
+	ATF_CHECK(truncate_in_append(EXPIRED_US));
+	env_sleep(vol_env(), EXPIRED_US);
+	ATF_CHECK_EQ(0, count_held(1));
+	kernel_open(file(1), true);
+	ATF_CHECK(!truncate_in_append(0));
+	append(1);
+	ATF_CHECK_MSG(finishes(empty_file), "it waits for its own node");
+
+	/* The append's recall cannot end before the truncation. */
+	append(1);
+	ATF_REQUIRE(kernel_store(file(1), 0, 1));
+	file(1)->pages->taken = true;
+	ATF_CHECK(!finishes(append_once));
+	ATF_CHECK_MSG(finishes(empty_file), "the calls wait for each other");
+	file(1)->pages->taken = false;
+	env_wake_all(vol_env(), &file(1)->pages->wq);
+	end_stall();
+	stop();
+}
+
 #define CASE(name)                                                             \
 	ATF_TC_WITHOUT_HEAD(name);                                             \
 	ATF_TC_BODY(name, tc)                                                  \
@@ -686,6 +746,7 @@ CASE(calls_that_wait)
 CASE(busy_logger)
 CASE(writer_dies)
 CASE(at_random)
+CASE(truncation)
 
 ATF_TP_ADD_TCS(tp)
 {
@@ -703,5 +764,6 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, busy_logger);
 	ATF_TP_ADD_TC(tp, writer_dies);
 	ATF_TP_ADD_TC(tp, at_random);
+	ATF_TP_ADD_TC(tp, truncation);
 	return atf_no_error();
 }

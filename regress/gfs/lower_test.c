@@ -46,7 +46,10 @@ enum program {
 	BLOCKS = 128,	   /* late fills block many drops in a row */
 	PROBE_HANGS = 256, /* only progress is checked */
 	RESIZES = 512,	   /* the truncations leave some bytes */
-	UNAPPLIED = 1024
+	UNAPPLIED = 1024,
+	CACHES = 2048,	   /* a cached write past the size waits for the page */
+	PROBE_ENDS = 4096, /* every other descriptor ends with its prober */
+	CHECKS_RAISE = 8192
 };
 
 static struct gfs *fs[2];
@@ -55,11 +58,12 @@ static struct mmap_lease *lease;
 static struct rnd rnd;
 static struct waitq wq;
 static unsigned programs;
+static struct raise_check raise_check;
 
 static struct {
 	uint64_t size, version;
 	size_t data; /* bytes of the page */
-	bool valid, locked, truncating, undoes, stop;
+	bool valid, locked, truncating, undoes, stop, ignores_raise;
 	bool awaits_drop; /* the next fill is late */
 	enum task_state writer;
 	unsigned fibers, descriptors, probes, sends, timeouts, drops;
@@ -101,7 +105,7 @@ check_page(const char *event)
 {
 	ATF_REQUIRE_MSG(!k.valid || k.size <= k.data || here->size >= PAGE ||
 		((programs & RESIZES) != 0 && k.size <= here->size) ||
-		(programs & PROBE_HANGS) != 0,
+		(programs & (PROBE_HANGS | CACHES)) != 0,
 	    "after %s, the page has %zu bytes, and the cached size is %llu",
 	    event, k.data, (unsigned long long)k.size);
 }
@@ -174,7 +178,7 @@ static int
 grow_file(void *arg, uint64_t id, uint64_t size, unsigned flags)
 {
 	lag(WAY_US);
-	raise_size(size, "a notification");
+	raise_size(k.ignores_raise ? 0 : size, "a notification");
 	lag(WAY_US);
 	return 0;
 }
@@ -214,6 +218,8 @@ stat_file(void *arg, int fd, bool sync, struct stat *st)
 	uint64_t version;
 
 	lag(WAY_US);
+	if ((programs & PROBE_ENDS) != 0 && k.probes % 2 == 1)
+		return ENOTCONN;
 	version = k.version;
 	if (sync) {
 		lag(WAY_US);
@@ -419,8 +425,11 @@ race(void)
 		start_program(&calls[1]);
 	if ((programs & (APPENDS | TRUNCATES | EXTENDS)) != 0)
 		start_program(&calls[2]);
-	for (unsigned i = vol_rounds(CHANGES); i > 0; i--)
+	for (unsigned i = vol_rounds(CHANGES); i > 0; i--) {
+		raise_check.due = i % 4 == 0 ? 0 : UINT64_MAX;
 		rewrite_file();
+		ATF_REQUIRE(!raise_check.failed);
+	}
 }
 
 /* These calls get their replies, but their task does not run. */
@@ -485,6 +494,45 @@ observe_unapplied(void)
 }
 
 static void
+resize_there(off_t size)
+{
+	const struct stat st = { .st_size = size };
+
+	ATF_REQUIRE_EQ(0, gfs_setattr(there, &st, GFS_SET_SIZE));
+	env_sleep(vol_env(), HANG_US);
+}
+
+/* The kernel discards all sizes until the write has had the page. */
+static void
+block_cached_write(void)
+{
+	uint64_t began;
+
+	resize_there(100);
+	resize_there(10);
+	began = env_now(vol_env());
+	k.truncating = true;
+	send_page();
+	ATF_CHECK(env_now(vol_env()) - began < STALL_US / 4);
+	k.truncating = false;
+	env_sleep(vol_env(), STALL_US);
+	ATF_CHECK_EQ(10, k.size);
+}
+
+static void
+check_raises(void)
+{
+	k.ignores_raise = true;
+	resize_there(10);
+	ATF_CHECK(raise_check.failed);
+	k.ignores_raise = false;
+	resize_there(20);
+	resize_there(30);
+	ATF_CHECK_EQ_MSG(2, k.probes, "one success ends the checks");
+	send_page();
+}
+
+static void
 use_open_file(void)
 {
 	static const struct mmap_lease_kernel kernel = { .drop = drop_page,
@@ -493,9 +541,12 @@ use_open_file(void)
 		.task = task_state,
 		.pin = pin,
 		.page = PAGE,
+		.raise_check = &raise_check,
 		.open = open_file,
 		.stat = stat_file,
 		.close = close_file };
+	enum mmap_lease_writer kind =
+	    (programs & CACHES) != 0 ? WRITER_CACHED : WRITER_MAPS;
 	bool writer = (programs & READ_ONLY) == 0;
 	struct stat st;
 
@@ -505,20 +556,25 @@ use_open_file(void)
 	k.writer = TASK_ASLEEP;
 	lease = mmap_lease_new(vol_env(), here, &kernel, NULL, 0);
 	ATF_REQUIRE(lease != NULL && mmap_lease_opened(lease) == 0);
-	ATF_REQUIRE(!writer || mmap_lease_open_writer(lease, WRITER_MAPS) == 0);
+	ATF_REQUIRE(!writer || mmap_lease_open_writer(lease, kind) == 0);
 	mmap_lease_open_reader(lease);
 	if ((programs & UNAPPLIED) != 0)
 		observe_unapplied();
+	else if ((programs & CACHES) != 0)
+		block_cached_write();
+	else if ((programs & CHECKS_RAISE) != 0)
+		check_raises();
 	else
 		race();
 	k.stop = true;
 	while (k.fibers > 0)
 		lag(TASK_US);
 	ATF_CHECK_EQ(0, k.descriptors);
+	ATF_CHECK(!raise_check.failed);
 	ATF_CHECK(k.sends > 0 && k.probes > 0);
 	ATF_CHECK_EQ((programs & PROBE_HANGS) != 0, k.timeouts > 0);
 	if (writer)
-		mmap_lease_close_writer(lease, WRITER_MAPS);
+		mmap_lease_close_writer(lease, kind);
 	gfs_closed(here);
 	mmap_lease_free(lease);
 }
@@ -592,6 +648,9 @@ CASE(size_undone, READ_ONLY | UNDOES)
 CASE(late_invalidation, APPENDS | INVALIDATES)
 CASE(blocked_drops, READ_ONLY | BLOCKS)
 CASE(hung_prober, READ_ONLY | STATS | PROBE_HANGS)
+CASE(ended_prober, READ_ONLY | STATS | PROBE_ENDS)
+CASE(cached_writer, CACHES)
+CASE(ignored_raise, READ_ONLY | CHECKS_RAISE)
 
 ATF_TP_ADD_TCS(tp)
 {
@@ -608,5 +667,8 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, late_invalidation);
 	ATF_TP_ADD_TC(tp, blocked_drops);
 	ATF_TP_ADD_TC(tp, hung_prober);
+	ATF_TP_ADD_TC(tp, ended_prober);
+	ATF_TP_ADD_TC(tp, cached_writer);
+	ATF_TP_ADD_TC(tp, ignored_raise);
 	return atf_no_error();
 }

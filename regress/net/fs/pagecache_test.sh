@@ -57,7 +57,7 @@ modes_head() { needs 900 python3 pgrep; }
 modes_body() {
 	export ROUNDS="${ROUNDS:-$((8 + 52 / ${EVERY:-1}))}"
 	two modes all
-	check kept synced mixed reopen shrink counters busy frozen
+	check kept synced mixed reopen shrink counters busy frozen frozen_log truncated
 	# These count a writer's requests, and other tests call sync(2).
 	remount_alpha all syncfs=off
 	check reads writes killed_writer

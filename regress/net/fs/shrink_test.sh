@@ -3,7 +3,8 @@
 # Copyright (c) 2026 The clusterd authors
 #
 # Proves that the kernel's decisions from a cached size are right after another
-# node has changed that size, and that gfs-prober is confined and dispensable.
+# node has changed that size, and that gfs-prober is confined, restarted,
+# independent of the root's lock, and reported by health if it cannot work.
 #   SHRINK_CHANGES  rewrites of each file in the race
 
 SRC=@SRC@
@@ -29,6 +30,18 @@ has_no_warning() {
 	atf_check -s exit:1 grep gfs-prober "$D/alpha/log" "$D/beta/log"
 }
 
+# beta's server is stopped while it has the root's lock.
+pass_locked_root() {
+	mkfifo go
+	shrink locked_root <go >said &
+	exec 9>go
+	eventually 60 grep -q open said || atf_fail "the program does not start"
+	on beta 'pkill -STOP -nx mount.gfs' || atf_fail "beta has no server"
+	echo >&9
+	wait $! || atf_fail "the prober waits for the root's lock"
+	on beta 'pkill -CONT -nx mount.gfs' || atf_fail "beta has no server"
+}
+
 atf_test_case decisions cleanup
 decisions_head() { needs 300 python3 pgrep; }
 decisions_body() {
@@ -38,6 +51,7 @@ decisions_body() {
 	for check in decisions crossed_fault crossed_send; do
 		shrink $check "$(on alpha pgrep -nx mount.gfs)" || atf_fail "$check"
 	done
+	pass_locked_root
 	has_no_warning
 	atf_check "$L" sh alpha -- umount /srv/data
 	eventually 30 on alpha '! pgrep -x gfs-prober' || atf_fail "gfs-prober stays"
@@ -66,32 +80,43 @@ once_after() {
 	atf_check -o inline:"open\n$2\n" cat said
 }
 
-atf_test_case process cleanup
-process_head() { needs 300 python3 pgrep; }
-process_body() {
-	two process
+# The present prober, $prober, has only its socket and its capability.
+check_confined() {
 	prober=$(on alpha pgrep -x gfs-prober)
-	once_after true lowered
 	on alpha "cat /proc/$prober/status" >status
 	atf_check -o match:'^CapPrm:.0*4$' -o match:'^NoNewPrivs:.1' -o match:'^Seccomp:.2' \
 	    -o not-match:'^Uid:.0' cat status
 	eventually 30 on alpha "test \$(ls /proc/$prober/fd | wc -l) = 4" ||
 		atf_fail "descriptors: $(on alpha ls -l "/proc/$prober/fd")"
 	atf_check -o inline:'/\n' "$L" sh alpha -- sh -c "readlink /proc/$prober/task/*/cwd | uniq"
+}
+
+atf_test_case process cleanup
+process_head() { needs 300 python3 pgrep setpriv jq; }
+process_body() {
+	two process
+	once_after true lowered
+	check_confined
+	once_after "kill -KILL $prober" lowered
+	check_confined
 
 	once_after 'mount -t tmpfs cover /srv/data' kept
 	says alpha 'gfs-prober cannot open files \(the mount has moved, or is covered\)'
-	atf_check "$L" sh alpha -- umount -i /srv/data
+	await_text alpha health 'uncover the mount'
+	eventually 30 on alpha 'umount -i /srv/data' || atf_fail "the cover stays"
+	await_json alpha health 'all(.code != "FS_INEXACT")'
 	once_after true lowered
 
 	once_after "kill -STOP $prober" kept
+	await_text alpha health 'continue or kill that gfs-prober'
 	atf_check "$L" sh alpha -- umount /srv/data
 	atf_check "$L" sh alpha -- kill -CONT "$prober"
 	eventually 30 on alpha '! pgrep -x gfs-prober' || atf_fail "gfs-prober stays"
 
-	lab mount alpha || atf_fail "alpha cannot mount again"
-	once_after 'pkill -KILL -x gfs-prober' kept
-	says alpha 'gfs-prober cannot open files \(it has ended\)'
+	atf_check -e ignore "$L" sh alpha -- setpriv --bounding-set -dac_read_search \
+	    "$O/sbin/mount.gfs" "$(cat "$D/loop")" /srv/data -o nopoll
+	await_text alpha health 'allow CAP_DAC_READ_SEARCH'
+	once_after true kept
 
 	on beta 'pkill -KILL -nx mount.gfs' || atf_fail "beta has no server"
 	eventually 30 on beta '! pgrep -x gfs-prober' || atf_fail "gfs-prober outlives its server"

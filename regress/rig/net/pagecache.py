@@ -413,6 +413,47 @@ def frozen() -> None:
     finish([writer])
 
 
+def frozen_log() -> None:
+    """Both nodes can send a frozen file whose writers cannot map it, also beside a waiting write."""
+    data = os.urandom(2 * PAGE + 1)
+    here, there = create(data)
+    with opened(here, os.O_WRONLY | os.O_APPEND) as fd, opened(there, os.O_WRONLY), opened(here):
+        subprocess.run([os.environ["GFS"], "freeze", HERE], check=True, stdout=subprocess.DEVNULL)
+        for path in here, there:
+            require(send(path), data, "beside an idle writer")
+        before = count(WRITE)
+        writer = start(lambda: os.write(fd, b"x"))
+        while count(WRITE) == before:
+            time.sleep(0.01)
+        for path in here, there, here:
+            require(send(path), data, "beside a waiting writer")
+        # This command fails if the freeze has timed out, or a node has written.
+        subprocess.run([os.environ["GFS"], "thaw", HERE], check=True, stdout=subprocess.DEVNULL)
+        finish([writer])
+        for path in here, there:
+            require(send(path), data + b"x", "after the thaw")
+
+
+def truncated() -> None:
+    """The other node truncates before or after an append of four requests, and loses no store."""
+    here, there = create(bytes(PAGE))
+    with opened(here, os.O_WRONLY | os.O_APPEND) as fd, opened(there, os.O_RDWR) as other, \
+            mmap.mmap(other, PAGE) as view:
+        for i in range(8):
+            os.ftruncate(other, PAGE)
+            if i % 2 == 0:
+                view[0] = i + 1
+            before = count(WRITE)
+            writer = start(lambda: os.writev(fd, [b"x" * 8] * 1024))
+            while count(WRITE) == before:
+                os.sched_yield()
+            os.ftruncate(other, PAGE)
+            finish([writer])
+            data = send(here)
+            assert len(data) - PAGE in (0, 8192), f"{len(data) - PAGE} bytes of the record"
+            require(data[0], i | 1, "the store")
+
+
 def outlive(end: Callable[[], object], resume: Optional[Callable[[], object]] = None) -> None:
     """Once the other node has written, an open file must not return its old bytes."""
     here, there = create(b"a" * 4 * MIB)
@@ -421,6 +462,10 @@ def outlive(end: Callable[[], object], resume: Optional[Callable[[], object]] = 
     os.pread(fd, 4 * MIB, 0)
     with requests(READ, 0, 0, "the open file"):
         os.pread(fd, 1, 4 * MIB - 1)
+    changed = create(b"a" * PAGE)
+    os.utime(changed[1])
+    uncached, copy = os.open(changed[0], os.O_RDONLY), os.memfd_create("copy")
+    os.sendfile(copy, uncached, 0, 1)
     end()
     writer = start(lambda: os.pwrite(os.open(there, os.O_WRONLY), b"b", 4 * MIB - 1))
     written = False
@@ -432,6 +477,8 @@ def outlive(end: Callable[[], object], resume: Optional[Callable[[], object]] = 
     finish([writer])
     with contextlib.suppress(OSError):
         require(os.pread(fd, 1, 4 * MIB - 1), b"b", "after the end of the mount")
+    with contextlib.suppress(OSError):
+        require(os.sendfile(copy, uncached, 0, 1), "an error", "sendfile of a dead mount")
 
 
 def find_teller() -> int:
@@ -475,7 +522,7 @@ def killed_with_teller() -> None:
 
 
 CHECKS = {f.__name__: f for f in (kept, reads, writes, synced, mixed, killed_writer, reopen, shrink,
-                                  preempted, counters, busy, frozen, terminated, killed,
-                                  teller_killed, killed_with_teller)}
+                                  preempted, counters, busy, frozen, frozen_log, truncated,
+                                  terminated, killed, teller_killed, killed_with_teller)}
 for name in sys.argv[5:]:
     CHECKS[name]()

@@ -259,6 +259,21 @@ def shrink_once() -> None:
     require(send(fd), b"x" * (SMALL + 1))
 
 
+def locked_root() -> None:
+    """This node has the lock of a file that has shrunk, and the other node that of the root."""
+    name = next(names)
+    fd = os.open(f"{HERE}/{name}", os.O_RDWR | os.O_CREAT)
+    os.write(fd, b"x" * USUAL)
+    view = map_pages(fd)
+    os.truncate(f"{THERE}/{name}", SMALL)
+    os.pwrite(fd, b"x", 0)
+    os.utime(THERE)
+    print("open", flush=True)
+    sys.stdin.readline()
+    require((cached_size(fd), has_page(view, 0), cached_size(fd)), (USUAL, True, SMALL))
+
+
 COMMANDS = {"decisions": compare_decisions, "crossed_fault": crossed_fault,
-            "crossed_send": crossed_send, "race": race, "once": shrink_once}
+            "crossed_send": crossed_send, "race": race, "once": shrink_once,
+            "locked_root": locked_root}
 COMMANDS[sys.argv[1]]()
