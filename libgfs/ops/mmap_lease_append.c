@@ -31,8 +31,7 @@ enum {
 	PAUSE_US = 500,		 /* the lock is idle after this */
 	TRUNCATE_US = 4000000,	 /* ends before mmap_lease_lower.6 applies */
 	RAISES_MAX = 64,	 /* mmap_lease_append.4 */
-	BUSY_US = 1000000,
-	UNSEEN_US = 100000
+	BUSY_US = 1000000
 };
 
 static void
@@ -200,5 +199,5 @@ mmap_lease_await_append(struct mmap_lease *p)
 {
 	while (p->appends.raises > 0 && !p->lower.holding &&
 	    !p->ip->fs->withdrawn && !env_stopped())
-		env_wait(p->env, &p->wq, env_now(p->env) + UNSEEN_US);
+		env_wait(p->env, &p->wq, env_now(p->env) + BUSY_US);
 }

@@ -23,8 +23,6 @@
  *     sent all those fills.
  * mmap_lease_cached.4  The pages must not keep bytes that are not written
  *     there: after a failure, and if an append finds another end.
- * mmap_lease_cached.5  The write waits for mmap_lease_lower.2.  That stat(2)
- *     may wait for the tail, so a write with a tail waits only for TAIL_US.
  */
 
 #include <errno.h>
@@ -121,7 +119,7 @@ admit_write(struct mmap_lease *p, struct span *s, bool has_tail)
 	int error;
 
 	while ((error = lease_admit(p, s, true)) == 0 && p->lower.holding &&
-	    env_now(p->env) < deadline) { /* mmap_lease_cached.5 */
+	    env_now(p->env) < deadline) { /* mmap_lease_lower.2 */
 		if (env_stopped())
 			return EINTR;
 		env_wait(p->env, &p->wq, deadline);

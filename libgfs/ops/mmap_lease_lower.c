@@ -12,9 +12,9 @@
  *     answered, and no reply has attributes, except that to a truncation.
  * mmap_lease_lower.2  An attempt lends the glock, and keeps gates from closing,
  *     until each stat(2) has returned.  So no node writes meanwhile.  That call
- *     may wait for any page, so all fills pass.  Truncations and fallocate(2)
- *     wait for it too, but only for BRIEF_US: it may need the writeback that a
- *     truncation holds back.
+ *     may wait for any page, so all fills pass.  Other changes wait for it
+ *     too, but briefly if it may need them: a truncation holds writeback back,
+ *     and a cached write may lock its tail.
  * mmap_lease_lower.3  A reply to WRITE, SETATTR, LINK or FALLOCATE can raise
  *     the cached size whenever its task runs.  The kernel's inode lock orders
  *     those calls, so an attempt waits for the task of the last one.  Some
@@ -51,7 +51,6 @@ enum {
 	    400000, /* stat(2) waits for a page, but the size is wrong */
 	GIVE_UP_US = 5000000,
 	STUCK_US = 100000,
-	UNSEEN_US = 100000,
 	BRIEF_US = 1000000,
 	IDLE_POLLS = 3
 };
@@ -219,7 +218,7 @@ make_attempt(struct mmap_lease *p)
 	/* A write may wait for a thaw, and the freeze for this loan. */
 	while (error == 0 && is_changing(p) && !gfs_frozen(p->ip->fs) &&
 	    env_now(p->env) < deadline)
-		env_wait(p->env, &p->wq, env_now(p->env) + UNSEEN_US);
+		env_wait(p->env, &p->wq, env_now(p->env) + STUCK_US);
 	if (error == 0 && !is_changing(p) && is_too_large(p)) {
 		blocked = await_last_task(p, deadline);
 		lowered = stat_and_check(p, env_now(p->env) + GIVE_UP_US);
@@ -426,8 +425,8 @@ lower_begin_resize(struct mmap_lease *p)
 	lower_end_resize(p);
 	/* mmap_lease_lower.8 */
 	while (
-	    p->recalling && !p->draining && env_now(p->env) < began + UNSEEN_US)
-		env_wait(p->env, &p->wq, began + UNSEEN_US);
+	    p->recalling && !p->draining && env_now(p->env) < began + STUCK_US)
+		env_wait(p->env, &p->wq, began + STUCK_US);
 	while (p->lower.stats > 0 && env_now(p->env) < began + BRIEF_US)
 		env_wait(p->env, &p->wq, began + BRIEF_US);
 }

@@ -177,7 +177,7 @@ size_raise(struct mmap_lease *p, uint64_t size, bool drop_replies)
 		flags |= GROW_NO_PAGES;
 	if (size == 0)
 		return 0;
-	/* Only this raise can give the kernel that size; nothing can undo it. */
+	/* Only this raise can give the kernel that size, which then stays. */
 	if (drop_replies && size > t->most && p->raising + p->writes == 0 &&
 	    p->ip->sized.said_until <= env_now(p->env) && !p->lower.running)
 		p->lower.raised = size;

@@ -21,6 +21,8 @@ export O
 	net/fs/datapath_test:shared
 	net/fs/datapath_test:held_back
 	net/fs/shrink_test:decisions
+	net/fs/shrink_test:process
+	net/fs/sendfile_test:one_page
 	net/fs/pagecache_test:modes
 	net/fs/pagecache_test:ends
 	gfs/mounted/mapped_test:many
