@@ -22,6 +22,7 @@
 #include <sched.h>
 #include <unistd.h>
 
+#include "libgfs/common/withdraw.h"
 #include "libgfs/glock/fault_report.h"
 #include "fuse_probe.h"
 
@@ -230,6 +231,11 @@ describe_error(int error)
 void
 probe_watch(struct fuse_host *h, bool displaced)
 {
+	static uint64_t logged; /* a process serves one mount */
+
+	if (logged != h->prober.incarnation)
+		gfs_log(h->fs, PROBER_NAME " has ended, and is restarted");
+	logged = h->prober.incarnation;
 	if (h->prober_ticks > 0 && h->prober_ticks++ == ANSWER_S &&
 	    !is_absent(h))
 		h->prober_error = ETIMEDOUT;

@@ -309,6 +309,14 @@ check_kept(void)
 	ATF_REQUIRE(kernel_store(f, 0, 3));
 	kernel_close(f, true);
 	ATF_CHECK_EQ_MSG(1, count_fills(0, false, 3), "after a store");
+
+	/* mmap_lease.11: these pages may have been filled during a freeze. */
+	kernel_open(f, false);
+	ATF_REQUIRE_EQ(0, mmap_lease_open_writer(f->pages, WRITER_ONLY));
+	(void)load_word(f, 0);
+	ATF_CHECK_EQ_MSG(1, count_fills(0, true, 3), "for the first mapper");
+	mmap_lease_close_writer(f->pages, WRITER_ONLY);
+	kernel_close(f, false);
 }
 
 /* mmap_lease.14 */

@@ -98,6 +98,7 @@ process_body() {
 	once_after true lowered
 	check_confined
 	once_after "kill -KILL $prober" lowered
+	says alpha 'gfs-prober has ended, and is restarted'
 	check_confined
 
 	once_after 'mount -t tmpfs cover /srv/data' kept
