@@ -94,6 +94,8 @@ service_decode_wish(const void *data, size_t len, struct service_wish *wish)
 void
 service_encode_report(struct wbuf *w, const struct service_report *p)
 {
+	static const uint8_t zeros[SERVICE_REPORT_LEN];
+
 	wbuf_init(w, SERVICE_VALUE_MAX);
 	wbuf_u64(w, p->incarnation);
 	wbuf_u64(w, p->revision);
@@ -123,8 +125,7 @@ service_encode_report(struct wbuf *w, const struct service_report *p)
 	wbuf_u16(w, p->move.peer);
 	wbuf_u64(w, p->move.serial);
 	wbuf_u8(w, p->move.percent);
-	while (!w->err && w->len < SERVICE_REPORT_LEN)
-		wbuf_u8(w, 0);
+	wbuf_bytes(w, zeros, sizeof(zeros) - MIN(w->len, sizeof(zeros)));
 }
 
 void

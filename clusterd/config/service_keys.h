@@ -50,6 +50,9 @@
 #define SERVICE_ABORT_HANGS "the guest may be paused, because libvirt does " \
 	"not end its migration; see the log there"
 #define SERVICE_ROUND_US UINT64_C(900000000)
+/* So many starts or stops begin at once; the next wait at most this long. */
+#define SERVICE_TASKS_MAX 8
+#define SERVICE_TURN_US	UINT64_C(2000000)
 /* A runner that has shown no progress for so long proves nothing. */
 #define SERVICE_PROOF_US UINT64_C(60000000)
 

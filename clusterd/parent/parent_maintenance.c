@@ -325,7 +325,10 @@ count_grace_seconds(struct parent_maint *up)
 		up->grace_from = now;
 	if (kspaces_has_persistent(SERVICE_SPACE))
 		for (unsigned i = 0; i < c->nservices; i++)
-			us = MAX(us, c->services[i].stop_us);
+			us = MAX(us,
+			    c->services[i].stop_us +
+				(c->nservices - 1) / SERVICE_TASKS_MAX *
+				    SERVICE_TURN_US);
 	return (uint32_t)((us - MIN(us, now - up->grace_from)) / 1000000);
 }
 

@@ -286,6 +286,7 @@ update_all(void *arg)
 		    runner.view.members[i].node == runner.args.self)
 			restore_reports(runner.view.members[i].incarnation);
 	tend_guards();
+	load_advance();
 	for (struct service *s = runner.services;
 	     s < runner.services + runner.n; s++) {
 		service_advance(s);

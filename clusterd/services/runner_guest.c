@@ -26,7 +26,33 @@ has_room(const struct service *s)
 		n += runner.services[i].guest.task.pid != 0 &&
 		    conf_service_has_volume(runner.services[i].entry,
 			s->entry->volumes[0]);
-	return n < TESTS_MAX;
+	return s->guest.task.pid == 0 && n < TESTS_MAX;
+}
+
+/* Repeated tests take turns, so their cost does not grow with the guests. */
+static bool
+is_test_due(const struct service *s)
+{
+	const uint64_t at = s->guest.next_at;
+
+	if (at != 0 && !runner_is_due(MAX(at, runner.examine_at)))
+		return false;
+	for (const struct service *o = runner.services;
+	     o < runner.services + runner.n; o++)
+		if (o->guest.next_at != 0 && o->guest.next_at < at &&
+		    has_room(o))
+			return false;
+	return has_room(s);
+}
+
+/* The cause of a new result may be libvirt, which all guests share. */
+static void
+repeat_tests(const struct service *s)
+{
+	for (struct service *o = runner.services;
+	     o < runner.services + runner.n; o++)
+		if (o != s && strcmp(o->guest.obstacle, s->guest.obstacle) == 0)
+			o->guest.next_at = 0;
 }
 
 static void
@@ -41,6 +67,8 @@ judge_test(struct service *s, const struct task_result *r)
 		return;
 	if (why[0] != '\0' && strcmp(why, g->obstacle) != 0)
 		log_warnx("service %s: not ready: %s", s->entry->name, why);
+	if (g->judged && strcmp(why, g->obstacle) != 0)
+		repeat_tests(s);
 	(void)strlcpy(g->obstacle, why, SERVICE_TEXT);
 	g->judged = true;
 }
@@ -62,7 +90,8 @@ guest_advance(struct service *s, bool has_volumes)
 		judge_test(s, &g->task.result);
 	if (!g->recorded)
 		g->recorded = guest_write_entry(runner.args.conf, s->entry);
-	if (g->task.pid == 0 && runner_is_due(g->next_at) && has_room(s)) {
+	if (is_test_due(s)) {
+		runner.examine_at = runner.now + PROBE_US;
 		g->next_at = runner.now + UNREADY_US;
 		task_start(&g->task, TASK_EXAMINE, s->entry);
 	}

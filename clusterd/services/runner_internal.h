@@ -57,10 +57,11 @@
 #include "service_unit.h"
 
 #define RUNNER_TICK_US	UINT64_C(1000000)
+#define PROBE_US	UINT64_C(2000000)	/* while held, or not ready */
 
 enum task_kind {
 	TASK_GUARD, TASK_PROBE, TASK_START, TASK_CHECK, TASK_READY,
-	TASK_RELEASE, TASK_EXAMINE, TASK_SEND, TASK_ABORT,
+	TASK_RELEASE, TASK_EXAMINE, TASK_SEND, TASK_ABORT, TASK_SCAN,
 	TASK_TARGET	/* in place of the start, under a pause */
 };
 
@@ -71,6 +72,7 @@ struct task_result {
 	char		 output[SERVICE_BRIEF];	/* a program's last line */
 	enum stop_outcome outcome;
 	enum guest_status status;
+	uint64_t	 unchanged;	/* a bit for each service */
 	struct units_probe probe;
 };
 
@@ -155,6 +157,7 @@ struct service {
 	bool		 is_new, was_held;	/* runner_guard.2 */
 	bool		 awaits_guard;
 	bool		 probed;
+	bool		 queues;	/* it has used its ticket just now */
 	bool		 started;	/* systemctl start has returned */
 	bool		 ran;		/* it has run under this lock */
 	bool		 halted;	/* by an operator */
@@ -171,6 +174,9 @@ struct service {
 	uint64_t	 ended_runs[CONF_UNITS_MAX];
 	uint64_t	 entered_at;	/* of the state */
 	uint64_t	 task_at, check_at, deadline;
+	uint64_t	 probed_at;
+	uint64_t	 ticket;	/* runner_load.1; 0: it does not wait */
+	uint64_t	 turn_ends_at;
 	uint64_t	 asked_at;	/* of the oldest unanswered probe */
 	uint64_t	 leaves_since;	/* runner.7; 0: it stays */
 	uint64_t	 blocked_at;	/* a start or stop has last waited */
@@ -209,6 +215,9 @@ struct runner {
 	bool		 synced;	/* view and keys are known */
 	struct task	 guard_task;
 	uint64_t	 guard_at;
+	struct task	 scan;
+	uint64_t	 scan_at, examine_at, tickets;
+	bool		 scans;		/* its result is awaited */
 	bool		 guards_loaded;
 	struct loop_timer *timer;
 	uint64_t	 now, wake_at, tick_at;
@@ -231,6 +240,11 @@ const struct service_member *runner_list_members(const struct service *,
 struct service_report *runner_find_report(const struct service *,
 	    uint32_t node);
 
+/* runner_check.c */
+void	 check_start(struct service *);
+/* Sets sickness after too many failures. */
+void	 check_judge(struct service *, const struct task_result *);
+
 /* runner_guard.c */
 void	 guard_note_probe(struct service *, const struct units_probe *);
 /* Sets awaits_guard. */
@@ -240,6 +254,15 @@ void	 guard_advance(struct service *, const struct service_member *);
 void	 guest_advance(struct service *, bool has_volumes);
 /* NULL for any other service, and if this node can take the guest. */
 const char *guest_find_obstacle(const struct service *);
+
+/* runner_load.c */
+/* May a task for systemd begin?  Ask in each turn of the loop until it may. */
+bool	 load_take_turn(struct service *);
+uint64_t load_get_probe_pause(const struct service *);
+/* Call it before the services advance. */
+void	 load_advance(void);
+/* The work of TASK_SCAN; returns its bits. */
+uint64_t load_scan_units(void);
 
 /* runner_lock.c */
 /* Takes the next step towards the persistent lock, or away from it. */

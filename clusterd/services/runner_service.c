@@ -9,21 +9,17 @@
 #include "base/log.h"
 #include "runner_internal.h"
 
-#define PROBE_US     UINT64_C(2000000)	 /* while it is held or not ready */
-#define SPARE_US     UINT64_C(30000000)	 /* otherwise */
+#define SPARE_US     UINT64_C(30000000)	 /* between probes of a ready spare */
 #define UNPLUGGED_US UINT64_C(10000000)	 /* until the holder gives up */
 #define ANNOUNCE_US  UINT64_C(60000000)	 /* the longest pause between two */
 #define SERIES_US    UINT64_C(120000000) /* between two restarts of a series */
 #define LEAVE_US     UINT64_C(5000000)	 /* for runner.7, without quorum */
-#define SILENCE_US   UINT64_C(7000000)	 /* until a mount reports its disk */
 
 #define STATE(name) (1U << SERVICE_##name)
 #define HOLDING	    (STATE(STARTING) | STATE(RUNNING) | STATE(HALTED))
 
 enum {
-	BUSY_SHARE = 200, /* a busy service uses 1/200 of a processor */
-	CHECKS_MAX = 3,	  /* failures in a row */
-	RESTARTS_MAX = 5  /* in a series */
+	RESTARTS_MAX = 5 /* in a series */
 };
 
 static bool
@@ -88,7 +84,7 @@ enter_state(struct service *s, enum service_state state, const char *why)
 		    service_name_state(state), why);
 	s->state = state;
 	s->entered_at = runner.wake_at = runner.now;
-	s->halted = false;
+	s->halted = s->steady = false;
 	s->failed_checks = 0;
 	s->sickness[0] = '\0';
 }
@@ -364,6 +360,8 @@ start_task(struct service *s, enum task_kind kind, uint64_t pause_us)
 {
 	if (kind == TASK_PROBE && s->asked_at == 0)
 		s->asked_at = runner.now;
+	if (!load_take_turn(s))
+		return;
 	s->task_at = runner.now + pause_us;
 	task_start(&s->task, kind, s->entry);
 }
@@ -481,7 +479,8 @@ judge_probe(struct service *s, const struct units_probe *p)
 	note_probe(s, p);
 	s->started = true;
 	s->examined = p->state != UNITS_UNKNOWN;
-	s->task_at = runner.now + PROBE_US;
+	s->probed_at = runner.now;
+	s->task_at = runner.now + load_get_probe_pause(s);
 	if (failure != NULL)
 		fail_service(s, failure);
 	else if (p->halt == HALT_OVER && !is_paused(s) && !s->halted &&
@@ -507,66 +506,6 @@ judge_probe(struct service *s, const struct units_probe *p)
 		s->cpu_time = service_get_cpu_time(s->entry);
 		s->check_at = 0;
 	}
-}
-
-/* A unit may be active while its database still replays a long log. */
-static bool
-is_recovering(struct service *s, const char *failure)
-{
-	const uint64_t before = s->cpu_time;
-
-	s->cpu_time = service_get_cpu_time(s->entry);
-	if (s->answered || runner.now >= s->deadline ||
-	    s->cpu_time <= before + s->entry->check_us / BUSY_SHARE)
-		return false;
-	if (!s->told_recovery)
-		log_warnx(
-		    "service %s: its check has failed: %s; the service is "
-		    "busy, so it may recover until start_timeout",
-		    s->entry->name, failure);
-	s->told_recovery = true;
-	return true;
-}
-
-/* Until the first success, the first interval has a check each second. */
-static void
-start_check(struct service *s)
-{
-	s->is_early =
-	    !s->answered && runner.now - s->entered_at < s->entry->check_us;
-	s->check_at =
-	    runner.now + (s->is_early ? RUNNER_TICK_US : s->entry->check_us);
-	task_start(&s->task, TASK_CHECK, s->entry);
-}
-
-/* runner.11 */
-static void
-judge_check(struct service *s, const struct task_result *r)
-{
-	const bool timed_out = runner.now >= s->check_at;
-
-	s->answered |= r->ok;
-	if (r->ok && s->is_early)
-		s->check_at = runner.now + s->entry->check_us;
-	if (r->ok || s->is_early || is_recovering(s, r->text) ||
-	    lock_is_blocked(s->entry)) {
-		s->failed_checks = 0;
-		return;
-	}
-	log_warnx("service %s: its check has failed: %s%s%s", s->entry->name,
-	    r->text, r->output[0] != '\0' ? ": " : "", r->output);
-	if (s->failed_checks++ == 0)
-		s->sick_at = runner.now;
-	if (s->failed_checks < CHECKS_MAX ||
-	    (timed_out && s->entry->nvolumes > 0 &&
-		runner.now - s->sick_at < SILENCE_US))
-		return;
-	/* runner.7: the next probe makes this a failure. */
-	(void)snprintf(s->sickness, SERVICE_TEXT,
-	    SERVICE_CHECK_FAILED " %u times: %.150s", s->failed_checks,
-	    r->text);
-	(void)strlcpy(s->report.output, r->output, SERVICE_BRIEF);
-	s->task_at = 0;
 }
 
 /* Returns the reason why this node cannot have the service, or NULL. */
@@ -677,7 +616,7 @@ advance_holder(struct service *s, const struct service_place *p)
 	}
 	if (task_take(&s->task)) {
 		if (s->task.kind == TASK_CHECK)
-			judge_check(s, &s->task.result);
+			check_judge(s, &s->task.result);
 		else
 			judge_probe(s, &s->task.result.probe);
 	}
@@ -695,6 +634,8 @@ advance_holder(struct service *s, const struct service_place *p)
 		repair_parts(s);
 		suspend_timeouts(s);
 	}
+	if (s->ticket != 0 && !s->started) /* runner_load.1 */
+		s->deadline = runner.now + s->entry->start_us;
 	if (s->state == SERVICE_STARTING && runner_is_due(s->deadline)) {
 		if (!is_supervised(s) || lock_is_blocked(s->entry))
 			await_units(s, NULL);
@@ -713,7 +654,7 @@ advance_holder(struct service *s, const struct service_place *p)
 	else if (s->state == SERVICE_RUNNING && is_supervised(s) &&
 	    runner.synced && s->probe.state != UNITS_STOPPING &&
 	    s->entry->nargs > 0 && runner_is_due(s->check_at))
-		start_check(s);
+		check_start(s);
 }
 
 /*
@@ -750,6 +691,9 @@ advance_release(struct service *s)
 		s->net.present[0] = '\0';
 		return;
 	}
+	/* runner_load.1 */
+	if (s->task_at == 0 && s->task.pid == 0)
+		s->deadline = runner.now + s->entry->stop_us + RELEASE_LATE_US;
 	if (s->task.pid == 0 && runner_is_due(s->task_at))
 		start_task(s, TASK_RELEASE, RUNNER_TICK_US);
 	if (!runner_is_due(s->deadline))

@@ -97,6 +97,19 @@ unit_identify_run(const char *unit)
 	return hash_last_line(e.jobs);
 }
 
+uint64_t
+units_hash_ends(const struct conf_service *s)
+{
+	struct run_end e;
+	uint64_t sum = 0;
+
+	for (unsigned i = 0; i < s->nunits; i++) {
+		read_end(s->units[i], &e);
+		sum += hash_last_line(e.jobs);
+	}
+	return sum;
+}
+
 bool
 unit_ends_with_target(const struct conf_service *s, const char *unit,
     uint64_t run)

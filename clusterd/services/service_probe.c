@@ -214,7 +214,8 @@ units_probe(const struct conf_service *s, struct units_probe *p)
 	uint64_t ended, first_end = UINT64_MAX;
 	enum units_state state;
 
-	*p = (struct units_probe){ .state = UNITS_ACTIVE };
+	*p = (struct units_probe){ .state = UNITS_ACTIVE,
+		.ends = units_hash_ends(s) };
 	for (unsigned i = 0; i < s->nunits; i++) {
 		if (!unit_show(s->units[i])) {
 			p->state = UNITS_UNKNOWN;
@@ -257,6 +258,19 @@ units_probe(const struct conf_service *s, struct units_probe *p)
 		p->unit = i;
 		(void)strlcpy(p->cause, cause, sizeof(p->cause));
 	}
+}
+
+bool
+units_are_unchanged(const struct conf_service *s, const struct units_probe *p)
+{
+	char word[CONF_UNIT_LEN + 2];
+	uint32_t active = 0;
+
+	for (unsigned i = 0; i < s->nunits; i++) {
+		(void)snprintf(word, sizeof(word), "\n%s ", s->units[i]);
+		active |= (uint32_t)units_have_said(word) << i;
+	}
+	return active == p->running && units_hash_ends(s) == p->ends;
 }
 
 /* Returns a unit of a paused service that a start would start too, or NULL. */

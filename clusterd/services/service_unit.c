@@ -85,6 +85,24 @@ units_control(const struct conf_service *s, const char *const *words,
 }
 
 bool
+units_list_active(const struct conf *c)
+{
+	const char *argv[CONF_SERVICES_MAX * CONF_UNITS_MAX + 7] = { SYSTEMCTL,
+		"list-units", "--state=active", "--plain", "--full",
+		"--no-legend" };
+	char why[SERVICE_TEXT], last[SERVICE_BRIEF];
+	size_t n = 0;
+
+	while (argv[n] != NULL)
+		n++;
+	for (const struct conf_service *s = c->services;
+	     s < c->services + c->nservices; s++)
+		for (unsigned i = 0; i < s->nunits; i++)
+			argv[n++] = s->units[i];
+	return run_command(argv, "", SYSTEMCTL_US, why, last);
+}
+
+bool
 unit_show(const char *unit)
 {
 	const char *const words[] = { "show",

@@ -48,6 +48,7 @@ struct units_probe {
 	uint32_t	 failed;	/* UNITS_FAILED */
 	uint32_t	 unstopped;	/* STOP_FAILED */
 	uint64_t	 runs[CONF_UNITS_MAX];	/* unit_identify_run() */
+	uint64_t	 ends;		/* units_hash_ends(), taken first */
 	bool		 queued;	/* a stopped unit has a job */
 	unsigned	 restarts;	/* the sum of NRestarts= */
 	bool		 outside;	/* a main process left the slice */
@@ -67,6 +68,8 @@ bool	 run_command(const char *const *argv, const char *user,
 /* Runs systemctl with the words, and with the units that are not in skip. */
 bool	 units_control(const struct conf_service *, const char *const *words,
 	    uint32_t skip, uint64_t timeout_us, char why[SERVICE_TEXT]);
+/* Lists the active units of all services, for units_are_unchanged(). */
+bool	 units_list_active(const struct conf *);
 /* Fetches the properties of a unit for the functions below. */
 bool	 unit_show(const char *unit);
 /* The result is valid until the next call. */
@@ -97,6 +100,8 @@ void	 units_name_slice(const char *service, char name[SERVICE_NAME_LEN]);
 bool	 unit_was_stopped_by_job(const char *unit);
 /* Returns a hash of the InvocationID= of its last run; 0 if that is unknown. */
 uint64_t unit_identify_run(const char *unit);
+/* The result changes whenever the guard records the end of a run. */
+uint64_t units_hash_ends(const struct conf_service *);
 /* Is a stop of the target, as in a shutdown, the end of that run? */
 bool	 unit_ends_with_target(const struct conf_service *, const char *unit,
 	    uint64_t run);
@@ -107,6 +112,9 @@ enum halt_origin units_explain_halt(const struct conf *,
 
 /* service_probe.c */
 void	 units_probe(const struct conf_service *, struct units_probe *);
+/* Are the same units active, and has no run ended since that probe? */
+bool	 units_are_unchanged(const struct conf_service *,
+	    const struct units_probe *);
 /*
  * Waits for the start, and probes.  A start that fails gives UNITS_FAILED.
  * paused has a bit for each service whose units must not start with these.

@@ -19,7 +19,7 @@
 #include "process/run.h"
 
 enum {
-	PROCESSES = 24,
+	PROCESSES = 72,
 	STACK = 512 * 1024,
 	NO_SUCH_FAULT = 99, /* the exit status of a copy */
 	OUTPUT = 2048
@@ -586,7 +586,7 @@ void
 farm_begin(const char *services)
 {
 	static struct conf_errors errors;
-	char text[1024];
+	char text[2048];
 
 	(void)snprintf(text, sizeof(text),
 	    "cluster: demo\nnodes:\n"

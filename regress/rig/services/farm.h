@@ -32,7 +32,7 @@
 #define STATE_DIR "/var/lib/clusterd"
 
 enum { ALPHA, BETA, GAMMA, MACHINES, NOWHERE = MACHINES };
-enum { SERVICES = 2, UNITS = 6, FILES = 24, ANSWERS = 8 };
+enum { SERVICES = 20, UNITS = 40, FILES = 120, ANSWERS = 40 };
 
 enum unit_state { INACTIVE, ACTIVATING, ACTIVE, DEACTIVATING, FAILED };
 enum job { JOB_NONE, JOB_START, JOB_STOP };
@@ -69,7 +69,7 @@ struct unit {
 	const char	*result;
 	int		 status;	/* of the main process */
 	bool		 stop_killed;	/* ExecStop= */
-	unsigned	 runs;
+	unsigned	 runs, restarts;
 	uint64_t	 began, rose, fell, ended, exited;
 	uint64_t	 tested;	/* its conditions */
 	bool		 passed;
@@ -78,7 +78,7 @@ struct unit {
 
 struct file {
 	char		 path[96];	/* "": free */
-	char		 data[512];
+	char		 data[2048];
 	size_t		 len;
 };
 
@@ -140,6 +140,7 @@ struct machine {
 	struct qemu	 qemus[SERVICES];
 	bool		 libvirt_is_down, is_unreachable, loses_answer;
 	bool		 vacates;	/* SERVICE_VACATE_KEY */
+	unsigned	 scripts;	/* runs of clusterd-guest */
 	unsigned	 shows;		/* runs of systemctl show */
 	struct unit	 units[UNITS];
 	struct file	 files[FILES];

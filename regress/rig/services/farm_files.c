@@ -72,7 +72,7 @@ files_write(struct machine *m, const char *path, const char *text)
 int
 file_replace(const char *path, const void *data, size_t len)
 {
-	char text[1024];
+	char text[2048];
 
 	errno = ENOSPC;
 	if (farm.here->disk_full && strstr(path, STATE_DIR) != NULL)

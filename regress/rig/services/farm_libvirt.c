@@ -194,6 +194,7 @@ libvirt_control(const char *const *words, char *out, size_t size)
 	struct qemu *q = &farm.here->qemus[service];
 
 	(void)strlcpy(out, "libvirt does not answer", size);
+	farm.here->scripts++;
 	if (strcmp(words[0], "ready") == 0)
 		return farm.here->libvirt_is_down;
 	farm_step(words[0]);

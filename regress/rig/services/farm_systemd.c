@@ -97,7 +97,7 @@ systemd_add_job(struct machine *m, struct unit *first, enum job job)
 	bool affected[UNITS] = { false };
 
 	affected[first - m->units] = true;
-	for (unsigned pass = 0; pass < UNITS; pass++)
+	for (unsigned pass = 0; pass < MIN(farm.nunits, 6U); pass++)
 		EACH_UNIT(u, m)
 	EACH_UNIT(from, m)
 	affected[u - m->units] |= affected[from - m->units] &&
@@ -296,6 +296,7 @@ show_unit(const struct unit *u, char *out, size_t size)
 		return;
 	}
 	(void)snprintf(out, size,
+	    "NRestarts=%u\n"
 	    "Id=%s\nLoadState=loaded\nActiveState=%s\nJob=%s\nResult=%s\nSlice=%s\n"
 	    "PartOf=" SERVICE_TARGET
 	    "\nRequires=%s\nRemainAfterExit=%s\nMainPID=%d\nControlPID=%d\nBindsTo=%s\n"
@@ -304,8 +305,8 @@ show_unit(const struct unit *u, char *out, size_t size)
 	    "ActiveExitTimestampMonotonic=%llu\nInactiveEnterTimestampMonotonic=%llu\n"
 	    "ExecMainExitTimestampMonotonic=%llu\n"
 	    "ConditionTimestampMonotonic=%llu\nConditionResult=%s\n%s",
-	    u->name, states[u->state], u->job != JOB_NONE ? "7" : "", u->result,
-	    slice, name_service(u),
+	    u->restarts, u->name, states[u->state],
+	    u->job != JOB_NONE ? "7" : "", u->result, slice, name_service(u),
 	    u->requires != NULL ? u->requires->name : "",
 	    is_script ? "yes" : "no",
 	    is_script || u->is_target || is_stopped(u) ?
@@ -383,6 +384,11 @@ systemd_control(const char *const *words, uint64_t timeout_us, char *out,
 		show_unit(find_unit(names[1]), out, size);
 	else if (strcmp(verb, "list-jobs") == 0)
 		list_jobs(farm.here, find_unit(names[0]), out, size);
+	EACH_UNIT(u, farm.here)
+	if (strcmp(verb, "list-units") == 0 && u->state == ACTIVE &&
+	    !u->is_target)
+		(void)snprintf(out + strlen(out), size - strlen(out),
+		    "%s loaded active running\n", u->name);
 	for (; strcmp(verb, "reset-failed") == 0 && *names != NULL; names++)
 		if (find_unit(*names)->state == FAILED)
 			find_unit(*names)->state = INACTIVE;

@@ -289,6 +289,20 @@ CASE(blocked)
 	farm_end();
 }
 
+/* The source's runner restarts before the target's has seen its report. */
+CASE(late_target)
+{
+	begin(WEB_ENTRY);
+	migrate(WEB, BETA);
+	SOON(web->copies == 1);
+	farm_kill_runner(beta);
+	beta->spawn_at = farm.now + 10 * SECOND;
+	SOON(!alpha->locks[WEB].granted);
+	farm_kill_runner(alpha);
+	SOON(rests_on(WEB, BETA));
+	REQUIRE(web->boots == 1);
+}
+
 /* The source's libvirt dies at the switch, and does not return. */
 CASE(hanging_abort)
 {
@@ -310,7 +324,7 @@ CASE(by_hand)
 {
 	begin(WEB_ENTRY);
 	beta->qemus[WEB].state = QEMU_PAUSED;
-	AWAIT(5 * SECOND, rests_on(WEB, ALPHA));
+	AWAIT(1500 * MS, rests_on(WEB, ALPHA));
 	farm_run(SECOND);
 	migrate(WEB, BETA);
 	SOON(web->copies == 1);
@@ -369,6 +383,7 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, lost_answer);
 	ATF_TP_ADD_TC(tp, failures);
 	ATF_TP_ADD_TC(tp, blocked);
+	ATF_TP_ADD_TC(tp, late_target);
 	ATF_TP_ADD_TC(tp, hanging_abort);
 	ATF_TP_ADD_TC(tp, by_hand);
 	ATF_TP_ADD_TC(tp, one_at_a_time);
