@@ -227,6 +227,15 @@ check_memory() {
 	    fail "$1 has $_free MiB of memory left, and the guest needs $_needed: choose another node"
 }
 
+# libvirt 9 replaces the cause with the end of its own connection to the target.
+find_cause() {
+	_closed='^End of file while reading data'
+	quote_error | grep -v "$_closed" ||
+	    journalctl -q -o cat -p err -t libvirtd -t virtqemud \
+	    --since "@$(stat -c %.6Y "$job/xml")" 2>/dev/null | grep -m 1 -v "$_closed" ||
+	    echo "the connection to its daemon has ended; see its log on both nodes"
+}
+
 # copy_guest SERIAL NODE ADDRESS: the process of the transient unit.
 copy_guest() {
 	exec 8<"$job"
@@ -247,7 +256,7 @@ copy_guest() {
 	    --abort-on-error --unsafe --verbose --migrateuri "tcp://$address" \
 	    "$uuid" "$uri" >"$job/virsh" 2>&1; then
 		answer=$(cat "$job/virsh")
-		fail "libvirt: $(quote_error)"
+		fail "libvirt: $(find_cause)"
 	fi
 	! find_qemu || { ask domstate "$uuid" && [ "$answer" = paused ]; } || ! find_qemu ||
 	    fail "the guest may have run on the source after the copy"

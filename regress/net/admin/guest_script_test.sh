@@ -48,6 +48,7 @@ write_mocks() {
 	"$@" >/dev/null 2>&1 &
 	EOF
 	printf '#!/bin/sh\necho loaded\n' >bin/systemctl
+	printf '#!/bin/sh\necho Connection refused\n' >bin/journalctl
 	chmod 755 bin/*
 	PATH=$PWD/bin:$O/bin:$PATH
 }
@@ -222,6 +223,9 @@ send_body() {
 	echo : >on.migrate
 	sends 5 1 'may have run'
 	atf_check -s exit:10 "$GUEST" abort web-1 5
+	set_phase sending 7
+	echo 'echo error: End of file while reading data; false' >on.migrate
+	sends 7 1 'libvirt: Connection refused'
 
 	# The source's qemu outlives this success.
 	set_phase sending 6
