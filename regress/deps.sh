@@ -139,7 +139,8 @@ optional() {
 		    podman python3-impacket qemu-system-x86 qemu-utils samba \
 		    kmod samba-vfs-modules socat systemd containerd runc \
 		    fence-agents multipath-tools open-iscsi sg3-utils \
-		    targetcli-fb uidmap curl e2fsprogs haproxy redis-server ;;
+		    targetcli-fb uidmap curl e2fsprogs haproxy redis-server \
+		    openssh-server virtinst ;;
 	systems:apt-get) echo debootstrap ;;
 	esac
 }

@@ -4,7 +4,6 @@
 #
 # A guest migrates between two nodes while it writes to its image, and the image
 # keeps its owner.  The machines have no sshd: a script connects the sockets.
-# As a service, the guest returns after the death of its mount or its node.
 
 # shellcheck source=/dev/null
 . "${0%/*}/platform.sh"
@@ -63,30 +62,4 @@ must alpha "virsh create $D/guest.xml"
 kill_mount alpha
 was_killed alpha qemu
 must alpha 'clustershell wait fs data 120 && systemctl is-active libvirtd'
-
-step "the guest as a service"
-blocks "Restart a guest of libvirt on another node"
-take unit
-must "$NODES" "cp $D/unit /etc/systemd/system/guest@.service"
-must alpha "virsh define $D/guest.xml"
-example
-take entry
-must "$NODES gamma" "cat $D/entry >>/etc/cluster/cluster.yaml"
-example
-writes alpha
-
-step "the service returns after the death of its mount"
-pid=$(on alpha 'pgrep qemu-system')
-kill_mount alpha
-soon alpha "! kill -0 $pid"
-must alpha 'clustershell -c "wait fs data 120; wait service guest 120"'
-owner=alpha other=beta
-on alpha 'pgrep qemu-system' || owner=beta other=alpha
-writes $owner
-
-step "$owner loses power"
-lose_node $owner
-NODES=$other
-soon $other 'virsh domstate guest | grep running'
-writes $other
 finish "libvirt $version: $(sed 's/^[^ ]* //; s/ guest .*//' "$D/$how")"

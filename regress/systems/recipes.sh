@@ -9,8 +9,8 @@
 set -u
 cd "$(dirname "$0")/../.." || exit 1
 : "${O:=build}"
-[ $# -gt 0 ] || set -- libvirt proxmox kubernetes samba containers servers nfs nfs_service \
-    failover lun
+[ $# -gt 0 ] || set -- libvirt guest_guide guest_upgrade guests proxmox kubernetes samba \
+    containers servers guest_slice nfs nfs_service failover lun
 with_tools=regress/recipes/with-tools
 
 skip() {

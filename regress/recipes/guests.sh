@@ -1,0 +1,297 @@
+#!/bin/sh
+# SPDX-License-Identifier: ISC
+# Copyright (c) 2026 The clusterd authors
+#
+# A service with the key "guest" meets faults of the real libvirt and qemu.  Each
+# case begins with the guest on alpha, and counts its boots; the guest itself
+# detects a second copy and old memory.  CASES selects among the functions try_*.
+# shellcheck disable=SC2016 # scripts for the nodes
+
+# shellcheck source=/dev/null
+. "${0%/*}/common.sh"
+# shellcheck source=/dev/null
+. "${0%/*}/hypervisors.sh"
+
+XML=/srv/data/web/xml
+
+begin_case() {
+	step "$1"
+	must "$NODES" 'clustershell wait fs data 120'
+	must gamma 'clustershell service web start'
+	has_spares web
+	must gamma 'clustershell service web move alpha'
+	has_spares web
+	read_disk gamma web
+	booted=$boots
+	qemu=$(on alpha 'pgrep qemu-system')
+}
+
+# has_booted TIMES: since the case began.  One qemu remains.
+has_booted() {
+	is_writing gamma web $((booted + $1))
+	find_holder web
+	for node in $NODES; do
+		[ "$node" = "$holder" ] || grep -q off "$D/power/$node" ||
+		    soon "$node" '! pgrep qemu-system'
+	done
+}
+
+# The permit shows that the lock is exclusive again.
+has_stayed() {
+	soon alpha 'test -e /run/clusterd/services/web.permit'
+	has_booted 0
+	must alpha "kill -0 $qemu && virsh migrate-setspeed web 10000"
+	must alpha '! clustershell nodes | grep standby'
+}
+
+begin_copy() {
+	must alpha 'virsh migrate-setspeed web 1'
+	on gamma 'clustershell service web move beta' >"$D/moved" &
+	mover=$!
+	soon alpha 'virsh domjobinfo web | grep "^Memory processed.*MiB"'
+}
+
+hasten_copy() {
+	must alpha 'virsh migrate-setspeed web 10000'
+}
+
+# move_ends STATUS [PATTERN]
+move_ends() {
+	wait "$mover"
+	status=$?
+	cat "$D/moved"
+	[ $status = "$1" ] && grep -q "${2:-.}" "$D/moved" ||
+	    fail "the move has ended with $status: $(tail -n 1 "$D/moved")"
+}
+
+signal_libvirt() {
+	must "$1" "systemctl reset-failed libvirtd && systemctl kill --kill-who=main -s $2 libvirtd"
+}
+
+# drop_input NODE MATCH
+drop_input() {
+	must "$1" "nft 'add table inet fault
+	    add chain inet fault in { type filter hook input priority 0; }
+	    add rule inet fault in $2'"
+}
+
+# Both qemus are then paused, and libvirt on beta has reported success in vain.
+lose_answer() {
+	begin_copy
+	drop_input alpha 'tcp sport 22 tcp flags psh drop'
+	hasten_copy
+	soon alpha 'virsh domstate web | grep paused'
+	soon beta 'virsh domjobinfo web | grep None && virsh domstate web | grep paused'
+}
+
+try_move() {
+	must gamma 'clustershell service web move beta'
+	must beta 'clustershell -c "node beta standby; node beta resume --return"'
+	has_booted 0
+	[ "$holder" = beta ] || fail "the guest has not returned"
+	signal_libvirt beta KILL
+	has_booted 0
+	clean=$shutdowns
+	must gamma 'clustershell service web move gamma --cold'
+	has_booted 1
+	[ "$shutdowns" = $((clean + 1)) ] || fail "the guest was switched off"
+	must gamma '! clustershell health | grep SERVICE_'
+}
+
+try_bad_input() {
+	must alpha "cp $XML $D/good"
+	for fault in "rm $XML|No such file" "echo '<' >>$XML|damaged" \
+	    "chown nobody $XML|another user" "sed -i s,/srv/data/web/disk,$D/sector, $XML|outside"; do
+		must alpha "${fault%|*}"
+		soon gamma "clustershell why service web | grep 'beta.*${fault#*|}'"
+		refused gamma 'clustershell service web move beta' "${fault#*|}"
+		must alpha "install -m 644 $D/good $XML"
+	done
+	must beta 'mv /usr/bin/virsh /root'
+	soon gamma 'clustershell why service web | grep "not installed"'
+	refused gamma 'clustershell service web move beta' 'not installed'
+	must beta "mv /root/virsh /usr/bin && virsh define $XML"
+	soon gamma 'clustershell why service web | grep undefine'
+	must beta 'virsh undefine --keep-nvram web'
+	has_spares web
+	must alpha 'virsh suspend web'
+	refused gamma 'clustershell service web move beta' paused
+	must alpha 'virsh domstate web | grep paused && virsh resume web'
+	has_stayed
+}
+
+try_unreachable() {
+	must alpha 'mv /root/.ssh/known_hosts /root'
+	refused alpha 'clustershell node alpha standby' 'Host key'
+	must alpha 'mv /root/known_hosts /root/.ssh'
+	has_stayed
+	drop_input beta 'tcp dport 49152-49215 ct state new reject'
+	refused gamma 'clustershell service web move beta' refused
+	must beta 'nft delete table inet fault'
+	has_stayed
+}
+
+try_endless_copy() {
+	edit_config 's/guest:/migrate_timeout: 10s, &/'
+	has_spares web
+	must alpha 'virsh migrate-setspeed web 1'
+	refused alpha 'clustershell node alpha standby' migrate_timeout
+	has_stayed
+	edit_config 's/migrate_timeout: 10s, //'
+}
+
+try_libvirt_dies() {
+	for victim in alpha beta; do
+		has_spares web
+		begin_copy
+		signal_libvirt $victim KILL
+		move_ends 1
+		has_stayed
+	done
+}
+
+try_runners_die() {
+	begin_copy
+	must "alpha beta" 'pkill -KILL -f "^clusterd: services"'
+	hasten_copy
+	move_ends 0
+	has_booted 0
+}
+
+try_target_lost() {
+	begin_copy
+	cut_power beta
+	is_writing alpha web "$booted"
+	move_ends 1
+	has_stayed
+	power_on beta
+}
+
+try_libvirt_dies_at_switch() {
+	lose_answer
+	signal_libvirt alpha KILL
+	move_ends 1
+	must alpha 'nft delete table inet fault'
+	has_stayed
+}
+
+try_target_hangs_at_switch() {
+	begin_copy
+	signal_libvirt beta STOP
+	hasten_copy
+	soon alpha 'virsh domstate web | grep paused'
+	move_ends 1
+	has_stayed
+	signal_libvirt beta CONT
+}
+
+try_answer_lost() {
+	lose_answer
+	must beta 'pkill -STOP -f "^clusterd: services"'
+	must alpha 'pkill -x ssh'
+	is_writing alpha web "$booted"
+	cut_power alpha
+	must beta 'pgrep qemu-system && pkill -CONT -f "^clusterd: services"'
+	move_ends 1
+	soon gamma 'clustershell service web | grep -E "running +(beta|gamma)"'
+	has_booted 1
+	power_on alpha
+}
+
+try_source_lost_at_switch() {
+	lose_answer
+	cut_power alpha
+	move_ends 1
+	has_booted 1
+	power_on alpha
+}
+
+try_target_lost_at_switch() {
+	lose_answer
+	cut_power beta
+	move_ends 1
+	must alpha 'nft delete table inet fault'
+	has_stayed
+	power_on beta
+}
+
+try_freeze_during_copy() {
+	begin_copy
+	must alpha 'gfs freeze /srv/data -- sh -c "timeout 5 virsh migrate-setspeed web 10000; sleep 40"'
+	wait "$mover"
+	cat "$D/moved"
+	has_booted 0
+}
+
+try_mount_dies() {
+	begin_copy
+	must alpha 'pkill -KILL -u _gfs -x mount.gfs'
+	move_ends 1
+	soon alpha "! kill -0 $qemu"
+	has_booted 1
+}
+
+try_stop_during_copy() {
+	clean=$shutdowns
+	begin_copy
+	must gamma 'clustershell service web stop'
+	move_ends 1
+	must gamma 'clustershell service web start'
+	has_booted 1
+	[ "$shutdowns" = $((clean + 1)) ] || fail "the guest was switched off"
+}
+
+try_power_off() {
+	must alpha 'virsh shutdown web'
+	soon alpha "! kill -0 $qemu"
+	has_booted 1
+}
+
+# libvirt refuses "shutdown" during a migration, so the disk carries the request.
+try_power_off_during_copy() {
+	begin_copy
+	must alpha "printf %02d $((booted % 100)) | dd of=/srv/data/web/disk seek=2 conv=notrunc status=none"
+	soon alpha "! kill -0 $qemu"
+	move_ends 1
+	has_booted 1
+}
+
+# The spare kills the copy.  If that comes too late, the guest boots once.
+try_migrate_by_hand() {
+	must alpha 'virsh migrate-setspeed web 1'
+	refused alpha 'virsh migrate --live --unsafe web qemu+ssh://beta/system' error
+	has_stayed
+	must beta 'pkill -STOP -f "^clusterd: services"'
+	must alpha 'virsh migrate --live --unsafe web qemu+ssh://beta/system'
+	stray=$(on beta 'pgrep qemu-system')
+	must beta 'pkill -CONT -f "^clusterd: services"'
+	soon beta "! kill -0 $stray"
+	has_booted 1
+}
+
+try_create_on_spare() {
+	refused beta "virsh create $XML" lock
+	has_stayed
+	must gamma 'clustershell service web move gamma'
+	has_booted 0
+}
+
+try_reboot() {
+	clean=$shutdowns
+	must alpha 'systemctl is-active libvirt-guests && systemctl --no-block reboot'
+	soon gamma 'clustershell service web | grep -E "running +(beta|gamma)"'
+	has_booted 1
+	[ "$shutdowns" = $((clean + 1)) ] || fail "the guest was switched off"
+	timeout 120 tail --pid="$(cat "$D/alpha/pid")" -f /dev/null || fail "alpha hangs"
+	power_on alpha
+}
+
+up_hypervisors
+start_cluster
+add_guests web
+: "${CASES:=$(sed -n 's/^try_\(.*\)() {$/\1/p' "$0")}"
+for name in $CASES; do
+	begin_case "$name"
+	"try_$name"
+done
+echo "$(echo "$CASES" | wc -w) cases with libvirt $(virsh --version)"
