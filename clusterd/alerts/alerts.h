@@ -16,6 +16,8 @@
  *     A new error passes that limit.
  * alerts.6  When one alert is due, its delivery takes all waiting alerts and
  *     the young conditions along, so that an incident costs one mail.
+ * alerts.7  A service that is down after an operator's step has GRACE_US to
+ *     run again.  That grace ends when the service runs, or has a fault.
  */
 
 #ifndef ALERTS_H
@@ -77,6 +79,8 @@ struct alert_service {
 	char		 faulty[CONF_NAME_MAX + 1];	/* its node */
 	char		 cause[160];
 	bool		 ours;		/* this node reports it */
+	bool		 planned;	/* alerts.7 */
+	uint64_t	 serial;	/* of the operator's last command */
 	uint64_t	 due;		/* us: of the service's last alert */
 	struct alert_count {
 		uint32_t	 id, interruptions;

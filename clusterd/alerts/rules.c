@@ -211,6 +211,32 @@ report_service(const struct round *k, struct alert_service *s, const char *node)
 	add_event(k, &e);
 }
 
+static bool
+is_in_standby(const struct health *h, const char *node)
+{
+	struct row r;
+
+	for (unsigned i = 0; row_at(h, A_NODES, i, &r); i++)
+		if (is(&r, "node", node))
+			return !is(&r, "standby", "");
+	return false;
+}
+
+/* alerts.7.  The step is a new entry, a command, or the last node's standby. */
+static void
+follow_plan(const struct round *k, struct alert_service *s, const struct row *r)
+{
+	if (k->quiet || k->a->first == k->p->now || is(r, "state", "halted") ||
+	    !is(r, "waits_for", ""))
+		s->planned = false;
+	else if (s->name[0] == '\0' || s->serial != num(r, "serial") ||
+	    is_in_standby(k->h, s->node))
+		s->planned = true;
+	else
+		s->planned &= !is(r, "state", "running");
+	s->serial = num(r, "serial");
+}
+
 /* A move, a standby and a clean stop leave neither a fence nor a count. */
 static void
 follow_service(const struct round *k, struct alert_service *s,
@@ -219,10 +245,8 @@ follow_service(const struct round *k, struct alert_service *s,
 	const bool runs = is(r, "state", "running");
 	const char *node = runs ? str(r, "node") : "";
 
-	if (!is(r, "service", s->name)) {
-		memset(s, 0, sizeof(*s));
-		(void)strlcpy(s->name, str(r, "service"), sizeof(s->name));
-	}
+	follow_plan(k, s, r);
+	(void)strlcpy(s->name, str(r, "service"), sizeof(s->name));
 	follow_counts(k, s);
 	if (!runs && (!k->quorate || num(r, "wanted") != 0))
 		return;
@@ -238,6 +262,35 @@ follow_service(const struct round *k, struct alert_service *s,
 	(void)strlcpy(s->node, node, sizeof(s->node));
 }
 
+/* The name "" finds an unused entry. */
+static struct alert_service *
+find_service(struct alerts *a, const char *name)
+{
+	for (unsigned i = 0; i < CONF_SERVICES_MAX; i++)
+		if (strcmp(a->services[i].name, name) == 0)
+			return &a->services[i];
+	return NULL;
+}
+
+/* A reload may add, remove and reorder the rows. */
+static void
+follow_services(const struct round *k)
+{
+	bool listed[CONF_SERVICES_MAX] = { false };
+	struct alert_service *s;
+	struct row r;
+
+	for (unsigned i = 0; row_at(k->h, A_SERVICES, i, &r); i++)
+		if ((s = find_service(k->a, str(&r, "service"))) != NULL ||
+		    (s = find_service(k->a, "")) != NULL) {
+			follow_service(k, s, &r);
+			listed[s - k->a->services] = true;
+		}
+	for (unsigned i = 0; i < CONF_SERVICES_MAX; i++)
+		if (!listed[i])
+			memset(&k->a->services[i], 0, sizeof(*s));
+}
+
 static void
 follow_events(const struct round *k)
 {
@@ -249,9 +302,7 @@ follow_events(const struct round *k)
 		if (is_new_fence(k, &r))
 			report_fence(k, &r);
 	}
-	for (unsigned i = 0;
-	     i < CONF_SERVICES_MAX && row_at(k->h, A_SERVICES, i, &r); i++)
-		follow_service(k, &k->a->services[i], &r);
+	follow_services(k);
 }
 
 /* Conditions. */
@@ -323,17 +374,20 @@ is_ours(const struct round *k, const struct alert_condition *c)
 	    is_responsible(k->h, NULL, "");
 }
 
-/* A standby moves services, and may leave them without a spare. */
+/* A standby may leave services without a spare. */
 static uint64_t
 measure_start(const struct round *k, const struct alert_condition *c)
 {
+	const struct alert_service *s = find_service(k->a, c->subject);
+
+	if (strcmp(c->code, "SERVICE_DOWN") == 0 && s != NULL && s->planned &&
+	    s->noted == 0)
+		return GRACE_US;
 	if (get_scope(c) == SCOPE_PLANNED ||
 	    (k->standby && strcmp(c->code, "SERVICE_NO_FAILOVER") == 0))
 		return PLANNED_US;
 	if (queue_is_due(&k->a->queue, k->p->now))
 		return YOUNG_US;
-	if (k->standby && strcmp(c->code, "SERVICE_DOWN") == 0)
-		return WARNING_US;
 	return strcmp(c->severity, "warning") == 0 ? WARNING_US : ERROR_US;
 }
 

@@ -43,8 +43,9 @@ static struct {
 
 static struct table *history;
 static const char *service_node, *service_state, *failed_on;
+static const char *added_service, *waits_for = "";
 static bool service_stopped, partial;
-static uint64_t now;
+static uint64_t now, serial;
 
 #define ROW(t, ...)                                                            \
 	do {                                                                   \
@@ -82,7 +83,11 @@ fill_tables(unsigned self, struct health *h)
 		ROW(h->a[A_FS], text_field("fs", "data"),
 		    number_field("size_bytes", 1));
 	ROW(h->a[A_STATUS], number_field("quorate", members > 1));
+	if (added_service != NULL)
+		ROW(h->a[A_SERVICES], text_field("service", added_service),
+		    text_field("state", "starting"), number_field("wanted", 1));
 	ROW(h->a[A_SERVICES], text_field("service", "db"),
+	    number_field("serial", serial), text_field("waits_for", waits_for),
 	    text_field("state", service_state),
 	    text_field("node", service_node),
 	    text_field("failed_on", failed_on),
@@ -498,17 +503,85 @@ ATF_TC_BODY(planned, tc)
 {
 	begin();
 	nodes[GAMMA].standby = true;
-	set(0, "SERVICE_DOWN", "db", ALL);
 	set(1, "RESTART_PENDING", "beta", ALL);
 	set(2, "PEER_VERSION", "", ALL);
 	set(3, "SERVICE_HELD", "web", ALL);
 	set(4, "SERVICE_NO_FAILOVER", "db", ALL);
-	pass(26);
-	conditions[0].seen_by = 0;
-	pass(3500);
+	pass(3526);
 	SENT("", "", "");
 	pass(100);
 	ATF_CHECK_EQ(4, count(ALPHA, "appeared"));
+}
+
+/* db has run on gamma for long, and now has that state. */
+static void
+interrupt_service(const char *state)
+{
+	conditions[0].seen_by = 0;
+	set_service("running", "gamma", "");
+	pass(4000);
+	nodes[ALPHA].log[0] = '\0';
+	set_service(state, "", "");
+	set(0, "SERVICE_DOWN", "db", ALL);
+}
+
+static bool
+is_mailed_within(unsigned seconds)
+{
+	pass(seconds);
+	return count(ALPHA, "appeared SERVICE_DOWN") > 0;
+}
+
+ATF_TC_WITHOUT_HEAD(planned_outage);
+ATF_TC_BODY(planned_outage, tc)
+{
+	begin();
+	/* The only node of db is upgraded, and db then starts slowly. */
+	interrupt_service("down");
+	nodes[GAMMA].standby = true;
+	pass(100);
+	nodes[GAMMA].standby = false;
+	ATF_CHECK(!is_mailed_within(190));
+	ATF_CHECK(is_mailed_within(20));
+
+	interrupt_service("starting");
+	serial++;
+	ATF_CHECK(!is_mailed_within(100));
+	nodes[BETA].interruptions++;
+	ATF_CHECK(is_mailed_within(8));
+
+	interrupt_service("starting");
+	added_service = "web";
+	set(0, "SERVICE_DOWN", "web", ALL);
+	ATF_CHECK(!is_mailed_within(100));
+	set(0, "SERVICE_DOWN", "db", ALL);
+	ATF_CHECK(is_mailed_within(16));
+
+	interrupt_service("down");
+	nodes[BETA].standby = true;
+	ATF_CHECK(is_mailed_within(16));
+
+	interrupt_service("halted");
+	serial++;
+	ATF_CHECK(is_mailed_within(16));
+
+	interrupt_service("waiting");
+	serial++;
+	waits_for = "gamma";
+	ATF_CHECK(is_mailed_within(16));
+}
+
+ATF_TC_WITHOUT_HEAD(reload_in_failover);
+ATF_TC_BODY(reload_in_failover, tc)
+{
+	begin();
+	interrupt_service("starting");
+	nodes[GAMMA].interruptions++;
+	pass(4);
+	added_service = "web";
+	set_service("running", "beta", "");
+	pass(20);
+	ATF_CHECK_EQ(1, count(ALPHA, "failover"));
 }
 
 ATF_TC_WITHOUT_HEAD(start_and_stop);
@@ -836,6 +909,8 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, interruption);
 	ATF_TP_ADD_TC(tp, incident);
 	ATF_TP_ADD_TC(tp, planned);
+	ATF_TP_ADD_TC(tp, planned_outage);
+	ATF_TP_ADD_TC(tp, reload_in_failover);
 	ATF_TP_ADD_TC(tp, no_step);
 	ATF_TP_ADD_TC(tp, subject);
 	ATF_TP_ADD_TC(tp, trust);
