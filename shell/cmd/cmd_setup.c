@@ -67,6 +67,8 @@ cmd_setup(struct shell *sh, const struct command *cmd)
 		argv[k++] = yes;
 	memcpy(argv + k, cmd->words, cmd->nwords * sizeof(*argv));
 	fflush(sh->out);
+	/* systemd ignores it, and a shell cannot undo that for its pipes. */
+	(void)signal(SIGPIPE, SIG_DFL);
 	error = command_run(path, argv, &status, &mask);
 	sigprocmask(SIG_SETMASK, &mask, NULL);
 	free(argv);

@@ -390,7 +390,11 @@ volumes_body() {
 	refuses 'different journals on /run/spare' beta
 	must beta "ln -sf $(cat spare.loop) /run/spare"
 	must alpha 'fallocate -l $(($(df -m --output=avail /srv/data | tail -n 1) - 5))M /srv/data/big'
+	# As in a systemd unit.  The script's pipelines need that signal.
+	trap '' PIPE
+	echo 'yes 2>>unsignalled | true' >hook
 	refuses 'needs 9 MB for the journal of beta' beta
+	atf_check cat unsignalled
 }
 volumes_cleanup() { clear_away; }
 
