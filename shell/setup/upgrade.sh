@@ -83,10 +83,13 @@ list_new_errors() {
 }
 
 # await_none FUNCTION SECONDS TEXT: exits unless the function's list becomes empty.
+# The start of a service has its own limit, start_timeout.
 await_none() {
 	_end=$(($(date +%s) + $2))
 	while read_node && "$1" >"$tmp/list"; do
-		[ "$(date +%s)" -lt $_end ] || die "$3
+		[ "$(date +%s)" -lt $_end ] ||
+		    grep -qx 'service\.[^=]*\.state=starting' "$tmp/state" ||
+		    die "$3
 $(sed 's/^/    /' "$tmp/list")"
 		sleep 0.5
 	done

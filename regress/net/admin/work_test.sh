@@ -136,7 +136,21 @@ removal_body() {
 }
 removal_cleanup() { cleanup; }
 
+# The start of a service outlasts the two minutes that a node has to settle.
+atf_test_case slow cleanup
+slow_head() { needs 1500 /lib/systemd/systemd; }
+slow_body() {
+	start_pair slow new
+	must alpha "printf '%s\n' 'ExecStartPre=sleep 130' TimeoutStartSec=10m \
+	    >>/etc/systemd/system/only.service"
+	install_version new
+	command_ends 0 upgrade
+	all_works
+}
+slow_cleanup() { cleanup; }
+
 atf_init_test_cases() {
+	atf_add_test_case slow
 	atf_add_test_case fifth
 	atf_add_test_case sixth
 	atf_add_test_case removal
