@@ -37,8 +37,11 @@ atf_test_case moves cleanup
 moves_head() { needs 900 make systemctl; }
 moves_body() {
 	up_service_lab moves -n 3
+	# Without extern_learn, the kernel drops unused entries once all labs
+	# together have 128, and an announcement creates none.
 	for address in $V4 $V6; do
-		atf_check ip -n "cl-$LAB-switch" neighbour add "$address" dev br1 lladdr 2:0:0:0:0:1 nud stale
+		atf_check ip -n "cl-$LAB-switch" neighbour add "$address" \
+		    dev br1 lladdr 2:0:0:0:0:1 nud stale extern_learn
 	done
 	add_server db 'exec >>/srv/data/db; exec sleep 999' "ExecStop=sh -c 'hostname >>/srv/data/stops'"
 	start_cluster "db: {unit: db, volumes: [data], address: [$V4/24, $V6/64], nodes: [gamma, beta, alpha]}"

@@ -58,7 +58,8 @@ check_address() {
 	must beta 'journalctl -u clusterd | grep "status 1: secret"'
 
 	# The first announcements are over by now, and further ones follow.
-	atf_check ip -n "cl-$LAB-switch" neighbour replace $FRONT dev br1 lladdr 2:0:0:0:0:1 nud stale
+	atf_check ip -n "cl-$LAB-switch" neighbour replace $FRONT dev br1 \
+	    lladdr 2:0:0:0:0:1 nud stale extern_learn
 	eventually 180 is_known_at "$(on beta 'cat /sys/class/net/eth1/address')" ||
 	    atf_fail "the address is not announced again"
 
