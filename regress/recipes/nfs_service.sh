@@ -5,7 +5,8 @@
 # The kernel's NFS server is a service of alpha and beta, which are guests with
 # systemd.  A client on gamma writes to a file that it has locked, through a
 # move and a power loss.  It gets no error, keeps its lock, and loses no byte.
-# A failed start leaves no thread.  Server and client have their stock timeouts.
+# A failed start leaves no thread, and a server without threads fails over.
+# Server and client have their stock timeouts.
 
 # shellcheck source=/dev/null
 . "${0%/*}/common.sh"
@@ -114,6 +115,15 @@ failed_start() {
 	    clustershell service nfs move alpha"
 }
 
+lose_threads() {
+	step "the threads end, although the unit stays active"
+	soon alpha 'clustershell --json service nfs | grep "spares.: *.beta"'
+	must alpha 'rpc.nfsd 0 && systemctl is-active nfs-server'
+	soon beta 'grep "^[1-9]" /proc/fs/nfsd/threads'
+	soon beta 'clustershell health | grep SERVICE_FAILED_OVER'
+	must beta 'clustershell -c "service nfs start; service nfs move alpha"'
+}
+
 power_loss() {
 	step "the server loses its power"
 	"$L" kill beta
@@ -145,6 +155,7 @@ machines link --guests
 write_programs
 step "the recipe"
 follow_recipe
+lose_threads
 failed_start
 start_writer
 serves alpha
