@@ -12,9 +12,12 @@
 # task.2  Afterwards pinned, the job and each app work, and the image is intact.
 
 TASKS="backup freeze freeze scrub upgrade upgrade service_package
-    service_package maintenance held_work check_volume stop_all restore"
+    service_package maintenance held_work check_volume stop_all restore
+    renew replace reinstall patch new_array grow quotas"
 CHECK="check: [/usr/bin/touch, /srv/data/checked], check_interval: 5s, "
 THIN=/srv/data/thin.img
+USERS="app clusterd-job@batch"
+disk=$dir/volume
 
 # write_task_units FOLDER: the root of the machines' files.
 write_task_units() {
@@ -79,7 +82,7 @@ type_line() {
 type_block() {
 	print_block "$1" "$2" | sed "s/beta/@2/g; s/alpha/$first/g
 	    s/@2/$second/g; s/^each#/$members#/; ${3:-}
-	    s,/dev/sdb,$dir/volume,g" >"$work/block"
+	    s,/dev/sdb,$disk,g" >"$work/block"
 	[ -s "$work/block" ] || fail "\"$1\" has no block $2"
 	while IFS='#' read -r prompt typed <&3; do
 		type_line "$prompt" "${typed# }" 3<&-
@@ -107,7 +110,7 @@ check_image() {
 list_alarms() {
 	find "$dir/records/mail" -type f -newer "$work/task" -exec cat {} + |
 	    grep -E 'Z  (error|fence|failover|interruption) ' |
-	    grep -v "error SERVICE_DOWN $interrupted\$"
+	    grep -vE "error SERVICE_DOWN ($interrupted)\$"
 }
 
 # task.1
@@ -180,10 +183,9 @@ do_scrub() {
 	end_task
 }
 
-# As the plan says, pinned stops with its node.
 do_upgrade() {
 	begin_task
-	displaced=$SERVICES interrupted=pinned
+	displaced=$SERVICES
 	install_package
 	one "$first" "$second"
 	type_block "Upgrade node by node" 1 "s/^$first#/$one#/"
@@ -275,6 +277,193 @@ do_restore() {
 	    type_block Restore 4 "$names; s/^delta/gamma/"
 	type_block Restore 5
 	type_line "$members" "systemctl start app clusterd-job@batch"
+	end_task
+}
+
+# The service that only one node may run is stopped for that node's turn.
+do_patch() {
+	begin_task
+	for patched in $members; do
+		names="s/$second/$patched/g"
+		[ "$patched" != "$first" ] ||
+		    must "$first" clustershell service pinned stop
+		type_block "Take a node out for maintenance" 1 "$names"
+		reboot_node "$patched" "systemctl stop db && systemctl start db"
+		type_block "Take a node out for maintenance" 2 "$names"
+		[ "$patched" != "$first" ] ||
+		    must "$first" clustershell service pinned start
+		within "$patience" is_spare "$patched" ||
+		    fail "$patched does not become a spare"
+	done
+	[ "$shape" != witness ] || must gamma systemctl restart clusterd-witness
+	end_task
+}
+
+# is_spare NODE: of each service that can move, unless it runs that service.
+is_spare() {
+	on "$1" clustershell --json service | jq -en --arg n "$1" 'input.data |
+	    all(.service == "pinned" or (.node + .spares | contains($n)))' \
+	    >/dev/null
+}
+
+# install_programs BUILD
+install_programs() {
+	together "$nodes" sh -c "cd $1 && install bin/clustershell /usr/bin &&
+	    cd sbin && install clusterd clusterd-setup mount.gfs \
+	    mount.clusterd /usr/sbin"
+}
+
+# check_version BUILD: all members run it.
+check_version() {
+	version=$("$1/sbin/clusterd" --version | cut -d ' ' -f 2)
+	on "$first" clustershell --json nodes |
+	    jq -en "input.data | all(.version == \"$version\")" >/dev/null ||
+	    fail "not all members run $version"
+}
+
+# This task needs the build of 0.4.0, so it is not random.  That release mails
+# planned outages too.
+do_downgrade() {
+	begin_task
+	displaced=$SERVICES interrupted='.*' previous=$O/old/sixth/build
+	install_programs "$previous"
+	together "$members" clusterd -n
+	for older in $members; do
+		type_block "Upgrade node by node" 2 "s/^$second/$older/"
+	done
+	[ "$shape" != witness ] || must gamma systemctl restart clusterd-witness
+	check_version "$previous"
+	check_users
+	install_programs "$O"
+	type_block "Upgrade node by node" 1
+	check_version "$O"
+	end_task
+}
+
+# erase_second: its machine is off, and boots as after an installation.
+erase_second() {
+	files=$(root "$second")
+	rm -r "$files/etc/cluster" "$files/var/lib/clusterd"
+	find "$files/etc/systemd/system" -path '*.wants/*' \
+	    ! -name login.socket ! -name '*.target' -delete
+	power_on "$second"
+	booted "$second"
+	must "$second" systemctl start login.socket
+	must "$second" systemctl enable db clock
+}
+
+# equip_second: the end of "Add a node".
+equip_second() {
+	type_line "$second" "cp -r $dir/image/etc/cluster/jobs /etc/cluster &&
+	    systemctl enable early ordered locker &&
+	    systemctl enable --now $USERS"
+	for tried in $SERVICES; do
+		type_line "$first" "clustershell service $tried move $second"
+		check_copies "$tried" "$second"
+	done
+}
+
+# A node is removed and added again.  The only node of pinned must stay.
+do_renew() {
+	! is_pair || return 0
+	begin_task
+	displaced=$SERVICES names="s/delta$/$second/; s/clustershell/& --yes/"
+	! try "$second" clustershell --yes cluster remove "$first" ||
+	    fail "the removal of $first has stopped pinned"
+	check_users
+	must "$first" cp /etc/cluster/cluster.yaml /run/whole.yaml
+	type_line "$second" "systemctl stop app &&
+	    systemctl disable $USERS $SERVICES"
+	type_block "Remove a node" 1 "$names"
+	must "$first" cp /run/whole.yaml /etc/cluster/cluster.yaml
+	type_line "$second" "systemctl enable $SERVICES"
+	type_block "Add a node" 1 "$names"
+	equip_second
+	end_task
+}
+
+# The death causes an outage and mails, but the replacement must not.
+do_replace() {
+	begin_task
+	displaced=$SERVICES
+	kill_nodes "$second"
+	await_stable
+	[ "$shape" != manual ] ||
+	    must "$first" clustershell --yes fence confirm "$second"
+	: >"$work/since"
+	within "$patience" are_served client pinned job ||
+	    fail "no service for:$lacking"
+	type_block "Replace a dead node" 1 "s/\$/ | grep $second/"
+	(members=$(without "$members" "$second") && forget_alerts) || exit 1
+	: >"$work/task"
+	erase_second
+	type_block "Replace a dead node" 2 \
+	    "s/gamma$/$second/; s/clustershell/& --yes/"
+	equip_second
+	end_task
+}
+
+do_reinstall() {
+	begin_task
+	displaced=$SERVICES touched=$second
+	must "$second" systemctl stop app
+	type_block "Reinstall a node" 1
+	type_line "$second" "systemctl start down.target"
+	"$lab" kill "$second"
+	erase_second
+	type_block "Reinstall a node" 2 "s/clustershell/& --yes/"
+	equip_second
+	end_task
+}
+
+# The old disk shrinks to nothing, so no node can still use it.
+do_new_array() {
+	begin_task
+	displaced=$SERVICES outage=yes former=$disk disk=$dir/volume$steps
+	truncate -r "$former.img" "$disk.img"
+	loop=$(losetup --find --show "$disk.img") || fail "no free loop device"
+	ln -s "$loop" "$disk"
+	together "$nodes" sh -c \
+	    "[ -e $loop ] || mknod $loop b $(stat -c '0x%t 0x%T' "$loop")"
+	type_line "$members" "systemctl stop app"
+	type_block "Move a volume to a new array" 1 "s,/dev/disk/,,g
+	    s,by-id/OLD,$former,; s,by-id/NEW,$disk,"
+	truncate -s 0 "$former.img" && losetup -c "$former"
+	type_block "Move a volume to a new array" 2
+	type_line "$members" "systemctl start app"
+	end_task
+}
+
+count_blocks() {
+	on "$second" stat -f -c %b /srv/data
+}
+
+has_grown() {
+	[ "$(count_blocks)" -gt "$blocks" ]
+}
+
+do_grow() {
+	begin_task
+	blocks=$(count_blocks)
+	truncate -s +128M "$disk.img" && losetup -c "$disk"
+	type_block "Grow a volume" 1
+	within "$patience" has_grown || fail "$second has no new space"
+	end_task
+}
+
+# Later steps run with quotas.
+do_quotas() {
+	begin_task
+	displaced=$SERVICES outage=yes
+	on "$first" sed -i 's/auto: true}/auto: true, options: quota=on}/' \
+	    /etc/cluster/cluster.yaml
+	must "$first" clustershell reload
+	type_block "Check a volume" 1
+	type_block "Check a volume" 2 "s/fsck.gfs -n/fsck.gfs -y --quota/"
+	type_block "Limit the space of users" 1
+	type_line "$second" "cd /srv/data && install -o nobody /dev/null big &&
+	    setpriv --reuid nobody dd if=/dev/zero of=big bs=1M count=30 \
+	    conv=fsync 2>&1 | grep 'quota exceeded' && rm big"
 	end_task
 }
 

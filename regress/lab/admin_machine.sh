@@ -207,6 +207,8 @@ machines() {
 		booted "$m"
 		on "$m" sh -ec "cp -r --remove-destination --preserve=mode $dir/image/usr $dir/image/etc /" ||
 		    fail "no installation on $m"
+		# `cluster add` refuses machines with the same initiator name.
+		on "$m" rm -rf /etc/iscsi /etc/nvme
 	done
 	[ "$shape" != witness ] ||
 	    must gamma sh -c 'systemctl daemon-reload && systemctl start login.socket clusterd-witness'

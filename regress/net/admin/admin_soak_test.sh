@@ -9,6 +9,8 @@ SRC=@SRC@
 O=@O@
 # shellcheck source=/dev/null
 . "$SRC/regress/rig/net/labs.sh"
+# shellcheck source=/dev/null
+. "$SRC/regress/rig/net/old.sh"
 
 # run_steps LAB STEP...
 run_steps() {
@@ -66,11 +68,22 @@ atf_test_case upgrade cleanup
 upgrade_head() { needs_machines; }
 upgrade_body() {
 	export SHAPE=two_node
-	run_steps adminupgrade none:upgrade
+	old sixth
+	run_steps adminupgrade none:upgrade none:downgrade none:patch
 }
 upgrade_cleanup() { cleanup; }
 
+atf_test_case hardware cleanup
+hardware_head() { needs_machines; }
+hardware_body() {
+	export SHAPE=three
+	run_steps adminhardware none:renew none:replace none:reinstall \
+	    none:new_array none:grow none:quotas
+}
+hardware_cleanup() { cleanup; }
+
 atf_init_test_cases() {
+	atf_add_test_case hardware
 	atf_add_test_case tasks
 	atf_add_test_case upgrade
 	atf_add_test_case steps

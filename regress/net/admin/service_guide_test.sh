@@ -7,12 +7,17 @@
 # units and a client outside the nodes.  PostgreSQL goes through FAILOVERS
 # faults while the client commits: there are never two servers or two
 # addresses, and no committed row is lost.  FAILOVERS=9 covers each fault once.
+# The case "planned" proves the same for planned work on a pair with packages.
 # shellcheck disable=SC2016,SC2154 # scripts for nodes; runs_once sets holder
 
 SRC=@SRC@
 O=@O@
 # shellcheck source=/dev/null
 . "$SRC/regress/rig/net/service_lab.sh"
+# shellcheck source=/dev/null
+. "$SRC/regress/rig/net/sshd.sh"
+# shellcheck source=/dev/null
+. "$SRC/regress/rig/net/old.sh"
 
 FAULTS='power standby postmaster move restart parent engine runner mount'
 VERSION=15
@@ -27,9 +32,12 @@ quote_guide() {
 	[ -s "$D/display" ] || atf_fail "the guide has no display with: $1"
 }
 
-# follow_guide TEXT: runs each command of the display where its prompt says.
+# follow_guide TEXT [SCRIPT]: runs each command of the display where its prompt
+# says.  The script of sed(1) adapts the example.
 follow_guide() {
 	quote_guide "$1"
+	sed -Ei "${2:-}
+	    s,/dev/(sdb|disk/by-id/DISK),$D/volume," "$D/display"
 	# shellcheck disable=SC2162 # a backslash continues the line
 	while read prompt line <&3; do
 		echo "$prompt $line"
@@ -193,17 +201,29 @@ check_packages() {
 	atf_check_equal "$holder $holder" "$(tail -n +$((starts + 1)) "$D/starts.db" | xargs)"
 }
 
+start_client() {
+	must "$holder" "cd / && runuser -u postgres -- $BIN/psql -c \"alter role postgres
+	    password 'secret'; create table t(id uuid default gen_random_uuid())\""
+	touch "$D/commits" "$D/rows"
+	commit_rows &
+	await_commits
+}
+
+check_rows() {
+	cp "$D/rows" committed
+	run_sql -c 'select id from t' >found || atf_fail "the client cannot read the table"
+	# The copy may end within a row.
+	sed -i '$d' committed
+	atf_check -s exit:1 grep -vxFf found committed
+}
+
 check_postgres() {
 	install_postgres
 	follow_guide pg_conftool
 	append_entry 'db: {unit:'
 	follow_guide 'wait service db'
 	find_holder db
-	must "$holder" "cd / && runuser -u postgres -- $BIN/psql -c \"alter role postgres
-	    password 'secret'; create table t(id uuid default gen_random_uuid())\""
-	touch "$D/commits" "$D/rows"
-	commit_rows &
-	await_commits
+	start_client
 	check_packages
 	# shellcheck disable=SC2086 # a list
 	for fault in $(yes $FAULTS | tr ' ' '\n' | head -n "${FAILOVERS:-3}"); do
@@ -213,11 +233,7 @@ check_postgres() {
 	done
 	find_holder db
 	rm "$D/commits"
-	cp "$D/rows" committed
-	run_sql -c 'select id from t' >found || atf_fail "the client cannot read the table"
-	# The copy may end within a row.
-	sed -i '$d' committed
-	atf_check -s exit:1 grep -vxFf found committed
+	check_rows
 	has_address "$holder" "$V4"
 	judge_addresses "$V4" "$(uniq "$D/starts.db" | wc -l)"
 	echo "$(count_starts db) starts, $(wc -l <committed) committed rows"
@@ -308,6 +324,119 @@ tasks_body() {
 }
 tasks_cleanup() { cleanup; }
 
+# install_deb FOLDER
+install_deb() {
+	cp "$1"/clusterd_*.deb "$D/clusterd.deb"
+	must_all "dpkg -i $D/clusterd.deb >/dev/null"
+}
+
+start_old_pair() {
+	make_packages sixth
+	up_service_lab planned -n 2 --size 512
+	echo 'quorum: {two_node: true}' >>"$D/cluster.yaml"
+	await_boot alpha
+	await_boot beta
+	add_package openssh-server
+	start_sshd alpha beta
+	must alpha 'sed -i s/^10.0.0/10.99.0/ /etc/hosts'
+	install_deb release/build/deb
+	(umask 077 && head -c 32 /dev/urandom >"$D/reload.secret")
+	must_all "rm -rf /srv/data && cd /etc/cluster &&
+	    cp -p $D/cluster.yaml $D/key $D/reload.secret . &&
+	    systemctl daemon-reload && systemctl enable --now clusterd"
+	must_all 'clustershell wait fs data 120'
+}
+
+# judge_task NAME [STARTS]: the task has started the server that often.
+judge_task() {
+	runs_once db
+	await_commits
+	check_rows
+	starts=$(($(count_starts db) - starts))
+	echo "=== $1: $starts starts, $(wc -l <committed) committed rows"
+	atf_check_equal "${2:-$starts}" "$starts"
+	starts=$(count_starts db)
+	atf_check test ! -s "$D/power.log"
+}
+
+# Both nodes lose their power, configuration and state.  The database's unit
+# stays enabled.
+lose_hosts() {
+	must_all 'systemctl disable clusterd'
+	for node in alpha beta; do
+		lab kill $node &
+		killers="${killers:-} $!"
+	done
+	# shellcheck disable=SC2086 # a list
+	wait $killers
+	killers=''
+	for node in alpha beta; do
+		files=$D/$node/own/upper
+		atf_check rm -r "$files/etc/cluster" "$files/var/lib/clusterd"
+		boot $node
+		soon $node 'systemctl is-active multi-user.target'
+	done
+	must_all "systemctl stop $UNIT"
+}
+
+restore_cluster() {
+	follow_guide 'each# tar -xf' "$ARCHIVES"
+	follow_guide 'each# clustershell wait fs data 120'
+}
+
+atf_test_case planned cleanup
+planned_head() { needs 3000 make systemctl dh dpkg; }
+planned_body() {
+	start_old_pair
+	watch_addresses
+	install_postgres
+	follow_guide pg_conftool
+	append_entry 'db: {unit:'
+	check='check: [/usr/bin/pg_isready, -q, -U, postgres]'
+	must alpha "sed -i 's|10m}|10m, $check, check_user: postgres}|' $FILE"
+	follow_guide 'wait service db'
+	runs_once db
+	spare=alpha starts=1 ARCHIVES="s,/var/backups,$D,"
+	start_client
+
+	install_deb new
+	must alpha "clustershell nodes | grep -F 0.4.0"
+	judge_task package 0
+	ON_SECONDS=600 follow_guide 'cluster upgrade'
+	version=$("$O/sbin/clusterd" --version | cut -d ' ' -f 2)
+	must alpha "clustershell --json nodes |
+	    jq -en 'inputs.data | all(.version == \"$version\")'"
+	judge_task upgrade
+
+	follow_guide 'gfs freeze'
+	must alpha 'fsck.gfs -n /var/backups/data.img'
+	judge_task backup 0
+
+	# The work under the hold is a backup of the stopped server's files.
+	follow_guide 'service cache hold' \
+	    "s/^alpha/$holder/; s/cache/db/; s/redis-server/$UNIT/; 3,4d"
+	follow_guide '-C /etc cluster)' "$ARCHIVES"
+	cp "$D/rows" archived
+	follow_guide 'service cache hold' 's/cache/db/; 1,3d'
+	judge_task hold 1
+
+	lose_hosts
+	follow_guide 'fsck.gfs -y --alone'
+	restore_cluster
+	judge_task 'restore of the hosts' 1
+
+	lose_hosts
+	cp archived "$D/rows"
+	must alpha "dd if=/dev/zero of=$D/volume bs=1M count=8 conv=fsync"
+	follow_guide 'mkfs.gfs -t' "$ARCHIVES"
+	restore_cluster
+	judge_task 'restore of the disk' 1
+	rm "$D/commits"
+	judge_addresses "$V4" 4
+}
+planned_cleanup() { cleanup; }
+
 atf_init_test_cases() {
+	atf_add_test_case planned
 	atf_add_test_case tasks
 }

@@ -16,16 +16,6 @@ O=@O@
 # shellcheck source=regress/rig/net/old.sh
 . "$SRC/regress/rig/net/old.sh"
 
-# make_packages RELEASE: other tests use its build, so a copy makes the package.
-make_packages() {
-	old "$1"
-	cp -a "$OLDSRC/." release
-	atf_check -o ignore -e ignore env -u MAKEFLAGS make -s -C release -j"$(nproc)" O=build \
-	    WARN=-w HARDEN='-fPIC -fno-common -fno-strict-aliasing' CFLAGS='-O0 -pipe' deb
-	atf_check -o ignore -e ignore flock "$O/deb.lock" \
-	    sh -c "make -s -C '$SRC' O='$O' deb && mkdir new && cp '$O'/deb/*.deb new"
-}
-
 # Each start of a service has a diary of its own.
 add_services() {
 	mkdir "$D/diaries"
@@ -50,7 +40,6 @@ install_package() {
 # upgrade_from RELEASE
 upgrade_from() {
 	grep -q ' cgroup2 ' /proc/mounts || atf_skip "systemd needs control groups, version 2"
-	[ "$O" = "$SRC/build" ] || atf_skip "only the default build is packaged"
 	make_packages "$1"
 	up "package-$1" --root / --links 1 --own-mkfs
 	for node in alpha beta gamma; do

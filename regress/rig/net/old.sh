@@ -77,3 +77,16 @@ old() {
 version() {
 	of "$2" >"$D/$1/build"
 }
+
+# make_packages RELEASE: fills the folders release/build/deb and new.  Other
+# tests use the release's build, so a copy makes its package.
+make_packages() {
+	[ "$O" = "$SRC/build" ] || atf_skip "only the default build is packaged"
+	old "$1"
+	cp -a "$OLDSRC/." release
+	atf_check -o ignore -e ignore env -u MAKEFLAGS -u BUILD_VERSION \
+	    make -s -C release -j"$(nproc)" O=build \
+	    WARN=-w HARDEN='-fPIC -fno-common -fno-strict-aliasing' CFLAGS='-O0 -pipe' deb
+	atf_check -o ignore -e ignore flock "$O/deb.lock" \
+	    sh -c "make -s -C '$SRC' O='$O' deb && mkdir new && cp '$O'/deb/*.deb new"
+}
