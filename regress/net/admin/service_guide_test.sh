@@ -368,7 +368,7 @@ lose_hosts() {
 		killers="${killers:-} $!"
 	done
 	# shellcheck disable=SC2086 # a list
-	wait $killers
+	wait $killers || atf_fail "a node is still on"
 	killers=''
 	for node in alpha beta; do
 		files=$D/$node/own/upper
