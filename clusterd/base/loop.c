@@ -12,6 +12,7 @@
 #include <sys/timerfd.h>
 
 #include <event2/event.h>
+#include <signal.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -335,6 +336,36 @@ signal_came(evutil_socket_t fd, short what, void *arg)
 	s->fn(s->arg);
 }
 
+static struct {
+	pid_t owner;
+	void (*handler)(int);
+} caught[NSIG];
+
+/*
+ * libevent's handler writes a byte to its pipe.  In a forked child that would
+ * signal the parent, or write to any file that has the pipe's number by then.
+ */
+static void
+forward_signal(int signo)
+{
+	if (getpid() == caught[signo].owner)
+		caught[signo].handler(signo);
+}
+
+static void
+confine_handler(int signo)
+{
+	struct sigaction sa;
+
+	if (sigaction(signo, NULL, &sa) == -1 || sa.sa_handler == SIG_DFL ||
+	    sa.sa_handler == SIG_IGN || sa.sa_handler == forward_signal)
+		return;
+	caught[signo].owner = getpid();
+	caught[signo].handler = sa.sa_handler;
+	sa.sa_handler = forward_signal;
+	(void)sigaction(signo, &sa, NULL);
+}
+
 struct loop_signal *
 loop_signal_new(struct loop *l, int signo, void (*fn)(void *), void *arg)
 {
@@ -347,6 +378,7 @@ loop_signal_new(struct loop *l, int signo, void (*fn)(void *), void *arg)
 	s->ev = evsignal_new(l->base, signo, signal_came, s);
 	if (s->ev == NULL || event_add(s->ev, NULL) == -1)
 		fatalx("loop: cannot wait for signal %d", signo);
+	confine_handler(signo);
 	return s;
 }
 

@@ -49,6 +49,7 @@ void	 loop_timer_set(struct loop_timer *, uint64_t after_us);
 void	 loop_timer_stop(struct loop_timer *);
 void	 loop_timer_free(struct loop_timer *);	/* NULL is fine */
 
+/* A forked child ignores the signal, until its exec. */
 struct loop_signal *loop_signal_new(struct loop *, int signo,
 	    void (*fn)(void *arg), void *arg);
 
