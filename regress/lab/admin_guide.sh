@@ -27,7 +27,8 @@ write_task_units() {
 	flock -n 8 || echo "a second copy of $name has started" >>"$2/twice"
 	while echo >&9 && echo >>"$2/$name.served"; do sleep 1; done
 	EOF
-	service pinned single ""
+	service pinned single "[Service]
+	    ExecStartPre=-xargs -a $dir/records/start_seconds sleep"
 	mkdir "$1/etc/cluster/jobs" "$units/clusterd-job@batch.service.d"
 	printf '#!/bin/sh\nexec sh /usr/local/bin/single job %s\n' \
 	    "$dir/records" | install /dev/stdin "$1/etc/cluster/jobs/batch"
@@ -183,12 +184,16 @@ do_scrub() {
 	end_task
 }
 
+# pinned stops with its node, and may then start slowly.
 do_upgrade() {
 	begin_task
 	displaced=$SERVICES
 	install_package
+	one 0 40
+	echo "${FAULT_SECONDS:-$one}" >"$dir/records/start_seconds"
 	one "$first" "$second"
 	type_block "Upgrade node by node" 1 "s/^$first#/$one#/"
+	rm "$dir/records/start_seconds"
 	for m in $members; do
 		! has_condition "$m" RESTART_PENDING ||
 		    fail "the upgrade has left out a node, says $m"

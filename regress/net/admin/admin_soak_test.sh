@@ -67,7 +67,7 @@ tasks_cleanup() { cleanup; }
 atf_test_case upgrade cleanup
 upgrade_head() { needs_machines; }
 upgrade_body() {
-	export SHAPE=two_node
+	export SHAPE=two_node FAULT_SECONDS=40
 	old sixth
 	run_steps adminupgrade none:upgrade none:downgrade none:patch
 }
