@@ -163,12 +163,14 @@ struct service {
 	bool		 halted;	/* by an operator */
 	bool		 released;
 	bool		 is_copy;	/* a peer has the released guest */
+	bool		 kills_guest;	/* the release ends its only copy */
 	bool		 examined;	/* by a probe after leaves_since */
 	bool		 answered;	/* a check has succeeded */
 	bool		 is_early;	/* this check may fail freely */
 	bool		 told_recovery;	/* in the log */
 	bool		 steady;	/* active in two probes in a row */
 	bool		 resuming;	/* runner.10 */
+	uint64_t	 chosen_command; /* in force when it last locked */
 	uint64_t	 tried_serial;	/* of the last RESUME_ASKED */
 	uint32_t	 ended_units;	/* with no start since ended_runs */
 	uint64_t	 ended_runs[CONF_UNITS_MAX];

@@ -29,7 +29,7 @@ bool
 load_take_turn(struct service *s)
 {
 	const bool is_urgent = service_is_moving(&s->report) ||
-	    (s->state >= SERVICE_STOPPING && !s->held);
+	    (s->state >= SERVICE_STOPPING && s->lock == LOCK_NONE);
 	unsigned ahead = 0;
 
 	if (s->ticket == 0)

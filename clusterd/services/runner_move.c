@@ -51,8 +51,9 @@ enter_phase(struct service *s, enum move_phase phase)
 	return !s->held || service_write_move(s->entry, m);
 }
 
-static bool
-has_other_move(const struct service *s, uint16_t node, enum move_phase first,
+/* Returns another guest for which that node has such a phase, or NULL. */
+static const struct service *
+find_other_move(const struct service *s, uint16_t node, enum move_phase first,
     enum move_phase last)
 {
 	for (const struct service *o = runner.services;
@@ -63,9 +64,9 @@ has_other_move(const struct service *s, uint16_t node, enum move_phase first,
 
 		if (o != s && r != NULL && r->move.phase >= first &&
 		    r->move.phase <= last)
-			return true;
+			return o;
 	}
-	return false;
+	return NULL;
 }
 
 /* NULL unless the peer is a member that has reported. */
@@ -163,14 +164,37 @@ find_abort(const struct service *s, const struct service_report *target)
 	return runner_is_due(m->deadline) ? explain_timeout(s, target) : NULL;
 }
 
+/* runner_move.6.  The wait has no timeout, unless that migration hangs. */
+static bool
+await_other(struct service *s, const struct service *other)
+{
+	struct service_member members[CONF_NODES_MAX];
+	char why[SERVICE_TEXT];
+
+	if (other == NULL)
+		return false;
+	s->report.move.deadline = runner.now + WAIT_US;
+	(void)runner_list_members(other, members);
+	for (const struct service_member *m = members;
+	     m < members + runner.view.nmembers; m++) {
+		if (m->report.state != SERVICE_STUCK &&
+		    strcmp(m->report.obstacle, SERVICE_ABORT_HANGS) != 0)
+			continue;
+		SAY(why, "the migration of %s hangs; see: health",
+		    other->entry->name);
+		fail_move(s, why);
+	}
+	return true;
+}
+
 /* A volume that is frozen would keep the guest paused at the switch. */
 static void
 offer_guest(struct service *s)
 {
-	if (has_other_move(s, runner.args.self, MOVE_OFFERED, MOVE_COPIED)) {
-		s->report.move.deadline = runner.now + WAIT_US;
+	if (await_other(s,
+		find_other_move(s, runner.args.self, MOVE_OFFERED,
+		    MOVE_COPIED)))
 		return;
-	}
 	if (s->shares || !s->started || !runner_is_due(s->lock_at))
 		return;
 	if (lock_is_blocked(s->entry)) {
@@ -194,8 +218,9 @@ await_target(struct service *s, const struct service_report *target)
 		return;
 	if (get_phase(s, target) == MOVE_RECEIVING) /* runner_move.1 */
 		(void)enter_phase(s, MOVE_SENDING);
-	else if (has_other_move(s, m->peer, MOVE_ASKING, MOVE_ARRIVED))
-		m->deadline = runner.now + WAIT_US;
+	else
+		(void)await_other(s,
+		    find_other_move(s, m->peer, MOVE_ASKING, MOVE_ARRIVED));
 }
 
 static void
@@ -286,7 +311,8 @@ accept_offer(struct service *s, const struct service_member *members)
 	    s->report.obstacle[0] != '\0' ||
 	    s->shared.target != runner.args.self ||
 	    s->report.move.serial == s->wish.command ||
-	    has_other_move(s, runner.args.self, MOVE_ASKING, MOVE_ARRIVED))
+	    find_other_move(s, runner.args.self, MOVE_ASKING, MOVE_ARRIVED) !=
+		NULL)
 		return;
 	for (unsigned i = 0; runner.synced && i < runner.view.nmembers; i++) {
 		const struct service_move *offer = &members[i].report.move;
@@ -393,6 +419,7 @@ move_end(struct service *s)
 {
 	const enum move_phase phase = s->report.move.phase;
 
+	s->kills_guest = s->shares && phase == MOVE_ARRIVED;
 	s->shares = false;
 	s->is_copy = phase == MOVE_COPIED || phase == MOVE_RECEIVING;
 	if (phase != MOVE_NONE && phase != MOVE_COPIED && phase != MOVE_SENT)

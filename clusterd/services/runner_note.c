@@ -44,10 +44,9 @@ propose_move_end(struct service *s)
 {
 	struct service_wish *note = begin_note(s);
 
-	if (note->prefers && note->target == runner.args.self)
-		note->node = note->origin = note->target;
-	if (note->origin == runner.args.self)
-		note->origin = 0;
+	if (note->prefers && note->target == runner.args.self &&
+	    note->command != s->chosen_command)
+		note->node = note->target;
 	note->target = 0;
 }
 

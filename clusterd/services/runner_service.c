@@ -406,8 +406,10 @@ advance_spare(struct service *s, bool chosen)
 		begin_release(s, "it runs without its lock");
 		return;
 	}
-	if (chosen)
+	if (chosen) {
 		s->report.move.phase = MOVE_NONE;
+		s->chosen_command = s->wish.command;
+	}
 	if (runner.guards_loaded && s->task.pid == 0 &&
 	    runner_is_due(s->task_at))
 		start_task(s, TASK_PROBE, PROBE_US);
@@ -665,13 +667,18 @@ static void
 note_release(struct service *s, enum stop_outcome outcome)
 {
 	s->released = true;
+	if (s->kills_guest)
+		outcome = STOP_KILLED;
 	s->report.outcome =
 	    s->report.failed || s->is_copy ? STOP_CLEAN : outcome;
 	if (s->report.outcome != STOP_KILLED)
 		return;
 	(void)strlcpy(s->report.error,
-	    "it was killed, because it had not stopped in time, and may have "
-	    "lost data; raise stop_timeout, or TimeoutStopSec= of its unit",
+	    s->kills_guest ?
+		"it was killed while a migration had paused it, and "
+		"may have lost data" :
+		"it was killed, because it had not stopped in time, and may have "
+		"lost data; raise stop_timeout, or TimeoutStopSec= of its unit",
 	    SERVICE_TEXT);
 	log_warnx("service %s: %s", s->entry->name, s->report.error);
 }

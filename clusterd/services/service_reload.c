@@ -160,6 +160,15 @@ collect_warnings(const struct conf_service *s, const struct units_probe *p,
 	}
 }
 
+static bool
+has_same_paths(const struct conf_service *was, const struct conf_service *s)
+{
+	for (unsigned i = 0; i < was->nvolumes; i++)
+		if (!conf_service_has_volume(s, was->volumes[i]))
+			return false;
+	return strcmp(was->guest, s->guest) == 0;
+}
+
 /* A node in standby cannot read the XML. */
 static void
 judge_guest(const struct conf *c, const struct conf_service *s, char *obstacle)
@@ -192,7 +201,7 @@ judge_entry(const struct conf_service *s, const struct conf *old,
 		collect_warnings(s, &p, warning);
 	}
 	if (may_run && machine == NULL && conf_service_is_guest(s) &&
-	    (was == NULL || strcmp(was->guest, s->guest) != 0))
+	    (was == NULL || !has_same_paths(was, s)))
 		judge_guest(now, s, p.obstacle);
 	net_survey(now, s, &net);
 	if (may_run && machine != NULL)

@@ -70,7 +70,7 @@ is_excused(const struct devices *v, pid_t user)
 	return false;
 }
 
-/* Standby and a stop end the services before the mounts. */
+/* Standby and a stop end the services, and their checks, before the mounts. */
 static bool
 is_in_service(const struct devices *v, pid_t pid)
 {
@@ -79,7 +79,8 @@ is_in_service(const struct devices *v, pid_t pid)
 	(void)snprintf(path, sizeof(path), "/proc/%d/cgroup", (int)pid);
 	return v->ends != NULL &&
 	    small_file_text(path, groups, sizeof(groups)) > 0 &&
-	    strstr(groups, "/clusterd.slice/") != NULL;
+	    (strstr(groups, "/clusterd.slice/") != NULL ||
+		strstr(groups, "/clusterd.service\n") != NULL);
 }
 
 static bool

@@ -10,6 +10,10 @@
 
 #include "cmd_service.h"
 
+enum {
+	FORCED_MS = 60000 /* `standby --force` waits so long for a start */
+};
+
 int
 guest_await_rest(struct shell *sh, struct answer *a, bool migration)
 {
@@ -19,7 +23,9 @@ guest_await_rest(struct shell *sh, struct answer *a, bool migration)
 
 	(void)strlcpy(name, get(a, "service"), sizeof(name));
 	while (ex == EX_DONE && !is_at_rest(a) && (migration || !is_serving(a)))
-		ex = pause_poll(&p, a) ?
+		ex = pause_poll(&p, a) &&
+			(!sh->warns || is_serving(a) ||
+			    p.total_ms < FORCED_MS) ?
 		    ask_row(sh, name, NULL, a) :
 		    report_timeout(sh, a, "the guest has not moved");
 	return ex;

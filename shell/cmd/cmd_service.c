@@ -91,8 +91,8 @@ static bool
 is_changing(const struct answer *a)
 {
 	return is(a, "state", "starting") || is(a, "state", "stopping") ||
-	    (is(a, "state", "migrating") && is(a, "obstacle", "") &&
-		is(a, "unproven", ""));
+	    (is(a, "state", "migrating") &&
+		strstr(get(a, "obstacle"), SERVICE_ABORT_HANGS) == NULL);
 }
 
 bool
@@ -115,8 +115,9 @@ pause_poll(struct patience *p, const struct answer *a)
 	const struct timespec pause = { .tv_nsec = (long)ms * 1000000 };
 
 	p->total_ms += ms;
-	p->idle_ms =
-	    is_changing(a) && is(a, "silent", "") ? 0 : p->idle_ms + ms;
+	p->idle_ms = is_changing(a) && (is(a, "silent", "") || is_serving(a)) ?
+	    0 :
+	    p->idle_ms + ms;
 	(void)nanosleep(&pause, NULL);
 	return p->idle_ms < IDLE_MS && !interrupt_seen();
 }
@@ -189,7 +190,7 @@ replace_wish(struct shell *sh, const struct command *cmd,
 	    (uint64_t)now.tv_sec * 1000000 + (uint64_t)now.tv_nsec / 1000);
 	if (wish->node == 0)
 		wish->node = p->wish.node;
-	if (wish->verb != WISH_MOVE && p->wish.origin != 0)
+	if (wish->verb != WISH_MOVE && wish->target == 0)
 		wish->origin = p->wish.origin;
 	wish->command = wish->serial;
 	if (!cmd_is(cmd, "service-start") && !cmd_is(cmd, "service-stop")) {
@@ -432,7 +433,9 @@ await_wish(struct shell *sh, const struct command *cmd,
 		if (field_num(a->f, a->n, "serial") < serial ||
 		    !is(a, "silent", ""))
 			continue;
-		if (!is(a, "unsaved_on", ""))
+		/* A migration has at most its preference to store. */
+		if (!is(a, "unsaved_on", "") &&
+		    (wish->target == 0 || (wish->prefers && is_at_rest(a))))
 			return shell_error(sh, EX_FAILED, "E_FAILED",
 			    "the cluster carries out the command, but %s cannot "
 			    "record it for the next start; free space in the "

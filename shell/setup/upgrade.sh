@@ -218,12 +218,15 @@ move_lock() {
 	die "$name is the only member, so its restart would stop the cluster: see \"clustershell health\""
 }
 
+has_guests() { grep -q ^guest= "$tmp/record.$1"; }
+
 enter_standby() {
 	[ "$(state "node.$name.standby")" != member ] || return 0
 	progress "Putting $name in standby"
 	vacate "$1" "$name" && return
-	# A refusal has changed nothing.
-	[ $? != 107 ] || has "$1" begun || { on "$1" forget && unfinished=$continues; }
+	# A refusal has changed nothing, unless guests have migrated before it.
+	[ $? != 107 ] || has "$1" begun || has_guests "$1" ||
+	    { on "$1" forget && unfinished=$continues; }
 	exit 1
 }
 
@@ -246,7 +249,8 @@ check_turn() {
 
 # A node that works with its old daemon again needs no record.
 end_upgrade() {
-	if give_back && [ -z "$restarted" ] && ask "$vacated" forget; then
+	if give_back && [ -z "$restarted" ] && ! has_guests "$vacated" &&
+	    ask "$vacated" forget; then
 		unfinished=$continues
 	fi >&2
 	unlock_nodes

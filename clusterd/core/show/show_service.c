@@ -606,7 +606,7 @@ would_resume(const struct survey *v, const struct service_member *m)
 		    (service_is_spare(m) || m->report.mounting)));
 }
 
-/* The node to which `resume --return` brings a guest. */
+/* The first in the order of preference, whether it is ready or not. */
 static uint16_t
 find_home(const struct conf *c, const struct survey *v)
 {
@@ -617,8 +617,6 @@ find_home(const struct conf *c, const struct survey *v)
 	     n++) {
 		if (conf_service_rank(c, v->entry, n->id) == 0)
 			continue;
-		if (n->id == v->wish.origin)
-			return n->id;
 		if ((rank = service_rank_node(c, v->entry, &v->wish, n->id)) <
 		    best) {
 			best = rank;
@@ -658,7 +656,9 @@ show_report(struct show *s, const struct survey *v, const struct conf_node *n,
 		{ "interruptions", NUM(r->interruptions) },
 		{ "resumes", TRUTH(m != NULL && would_resume(v, m)) },
 		{ "next", TRUTH(m != NULL && m == v->place.best) },
-		{ "home", TRUTH(find_home(s->nd->conf, v) == n->id) },
+		{ "home",
+		    TRUTH(v->wish.origin == n->id ||
+			find_home(s->nd->conf, v) == n->id) },
 		{ "migration", STR(service_name_phase(r->move.phase)) },
 	    });
 }

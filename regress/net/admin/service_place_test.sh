@@ -114,9 +114,15 @@ container_body() {
 	up_service_lab container -n 3
 	add_server db 'mkdir -p /srv/data/db
 	    exec unshare -m sh -c "mount --bind /srv/data/db /mnt && : >/run/bound && exec sleep 999"'
-	start_cluster 'db: {unit: db, volumes: [data], nodes: [alpha, beta]}'
+	# A check that is on the volume just then is no obstacle.
+	echo 'cd /srv/data; [ ! -e /run/slow ] || exec sleep 98' >"$D/check"
+	keys="check: [/bin/sh, $D/check], check_interval: 100s"
+	start_cluster "db: {unit: db, volumes: [data], nodes: [alpha, beta], $keys}"
 	runs_on alpha db
 	has_spares alpha db beta
+	must alpha 'touch /run/slow'
+	signal alpha KILL services
+	soon alpha 'pgrep -fx "sleep 98"'
 
 	# The service's mount ends with it, unless another program shares its namespace.
 	soon alpha 'test -e /run/bound'

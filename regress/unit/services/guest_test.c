@@ -21,7 +21,7 @@
 
 enum {
 	WEB,
-	MAIL
+	WWW
 };
 
 static struct machine *const alpha = &farm.machines[ALPHA];
@@ -303,16 +303,43 @@ CASE(late_target)
 	REQUIRE(web->boots == 1);
 }
 
-/* The source's libvirt dies at the switch, and does not return. */
-CASE(hanging_abort)
+/* The failover boots the guest on the target, which is no move. */
+CASE(lost_source)
+{
+	begin(WEB_ENTRY);
+	migrate(WEB, BETA);
+	SOON(web->copies == 1);
+	farm_power_off(alpha);
+	SOON(rests_on(WEB, BETA));
+	REQUIRE(web->boots == 2 && cluster_get_wish(WEB).node == 0);
+}
+
+/* The copy waits for the fence of a third node, until an operator stops it. */
+CASE(paused_copy)
 {
 	begin(WEB_ENTRY);
 	migrate(WEB, BETA);
 	SOON(alpha->qemus[WEB].state == QEMU_PAUSED);
+	isolate(&farm.machines[GAMMA]);
+	farm_run(MINUTE);
+	REQUIRE(beta->qemus[WEB].state == QEMU_PAUSED);
+	command(WEB, (struct service_wish){ .verb = WISH_STOP });
+	SOON(cluster_is_free(WEB));
+	REQUIRE(cluster_get_report(WEB, BETA).outcome == STOP_KILLED);
+}
+
+/* The source's libvirt dies at the switch, and does not return. */
+CASE(hanging_abort)
+{
+	begin(WEB_ENTRY ", www: {" KEYS "nodes: [gamma, beta]}");
+	migrate(WEB, BETA);
+	SOON(alpha->qemus[WEB].state == QEMU_PAUSED);
 	alpha->libvirt_is_down = true;
+	migrate(WWW, BETA);
 	AWAIT(MINUTE,
 	    strcmp(cluster_get_report(WEB, ALPHA).obstacle,
 		SERVICE_ABORT_HANGS) == 0);
+	SOON(rests_on(WWW, GAMMA));
 	command(WEB,
 	    (struct service_wish){ .verb = WISH_MOVE, .node = BETA + 1 });
 	SOON(rests_on(WEB, BETA) && web->boots == 2);
@@ -339,16 +366,16 @@ CASE(by_hand)
 /* The model refuses two copies from one node, and two to one node. */
 CASE(one_at_a_time)
 {
-	begin(WEB_ENTRY ", mail: {" KEYS "nodes: [alpha, beta, gamma]}");
+	begin(WEB_ENTRY ", www: {" KEYS "nodes: [alpha, beta, gamma]}");
 	farm.copy_us = MINUTE;
 	migrate(WEB, BETA);
-	migrate(MAIL, GAMMA);
-	AWAIT(3 * MINUTE, rests_on(WEB, BETA) && rests_on(MAIL, GAMMA));
+	migrate(WWW, GAMMA);
+	AWAIT(3 * MINUTE, rests_on(WEB, BETA) && rests_on(WWW, GAMMA));
 	command(WEB, (struct service_wish){ .target = ALPHA + 1 });
-	migrate(MAIL, ALPHA);
-	AWAIT(3 * MINUTE, rests_on(WEB, ALPHA) && rests_on(MAIL, ALPHA));
+	migrate(WWW, ALPHA);
+	AWAIT(3 * MINUTE, rests_on(WEB, ALPHA) && rests_on(WWW, ALPHA));
 	REQUIRE(cluster_get_wish(WEB).node == BETA + 1);
-	REQUIRE(web->boots == 1 && farm.guests[MAIL].boots == 1);
+	REQUIRE(web->boots == 1 && farm.guests[WWW].boots == 1);
 }
 
 /* The counts pin the hash, on which all versions must agree. */
@@ -384,6 +411,8 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, failures);
 	ATF_TP_ADD_TC(tp, blocked);
 	ATF_TP_ADD_TC(tp, late_target);
+	ATF_TP_ADD_TC(tp, lost_source);
+	ATF_TP_ADD_TC(tp, paused_copy);
 	ATF_TP_ADD_TC(tp, hanging_abort);
 	ATF_TP_ADD_TC(tp, by_hand);
 	ATF_TP_ADD_TC(tp, one_at_a_time);

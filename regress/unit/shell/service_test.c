@@ -492,15 +492,20 @@ ATF_TC_BODY(guest_moves, tc)
 	expect("cluster drain m0 --surveyed --force", EX_FAILED, "no ssh");
 	expect_health(NULL, NULL);
 
-	/* The copy outlasts the shell's timeout. */
+	/* The copy outlasts the shell's timeout, beside a sick third node. */
 	models[1].broken = false;
 	models[0].delay = 800;
+	models[2].report.stale = models[2].report.unsaved = true;
 	expect("node m0 standby", EX_DONE, "40% of its memory is copied to m1");
 	ATF_REQUIRE_EQ(0, get_wish().node);
+	models[2].report.stale = models[2].report.unsaved = false;
 	set_obstacle(0, "");
 	expect("node m2 resume --return", EX_DONE, "done");
 	expect("node m0 resume", EX_DONE, "done");
 	ATF_REQUIRE_EQ(SERVICE_RUNNING, models[1].report.state);
+	expect("node m1 standby", EX_DONE, "running on m0");
+	set_obstacle(1, "");
+	expect("node m1 resume --return", EX_DONE, "running on m1");
 	expect("node m0 resume --return", EX_DONE, "running on m0");
 	expect("cluster drain --return db m1", EX_DONE, "running on m1");
 	expect("service db move m2", EX_DONE, "running on m2");
