@@ -76,6 +76,8 @@ struct stream {
 	uint64_t	 next;		/* byte where it goes on */
 	uint64_t	 len;		/* in order so far */
 	uint64_t	 ahead;		/* read ahead up to here */
+	uint64_t	 grant_gen;	/* of the lock, at that time */
+	uint64_t	 forgotten;	/* of len: readahead.6 */
 	uint64_t	 behind;	/* left behind up to here */
 	uint64_t	 read_at;	/* us; 0: it does not read ahead */
 };

@@ -16,6 +16,8 @@
  * readahead.4  So do the whole blocks of a direct write that used the cache.
  *     They also go to the device without another copy.
  * readahead.5  The windows of all recent readers share a quarter of the cache.
+ * readahead.6  The blocks that were read ahead go with the glock.  Under the
+ *     next grant the window starts small, since the glock may soon leave again.
  */
 
 #include "libgfs/inode/bmap.h"
@@ -26,8 +28,9 @@
 
 enum {
 	RECENT_US = 1000000,
-	WINDOW = 8 << 20, /* bytes ahead of a reader */
-	STEP = 1 << 20	  /* bytes released at a time */
+	WINDOW = 8 << 20,    /* bytes ahead of a reader */
+	RESTART = 256 << 10, /* bytes of a run that outlast the glock */
+	STEP = 1 << 20	     /* bytes released at a time */
 };
 
 enum action {
@@ -77,9 +80,15 @@ static struct range
 advance_window(const struct ginode *ip, struct stream *st)
 {
 	const struct gfs *fs = ip->fs;
-	uint64_t window = MIN(4 * st->len, (uint64_t)WINDOW);
 	struct range r = { 0, 0 };
+	uint64_t window;
 
+	if (st->ahead != 0 && st->grant_gen != ip->gl->grant_gen) {
+		st->ahead = 0; /* readahead.6 */
+		st->forgotten = st->len - MIN(st->len, (uint64_t)RESTART);
+	}
+	st->grant_gen = ip->gl->grant_gen;
+	window = MIN(4 * (st->len - st->forgotten), (uint64_t)WINDOW);
 	st->read_at = st->next < ip->size ? env_now(fs->env) : 0;
 	if (st->next >= ip->size || st->ahead > st->next + window / 2)
 		return r;
