@@ -53,11 +53,26 @@ bm_find(const uint8_t *bits, uint32_t from, uint32_t to, unsigned state)
 uint32_t
 bm_run(const uint8_t *bits, uint32_t i, uint32_t max, unsigned state)
 {
+	const uint64_t word = state * (UINT64_MAX / 3);
 	uint32_t n = 0;
 
 	while (n < max && bm_get(bits, i + n) == state)
-		n++;
+		if ((i + n) % 4 == 0 && max - n >= 32 &&
+		    memcmp(bits + (i + n) / 4, &word, sizeof(word)) == 0)
+			n += 32;
+		else
+			n++;
 	return n;
+}
+
+void
+bm_fill(uint8_t *bits, uint32_t i, uint32_t n, unsigned state)
+{
+	for (; n > 0 && i % 4 != 0; n--)
+		bm_set(bits, i++, state);
+	while (n % 4 != 0)
+		bm_set(bits, i + --n, state);
+	memset(bits + i / 4, (int)(state * 0x55u), n / 4);
 }
 
 void

@@ -15,6 +15,7 @@
 
 unsigned bm_get(const uint8_t *, uint32_t i);
 void	 bm_set(uint8_t *, uint32_t i, unsigned state);
+void	 bm_fill(uint8_t *, uint32_t i, uint32_t n, unsigned state);
 /* The first block in [from, to) that is in this state, or BM_NONE. */
 uint32_t bm_find(const uint8_t *, uint32_t from, uint32_t to, unsigned state);
 /* How many blocks from i on, up to max, are in this state. */

@@ -16,7 +16,7 @@
 #include "libgfs/journal/cache.h"
 #include "bmap.h"
 #include "ops.h"
-#include "rgrp.h"
+#include "rgrp_int.h"
 
 enum {
 	RUNS_MAX = 65536 /* per batch */
@@ -30,6 +30,7 @@ struct check {
 	struct ginode *ip;
 	uint64_t from, end; /* logical blocks */
 	uint64_t seen;	    /* pointers */
+	uint64_t most;	    /* the device has at least so many blocks */
 	struct run *runs;
 	size_t n, max;
 };
@@ -42,6 +43,41 @@ run_cmp(const void *va, const void *vb)
 	return (a->blkno > b->blkno) - (a->blkno < b->blkno);
 }
 
+static void
+load_group(struct rgrp *rg, void *arg)
+{
+	struct gholder gh;
+
+	(void)env_set_quiet(true); /* damage.6 */
+	(void)rgrp_lock(rg, GLS_EX, 0, &gh);
+	glock_release(&gh);
+}
+
+/* Loads the next rgrps from run i on.  Returns the first run that is left. */
+static size_t
+load_groups(const struct check *c, size_t i)
+{
+	struct gfs *fs = c->ip->fs;
+	struct rgrp *v[RGRP_BATCH], *last = NULL, *rg;
+	size_t bitmaps = 0;
+	unsigned n = 0;
+
+	for (;
+	     i < c->n && n < RGRP_BATCH && bitmaps <= fs->rgrps->recent_max / 2;
+	     i++) {
+		rg = rgrp_of(fs, c->runs[i].blkno);
+		if (rg == NULL || rg == last)
+			continue;
+		last = rg;
+		bitmaps += rg->nbits;
+		if (!rg->loaded || rg->gl->state != GLS_EX)
+			v[n++] = rg;
+	}
+	if (n > 1)
+		rgrp_batch(fs, v, n, load_group, NULL);
+	return i;
+}
+
 static int
 check_batch(struct check *c)
 {
@@ -52,7 +88,7 @@ check_batch(struct check *c)
 
 	if (c->n > 1)
 		qsort(c->runs, c->n, sizeof(*r), run_cmp);
-	for (size_t i = 0; i < c->n && error == 0; i++, r++) {
+	for (size_t i = 0, loaded = 0; i < c->n && error == 0; i++, r++) {
 		if (i > 0 && r->blkno < r[-1].blkno + r[-1].len)
 			return damage_found(ip->gl, r->blkno,
 			    "the file uses it twice");
@@ -61,6 +97,8 @@ check_batch(struct check *c)
 		error = rgrp_confirm(ip, r->blkno, 1);
 		if (error != 0)
 			break;
+		if (i == loaded)
+			loaded = load_groups(c, i);
 		error = rgrp_hold_block(ip->fs, r->blkno, &h);
 		if (error == 0)
 			error = rgrp_expect(&h, ip, r->blkno, r->len,
@@ -79,7 +117,7 @@ collect_pointer(struct check *c, uint64_t in, uint64_t ptr)
 	struct run *r = c->n > 0 ? &c->runs[c->n - 1] : NULL;
 	int error;
 
-	if (!dev_has(fs->dev, 0, ++c->seen, fs->bshift))
+	if (++c->seen > c->most && !dev_has(fs->dev, 0, c->seen, fs->bshift))
 		return damage_found(c->ip->gl, in,
 		    "the file has more blocks than the device");
 	if (r != NULL && ptr == r->blkno + r->len) {
@@ -108,6 +146,8 @@ walk_pointers(struct check *c, uint64_t blkno, unsigned level, uint64_t lblk,
 	struct ginode *ip = c->ip;
 	struct gfs *fs = ip->fs;
 	unsigned unread = 0; /* B3 of bmap.c: the next batch starts here */
+	const unsigned nptrs = bmap_nptrs(fs, level);
+	const uint8_t *p;
 	struct bh *bh;
 	uint64_t ptr;
 	int error;
@@ -117,10 +157,10 @@ walk_pointers(struct check *c, uint64_t blkno, unsigned level, uint64_t lblk,
 	    level == 0 ? GFS2_METATYPE_DI : GFS2_METATYPE_IN, &bh);
 	if (error != 0)
 		return error;
-	for (unsigned i = 0;
-	     error == 0 && i < bmap_nptrs(fs, level) && lblk < c->end;
-	     i++, lblk += span) {
-		ptr = od_get64(bh->data + bmap_ptr_off(level, i));
+	p = bh->data + bmap_ptr_off(level, 0);
+	for (unsigned i = 0; error == 0 && i < nptrs && lblk < c->end;
+	     i++, lblk += span, p += 8) {
+		ptr = od_get64(p);
 		if (ptr == 0 || lblk + span <= c->from)
 			continue;
 		if (span > 1 && i >= unread)
@@ -145,6 +185,7 @@ bmap_check_range(struct ginode *ip, uint64_t lblk, uint64_t end)
 
 	if (ip->height == 0 || lblk >= end)
 		return 0;
+	c.most = dev_size(fs->dev) >> fs->bshift;
 	error = walk_pointers(&c, ip->addr, 0, 0,
 	    bmap_capacity(fs, ip->height) / fs->diptrs);
 	if (error == 0)

@@ -25,7 +25,7 @@
 #include "file.h"
 #include "inode.h"
 #include "ops.h"
-#include "rgrp.h"
+#include "rgrp_int.h"
 
 /* A walk over the tree, from the first block to go to the last. */
 struct strip {
@@ -37,15 +37,15 @@ struct strip {
 
 /* A block that leads to itself would be freed while it is worked on. */
 static int
-check_way(const struct strip *s, unsigned level, uint64_t ptr)
+check_way(const struct strip *s, unsigned level, uint64_t ptr, unsigned n)
 {
 	for (unsigned i = 0; i <= level; i++)
-		if (s->way[i] == ptr)
+		if (s->way[i] - ptr < n)
 			return fs_corrupt(s->ip->fs, s->way[level],
 			    "inode %llu: pointer to block %llu, which forms a "
 			    "loop",
 			    (unsigned long long)s->ip->addr,
-			    (unsigned long long)ptr);
+			    (unsigned long long)s->way[i]);
 	return 0;
 }
 
@@ -93,31 +93,32 @@ bmap_free_one(struct ginode *ip, uint64_t blkno, unsigned extra,
 	return error != 0 ? error : fs_writable(fs);
 }
 
-/* Clears and frees pointers of one rgrp, from idx down; sets where it ended. */
+/* Frees the pointers before *idx, down to the first one of another rgrp. */
 static int
 free_run(struct strip *s, struct bh *bh, unsigned level, unsigned low,
     unsigned *idx, struct rgrp_hold *h)
 {
 	struct ginode *ip = s->ip;
-	uint64_t ptr;
-	unsigned off;
+	uint64_t ptr, most;
+	uint8_t *p;
 	int error;
 
 	trans_add_meta(bh);
-	for (;; (*idx)--) {
-		off = bmap_ptr_off(level, *idx);
-		ptr = od_get64(bh->data + off);
-		if (ptr != 0 && !rgrp_contains(h, ptr))
+	for (unsigned n = 1; *idx > low; *idx -= n, n = 1) {
+		p = bh->data + bmap_ptr_off(level, *idx - 1);
+		ptr = od_get64(p);
+		if (ptr == 0)
+			continue;
+		if (!rgrp_contains(h, ptr))
 			break;
-		if (ptr != 0) {
-			error = check_way(s, level, ptr);
-			if (error != 0)
-				return error;
-			od_put64(bh->data + off, 0);
-			rgrp_free_blocks(h, ip, ptr, 1, inode_jdata(ip));
-		}
-		if (*idx == low)
-			break;
+		most = MIN((uint64_t)*idx - low, ptr - h->rg->ri.data0 + 1);
+		for (; n < most && od_get64(p - 8) == ptr - 1; n++, p -= 8)
+			ptr--;
+		error = check_way(s, level, ptr, n);
+		if (error != 0)
+			return error;
+		memset(p, 0, (size_t)n * 8);
+		rgrp_free_blocks(h, ip, ptr, n, inode_jdata(ip));
 	}
 	return inode_update(ip);
 }
@@ -148,7 +149,6 @@ strip_data(struct strip *s, struct bh *bh, unsigned level, unsigned low,
 			return error;
 		/* As many as may turn out to lie in this rgrp. */
 		count = idx - low;
-		idx--;
 		error =
 		    trans_begin(fs, rgrp_log_blocks(&h, count) + 1 + TR_DINODE,
 			inode_jdata(s->ip) ? count : 0);
@@ -161,9 +161,6 @@ strip_data(struct strip *s, struct bh *bh, unsigned level, unsigned low,
 			error = fs_writable(fs);
 		if (error != 0)
 			return error;
-		/* It ended on a pointer of another rgrp, or on the last. */
-		if (od_get64(bh->data + bmap_ptr_off(level, idx)) != 0)
-			idx++;
 	}
 	return 0;
 }
@@ -212,7 +209,7 @@ strip_block(struct strip *s, struct bh *bh, unsigned level, struct edges e)
 			requested = i - bmap_ahead(s->ip, bh, level, i, low);
 		error = bmap_check_ptr(s->ip, bh->blkno, ptr);
 		if (error == 0)
-			error = check_way(s, level, ptr);
+			error = check_way(s, level, ptr, 1);
 		if (error == 0)
 			error = cache_read_meta(s->ip->gl, ptr,
 			    GFS2_METATYPE_IN, &child);

@@ -707,6 +707,13 @@ rgrp_alloc_dinode(struct rgrp_hold *h, struct ginode *dir, uint64_t *blkno,
 	return 0;
 }
 
+/* The blocks of a bitmap's byte that have become free, as blocks in use. */
+static uint8_t
+find_freed(unsigned before, unsigned now)
+{
+	return (uint8_t)((before | before >> 1) & ~(now | now >> 1) & 0x55u);
+}
+
 /* A4: free in the log as committed and free now, and nothing else. */
 static void
 committed(struct bh *bh, const uint8_t *image)
@@ -727,19 +734,14 @@ committed(struct bh *bh, const uint8_t *image)
 	len = (bi->nblocks + 3) / 4;
 	if (!rg->fs->opts.discard &&
 	    memcmp(image + bi->off, real_bits(bi), len) == 0)
-		i = bi->nblocks;
-	for (; i < bi->nblocks; i++) {
-		unsigned now = bm_get(real_bits(bi), i);
+		i = len;
+	for (; i < len; i++) {
+		uint8_t now = real_bits(bi)[i];
+		uint8_t kept = find_freed(image[bi->off + i], now);
 
-		if (now == GFS2_BLKST_FREE &&
-		    bm_get(image + bi->off, i) != GFS2_BLKST_FREE) {
-			bi->pending++;
-			now = GFS2_BLKST_USED;
-		} else if (now == GFS2_BLKST_FREE &&
-		    bm_get(bi->clone, i) != GFS2_BLKST_FREE) {
-			trim_note(rg, bi, i);
-		}
-		bm_set(bi->clone, i, now);
+		bi->pending += (uint32_t)__builtin_popcount(kept);
+		trim_note(rg, bi, i, find_freed(bi->clone[i], now | kept));
+		bi->clone[i] = now | kept;
 	}
 	rg->pending += bi->pending;
 	if (bi->pending == 0) {
@@ -763,31 +765,39 @@ make_clone(struct rgrp_bits *bi)
 	return true;
 }
 
-/* One block goes to state free; from: what it may be now. */
-static int
-free_one(struct rgrp *rg, uint64_t blkno, unsigned from)
+/*
+ * Frees up to n blocks of one bitmap block, which must be in the state "from".
+ * Returns their number; 0 means that the mount has withdrawn.
+ */
+static uint32_t
+free_bits(struct rgrp *rg, uint64_t blkno, uint32_t n, unsigned from)
 {
 	uint32_t i = (uint32_t)(blkno - rg->ri.data0);
+	uint32_t watched = od_get32(rg->gl->lm.lvb + RGRP_LVB_WATCH);
 	struct rgrp_bits *bi = rgrp_bits_of(rg, i);
-	unsigned state = bm_get(real_bits(bi), i - bi->start);
 
-	if (state != from)
-		return fs_corrupt(rg->fs, blkno,
-		    "block to be freed is in state %u, not %u", state, from);
+	n = bm_run(real_bits(bi), i - bi->start,
+	    MIN(n, bi->start + bi->nblocks - i), from);
+	if (n == 0) {
+		(void)fs_corrupt(rg->fs, blkno,
+		    "block to be freed is in state %u, not %u",
+		    bm_get(real_bits(bi), i - bi->start), from);
+		return 0;
+	}
 	trans_add_meta(bi->bh);
 	if (!make_clone(bi)) {
 		/* A4 cannot be kept, nor the transaction be taken back. */
 		gfs_withdraw(rg->fs, "out of memory");
-		return EIO;
+		return 0;
 	}
-	bm_set(real_bits(bi), i - bi->start, GFS2_BLKST_FREE);
-	if (od_get32(rg->gl->lm.lvb + RGRP_LVB_WATCH) == i + 1)
+	bm_fill(real_bits(bi), i - bi->start, n, GFS2_BLKST_FREE);
+	if (watched > i && watched <= i + n)
 		od_put32(rg->gl->lm.lvb + RGRP_LVB_WATCH, RGRP_WATCH_FREED);
-	bi->pending++;
-	rg->pending++;
-	rg->hdr.free++;
+	bi->pending += n;
+	rg->pending += n;
+	rg->hdr.free += n;
 	log_on_commit_image(bi->bh, committed);
-	return 0;
+	return n;
 }
 
 void
@@ -798,15 +808,15 @@ rgrp_free_blocks(struct rgrp_hold *h, struct ginode *ip, uint64_t blkno,
 	unsigned k, freed = 0;
 
 	ASSERT(trans_active(rg->fs));
-	/* Each goes alone: its state is checked, its buffer forgotten. */
-	for (k = 0; k < n; k++) {
-		if (free_one(rg, blkno + k, GFS2_BLKST_USED) != 0)
-			break;
+	do {
+		k = free_bits(rg, blkno + freed, n - freed, GFS2_BLKST_USED);
+		freed += k;
+	} while (k > 0 && freed < n);
+	for (k = 0; k < freed; k++) {
 		if (meta)
 			trans_add_revoke(ip->gl, blkno + k);
 		else
 			cache_forget(rg->fs, blkno + k);
-		freed++;
 	}
 	ip->blocks -= MIN(ip->blocks, freed);
 	quota_charge(ip, -(int64_t)freed);
@@ -857,7 +867,7 @@ rgrp_free_dinode(struct rgrp_hold *h, struct ginode *ip)
 	struct rgrp *rg = h->rg;
 
 	ASSERT(trans_active(rg->fs));
-	if (free_one(rg, ip->addr, GFS2_BLKST_UNLINKED) != 0)
+	if (free_bits(rg, ip->addr, 1, GFS2_BLKST_UNLINKED) == 0)
 		return;
 	/*
 	 * The block's next inode must get a higher formal number, although

@@ -168,8 +168,9 @@ int	 rgrp_hold_aside(const struct rgrp_aside *, struct rgrp_hold *);
 void	 rgrp_put_back(struct rgrp_aside *);
 /* Nothing here is left to be discarded; in a transaction with one block for it. */
 void	 rgrp_set_trimmed(struct rgrp *);
-/* trim.c: this block was freed, and that is committed. */
-void	 trim_note(struct rgrp *, struct rgrp_bits *, uint32_t i);
+/* trim.c: the freeing of these blocks of a bitmap's byte is committed. */
+void	 trim_note(struct rgrp *, struct rgrp_bits *, uint32_t byte,
+	    uint8_t freed);
 /* The bitmap block that describes block i of the data area. */
 struct rgrp_bits *rgrp_bits_of(struct rgrp *, uint32_t i);
 

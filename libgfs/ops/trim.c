@@ -96,18 +96,18 @@ discard_runs(struct rgrp *rg, const struct rgrp_bits *bi, struct range r,
 }
 
 void
-trim_note(struct rgrp *rg, struct rgrp_bits *bi, uint32_t i)
+trim_note(struct rgrp *rg, struct rgrp_bits *bi, uint32_t byte, uint8_t freed)
 {
 	struct gfs *fs = rg->fs;
 
-	if (!fs->opts.discard || fs->trimmer == NULL)
+	if (freed == 0 || !fs->opts.discard || fs->trimmer == NULL)
 		return;
 	/* If out of memory, leave the block to fstrim(8). */
 	if (bi->freed == NULL)
 		bi->freed = calloc(1, (bi->nblocks + 3) / 4);
 	if (bi->freed == NULL)
 		return;
-	bm_set(bi->freed, i, GFS2_BLKST_USED);
+	bi->freed[byte] |= freed;
 	fs->trimmer->pending_work = true;
 	env_wake_all(fs->env, &fs->trimmer->wq);
 }
