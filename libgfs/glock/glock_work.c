@@ -175,6 +175,7 @@ glock_run(struct glock *gl)
 	struct gholder *gh;
 	uint64_t now;
 
+	fs->glockd->calm = 0; /* idle.6 */
 	while (!fs->withdrawn && !fs->glockd->dropped) {
 		now = env_now(fs->env);
 		if (now >= gl->hold_until)

@@ -38,6 +38,7 @@ struct glockd {
 	unsigned		 rootless;	/* seconds without the root's glock */
 	/* idle.c */
 	uint8_t			 round;
+	unsigned		 calm;		/* idle.6: rounds */
 	uint64_t		 round_at;	/* us; not before */
 	enum glock_type		 next_type;	/* the round continues at this glock */
 	uint64_t		 next_number;

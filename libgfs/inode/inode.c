@@ -15,6 +15,7 @@
 #include <dirent.h>
 #include <errno.h>
 
+#include "libgfs/glock/glock_work.h"
 #include "libgfs/journal/log.h"
 #include "bmap.h"
 #include "dir.h"
@@ -294,6 +295,7 @@ void
 gfs_closed(struct ginode *ip)
 {
 	ASSERT(ip->opens > 0);
+	ip->fs->glockd->calm = 0; /* idle.6 */
 	if (--ip->opens > 0 || !may_delete(ip))
 		return;
 	inode_hold(ip);

@@ -15,6 +15,8 @@
  *     idle.3: a path must neither need the disk nor wait for a fence.
  * idle.5  Nothing is released by the only mount, or while locks are known to be
  *     unavailable, or while the array refuses writes.
+ * idle.6  The rounds pause if the last ones have found no lock to release, now
+ *     or later, until a glock is used or a file is closed.
  *
  * A round visits all glocks, a bounded number per call.  It marks the groups
  * and directories that files need, and a mark lasts through the next round.
@@ -28,6 +30,8 @@
 enum {
 	IDLE_US = 20000000,
 	ROUND_US = 5000000,  /* between the end of a round and the next */
+	CALM_ROUNDS = 4,     /* a part of one, and the life of a mark */
+	CALM_US = 600000000, /* idle.6: the longest pause */
 	VISITS_MAX = 8192,   /* per call */
 	DEMOTIONS_MAX = 1024 /* in flight; other nodes' demands queue behind */
 };
@@ -139,12 +143,16 @@ gfs_release_idle(struct gfs *fs)
 	if (now < gd->round_at || (fs->slots & (fs->slots - 1)) == 0 ||
 	    fs->withdrawn || gfs_stands(fs) || gfs_absent(fs) || fs->held.n > 0)
 		return; /* idle.5 */
+	if (gd->calm >= CALM_ROUNDS && now < gd->round_at + CALM_US)
+		return;
 	gl = RB_NFIND(glock_tree, &fs->glocks.tree, &key);
 	for (unsigned i = 0;
 	     gl != NULL && i < VISITS_MAX && gd->nbusy < DEMOTIONS_MAX;
 	     i++, gl = next) {
 		next = RB_NEXT(glock_tree, &fs->glocks.tree, gl);
 		state = needed_state(gl);
+		if (state < gl->state && TAILQ_EMPTY(&gl->holders))
+			gd->calm = 0;
 		if (state < gl->state && is_idle(gl, now)) {
 			glock_demand(gl, state);
 			glock_run(gl);
@@ -154,6 +162,7 @@ gfs_release_idle(struct gfs *fs)
 	gd->next_number = gl != NULL ? gl->number : 0;
 	if (gl == NULL) {
 		gd->round++;
+		gd->calm++;
 		gd->round_at = now + ROUND_US;
 	}
 }
