@@ -446,6 +446,8 @@ load(struct rgrp *rg)
 	}
 	if (!rg->current)
 		rg->check = rg->unlinked != 0;
+	if (hdr.free > rg->hdr.free)
+		rg->no_run = 0; /* rgrp_window.6 */
 	rg->hdr = hdr;
 	rg->loaded = rg->current = rg->seen = true;
 	return 0;

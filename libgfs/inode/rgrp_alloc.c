@@ -31,7 +31,9 @@
 
 #define UNLINKED_SCAN 64 /* dinodes in one step of the walk */
 #define DRAINS	      20 /* times that a writer waits for files to be freed */
-#define NEARBY	      16 /* rgrps that a search tries one by one */
+#define NEARBY	      16 /* rgrps that a search tries behind its start */
+#define SINGLES	      6	 /* rgrps that it loads one by one */
+#define FAR_RUN	      64 /* a shorter run is not worth another rgrp */
 #define MEMORY_US     10000000 /* how long another node's rgrp is as we know it */
 
 unsigned
@@ -119,24 +121,42 @@ rgrp_scan(struct gfs *fs, struct rgrp_walk *w)
 	return error;
 }
 
+/* During a conversion, the lock manager may have passed the lock on. */
+static bool
+is_known(const struct rgrp *rg)
+{
+	return rg->current && (rg->gl->state == GLS_EX || !rg->gl->busy);
+}
+
+static bool
+is_full(const struct rgrp *rg, unsigned n)
+{
+	return is_known(rg) && !rg->check && rg->hdr.free - rg->pending < n;
+}
+
+/* Dinodes whose last user has died are freed where space is looked for. */
+static void
+report_unlinked(struct rgrp *rg)
+{
+	uint32_t from = 0;
+
+	if (rg->check)
+		rg->check = !scan_unlinked(rg, &from, false);
+}
+
 /* ENOSPC: not n blocks here; EAGAIN: somebody else works here. */
 static int
 try_rgrp(struct rgrp *rg, unsigned n, unsigned flags, struct rgrp_hold *h)
 {
-	uint32_t from = 0;
 	int error;
 
-	/* What we know of an rgrp that is ours needs no lock to be told. */
-	if (rg->current && rg->gl->state == GLS_EX && !rg->check &&
-	    rg->hdr.free - rg->pending < n)
+	if (is_full(rg, n))
 		return ENOSPC;
 	error = rgrp_lock(rg, GLS_EX, flags, &h->gh);
 	if (error != 0)
 		return error;
 	h->rg = rg;
-	/* Dinodes whose last user has died are freed where space is looked for. */
-	if (rg->check)
-		rg->check = !scan_unlinked(rg, &from, false);
+	report_unlinked(rg);
 	if ((rg->hdr.flags & GFS2_RGF_NOALLOC) == 0 && rgrp_available(h) >= n)
 		return 0;
 	rgrp_release(h);
@@ -152,7 +172,8 @@ try_rgrp(struct rgrp *rg, unsigned n, unsigned flags, struct rgrp_hold *h)
  *
  * Our own rgrps are tried close behind the file's goal, and then from this node's
  * last allocation on, in steps that grow to cross a full region.  The passes from
- * PASS_TRY on omit no rgrp.
+ * PASS_TRY on omit no rgrp.  A large file first looks for a long run
+ * (rgrp_window.5), up to the first batch of PASS_TRY.
  */
 enum pass {
 	PASS_GOAL,
@@ -172,6 +193,13 @@ lately(const struct gfs *fs, uint64_t when)
 }
 
 static bool
+is_preferred(const struct rgrp *rg)
+{
+	return rg->fs->njournals < 2 ||
+	    rg->index % rg->fs->njournals == rg->fs->jid;
+}
+
+static bool
 eligible(const struct rgrp *rg, unsigned n, enum pass pass)
 {
 	const struct gfs *fs = rg->fs;
@@ -184,7 +212,7 @@ eligible(const struct rgrp *rg, unsigned n, enum pass pass)
 		return true;
 	if (pass <= PASS_TRY)
 		return !lately(fs, rg->refused) &&
-		    (pass == PASS_TRY || rg->index % fs->njournals == fs->jid);
+		    (pass == PASS_TRY || is_preferred(rg));
 	/* Others may have freed blocks there, but waiting for that is dear. */
 	if (rg->seen && rg->hdr.free < n)
 		return false;
@@ -210,13 +238,57 @@ disk_reads(struct gfs *fs)
 }
 
 struct search {
+	const struct ginode *near; /* or NULL */
+	unsigned start;		   /* the first rgrp */
 	unsigned n;
-	bool found;
+	unsigned run;	  /* that the rgrp must have, or 0 */
+	unsigned singles; /* loads that are left before the batches */
+	enum pass pass;
+	bool for_file;
+	bool found; /* by this batch */
 };
 
+/* The rgrp at place i of the pass; NULL behind its end. */
+static struct rgrp *
+find_place(const struct rgrps *rs, const struct search *s, unsigned start,
+    unsigned i)
+{
+	if (i >= rs->n || (s->pass == PASS_GOAL && i >= NEARBY) ||
+	    (s->pass == PASS_TRY && s->run != 0 && i >= RGRP_BATCH))
+		return NULL;
+	return rs->byindex[(start + i) % rs->n];
+}
+
+static unsigned
+step_from(const struct rgrp *rg, const struct search *s, unsigned i)
+{
+	return i + 1 +
+	    (s->pass == PASS_NEAR && is_preferred(rg) ? i / NEARBY : 0);
+}
+
+/* In the rgrp of its goal, the file may continue without a long run. */
+static bool
+is_candidate(const struct rgrp *rg, const struct search *s)
+{
+	return (!rgrp_lacks_run(rg, s->run) ||
+		   (s->pass == PASS_GOAL && rg->index == s->start)) &&
+	    eligible(rg, s->n, s->pass);
+}
+
+static bool
+has_run(struct rgrp *rg, const struct search *s)
+{
+	unsigned n = 1;
+	uint32_t i;
+
+	return s->run == 0 ||
+	    rgrp_find_long(rg, s->near->addr, s->near->goal, s->run, &n, &i) !=
+	    NULL;
+}
+
 /*
- * Never waits for another node, since the search may not need this rgrp.  A full
- * rgrp stays locked, so that the next search knows it without a read.
+ * A full rgrp stays locked, so that the next search knows it without a read.
+ * The passes that wait only look, in SH, so that all nodes can know that at once.
  */
 static void
 probe(struct rgrp *rg, void *arg)
@@ -224,41 +296,53 @@ probe(struct rgrp *rg, void *arg)
 	struct search *s = arg;
 	unsigned visit = rgrp_visit(rg);
 	struct gholder gh;
-	int error = rgrp_lock(rg, GLS_EX, GLF_TRY, &gh);
+	int error = s->pass > PASS_TRY ? rgrp_lock(rg, GLS_SH, 0, &gh) :
+					 rgrp_lock(rg, GLS_EX, GLF_TRY, &gh);
+	bool suits;
 
 	if (error == EAGAIN)
 		rg->refused = env_now(rg->fs->env);
 	if (error == EIO)
 		rg->unreadable = env_now(rg->fs->env);
+	if (error == 0)
+		report_unlinked(rg);
 	if (error == 0 && rg->hdr.free >= s->n) {
+		suits = !s->found && has_run(rg, s);
 		/* The other nodes need rgrps with room, too. */
-		gh.flags |= s->found ? visit : 0;
-		s->found = true;
+		gh.flags |= suits ? 0 : visit;
+		s->found |= suits;
 	}
 	glock_release(&gh);
 }
 
 static bool
-needs_probe(const struct rgrp *rg)
+needs_probe(const struct rgrp *rg, const struct search *s)
 {
-	return !(rg->current && rg->gl->state == GLS_EX) &&
-	    !lately(rg->fs, rg->unreadable);
+	if (is_known(rg) &&
+	    (rg->gl->state == GLS_EX || s->pass > PASS_TRY ||
+		is_full(rg, s->n)))
+		return false;
+	return !lately(rg->fs, rg->unreadable) && is_candidate(rg, s);
 }
 
-/* Loads a batch of the left rgrps from index at on; returns how many it passed. */
+/* Loads a batch from place i on; returns the first place that is left. */
 static unsigned
-load_ahead(struct gfs *fs, unsigned at, unsigned left, enum pass pass,
-    struct search s)
+load_ahead(struct gfs *fs, struct search *s, unsigned start, unsigned i)
 {
-	struct rgrp *v[RGRP_BATCH];
-	unsigned i, n = 0;
+	struct rgrp *v[RGRP_BATCH], *rg;
+	unsigned n = 0;
 
-	for (i = 0; i < left && n < RGRP_BATCH; i++) {
-		v[n] = fs->rgrps->byindex[(at + i) % fs->rgrps->n];
-		if (needs_probe(v[n]) && eligible(v[n], s.n, pass))
-			n++;
+	if (s->singles > 0) {
+		s->singles--;
+		return i;
 	}
-	rgrp_batch(fs, v, n, probe, &s);
+	for (; n < RGRP_BATCH &&
+	     (rg = find_place(fs->rgrps, s, start, i)) != NULL;
+	     i = step_from(rg, s, i))
+		if (needs_probe(rg, s))
+			v[n++] = rg;
+	s->found = false;
+	rgrp_batch(fs, v, n, probe, s);
 	return i;
 }
 
@@ -268,34 +352,36 @@ load_ahead(struct gfs *fs, unsigned at, unsigned left, enum pass pass,
  * and after a successful read of the superblock, unless it had room when last read.
  */
 static int
-try_all(struct gfs *fs, unsigned start, unsigned n, bool for_file,
-    enum pass pass, struct rgrp_hold *h)
+try_all(struct gfs *fs, struct search *s, struct rgrp_hold *h)
 {
-	struct rgrps *rs = fs->rgrps;
-	unsigned flags = pass <= PASS_TRY ? GLF_TRY : 0, i;
-	unsigned probes = 0, ahead = 0, kept;
+	const enum pass pass = s->pass;
+	const unsigned start = pass == PASS_NEAR ? fs->rgrps->next : s->start;
+	unsigned flags = pass <= PASS_TRY ? GLF_TRY : 0;
+	unsigned n = s->n, ahead = 0, kept, visit;
 	struct rgrp *rg;
 	int error, result = ENOSPC;
 	bool bad;
 
-	if (pass == PASS_NEAR)
-		start = rs->next;
-	for (i = 0; i < rs->n && (pass != PASS_GOAL || i < NEARBY); i++) {
+	for (unsigned i = 0; (rg = find_place(fs->rgrps, s, start, i)) != NULL;
+	     i = step_from(rg, s, i)) {
 		if (i % RGRP_BATCH == RGRP_BATCH - 1)
 			(void)env_pace(fs->env);
-		rg = rs->byindex[(start + i) % rs->n];
-		if (pass >= PASS_TRY && i >= ahead && needs_probe(rg) &&
-		    eligible(rg, n, pass) && ++probes > NEARBY)
-			ahead = i +
-			    load_ahead(fs, rg->index, rs->n - i, pass,
-				(struct search){ n, false });
-		if (!eligible(rg, n, pass))
+		if (i >= ahead && needs_probe(rg, s))
+			ahead = load_ahead(fs, s, start, i);
+		if (!is_candidate(rg, s))
 			continue;
 		bad =
 		    !rg->loaded && lately(fs, rg->unreadable) && disk_reads(fs);
 		/* rgrp_window.4 */
-		kept = pass <= PASS_TRY && for_file ? rgrp_window_kept(rg) : 0;
+		kept =
+		    pass <= PASS_TRY && s->for_file ? rgrp_window_kept(rg) : 0;
+		visit = rgrp_visit(rg);
 		error = try_rgrp(rg, n + kept, flags, h);
+		if (error == 0 && !has_run(rg, s)) {
+			h->gh.flags |= visit;
+			rgrp_release(h);
+			continue;
+		}
 		if (error == EIO && !fs->withdrawn) {
 			rg->unreadable = env_now(fs->env);
 			if (pass == PASS_FLUSHED && result == ENOSPC &&
@@ -309,15 +395,13 @@ try_all(struct gfs *fs, unsigned start, unsigned n, bool for_file,
 		if (error == EHOSTDOWN)
 			result = error;
 		rg->refused = env_now(fs->env);
-		if (pass == PASS_NEAR)
-			i += i / NEARBY;
 	}
 	return result;
 }
 
 /* Files that were removed lately are freed; a commit makes their room usable. */
 static int
-try_flushed(struct gfs *fs, unsigned start, unsigned n, struct rgrp_hold *h)
+try_flushed(struct gfs *fs, struct search *s, struct rgrp_hold *h)
 {
 	bool more = true;
 	int error = ENOSPC;
@@ -326,7 +410,7 @@ try_flushed(struct gfs *fs, unsigned start, unsigned n, struct rgrp_hold *h)
 		more = unlinked_drain(fs);
 		error = log_flush(fs, LHF_NORMAL);
 		if (error == 0)
-			error = try_all(fs, start, n, false, PASS_FLUSHED, h);
+			error = try_all(fs, s, h);
 	}
 	return error == ENOSPC && unlinked_postponed(fs) ? EHOSTDOWN : error;
 }
@@ -337,8 +421,10 @@ reserve_once(struct gfs *fs, struct ginode *near, unsigned n,
 {
 	bool for_dir = near != NULL && inode_is(near, S_IFDIR);
 	struct rgrp *rg;
-	enum pass pass;
-	unsigned start;
+	struct search s = { .near = near,
+		.n = n,
+		.singles = SINGLES,
+		.for_file = !for_dir };
 	int error;
 
 	memset(h, 0, sizeof(*h));
@@ -351,13 +437,20 @@ reserve_once(struct gfs *fs, struct ginode *near, unsigned n,
 	/* Nodes that take turns in a directory each stay in their own rgrp. */
 	if (rg != NULL && for_dir && !eligible(rg, n, PASS_GOAL))
 		rg = NULL;
-	start = rg != NULL ? rg->index : fs->rgrps->next;
-	for (pass = PASS_GOAL; pass < PASS_END; pass++) {
-		error = pass == PASS_FLUSHED ?
-		    try_flushed(fs, start, n, h) :
-		    try_all(fs, start, n, !for_dir, pass, h);
-		if (!found_none(error))
-			break;
+	s.start = rg != NULL ? rg->index : fs->rgrps->next;
+	s.run = near != NULL ? rgrp_run_for(near, n) : 0;
+	error = ENOSPC;
+	for (; s.run >= FAR_RUN && found_none(error) && s.pass <= PASS_TRY;
+	     s.pass++)
+		error = try_all(fs, &s, h);
+	s.run = 0;
+	for (s.pass = PASS_GOAL; found_none(error) && s.pass < PASS_END;
+	     s.pass++) {
+		/* A batch disturbs the other nodes, unless the rgrps are full. */
+		if (s.pass > PASS_TRY)
+			s.singles = s.pass < PASS_ALL ? SINGLES : 0;
+		error = s.pass == PASS_FLUSHED ? try_flushed(fs, &s, h) :
+						 try_all(fs, &s, h);
 	}
 	if (error == 0)
 		fs->rgrps->next = h->rg->index;
@@ -642,8 +735,8 @@ rgrp_alloc_blocks(struct rgrp_hold *h, struct ginode *ip, uint64_t goal,
 	uint32_t i;
 
 	ASSERT(trans_active(rg->fs));
-	bi = rgrp_find_free(rg, ip != NULL ? ip->addr : RGRP_NO_FILE, goal, n,
-	    &i);
+	bi = ip != NULL ? rgrp_find_for(rg, ip, goal, n, &i) :
+			  rgrp_find_free(rg, RGRP_NO_FILE, goal, n, &i);
 	if (bi == NULL)
 		return ENOSPC;
 	set_state(bi, i, *n, GFS2_BLKST_USED);
@@ -730,6 +823,7 @@ committed(struct bh *bh, const uint8_t *image)
 		return;
 	rg->pending -= bi->pending;
 	bi->pending = 0;
+	rg->no_run = 0; /* rgrp_window.6 */
 	/* One commit can free thousands of bitmaps, and nothing else runs. */
 	len = (bi->nblocks + 3) / 4;
 	if (!rg->fs->opts.discard &&

@@ -78,6 +78,7 @@ struct rgrp {
 	struct rgrp_ahead ahead[2];	/* files, directories */
 	struct rgrp_window *windows;	/* rgrp_window.c; oldest first */
 	unsigned	 nwindows;
+	unsigned	 no_run;	/* rgrp_window.6; 0: unknown */
 	unsigned	 nbits;
 	struct rgrp_bits *bits;
 };
@@ -205,6 +206,19 @@ bool	 rgrp_peek(struct gfs *, struct rgrp_walk *, unsigned end);
 #define RGRP_NO_FILE	UINT64_MAX	/* avoids all windows */
 struct rgrp_bits *rgrp_find_free(struct rgrp *, uint64_t owner, uint64_t goal,
 	    unsigned *n, uint32_t *i);
+/* rgrp_window.5: the run that a file prefers for n more blocks, or 0. */
+unsigned rgrp_run_for(const struct ginode *, unsigned n);
+/* rgrp_find_free(), but only behind the goal or in a run of min blocks. */
+struct rgrp_bits *rgrp_find_long(struct rgrp *, uint64_t owner, uint64_t goal,
+	    unsigned min, unsigned *n, uint32_t *i);
+/* rgrp_find_free() for a file, in the longest kind of run that it prefers. */
+struct rgrp_bits *rgrp_find_for(struct rgrp *, const struct ginode *,
+	    uint64_t goal, unsigned *n, uint32_t *i);
+static inline bool
+rgrp_lacks_run(const struct rgrp *rg, unsigned n)
+{
+	return rg->no_run != 0 && n >= rg->no_run;
+}
 /* The file has got n blocks from i on; its goal and count do not show that yet. */
 void	 rgrp_window_note(struct rgrp *, const struct ginode *, uint32_t i,
 	    unsigned n);

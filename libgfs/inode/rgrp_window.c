@@ -17,6 +17,11 @@
  * rgrp_window.4  The windows for dinodes (rgrp_ahead.c) count as those of a
  *     closed file, but zeroed runs avoid them too.  A write that would need
  *     their blocks first tries the rgrps that need no wait.
+ * rgrp_window.5  A file that cannot continue behind its last block prefers a
+ *     run of about its own size, up to LONG_RUN.  Small gaps are left to small
+ *     files, until no other space is near.
+ * rgrp_window.6  An rgrp remembers that it lacks such a run, until blocks are
+ *     freed there.  That is only a hint, and outlasts the glock.
  */
 
 #include "inode.h"
@@ -24,6 +29,8 @@
 
 enum {
 	WINDOW_BYTES = 8 << 20,
+	LONG_RUN = 256, /* blocks */
+	SHORT_RUN = 16,
 	FILE_MIN = 8,  /* blocks; smaller files stay close together */
 	RUNS_MAX = 16, /* windows for the dinodes of files, or of directories */
 	WINDOWS_MAX = 128 /* in one rgrp */
@@ -138,6 +145,56 @@ rgrp_find_free(struct rgrp *rg, uint64_t owner, uint64_t goal, unsigned *n,
 			return bi;
 	} while (shrink_windows(rg));
 	return NULL;
+}
+
+unsigned
+rgrp_run_for(const struct ginode *ip, unsigned n)
+{
+	unsigned run = LONG_RUN;
+
+	while (run > ip->blocks + n)
+		run /= 4;
+	return run >= SHORT_RUN && inode_is(ip, S_IFREG) ? run : 0;
+}
+
+struct rgrp_bits *
+rgrp_find_long(struct rgrp *rg, uint64_t owner, uint64_t goal, unsigned min,
+    unsigned *n, uint32_t *i)
+{
+	const uint64_t data0 = rg->ri.data0;
+	const uint32_t total = rg->ri.data;
+	uint32_t from = goal - data0 < total ? (uint32_t)(goal - data0) : 0;
+	struct rgrp_bits *bi;
+	unsigned len;
+
+	for (uint64_t passed = 0; passed < total; from = (*i + len) % total) {
+		len = MAX(*n, min);
+		bi = find_outside(rg, owner, data0 + from, &len, i);
+		if (bi == NULL)
+			break;
+		if (len >= min || data0 + *i - goal <= 1) { /* rgrp_window.3 */
+			*n = MIN(*n, len);
+			return bi;
+		}
+		if (rgrp_lacks_run(rg, min))
+			break;
+		passed += (*i >= from ? *i - from : total - from + *i) + len;
+	}
+	if (!rgrp_lacks_run(rg, min))
+		rg->no_run = min;
+	return NULL;
+}
+
+struct rgrp_bits *
+rgrp_find_for(struct rgrp *rg, const struct ginode *ip, uint64_t goal,
+    unsigned *n, uint32_t *i)
+{
+	struct rgrp_bits *bi = NULL;
+
+	for (unsigned run = rgrp_run_for(ip, *n);
+	     bi == NULL && run >= SHORT_RUN; run /= 4)
+		bi = rgrp_find_long(rg, ip->addr, goal, run, n, i);
+	return bi != NULL ? bi : rgrp_find_free(rg, ip->addr, goal, n, i);
 }
 
 static void
