@@ -7,7 +7,7 @@
 # for the one before, so trips times the latency are the run time on a real array.
 # The table goes to stdout and BUILD/bench/san.txt.  The exit status is 1 if a row
 # misses its aim.
-#   ROWS     names from san-rows.sh (all)
+#   ROWS     names from san-rows.sh (all without an underscore)
 #   SYSTEMS  ext4, xfs and ours, in this order (all)
 #   DELAY    microseconds (2000); busy processors add trips, unless this is raised
 #   OPTS     options for mount.gfs
@@ -30,7 +30,7 @@ D=${LABROOT:-/tmp/clusterd-lab}/$LAB
 known=$(sed -n 's/^row_\([a-z0-9]*\)().*/\1/p' "$top/regress/bench/san-rows.sh" | xargs)
 : "${ROWS:=$known}" "${SYSTEMS:=ext4 xfs ours}" "${DELAY:=2000}"
 takes "$(echo "$ROWS" | wc -w) * $(echo "$SYSTEMS" | wc -w) * $DELAY / 2000" \
-    "$ROWS" aged=10 huge=20 recovery=40
+    "$ROWS" aged=10 huge=20 recovery=40 idle=40 pause=20 many_files=600 vast_volume=300
 format='%-10s %-4s %7s %6s %6s %6s %5s %5s %5s  %s\n'
 out=$O/bench/san.txt size='' missed=''
 
@@ -74,6 +74,8 @@ remove_disks() {
 	for ARRAY in "$W/ext4" "$W/xfs" "$W/ours"; do array_down; done
 }
 
+make_volume() { "$O/sbin/mkfs.gfs" --alone --socket "$W/none" -OqK -t demo:data -j 2 "$@" "$dev"; }
+
 # make_disks GIB: new volumes with each mkfs's defaults; small ones get mounted.
 make_disks() {
 	[ "$size" != "$1" ] || return 0
@@ -90,11 +92,12 @@ make_disks() {
 	for name in $SYSTEMS; do
 		use_system "$name"
 		case $system$size in
-		ours*) "$O/sbin/mkfs.gfs" --alone --socket "$W/none" -OqK -t demo:data -j 2 "$dev" ;;
-		ext464) mkfs.ext4 -qF -E nodiscard,lazy_itable_init=0 "$dev" ;;
+		ours16) make_volume -r 32 -J 32 ;;
+		ours*) make_volume ;;
+		ext416 | ext464) mkfs.ext4 -qF -E nodiscard,lazy_itable_init=0 "$dev" ;;
 		xfs*) mkfs.xfs -qfK -m reflink=0 "$dev" ;; # so that cp copies
 		esac || fail "mkfs for $system failed"
-		[ "$size" -eq 64 ] || continue
+		[ "$size" -le 64 ] || continue
 		mount_on alpha
 		! is_ours || mount_on beta
 	done
@@ -146,6 +149,8 @@ for wanted in $ROWS; do
 	row=$wanted
 	case $row in
 	huge | recovery) make_disks 51200 ;;
+	vast_volume) make_disks 102400 ;;
+	full | gaps) make_disks 16 ;;
 	aged) make_disks 8192 ;;
 	*) make_disks 64 ;;
 	esac

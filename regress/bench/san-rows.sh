@@ -101,6 +101,59 @@ row_truncate() {
 	count 'trips<=100' run 'truncate -s 0 image && sync image && rm image'
 }
 
+# tar reads 32 MiB on beta, while alpha writes to the file five times a second.
+back_up() {
+	run 'tar cf - vm 2>/dev/null | cat >/dev/null' "$1"
+	echo "reader=$(array "$1" count trips)" >"$W/reader"
+}
+back_up_guest() {
+	{ sleep 0.3; back_up "$1"; } | run "sanload -s -i 200 -n $DELAY watch vm" >/dev/null &&
+	    cat "$W/reader"
+}
+row_backup() {
+	need vm "sanload -n 32 $MIB append vm"
+	node=alpha
+	! is_ours || node=beta
+	count 'reader<=160' back_up_guest $node
+	run 'rm vm'
+}
+
+# time_cpu LINE: the milliseconds of the processor that the line takes, in its
+# programs and in alpha's mount.
+time_cpu() {
+	probe="for p in \$(pgrep mount.gfs); do cat /proc/\$p/task/*/schedstat; done"
+	run "$probe | sed 's/^/-/' && bash -c 'TIMEFORMAT=\"%3Ue9 %3Se9\"; time { $1; }' 2>&1 && $probe" >"$W/cpu"
+	awk '{ ns += $1 + (NF == 2) * $2 } END { printf "cpu=%d\n", ns / 1e6 }' "$W/cpu"
+}
+row_free() {
+	made=$(time_cpu 'fallocate -l 8G old && sync old') || exit 2
+	count "cpu<=2*${made#cpu=}" time_cpu 'truncate -s 0 old && sync old'
+	run 'rm old'
+}
+# Ten idle seconds with 20,000 cached inodes, and a file open for writing.
+row_idle() {
+	run "mkdir idle && sanload -p 4 -n 5000 create idle/f% && $SYNC && sleep 50"
+	count 'cpu<=20' time_cpu 'sleep 10 3<>idle/f0.0'
+	run "rm -r idle && $SYNC"
+}
+
+# A freeze and an unmount just after the removal of 4 and of 40 GiB.
+remove_and() { on alpha "rm $dir/old && $1"; }
+row_pause() {
+	is_ours || return 0
+	for gib in 4 40; do
+		need old "fallocate -l ${gib}G old"
+		row=freeze${gib}G
+		count 'trips<=150' remove_and "$O/sbin/gfs freeze $dir >/dev/null"
+		on alpha "$O/sbin/gfs thaw $dir >/dev/null"
+		need old "fallocate -l ${gib}G old"
+		row=umount${gib}G
+		count 'trips<=150' remove_and "umount $dir"
+		mount_on alpha
+	done
+	size=used
+}
+
 # Two nodes: a tree that the other node has just written, and one shared folder.
 row_peer() {
 	is_ours || return 0
@@ -138,6 +191,25 @@ row_replay() {
 	fi
 }
 
+# 16 GiB in 512 groups.  A new image of 32 MiB, after discards of 16 KiB.
+row_gaps() {
+	need old 'fallocate -l 64M old && sanload -n 2048 -b 16384 punch old'
+	need new 'dd if=/dev/zero of=new bs=1M count=32 oflag=direct conv=fsync status=none'
+	count 'reads<=80' run 'dd if=new of=/dev/null bs=1M iflag=direct status=none'
+}
+# The nodes in turn write to the full volume.
+row_full() {
+	# shellcheck disable=SC2016 # for the node's shell
+	run 'truncate -s 1G alpha beta && fallocate -l $(($(stat -f -c %a .) * 4070)) most'
+	run "! dd if=/dev/zero of=rest bs=1M 2>/dev/null && sync rest"
+	for node in $(! is_ours || echo beta) alpha; do
+		row=full-$node
+		count 'trips<=32' run "dd if=/dev/zero of=$node bs=1M count=1 seek=100 \
+		    oflag=direct conv=notrunc 2>&1 | grep -q 'No space'" "$node"
+	done
+	! is_ours || size=used
+}
+
 # 8 TB, of which 7 are full: an old file grows, and is then read 2,000 times.
 row_aged() {
 	is_ours || return 0
@@ -173,5 +245,50 @@ row_recovery() {
 	mount_on beta
 	run 'mkdir crash && sanload -s -n 26000 create crash/f'
 	count 'trips<=500' lose_node
+	size=used
+}
+
+# The long rows measure work at two sizes, beside a synced writer on each node.
+watch_both() {
+	rm -f "$W/succeeded"
+	watch="sanload -s -i 20 -n $DELAY watch"
+	{ sleep 0.2; run "$1" "${2:-}" >/dev/null; : >"$W/succeeded"; } |
+	    { run "$watch guest0" >"$W/wait"; echo; } | run "$watch guest1" beta >"$W/other" &&
+	    [ -e "$W/succeeded" ] && echo "$(cat "$W/wait") other_$(cat "$W/other")"
+}
+# beside ROW LINE [NODE]
+beside() { row=$1; count '' watch_both "$2" "${3:-}"; }
+make_guests() { run "sanload $MIB append guest0"; run "sanload $MIB append guest1" beta; }
+
+# One directory of 100,000 files, and of a million.
+row_many_files() {
+	is_ours || return 0
+	make_guests
+	for k in 100 1000; do
+		run 'mkdir many'
+		beside "make${k}k" "sanload -n ${k}000 create many/f"
+		beside "frz${k}k" "$O/sbin/gfs freeze . -- true" beta
+		beside "list${k}k" 'ls -f many' beta
+		beside "du${k}k" 'du -s many' beta
+		beside "rm${k}k" "rm -r many && sleep 2 && $SYNC" beta
+	done
+}
+# Images of 50 and 500 GiB on a volume of 100 TiB.
+row_vast_volume() {
+	is_ours || return 0
+	row=mount100T
+	count '' mount_on alpha
+	mount_on beta
+	make_guests
+	beside ask125T '! fallocate -l 125T image 2>&1'
+	for gib in 50 500; do
+		run "fallocate -l ${gib}G image && truncate -s +1G image"
+		beside "seek${gib}G" 'sanload seek image' beta
+		beside "cut${gib}G" 'truncate -s 0 image && sync image' beta
+	done
+	beside frz100T "$O/sbin/gfs freeze . -- true"
+	# Less than the volume, but more than is free.
+	run 'fallocate -l 10G image && sync image'
+	beside count100T "! fallocate -l $(($(run 'stat -f -c %f .') * 4088)) more 2>&1"
 	size=used
 }

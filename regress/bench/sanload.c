@@ -2,11 +2,13 @@
 /* Copyright (c) 2026 The clusterd authors */
 
 /*
- * sanload [-p PROCESSES] [-n COUNT] [-b BYTES] [-w PERCENT] [-rs] WORK PATH
+ * sanload [-p PROCESSES] [-n COUNT] [-b BYTES] [-w PERCENT] [-i MS] [-rs]
+ *     WORK PATH
  *
  * The workloads of bench-san.sh.  A final % in PATH becomes the number of the
  * process.  -r chooses random places, -s syncs after each step, and -w is the
- * share of writes.  The random numbers are the same in each run.
+ * share of writes.  -i is the pause between the writes of "watch".  The random
+ * numbers are the same in each run.
  */
 
 #include <sys/ioctl.h>
@@ -38,7 +40,7 @@ enum {
 
 static _Alignas(BLOCK) uint8_t buf[MIB];
 static char path[PATH_MAX];
-static long process, count = 1, bytes = BLOCK, write_share;
+static long process, count = 1, bytes = BLOCK, write_share, pause_ms;
 static bool at_random, synced;
 
 static long
@@ -245,8 +247,19 @@ watch_waits(void)
 			MUST(fdatasync(fd));
 		wait = now_us() - began;
 		longest = MAX(longest, wait);
-	} while (poll(&input, 1, 0) == 0);
+	} while (poll(&input, 1, (int)pause_ms) == 0);
 	printf("wait=%ld\n", longest / count);
+}
+
+/* Discards BYTES, and keeps as many, COUNT times. */
+static void
+punch_gaps(void)
+{
+	int fd = open_file(path, O_WRONLY);
+
+	for (long i = 0; i < count; i++)
+		MUST(fallocate(fd, FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE,
+		    2 * i * bytes, bytes));
 }
 
 static void
@@ -300,6 +313,7 @@ static const struct work {
 	{ "grow", grow_four_files },
 	{ "link", link_names },
 	{ "mail", deliver_mails },
+	{ "punch", punch_gaps },
 	{ "read", read_blocks },
 	{ "seek", seek_hole },
 	{ "tree", make_tree },
@@ -337,10 +351,13 @@ main(int argc, char **argv)
 	long processes = 1;
 	int c;
 
-	while ((c = getopt(argc, argv, "b:n:p:rsw:")) != -1) {
+	while ((c = getopt(argc, argv, "b:i:n:p:rsw:")) != -1) {
 		switch (c) {
 		case 'b':
 			bytes = strtol(optarg, NULL, 10);
+			break;
+		case 'i':
+			pause_ms = strtol(optarg, NULL, 10);
 			break;
 		case 'n':
 			count = strtol(optarg, NULL, 10);
