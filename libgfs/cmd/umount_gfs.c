@@ -68,13 +68,19 @@ usage(void)
 	exit(EX_USAGE_UMOUNT);
 }
 
-/* Megabytes that the mount's process has written. */
+/* A counter of the mount's process in /proc/PID/io. */
+static unsigned long long
+read_counter(int pid, const char *name)
+{
+	int64_t bytes = pid > 0 ? procfs_number(pid, "io", name) : 0;
+
+	return (unsigned long long)MAX(bytes, 0);
+}
+
 static unsigned long long
 written_mb(int pid)
 {
-	int64_t bytes = pid > 0 ? procfs_number(pid, "io", "write_bytes:") : 0;
-
-	return (unsigned long long)MAX(bytes, 0) / 1000000;
+	return read_counter(pid, "write_bytes:") / 1000000;
 }
 
 static enum hold_writes
@@ -92,16 +98,17 @@ report_progress(int pid, const char *source, unsigned long long mb)
 {
 	static unsigned long long before = -1ULL;
 	static unsigned stalls;
+	unsigned long long moved = mb + read_counter(pid, "read_bytes:");
 
 	warnx("waiting for process %d, which is writing the remaining data to "
 	      "%s: %llu MB so far%s",
 	    pid, source, mb,
-	    mb != before ?
+	    moved != before ?
 		"" :
 		"; no progress: clustershell -c status shows whether its "
 		"cluster is blocked");
-	stalls = mb == before ? stalls + 1 : 0;
-	before = mb;
+	stalls = moved == before ? stalls + 1 : 0;
+	before = moved;
 	if (stalls < STALLS_MAX)
 		return true;
 	warnx(

@@ -16,18 +16,33 @@
  *     while the gate closes, and is refused afterwards.
  * gate.5  Closing may wait for a node that hangs.  So until the journal is
  *     frozen, the gate opens by itself at the time limit.
+ * gate.6  A freeze does not wait for work that grows with a file or the volume.
+ *     Such work ends with ERESTART, in a state that a crash could leave.  The
+ *     outermost change then releases its glocks, leaves the gate, and continues
+ *     after the thaw.  That includes the asker, whose gate closes last, because
+ *     the other nodes may need its glocks.  The files of gate.3 are exempt.
+ * gate.7  No deleter stops while a change that has waited for space is inside.
+ *     A writeback cannot restart, and would lose its data.
+ * gate.8  An unmount lets deleters finish LAST_BLOCKS in all, so that ordinary
+ *     removals leave no orphan for fsck.gfs2 to report.
  */
 
 #include <errno.h>
 
 #include "fs.h"
 
+enum {
+	SHORT_BLOCKS = 4096, /* work on so many is always finished */
+	LAST_BLOCKS = 300000,
+	POLL_US = 100000 /* for gate.3, while the asker's gate is open */
+};
+
 bool
 gate_blocks(const struct gfs *fs, const struct ginode *ip)
 {
 	const struct gate *g = &fs->gate;
 
-	if (g->state == GATE_OPEN || *env_changes() > 0) /* gate.2 */
+	if (g->state == GATE_OPEN || env_change()->depth > 0) /* gate.2 */
 		return false;
 	if (g->state == GATE_CLOSING && ip != NULL && ip->gl->lent == GLS_EX)
 		return false; /* gate.3 */
@@ -58,9 +73,12 @@ gate_await(struct gfs *fs, const struct ginode *ip)
 }
 
 static void
-pass_gate(struct gfs *fs)
+pass_gate(struct gfs *fs, const struct ginode *ip)
 {
-	fs->gate.inside += (*env_changes())++ == 0;
+	if (env_change()->depth++ > 0)
+		return;
+	env_change()->file = ip;
+	fs->gate.inside++;
 }
 
 int
@@ -69,7 +87,7 @@ gate_enter(struct gfs *fs, const struct ginode *ip)
 	int error = fs->readonly && !fs->withdrawn ? EROFS : gate_await(fs, ip);
 
 	if (error == 0)
-		pass_gate(fs);
+		pass_gate(fs, ip);
 	return error;
 }
 
@@ -80,15 +98,103 @@ gate_try(struct gfs *fs)
 	if (fs->readonly || fs->withdrawn ||
 	    (fs->gate.state != GATE_CLOSING && gate_blocks(fs, NULL)))
 		return false;
-	pass_gate(fs);
+	pass_gate(fs, NULL);
 	return true;
 }
 
 void
 gate_leave(struct gfs *fs)
 {
-	ASSERT(*env_changes() > 0);
-	fs->gate.inside -= --*env_changes() == 0;
+	struct env_change *c = env_change();
+
+	ASSERT(c->depth > 0);
+	if (--c->depth > 0)
+		return;
+	fs->gate.inside--;
+	fs->gate.needy -= c->needy;
+	*c = (struct env_change){ 0 };
+}
+
+enum gate_manner
+gate_set_manner(enum gate_manner manner)
+{
+	enum gate_manner old = (enum gate_manner)env_change()->manner;
+
+	env_change()->manner = manner;
+	return old;
+}
+
+int
+gate_begin(struct gfs *fs, const struct ginode *ip)
+{
+	int error = gate_enter(fs, ip);
+
+	if (error == 0 && env_change()->depth == 1)
+		(void)gate_set_manner(GATE_RESTART);
+	return error;
+}
+
+/* gate.6 */
+static bool
+is_wanted(const struct gfs *fs, const struct ginode *ip)
+{
+	return fs->gate.wanted && env_now(fs->env) < fs->gate.until &&
+	    (ip == NULL || ip->gl->lent != GLS_EX);
+}
+
+bool
+gate_restart(struct gfs *fs, const struct ginode *ip, int *error)
+{
+	if (*error != ERESTART || env_change()->depth > 0)
+		return false;
+	env_halfway(false);
+	while (is_wanted(fs, ip) && !fs->withdrawn && !env_stopped())
+		(void)env_wait(fs->env, &fs->gate.wq,
+		    env_now(fs->env) + POLL_US);
+	*error = env_stopped() ? EINTR : 0;
+	return *error == 0;
+}
+
+bool
+gate_defers(const struct gfs *fs)
+{
+	const struct gate *g = &fs->gate;
+
+	return (g->needy == 0 || g->state > GATE_CLOSING) &&
+	    (g->ending || is_wanted(fs, NULL));
+}
+
+int
+gate_check(struct gfs *fs, uint64_t blocks)
+{
+	struct env_change *c = env_change();
+	struct gate *g = &fs->gate;
+
+	if (blocks <= SHORT_BLOCKS || c->manner == GATE_FINISH)
+		return 0;
+	if (c->manner == GATE_RESTART && g->ending && env_stopped())
+		return EINTR;
+	if (c->manner == GATE_RESTART)
+		return is_wanted(fs, c->file) ? ERESTART : 0;
+	if (!gate_defers(fs))
+		return 0;
+	if (g->wanted || blocks > LAST_BLOCKS - g->finished)
+		return ERESTART;
+	g->finished += blocks; /* gate.8 */
+	c->manner = GATE_FINISH;
+	return 0;
+}
+
+bool
+gate_need_space(struct gfs *fs)
+{
+	struct env_change *c = env_change();
+
+	if (c->depth > 0 && !c->needy) {
+		c->needy = true;
+		fs->gate.needy++;
+	}
+	return c->manner == GATE_RESTART || c->file != NULL;
 }
 
 bool

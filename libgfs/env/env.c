@@ -70,7 +70,7 @@ struct fiber {
 	bool halfway;
 	bool refusable;
 	bool quiet;
-	unsigned changes;
+	struct env_change change;
 	void (*fn)(void *);
 	void *arg;
 	void *local;
@@ -393,7 +393,7 @@ env_spawn(struct env *env, void (*fn)(void *), void *arg, const char *name)
 	f->wq = NULL;
 	f->timed = f->timedout = f->done = false;
 	f->stopped = f->halfway = f->refusable = f->quiet = false;
-	f->changes = 0;
+	f->change = (struct env_change){ 0 };
 	TAILQ_INSERT_TAIL(&env->all, f, all);
 	env->alive++;
 	make_runnable(env, f);
@@ -572,11 +572,11 @@ env_set_refusable(bool on)
 	return was;
 }
 
-unsigned *
-env_changes(void)
+struct env_change *
+env_change(void)
 {
 	ASSERT(self != NULL && self->current != NULL);
-	return &self->current->changes;
+	return &self->current->change;
 }
 
 uint64_t

@@ -111,8 +111,14 @@ bool	 env_set_refusable(bool);
 /* damage.6: the fiber reads ahead.  The same conventions; the getter anywhere. */
 bool	 env_quiet(void);
 bool	 env_set_quiet(bool);
-/* For gate.c: the depth of the fiber's nested changes; 0 at the start. */
-unsigned *env_changes(void);
+/* For gate.c: the fiber's change of the volume; zeroed at the start. */
+struct env_change {
+	unsigned	 depth;		/* of nested changes */
+	unsigned	 manner;	/* enum gate_manner */
+	bool		 needy;		/* gate.7 */
+	const void	*file;		/* of the outermost change, or NULL */
+};
+struct env_change *env_change(void);
 uint64_t env_now(struct env *);		/* anywhere */
 uint64_t env_wall_ns(struct env *);	/* anywhere */
 void	 env_yield(struct env *);

@@ -482,7 +482,13 @@ void
 glock_drop_all(struct gfs *fs)
 {
 	struct glockd *gd = fs->glockd;
+	struct glock *gl;
 
+	/* A caller has given up, and another node may keep the file for long. */
+	RB_FOREACH(gl, glock_tree, &fs->glocks.tree)
+		if (!fs->withdrawn && gl->busy && gl->type == GL_INODE &&
+		    gl->target > gl->state && TAILQ_EMPTY(&gl->waiters))
+			(void)fs->lmops->cancel(fs->lm, &gl->lm);
 	do {
 		while (!fs->withdrawn && gd->nbusy > 0)
 			env_wait(fs->env, &gd->idle, UINT64_MAX);

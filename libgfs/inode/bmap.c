@@ -306,3 +306,17 @@ bmap_need(const struct ginode *ip, uint64_t lblk, uint64_t n)
 	}
 	return (unsigned)MIN(need, (uint64_t)UINT32_MAX);
 }
+
+int
+bmap_skip_hole(struct ginode *ip, uint64_t *lblk, uint64_t end)
+{
+	struct extent ext;
+	int error;
+
+	for (; *lblk < end; *lblk += ext.len) {
+		error = bmap_map(ip, *lblk, end - *lblk, false, &ext);
+		if (error != 0 || ext.blkno != 0)
+			return error;
+	}
+	return 0;
+}

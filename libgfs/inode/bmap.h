@@ -13,8 +13,12 @@ struct extent { uint64_t blkno; uint64_t len; bool new; };
 /* create: in a transaction, with bmap_need() blocks reserved in ip->res. */
 int	 bmap_map(struct ginode *, uint64_t lblk, uint64_t maxlen, bool create,
 	    struct extent *);		/* hole: blkno 0 */
+/* Moves *lblk to the next block that exists, or to end. */
+int	 bmap_skip_hole(struct ginode *, uint64_t *lblk, uint64_t end);
 int	 bmap_unstuff(struct ginode *);		/* in a transaction */
 int	 bmap_truncate(struct ginode *, uint64_t size);	/* own transactions */
+/* Only the first of those; the file must not grow. */
+int	 bmap_cut(struct ginode *, uint64_t size);
 int	 bmap_resume_truncate(struct ginode *);
 
 struct metapath {
@@ -49,9 +53,11 @@ int	 bmap_check_range(struct ginode *, uint64_t lblk, uint64_t end);
 int	 bmap_check_tail(struct ginode *, uint64_t off);
 /*
  * Frees every block that maps nothing but blocks from lblk on and before end;
- * own transactions, after bmap_check_range().
+ * own transactions, after bmap_check_range().  After ERESTART, the blocks
+ * before *left remain; left may be NULL.
  */
-int	 bmap_free_range(struct ginode *, uint64_t lblk, uint64_t end);
+int	 bmap_free_range(struct ginode *, uint64_t lblk, uint64_t end,
+	    uint64_t *left);
 /*
  * Frees single blocks that hang on the inode otherwise (leaves, attributes):
  * one transaction that also logs the dinode, and in which clear() removes

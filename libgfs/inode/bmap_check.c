@@ -29,6 +29,7 @@ struct run {
 struct check {
 	struct ginode *ip;
 	uint64_t from, end; /* logical blocks */
+	uint64_t blocks;    /* in the range, at most */
 	uint64_t seen;	    /* pointers */
 	uint64_t most;	    /* the device has at least so many blocks */
 	struct run *runs;
@@ -94,7 +95,9 @@ check_batch(struct check *c)
 			    "the file uses it twice");
 		env_halfway(false);
 		(void)env_pace(ip->fs->env);
-		error = rgrp_confirm(ip, r->blkno, 1);
+		error = gate_check(ip->fs, c->blocks);
+		if (error == 0)
+			error = rgrp_confirm(ip, r->blkno, 1);
 		if (error != 0)
 			break;
 		if (i == loaded)
@@ -153,6 +156,9 @@ walk_pointers(struct check *c, uint64_t blkno, unsigned level, uint64_t lblk,
 	int error;
 
 	(void)env_pace(fs->env);
+	error = gate_check(fs, c->blocks);
+	if (error != 0)
+		return error;
 	error = cache_read_meta(ip->gl, blkno,
 	    level == 0 ? GFS2_METATYPE_DI : GFS2_METATYPE_IN, &bh);
 	if (error != 0)
@@ -185,6 +191,7 @@ bmap_check_range(struct ginode *ip, uint64_t lblk, uint64_t end)
 
 	if (ip->height == 0 || lblk >= end)
 		return 0;
+	c.blocks = MIN(ip->blocks, end - lblk);
 	c.most = dev_size(fs->dev) >> fs->bshift;
 	error = walk_pointers(&c, ip->addr, 0, 0,
 	    bmap_capacity(fs, ip->height) / fs->diptrs);

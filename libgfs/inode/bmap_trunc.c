@@ -14,7 +14,8 @@
  * T3  the last transaction clears the flag and, at size 0, makes the file
  *     stuffed again;
  * T4  a hole in the middle needs no flag: each transaction of T2 leaves a file
- *     that has a part of the hole.
+ *     that has a part of the hole;
+ * T5  so the work can stop between two transactions, for gate.6.
  */
 
 #include <errno.h>
@@ -33,6 +34,8 @@ struct strip {
 	struct metapath first;
 	struct metapath last;		    /* unless all the rest goes */
 	uint64_t way[GFS2_MAX_META_HEIGHT]; /* blocks from the dinode down */
+	uint64_t nth[GFS2_MAX_META_HEIGHT]; /* their places in their levels */
+	uint64_t from, end;		    /* logical blocks that are left */
 };
 
 /* A block that leads to itself would be freed while it is worked on. */
@@ -142,7 +145,10 @@ strip_data(struct strip *s, struct bh *bh, unsigned level, unsigned low,
 		}
 		env_halfway(false); /* T1, T4 */
 		env_yield(fs->env);
-		error = bmap_check_ptr(s->ip, bh->blkno, ptr);
+		s->end = s->nth[level] * fs->inptrs + idx;
+		error = gate_check(fs, MIN(s->ip->blocks, s->end - s->from));
+		if (error == 0)
+			error = bmap_check_ptr(s->ip, bh->blkno, ptr);
 		if (error == 0)
 			error = rgrp_hold_block(fs, ptr, &h);
 		if (error != 0)
@@ -217,6 +223,7 @@ strip_block(struct strip *s, struct bh *bh, unsigned level, struct edges e)
 			return error;
 		below.first = e.first && i == low;
 		below.last = e.last && i == end - 1;
+		s->nth[level + 1] = s->nth[level] * fs->inptrs + i;
 		error = strip_block(s, child, level + 1, below);
 		cache_put(child);
 		if (error == 0 && all_below(s, level + 1, below))
@@ -228,9 +235,9 @@ strip_block(struct strip *s, struct bh *bh, unsigned level, struct edges e)
 }
 
 int
-bmap_free_range(struct ginode *ip, uint64_t lblk, uint64_t end)
+bmap_free_range(struct ginode *ip, uint64_t lblk, uint64_t end, uint64_t *left)
 {
-	struct strip s = { .ip = ip };
+	struct strip s = { .ip = ip, .from = lblk, .end = end };
 	struct edges e = { .first = true };
 	struct bh *bh;
 	int error;
@@ -245,6 +252,8 @@ bmap_free_range(struct ginode *ip, uint64_t lblk, uint64_t end)
 		return error;
 	error = strip_block(&s, bh, 0, e);
 	cache_put(bh);
+	if (left != NULL)
+		*left = s.end;
 	return error;
 }
 
@@ -292,7 +301,7 @@ free_behind(struct ginode *ip)
 	int error;
 
 	error = bmap_free_range(ip, (ip->size + fs->bsize - 1) >> fs->bshift,
-	    UINT64_MAX);
+	    UINT64_MAX, NULL);
 	if (error == 0)
 		error = trunc_end(ip);
 	return error;
@@ -307,8 +316,8 @@ bmap_resume_truncate(struct ginode *ip)
 }
 
 /* T1 */
-static int
-shrink(struct ginode *ip, uint64_t size)
+int
+bmap_cut(struct ginode *ip, uint64_t size)
 {
 	struct gfs *fs = ip->fs;
 	int error;
@@ -326,7 +335,15 @@ shrink(struct ginode *ip, uint64_t size)
 			ip->diskflags |= GFS2_DIF_TRUNC_IN_PROG;
 		error = inode_update(ip);
 	}
-	error = trans_close(fs, error);
+	return trans_close(fs, error);
+}
+
+static int
+shrink(struct ginode *ip, uint64_t size)
+{
+	struct gfs *fs = ip->fs;
+	int error = bmap_cut(ip, size);
+
 	if (error != 0 || ip->height == 0)
 		return error;
 	error = free_behind(ip);

@@ -340,11 +340,15 @@ dir_dealloc(struct ginode *dip)
 		return damage_found(dip->gl, dip->addr, "directory: depth %u",
 		    dip->depth);
 	while (dl.slot < 1u << dip->depth) {
-		error = dir_table_get(dip, dl.slot, &dl.leaf);
+		/* A leaf takes a transaction, as a long run of data does. */
+		error = gate_check(dip->fs, dip->blocks * 64);
+		if (error == 0)
+			error = dir_table_get(dip, dl.slot, &dl.leaf);
 		if (error != 0)
 			return error;
 		dl.len = 1;
 		if (dl.leaf != 0) {
+			dir_leaves_ahead(dip, dl.slot);
 			error = free_chain(dip, &dl);
 			if (error != 0)
 				return error;

@@ -372,13 +372,16 @@ inode_lock(struct ginode *ip, enum glock_state state, unsigned flags,
 int
 inode_begin(struct ginode *ip, struct gholder *gh)
 {
-	int error = gate_enter(ip->fs, ip);
+	int error;
 
-	if (error != 0)
-		return error;
-	error = inode_lock(ip, GLS_EX, 0, gh);
-	if (error != 0)
-		gate_leave(ip->fs);
+	do {
+		error = gate_begin(ip->fs, ip);
+		if (error != 0)
+			return error;
+		error = inode_lock(ip, GLS_EX, 0, gh);
+		if (error != 0)
+			gate_leave(ip->fs);
+	} while (gate_restart(ip->fs, ip, &error));
 	return error;
 }
 

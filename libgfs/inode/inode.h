@@ -51,7 +51,7 @@ int	 inode_await(struct ginode *);
  * unless iopen_safe().  On error the caller releases the lock.
  */
 int	 inode_locked(struct ginode *, enum glock_state);
-/* gate_enter() and inode_lock() in EX, for a change of this inode alone. */
+/* gate_begin() and inode_lock() in EX, for a change of this inode alone. */
 int	 inode_begin(struct ginode *, struct gholder *);
 void	 inode_end(struct ginode *, struct gholder *);
 /* In the table: no reference is taken; else NULL. */

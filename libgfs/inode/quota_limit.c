@@ -38,7 +38,6 @@
 
 enum {
 	SLACK_MIN = 1 << 20, /* bytes */
-	DRAINS = 20,	     /* each takes up to half a second */
 	SILENT_US = 10000000,
 	NOTICE_RECORDS = 1000 /* of each kind; the search ends there */
 };
@@ -279,7 +278,7 @@ quota_claim(const struct ginode *ip, uint32_t uid, uint32_t gid, uint64_t count,
 		{ .record = record_of(gid, true) } };
 	int64_t n = (int64_t)MIN(count, (uint64_t)QUOTA_MAX);
 	struct gfs *fs = ip->fs;
-	unsigned drains = 0;
+	struct unlinked_wait wait = { 0 };
 	enum verdict v;
 	int error = 0;
 
@@ -308,8 +307,10 @@ quota_claim(const struct ginode *ip, uint32_t uid, uint32_t gid, uint64_t count,
 			error = drop_credit(fs, a);
 		else if (may_shrink)
 			error = EDQUOT;
-		else if (drains++ == DRAINS || !unlinked_drain(fs))
-			error = refuse_claim(fs, a, n); /* quota_limit.4 */
+		else if (!wait.over)
+			error = unlinked_await(fs, &wait); /* quota_limit.4 */
+		else
+			error = refuse_claim(fs, a, n);
 	}
 	return error;
 }

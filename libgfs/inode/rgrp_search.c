@@ -13,8 +13,7 @@
 #include "unlinked.h"
 
 enum {
-	UNLINKED_SCAN = 64, /* dinodes in one step of the walk */
-	DRAINS = 20,
+	UNLINKED_SCAN = 64,  /* dinodes in one step of the walk */
 	NEARBY = 16,	     /* rgrps that a search tries behind its start */
 	SINGLES = 6,	     /* rgrps that it loads one by one */
 	FAR_RUN = 64,	     /* a shorter run is not worth another rgrp */
@@ -321,6 +320,8 @@ try_all(struct gfs *fs, struct search *s, struct rgrp_hold *h)
 	     i = step_from(rg, s, i)) {
 		if (i % RGRP_BATCH == RGRP_BATCH - 1)
 			(void)env_pace(fs->env);
+		if (i > RGRP_BATCH && (error = gate_check(fs, GATE_LONG)) != 0)
+			return error;
 		if (i >= ahead && needs_probe(rg, s))
 			ahead = load_ahead(fs, s, start, i);
 		if (!is_candidate(rg, s))
@@ -360,12 +361,13 @@ try_all(struct gfs *fs, struct search *s, struct rgrp_hold *h)
 static int
 try_flushed(struct gfs *fs, struct search *s, struct rgrp_hold *h)
 {
-	bool more = true;
+	struct unlinked_wait wait = { 0 };
 	int error = ENOSPC;
 
-	for (unsigned i = 0; found_none(error) && more && i < DRAINS; i++) {
-		more = unlinked_drain(fs);
-		error = log_flush(fs, LHF_NORMAL);
+	while (found_none(error) && !wait.over) {
+		error = unlinked_await(fs, &wait);
+		if (error == 0)
+			error = log_flush(fs, LHF_NORMAL);
 		if (error == 0)
 			error = try_all(fs, s, h);
 	}
@@ -405,7 +407,7 @@ reserve_once(struct gfs *fs, struct ginode *near, unsigned n,
 	     s.pass++) {
 		/* A batch would disturb the nodes in rgrps with room. */
 		if (s.pass > PASS_TRY)
-			s.singles = s.pass < PASS_ALL ? SINGLES : 0;
+			s.singles = s.pass < PASS_ALL ? 2 : 0;
 		error = s.pass == PASS_FLUSHED ? try_flushed(fs, &s, h) :
 						 try_all(fs, &s, h);
 	}
@@ -473,15 +475,23 @@ rgrp_find_most_free(const struct gfs *fs)
 	return most;
 }
 
-/* Stops at n.  EHOSTDOWN: a lost node keeps an rgrp. */
+/*
+ * Stops at n.  EHOSTDOWN: a lost node keeps an rgrp.  ENOSPC: the whole volume
+ * is smaller.
+ */
 static int
 count_free(struct gfs *fs, uint64_t n, uint64_t *sum)
 {
 	struct rgrp_walk w = { 0 };
 	struct rgrp_hold h;
 	struct rgrp *rg;
+	uint64_t all = 0;
 	int error = rgrp_fresh(fs);
 
+	for (unsigned i = 0; i < fs->rgrps->n; i++)
+		all += fs->rgrps->byindex[i]->ri.data;
+	if (error == 0 && n > all)
+		return ENOSPC;
 	*sum = 0;
 	for (; error == 0 && *sum < n && w.rgrp < fs->rgrps->n; w.rgrp++) {
 		rg = fs->rgrps->byindex[w.rgrp];
@@ -493,6 +503,8 @@ count_free(struct gfs *fs, uint64_t n, uint64_t *sum)
 		else if (error == ENOSPC || error == EUCLEAN)
 			error = 0;
 		rgrp_release(&h);
+		if (error == 0)
+			error = env_stopped() ? EINTR : gate_check(fs, n);
 	}
 	return error;
 }
@@ -501,19 +513,24 @@ count_free(struct gfs *fs, uint64_t n, uint64_t *sum)
 int
 rgrp_check_room(struct gfs *fs, uint64_t n)
 {
-	bool nested, more = true;
+	uint64_t sum = 0, ended = unlinked_count_ended(fs);
+	struct unlinked_wait wait = { 0 };
 	struct statvfs st;
-	uint64_t sum = 0;
+	bool nested;
 	int error = gfs_statfs(fs, &st);
 
 	if (error != 0 || n <= st.f_bfree)
 		return error;
 	nested = env_set_refusable(true);
 	error = count_free(fs, n, &sum);
-	for (unsigned i = 0; error == 0 && sum < n && more && i < DRAINS; i++) {
-		more = unlinked_drain(fs);
-		error = count_free(fs, n, &sum);
+	while (error == 0 && sum < n && !wait.over) {
+		error = unlinked_await(fs, &wait);
+		if (error == 0)
+			error = gfs_statfs(fs, &st);
+		sum = n <= st.f_bfree ? n : sum;
 	}
+	if (error == 0 && sum < n && ended != unlinked_count_ended(fs))
+		error = count_free(fs, n, &sum);
 	(void)env_set_refusable(nested);
 	/* Only the volume's size bounds the blocks that a lost node keeps. */
 	if (error == EHOSTDOWN || (error == 0 && unlinked_postponed(fs)))

@@ -431,6 +431,9 @@ statfs_watch(struct gfs *fs)
 
 	if (sf == NULL || fs->withdrawn)
 		return;
+	/* A mount that has left may owe a walk for orphans. */
+	if (sf->looked != fs->generation)
+		statfs_look(fs);
 	if (gl->state == GLS_UN || gl->grant_gen != sf->grant)
 		sf->reads = GROWN_READS;
 	sf->grant = gl->grant_gen;

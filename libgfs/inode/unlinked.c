@@ -27,7 +27,10 @@
  *     files that are open elsewhere: their writers may be waiting in the same way;
  * U8  a deleter does not wait for a lost node's fence: it leaves the inode, whole
  *     or partly freed as after a crash, in the queue.  Once it has lost its
- *     contents, no node opens it again.  A freeze postpones it in the same way.
+ *     contents, no node opens it again.  A freeze and an unmount stop it in the
+ *     same way (gate.6), and the unmount leaves U4's note;
+ * U9  only a deleter holds iopen in EX.  Other nodes poll that lock and do not
+ *     queue behind the deleter, so their unmounts and other orphans do not wait.
  *
  * One fiber tries what could not be done at once; its queue is bounded, and
  * what does not fit is left to U4.
@@ -51,6 +54,8 @@
 #define PATIENCE_US 1000000
 #define OPENING_US  200000 /* U6: between a program's lookup and its open */
 #define DRAIN_US    500000
+#define DRAINS	    20	     /* after so many, a writer ignores new removals */
+#define PROBE_US    200000   /* U9 */
 #define POSTPONE_US 1000000  /* U8 */
 #define REREAD_US   60000000 /* after a disk error */
 #define REPEATS_MAX 6	     /* that pause doubles up to here: an hour */
@@ -63,7 +68,14 @@ struct orphan {
 	uint64_t addr;
 	uint64_t at; /* not before, us */
 	unsigned tries;
-	bool postponed; /* U8 */
+	uint64_t since; /* us */
+	bool postponed; /* U8: for a fence */
+	bool paused;	/* U8: for a freeze or the unmount */
+};
+
+struct deleter {
+	TAILQ_ENTRY(deleter) entry;
+	uint64_t since; /* us */
 };
 
 struct unlinked {
@@ -76,14 +88,16 @@ struct unlinked {
 	bool scan;    /* a walk over the rgrps is wanted, */
 	bool restart; /* from the first one */
 	struct rgrp_walk walk;
-	bool missed;		 /* the walk could not read an rgrp */
-	unsigned repeats;	 /* of the walk, for that reason */
-	uint64_t scan_at;	 /* not before, us */
-	uint64_t last;		 /* us: one has begun to go */
-	unsigned deleting;	 /* inodes, by other fibers */
+	bool missed;			/* the walk could not read an rgrp */
+	unsigned repeats;		/* of the walk, for that reason */
+	uint64_t scan_at;		/* not before, us */
+	uint64_t last;			/* us: one has begun to go */
+	TAILQ_HEAD(, deleter) deleters; /* other fibers; oldest first */
 	unsigned locking;	 /* deleters that wait for the inode's lock */
 	unsigned freeing;	 /* deleters that have all locks */
 	uint64_t freed, refused; /* tries so far */
+	uint64_t elsewhere;	 /* ... that met another node's deleter */
+	uint64_t ended;		 /* removals so far, by any node */
 	struct waitq wq;	 /* the fiber waits here */
 	struct waitq idle;	 /* others wait for the fiber here */
 };
@@ -106,8 +120,10 @@ free_parts(struct ginode *ip)
 	struct rgrp_hold h;
 	int error = 0;
 
-	/* U8: a postponed file can still be opened, so it keeps its ACL. */
-	if (ip->eattr != 0)
+	/* U8: a file keeps its ACL for as long as it can be opened. */
+	if (ip->eattr != 0 && inode_is(ip, S_IFREG) && ip->height > 0)
+		error = bmap_cut(ip, 0);
+	else if (ip->eattr != 0)
 		error = bmap_check_range(ip, 0, UINT64_MAX);
 	if (error == 0 && inode_is(ip, S_IFDIR))
 		error = dir_dealloc(ip);
@@ -174,18 +190,63 @@ gfs_unhurried(struct ginode *ip)
 	ip->unhurried = ip->known && ip->nlink == 0;
 }
 
-/* U1; EAGAIN: another node holds iopen. */
+/* U9.  A short refusal may have other causes. */
+static bool
+has_other_deleter(struct gfs *fs, uint64_t addr)
+{
+	uint64_t until = env_now(fs->env) + PROBE_US;
+	struct gholder *gh;
+
+	while (iopen_get(fs, addr, GLF_TRY, UINT64_MAX, &gh) == EAGAIN) {
+		fs->unlinked->elsewhere++;
+		if (env_now(fs->env) >= until || env_stopped())
+			return true;
+		env_sleep(fs->env, RETRY_US);
+	}
+	iopen_put(&gh);
+	return false;
+}
+
+/* U7: a holder that stays, and is no deleter, may be a writer without room. */
+static int
+lock_orphan(struct ginode *ip, struct unlinked *ul, struct gholder *gh)
+{
+	bool counted = false;
+	int error;
+
+	while ((error = glock_acquire_until(ip->gl, GLS_EX, GLF_SKIP,
+		    env_now(ip->fs->env) + PROBE_US, gh)) == ETIMEDOUT &&
+	    (ip->iopen != NULL || !has_other_deleter(ip->fs, ip->addr))) {
+		ul->locking += !counted;
+		counted = true;
+	}
+	ul->locking -= counted;
+	return error == ETIMEDOUT ? EINPROGRESS : error;
+}
+
+/* A long row of small files must not keep the gate from closing either. */
+static bool
+enter_gate(struct gfs *fs)
+{
+	return (!gfs_frozen(fs) || !gate_defers(fs) ||
+		   env_now(fs->env) < fs->gate.since + DRAIN_US) &&
+	    gate_try(fs);
+}
+
+/* U1; EAGAIN: another node holds iopen; EINPROGRESS: U9; ERESTART: U8. */
 static int
 delete_orphan(struct ginode *ip, struct unlinked *ul)
 {
 	struct gholder gh, iopen;
+	enum gate_manner manner;
 	bool halfway, refusable;
 	int error;
 
 	if (ip->gone || ip->deleting || ip->opens > 0)
 		return EBUSY;
-	if (!gate_try(ip->fs))
-		return ip->fs->withdrawn ? EIO : EHOSTDOWN; /* U8 */
+	if (!enter_gate(ip->fs))
+		return ip->fs->withdrawn ? EIO : ERESTART;
+	manner = gate_set_manner(GATE_DEFER);
 	/* Whoever is here has done what he was asked for. */
 	halfway = env_halfway(false);
 	refusable = env_set_refusable(true);
@@ -199,9 +260,9 @@ delete_orphan(struct ginode *ip, struct unlinked *ul)
 	/* The load of a journal forgets the old inode of its block. */
 	if (error == 0 && ip->gone)
 		error = ESTALE;
-	if (error == 0)
-		error = glock_acquire(ip->gl, GLS_EX, GLF_SKIP, &gh);
 	ul->locking--;
+	if (error == 0)
+		error = lock_orphan(ip, ul, &gh);
 	if (error == 0)
 		error = check_orphan(ip);
 	if (error == 0) {
@@ -217,7 +278,9 @@ delete_orphan(struct ginode *ip, struct unlinked *ul)
 	}
 	ul->freed += error == 0;
 	ul->refused += error == EAGAIN;
-	ip->ceded |= error == EHOSTDOWN; /* for unlinked_emptied() */
+	ul->ended += error == 0 || error == ESTALE;
+	/* For unlinked_emptied(). */
+	ip->ceded |= error == EHOSTDOWN || error == ERESTART;
 	if (error == 0)
 		inode_set_lvb(ip);
 	if (error == 0 || error == ESTALE)
@@ -230,6 +293,7 @@ delete_orphan(struct ginode *ip, struct unlinked *ul)
 	env_wake_all(ip->fs->env, &ip->fs->verdicts);
 	(void)env_set_refusable(refusable);
 	env_halfway(halfway);
+	(void)gate_set_manner(manner);
 	gate_leave(ip->fs);
 	return error;
 }
@@ -238,18 +302,20 @@ void
 unlinked_delete(struct ginode *ip)
 {
 	struct unlinked *ul = ip->fs->unlinked;
+	struct deleter d = { .since = env_now(ip->fs->env) };
 	int error;
 
 	if (ul == NULL)
 		return;
-	ul->deleting++;
+	TAILQ_INSERT_TAIL(&ul->deleters, &d, entry);
 	error = delete_orphan(ip, ul);
-	if (error == EAGAIN)
+	if (error == EAGAIN || error == EINPROGRESS)
 		unlinked_queue(ip->fs, ip->addr, RETRY_US);
-	if ((error == EHOSTDOWN || error == EIO || error == EINTR) &&
+	if ((error == EHOSTDOWN || error == EIO || error == EINTR ||
+		error == ERESTART) &&
 	    enqueue(ip->fs, ip->addr, error == EINTR ? RETRY_US : 0) == NULL)
 		unlinked_scan(ip->fs);
-	ul->deleting--;
+	TAILQ_REMOVE(&ul->deleters, &d, entry);
 	env_wake_all(ip->fs->env, &ul->idle);
 }
 
@@ -302,6 +368,7 @@ enqueue(struct gfs *fs, uint64_t addr, uint64_t delay_us)
 			return NULL;
 		o->addr = addr;
 		o->at = at;
+		o->since = env_now(fs->env);
 		TAILQ_INSERT_TAIL(&ul->queue, o, entry);
 		RB_INSERT(orphans, &ul->by_addr, o);
 		ul->n++;
@@ -380,11 +447,13 @@ outcome(int error)
 {
 	if (error == EINTR)
 		return EAGAIN;
+	if (error == ERESTART || error == EINPROGRESS)
+		return error;
 	return error == EAGAIN || error == EHOSTDOWN || error == EIO ? error :
 								       0;
 }
 
-/* Tries one.  EAGAIN, EHOSTDOWN, EIO: again later; else 0. */
+/* Tries one.  An error means: again later. */
 static int
 try_one(struct gfs *fs, uint64_t addr)
 {
@@ -407,8 +476,13 @@ try_one(struct gfs *fs, uint64_t addr)
 	    (ip = inode_find(fs, addr)) != NULL && ip->wanted &&
 	    !iopen_safe(ip))
 		inode_forget(ip);
+	fs->unlinked->ended += error == 0 && state != GFS2_BLKST_UNLINKED;
 	if (error != 0 || state != GFS2_BLKST_UNLINKED)
 		return outcome(error);
+	ip = inode_find(fs, addr);
+	if ((ip == NULL || (ip->iopen == NULL && ip->gl->state == GLS_UN)) &&
+	    has_other_deleter(fs, addr))
+		return EINPROGRESS;
 	error = inode_get(fs, addr, 0, &ip);
 	if (error != 0)
 		return error == EHOSTDOWN ? error : EAGAIN;
@@ -429,10 +503,13 @@ try_queued(struct gfs *fs, struct unlinked *ul, struct orphan *o)
 
 	ul->current = o;
 	o->at = UINT64_MAX;
-	error = try_one(fs, o->addr);
+	error = o->paused && gate_defers(fs) ? ERESTART : try_one(fs, o->addr);
 	ul->current = NULL;
+	o->paused = error == ERESTART;
+	if (o->paused || error == EINPROGRESS)
+		o->tries = 0;
 	o->postponed = error == EHOSTDOWN;
-	if (o->postponed) {
+	if (o->postponed || o->paused) {
 		o->at = env_now(fs->env) + POSTPONE_US;
 	} else if (error == EIO) {
 		o->tries = HOPE;
@@ -536,22 +613,26 @@ unlinked_main(void *arg)
 		left |= try_one(fs, o->addr) != 0;
 		drop(ul, o);
 	}
-	if (left || ul->scan)
-		statfs_note_orphans(fs, true);
+	ul->scan |= left;
 	ul->running = false;
 	env_wake_all(fs->env, &ul->idle);
 }
 
-/* Is something about to be freed? */
+/* Is an inode about to be freed that was known at this time? */
 static bool
-hopeful(const struct unlinked *ul)
+hopeful(const struct gfs *fs, uint64_t when)
 {
+	const struct unlinked *ul = fs->unlinked;
+	const struct deleter *d = TAILQ_FIRST(&ul->deleters);
 	const struct orphan *o;
 
 	TAILQ_FOREACH(o, &ul->queue, entry)
-		if (o->tries < HOPE && !o->postponed)
+		if (o->since <= when &&
+		    ((o == ul->current && ul->freeing > 0) ||
+			(o->tries < HOPE && !o->postponed &&
+			    !(o->paused && gate_defers(fs)))))
 			return true;
-	return ul->freeing > 0 || ul->deleting > 0;
+	return d != NULL && d->since <= when;
 }
 
 bool
@@ -571,7 +652,7 @@ bool
 unlinked_drain(struct gfs *fs)
 {
 	struct unlinked *ul = fs->unlinked;
-	uint64_t now = env_now(fs->env), freed, refused;
+	uint64_t now = env_now(fs->env), freed, refused, elsewhere;
 	struct orphan *o;
 	int error = 0;
 
@@ -579,12 +660,19 @@ unlinked_drain(struct gfs *fs)
 		return false;
 	freed = ul->freed;
 	refused = ul->refused;
+	elsewhere = ul->elsewhere;
 	/* Also what another node is freeing: trying it waits for that. */
 	TAILQ_FOREACH(o, &ul->queue, entry)
 		if (o->tries == 0 && o != ul->current)
 			o->at = MIN(o->at, now);
 	env_wake_all(fs->env, &ul->wq);
-	while (error == 0 && ul->running && hopeful(ul) && !env_stopped()) {
+	/* A freeze drains too, and the other callers must leave then. */
+	if (fs->gate.wanted)
+		env_wake_all(fs->env, &ul->idle);
+	while (error == 0 && ul->running && hopeful(fs, UINT64_MAX) &&
+	    !env_stopped()) {
+		if (gate_check(fs, GATE_LONG) != 0)
+			return true;
 		error = env_wait(fs->env, &ul->idle, now + DRAIN_US);
 		if (fs->unlinked == NULL)
 			return false;
@@ -592,11 +680,41 @@ unlinked_drain(struct gfs *fs)
 	if (error == 0 || ul->freed != freed)
 		return ul->freed != freed;
 	/* One try takes long, and no writer is in its way. */
-	if (ul->freeing > 0 || (ul->locking == 0 && ul->refused == refused))
+	if (ul->freeing > 0 || ul->elsewhere != elsewhere ||
+	    (ul->locking == 0 && ul->refused == refused))
 		return true;
 	TAILQ_FOREACH(o, &ul->queue, entry)
 		o->tries = MAX(o->tries, (unsigned)HOPE);
 	return false;
+}
+
+/*
+ * Later removals must not prolong the wait for ever.  The mount's own changes
+ * do not wait long, since a deleter may need their system files.
+ */
+int
+unlinked_await(struct gfs *fs, struct unlinked_wait *w)
+{
+	bool patient = gate_need_space(fs), halfway = env_halfway(false);
+	int error;
+
+	if (w->rounds++ < DRAINS)
+		w->known = env_now(fs->env);
+	w->over = !unlinked_drain(fs);
+	if (env_stopped())
+		error = EINTR;
+	else
+		error = w->over ? 0 : gate_check(fs, GATE_LONG);
+	if (!w->over && w->rounds >= DRAINS)
+		w->over = !patient || !hopeful(fs, w->known);
+	env_halfway(halfway);
+	return error;
+}
+
+uint64_t
+unlinked_count_ended(const struct gfs *fs)
+{
+	return fs->unlinked != NULL ? fs->unlinked->ended : 0;
 }
 
 int
@@ -608,6 +726,7 @@ unlinked_start(struct gfs *fs)
 	if (ul == NULL)
 		return ENOMEM;
 	TAILQ_INIT(&ul->queue);
+	TAILQ_INIT(&ul->deleters);
 	RB_INIT(&ul->by_addr);
 	ul->scan = statfs_has_orphans(fs);
 	waitq_init(&ul->wq);
@@ -632,11 +751,13 @@ unlinked_stop(struct gfs *fs)
 		return;
 	ul->stop = true;
 	env_wake_all(fs->env, &ul->wq);
-	while (ul->running || ul->deleting > 0)
+	while (ul->running || !TAILQ_EMPTY(&ul->deleters))
 		if (env_wait(fs->env, &ul->idle,
 			env_now(fs->env) + PATIENCE_US) == ETIMEDOUT &&
 		    ul->running && gfs_stands(fs))
 			env_stop(fs->env, ul->fiber); /* U4 */
+	if (ul->scan)
+		statfs_note_orphans(fs, true);
 	fs->unlinked = NULL;
 	free(ul);
 }

@@ -33,6 +33,16 @@ bool	 unlinked_found(struct gfs *, uint64_t addr, bool walk);
  * another call may bring more.
  */
 bool	 unlinked_drain(struct gfs *);
+/* The drains of a change that lacks space; zeroed at the start. */
+struct unlinked_wait {
+	unsigned	 rounds;
+	uint64_t	 known;		/* us: later removals do not count */
+	bool		 over;		/* the next search is the last */
+};
+/* One drain.  0, EINTR, or ERESTART for gate.6. */
+int	 unlinked_await(struct gfs *, struct unlinked_wait *);
+/* Grows when any node has freed an inode that this mount knew as unlinked. */
+uint64_t unlinked_count_ended(const struct gfs *);
 /* Will a removed file be freed after a lost node's fence? */
 bool	 unlinked_postponed(const struct gfs *);
 bool	 unlinked_emptied(const struct ginode *);

@@ -489,8 +489,10 @@ more_than_now(unsigned mask)
 	    ((mask & GFS_SET_MTIME) != 0 && (mask & GFS_SET_MTIME_NOW) == 0);
 }
 
-int
-gfs_setattr(struct ginode *ip, const struct stat *values, unsigned mask)
+/* *paused: all is set, but a freeze has stopped the freeing of the blocks. */
+static int
+set_once(struct ginode *ip, const struct stat *values, unsigned mask,
+    bool *paused)
 {
 	struct stat st = *values;
 	struct gholder gh;
@@ -512,8 +514,13 @@ gfs_setattr(struct ginode *ip, const struct stat *values, unsigned mask)
 	if (error == 0 &&
 	    (mask & (GFS_SET_SIZE | GFS_SET_UID | GFS_SET_GID)) != 0)
 		error = xattr_clear_caps(ip);
-	if (error == 0 && (mask & GFS_SET_SIZE) != 0)
+	if (error == 0 && (mask & GFS_SET_SIZE) != 0) {
 		error = set_size(ip, st.st_size);
+		*paused = error == ERESTART &&
+		    (ip->diskflags & GFS2_DIF_TRUNC_IN_PROG) != 0;
+		error = *paused ? 0 : error;
+		(void)gate_set_manner(GATE_FINISH);
+	}
 	if (error == 0 && (mask & ~(unsigned)GFS_SET_SIZE) != 0) {
 		error = set_others(ip, &st, mask);
 		if ((mask & GFS_SET_SIZE) != 0)
@@ -522,6 +529,25 @@ gfs_setattr(struct ginode *ip, const struct stat *values, unsigned mask)
 	if (error == 0)
 		attr_adopt_mode(ip);
 	inode_end(ip, &gh);
+	return error;
+}
+
+int
+gfs_setattr(struct ginode *ip, const struct stat *values, unsigned mask)
+{
+	bool paused = false;
+	struct gholder gh;
+	int error;
+
+	do
+		error = set_once(ip, values, mask, &paused);
+	while (gate_restart(ip->fs, ip, &error));
+	if (!paused)
+		return error;
+	/* The lock resumes.  A second truncation could destroy newer data. */
+	env_halfway(false);
+	if (inode_begin(ip, &gh) == 0)
+		inode_end(ip, &gh);
 	return error;
 }
 

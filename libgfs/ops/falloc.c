@@ -21,6 +21,8 @@
  *           all dirty data, so writers of other files would wait for them.
  * falloc.5  A call whose holes exceed the free space or a quota fails before it
  *           zeroes anything, which would fill a thin disk for nothing.
+ * falloc.6  A freeze ends a pass (gate.6).  A hole grows from its end, and the
+ *           next pass frees no block in the finished part, which may be new.
  */
 
 #include <errno.h>
@@ -59,6 +61,8 @@ struct request {
 	bool keep_size;	 /* FALLOC_FL_KEEP_SIZE */
 	bool overwrite;	 /* zero the existing data too */
 	bool done;
+	int failed;	     /* for lack of room; the added blocks go */
+	uint64_t left;	     /* falloc.6: start of the finished part, or 0 */
 	struct range *added; /* falloc.2: the holes filled past the end */
 	size_t nadded;
 };
@@ -130,6 +134,7 @@ clear_next(struct ginode *ip, uint64_t end, uint64_t *written)
 int
 falloc_clear(struct ginode *ip, uint64_t end)
 {
+	uint64_t blocks = MIN(ip->blocks, (end - ip->size) >> ip->fs->bshift);
 	uint64_t written;
 	int error = 0;
 
@@ -137,7 +142,8 @@ falloc_clear(struct ginode *ip, uint64_t end)
 		error = clear_next(ip, end, &written);
 		if (error == 0 && written > 0) {
 			env_halfway(false);
-			error = env_stopped() ? EINTR : 0;
+			error =
+			    env_stopped() ? EINTR : gate_check(ip->fs, blocks);
 		}
 		(void)env_pace(ip->fs->env);
 	}
@@ -209,6 +215,9 @@ alloc_blocks(struct request *r)
 		if (env_stopped())
 			return EINTR;
 		(void)env_pace(fs->env);
+		error = gate_check(fs, (r->end - r->pos) >> fs->bshift);
+		if (error != 0)
+			return error;
 		/* falloc.3; this counts against the pass too. */
 		if (!r->keep_size && !zero_up_to(ip, r->pos)) {
 			error = clear_next(ip, r->pos, &n);
@@ -251,18 +260,21 @@ may_change(const struct ginode *ip, int mode)
 }
 
 /* falloc.2.  The file may have grown over some of the blocks meanwhile. */
-static void
+static int
 free_added(const struct request *r)
 {
 	const struct gfs *fs = r->ip->fs;
 	uint64_t from, eof = round_up(fs, r->ip->size) >> fs->bshift;
+	int error = 0;
 
-	for (size_t i = 0; i < r->nadded; i++) {
+	for (size_t i = 0; i < r->nadded && error == 0; i++) {
 		from = MAX(r->added[i].from, eof);
-		if (bmap_check_range(r->ip, from, r->added[i].end) != 0 ||
-		    bmap_free_range(r->ip, from, r->added[i].end) != 0)
-			return;
+		error = bmap_check_range(r->ip, from, r->added[i].end);
+		if (error == 0)
+			error =
+			    bmap_free_range(r->ip, from, r->added[i].end, NULL);
 	}
+	return error == ERESTART ? error : r->failed;
 }
 
 /* falloc.5 */
@@ -279,7 +291,9 @@ check_room(const struct request *r)
 	env_halfway(false);
 	for (uint64_t at = r->off >> fs->bshift; at < end; at += ext.len) {
 		(void)env_pace(fs->env);
-		error = bmap_map(ip, at, end - at, false, &ext);
+		error = gate_check(fs, end - at);
+		if (error == 0)
+			error = bmap_map(ip, at, end - at, false, &ext);
 		if (error != 0)
 			return error;
 		/* Only a long hole is sure to lack its indirect blocks. */
@@ -311,10 +325,14 @@ alloc_pass(struct request *r)
 	if (error == 0 && !stays && r->blocks == 0 &&
 	    r->end - r->off > SMALL_BYTES)
 		error = check_room(r);
-	if (error == 0 && !stays) {
-		error = alloc_blocks(r);
-		if (no_room(error))
-			free_added(r);
+	if (error != 0)
+		return error;
+	if (!stays) {
+		error = r->failed != 0 ? r->failed : alloc_blocks(r);
+		if (no_room(error)) {
+			r->failed = error;
+			error = free_added(r);
+		}
 		r->done = r->pos >= r->end;
 	} else {
 		r->done = true;
@@ -352,6 +370,25 @@ update_times(struct ginode *ip)
 	return trans_close(ip->fs, inode_update(ip));
 }
 
+/* falloc.6.  The rest includes the hole behind it, for the indirect blocks. */
+static int
+resume_hole(struct request *r)
+{
+	struct ginode *ip = r->ip;
+	uint64_t from = round_up(ip->fs, r->off) >> ip->fs->bshift;
+	uint64_t end = r->left;
+	int error;
+
+	if (ip->height == 0)
+		return 0;
+	error = bmap_skip_hole(ip, &end, r->end >> ip->fs->bshift);
+	if (error == 0)
+		error = bmap_check_range(ip, from, end);
+	if (error == 0)
+		error = update_times(ip);
+	return error != 0 ? error : bmap_free_range(ip, from, end, &r->left);
+}
+
 /* T4 of bmap_trunc.c: frees whole blocks, and zeroes the partial ones. */
 static int
 punch_hole(struct request *r)
@@ -363,6 +400,8 @@ punch_hole(struct request *r)
 	int error;
 
 	r->done = true;
+	if (r->left != 0)
+		return resume_hole(r);
 	if (ip->height == 0) {
 		r->end = MIN(r->end, ip->size);
 		return r->off < r->end ? keep_stuffed(r, &stays) : 0;
@@ -386,7 +425,7 @@ punch_hole(struct request *r)
 		error = zero_part(ip, last, r->end);
 	if (error == 0)
 		error = bmap_free_range(ip, first >> fs->bshift,
-		    last >> fs->bshift);
+		    last >> fs->bshift, &r->left);
 	/* A failed read leaves a part of the hole. */
 	return error == EIO ? error : fs_halfway(fs, error);
 }
@@ -443,7 +482,9 @@ gfs_fallocate(struct ginode *ip, int mode, uint64_t off, uint64_t len)
 		return EFBIG;
 	error = fs_writable(fs);
 	while (error == 0 && !r.done) {
-		error = run_pass(&r, mode);
+		do
+			error = run_pass(&r, mode);
+		while (gate_restart(fs, ip, &error));
 		env_yield(fs->env);
 	}
 	free(r.added);

@@ -101,15 +101,18 @@ int
 gfs_link(struct ginode *ip, struct ginode *dir, const char *name)
 {
 	bool nested;
-	int error = gate_enter(ip->fs, NULL);
+	int error;
 
-	if (error != 0)
-		return error;
 	do {
-		nested = env_set_refusable(true);
-		error = link_once(ip, dir, name);
-	} while (glock_retry(ip->fs, nested, &error));
-	gate_leave(ip->fs);
+		error = gate_begin(ip->fs, NULL);
+		if (error != 0)
+			return error;
+		do {
+			nested = env_set_refusable(true);
+			error = link_once(ip, dir, name);
+		} while (glock_retry(ip->fs, nested, &error));
+		gate_leave(ip->fs);
+	} while (gate_restart(ip->fs, NULL, &error));
 	return error;
 }
 
@@ -231,15 +234,18 @@ namei_remove(struct ginode *dir, const char *name, bool rmdir,
     const struct namei_seen *seen)
 {
 	bool nested;
-	int error = gate_enter(dir->fs, NULL);
+	int error;
 
-	if (error != 0)
-		return error;
 	do {
-		nested = env_set_refusable(true);
-		error = remove_once(dir, name, rmdir, seen);
-	} while (glock_retry(dir->fs, nested, &error));
-	gate_leave(dir->fs);
+		error = gate_begin(dir->fs, NULL);
+		if (error != 0)
+			return error;
+		do {
+			nested = env_set_refusable(true);
+			error = remove_once(dir, name, rmdir, seen);
+		} while (glock_retry(dir->fs, nested, &error));
+		gate_leave(dir->fs);
+	} while (gate_restart(dir->fs, NULL, &error));
 	return error;
 }
 

@@ -489,12 +489,13 @@ await_block(struct gfs *fs, uint64_t blkno)
 }
 
 static int
-create(struct ginode *dir, const struct newinode *ni, struct ginode **out)
+create_in_gate(struct ginode *dir, const struct newinode *ni,
+    struct ginode **out)
 {
 	uint64_t last = 0;
 	unsigned tries;
 	bool nested;
-	int error = gate_enter(dir->fs, NULL);
+	int error = gate_begin(dir->fs, NULL);
 
 	if (error != 0)
 		return error;
@@ -514,6 +515,17 @@ create(struct ginode *dir, const struct newinode *ni, struct ginode **out)
 			await_block(dir->fs, last);
 	}
 	gate_leave(dir->fs);
+	return error;
+}
+
+static int
+create(struct ginode *dir, const struct newinode *ni, struct ginode **out)
+{
+	int error;
+
+	do
+		error = create_in_gate(dir, ni, out);
+	while (gate_restart(dir->fs, NULL, &error));
 	return error;
 }
 

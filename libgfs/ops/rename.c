@@ -616,8 +616,8 @@ try_often(struct rename *r)
 	return tries == RENAME_TRIES ? EAGAIN : error;
 }
 
-int
-namei_rename(struct ginode *odir, const char *oname, struct ginode *ndir,
+static int
+rename_in_gate(struct ginode *odir, const char *oname, struct ginode *ndir,
     const char *nname, unsigned flags, const struct namei_seen seen[2])
 {
 	struct rename r = { .fs = odir->fs, .odir = odir, .ndir = ndir };
@@ -641,7 +641,7 @@ namei_rename(struct ginode *odir, const char *oname, struct ginode *ndir,
 	if (error == 0 && (dname_is_dot(&r.oname) || dname_is_dot(&r.nname)))
 		error = EBUSY;
 	if (error == 0)
-		error = gate_enter(r.fs, NULL);
+		error = gate_begin(r.fs, NULL);
 	if (error != 0)
 		return error;
 	do {
@@ -654,6 +654,18 @@ namei_rename(struct ginode *odir, const char *oname, struct ginode *ndir,
 	}
 	gate_leave(r.fs);
 	return r.outdated ? ESTALE : error;
+}
+
+int
+namei_rename(struct ginode *odir, const char *oname, struct ginode *ndir,
+    const char *nname, unsigned flags, const struct namei_seen seen[2])
+{
+	int error;
+
+	do
+		error = rename_in_gate(odir, oname, ndir, nname, flags, seen);
+	while (gate_restart(odir->fs, NULL, &error));
+	return error;
 }
 
 int

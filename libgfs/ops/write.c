@@ -11,6 +11,8 @@
  *          EDQUOT is treated in the same way.
  * write.2  A direct write has reached the device when it returns.  New blocks
  *          and a new size need a commit as well.
+ * write.3  A write of write.1 that stops for a freeze (gate.6) is undone too.
+ *          Any other write continues behind its written part.
  */
 
 #include <errno.h>
@@ -42,30 +44,16 @@ blocks_for(const struct ginode *ip, uint64_t bytes)
 	return (bytes + ip->fs->bsize - 1) >> ip->fs->bshift;
 }
 
-/* Moves *lblk to the next block that exists, or to end. */
-static int
-skip_hole(struct ginode *ip, uint64_t *lblk, uint64_t end)
-{
-	struct extent ext;
-	int error;
-
-	for (; *lblk < end; *lblk += ext.len) {
-		error = bmap_map(ip, *lblk, end - *lblk, false, &ext);
-		if (error != 0 || ext.blkno != 0)
-			return error;
-	}
-	return 0;
-}
-
 /* Includes the following hole, so that empty indirect blocks are freed too. */
 static int
 free_range(struct ginode *ip, struct range r)
 {
-	int error = skip_hole(ip, &r.end, bmap_capacity(ip->fs, ip->height));
+	int error =
+	    bmap_skip_hole(ip, &r.end, bmap_capacity(ip->fs, ip->height));
 
 	if (error == 0)
 		error = bmap_check_range(ip, r.from, r.end);
-	return error != 0 ? error : bmap_free_range(ip, r.from, r.end);
+	return error != 0 ? error : bmap_free_range(ip, r.from, r.end, NULL);
 }
 
 /*
@@ -81,7 +69,7 @@ can_undo(struct ginode *ip, uint64_t off, uint64_t end, bool *can)
 
 	if (end > ip->size)
 		last = bmap_capacity(ip->fs, ip->height);
-	error = skip_hole(ip, &lblk, last);
+	error = bmap_skip_hole(ip, &lblk, last);
 	*can = lblk >= last;
 	return error;
 }
@@ -93,9 +81,11 @@ write_or_undo(struct ginode *ip, struct gfs_write *w, uint64_t off)
 	int cause = file_write_some(ip, w->buf, w->len, off, &w->put);
 	int error = 0;
 
-	if (!no_room(cause) || w->put == 0 ||
-	    w->may_be_short(w, off + w->len > size))
+	if (w->put == 0 ||
+	    (cause != ERESTART &&
+		(!no_room(cause) || w->may_be_short(w, off + w->len > size))))
 		return cause;
+	(void)gate_set_manner(GATE_FINISH);
 	if (off < size)
 		error = free_range(ip,
 		    (struct range){ off >> ip->fs->bshift,
@@ -162,6 +152,7 @@ fill_and_write(struct ginode *ip, struct gfs_write *w, uint64_t off)
 		/*
 		 * Blocks that remain after a second failure hold only zeroes.
 		 */
+		(void)gate_set_manner(GATE_FINISH);
 		while (f.n > 0 && free_range(ip, f.v[--f.n]) == 0)
 			continue;
 	}
@@ -224,9 +215,14 @@ write_locked(struct ginode *ip, struct gfs_write *w)
 	else
 		error = attr_end_setid(ip);
 	if (error == 0)
-		error = w->may_be_short != NULL ?
+		error = w->may_be_short != NULL && w->put == 0 ?
 		    write_whole(ip, w, off) :
 		    file_write_some(ip, w->buf, w->len, off, &w->put);
+	/* No other append may come between the parts of this one. */
+	if (error == ERESTART && w->append && w->put > 0) {
+		(void)gate_set_manner(GATE_FINISH);
+		error = file_write_some(ip, w->buf, w->len, off, &w->put);
+	}
 	/* A short write, as write(2) knows it. */
 	if (no_room(error) && w->put > 0)
 		error = 0;
@@ -262,7 +258,8 @@ write_and_sync(struct ginode *ip, struct gfs_write *w)
 	int error, synced = 0;
 
 	error = w->direct ? direct_write(ip, w) : EAGAIN;
-	w->put = error == 0 ? w->len : 0;
+	if (error == 0)
+		w->put = w->len;
 	if (error != EAGAIN)
 		return error;
 	error = write_locked(ip, w);
@@ -288,15 +285,18 @@ write_and_sync(struct ginode *ip, struct gfs_write *w)
 int
 gfs_write_as(struct ginode *ip, struct gfs_write *w)
 {
-	int error = gate_enter(ip->fs, ip);
+	int error;
 
 	w->put = 0;
-	if (error != 0)
-		return error;
-	error = write_and_sync(ip, w);
-	if (error == 0)
-		log_limit_glock(ip->gl);
-	gate_leave(ip->fs);
+	do {
+		error = gate_begin(ip->fs, ip);
+		if (error != 0)
+			return error;
+		error = write_and_sync(ip, w);
+		if (error == 0)
+			log_limit_glock(ip->gl);
+		gate_leave(ip->fs);
+	} while (gate_restart(ip->fs, ip, &error));
 	return error;
 }
 

@@ -338,8 +338,8 @@ check_flags(struct ginode *ip, const struct ea_name *n, unsigned flags)
 }
 
 static int
-set_attribute(struct ginode *ip, const char *name, const void *value,
-    size_t size, unsigned flags)
+set_once(struct ginode *ip, const char *name, const void *value, size_t size,
+    unsigned flags)
 {
 	struct ea_item it = { .value = value, .size = size };
 	struct gholder gh;
@@ -365,6 +365,18 @@ set_attribute(struct ginode *ip, const char *name, const void *value,
 	else if (error == 0)
 		error = ea_set(ip, &it, NULL, NULL);
 	inode_end(ip, &gh);
+	return error;
+}
+
+static int
+set_attribute(struct ginode *ip, const char *name, const void *value,
+    size_t size, unsigned flags)
+{
+	int error;
+
+	do
+		error = set_once(ip, name, value, size, flags);
+	while (gate_restart(ip->fs, ip, &error));
 	return error;
 }
 

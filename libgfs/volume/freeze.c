@@ -52,8 +52,7 @@ enum {
 	SETTLED_US = 1000000, /* a thaw has reached this node by then */
 	SLICE_US = 100000,    /* between two looks at the time and the flags */
 	POLL_US = 10000,
-	TRIES = 30, /* of a lock that may be just on its way back */
-	DRAINS = 20,
+	TRIES = 30,   /* of a lock that may be just on its way back */
 	LVB_HOST = 12 /* the value block: id, limit in ms, host name */
 };
 
@@ -222,18 +221,19 @@ finish_changes(struct freeze *fz)
 
 	if (error != 0)
 		return error;
-	for (unsigned i = 0; i < DRAINS &&
-	     check_interrupt(fz, fs->gate.until) == 0 && unlinked_drain(fs);
-	     i++)
-		continue;
 	fs->gate.state = GATE_CLOSED;
-	error = await_changes(fz);
-	if (error != 0)
-		return error;
 	/* No replay will start the walk for open, unlinked files. */
 	statfs_note_orphans(fs, true);
 	statfs_settle(fs);
 	return check_interrupt(fz, fs->gate.until); /* gate.5 */
+}
+
+/* gate.6.  Small removed files are freed now, while programs can write. */
+static void
+prepare_freeze(struct gfs *fs)
+{
+	fs->gate.wanted = true;
+	(void)unlinked_drain(fs);
 }
 
 /* The caller has set gate.until, and calls thaw_here() in any case. */
@@ -243,6 +243,8 @@ freeze_here(struct freeze *fz)
 	struct gfs *fs = fz->fs;
 	int error = 0;
 
+	if (!fs->gate.wanted)
+		prepare_freeze(fs);
 	if (fs->held.n > 0) /* freeze.10 */
 		return EBUSY;
 	fs->gate.state = GATE_CLOSING;
@@ -261,6 +263,7 @@ freeze_here(struct freeze *fz)
 static void
 thaw_here(struct gfs *fs)
 {
+	fs->gate.wanted = false;
 	if (fs->gate.state == GATE_OPEN)
 		return;
 	/* freeze.6; a failure withdraws the mount. */
@@ -502,6 +505,7 @@ freeze_all(struct freeze *fz)
 		error = write_terms(fz);
 	if (error != 0)
 		return error;
+	prepare_freeze(fs);
 	glock_release(&fs->locks.freeze);
 	error =
 	    take_lock(fz, GLN_WRITING, GLS_EX, 0, fz->until, &fs->locks.freeze);

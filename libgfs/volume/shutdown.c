@@ -261,6 +261,7 @@ gfs_ending(struct gfs *fs)
 	struct shutdown_state *e = &fs->ending;
 
 	freeze_cancel(fs); /* freeze.7 */
+	fs->gate.ending = true;
 	held_ending(fs);
 	if (e->begun || fs->lmops->stands == NULL)
 		return;

@@ -7,6 +7,8 @@ LDFLAGS_coherence_test := -Xlinker --wrap=cache_patch -Xlinker --wrap=ail_sweep
 LDFLAGS_handover_cut_test := -Xlinker --wrap=ail_sweep
 LDFLAGS_journal_sector_test := -Xlinker --wrap=revokes_repeat
 LDFLAGS_salvage_test := $(LDFLAGS_journal_sector_test)
+LDFLAGS_large_test := -Xlinker --wrap=rgrp_free_blocks
+LDFLAGS_writable_test := -lfuse3 -Xlinker --wrap=gfs_guard_mappings -Xlinker --wrap=mmap_lease_may_be_dirty
 LDFLAGS_other_kernels_test := -lfuse3 $(foreach f,gfs_sync fuse_pages_save fnodes_start \
     fnode_requested fnode_pin,-Xlinker --wrap=$f)
 LDFLAGS_fuse_names_test := -lfuse3 -Xlinker --wrap=syscall_creates_name

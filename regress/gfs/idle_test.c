@@ -10,6 +10,7 @@
 #include <linux/falloc.h>
 #include <stdio.h>
 
+#include "libgfs/glock/glock_work.h"
 #include "libgfs/inode/rgrp_int.h"
 #include "libgfs/journal/log.h"
 #include "regress/rig/gfs/pair.h"
@@ -116,6 +117,25 @@ reread_body(void)
 }
 PAIR_CASE(reread)
 
+/* idle.6 */
+static void
+calm_body(void)
+{
+	struct ginode *ip = pair_file(pair.root[0], "open", SMALL, 1);
+	unsigned round;
+
+	ATF_REQUIRE_EQ(0, gfs_opened(ip));
+	pass(3 * GONE_S);
+	round = ip->fs->glockd->round;
+	pass(3 * GONE_S);
+	ATF_REQUIRE_EQ(round, ip->fs->glockd->round);
+	gfs_closed(ip);
+	pass(GONE_S);
+	ATF_REQUIRE_EQ(GLS_SH, ip->gl->state);
+	gfs_iput(ip);
+}
+PAIR_CASE(calm)
+
 static uint64_t
 some_holes(void *arg)
 {
@@ -182,6 +202,7 @@ ATF_TP_ADD_TCS(tp)
 {
 	ATF_TP_ADD_TC(tp, lost_node);
 	ATF_TP_ADD_TC(tp, reread);
+	ATF_TP_ADD_TC(tp, calm);
 	ATF_TP_ADD_TC(tp, in_use);
 	ATF_TP_ADD_TC(tp, many);
 	return atf_no_error();

@@ -220,6 +220,20 @@ full_body(void)
 }
 CASE(full)
 
+static void
+full_on_both_body(void)
+{
+	struct rgrp_hold h;
+
+	fill_except(0, 0);
+	for (unsigned i = 0; i < 4; i++) {
+		ATF_REQUIRE_EQ(ENOSPC,
+		    rgrp_reserve_claimed(pair.fs[i % 2], NULL, 1, &h));
+		expect_trips("search", i < 2 ? GROUPS / RGRP_BATCH + 30 : 2);
+	}
+}
+CASE(full_on_both)
+
 /* Node 0 has unloaded a group; node 1 then allocates there. */
 static void
 stale_count_body(void)
@@ -249,7 +263,10 @@ other_walks_body(void)
 	ATF_REQUIRE_EQ(fs->rgrps->byindex[3000]->ri.data, bytes / BLOCK);
 	expect_trips("fstrim", WALK_TRIPS);
 	ATF_REQUIRE_EQ(ENOSPC, rgrp_check_room(fs, UINT64_MAX));
-	expect_trips("fallocate", 2 * WALK_TRIPS);
+	expect_trips("more than the volume", 1);
+	ATF_REQUIRE_EQ(ENOSPC, rgrp_check_room(fs, vol_free(fs) + 1));
+	ATF_REQUIRE(t.reads < GROUPS + RGRP_BATCH);
+	expect_trips("fallocate", WALK_TRIPS);
 	env_sleep(vol_env(), LATENCY_US);
 	ATF_REQUIRE_EQ(0, locked_groups(fs));
 }
@@ -327,6 +344,7 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, last_group);
 	ATF_TP_ADD_TC(tp, leaves_room);
 	ATF_TP_ADD_TC(tp, full);
+	ATF_TP_ADD_TC(tp, full_on_both);
 	ATF_TP_ADD_TC(tp, stale_count);
 	ATF_TP_ADD_TC(tp, other_walks);
 	ATF_TP_ADD_TC(tp, orphans);
