@@ -11,6 +11,7 @@
  * facts_guest.2  The printed XML puts qemu into the service's slice.
  * facts_guest.3  That XML keeps libvirt from changing owners.  Otherwise the
  *     end of one qemu of a migration would take the disks from the other.
+ * facts_guest.4  Only root can change where the path of such a file leads.
  */
 
 #include <expat.h>
@@ -95,11 +96,28 @@ is_on_volume(const struct guest *g, const char *path)
 	return false;
 }
 
+/* facts_guest.4.  The file itself belongs to qemu's user. */
+static bool
+find_way_flaw(const char *path, char why[PATH_MAX])
+{
+	struct path_flaws flaws;
+
+	if (!path_find_flaws(path, 0, &flaws)) {
+		(void)strlcpy(why, strerror(errno), PATH_MAX);
+		return true;
+	}
+	if (S_ISREG(flaws.foreign.st.st_mode))
+		flaws.foreign.path[0] = '\0';
+	if (S_ISREG(flaws.writable.st.st_mode))
+		flaws.writable.path[0] = '\0';
+	return path_describe_flaw(&flaws, why, PATH_MAX);
+}
+
 /* facts_guest.1 */
 static void
 judge_storage(struct guest *g, const char *path)
 {
-	char real[PATH_MAX] = "";
+	char real[PATH_MAX] = "", why[PATH_MAX];
 	struct stat st = { .st_mode = 0 };
 
 	if (path[0] == '/' &&
@@ -115,6 +133,10 @@ judge_storage(struct guest *g, const char *path)
 	else if (strchr(real, '\n') != NULL)
 		refuse(g, "the name %s has a line break: rename the file",
 		    real);
+	else if (S_ISREG(st.st_mode) && find_way_flaw(path, why))
+		refuse(g,
+		    "another user can replace a file of the guest: %s; let only root write there",
+		    why);
 	else if (S_ISREG(st.st_mode))
 		fprintf(g->sh->out, "file=%s\n", real);
 }

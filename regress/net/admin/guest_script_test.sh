@@ -119,6 +119,10 @@ bad_input_body() {
 	atf_check -s exit:64 -e ignore "$GUEST" start ../services
 	atf_check -s exit:1 -e match:'not installed' env PATH=/none "$GUEST" ready web-1 "$XML"
 	ln -s "$VOLUME-2" "$VOLUME/link"
+	install -d -o 77 "$VOLUME/own"
+	install -d -m 1777 "$VOLUME/tmp"
+	touch "$VOLUME/own/disk" "$VOLUME/tmp/disk"
+	ln -s ../web.xml "$VOLUME/own/link"
 	while IFS='|' read -r message devices elements; do
 		write_xml "$devices" "$elements"
 		is_refused "$message"
@@ -129,6 +133,9 @@ bad_input_body() {
 	outside the service|<disk><source file='calls'/></disk>
 	outside the service|<filesystem><source dir='/etc'/></filesystem>
 	outside the service||<os><nvram>$VOLUME-2</nvram></os>
+	own belongs to user 77|<disk><source file='$VOLUME/own/disk'/></disk>
+	own belongs to user 77|<disk><source file='$VOLUME/own/link'/></disk>
+	all users can write|<disk><source file='$VOLUME/tmp/disk'/></disk>
 	type block|<disk type='block'><source dev='/b'/></disk>
 	No such file|<disk><source file='$VOLUME/none'/></disk>
 	UEFI||<os firmware='efi'/>
