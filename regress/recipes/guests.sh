@@ -217,7 +217,8 @@ try_target_lost_at_switch() {
 
 try_freeze_during_copy() {
 	begin_copy
-	must alpha 'gfs freeze /srv/data -- sh -c "timeout 5 virsh migrate-setspeed web 10000; sleep 40"'
+	must alpha 'gfs freeze -t 2m /srv/data -- \
+	    sh -c "timeout 5 virsh migrate-setspeed web 10000; sleep 40"'
 	wait "$mover"
 	cat "$D/moved"
 	has_booted 0
@@ -276,14 +277,36 @@ try_create_on_spare() {
 	has_booted 0
 }
 
+# That qemu lies outside the slice, so no node ends it, or starts a second one.
+try_create_while_stopped() {
+	must beta "clustershell service web stop && virsh create $XML"
+	soon gamma 'clustershell health | grep "beta.*outside its service"'
+	refused gamma 'clustershell service web start' failed
+	is_writing beta web $((booted + 1))
+	must beta 'virsh destroy web && clustershell service web start'
+	has_booted 2
+}
+
 try_reboot() {
 	clean=$shutdowns
 	must alpha 'systemctl is-active libvirt-guests && systemctl --no-block reboot'
 	soon gamma 'clustershell service web | grep -E "running +(beta|gamma)"'
-	has_booted 1
-	[ "$shutdowns" = $((clean + 1)) ] || fail "the guest was switched off"
 	timeout 120 tail --pid="$(cat "$D/alpha/pid")" -f /dev/null || fail "alpha hangs"
 	power_on alpha
+	has_booted 1
+	[ "$shutdowns" = $((clean + 1)) ] || fail "the guest was switched off"
+}
+
+# A control: libvirt alone resumes old memory, and the guest notices that.
+try_oracle() {
+	make_guest control
+	must alpha 'virsh create /srv/data/control/xml'
+	is_writing alpha control 1
+	must alpha 'virsh save control /root/memory && virsh restore /root/memory'
+	is_writing alpha control 1
+	must alpha 'virsh destroy control && virsh restore /root/memory'
+	soon alpha "$(print_reader control 16) | grep -v ' 0$'"
+	must alpha 'virsh destroy control'
 }
 
 up_hypervisors

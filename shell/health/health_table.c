@@ -663,8 +663,8 @@ static const struct condition table[] = {
 		"Add a fence level with a power switch or a watchdog: see "
 		"clusterd-fencing(7)." } },
 	{ "SERVICE_UNREADY", SEV_WARNING, SCOPE_CLUSTER, check_service_unready,
-	    "A service runs, but one of its nodes is not ready for it. A node "
-	    "in standby is not reported.",
+	    "A service runs, or a guest is stopped, but one of its nodes is "
+	    "not ready for it. A node in standby is not reported.",
 	    { "The service's ready program fails there.",
 		"The node lacks systemd, the unit, or the network of the address." },
 	    { "Type \"why service\" with its name, and remove the obstacle.",

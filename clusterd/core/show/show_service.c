@@ -212,11 +212,14 @@ is_vacating(const struct service_member *m)
 static void
 find_unready(const struct show *s, const struct survey *v, char text[LONG])
 {
+	/* A stopped guest may have been started with virsh. */
+	const bool matters = v->place.holder != NULL ||
+	    (conf_service_is_guest(v->entry) && v->wish.verb == WISH_STOP);
 	struct maint_info info;
 
 	text[0] = '\0';
 	for (const struct service_member *m = v->members;
-	     v->place.holder != NULL && m < v->members + v->n; m++) {
+	     matters && m < v->members + v->n; m++) {
 		maint_info(s->nd->maint, m->node, &info);
 		if (m->report.obstacle[0] != '\0' && !m->report.mounting &&
 		    !is_vacating(m) && !info.standby && info.settled &&
