@@ -45,7 +45,7 @@ src=${SRC:-$here/../..}
 LAB=${LAB:-soakadmin}
 export LC_ALL=C
 for part in work advice admin_machine admin_judge admin_services admin_told admin_obey \
-    admin_incidents admin_planted admin_guide; do
+    admin_incidents admin_planted admin_guide admin_migration; do
 	# shellcheck source=/dev/null
 	. "$here/$part.sh"
 done

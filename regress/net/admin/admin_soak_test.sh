@@ -82,7 +82,16 @@ hardware_body() {
 }
 hardware_cleanup() { cleanup; }
 
+atf_test_case migration cleanup
+migration_head() { needs_machines; }
+migration_body() {
+	export SHAPE=two_node
+	run_steps adminmigration none:migration
+}
+migration_cleanup() { cleanup; }
+
 atf_init_test_cases() {
+	atf_add_test_case migration
 	atf_add_test_case hardware
 	atf_add_test_case tasks
 	atf_add_test_case upgrade
