@@ -43,7 +43,7 @@ cmp "$D/before" "$D/after" || fail "a guest has not returned"
 step "alpha loses power"
 lost=alpha
 cut_power alpha
-soon gamma "clustershell --json service | jq -e 'all(.data[]; .node != \"alpha\")'"
+soon gamma "clustershell --json service | jq -en 'inputs | all(.data[]; .node != \"alpha\")'"
 check_guests after
 soon gamma "grep SERVICE_FAILED_OVER $D/mail"
 power_on alpha

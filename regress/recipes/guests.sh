@@ -219,7 +219,7 @@ try_freeze_during_copy() {
 	begin_copy
 	must alpha 'gfs freeze -t 2m /srv/data -- \
 	    sh -c "timeout 5 virsh migrate-setspeed web 10000; sleep 40"'
-	wait "$mover"
+	wait "$mover" || : # the guest may stay or move
 	cat "$D/moved"
 	has_booted 0
 }
