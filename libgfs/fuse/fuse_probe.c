@@ -251,7 +251,8 @@ probe_watch(struct fuse_host *h, bool displaced)
 		    "the kernel does not number its requests in steps of two");
 	if (h->prober_ticks == 0 &&
 	    env_spawn(h->env, check_main, h, "check") != NULL) {
-		h->prober_looks = displaced || h->prober_error == EXDEV;
+		/* A look makes the mount on that directory busy. */
+		h->prober_looks = displaced != (h->prober_error == EXDEV);
 		h->prober_ticks = 1;
 		h->parked++;
 	}

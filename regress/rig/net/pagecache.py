@@ -100,11 +100,16 @@ def await_status(pid: int, *texts: str) -> None:
         time.sleep(0.005)
 
 
-def send(path: str) -> bytes:
-    with opened(path) as fd, open(os.memfd_create("copy"), "rb") as copy:
-        while os.sendfile(copy.fileno(), fd, None, MIB) > 0:
+def send_open(fd: int) -> bytes:
+    with open(os.memfd_create("copy"), "rb", 0) as copy:
+        while os.sendfile(copy.fileno(), fd, copy.tell(), MIB) > 0:
             continue
-        data = os.pread(copy.fileno(), 8 * MIB, 0)
+        return os.pread(copy.fileno(), 8 * MIB, 0)
+
+
+def send(path: str) -> bytes:
+    with opened(path) as fd:
+        data = send_open(fd)
     await_releases(path)
     return data
 
@@ -417,7 +422,8 @@ def frozen_log() -> None:
     """Both nodes can send a frozen file whose writers cannot map it, also beside a waiting write."""
     data = os.urandom(2 * PAGE + 1)
     here, there = create(data)
-    with opened(here, os.O_WRONLY | os.O_APPEND) as fd, opened(there, os.O_WRONLY), opened(here):
+    with opened(here, os.O_WRONLY | os.O_APPEND) as fd, opened(there, os.O_WRONLY), \
+            opened(here) as near, opened(there) as far:
         subprocess.run([os.environ["GFS"], "freeze", HERE], check=True, stdout=subprocess.DEVNULL)
         for path in here, there:
             require(send(path), data, "beside an idle writer")
@@ -425,8 +431,8 @@ def frozen_log() -> None:
         writer = start(lambda: os.write(fd, b"x"))
         while count(WRITE) == before:
             time.sleep(0.01)
-        for path in here, there, here:
-            require(send(path), data, "beside a waiting writer")
+        for reader in near, far, near:  # on older kernels, a close would wait for the write
+            require(send_open(reader), data, "beside a waiting writer")
         # This command fails if the freeze has timed out, or a node has written.
         subprocess.run([os.environ["GFS"], "thaw", HERE], check=True, stdout=subprocess.DEVNULL)
         finish([writer])
