@@ -45,7 +45,7 @@ lost=alpha
 cut_power alpha
 soon gamma "clustershell --json service | jq -en 'inputs | all(.data[]; .node != \"alpha\")'"
 check_guests after
-soon gamma "grep SERVICE_FAILED_OVER $D/mail"
+soon gamma "grep 'has failed over from alpha' $D/mail"
 power_on alpha
 
 step "cluster remove"
