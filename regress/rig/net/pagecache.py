@@ -422,6 +422,9 @@ def frozen_log() -> None:
     """Both nodes can send a frozen file whose writers cannot map it, also beside a waiting write."""
     data = os.urandom(2 * PAGE + 1)
     here, there = create(data)
+    # On older kernels a close waits for the write, so this command must not inherit the file.
+    thaw = subprocess.Popen(["sh", "-c", 'read -r _ && "$GFS" thaw "$0"', HERE],
+                            stdin=subprocess.PIPE, stdout=subprocess.DEVNULL)
     with opened(here, os.O_WRONLY | os.O_APPEND) as fd, opened(there, os.O_WRONLY), \
             opened(here) as near, opened(there) as far:
         subprocess.run([os.environ["GFS"], "freeze", HERE], check=True, stdout=subprocess.DEVNULL)
@@ -431,10 +434,10 @@ def frozen_log() -> None:
         writer = start(lambda: os.write(fd, b"x"))
         while count(WRITE) == before:
             time.sleep(0.01)
-        for reader in near, far, near:  # on older kernels, a close would wait for the write
+        for reader in near, far, near:
             require(send_open(reader), data, "beside a waiting writer")
-        # This command fails if the freeze has timed out, or a node has written.
-        subprocess.run([os.environ["GFS"], "thaw", HERE], check=True, stdout=subprocess.DEVNULL)
+        thaw.communicate(b"\n")
+        assert thaw.returncode == 0, "the freeze has timed out, or a node has written"
         finish([writer])
         for path in here, there:
             require(send(path), data + b"x", "after the thaw")
