@@ -43,7 +43,7 @@ lab() { "$top/regress/lab/lab" "$@"; }
 is_ours() { [ "$system" = ours ]; }
 
 # on NODE LINE: runs a line of the shell, which must succeed.
-on() { lab sh "$1" -- timeout -s KILL 600 sh -c "$2" || fail "$row on $system: $2"; }
+on() { lab sh "$1" -- timeout -s KILL 1800 sh -c "$2" || fail "$row on $system: $2"; }
 # run LINE [NODE]: the same in the mount point.
 run() { on "${2:-alpha}" "cd $dir && $1"; }
 

@@ -441,7 +441,7 @@ space_body(void)
 }
 CASE(space, 320, true)
 
-/* A removal is pending at all times, because its file has old names (U6). */
+/* A removal is pending at all times, because the test holds its glock. */
 static void
 later_removals_body(void)
 {
@@ -449,19 +449,24 @@ later_removals_body(void)
 		0,
 		pair_file(pair.root[0], "new", 0, 0) };
 	struct ginode *image = make_image(pair.root[0], MIB), *ip;
+	struct gholder gh = { 0 };
 
 	OK(gfs_fallocate(image, PUNCH, 0, MIB));
 	OK(gfs_sync(image->fs));
 	for (unsigned i = 0; i == 0 || w.fiber != NULL; i++) {
 		ATF_REQUIRE_MSG(i < 200, "the call waits for ever");
 		ip = pair_file(pair.root[0], "small", 0, 0);
-		ip->ceded = true;
+		ip->ceded = true; /* U6 */
 		OK(gfs_unlink(pair.root[0], "small"));
+		glock_release(&gh);
+		OK(inode_lock(ip, GLS_EX, 0, &gh));
+		ip->known = false; /* the put leaves it to the queue */
+		gfs_iput(ip);
 		if (i == 0)
 			w.fiber = env_spawn(vol_env(), job_main, &w, "job");
 		env_sleep(vol_env(), SECOND / 10);
-		gfs_iput(ip);
 	}
+	glock_release(&gh);
 	ATF_REQUIRE_EQ(ENOSPC, w.error);
 	gfs_iput(w.ip);
 	gfs_iput(image);

@@ -14,6 +14,7 @@
 #include <stdio.h>
 
 #include "libgfs/inode/quota.h"
+#include "libgfs/inode/rgrp.h"
 #include "regress/rig/gfs/lock_sim.h"
 #include "regress/rig/gfs/volume.h"
 
@@ -409,6 +410,33 @@ removed_body(void)
 CASE(removed)
 
 static void
+release_later(void *hold)
+{
+	env_sleep(vol_env(), 30000000);
+	rgrp_release(hold);
+}
+
+/* quota_limit.4, if the removal takes half a minute. */
+static void
+slow_removal_body(void)
+{
+	struct ginode *old, *ip;
+	struct rgrp_hold h;
+
+	limit(0, false, 3 * MB);
+	old = new_file(0, "old", 2 * MB);
+	ip = new_file(0, "new", 0);
+	old->ceded = true;
+	ATF_REQUIRE_EQ(0, gfs_unlink(w.root[0], "old"));
+	ATF_REQUIRE_EQ(0, rgrp_hold_block(w.fs[0], old->addr, &h));
+	ATF_REQUIRE(env_spawn(vol_env(), release_later, &h, "later") != NULL);
+	ATF_REQUIRE_EQ(0, gfs_fallocate(ip, 0, 0, 2 * MB));
+	gfs_iput(ip);
+	gfs_iput(old);
+}
+CASE(slow_removal)
+
+static void
 dead_node_body(void)
 {
 	limit(0, false, 50 * MB);
@@ -657,6 +685,7 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, partial);
 	ATF_TP_ADD_TC(tp, exempt);
 	ATF_TP_ADD_TC(tp, removed);
+	ATF_TP_ADD_TC(tp, slow_removal);
 	ATF_TP_ADD_TC(tp, dead_node);
 	ATF_TP_ADD_TC(tp, negative);
 	ATF_TP_ADD_TC(tp, unreported);
