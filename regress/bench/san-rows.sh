@@ -260,17 +260,18 @@ watch_both() {
 beside() { row=$1; count '' watch_both "$2" "${3:-}"; }
 make_guests() { run "sanload $MIB append guest0"; run "sanload $MIB append guest1" beta; }
 
-# One directory of 100,000 files, and of a million.
+# 100,000 files and a million, in 20 directories with a program for each.
 row_many_files() {
 	is_ours || return 0
 	make_guests
+	each='seq 20 | xargs -P 20 -I N'
 	for k in 100 1000; do
-		run 'mkdir many'
-		beside "make${k}k" "sanload -n ${k}000 create many/f"
+		run "$each mkdir dN"
+		beside "make${k}k" "$each sanload -n $((k * 50)) create dN/f"
 		beside "frz${k}k" "$O/sbin/gfs freeze . -- true" beta
-		beside "list${k}k" 'ls -f many' beta
-		beside "du${k}k" 'du -s many' beta
-		beside "rm${k}k" "rm -r many && sleep 2 && $SYNC" beta
+		beside "list${k}k" "$each ls -f dN" beta
+		beside "du${k}k" "$each du -s dN" beta
+		beside "rm${k}k" "$each rm -r dN && sleep 2 && $SYNC" beta
 	done
 }
 # Images of 50 and 500 GiB on a volume of 100 TiB.
