@@ -449,24 +449,25 @@ later_removals_body(void)
 		0,
 		pair_file(pair.root[0], "new", 0, 0) };
 	struct ginode *image = make_image(pair.root[0], MIB), *ip;
-	struct gholder gh = { 0 };
+	struct gholder gh[10] = { 0 };
 
 	OK(gfs_fallocate(image, PUNCH, 0, MIB));
 	OK(gfs_sync(image->fs));
-	for (unsigned i = 0; i == 0 || w.fiber != NULL; i++) {
+	for (unsigned i = 0; i <= NITEMS(gh) || w.fiber != NULL; i++) {
 		ATF_REQUIRE_MSG(i < 200, "the call waits for ever");
 		ip = pair_file(pair.root[0], "small", 0, 0);
 		ip->ceded = true; /* U6 */
 		OK(gfs_unlink(pair.root[0], "small"));
-		glock_release(&gh);
-		OK(inode_lock(ip, GLS_EX, 0, &gh));
+		glock_release(&gh[i % NITEMS(gh)]);
+		OK(inode_lock(ip, GLS_EX, 0, &gh[i % NITEMS(gh)]));
 		ip->known = false; /* the put leaves it to the queue */
 		gfs_iput(ip);
-		if (i == 0)
+		if (i == NITEMS(gh))
 			w.fiber = env_spawn(vol_env(), job_main, &w, "job");
 		env_sleep(vol_env(), SECOND / 10);
 	}
-	glock_release(&gh);
+	for (size_t i = 0; i < NITEMS(gh); i++)
+		glock_release(&gh[i]);
 	ATF_REQUIRE_EQ(ENOSPC, w.error);
 	gfs_iput(w.ip);
 	gfs_iput(image);
