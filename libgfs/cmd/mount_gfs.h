@@ -50,8 +50,11 @@ int	 multipath_unqueued(void);
  * warns of a missing user; the notifier may start threads.
  */
 bool	 mount_privdrop(const struct mount_opts *, int proc, bool worker);
+/* The ids of the mount's user, or NULL to keep the present ones. */
+const struct passwd *mount_find_user(const struct mount_opts *);
 /* For the prober: keeps the root directory and CAP_DAC_READ_SEARCH. */
-bool	 mount_privdrop_prober(const struct mount_opts *);
+bool	 mount_privdrop_prober(const struct mount_opts *,
+	    const struct passwd *);
 
 /* mount_prober.c: in the root process; fd is the probers' end of the socket. */
 void	 prober_start_keeper(const struct mount_opts *, int fd);

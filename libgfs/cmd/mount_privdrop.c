@@ -91,12 +91,22 @@ keep_only_search(void)
 	return syscall(SYS_capset, &head, keep) == 0;
 }
 
-/* A process that is not dumpable hides its root directory from the server. */
-bool
-mount_privdrop_prober(const struct mount_opts *o)
+const struct passwd *
+mount_find_user(const struct mount_opts *o)
 {
 	const struct passwd *pw = geteuid() == 0 ? user_of(o, false) : NULL;
+	static struct passwd ids;
 
+	if (pw == NULL)
+		return NULL;
+	ids = (struct passwd){ .pw_uid = pw->pw_uid, .pw_gid = pw->pw_gid };
+	return &ids;
+}
+
+/* A process that is not dumpable hides its root directory from the server. */
+bool
+mount_privdrop_prober(const struct mount_opts *o, const struct passwd *pw)
+{
 	(void)prctl(PR_SET_KEEPCAPS, 1, 0, 0, 0);
 	if (chdir("/") == 0 && prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) == 0 &&
 	    become_user(pw) && keep_only_search() &&

@@ -23,6 +23,7 @@ enum {
 };
 
 static const struct mount_opts *options;
+static const struct passwd *user; /* a later lookup could fail */
 static struct pollfd server = { .events = POLLRDHUP };
 
 static bool
@@ -30,7 +31,7 @@ guard_prober(void *dev)
 {
 	(void)prctl(PR_SET_IO_FLUSHER, 1, 0, 0, 0); /* see run_worker() */
 	probe_set_mount(options->dir, *(dev_t *)dev);
-	return mount_privdrop_prober(options);
+	return mount_privdrop_prober(options, user);
 }
 
 static void *
@@ -54,6 +55,7 @@ void
 prober_start_keeper(const struct mount_opts *o, int fd)
 {
 	options = o;
+	user = mount_find_user(o);
 	server.fd = fd;
 	notifier_start_thread(keep_prober, fd);
 }

@@ -193,7 +193,7 @@ is_absent(const struct fuse_host *h)
 	return h->prober_error == ENOTCONN || h->prober_error == ETIMEDOUT;
 }
 
-/* Only a successful open disproves the errors that a check cannot find. */
+/* Only a successful open disproves a refusal. */
 static void
 check_main(void *arg)
 {
@@ -201,8 +201,9 @@ check_main(void *arg)
 	int error =
 	    ask_prober(h, PROBE_CHECK, 0, h->prober_looks, false).status;
 
-	if (error != 0 || is_absent(h) ||
-	    (h->prober_error == EXDEV && h->prober_looks))
+	if (error != 0 ||
+	    (h->prober_error != EPERM && h->prober_error != EACCES &&
+		(h->prober_error != EXDEV || h->prober_looks)))
 		h->prober_error = error;
 	h->prober_ticks = 0;
 	h->parked--;
