@@ -132,9 +132,11 @@ check_node() {
 
 # --- the unit ----------------------------------------------------------------
 
-# create_guest XML MOUNT...: it may wait for the volume, so it has no timeout.
+# create_guest XML MOUNT...: libvirt may first examine a new qemu, or wait for the
+# volume, so only start_timeout limits these calls.
 create_guest() {
-	ask capabilities || fail "libvirt does not answer: start its daemon ($(quote_error))"
+	ask_at qemu:///system 0 capabilities ||
+	    fail "libvirt does not answer: start its daemon ($(quote_error))"
 	owner=$(printf '%s\n' "$answer" |
 	    sed -n '/<baselabel.*>+[0-9]*:+[0-9]*</{s/[^>]*>//; s/<.*//p; q}')
 	check_node "$@"
