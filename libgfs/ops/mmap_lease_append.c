@@ -164,7 +164,7 @@ truncate_between_appends(struct ginode *ip, struct mmap_lease *p,
 		if (p != NULL)
 			lower_begin_resize(p);
 	} while (waits && env_now(ip->fs->env) < deadline &&
-	    !(mmap_lease_may_be_dirty(p) && p->recalling));
+	    !(p != NULL && p->recalling && mmap_lease_may_be_dirty(p)));
 	error = gfs_setattr(ip, st, mask);
 	size_watch_admit_appends(ip, &gh);
 	return error;
