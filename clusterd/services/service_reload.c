@@ -9,6 +9,7 @@
 #include <stdio.h>
 #include <strings.h>
 
+#include "base/loop.h"
 #include "service_files.h"
 #include "service_guest.h"
 #include "service_net.h"
@@ -16,6 +17,8 @@
 #include "service_release.h"
 #include "service_reload.h"
 #include "service_unit.h"
+
+#define GUESTS_US UINT64_C(8000000)
 
 static uint64_t
 sum_revisions(const struct conf *c)
@@ -169,13 +172,22 @@ has_same_paths(const struct conf_service *was, const struct conf_service *s)
 	return strcmp(was->guest, s->guest) == 0;
 }
 
-/* A node in standby cannot read the XML. */
+/*
+ * A node in standby cannot read the XML.  The members wait only 20 seconds for
+ * this process, so it leaves the last of many guests to the runner's tests.
+ */
 static void
 judge_guest(const struct conf *c, const struct conf_service *s, char *obstacle)
 {
+	static uint64_t spent_us;
+	const uint64_t began = clock_boot_us();
 	char why[SERVICE_TEXT];
-	const enum guest_status status = guest_examine(c, s, why);
+	enum guest_status status;
 
+	if (spent_us >= GUESTS_US)
+		return;
+	status = guest_examine(c, s, why);
+	spent_us += clock_boot_us() - began;
 	if (status != GUEST_OK && status != GUEST_UNMOUNTED)
 		SAY(obstacle, "%s", why);
 }
