@@ -54,6 +54,7 @@ enum glock_state { GLS_UN = 0, GLS_SH, GLS_DF, GLS_EX };
 #define GLF_LENT	0x0100	/* SH is granted before all others while it is lent */
 #define GLF_BESIDE	0x0200	/* EX for the node; shares it here as SH does */
 #define GLF_WEAK	0x0400	/* a new SH conflicts only with EX: LM_CR */
+#define GLF_WITHIN	0x4000	/* stays within the size: resumes no truncation */
 #define GLF_ADMITS	0x8000	/* SH that lets other SH overtake: S8 */
 #define GLF_REFUSABLE	0x0800	/* EHOSTDOWN instead of waiting for a fence */
 

@@ -313,8 +313,8 @@ inode_preread(struct ginode *ip)
 	return error;
 }
 
-int
-inode_locked(struct ginode *ip, enum glock_state state)
+static int
+prepare_locked(struct ginode *ip, enum glock_state state, bool resumes)
 {
 	int error;
 
@@ -324,7 +324,7 @@ inode_locked(struct ginode *ip, enum glock_state state)
 	if (error == 0 && state == GLS_EX)
 		error = inode_preread(ip);
 	/* T1 of bmap_trunc.c */
-	if (error == 0 && state == GLS_EX &&
+	if (error == 0 && state == GLS_EX && resumes &&
 	    (ip->diskflags & GFS2_DIF_TRUNC_IN_PROG) != 0 &&
 	    ip->fs->log != NULL && gate_try(ip->fs)) {
 		error = bmap_resume_truncate(ip);
@@ -333,6 +333,12 @@ inode_locked(struct ginode *ip, enum glock_state state)
 	if (error == 0 && ip->eattr != 0 && !ip->ea.known)
 		error = ea_cache_load(ip);
 	return error;
+}
+
+int
+inode_locked(struct ginode *ip, enum glock_state state)
+{
+	return prepare_locked(ip, state, true);
 }
 
 int
@@ -363,7 +369,8 @@ inode_lock(struct ginode *ip, enum glock_state state, unsigned flags,
 		glock_release(gh);
 	}
 	/* Only a sole holder may resume a truncation. */
-	error = inode_locked(ip, (flags & GLF_BESIDE) != 0 ? GLS_SH : state);
+	error = prepare_locked(ip, (flags & GLF_BESIDE) != 0 ? GLS_SH : state,
+	    (flags & GLF_WITHIN) == 0);
 	if (error != 0)
 		glock_release(gh);
 	return error;

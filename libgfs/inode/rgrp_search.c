@@ -513,7 +513,7 @@ count_free(struct gfs *fs, uint64_t n, uint64_t *sum)
 int
 rgrp_check_room(struct gfs *fs, uint64_t n)
 {
-	uint64_t sum = 0, ended = unlinked_count_ended(fs);
+	uint64_t sum = 0, before, ended = unlinked_count_ended(fs);
 	struct unlinked_wait wait = { 0 };
 	struct statvfs st;
 	bool nested;
@@ -521,6 +521,7 @@ rgrp_check_room(struct gfs *fs, uint64_t n)
 
 	if (error != 0 || n <= st.f_bfree)
 		return error;
+	before = st.f_bfree;
 	nested = env_set_refusable(true);
 	error = count_free(fs, n, &sum);
 	while (error == 0 && sum < n && !wait.over) {
@@ -529,7 +530,9 @@ rgrp_check_room(struct gfs *fs, uint64_t n)
 			error = gfs_statfs(fs, &st);
 		sum = n <= st.f_bfree ? n : sum;
 	}
-	if (error == 0 && sum < n && ended != unlinked_count_ended(fs))
+	/* Another node's removal may have ended before the count saw it. */
+	if (error == 0 && sum < n &&
+	    (ended != unlinked_count_ended(fs) || st.f_bfree > before))
 		error = count_free(fs, n, &sum);
 	(void)env_set_refusable(nested);
 	/* Only the volume's size bounds the blocks that a lost node keeps. */

@@ -68,9 +68,10 @@ struct orphan {
 	uint64_t addr;
 	uint64_t at; /* not before, us */
 	unsigned tries;
-	uint64_t since; /* us */
-	bool postponed; /* U8: for a fence */
-	bool paused;	/* U8: for a freeze or the unmount */
+	struct ginode *cut; /* of unlinked_adopt(), with a reference */
+	uint64_t since;	    /* us */
+	bool postponed;	    /* U8: for a fence */
+	bool paused;	    /* U8: for a freeze or the unmount */
 };
 
 struct deleter {
@@ -93,13 +94,12 @@ struct unlinked {
 	uint64_t scan_at;		/* not before, us */
 	uint64_t last;			/* us: one has begun to go */
 	TAILQ_HEAD(, deleter) deleters; /* other fibers; oldest first */
-	unsigned locking;	 /* deleters that wait for the inode's lock */
-	unsigned freeing;	 /* deleters that have all locks */
-	uint64_t freed, refused; /* tries so far */
-	uint64_t elsewhere;	 /* ... that met another node's deleter */
-	uint64_t ended;		 /* removals so far, by any node */
-	struct waitq wq;	 /* the fiber waits here */
-	struct waitq idle;	 /* others wait for the fiber here */
+	unsigned locking;		/* fibers that may wait for a writer */
+	unsigned freeing;		/* deleters that have all locks */
+	uint64_t freed;			/* tries so far */
+	uint64_t ended;			/* removals so far, by any node */
+	struct waitq wq;		/* the fiber waits here */
+	struct waitq idle;		/* others wait for the fiber here */
 };
 
 static int
@@ -197,8 +197,8 @@ has_other_deleter(struct gfs *fs, uint64_t addr)
 	uint64_t until = env_now(fs->env) + PROBE_US;
 	struct gholder *gh;
 
-	while (iopen_get(fs, addr, GLF_TRY, UINT64_MAX, &gh) == EAGAIN) {
-		fs->unlinked->elsewhere++;
+	while (iopen_get(fs, addr, GLF_TRY | GLF_REFUSABLE, UINT64_MAX, &gh) ==
+	    EAGAIN) {
 		if (env_now(fs->env) >= until || env_stopped())
 			return true;
 		env_sleep(fs->env, RETRY_US);
@@ -209,19 +209,18 @@ has_other_deleter(struct gfs *fs, uint64_t addr)
 
 /* U7: a holder that stays, and is no deleter, may be a writer without room. */
 static int
-lock_orphan(struct ginode *ip, struct unlinked *ul, struct gholder *gh)
+lock_orphan(struct ginode *ip, struct gholder *gh)
 {
-	bool counted = false;
 	int error;
 
 	while ((error = glock_acquire_until(ip->gl, GLS_EX, GLF_SKIP,
-		    env_now(ip->fs->env) + PROBE_US, gh)) == ETIMEDOUT &&
-	    (ip->iopen != NULL || !has_other_deleter(ip->fs, ip->addr))) {
-		ul->locking += !counted;
-		counted = true;
+		    env_now(ip->fs->env) + PROBE_US, gh)) == ETIMEDOUT) {
+		if (ip->iopen == NULL && has_other_deleter(ip->fs, ip->addr))
+			return EINPROGRESS;
+		if (ip->fs->gate.needy > 0)
+			break;
 	}
-	ul->locking -= counted;
-	return error == ETIMEDOUT ? EINPROGRESS : error;
+	return error;
 }
 
 /* A long row of small files must not keep the gate from closing either. */
@@ -233,7 +232,7 @@ enter_gate(struct gfs *fs)
 	    gate_try(fs);
 }
 
-/* U1; EAGAIN: another node holds iopen; EINPROGRESS: U9; ERESTART: U8. */
+/* U1; EAGAIN: another node holds iopen; ETIMEDOUT, ERESTART, EINPROGRESS: U7 to U9. */
 static int
 delete_orphan(struct ginode *ip, struct unlinked *ul)
 {
@@ -262,7 +261,7 @@ delete_orphan(struct ginode *ip, struct unlinked *ul)
 		error = ESTALE;
 	ul->locking--;
 	if (error == 0)
-		error = lock_orphan(ip, ul, &gh);
+		error = lock_orphan(ip, &gh);
 	if (error == 0)
 		error = check_orphan(ip);
 	if (error == 0) {
@@ -277,7 +276,6 @@ delete_orphan(struct ginode *ip, struct unlinked *ul)
 		ul->freeing--;
 	}
 	ul->freed += error == 0;
-	ul->refused += error == EAGAIN;
 	ul->ended += error == 0 || error == ESTALE;
 	/* For unlinked_emptied(). */
 	ip->ceded |= error == EHOSTDOWN || error == ERESTART;
@@ -309,7 +307,7 @@ unlinked_delete(struct ginode *ip)
 		return;
 	TAILQ_INSERT_TAIL(&ul->deleters, &d, entry);
 	error = delete_orphan(ip, ul);
-	if (error == EAGAIN || error == EINPROGRESS)
+	if (error == EAGAIN || error == EINPROGRESS || error == ETIMEDOUT)
 		unlinked_queue(ip->fs, ip->addr, RETRY_US);
 	if ((error == EHOSTDOWN || error == EIO || error == EINTR ||
 		error == ERESTART) &&
@@ -345,7 +343,7 @@ make_room(struct unlinked *ul)
 	if (ul->n < QUEUE_MAX)
 		return true;
 	TAILQ_FOREACH(o, &ul->queue, entry)
-		if (o->tries >= HOPE && o != ul->current) {
+		if (o->tries >= HOPE && o != ul->current && o->cut == NULL) {
 			drop(ul, o);
 			return true;
 		}
@@ -384,6 +382,15 @@ unlinked_queue(struct gfs *fs, uint64_t addr, uint64_t delay_us)
 	(void)enqueue(fs, addr, delay_us);
 }
 
+void
+unlinked_adopt(struct ginode *ip)
+{
+	struct orphan *o = enqueue(ip->fs, ip->addr, 0);
+
+	if (o != NULL && o->cut == NULL)
+		o->cut = gfs_ihold(ip);
+}
+
 /* U6; the kernel opens other kinds of inodes without telling us. */
 static bool
 has_old_names(const struct ginode *ip)
@@ -396,8 +403,9 @@ has_old_names(const struct ginode *ip)
 bool
 unlinked_emptied(const struct ginode *ip)
 {
-	return has_old_names(ip) && ip->opens == 0 && ip->nlink == 0 &&
-	    ip->size == 0;
+	return (has_old_names(ip) ||
+		   (ip->diskflags & GFS2_DIF_TRUNC_IN_PROG) != 0) &&
+	    ip->opens == 0 && ip->nlink == 0 && ip->size == 0;
 }
 
 void
@@ -447,7 +455,7 @@ outcome(int error)
 {
 	if (error == EINTR)
 		return EAGAIN;
-	if (error == ERESTART || error == EINPROGRESS)
+	if (error == ERESTART || error == EINPROGRESS || error == ETIMEDOUT)
 		return error;
 	return error == EAGAIN || error == EHOSTDOWN || error == EIO ? error :
 								       0;
@@ -495,6 +503,34 @@ try_one(struct gfs *fs, uint64_t addr)
 	return outcome(error);
 }
 
+/* try_one(), after the rest of an adopted truncation. */
+static int
+try_entry(struct gfs *fs, struct unlinked *ul, struct orphan *o)
+{
+	struct ginode *ip = o->cut;
+	struct gholder gh;
+	int error = ip != NULL ? ERESTART : 0;
+
+	if (ip != NULL && enter_gate(fs)) {
+		(void)gate_set_manner(GATE_DEFER);
+		ul->locking++;
+		error = inode_lock(ip, GLS_EX, GLF_WITHIN, &gh);
+		ul->locking--;
+		ul->freeing++;
+		error = outcome(error != 0 ? error : inode_locked(ip, GLS_EX));
+		ul->freeing--;
+		ul->ended++;
+		glock_release(&gh);
+		gate_leave(fs);
+		env_halfway(false);
+	}
+	if (ip != NULL && (error == 0 || ul->stop)) {
+		o->cut = NULL;
+		inode_put(ip);
+	}
+	return error != 0 ? error : try_one(fs, o->addr);
+}
+
 /* The tries never end: a read-only mount that has it open cannot free it. */
 static void
 try_queued(struct gfs *fs, struct unlinked *ul, struct orphan *o)
@@ -503,7 +539,7 @@ try_queued(struct gfs *fs, struct unlinked *ul, struct orphan *o)
 
 	ul->current = o;
 	o->at = UINT64_MAX;
-	error = o->paused && gate_defers(fs) ? ERESTART : try_one(fs, o->addr);
+	error = o->paused && gate_defers(fs) ? ERESTART : try_entry(fs, ul, o);
 	ul->current = NULL;
 	o->paused = error == ERESTART;
 	if (o->paused || error == EINPROGRESS)
@@ -515,6 +551,7 @@ try_queued(struct gfs *fs, struct unlinked *ul, struct orphan *o)
 		o->tries = HOPE;
 		o->at = env_now(fs->env) + REREAD_US;
 	} else if (error != 0) {
+		o->tries += error == ETIMEDOUT; /* such a try takes long */
 		o->tries = MIN(o->tries + 1, (unsigned)TRIES_MAX);
 		o->at = env_now(fs->env) +
 		    (o->tries < HOPE ? RETRY_US / 4 * o->tries :
@@ -610,7 +647,7 @@ unlinked_main(void *arg)
 	}
 	/* A last time, whatever the time; the rest is left to U4. */
 	while ((o = TAILQ_FIRST(&ul->queue)) != NULL) {
-		left |= try_one(fs, o->addr) != 0;
+		left |= try_entry(fs, ul, o) != 0;
 		drop(ul, o);
 	}
 	ul->scan |= left;
@@ -652,15 +689,13 @@ bool
 unlinked_drain(struct gfs *fs)
 {
 	struct unlinked *ul = fs->unlinked;
-	uint64_t now = env_now(fs->env), freed, refused, elsewhere;
+	uint64_t now = env_now(fs->env), freed;
 	struct orphan *o;
 	int error = 0;
 
 	if (ul == NULL)
 		return false;
 	freed = ul->freed;
-	refused = ul->refused;
-	elsewhere = ul->elsewhere;
 	/* Also what another node is freeing: trying it waits for that. */
 	TAILQ_FOREACH(o, &ul->queue, entry)
 		if (o->tries == 0 && o != ul->current)
@@ -680,11 +715,29 @@ unlinked_drain(struct gfs *fs)
 	if (error == 0 || ul->freed != freed)
 		return ul->freed != freed;
 	/* One try takes long, and no writer is in its way. */
-	if (ul->freeing > 0 || ul->elsewhere != elsewhere ||
-	    (ul->locking == 0 && ul->refused == refused))
+	if (ul->freeing > 0 || ul->locking == 0)
 		return true;
 	TAILQ_FOREACH(o, &ul->queue, entry)
 		o->tries = MAX(o->tries, (unsigned)HOPE);
+	return false;
+}
+
+/* U9.  A file that was open on another node may have been closed since. */
+static bool
+find_other_deleter(struct gfs *fs)
+{
+	struct orphan key = { .addr = 0 }, *o;
+
+	for (; fs->unlinked != NULL && !env_stopped() &&
+	     (o = RB_NFIND(orphans, &fs->unlinked->by_addr, &key)) != NULL;
+	     key.addr++) {
+		key.addr = o->addr;
+		if (has_other_deleter(fs, key.addr) &&
+		    (o = enqueue(fs, key.addr, 0)) != NULL) {
+			o->tries = 0;
+			return true;
+		}
+	}
 	return false;
 }
 
@@ -700,7 +753,7 @@ unlinked_await(struct gfs *fs, struct unlinked_wait *w)
 
 	if (w->rounds++ < DRAINS)
 		w->known = env_now(fs->env);
-	w->over = !unlinked_drain(fs);
+	w->over = !unlinked_drain(fs) && !find_other_deleter(fs);
 	if (env_stopped())
 		error = EINTR;
 	else

@@ -20,6 +20,8 @@ void	 unlinked_scan(struct gfs *);
 void	 unlinked_delete(struct ginode *);
 /* Tries it later, again and again. */
 void	 unlinked_queue(struct gfs *, uint64_t addr, uint64_t delay_us);
+/* The caller of a truncation was killed; the fiber frees the rest. */
+void	 unlinked_adopt(struct ginode *);
 /* This node has just removed the inode's last link. */
 void	 unlinked_nameless(struct ginode *);
 /*

@@ -41,6 +41,7 @@
 #include "libgfs/inode/file.h"
 #include "libgfs/inode/inode.h"
 #include "libgfs/inode/quota.h"
+#include "libgfs/inode/unlinked.h"
 #include "libgfs/journal/log.h"
 #include "attr.h"
 #include "size_watch.h"
@@ -489,7 +490,7 @@ more_than_now(unsigned mask)
 	    ((mask & GFS_SET_MTIME) != 0 && (mask & GFS_SET_MTIME_NOW) == 0);
 }
 
-/* *paused: all is set, but a freeze has stopped the freeing of the blocks. */
+/* *paused: all is set, but the freeing of the blocks was interrupted. */
 static int
 set_once(struct ginode *ip, const struct stat *values, unsigned mask,
     bool *paused)
@@ -516,7 +517,7 @@ set_once(struct ginode *ip, const struct stat *values, unsigned mask,
 		error = xattr_clear_caps(ip);
 	if (error == 0 && (mask & GFS_SET_SIZE) != 0) {
 		error = set_size(ip, st.st_size);
-		*paused = error == ERESTART &&
+		*paused = (error == ERESTART || error == EINTR) &&
 		    (ip->diskflags & GFS2_DIF_TRUNC_IN_PROG) != 0;
 		error = *paused ? 0 : error;
 		(void)gate_set_manner(GATE_FINISH);
@@ -548,6 +549,8 @@ gfs_setattr(struct ginode *ip, const struct stat *values, unsigned mask)
 	env_halfway(false);
 	if (inode_begin(ip, &gh) == 0)
 		inode_end(ip, &gh);
+	else
+		unlinked_adopt(ip);
 	return error;
 }
 

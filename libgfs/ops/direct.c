@@ -351,7 +351,7 @@ gfs_await_direct(struct ginode *ip)
 
 	if (ip->direct_writers == 0)
 		return 0;
-	error = inode_lock(ip, GLS_EX, 0, &gh);
+	error = inode_lock(ip, GLS_EX, GLF_WITHIN, &gh);
 	glock_release(&gh);
 	return error;
 }

@@ -372,16 +372,14 @@ update_times(struct ginode *ip)
 
 /* falloc.6.  The rest includes the hole behind it, for the indirect blocks. */
 static int
-resume_hole(struct request *r)
+resume_hole(struct request *r, uint64_t last)
 {
 	struct ginode *ip = r->ip;
 	uint64_t from = round_up(ip->fs, r->off) >> ip->fs->bshift;
 	uint64_t end = r->left;
 	int error;
 
-	if (ip->height == 0)
-		return 0;
-	error = bmap_skip_hole(ip, &end, r->end >> ip->fs->bshift);
+	error = bmap_skip_hole(ip, &end, last);
 	if (error == 0)
 		error = bmap_check_range(ip, from, end);
 	if (error == 0)
@@ -395,24 +393,27 @@ punch_hole(struct request *r)
 {
 	struct ginode *ip = r->ip;
 	struct gfs *fs = ip->fs;
-	uint64_t first = round_up(fs, r->off), last;
+	uint64_t first = round_up(fs, r->off), end = r->end, last;
 	bool stays;
 	int error;
 
 	r->done = true;
-	if (r->left != 0)
-		return resume_hole(r);
 	if (ip->height == 0) {
 		r->end = MIN(r->end, ip->size);
 		return r->off < r->end ? keep_stuffed(r, &stays) : 0;
 	}
 	/* A hole that reaches the end of the file includes the last block. */
-	if (r->end >= ip->size)
-		r->end = MAX(r->end, round_up(fs, ip->size));
-	last = r->end & ~(uint64_t)(fs->bsize - 1);
+	if (end >= ip->size)
+		end = MAX(end, round_up(fs, ip->size));
+	last = end & ~(uint64_t)(fs->bsize - 1);
+	/* falloc.6.  That block may have got appended bytes since. */
+	if (r->left > last >> fs->bshift)
+		r->left = 0;
+	if (r->left != 0)
+		return resume_hole(r, last >> fs->bshift);
 	error = bmap_check_tail(ip, r->off);
 	if (error == 0)
-		error = bmap_check_tail(ip, r->end);
+		error = bmap_check_tail(ip, end);
 	if (error == 0)
 		error = bmap_check_range(ip, first >> fs->bshift,
 		    last >> fs->bshift);
@@ -420,9 +421,10 @@ punch_hole(struct request *r)
 		return error;
 	error = update_times(ip);
 	if (error == 0)
-		error = zero_part(ip, r->off, MIN(first, r->end));
+		error = zero_part(ip, r->off, MIN(first, end));
 	if (error == 0 && last >= first)
-		error = zero_part(ip, last, r->end);
+		error = zero_part(ip, last, end);
+	r->off = first;
 	if (error == 0)
 		error = bmap_free_range(ip, first >> fs->bshift,
 		    last >> fs->bshift, &r->left);

@@ -559,8 +559,8 @@ lend_exclusively(struct mmap_lease *p)
 
 	if (!p->filled || gate_blocks(ip->fs, NULL) || !gate_try(ip->fs))
 		return false;
-	lent = inode_lock(ip, GLS_EX, GLF_TRY, &gh) == 0 && p->filled &&
-	    !p->taken && !p->recalling;
+	lent = inode_lock(ip, GLS_EX, GLF_TRY | GLF_WITHIN, &gh) == 0 &&
+	    p->filled && !p->taken && !p->recalling;
 	if (lent)
 		glock_lend(ip->gl, GLS_EX);
 	glock_release(&gh);

@@ -326,7 +326,7 @@ write_back(struct ginode *ip, const void *buf, size_t len, uint64_t off)
 		    "after their lock was released, which may overwrite newer "
 		    "data from other nodes; use Linux 6.16 or later",
 		    (unsigned long long)ip->addr);
-	error = inode_lock(ip, GLS_EX, 0, &gh);
+	error = inode_lock(ip, GLS_EX, GLF_WITHIN, &gh);
 	if (error != 0)
 		return error;
 	if ((ip->diskflags & (GFS2_DIF_IMMUTABLE | GFS2_DIF_APPENDONLY)) != 0)

@@ -14,6 +14,7 @@
 #include <unistd.h>
 
 #include "libgfs/inode/bmap.h"
+#include "libgfs/inode/file.h"
 #include "libgfs/inode/inode.h"
 #include "libgfs/inode/rgrp_int.h"
 #include "libgfs/inode/statfs.h"
@@ -182,7 +183,8 @@ make_call(struct job *j, struct ginode *dir)
 	case TRUNCATE:
 		return gfs_setattr(j->ip, &(struct stat){ 0 }, GFS_SET_SIZE);
 	case DISCARD:
-		return gfs_fallocate(j->ip, PUNCH, 0, MIB * MIB);
+		return gfs_fallocate(j->ip, PUNCH, 0,
+		    j->off != 0 ? j->off : MIB * MIB);
 	case ALLOCATE:
 		return gfs_fallocate(j->ip, 0, 0, 2 * MIB);
 	case CREATE:
@@ -325,6 +327,133 @@ truncation_resumes_body(void)
 	gfs_iput(j.ip);
 }
 CASE(truncation_resumes, 320, true)
+
+/* falloc.6: the hole ends with the file, inside a block. */
+static void
+append_beside_hole_body(void)
+{
+	struct job j = { .call = DISCARD,
+		0,
+		make_image(pair.root[0], 256),
+		256 * MIB - 100 };
+	struct job w = { .call = APPEND, 0, j.ip };
+
+	OK(gfs_setattr(j.ip, &(struct stat){ .st_size = (off_t)j.off },
+	    GFS_SET_SIZE));
+	start(&j);
+	start(&w);
+	(void)freeze_and_thaw(1);
+	ATF_REQUIRE(w.fiber == NULL && j.fiber != NULL);
+	OK(finish(&j));
+	expect_written(j.ip, j.off);
+	gfs_iput(j.ip);
+}
+CASE(append_beside_hole, 320, true)
+
+/* The caller is killed, or a writeback gets the glock at the freeze. */
+static void
+killed_truncation_body(void)
+{
+	for (unsigned i = 0; i < 2; i++) {
+		struct job j = { .call = TRUNCATE,
+			0,
+			make_image(pair.root[0], 256) };
+		struct job w = { .call = WRITE_BACK, 0, j.ip };
+
+		start(&j);
+		await_freeing();
+		if (i == 0)
+			env_stop(vol_env(), j.fiber);
+		else
+			start(&w);
+		ATF_CHECK(freeze_and_thaw(1) <= 2 * BATCH);
+		OK(finish(&j));
+		OK(finish(&w));
+		env_sleep(vol_env(), 200 * SECOND);
+		ATF_CHECK_EQ(1, j.ip->blocks);
+		j.call = REMOVE;
+		OK(make_call(&j, pair.root[0]));
+		await_empty(0);
+	}
+}
+CASE(killed_truncation, 320, true)
+
+/* write.3, falloc.3: the file was cut between the parts of a write. */
+static void
+second_part_body(void)
+{
+	struct ginode *ip = pair_file(pair.root[0], "file", PAIR_MAX, 7);
+	size_t put = PAIR_MAX;
+	struct gholder gh;
+
+	OK(inode_begin(ip, &gh));
+	ip->size = 0; /* as a crash leaves blocks past the end */
+	OK(file_write_some(ip, buf, put + 1, 0, &put));
+	inode_end(ip, &gh);
+	pair_expect(ip, PAIR_MAX, 0);
+	gfs_iput(ip);
+}
+CASE(second_part, 64, false)
+
+static void
+close_main(void *arg)
+{
+	struct job *j = arg;
+
+	gfs_closed(j->ip);
+	j->fiber = NULL;
+}
+
+/* U9: the writer's node knows the removed file as open on the other node. */
+static void
+closed_later_body(void)
+{
+	struct job w = { .call = WRITE,
+		1,
+		pair_file(pair.root[1], "new", 0, 0) };
+	struct ginode *ip = make_image(pair.root[0], MIB);
+	struct job j = { .ip = ip };
+
+	OK(gfs_opened(ip));
+	OK(gfs_unlink(pair.root[1], "image"));
+	env_sleep(vol_env(), 13 * SECOND);
+	t.slow = true;
+	j.fiber = env_spawn(vol_env(), close_main, &j, "close");
+	env_sleep(vol_env(), SECOND / 10);
+	start(&w);
+	OK(finish(&w));
+	OK(finish(&j));
+	gfs_iput(w.ip);
+	gfs_iput(ip);
+}
+CASE(closed_later, 320, true)
+
+/* U7: the first orphan is locked, as by a writer that waits for space. */
+static void
+behind_locked_body(void)
+{
+	struct job w = { .call = WRITE,
+		0,
+		pair_file(pair.root[0], "new", 0, 0) };
+	struct ginode *held = pair_file(pair.root[1], "held", 0, 0);
+	struct ginode *ip = make_image(pair.root[0], MIB);
+	struct gholder gh;
+
+	OK(gfs_opened(held));
+	OK(gfs_unlink(pair.root[0], "held"));
+	OK(inode_lock(held, GLS_EX, 0, &gh));
+	env_sleep(vol_env(), SECOND);
+	ip->ceded = true; /* U6 */
+	OK(gfs_unlink(pair.root[0], "image"));
+	start(&w);
+	OK(finish(&w));
+	glock_release(&gh);
+	gfs_closed(held);
+	gfs_iput(held);
+	gfs_iput(w.ip);
+	gfs_iput(ip);
+}
+CASE(behind_locked, 320, true)
 
 static void
 unmount_node(unsigned node)
@@ -622,7 +751,12 @@ free_until_cut(void *arg)
 	j.ip = pair_find(pair.root[0], "image");
 	plug_in(&t.plug, fs->dev);
 	t.frees = 0;
-	j.fiber = env_spawn(vol_env(), job_main, &j, "job");
+	if (j.call == REMOVE) {
+		OK(gfs_opened(j.ip));
+		OK(gfs_unlink(pair.root[0], "image"));
+	}
+	j.fiber = env_spawn(vol_env(), j.call == REMOVE ? close_main : job_main,
+	    &j, "job");
 	for (unsigned step = 1; step < 4; step++) {
 		while (j.fiber != NULL && t.frees < 8 * step)
 			env_yield(vol_env());
@@ -630,11 +764,12 @@ free_until_cut(void *arg)
 	}
 	if (gfs_freeze(fs, 9 * SECOND, &id, why, sizeof(why)) == 0) {
 		ATF_REQUIRE(t.frees < 70);
+		if (j.call == REMOVE) /* U8, on a local volume */
+			ATF_REQUIRE_EQ(ESTALE, gfs_opened(j.ip));
 		(void)gfs_thaw(fs, id, why, sizeof(why));
 	}
 	(void)finish(&j);
-	if (j.call != REMOVE)
-		gfs_iput(j.ip);
+	gfs_iput(j.ip);
 	gfs_iput(pair.root[0]);
 	(void)gfs_unmount(fs);
 	env_sim_trace(vol_env(), NULL, NULL);
@@ -686,6 +821,11 @@ ATF_TP_ADD_TCS(tp)
 {
 	ATF_TP_ADD_TC(tp, freeze);
 	ATF_TP_ADD_TC(tp, truncation_resumes);
+	ATF_TP_ADD_TC(tp, append_beside_hole);
+	ATF_TP_ADD_TC(tp, killed_truncation);
+	ATF_TP_ADD_TC(tp, second_part);
+	ATF_TP_ADD_TC(tp, closed_later);
+	ATF_TP_ADD_TC(tp, behind_locked);
 	ATF_TP_ADD_TC(tp, unmount);
 	ATF_TP_ADD_TC(tp, other_unmount);
 	ATF_TP_ADD_TC(tp, space);
