@@ -141,9 +141,9 @@ struct service {
 	uint64_t	 put_at, beat_at;
 	struct service_wish note;	/* to be proposed; serial 0: none */
 
-	enum lock_state	 lock;
 	struct cl_lock	*handle;
 	uint64_t	 lock_at;
+	enum lock_state	 lock;
 	bool		 is_pr;		/* the mode; a guess for an orphan */
 	bool		 converts;	/* the persistent lock's mode */
 	bool		 shares;	/* runner_move.2: no permit until EX */
@@ -170,10 +170,10 @@ struct service {
 	bool		 told_recovery;	/* in the log */
 	bool		 steady;	/* active in two probes in a row */
 	bool		 resuming;	/* runner.10 */
-	uint64_t	 chosen_command; /* in force when it last locked */
-	uint64_t	 tried_serial;	/* of the last RESUME_ASKED */
 	uint32_t	 ended_units;	/* with no start since ended_runs */
 	uint64_t	 ended_runs[CONF_UNITS_MAX];
+	uint64_t	 chosen_command; /* in force when it last locked */
+	uint64_t	 tried_serial;	/* of the last RESUME_ASKED */
 	uint64_t	 entered_at;	/* of the state */
 	uint64_t	 task_at, check_at, deadline;
 	uint64_t	 probed_at;

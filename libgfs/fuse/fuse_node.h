@@ -33,12 +33,12 @@ struct fnode {
 	uint64_t	 gen;
 	struct ginode	*ip;		/* referenced; NULL while asleep */
 	struct gfs_told	 told;		/* saved while asleep */
-	uint32_t	 nagain;	/* length of again */
 	uint64_t	 nlookup;	/* FORGET counts down */
 	uint64_t	 place; /* parent's key; 0: none; own: unknown */
 	RB_ENTRY(fnode)	 by_name;
 	uint64_t	 name;		/* hash of its last name, or 0 */
 	uint64_t	 calm;		/* us: earliest time for an offer */
+	uint32_t	 nagain;	/* length of again */
 	uint32_t	 task;		/* target of an open offer, or 0 */
 	uint32_t	 asker;		/* task of the last request */
 	unsigned	 pins;		/* requests that refer to it */

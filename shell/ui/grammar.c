@@ -198,9 +198,11 @@ match_word(const struct choices *c, const char *word, bool prefixes,
 	for (t = c->t; t < c->t + c->n; t++)
 		if (is_word(t) && strcmp(t->word, word) == 0)
 			return t;
+	/* In earlier releases "standby --" was unambiguous. */
 	for (t = c->t; prefixes && t < c->t + c->n; t++)
 		if (is_word(t) && strncmp(t->word, word, strlen(word)) == 0 &&
-		    grammar_shows(c, t)) {
+		    grammar_shows(c, t) &&
+		    (strlen(word) > 2 || strcmp(t->word, "--cold") != 0)) {
 			*ambiguous = found != NULL;
 			found = t;
 		}

@@ -105,11 +105,9 @@ struct service_wish
 get_wish(void)
 {
 	struct service_wish wish;
-	size_t len;
-	const void *data = kv_get_value(site->m[0].node->svc[SVC_KV],
-	    SERVICE_PREFIX "db", &len);
 
-	service_decode_wish(data, len, &wish);
+	ASSERT(site->m[0].node != NULL);
+	kv_get_wish(site->m[0].node->svc[SVC_KV], "db", &wish);
 	return wish;
 }
 
