@@ -472,7 +472,7 @@ signalled_body(void)
 	down.waiting.interrupted = true;
 	t.blocked = true;
 	fuse_order_remove(&h, &write);
-	env_sleep(h.env, SECOND);
+	env_sleep(h.env, ANSWER_US / 2); /* before any poll of old requests */
 	ATF_REQUIRE_EQ(EINTR, down.error);
 	t.blocked = false;
 	call(release(1));

@@ -538,9 +538,10 @@ sweep() {
 	: >remote
 	echo 'gamma enable' >breaks
 	add_on alpha --yes gamma >said 2>&1
-	# The second reload follows.
-	cp steps.log all.log
-	steps=$(($(wc -l <steps.log) + 1)) turn=0
+	# Later runs find gamma's journal.  The second reload follows.
+	atf_check -o ignore grep ' space$' steps.log
+	grep -v ' space$' steps.log >all.log
+	steps=$(($(wc -l <all.log) + 1)) turn=0
 	stop gamma
 	erase_node gamma
 	must alpha "cp $W/conf/cluster.yaml $CONF"

@@ -102,7 +102,7 @@ guest_body() {
 	command -v qemu-system-x86_64 || atf_skip "needs qemu"
 	begin guest
 	must alpha 'truncate -s 8M /srv/data/web.img'
-	install_job web qemu-system signal-main
+	install_job web system_powerdown signal-main
 	watch_servers web
 	# The empty disk has no system that would obey the power button.
 	must_all 'sed -i s/5m/2s/ /etc/systemd/system/clusterd-job@web.service.d/job.conf &&
