@@ -623,13 +623,32 @@ scan_step(struct gfs *fs, struct unlinked *ul)
 	env_yield(fs->env);
 }
 
+/*
+ * Tries each entry before the unmount, and leaves failures to U4.  True if some
+ * need another round: a node that only caches iopen refuses the first try too.
+ */
+static bool
+try_last(struct gfs *fs, struct unlinked *ul)
+{
+	struct orphan *o, *next;
+	int error;
+
+	TAILQ_FOREACH_SAFE(o, &ul->queue, entry, next) {
+		error = try_entry(fs, ul, o);
+		if (error == EAGAIN && ++o->tries < HOPE && !env_stopped())
+			continue;
+		ul->scan |= error != 0;
+		drop(ul, o);
+	}
+	return ul->n > 0;
+}
+
 static void
 unlinked_main(void *arg)
 {
 	struct gfs *fs = arg;
 	struct unlinked *ul = fs->unlinked;
 	struct orphan *o;
-	bool left = false;
 	uint64_t next;
 
 	(void)env_set_refusable(true);
@@ -645,12 +664,8 @@ unlinked_main(void *arg)
 			env_wait(fs->env, &ul->wq, next);
 		(void)env_pace(fs->env);
 	}
-	/* A last time, whatever the time; the rest is left to U4. */
-	while ((o = TAILQ_FIRST(&ul->queue)) != NULL) {
-		left |= try_entry(fs, ul, o) != 0;
-		drop(ul, o);
-	}
-	ul->scan |= left;
+	for (unsigned round = 1; try_last(fs, ul); round++)
+		env_sleep(fs->env, (uint64_t)RETRY_US * round);
 	ul->running = false;
 	env_wake_all(fs->env, &ul->idle);
 }
