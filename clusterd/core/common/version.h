@@ -97,6 +97,8 @@
 #define FEATURE_0_4	FEATURE_BIT(36)
 /* Every change of version 0.5. */
 #define FEATURE_0_5	FEATURE_BIT(37)
+/* Every change of version 0.6. */
+#define FEATURE_0_6	FEATURE_BIT(38)
 
 /* The features of a view with a node of each release in regress/release-list. */
 #define FEATURES_SECOND	(FEATURES_FIRST | FEATURE_BEQUEST | FEATURE_EVIDENCE | \
@@ -111,8 +113,9 @@
 			    FEATURE_FAILOVER)
 #define FEATURES_FIFTH	(FEATURES_FOURTH | FEATURE_0_3)
 #define FEATURES_SIXTH	(FEATURES_FIFTH | FEATURE_0_4)
+#define FEATURES_SEVENTH (FEATURES_SIXTH | FEATURE_0_5)
 /* ... and of this build. */
-#define FEATURES	(FEATURES_SIXTH | FEATURE_0_5)
+#define FEATURES	(FEATURES_SEVENTH | FEATURE_0_6)
 #ifdef WIRE_NEXT
 #define WIRE_VERSION	2
 #define FEATURE_PAD	FEATURE_BIT(1)
