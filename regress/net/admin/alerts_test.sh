@@ -232,11 +232,10 @@ mixed_body() {
 }
 mixed_cleanup() { stop_all; }
 
-# A member of 0.4.0 does not rely on a lower one.  Its upgrade keeps its state.
-atf_test_case upgraded cleanup
-upgraded_head() { head 900; }
-upgraded_body() {
-	old sixth
+# upgrade_from RELEASE: its member does not rely on a lower one.  The upgrade keeps the
+# reported conditions and the queue.
+upgrade_from() {
+	old "$1"
 	write_program
 	conf 2 >c.yaml
 	set_alerts "{run: [$PWD/record]}"
@@ -257,7 +256,16 @@ upgraded_body() {
 	await has_sent n2 ended CONFIG_DRIFT
 	atf_check_equal 1 "$(count n2 appeared FENCE_NONE)"
 }
+
+atf_test_case upgraded cleanup
+upgraded_head() { head 900; }
+upgraded_body() { upgrade_from sixth; }
 upgraded_cleanup() { stop_all; }
+
+atf_test_case seventh cleanup
+seventh_head() { head 900; }
+seventh_body() { upgrade_from seventh; }
+seventh_cleanup() { stop_all; }
 
 atf_init_test_cases() {
 	atf_add_test_case switched
@@ -266,4 +274,5 @@ atf_init_test_cases() {
 	atf_add_test_case hung
 	atf_add_test_case mixed
 	atf_add_test_case upgraded
+	atf_add_test_case seventh
 }

@@ -115,6 +115,11 @@ sixth_head() { needs 1500 /lib/systemd/systemd; }
 sixth_body() { upgrade_from sixth; }
 sixth_cleanup() { cleanup; }
 
+atf_test_case seventh cleanup
+seventh_head() { needs 1500 /lib/systemd/systemd; }
+seventh_body() { upgrade_from seventh; }
+seventh_cleanup() { cleanup; }
+
 atf_test_case removal cleanup
 removal_head() { needs 1500 /lib/systemd/systemd; }
 removal_body() {
@@ -153,5 +158,6 @@ atf_init_test_cases() {
 	atf_add_test_case slow
 	atf_add_test_case fifth
 	atf_add_test_case sixth
+	atf_add_test_case seventh
 	atf_add_test_case removal
 }

@@ -66,6 +66,14 @@ sixth_body() {
 }
 sixth_cleanup() { cleanup; }
 
+atf_test_case seventh cleanup
+seventh_head() { needs 480 python3; }
+seventh_body() {
+	old seventh
+	read_on seventh
+}
+seventh_cleanup() { cleanup; }
+
 beside() {
 	needs_mappings
 	old "$1"
@@ -90,4 +98,5 @@ atf_init_test_cases() {
 	atf_add_test_case fourth
 	atf_add_test_case fifth
 	atf_add_test_case sixth
+	atf_add_test_case seventh
 }

@@ -3,8 +3,8 @@
 # SPDX-License-Identifier: ISC
 # Copyright (c) 2026 The clusterd authors
 #
-# Proves that `cluster upgrade` restarts the nodes and the witness of the fifth and
-# sixth release one at a time, that it stops for an edit, a program or a new error,
+# Proves that `cluster upgrade` restarts the nodes and the witness of the fifth to
+# seventh release one at a time, that it stops for an edit, a program or a new error,
 # and that a second run finishes after any interruption.  package_test has systemd.
 
 SRC=@SRC@
@@ -92,7 +92,7 @@ check_refusals() {
 	rm beta.name
 	must beta 'setsid -f sleep 1000 </srv/data/file >/dev/null 2>&1'
 	ends 1 'refused: .*sleep.*run the command again.*Nothing was changed' upgrade
-	must beta 'pkill -f "^sleep 1000" && ! grep -s ^begun= /etc/cluster/upgrading | grep -vF =0.4.0'
+	must beta "pkill -f '^sleep 1000' && ! grep -s ^begun= /etc/cluster/upgrading | grep -vF =$1"
 	atf_check_equal "$daemons" "$(list_daemons alpha beta arbiter)"
 }
 
@@ -132,18 +132,18 @@ needs_long() {
 	atf_set timeout 3600
 }
 
-# The release's own run leaves beta in standby, with the file "upgrading".  That
-# record may be old, so it does not end a standby (upgrade.2).
+# check_old_record NUMBER: the release's own run leaves beta in standby, with the file
+# "upgrading".  That record may be old, so it does not end a standby (upgrade.2).
 check_old_record() {
 	install_version old
 	cp "$OLD/sbin/clusterd-setup" bin
 	echo 'beta restart' >breaks
 	CS=$OLD/bin/clustershell ends 1 'beta may be in standby' upgrade
 	rm breaks
-	must beta 'grep "^begun=0\.4\.0" /etc/cluster/upgrading'
+	must beta "grep ^begun=$1 /etc/cluster/upgrading"
 	cp "$O/sbin/clusterd-setup" bin
 	install_version new
-	ends 107 'beta, which stays in standby. It runs 0.4.0' cluster_on alpha upgrade </dev/null
+	ends 107 "beta, which stays in standby. It runs $1" cluster_on alpha upgrade </dev/null
 	must beta 'clustershell -c "node beta resume; wait fs data 120; wait fs extra 120"'
 }
 
@@ -179,11 +179,22 @@ sixth_head() { needs jq sudo; }
 sixth_body() {
 	old sixth
 	start_cluster sixth
-	check_old_record
+	check_old_record 0.4.0
 	check_refusals 0.4.0
 	check_upgrade
 }
 sixth_cleanup() { clear_away; }
+
+atf_test_case seventh cleanup
+seventh_head() { needs jq sudo; }
+seventh_body() {
+	old seventh
+	start_cluster seventh
+	check_old_record 0.5.0
+	check_refusals 0.5.0
+	check_upgrade
+}
+seventh_cleanup() { clear_away; }
 
 atf_test_case states cleanup
 states_head() { needs_long; }
@@ -274,6 +285,7 @@ sweep_cleanup() { clear_away; }
 atf_init_test_cases() {
 	atf_add_test_case fifth
 	atf_add_test_case sixth
+	atf_add_test_case seventh
 	atf_add_test_case states
 	atf_add_test_case sweep
 }

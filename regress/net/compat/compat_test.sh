@@ -22,6 +22,7 @@ mixed() {
 	case $* in *fourth*) old fourth ;; esac
 	case $* in *fifth*) old fifth ;; esac
 	case $* in *sixth*) old sixth ;; esac
+	case $* in *seventh*) old seventh ;; esac
 	up $1 -n 3 --no-start
 	version alpha $2
 	version beta $3
@@ -267,6 +268,16 @@ sixth_replays_head() { head; }
 sixth_replays_body() { replayed_by c-replays6 new sixth; }
 sixth_replays_cleanup() { cleanup; }
 
+atf_test_case seventh_dies cleanup
+seventh_dies_head() { head; }
+seventh_dies_body() { replayed_by c-seventh seventh new; }
+seventh_dies_cleanup() { cleanup; }
+
+atf_test_case seventh_replays cleanup
+seventh_replays_head() { head; }
+seventh_replays_body() { replayed_by c-replays7 new seventh; }
+seventh_replays_cleanup() { cleanup; }
+
 # shares_view VERSION: alpha starts with VERSION, and joins beta and gamma.  Sets
 # features to those of the view, and writes beta's health to the file "health".
 shares_view() {
@@ -298,13 +309,14 @@ features_body() {
 		case $release in
 		fifth) atf_check_equal $((before | 1 << 35)) $features ;;
 		sixth) atf_check_equal $((before | 1 << 36)) $features ;;
+		seventh) atf_check_equal $((before | 1 << 37)) $features ;;
 		*) atf_check_equal "$release 0" "$release $((features >> 32))" ;;
 		esac
 		before=$features
 		atf_check -o match:'PEER_VERSION.*an older version runs on alpha' cat health
 	done
 	shares_view new
-	atf_check_equal $((before | 1 << 37)) $features
+	atf_check_equal $((before | 1 << 38)) $features
 	atf_check -o not-match:PEER_VERSION cat health
 	atf_check -s exit:1 grep -hE 'malformed|assert' $D/*/log
 }
@@ -354,6 +366,8 @@ three_body() {
 	becomes alpha fifth beta gamma
 	old sixth
 	becomes beta sixth alpha gamma
+	old seventh
+	becomes alpha seventh beta gamma
 	becomes gamma new alpha beta
 	sound
 	atf_check -s exit:1 grep -hE 'malformed|reset|refused|assert' $D/*/log
@@ -427,6 +441,11 @@ services_sixth_head() { needs 480 mkfs.gfs2 flock; }
 services_sixth_body() { services sixth; }
 services_sixth_cleanup() { cleanup; }
 
+atf_test_case services_seventh cleanup
+services_seventh_head() { needs 480 mkfs.gfs2 flock; }
+services_seventh_body() { services seventh; }
+services_seventh_cleanup() { cleanup; }
+
 # A mount and its node's daemon are upgraded separately, in either order.
 programs() {
 	mixed c-programs-$1 $1 new new
@@ -465,6 +484,11 @@ programs_sixth_head() { head; }
 programs_sixth_body() { programs sixth; }
 programs_sixth_cleanup() { cleanup; }
 
+atf_test_case programs_seventh cleanup
+programs_seventh_head() { head; }
+programs_seventh_body() { programs seventh; }
+programs_seventh_cleanup() { cleanup; }
+
 atf_init_test_cases() {
 	atf_add_test_case slot
 	atf_add_test_case upgrade
@@ -482,6 +506,8 @@ atf_init_test_cases() {
 	atf_add_test_case fifth_replays
 	atf_add_test_case sixth_dies
 	atf_add_test_case sixth_replays
+	atf_add_test_case seventh_dies
+	atf_add_test_case seventh_replays
 	atf_add_test_case features
 	atf_add_test_case observers
 	atf_add_test_case three
@@ -490,9 +516,11 @@ atf_init_test_cases() {
 	atf_add_test_case services_fourth
 	atf_add_test_case services_fifth
 	atf_add_test_case services_sixth
+	atf_add_test_case services_seventh
 	atf_add_test_case programs
 	atf_add_test_case programs_third
 	atf_add_test_case programs_fourth
 	atf_add_test_case programs_fifth
 	atf_add_test_case programs_sixth
+	atf_add_test_case programs_seventh
 }

@@ -496,6 +496,10 @@ atf_test_case names_sixth
 names_sixth_head() { needs 480 make mkfs.gfs2; }
 names_sixth_body() { names sixth; }
 
+atf_test_case names_seventh
+names_seventh_head() { needs 480 make mkfs.gfs2; }
+names_seventh_body() { names seventh; }
+
 # metrics NODE: prints every family with its type, and every series with its
 # label names.  Series of clusterd_health are omitted: they exist only during a
 # fault.
@@ -584,6 +588,11 @@ volume_sixth_head() { needs 480 mkfs.gfs2 python3 flock; }
 volume_sixth_body() { volume sixth; }
 volume_sixth_cleanup() { cleanup; }
 
+atf_test_case volume_seventh cleanup
+volume_seventh_head() { needs 480 mkfs.gfs2 python3 flock; }
+volume_seventh_body() { volume seventh; }
+volume_seventh_cleanup() { cleanup; }
+
 # Each of these runs against each release.
 both="shells orders quorum_disk witness options"
 for name in $both; do
@@ -607,9 +616,11 @@ atf_init_test_cases() {
 	atf_add_test_case names_fourth
 	atf_add_test_case names_fifth
 	atf_add_test_case names_sixth
+	atf_add_test_case names_seventh
 	atf_add_test_case volume
 	atf_add_test_case volume_third
 	atf_add_test_case volume_fourth
 	atf_add_test_case volume_fifth
 	atf_add_test_case volume_sixth
+	atf_add_test_case volume_seventh
 }

@@ -4,7 +4,7 @@
 # Copyright (c) 2026 The clusterd authors
 #
 # Proves on whole machines that this version takes over the services of the fifth
-# and sixth release.  It reads the keys clusterd.service/, the held files, the record
+# to seventh release.  It reads the keys clusterd.service/, the held files, the record
 # .services and the wishes service.NAME.  Each step leaves it only one source.
 # Also proves a failover in both directions between the two versions.
 
@@ -144,10 +144,8 @@ fifth_cleanup() { cleanup; }
 
 # The hold is in the tail of a wish, and in the second line of its file.  The kill
 # is in the tail of a report.
-atf_test_case sixth cleanup
-sixth_head() { needs 900 make systemctl; }
-sixth_body() {
-	start_release sixth 'kept: {unit: kept, nodes: [beta]}' \
+take_over() {
+	start_release "$1" 'kept: {unit: kept, nodes: [beta]}' \
 	    'slow: {unit: slow, nodes: [beta], stop_timeout: 1s}'
 	runs_on beta kept
 	runs_on beta slow
@@ -166,9 +164,19 @@ sixth_body() {
 	check_wishes
 	shows alpha kept '.wish == "held"'
 }
+
+atf_test_case sixth cleanup
+sixth_head() { needs 900 make systemctl; }
+sixth_body() { take_over sixth; }
 sixth_cleanup() { cleanup; }
+
+atf_test_case seventh cleanup
+seventh_head() { needs 900 make systemctl; }
+seventh_body() { take_over seventh; }
+seventh_cleanup() { cleanup; }
 
 atf_init_test_cases() {
 	atf_add_test_case fifth
 	atf_add_test_case sixth
+	atf_add_test_case seventh
 }

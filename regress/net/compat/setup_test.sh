@@ -3,7 +3,7 @@
 # SPDX-License-Identifier: ISC
 # Copyright (c) 2026 The clusterd authors
 #
-# Proves that this version continues a `cluster create` of the fifth or sixth
+# Proves that this version continues a `cluster create` of the fifth to seventh
 # release from its unfinished.yaml, before and after the format, and adds a node to
 # that file.  It also obeys the sixth's keys x-keep-volume and x-pending-votes-of-id-N.
 
@@ -74,6 +74,11 @@ sixth_head() { needs; }
 sixth_body() { continue_create sixth; }
 sixth_cleanup() { clear_away; }
 
+atf_test_case seventh cleanup
+seventh_head() { needs; }
+seventh_body() { continue_create seventh; }
+seventh_cleanup() { clear_away; }
+
 atf_test_case sixth_keys cleanup
 sixth_keys_head() { needs; }
 sixth_keys_body() {
@@ -105,5 +110,6 @@ sixth_keys_cleanup() { clear_away; }
 atf_init_test_cases() {
 	atf_add_test_case fifth
 	atf_add_test_case sixth
+	atf_add_test_case seventh
 	atf_add_test_case sixth_keys
 }
