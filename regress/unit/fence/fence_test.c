@@ -237,7 +237,7 @@ ATF_TC_BODY(strays, tc)
 #define STAYS                                                                    \
 	"trap '' TERM HUP INT; echo $$ >one.$plug\n"                             \
 	"setsid sh -c 'trap \"\" TERM; setsid sh -c \"trap : TERM; echo \\$\\$ " \
-	">two.tmp; mv two.tmp two.$0; while :; do sleep 1; done\" & exit' "      \
+	">new.$0; mv new.$0 two.$0; while :; do sleep 1; done\" & exit' "        \
 	"$plug >/dev/null 2>&1 &\n"                                              \
 	"until [ -s two.$plug ]; do sleep 0.02; done\n"
 
