@@ -6,7 +6,7 @@
 #   make                 build everything whose libraries are installed
 #   make check           build, run the quick tests (5 minutes on two cores)
 #   make check-fast      unit and configuration tests, and a few simulator seeds
-#   make check-full      the whole suite, with planted bugs, guests and long runs
+#   make check-full      the tests of CI, all planted bugs, and the long runs
 #   make install         install; honours DESTDIR, prefix and the like
 #   make deb             Debian packages, in build/deb
 #   make rpm             RPM packages, in build/rpm
@@ -30,6 +30,7 @@
 #
 # Further tests:
 #   make check-rest      the tests that CI runs after make check
+#   make check-release   all that a release must pass; continues after an interruption
 #   make check-san       the demo, volume tools and decoders with AddressSanitizer and UBSan
 #   make check-repeat    repeat cases beside busy processors (CASES=quick TIMES=100)
 #   make check-pacemaker pacemaker, dlm_controld and sbd, on corosync and on clusterd
@@ -261,7 +262,7 @@ $(O)/$(1): $(1).sh
 endef
 shtest = $(eval $(call shtest_,$(strip $(1))))
 
-.PHONY: check-repeat check-san help-all
+.PHONY: check-release check-repeat check-san help-all
 .PHONY: all check check-fast check-full check-rest demo transcript deps dist lint format format-check clean help \
 	sim-soak sim-soak-admin sim-soak-any sim-soak-pairs sim-soak-64 sim-soak-small \
 	sim-soak-provider \
@@ -343,6 +344,9 @@ BUILD_SAN = $(MAKE) --no-print-directory -j$$(nproc) O=$(O)/san SAN=address,unde
 check-full check-rest check-san:
 	@+$(call timed,build of the rest) $(MAKE) $(PARALLEL) all $(O)/regress/mutants/objects
 	@sh regress/check.sh $(O) $(@:check-%=%) $(BUILD_SAN)
+
+check-release:
+	@sh regress/release.sh $(O) '$(PARTS)'
 
 check-repeat:
 	@+$(MAKE) $(PARALLEL) all

@@ -13,6 +13,9 @@
 #   sum     runs nothing, and adds up the last "check" and the "rest" after it
 #
 # COMMAND builds BUILD/san.  The daemons' logs of a failed case stay in BUILD/logs.
+#
+# release.sh sets RELEASE_RUN to a new folder, which then gets all logs.  A case is
+# not repeated if it has passed in a folder beside that one.
 # shellcheck disable=SC2046,SC2086 # lists of words
 set -u
 
@@ -20,18 +23,33 @@ build=$(cd "$1" && pwd) || exit 1
 part=${2:-check}
 shift $(($# < 2 ? $# : 2))
 here=$(dirname "$0")
-logs=$build
+logs=${RELEASE_RUN:-$build} resumes=${RELEASE_RUN:+yes}
 log=$logs/kyua.log
 . "$here/suite.sh"
 export TEST_SEED="${TEST_SEED:-$(draw_seed)}"
 TIMES_FILE=$logs/times
-unset CHOSEN_MUTANTS CHOSEN_MODELS
+unset CHOSEN_MUTANTS CHOSEN_MODELS RELEASE_RUN
+
+# omit_passed LANE TEST...: prints the cases that must still run, and copies the results
+# of the others.  The lane counts, because some cases run again with sanitizers.
+omit_passed() (
+	file=kyua-$1
+	shift
+	cases=$(list_cases "$@") || exit 1
+	{ list_passes "$logs"/../*/"$file.log"; echo "$cases"; } | awk -v to="$logs/$file.earlier" '
+	NF > 1 { result[$1] = $0; next }
+	$1 in result { print result[$1] >to; next }
+	{ print }'
+)
 
 # lane NAME WIDTH TEST...: runs these, WIDTH cases at a time.
 lane() {
-	name=$1
-	shift
-	[ $# -le 1 ] || run_cases "$logs/kyua-$name" "$build/logs" "$@"
+	name=$1 width=$2
+	shift 2
+	if [ -n "$resumes" ] && [ $# -gt 0 ] && cases=$(omit_passed "$name" "$@"); then
+		set -- $cases
+	fi
+	[ $# -eq 0 ] || run_cases "$logs/kyua-$name" "$logs/logs" "$width" "$@"
 }
 
 # choose mutants|models: prints the names that must run, and notes the others.
@@ -114,6 +132,16 @@ run_lanes() {
 		(build=$build/san && lane rest-san 4 $san)
 	fi
 	wait $models || :
+	lane rest-guests "${GUEST_JOBS:-2}" $guests
+}
+
+# Moves the cases of regress/guests from rest and heavy to guests.
+separate_guests() {
+	pattern=$(grep '^[^#]' "$here/guests") && rest=$(list_cases $rest) &&
+	    heavy=$(list_cases $heavy) || return 1
+	guests=$(printf '%s\n' $rest $heavy | grep -E "$pattern")
+	rest=$(echo "$rest" | grep -vE "$pattern")
+	heavy=$(echo "$heavy" | grep -vE "$pattern") || :
 }
 
 # The cases of a program run beside others, so these seconds include waiting.
@@ -137,14 +165,14 @@ summarize_skips() {
 	}' | sort
 }
 
-first='' rest='' heavy='' san='' lanes='*'
+first='' rest='' heavy='' guests='' san='' lanes='*'
 case $part in
 check) first=$(list_section check) ;;
 fast) first=$(list_section check | grep -E '^(unit|conf|simulator)/') ;;
 rest) lanes='rest*' && rest=$(list_section rest) && heavy=$(list_section heavy) ;;
 full)
 	first=$(list_section check) && rest=$(list_section rest) &&
-	    heavy=$(list_section heavy full) ;;
+	    heavy=$(list_section heavy full) && separate_guests ;;
 san) lanes='rest-san' ;;
 sum) ;;
 *) echo "usage: check.sh BUILD [check|rest|full|san|fast|sum]" >&2; exit 64 ;;
@@ -160,7 +188,7 @@ if [ "$part" != sum ]; then
 		export CHOSEN_MUTANTS CHOSEN_MODELS
 	fi
 	started=$(date +%s)
-	total=$(for tests in "$first" "$rest" "$heavy" "$san"; do
+	total=$(for tests in "$first" "$rest" "$heavy" "$guests" "$san"; do
 		[ -z "$tests" ] || echo "$tests" | cut -d : -f 1 | sort -u
 	done | wc -l)
 	echo "$total test programs with TEST_SEED=$TEST_SEED; each result goes to $logs/kyua*.log"
@@ -169,10 +197,10 @@ if [ "$part" != sum ]; then
 	run_lanes "$@"
 	kill $progress
 fi
-cat "$logs"/kyua-$lanes.log >"$log"
+cat "$logs"/kyua-$lanes.earlier "$logs"/kyua-$lanes.log >"$log" 2>/dev/null
 
 if [ "$part" != sum ]; then
-	cat "$logs"/kyua-$lanes.report
+	cat "$logs"/kyua-$lanes.report 2>/dev/null
 	[ -z "${V:-}" ] || list_durations "$log" | sort -rn |
 	    awk 'NR == 1 { print "slowest:" } NR <= 20 { printf "  %4d s  %s\n", $1, $2 }'
 	summarize_skips

@@ -66,6 +66,11 @@ list_failures() {
 	grep -sh -e '  ->  failed' -e '  ->  broken' "$@"
 }
 
+# list_passes LOG...
+list_passes() {
+	grep -shE '^[^ ]*  ->  (passed|expected_failure)' "$@"
+}
+
 # list_log_folders <LINES: the folder of logs for each of these results of kyua.
 list_log_folders() {
 	sed 's|:|/|; s|  ->  .*||' | while read -r name; do

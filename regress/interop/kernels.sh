@@ -6,12 +6,15 @@
 # on-kernel, and ends with the line "N passed, N failed, N skipped".  KERNELS
 # and CASES replace the lists below.  With EVERY=n the cases that support it do
 # an nth of their work; the default keeps a guest to a few minutes.
+# kernels.sh -l: prints the kernels.
 
 set -u
+all='6.1 6.12 host'
+[ "$1" != -l ] || exec echo "$all"
 here=$(cd "$(dirname "$0")" && pwd)
 O=$(cd "$1" && pwd) || exit 1
 export O
-: "${KERNELS:=6.1 6.12 host}"
+: "${KERNELS:=$all}"
 : "${CASES:=
 	net/fs/matrix_test:alone
 	net/fs/matrix_test:shared

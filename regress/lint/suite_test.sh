@@ -4,7 +4,7 @@
 #
 # Proves that check.sh divides the suite among the targets without losing a case,
 # and that .ci/run reports the sum.  Also proves what `make check` installs, builds
-# and starts, and the progress, the seeds, repeat.sh and `make help`.
+# and starts, and the progress, the seeds, repeat.sh, release.sh and `make help`.
 
 SRC=@SRC@
 O=@O@
@@ -17,6 +17,7 @@ body_of() {
 	third) echo "echo \$TEST_SEED >>$PWD/seeds; [ \$(wc -l <$PWD/seeds) != 3 ]" ;;
 	waits) echo "until grep ' of 2 programs' $PWD/live; do sleep 0.1; done" ;;
 	chosen) echo "echo \$CHOSEN_MUTANTS / \$CHOSEN_MODELS >$PWD/chosen" ;;
+	step*) echo "echo $1 >>$PWD/ran; [ ! -e $PWD/$1.sh ] || . $PWD/$1.sh" ;;
 	skips*) echo 'atf_skip no tool' ;;
 	*) echo : ;;
 	esac
@@ -55,6 +56,7 @@ tree() {
 	ln -s . build/san
 	cp "$SRC/regress/check.sh" "$SRC/regress/suite.sh" "$SRC/regress/repeat.sh" \
 	    "$SRC/regress/targets.sh" "$SRC/regress/timed.sh" regress
+	echo ':step_guest$' >regress/guests
 	: >regress/releases.sh
 	: >regress/choose.sh
 	printf 'check check-rest:\n\t@sh %s build $(@:check-%%=%%)\n' \
@@ -189,6 +191,98 @@ repeats_body() {
 	ends 0 '2 passed, 0 failed, 0 skipped' env TIMES=1 $repeat slow
 }
 
+commit_all() {
+	git add regress .gitignore && git -c user.name=a -c user.email=a@example.org commit -qm next &&
+	    commit=$(git rev-parse --short=8 HEAD) || atf_fail "no commit"
+}
+
+# release_tree LINE...: a checkout with these lines in release-parts.sh.
+release_tree() {
+	mkdir -p regress
+	cp "$SRC/regress/release.sh" regress
+	printf '%s\n' "$@" >regress/release-parts.sh
+	printf '%s\n' '# An empty line accepts nothing.' '' 'skipped.*: agreed' >regress/release-skips
+	printf '%s\n' '/*' '!/regress' '!/.gitignore' >.gitignore
+	atf_check -e ignore git init -q
+	commit_all
+	release='sh regress/release.sh build'
+}
+
+# has_run WORDS: since the last call.
+has_run() {
+	atf_check_equal "$1" "$(sort ran | xargs)"
+	: >ran
+}
+
+atf_test_case release_cases
+release_cases_head() {
+	atf_set descr "a killed release.sh repeats no passed case, and hides no failure"
+	atf_set require.progs git
+}
+release_cases_body() {
+	tree two
+	program net/c_test step1 step2 step3 step4 step5
+	program unit/b_test one step_guest
+	echo net/c_test:step1 >regress/sanitized
+	release_tree "part suite env LABS=1 sh regress/check.sh $PWD/build full"
+	echo 'atf_fail by chance' >step2.sh
+	echo 'atf_skip no tool' >step3.sh
+	echo "kill -KILL -\$(cat $PWD/group)" >step4.sh
+	! setsid -w sh -c "echo \$\$ >group; exec $release" || atf_fail "the run was not killed"
+	has_run 'step1 step2 step3 step4'
+	atf_check flock "build/release/$commit" true
+
+	# step1 has not yet run with sanitizers.
+	rm step2.sh step4.sh
+	ends 1 "$commit: 0 parts passed, 1 failed, 0 left; failed attempts: 2" $release
+	has_run 'step1 step2 step3 step4 step5 step_guest'
+	atf_check -o match:'^lane rest-guests' cat out
+	echo 'atf_skip agreed' >step3.sh
+	ends 0 "$commit: 1 parts passed, 0 failed, 0 left; failed attempts: 2" $release
+	has_run step3
+	atf_check -o match:'^10 passed, 0 failed, 1 skipped' -o match:'step2  ->  failed: by chance' \
+	    -o match:'step3  ->  skipped: no tool' cat out
+}
+
+atf_test_case release_parts
+release_parts_head() {
+	atf_set descr "release.sh keeps the result of each part for one commit"
+	atf_set require.progs git
+}
+release_parts_body() {
+	release_tree "for p in a b-1 b-2; do part \$p sh -c \"echo \$p >>$PWD/ran; . $PWD/\$p\"; done"
+	echo 'test -z "$CASES" && test ! -e a' >a
+	echo "echo \$TEST_SEED >>$PWD/seeds; test -e $PWD/mended" >b-1
+	echo 'echo skipped recipes: no root' >b-2
+	atf_check -s exit:1 -e match:'no part matches c; .* a b-1 b-2' $release 'a c'
+	ends 0 "$commit: 1 parts passed, 0 failed, 2 left; failed attempts: 0" env CASES=x $release a
+	ends 1 "$commit: 1 parts passed, 2 failed, 0 left; failed attempts: 2" $release ''
+	has_run 'a b-1 b-2'
+	: >mended
+	: >b-2
+	ends 0 "$commit: 3 parts passed, 0 failed, 0 left; failed attempts: 2" $release 'b*'
+	atf_check -o match:'b-1: .* has exited with 1' -o match:'b-2: skipped recipes' cat out
+	has_run 'b-1 b-2'
+	atf_check -o match:'^ *2 [0-9]+$' uniq -c seeds
+
+	atf_check -s exit:1 -e match:'another run' flock "build/release/$commit" $release
+	echo >>"build/release/$commit/tree/.gitignore"
+	atf_check -s exit:1 -e match:'tree differs' $release
+	: >regress/new
+	atf_check -s exit:1 -e match:regress/new $release
+	commit_all
+	ends 0 "$commit: 0 parts passed, 0 failed, 3 left; failed attempts: 0" $release none
+}
+
+atf_test_case release_list
+release_list_head() { atf_set descr "the real list has each kind of part, and no part twice"; }
+release_list_body() {
+	atf_check -o save:parts env -C "$SRC" sh -c 'part() { echo $1; }; . regress/release-parts.sh'
+	atf_check -o match:'^kernel-6.1$' -o match:'^system-el9$' -o match:'^recipe-lun$' \
+	    -o match:'^sim-soak-sick$' -o not-match:system-recipes -o save:sorted sort parts
+	atf_check uniq -d sorted
+}
+
 atf_test_case seeds
 seeds_head() { atf_set descr "no test draws numbers without a seed"; }
 seeds_body() {
@@ -197,9 +291,9 @@ seeds_body() {
 	done
 	atf_check cmp 1.a 1.b
 	atf_check -s exit:1 cmp -s 1.a 2.a
-	# hop.c and suite.sh draw the seeds that they print.
+	# hop.c, suite.sh and release.sh draw the seeds that they print.
 	atf_check -s exit:1 grep -rIE --exclude=hop.c --exclude='suite*.sh' \
-	    --exclude-dir=bench --exclude-dir=mutants \
+	    --exclude=release.sh --exclude-dir=bench --exclude-dir=mutants \
 	    'arc4random|\<od .*urandom|\$RANDOM|\<shuf |srand(om)?\((time|getpid|\))' "$SRC/regress"
 }
 
@@ -328,6 +422,9 @@ atf_init_test_cases() {
 	atf_add_test_case failures
 	atf_add_test_case progress
 	atf_add_test_case repeats
+	atf_add_test_case release_cases
+	atf_add_test_case release_parts
+	atf_add_test_case release_list
 	atf_add_test_case seeds
 	atf_add_test_case history
 	atf_add_test_case history_in_ci

@@ -5,12 +5,16 @@
 # recipes.sh [NAME...]: runs the recipes of clusterd-recipes(7) with the real
 # programs; regress/recipes has the cases.  The programs are installed in an
 # overlay in the build folder, O, and run on the nodes of a lab only.
+# recipes.sh -l: prints the names.
 
 set -u
 cd "$(dirname "$0")/../.." || exit 1
 : "${O:=build}"
-[ $# -gt 0 ] || set -- libvirt guest_guide guest_upgrade guests proxmox kubernetes samba \
-    containers servers guest_slice nfs nfs_service failover lun
+all='libvirt guest_guide guest_upgrade guests proxmox kubernetes samba
+    containers servers guest_slice nfs nfs_service failover lun'
+[ "${1:-}" != -l ] || exec echo "$all"
+# shellcheck disable=SC2086 # several names
+[ $# -gt 0 ] || set -- $all
 with_tools=regress/recipes/with-tools
 
 skip() {

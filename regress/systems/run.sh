@@ -3,7 +3,7 @@
 # Copyright (c) 2026 The clusterd authors
 #
 # run.sh BUILD [NAME...]: runs the scripts of make check-systems, and ends with
-# the line "N passed, N failed, N skipped".
+# the line "N passed, N failed, N skipped".  run.sh -l prints the names.
 #
 # NAME.sh runs at the top of the tree, with the build folder in O.  It prints a
 # line for each case that begins with "passed", "failed" or "skipped", and exits
@@ -13,6 +13,7 @@ set -u
 
 here=$(dirname "$0")
 all="debian13 machines flags el9 cross recipes"
+[ "$1" != -l ] || exec echo "$all"
 mkdir -p "$1/systems" && O=$(cd "$1" && pwd) || exit 1
 export O
 unset MAKEFLAGS MFLAGS MAKELEVEL
