@@ -186,7 +186,8 @@ restore_reports(uint64_t incarnation)
 			now->move = was->move;
 		if (was->incarnation != incarnation)
 			continue;
-		runner.services[i].answered |= runner.services[i].started &&
+		runner.services[i].check.answered |=
+		    runner.services[i].started &&
 		    was->state == SERVICE_RUNNING && !was->unchecked;
 		now->round = was->round;
 		now->beat = was->beat;
@@ -232,7 +233,7 @@ tend_guards(void)
 	if (task_take(&runner.guard_task)) {
 		runner.guards_loaded = true;
 		for (unsigned i = 0; i < c->nservices; i++)
-			runner.services[i].is_new =
+			runner.services[i].guard.is_new =
 			    service_is_new(c->services[i].name);
 		if (!runner.guard_task.result.ok)
 			log_warnx("services: their guards are out of date: %s",

@@ -19,18 +19,18 @@ enum {
 static bool
 is_recovering(struct service *s, const char *failure)
 {
-	const uint64_t before = s->cpu_time;
+	const uint64_t before = s->check.cpu_time;
 
-	s->cpu_time = service_get_cpu_time(s->entry);
-	if (s->answered || runner.now >= s->deadline ||
-	    s->cpu_time <= before + s->entry->check_us / BUSY_SHARE)
+	s->check.cpu_time = service_get_cpu_time(s->entry);
+	if (s->check.answered || runner.now >= s->deadline ||
+	    s->check.cpu_time <= before + s->entry->check_us / BUSY_SHARE)
 		return false;
-	if (!s->told_recovery)
+	if (!s->check.told_recovery)
 		log_warnx(
 		    "service %s: its check has failed: %s; the service is "
 		    "busy, so it may recover until start_timeout",
 		    s->entry->name, failure);
-	s->told_recovery = true;
+	s->check.told_recovery = true;
 	return true;
 }
 
@@ -38,10 +38,10 @@ is_recovering(struct service *s, const char *failure)
 void
 check_start(struct service *s)
 {
-	s->is_early =
-	    !s->answered && runner.now - s->entered_at < s->entry->check_us;
-	s->check_at =
-	    runner.now + (s->is_early ? RUNNER_TICK_US : s->entry->check_us);
+	s->check.is_early = !s->check.answered &&
+	    runner.now - s->entered_at < s->entry->check_us;
+	s->check.next_at = runner.now +
+	    (s->check.is_early ? RUNNER_TICK_US : s->entry->check_us);
 	task_start(&s->task, TASK_CHECK, s->entry);
 }
 
@@ -49,27 +49,27 @@ check_start(struct service *s)
 void
 check_judge(struct service *s, const struct task_result *r)
 {
-	const bool timed_out = runner.now >= s->check_at;
+	const bool timed_out = runner.now >= s->check.next_at;
 
-	s->answered |= r->ok;
-	if (r->ok && s->is_early)
-		s->check_at = runner.now + s->entry->check_us;
-	if (r->ok || s->is_early || is_recovering(s, r->text) ||
+	s->check.answered |= r->ok;
+	if (r->ok && s->check.is_early)
+		s->check.next_at = runner.now + s->entry->check_us;
+	if (r->ok || s->check.is_early || is_recovering(s, r->text) ||
 	    lock_is_blocked(s->entry)) {
-		s->failed_checks = 0;
+		s->check.failures = 0;
 		return;
 	}
 	log_warnx("service %s: its check has failed: %s%s%s", s->entry->name,
 	    r->text, r->output[0] != '\0' ? ": " : "", r->output);
-	if (s->failed_checks++ == 0)
-		s->sick_at = runner.now;
-	if (s->failed_checks < CHECKS_MAX ||
+	if (s->check.failures++ == 0)
+		s->check.sick_at = runner.now;
+	if (s->check.failures < CHECKS_MAX ||
 	    (timed_out && s->entry->nvolumes > 0 &&
-		runner.now - s->sick_at < SILENCE_US))
+		runner.now - s->check.sick_at < SILENCE_US))
 		return;
 	/* runner.7: the next probe makes this a failure. */
-	(void)snprintf(s->sickness, SERVICE_TEXT,
-	    SERVICE_CHECK_FAILED " %u times: %.150s", s->failed_checks,
+	(void)snprintf(s->check.sickness, SERVICE_TEXT,
+	    SERVICE_CHECK_FAILED " %u times: %.150s", s->check.failures,
 	    r->text);
 	(void)strlcpy(s->report.output, r->output, SERVICE_BRIEF);
 	s->task_at = 0;

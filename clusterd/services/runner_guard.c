@@ -43,13 +43,13 @@ is_held_anywhere(const struct service *s)
 void
 guard_advance(struct service *s, const struct service_member *members)
 {
-	s->was_held |= is_held_anywhere(s);
-	if (s->is_new && s->was_held) {
+	s->guard.was_held |= is_held_anywhere(s);
+	if (s->guard.is_new && s->guard.was_held) {
 		(void)service_set_new(s->entry->name, false);
-		s->is_new = false;
+		s->guard.is_new = false;
 	}
-	s->awaits_guard = false;
-	for (unsigned i = 0; s->is_new && i < runner.view.nmembers; i++)
-		s->awaits_guard |= service_has_report(&members[i]) &&
+	s->guard.awaited = false;
+	for (unsigned i = 0; s->guard.is_new && i < runner.view.nmembers; i++)
+		s->guard.awaited |= service_has_report(&members[i]) &&
 		    members[i].report.unguarded;
 }

@@ -109,6 +109,43 @@ struct guest_state {
 	char		 obstacle[SERVICE_TEXT];
 };
 
+/* runner_guard.2 */
+struct guard_state {
+	bool		 is_new, was_held;
+	bool		 awaited;	/* a member lacks the guard */
+};
+
+/* The runs of the program check; see runner_check.c. */
+struct check_state {
+	uint64_t	 next_at;
+	uint64_t	 cpu_time;	/* of the service, at the last run */
+	uint64_t	 sick_at;	/* of the first failure in a row */
+	unsigned	 failures;	/* in a row */
+	bool		 answered;	/* a run has succeeded */
+	bool		 is_early;	/* this run may fail freely */
+	bool		 told_recovery;	/* in the log */
+	char		 sickness[SERVICE_TEXT];	/* "": too few failures */
+};
+
+/* The start and the end of a halt or hold; see runner_pause.c. */
+struct pause_state {
+	uint64_t	 tried_serial;	/* of the last RESUME_ASKED */
+	uint64_t	 leaves_since;	/* runner.7; 0: the service stays */
+	uint64_t	 ended_runs[CONF_UNITS_MAX];
+	uint32_t	 ended_units;	/* with no start since ended_runs */
+	bool		 halted;	/* by an operator */
+	bool		 examined;	/* by a probe after leaves_since */
+	bool		 resuming;	/* runner.10 */
+};
+
+/* The turns at systemd; see runner_load.c. */
+struct load_state {
+	uint64_t	 ticket;	/* 0: the service does not wait */
+	uint64_t	 turn_ends_at;
+	uint64_t	 probed_at;
+	bool		 queues;	/* it has used its ticket just now */
+};
+
 /* The step that a migration leaves to runner_service.c. */
 enum move_step { STEP_ORDINARY, STEP_WAIT, STEP_START, STEP_RELEASE };
 
@@ -154,43 +191,27 @@ struct service {
 	struct net_survey net;
 	struct readiness ready;
 	struct guest_state guest;
-	bool		 is_new, was_held;	/* runner_guard.2 */
-	bool		 awaits_guard;
+	struct guard_state guard;
+	struct check_state check;
+	struct pause_state pause;
+	struct load_state load;
 	bool		 probed;
-	bool		 queues;	/* it has used its ticket just now */
 	bool		 started;	/* systemctl start has returned */
 	bool		 ran;		/* it has run under this lock */
-	bool		 halted;	/* by an operator */
 	bool		 released;
 	bool		 is_copy;	/* a peer has the released guest */
 	bool		 kills_guest;	/* the release ends its only copy */
-	bool		 examined;	/* by a probe after leaves_since */
-	bool		 answered;	/* a check has succeeded */
-	bool		 is_early;	/* this check may fail freely */
-	bool		 told_recovery;	/* in the log */
 	bool		 steady;	/* active in two probes in a row */
-	bool		 resuming;	/* runner.10 */
-	uint32_t	 ended_units;	/* with no start since ended_runs */
-	uint64_t	 ended_runs[CONF_UNITS_MAX];
 	uint64_t	 chosen_command; /* in force when it last locked */
-	uint64_t	 tried_serial;	/* of the last RESUME_ASKED */
 	uint64_t	 entered_at;	/* of the state */
-	uint64_t	 task_at, check_at, deadline;
-	uint64_t	 probed_at;
-	uint64_t	 ticket;	/* runner_load.1; 0: it does not wait */
-	uint64_t	 turn_ends_at;
+	uint64_t	 task_at, deadline;
 	uint64_t	 asked_at;	/* of the oldest unanswered probe */
-	uint64_t	 leaves_since;	/* runner.7; 0: it stays */
 	uint64_t	 blocked_at;	/* a start or stop has last waited */
 	uint64_t	 fence_at;
 	uint64_t	 plugged_at;	/* last in order, or without a spare */
 	uint64_t	 announce_at, announce_pause;
 	uint64_t	 stopping_at;	/* since when a unit is stopping */
 	unsigned	 restarts;	/* before the present series */
-	unsigned	 failed_checks;
-	uint64_t	 sick_at;	/* of the first of those */
-	char		 sickness[SERVICE_TEXT];	/* "": they are too few */
-	uint64_t	 cpu_time;	/* at the last check */
 	uint64_t	 restarted_at;
 	struct service_timers timers;
 };
@@ -244,12 +265,12 @@ struct service_report *runner_find_report(const struct service *,
 
 /* runner_check.c */
 void	 check_start(struct service *);
-/* Sets sickness after too many failures. */
+/* Sets check.sickness after too many failures. */
 void	 check_judge(struct service *, const struct task_result *);
 
 /* runner_guard.c */
 void	 guard_note_probe(struct service *, const struct units_probe *);
-/* Sets awaits_guard. */
+/* Sets guard.awaited. */
 void	 guard_advance(struct service *, const struct service_member *);
 
 /* runner_guest.c */

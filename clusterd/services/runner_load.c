@@ -21,7 +21,7 @@ enum {
 static bool
 has_place(const struct service *s)
 {
-	return s->task.pid != 0 && !runner_is_due(s->turn_ends_at);
+	return s->task.pid != 0 && !runner_is_due(s->load.turn_ends_at);
 }
 
 /* runner_load.1.  A paused guest, and a unit without lock, cannot wait. */
@@ -32,17 +32,17 @@ load_take_turn(struct service *s)
 	    (s->state >= SERVICE_STOPPING && s->lock == LOCK_NONE);
 	unsigned ahead = 0;
 
-	if (s->ticket == 0)
-		s->ticket = ++runner.tickets;
-	s->queues = true;
+	if (s->load.ticket == 0)
+		s->load.ticket = ++runner.tickets;
+	s->load.queues = true;
 	for (const struct service *o = runner.services;
 	     o < runner.services + runner.n; o++)
-		ahead +=
-		    has_place(o) || (o->ticket != 0 && o->ticket < s->ticket);
+		ahead += has_place(o) ||
+		    (o->load.ticket != 0 && o->load.ticket < s->load.ticket);
 	if (ahead >= SERVICE_TASKS_MAX && !is_urgent)
 		return false;
-	s->ticket = 0;
-	s->turn_ends_at = runner.now + SERVICE_TURN_US;
+	s->load.ticket = 0;
+	s->load.turn_ends_at = runner.now + SERVICE_TURN_US;
 	return true;
 }
 
@@ -52,7 +52,7 @@ is_steady(const struct service *s)
 	return s->state == SERVICE_RUNNING && s->steady && !s->shares &&
 	    s->wish.pause == PAUSE_NONE && s->probe.obstacle[0] == '\0' &&
 	    s->probe.distrust[0] == '\0' && !s->probe.exposed &&
-	    s->leaves_since == 0;
+	    s->pause.leaves_since == 0;
 }
 
 static unsigned
@@ -77,7 +77,7 @@ static bool
 relies_on_scan(const struct service *s)
 {
 	return s->state == SERVICE_RUNNING && !s->shares &&
-	    s->task_at > s->probed_at + PROBE_US && s->asked_at == 0;
+	    s->task_at > s->load.probed_at + PROBE_US && s->asked_at == 0;
 }
 
 uint64_t
@@ -109,9 +109,9 @@ load_advance(void)
 	for (unsigned i = 0; i < runner.n; i++) {
 		struct service *s = &runner.services[i];
 
-		if (!s->queues)
-			s->ticket = 0;
-		s->queues = false;
+		if (!s->load.queues)
+			s->load.ticket = 0;
+		s->load.queues = false;
 		if (!relies_on_scan(s))
 			continue;
 		if (!is_steady(s) || (judges && (same >> i & 1) == 0))

@@ -203,7 +203,7 @@ offer_guest(struct service *s)
 	}
 	task_cancel(&s->task);
 	s->shares = true;
-	s->failed_checks = 0;
+	s->check.failures = 0;
 	(void)enter_phase(s, MOVE_OFFERED);
 }
 

@@ -53,7 +53,7 @@ propose_move_end(struct service *s)
 bool
 note_is_halt_due(const struct service *s, const struct service_place *p)
 {
-	return s->state == SERVICE_HALTED && s->halted &&
+	return s->state == SERVICE_HALTED && s->pause.halted &&
 	    s->wish.verb != WISH_STOP && p->old == NULL;
 }
 
@@ -165,7 +165,7 @@ note_advance(struct service *s, const struct service_member *members,
 		propose_pause(s, WISH_STOP, PAUSE_HALT);
 	else if (pause_is_over(s))
 		propose_pause(s, WISH_START, PAUSE_NONE);
-	else if (pause_is_resume_asked(s) && !s->resuming)
+	else if (pause_is_resume_asked(s) && !s->pause.resuming)
 		begin_note(s)->resume =
 		    s->state >= SERVICE_STARTING && s->state <= SERVICE_HALTED ?
 		    RESUME_FAILED :

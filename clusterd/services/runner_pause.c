@@ -26,12 +26,12 @@ track_runs(struct service *s, const struct units_probe *p)
 		ended |= 1U << p->unit;
 	for (unsigned i = 0; i < s->entry->nunits; i++)
 		if ((ended >> i & 1) != 0)
-			s->ended_runs[i] = p->runs[i];
+			s->pause.ended_runs[i] = p->runs[i];
 		else if (p->state == UNITS_ACTIVE ||
-		    (p->runs[i] != 0 && p->runs[i] != s->ended_runs[i]))
-			s->ended_units &= ~(1U << i);
-	s->ended_units |= ended;
-	s->halted &= s->ended_units != 0;
+		    (p->runs[i] != 0 && p->runs[i] != s->pause.ended_runs[i]))
+			s->pause.ended_units &= ~(1U << i);
+	s->pause.ended_units |= ended;
+	s->pause.halted &= s->pause.ended_units != 0;
 }
 
 void
@@ -64,13 +64,13 @@ pause_is_over(const struct service *s)
 	    s->state == SERVICE_RUNNING && s->probe.state == UNITS_ACTIVE;
 
 	if (s->shared.resume == RESUME_ASKED)
-		return s->resuming && runs && s->steady &&
-		    s->leaves_since == 0 &&
+		return s->pause.resuming && runs && s->steady &&
+		    s->pause.leaves_since == 0 &&
 		    (s->wish.pause == PAUSE_HALT || !s->report.unchecked);
 	if (s->wish.pause != PAUSE_HALT)
 		return false;
-	if (s->leaves_since != 0)
-		return s->examined && s->ended_units == 0;
+	if (s->pause.leaves_since != 0)
+		return s->pause.examined && s->pause.ended_units == 0;
 	return runs && (s->probe.restarts == 0 || s->steady);
 }
 

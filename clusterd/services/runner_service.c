@@ -45,7 +45,7 @@ is_paused(const struct service *s)
 static bool
 is_supervised(const struct service *s)
 {
-	return !is_paused(s) || s->resuming;
+	return !is_paused(s) || s->pause.resuming;
 }
 
 /* runner.2 and runner_move.2 */
@@ -84,9 +84,9 @@ enter_state(struct service *s, enum service_state state, const char *why)
 		    service_name_state(state), why);
 	s->state = state;
 	s->entered_at = runner.wake_at = runner.now;
-	s->halted = s->steady = false;
-	s->failed_checks = 0;
-	s->sickness[0] = '\0';
+	s->pause.halted = s->steady = false;
+	s->check.failures = 0;
+	s->check.sickness[0] = '\0';
 }
 
 static void
@@ -96,9 +96,9 @@ begin_release(struct service *s, const char *why)
 	move_end(s);
 	(void)service_set_permit(s->entry->name, PERMIT_NONE);
 	task_cancel(&s->task);
-	s->released = s->ran = s->resuming = false;
+	s->released = s->ran = s->pause.resuming = false;
 	s->report.outcome = STOP_CLEAN;
-	s->task_at = s->leaves_since = 0;
+	s->task_at = s->pause.leaves_since = 0;
 	s->deadline = runner.now + s->entry->stop_us + RELEASE_LATE_US;
 }
 
@@ -119,7 +119,7 @@ fail_resume(struct service *s, const char *why)
 	    s->entry->name, s->wish.pause == PAUSE_HOLD ? "held" : "halted",
 	    why);
 	(void)strlcpy(s->report.error, why, SERVICE_TEXT);
-	s->resuming = false;
+	s->pause.resuming = false;
 	s->task_at = 0;
 }
 
@@ -127,7 +127,7 @@ fail_resume(struct service *s, const char *why)
 static void
 fail_service(struct service *s, const char *why)
 {
-	if (s->resuming) {
+	if (s->pause.resuming) {
 		fail_resume(s, why);
 		return;
 	}
@@ -142,7 +142,7 @@ static void
 await_units(struct service *s, const char *why)
 {
 	enter_state(s, SERVICE_STARTING, why);
-	s->answered = s->told_recovery = false;
+	s->check.answered = s->check.told_recovery = false;
 	s->deadline = runner.now + s->entry->start_us;
 }
 
@@ -268,7 +268,7 @@ update_readiness(struct service *s)
 		why = s->net.outside;
 	if (why == NULL && s->net.unplugged[0] != '\0')
 		why = s->net.unplugged;
-	if (why == NULL && s->awaits_guard)
+	if (why == NULL && s->guard.awaited)
 		why =
 		    "the service is new, and a member lacks its guard; see: health";
 	s->report.mounting = why == NULL &&
@@ -285,8 +285,8 @@ update_readiness(struct service *s)
 	    s->asked_at != 0 && runner.now - s->asked_at >= SERVICE_PROOF_US;
 	s->report.outside = is_holder(s) && s->probe.outside;
 	s->report.state = s->state;
-	s->report.unchecked =
-	    s->state == SERVICE_RUNNING && s->entry->nargs > 0 && !s->answered;
+	s->report.unchecked = s->state == SERVICE_RUNNING &&
+	    s->entry->nargs > 0 && !s->check.answered;
 	if (is_holder(s) || is_releasing(s) || s->net.present[0] == '\0')
 		return;
 	/* The address may be the machine's own, so it is not removed. */
@@ -303,7 +303,7 @@ apply_wish(struct service *s, const struct service_member *members)
 	const bool is_note = s->shared.command == s->wish.command;
 
 	s->wish = s->shared;
-	s->resuming = false;
+	s->pause.resuming = false;
 	s->report.unsaved = true;
 	if (is_note) /* runner.6 */
 		return;
@@ -451,9 +451,9 @@ find_failure(struct service *s, const struct units_probe *p)
 
 	if (s->probe.state != UNITS_STOPPING)
 		s->stopping_at = runner.now;
-	if (s->resuming && p->state == UNITS_HALTED)
+	if (s->pause.resuming && p->state == UNITS_HALTED)
 		return "another program has stopped its unit";
-	if (!is_supervised(s) || s->halted || p->state == UNITS_HALTED)
+	if (!is_supervised(s) || s->pause.halted || p->state == UNITS_HALTED)
 		return NULL;
 	if (p->state == UNITS_FAILED)
 		return p->cause;
@@ -462,7 +462,7 @@ find_failure(struct service *s, const struct units_probe *p)
 	if (p->state == UNITS_STOPPING &&
 	    runner.now - s->stopping_at > s->entry->stop_us)
 		return "its unit has not stopped within stop_timeout";
-	return s->sickness[0] != '\0' ? s->sickness : NULL;
+	return s->check.sickness[0] != '\0' ? s->check.sickness : NULL;
 }
 
 static void
@@ -480,12 +480,12 @@ judge_probe(struct service *s, const struct units_probe *p)
 	pause_note_probe(s, p);
 	note_probe(s, p);
 	s->started = true;
-	s->examined = p->state != UNITS_UNKNOWN;
-	s->probed_at = runner.now;
+	s->pause.examined = p->state != UNITS_UNKNOWN;
+	s->load.probed_at = runner.now;
 	s->task_at = runner.now + load_get_probe_pause(s);
 	if (failure != NULL)
 		fail_service(s, failure);
-	else if (p->halt == HALT_OVER && !is_paused(s) && !s->halted &&
+	else if (p->halt == HALT_OVER && !is_paused(s) && !s->pause.halted &&
 	    may_start(s))
 		begin_start(s,
 		    note_interruption(s,
@@ -495,7 +495,7 @@ judge_probe(struct service *s, const struct units_probe *p)
 			use_permit(s);
 		enter_state(s, SERVICE_HALTED,
 		    "another program has stopped its unit");
-		s->halted |= p->halt == HALT_OPERATOR;
+		s->pause.halted |= p->halt == HALT_OPERATOR;
 	} else if (p->state == UNITS_STARTING && s->state != SERVICE_STARTING)
 		await_units(s, NULL);
 	else if (p->state == UNITS_ACTIVE && s->state != SERVICE_RUNNING) {
@@ -505,8 +505,8 @@ judge_probe(struct service *s, const struct units_probe *p)
 		enter_state(s, SERVICE_RUNNING, NULL);
 		s->ran = true;
 		s->announce_at = s->announce_pause = 0;
-		s->cpu_time = service_get_cpu_time(s->entry);
-		s->check_at = 0;
+		s->check.cpu_time = service_get_cpu_time(s->entry);
+		s->check.next_at = 0;
 	}
 }
 
@@ -529,7 +529,7 @@ find_departure(const struct service *s)
 {
 	if (find_loss(s) != NULL)
 		return find_loss(s);
-	if (is_paused(s) || s->halted)
+	if (is_paused(s) || s->pause.halted)
 		return NULL;
 	if (s->ready.leaves)
 		return s->ready.obstacle;
@@ -545,14 +545,15 @@ may_leave(struct service *s, const struct service_place *p)
 	if (!s->started || (is_paused(s) && s->wish.pause != PAUSE_HALT) ||
 	    s->lock == LOCK_NONE || s->entry->nunits == 0)
 		return true;
-	if (s->leaves_since == 0) {
-		s->leaves_since = runner.now;
-		s->examined = false;
+	if (s->pause.leaves_since == 0) {
+		s->pause.leaves_since = runner.now;
+		s->pause.examined = false;
 		s->task_at = 0;
 		task_cancel(&s->task);
 	}
-	return (s->examined && !note_is_halt_due(s, p) && !pause_is_over(s)) ||
-	    runner_is_due(s->leaves_since +
+	return (s->pause.examined && !note_is_halt_due(s, p) &&
+		   !pause_is_over(s)) ||
+	    runner_is_due(s->pause.leaves_since +
 		(runner.view.quorate ? SERVICE_PROOF_US : LEAVE_US));
 }
 
@@ -583,8 +584,8 @@ repair_parts(struct service *s)
 static void
 begin_resume(struct service *s, const struct service_place *p)
 {
-	s->tried_serial = s->wish.serial;
-	s->resuming = true;
+	s->pause.tried_serial = s->wish.serial;
+	s->pause.resuming = true;
 	s->report.round = p->round + 1;
 	s->report.crashes = 0;
 	begin_start(s, "an operator starts it");
@@ -595,7 +596,7 @@ static void
 suspend_timeouts(struct service *s)
 {
 	if ((s->state == SERVICE_STARTING || s->report.unchecked ||
-		s->resuming || s->probe.state == UNITS_STOPPING) &&
+		s->pause.resuming || s->probe.state == UNITS_STOPPING) &&
 	    lock_is_blocked(s->entry)) {
 		s->deadline += RUNNER_TICK_US;
 		s->stopping_at = s->blocked_at = runner.now;
@@ -607,14 +608,14 @@ advance_holder(struct service *s, const struct service_place *p)
 {
 	const char *departure;
 
-	if (pause_is_resume_asked(s) && s->tried_serial != s->wish.serial &&
-	    may_start(s))
+	if (pause_is_resume_asked(s) &&
+	    s->pause.tried_serial != s->wish.serial && may_start(s))
 		begin_resume(s, p);
 	/* runner.8 */
 	if (!is_supervised(s)) {
 		if (s->task.kind == TASK_START || s->task.kind == TASK_CHECK)
 			task_cancel(&s->task);
-		s->sickness[0] = '\0';
+		s->check.sickness[0] = '\0';
 	}
 	if (task_take(&s->task)) {
 		if (s->task.kind == TASK_CHECK)
@@ -625,7 +626,7 @@ advance_holder(struct service *s, const struct service_place *p)
 	if (!is_holder(s))
 		return;
 	if ((departure = find_departure(s)) == NULL)
-		s->leaves_since = 0;
+		s->pause.leaves_since = 0;
 	else if (may_leave(s, p)) {
 		if (find_bar(s) == NULL)
 			(void)note_interruption(s, departure);
@@ -636,7 +637,7 @@ advance_holder(struct service *s, const struct service_place *p)
 		repair_parts(s);
 		suspend_timeouts(s);
 	}
-	if (s->ticket != 0 && !s->started) /* runner_load.1 */
+	if (s->load.ticket != 0 && !s->started) /* runner_load.1 */
 		s->deadline = runner.now + s->entry->start_us;
 	if (s->state == SERVICE_STARTING && runner_is_due(s->deadline)) {
 		if (!is_supervised(s) || lock_is_blocked(s->entry))
@@ -655,7 +656,7 @@ advance_holder(struct service *s, const struct service_place *p)
 		    PROBE_US);
 	else if (s->state == SERVICE_RUNNING && is_supervised(s) &&
 	    runner.synced && s->probe.state != UNITS_STOPPING &&
-	    s->entry->nargs > 0 && runner_is_due(s->check_at))
+	    s->entry->nargs > 0 && runner_is_due(s->check.next_at))
 		check_start(s);
 }
 
@@ -776,7 +777,7 @@ service_advance(struct service *s)
 		    runner.now - runner.quorate_since);
 		if (s->wish.verb == WISH_STOP)
 			chosen = pause_may_lock(s, self, &place);
-		chosen &= runner.view.quorate && s->probed && !s->awaits_guard;
+		chosen &= runner.view.quorate && s->probed && !s->guard.awaited;
 	}
 	ready_advance(s, members, &place);
 	if (s->unread[0] != '\0')

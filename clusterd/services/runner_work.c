@@ -70,7 +70,7 @@ find_paused(void)
 	for (unsigned i = 0; i < runner.args.conf->nservices; i++) {
 		const struct service *s = &runner.services[i];
 
-		if (s->held && (s->halted || s->wish.pause != PAUSE_NONE))
+		if (s->held && (s->pause.halted || s->wish.pause != PAUSE_NONE))
 			paused |= UINT64_C(1) << i;
 	}
 	return paused;
