@@ -204,13 +204,13 @@ service_name_phase(enum move_phase phase)
 bool
 service_is_moving(const struct service_report *r)
 {
-	return r->move.phase != MOVE_NONE && r->move.phase < MOVE_SENT;
+	return !IS_IN(r->move.phase, PHASES_AT_REST);
 }
 
 bool
 service_is_receiving(const struct service_report *r)
 {
-	return service_is_moving(r) && r->move.phase >= MOVE_ASKING;
+	return IS_IN(r->move.phase, PHASES_TARGET);
 }
 
 enum service_state

@@ -87,6 +87,14 @@ enum move_phase {
 	MOVE_SENT, MOVE_FAILED, MOVE_DONE		/* the results */
 };
 
+/* Sets of phases.  The order of the numbers is not that of the steps. */
+#define PHASE(name)	(1U << MOVE_##name)
+#define PHASES_SOURCE	(PHASE(OFFERED) | PHASE(SENDING) | PHASE(ABORTING) | \
+			    PHASE(COPIED))
+#define PHASES_TARGET	(PHASE(ASKING) | PHASE(RECEIVING) | PHASE(ARRIVED))
+#define PHASES_AT_REST	(PHASE(NONE) | PHASE(SENT) | PHASE(FAILED) | PHASE(DONE))
+#define IS_IN(value, set) (((set) >> (value) & 1) != 0)
+
 struct service_move {
 	enum move_phase	 phase;
 	uint16_t	 peer;

@@ -304,6 +304,8 @@ bool	 lock_is_blocked(const struct conf_service *);
 bool	 lock_awaits_fence(void);
 
 /* runner_move.c */
+/* Asserts the transition; it records nothing in the held file. */
+void	 move_set_phase(struct service *, enum move_phase);
 /* Begins the migration of the wish, on the holder. */
 void	 move_begin(struct service *);
 /* Continues the part that an earlier runner has left in the held file. */
@@ -340,6 +342,10 @@ void	 ready_advance(struct service *, const struct service_member *,
 	    const struct service_place *);
 /* NULL if the program has no objection; holds: this node is the holder. */
 const char *ready_find_obstacle(const struct service *, bool holds);
+
+/* runner_rules.c */
+/* Returns the rule that the service breaks after a turn, or NULL. */
+const char *service_check(const struct service *);
 
 /* runner_service.c */
 void	 service_advance(struct service *);

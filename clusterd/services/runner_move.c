@@ -37,13 +37,40 @@
 #define WAIT_US UINT64_C(30000000)
 #define POLL_US UINT64_C(100000)
 
+/*
+ * A release leads to NONE.  An early phase of the target leads to DONE only in
+ * a new runner, which has found the permit beside an outdated held file.
+ */
+void
+move_set_phase(struct service *s, enum move_phase phase)
+{
+	static const unsigned next[] = {
+		[MOVE_NONE] = PHASE(QUEUED) | PHASE(ASKING),
+		[MOVE_QUEUED] = PHASE(OFFERED) | PHASE(FAILED) | PHASE(NONE),
+		[MOVE_OFFERED] = PHASE(SENDING) | PHASE(FAILED) | PHASE(NONE),
+		[MOVE_SENDING] = PHASE(COPIED) | PHASE(ABORTING) | PHASE(NONE),
+		[MOVE_ABORTING] = PHASE(COPIED) | PHASE(FAILED) | PHASE(NONE),
+		[MOVE_COPIED] = PHASE(SENT), /* runner_move.3 */
+		[MOVE_ASKING] = PHASE(RECEIVING) | PHASE(DONE) | PHASE(NONE),
+		[MOVE_RECEIVING] = PHASE(ARRIVED) | PHASE(DONE) | PHASE(NONE),
+		[MOVE_ARRIVED] = PHASE(DONE) | PHASE(NONE),
+		[MOVE_SENT] = PHASE(NONE),
+		[MOVE_FAILED] = PHASE(NONE),
+		[MOVE_DONE] = PHASE(NONE),
+	};
+	struct service_move *m = &s->report.move;
+
+	ASSERT(phase == m->phase || IS_IN(phase, next[m->phase]));
+	m->phase = phase;
+}
+
 /* A phase that is not recorded can cost a boot, but resumes no copy. */
 static bool
 enter_phase(struct service *s, enum move_phase phase)
 {
 	struct service_move *m = &s->report.move;
 
-	m->phase = phase;
+	move_set_phase(s, phase);
 	m->deadline = runner.now +
 	    (phase == MOVE_SENDING ? s->entry->migrate_us : WAIT_US);
 	s->task_at = s->asked_at = 0;
@@ -53,8 +80,7 @@ enter_phase(struct service *s, enum move_phase phase)
 
 /* Returns another guest for which that node has such a phase, or NULL. */
 static const struct service *
-find_other_move(const struct service *s, uint16_t node, enum move_phase first,
-    enum move_phase last)
+find_other_move(const struct service *s, uint16_t node, unsigned phases)
 {
 	for (const struct service *o = runner.services;
 	     o < runner.services + runner.n; o++) {
@@ -62,8 +88,7 @@ find_other_move(const struct service *s, uint16_t node, enum move_phase first,
 		    &o->report :
 		    runner_find_report(o, node);
 
-		if (o != s && r != NULL && r->move.phase >= first &&
-		    r->move.phase <= last)
+		if (o != s && r != NULL && IS_IN(r->move.phase, phases))
 			return o;
 	}
 	return NULL;
@@ -191,9 +216,7 @@ await_other(struct service *s, const struct service *other)
 static void
 offer_guest(struct service *s)
 {
-	if (await_other(s,
-		find_other_move(s, runner.args.self, MOVE_OFFERED,
-		    MOVE_COPIED)))
+	if (await_other(s, find_other_move(s, runner.args.self, PHASES_SOURCE)))
 		return;
 	if (s->shares || !s->started || !runner_is_due(s->lock_at))
 		return;
@@ -220,7 +243,7 @@ await_target(struct service *s, const struct service_report *target)
 		(void)enter_phase(s, MOVE_SENDING);
 	else
 		(void)await_other(s,
-		    find_other_move(s, m->peer, MOVE_ASKING, MOVE_ARRIVED));
+		    find_other_move(s, m->peer, PHASES_TARGET));
 }
 
 static void
@@ -273,7 +296,7 @@ advance_source(struct service *s, const struct service_report *target,
 	const struct service_move *m = &s->report.move;
 	const char *why;
 
-	if (m->phase <= MOVE_SENDING &&
+	if (IS_IN(m->phase, PHASE(QUEUED) | PHASE(OFFERED) | PHASE(SENDING)) &&
 	    (why = loss != NULL ? loss : find_abort(s, target)) != NULL)
 		fail_move(s, why);
 	if (m->phase == MOVE_QUEUED && runner.synced)
@@ -296,7 +319,7 @@ move_commit(struct service *s)
 	    runner_find_report(s, runner.args.self);
 
 	if (m->phase == MOVE_COPIED)
-		m->phase = MOVE_SENT; /* runner_move.3 */
+		move_set_phase(s, MOVE_SENT); /* runner_move.3 */
 	return m->phase != MOVE_SENT || !s->held || stored == NULL ||
 	    (stored->move.phase == MOVE_SENT &&
 		stored->move.serial == m->serial);
@@ -311,8 +334,7 @@ accept_offer(struct service *s, const struct service_member *members)
 	    s->report.obstacle[0] != '\0' ||
 	    s->shared.target != runner.args.self ||
 	    s->report.move.serial == s->wish.command ||
-	    find_other_move(s, runner.args.self, MOVE_ASKING, MOVE_ARRIVED) !=
-		NULL)
+	    find_other_move(s, runner.args.self, PHASES_TARGET) != NULL)
 		return;
 	for (unsigned i = 0; runner.synced && i < runner.view.nmembers; i++) {
 		const struct service_move *offer = &members[i].report.move;
@@ -361,7 +383,7 @@ advance_target(struct service *s, const struct service_report *source,
 		return await_exclusive(s);
 	if (!runner.synced || !runner.view.quorate)
 		return STEP_WAIT;
-	if (phase < MOVE_OFFERED || phase > MOVE_COPIED)
+	if (!IS_IN(phase, PHASES_SOURCE))
 		return STEP_RELEASE;
 	if (m->phase != MOVE_ASKING)
 		return STEP_WAIT;
@@ -385,7 +407,7 @@ move_resume(struct service *s, enum permit_state permit)
 	    (service_is_moving(&s->report) || m->phase == MOVE_FAILED);
 	s->shares = s->is_pr || m->phase == MOVE_OFFERED;
 	/* The file lacks the time that the guest has waited for others. */
-	if (m->phase < MOVE_SENDING)
+	if (IS_IN(m->phase, PHASE(QUEUED) | PHASE(OFFERED)))
 		m->deadline = runner.now + WAIT_US;
 }
 

@@ -25,7 +25,7 @@ enum {
 static bool
 is_holder(const struct service *s)
 {
-	return (1U << s->state & HOLDING) != 0;
+	return IS_IN(s->state, HOLDING);
 }
 
 static bool
@@ -73,7 +73,7 @@ enter_state(struct service *s, enum service_state state, const char *why)
 
 	if (state == s->state)
 		return;
-	ASSERT((next[s->state] >> state & 1) != 0);
+	ASSERT(IS_IN(state, next[s->state]));
 	if (state == SERVICE_STUCK)
 		log_warnx("service %s: stuck, so this node keeps its lock: %s",
 		    s->entry->name, why);
@@ -407,7 +407,7 @@ advance_spare(struct service *s, bool chosen)
 		return;
 	}
 	if (chosen) {
-		s->report.move.phase = MOVE_NONE;
+		move_set_phase(s, MOVE_NONE);
 		s->chosen_command = s->wish.command;
 	}
 	if (runner.guards_loaded && s->task.pid == 0 &&

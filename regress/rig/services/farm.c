@@ -323,6 +323,20 @@ run_program(const struct run_what *what)
 	current->done(current->arg, &r);
 }
 
+static void
+check_services(void)
+{
+	const char *broken;
+
+	for (const struct service *s = runner.services;
+	     s < runner.services + runner.n; s++)
+		if ((broken = service_check(s)) != NULL)
+			farm_fail("%s (%s, lock %d, phase \"%s\", shares %d)",
+			    broken, service_name_state(s->state), (int)s->lock,
+			    service_name_phase(s->report.move.phase),
+			    s->shares);
+}
+
 void
 loop_run(struct loop *loop, void (*after)(void *), void *arg)
 {
@@ -333,6 +347,7 @@ loop_run(struct loop *loop, void (*after)(void *), void *arg)
 	for (;;) {
 		current->wake_at = UINT64_MAX;
 		after(arg);
+		check_services();
 		farm_sleep(current->wake_at - farm.now);
 	}
 }
