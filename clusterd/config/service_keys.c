@@ -125,6 +125,7 @@ service_encode_report(struct wbuf *w, const struct service_report *p)
 	wbuf_u16(w, p->move.peer);
 	wbuf_u64(w, p->move.serial);
 	wbuf_u8(w, p->move.percent);
+	wbuf_u8(w, (uint8_t)p->reason);
 	wbuf_bytes(w, zeros, sizeof(zeros) - MIN(w->len, sizeof(zeros)));
 }
 
@@ -165,7 +166,11 @@ service_decode_report(const void *data, size_t len, struct service_report *p)
 		p->move.peer = rbuf_u16(&r);
 		p->move.serial = rbuf_u64(&r);
 		p->move.percent = rbuf_u8(&r);
+		p->reason = rbuf_u8(&r);
 	}
+	/* Versions before 0.6.0 send only the text. */
+	if (p->reason == REASON_OTHER)
+		p->reason = reason_find(TOPIC_SERVICE, p->obstacle);
 	if (p->move.phase > MOVE_DONE)
 		p->move.phase = MOVE_NONE;
 	if (r.err || p->state > SERVICE_STUCK)

@@ -29,6 +29,7 @@
 #ifndef SERVICE_KEYS_H
 #define SERVICE_KEYS_H
 
+#include "ipc/reason.h"
 #include "conf_service.h"
 
 #define SERVICE_SPACE	"clusterd:services"	/* the lockspace */
@@ -41,14 +42,6 @@
 #define SERVICE_BRIEF	128
 #define SERVICE_VALUE_MAX 768
 #define SERVICE_REPORT_LEN 728
-/* An error that begins in this way belongs to the report's output. */
-#define SERVICE_CHECK_FAILED "its check has failed"
-/* The beginning of that obstacle, also in version 0.4.0. */
-#define SERVICE_READY_FAILED "its ready program has failed"
-/* Two obstacles of guests. */
-#define SERVICE_VACATES	"the node prepares for standby"
-#define SERVICE_ABORT_HANGS "the guest may be paused, because libvirt does " \
-	"not end its migration; see the log there"
 #define SERVICE_ROUND_US UINT64_C(900000000)
 /* So many starts or stops begin at once; the next wait at most this long. */
 #define SERVICE_TASKS_MAX 8
@@ -151,6 +144,7 @@ struct service_report {
 	bool		 resumes;	/* the runner obeys RESUME_ASKED */
 	bool		 unchecked;	/* running, but no check has passed */
 	struct service_move move;
+	enum reason	 reason;	/* of the obstacle */
 };
 
 struct service_member {

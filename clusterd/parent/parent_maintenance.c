@@ -24,6 +24,7 @@
 #include "config/service_keys.h"
 #include "ipc/kernel_spaces.h"
 #include "base/log.h"
+#include "ipc/reason.h"
 #include "ipc/standby.h"
 #include "host/procfs.h"
 #include "ipc/proto.h"
@@ -429,8 +430,8 @@ run_search(const void *arg, int fd)
 		_exit(1);
 	if (kspaces_other_persistent(SERVICE_SPACE, names, sizeof(names)) > 0)
 		(void)snprintf(text, sizeof(r.text),
-		    "persistent locks in %s (a stop waits for them; see: "
-		    "locks), ",
+		    USERS_PERSISTENT "%s (a stop waits for them; see: "
+				     "locks), ",
 		    names);
 	len = strlen(text);
 	r.programs = volume_users(&a.dirs, is_movable, a.holders, text + len,

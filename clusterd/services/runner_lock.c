@@ -247,7 +247,7 @@ note_trouble(void *arg, const struct cl_field *f, unsigned n)
 	    (strcmp(kind, "frozen") == 0 || strcmp(kind, "held") == 0 ||
 		strcmp(kind, "recovery") == 0 ||
 		(strcmp(kind, "waits") == 0 &&
-		    strstr(cause, "another node") != NULL));
+		    reason_find(TOPIC_WAIT, cause) == REASON_PEER));
 	return true;
 }
 

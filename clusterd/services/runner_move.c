@@ -203,7 +203,7 @@ await_other(struct service *s, const struct service *other)
 	for (const struct service_member *m = members;
 	     m < members + runner.view.nmembers; m++) {
 		if (m->report.state != SERVICE_STUCK &&
-		    strcmp(m->report.obstacle, SERVICE_ABORT_HANGS) != 0)
+		    m->report.reason != REASON_ABORT_HANGS)
 			continue;
 		SAY(why, "the migration of %s hangs; see: health",
 		    other->entry->name);

@@ -280,6 +280,7 @@ update_readiness(struct service *s)
 	if (why == NULL && unexamined && !is_holder(s))
 		why = "it has not examined the guest yet";
 	(void)strlcpy(s->report.obstacle, why == NULL ? "" : why, SERVICE_TEXT);
+	s->report.reason = reason_find(TOPIC_SERVICE, s->report.obstacle);
 	s->report.serial = why == s->unread ? UINT64_MAX : s->wish.serial;
 	s->report.stale =
 	    s->asked_at != 0 && runner.now - s->asked_at >= SERVICE_PROOF_US;

@@ -22,6 +22,7 @@
 #include <sched.h>
 #include <unistd.h>
 
+#include "ipc/reason.h"
 #include "libgfs/common/withdraw.h"
 #include "libgfs/glock/fault_report.h"
 #include "fuse_probe.h"
@@ -218,12 +219,12 @@ describe_error(int error)
 	case ENOTCONN:
 		return "it has ended";
 	case ETIMEDOUT:
-		return "it does not answer";
+		return INEXACT_SILENT;
 	case EXDEV:
-		return "the mount has moved, or is covered";
+		return INEXACT_MOVED;
 	case EACCES:
 	case EPERM:
-		return "it lacks a right";
+		return INEXACT_DENIED;
 	default:
 		return strerror(error);
 	}
@@ -246,10 +247,10 @@ probe_watch(struct fuse_host *h, bool displaced)
 		    describe_error(h->prober_error));
 	else if (h->raise_check.failed)
 		fault_report(h->fs, LM_INEXACT, 0,
-		    "the kernel does not take a file's size from a notification");
+		    INEXACT_KERNEL " take a file's size from a notification");
 	else if (h->nuniques > h->last_unique / 2) /* F5 of fuse_host.c */
 		fault_report(h->fs, LM_INEXACT, 0,
-		    "the kernel does not number its requests in steps of two");
+		    INEXACT_KERNEL " number its requests in steps of two");
 	if (h->prober_ticks == 0 &&
 	    env_spawn(h->env, check_main, h, "check") != NULL) {
 		/* A look makes the mount on that directory busy. */

@@ -11,6 +11,7 @@
 #include <stdio.h>
 
 #include "ipc/proto.h"
+#include "ipc/reason.h"
 #include "libgfs/journal/jindex.h"
 #include "glock_work.h"
 
@@ -151,7 +152,7 @@ cause_of(const struct gfs *fs, const struct glock *gl, uint64_t disk_us)
 	if (gfs_inquorate(fs))
 		return "this node has no quorum";
 	if (fs->recovering)
-		return "locks wait for the recovery of another node's mount";
+		return WAIT_PEER_RECOVERY;
 	if (gfs_absent(fs))
 		return "a node is lost, and keeps its locks until it is fenced";
 	if (gl == NULL)
@@ -160,9 +161,8 @@ cause_of(const struct gfs *fs, const struct glock *gl, uint64_t disk_us)
 	if (!gl->busy)
 		return "the lock that it needs is busy on this node";
 	if (gl->type == GL_RGRP)
-		return "another node does not release the lock of a resource "
-		       "group";
-	return "another node does not release a lock that it needs";
+		return WAIT_PEER_LOCK " the lock of a resource group";
+	return WAIT_PEER_LOCK " a lock that it needs";
 }
 
 void

@@ -59,6 +59,7 @@
 
 #include <errno.h>
 
+#include "ipc/reason.h"
 #include "jindex.h"
 #include "log.h"
 #include "mmp.h"
@@ -344,8 +345,7 @@ static int
 replay_wrote(struct replay *r, uint64_t blkno, int error)
 {
 	if (is_medium_error(error))
-		*r->bad =
-		    (struct bad_block){ blkno, "which it must write", true };
+		*r->bad = (struct bad_block){ blkno, REPLAY_MUST_WRITE, true };
 	else if (error != 0 && held_reason(error) == NULL)
 		gfs_disk_failed(r->fs, "write to the device", error);
 	return error;

@@ -44,6 +44,7 @@
 #include <errno.h>
 #include <stdio.h>
 
+#include "ipc/reason.h"
 #include "libgfs/inode/unlinked.h"
 #include "libgfs/journal/jindex.h"
 #include "libgfs/journal/journal_file.h"
@@ -522,8 +523,8 @@ report_bad_block(struct gfs *fs, unsigned jid, int error)
 	if (bad != NULL)
 		fault_report(fs, bad->write ? LM_REFUSED : LM_UNREADABLE,
 		    jindex_inode(fs->journals[jid]),
-		    "all nodes wait for the replay of journal %u: medium error "
-		    "in block %llu, %s",
+		    "all nodes wait for the replay of journal %u: " REPLAY_BAD_BLOCK
+		    " %llu, %s",
 		    jid, (unsigned long long)bad->addr, bad->role);
 	return bad != NULL;
 }

@@ -45,7 +45,7 @@ FUZZ_SRCS_metadata := clusterd/process/metadata.c clusterd/base/log.c
 FUZZ_SRCS_provider := $(FUZZ_SRCS_confmsg) clusterd/config/provider_report.c \
 		   clusterd/ipc/gateway_status.c
 FUZZ_SRCS_tipc	:= clusterd/host/tipc_bearers.c clusterd/base/log.c
-FUZZ_SRCS_service := $(FUZZ_SRCS_confmsg) clusterd/config/service_keys.c
+FUZZ_SRCS_service := $(FUZZ_SRCS_confmsg) clusterd/config/service_keys.c clusterd/ipc/reason.c
 FUZZ_SRCS_scan	:= fence/agent_scan.c clusterd/base/buf.c clusterd/base/log.c
 FUZZ_SRCS_reserve := $(addprefix fence/reserve/,lio.c pr.c sense.c) clusterd/base/buf.c clusterd/base/log.c
 FUZZ_SRCS_rings	:= $(RINGS_SRCS) $(addprefix clusterd/,base/buf.c ipc/hello.c ipc/replies.c base/log.c)

@@ -10,6 +10,7 @@
 #include <poll.h>
 #include <time.h>
 
+#include "ipc/reason.h"
 #include "ipc/standby.h"
 #include "shell/ui/shell.h"
 
@@ -75,7 +76,8 @@ run_request(struct shell *sh, const struct command *cmd,
 		    cluster_has_users(sh, programs, sizeof(programs)) :
 		    node_has_users(sh, arg, programs, sizeof(programs));
 	}
-	if (used && !cmd->force && strstr(programs, USERS_HELD) != NULL)
+	if (used && !cmd->force &&
+	    reason_find(TOPIC_USERS, programs) == REASON_HELD_WRITES)
 		return shell_error(sh, EX_UNCONFIRMED, "E_UNCONFIRMED",
 		    "refused: %s; make the array accept writes, or add --force",
 		    programs);

@@ -11,6 +11,7 @@
 #include <poll.h>
 #include <time.h>
 
+#include "ipc/reason.h"
 #include "ipc/standby.h"
 #include "shell/ui/shell.h"
 
@@ -156,7 +157,8 @@ refuse_standby(struct shell *sh, const struct command *cmd, const char *quorum,
 		    ", or type: node %.64s standby --force", cmd->arg);
 	if (quorum != NULL)
 		remedy = "bring more votes into service";
-	else if (programs != NULL && strstr(programs, USERS_HELD) != NULL)
+	else if (programs != NULL &&
+	    reason_find(TOPIC_USERS, programs) == REASON_HELD_WRITES)
 		remedy = "make the array accept writes";
 	return shell_error(sh, EX_UNCONFIRMED, "E_UNCONFIRMED",
 	    "refused: %s%s%s; %s%s", quorum != NULL ? quorum : "",

@@ -92,7 +92,8 @@ is_changing(const struct answer *a)
 {
 	return is(a, "state", "starting") || is(a, "state", "stopping") ||
 	    (is(a, "state", "migrating") &&
-		strstr(get(a, "obstacle"), SERVICE_ABORT_HANGS) == NULL);
+		reason_find(TOPIC_SERVICE, get(a, "obstacle")) !=
+		    REASON_ABORT_HANGS);
 }
 
 bool

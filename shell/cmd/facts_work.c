@@ -14,7 +14,7 @@
 #include "facts.h"
 #include "host/procfs.h"
 #include "ipc/proto.h"
-#include "ipc/standby.h"
+#include "ipc/reason.h"
 #include "volumes/cover.h"
 #include "volumes/volume_users.h"
 
@@ -139,8 +139,7 @@ print_users(struct shell *sh, const char *node, const char *path)
 		    cl_command(sh->cl, "node-users", node, text, TEXT, ASK_MS);
 	rbuf_init(&r, folders.data, folders.len);
 	if (error == EBUSY && !folders.err &&
-	    strstr(text, USERS_HELD) == NULL &&
-	    strstr(text, "persistent locks in ") == NULL)
+	    reason_find(TOPIC_USERS, text) == REASON_OTHER)
 		facts_print(sh->out, "%s=%s",
 		    volume_users(&r, will_end, list, text, TEXT) ? "programs" :
 								   "devices",

@@ -3,6 +3,7 @@
 
 /* Health checks of the disks and the free space of mounted volumes. */
 
+#include "ipc/reason.h"
 #include "health_check.h"
 
 #define MB	   UINT64_C(1000000)
@@ -23,11 +24,14 @@ find_mount_device(const struct health *h, const char *mount)
 static const char *
 choose_next(const char *cause, const char *usual)
 {
-	if (strstr(cause, "medium error in block") == NULL)
+	switch (reason_find(TOPIC_DISK, cause)) {
+	case REASON_REPLAY_WRITE:
+		return "repair the disk, or unmount the volume on all nodes and copy it";
+	case REASON_REPLAY_READ:
+		return "unmount the volume on all nodes, then run fsck.gfs";
+	default:
 		return usual;
-	return strstr(cause, "must write") != NULL ?
-	    "repair the disk, or unmount the volume on all nodes and copy it" :
-	    "unmount the volume on all nodes, then run fsck.gfs";
+	}
 }
 
 /* One line for each fault of the kind: "disk DEVICE FACT FILE: CAUSE". */
@@ -80,16 +84,19 @@ fs_no_queue(struct health *h)
 static const char *
 choose_exact_next(const char *cause)
 {
-	if (strstr(cause, "has moved") != NULL)
+	switch (reason_find(TOPIC_INEXACT, cause)) {
+	case REASON_MOUNT_MOVED:
 		return "uncover the mount, or bind the volume to that directory again";
-	if (strstr(cause, "lacks a right") != NULL)
+	case REASON_PROBER_DENIED:
 		return "allow CAP_DAC_READ_SEARCH, unshare and open_by_handle_at, "
 		       "then mount the volume again";
-	if (strstr(cause, "not answer") != NULL)
+	case REASON_PROBER_SILENT:
 		return "continue or kill that gfs-prober; the mount restarts it";
-	return strstr(cause, "the kernel") != NULL ?
-	    "explain FS_INEXACT" :
-	    "unmount it, and mount it as before";
+	case REASON_KERNEL:
+		return "explain FS_INEXACT";
+	default:
+		return "unmount it, and mount it as before";
+	}
 }
 
 void

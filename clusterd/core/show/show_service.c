@@ -140,7 +140,7 @@ append_error(const struct show *s, const struct service_report *r,
 {
 	(void)strlcat(text, r->error, LONG);
 	if (!s->admin || r->output[0] == '\0' ||
-	    strstr(r->error, SERVICE_CHECK_FAILED) != r->error)
+	    reason_find(TOPIC_SERVICE, r->error) != REASON_CHECK_FAILED)
 		return;
 	(void)strlcat(text, ": ", LONG);
 	(void)strlcat(text, r->output, LONG);
@@ -205,7 +205,7 @@ has_distrust(const struct service_member *m)
 static bool
 is_vacating(const struct service_member *m)
 {
-	return strcmp(m->report.obstacle, SERVICE_VACATES) == 0;
+	return m->report.reason == REASON_VACATES;
 }
 
 /* Standby is no fault, and a missing mount has conditions of its own. */
@@ -421,9 +421,9 @@ find_holder_obstacle(const struct show *s, const struct survey *v,
 
 	if (get_resume(v) == RESUME_FAILED)
 		append_error(s, r, text);
-	else if (strcmp(r->obstacle, SERVICE_ABORT_HANGS) == 0 ||
+	else if (r->reason == REASON_ABORT_HANGS ||
 	    (r->state == SERVICE_RUNNING && v->wish.pause == PAUSE_NONE &&
-		strstr(r->obstacle, SERVICE_READY_FAILED) == r->obstacle))
+		r->reason == REASON_READY_FAILED))
 		(void)snprintf(text, LONG, "on %s, %s",
 		    show_name(s->nd, v->place.holder->node), r->obstacle);
 }
