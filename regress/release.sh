@@ -124,7 +124,7 @@ dir=$2 commit=${2##*/}
 shift 2
 patterns=${*:-*}
 # These would change the build, or shorten a part.
-unset MAKEFLAGS MFLAGS MAKELEVEL BUILD_VERSION O SAN COV PARTS CASES ONLY EVERY SWEEP \
+unset MAKEFLAGS MFLAGS MAKELEVEL BUILD_VERSION O SAN COV PARTS CASES ONLY EVERY SHRINK \
     POINTS ROUNDS TARGETS FUZZ_SECONDS MINUTES CUTS
 mkdir -p "$dir/runs" "$dir/passed" && sed '/^#/d; /^$/d' regress/release-skips >"$dir/skips" ||
     exit 1

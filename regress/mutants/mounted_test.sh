@@ -11,23 +11,22 @@ O=@O@
 # shellcheck source=regress/rig/case.sh
 . "$SRC/regress/rig/case.sh"
 require_host /dev/fuse /dev/loop-control
+# shellcheck source=regress/mutants/batches.sh
+. "$SRC/regress/mutants/batches.sh"
 
-atf_test_case caught
-caught_body() {
+try_bugs() {
 	case $O in
 	*-san* | *-cov*) atf_skip "planted bugs are built without instruments" ;;
 	esac
-	numbers=${CHOSEN_MUTANTS:-$(awk '/^[0-9]/ && $2 ~ /:/ { printf "%s ", $1 }' \
-	    "$SRC/regress/mutants/MUTANTS")}
 	# The inner cases need short paths.  mutants_test uses the same build folder.
 	env -u TMPDIR -u TEST_LOGS flock "$O/mutants.lock" make -C "$SRC" --no-print-directory \
-	    O="$O" mutants CATCHERS= ONLY="$numbers" >out
+	    O="$O" mutants CATCHERS= ONLY="$2" >out
 	status=$?
 	cat out
 	[ $status = 0 ] || atf_fail "not caught: $(awk '/NOT-CAUGHT/ { print $1 }' out | xargs)"
-	atf_check_equal "$(echo "$numbers" | wc -w)" "$(grep -c '^[0-9]' out)"
+	atf_check_equal "$(echo "$2" | wc -w)" "$(grep -c '^[0-9]' out)"
 }
 
 atf_init_test_cases() {
-	atf_add_test_case caught
+	add_batches 4 '[^ ]*:'
 }

@@ -4,7 +4,7 @@
 #
 # mutants.sh BUILD [NUMBER...]: builds the simulator, or a model, with each
 # planted bug and runs it until it is caught.  Fails if one is not.
-# Also shrinks the first failing run of the first of them.
+# Also shrinks the first failing run of the first of them, unless SHRINK is "none".
 # Run it by `make mutants`, which has built BUILD and set CC_CORE, the command
 # that compiles a source of the core, LD_SIM, the one that links, what is
 # linked: SIM_OBJS, and MODEL_OBJS for each model; and JOBS, how many bugs are
@@ -207,7 +207,7 @@ grep '^[0-9]' "$here/MUTANTS" | while read -r number rest; do
 	[ $# -gt 0 ] || [ "$mounted" = "${MOUNTED:-}" ] || continue
 	case " $* " in '  ' | *" $number "*) echo "$number $rest" ;; esac
 done >"$list"
-SHRINK=$(awk '$2 ~ /^([a-z]+\/)?[0-9]/ { print $1; exit }' "$list")
+[ -n "${SHRINK:-}" ] || SHRINK=$(awk '$2 ~ /^([a-z]+\/)?[0-9]/ { print $1; exit }' "$list")
 export SHRINK
 # gold needs half the time of the default linker.
 ! $LD_SIM -fuse-ld=gold -Wl,--version >/dev/null 2>&1 || LD_SIM="$LD_SIM -fuse-ld=gold"

@@ -9,23 +9,20 @@
 
 SRC=@SRC@
 O=@O@
+. $SRC/regress/mutants/batches.sh
 
-atf_test_case every_planted_bug_is_caught
-every_planted_bug_is_caught_head() { atf_set timeout 1800; }
-every_planted_bug_is_caught_body() {
+try_bugs() {
 	case $O in
 	*-san*|*-cov*) atf_skip "planted bugs are built without instruments" ;;
 	esac
-	n=$(grep -c '^[0-9][0-9]* [^ :]* ' $SRC/regress/mutants/MUTANTS)
-	[ "$n" -ge 8 ] || atf_fail "only $n bugs are planted"
-	[ -z "${CHOSEN_MUTANTS:-}" ] || n=$(echo "$CHOSEN_MUTANTS" | wc -w)
+	[ $1 = 1 ] || export SHRINK=none
 	# One job more than processors, since some catchers wait for a deadline.
 	atf_check -o save:out flock $O/mutants.lock make -C $SRC --no-print-directory O=$O \
-	    mutants JOBS=$(($(nproc) + 1)) ONLY="${CHOSEN_MUTANTS:-}"
+	    mutants JOBS=$(($(nproc) + 1)) ONLY="$2"
 	cat out
-	[ "$(grep -c '^[0-9]' out)" -eq "$n" ] || atf_fail "not all were tried"
+	[ "$(grep -c '^[0-9]' out)" -eq "$(echo "$2" | wc -w)" ] || atf_fail "not all were tried"
 }
 
 atf_init_test_cases() {
-	atf_add_test_case every_planted_bug_is_caught
+	add_batches 100 '[^ :]* '
 }

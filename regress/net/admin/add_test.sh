@@ -533,7 +533,7 @@ sweep_head() {
 	atf_set timeout 3600
 }
 
-# sweep: interrupts each step in three ways.  SWEEP=N tries every Nth of these.
+# sweep: interrupts each step in three ways.
 sweep() {
 	: >remote
 	echo 'gamma enable' >breaks
@@ -541,7 +541,7 @@ sweep() {
 	# Later runs find gamma's journal.  The second reload follows.
 	atf_check -o ignore grep ' space$' steps.log
 	grep -v ' space$' steps.log >all.log
-	steps=$(($(wc -l <all.log) + 1)) turn=0
+	steps=$(($(wc -l <all.log) + 1))
 	stop gamma
 	erase_node gamma
 	must alpha "cp $W/conf/cluster.yaml $CONF"
@@ -549,7 +549,7 @@ sweep() {
 	# The first step holds the lock until the end.
 	for step in $(seq $steps); do
 		for way in '' ' after' ' kill'; do
-			[ $(((turn += 1) % ${SWEEP:-1})) = 0 ] && [ "$step$way" != '1 after' ] || continue
+			is_in_slice && [ "$step$way" != '1 after' ] || continue
 			# The hosts run the step "links" at once, so its numbers vary.
 			point=$(sed -n "${step}p" all.log | grep ' links$' || echo "$step")
 			echo "$point$way" >breaks
@@ -558,27 +558,23 @@ sweep() {
 	done
 }
 
-atf_test_case sweep_pair cleanup
-sweep_pair_head() { sweep_head; }
-sweep_pair_body() {
+sweep_pair() {
 	hosts alpha beta gamma
 	cluster 'alpha beta' "$SWITCH"
 	sweep
 }
-sweep_pair_cleanup() { clear_away; }
 
-atf_test_case sweep_witness cleanup
-sweep_witness_head() { sweep_head; }
-sweep_witness_body() {
+sweep_witness() {
 	hosts alpha beta gamma arbiter
 	ARBITER=arbiter cluster 'alpha beta' 'fencing: manual' 'quorum: {device: {witness: 10.0.0.4}}'
 	sweep
 }
-sweep_witness_cleanup() { clear_away; }
 
 atf_init_test_cases() {
 	for case in proofs unfit links quorum_disk by_hand returned together killed \
-	    replaced volumes killed_everywhere sweep_pair sweep_witness; do
+	    replaced volumes killed_everywhere; do
 		atf_add_test_case $case
 	done
+	add_slices sweep_pair 7 sweep_head
+	add_slices sweep_witness 7 sweep_head
 }

@@ -223,19 +223,20 @@ tasks_body() {
 }
 tasks_cleanup() { clear_away; }
 
-# The connection fails after each step that follows the consent.
-atf_test_case interrupted cleanup
 interrupted_head() {
 	atf_set require.user root
 	atf_set require.progs "ip nsenter unshare losetup wipefs mkfs.gfs2"
 	atf_set timeout 3000
 }
-interrupted_body() {
+
+# The connection fails after each step that follows the consent.
+interrupted() {
 	hosts alpha beta
 	old_volume -p lock_dlm -t demo:data
 	ends 0 'quorum yes' keep alpha beta
 	first=$(grep -n -m 1 claim steps.log | cut -d : -f 1) last=$(wc -l <steps.log)
 	for step in $(seq "$first" $((last - 1))); do
+		is_in_slice || continue
 		# The hosts keep their dead mounts.
 		must alpha 'clustershell --yes cluster stop'
 		for host in alpha beta; do
@@ -253,11 +254,10 @@ interrupted_body() {
 		kept data
 	done
 }
-interrupted_cleanup() { clear_away; }
 
 atf_init_test_cases() {
 	atf_add_test_case moved
 	atf_add_test_case restore
 	atf_add_test_case tasks
-	atf_add_test_case interrupted
+	add_slices interrupted 3 interrupted_head
 }

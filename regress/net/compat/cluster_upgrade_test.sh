@@ -253,9 +253,7 @@ states_body() {
 states_cleanup() { clear_away; }
 
 # Interrupts each step in three ways, and finishes from either node.
-atf_test_case sweep cleanup
-sweep_head() { needs_long; }
-sweep_body() {
+sweep() {
 	start_cluster new
 	install_version new
 	: >steps.log
@@ -263,6 +261,7 @@ sweep_body() {
 	turn=0
 	for step in $(seq "$(wc -l <steps.log)"); do
 		for way in '' ' after' ' kill'; do
+			is_in_slice || continue
 			install_version new
 			: >steps.log
 			echo "$step$way" >breaks
@@ -280,12 +279,11 @@ sweep_body() {
 		done
 	done
 }
-sweep_cleanup() { clear_away; }
 
 atf_init_test_cases() {
 	atf_add_test_case fifth
 	atf_add_test_case sixth
 	atf_add_test_case seventh
 	atf_add_test_case states
-	atf_add_test_case sweep
+	add_slices sweep 7 needs_long
 }

@@ -221,3 +221,19 @@ board() {
 	    cd /sys/class && echo Acme >dmi/id/sys_vendor && cd watchdog/watchdog0 &&
 	    echo iTCO_wdt >identity && echo $2 >nowayout && rm -rf /etc/systemd/system.conf*"
 }
+
+# add_slices FUNCTION COUNT HEAD: divides a sweep into the cases FUNCTION_1 to
+# FUNCTION_COUNT.  The function asks is_in_slice before each of its trials.
+add_slices() {
+	for _slice in $(seq "$2"); do
+		atf_test_case "$1_$_slice" cleanup
+		eval "$1_${_slice}_head() { $3; }
+		    $1_${_slice}_body() { slice=$_slice slices=$2 trials=0; $1; }
+		    $1_${_slice}_cleanup() { clear_away; }"
+		atf_add_test_case "$1_$_slice"
+	done
+}
+
+is_in_slice() {
+	[ $(((trials += 1) % slices + 1)) = "$slice" ]
+}
