@@ -84,6 +84,11 @@ planted_directories_body() {
 	rejects 'A1 7 8 mkdir a/a = ok' "$@" 'B1 30 40 list DIR = ok'
 	rejects 'A1 10 20 rmdir a = ok' 'B1 11 21 mkdir DIR/a = ok'
 	rejects 'A1 10 20 rename a b/a = ok' 'C1 11 21 rename b a/b = ok'
+	# Both errors apply to a link of a directory into a removed one.
+	accepts 'A1 10 20 rmdir a = ok' 'B1 30 40 link b DIR/a = EPERM'
+	accepts 'A1 10 20 rmdir a = ok' 'B1 30 40 link b DIR/a = ENOENT'
+	rejects 'A1 7 8 open c creat = ok' 'A1 10 20 rmdir a = ok' 'B1 30 40 link c DIR/a = EPERM'
+	rejects 'B1 30 40 link b DIR/a = ok'
 	# A walk finds a file whose path never existed, but only in the path's order.
 	accepts 'C1 10 90 open a/a = ok' 'B1 20 30 rename a c = ok' 'B1 40 50 mkdir DIR/a = ok'
 	rejects 'C1 10 90 open c/a = ok' 'B1 7 8 mkdir DIR/a = ok' 'B1 20 30 rmdir DIR/a = ok' \
