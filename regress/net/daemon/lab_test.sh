@@ -94,6 +94,18 @@ paths_cleanup() {
 	return $rc
 }
 
+atf_test_case machine_paths cleanup
+machine_paths_head() { needs 300 /lib/systemd/systemd; }
+machine_paths_body() {
+	grep -q ' cgroup2 ' /proc/mounts || atf_skip "systemd needs control groups, version 2"
+	up t-machine-paths -n 2 --root / --array --size 64 --own-mkfs
+	atf_check $L array beta fail read EIO
+	set -- dd if=$D/volume of=/dev/null bs=4k count=1 iflag=direct status=none
+	atf_check $L sh alpha -- "$@"
+	atf_check -s exit:1 -e match:'Input/output error' $L sh beta -- "$@"
+}
+machine_paths_cleanup() { cleanup; }
+
 atf_test_case power cleanup
 power_head() { head; }
 power_body() {
@@ -215,6 +227,7 @@ atf_init_test_cases() {
 	atf_add_test_case comes_and_goes
 	atf_add_test_case sixteen
 	atf_add_test_case paths
+	atf_add_test_case machine_paths
 	atf_add_test_case power
 	atf_add_test_case stop_and_cont
 	atf_add_test_case links
