@@ -476,14 +476,18 @@ def outlive(end: Callable[[], object], resume: Optional[Callable[[], object]] = 
     uncached, copy = os.open(changed[0], os.O_RDONLY), os.memfd_create("copy")
     os.sendfile(copy, uncached, 0, 1)
     end()
-    writer = start(lambda: os.pwrite(os.open(there, os.O_WRONLY), b"b", 4 * MIB - 1))
+    # The writer's exit comes too late as a sign: it waits to close files of the dead mount.
+    result = mmap.mmap(-1, 1)
+    writer = start(lambda: result.write_byte(
+        os.pwrite(os.open(there, os.O_WRONLY), b"b", 4 * MIB - 1)))
     written = False
     if resume is not None:
         time.sleep(4)
-        written = os.waitpid(writer, os.WNOHANG)[0] != 0
+        written = result[0] != 0
         resume()
     assert not written, "the other node has written while the pages were there"
     finish([writer])
+    require(result[0], 1, "the other node's write")
     with contextlib.suppress(OSError):
         require(os.pread(fd, 1, 4 * MIB - 1), b"b", "after the end of the mount")
     with contextlib.suppress(OSError):
