@@ -2,12 +2,19 @@
 /* Copyright (c) 2026 The clusterd authors */
 
 /*
- * Proves that this version reads each field of the wishes and reports of 0.4.0,
- * and writes the same bytes.  Never change those bytes.
- * net/compat/services_test has the release's real daemon.
+ * Proves that this version reads each field of the wishes and reports of 0.4.0
+ * and 0.5.0, and writes the same bytes.  Never change those bytes.  It also
+ * reads the files that 0.5.0 leaves in /run.
+ * net/compat/services_test has the releases' real daemons.
  */
 
+#include <sys/stat.h>
+
 #include <atf-c.h>
+#include <fcntl.h>
+#include <sched.h>
+#include <stdio.h>
+#include <unistd.h>
 
 #include "config/service_keys.h"
 #include "services/service_files.h"
@@ -90,10 +97,128 @@ ATF_TC_BODY(report_key, tc)
 	}
 }
 
+/* The fields of a wish between its verb and the tail of 0.5.0. */
+#define HOLD "\0\3\2\0\4\0\0\0\0\0\0\0\7\0\5\0\0\0\0\0\0\0\6"
+#define RUN  "\0\3\0\0\0\0\0\0\0\0\0\0\7\0\0\0\0\0\0\0\0\0\0"
+
+ATF_TC_WITHOUT_HEAD(wish_tail);
+ATF_TC_BODY(wish_tail, tc)
+{
+	char held[] = "\0\0\0\0\0\0\0\11\1" HOLD "\1\0\0\0\0\0";
+	const char moved[] = "\0\0\0\0\0\0\0\11\0" RUN "\0\0\2\1\0\10";
+	struct service_wish wish;
+	struct wbuf w;
+
+	service_decode_wish(held, sizeof(held) - 1, &wish);
+	check_wish(&wish, PAUSE_HOLD);
+	ATF_CHECK_EQ(RESUME_ASKED, wish.resume);
+	held[32] = 2;
+	service_decode_wish(held, sizeof(held) - 1, &wish);
+	ATF_CHECK_EQ(RESUME_FAILED, wish.resume);
+	service_encode_wish(&w, &wish);
+	check_bytes(&w, held, sizeof(held) - 1);
+
+	service_decode_wish(moved, sizeof(moved) - 1, &wish);
+	ATF_CHECK(wish.verb == WISH_START && wish.command == 7);
+	ATF_CHECK(wish.target == 2 && wish.prefers && wish.origin == 8);
+	service_encode_wish(&w, &wish);
+	check_bytes(&w, moved, sizeof(moved) - 1);
+}
+
+/* In the order of their numbers, from 1 on. */
+static const struct {
+	enum move_phase phase;
+	const char *word;
+} phases[] = { { MOVE_QUEUED, "queued" }, { MOVE_OFFERED, "offered" },
+	{ MOVE_SENDING, "sending" }, { MOVE_ABORTING, "aborting" },
+	{ MOVE_COPIED, "copied" }, { MOVE_ASKING, "asking" },
+	{ MOVE_RECEIVING, "receiving" }, { MOVE_ARRIVED, "arrived" },
+	{ MOVE_SENT, "sent" }, { MOVE_FAILED, "failed" },
+	{ MOVE_DONE, "done" } };
+
+#define BEFORE_RESUMES BEFORE_FLAGS "\0\0\0\0\0\0\1c\0\1d\0\0\1\2"
+
+ATF_TC_WITHOUT_HEAD(report_tail);
+ATF_TC_BODY(report_tail, tc)
+{
+	for (unsigned i = 0; i < NITEMS(phases); i++) {
+		char bytes[728] = BEFORE_RESUMES "\0\0\0\0\3\0\0\0\0\0\0\0\4\5";
+		char *tail = bytes + sizeof(BEFORE_RESUMES) - 1;
+		struct service_report r;
+		struct wbuf w;
+
+		tail[i % 2] = 1;
+		tail[2] = (char)(i + 1);
+		service_decode_report(bytes, sizeof(bytes), &r);
+		ATF_CHECK_EQ(258, r.interruptions);
+		ATF_CHECK_EQ(i % 2 == 0, r.resumes);
+		ATF_CHECK_EQ(i % 2 == 1, r.unchecked);
+		ATF_CHECK(r.move.phase == phases[i].phase && r.move.peer == 3);
+		ATF_CHECK(r.move.serial == 4 && r.move.percent == 5);
+		service_encode_report(&w, &r);
+		check_bytes(&w, bytes, sizeof(bytes));
+	}
+}
+
+ATF_TC_WITHOUT_HEAD(vacate_key);
+ATF_TC_BODY(vacate_key, tc)
+{
+	char key[SERVICE_KEY_LEN], name[CONF_NAME_MAX + 1];
+	uint16_t node;
+
+	(void)snprintf(key, sizeof(key), SERVICE_VACATE_KEY, 12U);
+	ATF_CHECK_STREQ("clusterd.service/.vacate/12", key);
+	ATF_CHECK(!service_parse_key(key, name, &node));
+	ATF_CHECK_STREQ("the node prepares for standby", SERVICE_VACATES);
+}
+
+static void
+check_run_files(void)
+{
+	static struct service_list held;
+	struct service_move m;
+
+	for (unsigned i = 0; i < NITEMS(phases); i++) {
+		atf_utils_create_file("run/clusterd/services/vm.held",
+		    "1 vm 9 unit=clusterd-guest@vm.service volume=data "
+		    "move=%s,2,3,5000000000\n",
+		    phases[i].word);
+		service_read_move("vm", &m);
+		ATF_CHECK(m.phase == phases[i].phase && m.peer == 2);
+		ATF_CHECK(m.serial == 3 && m.deadline == 5000000000);
+	}
+	ATF_CHECK(service_read_held(&held) && held.n == 1);
+	ATF_CHECK_STREQ("clusterd-guest@vm.service", held.v[0].units[0]);
+	ATF_CHECK_STREQ("data", held.v[0].volumes[0]);
+	atf_utils_create_file("run/clusterd/services/vm.since", "6000000000\n");
+	ATF_CHECK_EQ(6000000000, service_get_permit_time("vm"));
+}
+
+ATF_TC_WITHOUT_HEAD(run_files);
+ATF_TC_BODY(run_files, tc)
+{
+	const int root = open("/", O_RDONLY);
+
+	ATF_REQUIRE(root != -1 && mkdir("run", 0700) == 0);
+	ATF_REQUIRE_EQ(0, mkdir("run/clusterd", 0700));
+	ATF_REQUIRE_EQ(0, mkdir("run/clusterd/services", 0700));
+	if (geteuid() != 0)
+		(void)unshare(CLONE_NEWUSER);
+	if (chroot(".") == -1)
+		atf_tc_skip("chroot(2) needs root or a user namespace");
+	check_run_files();
+	/* ATF writes the result outside the work directory. */
+	ATF_REQUIRE(fchdir(root) == 0 && chroot(".") == 0);
+}
+
 ATF_TP_ADD_TCS(tp)
 {
 	ATF_TP_ADD_TC(tp, wish_file);
 	ATF_TP_ADD_TC(tp, wish_key);
 	ATF_TP_ADD_TC(tp, report_key);
+	ATF_TP_ADD_TC(tp, wish_tail);
+	ATF_TP_ADD_TC(tp, report_tail);
+	ATF_TP_ADD_TC(tp, vacate_key);
+	ATF_TP_ADD_TC(tp, run_files);
 	return atf_no_error();
 }
