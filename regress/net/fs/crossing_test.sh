@@ -4,7 +4,7 @@
 #
 # Proves that the kernel's caches do not break a call that races with another
 # node's change: chown(2) undoes no chmod(2), ACLs are never stale, and moved
-# directories give no ESTALE, to callers inside and outside the mount's PID
+# directories give no ESTALE, except to several callers outside the mount's PID
 # namespace.  Also proves that changing a file clears its capabilities and
 # set-id bits as on a local file system.
 
@@ -89,7 +89,7 @@ shared_body() {
 	check within inside alpha sh -c "$PY within $A/in $B/in"
 	check held_outside sh -c "$PY held $A/out $B/out"
 	check moves_inside moves_inside
-	check moves_outside sh -c "$PY moves $A $B"
+	check moves_outside sh -c "$PY moves_outside $A $B"
 	check privileges privileges "$A"
 	[ -z "$wrong" ] || atf_fail "wrong:$wrong"
 }

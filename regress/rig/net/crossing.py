@@ -60,23 +60,43 @@ def chown(here: str, there: str) -> None:
         assert os.fstat(b).st_mode & 0o7777 == 0o600, i
 
 
-def moves(*roots: str) -> None:
+def move_or_list(root: str, rename: bool, may_be_stale: bool = False) -> None:
+    old, new = (f"{root}/{p}/{i}" for i in [random.randrange(4)] for p in random.sample("ab", 2))
+    try:
+        if rename:
+            os.rename(old, new)
+        else:
+            os.listdir(old)
+    except FileNotFoundError:
+        pass
+    except OSError as e:
+        if e.errno != errno.ESTALE or not may_be_stale:
+            raise
+        print("excused:", e)
+
+
+def moves(*roots: str, may_be_stale: bool = False) -> None:
     """Directories that are moved to and fro are found, or not there."""
     def work(root: str, rename: bool) -> None:
         for _ in range(150 if rename else 300):
-            old, new = (f"{root}/{p}/{i}" for i in [random.randrange(4)]
-                        for p in random.sample("ab", 2))
-            try:
-                if rename:
-                    os.rename(old, new)
-                else:
-                    os.listdir(old)
-            except FileNotFoundError:
-                pass
+            move_or_list(root, rename, may_be_stale)
 
     with ThreadPoolExecutor(5 * len(roots)) as pool:
         for task in [pool.submit(work, root, i < 2) for root in roots for i in range(5)]:
             task.result()
+
+
+def moves_outside(*roots: str) -> None:
+    """Outside the PID namespace, gfs(5) allows ESTALE only if a mount has several callers."""
+    def work(root: str) -> None:
+        for i in range(300):
+            move_or_list(root, i % 2 == 0)
+
+    with ThreadPoolExecutor(len(roots)) as pool:
+        list(pool.map(work, roots))
+    moves(*roots, may_be_stale=True)
+    for root in roots:
+        assert sorted(os.listdir(f"{root}/a") + os.listdir(f"{root}/b")) == list("0123"), root
 
 
 def held(here: str, there: str) -> None:
