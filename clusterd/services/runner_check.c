@@ -8,7 +8,7 @@
 #include "base/log.h"
 #include "runner_internal.h"
 
-#define SILENCE_US UINT64_C(7000000) /* until a mount reports its disk */
+#define SILENCE_US UINT64_C(13000000) /* until a mount reports a wait */
 
 enum {
 	BUSY_SHARE = 200, /* a busy service uses 1/200 of a processor */

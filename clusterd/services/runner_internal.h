@@ -42,6 +42,8 @@
  *     pause ends only if the units stay active.  A failure keeps the lock and
  *     the pause, since its cause may be a server that was started by hand.
  * runner.11  No check or timeout counts while lock_is_blocked().
+ * runner.12  A node whose disk is silent takes no service of that volume, and
+ *     keeps those that it has.
  */
 
 #ifndef RUNNER_INTERNAL_H
@@ -62,6 +64,7 @@
 enum task_kind {
 	TASK_GUARD, TASK_PROBE, TASK_START, TASK_CHECK, TASK_READY,
 	TASK_RELEASE, TASK_EXAMINE, TASK_SEND, TASK_ABORT, TASK_SCAN,
+	TASK_DISK,
 	TASK_TARGET	/* in place of the start, under a pause */
 };
 
@@ -107,6 +110,13 @@ struct guest_state {
 	bool		 judged;	/* since its volumes were mounted */
 	bool		 recorded;	/* guest_write_entry() */
 	char		 obstacle[SERVICE_TEXT];
+};
+
+/* runner.12; see runner_disk.c. */
+struct disk_state {
+	struct task	 task;
+	uint64_t	 asked_at;	/* of the last read */
+	bool		 silent;
 };
 
 /* runner_guard.2 */
@@ -191,6 +201,7 @@ struct service {
 	struct net_survey net;
 	struct readiness ready;
 	struct guest_state guest;
+	struct disk_state disk;
 	struct guard_state guard;
 	struct check_state check;
 	struct pause_state pause;
@@ -268,6 +279,12 @@ void	 check_start(struct service *);
 /* Sets check.sickness after too many failures. */
 void	 check_judge(struct service *, const struct task_result *);
 
+/* runner_disk.c */
+/* Sets disk.silent, also on the holder. */
+void	 disk_advance(struct service *, bool has_volumes);
+/* The work of TASK_DISK. */
+void	 disk_read_blocks(const struct conf_service *);
+
 /* runner_guard.c */
 void	 guard_note_probe(struct service *, const struct units_probe *);
 /* Sets guard.awaited. */
@@ -302,6 +319,9 @@ void	 lock_tend_space(void);
 bool	 lock_is_blocked(const struct conf_service *);
 /* Unlike lock_is_blocked(), it is false while a node only joins or leaves. */
 bool	 lock_awaits_fence(void);
+/* These ask the daemon about the volumes, and are false without an answer. */
+bool	 lock_has_silent_mount(const struct conf_service *);
+bool	 lock_is_frozen(const struct conf_service *);
 
 /* runner_move.c */
 /* Asserts the transition; it records nothing in the held file. */

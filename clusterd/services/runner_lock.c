@@ -188,7 +188,7 @@ lock_tend_space(void)
 
 struct question {
 	const struct conf_service *entry;
-	bool blocked, awaits_fence;
+	bool blocked, awaits_fence, frozen;
 };
 
 static bool
@@ -243,6 +243,8 @@ note_trouble(void *arg, const struct cl_field *f, unsigned n)
 		if (strcmp(f->name, "cause") == 0)
 			cause = f->str;
 	}
+	q->frozen |= conf_service_has_volume(q->entry, fs) &&
+	    strcmp(kind, "frozen") == 0;
 	q->blocked |= conf_service_has_volume(q->entry, fs) &&
 	    (strcmp(kind, "frozen") == 0 || strcmp(kind, "held") == 0 ||
 		strcmp(kind, "recovery") == 0 ||
@@ -265,6 +267,26 @@ lock_is_blocked(const struct conf_service *entry)
 		    cl_show(runner.cl, "fs-troubles", "", note_trouble, &q) !=
 			0)) ||
 	    q.blocked;
+}
+
+bool
+lock_has_silent_mount(const struct conf_service *entry)
+{
+	struct question q = { .entry = entry };
+
+	runner.wake_at = runner.now;
+	(void)cl_show(runner.cl, "fs", "", note_mount, &q);
+	return q.blocked;
+}
+
+bool
+lock_is_frozen(const struct conf_service *entry)
+{
+	struct question q = { .entry = entry };
+
+	runner.wake_at = runner.now;
+	(void)cl_show(runner.cl, "fs-troubles", "", note_trouble, &q);
+	return q.frozen;
 }
 
 bool

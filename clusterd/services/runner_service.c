@@ -254,6 +254,9 @@ update_readiness(struct service *s)
 	    conf_service_is_guest(s->entry) && !s->guest.judged;
 	const char *why = s->unread[0] != '\0' ? s->unread : find_bar(s);
 
+	if (why == NULL && s->disk.silent && !is_holder(s)) /* runner.12 */
+		why =
+		    "the disk of a volume does not answer; check that node's paths to the disk";
 	if (why == NULL)
 		why = guest_find_obstacle(s);
 	if (why == NULL && is_holder(s))
@@ -766,6 +769,7 @@ service_advance(struct service *s)
 		net_survey(runner.args.conf, s->entry, &s->net);
 	if (runner.synced && s->unread[0] == '\0')
 		follow_wish(s);
+	disk_advance(s, has_volumes(s));
 	guest_advance(s, has_volumes(s) && find_bar(s) == NULL);
 	update_readiness(s);
 	if (runner.synced && (self = runner_list_members(s, members)) != NULL) {

@@ -111,6 +111,9 @@ task_work(enum task_kind kind, const struct conf_service *entry,
 	case TASK_RELEASE:
 		r->outcome = service_release(entry, progress);
 		break;
+	case TASK_DISK:
+		disk_read_blocks(entry);
+		break;
 	case TASK_SCAN:
 		r->unchanged = load_scan_units();
 		break;

@@ -34,7 +34,7 @@ struct state {
 
 /* Counts another node's request for an inode's glock. */
 void	 stats_contended(struct gfs *, uint64_t file);
-/* Sends the new size to clusterd after this node has grown the volume. */
+/* Sends the state to clusterd at once, as after a growth of the volume. */
 void	 stats_grown(struct gfs *);
 /* Every second: rereads the totals if another node may have changed them. */
 void	 statfs_watch(struct gfs *);

@@ -15,9 +15,10 @@
 #include "libgfs/journal/jindex.h"
 #include "glock_work.h"
 
-#define SECOND_US UINT64_C(1000000)
-#define STUCK_US  (10 * SECOND_US)
-#define DISK_US	  (600 * SECOND_US)
+#define SECOND_US    UINT64_C(1000000)
+#define STUCK_US     (10 * SECOND_US)
+#define ABANDONED_US (60 * SECOND_US)
+#define DISK_US	     (600 * SECOND_US)
 
 static const struct {
 	const char *fact, *remedy; /* for the log */
@@ -189,6 +190,28 @@ gfs_call_waits(struct gfs *fs, const struct fiber *fiber, uint64_t inode,
 	add_fault(fs, &t);
 }
 
+/* A check that is killed at its timeout never gets old enough for a report. */
+static void
+check_abandoned(struct gfs *fs, uint64_t now)
+{
+	const struct troubles *ts = &fs->state.troubles;
+	const struct glock *gl = ts->abandoned;
+	struct lm_fault t = { .kind = LM_WAITS, .since = ts->abandoned_first };
+
+	if (gl == NULL || now - t.since < STUCK_US ||
+	    now - ts->abandoned_last > ABANDONED_US || gfs_frozen(fs) ||
+	    fs->withdrawn)
+		return;
+	/* The report of a living call also names its process. */
+	for (unsigned i = 0; i < ts->n; i++)
+		if (ts->list[i].kind == LM_WAITS && ts->last[i] > ts->collected)
+			return;
+	if (gl->type == GL_INODE && !mount_has(fs, gl->number))
+		t.inode = gl->number;
+	strlcpy(t.cause, cause_of(fs, gl, 0), sizeof(t.cause));
+	add_fault(fs, &t);
+}
+
 /* Recovery cannot start without quorum, which clusterd reports itself. */
 static void
 check_recovery(struct gfs *fs, uint64_t now)
@@ -219,6 +242,21 @@ check_frozen(struct gfs *fs, uint64_t now)
 	    (unsigned long long)((g->until - MIN(now, g->until)) / SECOND_US) +
 		1);
 	add_fault(fs, &t);
+}
+
+void
+fault_update_frozen(struct gfs *fs)
+{
+	struct troubles *ts = &fs->state.troubles;
+
+	for (unsigned i = 0; i < ts->n; i++)
+		if (ts->list[i].kind == LM_FROZEN) {
+			ts->list[i] = ts->list[--ts->n];
+			ts->last[i] = ts->last[ts->n];
+		}
+	check_frozen(fs, env_now(fs->env));
+	fs->state.sent.ntroubles = ts->n;
+	stats_grown(fs);
 }
 
 static void
@@ -252,6 +290,7 @@ fault_collect(struct gfs *fs, struct lm_state *s)
 	uint64_t now = env_now(fs->env);
 	unsigned n = 0;
 
+	check_abandoned(fs, now);
 	check_recovery(fs, now);
 	check_frozen(fs, now);
 	check_held(fs);

@@ -18,6 +18,7 @@
 
 struct gfs;
 struct ginode;
+struct glock;
 
 struct troubles {
 	unsigned		 n;
@@ -27,6 +28,9 @@ struct troubles {
 	uint64_t		 unlogged;
 	uint64_t		 collected;	/* us: last fault_collect() */
 	uint64_t		 recovers; /* us: start of recovery, or 0 */
+	/* A lock request that goes on, although its callers were killed. */
+	const struct glock	*abandoned;
+	uint64_t		 abandoned_first, abandoned_last;	/* us */
 };
 
 /*
@@ -45,6 +49,8 @@ void	 gfs_stores_lost(struct ginode *, int error);
  */
 void	 gfs_call_waits(struct gfs *, const struct fiber *, uint64_t inode,
 	    uint32_t pid, uint64_t waits_us, uint64_t disk_us);
+/* Tells clusterd of a freeze or thaw at once, for commands that follow it. */
+void	 fault_update_frozen(struct gfs *);
 /* For gfs_tell(): drops the expired faults, and exports the others. */
 void	 fault_collect(struct gfs *, struct lm_state *);
 

@@ -122,6 +122,8 @@ glock_free(struct glock *gl)
 	if (gl->on_timer)
 		TAILQ_REMOVE(&gd->timers, gl, timer);
 	RB_REMOVE(glock_tree, &fs->glocks.tree, gl);
+	if (fs->state.troubles.abandoned == gl)
+		fs->state.troubles.abandoned = NULL;
 	fs->glocks.n--;
 	if (gl->type == GL_RGRP)
 		gd->rgrps--;
@@ -264,6 +266,21 @@ instantiate(struct glock *gl)
 	return 0;
 }
 
+/* Locks of other types may wait for a program, or for a node's unmount. */
+static void
+note_abandoned(const struct glock *gl)
+{
+	struct troubles *ts = &gl->fs->state.troubles;
+
+	if (!gl->busy || (gl->type != GL_INODE && gl->type != GL_RGRP))
+		return;
+	ts->abandoned_last = env_now(gl->fs->env);
+	if (ts->abandoned == NULL) {
+		ts->abandoned = gl;
+		ts->abandoned_first = ts->abandoned_last;
+	}
+}
+
 static int
 acquire_once(struct glock *gl, enum glock_state state, unsigned flags,
     uint64_t deadline, struct gholder *gh)
@@ -283,6 +300,8 @@ acquire_once(struct glock *gl, enum glock_state state, unsigned flags,
 		    env_wait_lock(gl->fs->env, &gh->wq, deadline,
 			gl->busy || gl->demand || TAILQ_EMPTY(&gl->holders));
 		if (error != 0 && gh->queued) {
+			if (error == EINTR)
+				note_abandoned(gl);
 			dequeue(gh);
 			return error;
 		}

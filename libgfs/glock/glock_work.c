@@ -53,6 +53,8 @@ set_state(struct glock *gl, bool busy, bool demoting)
 	struct glockd *gd = gl->fs->glockd;
 
 	gd->nbusy -= gl->busy || gl->demoting;
+	if (gl->fs->state.troubles.abandoned == gl)
+		gl->fs->state.troubles.abandoned = NULL;
 	gl->busy = busy;
 	gl->demoting = demoting;
 	gd->nbusy += busy || demoting;

@@ -249,6 +249,7 @@ freeze_here(struct freeze *fz)
 		return EBUSY;
 	fs->gate.state = GATE_CLOSING;
 	fs->gate.since = read_clock(fz);
+	fault_update_frozen(fs);
 	if (gate_try(fs)) {
 		error = finish_changes(fz);
 		gate_leave(fs);
@@ -270,6 +271,7 @@ thaw_here(struct gfs *fs)
 	if (fs->gate.state == GATE_FROZEN)
 		(void)log_thaw(fs);
 	fs->gate.state = GATE_OPEN;
+	fault_update_frozen(fs);
 	env_wake_all(fs->env, &fs->gate.wq);
 	statfs_note_orphans(fs, false);
 }

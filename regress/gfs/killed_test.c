@@ -9,6 +9,7 @@
 #include <errno.h>
 #include <stdio.h>
 
+#include "ipc/reason.h"
 #include "libgfs/inode/inode.h"
 #include "libgfs/inode/ops.h"
 #include "regress/rig/gfs/lock_sim.h"
@@ -74,6 +75,17 @@ down(void)
 	for (unsigned i = 0; i < NODES; i++)
 		vol_unmount(t.fs[i]);
 	simlm_free(t.lm);
+}
+
+static bool
+blames_peer_after(uint64_t seconds)
+{
+	const struct lm_state *s = &t.fs[1]->state.sent;
+
+	env_sleep(vol_env(), seconds * 1000000);
+	gfs_tell(t.fs[1], IMG, 0, 0, 0);
+	return s->ntroubles == 1 && s->troubles[0].kind == LM_WAITS &&
+	    strstr(s->troubles[0].cause, WAIT_PEER_LOCK) != NULL;
 }
 
 static int
@@ -328,8 +340,15 @@ never_granted(void *arg)
 		ATF_REQUIRE_MSG(k.ended, "%s waits on", calls[c].name);
 		ATF_REQUIRE_EQ(EINTR, k.error);
 	}
+	/* The request outlives its callers, and so does its report. */
+	ATF_REQUIRE(!blames_peer_after(1));
+	ATF_REQUIRE(blames_peer_after(10));
+	ATF_REQUIRE(!blames_peer_after(60));
+	kill_after(&calls[0], 200000);
+	ATF_REQUIRE(blames_peer_after(1));
 	glock_release(&gh);
 	gfs_iput(root);
+	ATF_REQUIRE(!blames_peer_after(1));
 	/* The next caller gets the locks that the killed ones requested. */
 	ATF_REQUIRE_EQ(0, call_create(t.fs[1]));
 	ATF_REQUIRE(is_created(t.fs[0]) && !is_unlinked(t.fs[0]));

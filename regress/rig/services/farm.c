@@ -309,8 +309,8 @@ run_program(const struct run_what *what)
 		    sizeof(out));
 	else if (strcmp(what->argv[0], "clusterd-guest") == 0)
 		code = libvirt_control(what->argv + 1, r.last, sizeof(r.last));
-	else if (farm.disk_silent || farm.trouble != NULL ||
-	    farm.here->check_hangs) {
+	else if (farm.disk_silent || farm.here->disk_silent ||
+	    farm.trouble != NULL || farm.here->check_hangs) {
 		farm_sleep(what->timeout_us);
 		code = -1;
 	} else {

@@ -149,6 +149,8 @@ struct machine {
 	bool		 unplugged, systemd_hangs, check_fails, disk_full;
 	uint64_t	 check_us;	/* of its programs check and ready */
 	bool		 check_hangs, etc_full;
+	bool		 disk_silent;	/* its mount reports that */
+	bool		 disk_stalls;	/* its idle mount does not */
 	unsigned	 failed_checks, announcements;
 };
 

@@ -411,7 +411,8 @@ cl_show(struct cl *cl, const char *what, const char *filter,
     bool (*row)(void *, const struct cl_field *, unsigned), void *arg)
 {
 	const struct cl_field fs[] = { { "fs", CL_F_STR, 0, "data" },
-		{ "disk_silent_us", CL_F_U64, farm.disk_silent, "" } };
+		{ "disk_silent_us", CL_F_U64,
+		    farm.disk_silent || farm.here->disk_silent, "" } };
 	const struct cl_field space[] = { { "lockspace", CL_F_STR, 0,
 					      SERVICE_SPACE },
 		is_blocked() ?

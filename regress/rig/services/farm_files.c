@@ -140,6 +140,11 @@ open(const char *path, int flags, ...)
 	va_start(ap, flags);
 	mode = (flags & O_CREAT) != 0 ? va_arg(ap, unsigned) : 0;
 	va_end(ap);
+	if (farm.here != NULL && strcmp(path, farm.conf->fs[0].device) == 0) {
+		while (farm.here->disk_stalls)
+			farm_sleep(SECOND);
+		return open_text("");
+	}
 	if (!is_modelled(path))
 		return openat(AT_FDCWD, path, flags, mode);
 	if (strstr(path, CGROUPS) != NULL)

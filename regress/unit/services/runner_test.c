@@ -854,6 +854,38 @@ CASE(fence_refused)
 	farm_end();
 }
 
+/* runner.12, with a busy mount and with an idle one. */
+CASE(silent_spare)
+{
+	begin(PAIR ", wiki: {unit: wiki, volumes: [data]}");
+	farm_explore(false);
+	beta->disk_silent = alpha->disk_stalls = true;
+	farm_run(MINUTE);
+	REQUIRE(runs_on(DB, ALPHA) && db->runs == 1);
+	set_standby(alpha, true);
+	SOON(runs_on(DB, GAMMA) && runs_on(WEB, BETA) && runs_on(2, GAMMA));
+	set_standby(alpha, false);
+	farm_power_off(&farm.machines[GAMMA]);
+	farm_run(MINUTE);
+	REQUIRE(cluster_is_free(DB));
+	alpha->disk_stalls = false;
+	SOON(runs_on(DB, ALPHA) && runs_on(2, ALPHA));
+	farm_end();
+}
+
+/* A mount reports a lock 11 seconds after the kill of the first check. */
+CASE(late_report)
+{
+	begin(ENTRY("volumes: [data], check: [/bin/true], check_interval: 1s"));
+	farm_explore(false);
+	alpha->check_hangs = true;
+	farm_run(13 * SECOND);
+	suffer_trouble("data", "waits", WAIT_PEER_LOCK, MINUTE);
+	REQUIRE(runs_on(DB, ALPHA));
+	SOON(runs_on(DB, BETA));
+	farm_end();
+}
+
 ATF_TP_ADD_TCS(tp)
 {
 	ATF_TP_ADD_TC(tp, cold_start);
@@ -886,5 +918,7 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, proofs);
 	ATF_TP_ADD_TC(tp, fence_once);
 	ATF_TP_ADD_TC(tp, fence_refused);
+	ATF_TP_ADD_TC(tp, silent_spare);
+	ATF_TP_ADD_TC(tp, late_report);
 	return atf_no_error();
 }
