@@ -365,13 +365,13 @@ flush(void)
 static void
 rest(void)
 {
-	uint64_t now = clock_boot_us(), awake = loop_awake(engine.loop);
+	uint64_t now = clock_steady_us(), awake = loop_awake(engine.loop);
 
 	if (awake > engine.turned + REST_US)
 		engine.rested = awake;
 	if (now - engine.rested > RUN_US) {
 		usleep(REST_US);
-		engine.rested = now = clock_boot_us();
+		engine.rested = now = clock_steady_us();
 	}
 	engine.turned = now;
 }

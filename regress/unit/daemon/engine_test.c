@@ -12,9 +12,12 @@
  */
 
 #include <atf-c.h>
+#include <unistd.h>
+
+static int test_sleep(useconds_t);
 
 #define clock_boot_us	test_boot_us
-#define clock_steady_us test_boot_us
+#define clock_steady_us test_steady_us
 #define control_flush	test_flush_clients
 #define control_hold	test_hold
 #define control_reap	test_reap
@@ -26,6 +29,7 @@
 #define node_deadline	test_deadline
 #define node_over	test_over
 #define node_step	test_step
+#define usleep		test_sleep
 #include "engine/engine.c"
 #include "engine/engine_parent.c"
 #include "engine/engine_send.c"
@@ -35,6 +39,9 @@
 
 static struct world {
 	uint64_t now;
+	int64_t drift; /* of the boot clock against the steady one */
+	uint64_t awake;
+	unsigned rests;
 	uint64_t cost;	       /* of a datagram, to be read and told */
 	uint64_t deadline;     /* of the core */
 	uint64_t began;	       /* what had come until then is to be told */
@@ -51,9 +58,23 @@ static struct world {
 } w;
 
 uint64_t
-test_boot_us(void)
+test_steady_us(void)
 {
 	return w.now;
+}
+
+uint64_t
+test_boot_us(void)
+{
+	return w.now + (uint64_t)w.drift;
+}
+
+static int
+test_sleep(useconds_t us)
+{
+	w.now += us;
+	w.rests++;
+	return 0;
 }
 
 int
@@ -102,7 +123,7 @@ test_reap(struct control *c)
 uint64_t
 test_awake(const struct loop *l)
 {
-	return 0;
+	return w.awake;
 }
 
 void
@@ -202,6 +223,7 @@ begin(unsigned first, unsigned second)
 	engine.node = (struct node *)(void *)&node;
 	actions_init(&engine.out);
 	w.now = w.began = engine.now = engine.drained = 1000000;
+	w.drift = -900000;
 	w.cost = 50;
 	w.early[0] = first;
 	w.early[1] = second;
@@ -336,6 +358,31 @@ ATF_TC_BODY(the_end_waits_for_no_disk, tc)
 	pass_to_core(EV_RELOAD, &(struct msg){ .fd = -1 });
 }
 
+/* Counts the rests in 100 turns, of which ten take just over RUN_US. */
+static unsigned
+count_rests(uint64_t idle_us)
+{
+	w.rests = 0;
+	for (unsigned i = 0; i < 100; i++) {
+		w.awake = w.now += idle_us;
+		w.now += RUN_US / 10 + 1;
+		rest();
+	}
+	return w.rests;
+}
+
+ATF_TC_WITHOUT_HEAD(rests_only_if_busy);
+ATF_TC_BODY(rests_only_if_busy, tc)
+{
+	for (int sign = -1; sign <= 1; sign++) {
+		begin(0, 0);
+		w.drift *= sign;
+		ATF_CHECK_EQ(0, count_rests(REST_US + 1));
+		ATF_CHECK_EQ(10, count_rests(0));
+		conf_free(engine.conf);
+	}
+}
+
 ATF_TP_ADD_TCS(tp)
 {
 	ATF_TP_ADD_TC(tp, none_waits);
@@ -345,5 +392,6 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, old_decisions_start_no_fence);
 	ATF_TP_ADD_TC(tp, clients_wait_for_the_disk);
 	ATF_TP_ADD_TC(tp, the_end_waits_for_no_disk);
+	ATF_TP_ADD_TC(tp, rests_only_if_busy);
 	return atf_no_error();
 }
