@@ -33,7 +33,7 @@ struct run_what {
 	bool	 leaves_reads;	/* its children may be stuck on a disk, and
 				   harmless: its exit ends the run */
 	bool	 detaches;	/* it is a mailer: its children outlive its
-				   success, and may write large files */
+				   success */
 	const char *user;	/* whom it runs as; NULL, "": as we are */
 };
 

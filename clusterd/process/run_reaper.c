@@ -122,17 +122,11 @@ raise_priority(void)
 static void NORETURN
 exec_program(const struct reaper_args *k)
 {
-	static const struct {
-		int what;
-		rlim_t max;
-	} limits[] = { { RLIMIT_CORE, 0 }, { RLIMIT_NOFILE, 256 },
-		{ RLIMIT_FSIZE, 16 * 1024 * 1024 } };
+	static const struct rlimit no_core = { 0, 0 };
 	char lang[] = "LC_ALL=C";
 	char search[] = "PATH=/usr/sbin:/usr/bin:/sbin:/bin";
 	char *env[] = { lang, search, NULL };
-	struct rlimit rl;
 	sigset_t none;
-	size_t i;
 	int sig;
 
 	setsid();
@@ -145,11 +139,7 @@ exec_program(const struct reaper_args *k)
 	closefrom(STDERR_FILENO + 1);
 	if (k->urgent)
 		raise_priority();
-	for (i = 0; i < NITEMS(limits); i++) {
-		rl.rlim_cur = rl.rlim_max = limits[i].max;
-		if (!k->detaches || limits[i].what != RLIMIT_FSIZE)
-			(void)setrlimit(limits[i].what, &rl);
-	}
+	(void)setrlimit(RLIMIT_CORE, &no_core); /* its input may be secret */
 	umask(077);
 	if (chdir("/") == -1 ||
 	    (k->user != NULL && k->user[0] != '\0' && !become_user(k->user)))

@@ -430,6 +430,17 @@ ATF_TC_BODY(waits, tc)
 	ATF_CHECK(!run_and_wait(&what, &result, NULL) && result.timeout);
 }
 
+/* Except for core files, a program has the limits of its starter. */
+ATF_TC_WITHOUT_HEAD(limits);
+ATF_TC_BODY(limits, tc)
+{
+	run_script(HERE "truncate -s 3G log && echo line >>log || exit\n"
+			"grep -v core /proc/$PPID/limits >starter &&\n"
+			"grep -v core /proc/$$/limits | diff starter -",
+	    "", 60 * SECOND);
+	ATF_CHECK_MSG(!result.signaled && result.code == 0, "%s", result.last);
+}
+
 ATF_TP_ADD_TCS(tp)
 {
 	ATF_TP_ADD_TC(tp, waits);
@@ -448,5 +459,6 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, input_unread);
 	ATF_TP_ADD_TC(tp, given_up);
 	ATF_TP_ADD_TC(tp, find);
+	ATF_TP_ADD_TC(tp, limits);
 	return atf_no_error();
 }
