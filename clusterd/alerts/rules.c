@@ -96,7 +96,10 @@ add_event(const struct round *k, const struct alert *e)
 		k->a->queue.omitted++;
 }
 
-/* Remembers the entry.  One from before the first poll is not new. */
+/*
+ * Remembers the entry.  An entry from before the first poll is not new.  Nor is
+ * one from a clock that was ahead, even when its date comes.
+ */
 static bool
 is_new_fence(const struct round *k, const struct row *r)
 {
@@ -108,10 +111,12 @@ is_new_fence(const struct round *k, const struct row *r)
 	for (const char *s = str(r, "node"); *s != '\0'; s++)
 		f.hash = f.hash * 131 + (uint8_t)*s;
 	for (size_t i = 0; i < ALERTS_FENCES; i++)
-		if (known[i].hash == f.hash && f.wall < known[i].wall + SAME_US)
+		if (known[i].hash == f.hash &&
+		    f.wall < known[i].wall + SAME_US &&
+		    known[i].wall < f.wall + SAME_US)
 			return false;
 	known[k->a->nfences++ % ALERTS_FENCES] = f;
-	return true;
+	return f.wall < k->p->wall + SAME_US;
 }
 
 /* The senders are chosen now: a member that joins later knows no cause. */

@@ -888,6 +888,22 @@ ATF_TC_BODY(trust, tc)
 	ATF_CHECK(!is_trusted("run: [/p, y]", "run: [/p, x]"));
 }
 
+/* A survivor's clock was ahead, so the history has the fence twice. */
+ATF_TC_WITHOUT_HEAD(future_fence);
+ATF_TC_BODY(future_fence, tc)
+{
+	begin();
+	ROW(history, number_field("time_us", WALL + now + SECONDS(1800)),
+	    number_field("incarnation", now), text_field("node", "gamma"),
+	    text_field("result", "fenced"));
+	fence("gamma");
+	pass(40);
+	BOTH("fence  gamma;");
+	boot(ALPHA);
+	pass(2400);
+	SENT("", "", "");
+}
+
 ATF_TP_ADD_TCS(tp)
 {
 	ATF_TP_ADD_TC(tp, appears_and_ends);
@@ -914,5 +930,6 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, no_step);
 	ATF_TP_ADD_TC(tp, subject);
 	ATF_TP_ADD_TC(tp, trust);
+	ATF_TP_ADD_TC(tp, future_fence);
 	return atf_no_error();
 }
