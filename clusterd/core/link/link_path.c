@@ -146,7 +146,7 @@ count_loss(struct path *path, uint32_t seq)
 {
 	uint32_t gap, i;
 
-	if (path->seen_seq == 0 || seq <= path->seen_seq) {
+	if (path->seen_seq == 0 || (int32_t)(seq - path->seen_seq) <= 0) {
 		if (path->seen_seq == 0)
 			path->seen_seq = seq;
 		return 0;

@@ -256,6 +256,27 @@ ATF_TC_BODY(only_members_get_grants, tc)
 	world_free(w);
 }
 
+/* Loss is counted in the same way after 2^32 beats. */
+ATF_TC_WITHOUT_HEAD(beat_numbers_wrap);
+ATF_TC_BODY(beat_numbers_wrap, tc)
+{
+	struct world *w = world_connected();
+	struct link_info li;
+
+	for (unsigned i = 0; i < 4; i++) {
+		w->l[1]->peers[0].paths[0].sent_seq = (i + 1) * (1U << 30) - 5;
+		world_run(w, 60000000);
+	}
+	link_get(w->l[0], 2, 0, &li);
+	ATF_CHECK_EQ(0, li.loss_permille);
+	w->loss = 250;
+	world_run(w, 10000000);
+	link_get(w->l[0], 2, 0, &li);
+	ATF_CHECK(li.loss_permille > 50 && li.loss_permille < 500);
+	ATF_CHECK_EQ(0, w->told[0].down);
+	world_free(w);
+}
+
 ATF_TP_ADD_TCS(tp)
 {
 	ATF_TP_ADD_TC(tp, only_members_get_grants);
@@ -267,5 +288,6 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, reordered_grant);
 	ATF_TP_ADD_TC(tp, late_is_no_alarm);
 	ATF_TP_ADD_TC(tp, slewed_is_no_alarm);
+	ATF_TP_ADD_TC(tp, beat_numbers_wrap);
 	return atf_no_error();
 }
