@@ -173,6 +173,8 @@ atf_test_case sick_node
 sick_node_body() {
 	seeds 1 100 -W sick
 	seeds 1 5 -W sick,watchdog
+	# One healthy node finds the leader sick a second before the other.
+	atf_check -o ignore $SIM -W sick -s 913380414
 }
 
 # Each machine runs the rings of clusterd-corosync.

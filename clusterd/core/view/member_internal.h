@@ -553,6 +553,8 @@ void	 sick_list_accused(const struct member *, struct vote_nodes *);
 bool	 sick_excuses_hold(const struct member *, const struct peer *);
 /* Decides which nodes are sick. */
 void	 sick_update(struct member *, struct bus *);
+/* True while the time of member_sick.4 runs. */
+bool	 sick_awaits_verdict(const struct member *, uint64_t now);
 /* True if the proposal omits a member that we hear; see member_sick.4. */
 bool	 sick_disputes(struct member *, const struct node_set *, uint64_t now);
 

@@ -634,7 +634,9 @@ round_nack(struct member *m, const struct note *note, struct rbuf *r,
 	 * takes statuses to travel: go on without it for a while.
 	 */
 	if (p != NULL && why != NACK_PROMISED && why != NACK_OMITS &&
-	    ++p->refusals >= REFUSALS) {
+	    ++p->refusals >= REFUSALS &&
+	    !(view_has(&m->view, p->node, p->inc) &&
+		sick_awaits_verdict(m, bus->now))) {
 		p->refusals = 0;
 		p->refused_until = bus->now + step_limit(m);
 	}

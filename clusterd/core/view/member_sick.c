@@ -23,7 +23,8 @@
  * member_sick.3  No node is sick if all paths are equally bad, or if only one
  *     other member is left.
  * member_sick.4  Refusals end DISPUTE_TIMEOUTS after the first proposal in a
- *     view.
+ *     view.  Until then no coordinator omits a member for its refusals: that
+ *     member may still follow a leader that it will find sick.
  * member_sick.5  A verdict follows from the current statuses, so members that
  *     hear each other well come to the same verdict.  So a node that cannot
  *     use the quorum device says that in its status, by accusing the device.
@@ -384,12 +385,19 @@ sick_update(struct member *m, struct bus *bus)
 }
 
 bool
-sick_disputes(struct member *m, const struct node_set *proposed, uint64_t now)
+sick_awaits_verdict(const struct member *m, uint64_t now)
 {
 	/* A wedged node has no lease, and so feeds no watchdog. */
 	uint64_t limit = m->armed != 0 ?
 	    member_step_limit(m->conf) :
 	    DISPUTE_TIMEOUTS * m->conf->failure_timeout_us;
+
+	return m->proposed_at != 0 && now - m->proposed_at < limit;
+}
+
+bool
+sick_disputes(struct member *m, const struct node_set *proposed, uint64_t now)
+{
 	struct peer *p;
 
 	if (!rules_apply(m))
@@ -403,7 +411,7 @@ sick_disputes(struct member *m, const struct node_set *proposed, uint64_t now)
 		    p->quality < QUALITY_FAIR)
 			continue;
 		p->disputed = true;
-		return now - m->proposed_at < limit; /* member_sick.4 */
+		return sick_awaits_verdict(m, now); /* member_sick.4 */
 	}
 	return false;
 }
