@@ -25,8 +25,8 @@
  * In the world "register", an operator registers any node's key at any time,
  * and types "fence test".
  *
- * INV_STALE  An incarnation that has been told that its key is gone, while it
- *     had no quorum or after its rival's fence, starts no fence and removes no
+ * INV_STALE  A fenced incarnation that has been told that its key is gone,
+ *     while it had no quorum or had a rival, starts no fence and removes no
  *     key, and no volume resumes there (chk_fork.c).  A key that is restored
  *     before the node is told is excused, with the harm to that node's victims.
  * INV_CUT_OFF  No member that uses lockspaces loses disk access through another
@@ -312,7 +312,8 @@ reserve_check_input(struct sim *s, unsigned i, const struct event *ev)
 		u->registered = n->inc;
 	if (ev->req != 0 && ev->req == u->missed && u->registered == n->inc &&
 	    (ev->type == EV_FENCE_TESTED || ev->type == EV_FENCE_DONE) &&
-	    (!n->view.primary ||
+	    ((!n->view.primary &&
+		 (u->ousted == n->inc || u->fenced == n->inc)) ||
 		(s->race && u->ousted == n->inc && !s->reserve->undone)))
 		u->loser = n->inc;
 }

@@ -80,6 +80,7 @@ struct access_proof {
 /* node_key.c */
 struct key_watch {
 	uint64_t	 seen_at;	/* us: a sighting that is undecided, or 0 */
+	bool		 excused;	/* that sighting, by node_key.5 */
 	bool		 lost;		/* this incarnation has lost a fence */
 	bool		 beaten;	/* a disk has an absent node's key, not ours */
 	uint64_t	 at;		/* us: the next step */

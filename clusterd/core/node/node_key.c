@@ -12,7 +12,7 @@
  * node_key.2  The node is exposed while it has no primary view, and while
  *     unfence.6 doubts its key.  A sighting is harmless once each member has
  *     vouched for our view after it.  If the node is exposed before that, the
- *     incarnation has lost a fence, for good.
+ *     incarnation has lost a fence, for good; node_key.5 is the exception.
  * node_key.3  The mounts of that incarnation end at once, because their cached
  *     locks would let them write with a restored key.  It runs no fence device
  *     (fencing_key.4), and ends by unfence.8.
@@ -20,6 +20,10 @@
  *     only if one of those is listed.  So no poll ends a mount on an array that
  *     has forgotten all keys.  Before the registration, the result of a poll
  *     changes only the advice.
+ * node_key.5  Without a primary view, a sighting starts a new poll at once.  If
+ *     the disks report that no absent node has a key either, the sighting stays
+ *     undecided until the next primary view, where node_key.2 applies.  A listed
+ *     key or an error means a lost fence, even if our key is back.
  *
  * clusterd-protocol(7), section 8.2.
  */
@@ -78,16 +82,6 @@ concede_fence(struct node *n)
 		    "this node has lost its key", &n->bus);
 }
 
-static void
-take_sighting(struct node *n)
-{
-	if (n->key.lost || !unfence_done(n->unfence))
-		return;
-	n->key.seen_at = n->key.at = n->now;
-	if (is_exposed(n))
-		concede_fence(n);
-}
-
 void
 node_key_restart(struct node *n)
 {
@@ -98,9 +92,22 @@ node_key_restart(struct node *n)
 		    k->req;
 	k->req = k->device = k->peer = 0;
 	k->beaten &= k->lost || !has_primary_view(n);
-	if (k->seen_at != 0 && is_exposed(n))
+	if (k->seen_at != 0 && (k->beaten || unfence_doubts_key(n->unfence)))
 		concede_fence(n);
 	k->at = n->now + (k->seen_at != 0 ? 0 : FIRST_US);
+}
+
+static void
+take_sighting(struct node *n)
+{
+	if (n->key.lost || !unfence_done(n->unfence))
+		return;
+	n->key.seen_at = n->key.at = n->now;
+	n->key.excused = false;
+	if (unfence_doubts_key(n->unfence))
+		concede_fence(n);
+	else if (!has_primary_view(n))
+		node_key_restart(n); /* node_key.5 */
 }
 
 static void
@@ -151,6 +158,7 @@ poll_next(struct node *n)
 		}
 	}
 	k->device = 0;
+	k->excused = true;
 	k->at = n->now + POLL_US;
 }
 
@@ -162,6 +170,8 @@ finish_poll(struct node *n, const struct event *ev)
 	    ev->ok && (ev->plug == PLUG_ON || ev->plug > PLUG_CUT);
 
 	k->req = 0;
+	if (k->seen_at != 0 && !k->excused && !(ev->ok && ev->plug == PLUG_CUT))
+		concede_fence(n); /* node_key.5 */
 	if (listed && !k->own) {
 		query_key(n, n->self);
 		return;
@@ -204,10 +214,16 @@ must_poll(const struct node *n)
 	    fencing_uses_keys(n->fencing);
 }
 
+static bool
+awaits_vouchers(const struct node *n)
+{
+	return n->key.seen_at != 0 && has_primary_view(n);
+}
+
 uint64_t
 node_key_deadline(const struct node *n)
 {
-	return n->key.seen_at != 0 || must_poll(n) ? n->key.at : UINT64_MAX;
+	return awaits_vouchers(n) || must_poll(n) ? n->key.at : UINT64_MAX;
 }
 
 void
@@ -217,7 +233,7 @@ node_key_timer(struct node *n)
 
 	if (node_key_deadline(n) > n->now)
 		return;
-	if (k->seen_at == 0)
+	if (!awaits_vouchers(n))
 		poll_next(n);
 	else if (is_vouched_after(n, k->seen_at)) /* node_key.2 */
 		k->seen_at = 0;

@@ -732,7 +732,22 @@ ATF_TC_BODY(loser_of_three, tc)
 	site_free(s);
 }
 
-/* Forgotten keys end no mount, unless an exposed node tests. */
+/* Three nodes have lost their keys and their switch. */
+static struct site *
+forget_keys(void)
+{
+	struct site *s = start_site(ALL, "a");
+
+	for (unsigned i = 0; i < 3; i++)
+		mount(s, i, "a");
+	site_run(s, PATIENCE);
+	s->m[0].keyless = s->m[1].keyless = s->m[2].keyless = true;
+	site_plug(s, ALL, false);
+	site_run(s, PATIENCE);
+	return s;
+}
+
+/* Forgotten keys end no mount, unless the node may have a rival. */
 ATF_TC_WITHOUT_HEAD(forgotten_keys);
 ATF_TC_BODY(forgotten_keys, tc)
 {
@@ -747,20 +762,70 @@ ATF_TC_BODY(forgotten_keys, tc)
 	ATF_CHECK(s->m[1].keyless && has_mount(s, 0) && runs(s, "a"));
 	site_free(s);
 
-	s = start_site(ALL, "a");
+	s = forget_keys();
 	for (unsigned i = 0; i < 3; i++)
-		mount(s, i, "a");
+		test_devices(s, i);
 	site_run(s, PATIENCE);
-	s->m[0].keyless = s->m[1].keyless = s->m[2].keyless = true;
-	site_plug(s, ALL, false);
-	site_run(s, PATIENCE);
-	test_devices(s, 2);
-	ATF_CHECK(has_mount(s, 0) && has_mount(s, 1) && !has_mount(s, 2));
-	s->m[0].keyless = s->m[1].keyless = s->m[2].keyless = false;
 	site_plug(s, ALL, true);
 	site_run(s, PATIENCE);
-	ATF_CHECK(s->m[0].deaths == 0 && s->m[2].deaths == 1 && runs(s, "a"));
+	for (unsigned i = 0; i < 3; i++)
+		ATF_CHECK(has_mount(s, i) && s->m[i].deaths == 0);
+	ATF_CHECK(runs(s, "a"));
 	site_free(s);
+}
+
+static void
+sight_key(struct site *s)
+{
+	site_event(s, 0,
+	    &(struct event){ .type = EV_FENCE_TESTED,
+		.req = OWN_KEY_REQ,
+		.ok = true,
+		.plug = PLUG_CUT });
+}
+
+/* node_key.5.  An operator restores the key right after each sighting. */
+ATF_TC_WITHOUT_HEAD(sighting_without_quorum);
+ATF_TC_BODY(sighting_without_quorum, tc)
+{
+	enum {
+		LISTED,
+		ERROR,
+		OVERRIDE
+	};
+
+	for (int then = LISTED; then <= OVERRIDE; then++) {
+		struct site *s = forget_keys();
+
+		s->m[0].keyless = false;
+		s->m[2].keyless = then != LISTED;
+		s->key_checks_fail = then == ERROR;
+		sight_key(s);
+		site_run(s, SECOND);
+		ATF_CHECK_EQ(then == OVERRIDE, has_mount(s, 0));
+		ATF_CHECK_EQ(0, site_command(s, 0, "quorum-override", ""));
+		site_run(s, PATIENCE);
+		ATF_CHECK(!has_mount(s, 0) && s->m[0].fences == 0);
+		site_free(s);
+	}
+}
+
+/* node_key.5, if the members have not yet vouched when the switch fails. */
+ATF_TC_WITHOUT_HEAD(sighting_before_outage);
+ATF_TC_BODY(sighting_before_outage, tc)
+{
+	for (unsigned forgotten = 0; forgotten < 2; forgotten++) {
+		struct site *s = start_site(ALL, "a");
+
+		mount(s, 0, "a");
+		site_run(s, PATIENCE);
+		s->m[1].keyless = s->m[2].keyless = forgotten;
+		site_plug(s, ALL, false);
+		sight_key(s);
+		site_run(s, PATIENCE);
+		ATF_CHECK_EQ(forgotten, has_mount(s, 0));
+		site_free(s);
+	}
 }
 
 ATF_TP_ADD_TCS(tp)
@@ -785,5 +850,7 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, loser_of_pair);
 	ATF_TP_ADD_TC(tp, loser_of_three);
 	ATF_TP_ADD_TC(tp, forgotten_keys);
+	ATF_TP_ADD_TC(tp, sighting_without_quorum);
+	ATF_TP_ADD_TC(tp, sighting_before_outage);
 	return atf_no_error();
 }
