@@ -8,7 +8,8 @@
  * whole crash-safe:
  *
  * T1  the first transaction sets the new size and TRUNC_IN_PROG; whoever
- *     next takes the inode in EX and sees the flag goes on from the size;
+ *     next takes the inode in EX and sees the flag goes on from the size,
+ *     except with GLF_WITHIN, which calls that hold a directory pass;
  * T2  a transaction frees a block and clears its pointer together, bottom
  *     up and from right to left, so no pointer ever leads to a free block;
  * T3  the last transaction clears the flag and, at size 0, makes the file

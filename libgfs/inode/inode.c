@@ -313,8 +313,8 @@ inode_preread(struct ginode *ip)
 	return error;
 }
 
-static int
-prepare_locked(struct ginode *ip, enum glock_state state, bool resumes)
+int
+inode_locked(struct ginode *ip, enum glock_state state, unsigned flags)
 {
 	int error;
 
@@ -324,7 +324,7 @@ prepare_locked(struct ginode *ip, enum glock_state state, bool resumes)
 	if (error == 0 && state == GLS_EX)
 		error = inode_preread(ip);
 	/* T1 of bmap_trunc.c */
-	if (error == 0 && state == GLS_EX && resumes &&
+	if (error == 0 && state == GLS_EX && (flags & GLF_WITHIN) == 0 &&
 	    (ip->diskflags & GFS2_DIF_TRUNC_IN_PROG) != 0 &&
 	    ip->fs->log != NULL && gate_try(ip->fs)) {
 		error = bmap_resume_truncate(ip);
@@ -333,12 +333,6 @@ prepare_locked(struct ginode *ip, enum glock_state state, bool resumes)
 	if (error == 0 && ip->eattr != 0 && !ip->ea.known)
 		error = ea_cache_load(ip);
 	return error;
-}
-
-int
-inode_locked(struct ginode *ip, enum glock_state state)
-{
-	return prepare_locked(ip, state, true);
 }
 
 int
@@ -369,8 +363,8 @@ inode_lock(struct ginode *ip, enum glock_state state, unsigned flags,
 		glock_release(gh);
 	}
 	/* Only a sole holder may resume a truncation. */
-	error = prepare_locked(ip, (flags & GLF_BESIDE) != 0 ? GLS_SH : state,
-	    (flags & GLF_WITHIN) == 0);
+	error =
+	    inode_locked(ip, (flags & GLF_BESIDE) != 0 ? GLS_SH : state, flags);
 	if (error != 0)
 		glock_release(gh);
 	return error;
@@ -415,7 +409,7 @@ inode_lock_soon(struct ginode *ip, enum glock_state state, unsigned flags,
 	    deadline, gh);
 	if (error != 0)
 		return error;
-	error = inode_locked(ip, state);
+	error = inode_locked(ip, state, flags);
 	if (error != 0)
 		glock_release(gh);
 	return error;

@@ -50,7 +50,7 @@ int	 inode_await(struct ginode *);
  * The rest of inode_lock() for a lock that was taken otherwise; ESTALE also
  * unless iopen_safe().  On error the caller releases the lock.
  */
-int	 inode_locked(struct ginode *, enum glock_state);
+int	 inode_locked(struct ginode *, enum glock_state, unsigned flags);
 /* gate_begin() and inode_lock() in EX, for a change of this inode alone. */
 int	 inode_begin(struct ginode *, struct gholder *);
 void	 inode_end(struct ginode *, struct gholder *);

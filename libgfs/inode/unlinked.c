@@ -517,7 +517,8 @@ try_entry(struct gfs *fs, struct unlinked *ul, struct orphan *o)
 		error = inode_lock(ip, GLS_EX, GLF_WITHIN, &gh);
 		ul->locking--;
 		ul->freeing++;
-		error = outcome(error != 0 ? error : inode_locked(ip, GLS_EX));
+		error =
+		    outcome(error != 0 ? error : inode_locked(ip, GLS_EX, 0));
 		ul->freeing--;
 		ul->ended++;
 		glock_release(&gh);

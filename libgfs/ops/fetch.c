@@ -103,7 +103,7 @@ load_inode(struct fetch *f, const struct fetch_item *it)
 	if (error != 0)
 		return;
 	/* With GLS_EX, inode_locked() would resume a truncation. */
-	if (inode_locked(ip, GLS_SH) == 0) {
+	if (inode_locked(ip, GLS_SH, 0) == 0) {
 		if (f->state == GLS_EX)
 			(void)inode_preread(ip);
 		else if (f->contents && inode_is(ip, S_IFDIR))

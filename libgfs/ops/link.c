@@ -88,7 +88,7 @@ link_once(struct ginode *ip, struct ginode *dir, const char *name)
 		error = error == 0 ? EEXIST : error == ENOENT ? 0 : error;
 	}
 	if (error == 0)
-		error = inode_lock(ip, GLS_EX, 0, &gh);
+		error = inode_lock(ip, GLS_EX, GLF_WITHIN, &gh);
 	if (error == 0) {
 		error = link_locked(ip, dir, &n);
 		glock_release(&gh);
@@ -217,7 +217,7 @@ remove_once(struct ginode *dir, const char *name, bool rmdir,
 	if (error == 0)
 		error = namei_find(dir, &n, &ip, &type);
 	if (error == 0)
-		error = inode_lock(ip, GLS_EX, 0, &gh);
+		error = inode_lock(ip, GLS_EX, GLF_WITHIN, &gh);
 	if (error == 0) {
 		error = remove_locked(dir, ip, &n, rmdir, seen);
 		glock_release(&gh);

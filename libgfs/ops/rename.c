@@ -496,7 +496,7 @@ lock_all(struct rename *r, struct ginode **ips, struct gholder *gh, unsigned n)
 	}
 	for (i = 0; i < n && error == 0; i++)
 		if (ips[i] != NULL)
-			error = inode_locked(ips[i], GLS_EX);
+			error = inode_locked(ips[i], GLS_EX, GLF_WITHIN);
 	return error;
 }
 
