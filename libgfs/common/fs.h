@@ -22,6 +22,7 @@
 
 /* The higher modules whose state is embedded below. */
 #include "libgfs/glock/glock.h"
+#include "libgfs/inode/atime.h"
 #include "libgfs/inode/bmap_cache.h"
 #include "libgfs/inode/iopen.h"
 #include "libgfs/journal/held.h"
@@ -168,6 +169,7 @@ struct gfs {
 	struct shutdown_state	 ending;	/* shutdown.c */
 	struct gate		 gate;
 	struct held		 held;
+	struct atime_state	 atime;
 	struct bmap_cache_state	 bmap_cache;
 	struct iopen_state	 iopen;
 	struct dentry_lease_state lease;

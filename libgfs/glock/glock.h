@@ -116,6 +116,7 @@ struct glock {
 	bool			 unwind:1;	/* convert deadlocked: go by UN */
 	bool			 retry:1;	/* wait for hold_until, then ask again */
 	bool			 asked:1;	/* the request is glock_ask()'s */
+	bool			 raised:1;	/* S9 of glock_state.c */
 	bool			 lingers:1;	/* delayed, and nobody has come since */
 	bool			 unlogged:1;	/* written to without a commit */
 	bool			 unshared:1;	/* in EX since the inode was made */
@@ -193,6 +194,11 @@ int	 glock_acquire_until(struct glock *, enum glock_state, unsigned flags,
  */
 void	 glock_ask(struct gfs *, enum glock_type, uint64_t number,
 	    enum glock_state, unsigned flags);
+/*
+ * Tries to convert an unused SH to EX, and wakes gl->wq at the answer.  Readers
+ * are served meanwhile (S9).  False: no request was made.
+ */
+bool	 glock_raise(struct glock *);
 /* By a holder in this state: it stays so.  GLS_UN, by anybody: that is over. */
 void	 glock_lend(struct glock *, enum glock_state);
 /* What it protects is gone: it goes, too, in a while, unless somebody uses it anew. */

@@ -24,6 +24,9 @@
  *      nobody wanted it; and who fills pages waits for no other lock.
  *  S8  While a holder has GLF_ADMITS, requests for SH overtake all waiters and
  *      demands, because that holder may be waiting for them.
+ *  S9  A raised lock has stayed in SH or EX since glock_raise(), and has
+ *      served no writer.  So its cache is valid, and it serves SH even while
+ *      it is busy, parked, or on its way back to SH.
  *
  * Transitions of state: UN -> SH, DF, EX by GLA_REQUEST; EX -> SH, DF, UN
  * and SH, DF -> UN by GLA_DEMOTE; SH -> EX by GLA_REQUEST, or by way of UN
@@ -159,10 +162,18 @@ kept(const struct glock *gl, enum glock_state target, uint64_t now)
 	return gl->lent != GLS_UN || now < gl->keep_until;
 }
 
+/* S9 */
+static bool
+reads_raised(const struct glock *gl, const struct gholder *gh)
+{
+	return gl->raised && gh->state == GLS_SH &&
+	    (gh->flags & GLF_EXACT) == 0;
+}
+
 bool
 glock_may_grant(const struct glock *gl, const struct gholder *gh)
 {
-	if (passes(gl, gh))
+	if (passes(gl, gh) || reads_raised(gl, gh))
 		return fits_holders(gl, gh);
 	if (gl->busy || gl->demoting || gl->unwind)
 		return false;
@@ -188,7 +199,8 @@ glock_next(const struct glock *gl, uint64_t now)
 	if (gh != NULL && passes(gl, gh) && glock_may_grant(gl, gh))
 		return GLA_GRANT;
 	if (gl->busy || gl->demoting)
-		return GLA_NONE;
+		return gh != NULL && glock_may_grant(gl, gh) ? GLA_GRANT :
+							       GLA_NONE;
 	if (gl->unwind && kept(gl, GLS_UN, now))
 		return GLA_RECALL;
 	if (gl->unwind)

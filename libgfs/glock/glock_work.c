@@ -70,6 +70,7 @@ grant(struct glock *gl, struct gholder *gh)
 	gh->queued = false;
 	gh->granted = true;
 	gl->admitting += (gh->flags & GLF_ADMITS) != 0;
+	gl->raised &= gh->state == GLS_SH;
 	gl->changed |= gh->state == GLS_EX && (gh->flags & GLF_BESIDE) == 0;
 	env_wake_all(gl->fs->env, &gh->wq);
 }
@@ -282,6 +283,7 @@ needs_work(const struct glock *gl)
 static void
 start(struct glock *gl, enum glock_state target, unsigned flags)
 {
+	gl->raised &= target == GLS_SH || gl->asked;
 	gl->target = target;
 	gl->req_flags = (uint16_t)flags;
 	if (needs_work(gl))
@@ -305,6 +307,18 @@ glock_ask(struct gfs *fs, enum glock_type type, uint64_t number,
 		start(gl, state, flags);
 	}
 	glock_put(gl);
+}
+
+bool
+glock_raise(struct glock *gl)
+{
+	if (gl->state != GLS_SH || gl->refused != 0 || gl->busy ||
+	    gl->demoting || gl->demand || gl->unwind || gl->parked ||
+	    !TAILQ_EMPTY(&gl->holders) || !TAILQ_EMPTY(&gl->waiters))
+		return false;
+	gl->asked = gl->raised = true;
+	start(gl, GLS_EX, GLF_TRY);
+	return true;
 }
 
 /* Asks the lock manager for gl->target. False: answered on the spot. */
@@ -410,6 +424,8 @@ settle(struct glock *gl, int error)
 	struct gholder *gh = TAILQ_FIRST(&gl->waiters);
 
 	set_state(gl, false, false);
+	if (gl->raised)
+		env_wake_all(gl->fs->env, &gl->wq);
 	if (error == EHOSTDOWN && gl->target != GLS_UN && gl->state != GLS_EX) {
 		gl->asked = false;
 		glock_refuse(gl);

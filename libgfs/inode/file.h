@@ -8,8 +8,6 @@
 
 #include "libgfs/common/fs.h"
 
-/* After a read, without the glock: updates the access time if that is due. */
-void	 inode_accessed(struct ginode *);
 /* The caller holds the inode's lock. */
 int	 file_read(struct ginode *, void *, size_t len, uint64_t off,
 	    size_t *got);

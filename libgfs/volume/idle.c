@@ -17,6 +17,8 @@
  *     unavailable, or while the array refuses writes.
  * idle.6  The rounds pause if the last ones have found no lock to release, now
  *     or later, until a glock is used or a file is closed.
+ * idle.7  A lock that is in EX only for an access time falls to SH after
+ *     IDLE_US, even if its file is open and being read.
  *
  * A round visits all glocks, a bounded number per call.  It marks the groups
  * and directories that files need, and a mark lasts through the next round.
@@ -82,7 +84,7 @@ inode_needs(const struct glock *gl)
 		rg = rgrp_of(fs, ip->goal);
 		if (rg != NULL && rg->gl->state == GLS_EX)
 			rg->gl->needed_in = fs->glockd->round;
-		return GLS_EX;
+		return gl->raised ? GLS_SH : GLS_EX; /* idle.7 */
 	}
 	if (covers_data(gl) || (ip != NULL && ip->kept)) {
 		mark_path(ip);
@@ -107,6 +109,7 @@ needed_state(const struct glock *gl)
 			return GLS_EX;
 		return is_marked(gl) ? GLS_EX : GLS_UN;
 	case GL_IOPEN:
+	case GL_CLOSING:
 		return GLS_UN;
 	case GL_WATCH:
 	case GL_SIZE:
@@ -153,10 +156,14 @@ gfs_release_idle(struct gfs *fs)
 		state = needed_state(gl);
 		if (state < gl->state && TAILQ_EMPTY(&gl->holders))
 			gd->calm = 0;
-		if (state < gl->state && is_idle(gl, now)) {
+		if (state < gl->state && is_idle(gl, now))
 			glock_demand(gl, state);
-			glock_run(gl);
-		}
+		else if (gl->raised && gl->state == GLS_EX && !gl->demand &&
+		    now >= gl->fair_until + IDLE_US)
+			glock_demand(gl, GLS_SH); /* idle.7 */
+		else
+			continue;
+		glock_run(gl);
 	}
 	gd->next_type = gl != NULL ? gl->type : GL_NONDISK;
 	gd->next_number = gl != NULL ? gl->number : 0;

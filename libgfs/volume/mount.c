@@ -343,6 +343,7 @@ stop(struct gfs *fs)
 	int error;
 
 	freeze_stop(fs);
+	atime_stop(fs);
 	if (fs->log == NULL)
 		return 0;
 	device_check_stop(fs);
@@ -385,6 +386,7 @@ new_fs(struct mounting *m, struct env *env)
 	fs->opts.commit_us = opts->commit_us != 0 ? opts->commit_us : 1000000;
 	waitq_init(&fs->verdicts);
 	waitq_init(&fs->ending.wq);
+	atime_init(fs);
 	init_holders(fs);
 	gholder_init(&m->unchecked);
 	return 0;

@@ -13,6 +13,7 @@
 #include "libgfs/glock/glock_work.h"
 #include "libgfs/inode/rgrp_int.h"
 #include "libgfs/journal/log.h"
+#include "libgfs/ops/plock_close.h"
 #include "regress/rig/gfs/pair.h"
 
 enum {
@@ -198,6 +199,25 @@ many_body(void)
 }
 PAIR_CASE(many)
 
+/* idle.1: one node has closed a locked file, and one was refused its lock. */
+static void
+closed_file_body(void)
+{
+	struct ginode *ip = pair_file(pair.root[0], "closed", SMALL, 1);
+	struct ginode *other = pair_file(pair.root[1], "refused", SMALL, 1);
+
+	plock_close_end(plock_close_begin(ip));
+	plock_close_await(other);
+	ATF_REQUIRE(glock_find(ip->fs, GL_CLOSING, ip->addr) != NULL);
+	ATF_REQUIRE(plock_close_none(other));
+	pass(GONE_S);
+	ATF_CHECK(glock_find(ip->fs, GL_CLOSING, ip->addr) == NULL);
+	ATF_CHECK(glock_find(other->fs, GL_CLOSING, other->addr) == NULL);
+	gfs_iput(other);
+	gfs_iput(ip);
+}
+PAIR_CASE(closed_file)
+
 ATF_TP_ADD_TCS(tp)
 {
 	ATF_TP_ADD_TC(tp, lost_node);
@@ -205,5 +225,6 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, calm);
 	ATF_TP_ADD_TC(tp, in_use);
 	ATF_TP_ADD_TC(tp, many);
+	ATF_TP_ADD_TC(tp, closed_file);
 	return atf_no_error();
 }

@@ -58,7 +58,7 @@ BEGIN {
 	except["libgfs/tools/guard_cluster.c", "libgfs/fuse/ctl.h"]
 	except["libgfs/cmd/volume_name.h", "config/conf_volume.h"]
 	# struct gfs embeds the state of these modules.
-	upward("common/fs.h", "glock/glock journal/held inode/bmap_cache inode/iopen " \
+	upward("common/fs.h", "glock/glock journal/held inode/atime inode/bmap_cache inode/iopen " \
 	    "ops/dentry_lease ops/namei ops/zero volume/mount volume/shutdown")
 	upward("common/stats.h", "glock/fault_report")
 	# For the calls in upward-symbols.

@@ -15,7 +15,8 @@
  * one after the fsync that made it durable ("C name len seed": it holds this;
  * "G name": it is gone).  A line of the shared log is "L name n" when fsync
  * has returned for it.  Byte i of a file with a seed is a function of both,
- * so an append only makes a file longer.
+ * so an append only makes a file longer.  Each append leaves an old access
+ * time, which the next read has to set.
  */
 
 #include <sys/stat.h>
@@ -115,6 +116,29 @@ sync_dir_of(const char *path)
 }
 
 static void
+age_file(int fd, const char *path)
+{
+	const struct timespec times[] = { { .tv_sec = 1 },
+		{ .tv_nsec = UTIME_OMIT } };
+
+	if (futimens(fd, times) == -1)
+		err(1, "futimens %s", path);
+}
+
+static void
+read_start(const char *path)
+{
+	int fd = open(path, O_RDONLY);
+	char byte;
+
+	if (fd == -1 && errno == ENOENT)
+		return;
+	if (fd == -1 || read(fd, &byte, 1) == -1)
+		err(1, "read %s", path);
+	close(fd);
+}
+
+static void
 grow(struct file *f, unsigned more)
 {
 	char rel[256], path[1024];
@@ -125,12 +149,15 @@ grow(struct file *f, unsigned more)
 		err(1, NULL);
 	path_of(f->serial, rel, sizeof(rel), path, sizeof(path));
 	pattern(f->seed, f->len, data, more);
+	if (f->exists)
+		read_start(path);
 	note("B %s\n", rel);
 	fd = open(path, O_WRONLY | O_CREAT | O_APPEND, 0644);
 	if (fd == -1)
 		err(1, "open %s", path);
 	if (write(fd, data, more) != (ssize_t)more)
 		err(1, "write %s", path);
+	age_file(fd, path);
 	if (fsync(fd) == -1)
 		err(1, "fsync %s", path);
 	close(fd);
@@ -191,9 +218,11 @@ shared_line(void)
 	int fd, n;
 
 	snprintf(path, sizeof(path), "%s/shared/log", work.dir);
+	read_start(path);
 	fd = open(path, O_WRONLY | O_CREAT | O_APPEND, 0644);
 	if (fd == -1)
 		err(1, "open %s", path);
+	age_file(fd, path);
 	n = snprintf(line, sizeof(line), "%s %u\n", work.name, ++work.line);
 	if (write(fd, line, (size_t)n) != n || fsync(fd) == -1)
 		err(1, "append %s", path);
