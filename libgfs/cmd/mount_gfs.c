@@ -511,14 +511,11 @@ mount_volume(struct worker *w, char *why, size_t len)
 {
 	const struct mount_opts *o = w->o;
 	struct tool tool = { w->env, w->base };
-	int error = 0;
 
 	if (o->spectator)
 		return mount_in_memory(w->env, w->gm, &w->fs, why, len);
-	if (!w->clustered && !o->readonly)
-		error = guard_check_nolock(&tool, w->gm->fd,
-		    o->socket[0] != '\0' ? o->socket : NULL, why, len);
-	return error != 0 ? error : gfs_mount(w->env, w->gm, &w->fs, why, len);
+	return guard_mount(&tool, w->gm,
+	    o->socket[0] != '\0' ? o->socket : NULL, &w->fs, why, len);
 }
 
 static void
@@ -530,7 +527,8 @@ main_fiber(void *arg)
 
 	if (error == 0)
 		w->clustered = mount_is_shared(w->fs);
-	else if (w->o->replay && held_reason(error) != NULL)
+	else if (w->o->replay &&
+	    (held_reason(error) != NULL || error == ENOTUNIQ))
 		report(w, EX_REFUSED, why);
 	else
 		report(w,

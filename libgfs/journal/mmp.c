@@ -267,10 +267,13 @@ refuse_mount(struct gfs *fs, const struct log_header *h, bool now, char *why,
 	if (now)
 		snprintf(why, whylen,
 		    "the volume is in use under other locks: machine %s wrote to "
-		    "it at %s, and is still writing. Unmount it there, or mount "
+		    "it at %s, and is still writing%s, or mount "
 		    "it as a node of that machine's cluster, without lockproto "
 		    "and locktable",
-		    host, when);
+		    host, when,
+		    strcmp(fs->table, fs->sb.locktable) == 0 ?
+			". Unmount it there" :
+			", so this is the live disk. Name the device of its copy");
 	else if (h->mark.group == h->mark.session) /* mmp.12 */
 		snprintf(why, whylen,
 		    "machine %s has the volume mounted with lock_nolock, or "

@@ -21,9 +21,11 @@
  *     changed since the other checks, the tool undoes that and stops.
  * guard.5  A journal that was written in the last seconds is watched, and the
  *     volume is in use if its head moves.
- * guard.6  A writable lock_nolock mount passes guard.2, unless the superblock
- *     and the journals show a local volume.  It does not hold the lock space,
- *     because a copy must not keep the cluster from the original; see mmp.12.
+ * guard.6  A writable mount with lock_nolock, or under other locks than the
+ *     superblock's, passes guard.2 for each lock table but its own, unless the
+ *     superblock and the journals show a local volume.  It holds none of those
+ *     lock spaces, because a copy must not keep the cluster from the original;
+ *     see mmp.12.  It joins its own first, so that its node knows the members.
  */
 
 #include <errno.h>
@@ -272,7 +274,7 @@ check_strangers(struct guard *g, const char *table, uint64_t group)
 	return 0;
 }
 
-/* guard.2, for the tables in the journals and in a damaged superblock. */
+/* guard.2, for the tables that the journals and the superblock name. */
 static int
 check_other_tables(struct guard *g, const char *table)
 {
@@ -287,8 +289,11 @@ check_other_tables(struct guard *g, const char *table)
 	for (unsigned i = 0; error == 0 && i < g->nheads; i++) {
 		const struct log_header *h = &g->heads[i];
 
-		if (is_dirty(h) && h->mark.session != 0 && h->mark.table != own)
-			error = guard_other_table(g, h->mark.table);
+		if (is_dirty(h) && h->mark.session != 0 &&
+		    h->mark.table != own && h->mark.table != sum) {
+			sum = h->mark.table;
+			error = guard_other_table(g, sum);
+		}
 	}
 	return error;
 }
@@ -331,9 +336,8 @@ check_others(struct guard *g)
 
 /* guard.6.  The mount watches the journals of a shared volume (mmp.11). */
 static int
-check_nolock(struct guard *g)
+check_mount(struct guard *g, const char *own)
 {
-	const char *table = g->sb.locktable;
 	bool local = strcmp(g->sb.lockproto, "lock_nolock") == 0,
 	     marked = false;
 	int error = read_heads(g, &g->heads, &g->nheads);
@@ -343,9 +347,7 @@ check_nolock(struct guard *g)
 		    g->heads[i].mark.session != 0 && is_dirty(&g->heads[i]);
 	if (error != 0 || (local && !marked))
 		return error;
-	error = guard_other_table(g, od_crc32(table, strlen(table)));
-	if (error == 0)
-		error = check_other_tables(g, table);
+	error = check_other_tables(g, own);
 	return error == 0 && local ? watch_heads(g) : error;
 }
 
@@ -392,9 +394,36 @@ new_guard(struct tool *tool, const struct guard_opts *opts, char *why,
 	return g;
 }
 
+/* guard.6 */
+static int
+admit_mount(void *arg, const struct gfs *fs)
+{
+	struct guard *g = arg;
+	const bool shared = fs->lmops->clustered(fs->lm);
+	int error;
+
+	if (fs->readonly ||
+	    (shared && strcmp(fs->table, fs->sb.locktable) == 0 &&
+		strcmp(fs->sb.lockproto, "lock_nolock") != 0))
+		return 0;
+	g->dev = fs->dev;
+	g->sb = fs->sb;
+	sb_encode(&g->sb, g->sb_bytes);
+	error = check_mount(g, shared ? fs->table : "");
+	g->dev = NULL;
+	if (error == 0)
+		return 0;
+	return guard_say(g, g->live ? EBUSY : ENOTUNIQ,
+	    "%s%s is refused, because %s. %s", shared ? "the lock table " : "",
+	    shared ? fs->table : "lock_nolock", g->why,
+	    g->live ?
+		"Name the device of the copy, or mount this one with the locks of those nodes" :
+		"To read a copy, add the option ro");
+}
+
 int
-guard_check_nolock(struct tool *tool, int fd, const char *socket, char *why,
-    size_t whylen)
+guard_mount(struct tool *tool, const struct gfs_mount *gm, const char *socket,
+    struct gfs **out, char *why, size_t whylen)
 {
 	const struct guard_opts opts = { .socket = socket };
 	struct guard *g = new_guard(tool, &opts, why, whylen);
@@ -402,16 +431,8 @@ guard_check_nolock(struct tool *tool, int fd, const char *socket, char *why,
 
 	if (g == NULL)
 		return ENOMEM;
-	error = dev_open(tool->env, NULL, fd, true, &g->dev);
-	if (error == 0)
-		error = read_sb(g->dev, g->sb_bytes, &g->sb);
-	if (error != 0)
-		guard_say(g, error, "cannot read the superblock: %s",
-		    strerror(error));
-	else if (g->sb.bsize != 0 && (error = check_nolock(g)) != 0)
-		guard_say(g, error,
-		    "lock_nolock is refused, because %s. To share the volume, mount it with the cluster's locks; to read a copy, add the option spectator",
-		    why);
+	g->mounts = true;
+	error = mount_guarded(tool->env, gm, admit_mount, g, out, why, whylen);
 	guard_close(g);
 	return error;
 }

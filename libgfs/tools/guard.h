@@ -21,6 +21,8 @@
 
 #define GUARD_WHY	640	/* bytes that any sentence fits into */
 
+struct gfs;
+struct gfs_mount;
 struct guard;
 
 struct guard_opts {
@@ -62,15 +64,17 @@ int	 guard_end(struct guard *, const struct sb *, char *why, size_t whylen);
 const char *guard_strerror(const struct guard *, int error);
 void	 guard_close(struct guard *);	/* NULL is allowed */
 
-/* guard.6, for the device that is open as fd.  socket may be NULL. */
-int	 guard_check_nolock(struct tool *, int fd, const char *socket,
-	    char *why, size_t whylen);
+/*
+ * gfs_mount() under guard.6; socket may be NULL.  ENOTUNIQ: the device may be a
+ * copy, but no member has proved that.
+ */
+int	 guard_mount(struct tool *, const struct gfs_mount *, const char *socket,
+	    struct gfs **, char *why, size_t whylen);
 
 /*
  * mount_inspect() of a device that a tool may have marked; needs no guard.  If
  * the superblock is valid, *sb has it, else its bsize is 0.
  */
-struct gfs;
 int	 guard_inspect(struct env *, struct dev *, struct sb *, struct gfs **,
 	    char *why, size_t whylen);
 

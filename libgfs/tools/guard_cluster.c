@@ -426,6 +426,14 @@ refuse_in_use(struct space *s, int verdict)
 		    "the volume %s:%s was in use on %s when this node lost its "
 		    "quorum; see: clustershell -c status",
 		    cluster, s->name, s->members);
+	s->g->live = verdict == 0;
+	if (s->g->mounts)
+		return guard_say(s->g, EBUSY,
+		    "the volume %s:%s is in use on %s, and %s", cluster,
+		    s->name, s->members,
+		    verdict == 0 ?
+			"this is the live disk" :
+			"no mount there has proved that this device is a copy");
 	return guard_say(s->g, EBUSY,
 	    "the volume %s:%s is in use on %s%s: unmount it there%s", cluster,
 	    s->name, s->members, s->kernel ? ", by the kernel's gfs2" : "",

@@ -25,6 +25,7 @@ struct guard {
 	unsigned	 nheads;
 	char		*why;		/* of the call under way */
 	size_t		 whylen;
+	bool		 mounts;	/* guard.6 */
 
 	/* guard_local.c */
 	struct claim {
@@ -36,6 +37,7 @@ struct guard {
 
 	/* guard_cluster.c */
 	struct guard_cluster *cluster;
+	bool		 live;		/* a member has proved that it uses dev */
 	char		 lost[320];	/* why no write is permitted, or "" */
 };
 

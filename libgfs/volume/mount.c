@@ -413,6 +413,15 @@ name_next_step(struct mounting *m, int error)
 }
 
 static int
+pass_guard(struct mounting *m)
+{
+	int error = m->guard != NULL ? m->guard(m->guard_arg, m->fs) : 0;
+
+	m->advised |= error != 0;
+	return error;
+}
+
+static int
 mount_steps(struct mounting *m, struct env *env, struct gfs **out)
 {
 	struct gfs *fs;
@@ -433,8 +442,12 @@ mount_steps(struct mounting *m, struct env *env, struct gfs **out)
 	glock_release(&m->unchecked);
 	if (error == 0)
 		error = mount_own_journal(m);
+	if (error == 0 && m->first)
+		error = pass_guard(m);
 	if (error == 0)
 		error = mount_check_disk(m);
+	if (error == 0 && !m->first && !m->writer)
+		error = pass_guard(m);
 	if (error == 0)
 		error = mount_replay(m);
 	if (error == 0)
@@ -476,6 +489,18 @@ gfs_mount(struct env *env, const struct gfs_mount *opts, struct gfs **out,
     char *why, size_t whylen)
 {
 	return mount_dev(env, NULL, opts, out, why, whylen);
+}
+
+int
+mount_guarded(struct env *env, const struct gfs_mount *opts,
+    int (*guard)(void *, const struct gfs *), void *arg, struct gfs **out,
+    char *why, size_t whylen)
+{
+	struct mounting m = { .opts = opts, .guard = guard, .guard_arg = arg };
+
+	m.why = why;
+	m.whylen = whylen;
+	return mount_steps(&m, env, out);
 }
 
 static void

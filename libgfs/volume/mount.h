@@ -6,6 +6,7 @@
 #ifndef GFS_MOUNT_H
 #define GFS_MOUNT_H
 
+#include "libgfs/common/gfs.h"
 #include "libgfs/glock/glock.h"
 
 struct mount_options {
@@ -21,5 +22,13 @@ struct mount_locks {
 	struct gholder	 mount, live, sb, journal, jinode;
 	struct gholder	 statfs, quota, freeze;
 };
+
+/*
+ * gfs_mount() that calls guard in the joined lock space, before the first write,
+ * unless a member that writes has confirmed the device.  guard fills in why.
+ */
+int	 mount_guarded(struct env *, const struct gfs_mount *,
+	    int (*guard)(void *, const struct gfs *), void *, struct gfs **,
+	    char *why, size_t whylen);
 
 #endif /* GFS_MOUNT_H */

@@ -16,6 +16,8 @@ struct mounting {
 	const struct gfs_mount	*opts;
 	struct dev		*dev;		/* NULL: opts names it */
 	struct dev		*overlay;	/* of mount_in_memory() */
+	int			(*guard)(void *, const struct gfs *); /* or NULL */
+	void			*guard_arg;
 	char			*why;
 	size_t			 whylen;
 	bool			 advised;	/* why has a remedy already */

@@ -5,7 +5,7 @@
 # Proves that mkfs.gfs, gfs tune and fsck.gfs refuse a volume that any node has
 # mounted, and name the node; that they accept a copy of it; and that no mount
 # starts while a tool runs.  gfs/mounted/mkfs_test.sh has the users on one machine.
-# A mount with lock_nolock follows the same rules, or writes nothing.
+# A mount with lock_nolock or another lock table follows the same rules, or writes nothing.
 
 SRC=@SRC@
 O=@O@
@@ -163,6 +163,58 @@ nolock_body() {
 	atf_check -o ignore -e ignore fsck.gfs2 -n "$V"
 }
 nolock_cleanup() { lab_and_copies; }
+
+atf_test_case locktable cleanup
+locktable_head() { needs 240 mkfs.gfs2 fsck.gfs2 losetup; }
+locktable_body() {
+	start guard-table -n 3 --fencing manual
+	mount="$O/sbin/mount.gfs -o locktable=demo:snap" disk=$D/volume.img
+	for node in alpha gamma; do
+		atf_check "$L" sh $node -- "$O/sbin/mount.gfs" -o locktable=demo:data "$V" /srv/data
+		at $node "echo $node >>f && sync f" || atf_fail "$node cannot write"
+	done
+	for node in beta alpha; do
+		for mode in rw ro; do
+			atf_check -s exit:32 -e match:'is in use.*this is the live disk' \
+			    -e not-match:'[Uu]nmount' "$L" sh $node -- sh -c "$mount,$mode $disk /mnt"
+		done
+	done
+	# A node without quorum learns of the members only while its mount waits.
+	lab kill beta && lab cut beta && lab start beta || atf_fail "beta does not restart"
+	await_text beta status quorum
+	on beta "$mount $disk /mnt" >said 2>&1 &
+	job=$!
+	await_text beta fs snap
+	lab heal beta || atf_fail "beta stays cut off"
+	! wait $job || atf_fail "the live disk is mounted"
+	atf_check -o match:'is in use on alpha, gamma' cat said
+	# A copy of the volume in use mounts, also on a second node.
+	atf_check cp --sparse=always "$disk" copy.img
+	atf_check cp --sparse=always copy.img unproven.img
+	for node in beta alpha; do
+		atf_check "$L" sh $node -- sh -c "$mount $PWD/copy.img /mnt && echo >>/mnt/f"
+	done
+	atf_check -s exit:32 -e match:'demo:snap is in use on.*live disk' \
+	    "$L" sh gamma -- sh -c "$mount,locktable=demo:third $PWD/copy.img /mnt"
+	for node in beta alpha; do
+		atf_check "$L" sh $node -- "$O/sbin/umount.gfs" /mnt
+	done
+	# Frozen members prove nothing, so the copy mounts only without a write.
+	atf_check -o ignore "$L" sh alpha -- "$O/sbin/gfs" freeze /srv/data
+	atf_check -o save:sum cksum unproven.img
+	atf_check -s exit:32 -e match:'add the option ro' \
+	    "$L" sh alpha -- sh -c "$mount $PWD/unproven.img /mnt"
+	atf_check -e ignore "$L" sh alpha -- \
+	    sh -c "$mount,ro $PWD/unproven.img /mnt && grep -q gamma /mnt/f && umount /mnt"
+	atf_check -o file:sum cksum unproven.img
+	atf_check -o ignore "$L" sh alpha -- "$O/sbin/gfs" thaw /srv/data
+	for node in alpha gamma; do
+		at $node "echo $node >>f && sync f" || atf_fail "$node has lost its mount"
+		atf_check "$L" umount $node
+	done
+	atf_check -o ignore -e ignore fsck.gfs2 -n "$V"
+}
+locktable_cleanup() { lab_and_copies; }
 
 atf_test_case hidden cleanup
 hidden_head() { needs 400 mkfs.gfs2 losetup; }
@@ -327,7 +379,7 @@ second_body() { earlier second; }
 second_cleanup() { cleanup; }
 
 atf_init_test_cases() {
-	for name in mounted repair nolock hidden lost stranger first second; do
+	for name in mounted repair nolock locktable hidden lost stranger first second; do
 		atf_add_test_case $name
 	done
 }
