@@ -59,6 +59,7 @@ qemu qemu-img - qemu-utils qemu-img qemu-tools
 qemu qemu-system-x86_64 - qemu-system-x86 qemu-system-x86 qemu-x86
 array mkfs.ext4 - e2fsprogs e2fsprogs e2fsprogs
 array mkfs.xfs - xfsprogs xfsprogs xfsprogs
+array qemu-img - qemu-utils qemu-img qemu-tools
 array rsync - rsync rsync rsync
 two python3 - python3 python3 python3
 programs git - git git git

@@ -75,6 +75,33 @@ row_guest() {
 }
 row_seekhole() { need_image; count 'trips<=40' run 'sanload seek image'; }
 
+# scatter AIM MODE ARGUMENTS: qemu writes scattered blocks of 4 KiB at depth 32,
+# with the cache mode "none", or with its default for "wb".
+scatter() {
+	row=$wanted-$2 cache=writeback
+	[ "$2" = wb ] || cache='none -i native'
+	count "$1" run "qemu-img bench -w -t $cache -d 32 -s 4k -S 7655424 --pattern 3 $3 >/dev/null"
+}
+# fill_qcow2 AIM PREALLOCATION: 800 writes into a new image.
+fill_qcow2() {
+	for mode in wb none; do
+		run "qemu-img create -q -f qcow2 -o preallocation=$2 qcow2 8G && $SYNC"
+		scatter "$1" $mode '-c 800 -f qcow2 qcow2'
+		run "rm qcow2 && $SYNC"
+	done
+}
+row_qcow() { fill_qcow2 'trips<=1.25*ext4' off; }
+row_meta() { fill_qcow2 'trips<=2*ext4' metadata; }
+# overwrite_cold [OPTIONS]: 1,600 writes into a full image, just after the mount.
+overwrite_cold() {
+	for mode in wb none; do
+		need_big
+		scatter 'trips<=2*ext4' $mode "-c 1600 ${1:-} -f raw big"
+	done
+}
+row_cold() { overwrite_cold; }
+row_flush() { overwrite_cold '--flush-interval 32'; }
+
 # watch_guest FILE LINE [NODE]: the longest synced write to the file, in trips,
 # while the line runs.
 watch_guest() {
