@@ -17,7 +17,7 @@ INSTALL_SBIN += $(O)/sbin/clusterd-setup
 
 # The script that runs guests of libvirt as services.
 PROGS += $(O)/sbin/clusterd-guest
-$(O)/sbin/clusterd-guest: clusterd/services/guest.sh
+$(O)/sbin/clusterd-guest: clusterd/services/guest.sh $(sort $(wildcard clusterd/services/guest_*.sh))
 	@mkdir -p $(@D)
-	$(Q)sed 's|@VERSION@|$(VERSION)|g' $< >$@ && chmod 755 $@
+	$(Q){ sed 's|@VERSION@|$(VERSION)|g' $(filter %.sh,$^) && echo 'main "$$@"'; } >$@ && chmod 755 $@
 INSTALL_SBIN += $(O)/sbin/clusterd-guest

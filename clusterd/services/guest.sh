@@ -107,29 +107,6 @@ print_fact() {
 	printf '%s\n' "$facts" | sed -n "/^\$/q; s/^$1=//p"
 }
 
-# check_node XML MOUNT...
-check_node() {
-	command -v virsh >/dev/null ||
-	    fail "libvirt is not installed: install it, or name other nodes in the service"
-	ask list --all --persistent --uuid --name ||
-	    fail "libvirt does not answer: start its daemon ($(quote_error))"
-	grep -qs . /sys/fs/cgroup/cgroup.controllers &&
-	    [ "$(systemctl show -P LoadState systemd-machined)" = loaded ] ||
-	    fail "libvirt needs systemd-machined and cgroup controllers: install systemd-container"
-	has_volumes "$@" || fail "$mount is not mounted; see: why fs" $UNMOUNTED
-	_xml=$1
-	shift
-	read_facts "$_xml" "${owner:-none}" "$@"
-	# Otherwise "virsh start" or autostart would run the guest without the lock.
-	_defined=$(printf '%s\n' "$answer" | sed -n \
-	    -e "/^$(print_fact uuid) /I{s/ .*//p;q}" -e "s/^\([^ ]*\) $name *\$/\1/p")
-	[ -z "$_defined" ] ||
-	    fail "libvirt has its own definition of $name here: type virsh undefine --keep-nvram $_defined"
-	# The second look excuses a qemu that has just exited.
-	! find_qemu || is_in_slice || ! find_qemu ||
-	    fail "$name runs here outside its service: shut it down with virsh shutdown $uuid"
-}
-
 # --- the unit ----------------------------------------------------------------
 
 # create_guest XML MOUNT...: libvirt may first examine a new qemu, or wait for the
@@ -195,168 +172,33 @@ stop_guest() {
 	return 0
 }
 
-# --- the migration -----------------------------------------------------------
-
-# check_live XML MOUNT...: a disk may have been attached since the boot.
-check_live() {
-	ask domstate "$uuid" || fail "libvirt does not answer on the source: $(quote_error)"
-	[ "$answer" = running ] ||
-	    fail "the guest is $answer: type virsh resume $uuid on its node, or use --cold"
-	ask dumpxml "$uuid" || fail "libvirt does not answer on the source: $(quote_error)"
-	printf '%s\n' "$answer" >"$job/xml"
-	shift
-	read_facts "$job/xml" none "$@"
-}
-
-# reach_target NODE HOST: sets uri, and answer to the figures of that node's memory.
-reach_target() {
-	_why=''
-	for _host; do
-		uri="qemu+ssh://$_host/system?no_tty=1&$tag"
-		! ask_at "$uri" 15 nodememstats || return 0
-		_why=${_why:-$(quote_error)}
-	done
-	fail "root cannot reach libvirt on $1 by ssh, with a key that has no passphrase: $_why"
-}
-
-# Huge pages are not among the free memory, and qemu fails at once without them.
-check_memory() {
-	_free=$(printf '%s\n' "$answer" |
-	    awk -F : '/^(free|buffers|cached)/ { n += $2 } END { printf "%d", n / 1024 }')
-	_needed=$(awk -F '[<>]' '$2 ~ /^currentMemory/ { n = $3 } $2 ~ /^hugepages/ { n = 0 }
-	    END { printf "%d", n / 1024 }' "$job/xml")
-	[ "$_free" -ge "$_needed" ] ||
-	    fail "$1 has $_free MiB of memory left, and the guest needs $_needed: choose another node"
-}
-
-# libvirt 9 replaces the cause with the end of its own connection to the target.
-find_cause() {
-	_closed='^End of file while reading data'
-	quote_error | grep -v "$_closed" ||
-	    journalctl -q -o cat -p err -t libvirtd -t virtqemud \
-	    --since "@$(stat -c %.6Y "$job/xml")" 2>/dev/null | grep -m 1 -v "$_closed" ||
-	    echo "the connection to its daemon has ended; see its log on both nodes"
-}
-
-# copy_guest SERIAL NODE ADDRESS: the process of the transient unit.
-copy_guest() {
-	exec 8<"$job"
-	flock 8 && [ ! -e "$job/log" ] && [ ! -e "$job/aborted" ] &&
-	    has_move "sending,[0-9]*,$1," || exit 0 # guest.3
-	exec >"$job/log" 2>&1
-	case $3 in
-	*:*) address=[$3] ;;
-	*) address=$3 ;;
-	esac
-	find_qemu || fail "the guest does not run"
-	with_entry check_live
-	reach_target "$2" "$address"
-	check_memory "$2"
-	[ ! -e "$job/aborted" ] || fail "the migration was aborted"
-	# libvirt does not know that the volumes are shared, so it needs --unsafe.
-	if ! virsh -q -c qemu:///system migrate --live --p2p --suspend --auto-converge \
-	    --abort-on-error --unsafe --verbose --migrateuri "tcp://$address" \
-	    "$uuid" "$uri" >"$job/virsh" 2>&1; then
-		answer=$(cat "$job/virsh")
-		fail "libvirt: $(find_cause)"
-	fi
-	! find_qemu || { ask domstate "$uuid" && [ "$answer" = paused ]; } || ! find_qemu ||
-	    fail "the guest may have run on the source after the copy"
-	: >"$job/copied"
-}
-
-# send_guest SERIAL NODE ADDRESS
-send_guest() {
-	[ ! -e "$job/aborted" ] || [ -e "$job/log" ] || fail "the migration was aborted"
-	if [ ! -e "$job/log" ]; then
-		# This fails if the call of an earlier runner has just started the unit.
-		_why=$(systemd-run -q --collect --slice="$(print_slice)" \
-		    --unit="clusterd-migration-$name-$1" -- "$0" copy "$name" "$@" 2>&1)
-		_tries=0
-		until [ -e "$job/log" ]; do
-			[ $((_tries += 1)) -le 200 ] ||
-			    fail "systemd has not started the migration: ${_why:-see its journal}"
-			sleep 0.05
-		done
-	fi
-	if ! flock -w 1 "$job" true; then
-		_percent=$(sed -n 's/.*: \[ *\([0-9][0-9]*\)[.0-9]* %.*/\1/p' "$job/virsh" 2>/dev/null)
-		echo "${_percent:-0}"
-		exit $COPYING
-	fi
-	[ -e "$job/copied" ] ||
-	    fail "$(tail -n 1 "$job/log" | grep . || echo "the migration's process was killed")"
-}
-
-# libvirt's job outlives virsh, and may leave the guest paused.
-recover_source() {
-	[ -e "$job/virsh" ] && [ ! -e "$job/copied" ] && find_qemu || return 0
-	ask domjobabort "$uuid"
-	ask domjobinfo "$uuid" && printf '%s\n' "$answer" | grep -q '^Job type: *None' &&
-	    ask domstate --reason "$uuid" || return
-	case $answer in
-	"paused (user)" | "paused (I/O error)") ;;
-	paused*) ask resume "$uuid" || return ;;
-	esac
-	announce_guest
-}
-
-# One attempt to end the migration in $job, which may have succeeded.
-end_migration() {
-	[ ! -e "$job/ended" ] || return 0
-	: >"$job/aborted"
-	if ! flock -n "$job" true; then
-		[ ! -e "$job/virsh" ] || ! find_qemu || ask domjobabort "$uuid"
-	fi
-	{
-		flock -w 1 8 && { [ -e "$job/ended" ] || recover_source; } && : >"$job/ended"
-	} 8<"$job"
-}
-
-# libvirt waits for a target that hangs, perhaps with the guest paused.  The tag in
-# the URI marks the ssh of this migration.
-cut_connection() {
-	kill $(grep -lsz "virt-ssh-[h]elper .*$tag" /proc/[0-9]*/cmdline |
-	    cut -d / -f 3) 2>/dev/null
-}
-
-abort_migration() {
-	_began=$(date +%s)
-	until end_migration; do
-		_seconds=$(($(date +%s) - _began))
-		[ $_seconds -lt 3 ] || cut_connection
-		[ $_seconds -lt 6 ] ||
-		    fail "libvirt has not ended the migration; see: virsh domjobinfo $name"
-		sleep 0.2
-	done
-	[ -e "$job/copied" ] || exit $ABORTED
-}
-
 usage() {
 	fail "$USAGE" 64
 }
 
-case ${1:-} in
---version) echo "clusterd-guest @VERSION@" && exit ;;
---help) echo "$USAGE" && exit ;;
-esac
-[ $# -ge 2 ] || usage
-verb=$1 name=$2 state=/run/clusterd/guests/$2 owner=''
-shift 2
-case $name in '' | -* | *[!A-Za-z0-9_-]*) usage ;; esac
-case $verb,$# in
-send,3 | copy,3 | abort,1)
-	case $1 in '' | *[!0-9]*) usage ;; esac
-	job=$state/$1 tag=clusterd=$name.$1.migration
-	[ -d "$job" ] || mkdir -p "$job" || exit 1
-	;;
-esac
-case $verb,$# in
-ready,[1-9]*) check_node "$@" ;;
-start,0) start_guest ;;
-stop,0) stop_guest ;;
-send,3) send_guest "$@" ;;
-copy,3) copy_guest "$@" ;;
-abort,1) abort_migration ;;
-*) usage ;;
-esac
+main() {
+	case ${1:-} in
+	--version) echo "clusterd-guest @VERSION@" && exit ;;
+	--help) echo "$USAGE" && exit ;;
+	esac
+	[ $# -ge 2 ] || usage
+	verb=$1 name=$2 state=/run/clusterd/guests/$2 owner=''
+	shift 2
+	case $name in '' | -* | *[!A-Za-z0-9_-]*) usage ;; esac
+	case $verb,$# in
+	send,3 | copy,3 | abort,1)
+		case $1 in '' | *[!0-9]*) usage ;; esac
+		job=$state/$1 tag=clusterd=$name.$1.migration
+		[ -d "$job" ] || mkdir -p "$job" || exit 1
+		;;
+	esac
+	case $verb,$# in
+	ready,[1-9]*) check_node "$@" ;;
+	start,0) start_guest ;;
+	stop,0) stop_guest ;;
+	send,3) send_guest "$@" ;;
+	copy,3) copy_guest "$@" ;;
+	abort,1) abort_migration ;;
+	*) usage ;;
+	esac
+}

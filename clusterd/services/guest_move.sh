@@ -1,0 +1,140 @@
+# shellcheck shell=sh
+# SPDX-License-Identifier: ISC
+# Copyright (c) 2026 The clusterd authors
+#
+# The source's part of a migration; see guest.3 and guest.4.
+
+# check_live XML MOUNT...: a disk may have been attached since the boot.
+check_live() {
+	ask domstate "$uuid" || fail "libvirt does not answer on the source: $(quote_error)"
+	[ "$answer" = running ] ||
+	    fail "the guest is $answer: type virsh resume $uuid on its node, or use --cold"
+	ask dumpxml "$uuid" || fail "libvirt does not answer on the source: $(quote_error)"
+	printf '%s\n' "$answer" >"$job/xml"
+	shift
+	read_facts "$job/xml" none "$@"
+}
+
+# reach_target NODE HOST: sets uri, and answer to the figures of that node's memory.
+reach_target() {
+	_why=''
+	for _host; do
+		uri="qemu+ssh://$_host/system?no_tty=1&$tag"
+		! ask_at "$uri" 15 nodememstats || return 0
+		_why=${_why:-$(quote_error)}
+	done
+	fail "root cannot reach libvirt on $1 by ssh, with a key that has no passphrase: $_why"
+}
+
+# Huge pages are not among the free memory, and qemu fails at once without them.
+check_memory() {
+	_free=$(printf '%s\n' "$answer" |
+	    awk -F : '/^(free|buffers|cached)/ { n += $2 } END { printf "%d", n / 1024 }')
+	_needed=$(awk -F '[<>]' '$2 ~ /^currentMemory/ { n = $3 } $2 ~ /^hugepages/ { n = 0 }
+	    END { printf "%d", n / 1024 }' "$job/xml")
+	[ "$_free" -ge "$_needed" ] ||
+	    fail "$1 has $_free MiB of memory left, and the guest needs $_needed: choose another node"
+}
+
+# libvirt 9 replaces the cause with the end of its own connection to the target.
+find_cause() {
+	_closed='^End of file while reading data'
+	quote_error | grep -v "$_closed" ||
+	    journalctl -q -o cat -p err -t libvirtd -t virtqemud \
+	    --since "@$(stat -c %.6Y "$job/xml")" 2>/dev/null | grep -m 1 -v "$_closed" ||
+	    echo "the connection to its daemon has ended; see its log on both nodes"
+}
+
+# copy_guest SERIAL NODE ADDRESS: the process of the transient unit.
+copy_guest() {
+	exec 8<"$job"
+	flock 8 && [ ! -e "$job/log" ] && [ ! -e "$job/aborted" ] &&
+	    has_move "sending,[0-9]*,$1," || exit 0 # guest.3
+	exec >"$job/log" 2>&1
+	case $3 in
+	*:*) address=[$3] ;;
+	*) address=$3 ;;
+	esac
+	find_qemu || fail "the guest does not run"
+	with_entry check_live
+	reach_target "$2" "$address"
+	check_memory "$2"
+	[ ! -e "$job/aborted" ] || fail "the migration was aborted"
+	# libvirt does not know that the volumes are shared, so it needs --unsafe.
+	if ! virsh -q -c qemu:///system migrate --live --p2p --suspend --auto-converge \
+	    --abort-on-error --unsafe --verbose --migrateuri "tcp://$address" \
+	    "$uuid" "$uri" >"$job/virsh" 2>&1; then
+		answer=$(cat "$job/virsh")
+		fail "libvirt: $(find_cause)"
+	fi
+	! find_qemu || { ask domstate "$uuid" && [ "$answer" = paused ]; } || ! find_qemu ||
+	    fail "the guest may have run on the source after the copy"
+	: >"$job/copied"
+}
+
+# send_guest SERIAL NODE ADDRESS
+send_guest() {
+	[ ! -e "$job/aborted" ] || [ -e "$job/log" ] || fail "the migration was aborted"
+	if [ ! -e "$job/log" ]; then
+		# This fails if the call of an earlier runner has just started the unit.
+		_why=$(systemd-run -q --collect --slice="$(print_slice)" \
+		    --unit="clusterd-migration-$name-$1" -- "$0" copy "$name" "$@" 2>&1)
+		_tries=0
+		until [ -e "$job/log" ]; do
+			[ $((_tries += 1)) -le 200 ] ||
+			    fail "systemd has not started the migration: ${_why:-see its journal}"
+			sleep 0.05
+		done
+	fi
+	if ! flock -w 1 "$job" true; then
+		_percent=$(sed -n 's/.*: \[ *\([0-9][0-9]*\)[.0-9]* %.*/\1/p' "$job/virsh" 2>/dev/null)
+		echo "${_percent:-0}"
+		exit $COPYING
+	fi
+	[ -e "$job/copied" ] ||
+	    fail "$(tail -n 1 "$job/log" | grep . || echo "the migration's process was killed")"
+}
+
+# libvirt's job outlives virsh, and may leave the guest paused.
+recover_source() {
+	[ -e "$job/virsh" ] && [ ! -e "$job/copied" ] && find_qemu || return 0
+	ask domjobabort "$uuid"
+	ask domjobinfo "$uuid" && printf '%s\n' "$answer" | grep -q '^Job type: *None' &&
+	    ask domstate --reason "$uuid" || return
+	case $answer in
+	"paused (user)" | "paused (I/O error)") ;;
+	paused*) ask resume "$uuid" || return ;;
+	esac
+	announce_guest
+}
+
+# One attempt to end the migration in $job, which may have succeeded.
+end_migration() {
+	[ ! -e "$job/ended" ] || return 0
+	: >"$job/aborted"
+	if ! flock -n "$job" true; then
+		[ ! -e "$job/virsh" ] || ! find_qemu || ask domjobabort "$uuid"
+	fi
+	{
+		flock -w 1 8 && { [ -e "$job/ended" ] || recover_source; } && : >"$job/ended"
+	} 8<"$job"
+}
+
+# libvirt waits for a target that hangs, perhaps with the guest paused.  The tag in
+# the URI marks the ssh of this migration.
+cut_connection() {
+	kill $(grep -lsz "virt-ssh-[h]elper .*$tag" /proc/[0-9]*/cmdline |
+	    cut -d / -f 3) 2>/dev/null
+}
+
+abort_migration() {
+	_began=$(date +%s)
+	until end_migration; do
+		_seconds=$(($(date +%s) - _began))
+		[ $_seconds -lt 3 ] || cut_connection
+		[ $_seconds -lt 6 ] ||
+		    fail "libvirt has not ended the migration; see: virsh domjobinfo $name"
+		sleep 0.2
+	done
+	[ -e "$job/copied" ] || exit $ABORTED
+}
